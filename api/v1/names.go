@@ -116,13 +116,6 @@ const (
 	// AnnotationDiskLimit of a Kafka is how full its disks may get when replicas are moved,
 	// such as "90%". The default is 80%.
 	AnnotationDiskLimit = "sluice.dev/disk-limit"
-	// AnnotationRebalanceEngine is who moves replicas of a Kafka: EngineBuiltin, or
-	// EngineCruiseControl, the default if the Kafka has spec.cruiseControl.
-	AnnotationRebalanceEngine = "sluice.dev/rebalance-engine"
-	// EngineBuiltin and EngineCruiseControl are the values of
-	// AnnotationRebalanceEngine.
-	EngineBuiltin       = "builtin"
-	EngineCruiseControl = "cruise-control"
 	// AnnotationRelieve on a KafkaRebalance of mode full is a limit, such as "85%": only enough
 	// replicas are moved to bring the fullest disks below it.
 	AnnotationRelieve = "sluice.dev/relieve"

@@ -1,0 +1,61 @@
+package v1
+
+import (
+	"errors"
+	"fmt"
+	"net/url"
+	"regexp"
+	"strconv"
+)
+
+// Annotations of a Kafka that select the engine that moves its replicas.
+const (
+	// AnnotationCruiseControlURL selects Cruise Control. See ParseCruiseControlURL.
+	AnnotationCruiseControlURL = "sluice.dev/cruise-control-url"
+	// AnnotationCruiseControlCredentials names a Secret, in the Kafka's namespace, with the optional
+	// keys ca.crt, username and password.
+	AnnotationCruiseControlCredentials = "sluice.dev/cruise-control-credentials"
+	// AnnotationRebalanceEngine overrides which engine changes the replication factors of a Kafka
+	// without AnnotationCruiseControlURL.
+	AnnotationRebalanceEngine = "sluice.dev/rebalance-engine"
+)
+
+// Engines that move replicas.
+const (
+	EngineBuiltin       = "builtin"
+	EngineCruiseControl = "cruise-control"
+)
+
+// TopicsEngine returns the engine with which Sluice changes replication factors. There is none if the
+// Kafka has a Cruise Control whose URL Sluice does not know: two engines would undo each other's moves.
+func (k *Kafka) TopicsEngine() string {
+	switch named := k.Annotations[AnnotationRebalanceEngine]; {
+	case k.Annotations[AnnotationCruiseControlURL] != "":
+		return EngineCruiseControl
+	case named == EngineBuiltin, named == "" && (k.HandedOver() || k.Spec.CruiseControl == nil):
+		return EngineBuiltin
+	}
+	return ""
+}
+
+const maxURL = 300
+
+var serviceURL = regexp.MustCompile(`^https?://([a-z][a-z0-9-]{0,62})(?:\.([a-z0-9-]+)(?:\.svc(?:\.[a-z0-9-]+)*)?)?(?::([0-9]{1,5}))?(?:/[A-Za-z0-9_-]+)*/?$`)
+
+// ParseCruiseControlURL returns the URL and the Service that it names. That has to be in the namespace of
+// the Kafka, so that its users cannot send the operator's requests to anybody else. An empty namespace
+// matches all. The error does not repeat the text, which may contain a password.
+func ParseCruiseControlURL(text, namespace string) (u *url.URL, service string, err error) {
+	m := serviceURL.FindStringSubmatch(text[:min(len(text), maxURL)])
+	if m == nil || len(text) > maxURL {
+		return nil, "", errors.New("must be the URL of a Service in the Kafka's namespace, without a user or a query, such as http://cruise-control:9090")
+	}
+	if m[2] != "" && namespace != "" && m[2] != namespace {
+		return nil, "", fmt.Errorf("must name a Service in the Kafka's namespace %s, not in %s", namespace, m[2])
+	}
+	if port, err := strconv.ParseUint(m[3], 10, 16); m[3] != "" && (err != nil || port == 0) {
+		return nil, "", errors.New("must have a port from 1 to 65535")
+	}
+	u, err = url.Parse(text)
+	return u, m[1], err
+}
