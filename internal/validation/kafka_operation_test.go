@@ -277,20 +277,6 @@ func TestFieldsWithoutEffect(t *testing.T) {
 	}
 	wantSaid(t, validation.Judge(kafka(bySluice, plain), nil, rule.Neighbours{}, rule.Options{}))
 
-	cruiseControl := func(k *apiv1.Kafka) { k.Spec.CruiseControl = &apiv1.CruiseControlSpec{} }
-	builtin := func(k *apiv1.Kafka) { k.Annotations[apiv1.AnnotationRebalanceEngine] = apiv1.EngineBuiltin }
-	r := validation.Judge(kafka(bySluice, cruiseControl), nil, rule.Neighbours{}, rule.Options{})
-	wantSaid(t, r, warned+"spec.cruiseControl")
-	if text := r.WarningTexts()[0]; !strings.Contains(text, "no replicas are moved") || !strings.HasSuffix(text, "remove this field [kafka-field-without-effect]") {
-		t.Errorf("it does not say what happens and what to do: %s", text)
-	}
-	r = validation.Judge(kafka(bySluice, cruiseControl, builtin), nil, rule.Neighbours{}, rule.Options{})
-	wantSaid(t, r, warned+"spec.cruiseControl")
-	if text := r.WarningTexts()[0]; strings.Contains(text, "replicas") {
-		t.Errorf("Sluice does move replicas here: %s", text)
-	}
-	wantSaid(t, validation.Judge(kafka(cruiseControl), nil, rule.Neighbours{}, rule.Options{}))
-
 	p := pool("a", 3, poolTemplate(&apiv1.KafkaTemplate{PerPodIngress: set}))
 	wantSaid(t, validation.Judge(p, nil, rule.Neighbours{Kafka: kafka(bySluice)}, rule.Options{}),
 		"warn pool-field-without-effect spec.template.perPodIngress")
@@ -387,7 +373,7 @@ func TestReplicasOfATopicWithoutAnEngine(t *testing.T) {
 			}
 		}
 	}
-	const topics, engine = apiv1.AnnotationSluiceTopics, apiv1.AnnotationRebalanceEngine
+	const topics, engine, url = apiv1.AnnotationSluiceTopics, apiv1.AnnotationRebalanceEngine, apiv1.AnnotationCruiseControlURL
 	two, three := topic(created("orders", 1), replicas(2)), topic(created("orders", 1), replicas(3))
 	twoObserved := topic(created("orders", 1), func(k *apiv1.KafkaTopic) { k.Status.Replicas = 2 })
 	for name, tc := range map[string]struct {
@@ -400,11 +386,12 @@ func TestReplicasOfATopicWithoutAnEngine(t *testing.T) {
 		"of Strimzi's with Cruise Control":            {two, three, rule.Neighbours{Kafka: kafka(strimzis, cruiseControl)}, ""},
 		"of an operator that the Kafka does not name": {two, three, rule.Neighbours{Kafka: kafka()}, ""},
 		"of Sluice":                                      {two, three, rule.Neighbours{Kafka: kafka(annotated(topics, "true"))}, ""},
-		"of Sluice beside Cruise Control":                {two, three, rule.Neighbours{Kafka: kafka(cruiseControl, annotated(topics, "true"))}, engine + ": builtin"},
-		"of Sluice, with Cruise Control by annotation":   {two, three, rule.Neighbours{Kafka: kafka(annotated(topics, "true", engine, "cruise-control"))}, engine + ": builtin"},
+		"of Sluice beside Cruise Control":                {two, three, rule.Neighbours{Kafka: kafka(cruiseControl, annotated(topics, "true"))}, url},
+		"of Sluice, with Cruise Control by annotation":   {two, three, rule.Neighbours{Kafka: kafka(annotated(topics, "true", engine, "cruise-control"))}, url},
 		"of Sluice, without it by annotation":            {two, three, rule.Neighbours{Kafka: kafka(cruiseControl, annotated(topics, "true", engine, "builtin"))}, ""},
 		"of Sluice's own Kafka":                          {two, three, rule.Neighbours{Kafka: kafka(runBySluice)}, ""},
-		"of Sluice's own Kafka with Cruise Control":      {two, three, rule.Neighbours{Kafka: kafka(strimzis, cruiseControl, runBySluice)}, engine + ": builtin"},
+		"of Sluice's own Kafka with Cruise Control":      {two, three, rule.Neighbours{Kafka: kafka(strimzis, cruiseControl, runBySluice)}, ""},
+		"of Sluice, with the URL of Cruise Control":      {two, three, rule.Neighbours{Kafka: kafka(cruiseControl, annotated(topics, "true", url, "http://cc"))}, ""},
 		"annotated, but Strimzi may still manage it":     {two, three, rule.Neighbours{Kafka: kafka(strimzis, cruiseControl, annotated(topics, "true"))}, ""},
 		"of an external cluster":                         {two, three, rule.Neighbours{External: true}, "set replicasEngine: builtin"},
 		"of an external cluster whose replicas may move": {two, three, rule.Neighbours{External: true, ReplicasEngine: true}, ""},

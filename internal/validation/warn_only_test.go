@@ -23,16 +23,17 @@ const (
 	waivedRules = `
 		join-mount-of-no-volume join-replication-factor join-role-missing join-templated-volume-expansion
 		kafka-auto-rebalance-annotation kafka-auto-rebalance-mode kafka-certificate-renewal kafka-cordon-unreadable
-		kafka-cordoned-log-dirs kafka-disk-limit kafka-field-unreadable kafka-issuer kafka-listener-authentication
-		kafka-listener-duplicate kafka-listener-name kafka-listener-port kafka-listener-tls kafka-listener-type-unknown
-		kafka-metadata-version kafka-option-value kafka-version-downgrade kafka-version-unknown mount-of-no-volume
-		mount-path-duplicate mount-placeholder pool-field-unreadable pool-scale-down-never-ends pool-storage-shrinks
-		pool-storage-size rebalance-brokers-missing rebalance-disk-with-goals rebalance-mode-unknown rebalance-relieve-mode
-		rebalance-removes-too-many rebalance-setting-negative rebalance-share-illegal rebalance-volumes-missing
-		templated-volume-expansion templated-volume-items-collide templated-volume-placeholder templated-volume-removed
-		templated-volume-source templated-volumes-misplaced templated-volumes-unreadable topic-config-shape topic-metric-collision
-		topic-name-illegal topic-option-unknown topic-option-value topic-partitions-range topic-partitions-shrink
-		topic-replicas-range volume-name-duplicate volume-name-illegal volume-name-reserved`
+		kafka-cordoned-log-dirs kafka-cruise-control-conflict kafka-cruise-control-secret kafka-cruise-control-url kafka-disk-limit
+		kafka-field-unreadable kafka-issuer kafka-listener-authentication kafka-listener-duplicate kafka-listener-name
+		kafka-listener-port kafka-listener-tls kafka-listener-type-unknown kafka-metadata-version kafka-option-value
+		kafka-version-downgrade kafka-version-unknown mount-of-no-volume mount-path-duplicate mount-placeholder
+		pool-field-unreadable pool-scale-down-never-ends pool-storage-shrinks pool-storage-size rebalance-brokers-missing
+		rebalance-disk-with-goals rebalance-mode-unknown rebalance-relieve-engine rebalance-relieve-mode rebalance-removes-too-many
+		rebalance-setting-negative rebalance-share-illegal rebalance-volumes-missing templated-volume-expansion
+		templated-volume-items-collide templated-volume-placeholder templated-volume-removed templated-volume-source
+		templated-volumes-misplaced templated-volumes-unreadable topic-config-shape topic-metric-collision topic-name-illegal
+		topic-option-unknown topic-option-value topic-partitions-range topic-partitions-shrink topic-replicas-range
+		volume-name-duplicate volume-name-illegal volume-name-reserved`
 )
 
 func TestWhichRulesRefuseInWarnOnlyMode(t *testing.T) {

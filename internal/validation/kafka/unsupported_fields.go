@@ -53,14 +53,8 @@ var ofKafka = func() []unsupported[*apiv1.Kafka] {
 		}, "brokers get the rack that topologyKey specifies, or none"},
 		{field.NewPath("spec", "entityOperator", "topicOperator"), func(k *apiv1.Kafka) bool {
 			return k.Spec.EntityOperator != nil && isSet(k.Spec.EntityOperator.TopicOperator)
-		}, "no topic operator is started, and Sluice does not manage the topics in its place"},
+		}, "no topic operator is started, because Sluice manages the topics itself"},
 		spec("maintenanceTimeWindows", func(s apiv1.KafkaSpec) bool { return isSet(s.MaintenanceTimeWindows) }, "certificates are renewed at any time"),
-		{field.NewPath("spec", "cruiseControl"), func(k *apiv1.Kafka) bool {
-			return k.Spec.CruiseControl != nil && k.Annotations[apiv1.AnnotationRebalanceEngine] != apiv1.EngineBuiltin
-		}, "Cruise Control is not started, and no replicas are moved when spec.replicas of a topic changes"},
-		{field.NewPath("spec", "cruiseControl"), func(k *apiv1.Kafka) bool {
-			return k.Spec.CruiseControl != nil && k.Annotations[apiv1.AnnotationRebalanceEngine] == apiv1.EngineBuiltin
-		}, "Cruise Control is not started"},
 		{field.NewPath("spec", "clusterCa", "generateCertificateAuthority"), func(k *apiv1.Kafka) bool {
 			return isFalse(authorityOf(k.Spec.ClusterCA).GenerateCertificateAuthority)
 		}, "cert-manager creates the CA; if another CA should sign what clients see, name its issuer in " + apiv1.AnnotationClusterIssuer},
@@ -157,13 +151,31 @@ func checkFieldWithoutEffect(in input) []rule.Finding {
 	if !in.kafka.HandedOver() {
 		return nil
 	}
-	found := checkUnsupported(ofKafka, in.kafka, "", nil)
+	found := append(checkUnsupported(ofKafka, in.kafka, "", nil), checkCruiseControlNotStarted(in)...)
 	found = append(found, checkUnsupported(ofAuthority, authorityOf(in.kafka.Spec.ClusterCA), "clusterCa", field.NewPath("spec", "clusterCa"))...)
 	found = append(found, checkUnsupported(ofAuthority, authorityOf(in.kafka.Spec.ClientsCA), "clientsCa", field.NewPath("spec", "clientsCa"))...)
 	for i, l := range in.kafka.Spec.Kafka.Listeners {
 		found = append(found, checkUnsupported(ofListener, l, l.Name, listenersPath().Index(i))...)
 	}
 	return append(found, CheckUnsupportedTemplate(in.kafka.Spec.Kafka.Template, field.NewPath("spec", "kafka", "template"))...)
+}
+
+// checkCruiseControlNotStarted is not in ofKafka, because a part of spec.cruiseControl works.
+func checkCruiseControlNotStarted(in input) []rule.Finding {
+	if in.kafka.Spec.CruiseControl == nil {
+		return nil
+	}
+	instead, fix := "moves replicas itself", "remove this field"
+	if in.cruiseControlURL() != "" {
+		instead = "uses the one in " + apiv1.AnnotationCruiseControlURL
+	}
+	if len(autoRebalances(in.kafka)) > 0 {
+		fix = "autoRebalance works, and all other fields here are ignored"
+	}
+	return []rule.Finding{{
+		Path: field.NewPath("spec", "cruiseControl"), Element: "cruiseControl", Value: "given",
+		Message: "Sluice does not start Cruise Control, and " + instead + ": " + fix,
+	}}
 }
 
 // CheckUnsupportedTemplate warns of fields in the template of a Kafka or a node pool that

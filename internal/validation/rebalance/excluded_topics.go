@@ -10,7 +10,7 @@ import (
 
 var excludedTopics = rule.Rule[input]{
 	Name:    "rebalance-excluded-topics",
-	Summary: "`excludedTopics` must be a regular expression that Go supports: without lookaheads and backreferences.",
+	Summary: "Without Cruise Control, `excludedTopics` must be a regular expression that Go supports: without lookaheads and backreferences.",
 	Check:   checkExcludedTopics,
 }
 
@@ -19,7 +19,7 @@ var excludedTopics = rule.Rule[input]{
 func checkExcludedTopics(in input) []rule.Finding {
 	topics := in.rebalance.Spec.ExcludedTopics
 	_, err := plan.ParseTopics(topics)
-	if err == nil {
+	if err == nil || in.usesCruiseControl() {
 		return nil
 	}
 	return []rule.Finding{{Path: field.NewPath("spec", "excludedTopics"), Value: words.Quote(topics), Message: err.Error()}}

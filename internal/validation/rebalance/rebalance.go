@@ -28,6 +28,8 @@ var rules = []rule.Rule[input]{
 	excludedTopics,
 	shareIllegal,
 	relieveMode,
+	relieveEngine,
+	balanceIgnored,
 	actionUnknown,
 }
 

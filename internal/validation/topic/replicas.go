@@ -64,8 +64,7 @@ func checkReplicasWithoutEngine(in input) []rule.Finding {
 }
 
 // missingEngine says why nothing moves the replicas of the topic, and what would; empty if something
-// does, or if it is not known who manages the topic. Sluice moves the replicas of its own topics
-// itself, and Strimzi's topic operator those of its own with Cruise Control.
+// does, or if it is not known who manages the topic. Strimzi's topic operator needs Cruise Control.
 func (in input) missingEngine() (why, fix string) {
 	k := in.neighbours.Kafka
 	switch {
@@ -76,9 +75,9 @@ func (in input) missingEngine() (why, fix string) {
 		if hasTopicOperator(k) && k.Spec.CruiseControl == nil {
 			return fmt.Sprintf("Kafka %s has no Cruise Control to move replicas", k.Name), "set spec.cruiseControl there"
 		}
-	case usesCruiseControl(k) && (k.HandedOver() || !hasTopicOperator(k)):
-		return fmt.Sprintf("Kafka %s uses Cruise Control to move replicas, which Sluice does not support yet", k.Name),
-			"annotate it " + apiv1.AnnotationRebalanceEngine + ": " + apiv1.EngineBuiltin
+	case k.TopicsEngine() == "" && (k.HandedOver() || !hasTopicOperator(k)):
+		return fmt.Sprintf("Sluice has no URL for the Cruise Control of Kafka %s", k.Name),
+			"annotate the Kafka with " + apiv1.AnnotationCruiseControlURL
 	}
 	return "", ""
 }
@@ -86,11 +85,4 @@ func (in input) missingEngine() (why, fix string) {
 // hasTopicOperator reports whether a Kafka has Strimzi's topic operator.
 func hasTopicOperator(k *apiv1.Kafka) bool {
 	return k.Spec.EntityOperator != nil && k.Spec.EntityOperator.TopicOperator != nil
-}
-
-func usesCruiseControl(k *apiv1.Kafka) bool {
-	if engine := k.Annotations[apiv1.AnnotationRebalanceEngine]; engine != "" {
-		return engine != apiv1.EngineBuiltin
-	}
-	return k.Spec.CruiseControl != nil
 }

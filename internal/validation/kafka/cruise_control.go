@@ -1,0 +1,117 @@
+package kafka
+
+import (
+	"strings"
+
+	"k8s.io/apimachinery/pkg/util/validation"
+
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
+	"github.com/sluice-kafka/sluice/internal/validation/rule"
+)
+
+// notShown replaces a value that may contain a password. The value is then the finding's Element, which is
+// only compared.
+const notShown = "(not shown)"
+
+func (in input) cruiseControlURL() string {
+	return in.kafka.Annotations[apiv1.AnnotationCruiseControlURL]
+}
+
+var cruiseControlURL = rule.Rule[input]{
+	Name:    "kafka-cruise-control-url",
+	Summary: "`sluice.dev/cruise-control-url` must be the URL of a Service in the namespace of the Kafka.",
+	Check:   checkCruiseControlURL,
+}
+
+func checkCruiseControlURL(in input) []rule.Finding {
+	text := in.cruiseControlURL()
+	if text == "" {
+		return nil
+	}
+	_, _, err := apiv1.ParseCruiseControlURL(text, in.kafka.Namespace)
+	if err == nil {
+		return nil
+	}
+	return []rule.Finding{{
+		Severity: rule.Refuse, Path: rule.AnnotationPath(apiv1.AnnotationCruiseControlURL), Element: text, Value: notShown, Message: err.Error(),
+	}}
+}
+
+var cruiseControlSecret = rule.Rule[input]{
+	Name:    "kafka-cruise-control-secret",
+	Summary: "`sluice.dev/cruise-control-credentials` must be the name of a Secret.",
+	Check:   checkCruiseControlSecret,
+}
+
+func checkCruiseControlSecret(in input) []rule.Finding {
+	name := in.kafka.Annotations[apiv1.AnnotationCruiseControlCredentials]
+	if name == "" || len(validation.IsDNS1123Subdomain(name)) == 0 {
+		return nil
+	}
+	return []rule.Finding{{
+		Severity: rule.Refuse, Path: rule.AnnotationPath(apiv1.AnnotationCruiseControlCredentials), Element: name, Value: notShown,
+		Message: "must be the name of a Secret in the Kafka's namespace, such as cruise-control-login",
+	}}
+}
+
+var cruiseControlConflict = rule.Rule[input]{
+	Name:    "kafka-cruise-control-conflict",
+	Summary: "One annotation selects Cruise Control, and another one has Sluice move the replicas itself.",
+	Check:   checkCruiseControlConflict,
+}
+
+func checkCruiseControlConflict(in input) []rule.Finding {
+	if in.cruiseControlURL() == "" {
+		return nil
+	}
+	var found []rule.Finding
+	for _, builtin := range []struct{ name, value string }{
+		{apiv1.AnnotationRebalanceEngine, apiv1.EngineBuiltin},
+		{apiv1.AnnotationSluiceRebalance, "true"},
+	} {
+		if in.kafka.Annotations[builtin.name] == builtin.value {
+			found = append(found, rule.Finding{
+				Severity: rule.Refuse, Path: rule.AnnotationPath(builtin.name), Element: builtin.name, Value: builtin.value,
+				Message: "Sluice and Cruise Control cannot both move replicas: remove this annotation, or " + apiv1.AnnotationCruiseControlURL,
+			})
+		}
+	}
+	return found
+}
+
+var cruiseControlUnencrypted = rule.Rule[input]{
+	Name:    "kafka-cruise-control-unencrypted",
+	Summary: "There are credentials for Cruise Control, but its URL does not use TLS.",
+	Check:   checkCruiseControlUnencrypted,
+}
+
+func checkCruiseControlUnencrypted(in input) []rule.Finding {
+	if in.kafka.Annotations[apiv1.AnnotationCruiseControlCredentials] == "" || !strings.HasPrefix(in.cruiseControlURL(), "http://") {
+		return nil
+	}
+	return []rule.Finding{{
+		Path: rule.AnnotationPath(apiv1.AnnotationCruiseControlURL), Value: "http",
+		Message: "with http the password is sent unencrypted, and ca.crt is not used: enable TLS in Cruise Control, and use https",
+	}}
+}
+
+var cruiseControlUnused = rule.Rule[input]{
+	Name:    "kafka-cruise-control-unused",
+	Summary: "Credentials for Cruise Control need its URL, and the URL needs a Kafka that Sluice runs or whose topics it manages.",
+	Check:   checkCruiseControlUnused,
+}
+
+func checkCruiseControlUnused(in input) []rule.Finding {
+	var name, message string
+	switch hasURL := in.cruiseControlURL() != ""; {
+	case hasURL && !in.kafka.TopicsHandedOver():
+		name = apiv1.AnnotationCruiseControlURL
+		message = "has no effect, because Sluice neither runs this Kafka nor manages its topics: remove it, or add " + apiv1.AnnotationSluiceTopics + `: "true"`
+	case !hasURL && in.kafka.Annotations[apiv1.AnnotationCruiseControlCredentials] != "":
+		name = apiv1.AnnotationCruiseControlCredentials
+		message = "has no effect without a URL: remove it, or add " + apiv1.AnnotationCruiseControlURL
+	default:
+		return nil
+	}
+	return []rule.Finding{{Path: rule.AnnotationPath(name), Element: name, Value: "given", Message: message}}
+}

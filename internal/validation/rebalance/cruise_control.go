@@ -1,0 +1,47 @@
+package rebalance
+
+import (
+	"fmt"
+
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
+	"github.com/sluice-kafka/sluice/internal/validation/rule"
+)
+
+// usesCruiseControl reports whether Sluice is known to send the rebalance to Cruise Control.
+func (in input) usesCruiseControl() bool {
+	k := in.neighbours.Kafka
+	return k.HandedOver() && k.Annotations[apiv1.AnnotationCruiseControlURL] != ""
+}
+
+var relieveEngine = rule.Rule[input]{
+	Name:    "rebalance-relieve-engine",
+	Summary: "`sluice.dev/relieve` does not work with Cruise Control.",
+	Check:   checkRelieveEngine,
+}
+
+func checkRelieveEngine(in input) []rule.Finding {
+	if _, there := in.rebalance.Annotations[apiv1.AnnotationRelieve]; !there || !in.usesCruiseControl() {
+		return nil
+	}
+	return []rule.Finding{{
+		Severity: rule.Refuse, Path: rule.AnnotationPath(apiv1.AnnotationRelieve), Forbidden: true,
+		Message: fmt.Sprintf("Kafka %s uses Cruise Control, which cannot relieve only the fullest disks: remove this annotation, or %s from the Kafka",
+			in.neighbours.Kafka.Name, apiv1.AnnotationCruiseControlURL),
+	}}
+}
+
+var balanceIgnored = rule.Rule[input]{
+	Name:    "rebalance-balance-ignored",
+	Summary: "Cruise Control ignores `sluice.dev/balance`.",
+	Check:   checkBalanceIgnored,
+}
+
+func checkBalanceIgnored(in input) []rule.Finding {
+	if _, there := in.rebalance.Annotations[apiv1.AnnotationBalance]; !there || !in.usesCruiseControl() {
+		return nil
+	}
+	return []rule.Finding{{
+		Path: rule.AnnotationPath(apiv1.AnnotationBalance), Value: "ignored",
+		Message: fmt.Sprintf("has no effect, because Kafka %s uses Cruise Control: remove it, and set disk.balance.threshold in Cruise Control", in.neighbours.Kafka.Name),
+	}}
+}

@@ -1,0 +1,24 @@
+# existing
+kind: Kafka
+metadata:
+  name: my-cluster
+  annotations:
+    sluice.dev/managed: "true"
+    sluice.dev/cruise-control-url: https://cruise-control:9090
+spec:
+  kafka: {}
+---
+# warned
+kind: KafkaRebalance
+metadata:
+  name: move
+  labels: {strimzi.io/cluster: my-cluster}
+  annotations: {sluice.dev/balance: "4%"}
+spec: {}
+---
+# fixed
+kind: KafkaRebalance
+metadata:
+  name: move
+  labels: {strimzi.io/cluster: my-cluster}
+spec: {}
