@@ -87,7 +87,7 @@ func Render(in Input) File {
 // them, the one without spaces wins, else the first.
 func (f *File) addUsers(in Input) {
 	spec := in.Kafka.Spec.Kafka
-	owned := OwnedWith(spec.Listeners)
+	owned := OwnedIn(in.Kafka)
 	for _, key := range slices.Sorted(maps.Keys(spec.Config)) {
 		name := OptionName(key)
 		value, err := configdef.RenderValue(spec.Config[key].Raw)

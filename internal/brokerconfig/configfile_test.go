@@ -128,8 +128,23 @@ func TestWhatIsRenderedIsOwned(t *testing.T) {
 		t.Fatalf("only %d options: %v", len(options), options)
 	}
 	for name := range options {
-		if brokerconfig.OwnedWith(in.Kafka.Spec.Kafka.Listeners).Prefix(name) == "" {
+		if brokerconfig.OwnedIn(in.Kafka).Prefix(name) == "" {
 			t.Errorf("%s is rendered, and yet the user's", name)
+		}
+	}
+}
+
+func TestReporterOfCruiseControlBelongsToTheUser(t *testing.T) {
+	t.Parallel()
+	for _, name := range []string{"cruise.control.metrics.reporter.bootstrap.servers", "cruise.control.metrics.topic", "cruise.control.metrics.topic.auto.create"} {
+		in := input(name, `"x"`)
+		in.Kafka.Annotations = map[string]string{apiv1.AnnotationSluiceManaged: "true"}
+		f := brokerconfig.Render(in)
+		if f.Options[name] != "x" || len(f.Refused) > 0 {
+			t.Errorf("%s is %q, refused: %v", name, f.Options[name], f.Refused)
+		}
+		if f.Hash() == file().Hash() {
+			t.Errorf("%s causes no restart, but the reporter reads it only once", name)
 		}
 	}
 }

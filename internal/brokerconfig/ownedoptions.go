@@ -58,18 +58,22 @@ var perListenerOptions = []string{"connections.max.reauth.ms", "max.connections"
 // Owned says which options of spec.kafka.config belong to the operator.
 type Owned struct {
 	exceptions map[string]bool
+	// usersReporter reports that the user configures the metrics reporter of Cruise Control.
+	// Strimzi does that when it deploys Cruise Control, but Sluice deploys none.
+	usersReporter bool
 }
 
-// OwnedWith returns the options that belong to the operator if these listeners are declared:
-// a few options of a declared listener belong to the user.
-func OwnedWith(listeners []apiv1.KafkaListener) Owned {
+// OwnedIn returns the options that belong to the operator that runs the Kafka. A few options
+// of a declared listener belong to the user.
+func OwnedIn(kafka *apiv1.Kafka) Owned {
+	listeners := kafka.Spec.Kafka.Listeners
 	exceptions := make(map[string]bool, len(listeners)*len(perListenerOptions))
 	for _, l := range listeners {
 		for _, option := range perListenerOptions {
 			exceptions[fmt.Sprintf("listener.name.%s-%d.%s", l.Name, l.Port, option)] = true
 		}
 	}
-	return Owned{exceptions: exceptions}
+	return Owned{exceptions: exceptions, usersReporter: kafka.HandedOver()}
 }
 
 // Prefix returns the prefix by which a key belongs to the operator: empty if it belongs to
@@ -81,6 +85,9 @@ func (o Owned) Prefix(key string) string {
 	name := strings.ToLower(OptionName(key))
 	if name == CordonedLogDirs {
 		return CordonedLogDirs
+	}
+	if o.usersReporter && strings.HasPrefix(name, "cruise.control.metrics.") {
+		return ""
 	}
 	i := slices.IndexFunc(ownedPrefixes, func(p string) bool { return strings.HasPrefix(name, p) })
 	if i < 0 {

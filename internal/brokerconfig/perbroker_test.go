@@ -446,7 +446,7 @@ func TestSecretsAreTheOperators(t *testing.T) {
 				continue
 			}
 			secrets++
-			if brokerconfig.OwnedWith(nil).Prefix(name) == "" {
+			if (brokerconfig.Owned{}).Prefix(name) == "" {
 				t.Errorf("%s of Kafka %s is a user's", name, version)
 			}
 		}

@@ -47,6 +47,10 @@ func TestKafkaOptions(t *testing.T) {
 		"log.retention is nobody's prefix":    {kafka: kafka(brokerOption("log.retention.ms", "1"))},
 		"and refused where that is asked for": {kafka: kafka(brokerOption("node.id", "3")), strict: true, want: []string{"refuse kafka-option-owned spec.kafka.config[node.id]"}},
 		"an exception is the user's":          {kafka: kafka(brokerOption("controller.quorum.fetch.timeout.ms", "3000")), strict: true},
+		"Strimzi configures the reporter of Cruise Control": {
+			kafka: kafka(brokerOption("cruise.control.metrics.topic", `"m"`)), want: []string{"warn kafka-option-owned spec.kafka.config[cruise.control.metrics.topic]"},
+		},
+		"Sluice does not": {kafka: kafka(runBySluice, brokerOption("cruise.control.metrics.topic", `"m"`)), strict: true},
 		"an exception is exact": {
 			kafka: kafka(brokerOption("ssl.protocolx", `"a"`)), want: []string{"warn kafka-option-owned spec.kafka.config[ssl.protocolx]"},
 		},

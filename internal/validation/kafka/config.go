@@ -31,7 +31,7 @@ func brokerVersions(kafka *apiv1.Kafka, opts rule.Options) kafkaoption.Versions 
 func userOptions(kafka *apiv1.Kafka) []userOption {
 	config := kafka.Spec.Kafka.Config
 	list := make([]userOption, 0, len(config))
-	owned := brokerconfig.OwnedWith(kafka.Spec.Kafka.Listeners)
+	owned := brokerconfig.OwnedIn(kafka)
 	for _, key := range kafkaoption.Keys(config) {
 		if owned.Prefix(key) != "" {
 			continue

@@ -18,7 +18,7 @@ var cordonedLogDirs = rule.Rule[input]{
 // file would outlast every scale-down. Blanks around a key vanish when the file
 // is read (java.util.Properties), so they do not hide it.
 func checkCordonedLogDirs(in input) []rule.Finding {
-	owned := brokerconfig.OwnedWith(nil)
+	var owned brokerconfig.Owned
 	var found []rule.Finding
 	for _, key := range kafkaoption.Keys(in.kafka.Spec.Kafka.Config) {
 		if owned.Prefix(key) != brokerconfig.CordonedLogDirs {
@@ -41,7 +41,7 @@ var optionOwned = rule.Rule[input]{
 }
 
 func checkOptionOwned(in input) []rule.Finding {
-	owned := brokerconfig.OwnedWith(in.kafka.Spec.Kafka.Listeners)
+	owned := brokerconfig.OwnedIn(in.kafka)
 	severity := rule.Warn
 	if in.opts.StrictConfig {
 		severity = rule.Refuse
