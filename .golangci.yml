@@ -65,6 +65,7 @@ linters:
           files:
             - "**/internal/**/*.go"
             - "!**/internal/kafka/**"
+            - "!**/internal/cruisecontrol/*.go"
             - "!**/internal/crds/install.go"
             - "!**/internal/livecluster/**"
             - "!**/internal/options/**"

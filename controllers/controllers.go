@@ -22,6 +22,8 @@ import (
 	"github.com/sluice-kafka/sluice/controllers/topic/connection"
 	"github.com/sluice-kafka/sluice/controllers/volumes"
 	"github.com/sluice-kafka/sluice/internal/brokerhosts"
+	"github.com/sluice-kafka/sluice/internal/cruisecontrol"
+	"github.com/sluice-kafka/sluice/internal/cruisecontrol/execution"
 	"github.com/sluice-kafka/sluice/internal/kafka"
 	sluicemetrics "github.com/sluice-kafka/sluice/internal/metrics"
 	"github.com/sluice-kafka/sluice/internal/options"
@@ -79,6 +81,11 @@ func addTopic(mgr ctrl.Manager, opts options.Operator, locks *executor.Locks) er
 		options := replicationfactor.Options{Name: "Kafka cluster " + c.ID(), Locks: locks, Store: connection.MoveRecord(mgr.GetAPIReader(), mgr.GetClient(), opts.Namespace, c)}
 		if c.Kafka != nil {
 			options.Limits = connection.MoveLimits(mgr.GetAPIReader(), *c.Kafka)
+			options.CruiseControl = func(at cruisecontrol.Location) execution.CruiseControl {
+				client := brokerhosts.CruiseControl(mgr.GetAPIReader(), *c.Kafka, at)
+				client.Observe = topics.Metrics.CruiseControlObserver(c.ID())
+				return client
+			}
 		}
 		return options
 	}
@@ -130,7 +137,7 @@ func dialTopics(mgr ctrl.Manager, measures *sluicemetrics.Topic, clientID string
 		}
 		clients := connection.Clients{Admin: client}
 		if c.NoEngine == "" {
-			clients.Engine = replicationfactor.NewBuiltin(client, engine(c))
+			clients.Engine = replicationfactor.New(client, engine(c))
 		}
 		return clients, nil
 	}
@@ -182,7 +189,10 @@ func addRebalance(mgr ctrl.Manager, _ options.Operator, locks *executor.Locks) e
 		config.Timeout = brokerTimeout
 		return kafka.New(config)
 	}
-	return rebalancer.Add(mgr, rebalancer.Options{Locks: locks, Metrics: sluicemetrics.NewRebalance(metrics.Registry)}, dial, dialStrimzi)
+	cruiseControl := func(of types.NamespacedName, at cruisecontrol.Location) execution.CruiseControl {
+		return brokerhosts.CruiseControl(mgr.GetAPIReader(), of, at)
+	}
+	return rebalancer.Add(mgr, rebalancer.Options{CruiseControl: cruiseControl, Locks: locks, Metrics: sluicemetrics.NewRebalance(metrics.Registry)}, dial, dialStrimzi)
 }
 
 func addVolumes(mgr ctrl.Manager, _ options.Operator, _ *executor.Locks) error {
@@ -207,7 +217,23 @@ func AddTopicOnly(mgr ctrl.Manager, opts options.TopicOnly) error {
 		BootstrapServers: opts.BootstrapServers,
 		Unlabelled:       true,
 		Login:            login,
-		NoEngine:         connection.NoEngineTopicOnly,
 	}}
-	return topic.Add(mgr, topics, dialTopics(mgr, topics.Metrics, opts.ClientID, nil))
+	if opts.CruiseControl.URL == "" {
+		topics.Clusters[0].NoEngine = connection.NoEngineTopicOnly
+	}
+	client, err := standalone.CruiseControl(opts.CruiseControl)
+	if err != nil {
+		return err
+	}
+	client.Observe = topics.Metrics.CruiseControlObserver(opts.ClusterName)
+	limits := replicationfactor.Limits{CruiseControl: cruisecontrol.Location{URL: client.URL}, RackAware: opts.CruiseControl.RackAware}
+	// There is no Store: Strimzi's Role does not allow one.
+	engine := func(c connection.Cluster) replicationfactor.Options {
+		return replicationfactor.Options{
+			Name:          "Kafka cluster " + c.ID(),
+			Limits:        func(context.Context) (replicationfactor.Limits, error) { return limits, nil },
+			CruiseControl: func(cruisecontrol.Location) execution.CruiseControl { return client },
+		}
+	}
+	return topic.Add(mgr, topics, dialTopics(mgr, topics.Metrics, opts.ClientID, engine))
 }

@@ -8,6 +8,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	kafkav1 "github.com/sluice-kafka/sluice/api/v1"
+	"github.com/sluice-kafka/sluice/internal/cruisecontrol"
 	"github.com/sluice-kafka/sluice/internal/rebalance/kafkarebalance"
 )
 
@@ -36,7 +37,7 @@ func emptying(t *testing.T, version, metadataVersion string, volumes ...kafkav1.
 		Spec:       kafkav1.KafkaRebalanceSpec{Mode: kafkav1.ModeRemoveDisks, MoveReplicasOffVolumes: volumes},
 	}
 	e.must(e.store.Create(e.byKubelet(), rebalance))
-	rebalance.Status.SessionID = kafkarebalance.Session{Kafka: theKey.Name, Request: kafkarebalance.Digest(rebalance), Plan: kafkarebalance.Plan{Count: 1, Hash: strings.Repeat("0", 64)}}.String()
+	rebalance.Status.SessionID = kafkarebalance.Session{Kafka: theKey.Name, Request: kafkarebalance.Digest(rebalance, cruisecontrol.Location{}), Plan: kafkarebalance.Plan{Count: 1, Hash: strings.Repeat("0", 64)}}.String()
 	e.setState(rebalance, kafkav1.RebalanceRebalancing)
 	return e
 }

@@ -74,9 +74,6 @@ func (t *turn) awaitCordon(ctx context.Context) (waits bool, again time.Duration
 // uncordoned returns those of some log directories that Kafka may put new replicas into. An
 // error may be errNoCordons.
 func (r *runner) uncordoned(ctx context.Context, t target, holder string, load func() (*proposal.Proposal, error), dirs map[int32][]string) ([]string, error) {
-	if err := r.acquire(t, holder); err != nil {
-		return nil, err
-	}
 	run, err := r.run(ctx, t, holder, load)
 	if err != nil {
 		return nil, err

@@ -23,6 +23,10 @@ func (t *turn) failedDeletion(ctx context.Context, err error, lost bool) (time.D
 		return busyRetry, nil
 	}
 	ctrl.LoggerFrom(ctx).Info("Released a rebalance that could not be stopped", "reason", err.Error())
-	t.event(reasonAbandoned, "It is deleted without having been stopped: reassignments in flight will complete, and the next rebalance removes their throttles: %v", err)
+	left := "reassignments in flight will complete, and the next rebalance removes their throttles"
+	if t.session().CruiseControl.URL != "" {
+		left = "Cruise Control may still be moving replicas"
+	}
+	t.event(reasonAbandoned, "It is deleted without having been stopped: %s: %.850v", left, err)
 	return immediately, t.release(ctx, kafkarebalance.Report{})
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"maps"
+	"net/http/httptest"
 	"slices"
 	"strings"
 	"testing"
@@ -24,7 +25,10 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client/interceptor"
 
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
+	"github.com/sluice-kafka/sluice/internal/cruisecontrol"
+	"github.com/sluice-kafka/sluice/internal/cruisecontrol/execution"
 	"github.com/sluice-kafka/sluice/internal/observed"
+	"github.com/sluice-kafka/sluice/test/cruisecontrol/stub"
 	"github.com/sluice-kafka/sluice/test/kafka/simulated"
 )
 
@@ -46,6 +50,11 @@ type env struct {
 	clients int
 	// features of the cluster; those of Kafka 4.3 if zero.
 	features observed.Features
+	// engine is the only one that may move replicas.
+	engine string
+	// balancer is the Cruise Control of the cluster, and remote a client of it.
+	balancer *stub.Server
+	remote   *cruisecontrol.Client
 }
 
 // connection is a client of the simulated cluster.
@@ -64,16 +73,32 @@ func (c connection) Features(ctx context.Context) (observed.Features, error) {
 	return c.Cluster.Features(ctx)
 }
 
+func (c connection) Reassign(ctx context.Context, replicas map[string]map[int32][]int32) (map[string]map[int32]error, error) {
+	if c.env.engine != apiv1.EngineBuiltin {
+		c.env.t.Error("the builtin engine moves replicas in place of Cruise Control")
+	}
+	return c.Cluster.Reassign(ctx, replicas)
+}
+
 // newEnv has a cluster of three brokers with 100 GB in 30 partitions on the first two.
 func newEnv(t *testing.T, objects ...client.Object) *env {
 	t.Helper()
-	e := &env{t: t, clock: clocktesting.NewFakeClock(time.Now().Truncate(time.Second))}
+	return newEnvWith(t, apiv1.EngineBuiltin, objects...)
+}
+
+func newEnvWith(t *testing.T, engine string, objects ...client.Object) *env {
+	t.Helper()
+	e := &env{t: t, engine: engine, clock: clocktesting.NewFakeClock(time.Now().Truncate(time.Second))}
 	e.kafka = simulated.New(e.clock, simulated.Options{Brokers: []simulated.Broker{{ID: 0}, {ID: 1}, {ID: 2}}})
 	lists := make([][]int32, 30)
 	for i := range lists {
 		lists[i] = []int32{int32(i % 2), int32((i + 1) % 2)}
 	}
 	e.kafka.Create("orders", lists, 3_333_333_333)
+	e.balancer = &stub.Server{Kafka: e.kafka, Clock: e.clock, Throttle: 100_000_000}
+	server := httptest.NewServer(e.balancer)
+	t.Cleanup(server.Close)
+	e.remote = &cruisecontrol.Client{URL: server.URL}
 	scheme := runtime.NewScheme()
 	e.must(corev1.AddToScheme(scheme))
 	e.must(apiv1.AddToScheme(scheme))
@@ -86,7 +111,7 @@ func newEnv(t *testing.T, objects ...client.Object) *env {
 	e.kinds.Add(corev1.SchemeGroupVersion.WithKind("ConfigMap"), meta.RESTScopeNamespace)
 	e.kinds.Add(corev1.SchemeGroupVersion.WithKind("Pod"), meta.RESTScopeNamespace)
 	e.store = ctrlfake.NewClientBuilder().WithScheme(scheme).WithRESTMapper(e.kinds).WithStatusSubresource(&apiv1.KafkaRebalance{}, &apiv1.Kafka{}).
-		WithObjects(newKafka(), newPod()).WithObjects(objects...).WithInterceptorFuncs(e.interceptor()).Build()
+		WithObjects(e.newKafka(), newPod()).WithObjects(objects...).WithInterceptorFuncs(e.interceptor()).Build()
 	e.restart()
 	t.Cleanup(func() {
 		e.runner.endAll()
@@ -106,7 +131,13 @@ func (e *env) restart() {
 		e.clients++
 		return connection{e.kafka, e}, nil
 	}
-	e.reconciler = newReconciler(Options{Clock: e.clock}.complete(), dial, gatherer{live: e.store, cached: e.store, mapper: e.kinds}, e.store, e)
+	remote := func(_ key, at cruisecontrol.Location) execution.CruiseControl {
+		if e.engine != apiv1.EngineCruiseControl || at != balancerAt {
+			e.t.Errorf("the engine is %s, but %+v is used", e.engine, at)
+		}
+		return e.remote
+	}
+	e.reconciler = newReconciler(Options{Clock: e.clock, CruiseControl: remote}.complete(), dial, gatherer{live: e.store, cached: e.store, mapper: e.kinds}, e.store, e)
 }
 
 func newKafka() *apiv1.Kafka {

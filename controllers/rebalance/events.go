@@ -18,6 +18,7 @@ const (
 	reasonOutOfDate reason = "ProposalOutOfDate"
 	reasonInvalid   reason = "InvalidResource"
 	reasonAbandoned reason = "RebalanceAbandoned"
+	reasonFailed    reason = "CruiseControlFailed"
 	reasonIgnored   reason = "RebalanceIgnored"
 	// reasonNotCordoned is of a condition, too.
 	reasonNotCordoned reason = "NotCordoned"
@@ -35,7 +36,7 @@ type recorder interface {
 func (t *turn) event(why reason, note string, args ...any) {
 	eventType := corev1.EventTypeNormal
 	switch why {
-	case reasonInvalid, reasonAbandoned, reasonIgnored, reasonNotCordoned:
+	case reasonInvalid, reasonFailed, reasonAbandoned, reasonIgnored, reasonNotCordoned:
 		eventType = corev1.EventTypeWarning
 	}
 	t.recorder.Eventf(t.Rebalance, nil, eventType, string(why), "Rebalance", note, args...)

@@ -13,6 +13,8 @@ type memory struct {
 	// written is when its status was last written.
 	written time.Time
 	cordon  cordonWait
+	// dryRun is the task in which Cruise Control is calculating the proposal.
+	dryRun string
 	// failing is since when Kafka has not answered while the resource is being deleted.
 	failing time.Time
 	// lastReported is the message of the last Event, by reason.

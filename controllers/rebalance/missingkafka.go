@@ -5,7 +5,6 @@ import (
 	"fmt"
 
 	"sigs.k8s.io/controller-runtime/pkg/client"
-	"sigs.k8s.io/controller-runtime/pkg/controller/controllerutil"
 
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/internal/podsets"
@@ -27,8 +26,7 @@ func missing(name string, kafka *apiv1.Kafka) string {
 
 // withoutSluice finds out who runs a cluster that Sluice does not run.
 func (g gatherer) withoutSluice(ctx context.Context, s *state) (kafkarebalance.Cluster, error) {
-	began := controllerutil.ContainsFinalizer(s.Rebalance, apiv1.FinalizerRebalance)
-	if began && s.kafka != nil && s.kafka.DeletionTimestamp == nil {
+	if s.begun && s.kafka != nil && s.kafka.DeletionTimestamp == nil {
 		sets, err := podsets.Of(ctx, g.mapper, g.live, client.ObjectKeyFromObject(s.kafka))
 		if len(sets) > 0 {
 			return kafkarebalance.Foreign, err
@@ -36,7 +34,7 @@ func (g gatherer) withoutSluice(ctx context.Context, s *state) (kafkarebalance.C
 		return kafkarebalance.TakenBack, err
 	}
 	served, err := podsets.Served(g.mapper)
-	if served && !began { // Strimzi reports the missing Kafka
+	if served && !s.begun { // Strimzi reports the missing Kafka
 		return kafkarebalance.Foreign, err
 	}
 	return kafkarebalance.Missing, err

@@ -43,9 +43,7 @@ func (t *turn) move(ctx context.Context) (time.Duration, error) {
 			return again, err
 		}
 	}
-	settings := kafkarebalance.Settings(t.Rebalance)
-	settings.Stop = halts
-	progress, err := t.runner.turn(ctx, t.target(), holder(t.Rebalance), t.load(ctx), settings)
+	progress, err := t.engine(t.session()).execute(ctx, halts)
 	if err != nil {
 		return t.failed(ctx, err)
 	}
@@ -72,7 +70,12 @@ func (t *turn) begin(ctx context.Context) (time.Duration, error) {
 
 func (t *turn) load(ctx context.Context) func() (*proposal.Proposal, error) {
 	return func() (*proposal.Proposal, error) {
-		return t.store.load(ctx, t.record(), kafkarebalance.ParseSession(t.Rebalance.Status.SessionID).Plan)
+		p, err := t.store.load(ctx, t.record(), t.session().Plan)
+		if errors.Is(err, errLost) && t.session().CruiseControl.URL != "" {
+			// Cruise Control goes on without it. Only the throttles from before are lost.
+			return &proposal.Proposal{ClusterID: t.target().id}, nil
+		}
+		return p, err
 	}
 }
 
@@ -113,10 +116,7 @@ func (t *turn) reportProgress(ctx context.Context, p executor.Progress) error {
 
 // end writes the result of a run, and releases the resource.
 func (t *turn) end(ctx context.Context, p executor.Progress) (time.Duration, error) {
-	next := t.decision.Next
-	if p.OutOfDate && t.decision.Verb == kafkarebalance.Move {
-		next = apiv1.RebalancePendingProposal
-	}
+	next := t.decision.After(p)
 	if next == "" {
 		t.event(reasonStopped, "No reassignment is in flight any more, and the throttles are restored")
 		return immediately, t.release(ctx, kafkarebalance.Report{})
@@ -152,6 +152,8 @@ func endOf(next apiv1.RebalanceState) reason {
 		return reasonFinished
 	case apiv1.RebalancePendingProposal:
 		return reasonOutOfDate
+	case apiv1.RebalanceNotReady:
+		return reasonFailed
 	}
 	return reasonStopped
 }

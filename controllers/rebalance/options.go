@@ -9,6 +9,8 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/utils/clock"
 
+	"github.com/sluice-kafka/sluice/internal/cruisecontrol"
+	"github.com/sluice-kafka/sluice/internal/cruisecontrol/execution"
 	"github.com/sluice-kafka/sluice/internal/metrics"
 	"github.com/sluice-kafka/sluice/internal/rebalance/executor"
 	"github.com/sluice-kafka/sluice/internal/rebalance/proposal"
@@ -17,8 +19,10 @@ import (
 // key names a KafkaRebalance or a Kafka.
 type key = types.NamespacedName
 
-// Options of the rebalance controller. All are optional.
+// Options of the rebalance controller.
 type Options struct {
+	// CruiseControl returns the client of a Kafka's Cruise Control.
+	CruiseControl func(kafka types.NamespacedName, at cruisecontrol.Location) execution.CruiseControl
 	// Locks are shared with everything else in this process that moves replicas; its own if nil.
 	Locks *executor.Locks
 	// Metrics to record in; none if nil.

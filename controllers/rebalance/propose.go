@@ -1,6 +1,7 @@
 package rebalance
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"time"
@@ -9,12 +10,7 @@ import (
 
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/internal/rebalance/kafkarebalance"
-	"github.com/sluice-kafka/sluice/internal/rebalance/plan"
-	"github.com/sluice-kafka/sluice/internal/rebalance/proposal"
 )
-
-// matchLimit bounds how long to match topics with spec.excludedTopics.
-const matchLimit = 10 * time.Second
 
 // propose makes a proposal and stores it before the status names it.
 func (t *turn) propose(ctx context.Context) (time.Duration, error) {
@@ -22,8 +18,10 @@ func (t *turn) propose(ctx context.Context) (time.Duration, error) {
 	if err := t.editMetadata(ctx, t.decision.Acted, func(*apiv1.KafkaRebalance) {}); err != nil {
 		return 0, err
 	}
-	session := kafkarebalance.Session{Kafka: t.kafka.Name, Request: kafkarebalance.Digest(t.Rebalance), Plan: kafkarebalance.ParseSession(t.Rebalance.Status.SessionID).Plan}
-	p, err := t.plan(ctx)
+	session := kafkarebalance.Session{
+		Kafka: t.kafka.Name, Request: kafkarebalance.Digest(t.Rebalance, t.CruiseControl), Plan: t.session().Plan, CruiseControl: t.CruiseControl,
+	}
+	offer, err := t.plan(ctx, session)
 	switch {
 	case errors.Is(err, errInvalid):
 		session.Plan.Count, session.Plan.Hash = 0, ""
@@ -32,18 +30,12 @@ func (t *turn) propose(ctx context.Context) (time.Duration, error) {
 	case err != nil:
 		return t.wait(ctx, err)
 	}
-	if session.Plan, err = t.store.save(ctx, t.record(), session.Plan, p); err != nil {
+	if session.Plan, err = t.store.save(ctx, t.record(), session.Plan, offer.Proposal); err != nil {
 		return t.wait(ctx, err)
 	}
-	report, err := kafkarebalance.Proposed(t.Rebalance, p, session)
-	if err != nil {
-		return 0, err
-	}
-	load, err := kafkarebalance.Load(p)
-	if err == nil {
-		err = t.describe(ctx, &report, load)
-	}
-	if err != nil {
+	report := offer.Report
+	report.Session = &session
+	if err := t.describe(ctx, &report, offer.Data); err != nil {
 		return 0, err
 	}
 	if err := t.finish(ctx, report); err != nil {
@@ -64,23 +56,15 @@ func (t *turn) next(state apiv1.RebalanceState) time.Duration {
 	return 0
 }
 
-func (t *turn) plan(ctx context.Context) (*proposal.Proposal, error) {
-	if err := t.checkOthers(ctx); err != nil {
-		return nil, err
+func (t *turn) plan(ctx context.Context, session kafkarebalance.Session) (kafkarebalance.Offer, error) {
+	if err := cmp.Or(t.noEngine, t.checkOthers(ctx)); err != nil {
+		return kafkarebalance.Offer{}, err
 	}
 	cordons, err := t.gatherer.cordons(ctx, t.kafka)
 	if err != nil {
-		return nil, err
+		return kafkarebalance.Offer{}, err
 	}
-	return t.runner.propose(ctx, t.target(), holder(t.Rebalance), cordons, func(snapshot *proposal.Snapshot) (plan.Operation, error) {
-		ctx, cancel := context.WithTimeout(ctx, matchLimit)
-		defer cancel()
-		op, err := kafkarebalance.Operation(ctx, t.Rebalance, snapshot)
-		if err == nil && op.DiskLimit == 0 {
-			op.DiskLimit, err = kafkarebalance.DiskLimit(t.kafka)
-		}
-		return op, err
-	})
+	return t.engine(session).offer(ctx, cordons)
 }
 
 // describe writes the ConfigMap with the brokers' load and the progress. If the name is taken, it adds a warning

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"reflect"
+	"slices"
 
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
@@ -28,6 +29,14 @@ type state struct {
 	kafka *apiv1.Kafka
 	// podSets are those from which Strimzi runs the cluster although it was handed over.
 	podSets []string
+	// noEngine is what is wrong with the annotations that select the engine.
+	noEngine error
+	// begun reports that the run may have moved replicas before this reconciliation.
+	begun bool
+}
+
+func (s *state) session() kafkarebalance.Session {
+	return kafkarebalance.ParseSession(s.Rebalance.Status.SessionID)
 }
 
 func (s *state) target() target {
@@ -58,7 +67,7 @@ func (g gatherer) gather(ctx context.Context, k key) (*state, error) {
 	if r == nil || err != nil {
 		return nil, err
 	}
-	s := &state{Input: kafkarebalance.Input{Rebalance: r}}
+	s := &state{Input: kafkarebalance.Input{Rebalance: r}, begun: slices.Contains(r.Finalizers, apiv1.FinalizerRebalance)}
 	name := kafkarebalance.KafkaOf(r)
 	if name != "" {
 		if s.kafka, err = get[apiv1.Kafka](ctx, g.live, key{Namespace: k.Namespace, Name: name}); err != nil {
@@ -69,6 +78,7 @@ func (g gatherer) gather(ctx context.Context, k key) (*state, error) {
 		s.Cluster, err = g.withoutSluice(ctx, s)
 		return s, err
 	}
+	s.CruiseControl, s.noEngine = kafkarebalance.CruiseControlOf(s.kafka)
 	s.podSets, err = podsets.Of(ctx, g.mapper, g.live, client.ObjectKeyFromObject(s.kafka))
 	if len(s.podSets) > 0 {
 		s.Cluster = kafkarebalance.Foreign

@@ -81,6 +81,9 @@ func (t *turn) apply(ctx context.Context) (time.Duration, error) {
 		t.runner.end(holder(t.Rebalance)) // it may have been about to begin
 		t.opts.Metrics.Forget(t.Rebalance.Namespace, t.Rebalance.Name)
 	}
+	if t.decision.Verb != kafkarebalance.Propose {
+		t.memory.dryRun = ""
+	}
 	switch d := t.decision; d.Verb {
 	case kafkarebalance.Enter:
 		return t.enter(ctx)
@@ -178,8 +181,9 @@ func (t *turn) editMetadata(ctx context.Context, acted bool, edit func(*apiv1.Ka
 // wait reports what a KafkaRebalance waits for.
 func (t *turn) wait(ctx context.Context, why error) (time.Duration, error) {
 	report := kafkarebalance.Report{State: t.Rebalance.State(), Message: why.Error(), Progress: kafkarebalance.Waiting(t.Rebalance, why.Error())}
+	report.Reason = kafkarebalance.WaitReason(why)
 	err := t.report(ctx, report)
-	if errors.Is(why, errBusy) {
+	if errors.Is(why, errBusy) || report.Reason != "" {
 		return busyRetry, err
 	}
 	return 0, errors.Join(why, err)

@@ -10,6 +10,7 @@ import (
 
 	"k8s.io/utils/clock"
 
+	"github.com/sluice-kafka/sluice/internal/cruisecontrol/execution"
 	"github.com/sluice-kafka/sluice/internal/rebalance/executor"
 	"github.com/sluice-kafka/sluice/internal/rebalance/plan"
 	"github.com/sluice-kafka/sluice/internal/rebalance/proposal"
@@ -24,6 +25,8 @@ var (
 	// errNotRunning means that there is no broker to ask.
 	errNotRunning = errors.New("no broker of the cluster runs")
 )
+
+func invalid(err error) error { return fmt.Errorf("%w: %w", errInvalid, err) }
 
 // target is the cluster of a run.
 type target struct {
@@ -50,7 +53,10 @@ type runner struct {
 type run struct {
 	target
 	client   Kafka
-	executor *executor.Executor
+	proposal *proposal.Proposal
+	// The engine of the run sets one of these with its first turn.
+	executor  *executor.Executor
+	execution *execution.Execution
 	// failed reports that the last turn failed: the nodes may have other addresses now.
 	failed bool
 	// outOfDate reports that so much has changed that it has to be planned again.
@@ -92,34 +98,47 @@ func (r *runner) acquire(t target, holder string) error {
 	return nil
 }
 
-// propose observes a cluster and plans the requested operation. Nobody moves replicas meanwhile:
-// the throttles that are found would be theirs.
+// open locks a cluster for planning, and connects to it. Nobody moves replicas meanwhile: the throttles
+// that are found would be theirs.
+func (r *runner) open(ctx context.Context, t target, holder string) (kafka Kafka, release func(), err error) {
+	if err := r.acquire(t, holder); err != nil {
+		return nil, nil, err
+	}
+	if kafka, err = r.connect(ctx, t); err != nil {
+		r.end(holder)
+		return nil, nil, err
+	}
+	return kafka, func() { kafka.Close(); r.end(holder) }, nil
+}
+
+func (r *runner) observe(ctx context.Context, kafka Kafka, t target, cordons map[int32]bool) (*proposal.Snapshot, error) {
+	snapshot, err := proposal.Observe(ctx, kafka, proposal.ObserveOptions{Clock: r.clock, Cordons: cordons})
+	if err == nil && snapshot.ClusterID != t.id {
+		return nil, fmt.Errorf("the brokers belong to cluster %s, and Kafka %s has %s", snapshot.ClusterID, t.name, t.id)
+	}
+	return snapshot, err
+}
+
+// propose observes a cluster and plans the requested operation.
 func (r *runner) propose(ctx context.Context, t target, holder string, cordons map[int32]bool,
 	request func(*proposal.Snapshot) (plan.Operation, error),
 ) (*proposal.Proposal, error) {
-	if err := r.acquire(t, holder); err != nil {
-		return nil, err
-	}
-	defer r.end(holder)
-	kafka, err := r.connect(ctx, t)
+	kafka, release, err := r.open(ctx, t, holder)
 	if err != nil {
 		return nil, err
 	}
-	defer kafka.Close()
-	snapshot, err := proposal.Observe(ctx, kafka, proposal.ObserveOptions{Clock: r.clock, Cordons: cordons})
+	defer release()
+	snapshot, err := r.observe(ctx, kafka, t, cordons)
 	if err != nil {
 		return nil, err
-	}
-	if snapshot.ClusterID != t.id {
-		return nil, fmt.Errorf("the brokers belong to cluster %s, and Kafka %s has %s", snapshot.ClusterID, t.name, t.id)
 	}
 	op, err := request(snapshot)
 	if err != nil {
-		return nil, fmt.Errorf("%w: %w", errInvalid, err)
+		return nil, invalid(err)
 	}
 	p, err := proposal.Make(snapshot, op)
 	if err != nil {
-		return nil, fmt.Errorf("%w: %w", errInvalid, err)
+		return nil, invalid(err)
 	}
 	return p, nil
 }
@@ -127,12 +146,12 @@ func (r *runner) propose(ctx context.Context, t target, holder string, cordons m
 // turn continues the execution of a proposal. The cluster stays locked until end is called. load returns the
 // proposal if this process has not started with it.
 func (r *runner) turn(ctx context.Context, t target, holder string, load func() (*proposal.Proposal, error), s executor.Settings) (executor.Progress, error) {
-	if err := r.acquire(t, holder); err != nil {
-		return executor.Progress{}, err
-	}
 	run, err := r.run(ctx, t, holder, load)
 	if err != nil {
 		return executor.Progress{}, err
+	}
+	if run.executor == nil {
+		run.executor = executor.New(run.client, run.proposal, r.clock)
 	}
 	s.Stop = s.Stop || run.outOfDate
 	p, err := run.executor.Turn(ctx, s)
@@ -144,7 +163,11 @@ func (r *runner) turn(ctx context.Context, t target, holder string, load func() 
 	return p, err
 }
 
+// run locks the cluster, and returns the run of a holder.
 func (r *runner) run(ctx context.Context, t target, holder string, load func() (*proposal.Proposal, error)) (*run, error) {
+	if err := r.acquire(t, holder); err != nil {
+		return nil, err
+	}
 	r.mu.Lock()
 	known := r.runs[holder]
 	r.mu.Unlock()
@@ -162,7 +185,7 @@ func (r *runner) run(ctx context.Context, t target, holder string, load func() (
 	if err != nil {
 		return nil, err
 	}
-	fresh := &run{target: t, client: kafka, executor: executor.New(kafka, p, r.clock)}
+	fresh := &run{target: t, client: kafka, proposal: p}
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if known != nil {

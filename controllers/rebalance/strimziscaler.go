@@ -245,6 +245,8 @@ func findBlocker(kafka *apiv1.Kafka, podSets []string) string {
 		return fmt.Sprintf("%s is for clusters that Strimzi runs, but Sluice runs this one (%s): remove it", apiv1.AnnotationSluiceRebalance, apiv1.AnnotationSluiceManaged)
 	case kafka.Spec.CruiseControl != nil:
 		return fmt.Sprintf("spec.cruiseControl is set, but only one of the two may move replicas: remove it, or the annotation %s", apiv1.AnnotationSluiceRebalance)
+	case kafka.Annotations[apiv1.AnnotationCruiseControlURL] != "":
+		return fmt.Sprintf("%s is set, but only one engine may move replicas: remove it, or the annotation %s", apiv1.AnnotationCruiseControlURL, apiv1.AnnotationSluiceRebalance)
 	case len(podSets) == 0:
 		return fmt.Sprintf("Strimzi does not run this Kafka, which has no StrimziPodSet: for Sluice to run it, use the annotation %s instead of %s",
 			apiv1.AnnotationSluiceManaged, apiv1.AnnotationSluiceRebalance)

@@ -3,6 +3,7 @@ package autorebalance
 import (
 	"cmp"
 	"fmt"
+	"strings"
 	"time"
 
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
@@ -33,6 +34,15 @@ func (m *machine) reportProgress(r *apiv1.KafkaRebalance) {
 }
 
 func progress(r *apiv1.KafkaRebalance) string {
+	for _, c := range r.Status.Conditions {
+		if strings.HasPrefix(c.Reason, "CruiseControl") { // it waits for that engine
+			return c.Message
+		}
+	}
+	return stage(r)
+}
+
+func stage(r *apiv1.KafkaRebalance) string {
 	switch stateOf(r) {
 	case apiv1.RebalanceNew:
 		return "waiting for a plan"

@@ -34,12 +34,8 @@ func NewRebalance(reg prometheus.Registerer) *Rebalance {
 
 // Progress records the progress of a run.
 func (m *Rebalance) Progress(namespace, name string, p executor.Progress) {
-	moved := 1.0
-	if p.Bytes > 0 {
-		moved = float64(p.Copied) / float64(p.Bytes)
-	}
 	for gauge, value := range map[*prometheus.GaugeVec]float64{
-		m.moved: moved, m.bytes: float64(p.Bytes), m.copied: float64(p.Copied), m.rate: float64(p.Rate), m.throttle: float64(p.Throttle),
+		m.moved: p.Moved(), m.bytes: float64(p.Bytes), m.copied: float64(p.Copied), m.rate: float64(p.Rate), m.throttle: float64(p.Throttle),
 	} {
 		gauge.WithLabelValues(namespace, name).Set(value)
 	}

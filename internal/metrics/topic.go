@@ -39,6 +39,7 @@ type Topic struct {
 	reconciliations  *prometheus.CounterVec
 	locked           *prometheus.CounterVec
 	adminCalls       *prometheus.HistogramVec
+	cruiseControl    *prometheus.HistogramVec
 	kubernetesWrites *prometheus.HistogramVec
 	reachable        *prometheus.GaugeVec
 	orphaned         *prometheus.CounterVec
@@ -81,6 +82,10 @@ func NewTopic(reg prometheus.Registerer) *Topic {
 			Name: "sluice_topic_reconciliations_locked_total",
 			Help: "Topics that had to wait because the same topic was being reconciled.",
 		}, []string{"cluster"}),
+		cruiseControl: f.NewHistogramVec(prometheus.HistogramOpts{
+			Name: "sluice_topic_cruise_control_call_duration_seconds",
+			Help: "Durations of requests to Cruise Control, by endpoint and result (successful, failed).", Buckets: seconds,
+		}, []string{"cluster", "endpoint", "result"}),
 		adminCalls: f.NewHistogramVec(prometheus.HistogramOpts{
 			Name: "sluice_topic_admin_call_duration_seconds",
 			Help: "Durations of requests to Kafka, by API and result (successful, failed); their count is the number of requests.", Buckets: seconds,
@@ -133,6 +138,13 @@ func (m *Topic) AdminObserver(cluster string) func(api string, d time.Duration, 
 	return func(api string, d time.Duration, err error) { m.AdminCall(cluster, api, d, err) }
 }
 
+// CruiseControlObserver returns a function that records the requests to the Cruise Control of a cluster.
+func (m *Topic) CruiseControlObserver(cluster string) func(endpoint string, d time.Duration, err error) {
+	return func(endpoint string, d time.Duration, err error) {
+		m.cruiseControl.WithLabelValues(cluster, endpoint, result(err)).Observe(d.Seconds())
+	}
+}
+
 // KubernetesWrite records a write to a KafkaTopic; kind is one of the Write constants.
 func (m *Topic) KubernetesWrite(cluster, kind string, d time.Duration, err error) {
 	m.kubernetesWrites.WithLabelValues(cluster, kind, result(err)).Observe(d.Seconds())
@@ -176,7 +188,7 @@ func (m *Topic) Forget(cluster string) {
 	m.queues.mu.Unlock()
 	labels := prometheus.Labels{"cluster": cluster}
 	for _, v := range []vector{
-		m.batches, m.batchSize, m.batchSeconds, m.queueLength, m.reconciliations, m.locked, m.adminCalls, m.kubernetesWrites, m.reachable, m.orphaned,
+		m.batches, m.batchSize, m.batchSeconds, m.queueLength, m.reconciliations, m.locked, m.adminCalls, m.cruiseControl, m.kubernetesWrites, m.reachable, m.orphaned,
 	} {
 		v.DeletePartialMatch(labels)
 	}

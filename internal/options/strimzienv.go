@@ -50,9 +50,6 @@ var withoutEffect = map[string]string{
 	"STRIMZI_HOME":                              "it is a directory in Strimzi's image",
 }
 
-// noCruiseControl is why the variables of Cruise Control do nothing yet.
-const noCruiseControl = "Cruise Control is not supported yet: a changed replication factor is refused in the topic's status"
-
 func (s *strimziEnv) read(t *TopicOnly) {
 	t.Namespace = s.required("STRIMZI_NAMESPACE", "set it to the namespace whose KafkaTopics are managed")
 	s.given["namespace"] = "STRIMZI_NAMESPACE"
@@ -68,6 +65,7 @@ func (s *strimziEnv) read(t *TopicOnly) {
 	s.flag("STRIMZI_SKIP_CLUSTER_CONFIG_REVIEW", "skip-cluster-config-review", boolean)
 	s.flag("STRIMZI_LOG_LEVEL", "log-level", logLevel)
 	s.readLogin(t.Namespace)
+	t.CruiseControl = s.readCruiseControl()
 	t.ClusterName = clusterName(t.Topics.Selector)
 	s.noteTheRest()
 }
@@ -239,15 +237,7 @@ func (s *strimziEnv) noteTheRest() {
 		if s.known[name] || !strings.HasPrefix(name, strimziPrefix) || value == "" {
 			continue
 		}
-		why, known := withoutEffect[name]
-		switch {
-		case known:
-			s.note(name, why)
-		case strings.HasPrefix(name, "STRIMZI_CRUISE_CONTROL_"):
-			s.note(name, noCruiseControl)
-		default:
-			s.note(name, "Sluice does not know this variable of Strimzi's topic operator")
-		}
+		s.note(name, cmp.Or(withoutEffect[name], "Sluice does not know this variable of Strimzi's topic operator"))
 	}
 }
 

@@ -34,6 +34,8 @@ type TopicOnly struct {
 	ClientID string
 	// Login is how the cluster is connected to.
 	Login TopicOnlyLogin
+	// CruiseControl changes replication factors.
+	CruiseControl CruiseControl
 	// Notes are variables that have no effect, or not the one that they have with
 	// Strimzi, by name; never with their values.
 	Notes []Note

@@ -97,6 +97,26 @@ func TestTopicOnlySettings(t *testing.T) {
 			env:  map[string]string{"STRIMZI_ALTERABLE_TOPIC_CONFIG": "compression.type, retention.ms", "STRIMZI_USE_FINALIZERS": "TRUE"},
 			want: func(o *TopicOnly) { o.Topics.AlterableConfig = "compression.type, retention.ms" },
 		},
+		"Cruise Control with its defaults": {
+			env:  map[string]string{"STRIMZI_CRUISE_CONTROL_ENABLED": "true"},
+			want: func(o *TopicOnly) { o.CruiseControl.URL = "http://localhost:9090" },
+		},
+		"Cruise Control that is not enabled": {
+			env:  map[string]string{"STRIMZI_CRUISE_CONTROL_HOSTNAME": "balancer", "STRIMZI_CRUISE_CONTROL_AUTH_ENABLED": "true"},
+			want: func(*TopicOnly) {},
+		},
+		"Cruise Control as Strimzi's entity operator has it": {
+			env: map[string]string{
+				"STRIMZI_CRUISE_CONTROL_ENABLED": "true", "STRIMZI_CRUISE_CONTROL_RACK_ENABLED": "true", "STRIMZI_CRUISE_CONTROL_PORT": "9443",
+				"STRIMZI_CRUISE_CONTROL_HOSTNAME": "balancer.kafka.svc", "STRIMZI_CRUISE_CONTROL_SSL_ENABLED": "true", "STRIMZI_CRUISE_CONTROL_AUTH_ENABLED": "true",
+			},
+			want: func(o *TopicOnly) {
+				o.CruiseControl = CruiseControl{
+					URL: "https://balancer.kafka.svc:9443", RackAware: true, CAFile: "/etc/cluster-ca-certs/ca.crt",
+					UsernameFile: "/etc/eto-cc-api/topic-operator.apiAdminName", PasswordFile: "/etc/eto-cc-api/topic-operator.apiAdminPassword",
+				}
+			},
+		},
 		"a client ID": {
 			env:  map[string]string{"STRIMZI_CLIENT_ID": "me"},
 			want: func(o *TopicOnly) { o.ClientID = "me" },
@@ -107,12 +127,11 @@ func TestTopicOnlySettings(t *testing.T) {
 		},
 		"variables without an effect are named, their values are not": {
 			env: map[string]string{
-				"STRIMZI_MAX_QUEUE_SIZE": "many", "STRIMZI_JAVA_OPTS": "-Xmx1g", "STRIMZI_CRUISE_CONTROL_ENABLED": "true",
-				"STRIMZI_CRUISE_CONTROL_RACK_AWARE": "true", "STRIMZI_NEW": "secret", "STRIMZI_OF_NOTHING": "", "OTHER": "x",
+				"STRIMZI_MAX_QUEUE_SIZE": "many", "STRIMZI_JAVA_OPTS": "-Xmx1g",
+				"STRIMZI_NEW": "secret", "STRIMZI_OF_NOTHING": "", "OTHER": "x",
 			},
 			want: func(o *TopicOnly) {
 				o.Notes = []Note{
-					{"STRIMZI_CRUISE_CONTROL_ENABLED", noCruiseControl}, {"STRIMZI_CRUISE_CONTROL_RACK_AWARE", noCruiseControl},
 					{"STRIMZI_JAVA_OPTS", withoutEffect["STRIMZI_JAVA_OPTS"]}, {"STRIMZI_MAX_QUEUE_SIZE", withoutEffect["STRIMZI_MAX_QUEUE_SIZE"]},
 					{"STRIMZI_NEW", "Sluice does not know this variable of Strimzi's topic operator"},
 				}
@@ -221,5 +240,14 @@ func TestTopicOnlyRefusals(t *testing.T) {
 				t.Errorf("a secret is shown:\n%v", err)
 			}
 		})
+	}
+}
+
+func TestInvalidAddressOfCruiseControl(t *testing.T) {
+	for name, value := range map[string]string{"STRIMZI_CRUISE_CONTROL_PORT": "0", "STRIMZI_CRUISE_CONTROL_HOSTNAME": "https://balancer"} {
+		_, err := readTopicOnly(nil, map[string]string{"STRIMZI_CRUISE_CONTROL_ENABLED": "true", name: value})
+		if err == nil || !strings.Contains(err.Error(), name) {
+			t.Errorf("%s=%s: %v", name, value, err)
+		}
 	}
 }

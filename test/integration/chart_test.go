@@ -128,6 +128,7 @@ func TestChartGrantsOnlyTheRightsThatAreNeeded(t *testing.T) {
 		toGo       = "/configmaps: get"
 		podSets    = "core.strimzi.io/strimzipodsets: list"
 		brokers    = "/pods: list"
+		service    = "/services: get"
 		moves      = "kafka.strimzi.io/kafkarebalances: get list watch patch"
 		moved      = "kafka.strimzi.io/kafkarebalances/status: patch"
 		pools      = "kafka.strimzi.io/kafkanodepools: list watch"
@@ -164,17 +165,17 @@ func TestChartGrantsOnlyTheRightsThatAreNeeded(t *testing.T) {
 	}
 	tests := map[string]struct{ cluster, own []string }{
 		"as it comes": {
-			slices.Concat([]string{topics + " patch", status, spaceOf, events}, runs, certificates,
+			slices.Concat([]string{topics + " patch", status, spaceOf, service, events}, runs, certificates,
 				[]string{moves, moved, others + " patch", rebalances, published, sets, pods, spaces, bundles, tokens, access}),
 			[]string{lease, ownLease, said, copying, "/secrets[sluice-serving-cert]: get list watch update", secret},
 		},
 		"with cert-manager": {
-			slices.Concat([]string{topics + " patch", status, spaceOf, events}, runs, certificates,
+			slices.Concat([]string{topics + " patch", status, spaceOf, service, events}, runs, certificates,
 				[]string{moves, moved, others + " patch", rebalances, published, sets, pods, spaces, bundles, tokens, access}),
 			[]string{lease, ownLease, said, copying, "/secrets[sluice-serving-cert]: get list watch"},
 		},
 		"without webhooks": {
-			slices.Concat([]string{topics + " patch", status, spaceOf, events}, runs, certificates, []string{moves, moved, tokens, access}),
+			slices.Concat([]string{topics + " patch", status, spaceOf, service, events}, runs, certificates, []string{moves, moved, tokens, access}),
 			[]string{lease, ownLease, said, copying},
 		},
 		"for plain clusters": {
@@ -182,19 +183,19 @@ func TestChartGrantsOnlyTheRightsThatAreNeeded(t *testing.T) {
 			[]string{lease, ownLease, said},
 		},
 		"for topics": {
-			[]string{topics + " patch", status, spaceOf, kafkas, podSets, brokers, events, others, rebalances, published, bundles, tokens, access},
+			[]string{topics + " patch", status, spaceOf, kafkas, podSets, brokers, service, events, others, rebalances, published, bundles, tokens, access},
 			[]string{lease, ownLease, said, copying, "/secrets[sluice-serving-cert]: get list watch update", secret},
 		},
 		"for rebalances": {
-			[]string{events, moves, moved, proposals, pools, kafkas, podSets, brokers, tokens, access},
+			[]string{service, events, moves, moved, proposals, pools, kafkas, podSets, brokers, tokens, access},
 			[]string{lease, ownLease, said},
 		},
 		"with credentials": {
-			[]string{topics + " patch", status, spaceOf, kafkas, podSets, brokers, toGo, events, tokens, access},
+			[]string{topics + " patch", status, spaceOf, kafkas, podSets, brokers, service, toGo, events, tokens, access},
 			[]string{lease, ownLease, said, copying, "/secrets[both,my-ca]: get"},
 		},
 		"with any credentials": {
-			[]string{topics + " patch", status, spaceOf, kafkas, podSets, brokers, "/secrets: get", toGo, events, tokens, access},
+			[]string{topics + " patch", status, spaceOf, kafkas, podSets, brokers, service, "/secrets: get", toGo, events, tokens, access},
 			[]string{lease, ownLease, said, copying},
 		},
 		withoutCRDRights: {

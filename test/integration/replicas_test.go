@@ -65,7 +65,7 @@ type moved struct {
 	cluster *kafka.Cluster
 	calls   *kafkatest.Calls
 	raw     *kgo.Client
-	engine  *replicationfactor.Builtin
+	engine  *replicationfactor.Engine
 }
 
 func startMoved(t *testing.T, version string) *moved {
@@ -90,7 +90,7 @@ func (r *moved) restart(servers []string) {
 	r.whole.Helper()
 	r.Client, r.calls = kafkaClient(r.whole, servers)
 	// The disk of the machine may be fuller than is good for a broker.
-	r.engine = replicationfactor.NewBuiltin(r.Client, replicationfactor.Options{Limits: func(context.Context) (replicationfactor.Limits, error) {
+	r.engine = replicationfactor.New(r.Client, replicationfactor.Options{Limits: func(context.Context) (replicationfactor.Limits, error) {
 		return replicationfactor.Limits{DiskLimit: 0.93}, nil
 	}})
 }

@@ -55,6 +55,12 @@ not have also belongs in installer-role.yaml.
     verbs: [list]
   {{- end }}
   {{- end }}
+  {{- if or $topic $rebalance }}
+  # The Service in the annotation sluice.dev/cruise-control-url of a Kafka.
+  - apiGroups: [""]
+    resources: [services]
+    verbs: [get]
+  {{- end }}
   {{- if and (or $topic $rebalance) .Values.topics.credentials.anySecret }}
   # Credentials for a Kafka, in any namespace.
   - apiGroups: [""]

@@ -16,7 +16,7 @@ import (
 func ClusterOf(k *kafkav1.Kafka) (Cluster, *BlockedError) {
 	name := client.ObjectKeyFromObject(k)
 	cluster := Cluster{Name: k.Name, Namespaces: []string{k.Namespace}, Kafka: &name, UID: k.UID}
-	if !usesBuiltinEngine(k) {
+	if k.TopicsEngine() == "" {
 		cluster.NoEngine = noEngineCruiseControl
 	}
 	if secret := k.Annotations[kafkav1.AnnotationTopicsCredentials]; secret != "" {

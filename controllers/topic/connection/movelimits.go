@@ -2,6 +2,7 @@ package connection
 
 import (
 	"context"
+	"errors"
 	"fmt"
 
 	corev1 "k8s.io/api/core/v1"
@@ -18,8 +19,8 @@ import (
 
 // MoveLimits returns the limits for moving replicas of a Kafka that are known in Kubernetes:
 // brokers that accept no new replicas, because an administrator cordoned them or they are being
-// emptied, and how full disks may get. All is read from the API server, because a replica on such a
-// broker would have to move again.
+// emptied, how full disks may get, and the engine. All is read from the API server, because a replica
+// on such a broker would have to move again.
 func MoveLimits(live client.Reader, kafka types.NamespacedName) func(context.Context) (replicationfactor.Limits, error) {
 	return func(ctx context.Context) (limits replicationfactor.Limits, err error) {
 		ctx, cancel := context.WithTimeout(ctx, RequestTimeout)
@@ -31,6 +32,13 @@ func MoveLimits(live client.Reader, kafka types.NamespacedName) func(context.Con
 		if limits.DiskLimit, err = kafkarebalance.DiskLimit(k); err != nil {
 			return limits, err
 		}
+		if limits.CruiseControl, err = kafkarebalance.CruiseControlOf(k); err != nil {
+			return limits, err
+		}
+		if k.TopicsEngine() == "" { // the connection has not been replaced yet
+			return limits, errors.New(noEngineCruiseControl)
+		}
+		limits.RackAware = k.Spec.Kafka.Rack != nil
 		byHand, err := nodepool.ParseCordon(k.Annotations[kafkav1.AnnotationCordon])
 		if err != nil {
 			return limits, fmt.Errorf("reading the annotation %s of Kafka %s: %w", kafkav1.AnnotationCordon, kafka, err)

@@ -25,6 +25,8 @@ type Engine struct {
 	Errs map[string]error
 	// Progress of sessions; missing ones are unknown.
 	Progress map[string]replicationfactor.Progress
+	// Withdrawn are the topics of all calls of Withdraw.
+	Withdrawn []string
 	// Left is the number of turns until nothing is left to do; each is due after a second.
 	// NextTurnErr fails the next one, once.
 	Left        int
@@ -76,6 +78,13 @@ func (e *Engine) PollReplicas(_ context.Context, sessions map[string]string) (ma
 		answer[topic] = e.Progress[session]
 	}
 	return answer, nil
+}
+
+// Withdraw implements the controller's Engine.
+func (e *Engine) Withdraw(topic string) {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	e.Withdrawn = append(e.Withdrawn, topic)
 }
 
 // Turn implements the controller's Engine.

@@ -109,6 +109,9 @@ func (p *pass) decideReplicas(ctx context.Context, w *work) {
 		Engine: p.engine != nil, NoEngine: p.cluster.NoEngine,
 		Progress: w.progress, Fault: w.sessionError,
 	})
+	if p.engine != nil && was != nil && was.TargetReplicas != int64(w.desired.Replicas) {
+		p.engine.Withdraw(w.name)
+	}
 	if was != nil && w.replicas.Next == nil {
 		p.log(ctx, w, "Finished changing the replication factor", "reason", w.replicas.Reason, "targetReplicas", was.TargetReplicas)
 		w.memory.Begun = nil

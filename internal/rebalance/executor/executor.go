@@ -157,6 +157,8 @@ const (
 	Done State = "Done"
 	// Stopped: nothing is in flight any more, and the throttles are restored.
 	Stopped State = "Stopped"
+	// Failed: Cruise Control refused the run, or did not complete it. An Executor never gives up.
+	Failed State = "Failed"
 )
 
 // State of a run.
@@ -183,6 +185,20 @@ type Progress struct {
 	// OutOfDate reports that a tenth of the proposal or more no longer applies: it should
 	// be planned again.
 	OutOfDate bool
+	// Note says what Cruise Control does, or how it ended; empty for an Executor.
+	Note string
+}
+
+// Moved is the share of the bytes that are copied. If there are none, it is 1, unless Cruise Control
+// has not reported them.
+func (p Progress) Moved() float64 {
+	switch {
+	case p.Bytes > 0:
+		return float64(p.Copied) / float64(p.Bytes)
+	case p.Note != "" && p.State != Done:
+		return 0
+	}
+	return 1
 }
 
 // Wait is something that steps wait for.

@@ -7,8 +7,8 @@ import (
 	"github.com/sluice-kafka/sluice/internal/rebalance/proposal"
 )
 
-// Load is the ConfigMap's data for a proposal.
-func Load(p *proposal.Proposal) (map[string]string, error) {
+// brokerLoad is the ConfigMap's data for a proposal.
+func brokerLoad(p *proposal.Proposal) (map[string]string, error) {
 	brokers := map[string]map[string]change{}
 	for i := range p.Brokers {
 		b := &p.Brokers[i]

@@ -34,8 +34,7 @@ func Operation(ctx context.Context, r *apiv1.KafkaRebalance, snapshot *proposal.
 	case plan.RemoveDisks:
 		op.Disks, err = disks(r.Spec.MoveReplicasOffVolumes)
 	default:
-		err = fmt.Errorf("spec.mode: %.20q is unknown; write %s, %s, %s or %s", r.Spec.Mode,
-			apiv1.ModeFull, apiv1.ModeAddBrokers, apiv1.ModeRemoveBrokers, apiv1.ModeRemoveDisks)
+		err = unknownMode(r)
 	}
 	if err != nil {
 		return op, err
@@ -47,6 +46,11 @@ func Operation(ctx context.Context, r *apiv1.KafkaRebalance, snapshot *proposal.
 	}
 	op.ExcludedTopics, err = excluded(ctx, r.Spec.ExcludedTopics, snapshot)
 	return op, err
+}
+
+func unknownMode(r *apiv1.KafkaRebalance) error {
+	return fmt.Errorf("spec.mode: %.20q is unknown; write %s, %s, %s or %s", r.Spec.Mode,
+		apiv1.ModeFull, apiv1.ModeAddBrokers, apiv1.ModeRemoveBrokers, apiv1.ModeRemoveDisks)
 }
 
 func mode(r *apiv1.KafkaRebalance) string {

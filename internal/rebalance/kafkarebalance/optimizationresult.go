@@ -35,6 +35,7 @@ func result(r *apiv1.KafkaRebalance, p *proposal.Proposal) (*apiextensionsv1.JSO
 		return nil, err
 	}
 	raw, err := json.Marshal(map[string]any{
+		"engine":                         apiv1.EngineBuiltin,
 		"numReplicaMovements":            moves,
 		"numLeaderMovements":             leaders,
 		"numIntraBrokerReplicaMovements": within,

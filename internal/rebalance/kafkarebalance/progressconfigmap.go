@@ -15,10 +15,10 @@ const (
 	keyState   = "executorState.json"
 )
 
-// Percent of the bytes that are copied, rounded down; 100 if there is nothing to copy.
+// Percent of the bytes that are copied, rounded down.
 func Percent(p executor.Progress) int {
 	if p.Bytes <= 0 {
-		return 100
+		return int(100 * p.Moved())
 	}
 	return int(100 * float64(p.Copied) / float64(p.Bytes))
 }

@@ -10,29 +10,44 @@ import (
 	"github.com/sluice-kafka/sluice/internal/rebalance/proposal"
 )
 
-// Proposed reports a proposal that waits for its approval.
-func Proposed(r *apiv1.KafkaRebalance, p *proposal.Proposal, s Session) (Report, error) {
+// Offer is the proposal of an engine, with its description.
+type Offer struct {
+	Proposal *proposal.Proposal
+	Report   Report
+	// Data of the ConfigMap.
+	Data map[string]string
+}
+
+const nothingToMove = "nothing needs to be moved"
+
+// BuiltinOffer describes a proposal of the builtin engine.
+func BuiltinOffer(r *apiv1.KafkaRebalance, p *proposal.Proposal) (Offer, error) {
 	result, err := result(r, p)
 	if err != nil {
-		return Report{}, err
+		return Offer{}, err
 	}
-	message := "nothing needs to be moved"
+	report, takes := Report{Message: nothingToMove, Warnings: unreached(p), Result: result}, duration.HumanDuration(p.Duration(rate(r)))
 	if len(p.Steps) > 0 {
-		message = fmt.Sprintf("%s of %d partitions will be copied, which takes about %s at %s/s for each broker", proposal.Size(p.Bytes()), len(p.Steps),
-			duration.HumanDuration(p.Duration(rate(r))), proposal.Size(rate(r)))
+		report.Message = fmt.Sprintf("%s of %d partitions will be copied, which takes about %s at %s/s for each broker",
+			proposal.Size(p.Bytes()), len(p.Steps), takes, proposal.Size(rate(r)))
 	}
 	if len(p.Steps) == 0 && reasonOf(r) == ReasonOutOfDate {
 		// The approved part is done, and the rest is no longer needed.
-		return Report{State: apiv1.RebalanceReady, Message: message, Warnings: unreached(p), Session: &s, Result: result, Progress: &apiv1.RebalanceProgress{Moved: "100%"}}, nil
+		report.State, report.Progress = apiv1.RebalanceReady, &apiv1.RebalanceProgress{Moved: "100%"}
+	} else {
+		report = awaitApproval(r, report, takes)
 	}
-	progress := &apiv1.RebalanceProgress{Moved: "0%", TimeLeft: duration.HumanDuration(p.Duration(rate(r)))}
+	data, err := brokerLoad(p)
+	return Offer{Proposal: p, Report: report, Data: data}, err
+}
+
+func awaitApproval(r *apiv1.KafkaRebalance, report Report, takes string) Report {
+	report.State, report.Progress = apiv1.RebalanceProposalReady, &apiv1.RebalanceProgress{Moved: "0%", TimeLeft: takes}
 	if r.Annotations[apiv1.AnnotationRebalanceAutoApproval] != "true" {
-		message += fmt.Sprintf("; to start: kubectl annotate kafkarebalance %s %s=%s", r.Name, apiv1.AnnotationRebalance, apiv1.RebalanceApprove)
-		progress.WaitingFor = "approval"
+		report.Message += fmt.Sprintf("; to start: kubectl annotate kafkarebalance %s %s=%s", r.Name, apiv1.AnnotationRebalance, apiv1.RebalanceApprove)
+		report.Progress.WaitingFor = "approval"
 	}
-	return Report{
-		State: apiv1.RebalanceProposalReady, Message: message, Warnings: unreached(p), Session: &s, Result: result, Progress: progress,
-	}, nil
+	return report
 }
 
 func rate(r *apiv1.KafkaRebalance) int64 {

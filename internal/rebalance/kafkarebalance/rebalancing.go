@@ -18,6 +18,12 @@ import (
 func Moving(p executor.Progress) (Report, map[string]string) {
 	shown := &apiv1.RebalanceProgress{Moved: fmt.Sprintf("%d%%", Percent(p))}
 	message := fmt.Sprintf("%s of %s copied, %d of %d partitions done", shown.Moved, proposal.Size(p.Bytes), p.Finished, p.Partitions)
+	switch {
+	case p.Note != "" && p.Partitions == 0:
+		message = p.Note
+	case p.Note != "":
+		message = p.Note + ": " + message
+	}
 	if p.Rate > 0 {
 		shown.Rate = proposal.Size(p.Rate) + "/s"
 		message += ", " + shown.Rate

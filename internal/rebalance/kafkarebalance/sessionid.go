@@ -4,8 +4,10 @@ import (
 	"fmt"
 	"regexp"
 	"strconv"
+	"strings"
 
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
+	"github.com/sluice-kafka/sluice/internal/cruisecontrol"
 )
 
 // Session is stored in status.sessionId to verify the stored proposal: users who may write to the namespace
@@ -17,22 +19,27 @@ type Session struct {
 	Request string
 	// Plan has no Count if nothing is stored.
 	Plan Plan
+	// CruiseControl made the proposal, and executes it whatever the Kafka selects later. It is zero for the
+	// builtin engine.
+	CruiseControl cruisecontrol.Location
 }
 
 // String is read by ParseSession.
 func (s Session) String() string {
-	return fmt.Sprintf("%s/%s/%s", s.Kafka, s.Request, s.Plan)
+	return strings.TrimSpace(fmt.Sprintf("%s/%s/%s %s %s", s.Kafka, s.Request, s.Plan, s.CruiseControl.URL, s.CruiseControl.Secret))
 }
 
 var sessionForm = regexp.MustCompile(`^([a-z0-9.-]+)/([0-9a-f]{16})/` + planForm)
 
-// ParseSession returns the zero value for other session IDs, such as those of Cruise Control.
+// ParseSession returns the zero value for other session IDs, such as those that Strimzi writes.
 func ParseSession(text string) Session {
+	text, engine, _ := strings.Cut(text, " ")
+	url, secret, _ := strings.Cut(engine, " ")
 	m := sessionForm.FindStringSubmatch(text)
 	if m == nil {
 		return Session{}
 	}
-	return Session{Kafka: m[1], Request: m[2], Plan: planOf(m)}
+	return Session{Kafka: m[1], Request: m[2], Plan: planOf(m), CruiseControl: cruisecontrol.Location{URL: url, Secret: secret}}
 }
 
 // KafkaOf is the name of the Kafka that a KafkaRebalance applies to: that in its label, unless it is still

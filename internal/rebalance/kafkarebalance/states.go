@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
+	"github.com/sluice-kafka/sluice/internal/cruisecontrol"
 )
 
 // Decide is the state machine.
@@ -23,7 +24,7 @@ func Decide(in Input) Decision {
 	case paused(r):
 		return enter(apiv1.RebalancePaused, "")
 	}
-	return waiting(r)
+	return waiting(in)
 }
 
 // Decision is what to do next.
@@ -66,6 +67,8 @@ type Input struct {
 	Cluster   Cluster
 	// Missing says what is wrong if the Cluster is Missing.
 	Missing string
+	// CruiseControl is the one that the Kafka selects now; zero for the builtin engine.
+	CruiseControl cruisecontrol.Location
 }
 
 // Cluster says who runs the cluster of a KafkaRebalance.
@@ -134,7 +137,8 @@ func underWay(r *apiv1.KafkaRebalance) Decision {
 }
 
 // waiting decides for a KafkaRebalance that moves nothing.
-func waiting(r *apiv1.KafkaRebalance) Decision {
+func waiting(in Input) Decision {
+	r := in.Rebalance
 	state := r.State()
 	if state == apiv1.RebalancePendingProposal {
 		if r.Annotations[apiv1.AnnotationRebalance] == apiv1.RebalanceStop {
@@ -143,7 +147,7 @@ func waiting(r *apiv1.KafkaRebalance) Decision {
 		d := Decision{Verb: Propose, Next: apiv1.RebalanceProposalReady}
 		return d.answer(r, state, apiv1.RebalanceRefresh)
 	}
-	if needsProposal(r) {
+	if needsProposal(r) || engineChanged(in) {
 		acted := r.Annotations[apiv1.AnnotationRebalance] == apiv1.RebalanceRefresh
 		return Decision{Verb: Enter, Next: apiv1.RebalancePendingProposal, Acted: acted, Why: "a proposal is being made"}
 	}

@@ -8,6 +8,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
+	"github.com/sluice-kafka/sluice/internal/cruisecontrol"
 )
 
 const digits = "0123456789abcdef0123456789abcdef0123456789abcdef0123456789abcdef"
@@ -19,7 +20,7 @@ func newRebalance(state apiv1.RebalanceState, change ...func(*apiv1.KafkaRebalan
 	}}
 	if state != "" {
 		r.Status.Conditions = []apiv1.Condition{{Type: string(state), Status: "True"}}
-		r.Status.SessionID = Session{Kafka: "my-cluster", Request: Digest(r), Plan: Plan{Count: 1, Hash: digits}}.String()
+		r.Status.SessionID = Session{Kafka: "my-cluster", Request: Digest(r, cruisecontrol.Location{}), Plan: Plan{Count: 1, Hash: digits}}.String()
 	}
 	if state == apiv1.RebalanceRebalancing {
 		r.Finalizers = []string{apiv1.FinalizerRebalance}

@@ -31,7 +31,10 @@ type Report struct {
 func Status(r *apiv1.KafkaRebalance, report Report, now time.Time) apiv1.KafkaRebalanceStatus {
 	next := *r.Status.DeepCopy()
 	next.ObservedGeneration = r.Generation
-	warnings := ignored(r)
+	if report.Session != nil {
+		next.SessionID = report.Session.String()
+	}
+	warnings := ignored(r, ParseSession(next.SessionID))
 	if r.State() == report.State {
 		// A warning about a removed annotation is kept until the next state.
 		for _, c := range r.Status.Conditions {
@@ -53,9 +56,6 @@ func Status(r *apiv1.KafkaRebalance, report Report, now time.Time) apiv1.KafkaRe
 				c.LastTransitionTime = old.LastTransitionTime
 			}
 		}
-	}
-	if report.Session != nil {
-		next.SessionID = report.Session.String()
 	}
 	next.OptimizationResult = cmp.Or(report.Result, next.OptimizationResult)
 	next.Progress = progressOf(r, report)

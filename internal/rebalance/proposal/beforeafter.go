@@ -11,13 +11,7 @@ type loads map[int32]*Broker
 // loadsOf a cluster before any step. Brokers that are not registered any more, but are
 // named by partitions, are among them.
 func loadsOf(s *Snapshot, disks *disks) loads {
-	all := make(loads, len(s.Brokers))
-	for i := range s.Partitions {
-		p := &s.Partitions[i]
-		for j, id := range p.Replicas {
-			all.of(id).Before.add(1, max(0, p.Bytes), j == 0)
-		}
-	}
+	all := partitionLoads(s)
 	for i := range s.Brokers {
 		b := all.of(s.Brokers[i].ID)
 		b.Rack, b.Closed = s.Brokers[i].Rack, s.Brokers[i].closed()
@@ -30,6 +24,25 @@ func loadsOf(s *Snapshot, disks *disks) loads {
 		b.After = b.Before
 	}
 	return all
+}
+
+func partitionLoads(s *Snapshot) loads {
+	all := make(loads, len(s.Brokers))
+	for i := range s.Brokers {
+		all.of(s.Brokers[i].ID)
+	}
+	for i := range s.Partitions {
+		p := &s.Partitions[i]
+		for j, id := range p.Replicas {
+			all.of(id).Before.add(1, max(0, p.Bytes), j == 0)
+		}
+	}
+	return all
+}
+
+// Empty returns a proposal without steps, which has only the partitions that brokers hold now.
+func Empty(s *Snapshot) *Proposal {
+	return &Proposal{MadeAt: s.At, ClusterID: s.ClusterID, Brokers: partitionLoads(s).sorted()}
 }
 
 func (l loads) of(id int32) *Broker {

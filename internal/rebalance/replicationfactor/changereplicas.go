@@ -6,6 +6,7 @@ import (
 	"maps"
 	"slices"
 
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/internal/observed"
 	"github.com/sluice-kafka/sluice/internal/rebalance/proposal"
 )
@@ -14,7 +15,7 @@ import (
 // for all of them. Replicas are removed at once, with one call; new ones are copied by Turn. Topics that
 // have their factor, or are being changed to it, are skipped without asking the brokers. The result has an
 // entry for every topic; the error is only set if all failed.
-func (b *Builtin) ChangeReplicas(ctx context.Context, factors map[string]int16) (map[string]Started, error) {
+func (b *Engine) ChangeReplicas(ctx context.Context, factors map[string]int16) (map[string]Started, error) {
 	topics, err := b.kafka.TopicPartitions(ctx, slices.Sorted(maps.Keys(factors)))
 	if err != nil {
 		return nil, fmt.Errorf("change replication factors: %w", err)
@@ -37,14 +38,14 @@ func (b *Builtin) ChangeReplicas(ctx context.Context, factors map[string]int16) 
 	}
 	for name := range c.topics {
 		if _, failed := c.started[name]; !failed {
-			c.started[name] = c.outcome(name)
+			c.started[name] = c.outcome(name, b.engineOr(apiv1.EngineBuiltin))
 		}
 	}
 	return c.started, nil
 }
 
 // take finds out whether something has to be planned for a topic.
-func (b *Builtin) take(c *change, name string, observation observed.Value[observed.Topic]) {
+func (b *Engine) take(c *change, name string, observation observed.Value[observed.Topic]) {
 	topic, known := observation.Get()
 	if !known {
 		c.fail(name, observation.Err())
@@ -59,13 +60,17 @@ func (b *Builtin) take(c *change, name string, observation observed.Value[observ
 }
 
 // begin plans the changes, removes replicas and remembers which topics need copies.
-func (b *Builtin) begin(ctx context.Context, c *change) error {
+func (b *Engine) begin(ctx context.Context, c *change) error {
 	slices.SortFunc(c.partitions, comparePartitions)
-	snapshot, limit, err := b.observe(ctx, someTopics{b.kafka, c.partitions})
+	snapshot, limits, err := b.observe(ctx, someTopics{b.kafka, c.partitions})
 	if err != nil {
 		return err
 	}
-	made := planFactors(ctx, snapshot, c.differing(), limit)
+	if b.choose(snapshot.ClusterID, limits) {
+		b.enqueue(c, snapshot)
+		return nil
+	}
+	made := planFactors(ctx, snapshot, c.differing(), limits.DiskLimit)
 	for _, l := range made.left {
 		c.leave(l.Topic, l.Partition, l.Why)
 	}
@@ -79,13 +84,12 @@ func (b *Builtin) begin(ctx context.Context, c *change) error {
 	}
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	b.cluster = snapshot.ClusterID
 	now := b.opts.Clock.Now()
 	for name := range made.factors {
 		if !copies[name] && !taken[name] {
 			continue
 		}
-		b.requests[name] = &request{session: session{c.topics[name].ID, c.factors[name]}, asked: now}
+		b.requests[name] = &request{session: session{c.topics[name].ID, c.factors[name]}, since: now, asked: now}
 		if !copies[name] {
 			b.requests[name].end("", now)
 		}
@@ -95,7 +99,7 @@ func (b *Builtin) begin(ctx context.Context, c *change) error {
 
 // removeReplicas removes replicas. That copies nothing and takes no time, so it does not wait for other
 // moves of replicas. It returns the topics that lost replicas.
-func (b *Builtin) removeReplicas(ctx context.Context, c *change, lists map[string]map[int32][]int32) (taken map[string]bool, err error) {
+func (b *Engine) removeReplicas(ctx context.Context, c *change, lists map[string]map[int32][]int32) (taken map[string]bool, err error) {
 	if len(lists) == 0 {
 		return nil, nil
 	}

@@ -19,14 +19,14 @@ const maxStored = 900 << 10
 
 // plan plans a run for all requests, and stores it. Steps of the current run are kept: Kafka may have begun
 // them without showing it yet, and a new plan might copy the replicas elsewhere.
-func (b *Builtin) plan(ctx context.Context) error {
-	snapshot, diskLimit, err := b.observe(ctx, b.kafka)
-	if err != nil {
+func (b *Engine) plan(ctx context.Context) error {
+	snapshot, limits, err := b.observe(ctx, b.kafka)
+	if err != nil || b.choose(snapshot.ClusterID, limits) {
 		return err
 	}
 	next := &proposal.Proposal{
 		MadeAt: snapshot.At, ClusterID: snapshot.ClusterID, Throttles: snapshot.Throttles,
-		Operation: plan.Operation{Mode: plan.ChangeReplicas, Factors: map[string]int16{}, DiskLimit: diskLimit},
+		Operation: plan.Operation{Mode: plan.ChangeReplicas, Factors: map[string]int16{}, DiskLimit: limits.DiskLimit},
 	}
 	fresh, planned := b.desiredFactors(snapshot)
 	for topic, s := range planned {
@@ -36,7 +36,7 @@ func (b *Builtin) plan(ctx context.Context) error {
 		next.Throttles = b.run.throttles()
 		next.Steps = b.run.kept(snapshot, planned)
 	}
-	made := planFactors(ctx, snapshot, fresh, diskLimit)
+	made := planFactors(ctx, snapshot, fresh, limits.DiskLimit)
 	if err := ctx.Err(); err != nil {
 		return err
 	}
@@ -57,7 +57,7 @@ func (b *Builtin) plan(ctx context.Context) error {
 
 // desiredFactors returns the factors of topics that need a plan, and the sessions of those whose steps are
 // kept.
-func (b *Builtin) desiredFactors(snapshot *proposal.Snapshot) (fresh map[string]int16, planned map[string]session) {
+func (b *Engine) desiredFactors(snapshot *proposal.Snapshot) (fresh map[string]int16, planned map[string]session) {
 	ids := map[string]string{}
 	for i := range snapshot.Partitions {
 		ids[snapshot.Partitions[i].Topic] = snapshot.Partitions[i].TopicID
@@ -81,7 +81,7 @@ func (b *Builtin) desiredFactors(snapshot *proposal.Snapshot) (fresh map[string]
 }
 
 // notePlan marks the requests that are part of the run, and records why others are not.
-func (b *Builtin) notePlan(p *proposal.Proposal, made factorsPlan) {
+func (b *Engine) notePlan(p *proposal.Proposal, made factorsPlan) {
 	has := map[string]bool{}
 	for i := range p.Steps {
 		has[p.Steps[i].Topic] = true

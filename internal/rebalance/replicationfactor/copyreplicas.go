@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/internal/rebalance/executor"
 	"github.com/sluice-kafka/sluice/internal/rebalance/proposal"
 )
@@ -19,23 +20,23 @@ const replanInterval = time.Minute
 //
 // A rebalance of the same cluster has priority: the copies stop, and start again when it is done. Otherwise
 // one large topic could delay the removal of a broker for hours.
-func (b *Builtin) Turn(ctx context.Context, stop bool) (time.Duration, error) {
+func (b *Engine) Turn(ctx context.Context, stop bool) (time.Duration, error) {
 	if err := b.resume(ctx); err != nil {
 		return 0, fmt.Errorf("change replication factors: %w", err)
 	}
 	now := b.opts.Clock.Now()
 	cluster, open := b.pending(now)
-	if b.run == nil && (stop || !open) {
+	if b.idle() && (stop || !open) {
 		return 0, nil
 	}
-	if pause := b.yieldsUntil.Sub(now); b.run == nil && pause > 0 {
+	if pause := b.yieldsUntil.Sub(now); b.idle() && pause > 0 {
 		return pause, nil
 	}
 	if other, ok := b.opts.Locks.Acquire(cluster, b.holder()); !ok {
 		return b.awaitRebalance(other), nil
 	}
 	after, err := b.advance(ctx, cluster, stop)
-	if b.run == nil {
+	if b.idle() {
 		b.opts.Locks.Release(cluster, b.holder())
 	}
 	if err != nil {
@@ -44,6 +45,8 @@ func (b *Builtin) Turn(ctx context.Context, stop bool) (time.Duration, error) {
 	}
 	return after, nil
 }
+
+func (b *Engine) idle() bool { return b.run == nil && b.delegation == nil }
 
 // run is the plan in progress.
 type run struct {
@@ -55,7 +58,7 @@ type run struct {
 }
 
 // pending reports whether something is left to do, and returns the cluster's ID.
-func (b *Builtin) pending(now time.Time) (cluster string, open bool) {
+func (b *Engine) pending(now time.Time) (cluster string, open bool) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	b.requests.forget(now)
@@ -66,27 +69,38 @@ func (b *Builtin) pending(now time.Time) (cluster string, open bool) {
 }
 
 // wait records why nothing is being copied.
-func (b *Builtin) wait(why string) {
+func (b *Engine) wait(why string) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	b.waits = why
 }
 
 // advance makes a turn while holding the lock.
-func (b *Builtin) advance(ctx context.Context, cluster string, stop bool) (time.Duration, error) {
+func (b *Engine) advance(ctx context.Context, cluster string, stop bool) (time.Duration, error) {
 	other := b.opts.Locks.Waiting(cluster)
 	stop = stop || other != ""
-	if !stop && b.outdated(b.opts.Clock.Now()) {
+	if b.idle() && stop {
+		return busyRetry, nil
+	}
+	if !stop && !b.delegates() && b.outdated(b.opts.Clock.Now()) {
 		if err := b.plan(ctx); err != nil {
 			return 0, err
 		}
 	}
 	switch {
-	case b.run == nil && stop:
-		return busyRetry, nil
-	case b.run == nil:
-		return 0, nil
+	case b.run != nil:
+		// It has to end before Cruise Control takes over.
+		return b.advanceRun(ctx, stop || b.delegates(), other)
+	case b.delegates():
+		return b.advanceDelegation(ctx, stop, other)
 	}
+	return 0, nil
+}
+
+func (b *Engine) delegates() bool { return b.engineOr("") == apiv1.EngineCruiseControl }
+
+// advanceRun is the turn of the builtin engine. other is a rebalance that waits for it.
+func (b *Engine) advanceRun(ctx context.Context, stop bool, other string) (time.Duration, error) {
 	p, err := b.run.executor.Turn(ctx, executor.Settings{Stop: stop})
 	if err != nil {
 		return 0, err
@@ -107,7 +121,7 @@ func (b *Builtin) advance(ctx context.Context, cluster string, stop bool) (time.
 
 // outdated reports whether the requests need a new plan. Steps that are no longer needed should not begin;
 // new requests can wait a little.
-func (b *Builtin) outdated(now time.Time) bool {
+func (b *Engine) outdated(now time.Time) bool {
 	if b.run == nil {
 		return true
 	}
@@ -130,7 +144,7 @@ func (b *Builtin) outdated(now time.Time) bool {
 }
 
 // report remembers, by topic, what the steps wait for.
-func (b *Builtin) report(p executor.Progress) {
+func (b *Engine) report(p executor.Progress) {
 	b.run.stuck = p.InFlight == 0 && len(p.Waits) > 0
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -144,7 +158,7 @@ func (b *Builtin) report(p executor.Progress) {
 }
 
 // end records the end of a run. Requests that were stopped stay open.
-func (b *Builtin) end(done bool) {
+func (b *Engine) end(done bool) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	b.waits, b.steps, b.run = "", nil, nil
@@ -156,6 +170,6 @@ func (b *Builtin) end(done bool) {
 	}
 }
 
-func (b *Builtin) newRun(p *proposal.Proposal) *run {
+func (b *Engine) newRun(p *proposal.Proposal) *run {
 	return &run{proposal: p, executor: executor.New(b.kafka, p, b.opts.Clock), planned: b.opts.Clock.Now()}
 }

@@ -7,23 +7,24 @@ import (
 	"maps"
 	"slices"
 
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/internal/observed"
 )
 
 // PollReplicas returns the progress of the sessions of topics, with one observation of their partitions. The
 // result has an entry for every topic; the error is only set if all failed.
-func (b *Builtin) PollReplicas(ctx context.Context, sessions map[string]string) (map[string]Progress, error) {
+func (b *Engine) PollReplicas(ctx context.Context, sessions map[string]string) (map[string]Progress, error) {
 	topics, err := b.kafka.TopicPartitions(ctx, slices.Sorted(maps.Keys(sessions)))
 	if err != nil {
 		return nil, fmt.Errorf("follow changes of replication factors: %w", err)
 	}
 	out := make(map[string]Progress, len(sessions))
 	for name, text := range sessions {
-		s, ours := parseSession(text)
+		s, engine, ours := parseSession(text)
 		observation, exists := topics[name]
 		switch {
-		case !ours:
-			out[name] = Progress{State: Unknown, Message: fmt.Sprintf("the session %q is not one of the builtin engine", text)}
+		case !ours || engine != b.engineOr(engine):
+			out[name] = Progress{State: Unknown, Message: fmt.Sprintf("the session %q is not one of the %s engine", text, b.engineOr(apiv1.EngineBuiltin))}
 		case !exists:
 			out[name] = Progress{State: Unknown, Message: ErrNoTopic.Error()}
 		case !observation.Known():
@@ -38,7 +39,7 @@ func (b *Builtin) PollReplicas(ctx context.Context, sessions map[string]string) 
 }
 
 // progress returns the progress of a session, by the observed state of its topic.
-func (b *Builtin) progress(name string, s session, topic observed.Topic) Progress {
+func (b *Engine) progress(name string, s session, topic observed.Topic) Progress {
 	if topic.ID != s.topicID {
 		return Progress{State: Unknown, Message: "the topic was deleted and created again"}
 	}
@@ -53,7 +54,7 @@ func (b *Builtin) progress(name string, s session, topic observed.Topic) Progres
 		if ids := slices.Sorted(maps.Keys(t.behind)); len(ids) > 0 {
 			message += " until the replicas on " + listed("broker", ids) + " are in sync"
 		}
-		return Progress{State: Running, Message: message}
+		return Progress{State: Running, Message: message + b.delegationNote()}
 	case t.total > 0 && t.done == t.total:
 		if request != nil {
 			request.end("", b.opts.Clock.Now())

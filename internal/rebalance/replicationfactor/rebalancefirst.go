@@ -11,13 +11,13 @@ const (
 )
 
 // awaitRebalance returns when to try again while a rebalance is in progress.
-func (b *Builtin) awaitRebalance(other string) time.Duration {
+func (b *Engine) awaitRebalance(other string) time.Duration {
 	b.wait(forRebalance(other))
 	return busyRetry
 }
 
 // yieldTo returns how long copies wait after they were stopped for a rebalance.
-func (b *Builtin) yieldTo(other string) time.Duration {
+func (b *Engine) yieldTo(other string) time.Duration {
 	b.yieldsUntil = b.opts.Clock.Now().Add(yieldTime)
 	b.wait(forRebalance(other))
 	return yieldTime
@@ -28,10 +28,10 @@ func forRebalance(other string) string {
 }
 
 // holder is the name of these changes in the messages of others that wait for them.
-func (b *Builtin) holder() string { return "changes of replication factors in " + b.opts.Name }
+func (b *Engine) holder() string { return "changes of replication factors in " + b.opts.Name }
 
 // Release lets others move replicas of the cluster, whatever is in flight.
-func (b *Builtin) Release() {
+func (b *Engine) Release() {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	b.opts.Locks.Release(b.cluster, b.holder())

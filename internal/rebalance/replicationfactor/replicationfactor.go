@@ -4,6 +4,7 @@
 package replicationfactor
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -14,13 +15,17 @@ import (
 
 	"k8s.io/utils/clock"
 
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
+	"github.com/sluice-kafka/sluice/internal/cruisecontrol"
+	"github.com/sluice-kafka/sluice/internal/cruisecontrol/execution"
 	"github.com/sluice-kafka/sluice/internal/observed"
 	"github.com/sluice-kafka/sluice/internal/rebalance/executor"
 	"github.com/sluice-kafka/sluice/internal/rebalance/proposal"
 )
 
-// Builtin is Sluice's own engine for changing replication factors, for one cluster. Replicas are removed
-// at once. New ones are copied by a single executor, with throttles and limits, in calls of Turn.
+// Engine changes the replication factors of one cluster. Replicas are removed at once. New ones are copied
+// by a single executor, with throttles and limits, in calls of Turn. If the cluster has a Cruise Control,
+// that does both instead.
 //
 // The state of a run is stored before it writes to Kafka, like the proposal of a KafkaRebalance: Kafka does
 // not show whether a throttle is left over from a run or was set by a user before. Everything else can be
@@ -28,7 +33,7 @@ import (
 //
 // ChangeReplicas and PollReplicas can be called concurrently, but not for the same topic. Turn and Release
 // must not be called concurrently.
-type Builtin struct {
+type Engine struct {
 	kafka Kafka
 	opts  Options
 
@@ -36,6 +41,10 @@ type Builtin struct {
 	requests requests
 	// cluster is Kafka's cluster ID, once it is known.
 	cluster string
+	// engine is the name of the one that is in use; empty before the first change.
+	engine string
+	// delegation is the current run of Cruise Control; nil if there is none. Only Turn changes it.
+	delegation *delegation
 	// waits says why nothing is being copied; empty if something is.
 	waits string
 	// steps says, by topic, what its partitions wait for.
@@ -50,8 +59,8 @@ type Builtin struct {
 	yieldsUntil time.Time
 }
 
-// NewBuiltin returns the engine of a cluster.
-func NewBuiltin(kafka Kafka, opts Options) *Builtin {
+// New returns the engine of a cluster.
+func New(kafka Kafka, opts Options) *Engine {
 	if opts.Limits == nil {
 		opts.Limits = func(context.Context) (Limits, error) { return Limits{}, nil }
 	}
@@ -64,10 +73,10 @@ func NewBuiltin(kafka Kafka, opts Options) *Builtin {
 	if opts.Clock == nil {
 		opts.Clock = clock.RealClock{}
 	}
-	return &Builtin{kafka: kafka, opts: opts, requests: requests{}}
+	return &Engine{kafka: kafka, opts: opts, requests: requests{}}
 }
 
-// Kafka has the calls that Builtin makes.
+// Kafka has the calls that Engine makes.
 type Kafka interface {
 	proposal.Kafka
 	executor.Kafka
@@ -89,14 +98,19 @@ type Limits struct {
 	Cordons map[int32]Cordon
 	// DiskLimit is the share of a disk that may be used; the planner's default if zero.
 	DiskLimit float64
+	// CruiseControl, if set, executes the next run. With RackAware a factor needs as many racks.
+	CruiseControl cruisecontrol.Location
+	RackAware     bool
 }
 
-// Options of Builtin; all are optional.
+// Options of Engine; all are optional.
 type Options struct {
 	// Name of the cluster, for the messages of rebalances that wait for this one.
 	Name string
 	// Limits, if set, is called before each plan. No change begins if it fails.
 	Limits func(context.Context) (Limits, error)
+	// CruiseControl returns the client of one that Limits selects.
+	CruiseControl func(cruisecontrol.Location) execution.CruiseControl
 	// Store of the cluster. Without one, throttles stay set if the process crashes.
 	Store Store
 	// Locks that are shared with the rebalances of this process; its own if nil.
@@ -121,17 +135,17 @@ var (
 )
 
 // observe returns what a plan is made from.
-func (b *Builtin) observe(ctx context.Context, kafka proposal.Kafka) (*proposal.Snapshot, float64, error) {
+func (b *Engine) observe(ctx context.Context, kafka proposal.Kafka) (*proposal.Snapshot, Limits, error) {
 	limits, err := b.opts.Limits(ctx)
 	if err != nil {
-		return nil, 0, fmt.Errorf("reading which brokers take no replicas: %w", err)
+		return nil, limits, err
 	}
 	s, err := proposal.Observe(ctx, kafka, proposal.ObserveOptions{Clock: b.opts.Clock})
 	if err != nil {
-		return nil, 0, err
+		return nil, limits, err
 	}
 	addCordons(s, limits.Cordons)
-	return s, limits.DiskLimit, nil
+	return s, limits, nil
 }
 
 // Started is an engine's answer to the request for another replication factor of one
@@ -177,17 +191,33 @@ type session struct {
 	factor  int16
 }
 
-// sessionPrefix distinguishes the sessions of Builtin from those of other engines.
-const sessionPrefix = "builtin:"
-
-func (s session) String() string {
-	return fmt.Sprintf("%s%s:%d", sessionPrefix, s.topicID, s.factor)
+// id names a session in the status of a topic, with its engine.
+func (s session) id(engine string) string {
+	return fmt.Sprintf("%s:%s:%d", engine, s.topicID, s.factor)
 }
 
-// parseSession reads what String wrote; false for anything else.
-func parseSession(text string) (session, bool) {
-	rest, ours := strings.CutPrefix(text, sessionPrefix)
+// parseSession reads what id wrote; false for anything else.
+func parseSession(text string) (s session, engine string, ok bool) {
+	engine, rest, _ := strings.Cut(text, ":")
 	id, factor, both := strings.Cut(rest, ":")
 	n, err := strconv.ParseInt(factor, 10, 16)
-	return session{topicID: id, factor: int16(n)}, ours && both && err == nil
+	return session{topicID: id, factor: int16(n)}, engine, both && err == nil && (engine == apiv1.EngineBuiltin || engine == apiv1.EngineCruiseControl)
+}
+
+// engineOr returns the name of the engine that is in use, or else the given one.
+func (b *Engine) engineOr(otherwise string) string {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	return cmp.Or(b.engine, otherwise)
+}
+
+// choose records the engine for new changes, and reports whether it is Cruise Control.
+func (b *Engine) choose(cluster string, limits Limits) bool {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	b.cluster, b.engine = cluster, apiv1.EngineBuiltin
+	if limits.CruiseControl.URL != "" || b.delegation != nil {
+		b.engine = apiv1.EngineCruiseControl
+	}
+	return b.engine == apiv1.EngineCruiseControl
 }

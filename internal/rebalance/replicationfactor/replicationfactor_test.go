@@ -13,6 +13,8 @@ import (
 	"github.com/google/go-cmp/cmp"
 	testingclock "k8s.io/utils/clock/testing"
 
+	"github.com/sluice-kafka/sluice/internal/cruisecontrol"
+	"github.com/sluice-kafka/sluice/internal/cruisecontrol/execution"
 	"github.com/sluice-kafka/sluice/internal/observed"
 	"github.com/sluice-kafka/sluice/internal/rebalance/executor"
 	"github.com/sluice-kafka/sluice/internal/rebalance/replicationfactor"
@@ -38,7 +40,7 @@ func (s *store) Save(_ context.Context, data []byte) error {
 
 // engine is a builtin engine on a simulated cluster.
 type engine struct {
-	*replicationfactor.Builtin
+	*replicationfactor.Engine
 	t     testing.TB
 	kafka *kafka
 	clock *testingclock.FakeClock
@@ -59,6 +61,8 @@ type kafka struct {
 	unasked map[int32]error
 	// refused are topics of which Kafka changes nothing.
 	refused map[string]error
+	// reassigns counts the calls of the builtin engine that move replicas.
+	reassigns int
 }
 
 func (k *kafka) TopicPartitions(ctx context.Context, names []string) (map[string]observed.Value[observed.Topic], error) {
@@ -79,6 +83,7 @@ func (k *kafka) Replicas(ctx context.Context, id int32) ([]observed.LogDir, erro
 }
 
 func (k *kafka) Reassign(ctx context.Context, lists map[string]map[int32][]int32) (map[string]map[int32]error, error) {
+	k.reassigns++
 	lists = maps.Clone(lists)
 	refused := map[string]map[int32]error{}
 	for name, partitions := range lists {
@@ -119,9 +124,10 @@ func newEngineOn(t testing.TB, opts simulated.Options) *engine {
 // restart leaves nothing of what the process remembers.
 func (e *engine) restart() {
 	e.locks = &executor.Locks{}
-	e.Builtin = replicationfactor.NewBuiltin(e.kafka, replicationfactor.Options{
+	e.Engine = replicationfactor.New(e.kafka, replicationfactor.Options{
 		Name: "a test", Clock: e.clock, Store: e.store, Locks: e.locks,
-		Limits: func(context.Context) (replicationfactor.Limits, error) { return e.limits, e.limitsErr },
+		CruiseControl: func(at cruisecontrol.Location) execution.CruiseControl { return &cruisecontrol.Client{URL: at.URL} },
+		Limits:        func(context.Context) (replicationfactor.Limits, error) { return e.limits, e.limitsErr },
 	})
 }
 

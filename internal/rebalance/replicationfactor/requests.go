@@ -21,6 +21,10 @@ type requests map[string]*request
 // request is a requested change of one topic.
 type request struct {
 	session
+	// since is when it was first requested.
+	since time.Time
+	// batchSize, if set, limits how many topics are sent to Cruise Control with it.
+	batchSize int
 	// asked is when somebody last asked for the change or for its progress.
 	asked time.Time
 	// planned ones are part of the run; left is why some of their partitions are not.
@@ -58,8 +62,17 @@ func (r requests) forget(now time.Time) {
 	})
 }
 
+// Withdraw drops a change that is no longer desired, unless it is part of the builtin engine's run.
+func (b *Engine) Withdraw(topic string) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	if r := b.requests[topic]; r != nil && !r.planned && r.ended.IsZero() {
+		delete(b.requests, topic)
+	}
+}
+
 // underway reports whether a change is in progress, and why it cannot be now.
-func (b *Builtin) underway(topic string, s session) (yes bool, why string) {
+func (b *Engine) underway(topic string, s session) (yes bool, why string) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	r := b.requests.of(topic, s, b.opts.Clock.Now())

@@ -2,13 +2,14 @@ package replicationfactor
 
 import (
 	"context"
+	"encoding/json"
 	"fmt"
 
 	"github.com/sluice-kafka/sluice/internal/rebalance/proposal"
 )
 
 // resume continues the run of an earlier process.
-func (b *Builtin) resume(ctx context.Context) error {
+func (b *Engine) resume(ctx context.Context) error {
 	b.resuming.Lock()
 	defer b.resuming.Unlock()
 	if b.resumed {
@@ -25,6 +26,9 @@ func (b *Builtin) resume(ctx context.Context) error {
 	registration, err := b.kafka.DescribeCluster(ctx)
 	if err != nil {
 		return err
+	}
+	if b.resumeDelegation(data, registration.ClusterID) {
+		return nil
 	}
 	p, err := proposal.Decode(data)
 	if err != nil || p.ClusterID != registration.ClusterID {
@@ -45,4 +49,17 @@ func (b *Builtin) resume(ctx context.Context) error {
 	b.cluster, b.resumed = p.ClusterID, true
 	b.run = b.newRun(p)
 	return nil
+}
+
+// resumeDelegation reports whether the stored run is one of Cruise Control, and follows it to its end.
+func (b *Engine) resumeDelegation(data []byte, cluster string) bool {
+	d := &delegation{}
+	if json.Unmarshal(data, d) != nil || d.ClusterID != cluster || b.opts.CruiseControl == nil {
+		return false
+	}
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	b.cluster, b.resumed = cluster, true
+	b.useDelegation(d, true)
+	return true
 }

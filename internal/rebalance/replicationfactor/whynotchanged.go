@@ -6,10 +6,10 @@ import (
 )
 
 // outcome is the result for an observed topic.
-func (c *change) outcome(name string) Started {
+func (c *change) outcome(name, engine string) Started {
 	message := sentence(c.left[name])
 	if message == "" || c.begun[name] > 0 {
-		return Started{Session: session{topicID: c.topics[name].ID, factor: c.factors[name]}.String(), Message: message}
+		return Started{Session: session{topicID: c.topics[name].ID, factor: c.factors[name]}.id(engine), Message: message}
 	}
 	if err := c.errs[name]; err != nil {
 		c.fail(name, err)

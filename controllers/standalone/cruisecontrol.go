@@ -1,0 +1,44 @@
+package standalone
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"strings"
+
+	"github.com/sluice-kafka/sluice/internal/cruisecontrol"
+	"github.com/sluice-kafka/sluice/internal/options"
+)
+
+// CruiseControl returns a client that reads its files for each request. It fails if one cannot be read now.
+func CruiseControl(settings options.CruiseControl) (*cruisecontrol.Client, error) {
+	_, err := credentials(settings)
+	return &cruisecontrol.Client{
+		URL:         settings.URL,
+		Credentials: func(context.Context) (cruisecontrol.Credentials, error) { return credentials(settings) },
+	}, err
+}
+
+func credentials(settings options.CruiseControl) (cruisecontrol.Credentials, error) {
+	var errs []error
+	read := func(variable, path string) string {
+		if path == "" {
+			return ""
+		}
+		content, err := os.ReadFile(path)
+		if err == nil && len(content) == 0 {
+			err = fmt.Errorf("%s is empty", path)
+		}
+		if err != nil {
+			errs = append(errs, fmt.Errorf("reading the file of STRIMZI_CRUISE_CONTROL_%s: %w", variable, err))
+		}
+		return strings.TrimRight(string(content), "\r\n")
+	}
+	found := cruisecontrol.Credentials{
+		CA:       []byte(read("CRT_FILE_PATH", settings.CAFile)),
+		Username: read("API_USER_PATH", settings.UsernameFile),
+		Password: read("API_PASS_PATH", settings.PasswordFile),
+	}
+	return found, errors.Join(errs...)
+}

@@ -1,0 +1,109 @@
+package brokerhosts
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net"
+	"slices"
+	"strconv"
+	"strings"
+
+	corev1 "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"k8s.io/apimachinery/pkg/types"
+	"k8s.io/apimachinery/pkg/util/intstr"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
+	"github.com/sluice-kafka/sluice/internal/cruisecontrol"
+)
+
+// CruiseControl returns the client of a Kafka's Cruise Control. It connects only to a pod in the Kafka's
+// namespace: the name and the endpoints of a Service can lead anywhere.
+func CruiseControl(live client.Reader, kafka types.NamespacedName, at cruisecontrol.Location) *cruisecontrol.Client {
+	return &cruisecontrol.Client{
+		URL: at.URL,
+		Credentials: func(ctx context.Context) (cruisecontrol.Credentials, error) {
+			return credentials(ctx, live, types.NamespacedName{Namespace: kafka.Namespace, Name: at.Secret})
+		},
+		Dial: func(ctx context.Context, network, address string) (net.Conn, error) {
+			_, service, err := apiv1.ParseCruiseControlURL(at.URL, kafka.Namespace)
+			if err != nil {
+				return nil, fmt.Errorf("the URL %w", err)
+			}
+			_, port, _ := net.SplitHostPort(address)
+			if address, err = backend(ctx, live, kafka, service, port); err != nil {
+				return nil, err
+			}
+			return new(net.Dialer).DialContext(ctx, network, address)
+		},
+	}
+}
+
+func credentials(ctx context.Context, live client.Reader, name types.NamespacedName) (cruisecontrol.Credentials, error) {
+	if name.Name == "" {
+		return cruisecontrol.Credentials{}, nil
+	}
+	secret := &corev1.Secret{}
+	err := live.Get(ctx, name, secret)
+	if apierrors.IsForbidden(err) {
+		err = fmt.Errorf("the operator has no permission to get the Secret %s: add {namespace: %s, name: %s} to the chart's value topics.credentials.secrets",
+			name, name.Namespace, name.Name)
+	}
+	line := func(key string) string { return strings.TrimRight(string(secret.Data[key]), "\r\n") }
+	return cruisecontrol.Credentials{CA: secret.Data["ca.crt"], Username: line("username"), Password: line("password")}, err
+}
+
+// backend returns the address of the pod behind the port of a Service.
+func backend(ctx context.Context, live client.Reader, kafka types.NamespacedName, name, port string) (string, error) {
+	service := &corev1.Service{}
+	if err := live.Get(ctx, types.NamespacedName{Namespace: kafka.Namespace, Name: name}, service); err != nil {
+		return "", err
+	}
+	i := slices.IndexFunc(service.Spec.Ports, func(p corev1.ServicePort) bool { return strconv.Itoa(int(p.Port)) == port })
+	if i < 0 || len(service.Spec.Selector) == 0 {
+		return "", fmt.Errorf("the Service %s must have a selector and the port %s", name, port)
+	}
+	var list corev1.PodList
+	if err := live.List(ctx, &list, client.InNamespace(kafka.Namespace), client.MatchingLabels(service.Spec.Selector)); err != nil {
+		return "", err
+	}
+	pod, err := onlyPod(list.Items, kafka.Name)
+	if err != nil {
+		return "", fmt.Errorf("the Service %s %w", name, err)
+	}
+	return targetOf(pod, service.Spec.Ports[i].TargetPort)
+}
+
+// onlyPod returns the pod of Cruise Control. During a rolling update there are two, and the new one knows
+// nothing of what the old one is still executing.
+func onlyPod(pods []corev1.Pod, kafka string) (*corev1.Pod, error) {
+	pods = slices.DeleteFunc(pods, func(p corev1.Pod) bool {
+		return p.Status.Phase != corev1.PodRunning || !ready(p) && len(pods) > 1
+	})
+	switch {
+	case len(pods) > 1:
+		return nil, fmt.Errorf("has %d pods, but only one Cruise Control may move replicas", len(pods))
+	case len(pods) == 0 || !reachable(&pods[0]):
+		return nil, errors.New("has no running pod with its own IP address")
+	}
+	if of := pods[0].Labels[apiv1.LabelCluster]; of != "" && of != kafka {
+		return nil, fmt.Errorf("leads to a pod of Kafka %s", of)
+	}
+	return &pods[0], nil
+}
+
+func targetOf(pod *corev1.Pod, port intstr.IntOrString) (string, error) {
+	if port.Type == intstr.Int {
+		return net.JoinHostPort(pod.Status.PodIP, port.String()), nil
+	}
+	for _, c := range slices.Concat(pod.Spec.Containers, pod.Spec.InitContainers) {
+		for _, p := range c.Ports {
+			if p.Name == port.StrVal {
+				return net.JoinHostPort(pod.Status.PodIP, strconv.Itoa(int(p.ContainerPort))), nil
+			}
+		}
+	}
+	return "", fmt.Errorf("pod %s has no port %s", pod.Name, port.StrVal)
+}

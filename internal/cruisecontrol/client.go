@@ -1,0 +1,148 @@
+// Package cruisecontrol is a client of Cruise Control's REST API. The server may belong to a tenant, so its
+// answers are limited in size and time.
+package cruisecontrol
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"crypto/tls"
+	"crypto/x509"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"net"
+	"net/http"
+	"net/url"
+	"strings"
+	"time"
+)
+
+const (
+	// timeout of a request. By default Cruise Control answers within 10 s, if only with its progress.
+	timeout = 30 * time.Second
+	// maxBytes and maxValues limit an answer, and the memory that it takes when decoded.
+	maxBytes  = 8 << 20
+	maxValues = 200_000
+	// defaultPath is the default of webserver.api.urlprefix.
+	defaultPath = "/kafkacruisecontrol"
+	taskHeader  = "User-Task-ID"
+)
+
+// Location identifies a Cruise Control; the zero value is none. It can be stored.
+type Location struct {
+	URL string
+	// Secret is the name of the Secret with the credentials; empty if there is none.
+	Secret string
+}
+
+// Credentials for Cruise Control; all are optional.
+type Credentials struct {
+	// CA has the certificates, in PEM format, that verify the server. The system's are the default.
+	CA                 []byte
+	Username, Password string
+}
+
+// Client of one Cruise Control. It keeps no connections, and no cookies: within a session Cruise Control
+// answers an equal request with the result of the first one, even a request for its state.
+type Client struct {
+	// URL of the server. Without a path it has Cruise Control's default one.
+	URL string
+	// Credentials, if set, is called for each request, so they can be replaced at any time.
+	Credentials func(context.Context) (Credentials, error)
+	// Dial, if set, connects to the server.
+	Dial func(ctx context.Context, network, address string) (net.Conn, error)
+	// Observe, if set, is called after each request.
+	Observe func(endpoint string, took time.Duration, err error)
+}
+
+// call is one request.
+type call struct {
+	method, endpoint string
+	query            url.Values
+	body             []byte
+	// task, if set, asks for the result of an earlier call.
+	task string
+}
+
+// do decodes the answer of a call. It returns the ID of the task that answered, also with an error.
+func (c *Client) do(ctx context.Context, call call, into any) (task string, err error) {
+	if c.Observe != nil {
+		began := time.Now()
+		defer func() { c.Observe(call.endpoint, time.Since(began), err) }()
+	}
+	ctx, cancel := context.WithTimeout(ctx, timeout)
+	defer cancel()
+	response, err := c.send(ctx, call)
+	if err != nil {
+		return "", c.unavailable(err.Error())
+	}
+	defer response.Body.Close()
+	body, err := io.ReadAll(io.LimitReader(response.Body, maxBytes+1))
+	if err != nil {
+		return "", c.unavailable(err.Error())
+	}
+	if len(body) > maxBytes || bytes.Count(body, []byte(",")) > maxValues {
+		return "", c.unavailable("its answer is too large")
+	}
+	task = taskID.FindString(response.Header.Get(taskHeader))
+	if response.StatusCode != http.StatusOK {
+		return task, c.errorOf(response.StatusCode, body)
+	}
+	if err := json.Unmarshal(body, into); err != nil {
+		return "", c.unavailable(otherServer)
+	}
+	return task, nil
+}
+
+// send uses the transport directly, which follows no redirects, and uses no proxy.
+func (c *Client) send(ctx context.Context, call call) (*http.Response, error) {
+	u, err := url.Parse(c.URL)
+	if err != nil {
+		return nil, err
+	}
+	call.query.Set("json", "true")
+	u.Path, u.RawQuery = cmp.Or(strings.TrimRight(u.Path, "/"), defaultPath)+"/"+call.endpoint, call.query.Encode()
+	request, err := http.NewRequestWithContext(ctx, call.method, u.String(), bytes.NewReader(call.body))
+	if err != nil {
+		return nil, err
+	}
+	if call.body != nil {
+		request.Header.Set("Content-Type", "application/json")
+	}
+	if call.task != "" {
+		request.Header.Set(taskHeader, call.task)
+	}
+	transport := &http.Transport{DialContext: c.Dial, DisableKeepAlives: true, TLSHandshakeTimeout: timeout, MaxResponseHeaderBytes: 64 << 10}
+	defer transport.CloseIdleConnections() // ends a dial that outlasts the request
+	if err := c.authenticate(request, transport); err != nil {
+		return nil, err
+	}
+	return transport.RoundTrip(request)
+}
+
+func (c *Client) authenticate(request *http.Request, transport *http.Transport) error {
+	if c.Credentials == nil {
+		return nil
+	}
+	credentials, err := c.Credentials(request.Context())
+	if err != nil {
+		return err
+	}
+	if credentials.Username != "" {
+		request.SetBasicAuth(credentials.Username, credentials.Password)
+	}
+	if len(credentials.CA) > 0 {
+		transport.TLSClientConfig = &tls.Config{RootCAs: x509.NewCertPool()}
+		if !transport.TLSClientConfig.RootCAs.AppendCertsFromPEM(credentials.CA) {
+			return errors.New("its CA certificate is not in PEM format")
+		}
+	}
+	return nil
+}
+
+// unavailable does not wrap the cause, which callers would take for an error of Kafka or Kubernetes.
+func (c *Client) unavailable(why string) error {
+	return fmt.Errorf("%w at %s: %s", ErrUnavailable, short(c.URL), short(why))
+}

@@ -1,0 +1,103 @@
+package cruisecontrol
+
+import (
+	"encoding/json"
+	"fmt"
+	"net/http"
+	"regexp"
+	"strings"
+	"unicode"
+)
+
+// Error is a class of errors. Every error of a Client wraps one.
+type Error string
+
+// Error implements error.
+func (e Error) Error() string { return string(e) }
+
+// Classes of errors. A request may have had its effect despite ErrUnavailable, and goes on after ErrPending.
+// Only ErrRefused and ErrUnknownBroker do not pass by themselves.
+const (
+	ErrUnavailable     Error = "Cruise Control is unavailable"
+	ErrPending         Error = "Cruise Control is still calculating"
+	ErrNotReady        Error = "Cruise Control does not have enough load samples yet; if this lasts, check the metrics reporter of the brokers"
+	ErrBusy            Error = "Cruise Control is busy with another execution"
+	ErrTooManyRequests Error = "Cruise Control has too many open requests; if this lasts, raise its max.active.user.tasks"
+	ErrForgotten       Error = "Cruise Control no longer knows the request, which will be sent again"
+	ErrUnknownBroker   Error = "Cruise Control does not know a broker"
+	ErrRefused         Error = "Cruise Control refuses the request"
+)
+
+const otherServer = "the answer is not from Cruise Control; check the URL"
+
+// classes of errors by their text: nearly all have the status 500. Each pattern has a character that no
+// topic's name can have.
+var classes = []struct {
+	text  *regexp.Regexp
+	class Error
+}{
+	{regexp.MustCompile(`NotEnoughValidWindowsException:|load monitor is in`), ErrNotReady},
+	{regexp.MustCompile(`OngoingExecutionException:|an ongoing execution|are ongoing partition reassignments`), ErrBusy},
+	{regexp.MustCompile(`already \d+ active user tasks`), ErrTooManyRequests},
+	{regexp.MustCompile(`Unexpected header `), ErrForgotten},
+	{regexp.MustCompile(`Broker [\[\]\d, ]+ does not exist`), ErrUnknownBroker},
+	{regexp.MustCompile(`(IllegalArgument|OptimizationFailure|PatternSyntax)Exception:|Unable to change replication factor|` +
+		`no topic in cluster matching|already have target replication factor`), ErrRefused},
+}
+
+// wrapping is what Cruise Control writes around the cause of an error.
+var wrapping = regexp.MustCompile(`^Error processing \w+ request '[^']*' due to: '|([a-z]+\.)+\w+Exception: |\.?'\.$`)
+
+// errorOf classifies an answer with another status than 200. An unknown error may pass, such as one of a
+// server that is starting.
+func (c *Client) errorOf(status int, body []byte) error {
+	var answer struct{ ErrorMessage string }
+	_ = json.Unmarshal(body, &answer) // proxies and the web server answer with HTML
+	message := answer.ErrorMessage[:min(len(answer.ErrorMessage), 16<<10)]
+	cause := short(wrapping.ReplaceAllString(message, ""))
+	switch status {
+	case http.StatusAccepted:
+		return ErrPending
+	case http.StatusUnauthorized, http.StatusForbidden:
+		return c.unavailable(fmt.Sprintf("HTTP %d: it needs the name and the password of a user with the role ADMIN", status))
+	case http.StatusRequestURITooLong, http.StatusRequestHeaderFieldsTooLarge:
+		return fmt.Errorf("%w: it is too long", ErrRefused)
+	}
+	if message == "" {
+		return c.unavailable(fmt.Sprintf("HTTP %d %s", status, http.StatusText(status)))
+	}
+	switch class := classOf(status, message); class {
+	case ErrUnavailable:
+		return c.unavailable(fmt.Sprintf("HTTP %d: %s", status, cause))
+	case ErrRefused, ErrUnknownBroker:
+		return fmt.Errorf("%w: %s", class, cause)
+	default:
+		return class // the cause has the time, which would change a status again and again
+	}
+}
+
+func classOf(status int, message string) Error {
+	for _, c := range classes {
+		if c.text.MatchString(message) {
+			return c.class
+		}
+	}
+	if status == http.StatusBadRequest {
+		return ErrRefused
+	}
+	return ErrUnavailable
+}
+
+// short makes what a server wrote fit into a condition or an Event.
+func short(text string) string {
+	const limit = 600
+	if len(text) > limit {
+		text = text[:limit] + "…"
+	}
+	return strings.Map(func(r rune) rune {
+		if !unicode.IsPrint(r) {
+			return ' '
+		}
+		return r
+	}, strings.ToValidUTF8(text, ""))
+}

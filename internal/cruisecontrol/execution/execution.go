@@ -1,0 +1,181 @@
+// Package execution has Cruise Control execute one request, and follows it to its end.
+//
+// Each request carries a reason that identifies the execution. So its task is found again after a restart
+// of the operator or a lost answer, and nothing is sent twice while Cruise Control knows it.
+package execution
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"k8s.io/utils/clock"
+
+	"github.com/sluice-kafka/sluice/internal/cruisecontrol"
+	"github.com/sluice-kafka/sluice/internal/observed"
+	"github.com/sluice-kafka/sluice/internal/rebalance/executor"
+)
+
+// Interval between turns. By default Cruise Control accepts five requests within five seconds, from all
+// clients together; a turn makes two or three.
+const Interval = 10 * time.Second
+
+// stopLimit is how long a task may take to stop before that is reported as an error.
+const stopLimit = 10 * time.Minute
+
+// CruiseControl has the calls of a cruisecontrol.Client.
+type CruiseControl interface {
+	Submit(ctx context.Context, r cruisecontrol.Request, task string) (cruisecontrol.Result, error)
+	Tasks(ctx context.Context) ([]cruisecontrol.Task, error)
+	Executor(ctx context.Context) (cruisecontrol.Executor, error)
+	Stop(ctx context.Context) error
+}
+
+// Kafka has the calls to Kafka, as in executor.Kafka. None of them moves a replica.
+type Kafka interface {
+	DescribeCluster(ctx context.Context) (observed.Registration, error)
+	Partitions(ctx context.Context) ([]observed.Partition, error)
+	ThrottledReplicas(ctx context.Context, topics []string) (map[string]observed.Value[observed.ThrottledReplicas], error)
+	RemoveThrottledReplicas(ctx context.Context, replicas map[string]observed.ThrottledReplicas) (map[string]error, error)
+	ThrottleRates(ctx context.Context, broker int32) (observed.ThrottleRates, error)
+	SetThrottleRates(ctx context.Context, broker int32, rates observed.ThrottleRates) error
+}
+
+// Execution is not safe for concurrent use.
+type Execution struct {
+	CruiseControl CruiseControl
+	Kafka         Kafka
+	Clock         clock.PassiveClock
+	// ID is unique to this execution, and the same after a restart.
+	ID string
+	// Rates are the throttles from before, of those brokers for which they are known.
+	Rates map[int32]observed.ThrottleRates
+	// Begun reports that Cruise Control may have moved replicas. Set it to continue after a restart.
+	Begun bool
+
+	// sent is the last request of this process.
+	sent *cruisecontrol.Request
+	// dismissed is a task whose end does not end the execution.
+	dismissed string
+	// stopped is when that task was first asked to stop.
+	stopped time.Time
+	// restored reports that no throttles are left, and that nothing was started since.
+	restored bool
+	meter    meter
+}
+
+// Turn continues the execution, like executor.Executor.Turn. After an error, call it again later.
+func (e *Execution) Turn(ctx context.Context, o Order) (executor.Progress, error) {
+	if !e.Begun && (o.Stop || o.Withdrawn) {
+		return e.meter.ended(executor.Stopped, "Cruise Control had not started"), nil
+	}
+	// In this order: a task can show as completed between its calculation and its execution.
+	tasks, err := e.CruiseControl.Tasks(ctx)
+	if err != nil {
+		return executor.Progress{}, err
+	}
+	current, err := e.CruiseControl.Executor(ctx)
+	if err != nil {
+		return executor.Progress{}, err
+	}
+	task := ownTask(tasks, current, e.ID)
+	if runs(task, current) {
+		return e.follow(ctx, o, task, current)
+	}
+	cluster, err := Observe(ctx, e.Kafka)
+	if err != nil {
+		return executor.Progress{}, err
+	}
+	if task.ID == e.dismissed {
+		task = cruisecontrol.Task{}
+	}
+	return e.apply(ctx, o, cluster, decide(o, o.reason(e.ID), task, current.Busy, cluster))
+}
+
+// follow reports the progress of a task. It is stopped if the order has changed: Cruise Control cannot change
+// the throttle or the destinations of an execution.
+func (e *Execution) follow(ctx context.Context, o Order, task cruisecontrol.Task, current cruisecontrol.Executor) (executor.Progress, error) {
+	if current.Task != task.ID {
+		return e.meter.running("Cruise Control is preparing task " + task.ID), nil
+	}
+	e.Begun, e.restored = true, false
+	e.meter.measure(current, o.Throttle, e.Clock.Now())
+	if !o.Stop && task.Reason == o.reason(e.ID) {
+		return e.meter.running("Cruise Control is executing task " + task.ID), nil
+	}
+	note := "Cruise Control is stopping task " + task.ID
+	if !o.Stop {
+		note += ", to continue with other limits or cordons"
+	}
+	return e.meter.running(note), e.stop(ctx, task.ID)
+}
+
+// stop fails if the task cannot be expected to end, so that nobody waits for it forever.
+func (e *Execution) stop(ctx context.Context, task string) error {
+	if e.dismissed != task {
+		e.dismissed, e.stopped = task, e.Clock.Now()
+	}
+	if err := e.CruiseControl.Stop(ctx); err != nil {
+		return err
+	}
+	if e.Clock.Since(e.stopped) > stopLimit {
+		return fmt.Errorf("%w: it has not stopped task %s within %s; if its log shows no progress, restart it", cruisecontrol.ErrUnavailable, task, stopLimit)
+	}
+	_, err := e.Kafka.DescribeCluster(ctx) // it needs Kafka to cancel its reassignments
+	return err
+}
+
+func (e *Execution) apply(ctx context.Context, o Order, cluster Cluster, d decision) (executor.Progress, error) {
+	if d.restore && !e.restored {
+		if err := e.restoreThrottles(ctx, o, cluster); err != nil {
+			return executor.Progress{}, fmt.Errorf("restoring the throttles after Cruise Control: %w", err)
+		}
+		e.restored = true
+	}
+	switch d.verb {
+	case await:
+		return e.meter.waiting(d.why), nil
+	case start:
+		return e.start(ctx, d.request, cluster)
+	case explain:
+		return e.explain(ctx, d, cluster)
+	}
+	return e.meter.ended(d.state, d.why), nil
+}
+
+func (e *Execution) start(ctx context.Context, request cruisecontrol.Request, cluster Cluster) (executor.Progress, error) {
+	e.sent = &request
+	result, err := e.CruiseControl.Submit(ctx, request, "")
+	accepted := err == nil || errors.Is(err, cruisecontrol.ErrPending)
+	if accepted || errors.Is(err, cruisecontrol.ErrUnavailable) {
+		e.Begun, e.restored = true, false
+	} else if result.Task != "" {
+		e.dismissed = result.Task
+	}
+	switch {
+	case accepted:
+		e.meter = meter{}
+		return e.meter.running("Cruise Control is preparing task " + result.Task), nil
+	case cluster.Final(request, err):
+		return e.meter.ended(executor.Failed, err.Error()), nil
+	}
+	return executor.Progress{}, err
+}
+
+// explain finds out why a task has ended with an error: only its result shows whether it ever began.
+func (e *Execution) explain(ctx context.Context, d decision, cluster Cluster) (executor.Progress, error) {
+	if e.sent != nil {
+		d.request = *e.sent
+	}
+	result, err := e.CruiseControl.Submit(ctx, d.request, d.task)
+	switch {
+	case err == nil:
+		return e.meter.ended(executor.Failed, fmt.Sprintf("task %s of Cruise Control failed, or somebody stopped it there; its log says why", d.task)), nil
+	case cluster.Final(d.request, err):
+		return e.meter.ended(executor.Failed, err.Error()), nil
+	case result.Task == d.task || errors.Is(err, cruisecontrol.ErrForgotten):
+		e.dismissed = d.task
+	}
+	return executor.Progress{}, err
+}

@@ -1,0 +1,179 @@
+package cruisecontrol
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"maps"
+	"net/http"
+	"net/url"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+)
+
+// Endpoints that move replicas.
+const (
+	Rebalance          = "rebalance"
+	AddBroker          = "add_broker"
+	RemoveBroker       = "remove_broker"
+	RemoveDisks        = "remove_disks"
+	TopicConfiguration = "topic_configuration"
+)
+
+// Request asks for a proposal, or for an execution. Fields that an endpoint does not have are not sent, and
+// for zero values Cruise Control's own configuration applies.
+type Request struct {
+	Endpoint string
+	// Execute starts to move replicas; without it, the request is a dry run.
+	Execute bool
+	// Reason is shown with the task. Letters, digits and hyphens only.
+	Reason string
+
+	// Brokers to add or to remove.
+	Brokers []int32
+	// Destinations are the only brokers that get replicas, for Rebalance and RemoveBroker.
+	Destinations []int32
+	// LogDirs to empty, by broker.
+	LogDirs map[int32][]string
+	// Factors are the new replication factors, by topic. With RackAware they need as many racks.
+	Factors   map[string]int16
+	RackAware bool
+
+	Goals, Strategies                []string
+	SkipHardGoalCheck, RebalanceDisk bool
+	ExcludedTopics                   string
+
+	// Throttle in bytes a second.
+	Throttle                                       int64
+	MovesPerBroker, MovesWithinBroker, LeaderMoves int
+}
+
+// Result of a Request.
+type Result struct {
+	// Task is the ID of the request's task. It may be set despite an error.
+	Task    string
+	Summary Summary
+	// Brokers have the expected load afterwards.
+	Brokers []BrokerLoad
+}
+
+// Summary of a proposal.
+type Summary struct {
+	ReplicaMovements        int     `json:"numReplicaMovements"`
+	LeaderMovements         int     `json:"numLeaderMovements"`
+	IntraBrokerMovements    int     `json:"numIntraBrokerReplicaMovements"`
+	DataToMoveMB            int64   `json:"dataToMoveMB"`
+	IntraBrokerDataToMoveMB int64   `json:"intraBrokerDataToMoveMB"`
+	RecentWindows           int     `json:"recentWindows"`
+	MonitoredPercentage     float64 `json:"monitoredPartitionsPercentage"`
+	BalancednessBefore      float64 `json:"onDemandBalancednessScoreBefore"`
+	BalancednessAfter       float64 `json:"onDemandBalancednessScoreAfter"`
+	ProvisionStatus         string  `json:"provisionStatus"`
+	ProvisionRecommendation string  `json:"provisionRecommendation"`
+}
+
+// BrokerLoad is the load of a broker. Rates are in KB a second.
+type BrokerLoad struct {
+	Broker                                                  int32
+	Host                                                    string
+	Replicas, Leaders, DiskMB, DiskPct, CPUPct              float64
+	LeaderNwInRate, FollowerNwInRate, NwOutRate, PnwOutRate float64
+}
+
+// Submit sends a request. With the task of an earlier, equal request it starts nothing, and returns the
+// result of that one, or ErrForgotten.
+func (c *Client) Submit(ctx context.Context, r Request, task string) (Result, error) {
+	body, err := r.body()
+	if err != nil {
+		return Result{}, fmt.Errorf("%w: %w", ErrRefused, err)
+	}
+	var answer struct {
+		Summary               *Summary
+		LoadAfterOptimization json.RawMessage
+	}
+	task, err = c.do(ctx, call{method: http.MethodPost, endpoint: r.Endpoint, query: r.Query(), body: body, task: task}, &answer)
+	if err != nil {
+		return Result{Task: task}, err
+	}
+	s := answer.Summary
+	if s == nil {
+		return Result{}, fmt.Errorf("%w: its answer has no proposal; check the URL, and that two.step.verification.enabled is false", ErrRefused)
+	}
+	s.ProvisionStatus, s.ProvisionRecommendation = short(s.ProvisionStatus), short(s.ProvisionRecommendation)
+	var load struct{ Brokers []BrokerLoad }
+	_ = json.Unmarshal(answer.LoadAfterOptimization, &load) // a proposal is valid without it
+	return Result{Task: task, Summary: *s, Brokers: load.Brokers}, nil
+}
+
+// Query returns the parameters of a request. Cruise Control refuses any that the endpoint does not have.
+func (r Request) Query() url.Values {
+	q := url.Values{"dryrun": {strconv.FormatBool(!r.Execute)}}
+	set(q, "reason", r.Reason)
+	switch r.Endpoint {
+	case RemoveDisks:
+		var dirs []string
+		for _, id := range slices.Sorted(maps.Keys(r.LogDirs)) {
+			for _, dir := range r.LogDirs[id] {
+				dirs = append(dirs, fmt.Sprintf("%d-%s", id, dir))
+			}
+		}
+		set(q, "brokerid_and_logdirs", joined(dirs))
+		return q
+	case TopicConfiguration:
+		set(q, "skip_rack_awareness_check", !r.RackAware)
+		return q
+	case Rebalance:
+		set(q, "ignore_proposal_cache", true)
+		set(q, "rebalance_disk", r.RebalanceDisk)
+		set(q, "concurrent_intra_broker_partition_movements", r.MovesWithinBroker)
+	default:
+		set(q, "brokerid", joined(r.Brokers))
+	}
+	if r.Endpoint != AddBroker {
+		set(q, "destination_broker_ids", joined(r.Destinations))
+	}
+	// By default a broker would stay empty after its removal was reverted.
+	q.Set("exclude_recently_removed_brokers", "false")
+	set(q, "goals", joined(r.Goals))
+	set(q, "skip_hard_goal_check", r.SkipHardGoalCheck)
+	set(q, "excluded_topics", r.ExcludedTopics)
+	set(q, "replica_movement_strategies", joined(r.Strategies))
+	set(q, "replication_throttle", r.Throttle)
+	set(q, "concurrent_partition_movements_per_broker", r.MovesPerBroker)
+	set(q, "concurrent_leader_movements", r.LeaderMoves)
+	return q
+}
+
+// body has a regular expression for each replication factor. Names are quoted: "a.b" must not change the
+// topic "a-b", which may belong to somebody else.
+func (r Request) body() ([]byte, error) {
+	if r.Endpoint != TopicConfiguration {
+		return nil, nil
+	}
+	names, patterns := map[int16][]string{}, map[int16]string{}
+	for _, topic := range slices.Sorted(maps.Keys(r.Factors)) {
+		names[r.Factors[topic]] = append(names[r.Factors[topic]], regexp.QuoteMeta(topic))
+	}
+	for factor, list := range names {
+		patterns[factor] = strings.Join(list, "|")
+	}
+	return json.Marshal(map[string]any{"replication_factor": map[string]any{"topic_by_replication_factor": patterns}})
+}
+
+// set adds a parameter unless it is zero.
+func set[T comparable](q url.Values, name string, value T) {
+	var zero T
+	if value != zero {
+		q.Set(name, fmt.Sprint(value))
+	}
+}
+
+func joined[T any](items []T) string {
+	texts := make([]string, len(items))
+	for i, item := range items {
+		texts[i] = fmt.Sprint(item)
+	}
+	return strings.Join(texts, ",")
+}

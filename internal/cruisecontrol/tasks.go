@@ -1,0 +1,123 @@
+package cruisecontrol
+
+import (
+	"context"
+	"errors"
+	"net/http"
+	"net/url"
+	"regexp"
+	"strings"
+)
+
+// Statuses of a task.
+const (
+	// Active tasks are being calculated, or were until a few seconds ago.
+	Active      = "Active"
+	InExecution = "InExecution"
+	Completed   = "Completed"
+	// CompletedWithError tasks were refused, were stopped, or failed during their execution.
+	CompletedWithError = "CompletedWithError"
+)
+
+// Task is a request that Cruise Control remembers. It forgets all when it restarts.
+type Task struct {
+	ID, Status string
+	// Reason of the Request.
+	Reason string
+	// Started is the time in milliseconds.
+	Started int64
+}
+
+// Ended reports whether the task is over. One with an unknown status is not.
+func (t Task) Ended() bool { return t.Status == Completed || t.Status == CompletedWithError }
+
+var (
+	taskID = regexp.MustCompile(`^[0-9a-f-]{36}$`)
+	// The URL of a task is not escaped. The last match counts: excluded_topics comes before it.
+	reasonInURL = regexp.MustCompile(`(?s)^.*[?&]reason=([\w-]+)`)
+)
+
+// Tasks returns the tasks of the endpoints that move replicas. It does not ask for their results: that
+// fails as a whole if one of them has failed.
+func (c *Client) Tasks(ctx context.Context) ([]Task, error) {
+	var answer struct {
+		UserTasks []struct {
+			UserTaskID, Status, RequestURL string
+			StartMs                        int64 `json:",string"`
+		}
+	}
+	endpoints := strings.ToUpper(joined([]string{Rebalance, AddBroker, RemoveBroker, RemoveDisks, TopicConfiguration}))
+	if err := c.ask(ctx, http.MethodGet, "user_tasks", url.Values{"endpoints": {endpoints}}, &answer); err != nil {
+		return nil, err
+	}
+	if answer.UserTasks == nil {
+		return nil, c.unavailable(otherServer)
+	}
+	var tasks []Task
+	for _, t := range answer.UserTasks {
+		if !taskID.MatchString(t.UserTaskID) {
+			return nil, c.unavailable(otherServer)
+		}
+		task := Task{ID: t.UserTaskID, Status: t.Status, Started: t.StartMs}
+		if m := reasonInURL.FindStringSubmatch(t.RequestURL); m != nil {
+			task.Reason = m[1]
+		}
+		tasks = append(tasks, task)
+	}
+	return tasks, nil
+}
+
+// Executor is the state of the one execution that Cruise Control has at a time.
+type Executor struct {
+	Busy bool
+	// Task is empty if Cruise Control started the execution itself.
+	Task string
+	// Movements of partitions in the current phase, and their bytes. There are none while leaders move.
+	Movements, Finished, InProgress int
+	Bytes, Copied                   int64
+}
+
+// Executor returns the state of the executor.
+func (c *Client) Executor(ctx context.Context) (Executor, error) {
+	var answer struct {
+		ExecutorState struct {
+			State, TriggeredUserTaskID string
+
+			NumTotalPartitionMovements, NumTotalIntraBrokerPartitionMovements           int
+			NumFinishedPartitionMovements, NumFinishedIntraBrokerPartitionMovements     int
+			NumInProgressPartitionMovements, NumInProgressIntraBrokerPartitionMovements int
+			TotalDataToMove, TotalIntraBrokerDataToMove                                 int64
+			FinishedDataMovement, FinishedIntraBrokerDataMovement                       int64
+		}
+	}
+	if err := c.ask(ctx, http.MethodGet, "state", url.Values{"substates": {"executor"}}, &answer); err != nil {
+		return Executor{}, err
+	}
+	s := answer.ExecutorState
+	if s.State == "" {
+		return Executor{}, c.unavailable(otherServer)
+	}
+	return Executor{
+		Busy: s.State != "NO_TASK_IN_PROGRESS", Task: taskID.FindString(s.TriggeredUserTaskID),
+		Movements:  s.NumTotalPartitionMovements + s.NumTotalIntraBrokerPartitionMovements,
+		Finished:   s.NumFinishedPartitionMovements + s.NumFinishedIntraBrokerPartitionMovements,
+		InProgress: s.NumInProgressPartitionMovements + s.NumInProgressIntraBrokerPartitionMovements,
+		Bytes:      (s.TotalDataToMove + s.TotalIntraBrokerDataToMove) << 20,
+		Copied:     (s.FinishedDataMovement + s.FinishedIntraBrokerDataMovement) << 20,
+	}, nil
+}
+
+// Stop asks to stop the current execution, whoever started it. The executor stays busy for a while.
+func (c *Client) Stop(ctx context.Context) error {
+	// By default an idle Cruise Control would cancel the reassignments of everybody else.
+	return c.ask(ctx, http.MethodPost, "stop_proposal_execution", url.Values{"stop_external_agent": {"false"}}, &struct{}{})
+}
+
+// ask makes a call that has no input from users. Its refusal says nothing about their request.
+func (c *Client) ask(ctx context.Context, method, endpoint string, query url.Values, into any) error {
+	_, err := c.do(ctx, call{method: method, endpoint: endpoint, query: query}, into)
+	if errors.Is(err, ErrRefused) {
+		return c.unavailable(endpoint + ": " + err.Error())
+	}
+	return err
+}

@@ -1,0 +1,44 @@
+package options
+
+import (
+	"cmp"
+	"net"
+	"net/url"
+	"strconv"
+)
+
+// CruiseControl is the one that changes replication factors in the topic-only mode.
+type CruiseControl struct {
+	// URL is empty if there is none.
+	URL       string
+	RackAware bool
+	// CAFile is set with TLS, and the other files with authentication.
+	CAFile, UsernameFile, PasswordFile string
+}
+
+func (s *strimziEnv) readCruiseControl() CruiseControl {
+	const prefix = "STRIMZI_CRUISE_CONTROL_"
+	c := CruiseControl{
+		RackAware:    s.isTrue(prefix + "RACK_ENABLED"),
+		CAFile:       cmp.Or(s.value(prefix+"CRT_FILE_PATH"), "/etc/cluster-ca-certs/ca.crt"),
+		UsernameFile: cmp.Or(s.value(prefix+"API_USER_PATH"), "/etc/eto-cc-api/topic-operator.apiAdminName"),
+		PasswordFile: cmp.Or(s.value(prefix+"API_PASS_PATH"), "/etc/eto-cc-api/topic-operator.apiAdminPassword"),
+	}
+	host, port, scheme := cmp.Or(s.value(prefix+"HOSTNAME"), "localhost"), cmp.Or(s.value(prefix+"PORT"), "9090"), "https"
+	if !s.isTrue(prefix + "SSL_ENABLED") {
+		scheme, c.CAFile = "http", ""
+	}
+	if !s.isTrue(prefix + "AUTH_ENABLED") {
+		c.UsernameFile, c.PasswordFile = "", ""
+	}
+	if !s.isTrue(prefix + "ENABLED") {
+		return CruiseControl{}
+	}
+	c.URL = scheme + "://" + net.JoinHostPort(host, port)
+	if n, err := strconv.ParseUint(port, 10, 16); err != nil || n == 0 {
+		s.wrong(prefix+"PORT", "must be a number from 1 to 65535")
+	} else if u, err := url.Parse(c.URL); err != nil || u.Hostname() != host {
+		s.wrong(prefix+"HOSTNAME", "must be a host name or an IP address, without a scheme or a port")
+	}
+	return c
+}

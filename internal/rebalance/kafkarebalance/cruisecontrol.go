@@ -1,0 +1,147 @@
+package kafkarebalance
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"regexp"
+	"slices"
+	"strconv"
+
+	apiextensionsv1 "k8s.io/apiextensions-apiserver/pkg/apis/apiextensions/v1"
+	"k8s.io/apimachinery/pkg/util/validation"
+
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
+	"github.com/sluice-kafka/sluice/internal/cruisecontrol"
+	"github.com/sluice-kafka/sluice/internal/rebalance/proposal"
+)
+
+// Reasons of a state with Cruise Control.
+const (
+	ReasonCruiseControlUnavailable = "CruiseControlUnavailable"
+	ReasonCruiseControlNotReady    = "CruiseControlNotReady"
+	ReasonCruiseControlBusy        = "CruiseControlBusy"
+	ReasonCruiseControlFailed      = "CruiseControlFailed"
+)
+
+// WaitReason is the reason for waiting after an error of Cruise Control; empty for other errors.
+func WaitReason(err error) string {
+	switch class, _ := errors.AsType[cruisecontrol.Error](err); class {
+	case "":
+		return ""
+	case cruisecontrol.ErrNotReady, cruisecontrol.ErrUnknownBroker, cruisecontrol.ErrForgotten:
+		return ReasonCruiseControlNotReady
+	case cruisecontrol.ErrBusy, cruisecontrol.ErrTooManyRequests, cruisecontrol.ErrPending:
+		return ReasonCruiseControlBusy
+	}
+	return ReasonCruiseControlUnavailable
+}
+
+// CruiseControlOf returns the Cruise Control that a Kafka selects; the zero value for the builtin engine.
+// After an error neither engine may be used.
+func CruiseControlOf(k *apiv1.Kafka) (cruisecontrol.Location, error) {
+	at := cruisecontrol.Location{URL: k.Annotations[apiv1.AnnotationCruiseControlURL], Secret: k.Annotations[apiv1.AnnotationCruiseControlCredentials]}
+	if at.URL == "" {
+		return cruisecontrol.Location{}, nil
+	}
+	annotation := apiv1.AnnotationCruiseControlURL
+	_, _, err := apiv1.ParseCruiseControlURL(at.URL, k.Namespace)
+	if at.Secret != "" && len(validation.IsDNS1123Subdomain(at.Secret)) > 0 {
+		annotation, err = apiv1.AnnotationCruiseControlCredentials, errors.New("must be the name of a Secret")
+	}
+	if err != nil {
+		return at, fmt.Errorf("%w: the annotation %s of Kafka %s %w", cruisecontrol.ErrUnavailable, annotation, k.Name, err)
+	}
+	return at, nil
+}
+
+// Request returns the request for Cruise Control. The error says what is wrong with the specification.
+func Request(r *apiv1.KafkaRebalance) (request cruisecontrol.Request, err error) {
+	s := Settings(r)
+	request = cruisecontrol.Request{
+		Goals: r.Spec.Goals, SkipHardGoalCheck: r.Spec.SkipHardGoalCheck, Strategies: r.Spec.ReplicaMovementStrategies, ExcludedTopics: r.Spec.ExcludedTopics,
+		Throttle: s.Throttle, MovesPerBroker: s.MovesPerBroker, MovesWithinBroker: s.MovesWithinBroker, LeaderMoves: s.LeaderMoves,
+	}
+	switch mode(r) {
+	case apiv1.ModeFull:
+		request.Endpoint, request.RebalanceDisk = cruisecontrol.Rebalance, r.Spec.RebalanceDisk
+		if _, there := r.Annotations[apiv1.AnnotationRelieve]; there {
+			err = fmt.Errorf("annotation %s: Cruise Control cannot relieve only the fullest disks; remove it to balance all brokers", apiv1.AnnotationRelieve)
+		}
+	case apiv1.ModeAddBrokers:
+		request.Endpoint = cruisecontrol.AddBroker
+		request.Brokers, err = brokerIDs(r.Spec.Brokers)
+	case apiv1.ModeRemoveBrokers:
+		request.Endpoint = cruisecontrol.RemoveBroker
+		request.Brokers, err = brokerIDs(r.Spec.Brokers)
+	case apiv1.ModeRemoveDisks:
+		if r.Spec.ExcludedTopics != "" {
+			return request, errors.New("spec.excludedTopics: Cruise Control cannot exclude topics when it empties a disk; remove it")
+		}
+		request = cruisecontrol.Request{Endpoint: cruisecontrol.RemoveDisks}
+		request.LogDirs, err = disks(r.Spec.MoveReplicasOffVolumes)
+	default:
+		err = unknownMode(r)
+	}
+	return request, err
+}
+
+var brokerHost = regexp.MustCompile(`^[a-z0-9-]+\.([a-z0-9-]{1,63})-kafka-brokers\.([a-z0-9-]{1,63})\.svc`)
+
+// CheckCluster returns an error if a proposal is for the brokers of another Kafka. Cruise Control does not
+// report the ID of its cluster.
+func CheckCluster(k *apiv1.Kafka, result cruisecontrol.Result) error {
+	for _, b := range result.Brokers {
+		if m := brokerHost.FindStringSubmatch(b.Host); m != nil && (m[1] != k.Name || m[2] != k.Namespace) {
+			return fmt.Errorf("the Cruise Control in the annotation %s of Kafka %s belongs to Kafka %s/%s", apiv1.AnnotationCruiseControlURL, k.Name, m[2], m[1])
+		}
+	}
+	return nil
+}
+
+// CruiseControlOffer describes the result of a dry run. p has the brokers as they are now.
+func CruiseControlOffer(r *apiv1.KafkaRebalance, p *proposal.Proposal, result cruisecontrol.Result) (Offer, error) {
+	s := result.Summary
+	raw, err := json.Marshal(struct {
+		cruisecontrol.Summary
+		Engine    string `json:"engine"`
+		ConfigMap string `json:"afterBeforeLoadConfigMap"`
+	}{s, apiv1.EngineCruiseControl, r.Name})
+	if err != nil {
+		return Offer{}, err
+	}
+	message := nothingToMove
+	if moves := s.ReplicaMovements + s.IntraBrokerMovements; moves+s.LeaderMovements > 0 {
+		message = fmt.Sprintf("Cruise Control proposes to move %s with %s, and %s; it plans again when it starts",
+			proposal.Counted(moves, "replica"), proposal.Size((s.DataToMoveMB+s.IntraBrokerDataToMoveMB)<<20), proposal.Counted(s.LeaderMovements, "leader"))
+	}
+	report := awaitApproval(r, Report{Message: message, Result: &apiextensionsv1.JSON{Raw: raw}}, "")
+	load, err := json.Marshal(expectedLoad(p, result.Brokers))
+	return Offer{Proposal: p, Report: report, Data: map[string]string{keyLoad: string(load), keyPercent: "0"}}, err
+}
+
+// expectedLoad has Strimzi's keys. Cruise Control reports the load before only together with every single
+// move, so that is known only as far as Kafka shows it.
+func expectedLoad(p *proposal.Proposal, loads []cruisecontrol.BrokerLoad) map[string]map[string]any {
+	after := func(value float64) any { return map[string]float64{"after": value} }
+	brokers := map[string]map[string]any{}
+	for _, b := range p.Brokers {
+		i := slices.IndexFunc(loads, func(l cruisecontrol.BrokerLoad) bool { return l.Broker == b.ID })
+		if i < 0 {
+			continue
+		}
+		l := loads[i]
+		brokers[strconv.Itoa(int(b.ID))] = map[string]any{
+			"leaders":                      changed(float64(b.Before.Leaders), l.Leaders),
+			"replicas":                     changed(float64(b.Before.Replicas), l.Replicas),
+			"diskUsedMB":                   changed(float64(megabytes(b.Before.Bytes)), l.DiskMB),
+			"diskUsedPercentage":           after(l.DiskPct),
+			"cpuPercentage":                after(l.CPUPct),
+			"leaderNetworkInRateKB":        after(l.LeaderNwInRate),
+			"followerNetworkInRateKB":      after(l.FollowerNwInRate),
+			"networkOutRateKB":             after(l.NwOutRate),
+			"potentialMaxNetworkOutRateKB": after(l.PnwOutRate),
+		}
+	}
+	return brokers
+}

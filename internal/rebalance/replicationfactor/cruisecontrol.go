@@ -1,0 +1,246 @@
+package replicationfactor
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
+	"github.com/sluice-kafka/sluice/internal/cruisecontrol"
+	"github.com/sluice-kafka/sluice/internal/cruisecontrol/execution"
+	"github.com/sluice-kafka/sluice/internal/observed"
+	"github.com/sluice-kafka/sluice/internal/rebalance/executor"
+	"github.com/sluice-kafka/sluice/internal/rebalance/proposal"
+)
+
+const (
+	// maxDelegated limits the topics of one request to Cruise Control.
+	maxDelegated = 1000
+	// unavailableLimit is how long to wait for a Cruise Control that is no longer selected.
+	unavailableLimit = 5 * time.Minute
+)
+
+// delegation is a run that Cruise Control executes. Its exported fields are stored.
+type delegation struct {
+	ClusterID string
+	At        cruisecontrol.Location
+	ID        string
+	Factors   map[string]int16
+	RackAware bool
+
+	execution *execution.Execution
+	// answered is the time of the last turn without an error.
+	answered time.Time
+}
+
+// useDelegation makes a delegation the current run. The caller holds the mutex.
+func (b *Engine) useDelegation(d *delegation, begun bool) {
+	d.execution = &execution.Execution{CruiseControl: b.opts.CruiseControl(d.At), Kafka: b.kafka, Clock: b.opts.Clock, ID: d.ID, Begun: begun}
+	d.answered = b.opts.Clock.Now()
+	b.delegation, b.engine = d, apiv1.EngineCruiseControl
+}
+
+// enqueue is begin for Cruise Control, which removes replicas, too.
+func (b *Engine) enqueue(c *change, snapshot *proposal.Snapshot) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	now := b.opts.Clock.Now()
+	for name, factor := range c.differing() {
+		if why := obstacle(snapshot, c.topics[name], factor); why != "" {
+			delete(b.requests, name)
+			c.fail(name, fmt.Errorf("%w: %s", ErrLeftOut, why))
+			continue
+		}
+		b.requests[name] = &request{session: session{c.topics[name].ID, factor}, since: now, asked: now}
+	}
+}
+
+// obstacle says why Cruise Control must not be asked for a factor now; empty if it can be.
+func obstacle(s *proposal.Snapshot, topic observed.Topic, factor int16) string {
+	grows := slices.ContainsFunc(topic.Partitions, func(p observed.Partition) bool { return len(target(&p)) < int(factor) })
+	running := 0
+	for _, b := range s.Brokers {
+		if b.Fenced {
+			continue
+		}
+		running++
+		if grows && b.Cordoned {
+			return fmt.Sprintf("Cruise Control could put new replicas on broker %d, which is %s; %s", b.ID, cmp.Or(b.Why, "cordoned"), cmp.Or(b.Remedy, "remove the cordon"))
+		}
+	}
+	if int(factor) > running {
+		return fmt.Sprintf("%d replicas need as many brokers, but the cluster has %d running", factor, running)
+	}
+	return ""
+}
+
+// delegable returns the oldest requests that Cruise Control can execute now, and ends those that it cannot:
+// it refuses all topics of a request because of one.
+func (b *Engine) delegable(ctx context.Context) (map[string]int16, Limits, error) {
+	snapshot, limits, err := b.observe(ctx, someTopics{Kafka: b.kafka})
+	names := b.oldest()
+	if err != nil || len(names) == 0 {
+		return nil, limits, err
+	}
+	topics, err := b.kafka.TopicPartitions(ctx, names)
+	if err != nil {
+		return nil, limits, err
+	}
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	factors, now := map[string]int16{}, b.opts.Clock.Now()
+	for _, name := range names {
+		r := b.requests[name]
+		topic, known := topics[name].Get()
+		switch {
+		case r == nil || !r.open(now):
+		case !known || topic.ID != r.topicID:
+			delete(b.requests, name) // it is requested again if it still applies
+		case r.tally(topic).done == len(topic.Partitions):
+			r.end("", now)
+		case obstacle(snapshot, topic, r.factor) != "":
+			r.end(obstacle(snapshot, topic, r.factor), now)
+		default:
+			factors[name] = r.factor
+		}
+	}
+	return factors, limits, nil
+}
+
+// oldest returns the topics for the next request. Those of a request that failed are tried in halves, until
+// the cause is alone.
+func (b *Engine) oldest() []string {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	now := b.opts.Clock.Now()
+	names := slices.DeleteFunc(slices.Collect(maps.Keys(b.requests)), func(name string) bool { return !b.requests[name].open(now) })
+	if len(names) == 0 {
+		return nil
+	}
+	slices.SortFunc(names, func(x, y string) int {
+		return cmp.Or(b.requests[x].since.Compare(b.requests[y].since), strings.Compare(x, y))
+	})
+	return names[:min(len(names), cmp.Or(b.requests[names[0]].batchSize, maxDelegated))]
+}
+
+// delegate stores a new run, or replaces one that has not begun if other factors are requested now.
+func (b *Engine) delegate(ctx context.Context) error {
+	factors, limits, err := b.delegable(ctx)
+	if err != nil {
+		return err
+	}
+	now := b.opts.Clock.Now()
+	cluster, _ := b.pending(now)
+	if limits.CruiseControl.URL == "" || len(factors) == 0 {
+		defer b.choose(cluster, limits)
+		return b.endDelegation(ctx, executor.Progress{State: executor.Stopped})
+	}
+	if d := b.delegation; d != nil && d.At == limits.CruiseControl && maps.Equal(d.Factors, factors) {
+		return nil
+	}
+	d := &delegation{ClusterID: cluster, At: limits.CruiseControl, ID: fmt.Sprint(b.holder(), now.UnixNano()), Factors: factors, RackAware: limits.RackAware}
+	data, err := json.Marshal(d)
+	if err == nil {
+		err = b.opts.Store.Save(ctx, data)
+	}
+	if err != nil {
+		return fmt.Errorf("store the request for Cruise Control: %w", err)
+	}
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	b.useDelegation(d, false)
+	return nil
+}
+
+// advanceDelegation is the turn of Cruise Control. A task that it forgot is not sent again as it was: users
+// may have changed their topics since.
+func (b *Engine) advanceDelegation(ctx context.Context, stop bool, other string) (time.Duration, error) {
+	if !stop && (b.delegation == nil || !b.delegation.execution.Begun) {
+		if err := b.delegate(ctx); err != nil {
+			return 0, err
+		}
+	}
+	d := b.delegation
+	if d == nil {
+		return time.Second, nil
+	}
+	p, err := d.execution.Turn(ctx, execution.Order{
+		Request: cruisecontrol.Request{Endpoint: cruisecontrol.TopicConfiguration, Factors: d.Factors, RackAware: d.RackAware},
+		Stop:    stop, Withdrawn: d.execution.Begun,
+	})
+	if err != nil {
+		return b.delegationFailed(ctx, err)
+	}
+	d.answered = b.opts.Clock.Now()
+	if p.State == executor.Running {
+		b.wait(noteOf(p))
+		return p.Again, nil
+	}
+	if err := b.endDelegation(ctx, p); err != nil || other == "" {
+		return execution.Interval, err
+	}
+	return b.yieldTo(other), nil
+}
+
+func noteOf(p executor.Progress) string {
+	if len(p.Waits) > 0 {
+		return p.Waits[0].Message
+	}
+	return p.Note
+}
+
+// delegationFailed waits for Cruise Control, unless it was taken out of use and does not come back.
+func (b *Engine) delegationFailed(ctx context.Context, err error) (time.Duration, error) {
+	if _, remote := errors.AsType[cruisecontrol.Error](err); !remote {
+		return 0, err
+	}
+	b.wait(err.Error())
+	if b.opts.Clock.Since(b.delegation.answered) <= unavailableLimit {
+		return execution.Interval, nil
+	}
+	limits, err := b.opts.Limits(ctx)
+	if err == nil && limits.CruiseControl != b.delegation.At {
+		err = b.endDelegation(ctx, executor.Progress{State: executor.Stopped})
+	}
+	return execution.Interval, err
+}
+
+// endDelegation records the end of a run, if there is one. Requests that were stopped stay open.
+func (b *Engine) endDelegation(ctx context.Context, p executor.Progress) error {
+	d := b.delegation
+	if d == nil {
+		return nil
+	}
+	if err := b.opts.Store.Save(ctx, nil); err != nil {
+		return fmt.Errorf("delete the finished request for Cruise Control: %w", err)
+	}
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	b.delegation, b.waits = nil, ""
+	for name, factor := range d.Factors {
+		switch r := b.requests[name]; {
+		case r == nil || r.factor != factor || !r.ended.IsZero() || p.State == executor.Stopped:
+		case p.State == executor.Done:
+			r.end("", b.opts.Clock.Now())
+		case len(d.Factors) == 1:
+			r.end(p.Note, b.opts.Clock.Now())
+		default:
+			r.batchSize = (len(d.Factors) + 1) / 2
+		}
+	}
+	return nil
+}
+
+// delegationNote continues the progress of a topic with replicas in flight. The caller holds the mutex.
+func (b *Engine) delegationNote() string {
+	if b.delegation == nil || b.waits == "" {
+		return ""
+	}
+	return "; " + b.waits
+}
