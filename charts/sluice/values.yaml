@@ -80,8 +80,9 @@ topics:
   # This check needs permission to DESCRIBE_CONFIGS on the cluster.
   skipClusterConfigReview: false
   credentials:
-    # -- Secrets that the operator may read for the annotation `sluice.dev/topics-credentials` of
-    # a Kafka, such as `[{namespace: kafka, name: topic-operator}]`. Their namespaces have to
+    # -- Secrets that the operator may read for the annotations `sluice.dev/topics-credentials` and
+    # `sluice.dev/cruise-control-credentials` of a Kafka, such as
+    # `[{namespace: kafka, name: topic-operator}]`. Their namespaces have to
     # exist. docs/credentials.md lists what they cannot contain. With `clusters.certificates`,
     # the operator may read all Secrets anyway.
     secrets: []
@@ -279,8 +280,8 @@ networkPolicy:
   webhookFrom: []
   # -- Peers that may read the metrics. Empty for the pods in the operator's namespace.
   metricsFrom: []
-  # -- Egress rules, which have to allow the API server, DNS and Kafka. If there are none, the
-  # policy does not apply to egress.
+  # -- Egress rules, which have to allow the API server, DNS, Kafka and any Cruise Control. If
+  # there are none, the policy does not apply to egress.
   egress: []
 
 podDisruptionBudget:

@@ -102,10 +102,11 @@ func TestEngineOfAKafka(t *testing.T) {
 		kafka *kafkav1.Kafka
 		want  bool
 	}{
-		"Sluice":                             {fake.Kafka("k"), true},
-		"nobody yet with Cruise Control":     {fake.Kafka("k", cruiseControl), false},
-		"Sluice where the Kafka says so":     {fake.Kafka("k", cruiseControl, fake.Annotated(kafkav1.AnnotationRebalanceEngine, "builtin")), true},
-		"nobody yet where the Kafka says so": {fake.Kafka("k", fake.Annotated(kafkav1.AnnotationRebalanceEngine, "cruise-control")), false},
+		"Sluice":                         {fake.Kafka("k"), true},
+		"nobody without the URL":         {fake.Kafka("k", cruiseControl), false},
+		"Sluice where the Kafka says so": {fake.Kafka("k", cruiseControl, fake.Annotated(kafkav1.AnnotationRebalanceEngine, "builtin")), true},
+		"Cruise Control with its URL":    {fake.Kafka("k", cruiseControl, fake.Annotated(kafkav1.AnnotationCruiseControlURL, "http://balancer:9090")), true},
+		"nobody where the Kafka says so": {fake.Kafka("k", fake.Annotated(kafkav1.AnnotationRebalanceEngine, "cruise-control")), false},
 	} {
 		if cluster, _ := ClusterOf(test.kafka); (cluster.NoEngine == "") != test.want {
 			t.Errorf("%s: without an engine since %q, want one: %v", name, cluster.NoEngine, test.want)

@@ -86,6 +86,19 @@ func session(n int, message string) *kafkav1.ReplicasChange {
 	return &kafkav1.ReplicasChange{TargetReplicas: 3, State: "ongoing", SessionID: fmt.Sprintf("session-%d", n), Message: message}
 }
 
+// Otherwise Cruise Control would make the change when it answers again.
+func TestARevertedChangeIsWithdrawn(t *testing.T) {
+	e := changing(t, "orders", "payments")
+	e.turn()
+	e.engine.Progress["session-1"] = replicationfactor.Progress{State: replicationfactor.Waiting}
+	e.Change("orders", replicas(2))
+	e.later()
+	e.wantChange("orders", nil)
+	if !slices.Equal(e.engine.Withdrawn, []string{"orders"}) {
+		t.Errorf("withdrawn: %v", e.engine.Withdrawn)
+	}
+}
+
 func TestReplicationFactorIsChanged(t *testing.T) {
 	e := changing(t, "orders")
 	e.turn()

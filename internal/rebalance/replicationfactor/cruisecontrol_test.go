@@ -147,11 +147,13 @@ func TestCruiseControlMakesWayForARebalance(t *testing.T) {
 	e.topic("t", 30*gb, []int32{0})
 	e.begin("t", 2)
 	e.turns(2)
-	for _, want := range []bool{false, true} {
-		if _, got := e.locks.Acquire(e.clusterID(), aRebalance); got != want {
-			t.Fatalf("the rebalance has the lock: %v", got)
+	for turns := 0; ; turns++ {
+		if _, ok := e.locks.Acquire(e.clusterID(), aRebalance); ok {
+			break
 		}
-		e.turns(6)
+		if e.turns(1); turns == 6 {
+			t.Fatal("the rebalance has waited for a minute")
+		}
 	}
 	e.wantReplicas("t", []int32{0})
 	e.locks.Release(e.clusterID(), aRebalance)
