@@ -1,6 +1,7 @@
 package rebalance
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -118,7 +119,7 @@ func (t *turn) reportProgress(ctx context.Context, p executor.Progress) error {
 func (t *turn) end(ctx context.Context, p executor.Progress) (time.Duration, error) {
 	next := t.decision.After(p)
 	if next == "" {
-		t.event(reasonStopped, "No reassignment is in flight any more, and the throttles are restored")
+		t.event(reasonStopped, "%s", cmp.Or(p.Note, "No reassignment is in flight any more, and the throttles are restored"))
 		return immediately, t.release(ctx, kafkarebalance.Report{})
 	}
 	report, data := kafkarebalance.Ended(p, next)

@@ -28,13 +28,14 @@ const (
 
 // reconciler reconciles KafkaRebalances, several of them concurrently.
 type reconciler struct {
-	opts     Options
-	gatherer gatherer
-	store    store
-	runner   *runner
-	writer   client.Client
-	recorder recorder
-	memories memories
+	opts        Options
+	gatherer    gatherer
+	store       store
+	runner      *runner
+	writer      client.Client
+	recorder    recorder
+	memories    memories
+	remoteTurns remoteTurns
 }
 
 // Reconcile makes the next step for a KafkaRebalance.
@@ -50,6 +51,12 @@ func (r *reconciler) Reconcile(ctx context.Context, k key) (ctrl.Result, error) 
 	}
 	t := &turn{reconciler: r, state: s, memory: r.memories.of(k, s.Rebalance.UID), decision: kafkarebalance.Decide(s.Input)}
 	log.V(1).Info("Decided on a rebalance", "do", t.decision.Verb, "next", t.decision.Next, "why", t.decision.Why)
+	if t.callsCruiseControl() {
+		if !r.remoteTurns.begin(k.Namespace) {
+			return ctrl.Result{RequeueAfter: 2 * staleRetry}, nil
+		}
+		defer r.remoteTurns.end(k.Namespace)
+	}
 	after, err := t.apply(ctrl.LoggerInto(ctx, log))
 	if apierrors.IsConflict(err) || apierrors.IsNotFound(err) {
 		log.V(1).Info("Something changed meanwhile: trying again", "error", err.Error())

@@ -1,6 +1,7 @@
 package brokerhosts
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -69,16 +70,37 @@ func backend(ctx context.Context, live client.Reader, kafka types.NamespacedName
 	if err := live.List(ctx, &list, client.InNamespace(kafka.Namespace), client.MatchingLabels(service.Spec.Selector)); err != nil {
 		return "", err
 	}
-	pod, err := onlyPod(list.Items, kafka.Name)
+	pod, err := onlyPod(list.Items)
+	if err == nil {
+		err = checkOwner(ctx, live, kafka, cmp.Or(pod.Labels[apiv1.LabelCluster], service.Labels[apiv1.LabelCluster]))
+	}
 	if err != nil {
 		return "", fmt.Errorf("the Service %s %w", name, err)
 	}
 	return targetOf(pod, service.Spec.Ports[i].TargetPort)
 }
 
+// checkOwner keeps a copied annotation from changing the topics of another Kafka in the namespace.
+func checkOwner(ctx context.Context, live client.Reader, kafka types.NamespacedName, owner string) error {
+	if owner == kafka.Name {
+		return nil
+	}
+	if owner != "" {
+		return fmt.Errorf("belongs to Kafka %s", owner)
+	}
+	var kafkas apiv1.KafkaList
+	if err := live.List(ctx, &kafkas, client.InNamespace(kafka.Namespace), client.Limit(2)); err != nil {
+		return fmt.Errorf("cannot be checked: %w", err)
+	}
+	if len(kafkas.Items) > 1 {
+		return fmt.Errorf("needs the label %s with the name of its Kafka, because the namespace has several", apiv1.LabelCluster)
+	}
+	return nil
+}
+
 // onlyPod returns the pod of Cruise Control. During a rolling update there are two, and the new one knows
 // nothing of what the old one is still executing.
-func onlyPod(pods []corev1.Pod, kafka string) (*corev1.Pod, error) {
+func onlyPod(pods []corev1.Pod) (*corev1.Pod, error) {
 	pods = slices.DeleteFunc(pods, func(p corev1.Pod) bool {
 		return p.Status.Phase != corev1.PodRunning || !ready(p) && len(pods) > 1
 	})
@@ -87,9 +109,6 @@ func onlyPod(pods []corev1.Pod, kafka string) (*corev1.Pod, error) {
 		return nil, fmt.Errorf("has %d pods, but only one Cruise Control may move replicas", len(pods))
 	case len(pods) == 0 || !reachable(&pods[0]):
 		return nil, errors.New("has no running pod with its own IP address")
-	}
-	if of := pods[0].Labels[apiv1.LabelCluster]; of != "" && of != kafka {
-		return nil, fmt.Errorf("leads to a pod of Kafka %s", of)
 	}
 	return &pods[0], nil
 }

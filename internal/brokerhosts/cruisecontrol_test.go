@@ -1,6 +1,7 @@
 package brokerhosts
 
 import (
+	"errors"
 	"net/http/httptest"
 	"net/netip"
 	"strings"
@@ -8,6 +9,7 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/apimachinery/pkg/util/intstr"
 	"sigs.k8s.io/controller-runtime/pkg/client/fake"
@@ -21,11 +23,16 @@ func TestCruiseControlIsAPodOfTheNamespace(t *testing.T) {
 	server := httptest.NewServer(&stub.Server{Username: "admin", Password: "secret"})
 	defer server.Close()
 	address := netip.MustParseAddrPort(server.Listener.Addr().String())
+	scheme := runtime.NewScheme()
+	if err := errors.Join(corev1.AddToScheme(scheme), apiv1.AddToScheme(scheme)); err != nil {
+		t.Fatal(err)
+	}
 	type setup struct {
 		at         cruisecontrol.Location
 		service    corev1.Service
 		pod, other corev1.Pod
 		secret     corev1.Secret
+		second     apiv1.Kafka
 	}
 	for name, tc := range map[string]struct {
 		change func(*setup)
@@ -40,6 +47,8 @@ func TestCruiseControlIsAPodOfTheNamespace(t *testing.T) {
 		"a pod elsewhere":          {func(s *setup) { s.pod.Namespace = "other" }, "no running pod"},
 		"a pod on the node":        {func(s *setup) { s.pod.Spec.HostNetwork = true }, "no running pod"},
 		"the pod of another Kafka": {func(s *setup) { s.pod.Labels[apiv1.LabelCluster] = "other" }, "Kafka other"},
+		"two Kafkas":               {func(s *setup) { s.second.Namespace = "kafka" }, "needs the label"},
+		"two Kafkas and a label":   {func(s *setup) { s.second.Namespace, s.service.Labels[apiv1.LabelCluster] = "kafka", "my-cluster" }, ""},
 		"two pods":                 {func(s *setup) { s.other.Status = s.pod.Status }, "has 2 pods"},
 		"a Secret elsewhere":       {func(s *setup) { s.secret.Namespace = "other" }, "not found"},
 	} {
@@ -62,8 +71,9 @@ func TestCruiseControlIsAPodOfTheNamespace(t *testing.T) {
 				other:  corev1.Pod{ObjectMeta: named("second")},
 				secret: corev1.Secret{ObjectMeta: named("admin"), Data: map[string][]byte{"username": []byte("admin"), "password": []byte("secret\n")}},
 			}
+			s.second.Namespace, s.second.Name = "other", "second"
 			tc.change(&s)
-			live := fake.NewClientBuilder().WithObjects(&s.service, &s.pod, &s.other, &s.secret).Build()
+			live := fake.NewClientBuilder().WithScheme(scheme).WithObjects(&apiv1.Kafka{ObjectMeta: named("my-cluster")}, &s.second, &s.service, &s.pod, &s.other, &s.secret).Build()
 			_, err := CruiseControl(live, types.NamespacedName{Namespace: "kafka", Name: "my-cluster"}, s.at).Executor(t.Context())
 			if (err == nil) != (tc.says == "") || err != nil && !strings.Contains(err.Error(), tc.says) {
 				t.Errorf("want %q: %v", tc.says, err)

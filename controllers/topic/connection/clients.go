@@ -53,7 +53,7 @@ type Engine interface {
 	ChangeReplicas(ctx context.Context, targets map[string]int16) (map[string]replicationfactor.Started, error)
 	// PollReplicas returns the progress of sessions, by topic.
 	PollReplicas(ctx context.Context, sessions map[string]string) (map[string]replicationfactor.Progress, error)
-	// Withdraw drops the change of a topic if it has not begun.
+	// Withdraw drops the change of a topic as far as that is still possible.
 	Withdraw(topic string)
 	// Turn continues the changes, and returns when the next turn is due; zero if nothing is left to
 	// do until another change starts. With stop, it ends what can be ended, and leaves no throttle

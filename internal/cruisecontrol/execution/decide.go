@@ -28,6 +28,9 @@ func runs(t cruisecontrol.Task, current cruisecontrol.Executor) bool {
 	return t.ID != "" && (!t.Ended() || current.Busy && current.Task == t.ID)
 }
 
+// unknownEnd is the status of a task that has ended, nobody knows how.
+const unknownEnd = "Unknown"
+
 type verb int
 
 const (
@@ -86,6 +89,8 @@ func next(o Order, reason string, task cruisecontrol.Task, c Cluster) decision {
 		return decision{state: executor.Failed, why: err.Error()}
 	case !needed:
 		return decision{state: executor.Done, why: "the brokers have no replicas"}
+	case task.Status == unknownEnd:
+		return decision{state: executor.Failed, why: "task " + task.ID + " took more than a day, and Cruise Control no longer knows how it ended"}
 	case task.Reason == reason:
 		return decision{verb: explain, request: request, task: task.ID}
 	case o.Withdrawn:

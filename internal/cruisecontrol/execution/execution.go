@@ -21,8 +21,12 @@ import (
 // clients together; a turn makes two or three.
 const Interval = 10 * time.Second
 
-// stopLimit is how long a task may take to stop before that is reported as an error.
-const stopLimit = 10 * time.Minute
+const (
+	// stopLimit is how long a stop waits for the task, and for reassignments that may be left from it.
+	stopLimit = 10 * time.Minute
+	// retention is how long after its start Cruise Control remembers a task that has ended, by default.
+	retention = 24 * time.Hour
+)
 
 // CruiseControl has the calls of a cruisecontrol.Client.
 type CruiseControl interface {
@@ -60,6 +64,10 @@ type Execution struct {
 	dismissed string
 	// stopped is when that task was first asked to stop.
 	stopped time.Time
+	// followed is the last task that was observed in execution.
+	followed cruisecontrol.Task
+	// awaited is since when a stop has waited for reassignments.
+	awaited time.Time
 	// restored reports that no throttles are left, and that nothing was started since.
 	restored bool
 	meter    meter
@@ -87,10 +95,27 @@ func (e *Execution) Turn(ctx context.Context, o Order) (executor.Progress, error
 	if err != nil {
 		return executor.Progress{}, err
 	}
+	if task.ID == "" {
+		task = e.expired()
+	}
 	if task.ID == e.dismissed {
 		task = cruisecontrol.Task{}
 	}
 	return e.apply(ctx, o, cluster, decide(o, o.reason(e.ID), task, current.Busy, cluster))
+}
+
+// expired returns the end of a task that ran for so long that Cruise Control forgot it at once. That is no
+// sign of a restart, and no reason to start again.
+func (e *Execution) expired() cruisecontrol.Task {
+	task := e.followed
+	if task.ID == "" || e.Clock.Since(time.UnixMilli(task.Started)) < retention {
+		return cruisecontrol.Task{}
+	}
+	task.Status = unknownEnd
+	if last := e.meter.last; last.Finished+last.InFlight == last.Partitions {
+		task.Status = cruisecontrol.Completed
+	}
+	return task
 }
 
 // follow reports the progress of a task. It is stopped if the order has changed: Cruise Control cannot change
@@ -99,7 +124,7 @@ func (e *Execution) follow(ctx context.Context, o Order, task cruisecontrol.Task
 	if current.Task != task.ID {
 		return e.meter.running("Cruise Control is preparing task " + task.ID), nil
 	}
-	e.Begun, e.restored = true, false
+	e.Begun, e.restored, e.followed = true, false, task
 	e.meter.measure(current, o.Throttle, e.Clock.Now())
 	if !o.Stop && task.Reason == o.reason(e.ID) {
 		return e.meter.running("Cruise Control is executing task " + task.ID), nil
@@ -135,13 +160,29 @@ func (e *Execution) apply(ctx context.Context, o Order, cluster Cluster, d decis
 	}
 	switch d.verb {
 	case await:
-		return e.meter.waiting(d.why), nil
+		return e.await(o, d.why), nil
 	case start:
 		return e.start(ctx, d.request, cluster)
 	case explain:
 		return e.explain(ctx, d, cluster)
 	}
 	return e.meter.ended(d.state, d.why), nil
+}
+
+// await does not keep a stop waiting forever: the reassignments may be somebody else's, or need a broker that
+// is gone.
+func (e *Execution) await(o Order, why string) executor.Progress {
+	if !o.Stop {
+		e.awaited = time.Time{}
+		return e.meter.waiting(why)
+	}
+	if e.awaited.IsZero() {
+		e.awaited = e.Clock.Now()
+	}
+	if e.Clock.Since(e.awaited) > stopLimit {
+		return e.meter.ended(executor.Stopped, why+"; they go on, and the next rebalance removes their throttles")
+	}
+	return e.meter.waiting(why)
 }
 
 func (e *Execution) start(ctx context.Context, request cruisecontrol.Request, cluster Cluster) (executor.Progress, error) {

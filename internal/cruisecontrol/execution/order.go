@@ -80,6 +80,11 @@ func Observe(ctx context.Context, kafka Kafka) (Cluster, error) {
 func (c Cluster) Request(o Order) (r cruisecontrol.Request, needed bool, err error) {
 	r, avoided := o.Request, o.avoided()
 	switch r.Endpoint {
+	case cruisecontrol.Rebalance:
+		// Destinations do not apply when it swaps two replicas.
+		if i := slices.IndexFunc(avoided, func(id int32) bool { return c.used[id] }); i >= 0 {
+			return r, true, fmt.Errorf("broker %d is cordoned, but Cruise Control could swap its replicas for others; empty it, or remove the cordon", avoided[i])
+		}
 	case cruisecontrol.AddBroker:
 		r.Brokers = slices.DeleteFunc(slices.Clone(r.Brokers), func(id int32) bool { return o.Cordons[id] })
 		if len(r.Brokers) == 0 {

@@ -33,7 +33,11 @@ type delegation struct {
 	ID        string
 	Factors   map[string]int16
 	RackAware bool
+	// Adds reports that the topics get replicas; otherwise they only lose some.
+	Adds bool
 
+	// reverted reports that a topic should no longer lose its replicas. The mutex guards it.
+	reverted  bool
 	execution *execution.Execution
 	// answered is the time of the last turn without an error.
 	answered time.Time
@@ -57,21 +61,28 @@ func (b *Engine) enqueue(c *change, snapshot *proposal.Snapshot) {
 			c.fail(name, fmt.Errorf("%w: %s", ErrLeftOut, why))
 			continue
 		}
-		b.requests[name] = &request{session: session{c.topics[name].ID, factor}, since: now, asked: now}
+		b.requests[name] = &request{session: session{c.topics[name].ID, factor}, lowers: !grows(c.topics[name], factor), since: now, asked: now}
 	}
+}
+
+func grows(topic observed.Topic, factor int16) bool {
+	return slices.ContainsFunc(topic.Partitions, func(p observed.Partition) bool { return len(target(&p)) < int(factor) })
 }
 
 // obstacle says why Cruise Control must not be asked for a factor now; empty if it can be.
 func obstacle(s *proposal.Snapshot, topic observed.Topic, factor int16) string {
-	grows := slices.ContainsFunc(topic.Partitions, func(p observed.Partition) bool { return len(target(&p)) < int(factor) })
-	running := 0
+	adds, running := grows(topic, factor), 0
 	for _, b := range s.Brokers {
-		if b.Fenced {
-			continue
-		}
-		running++
-		if grows && b.Cordoned {
+		if adds && b.Cordoned {
 			return fmt.Sprintf("Cruise Control could put new replicas on broker %d, which is %s; %s", b.ID, cmp.Or(b.Why, "cordoned"), cmp.Or(b.Remedy, "remove the cordon"))
+		}
+		if !b.Fenced {
+			running++
+		}
+	}
+	for _, p := range topic.Partitions {
+		if len(target(&p)) > int(factor) && len(p.InSync) < len(p.Replicas) {
+			return fmt.Sprintf("Cruise Control could remove the replicas of partition %d that are in sync, and keep one that is not; this continues when all are", p.ID)
 		}
 	}
 	if int(factor) > running {
@@ -80,21 +91,29 @@ func obstacle(s *proposal.Snapshot, topic observed.Topic, factor int16) string {
 	return ""
 }
 
-// delegable returns the oldest requests that Cruise Control can execute now, and ends those that it cannot:
-// it refuses all topics of a request because of one.
-func (b *Engine) delegable(ctx context.Context) (map[string]int16, Limits, error) {
+// delegable returns a run of the oldest requests that Cruise Control can execute now, and ends those that it
+// cannot: it refuses all topics of a request because of one.
+func (b *Engine) delegable(ctx context.Context) (*delegation, error) {
 	snapshot, limits, err := b.observe(ctx, someTopics{Kafka: b.kafka})
+	if err != nil {
+		return nil, err
+	}
+	d := &delegation{ClusterID: snapshot.ClusterID, At: limits.CruiseControl, RackAware: limits.RackAware, Factors: map[string]int16{}}
 	names := b.oldest()
-	if err != nil || len(names) == 0 {
-		return nil, limits, err
+	if d.At.URL == "" || len(names) == 0 {
+		return d, nil
 	}
 	topics, err := b.kafka.TopicPartitions(ctx, names)
-	if err != nil {
-		return nil, limits, err
+	if err == nil {
+		b.addTopics(d, names, topics, snapshot)
 	}
+	return d, err
+}
+
+func (b *Engine) addTopics(d *delegation, names []string, topics map[string]observed.Value[observed.Topic], snapshot *proposal.Snapshot) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	factors, now := map[string]int16{}, b.opts.Clock.Now()
+	now := b.opts.Clock.Now()
 	for _, name := range names {
 		r := b.requests[name]
 		topic, known := topics[name].Get()
@@ -107,14 +126,13 @@ func (b *Engine) delegable(ctx context.Context) (map[string]int16, Limits, error
 		case obstacle(snapshot, topic, r.factor) != "":
 			r.end(obstacle(snapshot, topic, r.factor), now)
 		default:
-			factors[name] = r.factor
+			d.Factors[name], d.Adds = r.factor, d.Adds || grows(topic, r.factor)
 		}
 	}
-	return factors, limits, nil
 }
 
 // oldest returns the topics for the next request. Those of a request that failed are tried in halves, until
-// the cause is alone.
+// the cause is alone. Topics that lose replicas are not mixed with others, whose copies a revert would cancel.
 func (b *Engine) oldest() []string {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -126,25 +144,25 @@ func (b *Engine) oldest() []string {
 	slices.SortFunc(names, func(x, y string) int {
 		return cmp.Or(b.requests[x].since.Compare(b.requests[y].since), strings.Compare(x, y))
 	})
-	return names[:min(len(names), cmp.Or(b.requests[names[0]].batchSize, maxDelegated))]
+	first := b.requests[names[0]]
+	names = slices.DeleteFunc(names, func(name string) bool { return b.requests[name].lowers != first.lowers })
+	return names[:min(len(names), cmp.Or(first.batchSize, maxDelegated))]
 }
 
 // delegate stores a new run, or replaces one that has not begun if other factors are requested now.
 func (b *Engine) delegate(ctx context.Context) error {
-	factors, limits, err := b.delegable(ctx)
+	d, err := b.delegable(ctx)
 	if err != nil {
 		return err
 	}
-	now := b.opts.Clock.Now()
-	cluster, _ := b.pending(now)
-	if limits.CruiseControl.URL == "" || len(factors) == 0 {
-		defer b.choose(cluster, limits)
+	if len(d.Factors) == 0 {
+		defer b.choose(d.ClusterID, Limits{CruiseControl: d.At})
 		return b.endDelegation(ctx, executor.Progress{State: executor.Stopped})
 	}
-	if d := b.delegation; d != nil && d.At == limits.CruiseControl && maps.Equal(d.Factors, factors) {
+	if last := b.delegation; last != nil && last.At == d.At && maps.Equal(last.Factors, d.Factors) {
 		return nil
 	}
-	d := &delegation{ClusterID: cluster, At: limits.CruiseControl, ID: fmt.Sprint(b.holder(), now.UnixNano()), Factors: factors, RackAware: limits.RackAware}
+	d.ID = fmt.Sprint(b.holder(), b.opts.Clock.Now().UnixNano())
 	data, err := json.Marshal(d)
 	if err == nil {
 		err = b.opts.Store.Save(ctx, data)
@@ -172,7 +190,7 @@ func (b *Engine) advanceDelegation(ctx context.Context, stop bool, other string)
 	}
 	p, err := d.execution.Turn(ctx, execution.Order{
 		Request: cruisecontrol.Request{Endpoint: cruisecontrol.TopicConfiguration, Factors: d.Factors, RackAware: d.RackAware},
-		Stop:    stop, Withdrawn: d.execution.Begun,
+		Stop:    stop || b.harmful(ctx, d), Withdrawn: d.execution.Begun,
 	})
 	if err != nil {
 		return b.delegationFailed(ctx, err)
@@ -186,6 +204,18 @@ func (b *Engine) advanceDelegation(ctx context.Context, stop bool, other string)
 		return execution.Interval, err
 	}
 	return b.yieldTo(other), nil
+}
+
+// harmful reports whether a run would remove replicas that are desired again, or could add some to a broker
+// that was cordoned since it began.
+func (b *Engine) harmful(ctx context.Context, d *delegation) bool {
+	if d.Adds {
+		limits, _ := b.opts.Limits(ctx) // an error is no reason to cancel copies
+		return len(limits.Cordons) > 0
+	}
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	return d.reverted
 }
 
 func noteOf(p executor.Progress) string {

@@ -3,8 +3,10 @@ package replicationfactor_test
 import (
 	"fmt"
 	"net/http/httptest"
+	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/sluice-kafka/sluice/internal/cruisecontrol"
 	"github.com/sluice-kafka/sluice/internal/rebalance/replicationfactor"
@@ -26,20 +28,23 @@ func (e *engine) withCruiseControl() *stub.Server {
 	return balancer
 }
 
-func TestCruiseControlChangesABatchWithOneRequest(t *testing.T) {
+func TestCruiseControlChangesTopicsInBatches(t *testing.T) {
 	e := newEngine(t, 3)
 	balancer := e.withCruiseControl()
 	e.topic("a.b", gb, []int32{0}, []int32{1})
 	e.topic("a-b", gb, []int32{0})
 	e.topic("lower", gb, []int32{0, 1, 2})
 	session := e.begin("a.b", 3)
+	e.topic("higher", gb, []int32{0})
+	e.begin("higher", 2)
 	e.begin("lower", 2)
 	e.turns(0)
 	e.wantProgress("a.b", session, replicationfactor.Done)
-	for topic, factor := range map[string]int{"a.b": 3, "a-b": 1, "lower": 2} {
+	for topic, factor := range map[string]int{"a.b": 3, "a-b": 1, "higher": 2, "lower": 2} {
 		e.wantFactor(topic, factor)
 	}
-	if sent := balancer.Requests("POST"); len(sent) != 1 || !strings.HasPrefix(session, "cruise-control:") || e.store.data != nil {
+	// One adds replicas, and one removes some.
+	if sent := balancer.Requests("POST"); len(sent) != 2 || !strings.HasPrefix(session, "cruise-control:") || e.store.data != nil {
 		t.Errorf("session %s, requests %q, stored %s", session, sent, e.store.data)
 	}
 	asked := len(balancer.Requests(""))
@@ -110,6 +115,43 @@ func TestCruiseControlAddsNoReplicasDuringACordon(t *testing.T) {
 	e.wantFactor("higher", 1)
 	e.wantFactor("lower", 1)
 	if err := e.change("higher", 3).Err; err == nil || !strings.Contains(err.Error(), "broker 3, which is being removed") {
+		t.Error(err)
+	}
+}
+
+func TestANewCordonStopsCruiseControl(t *testing.T) {
+	e := newEngine(t, 2)
+	e.withCruiseControl()
+	e.topic("t", 30*gb, []int32{0})
+	e.begin("t", 2)
+	e.turns(2)
+	e.wantReplicas("t", []int32{0, 1})
+	e.limits.Cordons = map[int32]replicationfactor.Cordon{1: replicationfactor.CordonedByHand}
+	e.turns(0)
+	e.wantFactor("t", 1)
+}
+
+func TestARevertStopsCruiseControlFromRemovingReplicas(t *testing.T) {
+	e := newEngine(t, 3)
+	e.withCruiseControl()
+	e.topic("first", 1, slices.Repeat([][]int32{{0, 1, 2}}, 80)...)
+	e.topic("mistake", gb, []int32{0, 1, 2})
+	e.begin("first", 2)
+	e.begin("mistake", 1)
+	e.turns(1)
+	e.Withdraw("mistake")
+	e.turns(0)
+	e.wantFactor("first", 2)
+	e.wantFactor("mistake", 3)
+}
+
+func TestCruiseControlRemovesNoReplicasWhileOneIsOutOfSync(t *testing.T) {
+	e := newEngine(t, 3)
+	e.withCruiseControl()
+	e.topic("t", gb, []int32{0, 1, 2})
+	e.kafka.Kill(1)
+	e.kafka.Step(time.Minute)
+	if err := e.change("t", 2).Err; err == nil || !strings.Contains(err.Error(), "in sync") {
 		t.Error(err)
 	}
 }

@@ -23,6 +23,8 @@ type request struct {
 	session
 	// since is when it was first requested.
 	since time.Time
+	// lowers reports that Cruise Control will only remove replicas.
+	lowers bool
 	// batchSize, if set, limits how many topics are sent to Cruise Control with it.
 	batchSize int
 	// asked is when somebody last asked for the change or for its progress.
@@ -66,6 +68,9 @@ func (r requests) forget(now time.Time) {
 func (b *Engine) Withdraw(topic string) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
+	if d := b.delegation; d != nil && d.Factors[topic] != 0 {
+		d.reverted = true
+	}
 	if r := b.requests[topic]; r != nil && !r.planned && r.ended.IsZero() {
 		delete(b.requests, topic)
 	}

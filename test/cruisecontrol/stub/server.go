@@ -71,6 +71,7 @@ type Fault struct {
 type task struct {
 	id, url, status string
 	result          answer
+	started         time.Time
 }
 
 // Fail sets what goes wrong from now on.
@@ -128,6 +129,13 @@ func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	_ = json.NewEncoder(w).Encode(a.body)
 }
 
+func (s *Server) now() time.Time {
+	if s.Clock == nil {
+		return time.Now()
+	}
+	return s.Clock.Now()
+}
+
 func urlOf(r *http.Request) string {
 	query, _ := url.QueryUnescape(r.URL.RawQuery)
 	return r.Method + " " + r.URL.Path + "?" + query
@@ -179,6 +187,7 @@ func (s *Server) refusal(r *http.Request) (answer, bool) {
 
 func (s *Server) route(ctx context.Context, r *http.Request) answer {
 	s.advance(ctx)
+	s.tasks = slices.DeleteFunc(s.tasks, func(t *task) bool { return t.status != "InExecution" && s.now().Sub(t.started) > 24*time.Hour })
 	switch endpointOf(r) {
 	case "state":
 		return s.state()
@@ -186,7 +195,7 @@ func (s *Server) route(ctx context.Context, r *http.Request) answer {
 		a, list := recorded("restarted-task-forgotten"), []any{}
 		for i, t := range s.tasks {
 			list = append(list, changed(first(recorded("user-tasks-in-execution").body, "userTasks"),
-				object{"Status": t.status, "UserTaskId": t.id, "RequestURL": t.url, "StartMs": fmt.Sprint(i)}))
+				object{"Status": t.status, "UserTaskId": t.id, "RequestURL": t.url, "StartMs": fmt.Sprint(t.started.UnixMilli() + int64(i))}))
 		}
 		slices.Reverse(list) // they have no order
 		changed(a.body, object{"userTasks": list})
@@ -210,7 +219,7 @@ func (s *Server) submit(ctx context.Context, r *http.Request) answer {
 		return recorded("refused-unknown-task-header")
 	}
 	s.made++
-	t := &task{id: fmt.Sprintf("00000000-0000-4000-8000-%012d", s.made), url: urlOf(r), status: "Completed"}
+	t := &task{id: fmt.Sprintf("00000000-0000-4000-8000-%012d", s.made), url: urlOf(r), status: "Completed", started: s.now()}
 	s.tasks = append(s.tasks, t)
 	if t.result = s.optimize(ctx, r, t); t.result.status != http.StatusOK {
 		t.status = "CompletedWithError"

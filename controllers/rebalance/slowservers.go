@@ -1,0 +1,44 @@
+package rebalance
+
+import (
+	"sync"
+
+	"github.com/sluice-kafka/sluice/internal/rebalance/kafkarebalance"
+)
+
+// remoteTurns limits the workers that wait for a Cruise Control, which its owner can make as slow as they
+// like: one for each namespace, and half of all.
+type remoteTurns struct {
+	mu         sync.Mutex
+	namespaces map[string]bool
+}
+
+// begin reports whether a turn may start now. It does not wait.
+func (r *remoteTurns) begin(namespace string) bool {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if r.namespaces[namespace] || len(r.namespaces) >= workers/2 {
+		return false
+	}
+	if r.namespaces == nil {
+		r.namespaces = map[string]bool{}
+	}
+	r.namespaces[namespace] = true
+	return true
+}
+
+func (r *remoteTurns) end(namespace string) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	delete(r.namespaces, namespace)
+}
+
+func (t *turn) callsCruiseControl() bool {
+	switch t.decision.Verb {
+	case kafkarebalance.Propose:
+		return t.CruiseControl.URL != ""
+	case kafkarebalance.Move, kafkarebalance.Halt:
+		return t.session().CruiseControl.URL != ""
+	}
+	return false
+}
