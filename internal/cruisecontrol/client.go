@@ -78,7 +78,7 @@ func (c *Client) do(ctx context.Context, call call, into any) (task string, err 
 	if err != nil {
 		return "", c.unavailable(err.Error())
 	}
-	defer response.Body.Close()
+	defer func() { _ = response.Body.Close() }()
 	body, err := io.ReadAll(io.LimitReader(response.Body, maxBytes+1))
 	if err != nil {
 		return "", c.unavailable(err.Error())

@@ -2,7 +2,6 @@ package connection
 
 import (
 	"context"
-	"errors"
 	"fmt"
 
 	corev1 "k8s.io/api/core/v1"
@@ -36,7 +35,7 @@ func MoveLimits(live client.Reader, kafka types.NamespacedName) func(context.Con
 			return limits, err
 		}
 		if k.TopicsEngine() == "" { // the connection has not been replaced yet
-			return limits, errors.New(noEngineCruiseControl)
+			return limits, fmt.Errorf("no replicas are moved: %s", noEngineCruiseControl)
 		}
 		limits.RackAware = k.Spec.Kafka.Rack != nil
 		byHand, err := nodepool.ParseCordon(k.Annotations[kafkav1.AnnotationCordon])

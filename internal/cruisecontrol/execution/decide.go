@@ -75,26 +75,26 @@ func decide(o Order, reason string, task cruisecontrol.Task, busy bool, c Cluste
 // next is the decision if nobody else moves replicas.
 func next(o Order, reason string, task cruisecontrol.Task, c Cluster) decision {
 	if o.Stop {
-		return decision{state: executor.Stopped, why: "Cruise Control has stopped"}
+		return decision{verb: end, state: executor.Stopped, why: "Cruise Control has stopped"}
 	}
 	request, needed, err := c.Request(o)
 	request.Execute, request.Reason = true, reason
 	completed := task.Status == cruisecontrol.Completed
 	switch {
 	case completed && needed && o.Endpoint == cruisecontrol.RemoveBroker:
-		return decision{state: executor.Failed, why: fmt.Sprintf("Cruise Control has completed task %s, but broker %d still has replicas", task.ID, request.Brokers[0])}
+		return decision{verb: end, state: executor.Failed, why: fmt.Sprintf("Cruise Control has completed task %s, but broker %d still has replicas", task.ID, request.Brokers[0])}
 	case completed:
-		return decision{state: executor.Done, why: "Cruise Control has completed task " + task.ID}
+		return decision{verb: end, state: executor.Done, why: "Cruise Control has completed task " + task.ID}
 	case err != nil:
-		return decision{state: executor.Failed, why: err.Error()}
+		return decision{verb: end, state: executor.Failed, why: err.Error()}
 	case !needed:
-		return decision{state: executor.Done, why: "the brokers have no replicas"}
+		return decision{verb: end, state: executor.Done, why: "the brokers have no replicas"}
 	case task.Status == unknownEnd:
-		return decision{state: executor.Failed, why: "task " + task.ID + " took more than a day, and Cruise Control no longer knows how it ended"}
+		return decision{verb: end, state: executor.Failed, why: "task " + task.ID + " took more than a day, and Cruise Control no longer knows how it ended"}
 	case task.Reason == reason:
 		return decision{verb: explain, request: request, task: task.ID}
 	case o.Withdrawn:
-		return decision{state: executor.Stopped, why: "Cruise Control no longer executes it"}
+		return decision{verb: end, state: executor.Stopped, why: "Cruise Control no longer executes it"}
 	}
 	return decision{verb: start, request: request}
 }
