@@ -219,6 +219,12 @@ test-e2e: $(HELM) $(GOTESTSUM) build previous ## Run all tests of clusters that 
 test-docs: $(HELM) build ## Run the commands of the README and of docs/; DOCS=operator, brokers or tls selects pages
 	go test ./test/e2e -v -timeout 90m -run '^(TestDocsAreRun|TestDocumentedCommands)$$/$(DOCS)'
 
+# make test-e2e runs the same test with examples of its own.
+.PHONY: test-strimzi-examples
+test-strimzi-examples: $(if $(STRIMZI),$(HELM) build) ## Run Strimzi's examples for Cruise Control; STRIMZI=DIR is a clone of its repository
+	$(if $(STRIMZI),,$(error STRIMZI is missing: name a clone of Strimzi's repository, as in STRIMZI=../strimzi-kafka-operator))
+	go test ./test/e2e -v -count=1 -timeout 60m -run '^TestCruiseControlExamples$$' -strimzi '$(abspath $(STRIMZI))'
+
 # As make test-e2e does for a few minutes only; it also replaces the key of a CA.
 .PHONY: test-renewal
 test-renewal: $(HELM) build ## Renew all certificates of a cluster every five minutes for half an hour, under load

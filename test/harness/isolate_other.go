@@ -5,6 +5,7 @@ package harness
 import (
 	"errors"
 	"io"
+	"net"
 )
 
 // Isolate fails: nodes need Linux's namespaces.
@@ -24,6 +25,9 @@ func RunIsolated(func() error, io.Writer, ...string) (inside bool, err error) {
 
 // MountDisk fails: only isolated programs may mount.
 func MountDisk(string, int64) (unmount func() error, err error) { return nil, CanIsolate() }
+
+// ListenInPod fails: there are no pods.
+func ListenInPod(int, int) (net.Listener, error) { return nil, CanIsolate() }
 
 func isIsolated() bool { return false }
 

@@ -7,7 +7,7 @@ import "syscall"
 //
 // The signal is sent when the thread that started the child ends
 // (prctl(2), PR_SET_PDEATHSIG); the runtime ends a thread only when a goroutine
-// that is locked to it does, and nothing here locks one.
+// that is locked to it does, and none here ends while it is locked.
 func childAttr() *syscall.SysProcAttr {
 	return &syscall.SysProcAttr{Setpgid: true, Pdeathsig: syscall.SIGKILL}
 }

@@ -115,7 +115,7 @@ func topicOnlyParts(t *testing.T, options testkafka.Options) (*harness.ControlPl
 // TestTopicOnly runs Strimzi's standalone Deployment with nothing but the image
 // replaced: its Role, its argument, its variables but for Kafka's address. Then with
 // the variables that an encrypted Kafka with a login needs, those of Strimzi 0.51 and
-// of 1.0 and newer.
+// of 1.0 and newer, and with those of Cruise Control.
 func TestTopicOnly(t *testing.T) {
 	t.Parallel()
 	authority, err := testkafka.NewAuthority("brokers")
@@ -123,7 +123,7 @@ func TestTopicOnly(t *testing.T) {
 		t.Fatal(err)
 	}
 	cp, cluster := topicOnlyParts(t, testkafka.Options{
-		Heap: "512m", Authority: authority, Users: map[string]string{secureUser: securePassword},
+		Brokers: 2, Heap: "512m", Authority: authority, Users: map[string]string{secureUser: securePassword},
 		Listeners: []testkafka.Listener{{Name: "MUTUAL", TLS: true, Mutual: true}, {Name: "BOTH", TLS: true, Mechanisms: []string{"PLAIN", "SCRAM-SHA-512"}}},
 	})
 	tests := []struct {
@@ -133,6 +133,7 @@ func TestTopicOnly(t *testing.T) {
 		{"standalone", topicOnlyAsDeployed},
 		{"stores", func(e *topicOnlyEnv) { topicOnlyByStores(e, authority) }},
 		{"secrets", func(e *topicOnlyEnv) { topicOnlyBySecrets(e, authority) }},
+		{"cruise-control", func(e *topicOnlyEnv) { topicOnlyWithCruiseControl(e, authority) }},
 	}
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) { test.run(newTopicOnlyEnv(t, cp, cluster, test.name)) })
