@@ -16,6 +16,7 @@ import (
 	"net/http"
 	"net/url"
 	"strings"
+	"syscall"
 	"time"
 )
 
@@ -76,12 +77,12 @@ func (c *Client) do(ctx context.Context, call call, into any) (task string, err 
 	defer cancel()
 	response, err := c.send(ctx, call)
 	if err != nil {
-		return "", c.unavailable(err.Error())
+		return "", c.unavailable(whyNoAnswer(err))
 	}
 	defer func() { _ = response.Body.Close() }()
 	body, err := io.ReadAll(io.LimitReader(response.Body, maxBytes+1))
 	if err != nil {
-		return "", c.unavailable(err.Error())
+		return "", c.unavailable(whyNoAnswer(err))
 	}
 	if len(body) > maxBytes || bytes.Count(body, []byte(",")) > maxValues {
 		return "", c.unavailable("its answer is too large")
@@ -145,4 +146,16 @@ func (c *Client) authenticate(request *http.Request, transport *http.Transport) 
 // unavailable does not wrap the cause, which callers would take for an error of Kafka or Kubernetes.
 func (c *Client) unavailable(why string) error {
 	return fmt.Errorf("%w at %s: %s", ErrUnavailable, short(c.URL), short(why))
+}
+
+// whyNoAnswer replaces errors that say little. That of a reset also has the local port, which would change a
+// status with each attempt.
+func whyNoAnswer(err error) string {
+	switch {
+	case errors.Is(err, io.EOF), errors.Is(err, io.ErrUnexpectedEOF), errors.Is(err, syscall.ECONNRESET), errors.Is(err, syscall.EPIPE):
+		return "it closed the connection; check its log, and whether it uses TLS"
+	case errors.Is(err, context.DeadlineExceeded):
+		return "it did not answer in time; check its log, and whether a NetworkPolicy blocks the operator"
+	}
+	return err.Error()
 }

@@ -78,10 +78,23 @@ func TestAServerThatNeverAnswers(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		silent, _ := net.Pipe()
 		c := &Client{URL: "http://balancer", Dial: func(context.Context, string, string) (net.Conn, error) { return silent, nil }}
-		if _, err := c.Tasks(t.Context()); !errors.Is(err, ErrUnavailable) {
+		if _, err := c.Tasks(t.Context()); !errors.Is(err, ErrUnavailable) || !strings.Contains(err.Error(), "did not answer in time") {
 			t.Error(err)
 		}
 	})
+}
+
+func TestAClosedConnectionAlwaysHasTheSameMessage(t *testing.T) {
+	for name, linger := range map[string]int{"closed": -1, "reset": 0} {
+		c := clientOf(t, http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+			conn, _, _ := http.NewResponseController(w).Hijack()
+			_ = conn.(*net.TCPConn).SetLinger(linger)
+			_ = conn.Close()
+		}))
+		if _, err := c.Tasks(t.Context()); !errors.Is(err, ErrUnavailable) || !strings.Contains(err.Error(), c.URL+": it closed the connection") {
+			t.Errorf("%s: %v", name, err)
+		}
+	}
 }
 
 func TestExcludedTopicsCannotForgeAReason(t *testing.T) {
