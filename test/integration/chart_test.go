@@ -107,7 +107,7 @@ func decode[T any](t *testing.T, objects []*unstructured.Unstructured, kind, nam
 
 func TestChartGrantsOnlyTheRightsThatAreNeeded(t *testing.T) {
 	const (
-		topics     = "kafka.strimzi.io/kafkatopics: get list watch"
+		topics     = "kafka.strimzi.io/kafkatopics: list watch"
 		others     = "kafka.strimzi.io/kafkas,kafkanodepools,kafkaconnects,kafkamirrormaker2s: get list watch"
 		rebalances = "kafka.strimzi.io/kafkarebalances: get list watch"
 		published  = "/configmaps: get list watch"
@@ -165,17 +165,17 @@ func TestChartGrantsOnlyTheRightsThatAreNeeded(t *testing.T) {
 	}
 	tests := map[string]struct{ cluster, own []string }{
 		"as it comes": {
-			slices.Concat([]string{topics + " patch", status, spaceOf, service, events}, runs, certificates,
+			slices.Concat([]string{topics + " get patch", status, spaceOf, service, events}, runs, certificates,
 				[]string{moves, moved, others + " patch", rebalances, published, sets, pods, spaces, bundles, tokens, access}),
 			[]string{lease, ownLease, said, copying, "/secrets[sluice-serving-cert]: get list watch update", secret},
 		},
 		"with cert-manager": {
-			slices.Concat([]string{topics + " patch", status, spaceOf, service, events}, runs, certificates,
+			slices.Concat([]string{topics + " get patch", status, spaceOf, service, events}, runs, certificates,
 				[]string{moves, moved, others + " patch", rebalances, published, sets, pods, spaces, bundles, tokens, access}),
 			[]string{lease, ownLease, said, copying, "/secrets[sluice-serving-cert]: get list watch"},
 		},
 		"without webhooks": {
-			slices.Concat([]string{topics + " patch", status, spaceOf, service, events}, runs, certificates, []string{moves, moved, tokens, access}),
+			slices.Concat([]string{topics + " get patch", status, spaceOf, service, events}, runs, certificates, []string{moves, moved, tokens, access}),
 			[]string{lease, ownLease, said, copying},
 		},
 		"for plain clusters": {
@@ -183,7 +183,7 @@ func TestChartGrantsOnlyTheRightsThatAreNeeded(t *testing.T) {
 			[]string{lease, ownLease, said},
 		},
 		"for topics": {
-			[]string{topics + " patch", status, spaceOf, kafkas, podSets, brokers, service, events, others, rebalances, published, bundles, tokens, access},
+			[]string{topics + " get patch", status, spaceOf, kafkas, podSets, brokers, service, events, others, rebalances, published, bundles, tokens, access},
 			[]string{lease, ownLease, said, copying, "/secrets[sluice-serving-cert]: get list watch update", secret},
 		},
 		"for rebalances": {
@@ -191,11 +191,11 @@ func TestChartGrantsOnlyTheRightsThatAreNeeded(t *testing.T) {
 			[]string{lease, ownLease, said},
 		},
 		"with credentials": {
-			[]string{topics + " patch", status, spaceOf, kafkas, podSets, brokers, service, toGo, events, tokens, access},
+			[]string{topics + " get patch", status, spaceOf, kafkas, podSets, brokers, service, toGo, events, tokens, access},
 			[]string{lease, ownLease, said, copying, "/secrets[both,my-ca]: get"},
 		},
 		"with any credentials": {
-			[]string{topics + " patch", status, spaceOf, kafkas, podSets, brokers, service, "/secrets: get", toGo, events, tokens, access},
+			[]string{topics + " get patch", status, spaceOf, kafkas, podSets, brokers, service, "/secrets: get", toGo, events, tokens, access},
 			[]string{lease, ownLease, said, copying},
 		},
 		withoutCRDRights: {

@@ -29,7 +29,7 @@ not have also belongs in installer-role.yaml.
   # the cluster controller watches them because they place replicas on brokers.
   - apiGroups: [kafka.strimzi.io]
     resources: [kafkatopics]
-    verbs: [get, list, watch{{ if $topic }}, patch{{ end }}]
+    verbs: [list, watch{{ if $topic }}, get, patch{{ end }}]
   {{- end }}
   {{- if $topic }}
   - apiGroups: [kafka.strimzi.io]
