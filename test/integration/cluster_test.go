@@ -14,6 +14,7 @@ import (
 	policyv1 "k8s.io/api/policy/v1"
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
@@ -98,6 +99,7 @@ func TestClusterIsCreatedWithTheChartsRightsAndThenLeftAlone(t *testing.T) {
 	if err := in.Client.Get(t.Context(), client.ObjectKeyFromObject(theirs), theirs); err != nil || theirs.ResourceVersion != version {
 		t.Errorf("the user's ConfigMap was written: %v, %+v", err, theirs)
 	}
+	keepClaims(t, in.Client, ns)
 	log, err := os.ReadFile(op.Log)
 	if err != nil {
 		t.Fatal(err)
@@ -105,6 +107,30 @@ func TestClusterIsCreatedWithTheChartsRightsAndThenLeftAlone(t *testing.T) {
 	if strings.Contains(string(log), "forbidden") {
 		t.Errorf("a right is missing:\n%s", log)
 	}
+}
+
+// keepClaims sets deleteClaim: false for the controllers. Their claim must lose its owner, or Kubernetes
+// would still delete it with the Kafka.
+func keepClaims(t *testing.T, c client.Client, ns string) {
+	t.Helper()
+	key, claim := client.ObjectKey{Namespace: ns, Name: "data-c-controllers-3"}, &corev1.PersistentVolumeClaim{}
+	if err := c.Get(t.Context(), key, claim); err != nil || len(claim.OwnerReferences) != 1 {
+		t.Fatalf("the claim has the owners %v, want the Kafka: %v", claim.OwnerReferences, err)
+	}
+	pool := &apiv1.KafkaNodePool{ObjectMeta: metav1.ObjectMeta{Namespace: ns, Name: "controllers"}}
+	if err := c.Patch(t.Context(), pool, client.RawPatch(types.MergePatchType, []byte(`{"spec":{"storage":{"deleteClaim":false}}}`))); err != nil {
+		t.Fatal(err)
+	}
+	eventually(t, func() error {
+		now := &corev1.PersistentVolumeClaim{}
+		if err := c.Get(t.Context(), key, now); err != nil {
+			return err
+		}
+		if now.UID != claim.UID || len(now.OwnerReferences) > 0 || now.Annotations[apiv1.AnnotationDeleteClaim] != "false" {
+			return fmt.Errorf("the claim %s is not kept: %+v", claim.UID, now.ObjectMeta)
+		}
+		return nil
+	})
 }
 
 // afterReconciliation triggers a reconciliation of the cluster and waits for its end.

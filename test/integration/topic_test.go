@@ -36,6 +36,7 @@ func TestTopicsThroughFaults(t *testing.T) {
 	runTopicTests(t, []topicTest{
 		{name: "outage", run: topicsThroughAnOutage},
 		{name: "absent", run: topicsBeforeKafka},
+		{name: "renamed", run: topicRenamedWhileCreated, labels: map[string]string{apiv1.LabelAdmission: apiv1.AdmissionDisabled}},
 		// Topics are created while no operator runs that could judge them.
 		{name: "crash", run: topicsThroughCrashes, labels: map[string]string{apiv1.LabelAdmission: apiv1.AdmissionDisabled}},
 	})

@@ -156,29 +156,57 @@ func topicsThroughCrashes(e *topicEnv) {
 // operator had done.
 func (e *topicEnv) crash(n, writes int, kind string) reading {
 	e.Helper()
-	g := &gate.Gate{}
-	api, err := gate.NewAPIServer(g, e.installed.Config, e.namespace)
-	if err != nil {
-		e.Fatal(err)
-	}
-	defer api.Close()
 	killed := make(chan struct{})
 	defer close(killed)
 	var asked atomic.Int32
-	g.SetJudge(func(w gate.Write) (gate.Fate, func()) {
+	e.intercept(e.namespace, func(w gate.Write) (gate.Fate, func()) {
 		if strings.HasSuffix(w.What, "/status") != (kind == "status") || int(asked.Add(1)) <= writes {
 			return gate.Pass, nil
 		}
 		<-killed
 		return gate.Lose, nil
-	})
-	e.installed.APIServer = api.Config
-	defer func() { e.installed.APIServer = nil }()
-	e.startWithBatchOf(n, passing)
+	}, func() { e.startWithBatchOf(n, passing) })
 	e.waitMetric(metricWrites, float64(writes), "kind="+kind)
 	done := e.metrics()
 	e.kill()
 	return done
+}
+
+// intercept starts an operator whose writes to a namespace go through a gate.
+func (e *topicEnv) intercept(namespace string, judge gate.Judge, start func()) {
+	e.Helper()
+	g := &gate.Gate{}
+	g.SetJudge(judge)
+	api, err := gate.NewAPIServer(g, e.installed.Config, namespace)
+	if err != nil {
+		e.Fatal(err)
+	}
+	e.Cleanup(api.Close)
+	e.installed.APIServer = api.Config
+	defer func() { e.installed.APIServer = nil }()
+	start()
+}
+
+// topicRenamedWhileCreated changes spec.topicName after the topic was created, and before the status
+// says so. The resource must keep that topic, or nobody would manage it.
+func topicRenamedWhileCreated(e *topicEnv) {
+	rename := sync.OnceFunc(func() {
+		if err := e.patch(e.Context(), 0, fmt.Sprintf(`{"spec":{"topicName":%q}}`, e.inKafka(1))); err != nil {
+			e.Error(err)
+		}
+	})
+	e.intercept(e.namespace, func(w gate.Write) (gate.Fate, func()) {
+		if strings.HasSuffix(w.What, "/status") && strings.Contains(w.Body, e.inKafka(0)) {
+			rename()
+		}
+		return gate.Pass, nil
+	}, func() { e.start(passing, "--leader-elect=false") })
+	e.create(0, apiv1.KafkaTopicSpec{})
+	e.until(func(context.Context) error { return e.says(0, apiv1.ReasonNotSupported) })
+	e.waitInKafka(1)
+	if status := e.get(0).Status; status.TopicName != e.inKafka(0) || status.TopicID != e.id(0) {
+		e.Errorf("the status is %+v, want the topic %s with the ID %q", status, e.inKafka(0), e.id(0))
+	}
 }
 
 func isMarked(kt *apiv1.KafkaTopic) bool { return slices.Contains(kt.Finalizers, apiv1.FinalizerTopic) }

@@ -5,6 +5,8 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"strings"
+	"sync/atomic"
 	"testing"
 
 	corev1 "k8s.io/api/core/v1"
@@ -15,20 +17,28 @@ import (
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/internal/observed"
 	"github.com/sluice-kafka/sluice/internal/options"
+	"github.com/sluice-kafka/sluice/test/gate"
 	"github.com/sluice-kafka/sluice/test/harness"
 	testkafka "github.com/sluice-kafka/sluice/test/kafka"
 )
 
 // TestReplicationFactorsChangeDespiteACrash kills the operator while it copies
 // replicas. The next one continues, keeps the throttles that others had set, and leaves
-// none of its own.
+// none of its own. Before that, the answer is lost when the first plan is stored, so the
+// operator has to replace that plan.
 func TestReplicationFactorsChangeDespiteACrash(t *testing.T) {
 	t.Parallel()
 	in, cluster := topicPartsOn(t, testkafka.Options{Brokers: 3, Dir: emptyDisk(t)}, harness.ControlPlaneOptions{}, "copied")
 	e, r := newTopicEnv(t, in, cluster, "copied", nil), startMovedOn(t, cluster)
 	const partitions, raised, lowered = 6, 0, 1
 	table := e.engineTable()
-	e.start(table)
+	var lost atomic.Bool
+	e.intercept(harness.Namespace, func(w gate.Write) (gate.Fate, func()) {
+		if strings.HasSuffix(w.What, "/configmaps") && !lost.Swap(true) {
+			return gate.Mute, nil
+		}
+		return gate.Pass, nil
+	}, func() { e.start(table) })
 	e.create(raised, apiv1.KafkaTopicSpec{Partitions: ptr.To[int64](partitions), Replicas: ptr.To[int64](1)})
 	e.create(lowered, apiv1.KafkaTopicSpec{Partitions: ptr.To[int64](1), Replicas: ptr.To[int64](3)})
 	e.until(func(context.Context) error { return errors.Join(e.ready(raised), e.ready(lowered)) })
@@ -48,6 +58,9 @@ func TestReplicationFactorsChangeDespiteACrash(t *testing.T) {
 		return err
 	})
 	e.kill()
+	if !lost.Load() {
+		t.Error("no answer was lost")
+	}
 	if e.records() == 0 {
 		t.Error("what is being copied is not stored")
 	}
