@@ -79,6 +79,8 @@ type Agent struct {
 	toBind, toStore, toName *signal
 	// execPort is where the API server asks for commands to be run.
 	execPort int32
+	// bound has the nodes that bindPods chose, which the cache may not show yet.
+	bound map[types.UID]string
 
 	mu      sync.Mutex
 	workers map[types.UID]*worker
@@ -92,7 +94,7 @@ func New(c Config) *Agent {
 	return &Agent{
 		Config: c,
 		toBind: newSignal(), toStore: newSignal(), toName: newSignal(),
-		workers: map[types.UID]*worker{}, held: map[types.NamespacedName]bool{},
+		workers: map[types.UID]*worker{}, held: map[types.NamespacedName]bool{}, bound: map[types.UID]string{},
 	}
 }
 

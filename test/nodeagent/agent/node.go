@@ -117,9 +117,12 @@ func (a *Agent) bindPods(ctx context.Context) (done bool) {
 	for _, p := range a.allPods() {
 		switch {
 		case p.Spec.NodeName != "":
+			delete(a.bound, p.UID)
 			if !finished(p) {
 				count[p.Spec.NodeName]++
 			}
+		case a.bound[p.UID] != "":
+			count[a.bound[p.UID]]++
 		case p.DeletionTimestamp == nil:
 			pending = append(pending, p)
 		}
@@ -138,6 +141,7 @@ func (a *Agent) bindPods(ctx context.Context) (done bool) {
 		}, metav1.CreateOptions{})
 		switch {
 		case err == nil:
+			a.bound[p.UID] = node
 			count[node]++
 		case apierrors.IsConflict(err), apierrors.IsNotFound(err):
 			// What we know is behind; the news come as an event.
