@@ -6,6 +6,7 @@ import (
 	"crypto/tls"
 	"crypto/x509"
 	"encoding/pem"
+	"errors"
 	"fmt"
 	"maps"
 	"math/big"
@@ -42,6 +43,7 @@ func TestCertificateFaults(t *testing.T) {
 	c.scene("cert-manager is gone for longer than a certificate is valid", (*cluster).expiredCertificate)
 	c.scene("the issuer of the company is gone", (*cluster).missingCompanyIssuer)
 	c.scene("the key of the cluster's CA is lost", (*cluster).lostKey)
+	c.scene("the new CA issues the certificates again", (*cluster).reissuedCertificates)
 	c.notRestarted(before)
 	if r := load.stopAndVerify(); r.Refused > 0 {
 		t.Errorf("%d records were refused, the last: %v", r.Refused, r.Refusal)
@@ -194,6 +196,60 @@ func (c *cluster) lostKey() {
 		c.t.Error("the new CA signs before the nodes have read that they trust it")
 	}
 	c.await(time.Minute, c.isReady)
+}
+
+// reissuedCertificates deletes the old key after lostKey, as an administrator does who wants the new one at once.
+func (c *cluster) reissuedCertificates() {
+	c.t.Helper()
+	next := c.secretData(name+"-cluster-ca-issued", corev1.TLSCertKey)
+	roots := x509.NewCertPool()
+	roots.AppendCertsFromPEM([]byte(next))
+	c.deleteSecret(name + "-cluster-ca")
+	c.awaitTLSFile(brokerconfig.FileClusterCA, func(trusted []byte) error {
+		if !strings.Contains(string(trusted), strings.TrimSpace(next)) {
+			return errors.New("the new CA is missing")
+		}
+		return nil
+	})
+	// The operator cannot see that all nodes have it, and would wait for five minutes.
+	const since = "sluice.dev/new-ca-trusted-since." + brokerconfig.FileClusterCA
+	c.await(time.Minute, func(ctx context.Context) error {
+		trust := &corev1.ConfigMap{}
+		if err := c.client.Get(ctx, types.NamespacedName{Namespace: namespace, Name: brokerpod.TrustConfigMapName(name)}, trust); err != nil {
+			return err
+		}
+		if trust.Annotations[since] == "" {
+			return fmt.Errorf("the operator does not wait for the nodes yet: %v", trust.Annotations)
+		}
+		trust.Annotations[since] = time.Now().Add(-time.Hour).UTC().Format(time.RFC3339)
+		return c.client.Update(ctx, trust)
+	})
+	// It still waits until the newest certificate of a listener is five minutes old.
+	c.awaitTLSFile(brokerconfig.FileNode, func(combined []byte) error {
+		pair, err := tls.X509KeyPair(combined, combined)
+		if err == nil {
+			_, err = pair.Leaf.Verify(x509.VerifyOptions{Roots: roots})
+		}
+		return err
+	})
+	c.await(time.Minute, c.isReady)
+}
+
+// awaitTLSFile waits until a file in the volume with the certificates passes a check in all pods.
+func (c *cluster) awaitTLSFile(file string, check func([]byte) error) {
+	c.t.Helper()
+	for _, pod := range c.mustPods() {
+		c.await(3*time.Minute, func(context.Context) error {
+			content, err := kubectl(c.t, c.plane, "exec", "-n", namespace, pod.Name, "--", "cat", brokerconfig.TLSDir+"/"+file).Output()
+			if err == nil {
+				err = check(content)
+			}
+			if err != nil {
+				return fmt.Errorf("%s in pod %s: %w", file, pod.Name, err)
+			}
+			return nil
+		})
+	}
 }
 
 // shorten replaces the certificate in a Secret by one that was due for renewal and ends then. It returns the
