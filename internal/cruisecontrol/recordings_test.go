@@ -33,14 +33,18 @@ var decoded = map[string]any{
 	"executor-running-verbose":            running,
 	"executor-still-running-after-stop":   running,
 	"fetch-failed-task":                   ErrUnavailable,
+	"in-progress":                         ErrPending,
 	"kafka-cluster-state":                 ErrUnavailable, // as an answer to another request
 	"not-enough-windows":                  ErrNotReady,
 	"rebalance-dryrun":                    moves{7, 63},
 	"rebalance-excludes-recently-removed": moves{13, 62},
+	"refused-destinations-add":            ErrRefused,
 	"refused-execution-in-progress":       ErrBusy,
 	"refused-get-on-post":                 ErrUnavailable,
+	"refused-hard-goal-failed":            ErrRefused,
 	"refused-hard-goals-missing":          ErrRefused,
 	"refused-no-brokerid":                 ErrRefused,
+	"refused-role":                        ErrUnavailable,
 	"refused-too-many-active-tasks":       ErrTooManyRequests,
 	"refused-unknown-broker-add":          ErrUnknownBroker,
 	"refused-unknown-broker-remove":       ErrUnknownBroker,
@@ -48,9 +52,13 @@ var decoded = map[string]any{
 	"refused-unknown-goal":                ErrRefused,
 	"refused-unknown-parameter":           ErrRefused,
 	"refused-unknown-task-header":         ErrForgotten,
+	"refused-verbose-remove-disks":        ErrRefused,
+	"refused-wrong-password":              ErrUnavailable,
 	"remove-broker-already-empty":         moves{4, 25},
 	"remove-broker-dryrun":                moves{47, 26},
 	"remove-broker-start":                 moves{47, 26},
+	"remove-disks-dryrun":                 moves{4, 20},
+	"repeated-failed-task":                ErrRefused,
 	"restarted-old-task-header":           ErrForgotten,
 	"restarted-state":                     Executor{},
 	"restarted-task-forgotten":            []Task(nil),
@@ -58,10 +66,13 @@ var decoded = map[string]any{
 	"stop":                                "stopped",
 	"stop-when-idle":                      "stopped",
 	"topic-configuration-rf-too-high":     ErrRefused,
+	"topic-configuration-start":           moves{3, 15},
+	"topic-configuration-unchanged":       ErrRefused,
 	"topic-configuration-unknown-topic":   ErrRefused,
 	"user-tasks-after-stop":               []Task{{ID: recordedTask, Status: CompletedWithError, Started: 1795981078978}},
 	"user-tasks-completed":                []Task{{ID: "43b0fec5-7275-4909-bee0-886bafd80538", Status: Completed, Started: 1795981127533}},
 	"user-tasks-in-execution":             []Task{{ID: recordedTask, Status: InExecution, Started: 1795981078978}},
+	"user-tasks-with-reason":              []Task{{ID: "72ce53b1-7c2d-489f-8e87-2240fd16cf92", Status: InExecution, Reason: "r6", Started: 1798176608577}},
 }
 
 func clientOf(t *testing.T, handler http.Handler) *Client {
@@ -116,6 +127,8 @@ func TestRequestsHaveTheRecordedParameters(t *testing.T) {
 		"add-broker-recently-removed":     {Endpoint: AddBroker, Brokers: []int32{5}},
 		"refused-unknown-goal":            {Endpoint: Rebalance, Goals: []string{"NoSuchGoal"}},
 		"topic-configuration-rf-too-high": {Endpoint: TopicConfiguration, Factors: map[string]int16{"t0-8": 9}},
+		"topic-configuration-start":       {Endpoint: TopicConfiguration, Factors: map[string]int16{"small": 3}, Execute: true, Reason: "r6"},
+		"remove-disks-dryrun":             {Endpoint: RemoveDisks, LogDirs: map[int32][]string{0: {"/var/lib/kafka/data-1/kafka-log0"}}, Reason: "r1"},
 	} {
 		recorded := stub.Recordings()[name].Request
 		want, _ := url.Parse(recorded.Path)

@@ -49,7 +49,9 @@ func (r Recording) ServeHTTP(w http.ResponseWriter, _ *http.Request) {
 		w.Header().Set(name, value)
 	}
 	w.WriteHeader(r.Response.Status)
-	_, _ = w.Write(r.Response.Body)
+	body := string(r.Response.Body)
+	_ = json.Unmarshal(r.Response.Body, &body) // HTML is recorded as a string
+	_, _ = w.Write([]byte(body))
 }
 
 type object = map[string]any

@@ -110,7 +110,7 @@ func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		panic(http.ErrAbortHandler)
 	}
 	if user, password, _ := r.BasicAuth(); user != s.Username || password != s.Password {
-		http.Error(w, "<html>Unauthorized</html>", http.StatusUnauthorized)
+		Recordings()["refused-wrong-password"].ServeHTTP(w, r)
 		return
 	}
 	s.requests = append(s.requests, urlOf(r))
@@ -226,7 +226,7 @@ func (s *Server) submit(ctx context.Context, r *http.Request) answer {
 	}
 	t.result.task = t.id
 	if s.fault.Slow {
-		return answer{status: http.StatusAccepted, body: object{"progress": []any{}}, task: t.id}
+		return answer{status: http.StatusAccepted, body: recorded("in-progress").body, task: t.id}
 	}
 	return t.result
 }
