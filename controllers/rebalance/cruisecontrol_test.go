@@ -283,4 +283,5 @@ func TestCruiseControlGetsTheGoals(t *testing.T) {
 	if r := e.settle("it"); len(r.Status.Conditions) != 1 || len(e.balancer.Requests("goals=RackAwareGoal,DiskCapacityGoal")) != 1 {
 		t.Errorf("requests %q: %s", e.balancer.Requests("POST"), e.describe("it"))
 	}
+	e.wantCondition("it", apiv1.RebalanceProposalReady, "", "Cruise Control proposes")
 }

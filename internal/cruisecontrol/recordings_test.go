@@ -41,6 +41,7 @@ var decoded = map[string]any{
 	"refused-destinations-add":            ErrRefused,
 	"refused-execution-in-progress":       ErrBusy,
 	"refused-get-on-post":                 ErrUnavailable,
+	"refused-goals-with-cache-option":     ErrRefused,
 	"refused-hard-goal-failed":            ErrRefused,
 	"refused-hard-goals-missing":          ErrRefused,
 	"refused-no-brokerid":                 ErrRefused,

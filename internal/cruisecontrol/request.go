@@ -125,7 +125,7 @@ func (r Request) Query() url.Values {
 		set(q, "skip_rack_awareness_check", !r.RackAware)
 		return q
 	case Rebalance:
-		set(q, "ignore_proposal_cache", true)
+		set(q, "ignore_proposal_cache", len(r.Goals) == 0) // refused with goals, which bypass the cache anyway
 		set(q, "rebalance_disk", r.RebalanceDisk)
 		set(q, "concurrent_intra_broker_partition_movements", r.MovesWithinBroker)
 	default:

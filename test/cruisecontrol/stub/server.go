@@ -169,6 +169,8 @@ func (s *Server) refusal(r *http.Request) (answer, bool) {
 		return recorded(s.fault.Answer), true
 	case !there:
 		return recorded("refused-unknown-endpoint"), true
+	case r.URL.Query().Has("goals") && r.URL.Query().Has("ignore_proposal_cache"):
+		return recorded("refused-goals-with-cache-option"), true
 	}
 	for name := range r.URL.Query() {
 		if name != "json" && !slices.Contains(strings.Fields(known), name) {
