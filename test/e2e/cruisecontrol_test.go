@@ -141,7 +141,7 @@ func (cc *cruiseControl) replicationFactor(c *cluster) {
 func (c *cluster) saysUnavailable(status any) error {
 	text := fmt.Sprintf("%+v", status)
 	if !strings.Contains(text, cruisecontrol.ErrUnavailable.Error()) {
-		return fmt.Errorf("want %q in %s", cruisecontrol.ErrUnavailable, text)
+		return fmt.Errorf("want %q in %s", cruisecontrol.ErrUnavailable.Error(), text)
 	}
 	c.t.Log(text)
 	return nil
