@@ -18,6 +18,7 @@ import (
 	coordinationv1 "k8s.io/api/coordination/v1"
 	"k8s.io/apimachinery/pkg/types"
 
+	internalkafka "github.com/sluice-kafka/sluice/internal/kafka"
 	"github.com/sluice-kafka/sluice/internal/observed"
 	"github.com/sluice-kafka/sluice/test/gate"
 	"github.com/sluice-kafka/sluice/test/harness"
@@ -165,6 +166,13 @@ func (faults) apiServerRestarts(c *cluster) {
 	c.await(slow, c.cordoned(4))
 	before := c.running()
 	keeper := c.keepOperator()
+	// The usual client asks the API server for the addresses of the brokers.
+	direct, err := internalkafka.New(internalkafka.Config{BootstrapServers: []string{bootstrap(c.access.port)}})
+	if err != nil {
+		c.t.Fatal(err)
+	}
+	c.t.Cleanup(direct.Close)
+	c.admin = direct
 
 	if err := c.plane.StopAPIServer(); err != nil {
 		c.t.Fatal(err)

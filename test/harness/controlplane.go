@@ -256,6 +256,9 @@ func (cp *ControlPlane) startControllerManager() error {
 		"--service-account-private-key-file=" + filepath.Join(certDir, "sa-signer.key"),
 		"--bind-address=127.0.0.1",
 		"--secure-port=0",
+		// The node agent reports only once that its nodes are ready. After an outage of the API
+		// server they would stay unreachable, and their pods would be evicted.
+		"--node-monitor-grace-period=24h",
 	}
 	cmd := exec.Command(filepath.Join(cp.assets, KubeControllerManager), args...)
 	var err error
