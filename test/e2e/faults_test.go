@@ -17,6 +17,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 	coordinationv1 "k8s.io/api/coordination/v1"
 	"k8s.io/apimachinery/pkg/types"
+	"k8s.io/apimachinery/pkg/util/wait"
 
 	internalkafka "github.com/sluice-kafka/sluice/internal/kafka"
 	"github.com/sluice-kafka/sluice/internal/observed"
@@ -195,11 +196,14 @@ func (f faults) topicSlips(c *cluster) {
 	const slipped = "slipped"
 	before, done := c.running(), c.tally()
 	var once sync.Once
-	var placed error
 	stops := "DELETE /api/v1/namespaces/" + namespace + "/pods/" + brokerPod(4).Name
 	f.gate.SetJudge(func(w gate.Write) (gate.Fate, func()) {
 		if w.What == stops {
-			once.Do(func() { placed = c.place(slipped, 4, 0, 1) })
+			once.Do(func() {
+				if err := c.placeOnCordoned(slipped, 4, 0, 1); err != nil {
+					c.t.Error(err)
+				}
+			})
 		}
 		return gate.Pass, nil
 	})
@@ -209,9 +213,6 @@ func (f faults) topicSlips(c *cluster) {
 	c.await(slow, c.cordoned(4))
 	c.drain(4)
 	c.await(slow, c.hasReasonsInOrder("BrokerRemoved", "BrokerRestored"))
-	if placed != nil {
-		c.t.Fatal(placed)
-	}
 	c.await(slow, c.registered(0, 1, 2, 3, 4))
 	c.await(slow, c.warnsOf("ScaleDownPreventionCheck", "1 replica"))
 	c.hasNodeIDs("brokers", 0, 1, 2, 3, 4)
@@ -454,6 +455,25 @@ func (c *cluster) registeredOf(want []int32, fenced ...int32) func(context.Conte
 		}
 		return nil
 	}
+}
+
+// placeOnCordoned is place with a first broker that is cordoned. Kafka refuses that, so the cordon is
+// removed for a moment.
+func (c *cluster) placeOnCordoned(topic string, brokers ...int32) error {
+	ctx := c.t.Context()
+	cordon := func(dirs string) error {
+		return c.admin.AlterBrokerConfig(ctx, brokers[0], []internalkafka.ConfigOp{{Name: cordonOption, Value: dirs}})
+	}
+	if err := cordon(""); err != nil {
+		return err
+	}
+	// The controller learns of it with the next heartbeat of the broker.
+	var refused error
+	err := wait.PollUntilContextTimeout(ctx, 200*time.Millisecond, time.Minute, true, func(context.Context) (bool, error) {
+		refused = c.place(topic, brokers...)
+		return refused == nil, nil
+	})
+	return errors.Join(err, refused, cordon("*"))
 }
 
 // place creates a topic of one partition on these brokers.
