@@ -192,6 +192,18 @@ func TestCruiseControlDoesNotBlockADeletion(t *testing.T) {
 	}
 }
 
+func TestCruiseControlCalculatesForeverDuringADeletion(t *testing.T) {
+	e := newEnvWith(t, apiv1.EngineCruiseControl, newRemoval("it", 0))
+	e.until("it", apiv1.RebalanceRebalancing)
+	e.balancer.Fail(stub.Fault{Hung: true})
+	e.pass("it", time.Minute)
+	e.reasons()
+	e.must(e.store.Delete(e.user(), e.get("it")))
+	if e.pass("it", 16*time.Minute); e.get("it") != nil || e.reasons() != "RebalanceAbandoned" || len(e.balancer.Requests("stop_")) > 0 {
+		t.Errorf("requests %q: %s", e.balancer.Requests("stop_"), e.describe("it"))
+	}
+}
+
 func TestCruiseControlRunIsDeletedDuringAnotherReassignment(t *testing.T) {
 	e := newEnvWith(t, apiv1.EngineCruiseControl, newRemoval("it", 0))
 	e.until("it", apiv1.RebalanceRebalancing)

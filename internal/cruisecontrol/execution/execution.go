@@ -5,6 +5,7 @@
 package execution
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -122,7 +123,11 @@ func (e *Execution) expired() cruisecontrol.Task {
 // the throttle or the destinations of an execution.
 func (e *Execution) follow(ctx context.Context, o Order, task cruisecontrol.Task, current cruisecontrol.Executor) (executor.Progress, error) {
 	if current.Task != task.ID {
-		return e.meter.running("Cruise Control is preparing task " + task.ID), nil
+		var err error
+		if o.Stop { // a calculation cannot be stopped, and the executor may belong to somebody else
+			err = e.checkStopping(ctx, task.ID)
+		}
+		return e.meter.running("Cruise Control is preparing task " + task.ID), err
 	}
 	e.Begun, e.restored, e.followed = true, false, task
 	e.meter.measure(current, o.Throttle, e.Clock.Now())
@@ -133,16 +138,13 @@ func (e *Execution) follow(ctx context.Context, o Order, task cruisecontrol.Task
 	if !o.Stop {
 		note += ", to continue with other limits or cordons"
 	}
-	return e.meter.running(note), e.stop(ctx, task.ID)
+	return e.meter.running(note), cmp.Or(e.CruiseControl.Stop(ctx), e.checkStopping(ctx, task.ID))
 }
 
-// stop fails if the task cannot be expected to end, so that nobody waits for it forever.
-func (e *Execution) stop(ctx context.Context, task string) error {
-	if e.dismissed != task {
+// checkStopping fails if the task cannot be expected to end, so that nobody waits for it forever.
+func (e *Execution) checkStopping(ctx context.Context, task string) error {
+	if e.dismissed != task || e.stopped.IsZero() {
 		e.dismissed, e.stopped = task, e.Clock.Now()
-	}
-	if err := e.CruiseControl.Stop(ctx); err != nil {
-		return err
 	}
 	if e.Clock.Since(e.stopped) > stopLimit {
 		return fmt.Errorf("%w: it has not stopped task %s within %s; if its log shows no progress, restart it", cruisecontrol.ErrUnavailable, task, stopLimit)

@@ -172,6 +172,11 @@ func (b *Engine) delegate(ctx context.Context) error {
 	}
 	b.mu.Lock()
 	defer b.mu.Unlock()
+	for name, factor := range d.Factors { // Withdraw did not know of this run while it was being stored
+		if r := b.requests[name]; r == nil || r.factor != factor {
+			d.reverted = true
+		}
+	}
 	b.useDelegation(d, false)
 	return nil
 }

@@ -145,6 +145,16 @@ func TestARevertStopsCruiseControlFromRemovingReplicas(t *testing.T) {
 	e.wantFactor("mistake", 3)
 }
 
+func TestARevertWhileTheRequestForCruiseControlIsStored(t *testing.T) {
+	e := newEngine(t, 3)
+	e.withCruiseControl()
+	e.topic("mistake", gb, []int32{0, 1, 2})
+	e.begin("mistake", 1)
+	e.store.saving = func() { e.Withdraw("mistake") }
+	e.turns(0)
+	e.wantFactor("mistake", 3)
+}
+
 func TestCruiseControlRemovesNoReplicasWhileOneIsOutOfSync(t *testing.T) {
 	e := newEngine(t, 3)
 	e.withCruiseControl()

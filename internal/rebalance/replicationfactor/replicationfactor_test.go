@@ -27,11 +27,16 @@ const gb = int64(1_000_000_000)
 type store struct {
 	data []byte
 	err  error
+	// saving, if set, happens during each Save.
+	saving func()
 }
 
 func (s *store) Load(context.Context) ([]byte, error) { return s.data, s.err }
 
 func (s *store) Save(_ context.Context, data []byte) error {
+	if s.saving != nil {
+		s.saving()
+	}
 	if s.err == nil {
 		s.data = data
 	}

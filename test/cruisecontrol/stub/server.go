@@ -64,7 +64,7 @@ type Fault struct {
 	Slow bool
 	// LostAnswer starts executions, but closes their connections.
 	LostAnswer bool
-	// Hung executions neither continue nor stop.
+	// Hung executions neither continue nor stop, and new tasks are calculated forever.
 	Hung bool
 }
 
@@ -223,12 +223,18 @@ func (s *Server) submit(ctx context.Context, r *http.Request) answer {
 	s.made++
 	t := &task{id: fmt.Sprintf("00000000-0000-4000-8000-%012d", s.made), url: urlOf(r), status: "Completed", started: s.now()}
 	s.tasks = append(s.tasks, t)
-	if t.result = s.optimize(ctx, r, t); t.result.status != http.StatusOK {
+	if s.fault.Hung {
+		t.status, t.result = "Active", calculating(t)
+	} else if t.result = s.optimize(ctx, r, t); t.result.status != http.StatusOK {
 		t.status = "CompletedWithError"
 	}
 	t.result.task = t.id
 	if s.fault.Slow {
-		return answer{status: http.StatusAccepted, body: recorded("in-progress").body, task: t.id}
+		return calculating(t)
 	}
 	return t.result
+}
+
+func calculating(t *task) answer {
+	return answer{status: http.StatusAccepted, body: recorded("in-progress").body, task: t.id}
 }
