@@ -3,7 +3,6 @@ package v1
 import (
 	"errors"
 	"fmt"
-	"net/url"
 	"regexp"
 	"strconv"
 )
@@ -42,20 +41,19 @@ const maxURL = 300
 
 var serviceURL = regexp.MustCompile(`^https?://([a-z][a-z0-9-]{0,62})(?:\.([a-z0-9-]+)(?:\.svc(?:\.[a-z0-9-]+)*)?)?(?::([0-9]{1,5}))?(?:/[A-Za-z0-9_-]+)*/?$`)
 
-// ParseCruiseControlURL returns the URL and the Service that it names. That has to be in the namespace of
+// ParseCruiseControlURL returns the Service that a URL names. That has to be in the namespace of
 // the Kafka, so that its users cannot send the operator's requests to anybody else. An empty namespace
 // matches all. The error does not repeat the text, which may contain a password.
-func ParseCruiseControlURL(text, namespace string) (u *url.URL, service string, err error) {
+func ParseCruiseControlURL(text, namespace string) (service string, err error) {
 	m := serviceURL.FindStringSubmatch(text[:min(len(text), maxURL)])
 	if m == nil || len(text) > maxURL {
-		return nil, "", errors.New("must be the URL of a Service in the Kafka's namespace, without a user or a query, such as http://cruise-control:9090")
+		return "", errors.New("must be the URL of a Service in the Kafka's namespace, without a user or a query, such as http://cruise-control:9090")
 	}
 	if m[2] != "" && namespace != "" && m[2] != namespace {
-		return nil, "", fmt.Errorf("must name a Service in the Kafka's namespace %s, not in %s", namespace, m[2])
+		return "", fmt.Errorf("must name a Service in the Kafka's namespace %s, not in %s", namespace, m[2])
 	}
 	if port, err := strconv.ParseUint(m[3], 10, 16); m[3] != "" && (err != nil || port == 0) {
-		return nil, "", errors.New("must have a port from 1 to 65535")
+		return "", errors.New("must have a port from 1 to 65535")
 	}
-	u, err = url.Parse(text)
-	return u, m[1], err
+	return m[1], nil
 }

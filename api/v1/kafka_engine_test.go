@@ -36,8 +36,8 @@ func TestParseCruiseControlURL(t *testing.T) {
 		"http://cc", "https://cc:65535/", "http://cc.kafka", "http://cc.kafka.svc:9090", "https://cc.kafka.svc.cluster.local:9090/kafkacruisecontrol",
 	} {
 		for _, namespace := range []string{"kafka", ""} {
-			if u, service, err := ParseCruiseControlURL(text, namespace); err != nil || service != "cc" || u.String() != text {
-				t.Errorf("%s in namespace %q: got %v, %q, %v", text, namespace, u, service, err)
+			if service, err := ParseCruiseControlURL(text, namespace); err != nil || service != "cc" {
+				t.Errorf("%s in namespace %q: got %q, %v", text, namespace, service, err)
 			}
 		}
 	}
@@ -50,7 +50,7 @@ func TestParseCruiseControlURL(t *testing.T) {
 		"port from 1 to 65535":          {"http://cc:0", "http://cc:65536"},
 	} {
 		for _, text := range texts {
-			if _, _, err := ParseCruiseControlURL(text, "kafka"); err == nil || !strings.Contains(err.Error(), want) || strings.Contains(err.Error(), "hunter2") {
+			if _, err := ParseCruiseControlURL(text, "kafka"); err == nil || !strings.Contains(err.Error(), want) || strings.Contains(err.Error(), "hunter2") {
 				t.Errorf("%q: got %v, want %q without the password", text, err, want)
 			}
 		}

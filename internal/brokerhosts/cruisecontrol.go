@@ -29,7 +29,7 @@ func CruiseControl(live client.Reader, kafka types.NamespacedName, at cruisecont
 			return credentials(ctx, live, types.NamespacedName{Namespace: kafka.Namespace, Name: at.Secret})
 		},
 		Dial: func(ctx context.Context, network, address string) (net.Conn, error) {
-			_, service, err := apiv1.ParseCruiseControlURL(at.URL, kafka.Namespace)
+			service, err := apiv1.ParseCruiseControlURL(at.URL, kafka.Namespace)
 			if err != nil {
 				return nil, fmt.Errorf("the URL %w", err)
 			}

@@ -45,7 +45,7 @@ func CruiseControlOf(k *apiv1.Kafka) (cruisecontrol.Location, error) {
 		return cruisecontrol.Location{}, nil
 	}
 	annotation := apiv1.AnnotationCruiseControlURL
-	_, _, err := apiv1.ParseCruiseControlURL(at.URL, k.Namespace)
+	_, err := apiv1.ParseCruiseControlURL(at.URL, k.Namespace)
 	if at.Secret != "" && len(validation.IsDNS1123Subdomain(at.Secret)) > 0 {
 		annotation, err = apiv1.AnnotationCruiseControlCredentials, errors.New("must be the name of a Secret")
 	}

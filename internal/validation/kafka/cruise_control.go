@@ -28,7 +28,7 @@ func checkCruiseControlURL(in input) []rule.Finding {
 	if text == "" {
 		return nil
 	}
-	_, _, err := apiv1.ParseCruiseControlURL(text, in.kafka.Namespace)
+	_, err := apiv1.ParseCruiseControlURL(text, in.kafka.Namespace)
 	if err == nil {
 		return nil
 	}
