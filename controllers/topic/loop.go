@@ -171,6 +171,7 @@ func (l *loop) reconcileBatches(begin, work context.Context, heart *batch.Heartb
 // reconcileBatch reconciles a batch, and decides what follows from an outage. A short outage is not
 // the fault of any topic: only if it lasts, resources report that they are not ready.
 func (l *loop) reconcileBatch(ctx context.Context, b batch.Batch[key], heart *batch.Heartbeat) {
+	defer l.c.opts.Metrics.BeginBatch(l.id())()
 	lease := l.connection.Lease()
 	defer lease.Release()
 	cluster, _ := l.connection.Cluster()

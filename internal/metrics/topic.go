@@ -34,6 +34,7 @@ type Topic struct {
 	batches          *prometheus.CounterVec
 	batchSize        *prometheus.HistogramVec
 	batchSeconds     *prometheus.HistogramVec
+	inProgress       *prometheus.GaugeVec
 	queueLength      *prometheus.HistogramVec
 	queues           *queues
 	reconciliations  *prometheus.CounterVec
@@ -64,6 +65,10 @@ func NewTopic(reg prometheus.Registerer) *Topic {
 			Name:    "sluice_topic_batch_size",
 			Help:    "Topics in a batch.",
 			Buckets: []float64{1, 2, 5, 10, 20, 50, 100, 200, 500, 1000, 2000, 5000},
+		}, []string{"cluster"}),
+		inProgress: f.NewGaugeVec(prometheus.GaugeOpts{
+			Name: "sluice_topic_batches_in_progress",
+			Help: "Batches of topics that are being reconciled.",
 		}, []string{"cluster"}),
 		queueLength: f.NewHistogramVec(prometheus.HistogramOpts{
 			Name:    "sluice_topic_batch_queue_length",
@@ -103,6 +108,13 @@ func NewTopic(reg prometheus.Registerer) *Topic {
 			Help: "1 if the last call to the Kafka cluster was answered, else 0.",
 		}, []string{"cluster"}),
 	}
+}
+
+// BeginBatch counts a batch as in progress until end is called.
+func (m *Topic) BeginBatch(cluster string) (end func()) {
+	gauge := m.inProgress.WithLabelValues(cluster)
+	gauge.Inc()
+	return gauge.Dec
 }
 
 // Batch records a batch; queued is how many topics were waiting when it was closed, including its own.
@@ -188,7 +200,7 @@ func (m *Topic) Forget(cluster string) {
 	m.queues.mu.Unlock()
 	labels := prometheus.Labels{"cluster": cluster}
 	for _, v := range []vector{
-		m.batches, m.batchSize, m.batchSeconds, m.queueLength, m.reconciliations, m.locked, m.adminCalls, m.cruiseControl, m.kubernetesWrites, m.reachable, m.orphaned,
+		m.batches, m.inProgress, m.batchSize, m.batchSeconds, m.queueLength, m.reconciliations, m.locked, m.adminCalls, m.cruiseControl, m.kubernetesWrites, m.reachable, m.orphaned,
 	} {
 		v.DeletePartialMatch(labels)
 	}

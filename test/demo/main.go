@@ -13,6 +13,7 @@ import (
 	"fmt"
 	"os"
 	"os/signal"
+	"strings"
 	"syscall"
 	"time"
 
@@ -53,7 +54,7 @@ func run(ctx context.Context) (err error) {
 	} {
 		if err := chapter(ctx); err != nil {
 			if ctx.Err() == nil {
-				d.showLog()
+				showLog(d.operator)
 			}
 			return err
 		}
@@ -148,16 +149,17 @@ func (d *demo) startKafka(ctx context.Context) error {
 }
 
 // showLog shows the end of the operator's log, which goes with its folder.
-func (d *demo) showLog() {
-	if d.operator == nil {
+func showLog(operator *harness.Operator) {
+	if operator == nil {
 		return
 	}
-	raw, err := os.ReadFile(d.operator.Log)
+	raw, err := os.ReadFile(operator.Log)
 	if err != nil {
 		return
 	}
-	const most = 8 << 10
-	fmt.Fprintf(os.Stderr, "\nThe end of the operator's log:\n%s\n", raw[max(0, len(raw)-most):])
+	const most = 10
+	lines := strings.Split(strings.TrimSpace(string(raw)), "\n")
+	fmt.Fprintf(os.Stderr, "\nThe end of the operator's log:\n%s\n", strings.Join(lines[max(0, len(lines)-most):], "\n"))
 }
 
 // stop stops whatever was started, in the order in which one part needs the

@@ -104,7 +104,7 @@ func runChapters(ctx context.Context, chapters int) (err error) {
 	for _, chapter := range []func(context.Context) error{d.start, d.bringUp, d.fill, d.scaleDown, d.scaleUp, d.verify, d.keep} {
 		if err := chapter(ctx); err != nil {
 			if ctx.Err() == nil {
-				d.showLog()
+				showLog(d.operator)
 			}
 			return err
 		}
@@ -204,14 +204,4 @@ func (d *runningDemo) stop() error {
 		errs = append(errs, d.plane.Stop())
 	}
 	return errors.Join(errs...)
-}
-
-// showLog shows the operator's Events and logs.
-func (d *runningDemo) showLog() {
-	if d.operator == nil {
-		return
-	}
-	raw, _ := os.ReadFile(d.operator.Log)
-	const most = 8 << 10
-	fmt.Fprintf(os.Stderr, "\nThe end of the operator's log:\n%s\n", raw[max(0, len(raw)-most):])
 }

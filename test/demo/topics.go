@@ -162,14 +162,11 @@ func (d *demo) quiet(ctx context.Context) error {
 	d.say("%s", calls(before, after))
 	delta := func(family string) float64 { return after.Sum(family) - before.Sum(family) }
 	ok := delta(metricAdminCalls) == 2*delta(metricBatches) && delta(metricWrites) == 0
-	if !ok {
-		d.say("Writes to Kubernetes before: %v; after: %v", before[metricWrites], after[metricWrites])
-	}
 	return d.check(ok, "%.0f comparisons of %d topics in %s: two calls to Kafka a batch, %s to Kubernetes",
 		delta(metricReconciled), topics-deleted, counted(int(delta(metricBatches)), "batch"), counted(int(delta(metricWrites)), "write"))
 }
 
-// settled reads the metrics when no batch is under way: two readings agree.
+// settled reads the metrics when no batch is under way. Two readings have to agree, because one is not atomic.
 func (d *demo) settled(ctx context.Context) (harness.Metrics, error) {
 	var last harness.Metrics
 	err := wait.PollUntilContextTimeout(ctx, 200*time.Millisecond, patience, true, func(ctx context.Context) (bool, error) {
@@ -177,7 +174,7 @@ func (d *demo) settled(ctx context.Context) (harness.Metrics, error) {
 		if err != nil {
 			return false, err
 		}
-		same := last != nil
+		same := last != nil && last.Sum(metricInProgress)+now.Sum(metricInProgress) == 0
 		for _, f := range []string{metricAdminCalls, metricBatches, metricReconciled, metricWrites} {
 			same = same && last.Sum(f) == now.Sum(f)
 		}
@@ -233,6 +230,7 @@ func forEach(ctx context.Context, n int, do func(context.Context, int) error) er
 const (
 	metricAdminCalls = "sluice_topic_admin_call_duration_seconds"
 	metricBatches    = "sluice_topic_batches_total"
+	metricInProgress = "sluice_topic_batches_in_progress"
 	metricReconciled = "sluice_topic_reconciliations_total"
 	metricWrites     = "sluice_topic_kubernetes_write_duration_seconds"
 )
