@@ -23,7 +23,6 @@ HELM_DOCS      := $(call tool,helm-docs)
 SETUP_ENVTEST  := $(call tool,setup-envtest)
 GOTESTSUM      := $(call tool,gotestsum)
 VALE           := $(call tool,vale)
-export SLUICE_HELM := $(HELM)
 
 .PHONY: help
 help: ## List all targets
@@ -118,7 +117,8 @@ format: ## Format all Go files
 
 .PHONY: tidy
 tidy: ## Tidy every module
-	@for m in $(MODULES); do (cd "$$m" && go mod tidy) || exit 1; done
+	@go mod tidy && .tools/share-versions $(filter test/%,$(MODULES))
+	@for m in $(filter-out .,$(MODULES)); do (cd "$$m" && go mod tidy) || exit 1; done
 
 .PHONY: verify
 verify: ## Generate, format and tidy; fail if a file changed, or if a page has a broken link
@@ -148,7 +148,9 @@ chart: $(HELM) ## Lint and render the chart
 	echo "rendered out/chart.yaml and out/chart-cert-manager.yaml"
 
 # For programs that need a tool: print its path, and build it if it is missing.
-.PHONY: helm-path setup-envtest-path
+.PHONY: helm-path helm-location setup-envtest-path
+helm-location:
+	@echo $(HELM)
 helm-path: $(HELM)
 	@echo $(HELM)
 setup-envtest-path: $(SETUP_ENVTEST)

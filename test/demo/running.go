@@ -77,13 +77,11 @@ type runningDemo struct {
 
 // prepareCluster has built and downloaded what the second part needs.
 func prepareCluster(ctx context.Context) error {
-	_, assets := harness.Assets(ctx, os.Stdout, harness.Etcd, harness.KubeAPIServer, harness.KubeControllerManager)
-	_, certManager := harness.CertManagerAssets(ctx, os.Stdout)
-	_, agent := harness.NodeAgentAssets(ctx, os.Stdout)
-	_, _, helm := harness.Helm(ctx, os.Stdout)
-	_, binary := harness.Binary(ctx)
-	_, image := kafka.Image(ctx, kafka.DefaultVersion, os.Stdout)
-	return errors.Join(assets, certManager, agent, helm, binary, image)
+	if err := harness.PrepareNodes(ctx, os.Stdout); err != nil {
+		return err
+	}
+	_, err := kafka.Image(ctx, kafka.DefaultVersion, os.Stdout)
+	return err
 }
 
 // runIsolated is the second part, whose process Isolate moves first.

@@ -51,7 +51,7 @@ func TestHelmUpgrade(t *testing.T) {
 func TestReplicasStop(t *testing.T) {
 	// The API server then keeps its connections to a pod that has left the Service, as it does
 	// behind kube-proxy.
-	c := startKubernetes(t, harness.ControlPlaneOptions{FeatureGates: "WebhookRoundTripLoadBalancing=false"}, nil)
+	c := startKubernetes(t, harness.ControlPlaneOptions{WithoutFeature: "WebhookRoundTripLoadBalancing"}, nil)
 	c.install()
 
 	load := c.startAdmissions()

@@ -8,7 +8,6 @@ import (
 	"fmt"
 	"os"
 	"os/exec"
-	"path/filepath"
 	"testing"
 	"time"
 
@@ -33,15 +32,10 @@ func TestMain(m *testing.M) {
 // network.
 func prepare() error {
 	ctx := context.Background()
-	_, assetsErr := harness.Assets(ctx, os.Stderr, harness.Etcd, harness.KubeAPIServer, harness.KubeControllerManager, harness.Kubectl)
-	_, certManagerErr := harness.CertManagerAssets(ctx, os.Stderr)
-	_, agentErr := harness.NodeAgentAssets(ctx, os.Stderr)
-	_, _, helmErr := harness.Helm(ctx, os.Stderr)
-	_, binaryErr := harness.Binary(ctx)
+	errs := []error{harness.PrepareNodes(ctx, os.Stderr, harness.Kubectl)}
 	if _, err := harness.PrometheusBinary(ctx); err != nil {
 		fmt.Fprintln(os.Stderr, "e2e:", err) // only TestMonitoring fails without it
 	}
-	errs := []error{assetsErr, certManagerErr, agentErr, helmErr, binaryErr}
 	for _, v := range kafkaVersions() {
 		_, err := kafka.Image(ctx, v, os.Stderr)
 		errs = append(errs, err)
@@ -102,11 +96,11 @@ func startNodesOn(t *testing.T, plane harness.ControlPlaneOptions, opts harness.
 // kubectl is a command of the real one, as an administrator.
 func kubectl(t *testing.T, cp *harness.ControlPlane, args ...string) *exec.Cmd {
 	t.Helper()
-	dir, err := harness.Assets(t.Context(), os.Stderr, harness.Kubectl)
+	path, err := harness.Program(t.Context(), os.Stderr, harness.Kubectl)
 	if err != nil {
 		t.Fatal(err)
 	}
-	return exec.CommandContext(t.Context(), filepath.Join(dir, harness.Kubectl), append([]string{"--kubeconfig=" + cp.Kubeconfig}, args...)...)
+	return exec.CommandContext(t.Context(), path, append([]string{"--kubeconfig=" + cp.Kubeconfig}, args...)...)
 }
 
 // within is how long the tests wait for what takes a moment: a loaded two-core

@@ -16,18 +16,17 @@ import (
 	"strings"
 	"time"
 
+	"golang.org/x/mod/modfile"
 	"golang.org/x/sys/unix"
 )
 
 // module is a Go module of this repository whose commands are built once into
 // the cache, because what they are made of is slow to build.
 type module struct {
-	// path from the root of the repository; a command NAME is in cmd/NAME.
-	path string
+	// folder from the root of the repository; a command NAME is in cmd/NAME.
+	folder string
 	// cache is the folder in the cache.
 	cache string
-	// of names what the commands belong to, for readers.
-	of string
 	// main is the required module that gives the commands their version.
 	main string
 	// key are the files whose content decides whether a built command is current.
@@ -42,39 +41,65 @@ type module struct {
 	buildTime map[string]string
 }
 
-// dir is where the commands are kept. It is keyed by the content of the module,
-// so that a new version never meets an old binary.
-func (m module) dir(ctx context.Context, root string) (string, error) {
+// controlPlane is the module of Kubernetes and etcd. Its mains hold nothing that
+// could make a binary stale: the versions alone are its key.
+var controlPlane = module{
+	folder: "test/controlplane",
+	cache:  "controlplane",
+	main:   "k8s.io/kubernetes",
+	key:    []string{"go.mod", "go.sum"},
+	// Without the stamp they report a version that kubectl and Helm cannot parse.
+	stamp: "k8s.io/component-base/version.gitVersion",
+	buildTime: map[string]string{
+		KubeAPIServer:         "6 to 10 minutes",
+		Etcd:                  "half a minute",
+		KubeControllerManager: "2 minutes after the API server, else 6 to 10",
+		Kubectl:               "2 minutes",
+	},
+}
+
+func (m module) offers(name string) bool { return m.buildTime[name] != "" }
+
+// path is keyed by the content of the module, so that a new version never meets an old binary.
+func (m module) path(_ context.Context, name string) (string, error) {
 	cache, err := CacheDir()
 	if err != nil {
 		return "", err
 	}
-	version, err := m.version(ctx, root)
+	version, err := m.version()
 	if err != nil {
 		return "", err
 	}
-	files, err := m.keyFiles(root)
+	top, err := m.top()
+	if err != nil {
+		return "", err
+	}
+	files, err := m.keyFiles(top)
 	if err != nil {
 		return "", err
 	}
 	sum := sha256.New()
 	for _, f := range files {
-		raw, err := os.ReadFile(filepath.Join(root, m.path, f))
+		raw, err := os.ReadFile(filepath.Join(top, f))
 		if err != nil {
 			return "", err
 		}
 		sum.Write(raw)
 	}
 	key := fmt.Sprintf("%s-%s-%s-%s", version, runtime.GOOS, runtime.GOARCH, hex.EncodeToString(sum.Sum(nil))[:12])
-	return filepath.Join(cache, m.cache, key), nil
+	return filepath.Join(cache, m.cache, key, name), nil
 }
 
-func (m module) keyFiles(root string) ([]string, error) {
+func (m module) top() (string, error) {
+	root, err := Root()
+	return filepath.Join(root, m.folder), err
+}
+
+func (m module) keyFiles(top string) ([]string, error) {
 	files := m.key
 	if !m.sources {
 		return files, nil
 	}
-	top := filepath.Join(root, m.path)
 	err := filepath.WalkDir(top, func(path string, e fs.DirEntry, err error) error {
 		if err != nil || e.IsDir() {
 			return err
@@ -88,76 +113,75 @@ func (m module) keyFiles(root string) ([]string, error) {
 	return files, err
 }
 
-// version of what the module builds.
-func (m module) version(ctx context.Context, root string) (string, error) {
-	cmd := exec.CommandContext(ctx, "go", "list", "-m", "-f", "{{.Version}}", m.main)
-	cmd.Dir = filepath.Join(root, m.path)
-	cmd.Stderr = os.Stderr
-	raw, err := cmd.Output()
-	if err != nil {
-		return "", fmt.Errorf("reading the version of %s: %w", m.main, err)
-	}
-	return strings.TrimSpace(string(raw)), nil
-}
-
-// build builds the named commands where they are missing, and returns the
-// folder that holds them. It says on out what it does and for how long.
-func (m module) build(ctx context.Context, root string, out io.Writer, names ...string) (string, error) {
-	dir, err := m.dir(ctx, root)
+// version of what the module builds. It is read from go.mod, which needs no download.
+func (m module) version() (string, error) {
+	top, err := m.top()
 	if err != nil {
 		return "", err
 	}
-	if haveAll(dir, names) {
-		return dir, nil
-	}
-	if err := os.MkdirAll(dir, 0o755); err != nil {
-		return "", err
-	}
-	unlock, err := lock(dir + ".lock")
+	name := filepath.Join(top, "go.mod")
+	raw, err := os.ReadFile(name)
 	if err != nil {
 		return "", err
 	}
-	defer unlock()
-	for _, n := range names {
-		if haveAll(dir, []string{n}) {
-			continue
-		}
-		if err := m.buildOne(ctx, root, dir, n, out); err != nil {
-			return "", err
+	file, err := modfile.ParseLax(name, raw, nil)
+	if err != nil {
+		return "", err
+	}
+	for _, r := range file.Require {
+		if r.Mod.Path == m.main {
+			return r.Mod.Version, nil
 		}
 	}
-	return dir, nil
+	return "", fmt.Errorf("%s does not require %s", name, m.main)
 }
 
-func (m module) buildOne(ctx context.Context, root, dir, name string, out io.Writer) error {
-	version, err := m.version(ctx, root)
+func (m module) fetch(ctx context.Context, out io.Writer, name string) error {
+	target, err := m.path(ctx, name)
 	if err != nil {
 		return err
 	}
-	target := filepath.Join(dir, name)
-	what := fmt.Sprintf("Building %s of %s %s from source, once into the cache (cold: about %s on two cores)", name, m.of, version, m.buildTime[name])
+	unlock, err := lock(target + ".lock")
+	if err != nil {
+		return err
+	}
+	defer unlock()
+	if isProgram(target) {
+		return nil
+	}
+	version, err := m.version()
+	if err != nil {
+		return err
+	}
 	flags := "-s -w"
 	if m.stamp != "" {
 		flags += " -X " + m.stamp + "=" + version
 	}
 	cmd := exec.CommandContext(ctx, "go", "build", "-ldflags", flags, "-o", target+".tmp", "./cmd/"+name)
-	cmd.Dir = filepath.Join(root, m.path)
+	if cmd.Dir, err = m.top(); err != nil {
+		return err
+	}
 	var stderr bytes.Buffer
 	cmd.Stderr = &stderr
+	what := fmt.Sprintf("Compiling %s, once into the cache (on two cores about %s)", name, m.buildTime[name])
 	if err := Step(out, what, cmd.Run); err != nil {
-		return fmt.Errorf("building %s: %w\n%s", name, err, stderr.String())
+		return fmt.Errorf("go build in %s: %w\n%s", m.folder, err, stderr.String())
 	}
 	return os.Rename(target+".tmp", target)
 }
 
-func haveAll(dir string, names []string) bool {
-	for _, n := range names {
-		info, err := os.Stat(filepath.Join(dir, n))
-		if err != nil || info.Mode()&0o111 == 0 {
-			return false
-		}
-	}
-	return true
+// pinnedHelm is the Helm that also packages releases. The Makefile builds it.
+type pinnedHelm struct{}
+
+func (pinnedHelm) offers(name string) bool { return name == HelmCommand }
+
+func (pinnedHelm) path(ctx context.Context, _ string) (string, error) {
+	return makePath(ctx, "helm-location", io.Discard)
+}
+
+func (pinnedHelm) fetch(ctx context.Context, out io.Writer, _ string) error {
+	_, err := makePath(ctx, "helm-path", out)
+	return err
 }
 
 // Root is the folder of the repository, found upwards from the working
@@ -225,6 +249,9 @@ func Step(out io.Writer, what string, f func() error) error {
 // lock holds an advisory lock on a file, so that two processes never build the
 // same thing at once.
 func lock(path string) (unlock func(), err error) {
+	if err := os.MkdirAll(filepath.Dir(path), 0o755); err != nil {
+		return nil, err
+	}
 	f, err := os.OpenFile(path, os.O_CREATE|os.O_RDWR, 0o644)
 	if err != nil {
 		return nil, err
@@ -236,8 +263,12 @@ func lock(path string) (unlock func(), err error) {
 }
 
 // makePath asks the Makefile, which alone knows how tools are pinned and
-// cached, for the path of one; it is built where it is missing.
-func makePath(ctx context.Context, root, target string, out io.Writer) (string, error) {
+// cached, for the path of one.
+func makePath(ctx context.Context, target string, out io.Writer) (string, error) {
+	root, err := Root()
+	if err != nil {
+		return "", err
+	}
 	cmd := exec.CommandContext(ctx, "make", "--no-print-directory", "-s", "-C", root, target)
 	cmd.Stderr = out
 	raw, err := cmd.Output()

@@ -14,33 +14,15 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 )
 
-// CertManager is the name of the command that runs cert-manager's controllers.
-const CertManager = "cert-manager"
-
-// certManagerReady is what that command prints when its controllers run.
+// certManagerReady is what CertManager prints when its controllers run.
 const certManagerReady = "cert-manager is running"
 
 var certManager = module{
-	path:      "test/certmanager",
+	folder:    "test/certmanager",
 	cache:     "certmanager",
-	of:        "its module",
 	main:      "github.com/cert-manager/cert-manager",
 	key:       []string{"go.mod", "go.sum", "cmd/" + CertManager + "/main.go"},
 	buildTime: map[string]string{CertManager: "2 to 4 minutes"},
-}
-
-// CertManagerAssets returns the folder that holds the command CertManager,
-// which is built where it is missing. The source with the CRDs is downloaded, too:
-// programs may be isolated from the network later.
-func CertManagerAssets(ctx context.Context, out io.Writer) (string, error) {
-	root, err := Root()
-	if err != nil {
-		return "", err
-	}
-	if _, err := certManagerSource(ctx); err != nil {
-		return "", err
-	}
-	return certManager.build(ctx, root, out, CertManager)
 }
 
 // InstallCertManagerCRDs installs the CRDs that cert-manager's module carries.
@@ -80,7 +62,7 @@ func certManagerSource(ctx context.Context) (string, error) {
 		return "", err
 	}
 	cmd := exec.CommandContext(ctx, "go", "mod", "download", "-json", certManager.main)
-	cmd.Dir = filepath.Join(root, certManager.path)
+	cmd.Dir = filepath.Join(root, certManager.folder)
 	cmd.Stderr = os.Stderr
 	raw, err := cmd.Output()
 	if err != nil {
@@ -101,7 +83,7 @@ func (cp *ControlPlane) StartCertManager(ctx context.Context, out io.Writer) err
 	if cp.certManager != nil {
 		return errors.New("starting cert-manager: it has been started already")
 	}
-	dir, err := CertManagerAssets(ctx, out)
+	path, err := Program(ctx, out, CertManager)
 	if err != nil {
 		return err
 	}
@@ -113,7 +95,7 @@ func (cp *ControlPlane) StartCertManager(ctx context.Context, out io.Writer) err
 	if cp.certManagers > 1 {
 		log = filepath.Join(cp.Dir, fmt.Sprintf("cert-manager-%d.log", cp.certManagers))
 	}
-	cmd := exec.Command(filepath.Join(dir, CertManager), "--kubeconfig="+cp.Kubeconfig, "--cluster-resource-namespace="+Namespace)
+	cmd := exec.Command(path, "--kubeconfig="+cp.Kubeconfig, "--cluster-resource-namespace="+Namespace)
 	if cp.certManager, err = startProcess(cmd, log); err != nil {
 		return err
 	}

@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"os"
 	"os/exec"
 	"path/filepath"
 	"sort"
@@ -28,21 +27,14 @@ import (
 // Namespace is where the chart is installed.
 const Namespace = "sluice"
 
-// Helm returns the paths of the pinned Helm, built where it is missing, and of
-// the chart.
+// Helm returns the paths of Helm and of the chart.
 func Helm(ctx context.Context, out io.Writer) (helm, chart string, err error) {
 	root, err := Root()
 	if err != nil {
 		return "", "", err
 	}
-	helm = os.Getenv("SLUICE_HELM")
-	if info, err := os.Stat(helm); err != nil || info.IsDir() {
-		helm, err = makePath(ctx, root, "helm-path", out)
-		if err != nil {
-			return "", "", err
-		}
-	}
-	return helm, filepath.Join(root, "charts", "sluice"), nil
+	helm, err = Program(ctx, out, HelmCommand)
+	return helm, filepath.Join(root, "charts", "sluice"), err
 }
 
 // RenderChart renders charts/sluice with the given values, by Helm itself. Hooks are left out.

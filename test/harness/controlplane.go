@@ -55,7 +55,7 @@ type ControlPlane struct {
 	// certManagers counts how often it was started.
 	certManagers int
 	nodes        *Nodes
-	assets       string
+	programs     map[string]string
 	ownsFiles    bool
 	auditLog     string
 	unaudited    []period
@@ -71,8 +71,8 @@ type ControlPlaneOptions struct {
 	InCluster bool
 	// Audit records the requests of the chart's ServiceAccounts, for Calls.
 	Audit bool
-	// FeatureGates of the API server, such as A=false,B=true.
-	FeatureGates string
+	// WithoutFeature names a feature gate that is off, as it is in an API server older than the gate.
+	WithoutFeature string
 	// Dir for kubeconfigs and logs; a temporary one, removed at the stop, where
 	// empty.
 	Dir string
@@ -86,11 +86,11 @@ func newControlPlane(ctx context.Context, opts ControlPlaneOptions) (*ControlPla
 	if opts.ControllerManager {
 		names = append(names, KubeControllerManager)
 	}
-	assets, err := Assets(ctx, opts.Out, names...)
+	programs, err := Programs(ctx, opts.Out, names...)
 	if err != nil {
 		return nil, err
 	}
-	cp := &ControlPlane{Dir: opts.Dir, assets: assets}
+	cp := &ControlPlane{Dir: opts.Dir, programs: programs}
 	if cp.Dir == "" {
 		cp.ownsFiles = true
 		cp.Dir, err = os.MkdirTemp("", "sluice-")
@@ -140,11 +140,17 @@ func StartControlPlane(ctx context.Context, opts ControlPlaneOptions) (_ *Contro
 }
 
 func (cp *ControlPlane) configure(opts ControlPlaneOptions) (err error) {
-	if cp.env, err = environment(cp.assets, cp.Dir); err != nil {
+	if cp.env, err = environment(cp.programs, cp.Dir); err != nil {
 		return err
 	}
-	if opts.FeatureGates != "" {
-		cp.env.ControlPlane.GetAPIServer().Configure().Set("feature-gates", opts.FeatureGates)
+	if opts.WithoutFeature != "" {
+		help, err := exec.Command(cp.programs[KubeAPIServer], "--help").Output()
+		if err != nil {
+			return fmt.Errorf("asking the API server for its feature gates: %w", err)
+		}
+		if strings.Contains(string(help), opts.WithoutFeature+"=") {
+			cp.env.ControlPlane.GetAPIServer().Configure().Set("feature-gates", opts.WithoutFeature+"=false")
+		}
 	}
 	if opts.InCluster {
 		err = cp.servePods()
@@ -173,17 +179,16 @@ func (cp *ControlPlane) servePods() error {
 	return nil
 }
 
-// environment of the binaries in a folder; its files are in dir.
-func environment(assets, dir string) (_ *envtest.Environment, err error) {
+// environment of the programs; its files are in dir.
+func environment(programs map[string]string, dir string) (_ *envtest.Environment, err error) {
 	env := &envtest.Environment{
 		ControlPlaneStartTimeout: startTimeout,
 		ControlPlaneStopTimeout:  startTimeout,
 	}
 	// Explicit paths: envtest would let TEST_ASSET_* variables override a folder.
 	api := env.ControlPlane.GetAPIServer()
-	api.Path = filepath.Join(assets, KubeAPIServer)
-	env.ControlPlane.Etcd = &envtest.Etcd{Path: filepath.Join(assets, Etcd)}
-	env.ControlPlane.KubectlPath = filepath.Join(assets, Kubectl)
+	api.Path = programs[KubeAPIServer]
+	env.ControlPlane.Etcd = &envtest.Etcd{Path: programs[Etcd]}
 	// A webhook's Service leads to its pods: nothing stands for its own address.
 	api.Configure().Set("enable-aggregator-routing", "true")
 	if isIsolated() {
@@ -260,7 +265,7 @@ func (cp *ControlPlane) startControllerManager() error {
 		// server they would stay unreachable, and their pods would be evicted.
 		"--node-monitor-grace-period=24h",
 	}
-	cmd := exec.Command(filepath.Join(cp.assets, KubeControllerManager), args...)
+	cmd := exec.Command(cp.programs[KubeControllerManager], args...)
 	var err error
 	cp.manager, err = startProcess(cmd, filepath.Join(cp.Dir, "kube-controller-manager.log"))
 	return err

@@ -17,10 +17,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 )
 
-// NodeAgent is the name of the command that runs pods as processes.
-const NodeAgent = "node-agent"
-
-// nodeAgentReady is what that command prints when pods can come.
+// nodeAgentReady is what NodeAgent prints when pods can come.
 const nodeAgentReady = "node-agent is running"
 
 // hostsFile is this machine's, or where Isolate has been the test cluster's: the
@@ -35,22 +32,25 @@ const (
 )
 
 var nodeAgent = module{
-	path:      "test/nodeagent",
+	folder:    "test/nodeagent",
 	cache:     "nodeagent",
-	of:        "a node agent with client-go",
 	main:      "k8s.io/client-go",
 	sources:   true,
 	buildTime: map[string]string{NodeAgent: "1 to 2 minutes"},
 }
 
-// NodeAgentAssets returns the folder that holds the command NodeAgent, which is
-// built where it is missing.
-func NodeAgentAssets(ctx context.Context, out io.Writer) (string, error) {
-	root, err := Root()
-	if err != nil {
-		return "", err
+// PrepareNodes downloads and builds what a cluster with nodes and cert-manager needs, and the
+// named programs. It comes before Isolate, which leaves no network.
+func PrepareNodes(ctx context.Context, out io.Writer, more ...string) error {
+	names := append([]string{Etcd, KubeAPIServer, KubeControllerManager, HelmCommand, CertManager, NodeAgent}, more...)
+	if _, err := Programs(ctx, out, names...); err != nil {
+		return err
 	}
-	return nodeAgent.build(ctx, root, out, NodeAgent)
+	if _, err := certManagerSource(ctx); err != nil {
+		return err
+	}
+	_, err := Binary(ctx)
+	return err
 }
 
 // Image stands for a container image on nodes: a folder, and the path that it is
@@ -124,7 +124,7 @@ func (cp *ControlPlane) StartNodes(ctx context.Context, opts NodesOptions) (*Nod
 	if cp.nodes != nil {
 		return nil, errors.New("starting nodes: they have been started already")
 	}
-	dir, err := NodeAgentAssets(ctx, opts.Out)
+	path, err := Program(ctx, opts.Out, NodeAgent)
 	if err != nil {
 		return nil, err
 	}
@@ -135,7 +135,7 @@ func (cp *ControlPlane) StartNodes(ctx context.Context, opts NodesOptions) (*Nod
 	n.client = &http.Client{Transport: &http.Transport{DialContext: func(ctx context.Context, _, _ string) (net.Conn, error) {
 		return (&net.Dialer{}).DialContext(ctx, "unix", filepath.Join(n.root, "control.sock"))
 	}}}
-	cmd := exec.Command(filepath.Join(dir, NodeAgent), n.arguments(cp, opts)...)
+	cmd := exec.Command(path, n.arguments(cp, opts)...)
 	if n.process, err = startProcess(cmd, n.Log); err != nil {
 		return nil, err
 	}

@@ -74,17 +74,18 @@ func TestChecksums(t *testing.T) {
 }
 
 func TestChartUsesTheImageOfTheRelease(t *testing.T) {
-	wantContains(t, run(t, os.Getenv("SLUICE_HELM"), "template", "sluice", filepath.Join(out, "release", "sluice-"+version+".tgz")),
+	helm, err := harness.Program(t.Context(), os.Stderr, harness.HelmCommand)
+	must(t, err)
+	wantContains(t, run(t, helm, "template", "sluice", filepath.Join(out, "release", "sluice-"+version+".tgz")),
 		"ghcr.io/sluice-kafka/sluice:"+version)
 }
 
 func TestKubectlPlugin(t *testing.T) {
-	assets, err := harness.Assets(t.Context(), os.Stderr, harness.Kubectl)
+	kubectl, err := harness.Program(t.Context(), os.Stderr, harness.Kubectl)
 	must(t, err)
 	dir := t.TempDir()
 	run(t, "tar", "-xzf", filepath.Join(out, "release", archive), "-C", dir)
 	t.Setenv("PATH", dir)
-	kubectl := filepath.Join(assets, harness.Kubectl)
 	wantContains(t, run(t, kubectl, "sluice", "version"), "sluice v"+version+" ")
 	wantContains(t, run(t, kubectl, "sluice", "--help"), "Usage:\n  kubectl sluice [command]")
 }

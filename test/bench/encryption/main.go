@@ -66,11 +66,9 @@ func run(ctx context.Context, o options) (err error) {
 
 // prepare has built and downloaded everything: inside there is no network.
 func prepare(ctx context.Context) error {
-	_, assets := harness.Assets(ctx, os.Stderr, harness.Etcd, harness.KubeAPIServer, harness.KubeControllerManager)
-	_, certManager := harness.CertManagerAssets(ctx, os.Stderr)
-	_, agent := harness.NodeAgentAssets(ctx, os.Stderr)
-	_, _, helm := harness.Helm(ctx, os.Stderr)
-	_, binary := harness.Binary(ctx)
-	_, image := kafka.Image(ctx, kafka.DefaultVersion, os.Stderr)
-	return errors.Join(assets, certManager, agent, helm, binary, image)
+	if err := harness.PrepareNodes(ctx, os.Stderr); err != nil {
+		return err
+	}
+	_, err := kafka.Image(ctx, kafka.DefaultVersion, os.Stderr)
+	return err
 }

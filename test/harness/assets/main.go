@@ -1,13 +1,10 @@
-// Command assets makes the binaries that the tests need ready ahead of them and
-// prints the folders that hold them: assets NAME..., where a name is one of the
-// control plane's, cert-manager or
-// node-agent.
+// Command assets downloads or builds programs ahead of the tests, and prints their paths:
+// assets NAME..., with names such as kube-apiserver, helm or cert-manager.
 package main
 
 import (
 	"context"
 	"fmt"
-	"io"
 	"os"
 	"os/signal"
 	"syscall"
@@ -25,33 +22,12 @@ func main() {
 func run(names []string) error {
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
-	if len(names) == 0 {
-		names = []string{harness.Etcd, harness.KubeAPIServer}
-	}
-	own := map[string]func(context.Context, io.Writer) (string, error){
-		harness.CertManager: harness.CertManagerAssets,
-		harness.NodeAgent:   harness.NodeAgentAssets,
-	}
-	var controlPlane []string
-	for _, n := range names {
-		build, ok := own[n]
-		if !ok {
-			controlPlane = append(controlPlane, n)
-			continue
-		}
-		dir, err := build(ctx, os.Stderr)
-		if err != nil {
-			return err
-		}
-		fmt.Println(dir)
-	}
-	if len(controlPlane) == 0 {
-		return nil
-	}
-	dir, err := harness.Assets(ctx, os.Stderr, controlPlane...)
+	paths, err := harness.Programs(ctx, os.Stderr, names...)
 	if err != nil {
 		return err
 	}
-	fmt.Println(dir)
+	for _, name := range names {
+		fmt.Println(paths[name])
+	}
 	return nil
 }
