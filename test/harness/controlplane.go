@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"net/url"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -29,6 +30,7 @@ import (
 	apiextensionsv1 "k8s.io/apiextensions-apiserver/pkg/apis/apiextensions/v1"
 
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
+	"github.com/sluice-kafka/sluice/test/port"
 )
 
 // startTimeout bounds the start of a part of the control plane; a loaded
@@ -167,12 +169,8 @@ func (cp *ControlPlane) servePods() error {
 	if err := addLocalAddress(gateway); err != nil {
 		return fmt.Errorf("adding the address %s for the API server: %w", gateway, err)
 	}
-	port, err := FreePort()
-	if err != nil {
-		return err
-	}
 	api := cp.env.ControlPlane.GetAPIServer()
-	api.Address, api.Port = gateway, strconv.Itoa(port)
+	api.Address = gateway
 	// envtest disables the plugin ServiceAccount.
 	api.Configure().Disable("disable-admission-plugins")
 	cp.podEnv = map[string]string{"KUBERNETES_SERVICE_HOST": api.Address, "KUBERNETES_SERVICE_PORT": api.Port}
@@ -188,7 +186,15 @@ func environment(programs map[string]string, dir string) (_ *envtest.Environment
 	// Explicit paths: envtest would let TEST_ASSET_* variables override a folder.
 	api := env.ControlPlane.GetAPIServer()
 	api.Path = programs[KubeAPIServer]
-	env.ControlPlane.Etcd = &envtest.Etcd{Path: programs[Etcd]}
+	var secure, store, peers port.Port
+	for _, p := range []*port.Port{&secure, &store, &peers} {
+		if *p, err = port.Reserve(); err != nil {
+			return nil, err
+		}
+	}
+	api.Address, api.Port = "127.0.0.1", strconv.Itoa(secure.Number)
+	env.ControlPlane.Etcd = &envtest.Etcd{Path: programs[Etcd], URL: &url.URL{Scheme: "http", Host: store.Address()}}
+	env.ControlPlane.Etcd.Configure().Set("listen-peer-urls", "http://"+peers.Address())
 	// A webhook's Service leads to its pods: nothing stands for its own address.
 	api.Configure().Set("enable-aggregator-routing", "true")
 	if isIsolated() {

@@ -25,6 +25,8 @@ import (
 	"k8s.io/apimachinery/pkg/util/wait"
 	"k8s.io/client-go/rest"
 	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/sluice-kafka/sluice/test/port"
 )
 
 // Installation is the chart installed in a control plane, with what is needed
@@ -76,11 +78,11 @@ func (cp *ControlPlane) InstallChart(ctx context.Context, out io.Writer, values 
 // PrepareChart is InstallChart without the installation: for Upgrade, or for Helm
 // itself.
 func (cp *ControlPlane) PrepareChart(ctx context.Context) (*Installation, error) {
-	port, err := FreePort()
+	webhook, err := FreePort()
 	if err != nil {
 		return nil, err
 	}
-	in := &Installation{ControlPlane: cp, WebhookPort: port}
+	in := &Installation{ControlPlane: cp, WebhookPort: webhook}
 	in.Executable, err = Binary(ctx)
 	return in, err
 }
@@ -196,29 +198,9 @@ func (in *Installation) remember(objects []*unstructured.Unstructured) error {
 	return nil
 }
 
-// portTries bounds how often an operator is started whose port was taken, by any
-// process of this machine, between the choice and its use.
-const portTries = 3
-
 // StartOperator runs the chart's operator under the chart's own roles and
 // returns when it is ready. Extra arguments come last and win.
 func (in *Installation) StartOperator(ctx context.Context, extra ...string) (*Operator, error) {
-	return onFreePorts(func() (*Operator, error) { return in.startOperator(ctx, extra) })
-}
-
-// onFreePorts starts an operator by a function that chooses its ports.
-func onFreePorts(start func() (*Operator, error)) (op *Operator, err error) {
-	for range portTries {
-		op, err = start()
-		// The process reports it only in its last words.
-		if err == nil || !strings.Contains(err.Error(), "address already in use") {
-			break
-		}
-	}
-	return op, err
-}
-
-func (in *Installation) startOperator(ctx context.Context, extra []string) (*Operator, error) {
 	name := fmt.Sprintf("operator-%d", in.started.Add(1))
 	dir := filepath.Join(in.Dir, name)
 	pod := in.deployment.Spec.Template.Spec
@@ -359,14 +341,10 @@ func (o *Operator) Ended() <-chan struct{} { return o.process.done }
 // Signal sends a signal to the operator's process.
 func (o *Operator) Signal(s os.Signal) error { return o.process.cmd.Process.Signal(s) }
 
-// FreePort is a port on loopback that nothing listened on a moment ago.
+// FreePort is a port on loopback that stays reserved for a server of this process or its children.
 func FreePort() (int, error) {
-	l, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		return 0, err
-	}
-	defer func() { _ = l.Close() }()
-	return l.Addr().(*net.TCPAddr).Port, nil
+	p, err := port.Reserve()
+	return p.Number, err
 }
 
 func tail(path string, n int) string {

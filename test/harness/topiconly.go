@@ -35,10 +35,6 @@ func (o TopicOnly) Start(ctx context.Context) (*Operator, error) {
 	if err != nil {
 		return nil, err
 	}
-	return onFreePorts(func() (*Operator, error) { return o.start(ctx, executable) })
-}
-
-func (o TopicOnly) start(ctx context.Context, executable string) (*Operator, error) {
 	pod := o.Deployment.Spec.Template.Spec
 	kubeconfig, err := o.accountKubeconfig(ctx, o.Dir, o.Deployment.Namespace, pod.ServiceAccountName, o.APIServer)
 	if err != nil {

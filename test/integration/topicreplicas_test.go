@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"os"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -28,7 +27,7 @@ import (
 // operator has to replace that plan.
 func TestReplicationFactorsChangeDespiteACrash(t *testing.T) {
 	t.Parallel()
-	in, cluster := topicPartsOn(t, testkafka.Options{Brokers: 3, Dir: emptyDisk(t)}, harness.ControlPlaneOptions{}, "copied")
+	in, cluster := topicPartsOn(t, testkafka.Options{Brokers: 3}, harness.ControlPlaneOptions{}, "copied")
 	e, r := newTopicEnv(t, in, cluster, "copied", nil), startMovedOn(t, cluster)
 	const partitions, raised, lowered = 6, 0, 1
 	table := e.engineTable()
@@ -96,18 +95,6 @@ func TestReplicationFactorsChangeDespiteACrash(t *testing.T) {
 		return err
 	})
 	r.notThrottled(t)
-}
-
-// emptyDisk is a folder on a disk with much space: Sluice moves no replicas to a full one, as that of
-// the machine may be.
-func emptyDisk(t *testing.T) string {
-	t.Helper()
-	dir, err := os.MkdirTemp("/dev/shm", "sluice-kafka-") // in memory
-	if err != nil {
-		return "" // only Linux has it: Start chooses a folder
-	}
-	t.Cleanup(func() { _ = os.RemoveAll(dir) })
-	return dir
 }
 
 // engineTable writes a table of clusters in which Sluice moves replicas.

@@ -12,6 +12,8 @@ import (
 	"path/filepath"
 
 	"golang.org/x/sync/errgroup"
+
+	"github.com/sluice-kafka/sluice/test/port"
 )
 
 // Options say what to start; the zero value is one node of DefaultVersion.
@@ -28,7 +30,7 @@ type Options struct {
 	// MetadataVersion to format with; the version's own if empty.
 	MetadataVersion string
 	// Dir keeps data and logs, and is left there by Stop; a temporary folder,
-	// which Stop removes, if empty.
+	// in memory where there is room, which Stop removes, if empty.
 	Dir string
 	// Config is added to every node's server.properties.
 	Config map[string]string
@@ -110,7 +112,7 @@ func Start(ctx context.Context, options Options) (_ *Cluster, err error) {
 	}
 	if c.dir == "" {
 		c.ownDir = true
-		if c.dir, err = os.MkdirTemp("", "sluice-kafka-"); err != nil {
+		if c.dir, err = temporaryFolder(); err != nil {
 			return nil, fmt.Errorf("making a folder for kafka: %w", err)
 		}
 	}
@@ -150,7 +152,7 @@ func (c *Cluster) prepare(ctx context.Context) error {
 
 func (c *Cluster) render() error {
 	quorum := c.nodes[len(c.nodes)-1]
-	voters := fmt.Sprintf("%d@%s", quorum.id, quorum.controller.address())
+	voters := fmt.Sprintf("%d@%s", quorum.id, quorum.controller.Address())
 	for _, n := range c.nodes {
 		if err := n.render(voters, &c.options); err != nil {
 			return err
@@ -179,12 +181,12 @@ func (c *Cluster) layOut() error {
 			n.rack = c.options.Racks[id]
 		}
 		if broker {
-			if n.broker, err = reservePort(); err != nil {
+			if n.broker, err = port.Reserve(); err != nil {
 				return err
 			}
 			c.BootstrapServers = append(c.BootstrapServers, n.address())
 			for range c.options.Listeners {
-				p, err := reservePort()
+				p, err := port.Reserve()
 				if err != nil {
 					return err
 				}
@@ -192,7 +194,7 @@ func (c *Cluster) layOut() error {
 			}
 		}
 		if controller {
-			n.controller, err = reservePort()
+			n.controller, err = port.Reserve()
 		}
 		return err
 	}
@@ -241,7 +243,7 @@ func (c *Cluster) Controllers() []string {
 	var addresses []string
 	for _, n := range c.nodes {
 		if n.isController() {
-			addresses = append(addresses, n.controller.address())
+			addresses = append(addresses, n.controller.Address())
 		}
 	}
 	return addresses

@@ -7,14 +7,16 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/sluice-kafka/sluice/test/port"
 )
 
 func TestAReservedPortBelongsToOneNode(t *testing.T) {
-	p, err := reservePort()
+	p, err := port.Reserve()
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer p.release()
+	defer p.Release()
 	n := node{broker: p}
 	// Twice, as a node that is started again.
 	for range 2 {
@@ -33,18 +35,18 @@ func TestConfigurationOfANode(t *testing.T) {
 		not  []string
 	}{
 		"a combined node": {
-			node: node{id: 0, broker: port{number: 1001}, controller: port{number: 1002}},
+			node: node{id: 0, broker: port.Port{Number: 1001}, controller: port.Port{Number: 1002}},
 			want: []string{
 				"process.roles=broker,controller", "listeners=PLAINTEXT://127.0.0.1:1001,CONTROLLER://127.0.0.1:1002",
 				"advertised.listeners=PLAINTEXT://127.0.0.1:1001", "node.id=0",
 			},
 		},
 		"a broker": {
-			node: node{id: 2, broker: port{number: 1001}},
+			node: node{id: 2, broker: port.Port{Number: 1001}},
 			want: []string{"process.roles=broker", "listeners=PLAINTEXT://127.0.0.1:1001", "node.id=2"},
 		},
 		"a controller": {
-			node: node{id: controllerID, controller: port{number: 1002}},
+			node: node{id: controllerID, controller: port.Port{Number: 1002}},
 			want: []string{"process.roles=controller", "listeners=CONTROLLER://127.0.0.1:1002"},
 			not:  []string{"advertised.listeners", "inter.broker.listener.name"},
 		},

@@ -184,10 +184,8 @@ func (c *Cluster) At(listener string) []string {
 	var addresses []string
 	for _, n := range c.nodes {
 		if n.isBroker() {
-			addresses = append(addresses, n.secured[i].address())
+			addresses = append(addresses, n.secured[i].Address())
 		}
 	}
 	return addresses
 }
-
-func (p port) address() string { return fmt.Sprintf("127.0.0.1:%d", p.number) }

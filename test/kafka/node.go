@@ -11,6 +11,8 @@ import (
 	"slices"
 	"strings"
 	"sync"
+
+	"github.com/sluice-kafka/sluice/test/port"
 )
 
 // controllerID is the node ID of a controller that is no broker; brokers count
@@ -34,31 +36,31 @@ type node struct {
 	rack string
 	// broker and controller are the node's roles and the ports of each; zero
 	// where it lacks the role.
-	broker, controller port
+	broker, controller port.Port
 	// secured are the ports of the further listeners, in their order.
-	secured []port
+	secured []port.Port
 	dir     string
 	// logDirs are the folders of its data.
 	logDirs []string
 	process *process
 }
 
-func (n *node) isBroker() bool     { return n.broker.number != 0 }
-func (n *node) isController() bool { return n.controller.number != 0 }
-func (n *node) address() string    { return n.broker.address() }
+func (n *node) isBroker() bool     { return n.broker.Number != 0 }
+func (n *node) isController() bool { return n.controller.Number != 0 }
+func (n *node) address() string    { return n.broker.Address() }
 func (n *node) logPath() string    { return filepath.Join(n.dir, "node.log") }
 func (n *node) properties() string { return filepath.Join(n.dir, "server.properties") }
 
 // release gives the ports back.
 func (n *node) release() {
 	if n.isBroker() {
-		n.broker.release()
+		n.broker.Release()
 	}
 	if n.isController() {
-		n.controller.release()
+		n.controller.Release()
 	}
 	for _, p := range n.secured {
-		p.release()
+		p.Release()
 	}
 }
 
@@ -99,14 +101,14 @@ func (n *node) render(voters string, options *Options) error {
 		roles = append(roles, "broker")
 		listeners = append(listeners, "PLAINTEXT://"+n.address())
 		for i, p := range n.secured {
-			listeners = append(listeners, options.Listeners[i].Name+"://"+p.address())
+			listeners = append(listeners, options.Listeners[i].Name+"://"+p.Address())
 		}
 		config["advertised.listeners"] = strings.Join(listeners, ",")
 		config["inter.broker.listener.name"] = "PLAINTEXT"
 	}
 	if n.isController() {
 		roles = append(roles, "controller")
-		listeners = append(listeners, "CONTROLLER://"+n.controller.address())
+		listeners = append(listeners, "CONTROLLER://"+n.controller.Address())
 	}
 	config["process.roles"] = strings.Join(roles, ",")
 	config["listeners"] = strings.Join(listeners, ",")
