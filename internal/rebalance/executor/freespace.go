@@ -48,11 +48,15 @@ func (d *decision) addArrivals() {
 		if b == nil || s.phase == copying {
 			continue
 		}
-		if _, at := b.held(key.of, false); at >= 0 {
-			continue
-		}
-		if dir := b.destination(s.LogDirs[key.broker]); dir != nil {
-			dir.coming += a.bytes
+		replica, at := b.held(key.of, false)
+		switch {
+		case at < 0:
+			if dir := b.destination(s.LogDirs[key.broker]); dir != nil {
+				dir.coming += a.bytes
+			}
+		case s.current != nil && slices.Contains(s.current.Replicas, key.broker):
+			// It was on its way then, and was not cancelled: the rest has come since.
+			b.dirs[at].coming += max(0, a.bytes-replica.Bytes)
 		}
 	}
 }

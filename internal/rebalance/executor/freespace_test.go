@@ -2,6 +2,7 @@ package executor_test
 
 import (
 	"context"
+	"fmt"
 	"slices"
 	"testing"
 	"time"
@@ -74,6 +75,34 @@ func TestDiskFillsUp(t *testing.T) {
 		t.Errorf("%+v", got)
 	}
 	w.wantReplicas("t", to)
+}
+
+// Disks are read every ten seconds, and copies end in between. What was still missing of them at the
+// last reading is no room for the next one, whichever process began them.
+func TestACopyThatHasJustEndedTakesItsWholeSize(t *testing.T) {
+	t.Parallel()
+	for _, rate := range []int64{600 * mb, 700 * mb, 800 * mb, 900 * mb} {
+		for _, restarted := range []bool{false, true} {
+			t.Run(fmt.Sprintf("%d MB/s, restarted %t", rate/mb, restarted), func(t *testing.T) {
+				t.Parallel()
+				w := newWorld(t, simulated.Options{Brokers: brokers(3, 100*gb)})
+				to := lists{0: {0, 2}, 1: {0, 2}}
+				w.Create("t", slices.Repeat([][]int32{{0, 1}}, len(to)), 10*gb)
+				// The second replica lacks half a gigabyte.
+				w.Fill(2, "/data", 74*gb+500*mb)
+				p, s := w.propose(map[string]lists{"t": to}), settings{Throttle: rate}
+				e := w.executor(p)
+				w.turns(e, s, 1)
+				if restarted {
+					e = w.executor(p)
+				}
+				got := w.turns(e, s, 30)
+				if begun := w.Calls()["Reassign"]; begun != 1 || got.Finished != 1 || got.Waits[0].Reason != "DiskFull" {
+					t.Errorf("%d copies began, and there is room for one: %+v", begun, got)
+				}
+			})
+		}
+	}
 }
 
 // Whatever the next turn is due for, disks are read in time: others write to them too.

@@ -45,7 +45,7 @@ type memory struct {
 	copying bool
 	// sizes are those that partitions in flight had when that was first observed.
 	sizes map[observed.TopicPartition]size
-	// arrivals are copies that began, until they show in the log directories of their
+	// arrivals are copies that began, until they show whole in the log directories of their
 	// brokers.
 	arrivals map[arrival]arriving
 	// freed are copies that were cancelled.
@@ -191,6 +191,12 @@ func (m *memory) rememberSent(d *decision) {
 }
 
 func (m *memory) rememberArrivals(d *decision) {
+	// Another process may have begun them, and partitions grow.
+	for i := range d.steps {
+		for _, c := range d.steps[i].copies {
+			m.arrivals[arrival{c.step.key(), c.broker.ID}] = arriving{bytes: c.bytes + c.left}
+		}
+	}
 	for key, a := range m.arrivals {
 		if d.step(key.of.Topic, key.of.Partition).phase == copying {
 			continue
