@@ -29,6 +29,8 @@ type broker struct {
 type dir struct {
 	observed.LogDir
 	coming, freeing int64
+	// late is the part of coming that belongs to cancelled copies.
+	late int64
 }
 
 // flow is what is copied in one direction.
@@ -50,7 +52,7 @@ func (d *decision) setBrokers() {
 		b.cordoned, b.cordonKnown = cluster.Cordoned(r.ID)
 		b.shown, _ = d.now.dirs[r.ID].Get()
 		for _, in := range b.shown {
-			b.dirs = append(b.dirs, dir{LogDir: in, freeing: d.memory.freeing(r.ID, in.Path, d.now.dirsAt)})
+			b.dirs = append(b.dirs, d.memory.withCancelled(r.ID, in, d.now.dirsAt))
 		}
 		d.brokers[r.ID] = b
 	}

@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/sluice-kafka/sluice/internal/observed"
 )
 
 // Shares of a disk that stay free: a copy only begins if beginFree is left after it, and is cancelled
@@ -87,11 +89,17 @@ func (d *decision) relieveDisks() {
 	}
 }
 
+// cancellation is how long a broker may go on fetching after its disks were read, until it has
+// learnt that a copy is cancelled.
+const cancellation = 5 * time.Second
+
 // free counts a copy that is cancelled.
 func (d *decision) free(b *broker, in *dir, arrived, left int64) {
-	in.coming -= left
+	late := min(left, max(0, d.rate*int64(cancellation/time.Second)-in.late))
+	in.coming -= left - late
+	in.late += late
 	in.freeing += arrived
-	d.freed = append(d.freed, freed{broker: b.ID, path: in.Path, bytes: arrived, until: d.now.at.Add(deletion)})
+	d.freed = append(d.freed, freed{broker: b.ID, path: in.Path, bytes: arrived, late: late, at: d.now.at})
 }
 
 // deletion is after what time the bytes of a cancelled copy are gone: a minute, and a
@@ -103,17 +111,28 @@ type freed struct {
 	broker int32
 	path   string
 	bytes  int64
-	until  time.Time
+	// late bytes may still have come after the cancellation.
+	late int64
+	at   time.Time
 }
 
-// freeing returns the bytes that an observation of a log directory still counted as used.
-func (m *memory) freeing(broker int32, path string, at time.Time) (bytes int64) {
+// withCancelled adds to an observation of a log directory what it does not show of cancelled
+// copies: the bytes that will be deleted, and those that have come since.
+func (m *memory) withCancelled(broker int32, in observed.LogDir, at time.Time) dir {
+	d := dir{LogDir: in}
 	for _, f := range m.freed {
-		if f.broker == broker && f.path == path && at.Before(f.until) {
-			bytes += f.bytes
+		if f.broker != broker || f.path != in.Path {
+			continue
+		}
+		if at.Before(f.at.Add(deletion)) {
+			d.freeing += f.bytes
+		}
+		if !at.After(f.at) {
+			d.late += f.late
 		}
 	}
-	return bytes
+	d.coming = d.late
+	return d
 }
 
 // cancellable reports whether the reassignment can be taken back without losing records:

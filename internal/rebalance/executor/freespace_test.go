@@ -105,6 +105,32 @@ func TestACopyThatHasJustEndedTakesItsWholeSize(t *testing.T) {
 	}
 }
 
+// A broker fetches until it has learnt of a cancellation. The copies that go on leave room for that.
+func TestCancelledCopiesStillTakeSomeRoom(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t, simulated.Options{Brokers: brokers(3, 100*gb)})
+	to := lists{0: {0, 2}, 1: {0, 2}}
+	w.Create("t", slices.Repeat([][]int32{{0, 1}}, len(to)), 4*gb)
+	e, s := w.executor(w.propose(map[string]lists{"t": to})), settings{Throttle: 500 * mb}
+	w.turns(e, s, 1)
+	// At the next reading each lacks 1.5 GB, and one of them alone would leave 5.1 %.
+	w.Fill(2, "/data", 88*gb+400*mb)
+	late := gb
+	for range 30 {
+		w.turns(e, s, 1)
+		if w.Calls()["CancelReassignments"] > 0 {
+			w.Fill(2, "/data", int64(late))
+			late = 0
+		}
+		if free := w.free(2, "/data"); free < 0.05 {
+			t.Fatalf("%.1f %% of the disk are free", 100*free)
+		}
+	}
+	if late != 0 {
+		t.Error("nothing was cancelled")
+	}
+}
+
 // Whatever the next turn is due for, disks are read in time: others write to them too.
 func TestDisksAreReadEvery10Seconds(t *testing.T) {
 	t.Parallel()

@@ -165,7 +165,7 @@ func (m *memory) remember(d *decision) {
 		maybeStale[key] = since
 	}
 	m.maybeStale = maybeStale
-	m.freed = slices.DeleteFunc(append(m.freed, d.freed...), func(f freed) bool { return !d.now.dirsAt.Before(f.until) })
+	m.freed = slices.DeleteFunc(append(m.freed, d.freed...), func(f freed) bool { return !d.now.dirsAt.Before(f.at.Add(deletion)) })
 	m.rememberSent(d)
 	m.rememberArrivals(d)
 	m.rememberSizes(d)
