@@ -13,7 +13,6 @@ import (
 	"fmt"
 	"os"
 	"os/signal"
-	"strings"
 	"syscall"
 	"time"
 
@@ -38,8 +37,10 @@ func main() {
 	case interrupted && os.Getenv("KEEP") == "":
 		fmt.Println("\nInterrupted; everything that was started is stopped.")
 		os.Exit(130)
+	case errors.Is(err, errReported):
+		os.Exit(1)
 	case err != nil:
-		fmt.Fprintf(os.Stderr, "\nThe demo failed: %v\n", err)
+		report(os.Stderr, logFolder, err)
 		os.Exit(1)
 	case len(os.Args) == 1:
 		fmt.Printf("\nEvery step was as it should be. %s in all; everything that was started is stopped.\n", time.Since(start).Round(time.Second))
@@ -47,16 +48,19 @@ func main() {
 }
 
 func run(ctx context.Context) (err error) {
+	if err := os.RemoveAll(logFolder); err != nil {
+		return err
+	}
 	d := &demo{story: &story{out: os.Stdout}}
 	defer func() { err = errors.Join(err, d.stop()) }()
 	for _, chapter := range []func(context.Context) error{
 		d.start, d.refusals, d.acceptances, d.pods, d.createTopics, d.changeTopics, d.quiet, d.runCluster, d.keep,
 	} {
 		if err := chapter(ctx); err != nil {
-			if ctx.Err() == nil {
-				showLog(d.operator)
+			if ctx.Err() != nil || errors.Is(err, errReported) {
+				return err
 			}
-			return err
+			return errors.Join(err, keepLogs(d.plane, logFolder))
 		}
 	}
 	return nil
@@ -77,11 +81,14 @@ const (
 	cluster   = "my-cluster"
 	namespace = "kafka"
 	// resync is short here, so that the reader sees one.
-	resync = 15 * time.Second
+	resync = 8 * time.Second
 )
 
 func (d *demo) start(ctx context.Context) error {
 	d.chapter("Starting the parts, all on loopback")
+	if _, err := harness.Programs(ctx, d.out, harness.Etcd, harness.KubeAPIServer, harness.HelmCommand); err != nil {
+		return err
+	}
 	if err := d.startKafka(ctx); err != nil {
 		return err
 	}
@@ -146,20 +153,6 @@ func (d *demo) startKafka(ctx context.Context) error {
 	}
 	d.say("%s", d.kafka)
 	return nil
-}
-
-// showLog shows the end of the operator's log, which goes with its folder.
-func showLog(operator *harness.Operator) {
-	if operator == nil {
-		return
-	}
-	raw, err := os.ReadFile(operator.Log)
-	if err != nil {
-		return
-	}
-	const most = 10
-	lines := strings.Split(strings.TrimSpace(string(raw)), "\n")
-	fmt.Fprintf(os.Stderr, "\nThe end of the operator's log:\n%s\n", strings.Join(lines[max(0, len(lines)-most):], "\n"))
 }
 
 // stop stops whatever was started, in the order in which one part needs the

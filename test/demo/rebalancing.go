@@ -52,7 +52,7 @@ func (d *runningDemo) follow(ctx context.Context) error {
 	d.command("kubectl get kafkarebalance -n %s -w", namespace)
 	var widths columns
 	var shown []string
-	err := wait.PollUntilContextTimeout(ctx, checkInterval, clusterPatience, true, func(ctx context.Context) (bool, error) {
+	err := wait.PollUntilContextTimeout(ctx, checkInterval, patience, true, func(ctx context.Context) (bool, error) {
 		table, err := d.kubectl.table(ctx, "kafkarebalance")
 		if err != nil || len(table.Rows) == 0 {
 			return err == nil, err

@@ -47,10 +47,15 @@ func (d *demo) runCluster(ctx context.Context) error {
 	cmd.Cancel = func() error { return cmd.Process.Signal(syscall.SIGTERM) }
 	cmd.WaitDelay = stopTimeout
 	// Ctrl-C ends whatever is left running, but Run still returns an error then.
-	if err := cmd.Run(); err != nil && !cmd.ProcessState.Success() {
+	err = cmd.Run()
+	switch cmd.ProcessState.ExitCode() {
+	case 0:
+		return nil
+	case 1:
+		return errReported
+	default:
 		return fmt.Errorf("the part on a cluster that Sluice runs: %w", err)
 	}
-	return nil
 }
 
 // clusterMissing returns what the second part needs and this machine lacks.
@@ -101,10 +106,10 @@ func runChapters(ctx context.Context, chapters int) (err error) {
 	defer func() { err = errors.Join(err, d.stop()) }()
 	for _, chapter := range []func(context.Context) error{d.start, d.bringUp, d.fill, d.scaleDown, d.scaleUp, d.verify, d.keep} {
 		if err := chapter(ctx); err != nil {
-			if ctx.Err() == nil {
-				showLog(d.operator)
+			if ctx.Err() != nil {
+				return err
 			}
-			return err
+			return errors.Join(err, keepLogs(d.plane, logFolder))
 		}
 	}
 	return nil
@@ -175,7 +180,7 @@ func (d *runningDemo) bringUp(ctx context.Context) error {
 	if err := d.showEncryption(ctx); err != nil {
 		return err
 	}
-	d.admin, err = sluicekafka.New(sluicekafka.Config{BootstrapServers: []string{bootstrap}})
+	d.admin, err = sluicekafka.New(sluicekafka.Config{BootstrapServers: []string{bootstrap}, Timeout: patience / 4})
 	return err
 }
 

@@ -92,10 +92,17 @@ func (d *runningDemo) scaleDown(ctx context.Context) error {
 	if err := d.await(ctx, d.brokersAre(staying)); err != nil {
 		return err
 	}
+	if err := d.await(ctx, d.leftNothing(going)); err != nil {
+		return err
+	}
 	if err := d.showEvents(ctx); err != nil {
 		return err
 	}
-	return d.check(true, "brokers 3 and 4 were emptied, stopped and unregistered, and their disks are gone with them")
+	held, err := d.placement(ctx, "")
+	if err != nil {
+		return err
+	}
+	return d.check(slices.Equal(slices.Sorted(maps.Keys(held)), staying), "brokers 3 and 4 were emptied, stopped and unregistered, and their disks are gone with them")
 }
 
 // scaleUp adds a broker.
@@ -127,7 +134,7 @@ func (d *runningDemo) scaleUp(ctx context.Context) error {
 
 func (d *runningDemo) verify(ctx context.Context) error {
 	d.chapter("Every acknowledged record is still there")
-	ctx, cancel := context.WithTimeout(ctx, time.Minute)
+	ctx, cancel := context.WithTimeout(ctx, patience)
 	defer cancel()
 	r, err := d.traffic.Stop(ctx)
 	if err != nil {

@@ -97,11 +97,8 @@ func (c *columns) lines(t *metav1.Table) []string {
 func (k *kubectl) scale(ctx context.Context, pool string, replicas int32) error {
 	k.command("kubectl scale kafkanodepool %s -n %s --replicas=%d", pool, namespace, replicas)
 	p := &apiv1.KafkaNodePool{ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: pool}}
-	s := &autoscalingv1.Scale{}
-	if err := k.SubResource("scale").Get(ctx, p, s); err != nil {
-		return fmt.Errorf("reading the scale of pool %s: %w", pool, err)
-	}
-	s.Spec.Replicas = replicas
+	// Without a resource version, which would conflict whenever the operator writes the pool's status.
+	s := &autoscalingv1.Scale{Spec: autoscalingv1.ScaleSpec{Replicas: replicas}}
 	err := k.SubResource("scale").Update(ctx, p, client.WithSubResourceBody(s))
 	for _, text := range k.warnings.take() {
 		k.answer("Warning: " + text)

@@ -23,8 +23,6 @@ const (
 	changed = 20
 	grown   = 10
 	deleted = 10
-	// patience bounds the wait for topics; a loaded machine is slow.
-	patience = 90 * time.Second
 )
 
 func topicName(i int) string { return fmt.Sprintf("demo-%03d", i) }
@@ -146,24 +144,37 @@ func (d *demo) checkKafka(ctx context.Context, want int, text string, count func
 func (d *demo) quiet(ctx context.Context) error {
 	d.chapter("With nothing to do, nothing is written")
 	d.say("Every %s here (2 minutes by default) all topics are compared with Kafka again.", resync)
-	before, err := d.settled(ctx)
+	start, err := d.settled(ctx)
 	if err != nil {
 		return err
 	}
-	var after harness.Metrics
-	err = wait.PollUntilContextTimeout(ctx, time.Second, patience, false, func(ctx context.Context) (bool, error) {
-		var err error
-		after, err = d.settled(ctx)
-		return err == nil && after.Sum(metricReconciled) >= before.Sum(metricReconciled)+topics-deleted, err
-	})
+	// The first one is not counted. Batches of the last chapter may still be queued before it,
+	// and one that only confirms a deletion makes fewer calls.
+	before, err := d.resynced(ctx, start)
 	if err != nil {
-		return fmt.Errorf("waiting for a resync: %w", err)
+		return err
+	}
+	after, err := d.resynced(ctx, before)
+	if err != nil {
+		return err
 	}
 	d.say("%s", calls(before, after))
 	delta := func(family string) float64 { return after.Sum(family) - before.Sum(family) }
 	ok := delta(metricAdminCalls) == 2*delta(metricBatches) && delta(metricWrites) == 0
 	return d.check(ok, "%.0f comparisons of %d topics in %s: two calls to Kafka a batch, %s to Kubernetes",
 		delta(metricReconciled), topics-deleted, counted(int(delta(metricBatches)), "batch"), counted(int(delta(metricWrites)), "write"))
+}
+
+// resynced reads the metrics when all topics have been compared since an earlier reading.
+func (d *demo) resynced(ctx context.Context, since harness.Metrics) (now harness.Metrics, err error) {
+	err = wait.PollUntilContextTimeout(ctx, checkInterval, patience, false, func(ctx context.Context) (bool, error) {
+		now, err = d.settled(ctx)
+		return err == nil && now.Sum(metricReconciled) >= since.Sum(metricReconciled)+topics-deleted, err
+	})
+	if err != nil {
+		return nil, fmt.Errorf("waiting for a resync: %w", err)
+	}
+	return now, nil
 }
 
 // settled reads the metrics when no batch is under way. Two readings have to agree, because one is not atomic.

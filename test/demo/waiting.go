@@ -9,6 +9,7 @@ import (
 	"time"
 
 	eventsv1 "k8s.io/api/events/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
@@ -18,13 +19,13 @@ import (
 const (
 	checkInterval    = 250 * time.Millisecond
 	progressInterval = 3 * time.Second
-	// clusterPatience bounds each wait; a loaded machine is slow.
-	clusterPatience = 4 * time.Minute
+	// patience bounds each wait; a loaded machine is slow.
+	patience = 10 * time.Minute
 )
 
 // await checks until there is no error, and prints now and then what is missing.
 func (d *runningDemo) await(ctx context.Context, check func(context.Context) error) error {
-	ctx, cancel := context.WithTimeout(ctx, clusterPatience)
+	ctx, cancel := context.WithTimeout(ctx, patience)
 	defer cancel()
 	ticker := time.NewTicker(checkInterval)
 	defer ticker.Stop()
@@ -105,6 +106,24 @@ func (d *runningDemo) brokersAre(want []int32) func(context.Context) error {
 		}
 		if !slices.Equal(got, want) {
 			return fmt.Errorf("registered brokers: %v", got)
+		}
+		return nil
+	}
+}
+
+// leftNothing checks that these brokers have neither a pod nor a claim.
+func (d *runningDemo) leftNothing(brokers []int32) func(context.Context) error {
+	return func(ctx context.Context) error {
+		for _, kind := range []string{"Pod", "PersistentVolumeClaim"} {
+			list := &metav1.PartialObjectMetadataList{TypeMeta: metav1.TypeMeta{APIVersion: "v1", Kind: kind + "List"}}
+			if err := d.kubectl.List(ctx, list, client.InNamespace(namespace)); err != nil {
+				return err
+			}
+			for _, o := range list.Items {
+				if slices.ContainsFunc(brokers, func(id int32) bool { return strings.HasSuffix(o.Name, fmt.Sprintf("%s-brokers-%d", cluster, id)) }) {
+					return fmt.Errorf("%s %s is still there", kind, o.Name)
+				}
+			}
 		}
 		return nil
 	}
