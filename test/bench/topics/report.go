@@ -25,6 +25,8 @@ type results struct {
 type figure struct {
 	part, name  string
 	value, bare float64
+	// rounds are the times that value is the median of, if it is one.
+	rounds []time.Duration
 }
 
 // mainSize is the size that figures without one in their name are of; the largest
@@ -55,10 +57,13 @@ func (r results) print(out io.Writer) {
 
 func (r results) table(out io.Writer) {
 	w := tabwriter.NewWriter(out, 0, 0, 2, ' ', tabwriter.AlignRight)
-	fmt.Fprintln(w, "topics\tfigure\toperator\tbare\tratio\ttimes that of the size before\t")
+	fmt.Fprintln(w, "topics\tfigure\toperator\tlowest to highest\tbare\tratio\ttimes that of the size before\t")
 	for i, m := range r.measured {
 		for j, f := range r.figures(m) {
-			bare, ratio, growth := "", "", ""
+			spread, bare, ratio, growth := "", "", "", ""
+			if len(f.rounds) > 0 {
+				spread = short(slices.Min(f.rounds).Seconds()) + " to " + short(slices.Max(f.rounds).Seconds())
+			}
 			if f.bare > 0 {
 				bare, ratio = short(f.bare), short(f.value/f.bare)
 			}
@@ -67,10 +72,10 @@ func (r results) table(out io.Writer) {
 					growth = short(f.value / before)
 				}
 			}
-			fmt.Fprintf(w, "%d\t%s\t%s\t%s\t%s\t%s\t\n", m.topics, f.name, short(f.value), bare, ratio, growth)
+			fmt.Fprintf(w, "%d\t%s\t%s\t%s\t%s\t%s\t%s\t\n", m.topics, f.name, short(f.value), spread, bare, ratio, growth)
 		}
 		if i > 0 && r.measures(partMemory) {
-			fmt.Fprintf(w, "%d\trss_kib_per_topic since %d\t%s\t\t\t\t\n", m.topics, r.measured[i-1].topics, short(growth(r.measured[i-1], m)))
+			fmt.Fprintf(w, "%d\trss_kib_per_topic since %d\t%s\t\t\t\t\t\n", m.topics, r.measured[i-1].topics, short(growth(r.measured[i-1], m)))
 		}
 	}
 	_ = w.Flush()
@@ -119,15 +124,16 @@ func growth(small, large size) float64 {
 
 func (r results) figures(m size) []figure {
 	of := func(name string, pick func(lives) time.Duration) figure {
-		return figure{part: partLives, name: fmt.Sprintf("%s_%d", name, r.batch), value: medianOf(m.lives, pick), bare: medianOf(m.bareLives, pick)}
+		rounds := timesOf(m.lives, pick)
+		return figure{part: partLives, name: fmt.Sprintf("%s_%d", name, r.batch), value: median(rounds), bare: median(timesOf(m.bareLives, pick)), rounds: rounds}
 	}
 	var all []figure
 	for _, f := range []figure{
-		{part: partResync, name: "noop_resync", value: median(m.resync), bare: median(m.bareResync)},
+		{part: partResync, name: "noop_resync", value: median(m.resync), bare: median(m.bareResync), rounds: m.resync},
 		{part: partResync, name: "resync_admin_calls", value: m.adminCalls},
 		{part: partResync, name: "resync_kube_writes", value: m.writes},
 		{part: partResync, name: "resync_log_lines", value: m.logLines},
-		{part: partResync, name: "resync_cpu_s", value: median(m.resyncCPU)},
+		{part: partResync, name: "resync_cpu_s", value: median(m.resyncCPU), rounds: m.resyncCPU},
 		of("create", func(l lives) time.Duration { return l.create }),
 		of("change", func(l lives) time.Duration { return l.change }),
 		of("delete", func(l lives) time.Duration { return l.remove }),
@@ -148,12 +154,12 @@ func (r results) figures(m size) []figure {
 	return all
 }
 
-func medianOf(all []lives, pick func(lives) time.Duration) float64 {
+func timesOf(all []lives, pick func(lives) time.Duration) []time.Duration {
 	var times []time.Duration
 	for _, l := range all {
 		times = append(times, pick(l))
 	}
-	return median(times)
+	return times
 }
 
 func median(all []time.Duration) float64 { return quantile(all, 0.5).Seconds() }
