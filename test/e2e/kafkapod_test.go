@@ -2,6 +2,8 @@ package e2e
 
 import (
 	"context"
+	"errors"
+	"fmt"
 	"net"
 	"os"
 	"testing"
@@ -109,7 +111,10 @@ func TestKafkaPod(t *testing.T) {
 		if err != nil {
 			return err
 		}
-		return created[topic].Err
+		if err := created[topic].Err; !errors.Is(err, internalkafka.ErrTopicExists) {
+			return err
+		}
+		return nil // an answer was lost
 	}
 	eventually(t, func() error { return createTopic("before") })
 
@@ -118,13 +123,16 @@ func TestKafkaPod(t *testing.T) {
 			t.Fatal(err)
 		}
 		eventually(t, func() error { return createTopic("after") })
-		seen, err := c.DescribeTopics(t.Context(), []string{"before", "after"})
-		if err != nil || seen["before"].Err != nil || seen["after"].Err != nil {
-			t.Errorf("after the restart: %v, %+v", err, seen)
-		}
-		again := awaitReady(t, cp.Client, key)
-		if s := again.Status.ContainerStatuses[0]; s.RestartCount != 1 || s.LastTerminationState.Terminated.ExitCode != 137 {
-			t.Errorf("status after a kill: %+v", s)
-		}
+		eventually(t, func() error {
+			seen, err := c.DescribeTopics(t.Context(), []string{"before", "after"})
+			return errors.Join(err, seen["before"].Err, seen["after"].Err)
+		})
+		eventually(t, func() error {
+			s := awaitReady(t, cp.Client, key).Status.ContainerStatuses[0]
+			if s.RestartCount != 1 || s.LastTerminationState.Terminated.ExitCode != 137 {
+				return fmt.Errorf("status after a kill: %+v", s)
+			}
+			return nil
+		})
 	})
 }

@@ -105,7 +105,7 @@ func kubectl(t *testing.T, cp *harness.ControlPlane, args ...string) *exec.Cmd {
 
 // within is how long the tests wait for what takes a moment: a loaded two-core
 // machine takes many times as long as an idle one.
-const within = 180 * time.Second
+const within = 6 * time.Minute
 
 // eventually tries until there is no error.
 func eventually(t *testing.T, try func() error) {

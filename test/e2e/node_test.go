@@ -24,8 +24,16 @@ import (
 	"github.com/sluice-kafka/sluice/test/harness"
 )
 
-// forever is a script that ends when it is asked to.
-const forever = "trap 'echo stopping; exit 0' TERM; while :; do sleep 0.1; done"
+// forever is a script that ends when it is asked to. One that is asked soon after its start prints
+// something between the two parts: a signal that comes before the trap is lost.
+const (
+	onTerm  = "trap 'echo stopping; exit 0' TERM; "
+	idle    = "while :; do sleep 0.5; done"
+	forever = onTerm + idle
+)
+
+// probeSeconds is how long a probe may take that is not meant to time out.
+const probeSeconds = 120
 
 // podsNamespace is where the tests of nodes have their pods.
 const podsNamespace = "pods"
@@ -101,6 +109,32 @@ func (n nodeTest) becomes(t *testing.T, p *corev1.Pod, want func(*corev1.Pod) er
 		return want(seen)
 	})
 	return seen
+}
+
+// passesThrough is becomes for a status that does not last: it sees every change since p was read.
+func (n nodeTest) passesThrough(t *testing.T, p *corev1.Pod, want func(*corev1.Pod) error) {
+	t.Helper()
+	c, err := client.NewWithWatch(n.Config, client.Options{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	ctx, cancel := context.WithTimeout(t.Context(), within)
+	defer cancel()
+	w, err := c.Watch(ctx, &corev1.PodList{}, &client.ListOptions{Raw: &metav1.ListOptions{ResourceVersion: p.ResourceVersion}},
+		client.InNamespace(p.Namespace), client.MatchingFields{"metadata.name": p.Name})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer w.Stop()
+	err = errors.New("the pod did not change")
+	for event := range w.ResultChan() {
+		if seen, ok := event.Object.(*corev1.Pod); ok {
+			if err = want(seen); err == nil {
+				return
+			}
+		}
+	}
+	t.Fatal(err)
 }
 
 func (n nodeTest) delete(t *testing.T, o client.Object, opts ...client.DeleteOption) {
@@ -270,7 +304,7 @@ func (n nodeTest) readiness(t *testing.T) {
 	p := shell(podsNamespace, "readiness", forever, func(p *corev1.Pod) {
 		p.Spec.Volumes = []corev1.Volume{configMapVolume("config", "readiness")}
 		p.Spec.Containers[0].VolumeMounts = []corev1.VolumeMount{{Name: "config", MountPath: "/config"}}
-		p.Spec.Containers[0].ReadinessProbe = &corev1.Probe{PeriodSeconds: 1, FailureThreshold: 2, ProbeHandler: corev1.ProbeHandler{
+		p.Spec.Containers[0].ReadinessProbe = &corev1.Probe{PeriodSeconds: 1, TimeoutSeconds: probeSeconds, FailureThreshold: 2, ProbeHandler: corev1.ProbeHandler{
 			Exec: &corev1.ExecAction{Command: []string{"grep", "-q", "yes", "/config/ready"}},
 		}}
 	})
@@ -312,12 +346,12 @@ func (n nodeTest) hasEndpoint(t *testing.T, s *corev1.Service, ip string, ready 
 }
 
 func (n nodeTest) liveness(t *testing.T) {
-	p := shell(podsNamespace, "liveness", "touch /tmp/alive; echo up; "+forever, func(p *corev1.Pod) {
-		p.Spec.Containers[0].StartupProbe = &corev1.Probe{PeriodSeconds: 1, ProbeHandler: corev1.ProbeHandler{
+	p := shell(podsNamespace, "liveness", onTerm+"echo up; touch /tmp/alive; "+idle, func(p *corev1.Pod) {
+		p.Spec.Containers[0].StartupProbe = &corev1.Probe{PeriodSeconds: 1, TimeoutSeconds: probeSeconds, FailureThreshold: probeSeconds, ProbeHandler: corev1.ProbeHandler{
 			Exec: &corev1.ExecAction{Command: []string{"cat", "/tmp/alive"}},
 		}}
 		// The first check passes and removes its reason to pass.
-		p.Spec.Containers[0].LivenessProbe = &corev1.Probe{PeriodSeconds: 1, FailureThreshold: 1, ProbeHandler: corev1.ProbeHandler{
+		p.Spec.Containers[0].LivenessProbe = &corev1.Probe{PeriodSeconds: 1, TimeoutSeconds: probeSeconds, FailureThreshold: 1, ProbeHandler: corev1.ProbeHandler{
 			Exec: &corev1.ExecAction{Command: []string{"rm", "/tmp/alive"}},
 		}}
 	})
@@ -328,9 +362,9 @@ func (n nodeTest) liveness(t *testing.T) {
 		}
 		return nil
 	})
-	if text := n.log(p); !strings.Contains(text, "up\nstopping\nup\n") {
-		t.Errorf("log: %s", text)
-	}
+	n.says(t, p, "up\nstopping\nup\n")
+	// Else it is restarted again and again beside the other tests.
+	n.delete(t, p)
 }
 
 func (n nodeTest) crash(t *testing.T) {
@@ -339,11 +373,14 @@ func (n nodeTest) crash(t *testing.T) {
 		p.Spec.Containers[0].VolumeMounts = []corev1.VolumeMount{{Name: "keep", MountPath: "/keep"}}
 	})
 	n.create(t, p)
-	n.becomes(t, p, waiting("CrashLoopBackOff", "back-off 1s"))
-	p = awaitReady(t, n.Client, client.ObjectKeyFromObject(p))
-	if s := p.Status.ContainerStatuses[0]; s.RestartCount != 2 || s.LastTerminationState.Terminated.ExitCode != 7 {
-		t.Errorf("status: %+v", s)
-	}
+	n.passesThrough(t, p, waiting("CrashLoopBackOff", "back-off 1s"))
+	// It is also ready for a moment in the runs that fail.
+	n.becomes(t, p, func(p *corev1.Pod) error {
+		if s := p.Status.ContainerStatuses[0]; !isReady(p) || s.RestartCount != 2 || s.LastTerminationState.Terminated.ExitCode != 7 {
+			return fmt.Errorf("status: %+v", s)
+		}
+		return nil
+	})
 }
 
 func (n nodeTest) succeeds(t *testing.T) {
@@ -360,10 +397,11 @@ func (n nodeTest) succeeds(t *testing.T) {
 }
 
 func (n nodeTest) gracefulEnd(t *testing.T) {
-	p := n.run(t, shell(podsNamespace, "graceful", forever, func(p *corev1.Pod) {
+	p := n.run(t, shell(podsNamespace, "graceful", onTerm+"echo up; "+idle, func(p *corev1.Pod) {
 		grace := int64(600)
 		p.Spec.TerminationGracePeriodSeconds = &grace
 	}))
+	n.says(t, p, "up\n")
 	pid := process(t, p)
 	n.delete(t, p)
 	n.isGone(t, p)
@@ -374,14 +412,15 @@ func (n nodeTest) gracefulEnd(t *testing.T) {
 }
 
 // deaf ignores the request to end.
-const deaf = "trap '' TERM; while :; do sleep 0.1; done"
+const deaf = "trap '' TERM; echo deaf; " + idle
 
 func (n nodeTest) killedAfterGrace(t *testing.T) {
 	p := n.run(t, shell(podsNamespace, "deaf", deaf))
+	n.says(t, p, "deaf\n")
 	pid := process(t, p)
 	asked := time.Now()
 	n.delete(t, p, client.GracePeriodSeconds(3))
-	if _, err := getPod(t, n.Client, client.ObjectKeyFromObject(p)); err != nil {
+	if _, err := getPod(t, n.Client, client.ObjectKeyFromObject(p)); err != nil && time.Since(asked) < 3*time.Second {
 		t.Fatalf("the pod did not wait for its processes: %v", err)
 	}
 	n.isGone(t, p)
@@ -573,12 +612,12 @@ func (n nodeTest) readOnly(t *testing.T) {
 }
 
 func (n nodeTest) quiet(t *testing.T) {
-	p := n.run(t, shell(podsNamespace, "quiet", `trap exit TERM; while :; do echo probes: $(cat /tmp/probes | wc -l); sleep 0.5; done`, func(p *corev1.Pod) {
-		p.Spec.Containers[0].ReadinessProbe = &corev1.Probe{PeriodSeconds: 1, ProbeHandler: corev1.ProbeHandler{
+	p := n.run(t, shell(podsNamespace, "quiet", `touch /tmp/probes; until [ $(wc -l < /tmp/probes) -ge 4 ]; do sleep 0.5; done; echo probed; `+forever, func(p *corev1.Pod) {
+		p.Spec.Containers[0].ReadinessProbe = &corev1.Probe{PeriodSeconds: 1, TimeoutSeconds: probeSeconds, ProbeHandler: corev1.ProbeHandler{
 			Exec: &corev1.ExecAction{Command: []string{"sh", "-c", "echo probe >> /tmp/probes"}},
 		}}
 	}))
-	n.says(t, p, "probes: 4\n")
+	n.says(t, p, "probed\n")
 	again, err := getPod(t, n.Client, client.ObjectKeyFromObject(p))
 	if err != nil || again.ResourceVersion != p.ResourceVersion {
 		t.Errorf("the pod was written to with no news: %v, %s, then %s", err, p.ResourceVersion, again.ResourceVersion)

@@ -80,9 +80,7 @@ func (n nodeTest) refreshed(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	before := p.DeepCopy()
-	p.Annotations["note"] = "new"
-	if err := n.Client.Patch(t.Context(), p, client.MergeFrom(before)); err != nil {
+	if err := harness.Edit(t.Context(), n.Client, p, func() { p.Annotations["note"] = "new" }); err != nil {
 		t.Fatal(err)
 	}
 	// A file by subPath stays as it was; a key that is gone takes its file along.
@@ -106,7 +104,7 @@ func claim(name string) *corev1.PersistentVolumeClaim {
 
 func (n nodeTest) claimKeeps(t *testing.T) {
 	pod := func() *corev1.Pod {
-		return shell(podsNamespace, "claim", "echo run >> /var/lib/some/where/data/runs; echo runs: $(wc -l < /var/lib/some/where/data/runs); "+forever, func(p *corev1.Pod) {
+		return shell(podsNamespace, "claim", onTerm+"echo run >> /var/lib/some/where/data/runs; echo runs: $(wc -l < /var/lib/some/where/data/runs); "+idle, func(p *corev1.Pod) {
 			p.Spec.Volumes = []corev1.Volume{{Name: "data", VolumeSource: corev1.VolumeSource{PersistentVolumeClaim: &corev1.PersistentVolumeClaimVolumeSource{ClaimName: "keeps"}}}}
 			p.Spec.Containers[0].VolumeMounts = []corev1.VolumeMount{{Name: "data", MountPath: "/var/lib/some/where/data", SubPath: "sub"}}
 		})
@@ -166,8 +164,7 @@ func (n nodeTest) claimGrows(t *testing.T) {
 		})
 	}
 	has("1Gi")
-	c.Spec.Resources.Requests[corev1.ResourceStorage] = quantity("2Gi")
-	if err := n.Client.Update(t.Context(), c); err != nil {
+	if err := harness.Edit(t.Context(), n.Client, c, func() { c.Spec.Resources.Requests[corev1.ResourceStorage] = quantity("2Gi") }); err != nil {
 		t.Fatal(err)
 	}
 	has("2Gi")
@@ -187,10 +184,13 @@ func TestNodesEnd(t *testing.T) {
 			p := n.run(t, shell(podsNamespace, "stays", "setsid sh -c \"trap '' TERM HUP; while :; do sleep 0.1; done\" & echo child; "+deaf))
 			n.says(t, p, "child")
 			pid := process(t, p)
-			children := descendants(t, pid)
-			if len(children) < 2 {
-				t.Fatalf("process %d has %v below it", pid, children)
-			}
+			var children []int
+			eventually(t, func() error {
+				if children = descendants(t, pid); len(children) < 2 {
+					return fmt.Errorf("process %d has %v below it", pid, children)
+				}
+				return nil
+			})
 			end(nodes)
 			for _, child := range children {
 				eventually(t, func() error { return ended(child) })

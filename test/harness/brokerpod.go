@@ -25,8 +25,10 @@ func CreateBrokerPod(ctx context.Context, c client.Client, namespace, kafka stri
 	if err := c.Create(ctx, pod); err != nil {
 		return fmt.Errorf("making the pod of the brokers of %s: %w", kafka, err)
 	}
-	pod.Status.Phase, pod.Status.PodIP, pod.Status.PodIPs = corev1.PodRunning, "127.0.0.1", []corev1.PodIP{{IP: "127.0.0.1"}}
-	if err := c.Status().Update(ctx, pod); err != nil {
+	err := EditStatus(ctx, c, pod, func() {
+		pod.Status.Phase, pod.Status.PodIP, pod.Status.PodIPs = corev1.PodRunning, "127.0.0.1", []corev1.PodIP{{IP: "127.0.0.1"}}
+	})
+	if err != nil {
 		return fmt.Errorf("having the pod of the brokers of %s run: %w", kafka, err)
 	}
 	return nil

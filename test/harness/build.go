@@ -165,7 +165,7 @@ func (m module) fetch(ctx context.Context, out io.Writer, name string) error {
 	cmd.Stderr = &stderr
 	what := fmt.Sprintf("Compiling %s, once into the cache (on two cores about %s)", name, m.buildTime[name])
 	if err := Step(out, what, cmd.Run); err != nil {
-		return fmt.Errorf("go build in %s: %w\n%s", m.folder, err, stderr.String())
+		return fmt.Errorf("go build in %s (%w): %s\n%s", m.folder, err, lastLine(stderr.Bytes()), &stderr)
 	}
 	return os.Rename(target+".tmp", target)
 }

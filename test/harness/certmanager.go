@@ -22,7 +22,7 @@ var certManager = module{
 	cache:     "certmanager",
 	main:      "github.com/cert-manager/cert-manager",
 	key:       []string{"go.mod", "go.sum", "cmd/" + CertManager + "/main.go"},
-	buildTime: map[string]string{CertManager: "2 to 4 minutes"},
+	buildTime: map[string]string{CertManager: "a minute"},
 }
 
 // InstallCertManagerCRDs installs the CRDs that cert-manager's module carries.

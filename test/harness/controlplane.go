@@ -35,7 +35,7 @@ import (
 
 // startTimeout bounds the start of a part of the control plane; a loaded
 // two-core machine takes many times the usual three seconds.
-const startTimeout = 2 * time.Minute
+const startTimeout = 5 * time.Minute
 
 // ControlPlane is a real etcd and API server on loopback, with RBAC on.
 type ControlPlane struct {
@@ -333,15 +333,20 @@ func (p *process) awaitRunning(ctx context.Context, name, says string) error {
 		}
 		select {
 		case <-p.done:
-			return false, fmt.Errorf("it ended: %w", errors.Join(p.err, errors.New("see the log")))
+			return false, p.ended()
 		default:
 			return false, nil
 		}
 	})
 	if err != nil {
-		return fmt.Errorf("waiting for %s to run: %w (log: %s)\n%s", name, err, log, tail(log, 2000))
+		return fmt.Errorf("waiting for %s to run: %w\nThe end of %s:\n%s", name, err, log, tail(log, 2000))
 	}
 	return nil
+}
+
+// ended says how a process has ended that should run, with its last words.
+func (p *process) ended() error {
+	return fmt.Errorf("it ended (%s): %s", p.cmd.ProcessState, lastLine([]byte(tail(p.log.Name(), 2000))))
 }
 
 // stop asks the process to end and kills it after the grace; it reports whether

@@ -36,7 +36,7 @@ var nodeAgent = module{
 	cache:     "nodeagent",
 	main:      "k8s.io/client-go",
 	sources:   true,
-	buildTime: map[string]string{NodeAgent: "1 to 2 minutes"},
+	buildTime: map[string]string{NodeAgent: "10 seconds"},
 }
 
 // PrepareNodes downloads and builds what a cluster with nodes and cert-manager needs, and the

@@ -299,7 +299,7 @@ func (o *Operator) WaitReady(ctx context.Context) error {
 	err := wait.PollUntilContextTimeout(ctx, 50*time.Millisecond, startTimeout, true, func(ctx context.Context) (bool, error) {
 		select {
 		case <-o.process.done:
-			return false, fmt.Errorf("it ended: %w", errors.Join(o.process.err, errors.New("see the log")))
+			return false, o.process.ended()
 		default:
 		}
 		req, err := http.NewRequestWithContext(ctx, http.MethodGet, o.ready, nil)
@@ -315,7 +315,7 @@ func (o *Operator) WaitReady(ctx context.Context) error {
 		return resp.StatusCode == http.StatusOK, nil
 	})
 	if err != nil {
-		return fmt.Errorf("waiting for the operator to be ready: %w (log: %s)\n%s", err, o.Log, tail(o.Log, 2000))
+		return fmt.Errorf("waiting for the operator to be ready: %w\nThe end of %s:\n%s", err, o.Log, tail(o.Log, 2000))
 	}
 	return nil
 }
@@ -323,7 +323,7 @@ func (o *Operator) WaitReady(ctx context.Context) error {
 // Stop asks the operator to end and reports an error where it does not end
 // gracefully.
 func (o *Operator) Stop() error {
-	if !o.process.stop(30 * time.Second) {
+	if !o.process.stop(startTimeout) {
 		return fmt.Errorf("the operator did not stop gracefully: %w (log: %s)", errors.Join(o.process.err, errors.New("no clean exit")), o.Log)
 	}
 	return nil

@@ -1,20 +1,17 @@
 package integration
 
 import (
-	"context"
 	"errors"
 	"fmt"
 	"strings"
 	"sync"
 	"testing"
-	"time"
 
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/types"
-	"k8s.io/apimachinery/pkg/util/wait"
 	"k8s.io/client-go/rest"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/yaml"
@@ -74,21 +71,33 @@ func (a *asker) ask(request func() error) (refusals, warnings []cases.Said, err 
 
 func TestAdmissionThroughTheAPIServer(t *testing.T) {
 	t.Parallel()
-	in, op := install(t, harness.ControlPlaneOptions{}, nil)
+	in, op := install(t, harness.ControlPlaneOptions{}, nil, "--metrics-secure=true")
 	namespace(t, in.Client, "kafka", nil)
 	for name, test := range map[string]func(*testing.T, *harness.Installation){
-		"cases":                          admissionCases,
-		"dry runs are judged alike":      dryRunsAreJudgedAlike,
-		"fields of the CRD exist":        fieldsOfTheCRDExist,
-		"fields beside spec":             fieldsBesideSpecAreRefused,
-		"many warnings arrive, bounded":  manyWarningsArriveBounded,
-		"all refusals come with a cause": refusalsNameAllFaults,
-		"no valid object":                invalidObjectsAreRefused,
-		"nonsense":                       theWebhookSurvivesInvalidRequests,
+		"cases":                            admissionCases,
+		"dry runs are judged alike":        dryRunsAreJudgedAlike,
+		"fields of the CRD exist":          fieldsOfTheCRDExist,
+		"fields beside spec":               fieldsBesideSpecAreRefused,
+		"many warnings arrive, bounded":    manyWarningsArriveBounded,
+		"all refusals come with a cause":   refusalsNameAllFaults,
+		"no valid object":                  invalidObjectsAreRefused,
+		"nonsense":                         theWebhookSurvivesInvalidRequests,
+		"pods get their templated volumes": podsGetTheirTemplatedVolumes,
 	} {
 		t.Run(name, func(t *testing.T) { test(t, in) })
 	}
+	t.Run("metrics require permission", func(t *testing.T) { metricsRequirePermission(t, in, op) })
 	noPanic(t, op)
+	if err := op.Stop(); err != nil {
+		t.Error(err)
+	}
+}
+
+func TestAdmissionWhileNoOperatorRuns(t *testing.T) {
+	t.Parallel()
+	in := installation(t, harness.ControlPlaneOptions{}, nil)
+	t.Run("only pods that lack a volume wait", func(t *testing.T) { onlyPodsThatLackAVolumeWait(t, in) })
+	t.Run("irrelevant requests pass", func(t *testing.T) { irrelevantRequestsPass(t, in) })
 }
 
 func admissionCases(t *testing.T, in *harness.Installation) {
@@ -138,18 +147,6 @@ func asError(fault string) error {
 		return nil
 	}
 	return errors.New(fault)
-}
-
-func eventually(t *testing.T, check func() error) {
-	t.Helper()
-	var last error
-	err := wait.PollUntilContextTimeout(t.Context(), 20*time.Millisecond, patience, true, func(context.Context) (bool, error) {
-		last = check()
-		return last == nil, nil
-	})
-	if err != nil {
-		t.Fatalf("%v: %v", err, last)
-	}
 }
 
 // object decodes a document and puts it into a namespace.
@@ -224,9 +221,8 @@ func changed(stored, to *unstructured.Unstructured) *unstructured.Unstructured {
 
 // Requests that cannot matter do not depend on Sluice: they pass at once while the
 // operator is stopped.
-func TestMatchConditionsSkipIrrelevantRequests(t *testing.T) {
-	t.Parallel()
-	in, op := install(t, harness.ControlPlaneOptions{}, nil)
+func irrelevantRequestsPass(t *testing.T, in *harness.Installation) {
+	op := startOperator(t, in)
 	c := in.Client
 	namespace(t, c, "kafka", nil)
 	topic := &apiv1.KafkaTopic{ObjectMeta: metav1.ObjectMeta{Namespace: "kafka", Name: "bare"}}

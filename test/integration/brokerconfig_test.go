@@ -62,7 +62,7 @@ func TestBrokerConfigOnRealKafka(t *testing.T) {
 			c := &configured{options: read}
 			c.calls = &kafkatest.Calls{}
 			var err error
-			c.client, err = client.New(client.Config{BootstrapServers: cluster.Bootstrap(), Controllers: cluster.Controllers(), Observe: c.calls.Observe})
+			c.client, err = client.New(client.Config{BootstrapServers: cluster.Bootstrap(), Controllers: cluster.Controllers(), Observe: c.calls.Observe, Timeout: kafkatest.Timeout})
 			if err != nil {
 				t.Fatal(err)
 			}

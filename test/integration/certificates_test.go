@@ -240,8 +240,21 @@ type load struct {
 	wrong             []string
 }
 
-// startLoad asks for admission through the API server and connects to each
-// replica, without a pause.
+// loadPause lies between two requests of a worker. A wrong step of a rotation would refuse them for
+// seconds, and without a pause the load would starve the replicas that it watches.
+const loadPause = 25 * time.Millisecond
+
+// paused waits for the next request, and reports whether the load goes on.
+func paused(ctx context.Context) bool {
+	select {
+	case <-ctx.Done():
+		return false
+	case <-time.After(loadPause):
+		return true
+	}
+}
+
+// startLoad asks for admission through the API server and connects to each replica.
 func startLoad(t *testing.T, r *replicas) *load {
 	t.Helper()
 	l := &load{}
@@ -261,10 +274,13 @@ func startLoad(t *testing.T, r *replicas) *load {
 // end stops the load and fails the test for what went wrong under it.
 func (l *load) end(t *testing.T, r *replicas) {
 	t.Helper()
+	eventually(t, func() error {
+		if l.asked.Load() < 100 || l.handshakes.Load() < 100 {
+			return fmt.Errorf("only %d requests and %d connections were made: that shows nothing", l.asked.Load(), l.handshakes.Load())
+		}
+		return nil
+	})
 	l.stop()
-	if l.asked.Load() < 100 || l.handshakes.Load() < 100 {
-		t.Errorf("only %d requests and %d connections were made: that shows nothing", l.asked.Load(), l.handshakes.Load())
-	}
 	if len(l.wrong) > 0 {
 		t.Errorf("of %d requests and %d connections some went wrong:\n%s\n%s",
 			l.asked.Load(), l.handshakes.Load(), strings.Join(l.wrong, "\n"), r.logs(t))
@@ -285,7 +301,7 @@ func (l *load) fail(format string, args ...any) {
 
 // admit sends topics, good and bad, through the API server. Nothing is stored.
 func (l *load) admit(ctx context.Context, c client.Client, worker int) {
-	for n := 0; ctx.Err() == nil; n++ {
+	for n := 0; paused(ctx); n++ {
 		topic := &apiv1.KafkaTopic{ObjectMeta: metav1.ObjectMeta{
 			Name: fmt.Sprintf("load-%d-%d", worker, n), Namespace: "default",
 			Labels: map[string]string{apiv1.LabelCluster: "my-cluster"},
@@ -312,7 +328,7 @@ func (l *load) admit(ctx context.Context, c client.Client, worker int) {
 // connect makes new connections to a replica, each with the bundle of that
 // moment.
 func (l *load) connect(ctx context.Context, r *replicas, port int) {
-	for ctx.Err() == nil {
+	for paused(ctx) {
 		bundles, err := r.bundles(ctx)
 		if err == nil {
 			_, err = r.handshake(ctx, port, bundles[0])

@@ -294,14 +294,15 @@ func TestChartPassesValidArguments(t *testing.T) {
 
 // The API server validates the objects: Pod Security at its strictest, cert-manager's
 // schemas, and the schema of everything else.
-func TestChartIsAcceptedByTheAPIServer(t *testing.T) {
-	t.Parallel()
-	cp := controlPlane(t, harness.ControlPlaneOptions{})
+func chartIsAccepted(t *testing.T, cp *harness.ControlPlane, _ string) {
 	if _, err := envtest.InstallCRDs(cp.Config, envtest.CRDInstallOptions{Paths: []string{certManagerCRDs(t)}}); err != nil {
 		t.Fatal(err)
 	}
 	strict := client.WithFieldValidation(cp.Client, metav1.FieldValidationStrict)
-	namespace(t, strict, harness.Namespace, map[string]string{"pod-security.kubernetes.io/enforce": "restricted"})
+	ns := &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: harness.Namespace}}
+	if err := harness.Edit(t.Context(), strict, ns, func() { ns.Labels = map[string]string{"pod-security.kubernetes.io/enforce": "restricted"} }); err != nil {
+		t.Fatal(err)
+	}
 	for name, values := range chartValues {
 		t.Run(name, func(t *testing.T) {
 			objects := render(t, values)

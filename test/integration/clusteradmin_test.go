@@ -83,7 +83,7 @@ func newAdmin(t *testing.T, cluster *kafka.Cluster) *admin {
 	t.Helper()
 	a := &admin{cluster: cluster, calls: &kafkatest.Calls{}}
 	var err error
-	a.Client, err = client.New(client.Config{BootstrapServers: cluster.Bootstrap(), Controllers: cluster.Controllers(), Observe: a.calls.Observe})
+	a.Client, err = client.New(client.Config{BootstrapServers: cluster.Bootstrap(), Controllers: cluster.Controllers(), Observe: a.calls.Observe, Timeout: kafkatest.Timeout})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -16,7 +16,7 @@ func TestClusterContract(t *testing.T) {
 	cluster := kafkatest.Start(t, kafka.Options{
 		Brokers: 3, MetadataVersion: kafkatest.ClusterContractMetadata, Config: kafkatest.ClusterContractConfig(),
 	})
-	c, err := client.New(client.Config{BootstrapServers: cluster.Bootstrap(), Controllers: cluster.Controllers()})
+	c, err := client.New(client.Config{BootstrapServers: cluster.Bootstrap(), Controllers: cluster.Controllers(), Timeout: kafkatest.Timeout})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -54,7 +54,7 @@ func TestOneClientWhileAClusterIsEncrypted(t *testing.T) {
 		Brokers: 2, Authority: ca, Listeners: []kafka.Listener{{Name: "NODES", TLS: true, Mutual: true}}, Config: protocols("PLAINTEXT"),
 	})
 	at, hosts := cluster.At("NODES"), &encryptedPorts{}
-	c, err := client.New(client.Config{BootstrapServers: at, Hosts: hosts})
+	c, err := client.New(client.Config{BootstrapServers: at, Hosts: hosts, Timeout: kafkatest.Timeout})
 	if err != nil {
 		t.Fatal(err)
 	}

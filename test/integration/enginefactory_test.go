@@ -16,7 +16,6 @@ import (
 	"strings"
 	"sync/atomic"
 	"testing"
-	"time"
 
 	"github.com/google/go-cmp/cmp"
 	"github.com/twmb/franz-go/pkg/kerr"
@@ -58,10 +57,13 @@ func startMutualNodes(t *testing.T, version string, signer *kafka.Authority, con
 		"ssl.keystore.location":          filepath.Join(n.files, brokerconfig.FileNode),
 		"ssl.truststore.type":            "PEM",
 		"ssl.truststore.location":        filepath.Join(n.files, brokerconfig.FileClusterCA),
+		// So that a listener sets up its connections in the order in which they came.
+		"num.network.threads": "1",
 	}
 	maps.Copy(options, config)
 	n.Cluster = kafkatest.Start(t, kafka.Options{
 		Version: version, Brokers: 2, ClassPath: []string{classes}, Config: options, Listeners: []kafka.Listener{{Name: mutualListener}},
+		Debug: []string{"org.apache.kafka.common.network.SslTransportLayer"},
 	})
 	return n
 }
@@ -85,6 +87,34 @@ func (n *mutualNodes) replace(t *testing.T, signer *kafka.Authority, trusted ...
 	}
 	n.write(t, map[string][]byte{brokerconfig.FileNode: slices.Concat(key, certificate), brokerconfig.FileClusterCA: cas})
 	n.client.Store(&tls.Config{Certificates: []tls.Certificate{pair}, RootCAs: pool, ServerName: "127.0.0.1"})
+}
+
+// rotate is one step of replacing a CA. Each step is compatible with the one before it alone, so
+// it returns when no connection that was opened earlier still waits for the server's certificates.
+// Sluice leaves minutes between these steps.
+func (n *mutualNodes) rotate(t *testing.T, signer *kafka.Authority, trusted ...*kafka.Authority) {
+	t.Helper()
+	n.replace(t, signer, trusted...)
+	for _, address := range slices.Concat(n.At(mutualListener), n.Controllers()) {
+		conn, err := n.dial(t.Context(), "tcp", address)
+		if err != nil {
+			t.Fatalf("connecting to %s with the new certificates: %v", address, err)
+		}
+		t.Cleanup(func() { _ = conn.Close() })
+	}
+}
+
+// dial takes the certificates when it is connected, as Kafka's nodes do.
+func (n *mutualNodes) dial(ctx context.Context, network, address string) (net.Conn, error) {
+	plain, err := (&net.Dialer{}).DialContext(ctx, network, address)
+	if err != nil {
+		return nil, err
+	}
+	conn := tls.Client(plain, n.client.Load())
+	if err := conn.HandshakeContext(ctx); err != nil {
+		return nil, errors.Join(err, plain.Close())
+	}
+	return conn, nil
 }
 
 // write replaces all files at once, as the kubelet does (AtomicWriter in its pkg/volume/util).
@@ -116,10 +146,7 @@ func (n *mutualNodes) connect(t *testing.T) *kgo.Client {
 	t.Helper()
 	c, err := kgo.NewClient(kgo.SeedBrokers(n.At(mutualListener)...), kgo.RequiredAcks(kgo.AllISRAcks()),
 		// An idempotent producer would go on after the timeout.
-		kgo.DisableIdempotentWrite(), kgo.RecordDeliveryTimeout(2*time.Minute),
-		kgo.Dialer(func(ctx context.Context, network, host string) (net.Conn, error) {
-			return (&tls.Dialer{Config: n.client.Load()}).DialContext(ctx, network, host)
-		}))
+		kgo.DisableIdempotentWrite(), kgo.RecordDeliveryTimeout(patience), kgo.Dialer(n.dial))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -222,10 +249,10 @@ func TestNodesReloadCertificates(t *testing.T) {
 			createTopic(t, c, "written", "1", 0, 1)
 			written := write(t, c, "written")
 
-			n.replace(t, old, old, next)
-			n.replace(t, next, old, next)
+			n.rotate(t, old, old, next)
+			n.rotate(t, next, old, next)
 			n.restart(t, 0)
-			n.replace(t, next, next)
+			n.rotate(t, next, next)
 			n.restart(t, mutualController)
 			createTopic(t, c, "unused", "1", 0) // the brokers have found the controller again
 			n.restart(t, 1)

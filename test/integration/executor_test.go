@@ -3,11 +3,14 @@ package integration
 import (
 	"bytes"
 	"context"
+	"errors"
+	"fmt"
 	"math/rand/v2"
 	"slices"
 	"testing"
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"k8s.io/utils/clock"
 
@@ -15,16 +18,46 @@ import (
 	"github.com/sluice-kafka/sluice/internal/rebalance/executor"
 	"github.com/sluice-kafka/sluice/internal/rebalance/plan"
 	"github.com/sluice-kafka/sluice/internal/rebalance/proposal"
+	"github.com/sluice-kafka/sluice/test/kafka/kafkatest"
 	"github.com/sluice-kafka/sluice/test/kafka/traffic"
 )
 
-// TestExecutor drains a real broker, and stops a run half-way.
+// TestDrains has the executor and the command drain a broker of the same Kafka, one after the other.
+func TestDrains(t *testing.T) {
+	t.Parallel()
+	r := startMoved(t, "")
+	t.Run("by the executor", r.executorDrains)
+	r.deleteAllTopics(t)
+	t.Run("by the command", r.commandDrains)
+}
+
+// deleteAllTopics makes way for the next test.
+func (r *moved) deleteAllTopics(t *testing.T) {
+	t.Helper()
+	admin := kadm.NewClient(r.raw)
+	kafkatest.Eventually(t, func(ctx context.Context) error {
+		// Each broker is asked: it keeps a topic until it has learnt of the deletion.
+		for _, id := range r.cluster.Brokers() {
+			dirs, err := admin.DescribeBrokerLogDirs(ctx, id, nil)
+			if err != nil {
+				return err
+			}
+			var left []string
+			dirs.EachPartition(func(p kadm.DescribedLogDirPartition) { left = append(left, p.Topic) })
+			if slices.Sort(left); len(left) > 0 {
+				_, err := admin.DeleteTopics(ctx, slices.Compact(left)...)
+				return errors.Join(err, fmt.Errorf("broker %d still has %v", id, left))
+			}
+		}
+		return nil
+	})
+}
+
+// executorDrains drains a real broker, and stops a run half-way.
 //
 // How long the drain takes is logged beside the time that no order of moves can beat. It is
 // three times as much with SLUICE_KAFKA_VERSIONS=all, where what each run takes hardly counts.
-func TestExecutor(t *testing.T) {
-	t.Parallel()
-	r := startMoved(t, "")
+func (r *moved) executorDrains(t *testing.T) {
 	const partitions = 9
 	size := 16 << 20
 	if everyVersion() {
@@ -133,7 +166,7 @@ func (r *moved) propose(t *testing.T, op plan.Operation) *proposal.Proposal {
 // were restarted all the time.
 func (r *moved) execute(t *testing.T, p *proposal.Proposal, settings func(executor.Progress) executor.Settings) (got executor.Progress) {
 	t.Helper()
-	ctx, cancel := context.WithTimeout(t.Context(), 4*time.Minute)
+	ctx, cancel := context.WithTimeout(t.Context(), patience)
 	defer cancel()
 	for {
 		next, err := executor.New(r.Client, p, clock.RealClock{}).Turn(ctx, settings(got))
@@ -151,20 +184,25 @@ func (r *moved) execute(t *testing.T, p *proposal.Proposal, settings func(execut
 	}
 }
 
+// notThrottled waits until the brokers show no throttle: they learn of a change after the
+// controller has answered.
 func (r *moved) notThrottled(t *testing.T, topics ...string) {
 	t.Helper()
-	lists, err := r.ThrottledReplicas(t.Context(), topics)
-	if err != nil {
-		t.Fatal(err)
-	}
-	for topic, list := range lists {
-		if l, seen := list.Get(); !seen || len(l.Leaders)+len(l.Followers) > 0 {
-			t.Errorf("topic %s is throttled: %+v", topic, list)
+	kafkatest.Eventually(t, func(ctx context.Context) error {
+		lists, err := r.ThrottledReplicas(ctx, topics)
+		if err != nil {
+			return err
 		}
-	}
-	for _, id := range r.cluster.Brokers() {
-		if rates, err := r.ThrottleRates(t.Context(), id); err != nil || rates != (observed.ThrottleRates{}) {
-			t.Errorf("broker %d is throttled: %+v, %v", id, rates, err)
+		for topic, list := range lists {
+			if l, seen := list.Get(); !seen || len(l.Leaders)+len(l.Followers) > 0 {
+				return fmt.Errorf("topic %s is throttled: %+v", topic, list)
+			}
 		}
-	}
+		for _, id := range r.cluster.Brokers() {
+			if rates, err := r.ThrottleRates(ctx, id); err != nil || rates != (observed.ThrottleRates{}) {
+				return errors.Join(err, fmt.Errorf("broker %d is throttled: %+v", id, rates))
+			}
+		}
+		return nil
+	})
 }

@@ -33,7 +33,7 @@ func isolated(t *testing.T) bool {
 		return err
 	}
 	var out bytes.Buffer
-	inside, err := harness.RunIsolated(prepare, &out, "-test.run=^"+t.Name()+"$", "-test.v", "-test.timeout=10m")
+	inside, err := harness.RunIsolated(prepare, &out, "-test.run=^"+t.Name()+"$", "-test.v", "-test.timeout=30m")
 	if !inside {
 		t.Logf("%s", out.Bytes())
 	}
@@ -74,7 +74,11 @@ func TestRebalanceFillsADisk(t *testing.T) {
 	r.topic(t, "orders", lists...)
 	r.fill(t, "orders", partitions, size)
 
-	e := executor.New(r.Client, r.drain(t, 1), clock.RealClock{})
+	made := r.drain(t, 1)
+	// It leaves room for all replicas but a few. That is worked out before the first copy: what the
+	// executor reports is older than what is on the disk, by much on a slow machine.
+	filler := make([]byte, int64(r.free(t, 2)*disk)-(made.Bytes()+disk/20-12<<20))
+	e := executor.New(r.Client, made, clock.RealClock{})
 	lowest := 1.0
 	watched := func(reached func(executor.Progress) bool) func(executor.Progress) bool {
 		return func(p executor.Progress) bool {
@@ -84,16 +88,14 @@ func TestRebalanceFillsADisk(t *testing.T) {
 	}
 	// An eighth of the disk comes between two checks of it, which are 10 s apart.
 	slow := executor.Settings{Throttle: disk / 80}
-	got := r.until(t, e, slow, watched(func(p executor.Progress) bool { return p.Copied > 0 }))
-	// There is room for all that is to come but a few replicas.
-	room := got.Bytes - got.Copied + disk/20 - 12<<20
+	r.until(t, e, slow, watched(func(p executor.Progress) bool { return p.Copied > 0 }))
 	other := filepath.Join(data, "other")
-	if err := os.WriteFile(other, make([]byte, int64(r.free(t, 2)*disk)-room), 0o600); err != nil {
+	if err := os.WriteFile(other, filler, 0o600); err != nil {
 		t.Fatal(err)
 	}
 	// Copies that fit go on, if all were cancelled at first.
 	full := waitsFor("DiskFull")
-	got = r.until(t, e, slow, watched(func(p executor.Progress) bool { return p.Finished > 0 && full(p) }))
+	got := r.until(t, e, slow, watched(func(p executor.Progress) bool { return p.Finished > 0 && full(p) }))
 	t.Logf("with %.1f %% of the disk free: %+v", 100*r.free(t, 2), got)
 	if err := os.Remove(other); err != nil {
 		t.Fatal(err)

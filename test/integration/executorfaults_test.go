@@ -20,37 +20,36 @@ import (
 	"github.com/sluice-kafka/sluice/test/kafka/traffic"
 )
 
-// TestRebalanceWithDeadBrokers has brokers die while another one, or they themselves, are
-// drained: what does not need them goes on, and the rest says what it waits for.
-func TestRebalanceWithDeadBrokers(t *testing.T) {
+// TestRebalanceThroughFaults drains one of four brokers while things go wrong.
+func TestRebalanceThroughFaults(t *testing.T) {
 	t.Parallel()
-	r, end := startFaults(t)
-	t.Run("a broker that gets replicas dies", r.targetDies)
-	t.Run("the broker that is drained dies", r.leavingDies)
-	end()
-}
-
-// TestRebalanceBesideOthers has a topic deleted and a partition moved by somebody else while a
-// broker is drained.
-func TestRebalanceBesideOthers(t *testing.T) {
-	t.Parallel()
-	r, end := startFaults(t)
-	r.besideOthers(t)
-	end()
-}
-
-// startFaults starts four brokers with two topics. One of them is written to until end, which
-// makes sure that no record is lost.
-func startFaults(t *testing.T) (r *moved, end func()) {
-	t.Helper()
 	cluster := kafkatest.Start(t, kafka.Options{Brokers: 4})
-	r = startMovedOn(t, cluster)
+	r := startMovedOn(t, cluster)
 	var err error
 	// Only the controllers can lift the throttle of a broker that is down.
-	if r.Client, err = client.New(client.Config{BootstrapServers: cluster.Bootstrap(), Controllers: cluster.Controllers()}); err != nil {
+	if r.Client, err = client.New(client.Config{BootstrapServers: cluster.Bootstrap(), Controllers: cluster.Controllers(), Timeout: kafkatest.Timeout}); err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(r.Close)
+	t.Run("a topic is deleted, and somebody else moves a partition", func(t *testing.T) {
+		end := r.startLoad(t)
+		r.besideOthers(t)
+		end()
+	})
+	r.deleteAllTopics(t)
+	// What does not need a dead broker goes on, and the rest says what it waits for.
+	t.Run("brokers die", func(t *testing.T) {
+		end := r.startLoad(t)
+		t.Run("one that gets replicas", r.targetDies)
+		t.Run("the one that is drained", r.leavingDies)
+		end()
+	})
+}
+
+// startLoad creates two topics. One of them is written to until end, which makes sure that no
+// record is lost.
+func (r *moved) startLoad(t *testing.T) (end func()) {
+	t.Helper()
 	var lists [][]int32
 	for id := range int32(12) {
 		lists = append(lists, []int32{id % 4, (id + 1) % 4})
@@ -58,11 +57,11 @@ func startFaults(t *testing.T) (r *moved, end func()) {
 	r.topic(t, "orders", lists...)
 	r.fill(t, "orders", int32(len(lists)), 4<<20)
 	r.topic(t, "busy", []int32{3, 0}, []int32{0, 3}, []int32{1, 2})
-	load, err := traffic.Start(cluster.Bootstrap(), "busy")
+	load, err := traffic.Start(r.cluster.Bootstrap(), "busy")
 	if err != nil {
 		t.Fatal(err)
 	}
-	return r, func() {
+	return func() {
 		t.Helper()
 		if report, err := load.Stop(t.Context()); err != nil || report.Lost > 0 {
 			t.Errorf("%+v, %v", report, err)
@@ -76,7 +75,7 @@ var slow = executor.Settings{Throttle: 3_000_000}
 // until takes turns of one executor as they are due.
 func (r *moved) until(t *testing.T, e *executor.Executor, s executor.Settings, reached func(executor.Progress) bool) executor.Progress {
 	t.Helper()
-	ctx, cancel := context.WithTimeout(t.Context(), 3*time.Minute)
+	ctx, cancel := context.WithTimeout(t.Context(), patience)
 	defer cancel()
 	var got executor.Progress
 	for {

@@ -146,9 +146,9 @@ func (k *killed) next(t *testing.T) *proposal.Proposal {
 // run carries a proposal out, as one process does that comes by the gate.
 func (k *killed) run(ctx context.Context, t *testing.T, p *proposal.Proposal) {
 	t.Helper()
-	ctx, cancel := context.WithTimeoutCause(ctx, 2*time.Minute, errors.New("the run does not end"))
+	ctx, cancel := context.WithTimeoutCause(ctx, patience, errors.New("the run does not end"))
 	defer cancel()
-	c, err := client.New(client.Config{BootstrapServers: k.cluster.Bootstrap(), Hosts: relayed{}})
+	c, err := client.New(client.Config{BootstrapServers: k.cluster.Bootstrap(), Hosts: relayed{}, Timeout: kafkatest.Timeout})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -36,7 +36,7 @@ func TestKafkaContract(t *testing.T) {
 func kafkaClient(t *testing.T, bootstrap []string) (*client.Client, *kafkatest.Calls) {
 	t.Helper()
 	calls := &kafkatest.Calls{}
-	c, err := client.New(client.Config{BootstrapServers: bootstrap, Observe: calls.Observe})
+	c, err := client.New(client.Config{BootstrapServers: bootstrap, Observe: calls.Observe, Timeout: kafkatest.Timeout})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -91,8 +91,14 @@ func TestKafkaLimits(t *testing.T) {
 	t.Parallel()
 	cluster := kafkatest.Start(t, kafka.Options{
 		Heap: "512m",
-		// A default that the client cannot know of.
-		Config: map[string]string{"num.partitions": "5001"},
+		Config: map[string]string{
+			// A default that the client cannot know of.
+			"num.partitions": "5001",
+			// A node that opens thousands of partitions must not give up what it has forwarded to
+			// its controller, nor be fenced.
+			"request.timeout.ms":        fmt.Sprint(kafkatest.Timeout.Milliseconds()),
+			"broker.session.timeout.ms": fmt.Sprint(kafkatest.Timeout.Milliseconds()),
+		},
 	})
 	c, calls := kafkaClient(t, cluster.Bootstrap())
 

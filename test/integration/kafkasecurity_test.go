@@ -173,7 +173,7 @@ func (w way) client(t *testing.T, s *secured) *client.Client {
 	if w.cluster != "" {
 		config = config.WithTLS(security.TLS{CA: []byte(w.cluster)})
 	}
-	c, err := client.New(client.Config{BootstrapServers: s.cluster.At(w.at), Security: config})
+	c, err := client.New(client.Config{BootstrapServers: s.cluster.At(w.at), Security: config, Timeout: kafkatest.Timeout})
 	if err != nil {
 		t.Fatal(err)
 	}

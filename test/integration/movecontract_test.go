@@ -26,7 +26,7 @@ func TestMoveContract(t *testing.T) {
 			cluster := kafkatest.Start(t, kafka.Options{Version: version, Brokers: 3, LogDirs: 2})
 			r := &moved{whole: t, cluster: cluster}
 			var err error
-			if r.Client, err = client.New(client.Config{BootstrapServers: cluster.Bootstrap(), Controllers: cluster.Controllers()}); err != nil {
+			if r.Client, err = client.New(client.Config{BootstrapServers: cluster.Bootstrap(), Controllers: cluster.Controllers(), Timeout: kafkatest.Timeout}); err != nil {
 				t.Fatal(err)
 			}
 			t.Cleanup(r.Close)

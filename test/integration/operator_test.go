@@ -36,9 +36,7 @@ func leaseOf(c client.Client) func(context.Context) (string, error) {
 	}
 }
 
-func TestMetricsRequirePermission(t *testing.T) {
-	t.Parallel()
-	in, op := install(t, harness.ControlPlaneOptions{}, nil, "--metrics-secure=true")
+func metricsRequirePermission(t *testing.T, in *harness.Installation, op *harness.Operator) {
 	secret := &corev1.Secret{}
 	if err := in.Client.Get(t.Context(), client.ObjectKey{Namespace: harness.Namespace, Name: "sluice-serving-cert"}, secret); err != nil {
 		t.Fatal(err)

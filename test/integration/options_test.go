@@ -6,7 +6,6 @@ import (
 	"os"
 	"slices"
 	"testing"
-	"time"
 
 	"github.com/google/go-cmp/cmp"
 
@@ -45,7 +44,7 @@ func TestOptionsAreThoseOfKafkasClasses(t *testing.T) {
 	}
 	for _, version := range optionVersions() {
 		t.Run(version, func(t *testing.T) {
-			ctx, cancel := context.WithTimeout(t.Context(), 5*time.Minute)
+			ctx, cancel := context.WithTimeout(t.Context(), patience)
 			defer cancel()
 			options, err := generate.Read(ctx, version)
 			if err != nil {
@@ -98,7 +97,7 @@ func TestValuesAreReadAsKafkaReadsThem(t *testing.T) {
 	}
 	for _, version := range optionVersions() {
 		t.Run(version, func(t *testing.T) {
-			ctx, cancel := context.WithTimeout(t.Context(), 5*time.Minute)
+			ctx, cancel := context.WithTimeout(t.Context(), patience)
 			defer cancel()
 			readings, err := generate.Try(ctx, version, values)
 			if err != nil {

@@ -41,8 +41,7 @@ func TestDeletionsPassWhileTheOperatorIsStopped(t *testing.T) {
 		t.Fatal(err)
 	}
 	// Its controllers must not be deleted while it runs.
-	kafka.Status.ClusterID = "abc"
-	if err := c.Status().Update(ctx, kafka); err != nil {
+	if err := harness.EditStatus(ctx, c, kafka, func() { kafka.Status.ClusterID = "abc" }); err != nil {
 		t.Fatal(err)
 	}
 	if err := op.Stop(); err != nil {

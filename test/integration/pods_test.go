@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"net/http"
-	"os"
 	"strings"
 	"testing"
 	"time"
@@ -22,28 +21,7 @@ import (
 	"github.com/sluice-kafka/sluice/test/harness"
 )
 
-// installation is the chart in an API server that ends with the test.
-func installation(t *testing.T) *harness.Installation {
-	t.Helper()
-	in, err := controlPlane(t, harness.ControlPlaneOptions{}).InstallChart(t.Context(), os.Stderr, nil)
-	if err != nil {
-		t.Fatal(err)
-	}
-	return in
-}
-
-func TestPodsGetTheirTemplatedVolumes(t *testing.T) {
-	t.Parallel()
-	in := installation(t)
-	op, err := in.StartOperator(t.Context())
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() {
-		if err := op.Stop(); err != nil {
-			t.Error(err)
-		}
-	})
+func podsGetTheirTemplatedVolumes(t *testing.T, in *harness.Installation) {
 	tests := map[string]func(*testing.T, *harness.Installation, string){
 		"pods of all three components are completed":               completesEachComponent,
 		"a volume of the pod's creator stands":                     leavesTheCreatorsVolume,

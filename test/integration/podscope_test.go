@@ -9,12 +9,11 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
+	"github.com/sluice-kafka/sluice/test/harness"
 )
 
 // Nothing serves the webhook here, so whatever is sent to it is refused.
-func TestOnlyPodsThatLackAVolumeWaitForSluice(t *testing.T) {
-	t.Parallel()
-	in := installation(t)
+func onlyPodsThatLackAVolumeWait(t *testing.T, in *harness.Installation) {
 	ns := createNamespace(t, in, nil)
 	off := createNamespace(t, in, map[string]string{apiv1.LabelAdmission: apiv1.AdmissionDisabled})
 

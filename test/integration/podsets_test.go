@@ -183,9 +183,10 @@ func (c *creator) create(ctx context.Context, e *corev1.Pod) error {
 			return nil // pending for ever
 		}
 	}
-	pod.Status.Phase = corev1.PodRunning
-	pod.Status.Conditions = []corev1.PodCondition{{Type: corev1.PodReady, Status: corev1.ConditionTrue}}
-	return c.in.Client.Status().Update(ctx, pod)
+	return harness.EditStatus(ctx, c.in.Client, pod, func() {
+		pod.Status.Phase = corev1.PodRunning
+		pod.Status.Conditions = []corev1.PodCondition{{Type: corev1.PodReady, Status: corev1.ConditionTrue}}
+	})
 }
 
 // observe says that the latest of the resources is reconciled.

@@ -11,7 +11,6 @@ import (
 	"strings"
 	"syscall"
 	"testing"
-	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
@@ -21,15 +20,14 @@ import (
 	"github.com/sluice-kafka/sluice/test/kafka/traffic"
 )
 
-// TestRebalanceCommand drains a broker of a plain Kafka as a user does, without
+// commandDrains drains a broker of a plain Kafka as a user does, without
 // Kubernetes: it previews the plan, starts it, presses Ctrl-C and continues later.
-func TestRebalanceCommand(t *testing.T) {
-	t.Parallel()
+func (r *moved) commandDrains(t *testing.T) {
 	binary, err := harness.Binary(t.Context())
 	if err != nil {
 		t.Fatal(err)
 	}
-	c := &commandLine{moved: startMoved(t, ""), binary: binary, dir: t.TempDir()}
+	c := &commandLine{moved: r, binary: binary, dir: t.TempDir()}
 	c.topic(t, "orders", []int32{0, 1}, []int32{1, 2}, []int32{2, 0}, []int32{0, 2})
 	c.fill(t, "orders", 4, 8<<20)
 	load, err := traffic.Start(c.cluster.Bootstrap(), "orders")
@@ -70,7 +68,7 @@ func TestRebalanceCommand(t *testing.T) {
 	if n := c.on(t, 2); n > 0 {
 		t.Errorf("%d replicas are left on broker 2", n)
 	}
-	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+	ctx, cancel := context.WithTimeout(t.Context(), patience)
 	defer cancel()
 	if report, err := load.Stop(ctx); err != nil || report.Lost > 0 {
 		t.Errorf("%+v, %v", report, err)
@@ -86,7 +84,7 @@ type commandLine struct {
 // called.
 func (c *commandLine) run(t *testing.T, meanwhile func(*os.Process) error, args ...string) (string, int) {
 	t.Helper()
-	ctx, cancel := context.WithTimeout(t.Context(), 5*time.Minute)
+	ctx, cancel := context.WithTimeout(t.Context(), patience)
 	defer cancel()
 	// The brokers are on the disk of this machine, which may be rather full.
 	args = append([]string{"rebalance", "--bootstrap-server", strings.Join(c.cluster.Bootstrap(), ","), "--disk-limit", "99%"}, args...)

@@ -8,7 +8,6 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/google/go-cmp/cmp"
 	"github.com/twmb/franz-go/pkg/kadm"
@@ -258,7 +257,7 @@ func (r *moved) traffic(t *testing.T) {
 	}
 	r.quiet(t, factors)
 	r.notThrottled(t)
-	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+	ctx, cancel := context.WithTimeout(t.Context(), patience)
 	defer cancel()
 	report, err := load.Stop(ctx)
 	if err != nil || report.Lost > 0 || report.Refused > 0 {

@@ -1,12 +1,9 @@
-// Package integration tests Sluice on real parts: an API server, Kafka, and
-// the product's binary under the chart's roles.
 package integration
 
 import (
 	"bytes"
 	"fmt"
 	"net/http"
-	"os"
 	"strings"
 	"testing"
 
@@ -16,24 +13,6 @@ import (
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/test/harness"
 )
-
-// controlPlane starts an API server that ends with the test.
-func controlPlane(t *testing.T, opts harness.ControlPlaneOptions) *harness.ControlPlane {
-	t.Helper()
-	opts.Out = os.Stderr
-	opts.Dir = t.TempDir()
-	opts.Audit = opts.Audit || os.Getenv(harness.EnvCalls) != ""
-	cp, err := harness.StartControlPlane(t.Context(), opts)
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() {
-		if err := cp.Stop(); err != nil {
-			t.Error(err)
-		}
-	})
-	return cp
-}
 
 // TestSchema has tests that need an API server with the CRDs and nothing else share one,
 // each with a namespace of its own.
@@ -49,6 +28,8 @@ func TestSchema(t *testing.T) {
 		"uninstall": uninstallRemovesOnlyItsOwnFinalizers,
 		"stopping":  uninstallWaitsForTheOperator,
 		"node":      objectsOfANodeAreAccepted,
+		"live":      validateReadsALiveCluster,
+		"chart":     chartIsAccepted,
 	} {
 		t.Run(name, func(t *testing.T) {
 			namespace(t, cp.Client, name, nil)
@@ -110,13 +91,6 @@ func oddValuesSurviveARoundTrip(t *testing.T, cp *harness.ControlPlane, ns strin
 		if diff, err := cp.RoundTrip(t.Context(), o); err != nil || diff != "" {
 			t.Errorf("%s %s came back changed (-sent +got): %s%v", o.GetKind(), o.GetName(), diff, err)
 		}
-	}
-}
-
-func installCRDs(t *testing.T, cp *harness.ControlPlane) {
-	t.Helper()
-	if err := cp.InstallCRDs(t.Context()); err != nil {
-		t.Fatal(err)
 	}
 }
 

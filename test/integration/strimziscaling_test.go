@@ -7,7 +7,6 @@ import (
 	"os"
 	"slices"
 	"testing"
-	"time"
 
 	"github.com/google/go-cmp/cmp"
 	corev1 "k8s.io/api/core/v1"
@@ -61,7 +60,7 @@ func TestStrimziScaling(t *testing.T) {
 	s.wait(func(p *apiv1.KafkaNodePool) error { return want(p, 0, 1, 2, 3) })
 	kafkatest.Eventually(t, func(ctx context.Context) error { return s.hasItsShare(ctx, 3) })
 	kafkatest.Eventually(t, s.atRest)
-	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+	ctx, cancel := context.WithTimeout(t.Context(), patience)
 	defer cancel()
 	if report, err := load.Stop(ctx); err != nil || report.Lost > 0 {
 		t.Errorf("%+v, %v", report, err)
@@ -129,8 +128,7 @@ func (s *strimzi) begin() {
 	if err := s.kube.Get(s.Context(), client.ObjectKey{Namespace: s.namespace, Name: "my-cluster"}, k); err != nil {
 		s.Fatal(err)
 	}
-	k.Status.ClusterID = registration.ClusterID
-	if err := s.kube.Status().Update(s.Context(), k); err != nil {
+	if err := harness.EditStatus(s.Context(), s.kube, k, func() { k.Status.ClusterID = registration.ClusterID }); err != nil {
 		s.Fatal(err)
 	}
 }
@@ -138,8 +136,7 @@ func (s *strimzi) begin() {
 func (s *strimzi) setNodes(ids ...int64) {
 	s.Helper()
 	p := s.pool()
-	p.Status.NodeIDs, p.Status.Roles = ids, p.Spec.Roles
-	if err := s.kube.Status().Update(s.Context(), p); err != nil {
+	if err := harness.EditStatus(s.Context(), s.kube, p, func() { p.Status.NodeIDs, p.Status.Roles = ids, p.Spec.Roles }); err != nil {
 		s.Fatal(err)
 	}
 }
@@ -148,8 +145,7 @@ func (s *strimzi) setNodes(ids ...int64) {
 func (s *strimzi) scale(replicas int64) {
 	s.Helper()
 	p := s.pool()
-	p.Spec.Replicas = &replicas
-	if err := s.kube.Update(s.Context(), p); err != nil {
+	if err := harness.Edit(s.Context(), s.kube, p, func() { p.Spec.Replicas = &replicas }); err != nil {
 		s.Fatal(err)
 	}
 }

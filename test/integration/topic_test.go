@@ -9,6 +9,7 @@ import (
 
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/test/harness"
+	testkafka "github.com/sluice-kafka/sluice/test/kafka"
 )
 
 // topicTest has a namespace of its own.
@@ -18,11 +19,11 @@ type topicTest struct {
 	labels map[string]string
 }
 
-// TestTopics and TestTopicsThroughFaults run the installed operator under the chart's own
-// roles.
+// TestTopics and TestTopicsThroughDeletionsAndFaults run the installed operator under the
+// chart's own roles.
 func TestTopics(t *testing.T) {
 	t.Parallel()
-	runTopicTests(t, []topicTest{
+	runTopicTests(t, testkafka.Options{Heap: "512m"}, []topicTest{
 		{name: "lifecycle", run: topicLifecycle},
 		// Admission refuses most of what the controller would have to.
 		{name: "conflicts", run: topicConflicts, labels: map[string]string{apiv1.LabelAdmission: apiv1.AdmissionDisabled}},
@@ -31,9 +32,13 @@ func TestTopics(t *testing.T) {
 	})
 }
 
-func TestTopicsThroughFaults(t *testing.T) {
+func TestTopicsThroughDeletionsAndFaults(t *testing.T) {
 	t.Parallel()
-	runTopicTests(t, []topicTest{
+	runTopicTests(t, testkafka.Options{Heap: "512m"}, []topicTest{
+		// Admission refuses two resources of one topic.
+		{name: "marked", run: topicsAreDeletedWithFinalizers, labels: map[string]string{apiv1.LabelAdmission: apiv1.AdmissionDisabled}},
+		{name: "bare", run: topicsAreDeletedWithoutFinalizers, labels: map[string]string{apiv1.LabelAdmission: apiv1.AdmissionDisabled}},
+		{name: "moving", run: finalizersAreSwitchedOff},
 		{name: "outage", run: topicsThroughAnOutage},
 		{name: "absent", run: topicsBeforeKafka},
 		{name: "renamed", run: topicRenamedWhileCreated, labels: map[string]string{apiv1.LabelAdmission: apiv1.AdmissionDisabled}},
@@ -43,13 +48,13 @@ func TestTopicsThroughFaults(t *testing.T) {
 }
 
 // runTopicTests shares one API server and one Kafka among tests that run in this order.
-func runTopicTests(t *testing.T, tests []topicTest) {
+func runTopicTests(t *testing.T, kafka testkafka.Options, tests []topicTest) {
 	t.Helper()
 	var namespaces []any
 	for _, test := range tests {
 		namespaces = append(namespaces, test.name)
 	}
-	in, cluster := topicParts(t, harness.ControlPlaneOptions{}, namespaces...)
+	in, cluster := topicPartsOn(t, kafka, harness.ControlPlaneOptions{}, namespaces...)
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) { test.run(newTopicEnv(t, in, cluster, test.name, test.labels)) })
 	}

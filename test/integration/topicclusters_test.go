@@ -362,8 +362,8 @@ func (e *clustersEnv) setListener(kafka, listener string, servers []string) {
 	if err := e.kube.Get(e.Context(), client.ObjectKey{Namespace: e.namespace, Name: kafka}, k); err != nil {
 		e.Fatal(err)
 	}
-	k.Status.Listeners = []apiv1.ListenerStatus{{Name: listener, BootstrapServers: strings.Join(servers, ",")}}
-	if err := e.kube.Status().Update(e.Context(), k); err != nil {
+	listeners := []apiv1.ListenerStatus{{Name: listener, BootstrapServers: strings.Join(servers, ",")}}
+	if err := harness.EditStatus(e.Context(), e.kube, k, func() { k.Status.Listeners = listeners }); err != nil {
 		e.Fatal(err)
 	}
 }

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"os"
 	"strings"
-	"testing"
 	"time"
 
 	"golang.org/x/sync/errgroup"
@@ -14,44 +13,35 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
-	"github.com/sluice-kafka/sluice/test/harness"
 )
 
-// TestTopicDeletion has topics deleted in both ways, by four workers.
-func TestTopicDeletion(t *testing.T) {
-	t.Parallel()
-	in, cluster := topicParts(t, harness.ControlPlaneOptions{}, "marked", "bare", "moving")
-	// Admission refuses two resources of one topic.
-	open := map[string]string{apiv1.LabelAdmission: apiv1.AdmissionDisabled}
-	t.Run("with finalizers", func(t *testing.T) {
-		e := newTopicEnv(t, in, cluster, "marked", open)
-		e.start("--topic-workers=4")
-		e.pairs()
-	})
-	t.Run("without finalizers", func(t *testing.T) {
-		e := newTopicEnv(t, in, cluster, "bare", open)
-		e.start("--topic-workers=4", "--use-finalizers=false")
-		e.pairs()
-		e.deleteAndCreate(100)
-		if raw, err := os.ReadFile(e.operator.Log); err != nil || strings.Count(string(raw), "deleted while no operator leads stay in Kafka") != 1 {
-			t.Errorf("the log does not say what goes without finalizers (%v)", err)
-		}
-	})
-	t.Run("finalizers are switched off", func(t *testing.T) {
-		const n = 100
-		e := newTopicEnv(t, in, cluster, "moving", nil)
-		e.start()
-		e.createTopics(n)
-		e.waitTopics(n, isMarked)
-		e.waitTopics(n, isReady)
-		e.catchUp()
-		e.stop()
-		e.start("--use-finalizers=false", "--topic-workers=4")
-		e.waitTopics(n, func(kt *apiv1.KafkaTopic) bool { return isReady(kt) && !isMarked(kt) })
-		e.each(n, func(ctx context.Context, i int) error { return e.kube.Delete(ctx, e.topic(i, apiv1.KafkaTopicSpec{})) })
-		e.waitTopics(0, isReady)
-		e.waitInKafka(0)
-	})
+func topicsAreDeletedWithFinalizers(e *topicEnv) {
+	e.start("--topic-workers=4")
+	e.pairs()
+}
+
+func topicsAreDeletedWithoutFinalizers(e *topicEnv) {
+	e.start("--topic-workers=4", "--use-finalizers=false")
+	e.pairs()
+	e.deleteAndCreate(100)
+	if raw, err := os.ReadFile(e.operator.Log); err != nil || strings.Count(string(raw), "deleted while no operator leads stay in Kafka") != 1 {
+		e.Errorf("the log does not say what goes without finalizers (%v)", err)
+	}
+}
+
+func finalizersAreSwitchedOff(e *topicEnv) {
+	const n = 100
+	e.start()
+	e.createTopics(n)
+	e.waitTopics(n, isMarked)
+	e.waitTopics(n, isReady)
+	e.catchUp()
+	e.stop()
+	e.start("--use-finalizers=false", "--topic-workers=4")
+	e.waitTopics(n, func(kt *apiv1.KafkaTopic) bool { return isReady(kt) && !isMarked(kt) })
+	e.each(n, func(ctx context.Context, i int) error { return e.kube.Delete(ctx, e.topic(i, apiv1.KafkaTopicSpec{})) })
+	e.waitTopics(0, isReady)
+	e.waitInKafka(0)
 }
 
 // pairs plays every order in which two resources of one topic are created and deleted,

@@ -27,9 +27,6 @@ import (
 	"github.com/sluice-kafka/sluice/test/kafka/kafkatest"
 )
 
-// patience bounds every wait; a loaded two-core machine is slow.
-const patience = 4 * time.Minute
-
 // Names of metrics that the tests read.
 const (
 	metricBatches    = "sluice_topic_batches_total"

@@ -72,8 +72,8 @@ func TestANamespaceGoesAndItsTopicsWithIt(t *testing.T) {
 			if err := e.kube.Get(t.Context(), client.ObjectKeyFromObject(ns), ns); err != nil {
 				t.Fatal(err)
 			}
-			ns.Annotations = map[string]string{apiv1.AnnotationOnUnreachable: apiv1.OnUnreachableOrphan}
-			if err := e.kube.Update(t.Context(), ns); err != nil {
+			orphan := map[string]string{apiv1.AnnotationOnUnreachable: apiv1.OnUnreachableOrphan}
+			if err := harness.Edit(t.Context(), e.kube, ns, func() { ns.Annotations = orphan }); err != nil {
 				t.Fatal(err)
 			}
 			e.deleteNamespace()

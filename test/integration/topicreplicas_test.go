@@ -21,14 +21,20 @@ import (
 	testkafka "github.com/sluice-kafka/sluice/test/kafka"
 )
 
-// TestReplicationFactorsChangeDespiteACrash kills the operator while it copies
+func TestTopicsOnThreeBrokers(t *testing.T) {
+	t.Parallel()
+	runTopicTests(t, testkafka.Options{Brokers: 3}, []topicTest{
+		{name: "copied", run: factorsChangeDespiteACrash},
+		{name: "rolling", run: topicsWhileBrokersAreRestarted},
+	})
+}
+
+// factorsChangeDespiteACrash kills the operator while it copies
 // replicas. The next one continues, keeps the throttles that others had set, and leaves
 // none of its own. Before that, the answer is lost when the first plan is stored, so the
 // operator has to replace that plan.
-func TestReplicationFactorsChangeDespiteACrash(t *testing.T) {
-	t.Parallel()
-	in, cluster := topicPartsOn(t, testkafka.Options{Brokers: 3}, harness.ControlPlaneOptions{}, "copied")
-	e, r := newTopicEnv(t, in, cluster, "copied", nil), startMovedOn(t, cluster)
+func factorsChangeDespiteACrash(e *topicEnv) {
+	t, r := e.T, startMovedOn(e.T, e.kafka)
 	const partitions, raised, lowered = 6, 0, 1
 	table := e.engineTable()
 	var lost atomic.Bool
@@ -86,14 +92,6 @@ func TestReplicationFactorsChangeDespiteACrash(t *testing.T) {
 	if err := r.SetThrottleRates(t.Context(), 1, observed.ThrottleRates{}); err != nil {
 		t.Fatal(err)
 	}
-	// The broker applies the change later than the controller, which answers.
-	e.until(func(ctx context.Context) error {
-		got, err := r.ThrottleRates(ctx, 1)
-		if err == nil && got != (observed.ThrottleRates{}) {
-			err = fmt.Errorf("broker 1 is throttled by %+v", got)
-		}
-		return err
-	})
 	r.notThrottled(t)
 }
 

@@ -5,12 +5,9 @@ import (
 	"errors"
 	"fmt"
 	"strings"
-	"testing"
 	"time"
 
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
-	"github.com/sluice-kafka/sluice/test/harness"
-	testkafka "github.com/sluice-kafka/sluice/test/kafka"
 )
 
 // topicsThroughARestart restarts the broker in order in the middle of a thousand
@@ -99,24 +96,21 @@ func topicsThatKafkaKeeps(e *topicEnv) {
 	}
 }
 
-// TestTopicsWhileBrokersAreRestarted restarts one of three brokers while topics are
+// topicsWhileBrokersAreRestarted restarts one of three brokers while topics are
 // made that ask for all of them, as an upgrade of the cluster would; with
 // SLUICE_KAFKA_VERSIONS=all one after the other. A broker that is away for a moment
 // makes no topic wrong, though Kafka refuses replication factors meanwhile.
-func TestTopicsWhileBrokersAreRestarted(t *testing.T) {
-	t.Parallel()
-	in, cluster := topicPartsOn(t, testkafka.Options{Brokers: 3}, harness.ControlPlaneOptions{}, "rolling")
-	e := newTopicEnv(t, in, cluster, "rolling", nil)
+func topicsWhileBrokersAreRestarted(e *topicEnv) {
 	e.start()
 	wrong := e.watchWrong()
-	brokers := cluster.Brokers()
+	brokers := e.kafka.Brokers()
 	if !everyVersion() {
 		brokers = brokers[:1]
 	}
 	restarted := make(chan error, 1)
 	go func() {
 		for _, broker := range brokers {
-			if err := errors.Join(cluster.StopNode(t.Context(), broker), cluster.StartNode(t.Context(), broker)); err != nil {
+			if err := errors.Join(e.kafka.StopNode(e.Context(), broker), e.kafka.StartNode(e.Context(), broker)); err != nil {
 				restarted <- err
 				return
 			}
@@ -128,7 +122,7 @@ func TestTopicsWhileBrokersAreRestarted(t *testing.T) {
 		select {
 		case err := <-restarted:
 			if err != nil {
-				t.Fatal(err)
+				e.Fatal(err)
 			}
 			over = true
 		case <-time.After(100 * time.Millisecond):
@@ -140,9 +134,9 @@ func TestTopicsWhileBrokersAreRestarted(t *testing.T) {
 	e.waitInKafka(n)
 	for name, detail := range e.details() {
 		if got := len(detail.Partitions[0].Replicas); got != 3 {
-			t.Errorf("%s has %d replicas, want 3", name, got)
+			e.Errorf("%s has %d replicas, want 3", name, got)
 		}
 	}
 	wrong()
-	t.Logf("%d topics while %d brokers were restarted: %s", n, len(brokers), e.settled().calls(reading{}))
+	e.Logf("%d topics while %d brokers were restarted: %s", n, len(brokers), e.settled().calls(reading{}))
 }

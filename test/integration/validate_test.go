@@ -42,12 +42,8 @@ metadata: {name: payments, namespace: live, labels: {strimzi.io/cluster: live}}
 spec: {topicName: orders, partitions: 6, partition: 6}
 `
 
-// TestValidateReadsALiveCluster runs the command as a user does.
-func TestValidateReadsALiveCluster(t *testing.T) {
-	t.Parallel()
-	cp := controlPlane(t, harness.ControlPlaneOptions{})
-	installCRDs(t, cp)
-	namespace(t, cp.Client, "live", nil)
+// validateReadsALiveCluster runs the command as a user does. Its manifests name their namespace.
+func validateReadsALiveCluster(t *testing.T, cp *harness.ControlPlane, _ string) {
 	live, err := harness.DecodeYAML(strings.NewReader(liveObjects))
 	if err != nil {
 		t.Fatal(err)

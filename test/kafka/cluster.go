@@ -48,6 +48,8 @@ type Options struct {
 	// Authorize has the brokers ask for ACLs. Whoever comes by the plain listener may
 	// do everything; the users may do what ACLs allow them.
 	Authorize bool
+	// Debug names loggers of Kafka that write at this level.
+	Debug []string
 	// Heap of each node, 256m if empty; ten thousand topics need 1g.
 	Heap string
 	// Out receives a line for what takes long; standard error if nil.

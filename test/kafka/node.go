@@ -138,7 +138,12 @@ func (n *node) render(voters string, options *Options) error {
 	if err := os.WriteFile(n.properties(), []byte(text.String()), 0o644); err != nil {
 		return fmt.Errorf("writing the configuration of kafka node %d: %w", n.id, err)
 	}
-	if err := os.WriteFile(filepath.Join(n.dir, "log4j2.properties"), []byte(log4j), 0o644); err != nil {
+	text.Reset()
+	text.WriteString(log4j)
+	for i, name := range options.Debug {
+		fmt.Fprintf(&text, "logger.debug%d.name = %s\nlogger.debug%[1]d.level = debug\n", i, name)
+	}
+	if err := os.WriteFile(filepath.Join(n.dir, "log4j2.properties"), []byte(text.String()), 0o644); err != nil {
 		return fmt.Errorf("writing the configuration of kafka node %d: %w", n.id, err)
 	}
 	return nil

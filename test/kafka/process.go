@@ -10,8 +10,8 @@ import (
 	"time"
 )
 
-// grace is how long a broker may take for its orderly stop.
-const grace = 20 * time.Second
+// grace is how long a broker may take for its orderly stop, on a busy machine.
+const grace = 3 * time.Minute
 
 // process is a started command whose output goes to a file.
 type process struct {

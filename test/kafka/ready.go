@@ -12,7 +12,7 @@ import (
 )
 
 // startBound is how long nodes may take to be ready, on a busy machine.
-const startBound = 2 * time.Minute
+const startBound = 5 * time.Minute
 
 // awaitReady returns when each of the nodes that are brokers answers and knows
 // all of the brokers in want as unfenced: Metadata lists no others
@@ -56,7 +56,7 @@ func awaitBroker(ctx context.Context, n *node, want []int32) error {
 // sees asks one broker which brokers it knows, and returns an error unless they are
 // those.
 func sees(ctx context.Context, broker *kgo.Broker, want []int32) error {
-	ctx, cancel := context.WithTimeout(ctx, 5*time.Second)
+	ctx, cancel := context.WithTimeout(ctx, 30*time.Second)
 	defer cancel()
 	req := kmsg.NewPtrMetadataRequest()
 	req.Topics = []kmsg.MetadataRequestTopic{}

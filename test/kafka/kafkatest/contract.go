@@ -105,7 +105,7 @@ func newSuite(t *testing.T, bootstrap []string, traits Traits) *suite {
 	t.Helper()
 	s := &suite{traits: traits, calls: &Calls{}, bootstrap: bootstrap}
 	var err error
-	if s.client, err = client.New(client.Config{BootstrapServers: bootstrap, Observe: s.calls.Observe, Hosts: anyHost{}}); err != nil {
+	if s.client, err = client.New(client.Config{BootstrapServers: bootstrap, Observe: s.calls.Observe, Hosts: anyHost{}, Timeout: Timeout}); err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(s.client.Close)
@@ -159,7 +159,11 @@ func (s *suite) shown(t *testing.T, names ...string) {
 }
 
 // patience bounds every wait; a loaded machine takes many times as long as an idle one.
-const patience = 4 * time.Minute
+const patience = 6 * time.Minute
+
+// Timeout is for clients of real brokers, in tests that are not about timeouts. The product's
+// default lets a broker take five seconds for some answers, which one on a busy machine exceeds.
+const Timeout = 3 * time.Minute
 
 // Eventually repeats a check until it passes, and fails the test if it does not in a long
 // time.
