@@ -80,7 +80,7 @@ release: image $(HELM) ## Build the image, and the binaries, SBOMs, chart and ch
 	cd '$(OUT)/release' && export LC_ALL=C && sha256sum sluice* > checksums.txt
 
 .PHONY: test-release
-test-release: $(HELM) $(CRANE) ## Build a release twice; run its image, the GitHub Action and the pre-commit hook
+test-release: $(CRANE) ## Build a release twice; run its image, the GitHub Action and the pre-commit hook
 	SLUICE_CRANE=$(CRANE) go test -count=1 -v -timeout 60m ./test/release
 
 .PHONY: generate
@@ -141,57 +141,82 @@ lint-prose: $(VALE) ## Find words that read oddly in pages, comments and message
 	@$(VALE) --no-global --output=line --glob='!out/**' $(PROSE)
 
 .PHONY: chart
-chart: $(HELM) ## Lint and render the chart
-	$(HELM) lint --strict charts/sluice
-	@mkdir -p out && $(HELM) template sluice charts/sluice --namespace sluice > out/chart.yaml && \
-	$(HELM) template sluice charts/sluice --namespace sluice --set certManager.enabled=true > out/chart-cert-manager.yaml && \
+chart: ## Lint and render the chart
+	@helm=$$(go run ./test/harness/assets helm) && $$helm lint --strict charts/sluice && \
+	mkdir -p out && $$helm template sluice charts/sluice --namespace sluice > out/chart.yaml && \
+	$$helm template sluice charts/sluice --namespace sluice --set certManager.enabled=true > out/chart-cert-manager.yaml && \
 	echo "rendered out/chart.yaml and out/chart-cert-manager.yaml"
 
 # For programs that need a tool: print its path, and build it if it is missing.
-.PHONY: helm-path helm-location setup-envtest-path
-helm-location:
-	@echo $(HELM)
+.PHONY: helm-path setup-envtest-path
 helm-path: $(HELM)
 	@echo $(HELM)
 setup-envtest-path: $(SETUP_ENVTEST)
 	@echo $(SETUP_ENVTEST)
 
+# Where Helm is once it has been built.
+.PHONY: helm-location
+helm-location:
+	@echo $(HELM)
+
 .PHONY: controlplane
 controlplane: ## Download or build the API server and etcd
-	go run ./test/harness/assets
+	go run ./test/harness/assets etcd kube-apiserver
 
 # Tests have memory to spare. To collect garbage less often saves a fifth of the processor
 # time of tests, API servers and compilers. The product itself runs with Go's default.
-test test-unit test-integration test-e2e-few test-e2e test-examples demo demo-embedded: export GOGC = 400
+test test-long test-unit test-race test-integration test-e2e test-examples demo demo-embedded: export GOGC = 400
+
+# No test is repeated when it fails. The limit is for a test that hangs, not for a slow machine.
+# With RESULTS=DIR each run also leaves its events there, for `gotestsum tool slowest`.
+TESTSUM = $(GOTESTSUM) $(if $(RESULTS),--jsonfile $(RESULTS)/$@.json) --format-hide-empty-pkg
+LIMIT   = -timeout 120m
+# Tests on real parts mostly wait, so several run at a time.
+ON_REAL_PARTS = $(TESTSUM) --format testname -- $(LIMIT) -count=1 -p 1 -parallel 3
+
+# make test has these of the tests on real parts. make test-long has all other integration tests,
+# so a new one starts there.
+QUICK_INTEGRATION := TestAdmissionThroughTheAPIServer|TestAdmissionWhileNoOperatorRuns|TestPoolsThroughTheAPIServer|TestSchema|TestChart.*|TestKafkaContract|TestTopics|TestDrains
+QUICK_E2E         := TestScaleDown|TestDocsAreRun|TestDocBlocks
+# The other end-to-end tests are left to make test-e2e.
+LONG_E2E          := TestRollback|TestNodes|TestNodesEnd|TestKafkaPod
+# The tests of the harness, the imitations of Kafka and the benchmarks.
+TEST_SUPPORT = $$(go list ./test/... | grep -v -E '/test/(integration|e2e|release)$$')
+
+.PHONY: test test-quick
+test: test-unit ## Run the unit tests, the main tests on a real API server and real brokers, and a scale-down
+	@$(MAKE) --no-print-directory test-quick
+
+test-quick: test-assets
+	$(ON_REAL_PARTS) -run '^($(QUICK_INTEGRATION)|$(QUICK_E2E))$$' ./test/integration ./test/e2e
+
+.PHONY: test-long test-long-integration test-long-e2e
+test-long: ## Run the other integration tests, a few more cluster tests, the examples and the demos
+	@$(MAKE) --no-print-directory test-long-integration test-long-e2e test-examples demo demo-embedded
+
+test-long-integration: test-assets
+	$(ON_REAL_PARTS) -skip '^($(QUICK_INTEGRATION))$$' ./test/integration $(TEST_SUPPORT)
+
+test-long-e2e: test-assets
+	$(ON_REAL_PARTS) -run '^($(LONG_E2E))$$' ./test/e2e
 
 .PHONY: test-unit
-test-unit: ## Run the tests that need only Go
-	go test $(UNIT)
+test-unit: $(GOTESTSUM) ## Run the tests that need only Go, in random order
+	$(TESTSUM) --format pkgname -- $(LIMIT) -shuffle=on $(UNIT)
 
 .PHONY: test-race
-test-race: ## Run the tests that need only Go with the race detector (needs a C compiler)
-	go test -race -timeout 30m $(UNIT)
+test-race: $(GOTESTSUM) ## Run the tests that need only Go with the race detector (needs a C compiler)
+	$(TESTSUM) --format pkgname -- $(LIMIT) -shuffle=on -race $(UNIT)
 
-# What is built or downloaded once for the tests in test/.
+# What is downloaded or built once for the tests in test/.
 .PHONY: test-assets
-test-assets: $(HELM) $(GOTESTSUM) build
-	go run ./test/harness/assets etcd kube-apiserver kube-controller-manager kubectl cert-manager node-agent
-	go run ./test/kafka/fetch
-
-# The tests mostly wait, so several run at a time. What fails is tried once more when the others
-# are done: it may have waited for a busy machine. The summary says so.
-TESTSUM = $(GOTESTSUM) --format testname --format-hide-empty-pkg --rerun-fails=1 --rerun-fails-run-root-test
+test-assets: $(GOTESTSUM) build
+	@go run ./test/harness/assets etcd kube-apiserver kube-controller-manager kubectl helm cert-manager node-agent >/dev/null
+	@go run ./test/kafka/fetch >/dev/null
 
 .PHONY: test-integration
-test-integration: test-assets ## Run the tests on a real API server and a real Kafka
-	$(TESTSUM) --packages="$$(go list ./test/... | grep -v -e /test/e2e$$ -e /test/release$$ | tr '\n' ' ')" -- -p 1 -parallel 3 -timeout 30m
-
-# The end-to-end tests that are part of `make test`: a scale-down, a cancelled one, the
-# tests of the nodes themselves, and those of the pages that need no cluster.
-E2E_FEW := ^(TestScaleDown|TestRollback|TestNodes|TestNodesEnd|TestKafkaPod|TestDocsAreRun|TestDocBlocks)$$
-.PHONY: test-e2e-few
-test-e2e-few: test-assets
-	$(TESTSUM) --packages=./test/e2e -- -timeout 30m -run '$(E2E_FEW)'
+test-integration: test-assets ## Run all tests on a real API server and a real Kafka
+	$(ON_REAL_PARTS) ./test/integration $(TEST_SUPPORT)
 
 # The chart and the operator that TestHelmUpgrade starts from.
 UPGRADE_FROM ?= HEAD~1
@@ -213,49 +238,40 @@ test-permissions: ## Run the integration and end-to-end tests, and fail if the c
 	$(MAKE) $(PERMISSIONS_OF) && go run ./test/permissions $$SLUICE_CALLS
 
 .PHONY: test-e2e
-test-e2e: $(HELM) $(GOTESTSUM) build previous ## Run all tests of clusters that Sluice runs, with every version of Kafka
+test-e2e: $(GOTESTSUM) build previous ## Run all tests of clusters that Sluice runs, with every version of Kafka
 	SLUICE_KAFKA_VERSIONS=all $(GOTESTSUM) --format testname -- -timeout 180m ./test/e2e
 
 # Part of make test-e2e, too.
 .PHONY: test-docs
-test-docs: $(HELM) build ## Run the commands of the README and of docs/; DOCS=operator, brokers or tls selects pages
+test-docs: build ## Run the commands of the README and of docs/; DOCS=operator, brokers or tls selects pages
 	go test ./test/e2e -v -timeout 90m -run '^(TestDocsAreRun|TestDocumentedCommands)$$/$(DOCS)'
 
 # make test-e2e runs the same test with examples of its own.
 .PHONY: test-strimzi-examples
-test-strimzi-examples: $(if $(STRIMZI),$(HELM) build) ## Run Strimzi's examples for Cruise Control; STRIMZI=DIR is a clone of its repository
+test-strimzi-examples: $(if $(STRIMZI),build) ## Run Strimzi's examples for Cruise Control; STRIMZI=DIR is a clone of its repository
 	$(if $(STRIMZI),,$(error STRIMZI is missing: name a clone of Strimzi's repository, as in STRIMZI=../strimzi-kafka-operator))
 	go test ./test/e2e -v -count=1 -timeout 60m -run '^TestCruiseControlExamples$$' -strimzi '$(abspath $(STRIMZI))'
 
 # As make test-e2e does for a few minutes only; it also replaces the key of a CA.
 .PHONY: test-renewal
-test-renewal: $(HELM) build ## Renew all certificates of a cluster every five minutes for half an hour, under load
+test-renewal: build ## Renew all certificates of a cluster every five minutes for half an hour, under load
 	go test ./test/e2e -v -timeout 90m -run '^TestRenewal$$' -renewal 30m -renewal-interval 5m
-
-.PHONY: test
-test: test-unit ## Run all tests, the examples and the demo
-	$(MAKE) --jobs=2 test-integration test-clusters
-
-# What runs beside the integration tests: one cluster at a time.
-.PHONY: test-clusters
-test-clusters: test-e2e-few
-	$(MAKE) --output-sync=target test-examples demo demo-embedded
 
 .PHONY: test-examples
 DIR ?= examples test/examples/valid
-test-examples: $(HELM) build ## Check every manifest in DIR, apply it to a real API server and compare the result
+test-examples: build ## Check every manifest in DIR, apply it to a real API server and compare the result
 	bin/sluice validate -R $(DIR:%=-f %)
 	go run ./test/examples $(DIR)
 
 # Not `go run`, which reports an error after Ctrl-C.
 RUN_DEMO = go build -o bin/demo ./test/demo && exec bin/demo
 .PHONY: demo
-demo: $(HELM) build ## Show the main features on a real API server; KEEP=1 leaves it running
+demo: build ## Show the main features on a real API server; KEEP=1 leaves it running
 	@$(RUN_DEMO)
 
 # The demo on a machine without Java.
 .PHONY: demo-embedded
-demo-embedded: $(HELM) build
+demo-embedded: build
 	@export DEMO_KAFKA=embedded; $(RUN_DEMO)
 
 .PHONY: fuzz
@@ -274,13 +290,13 @@ fuzz: ## Run every fuzz target for FUZZTIME (60s), and WALKS (300) random walks 
 bench: bench-admission bench-topics bench-plan bench-encryption ## Run all benchmarks, and print the results with the machine
 
 BENCHFLAGS ?=
-bench-admission: $(HELM) ## Measure admission alone and through a real API server; BENCHFLAGS=-h explains
+bench-admission: ## Measure admission alone and through a real API server; BENCHFLAGS=-h explains
 	go test -run '^$$' -bench . -benchmem ./internal/validation ./webhooks/...
 	go run ./test/bench/admission $(BENCHFLAGS)
 
 # Not `go run`, because it starts itself again to serve a Kafka.
 BENCH_TOPICS_FLAGS ?=
-bench-topics: $(HELM) ## Measure the topic controller; BENCH_SIZES=1000 limits it, BENCH_TOPICS_FLAGS=-h explains
+bench-topics: ## Measure the topic controller; BENCH_SIZES=1000 limits it, BENCH_TOPICS_FLAGS=-h explains
 	go build -o bin/bench-topics ./test/bench/topics && bin/bench-topics $(BENCH_TOPICS_FLAGS)
 
 MODELS ?= test/bench/plan/models
@@ -289,10 +305,11 @@ bench-plan: ## Compare rebalance plans with Cruise Control's, and time removals;
 
 # Not `go run`, because it starts itself again in a network of its own.
 BENCH_ENCRYPTION_FLAGS ?=
-bench-encryption: $(HELM) ## Compare clusters with and without TLS; BENCH_ENCRYPTION_FLAGS=-h explains
+bench-encryption: ## Compare clusters with and without TLS; BENCH_ENCRYPTION_FLAGS=-h explains
 	go build -o bin/bench-encryption ./test/bench/encryption && bin/bench-encryption $(BENCH_ENCRYPTION_FLAGS)
 
 .PHONY: test-all
-test-all: PERMISSIONS_OF = test test-e2e
-test-all: test-permissions test-race test-release fuzz $(GOTESTSUM) ## Run everything: also the race detector, fuzzing, other Kafka versions
-	SLUICE_KAFKA_VERSIONS=all $(GOTESTSUM) --format testname -- -p 1 -parallel 2 -timeout 60m ./test/integration
+test-all: PERMISSIONS_OF = test test-long test-e2e
+test-all: export SLUICE_PREBUILT = false
+test-all: test-permissions test-race test-release fuzz $(GOTESTSUM) ## Run everything on the newest Kubernetes: also the race detector, fuzzing, other Kafka versions
+	SLUICE_KAFKA_VERSIONS=all $(GOTESTSUM) --format testname -- -p 1 -parallel 2 -timeout 180m ./test/integration
