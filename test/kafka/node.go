@@ -152,7 +152,11 @@ func (n *node) render(voters string, options *Options) error {
 // jvm are the arguments of a Java command that starts fast and stays small.
 func (c *Cluster) jvm(heap string, args ...string) []string {
 	classPath := strings.Join(append([]string{filepath.Join(c.libs, "*")}, c.options.ClassPath...), string(filepath.ListSeparator))
-	return append([]string{"-Xmx" + heap, "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-cp", classPath}, args...)
+	return append([]string{
+		// Areas that begin small are collected whole each time they grow.
+		"-Xms" + heap, "-Xmx" + heap, "-XX:MetaspaceSize=128m",
+		"-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-XX:-UsePerfData", "-cp", classPath,
+	}, args...)
 }
 
 // formatted has the file with the first metadata that Kafka's tool has written, by what it
