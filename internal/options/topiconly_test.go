@@ -156,6 +156,24 @@ func TestTopicOnlySettings(t *testing.T) {
 	}
 }
 
+func TestStrimzisVariableTurnsFinalizersOff(t *testing.T) {
+	for value, want := range map[string]bool{"-": true, "true": true, "false": false, "FALSE": false} {
+		got, err := readTopicOnly(nil, map[string]string{"STRIMZI_USE_FINALIZERS": value})
+		if err != nil || got.Topics.UseFinalizers != want || len(got.Notes) > 0 {
+			t.Errorf("%s: %v, %v, with the notes %v; want %v", value, got.Topics.UseFinalizers, err, got.Notes, want)
+		}
+	}
+}
+
+func TestStrimzisVariableSkipsTheReviewOfTheCluster(t *testing.T) {
+	for value, want := range map[string]bool{"-": false, "false": false, "true": true, "TRUE": true} {
+		got, err := readTopicOnly(nil, map[string]string{"STRIMZI_SKIP_CLUSTER_CONFIG_REVIEW": value})
+		if err != nil || got.Topics.SkipClusterConfigReview != want || len(got.Notes) > 0 {
+			t.Errorf("%s: %v, %v, with the notes %v; want %v", value, got.Topics.SkipClusterConfigReview, err, got.Notes, want)
+		}
+	}
+}
+
 func TestTopicOnlyLogLevels(t *testing.T) {
 	for level, want := range map[string]string{
 		"ERROR": "error", "WARNING": "info", "WARN": "info", "INFO": "info", "info": "info", "DEBUG": "debug", "TRACE": "4", "OFF": "error",
