@@ -31,7 +31,8 @@ type env struct {
 	*fake.Kubernetes
 	ctx   context.Context
 	clock *testingclock.FakeClock
-	kafka *fake.Admin
+	// kafka is the cluster east, and westKafka the other. If they were one, their loops would compete for it.
+	kafka, westKafka *fake.Admin
 	// engine of the cluster east; nil for none.
 	engine *fake.Engine
 	c      *Controller
@@ -47,7 +48,7 @@ func newEnv(t testing.TB, change ...func(*Options)) *env {
 	t.Helper()
 	e := &env{
 		Kubernetes: fake.NewKubernetes(t), ctx: logr.NewContext(t.Context(), testr.NewWithInterface(t, testr.Options{})),
-		clock: testingclock.NewFakeClock(fake.Start), kafka: fake.NewAdmin(),
+		clock: testingclock.NewFakeClock(fake.Start), kafka: fake.NewAdmin(), westKafka: fake.NewAdmin(),
 	}
 	e.Changed = e.sync
 	opts := Options{
@@ -74,7 +75,7 @@ func (e *env) start(opts Options) {
 	}
 	e.c, e.loop, e.other = c, c.loops[0], c.loops[1]
 	e.useClients()
-	e.other.connection.Use(connection.Clients{Admin: fake.NewAdmin()})
+	e.other.connection.Use(connection.Clients{Admin: e.westKafka})
 	c.reconcile.Schema.Read(e.ctx)
 }
 
@@ -101,6 +102,9 @@ func (e *env) setLive(live client.Reader) {
 func (e *env) connect(c connection.Cluster) (connection.Clients, error) {
 	if e.dial != nil {
 		return e.dial(c)
+	}
+	if c.Name == "west" {
+		return connection.Clients{Admin: e.westKafka}, nil
 	}
 	return connection.Clients{Admin: e.kafka}, nil
 }

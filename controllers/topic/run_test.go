@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	toolscache "k8s.io/client-go/tools/cache"
@@ -45,32 +46,35 @@ func TestResyncComesInSlicesAtEvenDistances(t *testing.T) {
 }
 
 func TestControllerRunsUntilItIsStopped(t *testing.T) {
-	e := newEnv(t)
-	handler := e.c.handler()
-	ready, behind := aTopic("ready"), aTopic("behind")
-	for _, kt := range []*kafkav1.KafkaTopic{ready, behind} {
-		e.CreateObject(kt)
-	}
-	handler.OnAdd(e.Get("ready"), true)
-	handler.OnAdd(e.Get("behind"), true)
-	ctx, cancel := context.WithCancel(e.ctx)
-	ended := make(chan struct{})
-	go func() { defer close(ended); _ = e.c.run(ctx) }()
-	e.Await("both topics are there", func() bool {
-		if e.clock.HasWaiters() {
-			e.clock.Step(e.c.opts.MaxBatchLinger)
+	synctest.Test(t, func(t *testing.T) {
+		e := newEnv(t)
+		handler := e.c.handler()
+		ready, behind := aTopic("ready"), aTopic("behind")
+		for _, kt := range []*kafkav1.KafkaTopic{ready, behind} {
+			e.CreateObject(kt)
 		}
-		return len(e.kafka.Topics()) == 2
+		handler.OnAdd(e.Get("ready"), true)
+		handler.OnAdd(e.Get("behind"), true)
+		ctx, cancel := context.WithCancel(e.ctx)
+		ended := make(chan struct{})
+		go func() { defer close(ended); _ = e.c.run(ctx) }()
+		// The clock moves only while all workers wait: one that is at work meanwhile would seem to be stuck.
+		synctest.Wait()
+		e.clock.Step(e.c.opts.MaxBatchLinger)
+		synctest.Wait()
+		if topics := e.kafka.Topics(); len(topics) != 2 {
+			t.Errorf("Kafka has %v, want both topics", topics)
+		}
+		if err := e.c.Healthy(); err != nil {
+			t.Errorf("health: %v", err)
+		}
+		handler.OnDelete(toolscache.DeletedFinalStateUnknown{Obj: ready})
+		if e.loop.index.Has(client.ObjectKeyFromObject(ready)) {
+			t.Error("a resource that is gone is still known")
+		}
+		cancel()
+		<-ended
 	})
-	if err := e.c.Healthy(); err != nil {
-		t.Errorf("health: %v", err)
-	}
-	handler.OnDelete(toolscache.DeletedFinalStateUnknown{Obj: ready})
-	if e.loop.index.Has(client.ObjectKeyFromObject(ready)) {
-		t.Error("a resource that is gone is still known")
-	}
-	cancel()
-	<-ended
 }
 
 func TestLoopWithoutProgressIsUnhealthy(t *testing.T) {

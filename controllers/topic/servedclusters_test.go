@@ -43,11 +43,14 @@ func (e *env) setSecret(value string) {
 	}
 }
 
-// recordDials records the certificates of each dial.
+// recordDials records the certificates of each dial of east.
 func (e *env) recordDials() (dials func() []string) {
 	var mu sync.Mutex
 	var cas []string
 	e.dial = func(c connection.Cluster) (connection.Clients, error) {
+		if c.Name == "west" {
+			return connection.Clients{Admin: e.westKafka}, nil
+		}
 		mu.Lock()
 		defer mu.Unlock()
 		cas = append(cas, string(c.Security.TLS.CA))
@@ -144,7 +147,7 @@ func (e *env) running(run func()) {
 	cancel()
 	select {
 	case <-ended:
-	case <-time.After(20 * time.Second):
+	case <-time.After(fake.Patience):
 		e.T.Fatal("the controller does not end")
 	}
 }

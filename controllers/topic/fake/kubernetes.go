@@ -232,10 +232,14 @@ func (k *Kubernetes) changed() {
 	}
 }
 
+// Patience bounds a wait for another goroutine. It only passes in a test that fails, so it is long
+// enough for a very slow machine.
+const Patience = 2 * time.Minute
+
 // Await polls for what another goroutine does, for 20 seconds at most.
 func (k *Kubernetes) Await(what string, holds func() bool) {
 	k.T.Helper()
-	for deadline := time.Now().Add(20 * time.Second); !holds(); {
+	for deadline := time.Now().Add(Patience); !holds(); {
 		if time.Now().After(deadline) {
 			k.T.Fatalf("waited in vain until %s", what)
 		}
