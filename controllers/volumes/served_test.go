@@ -4,11 +4,11 @@ import (
 	"context"
 	"sync"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"k8s.io/apimachinery/pkg/api/meta"
 	"k8s.io/apimachinery/pkg/runtime/schema"
-	"k8s.io/apimachinery/pkg/util/wait"
 	testingclock "k8s.io/utils/clock/testing"
 
 	kafkav1 "github.com/sluice-kafka/sluice/api/v1"
@@ -33,31 +33,30 @@ func (m *growingMapper) serve(gvk schema.GroupVersionKind) {
 }
 
 func TestItStandsByUntilAllKindsAreServed(t *testing.T) {
-	mapper := &growingMapper{RESTMapper: meta.NewDefaultRESTMapper([]schema.GroupVersion{kafkav1.GroupVersion, podSets.GroupVersion()})}
-	clock := testingclock.NewFakeClock(time.Unix(0, 0))
-	c := &Controller{mapper: mapper, clock: clock}
-	for _, kind := range []string{kafkav1.KindKafka, kafkav1.KindKafkaNodePool, kafkav1.KindKafkaConnect, kafkav1.KindKafkaMirrorMaker2} {
-		mapper.serve(kafkav1.GroupVersion.WithKind(kind))
-	}
-	found := make(chan schema.GroupVersionKind, 1)
-	go func() {
-		gvk, _ := c.waitServed(t.Context())
-		found <- gvk
-	}()
-	waiting := func(context.Context) (bool, error) { return clock.HasWaiters(), nil }
-	if err := wait.PollUntilContextTimeout(t.Context(), time.Millisecond, 10*time.Second, true, waiting); err != nil {
-		t.Fatal(err)
-	}
-	select {
-	case gvk := <-found:
-		t.Fatalf("found %v, which is not served", gvk)
-	default:
-	}
-	mapper.serve(podSets)
-	clock.Step(time.Minute)
-	if gvk := <-found; gvk != podSets {
-		t.Errorf("found %v", gvk)
-	}
+	synctest.Test(t, func(t *testing.T) {
+		mapper := &growingMapper{RESTMapper: meta.NewDefaultRESTMapper([]schema.GroupVersion{kafkav1.GroupVersion, podSets.GroupVersion()})}
+		clock := testingclock.NewFakeClock(time.Unix(0, 0))
+		c := &Controller{mapper: mapper, clock: clock}
+		for _, kind := range []string{kafkav1.KindKafka, kafkav1.KindKafkaNodePool, kafkav1.KindKafkaConnect, kafkav1.KindKafkaMirrorMaker2} {
+			mapper.serve(kafkav1.GroupVersion.WithKind(kind))
+		}
+		found := make(chan schema.GroupVersionKind, 1)
+		go func() {
+			gvk, _ := c.waitServed(t.Context())
+			found <- gvk
+		}()
+		synctest.Wait()
+		select {
+		case gvk := <-found:
+			t.Fatalf("found %v, which is not served", gvk)
+		default:
+		}
+		mapper.serve(podSets)
+		clock.Step(time.Minute)
+		if gvk := <-found; gvk != podSets {
+			t.Errorf("found %v", gvk)
+		}
+	})
 }
 
 func TestItStopsWhileItStandsBy(t *testing.T) {

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	testingclock "k8s.io/utils/clock/testing"
@@ -300,32 +301,33 @@ func TestNextWakesUp(t *testing.T) {
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			q, c := newTestQueue()
-			q.Add(Resync, "a1")
-			flying := mustTake(t, q)
-			ctx, cancel := context.WithTimeout(t.Context(), 10*time.Second)
-			defer cancel()
-			got := make(chan error, 1)
-			go func() {
-				b, err := q.Next(ctx, window)
-				if err == nil && len(b.Keys) == 0 {
-					err = errors.New("empty batch")
+			synctest.Test(t, func(t *testing.T) {
+				q, c := newTestQueue()
+				q.Add(Resync, "a1")
+				flying := mustTake(t, q)
+				ctx, cancel := context.WithTimeout(t.Context(), 10*time.Second)
+				defer cancel()
+				got := make(chan error, 1)
+				go func() {
+					b, err := q.Next(ctx, window)
+					if err == nil && len(b.Keys) == 0 {
+						err = errors.New("empty batch")
+					}
+					got <- err
+				}()
+				synctest.Wait()
+				wake(q, c, flying)
+				if err := <-got; err != nil {
+					t.Error(err)
 				}
-				got <- err
-			}()
-			wake(q, c, flying)
-			if err := <-got; err != nil {
-				t.Error(err)
-			}
+			})
 		})
 	}
 }
 
-// stepWhenWaiting moves the clock once somebody waits for it.
+// stepWhenWaiting moves the clock once the other goroutines wait.
 func stepWhenWaiting(c *testingclock.FakeClock, d time.Duration) {
-	for !c.HasWaiters() {
-		<-time.After(time.Millisecond)
-	}
+	synctest.Wait()
 	c.Step(d)
 }
 
