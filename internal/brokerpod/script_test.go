@@ -1,7 +1,8 @@
 package brokerpod_test
 
 import (
-	"bufio"
+	"context"
+	"errors"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -33,10 +34,7 @@ func newMachine(t *testing.T, input string) *machine {
 	m.write("/opt/kafka/custom-config/server.config", "log.dirs="+metadataDir+"\nmetadata.log.dir="+metadataDir+"\nprocess.roles="+roles+"\n")
 	m.write("/opt/kafka/custom-config/metadata.version", "4.3-IV0\n")
 	m.write("/opt/kafka/pod/start", "")
-	m.write("/bin/java", "#!/bin/sh\nfor last; do :; done\necho java $last\n")
-	if err := os.Chmod(filepath.Join(m.root, "/bin/java"), 0o755); err != nil {
-		t.Fatal(err)
-	}
+	m.install("java", "for last; do :; done\necho java $last\n")
 	m.mkdir("/var/lib/kafka/data-0")
 	return m
 }
@@ -57,10 +55,70 @@ func (m *machine) write(path, text string) {
 	}
 }
 
+// install adds a command. A process that another test forks meanwhile would inherit the open file, and Linux
+// does not run a file that is open for writing (ETXTBSY).
+func (m *machine) install(name, script string) {
+	m.t.Helper()
+	m.mkdir("/bin")
+	syscall.ForkLock.RLock()
+	defer syscall.ForkLock.RUnlock()
+	if err := os.WriteFile(filepath.Join(m.root, "bin", name), []byte("#!/bin/sh\n"+script), 0o755); err != nil {
+		m.t.Fatal(err)
+	}
+}
+
+// sleeper is a script in which sleep lasts until the test ends it.
+type sleeper struct {
+	t             *testing.T
+	asleep, awake *os.File
+}
+
+// startSleeper starts a command, and returns when it sleeps for the first time.
+func (m *machine) startSleeper(cmd *exec.Cmd) sleeper {
+	m.t.Helper()
+	m.install("sleep", "exec >&- 2>&-\necho >&3\nread -r line <&4\n")
+	asleep, tell := m.pipe()
+	listen, awake := m.pipe()
+	cmd.ExtraFiles = []*os.File{tell, listen}
+	if err := errors.Join(cmd.Start(), tell.Close()); err != nil {
+		m.t.Fatal(err)
+	}
+	s := sleeper{t: m.t, asleep: asleep, awake: awake}
+	s.wantAsleep()
+	return s
+}
+
+func (m *machine) pipe() (r, w *os.File) {
+	m.t.Helper()
+	r, w, err := os.Pipe()
+	if err != nil {
+		m.t.Fatal(err)
+	}
+	m.t.Cleanup(func() { _, _ = r.Close(), w.Close() })
+	return r, w
+}
+
+func (s sleeper) wantAsleep() {
+	s.t.Helper()
+	if _, err := s.asleep.Read(make([]byte, 1)); err != nil {
+		s.t.Fatalf("the script ended instead of waiting: %v", err)
+	}
+}
+
+func (s sleeper) wake() {
+	s.t.Helper()
+	if _, err := s.awake.WriteString("\n"); err != nil {
+		s.t.Fatal(err)
+	}
+}
+
 // command is that of one of the pod's containers.
 func (m *machine) command(c corev1.Container) (*exec.Cmd, *strings.Builder) {
 	script := strings.ReplaceAll(c.Command[2], "/opt/kafka", m.root+"/opt/kafka")
-	cmd := exec.CommandContext(m.t.Context(), "/bin/sh", "-c", script, "kafka")
+	// This only ends a test that would hang.
+	ctx, cancel := context.WithTimeout(m.t.Context(), 2*time.Minute)
+	m.t.Cleanup(cancel)
+	cmd := exec.CommandContext(ctx, "/bin/sh", "-c", script, "kafka")
 	cmd.Env = []string{"PATH=" + m.root + "/bin:" + os.Getenv("PATH"), "KAFKA_CLUSTER_ID=MkU3OEVBNTcwNTJENDM2Qg"}
 	out := &strings.Builder{}
 	cmd.Stdout, cmd.Stderr = out, out
@@ -83,18 +141,12 @@ func TestControllerWithoutMetadataLogWaitsForPermission(t *testing.T) {
 		t.Errorf("an emptied disk was used: %v, %s", err, text)
 	}
 	wait, out := m.command(m.pod.Spec.InitContainers[0])
-	if err := wait.Start(); err != nil {
-		t.Fatal(err)
-	}
-	ended := make(chan error, 1)
-	go func() { ended <- wait.Wait() }()
-	select {
-	case err := <-ended:
-		t.Fatalf("it did not wait: %v, %s", err, out)
-	case <-time.After(1500 * time.Millisecond):
-	}
+	script := m.startSleeper(wait)
+	script.wake()
+	script.wantAsleep()
 	m.write("/opt/kafka/pod/start", "true")
-	if err := <-ended; err != nil || !strings.Contains(out.String(), "sluice.dev/start=true") {
+	script.wake()
+	if err := wait.Wait(); err != nil || !strings.Contains(out.String(), "sluice.dev/start=true") {
 		t.Errorf("with the permission: %v, %s", err, out)
 	}
 	if text, err := m.start(); err != nil || strings.Count(text, started) != 2 {
@@ -105,24 +157,14 @@ func TestControllerWithoutMetadataLogWaitsForPermission(t *testing.T) {
 func TestWaitingControllerStopsWhenAsked(t *testing.T) {
 	t.Parallel()
 	m := newMachine(t, "controller")
-	wait, _ := m.command(m.pod.Spec.InitContainers[0])
-	wait.Stdout = nil
-	out, err := wait.StdoutPipe()
-	if err != nil {
-		t.Fatal(err)
-	}
-	if err := wait.Start(); err != nil {
-		t.Fatal(err)
-	}
-	if text, err := bufio.NewReader(out).ReadString('\n'); err != nil || !strings.Contains(text, "no metadata log") {
-		t.Fatalf("it says %q, %v", text, err)
-	}
-	begin := time.Now()
+	wait, out := m.command(m.pod.Spec.InitContainers[0])
+	m.startSleeper(wait)
 	if err := wait.Process.Signal(syscall.SIGTERM); err != nil {
 		t.Fatal(err)
 	}
-	if err := wait.Wait(); err == nil || time.Since(begin) > 5*time.Second {
-		t.Errorf("it took %s: %v", time.Since(begin), err)
+	// Nobody ends the sleep. A script that is killed has no exit code.
+	if err := wait.Wait(); wait.ProcessState.ExitCode() != 1 || !strings.Contains(out.String(), "no metadata log") {
+		t.Errorf("it ended with %v, and said %q", err, out)
 	}
 }
 
@@ -162,15 +204,12 @@ func TestKafkaDoesNotStartWhileItsFilesAreCopied(t *testing.T) {
 	m := newMachine(t, "full")
 	m.write("/opt/kafka/pod/start", "false")
 	cmd, out := m.command(m.pod.Spec.Containers[0])
-	ended := make(chan error, 1)
-	go func() { ended <- cmd.Run() }()
-	select {
-	case err := <-ended:
-		t.Fatalf("it started: %v, %s", err, out)
-	case <-time.After(1500 * time.Millisecond):
-	}
+	script := m.startSleeper(cmd)
+	script.wake()
+	script.wantAsleep()
 	m.write("/opt/kafka/pod/start", "true")
-	if err := <-ended; err != nil || strings.Count(out.String(), started) != 2 {
+	script.wake()
+	if err := cmd.Wait(); err != nil || strings.Count(out.String(), started) != 2 {
 		t.Errorf("%v, %s", err, out)
 	}
 }
