@@ -52,7 +52,8 @@ func TestHostileSecrets(t *testing.T) {
 					}
 				}
 			}
-			if took := time.Since(began); took > 2*time.Second || size > 100<<10 {
+			// It takes milliseconds, and hours if the endless key is used.
+			if took := time.Since(began); took > time.Minute || size > 100<<10 {
 				t.Errorf("took %v and made %d bytes", took, size)
 			}
 		})

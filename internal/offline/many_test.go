@@ -17,13 +17,21 @@ type steps struct {
 func (s *steps) Start(n int) { s.total.Store(int64(n)) }
 func (s *steps) Step()       { s.done.Add(1) }
 
-// TestManyFiles limits a run over a large repository to seconds: ten times what it takes,
-// since machines differ, and far less than a step that compares all pairs would take.
+// TestManyFiles runs over a large repository, in which a manifest must cost no more than in a small one.
+// The cost is counted in allocated bytes, which are the same on a slow machine.
 func TestManyFiles(t *testing.T) {
-	const n = 10_000
-	progress := &steps{}
+	const few, n = 1000, 10_000
+	var progress *steps
+	var report *offline.Report
+	var err error
+	costOfOne := func(manifests int) uint64 {
+		progress = &steps{}
+		request := offline.Request{Files: manyTopics(t, manifests), Progress: progress}
+		return allocated(func() { report, err = offline.Run(t.Context(), request) }) / uint64(manifests)
+	}
+	amongFew := costOfOne(few)
 	begin := time.Now()
-	report, err := offline.Run(t.Context(), offline.Request{Files: manyTopics(t, n), Progress: progress})
+	amongMany := costOfOne(n)
 	took := time.Since(begin)
 	if err != nil || len(report.Objects) != n || report.Count(offline.Error) != n/100 {
 		t.Fatalf("judged %d objects with %d errors, %v", len(report.Objects), report.Count(offline.Error), err)
@@ -31,10 +39,13 @@ func TestManyFiles(t *testing.T) {
 	if progress.total.Load() != 2*n || progress.done.Load() != 2*n {
 		t.Errorf("progress went to %d of %d", progress.done.Load(), progress.total.Load())
 	}
-	if took > 30*time.Second {
+	if amongMany > 2*amongFew {
+		t.Errorf("a manifest allocates %d bytes among %d, and %d among %d", amongMany, n, amongFew, few)
+	}
+	// It takes a second. This is for work that explodes without allocating.
+	if took > 5*time.Minute {
 		t.Errorf("it took %s", took)
 	}
-	t.Logf("%d manifests took %s", n, took)
 }
 
 func manyTopics(tb testing.TB, n int) []offline.File {

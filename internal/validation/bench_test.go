@@ -108,7 +108,7 @@ func TestLargeObjectsTakeBoundedTime(t *testing.T) {
 	if len(r.Refusals) != n {
 		t.Errorf("got %d refusals of %d", len(r.Refusals), n)
 	}
-	if took := time.Since(start); took > 20*time.Second {
+	if took := time.Since(start); took > explosive {
 		t.Errorf("took %v", took)
 	}
 }

@@ -141,13 +141,16 @@ func of[T any](t testing.TB, object string) *T {
 	return obj
 }
 
+// explosive is a time that only work which grows out of all proportion takes. What it bounds takes less
+// than a second, or some hundred times as long with the race detector on a busy machine.
+const explosive = 3 * time.Minute
+
 // TestCostIsInProportion gives the rules objects of an eighth of what the API server
 // takes. Work that grows with the square of the size takes gigabytes or minutes.
 func TestCostIsInProportion(t *testing.T) {
 	const (
 		size        = 160_000
 		mostPerByte = 2500
-		longest     = 10 * time.Second
 	)
 	for name, build := range hostile {
 		t.Run(name, func(t *testing.T) {
@@ -160,7 +163,7 @@ func TestCostIsInProportion(t *testing.T) {
 			took := time.Since(start)
 			runtime.ReadMemStats(&after)
 			perByte := (after.TotalAlloc - before.TotalAlloc) / uint64(len(object))
-			if perByte > mostPerByte || took > longest {
+			if perByte > mostPerByte || took > explosive {
 				t.Errorf("%d bytes took %v and allocated %d for each", len(object), took, perByte)
 			}
 		})

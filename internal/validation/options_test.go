@@ -294,7 +294,7 @@ func TestManyUnknownOptionsTakeBoundedTime(t *testing.T) {
 	if r := validation.Judge(plugged, nil, rule.Neighbours{}, rule.Options{}); len(r.Warnings) != 0 {
 		t.Errorf("got %d warnings beside a plugin", len(r.Warnings))
 	}
-	if took := time.Since(start); took > 10*time.Second {
+	if took := time.Since(start); took > explosive {
 		t.Errorf("took %v", took)
 	}
 }

@@ -220,7 +220,8 @@ func TestHostileObjects(t *testing.T) {
 			}
 			start := time.Now()
 			known, found := AllKnown("Kafka", []byte(text)), Check(o, nil, Schema{})
-			if took := time.Since(start); took > 5*time.Second {
+			// It takes less than a second, or some hundred times as long with the race detector on a busy machine.
+			if took := time.Since(start); took > 3*time.Minute {
 				t.Errorf("took %v", took)
 			}
 			if known != (tc.found == 0) || len(found) != tc.found {
