@@ -4,7 +4,6 @@ import (
 	"errors"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/google/go-cmp/cmp"
 	"github.com/twmb/franz-go/pkg/kerr"
@@ -16,7 +15,7 @@ import (
 
 func TestBrokerOptionsAreThoseAskedForAndNotObserved(t *testing.T) {
 	embedded := kafkatest.StartEmbedded(t, 3)
-	c, calls := newClient(t, 10*time.Second, embedded.Bootstrap()...)
+	c, calls := newClient(t, patience, embedded.Bootstrap()...)
 	got, err := c.BrokerOptions(t.Context(), []string{"min.insync.replicas", "no.such.option"})
 	if err != nil {
 		t.Fatal(err)
@@ -31,7 +30,7 @@ func TestBrokerOptionsAreThoseAskedForAndNotObserved(t *testing.T) {
 
 func TestBrokerOptionsAreReadOfTheNextBrokerThatLives(t *testing.T) {
 	embedded := kafkatest.StartEmbedded(t, 3)
-	c, _ := newClient(t, 6*time.Second, embedded.Bootstrap()...)
+	c, _ := newClient(t, patience, embedded.Bootstrap()...)
 	var asked []string
 	embedded.Fake.ControlKey(kmsg.DescribeConfigs.Int16(), func(req kmsg.Request) (kmsg.Response, error, bool) {
 		embedded.Fake.KeepControl()
@@ -53,7 +52,7 @@ func TestBrokerOptionsAreReadOfTheNextBrokerThatLives(t *testing.T) {
 
 func TestBrokerOptionsThatMayNotBeReadNameTheRight(t *testing.T) {
 	embedded := kafkatest.StartEmbedded(t, 3)
-	c, _ := newClient(t, 10*time.Second, embedded.Bootstrap()...)
+	c, _ := newClient(t, patience, embedded.Bootstrap()...)
 	asked := answered(embedded, func(q *kmsg.DescribeConfigsRequest, a *kmsg.DescribeConfigsResponse) {
 		r := kmsg.NewDescribeConfigsResponseResource()
 		r.ResourceName, r.ErrorCode = q.Resources[0].ResourceName, kerr.ClusterAuthorizationFailed.Code

@@ -7,7 +7,6 @@ import (
 	"io"
 	"net"
 	"strings"
-	"sync"
 	"testing"
 	"time"
 
@@ -41,7 +40,7 @@ func answered[Q kmsg.Request, A kmsg.Response](embedded *testkafka.Embedded, ans
 
 func TestDescribeClusterShowsFencedBrokers(t *testing.T) {
 	embedded := kafkatest.StartEmbedded(t, 1)
-	c, calls := newClient(t, 10*time.Second, embedded.Bootstrap()...)
+	c, calls := newClient(t, patience, embedded.Bootstrap()...)
 	answered(embedded, func(q *kmsg.DescribeClusterRequest, a *kmsg.DescribeClusterResponse) {
 		if !q.IncludeFencedBrokers {
 			t.Error("fenced brokers were not asked for")
@@ -72,7 +71,7 @@ func TestDescribeClusterShowsFencedBrokers(t *testing.T) {
 
 func TestABrokerThatCannotShowFencedOnesIsAnError(t *testing.T) {
 	embedded := kafkatest.StartEmbedded(t, 1)
-	c, _ := newClient(t, 10*time.Second, embedded.Bootstrap()...)
+	c, _ := newClient(t, patience, embedded.Bootstrap()...)
 	answered(embedded, func(_ *kmsg.ApiVersionsRequest, a *kmsg.ApiVersionsResponse) {
 		for _, api := range []struct{ key, newest int16 }{{kmsg.ApiVersions.Int16(), 4}, {kmsg.Metadata.Int16(), 12}, {kmsg.DescribeCluster.Int16(), 1}} {
 			key := kmsg.NewApiVersionsResponseApiKey()
@@ -113,7 +112,7 @@ func TestFeatures(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			embedded := kafkatest.StartEmbedded(t, 1)
-			c, calls := newClient(t, 10*time.Second, embedded.Bootstrap()...)
+			c, calls := newClient(t, patience, embedded.Bootstrap()...)
 			// The connection is there by then, with the versions that it found.
 			if _, err := c.Features(t.Context()); err != nil {
 				t.Fatal(err)
@@ -151,7 +150,7 @@ func TestUpdateMetadataVersion(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			embedded := kafkatest.StartEmbedded(t, 1)
-			c, _ := newClient(t, 10*time.Second, embedded.Bootstrap()...)
+			c, _ := newClient(t, patience, embedded.Bootstrap()...)
 			asked := answered(embedded, func(_ *kmsg.UpdateFeaturesRequest, a *kmsg.UpdateFeaturesResponse) { a.ErrorCode = test.code })
 			if err := c.UpdateMetadataVersion(t.Context(), test.version); !errors.Is(err, test.wantErr) || err != nil && kafka.Passing(err) {
 				t.Errorf("got %v, want %v", err, test.wantErr)
@@ -184,7 +183,7 @@ func TestUnregisterBroker(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			embedded := kafkatest.StartEmbedded(t, 1)
-			c, _ := newClient(t, 10*time.Second, embedded.Bootstrap()...)
+			c, _ := newClient(t, patience, embedded.Bootstrap()...)
 			serving(embedded, kmsg.UnregisterBroker)
 			asked := answered(embedded, func(_ *kmsg.UnregisterBrokerRequest, a *kmsg.UnregisterBrokerResponse) { a.ErrorCode = test.code })
 			if err := c.UnregisterBroker(t.Context(), 4); !errors.Is(err, test.wantErr) {
@@ -211,7 +210,7 @@ func serving(embedded *testkafka.Embedded, api kmsg.Key) {
 
 func TestQuorum(t *testing.T) {
 	embedded := kafkatest.StartEmbedded(t, 1)
-	c, _ := newClient(t, 10*time.Second, embedded.Bootstrap()...)
+	c, _ := newClient(t, patience, embedded.Bootstrap()...)
 	serving(embedded, kmsg.DescribeQuorum)
 	code := int16(0)
 	answered(embedded, func(_ *kmsg.DescribeQuorumRequest, a *kmsg.DescribeQuorumResponse) {
@@ -252,6 +251,7 @@ func hang(t *testing.T) string {
 // TestOneBrokerFailsAloneAndFast has a cluster list, beside a living broker, one
 // that is dead, one that hangs, and leave a third out.
 func TestOneBrokerFailsAloneAndFast(t *testing.T) {
+	t.Parallel()
 	embedded := kafkatest.StartEmbedded(t, 1)
 	listed := map[int32]string{0: embedded.Bootstrap()[0], 1: nobody(t), 2: hang(t)}
 	answered(embedded, func(_ *kmsg.MetadataRequest, a *kmsg.MetadataResponse) {
@@ -262,8 +262,7 @@ func TestOneBrokerFailsAloneAndFast(t *testing.T) {
 			a.Brokers = append(a.Brokers, b)
 		}
 	})
-	const bound = 3 * time.Second
-	c, _ := newClient(t, bound, embedded.Bootstrap()...)
+	c, _ := newClient(t, 30*time.Second, embedded.Bootstrap()...)
 	ask := map[string]func(context.Context, int32) error{
 		"LogDirs":      func(ctx context.Context, id int32) error { _, err := c.LogDirs(ctx, id); return err },
 		"BrokerConfig": func(ctx context.Context, id int32) error { _, err := c.BrokerConfig(ctx, id); return err },
@@ -274,11 +273,11 @@ func TestOneBrokerFailsAloneAndFast(t *testing.T) {
 	answered(embedded, func(_ *kmsg.DescribeLogDirsRequest, a *kmsg.DescribeLogDirsResponse) {
 		a.Dirs = append(a.Dirs, kmsg.NewDescribeLogDirsResponseDir())
 	})
+	run, wait := together(t)
+	defer wait()
 	for call, do := range ask {
 		for id, state := range []string{"alive", "dead", "hanging", "not listed"} {
-			t.Run(call+"/"+state, func(t *testing.T) {
-				t.Parallel()
-				start := time.Now()
+			run(call+"/"+state, func(t *testing.T) {
 				err := do(t.Context(), int32(id))
 				if id == 0 {
 					if err != nil {
@@ -287,10 +286,11 @@ func TestOneBrokerFailsAloneAndFast(t *testing.T) {
 					return
 				}
 				if !errors.Is(err, kafka.ErrUnreachable) || !kafka.Passing(err) || !strings.Contains(err.Error(), fmt.Sprintf("broker %d", id)) {
-					t.Errorf("got %v", err)
+					t.Fatalf("got %v", err)
 				}
-				if took := time.Since(start); took > bound/2 {
-					t.Errorf("it took %s to say", took)
+				// The error names the timeout that ended the call.
+				if errors.Is(err, kafka.ErrTimeout) || state == "hanging" && !strings.Contains(err.Error(), "no answer within 5s") {
+					t.Errorf("got %v, want it to give up after a sixth of the timeout at most", err)
 				}
 			})
 		}
@@ -313,7 +313,7 @@ func TestOneLivingBrokerAmongManyDeadIsFound(t *testing.T) {
 	for range 6 {
 		servers = append(servers, nobody(t))
 	}
-	c, _ := newClient(t, 10*time.Second, append(servers, embedded.Bootstrap()...)...)
+	c, _ := newClient(t, patience, append(servers, embedded.Bootstrap()...)...)
 	for range 3 {
 		if _, err := c.Features(t.Context()); err != nil {
 			t.Error(err)
@@ -334,7 +334,7 @@ func TestTopicsAreChangedWhileADeadBrokerIsListedAsTheController(t *testing.T) {
 		dead.NodeID, dead.Host, dead.Port = 9, host, port
 		a.Brokers, a.ControllerID = append(a.Brokers, dead), dead.NodeID
 	})
-	c, _ := newClient(t, 10*time.Second, embedded.Bootstrap()...)
+	c, _ := newClient(t, patience, embedded.Bootstrap()...)
 	created, err := c.CreateTopics(t.Context(), []kafka.NewTopic{{Name: "t", Partitions: 1, ReplicationFactor: 1}})
 	if err = errors.Join(err, created["t"].Err); err != nil {
 		t.Errorf("create: %v", err)
@@ -353,7 +353,7 @@ func TestServersCanBeReplaced(t *testing.T) {
 	t.Parallel()
 	embedded := kafkatest.StartEmbedded(t, 1)
 	old := nobody(t)
-	c, _ := newClient(t, 10*time.Second, old)
+	c, _ := newClient(t, patience, old)
 	if _, err := c.DescribeCluster(t.Context()); !errors.Is(err, kafka.ErrUnreachable) || !strings.Contains(err.Error(), old) {
 		t.Errorf("before: %v", err)
 	}

@@ -58,10 +58,10 @@ func (c *controller) take() []string {
 }
 
 // clearing gives a client of these controllers, whose brokers are gone.
-func clearing(t *testing.T, controllers ...string) (*kafka.Client, *kafkatest.Calls) {
+func clearing(t *testing.T, timeout time.Duration, controllers ...string) (*kafka.Client, *kafkatest.Calls) {
 	t.Helper()
 	calls := &kafkatest.Calls{}
-	c, err := kafka.New(kafka.Config{BootstrapServers: []string{nobody(t)}, Controllers: controllers, Timeout: 3 * time.Second, Observe: calls.Observe})
+	c, err := kafka.New(kafka.Config{BootstrapServers: []string{nobody(t)}, Controllers: controllers, Timeout: timeout, Observe: calls.Observe})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -124,7 +124,7 @@ func TestClearBrokerConfig(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			active := startController(t, test.answer)
-			c, calls := clearing(t, active.address)
+			c, calls := clearing(t, patience, active.address)
 			err := c.ClearBrokerConfig(t.Context(), 5, test.options)
 			if !errors.Is(err, test.wantErr) {
 				t.Errorf("got %v, want %v", err, test.wantErr)
@@ -157,7 +157,8 @@ func TestTheActiveControllerIsFound(t *testing.T) {
 	active := startController(t, func([]string) int16 { return 0 })
 	for name, first := range map[string]string{"behind one that is passive": passive.address, "behind one that is dead": nobody(t), "behind one that hangs": hang(t)} {
 		t.Run(name, func(t *testing.T) {
-			c, _ := clearing(t, first, active.address)
+			// A sixth of this passes for one that hangs, and the active one has as long to answer.
+			c, _ := clearing(t, 30*time.Second, first, active.address)
 			if err := c.ClearBrokerConfig(t.Context(), 5, []string{"a"}); err != nil {
 				t.Error(err)
 			}
@@ -171,7 +172,7 @@ func TestTheActiveControllerIsFound(t *testing.T) {
 			}
 			return 0
 		})
-		c, _ := clearing(t, passive.address, late.address)
+		c, _ := clearing(t, patience, passive.address, late.address)
 		if err := c.ClearBrokerConfig(t.Context(), 5, []string{"a"}); err != nil {
 			t.Error(err)
 		}
@@ -181,19 +182,21 @@ func TestTheActiveControllerIsFound(t *testing.T) {
 func TestNoActiveController(t *testing.T) {
 	t.Parallel()
 	passive := startController(t, func([]string) int16 { return kerr.NotController.Code })
+	run, wait := together(t)
+	defer wait()
 	for name, test := range map[string]struct {
 		controllers []string
+		timeout     time.Duration
 		want        error
 		text        string
 	}{
-		"all are passive": {controllers: []string{passive.address}, want: kafka.ErrNotController, text: passive.address},
-		"all are dead":    {controllers: []string{nobody(t), nobody(t)}, want: kafka.ErrUnreachable},
-		"all hang":        {controllers: []string{hang(t)}, want: kafka.ErrUnreachable},
+		"all are passive": {controllers: []string{passive.address}, timeout: patience, want: kafka.ErrNotController, text: passive.address},
+		"all are dead":    {controllers: []string{nobody(t), nobody(t)}, timeout: patience, want: kafka.ErrUnreachable},
+		"all hang":        {controllers: []string{hang(t)}, timeout: 6 * time.Second, want: kafka.ErrUnreachable},
 		"none is known":   {text: "host:port"},
 	} {
-		t.Run(name, func(t *testing.T) {
-			t.Parallel()
-			c, _ := clearing(t, test.controllers...)
+		run(name, func(t *testing.T) {
+			c, _ := clearing(t, test.timeout, test.controllers...)
 			err := c.ClearBrokerConfig(t.Context(), 5, []string{"a"})
 			if test.want != nil && (!errors.Is(err, test.want) || !kafka.Passing(err)) || err == nil || !strings.Contains(err.Error(), test.text) {
 				t.Errorf("got %v, want %v", err, test.want)

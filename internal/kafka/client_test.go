@@ -7,6 +7,7 @@ import (
 	"maps"
 	"net"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
@@ -18,7 +19,11 @@ import (
 	"github.com/sluice-kafka/sluice/test/kafka/kafkatest"
 )
 
-// newClient gives a client with a short bound, and its count of requests.
+// patience is the timeout of clients that are not meant to time out. A client allows a sixth of it
+// for one broker, which a slow machine must not exceed.
+const patience = 3 * time.Minute
+
+// newClient gives a client, and its count of requests.
 func newClient(t *testing.T, timeout time.Duration, servers ...string) (*kafka.Client, *kafkatest.Calls) {
 	t.Helper()
 	calls := &kafkatest.Calls{}
@@ -28,6 +33,13 @@ func newClient(t *testing.T, timeout time.Duration, servers ...string) (*kafka.C
 	}
 	t.Cleanup(c.Close)
 	return c, calls
+}
+
+// together runs subtests that mostly wait, all at once. With t.Parallel, only as many would wait at a time
+// as there are cores. The test must call wait before it returns.
+func together(t *testing.T) (run func(name string, subtest func(*testing.T)), wait func()) {
+	var running sync.WaitGroup
+	return func(name string, subtest func(*testing.T)) { running.Go(func() { t.Run(name, subtest) }) }, running.Wait
 }
 
 // serve accepts connections on loopback and passes each to a handler until the
@@ -51,15 +63,17 @@ func serve(t *testing.T, handle func(net.Conn)) string {
 	return l.Addr().String()
 }
 
-// nobody is an address at which nothing listens.
+// nobody is an address at which nothing listens. It is the near end of a connection, which holds the port
+// until the test ends: a free port could go to the server of another test.
 func nobody(t *testing.T) string {
 	t.Helper()
-	l, err := net.Listen("tcp", "127.0.0.1:0")
+	dialer := net.Dialer{LocalAddr: &net.TCPAddr{IP: net.IPv4(127, 0, 0, 1)}}
+	conn, err := dialer.DialContext(t.Context(), "tcp", hang(t))
 	if err != nil {
 		t.Fatal(err)
 	}
-	_ = l.Close()
-	return l.Addr().String()
+	t.Cleanup(func() { _ = conn.Close() })
+	return conn.LocalAddr().String()
 }
 
 // calls are those about topics, each with one, and their second results.
@@ -143,38 +157,39 @@ func every() map[string]func(context.Context, *kafka.Client) error {
 }
 
 func TestEveryCallFailsInTimeAndSaysHow(t *testing.T) {
+	t.Parallel()
 	tests := map[string]struct {
-		server func(*testing.T) string
-		want   error
+		server  func(*testing.T) string
+		timeout time.Duration
+		want    error
 	}{
-		"nobody listens": {server: nobody, want: kafka.ErrUnreachable},
+		"nobody listens": {server: nobody, timeout: patience, want: kafka.ErrUnreachable},
 		"the connection is closed at once": {
-			server: func(t *testing.T) string { return serve(t, func(c net.Conn) { _ = c.Close() }) },
-			want:   kafka.ErrUnreachable,
+			server:  func(t *testing.T) string { return serve(t, func(c net.Conn) { _ = c.Close() }) },
+			timeout: patience,
+			want:    kafka.ErrUnreachable,
 		},
-		"nobody answers": {
-			server: func(t *testing.T) string { return serve(t, func(c net.Conn) { _, _ = io.Copy(io.Discard, c) }) },
-			want:   kafka.ErrTimeout,
-		},
+		"nobody answers": {server: hang, timeout: 4 * time.Second, want: kafka.ErrTimeout},
 		"the host has no name": {
-			server: func(*testing.T) string { return "kafka.invalid:9092" },
-			want:   kafka.ErrUnreachable,
+			// The resolver refuses an empty label without asking a name server, which may be slow.
+			server:  func(*testing.T) string { return "kafka..invalid:9092" },
+			timeout: patience,
+			want:    kafka.ErrUnreachable,
 		},
 	}
-	const bound = 320 * time.Millisecond
+	run, wait := together(t)
+	defer wait()
 	for name, test := range tests {
 		for call, do := range every() {
-			t.Run(name+"/"+call, func(t *testing.T) {
-				t.Parallel()
+			run(name+"/"+call, func(t *testing.T) {
 				want := test.want
 				if _, one := brokerCalls[call]; one {
 					want = kafka.ErrUnreachable
 				}
 				server := test.server(t)
-				c, _ := newClient(t, bound, server)
-				// The bound is the client's: this one only ends a test that
-				// would hang.
-				ctx, cancel := context.WithTimeout(t.Context(), 10*bound)
+				c, _ := newClient(t, test.timeout, server)
+				// This only ends a test that would hang.
+				ctx, cancel := context.WithTimeout(t.Context(), patience/2)
 				defer cancel()
 				err := do(ctx, c)
 				if !errors.Is(err, want) {
@@ -197,10 +212,11 @@ func TestNonsenseIsAnError(t *testing.T) {
 		_, _ = c.Write([]byte("\x00\x00\x00\x10HTTP/1.1 400 Bad Request\r\n\r\n"))
 		_, _ = io.Copy(io.Discard, c)
 	})
+	run, wait := together(t)
+	defer wait()
 	for call, do := range every() {
-		t.Run(call, func(t *testing.T) {
-			t.Parallel()
-			c, _ := newClient(t, 400*time.Millisecond, server)
+		run(call, func(t *testing.T) {
+			c, _ := newClient(t, patience, server)
 			if err := do(t.Context(), c); err == nil {
 				t.Error("it took nonsense for an answer")
 			}
@@ -210,7 +226,7 @@ func TestNonsenseIsAnError(t *testing.T) {
 
 func TestADeadBootstrapServerIsPassedOver(t *testing.T) {
 	embedded := kafkatest.StartEmbedded(t, 1)
-	c, _ := newClient(t, 10*time.Second, nobody(t), embedded.Bootstrap()[0])
+	c, _ := newClient(t, patience, nobody(t), embedded.Bootstrap()[0])
 	for range 3 {
 		for call, do := range calls {
 			if err := do(t.Context(), c); err != nil {
@@ -222,7 +238,7 @@ func TestADeadBootstrapServerIsPassedOver(t *testing.T) {
 
 func TestACutConnectionIsRetriedAndCounted(t *testing.T) {
 	embedded := kafkatest.StartEmbedded(t, 1)
-	c, counted := newClient(t, 10*time.Second, embedded.Bootstrap()...)
+	c, counted := newClient(t, patience, embedded.Bootstrap()...)
 	embedded.Fake.ControlKey(kmsg.CreateTopics.Int16(), func(kmsg.Request) (kmsg.Response, error, bool) {
 		return nil, errors.New("cut"), true
 	})
@@ -239,7 +255,7 @@ func TestTheCallersWillIsNotATimeout(t *testing.T) {
 	server := serve(t, func(c net.Conn) { _, _ = io.Copy(io.Discard, c) })
 	for call, do := range every() {
 		t.Run(call, func(t *testing.T) {
-			c, _ := newClient(t, 10*time.Second, server)
+			c, _ := newClient(t, patience, server)
 			ctx, cancel := context.WithCancel(t.Context())
 			cancel()
 			if err := do(ctx, c); !errors.Is(err, context.Canceled) || errors.Is(err, kafka.ErrTimeout) {
@@ -256,7 +272,7 @@ func TestTheCallersWillIsNotATimeout(t *testing.T) {
 
 func TestAClosedClientSaysSo(t *testing.T) {
 	embedded := kafkatest.StartEmbedded(t, 1)
-	c, _ := newClient(t, 10*time.Second, embedded.Bootstrap()...)
+	c, _ := newClient(t, patience, embedded.Bootstrap()...)
 	c.Close()
 	for call, do := range every() {
 		if err := do(t.Context(), c); !errors.Is(err, kafka.ErrClosed) {
@@ -267,7 +283,7 @@ func TestAClosedClientSaysSo(t *testing.T) {
 
 func TestThrottledTopicsSayForHowLong(t *testing.T) {
 	embedded := kafkatest.StartEmbedded(t, 1)
-	c, _ := newClient(t, 10*time.Second, embedded.Bootstrap()...)
+	c, _ := newClient(t, patience, embedded.Bootstrap()...)
 	embedded.Fake.ControlKey(kmsg.CreateTopics.Int16(), func(req kmsg.Request) (kmsg.Response, error, bool) {
 		resp := req.ResponseKind().(*kmsg.CreateTopicsResponse)
 		resp.ThrottleMillis = 700
@@ -293,7 +309,7 @@ func TestThrottledTopicsSayForHowLong(t *testing.T) {
 
 func TestEachTopicOfAnEmptyAnswerIsUnknownNotAbsent(t *testing.T) {
 	embedded := kafkatest.StartEmbedded(t, 1)
-	c, _ := newClient(t, 10*time.Second, embedded.Bootstrap()...)
+	c, _ := newClient(t, patience, embedded.Bootstrap()...)
 	// The first call makes the client ask for brokers, which is Metadata too.
 	if err := calls["CreateTopics"](t.Context(), c); err != nil {
 		t.Fatal(err)

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/google/go-cmp/cmp"
 	"github.com/twmb/franz-go/pkg/kerr"
@@ -78,7 +77,7 @@ func TestPartitions(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			embedded := kafkatest.StartEmbedded(t, 1)
-			c, calls := newClient(t, 10*time.Second, embedded.Bootstrap()...)
+			c, calls := newClient(t, patience, embedded.Bootstrap()...)
 			answered(embedded, func(q *kmsg.MetadataRequest, a *kmsg.MetadataResponse) {
 				if q.Topics != nil || q.AllowAutoTopicCreation {
 					t.Errorf("asked for %+v", q)
@@ -168,7 +167,7 @@ func TestLogDirs(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			embedded := kafkatest.StartEmbedded(t, 1)
-			c, calls := newClient(t, 10*time.Second, embedded.Bootstrap()...)
+			c, calls := newClient(t, patience, embedded.Bootstrap()...)
 			answered(embedded, func(_ *kmsg.DescribeLogDirsRequest, a *kmsg.DescribeLogDirsResponse) {
 				a.ErrorCode, a.Dirs = test.code, test.dirs
 			})
@@ -189,7 +188,7 @@ func TestLogDirs(t *testing.T) {
 
 func TestBrokerConfigs(t *testing.T) {
 	embedded := kafkatest.StartEmbedded(t, 3)
-	c, calls := newClient(t, 10*time.Second, embedded.Bootstrap()...)
+	c, calls := newClient(t, patience, embedded.Bootstrap()...)
 	asked := answered(embedded, func(q *kmsg.DescribeConfigsRequest, a *kmsg.DescribeConfigsResponse) {
 		r := kmsg.NewDescribeConfigsResponseResource()
 		r.ResourceType, r.ResourceName = q.Resources[0].ResourceType, q.Resources[0].ResourceName
@@ -243,7 +242,7 @@ func TestBrokerConfigs(t *testing.T) {
 // of another broker as Kafka does.
 func TestABrokersOptionsAreChangedAtThatBroker(t *testing.T) {
 	embedded := kafkatest.StartEmbedded(t, 3)
-	c, calls := newClient(t, 10*time.Second, embedded.Bootstrap()...)
+	c, calls := newClient(t, patience, embedded.Bootstrap()...)
 	for broker := range int32(3) {
 		if err := c.AlterBrokerConfig(t.Context(), broker, []kafka.ConfigOp{{Name: "log.retention.ms", Value: "5"}, {Name: "log.retention.bytes", Delete: true}}); err != nil {
 			t.Errorf("broker %d: %v", broker, err)
@@ -265,7 +264,7 @@ func TestABrokersOptionsAreChangedAtThatBroker(t *testing.T) {
 
 func TestMinInSyncReplicas(t *testing.T) {
 	embedded := kafkatest.StartEmbedded(t, 1)
-	c, calls := newClient(t, 10*time.Second, embedded.Bootstrap()...)
+	c, calls := newClient(t, patience, embedded.Bootstrap()...)
 	created, err := c.CreateTopics(t.Context(), []kafka.NewTopic{{Name: "own", Partitions: 1, ReplicationFactor: 1, Config: map[string]string{"min.insync.replicas": "2"}}, {Name: "default", Partitions: 1, ReplicationFactor: 1}})
 	if err = errors.Join(err, created["own"].Err, created["default"].Err); err != nil {
 		t.Fatal(err)

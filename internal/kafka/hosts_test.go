@@ -7,9 +7,9 @@ import (
 	"net"
 	"strconv"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"testing"
-	"time"
 
 	"github.com/twmb/franz-go/pkg/kfake"
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -44,7 +44,7 @@ func TestOnlyTheClustersOwnHostsAreConnectedTo(t *testing.T) {
 	embedded := kafkatest.StartEmbedded(t, 1)
 	_, port, _ := net.SplitHostPort(embedded.Bootstrap()[0])
 	c, err := kafka.New(kafka.Config{
-		BootstrapServers: []string{"pod.invalid:" + port}, Timeout: 10 * time.Second,
+		BootstrapServers: []string{"pod.invalid:" + port}, Timeout: patience,
 		Hosts: hostMap{"pod.invalid": "127.0.0.1", "127.0.0.1": "127.0.0.1", "down.invalid": ""},
 	})
 	if err != nil {
@@ -56,7 +56,7 @@ func TestOnlyTheClustersOwnHostsAreConnectedTo(t *testing.T) {
 	}
 	for host, foreign := range map[string]bool{"localhost": true, "down.invalid": false} {
 		server := host + ":" + port
-		c, err := kafka.New(kafka.Config{BootstrapServers: []string{server}, Timeout: 10 * time.Second, Hosts: hostMap{"down.invalid": ""}})
+		c, err := kafka.New(kafka.Config{BootstrapServers: []string{server}, Timeout: patience, Hosts: hostMap{"down.invalid": ""}})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -82,7 +82,7 @@ func TestABrokerCannotSendTheClientToAnotherCluster(t *testing.T) {
 	redirect(t, liar.Fake, victim.Bootstrap()[0])
 	_, port, _ := net.SplitHostPort(liar.Bootstrap()[0])
 	c, err := kafka.New(kafka.Config{
-		BootstrapServers: []string{"liar.invalid:" + port}, Timeout: 5 * time.Second, Hosts: hostMap{"liar.invalid": "127.0.0.1"},
+		BootstrapServers: []string{"liar.invalid:" + port}, Timeout: patience, Hosts: hostMap{"liar.invalid": "127.0.0.1"},
 	})
 	if err != nil {
 		t.Fatal(err)
@@ -97,9 +97,11 @@ func TestABrokerCannotSendTheClientToAnotherCluster(t *testing.T) {
 	if _, err := c.DeleteTopics(t.Context(), []kafka.TopicDeletion{{Name: "orders"}}); !errors.Is(err, kafka.ErrForeignAddress) {
 		t.Errorf("a deletion: %v", err)
 	}
+	var asking sync.WaitGroup
 	for _, do := range every() {
-		_ = do(t.Context(), c) // the liar itself may answer
+		asking.Go(func() { _ = do(t.Context(), c) }) // the liar itself may answer
 	}
+	asking.Wait()
 	if n := asked.Load(); n > 0 {
 		t.Errorf("the other cluster was asked %d times", n)
 	}

@@ -11,7 +11,6 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/twmb/franz-go/pkg/kfake"
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -20,8 +19,9 @@ import (
 	"github.com/sluice-kafka/sluice/test/kafka/kafkatest"
 )
 
-// hostileBroker answers each Metadata request of version 7 with these bytes.
-func hostileBroker(t *testing.T, metadata func(correlation []byte) []byte) (port string) {
+// hostileBroker answers each Metadata request of version 7 with these bytes, and with the correlation ID of the request
+// in place of the second four. It does not copy them, since its allocations count as the client's.
+func hostileBroker(t *testing.T, metadata []byte) (port string) {
 	t.Helper()
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
@@ -45,16 +45,16 @@ func hostileBroker(t *testing.T, metadata func(correlation []byte) []byte) (port
 					if _, err := io.ReadFull(conn, request); err != nil {
 						return
 					}
-					out := metadata(request[4:8])
+					out := net.Buffers{metadata[:4], request[4:8], metadata[8:]}
 					if binary.BigEndian.Uint16(request) == uint16(kmsg.ApiVersions) {
 						// UNSUPPORTED_VERSION, with the versions in the form of version 0.
 						body := slices.Concat(request[4:8], []byte{0, 35, 0, 0, 0, 2, 0, 18, 0, 0, 0, 0, 0, 3, 0, 0, 0, 7})
-						out = append(binary.BigEndian.AppendUint32(nil, uint32(len(body))), body...)
 						if binary.BigEndian.Uint16(request[2:]) == 0 {
-							out[9] = 0
+							body[5] = 0
 						}
+						out = net.Buffers{binary.BigEndian.AppendUint32(nil, uint32(len(body))), body}
 					}
-					if _, err := conn.Write(out); err != nil {
+					if _, err := out.WriteTo(conn); err != nil {
 						return
 					}
 				}
@@ -84,14 +84,9 @@ func TestAnAnswerThatWouldTakeTheOperatorsMemoryIsNotRead(t *testing.T) {
 		}, "more than 10000 brokers"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			// The answers are made in this process as well, once for all requests.
-			answer := test.metadata(make([]byte, 4))
-			port := hostileBroker(t, func(id []byte) []byte {
-				copy(answer[4:], id)
-				return answer
-			})
+			port := hostileBroker(t, test.metadata(make([]byte, 4)))
 			c, err := kafka.New(kafka.Config{
-				BootstrapServers: []string{"own.invalid:" + port}, Timeout: 5 * time.Second, Hosts: hostMap{"own.invalid": "127.0.0.1"},
+				BootstrapServers: []string{"own.invalid:" + port}, Timeout: patience, Hosts: hostMap{"own.invalid": "127.0.0.1"},
 			})
 			if err != nil {
 				t.Fatal(err)
@@ -131,7 +126,7 @@ func TestManyBrokersAtOneHostAreLookedUpOnce(t *testing.T) {
 	for i := range 16 {
 		hosts.hostMap[spelling(i)] = ""
 	}
-	c, err := kafka.New(kafka.Config{BootstrapServers: []string{"own.invalid:" + port}, Timeout: 5 * time.Second, Hosts: hosts})
+	c, err := kafka.New(kafka.Config{BootstrapServers: []string{"own.invalid:" + port}, Timeout: patience, Hosts: hosts})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -172,7 +167,7 @@ func TestAPartitionWithEndlessReplicasIsNotRead(t *testing.T) {
 	})
 	_, port, _ := net.SplitHostPort(embedded.Bootstrap()[0])
 	c, err := kafka.New(kafka.Config{
-		BootstrapServers: []string{"own.invalid:" + port}, Timeout: 5 * time.Second, Hosts: hostMap{"own.invalid": "127.0.0.1"},
+		BootstrapServers: []string{"own.invalid:" + port}, Timeout: patience, Hosts: hostMap{"own.invalid": "127.0.0.1"},
 	})
 	if err != nil {
 		t.Fatal(err)

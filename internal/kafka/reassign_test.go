@@ -6,7 +6,6 @@ import (
 	"strings"
 	"sync"
 	"testing"
-	"time"
 
 	"github.com/google/go-cmp/cmp"
 	"github.com/twmb/franz-go/pkg/kerr"
@@ -34,7 +33,7 @@ func moving(embedded *testkafka.Embedded, code int16, partitions ...observed.Par
 
 func TestReassignmentsOfTopics(t *testing.T) {
 	embedded := kafkatest.StartEmbedded(t, 1)
-	c, calls := newClient(t, 10*time.Second, embedded.Bootstrap()...)
+	c, calls := newClient(t, patience, embedded.Bootstrap()...)
 	inFlight := func(topic string, id int32) observed.Partition {
 		return observed.Partition{Topic: topic, ID: id, Leader: -1, Replicas: []int32{1, 2, 3}, Adding: []int32{3}, Removing: []int32{2}}
 	}
@@ -56,7 +55,7 @@ func TestReassignmentsOfTopics(t *testing.T) {
 
 func TestReassignmentsThatMayNotBeListedSayWhatIsLacking(t *testing.T) {
 	embedded := kafkatest.StartEmbedded(t, 1)
-	c, _ := newClient(t, 10*time.Second, embedded.Bootstrap()...)
+	c, _ := newClient(t, patience, embedded.Bootstrap()...)
 	moving(embedded, kerr.ClusterAuthorizationFailed.Code)
 	_, err := c.Reassignments(t.Context(), []string{"a"})
 	if !errors.Is(err, kafka.ErrAuthorization) || !strings.Contains(err.Error(), "needs DESCRIBE on the cluster") {
@@ -69,7 +68,7 @@ func TestReassignmentsThatMayNotBeListedSayWhatIsLacking(t *testing.T) {
 
 func TestTopicPartitions(t *testing.T) {
 	embedded := kafkatest.StartEmbedded(t, 1)
-	c, calls := newClient(t, 10*time.Second, embedded.Bootstrap()...)
+	c, calls := newClient(t, patience, embedded.Bootstrap()...)
 	asked := answered(embedded, func(q *kmsg.MetadataRequest, a *kmsg.MetadataResponse) {
 		for i := range q.Topics {
 			topic := kmsg.NewMetadataResponseTopic()
@@ -147,7 +146,7 @@ func fine(int) int16 { return 0 }
 
 func TestReassign(t *testing.T) {
 	embedded := kafkatest.StartEmbedded(t, 1)
-	c, calls := newClient(t, 10*time.Second, embedded.Bootstrap()...)
+	c, calls := newClient(t, patience, embedded.Bootstrap()...)
 	asked := reassigning(embedded, fine, func(topic string, partition int32) int16 {
 		if topic == "b" && partition == 1 {
 			return kerr.InvalidReplicaAssignment.Code
@@ -181,7 +180,7 @@ func TestReassign(t *testing.T) {
 
 func TestAReassignmentThatIsNotAllowedSaysWhatIsLacking(t *testing.T) {
 	embedded := kafkatest.StartEmbedded(t, 1)
-	c, _ := newClient(t, 10*time.Second, embedded.Bootstrap()...)
+	c, _ := newClient(t, patience, embedded.Bootstrap()...)
 	reassigning(embedded, func(int) int16 { return kerr.ClusterAuthorizationFailed.Code }, nil)
 	if got, err := c.Reassign(t.Context(), map[string]map[int32][]int32{"a": {0: {1}}}); got != nil || !errors.Is(err, kafka.ErrAuthorization) || !strings.Contains(err.Error(), "needs ALTER on the cluster") {
 		t.Errorf("got %v, %v", got, err)
@@ -190,7 +189,7 @@ func TestAReassignmentThatIsNotAllowedSaysWhatIsLacking(t *testing.T) {
 
 func TestReassignIsSplitByWhatKafkaTakesInOneRequest(t *testing.T) {
 	embedded := kafkatest.StartEmbedded(t, 1)
-	c, calls := newClient(t, 10*time.Second, embedded.Bootstrap()...)
+	c, calls := newClient(t, patience, embedded.Bootstrap()...)
 	var mu sync.Mutex
 	sizes := map[int]int{}
 	reassigning(embedded, func(n int) int16 {
@@ -219,7 +218,7 @@ func TestReassignIsSplitByWhatKafkaTakesInOneRequest(t *testing.T) {
 
 func TestCancelReassignments(t *testing.T) {
 	embedded := kafkatest.StartEmbedded(t, 1)
-	c, calls := newClient(t, 10*time.Second, embedded.Bootstrap()...)
+	c, calls := newClient(t, patience, embedded.Bootstrap()...)
 	asked := reassigning(embedded, fine, func(topic string, partition int32) int16 {
 		switch {
 		case topic == "gone":

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/google/go-cmp/cmp"
 	"github.com/twmb/franz-go/pkg/kerr"
@@ -22,7 +21,7 @@ func partitionOf(topic string, id int32) observed.TopicPartition {
 
 func TestReplicas(t *testing.T) {
 	embedded := kafkatest.StartEmbedded(t, 1)
-	c, _ := newClient(t, 10*time.Second, embedded.Bootstrap()...)
+	c, _ := newClient(t, patience, embedded.Bootstrap()...)
 	answered(embedded, func(_ *kmsg.DescribeLogDirsRequest, a *kmsg.DescribeLogDirsResponse) {
 		dir := kmsg.NewDescribeLogDirsResponseDir()
 		dir.Dir = "/a"
@@ -50,7 +49,7 @@ func TestReplicas(t *testing.T) {
 
 func TestAlterReplicaLogDirs(t *testing.T) {
 	embedded := kafkatest.StartEmbedded(t, 3)
-	c, calls := newClient(t, 10*time.Second, embedded.Bootstrap()...)
+	c, calls := newClient(t, patience, embedded.Bootstrap()...)
 	codes := map[string]int16{"new": kerr.ReplicaNotAvailable.Code, "bad": kerr.LogDirNotFound.Code, "hidden": kerr.ClusterAuthorizationFailed.Code}
 	var asked []string
 	answered(embedded, func(q *kmsg.AlterReplicaLogDirsRequest, a *kmsg.AlterReplicaLogDirsResponse) {
@@ -96,7 +95,7 @@ func TestAlterReplicaLogDirs(t *testing.T) {
 
 func TestElectLeaders(t *testing.T) {
 	embedded := kafkatest.StartEmbedded(t, 1)
-	c, calls := newClient(t, 10*time.Second, embedded.Bootstrap()...)
+	c, calls := newClient(t, patience, embedded.Bootstrap()...)
 	refused := int16(0)
 	answered(embedded, func(q *kmsg.ElectLeadersRequest, a *kmsg.ElectLeadersResponse) {
 		if q.ElectionType != 0 {
@@ -140,7 +139,7 @@ func TestElectLeaders(t *testing.T) {
 
 func TestEndOffsets(t *testing.T) {
 	embedded := kafkatest.StartEmbedded(t, 3)
-	c, calls := newClient(t, 10*time.Second, embedded.Bootstrap()...)
+	c, calls := newClient(t, patience, embedded.Bootstrap()...)
 	code := kerr.NotLeaderForPartition.Code
 	asked := answered(embedded, func(q *kmsg.ListOffsetsRequest, a *kmsg.ListOffsetsResponse) {
 		for _, topic := range q.Topics {

@@ -39,13 +39,13 @@ func encryption(t *testing.T, authority *testkafka.Authority, subject testkafka.
 	return config
 }
 
-// newSecured gives a client with a short bound, and its count of requests.
+// newSecured gives a client, and its count of requests.
 func newSecured(t *testing.T, config kafka.Config) (*kafka.Client, *kafkatest.Calls) {
 	t.Helper()
 	seen := &kafkatest.Calls{}
 	config.Observe = seen.Observe
 	if config.Timeout == 0 {
-		config.Timeout = 10 * time.Second
+		config.Timeout = patience
 	}
 	c, err := kafka.New(config)
 	if err != nil {
@@ -155,6 +155,7 @@ func TestTheHostOfTheBrokerIsWhatItsCertificateIsComparedWith(t *testing.T) {
 }
 
 func TestServersThatCannotBeTrusted(t *testing.T) {
+	t.Parallel()
 	authority := newAuthority(t, "brokers")
 	loopback := []string{"127.0.0.1"}
 	old := encryption(t, authority, testkafka.Subject{Name: "broker", Hosts: loopback})
@@ -171,6 +172,8 @@ func TestServersThatCannotBeTrusted(t *testing.T) {
 		tls    security.TLS
 		want   error
 		says   string
+		// timeout is set if the test waits for it.
+		timeout time.Duration
 	}{
 		"a version that is too old": {handle: handshake(old), tls: security.TLS{CA: authority.CA()}, want: kafka.ErrTLS, says: "version"},
 		"an expired certificate":    {handle: handshake(expired), tls: security.TLS{CA: authority.CA()}, want: kafka.ErrTLS, says: "expired"},
@@ -185,15 +188,18 @@ func TestServersThatCannotBeTrusted(t *testing.T) {
 			handle: func(conn net.Conn) { _, _ = io.WriteString(conn, "HTTP/1.1 400 Bad Request\r\n\r\n"); _ = conn.Close() },
 			want:   kafka.ErrTLS, says: "does not use TLS",
 		},
-		"a server that closes":       {handle: func(conn net.Conn) { _ = conn.Close() }, want: kafka.ErrUnreachable, says: "in the TLS handshake"},
-		"a server that says nothing": {handle: func(conn net.Conn) { _, _ = io.Copy(io.Discard, conn) }, want: kafka.ErrUnreachable, says: "handshake"},
+		"a server that closes": {handle: func(conn net.Conn) { _ = conn.Close() }, want: kafka.ErrUnreachable, says: "in the TLS handshake"},
+		"a server that says nothing": {
+			handle: func(conn net.Conn) { _, _ = io.Copy(io.Discard, conn) }, timeout: 12 * time.Second, want: kafka.ErrUnreachable, says: "handshake",
+		},
 	}
+	run, wait := together(t)
+	defer wait()
 	for name, test := range tests {
-		t.Run(name, func(t *testing.T) {
-			t.Parallel()
+		run(name, func(t *testing.T) {
 			server := serve(t, test.handle)
-			c, _ := newSecured(t, kafka.Config{BootstrapServers: []string{server}, Timeout: 12 * time.Second, Security: security.Config{TLS: &test.tls}})
-			ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+			c, _ := newSecured(t, kafka.Config{BootstrapServers: []string{server}, Timeout: test.timeout, Security: security.Config{TLS: &test.tls}})
+			ctx, cancel := context.WithTimeout(t.Context(), patience)
 			defer cancel()
 			err := calls["DescribeTopics"](ctx, c)
 			if !errors.Is(err, test.want) || !kafka.NotConnected(err) {

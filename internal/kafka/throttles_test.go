@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/google/go-cmp/cmp"
 	"github.com/twmb/franz-go/pkg/kerr"
@@ -86,7 +85,7 @@ func many(n int) []string {
 
 func TestThrottledReplicas(t *testing.T) {
 	embedded := kafkatest.StartEmbedded(t, 1)
-	c, calls := newClient(t, 10*time.Second, embedded.Bootstrap()...)
+	c, calls := newClient(t, patience, embedded.Bootstrap()...)
 	throttledTopics(embedded, map[string][]string{"some": {"0:1, 1:2"}, "all": {"*"}, "none": {""}, "hidden": {"secret"}})
 	got, err := c.ThrottledReplicas(t.Context(), []string{"some", "all", "none", "hidden", "gone"})
 	if err != nil || len(got) != 4 || !errors.Is(got["hidden"].Err(), kafka.ErrAuthorization) {
@@ -122,7 +121,7 @@ func TestAddThrottledReplicas(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			embedded := kafkatest.StartEmbedded(t, 1)
-			c, _ := newClient(t, 10*time.Second, embedded.Bootstrap()...)
+			c, _ := newClient(t, patience, embedded.Bootstrap()...)
 			throttledTopics(embedded, map[string][]string{"t": test.shown})
 			changes := altering(embedded)
 			got, err := c.AddThrottledReplicas(t.Context(), map[string]observed.ThrottledReplicas{"t": test.add})
@@ -159,7 +158,7 @@ func TestRemoveThrottledReplicas(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			embedded := kafkatest.StartEmbedded(t, 1)
-			c, _ := newClient(t, 10*time.Second, embedded.Bootstrap()...)
+			c, _ := newClient(t, patience, embedded.Bootstrap()...)
 			throttledTopics(embedded, map[string][]string{"t": test.shown})
 			changes := altering(embedded)
 			got, err := c.RemoveThrottledReplicas(t.Context(), map[string]observed.ThrottledReplicas{"t": test.remove})
@@ -175,7 +174,7 @@ func TestRemoveThrottledReplicas(t *testing.T) {
 
 func TestThrottleRates(t *testing.T) {
 	embedded := kafkatest.StartEmbedded(t, 2)
-	c, _ := newClient(t, 10*time.Second, embedded.Bootstrap()...)
+	c, _ := newClient(t, patience, embedded.Bootstrap()...)
 	value := "5000000"
 	asked := answered(embedded, func(q *kmsg.DescribeConfigsRequest, a *kmsg.DescribeConfigsResponse) {
 		r := kmsg.NewDescribeConfigsResponseResource()
@@ -209,7 +208,7 @@ func TestSetThrottleRates(t *testing.T) {
 	rates := observed.ThrottleRates{Leader: new(int64(5_000_000)), WithinBroker: new(int64(7))}
 	embedded, controller := kafkatest.StartEmbedded(t, 2), kafkatest.StartEmbedded(t, 1)
 	brokers, controllers := altering(embedded), altering(controller)
-	c, _ := newClient(t, 10*time.Second, embedded.Bootstrap()...)
+	c, _ := newClient(t, patience, embedded.Bootstrap()...)
 	if err := c.SetThrottleRates(t.Context(), 1, rates); err != nil {
 		t.Error(err)
 	}

@@ -86,7 +86,7 @@ func TestTLSSettingsOfEachConnection(t *testing.T) {
 	old, renewed := newCA(t, "old"), newCA(t, "new")
 	server, port := startGreeter(t)
 	hosts := &changingHosts{}
-	d, err := NewDialer(nil, hosts, 10*time.Second)
+	d, err := NewDialer(nil, hosts, time.Minute)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -153,7 +153,7 @@ func TestARefusedCertificateIsNamed(t *testing.T) {
 	server.Store(serverOf(t, own))
 	settings := settingsOf(t, other, "operator")
 	settings.CA = own.CA()
-	d, err := NewDialer(nil, &changingHosts{settings}, 10*time.Second)
+	d, err := NewDialer(nil, &changingHosts{settings}, time.Minute)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -29,7 +29,7 @@ func endpointFor(t *testing.T, handle http.HandlerFunc) (*tokens, *atomic.Int64)
 	server.Start()
 	t.Cleanup(server.Close)
 	o := security.OAuth{TokenURL: server.URL + "/token?code=" + oauthSecret, ClientID: "client", ClientSecret: oauthSecret, Scopes: []string{"a", "b"}}
-	got, err := newTokens(o, 5*time.Second)
+	got, err := newTokens(o, time.Minute)
 	if err != nil {
 		t.Fatal(err)
 	}
