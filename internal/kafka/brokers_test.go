@@ -7,6 +7,7 @@ import (
 	"io"
 	"net"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
@@ -295,6 +296,44 @@ func TestOneBrokerFailsAloneAndFast(t *testing.T) {
 			})
 		}
 	}
+}
+
+// A new client asks for the brokers once. For one that is not listed it asks again, perhaps one that hangs.
+func TestSearchForAMissingBrokerDoesNotDelayOneThatWasFound(t *testing.T) {
+	t.Parallel()
+	const alive, missing, callers = 0, 1000, 20
+	embedded, silent := kafkatest.StartEmbedded(t, 1), hang(t)
+	living := embedded.Bootstrap()[0]
+	var begun, found, searching sync.WaitGroup
+	begun.Add(2 * callers)
+	answered(embedded, func(_ *kmsg.MetadataRequest, a *kmsg.MetadataResponse) {
+		begun.Wait()
+		for id := range int32(50) {
+			b := kmsg.NewMetadataResponseBroker()
+			b.NodeID = id
+			if b.Host, b.Port = hostPort(t, silent); id == alive {
+				b.Host, b.Port = hostPort(t, living)
+			}
+			a.Brokers = append(a.Brokers, b)
+		}
+	})
+	c, _ := newClient(t, patience, embedded.Bootstrap()...)
+	search, giveUp := context.WithCancel(t.Context())
+	for range callers {
+		searching.Go(func() {
+			begun.Done()
+			_, _ = c.BrokerConfig(search, missing)
+		})
+		found.Go(func() {
+			begun.Done()
+			if _, err := c.BrokerConfig(t.Context(), alive); err != nil {
+				t.Error(err)
+			}
+		})
+	}
+	found.Wait()
+	giveUp()
+	searching.Wait()
 }
 
 func hostPort(t *testing.T, address string) (string, int32) {

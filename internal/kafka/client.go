@@ -63,8 +63,9 @@ type Client struct {
 	ownHosts connection.Hosts
 	observe  func(api string, d time.Duration, err error)
 	turn     atomic.Uint64
-	// discovering is held while the cluster is asked for its brokers.
-	discovering chan struct{}
+	// discovery is set while the cluster is asked for its brokers, and closed after that.
+	discovery   chan struct{}
+	discoveryMu sync.Mutex
 }
 
 // servers are the addresses of a cluster.
@@ -79,10 +80,9 @@ func New(cfg Config) (*Client, error) {
 		return nil, fmt.Errorf("creating a kafka client: %w", err)
 	}
 	c := &Client{
-		timeout:     cmp.Or(cfg.Timeout, defaultTimeout),
-		security:    cfg.Security.WithoutSecrets(),
-		observe:     cfg.Observe,
-		discovering: make(chan struct{}, 1),
+		timeout:  cmp.Or(cfg.Timeout, defaultTimeout),
+		security: cfg.Security.WithoutSecrets(),
+		observe:  cfg.Observe,
 	}
 	c.servers.Store(at)
 	if c.observe == nil {

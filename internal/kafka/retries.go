@@ -198,15 +198,37 @@ func (c *Client) discover(ctx context.Context, broker int32) error {
 	}
 	ctx, cancel := context.WithTimeoutCause(ctx, c.timeout/4, expired{is: ErrUnreachable, after: c.timeout / 4})
 	defer cancel()
-	select {
-	case c.discovering <- struct{}{}:
-	case <-ctx.Done():
-		return fmt.Errorf("finding broker %d of %s: %w", broker, c.where(), ended(ctx, nil))
+	// One call asks at a time. After each answer all others look for their broker: in a queue they would
+	// wait behind a call for a broker that is not listed, which asks again, perhaps one that hangs.
+	for {
+		c.discoveryMu.Lock()
+		known, other := c.discovered(broker), c.discovery
+		if !known && other == nil {
+			c.discovery = make(chan struct{})
+		}
+		c.discoveryMu.Unlock()
+		switch {
+		case known:
+			return nil
+		case other == nil:
+			return c.askForBrokers(ctx, broker)
+		}
+		select {
+		case <-other:
+		case <-ctx.Done():
+			return fmt.Errorf("finding broker %d of %s: %w", broker, c.where(), ended(ctx, nil))
+		}
 	}
-	defer func() { <-c.discovering }()
-	if c.discovered(broker) {
-		return nil
-	}
+}
+
+// askForBrokers carries out the discovery that its caller has begun, and ends it.
+func (c *Client) askForBrokers(ctx context.Context, broker int32) error {
+	defer func() {
+		c.discoveryMu.Lock()
+		defer c.discoveryMu.Unlock()
+		close(c.discovery)
+		c.discovery = nil
+	}()
 	s := c.toCluster()
 	s.quiet = true
 	if _, err := s.Request(ctx, brokersOnly()); err != nil {
