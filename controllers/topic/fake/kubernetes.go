@@ -236,7 +236,7 @@ func (k *Kubernetes) changed() {
 // enough for a very slow machine.
 const Patience = 2 * time.Minute
 
-// Await polls for what another goroutine does, for 20 seconds at most.
+// Await polls for what another goroutine does, for Patience at most.
 func (k *Kubernetes) Await(what string, holds func() bool) {
 	k.T.Helper()
 	for deadline := time.Now().Add(Patience); !holds(); {
