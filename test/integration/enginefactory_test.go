@@ -183,7 +183,15 @@ func (n *mutualNodes) restart(t *testing.T, id int32) {
 	}
 }
 
-// refusals are the lines in the logs of all nodes about connections that were refused for their certificates.
+var (
+	// failedHandshake is what SslTransportLayer logs, with the exception in the next line.
+	failedHandshake = regexp.MustCompile(`.* DEBUG .* SSL Handshake failed .*\n(.*)\n`)
+	// hungUp is the exception if the peer has closed in the middle of the handshake, as a node does
+	// that is stopped. Its alert of two bytes is not encrypted if it has no keys yet.
+	hungUp = regexp.MustCompile(`close_notify|user_canceled|Insufficient buffer remaining for AEAD cipher fragment \(2\)`)
+)
+
+// refusals are the handshakes of all nodes that failed although both sides stayed.
 func (n *mutualNodes) refusals(t *testing.T) []string {
 	t.Helper()
 	var found []string
@@ -196,13 +204,28 @@ func (n *mutualNodes) refusals(t *testing.T) []string {
 		if err != nil {
 			t.Fatal(err)
 		}
-		for line := range strings.Lines(string(log)) {
-			if strings.Contains(strings.ToLower(line), "failed authentication") {
-				found = append(found, fmt.Sprintf("node %d: %s", id, line))
+		for _, failure := range failedHandshake.FindAllStringSubmatch(string(log), -1) {
+			if !hungUp.MatchString(failure[1]) {
+				found = append(found, fmt.Sprintf("node %d: %s", id, failure[0]))
 			}
 		}
 	}
 	return found
+}
+
+// noticesARefusal shows that refusals would have found one: a client trusts no CA.
+func (n *mutualNodes) noticesARefusal(t *testing.T) {
+	t.Helper()
+	n.client.Store(&tls.Config{RootCAs: x509.NewCertPool(), ServerName: "127.0.0.1"})
+	kafkatest.Eventually(t, func(ctx context.Context) error {
+		if conn, err := n.dial(ctx, "tcp", n.At(mutualListener)[0]); err == nil {
+			t.Fatalf("a client that trusts nobody has connected (closed: %v)", conn.Close())
+		}
+		if n.refusals(t) == nil {
+			return errors.New("the logs show no refusal")
+		}
+		return nil
+	})
 }
 
 // mutualController is the ID of the controller.
@@ -269,6 +292,7 @@ func TestNodesReloadCertificates(t *testing.T) {
 			if refused := n.refusals(t); refused != nil {
 				t.Errorf("connections were refused:\n%s", strings.Join(refused, ""))
 			}
+			n.noticesARefusal(t)
 		})
 	}
 	if !everyVersion() {

@@ -29,6 +29,15 @@ appender.stdout.layout.type = PatternLayout
 appender.stdout.layout.pattern = [%d] %p %m (%c)%n
 `
 
+// logging is log4j with these loggers at the level debug.
+func logging(debug []string) []byte {
+	text := []byte(log4j)
+	for i, name := range debug {
+		text = fmt.Appendf(text, "logger.debug%d.name = %s\nlogger.debug%[1]d.level = debug\n", i, name)
+	}
+	return text
+}
+
 // node is one process of a cluster.
 type node struct {
 	id int32
@@ -138,12 +147,7 @@ func (n *node) render(voters string, options *Options) error {
 	if err := os.WriteFile(n.properties(), []byte(text.String()), 0o644); err != nil {
 		return fmt.Errorf("writing the configuration of kafka node %d: %w", n.id, err)
 	}
-	text.Reset()
-	text.WriteString(log4j)
-	for i, name := range options.Debug {
-		fmt.Fprintf(&text, "logger.debug%d.name = %s\nlogger.debug%[1]d.level = debug\n", i, name)
-	}
-	if err := os.WriteFile(filepath.Join(n.dir, "log4j2.properties"), []byte(text.String()), 0o644); err != nil {
+	if err := os.WriteFile(filepath.Join(n.dir, "log4j2.properties"), logging(options.Debug), 0o644); err != nil {
 		return fmt.Errorf("writing the configuration of kafka node %d: %w", n.id, err)
 	}
 	return nil
