@@ -35,12 +35,13 @@ func TestTopics(t *testing.T) {
 func TestTopicsThroughDeletionsAndFaults(t *testing.T) {
 	t.Parallel()
 	runTopicTests(t, testkafka.Options{Heap: "512m"}, []topicTest{
+		// It restarts Kafka, which is quick while that has no topics.
+		{name: "absent", run: topicsBeforeKafka},
 		// Admission refuses two resources of one topic.
 		{name: "marked", run: topicsAreDeletedWithFinalizers, labels: map[string]string{apiv1.LabelAdmission: apiv1.AdmissionDisabled}},
 		{name: "bare", run: topicsAreDeletedWithoutFinalizers, labels: map[string]string{apiv1.LabelAdmission: apiv1.AdmissionDisabled}},
 		{name: "moving", run: finalizersAreSwitchedOff},
 		{name: "outage", run: topicsThroughAnOutage},
-		{name: "absent", run: topicsBeforeKafka},
 		{name: "renamed", run: topicRenamedWhileCreated, labels: map[string]string{apiv1.LabelAdmission: apiv1.AdmissionDisabled}},
 		// Topics are created while no operator runs that could judge them.
 		{name: "crash", run: topicsThroughCrashes, labels: map[string]string{apiv1.LabelAdmission: apiv1.AdmissionDisabled}},

@@ -49,13 +49,14 @@ func TestTopicBehaviour(t *testing.T) {
 		// long is what takes minutes: it runs with SLUICE_KAFKA_VERSIONS=all alone.
 		long bool
 	}{
+		// It restarts Kafka, which is quick while that has no topics.
+		{name: "undeletable", run: topicsThatKafkaKeeps},
 		{name: "strangers", run: topicsThatStrangersTouch},
 		{name: "states", run: topicsThatAreLeftAlone},
 		{name: "policy", run: topicsUnderAPolicy},
 		{name: "quota", run: topicsUnderAQuota},
 		{name: "haste", run: topicsInHaste},
 		{name: "restart", run: topicsThroughARestart},
-		{name: "undeletable", run: topicsThatKafkaKeeps},
 		{name: "thousands", run: thousandsOfTopics, long: true},
 		// Changes are made while no operator runs that could judge them.
 		{name: "options", run: topicsWithManyOptions, labels: map[string]string{apiv1.LabelAdmission: apiv1.AdmissionDisabled}},

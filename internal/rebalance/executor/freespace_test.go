@@ -119,7 +119,7 @@ func TestCancelledCopiesStillTakeSomeRoom(t *testing.T) {
 	for range 30 {
 		w.turns(e, s, 1)
 		if w.Calls()["CancelReassignments"] > 0 {
-			w.Fill(2, "/data", int64(late))
+			w.Fill(2, "/data", late)
 			late = 0
 		}
 		if free := w.free(2, "/data"); free < 0.05 {
