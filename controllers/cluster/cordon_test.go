@@ -53,7 +53,7 @@ func TestMetadataVersionThatIsTooLowHoldsTheCordonAndNotTheDrain(t *testing.T) {
 		t.Errorf("attempted what is refused: %v", w)
 	}
 	if _, ok := e.condition(kafkav1.ConditionWarning, plan.ReasonCordonWaits); !ok {
-		t.Errorf("no Event was recorded:\n%s", e.describe())
+		t.Errorf("no condition says that the cordon waits:\n%s", e.describe())
 	}
 	if e.last.RequeueAfter != watchInterval {
 		t.Errorf("is requeued after %v", e.last.RequeueAfter)
