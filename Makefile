@@ -190,15 +190,17 @@ test: test-unit ## Run the unit tests, the main tests on a real API server and r
 test-quick: test-assets
 	$(ON_REAL_PARTS) -run '^($(QUICK_INTEGRATION)|$(QUICK_E2E))$$' ./test/integration ./test/e2e
 
-.PHONY: test-long test-long-integration test-long-e2e
+.PHONY: test-long test-long-integration test-long-clusters
 test-long: ## Run the other integration tests, a few more cluster tests, the examples and the demos
-	@$(MAKE) --no-print-directory test-long-integration test-long-e2e test-examples demo demo-embedded
+	@$(MAKE) --no-print-directory --jobs=2 test-long-integration test-long-clusters
 
 test-long-integration: test-assets
 	$(ON_REAL_PARTS) -skip '^($(QUICK_INTEGRATION))$$' ./test/integration $(TEST_SUPPORT)
 
-test-long-e2e: test-assets
+# These run beside the integration tests, one at a time.
+test-long-clusters: test-assets
 	$(ON_REAL_PARTS) -run '^($(LONG_E2E))$$' ./test/e2e
+	@for target in test-examples demo demo-embedded; do $(MAKE) --no-print-directory --output-sync=target $$target; done
 
 .PHONY: test-unit
 test-unit: $(GOTESTSUM) ## Run the tests that need only Go, in random order
