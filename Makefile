@@ -202,13 +202,12 @@ test-long-clusters: test-assets
 	$(ON_REAL_PARTS) -run '^($(LONG_E2E))$$' ./test/e2e
 	@for target in test-examples demo demo-embedded; do $(MAKE) --no-print-directory --output-sync=target $$target; done
 
-.PHONY: test-unit
-test-unit: $(GOTESTSUM) ## Run the tests that need only Go, in random order
-	$(TESTSUM) --format pkgname -- $(LIMIT) -shuffle=on $(UNIT)
-
-.PHONY: test-race
-test-race: $(GOTESTSUM) ## Run the tests that need only Go with the race detector (needs a C compiler)
-	$(TESTSUM) --format pkgname -- $(LIMIT) -shuffle=on -race $(UNIT)
+.PHONY: test-unit test-race
+test-unit: ## Run the tests that need only Go, in random order; RACE=1 adds the race detector
+test-race: RACE = 1
+test-race: ## Run the tests that need only Go with the race detector (needs a C compiler)
+test-unit test-race: $(GOTESTSUM)
+	$(TESTSUM) --format pkgname -- $(LIMIT) -shuffle=on $(if $(RACE),-race) $(UNIT)
 
 # What is downloaded or built once for the tests in test/.
 .PHONY: test-assets
