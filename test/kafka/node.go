@@ -206,8 +206,8 @@ func (c *Cluster) runFormat(ctx context.Context, n *node) error {
 	cmd := exec.CommandContext(ctx, c.java, c.jvm("128m", args...)...)
 	cmd.SysProcAttr = childAttr()
 	if output, err := cmd.CombinedOutput(); err != nil {
-		return fmt.Errorf("formatting kafka node %d at metadata version %s: %w\n%s",
-			n.id, c.options.MetadataVersion, err, lastLines(string(output), 20))
+		return fmt.Errorf("formatting kafka node %d at metadata version %s (%w): %s\n%s",
+			n.id, c.options.MetadataVersion, err, lastLines(string(output), 1), lastLines(string(output), 20))
 	}
 	return nil
 }
