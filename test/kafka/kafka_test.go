@@ -11,23 +11,6 @@ import (
 	"github.com/sluice-kafka/sluice/test/port"
 )
 
-func TestAReservedPortBelongsToOneNode(t *testing.T) {
-	p, err := port.Reserve()
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer p.Release()
-	n := node{broker: p}
-	// Twice, as a node that is started again.
-	for range 2 {
-		l, err := net.Listen("tcp", n.address())
-		if err != nil {
-			t.Fatal(err)
-		}
-		_ = l.Close()
-	}
-}
-
 func TestConfigurationOfANode(t *testing.T) {
 	tests := map[string]struct {
 		node node

@@ -13,12 +13,15 @@ func TestAReservedPortIsForItsServerAlone(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer p.Release()
-	server, err := net.Listen("tcp", p.Address())
-	if err != nil {
-		t.Fatalf("the server cannot listen: %v", err)
-	}
-	if err := server.Close(); err != nil {
-		t.Fatal(err)
+	// Twice, as a server that is started again.
+	for range 2 {
+		server, err := net.Listen("tcp", p.Address())
+		if err != nil {
+			t.Fatalf("the server cannot listen: %v", err)
+		}
+		if err := server.Close(); err != nil {
+			t.Fatal(err)
+		}
 	}
 	if _, err := net.Dial("tcp", p.Address()); !errors.Is(err, syscall.ECONNREFUSED) {
 		t.Errorf("connecting while the server is down: %v", err)
