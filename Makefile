@@ -165,7 +165,7 @@ controlplane: ## Download or build the API server and etcd
 
 # Tests have memory to spare. To collect garbage less often saves a fifth of the processor
 # time of tests, API servers and compilers. The product itself runs with Go's default.
-test test-long test-unit test-race test-integration test-e2e test-examples demo demo-embedded: export GOGC = 400
+test test-long test-unit test-race test-integration test-e2e-few test-e2e test-examples demo demo-embedded: export GOGC = 400
 
 # No test is repeated when it fails. The limit is for a test that hangs, not for a slow machine.
 # With RESULTS=DIR each run also leaves its events there, for `gotestsum tool slowest`.
@@ -201,6 +201,13 @@ test-long-integration: test-assets
 test-long-clusters: test-assets
 	$(ON_REAL_PARTS) -run '^($(LONG_E2E))$$' ./test/e2e
 	@for target in test-examples demo demo-embedded; do $(MAKE) --no-print-directory --output-sync=target $$target; done
+
+# The cluster tests of make test and make test-long alone, without and with the examples and demos.
+.PHONY: test-e2e-few test-clusters
+test-e2e-few: test-assets
+	$(ON_REAL_PARTS) -run '^($(QUICK_E2E)|$(LONG_E2E))$$' ./test/e2e
+test-clusters: test-e2e-few
+	@for target in test-examples demo demo-embedded; do $(MAKE) --no-print-directory $$target; done
 
 .PHONY: test-unit test-race
 test-unit: ## Run the tests that need only Go, in random order; RACE=1 adds the race detector
