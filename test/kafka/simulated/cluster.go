@@ -54,6 +54,8 @@ type Cluster struct {
 	brokers []*broker // sorted by ID
 	topics  map[string]*topic
 	created uint64
+	// hidden are the names of topics on which the user has no permission.
+	hidden map[string]bool
 	// active partitions may change by themselves; moving ones are being reassigned.
 	active, moving []*partition
 	// copied are the bytes that went from broker to broker.
@@ -74,7 +76,7 @@ type topic struct {
 
 // New makes a cluster of these brokers without topics.
 func New(clock *testingclock.FakeClock, opts Options) *Cluster {
-	c := &Cluster{clock: clock, opts: opts, at: clock.Now(), topics: map[string]*topic{}}
+	c := &Cluster{clock: clock, opts: opts, at: clock.Now(), topics: map[string]*topic{}, hidden: map[string]bool{}}
 	c.metadata.behind = opts.Behind
 	c.counts = map[string]int{}
 	for _, b := range opts.Brokers {

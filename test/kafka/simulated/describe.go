@@ -39,11 +39,14 @@ func (c *Cluster) Partitions(ctx context.Context) ([]observed.Partition, error) 
 		for _, p := range c.moving {
 			switch {
 			case !p.reassigning():
-			case p.view == nil:
+			case p.view == nil || c.hidden[p.topic.name]:
 				unknown = append(unknown, p)
 			default:
 				out[p.index].Replicas, out[p.index].Adding, out[p.index].Removing = p.replicas, p.adding, p.removing
 			}
+		}
+		if len(c.hidden) > 0 {
+			out = slices.DeleteFunc(out, func(p observed.Partition) bool { return c.hidden[p.Topic] })
 		}
 		for _, p := range unknown {
 			i, there := slices.BinarySearchFunc(out, p, func(o observed.Partition, p *partition) int {
@@ -164,7 +167,13 @@ func (c *Cluster) TopicPartitions(ctx context.Context, topics []string) (map[str
 	if err != nil {
 		return nil, err
 	}
+	c.lock()
+	defer c.mu.Unlock()
 	for _, name := range topics {
+		if err := c.authorize(name, "DESCRIBE"); err != nil {
+			out[name] = observed.Unknown[observed.Topic](err)
+			continue
+		}
 		var t observed.Topic
 		for _, p := range all {
 			if p.Topic == name {

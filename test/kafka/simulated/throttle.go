@@ -98,7 +98,9 @@ func (c *Cluster) ThrottledReplicas(ctx context.Context, topics []string) (map[s
 	return answer(ctx, c, "ThrottledReplicas", func() (map[string]observed.Value[observed.ThrottledReplicas], error) {
 		out := make(map[string]observed.Value[observed.ThrottledReplicas], len(topics))
 		for _, name := range topics {
-			if t := c.topics[name]; t != nil {
+			if err := c.authorize(name, "DESCRIBE_CONFIGS"); err != nil {
+				out[name] = observed.Unknown[observed.ThrottledReplicas](err)
+			} else if t := c.topics[name]; t != nil {
 				out[name] = observed.Known(observed.ThrottledReplicas{
 					Leaders: slices.Clone(t.throttled.leaders), Followers: slices.Clone(t.throttled.followers),
 				})
@@ -136,7 +138,9 @@ func (c *Cluster) throttle(ctx context.Context, name string, replicas map[string
 	return answer(ctx, c, name, func() (map[string]error, error) {
 		out := make(map[string]error, len(replicas))
 		for _, name := range slices.Sorted(maps.Keys(replicas)) {
-			if t := c.topics[name]; t != nil {
+			if err := c.authorize(name, "ALTER_CONFIGS"); err != nil {
+				out[name] = err
+			} else if t := c.topics[name]; t != nil {
 				out[name] = change(t, replicas[name])
 			} else {
 				out[name] = kafkaError(kerr.UnknownTopicOrPartition, "there is no topic "+name)

@@ -1,0 +1,127 @@
+package kafka
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kmsg"
+)
+
+// HiddenTopics returns those of the names that the user may not describe, sorted. It makes one
+// Metadata request, which creates nothing. Kafka leaves such topics out of the list of all topics
+// without an error, but refuses them if they are named, whether they exist or not
+// (KafkaApis.handleTopicMetadataRequest). Without names nothing is sent.
+func (c *Client) HiddenTopics(ctx context.Context, names []string) ([]string, error) {
+	topics, err := c.DescribeTopics(ctx, names)
+	if err != nil {
+		return nil, fmt.Errorf("find out which topics are hidden: %w", err)
+	}
+	var hidden []string
+	for _, name := range slices.Sorted(maps.Keys(topics)) {
+		switch err := topics[name].Err; {
+		case errors.Is(err, ErrAuthorization):
+			hidden = append(hidden, name)
+		case err != nil && !errors.Is(err, ErrUnknownTopic):
+			return nil, fmt.Errorf("find out which topics are hidden: %w", err)
+		}
+	}
+	return hidden, nil
+}
+
+// HiddenPattern is empty if the user may describe every topic that could exist. Otherwise it
+// names some that would be hidden: "payments", "pay*" for a prefix, or "*" for all that no ACL
+// names. After an error that is unknown.
+//
+// Kafka's StandardAuthorizer decides alike for all names that match the same ACLs, so it is enough
+// to ask for one name of each kind. Asking also takes super users and
+// allow.everyone.if.no.acl.found into account, which the ACLs do not show.
+func (c *Client) HiddenPattern(ctx context.Context) (string, error) {
+	ctx, cancel := c.bound(ctx)
+	defer cancel()
+	literals, prefixes, err := c.topicsOfACLs(ctx)
+	if err != nil {
+		return "", err
+	}
+	patterns := examples(literals, prefixes)
+	hidden, err := c.HiddenTopics(ctx, slices.Sorted(maps.Keys(patterns)))
+	if err != nil || len(hidden) == 0 {
+		return "", err
+	}
+	for i, name := range hidden {
+		hidden[i] = patterns[name]
+	}
+	// "*" comes before all characters of a name, so a pattern comes before those that it covers.
+	return slices.Min(hidden), nil
+}
+
+// The rules for names of Kafka's org.apache.kafka.common.internals.Topic.
+const (
+	nameCharacters = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_."
+	maxNameLength  = 249
+)
+
+var topicName = regexp.MustCompile(fmt.Sprintf(`^[a-zA-Z0-9._-]{1,%d}$`, maxNameLength))
+
+// topicsOfACLs returns the names and prefixes in the ACLs of all users, as far as a topic can
+// match them. A cluster without an authorizer has none.
+func (c *Client) topicsOfACLs(ctx context.Context) (literals, prefixes []string, err error) {
+	const subject = "the ACLs of topics"
+	op := operation{verb: "list", needs: "DESCRIBE on the cluster"}
+	req := kmsg.NewPtrDescribeACLsRequest()
+	req.ResourceType, req.ResourcePatternType = kmsg.ACLResourceTypeTopic, kmsg.ACLResourcePatternTypeAny
+	req.Operation, req.PermissionType = kmsg.ACLOperationAny, kmsg.ACLPermissionTypeAny
+	resp, err := req.RequestWith(ctx, c.toAny())
+	if err != nil {
+		return nil, nil, fmt.Errorf("%s %s: %w", op.verb, subject, err)
+	}
+	if resp.ErrorCode == kerr.SecurityDisabled.Code {
+		return nil, nil, nil
+	}
+	if err := op.errorOf(subject, answer{code: resp.ErrorCode, message: resp.ErrorMessage}); err != nil {
+		return nil, nil, err
+	}
+	for i := range resp.Resources {
+		switch r := &resp.Resources[i]; {
+		case !topicName.MatchString(r.ResourceName):
+		case r.ResourcePatternType == kmsg.ACLResourcePatternTypePrefixed:
+			prefixes = append(prefixes, r.ResourceName)
+		case r.ResourceName != "." && r.ResourceName != "..":
+			literals = append(literals, r.ResourceName)
+		}
+	}
+	return literals, prefixes, nil
+}
+
+// examples returns a topic's name for each pattern, and for "*", that no narrower pattern matches.
+// The names are the keys.
+func examples(literals, prefixes []string) map[string]string {
+	all := slices.Concat(literals, prefixes)
+	slices.Sort(all)
+	out := make(map[string]string, len(all)+1)
+	for _, prefix := range append([]string{""}, prefixes...) {
+		name := prefix + unusedAfter(prefix, all) + "-sluice-probe"
+		out[name[:min(len(name), maxNameLength)]] = prefix + "*"
+	}
+	for _, name := range literals {
+		out[name] = name
+	}
+	return out
+}
+
+// unusedAfter returns a character with which none of the sorted names goes on after the prefix.
+func unusedAfter(prefix string, sorted []string) string {
+	for _, next := range nameCharacters {
+		longer := prefix + string(next)
+		if i, _ := slices.BinarySearch(sorted, longer); i == len(sorted) || !strings.HasPrefix(sorted[i], longer) {
+			return string(next)
+		}
+	}
+	// Names that are not prefixes themselves can use up all characters.
+	return "--"
+}

@@ -1,0 +1,60 @@
+package simulated
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+
+	"github.com/twmb/franz-go/pkg/kerr"
+)
+
+// Hide takes from the user all permissions on the topic of this name, whether it exists or not, or
+// gives them back. It is then missing from the list of all partitions, and its options are refused.
+// The brokers still list its logs, and the controller its reassignments: these calls need only a
+// permission on the cluster.
+func (c *Cluster) Hide(topic string, hidden bool) {
+	c.lock()
+	defer c.mu.Unlock()
+	if hidden {
+		c.hidden[topic] = true
+	} else {
+		delete(c.hidden, topic)
+	}
+}
+
+// HiddenTopics returns those of the names that are hidden, sorted.
+func (c *Cluster) HiddenTopics(ctx context.Context, names []string) ([]string, error) {
+	if len(names) == 0 {
+		return nil, nil
+	}
+	return answer(ctx, c, "HiddenTopics", func() ([]string, error) {
+		var out []string
+		for _, name := range names {
+			if c.hidden[name] {
+				out = append(out, name)
+			}
+		}
+		slices.Sort(out)
+		return slices.Compact(out), nil
+	})
+}
+
+// HiddenPattern returns the first name that is hidden; empty if none is.
+func (c *Cluster) HiddenPattern(ctx context.Context) (string, error) {
+	return answer(ctx, c, "HiddenPattern", func() (string, error) {
+		if len(c.hidden) == 0 {
+			return "", nil
+		}
+		return slices.Min(slices.Collect(maps.Keys(c.hidden))), nil
+	})
+}
+
+// authorize refuses a hidden topic in the words of the client.
+func (c *Cluster) authorize(topic, permission string) error {
+	if !c.hidden[topic] {
+		return nil
+	}
+	return fmt.Errorf("topic %q: %w (the operator's principal needs %s on the topic)", topic,
+		kafkaError(kerr.TopicAuthorizationFailed, "Topic authorization failed"), permission)
+}
