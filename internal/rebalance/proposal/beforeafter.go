@@ -12,6 +12,9 @@ type loads map[int32]*Broker
 // named by partitions, are among them.
 func loadsOf(s *Snapshot, disks *disks) loads {
 	all := partitionLoads(s)
+	for _, b := range all {
+		b.Closed = "it is not registered"
+	}
 	for i := range s.Brokers {
 		b := all.of(s.Brokers[i].ID)
 		b.Rack, b.Closed = s.Brokers[i].Rack, s.Brokers[i].closed()

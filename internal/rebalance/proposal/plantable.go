@@ -35,6 +35,10 @@ func (p *Proposal) Duration(rate int64) time.Duration {
 // cannot be changed. The rate is in bytes a second.
 func (p *Proposal) Write(w io.Writer, rate int64) error {
 	var out strings.Builder
+	for _, warning := range p.Warnings() {
+		paragraph(&out, "", "Warning: "+warning)
+		out.WriteString("\n")
+	}
 	paragraph(&out, "", "Cluster "+p.ClusterID+": "+Title(p.Operation))
 	out.WriteString("\n")
 	p.writeBrokers(&out)
@@ -47,6 +51,9 @@ func (p *Proposal) Write(w io.Writer, rate int64) error {
 	default:
 		paragraph(&out, "", fmt.Sprintf("%s to change, %s to copy: about %s at %s/s for each broker.",
 			Counted(len(p.Steps), "partition"), Size(copied), duration.HumanDuration(p.Duration(rate)), Size(rate)))
+	}
+	if repaired := p.repairedRacks(); repaired > 0 {
+		paragraph(&out, "", fmt.Sprintf("Replicas of %s share a rack, and are spread over more racks.", Counted(repaired, "partition")))
 	}
 	p.writeClosed(&out)
 	if len(p.LeftOut) > 0 {
@@ -128,7 +135,7 @@ func (p *Proposal) writeBrokers(out io.Writer) {
 func (p *Proposal) writeClosed(out *strings.Builder) {
 	for i := range p.Brokers {
 		b := &p.Brokers[i]
-		if b.Closed != "" && (p.Operation.Mode != plan.RemoveBrokers || !slices.Contains(p.Operation.Brokers, b.ID)) {
+		if b.Closed != "" && !p.removes(b.ID) {
 			paragraph(out, "", fmt.Sprintf("Broker %d gets no replicas: %s", b.ID, b.Closed))
 		}
 	}

@@ -116,6 +116,10 @@ func (p *Proposal) Busiest() int64 {
 	return most
 }
 
+func (p *Proposal) removes(broker int32) bool {
+	return p.Operation.Mode == plan.RemoveBrokers && slices.Contains(p.Operation.Brokers, broker)
+}
+
 // Make plans an operation on an observed cluster. It is pure: the same input yields
 // the same proposal. It fails only where the input contradicts itself.
 func Make(s *Snapshot, op plan.Operation) (*Proposal, error) {
@@ -177,14 +181,20 @@ func throttlesBefore(s *Snapshot, op plan.Operation) Throttles {
 	return out
 }
 
-// concerns reports whether an operation asks for a change of the partition. Those of other
-// replication factors do of some topics only, and not where a reassignment in flight does.
+// concerns reports whether an operation asks for a change of the partition.
 func (p *PartitionSnapshot) concerns(op plan.Operation) bool {
-	if op.Mode != plan.ChangeReplicas {
-		return true
+	switch op.Mode {
+	case plan.RemoveBrokers:
+		return slices.ContainsFunc(p.Replicas, func(id int32) bool { return slices.Contains(op.Brokers, id) })
+	case plan.RemoveDisks:
+		return slices.ContainsFunc(p.Replicas, func(id int32) bool { return len(op.Disks[id]) > 0 })
+	case plan.ChangeReplicas:
+		// A reassignment in flight may lead to the factor already.
+		factor, asked := op.Factors[p.Topic]
+		return asked && len(p.Replicas)-len(p.Removing) != int(factor)
+	default:
+		return !slices.Contains(op.ExcludedTopics, p.Topic)
 	}
-	factor, asked := op.Factors[p.Topic]
-	return asked && len(p.Replicas)-len(p.Removing) != int(factor)
 }
 
 func (p *PartitionSnapshot) inSync() []int32 {

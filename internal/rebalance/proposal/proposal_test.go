@@ -29,7 +29,7 @@ func TestMake(t *testing.T) {
 		},
 		Throttles: proposal.Throttles{Rates: map[int32]observed.ThrottleRates{3: {Leader: &rate}}},
 	}
-	op := plan.Operation{Mode: plan.RemoveBrokers, Brokers: []int32{0}}
+	op := plan.Operation{Mode: plan.RemoveBrokers, Brokers: []int32{0, 7}}
 	want := &proposal.Proposal{
 		ClusterID: "id", Operation: op,
 		Steps: []proposal.Step{{Topic: "a", TopicID: "A", From: []int32{0, 1}, To: []int32{1, 2}, Bytes: 100}},
@@ -43,7 +43,7 @@ func TestMake(t *testing.T) {
 			{ID: 2, Capacity: 1000, After: proposal.Load{Bytes: 100, Replicas: 1}, Incoming: 100},
 			{ID: 3, Closed: "it could not be asked about its disks: connection refused"},
 			{ID: 4, Closed: "it does not report the size of its disks"}, {ID: 5, Capacity: 1000, Closed: "it is cordoned"},
-			{ID: 7, Before: proposal.Load{Replicas: 1, Leaders: 1}, After: proposal.Load{Replicas: 1, Leaders: 1}},
+			{ID: 7, Closed: "it is not registered", Before: proposal.Load{Replicas: 1, Leaders: 1}, After: proposal.Load{Replicas: 1, Leaders: 1}},
 		},
 		Throttles: s.Throttles,
 	}
@@ -197,5 +197,33 @@ func TestMakeChangesReplicationFactors(t *testing.T) {
 	}
 	if diff := cmp.Diff(left, got.LeftOut); diff != "" {
 		t.Errorf("left out (-want +got):\n%s", diff)
+	}
+}
+
+func TestPartitionThatCannotBePlannedIsOnlyReportedWhereItMatters(t *testing.T) {
+	s := &proposal.Snapshot{
+		Brokers:    []proposal.BrokerSnapshot{{ID: 1, LogDirs: disk(1000, 900)}, {ID: 2, LogDirs: disk(1000, 900)}, {ID: 3, Fenced: true}},
+		Partitions: []proposal.PartitionSnapshot{{Topic: "offline", Leader: -1, Replicas: []int32{3}, Bytes: -1}},
+	}
+	for name, tc := range map[string]struct {
+		op   plan.Operation
+		want int
+	}{
+		"its broker is removed":               {plan.Operation{Mode: plan.RemoveBrokers, Brokers: []int32{3}}, 1},
+		"another broker is removed":           {plan.Operation{Mode: plan.RemoveBrokers, Brokers: []int32{2}}, 0},
+		"a disk of its broker is emptied":     {plan.Operation{Mode: plan.RemoveDisks, Disks: map[int32][]string{3: {"/"}}}, 1},
+		"a disk of another broker is emptied": {plan.Operation{Mode: plan.RemoveDisks, Disks: map[int32][]string{2: {"/"}}}, 0},
+		"all brokers are balanced":            {plan.Operation{Mode: plan.Full}, 1},
+		"its topic is excluded":               {plan.Operation{Mode: plan.Full, ExcludedTopics: []string{"offline"}}, 0},
+	} {
+		t.Run(name, func(t *testing.T) {
+			got, err := proposal.Make(s, tc.op)
+			if err != nil {
+				t.Fatal(err)
+			}
+			if len(got.LeftOut) != tc.want {
+				t.Errorf("left out %v, want %d", got.LeftOut, tc.want)
+			}
+		})
 	}
 }

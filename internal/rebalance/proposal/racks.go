@@ -1,0 +1,117 @@
+package proposal
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+)
+
+// Warnings are what somebody has to know before approving the proposal, the gravest first. Each
+// is complete sentences. They follow from the steps and the brokers, so a stored proposal has them too.
+func (p *Proposal) Warnings() []string {
+	var out []string
+	for _, warning := range []string{p.lostRacks(), p.missingRacks()} {
+		if warning != "" {
+			out = append(out, warning)
+		}
+	}
+	return out
+}
+
+// racks are those of the brokers that have one, by ID.
+type racks map[int32]string
+
+func (p *Proposal) racks() racks {
+	out := racks{}
+	for i := range p.Brokers {
+		if b := &p.Brokers[i]; b.Rack != "" {
+			out[b.ID] = b.Rack
+		}
+	}
+	return out
+}
+
+// of are the racks that replicas are in. A broker without one may be in any of them, and adds none.
+func (r racks) of(replicas []int32) []string {
+	var out []string
+	for _, id := range replicas {
+		if rack := r[id]; rack != "" && !slices.Contains(out, rack) {
+			out = append(out, rack)
+		}
+	}
+	return out
+}
+
+// gained is by how many racks a step spreads its partition further. Fewer replicas that each keep a
+// rack of their own lose none: that is what was asked for.
+func (r racks) gained(s *Step) int {
+	return max(1, len(r.of(s.To))) - max(1, min(len(r.of(s.From)), len(s.To)))
+}
+
+func (p *Proposal) lostRacks() string {
+	racks, lost := p.racks(), map[string]bool{}
+	var first *Step
+	count := 0
+	for i := range p.Steps {
+		s := &p.Steps[i]
+		if racks.gained(s) >= 0 {
+			continue
+		}
+		if count++; first == nil {
+			first = s
+		}
+		kept := racks.of(s.To)
+		for _, rack := range racks.of(s.From) {
+			if !slices.Contains(kept, rack) {
+				lost[rack] = true
+			}
+		}
+	}
+	if first == nil {
+		return ""
+	}
+	where := "rack "
+	if len(lost) > 1 {
+		where = "racks "
+	}
+	where += strings.Join(slices.Sorted(maps.Keys(lost)), ", ")
+	return fmt.Sprintf("This plan leaves %s in fewer racks: %s-%d goes from %d to %d. The failure of one rack then takes more of their replicas. To prevent that, first add a broker in %s.",
+		Counted(count, "partition"), first.Topic, first.Partition, len(racks.of(first.From)), len(racks.of(first.To)), where)
+}
+
+// missingRacks names the brokers that can get replicas and have no rack, where others have one.
+func (p *Proposal) missingRacks() string {
+	var without []int32
+	for i := range p.Brokers {
+		if b := &p.Brokers[i]; b.Rack == "" && b.Closed == "" && !p.removes(b.ID) {
+			without = append(without, b.ID)
+		}
+	}
+	if len(without) == 0 || len(p.racks()) == 0 {
+		return ""
+	}
+	return fmt.Sprintf("Other brokers have a rack, but not %s. A replica there does not count as one in another rack. Set broker.rack on all brokers.", brokers(without))
+}
+
+// repairedRacks counts the partitions whose replicas shared a rack, and get another one.
+func (p *Proposal) repairedRacks() int {
+	racks, count := p.racks(), 0
+	for i := range p.Steps {
+		if s := &p.Steps[i]; len(s.To) == len(s.From) && racks.gained(s) > 0 && len(racks.of(s.From)) < racks.known(s.From) {
+			count++
+		}
+	}
+	return count
+}
+
+// known counts the replicas whose rack is known.
+func (r racks) known(replicas []int32) int {
+	count := 0
+	for _, id := range replicas {
+		if r[id] != "" {
+			count++
+		}
+	}
+	return count
+}
