@@ -1,0 +1,45 @@
+package goal
+
+import (
+	"maps"
+	"slices"
+
+	"github.com/sluice-kafka/sluice/internal/observed"
+)
+
+// Factor is Check for the replication factor of one topic, for a caller that has just read all partitions,
+// sorted by topic and ID.
+func Factor(partitions []observed.Partition, topic string, factor int16) Verdict {
+	var f findings
+	factorReached(&f, partitions, topic, factor)
+	return f.verdict()
+}
+
+func (c *cluster) factorsReached(f *findings, factors map[string]int16) {
+	for _, topic := range slices.Sorted(maps.Keys(factors)) {
+		factorReached(f, c.partitions, topic, factors[topic])
+	}
+}
+
+func factorReached(f *findings, partitions []observed.Partition, topic string, factor int16) {
+	var moving, other some
+	first, _ := search(partitions, observed.TopicPartition{Topic: topic})
+	i := first
+	for ; i < len(partitions) && partitions[i].Topic == topic; i++ {
+		switch p := &partitions[i]; {
+		case reassigning(p):
+			moving.add(topic, p.ID)
+		case len(p.Replicas) != int(factor):
+			other.add(topic, p.ID)
+		}
+	}
+	if i == first {
+		f.unknown(settles, "Kafka does not show topic %s: it was deleted, or this user may not describe it", topic)
+	}
+	if moving.n > 0 {
+		f.left(lasts, "a reassignment is still in flight for %s", moving.of("partition"))
+	}
+	if other.n > 0 {
+		f.left(settles, "the replication factor is not %d for %s", factor, other.of("partition"))
+	}
+}

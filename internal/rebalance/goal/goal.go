@@ -1,0 +1,89 @@
+// Package goal checks whether a rebalance has reached what it was for. It is the only source of success: an
+// empty plan or a finished run says that nothing is left to do, not that the goal is met.
+package goal
+
+import (
+	"context"
+	"fmt"
+
+	"github.com/sluice-kafka/sluice/internal/rebalance/plan"
+	"github.com/sluice-kafka/sluice/internal/rebalance/proposal"
+)
+
+// Goal is what a rebalance is for.
+type Goal struct {
+	Operation plan.Operation
+	// Steps that were approved. They are the goal of the modes Full and Relieve. One without a
+	// TopicID is for any topic of its name.
+	Steps []proposal.Step
+	// Unmet are the disks that the plan leaves above the limit, which Relieve must not.
+	Unmet []plan.Unmet
+	// Cordons are brokers that get no replicas, besides those that report a cordon.
+	Cordons map[int32]bool
+}
+
+// Of returns the goal of a proposal.
+func Of(p *proposal.Proposal) Goal {
+	return Goal{Operation: p.Operation, Steps: p.Steps, Unmet: p.Unmet}
+}
+
+// Check asks Kafka afresh whether a goal is met. What cannot be read makes the answer Unknown.
+//
+//   - Brokers or log directories are empty if they themselves show no log, and no partition names the
+//     brokers. One that is down cannot be asked: it is empty if no partition names it, and no topic can be
+//     hidden from the user.
+//   - Brokers are filled if they run, take replicas, and hold at least half of their share.
+//   - Topics have their replication factor if each partition has that many replicas, and none is moving.
+//   - Other goals are met if the approved steps show. Imbalance and hidden topics are warnings.
+func Check(ctx context.Context, kafka Kafka, g Goal) Verdict {
+	c, err := observe(ctx, kafka, g)
+	var f findings
+	if err != nil {
+		f.unknown(settles, "Kafka could not be asked: %v", err)
+		return f.verdict()
+	}
+	switch g.Operation.Mode {
+	case plan.RemoveBrokers:
+		c.brokersEmpty(&f, g.Operation.Brokers)
+	case plan.RemoveDisks:
+		c.disksEmpty(&f, g.Operation.Disks)
+	case plan.AddBrokers:
+		c.brokersFilled(&f, g)
+		c.warnOfHidden(&f)
+	case plan.ChangeReplicas:
+		c.factorsReached(&f, g.Operation.Factors)
+	case plan.Relieve:
+		c.stepsShow(&f, g.Steps)
+		for _, u := range g.Unmet {
+			f.left(lasts, "broker %d: %s", u.Broker, u.Why)
+		}
+		c.warnOfHidden(&f)
+	case plan.Full:
+		c.stepsShow(&f, g.Steps)
+		c.warnOfImbalance(&f, g)
+		c.warnOfHidden(&f)
+	default:
+		f.unknown(lasts, "mode %q has no goal that can be checked", g.Operation.Mode)
+	}
+	return f.verdict()
+}
+
+// some counts partitions or topics, and keeps the first as an example.
+type some struct {
+	n     int
+	first string
+}
+
+func (s *some) add(topic string, partition int32) {
+	if s.n++; s.n == 1 {
+		s.first = fmt.Sprintf("%s-%d", topic, partition)
+	}
+}
+
+// of is the number with its noun and the example.
+func (s *some) of(noun string) string {
+	if s.n == 1 {
+		return fmt.Sprintf("1 %s (%s)", noun, s.first)
+	}
+	return fmt.Sprintf("%s (such as %s)", proposal.Counted(s.n, noun), s.first)
+}

@@ -1,0 +1,141 @@
+package goal
+
+import (
+	"cmp"
+	"context"
+	"maps"
+	"slices"
+	"strings"
+
+	"golang.org/x/sync/errgroup"
+
+	"github.com/sluice-kafka/sluice/internal/observed"
+	"github.com/sluice-kafka/sluice/internal/rebalance/plan"
+)
+
+// Kafka has the calls that Check makes.
+type Kafka interface {
+	// DescribeCluster reads who is registered, fenced brokers included.
+	DescribeCluster(ctx context.Context) (observed.Registration, error)
+	// Partitions reads the partitions of all topics that the user may describe, sorted by topic and
+	// ID, with the reassignments in flight.
+	Partitions(ctx context.Context) ([]observed.Partition, error)
+	// Replicas asks a broker for its log directories with each log in them, of hidden topics too.
+	Replicas(ctx context.Context, broker int32) ([]observed.LogDir, error)
+	// HiddenTopics returns those of the names that the user may not describe, sorted.
+	HiddenTopics(ctx context.Context, names []string) ([]string, error)
+	// HiddenPattern names topics that would be hidden from the user; empty if none would.
+	HiddenPattern(ctx context.Context) (string, error)
+}
+
+// cluster is what a goal is judged by.
+type cluster struct {
+	registration observed.Registration
+	partitions   []observed.Partition
+	// dirs are those of the brokers that run.
+	dirs map[int32]observed.Value[[]observed.LogDir]
+	// unlisted are topics that have logs or steps, and are not among the partitions, sorted. They are
+	// hidden, or were just deleted or created.
+	unlisted []string
+	hidden   observed.Value[[]string]
+	// hiddenPattern is only asked for if a broker that has to be empty is down.
+	hiddenPattern observed.Value[string]
+}
+
+// askedAtOnce bounds how many brokers are asked side by side.
+const askedAtOnce = 16
+
+func observe(ctx context.Context, kafka Kafka, g Goal) (*cluster, error) {
+	c := &cluster{hidden: observed.Known[[]string](nil)}
+	var err error
+	if c.partitions, err = kafka.Partitions(ctx); err != nil || g.Operation.Mode == plan.ChangeReplicas {
+		return c, err
+	}
+	if c.registration, err = kafka.DescribeCluster(ctx); err != nil {
+		return nil, err
+	}
+	c.askBrokers(ctx, kafka)
+	if c.findUnlisted(g); len(c.unlisted) > 0 {
+		c.hidden = observed.From(kafka.HiddenTopics(ctx, c.unlisted))
+	}
+	emptied := slices.Collect(maps.Keys(g.Operation.Disks))
+	if g.Operation.Mode == plan.RemoveBrokers {
+		emptied = g.Operation.Brokers
+	}
+	if slices.ContainsFunc(emptied, func(id int32) bool { return !c.runs(id) }) {
+		c.hiddenPattern = observed.From(kafka.HiddenPattern(ctx))
+	}
+	return c, ctx.Err()
+}
+
+func (c *cluster) askBrokers(ctx context.Context, kafka Kafka) {
+	answers := make([]observed.Value[[]observed.LogDir], len(c.registration.Brokers))
+	var group errgroup.Group
+	group.SetLimit(askedAtOnce)
+	for i, b := range c.registration.Brokers {
+		if !b.Fenced {
+			group.Go(func() error {
+				answers[i] = observed.From(kafka.Replicas(ctx, b.ID))
+				return nil
+			})
+		}
+	}
+	_ = group.Wait() // none of them fails
+	c.dirs = map[int32]observed.Value[[]observed.LogDir]{}
+	for i, b := range c.registration.Brokers {
+		if !b.Fenced {
+			c.dirs[b.ID] = answers[i]
+		}
+	}
+}
+
+func (c *cluster) findUnlisted(g Goal) {
+	topics := map[string]bool{}
+	for _, answer := range c.dirs {
+		dirs, _ := answer.Get()
+		for i := range dirs {
+			for _, log := range dirs[i].Held {
+				topics[log.Topic] = true
+			}
+		}
+	}
+	for i := range g.Steps {
+		topics[g.Steps[i].Topic] = true
+	}
+	for i := range c.partitions {
+		// One without an ID is known from its reassignment alone.
+		if c.partitions[i].TopicID != "" {
+			delete(topics, c.partitions[i].Topic)
+		}
+	}
+	c.unlisted = slices.Sorted(maps.Keys(topics))
+}
+
+// runs reports whether a broker is registered and not fenced.
+func (c *cluster) runs(id int32) bool {
+	_, asked := c.dirs[id]
+	return asked
+}
+
+func (c *cluster) isHidden(topic string) bool {
+	hidden, _ := c.hidden.Get()
+	_, found := slices.BinarySearch(hidden, topic)
+	return found
+}
+
+// partition returns nil if Kafka does not show it.
+func (c *cluster) partition(of observed.TopicPartition) *observed.Partition {
+	i, found := search(c.partitions, of)
+	if !found {
+		return nil
+	}
+	return &c.partitions[i]
+}
+
+func search(partitions []observed.Partition, of observed.TopicPartition) (int, bool) {
+	return slices.BinarySearchFunc(partitions, of, func(p observed.Partition, of observed.TopicPartition) int {
+		return cmp.Or(strings.Compare(p.Topic, of.Topic), cmp.Compare(p.ID, of.Partition))
+	})
+}
+
+func reassigning(p *observed.Partition) bool { return len(p.Adding)+len(p.Removing) > 0 }

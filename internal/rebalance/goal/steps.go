@@ -1,0 +1,74 @@
+package goal
+
+import (
+	"slices"
+
+	"github.com/sluice-kafka/sluice/internal/observed"
+	"github.com/sluice-kafka/sluice/internal/rebalance/proposal"
+)
+
+// stepsShow finds the approved steps that Kafka does not show. Those of deleted topics do not count.
+func (c *cluster) stepsShow(f *findings, steps []proposal.Step) {
+	var hidden, moving, other, unread, unled some
+	for i := range steps {
+		s := &steps[i]
+		p := c.partition(observed.TopicPartition{Topic: s.Topic, Partition: s.Partition})
+		switch {
+		case p != nil && reassigning(p):
+			moving.add(s.Topic, s.Partition)
+		case p == nil && (c.isHidden(s.Topic) || !c.hidden.Known()):
+			hidden.add(s.Topic, s.Partition)
+		case p == nil || s.TopicID != "" && p.TopicID != s.TopicID:
+		case !c.placesKnown(s):
+			unread.add(s.Topic, s.Partition)
+		case !c.shows(s, p):
+			other.add(s.Topic, s.Partition)
+		case p.Leader != s.To[0]:
+			unled.add(s.Topic, s.Partition)
+		}
+	}
+	reportSteps(f, hidden, moving, other, unread, unled)
+}
+
+func reportSteps(f *findings, hidden, moving, other, unread, unled some) {
+	if moving.n > 0 {
+		f.left(lasts, "a reassignment is still in flight for %s", moving.of("partition"))
+	}
+	if other.n > 0 {
+		f.left(settles, "the plan does not show for %s", other.of("partition"))
+	}
+	if hidden.n > 0 {
+		f.unknown(mayBlock, "Kafka does not show %s of the plan; %s", hidden.of("partition"), grantDescribe)
+	}
+	if unread.n > 0 {
+		f.unknown(settles, "the log directories of %s are not known, because a broker does not answer", unread.of("partition"))
+	}
+	if unled.n > 0 {
+		f.warn("the preferred leader does not lead %s yet; Kafka elects it once it is in sync, if auto.leader.rebalance.enable is on", unled.of("partition"))
+	}
+}
+
+// within reports whether a step moves the replica of a broker to another of its log directories.
+func within(s *proposal.Step, broker int32) bool {
+	return s.LogDirs[broker] != "" && slices.Contains(s.From, broker) && slices.Contains(s.To, broker)
+}
+
+func (c *cluster) placesKnown(s *proposal.Step) bool {
+	return !slices.ContainsFunc(s.To, func(id int32) bool { return within(s, id) && !c.dirs[id].Known() })
+}
+
+// shows reports whether a partition is as its step says. A step that changes neither replicas nor log
+// directories is an election.
+func (c *cluster) shows(s *proposal.Step, p *observed.Partition) bool {
+	if len(s.To) == 0 || !slices.Equal(p.Replicas, s.To) {
+		return false
+	}
+	if slices.Equal(s.From, s.To) && len(s.LogDirs) == 0 {
+		return p.Leader == s.To[0]
+	}
+	return !slices.ContainsFunc(s.To, func(id int32) bool {
+		dirs, _ := c.dirs[id].Get()
+		_, at := observed.FindReplica(dirs, observed.TopicPartition{Topic: s.Topic, Partition: s.Partition}, false)
+		return within(s, id) && (at < 0 || dirs[at].Path != s.LogDirs[id])
+	})
+}
