@@ -59,7 +59,7 @@ func (e *Executor) cancel(ctx context.Context, d *decision) error {
 	for _, of := range d.cancels {
 		if err := answers[of]; err != nil {
 			s := d.step(of.Topic, of.Partition)
-			s.reason, s.why = "Refused", fmt.Sprintf("Kafka did not cancel its reassignment: %v; trying again", err)
+			s.reason, s.why = Refused, fmt.Sprintf("Kafka did not cancel its reassignment: %v; trying again", err)
 			continue
 		}
 		e.memory.sent[of] = sent{begun: d.now.at, at: d.now.at, replicas: d.step(of.Topic, of.Partition).held, cancelled: true}

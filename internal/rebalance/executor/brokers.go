@@ -1,7 +1,6 @@
 package executor
 
 import (
-	"cmp"
 	"slices"
 
 	"github.com/sluice-kafka/sluice/internal/observed"
@@ -78,22 +77,7 @@ func (b *broker) open() bool { return b != nil && b.cordonKnown && !b.cordoned }
 // held returns the replica of a partition on a broker, and the index of its log directory;
 // -1 without one. With future set it is the one that is to replace the present one.
 func (b *broker) held(of observed.TopicPartition, future bool) (observed.Replica, int) {
-	return find(b.shown, of, future)
-}
-
-func find(dirs []observed.LogDir, of observed.TopicPartition, future bool) (observed.Replica, int) {
-	for i := range dirs {
-		held := dirs[i].Held
-		first, _ := slices.BinarySearchFunc(held, of, func(r observed.Replica, of observed.TopicPartition) int {
-			return cmp.Or(cmp.Compare(r.Topic, of.Topic), cmp.Compare(r.Partition, of.Partition))
-		})
-		for ; first < len(held) && held[first].TopicPartition == of; first++ {
-			if held[first].Future == future {
-				return held[first], i
-			}
-		}
-	}
-	return observed.Replica{}, -1
+	return observed.FindReplica(b.shown, of, future)
 }
 
 // destination is the log directory that a new replica goes to: the planned one, else

@@ -108,7 +108,7 @@ type decision struct {
 	maybeStale []observed.TopicPartition
 	// freed are copies that this turn cancels.
 	freed  []freed
-	unread []string
+	unread []Wait
 
 	// atRest reports that nothing is left to do. The run has ended once no topic of the
 	// proposal has a throttle, either.
@@ -145,8 +145,11 @@ type Settings struct {
 	MovesWithinBroker int
 	// LeaderMoves bounds the leaders that are elected at a time.
 	LeaderMoves int
-	// Stop ends the run: reassignments in flight are cancelled if that is safe, else they are
-	// completed; throttles are restored.
+	// Cordons are brokers that get no replicas, besides those that report a cordon: steps that
+	// would give them one are skipped.
+	Cordons map[int32]bool
+	// Stop ends the run within minutes: copies in flight are cancelled if that is safe, else they
+	// are left to Kafka; throttles are restored.
 	Stop bool
 }
 
@@ -157,7 +160,8 @@ const (
 	Done State = "Done"
 	// Stopped: nothing is in flight any more, and the throttles are restored.
 	Stopped State = "Stopped"
-	// Failed: Cruise Control refused the run, or did not complete it. An Executor never gives up.
+	// Failed: something that retrying cannot fix has ended the run, such as a missing permission;
+	// Progress.Note says what.
 	Failed State = "Failed"
 )
 
@@ -180,12 +184,19 @@ type Progress struct {
 	Left time.Duration
 	// Waits say what steps wait for, those with the most partitions first.
 	Waits []Wait
+	// TopicWaits has, for each topic with steps that wait, what most of them wait for.
+	TopicWaits map[string]Wait
+	// Stalled are the copies that have gained nothing for two minutes; Waits say why.
+	Stalled int
+	// Warnings say what a run that has ended leaves behind, such as a reassignment that could not be
+	// cancelled, and what to do.
+	Warnings []string
 	// SkippedSteps are some of those that no longer apply, each with its reason.
 	SkippedSteps []plan.LeftOut
 	// OutOfDate reports that a tenth of the proposal or more no longer applies: it should
 	// be planned again.
 	OutOfDate bool
-	// Note says what Cruise Control does, or how it ended; empty for an Executor.
+	// Note says why the run has Failed, or what Cruise Control does.
 	Note string
 }
 
@@ -203,8 +214,7 @@ func (p Progress) Moved() float64 {
 
 // Wait is something that steps wait for.
 type Wait struct {
-	// Reason in CamelCase, such as BrokerDown, DiskFull, OtherReassignment or OutOfSync.
-	Reason string
+	Reason Reason
 	// Message says what the steps wait for, and what to do.
 	Message string
 	// Partitions that wait.

@@ -21,13 +21,13 @@ const (
 func (b *broker) room(d *dir, bytes int64) (reason, why string) {
 	switch {
 	case b.unread != nil:
-		return "DiskUnknown", fmt.Sprintf("the disks of broker %d cannot be read: %v; no replica is moved there", b.ID, b.unread)
+		return DiskUnknown, fmt.Sprintf("the disks of broker %d cannot be read: %v; no replica is moved there", b.ID, b.unread)
 	case d == nil:
-		return "DiskOffline", fmt.Sprintf("broker %d has no log directory online; repair its disk", b.ID)
+		return DiskOffline, fmt.Sprintf("broker %d has no log directory online; repair its disk", b.ID)
 	case d.Usable < 0 || d.Total <= 0:
-		return "DiskUnknown", fmt.Sprintf("broker %d does not report how much of %s is free; no replica is moved there", b.ID, d.Path)
+		return DiskUnknown, fmt.Sprintf("broker %d does not report how much of %s is free; no replica is moved there", b.ID, d.Path)
 	case float64(d.Usable-d.coming-bytes) < beginFree*float64(d.Total):
-		return "DiskFull", fmt.Sprintf("%s of broker %d has too little space for it: %d %% must stay free; delete data, or add a disk or brokers", d.Path, b.ID, int(100*keepFree))
+		return DiskFull, fmt.Sprintf("%s of broker %d has too little space for it: %d %% must stay free; delete data, or add a disk or brokers", d.Path, b.ID, int(100*keepFree))
 	}
 	return "", ""
 }
@@ -79,7 +79,7 @@ func (d *decision) relieveDisks() {
 		if !c.dir.tooFull(d.rate) || !c.step.cancellable() {
 			continue
 		}
-		c.step.reason, c.step.why = "DiskFull", fmt.Sprintf("the copy to broker %d was cancelled, because %s would have become too full; delete data, or add a disk or brokers", c.broker.ID, c.dir.Path)
+		c.step.reason, c.step.why = DiskFull, fmt.Sprintf("the copy to broker %d was cancelled, because %s would have become too full; delete data, or add a disk or brokers", c.broker.ID, c.dir.Path)
 		d.cancel(c.step)
 		for _, other := range c.step.copies {
 			if other.dir != nil {

@@ -90,7 +90,7 @@ func choosePairs(partitions []observed.Partition, dirs map[int32]observed.Value[
 		}
 		of := observed.TopicPartition{Topic: p.Topic, Partition: p.ID}
 		held, _ := dirs[p.Leader].Get()
-		replica, at := find(held, of, false)
+		replica, at := observed.FindReplica(held, of, false)
 		if at < 0 {
 			continue
 		}

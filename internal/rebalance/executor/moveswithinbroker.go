@@ -40,7 +40,7 @@ func (d *decision) movePlaces() {
 // (ReplicaManager.alterReplicaLogDirs), as those are that are being emptied.
 func (d *decision) cancelPlace(p *place) {
 	if p.from.Cordoned {
-		p.step.reason, p.step.why = "Cordoned", fmt.Sprintf("its move out of %s of broker %d cannot be cancelled, because the directory is cordoned; it will complete", p.from.Path, p.broker.ID)
+		p.step.reason, p.step.why = Cordoned, fmt.Sprintf("its move out of %s of broker %d cannot be cancelled, because the directory is cordoned; it will complete", p.from.Path, p.broker.ID)
 		return
 	}
 	p.changed = true
@@ -81,7 +81,7 @@ func (d *decision) findPlace(s *step, b *broker) bool {
 	replica, at := b.held(s.key(), false)
 	if at < 0 {
 		s.unsettled = !b.Fenced
-		s.wait("DiskUnknown", "broker %d does not show in which log directory its replica is", b.ID)
+		s.wait(DiskUnknown, "broker %d does not show in which log directory its replica is", b.ID)
 		return false
 	}
 	if b.dirs[at].Path == path {
@@ -96,7 +96,7 @@ func (d *decision) findPlace(s *step, b *broker) bool {
 	if future, in := b.held(s.key(), true); in == to {
 		p.arrived, p.left = future.Bytes, max(0, replica.Bytes-future.Bytes)
 	} else if in >= 0 {
-		s.wait("OtherReassignment", "another tool moves the replica on broker %d to log directory %s", b.ID, b.dirs[in].Path)
+		s.wait(OtherReassignment, "another tool moves the replica on broker %d to log directory %s", b.ID, b.dirs[in].Path)
 		return false
 	}
 	s.places = append(s.places, p)

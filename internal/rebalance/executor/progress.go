@@ -1,8 +1,6 @@
 package executor
 
 import (
-	"cmp"
-	"fmt"
 	"slices"
 	"time"
 )
@@ -21,23 +19,15 @@ func (d *decision) report() {
 	d.progress = Progress{State: Running, Partitions: len(d.steps), Throttle: d.rate}
 	p := &d.progress
 	open := len(d.unread)
-	waits := map[Wait]*reported{}
 	for i := range d.steps {
 		s := &d.steps[i]
 		d.addBytes(s)
 		if d.count(s) {
 			open++
 		}
-		if s.reason != "" {
-			key := Wait{Reason: s.reason, Message: s.why}
-			if waits[key] == nil {
-				waits[key] = &reported{first: s}
-			}
-			waits[key].partitions++
-		}
 	}
 	p.OutOfDate = isOutOfDate(p.Skipped, p.Partitions)
-	p.Waits = d.waits(waits)
+	p.Waits, p.TopicWaits = d.waits(), d.topicWaits()
 	p.Rate = d.memory.measure(d.now.dirsAt, p.Copied)
 	p.Left = d.left()
 	d.atRest = open == 0 && d.none()
@@ -113,30 +103,6 @@ func (d *decision) addPlaces(s *step) (n int64) {
 		d.progress.Copied += min(max(0, p.arrived), s.Bytes)
 	}
 	return n
-}
-
-type reported struct {
-	first      *step
-	partitions int
-}
-
-func (d *decision) waits(found map[Wait]*reported) []Wait {
-	var out []Wait
-	for w, r := range found {
-		w.Partitions = r.partitions
-		w.Message = fmt.Sprintf("%s-%d: %s", r.first.Topic, r.first.Partition, w.Message)
-		if r.partitions > 1 {
-			w.Message = fmt.Sprintf("%s (%d partitions)", w.Message, r.partitions)
-		}
-		out = append(out, w)
-	}
-	for _, why := range d.unread {
-		out = append(out, Wait{Reason: "ThrottleUnknown", Message: why})
-	}
-	slices.SortFunc(out, func(a, b Wait) int {
-		return cmp.Or(cmp.Compare(b.Partitions, a.Partitions), cmp.Compare(a.Reason, b.Reason), cmp.Compare(a.Message, b.Message))
-	})
-	return out[:min(len(out), maxNamed)]
 }
 
 // left is the time that the busiest broker needs for the rest, and no less than all takes

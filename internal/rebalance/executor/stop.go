@@ -11,7 +11,7 @@ func (d *decision) stop() {
 		case s.cancellable():
 			d.cancel(s)
 		case reassigning(s.current):
-			s.reason, s.why = "OutOfSync", "it cannot be cancelled, because none of the old replicas is in sync; it ends when the new ones are"
+			s.reason, s.why = OutOfSync, "it cannot be cancelled, because none of the old replicas is in sync; it ends when the new ones are"
 		}
 	}
 }

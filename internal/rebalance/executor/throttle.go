@@ -103,7 +103,7 @@ func (d *decision) setRates() {
 			continue
 		}
 		if !known {
-			d.unread = append(d.unread, fmt.Sprintf("the throttle of broker %d cannot be read: %v", id, d.now.rates[id].Err()))
+			d.unread = append(d.unread, Wait{Reason: ThrottleUnknown, Message: fmt.Sprintf("the throttle of broker %d cannot be read: %v", id, d.now.rates[id].Err())})
 			continue
 		}
 		want := d.before(id)

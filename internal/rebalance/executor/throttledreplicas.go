@@ -111,7 +111,7 @@ func (d *decision) setList(topic string, want *observed.ThrottledReplicas) {
 	list, asked := d.now.lists[topic]
 	present, known := list.Get()
 	if asked && !known {
-		d.unread = append(d.unread, fmt.Sprintf("the throttled replicas of topic %s cannot be read: %v", topic, list.Err()))
+		d.unread = append(d.unread, Wait{Reason: ThrottleUnknown, Message: fmt.Sprintf("the throttled replicas of topic %s cannot be read: %v", topic, list.Err())})
 		return
 	}
 	var add, remove observed.ThrottledReplicas

@@ -31,7 +31,7 @@ func (d *decision) classifyStep(s *step) {
 	// One without an ID is known from its reassignment alone.
 	case s.current == nil || s.current.TopicID == "":
 		if d.unsure(s) || s.current != nil {
-			s.wait("NotShown", "Kafka does not show the partition at the moment")
+			s.wait(NotShown, "Kafka does not show the partition at the moment")
 		} else {
 			s.skip("Kafka no longer shows the partition: it was deleted, or the user may no longer describe the topic")
 		}
@@ -112,24 +112,24 @@ func (d *decision) unsure(s *step) bool {
 
 func (d *decision) classifyInFlight(s *step) {
 	if !ours(s.Step, s.current) {
-		s.wait("OtherReassignment", "another reassignment is in flight; it continues when that has ended or is cancelled")
+		s.wait(OtherReassignment, "another reassignment is in flight; it continues when that has ended or is cancelled")
 		return
 	}
 	s.phase, s.held, s.adding = copying, without(s.current.Replicas, s.current.Adding), s.current.Adding
 	for _, id := range s.adding {
 		if !d.up(id) {
-			s.reason, s.why = "BrokerDown", fmt.Sprintf("broker %d is down, and a replica is being copied to it; start it, or stop the rebalance", id)
+			s.reason, s.why = BrokerDown, fmt.Sprintf("broker %d is down, and a replica is being copied to it; start it, or stop the rebalance", id)
 		}
 	}
 	switch {
 	case s.current.Leader < 0:
-		s.reason, s.why = "NoLeader", noLeader
+		s.reason, s.why = NoLeader, noLeader
 	case s.reason == "" && containsAll(s.current.InSync, s.adding):
 		// Before Kafka 4.3 it ends only when all replicas are in sync, and later so if their
 		// number shrinks.
 		for _, id := range s.To {
 			if !slices.Contains(s.current.InSync, id) && slices.Contains(s.held, id) {
-				s.reason, s.why = "OutOfSync", fmt.Sprintf("the reassignment ends when the replica on broker %d is in sync; start the broker if it is down", id)
+				s.reason, s.why = OutOfSync, fmt.Sprintf("the reassignment ends when the replica on broker %d is in sync; start the broker if it is down", id)
 			}
 		}
 	}
@@ -149,7 +149,7 @@ func (d *decision) classifyAtRest(s *step) {
 	case slices.Equal(replicas, s.To):
 		d.classifyMoved(s)
 	case mayBeOld(s.Step, replicas, known) && d.unsure(s):
-		s.wait("NotShown", "Kafka does not show yet how a reassignment ended")
+		s.wait(NotShown, "Kafka does not show yet how a reassignment ended")
 	case between(s.Step, replicas):
 		d.classifyUnmoved(s)
 	default:
@@ -189,6 +189,9 @@ func (d *decision) classifyUnmoved(s *step) {
 		case b == nil:
 			s.skip("broker %d, which would have a replica, is no longer registered", id)
 			return
+		case d.settings.Cordons[id] && !slices.Contains(s.held, id):
+			s.skip("broker %d, which would get a replica, is being removed or cordoned", id)
+			return
 		case b.cordoned:
 			// From Kafka 4.3.2 on a list that names one is refused.
 			s.skip("broker %d, which would have a replica, is cordoned", id)
@@ -196,17 +199,17 @@ func (d *decision) classifyUnmoved(s *step) {
 		}
 	}
 	if d.refusedJustNow(s) {
-		s.wait("Refused", "Kafka refused it: %s; trying again", d.memory.refusals[s.key()].why)
+		s.wait(Refused, "Kafka refused it: %s; trying again", d.memory.refusals[s.key()].why)
 		return
 	}
 	s.next, s.adding = d.next(s)
 	if len(s.adding) > 0 && s.current.Leader < 0 {
-		s.wait("NoLeader", noLeader)
+		s.wait(NoLeader, noLeader)
 		return
 	}
 	for _, id := range s.adding {
 		if !d.up(id) {
-			s.wait("BrokerDown", "broker %d, which gets a replica, is down; start it", id)
+			s.wait(BrokerDown, "broker %d, which gets a replica, is down; start it", id)
 			return
 		}
 	}

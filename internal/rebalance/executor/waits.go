@@ -1,0 +1,57 @@
+package executor
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+)
+
+// waits are those of the whole run.
+func (d *decision) waits() []Wait {
+	out := waitsOf(d.steps)
+	out = append(out, d.unread...)
+	slices.SortStableFunc(out, mostFirst)
+	return out[:min(len(out), maxNamed)]
+}
+
+// topicWaits are those with the most partitions of each topic.
+func (d *decision) topicWaits() map[string]Wait {
+	out := map[string]Wait{}
+	for first, end := 0, 0; first < len(d.steps); first = end {
+		for end < len(d.steps) && d.steps[end].Topic == d.steps[first].Topic {
+			end++
+		}
+		if waits := waitsOf(d.steps[first:end]); len(waits) > 0 {
+			out[d.steps[first].Topic] = slices.MinFunc(waits, mostFirst)
+		}
+	}
+	return out
+}
+
+// waitsOf groups steps by what they wait for, and names the first of each group.
+func waitsOf(steps []step) []Wait {
+	var out []Wait
+	at := map[Wait]int{}
+	for i := range steps {
+		s := &steps[i]
+		if s.reason == "" {
+			continue
+		}
+		key := Wait{Reason: s.reason, Message: s.why}
+		if _, known := at[key]; !known {
+			at[key] = len(out)
+			out = append(out, Wait{Reason: s.reason, Message: fmt.Sprintf("%s-%d: %s", s.Topic, s.Partition, s.why)})
+		}
+		out[at[key]].Partitions++
+	}
+	for i, w := range out {
+		if w.Partitions > 1 {
+			out[i].Message = fmt.Sprintf("%s (%d partitions)", w.Message, w.Partitions)
+		}
+	}
+	return out
+}
+
+func mostFirst(a, b Wait) int {
+	return cmp.Or(cmp.Compare(b.Partitions, a.Partitions), cmp.Compare(a.Reason, b.Reason), cmp.Compare(a.Message, b.Message))
+}
