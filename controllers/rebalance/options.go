@@ -13,6 +13,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/cruisecontrol/execution"
 	"github.com/sluice-kafka/sluice/internal/metrics"
 	"github.com/sluice-kafka/sluice/internal/rebalance/executor"
+	"github.com/sluice-kafka/sluice/internal/rebalance/goal"
 	"github.com/sluice-kafka/sluice/internal/rebalance/proposal"
 )
 
@@ -35,6 +36,7 @@ type Options struct {
 type Kafka interface {
 	proposal.Kafka
 	executor.Kafka
+	goal.Kafka
 	// SetServers replaces the addresses of the nodes.
 	SetServers(brokers, controllers []string) error
 	// Close ends all calls.

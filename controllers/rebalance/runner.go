@@ -12,6 +12,7 @@ import (
 
 	"github.com/sluice-kafka/sluice/internal/cruisecontrol/execution"
 	"github.com/sluice-kafka/sluice/internal/rebalance/executor"
+	"github.com/sluice-kafka/sluice/internal/rebalance/goal"
 	"github.com/sluice-kafka/sluice/internal/rebalance/plan"
 	"github.com/sluice-kafka/sluice/internal/rebalance/proposal"
 )
@@ -33,6 +34,14 @@ type target struct {
 	name key
 	// id is Kafka's own ID of the cluster.
 	id string
+}
+
+// is returns an error if brokers that report an ID belong to another cluster.
+func (t target) is(id string) error {
+	if id != t.id {
+		return fmt.Errorf("the brokers belong to cluster %s, and Kafka %s has %s", id, t.name, t.id)
+	}
+	return nil
 }
 
 // runner plans and executes moves of replicas, one run at a time for each cluster. A run is identified by its
@@ -113,8 +122,8 @@ func (r *runner) open(ctx context.Context, t target, holder string) (kafka Kafka
 
 func (r *runner) observe(ctx context.Context, kafka Kafka, t target, cordons map[int32]bool) (*proposal.Snapshot, error) {
 	snapshot, err := proposal.Observe(ctx, kafka, proposal.ObserveOptions{Clock: r.clock, Cordons: cordons})
-	if err == nil && snapshot.ClusterID != t.id {
-		return nil, fmt.Errorf("the brokers belong to cluster %s, and Kafka %s has %s", snapshot.ClusterID, t.name, t.id)
+	if err == nil {
+		err = t.is(snapshot.ClusterID)
 	}
 	return snapshot, err
 }
@@ -141,6 +150,26 @@ func (r *runner) propose(ctx context.Context, t target, holder string, cordons m
 		return nil, invalid(err)
 	}
 	return p, nil
+}
+
+// check asks a cluster whether a goal is met. It only reads, and needs no lock.
+func (r *runner) check(ctx context.Context, t target, g goal.Goal) goal.Verdict {
+	unasked := func(err error) goal.Verdict {
+		return goal.Verdict{Answer: goal.Unknown, Why: "Kafka could not be asked: " + err.Error(), Settling: true}
+	}
+	kafka, err := r.connect(ctx, t)
+	if err != nil {
+		return unasked(err)
+	}
+	defer kafka.Close()
+	registration, err := kafka.DescribeCluster(ctx)
+	if err == nil {
+		err = t.is(registration.ClusterID)
+	}
+	if err != nil {
+		return unasked(err)
+	}
+	return goal.Check(ctx, kafka, g)
 }
 
 // turn continues the execution of a proposal. The cluster stays locked until end is called. load returns the
