@@ -84,10 +84,10 @@ func (c *Client) do(ctx context.Context, call call, into any) (task string, err 
 	if err != nil {
 		return "", c.unavailable(whyNoAnswer(err))
 	}
-	if len(body) > maxBytes || bytes.Count(body, []byte(",")) > maxValues {
-		return "", c.unavailable("its answer is too large")
-	}
 	task = taskID.FindString(response.Header.Get(taskHeader))
+	if len(body) > maxBytes || bytes.Count(body, []byte(",")) > maxValues {
+		return task, fmt.Errorf("%w at %s: %w", ErrUnavailable, short(c.URL), errTooLarge)
+	}
 	if response.StatusCode != http.StatusOK {
 		return task, c.errorOf(response.StatusCode, body)
 	}

@@ -2,6 +2,7 @@ package cruisecontrol
 
 import (
 	"encoding/json"
+	"errors"
 	"fmt"
 	"net/http"
 	"regexp"
@@ -27,6 +28,8 @@ const (
 	ErrUnknownBroker   Error = "Cruise Control does not know a broker"
 	ErrRefused         Error = "Cruise Control refuses the request"
 )
+
+var errTooLarge = errors.New("its answer is too large")
 
 const otherServer = "the answer is not from Cruise Control; check the URL"
 

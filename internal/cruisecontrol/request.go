@@ -3,6 +3,7 @@ package cruisecontrol
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"maps"
 	"net/http"
@@ -30,6 +31,8 @@ type Request struct {
 	Execute bool
 	// Reason is shown with the task. Letters, digits and hyphens only.
 	Reason string
+	// Verbose asks for the Moves, for Rebalance.
+	Verbose bool
 
 	// Brokers to add or to remove.
 	Brokers []int32
@@ -57,7 +60,25 @@ type Result struct {
 	Summary Summary
 	// Brokers have the expected load afterwards.
 	Brokers []BrokerLoad
+	// Moves are nil unless the request was Verbose, and they fit into an answer.
+	Moves []Move
 }
+
+// Move is a change of one partition. The first of its replicas is the leader. Log directories are not
+// reported (ExecutionProposal.getJsonStructure).
+type Move struct {
+	TopicPartition struct {
+		Topic     string
+		Partition int32
+	}
+	OldReplicas, NewReplicas []int32
+}
+
+func (m Move) invalid() bool {
+	return !topicName.MatchString(m.TopicPartition.Topic) || len(m.OldReplicas) == 0 || len(m.NewReplicas) == 0
+}
+
+var topicName = regexp.MustCompile(`^[\w.-]{1,249}$`)
 
 // Summary of a proposal.
 type Summary struct {
@@ -90,10 +111,13 @@ func (c *Client) Submit(ctx context.Context, r Request, task string) (Result, er
 		return Result{}, fmt.Errorf("%w: %w", ErrRefused, err)
 	}
 	var answer struct {
-		Summary               *Summary
-		LoadAfterOptimization json.RawMessage
+		Summary                          *Summary
+		LoadAfterOptimization, Proposals json.RawMessage
 	}
 	task, err = c.do(ctx, call{method: http.MethodPost, endpoint: r.Endpoint, query: r.Query(), body: body, task: task}, &answer)
+	if r.Verbose && errors.Is(err, errTooLarge) {
+		return Result{Task: task}, nil // only the list of moves gets so long
+	}
 	if err != nil {
 		return Result{Task: task}, err
 	}
@@ -104,7 +128,14 @@ func (c *Client) Submit(ctx context.Context, r Request, task string) (Result, er
 	s.ProvisionStatus, s.ProvisionRecommendation = short(s.ProvisionStatus), short(s.ProvisionRecommendation)
 	var load struct{ Brokers []BrokerLoad }
 	_ = json.Unmarshal(answer.LoadAfterOptimization, &load) // a proposal is valid without it
-	return Result{Task: task, Summary: *s, Brokers: load.Brokers}, nil
+	return Result{Task: task, Summary: *s, Brokers: load.Brokers, Moves: movesOf(answer.Proposals)}, nil
+}
+
+func movesOf(list json.RawMessage) (moves []Move) {
+	if json.Unmarshal(list, &moves) != nil || slices.ContainsFunc(moves, Move.invalid) {
+		return nil
+	}
+	return moves
 }
 
 // Query returns the parameters of a request. Cruise Control refuses any that the endpoint does not have.
@@ -126,6 +157,7 @@ func (r Request) Query() url.Values {
 		return q
 	case Rebalance:
 		set(q, "ignore_proposal_cache", len(r.Goals) == 0) // refused with goals, which bypass the cache anyway
+		set(q, "verbose", r.Verbose)
 		set(q, "rebalance_disk", r.RebalanceDisk)
 		set(q, "concurrent_intra_broker_partition_movements", r.MovesWithinBroker)
 	default:

@@ -22,8 +22,9 @@ const (
 // Task is a request that Cruise Control remembers. It forgets all when it restarts.
 type Task struct {
 	ID, Status string
-	// Reason of the Request.
-	Reason string
+	// Reason and Verbose are those of the Request.
+	Reason  string
+	Verbose bool
 	// Started is the time in milliseconds.
 	Started int64
 }
@@ -34,7 +35,8 @@ func (t Task) Ended() bool { return t.Status == Completed || t.Status == Complet
 var (
 	taskID = regexp.MustCompile(`^[0-9a-f-]{36}$`)
 	// The URL of a task is not escaped. The last match counts: excluded_topics comes before it.
-	reasonInURL = regexp.MustCompile(`(?s)^.*[?&]reason=([\w-]+)`)
+	reasonInURL  = regexp.MustCompile(`(?s)^.*[?&]reason=([\w-]+)`)
+	verboseInURL = regexp.MustCompile(`[?&]verbose=true`)
 )
 
 // Tasks returns the tasks of the endpoints that move replicas. It does not ask for their results: that
@@ -58,7 +60,7 @@ func (c *Client) Tasks(ctx context.Context) ([]Task, error) {
 		if !taskID.MatchString(t.UserTaskID) {
 			return nil, c.unavailable(otherServer)
 		}
-		task := Task{ID: t.UserTaskID, Status: t.Status, Started: t.StartMs}
+		task := Task{ID: t.UserTaskID, Status: t.Status, Started: t.StartMs, Verbose: verboseInURL.MatchString(t.RequestURL)}
 		if m := reasonInURL.FindStringSubmatch(t.RequestURL); m != nil {
 			task.Reason = m[1]
 		}

@@ -63,12 +63,13 @@ func decide(o Order, reason string, task cruisecontrol.Task, busy bool, c Cluste
 		return decision{verb: await, why: cruisecontrol.ErrBusy.Error()}
 	case busy:
 		return d // the reassignments and throttles belong to the other execution
-	case c.inFlight > 0 && task.Status != cruisecontrol.Completed:
+	case len(c.inFlight) > 0 && task.Status != cruisecontrol.Completed:
 		// They may be left from a task that Cruise Control forgot. If they are somebody else's, a new
 		// execution would cancel them (auto.stop.external.agent).
-		return decision{verb: await, why: "Kafka is reassigning " + proposal.Counted(c.inFlight, "partition") + " that Cruise Control does not know of"}
+		return decision{verb: await, why: fmt.Sprintf("Kafka is reassigning %s that Cruise Control does not know of, such as %s-%d",
+			proposal.Counted(len(c.inFlight), "partition"), c.inFlight[0].Topic, c.inFlight[0].ID)}
 	}
-	d.restore = c.inFlight == 0
+	d.restore = len(c.inFlight) == 0
 	return d
 }
 
@@ -77,18 +78,14 @@ func next(o Order, reason string, task cruisecontrol.Task, c Cluster) decision {
 	if o.Stop {
 		return decision{verb: end, state: executor.Stopped, why: "Cruise Control has stopped"}
 	}
-	request, needed, err := c.Request(o)
-	request.Execute, request.Reason = true, reason
-	completed := task.Status == cruisecontrol.Completed
+	request, needed, err := c.execution(o, reason, task)
 	switch {
-	case completed && needed && o.Endpoint == cruisecontrol.RemoveBroker:
-		return decision{verb: end, state: executor.Failed, why: fmt.Sprintf("Cruise Control has completed task %s, but broker %d still has replicas", task.ID, request.Brokers[0])}
-	case completed:
+	case task.Status == cruisecontrol.Completed:
 		return decision{verb: end, state: executor.Done, why: "Cruise Control has completed task " + task.ID}
 	case err != nil:
 		return decision{verb: end, state: executor.Failed, why: err.Error()}
 	case !needed:
-		return decision{verb: end, state: executor.Done, why: "the brokers have no replicas"}
+		return decision{verb: end, state: executor.Done, why: "no partition has a replica on the brokers"}
 	case task.Status == unknownEnd:
 		return decision{verb: end, state: executor.Failed, why: "task " + task.ID + " took more than a day, and Cruise Control no longer knows how it ended"}
 	case task.Reason == reason:

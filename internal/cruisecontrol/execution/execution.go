@@ -45,6 +45,7 @@ type Kafka interface {
 	RemoveThrottledReplicas(ctx context.Context, replicas map[string]observed.ThrottledReplicas) (map[string]error, error)
 	ThrottleRates(ctx context.Context, broker int32) (observed.ThrottleRates, error)
 	SetThrottleRates(ctx context.Context, broker int32, rates observed.ThrottleRates) error
+	EndOffsets(ctx context.Context, broker int32, partitions []observed.TopicPartition) (map[observed.TopicPartition]int64, error)
 }
 
 // Execution is not safe for concurrent use.
@@ -67,15 +68,51 @@ type Execution struct {
 	stopped time.Time
 	// followed is the last task that was observed in execution.
 	followed cruisecontrol.Task
-	// awaited is since when a stop has waited for reassignments.
-	awaited time.Time
-	// restored reports that no throttles are left, and that nothing was started since.
+	// stopping is since when the order has been to stop.
+	stopping time.Time
+	// restored reports that the throttles need no more attention, and that nothing was started since.
 	restored bool
-	meter    meter
+	// unrestored is since when they could not be restored, and leftovers says which were given up.
+	unrestored time.Time
+	leftovers  []string
+	meter      meter
+	moves      moves
+	copies     copies
 }
 
 // Turn continues the execution, like executor.Executor.Turn. After an error, call it again later.
+//
+// Done says that the task is over, and nothing about its effect: Cruise Control also completes a task whose
+// moves between log directories Kafka has refused (ExecutorAdminUtils.executeIntraBrokerReplicaMovements).
 func (e *Execution) Turn(ctx context.Context, o Order) (executor.Progress, error) {
+	if !o.Stop {
+		e.stopping = time.Time{}
+	} else if e.stopping.IsZero() {
+		e.stopping = e.Clock.Now()
+	}
+	p, err := e.turn(ctx, o)
+	if err == nil && p.State == executor.Running && o.Stop && e.Clock.Since(e.stopping) > stopLimit {
+		p = e.abandon(p)
+	}
+	if err == nil && p.State != executor.Running {
+		p.Warnings = append(p.Warnings, e.leftovers...)
+	}
+	return p, err
+}
+
+// abandon ends a stop that takes too long: Cruise Control may hang, and reassignments may be somebody else's,
+// or need a broker that is gone.
+func (e *Execution) abandon(last executor.Progress) executor.Progress {
+	left := last.Note + ", and may still move replicas; if its log shows no progress, restart it"
+	if len(last.Waits) > 0 {
+		left = last.Waits[0].Message + "; they go on, and the next rebalance removes their throttles"
+	}
+	p := e.meter.ended(executor.Stopped, fmt.Sprintf("the stop was not complete after %.0f minutes", stopLimit.Minutes()))
+	p.Warnings = []string{left}
+	return p
+}
+
+func (e *Execution) turn(ctx context.Context, o Order) (executor.Progress, error) {
 	if !e.Begun && (o.Stop || o.Withdrawn) {
 		return e.meter.ended(executor.Stopped, "Cruise Control had not started"), nil
 	}
@@ -102,6 +139,11 @@ func (e *Execution) Turn(ctx context.Context, o Order) (executor.Progress, error
 	if task.ID == e.dismissed {
 		task = cruisecontrol.Task{}
 	}
+	if task.Status == cruisecontrol.Completed && !o.Stop {
+		if err := e.learnMoves(ctx, o, task); err != nil {
+			return executor.Progress{}, err
+		}
+	}
 	return e.apply(ctx, o, cluster, decide(o, o.reason(e.ID), task, current.Busy, cluster))
 }
 
@@ -125,28 +167,31 @@ func (e *Execution) follow(ctx context.Context, o Order, task cruisecontrol.Task
 	if current.Task != task.ID {
 		var err error
 		if o.Stop { // a calculation cannot be stopped, and the executor may belong to somebody else
-			err = e.checkStopping(ctx, task.ID)
+			err = e.checkStopping(ctx, o, task.ID)
 		}
 		return e.meter.running("Cruise Control is preparing task " + task.ID), err
 	}
 	e.Begun, e.restored, e.followed = true, false, task
 	e.meter.measure(current, o.Throttle, e.Clock.Now())
 	if !o.Stop && task.Reason == o.reason(e.ID) {
-		return e.meter.running("Cruise Control is executing task " + task.ID), nil
+		_ = e.learnMoves(ctx, o, task) // it is asked again, at the latest when the task has ended
+		p := e.meter.running("Cruise Control is executing task " + task.ID)
+		p.Stalled, p.Waits = e.copies.stalled(ctx, e.Kafka, e.Clock.Now())
+		return p, nil
 	}
 	note := "Cruise Control is stopping task " + task.ID
 	if !o.Stop {
 		note += ", to continue with other limits or cordons"
 	}
-	return e.meter.running(note), cmp.Or(e.CruiseControl.Stop(ctx), e.checkStopping(ctx, task.ID))
+	return e.meter.running(note), cmp.Or(e.CruiseControl.Stop(ctx), e.checkStopping(ctx, o, task.ID))
 }
 
-// checkStopping fails if the task cannot be expected to end, so that nobody waits for it forever.
-func (e *Execution) checkStopping(ctx context.Context, task string) error {
+// checkStopping fails if the task cannot be expected to end.
+func (e *Execution) checkStopping(ctx context.Context, o Order, task string) error {
 	if e.dismissed != task || e.stopped.IsZero() {
 		e.dismissed, e.stopped = task, e.Clock.Now()
 	}
-	if e.Clock.Since(e.stopped) > stopLimit {
+	if !o.Stop && e.Clock.Since(e.stopped) > stopLimit {
 		return fmt.Errorf("%w: it has not stopped task %s within %s; if its log shows no progress, restart it", cruisecontrol.ErrUnavailable, task, stopLimit)
 	}
 	_, err := e.Kafka.DescribeCluster(ctx) // it needs Kafka to cancel its reassignments
@@ -155,36 +200,19 @@ func (e *Execution) checkStopping(ctx context.Context, task string) error {
 
 func (e *Execution) apply(ctx context.Context, o Order, cluster Cluster, d decision) (executor.Progress, error) {
 	if d.restore && !e.restored {
-		if err := e.restoreThrottles(ctx, o, cluster); err != nil {
-			return executor.Progress{}, fmt.Errorf("restoring the throttles after Cruise Control: %w", err)
+		if err := e.restore(ctx, o, cluster); err != nil {
+			return e.meter.waiting(executor.Refused, err.Error()), nil
 		}
-		e.restored = true
 	}
 	switch d.verb {
 	case await:
-		return e.await(o, d.why), nil
+		return e.meter.waiting(executor.OtherReassignment, d.why), nil
 	case start:
 		return e.start(ctx, d.request, cluster)
 	case explain:
 		return e.explain(ctx, d, cluster)
 	}
 	return e.meter.ended(d.state, d.why), nil
-}
-
-// await does not keep a stop waiting forever: the reassignments may be somebody else's, or need a broker that
-// is gone.
-func (e *Execution) await(o Order, why string) executor.Progress {
-	if !o.Stop {
-		e.awaited = time.Time{}
-		return e.meter.waiting(why)
-	}
-	if e.awaited.IsZero() {
-		e.awaited = e.Clock.Now()
-	}
-	if e.Clock.Since(e.awaited) > stopLimit {
-		return e.meter.ended(executor.Stopped, why+"; they go on, and the next rebalance removes their throttles")
-	}
-	return e.meter.waiting(why)
 }
 
 func (e *Execution) start(ctx context.Context, request cruisecontrol.Request, cluster Cluster) (executor.Progress, error) {
@@ -198,7 +226,10 @@ func (e *Execution) start(ctx context.Context, request cruisecontrol.Request, cl
 	}
 	switch {
 	case accepted:
-		e.meter = meter{}
+		e.meter, e.copies, e.moves = meter{}, copies{}, moves{}
+		if err == nil {
+			e.moves.record(result.Task, result.Moves)
+		}
 		return e.meter.running("Cruise Control is preparing task " + result.Task), nil
 	case cluster.Final(request, err):
 		return e.meter.ended(executor.Failed, err.Error()), nil

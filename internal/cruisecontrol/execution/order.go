@@ -49,7 +49,7 @@ type Cluster struct {
 	topics  []string
 	// used are the brokers with replicas.
 	used     map[int32]bool
-	inFlight int
+	inFlight []observed.Partition
 }
 
 // Observe reads the state of Kafka.
@@ -69,7 +69,7 @@ func Observe(ctx context.Context, kafka Kafka) (Cluster, error) {
 			c.used[id] = true
 		}
 		if len(p.Adding)+len(p.Removing) > 0 {
-			c.inFlight++
+			c.inFlight = append(c.inFlight, *p)
 		}
 	}
 	return c, err
@@ -80,22 +80,20 @@ func Observe(ctx context.Context, kafka Kafka) (Cluster, error) {
 func (c Cluster) Request(o Order) (r cruisecontrol.Request, needed bool, err error) {
 	r, avoided := o.Request, o.avoided()
 	switch r.Endpoint {
-	case cruisecontrol.Rebalance:
-		// Destinations do not apply when it swaps two replicas.
-		if i := slices.IndexFunc(avoided, func(id int32) bool { return c.used[id] }); i >= 0 {
-			return r, true, fmt.Errorf("broker %d is cordoned, but Cruise Control could swap its replicas for others; empty it, or remove the cordon", avoided[i])
-		}
 	case cruisecontrol.AddBroker:
 		r.Brokers = slices.DeleteFunc(slices.Clone(r.Brokers), func(id int32) bool { return o.Cordons[id] })
 		if len(r.Brokers) == 0 {
-			err = errors.New("all brokers to fill are cordoned or being removed")
+			return r, true, errors.New("all brokers to fill are cordoned or being removed")
 		}
-		return r, true, err
+		return r, true, c.checkCordons(o)
 	case cruisecontrol.RemoveBroker:
 		r.Brokers = slices.DeleteFunc(slices.Clone(r.Brokers), func(id int32) bool { return !c.used[id] })
 		if len(r.Brokers) == 0 {
 			return r, false, nil
 		}
+	}
+	if err := c.checkCordons(o); err != nil {
+		return r, true, err
 	}
 	// A list of destinations restricts the goals, so there is none unless it is needed.
 	if len(avoided) == 0 && len(r.Brokers) == len(o.Brokers) {
@@ -105,6 +103,32 @@ func (c Cluster) Request(o Order) (r cruisecontrol.Request, needed bool, err err
 		err = errors.New("no broker can take replicas: all are cordoned, being removed or down")
 	}
 	return r, true, err
+}
+
+// checkCordons refuses moves between brokers while a cordoned one keeps replicas. Kafka refuses every list of
+// replicas that names it (ReplicationControlManager.validateManualPartitionAssignment), and Cruise Control then
+// stops the whole task (Executor.handleDeadInterBrokerReplicaTasks). Where Kafka has no cordons, Cruise Control
+// could give it replicas: destinations do not apply when it swaps two.
+func (c Cluster) checkCordons(o Order) error {
+	if o.RebalanceDisk && o.Endpoint == cruisecontrol.Rebalance || o.Endpoint == cruisecontrol.RemoveDisks || o.Endpoint == cruisecontrol.TopicConfiguration {
+		return nil
+	}
+	for _, id := range slices.Sorted(maps.Keys(o.Cordons)) {
+		if removed := o.Endpoint == cruisecontrol.RemoveBroker && slices.Contains(o.Brokers, id); c.used[id] && !removed {
+			return fmt.Errorf("broker %d is cordoned or being removed, and Cruise Control cannot leave out the partitions that it holds; empty it, or remove the cordon", id)
+		}
+	}
+	return nil
+}
+
+// execution returns the request that starts a task, or with which a known task was started.
+func (c Cluster) execution(o Order, reason string, task cruisecontrol.Task) (r cruisecontrol.Request, needed bool, err error) {
+	r, needed, err = c.Request(o)
+	r.Execute, r.Reason, r.Verbose = true, reason, o.Endpoint == cruisecontrol.Rebalance
+	if task.Reason == reason {
+		r.Verbose = task.Verbose
+	}
+	return r, needed, err
 }
 
 func (c Cluster) destinations(closed []int32) []int32 {

@@ -38,10 +38,10 @@ func (m *meter) running(note string) executor.Progress {
 	return p
 }
 
-func (m *meter) waiting(why string) executor.Progress {
+func (m *meter) waiting(reason executor.Reason, why string) executor.Progress {
 	p := m.running("Cruise Control is not executing it now")
 	p.InFlight, p.Rate, p.Left = 0, 0, 0
-	p.Waits = []executor.Wait{{Reason: "OtherReassignment", Message: why, Partitions: max(1, p.Partitions-p.Finished)}}
+	p.Waits = []executor.Wait{{Reason: reason, Message: why, Partitions: max(1, p.Partitions-p.Finished)}}
 	return p
 }
 

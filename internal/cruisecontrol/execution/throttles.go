@@ -1,12 +1,14 @@
 package execution
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"maps"
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"k8s.io/utils/ptr"
 
@@ -25,31 +27,51 @@ func RatesBefore(s *proposal.Snapshot) map[int32]observed.ThrottleRates {
 	return rates
 }
 
+// restoreLimit is how long it is tried to restore throttles: a permission may be missing, or a policy forbid it.
+const restoreLimit = 2 * time.Minute
+
+// restore returns an error while it is worth trying again. After that the execution goes on with a warning.
+func (e *Execution) restore(ctx context.Context, o Order, c Cluster) error {
+	if e.unrestored.IsZero() {
+		e.unrestored = e.Clock.Now()
+	}
+	last := e.Clock.Since(e.unrestored) >= restoreLimit
+	err := e.restoreThrottles(ctx, o, c, last)
+	if err != nil && !last {
+		return fmt.Errorf("a throttle cannot be restored: %w", err)
+	}
+	e.restored, e.unrestored, e.leftovers = true, time.Time{}, nil
+	if err != nil {
+		e.leftovers = []string{fmt.Sprintf("a throttle could not be restored: %v; correct it with kafka-configs.sh", err)}
+	}
+	return nil
+}
+
 // restoreThrottles undoes Cruise Control's throttles while no reassignment is in flight. If it is killed it
-// leaves them behind; otherwise it deletes the rates that were set before, too.
-func (e *Execution) restoreThrottles(ctx context.Context, o Order, c Cluster) error {
+// leaves them behind; otherwise it deletes the rates that were set before, too. It restores what it can, and
+// returns the first error.
+func (e *Execution) restoreThrottles(ctx context.Context, o Order, c Cluster, last bool) error {
 	topics := c.topics
 	if o.Endpoint == cruisecontrol.TopicConfiguration {
 		topics = slices.Sorted(maps.Keys(o.Factors))
 	}
-	lists, err := e.leftLists(ctx, topics)
-	if err != nil {
-		return err
-	}
+	lists, unread := e.leftLists(ctx, topics)
 	// Rates come first: after a crash, the lists show which of them are left.
-	if err := e.restoreRates(ctx, o, c, listedBrokers(lists)); err != nil || len(lists) == 0 {
-		return err
+	unset := e.restoreRates(ctx, o, c, listedBrokers(lists))
+	if unset != nil && !last || len(lists) == 0 {
+		return cmp.Or(unread, unset)
 	}
 	answers, err := e.Kafka.RemoveThrottledReplicas(ctx, lists)
 	for _, topic := range slices.Sorted(maps.Keys(answers)) {
-		if answers[topic] != nil {
-			return fmt.Errorf("topic %s: %w", topic, answers[topic])
+		if err == nil && answers[topic] != nil {
+			err = fmt.Errorf("topic %s: %w", topic, answers[topic])
 		}
 	}
-	return err
+	return cmp.Or(unread, unset, err)
 }
 
-// leftLists returns the replicas that are listed one by one. A "*" is an administrator's.
+// leftLists returns the replicas that are listed one by one, as far as they can be read. A "*" is an
+// administrator's.
 func (e *Execution) leftLists(ctx context.Context, topics []string) (map[string]observed.ThrottledReplicas, error) {
 	if len(topics) == 0 {
 		return nil, nil
@@ -61,8 +83,8 @@ func (e *Execution) leftLists(ctx context.Context, topics []string) (map[string]
 	left := map[string]observed.ThrottledReplicas{}
 	for _, topic := range slices.Sorted(maps.Keys(answers)) {
 		list, known := answers[topic].Get()
-		if !known {
-			return nil, fmt.Errorf("topic %s: %w", topic, answers[topic].Err())
+		if !known && err == nil {
+			err = fmt.Errorf("topic %s: %w", topic, answers[topic].Err())
 		}
 		if list.Leaders, list.Followers = single(list.Leaders), single(list.Followers); len(list.Leaders)+len(list.Followers) > 0 {
 			left[topic] = list
@@ -85,7 +107,7 @@ func listedBrokers(lists map[string]observed.ThrottledReplicas) map[int32]bool {
 	return listed
 }
 
-func (e *Execution) restoreRates(ctx context.Context, o Order, c Cluster, listed map[int32]bool) error {
+func (e *Execution) restoreRates(ctx context.Context, o Order, c Cluster, listed map[int32]bool) (first error) {
 	for _, b := range c.brokers {
 		before, had := e.Rates[b.ID]
 		switch {
@@ -95,11 +117,11 @@ func (e *Execution) restoreRates(ctx context.Context, o Order, c Cluster, listed
 		case b.Fenced:
 		case listed[b.ID] || e.Begun && (had || o.Throttle > 0):
 			if err := e.restoreRate(ctx, b.ID, o.Throttle, listed[b.ID]); err != nil {
-				return err
+				first = cmp.Or(first, fmt.Errorf("broker %d: %w", b.ID, err))
 			}
 		}
 	}
-	return nil
+	return first
 }
 
 // restoreRate keeps a rate that somebody else has set meanwhile.

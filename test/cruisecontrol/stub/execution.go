@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strconv"
 
+	"github.com/sluice-kafka/sluice/internal/kafka"
 	"github.com/sluice-kafka/sluice/internal/observed"
 	"github.com/sluice-kafka/sluice/internal/rebalance/proposal"
 )
@@ -51,10 +52,11 @@ func (s *Server) advance(ctx context.Context) {
 	case e.stopping:
 		e.task.status, s.current = "CompletedWithError", nil
 	case e.done == len(e.steps):
+		s.elect(ctx, e.steps)
 		e.task.status, s.current = "Completed", nil
 	default:
 		wave := e.steps[e.done:min(len(e.steps), e.done+waveSize)]
-		if s.throttle(ctx, wave, e.throttle, true) == nil && s.move(ctx, wave) == nil {
+		if s.throttle(ctx, wave, e.throttle, true) == nil && s.move(ctx, e, wave) == nil {
 			e.wave = wave
 		}
 	}
@@ -72,7 +74,10 @@ func (s *Server) settled(ctx context.Context, e *execution) bool {
 	}
 	if e.stopping {
 		if e.lingered++; e.lingered > 3 && len(inFlight) > 0 {
-			_, err = s.Kafka.CancelReassignments(ctx, inFlight)
+			var answers map[observed.TopicPartition]error
+			answers, err = s.Kafka.CancelReassignments(ctx, inFlight)
+			// It does not wait for what Kafka refuses to cancel (Executor.handleDeadInterBrokerReplicaTasks).
+			inFlight = slices.DeleteFunc(inFlight, func(p observed.TopicPartition) bool { return answers[p] != nil })
 		}
 	}
 	return err == nil && len(inFlight) == 0 && !s.movesWithin(ctx, e.wave)
@@ -94,17 +99,35 @@ func (s *Server) movesWithin(ctx context.Context, wave []proposal.Step) bool {
 	return false
 }
 
-func (s *Server) move(ctx context.Context, wave []proposal.Step) error {
+// move begins a wave. A refused move between log directories is given up, and the task goes on
+// (ExecutorAdminUtils.executeIntraBrokerReplicaMovements). A refused reassignment counts as one to a dead broker,
+// which stops the task, unless its topic is gone (ExecutionUtils.processAlterPartitionReassignmentsResult).
+func (s *Server) move(ctx context.Context, e *execution, wave []proposal.Step) error {
 	var errs []error
 	for _, step := range wave {
 		for broker, dir := range step.LogDirs {
 			_, err := s.Kafka.AlterReplicaLogDirs(ctx, broker, map[observed.TopicPartition]string{{Topic: step.Topic, Partition: step.Partition}: dir})
 			errs = append(errs, err)
 		}
-		_, err := s.Kafka.Reassign(ctx, map[string]map[int32][]int32{step.Topic: {step.Partition: step.To}})
+		if slices.Equal(step.From, step.To) {
+			continue
+		}
+		answers, err := s.Kafka.Reassign(ctx, map[string]map[int32][]int32{step.Topic: {step.Partition: step.To}})
+		if refusal := answers[step.Topic][step.Partition]; refusal != nil && !errors.Is(refusal, kafka.ErrUnknownTopic) {
+			e.stopping = true
+		}
 		errs = append(errs, err)
 	}
 	return errors.Join(errs...)
+}
+
+// elect is the last phase of a task, which also completes if an election fails.
+func (s *Server) elect(ctx context.Context, steps []proposal.Step) {
+	var partitions []observed.TopicPartition
+	for _, step := range steps {
+		partitions = append(partitions, observed.TopicPartition{Topic: step.Topic, Partition: step.Partition})
+	}
+	_, _ = s.Kafka.ElectLeaders(ctx, partitions)
 }
 
 // throttle sets or deletes the throttles of a wave, whatever was set before.

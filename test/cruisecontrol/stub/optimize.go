@@ -3,6 +3,7 @@ package stub
 import (
 	"context"
 	"encoding/json"
+	"maps"
 	"net/http"
 	"regexp"
 	"slices"
@@ -36,7 +37,7 @@ func (s *Server) optimize(ctx context.Context, r *http.Request, t *task) answer 
 	if execute && len(p.Steps) > 0 {
 		s.execute(ctx, t, p, snapshot, query)
 	}
-	return s.describe(p)
+	return s.describe(p, query.Get("verbose") == "true")
 }
 
 func restrict(snapshot *proposal.Snapshot, destinations []int32) {
@@ -116,8 +117,12 @@ func ids(list string) (out []int32) {
 	return out
 }
 
-func (s *Server) describe(p *proposal.Proposal) answer {
+func (s *Server) describe(p *proposal.Proposal, verbose bool) answer {
 	a := recorded("remove-broker-dryrun")
+	if verbose {
+		a = recorded("rebalance-dryrun")
+		changed(a.body, object{"proposals": moves(p, first(a.body, "proposals"))})
+	}
 	changed(a.body["summary"], object{"numReplicaMovements": len(p.Steps), "dataToMoveMB": p.Bytes() >> 20})
 	var brokers []any
 	for _, b := range p.Brokers {
@@ -126,4 +131,17 @@ func (s *Server) describe(p *proposal.Proposal) answer {
 	}
 	changed(a.body, object{"loadAfterOptimization": object{"brokers": brokers}})
 	return a
+}
+
+func moves(p *proposal.Proposal, example any) []any {
+	recorded, _ := example.(object)
+	list := []any{}
+	for _, step := range p.Steps {
+		partition, _ := recorded["topicPartition"].(object)
+		list = append(list, changed(maps.Clone(recorded), object{
+			"oldLeader": step.From[0], "oldReplicas": step.From, "newReplicas": step.To,
+			"topicPartition": changed(maps.Clone(partition), object{"topic": step.Topic, "partition": step.Partition}),
+		}))
+	}
+	return list
 }
