@@ -121,7 +121,7 @@ func TestEmptyingIsStopped(t *testing.T) {
 func TestNobodyWaitsForTheCordonOfAllDisks(t *testing.T) {
 	e := emptying(t, 0, 1)
 	began := e.clock.Now()
-	if r := e.settle("disk"); r.State() != apiv1.RebalanceReady || e.clock.Since(began) > 10*time.Second {
+	if r := e.settle("disk"); r.State() != apiv1.RebalanceNotReady || e.clock.Since(began) > 10*time.Second {
 		t.Errorf("after %s: %s", e.clock.Since(began), e.describe("disk"))
 	}
 }

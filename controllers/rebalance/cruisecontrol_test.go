@@ -271,8 +271,7 @@ func TestCruiseControlLeavesReplicasBehind(t *testing.T) {
 	e := newEnvWith(t, apiv1.EngineCruiseControl, newRemoval("it", 0))
 	e.untilInFlight("it")
 	e.kafka.Create("late", [][]int32{{0}}, 1)
-	e.settle("it")
-	e.wantCondition("it", apiv1.RebalanceNotReady, "CruiseControlFailed", "broker 0 still has replicas")
+	e.wantEmptied("it", 2)
 }
 
 func TestCruiseControlOfAnotherKafka(t *testing.T) {

@@ -9,6 +9,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/cruisecontrol"
 	"github.com/sluice-kafka/sluice/internal/cruisecontrol/execution"
 	"github.com/sluice-kafka/sluice/internal/rebalance/executor"
+	"github.com/sluice-kafka/sluice/internal/rebalance/goal"
 	"github.com/sluice-kafka/sluice/internal/rebalance/kafkarebalance"
 	"github.com/sluice-kafka/sluice/internal/rebalance/plan"
 	"github.com/sluice-kafka/sluice/internal/rebalance/proposal"
@@ -19,7 +20,9 @@ type engine interface {
 	// offer makes a proposal. An error may be errInvalid.
 	offer(ctx context.Context, cordons map[int32]bool) (kafkarebalance.Offer, error)
 	// execute continues the run of the proposal in the status, or stops it.
-	execute(ctx context.Context, stop bool) (executor.Progress, error)
+	execute(ctx context.Context, cordons map[int32]bool, stop bool) (executor.Progress, error)
+	// judge returns the goal of a run that has ended, and whether it is met.
+	judge(ctx context.Context, run *run, cordons map[int32]bool) (goal.Goal, goal.Verdict)
 }
 
 func (t *turn) engine(s kafkarebalance.Session) engine {
@@ -50,9 +53,9 @@ func (t builtin) offer(ctx context.Context, cordons map[int32]bool) (kafkarebala
 	return kafkarebalance.BuiltinOffer(t.Rebalance, p)
 }
 
-func (t builtin) execute(ctx context.Context, stop bool) (executor.Progress, error) {
+func (t builtin) execute(ctx context.Context, cordons map[int32]bool, stop bool) (executor.Progress, error) {
 	settings := kafkarebalance.Settings(t.Rebalance)
-	settings.Stop = stop
+	settings.Cordons, settings.Stop = cordons, stop
 	return t.runner.turn(ctx, t.target(), holder(t.Rebalance), t.load(ctx), settings)
 }
 
@@ -61,7 +64,7 @@ type cruiseControl struct {
 	client execution.CruiseControl
 }
 
-// offer makes a dry run. The stored proposal has no steps, only the throttles to restore.
+// offer makes a dry run. The stored proposal has no steps, only the operation and the throttles to restore.
 func (t cruiseControl) offer(ctx context.Context, cordons map[int32]bool) (none kafkarebalance.Offer, err error) {
 	request, err := kafkarebalance.Request(t.Rebalance)
 	if err != nil {
@@ -83,7 +86,11 @@ func (t cruiseControl) offer(ctx context.Context, cordons map[int32]bool) (none 
 	if err != nil {
 		return none, err
 	}
+	matching, cancel := context.WithTimeout(ctx, matchLimit)
+	defer cancel()
 	p := proposal.Empty(snapshot)
+	p.Operation = kafkarebalance.CruiseControlOperation(t.Rebalance, request)
+	p.Operation.ExcludedTopics = kafkarebalance.ExcludedByCruiseControl(matching, t.Rebalance, snapshot)
 	p.Throttles.Rates = execution.RatesBefore(snapshot)
 	return kafkarebalance.CruiseControlOffer(t.Rebalance, p, result)
 }
@@ -118,15 +125,9 @@ func (t cruiseControl) dryRun(ctx context.Context, kafka Kafka, order execution.
 	return result, err
 }
 
-func (t cruiseControl) execute(ctx context.Context, stop bool) (none executor.Progress, err error) {
+func (t cruiseControl) execute(ctx context.Context, cordons map[int32]bool, stop bool) (none executor.Progress, err error) {
 	// Only the specification of a run that is being stopped can be invalid.
 	request, _ := kafkarebalance.Request(t.Rebalance)
-	order := execution.Order{Request: request, Stop: stop}
-	if !stop {
-		if order.Cordons, err = t.gatherer.cordons(ctx, t.kafka); err != nil {
-			return none, err
-		}
-	}
 	run, err := t.runner.run(ctx, t.target(), holder(t.Rebalance), t.load(ctx))
 	if err != nil {
 		return none, err
@@ -137,7 +138,7 @@ func (t cruiseControl) execute(ctx context.Context, stop bool) (none executor.Pr
 			ID: fmt.Sprint(t.Rebalance.UID, t.Rebalance.Status.SessionID), Rates: run.proposal.Throttles.Rates, Begun: t.begun || stop,
 		}
 	}
-	progress, err := run.execution.Turn(ctx, order)
+	progress, err := run.execution.Turn(ctx, execution.Order{Request: request, Cordons: cordons, Stop: stop})
 	run.failed = err != nil
 	return progress, err
 }

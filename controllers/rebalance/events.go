@@ -2,9 +2,13 @@ package rebalance
 
 import (
 	"fmt"
+	"strings"
 
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/runtime"
+
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
+	"github.com/sluice-kafka/sluice/internal/rebalance/kafkarebalance"
 )
 
 // reason of an Event. There are no others.
@@ -19,13 +23,18 @@ const (
 	reasonInvalid   reason = "InvalidResource"
 	reasonAbandoned reason = "RebalanceAbandoned"
 	reasonFailed    reason = "CruiseControlFailed"
+	reasonUnreached reason = "RebalanceIncomplete"
 	reasonIgnored   reason = "RebalanceIgnored"
-	// reasonNotCordoned is of a condition, too.
+	// reasonNotCordoned and reasonLeftovers are of conditions, too.
+	reasonLeftovers   reason = "CleanupIncomplete"
 	reasonNotCordoned reason = "NotCordoned"
 
 	// reasonNameTaken is of a condition.
 	reasonNameTaken = "NameTaken"
 )
+
+// maxNote keeps an Event below the 1,024 bytes that the API server accepts.
+const maxNote = 1000
 
 // recorder records Events, like the manager's.
 type recorder interface {
@@ -36,10 +45,41 @@ type recorder interface {
 func (t *turn) event(why reason, note string, args ...any) {
 	eventType := corev1.EventTypeNormal
 	switch why {
-	case reasonInvalid, reasonFailed, reasonAbandoned, reasonIgnored, reasonNotCordoned:
+	case reasonInvalid, reasonFailed, reasonUnreached, reasonAbandoned, reasonIgnored, reasonNotCordoned, reasonLeftovers:
 		eventType = corev1.EventTypeWarning
 	}
-	t.recorder.Eventf(t.Rebalance, nil, eventType, string(why), "Rebalance", note, args...)
+	text := fmt.Sprintf(note, args...)
+	if len(text) > maxNote {
+		text = strings.ToValidUTF8(text[:maxNote], "") + "…"
+	}
+	t.recorder.Eventf(t.Rebalance, nil, eventType, string(why), "Rebalance", "%s", text)
+}
+
+// announce records the Event of a state that was entered, with what a run has left behind.
+func (t *turn) announce(report kafkarebalance.Report, leftovers []string) {
+	why := reasonStopped
+	switch report.State {
+	case apiv1.RebalanceProposalReady:
+		why = reasonProposed
+	case apiv1.RebalanceReady:
+		why = reasonFinished
+	case apiv1.RebalancePendingProposal:
+		why = reasonOutOfDate
+	case apiv1.RebalanceNotReady:
+		why = reasonUnreached
+	}
+	if report.Reason == kafkarebalance.ReasonCruiseControlFailed {
+		why = reasonFailed
+	}
+	left := strings.Join(leftovers, "; ")
+	if report.State == "" && left != "" {
+		t.event(reasonAbandoned, "It is released without having been stopped: %s", left)
+		return
+	}
+	t.event(why, "%s", report.Message)
+	if left != "" {
+		t.event(reasonLeftovers, "%s", left)
+	}
 }
 
 // eventOnce records an Event unless the last one for this reason had the same message.

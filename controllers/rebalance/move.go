@@ -1,7 +1,6 @@
 package rebalance
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -15,13 +14,8 @@ import (
 	"github.com/sluice-kafka/sluice/internal/rebalance/proposal"
 )
 
-const (
-	// writeInterval bounds how often the progress of a run is written.
-	writeInterval = 10 * time.Second
-	// fruitlessRetry is the pause before a new proposal after one that could not be executed at
-	// all.
-	fruitlessRetry = time.Minute
-)
+// writeInterval bounds how often the progress of a run is written.
+const writeInterval = 10 * time.Second
 
 // move continues a run, or stops it.
 func (t *turn) move(ctx context.Context) (time.Duration, error) {
@@ -39,21 +33,34 @@ func (t *turn) move(ctx context.Context) (time.Duration, error) {
 	if err != nil {
 		return 0, err
 	}
-	if !halts {
-		if waits, again, err := t.awaitCordon(ctx); waits {
-			return again, err
-		}
+	if halts {
+		return t.stop(ctx)
 	}
-	progress, err := t.engine(t.session()).execute(ctx, halts)
+	if waits, again, err := t.awaitCordon(ctx); waits {
+		return again, err
+	}
+	return t.execute(ctx)
+}
+
+// execute makes a turn of the run, with the cordons of this moment.
+func (t *turn) execute(ctx context.Context) (time.Duration, error) {
+	cordons, err := t.gatherer.cordons(ctx, t.kafka)
+	if err != nil {
+		return t.wait(ctx, err)
+	}
+	progress, err := t.engine(t.session()).execute(ctx, cordons, false)
 	if err != nil {
 		return t.failed(ctx, err)
 	}
-	t.memory.failing = time.Time{}
 	t.opts.Metrics.Progress(t.Rebalance.Namespace, t.Rebalance.Name, progress)
-	if progress.State == executor.Running {
+	switch progress.State {
+	case executor.Running:
 		return progress.Again, t.reportProgress(ctx, progress)
+	case executor.Failed:
+		report, data := kafkarebalance.Failed(t.Rebalance, progress)
+		return 0, t.end(ctx, report, data, progress.Warnings)
 	}
-	return t.end(ctx, progress)
+	return t.judge(ctx, progress, cordons)
 }
 
 // begin enters the state Rebalancing before anything is written to Kafka.
@@ -82,16 +89,15 @@ func (t *turn) load(ctx context.Context) func() (*proposal.Proposal, error) {
 
 // failed handles a turn that failed.
 func (t *turn) failed(ctx context.Context, err error) (time.Duration, error) {
-	lost := errors.Is(err, errLost) || errors.Is(err, errOtherCluster)
-	switch {
-	case t.decision.Next == "":
-		return t.failedDeletion(ctx, err, lost)
-	case lost:
+	if lost(err) {
 		t.event(reasonOutOfDate, "A new proposal is being made: %v", err)
 		return immediately, t.release(ctx, kafkarebalance.Report{State: apiv1.RebalancePendingProposal, Reason: kafkarebalance.ReasonProposalLost, Message: err.Error()})
 	}
 	return t.wait(ctx, err)
 }
+
+// lost reports whether an error means that the proposal can be neither continued nor stopped.
+func lost(err error) bool { return errors.Is(err, errLost) || errors.Is(err, errOtherCluster) }
 
 // reportProgress writes the progress of a run to the status, but not too often.
 func (t *turn) reportProgress(ctx context.Context, p executor.Progress) error {
@@ -107,54 +113,18 @@ func (t *turn) reportProgress(ctx context.Context, p executor.Progress) error {
 		return err
 	}
 	if text := t.memory.cordon.warning; text != "" {
-		if report.Warnings == nil {
-			report.Warnings = map[string]string{}
-		}
-		report.Warnings[string(reasonNotCordoned)] = text
+		report.Warn(string(reasonNotCordoned), text)
 	}
 	return t.report(ctx, report)
 }
 
 // end writes the result of a run, and releases the resource.
-func (t *turn) end(ctx context.Context, p executor.Progress) (time.Duration, error) {
-	next := t.decision.After(p)
-	if next == "" {
-		t.event(reasonStopped, "%s", cmp.Or(p.Note, "No reassignment is in flight any more, and the throttles are restored"))
-		return immediately, t.release(ctx, kafkarebalance.Report{})
+func (t *turn) end(ctx context.Context, report kafkarebalance.Report, data map[string]string, leftovers []string) error {
+	if report.State != "" && data != nil {
+		if err := t.describe(ctx, &report, data); err != nil {
+			return err
+		}
 	}
-	report, data := kafkarebalance.Ended(p, next)
-	switch {
-	case next != apiv1.RebalancePendingProposal:
-	case p.OutOfDate:
-		report.Reason = kafkarebalance.ReasonOutOfDate
-		report.Message = "a new proposal is being made, because too much of the last one no longer applies: " + report.Message
-	default:
-		report.Message = "a new proposal is being made, because " + t.decision.Why
-	}
-	if err := t.describe(ctx, &report, data); err != nil {
-		return 0, err
-	}
-	t.event(endOf(next), "%s", report.Message)
-	if err := t.release(ctx, report); err != nil {
-		return 0, err
-	}
-	switch {
-	case next != apiv1.RebalancePendingProposal:
-		return 0, nil
-	case p.OutOfDate && p.Finished == 0:
-		return fruitlessRetry, nil
-	}
-	return immediately, nil
-}
-
-func endOf(next apiv1.RebalanceState) reason {
-	switch next {
-	case apiv1.RebalanceReady:
-		return reasonFinished
-	case apiv1.RebalancePendingProposal:
-		return reasonOutOfDate
-	case apiv1.RebalanceNotReady:
-		return reasonFailed
-	}
-	return reasonStopped
+	t.announce(report, leftovers)
+	return t.release(ctx, report)
 }

@@ -146,11 +146,13 @@ func brokersAreEmptiedAndFilled(t *testing.T, engine string) {
 func cordonedBrokersGetNothing(t *testing.T, engine string) {
 	filling := newRemoval("it", 2, 3)
 	filling.Spec.Mode = apiv1.ModeAddBrokers
-	for _, r := range []*apiv1.KafkaRebalance{newRebalance("it", approved, "true"), newRemoval("it", 0), filling} {
+	for r, want := range map[*apiv1.KafkaRebalance]apiv1.RebalanceState{
+		newRebalance("it", approved, "true"): apiv1.RebalanceReady, newRemoval("it", 0): apiv1.RebalanceReady, filling: apiv1.RebalanceNotReady,
+	} {
 		e := newEnvWith(t, engine, r)
 		e.kafka.Add(simulated.Broker{ID: 3})
 		e.drain(3)
-		if e.settle("it").State() != apiv1.RebalanceReady || e.held(3) > 0 || e.held(2) == 0 {
+		if e.settle("it").State() != want || e.held(3) > 0 || e.held(2) == 0 {
 			t.Errorf("mode %q: brokers 2 and 3 have %d and %d replicas: %s", r.Spec.Mode, e.held(2), e.held(3), e.describe("it"))
 		}
 	}

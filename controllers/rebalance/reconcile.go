@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"maps"
 	"strings"
 	"time"
 
@@ -88,9 +87,7 @@ func (t *turn) apply(ctx context.Context) (time.Duration, error) {
 		t.runner.end(holder(t.Rebalance)) // it may have been about to begin
 		t.opts.Metrics.Forget(t.Rebalance.Namespace, t.Rebalance.Name)
 	}
-	if t.decision.Verb != kafkarebalance.Propose {
-		t.memory.dryRun = ""
-	}
+	t.memory.decided(t.decision)
 	switch d := t.decision; d.Verb {
 	case kafkarebalance.Enter:
 		return t.enter(ctx)
@@ -145,12 +142,9 @@ func (t *turn) release(ctx context.Context, report kafkarebalance.Report) error 
 func (t *turn) report(ctx context.Context, report kafkarebalance.Report) error {
 	r := t.Rebalance
 	if t.decision.Rejected != "" {
-		report.Warnings = maps.Clone(report.Warnings)
-		if report.Warnings == nil {
-			report.Warnings = map[string]string{}
-		}
-		report.Warnings[kafkarebalance.ReasonInvalidAnnotation] = t.decision.Rejected
+		report.Warn(kafkarebalance.ReasonInvalidAnnotation, t.decision.Rejected)
 	}
+	report.Warn(kafkarebalance.ReasonClusterPaused, t.decision.Held)
 	now := t.opts.Clock.Now()
 	next := kafkarebalance.Status(r, report, now)
 	if kafkarebalance.Same(r.Status, next) {

@@ -71,7 +71,8 @@ func TestModes(t *testing.T) {
 		"a broker goes":    {func(r *apiv1.KafkaRebalance) { r.Spec.Mode, r.Spec.Brokers = apiv1.ModeRemoveBrokers, []int64{0} }, apiv1.RebalanceReady, "30 of 30", 0},
 		"no disk is full":  {func(r *apiv1.KafkaRebalance) { r.Annotations[apiv1.AnnotationRelieve] = "85%" }, apiv1.RebalanceReady, "0 of 0", 30},
 		"all are excluded": {func(r *apiv1.KafkaRebalance) { r.Spec.ExcludedTopics = "ord.*" }, apiv1.RebalanceReady, "0 of 0", 30},
-		"too many go":      {func(r *apiv1.KafkaRebalance) { r.Spec.Mode, r.Spec.Brokers = apiv1.ModeRemoveBrokers, []int64{0, 1} }, apiv1.RebalanceReady, "0 of 0", 30},
+		"too many go":      {func(r *apiv1.KafkaRebalance) { r.Spec.Mode, r.Spec.Brokers = apiv1.ModeRemoveBrokers, []int64{0, 1} }, apiv1.RebalanceNotReady, "broker 1 still holds 30", 30},
+		"a mistyped ID":    {func(r *apiv1.KafkaRebalance) { r.Spec.Mode, r.Spec.Brokers = apiv1.ModeRemoveBrokers, []int64{10} }, apiv1.RebalanceNotReady, "broker 10 is not registered", 30},
 		"no broker":        {func(r *apiv1.KafkaRebalance) { r.Spec.Mode = apiv1.ModeAddBrokers }, apiv1.RebalanceNotReady, "spec.brokers", 30},
 		"endless brokers": {func(r *apiv1.KafkaRebalance) {
 			r.Spec.Mode, r.Spec.Brokers = apiv1.ModeRemoveBrokers, make([]int64, 200_000)

@@ -11,7 +11,7 @@ import (
 // name, those of the KafkaRebalance.
 type Rebalance struct {
 	moved, bytes, copied, rate, throttle *prometheus.GaugeVec
-	partitions, waiting                  *prometheus.GaugeVec
+	partitions, waiting, stalled         *prometheus.GaugeVec
 }
 
 // NewRebalance makes the rebalance controller's metrics and registers them; a nil
@@ -29,6 +29,7 @@ func NewRebalance(reg prometheus.Registerer) *Rebalance {
 		throttle:   gauge("sluice_rebalance_throttle_bytes_per_second", "Rate that each broker may copy at, in and out."),
 		partitions: gauge("sluice_rebalance_partitions", "Partitions to change, by state (pending, in_flight, finished, skipped).", "state"),
 		waiting:    gauge("sluice_rebalance_waiting_partitions", "Partitions that are waiting, by reason.", "reason"),
+		stalled:    gauge("sluice_rebalance_stalled_copies", "Copies of replicas that have gained nothing for two minutes."),
 	}
 }
 
@@ -36,6 +37,7 @@ func NewRebalance(reg prometheus.Registerer) *Rebalance {
 func (m *Rebalance) Progress(namespace, name string, p executor.Progress) {
 	for gauge, value := range map[*prometheus.GaugeVec]float64{
 		m.moved: p.Moved(), m.bytes: float64(p.Bytes), m.copied: float64(p.Copied), m.rate: float64(p.Rate), m.throttle: float64(p.Throttle),
+		m.stalled: float64(p.Stalled),
 	} {
 		gauge.WithLabelValues(namespace, name).Set(value)
 	}
@@ -53,7 +55,7 @@ func (m *Rebalance) Progress(namespace, name string, p executor.Progress) {
 // Forget deletes the metrics of a run that has ended.
 func (m *Rebalance) Forget(namespace, name string) {
 	labels := prometheus.Labels{"namespace": namespace, "name": name}
-	for _, g := range []*prometheus.GaugeVec{m.moved, m.bytes, m.copied, m.rate, m.throttle, m.partitions, m.waiting} {
+	for _, g := range []*prometheus.GaugeVec{m.moved, m.bytes, m.copied, m.rate, m.throttle, m.partitions, m.waiting, m.stalled} {
 		g.DeletePartialMatch(labels)
 	}
 }

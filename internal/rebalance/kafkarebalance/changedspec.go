@@ -14,7 +14,10 @@ import (
 // count: they apply to a run at once.
 func asksForOther(r *apiv1.KafkaRebalance) bool {
 	s := ParseSession(r.Status.SessionID)
-	return s.Request != "" && s.Request != Digest(r, s.CruiseControl)
+	if s.Request == "" { // Sluice has made none: every edit counts, as in Strimzi
+		return r.Status.ObservedGeneration > 0 && r.Generation > r.Status.ObservedGeneration
+	}
+	return s.Request != Digest(r, s.CruiseControl)
 }
 
 // engineChanged reports whether the Kafka selects another engine than the one that made the proposal, or

@@ -1,6 +1,7 @@
 package kafkarebalance
 
 import (
+	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -13,6 +14,7 @@ import (
 
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/internal/cruisecontrol"
+	"github.com/sluice-kafka/sluice/internal/rebalance/plan"
 	"github.com/sluice-kafka/sluice/internal/rebalance/proposal"
 )
 
@@ -86,6 +88,17 @@ func Request(r *apiv1.KafkaRebalance) (request cruisecontrol.Request, err error)
 	return request, err
 }
 
+// CruiseControlOperation returns the operation by which the result of a request is judged.
+func CruiseControlOperation(r *apiv1.KafkaRebalance, request cruisecontrol.Request) plan.Operation {
+	return plan.Operation{Mode: plan.Mode(mode(r)), Brokers: request.Brokers, Disks: request.LogDirs}
+}
+
+// ExcludedByCruiseControl returns the topics that match spec.excludedTopics; none if only Java knows its syntax.
+func ExcludedByCruiseControl(ctx context.Context, r *apiv1.KafkaRebalance, snapshot *proposal.Snapshot) []string {
+	topics, _ := excluded(ctx, r.Spec.ExcludedTopics, snapshot)
+	return topics
+}
+
 var brokerHost = regexp.MustCompile(`^[a-z0-9-]+\.([a-z0-9-]{1,63})-kafka-brokers\.([a-z0-9-]{1,63})\.svc`)
 
 // CheckCluster returns an error if a proposal is for the brokers of another Kafka. Cruise Control does not
@@ -110,14 +123,15 @@ func CruiseControlOffer(r *apiv1.KafkaRebalance, p *proposal.Proposal, result cr
 	if err != nil {
 		return Offer{}, err
 	}
-	message := nothingToMove
-	if moves := s.ReplicaMovements + s.IntraBrokerMovements; moves+s.LeaderMovements > 0 {
+	message, moves := nothingToMove, s.ReplicaMovements+s.IntraBrokerMovements
+	empty := moves+s.LeaderMovements == 0
+	if !empty {
 		message = fmt.Sprintf("Cruise Control proposes to move %s with %s, and %s; it plans again when it starts",
 			proposal.Counted(moves, "replica"), proposal.Size((s.DataToMoveMB+s.IntraBrokerDataToMoveMB)<<20), proposal.Counted(s.LeaderMovements, "leader"))
 	}
 	report := awaitApproval(r, Report{Message: message, Result: &apiextensionsv1.JSON{Raw: raw}}, "")
 	load, err := json.Marshal(expectedLoad(p, result.Brokers))
-	return Offer{Proposal: p, Report: report, Data: map[string]string{keyLoad: string(load), keyPercent: "0"}}, err
+	return Offer{Proposal: p, Report: report, Data: map[string]string{keyLoad: string(load), keyPercent: "0"}, Empty: empty}, err
 }
 
 // expectedLoad has Strimzi's keys. Cruise Control reports the load before only together with every single

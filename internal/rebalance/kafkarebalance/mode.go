@@ -48,6 +48,24 @@ func Operation(ctx context.Context, r *apiv1.KafkaRebalance, snapshot *proposal.
 	return op, err
 }
 
+// CheckBrokers refuses the removal of a broker that Kafka knows nothing of. It would count as empty, and its ID is
+// probably mistyped. The brokers of an automatic rebalance are those of the pools, which may never have started.
+func CheckBrokers(r *apiv1.KafkaRebalance, p *proposal.Proposal) error {
+	if p.Operation.Mode != plan.RemoveBrokers || automatic(r) {
+		return nil
+	}
+	for _, id := range p.Operation.Brokers {
+		if !slices.ContainsFunc(p.Brokers, func(b proposal.Broker) bool { return b.ID == id }) {
+			return fmt.Errorf("spec.brokers: broker %d is not registered, and no partition has a replica on it; correct the ID", id)
+		}
+	}
+	return nil
+}
+
+func automatic(r *apiv1.KafkaRebalance) bool {
+	return slices.Contains(r.Finalizers, apiv1.FinalizerAutoRebalance)
+}
+
 func unknownMode(r *apiv1.KafkaRebalance) error {
 	return fmt.Errorf("spec.mode: %.20q is unknown; write %s, %s, %s or %s", r.Spec.Mode,
 		apiv1.ModeFull, apiv1.ModeAddBrokers, apiv1.ModeRemoveBrokers, apiv1.ModeRemoveDisks)

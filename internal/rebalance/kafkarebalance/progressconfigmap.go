@@ -15,13 +15,18 @@ const (
 	keyState   = "executorState.json"
 )
 
-// Percent of the bytes that are copied, rounded down.
+// Percent of the bytes that are copied, or of the partitions if there are no bytes. It stays below 100, which
+// says that the goal is met.
 func Percent(p executor.Progress) int {
-	if p.Bytes <= 0 {
-		return int(100 * p.Moved())
+	share := float64(p.Finished) / float64(max(1, p.Partitions))
+	if p.Bytes > 0 {
+		share = p.Moved()
 	}
-	return int(100 * float64(p.Copied) / float64(p.Bytes))
+	return min(int(100*share), 99)
 }
+
+// NoProgress is the ConfigMap's data while there is no proposal.
+func NoProgress() map[string]string { return map[string]string{keyPercent: "0"} }
 
 // executorState has the names of Cruise Control's executor.
 func executorState(p executor.Progress) string {

@@ -16,6 +16,8 @@ type Offer struct {
 	Report   Report
 	// Data of the ConfigMap.
 	Data map[string]string
+	// Empty reports that it moves nothing, which does not mean that its goal is met.
+	Empty bool
 }
 
 const nothingToMove = "nothing needs to be moved"
@@ -26,19 +28,19 @@ func BuiltinOffer(r *apiv1.KafkaRebalance, p *proposal.Proposal) (Offer, error) 
 	if err != nil {
 		return Offer{}, err
 	}
-	report, takes := Report{Message: nothingToMove, Warnings: unreached(p), Result: result}, duration.HumanDuration(p.Duration(rate(r)))
-	if len(p.Steps) > 0 {
+	report, takes := Report{Message: nothingToMove, Result: result}, duration.HumanDuration(p.Duration(rate(r)))
+	unreached := append(leftOut(p), unmet(p)...)
+	report.Warn(reasonIncomplete, unreached...)
+	report.Warn(reasonDrawbacks, p.Warnings()...)
+	switch {
+	case len(p.Steps) > 0:
 		report.Message = fmt.Sprintf("%s of %d partitions will be copied, which takes about %s at %s/s for each broker",
 			proposal.Size(p.Bytes()), len(p.Steps), takes, proposal.Size(rate(r)))
-	}
-	if len(p.Steps) == 0 && reasonOf(r) == ReasonOutOfDate {
-		// The approved part is done, and the rest is no longer needed.
-		report.State, report.Progress = apiv1.RebalanceReady, &apiv1.RebalanceProgress{Moved: "100%"}
-	} else {
-		report = awaitApproval(r, report, takes)
+	case len(unreached) > 0:
+		report.Message = "nothing can be moved"
 	}
 	data, err := brokerLoad(p)
-	return Offer{Proposal: p, Report: report, Data: data}, err
+	return Offer{Proposal: p, Report: awaitApproval(r, report, takes), Data: data, Empty: len(p.Steps) == 0}, err
 }
 
 func awaitApproval(r *apiv1.KafkaRebalance, report Report, takes string) Report {

@@ -3,6 +3,7 @@ package kafkarebalance
 import (
 	"fmt"
 	"math"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -35,17 +36,29 @@ func Moving(p executor.Progress) (Report, map[string]string) {
 		data[keyMinutes] = strconv.Itoa(int(p.Left.Round(time.Minute).Minutes()))
 	}
 	if len(p.Waits) > 0 {
-		shown.WaitingFor = p.Waits[0].Message
+		shown.WaitingFor = stalledFirst(p.Waits)[0].Message
 		message += "; waiting: " + Waits(p)
 	}
-	return Report{State: apiv1.RebalanceRebalancing, Message: message + skipped(p), Progress: shown}, data
+	report := Report{State: apiv1.RebalanceRebalancing, Message: message + skipped(p), Progress: shown}
+	report.Warn(reasonLeftovers, p.Warnings...)
+	if p.Stalled > 0 {
+		report.Warn(reasonStalled, fmt.Sprintf("the copying of %s has gained nothing for two minutes: %s", proposal.Counted(p.Stalled, "replica"), Waits(p)))
+	}
+	return report, data
+}
+
+// stalledFirst keeps stalled copies from being hidden by the many partitions that wait behind them.
+func stalledFirst(waits []executor.Wait) []executor.Wait {
+	stalled := func(w executor.Wait) bool { return w.Reason == executor.Stalled }
+	others := func(w executor.Wait) bool { return !stalled(w) }
+	return append(slices.DeleteFunc(slices.Clone(waits), others), slices.DeleteFunc(slices.Clone(waits), stalled)...)
 }
 
 // Waits describes what partitions wait for.
 func Waits(p executor.Progress) string {
 	const few = 3
 	var texts []string
-	for _, w := range p.Waits[:min(few, len(p.Waits))] {
+	for _, w := range stalledFirst(p.Waits)[:min(few, len(p.Waits))] {
 		texts = append(texts, w.Message)
 	}
 	if more := len(p.Waits) - few; more > 0 {

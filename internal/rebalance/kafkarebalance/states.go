@@ -16,15 +16,15 @@ func Decide(in Input) Decision {
 	case in.Cluster != Ours:
 		return withoutCluster(in)
 	case r.State() == apiv1.RebalanceRebalancing && (holds(r) || r.DeletionTimestamp == nil):
-		return underWay(r)
+		return unlessClusterPaused(in, underWay(r))
 	case holds(r):
-		return Decision{Verb: Release, Next: r.State(), Why: "it is over"}
+		return Decision{Verb: Release, Next: r.State()}
 	case r.DeletionTimestamp != nil || r.IsTemplate():
 		return Decision{Verb: Leave, Why: "it is a template or being deleted"}
 	case paused(r):
-		return enter(apiv1.RebalancePaused, "")
+		return pause(r)
 	}
-	return waiting(in)
+	return unlessClusterPaused(in, waiting(in))
 }
 
 // Decision is what to do next.
@@ -36,6 +36,8 @@ type Decision struct {
 	Acted bool
 	// Rejected says why the annotation has no effect.
 	Rejected string
+	// Held says why an approved proposal does not start.
+	Held string
 	// Reason for the state, in CamelCase; it may be empty.
 	Reason string
 	// Why explains the decision, for the status and the log.
@@ -67,6 +69,8 @@ type Input struct {
 	Cluster   Cluster
 	// Missing says what is wrong if the Cluster is Missing.
 	Missing string
+	// ClusterPaused reports that the reconciliation of the Kafka is paused.
+	ClusterPaused bool
 	// CruiseControl is the one that the Kafka selects now; zero for the builtin engine.
 	CruiseControl cruisecontrol.Location
 }
@@ -107,7 +111,7 @@ func withoutCluster(in Input) Decision {
 		return Decision{Verb: Enter, Next: apiv1.RebalanceRebalancing, Why: in.Missing}
 	case holds(r):
 		return Decision{Verb: Release, Why: "Sluice no longer runs its cluster"}
-	case in.Cluster == Foreign || r.DeletionTimestamp != nil || r.IsTemplate():
+	case in.Cluster == Foreign || r.DeletionTimestamp != nil || r.IsTemplate() || ended(r) && !needsProposal(r):
 		return Decision{Verb: Leave, Why: "Sluice does not run its cluster"}
 	}
 	return Decision{Verb: Enter, Next: apiv1.RebalanceNotReady, Reason: ReasonClusterMissing, Why: in.Missing}
@@ -178,6 +182,13 @@ func needsProposal(r *apiv1.KafkaRebalance) bool {
 	return false
 }
 
+// ended reports whether only a refresh or an edit may start a KafkaRebalance again. Its state must not be
+// replaced by one that passes: the brokers that it emptied may be in use by then.
+func ended(r *apiv1.KafkaRebalance) bool {
+	state := r.State()
+	return state == apiv1.RebalanceReady || state == apiv1.RebalanceStopped || state == apiv1.RebalanceNotReady && reasonOf(r) != ReasonClusterMissing
+}
+
 func enter(state apiv1.RebalanceState, why string) Decision {
 	return Decision{Verb: Enter, Next: state, Why: why}
 }
@@ -185,10 +196,6 @@ func enter(state apiv1.RebalanceState, why string) Decision {
 // holds reports whether a KafkaRebalance may have replicas in flight.
 func holds(r *apiv1.KafkaRebalance) bool {
 	return slices.Contains(r.Finalizers, apiv1.FinalizerRebalance)
-}
-
-func paused(r *apiv1.KafkaRebalance) bool {
-	return r.Annotations[apiv1.AnnotationPauseReconciliation] == "true"
 }
 
 func reasonOf(r *apiv1.KafkaRebalance) string {

@@ -17,7 +17,7 @@ type Report struct {
 	State apiv1.RebalanceState
 	// Reason of the state; it may be empty.
 	Reason, Message string
-	// Warnings by reason.
+	// Warnings by reason. They are added to those in the status; an empty one removes its reason.
 	Warnings map[string]string
 	// Session and Result of the proposal; nil keeps those in the status.
 	Session *Session
@@ -31,19 +31,8 @@ type Report struct {
 func Status(r *apiv1.KafkaRebalance, report Report, now time.Time) apiv1.KafkaRebalanceStatus {
 	next := *r.Status.DeepCopy()
 	next.ObservedGeneration = r.Generation
-	if report.Session != nil {
-		next.SessionID = report.Session.String()
-	}
-	warnings := ignored(r, ParseSession(next.SessionID))
-	if r.State() == report.State {
-		// A warning about a removed annotation is kept until the next state.
-		for _, c := range r.Status.Conditions {
-			if c.Reason == ReasonInvalidAnnotation {
-				warnings[c.Reason] = c.Message
-			}
-		}
-	}
-	maps.Copy(warnings, report.Warnings)
+	next.SessionID = sessionID(r, report)
+	warnings := warningsOf(r, report, ParseSession(next.SessionID))
 	next.Conditions = []apiv1.Condition{stateCondition(r, report)}
 	for _, reason := range slices.Sorted(maps.Keys(warnings)) {
 		next.Conditions = append(next.Conditions, condition(apiv1.ConditionWarning, reason, warnings[reason]))
@@ -60,6 +49,19 @@ func Status(r *apiv1.KafkaRebalance, report Report, now time.Time) apiv1.KafkaRe
 	next.OptimizationResult = cmp.Or(report.Result, next.OptimizationResult)
 	next.Progress = progressOf(r, report)
 	return next
+}
+
+// sessionID lets a stop cover the edits before it: they would start the KafkaRebalance again at once.
+func sessionID(r *apiv1.KafkaRebalance, report Report) string {
+	s := ParseSession(r.Status.SessionID)
+	switch {
+	case report.Session != nil:
+		return report.Session.String()
+	case report.State == apiv1.RebalanceStopped && r.State() != report.State && s.Request != "":
+		s.Request = Digest(r, s.CruiseControl)
+		return s.String()
+	}
+	return r.Status.SessionID
 }
 
 // stateCondition keeps the condition of the same state if there is no new message.
@@ -79,6 +81,8 @@ func progressOf(r *apiv1.KafkaRebalance, report Report) *apiv1.RebalanceProgress
 	switch {
 	case report.Progress == nil && (before == nil || r.State() == report.State):
 		return before
+	case report.Progress == nil && before.Moved == complete:
+		return &apiv1.RebalanceProgress{RebalanceProgressConfigMap: before.RebalanceProgressConfigMap}
 	case report.Progress == nil:
 		return &apiv1.RebalanceProgress{RebalanceProgressConfigMap: before.RebalanceProgressConfigMap, Moved: before.Moved}
 	}
