@@ -8,6 +8,10 @@ const AnnotationAutoRebalance = "sluice.dev/auto-rebalance"
 // AutoRebalanceNone is the value of AnnotationAutoRebalance that disables it.
 const AutoRebalanceNone = "none"
 
+// AnnotationPlannedFor on the KafkaRebalance of a scale-down lists the brokers that stay, as far as they were
+// known and had started. Sluice sets it, and has the removal planned again for any other broker.
+const AnnotationPlannedFor = "sluice.dev/planned-for-brokers"
+
 // FinalizerAutoRebalance is on the KafkaRebalances that start when a cluster is scaled.
 const FinalizerAutoRebalance = "strimzi.io/auto-rebalancing"
 
@@ -23,15 +27,16 @@ const (
 	AutoRebalanceIdle        = "Idle"
 	AutoRebalanceOnScaleDown = "RebalanceOnScaleDown"
 	AutoRebalanceOnScaleUp   = "RebalanceOnScaleUp"
+	// AutoRebalanceOnImbalance is only read, and counts as Idle: Strimzi's CRD refuses it.
 	AutoRebalanceOnImbalance = "RebalanceOnImbalance"
 )
 
 // AutoRebalanceStatus is the state of the rebalances that start when the cluster is scaled.
 type AutoRebalanceStatus struct {
-	// State is Idle, RebalanceOnScaleDown, RebalanceOnScaleUp or RebalanceOnImbalance.
+	// State is Idle, RebalanceOnScaleDown or RebalanceOnScaleUp.
 	// +optional
 	State string `json:"state,omitempty"`
-	// LastTransitionTime is when the state last changed.
+	// LastTransitionTime is when a rebalance last began or ended.
 	// +optional
 	LastTransitionTime string `json:"lastTransitionTime,omitempty"`
 	// Modes that are running or waiting.

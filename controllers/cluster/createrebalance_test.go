@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"context"
 	"errors"
 	"slices"
 	"strings"
@@ -14,8 +15,11 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/controller/controllerutil"
 
 	kafkav1 "github.com/sluice-kafka/sluice/api/v1"
+	"github.com/sluice-kafka/sluice/controllers/cluster/connection"
+	"github.com/sluice-kafka/sluice/controllers/cluster/fake"
 	"github.com/sluice-kafka/sluice/controllers/cluster/plan"
 	"github.com/sluice-kafka/sluice/internal/kafka"
+	"github.com/sluice-kafka/sluice/internal/observed"
 )
 
 const (
@@ -130,18 +134,80 @@ func TestRevertedScaleDownStopsTheMoves(t *testing.T) {
 	e.move()
 	e.scale("brokers", 4)
 	e.turns(1)
-	if rebalance := get[kafkav1.KafkaRebalance](e, removal); !slices.Equal(rebalance.Spec.Brokers, []int64{4}) || rebalance.Annotations[kafkav1.AnnotationRebalance] != kafkav1.RebalanceRefresh {
+	if rebalance := get[kafkav1.KafkaRebalance](e, removal); rebalance.DeletionTimestamp == nil {
+		t.Errorf("broker 3 is still being emptied: %+v", rebalance)
+	}
+	e.move()
+	e.until("broker 3 takes replicas again", func() bool { return get[kafkav1.KafkaRebalance](e, removal) != nil })
+	if rebalance := get[kafkav1.KafkaRebalance](e, removal); !slices.Equal(rebalance.Spec.Brokers, []int64{4}) || e.kafka.Cordoned(3) {
 		t.Errorf("only broker 4 is removed: %+v", rebalance)
 	}
+	e.move()
 	e.scale("brokers", 5)
 	e.turns(1)
 	if rebalance := get[kafkav1.KafkaRebalance](e, removal); rebalance.DeletionTimestamp == nil {
 		t.Errorf("it goes on: %+v", rebalance)
 	}
-	e.move()
+	e.movingUntil("they are filled", func() bool { return get[kafkav1.KafkaRebalance](e, addition) != nil })
+	if rebalance := get[kafkav1.KafkaRebalance](e, addition); !slices.Equal(rebalance.Spec.Brokers, []int64{3, 4}) {
+		t.Errorf("brokers %v", rebalance.Spec.Brokers)
+	}
+	e.movingUntil("that has ended", func() bool { return get[kafkav1.KafkaRebalance](e, addition) == nil })
 	e.turns(2)
 	e.noRebalances()
 	e.settled()
+}
+
+func TestRemovalWaitsForThePodsOfANewPool(t *testing.T) {
+	t.Parallel()
+	e := running(t, 5)
+	e.spread(5)
+	e.busy = func(pod string) bool { return pod == "c-next-6" }
+	e.must(e.store.Create(e.byKubelet(), newPool("next", 2, kafkav1.RoleBroker)))
+	e.scale("brokers", 3)
+	e.turns(3)
+	message, _ := e.condition(kafkav1.ConditionRebalancing, "RemovingBrokers")
+	if get[kafkav1.KafkaRebalance](e, removal) != nil || !strings.HasSuffix(message, ": broker 6 is not registered") {
+		t.Fatalf("it does not wait:\n%s", e.describe())
+	}
+	e.busy = nil
+	e.until("the removal begins", func() bool { return get[kafkav1.KafkaRebalance](e, removal) != nil })
+}
+
+// unevenDisks are 40, 45 and 50 % full.
+type unevenDisks struct{ *fake.Kafka }
+
+func (k unevenDisks) LogDirs(ctx context.Context, id int32) ([]observed.LogDir, error) {
+	dirs, err := k.Kafka.LogDirs(ctx, id)
+	for i := range dirs {
+		dirs[i].Total, dirs[i].Usable = 1e12, 6e11-int64(id)*5e10
+	}
+	return dirs, err
+}
+
+// Strimzi's CRD has no state for it.
+func TestDisksThatStayUnevenAreBalancedOnceAnHourWhileIdle(t *testing.T) {
+	t.Parallel()
+	e := running(t, 3)
+	e.admins = connection.NewClients(func(connection.Endpoints) (connection.Admin, error) { return unevenDisks{e.kafka}, nil })
+	e.annotate("c", kafkav1.AnnotationAutoRebalance, "imbalance")
+	runs := 0
+	for _, pause := range []time.Duration{time.Hour, 58 * time.Minute, 2 * time.Minute} {
+		e.clock.Step(pause)
+		for range 4 {
+			e.turns(1)
+			if state := e.autoRebalance().State; state != kafkav1.AutoRebalanceIdle {
+				t.Fatalf("state %s", state)
+			}
+			if r := get[kafkav1.KafkaRebalance](e, "c-auto-rebalancing-imbalance"); r != nil {
+				runs++
+				e.setState(r, kafkav1.RebalanceReady)
+			}
+		}
+	}
+	if runs != 2 {
+		t.Errorf("%d rebalances in two hours", runs)
+	}
 }
 
 // A broker that is added gets its share, whenever the operator dies.

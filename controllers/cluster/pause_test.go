@@ -67,3 +67,14 @@ func TestPauseSaysWhichPodsStayDown(t *testing.T) {
 		t.Error("a pod was made of the resources, whose changes are paused")
 	}
 }
+
+func TestPauseNamesTheRebalanceThatItStops(t *testing.T) {
+	t.Parallel()
+	e := held(t)
+	e.move()
+	e.annotate("c", kafkav1.AnnotationPauseReconciliation, "true")
+	e.turns(1)
+	if message, _ := e.condition(kafkav1.ConditionReconciliationPaused, ""); !strings.Contains(message, "the moves of KafkaRebalance "+removal+" are stopped") {
+		t.Errorf("condition %q", message)
+	}
+}

@@ -10,6 +10,7 @@ import (
 
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/internal/autorebalance"
+	"github.com/sluice-kafka/sluice/internal/observed"
 	"github.com/sluice-kafka/sluice/internal/podsets"
 	"github.com/sluice-kafka/sluice/internal/rebalance/kafkarebalance"
 )
@@ -17,7 +18,8 @@ import (
 // scaling is a Kafka that Strimzi runs with what is known of its brokers.
 type scaling struct {
 	*strimziScaler
-	kafka *apiv1.Kafka
+	kafka  *apiv1.Kafka
+	memory *scalingMemory
 	// kept is the state in the ConfigMap.
 	kept kafkarebalance.Scaling
 	// pools has the brokers that are being removed, and the new ones.
@@ -63,8 +65,33 @@ func (r *strimziScaler) gather(ctx context.Context, k key) (*scaling, error) {
 	}
 	s.blocker = findBlocker(kafka, podSets)
 	pools, err := r.pools(ctx, kafka)
-	s.pools = autorebalance.ScalingOf(pools, s.kept.Brokers)
+	s.pools = autorebalance.ScalingOf(pools, s.kept.Known)
+	s.memory = r.memoryOf(kafka)
 	return s, err
+}
+
+// observe reads what the next step depends on: who is registered, and whether new brokers take replicas.
+func (s *scaling) observe(ctx context.Context) observed.Cluster {
+	seen := observed.Cluster{
+		At: s.opts.Clock.Now(), LogDirs: map[int32]observed.Value[[]observed.LogDir]{}, Configs: map[int32]observed.Value[observed.Config]{},
+	}
+	kafka, err := s.runner.connect(ctx, s.target())
+	if err != nil {
+		seen.Registration = observed.Unknown[observed.Registration](err)
+		return seen
+	}
+	defer kafka.Close()
+	seen.Registration = observed.From(kafka.DescribeCluster(ctx))
+	registration, known := seen.Registration.Get()
+	if known {
+		seen.Features = observed.From(kafka.Features(ctx))
+	}
+	for _, id := range s.pools.Gained {
+		if b, registered := registration.Broker(id); registered && !b.Fenced {
+			seen.LogDirs[id], seen.Configs[id] = observed.From(kafka.Replicas(ctx, id)), observed.From(kafka.BrokerConfig(ctx, id))
+		}
+	}
+	return seen
 }
 
 func (r *strimziScaler) pools(ctx context.Context, kafka *apiv1.Kafka) ([]*apiv1.KafkaNodePool, error) {

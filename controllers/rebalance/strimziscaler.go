@@ -2,23 +2,27 @@ package rebalance
 
 import (
 	"context"
-	"errors"
 	"fmt"
+	"reflect"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"k8s.io/apimachinery/pkg/types"
 	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
-	"github.com/sluice-kafka/sluice/internal/rebalance/executor"
+	"github.com/sluice-kafka/sluice/internal/autorebalance"
+	"github.com/sluice-kafka/sluice/internal/rebalance/goal"
 	"github.com/sluice-kafka/sluice/internal/rebalance/kafkarebalance"
-	"github.com/sluice-kafka/sluice/internal/rebalance/plan"
-	"github.com/sluice-kafka/sluice/internal/rebalance/proposal"
 )
+
+// reasonScalingFailed is the reason of an Event about brokers that cannot be emptied or filled.
+const reasonScalingFailed reason = autorebalance.ReasonFailed
 
 // scalingInterval is how often to check whether Strimzi scales a cluster.
 const scalingInterval = 30 * time.Second
@@ -33,7 +37,39 @@ type strimziScaler struct {
 	store    store
 	runner   *runner
 	recorder recorder
-	memories memories
+	// memories has a *scalingMemory by key. Each is used by one worker at a time.
+	memories sync.Map
+}
+
+// scalingMemory is kept for a Kafka between reconciliations. If it is lost, waits begin again, what has
+// failed is tried at once, and some Events are repeated.
+type scalingMemory struct {
+	uid     types.UID
+	waiting autorebalance.Waiting
+	watch   goal.Watch
+	// step is the last one, which was decided for some pools at a time.
+	step      autorebalance.Step
+	decidedOn autorebalance.Scaling
+	decidedAt time.Time
+	// failures in a row at an operation, and when to try again.
+	failures int
+	failedAt string
+	retryAt  time.Time
+	// written is when the ConfigMap was last written.
+	written time.Time
+	// lastReported is the message of the last Event, by reason.
+	lastReported map[reason]string
+}
+
+func (r *strimziScaler) memoryOf(kafka *apiv1.Kafka) *scalingMemory {
+	k := client.ObjectKeyFromObject(kafka)
+	stored, _ := r.memories.Load(k)
+	if m, there := stored.(*scalingMemory); there && m.uid == kafka.UID {
+		return m
+	}
+	m := &scalingMemory{uid: kafka.UID, lastReported: map[reason]string{}}
+	r.memories.Store(k, m)
+	return m
 }
 
 // Reconcile makes the next step for the scaling of a Kafka.
@@ -43,7 +79,8 @@ func (r *strimziScaler) Reconcile(ctx context.Context, k key) (ctrl.Result, erro
 		return ctrl.Result{}, err
 	}
 	if s == nil {
-		r.forget(k)
+		r.endRun(k)
+		r.memories.Delete(k)
 		return ctrl.Result{}, nil
 	}
 	after, err := s.advance(ctx)
@@ -53,9 +90,8 @@ func (r *strimziScaler) Reconcile(ctx context.Context, k key) (ctrl.Result, erro
 	return ctrl.Result{RequeueAfter: after}, err
 }
 
-func (r *strimziScaler) forget(k key) {
+func (r *strimziScaler) endRun(k key) {
 	r.runner.end(scalingHolder(k))
-	r.memories.forget(k)
 	r.opts.Metrics.Forget(k.Namespace, scalingLabel(k))
 }
 
@@ -68,166 +104,93 @@ func (s *scaling) advance(ctx context.Context) (time.Duration, error) {
 	if s.blocker != "" {
 		s.eventOnce(corev1.EventTypeWarning, reasonIgnored, s.blocker)
 	}
-	op := s.nextOperation()
-	if s.kept.Running() {
-		return s.move(ctx, !op.Equal(s.kept.Operation()))
-	}
 	switch {
-	case s.withdrawn:
-		return 0, nil
+	case s.kept.Running():
+		return s.move(ctx, s.withdrawn || s.blocker != "" || s.outdated(ctx))
 	case s.blocker != "":
 		return recheckInterval, nil
-	case op.Mode == "":
-		return scalingInterval, s.recordBrokers(ctx)
+	case s.kept.Operation.Mode != "":
+		return s.conclude(ctx, s.kept.Operation, nil)
 	}
-	return s.propose(ctx, op)
+	return s.begin(ctx)
 }
 
-// nextOperation returns the operation that the brokers need now; its mode is empty if there is none. Brokers that
-// are being removed come first: a plan for new ones would not include the replicas that still have to move.
-func (s *scaling) nextOperation() kafkarebalance.ScalingOperation {
+// begin starts the operation that the brokers need next, if the cluster is ready for it.
+func (s *scaling) begin(ctx context.Context) (time.Duration, error) {
+	message := "no broker needs to be emptied or filled"
+	removal := autorebalance.Operation{Mode: apiv1.ModeRemoveBrokers, Brokers: s.pools.Leaving}
+	if len(removal.Brokers) > 0 && s.check(ctx, removal).Answer == goal.Met {
+		s.pools.Drained, message = true, success(removal)
+	}
+	step := s.decide(ctx)
+	pause := s.memory.retryAt.Sub(s.opts.Clock.Now())
 	switch {
-	case s.withdrawn || s.blocker != "":
-		return kafkarebalance.ScalingOperation{}
-	case len(s.pools.Leaving) > 0:
-		return kafkarebalance.ScalingOperation{Mode: plan.RemoveBrokers, Brokers: s.pools.Leaving}
-	case len(s.pools.Gained) > 0:
-		return kafkarebalance.ScalingOperation{Mode: plan.AddBrokers, Brokers: s.pools.Gained}
+	case step.Mode == "":
+		s.memory.failures = 0
+		delete(s.memory.lastReported, reasonScalingFailed)
+		return scalingInterval, s.rest(ctx, kafkarebalance.ScalingIdle, message)
+	case step.Overdue:
+		return scalingInterval, s.warn(ctx, step.String()+": "+step.Waits)
+	case step.Waits != "":
+		return busyRetry, s.rest(ctx, kafkarebalance.ScalingWaiting, step.String()+": "+step.Waits)
+	case pause > 0 && s.memory.failedAt == step.String():
+		return min(pause, scalingInterval), nil
 	}
-	return kafkarebalance.ScalingOperation{}
+	return s.propose(ctx, step.Operation)
 }
 
-// recordBrokers stores the existing brokers, to recognize new ones later.
-func (s *scaling) recordBrokers(ctx context.Context) error {
-	return s.write(ctx, kafkarebalance.Scaling{State: kafkarebalance.ScalingIdle, Message: "no broker needs to be emptied or filled", Brokers: s.pools.Brokers, Plan: s.kept.Plan.Next()}, nil)
+// decide returns the next step. Kafka is only asked if there are brokers to empty or to fill.
+func (s *scaling) decide(ctx context.Context) autorebalance.Step {
+	m := s.memory
+	m.decidedOn, m.decidedAt = s.pools, s.opts.Clock.Now()
+	if s.pools.Done() {
+		m.step, m.waiting = autorebalance.Step{}, autorebalance.Waiting{}
+	} else {
+		m.step, m.waiting = s.pools.Next(s.observe(ctx), m.waiting)
+	}
+	return m.step
 }
 
-// errNotStarted means that a new broker has not started yet.
-var errNotStarted = errors.New("waiting for new brokers to start")
-
-// propose plans an operation, stores the proposal and starts it.
-func (s *scaling) propose(ctx context.Context, op kafkarebalance.ScalingOperation) (time.Duration, error) {
-	p, err := s.runner.propose(ctx, s.target(), s.holder(), nil, func(snapshot *proposal.Snapshot) (plan.Operation, error) {
-		for _, b := range snapshot.Brokers {
-			if op.Mode == plan.AddBrokers && slices.Contains(op.Brokers, b.ID) && b.Fenced {
-				return plan.Operation{}, fmt.Errorf("%w: broker %d is fenced", errNotStarted, b.ID)
-			}
-		}
-		limit, err := kafkarebalance.DiskLimit(s.kafka)
-		return plan.Operation{Mode: op.Mode, Brokers: op.Brokers, DiskLimit: limit}, err
-	})
-	next := kafkarebalance.Scaling{State: kafkarebalance.ScalingState(op.Mode), Emptied: op.Brokers, Brokers: s.known(), Plan: s.kept.Plan.Next()}
-	if err != nil {
-		next.State, next.Message = kafkarebalance.ScalingWaiting, err.Error()
-		return scalingInterval, s.write(ctx, next, nil)
+// outdated reports whether the run was planned for other brokers than the cluster will have.
+func (s *scaling) outdated(ctx context.Context) bool {
+	begun, m := s.kept.Operation, s.memory
+	// Brokers that were leaving before an addition was planned had been drained.
+	s.pools.Drained = begun.Mode == apiv1.ModeAddBrokers && !slices.ContainsFunc(s.pools.Leaving, func(id int32) bool { return slices.Contains(begun.Among, id) })
+	if !reflect.DeepEqual(m.decidedOn, s.pools) || s.opts.Clock.Since(m.decidedAt) >= scalingInterval {
+		s.decide(ctx)
 	}
-	if len(p.Steps) == 0 {
-		return scalingInterval, s.nothingLeft(ctx, op, p)
-	}
-	if next.Plan, err = s.store.save(ctx, recordOf(s.kafka), next.Plan, p); err != nil {
-		return 0, err
-	}
-	next.Message = fmt.Sprintf("%s of %d partitions will be copied", proposal.Size(p.Bytes()), len(p.Steps))
-	if err := s.write(ctx, next, nil); err != nil {
-		return 0, err
-	}
-	s.eventOnce(corev1.EventTypeNormal, reasonStarted, fmt.Sprintf("%s: %s", op, next.Message))
-	return immediately, s.store.prune(ctx, recordOf(s.kafka), next.Plan)
-}
-
-// nothingLeft handles an operation whose goal is met, or for which nothing can be moved.
-func (s *scaling) nothingLeft(ctx context.Context, op kafkarebalance.ScalingOperation, p *proposal.Proposal) error {
-	next := kafkarebalance.Scaling{State: kafkarebalance.ScalingIdle, Brokers: s.pools.Brokers, Plan: s.kept.Plan.Next()}
-	switch {
-	case len(p.LeftOut) > 0:
-		l := p.LeftOut[0]
-		next.State, next.Brokers = kafkarebalance.ScalingWaiting, s.known()
-		next.Message = fmt.Sprintf("%s: %d partitions cannot be moved, such as %s-%d: %s", op, len(p.LeftOut), l.Topic, l.Partition, l.Why)
-	case op.Mode == plan.RemoveBrokers:
-		next.Brokers = s.known()
-		next.Message = fmt.Sprintf("%s: they are empty, and Strimzi removes them with its next reconciliation", op)
-	default:
-		next.Message = fmt.Sprintf("%s: they have their share", op)
-	}
-	return s.write(ctx, next, nil)
+	return s.pools.Outdates(begun, m.step)
 }
 
 // known returns the brokers that are neither new nor being removed. An emptied broker must be filled again if it
 // stays after all, or if a new broker gets its ID.
 func (s *scaling) known() []int32 {
-	return slices.DeleteFunc(slices.Clone(s.pools.Brokers), func(id int32) bool {
-		return slices.Contains(s.pools.Gained, id) || slices.Contains(s.pools.Leaving, id)
-	})
+	return slices.DeleteFunc(slices.Clone(s.pools.Staying), func(id int32) bool { return slices.Contains(s.pools.Gained, id) })
 }
 
-// move continues the current operation, or stops it.
-func (s *scaling) move(ctx context.Context, stop bool) (time.Duration, error) {
-	load := func() (*proposal.Proposal, error) { return s.store.load(ctx, recordOf(s.kafka), s.kept.Plan) }
-	progress, err := s.runner.turn(ctx, s.target(), s.holder(), load, executor.Settings{Stop: stop})
-	next := s.kept
-	switch {
-	case errors.Is(err, errLost) || errors.Is(err, errOtherCluster):
-		s.runner.end(s.holder())
-		s.opts.Metrics.Forget(s.kafka.Namespace, scalingLabel(s.key()))
-		next.State, next.Message, next.Plan = kafkarebalance.ScalingIdle, "planned again: "+err.Error(), next.Plan.Next()
-		return immediately, s.write(ctx, next, nil)
-	case errors.Is(err, errBusy):
-		next.Message = err.Error()
-		return busyRetry, s.write(ctx, next, nil)
-	case err != nil:
-		next.Message = err.Error()
-		return 0, errors.Join(err, s.write(ctx, next, nil))
-	}
-	s.opts.Metrics.Progress(s.kafka.Namespace, scalingLabel(s.key()), progress)
-	memory := s.memories.of(s.key(), s.kafka.UID)
-	if progress.State == executor.Running {
-		if s.opts.Clock.Since(memory.written) < writeInterval {
-			return progress.Again, nil
-		}
-		report, data := kafkarebalance.Moving(progress)
-		next.Message = report.Message
-		return progress.Again, s.write(ctx, next, data)
-	}
-	return s.finish(ctx, progress, stop)
+// rest writes a state in which no replica is moved.
+func (s *scaling) rest(ctx context.Context, state, message string) error {
+	return s.write(ctx, kafkarebalance.Scaling{State: state, Message: message, Known: s.known(), Plan: s.kept.Plan.Next()}, nil)
 }
 
-func (s *scaling) finish(ctx context.Context, progress executor.Progress, stopped bool) (time.Duration, error) {
-	op := s.kept.Operation()
-	report, data := kafkarebalance.Ended(progress, apiv1.RebalanceReady)
-	next := kafkarebalance.Scaling{State: kafkarebalance.ScalingIdle, Brokers: s.kept.Brokers, Plan: s.kept.Plan.Next(), Message: fmt.Sprintf("%s: %s", op, report.Message)}
-	why := reasonFinished
-	if stopped {
-		why = reasonStopped
-	} else if op.Mode == plan.AddBrokers && !progress.OutOfDate {
-		next.Brokers = append(slices.Clone(next.Brokers), op.Brokers...)
-		slices.Sort(next.Brokers)
-	}
-	s.runner.end(s.holder())
-	s.opts.Metrics.Forget(s.kafka.Namespace, scalingLabel(s.key()))
-	if err := s.write(ctx, next, data); err != nil {
-		return 0, err
-	}
-	s.eventOnce(corev1.EventTypeNormal, why, next.Message)
-	if s.withdrawn {
-		return 0, nil
-	}
-	// Replicas of new topics may have come meanwhile.
-	return staleRetry, nil
+// warn says why no replica is moved, where a user has to act.
+func (s *scaling) warn(ctx context.Context, message string) error {
+	s.eventOnce(corev1.EventTypeWarning, reasonScalingFailed, message)
+	return s.rest(ctx, kafkarebalance.ScalingWaiting, message)
 }
 
 func (s *scaling) write(ctx context.Context, next kafkarebalance.Scaling, progress map[string]string) error {
 	err := s.store.describe(ctx, recordOf(s.kafka), func(map[string]string) map[string]string { return next.Data(progress) })
-	s.memories.of(s.key(), s.kafka.UID).written = s.opts.Clock.Now()
+	s.memory.written = s.opts.Clock.Now()
 	return err
 }
 
 // eventOnce reports something once, until it changes.
 func (s *scaling) eventOnce(eventType string, why reason, text string) {
-	memory := s.memories.of(s.key(), s.kafka.UID)
-	if memory.lastReported[why] == text {
+	if s.memory.lastReported[why] == text {
 		return
 	}
-	memory.lastReported[why] = text
+	s.memory.lastReported[why] = text
 	s.recorder.Eventf(s.kafka, nil, eventType, string(why), "Rebalance", "%s", strings.TrimSpace(text))
 }
 
@@ -247,6 +210,8 @@ func findBlocker(kafka *apiv1.Kafka, podSets []string) string {
 		return fmt.Sprintf("spec.cruiseControl is set, but only one of the two may move replicas: remove it, or the annotation %s", apiv1.AnnotationSluiceRebalance)
 	case kafka.Annotations[apiv1.AnnotationCruiseControlURL] != "":
 		return fmt.Sprintf("%s is set, but only one engine may move replicas: remove it, or the annotation %s", apiv1.AnnotationCruiseControlURL, apiv1.AnnotationSluiceRebalance)
+	case kafka.Annotations[apiv1.AnnotationPauseReconciliation] == "true":
+		return fmt.Sprintf("no replica is moved while the Kafka is paused: remove the annotation %s to continue", apiv1.AnnotationPauseReconciliation)
 	case len(podSets) == 0:
 		return fmt.Sprintf("Strimzi does not run this Kafka, which has no StrimziPodSet: for Sluice to run it, use the annotation %s instead of %s",
 			apiv1.AnnotationSluiceManaged, apiv1.AnnotationSluiceRebalance)

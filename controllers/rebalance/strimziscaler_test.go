@@ -7,6 +7,7 @@ import (
 	"errors"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/go-logr/logr"
 	"k8s.io/apimachinery/pkg/api/meta"
@@ -24,6 +25,7 @@ import (
 // strimziEnv has a cluster of three brokers that Strimzi runs, and a part of Strimzi.
 type strimziEnv struct {
 	*env
+	journeys
 	scaler *strimziScaler
 }
 
@@ -163,10 +165,128 @@ func TestStrimziReplacesABrokerThatWasEmptied(t *testing.T) {
 	e.settled("after the addition")
 }
 
+func (e *strimziEnv) reconcileFor(d time.Duration) {
+	e.t.Helper()
+	for began := e.clock.Now(); e.clock.Since(began) < d; {
+		e.must(e.reconcile())
+		e.follow(e.env)
+	}
+}
+
+func (e *strimziEnv) wantSaid(part string) {
+	e.t.Helper()
+	if !strings.Contains(e.message(), part) {
+		e.t.Fatalf("it does not say %q, but %q; events %q", part, e.message(), e.events)
+	}
+}
+
+// Strimzi writes the node ID before it creates the pod, and lifts the cordon of a reused ID after its start.
+func TestBrokerOfStrimziIsFilledWhenItTakesReplicas(t *testing.T) {
+	e := newStrimziEnv(t)
+	e.until("no broker needs to be emptied")
+	e.editPool(func(p *apiv1.KafkaNodePool) {
+		p.Spec.Replicas, p.Status.NodeIDs = ptr.To[int64](4), []int64{0, 1, 2, 3}
+	})
+	e.reconcileFor(time.Minute)
+	e.wantSaid("Waiting: Filling broker 3: waiting for new brokers: broker 3 is not registered")
+	e.kafka.Add(simulated.Broker{ID: 3})
+	e.kafka.Cordon(3, "*")
+	e.reconcileFor(time.Minute)
+	e.wantSaid("broker 3 is cordoned")
+	e.kafka.Cordon(3)
+	e.until("they have their share")
+	if got := e.reasons(); e.held(3) < 10 || got != "RebalanceStarted RebalanceFinished" {
+		t.Errorf("%d replicas on the new broker; events %s", e.held(3), got)
+	}
+}
+
+func TestPoolThatStrimziReplacesIsCopiedOnceAndKeepsItsZone(t *testing.T) {
+	e := newStrimziEnv(t)
+	e.spreadOver("a", "b", "c")
+	e.editPool(func(p *apiv1.KafkaNodePool) {
+		p.Annotations, p.Spec.Replicas, p.Status.NodeIDs = nil, ptr.To[int64](6), []int64{0, 1, 2, 3, 4, 5}
+	})
+	e.until("no broker needs to be emptied")
+	next := &apiv1.KafkaNodePool{
+		ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: "next", Labels: map[string]string{apiv1.LabelCluster: "my-cluster"}},
+		Spec:       apiv1.KafkaNodePoolSpec{Replicas: ptr.To[int64](2), Roles: []string{apiv1.RoleBroker}},
+	}
+	e.must(e.store.Create(e.user(), next))
+	e.scale(4)
+	e.reconcileFor(2 * time.Minute)
+	e.wantSaid("some have no node ID yet")
+	next.Status = apiv1.KafkaNodePoolStatus{NodeIDs: []int64{6, 7}, Roles: next.Spec.Roles}
+	e.must(e.store.Update(e.user(), next))
+	e.reconcileFor(20 * time.Minute)
+	e.wantSaid(`no other is left in rack "c"`)
+	e.kafka.Add(simulated.Broker{ID: 6, Rack: "c"})
+	e.kafka.Add(simulated.Broker{ID: 7, Rack: "c"})
+	for began := e.clock.Now(); e.held(4)+e.held(5) > 0 && e.clock.Since(began) < time.Hour; {
+		e.reconcileFor(time.Second)
+	}
+	e.until("Filling brokers 6, 7: waiting for the removal of brokers 4, 5")
+	e.editPool(func(p *apiv1.KafkaNodePool) { p.Status.NodeIDs = []int64{0, 1, 2, 3} })
+	for _, id := range []int32{4, 5} {
+		e.kafka.Kill(id)
+		e.kafka.Unregister(id)
+	}
+	e.reconcileFor(5 * time.Minute)
+	e.wantSaid("no broker needs to be emptied")
+	if twice := e.detours(); len(twice) > 0 || e.fewestRacks != 3 {
+		t.Errorf("a partition was in %d racks; copied twice: %q", e.fewestRacks, twice)
+	}
+}
+
+// An empty plan is no success.
+func TestBrokerOfStrimziThatCannotBeEmptiedOrFilledIsReported(t *testing.T) {
+	for name, change := range map[string]func(*strimziEnv){
+		"Emptying broker 1": func(e *strimziEnv) { e.scale(2) },
+		"Filling broker 3": func(e *strimziEnv) {
+			e.kafka.Add(simulated.Broker{ID: 3})
+			e.editPool(func(p *apiv1.KafkaNodePool) {
+				p.Spec.Replicas, p.Status.NodeIDs = ptr.To[int64](4), []int64{0, 1, 2, 3}
+			})
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			e := newStrimziEnv(t)
+			e.until("no broker needs to be emptied")
+			e.kafka.Cordon(0, "*")
+			change(e)
+			e.reconcileFor(10 * time.Minute)
+			e.wantSaid("Waiting: " + name)
+			if got := e.reasons(); got != "RebalanceFailed" {
+				t.Errorf("events %s", got)
+			}
+			e.kafka.Cordon(0)
+			e.until("Idle: " + name + ": they")
+		})
+	}
+}
+
+// The ConfigMap of a run that an earlier release began does not say for which brokers it was planned.
+func TestRunOfStrimziContinuesWithoutItsStayingBrokers(t *testing.T) {
+	e := newStrimziEnv(t)
+	e.until("no broker needs to be emptied")
+	e.scale(2)
+	e.until("% of")
+	cm := e.configMap("my-cluster-sluice-rebalance")
+	cm.Data = map[string]string{"state": "EmptyingBrokers", "message": "", "brokers": "1", "knownBrokers": "0,2", "plan": cm.Data["plan"]}
+	e.must(e.store.Update(e.user(), cm))
+	e.restart()
+	e.until("they are empty")
+	if got := e.reasons(); got != "RebalanceStarted RebalanceFinished" {
+		t.Errorf("events %s", got)
+	}
+}
+
 func TestScaleDownOfStrimziIsTakenBack(t *testing.T) {
 	for name, change := range map[string]func(*strimziEnv){
 		"replicas are set back":     func(e *strimziEnv) { e.scale(3) },
 		"the annotation is removed": func(e *strimziEnv) { e.editKafka(func(k *apiv1.Kafka) { k.Annotations = nil }) },
+		"the Kafka is paused": func(e *strimziEnv) {
+			e.editKafka(func(k *apiv1.Kafka) { k.Annotations[apiv1.AnnotationPauseReconciliation] = "true" })
+		},
 		"Cruise Control is deployed": func(e *strimziEnv) {
 			e.editKafka(func(k *apiv1.Kafka) { k.Spec.CruiseControl = &apiv1.CruiseControlSpec{} })
 		},
@@ -227,6 +347,7 @@ func TestLeavesOthersAlone(t *testing.T) {
 	for name, change := range map[string]func(*apiv1.Kafka){
 		"not asked for":           func(k *apiv1.Kafka) { k.Annotations = nil },
 		"Cruise Control is there": func(k *apiv1.Kafka) { k.Spec.CruiseControl = &apiv1.CruiseControlSpec{} },
+		"it is paused":            func(k *apiv1.Kafka) { k.Annotations[apiv1.AnnotationPauseReconciliation] = "true" },
 		"Sluice runs it":          func(k *apiv1.Kafka) { k.Annotations[apiv1.AnnotationSluiceManaged] = "true" },
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -1,6 +1,7 @@
-// Package autorebalance decides how replicas are moved when a cluster that Sluice runs is
-// scaled: which KafkaRebalance is created, refreshed or deleted, and what the status of the
-// Kafka says about it.
+// Package autorebalance decides how replicas are moved when a cluster is scaled. Scaling.Next says
+// which brokers to empty or fill, and when, whether Sluice or Strimzi runs the cluster. For a cluster
+// of Sluice, Decide turns that into a KafkaRebalance that is created, refreshed or deleted, and into
+// the status of the Kafka.
 //
 // The state follows from the existing KafkaRebalances, not from the status, so that one which
 // was deleted, or created just before the operator stopped, needs no special care.
@@ -16,11 +17,8 @@ import (
 
 // Decide is called once with each observation of Kafka.
 func Decide(in Input) Decision {
-	m := &machine{in: in, Decision: Decision{Memory: in.Memory}, state: apiv1.AutoRebalanceIdle}
-	if before := in.Kafka.Status.AutoRebalance; before != nil {
-		m.state, m.emptied = before.State, brokerIDs(before.BrokersOf(apiv1.ModeRemoveBrokers))
-	}
-	m.queue = m.queued()
+	m := &machine{in: in, Decision: Decision{Memory: in.Memory}, state: storedState(in.Kafka.Status.AutoRebalance), scaling: scalingOf(in)}
+	m.next, m.Memory.waiting = m.scaling.Next(in.Observed, in.Memory.waiting)
 	removal, addition, balance := m.own(apiv1.ModeRemoveBrokers), m.own(apiv1.ModeAddBrokers), m.own(apiv1.ModeImbalance)
 	switch {
 	case !in.ScaleDown.Observed:
@@ -28,6 +26,9 @@ func Decide(in Input) Decision {
 		m.withoutMover(removal, addition, balance)
 	default:
 		m.step(removal, addition, balance)
+		if m.Warning.Reason == "" {
+			m.warnOfFailure()
+		}
 	}
 	m.RemovalWaits = m.removalWaits(removal, addition, balance)
 	m.Status = m.status()
@@ -38,10 +39,10 @@ func Decide(in Input) Decision {
 type machine struct {
 	in Input
 	Decision
-	// state and the brokers that are being emptied and that wait to be filled, for the
-	// status.
-	state          string
-	emptied, queue []int32
+	// state and scaling are for the status.
+	state   string
+	scaling Scaling
+	next    Step
 }
 
 // step continues with the existing rebalances: only one at a time moves replicas.
@@ -59,9 +60,9 @@ func (m *machine) step(removal, addition, balance *apiv1.KafkaRebalance) {
 		m.delete(addition, Stopped, "brokers must be removed first")
 		m.state = apiv1.AutoRebalanceOnScaleDown
 	case removal != nil:
-		m.removeBrokers(removal)
+		m.scale(removal, apiv1.ModeRemoveBrokers)
 	case addition != nil:
-		m.addBrokers(addition)
+		m.scale(addition, apiv1.ModeAddBrokers)
 	default:
 		m.begin()
 	}
@@ -70,44 +71,16 @@ func (m *machine) step(removal, addition, balance *apiv1.KafkaRebalance) {
 // begin creates the next rebalance if there is none.
 func (m *machine) begin() {
 	m.state = apiv1.AutoRebalanceIdle
-	mode, brokers := apiv1.ModeRemoveBrokers, m.drain()
-	if len(brokers) == 0 {
-		mode, brokers = apiv1.ModeAddBrokers, m.fillable()
-	}
 	switch {
-	case len(brokers) == 0 && m.balanceDue() && m.uneven():
-		m.create(apiv1.ModeImbalance, nil)
-	case len(brokers) == 0:
+	case m.next.Mode == "":
 		m.Memory.succeed()
-	case !m.due(brokers):
-		m.Warning = Warning{ReasonFailed, m.Memory.failure}
-	default:
-		m.create(mode, brokers)
-	}
-}
-
-// advance acts on the state of a valid rebalance. changed reports that its brokers must be
-// updated, reached that its goal is met.
-func (m *machine) advance(r *apiv1.KafkaRebalance, brokers []int32, changed, reached bool) {
-	switch state := stateOf(r); {
-	case stoppedByUser(r):
-		m.warnStopped(r)
-	case state == apiv1.RebalanceNotReady:
-		m.fail(r, brokers)
-	case changed:
-		m.refresh(r, brokers)
-	case state != apiv1.RebalanceReady:
-		m.reportProgress(r)
-	case reached:
-		m.Memory.succeed()
-		if r.Spec.Mode == apiv1.ModeAddBrokers {
-			m.queue = without(m.queue, brokers)
+		if m.balanceDue() && m.uneven() {
+			m.create(Operation{Mode: apiv1.ModeImbalance})
 		}
-		m.delete(r, Finished, "")
-	case m.retry(r, brokers):
-		m.refresh(r, brokers)
-	default:
-		m.reportProgress(r)
+	case m.next.Waits != "":
+		m.reportWait()
+	case m.due():
+		m.create(m.next.Operation)
 	}
 }
 
@@ -157,6 +130,7 @@ const (
 	ReasonFailed          = "RebalanceFailed"
 	ReasonTemplateMissing = "RebalanceTemplateMissing"
 	ReasonNobodyMoves     = "NobodyMovesReplicas"
+	ReasonAwaitsBrokers   = "RebalanceAwaitsBrokers"
 )
 
 // Verb of an Action.
@@ -193,15 +167,16 @@ type Action struct {
 	Note  string
 }
 
-// Memory is what a decision keeps for the next one. If it is lost, everything is retried at
-// once.
+// Memory is what a decision keeps for the next one. If it is lost, what has failed is retried
+// at once.
 type Memory struct {
-	// failures in a row to empty or fill these brokers, and when to try again.
+	// failures in a row at an operation, and the cause of the last one.
 	failures int
-	brokers  []int32
-	retryAt  time.Time
+	failedAt Operation
 	failure  string
-	// startingSince is when waiting for new brokers began, endingSince when waiting for the
-	// end of a rebalance did.
-	startingSince, endingSince time.Time
+	// retryAt is when to try again, retriedAt when that was done.
+	retryAt, retriedAt time.Time
+	waiting            Waiting
+	// endingSince is when waiting for the end of a rebalance began.
+	endingSince time.Time
 }

@@ -39,24 +39,24 @@ func TestDecide(t *testing.T) {
 		"spec.cruiseControl without modes is a default": {in: []change{configured(), going(3)}, want: "create remove-brokers[3]; RebalanceOnScaleDown; remove-brokers[3]"},
 		"a missing template: warn, stay Idle": {
 			in:   []change{configured(apiv1.AutoRebalance{Mode: "remove-brokers", Template: template("gentle")}), going(3)},
-			want: "Idle; warns RebalanceTemplateMissing",
+			want: "Idle; remove-brokers[3]; warns RebalanceTemplateMissing",
 		},
 
 		// Idle.
-		"Idle, not observed":                                        {in: []change{going(3), func(in *autorebalance.Input) { in.ScaleDown.Observed = false }}, want: "Idle"},
+		"Idle, not observed":                                        {in: []change{going(3), func(in *autorebalance.Input) { in.ScaleDown.Observed = false }}, want: "Idle; remove-brokers[3]"},
 		"Idle, a scale-down comes before new brokers":               {in: []change{going(3), queued(4)}, want: "create remove-brokers[3]; RebalanceOnScaleDown; remove-brokers[3]; add-brokers[4]"},
 		"Idle, added nodes":                                         {in: []change{gained(3), queued(4)}, want: "create add-brokers[3 4]; RebalanceOnScaleUp; add-brokers[3 4]"},
-		"Idle, brokers that go are empty":                           {in: []change{leaving(3, 4)}, want: "Idle"},
+		"Idle, brokers that go are empty":                           {in: []change{leaving(3, 4)}, want: "Idle; remove-brokers[3 4]"},
 		"nodes of a new cluster are not added":                      {in: []change{gained(3, 4), func(in *autorebalance.Input) { in.Kafka.Status = apiv1.KafkaStatus{} }}, want: "Idle"},
-		"added nodes that go again are forgotten":                   {in: []change{queued(3, 4), leaving(3, 4)}, want: "Idle"},
+		"added nodes that go again are forgotten":                   {in: []change{queued(3, 4), leaving(3, 4)}, want: "Idle; remove-brokers[3 4]"},
 		"added nodes that have not started are waited for":          {in: []change{queued(3, 4), fenced(4)}, want: "Idle; add-brokers[3 4]"},
 		"one that another operator left behind in another state":    {in: []change{was("RebalanceOnImbalance")}, want: "Idle"},
 		"the status says that one runs, and it vanished":            {in: []change{was(down), going(3)}, want: "create remove-brokers[3]; RebalanceOnScaleDown; remove-brokers[3]"},
 		"the status says that one runs, it vanished, nothing to do": {in: []change{was(up)}, want: "Idle"},
 
 		// RebalanceOnScaleDown.
-		"Ready, and all is empty":                         {in: []change{was(down), leaving(3, 4), rebalance(removal, "Ready", both34)}, want: "delete remove-brokers; Idle"},
-		"Ready, and a scale-up is queued":                 {in: []change{was(down), leaving(3), queued(4), rebalance(removal, "Ready", []int64{3})}, want: "delete remove-brokers; Idle; add-brokers[4]"},
+		"Ready, and all is empty":                         {in: []change{was(down), leaving(3, 4), rebalance(removal, "Ready", both34)}, want: "delete remove-brokers; Idle; remove-brokers[3 4]"},
+		"Ready, and a scale-up is queued":                 {in: []change{was(down), leaving(3), queued(4), rebalance(removal, "Ready", []int64{3})}, want: "delete remove-brokers; Idle; remove-brokers[3]; add-brokers[4]"},
 		"Ready, and the requested removal changed":        {in: []change{was(down), going(2, 3), rebalance(removal, "Ready", []int64{3})}, want: "refresh remove-brokers[2 3]; RebalanceOnScaleDown; remove-brokers[2 3]"},
 		"no status yet":                                   {in: []change{was(down), going(3, 4), rebalance(removal, "", both34)}, want: "RebalanceOnScaleDown; remove-brokers[3 4]"},
 		"New":                                             {in: []change{was(down), going(3, 4), rebalance(removal, "New", both34)}, want: "RebalanceOnScaleDown; remove-brokers[3 4]"},
@@ -66,48 +66,60 @@ func TestDecide(t *testing.T) {
 		"Rebalancing, and all brokers are empty":          {in: []change{was(down), leaving(3, 4), rebalance(removal, "Rebalancing", both34)}, want: "RebalanceOnScaleDown; remove-brokers[3 4]"},
 		"Rebalancing, and the brokers are gone":           {in: []change{was(down), gone(3, 4), rebalance(removal, "Rebalancing", both34)}, want: "delete remove-brokers; Idle"},
 		"Rebalancing, one is gone, and another leaves":    {in: []change{was(down), going(2), without(3), rebalance(removal, "Rebalancing", []int64{3})}, want: "refresh remove-brokers[2]; RebalanceOnScaleDown; remove-brokers[2]"},
-		"Rebalancing, one is gone, and the other is not":  {in: []change{was(down), going(4), without(3), rebalance(removal, "Rebalancing", both34)}, want: "RebalanceOnScaleDown; remove-brokers[3 4]"},
+		"Rebalancing, one is gone, and the other is not":  {in: []change{was(down), going(4), without(3), rebalance(removal, "Rebalancing", both34)}, want: "RebalanceOnScaleDown; remove-brokers[4]"},
 		"Rebalancing, and the requested removal changed":  {in: []change{was(down), going(2, 4), rebalance(removal, "Rebalancing", both34)}, want: "refresh remove-brokers[2 4]; RebalanceOnScaleDown; remove-brokers[2 4]"},
 		"Rebalancing, and one of two stays":               {in: []change{was(down), going(4), rebalance(removal, "Rebalancing", both34)}, want: "refresh remove-brokers[4]; RebalanceOnScaleDown; remove-brokers[4]"},
-		"Rebalancing, one of two stays, the other: empty": {in: []change{was(down), leaving(4), rebalance(removal, "Rebalancing", both34)}, want: "delete remove-brokers; Idle"},
+		"Rebalancing, one of two stays, the other: empty": {in: []change{was(down), leaving(4), rebalance(removal, "Rebalancing", both34)}, want: "delete remove-brokers; Idle; remove-brokers[4]"},
 		"Rebalancing, and cancelled":                      {in: []change{was(down), rebalance(removal, "Rebalancing", both34)}, want: "delete remove-brokers; Idle"},
-		"NotReady":                                        {in: []change{was(down), going(3, 4), rebalance(removal, "NotReady", both34)}, want: "delete remove-brokers; Idle; warns RebalanceFailed"},
-		"NotReady, and all is empty":                      {in: []change{was(down), leaving(3, 4), rebalance(removal, "NotReady", both34)}, want: "delete remove-brokers; Idle"},
+		"NotReady":                                        {in: []change{was(down), going(3, 4), rebalance(removal, "NotReady", both34)}, want: "delete remove-brokers; Idle; remove-brokers[3 4]; warns RebalanceFailed"},
+		"NotReady, and all is empty":                      {in: []change{was(down), leaving(3, 4), rebalance(removal, "NotReady", both34)}, want: "delete remove-brokers; Idle; remove-brokers[3 4]"},
 		"stopped by the user":                             {in: []change{was(down), going(3, 4), rebalance(removal, "Stopped", both34)}, want: "RebalanceOnScaleDown; remove-brokers[3 4]; warns RebalanceStopped"},
 		"stopped by the user, and other brokers leave": {
-			in: []change{was(down), going(2, 3), rebalance(removal, "Stopped", []int64{3})}, want: "RebalanceOnScaleDown; remove-brokers[3]; warns RebalanceStopped",
+			in: []change{was(down), going(2, 3), rebalance(removal, "Stopped", []int64{3})}, want: "RebalanceOnScaleDown; remove-brokers[2 3]; warns RebalanceStopped",
 		},
-		"being stopped by the user":         {in: []change{was(down), going(2, 3), rebalance(removal, "Rebalancing", []int64{3}, ask("stop"))}, want: "RebalanceOnScaleDown; remove-brokers[3]; warns RebalanceStopped"},
-		"paused by the user":                {in: []change{was(down), going(3), rebalance(removal, "ReconciliationPaused", []int64{3})}, want: "RebalanceOnScaleDown; remove-brokers[3]; warns RebalanceStopped"},
+		"being stopped by the user":         {in: []change{was(down), going(2, 3), rebalance(removal, "Rebalancing", []int64{3}, ask("stop"))}, want: "RebalanceOnScaleDown; remove-brokers[2 3]; warns RebalanceStopped"},
+		"paused by the user":                {in: []change{was(down), going(3), rebalance(removal, "Rebalancing", []int64{2}, annotation(apiv1.AnnotationPauseReconciliation, "true"))}, want: "RebalanceOnScaleDown; remove-brokers[3]; warns RebalanceStopped"},
 		"stopped, and refreshed":            {in: []change{was(down), going(3), rebalance(removal, "Stopped", []int64{3}, ask("refresh"))}, want: "RebalanceOnScaleDown; remove-brokers[3]"},
 		"stopped, and cancelled":            {in: []change{was(down), rebalance(removal, "Stopped", []int64{3})}, want: "delete remove-brokers; Idle"},
 		"stopped, and the brokers are gone": {in: []change{was(down), gone(3), rebalance(removal, "Stopped", []int64{3})}, want: "delete remove-brokers; Idle"},
 		"Ready before it was refreshed": {
 			in: []change{was(down), leaving(3), rebalance(removal, "Ready", []int64{3}, func(r *apiv1.KafkaRebalance) { r.Generation++ })}, want: "RebalanceOnScaleDown; remove-brokers[3]",
 		},
-		"deleted by the user":                        {in: []change{was(down), queued(2), going(3), rebalance(removal, "Rebalancing", []int64{3}, deleted)}, want: "delete remove-brokers; RebalanceOnScaleDown; add-brokers[2]"},
-		"deleted, and stopping":                      {in: []change{was(down), going(3), rebalance(removal, "Rebalancing", []int64{3}, deleted, releasedByUs)}, want: "RebalanceOnScaleDown"},
-		"left over from another operator":            {in: []change{going(3), rebalance(removal, "NotReady", []int64{1})}, want: "delete remove-brokers; Idle; warns RebalanceFailed"},
-		"left over, and it would never run":          {in: []change{going(3), rebalance(removal, "", []int64{3}, func(r *apiv1.KafkaRebalance) { r.Annotations = nil })}, want: "delete remove-brokers; Idle"},
-		"left over, and a template":                  {in: []change{going(3), rebalance(removal, "", []int64{3}, func(r *apiv1.KafkaRebalance) { r.Annotations[apiv1.AnnotationRebalanceTemplate] = "true" })}, want: "delete remove-brokers; Idle"},
-		"left over, and of another cluster":          {in: []change{going(3), rebalance(removal, "", []int64{3}, func(r *apiv1.KafkaRebalance) { r.Labels = nil })}, want: "delete remove-brokers; Idle"},
-		"two at once":                                {in: []change{going(3), queued(4), rebalance(removal, "Rebalancing", []int64{3}), rebalance(addition, "Rebalancing", []int64{4})}, want: "delete add-brokers; RebalanceOnScaleDown; add-brokers[4]"},
+		"deleted by the user":                        {in: []change{was(down), queued(2), going(3), rebalance(removal, "Rebalancing", []int64{3}, deleted)}, want: "delete remove-brokers; RebalanceOnScaleDown; remove-brokers[3]; add-brokers[2]"},
+		"deleted, and stopping":                      {in: []change{was(down), going(3), rebalance(removal, "Rebalancing", []int64{3}, deleted, releasedByUs)}, want: "RebalanceOnScaleDown; remove-brokers[3]"},
+		"left over from another operator":            {in: []change{going(3), rebalance(removal, "NotReady", []int64{1})}, want: "refresh remove-brokers[3]; RebalanceOnScaleDown; remove-brokers[3]"},
+		"left over, and it would never run":          {in: []change{going(3), rebalance(removal, "", []int64{3}, func(r *apiv1.KafkaRebalance) { r.Annotations = nil })}, want: "delete remove-brokers; Idle; remove-brokers[3]"},
+		"left over, and a template":                  {in: []change{going(3), rebalance(removal, "", []int64{3}, func(r *apiv1.KafkaRebalance) { r.Annotations[apiv1.AnnotationRebalanceTemplate] = "true" })}, want: "delete remove-brokers; Idle; remove-brokers[3]"},
+		"left over, and of another cluster":          {in: []change{going(3), rebalance(removal, "", []int64{3}, func(r *apiv1.KafkaRebalance) { r.Labels = nil })}, want: "delete remove-brokers; Idle; remove-brokers[3]"},
+		"two at once":                                {in: []change{going(3), queued(4), rebalance(removal, "Rebalancing", []int64{3}), rebalance(addition, "Rebalancing", []int64{4})}, want: "delete add-brokers; RebalanceOnScaleDown; remove-brokers[3]; add-brokers[4]"},
 		"brokers that are gone need no fill, either": {in: []change{was(up), queued(3), gone(3), rebalance(addition, "Rebalancing", []int64{3})}, want: "delete add-brokers; Idle"},
+
+		// A removal is planned for the brokers that the cluster will have.
+		"a new broker has not started":            {in: []change{going(3), queued(4), fenced(4)}, want: "Idle; remove-brokers[3]; add-brokers[4]"},
+		"one is added while it runs":              {in: []change{was(down), going(3), gained(4), fenced(4), rebalance(removal, "Rebalancing", []int64{3}, plannedFor("0,1,2"))}, want: "delete remove-brokers; Idle; remove-brokers[3]; add-brokers[4]"},
+		"one has started while it runs":           {in: []change{was(down), going(3), queued(4), rebalance(removal, "Rebalancing", []int64{3}, plannedFor("0,1,2"))}, want: "refresh remove-brokers[3]; RebalanceOnScaleDown; remove-brokers[3]; add-brokers[4]"},
+		"one that it was planned for restarts":    {in: []change{was(down), going(3), queued(4), fenced(4), rebalance(removal, "Rebalancing", []int64{3}, plannedFor("0,1,2,4"))}, want: "RebalanceOnScaleDown; remove-brokers[3]; add-brokers[4]"},
+		"it does not say what it was planned for": {in: []change{was(down), going(3), queued(4), rebalance(removal, "Rebalancing", []int64{3})}, want: "refresh remove-brokers[3]; RebalanceOnScaleDown; remove-brokers[3]; add-brokers[4]"},
+		"a broker stays after all":                {in: []change{was(down), listed(3), rebalance(removal, "Rebalancing", []int64{3})}, want: "delete remove-brokers; Idle; add-brokers[3]"},
+		"it stays after it was emptied":           {in: []change{listed(3)}, want: "create add-brokers[3]; RebalanceOnScaleUp; add-brokers[3]"},
+		"it was removed":                          {in: []change{listed(3), gone(3)}, want: "Idle"},
+		"stopped, and edited":                     {in: []change{was(down), going(2, 3), rebalance(removal, "Stopped", []int64{3}, ask("approve"))}, want: "RebalanceOnScaleDown; remove-brokers[2 3]; warns RebalanceStopped"},
+		"a state that Strimzi's CRD refuses":      {in: []change{was("RebalanceOnImbalance"), func(in *autorebalance.Input) { in.ScaleDown.Observed = false }}, want: "Idle"},
 
 		// RebalanceOnScaleUp.
 		"adding":                                    {in: []change{was(up), queued(3, 4), rebalance(addition, "Rebalancing", both34)}, want: "RebalanceOnScaleUp; add-brokers[3 4]"},
 		"added, and they hold their share":          {in: []change{was(up), queued(3, 4), rebalance(addition, "Ready", both34)}, want: "delete add-brokers; Idle"},
 		"added, and another one is new":             {in: []change{was(up), queued(3), gained(4), rebalance(addition, "Rebalancing", []int64{3})}, want: "refresh add-brokers[3 4]; RebalanceOnScaleUp; add-brokers[3 4]"},
 		"adding, and another one is starting":       {in: []change{was(up), queued(3), gained(4), fenced(4), rebalance(addition, "Rebalancing", []int64{3})}, want: "RebalanceOnScaleUp; add-brokers[3 4]"},
-		"a scale-down wins, the queue is kept":      {in: []change{was(up), queued(3, 4), going(2), rebalance(addition, "Rebalancing", both34)}, want: "delete add-brokers; RebalanceOnScaleDown; remove-brokers[2]; add-brokers[3 4]"},
-		"the added ones go again":                   {in: []change{was(up), queued(3), going(3), rebalance(addition, "Rebalancing", []int64{3})}, want: "delete add-brokers; RebalanceOnScaleDown; remove-brokers[3]"},
-		"the added ones go again, and are empty":    {in: []change{was(up), queued(3), leaving(3), rebalance(addition, "Rebalancing", []int64{3})}, want: "delete add-brokers; Idle"},
-		"one of the added goes again, and is empty": {in: []change{was(up), queued(3, 4), leaving(4), rebalance(addition, "Rebalancing", both34)}, want: "refresh add-brokers[3]; RebalanceOnScaleUp; add-brokers[3]"},
+		"a scale-down wins, the queue is kept":      {in: []change{was(up), queued(3, 4), going(2), rebalance(addition, "Rebalancing", both34)}, want: "delete add-brokers; Idle; remove-brokers[2]; add-brokers[3 4]"},
+		"the added ones go again":                   {in: []change{was(up), queued(3), going(3), rebalance(addition, "Rebalancing", []int64{3})}, want: "delete add-brokers; Idle; remove-brokers[3]"},
+		"the added ones go again, and are empty":    {in: []change{was(up), queued(3), leaving(3), rebalance(addition, "Rebalancing", []int64{3})}, want: "delete add-brokers; Idle; remove-brokers[3]"},
+		"one of the added goes again, and is empty": {in: []change{was(up), queued(3, 4), leaving(4), rebalance(addition, "Rebalancing", both34)}, want: "delete add-brokers; Idle; remove-brokers[4]; add-brokers[3]"},
 		"NotReady: Idle, but keep the queue":        {in: []change{was(up), queued(3), rebalance(addition, "NotReady", []int64{3})}, want: "delete add-brokers; Idle; add-brokers[3]; warns RebalanceFailed"},
 		"an add that was stopped is left alone":     {in: []change{was(up), queued(3), rebalance(addition, "Stopped", []int64{3})}, want: "RebalanceOnScaleUp; add-brokers[3]; warns RebalanceStopped"},
 		"one that was stopped is not in the way":    {in: []change{was(up), queued(3), going(4), rebalance(addition, "Stopped", []int64{3})}, want: "create remove-brokers[4]; RebalanceOnScaleDown; remove-brokers[4]; add-brokers[3]"},
 		"nor while the removal runs": {
-			in:   []change{was(down), queued(3), going(4), rebalance(addition, "Stopped", []int64{3}), rebalance(removal, "Rebalancing", []int64{4})},
+			in:   []change{was(down), queued(3), going(4), rebalance(addition, "Stopped", []int64{3}), rebalance(removal, "Rebalancing", []int64{4}, plannedFor("0,1,2,3"))},
 			want: "RebalanceOnScaleDown; remove-brokers[4]; add-brokers[3]",
 		},
 	} {
@@ -213,23 +225,7 @@ func TestReplicasThatCameBack(t *testing.T) {
 	}
 }
 
-func TestNewBrokersThatGotNothingAreTriedAgain(t *testing.T) {
-	t.Parallel()
-	in := input(was(up), queued(3), rebalance(addition, "Ready", []int64{3}))
-	in.Observed.Partitions = observed.Known([]observed.Partition{
-		{Topic: "t", Replicas: []int32{0, 1, 2}}, {Topic: "t", ID: 1, Replicas: []int32{0, 1, 2, 4}}, {Topic: "t", ID: 2, Replicas: []int32{0, 1, 4}},
-	})
-	d := autorebalance.Decide(in)
-	if d.Action.Verb != "" {
-		t.Error(summary(d))
-	}
-	in.Memory, in.Observed.At = d.Memory, start.Add(5*time.Second)
-	if got := summary(autorebalance.Decide(in)); got != "refresh add-brokers[3]; RebalanceOnScaleUp; add-brokers[3]" {
-		t.Error(got)
-	}
-}
-
-// Brokers that do not start keep others from their share for two minutes.
+// Brokers that do not start keep others from their share for a quarter of an hour.
 func TestBrokersThatDoNotStart(t *testing.T) {
 	t.Parallel()
 	in := input(queued(3, 4), fenced(4))
@@ -237,7 +233,7 @@ func TestBrokersThatDoNotStart(t *testing.T) {
 	if d.RequeueAfter != 5*time.Second {
 		t.Errorf("looks again after %s: Kafka sends no event when a broker has started", d.RequeueAfter)
 	}
-	in.Memory, in.Observed.At = d.Memory, start.Add(2*time.Minute)
+	in.Memory, in.Observed.At = d.Memory, start.Add(15*time.Minute)
 	if got := summary(autorebalance.Decide(in)); got != "create add-brokers[3]; RebalanceOnScaleUp; add-brokers[3 4]" {
 		t.Error(got)
 	}
@@ -289,6 +285,8 @@ func TestStory(t *testing.T) {
 		"created":               {[]change{going(3)}, "Removing broker 3: waiting for a plan (KafkaRebalance " + removal + ")"},
 		"stopping what fills":   {[]change{was(down), going(3, 4), rebalance(addition, "Rebalancing", []int64{4}, deleted, releasedByUs)}, "Removing brokers 3, 4: waiting until KafkaRebalance " + addition + " has stopped"},
 		"nothing":               {nil, ""},
+		"pending":               {[]change{going(3), rebalance(removal, "PendingProposal", []int64{3})}, "Removing broker 3: as said here (KafkaRebalance " + removal + ")"},
+		"starting":              {[]change{queued(4), fenced(4)}, "Adding broker 4: waiting for new brokers: broker 4 is fenced"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -351,23 +349,29 @@ func TestImbalance(t *testing.T) {
 		in   []change
 		want string
 	}{
-		"uneven":                          {in: []change{on, uneven}, want: "create imbalance[]; RebalanceOnImbalance"},
+		"uneven":                          {in: []change{on, uneven}, want: "create imbalance[]; Idle"},
 		"even":                            {in: []change{on, used(50, 51, 50, 52, 50)}, want: "Idle"},
 		"uneven, and nobody asked for it": {in: []change{uneven}, want: "Idle"},
 		"one broker has not answered":     {in: []change{on, used(50, 50, 50, 90)}, want: "Idle"},
 		"scaled or balanced a moment ago": {in: []change{on, uneven, func(in *autorebalance.Input) {
 			in.Kafka.Status.AutoRebalance.LastTransitionTime = start.Format(time.RFC3339)
 		}}, want: "Idle"},
-		"brokers leave":                    {in: []change{on, uneven, leaving(3)}, want: "Idle"},
+		"brokers leave":                    {in: []change{on, uneven, leaving(3)}, want: "Idle; remove-brokers[3]"},
+		"a new broker is starting":         {in: []change{on, uneven, queued(4), fenced(4)}, want: "Idle; add-brokers[4]"},
+		"a user's rebalance runs":          {in: []change{on, uneven, rebalance("mine", "Rebalancing", nil)}, want: "Idle"},
+		"it has just ended":                {in: []change{on, uneven, rebalance("mine", "Ready", nil, since(start.Add(-59*time.Minute)))}, want: "Idle"},
+		"it has ended an hour ago":         {in: []change{on, uneven, rebalance("mine", "Ready", nil, since(start.Add(-time.Hour)))}, want: "create imbalance[]; Idle"},
+		"one of another cluster runs":      {in: []change{on, uneven, rebalance("mine", "Rebalancing", nil, func(r *apiv1.KafkaRebalance) { r.Labels = nil })}, want: "create imbalance[]; Idle"},
+		"the odd one is cordoned":          {in: []change{on, uneven, func(in *autorebalance.Input) { in.Kafka.Annotations = map[string]string{apiv1.AnnotationCordon: "4"} }}, want: "Idle"},
 		"new brokers come first":           {in: []change{on, uneven, queued(4)}, want: "create add-brokers[4]; RebalanceOnScaleUp; add-brokers[4]"},
-		"it goes on":                       {in: []change{on, was("RebalanceOnImbalance"), rebalance(balance, "Rebalancing", nil, full)}, want: "RebalanceOnImbalance"},
+		"it goes on":                       {in: []change{on, was("RebalanceOnImbalance"), rebalance(balance, "Rebalancing", nil, full)}, want: "Idle"},
 		"it is over":                       {in: []change{on, was("RebalanceOnImbalance"), rebalance(balance, "Ready", nil, full)}, want: "delete imbalance; Idle"},
 		"it failed":                        {in: []change{on, was("RebalanceOnImbalance"), rebalance(balance, "NotReady", nil, full)}, want: "delete imbalance; Idle"},
-		"it was stopped":                   {in: []change{on, was("RebalanceOnImbalance"), rebalance(balance, "Stopped", nil, full)}, want: "RebalanceOnImbalance; warns RebalanceStopped"},
+		"it was stopped":                   {in: []change{on, was("RebalanceOnImbalance"), rebalance(balance, "Stopped", nil, full)}, want: "Idle; warns RebalanceStopped"},
 		"it is switched off":               {in: []change{rebalance(balance, "Rebalancing", nil, full)}, want: "delete imbalance; Idle"},
-		"a scale-down stops it":            {in: []change{on, going(3), rebalance(balance, "Rebalancing", nil, full)}, want: "delete imbalance; Idle"},
-		"a scale-down, and it was stopped": {in: []change{on, going(3), rebalance(balance, "Stopped", nil, full)}, want: "delete imbalance; Idle"},
-		"the annotation lists it, too":     {in: []change{annotated("imbalance"), uneven}, want: "create imbalance[]; RebalanceOnImbalance"},
+		"a scale-down stops it":            {in: []change{on, going(3), rebalance(balance, "Rebalancing", nil, full)}, want: "delete imbalance; Idle; remove-brokers[3]"},
+		"a scale-down, and it was stopped": {in: []change{on, going(3), rebalance(balance, "Stopped", nil, full)}, want: "delete imbalance; Idle; remove-brokers[3]"},
+		"the annotation lists it, too":     {in: []change{annotated("imbalance"), uneven}, want: "create imbalance[]; Idle"},
 		"none switches it off":             {in: []change{on, annotated("none"), uneven}, want: "Idle"},
 		"there is one broker":              {in: []change{on, used(50), gone(1, 2, 3, 4)}, want: "Idle"},
 		"nothing is known of the disks":    {in: []change{on, func(in *autorebalance.Input) { in.Observed.LogDirs = nil }}, want: "Idle"},

@@ -1,8 +1,8 @@
 package autorebalance
 
 import (
-	"fmt"
 	"slices"
+	"strconv"
 	"strings"
 )
 
@@ -11,14 +11,10 @@ func list(brokers []int32) string {
 	if len(brokers) == 0 {
 		return "the brokers"
 	}
-	texts := make([]string, 0, len(brokers))
-	for _, id := range brokers {
-		texts = append(texts, fmt.Sprint(id))
+	if len(brokers) == 1 {
+		return "broker " + JoinIDs(brokers)
 	}
-	if len(texts) == 1 {
-		return "broker " + texts[0]
-	}
-	return "brokers " + strings.Join(texts, ", ")
+	return "brokers " + strings.ReplaceAll(JoinIDs(brokers), ",", ", ")
 }
 
 // brokerIDs leaves out numbers that are not broker IDs.
@@ -30,6 +26,31 @@ func brokerIDs(ids []int64) []int32 {
 		}
 	}
 	return sorted(out)
+}
+
+// JoinIDs writes broker IDs with commas between them.
+func JoinIDs(ids []int32) string {
+	texts := make([]string, len(ids))
+	for i, id := range ids {
+		texts[i] = strconv.Itoa(int(id))
+	}
+	return strings.Join(texts, ",")
+}
+
+// maxIDs limits how many broker IDs are read.
+const maxIDs = 5000
+
+// ParseIDs reads what JoinIDs wrote. Users may have changed it: an invalid list is nil.
+func ParseIDs(text string) []int32 {
+	var ids []int32
+	for word := range strings.SplitSeq(text, ",") {
+		id, err := strconv.ParseInt(word, 10, 32)
+		if err != nil || id < 0 || len(ids) == maxIDs {
+			return nil
+		}
+		ids = append(ids, int32(id))
+	}
+	return ids
 }
 
 func int64s(ids []int32) []int64 {

@@ -46,6 +46,10 @@ func input(changes ...change) autorebalance.Input {
 			}),
 		},
 	}
+	in.Observed.LogDirs = map[int32]observed.Value[[]observed.LogDir]{}
+	for _, id := range in.Staying {
+		in.Observed.LogDirs[id] = observed.Known([]observed.LogDir{{Path: "/data"}})
+	}
 	for _, c := range changes {
 		c(&in)
 	}
@@ -70,6 +74,13 @@ func gained(ids ...int32) change { return func(in *autorebalance.Input) { in.Gai
 func queued(ids ...int64) change {
 	return func(in *autorebalance.Input) {
 		in.Kafka.Status.AutoRebalance.Modes = append(in.Kafka.Status.AutoRebalance.Modes, apiv1.AutoRebalanceModeStatus{Mode: apiv1.ModeAddBrokers, Brokers: ids})
+	}
+}
+
+// listed are brokers that the status has as being removed.
+func listed(ids ...int64) change {
+	return func(in *autorebalance.Input) {
+		in.Kafka.Status.AutoRebalance.Modes = append(in.Kafka.Status.AutoRebalance.Modes, apiv1.AutoRebalanceModeStatus{Mode: apiv1.ModeRemoveBrokers, Brokers: ids})
 	}
 }
 
@@ -112,8 +123,20 @@ func deleted(r *apiv1.KafkaRebalance) { r.DeletionTimestamp = &metav1.Time{Time:
 
 func releasedByUs(r *apiv1.KafkaRebalance) { r.Finalizers = []string{apiv1.FinalizerRebalance} }
 
+func annotation(name, value string) func(*apiv1.KafkaRebalance) {
+	return func(r *apiv1.KafkaRebalance) { r.Annotations[name] = value }
+}
+
 func ask(action string) func(*apiv1.KafkaRebalance) {
-	return func(r *apiv1.KafkaRebalance) { r.Annotations[apiv1.AnnotationRebalance] = action }
+	return annotation(apiv1.AnnotationRebalance, action)
+}
+
+func plannedFor(brokers string) func(*apiv1.KafkaRebalance) {
+	return annotation(apiv1.AnnotationPlannedFor, brokers)
+}
+
+func since(at time.Time) func(*apiv1.KafkaRebalance) {
+	return func(r *apiv1.KafkaRebalance) { r.Status.Conditions[0].LastTransitionTime = at.Format(time.RFC3339) }
 }
 
 // summary of a decision: what is done, to what, and the status afterwards.

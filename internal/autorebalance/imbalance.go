@@ -3,39 +3,67 @@ package autorebalance
 import (
 	"cmp"
 	"math"
+	"slices"
 	"time"
 
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
+	"github.com/sluice-kafka/sluice/internal/nodepool"
 	"github.com/sluice-kafka/sluice/internal/observed"
 	"github.com/sluice-kafka/sluice/internal/rebalance/plan"
 )
 
-// judgeInterval is how long after a cluster was scaled or balanced its balance is checked.
+// judgeInterval is how long after the last rebalance of a cluster its balance is checked.
 const judgeInterval = time.Hour
 
-// balanceDue reports whether it is time to check the balance of a cluster.
+// balanceDue reports whether it is time to check the balance of a cluster. A user who rebalances it may want
+// it to be uneven, for example to remove a broker.
 func (m *machine) balanceDue() bool {
 	before := m.in.Kafka.Status.AutoRebalance
 	if !Enabled(m.in.Kafka, apiv1.ModeImbalance) || before == nil || before.State != apiv1.AutoRebalanceIdle || len(m.in.ScaleDown.Cordon) > 0 {
 		return false
 	}
-	since, err := time.Parse(time.RFC3339, before.LastTransitionTime)
-	return err != nil || m.in.Observed.At.Sub(since) >= judgeInterval
+	runs := slices.ContainsFunc(m.in.Rebalances, func(r *apiv1.KafkaRebalance) bool {
+		state := r.State()
+		return m.isOfCluster(r) && (state == apiv1.RebalanceNew || state == apiv1.RebalancePendingProposal || state == apiv1.RebalanceRebalancing)
+	})
+	return !runs && m.in.Observed.At.Sub(m.restingSince()) >= judgeInterval
+}
+
+// restingSince is when a rebalance of the cluster last changed its state; zero if that does not matter or is
+// not known. The status keeps it, because KafkaRebalances are deleted.
+func (m *machine) restingSince() (last time.Time) {
+	if !Enabled(m.in.Kafka, apiv1.ModeImbalance) {
+		return last
+	}
+	last, _ = time.Parse(time.RFC3339, m.in.Kafka.Status.AutoRebalance.LastTransitionTime)
+	for _, r := range m.in.Rebalances {
+		at, _ := time.Parse(time.RFC3339, stateCondition(r).LastTransitionTime)
+		if r.DeletionTimestamp != nil {
+			at = r.DeletionTimestamp.Time
+		}
+		if m.isOfCluster(r) && at.After(last) && at.Before(m.in.Observed.At.Add(judgeInterval)) {
+			last = at
+		}
+	}
+	return last
 }
 
 // uneven reports whether the disk usage of the brokers differs by more than a rebalance
-// leaves. It is false if the disks of one broker are not known.
+// leaves. Cordoned brokers do not count. It is false if the disks of one broker are not known.
 func (m *machine) uneven() bool {
-	var sum, squares float64
+	var n, sum, squares float64
+	byHand, _ := nodepool.ParseCordon(m.in.Kafka.Annotations[apiv1.AnnotationCordon])
 	for _, id := range m.in.Staying {
+		if cordoned, _ := m.in.Observed.Cordoned(id); cordoned || byHand.Contains(id) {
+			continue
+		}
 		dirs, _ := m.in.Observed.LogDirs[id].Get()
 		share, known := fullness(dirs)
 		if !known {
 			return false
 		}
-		sum, squares = sum+share, squares+share*share
+		n, sum, squares = n+1, sum+share, squares+share*share
 	}
-	n := float64(len(m.in.Staying))
 	mean := sum / n
 	return n > 1 && mean > 0 && math.Sqrt(max(squares/n-mean*mean, 0))/mean > plan.DefaultDeviation
 }
@@ -58,17 +86,21 @@ func fullness(dirs []observed.LogDir) (share float64, known bool) {
 // balance continues with the rebalance of an uneven cluster. Adding and removing brokers
 // comes first.
 func (m *machine) balance(r *apiv1.KafkaRebalance) {
-	m.state = apiv1.AutoRebalanceOnImbalance
+	m.state = stateDuring(apiv1.ModeImbalance)
 	why := m.invalid(r, apiv1.ModeImbalance)
-	if len(m.drain())+len(m.queue) > 0 {
+	if m.next.Mode != "" {
 		why = cmp.Or(why, "brokers are being added or removed first")
 	}
 	switch {
 	case why != "":
 		m.delete(r, Stopped, why)
-	case stateOf(r) == apiv1.RebalanceNotReady && !stoppedByUser(r):
+	case stoppedByUser(r):
+		m.leaveStopped(r)
+	case stateOf(r) == apiv1.RebalanceReady:
+		m.delete(r, Finished, "")
+	case stateOf(r) == apiv1.RebalanceNotReady:
 		m.delete(r, Failed, "KafkaRebalance "+r.Name+" could not balance the brokers: "+cmp.Or(message(r), "it gives no reason"))
 	default:
-		m.advance(r, nil, false, true)
+		m.reportProgress(r)
 	}
 }

@@ -3,7 +3,6 @@ package autorebalance
 import (
 	"fmt"
 	"slices"
-	"time"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/utils/ptr"
@@ -14,9 +13,9 @@ import (
 // Name of the KafkaRebalance that empties or fills brokers of a cluster, as Strimzi has it.
 func Name(cluster, mode string) string { return cluster + "-auto-rebalancing-" + mode }
 
-func (m *machine) create(mode string, brokers []int32) {
+func (m *machine) create(op Operation) {
 	r := &apiv1.KafkaRebalance{ObjectMeta: metav1.ObjectMeta{
-		Namespace: m.in.Kafka.Namespace, Name: Name(m.in.Kafka.Name, mode),
+		Namespace: m.in.Kafka.Namespace, Name: Name(m.in.Kafka.Name, op.Mode),
 		Labels:      map[string]string{apiv1.LabelCluster: m.in.Kafka.Name},
 		Annotations: map[string]string{apiv1.AnnotationRebalanceAutoApproval: "true"},
 		Finalizers:  []string{apiv1.FinalizerAutoRebalance},
@@ -24,31 +23,24 @@ func (m *machine) create(mode string, brokers []int32) {
 			APIVersion: apiv1.GroupVersion.String(), Kind: apiv1.KindKafka, Name: m.in.Kafka.Name, UID: m.in.Kafka.UID, Controller: ptr.To(true),
 		}},
 	}}
-	if !m.applyTemplate(r, mode, brokers) {
-		return
+	if m.applyTemplate(r, op.Mode, op.Brokers) {
+		m.work(Create, r, op, "has been created")
 	}
-	r.Spec.Mode, r.Spec.Brokers = specMode(mode), int64s(brokers)
-	m.work(Create, r, "KafkaRebalance "+r.Name+" has been created to "+verb(r.Spec.Mode)+" "+list(brokers))
 }
 
-func (m *machine) refresh(r *apiv1.KafkaRebalance, brokers []int32) {
+func (m *machine) refresh(r *apiv1.KafkaRebalance, op Operation) {
 	changed := r.DeepCopy()
-	changed.Spec.Brokers = int64s(brokers)
 	changed.Annotations[apiv1.AnnotationRebalance] = apiv1.RebalanceRefresh
-	m.work(Refresh, changed, "KafkaRebalance "+r.Name+" is planned again to "+verb(r.Spec.Mode)+" "+list(brokers))
+	m.work(Refresh, changed, op, "is planned again")
 }
 
-func (m *machine) work(verb Verb, r *apiv1.KafkaRebalance, note string) {
-	m.Action = Action{Verb: verb, Rebalance: r, Event: Started, Note: note}
-	m.Memory.retryAt = time.Time{}
-	switch r.Spec.Mode {
-	case apiv1.ModeRemoveBrokers:
-		m.state, m.emptied = apiv1.AutoRebalanceOnScaleDown, brokerIDs(r.Spec.Brokers)
-	case apiv1.ModeAddBrokers:
-		m.state = apiv1.AutoRebalanceOnScaleUp
-	default:
-		m.state = apiv1.AutoRebalanceOnImbalance
+func (m *machine) work(do Verb, r *apiv1.KafkaRebalance, op Operation, done string) {
+	r.Spec.Mode, r.Spec.Brokers = specMode(op.Mode), int64s(op.Brokers)
+	if op.Mode == apiv1.ModeRemoveBrokers {
+		r.Annotations[apiv1.AnnotationPlannedFor] = JoinIDs(op.Among)
 	}
+	m.Action = Action{Verb: do, Rebalance: r, Event: Started, Note: fmt.Sprintf("KafkaRebalance %s %s to %s %s", r.Name, done, verb(op.Mode), list(op.Brokers))}
+	m.state, m.Memory.retriedAt = stateDuring(op.Mode), m.in.Observed.At
 	m.reportProgress(r)
 }
 
@@ -80,6 +72,10 @@ func (m *machine) named(name string) *apiv1.KafkaRebalance {
 	return m.in.Rebalances[i]
 }
 
+func (m *machine) isOfCluster(r *apiv1.KafkaRebalance) bool {
+	return r.Labels[apiv1.LabelCluster] == m.in.Kafka.Name && !r.IsTemplate()
+}
+
 // pending reports whether the latest request was not processed yet.
 func pending(r *apiv1.KafkaRebalance) bool {
 	return r.Annotations[apiv1.AnnotationRebalance] != "" || r.Status.ObservedGeneration < r.Generation
@@ -99,8 +95,7 @@ func (m *machine) invalid(r *apiv1.KafkaRebalance, mode string) string {
 	switch {
 	case !Enabled(m.in.Kafka, mode):
 		return "auto-rebalancing is disabled"
-	case r.Spec.Mode != specMode(mode), r.Labels[apiv1.LabelCluster] != m.in.Kafka.Name, r.IsTemplate(),
-		r.Annotations[apiv1.AnnotationRebalanceAutoApproval] != "true":
+	case r.Spec.Mode != specMode(mode), !m.isOfCluster(r), r.Annotations[apiv1.AnnotationRebalanceAutoApproval] != "true":
 		return "it was changed and no longer matches what Sluice created"
 	}
 	return ""

@@ -3,7 +3,6 @@ package autorebalance
 import (
 	"fmt"
 	"slices"
-	"strings"
 
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 )
@@ -18,15 +17,11 @@ func (m *machine) withoutMover(rebalances ...*apiv1.KafkaRebalance) {
 			break
 		}
 	}
-	mode, brokers := apiv1.ModeRemoveBrokers, m.drain()
-	if len(brokers) == 0 {
-		mode, brokers = apiv1.ModeAddBrokers, m.queue
-	}
+	mode, brokers := m.next.Mode, m.next.Brokers
 	if len(brokers) == 0 {
 		return
 	}
-	ids := strings.Trim(strings.ReplaceAll(fmt.Sprint(brokers), " ", ","), "[]")
 	m.Warning = Warning{ReasonNobodyMoves, fmt.Sprintf("%s cannot be %s: Sluice runs without the controller rebalance, which moves replicas. "+
 		"Add it to controllers in the chart's values, or move the replicas yourself, for example with: sluice rebalance --bootstrap-server HOST:PORT --%s %s. "+
-		"If you always do that, annotate the Kafka with %s: none", list(brokers), pastTense(mode), mode, ids, apiv1.AnnotationAutoRebalance)}
+		"If you always do that, annotate the Kafka with %s: none", list(brokers), pastTense(mode), mode, JoinIDs(brokers), apiv1.AnnotationAutoRebalance)}
 }

@@ -3,7 +3,6 @@ package autorebalance
 import (
 	"cmp"
 	"fmt"
-	"strings"
 	"time"
 
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
@@ -21,39 +20,35 @@ const (
 
 // reportProgress says how far a rebalance is.
 func (m *machine) reportProgress(r *apiv1.KafkaRebalance) {
-	what, reason := "Balancing", reasonBalancing
-	switch r.Spec.Mode {
-	case apiv1.ModeRemoveBrokers:
-		what, reason = "Removing", reasonRemoving
-	case apiv1.ModeAddBrokers:
-		what, reason = "Adding", reasonAdding
-	}
+	what, reason := activity(r.Spec.Mode)
 	m.RequeueAfter = cmp.Or(m.RequeueAfter, progressInterval)
 	m.MovingFor = reason
 	m.Moving = fmt.Sprintf("%s %s: %s (KafkaRebalance %s)", what, list(brokerIDs(r.Spec.Brokers)), progress(r), r.Name)
 }
 
-func progress(r *apiv1.KafkaRebalance) string {
-	for _, c := range r.Status.Conditions {
-		if strings.HasPrefix(c.Reason, "CruiseControl") { // it waits for that engine
-			return c.Message
-		}
+func activity(mode string) (what, reason string) {
+	switch mode {
+	case apiv1.ModeRemoveBrokers:
+		return "Removing", reasonRemoving
+	case apiv1.ModeAddBrokers:
+		return "Adding", reasonAdding
 	}
-	return stage(r)
+	return "Balancing", reasonBalancing
 }
 
-func stage(r *apiv1.KafkaRebalance) string {
-	switch stateOf(r) {
-	case apiv1.RebalanceNew:
+// progress is the message of a rebalance, unless it has numbers: only the message says why it does not go on.
+func progress(r *apiv1.KafkaRebalance) string {
+	switch state := stateOf(r); {
+	case state == apiv1.RebalanceNew:
 		return "waiting for a plan"
-	case apiv1.RebalancePendingProposal, apiv1.RebalanceProposalReady:
-		return "planning"
-	case apiv1.RebalanceReady:
+	case state == apiv1.RebalanceReady:
 		return "all replicas of the plan have been moved"
+	case state != apiv1.RebalanceRebalancing || stateCondition(r).Reason != "":
+		return cmp.Or(message(r), "planning")
 	}
 	p := r.Status.Progress
 	if p == nil || p.Moved == "" {
-		return orElse(message(r), "moving replicas")
+		return cmp.Or(message(r), "moving replicas")
 	}
 	text := p.Moved + " moved"
 	if p.Rate != "" {
@@ -68,15 +63,17 @@ func stage(r *apiv1.KafkaRebalance) string {
 	return text
 }
 
-// message of the condition that has the state.
-func message(r *apiv1.KafkaRebalance) string {
+// stateCondition is the condition that has the state.
+func stateCondition(r *apiv1.KafkaRebalance) apiv1.Condition {
 	for _, c := range r.Status.Conditions {
 		if c.Type == string(r.State()) {
-			return c.Message
+			return c
 		}
 	}
-	return ""
+	return apiv1.Condition{}
 }
+
+func message(r *apiv1.KafkaRebalance) string { return stateCondition(r).Message }
 
 // verb is what a mode does to brokers.
 func verb(mode string) string {
@@ -97,11 +94,4 @@ func pastTense(mode string) string {
 		return "filled"
 	}
 	return "balanced"
-}
-
-func orElse(text, other string) string {
-	if text == "" {
-		return other
-	}
-	return text
 }

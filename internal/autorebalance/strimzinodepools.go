@@ -3,39 +3,31 @@ package autorebalance
 import (
 	"slices"
 
+	"k8s.io/utils/ptr"
+
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/internal/nodepool"
 )
 
-// Scaling is how Strimzi is scaling a cluster that it runs.
-type Scaling struct {
-	// Leaving are being removed, or lose the broker role: Strimzi waits until they hold no
-	// replica.
-	Leaving []int32
-	// Gained are new.
-	Gained []int32
-	// Brokers are all existing ones.
-	Brokers []int32
-}
-
-// ScalingOf finds out from the node pools of a cluster how Strimzi is scaling it. known are
-// the brokers that existed before; if nil, none counts as new.
+// ScalingOf finds out from the node pools of a cluster how Strimzi is scaling it. known are the brokers that
+// have their share; if nil, all have. Whether the leaving ones are drained is for Kafka to say.
 func ScalingOf(pools []*apiv1.KafkaNodePool, known []int32) Scaling {
 	var s Scaling
 	var all []nodepool.Pool
 	for _, p := range pools {
-		if pool := strimziPool(p); pool.WasBroker {
-			all = append(all, pool)
-			s.Brokers = append(s.Brokers, pool.Current...)
+		pool, brokers := strimziPool(p), 0
+		if pool.WasBroker {
+			all, brokers = append(all, pool), len(pool.Current)
+			s.Staying = append(s.Staying, pool.Current...)
 		}
+		s.Unnamed = s.Unnamed || pool.Broker && ptr.Deref(p.Spec.Replicas, 0) > int64(brokers)
 	}
 	for _, a := range nodepool.Assign(all, nil) {
-		s.Leaving = append(s.Leaving, a.Removed...)
-		s.Leaving = append(s.Leaving, a.UsedToBeBroker...)
+		s.Leaving = sorted(s.Leaving, a.Removed, a.UsedToBeBroker)
 	}
-	s.Leaving, s.Brokers = sorted(s.Leaving), sorted(s.Brokers)
+	s.Staying = without(sorted(s.Staying), s.Leaving)
 	if known != nil {
-		s.Gained = without(without(s.Brokers, known), s.Leaving)
+		s.Gained = without(s.Staying, known)
 	}
 	return s
 }

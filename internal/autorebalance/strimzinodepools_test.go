@@ -30,13 +30,14 @@ func TestScalingOf(t *testing.T) {
 		pools           []*apiv1.KafkaNodePool
 		known           []int32
 		leaving, gained []int32
+		unnamed         bool
 	}{
 		"at rest":                              {pools: []*apiv1.KafkaNodePool{strimzisPool("a", 3, 0, 1, 2)}, known: []int32{0, 1, 2}},
 		"the first reconciliation":             {pools: []*apiv1.KafkaNodePool{strimzisPool("a", 3, 0, 1, 2)}},
 		"two fewer":                            {pools: []*apiv1.KafkaNodePool{strimzisPool("a", 3, 0, 1, 2, 3, 4)}, known: []int32{0, 1, 2, 3, 4}, leaving: []int32{3, 4}},
 		"one is named":                         {pools: []*apiv1.KafkaNodePool{chosen}, leaving: []int32{0}},
 		"two pools":                            {pools: []*apiv1.KafkaNodePool{strimzisPool("b", 1, 10, 11), strimzisPool("a", 1, 0, 1)}, leaving: []int32{1, 11}},
-		"one more, which does not exist yet":   {pools: []*apiv1.KafkaNodePool{strimzisPool("a", 4, 0, 1, 2)}, known: []int32{0, 1, 2}},
+		"one more, which does not exist yet":   {pools: []*apiv1.KafkaNodePool{strimzisPool("a", 4, 0, 1, 2)}, known: []int32{0, 1, 2}, unnamed: true},
 		"one more":                             {pools: []*apiv1.KafkaNodePool{strimzisPool("a", 4, 0, 1, 2, 3)}, known: []int32{0, 1, 2}, gained: []int32{3}},
 		"one more, and it leaves at once":      {pools: []*apiv1.KafkaNodePool{strimzisPool("a", 3, 0, 1, 2, 3)}, known: []int32{0, 1, 2}, leaving: []int32{3}},
 		"brokers that become controllers":      {pools: []*apiv1.KafkaNodePool{demoted}, leaving: []int32{5, 6}},
@@ -45,7 +46,7 @@ func TestScalingOf(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			got := ScalingOf(tc.pools, tc.known)
-			if !slices.Equal(got.Leaving, tc.leaving) || !slices.Equal(got.Gained, tc.gained) {
+			if !slices.Equal(got.Leaving, tc.leaving) || !slices.Equal(got.Gained, tc.gained) || got.Unnamed != tc.unnamed {
 				t.Errorf("got %+v, want %v to leave and %v gained", got, tc.leaving, tc.gained)
 			}
 		})

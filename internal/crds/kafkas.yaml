@@ -1099,7 +1099,8 @@ spec:
                   when the cluster is scaled.
                 properties:
                   lastTransitionTime:
-                    description: LastTransitionTime is when the state last changed.
+                    description: LastTransitionTime is when a rebalance last began
+                      or ended.
                     type: string
                   modes:
                     description: Modes that are running or waiting.
@@ -1120,8 +1121,7 @@ spec:
                       x-kubernetes-preserve-unknown-fields: true
                     type: array
                   state:
-                    description: State is Idle, RebalanceOnScaleDown, RebalanceOnScaleUp
-                      or RebalanceOnImbalance.
+                    description: State is Idle, RebalanceOnScaleDown or RebalanceOnScaleUp.
                     type: string
                 type: object
                 x-kubernetes-preserve-unknown-fields: true

@@ -3,4 +3,4 @@
 package crds
 
 // revision numbers the CRDs: the higher, the newer.
-const revision = 8 // 3c830d53f4c672e1
+const revision = 9 // 824b2408cb7de20d

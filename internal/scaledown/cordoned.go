@@ -73,6 +73,16 @@ func (v view) of(id int32) (mode, Awaits) {
 	return inconclusive, AwaitsAnswer
 }
 
+// logs that a broker reports, future ones included. They show topics that an authorizer hides from the
+// metadata. A directory that is offline reports none, and must not keep its broker from being removed.
+func (v view) logs(id int32) (n int) {
+	dirs, _ := v.logDirs[id].Get()
+	for _, d := range dirs {
+		n += int(d.Replicas)
+	}
+	return n
+}
+
 // bytes in all directories of a broker, as it reports them.
 func (v view) bytes(id int32) observed.Value[int64] {
 	dirs, answered := v.logDirs[id].Get()

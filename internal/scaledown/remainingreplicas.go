@@ -9,8 +9,7 @@ import (
 )
 
 // holdings goes once through all partitions, however many brokers are asked for.
-// It judges from the cluster's metadata: what a broker still has on its disks but
-// no partition assigns to it is garbage that the broker deletes.
+// It judges from the cluster's metadata, which also knows the replicas of brokers and disks that are down.
 func holdings(partitions iter.Seq[observed.Partition], ids []int32) map[int32]holding {
 	of := make(map[int32]holding, len(ids))
 	for _, id := range ids {

@@ -15,8 +15,8 @@ import (
 
 // Decide guards a removal. Call it once for each observation of Kafka, in order.
 //
-// A broker is known to be empty after two observations in which it holds no replica and
-// no reassignment in flight adds it; both, and all between them, either
+// A broker is known to be empty after two observations in which it holds no replica, no
+// reassignment in flight adds it, and it reports no log; both, and all between them, either
 //   - after an earlier observation showed its cordon in effect, and with it in effect still,
 //     Interval apart at least; or
 //   - where nothing can be cordoned, UncordonedInterval apart at least; or
@@ -146,6 +146,8 @@ const (
 	AwaitsPartitions Awaits = "Partitions"
 	// AwaitsDrain: it holds replicas, or a reassignment adds some.
 	AwaitsDrain Awaits = "Drain"
+	// AwaitsLogs: no partition names it, but it reports logs.
+	AwaitsLogs Awaits = "Logs"
 	// AwaitsRegistration: whether it is fenced could not be observed.
 	AwaitsRegistration Awaits = "Registration"
 	// AwaitsFeatures: whether the cluster can cordon could not be observed.
@@ -203,6 +205,8 @@ func (in Input) judge(l observation, guard bool) (record, *Held) {
 		h.Awaits = AwaitsPartitions
 	case now.holding:
 		h.Awaits = AwaitsDrain
+	case l.view.logs(l.id) > 0:
+		h.Awaits = AwaitsLogs
 	case m == inconclusive:
 	case now.proves():
 		now.empty = l.at

@@ -7,6 +7,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"github.com/google/go-cmp/cmp/cmpopts"
 
+	"github.com/sluice-kafka/sluice/internal/observed"
 	"github.com/sluice-kafka/sluice/internal/scaledown"
 )
 
@@ -54,6 +55,13 @@ func TestEvidence(t *testing.T) {
 		"a drained broker has been cordoned for long": {
 			{at: 0, observe: both(cordoned(3), holds(3)), want: drain, drain: []int32{3}},
 			{at: 60 * s, observe: both(cordoned(3), holds(3)), want: drain, drain: []int32{3}},
+			{at: 65 * s, observe: cordoned(3), want: confirm},
+			{at: 70 * s, observe: cordoned(3), want: gone},
+		},
+		"a log that the metadata does not show holds a broker": {
+			{at: 0, observe: cordoned(3), want: confirm},
+			{at: 5 * s, observe: logDirs(3, observed.LogDir{Path: "/a", Cordoned: true, Replicas: 1}), want: awaits{3: scaledown.AwaitsLogs}},
+			{at: 60 * s, observe: logDirs(3, observed.LogDir{Path: "/a", Cordoned: true, Replicas: 1}), want: awaits{3: scaledown.AwaitsLogs}},
 			{at: 65 * s, observe: cordoned(3), want: confirm},
 			{at: 70 * s, observe: cordoned(3), want: gone},
 		},

@@ -57,6 +57,7 @@ var fixes = []struct {
 }{
 	{AwaitsDrain, "To keep the brokers, set the replicas or roles of the pool back. " +
 		"The annotation strimzi.io/skip-broker-scaledown-check: \"true\" on the Kafka removes brokers together with their replicas."},
+	{AwaitsLogs, "A broker deletes the logs of moved replicas within seconds. If logs stay, the authorizer hides their topics from Sluice: let it describe all topics."},
 	{AwaitsAnswer, "If a broker stays registered without becoming ready, check its pod and its log; once it is stopped, it is fenced and can be removed."},
 	{AwaitsCordon, "If a cordon does not take effect, an event of the Kafka shows the broker's answer."},
 }
@@ -76,6 +77,8 @@ func (in Input) why(h Held, l observation, m mode) string {
 		return holds(h, l.holding.example)
 	case AwaitsPartitions:
 		return fmt.Sprintf("may hold replicas: the partitions could not be listed (%v)", in.Observed.Partitions.Err())
+	case AwaitsLogs:
+		return "is in no list of replicas, but reports " + counted(l.view.logs(l.id), "log")
 	case AwaitsRegistration:
 		return fmt.Sprintf("is empty, but its registration could not be read (%v)", in.Observed.Registration.Err())
 	case AwaitsFeatures:

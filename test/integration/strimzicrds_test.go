@@ -3,9 +3,15 @@ package integration
 import (
 	"strings"
 	"testing"
+	"time"
 
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
+	"github.com/sluice-kafka/sluice/internal/autorebalance"
+	"github.com/sluice-kafka/sluice/internal/observed"
+	"github.com/sluice-kafka/sluice/internal/scaledown"
 	"github.com/sluice-kafka/sluice/test/harness"
 )
 
@@ -17,7 +23,8 @@ const (
 
 // strimziCRDs are CRDs in the shape that Strimzi's have
 // (https://github.com/strimzi/strimzi-kafka-operator, install/cluster-operator): unknown
-// fields are pruned, a spec is required, and a topic's status lacks the observed numbers.
+// fields are pruned, a spec is required, a topic's status lacks the observed numbers, and what Sluice
+// writes of rebalances has a list of allowed values.
 func strimziCRDs(t *testing.T, version string) []*unstructured.Unstructured {
 	t.Helper()
 	crds, err := harness.CRDs()
@@ -42,11 +49,78 @@ func strimziCRDs(t *testing.T, version string) []*unstructured.Unstructured {
 		if strings.HasPrefix(crd.GetName(), "kafkatopics.") {
 			dropObservedNumbers(t, served, properties["status"].(map[string]any)["properties"].(map[string]any))
 		}
+		for path, values := range strimziEnums[crd.GetName()] {
+			restrict(t, schema, path, values)
+		}
 		if err := unstructured.SetNestedSlice(crd.Object, versions, "spec", "versions"); err != nil {
 			t.Fatal(err)
 		}
 	}
 	return crds
+}
+
+// strimziEnums are the values that Strimzi allows in fields that Sluice writes, by CRD and path.
+var strimziEnums = map[string]map[string][]any{
+	"kafkas.kafka.strimzi.io": {
+		"status.autoRebalance.state":      {"Idle", "RebalanceOnScaleDown", "RebalanceOnScaleUp"},
+		"status.autoRebalance.modes.mode": {"add-brokers", "remove-brokers"},
+	},
+	"kafkanodepools.kafka.strimzi.io":  {"status.roles": {"controller", "broker"}},
+	"kafkarebalances.kafka.strimzi.io": {"spec.mode": {"full", "add-brokers", "remove-brokers", "remove-disks"}},
+}
+
+// restrict sets the allowed values of a field, or of its items.
+func restrict(t *testing.T, schema map[string]any, path string, values []any) {
+	t.Helper()
+	for name := range strings.SplitSeq(path, ".") {
+		properties, _ := schema["properties"].(map[string]any)
+		var there bool
+		if schema, there = properties[name].(map[string]any); !there {
+			t.Fatalf("our own CRD has no field %s", path)
+		}
+		if items, isList := schema["items"].(map[string]any); isList {
+			schema = items
+		}
+	}
+	schema["enum"] = values
+}
+
+// Strimzi's CRD refuses the whole status for one value that it does not know.
+func TestStrimzisCRDsAcceptTheStatusOfAutoRebalance(t *testing.T) {
+	t.Parallel()
+	cp := controlPlane(t, harness.ControlPlaneOptions{})
+	if err := cp.Install(t.Context(), strimziCRDs(t, strimzi12)); err != nil {
+		t.Fatal(err)
+	}
+	kafka := kafkaOf("default", map[string]string{apiv1.AnnotationAutoRebalance: "imbalance,add-brokers,remove-brokers"})
+	if err := cp.Client.Create(t.Context(), kafka); err != nil {
+		t.Fatal(err)
+	}
+	seen := observed.Cluster{
+		At: time.Now(), Registration: observed.Known(observed.Registration{Brokers: []observed.Broker{{ID: 0}, {ID: 1}, {ID: 2}}}),
+		LogDirs: map[int32]observed.Value[[]observed.LogDir]{
+			0: observed.Known([]observed.LogDir{{Total: 1e12, Usable: 9e11}}), 1: observed.Known([]observed.LogDir{{Total: 1e12, Usable: 1e11}}),
+		},
+	}
+	for mode, input := range map[string]autorebalance.Input{
+		apiv1.ModeImbalance:     {},
+		apiv1.ModeAddBrokers:    {Gained: []int32{1}},
+		apiv1.ModeRemoveBrokers: {Gained: []int32{1}, ScaleDown: scaledown.Decision{Cordon: []int32{2}, Drain: []int32{2}}},
+	} {
+		input.Kafka, input.Staying, input.Observed, input.ScaleDown.Observed = kafka.DeepCopy(), []int32{0, 1}, seen, true
+		input.Kafka.Status = apiv1.KafkaStatus{KafkaVersion: "4.3.1", AutoRebalance: &apiv1.AutoRebalanceStatus{State: apiv1.AutoRebalanceIdle}}
+		d := autorebalance.Decide(input)
+		if r := d.Action.Rebalance; r == nil || r.Name != autorebalance.Name(kafka.Name, mode) {
+			t.Fatalf("%s: %+v", mode, d)
+		}
+		if err := harness.EditStatus(t.Context(), cp.Client, kafka, func() { kafka.Status.AutoRebalance = d.Status }); err != nil {
+			t.Errorf("%s: %v", mode, err)
+		}
+	}
+	err := harness.EditStatus(t.Context(), cp.Client, kafka, func() { kafka.Status.AutoRebalance.State = apiv1.AutoRebalanceOnImbalance })
+	if !apierrors.IsInvalid(err) {
+		t.Errorf("another state is not refused: %v", err)
+	}
 }
 
 // prune has a schema drop unknown fields, except where it names no fields at all.

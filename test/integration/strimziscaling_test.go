@@ -178,11 +178,14 @@ func (s *strimzi) reconcile(ctx context.Context) error {
 	case n > len(ids):
 		// The next ID that is free is that of a broker which was removed.
 		next := int64(len(ids))
+		// Strimzi writes the ID before it starts the broker, and lifts the old cordon last.
+		s.setNodes(append(ids, next)...)
+		s.waitReconciled()
 		if err := s.kafka.StartNode(ctx, int32(next)); err != nil {
 			return err
 		}
+		s.waitReconciled()
 		kafkatest.Eventually(s.T, func(ctx context.Context) error { return s.cordon(ctx, int32(next), false) })
-		s.setNodes(append(ids, next)...)
 	}
 	return nil
 }

@@ -14,6 +14,7 @@ import (
 	kafkav1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/internal/brokerpod"
 	"github.com/sluice-kafka/sluice/internal/nodepool"
+	"github.com/sluice-kafka/sluice/internal/rebalance/kafkarebalance"
 )
 
 // The parts of each node, which are its ConfigMap, claims and pod, are stored in a ControllerRevision as soon
@@ -180,8 +181,13 @@ func PausedPlan(s *State) *Plan {
 
 // PausedMessage says what waits for the end of a pause, and which pods are down.
 func (p *Plan) PausedMessage(s *State, failed error) string {
-	message := fmt.Sprintf("changes of the Kafka and its node pools, scaling and restarts wait until the annotation %s is removed; "+
+	message := fmt.Sprintf("changes of the Kafka and its node pools, rebalances, scaling and restarts wait until the annotation %s is removed; "+
 		"pods that go missing are recreated as they were", kafkav1.AnnotationPauseReconciliation)
+	for _, r := range s.Rebalances {
+		if kafkarebalance.KafkaOf(r) == s.Kafka.Name && r.State() == kafkav1.RebalanceRebalancing {
+			message += "; the moves of KafkaRebalance " + r.Name + " are stopped, and its status says when they have ended"
+		}
+	}
 	var unready, lost []string
 	for _, m := range p.Nodes {
 		pod := s.Pods[m.Pod]
