@@ -42,11 +42,14 @@ type broker struct {
 	// chosen are the directories of replicas that are not there yet.
 	chosen map[string]*logDir
 	rates  rates
+	view   *view
 	// up is the process, fenced what the controller knows of it since diedAt.
 	up, fenced bool
 	diedAt     time.Time
 	// What is left of its bandwidth, and of its throttles, in the present tick.
 	in, out, leader, follower, disk limit
+	// copying is the replica that each of its threads copies between log directories.
+	copying map[int]*replica
 }
 
 type logDir struct {
@@ -55,6 +58,14 @@ type logDir struct {
 	replicas          int
 	cordoned, offline bool
 	discarded         []discarded
+	// leaving replicas are deleted, but the broker still lists them.
+	leaving []leaving
+}
+
+type leaving struct {
+	partition *partition
+	bytes     int64
+	until     time.Time
 }
 
 // discarded bytes are deleted at a time.
@@ -75,10 +86,12 @@ func (d *logDir) clean(now time.Time) {
 		d.used -= d.discarded[0].bytes
 		d.discarded = d.discarded[1:]
 	}
+	d.leaving = slices.DeleteFunc(d.leaving, func(l leaving) bool { return !l.until.After(now) })
 }
 
 func (c *Cluster) add(in Broker) {
 	b := &broker{id: in.ID, rack: in.Rack, bandwidth: cmp.Or(in.Bandwidth, DefaultBandwidth), up: true, chosen: map[string]*logDir{}}
+	b.view, b.copying = c.views[0], map[int]*replica{}
 	if len(in.LogDirs) == 0 {
 		in.LogDirs = []LogDir{{Path: "/data", Total: DefaultDisk}}
 	}
@@ -100,12 +113,29 @@ func (c *Cluster) Add(b Broker) {
 	c.add(b)
 }
 
-// Unregister a broker that is stopped.
+// Unregister a broker that is stopped. Its disks go with it.
 func (c *Cluster) Unregister(id int32) {
 	c.lock()
 	defer c.mu.Unlock()
+	c.wipe(c.broker(id))
 	i, _ := c.find(id)
 	c.brokers = slices.Delete(c.brokers, i, i+1)
+}
+
+// Wipe kills a broker, has it fenced at once, and deletes all its replicas. It is empty when it starts.
+func (c *Cluster) Wipe(id int32) {
+	c.lock()
+	defer c.mu.Unlock()
+	c.wipe(c.broker(id))
+}
+
+func (c *Cluster) wipe(b *broker) {
+	c.stop(b)
+	c.fenceOne(b)
+	for _, r := range slices.Clone(b.held) {
+		r.partition.eligible = without(r.partition.eligible, []int32{b.id})
+		c.deleteReplica(r)
+	}
 }
 
 func (c *Cluster) find(id int32) (int, bool) {
@@ -192,13 +222,16 @@ func (c *Cluster) stop(b *broker) {
 // fence the brokers whose session has ended.
 func (c *Cluster) fence() {
 	for _, b := range c.brokers {
-		if b.up || b.fenced || c.at.Sub(b.diedAt) < session {
-			continue
+		if !b.up && !b.fenced && c.at.Sub(b.diedAt) >= session {
+			c.fenceOne(b)
 		}
-		b.fenced = true
-		for _, r := range slices.Clone(b.held) {
-			c.leaveInSync(r)
-		}
+	}
+}
+
+func (c *Cluster) fenceOne(b *broker) {
+	b.fenced = true
+	for _, r := range slices.Clone(b.held) {
+		c.leaveInSync(r)
 	}
 }
 
@@ -219,19 +252,31 @@ func (c *Cluster) Start(id int32) {
 	c.lock()
 	defer c.mu.Unlock()
 	b := c.broker(id)
-	b.up, b.fenced, b.chosen = true, false, map[string]*logDir{}
+	b.up, b.fenced, b.chosen, b.view.stuck = true, false, map[string]*logDir{}, false
 	for _, d := range b.dirs {
 		d.clean(c.at)
 		d.offline = d.used >= d.total
 	}
+	for _, r := range b.held {
+		// After a crash it is not eligible: it may have lost records
+		// (ReplicationControlManager.handleBrokerShutdown).
+		r.partition.eligible = without(r.partition.eligible, []int32{id})
+		r.partition.stalled = without(r.partition.stalled, []int32{id})
+	}
+	c.takeAssignments(b)
+}
+
+// takeAssignments has a broker catch up with what the controller has assigned to it.
+func (c *Cluster) takeAssignments(b *broker) {
 	for _, r := range slices.Clone(b.held) {
-		if !slices.Contains(r.partition.replicas, id) {
+		if !slices.Contains(r.partition.replicas, b.id) {
 			c.deleteReplica(r)
 		}
 	}
 	for _, name := range slices.Sorted(maps.Keys(c.topics)) {
 		for _, p := range c.topics[name].partitions {
-			if slices.Contains(p.replicas, id) {
+			if slices.Contains(p.replicas, b.id) {
+				c.createReplicas(p)
 				c.change(p, p.assignment(), false)
 				c.truncate(p)
 			}

@@ -9,10 +9,10 @@
 package simulated
 
 import (
-	"cmp"
 	"encoding/base64"
 	"encoding/binary"
 	"fmt"
+	"maps"
 	"slices"
 	"sync"
 	"time"
@@ -29,6 +29,8 @@ const (
 	maxLag = 30 * time.Second
 	// deletionDelay is file.delete.delay.ms: so long deleted replicas stay on the disk.
 	deletionDelay = time.Minute
+	// moment is how long a broker takes to delete a replica once it has heard of that.
+	moment = 100 * time.Millisecond
 	// tick bounds the time over which bandwidth is shared at once.
 	tick = time.Second
 )
@@ -41,6 +43,17 @@ type Options struct {
 	// AcceptsCordoned has reassignments accepted that name cordoned brokers, as Kafka did
 	// before 4.3.2.
 	AcceptsCordoned bool
+	// WaitsForAllReplicas ends a reassignment only when all replicas that stay are in sync, as Kafka
+	// did before 4.3.
+	WaitsForAllReplicas bool
+	// WithoutELR turns eligible leader replicas (KIP-966) off, as in a cluster that was created before
+	// Kafka 4.1. The last replica in sync then stays in that list when it dies.
+	WithoutELR bool
+	// RetentionCheck is log.retention.check.interval.ms: logs grow for so long, and then drop to their
+	// limit. If it is zero, they stay at the limit.
+	RetentionCheck time.Duration
+	// Topics are the options with which each topic begins.
+	Topics TopicConfig
 }
 
 // Cluster is a simulated Kafka cluster. Time passes in it as the clock is stepped. It may
@@ -50,10 +63,10 @@ type Cluster struct {
 	clock *testingclock.FakeClock
 	opts  Options
 	// at is up to when the cluster's own time has passed.
-	at      time.Time
-	brokers []*broker // sorted by ID
-	topics  map[string]*topic
-	created uint64
+	at, began time.Time
+	brokers   []*broker // sorted by ID
+	topics    map[string]*topic
+	created   uint64
 	// hidden are the names of topics on which the user has no permission.
 	hidden map[string]bool
 	// active partitions may change by themselves; moving ones are being reassigned.
@@ -61,9 +74,11 @@ type Cluster struct {
 	// copied are the bytes that went from broker to broker.
 	copied int64
 	// within are replicas that move between log directories.
-	within   []*replica
-	flows    []flow
-	metadata metadata
+	within []*replica
+	flows  []flow
+	// views are the one that most brokers share, and then those of single brokers.
+	views  []*view
+	damage Damage
 	calls
 }
 
@@ -71,13 +86,16 @@ type topic struct {
 	name, id   string
 	partitions []*partition
 	deleted    bool
+	config     TopicConfig
 	throttled  throttled
+	// refusal is the answer to each change of its lists.
+	refusal error
 }
 
 // New makes a cluster of these brokers without topics.
 func New(clock *testingclock.FakeClock, opts Options) *Cluster {
 	c := &Cluster{clock: clock, opts: opts, at: clock.Now(), topics: map[string]*topic{}, hidden: map[string]bool{}}
-	c.metadata.behind = opts.Behind
+	c.began, c.views = c.at, []*view{newView(opts.Behind)}
 	c.counts = map[string]int{}
 	for _, b := range opts.Brokers {
 		c.add(b)
@@ -120,7 +138,7 @@ func (c *Cluster) Create(name string, replicas [][]int32, bytes ...int64) {
 		panic(fmt.Sprintf("topic %s exists", name))
 	}
 	c.created++
-	t := &topic{name: name, id: topicID(c.created)}
+	t := &topic{name: name, id: topicID(c.created), config: c.opts.Topics}
 	c.topics[name] = t
 	for i, list := range replicas {
 		p := &partition{topic: t, id: int32(i), leader: list[0], replicas: slices.Clone(list), inSync: slices.Clone(list)}
@@ -130,6 +148,10 @@ func (c *Cluster) Create(name string, replicas [][]int32, bytes ...int64) {
 			for _, r := range p.held {
 				r.grow(bytes[min(i, len(bytes)-1)])
 			}
+		}
+		p.acknowledged = p.longest()
+		if limit := t.config.RetentionBytes; limit > 0 && p.acknowledged > limit {
+			c.activate(p)
 		}
 		c.changed(p)
 	}
@@ -150,7 +172,7 @@ func (c *Cluster) Delete(name string) {
 	t.deleted = true
 	for _, p := range t.partitions {
 		for _, r := range slices.Clone(p.held) {
-			if r.broker.up { // else it does so when it starts
+			if r.broker.acts() { // else it does so later
 				c.deleteReplica(r)
 			}
 		}
@@ -175,65 +197,18 @@ func (c *Cluster) Copied() int64 {
 	return c.copied
 }
 
-// metadata is what the brokers know of topics.
-type metadata struct {
-	behind time.Duration
-	// news are changes that the brokers have not heard of yet.
-	news []news
-	// views of the partitions, sorted by topic and ID.
-	views      []observed.Partition
-	partitions []*partition
-	unsorted   bool
-}
-
-type news struct {
-	at   time.Time
-	of   *partition
-	view observed.Partition
-	gone bool
-}
-
-// changed publishes a change to the brokers.
-func (c *Cluster) changed(p *partition) {
-	c.metadata.news = append(c.metadata.news, news{at: c.at.Add(c.metadata.behind), of: p, gone: p.topic.deleted, view: observed.Partition{
-		Topic: p.topic.name, TopicID: p.topic.id, ID: p.id, Leader: p.leader, Replicas: p.replicas, InSync: p.inSync,
-	}})
-}
-
-// hear applies the changes that have reached the brokers by now.
-func (m *metadata) hear(now time.Time) {
-	heard := 0
-	for _, n := range m.news {
-		if n.at.After(now) {
-			break
-		}
-		heard++
-		switch p := n.of; {
-		case n.gone:
-			m.unsorted, p.view = true, nil
-		case p.view == nil:
-			m.unsorted, p.view = true, &n.view
-			m.partitions = append(m.partitions, p)
-		default:
-			*p.view = n.view
-			if !m.unsorted {
-				m.views[p.index] = n.view
-			}
+// Assigned returns all partitions as the controller knows them, hidden ones included. No client can
+// read that: it is for assertions, and is not counted as a call.
+func (c *Cluster) Assigned() []observed.Partition {
+	c.lock()
+	defer c.mu.Unlock()
+	var out []observed.Partition
+	for _, name := range slices.Sorted(maps.Keys(c.topics)) {
+		for _, p := range c.topics[name].partitions {
+			shown := p.shown()
+			shown.Adding, shown.Removing = p.adding, p.removing
+			out = append(out, shown)
 		}
 	}
-	m.news = append(m.news[:0], m.news[heard:]...)
-	if !m.unsorted {
-		return
-	}
-	m.unsorted = false
-	m.partitions = slices.DeleteFunc(m.partitions, func(p *partition) bool { return p.view == nil })
-	slices.SortFunc(m.partitions, comparePartitions)
-	m.views = make([]observed.Partition, len(m.partitions))
-	for i, p := range m.partitions {
-		m.views[i], p.index = *p.view, i
-	}
-}
-
-func comparePartitions(a, b *partition) int {
-	return cmp.Or(cmp.Compare(a.topic.name, b.topic.name), cmp.Compare(a.id, b.id))
+	return out
 }

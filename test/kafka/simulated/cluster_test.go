@@ -181,7 +181,7 @@ func TestADeadBrokerLeadsNothing(t *testing.T) {
 	if p := partition(t, c, "t", 0); p.Leader != 1 {
 		t.Errorf("got %+v", p)
 	}
-	if p := partition(t, c, "alone", 0); p.Leader != -1 || len(p.InSync) != 1 {
+	if p := partition(t, c, "alone", 0); p.Leader != -1 || len(p.InSync) != 0 {
 		t.Errorf("got %+v", p)
 	}
 	if _, err := c.Replicas(t.Context(), 0); !errors.Is(err, client.ErrUnreachable) {

@@ -7,7 +7,7 @@ import (
 
 // flow is what a replica fetches from its leader.
 type flow struct {
-	to *replica
+	to *log
 	// lacks are the bytes that it is behind, gets those that it is given in this tick.
 	lacks, gets float64
 	limits      [4]*limit
@@ -38,12 +38,8 @@ func (c *Cluster) copy(d time.Duration) {
 	}
 	c.flows = c.flows[:0]
 	for _, p := range c.active {
+		c.produce(p, d)
 		if leader := p.on(p.leader); leader.runs() {
-			if p.written > 0 {
-				bytes := float64(p.written) * d.Seconds()
-				leader.grow(int64(bytes))
-				leader.broker.in.left = max(0, leader.broker.in.left-bytes)
-			}
 			c.fetch(p, leader)
 		}
 	}
@@ -59,21 +55,53 @@ func (c *Cluster) copy(d time.Duration) {
 	for _, p := range active {
 		c.settle(p)
 	}
-	c.active = append(slices.DeleteFunc(active, func(p *partition) bool {
+	c.active = append(active, c.active...)
+	c.retain(d)
+	c.active = slices.DeleteFunc(c.active, func(p *partition) bool {
 		p.active = c.unsettled(p)
 		return !p.active
-	}), c.active...)
+	})
 	c.moving = slices.DeleteFunc(c.moving, func(p *partition) bool { return !p.reassigning() })
+}
+
+// produce appends what is written to a partition in a tick.
+func (c *Cluster) produce(p *partition, d time.Duration) {
+	switch {
+	case p.written == 0 || p.topic.deleted:
+	case !p.writable():
+		c.damage.FailedWrites += d
+	default:
+		leader, bytes := p.on(p.leader), float64(p.written)*d.Seconds()
+		leader.grow(int64(bytes))
+		leader.broker.in.left = max(0, leader.broker.in.left-bytes)
+	}
+}
+
+// StopFetching has a broker stop fetching one partition from its leader, or go on with it; so does a
+// restart. The broker stays up (AbstractFetcherThread.markPartitionFailed), and the replica stays in
+// sync for as long as nothing is written. The broker need not have the replica yet.
+func (c *Cluster) StopFetching(topic string, id, broker int32, stopped bool) {
+	c.lock()
+	defer c.mu.Unlock()
+	p := c.topics[topic].partitions[id]
+	p.stalled = without(p.stalled, []int32{broker})
+	if stopped {
+		p.stalled = append(p.stalled, broker)
+	}
+	c.activate(p)
 }
 
 // fetch adds what the followers of a partition lack. A leader throttles all followers that
 // are out of sync, whether they are being moved or not (ReplicaManager.shouldLeaderThrottle).
 func (c *Cluster) fetch(p *partition, leader *replica) {
 	for _, r := range p.held {
-		if r == leader || !r.runs() || r.bytes >= leader.bytes {
+		if r == leader || !r.fetches() || r.end >= leader.end {
 			continue
 		}
-		f := flow{to: r, lacks: float64(leader.bytes - r.bytes), limits: [4]*limit{&leader.broker.out, &r.broker.in}}
+		if r.end < leader.start {
+			r.expire(leader.start, c.at)
+		}
+		f := flow{to: &r.log, lacks: float64(leader.end - r.end), limits: [4]*limit{&leader.broker.out, &r.broker.in}}
 		if p.topic.throttled.leaders.has(p.id, leader.broker.id) {
 			f.limits[2] = &leader.broker.leader
 		}
@@ -144,7 +172,10 @@ func (c *Cluster) settle(p *partition) {
 	if !leader.runs() {
 		return
 	}
-	acknowledged := p.acknowledged()
+	watermark := p.highWatermark()
+	if p.writable() {
+		p.acknowledged = max(p.acknowledged, watermark)
+	}
 	to := p.assignment()
 	for _, r := range p.held {
 		r.catchUp(leader, c.at)
@@ -153,7 +184,7 @@ func (c *Cluster) settle(p *partition) {
 			if c.at.Sub(r.caughtUp) > maxLag {
 				to.inSync = without(to.inSync, []int32{id})
 			}
-		} else if r.runs() && !r.broker.fenced && r.bytes >= acknowledged && slices.Contains(p.replicas, id) {
+		} else if r.fetches() && !r.broker.fenced && r.end >= watermark {
 			to.inSync = append(slices.Clone(to.inSync), id)
 		}
 	}
@@ -162,16 +193,16 @@ func (c *Cluster) settle(p *partition) {
 	}
 }
 
-// acknowledged is the high watermark: what all replicas in sync have.
-func (p *partition) acknowledged() int64 {
+// highWatermark is what all replicas in sync have.
+func (p *partition) highWatermark() int64 {
 	leader := p.on(p.leader)
 	if leader == nil {
 		return 0
 	}
-	least := leader.bytes
+	least := leader.end
 	for _, r := range p.held {
 		if slices.Contains(p.inSync, r.broker.id) {
-			least = min(least, r.bytes)
+			least = min(least, r.end)
 		}
 	}
 	return least
@@ -179,7 +210,7 @@ func (p *partition) acknowledged() int64 {
 
 // catchUp notes when the leader had no more than the replica has now.
 func (r *replica) catchUp(leader *replica, now time.Time) {
-	lacks, written := leader.bytes-r.bytes, r.partition.written
+	lacks, written := leader.end-r.end, r.partition.written
 	switch {
 	case !r.runs():
 	case lacks <= 0:
@@ -194,10 +225,18 @@ func (r *replica) catchUp(leader *replica, now time.Time) {
 // unsettled reports whether a partition may go on changing by itself.
 func (c *Cluster) unsettled(p *partition) bool {
 	leader := p.on(p.leader)
-	if p.topic.deleted || !leader.runs() {
+	switch {
+	case p.topic.deleted:
+		return false
+	case p.written > 0:
+		return true
+	case !leader.runs():
 		return false
 	}
-	return p.written > 0 || slices.ContainsFunc(p.held, func(r *replica) bool {
-		return r.runs() && (r.bytes < leader.bytes || !slices.Contains(p.inSync, r.broker.id))
+	return slices.ContainsFunc(p.held, func(r *replica) bool {
+		if slices.Contains(p.inSync, r.broker.id) {
+			return r.runs() && r.end < leader.end || r.retained(leader) > r.start
+		}
+		return r.fetches()
 	})
 }

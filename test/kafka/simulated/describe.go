@@ -1,6 +1,7 @@
 package simulated
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"strings"
@@ -14,12 +15,18 @@ const ClusterID = "simulated-cluster-1234"
 // DescribeCluster reads who is registered.
 func (c *Cluster) DescribeCluster(ctx context.Context) (observed.Registration, error) {
 	return answer(ctx, c, "DescribeCluster", func() (observed.Registration, error) {
-		r := observed.Registration{ClusterID: ClusterID}
-		for _, b := range c.brokers {
-			r.Brokers = append(r.Brokers, observed.Broker{ID: b.id, Rack: b.rack, Fenced: b.fenced})
+		if v := c.ask("DescribeCluster"); v.stuck {
+			return observed.Registration{ClusterID: ClusterID, Brokers: slices.Clone(v.registered)}, nil
 		}
-		return r, nil
+		return observed.Registration{ClusterID: ClusterID, Brokers: c.registrations()}, nil
 	})
+}
+
+func (c *Cluster) registrations() (out []observed.Broker) {
+	for _, b := range c.brokers {
+		out = append(out, observed.Broker{ID: b.id, Rack: b.rack, Fenced: b.fenced})
+	}
+	return out
 }
 
 // Features are those of Kafka 4.3.
@@ -29,20 +36,20 @@ func (c *Cluster) Features(ctx context.Context) (observed.Features, error) {
 	})
 }
 
-// Partitions are as the brokers know them, and those that are being reassigned as the
+// Partitions are as the next broker knows them, and those that are being reassigned as the
 // controller does.
 func (c *Cluster) Partitions(ctx context.Context) ([]observed.Partition, error) {
 	return answer(ctx, c, "Partitions", func() ([]observed.Partition, error) {
-		c.metadata.hear(c.at)
-		out := slices.Clone(c.metadata.views)
+		v := c.ask("Partitions")
+		out := slices.Clone(v.shown)
 		var unknown []*partition
 		for _, p := range c.moving {
-			switch {
+			switch i, known := v.index[p]; {
 			case !p.reassigning():
-			case p.view == nil || c.hidden[p.topic.name]:
+			case !known || c.hidden[p.topic.name]:
 				unknown = append(unknown, p)
 			default:
-				out[p.index].Replicas, out[p.index].Adding, out[p.index].Removing = p.replicas, p.adding, p.removing
+				out[i].Replicas, out[i].Adding, out[i].Removing = p.replicas, p.adding, p.removing
 			}
 		}
 		if len(c.hidden) > 0 {
@@ -78,23 +85,44 @@ func (c *Cluster) Replicas(ctx context.Context, id int32) ([]observed.LogDir, er
 				out[i] = observed.LogDir{Path: d.path, Total: -1, Usable: -1, Offline: true}
 				continue
 			}
-			out[i] = observed.LogDir{
-				Path: d.path, Total: d.total, Usable: max(0, d.total-d.used), Cordoned: d.cordoned, Held: make([]observed.Replica, 0, d.replicas),
-			}
-			for _, r := range b.held {
-				if r.dir == d {
-					hold(&out[i], r, r.bytes, r.lag(), false)
-				}
-				if r.future == d {
-					hold(&out[i], r, r.futureBytes, r.bytes-r.futureBytes, true)
-				}
-			}
+			out[i] = b.describe(d)
 		}
 		return out, nil
 	})
 }
 
-// EndOffsets asks a broker how far its replicas reach.
+// describe is ReplicaManager.describeLogDirs for a directory that is online. Only a future log has a
+// lag: that of others is measured against their own high watermark, which is never beyond their end.
+func (b *broker) describe(d *logDir) observed.LogDir {
+	out := observed.LogDir{
+		Path: d.path, Total: d.total, Usable: max(0, d.total-d.used), Cordoned: d.cordoned, Held: make([]observed.Replica, 0, d.replicas),
+	}
+	hold := func(p *partition, r observed.Replica) {
+		r.Topic, r.Partition = p.topic.name, p.id
+		out.Replicas, out.Bytes, out.Held = out.Replicas+1, out.Bytes+r.Bytes, append(out.Held, r)
+	}
+	for _, r := range b.held {
+		if r.dir == d {
+			hold(r.partition, observed.Replica{Bytes: r.size()})
+		}
+		if t := r.partition.topic; r.future != nil && r.future.dir == d {
+			hold(r.partition, observed.Replica{Bytes: r.future.size(), Lag: t.offset(r.end) - t.offset(r.future.end), Future: true})
+		}
+	}
+	for _, l := range d.leaving {
+		hold(l.partition, observed.Replica{Bytes: l.bytes})
+	}
+	if len(d.leaving) > 0 {
+		slices.SortFunc(out.Held, func(a, b observed.Replica) int { return compareNames(a.TopicPartition, b.TopicPartition) })
+	}
+	return out
+}
+
+func compareNames(a, b observed.TopicPartition) int {
+	return cmp.Or(cmp.Compare(a.Topic, b.Topic), cmp.Compare(a.Partition, b.Partition))
+}
+
+// EndOffsets asks a broker how far its replicas reach, in records. A hidden topic fails the call.
 func (c *Cluster) EndOffsets(ctx context.Context, id int32, partitions []observed.TopicPartition) (map[observed.TopicPartition]int64, error) {
 	if len(partitions) == 0 {
 		return map[observed.TopicPartition]int64{}, nil
@@ -105,9 +133,12 @@ func (c *Cluster) EndOffsets(ctx context.Context, id int32, partitions []observe
 		}
 		out := make(map[observed.TopicPartition]int64, len(partitions))
 		for _, tp := range partitions {
+			if err := c.authorize(tp.Topic, "DESCRIBE"); err != nil {
+				return nil, err
+			}
 			if p, err := c.partition(tp.Topic, tp.Partition); err == nil {
 				if r := p.on(id); r.runs() {
-					out[tp] = r.bytes
+					out[tp] = p.topic.offset(r.end)
 				}
 			}
 		}
@@ -140,21 +171,6 @@ func (c *Cluster) BrokerConfig(ctx context.Context, id int32) (observed.Config, 
 			{Name: observed.CordonedLogDirs, Value: value, Source: observed.SourceBroker},
 		}}}, nil
 	})
-}
-
-func hold(d *observed.LogDir, r *replica, bytes, lag int64, future bool) {
-	d.Replicas++
-	d.Bytes += bytes
-	tp := observed.TopicPartition{Topic: r.partition.topic.name, Partition: r.partition.id}
-	d.Held = append(d.Held, observed.Replica{TopicPartition: tp, Bytes: bytes, Lag: lag, Future: future})
-}
-
-// lag is by how much a replica is behind what is acknowledged.
-func (r *replica) lag() int64 {
-	if !r.partition.active {
-		return 0
-	}
-	return max(0, r.partition.acknowledged()-r.bytes)
 }
 
 // TopicPartitions is Partitions for some topics.

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 
 	"github.com/twmb/franz-go/pkg/kerr"
 )
@@ -55,6 +56,17 @@ func (c *Cluster) authorize(topic, permission string) error {
 	if !c.hidden[topic] {
 		return nil
 	}
-	return fmt.Errorf("topic %q: %w (the operator's principal needs %s on the topic)", topic,
-		kafkaError(kerr.TopicAuthorizationFailed, "Topic authorization failed"), permission)
+	return fmt.Errorf("topic %q: %w", topic, Denied(permission+" on the topic"))
 }
+
+// Denied is the error of the client for a missing permission, such as "ALTER on the cluster".
+func Denied(permission string) error {
+	code := kerr.ClusterAuthorizationFailed
+	if strings.HasSuffix(permission, "topic") {
+		code = kerr.TopicAuthorizationFailed
+	}
+	return fmt.Errorf("%w (the operator's principal needs %s)", kafkaError(code, "Authorization failed"), permission)
+}
+
+// Forbidden is the error of the client for a change that a policy of the cluster refuses.
+func Forbidden(message string) error { return kafkaError(kerr.PolicyViolation, message) }

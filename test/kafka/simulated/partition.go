@@ -3,8 +3,6 @@ package simulated
 import (
 	"slices"
 	"time"
-
-	"github.com/sluice-kafka/sluice/internal/observed"
 )
 
 const noLeader = -1
@@ -15,34 +13,35 @@ type partition struct {
 	id, leader                         int32
 	replicas, inSync, adding, removing []int32
 	held                               []*replica
-	// written to it in bytes a second.
-	written int64
-	active  bool
-	// view is what the brokers know, and index where it is in their metadata.
-	view  *observed.Partition
-	index int
+	// eligible replicas left those in sync when these were too few for writes, so they lack nothing
+	// that was acknowledged. lastLeader led before there was none.
+	eligible   []int32
+	lastLeader int32
+	// stalled brokers do not fetch it.
+	stalled []int32
+	// written to it in bytes a second, and the position up to which that was acknowledged.
+	written, acknowledged int64
+	active                bool
 }
 
-// replica is what a broker has of a partition. One byte is one record.
+// replica is what a broker has of a partition.
 type replica struct {
+	log
 	partition *partition
 	broker    *broker
-	dir       *logDir
-	bytes     int64
 	// caughtUp is when it last had all that the leader had.
 	caughtUp time.Time
-	// future is where it moves within its broker, and futureBytes what is there.
-	future      *logDir
-	futureBytes int64
-}
-
-func (r *replica) grow(bytes int64) {
-	r.bytes += bytes
-	r.dir.used += bytes
+	// future is its copy in another log directory of its broker.
+	future *log
 }
 
 // runs reports whether the replica can be read and written.
 func (r *replica) runs() bool { return r != nil && r.broker.up && !r.dir.offline }
+
+// fetches reports whether the replica asks its leader for records.
+func (r *replica) fetches() bool {
+	return r.runs() && !slices.Contains(r.partition.stalled, r.broker.id) && slices.Contains(r.partition.replicas, r.broker.id)
+}
 
 // on returns the replica that a broker has; nil if none.
 func (p *partition) on(broker int32) *replica {
@@ -68,13 +67,13 @@ func (p *partition) assignment() assignment {
 // complete ends a reassignment whose added replicas are in sync, as
 // PartitionReassignmentReplicas.maybeCompleteReassignment does since 4.3: only a smaller
 // number of replicas waits for the others, too.
-func (a *assignment) complete() {
+func (a *assignment) complete(waitsForAll bool) {
 	if len(a.adding)+len(a.removing) == 0 {
 		return
 	}
 	inSync, replicas := without(a.inSync, a.removing), without(a.replicas, a.removing)
 	if len(inSync) == 0 || len(replicas) == 0 || !containsAll(inSync, a.adding) ||
-		len(a.adding) < len(a.removing) && !containsAll(inSync, replicas) {
+		(waitsForAll || len(a.adding) < len(a.removing)) && !containsAll(inSync, replicas) {
 		return
 	}
 	*a = assignment{replicas: replicas, inSync: inSync}
@@ -82,13 +81,23 @@ func (a *assignment) complete() {
 
 // change is what PartitionChangeBuilder does with each change of a partition.
 func (c *Cluster) change(p *partition, to assignment, preferred bool) {
-	to.complete()
+	to.complete(c.opts.WaitsForAllReplicas)
+	if c.opts.WithoutELR || len(to.inSync) >= p.topic.minInSync(to.replicas) {
+		p.eligible = nil
+	} else {
+		p.eligible = slices.DeleteFunc(slices.Concat(without(p.eligible, p.inSync), p.inSync), func(id int32) bool {
+			return slices.Contains(to.inSync, id) || !slices.Contains(to.replicas, id)
+		})
+	}
 	leader := c.elect(p, to, preferred)
-	if len(to.inSync) == 0 {
+	switch {
+	case leader != noLeader && !slices.Contains(to.inSync, leader):
+		to.inSync, p.eligible = []int32{leader}, without(p.eligible, []int32{leader})
+	case len(to.inSync) == 0 && c.opts.WithoutELR:
 		to.inSync = p.inSync // the last one stays in the list, though it is down
 	}
 	if p.leader != leader {
-		p.leader = leader
+		p.lastLeader, p.leader = p.leader, leader
 		c.truncate(p)
 	}
 	was := p.reassigning()
@@ -97,7 +106,7 @@ func (c *Cluster) change(p *partition, to assignment, preferred bool) {
 		c.moving = append(c.moving, p)
 	}
 	for _, r := range slices.Clone(p.held) {
-		if r.broker.up && !slices.Contains(p.replicas, r.broker.id) {
+		if r.broker.acts() && !slices.Contains(p.replicas, r.broker.id) {
 			c.deleteReplica(r)
 		}
 	}
@@ -108,24 +117,35 @@ func (c *Cluster) change(p *partition, to assignment, preferred bool) {
 
 // elect keeps the leader where it may lead, unless the preferred one is asked for.
 func (c *Cluster) elect(p *partition, to assignment, preferred bool) int32 {
-	may := func(id int32) bool {
-		b := c.broker(id)
-		if b == nil || b.fenced || !slices.Contains(to.inSync, id) {
-			return false
-		}
-		r := p.on(id)
-		return r != nil && !r.dir.offline
+	candidates := to.inSync
+	switch {
+	case len(candidates) > 0 || c.opts.WithoutELR:
+	case len(p.eligible) > 0:
+		candidates = p.eligible
+	case p.leader == noLeader:
+		candidates = []int32{p.lastLeader}
 	}
+	may := func(id int32) bool { return slices.Contains(candidates, id) && p.acceptable(id) }
 	if preferred && may(to.replicas[0]) {
 		return to.replicas[0]
 	}
 	if may(p.leader) {
 		return p.leader
 	}
-	if i := slices.IndexFunc(to.replicas, may); i >= 0 {
-		return to.replicas[i]
+	i := slices.IndexFunc(to.replicas, may)
+	if i < 0 && p.topic.config.UncleanElection {
+		i = slices.IndexFunc(to.replicas, p.acceptable)
 	}
-	return noLeader
+	if i < 0 {
+		return noLeader
+	}
+	return to.replicas[i]
+}
+
+// acceptable reports whether the controller takes a broker's replica for alive.
+func (p *partition) acceptable(id int32) bool {
+	r := p.on(id)
+	return r != nil && !r.broker.fenced && !r.dir.offline
 }
 
 // truncate takes from replicas what a new leader does not have.
@@ -134,9 +154,11 @@ func (c *Cluster) truncate(p *partition) {
 	if leader == nil {
 		return
 	}
+	c.keep(p, leader.end)
 	for _, r := range p.held {
-		if r.bytes > leader.bytes {
-			r.grow(leader.bytes - r.bytes)
+		r.truncate(leader.end)
+		if r.future != nil {
+			r.future.truncate(leader.end)
 		}
 	}
 }
@@ -145,11 +167,14 @@ func (c *Cluster) truncate(p *partition) {
 func (c *Cluster) createReplicas(p *partition) {
 	for _, id := range p.replicas {
 		b := c.broker(id)
-		if b == nil || !b.up || p.on(id) != nil {
+		if b == nil || !b.acts() || p.on(id) != nil {
 			continue
 		}
 		if dir := b.place(p); dir != nil {
-			r := &replica{partition: p, broker: b, dir: dir, caughtUp: c.at}
+			r := &replica{log: log{dir: dir}, partition: p, broker: b, caughtUp: c.at}
+			for _, d := range b.dirs {
+				d.leaving = slices.DeleteFunc(d.leaving, func(l leaving) bool { return l.partition.id == p.id && l.partition.topic.name == p.topic.name })
+			}
 			dir.replicas++
 			p.held = append(p.held, r)
 			b.hold(r)
@@ -157,13 +182,18 @@ func (c *Cluster) createReplicas(p *partition) {
 	}
 }
 
-// deleteReplica leaves the bytes on the disk for a while.
+// deleteReplica leaves the bytes on the disk for a while. A running broker lists the replica until it
+// has heard of the change, and for a moment more.
 func (c *Cluster) deleteReplica(r *replica) {
 	c.cancelFuture(r)
-	r.dir.discard(r.bytes, c.at)
+	r.dir.discard(r.size(), c.at)
+	if b := r.broker; b.up {
+		r.dir.leaving = append(r.dir.leaving, leaving{r.partition, r.size(), c.at.Add(b.view.behind + moment)})
+	}
 	r.dir.replicas--
 	r.partition.held = slices.DeleteFunc(r.partition.held, func(other *replica) bool { return other == r })
 	r.broker.drop(r)
+	c.keep(r.partition, r.partition.longest())
 }
 
 // activate follows a partition until nothing changes any more.
@@ -175,7 +205,7 @@ func (c *Cluster) activate(p *partition) {
 	c.active = append(c.active, p)
 	leader := p.on(p.leader)
 	for _, r := range p.held {
-		if leader != nil && r.bytes >= leader.bytes {
+		if leader != nil && r.end >= leader.end {
 			r.caughtUp = c.at
 		}
 	}

@@ -59,7 +59,7 @@ func (c *Cluster) reassign(topic string, id int32, list []int32) error {
 	}
 	to.replicas = slices.Concat(list, removing)
 	if !slices.Equal(to.replicas, p.replicas) || !slices.Equal(to.adding, p.adding) || !slices.Equal(to.removing, p.removing) {
-		c.change(p, to, false)
+		c.changeByCall("a reassignment", p, to)
 	}
 	return nil
 }
@@ -92,16 +92,20 @@ func (c *Cluster) CancelReassignments(ctx context.Context, partitions []observed
 	return forEach(ctx, c, "CancelReassignments", partitions, c.cancel)
 }
 
-// cancel is PartitionReassignmentRevert: the replicas that would have been removed stay, but last.
+// cancel is PartitionReassignmentRevert: the replicas that would have been removed stay, but last. All
+// that were added go, in sync or not, whatever min.insync.replicas is.
 func (c *Cluster) cancel(p *partition) error {
 	if !p.reassigning() {
 		return nil
 	}
 	to := assignment{replicas: without(p.replicas, p.adding), inSync: without(p.inSync, p.adding)}
 	if len(to.inSync) == 0 {
-		return kafkaError(kerr.InvalidReplicaAssignment, fmt.Sprintf("unable to revert %s: it would require an unclean leader election", p.name()))
+		if !p.topic.config.UncleanElection {
+			return kafkaError(kerr.InvalidReplicaAssignment, fmt.Sprintf("unable to revert %s: it would require an unclean leader election", p.name()))
+		}
+		to.inSync = to.replicas[:1]
 	}
-	c.change(p, to, false)
+	c.changeByCall("a cancellation", p, to)
 	return nil
 }
 

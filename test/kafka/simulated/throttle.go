@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
 
@@ -20,29 +21,51 @@ import (
 // maxList is how long the client lets a list become.
 const maxList = 32_000
 
+// clientWaits is about how long the client waits for brokers to show that entries are gone.
+const clientWaits = 2 * time.Second
+
 // throttled are the lists of a topic.
 type throttled struct{ leaders, followers list }
 
-// list is an option with entries such as "0:101", or "*" alone.
+// list is an option with entries such as "0:101", or "*" alone. It is the stored text between the
+// commas, with its blanks (ConfigurationControlManager.getParts).
 type list []string
+
+func parseList(text string) list {
+	return slices.DeleteFunc(strings.Split(text, ","), func(part string) bool { return part == "" })
+}
+
+// entries are what brokers show and obey.
+func (l list) entries() (out []string) {
+	for _, part := range l {
+		out = append(out, strings.TrimSpace(part))
+	}
+	return out
+}
+
+func (l list) contains(entry string) bool {
+	return slices.ContainsFunc(l, func(part string) bool { return strings.TrimSpace(part) == entry })
+}
+
+func (t throttled) shown() observed.ThrottledReplicas {
+	return observed.ThrottledReplicas{Leaders: t.leaders.entries(), Followers: t.followers.entries()}
+}
 
 func (l list) has(partition, broker int32) bool {
 	if len(l) == 0 {
 		return false
 	}
-	if l[0] == "*" {
-		return true
-	}
-	entry := strconv.Itoa(int(partition)) + ":" + strconv.Itoa(int(broker))
-	return slices.Contains(l, entry)
+	return l.wildcard() || l.contains(strconv.Itoa(int(partition))+":"+strconv.Itoa(int(broker)))
 }
+
+func (l list) wildcard() bool { return len(l) == 1 && l.contains("*") }
 
 // throttledReplica is as in Kafka's ThrottledReplicaListValidator.
 var throttledReplica = regexp.MustCompile(`^[0-9]+:[0-9]+$`)
 
 // append adds entries that are not there, as many as fit. "*" is left alone.
 func (l list) append(entries []string) (list, error) {
-	if len(l) == 1 && l[0] == "*" || len(entries) == 0 {
+	if l.wildcard() || len(entries) == 0 {
 		return l, nil
 	}
 	if len(l) == 0 && len(entries) == 1 && entries[0] == "*" {
@@ -72,12 +95,19 @@ func (l list) append(entries []string) (list, error) {
 	return out, full
 }
 
+// subtract is what the client achieves: it sets the whole value if blanks keep Kafka from finding an entry.
 func (l list) subtract(entries []string) list {
-	if len(l) == 1 && l[0] == "*" {
+	if l.wildcard() {
 		return l
 	}
-	return slices.DeleteFunc(slices.Clone(l), func(e string) bool { return slices.Contains(entries, e) })
+	gone := make(map[string]bool, len(entries))
+	for _, e := range entries {
+		gone[e] = true
+	}
+	return slices.DeleteFunc(slices.Clone(l), func(part string) bool { return gone[strings.TrimSpace(part)] })
 }
+
+func (l list) loses(entries []string) bool { return len(l.subtract(entries)) < len(l) }
 
 // rates of a broker; what is not set is not limited.
 type rates struct{ observed.ThrottleRates }
@@ -93,17 +123,47 @@ func orUnlimited(rate *int64) int64 {
 	return *rate
 }
 
-// ThrottledReplicas reads the lists of topics that exist.
+// SetLists stores the lists of a topic as an administrator wrote them, such as "0:1, 0:2".
+func (c *Cluster) SetLists(topic, leaders, followers string) {
+	c.lock()
+	defer c.mu.Unlock()
+	c.setLists(c.topics[topic], throttled{parseList(leaders), parseList(followers)})
+}
+
+func (c *Cluster) setLists(t *topic, lists throttled) {
+	t.throttled = lists
+	c.publish(news{topic: t, lists: lists})
+}
+
+// Lists returns the lists of a topic that are in force, which brokers may not show yet. It is for
+// assertions, and is not counted as a call.
+func (c *Cluster) Lists(topic string) observed.ThrottledReplicas {
+	c.lock()
+	defer c.mu.Unlock()
+	if t := c.topics[topic]; t != nil {
+		return t.throttled.shown()
+	}
+	return observed.ThrottledReplicas{}
+}
+
+// RefuseLists answers each change of a topic's lists with an error, such as one of Denied or
+// Forbidden; nil ends that.
+func (c *Cluster) RefuseLists(topic string, refusal error) {
+	c.lock()
+	defer c.mu.Unlock()
+	c.topics[topic].refusal = refusal
+}
+
+// ThrottledReplicas reads the lists of topics that exist, as the next broker knows them.
 func (c *Cluster) ThrottledReplicas(ctx context.Context, topics []string) (map[string]observed.Value[observed.ThrottledReplicas], error) {
 	return answer(ctx, c, "ThrottledReplicas", func() (map[string]observed.Value[observed.ThrottledReplicas], error) {
 		out := make(map[string]observed.Value[observed.ThrottledReplicas], len(topics))
+		v := c.ask("ThrottledReplicas")
 		for _, name := range topics {
 			if err := c.authorize(name, "DESCRIBE_CONFIGS"); err != nil {
 				out[name] = observed.Unknown[observed.ThrottledReplicas](err)
 			} else if t := c.topics[name]; t != nil {
-				out[name] = observed.Known(observed.ThrottledReplicas{
-					Leaders: slices.Clone(t.throttled.leaders), Followers: slices.Clone(t.throttled.followers),
-				})
+				out[name] = observed.Known(v.lists[t].shown())
 			}
 		}
 		return out, nil
@@ -117,16 +177,22 @@ func (c *Cluster) AddThrottledReplicas(ctx context.Context, replicas map[string]
 		followers, err2 := t.throttled.followers.append(r.Followers)
 		err := errors.Join(err1, err2)
 		if err == nil || errors.Is(err, client.ErrThrottledReplicasFull) {
-			t.throttled = throttled{leaders, followers}
+			c.setLists(t, throttled{leaders, followers})
 		}
 		return err
 	})
 }
 
-// RemoveThrottledReplicas takes entries out of the lists of topics.
+// RemoveThrottledReplicas takes entries out of the lists of topics. Like the client, it answers
+// ErrTimeout if the brokers are too far behind to show that in time.
 func (c *Cluster) RemoveThrottledReplicas(ctx context.Context, replicas map[string]observed.ThrottledReplicas) (map[string]error, error) {
 	return c.throttle(ctx, "RemoveThrottledReplicas", replicas, func(t *topic, r observed.ThrottledReplicas) error {
-		t.throttled = throttled{t.throttled.leaders.subtract(r.Leaders), t.throttled.followers.subtract(r.Followers)}
+		c.setLists(t, throttled{t.throttled.leaders.subtract(r.Leaders), t.throttled.followers.subtract(r.Followers)})
+		v := c.views[0]
+		v.hear(c.at)
+		if shown := v.lists[t]; v.behind > clientWaits && (shown.leaders.loses(r.Leaders) || shown.followers.loses(r.Followers)) {
+			return fmt.Errorf("topic %q: %w: the brokers do not show yet which entries are left", t.name, client.ErrTimeout)
+		}
 		return nil
 	})
 }
@@ -138,12 +204,15 @@ func (c *Cluster) throttle(ctx context.Context, name string, replicas map[string
 	return answer(ctx, c, name, func() (map[string]error, error) {
 		out := make(map[string]error, len(replicas))
 		for _, name := range slices.Sorted(maps.Keys(replicas)) {
-			if err := c.authorize(name, "ALTER_CONFIGS"); err != nil {
-				out[name] = err
-			} else if t := c.topics[name]; t != nil {
-				out[name] = change(t, replicas[name])
-			} else {
+			switch t := c.topics[name]; {
+			case c.hidden[name]:
+				out[name] = c.authorize(name, "ALTER_CONFIGS")
+			case t == nil:
 				out[name] = kafkaError(kerr.UnknownTopicOrPartition, "there is no topic "+name)
+			case t.refusal != nil:
+				out[name] = fmt.Errorf("alter the configuration of topic %q: %w", name, t.refusal)
+			default:
+				out[name] = change(t, replicas[name])
 			}
 		}
 		return out, nil
@@ -182,7 +251,7 @@ func (c *Cluster) Throttled() []string {
 		t := c.topics[name].throttled
 		for what, entries := range map[string]list{"leaders": t.leaders, "followers": t.followers} {
 			if len(entries) > 0 {
-				out = append(out, fmt.Sprintf("topic %s: %s %s", name, what, strings.Join(entries, ",")))
+				out = append(out, fmt.Sprintf("topic %s: %s %s", name, what, strings.Join(entries.entries(), ",")))
 			}
 		}
 	}

@@ -1,7 +1,6 @@
 package simulated
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"maps"
@@ -11,6 +10,13 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 
 	"github.com/sluice-kafka/sluice/internal/observed"
+)
+
+// The folder of a future log has the name of its partition, a unique ID and "-future"
+// (LocalLog.logFutureDirName).
+const (
+	futureSuffix = len(".") + 32 + len("-future")
+	maxFileName  = 255
 )
 
 // AlterReplicaLogDirs assigns replicas of a broker to log directories.
@@ -24,9 +30,7 @@ func (c *Cluster) AlterReplicaLogDirs(ctx context.Context, id int32, dirs map[ob
 			return nil, err
 		}
 		out := make(map[observed.TopicPartition]error, len(dirs))
-		for _, tp := range slices.SortedFunc(maps.Keys(dirs), func(a, b observed.TopicPartition) int {
-			return cmp.Or(cmp.Compare(a.Topic, b.Topic), cmp.Compare(a.Partition, b.Partition))
-		}) {
+		for _, tp := range slices.SortedFunc(maps.Keys(dirs), compareNames) {
 			out[tp] = c.alterLogDir(b, tp, dirs[tp])
 		}
 		return out, nil
@@ -38,6 +42,8 @@ func (c *Cluster) AlterReplicaLogDirs(ctx context.Context, id int32, dirs map[ob
 func (c *Cluster) alterLogDir(b *broker, tp observed.TopicPartition, path string) error {
 	i := slices.IndexFunc(b.dirs, func(d *logDir) bool { return d.path == path })
 	switch {
+	case len(partitionName(tp.Topic, tp.Partition))+futureSuffix > maxFileName:
+		return kafkaError(kerr.InvalidTopicException, "the name of the topic is too long for a move between log directories")
 	case i < 0:
 		return kafkaError(kerr.LogDirNotFound, fmt.Sprintf("broker %d has no log directory %s", b.id, path))
 	case b.dirs[i].offline:
@@ -54,57 +60,102 @@ func (c *Cluster) alterLogDir(b *broker, tp observed.TopicPartition, path string
 		b.chosen[partitionName(tp.Topic, tp.Partition)] = dir
 		return nil
 	}
-	if r.future != dir {
+	return c.moveWithin(r, dir)
+}
+
+// moveWithin starts, keeps or cancels the copy of a replica to another directory.
+func (c *Cluster) moveWithin(r *replica, dir *logDir) error {
+	if r.future != nil && r.future.dir != dir {
 		c.cancelFuture(r)
 	}
-	if r.dir != dir && r.future == nil {
-		// LogManager.getOrCreateLog makes no copy while any directory is offline: another may be there.
-		if slices.ContainsFunc(b.dirs, func(d *logDir) bool { return d.offline }) {
-			return kafkaError(kerr.KafkaStorageError, fmt.Sprintf("broker %d has log directories that are offline", b.id))
-		}
-		r.future = dir
-		dir.replicas++
-		c.within = append(c.within, r)
+	if r.dir == dir || r.future != nil {
+		return nil
 	}
+	// LogManager.getOrCreateLog makes no copy while any directory is offline: another may be there.
+	if slices.ContainsFunc(r.broker.dirs, func(d *logDir) bool { return d.offline }) {
+		return kafkaError(kerr.KafkaStorageError, fmt.Sprintf("broker %d has log directories that are offline", r.broker.id))
+	}
+	r.future = &log{dir: dir}
+	dir.replicas++
+	c.within = append(c.within, r)
 	return nil
 }
 
 func (c *Cluster) cancelFuture(r *replica) {
-	if r.future == nil {
-		return
+	if r.future != nil {
+		c.endMove(r, r.future)
 	}
-	r.future.discard(r.futureBytes, c.at)
-	r.future.replicas--
-	r.future, r.futureBytes = nil, 0
-	c.within = slices.DeleteFunc(c.within, func(other *replica) bool { return other == r })
 }
 
-// copyWithin moves the bytes of a tick between the log directories of brokers.
-func (c *Cluster) copyWithin(d time.Duration) {
-	if len(c.within) == 0 {
-		return
+// endMove deletes one of the two logs of a replica. Its retention goes on.
+func (c *Cluster) endMove(r *replica, deleted *log) {
+	deleted.dir.discard(deleted.size(), c.at)
+	deleted.dir.replicas--
+	if deleted != r.future {
+		r.log = *r.future
 	}
-	flows := make([]flow, 0, len(c.within))
+	r.future = nil
+	c.within = slices.DeleteFunc(c.within, func(other *replica) bool { return other == r })
+	if r.broker.copying[r.thread()] == r {
+		delete(r.broker.copying, r.thread())
+	}
+	c.activate(r.partition)
+}
+
+// thread is the one that copies a replica within its broker, which has one for each log directory
+// (AbstractFetcherManager.getFetcherId).
+func (r *replica) thread() int {
+	var hash int32 // String.hashCode of Java
+	for _, char := range r.partition.topic.name {
+		hash = 31*hash + char
+	}
+	n := int(31*hash + r.partition.id)
+	return max(n, -n) % len(r.broker.dirs)
+}
+
+func (r *replica) copiesWithin() bool { return r.runs() && r.future != nil && !r.future.dir.offline }
+
+// copiedWithin returns the replicas that are being copied. Each thread copies one to its end, and then
+// the first by name (LocalLeaderEndPoint.selectPartitionToFetch): the others gain nothing meanwhile.
+func (c *Cluster) copiedWithin() (out []*replica) {
+	slices.SortStableFunc(c.within, func(a, b *replica) int { return comparePartitions(a.partition, b.partition) })
 	for _, r := range c.within {
-		if r.runs() && !r.future.offline {
-			r.broker.disk.set(min(r.broker.rates.withinBroker(), r.broker.bandwidth), d)
-			flows = append(flows, flow{to: r, lacks: float64(r.bytes - r.futureBytes), limits: [4]*limit{&r.broker.disk}})
+		thread := r.thread()
+		if r.copiesWithin() && !r.broker.copying[thread].copiesWithin() {
+			r.broker.copying[thread] = r
+		}
+		if r.copiesWithin() && r.broker.copying[thread] == r {
+			out = append(out, r)
 		}
 	}
-	share(flows)
-	for i := range flows {
-		r, bytes := flows[i].to, int64(flows[i].gets)
-		r.futureBytes += bytes
-		r.future.used += bytes
+	return out
+}
+
+// copyWithin moves the bytes of a tick between the log directories of brokers. What is written
+// meanwhile counts against the throttle, too, and a cordon ends no copy (ReplicaAlterLogDirsThread).
+func (c *Cluster) copyWithin(d time.Duration) {
+	for _, r := range c.within {
+		r.broker.disk.set(min(r.broker.rates.withinBroker(), r.broker.bandwidth), d)
 	}
-	c.failDirs()
-	for _, r := range slices.Clone(c.within) {
-		if !r.runs() || r.future.offline || r.futureBytes < r.bytes {
-			continue
+	// A thread that ends one copy goes on with the next in the same tick.
+	for ended := len(c.within) > 0; ended; {
+		copied := c.copiedWithin()
+		flows := make([]flow, len(copied))
+		for i, r := range copied {
+			r.future.expire(r.start, c.at)
+			flows[i] = flow{to: r.future, lacks: float64(r.end - r.future.end), limits: [4]*limit{&r.broker.disk}}
 		}
-		r.dir.discard(r.bytes, c.at)
-		r.dir.replicas--
-		r.dir, r.future, r.futureBytes = r.future, nil, 0
-		c.within = slices.DeleteFunc(c.within, func(other *replica) bool { return other == r })
+		share(flows)
+		for i := range flows {
+			flows[i].to.grow(int64(flows[i].gets))
+		}
+		c.failDirs()
+		ended = false
+		for _, r := range copied {
+			if r.copiesWithin() && r.future.end >= r.end {
+				c.endMove(r, &r.log)
+				ended = true
+			}
+		}
 	}
 }

@@ -1,0 +1,57 @@
+package simulated
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+)
+
+// TopicConfig has the options of a topic, and the size of its records.
+type TopicConfig struct {
+	// MinInSync is min.insync.replicas; 1 if zero.
+	MinInSync int
+	// RetentionBytes is retention.bytes. If it is zero, logs only grow.
+	RetentionBytes int64
+	// RecordBytes is the size of each record; 1 if zero. It applies to those that were written
+	// before, too, so set it before offsets are read.
+	RecordBytes int64
+	// UncleanElection is unclean.leader.election.enable.
+	UncleanElection bool
+}
+
+// Configure replaces all options of a topic, which begins with Options.Topics.
+func (c *Cluster) Configure(name string, config TopicConfig) {
+	c.lock()
+	defer c.mu.Unlock()
+	t := c.topics[name]
+	t.config = config
+	for _, p := range t.partitions {
+		c.activate(p)
+	}
+}
+
+// minInSync is never more than the number of replicas, with those that are being added
+// (Partition.effectiveMinIsr).
+func (t *topic) minInSync(replicas []int32) int {
+	return min(max(1, t.config.MinInSync), len(replicas))
+}
+
+// MinInSyncReplicas reads min.insync.replicas of topics that exist. If some are hidden, the result
+// has the rest, and the error is that of the first.
+func (c *Cluster) MinInSyncReplicas(ctx context.Context, topics []string) (map[string]int, error) {
+	if len(topics) == 0 {
+		return map[string]int{}, nil
+	}
+	return answer(ctx, c, "MinInSyncReplicas", func() (map[string]int, error) {
+		out := make(map[string]int, len(topics))
+		var first error
+		for _, name := range topics {
+			if err := c.authorize(name, "DESCRIBE_CONFIGS"); err != nil {
+				first = cmp.Or(first, fmt.Errorf("read min.insync.replicas: %w", err))
+			} else if t := c.topics[name]; t != nil {
+				out[name] = max(1, t.config.MinInSync)
+			}
+		}
+		return out, first
+	})
+}
