@@ -10,6 +10,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 
 	"github.com/sluice-kafka/sluice/internal/kafka/connection"
+	"github.com/sluice-kafka/sluice/internal/observed"
 )
 
 // Errors of this package, for errors.Is. The names of Kafka's codes are those of the
@@ -27,7 +28,7 @@ var (
 	ErrTopicDeletionDisabled = errors.New("the brokers do not delete topics")
 	// ErrAuthorization is TOPIC_AUTHORIZATION_FAILED or
 	// CLUSTER_AUTHORIZATION_FAILED.
-	ErrAuthorization = errors.New("not authorized")
+	ErrAuthorization = observed.ErrAuthorization
 	// ErrAuthentication means that the login failed: SASL_AUTHENTICATION_FAILED,
 	// UNSUPPORTED_SASL_MECHANISM or ILLEGAL_SASL_STATE, credentials that a mechanism
 	// cannot use, or a token endpoint that gives no token.
@@ -47,7 +48,7 @@ var (
 	ErrInvalidReplicaAssignment = errors.New("invalid list of replicas")
 	// ErrInvalidTopic is INVALID_TOPIC_EXCEPTION: an invalid name, or one that differs
 	// from another topic's only in '.' and '_', and would have the same names of metrics.
-	ErrInvalidTopic = errors.New("invalid topic name")
+	ErrInvalidTopic = observed.ErrInvalidTopic
 	// ErrInvalidConfig is INVALID_CONFIG: an unknown option or a bad value.
 	ErrInvalidConfig = errors.New("invalid configuration")
 	// ErrInvalidRequest is INVALID_REQUEST, for instance if a request names a topic
@@ -55,7 +56,7 @@ var (
 	ErrInvalidRequest = errors.New("invalid request")
 	// ErrPolicyViolation is POLICY_VIOLATION: a policy of the cluster (KIP-108,
 	// KIP-133) or one of Kafka's own limits forbids it.
-	ErrPolicyViolation = errors.New("forbidden by a policy of the cluster")
+	ErrPolicyViolation = observed.ErrPolicyViolation
 	// ErrThrottled is THROTTLING_QUOTA_EXCEEDED (KIP-599); see Wait for how long.
 	ErrThrottled = errors.New("throttled by a quota")
 	// ErrNotController is NOT_CONTROLLER: the active controller is moving.

@@ -113,6 +113,13 @@ func (c *Client) AlterReplicaLogDirs(ctx context.Context, broker int32, dirs map
 	return answers, nil
 }
 
+// logDirRefusals explain the codes of ReplicaManager.alterReplicaLogDirs, whose answer has no messages.
+var logDirRefusals = map[int16]*string{
+	kerr.InvalidTopicException.Code:    new("the name of the topic is too long for Kafka to choose or change its log directory"),
+	kerr.KafkaStorageError.Code:        new("a log directory of the broker is offline"),
+	kerr.InvalidReplicaAssignment.Code: new("the log directory is cordoned"),
+}
+
 func alterReplicaLogDirs(ctx context.Context, to sender, dirs map[observed.TopicPartition]string) (map[observed.TopicPartition]error, error) {
 	op := operation{verb: "choose the log directory of", noun: "partition", needs: "ALTER on the cluster"}
 	byDir := map[string][]observed.TopicPartition{}
@@ -144,7 +151,7 @@ func alterReplicaLogDirs(ctx context.Context, to sender, dirs map[observed.Topic
 			if code == kerr.ReplicaNotAvailable.Code {
 				code = 0
 			}
-			answers[name] = op.topicError(name, answer{code: code, throttleMillis: resp.ThrottleMillis})
+			answers[name] = op.topicError(name, answer{code: code, message: logDirRefusals[code], throttleMillis: resp.ThrottleMillis})
 		}
 	}
 	out := make(map[observed.TopicPartition]error, len(dirs))

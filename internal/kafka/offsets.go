@@ -17,6 +17,10 @@ import (
 // ListOffsetsRequest).
 const latest = -1
 
+// earliestLocal asks for the first offset on the broker's disk, which with tiered storage is not the
+// partition's first (EARLIEST_LOCAL_TIMESTAMP).
+const earliestLocal = -4
+
 // extent is a topic with as many partitions.
 type extent struct {
 	name       string
@@ -138,21 +142,35 @@ const debugging = -2
 // EndOffsets asks a broker for the log end offsets of its own replicas, leader or not,
 // with one ListOffsets request. A replica that the broker does not hold, or that has
 // failed, is not in the answer.
-func (c *Client) EndOffsets(ctx context.Context, broker int32, partitions []observed.TopicPartition) (ends map[observed.TopicPartition]int64, err error) {
-	if len(partitions) == 0 {
-		return map[observed.TopicPartition]int64{}, nil
-	}
-	err = c.askOne(ctx, broker, func(ctx context.Context, to sender) error {
-		ends, err = endOffsets(ctx, to, partitions)
-		return err
-	})
+func (c *Client) EndOffsets(ctx context.Context, broker int32, partitions []observed.TopicPartition) (map[observed.TopicPartition]int64, error) {
+	ends, err := c.replicaOffsets(ctx, broker, partitions, latest)
 	if err != nil {
 		return nil, fmt.Errorf("read the end offsets of %d replicas on broker %d: %w", len(partitions), broker, err)
 	}
 	return ends, nil
 }
 
-func endOffsets(ctx context.Context, to sender, partitions []observed.TopicPartition) (map[observed.TopicPartition]int64, error) {
+// StartOffsets is EndOffsets for the first offset that each replica has on the broker's disk.
+func (c *Client) StartOffsets(ctx context.Context, broker int32, partitions []observed.TopicPartition) (map[observed.TopicPartition]int64, error) {
+	starts, err := c.replicaOffsets(ctx, broker, partitions, earliestLocal)
+	if err != nil {
+		return nil, fmt.Errorf("read the start offsets of %d replicas on broker %d: %w", len(partitions), broker, err)
+	}
+	return starts, nil
+}
+
+func (c *Client) replicaOffsets(ctx context.Context, broker int32, partitions []observed.TopicPartition, which int64) (offsets map[observed.TopicPartition]int64, err error) {
+	if len(partitions) == 0 {
+		return map[observed.TopicPartition]int64{}, nil
+	}
+	err = c.askOne(ctx, broker, func(ctx context.Context, to sender) error {
+		offsets, err = replicaOffsets(ctx, to, partitions, which)
+		return err
+	})
+	return offsets, err
+}
+
+func replicaOffsets(ctx context.Context, to sender, partitions []observed.TopicPartition, which int64) (map[observed.TopicPartition]int64, error) {
 	op := operation{verb: "read the offsets of", needs: "DESCRIBE on the topic"}
 	req := kmsg.NewPtrListOffsetsRequest()
 	req.ReplicaID = debugging
@@ -162,7 +180,7 @@ func endOffsets(ctx context.Context, to sender, partitions []observed.TopicParti
 		t.Topic = topic
 		for _, id := range ids {
 			p := kmsg.NewListOffsetsRequestTopicPartition()
-			p.Partition, p.Timestamp = id, latest
+			p.Partition, p.Timestamp = id, which
 			t.Partitions = append(t.Partitions, p)
 		}
 		req.Topics = append(req.Topics, t)
@@ -171,7 +189,7 @@ func endOffsets(ctx context.Context, to sender, partitions []observed.TopicParti
 	if err != nil {
 		return nil, err
 	}
-	ends := make(map[observed.TopicPartition]int64, len(partitions))
+	offsets := make(map[observed.TopicPartition]int64, len(partitions))
 	for i := range resp.Topics {
 		t := &resp.Topics[i]
 		for j := range t.Partitions {
@@ -181,9 +199,9 @@ func endOffsets(ctx context.Context, to sender, partitions []observed.TopicParti
 				return nil, err
 			}
 			if err == nil && p.Offset >= 0 {
-				ends[observed.TopicPartition{Topic: t.Topic, Partition: p.Partition}] = p.Offset
+				offsets[observed.TopicPartition{Topic: t.Topic, Partition: p.Partition}] = p.Offset
 			}
 		}
 	}
-	return ends, nil
+	return offsets, nil
 }

@@ -122,8 +122,9 @@ type TopicPartition struct {
 type Replica struct {
 	TopicPartition
 	Bytes int64
-	// Lag is by how many records it is behind: the high watermark, or the replica that it
-	// is to replace where it is Future.
+	// Lag is by how many records a Future replica is behind the one that it is to replace. For
+	// others it is zero, even while they are being copied: Kafka compares them with their own high
+	// watermark (ReplicaManager.getLogEndOffsetLag).
 	Lag int64
 	// Future replicas are being copied from another log directory of the same broker.
 	Future bool

@@ -124,10 +124,19 @@ func compareNames(a, b observed.TopicPartition) int {
 
 // EndOffsets asks a broker how far its replicas reach, in records. A hidden topic fails the call.
 func (c *Cluster) EndOffsets(ctx context.Context, id int32, partitions []observed.TopicPartition) (map[observed.TopicPartition]int64, error) {
+	return c.offsets(ctx, "EndOffsets", id, partitions, func(r *replica) int64 { return r.end })
+}
+
+// StartOffsets is EndOffsets for the first record that each replica has.
+func (c *Cluster) StartOffsets(ctx context.Context, id int32, partitions []observed.TopicPartition) (map[observed.TopicPartition]int64, error) {
+	return c.offsets(ctx, "StartOffsets", id, partitions, func(r *replica) int64 { return r.start })
+}
+
+func (c *Cluster) offsets(ctx context.Context, call string, id int32, partitions []observed.TopicPartition, position func(*replica) int64) (map[observed.TopicPartition]int64, error) {
 	if len(partitions) == 0 {
 		return map[observed.TopicPartition]int64{}, nil
 	}
-	return answer(ctx, c, "EndOffsets", func() (map[observed.TopicPartition]int64, error) {
+	return answer(ctx, c, call, func() (map[observed.TopicPartition]int64, error) {
 		if _, err := c.running(id); err != nil {
 			return nil, err
 		}
@@ -138,7 +147,7 @@ func (c *Cluster) EndOffsets(ctx context.Context, id int32, partitions []observe
 			}
 			if p, err := c.partition(tp.Topic, tp.Partition); err == nil {
 				if r := p.on(id); r.runs() {
-					out[tp] = p.topic.offset(r.end)
+					out[tp] = p.topic.offset(position(r))
 				}
 			}
 		}

@@ -1,0 +1,15 @@
+package observed
+
+import "errors"
+
+// Answers of Kafka that no retry changes, for errors.Is. They are here for the packages that do not
+// import the client, which has them under the same names.
+var (
+	// ErrAuthorization means that the user lacks a permission, which the error names.
+	ErrAuthorization = errors.New("not authorized")
+	// ErrPolicyViolation means that a policy of the cluster, or a limit of Kafka, forbids a change.
+	ErrPolicyViolation = errors.New("forbidden by a policy of the cluster")
+	// ErrInvalidTopic means that Kafka refuses the name of a topic. For the choice of a log
+	// directory, the name is too long.
+	ErrInvalidTopic = errors.New("invalid topic name")
+)
