@@ -1,13 +1,18 @@
 package rebalance
 
 import (
+	"fmt"
 	"slices"
 	"strings"
 	"testing"
 	"time"
 
+	"github.com/prometheus/client_golang/prometheus"
+
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/internal/cruisecontrol"
+	"github.com/sluice-kafka/sluice/internal/metrics"
+	"github.com/sluice-kafka/sluice/internal/observed"
 	"github.com/sluice-kafka/sluice/test/cruisecontrol/stub"
 	"github.com/sluice-kafka/sluice/test/kafka/simulated"
 )
@@ -295,4 +300,134 @@ func TestCruiseControlGetsTheGoals(t *testing.T) {
 		t.Errorf("requests %q: %s", e.balancer.Requests("POST"), e.describe("it"))
 	}
 	e.wantCondition("it", apiv1.RebalanceProposalReady, "", "Cruise Control proposes")
+}
+
+func TestCruiseControlDoesNotBlockAStop(t *testing.T) {
+	for says, fault := range map[string]stub.Fault{"may still be moving": {Down: true}, "restart it": {Hung: true}} {
+		e := newEnvWith(t, apiv1.EngineCruiseControl, newRemoval("it", 0))
+		e.untilInFlight("it")
+		e.balancer.Fail(fault)
+		e.annotate("it", apiv1.RebalanceStop)
+		e.pass("it", 11*time.Minute)
+		e.wantCondition("it", apiv1.RebalanceStopped, "", "")
+		e.wantWarning("it", "CleanupIncomplete", says)
+		e.wantUnlocked()
+	}
+}
+
+func TestCruiseControlCompletesATaskThatLeftTheDiskAsItWas(t *testing.T) {
+	r := newRebalance("disk", approved, "true")
+	r.Spec.Mode, r.Spec.MoveReplicasOffVolumes = apiv1.ModeRemoveDisks, []apiv1.BrokerVolumes{{BrokerID: new(int64), VolumeIDs: []int64{1}}}
+	e := newEnvWith(t, apiv1.EngineCruiseControl, r)
+	dirs := []simulated.LogDir{{Path: otherDir, Total: 1e12}, {Path: fullDir, Total: 1e12}}
+	e.kafka = simulated.New(e.clock, simulated.Options{Brokers: []simulated.Broker{{ID: 0, LogDirs: dirs}}})
+	e.kafka.Create("orders", [][]int32{{0}, {0}}, 1e9)
+	e.kafka.Cordon(0, otherDir)
+	e.balancer.Kafka = e.kafka
+	e.wantUnreached("disk", "GoalNotMet", fullDir+" of broker 0 still holds 1 replica")
+}
+
+// The operator has not seen the answer with the moves, or no longer knows it.
+func TestCruiseControlsMovesAreChecked(t *testing.T) {
+	for name, fault := range map[string]stub.Fault{"after a restart": {}, "it calculates for long": {Slow: true}, "the answer is lost": {LostAnswer: true}} {
+		t.Run(name, func(t *testing.T) {
+			e := newEnvWith(t, apiv1.EngineCruiseControl, newRebalance("it"))
+			e.settle("it")
+			e.annotate("it", apiv1.RebalanceApprove)
+			e.balancer.Fail(fault)
+			e.untilInFlight("it")
+			partitions, err := e.kafka.Partitions(t.Context())
+			e.must(err)
+			undone := partitions[slices.IndexFunc(partitions, func(p observed.Partition) bool { return len(p.Adding) > 0 })].ID
+			_, err = e.kafka.CancelReassignments(t.Context(), []observed.TopicPartition{{Topic: "orders", Partition: undone}})
+			e.must(err)
+			if fault == (stub.Fault{}) {
+				e.restart()
+			}
+			e.until("it", apiv1.RebalancePendingProposal)
+			e.wantCondition("it", apiv1.RebalancePendingProposal, "GoalNotMet", fmt.Sprintf("1 partition (orders-%d)", undone))
+		})
+	}
+}
+
+func TestCruiseControlDoesNotListItsMoves(t *testing.T) {
+	e := newEnvWith(t, apiv1.EngineCruiseControl, newRebalance("it", approved, "true"))
+	e.until("it", apiv1.RebalanceRebalancing)
+	e.balancer.Fail(stub.Fault{LongList: true})
+	e.wantUnreached("it", "GoalUnknown", "does not list the moves")
+}
+
+func TestCruiseControlIsNotAskedWhileACordonedBrokerStays(t *testing.T) {
+	for mode, broker := range map[string]int64{apiv1.ModeRemoveBrokers: 0, apiv1.ModeAddBrokers: 2} {
+		r := newRemoval("it", broker)
+		r.Spec.Mode = mode
+		e := newEnvWith(t, apiv1.EngineCruiseControl, r)
+		e.drain(1)
+		e.kafka.Cordon(1, "*")
+		e.settle("it")
+		if e.wantCondition("it", apiv1.RebalanceNotReady, apiv1.ReasonInvalidResource, "broker 1 is cordoned"); e.balancer.Executions() > 0 {
+			t.Errorf("mode %s was executed", mode)
+		}
+	}
+}
+
+func TestCruiseControlStopsItsTaskAtANewCordon(t *testing.T) {
+	r := newRemoval("it", 2)
+	r.Spec.Mode = apiv1.ModeAddBrokers
+	e := newEnvWith(t, apiv1.EngineCruiseControl, r)
+	e.untilInFlight("it")
+	e.drain(0)
+	e.kafka.Cordon(0, "*")
+	e.kafka.Cordon(1, "*")
+	e.wantUnreached("it", "CruiseControlFailed", "broker 0 is cordoned")
+}
+
+func TestCruiseControlGoesOnBesideAListThatCannotBeCleared(t *testing.T) {
+	e := newEnvWith(t, apiv1.EngineCruiseControl, newRemoval("it", 0))
+	e.fixedTopic = "audit"
+	list := observed.ThrottledReplicas{Leaders: []string{"0:1"}}
+	for _, topic := range []string{"audit", "billing"} {
+		e.kafka.Create(topic, [][]int32{{1}}, 1)
+		_, err := e.kafka.AddThrottledReplicas(t.Context(), map[string]observed.ThrottledReplicas{topic: list})
+		e.must(err)
+	}
+	e.pass("it", time.Minute)
+	e.wantCondition("it", apiv1.RebalanceRebalancing, "", "a throttle cannot be restored: topic audit")
+	e.wantEmptied("it", 1)
+	if e.wantWarning("it", "CleanupIncomplete", "topic audit"); len(e.kafka.Throttled()) != 1 {
+		t.Errorf("throttles %v", e.kafka.Throttled())
+	}
+}
+
+// Cruise Control counts nothing for minutes in all cases.
+func TestCruiseControlsStalledCopiesAreNamed(t *testing.T) {
+	for says, cause := range map[string]func(*simulated.Cluster){
+		"":                             func(*simulated.Cluster) {},
+		"written faster":               func(c *simulated.Cluster) { c.Write("large", 0, 150e6) },
+		"broker 2 does not report its": func(c *simulated.Cluster) { c.Kill(2) },
+	} {
+		e := newEnvWith(t, apiv1.EngineCruiseControl, newRemoval("it", 0))
+		e.kafka.Delete("orders")
+		e.kafka.Create("large", [][]int32{{0, 1}}, 100e9)
+		measured := prometheus.NewRegistry()
+		e.opts.Metrics = metrics.NewRebalance(measured)
+		e.untilInFlight("it")
+		cause(e.kafka)
+		e.pass("it", 4*time.Minute)
+		text, warned := message(e.get("it"), apiv1.ConditionWarning, "CopiesStalled")
+		if warned != (says != "") || !strings.Contains(text, says) || warned && !strings.Contains(text, "large-0") {
+			t.Errorf("want %q: %s", says, e.describe("it"))
+		}
+		families, err := measured.Gather()
+		e.must(err)
+		stalled := -1.0
+		for _, family := range families {
+			if family.GetName() == "sluice_rebalance_stalled_copies" {
+				stalled = family.GetMetric()[0].GetGauge().GetValue()
+			}
+		}
+		if stalled != float64(min(1, len(says))) {
+			t.Errorf("%q: the metric is %v", says, stalled)
+		}
+	}
 }

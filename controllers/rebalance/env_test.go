@@ -27,6 +27,7 @@ import (
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/internal/cruisecontrol"
 	"github.com/sluice-kafka/sluice/internal/cruisecontrol/execution"
+	"github.com/sluice-kafka/sluice/internal/kafka"
 	"github.com/sluice-kafka/sluice/internal/observed"
 	"github.com/sluice-kafka/sluice/test/cruisecontrol/stub"
 	"github.com/sluice-kafka/sluice/test/kafka/simulated"
@@ -50,6 +51,8 @@ type env struct {
 	clients int
 	// features of the cluster; those of Kafka 4.3 if zero.
 	features observed.Features
+	// fixedTopic is one whose throttled replicas the operator may not remove.
+	fixedTopic string
 	// engine is the only one that may move replicas.
 	engine string
 	// balancer is the Cruise Control of the cluster, and remote a client of it.
@@ -78,6 +81,17 @@ func (c connection) Reassign(ctx context.Context, replicas map[string]map[int32]
 		c.env.t.Error("the builtin engine moves replicas in place of Cruise Control")
 	}
 	return c.Cluster.Reassign(ctx, replicas)
+}
+
+func (c connection) RemoveThrottledReplicas(ctx context.Context, lists map[string]observed.ThrottledReplicas) (map[string]error, error) {
+	_, refused := lists[c.env.fixedTopic]
+	lists = maps.Clone(lists)
+	delete(lists, c.env.fixedTopic)
+	answers, err := c.Cluster.RemoveThrottledReplicas(ctx, lists)
+	if refused && err == nil {
+		answers[c.env.fixedTopic] = kafka.ErrPolicyViolation
+	}
+	return answers, err
 }
 
 // newEnv has a cluster of three brokers with 100 GB in 30 partitions on the first two.

@@ -144,3 +144,17 @@ func TestRequestsHaveTheRecordedParameters(t *testing.T) {
 		}
 	}
 }
+
+func TestRecordedMoves(t *testing.T) {
+	result, err := clientOf(t, stub.Recordings()["rebalance-dryrun"]).Submit(t.Context(), Request{Endpoint: Rebalance, Verbose: true}, "")
+	want := Move{OldReplicas: []int32{3}, NewReplicas: []int32{2}}
+	want.TopicPartition.Topic, want.TopicPartition.Partition = "t0-2", 2
+	if err != nil || len(result.Moves) != 6 || !cmp.Equal(result.Moves[0], want) {
+		t.Errorf("%+v, %v", result.Moves, err)
+	}
+	for _, list := range []string{"", "{}", "[{}]", `[{"topicPartition": {"topic": "a"}, "oldReplicas": [1], "newReplicas": []}]`} {
+		if got := movesOf([]byte(list)); got != nil {
+			t.Errorf("%s is read as %+v", list, got)
+		}
+	}
+}

@@ -1,6 +1,7 @@
 package kafkarebalance
 
 import (
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -69,5 +70,31 @@ func TestRejectedAnnotationIsSaidUntilTheNextState(t *testing.T) {
 		if warned != want {
 			t.Errorf("in state %s it warns: %v, want %v", state, warned, want)
 		}
+	}
+}
+
+func TestStalledCopiesComeFirst(t *testing.T) {
+	waits := slices.Repeat([]executor.Wait{{Reason: executor.DiskFull, Message: "no room", Partitions: 9}}, 3)
+	report, _ := Moving(executor.Progress{Stalled: 1, Waits: append(waits, executor.Wait{Reason: executor.Stalled, Message: "orders-3", Partitions: 1})})
+	if !strings.Contains(report.Warnings[reasonStalled], "orders-3") || report.Progress.WaitingFor != "orders-3" {
+		t.Errorf("warnings %v, progress %+v", report.Warnings, report.Progress)
+	}
+	r := newRebalance(apiv1.RebalanceRebalancing)
+	r.Status = Status(r, report, now)
+	report, _ = Moving(executor.Progress{})
+	if got := Status(r, report, now).Conditions; len(got) != 1 {
+		t.Errorf("once they gain: %+v", got)
+	}
+}
+
+// The operator may die between the status and the removal of the finalizer.
+func TestReleaseKeepsWhyItHasEnded(t *testing.T) {
+	r := newRebalance(apiv1.RebalanceRebalancing)
+	report, _ := Failed(r, executor.Progress{State: executor.Failed, Note: "a permission is missing"})
+	r.Status = Status(r, report, now)
+	d := Decide(Input{Rebalance: r})
+	got := Status(r, Report{State: d.Next, Reason: d.Reason, Message: d.Why}, now).Conditions[0]
+	if d.Verb != Release || got.Type != apiv1.ConditionNotReady || got.Reason != ReasonExecutionFailed || !strings.Contains(got.Message, "a permission is missing") {
+		t.Errorf("%s with %+v", d.Verb, got)
 	}
 }

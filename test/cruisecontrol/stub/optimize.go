@@ -121,7 +121,11 @@ func (s *Server) describe(p *proposal.Proposal, verbose bool) answer {
 	a := recorded("remove-broker-dryrun")
 	if verbose {
 		a = recorded("rebalance-dryrun")
-		changed(a.body, object{"proposals": moves(p, first(a.body, "proposals"))})
+		list := moves(p, first(a.body, "proposals"))
+		if s.fault.LongList {
+			list = slices.Repeat(list, 25_000/max(1, len(list)))
+		}
+		changed(a.body, object{"proposals": list})
 	}
 	changed(a.body["summary"], object{"numReplicaMovements": len(p.Steps), "dataToMoveMB": p.Bytes() >> 20})
 	var brokers []any

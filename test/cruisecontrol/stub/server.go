@@ -64,6 +64,8 @@ type Fault struct {
 	Slow bool
 	// LostAnswer starts executions, but closes their connections.
 	LostAnswer bool
+	// LongList lists as many moves as a rebalance of a very large cluster has.
+	LongList bool
 	// Hung executions neither continue nor stop, and new tasks are calculated forever.
 	Hung bool
 }
