@@ -186,9 +186,10 @@ func allReasons(t *testing.T) reasons {
 func (r reasons) visit(node ast.Node) bool {
 	switch n := node.(type) {
 	case *ast.ValueSpec:
-		if nameOf(n.Type) == "reason" {
+		// The type reason is that of Events, and Reason that of what a rebalance waits for.
+		if kind, _ := n.Type.(*ast.Ident); kind != nil && kind.Name == "reason" {
 			collect(r.events, n.Values...)
-		} else if strings.HasPrefix(nameOf(n.Names[0]), "reason") {
+		} else if nameOf(n.Type) == "reason" || strings.HasPrefix(nameOf(n.Names[0]), "reason") {
 			collect(r.others, n.Values...)
 		}
 	case *ast.KeyValueExpr:
