@@ -80,7 +80,7 @@ func newProposalsAreLimited(t *testing.T, engine string) {
 		e.kafka.Create(fmt.Sprint("late-", n), [][]int32{{0}}, 5e9)
 		e.until("it", map[bool]apiv1.RebalanceState{true: apiv1.RebalancePendingProposal, false: apiv1.RebalanceNotReady}[n < 3])
 	}
-	e.wantUnreached("it", "GoalNotMet", "after 4 proposals, broker 0 still holds 1 replica (late-3-0)")
+	e.wantUnreached("it", "GoalNotMet", "after 4 proposals", "broker 0 still holds 1 replica (late-3-0)")
 	e.annotate("it", apiv1.RebalanceRefresh)
 	e.wantEmptied("it", byEngine(engine, 0, 5))
 }
