@@ -21,8 +21,11 @@ const (
 	corrections = 8
 	// They aim a little below the desired deviation, and end closeEnough to it.
 	aim, closeEnough = 0.985, 0.97
-	// fewReplicas is the share of the mean that each broker should have at least.
-	fewReplicas = 0.5
+	// fewReplicas and manyReplicas are the parts of its share that a broker should have at least and at most.
+	fewReplicas, manyReplicas = 2.0 / 3, 4.0 / 3
+	// filled is the part of its share of replicas and of bytes that an added broker should have at least.
+	// The deviation does not ensure that: among hundreds of brokers an empty one hardly changes it.
+	filled = 0.875
 	// maxSweeps and maxRounds are far more than needed: each lowers the cost.
 	maxSweeps = 100
 	maxRounds = 100
@@ -32,13 +35,15 @@ const (
 // be empty.
 func (p *planner) balance() {
 	for range maxRounds {
+		p.findFresh()
 		p.fixRacks()
 		if !p.isEven() {
 			p.evenOut()
 		}
 		p.relieve()
+		reordered, _ := p.chooseLeaders()
 		p.arrange()
-		if !p.settle() {
+		if !p.settle() && !reordered {
 			return
 		}
 	}
@@ -58,22 +63,35 @@ func (p *planner) settle() bool {
 	return changed
 }
 
-// evenOut sweeps with a falling price until the brokers are even. If they never are, it
-// stays with what pays at the usual price.
+// evenOut evens out the disks and the numbers of replicas. Where it cannot have both, the disks come first.
 func (p *planner) evenOut() {
-	usual, lowest := usualPrice*p.op.Deviation, lowestPrice*p.op.Deviation
+	before, wereEven := p.lists(), p.disksAreEven()
+	if p.lowerPrice(p.isEven) || p.disksAreEven() || !wereEven && p.replicasAreEven() {
+		return
+	}
+	compromise := p.lists()
+	p.restore(before)
+	if !p.disksAreEven() && !p.lowerPrice(p.disksAreEven) {
+		p.restore(compromise)
+	}
+}
+
+// lowerPrice sweeps with a falling price until the brokers are even. If they never are, it
+// stays with what pays at the usual price.
+func (p *planner) lowerPrice(even func() bool) (reached bool) {
+	usual, lowest := usualPrice*p.desired, lowestPrice*p.desired
 	_, smallest, largest := p.deviation()
 	for price := 1.5 * (largest - smallest); price > usual; price *= priceFall {
-		if p.sweep(price); p.isEven() {
-			p.raisePrice(price)
-			return
+		if p.sweep(price); even() {
+			p.raisePrice(price, even)
+			return true
 		}
 	}
 	for range maxSweeps {
 		moved := p.sweep(usual)
-		if p.isEven() {
-			p.raisePrice(usual)
-			return
+		if even() {
+			p.raisePrice(usual, even)
+			return true
 		}
 		if moved == 0 {
 			break
@@ -81,46 +99,82 @@ func (p *planner) evenOut() {
 	}
 	atUsual := p.lists()
 	for price := usual * priceFall; price >= lowest; price *= priceFall {
-		if p.sweep(price); p.isEven() {
-			p.raisePrice(price)
-			return
+		if p.sweep(price); even() {
+			p.raisePrice(price, even)
+			return true
 		}
 	}
 	p.restore(atUsual)
+	return false
 }
 
 // raisePrice looks for the highest price at which the brokers still are even, as that
 // moves the fewest bytes.
-func (p *planner) raisePrice(price float64) {
+func (p *planner) raisePrice(price float64, even func() bool) {
 	best, bytes := p.lists(), p.movedBytes()
 	for range corrections {
 		reached, _, _ := p.deviation()
-		if ratio := reached / p.op.Deviation; ratio <= 1 && ratio > closeEnough {
+		if ratio := reached / p.desired; ratio <= 1 && ratio > closeEnough {
 			break
 		}
-		change := aim * p.op.Deviation / max(reached, p.op.Deviation/4)
+		change := aim * p.desired / max(reached, p.desired/4)
 		if change < aim { // not even any more: the deviation follows the price slowly
 			change *= math.Sqrt(change)
 		}
 		price *= change
 		p.sweep(price)
-		if moved := p.movedBytes(); moved < bytes && p.isEven() {
+		// Of two plans with the same bytes the later one spreads empty topics better.
+		if moved := p.movedBytes(); moved <= bytes && even() {
 			best, bytes = p.lists(), moved
 		}
 	}
 	p.restore(best)
 }
 
-// isEven reports whether the disks are as even as desired, and no broker has very few
-// replicas: where topics are idle, the disks say nothing.
-func (p *planner) isEven() bool {
+func (p *planner) isEven() bool { return p.replicasAreEven() && p.disksAreEven() }
+
+// replicasAreEven reports whether no broker has very few or very many: where topics are idle, the disks say nothing.
+func (p *planner) replicasAreEven() bool {
 	for i := range p.brokers {
-		if b := &p.brokers[i]; b.closed() == "" && float64(b.replicas) < fewReplicas*p.meanReplicas {
+		b := &p.brokers[i]
+		held, most := float64(b.replicas), b.most*p.meanReplicas
+		if b.target && (p.lackedReplicas(b) > 0 || held > max(manyReplicas*most, most+2)) {
+			return false
+		}
+	}
+	return true
+}
+
+// lackedReplicas is how many a broker is short of its share, if it has too few.
+func (p *planner) lackedReplicas(b *broker) float64 {
+	held, share, enough := float64(b.replicas), b.least*p.meanReplicas, fewReplicas
+	if b.added {
+		enough = filled
+	}
+	if held >= enough*share || held > share-1 {
+		return 0
+	}
+	return share - held
+}
+
+// disksAreEven reports whether they are as even as desired, and those of added brokers are filled.
+func (p *planner) disksAreEven() bool {
+	for i := range p.brokers {
+		if b := &p.brokers[i]; b.added && b.target && p.lackedBytes(b) > 0 {
 			return false
 		}
 	}
 	reached, _, _ := p.deviation()
-	return reached <= p.op.Deviation
+	return reached <= p.desired
+}
+
+// lackedBytes is how many a broker is short of its share, if it is not filled.
+func (p *planner) lackedBytes(b *broker) float64 {
+	short := p.level - float64(b.bytes)*b.share
+	if short <= (1-filled)*max(1, p.desired/DefaultDeviation) {
+		return 0
+	}
+	return short / b.share
 }
 
 // deviation is the standard deviation of how full the disks are, the smallest and the

@@ -42,7 +42,7 @@ func (p *planner) blockers(part *partition, replica int) string {
 	reasons := map[string]int{}
 	for i := range p.brokers {
 		b := &p.brokers[i]
-		if b.leaving || b.unknown || slices.Contains(part.now, int32(i)) || p.others(part, replica, b.rack) != fewest {
+		if b.leaving || b.unknown || slices.Contains(part.now, int32(i)) || p.others(part, replica, b.rack) > fewest {
 			continue
 		}
 		reasons[cmp.Or(b.closed(), "too full")]++
@@ -105,10 +105,53 @@ func (p *planner) unmet() []Unmet {
 			out = append(out, Unmet{Broker: id, Why: "it gets no replicas, as it is not registered"})
 		} else if why := p.brokers[i].closed(); why != "" {
 			out = append(out, Unmet{Broker: id, Why: "it gets no replicas, as it is " + why})
+		} else if why := p.unfilled(&p.brokers[i]); why != "" {
+			out = append(out, Unmet{Broker: id, Why: why})
 		}
 	}
 	slices.SortStableFunc(out, func(a, b Unmet) int { return cmp.Compare(a.Broker, b.Broker) })
 	return slices.Compact(out)
+}
+
+// unfilled is what keeps an added broker from its share; empty if nothing does that could be changed.
+func (p *planner) unfilled(added *broker) string {
+	replicas, bytes := p.lackedReplicas(added), p.lackedBytes(added)
+	if added.rack == p.noRack && added.replicas == 0 && p.replicas > 0 {
+		return "it gets no replicas, as it has no rack, and partitions would lose one; set its broker.rack"
+	}
+	var cause *broker
+	var partitions int
+	var frozenReplicas, frozenBytes float64
+	for i := range p.parts {
+		part := &p.parts[i]
+		if !part.frozen || part.excluded {
+			continue
+		}
+		partitions++
+		frozenReplicas += float64(len(part.now))
+		frozenBytes += float64(len(part.now)) * float64(part.bytes)
+		for _, id := range part.now {
+			if b := &p.brokers[id]; b.freezes() && (cause == nil || b.ID < cause.ID) {
+				cause = b
+			}
+		}
+	}
+	// They are the cause if its share of them is at least half of what it lacks.
+	ofReplicas := replicas > 0 && frozenReplicas/float64(p.replicas)*added.least*p.meanReplicas >= replicas/2
+	ofBytes := bytes > 0 && frozenBytes/p.bytes*p.level/added.share >= bytes/2
+	if !ofReplicas && !ofBytes {
+		return ""
+	}
+	return fmt.Sprintf("it does not get its share: Kafka refuses any change of %d of the partitions, such as those with a replica on broker %d, which is %s; %s",
+		partitions, cause.ID, cause.closed(), cause.thaw())
+}
+
+// thaw is what to do about a broker that freezes its partitions.
+func (b *broker) thaw() string {
+	if b.unknown {
+		return "start that broker, or remove it first"
+	}
+	return cmp.Or(b.Remedy, "end the cordon, or remove that broker first")
 }
 
 // unmetDisks are log directories that nothing can be moved off, whatever is in them.

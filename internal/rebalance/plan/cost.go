@@ -4,17 +4,11 @@ import "slices"
 
 // A cluster costs the more the less even it is:
 //
-//	Σ (fill/mean − 1)² + evenReplicas · Σ (replicas/mean − 1)² + crowding · crowded/mean replicas
+//	Σ (fill/mean − 1)² + evenReplicas · Σ (replicas/mean − 1)² + crowding of topics
 //
-// over its brokers. A move pays if it lowers this by more than its price, which grows
-// with its bytes.
-const (
-	crowding = 0.02
-	// pricePerMove is for the move itself, beside its bytes.
-	pricePerMove = 0.07
-	// spareOfTopic is how many replicas of a topic a broker may have above the mean.
-	spareOfTopic = 2
-)
+// over its brokers. A move pays if it lowers this by more than its fee: a price for its
+// bytes, and feePerMove ÷ mean replicas for the move itself.
+const feePerMove = 0.006
 
 // line is what it costs that a replica enters a broker, by its bytes:
 // (square·bytes + slope)·bytes + base.
@@ -32,7 +26,7 @@ type entry struct {
 func (p *planner) setEntry(i int32) {
 	b, e := &p.brokers[i], &p.entries[i]
 	e.square = b.share * b.share
-	e.slope = 2 * b.share * (float64(b.bytes)*b.share - 1)
+	e.slope = 2 * b.share * (float64(b.bytes)*b.share - p.level)
 	e.base = p.evenReplicas * (2*(float64(b.replicas)/p.meanReplicas-1) + 1/p.meanReplicas) / p.meanReplicas
 }
 
@@ -40,22 +34,6 @@ func (p *planner) setEntry(i int32) {
 func (p *planner) evenGain(part *partition, from int32) float64 {
 	e, bytes := &p.entries[from], float64(part.bytes)
 	return bytes*(e.slope-e.square*bytes) + e.base - p.baseStep
-}
-
-// crowdGain is what it saves that a topic loses a replica on a broker.
-func (p *planner) crowdGain(part *partition, from int32) float64 {
-	if t := &p.topics[part.topic]; t.on != nil && t.on[from] > t.allowed {
-		return p.crowdingCost
-	}
-	return 0
-}
-
-// crowds is what it costs that a topic gets one more replica on a broker.
-func (p *planner) crowds(part *partition, to int32) float64 {
-	if t := &p.topics[part.topic]; t.on != nil && t.on[to] >= t.allowed {
-		return p.crowdingCost
-	}
-	return 0
 }
 
 // fits reports whether a broker can hold one more replica of the partition.
@@ -73,11 +51,16 @@ func (p *planner) fits(part *partition, to int32) bool {
 
 // cheapest is the target in a rack where a replica costs least, if that is below best.
 func (p *planner) cheapest(part *partition, r int, best float64) (to int32, cost float64) {
+	return p.cheapestFor(part, -1, r, best)
+}
+
+// cheapestFor leaves out the targets where a certain replica skews the leaders of its topic.
+func (p *planner) cheapestFor(part *partition, replica, r int, best float64) (to int32, cost float64) {
 	to, cost = -1, best
-	bytes := float64(part.bytes)
+	bytes, lowest := float64(part.bytes), p.topics[part.topic].lowest
 	for i := p.racks[r].first; i < p.racks[r].end; i++ {
-		if c := p.entries[i].at(bytes); c < cost && p.fits(part, i) {
-			if c += p.crowds(part, i); c < cost {
+		if c := p.entries[i].at(bytes); c+lowest < cost {
+			if c += p.crowds(part, i); c < cost && p.fits(part, i) && !p.skews(part, replica, i) {
 				to, cost = i, c
 			}
 		}

@@ -3,7 +3,6 @@ package plan
 import (
 	"cmp"
 	"fmt"
-	"math"
 	"slices"
 )
 
@@ -11,9 +10,14 @@ func newPlanner(brokers []Broker, partitions []Partition, op Operation) (*planne
 	if err := op.check(); err != nil {
 		return nil, err
 	}
-	p := &planner{op: op, evenReplicas: 0.1}
-	if op.Mode == RemoveBrokers {
+	p := &planner{op: op, evenReplicas: 0.1, noRack: -1}
+	// Where the bytes to copy are given, or nearly so, even numbers of replicas cost none.
+	switch op.Mode {
+	case RemoveBrokers:
 		p.evenReplicas = 1
+	case AddBrokers:
+		p.evenReplicas = 0.2
+	default:
 	}
 	index, err := p.addBrokers(brokers, partitions)
 	if err != nil {
@@ -22,7 +26,7 @@ func newPlanner(brokers []Broker, partitions []Partition, op Operation) (*planne
 	if err := p.addPartitions(partitions, index); err != nil {
 		return nil, err
 	}
-	p.setMeans()
+	p.setShares()
 	p.recount()
 	p.setLimits()
 	if op.Mode == ChangeReplicas {
@@ -65,6 +69,7 @@ func (p *planner) addBrokers(brokers []Broker, partitions []Partition) (map[int3
 func (p *planner) addBroker(b broker) {
 	named := slices.Contains(p.op.Brokers, b.ID)
 	b.leaving = named && p.op.Mode == RemoveBrokers
+	b.added = named && p.op.Mode == AddBrokers
 	b.target = b.closed() == "" && (named || p.op.Mode != AddBrokers)
 	p.brokers = append(p.brokers, b)
 }
@@ -84,8 +89,16 @@ func (p *planner) sortByRack() {
 		if b.target {
 			r.end++
 		}
-		if !b.leaving && !b.unknown {
+		if b.stays() {
 			r.staying++
+		}
+	}
+	if len(p.racks) > 1 && p.brokers[0].Rack == "" {
+		p.noRack = 0
+	}
+	for r := range p.racks {
+		if p.racks[r].staying > 0 && int32(r) != p.noRack {
+			p.stayingRacks++
 		}
 	}
 }
@@ -122,6 +135,7 @@ func (p *planner) addPartitions(partitions []Partition, index map[int32]int32) e
 		return cmp.Or(cmp.Compare(a.Topic, b.Topic), cmp.Compare(a.ID, b.ID))
 	})
 	order, replicas := make([]numbered, len(byName)), make([]int32, 0, p.replicas)
+	ofTopics := make([]*partition, len(byName))
 	for i, in := range byName {
 		if i == 0 || in.Topic != byName[i-1].Topic {
 			p.topics = append(p.topics, topic{excluded: slices.Contains(p.op.ExcludedTopics, in.Topic)})
@@ -129,7 +143,8 @@ func (p *planner) addPartitions(partitions []Partition, index map[int32]int32) e
 			return fmt.Errorf("partition %s-%d is given twice", in.Topic, in.ID)
 		}
 		t := &p.topics[len(p.topics)-1]
-		t.partitions++
+		t.parts = ofTopics[i-len(t.parts) : i+1]
+		t.bytes += float64(in.Bytes)
 		t.replicas += len(in.Replicas)
 		first := len(replicas)
 		var err error
@@ -149,6 +164,7 @@ func (p *planner) addPartitions(partitions []Partition, index map[int32]int32) e
 	for i, n := range order {
 		part := &p.parts[i]
 		*part = partition{in: byName[n.index], topic: n.topic, excluded: p.topics[n.topic].excluded, bytes: n.bytes}
+		ofTopics[n.index] = part
 		lists = p.addReplicas(part, lists, replicas[n.first:n.end])
 	}
 	return nil
@@ -226,37 +242,4 @@ func (p *planner) addReplicas(part *partition, lists, replicas []int32) []int32 
 		}
 	}
 	return lists
-}
-
-// setMeans finds what each broker would hold if all were equal.
-func (p *planner) setMeans() {
-	var capacity, bytes, replicas float64
-	staying := 0
-	for i := range p.brokers {
-		if b := &p.brokers[i]; !b.leaving && !b.unknown {
-			staying++
-			capacity += float64(max(0, b.Capacity))
-			bytes += float64(b.Reassigned)
-		}
-	}
-	for i := range p.parts {
-		bytes += float64(len(p.parts[i].now)) * float64(p.parts[i].bytes)
-		replicas += float64(len(p.parts[i].now))
-	}
-	n := float64(max(1, staying))
-	p.meanFill = max(bytes, 1) / max(capacity, 1)
-	p.meanBytes, p.meanReplicas, p.meanLeaders = max(bytes, 1)/n, max(replicas, 1)/n, float64(len(p.parts))/n
-	p.crowdingCost, p.baseStep = crowding/p.meanReplicas, 2*p.evenReplicas/(p.meanReplicas*p.meanReplicas)
-	for i := range p.brokers {
-		if b := &p.brokers[i]; b.Capacity > 0 {
-			b.share = 1 / (float64(b.Capacity) * p.meanFill)
-		}
-	}
-	for i := range p.topics {
-		t := &p.topics[i]
-		t.allowed = int32(math.Ceil(float64(t.replicas)/n)) + spareOfTopic
-		if t.partitions > int(t.allowed) {
-			t.on = make([]int32, len(p.brokers))
-		}
-	}
 }

@@ -91,8 +91,8 @@ func (p *planner) dirFor(part *partition, to int32) (dir int32, fits bool) {
 			return d, fits
 		}
 	}
-	if d, was := p.formerDir(part, to); was && d == noDir {
-		return d, true
+	if d, was := p.formerDir(part, to); was && (d == noDir || !b.target) {
+		return d, d == noDir || b.dirs[d].bytes+part.bytes <= b.dirs[d].limit
 	}
 	d := p.bestDir(b.dirs, part.bytes)
 	return d, d != noDir

@@ -74,12 +74,13 @@ func (b *bounds) size(bytes float64) {
 // sweep gives each replica, from large to small, the cheapest broker if that pays at
 // this price, and returns how many it moved.
 func (p *planner) sweep(price float64) int {
-	moved, perMove := 0, pricePerMove/p.meanReplicas
+	moved, perMove := 0, feePerMove/p.meanReplicas
+	p.setLowest()
 	b := bounds{racks: make([]bound, len(p.racks)), least: make([]float64, len(p.racks))}
 	for block := range slices.Chunk(p.movable, blockSize) {
 		b.reset(p, block[len(block)-1].bytes, block[0].bytes)
 		for _, part := range block {
-			moved += p.improve(part, price*(float64(part.bytes)/p.meanBytes+perMove), &b)
+			moved += p.improve(part, price*float64(part.bytes)/p.meanBytes+perMove, &b)
 		}
 	}
 	return moved
@@ -96,7 +97,7 @@ func (p *planner) improve(part *partition, fee float64, b *bounds) (moved int) {
 		}
 		lowest := elsewhere
 		if spread {
-			lowest = min(lowest, b.racks[p.entries[from].rack].lowest)
+			lowest = min(lowest, b.racks[p.entries[from].rack].lowest+p.topics[part.topic].lowest)
 		}
 		gain, pays := p.gain(part, from, fee, lowest)
 		if !pays || !p.mayMove(part, i) || p.entries[from].leaving {
@@ -122,10 +123,10 @@ func (p *planner) improve(part *partition, fee float64, b *bounds) (moved int) {
 // spread over racks, it may also stay in its own.
 func (p *planner) lowestElsewhere(part *partition, fee float64, b *bounds) (lowest float64, spread bool) {
 	racks, spread := p.spreadOver(part)
-	if !spread {
-		return min(b.lowest, p.wayBack(part, fee)), false
+	if lowest = b.lowest; spread {
+		lowest = b.outside(racks)
 	}
-	return min(b.outside(racks), p.wayBack(part, fee)), true
+	return min(lowest+p.topics[part.topic].lowest, p.wayBack(part, fee)), spread
 }
 
 // wayBack is what a replica at least costs that returns home, and gets its fee back.
@@ -134,7 +135,7 @@ func (p *planner) wayBack(part *partition, fee float64) float64 {
 	if part.away {
 		for i, h := range part.home {
 			if e := &p.entries[h]; part.now[i] != h && !e.leaving {
-				least = min(least, e.at(float64(part.bytes))-fee)
+				least = min(least, e.at(float64(part.bytes))+p.crowds(part, h)-fee)
 			}
 		}
 	}
@@ -148,9 +149,6 @@ func (p *planner) gain(part *partition, from int32, fee, lowest float64) (gain f
 	if !part.away || slices.Contains(part.home, from) {
 		gain -= fee
 	}
-	if gain+p.crowdingCost <= lowest {
-		return gain, false
-	}
 	gain += p.crowdGain(part, from)
 	return gain, gain > lowest
 }
@@ -162,8 +160,8 @@ func (p *planner) better(part *partition, replica int, gain, fee float64, b *bou
 	from, best := part.now[replica], gain
 	to, own := int32(-1), p.others(part, replica, p.entries[from].rack)
 	for r := range p.racks {
-		if b.least[r] < best && p.others(part, replica, int32(r)) <= own {
-			if t, cost := p.cheapest(part, r, best); t >= 0 {
+		if b.least[r]+p.topics[part.topic].lowest < best && p.others(part, replica, int32(r)) <= own {
+			if t, cost := p.cheapestFor(part, replica, r, best); t >= 0 {
 				to, best = t, cost
 			}
 		}
@@ -176,7 +174,7 @@ func (p *planner) better(part *partition, replica int, gain, fee float64, b *bou
 		if part.now[i] == h || home.leaving || !p.fits(part, h) || p.others(part, replica, home.rack) > own {
 			continue
 		}
-		if cost := home.at(float64(part.bytes)) + p.crowds(part, h) - fee; cost < best {
+		if cost := home.at(float64(part.bytes)) + p.crowds(part, h) - fee; cost < best && !p.skews(part, replica, h) {
 			to, best = h, cost
 		}
 	}

@@ -201,20 +201,26 @@ func (p *planner) run() {
 	switch p.op.Mode {
 	case RemoveDisks:
 		p.emptyDisks()
-		return
 	case ChangeReplicas:
 		p.changeReplicas()
-		return
 	case RemoveBrokers:
-		p.drain()
+		p.placeWith(p.drain)
 	case Relieve:
-		p.relieveWithLeast()
+		p.placeWith(p.relieveWithLeast)
 	default:
 		p.balance()
 	}
-	p.keepLeaders()
-	if p.op.Mode != Relieve {
-		p.balanceLeaders()
+}
+
+// placeWith places replicas and chooses leaders. Where replicas move for the leaders' sake, that
+// may make room for others.
+func (p *planner) placeWith(place func()) {
+	for range maxRounds {
+		place()
+		if _, moved := p.chooseLeaders(); !moved {
+			return
+		}
+		p.arrange()
 	}
 }
 

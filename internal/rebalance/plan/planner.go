@@ -16,10 +16,21 @@ type planner struct {
 	// parts are sorted from large to small; movable are those that may get other brokers.
 	parts   []partition
 	movable []*partition
-	// replicas of all partitions.
+	// replicas and bytes of all partitions.
 	replicas int
+	bytes    float64
 	// Means over the brokers that stay.
-	meanFill, meanBytes, meanReplicas, meanLeaders float64
+	meanBytes, meanReplicas, meanLeaders float64
+	// level is the part of meanBytes that they hold: 1, unless they are nearly empty.
+	level float64
+	// desired is the deviation of the disks that is even enough.
+	desired float64
+	// noRack stands for the brokers without a rack where others have one; else it is -1.
+	// stayingRacks counts the real ones that keep a broker.
+	noRack       int32
+	stayingRacks int
+	// moves and leaderChanges count what was done so far, also what was undone.
+	moves, leaderChanges int
 	// evenReplicas is what an uneven number of replicas costs beside an uneven fill.
 	evenReplicas float64
 	// crowdingCost is that of one crowded replica; baseStep is by how much the base of a
@@ -39,8 +50,9 @@ type broker struct {
 	rack int32
 	// leaving brokers are being removed; unknown ones are not registered.
 	leaving, unknown bool
-	// target brokers can get replicas.
-	target bool
+	// target brokers can get replicas; added ones are named by the operation, and fresh ones are
+	// to get their share of each topic.
+	target, added, fresh bool
 	// bytes of its partitions; limit is how many the disks may hold beside Other.
 	bytes int64
 	limit int64
@@ -50,9 +62,14 @@ type broker struct {
 	leaders  int
 	// share is one over the bytes that the broker would hold at the mean fill.
 	share float64
+	// least and most are its share of replicas, as parts of the mean: 1, unless its disk or
+	// its rack calls for fewer or more.
+	least, most float64
 	// dirs are its log directories if it has several.
 	dirs []logDir
 }
+
+func (b *broker) stays() bool { return !b.leaving && !b.unknown }
 
 // used is how full the disks are of all that is on them.
 func (b *broker) used() float64 { return float64(b.bytes+b.Other) / float64(b.Capacity) }
@@ -87,15 +104,6 @@ type rack struct {
 	staying int
 }
 
-type topic struct {
-	partitions, replicas int
-	excluded             bool
-	// allowed replicas on one broker; more are crowded.
-	allowed int32
-	// on counts the replicas on each broker; nil where the topic is too small to crowd.
-	on []int32
-}
-
 type partition struct {
 	in    *Partition
 	topic int32
@@ -104,7 +112,9 @@ type partition struct {
 	// touched partitions may differ from what they are in Kafka, and those that are away
 	// from their home: the others need not be compared.
 	touched, away bool
-	bytes         int64
+	// unled partitions had their first replica moved; leaderless ones wait for the choice of another.
+	unled, leaderless bool
+	bytes             int64
 	// now are the replicas as planned, home as they are in Kafka.
 	// The same arrays go on with the log directories: see dirs.
 	now, home []int32
@@ -127,6 +137,7 @@ func (p *planner) recount() {
 	}
 	for i := range p.topics {
 		clear(p.topics[i].on)
+		clear(p.topics[i].leads)
 	}
 	for i := range p.parts {
 		p.count(&p.parts[i], 1)
@@ -134,21 +145,20 @@ func (p *planner) recount() {
 	for i := range p.brokers {
 		p.setEntry(int32(i))
 	}
+	p.setLowest()
 }
 
 // count adds the replicas of a partition to what their brokers hold, or removes them
 // with times -1. It leaves the brokers' entries as they are.
 func (p *planner) count(part *partition, times int) {
-	on := p.topics[part.topic].on
-	for j, b := range part.now {
+	if len(part.now) > 0 { // it has none for a moment where all are replaced
+		p.countLeader(part, times)
+	}
+	t := &p.topics[part.topic]
+	for _, b := range part.now {
 		p.brokers[b].bytes += int64(times) * part.bytes
 		p.brokers[b].replicas += times
-		if j == 0 {
-			p.brokers[b].leaders += times
-		}
-		if on != nil {
-			on[b] += int32(times)
-		}
+		p.countOfTopic(t, b, int32(times))
 	}
 	for j, d := range part.dirs() {
 		if d != noDir {
@@ -163,21 +173,19 @@ func (p *planner) move(part *partition, replica int, to int32) {
 		p.moveDir(part, replica, to)
 	}
 	from := part.now[replica]
+	p.countLeader(part, -1)
 	part.now[replica] = to
+	p.countLeader(part, 1)
+	part.unled = part.unled || replica == 0
+	p.moves++
 	part.touched, part.away = true, !slices.Equal(part.now, part.home)
 	a, b := &p.brokers[from], &p.brokers[to]
 	a.bytes -= part.bytes
 	b.bytes += part.bytes
 	a.replicas--
 	b.replicas++
-	if replica == 0 {
-		a.leaders--
-		b.leaders++
-	}
-	if on := p.topics[part.topic].on; on != nil {
-		on[from]--
-		on[to]++
-	}
+	p.countOfTopic(&p.topics[part.topic], from, -1)
+	p.countOfTopic(&p.topics[part.topic], to, 1)
 	p.setEntry(from)
 	p.setEntry(to)
 }

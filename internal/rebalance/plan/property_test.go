@@ -61,6 +61,7 @@ func randomWorld(r *rand.Rand) world {
 		}
 	}
 	w.op.Mode = []plan.Mode{plan.Full, plan.Relieve, plan.AddBrokers, plan.RemoveBrokers, plan.RemoveDisks, plan.ChangeReplicas}[r.IntN(6)]
+	w.forgetRack("3")
 	if w.op.Mode == plan.RemoveDisks {
 		w.op.Disks = randomDisks(r, w.brokers)
 	}
@@ -73,6 +74,15 @@ func randomWorld(r *rand.Rand) world {
 		}
 	}
 	return w
+}
+
+// forgetRack leaves some brokers without a rack. A lower replication factor takes those for a rack of their own.
+func (w world) forgetRack(rack string) {
+	for i := range w.brokers {
+		if w.brokers[i].Rack == rack && w.op.Mode != plan.ChangeReplicas {
+			w.brokers[i].Rack = ""
+		}
+	}
 }
 
 func (w world) broker(id int32) plan.Broker {
@@ -106,13 +116,14 @@ func (w world) apply(p plan.Plan) world {
 	return w
 }
 
-// racks counts those on which a partition is.
+// racks counts those on which a partition is. A broker without one adds none.
 func (w world) racks(replicas []int32) int {
 	racks := map[string]bool{}
 	for _, id := range replicas {
 		racks[w.broker(id).Rack] = true
 	}
-	return len(racks)
+	delete(racks, "")
+	return max(1, len(racks))
 }
 
 // possibleRacks are those that have a broker after the operation.

@@ -1,10 +1,18 @@
 package plan
 
-// others counts the other replicas of a partition in a rack that stay there.
+// others counts the other replicas of a partition in a rack that stay there. A broker without a rack
+// may be in that of any of them: it is never better than a rack that holds one already.
 func (p *planner) others(part *partition, replica int, r int32) int {
 	n := 0
 	for i, b := range part.now {
-		if e := &p.entries[b]; i != replica && e.rack == r && !e.leaving {
+		e := &p.entries[b]
+		switch {
+		case i == replica:
+		case r == p.noRack:
+			if e.leaving || e.rack != r {
+				return 1
+			}
+		case e.rack == r && !e.leaving:
 			n++
 		}
 	}
@@ -17,7 +25,7 @@ func (p *planner) spreadOver(part *partition) (racks uint64, spread bool) {
 	for _, b := range part.now {
 		e := &p.entries[b]
 		bit := uint64(1) << e.rack // none from the 65th rack on
-		if e.leaving || bit == 0 || racks&bit != 0 {
+		if e.leaving || e.rack == p.noRack || bit == 0 || racks&bit != 0 {
 			return 0, false
 		}
 		racks |= bit
@@ -31,7 +39,7 @@ func (p *planner) spreadOver(part *partition) (racks uint64, spread bool) {
 func (p *planner) fewest(part *partition, replica int) int {
 	least := len(part.now)
 	for r := range p.racks {
-		if n := p.others(part, replica, int32(r)); n < p.racks[r].staying {
+		if n := p.others(part, replica, int32(r)); n < p.racks[r].staying && int32(r) != p.noRack {
 			least = min(least, n)
 		}
 	}
@@ -40,8 +48,9 @@ func (p *planner) fewest(part *partition, replica int) int {
 
 // misplaced reports whether a replica shares its rack with more others than it has to.
 func (p *planner) misplaced(part *partition, replica int) bool {
-	own := p.others(part, replica, p.brokers[part.now[replica]].rack)
-	return own > 0 && own > p.fewest(part, replica)
+	r := p.brokers[part.now[replica]].rack
+	own := p.others(part, replica, r)
+	return own > 0 && r != p.noRack && own > p.fewest(part, replica)
 }
 
 // spread finds the cheapest target in the racks that hold the fewest of the partition;
@@ -50,7 +59,7 @@ func (p *planner) spread(part *partition, replica int) (to int32, cost float64) 
 	fewest := p.fewest(part, replica)
 	to, cost = -1, infinite
 	for r := range p.racks {
-		if p.others(part, replica, int32(r)) == fewest {
+		if p.others(part, replica, int32(r)) <= fewest {
 			if b, c := p.cheapest(part, r, cost); b >= 0 {
 				to, cost = b, c
 			}

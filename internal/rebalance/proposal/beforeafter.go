@@ -36,8 +36,8 @@ func partitionLoads(s *Snapshot) loads {
 	}
 	for i := range s.Partitions {
 		p := &s.Partitions[i]
-		for j, id := range p.Replicas {
-			all.of(id).Before.add(1, max(0, p.Bytes), j == 0)
+		for _, id := range p.Replicas {
+			all.of(id).Before.add(1, max(0, p.Bytes), id == p.Leader)
 		}
 	}
 	return all
@@ -58,13 +58,17 @@ func (l loads) of(id int32) *Broker {
 }
 
 // apply moves the replicas of a partition, which are copied from its leader.
-func (l loads) apply(step *Step, leader int32) {
-	for i, id := range step.From {
-		l.of(id).After.add(-1, -step.Bytes, i == 0)
+func (l loads) apply(step *Step, p *PartitionSnapshot) {
+	leader, next := p.Leader, step.To[0]
+	if slices.Contains(p.OutOfSync, next) && slices.Contains(step.To, leader) {
+		next = leader // Kafka elects only a replica that is in sync
 	}
-	for i, id := range step.To {
+	for _, id := range step.From {
+		l.of(id).After.add(-1, -step.Bytes, id == leader)
+	}
+	for _, id := range step.To {
 		b := l.of(id)
-		b.After.add(1, step.Bytes, i == 0)
+		b.After.add(1, step.Bytes, id == next)
 		if slices.Contains(step.From, id) {
 			continue
 		}
@@ -87,10 +91,10 @@ func (l loads) sorted() []Broker {
 }
 
 // add counts replicas of the same size, or subtracts them.
-func (l *Load) add(replicas, bytes int64, preferred bool) {
+func (l *Load) add(replicas, bytes int64, leads bool) {
 	l.Replicas += replicas
 	l.Bytes += bytes
-	if preferred {
+	if leads {
 		l.Leaders += replicas
 	}
 }

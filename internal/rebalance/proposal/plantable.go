@@ -46,6 +46,8 @@ func (p *Proposal) Write(w io.Writer, rate int64) error {
 	switch copied := p.Bytes(); {
 	case len(p.Steps) == 0:
 		paragraph(&out, "", "Nothing moves.")
+	case copied == 0 && p.Within() == 0:
+		paragraph(&out, "", Counted(len(p.Steps), "partition")+" to change, nothing to copy.")
 	case copied == 0:
 		paragraph(&out, "", fmt.Sprintf("%s to change, nothing to copy between brokers, %s within them.", Counted(len(p.Steps), "partition"), Size(p.Within())))
 	default:

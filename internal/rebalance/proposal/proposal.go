@@ -40,7 +40,7 @@ type Step struct {
 	TopicID   string `json:"topicID"`
 	Partition int32  `json:"partition"`
 	// From are the observed replicas in order, To the planned ones. They are equal if only log
-	// directories change.
+	// directories change, or the preferred leader is to be elected.
 	From []int32 `json:"from"`
 	To   []int32 `json:"to"`
 	// Bytes of one replica.
@@ -73,7 +73,7 @@ type Load struct {
 	// those of its partitions.
 	Bytes    int64 `json:"bytes"`
 	Replicas int64 `json:"replicas"`
-	// Leaders are the partitions whose preferred leader the broker is.
+	// Leaders are the partitions that the broker leads.
 	Leaders int64 `json:"leaders"`
 }
 
@@ -148,20 +148,38 @@ func Make(s *Snapshot, op plan.Operation) (*Proposal, error) {
 	})
 	out.Unmet = made.Unmet
 	loads := loadsOf(s, disks)
-	out.Steps = make([]Step, 0, len(made.Assignments))
-	next := 0
-	for _, a := range made.Assignments {
-		// Both are sorted.
-		for s.Partitions[next].Topic != a.Topic || s.Partitions[next].ID != a.Partition {
-			next++
-		}
-		p := &s.Partitions[next]
-		step := Step{Topic: p.Topic, TopicID: p.TopicID, Partition: p.ID, From: p.Replicas, To: a.Replicas, Bytes: max(0, p.Bytes), LogDirs: a.LogDirs}
-		loads.apply(&step, p.Leader)
-		out.Steps = append(out.Steps, step)
-	}
+	out.Steps = steps(s, op, made.Assignments, loads)
 	out.Brokers = loads.sorted()
 	return out, nil
+}
+
+// steps are the planned changes and elections, which it also applies to the loads.
+func steps(s *Snapshot, op plan.Operation, planned []plan.Assignment, loads loads) []Step {
+	out, up := make([]Step, 0, len(planned)), map[int32]bool{}
+	for i := range s.Brokers {
+		up[s.Brokers[i].ID] = !s.Brokers[i].Fenced
+	}
+	for i := range s.Partitions {
+		p := &s.Partitions[i]
+		step := Step{Topic: p.Topic, TopicID: p.TopicID, Partition: p.ID, From: p.Replicas, To: p.Replicas, Bytes: max(0, p.Bytes)}
+		switch {
+		// Both are sorted.
+		case len(planned) > 0 && planned[0].Topic == p.Topic && planned[0].Partition == p.ID:
+			step.To, step.LogDirs, planned = planned[0].Replicas, planned[0].LogDirs, planned[1:]
+		case !p.needsElection(op, up):
+			continue
+		}
+		loads.apply(&step, p)
+		out = append(out, step)
+	}
+	return out
+}
+
+// needsElection reports whether a balance has the preferred leader elected. The planner evens out the
+// preferred leaders, and without auto.leader.rebalance.enable others may lead for ever.
+func (p *PartitionSnapshot) needsElection(op plan.Operation, up map[int32]bool) bool {
+	return op.Mode == plan.Full && slices.Index(p.Replicas, p.Leader) > 0 && up[p.Replicas[0]] &&
+		!slices.Contains(p.OutOfSync, p.Replicas[0]) && p.concerns(op) && p.fixed(op) == ""
 }
 
 // throttlesBefore are the throttles to restore. What is set for a new broker was left by one

@@ -38,12 +38,12 @@ func TestMake(t *testing.T) {
 			{Topic: "b", Why: "its size is not known: none of its replicas could be read on broker 7; start one of them"},
 		},
 		Brokers: []proposal.Broker{
-			{ID: 0, Rack: "x", Capacity: 1000, Before: proposal.Load{Bytes: 150, Replicas: 2, Leaders: 2}, After: proposal.Load{Bytes: 50, Replicas: 1, Leaders: 1}},
-			{ID: 1, Capacity: 1000, Before: proposal.Load{Bytes: 100, Replicas: 2}, After: proposal.Load{Bytes: 100, Replicas: 2, Leaders: 1}, Outgoing: 100},
+			{ID: 0, Rack: "x", Capacity: 1000, Before: proposal.Load{Bytes: 150, Replicas: 2, Leaders: 1}, After: proposal.Load{Bytes: 50, Replicas: 1, Leaders: 1}},
+			{ID: 1, Capacity: 1000, Before: proposal.Load{Bytes: 100, Replicas: 2, Leaders: 1}, After: proposal.Load{Bytes: 100, Replicas: 2, Leaders: 1}, Outgoing: 100},
 			{ID: 2, Capacity: 1000, After: proposal.Load{Bytes: 100, Replicas: 1}, Incoming: 100},
 			{ID: 3, Closed: "it could not be asked about its disks: connection refused"},
 			{ID: 4, Closed: "it does not report the size of its disks"}, {ID: 5, Capacity: 1000, Closed: "it is cordoned"},
-			{ID: 7, Closed: "it is not registered", Before: proposal.Load{Replicas: 1, Leaders: 1}, After: proposal.Load{Replicas: 1, Leaders: 1}},
+			{ID: 7, Closed: "it is not registered", Before: proposal.Load{Replicas: 1}, After: proposal.Load{Replicas: 1}},
 		},
 		Throttles: s.Throttles,
 	}
@@ -223,6 +223,42 @@ func TestPartitionThatCannotBePlannedIsOnlyReportedWhereItMatters(t *testing.T) 
 			}
 			if len(got.LeftOut) != tc.want {
 				t.Errorf("left out %v, want %d", got.LeftOut, tc.want)
+			}
+		})
+	}
+}
+
+func TestBalanceElectsPreferredLeaders(t *testing.T) {
+	for name, tc := range map[string]struct {
+		change func(*proposal.Snapshot, *plan.Operation)
+		steps  int
+		after  []int64
+	}{
+		"all can lead":          {func(*proposal.Snapshot, *plan.Operation) {}, 4, []int64{2, 2, 2}},
+		"one is out of sync":    {func(s *proposal.Snapshot, _ *plan.Operation) { s.Partitions[1].OutOfSync = []int32{2} }, 3, []int64{3, 1, 2}},
+		"the topic is excluded": {func(_ *proposal.Snapshot, op *plan.Operation) { op.ExcludedTopics = []string{"orders"} }, 0, []int64{6, 0, 0}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			s, op := inRacks("a", "b", "c"), plan.Operation{Mode: plan.Full}
+			for i := range s.Partitions {
+				s.Partitions[i].Leader = 1
+			}
+			tc.change(s, &op)
+			got, err := proposal.Make(s, op)
+			if err != nil {
+				t.Fatal(err)
+			}
+			var before, after []int64
+			for _, b := range got.Brokers {
+				before, after = append(before, b.Before.Leaders), append(after, b.After.Leaders)
+			}
+			if !cmp.Equal(before, []int64{6, 0, 0}) || !cmp.Equal(after, tc.after) || len(got.Steps) != tc.steps {
+				t.Errorf("%d steps take the leaders from %v to %v, want %d from [6 0 0] to %v", len(got.Steps), before, after, tc.steps, tc.after)
+			}
+			for _, step := range got.Steps {
+				if !cmp.Equal(step.From, step.To) {
+					t.Errorf("%+v is more than an election", step)
+				}
 			}
 		})
 	}

@@ -11,6 +11,8 @@ import (
 type figures struct {
 	// moved is in bytes; fullest and fill are shares of a disk.
 	moved, fullest, fill, replicas, leaders, crowded float64
+	// skewed are the partitions of a topic that one broker leads beyond the topic's mean, rounded up, + 1.
+	skewed float64
 	// broken counts breaches of the rules that hold for every plan.
 	broken int
 }
@@ -52,6 +54,7 @@ func (m *model) judge(made plan.Plan) figures {
 	}
 	f.broken = m.broken(before, after)
 	m.spread(m.tally(after), &f)
+	f.skewed = m.skewed(after)
 	return f
 }
 
@@ -96,6 +99,31 @@ func (m *model) spread(t tally, f *figures) {
 			f.crowded += max(0, n-allowed)
 		}
 	}
+}
+
+// skewed sums up what brokers lead too much of each topic that is not excluded.
+func (m *model) skewed(lists [][]int32) float64 {
+	type led struct {
+		topic  string
+		broker int32
+	}
+	partitions, leads := map[string]float64{}, map[led]float64{}
+	for i := range m.Partitions {
+		partitions[m.Partitions[i].Topic]++
+		leads[led{m.Partitions[i].Topic, lists[i][0]}]++
+	}
+	staying, sum := 0.0, 0.0
+	for _, b := range m.Brokers {
+		if !m.leaves(b.ID) {
+			staying++
+		}
+	}
+	for of, n := range leads {
+		if !slices.Contains(m.Exclude.Topics, of.topic) {
+			sum += max(0, n-math.Ceil(partitions[of.topic]/staying)-1)
+		}
+	}
+	return sum
 }
 
 func (m *model) leaves(id int32) bool {

@@ -19,33 +19,37 @@ func TestPlansAreNoWorseThanThoseOfCruiseControl(t *testing.T) {
 	if err := read("models/results.json", &references); err != nil {
 		t.Fatal(err)
 	}
+	compared := 0
 	for _, path := range paths {
 		var m model
 		if err := read(path, &m); err != nil {
 			t.Fatal(err)
 		}
+		ref := references[m.Name]
+		if ref != nil {
+			compared++
+		}
 		t.Run(m.Name, func(t *testing.T) {
-			ref := references[m.Name]
-			if ref == nil {
-				t.Fatal("results.json does not have it")
-			}
 			made, err := plan.Make(m.Brokers, m.Partitions, m.operation(ref))
 			if err != nil {
 				t.Fatal(err)
 			}
-			ours, theirs := m.judge(made), ref.figures()
-			if ours.broken > 0 || len(made.LeftOut) > 0 {
-				t.Errorf("%d broken rules, left out %v", ours.broken, made.LeftOut)
+			ours := m.judge(made)
+			if ours.broken > 0 || ours.skewed > 0 || len(made.LeftOut)+len(made.Unmet) > 0 {
+				t.Errorf("%d broken rules, %g skewed leaders, left out %v, unmet %v", ours.broken, ours.skewed, made.LeftOut, made.Unmet)
 			}
 			for _, c := range columns {
-				if c.worse(ours, theirs) {
-					t.Errorf("%s: %g, and Cruise Control has %g", c.name, c.of(ours)*c.unit, c.of(theirs)*c.unit)
+				if ref != nil && c.worse(ours, ref.figures()) {
+					t.Errorf("%s: %g, and Cruise Control has %g", c.name, c.of(ours)*c.unit, c.of(ref.figures())*c.unit)
 				}
 			}
 			if again, err := plan.Make(m.Brokers, m.apply(made), m.operation(ref)); err != nil || len(again.Assignments) > 0 {
 				t.Errorf("planned again, %d partitions change: %v", len(again.Assignments), err)
 			}
 		})
+	}
+	if compared != len(references) {
+		t.Errorf("%d of the %d results of Cruise Control have a model", compared, len(references))
 	}
 }
 
