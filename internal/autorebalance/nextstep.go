@@ -29,7 +29,7 @@ type Scaling struct {
 	// Staying are the brokers of the cluster as it will be. Gained are those of them that lack their
 	// share, because they are new or stay after all.
 	Staying, Gained []int32
-	// Unnamed reports that more brokers are wanted, which have no ID yet.
+	// Unnamed reports that the pools ask for more brokers, which have no ID yet.
 	Unnamed bool
 	// Leaving are being removed, and Drained reports that none of them holds a replica.
 	Leaving []int32

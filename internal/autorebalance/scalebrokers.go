@@ -13,7 +13,7 @@ import (
 const startingInterval = 5 * time.Second
 
 // scalingOf returns the brokers to empty and to fill, of the modes that are on. The status lists them until
-// that is done: a broker that was to be emptied and stays after all is filled like a new one.
+// that is done: a leaving broker that stays after all is filled like a new one.
 func scalingOf(in Input) Scaling {
 	s, before := Scaling{Staying: sorted(in.Staying), Drained: true}, in.Kafka.Status.AutoRebalance
 	if Enabled(in.Kafka, apiv1.ModeRemoveBrokers) {

@@ -33,7 +33,7 @@ func TestReplacePool(t *testing.T) {
 	c.createTopic("orders", 6, 2)
 	c.createTopic("bulk", 8, 2)
 	c.fill("bulk", 8, 3_000_000)
-	c.slowly() // so that copies are seen while they last
+	c.slowly() // so that copies are observed while they last
 	load := c.startLoad("orders")
 	factors, seen := c.factors(), &placements{zones: map[int32]string{}, visited: map[string][]int32{}}
 	c.await(time.Minute, func(ctx context.Context) error { return seen.observe(ctx, c) })
