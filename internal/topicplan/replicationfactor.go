@@ -111,12 +111,9 @@ func (in ReplicasInput) blind(off []int) bool {
 
 // ongoing decides about a change that an engine was asked for. While it works on
 // that, it may finish even if the desired number has changed; while nothing of it is in
-// flight, the change to the new number is started instead.
+// flight, the change to the new number is started instead. Only the engine says that its goal is met.
 func (in ReplicasInput) ongoing(off []int) ReplicasPlan {
-	settled := len(off) == 0 && in.Observed.MovingKnown && len(in.Observed.Moving) == 0
 	switch {
-	case settled && in.Current.TargetReplicas == int64(in.Desired):
-		return ReplicasPlan{Reason: "the goal is met"}
 	case in.Progress == nil:
 		plan := in.keep("the progress of the session is not known", AfterBackoff)
 		if in.Fault != "" {

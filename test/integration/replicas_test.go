@@ -52,6 +52,7 @@ func TestReplicationFactors(t *testing.T) {
 			}
 			t.Run("a change that another process began is found, and begun again once cancelled", r.found)
 			t.Run("a stopped broker gets nothing and loses its replicas first", r.stopped)
+			t.Run("a lower factor keeps no leader that was just killed", r.killed)
 		})
 	}
 }
@@ -241,7 +242,7 @@ func (r *moved) traffic(t *testing.T) {
 	r.calls.Take()
 	sessions := r.change(t, factors)
 	wantCalls(t, r.calls, map[string]int{
-		"Metadata": 1, "ListPartitionReassignments": 1, "DescribeCluster": 1, "ApiVersions": 1, "DescribeLogDirs": 3, "DescribeConfigs": 3, "AlterPartitionAssignments": 1,
+		"Metadata": 1, "ListPartitionReassignments": 1, "DescribeCluster": 1, "ApiVersions": 1, "DescribeLogDirs": 3, "DescribeConfigs": 3,
 	})
 	r.done(t, sessions)
 	acknowledged(load.Acknowledged() + 300)
@@ -415,4 +416,19 @@ func (r *moved) stopped(t *testing.T) {
 	r.done(t, sessions)
 	r.settled(t, "beside", exactly(0, 1, 2))
 	r.quiet(t, map[string]int16{"beside": 3, "lowered": 2})
+}
+
+// killed lowers a factor while the leader still counts as running and in sync. The broker stays down.
+func (r *moved) killed(t *testing.T) {
+	r.topic(t, "bereft", []int32{1, 0, 2})
+	if err := r.cluster.KillNode(1); err != nil {
+		t.Fatal(err)
+	}
+	if registration, err := r.DescribeCluster(t.Context()); err == nil {
+		t.Logf("just after the kill the brokers are %+v", registration.Brokers)
+	}
+	r.done(t, r.change(t, map[string]int16{"bereft": 1}))
+	r.settled(t, "bereft", func(p observed.Partition) bool {
+		return len(p.Replicas) == 1 && p.Replicas[0] != 1 && p.Leader == p.Replicas[0]
+	})
 }

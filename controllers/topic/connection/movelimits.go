@@ -37,6 +37,7 @@ func MoveLimits(live client.Reader, kafka types.NamespacedName) func(context.Con
 		if k.TopicsEngine() == "" { // the connection has not been replaced yet
 			return limits, fmt.Errorf("no replicas are moved: %s", noEngineCruiseControl)
 		}
+		limits.Namespace, limits.Name = k.Namespace, k.Name
 		limits.RackAware = k.Spec.Kafka.Rack != nil
 		byHand, err := nodepool.ParseCordon(k.Annotations[kafkav1.AnnotationCordon])
 		if err != nil {

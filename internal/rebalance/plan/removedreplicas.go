@@ -13,7 +13,7 @@ func (p *planner) leastNeeded(part *partition) int {
 	least, lowest := -1, need{}
 	for i, id := range part.now {
 		b := &p.brokers[id]
-		n := need{standing: b.standing(), inSync: p.inSync(part, id), leader: b.ID == part.in.Leader}
+		n := need{standing: b.standing(lost(part, b, i)), inSync: p.inSync(part, id), leader: b.ID == part.in.Leader}
 		if n.inSync && inSync == 1 {
 			continue
 		}
@@ -49,15 +49,21 @@ func (n need) compare(other need) int {
 	)
 }
 
-// standing ranks brokers by who loses replicas first: those that are not registered, then
-// those that get none, then those that are down.
-func (b *broker) standing() int {
+// lost reports whether a broker has several log directories, and shows a replica in none of them.
+func lost(part *partition, b *broker, replica int) bool {
+	return b.dirs != nil && len(part.in.LogDirs) > 0 && part.dirs()[replica] == noDir
+}
+
+// standing ranks brokers by who loses replicas first: those that are not registered, then those that get
+// none, then those that are down or do not show the replica. One that has just died is not fenced yet, but
+// did not report its disks.
+func (b *broker) standing(lost bool) int {
 	switch {
 	case b.unknown:
 		return 0
 	case b.Cordoned || b.Excluded:
 		return 1
-	case b.Fenced:
+	case b.Fenced || b.Capacity <= 0 || lost:
 		return 2
 	default:
 		return 3

@@ -64,7 +64,7 @@ func (w world) checkFactor(p *plan.Partition, list []int32) string {
 func (w world) healthy(p *plan.Partition) bool {
 	return !slices.ContainsFunc(p.Replicas, func(id int32) bool {
 		b := w.broker(id)
-		return b.Fenced || b.Cordoned || !slices.Contains(p.InSync, id)
+		return b.Fenced || b.Cordoned || b.Capacity == 0 || !slices.Contains(p.InSync, id)
 	})
 }
 
@@ -168,6 +168,7 @@ func TestChangeReplicas(t *testing.T) {
 		"a fall keeps the leader":                                  {brokers: []plan.Broker{on(0, "a", 5), on(1, "b", 9), on(2, "c", 7)}, partition: inSync(held(0, 1, 2), 1, 0, 2), factor: 1, want: []int32{1}},
 		"a fall takes what is out of sync first":                   {brokers: []plan.Broker{on(0, "a", 5), on(1, "b", 9), on(2, "c", 7)}, partition: inSync(held(0, 1, 2), 1, 2), factor: 2, want: []int32{1, 2}},
 		"a fall takes from a fenced broker first":                  {brokers: but(three(), 0, fenced), partition: inSync(held(0, 1, 2), 1, 2), factor: 2, want: []int32{1, 2}},
+		"and from a leader that does not answer":                   {brokers: but(three(), 0, func(b *plan.Broker) { b.Capacity = 0 }), partition: held(0, 1, 2), factor: 1, want: []int32{1}},
 		"and before that from a cordoned one":                      {brokers: but(but(three(), 0, fenced), 1, cordoned), partition: inSync(held(0, 1, 2), 2, 1), factor: 2, want: []int32{0, 2}},
 		"also where the racks suffer":                              {brokers: but([]plan.Broker{on(0, "a", 0), on(1, "b", 0), on(2, "b", 0)}, 0, cordoned), partition: held(0, 1, 2), factor: 2, want: []int32{1, 2}},
 		"and first of all from one that is no more":                {brokers: but(three(), 1, cordoned), partition: inSync(held(0, 1, 9), 0, 1), factor: 1, want: []int32{0}},

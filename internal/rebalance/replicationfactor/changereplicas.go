@@ -12,9 +12,9 @@ import (
 )
 
 // ChangeReplicas starts to change topics to the given replication factors. It observes the cluster once
-// for all of them. Replicas are removed at once, with one call; new ones are copied by Turn. Topics that
-// have their factor, or are being changed to it, are skipped without asking the brokers. The result has an
-// entry for every topic; the error is only set if all failed.
+// for all of them. It writes nothing: Turn removes and copies replicas. Topics that have their factor,
+// or are being changed to it, are skipped without asking the brokers. The result has an entry for every
+// topic; the error is only set if all failed.
 func (b *Engine) ChangeReplicas(ctx context.Context, factors map[string]int16) (map[string]Started, error) {
 	topics, err := b.kafka.TopicPartitions(ctx, slices.Sorted(maps.Keys(factors)))
 	if err != nil {
@@ -59,89 +59,42 @@ func (b *Engine) take(c *change, name string, observation observed.Value[observe
 	}
 }
 
-// begin plans the changes, removes replicas and remembers which topics need copies.
+// begin remembers the changes that are possible.
 func (b *Engine) begin(ctx context.Context, c *change) error {
 	slices.SortFunc(c.partitions, comparePartitions)
-	snapshot, limits, err := b.observe(ctx, someTopics{b.kafka, c.partitions})
+	v, err := b.observe(ctx, someTopics{b.kafka, c.partitions})
 	if err != nil {
 		return err
 	}
-	if b.choose(snapshot.ClusterID, limits) {
-		b.enqueue(c, snapshot)
+	if b.choose(v.ClusterID, v.limits) {
+		b.enqueue(c, v)
 		return nil
 	}
-	made := planFactors(ctx, snapshot, c.differing(), limits.DiskLimit)
+	made := planFactors(ctx, v.Snapshot, c.differing(), v.limits.DiskLimit)
 	for _, l := range made.left {
 		c.leave(l.Topic, l.Partition, l.Why)
 	}
 	for name, err := range made.failed {
 		c.fail(name, err)
 	}
-	lists, copies := c.divide(made.steps)
-	taken, err := b.removeReplicas(ctx, c, lists)
-	if err != nil {
-		return err
-	}
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	now := b.opts.Clock.Now()
-	for name := range made.factors {
-		if !copies[name] && !taken[name] {
-			continue
+	now, requested := b.opts.Clock.Now(), requests{}
+	for _, s := range made.steps {
+		r := requested[s.Topic]
+		if r == nil {
+			r = &request{session: session{c.topics[s.Topic].ID, c.factors[s.Topic]}, since: now, asked: now}
+			requested[s.Topic] = r
 		}
-		b.requests[name] = &request{session: session{c.topics[name].ID, c.factors[name]}, since: now, asked: now}
-		if !copies[name] {
-			b.requests[name].end("", now)
+		c.begun[s.Topic]++
+		if !onlyRemoves(s) {
+			r.adds = true
+		} else if r.removal == nil {
+			r.removal = newRemoval()
 		}
 	}
+	maps.Copy(b.requests, requested)
 	return nil
-}
-
-// removeReplicas removes replicas. That copies nothing and takes no time, so it does not wait for other
-// moves of replicas. It returns the topics that lost replicas.
-func (b *Engine) removeReplicas(ctx context.Context, c *change, lists map[string]map[int32][]int32) (taken map[string]bool, err error) {
-	if len(lists) == 0 {
-		return nil, nil
-	}
-	answers, err := b.kafka.Reassign(ctx, lists)
-	if err != nil {
-		return nil, err
-	}
-	taken = map[string]bool{}
-	for _, topic := range slices.Sorted(maps.Keys(lists)) {
-		for _, id := range slices.Sorted(maps.Keys(lists[topic])) {
-			err, answered := answers[topic][id]
-			switch {
-			case !answered:
-				c.leave(topic, id, "kafka did not answer for it")
-			case err != nil:
-				c.refuse(topic, id, err)
-			default:
-				c.begun[topic]++
-				taken[topic] = true
-			}
-		}
-	}
-	return taken, nil
-}
-
-// divide returns the new lists of partitions that only lose replicas, and the topics of the
-// others.
-func (c *change) divide(steps []proposal.Step) (lists map[string]map[int32][]int32, copies map[string]bool) {
-	lists, copies = map[string]map[int32][]int32{}, map[string]bool{}
-	for i := range steps {
-		s := &steps[i]
-		switch {
-		case len(without(s.To, s.From)) > 0:
-			copies[s.Topic] = true
-			c.begun[s.Topic]++
-		case lists[s.Topic] == nil:
-			lists[s.Topic] = map[int32][]int32{s.Partition: s.To}
-		default:
-			lists[s.Topic][s.Partition] = s.To
-		}
-	}
-	return lists, copies
 }
 
 // someTopics shows only some topics to a planner, which leaves everything else in place. Throttles only
@@ -174,10 +127,8 @@ type change struct {
 	partitions []observed.Partition
 	// begun counts the partitions, by topic, that are being changed.
 	begun map[string]int
-	// left has the reasons why partitions are not changed, by topic; errs is Kafka's first
-	// error.
+	// left has the reasons why partitions are not changed, by topic.
 	left map[string][]reason
-	errs map[string]error
 
 	started map[string]Started
 }

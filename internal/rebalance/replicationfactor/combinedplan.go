@@ -20,10 +20,11 @@ const maxStored = 900 << 10
 // plan plans a run for all requests, and stores it. Steps of the current run are kept: Kafka may have begun
 // them without showing it yet, and a new plan might copy the replicas elsewhere.
 func (b *Engine) plan(ctx context.Context) error {
-	snapshot, limits, err := b.observe(ctx, b.kafka)
-	if err != nil || b.choose(snapshot.ClusterID, limits) {
+	v, err := b.observe(ctx, b.kafka)
+	if err != nil || b.choose(v.ClusterID, v.limits) {
 		return err
 	}
+	snapshot, limits := v.Snapshot, v.limits
 	next := &proposal.Proposal{
 		MadeAt: snapshot.At, ClusterID: snapshot.ClusterID, Throttles: snapshot.Throttles,
 		Operation: plan.Operation{Mode: plan.ChangeReplicas, Factors: map[string]int16{}, DiskLimit: limits.DiskLimit},
@@ -37,7 +38,7 @@ func (b *Engine) plan(ctx context.Context) error {
 		next.Steps = b.run.kept(snapshot, planned)
 	}
 	made := planFactors(ctx, snapshot, fresh, limits.DiskLimit)
-	if err := ctx.Err(); err != nil {
+	if err := b.confirmCopies(ctx, snapshot, &made); err != nil {
 		return err
 	}
 	maps.Copy(next.Operation.Factors, fresh)
@@ -55,6 +56,26 @@ func (b *Engine) plan(ctx context.Context) error {
 	return nil
 }
 
+// confirmCopies keeps the steps that add replicas to a list that a second look confirms. Planned from an
+// old list, a higher factor would delete the replicas that were added since.
+func (b *Engine) confirmCopies(ctx context.Context, snapshot *proposal.Snapshot, made *factorsPlan) error {
+	if made.steps = slices.DeleteFunc(made.steps, onlyRemoves); len(made.steps) == 0 {
+		return ctx.Err()
+	}
+	look, err := b.lookAgain(ctx, snapshot)
+	if err != nil {
+		return err
+	}
+	made.steps = slices.DeleteFunc(made.steps, func(s proposal.Step) bool {
+		why := look.doubt(&s)
+		if why != "" {
+			made.left = append(made.left, plan.LeftOut{Topic: s.Topic, Partition: s.Partition, Why: why})
+		}
+		return why != ""
+	})
+	return nil
+}
+
 // desiredFactors returns the factors of topics that need a plan, and the sessions of those whose steps are
 // kept.
 func (b *Engine) desiredFactors(snapshot *proposal.Snapshot) (fresh map[string]int16, planned map[string]session) {
@@ -69,7 +90,7 @@ func (b *Engine) desiredFactors(snapshot *proposal.Snapshot) (fresh map[string]i
 		switch {
 		case ids[topic] != r.topicID:
 			delete(b.requests, topic)
-		case !r.open(b.opts.Clock.Now()):
+		case !r.copies(b.opts.Clock.Now()):
 			r.planned = false
 		case r.planned && !b.run.stuck:
 			planned[topic] = r.session
@@ -101,7 +122,7 @@ func (b *Engine) notePlan(p *proposal.Proposal, made factorsPlan) {
 		case made.failed[topic] != nil:
 			r.end(made.failed[topic].Error(), b.opts.Clock.Now())
 		default:
-			r.end(sentence(left[topic]), b.opts.Clock.Now())
+			r.endCopies(sentence(left[topic]), b.opts.Clock.Now())
 		}
 	}
 }

@@ -317,9 +317,9 @@ func TestAnotherFactorTakesThePlaceOfOneThatWaits(t *testing.T) {
 	e.begin("t", 4)
 	e.begin("large", 2)
 	session := e.begin("t", 2)
-	e.wantProgress("t", session, replicationfactor.Done)
 	e.locks.Release(e.clusterID(), aRebalance)
 	e.turns(10)
+	e.wantProgress("t", session, replicationfactor.Done)
 	e.wantFactor("t", 2)
 }
 
@@ -426,7 +426,7 @@ func TestWholeCallsThatFailAnswerNothing(t *testing.T) {
 	passing := errors.New("no answer")
 	e := newEngine(t, 3)
 	e.topic("t", gb, []int32{0, 1, 2})
-	for _, call := range []string{"Partitions", "Reassign", "limits"} {
+	for _, call := range []string{"Partitions", "DescribeCluster", "limits"} {
 		e.kafka.Fail(func(c simulated.Call) simulated.Fault {
 			if c.Name == call {
 				return simulated.Fault{Err: passing}
@@ -488,3 +488,57 @@ func TestTurnEndsWithItsContext(t *testing.T) {
 }
 
 var _ replicationfactor.Kafka = (*simulated.Cluster)(nil)
+
+// wantLockWithin asks for the lock as a rebalance does, and keeps it.
+func (e *engine) wantLockWithin(limit time.Duration) {
+	e.t.Helper()
+	for began := e.clock.Now(); e.clock.Since(began) < limit; e.kafka.Step(10 * time.Second) {
+		if _, ok := e.locks.Acquire(simulated.ClusterID, aRebalance); ok {
+			return
+		}
+		if _, err := e.Turn(e.t.Context(), false); err != nil {
+			e.t.Fatal(err)
+		}
+	}
+	e.t.Fatalf("the rebalance has waited for %s", limit)
+}
+
+// With eligible leader replicas none is in sync, and Kafka does not cancel the copy.
+func TestAnOfflinePartitionDoesNotKeepTheLock(t *testing.T) {
+	e := newEngine(t, 3)
+	e.topic("t", 100*gb, []int32{0})
+	e.begin("t", 2)
+	e.turns(3)
+	e.kafka.Kill(0)
+	e.kafka.Step(time.Minute)
+	e.wantLockWithin(20 * time.Minute)
+}
+
+func TestEachTopicSaysWhatItWaitsFor(t *testing.T) {
+	e := newEngine(t, 2)
+	for _, topic := range []string{"first", "second-1"} {
+		e.topic(topic, 100*gb, []int32{0})
+		e.begin(topic, 2)
+	}
+	e.turns(2)
+	e.kafka.Kill(1)
+	e.kafka.Step(15 * time.Second)
+	e.turns(1)
+	for topic, session := range e.followed {
+		if p := e.poll(topic, session); !strings.Contains(p.Message, "broker 1") || !strings.Contains(p.Message, "is down") {
+			t.Errorf("%s: %+v", topic, p)
+		}
+	}
+}
+
+func TestABrokerThatIsCordonedDuringARunGetsNoMoreReplicas(t *testing.T) {
+	e := newEngine(t, 2)
+	e.topic("t", 10*gb, slices.Repeat([][]int32{{0}}, 20)...)
+	e.begin("t", 2)
+	e.turns(2)
+	e.limits.Cordons = map[int32]replicationfactor.Cordon{1: replicationfactor.Draining}
+	e.turns(0)
+	if !slices.ContainsFunc(e.partitionsOf("t"), func(p observed.Partition) bool { return len(p.Replicas) == 1 }) {
+		t.Error("it got all replicas")
+	}
+}

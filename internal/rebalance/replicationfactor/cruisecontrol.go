@@ -41,6 +41,14 @@ type delegation struct {
 	execution *execution.Execution
 	// answered is the time of the last turn without an error.
 	answered time.Time
+	// sameCluster reports that a dry run showed the brokers of this cluster; dryRun is its task while it is
+	// being calculated.
+	sameCluster bool
+	dryRun      string
+}
+
+func (d *delegation) request() cruisecontrol.Request {
+	return cruisecontrol.Request{Endpoint: cruisecontrol.TopicConfiguration, Factors: d.Factors, RackAware: d.RackAware}
 }
 
 // useDelegation makes a delegation the current run. The caller holds the mutex.
@@ -51,17 +59,18 @@ func (b *Engine) useDelegation(d *delegation, begun bool) {
 }
 
 // enqueue is begin for Cruise Control, which removes replicas, too.
-func (b *Engine) enqueue(c *change, snapshot *proposal.Snapshot) {
+func (b *Engine) enqueue(c *change, v view) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	now := b.opts.Clock.Now()
 	for name, factor := range c.differing() {
-		if why := obstacle(snapshot, c.topics[name], factor); why != "" {
+		if why := v.obstacle(c.topics[name], factor); why != "" {
 			delete(b.requests, name)
 			c.fail(name, fmt.Errorf("%w: %s", ErrLeftOut, why))
 			continue
 		}
-		b.requests[name] = &request{session: session{c.topics[name].ID, factor}, lowers: !grows(c.topics[name], factor), since: now, asked: now}
+		// The removal is for the builtin engine, if that takes the request over.
+		b.requests[name] = &request{session: session{c.topics[name].ID, factor}, adds: grows(c.topics[name], factor), removal: newRemoval(), since: now, asked: now}
 	}
 }
 
@@ -70,9 +79,9 @@ func grows(topic observed.Topic, factor int16) bool {
 }
 
 // obstacle says why Cruise Control must not be asked for a factor now; empty if it can be.
-func obstacle(s *proposal.Snapshot, topic observed.Topic, factor int16) string {
+func (v view) obstacle(topic observed.Topic, factor int16) string {
 	adds, running := grows(topic, factor), 0
-	for _, b := range s.Brokers {
+	for _, b := range v.Brokers {
 		if adds && b.Cordoned {
 			return fmt.Sprintf("Cruise Control could put new replicas on broker %d, which is %s; %s", b.ID, cmp.Or(b.Why, "cordoned"), cmp.Or(b.Remedy, "remove the cordon"))
 		}
@@ -80,9 +89,9 @@ func obstacle(s *proposal.Snapshot, topic observed.Topic, factor int16) string {
 			running++
 		}
 	}
-	for _, p := range topic.Partitions {
-		if len(target(&p)) > int(factor) && len(p.InSync) < len(p.Replicas) {
-			return fmt.Sprintf("Cruise Control could remove the replicas of partition %d that are in sync, and keep one that is not; this continues when all are", p.ID)
+	for i := range topic.Partitions {
+		if why := v.keepsCordoned(&topic.Partitions[i], int(factor)); why != "" {
+			return why
 		}
 	}
 	if int(factor) > running {
@@ -91,26 +100,65 @@ func obstacle(s *proposal.Snapshot, topic observed.Topic, factor int16) string {
 	return ""
 }
 
+// keepsCordoned names a cordoned broker on which Cruise Control would keep a replica: it keeps the leader and
+// then the first of the list (ClusterModel.createOrDeleteReplicas). It takes Kafka's refusal for a dead broker,
+// and stops the whole task (Executor.handleDeadInterBrokerReplicaTasks).
+func (v view) keepsCordoned(p *observed.Partition, factor int) string {
+	if len(target(p)) <= factor {
+		return ""
+	}
+	leader := []int32{p.Leader}
+	kept := slices.Concat(leader, without(target(p), leader))[:factor]
+	for _, b := range v.Brokers {
+		if v.refused[b.ID] && slices.Contains(kept, b.ID) {
+			return fmt.Sprintf("Cruise Control would keep the replica of partition %d on broker %d, which is %s, and Kafka refuses that; %s",
+				p.ID, b.ID, cmp.Or(b.Why, "cordoned"), cmp.Or(b.Remedy, "remove the cordon"))
+		}
+	}
+	return ""
+}
+
+// topicObjection says why Cruise Control must not get a topic now. It chooses the replicas that stay, so each
+// must be fit to.
+func (l *secondLook) topicObjection(name string, topic observed.Topic, factor int16) string {
+	var reasons []reason
+	for i := range topic.Partitions {
+		if p := &topic.Partitions[i]; len(target(p)) > int(factor) {
+			if why := l.objection(&proposal.Step{Topic: name, TopicID: topic.ID, Partition: p.ID, From: p.Replicas, To: p.Replicas}); why != "" {
+				reasons = addReason(reasons, p.ID, why)
+			}
+		}
+	}
+	if len(reasons) == 0 {
+		return ""
+	}
+	return "Cruise Control could keep any of the replicas; " + sentence(reasons)
+}
+
 // delegable returns a run of the oldest requests that Cruise Control can execute now, and ends those that it
 // cannot: it refuses all topics of a request because of one.
 func (b *Engine) delegable(ctx context.Context) (*delegation, error) {
-	snapshot, limits, err := b.observe(ctx, someTopics{Kafka: b.kafka})
+	v, err := b.observe(ctx, someTopics{Kafka: b.kafka})
 	if err != nil {
 		return nil, err
 	}
-	d := &delegation{ClusterID: snapshot.ClusterID, At: limits.CruiseControl, RackAware: limits.RackAware, Factors: map[string]int16{}}
+	d := &delegation{ClusterID: v.ClusterID, At: v.limits.CruiseControl, RackAware: v.limits.RackAware, Factors: map[string]int16{}}
 	names := b.oldest()
 	if d.At.URL == "" || len(names) == 0 {
 		return d, nil
 	}
 	topics, err := b.kafka.TopicPartitions(ctx, names)
+	if err != nil {
+		return nil, err
+	}
+	look, err := b.lookAgain(ctx, v.Snapshot)
 	if err == nil {
-		b.addTopics(d, names, topics, snapshot)
+		b.addTopics(d, names, topics, v, look)
 	}
 	return d, err
 }
 
-func (b *Engine) addTopics(d *delegation, names []string, topics map[string]observed.Value[observed.Topic], snapshot *proposal.Snapshot) {
+func (b *Engine) addTopics(d *delegation, names []string, topics map[string]observed.Value[observed.Topic], v view, look *secondLook) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	now := b.opts.Clock.Now()
@@ -121,11 +169,13 @@ func (b *Engine) addTopics(d *delegation, names []string, topics map[string]obse
 		case r == nil || !r.open(now):
 		case !known || topic.ID != r.topicID:
 			delete(b.requests, name) // it is requested again if it still applies
-		case r.tally(topic).done == len(topic.Partitions):
+		case r.met(name, topic):
 			r.end("", now)
-		case obstacle(snapshot, topic, r.factor) != "":
-			r.end(obstacle(snapshot, topic, r.factor), now)
 		default:
+			if why := cmp.Or(v.obstacle(topic, r.factor), look.topicObjection(name, topic, r.factor)); why != "" {
+				r.end(why, now)
+				continue
+			}
 			d.Factors[name], d.Adds = r.factor, d.Adds || grows(topic, r.factor)
 		}
 	}
@@ -145,7 +195,7 @@ func (b *Engine) oldest() []string {
 		return cmp.Or(b.requests[x].since.Compare(b.requests[y].since), strings.Compare(x, y))
 	})
 	first := b.requests[names[0]]
-	names = slices.DeleteFunc(names, func(name string) bool { return b.requests[name].lowers != first.lowers })
+	names = slices.DeleteFunc(names, func(name string) bool { return b.requests[name].adds != first.adds })
 	return names[:min(len(names), cmp.Or(first.batchSize, maxDelegated))]
 }
 
@@ -159,8 +209,11 @@ func (b *Engine) delegate(ctx context.Context) error {
 		defer b.choose(d.ClusterID, Limits{CruiseControl: d.At})
 		return b.endDelegation(ctx, executor.Progress{State: executor.Stopped})
 	}
-	if last := b.delegation; last != nil && last.At == d.At && maps.Equal(last.Factors, d.Factors) {
-		return nil
+	if last := b.delegation; last != nil && last.At == d.At {
+		if maps.Equal(last.Factors, d.Factors) {
+			return nil
+		}
+		d.sameCluster = last.sameCluster
 	}
 	d.ID = fmt.Sprint(b.holder(), b.opts.Clock.Now().UnixNano())
 	data, err := json.Marshal(d)
@@ -181,20 +234,55 @@ func (b *Engine) delegate(ctx context.Context) error {
 	return nil
 }
 
+// prepareDelegation makes a run ready to start. The dry run may take long, so the replicas are looked at again
+// after it.
+func (b *Engine) prepareDelegation(ctx context.Context) error {
+	for {
+		if err := b.delegate(ctx); err != nil {
+			return err
+		}
+		d := b.delegation
+		if d == nil || d.sameCluster || d.execution.Begun {
+			return nil
+		}
+		err := b.dryRun(ctx, d)
+		if errors.Is(err, errOtherCluster) {
+			b.refuseAll(d, err.Error())
+		}
+		if errors.Is(err, errOtherCluster) || errors.Is(err, cruisecontrol.ErrRefused) {
+			return b.endDelegation(ctx, executor.Progress{State: executor.Failed, Note: err.Error()})
+		}
+		if err != nil {
+			return err
+		}
+	}
+}
+
+// refuseAll ends the requests of a run for a cause that no topic has by itself.
+func (b *Engine) refuseAll(d *delegation, why string) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	for name, factor := range d.Factors {
+		if r := b.requests[name]; r != nil && r.factor == factor {
+			r.end(why, b.opts.Clock.Now())
+		}
+	}
+}
+
 // advanceDelegation is the turn of Cruise Control. A task that it forgot is not sent again as it was: users
 // may have changed their topics since.
 func (b *Engine) advanceDelegation(ctx context.Context, stop bool, other string) (time.Duration, error) {
 	if !stop && (b.delegation == nil || !b.delegation.execution.Begun) {
-		if err := b.delegate(ctx); err != nil {
-			return 0, err
+		if err := b.prepareDelegation(ctx); err != nil {
+			return b.delegationFailed(ctx, err)
 		}
 	}
 	d := b.delegation
 	if d == nil {
-		return time.Second, nil
+		return execution.Interval, nil
 	}
 	p, err := d.execution.Turn(ctx, execution.Order{
-		Request: cruisecontrol.Request{Endpoint: cruisecontrol.TopicConfiguration, Factors: d.Factors, RackAware: d.RackAware},
+		Request: d.request(),
 		Stop:    stop || b.harmful(ctx, d), Withdrawn: d.execution.Begun,
 	})
 	if err != nil {
@@ -205,6 +293,7 @@ func (b *Engine) advanceDelegation(ctx context.Context, stop bool, other string)
 		b.wait(noteOf(p))
 		return p.Again, nil
 	}
+	b.warn(ctx, p)
 	if err := b.endDelegation(ctx, p); err != nil || other == "" {
 		return execution.Interval, err
 	}
@@ -232,7 +321,7 @@ func noteOf(p executor.Progress) string {
 
 // delegationFailed waits for Cruise Control, unless it was taken out of use and does not come back.
 func (b *Engine) delegationFailed(ctx context.Context, err error) (time.Duration, error) {
-	if _, remote := errors.AsType[cruisecontrol.Error](err); !remote {
+	if _, remote := errors.AsType[cruisecontrol.Error](err); !remote || b.delegation == nil {
 		return 0, err
 	}
 	b.wait(err.Error())
@@ -270,12 +359,4 @@ func (b *Engine) endDelegation(ctx context.Context, p executor.Progress) error {
 		}
 	}
 	return nil
-}
-
-// delegationNote continues the progress of a topic with replicas in flight. The caller holds the mutex.
-func (b *Engine) delegationNote() string {
-	if b.delegation == nil || b.waits == "" {
-		return ""
-	}
-	return "; " + b.waits
 }

@@ -44,7 +44,7 @@ func TestCruiseControlChangesTopicsInBatches(t *testing.T) {
 		e.wantFactor(topic, factor)
 	}
 	// One adds replicas, and one removes some.
-	if sent := balancer.Requests("POST"); len(sent) != 2 || !strings.HasPrefix(session, "cruise-control:") || e.store.data != nil {
+	if sent := balancer.Requests("topic_configuration?dryrun=false"); len(sent) != 2 || !strings.HasPrefix(session, "cruise-control:") || e.store.data != nil {
 		t.Errorf("session %s, requests %q, stored %s", session, sent, e.store.data)
 	}
 	asked := len(balancer.Requests(""))
@@ -161,6 +161,8 @@ func TestCruiseControlRemovesNoReplicasWhileOneIsOutOfSync(t *testing.T) {
 	e.topic("t", gb, []int32{0, 1, 2})
 	e.kafka.Kill(1)
 	e.kafka.Step(time.Minute)
+	e.begin("t", 2)
+	e.wantWrites(0, func() { e.turns(1) })
 	if err := e.change("t", 2).Err; err == nil || !strings.Contains(err.Error(), "in sync") {
 		t.Error(err)
 	}
@@ -248,5 +250,57 @@ func TestCruiseControlWaitsForTheBuiltinEngineToStop(t *testing.T) {
 	e.turns(0)
 	e.wantFactor("first", 2)
 	e.wantFactor("second", 2)
+	e.wantThrottled()
+}
+
+func TestCruiseControlOfAnotherClusterChangesNothing(t *testing.T) {
+	for says, tc := range map[string]struct {
+		host         string
+		theirs, ours []int32
+	}{
+		"belongs to Kafka kafka/production":                 {"production-a-0.production-kafka-brokers.kafka.svc", []int32{0, 1, 2}, []int32{0, 1, 2}},
+		"on broker 3, which this cluster does not have":     {"elsewhere", []int32{3, 1, 2}, []int32{0, 1, 2}},
+		"it does not know broker 2; unless that broker is ": {"elsewhere", []int32{0, 1}, []int32{0, 1, 2}},
+	} {
+		staging, production := newEngine(t, slices.Max(tc.ours)+1), newEngine(t, slices.Max(tc.theirs)+1)
+		staging.topic("orders", gb, tc.ours)
+		production.topic("orders", gb, tc.theirs)
+		server := httptest.NewServer(&stub.Server{Kafka: production.kafka.Cluster, Host: tc.host})
+		t.Cleanup(server.Close)
+		staging.limits = replicationfactor.Limits{Namespace: "kafka", Name: "staging", CruiseControl: cruisecontrol.Location{URL: server.URL}}
+		session := staging.begin("orders", 1)
+		staging.turns(1)
+		staging.wantProgress("orders", session, replicationfactor.Unknown, "may serve another Kafka cluster", says)
+		staging.turns(5)
+		production.wantFactor("orders", len(tc.theirs))
+	}
+}
+
+func TestCruiseControlIsNotAskedToKeepACordonedBroker(t *testing.T) {
+	e := newEngine(t, 3)
+	e.withCruiseControl()
+	e.topic("t", gb, []int32{0, 1, 2})
+	e.kafka.Cordon(1, "*")
+	if err := e.change("t", 2).Err; err == nil || !strings.Contains(err.Error(), "partition 0 on broker 1, which is cordoned, and Kafka refuses that; remove the cordon") {
+		t.Error(err)
+	}
+	e.begin("t", 1) // that takes the replica off it
+	e.turns(0)
+	e.wantReplicas("t", []int32{0})
+}
+
+func TestACruiseControlThatIsDownDoesNotKeepTheLock(t *testing.T) {
+	e := newEngine(t, 3)
+	balancer := e.withCruiseControl()
+	e.topic("t", 30*gb, []int32{0})
+	e.begin("t", 2)
+	e.turns(2)
+	balancer.Fail(stub.Fault{Down: true})
+	e.wantLockWithin(20 * time.Minute)
+	e.turns(3)
+	e.locks.Release(e.clusterID(), aRebalance)
+	balancer.Fail(stub.Fault{})
+	e.turns(0)
+	e.wantFactor("t", 2)
 	e.wantThrottled()
 }

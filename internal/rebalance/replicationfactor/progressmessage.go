@@ -9,6 +9,7 @@ import (
 
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/internal/observed"
+	"github.com/sluice-kafka/sluice/internal/rebalance/goal"
 )
 
 // PollReplicas returns the progress of the sessions of topics, with one observation of their partitions. The
@@ -49,17 +50,20 @@ func (b *Engine) progress(name string, s session, topic observed.Topic) Progress
 	t := s.tally(topic)
 	message := fmt.Sprintf("%d of %d partitions have %d replicas (%d %%)", t.done, t.total, s.factor, 100*t.done/max(t.total, 1))
 	switch {
+	case s.met(name, topic):
+		if request != nil {
+			request.end("", b.opts.Clock.Now())
+		}
+		return Progress{State: Done, Message: message}
 	case t.moving > 0:
 		message += fmt.Sprintf(", %d in flight", t.moving)
 		if ids := slices.Sorted(maps.Keys(t.behind)); len(ids) > 0 {
 			message += " until the replicas on " + listed("broker", ids) + " are in sync"
 		}
-		return Progress{State: Running, Message: message + b.delegationNote()}
-	case t.total > 0 && t.done == t.total:
-		if request != nil {
-			request.end("", b.opts.Clock.Now())
+		if why := b.waitsFor(name, request); why != "" {
+			message += "; " + why
 		}
-		return Progress{State: Done, Message: message}
+		return Progress{State: Running, Message: message}
 	case request == nil:
 		return Progress{State: Unknown, Message: message + ", and no reassignment is in flight"}
 	case request.why != "":
@@ -67,7 +71,24 @@ func (b *Engine) progress(name string, s session, topic observed.Topic) Progress
 	case !request.ended.IsZero():
 		return Progress{State: Running, Message: message + "; brokers may not show the rest yet"}
 	}
-	return Progress{State: Waiting, Message: message + "; " + cmp.Or(b.waits, b.steps[name], "the others wait for their turn")}
+	return Progress{State: Waiting, Message: message + "; " + cmp.Or(b.waitsFor(name, request), "the others wait for their turn")}
+}
+
+// met reports whether a topic, just read, has the factor. Nothing else ends a change with success.
+func (s session) met(name string, topic observed.Topic) bool {
+	return goal.Factor(topic.Partitions, name, s.factor).Answer == goal.Met
+}
+
+// waitsFor says what holds a topic up; empty if nothing does. The caller holds the mutex.
+func (b *Engine) waitsFor(name string, r *request) string {
+	var removal, failure string
+	if r != nil && r.removal != nil {
+		removal = r.removal.waits
+	}
+	if b.opts.Clock.Now().Before(b.retryAt) && r != nil && r.adds {
+		failure = b.failure
+	}
+	return cmp.Or(b.waits, b.steps[name].Message, removal, failure)
 }
 
 // tally counts the partitions of a topic by their progress.

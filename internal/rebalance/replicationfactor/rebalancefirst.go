@@ -8,7 +8,33 @@ const (
 	// yieldTime is how long copies wait for a rebalance after they were stopped for it: it tries
 	// again after 10 s, and once more when its proposal is approved.
 	yieldTime = time.Minute
+	// longestStop is how long a rebalance waits for a stop that cannot end, because Cruise Control or the
+	// store does not answer. It is longer than the engines take to give up by themselves.
+	longestStop = 15 * time.Minute
 )
+
+// lock takes the lock of the cluster, or returns who has it.
+func (b *Engine) lock(cluster string, now time.Time) (other string, ok bool) {
+	other, ok = b.opts.Locks.Acquire(cluster, b.holder())
+	if !ok || b.opts.Locks.Waiting(cluster) == "" {
+		b.awaitedSince = time.Time{}
+	} else if b.awaitedSince.IsZero() {
+		b.awaitedSince = now
+	}
+	return other, ok
+}
+
+// unlock releases the lock after a turn, unless a run needs it. A run that has to give it up is kept, and
+// continues after the rebalance.
+func (b *Engine) unlock(cluster string) {
+	overdue := !b.awaitedSince.IsZero() && b.opts.Clock.Since(b.awaitedSince) >= longestStop
+	if overdue {
+		b.yieldTo(b.opts.Locks.Waiting(cluster))
+	}
+	if overdue || b.idle() {
+		b.opts.Locks.Release(cluster, b.holder())
+	}
+}
 
 // awaitRebalance returns when to try again while a rebalance is in progress.
 func (b *Engine) awaitRebalance(other string) time.Duration {

@@ -23,9 +23,9 @@ import (
 	"github.com/sluice-kafka/sluice/internal/rebalance/proposal"
 )
 
-// Engine changes the replication factors of one cluster. Replicas are removed at once. New ones are copied
-// by a single executor, with throttles and limits, in calls of Turn. If the cluster has a Cruise Control,
-// that does both instead.
+// Engine changes the replication factors of one cluster, in calls of Turn. It removes replicas itself, and has
+// new ones copied by a single executor, with throttles and limits. If the cluster has a Cruise Control, that
+// does both instead.
 //
 // The state of a run is stored before it writes to Kafka, like the proposal of a KafkaRebalance: Kafka does
 // not show whether a throttle is left over from a run or was set by a user before. Everything else can be
@@ -48,7 +48,10 @@ type Engine struct {
 	// waits says why nothing is being copied; empty if something is.
 	waits string
 	// steps says, by topic, what its partitions wait for.
-	steps map[string]string
+	steps map[string]executor.Wait
+	// failure says why the last run has failed; nothing is copied before retryAt.
+	failure string
+	retryAt time.Time
 
 	// resuming is held while the store is read; resumed is set afterwards.
 	resuming sync.Mutex
@@ -57,6 +60,8 @@ type Engine struct {
 	run *run
 	// yieldsUntil is when copies may continue after they were stopped for a rebalance.
 	yieldsUntil time.Time
+	// awaitedSince is since when a rebalance has waited for the lock; zero if none does.
+	awaitedSince time.Time
 }
 
 // New returns the engine of a cluster.
@@ -94,6 +99,8 @@ type Store interface {
 
 // Limits are the limits that the Kubernetes resources of a cluster set.
 type Limits struct {
+	// Namespace and Name of the Kafka resource; empty without one.
+	Namespace, Name string
 	// Cordons are the brokers that take no new replicas.
 	Cordons map[int32]Cordon
 	// DiskLimit is the share of a disk that may be used; the planner's default if zero.
@@ -132,20 +139,33 @@ var (
 	// ErrLeftOut means that none of a topic's partitions can be changed now; the message says
 	// why, and what to do.
 	ErrLeftOut = errors.New("nothing can be changed now")
+
+	errDelegated = errors.New("the cluster has changed its engine to Cruise Control")
 )
 
-// observe returns what a plan is made from.
-func (b *Engine) observe(ctx context.Context, kafka proposal.Kafka) (*proposal.Snapshot, Limits, error) {
+// view is what a plan is made from.
+type view struct {
+	*proposal.Snapshot
+	limits Limits
+	// refused are the brokers whose cordon Kafka knows of. From 4.3.2 on it refuses each list that names one.
+	refused map[int32]bool
+}
+
+func (b *Engine) observe(ctx context.Context, kafka proposal.Kafka) (view, error) {
 	limits, err := b.opts.Limits(ctx)
 	if err != nil {
-		return nil, limits, err
+		return view{}, err
 	}
 	s, err := proposal.Observe(ctx, kafka, proposal.ObserveOptions{Clock: b.opts.Clock})
 	if err != nil {
-		return nil, limits, err
+		return view{}, err
+	}
+	v := view{Snapshot: s, limits: limits, refused: map[int32]bool{}}
+	for _, broker := range s.Brokers {
+		v.refused[broker.ID] = broker.Cordoned
 	}
 	addCordons(s, limits.Cordons)
-	return s, limits, nil
+	return v, nil
 }
 
 // Started is an engine's answer to the request for another replication factor of one
@@ -175,7 +195,7 @@ const (
 	Unknown State = iota
 	// Running sessions have replicas in flight.
 	Running
-	// Done sessions have ended. Kafka shows whether the goal is met.
+	// Done sessions have met their goal, as Kafka shows it.
 	Done
 	// Failed sessions did not change anything.
 	Failed

@@ -68,6 +68,18 @@ type kafka struct {
 	refused map[string]error
 	// reassigns counts the calls of the builtin engine that move replicas.
 	reassigns int
+	// reading, if set, may change each reading of partitions; disks are shown in place of a broker's own.
+	reading func([]observed.Partition) []observed.Partition
+	disks   map[int32][]observed.LogDir
+}
+
+// Partitions are read through k.reading.
+func (k *kafka) Partitions(ctx context.Context) ([]observed.Partition, error) {
+	all, err := k.Cluster.Partitions(ctx)
+	if err == nil && k.reading != nil {
+		all = k.reading(slices.Clone(all))
+	}
+	return all, err
 }
 
 func (k *kafka) TopicPartitions(ctx context.Context, names []string) (map[string]observed.Value[observed.Topic], error) {
@@ -76,6 +88,10 @@ func (k *kafka) TopicPartitions(ctx context.Context, names []string) (map[string
 		if unread := k.unread[name]; err == nil && unread != nil {
 			out[name] = observed.Unknown[observed.Topic](unread)
 		}
+		if topic, known := out[name].Get(); known && k.reading != nil {
+			topic.Partitions = k.reading(topic.Partitions)
+			out[name] = observed.Known(topic)
+		}
 	}
 	return out, err
 }
@@ -83,6 +99,9 @@ func (k *kafka) TopicPartitions(ctx context.Context, names []string) (map[string
 func (k *kafka) Replicas(ctx context.Context, id int32) ([]observed.LogDir, error) {
 	if err := k.unasked[id]; err != nil {
 		return nil, err
+	}
+	if dirs := k.disks[id]; dirs != nil {
+		return dirs, nil
 	}
 	return k.Cluster.Replicas(ctx, id)
 }
@@ -306,12 +325,11 @@ func TestAChangeRunsFromItsBeginningToItsEnd(t *testing.T) {
 	}
 }
 
-func TestReplicasAreTakenAwayAtOnce(t *testing.T) {
+func TestReplicasAreRemovedWithOneCall(t *testing.T) {
 	e := newEngine(t, 3)
 	e.topic("t", gb, []int32{0, 1, 2}, []int32{1, 2, 0})
-	e.locks.Acquire(e.clusterID(), "a rebalance that takes hours")
-	var session string
-	e.wantWrites(1, func() { session = e.begin("t", 1) })
+	session := e.begin("t", 1)
+	e.wantWrites(1, func() { e.turns(1) })
 	e.wantReplicas("t", []int32{0}, []int32{1})
 	e.wantProgress("t", session, replicationfactor.Done)
 	if calls := e.calls(func() { e.turns(0) }); len(calls) > 0 {
@@ -431,10 +449,11 @@ func TestABrokerThatIsBehindCausesNoSecondChange(t *testing.T) {
 	e.topic("down", gb, []int32{0, 1, 2})
 	e.topic("up", gb, []int32{0})
 	e.kafka.Step(10 * time.Second)
-	var down, up string
-	e.wantWrites(1, func() { down, up = e.begin("down", 2), e.begin("up", 2) })
+	down := e.begin("down", 2)
+	e.wantWrites(1, func() { e.turns(1) })
 	e.wantProgress("down", down, replicationfactor.Running, "may not show")
-	e.wantWrites(0, func() { e.begin("down", 2) })
+	e.wantWrites(0, func() { e.begin("down", 2); e.turns(1) })
+	up := e.begin("up", 2)
 	for e.poll("up", up).State != replicationfactor.Done {
 		e.turns(1)
 		e.begin("up", 2)
@@ -464,12 +483,14 @@ func TestTopicsOfABatchFareEachOnTheirOwn(t *testing.T) {
 		t.Fatal(err)
 	}
 	for topic, want := range map[string]error{
-		"well": nil, "up": nil, "down": nil, "refused": no, "unread": forbidden, "gone": replicationfactor.ErrNoTopic, "none": replicationfactor.ErrNoTopic,
+		"well": nil, "up": nil, "down": nil, "refused": nil, "unread": forbidden, "gone": replicationfactor.ErrNoTopic, "none": replicationfactor.ErrNoTopic,
 	} {
 		if s, answered := got[topic]; !answered || !errors.Is(s.Err, want) || (s.Err != nil && !strings.Contains(s.Err.Error(), fmt.Sprintf("topic %q", topic))) {
 			t.Errorf("%s: %+v, want error %v", topic, s, want)
 		}
 	}
+	e.turns(1)
+	e.wantProgress("refused", got["refused"].Session, replicationfactor.Unknown, "partition 0: no")
 	e.turns(20)
 	e.wantFactor("up", 2)
 	e.wantFactor("down", 2)

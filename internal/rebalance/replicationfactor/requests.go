@@ -1,6 +1,7 @@
 package replicationfactor
 
 import (
+	"cmp"
 	"maps"
 	"time"
 )
@@ -23,8 +24,10 @@ type request struct {
 	session
 	// since is when it was first requested.
 	since time.Time
-	// lowers reports that Cruise Control will only remove replicas.
-	lowers bool
+	// adds reports that partitions have to get replicas.
+	adds bool
+	// removal is set while partitions may have to lose replicas.
+	removal *removal
 	// batchSize, if set, limits how many topics are sent to Cruise Control with it.
 	batchSize int
 	// asked is when somebody last asked for the change or for its progress.
@@ -43,8 +46,26 @@ func (r *request) open(now time.Time) bool {
 	return r.ended.IsZero() && now.Sub(r.asked) < abandoned
 }
 
+// copies reports whether replicas still have to be copied for it.
+func (r *request) copies(now time.Time) bool { return r.adds && r.open(now) }
+
 func (r *request) end(why string, now time.Time) {
-	r.ended, r.why, r.planned, r.left = now, why, false, ""
+	r.ended, r.why, r.planned, r.left, r.removal = now, why, false, "", nil
+}
+
+// endCopies and endRemoval each end one part of a request, and the request with the last.
+func (r *request) endCopies(why string, now time.Time) {
+	r.adds, r.planned, r.left = false, false, why
+	if r.removal == nil {
+		r.end(why, now)
+	}
+}
+
+func (r *request) endRemoval(why string, now time.Time) {
+	r.removal = nil
+	if !r.adds {
+		r.end(cmp.Or(why, r.left), now)
+	}
 }
 
 // of returns the request of a session, and records that somebody asked for it; nil if it is not known.
@@ -64,14 +85,18 @@ func (r requests) forget(now time.Time) {
 	})
 }
 
-// Withdraw drops a change that is no longer desired, unless it is part of the builtin engine's run.
+// Withdraw drops a change that is no longer desired, except for copies that are part of the builtin engine's run.
 func (b *Engine) Withdraw(topic string) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	if d := b.delegation; d != nil && d.Factors[topic] != 0 {
 		d.reverted = true
 	}
-	if r := b.requests[topic]; r != nil && !r.planned && r.ended.IsZero() {
+	switch r := b.requests[topic]; {
+	case r == nil || !r.ended.IsZero():
+	case r.planned:
+		r.removal = nil
+	default:
 		delete(b.requests, topic)
 	}
 }

@@ -43,7 +43,7 @@ func (b *Engine) resume(ctx context.Context) error {
 	for i := range p.Steps {
 		s := &p.Steps[i]
 		if factor, asked := p.Operation.Factors[s.Topic]; asked && b.requests[s.Topic] == nil {
-			b.requests[s.Topic] = &request{session: session{s.TopicID, factor}, asked: now, planned: true}
+			b.requests[s.Topic] = &request{session: session{s.TopicID, factor}, asked: now, adds: true, planned: true}
 		}
 	}
 	b.cluster, b.resumed = p.ClusterID, true

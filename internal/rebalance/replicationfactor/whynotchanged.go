@@ -11,11 +11,7 @@ func (c *change) outcome(name, engine string) Started {
 	if message == "" || c.begun[name] > 0 {
 		return Started{Session: session{topicID: c.topics[name].ID, factor: c.factors[name]}.id(engine), Message: message}
 	}
-	if err := c.errs[name]; err != nil {
-		c.fail(name, err)
-	} else {
-		c.fail(name, fmt.Errorf("%w: %s", ErrLeftOut, message))
-	}
+	c.fail(name, fmt.Errorf("%w: %s", ErrLeftOut, message))
 	return c.started[name]
 }
 
@@ -32,15 +28,8 @@ func (c *change) leave(topic string, partition int32, why string) {
 	c.left[topic] = addReason(c.left[topic], partition, why)
 }
 
-// refuse records Kafka's error for a partition.
-func (c *change) refuse(topic string, partition int32, err error) {
-	if c.errs == nil {
-		c.errs = map[string]error{}
-	}
-	if c.errs[topic] == nil {
-		c.errs[topic] = err
-	}
-	c.leave(topic, partition, err.Error())
+func willBeRepeated(err error) string {
+	return "the last attempt failed and will be repeated: " + err.Error()
 }
 
 // reason of some partitions.

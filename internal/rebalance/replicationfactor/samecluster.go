@@ -1,0 +1,75 @@
+package replicationfactor
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
+	"github.com/sluice-kafka/sluice/internal/cruisecontrol"
+	"github.com/sluice-kafka/sluice/internal/observed"
+	"github.com/sluice-kafka/sluice/internal/rebalance/kafkarebalance"
+)
+
+// errOtherCluster is found by a dry run. Cruise Control knows topics only by their names
+// (RunnableUtils.topicsForReplicationFactorChange), and does not report the ID of its cluster.
+var errOtherCluster = errors.New("no replicas are changed, because Cruise Control may serve another Kafka cluster")
+
+// dryRun finds out whether Cruise Control serves this cluster, before it executes anything.
+func (b *Engine) dryRun(ctx context.Context, d *delegation) error {
+	result, err := d.execution.CruiseControl.Submit(ctx, d.request(), d.dryRun)
+	if errors.Is(err, cruisecontrol.ErrPending) {
+		d.dryRun = result.Task
+		return err
+	}
+	if d.dryRun = ""; err != nil {
+		return err
+	}
+	limits, err := b.opts.Limits(ctx)
+	if err != nil {
+		return err
+	}
+	registration, err := b.kafka.DescribeCluster(ctx)
+	if err != nil {
+		return err
+	}
+	partitions, err := b.kafka.Partitions(ctx)
+	if err != nil {
+		return err
+	}
+	if err := sameCluster(limits, registration, partitions, result); err != nil {
+		return fmt.Errorf("%w: %w", errOtherCluster, err)
+	}
+	d.sameCluster = true
+	return nil
+}
+
+// sameCluster compares the brokers of a dry run with those of Kafka. Only brokers with replicas count:
+// Cruise Control learns late of those that come or go.
+func sameCluster(limits Limits, registration observed.Registration, partitions []observed.Partition, result cruisecontrol.Result) error {
+	if limits.Name != "" {
+		if err := kafkarebalance.CheckCluster(&apiv1.Kafka{ObjectMeta: metav1.ObjectMeta{Namespace: limits.Namespace, Name: limits.Name}}, result); err != nil {
+			return err
+		}
+	}
+	used := map[int32]bool{}
+	for i := range partitions {
+		for _, id := range partitions[i].Replicas {
+			used[id] = true
+		}
+	}
+	for _, theirs := range result.Brokers {
+		if _, registered := registration.Broker(theirs.Broker); theirs.Replicas > 0 && !registered && !used[theirs.Broker] {
+			return fmt.Errorf("it has replicas on broker %d, which this cluster does not have; check its bootstrap.servers", theirs.Broker)
+		}
+	}
+	for _, ours := range registration.Brokers {
+		if used[ours.ID] && !ours.Fenced && !slices.ContainsFunc(result.Brokers, func(b cruisecontrol.BrokerLoad) bool { return b.Broker == ours.ID }) {
+			return fmt.Errorf("it does not know broker %d; unless that broker is new, check its bootstrap.servers", ours.ID)
+		}
+	}
+	return nil
+}

@@ -1,0 +1,147 @@
+package replicationfactor
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"sync"
+	"time"
+
+	"golang.org/x/sync/errgroup"
+
+	"github.com/sluice-kafka/sluice/internal/observed"
+	"github.com/sluice-kafka/sluice/internal/rebalance/proposal"
+)
+
+const (
+	// justSeen limits the wait for brokers, so that one that hangs does not make the answers of the others old.
+	justSeen = 10 * time.Second
+	// askedAtOnce is how many brokers are asked at the same time.
+	askedAtOnce = 16
+)
+
+// secondLook is what Kafka shows immediately before a list of replicas is sent, by either engine. A list
+// deletes every replica that it does not name, and the reading that it was planned from may be old: each
+// broker answers from its own copy of the metadata (KRaftMetadataCache), and one that has died counts as
+// running and in sync until its session ends.
+type secondLook struct {
+	// first is the reading that was planned from.
+	first *proposal.Snapshot
+	// partitions of all topics, sorted by topic and ID.
+	partitions []observed.Partition
+	// dirs are the answers of the brokers, of which answered are the sorted IDs.
+	dirs     map[int32][]observed.LogDir
+	answered []int32
+}
+
+// lookAgain reads the metadata again, and then the disks of the brokers that answered the first time.
+func (b *Engine) lookAgain(ctx context.Context, first *proposal.Snapshot) (*secondLook, error) {
+	partitions, err := b.kafka.Partitions(ctx)
+	if err != nil {
+		return nil, err
+	}
+	l := &secondLook{first: first, partitions: partitions, dirs: map[int32][]observed.LogDir{}}
+	within, cancel := context.WithTimeout(ctx, justSeen)
+	defer cancel()
+	var mu sync.Mutex
+	var group errgroup.Group
+	group.SetLimit(askedAtOnce)
+	for _, broker := range first.Brokers {
+		if broker.Fenced || broker.Unread != "" {
+			continue
+		}
+		group.Go(func() error {
+			if dirs, err := b.kafka.Replicas(within, broker.ID); err == nil {
+				mu.Lock()
+				defer mu.Unlock()
+				l.dirs[broker.ID] = dirs
+			}
+			return nil
+		})
+	}
+	_ = group.Wait() // none of them fails
+	l.answered = slices.Sorted(maps.Keys(l.dirs))
+	return l, ctx.Err()
+}
+
+// partition returns nil for one that is not shown.
+func (l *secondLook) partition(topic string, id int32) *observed.Partition {
+	i, found := slices.BinarySearchFunc(l.partitions, observed.Partition{Topic: topic, ID: id}, comparePartitions)
+	if !found {
+		return nil
+	}
+	return &l.partitions[i]
+}
+
+// broker returns one that is fenced for one that is not registered.
+func (l *secondLook) broker(id int32) proposal.BrokerSnapshot {
+	if i := slices.IndexFunc(l.first.Brokers, func(b proposal.BrokerSnapshot) bool { return b.ID == id }); i >= 0 {
+		return l.first.Brokers[i]
+	}
+	return proposal.BrokerSnapshot{ID: id, Fenced: true}
+}
+
+// holds reports whether a broker has just shown a log of the partition. An offline directory shows none.
+func (l *secondLook) holds(broker int32, p *observed.Partition) bool {
+	_, dir := observed.FindReplica(l.dirs[broker], observed.TopicPartition{Topic: p.Topic, Partition: p.ID}, false)
+	return dir >= 0
+}
+
+// doubt says why the replicas that a step starts from may not be the present ones; empty if the second
+// reading and the disks confirm them.
+func (l *secondLook) doubt(s *proposal.Step) string {
+	p := l.partition(s.Topic, s.Partition)
+	if p == nil || p.TopicID != s.TopicID || inFlight(p) || !slices.Equal(p.Replicas, s.From) {
+		return "two readings of its replicas differ; this continues when all brokers show the same"
+	}
+	for _, id := range l.answered {
+		if !slices.Contains(s.From, id) && l.holds(id, p) {
+			return fmt.Sprintf("broker %d has a replica that the metadata does not list; this continues when all brokers show the same", id)
+		}
+	}
+	return ""
+}
+
+// objection says why a step must not delete replicas now; empty if all that stay are in sync, and their brokers
+// have just shown them. Fewer would not do: Kafka completes a removal only when all of them are in sync
+// (PartitionReassignmentReplicas.maybeCompleteReassignment), which would be at a time when nobody looks.
+func (l *secondLook) objection(s *proposal.Step) string {
+	if why := l.doubt(s); why != "" {
+		return why
+	}
+	p := l.partition(s.Topic, s.Partition)
+	for _, id := range s.To {
+		_, answered := l.dirs[id]
+		switch {
+		case !answered:
+			return fmt.Sprintf("broker %d would keep a replica, but is down or does not answer; this continues when it runs and is in sync", id)
+		case !l.holds(id, p):
+			return fmt.Sprintf("broker %d would keep a replica, but does not show it in an online log directory; if this lasts, repair its disk", id)
+		case !slices.Contains(p.InSync, id):
+			return fmt.Sprintf("broker %d would keep a replica that is not in sync; this continues when it is", id)
+		}
+	}
+	return ""
+}
+
+// mayBeMoveEnding reports whether a step deletes what may be the new replica of a move. When the controller
+// stops listing a reassignment, brokers can still show the old and the new replicas together, on their disks
+// too, and a new one as out of sync.
+func (l *secondLook) mayBeMoveEnding(s *proposal.Step) bool {
+	p := l.partition(s.Topic, s.Partition)
+	return slices.ContainsFunc(without(s.From, s.To), func(id int32) bool { return !l.broker(id).Fenced && !slices.Contains(p.InSync, id) })
+}
+
+// otherMover names a reassignment of somebody else, whose next ones may be for any partition; empty if there
+// is none. One that waits for a broker that is down may stay for days, and is no sign of an active mover.
+func (l *secondLook) otherMover(own *run) string {
+	for i := range l.partitions {
+		p := &l.partitions[i]
+		if !inFlight(p) || own.has(p) || p.Leader < 0 || slices.ContainsFunc(awaited(p), func(id int32) bool { return l.broker(id).Fenced }) {
+			continue
+		}
+		return fmt.Sprintf("somebody else is reassigning partitions, such as %s-%d; replicas are removed when that has ended", p.Topic, p.ID)
+	}
+	return ""
+}
