@@ -327,7 +327,7 @@ func TestCruiseControlCompletesATaskThatLeftTheDiskAsItWas(t *testing.T) {
 	e.wantUnreached("disk", "GoalNotMet", fullDir+" of broker 0 still holds 1 replica")
 }
 
-// The operator has not seen the answer with the moves, or no longer knows it.
+// The operator has not received the answer with the moves, or no longer knows it.
 func TestCruiseControlsMovesAreChecked(t *testing.T) {
 	for name, fault := range map[string]stub.Fault{"after a restart": {}, "it calculates for long": {Slow: true}, "the answer is lost": {LostAnswer: true}} {
 		t.Run(name, func(t *testing.T) {

@@ -118,7 +118,7 @@ func (e *env) hideLogsOnceEmpty(name string) {
 	e.t.Fatalf("broker 0 is not emptied: %s", e.describe(name))
 }
 
-func resultThatCannotBeSeen(t *testing.T, engine string) {
+func resultThatIsNotKnown(t *testing.T, engine string) {
 	e := newEnvWith(t, engine, newRemoval("it", 0))
 	e.hideLogsOnceEmpty("it")
 	e.wantUnreached("it", "GoalUnknown", "broker 0 does not say which logs it has")

@@ -37,7 +37,7 @@ func TestScenariosWithBothEngines(t *testing.T) {
 		"the rest is planned again":                     restIsPlannedAgain,
 		"new proposals are limited":                     newProposalsAreLimited,
 		"a hidden topic is not overlooked":              hiddenTopicIsNotOverlooked,
-		"a result that cannot be seen":                  resultThatCannotBeSeen,
+		"a result that is not known":                    resultThatIsNotKnown,
 		"a broker that shows its logs late":             brokerThatShowsItsLogsLate,
 		"a broker to fill has not started":              brokerToFillHasNotStarted,
 		"a broker is removed after the proposal":        brokerIsRemovedAfterTheProposal,

@@ -129,6 +129,11 @@ func (e *Execution) turn(ctx context.Context, o Order) (executor.Progress, error
 	if runs(task, current) {
 		return e.follow(ctx, o, task, current)
 	}
+	return e.proceed(ctx, o, task, current)
+}
+
+// proceed makes a turn while no task of the execution runs. task is its last one, if Cruise Control knows any.
+func (e *Execution) proceed(ctx context.Context, o Order, task cruisecontrol.Task, current cruisecontrol.Executor) (executor.Progress, error) {
 	cluster, err := Observe(ctx, e.Kafka)
 	if err != nil {
 		return executor.Progress{}, err

@@ -40,7 +40,7 @@ func (m *moves) record(task string, reported []cruisecontrol.Move) {
 	})
 }
 
-// learnMoves asks for the moves of a task whose answer this process has not seen. Cruise Control repeats an
+// learnMoves asks for the moves of a task whose answer this process has not received. Cruise Control repeats an
 // answer for the same parameters only (UserTaskManager.getUserTaskByUserTaskId).
 func (e *Execution) learnMoves(ctx context.Context, o Order, task cruisecontrol.Task) error {
 	if !task.Verbose || e.moves.task == task.ID {

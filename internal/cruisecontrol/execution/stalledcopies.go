@@ -29,7 +29,7 @@ type replicaCopy struct {
 	leader int32
 	// lag is how many records it is behind its leader.
 	lag observed.Value[int64]
-	// gained is when its lag last fell, or when it was first seen.
+	// gained is when its lag last fell, or when it was first observed.
 	gained time.Time
 }
 

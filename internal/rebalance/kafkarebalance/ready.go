@@ -18,7 +18,7 @@ import (
 const (
 	// ReasonGoalNotMet: Kafka shows that something is left.
 	ReasonGoalNotMet = "GoalNotMet"
-	// ReasonGoalUnknown: it cannot be seen whether something is left.
+	// ReasonGoalUnknown: it is not known whether something is left.
 	ReasonGoalUnknown = "GoalUnknown"
 	// ReasonExecutionFailed: the builtin engine met something that retrying cannot fix.
 	ReasonExecutionFailed = "ExecutionFailed"

@@ -111,7 +111,7 @@ func withoutCluster(in Input) Decision {
 		return Decision{Verb: Enter, Next: apiv1.RebalanceRebalancing, Why: in.Missing}
 	case holds(r):
 		return Decision{Verb: Release, Why: "Sluice no longer runs its cluster"}
-	case in.Cluster == Foreign || r.DeletionTimestamp != nil || r.IsTemplate() || ended(r) && !needsProposal(r):
+	case in.Cluster == Foreign || r.DeletionTimestamp != nil || r.IsTemplate() || staysEnded(r):
 		return Decision{Verb: Leave, Why: "Sluice does not run its cluster"}
 	}
 	return Decision{Verb: Enter, Next: apiv1.RebalanceNotReady, Reason: ReasonClusterMissing, Why: in.Missing}
@@ -188,6 +188,8 @@ func ended(r *apiv1.KafkaRebalance) bool {
 	state := r.State()
 	return state == apiv1.RebalanceReady || state == apiv1.RebalanceStopped || state == apiv1.RebalanceNotReady && reasonOf(r) != ReasonClusterMissing
 }
+
+func staysEnded(r *apiv1.KafkaRebalance) bool { return ended(r) && !needsProposal(r) }
 
 func enter(state apiv1.RebalanceState, why string) Decision {
 	return Decision{Verb: Enter, Next: state, Why: why}

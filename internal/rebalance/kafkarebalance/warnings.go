@@ -11,7 +11,7 @@ import (
 const (
 	// reasonDrawbacks: the proposal makes something worse, such as the spread over racks.
 	reasonDrawbacks = "ProposalHasDrawbacks"
-	// reasonReservations: the goal is met, but imbalance remains or something could not be seen.
+	// reasonReservations: the goal is met, but imbalance remains or something could not be checked.
 	reasonReservations = "ResultIncomplete"
 	// reasonLeftovers: a run has left a reassignment or a throttle behind.
 	reasonLeftovers = "CleanupIncomplete"
