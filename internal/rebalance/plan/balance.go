@@ -112,7 +112,7 @@ func (p *planner) lowerPrice(even func() bool) (reached bool) {
 // moves the fewest bytes.
 func (p *planner) raisePrice(price float64, even func() bool) {
 	best, bytes := p.lists(), p.movedBytes()
-	for range corrections {
+	for i := 0; i < corrections; i++ {
 		reached, _, _ := p.deviation()
 		if ratio := reached / p.desired; ratio <= 1 && ratio > closeEnough {
 			break
@@ -122,7 +122,12 @@ func (p *planner) raisePrice(price float64, even func() bool) {
 			change *= math.Sqrt(change)
 		}
 		price *= change
-		p.sweep(price)
+		if p.sweep(price) == 0 {
+			// The next step would be the same, and likely as idle: two are taken at once.
+			price *= change
+			i++
+			continue
+		}
 		// Of two plans with the same bytes the later one spreads empty topics better.
 		if moved := p.movedBytes(); moved <= bytes && even() {
 			best, bytes = p.lists(), moved

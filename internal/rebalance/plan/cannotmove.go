@@ -115,35 +115,48 @@ func (p *planner) unmet() []Unmet {
 
 // unfilled is what keeps an added broker from its share; empty if nothing does that could be changed.
 func (p *planner) unfilled(added *broker) string {
-	replicas, bytes := p.lackedReplicas(added), p.lackedBytes(added)
 	if added.rack == p.noRack && added.replicas == 0 && p.replicas > 0 {
 		return "it gets no replicas, as it has no rack, and partitions would lose one; set its broker.rack"
 	}
-	var cause *broker
-	var partitions int
-	var frozenReplicas, frozenBytes float64
+	replicas, bytes := p.lackedReplicas(added), p.lackedBytes(added)
+	if replicas+bytes == 0 {
+		return ""
+	}
+	// Frozen partitions are the cause if its share of them is at least half of what it lacks.
+	f := p.frozen()
+	ofReplicas := replicas > 0 && f.replicas/float64(p.replicas)*added.least*p.meanReplicas >= replicas/2
+	ofBytes := bytes > 0 && f.bytes/p.bytes*p.level/added.share >= bytes/2
+	if f.by == nil || !ofReplicas && !ofBytes {
+		return ""
+	}
+	return fmt.Sprintf("it does not get its share: Kafka refuses any change of %d of the partitions, such as those with a replica on broker %d, which is %s; %s",
+		f.partitions, f.by.ID, f.by.closed(), f.by.thaw())
+}
+
+// frozen is what would be free to move, if Kafka took changes of it.
+type frozen struct {
+	partitions      int
+	replicas, bytes float64
+	// by is the broker with the lowest ID that freezes some of it.
+	by *broker
+}
+
+func (p *planner) frozen() (f frozen) {
 	for i := range p.parts {
 		part := &p.parts[i]
 		if !part.frozen || part.excluded {
 			continue
 		}
-		partitions++
-		frozenReplicas += float64(len(part.now))
-		frozenBytes += float64(len(part.now)) * float64(part.bytes)
+		f.partitions++
+		f.replicas += float64(len(part.now))
+		f.bytes += float64(len(part.now)) * float64(part.bytes)
 		for _, id := range part.now {
-			if b := &p.brokers[id]; b.freezes() && (cause == nil || b.ID < cause.ID) {
-				cause = b
+			if b := &p.brokers[id]; b.freezes() && (f.by == nil || b.ID < f.by.ID) {
+				f.by = b
 			}
 		}
 	}
-	// They are the cause if its share of them is at least half of what it lacks.
-	ofReplicas := replicas > 0 && frozenReplicas/float64(p.replicas)*added.least*p.meanReplicas >= replicas/2
-	ofBytes := bytes > 0 && frozenBytes/p.bytes*p.level/added.share >= bytes/2
-	if !ofReplicas && !ofBytes {
-		return ""
-	}
-	return fmt.Sprintf("it does not get its share: Kafka refuses any change of %d of the partitions, such as those with a replica on broker %d, which is %s; %s",
-		partitions, cause.ID, cause.closed(), cause.thaw())
+	return f
 }
 
 // thaw is what to do about a broker that freezes its partitions.

@@ -24,7 +24,7 @@ const (
 )
 
 type topic struct {
-	// on counts the replicas on each broker; nil where the topic is too small to leave the band.
+	// on counts the replicas on each broker; nil where the topic cannot move, or is too small to leave the band.
 	on []int32
 	// No replica costs anything on a broker that has from enough to fewer than allowed.
 	enough, allowed int32
@@ -40,7 +40,8 @@ type topic struct {
 	parts    []*partition
 	replicas int
 	bytes    float64
-	excluded bool
+	// movable topics have a partition that may get other brokers.
+	excluded, movable bool
 }
 
 // setBands finds what each of so many brokers should hold of each topic.
@@ -55,7 +56,7 @@ func (p *planner) setBands(brokers float64) {
 		size := t.bytes / float64(len(t.parts)) / p.meanBytes
 		t.slope = perReplica * p.evenReplicas / p.meanReplicas / (t.mean + spareOfTopic)
 		t.steep = t.slope + perSize*size/(t.mean+spareOfTopic)
-		if t.mean >= 1 || len(t.parts) > int(t.allowed) {
+		if (t.movable || p.op.Mode == ChangeReplicas) && (t.mean >= 1 || len(t.parts) > int(t.allowed)) {
 			t.on = make([]int32, len(p.brokers))
 		}
 		t.mostLed = int32(math.Ceil(float64(len(t.parts))/brokers)) + spareLeaders
@@ -75,7 +76,7 @@ func (p *planner) findFresh() {
 	}
 	for i := range p.topics {
 		t := &p.topics[i]
-		if t.enough, t.lowest = 0, 0; found {
+		if t.enough, t.lowest = 0, 0; found && t.on != nil {
 			t.enough = int32(t.mean)
 		}
 	}

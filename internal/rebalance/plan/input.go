@@ -238,6 +238,7 @@ func (p *planner) addReplicas(part *partition, lists, replicas []int32) []int32 
 	for i := range part.now {
 		if p.mayMove(part, i) {
 			p.movable = append(p.movable, part)
+			p.topics[part.topic].movable = true
 			break
 		}
 	}

@@ -166,9 +166,18 @@ func (p *planner) better(part *partition, replica int, gain, fee float64, b *bou
 			}
 		}
 	}
-	if !part.away {
-		return to
+	if part.away {
+		if home := p.betterHome(part, replica, own, best, fee); home >= 0 {
+			return home
+		}
 	}
+	return to
+}
+
+// betterHome is the broker that the partition has left where a replica costs least, if that is below best, and
+// its rack holds no more others than own; -1 if there is none.
+func (p *planner) betterHome(part *partition, replica, own int, best, fee float64) int32 {
+	to := int32(-1)
 	for i, h := range part.home {
 		home := &p.entries[h]
 		if part.now[i] == h || home.leaving || !p.fits(part, h) || p.others(part, replica, home.rack) > own {
