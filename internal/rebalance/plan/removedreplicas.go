@@ -70,8 +70,12 @@ func (b *broker) standing(lost bool) int {
 	}
 }
 
-// inRack counts the replicas in a rack on brokers that are registered.
+// inRack counts the replicas in a rack on brokers that are registered. A broker without a rack, beside others
+// that have one, may be in any of them.
 func (p *planner) inRack(part *partition, r int32) int {
+	if r == p.noRack {
+		return len(part.now)
+	}
 	n := 0
 	for _, b := range part.now {
 		if p.brokers[b].rack == r && !p.brokers[b].unknown {

@@ -220,3 +220,20 @@ func TestARemovalThatFailsIsShownAndRepeated(t *testing.T) {
 	e.turns(0)
 	e.wantFactor("t", 1)
 }
+
+// Running brokers answer in turn, so some readings are from before the first change.
+func TestABrokerWithOldMetadataUndoesNoChange(t *testing.T) {
+	e := newEngine(t, 4)
+	e.topic("t", gb, []int32{0})
+	e.kafka.Step(time.Minute)
+	e.kafka.Cordon(3, "*")
+	e.kafka.Stick(3, true)
+	for range 100 { // it is requested again and again
+		e.change("t", 3)
+		e.turns(1)
+		e.kafka.Step(5 * time.Second)
+	}
+	if p := e.kafka.Assigned()[0]; len(p.InSync) != 3 || e.kafka.Copied() != 2*gb {
+		t.Errorf("%+v after %d GB were copied, want 3 replicas after 2", p, e.kafka.Copied()/gb)
+	}
+}
