@@ -119,7 +119,7 @@ func TestReplicationFactorIsChanged(t *testing.T) {
 
 	e.arrive("orders", 3)
 	e.later()
-	e.wantChange("orders", session(1, "moving")) // until the engine has seen the goal
+	e.wantChange("orders", session(1, "moving")) // until the engine has observed the goal
 	e.engine.Progress["session-1"] = replicationfactor.Progress{State: replicationfactor.Done}
 	e.later()
 	e.WantReady("orders")

@@ -18,7 +18,7 @@ import (
 const (
 	// replanInterval is the minimum time between plans: with each plan the executor forgets how fast it may copy.
 	replanInterval = time.Minute
-	// failurePause is how long nothing is copied after a run has failed: somebody has to remove the cause.
+	// failurePause is how long the topics of a run that has failed wait: somebody has to remove the cause.
 	failurePause = 10 * time.Minute
 	// cordonsInterval is how often a run reads the cordons that Kubernetes knows of.
 	cordonsInterval = 10 * time.Second
@@ -94,10 +94,10 @@ func (b *Engine) pending(now time.Time) (cluster string, pause time.Duration, op
 		case b.engine == apiv1.EngineCruiseControl:
 			due = append(due, now)
 		case r.removal == nil:
-			due = append(due, b.retryAt)
+			due = append(due, r.retryAt)
 		default:
 			if due = append(due, r.removal.due); r.adds {
-				due = append(due, b.retryAt)
+				due = append(due, r.retryAt)
 			}
 		}
 	}
@@ -195,7 +195,7 @@ func (b *Engine) outdated(now time.Time) bool {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	for topic, r := range b.requests {
-		if b.run == nil && r.copies(now) && !now.Before(b.retryAt) || b.run != nil && b.run.outdatedBy(topic, r, now) {
+		if b.run == nil && r.copies(now) || b.run != nil && b.run.outdatedBy(topic, r, now) {
 			return true
 		}
 	}
@@ -209,7 +209,7 @@ func (r *run) outdatedBy(topic string, request *request, now time.Time) bool {
 		return request.ended.IsZero() && !request.open(now)
 	}
 	_, known := r.proposal.Operation.Factors[topic]
-	return request.open(now) && (known || request.adds && now.Sub(r.planned) >= replanInterval)
+	return request.open(now) && (known || request.copies(now) && now.Sub(r.planned) >= replanInterval)
 }
 
 // report remembers, by topic, what the steps wait for.
@@ -226,13 +226,15 @@ func (b *Engine) end(p executor.Progress) {
 	defer b.mu.Unlock()
 	now := b.opts.Clock.Now()
 	b.waits, b.steps, b.run = "", nil, nil
-	if p.State == executor.Failed {
-		b.retryAt = now.Add(failurePause)
-		b.failure = strings.Join(slices.Concat([]string{p.Note}, p.Warnings, []string{"the next attempt is at " + b.retryAt.UTC().Format(time.RFC3339)}), "; ")
-	}
+	retryAt := now.Add(failurePause)
+	failure := strings.Join(slices.Concat([]string{p.Note}, p.Warnings, []string{"the next attempt is at " + retryAt.UTC().Format(time.RFC3339)}), "; ")
 	for _, r := range b.requests {
-		if p.State == executor.Done && r.planned && r.ended.IsZero() {
+		switch {
+		case !r.planned || !r.ended.IsZero():
+		case p.State == executor.Done:
 			r.endCopies(r.left, now)
+		case p.State == executor.Failed:
+			r.failure, r.retryAt = failure, retryAt
 		}
 		r.planned = false
 	}

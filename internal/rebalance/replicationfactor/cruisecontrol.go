@@ -234,7 +234,7 @@ func (b *Engine) delegate(ctx context.Context) error {
 	return nil
 }
 
-// prepareDelegation makes a run ready to start. The dry run may take long, so the replicas are looked at again
+// prepareDelegation makes a run ready to start. The dry run may take long, so the replicas are checked again
 // after it.
 func (b *Engine) prepareDelegation(ctx context.Context) error {
 	for {

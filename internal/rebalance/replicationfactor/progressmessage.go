@@ -85,10 +85,10 @@ func (b *Engine) waitsFor(name string, r *request) string {
 	if r != nil && r.removal != nil {
 		removal = r.removal.waits
 	}
-	if b.opts.Clock.Now().Before(b.retryAt) && r != nil && r.adds {
-		failure = b.failure
+	if r != nil && b.opts.Clock.Now().Before(r.retryAt) {
+		failure = r.failure
 	}
-	return cmp.Or(b.waits, b.steps[name].Message, removal, failure)
+	return cmp.Or(failure, b.waits, b.steps[name].Message, removal)
 }
 
 // tally counts the partitions of a topic by their progress.

@@ -11,13 +11,13 @@ import (
 	"github.com/sluice-kafka/sluice/internal/rebalance/proposal"
 )
 
-// longestHold is the longest time between two looks at a removal that is held back.
+// longestHold is the longest time between two checks of a removal that is held back.
 const longestHold = time.Minute
 
 // removal is the part of a request that only deletes replicas. It is neither stored nor given to the executor:
-// each list is chosen anew and sent in the same turn, so none outlasts a revert or the death of a broker.
+// each list is chosen again and sent in the same turn, so none outlasts a revert or the death of a broker.
 type removal struct {
-	// due is the time of the next look, and waits says what the last one found.
+	// due is the time of the next check, and waits says what the last one found.
 	due   time.Time
 	waits string
 	// sent are the partitions that Kafka has changed. An older reading must not change them again.
@@ -53,11 +53,11 @@ func (r *removal) hold(l *secondLook, s *proposal.Step, now time.Time) string {
 
 func onlyRemoves(s proposal.Step) bool { return len(without(s.To, s.From)) == 0 }
 
-// round is one look at the removals that are due.
+// round is one check of the removals that are due.
 type round struct {
 	requests map[string]*request
 	lists    map[string]map[int32][]int32
-	// held are the partitions that are looked at again, and left those that the request gives up, by topic.
+	// held are the partitions that are checked again, and left those that the request gives up, by topic.
 	held, left map[string][]reason
 }
 
@@ -102,7 +102,7 @@ func (b *Engine) dueRemovals() map[string]*request {
 	return due
 }
 
-// chooseRemovals plans, and looks again at what would stay.
+// chooseRemovals plans, and checks again what would stay.
 func (b *Engine) chooseRemovals(ctx context.Context, o *round) error {
 	partitions, err := b.kafka.Partitions(ctx)
 	if err != nil {

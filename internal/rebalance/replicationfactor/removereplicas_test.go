@@ -21,7 +21,7 @@ func TestALowerFactorKeepsNoLeaderThatHasJustDied(t *testing.T) {
 	e.wantReplicas("t", []int32{1})
 }
 
-// It answers for the request and for the plan, and not when the replicas are about to be deleted.
+// It answers for the request and for the plan, but not just before the replicas are deleted.
 func TestALowerFactorKeepsNoBrokerThatDiesAfterThePlan(t *testing.T) {
 	e := newEngine(t, 3)
 	e.topic("t", gb, []int32{0, 1, 2})

@@ -49,9 +49,6 @@ type Engine struct {
 	waits string
 	// steps says, by topic, what its partitions wait for.
 	steps map[string]executor.Wait
-	// failure says why the last run has failed; nothing is copied before retryAt.
-	failure string
-	retryAt time.Time
 
 	// resuming is held while the store is read; resumed is set afterwards.
 	resuming sync.Mutex

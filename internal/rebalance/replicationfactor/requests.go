@@ -35,6 +35,9 @@ type request struct {
 	// planned ones are part of the run; left is why some of their partitions are not.
 	planned bool
 	left    string
+	// failure says why its last run has failed; nothing is copied for it before retryAt.
+	failure string
+	retryAt time.Time
 	// ended is when everything possible was done; zero before. why, if set, says why the rest
 	// could not be done.
 	ended time.Time
@@ -46,8 +49,10 @@ func (r *request) open(now time.Time) bool {
 	return r.ended.IsZero() && now.Sub(r.asked) < abandoned
 }
 
-// copies reports whether replicas still have to be copied for it.
-func (r *request) copies(now time.Time) bool { return r.adds && r.open(now) }
+// copies reports whether replicas have to be copied for it now.
+func (r *request) copies(now time.Time) bool {
+	return r.adds && r.open(now) && !now.Before(r.retryAt)
+}
 
 func (r *request) end(why string, now time.Time) {
 	r.ended, r.why, r.planned, r.left, r.removal = now, why, false, "", nil

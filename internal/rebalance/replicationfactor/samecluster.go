@@ -1,6 +1,7 @@
 package replicationfactor
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -40,21 +41,24 @@ func (b *Engine) dryRun(ctx context.Context, d *delegation) error {
 	if err != nil {
 		return err
 	}
-	if err := sameCluster(limits, registration, partitions, result); err != nil {
+	if err := cmp.Or(sameHosts(limits, result), sameBrokers(registration, partitions, result)); err != nil {
 		return fmt.Errorf("%w: %w", errOtherCluster, err)
 	}
 	d.sameCluster = true
 	return nil
 }
 
-// sameCluster compares the brokers of a dry run with those of Kafka. Only brokers with replicas count:
-// Cruise Control learns late of those that come or go.
-func sameCluster(limits Limits, registration observed.Registration, partitions []observed.Partition, result cruisecontrol.Result) error {
-	if limits.Name != "" {
-		if err := kafkarebalance.CheckCluster(&apiv1.Kafka{ObjectMeta: metav1.ObjectMeta{Namespace: limits.Namespace, Name: limits.Name}}, result); err != nil {
-			return err
-		}
+// sameHosts compares the host names of a dry run with the Kafka resource, if there is one.
+func sameHosts(limits Limits, result cruisecontrol.Result) error {
+	if limits.Name == "" {
+		return nil
 	}
+	return kafkarebalance.CheckCluster(&apiv1.Kafka{ObjectMeta: metav1.ObjectMeta{Namespace: limits.Namespace, Name: limits.Name}}, result)
+}
+
+// sameBrokers compares the IDs of a dry run with those in Kafka. Only brokers with replicas count: Cruise
+// Control learns late of those that come or go.
+func sameBrokers(registration observed.Registration, partitions []observed.Partition, result cruisecontrol.Result) error {
 	used := map[int32]bool{}
 	for i := range partitions {
 		for _, id := range partitions[i].Replicas {
