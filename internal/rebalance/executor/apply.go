@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"time"
 
 	"github.com/sluice-kafka/sluice/internal/observed"
 )
@@ -16,32 +15,8 @@ var errNotAnswered = errors.New("kafka did not answer for it")
 // apply carries out a decision. It may fail after any of its writes: the next turn continues from the
 // observed state.
 func (e *Executor) apply(ctx context.Context, d *decision) error {
-	if err := e.cancel(ctx, d); err != nil {
-		return err
-	}
-	if err := e.setThrottle(ctx, d); err != nil {
-		return err
-	}
-	if err := e.assignDirs(ctx, d); err != nil {
-		return err
-	}
-	if err := e.reassign(ctx, d); err != nil {
-		return err
-	}
-	if len(d.elect) > 0 {
-		if _, err := e.kafka.ElectLeaders(ctx, d.elect); err != nil {
-			return err
-		}
-		for _, of := range d.elect {
-			e.memory.elections[of]++
-			if coordinates(of.Topic) {
-				e.memory.reloadedAt = d.now.at
-			}
-		}
-	}
-	if len(d.unthrottle) > 0 {
-		// What fails shows in the next turn, which asks for these topics again.
-		if _, err := e.kafka.RemoveThrottledReplicas(ctx, d.unthrottle); err != nil {
+	for _, write := range []func(context.Context, *decision) error{e.cancel, e.list, e.setRates, e.assignDirs, e.reassign, e.elect, e.unlist} {
+		if err := write(ctx, d); err != nil {
 			return err
 		}
 	}
@@ -58,89 +33,133 @@ func (e *Executor) cancel(ctx context.Context, d *decision) error {
 	}
 	for _, of := range d.cancels {
 		if err := answers[of]; err != nil {
-			s := d.step(of.Topic, of.Partition)
-			s.reason, s.why = Refused, fmt.Sprintf("Kafka did not cancel its reassignment: %v; trying again", err)
+			e.memory.refusedCancels[of] = e.memory.refusedCancels[of].repeated(d.now.at, err)
 			continue
 		}
+		delete(e.memory.refusedCancels, of)
 		e.memory.sent[of] = sent{begun: d.now.at, at: d.now.at, replicas: d.step(of.Topic, of.Partition).held, cancelled: true}
 	}
 	return nil
 }
 
-// setThrottle sets throttles. Steps that cannot be throttled do not begin.
-func (e *Executor) setThrottle(ctx context.Context, d *decision) error {
-	if len(d.throttle) > 0 {
-		for topic := range d.throttle {
-			e.memory.topics[topic] = true
+// list adds throttled replicas. Steps that cannot be throttled do not begin.
+func (e *Executor) list(ctx context.Context, d *decision) error {
+	if len(d.throttle) == 0 {
+		return nil
+	}
+	answers, err := e.kafka.AddThrottledReplicas(ctx, d.throttle)
+	for _, topic := range slices.Sorted(maps.Keys(d.throttle)) {
+		refused, answered := answers[topic]
+		if !hopeless(err) && !hopeless(refused) { // else it surely had no effect
+			e.memory.list(topic, d.throttle[topic], true)
 		}
-		answers, err := e.kafka.AddThrottledReplicas(ctx, d.throttle)
-		if err != nil {
-			return err
+		if !answered {
+			refused = errNotAnswered
 		}
-		for _, topic := range slices.Sorted(maps.Keys(d.throttle)) {
-			err, answered := answers[topic]
-			if !answered {
-				err = errNotAnswered
-			}
-			if err != nil {
-				e.holdBack(d, fmt.Errorf("throttle topic %s: %w", topic, err), func(s *step) bool { return s.Topic == topic })
-			}
+		switch {
+		case err != nil:
+		case refused != nil:
+			e.memory.refuse(topicKey(topic), d.now.at, fmt.Errorf("throttle topic %s: %w", topic, refused))
+			d.holdBack(func(s *step) bool { return s.Topic == topic })
+		default:
+			delete(e.memory.refusals, topicKey(topic))
 		}
 	}
-	for _, id := range slices.Sorted(maps.Keys(d.rates)) {
-		if err := e.kafka.SetThrottleRates(ctx, id, d.rates[id]); err != nil {
-			if ctx.Err() != nil {
-				return err
-			}
-			e.brokerNotThrottled(d, id, err)
+	return err
+}
+
+func (e *Executor) unlist(ctx context.Context, d *decision) error {
+	if len(d.unthrottle) == 0 {
+		return nil
+	}
+	answers, err := e.kafka.RemoveThrottledReplicas(ctx, d.unthrottle)
+	if err != nil {
+		return err
+	}
+	for topic, entries := range d.unthrottle {
+		if err := answers[topic]; err != nil {
+			e.memory.refusedRemovals[topic] = e.memory.refusedRemovals[topic].repeated(d.now.at, err)
 			continue
 		}
-		e.memory.brokers.rates[id] = observed.Known(d.rates[id])
+		delete(e.memory.refusedRemovals, topic)
+		e.memory.list(topic, entries, false)
+	}
+	return nil
+}
+
+// setRates sets those of brokers. Copies to, from or within one that cannot be throttled do not begin.
+func (e *Executor) setRates(ctx context.Context, d *decision) error {
+	for _, id := range slices.Sorted(maps.Keys(d.rates)) {
+		err := e.kafka.SetThrottleRates(ctx, id, d.rates[id])
+		if !hopeless(err) { // else it surely had no effect
+			e.memory.brokers.rates[id] = observed.From(d.rates[id], err)
+			e.memory.written[id] = e.memory.brokers.rates[id]
+			e.memory.throttled[id] = e.memory.throttled[id] || !sameRates(d.rates[id], d.before(id))
+		}
+		if ctx.Err() != nil {
+			return ctx.Err()
+		}
+		if err != nil {
+			e.brokerNotThrottled(d, id, fmt.Errorf("throttle broker %d: %w", id, err))
+		}
 	}
 	return nil
 }
 
 func (e *Executor) brokerNotThrottled(d *decision, id int32, err error) {
-	e.memory.brokers.rates[id] = observed.Unknown[observed.ThrottleRates](err)
-	if b := d.brokers[id]; b != nil && b.Fenced {
+	if !d.up(id) {
 		e.memory.unrestored[id]++
 	}
-	e.holdBack(d, fmt.Errorf("throttle broker %d: %w", id, err), func(s *step) bool {
-		return slices.Contains(s.held, id) || slices.Contains(s.next, id)
-	})
+	e.memory.deny(d.now.at, err)
+	held := d.holdBack(func(s *step) bool { return slices.Contains(s.held, id) || slices.Contains(s.next, id) })
+	for of := range d.dirs[id] {
+		begins := func(p place) bool { return p.broker.ID == id && p.changed && p.arrived < 0 }
+		if slices.ContainsFunc(d.step(of.Topic, of.Partition).places, begins) {
+			delete(d.dirs[id], of)
+			held = append(held, of)
+		}
+	}
+	for _, of := range held {
+		e.memory.refuse(of, d.now.at, err)
+	}
 }
 
-// holdBack removes steps from the decision that copy replicas and cannot be throttled.
-func (e *Executor) holdBack(d *decision, err error, which func(*step) bool) {
+// holdBack removes steps from the decision that would begin to copy replicas, and returns them.
+func (d *decision) holdBack(which func(*step) bool) (held []observed.TopicPartition) {
 	for topic, partitions := range d.reassign {
 		for id := range partitions {
 			if s := d.step(topic, id); len(s.adding) > 0 && which(s) {
 				delete(partitions, id)
-				e.memory.refuse(s.key(), d.now.at, err)
+				held = append(held, s.key())
 			}
 		}
 		if len(partitions) == 0 {
 			delete(d.reassign, topic)
 		}
 	}
+	return held
 }
 
 func (e *Executor) assignDirs(ctx context.Context, d *decision) error {
 	for _, id := range slices.Sorted(maps.Keys(d.dirs)) {
 		answers, err := e.kafka.AlterReplicaLogDirs(ctx, id, d.dirs[id])
 		if ctx.Err() != nil {
-			return err
+			return ctx.Err()
 		}
-		for of := range d.dirs[id] {
-			refused := answers[of]
+		for of, path := range d.dirs[id] {
+			refused, s := answers[of], d.step(of.Topic, of.Partition)
 			if err != nil {
 				refused = err
 			}
-			if refused == nil {
-				continue
+			switch {
+			case refused == nil && s.phase == placing:
+				delete(e.memory.refusals, of)
+			// The name of a future log would be too long (ReplicaManager.alterReplicaLogDirs). Kafka chooses
+			// the directory of such a new replica.
+			case refused == nil, s.phase != placing && errors.Is(refused, observed.ErrInvalidTopic):
+			case s.phase == placing || len(d.holdBack(func(other *step) bool { return other == s })) > 0:
+				e.memory.refuse(of, d.now.at, fmt.Errorf("choose log directory %s of broker %d: %w", path, id, refused))
 			}
-			refused = fmt.Errorf("choose log directory %s of broker %d: %w", d.dirs[id][of], id, refused)
-			e.holdBack(d, refused, func(s *step) bool { return s.key() == of })
 		}
 	}
 	return nil
@@ -166,38 +185,34 @@ func (e *Executor) reassign(ctx context.Context, d *decision) error {
 				continue
 			}
 			delete(e.memory.refusals, of)
+			delete(e.memory.refusedCancels, of)
 			e.memory.sent[of] = sent{begun: d.now.at, at: d.now.at, replicas: replicas}
 			s := d.step(topic, id)
 			if d.reloads(s) {
 				e.memory.reloadedAt = d.now.at
 			}
 			for _, broker := range s.adding {
-				e.memory.arrivals[arrival{of, broker}] = arriving{bytes: s.Bytes}
+				e.memory.arrivals[replica{of, broker}] = arriving{bytes: s.Bytes}
 			}
 		}
 	}
 	return nil
 }
 
-// firstRetry and lastRetry are the delays before a step is tried again that Kafka refused.
-const (
-	firstRetry = 5 * time.Second
-	lastRetry  = 5 * time.Minute
-)
-
-// refuse records that Kafka refused to change a partition. Retries have an increasing delay.
-func (m *memory) refuse(of observed.TopicPartition, at time.Time, err error) {
-	wait := min(max(firstRetry, 2*m.refusals[of].wait), lastRetry)
-	m.refusals[of] = refusal{until: at.Add(wait), wait: wait, why: err.Error()}
-}
-
-type refusal struct {
-	until time.Time
-	wait  time.Duration
-	why   string
-}
-
-func (d *decision) refusedJustNow(s *step) bool {
-	refusal, refused := d.memory.refusals[s.key()]
-	return refused && d.now.at.Before(refusal.until)
+func (e *Executor) elect(ctx context.Context, d *decision) error {
+	if len(d.elect) == 0 {
+		return nil
+	}
+	answers, err := e.kafka.ElectLeaders(ctx, d.elect)
+	if err != nil {
+		return err
+	}
+	for _, of := range d.elect {
+		e.memory.elections[of]++
+		e.memory.deny(d.now.at, answers[of])
+		if coordinates(of.Topic) {
+			e.memory.reloadedAt = d.now.at
+		}
+	}
+	return nil
 }

@@ -17,10 +17,9 @@ type broker struct {
 	dirs   []dir
 	shown  []observed.LogDir
 	unread error
-	// in are the copies to it, out those from partitions that it leads.
-	in, out flow
-	// within are the bytes that are yet to be copied between its log directories.
-	within int64
+	// in are the copies to it, out those from partitions that it leads, within those between its log
+	// directories.
+	in, out, within flow
 }
 
 // dir is a log directory with the bytes that are yet to come into it, and those of
@@ -39,8 +38,11 @@ type flow struct {
 	bytes int64
 	// total bytes that will be copied until the end of the run.
 	total int64
-	// written is what producers add a second to the partitions in flight.
+	// written is what producers add a second to the partitions that are throttled.
 	written float64
+	// yields reports that a follower has to catch up which somebody else has throttled: the rate is
+	// no lower than before the run. paused reports that a disk would become too full.
+	yields, paused bool
 }
 
 func (d *decision) setBrokers() {
@@ -132,7 +134,7 @@ func (d *decision) addFlows() {
 }
 
 // addInFlight counts what a reassignment in flight still copies. One to a broker that is
-// down takes nothing from the leader.
+// down takes nothing from the leader, nor does one that is in sync and waits for other replicas.
 func (d *decision) addInFlight(s *step) {
 	size := d.size(s)
 	if coordinates(s.Topic) && slices.Contains(s.current.Removing, s.current.Leader) {
@@ -155,7 +157,7 @@ func (d *decision) addInFlight(s *step) {
 			c.dir.coming += c.left
 		}
 		s.copies = append(s.copies, c)
-		if !b.Fenced {
+		if !b.Fenced && !slices.Contains(s.current.InSync, id) {
 			b.in.add(c.left)
 			if leader := d.brokers[s.current.Leader]; leader != nil {
 				leader.out.add(c.left)

@@ -36,17 +36,22 @@ func New(kafka Kafka, p *proposal.Proposal, clock clock.PassiveClock) *Executor 
 }
 
 // Turn observes the cluster, continues the run, and reports its progress. Call it again after Progress.Again,
-// until the run is Done or Stopped. After an error call it again with a backoff.
+// as long as the run is Running. After an error call it again with a backoff.
 func (e *Executor) Turn(ctx context.Context, s Settings) (Progress, error) {
+	s.Stop = s.Stop || e.memory.denial.final
 	now, err := e.observe(ctx, s)
 	if err != nil {
+		if e.memory.deny(e.clock.Now(), err); hopeless(err) && e.memory.denial.final {
+			return e.memory.unobservable(), nil
+		}
 		return Progress{}, fmt.Errorf("rebalance: %w", err)
 	}
-	e.memory.observe(now)
+	e.memory.observe(now, s)
 	d := decide(e.proposal, now, s, &e.memory)
 	err = e.apply(ctx, d)
 	e.memory.remember(d)
 	if err != nil {
+		e.memory.deny(now.at, err)
 		return Progress{}, fmt.Errorf("rebalance: %w", err)
 	}
 	return d.progress, nil
@@ -65,20 +70,26 @@ func decide(p *proposal.Proposal, now *observation, s Settings, m *memory) *deci
 	d.setBrokers()
 	d.setRate()
 	d.classify()
-	d.findOthers()
 	d.addFlows()
 	d.addWritten()
+	d.addThrottledByOthers()
 	d.addArrivals()
-	if s.Stop {
-		d.stop()
-	} else {
+	switch {
+	case !s.Stop:
 		d.relieveDisks()
 		d.repeatDirs()
 		d.begin()
 		d.electLeaders()
+		d.restoreOrder()
+		d.movePlaces()
+	case m.stopping.ran < stopBound:
+		d.stop()
+		d.restoreOrder()
+		d.movePlaces()
+	default:
+		d.leaveInFlight()
 	}
-	d.restoreOrder()
-	d.movePlaces()
+	d.findStalls()
 	d.setLists()
 	d.setRates()
 	d.report()
@@ -100,36 +111,42 @@ type decision struct {
 	coordinators, reorders int
 	// listBytes is how long the lists of topics are with what begins.
 	listBytes map[string]int
-	// listedBefore reports that a mover had throttled replicas before this run;
-	// othersActive that somebody else's reassignment is in flight.
-	listedBefore, othersActive bool
-	// maybeStale are partitions that may be shown out of date, unread what could not be read
-	// and has to be before the run can end.
+	// maybeStale are partitions that may be shown out of date.
 	maybeStale []observed.TopicPartition
+	// askAgain reports that something has to wait for a new reading of the brokers.
+	askAgain bool
 	// freed are copies that this turn cancels.
-	freed  []freed
-	unread []Wait
+	freed []freed
+	// gains are those of the copies in flight, of which stalls gain nothing.
+	gains  map[replica]gain
+	stalls int
+	// slowedBy is what has last lowered the rate, while it is low.
+	slowedBy string
+	// unrestored are throttles that cannot be read or removed, which the run waits for.
+	unrestored []Wait
+	warnings   []string
+	// failures are the steps that are given up.
+	failures int
 
-	// atRest reports that nothing is left to do. The run has ended once no topic of the
-	// proposal has a throttle, either.
-	atRest bool
+	// stepsEnded reports that only throttles may be left, and atRest that nothing is left to do. The
+	// run has ended once no topic of the proposal has a throttle, either.
+	stepsEnded, atRest bool
 
 	actions
 	progress Progress
 }
 
-// findOthers looks for movers beside this run, and for traces of one before it.
-func (d *decision) findOthers() {
-	for _, t := range d.proposal.Throttles.Replicas {
-		one := func(e string) bool { return e != all }
-		d.listedBefore = d.listedBefore || slices.ContainsFunc(t.Leaders, one) || slices.ContainsFunc(t.Followers, one)
-	}
+// othersMoving counts the reassignments in flight that are not of this run. One without a leader copies
+// nothing.
+func (d *decision) othersMoving() (n int) {
 	for i := range d.now.partitions {
-		if p := &d.now.partitions[i]; reassigning(p) {
-			s := d.step(p.Topic, p.ID)
-			d.othersActive = d.othersActive || s == nil || s.phase != copying
+		if p := &d.now.partitions[i]; reassigning(p) && p.Leader >= 0 {
+			if s := d.step(p.Topic, p.ID); s == nil || s.reason == OtherReassignment {
+				n++
+			}
 		}
 	}
+	return n
 }
 
 // Settings of a run. They may change between turns, and are all optional.
@@ -188,6 +205,8 @@ type Progress struct {
 	TopicWaits map[string]Wait
 	// Stalled are the copies that have gained nothing for two minutes; Waits say why.
 	Stalled int
+	// OthersMoving are the partitions that somebody else is reassigning.
+	OthersMoving int
 	// Warnings say what a run that has ended leaves behind, such as a reassignment that could not be
 	// cancelled, and what to do.
 	Warnings []string
@@ -256,7 +275,9 @@ type Kafka interface {
 	ThrottleRates(ctx context.Context, broker int32) (observed.ThrottleRates, error)
 	SetThrottleRates(ctx context.Context, broker int32, rates observed.ThrottleRates) error
 
-	// EndOffsets asks a broker how far its own replicas reach, leader or not.
+	// StartOffsets and EndOffsets ask a broker where the logs on its disks begin and end, leader or
+	// not.
+	StartOffsets(ctx context.Context, broker int32, partitions []observed.TopicPartition) (map[observed.TopicPartition]int64, error)
 	EndOffsets(ctx context.Context, broker int32, partitions []observed.TopicPartition) (map[observed.TopicPartition]int64, error)
 	// Quorum reads how far the controllers are behind.
 	Quorum(ctx context.Context) (observed.Quorum, error)

@@ -76,17 +76,29 @@ func (d *decision) relieveDisks() {
 		return cmp.Or(cmp.Compare(a.bytes, b.bytes), strings.Compare(b.step.Topic, a.step.Topic), cmp.Compare(b.step.Partition, a.step.Partition))
 	})
 	for _, c := range copies {
-		if !c.dir.tooFull(d.rate) || !c.step.cancellable() {
+		if !c.dir.tooFull(d.rate) || c.step.cancelled || !reassigning(c.step.current) {
+			continue
+		}
+		if !d.tryCancel(c.step) {
+			d.pause(c)
 			continue
 		}
 		c.step.reason, c.step.why = DiskFull, fmt.Sprintf("the copy to broker %d was cancelled, because %s would have become too full; delete data, or add a disk or brokers", c.broker.ID, c.dir.Path)
-		d.cancel(c.step)
 		for _, other := range c.step.copies {
 			if other.dir != nil {
 				d.free(other.broker, other.dir, other.bytes, other.left)
 			}
 		}
 	}
+}
+
+// pause holds back all copies to a broker, because one that cannot be cancelled would fill its disk.
+func (d *decision) pause(c *copied) {
+	if d.askAgain || slices.Contains(c.step.current.InSync, c.broker.ID) {
+		return
+	}
+	c.broker.in.paused = true
+	c.step.say(DiskFull, "the copy to broker %d is paused, because %s would become too full, and %s; delete data, or add a disk", c.broker.ID, c.dir.Path, c.step.why)
 }
 
 // cancellation is how long a broker may go on fetching after its disks were read, until it has
@@ -133,16 +145,4 @@ func (m *memory) withCancelled(broker int32, in observed.LogDir, at time.Time) d
 	}
 	d.coming = d.late
 	return d
-}
-
-// cancellable reports whether the reassignment can be taken back without losing records:
-// a replica that was there before has them all. With unclean.leader.election.enable Kafka
-// would take it back even without.
-func (s *step) cancellable() bool {
-	return !s.cancelled && reassigning(s.current) && containsAny(s.current.InSync, s.held)
-}
-
-func (d *decision) cancel(s *step) {
-	s.cancelled = true
-	d.cancels = append(d.cancels, s.key())
 }

@@ -29,8 +29,7 @@ type lag struct {
 	// pairs were chosen at a time.
 	pairs  []pair
 	chosen time.Time
-	// ends are how far replicas reach, by broker; one that was not observed is missing.
-	ends   map[int32]map[observed.TopicPartition]int64
+	ends   offsets
 	quorum observed.Quorum
 }
 
@@ -45,23 +44,32 @@ const (
 
 // judge compares two observations. The in-sync lists show a replica that falls behind only after
 // replica.lag.time.max.ms; here one does that lacks what its leader had at the last observation
-// already.
-func (l *lag) judge(before *lag) pressure {
+// already. It also returns the pair that suffers.
+func (l *lag) judge(before *lag, now *observation) (pressure, pair) {
 	out := fine
 	for _, p := range l.pairs {
-		leader, leaderKnown := l.ends[p.leader][p.of]
-		follower, followerKnown := l.ends[p.follower][p.of]
-		oldLeader, oldKnown := before.ends[p.leader][p.of]
+		leader, leaderKnown := l.ends[replica{p.of, p.leader}]
+		follower, followerKnown := l.ends[replica{p.of, p.follower}]
+		oldLeader, oldKnown := before.ends[replica{p.of, p.leader}]
 		if !leaderKnown || !followerKnown || !oldKnown || follower >= oldLeader {
 			continue
 		}
-		if old, known := before.ends[p.follower][p.of]; known && leader-follower < oldLeader-old {
-			out = max(out, recovering)
-			continue
+		old, known := before.ends[replica{p.of, p.follower}]
+		switch {
+		// It has stopped fetching (AbstractFetcherThread.markPartitionFailed): a lower rate does not help it.
+		case known && follower == old && !now.inSync(p.of, p.follower):
+		case known && leader-follower < oldLeader-old:
+			out = recovering
+		default:
+			return suffering, p
 		}
-		return suffering
 	}
-	return out
+	return out, pair{}
+}
+
+func (v *observation) inSync(of observed.TopicPartition, broker int32) bool {
+	p := v.partition(of)
+	return p != nil && slices.Contains(p.InSync, broker)
 }
 
 // controllersLag reports whether a controller is behind that shares its node with a broker.

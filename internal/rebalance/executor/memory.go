@@ -16,8 +16,20 @@ var errDown = errors.New("the broker is down")
 type memory struct {
 	// sent are the reassignments that Kafka took, until brokers show them.
 	sent map[observed.TopicPartition]sent
-	// refusals are the steps that Kafka refused.
-	refusals map[observed.TopicPartition]refusal
+	// reached is how far partitions have come.
+	reached map[observed.TopicPartition]*reached
+	// refusals are the steps that Kafka refused; the others are refusals to cancel one, and to remove
+	// the throttled replicas of a topic.
+	refusals, refusedCancels map[observed.TopicPartition]refusal
+	refusedRemovals          map[string]refusal
+	// denial concerns the whole run, and was last repeated at deniedAt.
+	denial   refusal
+	deniedAt time.Time
+	// stopping is for how long the run has been asked to stop, restoring for how long only throttles
+	// have been left.
+	stopping, restoring stopwatch
+	// progress is that of the last turn.
+	progress Progress
 	// maybeStale is since when partitions have been shown in a way that may be out of date.
 	maybeStale map[observed.TopicPartition]time.Time
 	// elections counts how often a preferred leader was asked for, reloadedAt is when
@@ -31,6 +43,12 @@ type memory struct {
 	allTopics bool
 	every     []string
 	brokers   brokerObservations
+	ownership ownership
+	// listed are the entries that the run may have added and has not removed, and written the rates
+	// that it last set: brokers show a change late. throttled are those that it may have given its rate.
+	listed    map[listed]bool
+	written   map[int32]observed.Value[observed.ThrottleRates]
+	throttled map[int32]bool
 	// askAfter is how long it is enough to know what brokers said.
 	askAfter time.Duration
 	// before are the throttles that were set before this run.
@@ -41,13 +59,15 @@ type memory struct {
 	// rate that copies have at the moment; zero at first. lag is what it follows from.
 	rate int64
 	lag  *lag
+	// slowedBy is what has last lowered it.
+	slowedBy string
 	// copying reports that something was in flight after the last turn.
 	copying bool
-	// sizes are those that partitions in flight had when that was first observed.
-	sizes map[observed.TopicPartition]size
+	meters  map[replica]meter
+	gains   map[replica]gain
 	// arrivals are copies that began, until they show whole in the log directories of their
 	// brokers.
-	arrivals map[arrival]arriving
+	arrivals map[replica]arriving
 	// freed are copies that were cancelled.
 	freed []freed
 	// samples of what was copied, the oldest first.
@@ -66,21 +86,11 @@ type sent struct {
 	shown bool
 }
 
-type arrival struct {
-	of     observed.TopicPartition
-	broker int32
-}
-
 // arriving is a copy of so many bytes; ended is when it was first observed to be no longer in
 // flight.
 type arriving struct {
 	bytes int64
 	ended time.Time
-}
-
-type size struct {
-	at    time.Time
-	bytes int64
 }
 
 // sample is how much had been copied at a time.
@@ -104,8 +114,11 @@ func newMemory(p *proposal.Proposal) memory {
 	for topic := range p.Throttles.Replicas {
 		topics[topic] = true
 	}
-	for id := range p.Throttles.Rates {
-		brokers[id] = true
+	ownership := newOwnership(p)
+	if ownership.inherits {
+		for id := range p.Throttles.Rates {
+			brokers[id] = true
+		}
 	}
 	before := map[int32]observed.Value[observed.ThrottleRates]{}
 	for id := range brokers {
@@ -116,10 +129,12 @@ func newMemory(p *proposal.Proposal) memory {
 	}
 	return memory{
 		before:     before,
-		unrestored: map[int32]int{},
-		sent:       map[observed.TopicPartition]sent{}, refusals: map[observed.TopicPartition]refusal{},
+		unrestored: map[int32]int{}, ownership: ownership, reached: map[observed.TopicPartition]*reached{},
+		listed: map[listed]bool{}, written: map[int32]observed.Value[observed.ThrottleRates]{}, throttled: map[int32]bool{},
+		refusedCancels: map[observed.TopicPartition]refusal{}, refusedRemovals: map[string]refusal{},
+		sent: map[observed.TopicPartition]sent{}, refusals: map[observed.TopicPartition]refusal{},
 		maybeStale: map[observed.TopicPartition]time.Time{}, elections: map[observed.TopicPartition]int{},
-		arrivals: map[arrival]arriving{}, topics: map[string]bool{}, every: slices.Sorted(maps.Keys(topics)), allTopics: true,
+		arrivals: map[replica]arriving{}, topics: map[string]bool{}, every: slices.Sorted(maps.Keys(topics)), allTopics: true,
 		brokers: brokerObservations{asked: slices.Sorted(maps.Keys(brokers))},
 	}
 }
@@ -138,7 +153,12 @@ func (m *memory) begunAfter(of observed.TopicPartition, at time.Time) bool {
 }
 
 // observe remembers what an observation showed.
-func (m *memory) observe(v *observation) {
+func (m *memory) observe(v *observation, s Settings) {
+	m.stopping.tick(v.at, s.Stop)
+	if v.dirsAt.Equal(v.at) {
+		m.observeWrites(v)
+		m.observeDenials(v)
+	}
 	m.brokers = v.brokerObservations
 	if v.allTopics {
 		m.topics = map[string]bool{}
@@ -151,7 +171,37 @@ func (m *memory) observe(v *observation) {
 			delete(m.topics, topic)
 		}
 	}
+	for l := range m.listed {
+		m.topics[l.topic] = true
+	}
 	m.observeRates(v)
+}
+
+// observeDenials counts what the user may not read like what the user may not change.
+func (m *memory) observeDenials(v *observation) {
+	for _, id := range v.asked {
+		m.deny(v.at, v.rates[id].Err())
+		m.deny(v.at, v.dirs[id].Err())
+	}
+	for topic, list := range v.lists {
+		if hopeless(list.Err()) {
+			m.refuse(topicKey(topic), v.at, list.Err())
+		}
+	}
+}
+
+// list notes that entries were added to the lists of a topic, or removed.
+func (m *memory) list(topic string, lists observed.ThrottledReplicas, added bool) {
+	m.topics[topic] = true
+	for _, side := range []side{leaders, followers} {
+		for _, entry := range side.of(lists) {
+			if l := (listed{topic, side, entry}); added && m.ownership.owns(l) {
+				m.listed[l] = true
+			} else {
+				delete(m.listed, l)
+			}
+		}
+	}
 }
 
 // remember keeps the parts of an applied decision that the next turn needs.
@@ -168,7 +218,10 @@ func (m *memory) remember(d *decision) {
 	m.freed = slices.DeleteFunc(append(m.freed, d.freed...), func(f freed) bool { return !d.now.dirsAt.Before(f.at.Add(deletion)) })
 	m.rememberSent(d)
 	m.rememberArrivals(d)
-	m.rememberSizes(d)
+	m.rememberReached(d)
+	m.rememberCopied(d)
+	m.restoring.tick(d.now.at, d.stepsEnded)
+	m.progress, m.gains, m.slowedBy = d.progress, d.gains, d.slowedBy
 	m.allTopics, m.copying, m.askAfter = d.atRest, d.progress.InFlight > 0, d.askAfter()
 	m.rate, m.lag = min(d.rate, MaxRate), d.now.lag
 }
@@ -194,7 +247,7 @@ func (m *memory) rememberArrivals(d *decision) {
 	// Another process may have begun them, and partitions grow.
 	for i := range d.steps {
 		for _, c := range d.steps[i].copies {
-			m.arrivals[arrival{c.step.key(), c.broker.ID}] = arriving{bytes: c.bytes + c.left}
+			m.arrivals[replica{c.step.key(), c.broker.ID}] = arriving{bytes: c.bytes + c.left}
 		}
 	}
 	for key, a := range m.arrivals {
@@ -211,22 +264,9 @@ func (m *memory) rememberArrivals(d *decision) {
 	}
 }
 
-func (m *memory) rememberSizes(d *decision) {
+func (m *memory) rememberCopied(d *decision) {
 	if len(m.samples) == 0 || d.now.dirsAt.After(m.samples[len(m.samples)-1].at) {
 		m.samples = append(m.samples, sample{d.now.dirsAt, d.progress.Copied})
 		m.samples = slices.DeleteFunc(m.samples, func(s sample) bool { return d.now.dirsAt.Sub(s.at) > measured })
 	}
-	sizes := map[observed.TopicPartition]size{}
-	for i := range d.steps {
-		s := &d.steps[i]
-		if s.phase != copying {
-			continue
-		}
-		old, known := m.sizes[s.key()]
-		if !known {
-			old = size{d.now.dirsAt, d.size(s)}
-		}
-		sizes[s.key()] = old
-	}
-	m.sizes = sizes
 }

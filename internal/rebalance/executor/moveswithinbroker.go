@@ -2,7 +2,6 @@ package executor
 
 import (
 	"cmp"
-	"fmt"
 	"maps"
 	"slices"
 	"strings"
@@ -14,21 +13,22 @@ import (
 // movePlaces starts moves between the log directories of brokers, the largest first, and
 // cancels those that would fill a disk, or all to stop.
 func (d *decision) movePlaces() {
-	limit := d.dirMoves()
-	places, moving := d.allPlaces()
-	for _, p := range places {
+	for _, p := range d.allPlaces() {
 		switch {
 		case p.arrived >= 0:
 			p.step.unsettled = true
 			if d.settings.Stop || p.to.tooFull(d.rate) {
 				d.cancelPlace(p)
 			}
-		case !d.settings.Stop && moving[p.broker.ID] < limit:
+		case !d.settings.Stop && !d.backsOff(p.step.key()) && d.takesWithin(&p.broker.within, p.left):
 			if reason, why := p.broker.room(p.to, p.left); reason != "" {
-				p.step.reason, p.step.why = reason, why
+				p.step.say(reason, "%s", why)
 				continue
 			}
-			moving[p.broker.ID]++
+			if !d.now.rates[p.broker.ID].Known() {
+				continue // it could not be throttled
+			}
+			p.broker.within.add(p.left)
 			p.to.coming += p.left
 			p.step.unsettled, p.changed = true, true
 			d.assignDir(p.step.key(), p.broker.ID, p.to.Path)
@@ -37,15 +37,22 @@ func (d *decision) movePlaces() {
 }
 
 // cancelPlace names the present log directory. Kafka refuses that for one that is cordoned
-// (ReplicaManager.alterReplicaLogDirs), as those are that are being emptied.
+// (ReplicaManager.alterReplicaLogDirs), as those are that are being emptied. Then only the rate can save a
+// disk.
 func (d *decision) cancelPlace(p *place) {
-	if p.from.Cordoned {
-		p.step.reason, p.step.why = Cordoned, fmt.Sprintf("its move out of %s of broker %d cannot be cancelled, because the directory is cordoned; it will complete", p.from.Path, p.broker.ID)
+	if !p.from.Cordoned && !d.backsOff(p.step.key()) {
+		p.changed = true
+		d.free(p.broker, p.to, p.arrived, p.left)
+		d.assignDir(p.step.key(), p.broker.ID, p.from.Path)
 		return
 	}
-	p.changed = true
-	d.free(p.broker, p.to, p.arrived, p.left)
-	d.assignDir(p.step.key(), p.broker.ID, p.from.Path)
+	switch {
+	case p.to.tooFull(d.rate):
+		p.broker.within.paused = true
+		p.step.say(DiskFull, "its move to %s of broker %d is paused, because the disk would become too full, and cannot be cancelled; make room there, or uncordon %s", p.to.Path, p.broker.ID, p.from.Path)
+	case p.from.Cordoned:
+		p.step.say(Cordoned, "its move out of %s of broker %d cannot be cancelled, because the directory is cordoned; it will complete", p.from.Path, p.broker.ID)
+	}
 }
 
 // place is a replica that belongs into another log directory of its broker.
@@ -55,6 +62,8 @@ type place struct {
 	from, to *dir
 	// arrived are the bytes of the copy in flight; -1 without one.
 	arrived, left int64
+	// lag is by how many records it is behind.
+	lag int64
 	// changed places begin or are cancelled with this turn.
 	changed bool
 }
@@ -62,16 +71,24 @@ type place struct {
 // misplaced reports whether replicas that stay on their broker are not in the log
 // directory that the step names, and what is known of that.
 func (d *decision) misplaced(s *step) bool {
+	possible := true
 	for _, id := range slices.Sorted(maps.Keys(s.LogDirs)) {
 		// A new replica is where Kafka created it: moving it once more would gain little.
-		if d.brokers[id] != nil && slices.Contains(s.From, id) && slices.Contains(s.To, id) && !d.findPlace(s, d.brokers[id]) {
-			return true
+		if d.brokers[id] != nil && slices.Contains(s.From, id) && slices.Contains(s.To, id) {
+			possible = d.findPlace(s, d.brokers[id]) && possible
 		}
 	}
-	if len(s.places) > 0 {
+	if possible && len(s.places) > 0 {
 		s.phase = placing
+		possible = !d.heldBack(s, s.key())
 	}
-	return len(s.places) > 0
+	if !possible {
+		// A copy that has begun is followed to its end, whatever becomes of the rest.
+		if s.places = slices.DeleteFunc(s.places, func(p place) bool { return p.arrived < 0 }); len(s.places) > 0 {
+			s.phase = placing
+		}
+	}
+	return !possible || len(s.places) > 0
 }
 
 // findPlace finds out whether the replica on a broker has to move to another log
@@ -88,13 +105,15 @@ func (d *decision) findPlace(s *step, b *broker) bool {
 		return true
 	}
 	to := slices.IndexFunc(b.dirs, func(d dir) bool { return d.Path == path && !d.Offline })
-	if to < 0 || b.dirs[to].Cordoned {
+	future, in := b.held(s.key(), true)
+	// A cordon does not end a copy.
+	if to < 0 || b.dirs[to].Cordoned && in != to {
 		s.skip("log directory %s of broker %d is offline or cordoned", path, b.ID)
 		return false
 	}
 	p := place{step: s, broker: b, from: &b.dirs[at], to: &b.dirs[to], arrived: -1, left: replica.Bytes}
-	if future, in := b.held(s.key(), true); in == to {
-		p.arrived, p.left = future.Bytes, max(0, replica.Bytes-future.Bytes)
+	if in == to {
+		p.arrived, p.left, p.lag = future.Bytes, max(0, replica.Bytes-future.Bytes), future.Lag
 	} else if in >= 0 {
 		s.wait(OtherReassignment, "another tool moves the replica on broker %d to log directory %s", b.ID, b.dirs[in].Path)
 		return false
@@ -105,6 +124,9 @@ func (d *decision) findPlace(s *step, b *broker) bool {
 
 // askAfter is when the brokers have to be asked again: moves within them show nowhere else.
 func (d *decision) askAfter() time.Duration {
+	if d.askAgain {
+		return 0
+	}
 	after := brokersEvery
 	for i := range d.steps {
 		for _, p := range d.steps[i].places {
@@ -119,10 +141,9 @@ func (d *decision) askAfter() time.Duration {
 	return after
 }
 
-// allPlaces are those of all steps, the newest and largest first, with the number of
-// moves in flight for each broker.
-func (d *decision) allPlaces() (places []*place, moving map[int32]int) {
-	moving = map[int32]int{}
+// allPlaces are those of all steps, the newest and largest first. It counts them for their brokers: the
+// throttle counts all that is copied, also what is written meanwhile (ReplicaAlterLogDirsThread).
+func (d *decision) allPlaces() (places []*place) {
 	for i := range d.steps {
 		if d.steps[i].phase != placing {
 			continue
@@ -130,9 +151,10 @@ func (d *decision) allPlaces() (places []*place, moving map[int32]int) {
 		for j := range d.steps[i].places {
 			p := &d.steps[i].places[j]
 			places = append(places, p)
-			p.broker.within += p.left
+			p.broker.within.total += p.left
 			if p.arrived >= 0 {
-				moving[p.broker.ID]++
+				p.broker.within.add(p.left)
+				p.broker.within.written += d.written(p.step.current, p.broker.ID)
 				p.to.coming += p.left
 			}
 		}
@@ -140,7 +162,7 @@ func (d *decision) allPlaces() (places []*place, moving map[int32]int) {
 	slices.SortStableFunc(places, func(a, b *place) int {
 		return cmp.Or(cmp.Compare(a.arrived, b.arrived), cmp.Compare(b.left, a.left), strings.Compare(a.step.Topic, b.step.Topic))
 	})
-	return places, moving
+	return places
 }
 
 // assignDir tells a broker where a replica goes. It forgets that at a restart as long as

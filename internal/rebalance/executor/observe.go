@@ -32,6 +32,8 @@ type observation struct {
 	allTopics bool
 	// lag is how far replicas are that are not being moved; nil where nobody asked.
 	lag *lag
+	// others are the replicas that somebody else has throttled.
+	others []throttledByOthers
 
 	brokerObservations
 }
@@ -43,6 +45,7 @@ type brokerObservations struct {
 	dirsAt time.Time
 	dirs   map[int32]observed.Value[[]observed.LogDir]
 	rates  map[int32]observed.Value[observed.ThrottleRates]
+	logs   logs
 }
 
 // observe reads everything that a turn needs. The number of calls does not depend on the number of
@@ -65,8 +68,11 @@ func (e *Executor) observe(ctx context.Context, s Settings) (*observation, error
 			return nil, err
 		}
 	}
-	if v.outdated(e.memory.askAfter) {
-		v.brokerObservations = e.askBrokers(ctx, v)
+	v.others = v.findThrottledByOthers(e.memory.ownership)
+	if s.Stop || v.outdated(e.memory.askAfter) {
+		now := e.askBrokers(ctx, v)
+		now.logs = e.askLogs(ctx, v, &now)
+		v.brokerObservations = now
 		if e.memory.copying && s.Throttle <= 0 && !s.Stop {
 			v.lag = e.askLag(ctx, v)
 		}
@@ -118,7 +124,7 @@ func (e *Executor) askBrokers(ctx context.Context, v *observation) brokerObserva
 // askLag asks brokers how far the replicas of a sample reach. What is not answered is
 // missing.
 func (e *Executor) askLag(ctx context.Context, v *observation) *lag {
-	out := &lag{at: v.at, ends: map[int32]map[observed.TopicPartition]int64{}, chosen: v.at}
+	out := &lag{at: v.at, chosen: v.at}
 	if old := e.memory.lag; old != nil && v.at.Sub(old.chosen) < resample {
 		out.pairs, out.chosen = old.pairs, old.chosen
 	} else {
@@ -126,28 +132,13 @@ func (e *Executor) askLag(ctx context.Context, v *observation) *lag {
 	}
 	asked := map[int32][]observed.TopicPartition{}
 	for _, p := range out.pairs {
-		asked[p.leader] = append(asked[p.leader], p.of)
-		asked[p.follower] = append(asked[p.follower], p.of)
-	}
-	var mu sync.Mutex
-	var group errgroup.Group
-	group.SetLimit(askedAtOnce)
-	for _, b := range v.registration.Brokers {
-		if b.Fenced || len(asked[b.ID]) == 0 {
-			continue
-		}
-		group.Go(func() error {
-			ends, err := e.kafka.EndOffsets(ctx, b.ID, asked[b.ID])
-			if err != nil {
-				return nil // it is missing in the answer
+		for _, id := range []int32{p.leader, p.follower} {
+			if b, registered := v.registration.Broker(id); registered && !b.Fenced {
+				asked[id] = append(asked[id], p.of)
 			}
-			mu.Lock()
-			defer mu.Unlock()
-			out.ends[b.ID] = ends
-			return nil
-		})
+		}
 	}
-	_ = group.Wait() // none of them fails
+	out.ends = askOffsets(ctx, asked, e.kafka.EndOffsets)
 	out.quorum, _ = e.kafka.Quorum(ctx)
 	return out
 }

@@ -16,29 +16,23 @@ const (
 
 // report sums up how far the run is, with what this turn does.
 func (d *decision) report() {
-	d.progress = Progress{State: Running, Partitions: len(d.steps), Throttle: d.rate}
+	d.progress = Progress{State: Running, Partitions: len(d.steps), Throttle: d.rate, Stalled: d.stalls, OthersMoving: d.othersMoving()}
 	p := &d.progress
-	open := len(d.unread)
+	d.stepsEnded = true
 	for i := range d.steps {
 		s := &d.steps[i]
 		d.addBytes(s)
 		if d.count(s) {
-			open++
+			d.stepsEnded = false
 		}
 	}
 	p.OutOfDate = isOutOfDate(p.Skipped, p.Partitions)
 	p.Waits, p.TopicWaits = d.waits(), d.topicWaits()
 	p.Rate = d.memory.measure(d.now.dirsAt, p.Copied)
 	p.Left = d.left()
-	d.atRest = open == 0 && d.none()
+	d.atRest = d.stepsEnded && len(d.unrestored) == 0 && d.none()
 	p.Again = d.again()
-	if !d.atRest || !d.now.allTopics {
-		return
-	}
-	p.State, p.Again, p.Throttle, p.Rate = Done, 0, 0, 0
-	if d.settings.Stop && p.Finished+p.Skipped < p.Partitions {
-		p.State = Stopped
-	}
+	d.end()
 }
 
 // count adds a step to its kind, and reports whether the run has to wait for it.
@@ -50,6 +44,11 @@ func (d *decision) count(s *step) bool {
 		return false
 	case s.phase == skipped:
 		p.skip(s)
+		return false
+	case s.phase == failed:
+		d.failures++
+		return false
+	case s.phase == abandoned:
 		return false
 	case s.inFlight():
 		p.InFlight++
@@ -110,7 +109,7 @@ func (d *decision) addPlaces(s *step) (n int64) {
 func (d *decision) left() time.Duration {
 	var most int64
 	for _, b := range d.brokers {
-		most = max(most, b.in.total, b.out.total, b.within)
+		most = max(most, b.in.total, b.out.total, b.within.total)
 	}
 	seconds := float64(most) / float64(d.rate)
 	if p := &d.progress; p.Rate > 0 {

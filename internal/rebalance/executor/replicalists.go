@@ -13,11 +13,11 @@ import (
 // its leader only once.
 //
 // Where a list in between would name a broker that is not registered, or may be cordoned,
-// Kafka would refuse it; then all leave at once.
+// Kafka would refuse it; then all leave at once. So they do if the partition may be further on.
 func (d *decision) next(s *step) (list, adding []int32) {
 	missing, leaving := without(s.To, s.held), without(s.held, s.To)
 	_, refused := d.memory.refusals[s.key()]
-	if len(missing) <= 1 || refused {
+	if len(missing) <= 1 || refused || d.mayBeFurther(s) {
 		return s.To, missing
 	}
 	if len(missing) > len(leaving) {

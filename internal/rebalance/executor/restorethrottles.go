@@ -1,10 +1,6 @@
 package executor
 
 import (
-	"slices"
-	"strconv"
-	"strings"
-
 	"github.com/sluice-kafka/sluice/internal/observed"
 )
 
@@ -17,15 +13,10 @@ func (d *decision) restorable(id int32) bool {
 	return d.memory.before[id].Known() && d.memory.unrestored[id] < maxRestores
 }
 
-// before are the rates that a broker goes back to. Where replicas were listed one by one
-// a mover had set them, which removes its throttle itself when it is done: if it is gone,
-// what it left behind goes too.
+// before are the rates that a broker goes back to.
 func (d *decision) before(id int32) observed.ThrottleRates {
 	rates, _ := d.memory.before[id].Get()
-	if !d.listedBefore || rates == (observed.ThrottleRates{}) || d.othersActive {
-		return rates
-	}
-	return observed.ThrottleRates{}
+	return rates
 }
 
 // observeRates completes what was set before this run: a broker that was down when the
@@ -37,7 +28,7 @@ func (m *memory) observeRates(v *observation) {
 	for again := true; again; {
 		again = false
 		for id, rates := range v.rates {
-			if present, known := rates.Get(); known && !m.before[id].Known() && (v.throttles(id) || m.changedAlike(v, present)) {
+			if present, known := rates.Get(); known && !m.before[id].Known() && (m.throttles(v, id) || m.changedAlike(v, present)) {
 				m.before[id], again = observed.Known(observed.ThrottleRates{}), true
 			}
 		}
@@ -66,13 +57,16 @@ func changedTo(rate, present, before *int64) bool {
 	return rate != nil && equal(rate, present) && !equal(present, before)
 }
 
-// throttles reports whether a list names a replica on a broker.
-func (v *observation) throttles(broker int32) bool {
-	on := func(e string) bool { return strings.HasSuffix(e, ":"+strconv.Itoa(int(broker))) }
-	for _, list := range v.lists {
-		replicas, _ := list.Get()
-		if slices.ContainsFunc(replicas.Leaders, on) || slices.ContainsFunc(replicas.Followers, on) {
-			return true
+// throttles reports whether the run has listed a replica on a broker.
+func (m *memory) throttles(v *observation, broker int32) bool {
+	for topic, list := range v.lists {
+		lists, _ := list.Get()
+		for _, side := range []side{leaders, followers} {
+			for _, entry := range side.of(lists) {
+				if _, id, _ := parseEntry(entry); id == broker && m.ownership.owns(listed{topic, side, entry}) {
+					return true
+				}
+			}
 		}
 	}
 	return false

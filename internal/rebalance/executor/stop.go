@@ -1,18 +1,53 @@
 package executor
 
-import "slices"
+import (
+	"fmt"
+	"slices"
+)
 
-// stop cancels reassignments in flight if that loses no records; the others must complete.
+// stop cancels the reassignments in flight for which that is safe.
 func (d *decision) stop() {
 	for i := range d.steps {
-		s := &d.steps[i]
-		switch {
-		case s.phase != copying:
-		case s.cancellable():
-			d.cancel(s)
-		case reassigning(s.current):
-			s.reason, s.why = OutOfSync, "it cannot be cancelled, because none of the old replicas is in sync; it ends when the new ones are"
+		if s := &d.steps[i]; s.phase == copying {
+			d.tryCancel(s)
 		}
+	}
+}
+
+// leaveInFlight ends a stop: what could not be cancelled is left to Kafka, without a throttle. These
+// partitions lack replicas, and every other rebalance of the cluster waits for this one.
+func (d *decision) leaveInFlight() {
+	var reassigned, moved []string
+	for i := range d.steps {
+		s := &d.steps[i]
+		if s.phase == finished || s.phase == skipped || s.phase == failed {
+			continue
+		}
+		if s.phase == copying && reassigning(s.current) {
+			reassigned = append(reassigned, fmt.Sprintf("%s-%d", s.Topic, s.Partition))
+		}
+		for j := range s.places {
+			if p := &s.places[j]; p.arrived >= 0 {
+				moved = append(moved, fmt.Sprintf("%s-%d", s.Topic, s.Partition))
+				p.to.coming += p.left
+				d.keepPaused(p)
+			}
+		}
+		s.phase, s.unsettled = abandoned, false
+	}
+	if len(reassigned) > 0 {
+		d.warn("the reassignment of %s could not be cancelled safely, and is still in flight; Kafka completes it, without a throttle, when the brokers of its replicas run", listOf("partition", reassigned))
+	}
+	if len(moved) > 0 {
+		d.warn("the move of %s to another log directory could not be cancelled, and is still in flight", listOf("partition", moved))
+	}
+}
+
+// keepPaused leaves the one throttle without which a disk would fill up.
+func (d *decision) keepPaused(p *place) {
+	if p.to.tooFull(d.rate) && !p.broker.within.paused {
+		p.broker.within.paused = true
+		d.warn("moves between the log directories of broker %d stay paused, because %s would become too full; make room there, then delete the broker's replica.alter.log.dirs.io.max.bytes.per.second", p.broker.ID, p.to.Path)
 	}
 }
 
@@ -22,7 +57,7 @@ func (d *decision) stop() {
 func (d *decision) restoreOrder() {
 	for i := range d.steps {
 		s := &d.steps[i]
-		if s.phase == finished || s.phase == copying || s.started || !s.cancelledBefore() || d.refusedJustNow(s) {
+		if s.phase == finished || s.phase == failed || s.phase == copying || s.started || !s.cancelledBefore() || d.backsOff(s.key()) || d.mayBeFurther(s) {
 			continue
 		}
 		before := inOrder(s.Step, s.current.Replicas)

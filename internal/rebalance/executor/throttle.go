@@ -3,9 +3,9 @@ package executor
 import (
 	"cmp"
 	"fmt"
-	"math"
 
 	"github.com/sluice-kafka/sluice/internal/observed"
+	"github.com/sluice-kafka/sluice/internal/rebalance/proposal"
 )
 
 // The rate of copies if the user sets no throttle, in bytes per second for each broker: it increases by a
@@ -16,8 +16,12 @@ const (
 	MaxRate = 100_000_000
 )
 
-// leastRate keeps copies from standing still.
-const leastRate = 1_000_000
+const (
+	// leastRate keeps copies from standing still.
+	leastRate = 1_000_000
+	// pausedRate is for copies that would fill a disk and cannot be cancelled. Kafka refuses zero.
+	pausedRate = 1
+)
 
 // setRate decides how fast brokers copy.
 func (d *decision) setRate() {
@@ -25,20 +29,31 @@ func (d *decision) setRate() {
 		d.rate = max(d.settings.Throttle, leastRate)
 		return
 	}
-	d.rate = min(cmp.Or(d.memory.rate, d.rateInForce(), startRate), MaxRate)
+	d.rate, d.slowedBy = max(min(cmp.Or(d.memory.rate, d.rateInForce(), startRate), MaxRate), leastRate), d.memory.slowedBy
 	if d.now.lag == nil || d.memory.lag == nil || d.now.lag == d.memory.lag {
 		return
 	}
-	switch d.now.lag.judge(d.memory.lag) {
-	case suffering:
+	switch pressure, p := d.now.lag.judge(d.memory.lag, d.now); {
+	case pressure == suffering:
 		d.rate = max(d.rate/2, leastRate)
-	case fine:
-		if d.now.lag.controllersLag(d.brokers) {
-			d.rate = max(d.rate/2, leastRate)
-			return
-		}
+		d.slowedBy = fmt.Sprintf("the replica of %s-%d on broker %d falls behind broker %d", p.of.Topic, p.of.Partition, p.follower, p.leader)
+	case pressure == recovering:
+	case d.now.lag.controllersLag(d.brokers):
+		d.rate, d.slowedBy = max(d.rate/2, leastRate), "a controller that shares its node with a broker falls behind"
+	default:
 		d.rate = min(d.rate+d.rate/4, MaxRate)
 	}
+}
+
+// slowed says why the rate is far below the one that a run begins with.
+func (d *decision) slowed() []Wait {
+	if d.slowedBy == "" || d.rate > startRate/4 || d.progress.InFlight == 0 {
+		return nil
+	}
+	return []Wait{{
+		Reason: Slowed, Partitions: d.progress.InFlight,
+		Message: fmt.Sprintf("brokers copy at only %s/s, because %s; check that broker, or set a throttle", proposal.Size(d.rate), d.slowedBy),
+	}}
 }
 
 // rateInForce is the one that an Executor before this one had set; zero without one.
@@ -54,35 +69,6 @@ func (d *decision) rateInForce() int64 {
 	return least
 }
 
-// addWritten counts what producers write to partitions in flight. Their followers are never
-// in sync if the throttle has no room for it: what a leader sends to followers that are in
-// sync counts as well, though it is not held back (KafkaApis.sizeOfThrottledPartitions).
-func (d *decision) addWritten() {
-	for i := range d.steps {
-		s := &d.steps[i]
-		first, known := d.memory.sizes[s.key()]
-		if s.phase != copying || !known || !d.now.dirsAt.After(first.at) {
-			continue
-		}
-		rate := max(0, float64(d.size(s)-first.bytes)/d.now.dirsAt.Sub(first.at).Seconds())
-		if leader := d.brokers[s.current.Leader]; leader != nil {
-			leader.out.written += rate * float64(len(s.current.Replicas)-1)
-		}
-		for _, c := range s.copies {
-			c.broker.in.written += rate
-		}
-	}
-}
-
-// withWritten adds what is written, in steps of a tenth so that it seldom changes.
-func (f *flow) withWritten(rate int64) int64 {
-	unit := max(rate/10, leastRate)
-	if f.written < float64(unit)/10 {
-		return rate
-	}
-	return rate + unit*int64(math.Ceil(f.written/float64(unit)))
-}
-
 // setRates finds the brokers whose throttle has to change: those that take part in moves
 // in flight or to come have the rate of this run, all others what they had before it.
 func (d *decision) setRates() {
@@ -93,40 +79,56 @@ func (d *decision) setRates() {
 			continue // what is set for a broker that is gone can only be changed once it is back
 		}
 		present, known := d.now.rates[id].Get()
-		if !known && b.Fenced {
-			// It may still have the rate of this run, from a process before this one. Without
-			// the controllers' addresses that cannot be changed, and without throttled
-			// replicas it does no harm: the run does not wait for a broker that was removed.
-			if !across[id] && !within[id] && d.restorable(id) {
-				d.rates[id] = d.before(id)
+		switch {
+		case known:
+			if want := d.ratesOf(b, present, across[id], within[id]); !sameRates(want, present) || d.wroteOther(id, want) {
+				d.rates[id] = want
 			}
-			continue
-		}
-		if !known {
-			d.unread = append(d.unread, Wait{Reason: ThrottleUnknown, Message: fmt.Sprintf("the throttle of broker %d cannot be read: %v", id, d.now.rates[id].Err())})
-			continue
-		}
-		want := d.before(id)
-		if across[id] {
-			want.Leader = d.brokerRate(b, b.out.withWritten(d.rate), present.Leader)
-			want.Follower = d.brokerRate(b, b.in.withWritten(d.rate), present.Follower)
-		}
-		if within[id] {
-			want.WithinBroker = d.brokerRate(b, d.rate, present.WithinBroker)
-		}
-		if !sameRates(want, present) {
-			d.rates[id] = want
+		case !b.Fenced:
+			d.unrestored = append(d.unrestored, Wait{Reason: ThrottleUnknown, Message: fmt.Sprintf("the throttle of broker %d cannot be read or set: %v", id, d.now.rates[id].Err())})
+		// It may still have the rate of this run, from a process before this one. Without
+		// the controllers' addresses that cannot be changed, and without throttled
+		// replicas it does no harm: the run does not wait for a broker that was removed.
+		case !across[id] && !within[id] && d.restorable(id):
+			d.rates[id] = d.before(id)
 		}
 	}
 }
 
-// brokerRate is the rate of this run for one broker. It is never lowered for one that is
-// down or has to catch up.
-func (d *decision) brokerRate(b *broker, rate int64, present *int64) *int64 {
-	if d.settings.Stop && present != nil {
-		return present
+// wroteOther reports whether the run may have set other rates last, whatever the broker shows so far.
+func (d *decision) wroteOther(id int32, want observed.ThrottleRates) bool {
+	written, tried := d.memory.written[id]
+	rates, known := written.Get()
+	return tried && (!known || !sameRates(rates, want))
+}
+
+func (d *decision) ratesOf(b *broker, present observed.ThrottleRates, across, within bool) observed.ThrottleRates {
+	want := d.before(b.ID)
+	if across {
+		want.Leader = d.rateOf(b, &b.out, present.Leader, want.Leader)
+		want.Follower = d.rateOf(b, &b.in, present.Follower, want.Follower)
 	}
-	if (b.Fenced || b.behind) && present != nil {
+	if within || b.within.paused {
+		want.WithinBroker = d.rateOf(b, &b.within, present.WithinBroker, want.WithinBroker)
+	}
+	return want
+}
+
+// rateOf is the rate of this run for one direction of a broker; nil for none.
+func (d *decision) rateOf(b *broker, f *flow, present, before *int64) *int64 {
+	rate := f.withWritten(d.rate)
+	switch {
+	case f.yields && before == nil:
+		return nil
+	case f.yields:
+		rate = max(rate, *before)
+	case f.paused:
+		rate = pausedRate
+	case present == nil:
+	case d.settings.Stop:
+		return present
+	// It is never lowered for one that is down or has to catch up.
+	case b.Fenced || b.behind:
 		rate = max(rate, *present)
 	}
 	return &rate
@@ -145,11 +147,11 @@ func (d *decision) involved() (across, within map[int32]bool) {
 	across, within = map[int32]bool{}, map[int32]bool{}
 	for i := range d.steps {
 		s := &d.steps[i]
-		if !s.inFlight() && d.settings.Stop {
+		if !s.inFlight() && (d.settings.Stop && !s.unsettled || s.phase == abandoned) {
 			continue
 		}
 		switch {
-		case s.phase == placing:
+		case s.phase == placing || s.unsettled:
 			for id := range s.LogDirs {
 				within[id] = true
 			}

@@ -86,16 +86,19 @@ func TestThrottleOfTheRunIsKnownAfterARestart(t *testing.T) {
 	}
 }
 
-// A mover lists replicas one by one. If it is gone, nobody else removes its throttle.
-func TestLeftoversOfAnotherMoverAreRemoved(t *testing.T) {
+// Only the user knows whether entries that were there before are still wanted.
+func TestListsAndRatesOfOthersSurvive(t *testing.T) {
 	t.Parallel()
 	w, to := drained(t)
 	w.Create("other", [][]int32{{0, 1}}, gb)
 	w.throttleReplicas("other", "0:0", "0:1")
-	w.throttleReplicas("orders", "2:0")
+	w.throttleReplicas("orders", "2:2")
 	w.setRate(1, 7*mb)
-	w.run(w.executor(w.propose(to)), settings{Throttle: 50 * mb})
-	w.wantThrottled()
+	e := w.executor(w.propose(to))
+	w.turns(e, settings{Throttle: 50 * mb}, 3)
+	w.throttleReplicas("other", "0:2")
+	w.run(e, settings{Throttle: 50 * mb})
+	w.wantThrottled("broker 1: leader 7000000", "topic orders: leaders 2:2", "topic other: leaders 0:0,0:1,0:2")
 }
 
 func TestThrottleOfAnotherMoverAtWorkStays(t *testing.T) {

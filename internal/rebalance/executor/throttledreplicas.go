@@ -1,12 +1,10 @@
 package executor
 
 import (
-	"cmp"
 	"fmt"
 	"maps"
 	"slices"
 	"strconv"
-	"strings"
 
 	"github.com/sluice-kafka/sluice/internal/observed"
 )
@@ -63,12 +61,15 @@ func (d *decision) hasListRoom(s *step) bool {
 		used = max(length(present.Leaders), length(present.Followers))
 	}
 	e := s.entries()
-	used += max(length(e.Leaders), length(e.Followers))
-	if used > maxList {
-		return false
+	more := max(length(e.Leaders), length(e.Followers))
+	if used+more <= maxList {
+		d.listBytes[s.Topic] = used + more
+		return true
 	}
-	d.listBytes[s.Topic] = used
-	return true
+	if before := d.proposal.Throttles.Replicas[s.Topic]; max(length(before.Leaders), length(before.Followers))+more > maxList {
+		s.wait(Refused, "the topic's lists of throttled replicas are full of other entries; %s", removeThrottles)
+	}
+	return false
 }
 
 func length(list []string) int {
@@ -79,88 +80,82 @@ func length(list []string) int {
 	return n
 }
 
-// setLists finds what has to be added to the lists of topics, and what has to go from
-// them: entries of replicas that are not being copied any more, whoever added them. Those
-// of reassignments of somebody else stay.
+// setLists finds what has to be added to the lists of topics, and what has to go from them: the run's
+// entries of replicas that are not being copied any more.
 func (d *decision) setLists() {
-	desired := map[string]*observed.ThrottledReplicas{}
+	shown, wanted := d.shownEntries(), map[listed]bool{}
 	for i := range d.steps {
 		s := &d.steps[i]
 		if s.phase != copying && !s.started || len(s.adding) == 0 {
 			continue
 		}
-		if desired[s.Topic] == nil {
-			desired[s.Topic] = &observed.ThrottledReplicas{}
+		entries := s.entries()
+		for _, side := range []side{leaders, followers} {
+			for _, entry := range side.of(entries) {
+				l := listed{s.Topic, side, entry}
+				wanted[l] = true
+				// An entry that is shown may just have been removed.
+				if (s.started || !shown[l] && !d.backsOff(topicKey(s.Topic))) && !shown[listed{s.Topic, side, all}] {
+					l.addTo(d.throttle)
+				}
+			}
 		}
-		e := s.entries()
-		desired[s.Topic].Leaders = append(desired[s.Topic].Leaders, e.Leaders...)
-		desired[s.Topic].Followers = append(desired[s.Topic].Followers, e.Followers...)
 	}
-	for topic, want := range desired {
-		d.setList(topic, want)
-	}
+	maps.Copy(shown, d.memory.listed)
+	d.unlist(shown, wanted)
+}
+
+// shownEntries are those of all topics that were asked. The lists of the others were empty.
+func (d *decision) shownEntries() map[listed]bool {
+	out := map[listed]bool{}
 	for _, topic := range slices.Sorted(maps.Keys(d.now.lists)) {
-		if desired[topic] == nil {
-			d.setList(topic, &observed.ThrottledReplicas{})
+		lists, known := d.now.lists[topic].Get()
+		if !known {
+			d.unrestored = append(d.unrestored, Wait{Reason: ThrottleUnknown, Message: fmt.Sprintf("the throttled replicas of topic %s cannot be read: %v", topic, d.now.lists[topic].Err())})
+		}
+		for _, side := range []side{leaders, followers} {
+			for _, entry := range side.of(lists) {
+				out[listed{topic, side, entry}] = true
+			}
+		}
+	}
+	return out
+}
+
+func (d *decision) unlist(present, wanted map[listed]bool) {
+	for l := range present {
+		// The lists of a deleted topic have gone with it.
+		if d.now.lists[l.topic].Known() && !wanted[l] && d.memory.ownership.owns(l) && !d.othersMove(l) {
+			l.addTo(d.unthrottle)
+		}
+	}
+	for _, topic := range slices.Sorted(maps.Keys(d.unthrottle)) {
+		slices.Sort(d.unthrottle[topic].Leaders)
+		slices.Sort(d.unthrottle[topic].Followers)
+		r, refused := d.memory.refusedRemovals[topic]
+		if refused {
+			d.unrestored = append(d.unrestored, Wait{Reason: Refused, Message: fmt.Sprintf("the throttled replicas of topic %s cannot be removed: %v", topic, r.err)})
+		}
+		if d.now.at.Before(r.until) {
+			delete(d.unthrottle, topic)
 		}
 	}
 }
 
-// setList compares the lists of one topic. One that nobody asked for was empty.
-func (d *decision) setList(topic string, want *observed.ThrottledReplicas) {
-	list, asked := d.now.lists[topic]
-	present, known := list.Get()
-	if asked && !known {
-		d.unread = append(d.unread, Wait{Reason: ThrottleUnknown, Message: fmt.Sprintf("the throttled replicas of topic %s cannot be read: %v", topic, list.Err())})
-		return
+func (l listed) addTo(topics map[string]observed.ThrottledReplicas) {
+	lists := topics[l.topic]
+	if l.side == leaders {
+		lists.Leaders = append(lists.Leaders, l.entry)
+	} else {
+		lists.Followers = append(lists.Followers, l.entry)
 	}
-	var add, remove observed.ThrottledReplicas
-	add.Leaders, remove.Leaders = d.changes(topic, present.Leaders, want.Leaders)
-	add.Followers, remove.Followers = d.changes(topic, present.Followers, want.Followers)
-	if len(add.Leaders)+len(add.Followers) > 0 {
-		d.throttle[topic] = add
-	}
-	if len(remove.Leaders)+len(remove.Followers) > 0 {
-		d.unthrottle[topic] = remove
-	}
+	topics[l.topic] = lists
 }
 
-// changes are the entries that a list lacks, and those that do not belong there.
-func (d *decision) changes(topic string, present, want []string) (add, remove []string) {
-	if slices.Contains(present, all) {
-		return nil, nil
-	}
-	has := make(map[string]bool, len(present))
-	for _, e := range present {
-		has[e] = true
-	}
-	for _, e := range want {
-		if !has[e] {
-			add = append(add, e)
-		}
-		delete(has, e)
-	}
-	for _, e := range present {
-		if has[e] && !d.othersMove(topic, e) {
-			remove = append(remove, e)
-		}
-	}
-	return add, remove
-}
-
-// othersMove reports whether an entry names a partition that somebody else reassigns.
-func (d *decision) othersMove(topic, entry string) bool {
-	partition, _, _ := strings.Cut(entry, ":")
-	id, err := strconv.ParseInt(partition, 10, 32)
-	if err != nil {
-		return false
-	}
-	i, found := slices.BinarySearchFunc(d.now.partitions, int32(id), func(p observed.Partition, id int32) int { return compare(&p, topic, id) })
-	if !found || !reassigning(&d.now.partitions[i]) {
-		return false
-	}
-	at, planned := slices.BinarySearchFunc(d.steps, int32(id), func(s step, id int32) int {
-		return cmp.Or(strings.Compare(s.Topic, topic), cmp.Compare(s.Partition, id))
-	})
-	return !planned || d.steps[at].phase != copying
+// othersMove reports whether an entry that the run has not added itself names a partition that somebody else
+// reassigns.
+func (d *decision) othersMove(l listed) bool {
+	id, _, _ := parseEntry(l.entry)
+	p, s := d.now.partition(observed.TopicPartition{Topic: l.topic, Partition: id}), d.step(l.topic, id)
+	return p != nil && reassigning(p) && !d.memory.listed[l] && (s == nil || !ours(s.Step, p))
 }

@@ -40,6 +40,7 @@ func (d *decision) classifyStep(s *step) {
 	case reassigning(s.current):
 		d.classifyInFlight(s)
 	default:
+		s.current = d.newest(s)
 		d.classifyAtRest(s)
 	}
 }
@@ -62,6 +63,10 @@ const (
 	electing
 	// placing steps have their replicas, some in the wrong log directory.
 	placing
+	// failed steps were refused in a way that retrying cannot change.
+	failed
+	// abandoned steps are those that a stop no longer waits for.
+	abandoned
 )
 
 // step of the proposal with what is known of its partition.
@@ -99,8 +104,14 @@ func (s *step) skip(format string, args ...any) {
 	s.phase, s.reason, s.why = skipped, "", fmt.Sprintf(format, args...)
 }
 
-func (s *step) wait(reason, format string, args ...any) {
-	s.phase, s.reason, s.why = waiting, reason, fmt.Sprintf(format, args...)
+func (s *step) wait(reason Reason, format string, args ...any) {
+	s.phase = waiting
+	s.say(reason, format, args...)
+}
+
+// say gives a step a reason, whatever its phase.
+func (s *step) say(reason Reason, format string, args ...any) {
+	s.reason, s.why = reason, fmt.Sprintf(format, args...)
 }
 
 // unsure reports whether what is shown of a partition may still be out of date.
@@ -141,20 +152,28 @@ func (d *decision) classifyAtRest(s *step) {
 	replicas := s.current.Replicas
 	s.held = replicas
 	sent, known := d.memory.sent[s.key()]
-	if known && !sent.shown && !slices.Equal(sent.replicas, replicas) && d.now.at.Sub(sent.at) < settle {
+	if known && d.awaited(s, sent) {
 		s.phase, s.adding = copying, without(sent.replicas, replicas)
+		if d.now.at.Sub(sent.at) > 2*latest {
+			s.say(NotShown, "Kafka has taken its new replicas, but the broker that answers does not show them; look for a broker whose metadata is behind")
+		}
 		return
 	}
 	switch {
 	case slices.Equal(replicas, s.To):
 		d.classifyMoved(s)
-	case mayBeOld(s.Step, replicas, known) && d.unsure(s):
+	case (mayBeOld(s.Step, replicas, known) || !between(s.Step, replicas)) && d.unsure(s):
 		s.wait(NotShown, "Kafka does not show yet how a reassignment ended")
 	case between(s.Step, replicas):
 		d.classifyUnmoved(s)
 	default:
 		s.skip("its replicas are %v now: they were changed after the proposal was made", replicas)
 	}
+}
+
+// awaited reports whether brokers may not show yet what came of a list that Kafka took.
+func (d *decision) awaited(s *step, sent sent) bool {
+	return !sent.shown && !slices.Equal(sent.replicas, s.current.Replicas) && mixed(s.Step, s.current.Replicas) && d.now.at.Sub(sent.at) < settle
 }
 
 // mayBeOld reports whether a broker may have shown replicas that does not know yet how a
@@ -183,27 +202,45 @@ func (d *decision) classifyMoved(s *step) {
 // classifyUnmoved judges a partition that lacks a replica, or whose replicas are in another
 // order.
 func (d *decision) classifyUnmoved(s *step) {
-	for _, id := range s.To {
-		b := d.brokers[id]
-		switch {
-		case b == nil:
-			s.skip("broker %d, which would have a replica, is no longer registered", id)
-			return
-		case d.settings.Cordons[id] && !slices.Contains(s.held, id):
-			s.skip("broker %d, which would get a replica, is being removed or cordoned", id)
-			return
-		case b.cordoned:
-			// From Kafka 4.3.2 on a list that names one is refused.
-			s.skip("broker %d, which would have a replica, is cordoned", id)
-			return
-		}
+	if why := d.outdated(s); why != "" {
+		s.skip("%s", why)
+		return
 	}
-	if d.refusedJustNow(s) {
-		s.wait(Refused, "Kafka refused it: %s; trying again", d.memory.refusals[s.key()].why)
+	s.phase = ready
+	if d.heldBack(s, s.key()) {
 		return
 	}
 	s.next, s.adding = d.next(s)
-	if len(s.adding) > 0 && s.current.Leader < 0 {
+	switch leaving := without(s.held, s.next); {
+	case len(s.adding) > 0:
+		d.classifyCopy(s)
+	case len(leaving) > 0 && !d.settings.Stop && !d.mayDelete(s, s.next, leaving):
+		s.phase = waiting
+	}
+}
+
+// outdated is why the brokers of a step no longer allow it; empty if they do.
+func (d *decision) outdated(s *step) string {
+	for _, id := range s.To {
+		switch b := d.brokers[id]; {
+		case b == nil:
+			return fmt.Sprintf("broker %d, which would have a replica, is no longer registered", id)
+		case d.settings.Cordons[id] && !slices.Contains(s.held, id):
+			return fmt.Sprintf("broker %d, which would get a replica, is being removed or cordoned", id)
+		case b.cordoned:
+			// From Kafka 4.3.2 on a list that names one is refused.
+			return fmt.Sprintf("broker %d, which would have a replica, is cordoned", id)
+		}
+	}
+	return ""
+}
+
+// classifyCopy judges a step whose next list adds replicas.
+func (d *decision) classifyCopy(s *step) {
+	if d.heldBack(s, topicKey(s.Topic)) {
+		return
+	}
+	if s.current.Leader < 0 {
 		s.wait(NoLeader, noLeader)
 		return
 	}
@@ -213,5 +250,4 @@ func (d *decision) classifyUnmoved(s *step) {
 			return
 		}
 	}
-	s.phase = ready
 }

@@ -141,7 +141,8 @@ func TestStepsThatNoLongerApply(t *testing.T) {
 			w.Create("t", [][]int32{{0, 1}}, gb)
 			p := w.propose(map[string]lists{"t": {0: {2, 1}}})
 			tc.change(w)
-			got := w.turns(w.executor(p), settings{Throttle: mb}, 2)
+			// Replicas that differ from the proposal are believed after half a minute.
+			got := w.turns(w.executor(p), settings{Throttle: mb}, 5)
 			if w.requests > 0 {
 				t.Error("it was reassigned")
 			}

@@ -8,8 +8,7 @@ import (
 
 // waits are those of the whole run.
 func (d *decision) waits() []Wait {
-	out := waitsOf(d.steps)
-	out = append(out, d.unread...)
+	out := slices.Concat(waitsOf(d.steps), d.slowed(), d.unrestored)
 	slices.SortStableFunc(out, mostFirst)
 	return out[:min(len(out), maxNamed)]
 }

@@ -93,13 +93,7 @@ func (w *world) CancelReassignments(ctx context.Context, of []observed.TopicPart
 	return w.Cluster.CancelReassignments(ctx, of)
 }
 
-func (w *world) partitions() []observed.Partition {
-	out, err := w.Partitions(context.Background())
-	if err != nil {
-		w.t.Fatal(err)
-	}
-	return out
-}
+func (w *world) partitions() []observed.Partition { return w.Assigned() }
 
 func (w *world) partition(topic string, id int32) observed.Partition {
 	w.t.Helper()
@@ -201,15 +195,11 @@ func (w *world) wantThrottled(want ...string) {
 func (w *world) wantInForce() {
 	w.t.Helper()
 	all := w.Throttled()
-	lists, err := w.ThrottledReplicas(context.Background(), slices.Sorted(maps.Keys(w.topics())))
-	if err != nil {
-		w.t.Fatal(err)
-	}
 	for _, p := range w.partitions() {
 		if w.others[observed.TopicPartition{Topic: p.Topic, Partition: p.ID}] {
 			continue
 		}
-		list, _ := lists[p.Topic].Get()
+		list := w.Lists(p.Topic)
 		for _, id := range p.Adding {
 			if !slices.Contains(list.Followers, fmt.Sprintf("%d:%d", p.ID, id)) {
 				w.t.Errorf("%s-%d is copied to %d without a throttle: %q", p.Topic, p.ID, id, all)
@@ -220,14 +210,6 @@ func (w *world) wantInForce() {
 			}
 		}
 	}
-}
-
-func (w *world) topics() map[string]bool {
-	out := map[string]bool{}
-	for _, p := range w.partitions() {
-		out[p.Topic] = true
-	}
-	return out
 }
 
 // drained is a cluster of five brokers, and what moves all off the last two, which are

@@ -1,0 +1,62 @@
+package executor
+
+import (
+	"fmt"
+	"slices"
+)
+
+// mayDelete reports whether replicas of a partition may be deleted at once, as a cancellation does with
+// those that are being added, and a shorter list with those that it omits. Kafka does that whatever
+// min.insync.replicas is (PartitionReassignmentRevert), and trusts the in-sync replicas, among which a dead
+// broker stays until its session ends. So the brokers themselves have to show, in this turn:
+//
+//   - that at least one replica stays that is in sync and has every record of the reading before;
+//   - that all which stay are like that, if one that is deleted is complete, too.
+//
+// Otherwise the step says why it waits.
+func (d *decision) mayDelete(s *step, staying, deleted []int32) bool {
+	earlier, read := d.now.logs.earlier[s.key()]
+	if !d.now.dirsAt.Equal(d.now.at) {
+		d.askAgain = true
+		return false
+	}
+	complete := func(id int32) bool {
+		end, shown := d.now.logs.ends[replica{s.key(), id}]
+		return read && shown && end >= earlier
+	}
+	inSync := func(id int32) bool { return slices.Contains(s.current.InSync, id) }
+	lacking := slices.DeleteFunc(slices.Clone(staying), func(id int32) bool { return inSync(id) && complete(id) })
+	needed := slices.ContainsFunc(deleted, func(id int32) bool { return inSync(id) || complete(id) })
+	if len(lacking) == 0 || len(lacking) < len(staying) && !needed {
+		return true
+	}
+	state := "is not in sync"
+	if _, shown := d.now.logs.ends[replica{s.key(), lacking[0]}]; !shown {
+		state = "does not answer"
+	}
+	s.say(OutOfSync, "the replica on broker %d %s, so the one on broker %d is not deleted; start broker %d if it is down", lacking[0], state, deleted[0], lacking[0])
+	return false
+}
+
+// tryCancel takes a reassignment back if that is safe, and reports whether it does.
+func (d *decision) tryCancel(s *step) bool {
+	if s.cancelled || !reassigning(s.current) {
+		return false
+	}
+	if r, refused := d.memory.refusedCancels[s.key()]; refused {
+		s.say(Refused, "Kafka did not cancel its reassignment: %v", r.err)
+		if d.now.at.Before(r.until) {
+			return false
+		}
+	}
+	// One that adds nothing only waits to remove replicas.
+	if len(s.adding) > 0 && !d.mayDelete(s, s.held, s.adding) {
+		if s.reason == OutOfSync {
+			s.why = fmt.Sprintf("it cannot be cancelled: %s", s.why)
+		}
+		return false
+	}
+	s.cancelled = true
+	d.cancels = append(d.cancels, s.key())
+	return true
+}

@@ -1,0 +1,132 @@
+package executor
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+
+	"github.com/sluice-kafka/sluice/internal/observed"
+	"github.com/sluice-kafka/sluice/internal/rebalance/proposal"
+)
+
+// Leftovers are throttles that look like those of a rebalance that died, of Sluice or of another tool. No run
+// removes them by itself: only the user knows that nobody wants them.
+type Leftovers struct {
+	// Replicas are the entries, by topic.
+	Replicas map[string]observed.ThrottledReplicas
+	// Rates are those that came with them, by broker.
+	Rates map[int32]observed.ThrottleRates
+}
+
+// FindLeftovers returns the entries of partitions at rest that have a follower listed by its ID, as only a
+// copy needs it, and the rates of the brokers that were set with them. Wildcards, and lists of leaders
+// alone, are somebody's standing throttle.
+func FindLeftovers(s *proposal.Snapshot) Leftovers {
+	moving := map[observed.TopicPartition]bool{}
+	for i := range s.Partitions {
+		if p := &s.Partitions[i]; p.Reassigning() {
+			moving[observed.TopicPartition{Topic: p.Topic, Partition: p.ID}] = true
+		}
+	}
+	out := Leftovers{Replicas: map[string]observed.ThrottledReplicas{}, Rates: map[int32]observed.ThrottleRates{}}
+	named := map[int32]bool{}
+	for topic, lists := range s.Throttles.Replicas {
+		copied := map[int32]bool{}
+		take := func(entries []string, side side) []string {
+			return slices.DeleteFunc(slices.Clone(entries), func(entry string) bool {
+				partition, broker, ok := parseEntry(entry)
+				if !ok || moving[observed.TopicPartition{Topic: topic, Partition: partition}] || side == leaders && !copied[partition] {
+					return true
+				}
+				copied[partition], named[broker] = true, true
+				return false
+			})
+		}
+		if left := take(lists.Followers, followers); len(left) > 0 {
+			out.Replicas[topic] = observed.ThrottledReplicas{Followers: left, Leaders: take(lists.Leaders, leaders)}
+		}
+	}
+	if len(moving) == 0 {
+		out.findRates(s.Throttles.Rates, named)
+	}
+	return out
+}
+
+// findRates takes the brokers that the entries name, and those that have one of their rates: a run sets both
+// directions, also on brokers whose turn has not come.
+func (l *Leftovers) findRates(rates map[int32]observed.ThrottleRates, named map[int32]bool) {
+	values := map[int64]bool{}
+	for id, r := range rates {
+		if named[id] && r.Leader != nil && r.Follower != nil {
+			values[*r.Leader], values[*r.Follower] = true, true
+		}
+	}
+	for id, r := range rates {
+		if r.Leader != nil && r.Follower != nil && (values[*r.Leader] || values[*r.Follower]) {
+			l.Rates[id] = observed.ThrottleRates{Leader: r.Leader, Follower: r.Follower}
+		}
+	}
+}
+
+// None reports whether nothing is left over.
+func (l *Leftovers) None() bool { return len(l.Replicas)+len(l.Rates) == 0 }
+
+// String names the topics and the brokers.
+func (l *Leftovers) String() string {
+	topics, brokers := slices.Sorted(maps.Keys(l.Replicas)), slices.Sorted(maps.Keys(l.Rates))
+	switch {
+	case len(brokers) == 0:
+		return "the throttled replicas of " + listOf("topic", topics)
+	case len(topics) == 0:
+		return "the rates of " + listOf("broker", brokers)
+	}
+	return "the throttled replicas of " + listOf("topic", topics) + ", and the rates of " + listOf("broker", brokers)
+}
+
+// Remove removes them; set are all rates of the brokers. The rates go first: without the entries they could
+// not be found again.
+func (l *Leftovers) Remove(ctx context.Context, kafka Kafka, set map[int32]observed.ThrottleRates) error {
+	for _, id := range slices.Sorted(maps.Keys(l.Rates)) {
+		rest := set[id]
+		if l.Rates[id].Leader != nil {
+			rest.Leader, rest.Follower = nil, nil
+		}
+		if l.Rates[id].WithinBroker != nil {
+			rest.WithinBroker = nil
+		}
+		if err := kafka.SetThrottleRates(ctx, id, rest); err != nil {
+			return err
+		}
+	}
+	if len(l.Replicas) == 0 {
+		return nil
+	}
+	answers, err := kafka.RemoveThrottledReplicas(ctx, l.Replicas)
+	if err != nil {
+		return err
+	}
+	for _, topic := range slices.Sorted(maps.Keys(answers)) {
+		if answers[topic] != nil {
+			return answers[topic]
+		}
+	}
+	return nil
+}
+
+// listOf names the first few of some things.
+func listOf[T int32 | string](noun string, things []T) string {
+	if len(things) > 1 {
+		noun += "s"
+	}
+	for i, thing := range things[:min(len(things), maxNamed)] {
+		if i > 0 {
+			noun += ","
+		}
+		noun += fmt.Sprintf(" %v", thing)
+	}
+	if len(things) > maxNamed {
+		noun += fmt.Sprintf(" and %d more", len(things)-maxNamed)
+	}
+	return noun
+}

@@ -1,0 +1,83 @@
+package executor
+
+import (
+	"slices"
+	"time"
+
+	"github.com/sluice-kafka/sluice/internal/observed"
+	"github.com/sluice-kafka/sluice/internal/rebalance/proposal"
+)
+
+// Each broker answers from its own copy of the metadata, and stays up however far behind that is
+// (BrokerHeartbeatManager.calculateNextBrokerState). A list of replicas that follows from an old answer would
+// delete the replicas that were added since.
+
+// reached is a partition at rest that has come some of the way, and when that was first shown.
+type reached struct {
+	observed.Partition
+	at time.Time
+}
+
+// distance is how far replicas are from those of a step; zero if they are these, in order.
+func distance(s *proposal.Step, replicas []int32) int {
+	if slices.Equal(replicas, s.To) {
+		return 0
+	}
+	return 1 + len(without(s.To, replicas)) + len(without(replicas, s.To))
+}
+
+// newest returns what an earlier answer showed of a partition at rest if that was further on, unless a
+// broker has since shown that it no longer has its replica.
+func (d *decision) newest(s *step) *observed.Partition {
+	r := d.memory.reached[s.key()]
+	if r == nil || !mixed(s.Step, s.current.Replicas) || distance(s.Step, s.current.Replicas) <= distance(s.Step, r.Replicas) {
+		return s.current
+	}
+	for _, id := range without(r.Replicas, s.current.Replicas) {
+		if d.now.dirsAt.After(r.at) && d.lacksLog(s, id) {
+			return s.current
+		}
+	}
+	return &r.Partition
+}
+
+// lacksLog reports whether a broker is known to have no log of a partition.
+func (d *decision) lacksLog(s *step, id int32) bool {
+	b := d.brokers[id]
+	if b == nil || b.unread != nil {
+		return false
+	}
+	_, at := b.held(s.key(), false)
+	return at < 0
+}
+
+// mayBeFurther reports whether a partition may have replicas of its step that it is not shown with. Then only
+// the step's final list is safe to send: it deletes none of them.
+func (d *decision) mayBeFurther(s *step) bool {
+	if sent, known := d.memory.sent[s.key()]; known {
+		return len(without(sent.replicas, s.current.Replicas)) > 0
+	}
+	return slices.ContainsFunc(without(s.To, s.current.Replicas), func(id int32) bool { return d.up(id) && !d.lacksLog(s, id) })
+}
+
+func (m *memory) rememberReached(d *decision) {
+	for i := range d.steps {
+		s := &d.steps[i]
+		r := m.reached[s.key()]
+		switch {
+		case s.phase == skipped || s.reason == OtherReassignment:
+			delete(m.reached, s.key())
+		case s.phase == copying || s.reason == NotShown || r != nil && s.current == &r.Partition:
+		case r != nil && slices.Equal(r.Replicas, s.current.Replicas):
+			r.Leader, r.InSync = s.current.Leader, append(r.InSync[:0], s.current.InSync...)
+		// A reassignment that was just cancelled can look complete, but for the replicas in sync.
+		case distance(s.Step, s.current.Replicas) < distance(s.Step, s.From) && containsAll(s.current.InSync, without(s.current.Replicas, s.From)):
+			r = &reached{Partition: *s.current, at: d.now.at}
+			// The lists of an answer share their memory.
+			r.Replicas, r.InSync = slices.Clone(r.Replicas), slices.Clone(r.InSync)
+			m.reached[s.key()] = r
+		default:
+			delete(m.reached, s.key())
+		}
+	}
+}

@@ -1,0 +1,127 @@
+package executor
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/sluice-kafka/sluice/internal/rebalance/proposal"
+)
+
+const (
+	// stall is how long a copy may gain nothing before it is reported.
+	stall = 2 * time.Minute
+	// steadily is how many readings in a row have to show a smaller lag to make up for a burst of writes.
+	steadily = 6
+)
+
+// gain follows by how many records a copy is behind.
+type gain struct {
+	// at is when it last gained, or began.
+	at time.Time
+	// least and last are lags, if one is known. falling counts the readings in a row with a smaller one.
+	known       bool
+	least, last int64
+	falling     int
+	// end is how far the copy reached, and fetched when that last changed.
+	end     int64
+	fetched time.Time
+}
+
+func (g gain) after(at time.Time, lag, end int64) gain {
+	if !g.known {
+		return gain{at: g.at, known: true, least: lag, last: lag, end: end, fetched: g.at}
+	}
+	if g.falling++; lag >= g.last {
+		g.falling = 0
+	}
+	if lag < g.least || g.falling >= steadily {
+		g.at, g.least = at, lag
+	}
+	if end != g.end {
+		g.fetched = at
+	}
+	g.last, g.end = lag, end
+	return g
+}
+
+// findStalls names the copies that gain nothing, unless something else has already said why.
+func (d *decision) findStalls() {
+	d.gains = map[replica]gain{}
+	for i := range d.steps {
+		s := &d.steps[i]
+		for _, c := range s.copies {
+			if slices.Contains(s.current.InSync, c.broker.ID) {
+				continue
+			}
+			end, shown := d.now.logs.ends[replica{s.key(), c.broker.ID}]
+			source, led := d.now.logs.ends[replica{s.key(), s.current.Leader}]
+			if g := d.follow(s, c.broker.ID, shown && led, source-end, end); d.now.at.Sub(g.at) >= stall {
+				d.stalled(s, d.whyStalled(s, c.broker.ID, g))
+			}
+		}
+	}
+	d.findStallsWithin()
+}
+
+// follow takes a new reading of a copy, if this turn has one.
+func (d *decision) follow(s *step, broker int32, known bool, lag, end int64) gain {
+	key := replica{s.key(), broker}
+	g, followed := d.memory.gains[key]
+	if !followed {
+		g = gain{at: d.now.at, fetched: d.now.at}
+	}
+	if known && d.now.dirsAt.Equal(d.now.at) {
+		g = g.after(d.now.at, lag, end)
+	}
+	d.gains[key] = g
+	return g
+}
+
+func (d *decision) stalled(s *step, why string) {
+	d.stalls++
+	if s.reason == "" {
+		s.say(Stalled, "%s", why)
+	}
+}
+
+func (d *decision) whyStalled(s *step, broker int32, g gain) string {
+	leader := s.current.Leader
+	copies := fmt.Sprintf("the copy to broker %d has gained nothing for two minutes", broker)
+	for _, id := range []int32{broker, leader} {
+		if _, shown := d.now.logs.ends[replica{s.key(), id}]; !shown {
+			return fmt.Sprintf("%s: broker %d does not report its replica; check its disks and its log, or stop the rebalance", copies, id)
+		}
+	}
+	if d.now.at.Sub(g.fetched) >= stall/2 {
+		return fmt.Sprintf("%s: it fetches nothing from broker %d; look for errors in the log of broker %d and restart it, or raise the throttle if other topics are throttled, too",
+			copies, leader, broker)
+	}
+	return fmt.Sprintf("%s: producers write about %s/s to the partition, and it gets no more than that from broker %d; raise the throttle, move fewer partitions at a time, or check the network and the disks",
+		copies, proposal.Size(int64(d.written(s.current, leader))), leader)
+}
+
+// findStallsWithin judges the moves between the log directories of a broker together: Kafka copies one of
+// them at a time (LocalLeaderEndPoint.selectPartitionToFetch).
+func (d *decision) findStallsWithin() {
+	var moving []*place
+	last := map[int32]time.Time{}
+	for i := range d.steps {
+		for j := range d.steps[i].places {
+			p := &d.steps[i].places[j]
+			if p.arrived < 0 {
+				continue
+			}
+			moving = append(moving, p)
+			if g := d.follow(p.step, p.broker.ID, true, p.lag, p.arrived); g.at.After(last[p.broker.ID]) {
+				last[p.broker.ID] = g.at
+			}
+		}
+	}
+	for _, p := range moving {
+		if d.now.at.Sub(last[p.broker.ID]) >= stall {
+			d.stalled(p.step, fmt.Sprintf("the copy to log directory %s of broker %d has gained nothing for two minutes, while producers write about %s/s to the partitions that move there; "+
+				"Kafka deletes none of their old records meanwhile; raise the throttle, check the disks, or stop the rebalance", p.to.Path, p.broker.ID, proposal.Size(int64(p.broker.within.written))))
+		}
+	}
+}
