@@ -44,8 +44,8 @@ func newRebalanceCommand() *cobra.Command {
 		Long: "Plans which replicas to move, shows the plan, asks for confirmation, and moves them. It needs only Kafka 4.0 or\n" +
 			"newer. Without --remove-brokers, --add-brokers, --remove-disks or --relieve it balances the whole cluster.\n\n" +
 			"Ctrl-C stops cleanly: copies in progress are cancelled, and throttles are restored. Run the same command\n" +
-			"again to continue. Exits with 0 if everything was moved, with 1 if something is left, and with 2 if it could\n" +
-			"not run.",
+			"again to continue. Exits with 0 if Kafka shows that the goal is met, with 1 if something is left or that is\n" +
+			"not known, and with 2 if it could not run.",
 		Example: "  sluice rebalance --bootstrap-server kafka:9092 --remove-brokers 3,4 --dry-run\n" +
 			"  sluice rebalance --bootstrap-server kafka:9092 --add-brokers 5 --throttle 50MB\n" +
 			"  sluice rebalance --bootstrap-server kafka:9092 --command-config client.properties --relieve 85%\n" +
@@ -73,7 +73,7 @@ func newRebalanceCommand() *cobra.Command {
 	f.StringVar(&opts.throttle, "throttle", "", "bytes per second that each broker may copy, such as 50MB (default: what the cluster can spare)")
 	f.BoolVar(&opts.DryRun, "dry-run", false, "only show the plan")
 	f.BoolVarP(&opts.Yes, "yes", "y", false, "do not ask for confirmation")
-	f.BoolVar(&opts.Stop, "stop", false, "clean up after an interrupted rebalance, instead of continuing it")
+	f.BoolVar(&opts.Stop, "stop", false, "clean up after an interrupted rebalance, instead of continuing it; without its plan, remove the throttles that it left")
 	f.StringVar(&opts.PlanFile, "plan", "", "file for the plan until everything is moved (default: sluice-rebalance-CLUSTER.plan in this folder)")
 	f.StringVar(&opts.Snapshot, "snapshot", "", "write the brokers and partitions of the cluster to this file")
 	f.StringVar(&opts.fromSnapshot, "from-snapshot", "", "plan with a file that --snapshot has written, without a cluster")
@@ -118,6 +118,9 @@ func rebalance(cmd *cobra.Command, opts rebalanceOptions) error {
 		return err
 	}
 	defer client.Close()
+	// Ctrl-C also ends the reader of a pipe, and the next message would kill the process before it has
+	// cleaned up.
+	signal.Ignore(syscall.SIGPIPE)
 	stop, abandon := twoSignals(cmd.Context())
 	run := cli.Command{Kafka: client, Options: opts.Options, Console: console, Abandon: abandon}
 	return run.Run(stop)

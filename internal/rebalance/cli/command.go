@@ -6,12 +6,11 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
 
 	"k8s.io/utils/clock"
 
 	"github.com/sluice-kafka/sluice/internal/rebalance/executor"
-	"github.com/sluice-kafka/sluice/internal/rebalance/plan"
+	"github.com/sluice-kafka/sluice/internal/rebalance/goal"
 	"github.com/sluice-kafka/sluice/internal/rebalance/proposal"
 )
 
@@ -27,7 +26,8 @@ type Command struct {
 	Clock clock.Clock
 }
 
-// Run plans, asks for confirmation and moves replicas. ErrIncomplete means that the goal is not reached.
+// Run plans, asks for confirmation and moves replicas. It only succeeds if Kafka shows the goal; ErrIncomplete
+// means that it does not.
 func (c *Command) Run(ctx context.Context) error {
 	if c.Clock == nil {
 		c.Clock = clock.RealClock{}
@@ -45,7 +45,10 @@ func (c *Command) Run(ctx context.Context) error {
 		defer c.say("Without --dry-run this command continues the interrupted rebalance instead of this plan: %s. Its plan is in %s; --stop ends it.",
 			proposal.Title(saved.Operation), file.path)
 	}
-	if !c.Options.DryRun && (saved != nil || c.Options.Stop) {
+	if c.Options.Stop && saved == nil {
+		return c.removeLeftovers(ctx, file)
+	}
+	if !c.Options.DryRun && saved != nil {
 		if err := c.resume(ctx, file, saved); !errors.Is(err, errOutOfDate) {
 			return err
 		}
@@ -64,11 +67,8 @@ const maxRounds = 10
 
 // begin makes a plan and, after confirmation, executes it.
 func (c *Command) begin(ctx context.Context, file planFile) error {
-	s, err := c.observe(ctx)
+	s, err := c.observeAlone(ctx)
 	if err != nil {
-		return err
-	}
-	if err := refuseOtherMoves(s); err != nil && !c.Options.DryRun {
 		return err
 	}
 	if err := checkBrokers(s, c.Options.Operation); err != nil {
@@ -81,47 +81,49 @@ func (c *Command) begin(ctx context.Context, file planFile) error {
 	if err := show(p, c.Options, c.Console); err != nil {
 		return err
 	}
-	if c.Options.DryRun || len(p.Steps) == 0 {
-		return complete(p)
+	c.nameLeftovers(s)
+	if c.Options.DryRun {
+		return errors.Join(c.nameObstacles(ctx, p), complete(p))
 	}
-	if yes, err := c.ask(ctx, p); err != nil || !yes {
-		return err
+	if len(p.Steps) > 0 {
+		_ = c.nameObstacles(ctx, p) // what can be moved is moved all the same
+		if err := c.confirm(ctx, s, p); err != nil {
+			return err
+		}
 	}
-	return c.carryOut(ctx, file, p)
+	return c.carryOut(ctx, file, p, true)
 }
 
-// carryOut executes a proposal. Brokers or log directories that are being emptied may have got new replicas
-// meanwhile: these are moved, too.
-func (c *Command) carryOut(ctx context.Context, file planFile, p *proposal.Proposal) error {
+// carryOut executes a proposal, and asks Kafka for the goal. Brokers or log directories that are being emptied
+// may have got new replicas meanwhile: these are moved, too. A fresh proposal has not been begun before.
+func (c *Command) carryOut(ctx context.Context, file planFile, p *proposal.Proposal, fresh bool) error {
 	for range maxRounds {
-		if err := file.hold(p); err != nil {
+		if len(p.Steps) > 0 || !fresh {
+			if err := c.executeSaved(ctx, file, p, fresh); err != nil || c.Options.Stop {
+				return err
+			}
+		}
+		next, err := c.conclude(ctx, p)
+		if next == nil {
 			return err
 		}
-		err := c.execute(ctx.Done(), file.path, p)
-		ended := err == nil || errors.Is(err, errOutOfDate)
-		if err := errors.Join(err, file.release(ended)); err != nil || c.Options.Stop {
-			return err
-		}
-		if !slices.Contains([]plan.Mode{plan.RemoveBrokers, plan.RemoveDisks}, p.Operation.Mode) {
-			return complete(p)
-		}
-		s, err := c.observe(c.Abandon)
-		if err != nil {
-			return err
-		}
-		if p, err = proposal.Make(s, p.Operation); err != nil {
-			return err
-		}
-		if len(p.Steps) == 0 || ctx.Err() != nil {
-			return c.reportRemaining(p)
-		}
-		c.say("New replicas have been created there meanwhile: %s to change.", proposal.Counted(len(p.Steps), "partition"))
+		c.say("Replicas are still there, or have been created there meanwhile: %s to change.", proposal.Counted(len(next.Steps), "partition"))
+		p, fresh = next, true
 	}
 	c.say("New replicas keep being created there. Cordon it (cordoned.log.dirs, from Kafka 4.3 on), then run the same command again.")
 	return ErrIncomplete
 }
 
-// complete returns ErrIncomplete if the plan does not reach its goal.
+// executeSaved keeps the plan in its file for as long as the same command can continue it.
+func (c *Command) executeSaved(ctx context.Context, file planFile, p *proposal.Proposal, fresh bool) error {
+	if err := file.hold(p); err != nil {
+		return err
+	}
+	resumable, err := c.execute(ctx.Done(), file.path, p, fresh)
+	return errors.Join(err, file.release(!resumable))
+}
+
+// complete returns ErrIncomplete if a plan that is only shown says that it cannot do everything.
 func complete(p *proposal.Proposal) error {
 	if len(p.LeftOut)+len(p.Unmet) > 0 {
 		return ErrIncomplete
@@ -141,6 +143,7 @@ var (
 type Kafka interface {
 	proposal.Kafka
 	executor.Kafka
+	goal.Kafka
 }
 
 func (c *Command) say(format string, args ...any) {

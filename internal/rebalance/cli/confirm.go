@@ -10,13 +10,29 @@ import (
 	"github.com/sluice-kafka/sluice/internal/rebalance/proposal"
 )
 
-// ask asks for confirmation.
-func (c *Command) ask(ctx context.Context, p *proposal.Proposal) (bool, error) {
+// confirm asks, and then looks at the cluster again: the answer may have taken hours.
+func (c *Command) confirm(ctx context.Context, before *proposal.Snapshot, p *proposal.Proposal) error {
 	if c.Options.Yes {
-		return true, nil
+		return nil
 	}
+	if err := c.ask(ctx, p); err != nil {
+		return err
+	}
+	now, err := c.observeAlone(ctx)
+	if err != nil {
+		return err
+	}
+	if moved(before, now) {
+		c.say("Somebody else has moved replicas meanwhile, so the plan is made again.")
+		return errOutOfDate
+	}
+	p.Throttles = now.Throttles
+	return nil
+}
+
+func (c *Command) ask(ctx context.Context, p *proposal.Proposal) error {
 	if !c.Console.Answers {
-		return false, errors.New("cannot ask for confirmation, because the input is not a terminal: add --yes to move replicas, or --dry-run to only see the plan")
+		return errors.New("cannot ask for confirmation, because the input is not a terminal: add --yes to move replicas, or --dry-run to only see the plan")
 	}
 	fmt.Fprintf(c.Console.Err, "\nMove %s now? [y/N] ", proposal.Size(p.Bytes()+p.Within()))
 	answer := make(chan string, 1)
@@ -28,13 +44,13 @@ func (c *Command) ask(ctx context.Context, p *proposal.Proposal) (bool, error) {
 	select {
 	case line := <-answer:
 		if line = strings.ToLower(strings.TrimSpace(line)); line == "y" || line == "yes" {
-			return true, nil
+			return nil
 		}
 		c.say("Nothing was moved.")
-		return false, ErrIncomplete
+		return ErrIncomplete
 	case <-ctx.Done():
 		fmt.Fprintln(c.Console.Err)
 		c.say("Nothing was moved.")
-		return false, errStopped
+		return errStopped
 	}
 }

@@ -26,17 +26,3 @@ func checkBrokers(s *proposal.Snapshot, op plan.Operation) error {
 	}
 	return nil
 }
-
-func refuseOtherMoves(s *proposal.Snapshot) error {
-	var names []string
-	for i := range s.Partitions {
-		if p := &s.Partitions[i]; p.Reassigning() {
-			names = append(names, fmt.Sprintf("%s-%d", p.Topic, p.ID))
-		}
-	}
-	if len(names) == 0 {
-		return nil
-	}
-	return fmt.Errorf("replicas are already being moved (reassignments in flight: %d, such as %s): "+
-		"wait until that is done; if a `sluice rebalance` was interrupted elsewhere, give the file of its plan with --plan", len(names), names[0])
-}
