@@ -113,11 +113,11 @@ func (p *planner) lowerPrice(even func() bool) (reached bool) {
 func (p *planner) raisePrice(price float64, even func() bool) {
 	best, bytes := p.lists(), p.movedBytes()
 	for i := 0; i < corrections; i++ {
-		reached, _, _ := p.deviation()
-		if ratio := reached / p.desired; ratio <= 1 && ratio > closeEnough {
+		ratio := p.unevenness()
+		if ratio <= 1 && ratio > closeEnough {
 			break
 		}
-		change := aim * p.desired / max(reached, p.desired/4)
+		change := aim / max(ratio, 0.25)
 		if change < aim { // not even any more: the deviation follows the price slowly
 			change *= math.Sqrt(change)
 		}
@@ -162,24 +162,32 @@ func (p *planner) lackedReplicas(b *broker) float64 {
 	return share - held
 }
 
-// disksAreEven reports whether they are as even as desired, and those of added brokers are filled.
-func (p *planner) disksAreEven() bool {
+func (p *planner) disksAreEven() bool { return p.unevenness() <= 1 }
+
+// unevenness is at most 1 where the disks are as even as desired, and those of added brokers are filled.
+func (p *planner) unevenness() float64 {
+	reached, _, _ := p.deviation()
+	ratio := reached / p.desired
 	for i := range p.brokers {
-		if b := &p.brokers[i]; b.added && b.target && p.lackedBytes(b) > 0 {
-			return false
+		if b := &p.brokers[i]; b.added && b.target {
+			ratio = max(ratio, p.shortOf(b)/p.tolerated())
 		}
 	}
-	reached, _, _ := p.deviation()
-	return reached <= p.desired
+	return ratio
 }
+
+// shortOf is the part of its share of bytes that a broker lacks.
+func (p *planner) shortOf(b *broker) float64 { return p.level - float64(b.bytes)*b.share }
+
+// tolerated is the part that a filled broker may lack: more where the disks may be less even.
+func (p *planner) tolerated() float64 { return (1 - filled) * max(1, p.desired/DefaultDeviation) }
 
 // lackedBytes is how many a broker is short of its share, if it is not filled.
 func (p *planner) lackedBytes(b *broker) float64 {
-	short := p.level - float64(b.bytes)*b.share
-	if short <= (1-filled)*max(1, p.desired/DefaultDeviation) {
+	if p.shortOf(b) <= p.tolerated() {
 		return 0
 	}
-	return short / b.share
+	return p.shortOf(b) / b.share
 }
 
 // deviation is the standard deviation of how full the disks are, the smallest and the

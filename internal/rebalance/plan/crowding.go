@@ -17,6 +17,9 @@ const (
 	// mostOfTopic is where the band ends, as a part of a broker's share. It has a beginning only for fresh
 	// brokers: their share.
 	mostOfTopic = 1.1
+	// leastOfTopic is the part of that share up to which size counts. The disks choose the remaining copies, and
+	// so take them from the fullest brokers.
+	leastOfTopic = 0.85
 	// perReplica, in evenReplicas, and perSize are what a replica costs that is a whole share outside the band.
 	perReplica, perSize = 3, 4
 	// nearlyEmpty is the part of its share of replicas below which a broker is fresh without being named.
@@ -34,7 +37,7 @@ type topic struct {
 	mean, slope, steep float64
 	// mostLed is how many of its partitions one broker should lead at most.
 	mostLed int32
-	// leads counts those that each broker leads; nil where counting them anew is as fast.
+	// leads counts those that each broker leads; nil where counting them again is as fast.
 	leads []int32
 	// parts are sorted by ID.
 	parts    []*partition
@@ -90,7 +93,8 @@ func (p *planner) crowding(t *topic, on, held int32, slope float64) float64 {
 	case held >= t.allowed:
 		return p.crowdingCost + slope*max(0, next-(t.mean*b.most*mostOfTopic+spareOfTopic))
 	case b.fresh && next <= t.mean*b.least:
-		return -t.steep * (t.mean*b.least - next + 1)
+		share := t.mean * b.least
+		return -t.slope*(share-next+1) - (t.steep-t.slope)*max(0, leastOfTopic*share-next)
 	}
 	return 0
 }

@@ -14,6 +14,7 @@ const evenLeaders = 0.03
 func (p *planner) chooseLeaders() (changed, moved bool) {
 	leads, moves := p.leaderChanges, p.moves
 	p.replaceLeaders()
+	p.shareLeaders()
 	skewed := p.topicsToSpread()
 	for range maxRounds {
 		skewed = slices.DeleteFunc(skewed, p.spreadLeaders)

@@ -45,7 +45,7 @@ func (p *planner) topicsToSpread() []*topic {
 	var out []*topic
 	for i := range p.topics {
 		t := &p.topics[i]
-		if p.skewed(t) && (p.op.Mode != Relieve || slices.ContainsFunc(t.parts, func(part *partition) bool { return part.away })) {
+		if p.skewed(t) && (p.op.Mode != Relieve || t.moves()) {
 			out = append(out, t)
 		}
 	}
@@ -63,8 +63,8 @@ func (p *planner) skewed(t *topic) bool {
 // what disturbs least first: other leaders for the partitions of such a broker, then for further ones to
 // make room, and only then other brokers for replicas.
 func (p *planner) spreadLeaders(t *topic) (spread bool) {
-	parts := slices.DeleteFunc(slices.Clone(t.parts), func(part *partition) bool { return !p.mayReorder(part) })
-	p.handOverExcess(t, parts)
+	parts := p.reorderable(t)
+	p.handOverExcess(t, parts, t.mostLed)
 	for _, copying := range []bool{false, true} {
 		for p.skewed(t) && p.newChains(t, parts, copying).handOver() {
 		}
@@ -72,17 +72,35 @@ func (p *planner) spreadLeaders(t *topic) (spread bool) {
 	if !p.skewed(t) {
 		return true
 	}
-	for p.handOverExcess(t, parts) {
+	for p.handOverExcess(t, parts, t.mostLed) {
 	}
 	return false
 }
 
-// handOverExcess gives partitions of brokers that lead too many to replicas that lead fewer. Such a
+// shareLeaders brings brokers down to the mean of the topics that fresh brokers get a share of: those are
+// often added to take traffic off the busiest one.
+func (p *planner) shareLeaders() {
+	for i := range p.topics {
+		if t := &p.topics[i]; t.enough > 0 && t.mostLed > 1+spareLeaders && t.moves() {
+			p.handOverExcess(t, p.reorderable(t), t.mostLed-spareLeaders)
+		}
+	}
+}
+
+func (t *topic) moves() bool {
+	return slices.ContainsFunc(t.parts, func(part *partition) bool { return part.away })
+}
+
+func (p *planner) reorderable(t *topic) []*partition {
+	return slices.DeleteFunc(slices.Clone(t.parts), func(part *partition) bool { return !p.mayReorder(part) })
+}
+
+// handOverExcess gives partitions of brokers that lead more than most to replicas that lead fewer. Such a
 // broker goes on down to the mean: a topic that is repaired ends up even, not barely within the limit.
-func (p *planner) handOverExcess(t *topic, parts []*partition) (changed bool) {
+func (p *planner) handOverExcess(t *topic, parts []*partition, most int32) (changed bool) {
 	var excess []*partition
 	for _, part := range parts {
-		if p.led(part, part.now[0]) > t.mostLed {
+		if p.led(part, part.now[0]) > most {
 			excess = append(excess, part)
 		}
 	}

@@ -40,7 +40,7 @@ type Step struct {
 	TopicID   string `json:"topicID"`
 	Partition int32  `json:"partition"`
 	// From are the observed replicas in order, To the planned ones. They are equal if only log
-	// directories change, or the preferred leader is to be elected.
+	// directories change, or only the preferred leader is elected.
 	From []int32 `json:"from"`
 	To   []int32 `json:"to"`
 	// Bytes of one replica.
