@@ -131,6 +131,11 @@ var clusterCalls = map[string]func(context.Context, *kafka.Client) error{
 		_, err := c.MinInSyncReplicas(ctx, []string{"t"})
 		return err
 	},
+	"HiddenPattern": func(ctx context.Context, c *kafka.Client) error { _, err := c.HiddenPattern(ctx); return err },
+	"HiddenTopics": func(ctx context.Context, c *kafka.Client) error {
+		_, err := c.HiddenTopics(ctx, []string{"t"})
+		return err
+	},
 	"AlterDefaultConfig": func(ctx context.Context, c *kafka.Client) error {
 		return c.AlterDefaultConfig(ctx, []kafka.ConfigOp{{Name: "retention.ms", Delete: true}})
 	},

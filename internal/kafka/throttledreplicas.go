@@ -142,10 +142,10 @@ func (t *TopicConfigChange) append(option string, config TopicConfig, entries []
 // and keeps all others and a list that is "*". A list that becomes empty is
 // deleted. It makes one IncrementalAlterConfigs request for as many topics as Kafka takes,
 // DescribeConfigs requests until the broker shows the result, and, where lists are empty,
-// another IncrementalAlterConfigs request.
+// another IncrementalAlterConfigs request. A list that keeps entries is set as a whole.
 //
-// Every topic is answered. With ErrTimeout the entries are gone, and an empty list may
-// have stayed; calling it again deletes that.
+// Every topic is answered. With ErrTimeout Kafka has accepted the change, but the brokers do
+// not show it yet; calling it again finishes the work.
 func (c *Client) RemoveThrottledReplicas(ctx context.Context, replicas map[string]observed.ThrottledReplicas) (map[string]error, error) {
 	ctx, cancel := c.bound(ctx)
 	defer cancel()
@@ -203,18 +203,22 @@ func (c *Client) removeThrottled(ctx context.Context, changes []TopicConfigChang
 	}
 	maps.Copy(out, answers)
 	changes = slices.DeleteFunc(changes, func(t TopicConfigChange) bool { return answers[t.Name] != nil })
-	shown, err := c.subtracted(ctx, changes)
+	shown, err := c.awaitLists(ctx, changes, (*TopicConfigChange).showsIn)
 	if err != nil {
 		return err
 	}
-	var deletions []TopicConfigChange
+	var deletions, ineffective []TopicConfigChange
 	for _, change := range changes {
 		config := shown[change.Name]
 		switch {
 		case config.Err != nil:
 			out[change.Name] = config.Err
-		case config.Entries == nil || change.remainsIn(config):
-			out[change.Name] = fmt.Errorf("remove the throttle of replicas of topic %q: %w: the brokers do not show yet which entries are left", change.Name, ErrTimeout)
+		case config.Entries == nil:
+			out[change.Name] = notShown(change.Name)
+		case change.remainsIn(config):
+			// Kafka refuses to append to "*".
+			change.Ops = slices.DeleteFunc(change.Ops, func(op ConfigOp) bool { return slices.Contains(config.list(op.Name), everyReplica) })
+			ineffective = append(ineffective, change)
 		default:
 			if deletion := change.deletion(config); len(deletion.Ops) > 0 {
 				deletions = append(deletions, deletion)
@@ -225,7 +229,7 @@ func (c *Client) removeThrottled(ctx context.Context, changes []TopicConfigChang
 		return fmt.Errorf("delete empty lists: %w", err)
 	}
 	maps.Copy(out, answers)
-	return nil
+	return c.rewriteLists(ctx, ineffective, out)
 }
 
 // deletion deletes the lists that are empty.
@@ -239,14 +243,13 @@ func (t *TopicConfigChange) deletion(config TopicConfig) TopicConfigChange {
 	return deletion
 }
 
-// subtracted reads lists until they show the effect of subtractions, or for about a
-// second.
-func (c *Client) subtracted(ctx context.Context, changes []TopicConfigChange) (map[string]TopicConfig, error) {
+// awaitLists reads lists until they show the effect of changes, or for about a second.
+func (c *Client) awaitLists(ctx context.Context, changes []TopicConfigChange, shows func(*TopicConfigChange, TopicConfig) bool) (map[string]TopicConfig, error) {
 	shown := make(map[string]TopicConfig, len(changes))
 	for attempt := range attempts {
 		var waiting []string
 		for _, change := range changes {
-			if !change.showsIn(shown[change.Name]) {
+			if !shows(&change, shown[change.Name]) {
 				waiting = append(waiting, change.Name)
 			}
 		}
@@ -274,10 +277,7 @@ func (t *TopicConfigChange) showsIn(config TopicConfig) bool {
 // remainsIn reports whether a configuration still has entries that were subtracted.
 func (t *TopicConfigChange) remainsIn(config TopicConfig) bool {
 	return slices.ContainsFunc(t.Ops, func(op ConfigOp) bool {
-		gone := make(map[string]bool)
-		for entry := range strings.SplitSeq(op.Value, ",") {
-			gone[entry] = true
-		}
+		gone := op.entries()
 		return slices.ContainsFunc(config.list(op.Name), func(entry string) bool { return gone[entry] })
 	})
 }

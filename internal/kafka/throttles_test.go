@@ -62,6 +62,9 @@ func altering(embedded *testkafka.Embedded) *[]string {
 				if len(value) > 100 {
 					value = fmt.Sprintf("%d bytes", len(value))
 				}
+				if strings.HasPrefix(value, "2147483647:") {
+					value = "marker"
+				}
 				option, _, _ := strings.Cut(op.Name, ".")
 				*changes = append(*changes, strings.Join([]string{r.ResourceName, op.Op.String(), option, value}, " "))
 			}
@@ -153,7 +156,11 @@ func TestRemoveThrottledReplicas(t *testing.T) {
 		"all is left alone":       {shown: []string{"*"}, remove: leaders("*", "0:1"), want: []string{"t SUBTRACT leader 0:1"}},
 		"nothing":                 {shown: []string{""}},
 		"a broker that is behind": {shown: []string{"0:1", "0:1,0:2", "0:2"}, remove: leaders("0:1"), want: []string{"t SUBTRACT leader 0:1"}},
-		"a broker that stays so":  {shown: []string{"0:1"}, remove: leaders("0:1"), want: []string{"t SUBTRACT leader 0:1"}, wantErr: kafka.ErrTimeout},
+		// What it shows may lack entries of others, and is not written back.
+		"a broker that stays so": {
+			shown: []string{"0:1,5:5"}, remove: leaders("0:1"), wantErr: kafka.ErrTimeout,
+			want: []string{"t SUBTRACT leader 0:1", "t APPEND leader marker", "t SUBTRACT leader marker"},
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
