@@ -542,3 +542,50 @@ func TestABrokerThatIsCordonedDuringARunGetsNoMoreReplicas(t *testing.T) {
 		t.Error("it got all replicas")
 	}
 }
+
+func TestAMissingPermissionEndsTheRunAndIsTriedAgainLater(t *testing.T) {
+	e := newEngine(t, 3)
+	e.topic("t", gb, []int32{0})
+	e.topic("later", gb, []int32{0})
+	e.kafka.Fail(func(c simulated.Call) simulated.Fault {
+		if c.Name == "SetThrottleRates" {
+			return simulated.Fault{Err: simulated.Denied("ALTER_CONFIGS on the cluster")}
+		}
+		return simulated.Fault{}
+	})
+	session := e.begin("t", 2)
+	for turns := 0; !strings.Contains(e.poll("t", session).Message, "the next attempt is at"); turns++ {
+		if turns == 100 {
+			t.Fatalf("it goes on: %+v", e.poll("t", session))
+		}
+		after, _ := e.Turn(t.Context(), false) // the first refusals are errors
+		e.kafka.Step(min(max(after, time.Second), 10*time.Second))
+	}
+	e.wantProgress("t", session, replicationfactor.Waiting, "ALTER_CONFIGS on the cluster")
+	e.wantLockWithin(time.Second)
+	e.locks.Release(simulated.ClusterID, aRebalance)
+
+	e.kafka.Fail(nil)
+	later := e.begin("later", 2)
+	for i := 0; i < 100 && e.poll("later", later).State != replicationfactor.Done; i++ {
+		e.turns(1)
+	}
+	e.wantFactor("later", 2)
+	e.wantFactor("t", 1)
+	for range 60 {
+		e.kafka.Step(10 * time.Second)
+		e.poll("t", session)
+	}
+	e.turns(0)
+	e.wantFactor("t", 2)
+}
+
+func TestACopyThatGainsNothingIsNamed(t *testing.T) {
+	e := newEngine(t, 2)
+	e.topic("t", 100*gb, []int32{0})
+	session := e.begin("t", 2)
+	e.turns(3)
+	e.kafka.StopFetching("t", 0, 1, true)
+	e.turns(30)
+	e.wantProgress("t", session, replicationfactor.Running, "1 in flight", "; t-0: ", "broker 1")
+}
