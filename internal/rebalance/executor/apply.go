@@ -77,12 +77,16 @@ func (e *Executor) unlist(ctx context.Context, d *decision) error {
 		return err
 	}
 	for topic, entries := range d.unthrottle {
-		if err := answers[topic]; err != nil {
-			e.memory.refusedRemovals[topic] = e.memory.refusedRemovals[topic].repeated(d.now.at, err)
-			continue
+		err, before := answers[topic], e.memory.refusedRemovals[topic]
+		if !hopeless(err) {
+			// Such as a timeout, after which the entries may be gone: the brokers will show it.
+			before = refusal{}
+			e.memory.list(topic, entries, false)
 		}
-		delete(e.memory.refusedRemovals, topic)
-		e.memory.list(topic, entries, false)
+		if delete(e.memory.refusedRemovals, topic); err != nil {
+			before.wait = min(before.wait, restoreBound/12) // several attempts have to fit
+			e.memory.refusedRemovals[topic] = before.repeated(d.now.at, err)
+		}
 	}
 	return nil
 }

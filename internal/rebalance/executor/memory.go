@@ -53,6 +53,8 @@ type memory struct {
 	askAfter time.Duration
 	// before are the throttles that were set before this run.
 	before map[int32]observed.Value[observed.ThrottleRates]
+	// continues reports that the run was under way when it was first observed.
+	observed, continues bool
 	// unrestored counts how often the throttle of a broker that is down could not be
 	// restored.
 	unrestored map[int32]int
@@ -174,7 +176,7 @@ func (m *memory) observe(v *observation, s Settings) {
 	for l := range m.listed {
 		m.topics[l.topic] = true
 	}
-	m.observeRates(v)
+	m.observeRates(v, s)
 }
 
 // observeDenials counts what the user may not read like what the user may not change.

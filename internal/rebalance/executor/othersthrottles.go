@@ -43,14 +43,14 @@ func parseEntry(entry string) (partition, broker int32, ok bool) {
 // ownership tells the entries that a run has added from those of others, which it leaves alone.
 type ownership struct {
 	before map[listed]bool
-	steps  map[observed.TopicPartition]bool
+	steps  map[observed.TopicPartition]*proposal.Step
 	// inherits is set for a change of replication factors: its proposal is replaced while it runs, and
 	// names the topics and brokers of steps that it no longer has in its Throttles.
 	inherits bool
 }
 
 func newOwnership(p *proposal.Proposal) ownership {
-	o := ownership{before: map[listed]bool{}, steps: make(map[observed.TopicPartition]bool, len(p.Steps)), inherits: p.Operation.Mode == plan.ChangeReplicas}
+	o := ownership{before: map[listed]bool{}, steps: make(map[observed.TopicPartition]*proposal.Step, len(p.Steps)), inherits: p.Operation.Mode == plan.ChangeReplicas}
 	for topic, lists := range p.Throttles.Replicas {
 		for _, side := range []side{leaders, followers} {
 			for _, entry := range side.of(lists) {
@@ -59,14 +59,14 @@ func newOwnership(p *proposal.Proposal) ownership {
 		}
 	}
 	for i := range p.Steps {
-		o.steps[observed.TopicPartition{Topic: p.Steps[i].Topic, Partition: p.Steps[i].Partition}] = true
+		o.steps[observed.TopicPartition{Topic: p.Steps[i].Topic, Partition: p.Steps[i].Partition}] = &p.Steps[i]
 	}
 	return o
 }
 
 func (o ownership) owns(l listed) bool {
 	partition, _, ok := parseEntry(l.entry)
-	return ok && !o.before[l] && (o.inherits || o.steps[observed.TopicPartition{Topic: l.topic, Partition: partition}])
+	return ok && !o.before[l] && (o.inherits || o.steps[observed.TopicPartition{Topic: l.topic, Partition: partition}] != nil)
 }
 
 // throttledByOthers is a replica that somebody else has listed. A broker has one rate for each direction, so

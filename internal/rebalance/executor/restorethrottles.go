@@ -1,6 +1,9 @@
 package executor
 
 import (
+	"cmp"
+	"slices"
+
 	"github.com/sluice-kafka/sluice/internal/observed"
 )
 
@@ -19,42 +22,34 @@ func (d *decision) before(id int32) observed.ThrottleRates {
 	return rates
 }
 
-// observeRates completes what was set before this run: a broker that was down when the
-// proposal was made tells it once it is up. Where replicas on it are throttled one by one,
-// or it has the rate of others that were changed, an Executor before this one has changed it.
-//
-// One broker that was changed tells of others, so these come first, in whatever order.
-func (m *memory) observeRates(v *observation) {
-	for again := true; again; {
-		again = false
-		for id, rates := range v.rates {
-			if present, known := rates.Get(); known && !m.before[id].Known() && (m.throttles(v, id) || m.changedAlike(v, present)) {
-				m.before[id], again = observed.Known(observed.ThrottleRates{}), true
-			}
-		}
+// observeRates completes what was set before this run: a broker that did not answer when the proposal was
+// made tells it once it does. That is not stored, so a process that continues the run has to tell whether one
+// before it has changed the rates. It has if it has listed replicas on the broker. It probably has if both
+// directions are set, as a run does it, and the run is under way or has this very rate.
+func (m *memory) observeRates(v *observation, s Settings) {
+	if !m.observed {
+		m.observed, m.continues = true, m.underWay(v)
 	}
+	rate := cmp.Or(s.Throttle, startRate)
 	for id, rates := range v.rates {
-		if present, known := rates.Get(); known && !m.before[id].Known() {
-			m.before[id] = observed.Known(present)
+		present, known := rates.Get()
+		if !known || m.before[id].Known() {
+			continue
 		}
+		both := present.Leader != nil && present.Follower != nil
+		if m.throttles(v, id) || both && (m.continues || *present.Leader == rate || *present.Follower == rate) {
+			present.Leader, present.Follower = nil, nil
+		}
+		m.before[id] = observed.Known(present)
 	}
 }
 
-// changedAlike reports whether a broker has such a rate now that had another before this run.
-// What is written to partitions in flight is added to one direction or the other.
-func (m *memory) changedAlike(v *observation, rates observed.ThrottleRates) bool {
-	for id, other := range v.rates {
-		before, known := m.before[id].Get()
-		present, ok := other.Get()
-		if known && ok && (changedTo(rates.Leader, present.Leader, before.Leader) || changedTo(rates.Follower, present.Follower, before.Follower)) {
-			return true
-		}
-	}
-	return false
-}
-
-func changedTo(rate, present, before *int64) bool {
-	return rate != nil && equal(rate, present) && !equal(present, before)
+// underWay reports whether a partition is no longer as it was in the proposal.
+func (m *memory) underWay(v *observation) bool {
+	return slices.ContainsFunc(v.partitions, func(p observed.Partition) bool {
+		s := m.ownership.steps[keyOf(&p)]
+		return s != nil && !slices.Equal(p.Replicas, s.From)
+	})
 }
 
 // throttles reports whether the run has listed a replica on a broker.

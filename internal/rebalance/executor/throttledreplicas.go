@@ -94,8 +94,7 @@ func (d *decision) setLists() {
 			for _, entry := range side.of(entries) {
 				l := listed{s.Topic, side, entry}
 				wanted[l] = true
-				// An entry that is shown may just have been removed.
-				if (s.started || !shown[l] && !d.backsOff(topicKey(s.Topic))) && !shown[listed{s.Topic, side, all}] {
+				if d.lacks(s, l, shown) {
 					l.addTo(d.throttle)
 				}
 			}
@@ -103,6 +102,18 @@ func (d *decision) setLists() {
 	}
 	maps.Copy(shown, d.memory.listed)
 	d.unlist(shown, wanted)
+}
+
+// lacks reports whether an entry of a step has to be added. One of the run's that is shown may just have
+// been removed.
+func (d *decision) lacks(s *step, l listed, shown map[listed]bool) bool {
+	switch {
+	case shown[listed{l.topic, l.side, all}]:
+		return false
+	case shown[l]:
+		return s.started && d.memory.ownership.owns(l)
+	}
+	return s.started || !d.backsOff(topicKey(l.topic))
 }
 
 // shownEntries are those of all topics that were asked. The lists of the others were empty.

@@ -41,6 +41,8 @@ type world struct {
 	unread int32
 	// others are partitions that somebody else reassigned.
 	others map[observed.TopicPartition]bool
+	// mayYield is set where somebody else has throttled followers: a broker has no rate while one catches up.
+	mayYield bool
 }
 
 // Replicas fail for one broker.
@@ -177,6 +179,50 @@ func (w *world) run(e *executor.Executor, s settings) (progress, time.Duration) 
 	return progress{}, 0
 }
 
+// runFor takes turns until the run ends or the time is over.
+func (w *world) runFor(e *executor.Executor, s settings, limit time.Duration) (p progress) {
+	w.t.Helper()
+	for began := w.clock.Now(); w.clock.Since(began) < limit; {
+		if p = w.turns(e, s, 1); p.State != executor.Running {
+			break
+		}
+	}
+	return p
+}
+
+// wantDone runs to the end, with every step finished within a time.
+func (w *world) wantDone(e *executor.Executor, s settings, within time.Duration) {
+	w.t.Helper()
+	if p := w.runFor(e, s, within); p.State != executor.Done || p.Finished != p.Partitions || len(p.Warnings) > 0 {
+		w.t.Errorf("after %s the run is %+v", within, p)
+	}
+}
+
+func (w *world) wantWait(p progress, reason executor.Reason, parts ...string) {
+	w.t.Helper()
+	if !slices.ContainsFunc(p.Waits, func(wait executor.Wait) bool { return wait.Reason == reason && containsAll(wait.Message, parts) }) {
+		w.t.Errorf("no wait for %s with %q: %+v", reason, parts, p)
+	}
+}
+
+func (w *world) wantWarning(p progress, parts ...string) {
+	w.t.Helper()
+	if !containsAll(strings.Join(p.Warnings, "\n"), parts) {
+		w.t.Errorf("no warning with %q: %+v", parts, p)
+	}
+}
+
+func containsAll(text string, parts []string) bool {
+	return !slices.ContainsFunc(parts, func(part string) bool { return !strings.Contains(text, part) })
+}
+
+func (w *world) wantNoDamage() {
+	w.t.Helper()
+	if damage := w.Damage(); damage.LostRecords > 0 || len(damage.ByCalls) > 0 {
+		w.t.Errorf("%+v", damage)
+	}
+}
+
 func (w *world) wantReplicas(topic string, want lists) {
 	w.t.Helper()
 	if got := w.replicas(topic); !maps.EqualFunc(got, want, slices.Equal) {
@@ -201,11 +247,11 @@ func (w *world) wantInForce() {
 		}
 		list := w.Lists(p.Topic)
 		for _, id := range p.Adding {
-			if !slices.Contains(list.Followers, fmt.Sprintf("%d:%d", p.ID, id)) {
+			if !slices.Contains(list.Followers, fmt.Sprintf("%d:%d", p.ID, id)) && !slices.Contains(list.Followers, "*") {
 				w.t.Errorf("%s-%d is copied to %d without a throttle: %q", p.Topic, p.ID, id, all)
 			}
 			rate := fmt.Sprintf("broker %d: follower ", id)
-			if !slices.ContainsFunc(all, func(set string) bool { return strings.HasPrefix(set, rate) }) {
+			if !w.mayYield && !slices.ContainsFunc(all, func(set string) bool { return strings.HasPrefix(set, rate) }) {
 				w.t.Errorf("broker %d gets %s-%d without a rate: %q", id, p.Topic, p.ID, all)
 			}
 		}
