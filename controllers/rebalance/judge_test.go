@@ -9,6 +9,7 @@ import (
 	"time"
 
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
+	"github.com/sluice-kafka/sluice/internal/observed"
 	"github.com/sluice-kafka/sluice/test/kafka/simulated"
 )
 
@@ -202,4 +203,16 @@ func TestLongMessagesFitIntoAnEvent(t *testing.T) {
 	if _, note, _ := strings.Cut(e.events[len(e.events)-1], ": "); len(text) <= 1024 || len(note) > 1024 {
 		t.Errorf("%d bytes in the condition, and %d in the Event", len(text), len(note))
 	}
+}
+
+func TestMissingPermissionEndsTheRun(t *testing.T) {
+	e := newEnv(t, newRemoval("it", 0))
+	e.kafka.Fail(func(c simulated.Call) (f simulated.Fault) {
+		if c.Name == "Reassign" {
+			f.Err = observed.ErrAuthorization
+		}
+		return f
+	})
+	e.wantUnreached("it", "ExecutionFailed", observed.ErrAuthorization.Error())
+	e.wantUnlocked()
 }

@@ -44,6 +44,7 @@ func TestScenariosWithBothEngines(t *testing.T) {
 		"a paused Kafka starts nothing":                 pausedKafkaStartsNothing,
 		"a paused Kafka interrupts a run":               pausedKafkaInterruptsARun,
 		"a stop ends without Kafka":                     stopEndsWithoutKafka,
+		"a stop ends beside an offline partition":       stopEndsBesideAnOfflinePartition,
 		"a run keeps its engine":                        runKeepsItsEngine,
 		"another engine needs another approval":         anotherEngineNeedsAnotherApproval,
 	} {

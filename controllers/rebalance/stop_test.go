@@ -4,6 +4,7 @@ import (
 	"errors"
 	"slices"
 	"strconv"
+	"strings"
 	"testing"
 	"time"
 
@@ -166,6 +167,27 @@ func stopEndsWithoutKafka(t *testing.T, engine string) {
 			t.Errorf("%s takes %s", action, e.clock.Since(began))
 		}
 		e.wantWarning("it", "CleanupIncomplete", "unreachable")
+		e.wantUnlocked()
+	}
+}
+
+// Kafka cancels no reassignment of a partition that has no replica in sync.
+func stopEndsBesideAnOfflinePartition(t *testing.T, engine string) {
+	for name, end := range map[string]func(*env){
+		"refresh":  func(e *env) { e.annotate("it", apiv1.RebalanceRefresh) },
+		"deletion": func(e *env) { e.must(e.store.Delete(e.user(), e.get("it"))) },
+	} {
+		e := newEnvWith(t, engine, newRemoval("it", 0))
+		e.kafka.Delete("orders")
+		e.kafka.Create("single", [][]int32{{0}}, 100e9)
+		e.untilInFlight("it")
+		e.kafka.Kill(0)
+		e.kafka.Step(time.Minute)
+		end(e)
+		e.pass("it", 12*time.Minute)
+		if r := e.get("it"); r != nil && r.State() == apiv1.RebalanceRebalancing || !strings.Contains(strings.Join(e.events, "\n"), "single-0") {
+			t.Errorf("%s: Events %q: %s", name, e.events, e.describe("it"))
+		}
 		e.wantUnlocked()
 	}
 }
