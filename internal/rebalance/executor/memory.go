@@ -222,7 +222,7 @@ func (m *memory) remember(d *decision) {
 	m.rememberArrivals(d)
 	m.rememberReached(d)
 	m.rememberCopied(d)
-	m.restoring.tick(d.now.at, d.stepsEnded)
+	m.restoring.tick(d.now.at, d.stepsEnded && d.progress.State == Running)
 	m.progress, m.gains, m.slowedBy = d.progress, d.gains, d.slowedBy
 	m.allTopics, m.copying, m.askAfter = d.atRest, d.progress.InFlight > 0, d.askAfter()
 	m.rate, m.lag = min(d.rate, MaxRate), d.now.lag

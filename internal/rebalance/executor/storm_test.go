@@ -99,6 +99,9 @@ func newStorm(t *testing.T, seed uint64) *storm {
 			}
 		}
 	}
+	if s.op.Mode == plan.RemoveDisks && len(s.op.Disks) == 0 {
+		s.op = plan.Operation{Mode: plan.Full}
+	}
 	s.createTopics(holders)
 	s.uncordon()
 	return s
