@@ -213,6 +213,15 @@ func TestMissingPermissionEndsTheRun(t *testing.T) {
 		}
 		return f
 	})
+	// It is an error that is retried until Kafka has repeated it for some seconds.
+	for began := e.clock.Now(); e.get("it").State() != apiv1.RebalanceNotReady && e.clock.Since(began) < 2*time.Minute; {
+		if _, err := e.reconcile("it"); err != nil {
+			if !errors.Is(err, observed.ErrAuthorization) {
+				t.Fatal(err)
+			}
+			e.kafka.Step(time.Second)
+		}
+	}
 	e.wantUnreached("it", "ExecutionFailed", observed.ErrAuthorization.Error())
 	e.wantUnlocked()
 }

@@ -60,6 +60,12 @@ func (d *decision) mayBeFurther(s *step) bool {
 	return slices.ContainsFunc(without(s.To, s.current.Replicas), func(id int32) bool { return d.up(id) && !d.lacksLog(s, id) })
 }
 
+// advanced reports whether a partition at rest has come some of the way. A reassignment that was just
+// cancelled can look like that, but for the replicas in sync.
+func (s *step) advanced() bool {
+	return distance(s.Step, s.current.Replicas) < distance(s.Step, s.From) && containsAll(s.current.InSync, without(s.current.Replicas, s.From))
+}
+
 func (m *memory) rememberReached(d *decision) {
 	for i := range d.steps {
 		s := &d.steps[i]
@@ -70,8 +76,7 @@ func (m *memory) rememberReached(d *decision) {
 		case s.phase == copying || s.reason == NotShown || r != nil && s.current == &r.Partition:
 		case r != nil && slices.Equal(r.Replicas, s.current.Replicas):
 			r.Leader, r.InSync = s.current.Leader, append(r.InSync[:0], s.current.InSync...)
-		// A reassignment that was just cancelled can look complete, but for the replicas in sync.
-		case distance(s.Step, s.current.Replicas) < distance(s.Step, s.From) && containsAll(s.current.InSync, without(s.current.Replicas, s.From)):
+		case s.advanced():
 			r = &reached{Partition: *s.current, at: d.now.at}
 			// The lists of an answer share their memory.
 			r.Replicas, r.InSync = slices.Clone(r.Replicas), slices.Clone(r.InSync)

@@ -30,13 +30,8 @@ func (d *decision) next(s *step) (list, adding []int32) {
 			goes = id
 		}
 	}
-	comes := missing[0]
-	for _, id := range missing {
-		if b := d.brokers[goes]; b != nil && b.Rack == d.brokers[id].Rack {
-			comes = id
-			break
-		}
-	}
+	sameRack := slices.IndexFunc(missing, func(id int32) bool { return d.brokers[goes] != nil && d.brokers[goes].Rack == d.brokers[id].Rack })
+	comes := missing[max(0, sameRack)]
 	list = slices.Clone(s.held)
 	list[slices.Index(list, goes)] = comes
 	return d.nextIfTaken(s, list, missing)

@@ -3,6 +3,7 @@ package executor
 import (
 	"cmp"
 	"fmt"
+	"slices"
 
 	"github.com/sluice-kafka/sluice/internal/observed"
 	"github.com/sluice-kafka/sluice/internal/rebalance/proposal"
@@ -147,19 +148,14 @@ func (d *decision) involved() (across, within map[int32]bool) {
 	across, within = map[int32]bool{}, map[int32]bool{}
 	for i := range d.steps {
 		s := &d.steps[i]
-		if !s.inFlight() && (d.settings.Stop && !s.unsettled || s.phase == abandoned) {
-			continue
-		}
 		switch {
+		case d.settings.Stop && !s.inFlight() && !s.unsettled:
 		case s.phase == placing || s.unsettled:
 			for id := range s.LogDirs {
 				within[id] = true
 			}
 		case (s.inFlight() || s.phase == ready) && len(s.adding) > 0:
-			for _, id := range s.held {
-				across[id] = true
-			}
-			for _, id := range s.To {
+			for _, id := range slices.Concat(s.held, s.To) {
 				across[id] = true
 			}
 		}
