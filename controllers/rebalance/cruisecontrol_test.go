@@ -385,7 +385,7 @@ func TestCruiseControlStopsItsTaskAtANewCordon(t *testing.T) {
 func TestCruiseControlGoesOnBesideAListThatCannotBeCleared(t *testing.T) {
 	e := newEnvWith(t, apiv1.EngineCruiseControl, newRemoval("it", 0))
 	e.fixedTopic = "audit"
-	list := observed.ThrottledReplicas{Leaders: []string{"0:1"}}
+	list := observed.ThrottledReplicas{Followers: []string{"0:1"}}
 	for _, topic := range []string{"audit", "billing"} {
 		e.kafka.Create(topic, [][]int32{{1}}, 1)
 		_, err := e.kafka.AddThrottledReplicas(t.Context(), map[string]observed.ThrottledReplicas{topic: list})
@@ -396,6 +396,19 @@ func TestCruiseControlGoesOnBesideAListThatCannotBeCleared(t *testing.T) {
 	e.wantEmptied("it", 1)
 	if e.wantWarning("it", "CleanupIncomplete", "topic audit"); len(e.kafka.Throttled()) != 1 {
 		t.Errorf("throttles %v", e.kafka.Throttled())
+	}
+}
+
+func TestStandingThrottleSurvivesCruiseControl(t *testing.T) {
+	e := newEnvWith(t, apiv1.EngineCruiseControl, newRemoval("it", 0))
+	e.kafka.Create("audit", [][]int32{{1}}, 1)
+	e.kafka.SetLists("audit", "0:1", "")
+	rate := int64(500e6)
+	e.must(e.kafka.SetThrottleRates(t.Context(), 1, observed.ThrottleRates{Leader: &rate}))
+	standing := strings.Join(e.kafka.Throttled(), "; ")
+	e.until("it", apiv1.RebalanceReady)
+	if got := strings.Join(e.kafka.Throttled(), "; "); got != standing {
+		t.Errorf("throttles %q, and before %q", got, standing)
 	}
 }
 

@@ -14,11 +14,12 @@ import (
 
 	"github.com/sluice-kafka/sluice/internal/cruisecontrol"
 	"github.com/sluice-kafka/sluice/internal/observed"
+	"github.com/sluice-kafka/sluice/internal/rebalance/executor"
 	"github.com/sluice-kafka/sluice/internal/rebalance/proposal"
 )
 
-// RatesBefore returns the throttles to restore after an execution. Those of brokers whose replicas are
-// listed one by one are left from an earlier one.
+// RatesBefore returns the throttles to restore after an execution. Those of brokers that are listed
+// for a copy are left from an earlier one.
 func RatesBefore(s *proposal.Snapshot) map[int32]observed.ThrottleRates {
 	listed := listedBrokers(s.Throttles.Replicas)
 	rates := map[int32]observed.ThrottleRates{}
@@ -70,33 +71,30 @@ func (e *Execution) restoreThrottles(ctx context.Context, o Order, c Cluster, la
 	return cmp.Or(unread, unset, err)
 }
 
-// leftLists returns the replicas that are listed one by one, as far as they can be read. A "*" is an
-// administrator's.
+// leftLists returns the entries of copies, as far as they can be read.
 func (e *Execution) leftLists(ctx context.Context, topics []string) (map[string]observed.ThrottledReplicas, error) {
 	if len(topics) == 0 {
 		return nil, nil
 	}
 	answers, err := e.Kafka.ThrottledReplicas(ctx, topics)
-	single := func(entries []string) []string {
-		return slices.DeleteFunc(slices.Clone(entries), func(entry string) bool { return entry == "*" })
-	}
 	left := map[string]observed.ThrottledReplicas{}
 	for _, topic := range slices.Sorted(maps.Keys(answers)) {
 		list, known := answers[topic].Get()
 		if !known && err == nil {
 			err = fmt.Errorf("topic %s: %w", topic, answers[topic].Err())
 		}
-		if list.Leaders, list.Followers = single(list.Leaders), single(list.Followers); len(list.Leaders)+len(list.Followers) > 0 {
+		if list = executor.OfCopies(list); len(list.Followers) > 0 {
 			left[topic] = list
 		}
 	}
 	return left, err
 }
 
-// listedBrokers returns the brokers in entries of the form partition:broker.
+// listedBrokers returns the brokers in the entries of copies.
 func listedBrokers(lists map[string]observed.ThrottledReplicas) map[int32]bool {
 	listed := map[int32]bool{}
 	for _, list := range lists {
+		list = executor.OfCopies(list)
 		for _, entry := range slices.Concat(list.Leaders, list.Followers) {
 			_, broker, _ := strings.Cut(entry, ":")
 			if id, err := strconv.ParseInt(broker, 10, 32); err == nil {

@@ -19,9 +19,30 @@ type Leftovers struct {
 	Rates map[int32]observed.ThrottleRates
 }
 
-// FindLeftovers returns the entries of partitions at rest that have a follower listed by its ID, as only a
-// copy needs it, and the rates of the brokers that were set with them. Wildcards, and lists of leaders
-// alone, are somebody's standing throttle.
+// OfCopies returns the entries of partitions that have a follower listed by its ID, as only a copy needs it.
+// Wildcards, and lists of leaders alone, are somebody's standing throttle.
+func OfCopies(lists observed.ThrottledReplicas) observed.ThrottledReplicas {
+	copied := map[int32]bool{}
+	for _, entry := range lists.Followers {
+		if partition, _, ok := parseEntry(entry); ok {
+			copied[partition] = true
+		}
+	}
+	return only(lists, func(partition int32) bool { return copied[partition] })
+}
+
+// only returns the entries of some partitions.
+func only(lists observed.ThrottledReplicas, wanted func(partition int32) bool) observed.ThrottledReplicas {
+	other := func(entry string) bool {
+		partition, _, ok := parseEntry(entry)
+		return !ok || !wanted(partition)
+	}
+	return observed.ThrottledReplicas{
+		Leaders: slices.DeleteFunc(slices.Clone(lists.Leaders), other), Followers: slices.DeleteFunc(slices.Clone(lists.Followers), other),
+	}
+}
+
+// FindLeftovers returns the entries of copies that are not in flight, and the rates that were set with them.
 func FindLeftovers(s *proposal.Snapshot) Leftovers {
 	moving := map[observed.TopicPartition]bool{}
 	for i := range s.Partitions {
@@ -32,19 +53,10 @@ func FindLeftovers(s *proposal.Snapshot) Leftovers {
 	out := Leftovers{Replicas: map[string]observed.ThrottledReplicas{}, Rates: map[int32]observed.ThrottleRates{}}
 	named := map[int32]bool{}
 	for topic, lists := range s.Throttles.Replicas {
-		copied := map[int32]bool{}
-		take := func(entries []string, side side) []string {
-			return slices.DeleteFunc(slices.Clone(entries), func(entry string) bool {
-				partition, broker, ok := parseEntry(entry)
-				if !ok || moving[observed.TopicPartition{Topic: topic, Partition: partition}] || side == leaders && !copied[partition] {
-					return true
-				}
-				copied[partition], named[broker] = true, true
-				return false
-			})
-		}
-		if left := take(lists.Followers, followers); len(left) > 0 {
-			out.Replicas[topic] = observed.ThrottledReplicas{Followers: left, Leaders: take(lists.Leaders, leaders)}
+		left := only(OfCopies(lists), func(id int32) bool { return !moving[observed.TopicPartition{Topic: topic, Partition: id}] })
+		for _, entry := range slices.Concat(left.Leaders, left.Followers) {
+			_, broker, _ := parseEntry(entry)
+			out.Replicas[topic], named[broker] = left, true
 		}
 	}
 	if len(moving) == 0 {
