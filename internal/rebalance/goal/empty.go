@@ -29,6 +29,11 @@ func (c *cluster) brokersEmpty(f *findings, brokers []int32) {
 
 func (c *cluster) disksEmpty(f *findings, disks map[int32][]string) {
 	for _, id := range slices.Sorted(maps.Keys(disks)) {
+		// The metadata does not say in which directory a replica is.
+		if !c.runs(id) && c.naming(id).n > 0 {
+			f.unknown(blocks, "broker %d is down, so it is not known which of its log directories hold its replicas; start the broker", id)
+			continue
+		}
 		dirs, asked := c.logDirs(f, id)
 		if !asked {
 			continue

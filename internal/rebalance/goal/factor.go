@@ -9,6 +9,9 @@ import (
 
 // Factor is Check for the replication factor of one topic, for a caller that has just read all partitions,
 // sorted by topic and ID.
+//
+// Replicas count whether or not they are in sync, or a topic with a dead broker would never have its factor.
+// A broker that is behind shows a cancelled copy in the same way, so that one counts until it has caught up.
 func Factor(partitions []observed.Partition, topic string, factor int16) Verdict {
 	var f findings
 	factorReached(&f, partitions, topic, factor)
