@@ -58,6 +58,8 @@ type share struct {
 	held, due load
 	// capacity of its disks; zero where it is not known. largest is the largest of all partitions.
 	capacity, largest float64
+	// even is how many replicas would be due to it with disks of the usual size.
+	even float64
 }
 
 // lack says what a broker holds of its share; empty if that is enough.
@@ -68,6 +70,8 @@ func (s share) lack() string {
 	switch {
 	case s.held.replicas+1 <= enough*s.due.replicas && !fullByBytes:
 		return fmt.Sprintf("%s, and its share is about %.0f", proposal.Counted(int(s.held.replicas), "replica"), s.due.replicas)
+	case s.held.replicas == 0 && 1 <= enough*s.even:
+		return "0 replicas, and its disks are far smaller than those of the others"
 	case s.held.bytes+s.largest+noise < enough*s.due.bytes:
 		return fmt.Sprintf("%s, and its share is about %s", proposal.Size(int64(s.held.bytes)), proposal.Size(int64(s.due.bytes)))
 	}
@@ -97,9 +101,10 @@ func (c *cluster) shares(g Goal) map[int32]share {
 		}
 		for factor, partitions := range byFactor {
 			perRack := float64((factor + len(inRack) - 1) / len(inRack))
-			part := size * min(1, float64(factor)/float64(len(brokers)), perRack/inRack[b.Rack])
-			s.due.replicas += part * partitions.replicas
-			s.due.bytes += part * partitions.bytes
+			part := min(1, float64(factor)/float64(len(brokers)), perRack/inRack[b.Rack])
+			s.even += part * partitions.replicas
+			s.due.replicas += size * part * partitions.replicas
+			s.due.bytes += size * part * partitions.bytes
 		}
 		out[b.ID] = s
 	}
