@@ -45,7 +45,7 @@ func (c *Command) Run(ctx context.Context) error {
 		defer c.say("Without --dry-run this command continues the interrupted rebalance instead of this plan: %s. Its plan is in %s; --stop ends it.",
 			proposal.Title(saved.Operation), file.path)
 	}
-	if c.Options.Stop && saved == nil {
+	if !c.Options.DryRun && c.Options.Stop && saved == nil {
 		return c.removeLeftovers(ctx, file)
 	}
 	if !c.Options.DryRun && saved != nil {

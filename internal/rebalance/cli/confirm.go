@@ -10,10 +10,11 @@ import (
 	"github.com/sluice-kafka/sluice/internal/rebalance/proposal"
 )
 
-// confirm asks, and then looks at the cluster again: the answer may have taken hours.
+// confirm asks, and then looks at the cluster again: the answer may have taken hours. Without a question
+// it still looks for other movers: once both have begun, both may give way.
 func (c *Command) confirm(ctx context.Context, before *proposal.Snapshot, p *proposal.Proposal) error {
 	if c.Options.Yes {
-		return nil
+		return c.refuseOtherMoves(ctx, nil)
 	}
 	if err := c.ask(ctx, p); err != nil {
 		return err
