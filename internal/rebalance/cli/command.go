@@ -41,17 +41,17 @@ func (c *Command) Run(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if c.Options.DryRun && saved != nil {
+	switch {
+	case c.Options.DryRun && saved != nil:
 		defer c.say("Without --dry-run this command continues the interrupted rebalance instead of this plan: %s. Its plan is in %s; --stop ends it.",
 			proposal.Title(saved.Operation), file.path)
-	}
-	if !c.Options.DryRun && c.Options.Stop && saved == nil {
-		return c.removeLeftovers(ctx, file)
-	}
-	if !c.Options.DryRun && saved != nil {
+	case c.Options.DryRun:
+	case saved != nil:
 		if err := c.resume(ctx, file, saved); !errors.Is(err, errOutOfDate) {
 			return err
 		}
+	case c.Options.Stop:
+		return c.removeLeftovers(ctx, file)
 	}
 	for range maxRounds {
 		if err := c.begin(ctx, file); !errors.Is(err, errOutOfDate) {

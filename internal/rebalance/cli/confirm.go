@@ -10,8 +10,8 @@ import (
 	"github.com/sluice-kafka/sluice/internal/rebalance/proposal"
 )
 
-// confirm asks, and then looks at the cluster again: the answer may have taken hours. Without a question
-// it still looks for other movers: once both have begun, both may give way.
+// confirm asks, and then reads the cluster again: the answer may have taken hours. Without a question
+// it still checks for other movers: once both have begun, both may give way.
 func (c *Command) confirm(ctx context.Context, before *proposal.Snapshot, p *proposal.Proposal) error {
 	if c.Options.Yes {
 		return c.refuseOtherMoves(ctx, nil)

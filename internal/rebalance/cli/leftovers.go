@@ -64,7 +64,7 @@ func (c *Command) removeLeftovers(ctx context.Context, file planFile) error {
 	}
 }
 
-// describeRates names the options, so that one which was wanted can be set again.
+// describeRates names the options, so that a desired one can be set again.
 func describeRates(r observed.ThrottleRates) (text string) {
 	for _, option := range []struct {
 		name string

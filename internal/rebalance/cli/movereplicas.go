@@ -56,7 +56,7 @@ type run struct {
 	view     *progressView
 	// outOfDate reports that it is stopped to plan again.
 	outOfDate bool
-	// yieldsUntil is how long another mover makes it stop: the two began at the same time, and neither saw
+	// yieldsUntil is how long another mover makes it stop: the two began at the same time, and neither found
 	// the other. yielded reports that this has happened.
 	yieldsUntil time.Time
 	yielded     bool

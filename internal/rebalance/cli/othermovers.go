@@ -12,12 +12,12 @@ import (
 	"github.com/sluice-kafka/sluice/internal/rebalance/proposal"
 )
 
-// betweenMoves is how long a run that is alive can have nothing in flight: it looks at least every ten
+// betweenMoves is how long a run that is alive can have nothing in flight: it checks at least every ten
 // seconds for copies that have ended.
 const betweenMoves = 12 * time.Second
 
 // observeAlone observes the cluster for a plan that is executed next, and refuses if somebody else is moving
-// replicas. Throttles of copies that have ended are of a mover that has died, or is about to go on.
+// replicas. Throttles of copies that have ended are of a mover that has died, or is between two moves.
 func (c *Command) observeAlone(ctx context.Context) (*proposal.Snapshot, error) {
 	s, err := c.observe(ctx)
 	if err != nil || c.Options.DryRun {

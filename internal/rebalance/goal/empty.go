@@ -113,11 +113,10 @@ func (c *cluster) noLogs(f *findings, id int32, place string, dirs []observed.Lo
 				dirs[i].Path, id, orStop(len(dirs) > 1))
 		}
 		for _, log := range dirs[i].Held {
-			p := c.partition(log.TopicPartition)
 			switch {
 			case c.isHidden(log.Topic):
 				hidden.add(log.Topic, log.Partition)
-			case p == nil || !slices.Contains(p.Replicas, id):
+			case !c.assigned(log.TopicPartition, id):
 				stray.add(log.Topic, log.Partition)
 			case log.Future:
 				future.add(log.Topic, log.Partition)

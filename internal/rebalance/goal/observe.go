@@ -123,6 +123,8 @@ func (c *cluster) isHidden(topic string) bool {
 	return found
 }
 
+func (c *cluster) mayBeHidden(topic string) bool { return !c.hidden.Known() || c.isHidden(topic) }
+
 // partition returns nil if Kafka does not show it.
 func (c *cluster) partition(of observed.TopicPartition) *observed.Partition {
 	i, found := search(c.partitions, of)
@@ -130,6 +132,12 @@ func (c *cluster) partition(of observed.TopicPartition) *observed.Partition {
 		return nil
 	}
 	return &c.partitions[i]
+}
+
+// assigned reports whether Kafka shows a replica of a partition on a broker.
+func (c *cluster) assigned(of observed.TopicPartition, broker int32) bool {
+	p := c.partition(of)
+	return p != nil && slices.Contains(p.Replicas, broker)
 }
 
 func search(partitions []observed.Partition, of observed.TopicPartition) (int, bool) {

@@ -16,7 +16,7 @@ func (c *cluster) stepsShow(f *findings, steps []proposal.Step) {
 		switch {
 		case p != nil && reassigning(p):
 			moving.add(s.Topic, s.Partition)
-		case p == nil && (c.isHidden(s.Topic) || !c.hidden.Known()):
+		case p == nil && c.mayBeHidden(s.Topic):
 			hidden.add(s.Topic, s.Partition)
 		case p == nil || s.TopicID != "" && p.TopicID != s.TopicID:
 		case !c.placesKnown(s):
