@@ -3,6 +3,7 @@ package kafka_test
 import (
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 
@@ -174,6 +175,60 @@ func TestRemoveThrottledReplicas(t *testing.T) {
 			}
 			if diff := cmp.Diff(test.want, *changes); diff != "" && len(test.want)+len(*changes) > 0 {
 				t.Errorf("changes (-want +got):\n%s", diff)
+			}
+		})
+	}
+}
+
+// storedList makes an embedded Kafka keep one list as text, as a real one does: it shows the entries
+// trimmed, and subtracts those that equal what is stored.
+func storedList(embedded *testkafka.Embedded, text string) *[]string {
+	parts := strings.Split(text, ",")
+	answered(embedded, func(q *kmsg.DescribeConfigsRequest, a *kmsg.DescribeConfigsResponse) {
+		a.Resources = []kmsg.DescribeConfigsResponseResource{{
+			ResourceType: kmsg.ConfigResourceTypeTopic, ResourceName: q.Resources[0].ResourceName,
+			Configs: []kmsg.DescribeConfigsResponseResourceConfig{{
+				Name: "leader.replication.throttled.replicas", Source: kmsg.ConfigSourceDynamicTopicConfig,
+				Value: new(strings.ReplaceAll(strings.Join(parts, ","), " ", "")),
+			}},
+		}}
+	})
+	answered(embedded, func(q *kmsg.IncrementalAlterConfigsRequest, a *kmsg.IncrementalAlterConfigsResponse) {
+		a.Resources = []kmsg.IncrementalAlterConfigsResponseResource{{ResourceType: kmsg.ConfigResourceTypeTopic, ResourceName: q.Resources[0].ResourceName}}
+		switch op := q.Resources[0].Configs[0]; op.Op {
+		case kmsg.IncrementalAlterConfigOpDelete:
+			parts = nil
+		case kmsg.IncrementalAlterConfigOpSet:
+			parts = strings.Split(*op.Value, ",")
+		case kmsg.IncrementalAlterConfigOpAppend:
+			parts = append(parts, strings.Split(*op.Value, ",")...)
+		case kmsg.IncrementalAlterConfigOpSubtract:
+			for entry := range strings.SplitSeq(*op.Value, ",") {
+				if i := slices.Index(parts, entry); i >= 0 {
+					parts = slices.Delete(parts, i, i+1)
+				}
+			}
+		}
+	})
+	return &parts
+}
+
+func TestEntriesThatKafkaCannotSubtractAreRemoved(t *testing.T) {
+	run, wait := together(t)
+	defer wait()
+	for stored, want := range map[string][]string{
+		"0:1, 0:2, 0:3":          {"0:1", "0:3"},
+		" 0:2":                   nil,
+		"0:2,0:1,0:2":            {"0:1"},
+		"0:1, 0:2,2147483647:42": {"0:1"}, // the marker of a process that died
+	} {
+		run(stored, func(t *testing.T) {
+			embedded := kafkatest.StartEmbedded(t, 1)
+			c, _ := newClient(t, patience, embedded.Bootstrap()...)
+			parts := storedList(embedded, stored)
+			got, err := c.RemoveThrottledReplicas(t.Context(), map[string]observed.ThrottledReplicas{"t": leaders("0:2")})
+			if err := errors.Join(err, got["t"]); err != nil || !slices.Equal(*parts, want) {
+				t.Errorf("%q is left, want %q: %v", *parts, want, err)
 			}
 		})
 	}

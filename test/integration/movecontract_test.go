@@ -23,7 +23,16 @@ func TestMoveContract(t *testing.T) {
 	}
 	for _, version := range versions {
 		t.Run(version, func(t *testing.T) {
-			cluster := kafkatest.Start(t, kafka.Options{Version: version, Brokers: 3, LogDirs: 2})
+			cluster := kafkatest.Start(t, kafka.Options{
+				Version: version, Brokers: 3, LogDirs: 3,
+				Authorize: true, Users: map[string]string{"sluice": "sluice-secret"},
+				Listeners: []kafka.Listener{{Name: "LOGIN", Mechanisms: []string{"PLAIN"}}},
+				Config: map[string]string{
+					"log.retention.check.interval.ms": "200", "log.initial.task.delay.ms": "0",
+					// A broker notices a broken directory when it writes this file.
+					"replica.high.watermark.checkpoint.interval.ms": "500",
+				},
+			})
 			r := &moved{whole: t, cluster: cluster}
 			var err error
 			if r.Client, err = client.New(client.Config{BootstrapServers: cluster.Bootstrap(), Controllers: cluster.Controllers(), Timeout: kafkatest.Timeout}); err != nil {
@@ -34,13 +43,18 @@ func TestMoveContract(t *testing.T) {
 				t.Fatal(err)
 			}
 			t.Cleanup(r.raw.Close)
-			kafkatest.MoveContract(t, kafkatest.Movable{
+			movable := kafkatest.Movable{
 				Mover: r.Client, Create: r.create, Stop: r.stop, Start: r.start, Go: func() {},
 				Write: func(ctx context.Context, topic string) error {
 					return r.raw.ProduceSync(ctx, &kgo.Record{Topic: topic, Value: []byte("a")}).FirstErr()
 				},
-			})
+			}
+			kafkatest.MoveContract(t, movable)
 			r.nothingIsLeft(t)
+			f := newFaults(t, r)
+			t.Run("each refusal names the missing permission", f.missingPermissions)
+			t.Run("ACLs say which topics can be hidden", f.hiddenPatterns)
+			kafkatest.FaultContract(t, f.faulty(movable, version))
 		})
 	}
 }

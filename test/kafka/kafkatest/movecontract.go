@@ -24,6 +24,7 @@ type Mover interface {
 	CancelReassignments(ctx context.Context, partitions []observed.TopicPartition) (map[observed.TopicPartition]error, error)
 	ElectLeaders(ctx context.Context, partitions []observed.TopicPartition) (map[observed.TopicPartition]error, error)
 	EndOffsets(ctx context.Context, broker int32, partitions []observed.TopicPartition) (map[observed.TopicPartition]int64, error)
+	StartOffsets(ctx context.Context, broker int32, partitions []observed.TopicPartition) (map[observed.TopicPartition]int64, error)
 	ThrottledReplicas(ctx context.Context, topics []string) (map[string]observed.Value[observed.ThrottledReplicas], error)
 	AddThrottledReplicas(ctx context.Context, replicas map[string]observed.ThrottledReplicas) (map[string]error, error)
 	RemoveThrottledReplicas(ctx context.Context, replicas map[string]observed.ThrottledReplicas) (map[string]error, error)
@@ -31,7 +32,7 @@ type Mover interface {
 	SetThrottleRates(ctx context.Context, broker int32, rates observed.ThrottleRates) error
 }
 
-// Movable is a cluster for MoveContract, of the brokers 0, 1 and 2 with two log directories
+// Movable is a cluster for MoveContract, of the brokers 0, 1 and 2 with three log directories
 // each.
 type Movable struct {
 	Mover
@@ -86,7 +87,7 @@ func answeredAll(t *testing.T, answers map[observed.TopicPartition]error, err er
 func (m *moveContract) dirs(t *testing.T, broker int32) []string {
 	t.Helper()
 	dirs, err := m.Replicas(t.Context(), broker)
-	if err != nil || len(dirs) != 2 {
+	if err != nil || len(dirs) != 3 {
 		t.Fatalf("log directories %+v, %v", dirs, err)
 	}
 	for _, d := range dirs {
@@ -94,10 +95,10 @@ func (m *moveContract) dirs(t *testing.T, broker int32) []string {
 			t.Errorf("log directory %+v", d)
 		}
 	}
-	return []string{dirs[0].Path, dirs[1].Path}
+	return []string{dirs[0].Path, dirs[1].Path, dirs[2].Path}
 }
 
-// holds waits until a log directory has so many replicas of a topic, the other one none,
+// holds waits until a log directory has so many replicas of a topic, the others none,
 // and none is on the way.
 func (m *moveContract) holds(t *testing.T, broker int32, path, topic string, want int) {
 	t.Helper()

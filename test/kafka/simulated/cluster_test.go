@@ -48,23 +48,21 @@ func TestReassignContract(t *testing.T) {
 	})
 }
 
-func TestMoveContract(t *testing.T) {
-	three := brokers(3, 0)
-	for i := range three {
-		three[i].LogDirs = []simulated.LogDir{{Path: "/a", Total: 1000 * mb}, {Path: "/b", Total: 1000 * mb}}
+// movable is a cluster for the contracts.
+func movable(opts simulated.Options) (*simulated.Cluster, kafkatest.Movable) {
+	opts.Brokers = brokers(3, 0)
+	for i := range opts.Brokers {
+		opts.Brokers[i].LogDirs = []simulated.LogDir{{Path: "/a", Total: 1000 * mb}, {Path: "/b", Total: 1000 * mb}, {Path: "/c", Total: 1000 * mb}}
 	}
-	c := cluster(simulated.Options{Brokers: three})
-	kafkatest.MoveContract(t, kafkatest.Movable{
+	c := cluster(opts)
+	return c, kafkatest.Movable{
 		Mover: c,
 		Create: func(_ context.Context, topic string, replicas ...[]int32) error {
-			c.Create(topic, replicas, mb)
+			c.Create(topic, replicas)
 			return nil
 		},
 		Write: func(_ context.Context, topic string) error {
-			c.Write(topic, 0, 1000)
-			c.Step(time.Second)
-			c.Write(topic, 0, 0)
-			return nil
+			return write(c, observed.TopicPartition{Topic: topic}, 1000)
 		},
 		Stop: func(_ *testing.T, id int32) {
 			c.Kill(id)
@@ -72,7 +70,50 @@ func TestMoveContract(t *testing.T) {
 		},
 		Start: func(_ *testing.T, id int32) { c.Start(id) },
 		Go:    func() { c.Step(time.Second) },
-	})
+	}
+}
+
+// write takes a second.
+func write(c *simulated.Cluster, p observed.TopicPartition, bytes int64) error {
+	before := c.Damage().FailedWrites
+	c.Write(p.Topic, p.Partition, bytes)
+	c.Step(time.Second)
+	c.Write(p.Topic, p.Partition, 0)
+	if c.Damage().FailedWrites > before {
+		return kafkatest.ErrTooFewInSync
+	}
+	return nil
+}
+
+func TestMoveContract(t *testing.T) {
+	_, m := movable(simulated.Options{})
+	kafkatest.MoveContract(t, m)
+}
+
+func TestFaultContract(t *testing.T) {
+	for version, waits := range map[string]bool{"4.2": true, "4.3": false} {
+		t.Run(version, func(t *testing.T) {
+			t.Parallel()
+			c, m := movable(simulated.Options{WaitsForAllReplicas: waits, Topics: simulated.TopicConfig{RecordBytes: kafkatest.RecordBytes}})
+			kafkatest.FaultContract(t, kafkatest.Faulty{
+				Movable: m, User: c, WaitsForAllReplicas: waits,
+				Hide: func(_ *testing.T, topic string) { c.Hide(topic, true) },
+				Produce: func(_ context.Context, p observed.TopicPartition, records int) error {
+					return write(c, p, int64(records)*kafkatest.RecordBytes)
+				},
+				Retain: func(_ *testing.T, topic string, bytes int64) {
+					c.Configure(topic, simulated.TopicConfig{RecordBytes: kafkatest.RecordBytes, RetentionBytes: bytes})
+				},
+				MinInSync: func(_ *testing.T, topic string, replicas int) {
+					c.Configure(topic, simulated.TopicConfig{RecordBytes: kafkatest.RecordBytes, MinInSync: replicas})
+				},
+				SetLeaders: func(_ *testing.T, topic, text string) { c.SetLists(topic, text, "") },
+				Cordon:     func(_ *testing.T, id int32, path string) { c.Cordon(id, path) },
+				Break:      func(_ *testing.T, id int32, path string) { c.Fill(id, path, 1000*mb) },
+				Kill:       func(_ *testing.T, id int32) { c.Kill(id) },
+			})
+		})
+	}
 }
 
 // partition reads one.
