@@ -82,13 +82,7 @@ func (a *assignment) complete(waitsForAll bool) {
 // change is what PartitionChangeBuilder does with each change of a partition.
 func (c *Cluster) change(p *partition, to assignment, preferred bool) {
 	to.complete(c.opts.WaitsForAllReplicas)
-	if c.opts.WithoutELR || len(to.inSync) >= p.topic.minInSync(to.replicas) {
-		p.eligible = nil
-	} else {
-		p.eligible = slices.DeleteFunc(slices.Concat(without(p.eligible, p.inSync), p.inSync), func(id int32) bool {
-			return slices.Contains(to.inSync, id) || !slices.Contains(to.replicas, id)
-		})
-	}
+	p.eligible = c.eligible(p, to)
 	leader := c.elect(p, to, preferred)
 	switch {
 	case leader != noLeader && !slices.Contains(to.inSync, leader):
@@ -113,6 +107,16 @@ func (c *Cluster) change(p *partition, to assignment, preferred bool) {
 	c.createReplicas(p)
 	c.changed(p)
 	c.activate(p)
+}
+
+// eligible is PartitionChangeBuilder.maybePopulateTargetElr.
+func (c *Cluster) eligible(p *partition, to assignment) []int32 {
+	if c.opts.WithoutELR || len(to.inSync) >= p.topic.minInSync(to.replicas) {
+		return nil
+	}
+	return slices.DeleteFunc(slices.Concat(without(p.eligible, p.inSync), p.inSync), func(id int32) bool {
+		return slices.Contains(to.inSync, id) || !slices.Contains(to.replicas, id)
+	})
 }
 
 // elect keeps the leader where it may lead, unless the preferred one is asked for.
