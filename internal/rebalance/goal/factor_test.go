@@ -4,8 +4,10 @@ import (
 	"testing"
 	"time"
 
+	"github.com/sluice-kafka/sluice/internal/observed"
 	"github.com/sluice-kafka/sluice/internal/rebalance/goal"
 	"github.com/sluice-kafka/sluice/internal/rebalance/plan"
+	"github.com/sluice-kafka/sluice/internal/rebalance/proposal"
 )
 
 func TestTopicHasItsReplicationFactor(t *testing.T) {
@@ -46,4 +48,31 @@ func TestTopicHasItsReplicationFactor(t *testing.T) {
 			c.want.compare(t, goal.Factor(partitions, "orders", 3))
 		})
 	}
+}
+
+func TestCancelledCopyThatBrokersStillShowIsNoReplica(t *testing.T) {
+	w := newWorld(t)
+	w.create("orders", 1, 100*gb, 0, 1)
+	g := goal.Goal{
+		Operation: plan.Operation{Mode: plan.ChangeReplicas, Factors: map[string]int16{"orders": 3}},
+		Steps:     []proposal.Step{{Topic: "orders", From: []int32{0, 1}, To: []int32{0, 1, 2}}},
+	}
+	stick := func(stuck bool) {
+		for id := range int32(4) {
+			w.Stick(id, stuck)
+		}
+	}
+	w.reassign("orders", 0, 1, 2)
+	stick(true)
+	if _, err := w.CancelReassignments(t.Context(), []observed.TopicPartition{{Topic: "orders"}}); err != nil {
+		t.Fatal(err)
+	}
+	w.check(g, want{answer: goal.NotMet, why: "a new replica of 1 partition (orders-0) is not in sync", settling: true})
+
+	// A replica that was there before need not be in sync.
+	stick(false)
+	w.reassign("orders", 0, 1, 2)
+	w.Step(10 * time.Minute)
+	w.fence(1)
+	w.check(g, want{answer: goal.Met})
 }

@@ -34,6 +34,7 @@ func Of(p *proposal.Proposal) Goal {
 //     hidden from the user.
 //   - Brokers are filled if they run, take replicas, and hold at least half of their share.
 //   - Topics have their replication factor if each partition has that many replicas, and none is moving.
+//     Replicas that the steps add have to be in sync.
 //   - Other goals are met if the approved steps show. Imbalance and hidden topics are warnings.
 func Check(ctx context.Context, kafka Kafka, g Goal) Verdict {
 	c, err := observe(ctx, kafka, g)
@@ -52,6 +53,7 @@ func Check(ctx context.Context, kafka Kafka, g Goal) Verdict {
 		c.warnOfHidden(&f)
 	case plan.ChangeReplicas:
 		c.factorsReached(&f, g.Operation.Factors)
+		c.addedInSync(&f, g.Steps)
 	case plan.Relieve:
 		c.stepsShow(&f, g.Steps)
 		for _, u := range g.Unmet {
