@@ -11,8 +11,9 @@ import (
 // Factor is Check for the replication factor of one topic, for a caller that has just read all partitions,
 // sorted by topic and ID.
 //
-// Replicas count whether or not they are in sync, or a topic with a dead broker would never have its factor.
-// A broker that is behind shows a cancelled copy in the same way, which only Check with the steps can tell apart.
+// A broker that is behind shows a cancelled copy as a replica that is out of sync, at the end of the list,
+// where new replicas are added. So the last replica has to be in sync. The others need not be: a dead broker
+// does not keep a topic from getting more replicas.
 func Factor(partitions []observed.Partition, topic string, factor int16) Verdict {
 	var f findings
 	factorReached(&f, partitions, topic, factor)
@@ -46,7 +47,7 @@ func (c *cluster) addedInSync(f *findings, steps []proposal.Step) {
 }
 
 func factorReached(f *findings, partitions []observed.Partition, topic string, factor int16) {
-	var moving, other some
+	var moving, other, unsure some
 	first, _ := search(partitions, observed.TopicPartition{Topic: topic})
 	i := first
 	for ; i < len(partitions) && partitions[i].Topic == topic; i++ {
@@ -55,6 +56,8 @@ func factorReached(f *findings, partitions []observed.Partition, topic string, f
 			moving.add(topic, p.ID)
 		case len(p.Replicas) != int(factor):
 			other.add(topic, p.ID)
+		case factor > 1 && !slices.Contains(p.InSync, p.Replicas[factor-1]):
+			unsure.add(topic, p.ID)
 		}
 	}
 	if i == first {
@@ -62,6 +65,9 @@ func factorReached(f *findings, partitions []observed.Partition, topic string, f
 	}
 	if moving.n > 0 {
 		f.left(lasts, "a reassignment is still in flight for %s", moving.of("partition"))
+	}
+	if unsure.n > 0 {
+		f.unknown(settles, "the newest replica of %s is not in sync; start its broker if it is down", unsure.of("partition"))
 	}
 	if other.n > 0 {
 		f.left(settles, "the replication factor is not %d for %s", factor, other.of("partition"))

@@ -17,8 +17,12 @@ func TestTopicHasItsReplicationFactor(t *testing.T) {
 		given func(world)
 		want  want
 	}{
-		"every partition has it":  {raised, want{answer: goal.Met}},
-		"a broker has died since": {func(w world) { raised(w); w.fence(2) }, want{answer: goal.Met}},
+		"every partition has it": {raised, want{answer: goal.Met}},
+		"an old broker has died": {func(w world) { raised(w); w.fence(1) }, want{answer: goal.Met}},
+		"the newest replica is not in sync": {
+			func(w world) { raised(w); w.fence(2) },
+			want{answer: goal.Unknown, why: "the newest replica of 2 partitions", settling: true},
+		},
 		"one has fewer replicas": {
 			func(world) {},
 			want{answer: goal.NotMet, why: "the replication factor is not 3 for 1 partition (orders-0)", settling: true},
