@@ -225,3 +225,11 @@ func TestMissingPermissionEndsTheRun(t *testing.T) {
 	e.wantUnreached("it", "ExecutionFailed", observed.ErrAuthorization.Error())
 	e.wantUnlocked()
 }
+
+func TestThrottlesThatWereLeftBehindAreNamed(t *testing.T) {
+	e := newEnv(t, newRemoval("it", 0))
+	e.kafka.Create("audit", [][]int32{{1, 2}}, 1)
+	e.kafka.SetLists("audit", "0:1", "0:2")
+	e.until("it", apiv1.RebalanceReady)
+	e.wantWarning("it", "ProposalHasDrawbacks", "throttled replicas of topic audit")
+}

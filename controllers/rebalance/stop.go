@@ -47,7 +47,7 @@ func (t *turn) failedStop(ctx context.Context, err error) (time.Duration, error)
 			State: apiv1.RebalanceRebalancing, Reason: kafkarebalance.WaitReason(err), Message: why, Progress: kafkarebalance.Waiting(t.Rebalance, err.Error()),
 		})
 	}
-	left := "reassignments in flight will complete, and the next rebalance removes their throttles"
+	left := "reassignments in flight will complete; then remove their throttles with `sluice rebalance --stop`"
 	if t.session().CruiseControl.URL != "" {
 		left = "Cruise Control may still be moving replicas"
 	}

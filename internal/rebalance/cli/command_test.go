@@ -222,3 +222,17 @@ func TestBarFitsATerminal(t *testing.T) {
 		}
 	}
 }
+
+func TestUserWhoMayNotReadThrottlesGetsNoEmptyPlan(t *testing.T) {
+	w := newWorld(t)
+	w.kafka.Fail(func(c simulated.Call) (f simulated.Fault) {
+		if c.Name == "ThrottleRates" {
+			f.Err = simulated.Denied("DESCRIBE_CONFIGS on the cluster")
+		}
+		return f
+	})
+	err := w.run(cli.Options{Operation: plan.Operation{Mode: plan.Full}, Yes: true})
+	if err == nil || errors.Is(err, cli.ErrIncomplete) || !strings.Contains(err.Error(), "DESCRIBE_CONFIGS") {
+		t.Errorf("got %v", err)
+	}
+}

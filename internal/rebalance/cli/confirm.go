@@ -13,7 +13,8 @@ import (
 // confirm asks, and then reads the cluster again: the answer may have taken hours. Without a question
 // it still checks for other movers: once both have begun, both may give way.
 func (c *Command) confirm(ctx context.Context, before *proposal.Snapshot, p *proposal.Proposal) error {
-	if c.Options.Yes {
+	// The command restores all rates, also those of added brokers.
+	if p.Throttles = before.Throttles; c.Options.Yes {
 		return c.refuseOtherMoves(ctx, nil)
 	}
 	if err := c.ask(ctx, p); err != nil {

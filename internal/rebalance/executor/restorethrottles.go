@@ -23,7 +23,7 @@ func (d *decision) before(id int32) observed.ThrottleRates {
 }
 
 // observeRates completes what was set before this run: a broker that did not answer when the proposal was
-// made tells it once it does. That is not stored, so a process that continues the run has to tell whether one
+// made tells it once it does. That is not stored, so a process that continues the run has to find out whether one
 // before it has changed the rates. It has if it has listed replicas on the broker. It probably has if both
 // directions are set, as a run does it, and the run is under way or has this very rate.
 func (m *memory) observeRates(v *observation, s Settings) {

@@ -219,7 +219,7 @@ func (s *storm) plan() {
 	if s.made, err = proposal.Make(snapshot, s.op); err != nil {
 		s.t.Fatal(err)
 	}
-	// The rate of a broker that does not answer cannot be told from that of the run, after a restart.
+	// The rate of a broker that does not answer cannot be distinguished from that of the run, after a restart.
 	for _, id := range s.made.Unread() {
 		s.setRates(id, observed.ThrottleRates{})
 	}

@@ -86,7 +86,7 @@ func TestThrottleOfTheRunIsKnownAfterARestart(t *testing.T) {
 	}
 }
 
-// Only the user knows whether entries that were there before are still wanted.
+// Only the user knows whether entries that were there before are still needed.
 func TestListsAndRatesOfOthersSurvive(t *testing.T) {
 	t.Parallel()
 	w, to := drained(t)

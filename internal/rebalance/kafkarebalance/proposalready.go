@@ -32,6 +32,9 @@ func BuiltinOffer(r *apiv1.KafkaRebalance, p *proposal.Proposal) (Offer, error) 
 	unreached := append(leftOut(p), unmet(p)...)
 	report.Warn(reasonIncomplete, unreached...)
 	report.Warn(reasonDrawbacks, p.Warnings()...)
+	if left := executor.FindLeftovers(&proposal.Snapshot{Throttles: p.Throttles}); !left.None() {
+		report.Warn(reasonDrawbacks, fmt.Sprintf("Throttles of another rebalance stay: %s. If it has ended, remove them with `sluice rebalance --stop`, and refresh this proposal.", &left))
+	}
 	switch {
 	case len(p.Steps) > 0:
 		report.Message = fmt.Sprintf("%s of %d partitions will be copied, which takes about %s at %s/s for each broker",

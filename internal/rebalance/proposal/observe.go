@@ -2,6 +2,7 @@ package proposal
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -47,7 +48,7 @@ const atOnce = 16
 
 // Observe reads everything that a rebalance is planned from. The number of calls does not depend on the
 // number of topics; three are made for each broker that is up. A broker that does not answer is no error:
-// it is marked as Unread.
+// it is marked as Unread. A missing permission is one.
 func Observe(ctx context.Context, kafka Kafka, opts ObserveOptions) (*Snapshot, error) {
 	if opts.Clock == nil {
 		opts.Clock = clock.RealClock{}
@@ -100,6 +101,10 @@ func Observe(ctx context.Context, kafka Kafka, opts ObserveOptions) (*Snapshot, 
 		return nil, fmt.Errorf("read the disks of %d brokers: %w", len(registration.Brokers), err)
 	}
 	for _, b := range registration.Brokers {
+		// No broker would get replicas, and an empty plan would hide the cause.
+		if errors.Is(unread[b.ID], observed.ErrAuthorization) {
+			return nil, unread[b.ID]
+		}
 		s.Brokers = append(s.Brokers, brokerSnapshot(cluster, b, unread[b.ID], opts.Cordons[b.ID]))
 	}
 	s.Partitions = places.snapshots()
