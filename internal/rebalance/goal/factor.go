@@ -5,7 +5,6 @@ import (
 	"slices"
 
 	"github.com/sluice-kafka/sluice/internal/observed"
-	"github.com/sluice-kafka/sluice/internal/rebalance/proposal"
 )
 
 // Factor is Check for the replication factor of one topic, for a caller that has just read all partitions,
@@ -23,26 +22,6 @@ func Factor(partitions []observed.Partition, topic string, factor int16) Verdict
 func (c *cluster) factorsReached(f *findings, factors map[string]int16) {
 	for _, topic := range slices.Sorted(maps.Keys(factors)) {
 		factorReached(f, c.partitions, topic, factors[topic])
-	}
-}
-
-// addedInSync finds new replicas that are listed, but may not exist: a broker that is behind shows a cancelled
-// copy as a replica at rest that is out of sync. Kafka only completes a reassignment when those that it adds
-// are in sync (PartitionReassignmentReplicas.maybeCompleteReassignment).
-func (c *cluster) addedInSync(f *findings, steps []proposal.Step) {
-	var lagging some
-	for i := range steps {
-		s := &steps[i]
-		p := c.partition(observed.TopicPartition{Topic: s.Topic, Partition: s.Partition})
-		if p == nil || reassigning(p) || s.TopicID != "" && p.TopicID != s.TopicID {
-			continue
-		}
-		if slices.ContainsFunc(p.Replicas, func(id int32) bool { return !slices.Contains(s.From, id) && !slices.Contains(p.InSync, id) }) {
-			lagging.add(s.Topic, s.Partition)
-		}
-	}
-	if lagging.n > 0 {
-		f.left(settles, "a new replica of %s is not in sync: its copy was cancelled, or its broker has stopped or fallen behind since", lagging.of("partition"))
 	}
 }
 

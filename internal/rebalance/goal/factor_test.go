@@ -71,7 +71,7 @@ func TestCancelledCopyThatBrokersStillShowIsNoReplica(t *testing.T) {
 	if _, err := w.CancelReassignments(t.Context(), []observed.TopicPartition{{Topic: "orders"}}); err != nil {
 		t.Fatal(err)
 	}
-	w.check(g, want{answer: goal.NotMet, why: "a new replica of 1 partition (orders-0) is not in sync", settling: true})
+	w.check(g, want{answer: goal.Unknown, why: "the newest replica of 1 partition (orders-0) is not in sync", settling: true})
 
 	// A replica that was there before need not be in sync.
 	stick(false)

@@ -33,8 +33,8 @@ func Of(p *proposal.Proposal) Goal {
 //     brokers. One that is down cannot be asked: it is empty if no partition names it, and no topic can be
 //     hidden from the user.
 //   - Brokers are filled if they run, take replicas, and hold at least half of their share.
-//   - Topics have their replication factor if each partition has that many replicas, and none is moving.
-//     Replicas that the steps add have to be in sync.
+//   - Topics have their replication factor if each partition has that many replicas, the newest in sync, and
+//     none is moving.
 //   - Other goals are met if the approved steps show. Imbalance and hidden topics are warnings.
 func Check(ctx context.Context, kafka Kafka, g Goal) Verdict {
 	c, err := observe(ctx, kafka, g)
@@ -53,7 +53,6 @@ func Check(ctx context.Context, kafka Kafka, g Goal) Verdict {
 		c.warnOfHidden(&f)
 	case plan.ChangeReplicas:
 		c.factorsReached(&f, g.Operation.Factors)
-		c.addedInSync(&f, g.Steps)
 	case plan.Relieve:
 		c.stepsShow(&f, g.Steps)
 		for _, u := range g.Unmet {
