@@ -23,11 +23,7 @@ import (
 // commandDrains drains a broker of a plain Kafka as a user does, without
 // Kubernetes: it previews the plan, starts it, presses Ctrl-C and continues later.
 func (r *moved) commandDrains(t *testing.T) {
-	binary, err := harness.Binary(t.Context())
-	if err != nil {
-		t.Fatal(err)
-	}
-	c := &commandLine{moved: r, binary: binary, dir: t.TempDir()}
+	c := r.commandLine(t)
 	c.topic(t, "orders", []int32{0, 1}, []int32{1, 2}, []int32{2, 0}, []int32{0, 2})
 	c.fill(t, "orders", 4, 8<<20)
 	load, err := traffic.Start(c.cluster.Bootstrap(), "orders")
@@ -45,18 +41,13 @@ func (r *moved) commandDrains(t *testing.T) {
 		}
 	}
 	out, code = c.run(t, func(p *os.Process) error {
-		kafkatest.Eventually(t, func(context.Context) error {
-			if c.inFlight(t) == 0 {
-				return errors.New("nothing is in flight")
-			}
-			return nil
-		})
+		c.waitForCopies(t)
 		return p.Signal(syscall.SIGINT)
 	}, "--remove-brokers", "2", "--throttle", "1MB", "--yes")
 	if code != 1 || !strings.Contains(out, "Stopped: ") {
 		t.Fatalf("interrupted: exit code %d\n%s", code, out)
 	}
-	c.atRest(t)
+	c.atRest(t, "orders")
 	if c.on(t, 2) == 0 {
 		t.Errorf("it was not stopped in the middle:\n%s", out)
 	}
@@ -64,7 +55,7 @@ func (r *moved) commandDrains(t *testing.T) {
 	if code != 0 || !strings.Contains(out, "Continuing the rebalance") || !strings.Contains(out, "No replica is left") {
 		t.Errorf("resumed: exit code %d\n%s", code, out)
 	}
-	c.atRest(t)
+	c.atRest(t, "orders")
 	if n := c.on(t, 2); n > 0 {
 		t.Errorf("%d replicas are left on broker 2", n)
 	}
@@ -75,9 +66,28 @@ func (r *moved) commandDrains(t *testing.T) {
 	}
 }
 
+// commandLine is a user's shell, in a folder of its own.
 type commandLine struct {
 	*moved
 	binary, dir string
+	// connection has the flags that say where Kafka is, and who the user is.
+	connection []string
+}
+
+func (r *moved) commandLine(t *testing.T) *commandLine {
+	t.Helper()
+	binary, err := harness.Binary(t.Context())
+	if err != nil {
+		t.Fatal(err)
+	}
+	return &commandLine{moved: r, binary: binary, dir: t.TempDir(), connection: []string{"--bootstrap-server", strings.Join(r.cluster.Bootstrap(), ",")}}
+}
+
+func (c *commandLine) command(ctx context.Context, args ...string) *exec.Cmd {
+	// The brokers are on the disk of this machine, which may be rather full.
+	cmd := exec.CommandContext(ctx, c.binary, slices.Concat([]string{"rebalance", "--disk-limit", "99%"}, c.connection, args)...)
+	cmd.Dir = c.dir
+	return cmd
 }
 
 // run returns what the command wrote, and its exit code. While it runs, meanwhile is
@@ -86,11 +96,9 @@ func (c *commandLine) run(t *testing.T, meanwhile func(*os.Process) error, args 
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), patience)
 	defer cancel()
-	// The brokers are on the disk of this machine, which may be rather full.
-	args = append([]string{"rebalance", "--bootstrap-server", strings.Join(c.cluster.Bootstrap(), ","), "--disk-limit", "99%"}, args...)
-	cmd := exec.CommandContext(ctx, c.binary, args...)
+	cmd := c.command(ctx, args...)
 	var out bytes.Buffer
-	cmd.Dir, cmd.Stdout, cmd.Stderr = c.dir, &out, &out
+	cmd.Stdout, cmd.Stderr = &out, &out
 	if err := cmd.Start(); err != nil {
 		t.Fatal(err)
 	}
@@ -100,7 +108,7 @@ func (c *commandLine) run(t *testing.T, meanwhile func(*os.Process) error, args 
 		}
 	}
 	_ = cmd.Wait() // the exit code says it
-	t.Logf("sluice %s\n%s", strings.Join(args, " "), &out)
+	t.Logf("sluice %s: %s\n%s", strings.Join(cmd.Args[1:], " "), cmd.ProcessState, &out)
 	return out.String(), cmd.ProcessState.ExitCode()
 }
 
@@ -155,26 +163,25 @@ func (c *commandLine) on(t *testing.T, broker int32) int {
 	return n
 }
 
-// atRest fails unless nothing is in flight and nothing throttled, as soon as all
-// brokers know.
-func (c *commandLine) atRest(t *testing.T) {
+func (c *commandLine) waitForCopies(t *testing.T) {
 	t.Helper()
-	kafkatest.Eventually(t, func(ctx context.Context) error {
-		if n := c.inFlight(t); n > 0 {
-			return fmt.Errorf("%d reassignments are in flight", n)
-		}
-		lists, err := c.ThrottledReplicas(ctx, []string{"orders"})
-		if err != nil {
-			return err
-		}
-		if list, seen := lists["orders"].Get(); !seen || len(list.Leaders)+len(list.Followers) > 0 {
-			return fmt.Errorf("throttled replicas: %+v", lists)
-		}
-		for id := range int32(3) {
-			if rates, err := c.ThrottleRates(ctx, id); err != nil || rates != (observed.ThrottleRates{}) {
-				return fmt.Errorf("broker %d: throttle %+v, %w", id, rates, err)
-			}
+	kafkatest.Eventually(t, func(context.Context) error {
+		if c.inFlight(t) == 0 {
+			return errors.New("nothing is in flight")
 		}
 		return nil
 	})
+}
+
+// atRest fails unless nothing is in flight and nothing throttled, as soon as all
+// brokers know.
+func (c *commandLine) atRest(t *testing.T, topics ...string) {
+	t.Helper()
+	kafkatest.Eventually(t, func(context.Context) error {
+		if n := c.inFlight(t); n > 0 {
+			return fmt.Errorf("%d reassignments are in flight", n)
+		}
+		return nil
+	})
+	c.notThrottled(t, topics...)
 }
