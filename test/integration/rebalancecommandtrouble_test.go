@@ -47,7 +47,7 @@ func TestRebalanceCommand(t *testing.T) {
 		run  func(*commandLine, *testing.T)
 	}{
 		{"a hidden topic keeps a broker from being empty", (*commandLine).hiddenTopic},
-		{"a user who may only read is told the permission", (*commandLine).readOnlyUser},
+		{"a missing permission ends the run and is named", (*commandLine).readOnlyUser},
 		{"a replaced pool leads each topic evenly", (*commandLine).replacedPool},
 		{"a partition that is written faster than the throttle arrives", (*commandLine).busyPartition},
 		{"a second run refuses", (*commandLine).secondRun},
