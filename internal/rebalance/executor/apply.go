@@ -104,7 +104,7 @@ func (e *Executor) setRates(ctx context.Context, d *decision) error {
 			return ctx.Err()
 		}
 		if err != nil {
-			e.brokerNotThrottled(d, id, fmt.Errorf("throttle broker %d: %w", id, err))
+			e.brokerNotThrottled(d, id, err)
 		}
 	}
 	return nil
