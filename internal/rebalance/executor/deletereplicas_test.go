@@ -49,6 +49,20 @@ func TestStopKeepsANewReplicaThatIsNeeded(t *testing.T) {
 	}
 }
 
+func TestCopyThatCannotBeCancelledDoesNotFillADisk(t *testing.T) {
+	t.Parallel()
+	w, e := halfRepaired(t)
+	w.Fill(2, "/data", 950*gb)
+	w.runFor(e, settings{Throttle: 100 * mb}, 30*time.Second)
+	copied := w.Copied()
+	w.wantWait(w.runFor(e, settings{Throttle: 100 * mb}, 5*time.Minute), executor.DiskFull, "broker 2 is paused")
+	if more := w.Copied() - copied; more > mb {
+		t.Errorf("%d MB more were copied", more/mb)
+	}
+	w.wantWarning(w.runFor(e, settings{Stop: true}, 3*time.Minute), "/data of broker 2 has too little space")
+	w.wantNoDamage()
+}
+
 // With eligible leader replicas no replica is in sync then, and Kafka would refuse the cancellation.
 func TestStopEndsThoughThePartitionIsOffline(t *testing.T) {
 	t.Parallel()

@@ -92,13 +92,13 @@ func (d *decision) relieveDisks() {
 	}
 }
 
-// pause holds back all copies to a broker, because one that cannot be cancelled would fill its disk.
+// pause holds back all copies to a broker, because one that cannot be cancelled, or not yet, would fill its disk.
 func (d *decision) pause(c *copied) {
-	if d.askAgain || slices.Contains(c.step.current.InSync, c.broker.ID) {
+	if slices.Contains(c.step.current.InSync, c.broker.ID) {
 		return
 	}
 	c.broker.in.paused = true
-	c.step.say(DiskFull, "the copy to broker %d is paused, because %s would become too full, and %s; delete data, or add a disk", c.broker.ID, c.dir.Path, c.step.why)
+	c.step.say(DiskFull, "the copy to broker %d is paused, because %s would become too full, and it cannot be cancelled safely; delete data, or add a disk", c.broker.ID, c.dir.Path)
 }
 
 // cancellation is how long a broker may go on fetching after its disks were read, until it has

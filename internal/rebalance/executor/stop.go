@@ -25,6 +25,7 @@ func (d *decision) leaveInFlight() {
 		}
 		if s.phase == copying && reassigning(s.current) {
 			reassigned = append(reassigned, fmt.Sprintf("%s-%d", s.Topic, s.Partition))
+			d.warnOfFullDisks(s)
 		}
 		for j := range s.places {
 			if p := &s.places[j]; p.arrived >= 0 {
@@ -40,6 +41,16 @@ func (d *decision) leaveInFlight() {
 	}
 	if len(moved) > 0 {
 		d.warn("the move of %s to another log directory could not be cancelled, and is still in flight", listOf("partition", moved))
+	}
+}
+
+// warnOfFullDisks names those that a copy would fill. Its throttle cannot stay: it would hold back the next
+// rebalance, and the replica itself once it is complete.
+func (d *decision) warnOfFullDisks(s *step) {
+	for _, c := range s.copies {
+		if c.dir.tooFull(d.rate) && len(d.warnings) < maxNamed {
+			d.warn("%s of broker %d has too little space for the rest of %s-%d; make room there at once", c.dir.Path, c.broker.ID, s.Topic, s.Partition)
+		}
 	}
 }
 

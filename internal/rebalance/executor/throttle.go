@@ -119,12 +119,12 @@ func (d *decision) ratesOf(b *broker, present observed.ThrottleRates, across, wi
 func (d *decision) rateOf(b *broker, f *flow, present, before *int64) *int64 {
 	rate := f.withWritten(d.rate)
 	switch {
+	case f.paused: // a full disk would take all its replicas out of sync
+		rate = pausedRate
 	case f.yields && before == nil:
 		return nil
 	case f.yields:
 		rate = max(rate, *before)
-	case f.paused:
-		rate = pausedRate
 	case present == nil:
 	case d.settings.Stop:
 		return present
