@@ -137,7 +137,9 @@ func dialTopics(mgr ctrl.Manager, measures *sluicemetrics.Topic, clientID string
 		}
 		clients := connection.Clients{Admin: client}
 		if c.NoEngine == "" {
-			clients.Engine = replicationfactor.New(client, engine(c))
+			options := engine(c)
+			options.Stalled = measures.StalledObserver(c.ID())
+			clients.Engine = replicationfactor.New(client, options)
 		}
 		return clients, nil
 	}

@@ -44,6 +44,7 @@ type Topic struct {
 	kubernetesWrites *prometheus.HistogramVec
 	reachable        *prometheus.GaugeVec
 	orphaned         *prometheus.CounterVec
+	stalled          *prometheus.GaugeVec
 }
 
 // NewTopic makes the topic controller's metrics and registers them; a nil
@@ -57,6 +58,10 @@ func NewTopic(reg prometheus.Registerer) *Topic {
 	seconds := prometheus.ExponentialBuckets(0.001, 2, 16)
 	return &Topic{
 		queues: q,
+		stalled: f.NewGaugeVec(prometheus.GaugeOpts{
+			Name: "sluice_topic_stalled_copies",
+			Help: "Copies for higher replication factors that have gained nothing for two minutes.",
+		}, []string{"cluster"}),
 		batches: f.NewCounterVec(prometheus.CounterOpts{
 			Name: "sluice_topic_batches_total",
 			Help: "Batches of topics that were reconciled.",
@@ -201,7 +206,13 @@ func (m *Topic) Forget(cluster string) {
 	labels := prometheus.Labels{"cluster": cluster}
 	for _, v := range []vector{
 		m.batches, m.inProgress, m.batchSize, m.batchSeconds, m.queueLength, m.reconciliations, m.locked, m.adminCalls, m.cruiseControl, m.kubernetesWrites, m.reachable, m.orphaned,
+		m.stalled,
 	} {
 		v.DeletePartialMatch(labels)
 	}
+}
+
+// StalledObserver records how many copies of a cluster gain nothing.
+func (m *Topic) StalledObserver(cluster string) func(copies int) {
+	return func(copies int) { m.stalled.WithLabelValues(cluster).Set(float64(copies)) }
 }

@@ -31,6 +31,7 @@ const (
 // A rebalance of the same cluster has priority: the copies stop, and start again when it is done. Otherwise
 // one large topic could delay the removal of a broker for hours.
 func (b *Engine) Turn(ctx context.Context, stop bool) (time.Duration, error) {
+	defer b.reportStalled()
 	if err := b.resume(ctx); err != nil {
 		return 0, fmt.Errorf("change replication factors: %w", err)
 	}
@@ -55,6 +56,15 @@ func (b *Engine) Turn(ctx context.Context, stop bool) (time.Duration, error) {
 		return 0, fmt.Errorf("change replication factors: %w", err)
 	}
 	return after, nil
+}
+
+func (b *Engine) reportStalled() {
+	if b.idle() {
+		b.stalled = 0
+	}
+	if b.opts.Stalled != nil {
+		b.opts.Stalled(b.stalled)
+	}
 }
 
 func (b *Engine) idle() bool { return b.run == nil && b.delegation == nil }
@@ -214,7 +224,7 @@ func (r *run) outdatedBy(topic string, request *request, now time.Time) bool {
 
 // report remembers, by topic, what the steps wait for.
 func (b *Engine) report(p executor.Progress) {
-	b.run.stuck = p.InFlight == 0 && len(p.Waits) > 0
+	b.run.stuck, b.stalled = p.InFlight == 0 && len(p.Waits) > 0, p.Stalled
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	b.waits, b.steps = "", p.TopicWaits

@@ -588,4 +588,9 @@ func TestACopyThatGainsNothingIsNamed(t *testing.T) {
 	e.kafka.StopFetching("t", 0, 1, true)
 	e.turns(30)
 	e.wantProgress("t", session, replicationfactor.Running, "1 in flight", "; t-0: ", "broker 1")
+	stalled := e.stalled
+	e.kafka.StopFetching("t", 0, 1, false)
+	if e.turns(10); stalled != 1 || e.stalled != 0 {
+		t.Errorf("%d copies are counted while it does not fetch, and %d afterwards", stalled, e.stalled)
+	}
 }

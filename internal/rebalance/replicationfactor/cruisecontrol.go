@@ -290,6 +290,7 @@ func (b *Engine) advanceDelegation(ctx context.Context, stop bool, other string)
 	}
 	d.answered = b.opts.Clock.Now()
 	if p.State == executor.Running {
+		b.stalled = p.Stalled
 		b.wait(noteOf(p))
 		return p.Again, nil
 	}

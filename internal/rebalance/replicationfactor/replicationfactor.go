@@ -57,6 +57,8 @@ type Engine struct {
 	run *run
 	// yieldsUntil is when copies may continue after they were stopped for a rebalance.
 	yieldsUntil time.Time
+	// stalled are the copies that gained nothing in the last turn.
+	stalled int
 	// awaitedSince is since when a rebalance has waited for the lock; zero if none does.
 	awaitedSince time.Time
 }
@@ -119,6 +121,8 @@ type Options struct {
 	Store Store
 	// Locks that are shared with the rebalances of this process; its own if nil.
 	Locks *executor.Locks
+	// Stalled, if set, is called after each turn with the number of copies that gain nothing.
+	Stalled func(copies int)
 	// Clock is the system's if nil.
 	Clock clock.PassiveClock
 }

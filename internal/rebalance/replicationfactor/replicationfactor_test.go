@@ -56,6 +56,7 @@ type engine struct {
 	limitsErr error
 	// followed are the sessions that somebody asks about all the while.
 	followed map[string]string
+	stalled  int
 }
 
 // kafka is a simulated cluster some of which a test can hide.
@@ -149,7 +150,7 @@ func newEngineOn(t testing.TB, opts simulated.Options) *engine {
 func (e *engine) restart() {
 	e.locks = &executor.Locks{}
 	e.Engine = replicationfactor.New(e.kafka, replicationfactor.Options{
-		Name: "a test", Clock: e.clock, Store: e.store, Locks: e.locks,
+		Name: "a test", Clock: e.clock, Store: e.store, Locks: e.locks, Stalled: func(copies int) { e.stalled = copies },
 		CruiseControl: func(at cruisecontrol.Location) execution.CruiseControl { return &cruisecontrol.Client{URL: at.URL} },
 		Limits:        func(context.Context) (replicationfactor.Limits, error) { return e.limits, e.limitsErr },
 	})
