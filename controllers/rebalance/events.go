@@ -48,11 +48,14 @@ func (t *turn) event(why reason, note string, args ...any) {
 	case reasonInvalid, reasonFailed, reasonUnreached, reasonAbandoned, reasonIgnored, reasonNotCordoned, reasonLeftovers:
 		eventType = corev1.EventTypeWarning
 	}
-	text := fmt.Sprintf(note, args...)
+	recordEvent(t.recorder, t.Rebalance, eventType, why, fmt.Sprintf(note, args...))
+}
+
+func recordEvent(to recorder, regarding runtime.Object, eventType string, why reason, text string) {
 	if len(text) > maxNote {
 		text = strings.ToValidUTF8(text[:maxNote], "") + "…"
 	}
-	t.recorder.Eventf(t.Rebalance, nil, eventType, string(why), "Rebalance", "%s", text)
+	to.Eventf(regarding, nil, eventType, string(why), "Rebalance", "%s", text)
 }
 
 // announce records the Event of a state that was entered, with what a run has left behind.

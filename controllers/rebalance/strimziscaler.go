@@ -191,7 +191,7 @@ func (s *scaling) eventOnce(eventType string, why reason, text string) {
 		return
 	}
 	s.memory.lastReported[why] = text
-	s.recorder.Eventf(s.kafka, nil, eventType, string(why), "Rebalance", "%s", strings.TrimSpace(text))
+	recordEvent(s.recorder, s.kafka, eventType, why, strings.TrimSpace(text))
 }
 
 func newStrimziScaler(opts Options, dial Dial, from gatherer, writer client.Client, events recorder) *strimziScaler {

@@ -399,3 +399,12 @@ func TestForgedProposalRemovesNoReplica(t *testing.T) {
 		}
 	}
 }
+
+func TestLongMessagesOfAScalingFitIntoAnEvent(t *testing.T) {
+	e := newStrimziEnv(t)
+	s := &scaling{strimziScaler: &strimziScaler{recorder: e}, memory: &scalingMemory{lastReported: map[reason]string{}}}
+	s.eventOnce("Warning", reasonScalingFailed, strings.Repeat("ü", 2000))
+	if _, note, _ := strings.Cut(e.events[len(e.events)-1], ": "); len(note) > 1024 || !strings.HasSuffix(note, "ü…") {
+		t.Errorf("%d bytes: %s", len(note), note)
+	}
+}
