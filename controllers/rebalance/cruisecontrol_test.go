@@ -444,3 +444,17 @@ func TestCruiseControlsStalledCopiesAreNamed(t *testing.T) {
 		}
 	}
 }
+
+func TestCruiseControlsCopyThatLosesInBurstsIsNamed(t *testing.T) {
+	e := newEnvWith(t, apiv1.EngineCruiseControl, newRemoval("it", 0))
+	e.kafka.Delete("orders")
+	e.kafka.Create("large", [][]int32{{0, 1}}, 100e9)
+	e.untilInFlight("it")
+	for range 3 {
+		e.kafka.Write("large", 0, 400e6)
+		e.pass("it", 30*time.Second)
+		e.kafka.Write("large", 0, 0)
+		e.pass("it", time.Minute)
+	}
+	e.wantWarning("it", "CopiesStalled", "large-0")
+}

@@ -10,12 +10,8 @@ import (
 	"github.com/sluice-kafka/sluice/internal/rebalance/executor"
 )
 
-const (
-	// stallLimit is how long a copy may gain nothing before it is named.
-	stallLimit = 2 * time.Minute
-	// lagInterval is how often the copies are measured, which reads all partitions.
-	lagInterval = 30 * time.Second
-)
+// lagInterval is how often the copies are measured, which reads all partitions.
+const lagInterval = 30 * time.Second
 
 // copies follows the replicas that are being copied between brokers. Cruise Control's own figures cannot tell a
 // large copy from one that stands still: it counts a replica only when it is complete.
@@ -28,9 +24,8 @@ type replicaCopy struct {
 	replica
 	leader int32
 	// lag is how many records it is behind its leader.
-	lag observed.Value[int64]
-	// gained is when its lag last fell, or when it was first observed.
-	gained time.Time
+	lag  observed.Value[int64]
+	gain executor.Gain
 }
 
 type replica struct {
@@ -38,13 +33,13 @@ type replica struct {
 	broker int32
 }
 
-// stalled returns the number of copies that have gained nothing for stallLimit, and a wait for each cause.
+// stalled returns the number of copies that gain nothing, and a wait for each cause.
 func (c *copies) stalled(ctx context.Context, kafka Kafka, now time.Time) (n int, waits []executor.Wait) {
 	if now.Sub(c.measured) >= lagInterval {
 		c.measure(ctx, kafka, now)
 	}
 	for _, one := range c.all {
-		if c.measured.Sub(one.gained) < stallLimit {
+		if !one.gain.Stalled(c.measured) {
 			continue
 		}
 		n++
@@ -83,11 +78,12 @@ func (c *copies) measure(ctx context.Context, kafka Kafka, now time.Time) {
 	ends := cluster.endOffsets(ctx, kafka, c.all)
 	for i := range c.all {
 		one := &c.all[i]
-		one.lag, one.gained = ends.lag(one), now
-		last, seen := before[one.replica]
-		lag, known := one.lag.Get()
-		if lastLag, wasKnown := last.lag.Get(); seen && (!known || wasKnown && lag >= lastLag) {
-			one.gained = last.gained
+		one.lag, one.gain = ends.lag(one), executor.NewGain(now)
+		if last, seen := before[one.replica]; seen {
+			one.gain = last.gain
+		}
+		if lag, known := one.lag.Get(); known {
+			one.gain = one.gain.After(now, lag, ends[one.broker][one.TopicPartition])
 		}
 	}
 }

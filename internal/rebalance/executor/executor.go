@@ -118,7 +118,7 @@ type decision struct {
 	// freed are copies that this turn cancels.
 	freed []freed
 	// gains are those of the copies in flight, of which stalls gain nothing.
-	gains  map[replica]gain
+	gains  map[replica]Gain
 	stalls int
 	// slowedBy is what has last lowered the rate, while it is low.
 	slowedBy string

@@ -66,7 +66,7 @@ type memory struct {
 	// copying reports that something was in flight after the last turn.
 	copying bool
 	meters  map[replica]meter
-	gains   map[replica]gain
+	gains   map[replica]Gain
 	// arrivals are copies that began, until they show whole in the log directories of their
 	// brokers.
 	arrivals map[replica]arriving

@@ -15,8 +15,9 @@ const (
 	steadily = 6
 )
 
-// gain follows by how many records a copy is behind.
-type gain struct {
+// Gain follows by how many records a copy is behind, for either engine. The smallest lag so far counts: that of a
+// copy which is losing still falls between bursts of writes.
+type Gain struct {
 	// at is when it last gained, or began.
 	at time.Time
 	// least and last are lags, if one is known. falling counts the readings in a row with a smaller one.
@@ -28,9 +29,16 @@ type gain struct {
 	fetched time.Time
 }
 
-func (g gain) after(at time.Time, lag, end int64) gain {
+// NewGain is that of a copy that is observed for the first time.
+func NewGain(at time.Time) Gain { return Gain{at: at, fetched: at} }
+
+// Stalled reports whether the copy has gained nothing for two minutes.
+func (g Gain) Stalled(now time.Time) bool { return now.Sub(g.at) >= stall }
+
+// After takes a reading of the copy's lag and end offset.
+func (g Gain) After(at time.Time, lag, end int64) Gain {
 	if !g.known {
-		return gain{at: g.at, known: true, least: lag, last: lag, end: end, fetched: g.at}
+		return Gain{at: g.at, known: true, least: lag, last: lag, end: end, fetched: g.at}
 	}
 	if g.falling++; lag >= g.last {
 		g.falling = 0
@@ -47,7 +55,7 @@ func (g gain) after(at time.Time, lag, end int64) gain {
 
 // findStalls names the copies that gain nothing, unless something else has already said why.
 func (d *decision) findStalls() {
-	d.gains = map[replica]gain{}
+	d.gains = map[replica]Gain{}
 	for i := range d.steps {
 		s := &d.steps[i]
 		for _, c := range s.copies {
@@ -56,7 +64,7 @@ func (d *decision) findStalls() {
 			}
 			end, shown := d.now.logs.ends[replica{s.key(), c.broker.ID}]
 			source, led := d.now.logs.ends[replica{s.key(), s.current.Leader}]
-			if g := d.follow(s, c.broker.ID, shown && led, source-end, end); d.now.at.Sub(g.at) >= stall {
+			if g := d.follow(s, c.broker.ID, shown && led, source-end, end); g.Stalled(d.now.at) {
 				d.stalled(s, d.whyStalled(s, c.broker.ID, g))
 			}
 		}
@@ -65,14 +73,14 @@ func (d *decision) findStalls() {
 }
 
 // follow takes a new reading of a copy, if this turn has one.
-func (d *decision) follow(s *step, broker int32, known bool, lag, end int64) gain {
+func (d *decision) follow(s *step, broker int32, known bool, lag, end int64) Gain {
 	key := replica{s.key(), broker}
 	g, followed := d.memory.gains[key]
 	if !followed {
-		g = gain{at: d.now.at, fetched: d.now.at}
+		g = NewGain(d.now.at)
 	}
 	if known && d.now.dirsAt.Equal(d.now.at) {
-		g = g.after(d.now.at, lag, end)
+		g = g.After(d.now.at, lag, end)
 	}
 	d.gains[key] = g
 	return g
@@ -85,7 +93,7 @@ func (d *decision) stalled(s *step, why string) {
 	}
 }
 
-func (d *decision) whyStalled(s *step, broker int32, g gain) string {
+func (d *decision) whyStalled(s *step, broker int32, g Gain) string {
 	leader := s.current.Leader
 	copies := fmt.Sprintf("the copy to broker %d has gained nothing for two minutes", broker)
 	for _, id := range []int32{broker, leader} {
