@@ -594,3 +594,18 @@ func TestACopyThatGainsNothingIsNamed(t *testing.T) {
 		t.Errorf("%d copies are counted while it does not fetch, and %d afterwards", stalled, e.stalled)
 	}
 }
+
+// A topic's controller ends a change that no engine knows, if the numbers of replicas are right.
+func TestAChangeThatCannotBeConfirmedSaysWhy(t *testing.T) {
+	e := newEngine(t, 2)
+	e.topic("t", gb, []int32{0})
+	session := e.begin("t", 2)
+	e.turns(30)
+	e.kafka.Kill(1)
+	e.kafka.Step(time.Minute)
+	e.restart()
+	e.wantProgress("t", session, replicationfactor.Waiting, "the newest replica of 1 partition (t-0) is not in sync")
+	e.kafka.Start(1)
+	e.kafka.Step(time.Minute)
+	e.wantProgress("t", session, replicationfactor.Done)
+}

@@ -64,6 +64,8 @@ func (b *Engine) progress(name string, s session, topic observed.Topic) Progress
 			message += "; " + why
 		}
 		return Progress{State: Running, Message: message}
+	case t.done == t.total:
+		return Progress{State: Waiting, Message: message + ", but " + goal.Factor(topic.Partitions, name, s.factor).Why}
 	case request == nil:
 		return Progress{State: Unknown, Message: message + ", and no reassignment is in flight"}
 	case request.why != "":
