@@ -174,7 +174,7 @@ func (c *commandLine) secondRun(t *testing.T) {
 		return nil
 	}, "--remove-brokers", "3", "--throttle", "1MB", "--yes")
 	c.emptied(t, out, code, 3)
-	if !says(out, "Done: 1 of 1 partition moved") || says(out, "Stop") {
+	if !says(out, "The moves have ended: 1 of 1 partition moved") || says(out, "Stop") {
 		t.Errorf("the first run was disturbed:\n%s", out)
 	}
 	c.settled(t, "second", isOn(2))

@@ -32,7 +32,7 @@ func (r *run) end(p executor.Progress) error {
 		}
 		return nil
 	case p.State == executor.Done:
-		r.say("Done: %s", done)
+		r.say("The moves have ended: %s", done)
 		return nil
 	case r.outOfDate:
 		r.say("Stopped: %s", done)
