@@ -153,6 +153,9 @@ const (
 	AnnotationVolumeRestarts = "sluice.dev/volume-restarts"
 	// AnnotationUnmanagedConfig lists topic options that Sluice does not change.
 	AnnotationUnmanagedConfig = "sluice.dev/unmanaged-config"
+	// AnnotationKeptConfig lists topic options that Sluice does not reset although spec.config lacks
+	// them. Sluice writes it, so that a manifest with AnnotationUnmanagedConfig cannot overwrite it.
+	AnnotationKeptConfig = "sluice.dev/kept-config"
 	// AnnotationDeletionPolicy with DeletionPolicyRetain keeps the topic in Kafka when its
 	// resource is deleted.
 	AnnotationDeletionPolicy = "sluice.dev/deletion-policy"
@@ -216,9 +219,14 @@ const (
 	ReasonInvalidConfig    = "InvalidConfig"
 	// ReasonKafkaNotFound: the cluster label names no Kafka that exists.
 	ReasonKafkaNotFound = "KafkaNotFound"
-	// ReasonUnmanagedConfig: when a resource took over its topic, the topic had options that the
-	// resource does not have. They are not changed.
+	// ReasonUnmanagedConfig: the topic has options that the resource lacks, and
+	// AnnotationUnmanagedConfig lists them.
 	ReasonUnmanagedConfig = "UnmanagedConfig"
+	// ReasonKeptConfig is the same for AnnotationKeptConfig.
+	ReasonKeptConfig = "KeptConfig"
+	// ReasonTakingOver: the resource has taken over an existing topic, and its changes are not
+	// applied yet.
+	ReasonTakingOver = "TakingOver"
 	// ReasonTopicRecreated: the topic of a resource was missing, and was created again without
 	// its records.
 	ReasonTopicRecreated = "TopicRecreated"

@@ -23,9 +23,9 @@ type CreatedTopic struct {
 	ID                string
 	Partitions        int32
 	ReplicationFactor int16
-	// MinInSync is the min.insync.replicas in effect; empty if the principal may not
-	// read the topic's options (KIP-525).
-	MinInSync string
+	// Entries are the options in effect, without their types; nil if the principal may not read
+	// them, or if this Kafka does not return them (KIP-525).
+	Entries map[string]ConfigEntry
 	// Err is why the topic was not created; ErrTopicExists if it exists.
 	Err error
 }
@@ -96,25 +96,43 @@ func (c *Client) createTopics(ctx context.Context, op operation, topics []NewTop
 			ID:                topicID(t.TopicID),
 			Partitions:        t.NumPartitions,
 			ReplicationFactor: t.ReplicationFactor,
-			MinInSync:         createdMinInSync(t.Configs),
+			Entries:           createdEntries(t.Configs),
 		}
 	}
 	return out, nil
 }
 
-func createdMinInSync(configs []kmsg.CreateTopicsResponseTopicConfig) string {
-	for i := range configs {
-		if configs[i].Name == minInSync && configs[i].Value != nil {
-			return *configs[i].Value
-		}
+func createdEntries(configs []kmsg.CreateTopicsResponseTopicConfig) map[string]ConfigEntry {
+	if len(configs) == 0 {
+		return nil
 	}
-	return ""
+	out := make(map[string]ConfigEntry, len(configs))
+	for i := range configs {
+		c := &configs[i]
+		entry := ConfigEntry{
+			Dynamic: kmsg.ConfigSource(c.Source) == kmsg.ConfigSourceDynamicTopicConfig, ReadOnly: c.ReadOnly, Sensitive: c.IsSensitive,
+		}
+		if c.Value != nil && !entry.Sensitive {
+			entry.Value = *c.Value
+		}
+		out[c.Name] = entry
+	}
+	return out
 }
 
 // CreatePartitions increases the number of partitions with as few CreatePartitions
 // requests as possible. Each topic succeeds or fails alone. Names must be unique.
 // ErrInvalidPartitions is also the answer if the topic already has that number.
 func (c *Client) CreatePartitions(ctx context.Context, growth []PartitionGrowth) (map[string]error, error) {
+	return c.grow(ctx, growth, false)
+}
+
+// ValidatePartitions returns what CreatePartitions would, and changes nothing.
+func (c *Client) ValidatePartitions(ctx context.Context, growth []PartitionGrowth) (map[string]error, error) {
+	return c.grow(ctx, growth, true)
+}
+
+func (c *Client) grow(ctx context.Context, growth []PartitionGrowth, validateOnly bool) (map[string]error, error) {
 	op := operation{verb: "add partitions to", needs: "ALTER on the topic"}
 	return batch[PartitionGrowth, error]{
 		op:   op,
@@ -125,15 +143,16 @@ func (c *Client) CreatePartitions(ctx context.Context, growth []PartitionGrowth)
 		// the partitions that it has added by then (observed on 4.3.1).
 		records: func(g PartitionGrowth) int { return max(1, int(g.Total)) },
 		send: func(ctx context.Context, growth []PartitionGrowth) (map[string]error, error) {
-			return c.createPartitions(ctx, op, growth)
+			return c.createPartitions(ctx, op, growth, validateOnly)
 		},
 		failure: itself[error],
 		problem: itself[error],
 	}.run(ctx, c, growth)
 }
 
-func (c *Client) createPartitions(ctx context.Context, op operation, growth []PartitionGrowth) (map[string]error, error) {
+func (c *Client) createPartitions(ctx context.Context, op operation, growth []PartitionGrowth, validateOnly bool) (map[string]error, error) {
 	req := kmsg.NewPtrCreatePartitionsRequest()
+	req.ValidateOnly = validateOnly
 	req.TimeoutMillis = c.requestMillis()
 	req.Topics = make([]kmsg.CreatePartitionsRequestTopic, len(growth))
 	for i, g := range growth {

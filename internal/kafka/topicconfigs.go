@@ -212,6 +212,15 @@ func entries(in []kmsg.DescribeConfigsResponseResourceConfig, keep func(string) 
 // possible. Either all options of a topic are changed or none; each topic succeeds or fails
 // alone. Names must be unique.
 func (c *Client) AlterTopicConfigs(ctx context.Context, changes []TopicConfigChange) (map[string]error, error) {
+	return c.configure(ctx, changes, false)
+}
+
+// ValidateTopicConfigs returns what AlterTopicConfigs would, and changes nothing.
+func (c *Client) ValidateTopicConfigs(ctx context.Context, changes []TopicConfigChange) (map[string]error, error) {
+	return c.configure(ctx, changes, true)
+}
+
+func (c *Client) configure(ctx context.Context, changes []TopicConfigChange, validateOnly bool) (map[string]error, error) {
 	op := operation{verb: "alter the configuration of", needs: "ALTER_CONFIGS on the topic"}
 	return batch[TopicConfigChange, error]{
 		op:      op,
@@ -225,15 +234,16 @@ func (c *Client) AlterTopicConfigs(ctx context.Context, changes []TopicConfigCha
 			return sum
 		},
 		send: func(ctx context.Context, changes []TopicConfigChange) (map[string]error, error) {
-			return c.alterConfigs(ctx, op, changes)
+			return c.alterConfigs(ctx, op, changes, validateOnly)
 		},
 		failure: itself[error],
 		problem: itself[error],
 	}.run(ctx, c, changes)
 }
 
-func (c *Client) alterConfigs(ctx context.Context, op operation, changes []TopicConfigChange) (map[string]error, error) {
+func (c *Client) alterConfigs(ctx context.Context, op operation, changes []TopicConfigChange, validateOnly bool) (map[string]error, error) {
 	req := kmsg.NewPtrIncrementalAlterConfigsRequest()
+	req.ValidateOnly = validateOnly
 	req.Resources = make([]kmsg.IncrementalAlterConfigsRequestResource, len(changes))
 	for i, change := range changes {
 		r := kmsg.NewIncrementalAlterConfigsRequestResource()

@@ -27,6 +27,10 @@ type Admin interface {
 	CreateTopics(ctx context.Context, topics []kafka.NewTopic) (map[string]kafka.CreatedTopic, error)
 	CreatePartitions(ctx context.Context, growth []kafka.PartitionGrowth) (map[string]error, error)
 	AlterTopicConfigs(ctx context.Context, changes []kafka.TopicConfigChange) (map[string]error, error)
+	// ValidatePartitions and ValidateTopicConfigs answer as the two calls above would, and change
+	// nothing.
+	ValidatePartitions(ctx context.Context, growth []kafka.PartitionGrowth) (map[string]error, error)
+	ValidateTopicConfigs(ctx context.Context, changes []kafka.TopicConfigChange) (map[string]error, error)
 	DeleteTopics(ctx context.Context, topics []kafka.TopicDeletion) (map[string]error, error)
 	// Written reports whether anything was ever written to topics. The argument has their numbers
 	// of partitions.
@@ -96,6 +100,16 @@ func (n notConnected) CreatePartitions(context.Context, []kafka.PartitionGrowth)
 
 // AlterTopicConfigs implements Admin.
 func (n notConnected) AlterTopicConfigs(context.Context, []kafka.TopicConfigChange) (map[string]error, error) {
+	return nil, n.err()
+}
+
+// ValidatePartitions implements Admin.
+func (n notConnected) ValidatePartitions(context.Context, []kafka.PartitionGrowth) (map[string]error, error) {
+	return nil, n.err()
+}
+
+// ValidateTopicConfigs implements Admin.
+func (n notConnected) ValidateTopicConfigs(context.Context, []kafka.TopicConfigChange) (map[string]error, error) {
 	return nil, n.err()
 }
 

@@ -11,6 +11,7 @@ import (
 
 	kafkav1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/internal/kafka/security"
+	"github.com/sluice-kafka/sluice/internal/topicplan"
 )
 
 // Cluster is a Kafka cluster whose topics are reconciled.
@@ -47,6 +48,9 @@ type Cluster struct {
 	// NoEngine says why no engine changes replication factors, and how to get one: see
 	// NoEngineExternal. If it is empty, a general message is used.
 	NoEngine string
+	// Alterable are the options of topics that may be altered in this cluster; nil for those of
+	// the operator.
+	Alterable *topicplan.Alterable
 }
 
 // SecretKey is a key of a Secret.

@@ -22,6 +22,10 @@ const (
 	DescribeCluster  = "DescribeCluster"
 	Reassignments    = "Reassignments"
 	Written          = "Written"
+
+	// A validation has the errors of the change that it validates.
+	ValidatePartitions = "ValidatePartitions"
+	ValidateConfigs    = "ValidateTopicConfigs"
 )
 
 // Defaults of the cluster's brokers.
@@ -102,21 +106,11 @@ func (a *Admin) DescribeTopicConfigs(ctx context.Context, names []string, option
 			answer[name] = kafka.TopicConfig{Err: ErrUnknownTopic}
 			continue
 		}
-		c := kafka.TopicConfig{Entries: map[string]kafka.ConfigEntry{
-			"retention.ms": {Value: "604800000", Type: kafka.ConfigTypeLong},
-			"preallocate":  {Value: "false", Type: kafka.ConfigTypeBoolean},
-			minInSync:      {Value: a.minInSync(nil), Type: kafka.ConfigTypeInt},
-		}}
 		config := t.Config
 		if shown, ok := a.ShownConfigs[name]; ok {
 			config = shown
 		}
-		for option, value := range config {
-			if a.HidesDefaults && c.Entries[option].Value == value {
-				continue
-			}
-			c.Entries[option] = kafka.ConfigEntry{Value: value, Type: optionTypes[option], Dynamic: true}
-		}
+		c := kafka.TopicConfig{Entries: a.entries(config)}
 		if len(options) > 0 {
 			maps.DeleteFunc(c.Entries, func(option string, e kafka.ConfigEntry) bool {
 				return !e.Dynamic && !slices.Contains(options, option)
@@ -125,6 +119,21 @@ func (a *Admin) DescribeTopicConfigs(ctx context.Context, names []string, option
 		answer[name] = c
 	}
 	return answer, nil
+}
+
+// entries returns the options in effect for a topic on which these are set.
+func (a *Admin) entries(config map[string]string) map[string]kafka.ConfigEntry {
+	entries := map[string]kafka.ConfigEntry{
+		"retention.ms": {Value: "604800000", Type: kafka.ConfigTypeLong},
+		"preallocate":  {Value: "false", Type: kafka.ConfigTypeBoolean},
+		minInSync:      {Value: a.minInSync(nil), Type: kafka.ConfigTypeInt},
+	}
+	for option, value := range config {
+		if !a.HidesDefaults || entries[option].Value != value {
+			entries[option] = kafka.ConfigEntry{Value: value, Type: optionTypes[option], Dynamic: true}
+		}
+	}
+	return entries
 }
 
 // DescribeCluster implements the controller's Admin.

@@ -40,7 +40,7 @@ func (a *Admin) CreateTopics(ctx context.Context, topics []kafka.NewTopic) (map[
 		}
 		a.topics[n.Name] = t
 		answer[n.Name] = kafka.CreatedTopic{
-			ID: t.ID, Partitions: t.Partitions, ReplicationFactor: t.Replicas, MinInSync: a.minInSync(t.Config),
+			ID: t.ID, Partitions: t.Partitions, ReplicationFactor: t.Replicas, Entries: a.entries(t.Config),
 		}
 	}
 	return answer, nil
@@ -48,11 +48,20 @@ func (a *Admin) CreateTopics(ctx context.Context, topics []kafka.NewTopic) (map[
 
 // CreatePartitions implements the controller's Admin.
 func (a *Admin) CreatePartitions(ctx context.Context, growth []kafka.PartitionGrowth) (map[string]error, error) {
+	return a.grow(ctx, CreatePartitions, growth)
+}
+
+// ValidatePartitions implements the controller's Admin.
+func (a *Admin) ValidatePartitions(ctx context.Context, growth []kafka.PartitionGrowth) (map[string]error, error) {
+	return a.grow(ctx, ValidatePartitions, growth)
+}
+
+func (a *Admin) grow(ctx context.Context, call string, growth []kafka.PartitionGrowth) (map[string]error, error) {
 	var names []string
 	for _, g := range growth {
 		names = append(names, g.Name)
 	}
-	err := a.begin(ctx, CreatePartitions, names, &a.NextCreatePartitionsErr)
+	err := a.begin(ctx, call, names, &a.NextCreatePartitionsErr)
 	defer a.mu.Unlock()
 	if err != nil {
 		return nil, err
@@ -67,6 +76,8 @@ func (a *Admin) CreatePartitions(ctx context.Context, growth []kafka.PartitionGr
 			answer[g.Name] = ErrUnknownTopic
 		case g.Total <= t.Partitions:
 			answer[g.Name] = ErrInvalidPartitions
+		case call == ValidatePartitions:
+			answer[g.Name] = nil
 		default:
 			answer[g.Name] = nil
 			t.Partitions = g.Total
@@ -78,11 +89,20 @@ func (a *Admin) CreatePartitions(ctx context.Context, growth []kafka.PartitionGr
 
 // AlterTopicConfigs implements the controller's Admin.
 func (a *Admin) AlterTopicConfigs(ctx context.Context, changes []kafka.TopicConfigChange) (map[string]error, error) {
+	return a.configure(ctx, AlterConfigs, changes)
+}
+
+// ValidateTopicConfigs implements the controller's Admin.
+func (a *Admin) ValidateTopicConfigs(ctx context.Context, changes []kafka.TopicConfigChange) (map[string]error, error) {
+	return a.configure(ctx, ValidateConfigs, changes)
+}
+
+func (a *Admin) configure(ctx context.Context, call string, changes []kafka.TopicConfigChange) (map[string]error, error) {
 	var names []string
 	for _, c := range changes {
 		names = append(names, c.Name)
 	}
-	err := a.begin(ctx, AlterConfigs, names, &a.NextAlterConfigsErr)
+	err := a.begin(ctx, call, names, &a.NextAlterConfigsErr)
 	defer a.mu.Unlock()
 	if err != nil {
 		return nil, err
@@ -90,7 +110,7 @@ func (a *Admin) AlterTopicConfigs(ctx context.Context, changes []kafka.TopicConf
 	answer := map[string]error{}
 	for _, c := range changes {
 		t, ok := a.topics[c.Name]
-		if err := a.topicErr(AlterConfigs, c.Name); err != nil || !ok {
+		if err := a.topicErr(AlterConfigs, c.Name); err != nil || !ok || call == ValidateConfigs {
 			answer[c.Name] = err
 			if !ok {
 				answer[c.Name] = ErrUnknownTopic

@@ -59,11 +59,11 @@ func (p *pass) takeCreation(ctx context.Context, w *work, created kafka.CreatedT
 
 // createdOptions are the options of a new topic that plans need and that the resource does not set.
 func (w *work) createdOptions(created kafka.CreatedTopic) map[string]topicplan.Option {
-	if created.MinInSync == "" {
+	e, shown := created.Entries[topicplan.MinInSync]
+	if !shown {
 		return nil
 	}
-	_, set := w.desired.Initial[topicplan.MinInSync]
-	return map[string]topicplan.Option{topicplan.MinInSync: {Value: created.MinInSync, Type: configdef.Int, Dynamic: set}}
+	return map[string]topicplan.Option{topicplan.MinInSync: {Value: e.Value, Type: configdef.Int, Dynamic: e.Dynamic}}
 }
 
 // claimCreated makes a resource manage the topic that was created for it, even if its topic name

@@ -48,7 +48,7 @@ func (p *pass) waits(w *work) bool {
 	if w.decision.Action != topicplan.Reconcile {
 		return w.decision.Action == topicplan.Delete
 	}
-	_, problems := topicplan.DesiredOf(w.topic, p.config.Alterable)
+	_, problems := topicplan.DesiredOf(w.topic, p.alterable())
 	return len(problems) == 0
 }
 

@@ -173,7 +173,7 @@ func (p *pass) decideWithoutKafka(ctx context.Context) {
 			continue
 		case topicplan.Reconcile:
 			var problems []topicplan.Problem
-			if w.desired, problems = topicplan.DesiredOf(w.topic, p.config.Alterable); len(problems) == 0 {
+			if w.desired, problems = topicplan.DesiredOf(w.topic, p.alterable()); len(problems) == 0 {
 				continue
 			}
 			w.failed = true

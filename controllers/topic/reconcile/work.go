@@ -148,6 +148,11 @@ func (p *pass) in(action topicplan.Action) []*work {
 	return list
 }
 
+// alterable are the options that may be altered in the cluster of the batch.
+func (p *pass) alterable() topicplan.Alterable {
+	return *cmp.Or(p.cluster.Alterable, &p.config.Alterable)
+}
+
 // log logs what was done to a topic.
 func (p *pass) log(ctx context.Context, w *work, what string, keysAndValues ...any) {
 	ctrl.LoggerFrom(ctx).Info(what, append([]any{"kafkaTopic", w.key().String(), "topicName", w.name}, keysAndValues...)...)

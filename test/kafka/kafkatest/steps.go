@@ -67,8 +67,8 @@ func (s *suite) createMixed(t *testing.T) {
 
 func (s *suite) wantMinInSync(t *testing.T, made client.CreatedTopic, want string) {
 	t.Helper()
-	if made.MinInSync != want {
-		t.Errorf("created with %s=%q, want %q", minInSync, made.MinInSync, want)
+	if made.Entries[minInSync].Value != want {
+		t.Errorf("created with %s=%q, want %q", minInSync, made.Entries[minInSync].Value, want)
 	}
 }
 
