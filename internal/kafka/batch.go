@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"iter"
-	"maps"
 	"slices"
 	"strconv"
 
@@ -65,33 +64,14 @@ type batch[T, A any] struct {
 func (b batch[T, A]) run(ctx context.Context, c *Client, items []T) (map[string]A, error) {
 	ctx, cancel := c.bound(ctx)
 	defer cancel()
-	out := make(map[string]A, len(items))
-	var failed error
-	answered := len(items) == 0
-	for parts := b.split(items); len(parts) > 0; {
-		part := parts[0]
-		parts = parts[1:]
-		var answers map[string]A
-		if failed == nil {
-			answers, failed = b.ask(ctx, part)
-		}
-		switch {
-		case failed != nil:
-			for _, item := range part {
-				out[b.name(item)] = b.failure(fmt.Errorf("%s %s: %w", b.op.verb, b.op.item(b.name(item)), failed))
-			}
-		case len(part) > 1 && b.refusedWhole(part, answers):
-			half := len(part) / 2
-			parts = slices.Insert(parts, 0, part[:half], part[half:])
-		default:
-			answered = true
-			maps.Copy(out, answers)
-		}
+	r := &batchRun[T, A]{batch: b, turn: &c.sampleTurn, out: make(map[string]A, len(items)), answered: len(items) == 0}
+	for _, part := range b.split(items) {
+		r.settle(ctx, part, nil)
 	}
-	if !answered {
-		return nil, failed
+	if !r.answered {
+		return nil, r.failed
 	}
-	return out, nil
+	return r.out, nil
 }
 
 // ask makes one request and returns an answer for every item. If all of them are
@@ -146,27 +126,6 @@ func (b batch[T, A]) split(items []T) [][]T {
 		parts = append(parts, items[start:])
 	}
 	return parts
-}
-
-// refusedWhole reports whether Kafka refused the whole request, and not single topics:
-// a managed service may have a lower limit, or one topic may violate a policy. Kafka
-// repeats the error of a request for each topic, so different answers are about the
-// topics.
-func (b batch[T, A]) refusedWhole(part []T, answers map[string]A) bool {
-	var first *Error
-	for _, item := range part {
-		e, ok := errors.AsType[*Error](b.problem(answers[b.name(item)]))
-		if !ok || !errors.Is(e, ErrPolicyViolation) {
-			return false
-		}
-		if first == nil {
-			first = e
-		}
-		if *e != *first {
-			return false
-		}
-	}
-	return true
 }
 
 // itself is for calls whose items are names or whose answers are errors.

@@ -146,7 +146,31 @@ func TestRun(t *testing.T) {
 				return all(names, nil), nil
 			},
 			wantErrs:     map[string]error{"t5": ErrPolicyViolation},
-			wantRequests: []string{"t0 t1 t2 t3 t4 t5 t6 t7", "t0 t1 t2 t3", "t4 t5 t6 t7", "t4 t5", "t4", "t5", "t6 t7"},
+			wantRequests: []string{"t0 t1 t2 t3 t4 t5 t6 t7", "t0", "t1 t2 t3", "t4 t5 t6 t7", "t4 t5", "t4", "t5", "t6 t7"},
+		},
+		"offenders that are tried alone do not speak for the others": {
+			records: []int{1, 1, 1, 1, 1, 1, 1, 1},
+			answer: func(names []string) (map[string]error, error) {
+				if slices.Contains(names, "t0") || slices.Contains(names, "t1") {
+					return all(names, code(violation, "no")), nil
+				}
+				return all(names, nil), nil
+			},
+			wantErrs:     map[string]error{"t0": ErrPolicyViolation, "t1": ErrPolicyViolation},
+			wantRequests: []string{"t0 t1 t2 t3 t4 t5 t6 t7", "t0", "t1", "t3", "t2 t4", "t5 t6 t7"},
+		},
+		"the one small topic among those that are too large gets through": {
+			records: []int{900, 900, 900, 900, 1, 900},
+			answer: func(names []string) (map[string]error, error) {
+				if !slices.Equal(names, []string{"t4"}) {
+					return all(names, code(violation, "too large")), nil
+				}
+				return all(names, nil), nil
+			},
+			wantErrs: map[string]error{
+				"t0": ErrPolicyViolation, "t1": ErrPolicyViolation, "t2": ErrPolicyViolation, "t3": ErrPolicyViolation, "t5": ErrPolicyViolation,
+			},
+			wantRequests: []string{"t0 t1 t2 t3 t4 t5", "t4", "t0 t1", "t0", "t1", "t2 t3 t5", "t2", "t3 t5", "t3", "t5"},
 		},
 		"verdicts that differ are the topics' own": {
 			records: []int{1, 1},
@@ -243,6 +267,52 @@ func TestRun(t *testing.T) {
 				}
 			}
 		})
+	}
+}
+
+func TestAPolicyThatRefusesEveryTopicCostsFewRequests(t *testing.T) {
+	for name, test := range map[string]struct{ limit, most int }{
+		"in one request":                 {limit: 100, most: 5},
+		"in a request that is too large": {limit: 50, most: 12},
+	} {
+		t.Run(name, func(t *testing.T) {
+			r := &recorder{answer: func(names []string) (map[string]error, error) {
+				if len(names) > test.limit {
+					return all(names, code(kerr.PolicyViolation.Code, "too large")), nil
+				}
+				return all(names, code(kerr.PolicyViolation.Code, "the factor must be 3")), nil
+			}}
+			got, err := r.batch().run(t.Context(), &Client{timeout: time.Minute}, sizes(make([]int, 100)...))
+			if err != nil || len(got) != 100 || len(r.requests) > test.most {
+				t.Fatalf("%d answers in %d requests, want 100 in at most %d: %v", len(got), len(r.requests), test.most, err)
+			}
+			for topic, err := range got {
+				if !strings.Contains(fmt.Sprint(err), "the factor must be 3") {
+					t.Errorf("%s: %v", topic, err)
+				}
+			}
+		})
+	}
+}
+
+func TestAGoodTopicAmongManyOffendersGetsItsTurn(t *testing.T) {
+	const topics = 20
+	for good := range topics {
+		name := fmt.Sprint("t", good)
+		r := &recorder{answer: func(names []string) (map[string]error, error) {
+			if slices.Equal(names, []string{name}) {
+				return all(names, nil), nil
+			}
+			return all(names, code(kerr.PolicyViolation.Code, "no")), nil
+		}}
+		c, through := &Client{timeout: time.Minute}, false
+		for range topics/3 + 1 {
+			got, err := r.batch().run(t.Context(), c, sizes(make([]int, topics)...))
+			through = through || err == nil && got[name] == nil
+		}
+		if !through {
+			t.Errorf("%s is always refused with the others", name)
+		}
 	}
 }
 

@@ -63,6 +63,8 @@ type Client struct {
 	ownHosts connection.Hosts
 	observe  func(api string, d time.Duration, err error)
 	turn     atomic.Uint64
+	// sampleTurn makes each batch try other items alone; see batchRun.samples.
+	sampleTurn atomic.Uint64
 	// discovery is set while the cluster is asked for its brokers, and closed after that.
 	discovery   chan struct{}
 	discoveryMu sync.Mutex

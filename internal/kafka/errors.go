@@ -75,8 +75,8 @@ var (
 	ErrInvalidUpdateVersion = errors.New("invalid feature level")
 	// ErrFeatureUpdateFailed is FEATURE_UPDATE_FAILED, without further details.
 	ErrFeatureUpdateFailed = errors.New("the feature update failed")
-	// ErrUnsupportedVersion is UNSUPPORTED_VERSION, or a broker that is too old for the
-	// request.
+	// ErrUnsupportedVersion is UNSUPPORTED_VERSION, or a broker that lacks the request or
+	// the needed version of it: an old one, or that of a service.
 	ErrUnsupportedVersion = errors.New("not supported by this version of kafka")
 
 	// ErrTimeout means that a call, or its processing by Kafka (REQUEST_TIMED_OUT), took

@@ -17,16 +17,20 @@ const (
 	featureELR      = "eligible.leader.replicas.version"
 )
 
+func apiVersions() *kmsg.ApiVersionsRequest {
+	req := kmsg.NewPtrApiVersionsRequest()
+	// Both are required.
+	req.ClientSoftwareName, req.ClientSoftwareVersion = "sluice", "0"
+	return req
+}
+
 // Features reads the finalized features with one ApiVersions request to any broker. The
 // answer from when the connection was made may be outdated.
 func (c *Client) Features(ctx context.Context) (observed.Features, error) {
 	op := operation{verb: "read", needs: "nothing that Kafka could refuse"}
 	ctx, cancel := c.bound(ctx)
 	defer cancel()
-	req := kmsg.NewPtrApiVersionsRequest()
-	// Both are required.
-	req.ClientSoftwareName, req.ClientSoftwareVersion = "sluice", "0"
-	resp, err := req.RequestWith(ctx, c.toAny())
+	resp, err := apiVersions().RequestWith(ctx, c.toAny())
 	if err != nil {
 		return observed.Features{}, fmt.Errorf("read the features: %w", err)
 	}

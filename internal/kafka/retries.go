@@ -49,7 +49,7 @@ func (s sender) Request(ctx context.Context, req kmsg.Request) (kmsg.Response, e
 		}
 		start := time.Now()
 		resp, err := s.ask(ctx, req)
-		err = s.c.classify(ctx, err, last)
+		err = s.c.lacking(ctx, req, s.c.classify(ctx, err, last))
 		if !s.quiet {
 			s.c.observe(api, time.Since(start), err)
 		}
@@ -61,11 +61,33 @@ func (s sender) Request(ctx context.Context, req kmsg.Request) (kmsg.Response, e
 			// The brokers may have changed since the last request.
 			s.c.kgo.ForceMetadataRefresh()
 		}
-		if _, answered := errors.AsType[*Error](err); answered || errors.Is(err, ErrAuthentication) || errors.Is(err, ErrClosed) {
+		if final(err) {
 			break
 		}
 	}
 	return nil, fmt.Errorf("kafka request %s to %s: %w", api, s.target, last)
+}
+
+// final reports whether another attempt would end in the same way.
+func final(err error) bool {
+	_, answered := errors.AsType[*Error](err)
+	return answered || errors.Is(err, ErrAuthentication) || errors.Is(err, ErrClosed) || errors.Is(err, ErrUnsupportedVersion)
+}
+
+// lacking returns ErrUnsupportedVersion in place of an error without a known cause, if the broker
+// does not offer the request. franz-go does not send such a request, but does not export its error
+// either, so a broker is asked.
+func (c *Client) lacking(ctx context.Context, req kmsg.Request, err error) error {
+	if err == nil || final(err) || Passing(err) || errors.Is(err, ErrForeignAddress) {
+		return err
+	}
+	offered, unknown := apiVersions().RequestWith(ctx, c.toAny().to)
+	if unknown != nil || offered.ErrorCode != 0 || slices.ContainsFunc(offered.ApiKeys, func(k kmsg.ApiVersionsResponseApiKey) bool {
+		return k.ApiKey == req.Key() && k.MinVersion <= req.MaxVersion()
+	}) {
+		return err
+	}
+	return fmt.Errorf("%w: the broker does not offer this request", ErrUnsupportedVersion)
 }
 
 // ask makes one attempt.
