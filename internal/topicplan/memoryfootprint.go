@@ -22,12 +22,15 @@ import (
 type Compactor struct {
 	labels shared[map[string]string]
 	config shared[kafkav1.Config]
+	owners shared[[]metav1.ManagedFieldsEntry]
 }
 
 // Compact reduces the size of a resource. Of managedFields, which are nearly half of it,
-// only the owner of Sluice's finalizer is kept: nothing else is read.
+// only the owner of Sluice's finalizer is kept: nothing else is read. Nor is the copy of the
+// whole resource that kubectl keeps in an annotation.
 func (c *Compactor) Compact(t *kafkav1.KafkaTopic) {
-	t.ManagedFields = compactOwners(t.ManagedFields)
+	owners := compactOwners(t.ManagedFields)
+	t.ManagedFields = c.owners.one(owners, textOfOwners(owners))
 	for _, s := range []*string{&t.Kind, &t.APIVersion, &t.Namespace} {
 		share(s)
 	}
@@ -48,15 +51,37 @@ func (c *Compactor) Compact(t *kafkav1.KafkaTopic) {
 	if name := t.Status.TopicName; t.Spec.TopicName != nil && *t.Spec.TopicName == name {
 		t.Spec.TopicName = &name
 	}
-	t.Labels = c.labels.one(t.Labels, textOf(t.Labels, func(v string) string { return v }))
+	t.Labels = c.labels.one(t.Labels, textOf(t.Labels, itself))
+	t.Annotations = withoutLastApplied(t.Annotations)
 	t.Spec.Config = c.config.one(t.Spec.Config, textOf(t.Spec.Config, func(v apiextensionsv1.JSON) string { return string(v.Raw) }))
 }
 
-// maxShared bounds how many maps are kept that may no longer be in use.
+func itself(s string) string { return s }
+
+// withoutLastApplied does not change its argument, which is shared if the resource is compact already.
+func withoutLastApplied(annotations map[string]string) map[string]string {
+	var rest map[string]string // even an empty map would take a third of a KiB
+	for name, value := range annotations {
+		if name == lastApplied {
+			continue
+		}
+		if rest == nil {
+			rest = map[string]string{}
+		}
+		share(&name)
+		rest[name] = value
+	}
+	return rest
+}
+
+// lastApplied is LastAppliedConfigAnnotation in k8s.io/api/core/v1.
+const lastApplied = "kubectl.kubernetes.io/last-applied-configuration"
+
+// maxShared bounds how many values of a kind are kept that may no longer be in use.
 const maxShared = 1000
 
-// shared has one copy of each of the last maps that were observed. Topics are mostly
-// made from a few patterns: their labels and options repeat.
+// shared has one copy of each of the last values that were observed. Topics are mostly
+// made from a few patterns: their labels, annotations and options repeat.
 type shared[M any] struct {
 	mu     sync.Mutex
 	byText map[string]M
@@ -93,12 +118,20 @@ func compactOwners(all []metav1.ManagedFieldsEntry) []metav1.ManagedFieldsEntry 
 		if !mentionsFinalizers(e) || !coversFinalizer(e) {
 			continue
 		}
-		share(&e.Manager)
 		owners = append(owners, metav1.ManagedFieldsEntry{
 			Manager: e.Manager, Operation: e.Operation, FieldsType: fieldsType, FieldsV1: finalizerOwned,
 		})
 	}
-	return owners
+	return slices.Clip(owners)
+}
+
+// textOfOwners returns a key that is the same for equal results of compactOwners only.
+func textOfOwners(owners []metav1.ManagedFieldsEntry) string {
+	var b strings.Builder
+	for _, e := range owners {
+		fmt.Fprintf(&b, "%q %q\n", e.Manager, e.Operation)
+	}
+	return b.String()
 }
 
 // fieldsType is the only one that Kubernetes knows.

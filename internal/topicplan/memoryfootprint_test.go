@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
+	corev1 "k8s.io/api/core/v1"
 	apiextensionsv1 "k8s.io/apiextensions-apiserver/pkg/apis/apiextensions/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
@@ -80,11 +81,37 @@ func TestCompactResourcesShareWhatIsEqual(t *testing.T) {
 		c.Compact(kt)
 	}
 	same := func(x, y any) bool { return reflect.ValueOf(x).Pointer() == reflect.ValueOf(y).Pointer() }
-	if !same(a.Labels, b.Labels) || !same(a.Spec.Config, b.Spec.Config) {
-		t.Error("equal maps are held twice")
+	if !same(a.Labels, b.Labels) || !same(a.Spec.Config, b.Spec.Config) || !same(a.ManagedFields, b.ManagedFields) {
+		t.Error("equal values are held twice")
 	}
 	if other.Labels["strimzi.io/cluster"] != "west" || string(other.Spec.Config["retention.ms"].Raw) != "2000" {
 		t.Errorf("another's maps were taken for its own: %v %v", other.Labels, other.Spec.Config)
+	}
+}
+
+func TestACompactResourceHasNoCopyOfItselfFromKubectl(t *testing.T) {
+	c := new(Compactor)
+	alone, beside := decoded(t), decoded(t)
+	alone.Annotations = map[string]string{corev1.LastAppliedConfigAnnotation: stored}
+	beside.Annotations[corev1.LastAppliedConfigAnnotation] = stored
+	c.Compact(alone)
+	c.Compact(beside)
+	if alone.Annotations != nil {
+		t.Errorf("a map is held for the annotations %v", alone.Annotations)
+	}
+	if diff := cmp.Diff(map[string]string{"team": "a"}, beside.Annotations); diff != "" {
+		t.Errorf("other annotations (-want +got):\n%s", diff)
+	}
+}
+
+func TestCompactResourcesKeepTheirOwnOwners(t *testing.T) {
+	c := new(Compactor)
+	ours, foreign := decoded(t), decoded(t)
+	foreign.ManagedFields[1].Manager = "somebody"
+	c.Compact(ours)
+	c.Compact(foreign)
+	if !OwnsFinalizer(ours) || OwnsFinalizer(foreign) {
+		t.Errorf("owners %+v and %+v, want ours and somebody's", ours.ManagedFields, foreign.ManagedFields)
 	}
 }
 
@@ -103,10 +130,9 @@ func TestMapsThatAreSharedAreBounded(t *testing.T) {
 }
 
 func TestEqualTextsAreOfEqualMaps(t *testing.T) {
-	it := func(v string) string { return v }
 	texts := map[string]map[string]string{}
 	for _, m := range []map[string]string{nil, {}, {"a": "b"}, {"a": "b", "c": "d"}, {"a": "b\"\n\"c\" \"d"}, {"a b": ""}, {"a": "b "}} {
-		text := textOf(m, it)
+		text := textOf(m, itself)
 		if other, ok := texts[text]; ok {
 			t.Errorf("%v and %v have one text", m, other)
 		}

@@ -19,9 +19,11 @@ type key = types.NamespacedName
 // Index holds the resources of one cluster by key and by claimed topic name, so that a batch is
 // decided from one snapshot. It has the writes of this process before the informer does.
 type Index struct {
-	mu       sync.Mutex
-	entries  map[key]entry
-	claims   map[string]map[key]struct{}
+	mu      sync.Mutex
+	entries map[key]entry
+	// claims has the resources that claim each name, in order. Nearly always there is one, for which
+	// a map would take ten times the memory.
+	claims   map[string][]key
 	managers map[string]Manager
 	// moved are the resources that came from other clusters and have managed nothing
 	// here since.
@@ -50,7 +52,7 @@ type entry struct {
 func New() *Index {
 	return &Index{
 		entries:  map[key]entry{},
-		claims:   map[string]map[key]struct{}{},
+		claims:   map[string][]key{},
 		managers: map[string]Manager{},
 		moved:    map[key]types.UID{},
 		deleted:  map[key][]lastState{},
@@ -115,10 +117,7 @@ func (x *Index) set(t *kafkav1.KafkaTopic, releasing bool) {
 		finalizing: isFinalizing(t) || old.finalizing && old.topic.UID == t.UID,
 	}
 	x.states[state]++
-	if x.claims[name] == nil {
-		x.claims[name] = map[key]struct{}{}
-	}
-	x.claims[name][k] = struct{}{}
+	x.addClaim(k, name)
 }
 
 // Remove removes a resource, and returns the others that claim its topic name.

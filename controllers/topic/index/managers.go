@@ -103,18 +103,17 @@ func (x *Index) rivals(before, after entry) []key {
 
 // claimants returns the resources that claim a name, except for one, in order.
 func (x *Index) claimants(name string, except key) []key {
-	var others []key
-	for k := range x.claims[name] {
-		if k != except {
-			others = append(others, k)
-		}
+	return slices.DeleteFunc(slices.Clone(x.claims[name]), func(k key) bool { return k == except })
+}
+
+func (x *Index) addClaim(k key, name string) {
+	if i, found := slices.BinarySearchFunc(x.claims[name], k, CompareKeys); !found {
+		x.claims[name] = slices.Insert(x.claims[name], i, k)
 	}
-	slices.SortFunc(others, CompareKeys)
-	return others
 }
 
 func (x *Index) removeClaim(k key, name string) {
-	delete(x.claims[name], k)
+	x.claims[name] = slices.DeleteFunc(x.claims[name], func(other key) bool { return other == k })
 	if len(x.claims[name]) == 0 {
 		delete(x.claims, name)
 	}
@@ -122,7 +121,7 @@ func (x *Index) removeClaim(k key, name string) {
 
 func (x *Index) claimsTo(name string) []topicplan.Claim {
 	claims := make([]topicplan.Claim, 0, len(x.claims[name]))
-	for k := range x.claims[name] {
+	for _, k := range x.claims[name] {
 		e := x.entries[k]
 		if e.releasing {
 			continue
