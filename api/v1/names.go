@@ -224,6 +224,8 @@ const (
 	ReasonUnmanagedConfig = "UnmanagedConfig"
 	// ReasonKeptConfig is the same for AnnotationKeptConfig.
 	ReasonKeptConfig = "KeptConfig"
+	// ReasonReplicasChanging: the topic does not have the desired replication factor yet.
+	ReasonReplicasChanging = "ReplicasChanging"
 	// ReasonTakingOver: the resource has taken over an existing topic, and its changes are not
 	// applied yet.
 	ReasonTakingOver = "TakingOver"

@@ -4,52 +4,114 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"time"
 
 	kafkav1 "github.com/sluice-kafka/sluice/api/v1"
 )
 
-func decideConfig(p *Plan, w Desired, observed *Observed, m Memory) {
-	names := slices.Collect(maps.Keys(w.Config))
-	for name, o := range observed.Options {
-		if _, ok := w.Config[name]; !ok && o.Dynamic && w.removes(name) {
-			names = append(names, name)
+func decideConfig(p *Plan, w Desired, observed *Observed, m Memory, now time.Time) {
+	for name, write := range m.Writes {
+		if write.Unsettled(now) { // and shown, or nothing would be decided
+			write.Shown = true
+			p.keep(name, write)
 		}
 	}
-	slices.Sort(names)
-	for _, name := range names {
+	for _, name := range comparedOptions(w, observed) {
 		value, set := w.Config[name]
 		have, shown := observed.Options[name]
-		op := ConfigOp{Name: name, Value: value, Delete: !set}
+		d := difference{ConfigOp{Name: name, Value: value, Delete: !set}, have, shown}
 		switch {
+		case !set && keepsTiered(name, have.Value):
+			p.Warnings = append(p.Warnings, tieredWarning(name, have.Value))
 		case !set || !shown || !have.Type.Same(value, have.Value):
-			decideOption(p, op, have.Value, m.Writes[name])
-		case have.Dynamic, have.ReadOnly, name == MinInSync:
-			// Whenever min.insync.replicas is written, Kafka 4.1 and later forget the topic's eligible
-			// leader replicas (ConfigurationControlManager.createClearElrRecordsAsNeeded). A partition
-			// without replicas in sync then has no leader until an unclean election.
-		case m.Writes[name].same(op):
-			// Some Kafka services never show such an option as set on the topic, and others refuse it.
-			p.keep(name, m.Writes[name].leaving(have.Value))
+			decideOption(p, w, d, m.Writes[name], now)
 		default:
-			p.Defaults = append(p.Defaults, op)
+			decideDefault(p, d, m.Writes[name])
 		}
 	}
 }
 
-// decideOption plans the write of an option that differs, unless the same write
-// was done before and Kafka still shows what it showed right after it. Writing
-// it again would never end.
-func decideOption(p *Plan, op ConfigOp, have string, w Write) {
-	if !w.same(op) {
-		p.Ops = append(p.Ops, op)
-		return
+// comparedOptions are the desired options and those that are to be removed, sorted.
+func comparedOptions(w Desired, observed *Observed) []string {
+	names := append(slices.Collect(maps.Keys(w.Config)), w.surplus(observed)...)
+	slices.Sort(names)
+	return names
+}
+
+// difference is a write of an option, with what Kafka shows without it.
+type difference struct {
+	op    ConfigOp
+	have  Option
+	shown bool
+}
+
+// decideDefault decides about an option that has the desired value.
+func decideDefault(p *Plan, d difference, last Write) {
+	switch {
+	case d.have.Dynamic, d.have.ReadOnly, d.op.Name == MinInSync:
+		// Whenever min.insync.replicas is written, Kafka 4.1 and later forget the topic's eligible
+		// leader replicas (ConfigurationControlManager.createClearElrRecordsAsNeeded). A partition
+		// without replicas in sync then has no leader until an unclean election.
+	case last.same(d.op):
+		// Some Kafka services never show such an option as set on the topic, and others refuse it.
+		p.keep(d.op.Name, Write{Value: last.Value, At: last.At, Refused: last.Refused, Checked: true, Left: d.have.Value})
+	default:
+		p.Defaults = append(p.Defaults, d.op)
 	}
-	if w = w.leaving(have); w.Left != have {
-		p.Ops = append(p.Ops, op)
-		return
+}
+
+// decideOption decides about an option that differs. One description cannot show whether Kafka
+// changed the last write or somebody else came after it. So the write is repeated, and the topic is
+// not ready meanwhile. If the result stays the same, it is Kafka's: a warning names it, and the
+// write is repeated only now and then.
+func decideOption(p *Plan, w Desired, d difference, last Write, now time.Time) {
+	name, warning := d.op.Name, d.warning()
+	switch {
+	case last.same(d.op) && !last.Shown:
+		last = last.missed(d)
+	case w.warned(warning):
+		// The status remembers what another process, or one for another generation, found out.
+		last = d.settled(now.Add(-longestRetry))
+	default:
+		last = Write{}
 	}
-	p.keep(op.Name, w)
-	p.Warnings = append(p.Warnings, stuckWarning(op, have))
+	if last.Misses > 0 {
+		p.keep(name, last)
+	}
+	switch {
+	case last.certain():
+		p.Warnings = append(p.Warnings, warning)
+		if !last.due(now) {
+			return
+		}
+	case last.Misses > 0:
+		p.Problems = append(p.Problems, d.doubt())
+	}
+	p.Ops = append(p.Ops, d.op)
+	if last.certain() || d.mayStay(w) {
+		if p.optional == nil {
+			p.optional = map[string]difference{}
+		}
+		p.optional[name] = d
+	}
+}
+
+// mayStay reports whether a refusal of the write would be a habit of this Kafka, and no mistake in
+// the resource.
+func (d difference) mayStay(w Desired) bool {
+	switch {
+	case d.op.Delete:
+		return true // nobody asked for it by name
+	case !d.shown:
+		return w.applied // as Redpanda's options that count only when a topic is created
+	default:
+		return d.have.ReadOnly && !decidesRetention(d.op.Name)
+	}
+}
+
+// settled is the record of a write that is known to leave the difference.
+func (d difference) settled(at time.Time) Write {
+	return Write{Value: d.op.Value, Delete: d.op.Delete, At: at, Checked: true, Left: d.have.Value, Misses: certainAfter}
 }
 
 func (p *Plan) keep(option string, w Write) {
@@ -59,13 +121,43 @@ func (p *Plan) keep(option string, w Write) {
 	p.Writes[option] = w
 }
 
-func stuckWarning(op ConfigOp, have string) Problem {
-	if op.Delete {
-		return Problem{kafkav1.ReasonInvalidConfig, fmt.Sprintf(
-			"spec.config: Kafka accepted the removal of %s but still shows %q; it is not tried again until the spec changes. "+
-				"To stop the warning, set %s: %q", op.Name, have, op.Name, have)}
+// warning names a difference that Kafka keeps.
+func (d difference) warning() Problem {
+	var message string
+	switch name, have := d.op.Name, d.have.Value; {
+	case d.op.Delete:
+		message = fmt.Sprintf("spec.config: %s is missing, but this Kafka does not remove it from the topic. To stop the warning, add %s: %q",
+			name, name, have)
+	case !d.shown:
+		message = fmt.Sprintf("spec.config[%s]: this Kafka does not show the option, so it is not known whether %q is in effect. "+
+			"If the service ignores the option, or needs it only to create the topic, remove it", name, d.op.Value)
+	case d.have.ReadOnly:
+		message = fmt.Sprintf("spec.config[%s]: in this Kafka the option is read-only, and has the value %q. To stop the warning, set that value", name, have)
+	default:
+		message = fmt.Sprintf("spec.config[%s]: Kafka accepts %q but shows %q after each write. To stop the warning, set a value that Kafka keeps",
+			name, d.op.Value, have)
+	}
+	return Problem{kafkav1.ReasonInvalidConfig, message}
+}
+
+// doubt names a difference that is still there after a write.
+func (d difference) doubt() Problem {
+	written := fmt.Sprintf("%q", d.op.Value)
+	if d.op.Delete {
+		written = "the removal"
 	}
 	return Problem{kafkav1.ReasonInvalidConfig, fmt.Sprintf(
-		"spec.config[%s]: Kafka accepted %q but shows %q; it is not tried again until the spec changes. "+
-			"To stop the warning, set the value that Kafka shows", op.Name, op.Value, have)}
+		"spec.config[%s]: Kafka accepted %s but shows %q, and Sluice tries again. Find out whether somebody else changes the option",
+		d.op.Name, written, d.have.Value)}
+}
+
+// CreatedWarnings are the warnings of a topic that Kafka's answer to its creation describes.
+func CreatedWarnings(w Desired, observed *Observed) []Problem {
+	warnings := Warnings(w, observed)
+	for name, value := range w.Config {
+		if _, shown := observed.Options[name]; !shown && observed.Options != nil {
+			warnings = append(warnings, difference{op: ConfigOp{Name: name, Value: value}}.warning())
+		}
+	}
+	return warnings
 }

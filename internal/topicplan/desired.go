@@ -36,7 +36,14 @@ type Desired struct {
 	scope scope
 	// refused is what is wrong with Initial: it matters only when the topic is created.
 	refused []Problem
+	// conditions are those of the status, and applied reports that they say that Kafka has accepted
+	// every option of this generation.
+	conditions []kafkav1.Condition
+	applied    bool
 }
+
+// warned reports whether the status has this warning.
+func (w Desired) warned(p Problem) bool { return hasWarning(w.conditions, p) }
 
 // AtCreation are all options that the topic is created with.
 func (w Desired) AtCreation() map[string]string {
@@ -56,6 +63,7 @@ func DesiredOf(t *kafkav1.KafkaTopic, alterable Alterable) (Desired, []Problem) 
 	w := Desired{
 		Partitions: BrokerDefault, Replicas: BrokerDefault, Internal: internal(t.ClaimedName()),
 		Config: make(map[string]string, len(spec.Config)), scope: scopeOf(t, alterable),
+		conditions: t.Status.Conditions, applied: ReadyNow(t) && !warnsOf(t, kafkav1.ReasonInvalidConfig),
 	}
 	var problems []Problem
 	if p := spec.Partitions; p != nil {

@@ -7,13 +7,17 @@ import (
 )
 
 // internalTopics are those that Kafka creates and writes itself
-// (INTERNAL_TOPICS in org.apache.kafka.common.internals.Topic). Its controller
-// lets anybody delete them, and with them the offsets of every consumer group or
-// the state of every transaction.
+// (INTERNAL_TOPICS in org.apache.kafka.common.internals.Topic), and those of tiered storage. Its
+// controller lets anybody delete them, and with them the offsets of every consumer group, the
+// state of every transaction, or the only record of where the remote segments are.
 var internalTopics = map[string]bool{
 	"__consumer_offsets":  true,
 	"__transaction_state": true,
 	"__share_group_state": true,
+	// REMOTE_LOG_METADATA_TOPIC_NAME in TopicBasedRemoteLogMetadataManagerConfig, and what takes its
+	// place in Confluent Platform.
+	"__remote_log_metadata": true,
+	"_confluent-tier-state": true,
 }
 
 // internal reports whether a topic is internal to Kafka. Of such a topic only options

@@ -23,7 +23,7 @@ func Decide(w Desired, observed *Observed, m Memory, now time.Time) Plan {
 		return Plan{Stale: why, Writes: m.Writes}
 	}
 	var p Plan
-	decideConfig(&p, w, observed, m)
+	decideConfig(&p, w, observed, m, now)
 	p.Warnings = append(p.Warnings, Warnings(w, observed)...)
 	decidePartitions(&p, w, observed, m)
 	return p
@@ -41,7 +41,7 @@ type Plan struct {
 	// Defaults are options that have the desired value, but only as the cluster's default. They
 	// are set on the topic, too, so that they stay when the default changes.
 	Defaults []ConfigOp
-	// Problems that no call can fix.
+	// Problems keep the topic from being ready, whatever Kafka answers to the calls.
 	Problems []Problem
 	// Warnings to show beside the main condition.
 	Warnings []Problem
@@ -50,6 +50,9 @@ type Plan struct {
 	// Stale says why the observed state is not reliable yet; nothing else is
 	// planned then.
 	Stale string
+
+	// optional are the Ops whose refusal is only a warning, by option.
+	optional map[string]difference
 }
 
 // Empty reports whether nothing has to be changed in Kafka.
@@ -62,7 +65,7 @@ type Observed struct {
 	ID         string
 	Partitions int32
 	// Replicas counts the replicas of each partition, by partition, those that a
-	// reassignment adds or removes included.
+	// reassignment adds or removes included; 0 where Kafka lists none, as Azure Event Hubs does.
 	Replicas []int16
 	// Moving is how many replicas the partitions that are being reassigned will have,
 	// by partition. It is not known unless MovingKnown, which has to be asked for.

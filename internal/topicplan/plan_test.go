@@ -142,22 +142,46 @@ func TestDecide(t *testing.T) {
 		"a removal that shows is done": {
 			desired: desiredConfig(nil), observed: observedWith(map[string]Option{"retention.ms": long("2", false)}),
 			memory: Memory{Writes: Writes{"retention.ms": {Delete: true, At: now}}},
+			want:   Plan{Writes: Writes{"retention.ms": {Delete: true, At: now, Shown: true}}},
 		},
-		"an option that Kafka made something else of is warned of": {
+		"a write that does not show is repeated, and the topic is not ready": {
 			desired: desiredConfig(map[string]string{"retention.ms": "1"}), observed: observedWith(map[string]Option{"retention.ms": long("2", true)}),
-			memory:       Memory{Writes: Writes{"retention.ms": {Value: "1", At: now.Add(-time.Minute)}}},
-			want:         Plan{Writes: Writes{"retention.ms": {Value: "1", At: now.Add(-time.Minute), Checked: true, Left: "2"}}},
+			memory: Memory{Writes: Writes{"retention.ms": {Value: "1", At: now.Add(-time.Minute)}}},
+			want: Plan{
+				Ops:    []ConfigOp{{Name: "retention.ms", Value: "1"}},
+				Writes: Writes{"retention.ms": {Value: "1", At: now.Add(-time.Minute), Checked: true, Left: "2", Misses: 1}},
+			},
+			wantProblems: []string{"retention.ms"},
+		},
+		"after the third time the value is Kafka's, and is warned of": {
+			desired: desiredConfig(map[string]string{"retention.ms": "1"}), observed: observedWith(map[string]Option{"retention.ms": long("2", true)}),
+			memory:       Memory{Writes: Writes{"retention.ms": {Value: "1", At: now.Add(-time.Minute), Left: "2", Misses: 2}}},
+			want:         Plan{Writes: Writes{"retention.ms": {Value: "1", At: now.Add(-time.Minute), Checked: true, Left: "2", Misses: 3}}},
+			wantWarnings: []string{"retention.ms"},
+		},
+		"but it is tried again within the hour": {
+			desired: desiredConfig(map[string]string{"retention.ms": "1"}), observed: observedWith(map[string]Option{"retention.ms": long("2", true)}),
+			memory: Memory{Writes: Writes{"retention.ms": {Value: "1", At: now.Add(-time.Hour), Checked: true, Left: "2", Misses: 900}}},
+			want: Plan{
+				Ops:    []ConfigOp{{Name: "retention.ms", Value: "1"}},
+				Writes: Writes{"retention.ms": {Value: "1", At: now.Add(-time.Hour), Checked: true, Left: "2", Misses: 900}},
+			},
 			wantWarnings: []string{"retention.ms"},
 		},
 		"an option that somebody changed since is set again": {
 			desired: desiredConfig(map[string]string{"retention.ms": "1"}), observed: observedWith(map[string]Option{"retention.ms": long("3", true)}),
-			memory: Memory{Writes: Writes{"retention.ms": {Value: "1", At: now.Add(-time.Minute), Checked: true, Left: "2"}}},
+			memory: Memory{Writes: Writes{"retention.ms": {Value: "1", At: now.Add(-time.Minute), Checked: true, Left: "2", Misses: 3}}},
 			want:   Plan{Ops: []ConfigOp{{Name: "retention.ms", Value: "1"}}},
 		},
-		"a removal that does not show is warned of too": {
+		"and so is one whose write was shown": {
+			desired: desiredConfig(map[string]string{"retention.ms": "1"}), observed: observedWith(map[string]Option{"retention.ms": long("2", true)}),
+			memory: Memory{Writes: Writes{"retention.ms": {Value: "1", At: now.Add(-time.Minute), Shown: true, Left: "2", Misses: 2}}},
+			want:   Plan{Ops: []ConfigOp{{Name: "retention.ms", Value: "1"}}},
+		},
+		"a removal that never shows is warned of too": {
 			desired: desiredConfig(nil), observed: observedWith(map[string]Option{"retention.ms": long("2", true)}),
-			memory:       Memory{Writes: Writes{"retention.ms": {Delete: true, At: now.Add(-time.Minute)}}},
-			want:         Plan{Writes: Writes{"retention.ms": {Delete: true, At: now.Add(-time.Minute), Checked: true, Left: "2"}}},
+			memory:       Memory{Writes: Writes{"retention.ms": {Delete: true, At: now.Add(-time.Minute), Left: "2", Misses: 2}}},
+			want:         Plan{Writes: Writes{"retention.ms": {Delete: true, At: now.Add(-time.Minute), Checked: true, Left: "2", Misses: 3}}},
 			wantWarnings: []string{"retention.ms"},
 		},
 		"an old write that is no longer desired is forgotten": {
@@ -165,7 +189,7 @@ func TestDecide(t *testing.T) {
 		},
 		"a write that shows is forgotten": {
 			desired: desiredConfig(map[string]string{"retention.ms": "1"}), observed: observedWith(map[string]Option{"retention.ms": long("1", true)}),
-			memory: Memory{Writes: Writes{"retention.ms": {Value: "1", At: now}}},
+			memory: Memory{Writes: Writes{"retention.ms": {Value: "1", At: now.Add(-BeliefTime)}}},
 		},
 		"a created topic that is not shown yet is not created again": {
 			desired: desiredConfig(nil), memory: Memory{At: now.Add(-time.Second), Partitions: 3},
@@ -200,7 +224,7 @@ func TestDecide(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			got := Decide(test.desired, test.observed, test.memory, now)
-			if diff := cmp.Diff(test.want, got, cmpopts.IgnoreFields(Plan{}, "Problems", "Warnings"), cmpopts.EquateEmpty()); diff != "" {
+			if diff := cmp.Diff(test.want, got, cmpopts.IgnoreFields(Plan{}, "Problems", "Warnings"), cmpopts.IgnoreUnexported(Plan{}), cmpopts.EquateEmpty()); diff != "" {
 				t.Errorf("plan (-want +got): %s", diff)
 			}
 			wantWords(t, "problems", got.Problems, test.wantProblems)

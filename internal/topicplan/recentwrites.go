@@ -10,8 +10,8 @@ import (
 )
 
 // SettleTime is how long after the write of an option Sluice checks whether it took
-// effect.
-const SettleTime = 10 * time.Second
+// effect. It is short, so that the check comes before anybody else changes the option.
+const SettleTime = time.Second
 
 // BeliefTime is how long Sluice trusts its own write more than an observation that
 // contradicts it. An idle broker shows a write in well under half a second; on
@@ -36,7 +36,9 @@ type Memory struct {
 	// to grow the topic, and GrowthError what it said.
 	GrowthRefused int32
 	GrowthError   string
-	// Writes of options that no description has shown yet.
+	// Exists is Kafka's answer to a creation, if it said that the topic exists.
+	Exists string
+	// Writes of options that are recent, or that Kafka does not show.
 	Writes Writes
 	// Begun is the change of the replication factor that was begun at BegunAt, until
 	// the status of the resource tells of it.
@@ -44,8 +46,22 @@ type Memory struct {
 	BegunAt time.Time
 }
 
-// Wrote records the write of an option.
-func (m *Memory) Wrote(option string, w Write) {
+// Wrote records that Kafka accepted the write of an option. The result of one that has missed often
+// enough is not waited for.
+func (m *Memory) Wrote(op ConfigOp, at time.Time) {
+	w := Write{Value: op.Value, Delete: op.Delete, At: at}
+	if last := m.Writes[op.Name]; last.same(op) && !last.Shown {
+		w.Left, w.Misses = last.Left, last.Misses
+	}
+	if w.certain() {
+		w.Checked = true
+		w.Misses++
+	}
+	m.Record(op.Name, w)
+}
+
+// Record stores a write of an option.
+func (m *Memory) Record(option string, w Write) {
 	if m.Writes == nil {
 		m.Writes = Writes{}
 	}
@@ -66,24 +82,54 @@ func (m Memory) Change(t *kafkav1.KafkaTopic) *kafkav1.ReplicasChange {
 
 // Expired reports whether the memory has nothing left to compare with.
 func (m Memory) Expired(now time.Time) bool {
-	return now.Sub(m.At) >= BeliefTime && len(m.Writes) == 0 && m.GrowthError == "" &&
+	return now.Sub(m.At) >= BeliefTime && m.Writes.over(now) && m.GrowthError == "" &&
 		(m.Begun == nil || now.Sub(m.BegunAt) >= begunTime)
 }
 
 // Writes holds the last write of each option.
 type Writes map[string]Write
 
-// Write is a write of an option that Kafka accepted, unless Refused is set.
+// over reports whether all writes were shown, and every broker has had time to show them.
+func (writes Writes) over(now time.Time) bool {
+	for _, w := range writes {
+		if !w.Shown || w.Unsettled(now) {
+			return false
+		}
+	}
+	return true
+}
+
+// Write is the last write of an option.
 type Write struct {
 	Value  string
 	Delete bool
 	At     time.Time
 	// Refused reports that it is one of the Defaults of a Plan, which Kafka refused.
 	Refused bool
-	// Checked reports whether a later description contradicted the write, by showing
-	// Left.
+	// Shown reports that a description has shown it: another value is somebody else's.
+	Shown bool
+	// Checked reports that its result is known, and is Left.
 	Checked bool
 	Left    string
+	// Misses counts the writes in a row that had this result.
+	Misses int
+}
+
+// certainAfter is after how many misses the result is taken for Kafka's own.
+const certainAfter = 3
+
+// A write whose result is certain is repeated after times that double from shortestRetry on.
+const (
+	shortestRetry = 5 * time.Minute
+	longestRetry  = time.Hour
+)
+
+func (w Write) certain() bool { return w.Misses >= certainAfter }
+
+// due reports whether a write whose result is certain is repeated.
+func (w Write) due(now time.Time) bool {
+	doublings := min(w.Misses-certainAfter, 4)
+	return now.Sub(w.At) >= min(shortestRetry<<doublings, longestRetry)
 }
 
 // Unsettled reports whether an observation that contradicts the write is not reliable
@@ -92,11 +138,19 @@ func (w Write) Unsettled(now time.Time) bool {
 	return !w.Checked && now.Sub(w.At) < BeliefTime
 }
 
-// leaving returns the write after a description that shows this value of the option in spite of it.
-func (w Write) leaving(value string) Write {
-	if !w.Checked {
-		w.Checked, w.Left = true, value
+// missed returns the write after a description that still has the difference.
+func (w Write) missed(d difference) Write {
+	if w.Left != d.have.Value {
+		w.Misses = 0
 	}
+	switch {
+	case w.Checked:
+	case d.shown:
+		w.Misses++
+	default:
+		w.Misses = certainAfter // nobody but Kafka can hide an option
+	}
+	w.Checked, w.Left = true, d.have.Value
 	return w
 }
 
@@ -136,6 +190,8 @@ func staleness(observed *Observed, m Memory, now time.Time) string {
 		if observed != nil && (m.ID == "" || m.ID == observed.ID) {
 			return "the topic was deleted but is still shown"
 		}
+	case observed == nil && m.Exists != "":
+		return "Kafka does not show the topic, but answers: " + m.Exists
 	case observed == nil:
 		return "the topic was created but is not shown yet"
 	case m.ID != "" && m.ID != observed.ID:

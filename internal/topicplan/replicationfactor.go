@@ -2,6 +2,7 @@ package topicplan
 
 import (
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -204,7 +205,7 @@ func differing(desired int16, observed *Observed) []int {
 	}
 	var off []int
 	for partition := range observed.Replicas {
-		if observed.target(partition) != int(desired) {
+		if n := observed.target(partition); n > 0 && n != int(desired) {
 			off = append(off, partition)
 		}
 	}
@@ -227,6 +228,30 @@ func (in ReplicasInput) unsupported(off []int) *Problem {
 		"spec.replicas: the replication factor cannot be changed: it is %d instead of %d on partitions %s, and %s. "+
 			"Set spec.replicas back, or reassign the partitions with Kafka's own tools",
 		in.Observed.target(off[0]), in.Desired, ranges(off), why)}
+}
+
+// hiddenReplicasWarning says that the desired number of replicas cannot be compared.
+func hiddenReplicasWarning(w Desired, observed *Observed) []Problem {
+	if w.Replicas == BrokerDefault || observed == nil || !slices.Contains(observed.Replicas, 0) {
+		return nil
+	}
+	return []Problem{{kafkav1.ReasonInvalidConfig,
+		"spec.replicas: this Kafka does not show replicas, so it is not known how many the topic has. Remove the field"}}
+}
+
+// Unfinished is what the conditions say of a change that is not over. While it makes its way, the
+// topic is ready, as with Strimzi, and a warning names it. One that cannot start is a problem.
+func (p ReplicasPlan) Unfinished() (problem, warning *Problem) {
+	switch c := p.Next; {
+	case c == nil:
+		return nil, nil
+	case c.State == ChangePending && c.Message != "":
+		return &Problem{kafkav1.ReasonKafkaError, fmt.Sprintf(
+			"spec.replicas: the change to %d has not started, and Sluice tries again: %s", c.TargetReplicas, c.Message)}, nil
+	default:
+		return nil, &Problem{kafkav1.ReasonReplicasChanging, fmt.Sprintf(
+			"spec.replicas: the change to %d is not complete. See status.replicasChange for its progress", c.TargetReplicas)}
+	}
 }
 
 // ranges writes sorted numbers as "0-3, 7".

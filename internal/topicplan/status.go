@@ -28,6 +28,21 @@ type StatusInput struct {
 // ReadyStatus is the status of a topic that was reconciled: Ready unless there
 // are problems, of which the first gives the reason.
 func ReadyStatus(t *kafkav1.KafkaTopic, o StatusInput, problems, warnings []Problem, now time.Time) kafkav1.KafkaTopicStatus {
+	return statusOf(t, o, readyCondition(problems), warnings, now)
+}
+
+// TakeoverStatus records that a resource manages a topic which does not match it yet. The generation
+// is not observed until its changes have been tried.
+func TakeoverStatus(t *kafkav1.KafkaTopic, o StatusInput, warnings []Problem, now time.Time) kafkav1.KafkaTopicStatus {
+	next := statusOf(t, o, kafkav1.Condition{
+		Type: kafkav1.ConditionReady, Status: "Unknown", Reason: kafkav1.ReasonTakingOver,
+		Message: "this resource has taken over the existing topic, and its changes are being applied",
+	}, warnings, now)
+	next.ObservedGeneration = t.Status.ObservedGeneration
+	return next
+}
+
+func statusOf(t *kafkav1.KafkaTopic, o StatusInput, main kafkav1.Condition, warnings []Problem, now time.Time) kafkav1.KafkaTopicStatus {
 	next := base(t)
 	if o.Name != "" {
 		next.TopicName, next.TopicID = o.Name, o.ID
@@ -35,7 +50,9 @@ func ReadyStatus(t *kafkav1.KafkaTopic, o StatusInput, problems, warnings []Prob
 	if o.Known {
 		next.Partitions, next.Replicas, next.ReplicasChange = o.Partitions, o.Replicas, o.Change
 	}
-	next.Conditions = conditionsOf(t, readyCondition(problems), slices.Concat(warnings, o.Notices), now)
+	// In which order warnings were found must not cause a write.
+	warnings = slices.SortedFunc(slices.Values(warnings), func(a, b Problem) int { return strings.Compare(a.Message, b.Message) })
+	next.Conditions = conditionsOf(t, main, append(warnings, o.Notices...), now)
 	return next
 }
 

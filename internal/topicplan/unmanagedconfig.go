@@ -39,24 +39,38 @@ func optionNames(list string) map[string]bool {
 
 func (s scope) unmanages(option string) bool { return s.unmanaged[strings.ToLower(option)] }
 
-// unmanagedWarning names the options of a topic that are not changed only because of the
-// annotation; nil if there are none.
-func unmanagedWarning(t *kafkav1.KafkaTopic, w Desired, observed *Observed) *Problem {
-	var names []string
+func (s scope) keeps(option string) bool { return s.kept[strings.ToLower(option)] }
+
+// listedWarnings name the options that the topic has only because an annotation lists them. They
+// are also the record that the annotation is needed: see lost.
+func listedWarnings(t *kafkav1.KafkaTopic, w Desired, observed *Observed) []Problem {
+	var unmanaged, kept []string
 	for name, o := range observed.Options {
-		if _, set := t.Spec.Config[name]; !set && o.Dynamic && w.scope.unmanages(name) && !moverOwned(name) {
-			names = append(names, name)
+		if _, set := t.Spec.Config[name]; set || !o.Dynamic || moverOwned(name) {
+			continue
+		}
+		if w.scope.unmanages(name) {
+			unmanaged = append(unmanaged, name)
+		}
+		if w.scope.keeps(name) {
+			kept = append(kept, name)
 		}
 	}
+	return slices.Concat(
+		listedWarning(kafkav1.ReasonUnmanagedConfig, kafkav1.AnnotationUnmanagedConfig, unmanaged, " and remove it from the annotation"),
+		listedWarning(kafkav1.ReasonKeptConfig, kafkav1.AnnotationKeptConfig, kept, ""))
+}
+
+func listedWarning(reason, annotation string, names []string, more string) []Problem {
 	if len(names) == 0 {
 		return nil
 	}
 	slices.Sort(names)
-	return &Problem{kafkav1.ReasonUnmanagedConfig, fmt.Sprintf(
-		"the topic existed before this resource, with options that are missing from spec.config: %s. They are not changed, "+
-			"because the annotation %s lists them. To manage an option here, add it to spec.config; to reset it, remove its name from the annotation. "+
+	return []Problem{{reason, fmt.Sprintf(
+		"the topic has options that are missing from spec.config: %s. They are not changed, because the annotation %s lists them. "+
+			"To manage an option here, add it to spec.config%s; to reset it, only remove its name from the annotation. "+
 			"Keep the annotation even if it is empty: if it is removed, it is added again",
-		listed(names), kafkav1.AnnotationUnmanagedConfig)}
+		listed(names), annotation, more)}}
 }
 
 // ignoredWarning warns that options in spec.config are ignored because of the annotation.
@@ -69,60 +83,71 @@ func ignoredWarning(unmanaged []string) []Problem {
 		kafkav1.AnnotationUnmanagedConfig, listed(unmanaged))}}
 }
 
-// Adopt prepares a resource to take over a topic that it did not create. What is set on
-// the topic and absent from the resource is added to the options that the resource leaves
-// alone, and returned, sorted: the user has not agreed to reset it.
-func (w *Desired) Adopt(observed *Observed) []string {
-	var kept []string
-	for name, o := range observed.Options {
-		if _, set := w.Config[name]; !set && o.Dynamic && w.removes(name) {
-			kept = append(kept, name)
-		}
-	}
-	if len(kept) == 0 {
-		return nil
-	}
-	slices.Sort(kept)
-	unmanaged := maps.Clone(w.scope.unmanaged)
-	if unmanaged == nil {
-		unmanaged = map[string]bool{}
-	}
-	for _, name := range kept {
-		unmanaged[strings.ToLower(name)] = true
-	}
-	w.scope.unmanaged = unmanaged
-	return kept
+// Listing is an annotation that has to list more options.
+type Listing struct {
+	Annotation string
+	// Options to add, sorted; empty if there is nothing to write.
+	Options []string
 }
 
-// UnmanagedConfig is the annotation sluice.dev/unmanaged-config of a resource with more
-// options: what a user wrote there stays as it is. There is a problem where that would be
-// too long.
-func UnmanagedConfig(t *kafkav1.KafkaTopic, more []string) (string, *Problem) {
-	value := strings.Join(more, ",")
-	if have := strings.TrimRight(t.Annotations[kafkav1.AnnotationUnmanagedConfig], ", \t\r\n"); have != "" {
+// ListFor is the annotation in which a resource lists the options that it finds on its topic. If
+// it has sluice.dev/unmanaged-config already, that may come from a manifest, and the next apply
+// would take out what was added to it.
+func ListFor(t *kafkav1.KafkaTopic) string {
+	if _, there := t.Annotations[kafkav1.AnnotationUnmanagedConfig]; there || lost(t, kafkav1.ReasonKeptConfig, kafkav1.AnnotationKeptConfig) {
+		return kafkav1.AnnotationKeptConfig
+	}
+	return kafkav1.AnnotationUnmanagedConfig
+}
+
+// Keep leaves alone what is set on the topic and absent from the resource, as if the annotation
+// listed it already: the user has not agreed to reset it.
+func (w *Desired) Keep(observed *Observed, annotation string) Listing {
+	names := w.surplus(observed)
+	slices.Sort(names)
+	list := &w.scope.kept
+	if annotation == kafkav1.AnnotationUnmanagedConfig {
+		list = &w.scope.unmanaged
+	}
+	for _, name := range names {
+		if *list == nil {
+			*list = map[string]bool{}
+		}
+		(*list)[strings.ToLower(name)] = true
+	}
+	return Listing{Annotation: annotation, Options: names}
+}
+
+// Value is that of the annotation with the options: what it has stays as it is. There is a problem
+// where that would be too long.
+func (l Listing) Value(t *kafkav1.KafkaTopic) (string, *Problem) {
+	value := strings.Join(l.Options, ",")
+	if have := strings.TrimRight(t.Annotations[l.Annotation], ", \t\r\n"); have != "" {
 		value = have + "," + value
 	}
-	if len(value) > maxUnmanagedConfig {
+	if len(value) > maxListing {
 		return "", &Problem{kafkav1.ReasonInvalidConfig, fmt.Sprintf(
 			"the topic exists with options that are missing from spec.config (%s), and they do not fit into the annotation %s: "+
 				"it would have %d bytes, and %d are allowed. Shorten the annotation, or add the options to spec.config",
-			listed(more), kafkav1.AnnotationUnmanagedConfig, len(value), maxUnmanagedConfig)}
+			listed(l.Options), l.Annotation, len(value), maxListing)}
 	}
 	return value, nil
 }
 
-// maxUnmanagedConfig bounds what Sluice writes into the annotation
-// sluice.dev/unmanaged-config, in bytes. The names of all options that topics have in
-// Kafka take a fifth of it.
-const maxUnmanagedConfig = 4096
+// maxListing bounds what Sluice writes into an annotation, in bytes. The names of all options that
+// topics have in Kafka take a fifth of it.
+const maxListing = 4096
 
-// LostUnmanagedConfig reports whether the annotation sluice.dev/unmanaged-config is gone
-// though the status says that options are left alone for it. Tools that replace a resource
-// by its manifest, as `kubectl replace` does, remove it without the user's intention to reset
-// the options. To reset them, a user keeps the annotation and removes their names.
-func LostUnmanagedConfig(t *kafkav1.KafkaTopic) bool {
-	_, there := t.Annotations[kafkav1.AnnotationUnmanagedConfig]
-	return !there && slices.ContainsFunc(t.Status.Conditions, func(c kafkav1.Condition) bool {
-		return c.Type == kafkav1.ConditionWarning && c.Reason == kafkav1.ReasonUnmanagedConfig
-	})
+// LostListing reports whether an annotation is gone though the status says that options are left
+// alone for it. A manifest that lacks it removes it, without the user's intention to reset the
+// options: with `kubectl replace`, or with `kubectl apply` after a restore. To reset them, a user
+// keeps the annotation and removes their names.
+func LostListing(t *kafkav1.KafkaTopic) bool {
+	return lost(t, kafkav1.ReasonUnmanagedConfig, kafkav1.AnnotationUnmanagedConfig) ||
+		lost(t, kafkav1.ReasonKeptConfig, kafkav1.AnnotationKeptConfig)
+}
+
+func lost(t *kafkav1.KafkaTopic, reason, annotation string) bool {
+	_, there := t.Annotations[annotation]
+	return !there && warnsOf(t, reason)
 }

@@ -53,7 +53,7 @@ func TestWhatAnAdoptionKeeps(t *testing.T) {
 				t.Fatal(err)
 			}
 			w, _ := DesiredOf(test.topic, alterable)
-			if got := w.Adopt(observedWith(seen)); !slices.Equal(got, test.want) {
+			if got := w.Keep(observedWith(seen), ListFor(test.topic)).Options; !slices.Equal(got, test.want) {
 				t.Errorf("kept %v, want %v", got, test.want)
 			}
 			for _, op := range Decide(w, observedWith(seen), Memory{}, now).Ops {
@@ -67,12 +67,12 @@ func TestWhatAnAdoptionKeeps(t *testing.T) {
 
 func TestTheAnnotationKeepsWhatAUserWrote(t *testing.T) {
 	for before, want := range map[string]string{"": "a,b", "X, y": "X, y,a,b", " x ,, ": " x,a,b"} {
-		got, problem := UnmanagedConfig(resource(nil, unmanaging(before)), []string{"a", "b"})
+		got, problem := Listing{kafkav1.AnnotationUnmanagedConfig, []string{"a", "b"}}.Value(resource(nil, unmanaging(before)))
 		if got != want || problem != nil {
 			t.Errorf("%q becomes %q (%v), want %q", before, got, problem, want)
 		}
 	}
-	if _, problem := UnmanagedConfig(resource(nil, unmanaging(strings.Repeat("x", 5000))), []string{"a"}); problem == nil || len(problem.Message) > 1000 {
+	if _, problem := (Listing{kafkav1.AnnotationUnmanagedConfig, []string{"a"}}).Value(resource(nil, unmanaging(strings.Repeat("x", 5000)))); problem == nil || len(problem.Message) > 1000 {
 		t.Errorf("problem: %+v, want a short one", problem)
 	}
 }

@@ -12,7 +12,7 @@ import (
 // Warnings are those that do not depend on what is planned; observed is nil where
 // nothing is known of the topic.
 func Warnings(w Desired, observed *Observed) []Problem {
-	return slices.Concat(w.Warnings, throttleWarnings(w), inSyncWarning(w, observed))
+	return slices.Concat(w.Warnings, throttleWarnings(w), inSyncWarning(w, observed), hiddenReplicasWarning(w, observed))
 }
 
 // warnings name the options in spec.config that are ignored, or applied only when the topic
@@ -39,7 +39,7 @@ func Notices(t *kafkav1.KafkaTopic, now time.Time) []Problem {
 			continue
 		}
 		switch c.Reason {
-		case kafkav1.ReasonUnmanagedConfig:
+		case kafkav1.ReasonUnmanagedConfig, kafkav1.ReasonKeptConfig:
 		case kafkav1.ReasonTopicRecreated:
 			if !recreatedLately(c, now) {
 				continue
@@ -57,35 +57,47 @@ type Finding struct {
 	// Moved reports that the resource came from another Kafka cluster, and its status with
 	// it.
 	Moved bool
-	// Adopted reports that the resource took over options of the topic that it does not
-	// name.
-	Adopted bool
-	// Recreated reports that the topic is not the one that the resource managed.
-	Recreated bool
+	// Managed reports that the resource manages this very topic.
+	Managed bool
+	// Recreated is the warning that the topic is not the one that the resource managed; nil if it is.
+	Recreated *Problem
 }
 
 // NoticesAfter are the Notices of a resource after an observation of its topic.
 func NoticesAfter(t *kafkav1.KafkaTopic, w Desired, observed *Observed, f Finding, now time.Time) []Problem {
-	var notices []Problem
+	var listings, recreated []Problem
 	for _, n := range Notices(t, now) {
 		switch {
 		case f.Moved:
-		case n.Reason == kafkav1.ReasonTopicRecreated && f.Recreated:
-		case n.Reason == kafkav1.ReasonUnmanagedConfig && observed.Options != nil:
-			f.Adopted = true // it still holds for the options that are left
+		case n.Reason == kafkav1.ReasonTopicRecreated:
+			recreated = append(recreated, n)
 		default:
-			notices = append(notices, n)
+			listings = append(listings, n)
 		}
 	}
-	if f.Adopted && observed.Options != nil {
-		if warning := unmanagedWarning(t, w, observed); warning != nil {
-			notices = append(notices, *warning)
-		}
+	if f.Managed && observed.Options != nil {
+		listings = listedWarnings(t, w, observed)
 	}
-	if f.Recreated {
-		notices = append(notices, Problem{kafkav1.ReasonTopicRecreated, RecreatedMessage(t, observed)})
+	if f.Recreated != nil {
+		recreated = []Problem{*f.Recreated}
 	}
-	return notices
+	return append(listings, recreated...)
+}
+
+// warnsOf reports whether the status has a warning with this reason.
+func warnsOf(t *kafkav1.KafkaTopic, reason string) bool {
+	return slices.ContainsFunc(t.Status.Conditions, func(c kafkav1.Condition) bool {
+		return c.Type == kafkav1.ConditionWarning && c.Reason == reason
+	})
+}
+
+// Warned reports whether the status of a resource has this warning.
+func Warned(t *kafkav1.KafkaTopic, p Problem) bool { return hasWarning(t.Status.Conditions, p) }
+
+func hasWarning(conditions []kafkav1.Condition, p Problem) bool {
+	return slices.ContainsFunc(conditions, func(c kafkav1.Condition) bool {
+		return c.Type == kafkav1.ConditionWarning && c.Reason == p.Reason && c.Message == p.Message
+	})
 }
 
 // maxListed bounds what a condition lists.

@@ -2,38 +2,55 @@ package reconcile
 
 import (
 	"context"
+	"errors"
+	"fmt"
+	"maps"
 	"slices"
 
 	corev1 "k8s.io/api/core/v1"
 
 	kafkav1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/controllers/topic/index"
+	"github.com/sluice-kafka/sluice/internal/kafka"
 	"github.com/sluice-kafka/sluice/internal/metrics"
 	"github.com/sluice-kafka/sluice/internal/topicplan"
 )
 
-// adoption is how a resource starts to manage a topic that it did not create.
+// adoption is how a resource starts to manage a topic, or options of it, that it did not create.
 type adoption struct {
-	// kept are options that are set on the topic and absent from the resource.
-	kept []string
-	// begun reports that the first of the two writes of an adoption may already have been made.
-	begun bool
+	// listing has the options that are set on the topic and absent from the resource.
+	listing topicplan.Listing
 	// done reports that the topic was adopted in this batch.
 	done bool
 }
 
-// decideOwnership decides whether a resource manages the observed topic. If it does not, it will
-// adopt the topic.
+// decideOwners decides whether resources manage the observed topics. One that does not will try to
+// adopt its topic.
+func (p *pass) decideOwners(context.Context) {
+	for _, w := range p.works {
+		if w.observed != nil {
+			p.decideOwnership(w)
+		}
+	}
+}
+
 func (p *pass) decideOwnership(w *work) {
-	if w.observed == nil {
-		return
-	}
 	w.managed = w.managedBefore(w.observed.ID)
-	if w.managed && !topicplan.LostUnmanagedConfig(w.topic) || p.config.TopicOnly {
-		return // in topic-only mode what is not named is reset, as Strimzi does
+	w.noteRecreated(false)
+	if !w.managed {
+		// What became of earlier writes says nothing about this topic.
+		maps.DeleteFunc(w.memory.Writes, func(_ string, write topicplan.Write) bool { return !write.Unsettled(p.now) })
 	}
-	w.adoption.kept = w.desired.Adopt(w.observed)
-	w.adoption.begun = w.manager.Heir || w.topic.Status.TopicName == "" && hasFinalizer(w.topic) && topicplan.OwnsFinalizer(w.topic)
+	// In topic-only mode a takeover resets what is not named, as Strimzi does.
+	if topicplan.LostListing(w.topic) || !w.managed && !p.config.TopicOnly {
+		w.adoption.listing = w.desired.Keep(w.observed, topicplan.ListFor(w.topic))
+	}
+}
+
+func (w *work) noteRecreated(created bool) {
+	if !w.moved {
+		w.recreated = topicplan.Recreated(w.topic, w.observed, created)
+	}
 }
 
 // managedBefore reports whether the index or the status says that the resource manages the topic with
@@ -46,19 +63,69 @@ func (w *work) managedBefore(id string) bool {
 	return recorded || !w.moved && topicplan.Manages(w.topic, id)
 }
 
-// adopt makes resources manage topics that existed before, once the topics are as desired: if Kafka
-// refuses a change, the resource does not manage the topic, and deleting the resource keeps it. One
-// write adds the finalizer and lists the unmanaged options. Until the topic is in the status, too,
-// each batch starts the adoption again, and removes nothing.
+// takesOver reports whether the resource does not manage its existing topic, and nothing is known
+// that keeps it from doing so.
+func (w *work) takesOver() bool {
+	return w.observed != nil && !w.managed && !w.next.retry && len(w.problems()) == 0
+}
+
+// checkTakeovers finds out whether Kafka would accept the changes of the resources that want an
+// existing topic. A resource that does not fit probably means another topic.
+func (p *pass) checkTakeovers(ctx context.Context) {
+	for _, w := range p.planned(func(w *work) bool { return w.takesOver() && w.replicas.Start }) {
+		if brokers, known := p.registeredBrokers(ctx); known && int(w.desired.Replicas) > brokers {
+			w.faults.replicas = &topicplan.Problem{Reason: kafkav1.ReasonKafkaError, Message: fmt.Sprintf(
+				"spec.replicas: %d replicas need as many brokers, and Kafka has %d. Lower the number, or add brokers", w.desired.Replicas, brokers)}
+		}
+	}
+	// If Kafka refuses all options together, it may still accept those that are required.
+	all := func(w *work) []topicplan.ConfigOp { return w.plan.Ops }
+	required := func(w *work) []topicplan.ConfigOp { return w.plan.Required(w.plan.Ops) }
+	refusals := p.validateOptions(ctx, p.planned(func(w *work) bool { return w.takesOver() && len(w.plan.Ops) > 0 }), all)
+	again := p.planned(func(w *work) bool {
+		return refusals[w] != nil && !errors.Is(refusals[w], kafka.ErrAuthorization) && len(required(w)) < len(all(w))
+	})
+	for _, w := range again {
+		delete(refusals, w)
+	}
+	again = slices.DeleteFunc(again, func(w *work) bool { return len(required(w)) == 0 })
+	maps.Copy(refusals, p.validateOptions(ctx, again, required))
+	for w, err := range refusals {
+		w.faults.config = append(w.faults.config, configProblem(all(w), nil, err))
+	}
+	p.grow(ctx, p.planned(func(w *work) bool { return w.takesOver() && w.plan.GrowTo > 0 }), p.kafka.ValidatePartitions)
+}
+
+// validateOptions returns Kafka's refusals. Works without an answer are postponed.
+func (p *pass) validateOptions(ctx context.Context, works []*work, opsOf func(*work) []topicplan.ConfigOp) map[*work]error {
+	refusals := map[*work]error{}
+	if len(works) == 0 {
+		return refusals
+	}
+	answers, err := p.kafka.ValidateTopicConfigs(ctx, optionChanges(works, opsOf))
+	answers, ok := p.answers(ctx, works, "configuring", answers, err)
+	for _, w := range works {
+		switch err := answers[w.name]; {
+		case !ok, err == nil:
+		case kafka.Passing(err), errors.Is(err, kafka.ErrUnknownTopic):
+			w.postpone(err)
+		default:
+			refusals[w] = err
+		}
+	}
+	return refusals
+}
+
+// adopt makes resources manage topics that existed before. One write adds the finalizer and lists
+// the options that are left alone. Until the topic is in the status, too, each batch starts the
+// adoption again, and removes nothing.
 func (p *pass) adopt(ctx context.Context) {
 	var adopts, written []*work
 	patches := map[*work]map[string]any{}
-	for _, w := range p.planned(func(w *work) bool {
-		return w.observed != nil && (!w.managed || len(w.adoption.kept) > 0) && !w.next.retry && len(w.problems()) == 0
-	}) {
+	for _, w := range p.planned(func(w *work) bool { return w.takesOver() || w.managed && len(w.adoption.listing.Options) > 0 }) {
 		patch, problem := p.adoptionPatch(w)
 		if problem != nil {
-			w.faults.config = problem
+			w.faults.config = append(w.faults.config, *problem)
 			continue
 		}
 		adopts = append(adopts, w)
@@ -69,13 +136,13 @@ func (p *pass) adopt(ctx context.Context) {
 	}
 	p.patchAll(ctx, written, metrics.WriteFinalizer, func(w *work) (map[string]any, bool) { return patches[w], false })
 	for _, w := range adopts {
-		switch {
+		switch listing := w.adoption.listing; {
 		case w.next.done:
 		case w.managed:
-			p.log(ctx, w, "Restored the annotation that lists the unmanaged options", "options", w.adoption.kept)
+			p.log(ctx, w, "Listed options that are left alone", "annotation", listing.Annotation, "options", listing.Options)
 		default:
 			w.managed, w.adoption.done = true, true
-			p.log(ctx, w, "Adopted an existing topic", "topicID", w.observed.ID, "optionsLeftAlone", w.adoption.kept, "optionsChanged", w.plan.Ops)
+			p.log(ctx, w, "Adopted an existing topic", "topicID", w.observed.ID, "optionsLeftAlone", listing.Options, "optionsChanged", w.plan.Ops)
 		}
 	}
 }
@@ -87,35 +154,40 @@ func (p *pass) adoptionPatch(w *work) (map[string]any, *topicplan.Problem) {
 		finalizers = append(slices.Clone(finalizers), kafkav1.FinalizerTopic)
 	}
 	patch := finalizerPatch(w.topic, finalizers)
-	if len(w.adoption.kept) > 0 {
-		value, problem := topicplan.UnmanagedConfig(w.topic, w.adoption.kept)
+	if listing := w.adoption.listing; len(listing.Options) > 0 {
+		value, problem := listing.Value(w.topic)
 		if problem != nil {
 			return nil, problem
 		}
-		patch["metadata"].(map[string]any)["annotations"] = map[string]any{kafkav1.AnnotationUnmanagedConfig: value}
+		patch["metadata"].(map[string]any)["annotations"] = map[string]any{listing.Annotation: value}
 	} else if len(finalizers) == len(w.topic.Finalizers) {
 		return nil, nil
 	}
 	return patch, nil
 }
 
-// finding is what is known about the past of a topic.
-func (w *work) finding() topicplan.Finding {
-	was, known := w.topic.Status.TopicID, topicplan.ProvesOwnership(w.topic) && !w.moved
-	return topicplan.Finding{
-		Moved:     w.moved,
-		Adopted:   w.adoption.done && (len(w.adoption.kept) > 0 || w.adoption.begun),
-		Recreated: w.managed && known && (w.plan.Create || was != "" && w.observed.ID != "" && was != w.observed.ID),
+// recordTakeovers writes adopted topics to the statuses before they are changed. The write fails if
+// the resource has changed meanwhile, and then the topic stays as it is.
+func (p *pass) recordTakeovers(ctx context.Context) {
+	works := p.changes(func(w *work) bool {
+		return w.adoption.done && (len(w.plan.Ops) > 0 || w.plan.GrowTo > 0 || w.replicas.Start)
+	})
+	for _, w := range works {
+		p.reportRecreated(ctx, w)
 	}
+	p.patchAll(ctx, works, metrics.WriteStatus, func(w *work) (map[string]any, bool) {
+		return statusPatch(w.topic, topicplan.TakeoverStatus(w.topic, p.observation(w), w.plan.Warnings, p.now), p.kept), true
+	})
 }
 
+// reportRecreated reports a new topic once: the status of a resource that cannot take it over keeps
+// the old ID.
 func (p *pass) reportRecreated(ctx context.Context, w *work) {
-	if w.observed == nil || !w.finding().Recreated {
+	if w.recreated == nil || !w.plan.Create && topicplan.Warned(w.topic, *w.recreated) {
 		return
 	}
 	p.log(ctx, w, "The topic of a resource was deleted with its records, and was created again", "topicID", w.topic.Status.TopicID, "newTopicID", w.observed.ID)
-	p.config.Recorder.Eventf(w.topic, nil, corev1.EventTypeWarning, kafkav1.ReasonTopicRecreated, "Reconcile", "%s",
-		topicplan.RecreatedMessage(w.topic, w.observed))
+	p.config.Recorder.Eventf(w.topic, nil, corev1.EventTypeWarning, kafkav1.ReasonTopicRecreated, "Reconcile", "%s", w.recreated.Message)
 }
 
 // recordManagers records which resource manages which topic. A resource that could not

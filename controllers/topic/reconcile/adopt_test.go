@@ -111,7 +111,7 @@ func TestAdoption(t *testing.T) {
 		},
 		"a topic of whose options the resource leaves one alone already": {
 			edits: []func(*kafkav1.KafkaTopic){annotation(kafkav1.AnnotationUnmanagedConfig, "Retention.ms, segment.bytes,")},
-			want:  "Retention.ms, segment.bytes,cleanup.policy", wantConfig: compacted(),
+			want:  "Retention.ms, segment.bytes,", wantConfig: compacted(),
 		},
 		"a topic that somebody retained": {
 			prepare: func(e *env) {
@@ -206,7 +206,7 @@ func TestInterruptedAdoptionLosesNoOption(t *testing.T) {
 func TestFullAnnotationBlocksTheAdoption(t *testing.T) {
 	e := newEnv(t)
 	e.kafka.SetTopic("orders", fake.Topic{Partitions: 1, Replicas: 1, Config: compacted()})
-	e.Create(aTopic("orders", annotation(kafkav1.AnnotationUnmanagedConfig, strings.Repeat("x", 4090))))
+	e.Create(aTopic("orders", annotation(kafkav1.AnnotationUnmanagedConfig, ""), annotation(kafkav1.AnnotationKeptConfig, strings.Repeat("x", 4090))))
 	e.settle()
 	if message := e.WantReason("orders", kafkav1.ReasonInvalidConfig); !strings.Contains(message, "cleanup.policy, retention.ms") {
 		t.Errorf("message: %q", message)

@@ -4,24 +4,31 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"slices"
 
+	kafkav1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/internal/kafka"
 	"github.com/sluice-kafka/sluice/internal/topicplan"
 )
 
-// configureTopics sets and deletes options.
+// configureTopics sets and deletes options: with one call, and with more for the topics whose changes
+// Kafka refuses together.
 func (p *pass) configureTopics(ctx context.Context) {
-	works := p.planned(func(w *work) bool { return len(w.plan.Ops) > 0 })
-	if len(works) == 0 {
-		return
-	}
-	answers, err := p.kafka.AlterTopicConfigs(ctx, optionChanges(works, func(w *work) []topicplan.ConfigOp { return w.plan.Ops }))
-	if !p.changed(ctx, works, "configuring", err) {
-		return
-	}
+	works := p.changes(func(w *work) bool { return len(w.plan.Ops) > 0 })
+	alterations := make(map[*work]*topicplan.Alteration, len(works))
 	for _, w := range works {
-		p.takeAlteration(ctx, w, answers[w.name])
+		alterations[w] = topicplan.NewAlteration(&w.plan, w.observed)
+	}
+	for len(works) > 0 {
+		answers, err := p.kafka.AlterTopicConfigs(ctx, optionChanges(works, func(w *work) []topicplan.ConfigOp { return alterations[w].Next() }))
+		answers, ok := p.answers(ctx, works, "configuring", answers, err)
+		if !ok {
+			return
+		}
+		works = slices.DeleteFunc(works, func(w *work) bool {
+			return !p.takeAlteration(ctx, w, alterations[w], answers[w.name])
+		})
 	}
 }
 
@@ -37,20 +44,46 @@ func optionChanges(works []*work, opsOf func(*work) []topicplan.ConfigOp) []kafk
 	return changes
 }
 
-func (p *pass) takeAlteration(ctx context.Context, w *work, err error) {
+// takeAlteration reports whether more has to be sent.
+func (p *pass) takeAlteration(ctx context.Context, w *work, a *topicplan.Alteration, err error) bool {
+	ops, denied := a.Next(), errors.Is(err, kafka.ErrAuthorization)
 	switch {
 	case err == nil:
-		p.log(ctx, w, "Changed options", "options", w.plan.Ops)
-		for _, op := range w.plan.Ops {
-			w.memory.Wrote(op.Name, topicplan.Write{Value: op.Value, Delete: op.Delete, At: p.config.Clock.Now()})
+		p.log(ctx, w, "Changed options", "options", ops)
+		for _, op := range ops {
+			w.memory.Wrote(op, p.config.Clock.Now())
 		}
-		// Kafka may have changed the values: check once whether they were applied.
+		p.remember(w)
+		// Kafka may have changed the values: check whether they were applied.
 		w.next.after = topicplan.SettleTime
+		a.Accepted()
 	case kafka.Passing(err), errors.Is(err, kafka.ErrUnknownTopic):
 		w.postpone(err)
+		return false
+	case !denied && !errors.Is(err, kafka.ErrUnsupportedVersion) && a.Split():
+	case !denied && a.Tolerate(&w.memory, p.config.Clock.Now()):
+		p.log(ctx, w, "Kafka refuses to change options", "options", ops, "error", err.Error())
 	default:
-		w.faults.config = kafkaProblem(err)
+		w.faults.config = append(w.faults.config, configProblem(ops, a.Refused(), err))
 	}
+	return a.Next() != nil
+}
+
+// configProblem is Kafka's refusal of changes of options, because of which others were held back.
+func configProblem(ops, held []topicplan.ConfigOp, err error) topicplan.Problem {
+	problem := topicplan.Problem{Reason: kafkav1.ReasonKafkaError, Message: fmt.Sprintf("spec.config[%s]: %v", topicplan.Names(ops), err)}
+	switch {
+	case errors.Is(err, kafka.ErrUnsupportedVersion):
+		problem.Reason = kafkav1.ReasonNotSupported
+		problem.Message += ". This Kafka cannot change options: set alterableConfig: " + topicplan.AlterableNone +
+			" for it (--alterable-topic-config), and change them with the tools of the service"
+	case !errors.Is(err, kafka.ErrAuthorization):
+		problem.Message += ". Correct the option or, if this Kafka does not let it be changed, list it in the annotation " + kafkav1.AnnotationUnmanagedConfig
+	}
+	if len(held) > 0 {
+		problem.Message += fmt.Sprintf(". Until then the change of %s is held back, because alone it could delete records", topicplan.Names(held))
+	}
+	return problem
 }
 
 // keepDefaults sets options that topics have only as the cluster's defaults. Nothing depends on it at
@@ -62,6 +95,9 @@ func (p *pass) keepDefaults(ctx context.Context) {
 	}
 	var works []*work
 	for _, w := range p.in(topicplan.Reconcile) {
+		if !w.managed || !topicplan.Manages(w.topic, w.observed.ID) {
+			continue
+		}
 		i := slices.IndexFunc(w.plan.Defaults, func(op topicplan.ConfigOp) bool { return p.recent.mayKeepDefault(op.Name, p.now) })
 		if i >= 0 {
 			w.plan.Defaults = w.plan.Defaults[i : i+1]
@@ -87,8 +123,9 @@ func (p *pass) keepDefaults(ctx context.Context) {
 			p.log(ctx, w, "Kafka refuses to set an option that the topic has as the cluster's default", "option", op.Name, "error", err.Error())
 		}
 		// What it leaves is known: the same value.
-		w.memory.Wrote(op.Name, topicplan.Write{
+		w.memory.Record(op.Name, topicplan.Write{
 			Value: op.Value, At: p.now, Refused: err != nil, Checked: true, Left: w.observed.Options[op.Name].Value,
 		})
+		p.remember(w)
 	}
 }

@@ -70,7 +70,7 @@ func TestUnmanagedOptionsAreLeftAlone(t *testing.T) {
 	e.resync()
 	e.settle()
 	e.WantReady("orders")
-	e.wantWarnings("orders")
+	e.wantUnmanaged("orders", "retention.ms", "retention.ms")
 	if got := e.kafka.Topics()["orders"].Config; !maps.Equal(got, map[string]string{"retention.ms": "7"}) {
 		t.Errorf("options: %v", got)
 	}
@@ -110,10 +110,11 @@ func TestMinInSyncReplicasOfTheClusterIsKnownAtCreation(t *testing.T) {
 
 func TestProblemsAreReportedInOrder(t *testing.T) {
 	e := newEnv(t)
-	e.kafka.SetTopic("orders", fake.Topic{Partitions: 2, Replicas: 1})
+	e.Create(aTopic("orders", partitions(2)))
+	e.turn()
 	e.kafka.TopicErrs[fake.AlterConfigs+" orders"] = fake.ErrInvalidConfig
 	e.kafka.TopicErrs[fake.CreatePartitions+" orders"] = fake.ErrNotAuthorized
-	e.Create(aTopic("orders", partitions(4), replicas(3), config("retention.ms", `"x"`)))
+	e.Change("orders", func(kt *kafkav1.KafkaTopic) { partitions(4)(kt); replicas(3)(kt); config("retention.ms", "5")(kt) })
 	e.turn()
 	message := e.WantReason("orders", kafkav1.ReasonKafkaError)
 	last := -1
@@ -129,38 +130,8 @@ func TestProblemsAreReportedInOrder(t *testing.T) {
 	e.queue.Add(0, e.index.Keys()...)
 	e.turn()
 	e.WantReason("orders", kafkav1.ReasonNotSupported)
-	if topic := e.kafka.Topics()["orders"]; topic.Partitions != 4 || topic.Config["retention.ms"] != "x" {
+	if topic := e.kafka.Topics()["orders"]; topic.Partitions != 4 || topic.Config["retention.ms"] != "5" {
 		t.Errorf("topic in Kafka: %+v: one refusal blocked another change", topic)
-	}
-}
-
-func TestValueThatKafkaNormalizesIsWrittenOnceAndWarnedOf(t *testing.T) {
-	e := newEnv(t)
-	e.Create(aTopic("orders"))
-	e.turn()
-	e.kafka.Normalise = func(_, _ string) string { return "86400000" }
-	e.Change("orders", config("retention.ms", "1"))
-	e.settle()
-	e.clock.Step(topicplan.BeliefTime)
-	e.turn()
-	e.kafka.Normalise = func(_, value string) string { return value }
-	e.WantReady("orders")
-	conditions := e.Get("orders").Status.Conditions
-	if len(conditions) != 2 || conditions[1].Type != kafkav1.ConditionWarning || conditions[1].Reason != kafkav1.ReasonInvalidConfig {
-		t.Fatalf("conditions: %+v, want a warning", conditions)
-	}
-	e.TakeWrites()
-	e.wantCalls(e.resync(), fake.DescribeTopics, fake.DescribeConfigs)
-	if w := e.TakeWrites(); len(w) > 0 {
-		t.Errorf("writes: %v, want none", w)
-	}
-	e.Change("orders", config("retention.ms", "2"))
-	e.settle()
-	if got := e.kafka.Topics()["orders"].Config["retention.ms"]; got != "2" {
-		t.Errorf("retention.ms is %q after the spec changed", got)
-	}
-	if n := len(e.Get("orders").Status.Conditions); n != 1 {
-		t.Errorf("%d conditions: the warning stayed", n)
 	}
 }
 

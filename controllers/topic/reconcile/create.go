@@ -5,7 +5,6 @@ import (
 	"errors"
 
 	kafkav1 "github.com/sluice-kafka/sluice/api/v1"
-	"github.com/sluice-kafka/sluice/internal/configdef"
 	"github.com/sluice-kafka/sluice/internal/kafka"
 	"github.com/sluice-kafka/sluice/internal/metrics"
 	"github.com/sluice-kafka/sluice/internal/topicplan"
@@ -23,6 +22,7 @@ func (p *pass) createTopics(ctx context.Context) {
 		return
 	}
 	answers, err := p.kafka.CreateTopics(ctx, topics)
+	answers, err = perTopic(works, answers, err, func(err error) kafka.CreatedTopic { return kafka.CreatedTopic{Err: err} })
 	if !p.changed(ctx, works, "creating", err) {
 		return
 	}
@@ -39,14 +39,21 @@ func (p *pass) takeCreation(ctx context.Context, w *work, created kafka.CreatedT
 		// topic (KIP-525).
 		partitions := max(created.Partitions, w.desired.Partitions, 0)
 		replicas := max(created.ReplicationFactor, w.desired.Replicas, 0)
-		w.observed = &topicplan.Observed{ID: created.ID, Partitions: partitions, Replicas: []int16{replicas}, Options: w.createdOptions(created)}
+		w.observed = &topicplan.Observed{ID: created.ID, Partitions: partitions, Replicas: []int16{replicas}}
+		if created.Entries != nil {
+			w.observed.Options = optionsOf(created.Entries, w.desired.Config)
+		}
 		w.managed = true
-		w.plan.Warnings = topicplan.Warnings(w.desired, w.observed)
+		w.noteRecreated(true)
+		// Options that the resource did not ask for are the service's own.
+		w.adoption.listing = w.desired.Keep(w.observed, kafkav1.AnnotationKeptConfig)
+		w.plan.Warnings = topicplan.CreatedWarnings(w.desired, w.observed)
 		w.memory = topicplan.Memory{At: p.config.Clock.Now(), ID: created.ID, Partitions: partitions}
 		p.remember(w)
 	case errors.Is(err, kafka.ErrTopicExists):
-		// Somebody else was faster, or an earlier answer was lost: describe the topic.
-		w.memory = topicplan.Memory{At: p.config.Clock.Now()}
+		// Somebody else was faster, or an earlier answer was lost: describe the topic. With
+		// ZooKeeper it may also be waiting for its deletion, which only the message says.
+		w.memory = topicplan.Memory{At: p.config.Clock.Now(), Exists: err.Error()}
 		p.remember(w)
 		w.finish("the topic already exists")
 		w.next.unanswered = true
@@ -55,15 +62,6 @@ func (p *pass) takeCreation(ctx context.Context, w *work, created kafka.CreatedT
 	default:
 		w.faults.topic = p.refusal(ctx, w, err)
 	}
-}
-
-// createdOptions are the options of a new topic that plans need and that the resource does not set.
-func (w *work) createdOptions(created kafka.CreatedTopic) map[string]topicplan.Option {
-	e, shown := created.Entries[topicplan.MinInSync]
-	if !shown {
-		return nil
-	}
-	return map[string]topicplan.Option{topicplan.MinInSync: {Value: e.Value, Type: configdef.Int, Dynamic: e.Dynamic}}
 }
 
 // claimCreated makes a resource manage the topic that was created for it, even if its topic name

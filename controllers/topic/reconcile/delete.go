@@ -80,7 +80,8 @@ func (p *pass) deleteTopics(ctx context.Context) {
 		topics[i] = kafka.TopicDeletion{Name: w.name, ID: w.managedID()}
 	}
 	answers, err := p.kafka.DeleteTopics(ctx, topics)
-	if !p.changed(ctx, works, "deleting", err) {
+	answers, ok := p.answers(ctx, works, "deleting", answers, err)
+	if !ok {
 		return
 	}
 	for _, w := range works {

@@ -36,6 +36,7 @@ func (p *pass) describeTopics(ctx context.Context) {
 		return
 	}
 	configs, err := p.kafka.DescribeTopicConfigs(ctx, names(existing), optionsToDescribe(existing)...)
+	configs, err = perTopic(existing, configs, err, func(err error) kafka.TopicConfig { return kafka.TopicConfig{Err: err} })
 	if !p.described(ctx, works, err) {
 		return
 	}
@@ -74,14 +75,14 @@ func (w *work) takeDescription(d kafka.TopicDescription) bool {
 func (w *work) takeConfig(c kafka.TopicConfig) {
 	switch {
 	case c.Err == nil:
-		w.observed.Options = optionsOf(c, w.desired.Config)
+		w.observed.Options = optionsOf(c.Entries, w.desired.Config)
 	case errors.Is(c.Err, kafka.ErrUnknownTopic):
 		w.await("the topic is described but its options are not known yet", 0)
 	case kafka.Passing(c.Err):
 		w.await(c.Err.Error(), kafka.Wait(c.Err))
 	default:
 		// Partitions can be added anyway.
-		w.faults.config = kafkaProblem(c.Err)
+		w.faults.config = append(w.faults.config, *kafkaProblem(c.Err))
 		w.desired.Config = nil
 	}
 }
@@ -95,11 +96,11 @@ func observedOf(d kafka.TopicDescription) *topicplan.Observed {
 }
 
 // optionsOf returns the options that a plan needs: those that are set on the topic, and those in
-// the resource.
-func optionsOf(c kafka.TopicConfig, desired map[string]string) map[string]topicplan.Option {
+// the resource. A desired one whose value Kafka hides counts as not shown.
+func optionsOf(entries map[string]kafka.ConfigEntry, desired map[string]string) map[string]topicplan.Option {
 	options := map[string]topicplan.Option{}
-	for name, e := range c.Entries {
-		if _, ok := desired[name]; ok || e.Dynamic || name == topicplan.MinInSync {
+	for name, e := range entries {
+		if _, ok := desired[name]; ok && !e.Sensitive || !ok && (e.Dynamic || name == topicplan.MinInSync) {
 			options[name] = topicplan.Option{Value: e.Value, Type: typeOf(e.Type), Dynamic: e.Dynamic, ReadOnly: e.ReadOnly}
 		}
 	}

@@ -3,6 +3,7 @@ package reconcile_test
 import (
 	"context"
 	"errors"
+	"maps"
 	"slices"
 	"testing"
 	"time"
@@ -210,6 +211,28 @@ func (e *env) settle() {
 	e.turn()
 	e.clock.Step(topicplan.SettleTime)
 	e.turn()
+}
+
+// elapse lets time pass, with a comparison of all topics in each resync interval.
+func (e *env) elapse(d time.Duration) {
+	e.T.Helper()
+	const step = 5 * time.Second
+	for gone := step; gone <= d; gone += step {
+		e.turn()
+		e.clock.Step(step)
+		if gone%e.config.ResyncInterval == 0 {
+			e.queue.Add(batch.Resync, e.index.Keys()...)
+		}
+	}
+	e.turn()
+}
+
+// wantOptions wants exactly these options to be set on a topic.
+func (e *env) wantOptions(name string, want map[string]string) {
+	e.T.Helper()
+	if got := e.kafka.Topics()[name].Config; !maps.Equal(got, want) {
+		e.T.Errorf("options of %s: %v, want %v", name, got, want)
+	}
 }
 
 // settleDeletion waits out the backoff of a deletion that failed once.

@@ -12,10 +12,10 @@ import (
 
 // reportWaiting updates the statuses of resources that have waited for Kafka for UnreachableAfter,
 // although Kafka answers: they say what they wait for. Those that are ready at their generation
-// stay as they are.
+// stay as they are, unless their topics are known to differ.
 func (p *pass) reportWaiting(context.Context) {
 	for _, w := range p.works {
-		if !w.next.awaitsKafka || w.deleted || len(w.problems()) > 0 || topicplan.ReadyNow(w.topic) ||
+		if !w.next.awaitsKafka || w.deleted || len(w.problems()) > 0 || topicplan.ReadyNow(w.topic) && !w.differs() ||
 			p.queue.Failing(w.key()) < p.config.UnreachableAfter {
 			continue
 		}
@@ -28,6 +28,12 @@ func (p *pass) reportWaiting(context.Context) {
 			p.cluster.ID(), p.config.UnreachableAfter, w.next.why)}}, w.plan.Warnings, p.now)
 		w.status = &s
 	}
+}
+
+// differs reports whether Kafka has shown that the topic is not as desired.
+func (w *work) differs() bool {
+	return w.described && (w.observed == nil || !w.managed || len(w.plan.Ops) > 0 || w.plan.GrowTo > 0 ||
+		topicplan.AsksForReassignments(w.desired, w.observed, nil, false))
 }
 
 // MarkUnready writes the reason to the statuses of all resources of a cluster that wait for Kafka.

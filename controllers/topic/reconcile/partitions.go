@@ -9,40 +9,47 @@ import (
 
 // addPartitions adds partitions.
 func (p *pass) addPartitions(ctx context.Context) {
-	works, totals := p.planned(func(w *work) bool { return w.plan.GrowTo > 0 }), []kafka.PartitionGrowth(nil)
-	for _, w := range works {
-		totals = append(totals, kafka.PartitionGrowth{Name: w.name, Total: w.plan.GrowTo})
-	}
-	if len(works) == 0 {
-		return
-	}
-	answers, err := p.kafka.CreatePartitions(ctx, totals)
-	if !p.changed(ctx, works, "adding partitions to", err) {
-		return
-	}
-	for _, w := range works {
-		p.takeNewPartitions(ctx, w, answers[w.name])
-	}
-}
-
-func (p *pass) takeNewPartitions(ctx context.Context, w *work, err error) {
-	switch {
-	case err == nil:
+	works := p.changes(func(w *work) bool { return w.plan.GrowTo > 0 })
+	for _, w := range p.grow(ctx, works, p.kafka.CreatePartitions) {
 		p.log(ctx, w, "Added partitions", "from", w.observed.Partitions, "to", w.plan.GrowTo)
 		w.memory.At, w.memory.Deleted, w.memory.ID, w.memory.Partitions = p.config.Clock.Now(), false, w.observed.ID, w.plan.GrowTo
 		w.observed.Partitions = w.plan.GrowTo
 		p.remember(w)
-	case errors.Is(err, kafka.ErrInvalidPartitions):
-		// The description may be older than the partitions that we added: only the answer after a
-		// new one counts.
-		w.memory.GrowthRefused, w.memory.GrowthError = w.observed.Partitions, err.Error()
-		p.remember(w)
-		w.postpone(err)
-	case kafka.Passing(err), errors.Is(err, kafka.ErrUnknownTopic), p.factorMayFitSoon(ctx, w, err):
-		w.postpone(err)
-	default:
-		w.faults.partitions = p.refusal(ctx, w, err)
 	}
+}
+
+// grow makes a call that adds or validates partitions, and returns the works that Kafka accepted.
+func (p *pass) grow(ctx context.Context, works []*work, call func(context.Context, []kafka.PartitionGrowth) (map[string]error, error)) []*work {
+	if len(works) == 0 {
+		return nil
+	}
+	totals := make([]kafka.PartitionGrowth, len(works))
+	for i, w := range works {
+		totals[i] = kafka.PartitionGrowth{Name: w.name, Total: w.plan.GrowTo}
+	}
+	answers, err := call(ctx, totals)
+	answers, ok := p.answers(ctx, works, "adding partitions to", answers, err)
+	if !ok {
+		return nil
+	}
+	var accepted []*work
+	for _, w := range works {
+		switch err := answers[w.name]; {
+		case err == nil:
+			accepted = append(accepted, w)
+		case errors.Is(err, kafka.ErrInvalidPartitions):
+			// The description may be older than the partitions that we added: only the answer after a
+			// new one counts.
+			w.memory.GrowthRefused, w.memory.GrowthError = w.observed.Partitions, err.Error()
+			p.remember(w)
+			w.postpone(err)
+		case kafka.Passing(err), errors.Is(err, kafka.ErrUnknownTopic), p.factorMayFitSoon(ctx, w, err):
+			w.postpone(err)
+		default:
+			w.faults.partitions = p.refusal(ctx, w, err)
+		}
+	}
+	return accepted
 }
 
 // partitionsUnclear reports whether Kafka refused new partitions in this batch, and only the next

@@ -100,21 +100,27 @@ func (r *Reconciler) Batch(ctx context.Context, b batch.Batch[types.NamespacedNa
 		// finished session.
 		p.pollReplicas,
 		p.describeTopics,
+		p.decideOwners,
 		p.listReassignments,
 		p.plan,
 		// Without the finalizer a resource could be deleted unnoticed; a resource with it
 		// manages its topic, or will create it now.
 		p.addFinalizers,
 		p.createTopics,
-		p.addPartitions,
-		p.configureTopics,
-		p.keepDefaults,
-		p.changeReplicas,
+		// A resource changes only a topic that its status names, and takes one over only if nothing
+		// stands in the way of its changes.
+		p.checkTakeovers,
 		p.adopt,
+		p.recordTakeovers,
+		// What cannot be taken back comes last.
+		p.configureTopics,
+		p.addPartitions,
+		p.changeReplicas,
 		p.decideStatuses,
 		p.reportWaiting,
 		p.writeStatuses,
 		p.claimCreated,
+		p.keepDefaults,
 		p.recordManagers,
 	} {
 		step(ctx)
@@ -190,7 +196,6 @@ func (p *pass) plan(ctx context.Context) {
 		if !w.described {
 			continue
 		}
-		p.decideOwnership(w)
 		w.plan = topicplan.Decide(w.desired, w.observed, w.memory, p.now)
 		if w.plan.Stale != "" {
 			ctrl.LoggerFrom(ctx).V(1).Info("Describing a topic again later", "kafkaTopic", w.key(), "reason", w.plan.Stale)

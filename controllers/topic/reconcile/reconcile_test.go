@@ -64,7 +64,7 @@ func TestBatchMakesOneCallOfEachKind(t *testing.T) {
 	}
 	e.turn()
 	e.wantCalls(e.kafka.Calls(), fake.DeleteTopics, fake.DescribeTopics, fake.DescribeConfigs,
-		fake.CreateTopics, fake.CreatePartitions, fake.AlterConfigs)
+		fake.CreateTopics, fake.AlterConfigs, fake.CreatePartitions)
 	if n := len(e.kafka.Topics()); n != 40 {
 		t.Errorf("%d topics in Kafka, want 40", n)
 	}

@@ -78,7 +78,7 @@ func (p *pass) listReassignments(ctx context.Context) {
 	}
 	for _, w := range works {
 		switch {
-		case err == nil:
+		case err == nil, errors.Is(err, kafka.ErrUnsupportedVersion): // without the request there are none
 			w.observed.MovingKnown, w.observed.Moving = true, movingOf(moving[w.name])
 		case kafka.Passing(err):
 			w.postpone(err)
@@ -104,6 +104,13 @@ func (p *pass) decideReplicas(ctx context.Context, w *work) {
 		return
 	}
 	was := w.memory.Change(w.topic)
+	if was != nil && !w.managed {
+		// The change was for another topic of this name.
+		if p.engine != nil {
+			p.engine.Withdraw(w.name)
+		}
+		was, w.memory.Begun = nil, nil
+	}
 	w.replicas = topicplan.DecideReplicas(topicplan.ReplicasInput{
 		Current: was, Desired: w.desired.Replicas, Observed: w.observed,
 		Engine: p.engine != nil, NoEngine: p.cluster.NoEngine,
@@ -120,7 +127,7 @@ func (p *pass) decideReplicas(ctx context.Context, w *work) {
 
 // changeReplicas makes the engine start the planned changes: one call for the whole batch.
 func (p *pass) changeReplicas(ctx context.Context) {
-	works := p.planned(func(w *work) bool { return w.replicas.Start })
+	works := p.changes(func(w *work) bool { return w.replicas.Start })
 	if len(works) == 0 {
 		return
 	}
@@ -155,6 +162,9 @@ func (p *pass) changeReplicas(ctx context.Context) {
 // requeueForReplicas queues a topic whose replication factor changes, to reconcile it before the
 // next resync.
 func (w *work) requeueForReplicas() {
+	if !w.managed && w.replicas.Start {
+		return // nothing starts before the topic is taken over
+	}
 	switch w.replicas.Recheck {
 	case topicplan.Soon:
 		if w.next.after == 0 || w.next.after > ChangeInterval {

@@ -20,6 +20,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/kafka"
 	"github.com/sluice-kafka/sluice/internal/observed"
 	"github.com/sluice-kafka/sluice/internal/rebalance/replicationfactor"
+	"github.com/sluice-kafka/sluice/internal/topicplan"
 )
 
 // changing makes topics of two replicas whose resources have three by now.
@@ -141,7 +142,13 @@ func TestBatchOfFactorChangesMakesOneCallOfEachKind(t *testing.T) {
 	e.wantBegun(map[string]int16{"a": 3, "b": 3, "c": 3})
 	e.wantChange("a", session(1, ""))
 	e.wantChange("b", &kafkav1.ReplicasChange{TargetReplicas: 3, State: "pending", Message: "there are only two brokers"})
-	e.WantReady("a", "b", "c")
+	e.WantReady("a", "c")
+	if !topicplan.Warned(e.Get("a"), topicplan.Problem{Reason: kafkav1.ReasonReplicasChanging, Message: "spec.replicas: the change to 3 is not complete. See status.replicasChange for its progress"}) {
+		t.Errorf("conditions: %+v, want a warning of the change", e.Get("a").Status.Conditions)
+	}
+	if message := e.WantReason("b", kafkav1.ReasonKafkaError); !strings.Contains(message, "only two brokers") {
+		t.Errorf("message: %q", message)
+	}
 	delete(e.engine.Errs, "b")
 	e.later()
 	if polls := e.engine.TakePolls(); len(polls) != 1 || !maps.Equal(polls[0], map[string]string{"a": "session-1", "c": "session-1"}) {
@@ -149,6 +156,7 @@ func TestBatchOfFactorChangesMakesOneCallOfEachKind(t *testing.T) {
 	}
 	e.wantBegun(map[string]int16{"b": 3})
 	e.wantChange("b", session(2, ""))
+	e.WantReady("b")
 }
 
 func TestFactorChangeThatDoesNotStartIsRetriedWithBackoff(t *testing.T) {
@@ -166,7 +174,7 @@ func TestFactorChangeThatDoesNotStartIsRetriedWithBackoff(t *testing.T) {
 	if w := e.TakeWrites(); len(w) != 1 {
 		t.Errorf("writes: %v, want one", w)
 	}
-	e.WantReady("orders")
+	e.WantReason("orders", kafkav1.ReasonKafkaError)
 }
 
 func TestShortOutageOfTheEngineLeavesNoMessage(t *testing.T) {
@@ -227,6 +235,7 @@ func TestFactorChangeOfStrimziIsContinued(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			e := newEnv(t).withEngine()
+			e.kafka.Brokers = 3
 			e.kafka.SetTopic("orders", fake.Topic{Partitions: 1, Replicas: 2})
 			e.Create(aTopic("orders", replicas(3), func(kt *kafkav1.KafkaTopic) { kt.Status.ReplicasChange = left }))
 			if kt := e.Get("orders"); kt.Status.ReplicasChange == nil {
@@ -381,11 +390,11 @@ func TestWaitingFactorChangeDoesNotProlongOtherErrors(t *testing.T) {
 		e.clock.Step(4 * time.Second)
 		e.turn()
 	}
-	e.WantReady("orders")
+	e.WantReason("orders", kafkav1.ReasonKafkaError)
 	e.kafka.TopicErrs[fake.AlterConfigs+" orders"] = fake.ErrTimedOut
 	e.Change("orders", config("retention.ms", "5"))
 	e.turn()
-	if c := mainCondition(e.Get("orders")); c.Status == "False" {
+	if c := mainCondition(e.Get("orders")); strings.Contains(c.Message, "REQUEST_TIMED_OUT") {
 		t.Errorf("a first REQUEST_TIMED_OUT was reported at once: %+v", c)
 	}
 	// A lasting one is reported.
@@ -393,7 +402,9 @@ func TestWaitingFactorChangeDoesNotProlongOtherErrors(t *testing.T) {
 		e.clock.Step(4 * time.Second)
 		e.turn()
 	}
-	e.WantReason("orders", kafkav1.ReasonKafkaError)
+	if message := e.WantReason("orders", kafkav1.ReasonKafkaError); !strings.Contains(message, "REQUEST_TIMED_OUT") {
+		t.Errorf("message: %q", message)
+	}
 }
 
 func TestSessionIsKeptWhileOptionsCannotBeDescribed(t *testing.T) {

@@ -2,6 +2,7 @@ package reconcile
 
 import (
 	"context"
+	"slices"
 
 	kafkav1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/internal/metrics"
@@ -14,7 +15,7 @@ func (p *pass) decideStatuses(ctx context.Context) {
 		if w.decision.Action != topicplan.Reconcile || w.next.done {
 			continue
 		}
-		problems := w.problems()
+		problems, warnings := w.verdict()
 		w.failed = len(problems) > 0
 		w.requeueForReplicas()
 		if !w.next.retry {
@@ -27,16 +28,37 @@ func (p *pass) decideStatuses(ctx context.Context) {
 		if w.next.retry && (len(problems) == 0 || w.partitionsUnclear() && reportedNotReady(w.topic)) {
 			// There is no final result to report yet, or less than was already reported. But the
 			// next batch has to know about a session that was started.
-			if w.described {
+			if w.managed {
 				s := topicplan.ChangeStatus(w.topic, w.replicas.Next)
 				w.status = &s
 			}
 			continue
 		}
-		s := topicplan.ReadyStatus(w.topic, p.observation(w), problems, w.plan.Warnings, p.now)
+		s := topicplan.ReadyStatus(w.topic, p.observation(w), problems, warnings, p.now)
 		w.status = &s
 		p.reportRecreated(ctx, w)
 	}
+}
+
+// verdict is why the resource is not ready, and what it warns of.
+func (w *work) verdict() (problems, warnings []topicplan.Problem) {
+	problems, warnings = w.problems(), w.plan.Warnings
+	if w.observed != nil && !w.managed {
+		if len(problems) == 0 && w.recreated != nil {
+			problems = append(problems, topicplan.Problem{Reason: kafkav1.ReasonKafkaError, Message: w.next.why})
+		}
+		if len(problems) > 0 {
+			problems = append(problems, topicplan.Problem{Message: "this resource has not taken the existing topic over, and does not change it"})
+		}
+		return problems, warnings
+	}
+	switch problem, warning := w.replicas.Unfinished(); {
+	case problem != nil:
+		problems = append(problems, *problem)
+	case warning != nil:
+		warnings = append(slices.Clone(warnings), *warning)
+	}
+	return problems, warnings
 }
 
 func (p *pass) observation(w *work) topicplan.StatusInput {
@@ -44,11 +66,11 @@ func (p *pass) observation(w *work) topicplan.StatusInput {
 		return topicplan.StatusInput{Known: w.described, Notices: topicplan.Notices(w.topic, p.now)}
 	}
 	o := topicplan.StatusInput{
-		Known: true, Partitions: int64(w.observed.Partitions), Change: w.replicas.Next,
-		Notices: topicplan.NoticesAfter(w.topic, w.desired, w.observed, w.finding(), p.now),
+		Known: true, Partitions: int64(w.observed.Partitions),
+		Notices: topicplan.NoticesAfter(w.topic, w.desired, w.observed, topicplan.Finding{Moved: w.moved, Managed: w.managed, Recreated: w.recreated}, p.now),
 	}
 	if w.managed {
-		o.Name, o.ID = w.name, w.observed.ID
+		o.Name, o.ID, o.Change = w.name, w.observed.ID, w.replicas.Next
 	}
 	for i, n := range w.observed.Replicas {
 		if i == 0 || int64(n) < o.Replicas {

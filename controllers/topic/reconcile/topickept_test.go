@@ -219,8 +219,7 @@ func TestTopicRecreatedBySomebodyElseIsDeletedWithItsResource(t *testing.T) {
 	e.turn()
 	e.queue.Add(0, e.index.Keys()...)
 	e.turn() // sets it, without effect
-	e.clock.Step(time.Minute)
-	e.turn()
+	e.elapse(3 * time.Minute)
 	if n := len(e.Get("orders").Status.Conditions); n != 2 {
 		t.Fatalf("%d conditions, want a warning: the write is remembered", n)
 	}

@@ -65,6 +65,8 @@ type work struct {
 	// managed reports that the resource manages the observed topic.
 	managed  bool
 	adoption adoption
+	// recreated warns that the topic is not the one that the resource managed.
+	recreated *topicplan.Problem
 
 	desired topicplan.Desired
 	memory  topicplan.Memory
@@ -92,7 +94,8 @@ type work struct {
 
 // faults are permanent: Kafka will answer the same until something is changed.
 type faults struct {
-	topic, config, partitions, replicas *topicplan.Problem
+	topic, partitions, replicas *topicplan.Problem
+	config                      []topicplan.Problem
 }
 
 // problems of the resource, in the order in which a status names them: those of the topic
@@ -106,7 +109,9 @@ func (w *work) problems() []topicplan.Problem {
 			}
 		}
 	}
-	add(w.faults.topic, w.faults.config, w.faults.partitions)
+	add(w.faults.topic)
+	list = append(list, w.faults.config...)
+	add(w.faults.partitions)
 	list = append(list, w.plan.Problems...)
 	add(w.faults.replicas, w.replicas.Problem)
 	return list
@@ -200,6 +205,30 @@ func (p *pass) planned(needs func(*work) bool) []*work {
 		return nil
 	}
 	return list
+}
+
+// changes are the planned works that may change their topics.
+func (p *pass) changes(needs func(*work) bool) []*work {
+	return p.planned(func(w *work) bool { return w.managed && needs(w) })
+}
+
+// perTopic turns the error of a request that this Kafka lacks into its refusal of each topic: trying
+// again would not help, and Kafka is not unreachable.
+func perTopic[T any](works []*work, answers map[string]T, err error, refusal func(error) T) (map[string]T, error) {
+	if !errors.Is(err, kafka.ErrUnsupportedVersion) {
+		return answers, err
+	}
+	answers = make(map[string]T, len(works))
+	for _, w := range works {
+		answers[w.name] = refusal(err)
+	}
+	return answers, nil
+}
+
+// answers reports whether Kafka answered a call that changes topics, and returns its error for each.
+func (p *pass) answers(ctx context.Context, works []*work, doing string, answers map[string]error, err error) (map[string]error, bool) {
+	answers, err = perTopic(works, answers, err, func(err error) error { return err })
+	return answers, p.changed(ctx, works, doing, err)
 }
 
 // described reports whether Kafka answered a call that describes topics. Without an answer nothing
