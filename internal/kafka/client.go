@@ -59,6 +59,8 @@ type Client struct {
 	// security is used in errors; it has no secrets.
 	security security.Config
 	dialer   *connection.Dialer
+	// login is nil without SASL.
+	login connection.Mechanism
 	// ownHosts are those of Config.Hosts.
 	ownHosts connection.Hosts
 	observe  func(api string, d time.Duration, err error)
@@ -175,10 +177,9 @@ func (c *Client) secure(s security.Config, hosts connection.Hosts) error {
 	if s.SASL == nil {
 		return nil
 	}
-	mechanism, err := connection.Login(*s.SASL, timeout)
-	if err != nil {
+	if c.login, err = connection.Login(*s.SASL, timeout); err != nil {
 		return fmt.Errorf("SASL: %w", err)
 	}
-	c.options = append(c.options, kgo.SASL(mechanism))
+	c.options = append(c.options, kgo.SASL(c.login))
 	return nil
 }

@@ -57,15 +57,23 @@ func (s sender) Request(ctx context.Context, req kmsg.Request) (kmsg.Response, e
 			return resp, nil
 		}
 		last = err
-		if errors.Is(err, ErrUnreachable) || errors.Is(err, ErrTimeout) {
-			// The brokers may have changed since the last request.
-			s.c.kgo.ForceMetadataRefresh()
-		}
+		s.c.refresh(err)
 		if final(err) {
 			break
 		}
 	}
 	return nil, fmt.Errorf("kafka request %s to %s: %w", api, s.target, last)
+}
+
+// refresh renews what may have caused a request to fail.
+func (c *Client) refresh(err error) {
+	switch {
+	case errors.Is(err, ErrUnreachable), errors.Is(err, ErrTimeout):
+		// The brokers may have changed since the last request.
+		c.kgo.ForceMetadataRefresh()
+	case errors.Is(err, ErrAuthentication) && c.login != nil:
+		c.login.Refused()
+	}
 }
 
 // final reports whether another attempt would end in the same way.

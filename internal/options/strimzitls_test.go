@@ -120,10 +120,11 @@ func TestTopicOnlyLogins(t *testing.T) {
 
 func TestTopicOnlyCustomSASL(t *testing.T) {
 	const (
-		plain   = `org.apache.kafka.common.security.plain.PlainLoginModule required\n  username=\"me\" password=\"letmein\";`
-		asPlain = "org.apache.kafka.common.security.plain.PlainLoginModule required\n  username=\"me\" password=\"letmein\";"
-		oauth   = "org.apache.kafka.common.security.oauthbearer.OAuthBearerLoginModule required"
-		iam     = "software.amazon.msk.auth.iam.IAMLoginModule required"
+		plain    = `org.apache.kafka.common.security.plain.PlainLoginModule required\n  username=\"me\" password=\"letmein\";`
+		asPlain  = "org.apache.kafka.common.security.plain.PlainLoginModule required\n  username=\"me\" password=\"letmein\";"
+		oauth    = "org.apache.kafka.common.security.oauthbearer.OAuthBearerLoginModule required"
+		extended = " clientId=me clientSecret=s oauth.audience=kafka extension_logicalCluster=lkc-1 oauth.sasl.extension.pool=p;"
+		iam      = "software.amazon.msk.auth.iam.IAMLoginModule required"
 	)
 	keys := map[string]string{"AWS_ACCESS_KEY_ID": "id", "AWS_SECRET_ACCESS_KEY": "key"}
 	tests := map[string]struct {
@@ -150,6 +151,10 @@ func TestTopicOnlyCustomSASL(t *testing.T) {
 			want: Settings{
 				"sasl.mechanism": "OAUTHBEARER", "sasl.jaas.config": oauth + ` oauth.token.endpoint.uri="https://t" oauth.client.id="me" oauth.client.secret="s";`,
 				"sasl.login.callback.handler.class": "io.strimzi.kafka.oauth.client.JaasClientOauthLoginCallbackHandler"},
+		},
+		"OAUTHBEARER with an audience and extensions": {
+			json: `{"sasl.mechanism": "OAUTHBEARER", "sasl.oauthbearer.token.endpoint.url": "https://t", "sasl.jaas.config": "` + oauth + extended + `"}`,
+			want: Settings{"sasl.mechanism": "OAUTHBEARER", "sasl.oauthbearer.token.endpoint.url": "https://t", "sasl.jaas.config": oauth + extended},
 		},
 		"AWS's": {
 			json: `{"sasl.mechanism": "AWS_MSK_IAM", "sasl.jaas.config": "` + iam + `;", "sasl.client.callback.handler.class": "software.amazon.msk.auth.iam.IAMClientCallbackHandler"}`,

@@ -14,7 +14,6 @@ import (
 	"github.com/aws/aws-sdk-go-v2/credentials/processcreds"
 	"github.com/aws/smithy-go"
 	"github.com/aws/smithy-go/logging"
-	"github.com/twmb/franz-go/pkg/sasl"
 	msk "github.com/twmb/franz-go/pkg/sasl/aws"
 
 	"github.com/sluice-kafka/sluice/internal/kafka/security"
@@ -22,7 +21,7 @@ import (
 
 // awsLogin signs with the configured keys, else with the identity of this process. With configured keys,
 // which may be a tenant's, the SDK is not used: it reads files, runs programs and sends requests.
-func awsLogin(s security.SASL, timeout time.Duration) (sasl.Mechanism, error) {
+func awsLogin(s security.SASL, timeout time.Duration) (Mechanism, error) {
 	if (s.Username == "") != (s.Password == "") {
 		return nil, fmt.Errorf("%s needs both an access key and a secret key, or neither to use an IAM role", s.Mechanism)
 	}

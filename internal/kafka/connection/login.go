@@ -16,9 +16,17 @@ import (
 	"github.com/sluice-kafka/sluice/internal/kafka/security"
 )
 
-// Login returns franz-go's mechanism for a login. The timeout bounds each request for a
+// Mechanism is franz-go's mechanism for a login.
+type Mechanism interface {
+	sasl.Mechanism
+	// Refused reports that a login has failed. A session does not learn that: a broker may answer
+	// SASL_AUTHENTICATION_FAILED without a challenge, as Redpanda and Strimzi's OAuth library do.
+	Refused()
+}
+
+// Login returns the mechanism for a login. The timeout bounds each request for a
 // token or for AWS credentials.
-func Login(s security.SASL, timeout time.Duration) (sasl.Mechanism, error) {
+func Login(s security.SASL, timeout time.Duration) (Mechanism, error) {
 	switch s.Mechanism {
 	case security.MechanismOAuthBearer:
 		if s.OAuth == nil {
@@ -28,7 +36,7 @@ func Login(s security.SASL, timeout time.Duration) (sasl.Mechanism, error) {
 		if err != nil {
 			return nil, err
 		}
-		return login{Mechanism: oauth.Oauth(tokens.auth), as: s.String(), refused: tokens.forget}, nil
+		return login{Mechanism: oauth.Oauth(tokens.auth), as: s.String(), refused: tokens.replace}, nil
 	case security.MechanismAWSMSKIAM:
 		return awsLogin(s, timeout)
 	}
@@ -59,6 +67,13 @@ type login struct {
 	refused func()
 }
 
+// Refused implements Mechanism.
+func (l login) Refused() {
+	if l.refused != nil {
+		l.refused()
+	}
+}
+
 // Authenticate implements sasl.Mechanism.
 func (l login) Authenticate(ctx context.Context, host string) (sasl.Session, []byte, error) {
 	session, first, err := l.Mechanism.Authenticate(ctx, host)
@@ -82,10 +97,6 @@ type loginSession struct {
 
 // Challenge implements sasl.Session.
 func (s loginSession) Challenge(answer []byte) (bool, []byte, error) {
-	// A broker answers a good token with nothing (RFC 7628, section 3.2.2).
-	if s.login.refused != nil && len(answer) > 0 {
-		s.login.refused()
-	}
 	done, next, err := s.Session.Challenge(answer)
 	if err != nil {
 		err = s.login.failed(err)
@@ -99,7 +110,7 @@ func Advice(s *security.SASL) string {
 	case s == nil:
 		return "the listener requires a login: configure a mechanism and credentials"
 	case s.Mechanism == security.MechanismOAuthBearer:
-		return fmt.Sprintf("check which issuer, audience and keys the broker expects, and that its clock matches that of %s", s.OAuth.Endpoint())
+		return fmt.Sprintf("check which issuer, audience, keys and SASL extensions the broker expects, and that its clock matches that of %s", s.OAuth.Endpoint())
 	case s.Mechanism == security.MechanismAWSMSKIAM:
 		return "check that the credentials are valid, and that the policy of their role or user allows kafka-cluster:Connect"
 	default:

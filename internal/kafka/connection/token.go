@@ -5,6 +5,7 @@ import (
 	"crypto/tls"
 	"errors"
 	"fmt"
+	"maps"
 	"net/http"
 	"net/url"
 	"slices"
@@ -22,25 +23,35 @@ import (
 // tokens requests a token and keeps it for later connections.
 type tokens struct {
 	// endpoint is where tokens come from, as errors name it.
-	endpoint string
-	config   clientcredentials.Config
-	http     *http.Client
-	timeout  time.Duration
-	now      func() time.Time
+	endpoint   string
+	config     clientcredentials.Config
+	extensions map[string]string
+	http       *http.Client
+	timeout    time.Duration
+	now        func() time.Time
 
 	mu    sync.Mutex
 	token string
 	// renew is when to request a new one: before the token expires, because brokers then ask for a
 	// new login (KIP-368). Zero means never.
 	renew time.Time
+	// issued is when the token was requested, and refused reports that a broker has refused it.
+	issued  time.Time
+	refused bool
+	// keep is how long after that it is used even so.
+	keep time.Duration
 	// failed is the last error. It is returned until retry, so that not every connection requests a
 	// token again.
 	failed error
 	retry  time.Time
 }
 
-// tokenPause is how long to wait after a failure.
-const tokenPause = time.Second
+const (
+	// tokenPause is how long to wait after a failure.
+	tokenPause = time.Second
+	// longestKeep is the longest time between two requests while the brokers refuse every token.
+	longestKeep = time.Minute
+)
 
 // newTokens fails where the settings cannot be used.
 func newTokens(o security.OAuth, timeout time.Duration) (*tokens, error) {
@@ -61,10 +72,16 @@ func newTokens(o security.OAuth, timeout time.Duration) (*tokens, error) {
 		// Tokens are requested rarely.
 		DisableKeepAlives: true,
 	}
+	parameters := url.Values{}
+	if o.Audience != "" {
+		parameters.Set("audience", o.Audience)
+	}
 	return &tokens{
-		endpoint: o.Endpoint(),
+		endpoint:   o.Endpoint(),
+		extensions: maps.Clone(o.Extensions),
 		config: clientcredentials.Config{
 			ClientID: o.ClientID, ClientSecret: string(o.ClientSecret), TokenURL: o.TokenURL, Scopes: slices.Clone(o.Scopes),
+			EndpointParams: parameters,
 		},
 		http: &http.Client{
 			Transport: transport,
@@ -81,10 +98,10 @@ func newTokens(o security.OAuth, timeout time.Duration) (*tokens, error) {
 func (t *tokens) auth(ctx context.Context) (oauth.Auth, error) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if t.token != "" && (t.renew.IsZero() || t.now().Before(t.renew)) {
-		return oauth.Auth{Token: t.token}, nil
-	}
 	asked := t.now()
+	if t.usable(asked) {
+		return oauth.Auth{Token: t.token, Extensions: t.extensions}, nil
+	}
 	if t.failed != nil && asked.Before(t.retry) {
 		return oauth.Auth{}, t.failed
 	}
@@ -96,18 +113,28 @@ func (t *tokens) auth(ctx context.Context) (oauth.Auth, error) {
 		return oauth.Auth{}, t.failed
 	}
 	t.failed = nil
-	t.token, t.renew = token.AccessToken, time.Time{}
+	if t.refused && asked.Sub(t.issued) < 2*longestKeep {
+		t.keep = min(max(2*t.keep, tokenPause), longestKeep)
+	} else {
+		t.keep = 0
+	}
+	t.token, t.issued, t.refused, t.renew = token.AccessToken, asked, false, time.Time{}
 	if !token.Expiry.IsZero() {
 		t.renew = asked.Add(token.Expiry.Sub(asked) / 10 * 8)
 	}
-	return oauth.Auth{Token: t.token}, nil
+	return oauth.Auth{Token: t.token, Extensions: t.extensions}, nil
 }
 
-// forget drops a token that a broker refused.
-func (t *tokens) forget() {
+func (t *tokens) usable(now time.Time) bool {
+	return t.token != "" && (t.renew.IsZero() || now.Before(t.renew)) && (!t.refused || now.Before(t.issued.Add(t.keep)))
+}
+
+// replace has the token replaced because a broker refused it: it may be revoked, or its key withdrawn. If
+// its successors are refused too, the cause is another one, and each is kept twice as long.
+func (t *tokens) replace() {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	t.token = ""
+	t.refused = true
 }
 
 // failure classifies an error of the endpoint: it refuses the request, is not trusted, or cannot be
@@ -143,7 +170,7 @@ func refusedToken(code int) (advice string, is error) {
 	case http.StatusTooManyRequests, http.StatusRequestTimeout:
 		return "it may answer later", ErrUnreachable
 	case http.StatusOK, http.StatusBadRequest, http.StatusUnauthorized, http.StatusForbidden:
-		return "check the client's ID and secret, and that it may request the scopes", ErrAuthentication
+		return "check the client's ID and secret, and that it may request the scopes and the audience", ErrAuthentication
 	}
 	if code >= http.StatusInternalServerError {
 		return "it may answer later", ErrUnreachable

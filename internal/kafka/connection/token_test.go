@@ -7,6 +7,7 @@ import (
 	"log"
 	"net/http"
 	"net/http/httptest"
+	"slices"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -70,12 +71,44 @@ func TestATokenIsAskedForOnceUntilItIsOld(t *testing.T) {
 	if asked != "client_credentials a b" {
 		t.Errorf("asked for with %q", asked)
 	}
-	tokens.forget()
+	tokens.replace()
 	if _, err := tokens.auth(t.Context()); err != nil {
 		t.Fatal(err)
 	}
 	if n := requests.Load(); n != 3 {
 		t.Errorf("one that a broker refused was used again: asked for %d times", n)
+	}
+}
+
+func TestRefusedTokensAreReplacedMoreAndMoreSlowly(t *testing.T) {
+	tokens, requests := endpointFor(t, answerJSON(200, `{"access_token":"token"}`))
+	start := time.Now()
+	now := start
+	tokens.now = func() time.Time { return now }
+	var seconds []int
+	login := func() {
+		before := requests.Load()
+		if _, err := tokens.auth(t.Context()); err != nil {
+			t.Fatal(err)
+		}
+		if requests.Load() > before {
+			seconds = append(seconds, int(now.Sub(start).Seconds()))
+		}
+	}
+	for ; now.Sub(start) < 200*time.Second; now = now.Add(100 * time.Millisecond) {
+		login()
+		tokens.replace()
+	}
+	if want := []int{0, 0, 1, 3, 7, 15, 31, 63, 123, 183}; !slices.Equal(seconds, want) {
+		t.Errorf("tokens were requested in the seconds %v, want %v", seconds, want)
+	}
+	// Long after that, a refusal is a first one again.
+	now, seconds = start.Add(time.Hour), nil
+	login()
+	tokens.replace()
+	login()
+	if want := []int{3600, 3600}; !slices.Equal(seconds, want) {
+		t.Errorf("later in the seconds %v, want %v", seconds, want)
 	}
 }
 

@@ -57,6 +57,10 @@ type OAuth struct {
 	ClientSecret Secret
 	// Scopes to request.
 	Scopes []string
+	// Audience to request, if not empty.
+	Audience string
+	// Extensions are sent to the brokers with the token (KIP-342).
+	Extensions map[string]string
 	// CA of the endpoint in PEM form; if it is empty, the system's CAs are trusted.
 	CA []byte
 }

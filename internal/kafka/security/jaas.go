@@ -24,12 +24,15 @@ var moduleMechanisms = map[string][]string{
 }
 
 // moduleOptions are the supported options of a login module. Others could mean another kind of login, such as
-// with a role or a delegation token.
+// with a role or a delegation token. A * stands for any name.
 var moduleOptions = map[string][]string{
-	"PlainLoginModule":       {"username", "password"},
-	"ScramLoginModule":       {"username", "password"},
-	"OAuthBearerLoginModule": {KeyOAuthTokenURL, KeyOAuthClientID, KeyOAuthSecret, KeyOAuthScope, "clientId", "clientSecret", "scope"},
-	"IAMLoginModule":         {"username", "password", "awsDebugCreds"},
+	"PlainLoginModule": {"username", "password"},
+	"ScramLoginModule": {"username", "password"},
+	"OAuthBearerLoginModule": {
+		KeyOAuthTokenURL, KeyOAuthClientID, KeyOAuthSecret, KeyOAuthScope, KeyOAuthAudience, KeyOAuthExtension + "*",
+		"clientId", "clientSecret", "scope", kafkaExtension + "*",
+	},
+	"IAMLoginModule": {"username", "password", "awsDebugCreds"},
 }
 
 var errJAAS = errors.New(`must have the form: class required name="value" ... ;`)
@@ -66,7 +69,7 @@ func (j jaas) read(options []jaasToken) error {
 		if name.special || equals != (jaasToken{"=", true}) || value.special {
 			return errJAAS
 		}
-		if !slices.Contains(moduleOptions[j.module], name.text) {
+		if !j.supports(name.text) {
 			return fmt.Errorf("has an option that is not supported for %s; use %s", j.module, strings.Join(moduleOptions[j.module], ", "))
 		}
 		j.options[name.text] = value.text
@@ -75,6 +78,13 @@ func (j jaas) read(options []jaasToken) error {
 		return errJAAS
 	}
 	return nil
+}
+
+func (j jaas) supports(option string) bool {
+	return slices.ContainsFunc(moduleOptions[j.module], func(supported string) bool {
+		prefix, family := strings.CutSuffix(supported, "*")
+		return option == supported || family && strings.HasPrefix(option, prefix)
+	})
 }
 
 // jaasToken is a word, or one of the special characters = and ; outside of quotes.

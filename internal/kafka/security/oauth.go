@@ -11,6 +11,7 @@ const (
 	KeyOAuthClientID = "oauth.client.id"
 	KeyOAuthSecret   = "oauth.client.secret"
 	KeyOAuthScope    = "oauth.scope"
+	KeyOAuthAudience = "oauth.audience"
 	KeyOAuthCA       = "oauth.ca.crt"
 )
 
@@ -30,10 +31,13 @@ func (r *reader) oauth() *OAuth {
 	o.ClientID, _ = r.setting(KeyOAuthClientID, kafkaClientID, KeyOAuthClientID, "clientId")
 	secret, _ = r.setting(KeyOAuthSecret, kafkaClientSecret, KeyOAuthSecret, "clientSecret")
 	scope, _ = r.setting(KeyOAuthScope, kafkaScope, KeyOAuthScope, "scope")
+	o.Audience, _ = r.setting(KeyOAuthAudience, "", KeyOAuthAudience)
 	o.ClientSecret, o.Scopes, o.CA = Secret(secret), strings.Fields(scope), r.bundle(KeyOAuthCA)
-	if o.TokenURL == "" && o.ClientID == "" && secret == "" && len(o.Scopes) == 0 && len(o.CA) == 0 {
+	// Without OAuth, a key that begins with extension_ is one of the unknown ones that are ignored.
+	if o.TokenURL+o.ClientID+secret+o.Audience == "" && len(o.Scopes) == 0 && len(o.CA) == 0 && !r.hasFamily(KeyOAuthExtension) {
 		return nil
 	}
+	o.Extensions = r.extensions()
 	return &o
 }
 

@@ -22,8 +22,9 @@ import (
 //	username, password         of PLAIN and SCRAM; access key and secret key of AWS_MSK_IAM
 //	sasl.jaas.config           Kafka's own form of the two, as in the Secret of a KafkaUser,
 //	                           whose user name is nowhere else
-//	oauth.token.endpoint.uri, oauth.client.id, oauth.client.secret, oauth.scope, oauth.ca.crt
-//	                           of OAUTHBEARER; scopes are separated by blanks
+//	oauth.token.endpoint.uri, oauth.client.id, oauth.client.secret, oauth.scope, oauth.audience,
+//	oauth.ca.crt               of OAUTHBEARER; scopes are separated by blanks
+//	oauth.sasl.extension.NAME  a SASL extension of OAUTHBEARER; also extension_NAME
 //	security.protocol          PLAINTEXT, SSL, SASL_PLAINTEXT or SASL_SSL; by default it follows
 //	                           from the other keys
 //	ssl.endpoint.identification.algorithm
@@ -48,7 +49,7 @@ func Parse(data map[string][]byte) (Config, error) {
 	r := &reader{data: data, wrong: make(map[string]string)}
 	for key := range data {
 		of := func(family string) bool { return strings.HasPrefix(key, family) }
-		if slices.ContainsFunc(families, of) && !slices.Contains(known, key) {
+		if slices.ContainsFunc(families, of) && !slices.Contains(known, key) && !of(KeyOAuthExtension) {
 			r.fault(key, "is not supported; remove it")
 		}
 	}
@@ -143,6 +144,15 @@ func (r *reader) readJAAS() {
 
 func (r *reader) has(key string) bool { return len(strings.TrimSpace(string(r.data[key]))) > 0 }
 
+func (r *reader) hasFamily(prefix string) bool {
+	for key := range r.data {
+		if strings.HasPrefix(key, prefix) {
+			return true
+		}
+	}
+	return false
+}
+
 // Keys with the name of a Java class. Parse accepts and ignores them.
 const (
 	KeyLoginHandler  = "sasl.login.callback.handler.class"
@@ -153,7 +163,7 @@ const (
 // ignoring them could be dangerous.
 var known = []string{
 	KeySecurityProtocol, KeyHostNameCheck, KeySASLMechanism, KeyJAAS,
-	KeyOAuthTokenURL, KeyOAuthClientID, KeyOAuthSecret, KeyOAuthScope, KeyOAuthCA,
+	KeyOAuthTokenURL, KeyOAuthClientID, KeyOAuthSecret, KeyOAuthScope, KeyOAuthAudience, KeyOAuthCA,
 	kafkaTokenURL, kafkaClientID, kafkaClientSecret, kafkaScope, KeyLoginHandler, KeyClientHandler,
 }
 

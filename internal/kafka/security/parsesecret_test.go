@@ -39,6 +39,10 @@ func TestParse(t *testing.T) {
 	ca, certificate, key := identity(t)
 	const scram = `org.apache.kafka.common.security.scram.ScramLoginModule required username="me" password="it";`
 	oauth := &security.OAuth{TokenURL: "https://tokens.example.org/token", ClientID: "me", ClientSecret: "it", Scopes: []string{"a", "b"}}
+	extended := security.Config{SASL: &security.SASL{Mechanism: "OAUTHBEARER", OAuth: &security.OAuth{
+		TokenURL: oauth.TokenURL, ClientID: "me", ClientSecret: "it", Scopes: []string{}, Audience: "kafka",
+		Extensions: map[string]string{"logicalCluster": "lkc-1", "identityPoolId": "pool-1, pool=2"},
+	}}}
 	tests := map[string]struct {
 		data map[string]string
 		want security.Config
@@ -111,6 +115,22 @@ func TestParse(t *testing.T) {
 				`" oauth.client.id="me" oauth.client.secret="it" oauth.scope="a b";`},
 			want: security.Config{SASL: &security.SASL{Mechanism: "OAUTHBEARER", OAuth: oauth}},
 		},
+		"OAuth with an audience and extensions": {
+			data: map[string]string{
+				"oauth.token.endpoint.uri": oauth.TokenURL, "oauth.client.id": "me", "oauth.client.secret": "it", "oauth.audience": "kafka",
+				"oauth.sasl.extension.logicalCluster": "lkc-1\n", "extension_identityPoolId": "pool-1, pool=2",
+			},
+			want: extended,
+		},
+		"the same in sasl.jaas.config": {
+			data: map[string]string{
+				"sasl.oauthbearer.token.endpoint.url": oauth.TokenURL, "extension_logicalCluster": "lkc-1",
+				"sasl.jaas.config": `x.OAuthBearerLoginModule required clientId="me" clientSecret="it" oauth.audience="kafka"
+					extension_logicalCluster="lkc-1" oauth.sasl.extension.identityPoolId="pool-1, pool=2";`,
+			},
+			want: extended,
+		},
+		"a key that only looks like an extension": {data: map[string]string{"extension_1": "of another purpose"}},
 		"AWS with keys": {
 			data: map[string]string{"sasl.mechanism": "AWS_MSK_IAM", "username": "me", "password": "it"},
 			want: security.Config{SASL: &security.SASL{Mechanism: "AWS_MSK_IAM", Username: "me", Password: "it"}},
@@ -180,6 +200,28 @@ func TestWhatIsWrongWithCredentialsIsSaidByKey(t *testing.T) {
 		"a token endpoint that is none":    {data: map[string]string{"oauth.token.endpoint.uri": "tokens:8080", "oauth.client.id": "c-1", "oauth.client.secret": "s-1"}, want: map[string]string{"oauth.token.endpoint.uri": "https://"}},
 		"a password in a URL":              {data: map[string]string{"oauth.token.endpoint.uri": "https://u:p-1@host/", "oauth.client.id": "c-1", "oauth.client.secret": "s-1"}, want: map[string]string{"oauth.token.endpoint.uri": "https://"}},
 		"a protocol with no login there":   {data: map[string]string{"security.protocol": "SASL_SSL"}, want: map[string]string{"sasl.mechanism": "missing"}},
+		"extensions that RFC 7628 does not allow": {
+			data: map[string]string{
+				"oauth.token.endpoint.uri": "https://host/", "oauth.client.id": "c-1", "oauth.client.secret": "s-1",
+				"oauth.sasl.extension.auth": "v-1", "oauth.sasl.extension.pool1": "v-2", "oauth.sasl.extension.": "v-3",
+				"extension_separator": "v-4\x01auth=v-5", "extension_accent": "v-é", "extension_blank": "\n",
+			},
+			want: map[string]string{
+				"oauth.sasl.extension.auth": "invalid name", "oauth.sasl.extension.pool1": "invalid name", "oauth.sasl.extension.": "invalid name",
+				"extension_separator": "control characters", "extension_accent": "invalid value", "extension_blank": "invalid value",
+			},
+		},
+		"an extension with two values": {
+			data: map[string]string{
+				"oauth.token.endpoint.uri": "https://host/", "oauth.sasl.extension.pool": "v-1",
+				"sasl.jaas.config": `x.OAuthBearerLoginModule required clientId="c-1" clientSecret="s-1" extension_pool="v-2";`,
+			},
+			want: map[string]string{"sasl.jaas.config": "another value for a SASL extension than oauth.sasl.extension.pool"},
+		},
+		"an extension of another mechanism": {
+			data: map[string]string{"sasl.mechanism": "PLAIN", "username": "u-1", "password": "p-1", "oauth.sasl.extension.pool": "v-1"},
+			want: map[string]string{"sasl.mechanism": "keys of OAuth"},
+		},
 		"a login that the protocol lacks": {
 			data: map[string]string{"security.protocol": "SSL", "username": "u-1", "password": "p-1", "sasl.mechanism": "PLAIN"},
 			want: map[string]string{"security.protocol": "no login"},

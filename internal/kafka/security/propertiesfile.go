@@ -47,7 +47,7 @@ func ParseFile(path string) (Config, error) {
 	given := read.Map()
 	data, err := stores(given)
 	for key, value := range given {
-		if isSecurity(key) {
+		if _, extension := extensionOf(key); extension || isSecurity(key) {
 			data[key] = []byte(value)
 		}
 	}

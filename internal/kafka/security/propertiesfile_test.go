@@ -60,6 +60,14 @@ func TestParseFile(t *testing.T) {
 				"sasl.jaas.config=org.apache.kafka.common.security.scram.ScramLoginModule required \\\n  username=\"me\" password=\"p\\u00fc${x}\";\n",
 			want: security.Config{TLS: &security.TLS{}, SASL: &security.SASL{Mechanism: "SCRAM-SHA-512", Username: "me", Password: "pü${x}"}},
 		},
+		"OAuth with extensions": {
+			text: "security.protocol=SASL_PLAINTEXT\nsasl.oauthbearer.token.endpoint.url=https://tokens/\noauth.audience=kafka\nextension_pool=p\n" +
+				"sasl.jaas.config=x.OAuthBearerLoginModule required clientId='me' clientSecret='it' extension_logicalCluster='c';",
+			want: security.Config{SASL: &security.SASL{Mechanism: "OAUTHBEARER", OAuth: &security.OAuth{
+				TokenURL: "https://tokens/", ClientID: "me", ClientSecret: "it", Scopes: []string{}, Audience: "kafka",
+				Extensions: map[string]string{"pool": "p", "logicalCluster": "c"},
+			}}},
+		},
 		"PEM files":    {text: "security.protocol=SSL\nssl.truststore.type=PEM\nssl.truststore.location=DIR/ca.pem\nssl.keystore.location=DIR/me.pem", want: both},
 		"PKCS12 files": {text: "security.protocol=SSL\nssl.truststore.location=DIR/t.p12\nssl.truststore.password=letmein\nssl.keystore.location=DIR/k.p12\nssl.keystore.password=letmein", want: mutual},
 		"PEM in the file": {
