@@ -31,7 +31,7 @@ func decideConfig(p *Plan, w Desired, observed *Observed, m Memory, now time.Tim
 	}
 }
 
-// comparedOptions are the desired options and those that are to be removed, sorted.
+// comparedOptions are the desired options and the surplus ones, sorted.
 func comparedOptions(w Desired, observed *Observed) []string {
 	names := append(slices.Collect(maps.Keys(w.Config)), w.surplus(observed)...)
 	slices.Sort(names)

@@ -1,6 +1,7 @@
 package topicplan
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -190,10 +191,8 @@ func staleness(observed *Observed, m Memory, now time.Time) string {
 		if observed != nil && (m.ID == "" || m.ID == observed.ID) {
 			return "the topic was deleted but is still shown"
 		}
-	case observed == nil && m.Exists != "":
-		return "Kafka does not show the topic, but answers: " + m.Exists
 	case observed == nil:
-		return "the topic was created but is not shown yet"
+		return cmp.Or(m.Exists, "the topic was created but is not shown yet")
 	case m.ID != "" && m.ID != observed.ID:
 		return "the topic is shown as it was before it was created"
 	case observed.Partitions < m.Partitions:
