@@ -19,28 +19,14 @@ import (
 	"github.com/sluice-kafka/sluice/internal/validation"
 	"github.com/sluice-kafka/sluice/internal/validation/nodepool"
 	"github.com/sluice-kafka/sluice/internal/validation/rule"
-	"github.com/sluice-kafka/sluice/internal/validation/topic"
 )
 
-// Indexes of the cache: a lookup takes the same time however many objects there are.
+// Indexes of the cache, so that a lookup does not read all objects.
 const (
 	indexTopicMetric = "admission.topicMetric"
 	indexPoolCluster = "admission.poolCluster"
 	indexPoolPods    = "admission.poolPods"
 )
-
-// key joins the names of a cluster and a topic. That of a cluster has no slash.
-func key(cluster, name string) string { return cluster + "/" + name }
-
-// topicMetricKeys also finds topics with the same name: their metrics have the same
-// name, too. A separate index for these would take half a KiB per topic.
-func topicMetricKeys(obj client.Object) []string {
-	t, ok := obj.(*apiv1.KafkaTopic)
-	if !ok || t.Labels[apiv1.LabelCluster] == "" {
-		return nil
-	}
-	return []string{key(t.Labels[apiv1.LabelCluster], topic.MetricName(t.ClaimedName()))}
-}
 
 func poolClusterKeys(obj client.Object) []string {
 	if cluster := obj.GetLabels()[apiv1.LabelCluster]; cluster != "" {
@@ -119,12 +105,11 @@ func (s cacheSource) Topics(ctx context.Context, t *apiv1.KafkaTopic) (rule.Neig
 		}
 	}
 	for _, namespace := range namespaces {
-		var list apiv1.KafkaTopicList
-		index := client.MatchingFields{indexTopicMetric: key(cluster, topic.MetricName(t.ClaimedName()))}
-		if err := s.reader.List(ctx, &list, client.InNamespace(namespace), index, shared); err != nil {
+		others, err := topicsWithMetricName(ctx, s.reader, namespace, t)
+		if err != nil {
 			return n, fmt.Errorf("looking up other topics in namespace %s: %w", namespace, err)
 		}
-		n.Topics = append(n.Topics, list.Items...)
+		n.Topics = append(n.Topics, others...)
 	}
 	return n, nil
 }

@@ -94,7 +94,9 @@ func smallCopies() toolscache.TransformFunc {
 	compactor := new(topicplan.Compactor)
 	return func(in any) (any, error) {
 		if t, ok := in.(*apiv1.KafkaTopic); ok {
+			// Compact topics share their annotations, so not even a deletion may touch them.
 			compactor.Compact(t)
+			return t, nil
 		}
 		return dropLastApplied(in)
 	}

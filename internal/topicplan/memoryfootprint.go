@@ -20,9 +20,9 @@ import (
 // thousands. What they have in common is stored once, so compact resources must not be
 // changed. It can be used concurrently.
 type Compactor struct {
-	labels shared[map[string]string]
-	config shared[kafkav1.Config]
-	owners shared[[]metav1.ManagedFieldsEntry]
+	labels, annotations shared[map[string]string]
+	config              shared[kafkav1.Config]
+	owners              shared[[]metav1.ManagedFieldsEntry]
 }
 
 // Compact reduces the size of a resource. Of managedFields, which are nearly half of it,
@@ -52,7 +52,8 @@ func (c *Compactor) Compact(t *kafkav1.KafkaTopic) {
 		t.Spec.TopicName = &name
 	}
 	t.Labels = c.labels.one(t.Labels, textOf(t.Labels, itself))
-	t.Annotations = withoutLastApplied(t.Annotations)
+	annotations := withoutLastApplied(t.Annotations)
+	t.Annotations = c.annotations.one(annotations, textOf(annotations, itself))
 	t.Spec.Config = c.config.one(t.Spec.Config, textOf(t.Spec.Config, func(v apiextensionsv1.JSON) string { return string(v.Raw) }))
 }
 

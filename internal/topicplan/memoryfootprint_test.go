@@ -81,7 +81,7 @@ func TestCompactResourcesShareWhatIsEqual(t *testing.T) {
 		c.Compact(kt)
 	}
 	same := func(x, y any) bool { return reflect.ValueOf(x).Pointer() == reflect.ValueOf(y).Pointer() }
-	if !same(a.Labels, b.Labels) || !same(a.Spec.Config, b.Spec.Config) || !same(a.ManagedFields, b.ManagedFields) {
+	if !same(a.Labels, b.Labels) || !same(a.Spec.Config, b.Spec.Config) || !same(a.ManagedFields, b.ManagedFields) || !same(a.Annotations, b.Annotations) {
 		t.Error("equal values are held twice")
 	}
 	if other.Labels["strimzi.io/cluster"] != "west" || string(other.Spec.Config["retention.ms"].Raw) != "2000" {

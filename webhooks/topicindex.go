@@ -1,0 +1,46 @@
+package webhooks
+
+import (
+	"context"
+	"hash/crc32"
+	"slices"
+	"strconv"
+
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
+	"github.com/sluice-kafka/sluice/internal/validation/topic"
+)
+
+// topicBuckets is the number of values in the index of topics. The cache has two maps for each value,
+// so a value for each topic would take nearly as much memory as the topics themselves. With 100,000
+// topics, a lookup reads about 25.
+const topicBuckets = 4096
+
+// metricName is the same for the topics of a cluster whose metrics have the same name, and so also
+// for those with the same name. The name of a cluster has no slash.
+func metricName(t *apiv1.KafkaTopic) string {
+	return t.Labels[apiv1.LabelCluster] + "/" + topic.MetricName(t.ClaimedName())
+}
+
+func bucketOf(metricName string) string {
+	return strconv.Itoa(int(crc32.ChecksumIEEE([]byte(metricName)) % topicBuckets))
+}
+
+func topicMetricKeys(obj client.Object) []string {
+	t, ok := obj.(*apiv1.KafkaTopic)
+	if !ok || t.Labels[apiv1.LabelCluster] == "" {
+		return nil
+	}
+	return []string{bucketOf(metricName(t))}
+}
+
+// topicsWithMetricName returns the topics in a namespace with the same metricName as t.
+func topicsWithMetricName(ctx context.Context, reader client.Reader, namespace string, t *apiv1.KafkaTopic) ([]apiv1.KafkaTopic, error) {
+	name := metricName(t)
+	var list apiv1.KafkaTopicList
+	if err := reader.List(ctx, &list, client.InNamespace(namespace), client.MatchingFields{indexTopicMetric: bucketOf(name)}, shared); err != nil {
+		return nil, err
+	}
+	return slices.DeleteFunc(list.Items, func(other apiv1.KafkaTopic) bool { return metricName(&other) != name }), nil
+}
