@@ -34,9 +34,9 @@ func (x *Index) Delete(final *kafkav1.KafkaTopic, unconfirmed bool) (kept bool, 
 	// If our finalizer was the last one, the event has the state before it was removed.
 	finalizing := isFinalizing(final)
 	var manager Manager
-	if old, known := x.entries[k]; known && old.topic.UID == final.UID {
+	if old := x.entries.get(k); old != nil && old.topic.UID == final.UID {
 		finalizing = finalizing || old.finalizing
-		manager = x.managerIs(old.topic)
+		manager = old.manager()
 		if compareAge(final, old.topic) < 0 {
 			// The answer to our own write was faster than the watch, and has the name that is
 			// managed.
@@ -91,7 +91,7 @@ func (x *Index) Deleted() []*kafkav1.KafkaTopic {
 // after this one was deleted.
 func (x *Index) deletedSubject(s lastState) topicplan.ActionInput {
 	k := client.ObjectKeyFromObject(s.topic)
-	claims := slices.DeleteFunc(x.claimsTo(s.topic.ClaimedName()), func(c topicplan.Claim) bool { return c.Resource == k })
+	claims := slices.DeleteFunc(x.read(x.claims.get(s.topic.ClaimedName())), func(c topicplan.Claim) bool { return c.Resource == k })
 	if c, ok := topicplan.ClaimOf(s.topic, ""); ok {
 		c.Recorded, c.Deleting = s.manager.UID != "", true
 		claims = append(claims, c)

@@ -3,8 +3,8 @@
 package index
 
 import (
-	"maps"
 	"slices"
+	"strings"
 	"sync"
 
 	"k8s.io/apimachinery/pkg/types"
@@ -20,11 +20,8 @@ type key = types.NamespacedName
 // decided from one snapshot. It has the writes of this process before the informer does.
 type Index struct {
 	mu      sync.Mutex
-	entries map[key]entry
-	// claims has the resources that claim each name, in order. Nearly always there is one, for which
-	// a map would take ten times the memory.
-	claims   map[string][]key
-	managers map[string]Manager
+	entries sortedMap[key, entry]
+	claims  sortedMap[string, claims]
 	// moved are the resources that came from other clusters and have managed nothing
 	// here since.
 	moved map[key]types.UID
@@ -39,6 +36,8 @@ type Index struct {
 // changed.
 type entry struct {
 	topic *kafkav1.KafkaTopic
+	// claims to the resource's topic name, among them its own.
+	claims *claims
 	// releasing marks a resource that no longer belongs to this cluster.
 	releasing bool
 	// finalizing marks a resource that was deleted while it had our finalizer: its topic
@@ -51,12 +50,11 @@ type entry struct {
 // New returns an empty index.
 func New() *Index {
 	return &Index{
-		entries:  map[key]entry{},
-		claims:   map[string][]key{},
-		managers: map[string]Manager{},
-		moved:    map[key]types.UID{},
-		deleted:  map[key][]lastState{},
-		states:   map[topicplan.State]int{},
+		entries: newSortedMap[key, entry](CompareKeys),
+		claims:  newSortedMap[string, claims](strings.Compare),
+		moved:   map[key]types.UID{},
+		deleted: map[key][]lastState{},
+		states:  map[topicplan.State]int{},
 	}
 }
 
@@ -75,7 +73,7 @@ type Update struct {
 func (x *Index) Put(t *kafkav1.KafkaTopic, releasing bool) (Update, bool) {
 	x.mu.Lock()
 	defer x.mu.Unlock()
-	old, known := x.entries[client.ObjectKeyFromObject(t)]
+	old, known := x.entry(client.ObjectKeyFromObject(t))
 	if known && old.releasing == releasing {
 		switch age := compareAge(t, old.topic); {
 		case age < 0:
@@ -91,33 +89,49 @@ func (x *Index) Put(t *kafkav1.KafkaTopic, releasing bool) (Update, bool) {
 }
 
 // PutWritten stores the answer to a write of this process, unless the resource was deleted or
-// changed in the meantime: the watch may already have shown the next resource with the same name.
+// changed in the meantime: the watch may already have shown the next resource with the same name. If it
+// has shown this state, the informer's copy stays, so that only one is held.
 // The answer to a write that deletes a resource, by removing its last finalizer, has the old
 // resource version (deleteWithoutFinalizers in k8s.io/apiserver's generic registry), but is stored,
 // too.
 func (x *Index) PutWritten(t *kafkav1.KafkaTopic) {
 	x.mu.Lock()
 	defer x.mu.Unlock()
-	if old, known := x.entries[client.ObjectKeyFromObject(t)]; known && old.topic.UID == t.UID && compareAge(t, old.topic) >= 0 {
+	old := x.entries.get(client.ObjectKeyFromObject(t))
+	if old == nil || old.topic.UID != t.UID {
+		return
+	}
+	if age := compareAge(t, old.topic); age > 0 || age == 0 && t.DeletionTimestamp != nil {
 		x.set(t, old.releasing)
 	}
 }
 
+// entry returns a copy of an entry, which later changes do not affect.
+func (x *Index) entry(k key) (entry, bool) {
+	if e := x.entries.get(k); e != nil {
+		return *e, true
+	}
+	return entry{}, false
+}
+
+func (e *entry) key() key { return client.ObjectKeyFromObject(e.topic) }
+
 func (x *Index) set(t *kafkav1.KafkaTopic, releasing bool) {
-	k, name, state := client.ObjectKeyFromObject(t), t.ClaimedName(), topicplan.StateOf(t)
-	old, known := x.entries[k]
-	if known {
-		x.states[old.state]--
-		if old.topic.ClaimedName() != name {
-			x.removeClaim(k, old.topic.ClaimedName())
-		}
+	k := client.ObjectKeyFromObject(t)
+	e := x.entries.get(k)
+	if e != nil {
+		x.states[e.state]--
+		x.removeClaim(e)
+	} else {
+		e = &entry{}
 	}
-	x.entries[k] = entry{
-		topic: t, releasing: releasing, state: state,
-		finalizing: isFinalizing(t) || old.finalizing && old.topic.UID == t.UID,
+	*e = entry{
+		topic: t, releasing: releasing, state: topicplan.StateOf(t),
+		finalizing: isFinalizing(t) || e.finalizing && e.topic.UID == t.UID,
 	}
-	x.states[state]++
-	x.addClaim(k, name)
+	x.entries.set(k, e)
+	x.states[e.state]++
+	x.addClaim(e)
 }
 
 // Remove removes a resource, and returns the others that claim its topic name.
@@ -133,32 +147,29 @@ func (x *Index) RemoveReleased(t *kafkav1.KafkaTopic) {
 	x.mu.Lock()
 	defer x.mu.Unlock()
 	k := client.ObjectKeyFromObject(t)
-	if e := x.entries[k]; e.releasing && e.topic.UID == t.UID {
+	if e := x.entries.get(k); e != nil && e.releasing && e.topic.UID == t.UID {
 		x.remove(k)
 	}
 }
 
 func (x *Index) remove(k key) entry {
-	old, known := x.entries[k]
-	if !known {
-		return old
+	old := x.entries.get(k)
+	if old == nil {
+		return entry{}
 	}
-	name := old.topic.ClaimedName()
-	delete(x.entries, k)
+	x.entries.delete(k)
 	delete(x.moved, k)
 	x.states[old.state]--
-	x.removeClaim(k, name)
-	if x.managers[name].UID == old.topic.UID {
-		delete(x.managers, name)
-	}
-	return old
+	x.removeClaim(old)
+	x.removeManager(old.topic.ClaimedName(), old.topic.UID)
+	return *old
 }
 
 // Get returns the latest known state of a resource.
 func (x *Index) Get(k types.NamespacedName) (*kafkav1.KafkaTopic, bool) {
 	x.mu.Lock()
 	defer x.mu.Unlock()
-	e, known := x.entries[k]
+	e, known := x.entry(k)
 	return e.topic, known
 }
 
@@ -172,25 +183,27 @@ func (x *Index) Has(k types.NamespacedName) bool {
 func (x *Index) Len() int {
 	x.mu.Lock()
 	defer x.mu.Unlock()
-	return len(x.entries)
+	return x.entries.len()
 }
 
 // Keys returns all resources in order.
 func (x *Index) Keys() []types.NamespacedName {
 	x.mu.Lock()
 	defer x.mu.Unlock()
-	return x.keys()
+	keys := make([]key, 0, x.entries.len())
+	for k := range x.entries.all() {
+		keys = append(keys, k)
+	}
+	return keys
 }
-
-func (x *Index) keys() []key { return slices.SortedFunc(maps.Keys(x.entries), CompareKeys) }
 
 // Topics returns the resources that belong to this cluster, in order.
 func (x *Index) Topics() []*kafkav1.KafkaTopic {
 	x.mu.Lock()
 	defer x.mu.Unlock()
 	var topics []*kafkav1.KafkaTopic
-	for _, k := range x.keys() {
-		if e := x.entries[k]; !e.releasing {
+	for _, e := range x.entries.all() {
+		if !e.releasing {
 			topics = append(topics, e.topic)
 		}
 	}
@@ -202,18 +215,19 @@ func (x *Index) Topics() []*kafkav1.KafkaTopic {
 func (x *Index) KeysByUrgency() []types.NamespacedName {
 	x.mu.Lock()
 	defer x.mu.Unlock()
-	var byRank [3][]key
-	for _, k := range x.keys() {
-		rank := 2
-		switch t := x.entries[k].topic; {
-		case t.DeletionTimestamp != nil:
-			rank = 0
-		case Urgent(t):
-			rank = 1
+	var deleting, changed []key
+	others := make([]key, 0, x.entries.len())
+	for k, e := range x.entries.all() {
+		switch {
+		case e.topic.DeletionTimestamp != nil:
+			deleting = append(deleting, k)
+		case Urgent(e.topic):
+			changed = append(changed, k)
+		default:
+			others = append(others, k)
 		}
-		byRank[rank] = append(byRank[rank], k)
 	}
-	return slices.Concat(byRank[:]...)
+	return slices.Insert(others, 0, append(deleting, changed...)...)
 }
 
 // CountByState returns how many resources are in each state.

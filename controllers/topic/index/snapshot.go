@@ -2,7 +2,6 @@ package index
 
 import (
 	"k8s.io/apimachinery/pkg/types"
-	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/sluice-kafka/sluice/internal/batch"
 	"github.com/sluice-kafka/sluice/internal/topicplan"
@@ -31,8 +30,8 @@ func (x *Index) Snapshot(b batch.Batch[types.NamespacedName]) []Subject {
 		s := Subject{Priority: b.Priorities[i]}
 		if deleted := x.deleted[k]; len(deleted) > 0 {
 			s.ActionInput, s.Manager, s.Unconfirmed = x.deletedSubject(deleted[0]), deleted[0].manager, deleted[0].unconfirmed
-		} else if e, known := x.entries[k]; known {
-			s.ActionInput, s.Manager = x.subject(e), x.managerIs(e.topic)
+		} else if e := x.entries.get(k); e != nil {
+			s.ActionInput, s.Manager = x.subject(e), e.manager()
 		}
 		if s.Topic != nil && s.Topic.ClaimedName() == b.Locks[i] {
 			subjects = append(subjects, s)
@@ -45,16 +44,16 @@ func (x *Index) Snapshot(b batch.Batch[types.NamespacedName]) []Subject {
 func (x *Index) All() []Subject {
 	x.mu.Lock()
 	defer x.mu.Unlock()
-	subjects := make([]Subject, 0, len(x.entries))
-	for _, k := range x.keys() {
-		subjects = append(subjects, Subject{ActionInput: x.subject(x.entries[k])})
+	subjects := make([]Subject, 0, x.entries.len())
+	for _, e := range x.entries.all() {
+		subjects = append(subjects, Subject{ActionInput: x.subject(e)})
 	}
 	return subjects
 }
 
-func (x *Index) subject(e entry) topicplan.ActionInput {
+func (x *Index) subject(e *entry) topicplan.ActionInput {
 	return topicplan.ActionInput{
-		Topic: e.topic, Selected: !e.releasing, Moved: x.moved[client.ObjectKeyFromObject(e.topic)] == e.topic.UID, Claims: x.claimsTo(e.topic.ClaimedName()),
+		Topic: e.topic, Selected: !e.releasing, Moved: x.moved[e.key()] == e.topic.UID, Claims: x.read(e.claims),
 	}
 }
 
@@ -66,8 +65,8 @@ func (x *Index) NameOf(k types.NamespacedName) string {
 	if deleted := x.deleted[k]; len(deleted) > 0 {
 		return deleted[0].topic.ClaimedName()
 	}
-	e, known := x.entries[k]
-	if !known {
+	e := x.entries.get(k)
+	if e == nil {
 		return ""
 	}
 	return e.topic.ClaimedName()

@@ -1,0 +1,102 @@
+package index
+
+import (
+	"slices"
+
+	"github.com/sluice-kafka/sluice/internal/topicplan"
+)
+
+// claims is what is known of a topic name.
+type claims struct {
+	// by are the resources with this name, in order. Nearly always there is one, for which a map would
+	// take as much memory as the resource.
+	by []*entry
+	// manager is the zero value unless a resource is known to manage the topic.
+	manager Manager
+}
+
+// claimsTo returns the claims to a name, and adds them if there are none.
+func (x *Index) claimsTo(name string) *claims {
+	c := x.claims.get(name)
+	if c == nil {
+		c = &claims{}
+		x.claims.set(name, c)
+	}
+	return c
+}
+
+func (x *Index) dropIfUnused(name string, c *claims) {
+	if len(c.by) == 0 && c.manager == (Manager{}) {
+		x.claims.delete(name)
+	}
+}
+
+func (x *Index) addClaim(e *entry) {
+	e.claims = x.claimsTo(e.topic.ClaimedName())
+	i, _ := slices.BinarySearchFunc(e.claims.by, e, func(a, b *entry) int { return CompareKeys(a.key(), b.key()) })
+	e.claims.by = slices.Insert(e.claims.by, i, e)
+}
+
+func (x *Index) removeClaim(e *entry) {
+	e.claims.by = slices.DeleteFunc(e.claims.by, func(other *entry) bool { return other == e })
+	x.dropIfUnused(e.topic.ClaimedName(), e.claims)
+}
+
+// read returns the claims of the resources that belong to this cluster; c may be nil.
+func (x *Index) read(c *claims) []topicplan.Claim {
+	if c == nil {
+		return nil
+	}
+	all := make([]topicplan.Claim, 0, len(c.by))
+	for _, e := range c.by {
+		if e.releasing {
+			continue
+		}
+		if claim, ok := topicplan.ClaimOf(e.topic, c.manager.UID); ok {
+			claim.Proven = claim.Proven && x.moved[e.key()] != e.topic.UID // else it is another cluster's status
+			all = append(all, claim)
+		}
+	}
+	return all
+}
+
+// claim returns the topic name that other resources must not have.
+func (e *entry) claim() (string, bool) {
+	if e.topic == nil || e.releasing || e.topic.DeletionTimestamp != nil || !e.topic.Managed() {
+		return "", false
+	}
+	return e.topic.ClaimedName(), true
+}
+
+// rivals returns the other resources that claim a name when a resource releases or claims it: one
+// of them may be older than the manager.
+func (x *Index) rivals(before, after entry) []key {
+	was, claimed := before.claim()
+	is, claiming := after.claim()
+	if claimed == claiming && was == is {
+		return nil
+	}
+	var rivals []key
+	if claimed {
+		rivals = append(rivals, x.claimants(was, before.key())...)
+	}
+	if claiming {
+		rivals = append(rivals, x.claimants(is, after.key())...)
+	}
+	return rivals
+}
+
+// claimants returns the resources that claim a name, except for one, in order.
+func (x *Index) claimants(name string, except key) []key {
+	c := x.claims.get(name)
+	if c == nil {
+		return nil
+	}
+	var others []key
+	for _, e := range c.by {
+		if e.key() != except {
+			others = append(others, e.key())
+		}
+	}
+	return others
+}

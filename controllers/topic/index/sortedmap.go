@@ -1,0 +1,41 @@
+package index
+
+import (
+	"iter"
+
+	"k8s.io/utils/third_party/forked/golang/btree"
+)
+
+// sortedMap is for what has an element for every topic. The garbage collector follows the pointers of a
+// hash map to random places in memory, and with 100,000 topics each of them misses the processor's
+// cache. The API server lists resources in order, so neighbours in a tree are mostly neighbours in memory.
+type sortedMap[K, V any] struct{ tree *btree.BTree[pair[K, V]] }
+
+type pair[K, V any] struct {
+	key   K
+	value *V
+}
+
+func newSortedMap[K, V any](compare func(a, b K) int) sortedMap[K, V] {
+	const degree = 32
+	return sortedMap[K, V]{btree.New(degree, func(a, b pair[K, V]) bool { return compare(a.key, b.key) < 0 })}
+}
+
+// get returns nil if the key is not there.
+func (m sortedMap[K, V]) get(k K) *V {
+	p, _ := m.tree.Get(pair[K, V]{key: k})
+	return p.value
+}
+
+func (m sortedMap[K, V]) set(k K, v *V) { m.tree.ReplaceOrInsert(pair[K, V]{k, v}) }
+
+func (m sortedMap[K, V]) delete(k K) { m.tree.Delete(pair[K, V]{key: k}) }
+
+func (m sortedMap[K, V]) len() int { return m.tree.Len() }
+
+// all returns the elements in the order of their keys.
+func (m sortedMap[K, V]) all() iter.Seq2[K, *V] {
+	return func(yield func(K, *V) bool) {
+		m.tree.Ascend(func(p pair[K, V]) bool { return yield(p.key, p.value) })
+	}
+}
