@@ -19,6 +19,8 @@ type recentWrites struct {
 	// defaults has when the next topic may try to set an option that is the cluster's default; the zero
 	// time if Kafka has accepted it.
 	defaults map[string]time.Time
+	// swept is when old memories were last dropped.
+	swept time.Time
 }
 
 // remembered is the memory of a topic. What was refused or written counts only for the spec
@@ -40,6 +42,9 @@ func (m *recentWrites) recall(name string, t *kafkav1.KafkaTopic, now time.Time)
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	r := m.byName[name]
+	if r.Expired(now) {
+		return topicplan.Memory{} // whether or not it was dropped yet
+	}
 	r.Writes = maps.Clone(r.Writes)
 	if r.Begun != nil && r.Begun.SessionID == topicplan.Session(t.Status.ReplicasChange) {
 		r.Begun = nil
@@ -65,10 +70,15 @@ func (m *recentWrites) keep(name string, t *kafkav1.KafkaTopic, memory topicplan
 	m.byName[name] = remembered{Memory: memory, uid: t.UID, generation: t.Generation}
 }
 
-// forgetOld drops the memories that are no longer needed.
+// forgetOld drops the memories that are no longer needed. It does not look after every batch, or the cost
+// of a batch would grow with the number of all topics.
 func (m *recentWrites) forgetOld(now time.Time) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
+	if now.Sub(m.swept) < topicplan.BeliefTime {
+		return
+	}
+	m.swept = now
 	maps.DeleteFunc(m.byName, func(_ string, r remembered) bool { return r.Expired(now) })
 }
 
