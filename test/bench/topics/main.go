@@ -5,7 +5,9 @@
 // real brokers; beyond that an imitation (kfake) in a process of its own, since
 // brokers on one machine run out of files and memory maps.
 //
-// It fails if something does not work, never because of a figure.
+// It fails if something does not work, or if 100,000 topics miss one of their goals:
+//
+//	make bench-topics BENCH_TOPICS_FLAGS='-sizes 10000,100000 -real-up-to 0 -only start,resync,memory'
 package main
 
 import (

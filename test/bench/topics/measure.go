@@ -19,6 +19,8 @@ import (
 type size struct {
 	topics int
 	kafka  string
+	// real reports that Kafka was real brokers.
+	real bool
 	// start is how long the operator took from its start to ready, and resynced
 	// until it had reconciled all topics then.
 	start, resynced time.Duration
@@ -42,7 +44,7 @@ type size struct {
 }
 
 func (s *stage) measure(ctx context.Context, n int) (size, error) {
-	m := size{topics: n, kafka: s.kafka.String(), loads: map[string]string{}}
+	m := size{topics: n, kafka: s.kafka.String(), real: s.real, loads: map[string]string{}}
 	if err := s.load(ctx, n); err != nil {
 		return m, fmt.Errorf("loading: %w", err)
 	}

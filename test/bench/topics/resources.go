@@ -2,11 +2,13 @@ package main
 
 import (
 	"context"
+	"encoding/json"
 	"fmt"
 	"slices"
 	"strconv"
 
 	"golang.org/x/sync/errgroup"
+	corev1 "k8s.io/api/core/v1"
 	apiextensionsv1 "k8s.io/apiextensions-apiserver/pkg/apis/apiextensions/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
@@ -49,10 +51,10 @@ func seeded(n int) *apiv1.KafkaTopic {
 	return t
 }
 
-// topic is the resource of that number in a round.
+// topic is the resource of that number in a round, as kubectl apply creates it.
 func (s side) topic(round string, n int) *apiv1.KafkaTopic {
 	name, count, factor := inKafka(s, round, n), int64(partitions), int64(replicas)
-	return &apiv1.KafkaTopic{
+	t := &apiv1.KafkaTopic{
 		TypeMeta: metav1.TypeMeta{APIVersion: apiv1.GroupVersion.String(), Kind: apiv1.KindKafkaTopic},
 		ObjectMeta: metav1.ObjectMeta{
 			Namespace: s.namespace, Name: fmt.Sprintf("%s-orders-%d", round, n),
@@ -65,6 +67,12 @@ func (s side) topic(round string, n int) *apiv1.KafkaTopic {
 			},
 		},
 	}
+	applied, err := json.Marshal(t)
+	if err != nil {
+		panic(err) // it has only strings and numbers
+	}
+	t.Annotations = map[string]string{corev1.LastAppliedConfigAnnotation: string(applied)}
+	return t
 }
 
 const (

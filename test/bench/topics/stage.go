@@ -77,7 +77,7 @@ func run(ctx context.Context, opts options, out io.Writer) error {
 		}
 	}
 	r.print(out)
-	return nil
+	return r.checkGoals(out)
 }
 
 func (s *stage) run(ctx context.Context) (measured []size, err error) {
