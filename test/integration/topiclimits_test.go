@@ -20,9 +20,9 @@ import (
 	"github.com/sluice-kafka/sluice/test/kafka/policy"
 )
 
-// topicsUnderAPolicy has the brokers' own policy refuse one topic of a batch: only that
-// one fails, and it is not tried again.
-func topicsUnderAPolicy(e *topicEnv) {
+// requirePolicy ends a test where the brokers have no policy, as kafkatest.Require does.
+func (e *topicEnv) requirePolicy() {
+	e.Helper()
 	if err := policy.Available(); err != nil {
 		if os.Getenv("CI") == "true" {
 			e.Fatalf("CI must try a policy of the brokers: %v", err)
@@ -30,6 +30,12 @@ func topicsUnderAPolicy(e *topicEnv) {
 		_, _ = fmt.Fprintf(os.Stderr, "SKIPPED %s: %v\n", e.Name(), err)
 		e.Skip(err)
 	}
+}
+
+// topicsUnderAPolicy has the brokers' own policy refuse one topic of a batch: only that
+// one fails, and it is not tried again.
+func topicsUnderAPolicy(e *topicEnv) {
+	e.requirePolicy()
 	const n, refused = 20, 7
 	e.start("--max-batch-linger=10s", "--resync-interval=5s", "--max-batch-size=20")
 	before := e.settled()

@@ -99,13 +99,19 @@ func download(ctx context.Context, version string, rel release, dir string, out 
 	}
 	_, _ = fmt.Fprintf(out, "kafka: fetching the jars of Kafka %s from Maven Central (55 MB, once; about 10 s, more on a slow line) ...\n", version)
 	start := time.Now()
-	cmd := exec.CommandContext(ctx, "mvn", "-q", "-B", "-f", file,
-		"dependency:copy-dependencies", "-DoutputDirectory="+filepath.Join(dir, "libs"))
-	cmd.SysProcAttr = childAttr()
-	if output, err := cmd.CombinedOutput(); err != nil {
-		return fmt.Errorf("fetching kafka %s with maven (is Maven Central, or the mirror in ~/.m2/settings.xml, reachable?): %w\n%s",
-			version, err, lastLines(string(output), 20))
+	if err := maven(ctx, "kafka "+version, "-f", file, "dependency:copy-dependencies", "-DoutputDirectory="+filepath.Join(dir, "libs")); err != nil {
+		return err
 	}
 	_, _ = fmt.Fprintf(out, "kafka: fetched in %s\n", time.Since(start).Round(time.Second/10))
+	return nil
+}
+
+func maven(ctx context.Context, what string, args ...string) error {
+	cmd := exec.CommandContext(ctx, "mvn", append([]string{"-q", "-B"}, args...)...)
+	cmd.SysProcAttr = childAttr()
+	if output, err := cmd.CombinedOutput(); err != nil {
+		return fmt.Errorf("fetching %s with maven (is Maven Central, or the mirror in ~/.m2/settings.xml, reachable?): %w\n%s",
+			what, err, lastLines(string(output), 20))
+	}
 	return nil
 }

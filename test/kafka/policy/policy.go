@@ -1,10 +1,10 @@
-// Package policy has a policy for the creation of topics (KIP-108), as an
-// administrator of Kafka would write one.
+// Package policy has policies for the creation of topics (KIP-108) and for changes of their
+// options (KIP-133), as an administrator of Kafka would write them.
 package policy
 
 import (
 	"context"
-	_ "embed" // the class's source
+	"embed"
 	"fmt"
 	"os"
 	"os/exec"
@@ -20,8 +20,18 @@ const Class = "dev.sluice.test.RefuseForbidden"
 // Reason is what the policy says.
 const Reason = "names must not end with forbidden"
 
-//go:embed RefuseForbidden.java
-var source []byte
+// AlterClass is for Kafka's option alter.config.policy.class.name. It refuses to remove FixedOption,
+// or to give it another value than FixedValue. Kafka also asks it about the options of a new topic.
+const AlterClass = "dev.sluice.test.FixedMessageSize"
+
+// What AlterClass protects.
+const (
+	FixedOption = "max.message.bytes"
+	FixedValue  = "2000000"
+)
+
+//go:embed *.java
+var sources embed.FS
 
 // Available returns why the policy cannot be compiled here: nil where it can.
 func Available() error {
@@ -31,20 +41,20 @@ func Available() error {
 	return nil
 }
 
-// Compile compiles the policy for a version of Kafka into a folder, which is for the
+// Compile compiles the policies for a version of Kafka into a folder, which is for the
 // brokers' class path.
 func Compile(ctx context.Context, version, dir string) error {
 	libs, err := kafka.Fetch(ctx, version, os.Stderr)
 	if err != nil {
 		return err
 	}
-	file := filepath.Join(dir, "RefuseForbidden.java")
-	if err := os.WriteFile(file, source, 0o644); err != nil {
-		return fmt.Errorf("writing the policy's source: %w", err)
+	if err := os.CopyFS(dir, sources); err != nil {
+		return fmt.Errorf("writing the sources of the policies: %w", err)
 	}
-	cmd := exec.CommandContext(ctx, "javac", "-cp", filepath.Join(libs, "*"), "-d", dir, file)
+	cmd := exec.CommandContext(ctx, "javac", "-cp", filepath.Join(libs, "*"), "-d", dir,
+		filepath.Join(dir, "RefuseForbidden.java"), filepath.Join(dir, "FixedMessageSize.java"))
 	if output, err := cmd.CombinedOutput(); err != nil {
-		return fmt.Errorf("compiling the policy: %w\n%s", err, output)
+		return fmt.Errorf("compiling the policies: %w\n%s", err, output)
 	}
 	return nil
 }
