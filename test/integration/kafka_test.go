@@ -26,7 +26,9 @@ func TestKafkaContract(t *testing.T) {
 	for _, version := range versions {
 		t.Run(version, func(t *testing.T) {
 			cluster := kafkatest.Start(t, kafka.Options{Version: version})
-			kafkatest.Contract(t, cluster.Bootstrap(), kafkatest.Real)
+			traits := kafkatest.Real
+			traits.Version = version
+			kafkatest.Contract(t, cluster.Bootstrap(), traits)
 			t.Run("the client survives an outage of the cluster", func(t *testing.T) { outage(t, cluster) })
 		})
 	}

@@ -1,5 +1,6 @@
 // Package fake holds a Kafka cluster for tests of the topic controller. It
 // answers like the real client does, records every call, and fails on demand.
+// kafkatest.ImitationContract holds it to what real brokers answer.
 package fake
 
 import (
@@ -30,6 +31,8 @@ type Topic struct {
 type Admin struct {
 	mu     sync.Mutex
 	topics map[string]Topic
+	// behind are the topics that the brokers show between FallBehind and CatchUp; else nil.
+	behind map[string]Topic
 	nextID int
 	calls  []string
 	closed int
@@ -56,7 +59,9 @@ type Admin struct {
 	HidesDefaults bool
 	// Normalise is applied to the values that are set.
 	Normalise func(option, value string) string
-	// Brokers is how many are registered; one.
+	// OwnOptions are accepted with any value, beside the options of Apache Kafka.
+	OwnOptions []string
+	// Brokers is how many are registered; one. A new topic cannot have more replicas.
 	Brokers int
 	// BrokerOptionsErr fails BrokerOptions until it is nil.
 	BrokerOptionsErr error
@@ -77,7 +82,7 @@ var clusters atomic.Int64
 func NewAdmin() *Admin {
 	a := &Admin{
 		topics: map[string]Topic{}, ID: fmt.Sprintf("kafka-%d", clusters.Add(1)),
-		brokerOptions: map[string]string{"auto.create.topics.enable": "false"},
+		brokerOptions: map[string]string{"auto.create.topics.enable": "false", TieredStorage: "true"},
 	}
 	a.Reset()
 	return a
@@ -130,6 +135,30 @@ func (a *Admin) RemoveTopic(name string) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	delete(a.topics, name)
+}
+
+// FallBehind has the brokers show the topics as they are at this moment, until CatchUp. Changes are
+// still judged by, and made to, the latest state: Kafka's controller answers them before the brokers
+// have read them from the metadata log (KIP-631).
+func (a *Admin) FallBehind() {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	a.behind = maps.Clone(a.shown())
+}
+
+// CatchUp has the brokers show all changes, and later ones at once.
+func (a *Admin) CatchUp() {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	a.behind = nil
+}
+
+// shown returns the topics as the brokers know them.
+func (a *Admin) shown() map[string]Topic {
+	if a.behind != nil {
+		return a.behind
+	}
+	return a.topics
 }
 
 // SetBrokerOption sets an option of all brokers.
@@ -195,6 +224,7 @@ var (
 	ErrInvalidFactor        = answer(38, "INVALID_REPLICATION_FACTOR")
 	ErrInvalidPartitions    = answer(37, "INVALID_PARTITIONS")
 	ErrInvalidConfig        = answer(40, "INVALID_CONFIG")
+	ErrInvalidRequest       = answer(42, "INVALID_REQUEST")
 	ErrDeletionDisabled     = answer(73, "TOPIC_DELETION_DISABLED")
 	ErrTimedOut             = answer(7, "REQUEST_TIMED_OUT")
 )
@@ -209,4 +239,12 @@ func Throttled(wait time.Duration) error {
 
 func answer(code int16, name string) error {
 	return &kafka.Error{Code: code, Name: name, Message: "as a test wants it"}
+}
+
+// about names the topic in an error of Kafka, as the client does; nil stays nil.
+func about(verb, name string, err error) error {
+	if err == nil {
+		return nil
+	}
+	return fmt.Errorf("%s topic %q: %w", verb, name, err)
 }

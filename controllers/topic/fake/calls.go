@@ -34,22 +34,6 @@ const (
 	DefaultReplicas   = 1
 )
 
-// optionTypes of the options that tests use; others are strings.
-var optionTypes = map[string]kafka.ConfigType{
-	"retention.ms":              kafka.ConfigTypeLong,
-	"preallocate":               kafka.ConfigTypeBoolean,
-	"cleanup.policy":            kafka.ConfigTypeList,
-	"min.cleanable.dirty.ratio": kafka.ConfigTypeDouble,
-	minInSync:                   kafka.ConfigTypeInt,
-}
-
-const minInSync = "min.insync.replicas"
-
-// minInSync returns the effective min.insync.replicas of a topic with these options.
-func (a *Admin) minInSync(config map[string]string) string {
-	return cmp.Or(config[minInSync], a.MinInSync, "1")
-}
-
 // DescribeTopics implements the controller's Admin.
 func (a *Admin) DescribeTopics(ctx context.Context, names []string) (map[string]kafka.TopicDescription, error) {
 	err := a.begin(ctx, DescribeTopics, names, &a.NextDescribeTopicsErr)
@@ -59,7 +43,7 @@ func (a *Admin) DescribeTopics(ctx context.Context, names []string) (map[string]
 	}
 	answer := map[string]kafka.TopicDescription{}
 	for _, name := range names {
-		t, ok := a.topics[name]
+		t, ok := a.shown()[name]
 		shown, overridden := a.Shown[name]
 		switch {
 		case a.topicErr(DescribeTopics, name) != nil:
@@ -67,7 +51,7 @@ func (a *Admin) DescribeTopics(ctx context.Context, names []string) (map[string]
 		case overridden:
 			answer[name] = shown
 		case !ok:
-			answer[name] = kafka.TopicDescription{Err: ErrUnknownTopic}
+			answer[name] = kafka.TopicDescription{Err: about("describe", name, absent(name))}
 		default:
 			answer[name] = Description(t)
 		}
@@ -97,43 +81,22 @@ func (a *Admin) DescribeTopicConfigs(ctx context.Context, names []string, option
 	}
 	answer := map[string]kafka.TopicConfig{}
 	for _, name := range names {
-		t, ok := a.topics[name]
+		t, ok := a.shown()[name]
 		if err := a.topicErr(DescribeConfigs, name); err != nil {
 			answer[name] = kafka.TopicConfig{Err: err}
 			continue
 		}
 		if !ok {
-			answer[name] = kafka.TopicConfig{Err: ErrUnknownTopic}
+			answer[name] = kafka.TopicConfig{Err: about("describe the configuration of", name, absent(name))}
 			continue
 		}
 		config := t.Config
 		if shown, ok := a.ShownConfigs[name]; ok {
 			config = shown
 		}
-		c := kafka.TopicConfig{Entries: a.entries(config)}
-		if len(options) > 0 {
-			maps.DeleteFunc(c.Entries, func(option string, e kafka.ConfigEntry) bool {
-				return !e.Dynamic && !slices.Contains(options, option)
-			})
-		}
-		answer[name] = c
+		answer[name] = kafka.TopicConfig{Entries: a.entries(config, options)}
 	}
 	return answer, nil
-}
-
-// entries returns the options in effect for a topic on which these are set.
-func (a *Admin) entries(config map[string]string) map[string]kafka.ConfigEntry {
-	entries := map[string]kafka.ConfigEntry{
-		"retention.ms": {Value: "604800000", Type: kafka.ConfigTypeLong},
-		"preallocate":  {Value: "false", Type: kafka.ConfigTypeBoolean},
-		minInSync:      {Value: a.minInSync(nil), Type: kafka.ConfigTypeInt},
-	}
-	for option, value := range config {
-		if !a.HidesDefaults || entries[option].Value != value {
-			entries[option] = kafka.ConfigEntry{Value: value, Type: optionTypes[option], Dynamic: true}
-		}
-	}
-	return entries
 }
 
 // DescribeCluster implements the controller's Admin.
@@ -144,7 +107,7 @@ func (a *Admin) DescribeCluster(ctx context.Context) (observed.Registration, err
 	if err != nil {
 		return observed.Registration{}, err
 	}
-	var r observed.Registration
+	r := observed.Registration{ClusterID: a.ID}
 	for id := range a.Brokers {
 		r.Brokers = append(r.Brokers, observed.Broker{ID: int32(id)})
 	}
@@ -193,13 +156,13 @@ func (a *Admin) Written(ctx context.Context, topics map[string]int32) (map[strin
 		return nil, err
 	}
 	answer := map[string]observed.Value[bool]{}
-	for name := range topics {
-		t, ok := a.topics[name]
+	for name, partitions := range topics {
+		t, ok := a.shown()[name]
 		switch err := a.topicErr(Written, name); {
 		case err != nil:
 			answer[name] = observed.Unknown[bool](err)
-		case !ok:
-			answer[name] = observed.Unknown[bool](ErrUnknownTopic)
+		case !ok, t.Unwritten && partitions > t.Partitions:
+			answer[name] = observed.Unknown[bool](about("read the offsets of", name, ErrUnknownTopic))
 		default:
 			answer[name] = observed.Known(!t.Unwritten)
 		}

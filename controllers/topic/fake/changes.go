@@ -1,8 +1,10 @@
 package fake
 
 import (
+	"cmp"
 	"context"
 	"maps"
+	"slices"
 
 	"github.com/sluice-kafka/sluice/internal/kafka"
 )
@@ -24,26 +26,50 @@ func (a *Admin) CreateTopics(ctx context.Context, topics []kafka.NewTopic) (map[
 			answer[n.Name] = kafka.CreatedTopic{Err: err}
 			continue
 		}
-		if _, ok := a.topics[n.Name]; ok {
-			answer[n.Name] = kafka.CreatedTopic{Err: ErrTopicExists}
-			continue
-		}
-		t := Topic{ID: a.newID(), Partitions: DefaultPartitions, Replicas: DefaultReplicas, Config: map[string]string{}, Unwritten: true}
-		if n.Partitions > 0 {
-			t.Partitions = n.Partitions
-		}
-		if n.ReplicationFactor > 0 {
-			t.Replicas = n.ReplicationFactor
-		}
-		for option, value := range n.Config {
-			t.Config[option] = a.Normalise(option, value)
-		}
-		a.topics[n.Name] = t
-		answer[n.Name] = kafka.CreatedTopic{
-			ID: t.ID, Partitions: t.Partitions, ReplicationFactor: t.Replicas, Entries: a.entries(t.Config),
-		}
+		answer[n.Name] = a.create(n)
 	}
 	return answer, nil
+}
+
+func (a *Admin) create(n kafka.NewTopic) kafka.CreatedTopic {
+	t := Topic{Partitions: n.Partitions, Replicas: n.ReplicationFactor, Unwritten: true}
+	if t.Partitions == -1 {
+		t.Partitions = DefaultPartitions
+	}
+	if t.Replicas == -1 {
+		t.Replicas = DefaultReplicas
+	}
+	var ops []kafka.ConfigOp
+	for _, option := range slices.Sorted(maps.Keys(n.Config)) {
+		ops = append(ops, kafka.ConfigOp{Name: option, Value: n.Config[option]})
+	}
+	var refusal error
+	t.Config, refusal = a.altered(nil, ops)
+	// In the order of createTopics in Kafka's ReplicationControlManager.
+	if err := cmp.Or(a.validateNewName(n.Name), refusal, a.validateSize(t)); err != nil {
+		return kafka.CreatedTopic{Err: about("create", n.Name, err)}
+	}
+	t.ID = a.newID()
+	a.topics[n.Name] = t
+	entries := a.entries(t.Config, nil)
+	for option, e := range entries {
+		e.Type = kafka.ConfigTypeUnknown // CreateTopicsResponse has no field for it
+		if e.Dynamic {
+			e.Value = t.Config[option] // the controller answers, and it does not parse them
+		}
+		entries[option] = e
+	}
+	return kafka.CreatedTopic{ID: t.ID, Partitions: t.Partitions, ReplicationFactor: t.Replicas, Entries: entries}
+}
+
+func (a *Admin) validateSize(t Topic) error {
+	switch {
+	case t.Partitions < 1:
+		return ErrInvalidPartitions
+	case t.Replicas < 1 || int(t.Replicas) > a.Brokers:
+		return ErrInvalidFactor
+	}
+	return nil
 }
 
 // CreatePartitions implements the controller's Admin.
@@ -73,9 +99,9 @@ func (a *Admin) grow(ctx context.Context, call string, growth []kafka.PartitionG
 		case a.topicErr(CreatePartitions, g.Name) != nil:
 			answer[g.Name] = a.topicErr(CreatePartitions, g.Name)
 		case !ok:
-			answer[g.Name] = ErrUnknownTopic
+			answer[g.Name] = about("add partitions to", g.Name, ErrUnknownTopic)
 		case g.Total <= t.Partitions:
-			answer[g.Name] = ErrInvalidPartitions
+			answer[g.Name] = about("add partitions to", g.Name, ErrInvalidPartitions)
 		case call == ValidatePartitions:
 			answer[g.Name] = nil
 		default:
@@ -107,29 +133,24 @@ func (a *Admin) configure(ctx context.Context, call string, changes []kafka.Topi
 	if err != nil {
 		return nil, err
 	}
-	answer := map[string]error{}
+	answer, times := map[string]error{}, map[string]int{}
+	for _, name := range names {
+		times[name]++
+	}
 	for _, c := range changes {
-		t, ok := a.topics[c.Name]
-		if err := a.topicErr(AlterConfigs, c.Name); err != nil || !ok || call == ValidateConfigs {
-			answer[c.Name] = err
-			if !ok {
-				answer[c.Name] = ErrUnknownTopic
-			}
-			continue
+		t, exists := a.topics[c.Name]
+		config, err := a.altered(t.Config, c.Ops)
+		switch {
+		case times[c.Name] > 1:
+			err = ErrInvalidRequest
+		case err == nil && !exists:
+			err = ErrUnknownTopic
 		}
-		t.Config = maps.Clone(t.Config)
-		if t.Config == nil {
-			t.Config = map[string]string{}
+		answer[c.Name] = cmp.Or(a.topicErr(AlterConfigs, c.Name), about("alter the configuration of", c.Name, err))
+		if answer[c.Name] == nil && call == AlterConfigs {
+			t.Config = config
+			a.topics[c.Name] = t
 		}
-		for _, op := range c.Ops {
-			if op.Delete {
-				delete(t.Config, op.Name)
-			} else {
-				t.Config[op.Name] = a.Normalise(op.Name, op.Value)
-			}
-		}
-		a.topics[c.Name] = t
-		answer[c.Name] = nil
 	}
 	return answer, nil
 }
@@ -147,19 +168,30 @@ func (a *Admin) DeleteTopics(ctx context.Context, topics []kafka.TopicDeletion) 
 	}
 	answer := map[string]error{}
 	for _, t := range topics {
-		if err := a.topicErr(DeleteTopics, t.Name); err != nil {
-			answer[t.Name] = err
+		if _, repeated := answer[t.Name]; repeated {
 			continue
 		}
-		switch there, ok := a.topics[t.Name]; {
-		case t.ID != "" && there.ID != t.ID:
-			answer[t.Name] = ErrUnknownTopicID
-		case !ok:
-			answer[t.Name] = ErrUnknownTopic
-		default:
-			delete(a.topics, t.Name)
-			answer[t.Name] = nil
+		if answer[t.Name] = a.topicErr(DeleteTopics, t.Name); answer[t.Name] == nil {
+			answer[t.Name] = about("delete", t.Name, a.delete(t))
 		}
 	}
 	return answer, nil
+}
+
+// delete ignores the name if there is an ID, which is then all that the client sends.
+func (a *Admin) delete(d kafka.TopicDeletion) error {
+	if t, exists := a.topics[d.Name]; exists && (d.ID == "" || d.ID == t.ID) {
+		delete(a.topics, d.Name)
+		return nil
+	}
+	if d.ID == "" {
+		return ErrUnknownTopic
+	}
+	for name, t := range a.topics {
+		if t.ID == d.ID {
+			delete(a.topics, name)
+			return nil
+		}
+	}
+	return ErrUnknownTopicID
 }

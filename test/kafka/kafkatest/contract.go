@@ -15,6 +15,8 @@ import (
 
 	client "github.com/sluice-kafka/sluice/internal/kafka"
 	"github.com/sluice-kafka/sluice/internal/kafka/connection"
+	"github.com/sluice-kafka/sluice/internal/observed"
+	"github.com/sluice-kafka/sluice/test/kafka"
 )
 
 // Traits are what a Kafka has that an imitation may lack.
@@ -27,34 +29,90 @@ type Traits struct {
 	KnowsAutoCreate bool
 	// RefusesSameCount: adding no partition is an error.
 	RefusesSameCount bool
-	// TellsDefaults: the answer to a creation has the options that were not given.
+	// TellsDefaults: the answer to a creation has the options that were not given, and says which were.
 	TellsDefaults bool
+	// ChecksRequests: a request that names a topic or an option twice is refused.
+	ChecksRequests bool
+	// Version is that of the Kafka whose options it has; empty if it has only some.
+	Version string
 }
 
 // Real are the traits of Apache Kafka, Fake those of kfake.
 var (
-	Real = Traits{NormalisesValues: true, ChecksOptions: true, KnowsAutoCreate: true, RefusesSameCount: true, TellsDefaults: true}
+	Real = Traits{
+		NormalisesValues: true, ChecksOptions: true, KnowsAutoCreate: true, RefusesSameCount: true, TellsDefaults: true, ChecksRequests: true,
+		Version: kafka.DefaultVersion,
+	}
 	Fake = Traits{}
 )
+
+// TopicAdmin has the calls that the topic controller makes.
+type TopicAdmin interface {
+	DescribeTopics(ctx context.Context, names []string) (map[string]client.TopicDescription, error)
+	DescribeTopicConfigs(ctx context.Context, names []string, options ...string) (map[string]client.TopicConfig, error)
+	CreateTopics(ctx context.Context, topics []client.NewTopic) (map[string]client.CreatedTopic, error)
+	CreatePartitions(ctx context.Context, growth []client.PartitionGrowth) (map[string]error, error)
+	ValidatePartitions(ctx context.Context, growth []client.PartitionGrowth) (map[string]error, error)
+	AlterTopicConfigs(ctx context.Context, changes []client.TopicConfigChange) (map[string]error, error)
+	ValidateTopicConfigs(ctx context.Context, changes []client.TopicConfigChange) (map[string]error, error)
+	DeleteTopics(ctx context.Context, topics []client.TopicDeletion) (map[string]error, error)
+	Written(ctx context.Context, topics map[string]int32) (map[string]observed.Value[bool], error)
+	DescribeCluster(ctx context.Context) (observed.Registration, error)
+	BrokerOptions(ctx context.Context, names []string) (map[string]string, error)
+	ClusterID(ctx context.Context) (string, error)
+	Reassignments(ctx context.Context, topics []string) (map[string][]observed.Partition, error)
+	Close()
+}
+
+// Imitation stands for the client and the cluster together, without a network.
+type Imitation struct {
+	Admin TopicAdmin
+	// Produce writes a record to a topic.
+	Produce func(t *testing.T, topic string)
+}
 
 // Contract checks that the client's calls about topics keep their promises against the
 // cluster, which must have fewer than 100 brokers. Its topics begin with
 // "contract".
 func Contract(t *testing.T, bootstrap []string, traits Traits) {
 	s := newSuite(t, bootstrap, traits)
+	s.run(t)
+	t.Run("an empty call sends no request", s.nothing)
+	t.Run("a closed client makes no calls", s.closed)
+}
+
+// ImitationContract holds an imitation to what Contract expects of Apache Kafka, except for
+// requests and connections, which it does not have.
+func ImitationContract(t *testing.T, imitation Imitation) {
+	s := &suite{client: imitation.Admin, produce: imitation.Produce, traits: Real, calls: &Calls{}, inProcess: true}
+	s.run(t)
+}
+
+func (s *suite) run(t *testing.T) {
 	t.Run("a mixed batch is created and described", s.createMixed)
 	t.Run("a bad topic fails alone at creation", s.createBad)
 	t.Run("unknown topics are distinguished from known ones", s.describeUnknown)
 	t.Run("values are read as Kafka keeps them", s.values)
 	t.Run("options are set and deleted topic by topic", s.alter)
-	if traits.ChecksOptions {
-		t.Run("a bad option changes nothing on its topic", s.alterBad)
+	if s.traits.Version != "" {
+		t.Run("options that are not set have their defaults", s.defaults)
+	}
+	if s.traits.ChecksOptions {
+		t.Run("names that Kafka cannot have are refused", s.badNames)
+		t.Run("the options of a topic are accepted or refused together", s.verdicts)
+		t.Run("tiered storage has conditions", s.tieredStorage)
+	}
+	if s.traits.ChecksRequests {
+		t.Run("what a request names twice is refused", s.repeated)
 	}
 	t.Run("partitions grow topic by topic", s.grow)
+	t.Run("a validation of partitions adds none", s.validateGrowth)
+	t.Run("a topic has at most one replica on each broker", s.replicas)
 	t.Run("topics are deleted one by one", s.delete)
+	t.Run("a topic that is created again is another one", s.recreate)
 	t.Run("topics that were written to are distinguished from others", s.written)
 	t.Run("options in effect at the brokers are read", s.brokerOptions)
-	t.Run("an empty call sends no request", s.nothing)
+	t.Run("topics at rest have no reassignments", s.atRest)
 	t.Run("a cluster has an ID that stays", s.identity)
 }
 
@@ -84,11 +142,12 @@ func (c *Calls) Take() map[string]int {
 }
 
 type suite struct {
-	client *client.Client
-	traits Traits
-	calls  *Calls
-	// bootstrap is where the cluster is reached.
-	bootstrap []string
+	client  TopicAdmin
+	produce func(t *testing.T, topic string)
+	traits  Traits
+	calls   *Calls
+	// inProcess reports that calls are answered without requests.
+	inProcess bool
 }
 
 // anyHost takes a host to be its own IP address, or a name for it. With hosts to keep to,
@@ -103,7 +162,7 @@ func (anyHost) Lookup(_ context.Context, host, port string) (connection.Host, er
 
 func newSuite(t *testing.T, bootstrap []string, traits Traits) *suite {
 	t.Helper()
-	s := &suite{traits: traits, calls: &Calls{}, bootstrap: bootstrap}
+	s := &suite{traits: traits, calls: &Calls{}, produce: producer(bootstrap)}
 	var err error
 	if s.client, err = client.New(client.Config{BootstrapServers: bootstrap, Observe: s.calls.Observe, Hosts: anyHost{}, Timeout: Timeout}); err != nil {
 		t.Fatal(err)
@@ -116,7 +175,7 @@ func newSuite(t *testing.T, bootstrap []string, traits Traits) *suite {
 // last call.
 func (s *suite) wantCalls(t *testing.T, want map[string]int) {
 	t.Helper()
-	if diff := cmp.Diff(want, s.calls.Take()); diff != "" {
+	if diff := cmp.Diff(want, s.calls.Take()); diff != "" && !s.inProcess {
 		t.Errorf("requests (-want +got):\n%s", diff)
 	}
 }

@@ -95,6 +95,7 @@ func (s *suite) createBad(t *testing.T) {
 		return
 	}
 	created, err = s.client.CreateTopics(t.Context(), []client.NewTopic{
+		{Name: "contract-bad-no-replica", Partitions: 1, ReplicationFactor: 0},
 		{Name: "contract-bad/name", Partitions: 1, ReplicationFactor: 1},
 		{Name: "contract-bad-value", Partitions: 1, ReplicationFactor: 1, Config: map[string]string{"retention.ms": "soon"}},
 		{Name: "contract-bad-option", Partitions: 1, ReplicationFactor: 1, Config: map[string]string{"retention.millis": "1"}},
@@ -103,9 +104,10 @@ func (s *suite) createBad(t *testing.T) {
 		t.Fatal(err)
 	}
 	wantErrors(t, createErrors(created), map[string]error{
-		"contract-bad/name":   client.ErrInvalidTopic,
-		"contract-bad-value":  client.ErrInvalidConfig,
-		"contract-bad-option": client.ErrInvalidConfig,
+		"contract-bad-no-replica": client.ErrInvalidReplicationFactor,
+		"contract-bad/name":       client.ErrInvalidTopic,
+		"contract-bad-value":      client.ErrInvalidConfig,
+		"contract-bad-option":     client.ErrInvalidConfig,
 	})
 	if e := created["contract-bad-value"].Err; !strings.Contains(e.Error(), "soon") {
 		t.Errorf("the error lost Kafka's own message: %v", e)
@@ -151,12 +153,16 @@ func (s *suite) values(t *testing.T) {
 		"cleanup.policy":            "compact, delete",
 		"preallocate":               "TRUE",
 		"retention.ms":              " 0100 ",
+		"segment.bytes":             "+1048576",
+		"compression.type":          " zstd ",
 	}
 	kept := map[string]string{
 		"min.cleanable.dirty.ratio": "0.5",
 		"cleanup.policy":            "compact,delete",
 		"preallocate":               "true",
 		"retention.ms":              "100",
+		"segment.bytes":             "1048576",
+		"compression.type":          "zstd",
 	}
 	if !s.traits.NormalisesValues {
 		kept = given
@@ -174,6 +180,10 @@ func (s *suite) values(t *testing.T) {
 	config := configs["contract-values"]
 	for option, value := range kept {
 		wantEntry(t, config, option, value, true)
+		if s.traits.TellsDefaults {
+			// The answer to the creation repeats the values as they were given.
+			wantEntry(t, client.TopicConfig{Entries: created["contract-values"].Entries}, option, given[option], true)
+		}
 	}
 	types := map[string]client.ConfigType{
 		"retention.ms":   client.ConfigTypeLong,
@@ -257,21 +267,6 @@ func (s *suite) some(t *testing.T, name string, set map[string]string) {
 	}
 }
 
-func (s *suite) alterBad(t *testing.T) {
-	s.create(t, "contract-atomic-bad", "contract-atomic-good")
-	got, err := s.client.AlterTopicConfigs(t.Context(), []client.TopicConfigChange{
-		{Name: "contract-atomic-bad", Ops: []client.ConfigOp{{Name: "retention.ms", Value: "5000"}, {Name: "segment.bytes", Value: "large"}}},
-		{Name: "contract-atomic-good", Ops: []client.ConfigOp{{Name: "retention.ms", Value: "5000"}}},
-	})
-	if err != nil {
-		t.Fatal(err)
-	}
-	wantErrors(t, got, map[string]error{"contract-atomic-bad": client.ErrInvalidConfig, "contract-atomic-good": nil})
-	// Once the good change is observed, the bad one would be as well: it came first.
-	s.configs(t, "contract-atomic-good", map[string]string{"retention.ms": "5000"})
-	s.configs(t, "contract-atomic-bad", map[string]string{})
-}
-
 func (s *suite) grow(t *testing.T) {
 	s.create(t, "contract-grow-a", "contract-grow-b", "contract-grow-same")
 	got, err := s.client.CreatePartitions(t.Context(), []client.PartitionGrowth{
@@ -309,6 +304,172 @@ func (s *suite) grow(t *testing.T) {
 		}
 		return nil
 	})
+}
+
+func (s *suite) validateGrowth(t *testing.T) {
+	const more, same, fewer, none = "contract-validate-more", "contract-validate-same", "contract-validate-fewer", "contract-validate-none"
+	s.create(t, more, same, fewer)
+	s.growTo(t, fewer, 3)
+	growth := []client.PartitionGrowth{{Name: more, Total: 3}, {Name: fewer, Total: 2}, {Name: none, Total: 2}}
+	want := map[string]error{more: nil, fewer: client.ErrInvalidPartitions, none: client.ErrUnknownTopic}
+	if s.traits.RefusesSameCount {
+		growth, want[same] = append(growth, client.PartitionGrowth{Name: same, Total: 1}), client.ErrInvalidPartitions
+	}
+	got, err := s.client.ValidatePartitions(t.Context(), growth)
+	if err != nil {
+		t.Fatal(err)
+	}
+	wantErrors(t, got, want)
+	// The controller would refuse this if the topic had three.
+	s.growTo(t, more, 2)
+	if got, err = s.client.CreatePartitions(t.Context(), growth); err != nil {
+		t.Fatal(err)
+	}
+	wantErrors(t, got, want)
+}
+
+func (s *suite) growTo(t *testing.T, name string, total int32) {
+	t.Helper()
+	got, err := s.client.CreatePartitions(t.Context(), []client.PartitionGrowth{{Name: name, Total: total}})
+	if err := errors.Join(err, got[name]); err != nil {
+		t.Fatal(err)
+	}
+}
+
+func (s *suite) replicas(t *testing.T) {
+	const all, more = "contract-replicas-all", "contract-replicas-more"
+	cluster, err := s.client.DescribeCluster(t.Context())
+	if err != nil {
+		t.Fatal(err)
+	}
+	if id, err := s.client.ClusterID(t.Context()); err != nil || id != cluster.ClusterID {
+		t.Errorf("the cluster is described with the ID %q, and has %q (%v)", cluster.ClusterID, id, err)
+	}
+	brokers := int16(len(cluster.Brokers))
+	created, err := s.client.CreateTopics(t.Context(), []client.NewTopic{
+		{Name: all, Partitions: 2, ReplicationFactor: brokers}, {Name: more, Partitions: 2, ReplicationFactor: brokers + 1},
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	wantErrors(t, createErrors(created), map[string]error{all: nil, more: client.ErrInvalidReplicationFactor})
+	described := s.described(t, all, created[all].ID)
+	wantReplicas(t, all, described, int(brokers))
+	for _, id := range described.Partitions[0].Replicas {
+		if _, registered := cluster.Broker(id); !registered {
+			t.Errorf("a replica is on broker %d, which is not among %+v", id, cluster.Brokers)
+		}
+	}
+}
+
+// described waits until the topic with this ID has the name.
+func (s *suite) described(t *testing.T, name, id string) (d client.TopicDescription) {
+	t.Helper()
+	Eventually(t, func(ctx context.Context) error {
+		seen, err := s.client.DescribeTopics(ctx, []string{name})
+		if d = seen[name]; err == nil && d.Err == nil && d.ID != id {
+			return fmt.Errorf("%s has the ID %s, want %s", name, d.ID, id)
+		}
+		return errors.Join(err, d.Err)
+	})
+	return d
+}
+
+func (s *suite) recreate(t *testing.T) {
+	const name = "contract-recreated"
+	old := s.createWith(t, name, map[string]string{"cleanup.policy": "compact"})
+	// The ID alone says which topic is meant.
+	got, err := s.client.DeleteTopics(t.Context(), []client.TopicDeletion{{Name: "contract-misnamed", ID: old.ID}})
+	if err != nil {
+		t.Fatal(err)
+	}
+	wantErrors(t, got, map[string]error{"contract-misnamed": nil})
+	again := s.createWith(t, name, nil)
+	if again.ID == old.ID {
+		t.Errorf("both topics have the ID %s", old.ID)
+	}
+	s.configs(t, name, map[string]string{})
+	if got, err = s.client.DeleteTopics(t.Context(), []client.TopicDeletion{{Name: name, ID: old.ID}}); err != nil {
+		t.Fatal(err)
+	}
+	wantErrors(t, got, map[string]error{name: client.ErrUnknownTopicID})
+	if got, err = s.client.DeleteTopics(t.Context(), []client.TopicDeletion{{Name: name, ID: again.ID}}); err != nil {
+		t.Fatal(err)
+	}
+	wantErrors(t, got, map[string]error{name: nil})
+}
+
+// createWith makes a topic with options, and waits until it shows.
+func (s *suite) createWith(t *testing.T, name string, options map[string]string) client.CreatedTopic {
+	t.Helper()
+	created, err := s.client.CreateTopics(t.Context(), []client.NewTopic{{Name: name, Partitions: 1, ReplicationFactor: 1, Config: options}})
+	if err := errors.Join(err, created[name].Err); err != nil {
+		t.Fatal(err)
+	}
+	s.described(t, name, created[name].ID)
+	return created[name]
+}
+
+func (s *suite) badNames(t *testing.T) {
+	want := map[string]error{}
+	var topics []client.NewTopic
+	for _, name := range []string{"contract name", "contract-é", ".", "..", strings.Repeat("c", 250)} {
+		want[name] = client.ErrInvalidTopic
+		topics = append(topics, client.NewTopic{Name: name, Partitions: 1, ReplicationFactor: 1})
+	}
+	created, err := s.client.CreateTopics(t.Context(), topics)
+	if err != nil {
+		t.Fatal(err)
+	}
+	wantErrors(t, createErrors(created), want)
+	names := slices.Collect(maps.Keys(want))
+	seen, err := s.client.DescribeTopics(t.Context(), names)
+	if err != nil {
+		t.Fatal(err)
+	}
+	configs, err := s.client.DescribeTopicConfigs(t.Context(), names)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, name := range names {
+		if !errors.Is(seen[name].Err, client.ErrInvalidTopic) || !errors.Is(configs[name].Err, client.ErrInvalidTopic) {
+			t.Errorf("%q is described with %v, and its options with %v", name, seen[name].Err, configs[name].Err)
+		}
+	}
+	// Names that differ in case are different topics, and do not collide.
+	s.create(t, "contract-case.a", "contract-CASE_a")
+}
+
+func (s *suite) repeated(t *testing.T) {
+	const twice, option, once = "contract-twice", "contract-twice-option", "contract-once"
+	s.create(t, twice, option, once)
+	changes := []client.TopicConfigChange{
+		{Name: twice, Ops: []client.ConfigOp{set("retention.ms", "1")}}, {Name: twice, Ops: []client.ConfigOp{set("flush.ms", "1")}},
+		{Name: option, Ops: []client.ConfigOp{set("retention.ms", "1"), remove("retention.ms")}},
+		{Name: once, Ops: []client.ConfigOp{set("retention.ms", "1")}},
+	}
+	got, err := s.client.AlterTopicConfigs(t.Context(), changes)
+	if err != nil {
+		t.Fatal(err)
+	}
+	wantErrors(t, got, map[string]error{twice: client.ErrInvalidRequest, option: client.ErrInvalidRequest, once: nil})
+	s.configs(t, once, map[string]string{"retention.ms": "1"})
+	s.configs(t, twice, map[string]string{})
+}
+
+func (s *suite) atRest(t *testing.T) {
+	s.create(t, "contract-at-rest")
+	moving, err := s.client.Reassignments(t.Context(), []string{"contract-at-rest", "contract-at-rest-none"})
+	if err != nil || len(moving) > 0 {
+		t.Errorf("reassignments %v, error %v", moving, err)
+	}
+}
+
+func (s *suite) closed(t *testing.T) {
+	s.client.Close()
+	if _, err := s.client.DescribeTopics(t.Context(), []string{"contract-known"}); !errors.Is(err, client.ErrClosed) {
+		t.Errorf("got %v, want %v", err, client.ErrClosed)
+	}
 }
 
 func (s *suite) delete(t *testing.T) {
@@ -359,7 +520,9 @@ func (s *suite) nothing(t *testing.T) {
 	_, err4 := s.client.CreatePartitions(t.Context(), nil)
 	_, err5 := s.client.AlterTopicConfigs(t.Context(), nil)
 	_, err6 := s.client.DeleteTopics(t.Context(), nil)
-	if err := errors.Join(err1, err2, err3, err4, err5, err6); err != nil {
+	_, err7 := s.client.ValidatePartitions(t.Context(), nil)
+	_, err8 := s.client.ValidateTopicConfigs(t.Context(), nil)
+	if err := errors.Join(err1, err2, err3, err4, err5, err6, err7, err8); err != nil {
 		t.Error(err)
 	}
 	s.wantCalls(t, nil)

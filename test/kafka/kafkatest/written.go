@@ -9,19 +9,27 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
+// producer returns a function that writes a record to a topic of the cluster.
+func producer(bootstrap []string) func(*testing.T, string) {
+	return func(t *testing.T, topic string) {
+		t.Helper()
+		c, err := kgo.NewClient(kgo.SeedBrokers(bootstrap...))
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer c.Close()
+		if err := c.ProduceSync(t.Context(), &kgo.Record{Topic: topic, Value: []byte("a")}).FirstErr(); err != nil {
+			t.Fatal(err)
+		}
+	}
+}
+
 func (s *suite) written(t *testing.T) {
-	const written, empty, none = "contract-written", "contract-empty", "contract-none"
-	s.create(t, written, empty)
-	producer, err := kgo.NewClient(kgo.SeedBrokers(s.bootstrap...))
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer producer.Close()
-	if err := producer.ProduceSync(t.Context(), &kgo.Record{Topic: written, Value: []byte("a")}).FirstErr(); err != nil {
-		t.Fatal(err)
-	}
+	const written, empty, smaller, none = "contract-written", "contract-empty", "contract-smaller", "contract-none"
+	s.create(t, written, empty, smaller)
+	s.produce(t, written)
 	Eventually(t, func(ctx context.Context) error {
-		got, err := s.client.Written(ctx, map[string]int32{written: 1, empty: 1, none: 1})
+		got, err := s.client.Written(ctx, map[string]int32{written: 1, empty: 1, smaller: 2, none: 1})
 		if err != nil {
 			return err
 		}
@@ -30,8 +38,8 @@ func (s *suite) written(t *testing.T) {
 				return fmt.Errorf("%s was written to: %v, want %v: %w", name, yes, want, got[name].Err())
 			}
 		}
-		if got[none].Known() {
-			return errors.New("something is known of a topic that does not exist")
+		if got[none].Known() || got[smaller].Known() {
+			return errors.New("something is known of a topic or a partition that does not exist")
 		}
 		return nil
 	})

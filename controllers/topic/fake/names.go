@@ -1,0 +1,46 @@
+package fake
+
+import (
+	"regexp"
+	"strings"
+)
+
+// validName is the rule of validate in org.apache.kafka.common.internals.Topic, which also
+// refuses "." and "..".
+var validName = regexp.MustCompile(`^[a-zA-Z0-9._-]{1,249}$`)
+
+func isValidName(name string) bool { return validName.MatchString(name) && name != "." && name != ".." }
+
+// absent is the answer about a topic that the brokers do not have.
+func absent(name string) error {
+	if !isValidName(name) {
+		return ErrInvalidTopic
+	}
+	return ErrUnknownTopic
+}
+
+// validateNewName returns why a new topic cannot have a name.
+func (a *Admin) validateNewName(name string) error {
+	if _, exists := a.topics[name]; exists {
+		return ErrTopicExists
+	}
+	if !isValidName(name) || a.collides(name) {
+		return ErrInvalidTopic
+	}
+	return nil
+}
+
+// collides reports whether a topic has the same name in metrics, where periods are underscores
+// (hasCollision in Topic).
+func (a *Admin) collides(name string) bool {
+	if !strings.ContainsAny(name, "._") {
+		return false
+	}
+	inMetrics := strings.ReplaceAll(name, ".", "_")
+	for other := range a.topics {
+		if strings.ReplaceAll(other, ".", "_") == inMetrics {
+			return true
+		}
+	}
+	return false
+}

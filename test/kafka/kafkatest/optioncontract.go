@@ -1,0 +1,189 @@
+package kafkatest
+
+import (
+	"context"
+	"errors"
+	"maps"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/google/go-cmp/cmp"
+
+	"github.com/sluice-kafka/sluice/internal/configdef"
+	client "github.com/sluice-kafka/sluice/internal/kafka"
+)
+
+// TieredStorageContract is the part of Contract whose answers differ if the brokers have tiered
+// storage.
+func TieredStorageContract(t *testing.T, bootstrap []string) {
+	s := newSuite(t, bootstrap, Real)
+	if !s.hasTieredStorage(t) {
+		t.Fatal("the brokers have no tiered storage")
+	}
+	s.tieredStorage(t)
+}
+
+type options = map[string]string
+
+func set(name, value string) client.ConfigOp       { return client.ConfigOp{Name: name, Value: value} }
+func remove(name string) client.ConfigOp           { return client.ConfigOp{Name: name, Delete: true} }
+func ops(all ...client.ConfigOp) []client.ConfigOp { return all }
+
+// verdict is what Kafka makes of a change of the options of one topic.
+type verdict struct {
+	what   string
+	before options
+	ops    []client.ConfigOp
+	// after are the options that are set afterwards, as they are shown; nil if Kafka refuses.
+	after options
+}
+
+func (s *suite) verdicts(t *testing.T) {
+	const ratio, policy = "min.cleanable.dirty.ratio", "cleanup.policy"
+	forever := options{"retention.ms": "-1"}
+	s.wantVerdicts(t, "contract-verdict", []verdict{
+		{"a value", nil, ops(set("retention.ms", "5000")), options{"retention.ms": "5000"}},
+		{"the default", nil, ops(set("retention.ms", "604800000")), options{"retention.ms": "604800000"}},
+		{"a removal", forever, ops(remove("retention.ms")), options{}},
+		{"the removal of what is not set", forever, ops(remove("flush.ms")), forever},
+		{"the removal of an unknown option", forever, ops(remove("retention.millis")), forever},
+		{"a whole number as a double", nil, ops(set(ratio, "1")), options{ratio: "1.0"}},
+		{"an exponent", nil, ops(set(ratio, "25e-2")), options{ratio: "0.25"}},
+		{"a small double", nil, ops(set(ratio, "0.0001")), options{ratio: "1.0E-4"}},
+		{"a list in another order", nil, ops(set(policy, "delete , compact")), options{policy: "delete,compact"}},
+		{"a list with a duplicate", nil, ops(set(policy, "compact,compact")), options{policy: "compact"}},
+		{"an empty list", nil, ops(set(policy, "")), options{policy: ""}},
+		{"more in-sync replicas than replicas", nil, ops(set(minInSync, "5")), options{minInSync: "5"}},
+		{"an unknown option", nil, ops(set("retention.millis", "1")), nil},
+		{"an option in capitals", nil, ops(set("RETENTION.MS", "1")), nil},
+		{"an option of brokers", nil, ops(set("log.retention.ms", "1")), nil},
+		{"text for a number", nil, ops(set("segment.bytes", "large")), nil},
+		{"a fraction for a whole number", nil, ops(set("retention.ms", "1.0")), nil},
+		{"no value", nil, ops(set("retention.ms", "")), nil},
+		{"a number below the range", nil, ops(set("retention.ms", "-2")), nil},
+		{"a number too large for its type", nil, ops(set("segment.bytes", "2147483648")), nil},
+		{"a word for a boolean", nil, ops(set("preallocate", "yes")), nil},
+		{"a choice in capitals", nil, ops(set("compression.type", "ZSTD")), nil},
+		{"an unknown item", nil, ops(set(policy, "compact,archive")), nil},
+		{"a good value beside a bad one", nil, ops(set("retention.ms", "5000"), set("segment.bytes", "large")), nil},
+		{"a removal beside an unknown option", forever, ops(remove("retention.ms"), set("retention.millis", "-1")), nil},
+		{"a value that conflicts with one that is set", options{"max.compaction.lag.ms": "10"}, ops(set("min.compaction.lag.ms", "20")), nil},
+		{"two values that only fit together", options{"max.compaction.lag.ms": "10"},
+			ops(set("min.compaction.lag.ms", "20"), remove("max.compaction.lag.ms")), options{"min.compaction.lag.ms": "20"}},
+	})
+}
+
+func (s *suite) hasTieredStorage(t *testing.T) bool {
+	t.Helper()
+	const system = "remote.log.storage.system.enable"
+	brokers, err := s.client.BrokerOptions(t.Context(), []string{system})
+	if err != nil {
+		t.Fatal(err)
+	}
+	return brokers[system] == "true"
+}
+
+func (s *suite) tieredStorage(t *testing.T) {
+	const enable, deletes, local = "remote.storage.enable", "remote.log.delete.on.disable", "local.retention.ms"
+	if !s.hasTieredStorage(t) {
+		s.wantVerdicts(t, "contract-untiered", []verdict{
+			{"turning it on", nil, ops(set(enable, "true")), nil},
+			{"leaving it off", nil, ops(set(enable, "false")), options{enable: "false"}},
+		})
+		return
+	}
+	tiered := options{enable: "true"}
+	s.wantVerdicts(t, "contract-tiered", []verdict{
+		{"turning it on", nil, ops(set(enable, "true")), tiered},
+		{"turning it on for a compacted topic", options{"cleanup.policy": "compact"}, ops(set(enable, "true")), nil},
+		{"turning it off", tiered, ops(set(enable, "false")), nil},
+		{"removing it", tiered, ops(remove(enable)), nil},
+		{"removing it with consent to delete", options{enable: "true", deletes: "true"}, ops(remove(enable)), options{deletes: "true"}},
+		{"removing it and the consent", options{enable: "true", deletes: "true"}, ops(remove(enable), remove(deletes)), nil},
+		{"a shorter local retention", tiered, ops(set(local, "1000")), options{enable: "true", local: "1000"}},
+		{"a longer local retention", tiered, ops(set(local, "2000"), set("retention.ms", "1000")), nil},
+		{"an unlimited local retention", tiered, ops(set(local, "-1")), nil},
+		{"a shorter local retention without copies", tiered, ops(set(local, "1000"), set("remote.log.copy.disable", "true")), nil},
+	})
+}
+
+// wantVerdicts validates changes of as many topics in one call, and then makes them in another.
+func (s *suite) wantVerdicts(t *testing.T, prefix string, verdicts []verdict) {
+	t.Helper()
+	none := prefix + "-none"
+	changes := []client.TopicConfigChange{{Name: none, Ops: ops(set("retention.ms", "1"))}}
+	want, before, after := map[string]error{none: client.ErrUnknownTopic}, map[string]options{}, map[string]options{}
+	for _, v := range verdicts {
+		name := prefix + "-" + strings.ReplaceAll(v.what, " ", "-")
+		s.createWith(t, name, v.before)
+		changes = append(changes, client.TopicConfigChange{Name: name, Ops: v.ops})
+		want[name], before[name], after[name] = nil, v.before, v.after
+		if v.after == nil {
+			want[name], after[name] = client.ErrInvalidConfig, v.before
+		}
+	}
+	got, err := s.client.ValidateTopicConfigs(t.Context(), changes)
+	if err != nil {
+		t.Fatal(err)
+	}
+	wantErrors(t, got, want)
+	s.wantSet(t, prefix+"-validated", before)
+	if got, err = s.client.AlterTopicConfigs(t.Context(), changes); err != nil {
+		t.Fatal(err)
+	}
+	wantErrors(t, got, want)
+	s.wantSet(t, prefix+"-altered", after)
+}
+
+// wantSet compares the options that are set on topics, once all earlier changes show. Brokers
+// read changes in order, so that is when a new topic shows.
+func (s *suite) wantSet(t *testing.T, marker string, want map[string]options) {
+	t.Helper()
+	s.create(t, marker)
+	var configs map[string]client.TopicConfig
+	Eventually(t, func(ctx context.Context) (err error) {
+		configs, err = s.client.DescribeTopicConfigs(ctx, append(slices.Collect(maps.Keys(want)), marker), minInSync)
+		return errors.Join(err, configs[marker].Err)
+	})
+	for name := range want {
+		got := options{}
+		for option, e := range configs[name].Entries {
+			if e.Dynamic {
+				got[option] = e.Value
+			}
+		}
+		if configs[name].Err != nil || !maps.Equal(got, want[name]) {
+			t.Errorf("%s: at %s it has %q (%v), want %q", name, marker, got, configs[name].Err, want[name])
+		}
+	}
+}
+
+func (s *suite) defaults(t *testing.T) {
+	const name = "contract-defaults"
+	created := s.createWith(t, name, nil)
+	configs, err := s.client.DescribeTopicConfigs(t.Context(), []string{name})
+	if err != nil {
+		t.Fatal(err)
+	}
+	types := map[configdef.Type]client.ConfigType{
+		configdef.Boolean: client.ConfigTypeBoolean, configdef.String: client.ConfigTypeString, configdef.Int: client.ConfigTypeInt,
+		configdef.Long: client.ConfigTypeLong, configdef.Double: client.ConfigTypeDouble, configdef.List: client.ConfigTypeList,
+	}
+	// The table has the newest patch release, which may have more options than an older one.
+	older := !slices.Contains(configdef.Versions(), s.traits.Version)
+	described, untyped := map[string]client.ConfigEntry{}, map[string]client.ConfigEntry{}
+	for _, option := range configdef.TopicNames() {
+		o, known := configdef.Topic(s.traits.Version, option)
+		if _, shown := configs[name].Entries[option]; known && !o.Internal && (shown || !older) {
+			described[option] = client.ConfigEntry{Value: *o.Default, Type: types[o.Type]}
+			untyped[option] = client.ConfigEntry{Value: *o.Default}
+		}
+	}
+	if diff := cmp.Diff(described, configs[name].Entries); diff != "" {
+		t.Errorf("described options (-want +got):\n%s", diff)
+	}
+	if diff := cmp.Diff(untyped, created.Entries); diff != "" {
+		t.Errorf("options in the answer to the creation (-want +got):\n%s", diff)
+	}
+}
