@@ -94,6 +94,14 @@ func (s *secured) serveTokens(t *testing.T) {
 	mux.HandleFunc("/short", func(w http.ResponseWriter, r *http.Request) { s.short.Add(1); short.ServeHTTP(w, r) })
 	mux.Handle("/expired", s.issuer.Endpoint(-time.Hour))
 	mux.Handle("/forged", forger.Endpoint(time.Hour))
+	var asked atomic.Bool
+	mux.HandleFunc("/forged-once", func(w http.ResponseWriter, r *http.Request) {
+		issuer := forger
+		if asked.Swap(true) {
+			issuer = s.issuer
+		}
+		issuer.Endpoint(time.Hour).ServeHTTP(w, r)
+	})
 	server := httptest.NewUnstartedServer(mux)
 	server.Config.ErrorLog = log.New(io.Discard, "", 0)
 	server.TLS = encryption
@@ -137,6 +145,8 @@ func (s *secured) ways(t *testing.T) map[string]way {
 		"SCRAM-SHA-512": {at: "LOGIN", data: user.with(data{"sasl.mechanism": "SCRAM-SHA-512"})},
 		"OAUTHBEARER": {at: "LOGIN", data: data{
 			"oauth.token.endpoint.uri": s.tokens + "/good", "oauth.ca.crt": s.tokensCA, "oauth.client.id": secureUser, "oauth.client.secret": secureSecret,
+			// The broker parses extensions, and refuses a login whose extensions are malformed.
+			"oauth.audience": "kafka", "oauth.sasl.extension.logicalCluster": "lkc-1", "extension_identityPoolId": "pool-1, pool=2",
 		}},
 		"PLAIN over TLS": {at: "BOTH", data: user.with(data{"sasl.mechanism": "PLAIN", "broker-ca.crt": ca, "security.protocol": "SASL_SSL"})},
 		// As Strimzi's user operator writes them; the CA of the brokers comes from elsewhere.
@@ -205,6 +215,7 @@ func (s *secured) run(t *testing.T) {
 	})
 	t.Run("side by side", func(t *testing.T) {
 		t.Run("a token is renewed before it ends", func(t *testing.T) { t.Parallel(); s.renewToken(t) })
+		t.Run("a refused token is replaced", func(t *testing.T) { t.Parallel(); s.replaceToken(t) })
 		for name, test := range s.wrongWays(t) {
 			t.Run(name, func(t *testing.T) { t.Parallel(); test.check(t, s) })
 		}
@@ -380,6 +391,19 @@ func (s *secured) renewToken(t *testing.T) {
 	})
 	if _, err := c.DescribeTopics(t.Context(), []string{"any"}); err != nil {
 		t.Error(err)
+	}
+}
+
+// replaceToken logs in with a token whose key the broker does not know, and then with the next one.
+func (s *secured) replaceToken(t *testing.T) {
+	w := s.ways(t)["OAUTHBEARER"]
+	w.data = w.data.with(data{"oauth.token.endpoint.uri": s.tokens + "/forged-once"})
+	c := w.client(t, s)
+	if _, err := c.DescribeTopics(t.Context(), []string{"any"}); !errors.Is(err, client.ErrAuthentication) {
+		t.Fatalf("with the forged token: %v", err)
+	}
+	if _, err := c.DescribeTopics(t.Context(), []string{"any"}); err != nil {
+		t.Errorf("after that: %v", err)
 	}
 }
 
