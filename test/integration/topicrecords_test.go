@@ -67,7 +67,7 @@ func TestTopicsKeepTheirRecords(t *testing.T) {
 		{"takeover with an unknown option", withoutAdmission,
 			refusedTakeover(manifest{partitions: 8, config: merged(expiring, configs{"segment.millis": "1"})}, notReady(apiv1.ReasonKafkaError, "segment.millis"))},
 		{"takeover with more replicas than brokers", withAdmission,
-			refusedTakeover(manifest{partitions: 8, replicas: 3, config: expiring}, notReady(apiv1.ReasonNotSupported, "replicas"))},
+			refusedTakeover(manifest{partitions: 8, replicas: 3, config: expiring}, notReady(apiv1.ReasonKafkaError, "spec.replicas"))},
 		{"takeover with a factor that nobody can change", inTopicOnlyMode,
 			refusedTakeover(manifest{partitions: 8, replicas: 2, config: expiring}, notReady(apiv1.ReasonNotSupported))},
 		{"takeover against a policy", withAdmission, func(s *scene) {

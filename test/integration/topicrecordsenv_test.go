@@ -118,7 +118,7 @@ func (s *scene) await(checks ...statusCheck) *apiv1.KafkaTopic {
 		}
 		for _, check := range checks {
 			if err := check(kt); err != nil {
-				return fmt.Errorf("%w; the status is %+v", err, kt.Status)
+				return fmt.Errorf("%w; the status is\n%s", err, s.marshal(kt.Status))
 			}
 		}
 		return nil
@@ -350,7 +350,7 @@ func (s *scene) awaitInKafka(want topicState) {
 	s.until(func(ctx context.Context) error {
 		got, err := s.describe(ctx, s.topicName)
 		if got.records = want.records; err == nil && !got.sameSettings(want) {
-			return fmt.Errorf("the brokers show %+v, want %+v; the status is %+v", got, want, s.resource().Status)
+			return fmt.Errorf("the brokers show %+v, want %+v; the status is\n%s", got, want, s.marshal(s.resource().Status))
 		}
 		return err
 	})

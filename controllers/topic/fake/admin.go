@@ -61,7 +61,7 @@ type Admin struct {
 	Normalise func(option, value string) string
 	// OwnOptions are accepted with any value, beside the options of Apache Kafka.
 	OwnOptions []string
-	// Brokers is how many are registered; one. A new topic cannot have more replicas.
+	// Brokers is how many are registered; three. A new topic cannot have more replicas.
 	Brokers int
 	// BrokerOptionsErr fails BrokerOptions until it is nil.
 	BrokerOptionsErr error
@@ -95,7 +95,7 @@ func (a *Admin) Reset() {
 	a.calls = nil
 	a.NextDescribeTopicsErr, a.NextDescribeConfigsErr, a.NextCreateTopicsErr = nil, nil, nil
 	a.NextCreatePartitionsErr, a.NextAlterConfigsErr, a.NextDeleteTopicsErr = nil, nil, nil
-	a.Brokers = 1
+	a.Brokers = 3
 	a.Unreachable, a.BrokerOptionsErr = nil, nil
 	a.NextClusterIDErr = nil
 	a.NextReassignmentsErr = nil

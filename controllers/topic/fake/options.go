@@ -145,7 +145,7 @@ func (a *Admin) altered(before map[string]string, ops []kafka.ConfigOp) (map[str
 func (a *Admin) validateValue(option, value string) error {
 	o, known := definitions()[option]
 	switch {
-	case slices.Contains(a.OwnOptions, option):
+	case !known && slices.Contains(a.OwnOptions, option):
 		return nil
 	case !known:
 		return invalidConfig("Unknown topic config name: %s", option)

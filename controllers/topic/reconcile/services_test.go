@@ -39,6 +39,7 @@ type service struct {
 func (e *env) hostedBy(s *service) *service {
 	if s.Admin == nil {
 		s.Admin = e.kafka
+		e.kafka.OwnOptions = slices.AppendSeq(slices.Clone(s.hidden), maps.Keys(s.added))
 	}
 	e.admin = s
 	return s

@@ -100,7 +100,7 @@ func TestTooFewBrokersForAReplicationFactor(t *testing.T) {
 			}
 			e.Create(aTopic("grown", partitions(1)))
 			e.turn()
-			e.kafka.TopicErrs[fake.CreateTopics+" new"] = fake.ErrInvalidFactor
+			e.kafka.Brokers = 1
 			e.kafka.TopicErrs[fake.CreatePartitions+" grown"] = fake.ErrInvalidFactor
 			e.Create(aTopic("new", replicas(3)))
 			e.Change("grown", partitions(2))

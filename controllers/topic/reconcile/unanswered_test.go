@@ -211,7 +211,7 @@ func TestRefusedPartitionsBesideAnotherProblemAreReportedOnce(t *testing.T) {
 	e.Create(aTopic("orders"))
 	e.turn()
 	e.Change("orders", partitions(9))
-	e.Change("orders", config("retention.ms", `"x"`))
+	e.Change("orders", config("retention.ms", "1000"))
 	refused := map[string]error{fake.CreatePartitions + " orders": fake.ErrInvalidPartitions, fake.AlterConfigs + " orders": fake.ErrInvalidConfig}
 	for resync := range 3 {
 		maps.Copy(e.kafka.TopicErrs, refused)
