@@ -12,7 +12,7 @@ import (
 // share. It follows the quick start of Kafka's documentation: LocalTieredStorage from Kafka's own
 // tests, and the default manager of metadata, which keeps them in __remote_log_metadata.
 func TieredStorage(ctx context.Context, version, dir string, out io.Writer) (map[string]string, error) {
-	jar, err := FetchTieredStorage(ctx, version, out)
+	jar, err := fetchTieredStorage(ctx, version, out)
 	if err != nil {
 		return nil, err
 	}
@@ -30,9 +30,9 @@ func TieredStorage(ctx context.Context, version, dir string, out io.Writer) (map
 	}, nil
 }
 
-// FetchTieredStorage returns the jar with LocalTieredStorage, which Maven fetches unless it is in
+// fetchTieredStorage returns the jar with LocalTieredStorage, which Maven fetches unless it is in
 // the cache. It is kept apart from the jars that every broker loads.
-func FetchTieredStorage(ctx context.Context, version string, out io.Writer) (string, error) {
+func fetchTieredStorage(ctx context.Context, version string, out io.Writer) (string, error) {
 	libs, err := Fetch(ctx, version, out)
 	if err != nil {
 		return "", err
