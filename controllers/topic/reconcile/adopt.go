@@ -195,10 +195,11 @@ func (p *pass) reportRecreated(ctx context.Context, w *work) {
 func (p *pass) recordManagers(context.Context) {
 	for _, w := range p.works {
 		switch {
+		case w.adoption.done && !topicplan.Manages(w.topic, w.observed.ID):
+			// An adoption is not over until the topic is in the status. With a record, the deletion of
+			// the resource would delete the topic.
 		case w.managed:
-			// An adoption is not over until the topic is in the status.
-			heir := w.adoption.done && !topicplan.Manages(w.topic, w.observed.ID)
-			p.index.SetManager(w.name, index.Manager{UID: w.topic.UID, TopicID: w.observed.ID, Heir: heir}, w.topic)
+			p.index.SetManager(w.name, index.Manager{UID: w.topic.UID, TopicID: w.observed.ID}, w.topic)
 		case w.observed != nil && w.failed:
 			p.index.RemoveManager(w.name, w.topic.UID)
 		}
