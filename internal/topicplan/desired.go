@@ -63,7 +63,7 @@ func DesiredOf(t *kafkav1.KafkaTopic, alterable Alterable) (Desired, []Problem) 
 	w := Desired{
 		Partitions: BrokerDefault, Replicas: BrokerDefault, Internal: internal(t.ClaimedName()),
 		Config: make(map[string]string, len(spec.Config)), scope: scopeOf(t, alterable),
-		conditions: t.Status.Conditions, applied: ReadyNow(t) && !warnsOf(t, kafkav1.ReasonInvalidConfig),
+		conditions: t.Status.Conditions, applied: ReadyNow(t) && !restoredStatus(t) && !warnsOf(t, kafkav1.ReasonInvalidConfig),
 	}
 	var problems []Problem
 	if p := spec.Partitions; p != nil {

@@ -204,3 +204,13 @@ func ReadyNow(t *kafkav1.KafkaTopic) bool {
 		return c.Type == kafkav1.ConditionReady && c.Status == "True"
 	})
 }
+
+// restoredStatus reports whether the main condition is older than the resource. A resource that is
+// restored from a backup begins at generation 1 again, so its status may be about another spec.
+func restoredStatus(t *kafkav1.KafkaTopic) bool {
+	if len(t.Status.Conditions) == 0 {
+		return false
+	}
+	since, err := time.Parse(time.RFC3339, t.Status.Conditions[0].LastTransitionTime)
+	return err == nil && since.Before(t.CreationTimestamp.Time)
+}
