@@ -73,7 +73,10 @@ func addTopic(mgr ctrl.Manager, opts options.Operator, locks *executor.Locks) er
 	if err != nil {
 		return err
 	}
-	topics.Clusters, topics.Kafkas = externalClusters(opts), true
+	if topics.Clusters, err = externalClusters(opts); err != nil {
+		return err
+	}
+	topics.Kafkas = true
 	topics.RunsClusters = slices.Contains(opts.Controllers, options.ControllerCluster) && opts.Clusters.Certificates
 	topics.Namespaced = opts.Namespaced()
 	topics.Debug = opts.Serving.EnableDebug

@@ -10,11 +10,16 @@ import (
 
 // externalClusters returns the clusters of the chart's value externalClusters. Their Secrets are in
 // the operator's own namespace.
-func externalClusters(opts options.Operator) []connection.Cluster {
+func externalClusters(opts options.Operator) ([]connection.Cluster, error) {
 	clusters := make([]connection.Cluster, 0, len(opts.Topics.ExternalClusters))
 	for _, c := range opts.Topics.ExternalClusters {
+		alterable, err := c.Alterable()
+		if err != nil {
+			return nil, err
+		}
 		cluster := connection.Cluster{
 			Name: c.Name, Namespaces: c.Namespaces, BootstrapServers: c.BootstrapServers,
+			Alterable: alterable, SkipReview: c.SkipClusterConfigReview, Distinct: c.DistinctCluster,
 		}
 		if c.ReplicasEngine == "" {
 			cluster.NoEngine = connection.NoEngineExternal
@@ -31,5 +36,5 @@ func externalClusters(opts options.Operator) []connection.Cluster {
 		}
 		clusters = append(clusters, cluster)
 	}
-	return clusters
+	return clusters, nil
 }

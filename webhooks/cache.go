@@ -100,7 +100,7 @@ func (s cacheSource) Topics(ctx context.Context, t *apiv1.KafkaTopic) (rule.Neig
 	cluster, namespaces := t.Labels[apiv1.LabelCluster], []string{t.Namespace}
 	for _, c := range s.clusters {
 		if c.Name == cluster && slices.Contains(c.Namespaces, t.Namespace) {
-			n.External, n.ReplicasEngine, namespaces = true, c.ReplicasEngine, c.Namespaces
+			n.External, n.ReplicasEngine, n.Alterable, namespaces = true, c.ReplicasEngine, c.Alterable, c.Namespaces
 			break
 		}
 	}

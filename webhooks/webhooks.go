@@ -63,6 +63,8 @@ type Cluster struct {
 	Namespaces []string
 	// ReplicasEngine reports that Sluice may change replication factors.
 	ReplicasEngine bool
+	// Alterable, if set, replaces that of Options for this cluster.
+	Alterable *topicplan.Alterable
 }
 
 // Cached limits what the manager's cache holds of kinds that are not Sluice's own: of the

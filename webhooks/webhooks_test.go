@@ -19,6 +19,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/webhook/admission"
 
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
+	"github.com/sluice-kafka/sluice/internal/topicplan"
 	"github.com/sluice-kafka/sluice/internal/validation"
 )
 
@@ -53,6 +54,16 @@ func newTopic(namespace, name, topicName string) *apiv1.KafkaTopic {
 		t.Spec.TopicName = &topicName
 	}
 	return t
+}
+
+func TestATopicOfAnExternalClusterHasItsAlterableOptions(t *testing.T) {
+	source, own := cached(t, interceptor.Funcs{}), &topicplan.Alterable{}
+	source.clusters = []Cluster{{Name: "my-cluster", Namespaces: []string{"kafka"}, Alterable: own}}
+	for namespace, want := range map[string]*topicplan.Alterable{"kafka": own, "elsewhere": nil} {
+		if got, err := source.Topics(t.Context(), newTopic(namespace, "orders", "")); err != nil || got.Alterable != want {
+			t.Errorf("in %s: %v, %v", namespace, got.Alterable, err)
+		}
+	}
 }
 
 func raw(t *testing.T, obj any) runtime.RawExtension {

@@ -41,7 +41,8 @@ replicas: 2
 controllers: [topic, cluster, rebalance, volumes]
 
 # -- Kafka clusters without a Kafka resource whose topics Sluice manages: those in one of the
-# namespaces whose label strimzi.io/cluster has the name. values.yaml has an example.
+# namespaces whose label strimzi.io/cluster has the name. An entry can have its own `alterableConfig`
+# and `skipClusterConfigReview`. values.yaml has an example.
 externalClusters: []
 #   - name: my-cluster
 #     namespaces: [kafka]
@@ -51,6 +52,11 @@ externalClusters: []
 #     tls: {enabled: true, ca: {secret: my-ca, key: ca.crt}}
 #     credentials: {secret: my-credentials}
 #     replicasEngine: builtin
+# As the values of the same name in topics, but only for this cluster:
+#     alterableConfig: retention.ms,cleanup.policy
+#     skipClusterConfigReview: true
+# Only if a different cluster has the same cluster ID; see docs/external-kafka.md:
+#     distinctCluster: true
 
 topics:
   # -- Label selector for the KafkaTopics that Sluice manages, such as team=payments; empty

@@ -121,7 +121,11 @@ func addWebhooks(mgr ctrl.Manager, opts options.Operator, source *certs.Source) 
 	})
 	clusters := make([]webhooks.Cluster, 0, len(opts.Topics.ExternalClusters))
 	for _, c := range opts.Topics.ExternalClusters {
-		clusters = append(clusters, webhooks.Cluster{Name: c.Name, Namespaces: c.Namespaces, ReplicasEngine: c.ReplicasEngine != ""})
+		own, err := c.Alterable()
+		if err != nil {
+			return err
+		}
+		clusters = append(clusters, webhooks.Cluster{Name: c.Name, Namespaces: c.Namespaces, ReplicasEngine: c.ReplicasEngine != "", Alterable: own})
 	}
 	alterable, err := topicplan.ParseAlterable(opts.Topics.AlterableConfig)
 	if err != nil {

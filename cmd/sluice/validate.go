@@ -29,6 +29,7 @@ var errRefused = errors.New("a manifest would be refused")
 
 type validateOptions struct {
 	files, old    []string
+	external      []string
 	recursive     bool
 	allNamespaces bool
 	warnOnly      bool
@@ -70,6 +71,8 @@ func newValidateCommand() *cobra.Command {
 	f.StringVar(&opts.kubeconfig, "kubeconfig", "", "kubeconfig file for --kube-context (default: $KUBECONFIG, else ~/.kube/config)")
 	f.StringVar(&opts.rules.KafkaVersion, "kafka-version", "", "version of Kafka for options, if there is no Kafka resource: "+
 		strings.Join(configdef.Versions(), ", ")+" (default: options of any of these)")
+	f.StringSliceVar(&opts.external, "external-cluster", nil,
+		"name of an entry of the operator's externalClusters, whose topics may have options and values that Apache Kafka lacks; can be repeated")
 	f.BoolVar(&opts.rules.StrictConfig, "strict-config", false, "refuse options that are ignored or make writes fail, instead of warning about them")
 	f.BoolVar(&opts.rules.AllowPrivilegedPods, "allow-privileged-pods", false,
 		"as in the operator: allow pods that do not meet the restricted Pod Security Standard in clusters that Sluice runs")
@@ -103,7 +106,7 @@ func validate(cmd *cobra.Command, opts validateOptions) error {
 
 // request returns the request for the flags, or why they are invalid.
 func (o validateOptions) request(stdin io.Reader) (offline.Request, error) {
-	req := offline.Request{Namespace: o.namespace, Rules: o.rules, WarnOnly: o.warnOnly}
+	req := offline.Request{Namespace: o.namespace, Rules: o.rules, WarnOnly: o.warnOnly, ExternalClusters: o.external}
 	if !slices.Contains(offline.Formats, o.output) {
 		return req, fmt.Errorf("--output=%s: the formats are %s", o.output, strings.Join(offline.Formats, ", "))
 	}

@@ -131,6 +131,7 @@ func TestValidateExitCodes(t *testing.T) {
 	write(t, dir, "deep/er/good.yaml", goodTopic)
 	// An option that was added in Kafka 4.2.
 	write(t, dir, "new/new.yaml", strings.Replace(goodTopic, "partitions: 3", "config: {remote.copy.lag.ms: 1000}", 1))
+	write(t, dir, "service/topic.yaml", strings.Replace(goodTopic, "partitions: 3", "config: {segment.ms: -1}", 1))
 	if err := os.MkdirAll(filepath.Join(dir, "empty"), 0o755); err != nil {
 		t.Fatal(err)
 	}
@@ -162,6 +163,8 @@ func TestValidateExitCodes(t *testing.T) {
 		"an unknown version":                    {args: []string{"-f", "good", "--kafka-version", "2.8.0"}, code: 2, want: []string{"--kafka-version=2.8.0", "4.3"}},
 		"an option of a newer version":          {args: []string{"-f", "new", "--kafka-version", "4.0.0"}, code: 1, want: []string{"new.yaml:7: error: KafkaTopic/good: spec.config[remote.copy.lag.ms]"}},
 		"an option of any version":              {args: []string{"-f", "new"}, code: 0, want: []string{"0 warnings"}},
+		"a value of a service":                  {args: []string{"-f", "service", "--external-cluster", "my-cluster"}, want: []string{"0 errors, 1 warning"}},
+		"the same in another cluster":           {args: []string{"-f", "service", "--external-cluster", "other"}, code: 1, want: []string{"[topic-option-value]"}},
 		"an unknown flag":                       {args: []string{"--strickt"}, code: 2, want: []string{"--strickt"}},
 		"an unexpected argument":                {args: []string{"good"}, code: 2, want: []string{"good"}},
 		"a kubeconfig without a context":        {args: []string{"-f", "good", "--kubeconfig", "x"}, code: 2, want: []string{"--kube-context"}},

@@ -14,6 +14,9 @@ import (
 var (
 	// ErrType marks a value of the wrong type.
 	ErrType = errors.New("the value has the wrong type for the option")
+	// ErrNoNumber is the ErrType of a value that no option with such numbers could have, whatever
+	// its range is: "7d", or a whole number of more than 64 bits.
+	ErrNoNumber = fmt.Errorf("%w: it is not a number of this kind", ErrType)
 	// ErrRange marks a value of the right type that the option does not allow.
 	ErrRange = errors.New("the value is not allowed for the option")
 )
@@ -59,13 +62,13 @@ func (o Option) judge(value string) fault {
 	case Short, Int, Long:
 		n, ok := parseInteger(o.Type, value)
 		if !ok {
-			return fault{kind: ErrType}
+			return o.noInteger(value)
 		}
 		return o.judgeNumber(float64(n), strconv.FormatInt(n, 10))
 	case Double:
 		n, ok := parseDouble(value)
 		if !ok {
-			return fault{kind: ErrType}
+			return fault{kind: ErrNoNumber}
 		}
 		return o.judgeNumber(n, trim(value))
 	case List:
@@ -79,6 +82,21 @@ func (o Option) judge(value string) fault {
 		return o.judgeText(trim(value))
 	}
 	return fault{}
+}
+
+// noInteger says why a value is not a whole number of the option's type.
+func (o Option) noInteger(value string) fault {
+	n, err := strconv.ParseInt(trim(value), 10, 64)
+	switch {
+	case err == nil:
+		return fault{kind: ErrType}
+	case n == math.MaxInt64 && o.Type == Long && o.Max == "":
+		// kubectl apply may read a number as a double, and then sends Kafka's own default,
+		// 9223372036854775807, as 9223372036854776000.
+		return fault{ErrNoNumber, fmt.Sprintf(`too large: write "%d" or less, in quotes, because kubectl and Helm round large numbers`, n)}
+	default:
+		return fault{kind: ErrNoNumber}
+	}
 }
 
 // judgeNumber compares as doubles, like Kafka's ConfigDef.Range.

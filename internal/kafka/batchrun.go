@@ -27,7 +27,7 @@ type batchRun[T, A any] struct {
 //
 // Kafka repeats the error of a request for each item, so the same POLICY_VIOLATION for all has
 // one of two meanings: the request is refused, because it is too large for a service or has one
-// bad item, or a policy refuses each item in the same words. Some items are tried alone to tell
+// bad item, or a policy refuses each item in the same words. The answers to single items show
 // which. ofRequest is a refusal that is known to mean the first.
 func (r *batchRun[T, A]) settle(ctx context.Context, part []T, ofRequest *Error) {
 	answers := r.request(ctx, part)

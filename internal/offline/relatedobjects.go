@@ -45,7 +45,9 @@ func (l *lookup) Topics(_ context.Context, t *apiv1.KafkaTopic) (rule.Neighbours
 	if t.Status.TopicName == "" { // Kafka has accepted the names of existing topics
 		keys = slices.Concat(keys, l.set.topicsByMetric[scoped(l.from.namespace, cluster, topic.MetricName(name))])
 	}
-	var n rule.Neighbours
+	// Whether the cluster has an engine is not known here, so a change of replicas is allowed.
+	external := slices.Contains(l.external, cluster)
+	n := rule.Neighbours{External: external, ReplicasEngine: external}
 	for _, k := range keys {
 		if m := l.find(k); m != nil {
 			if other, ok := m.object.(*apiv1.KafkaTopic); ok {
@@ -221,6 +223,8 @@ func index(to map[string][]key, at string, k key) {
 type lookup struct {
 	set  *set
 	from *manifest
+	// external are the names of external clusters.
+	external []string
 	// ambiguous are the neighbours of which no one knows which alternative it is.
 	ambiguous []key
 }

@@ -31,6 +31,8 @@ type Request struct {
 	Cluster Cluster
 	// Rules are the operator's choices.
 	Rules rule.Options
+	// ExternalClusters are the names of the clusters that have no Kafka resource.
+	ExternalClusters []string
 	// WarnOnly judges as the webhooks do in warn-only mode.
 	WarnOnly bool
 	// Progress receives the number of steps, of which each file takes two, and
@@ -166,7 +168,7 @@ func each(ctx context.Context, n int, do func(i int)) {
 // judge says everything that there is to say of one manifest; left is what the
 // rules could not know.
 func judge(m *manifest, s *set, req Request) (messages []Message, left *lookup) {
-	l := &lookup{set: s, from: m}
+	l := &lookup{set: s, from: m, external: req.ExternalClusters}
 	unknown := m.unknownFields()
 	if m.object == nil {
 		unknown = slices.DeleteFunc(unknown, m.insideWrongType)

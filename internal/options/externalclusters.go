@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"net"
 	"os"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -12,6 +13,7 @@ import (
 	"sigs.k8s.io/yaml"
 
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
+	"github.com/sluice-kafka/sluice/internal/topicplan"
 )
 
 // ExternalCluster is a Kafka that Sluice does not run, in the table of external clusters.
@@ -29,6 +31,26 @@ type ExternalCluster struct {
 	// ReplicasEngine is EngineBuiltin of the API if Sluice changes replication factors, or
 	// empty if they are not changed.
 	ReplicasEngine string `json:"replicasEngine,omitempty"`
+	// AlterableConfig, unless it is empty, replaces that of Topics for this cluster.
+	AlterableConfig string `json:"alterableConfig,omitempty"`
+	// SkipClusterConfigReview leaves out the check of the brokers' own options for this cluster.
+	SkipClusterConfigReview bool `json:"skipClusterConfigReview,omitempty"`
+	// DistinctCluster states that no other entry and no Kafka resource is this cluster, even if it
+	// has the same cluster ID.
+	DistinctCluster bool `json:"distinctCluster,omitempty"`
+}
+
+// Alterable returns the options of topics that may be altered in this cluster; nil if the
+// operator's list applies.
+func (c ExternalCluster) Alterable() (*topicplan.Alterable, error) {
+	if strings.TrimSpace(c.AlterableConfig) == "" {
+		return nil, nil
+	}
+	alterable, err := topicplan.ParseAlterable(c.AlterableConfig)
+	if err != nil {
+		return nil, fmt.Errorf("alterableConfig: %q of %q: %w", c.AlterableConfig, c.Name, err)
+	}
+	return new(alterable.OfEntry(c.Name)), nil
 }
 
 // ExternalTLS is how connections to an external cluster are encrypted.
@@ -64,7 +86,8 @@ func loadExternalClusters(path string) ([]ExternalCluster, error) {
 	}
 	var clusters []ExternalCluster
 	if err := yaml.UnmarshalStrict(raw, &clusters); err != nil {
-		return nil, fmt.Errorf("%s must be a YAML list of entries with name, namespaces, bootstrapServers and, optionally, tls, credentials and replicasEngine: %w", path, err)
+		return nil, fmt.Errorf("%s must be a YAML list of entries with name, namespaces, bootstrapServers and, optionally, tls, credentials, replicasEngine, "+
+			"alterableConfig, skipClusterConfigReview and distinctCluster: %w", path, err)
 	}
 	for i := range clusters {
 		if ca := &clusters[i].TLS.CA; ca.Secret != "" && ca.Key == "" {
@@ -82,6 +105,10 @@ func checkClusters(clusters []ExternalCluster) error {
 	entries := map[string]int{}
 	for i, c := range clusters {
 		failures = append(failures, checkCluster(fmt.Sprintf("[%d]", i), c)...)
+		if _, err := c.Alterable(); err != nil {
+			failures = append(failures, fmt.Errorf("[%d].%w", i, err))
+		}
+		failures = append(failures, checkDistinct(clusters, i))
 		if other, taken := entries[c.Name]; taken {
 			failures = append(failures, fmt.Errorf(
 				"[%d].name: %q is already the name of entry [%d]; list a cluster once, with all of its namespaces", i, c.Name, other))
@@ -90,6 +117,19 @@ func checkClusters(clusters []ExternalCluster) error {
 		entries[c.Name] = i
 	}
 	return errors.Join(failures...)
+}
+
+// checkDistinct refuses distinctCluster where it cannot be true: it turns off the check that keeps
+// two resources from managing one topic.
+func checkDistinct(clusters []ExternalCluster, i int) error {
+	for j, other := range clusters {
+		for _, server := range other.BootstrapServers {
+			if i != j && clusters[i].DistinctCluster && slices.Contains(clusters[i].BootstrapServers, server) {
+				return fmt.Errorf("[%d].distinctCluster: entry [%d] has the server %q too, so both are one cluster; list it once, with all of its namespaces", i, j, server)
+			}
+		}
+	}
+	return nil
 }
 
 func checkCluster(path string, c ExternalCluster) []error {

@@ -193,6 +193,21 @@ func TestExternalClusters(t *testing.T) {
 			text:    "- {name: a, namespaces: [x], bootstrapServers: ['b:1'], replicasEngine: cruise-control}\n",
 			wantErr: []string{"[0].replicasEngine", "cruise-control", "builtin"},
 		},
+		"the settings of a service": {
+			text: "- {name: a, namespaces: [x], bootstrapServers: ['b:1'], alterableConfig: NONE, skipClusterConfigReview: true, distinctCluster: true}\n",
+			want: []ExternalCluster{{
+				Name: "a", Namespaces: []string{"x"}, BootstrapServers: []string{"b:1"},
+				AlterableConfig: "NONE", SkipClusterConfigReview: true, DistinctCluster: true,
+			}},
+		},
+		"no options and one": {
+			text:    "- {name: a, namespaces: [x], bootstrapServers: ['b:1'], alterableConfig: 'NONE,retention.ms'}\n",
+			wantErr: []string{"[0].alterableConfig", "cannot be combined"},
+		},
+		"a distinct cluster at the address of another": {
+			text:    "- {name: a, namespaces: [x], bootstrapServers: ['b:1', 'c:1'], distinctCluster: true}\n- {name: b, namespaces: [z], bootstrapServers: ['c:1']}\n",
+			wantErr: []string{"[0].distinctCluster", "entry [1]", "c:1"},
+		},
 		"an empty table": {text: "[]\n", want: []ExternalCluster{}},
 		"a cluster in two entries": {
 			text:    "- {name: a, namespaces: [x], bootstrapServers: ['b:1']}\n- {name: a, namespaces: [other], bootstrapServers: ['c:1']}\n",

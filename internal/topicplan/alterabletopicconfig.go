@@ -16,6 +16,8 @@ import (
 type Alterable struct {
 	limited bool
 	names   map[string]bool
+	// entry is the name of the external cluster that has this list; empty for the operator's.
+	entry string
 }
 
 // ParseAlterable reads AlterableAll, AlterableNone or the names of options with
@@ -46,6 +48,20 @@ const (
 	AlterableNone = "NONE"
 )
 
+// OfEntry returns the same options as the list of an entry of externalClusters.
+func (a Alterable) OfEntry(name string) Alterable {
+	a.entry = name
+	return a
+}
+
+// Setting names the setting that the list comes from, for a message.
+func (a Alterable) Setting() string {
+	if a.entry == "" {
+		return "the operator's --alterable-topic-config"
+	}
+	return fmt.Sprintf("alterableConfig of the entry %s in the chart's externalClusters", a.entry)
+}
+
 // Allows reports whether an option may be altered.
 func (a Alterable) Allows(option string) bool {
 	return !a.limited || a.names[strings.ToLower(option)]
@@ -70,6 +86,6 @@ func (a Alterable) warning(forbidden []string) []Problem {
 	}
 	return []Problem{{kafkav1.ReasonInvalidConfig, fmt.Sprintf(
 		"spec.config: this operator may change %s, so changes of %s are ignored once the topic exists. "+
-			"To apply them, add the option to the operator's --alterable-topic-config",
-		a, listed(forbidden))}}
+			"To apply them, add the option to %s",
+		a, listed(forbidden), a.Setting())}}
 }

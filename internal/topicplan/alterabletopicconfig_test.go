@@ -13,6 +13,21 @@ import (
 	kafkav1 "github.com/sluice-kafka/sluice/api/v1"
 )
 
+func TestTheWarningNamesTheListThatIsInForce(t *testing.T) {
+	none, err := ParseAlterable(AlterableNone)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for setting, a := range map[string]Alterable{
+		"the operator's --alterable-topic-config":                              none,
+		"alterableConfig of the entry central in the chart's externalClusters": none.OfEntry("central"),
+	} {
+		if got := a.warning([]string{"retention.ms"}); !strings.HasSuffix(got[0].Message, "add the option to "+setting) {
+			t.Errorf("got %q, want %s", got[0].Message, setting)
+		}
+	}
+}
+
 func TestParseAlterable(t *testing.T) {
 	for name, test := range map[string]struct {
 		list            string

@@ -23,7 +23,7 @@ type Source interface {
 	// Clusters returns the names of the clusters that an object can belong to; nil if a Kafka has the
 	// name in its label strimzi.io/cluster.
 	Clusters(ctx context.Context, object metav1.Object) ([]string, error)
-	// Topics returns the fields Topics, External and ReplicasEngine.
+	// Topics returns the fields Topics, External, ReplicasEngine and Alterable.
 	Topics(ctx context.Context, topic *apiv1.KafkaTopic) (rule.Neighbours, error)
 	// PoolsWithPodNames returns the node pools whose pods have the names of this one's.
 	PoolsWithPodNames(ctx context.Context, pool *apiv1.KafkaNodePool) ([]apiv1.KafkaNodePool, error)

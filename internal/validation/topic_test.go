@@ -228,6 +228,7 @@ func TestOptionsThatTheOperatorMayNotAlter(t *testing.T) {
 	}{
 		"of a cluster that is Sluice's":  {rule.Neighbours{Kafka: ours}, want},
 		"of an external cluster":         {rule.Neighbours{External: true}, want},
+		"of one whose entry allows all":  {rule.Neighbours{External: true, Alterable: &topicplan.Alterable{}}, nil},
 		"of a cluster that Strimzi runs": {rule.Neighbours{Kafka: kafka()}, nil},
 		"of a cluster that is not known": {rule.Neighbours{}, nil},
 	} {
@@ -235,5 +236,10 @@ func TestOptionsThatTheOperatorMayNotAlter(t *testing.T) {
 			t.Parallel()
 			wantSaid(t, validation.Judge(judged, nil, tc.facts, rule.Options{Alterable: alterable}), tc.want...)
 		})
+	}
+	r := validation.Judge(judged, nil, rule.Neighbours{External: true, Alterable: new(alterable.OfEntry("central"))}, rule.Options{})
+	wantSaid(t, r, want...)
+	if got := r.Warnings[0].Message; !strings.Contains(got, "alterableConfig of the entry central") || strings.Contains(got, "--alterable") {
+		t.Errorf("%q does not name the list of the entry alone", got)
 	}
 }

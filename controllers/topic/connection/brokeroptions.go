@@ -29,6 +29,9 @@ type finding struct {
 // ReviewBrokerOptions warns about options of the brokers that create or delete topics independently
 // of their resources. It reads them as soon as Kafka answers, and then regularly until ctx ends.
 func (c *Connection) ReviewBrokerOptions(ctx context.Context) {
+	if cluster, _ := c.Cluster(); cluster.SkipReview {
+		return
+	}
 	var reported finding
 	for failures := 0; ; {
 		pause := ReviewInterval
@@ -59,11 +62,13 @@ func (c *Connection) reviewBrokerOptions(ctx context.Context) (finding, error) {
 	lease.Release() // the connection need not be kept open for this call
 	options, err := lease.Admin.BrokerOptions(ctx, []string{optionAutoCreate})
 	switch {
+	case errors.Is(err, kafka.ErrUnsupportedVersion):
+		return finding{}, nil // a service that does not show them; asking again soon would not help
 	case errors.Is(err, kafka.ErrAuthorization):
 		return finding{reason: "PermissionMissing", message: fmt.Sprintf(
 			"Sluice has no permission to read whether the brokers of the Kafka cluster %s have %s=true: %v. Everything else works: "+
-				"grant the right, or disable the check with --skip-cluster-config-review",
-			c.ID, optionAutoCreate, err)}, nil
+				"grant the right, or disable the check with %s",
+			c.ID, optionAutoCreate, err, c.skipSetting())}, nil
 	case err != nil:
 		return finding{}, err
 	case !strings.EqualFold(options[optionAutoCreate], "true"):
@@ -72,8 +77,17 @@ func (c *Connection) reviewBrokerOptions(ctx context.Context) (finding, error) {
 	return finding{reason: "TopicsCreatedByClients", message: fmt.Sprintf(
 		"The brokers of the Kafka cluster %s have %s=true: a client that asks for a topic before its KafkaTopic is reconciled gets one "+
 			"with the brokers' defaults, a topic that is deleted comes back while clients use it, and topics appear that have no KafkaTopic. "+
-			"Set %s=false on the brokers, or disable this check with --skip-cluster-config-review",
-		c.ID, optionAutoCreate, optionAutoCreate)}, nil
+			"Set %s=false on the brokers, or disable this check with %s",
+		c.ID, optionAutoCreate, optionAutoCreate, c.skipSetting())}, nil
+}
+
+// skipSetting names the setting that disables the review of this cluster.
+func (c *Connection) skipSetting() string {
+	const flag = "--skip-cluster-config-review"
+	if cluster, _ := c.Cluster(); cluster.Kafka != nil || cluster.Login != nil { // topic-only mode has a Login
+		return flag
+	}
+	return "skipClusterConfigReview: true in its entry of externalClusters, or for all clusters with " + flag
 }
 
 func (c *Connection) reportFinding(ctx context.Context, before, now finding) {

@@ -6,6 +6,8 @@ import (
 	"strings"
 	"testing"
 
+	"k8s.io/apimachinery/pkg/types"
+
 	"github.com/sluice-kafka/sluice/controllers/topic/fake"
 	"github.com/sluice-kafka/sluice/internal/batch"
 	"github.com/sluice-kafka/sluice/internal/kafka"
@@ -93,6 +95,33 @@ func TestReviewWithoutPermissionNamesIt(t *testing.T) {
 	again()
 	if events := e.TakeEvents(); len(events) != 1 || !strings.HasPrefix(events[0], "TopicsCreatedByClients") {
 		t.Errorf("events after the permission was granted: %v", events)
+	}
+}
+
+func TestAnEntryCanDisableItsReview(t *testing.T) {
+	e := newEnv(t, func(c *Cluster) { c.SkipReview = true })
+	e.east.ReviewBrokerOptions(e.ctx) // returns
+	if calls := e.kafka.Calls(); len(calls) > 0 {
+		t.Errorf("calls to Kafka: %v", calls)
+	}
+	const field = "skipClusterConfigReview: true in its entry"
+	if got := e.east.skipSetting(); !strings.Contains(got, field) {
+		t.Errorf("an entry is told to use %s", got)
+	}
+	e = newEnv(t, func(c *Cluster) { c.Kafka = &types.NamespacedName{Name: c.Name} })
+	if got := e.east.skipSetting(); strings.Contains(got, field) {
+		t.Errorf("a Kafka is told to use %s", got)
+	}
+}
+
+func TestReviewOfAKafkaThatLacksTheRequestIsNotRetriedEarly(t *testing.T) {
+	e := newConnectedEnv(t)
+	e.kafka.BrokerOptionsErr = kafka.ErrUnsupportedVersion
+	e.reviewing()
+	e.clock.Step(ReviewInterval - 1)
+	e.Await("the next review", e.clock.HasWaiters)
+	if calls, events := e.kafka.Calls(), e.TakeEvents(); len(calls) != 1 || len(events) > 0 {
+		t.Errorf("calls %v, events %v", calls, events)
 	}
 }
 

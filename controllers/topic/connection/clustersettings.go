@@ -51,6 +51,10 @@ type Cluster struct {
 	// Alterable are the options of topics that may be altered in this cluster; nil for those of
 	// the operator.
 	Alterable *topicplan.Alterable
+	// SkipReview leaves out the check of the brokers' own options for this cluster.
+	SkipReview bool
+	// Distinct states that no other name leads to this cluster, even if one has the same cluster ID.
+	Distinct bool
 }
 
 // SecretKey is a key of a Secret.

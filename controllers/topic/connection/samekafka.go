@@ -62,7 +62,15 @@ func (c *Connection) external() bool {
 
 // excludes reports whether two connections must not lead to the same cluster.
 func (c *Connection) excludes(other *Connection) bool {
-	return other.ID != c.ID && (other.external() || c.external())
+	return other.ID != c.ID && (other.external() || c.external()) && !c.distinct() && !other.distinct()
+}
+
+// distinct reports whether the ID says nothing about this cluster. The image apache/kafka, for
+// instance, gives all clusters the same one unless CLUSTER_ID is set (configureDefaults in Kafka's
+// docker/resources/common-scripts).
+func (c *Connection) distinct() bool {
+	cluster, _ := c.Cluster()
+	return cluster.Distinct
 }
 
 // precedes reports whether this connection is used if both lead to the same cluster: external
@@ -98,8 +106,14 @@ func (x *identities) recheck(id string, except *Connection) {
 }
 
 func sameKafka(c, first *Connection, id string) *BlockedError {
+	entry := c
+	if !c.external() {
+		entry = first
+	}
 	return &BlockedError{Reason: ReasonSameKafka, Message: fmt.Sprintf(
-		"%s and %s are the same Kafka cluster (its ID is %s), and resources of both could manage, and delete, the same topic: "+
-			"only the topics of %s are reconciled. Give the cluster one name, with all of its namespaces in one entry of externalClusters, or have only one of the two served",
-		first.ID, c.ID, id, first.ID)}
+		"%s and %s have the same cluster ID (%s), so resources of both could manage, and delete, the same topic: only the topics of %s are reconciled. "+
+			"If they are one cluster, give it one name, with all of its namespaces in one entry of externalClusters, or have only one of the two served. "+
+			"If they are two clusters that were formatted with the same ID, as the image apache/kafka does without CLUSTER_ID, "+
+			"set distinctCluster: true in the entry %s of externalClusters",
+		first.ID, c.ID, id, first.ID, entry.ID)}
 }

@@ -48,6 +48,20 @@ func TestKafkaClusterWithTwoNamesIsConnectedOnce(t *testing.T) {
 	}
 }
 
+func TestTwoClustersWithOneIDAreServedIfOneIsDistinct(t *testing.T) {
+	for _, distinct := range []string{"", "east", "west"} {
+		e := newEnv(t, func(c *Cluster) { c.Distinct = c.Name == distinct })
+		e.westKafka.ID = e.kafka.ID
+		err := errors.Join(e.east.Check(e.ctx), e.west.Check(e.ctx))
+		if both := e.east.Connected() && e.west.Connected(); both != (distinct != "") || both != (err == nil) {
+			t.Fatalf("distinct %q: both connected: %t, error %v", distinct, both, err)
+		}
+		if err != nil && (!strings.Contains(err.Error(), "CLUSTER_ID") || !strings.Contains(err.Error(), "distinctCluster: true in the entry west")) {
+			t.Errorf("%v\nnames neither the other cause nor its remedy", err)
+		}
+	}
+}
+
 func drain(c chan struct{}) bool {
 	select {
 	case <-c:

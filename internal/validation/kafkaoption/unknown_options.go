@@ -36,16 +36,27 @@ func (v Versions) ExplainUnknown(set set, name, fix string) string {
 // Fix says what to write in place of a name that is unknown in a set; empty if nothing is similar.
 // other is the set that the name may come from.
 func Fix(set, other set, name string) string {
-	if like := counterpart(set, other, name); like != "" {
+	switch like, certain := Meant(set, other, name); {
+	case like == "":
+		return ""
+	case certain:
+		return "write " + like
+	default:
+		return "write " + like + " if that was meant, or remove it"
+	}
+}
+
+// Meant returns the option that an unknown name stands for, with its unit if that differs; empty if
+// nothing is similar. It is certain if the name is that of the same option in the other set.
+func Meant(set, other set, name string) (like string, certain bool) {
+	if like = counterpart(set, other, name); like != "" {
 		if strings.HasSuffix(like, ".ms") && !strings.HasSuffix(name, ".ms") {
 			like += ", in milliseconds"
 		}
-		return "write " + like
+		return like, true
 	}
-	if near, ok := configdef.Nearest(name, set.names()); ok {
-		return "write " + near + " if that was meant, or remove it"
-	}
-	return ""
+	like, _ = configdef.Nearest(name, set.names())
+	return like, false
 }
 
 func versionsWith(set set, name string) []string {

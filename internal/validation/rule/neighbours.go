@@ -4,6 +4,7 @@ import (
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/internal/facts"
 	"github.com/sluice-kafka/sluice/internal/nodepool"
+	"github.com/sluice-kafka/sluice/internal/topicplan"
 )
 
 // Neighbours are the objects that rules compare a judged one with, as far as they
@@ -16,6 +17,8 @@ type Neighbours struct {
 	External bool
 	// ReplicasEngine reports that Sluice may change replication factors in that cluster.
 	ReplicasEngine bool
+	// Alterable, if set, replaces that of Options in that cluster.
+	Alterable *topicplan.Alterable
 	// Clusters are the names that the label strimzi.io/cluster of the judged object can
 	// have, if there is no Kafka with its present one.
 	Clusters []string

@@ -55,7 +55,7 @@ func checkConfigShape(in input) []rule.Finding {
 
 var optionValue = rule.Rule[input]{
 	Name:    "topic-option-value",
-	Summary: "The value is invalid for this option in the cluster's version of Kafka, or in every supported version if that is unknown.",
+	Summary: "The value is invalid for this option in the cluster's version of Kafka, or in every supported version if that is unknown. For an external cluster this is only a warning, unless the option needs a number and the value is none.",
 	Check:   checkOptionValue,
 }
 
@@ -70,25 +70,29 @@ func checkOptionValue(in input) []rule.Finding {
 		case !errors.Is(err, configdef.ErrNumberRange):
 			continue // no value at all, which is another rule's
 		}
-		if err != nil {
-			found = append(found, rule.Finding{
-				Severity: rule.Refuse, Path: topicConfigPath(key), Element: key, Value: kafkaoption.Text(config[key]), Message: err.Error(),
-			})
+		if err == nil {
+			continue
 		}
+		f := rule.Finding{Severity: rule.Refuse, Path: topicConfigPath(key), Element: key, Value: kafkaoption.Text(config[key]), Message: err.Error()}
+		// A service has its own ranges and words: Redpanda takes -1 for segment.ms, and none for compression.type.
+		if in.neighbours.External && !errors.Is(err, configdef.ErrNoNumber) && !errors.Is(err, configdef.ErrNumberRange) {
+			f.Severity, f.Message = rule.Warn, "Apache Kafka rejects this value, but a service may accept it: "+f.Message
+		}
+		found = append(found, f)
 	}
 	return found
 }
 
 var optionUnknown = rule.Rule[input]{
 	Name:    "topic-option-unknown",
-	Summary: "Kafka has no topic option with this name, and rejects the topic. This is only a warning if the version of Kafka is unknown, or if no option has a similar name.",
+	Summary: "Kafka has no topic option with this name, and rejects the topic. This is only a warning if the version of Kafka is unknown, or if no option has a similar name. An external cluster may have options of its own.",
 	Check:   checkOptionUnknown,
 }
 
 func checkOptionUnknown(in input) []rule.Finding {
 	certain := in.knowsOptions()
 	leftAlone := topicplan.UnmanagedOptions(in.topic)
-	return in.unknownOptions(in.options, func(key string) rule.Finding {
+	return in.unknownOptions(in.options, in.versions.Open, func(key string) rule.Finding {
 		f := rule.Finding{Path: topicConfigPath(key), Element: key, Value: kafkaoption.Text(in.topic.Spec.Config[key])}
 		if _, listed := slices.BinarySearch(leftAlone, strings.ToLower(key)); certain && !listed && in.opts.Alterable.Allows(key) {
 			f.Severity = rule.Refuse
@@ -101,13 +105,13 @@ func checkOptionUnknown(in input) []rule.Finding {
 // may have a Kafka with options of its own, and a Kafka may be about to be upgraded.
 func (in input) knowsOptions() bool {
 	k := in.neighbours.Kafka
-	return in.versions.Exact() && (k == nil || k.Spec.Kafka.Image == "" &&
+	return in.versions.Exact() && !in.neighbours.External && (k == nil || k.Spec.Kafka.Image == "" &&
 		(k.Spec.Kafka.Version == "" || k.Spec.Kafka.Version == in.versions.Named))
 }
 
 // unknownOptions returns a finding, with its message, for each of these names that Kafka does not
-// have.
-func (in input) unknownOptions(names []string, findingOf func(name string) rule.Finding) []rule.Finding {
+// have; with onlySimilar, for those that look like a mistake for one that it has.
+func (in input) unknownOptions(names []string, onlySimilar bool, findingOf func(name string) rule.Finding) []rule.Finding {
 	var found []rule.Finding
 	compared := 0
 	for _, name := range names {
@@ -116,17 +120,33 @@ func (in input) unknownOptions(names []string, findingOf func(name string) rule.
 		}
 		fix := ""
 		if compared++; compared <= kafkaoption.MaxFixes {
-			fix = kafkaoption.Fix(kafkaoption.TopicOptions, kafkaoption.BrokerOptions, name)
+			fix = in.fix(name)
 		}
-		if in.versions.Open && fix == "" {
+		if onlySimilar && fix == "" {
 			continue
 		}
 		f := findingOf(name)
 		if fix == "" && kafkaoption.VersionsOf("").Unknown(kafkaoption.TopicOptions, name) {
 			f.Severity = rule.Warn // the cluster's image may have a Kafka with options of its own
 		}
-		f.Message = in.versions.ExplainUnknown(kafkaoption.TopicOptions, name, fix)
+		if in.neighbours.External {
+			f.Message = "not a topic option of the supported versions of Apache Kafka: check that this cluster has it" + fix
+		} else {
+			f.Message = in.versions.ExplainUnknown(kafkaoption.TopicOptions, name, fix)
+		}
 		found = append(found, f)
 	}
 	return found
+}
+
+// fix says what to write in place of an unknown name; empty if nothing is similar. It does not advise
+// a removal for an external cluster, which would reset an option of the service.
+func (in input) fix(name string) string {
+	if !in.neighbours.External {
+		return kafkaoption.Fix(kafkaoption.TopicOptions, kafkaoption.BrokerOptions, name)
+	}
+	if like, _ := kafkaoption.Meant(kafkaoption.TopicOptions, kafkaoption.BrokerOptions, name); like != "" {
+		return "; did you mean " + like + "?"
+	}
+	return ""
 }

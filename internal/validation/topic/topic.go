@@ -23,6 +23,9 @@ type input struct {
 }
 
 func newInput(topic, old *apiv1.KafkaTopic, n rule.Neighbours, opts rule.Options) input {
+	if n.Alterable != nil {
+		opts.Alterable = *n.Alterable
+	}
 	return input{
 		topic: topic, old: old, neighbours: n, opts: opts,
 		options: kafkaoption.Keys(topic.Spec.Config), versions: versions(topic, n.Kafka, opts),
@@ -45,6 +48,7 @@ var rules = []rule.Rule[input]{
 	optionValue,
 	optionUnknown,
 	optionLeftAlone,
+	optionReset,
 	minISRAboveReplicas,
 	replicasWithoutEngine,
 }

@@ -13,7 +13,7 @@ import (
 
 var optionLeftAlone = rule.Rule[input]{
 	Name:    "topic-option-left-alone",
-	Summary: "The option is not applied: `sluice.dev/unmanaged-config` lists it, or the operator's `--alterable-topic-config` does not. An unknown option in `sluice.dev/unmanaged-config` gives the same warning.",
+	Summary: "The option is not applied: `sluice.dev/unmanaged-config` lists it, or the operator's `--alterable-topic-config` (or `alterableConfig` of an external cluster) does not. An unknown option in `sluice.dev/unmanaged-config` gives the same warning.",
 	Check:   checkOptionLeftAlone,
 }
 
@@ -22,7 +22,8 @@ var optionLeftAlone = rule.Rule[input]{
 // the annotation: the option that was meant is altered.
 func checkOptionLeftAlone(in input) []rule.Finding {
 	unmanaged := topicplan.UnmanagedOptions(in.topic)
-	found := in.unknownOptions(unmanaged, func(name string) rule.Finding {
+	// At a takeover Sluice itself lists the options of a service there.
+	found := in.unknownOptions(unmanaged, in.versions.Open || in.neighbours.External, func(name string) rule.Finding {
 		return rule.Finding{Path: rule.AnnotationPath(apiv1.AnnotationUnmanagedConfig), Element: name, Value: name}
 	})
 	ours := in.served()
@@ -36,7 +37,7 @@ func checkOptionLeftAlone(in input) []rule.Finding {
 				apiv1.AnnotationUnmanagedConfig)
 		case ours && !in.opts.Alterable.Allows(key):
 			why = fmt.Sprintf("set when the topic is created, but later changes are not applied: the operator may only alter %s; "+
-				"to change that, add the option to its --alterable-topic-config", in.opts.Alterable)
+				"to change that, add the option to %s", in.opts.Alterable, in.opts.Alterable.Setting())
 		default:
 			continue
 		}

@@ -1,0 +1,39 @@
+package topic
+
+import (
+	"fmt"
+	"slices"
+
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
+	"github.com/sluice-kafka/sluice/internal/topicplan"
+	"github.com/sluice-kafka/sluice/internal/validation/rule"
+)
+
+var optionReset = rule.Rule[input]{
+	Name: "topic-option-reset",
+	Summary: "An update removes an option from `sluice.dev/unmanaged-config` or `sluice.dev/kept-config`, and `spec.config` lacks it: " +
+		"the option is reset in Kafka, which can delete records.",
+	Check: checkOptionReset,
+}
+
+// checkOptionReset only warns, because this is also how to reset an option on purpose.
+func checkOptionReset(in input) []rule.Finding {
+	if in.old == nil || !in.topic.Managed() {
+		return nil
+	}
+	var found []rule.Finding
+	for _, annotation := range []string{apiv1.AnnotationUnmanagedConfig, apiv1.AnnotationKeptConfig} {
+		for _, name := range topicplan.Unlisted(in.old, in.topic, annotation, in.opts.Alterable) {
+			f := rule.Finding{Path: rule.AnnotationPath(annotation), Element: name, Value: name}
+			if !topicplan.CanDeleteRecords(name) {
+				f.Message = fmt.Sprintf("%s is not listed any more, so it is reset in Kafka: set it in spec.config, unless that is intended", name)
+				found = append(found, f)
+				continue
+			}
+			// First, because an answer shows only a few warnings.
+			f.Message = fmt.Sprintf("%s is not listed any more, so it is reset in Kafka, which can delete records: set it in spec.config, unless that is intended", name)
+			found = slices.Insert(found, 0, f)
+		}
+	}
+	return found
+}
