@@ -106,11 +106,11 @@ func TestAnEntryCanDisableItsReview(t *testing.T) {
 	}
 	const field = "skipClusterConfigReview: true in its entry"
 	if got := e.east.skipSetting(); !strings.Contains(got, field) {
-		t.Errorf("an entry is told to use %s", got)
+		t.Errorf("the advice for an entry is %s", got)
 	}
 	e = newEnv(t, func(c *Cluster) { c.Kafka = &types.NamespacedName{Name: c.Name} })
 	if got := e.east.skipSetting(); strings.Contains(got, field) {
-		t.Errorf("a Kafka is told to use %s", got)
+		t.Errorf("the advice for a Kafka is %s", got)
 	}
 }
 
