@@ -64,24 +64,149 @@ linters:
         pure:
           files:
             - "**/internal/**/*.go"
-            - "!**/internal/kafka/**"
+            - "!**/internal/kafka/*.go"
+            - "!**/internal/kafka/security/**"
+            - "!**/internal/kafka/transport/**"
             - "!**/internal/cruisecontrol/*.go"
-            - "!**/internal/crds/install.go"
-            - "!**/internal/livecluster/**"
-            - "!**/internal/options/**"
-            - "!**/internal/metrics/**"
-            - "!**/internal/podsets/**"
-            - "!**/internal/servedschema/**"
-            - "!**/internal/brokerhosts/**"
+            - "!**/internal/kube/crds/install.go"
+            - "!**/internal/cli/validate/livecluster/**"
+            - "!**/internal/operator/options/**"
+            - "!**/internal/operator/metrics/**"
+            - "!**/internal/kube/podsets/**"
+            - "!**/internal/kube/served/**"
+            - "!**/internal/kube/brokerhosts/**"
             - "!$test"
           deny:
             - {pkg: github.com/twmb/franz-go, desc: only internal/kafka knows franz-go}
             - {pkg: k8s.io/client-go, desc: decisions are pure and use no client}
             - {pkg: sigs.k8s.io/controller-runtime, desc: decisions are pure and use no client}
             - {pkg: net/http, desc: decisions are pure and use no client}
-            - {pkg: github.com/sluice-kafka/sluice/internal/kafka, desc: decisions are pure and use no client}
+            - {pkg: github.com/sluice-kafka/sluice/internal/kafka$, desc: decisions are pure and use no client}
+            - {pkg: github.com/sluice-kafka/sluice/internal/kafka/security, desc: decisions are pure and use no client}
+            - {pkg: github.com/sluice-kafka/sluice/internal/kafka/transport, desc: decisions are pure and use no client}
             - {pkg: github.com/sluice-kafka/sluice/controllers, desc: controllers stand above internal}
             - {pkg: github.com/sluice-kafka/sluice/webhooks, desc: webhooks stand above internal}
+        # The folders of internal, in their order: each imports itself, words, and some of those after it.
+        layer-rulesdoc:
+          list-mode: lax
+          files: ["**/internal/rulesdoc/**", "!$test"]
+          deny: &layers [{pkg: github.com/sluice-kafka/sluice/internal/, desc: CONTRIBUTING.md has the order of the folders}]
+          allow:
+            - github.com/sluice-kafka/sluice/internal/rulesdoc
+            - github.com/sluice-kafka/sluice/internal/cli
+            - github.com/sluice-kafka/sluice/internal/validation
+            - github.com/sluice-kafka/sluice/internal/cluster
+            - github.com/sluice-kafka/sluice/internal/words
+        layer-cli:
+          list-mode: lax
+          files: ["**/internal/cli/**", "!$test"]
+          deny: *layers
+          allow:
+            - github.com/sluice-kafka/sluice/internal/cli
+            - github.com/sluice-kafka/sluice/internal/validation
+            - github.com/sluice-kafka/sluice/internal/kube
+            - github.com/sluice-kafka/sluice/internal/topic
+            - github.com/sluice-kafka/sluice/internal/rebalance
+            - github.com/sluice-kafka/sluice/internal/cluster
+            - github.com/sluice-kafka/sluice/internal/kafka
+            - github.com/sluice-kafka/sluice/internal/words
+        layer-operator:
+          list-mode: lax
+          files: ["**/internal/operator/**", "!$test"]
+          deny: *layers
+          allow:
+            - github.com/sluice-kafka/sluice/internal/operator
+            - github.com/sluice-kafka/sluice/internal/topic
+            - github.com/sluice-kafka/sluice/internal/rebalance
+            - github.com/sluice-kafka/sluice/internal/cluster
+            - github.com/sluice-kafka/sluice/internal/kafka
+            - github.com/sluice-kafka/sluice/internal/words
+        layer-validation:
+          list-mode: lax
+          files: ["**/internal/validation/**", "!$test"]
+          deny: *layers
+          allow:
+            - github.com/sluice-kafka/sluice/internal/validation
+            - github.com/sluice-kafka/sluice/internal/topic
+            - github.com/sluice-kafka/sluice/internal/rebalance
+            - github.com/sluice-kafka/sluice/internal/cluster
+            - github.com/sluice-kafka/sluice/internal/volumes
+            - github.com/sluice-kafka/sluice/internal/kafka
+            - github.com/sluice-kafka/sluice/internal/words
+        layer-kube:
+          list-mode: lax
+          files: ["**/internal/kube/**", "!$test"]
+          deny: *layers
+          allow:
+            - github.com/sluice-kafka/sluice/internal/kube
+            - github.com/sluice-kafka/sluice/internal/cluster
+            - github.com/sluice-kafka/sluice/internal/kafka
+            - github.com/sluice-kafka/sluice/internal/cruisecontrol
+            - github.com/sluice-kafka/sluice/internal/words
+        layer-topic:
+          list-mode: lax
+          files: ["**/internal/topic/**", "!$test"]
+          deny: *layers
+          allow:
+            - github.com/sluice-kafka/sluice/internal/topic
+            - github.com/sluice-kafka/sluice/internal/rebalance
+            - github.com/sluice-kafka/sluice/internal/kafka
+            - github.com/sluice-kafka/sluice/internal/words
+        layer-rebalance:
+          list-mode: lax
+          files: ["**/internal/rebalance/**", "!$test"]
+          deny: *layers
+          allow:
+            - github.com/sluice-kafka/sluice/internal/rebalance
+            - github.com/sluice-kafka/sluice/internal/cluster
+            - github.com/sluice-kafka/sluice/internal/kafka
+            - github.com/sluice-kafka/sluice/internal/cruisecontrol
+            - github.com/sluice-kafka/sluice/internal/words
+        layer-cluster:
+          list-mode: lax
+          files: ["**/internal/cluster/**", "!$test"]
+          deny: *layers
+          allow:
+            - github.com/sluice-kafka/sluice/internal/cluster
+            - github.com/sluice-kafka/sluice/internal/volumes
+            - github.com/sluice-kafka/sluice/internal/kafka
+            - github.com/sluice-kafka/sluice/internal/tlskeys
+            - github.com/sluice-kafka/sluice/internal/words
+        layer-volumes:
+          list-mode: lax
+          files: ["**/internal/volumes/**", "!$test"]
+          deny: *layers
+          allow:
+            - github.com/sluice-kafka/sluice/internal/volumes
+            - github.com/sluice-kafka/sluice/internal/words
+        layer-kafka:
+          list-mode: lax
+          files: ["**/internal/kafka/**", "!$test"]
+          deny: *layers
+          allow:
+            - github.com/sluice-kafka/sluice/internal/kafka
+            - github.com/sluice-kafka/sluice/internal/tlskeys
+            - github.com/sluice-kafka/sluice/internal/words
+        layer-cruisecontrol:
+          list-mode: lax
+          files: ["**/internal/cruisecontrol/**", "!$test"]
+          deny: *layers
+          allow:
+            - github.com/sluice-kafka/sluice/internal/cruisecontrol
+            - github.com/sluice-kafka/sluice/internal/words
+        layer-tlskeys:
+          list-mode: lax
+          files: ["**/internal/tlskeys/**", "!$test"]
+          deny: *layers
+          allow:
+            - github.com/sluice-kafka/sluice/internal/tlskeys
+            - github.com/sluice-kafka/sluice/internal/words
+        layer-words:
+          list-mode: lax
+          files: ["**/internal/words/**", "!$test"]
+          deny: *layers
+          allow:
+            - github.com/sluice-kafka/sluice/internal/words
         kafka:
           files: ["**/internal/kafka/**"]
           deny:
@@ -97,7 +222,8 @@ linters:
           files: ["**/webhooks/**"]
           deny:
             - {pkg: github.com/sluice-kafka/sluice/controllers, desc: webhooks and controllers meet in the API}
-            - {pkg: github.com/sluice-kafka/sluice/internal/kafka, desc: admission never dials Kafka}
+            - {pkg: github.com/sluice-kafka/sluice/internal/kafka$, desc: admission never dials Kafka}
+            - {pkg: github.com/sluice-kafka/sluice/internal/kafka/transport, desc: admission never dials Kafka}
             - {pkg: github.com/twmb/franz-go, desc: admission never dials Kafka}
         controllers:
           files: ["**/controllers/**"]
@@ -121,6 +247,13 @@ linters:
           files: ["**/controllers/cluster/**"]
           deny:
             - {pkg: github.com/sluice-kafka/sluice/controllers/rebalance, desc: controllers meet in the API}
+            - {pkg: github.com/sluice-kafka/sluice/controllers/topic, desc: controllers meet in the API}
+            - {pkg: github.com/sluice-kafka/sluice/controllers/volumes, desc: controllers meet in the API}
+        controller-rebalance:
+          files: ["**/controllers/rebalance/**"]
+          deny:
+            - {pkg: github.com/sluice-kafka/sluice/controllers/cluster, desc: controllers meet in the API}
+            - {pkg: github.com/sluice-kafka/sluice/controllers/standalone, desc: controllers meet in the API}
             - {pkg: github.com/sluice-kafka/sluice/controllers/topic, desc: controllers meet in the API}
             - {pkg: github.com/sluice-kafka/sluice/controllers/volumes, desc: controllers meet in the API}
         controller-volumes:

@@ -88,7 +88,7 @@ generate: generate-chart $(CONTROLLER_GEN) ## Generate deep copies, the CRDs, th
 	$(CONTROLLER_GEN) object:headerFile=/dev/null paths=./api/v1
 	@tmp=$$(mktemp -d); trap 'rm -rf "$$tmp"' EXIT; \
 	$(CONTROLLER_GEN) crd:headerFile=/dev/null paths=./api/v1 output:crd:dir=$$tmp && \
-	go run ./api/crdgen $$tmp internal/crds
+	go run ./api/crdgen $$tmp internal/kube/crds
 	go run ./internal/rulesdoc docs
 
 .PHONY: generate-chart
@@ -98,12 +98,12 @@ generate-chart: $(HELM_DOCS)
 # Not part of generate, because it needs Java, Maven, and Kafka's jars for each version.
 .PHONY: generate-options
 generate-options: ## Generate the list of Kafka's options from its classes
-	go run ./internal/configdef/generate/cmd internal/configdef/options.json
+	go run ./internal/kafka/configdef/generate/cmd internal/kafka/configdef/options.json
 
 # Not part of generate, because it needs a Java compiler and Kafka's jars.
 .PHONY: generate-class
 generate-class: ## Compile the class with which Kafka loads replaced certificates
-	@libs=$$(go run ./test/kafka/fetch) && cd internal/brokerpod && \
+	@libs=$$(go run ./test/kafka/fetch) && cd internal/cluster/brokerpod && \
 	javac --release 17 -g:none -cp "$$libs/*" -d . ReloadingSslEngineFactory.java
 
 # Not part of generate, because it needs a clone of Strimzi's repository.

@@ -21,15 +21,15 @@ import (
 	"github.com/sluice-kafka/sluice/controllers/topic"
 	"github.com/sluice-kafka/sluice/controllers/topic/connection"
 	"github.com/sluice-kafka/sluice/controllers/volumes"
-	"github.com/sluice-kafka/sluice/internal/brokerhosts"
 	"github.com/sluice-kafka/sluice/internal/cruisecontrol"
-	"github.com/sluice-kafka/sluice/internal/cruisecontrol/execution"
 	"github.com/sluice-kafka/sluice/internal/kafka"
-	sluicemetrics "github.com/sluice-kafka/sluice/internal/metrics"
-	"github.com/sluice-kafka/sluice/internal/options"
+	"github.com/sluice-kafka/sluice/internal/kube/brokerhosts"
+	sluicemetrics "github.com/sluice-kafka/sluice/internal/operator/metrics"
+	"github.com/sluice-kafka/sluice/internal/operator/options"
+	"github.com/sluice-kafka/sluice/internal/rebalance/ccexecutor"
 	"github.com/sluice-kafka/sluice/internal/rebalance/executor"
 	"github.com/sluice-kafka/sluice/internal/rebalance/replicationfactor"
-	"github.com/sluice-kafka/sluice/internal/topicplan"
+	"github.com/sluice-kafka/sluice/internal/topic/topicplan"
 )
 
 // registrations by the name that --controllers has.
@@ -84,7 +84,7 @@ func addTopic(mgr ctrl.Manager, opts options.Operator, locks *executor.Locks) er
 		options := replicationfactor.Options{Name: "Kafka cluster " + c.ID(), Locks: locks, Store: connection.MoveRecord(mgr.GetAPIReader(), mgr.GetClient(), opts.Namespace, c)}
 		if c.Kafka != nil {
 			options.Limits = connection.MoveLimits(mgr.GetAPIReader(), *c.Kafka)
-			options.CruiseControl = func(at cruisecontrol.Location) execution.CruiseControl {
+			options.CruiseControl = func(at cruisecontrol.Location) ccexecutor.CruiseControl {
 				client := brokerhosts.CruiseControl(mgr.GetAPIReader(), *c.Kafka, at)
 				client.Observe = topics.Metrics.CruiseControlObserver(c.ID())
 				return client
@@ -194,7 +194,7 @@ func addRebalance(mgr ctrl.Manager, _ options.Operator, locks *executor.Locks) e
 		config.Timeout = brokerTimeout
 		return kafka.New(config)
 	}
-	cruiseControl := func(of types.NamespacedName, at cruisecontrol.Location) execution.CruiseControl {
+	cruiseControl := func(of types.NamespacedName, at cruisecontrol.Location) ccexecutor.CruiseControl {
 		return brokerhosts.CruiseControl(mgr.GetAPIReader(), of, at)
 	}
 	return rebalancer.Add(mgr, rebalancer.Options{CruiseControl: cruiseControl, Locks: locks, Metrics: sluicemetrics.NewRebalance(metrics.Registry)}, dial, dialStrimzi)
@@ -237,7 +237,7 @@ func AddTopicOnly(mgr ctrl.Manager, opts options.TopicOnly) error {
 		return replicationfactor.Options{
 			Name:          "Kafka cluster " + c.ID(),
 			Limits:        func(context.Context) (replicationfactor.Limits, error) { return limits, nil },
-			CruiseControl: func(cruisecontrol.Location) execution.CruiseControl { return client },
+			CruiseControl: func(cruisecontrol.Location) ccexecutor.CruiseControl { return client },
 		}
 	}
 	return topic.Add(mgr, topics, dialTopics(mgr, topics.Metrics, opts.ClientID, engine))

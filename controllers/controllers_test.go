@@ -6,7 +6,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 	"sigs.k8s.io/controller-runtime/pkg/metrics"
 
-	"github.com/sluice-kafka/sluice/internal/options"
+	"github.com/sluice-kafka/sluice/internal/operator/options"
 )
 
 func TestFinalizersAndTheReviewOfTheClusterCanBeTurnedOff(t *testing.T) {

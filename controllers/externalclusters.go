@@ -5,7 +5,7 @@ import (
 
 	"github.com/sluice-kafka/sluice/controllers/topic/connection"
 	"github.com/sluice-kafka/sluice/internal/kafka/security"
-	"github.com/sluice-kafka/sluice/internal/options"
+	"github.com/sluice-kafka/sluice/internal/operator/options"
 )
 
 // externalClusters returns the clusters of the chart's value externalClusters. Their Secrets are in

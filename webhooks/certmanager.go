@@ -6,7 +6,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/log"
 
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
-	"github.com/sluice-kafka/sluice/internal/servedkinds"
+	"github.com/sluice-kafka/sluice/internal/kube/served"
 	"github.com/sluice-kafka/sluice/internal/validation"
 	"github.com/sluice-kafka/sluice/internal/validation/kafka"
 	"github.com/sluice-kafka/sluice/internal/validation/rule"
@@ -20,7 +20,7 @@ func (j judge) options(ctx context.Context, object validation.Object) rule.Optio
 	if !ok || opts.NoCertificates != "" || !kafka.NeedsCertificates(k) {
 		return opts
 	}
-	installed, err := servedkinds.Serves(j.mapper, servedkinds.CertManager)
+	installed, err := served.Serves(j.mapper, served.CertManager)
 	if err != nil {
 		log.FromContext(ctx).Error(err, "Not checking whether cert-manager is installed", "namespace", k.Namespace, "kafka", k.Name)
 	} else if !installed {

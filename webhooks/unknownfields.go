@@ -12,7 +12,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/webhook/admission"
 
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
-	"github.com/sluice-kafka/sluice/internal/servedschema"
+	"github.com/sluice-kafka/sluice/internal/kube/served"
 	"github.com/sluice-kafka/sluice/internal/validation/fields"
 	"github.com/sluice-kafka/sluice/internal/validation/rule"
 )
@@ -74,7 +74,7 @@ func (s *servedSchemas) fields(ctx context.Context, kind string) (fields.Schema,
 	case <-ctx.Done():
 		return fields.Schema{}, ctx.Err()
 	}
-	document, err := servedschema.Read(ctx, s.documents, s.location)
+	document, err := served.Read(ctx, s.documents, s.location)
 	if err != nil {
 		return fields.Schema{}, err
 	}

@@ -10,7 +10,7 @@ import (
 	"k8s.io/client-go/rest"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"github.com/sluice-kafka/sluice/internal/crds"
+	"github.com/sluice-kafka/sluice/internal/kube/crds"
 )
 
 func newCRDsCommand() *cobra.Command {

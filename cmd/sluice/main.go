@@ -11,7 +11,7 @@ import (
 	"github.com/spf13/cobra"
 	ctrl "sigs.k8s.io/controller-runtime"
 
-	"github.com/sluice-kafka/sluice/internal/rebalance/cli"
+	"github.com/sluice-kafka/sluice/internal/cli/rebalance"
 )
 
 func main() {
@@ -30,7 +30,7 @@ func execute(ctx context.Context, args []string, stdin io.Reader, stdout, stderr
 	switch {
 	case err == nil:
 		return 0
-	case errors.Is(err, errRefused), errors.Is(err, cli.ErrIncomplete):
+	case errors.Is(err, errRefused), errors.Is(err, rebalance.ErrIncomplete):
 		return 1 // the output has the reason
 	}
 	fmt.Fprintf(stderr, "sluice: %v\n", err)

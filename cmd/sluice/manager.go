@@ -24,9 +24,9 @@ import (
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/certs"
 	"github.com/sluice-kafka/sluice/controllers"
-	"github.com/sluice-kafka/sluice/internal/metrics"
-	"github.com/sluice-kafka/sluice/internal/options"
-	"github.com/sluice-kafka/sluice/internal/topicplan"
+	"github.com/sluice-kafka/sluice/internal/operator/metrics"
+	"github.com/sluice-kafka/sluice/internal/operator/options"
+	"github.com/sluice-kafka/sluice/internal/topic/topicplan"
 	"github.com/sluice-kafka/sluice/webhooks"
 )
 

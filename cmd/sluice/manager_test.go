@@ -12,7 +12,7 @@ import (
 	"k8s.io/client-go/tools/cache"
 
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
-	"github.com/sluice-kafka/sluice/internal/options"
+	"github.com/sluice-kafka/sluice/internal/operator/options"
 )
 
 func TestCacheDropsOnlyLastAppliedConfiguration(t *testing.T) {

@@ -16,10 +16,10 @@ import (
 
 	"github.com/sluice-kafka/sluice/certs"
 	"github.com/sluice-kafka/sluice/controllers"
-	"github.com/sluice-kafka/sluice/internal/logging"
-	"github.com/sluice-kafka/sluice/internal/metrics"
-	"github.com/sluice-kafka/sluice/internal/options"
-	"github.com/sluice-kafka/sluice/internal/topicplan"
+	"github.com/sluice-kafka/sluice/internal/operator/logging"
+	"github.com/sluice-kafka/sluice/internal/operator/metrics"
+	"github.com/sluice-kafka/sluice/internal/operator/options"
+	"github.com/sluice-kafka/sluice/internal/topic/topicplan"
 	"github.com/sluice-kafka/sluice/webhooks"
 )
 

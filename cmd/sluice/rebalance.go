@@ -15,10 +15,10 @@ import (
 	"github.com/spf13/pflag"
 	"golang.org/x/term"
 
+	"github.com/sluice-kafka/sluice/internal/cli/rebalance"
 	"github.com/sluice-kafka/sluice/internal/kafka"
 	"github.com/sluice-kafka/sluice/internal/kafka/security"
-	"github.com/sluice-kafka/sluice/internal/rebalance/cli"
-	"github.com/sluice-kafka/sluice/internal/rebalance/plan"
+	"github.com/sluice-kafka/sluice/internal/rebalance/placement"
 	"github.com/sluice-kafka/sluice/internal/rebalance/proposal"
 )
 
@@ -33,7 +33,7 @@ type rebalanceOptions struct {
 	diskLimit        string
 	throttle         string
 	fromSnapshot     string
-	cli.Options
+	rebalance.Options
 }
 
 func newRebalanceCommand() *cobra.Command {
@@ -55,7 +55,7 @@ func newRebalanceCommand() *cobra.Command {
 			if err := errors.Join(refuseEmpty(cmd.Flags()), opts.parse()); err != nil {
 				return err
 			}
-			if err := rebalance(cmd, opts); err != nil {
+			if err := runRebalance(cmd, opts); err != nil {
 				return runError{err}
 			}
 			return nil
@@ -77,7 +77,7 @@ func newRebalanceCommand() *cobra.Command {
 	f.StringVar(&opts.PlanFile, "plan", "", "file for the plan until everything is moved (default: sluice-rebalance-CLUSTER.plan in this folder)")
 	f.StringVar(&opts.Snapshot, "snapshot", "", "write the brokers and partitions of the cluster to this file")
 	f.StringVar(&opts.fromSnapshot, "from-snapshot", "", "plan with a file that --snapshot has written, without a cluster")
-	f.StringVarP(&opts.Output, "output", "o", cli.FormatTable, "format of the plan: "+strings.Join(cli.Formats, ", "))
+	f.StringVarP(&opts.Output, "output", "o", rebalance.FormatTable, "format of the plan: "+strings.Join(rebalance.Formats, ", "))
 	cmd.MarkFlagsMutuallyExclusive("remove-brokers", "add-brokers", "remove-disks", "relieve")
 	cmd.MarkFlagsMutuallyExclusive("relieve", "disk-limit")
 	cmd.MarkFlagsMutuallyExclusive("dry-run", "yes", "stop")
@@ -86,8 +86,8 @@ func newRebalanceCommand() *cobra.Command {
 	return cmd
 }
 
-func rebalance(cmd *cobra.Command, opts rebalanceOptions) error {
-	console := cli.Console{
+func runRebalance(cmd *cobra.Command, opts rebalanceOptions) error {
+	console := rebalance.Console{
 		In: cmd.InOrStdin(), Out: cmd.OutOrStdout(), Err: cmd.ErrOrStderr(),
 		Answers: isTerminal(cmd.InOrStdin()),
 	}
@@ -104,7 +104,7 @@ func rebalance(cmd *cobra.Command, opts rebalanceOptions) error {
 		if err != nil {
 			return fmt.Errorf("--from-snapshot=%s: %w", opts.fromSnapshot, err)
 		}
-		return cli.PlanOffline(snapshot, opts.Options, console)
+		return rebalance.PlanOffline(snapshot, opts.Options, console)
 	}
 	cfg := kafka.Config{BootstrapServers: opts.bootstrapServers, ClientID: "sluice-rebalance"}
 	if opts.commandConfig != "" {
@@ -122,7 +122,7 @@ func rebalance(cmd *cobra.Command, opts rebalanceOptions) error {
 	// cleaned up.
 	signal.Ignore(syscall.SIGPIPE)
 	stop, abandon := twoSignals(cmd.Context())
-	run := cli.Command{Kafka: client, Options: opts.Options, Console: console, Abandon: abandon}
+	run := rebalance.Command{Kafka: client, Options: opts.Options, Console: console, Abandon: abandon}
 	return run.Run(stop)
 }
 
@@ -175,28 +175,28 @@ func refuseEmpty(flags *pflag.FlagSet) (err error) {
 
 // parse sets the operation from the flags, or returns why they are invalid.
 func (o *rebalanceOptions) parse() error {
-	if !slices.Contains(cli.Formats, o.Output) {
-		return fmt.Errorf("--output=%s: the formats are %s", o.Output, strings.Join(cli.Formats, ", "))
+	if !slices.Contains(rebalance.Formats, o.Output) {
+		return fmt.Errorf("--output=%s: the formats are %s", o.Output, strings.Join(rebalance.Formats, ", "))
 	}
 	if err := o.parseOperation(); err != nil {
 		return err
 	}
 	var err error
-	o.Throttle, err = cli.ParseRate(o.throttle)
+	o.Throttle, err = rebalance.ParseRate(o.throttle)
 	return err
 }
 
 func (o *rebalanceOptions) parseOperation() error {
-	o.Operation.Mode = plan.Full
+	o.Operation.Mode = placement.Full
 	switch {
 	case len(o.remove) > 0:
-		o.Operation.Mode, o.Operation.Brokers = plan.RemoveBrokers, o.remove
+		o.Operation.Mode, o.Operation.Brokers = placement.RemoveBrokers, o.remove
 	case len(o.add) > 0:
-		o.Operation.Mode, o.Operation.Brokers = plan.AddBrokers, o.add
+		o.Operation.Mode, o.Operation.Brokers = placement.AddBrokers, o.add
 	case len(o.removeDisks) > 0:
-		o.Operation.Mode, o.Operation.Disks = plan.RemoveDisks, map[int32][]string{}
+		o.Operation.Mode, o.Operation.Disks = placement.RemoveDisks, map[int32][]string{}
 	case o.relieve != "":
-		o.Operation.Mode = plan.Relieve
+		o.Operation.Mode = placement.Relieve
 	}
 	for _, disk := range o.removeDisks {
 		broker, path, _ := strings.Cut(disk, ":")
@@ -216,7 +216,7 @@ func (o *rebalanceOptions) parseOperation() error {
 			continue
 		}
 		var err error
-		if *share.to, err = plan.ParseShare(share.text); err != nil {
+		if *share.to, err = placement.ParseShare(share.text); err != nil {
 			return fmt.Errorf("%s=%s: %w", share.flag, share.text, err)
 		}
 	}

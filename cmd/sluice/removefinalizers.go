@@ -15,7 +15,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/sluice-kafka/sluice/controllers/uninstall"
-	"github.com/sluice-kafka/sluice/internal/options"
+	"github.com/sluice-kafka/sluice/internal/operator/options"
 )
 
 type removeFinalizersFlags struct {

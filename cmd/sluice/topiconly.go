@@ -15,8 +15,8 @@ import (
 
 	"github.com/sluice-kafka/sluice/controllers"
 	"github.com/sluice-kafka/sluice/internal/kafka/security"
-	"github.com/sluice-kafka/sluice/internal/metrics"
-	"github.com/sluice-kafka/sluice/internal/options"
+	"github.com/sluice-kafka/sluice/internal/operator/metrics"
+	"github.com/sluice-kafka/sluice/internal/operator/options"
 )
 
 func newTopicOnlyCommand() *cobra.Command {

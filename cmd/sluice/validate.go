@@ -16,9 +16,9 @@ import (
 	"github.com/spf13/cobra"
 	"golang.org/x/term"
 
-	"github.com/sluice-kafka/sluice/internal/configdef"
-	"github.com/sluice-kafka/sluice/internal/livecluster"
-	"github.com/sluice-kafka/sluice/internal/offline"
+	"github.com/sluice-kafka/sluice/internal/cli/validate"
+	"github.com/sluice-kafka/sluice/internal/cli/validate/livecluster"
+	"github.com/sluice-kafka/sluice/internal/kafka/configdef"
 	"github.com/sluice-kafka/sluice/internal/validation/rule"
 )
 
@@ -57,7 +57,7 @@ func newValidateCommand() *cobra.Command {
 			"  sluice validate --kube-context prod -A",
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			return validate(cmd, opts)
+			return runValidate(cmd, opts)
 		},
 	}
 	f := cmd.Flags()
@@ -76,11 +76,11 @@ func newValidateCommand() *cobra.Command {
 	f.BoolVar(&opts.rules.StrictConfig, "strict-config", false, "refuse options that are ignored or make writes fail, instead of warning about them")
 	f.BoolVar(&opts.rules.AllowPrivilegedPods, "allow-privileged-pods", false,
 		"as in the operator: allow pods that do not meet the restricted Pod Security Standard in clusters that Sluice runs")
-	f.StringVarP(&opts.output, "output", "o", offline.FormatText, "format of the report: "+strings.Join(offline.Formats, ", "))
+	f.StringVarP(&opts.output, "output", "o", validate.FormatText, "format of the report: "+strings.Join(validate.Formats, ", "))
 	return cmd
 }
 
-func validate(cmd *cobra.Command, opts validateOptions) error {
+func runValidate(cmd *cobra.Command, opts validateOptions) error {
 	req, err := opts.request(cmd.InOrStdin())
 	if err != nil {
 		return err
@@ -98,17 +98,17 @@ func validate(cmd *cobra.Command, opts validateOptions) error {
 		return errors.Join(runErr, err)
 	}
 	fmt.Fprintln(cmd.ErrOrStderr(), report.Summary())
-	if runErr == nil && report.Count(offline.Error) > 0 {
+	if runErr == nil && report.Count(validate.Error) > 0 {
 		return errRefused
 	}
 	return runErr
 }
 
 // request returns the request for the flags, or why they are invalid.
-func (o validateOptions) request(stdin io.Reader) (offline.Request, error) {
-	req := offline.Request{Namespace: o.namespace, Rules: o.rules, WarnOnly: o.warnOnly, ExternalClusters: o.external}
-	if !slices.Contains(offline.Formats, o.output) {
-		return req, fmt.Errorf("--output=%s: the formats are %s", o.output, strings.Join(offline.Formats, ", "))
+func (o validateOptions) request(stdin io.Reader) (validate.Request, error) {
+	req := validate.Request{Namespace: o.namespace, Rules: o.rules, WarnOnly: o.warnOnly, ExternalClusters: o.external}
+	if !slices.Contains(validate.Formats, o.output) {
+		return req, fmt.Errorf("--output=%s: the formats are %s", o.output, strings.Join(validate.Formats, ", "))
 	}
 	if err := o.checkSource(); err != nil {
 		return req, err
@@ -145,9 +145,9 @@ func (o validateOptions) checkSource() error {
 }
 
 // run checks the files or, if there are none, the stored resources.
-func (o validateOptions) run(ctx context.Context, req offline.Request) (*offline.Report, error) {
+func (o validateOptions) run(ctx context.Context, req validate.Request) (*validate.Report, error) {
 	if o.kubeContext == "" {
-		return offline.Run(ctx, req)
+		return validate.Run(ctx, req)
 	}
 	cluster, namespace, err := livecluster.Open(o.kubeconfig, o.kubeContext)
 	if err != nil {
@@ -155,21 +155,21 @@ func (o validateOptions) run(ctx context.Context, req offline.Request) (*offline
 	}
 	req.Cluster = cluster
 	if len(o.files) == 0 {
-		return offline.RunStored(ctx, cluster, req)
+		return validate.RunStored(ctx, cluster, req)
 	}
 	req.Namespace = cmp.Or(req.Namespace, namespace)
-	return offline.Run(ctx, req)
+	return validate.Run(ctx, req)
 }
 
 // list returns the files for the values of a flag.
-func list(flag string, names []string, recursive bool, stdin io.Reader) ([]offline.File, error) {
-	var files []offline.File
+func list(flag string, names []string, recursive bool, stdin io.Reader) ([]validate.File, error) {
+	var files []validate.File
 	for _, name := range names {
-		if name == offline.Stdin {
+		if name == validate.Stdin {
 			if stdin == nil {
 				return nil, fmt.Errorf("%s=-: the standard input is not supported: name a file or folder", flag)
 			}
-			files = append(files, offline.OneFile(name, func() (io.ReadCloser, error) { return io.NopCloser(stdin), nil }))
+			files = append(files, validate.OneFile(name, func() (io.ReadCloser, error) { return io.NopCloser(stdin), nil }))
 			continue
 		}
 		info, err := os.Stat(name)
@@ -177,7 +177,7 @@ func list(flag string, names []string, recursive bool, stdin io.Reader) ([]offli
 			return nil, fmt.Errorf("%s: %w", flag, err)
 		}
 		if !info.IsDir() {
-			files = append(files, offline.OneFile(filepath.Clean(name), func() (io.ReadCloser, error) { return os.Open(name) }))
+			files = append(files, validate.OneFile(filepath.Clean(name), func() (io.ReadCloser, error) { return os.Open(name) }))
 			continue
 		}
 		found, err := folder(name, recursive)
@@ -189,11 +189,11 @@ func list(flag string, names []string, recursive bool, stdin io.Reader) ([]offli
 	return files, nil
 }
 
-func folder(name string, recursive bool) ([]offline.File, error) {
-	files, err := offline.Folder(os.DirFS(name), recursive, func(below string) string {
+func folder(name string, recursive bool) ([]validate.File, error) {
+	files, err := validate.Folder(os.DirFS(name), recursive, func(below string) string {
 		return filepath.Join(name, filepath.FromSlash(below))
 	})
-	if errors.Is(err, offline.ErrNoFiles) && !recursive && hasFolders(name) {
+	if errors.Is(err, validate.ErrNoFiles) && !recursive && hasFolders(name) {
 		return nil, fmt.Errorf("%w; -R also reads subfolders", err)
 	}
 	return files, err

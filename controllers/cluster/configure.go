@@ -11,7 +11,7 @@ import (
 
 	"github.com/sluice-kafka/sluice/controllers/cluster/connection"
 	"github.com/sluice-kafka/sluice/controllers/cluster/plan"
-	"github.com/sluice-kafka/sluice/internal/brokerconfig"
+	"github.com/sluice-kafka/sluice/internal/cluster/brokerconfig"
 	"github.com/sluice-kafka/sluice/internal/kafka"
 )
 

@@ -22,9 +22,9 @@ import (
 	"github.com/sluice-kafka/sluice/controllers/cluster/connection"
 	"github.com/sluice-kafka/sluice/controllers/cluster/objects"
 	"github.com/sluice-kafka/sluice/controllers/cluster/plan"
-	"github.com/sluice-kafka/sluice/internal/metrics"
-	"github.com/sluice-kafka/sluice/internal/options"
-	"github.com/sluice-kafka/sluice/internal/servedkinds"
+	"github.com/sluice-kafka/sluice/internal/kube/served"
+	"github.com/sluice-kafka/sluice/internal/operator/metrics"
+	"github.com/sluice-kafka/sluice/internal/operator/options"
 )
 
 const (
@@ -55,7 +55,7 @@ func (c *Controller) NeedLeaderElection() bool { return true }
 // Start implements manager.Runnable. Nothing is watched or held in memory until
 // this replica leads. It returns after all of its work has ended.
 func (c *Controller) Start(ctx context.Context) error {
-	if !servedkinds.Wait(ctx, ctrl.LoggerFrom(ctx), c.opts.Clock, c.served) {
+	if !served.Wait(ctx, ctrl.LoggerFrom(ctx), c.opts.Clock, c.served) {
 		return nil // stopped before it began
 	}
 	owned, err := objects.NewCache(c.manager, c.opts.Watched, c.opts.Certificates)
@@ -99,7 +99,7 @@ func (c *Controller) Start(ctx context.Context) error {
 
 // served returns an error unless the API server serves all kinds that clusters need.
 func (c *Controller) served() error {
-	if err := servedkinds.Find(c.manager.GetRESTMapper(), kafkav1.Group,
+	if err := served.Find(c.manager.GetRESTMapper(), kafkav1.Group,
 		kafkav1.KindKafka, kafkav1.KindKafkaNodePool, kafkav1.KindKafkaRebalance, kafkav1.KindKafkaTopic); err != nil {
 		return err
 	}

@@ -19,7 +19,7 @@ import (
 	"github.com/sluice-kafka/sluice/controllers/cluster/fake"
 	"github.com/sluice-kafka/sluice/controllers/cluster/plan"
 	"github.com/sluice-kafka/sluice/internal/kafka"
-	"github.com/sluice-kafka/sluice/internal/observed"
+	"github.com/sluice-kafka/sluice/internal/kafka/observed"
 )
 
 const (

@@ -12,8 +12,8 @@ import (
 	kafkav1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/controllers/cluster/objects"
 	"github.com/sluice-kafka/sluice/controllers/cluster/plan"
-	"github.com/sluice-kafka/sluice/internal/formatting"
-	"github.com/sluice-kafka/sluice/internal/observed"
+	"github.com/sluice-kafka/sluice/internal/cluster/emptydisks"
+	"github.com/sluice-kafka/sluice/internal/kafka/observed"
 )
 
 // The pod of a controller that has no metadata log waits (see brokerpod.AwaitsMetadata)
@@ -38,7 +38,7 @@ func (r *reconciliation) permitFormatting(ctx context.Context) error {
 	if !in.New && r.admin != nil && r.observed.Registration.Known() {
 		in.Quorum = observed.From(r.admin.Quorum(ctx))
 	}
-	yes, why := formatting.Decide(in)
+	yes, why := emptydisks.Decide(in)
 	if !yes {
 		r.warn(plan.ReasonMetadataMissing, "%s", plan.MetadataMissing(waiting, why))
 		return errors.Join(failed...)

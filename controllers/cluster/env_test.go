@@ -38,7 +38,7 @@ import (
 	"github.com/sluice-kafka/sluice/controllers/cluster/connection"
 	"github.com/sluice-kafka/sluice/controllers/cluster/fake"
 	"github.com/sluice-kafka/sluice/controllers/cluster/objects"
-	"github.com/sluice-kafka/sluice/internal/brokerpod"
+	"github.com/sluice-kafka/sluice/internal/cluster/brokerpod"
 )
 
 var theKey = key{Namespace: "kafka", Name: "c"}

@@ -6,7 +6,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime"
 
 	"github.com/sluice-kafka/sluice/controllers/cluster/plan"
-	"github.com/sluice-kafka/sluice/internal/autorebalance"
+	"github.com/sluice-kafka/sluice/internal/rebalance/autorebalance"
 )
 
 // reason of an Event.

@@ -20,7 +20,7 @@ import (
 	"github.com/sluice-kafka/sluice/controllers/cluster/connection"
 	"github.com/sluice-kafka/sluice/controllers/cluster/fake"
 	"github.com/sluice-kafka/sluice/controllers/cluster/plan"
-	"github.com/sluice-kafka/sluice/internal/observed"
+	"github.com/sluice-kafka/sluice/internal/kafka/observed"
 )
 
 // judgeEviction answers as the API server does (pkg/registry/core/pod/storage/eviction.go in

@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	kafkav1 "github.com/sluice-kafka/sluice/api/v1"
-	"github.com/sluice-kafka/sluice/internal/brokerpod"
+	"github.com/sluice-kafka/sluice/internal/cluster/brokerpod"
 )
 
 // Kafka does not start where it finds its metadata log outside of metadata.log.dir.

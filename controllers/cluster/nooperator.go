@@ -8,7 +8,7 @@ import (
 	ctrl "sigs.k8s.io/controller-runtime"
 
 	kafkav1 "github.com/sluice-kafka/sluice/api/v1"
-	"github.com/sluice-kafka/sluice/internal/podsets"
+	"github.com/sluice-kafka/sluice/internal/kube/podsets"
 )
 
 // adviceDelay is how long a new Kafka may be without an operator before an Event says what to do.

@@ -15,7 +15,7 @@ import (
 
 	kafkav1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/controllers/cluster/plan"
-	"github.com/sluice-kafka/sluice/internal/brokerpod"
+	"github.com/sluice-kafka/sluice/internal/cluster/brokerpod"
 	"github.com/sluice-kafka/sluice/internal/validation"
 	"github.com/sluice-kafka/sluice/internal/validation/rule"
 )

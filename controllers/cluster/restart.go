@@ -14,9 +14,9 @@ import (
 	"github.com/sluice-kafka/sluice/controllers/cluster/connection"
 	"github.com/sluice-kafka/sluice/controllers/cluster/objects"
 	"github.com/sluice-kafka/sluice/controllers/cluster/plan"
-	"github.com/sluice-kafka/sluice/internal/brokerpod"
-	"github.com/sluice-kafka/sluice/internal/observed"
-	"github.com/sluice-kafka/sluice/internal/rolling"
+	"github.com/sluice-kafka/sluice/internal/cluster/brokerpod"
+	"github.com/sluice-kafka/sluice/internal/cluster/rolling"
+	"github.com/sluice-kafka/sluice/internal/kafka/observed"
 )
 
 // restart deletes the pod of one node that differs from the desired one. The next reconciliation

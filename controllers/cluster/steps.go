@@ -13,7 +13,7 @@ import (
 	"github.com/sluice-kafka/sluice/controllers/cluster/connection"
 	"github.com/sluice-kafka/sluice/controllers/cluster/objects"
 	"github.com/sluice-kafka/sluice/controllers/cluster/plan"
-	"github.com/sluice-kafka/sluice/internal/observed"
+	"github.com/sluice-kafka/sluice/internal/kafka/observed"
 )
 
 // reconciliation is what the steps for one cluster share.

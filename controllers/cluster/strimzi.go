@@ -12,7 +12,7 @@ import (
 
 	kafkav1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/controllers/cluster/plan"
-	"github.com/sluice-kafka/sluice/internal/podsets"
+	"github.com/sluice-kafka/sluice/internal/kube/podsets"
 )
 
 // leaveToStrimzi reports that Strimzi runs a cluster, and does nothing else.

@@ -15,7 +15,7 @@ import (
 
 	kafkav1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/controllers/cluster/plan"
-	"github.com/sluice-kafka/sluice/internal/brokerpod"
+	"github.com/sluice-kafka/sluice/internal/cluster/brokerpod"
 )
 
 // voters are the distinct lists of voters that the nodes of a cluster are configured with.

@@ -18,8 +18,8 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/source"
 
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
+	"github.com/sluice-kafka/sluice/internal/kube/served"
 	"github.com/sluice-kafka/sluice/internal/rebalance/kafkarebalance"
-	"github.com/sluice-kafka/sluice/internal/servedkinds"
 )
 
 const (
@@ -61,9 +61,9 @@ func (c *Controller) NeedLeaderElection() bool { return true }
 // returns after all of its work has ended.
 func (c *Controller) Start(ctx context.Context) error {
 	needed := func() error {
-		return servedkinds.Find(c.mapper, apiv1.Group, apiv1.KindKafka, apiv1.KindKafkaNodePool, apiv1.KindKafkaRebalance)
+		return served.Find(c.mapper, apiv1.Group, apiv1.KindKafka, apiv1.KindKafkaNodePool, apiv1.KindKafkaRebalance)
 	}
-	if !servedkinds.Wait(ctx, ctrl.LoggerFrom(ctx), c.opts.Clock, needed) {
+	if !served.Wait(ctx, ctrl.LoggerFrom(ctx), c.opts.Clock, needed) {
 		return nil // stopped before it began
 	}
 	from := gatherer{live: c.live, cached: c.cached, mapper: c.mapper}

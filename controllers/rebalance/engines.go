@@ -7,11 +7,11 @@ import (
 	"time"
 
 	"github.com/sluice-kafka/sluice/internal/cruisecontrol"
-	"github.com/sluice-kafka/sluice/internal/cruisecontrol/execution"
+	"github.com/sluice-kafka/sluice/internal/rebalance/ccexecutor"
 	"github.com/sluice-kafka/sluice/internal/rebalance/executor"
 	"github.com/sluice-kafka/sluice/internal/rebalance/goal"
 	"github.com/sluice-kafka/sluice/internal/rebalance/kafkarebalance"
-	"github.com/sluice-kafka/sluice/internal/rebalance/plan"
+	"github.com/sluice-kafka/sluice/internal/rebalance/placement"
 	"github.com/sluice-kafka/sluice/internal/rebalance/proposal"
 )
 
@@ -38,7 +38,7 @@ const matchLimit = 10 * time.Second
 type builtin struct{ *turn }
 
 func (t builtin) offer(ctx context.Context, cordons map[int32]bool) (kafkarebalance.Offer, error) {
-	p, err := t.runner.propose(ctx, t.target(), holder(t.Rebalance), cordons, func(snapshot *proposal.Snapshot) (plan.Operation, error) {
+	p, err := t.runner.propose(ctx, t.target(), holder(t.Rebalance), cordons, func(snapshot *proposal.Snapshot) (placement.Operation, error) {
 		ctx, cancel := context.WithTimeout(ctx, matchLimit)
 		defer cancel()
 		op, err := kafkarebalance.Operation(ctx, t.Rebalance, snapshot)
@@ -61,7 +61,7 @@ func (t builtin) execute(ctx context.Context, cordons map[int32]bool, stop bool)
 
 type cruiseControl struct {
 	*turn
-	client execution.CruiseControl
+	client ccexecutor.CruiseControl
 }
 
 // offer makes a dry run. The stored proposal has no steps, only the operation and the throttles to restore.
@@ -75,7 +75,7 @@ func (t cruiseControl) offer(ctx context.Context, cordons map[int32]bool) (none 
 		return none, err
 	}
 	defer release()
-	result, err := t.dryRun(ctx, kafka, execution.Order{Request: request, Cordons: cordons})
+	result, err := t.dryRun(ctx, kafka, ccexecutor.Order{Request: request, Cordons: cordons})
 	if err != nil {
 		return none, err
 	}
@@ -91,11 +91,11 @@ func (t cruiseControl) offer(ctx context.Context, cordons map[int32]bool) (none 
 	p := proposal.Empty(snapshot)
 	p.Operation = kafkarebalance.CruiseControlOperation(t.Rebalance, request)
 	p.Operation.ExcludedTopics = kafkarebalance.ExcludedByCruiseControl(matching, t.Rebalance, snapshot)
-	p.Throttles.Rates = execution.RatesBefore(snapshot)
+	p.Throttles.Rates = ccexecutor.RatesBefore(snapshot)
 	return kafkarebalance.CruiseControlOffer(t.Rebalance, p, result)
 }
 
-func (t cruiseControl) dryRun(ctx context.Context, kafka Kafka, order execution.Order) (none cruisecontrol.Result, err error) {
+func (t cruiseControl) dryRun(ctx context.Context, kafka Kafka, order ccexecutor.Order) (none cruisecontrol.Result, err error) {
 	current, err := t.client.Executor(ctx)
 	if err != nil {
 		return none, err
@@ -103,7 +103,7 @@ func (t cruiseControl) dryRun(ctx context.Context, kafka Kafka, order execution.
 	if current.Busy { // it would answer, but with a proposal that is out of date at once
 		return none, cruisecontrol.ErrBusy
 	}
-	cluster, err := execution.Observe(ctx, kafka)
+	cluster, err := ccexecutor.Observe(ctx, kafka)
 	if err != nil {
 		return none, err
 	}
@@ -133,12 +133,12 @@ func (t cruiseControl) execute(ctx context.Context, cordons map[int32]bool, stop
 		return none, err
 	}
 	if run.execution == nil {
-		run.execution = &execution.Execution{
+		run.execution = &ccexecutor.Execution{
 			CruiseControl: t.client, Kafka: run.client, Clock: t.opts.Clock,
 			ID: fmt.Sprint(t.Rebalance.UID, t.Rebalance.Status.SessionID), Rates: run.proposal.Throttles.Rates, Begun: t.begun || stop,
 		}
 	}
-	progress, err := run.execution.Turn(ctx, execution.Order{Request: request, Cordons: cordons, Stop: stop})
+	progress, err := run.execution.Turn(ctx, ccexecutor.Order{Request: request, Cordons: cordons, Stop: stop})
 	run.failed = err != nil
 	return progress, err
 }

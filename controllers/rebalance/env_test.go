@@ -26,9 +26,9 @@ import (
 
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/internal/cruisecontrol"
-	"github.com/sluice-kafka/sluice/internal/cruisecontrol/execution"
 	"github.com/sluice-kafka/sluice/internal/kafka"
-	"github.com/sluice-kafka/sluice/internal/observed"
+	"github.com/sluice-kafka/sluice/internal/kafka/observed"
+	"github.com/sluice-kafka/sluice/internal/rebalance/ccexecutor"
 	"github.com/sluice-kafka/sluice/test/cruisecontrol/stub"
 	"github.com/sluice-kafka/sluice/test/kafka/simulated"
 )
@@ -145,7 +145,7 @@ func (e *env) restart() {
 		e.clients++
 		return connection{e.kafka, e}, nil
 	}
-	remote := func(_ key, at cruisecontrol.Location) execution.CruiseControl {
+	remote := func(_ key, at cruisecontrol.Location) ccexecutor.CruiseControl {
 		if e.engine != apiv1.EngineCruiseControl || at != balancerAt {
 			e.t.Errorf("the engine is %s, but %+v is used", e.engine, at)
 		}

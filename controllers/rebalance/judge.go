@@ -10,7 +10,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/rebalance/executor"
 	"github.com/sluice-kafka/sluice/internal/rebalance/goal"
 	"github.com/sluice-kafka/sluice/internal/rebalance/kafkarebalance"
-	"github.com/sluice-kafka/sluice/internal/rebalance/plan"
+	"github.com/sluice-kafka/sluice/internal/rebalance/placement"
 )
 
 const (
@@ -60,7 +60,7 @@ func (t cruiseControl) judge(ctx context.Context, run *run, cordons map[int32]bo
 	g := goal.Goal{Operation: kafkarebalance.CruiseControlOperation(t.Rebalance, request), Cordons: cordons}
 	g.Operation.ExcludedTopics = run.proposal.Operation.ExcludedTopics
 	var known bool
-	if g.Steps, known = run.execution.Steps(); !known && g.Operation.Mode == plan.Full {
+	if g.Steps, known = run.execution.Steps(); !known && g.Operation.Mode == placement.Full {
 		return g, goal.Verdict{Answer: goal.Unknown, Why: "Cruise Control has completed its task, but does not list the moves: it has forgotten them, or they are too many"}
 	}
 	verdict := t.runner.check(ctx, run.target, g)

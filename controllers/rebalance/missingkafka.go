@@ -7,7 +7,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
-	"github.com/sluice-kafka/sluice/internal/podsets"
+	"github.com/sluice-kafka/sluice/internal/kube/podsets"
 	"github.com/sluice-kafka/sluice/internal/rebalance/kafkarebalance"
 )
 

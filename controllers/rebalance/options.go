@@ -10,8 +10,8 @@ import (
 	"k8s.io/utils/clock"
 
 	"github.com/sluice-kafka/sluice/internal/cruisecontrol"
-	"github.com/sluice-kafka/sluice/internal/cruisecontrol/execution"
-	"github.com/sluice-kafka/sluice/internal/metrics"
+	"github.com/sluice-kafka/sluice/internal/operator/metrics"
+	"github.com/sluice-kafka/sluice/internal/rebalance/ccexecutor"
 	"github.com/sluice-kafka/sluice/internal/rebalance/executor"
 	"github.com/sluice-kafka/sluice/internal/rebalance/goal"
 	"github.com/sluice-kafka/sluice/internal/rebalance/proposal"
@@ -23,7 +23,7 @@ type key = types.NamespacedName
 // Options of the rebalance controller.
 type Options struct {
 	// CruiseControl returns the client of a Kafka's Cruise Control.
-	CruiseControl func(kafka types.NamespacedName, at cruisecontrol.Location) execution.CruiseControl
+	CruiseControl func(kafka types.NamespacedName, at cruisecontrol.Location) ccexecutor.CruiseControl
 	// Locks are shared with everything else in this process that moves replicas; its own if nil.
 	Locks *executor.Locks
 	// Metrics to record in; none if nil.

@@ -10,10 +10,10 @@ import (
 
 	"k8s.io/utils/clock"
 
-	"github.com/sluice-kafka/sluice/internal/cruisecontrol/execution"
+	"github.com/sluice-kafka/sluice/internal/rebalance/ccexecutor"
 	"github.com/sluice-kafka/sluice/internal/rebalance/executor"
 	"github.com/sluice-kafka/sluice/internal/rebalance/goal"
-	"github.com/sluice-kafka/sluice/internal/rebalance/plan"
+	"github.com/sluice-kafka/sluice/internal/rebalance/placement"
 	"github.com/sluice-kafka/sluice/internal/rebalance/proposal"
 )
 
@@ -65,7 +65,7 @@ type run struct {
 	proposal *proposal.Proposal
 	// The engine of the run sets one of these with its first turn.
 	executor  *executor.Executor
-	execution *execution.Execution
+	execution *ccexecutor.Execution
 	// failed reports that the last turn failed: the nodes may have other addresses now.
 	failed bool
 	// outOfDate reports that so much has changed that it has to be planned again.
@@ -130,7 +130,7 @@ func (r *runner) observe(ctx context.Context, kafka Kafka, t target, cordons map
 
 // propose observes a cluster and plans the requested operation.
 func (r *runner) propose(ctx context.Context, t target, holder string, cordons map[int32]bool,
-	request func(*proposal.Snapshot) (plan.Operation, error),
+	request func(*proposal.Snapshot) (placement.Operation, error),
 ) (*proposal.Proposal, error) {
 	kafka, release, err := r.open(ctx, t, holder)
 	if err != nil {

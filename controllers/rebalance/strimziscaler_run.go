@@ -11,19 +11,19 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
-	"github.com/sluice-kafka/sluice/internal/autorebalance"
+	"github.com/sluice-kafka/sluice/internal/rebalance/autorebalance"
 	"github.com/sluice-kafka/sluice/internal/rebalance/executor"
 	"github.com/sluice-kafka/sluice/internal/rebalance/goal"
 	"github.com/sluice-kafka/sluice/internal/rebalance/kafkarebalance"
-	"github.com/sluice-kafka/sluice/internal/rebalance/plan"
+	"github.com/sluice-kafka/sluice/internal/rebalance/placement"
 	"github.com/sluice-kafka/sluice/internal/rebalance/proposal"
 )
 
 // propose plans an operation, stores the proposal and starts it.
 func (s *scaling) propose(ctx context.Context, op autorebalance.Operation) (time.Duration, error) {
-	p, err := s.runner.propose(ctx, s.target(), s.holder(), s.cordons(), func(*proposal.Snapshot) (plan.Operation, error) {
+	p, err := s.runner.propose(ctx, s.target(), s.holder(), s.cordons(), func(*proposal.Snapshot) (placement.Operation, error) {
 		limit, err := kafkarebalance.DiskLimit(s.kafka)
-		return plan.Operation{Mode: plan.Mode(op.Mode), Brokers: op.Brokers, DiskLimit: limit}, err
+		return placement.Operation{Mode: placement.Mode(op.Mode), Brokers: op.Brokers, DiskLimit: limit}, err
 	})
 	switch {
 	case errors.Is(err, errBusy):
@@ -120,7 +120,7 @@ func (s *scaling) finish(ctx context.Context, progress executor.Progress, stoppe
 }
 
 func (s *scaling) check(ctx context.Context, op autorebalance.Operation) goal.Verdict {
-	return s.runner.check(ctx, s.target(), goal.Goal{Operation: plan.Operation{Mode: plan.Mode(op.Mode), Brokers: op.Brokers}, Cordons: s.cordons()})
+	return s.runner.check(ctx, s.target(), goal.Goal{Operation: placement.Operation{Mode: placement.Mode(op.Mode), Brokers: op.Brokers}, Cordons: s.cordons()})
 }
 
 // conclude asks Kafka for the result of an operation that has nothing left to move.

@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"github.com/sluice-kafka/sluice/internal/cruisecontrol"
-	"github.com/sluice-kafka/sluice/internal/options"
+	"github.com/sluice-kafka/sluice/internal/operator/options"
 )
 
 // CruiseControl returns a client that reads its files for each request. It fails if one cannot be read now.

@@ -21,7 +21,7 @@ import (
 	"software.sslmate.com/src/go-pkcs12"
 
 	"github.com/sluice-kafka/sluice/internal/kafka/security"
-	"github.com/sluice-kafka/sluice/internal/options"
+	"github.com/sluice-kafka/sluice/internal/operator/options"
 )
 
 // party is a certificate with its key.

@@ -12,8 +12,8 @@ import (
 	kafkav1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/controllers/topic/connection"
 	"github.com/sluice-kafka/sluice/controllers/topic/fake"
-	"github.com/sluice-kafka/sluice/internal/batch"
-	"github.com/sluice-kafka/sluice/internal/topicplan"
+	"github.com/sluice-kafka/sluice/internal/topic/batch"
+	"github.com/sluice-kafka/sluice/internal/topic/topicplan"
 )
 
 // Short names of what most tests build resources with.

@@ -23,8 +23,8 @@ import (
 
 	kafkav1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/controllers/topic/connection"
-	"github.com/sluice-kafka/sluice/internal/batch"
-	"github.com/sluice-kafka/sluice/internal/podsets"
+	"github.com/sluice-kafka/sluice/internal/kube/podsets"
+	"github.com/sluice-kafka/sluice/internal/topic/batch"
 )
 
 // kafkas adds and removes loops for the Kafka resources with the annotation.

@@ -12,7 +12,7 @@ import (
 	"github.com/sluice-kafka/sluice/controllers/topic/connection"
 	"github.com/sluice-kafka/sluice/controllers/topic/index"
 	"github.com/sluice-kafka/sluice/controllers/topic/reconcile"
-	"github.com/sluice-kafka/sluice/internal/batch"
+	"github.com/sluice-kafka/sluice/internal/topic/batch"
 )
 
 // drainTimeout is how long the batches in progress may take to end when their cluster is no longer

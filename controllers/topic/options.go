@@ -12,9 +12,9 @@ import (
 	"k8s.io/utils/clock"
 
 	"github.com/sluice-kafka/sluice/controllers/topic/connection"
-	"github.com/sluice-kafka/sluice/internal/metrics"
-	"github.com/sluice-kafka/sluice/internal/options"
-	"github.com/sluice-kafka/sluice/internal/topicplan"
+	"github.com/sluice-kafka/sluice/internal/operator/metrics"
+	"github.com/sluice-kafka/sluice/internal/operator/options"
+	"github.com/sluice-kafka/sluice/internal/topic/topicplan"
 )
 
 // Options of the topic controller. Zero values get the defaults of the flags.

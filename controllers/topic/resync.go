@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/sluice-kafka/sluice/internal/batch"
+	"github.com/sluice-kafka/sluice/internal/topic/batch"
 )
 
 // resync queues every topic once per interval, in slices of a batch that are distributed evenly.

@@ -8,7 +8,7 @@ import (
 	ctrl "sigs.k8s.io/controller-runtime"
 
 	"github.com/sluice-kafka/sluice/controllers/topic/connection"
-	"github.com/sluice-kafka/sluice/internal/batch"
+	"github.com/sluice-kafka/sluice/internal/topic/batch"
 )
 
 // turnTimeout bounds one turn of an engine, which asks all brokers.

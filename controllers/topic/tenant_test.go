@@ -11,7 +11,7 @@ import (
 	"github.com/sluice-kafka/sluice/controllers/topic/connection"
 	"github.com/sluice-kafka/sluice/controllers/topic/fake"
 	"github.com/sluice-kafka/sluice/internal/kafka"
-	kafkaconnection "github.com/sluice-kafka/sluice/internal/kafka/connection"
+	kafkaconnection "github.com/sluice-kafka/sluice/internal/kafka/transport"
 )
 
 // Whoever may create a Kafka decides what its brokers report.

@@ -16,7 +16,7 @@ import (
 	kafkav1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/controllers/topic/connection"
 	"github.com/sluice-kafka/sluice/controllers/topic/fake"
-	"github.com/sluice-kafka/sluice/internal/batch"
+	"github.com/sluice-kafka/sluice/internal/topic/batch"
 )
 
 func TestUnobservedDeletionIsConfirmedFirst(t *testing.T) {

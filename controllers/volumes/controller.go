@@ -21,7 +21,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/controller"
 
 	kafkav1 "github.com/sluice-kafka/sluice/api/v1"
-	"github.com/sluice-kafka/sluice/internal/servedkinds"
+	"github.com/sluice-kafka/sluice/internal/kube/served"
 )
 
 const (
@@ -113,13 +113,13 @@ func (c *Controller) Start(ctx context.Context) error {
 // waitServed waits until the API server serves all kinds that are needed, and
 // returns the version of StrimziPodSets; false if ctx ends before.
 func (c *Controller) waitServed(ctx context.Context) (podSets schema.GroupVersionKind, ok bool) {
-	ok = servedkinds.Wait(ctx, ctrl.LoggerFrom(ctx), c.clock, func() error {
+	ok = served.Wait(ctx, ctrl.LoggerFrom(ctx), c.clock, func() error {
 		mapping, err := c.mapper.RESTMapping(schema.GroupKind{Group: kafkav1.GroupStrimziPodSet, Kind: kafkav1.KindStrimziPodSet})
 		if err != nil {
 			return fmt.Errorf("looking for %s: %w", kafkav1.KindStrimziPodSet, err)
 		}
 		podSets = mapping.GroupVersionKind
-		return servedkinds.Find(c.mapper, kafkav1.Group, kafkav1.KindKafka, kafkav1.KindKafkaNodePool, kafkav1.KindKafkaConnect, kafkav1.KindKafkaMirrorMaker2)
+		return served.Find(c.mapper, kafkav1.Group, kafkav1.KindKafka, kafkav1.KindKafkaNodePool, kafkav1.KindKafkaConnect, kafkav1.KindKafkaMirrorMaker2)
 	})
 	return podSets, ok
 }

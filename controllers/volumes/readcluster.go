@@ -14,7 +14,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	kafkav1 "github.com/sluice-kafka/sluice/api/v1"
-	"github.com/sluice-kafka/sluice/internal/volumerestarts"
+	"github.com/sluice-kafka/sluice/internal/volumes/volumerestarts"
 )
 
 // gatherer reads clusters, from caches or from the API server.

@@ -7,7 +7,7 @@ import (
 	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"github.com/sluice-kafka/sluice/internal/volumerestarts"
+	"github.com/sluice-kafka/sluice/internal/volumes/volumerestarts"
 )
 
 // staleRetry is the pause after a conflict.

@@ -7,7 +7,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/types"
 
-	"github.com/sluice-kafka/sluice/internal/volumerestarts"
+	"github.com/sluice-kafka/sluice/internal/volumes/volumerestarts"
 )
 
 // subject is what a note is about: a note is only reported if it has changed.

@@ -14,7 +14,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	kafkav1 "github.com/sluice-kafka/sluice/api/v1"
-	"github.com/sluice-kafka/sluice/internal/volumerestarts"
+	"github.com/sluice-kafka/sluice/internal/volumes/volumerestarts"
 )
 
 // isStale reports whether a write was refused because its object was changed or deleted meanwhile.

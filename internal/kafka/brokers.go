@@ -12,8 +12,8 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/sluice-kafka/sluice/internal/kafka/connection"
-	"github.com/sluice-kafka/sluice/internal/observed"
+	"github.com/sluice-kafka/sluice/internal/kafka/observed"
+	"github.com/sluice-kafka/sluice/internal/kafka/transport"
 )
 
 // fencedShown is the first version of DescribeCluster that shows fenced brokers
@@ -43,8 +43,8 @@ func (c *Client) DescribeCluster(ctx context.Context) (observed.Registration, er
 	if err := op.errorOf("the cluster", answer{code: resp.ErrorCode, message: resp.ErrorMessage}); err != nil {
 		return observed.Registration{}, err
 	}
-	if c.ownHosts != nil && len(resp.Brokers) > connection.MaxBrokers {
-		return observed.Registration{}, fmt.Errorf("describe the cluster: %w: a broker lists more than %d brokers", ErrNotAnswered, connection.MaxBrokers)
+	if c.ownHosts != nil && len(resp.Brokers) > transport.MaxBrokers {
+		return observed.Registration{}, fmt.Errorf("describe the cluster: %w: a broker lists more than %d brokers", ErrNotAnswered, transport.MaxBrokers)
 	}
 	check := c.addressCheck(ctx)
 	r := observed.Registration{ClusterID: resp.ClusterID, Brokers: make([]observed.Broker, len(resp.Brokers))}
@@ -126,7 +126,7 @@ func (c *Client) addressCheck(ctx context.Context) func(broker int32, host strin
 			return nil
 		}
 		if err := c.ownHosts.Check(ctx, host); err != nil {
-			return fmt.Errorf("read where broker %d is: %w", broker, &connection.AddressError{Address: net.JoinHostPort(host, strconv.Itoa(int(port))), Reason: err})
+			return fmt.Errorf("read where broker %d is: %w", broker, &transport.AddressError{Address: net.JoinHostPort(host, strconv.Itoa(int(port))), Reason: err})
 		}
 		checked[name] = struct{}{}
 		return nil

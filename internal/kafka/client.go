@@ -16,8 +16,8 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"github.com/sluice-kafka/sluice/internal/kafka/connection"
 	"github.com/sluice-kafka/sluice/internal/kafka/security"
+	"github.com/sluice-kafka/sluice/internal/kafka/transport"
 )
 
 // defaultTimeout bounds one call, including its retries and all of its requests.
@@ -33,7 +33,7 @@ type Config struct {
 	// Hosts, if set, are the only hosts that the client connects to, whatever addresses the brokers
 	// report. DNS is not used then. They may require TLS with other settings than Security, which
 	// can change while the client is used.
-	Hosts connection.Hosts
+	Hosts transport.Hosts
 	// Security of the connections.
 	Security security.Config
 	// ClientID names the client to Kafka, in its logs and quotas; "sluice" if
@@ -58,11 +58,11 @@ type Client struct {
 	timeout time.Duration
 	// security is used in errors; it has no secrets.
 	security security.Config
-	dialer   *connection.Dialer
+	dialer   *transport.Dialer
 	// login is nil without SASL.
-	login connection.Mechanism
+	login transport.Mechanism
 	// ownHosts are those of Config.Hosts.
-	ownHosts connection.Hosts
+	ownHosts transport.Hosts
 	observe  func(api string, d time.Duration, err error)
 	turn     atomic.Uint64
 	// sampleTurn makes each batch try other items alone; see batchRun.samples.
@@ -165,10 +165,10 @@ func (c *Client) Close() { c.kgo.Close() }
 func (c *Client) requestMillis() int32 { return int32((c.timeout / 2).Milliseconds()) }
 
 // secure adds franz-go's options for TLS and SASL.
-func (c *Client) secure(s security.Config, hosts connection.Hosts) error {
+func (c *Client) secure(s security.Config, hosts transport.Hosts) error {
 	// A connection that hangs must leave time for another broker.
 	timeout := c.timeout / 6
-	dialer, err := connection.NewDialer(s.TLS, hosts, timeout)
+	dialer, err := transport.NewDialer(s.TLS, hosts, timeout)
 	if err != nil {
 		return err
 	}
@@ -177,7 +177,7 @@ func (c *Client) secure(s security.Config, hosts connection.Hosts) error {
 	if s.SASL == nil {
 		return nil
 	}
-	if c.login, err = connection.Login(*s.SASL, timeout); err != nil {
+	if c.login, err = transport.Login(*s.SASL, timeout); err != nil {
 		return fmt.Errorf("SASL: %w", err)
 	}
 	c.options = append(c.options, kgo.SASL(c.login))

@@ -11,7 +11,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"github.com/sluice-kafka/sluice/internal/kafka/connection"
+	"github.com/sluice-kafka/sluice/internal/kafka/transport"
 )
 
 // bound adds the call's timeout to the context.
@@ -68,7 +68,7 @@ func (c *Client) connectionError(err error) error {
 		return fmt.Errorf("%w: a broker closes new connections (%w); check that the listener matches the settings of this client: %s",
 			ErrUnreachable, first.Unwrap(), used)
 	}
-	if connection.IsNetworkError(err) {
+	if transport.IsNetworkError(err) {
 		return fmt.Errorf("%w: %w", ErrUnreachable, err)
 	}
 	return err
@@ -99,7 +99,7 @@ func (c *Client) loginError(known *kerr.Error, err error) error {
 	advice := ""
 	switch s := c.security.SASL; known {
 	case kerr.SaslAuthenticationFailed:
-		advice = connection.Advice(s)
+		advice = transport.Advice(s)
 	case kerr.UnsupportedSaslMechanism:
 		advice = "the listener does not support this mechanism: choose another mechanism or listener"
 	case kerr.IllegalSaslState:

@@ -9,8 +9,8 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kerr"
 
-	"github.com/sluice-kafka/sluice/internal/kafka/connection"
-	"github.com/sluice-kafka/sluice/internal/observed"
+	"github.com/sluice-kafka/sluice/internal/kafka/observed"
+	"github.com/sluice-kafka/sluice/internal/kafka/transport"
 )
 
 // Errors of this package, for errors.Is. The names of Kafka's codes are those of the
@@ -32,10 +32,10 @@ var (
 	// ErrAuthentication means that the login failed: SASL_AUTHENTICATION_FAILED,
 	// UNSUPPORTED_SASL_MECHANISM or ILLEGAL_SASL_STATE, credentials that a mechanism
 	// cannot use, or a token endpoint that gives no token.
-	ErrAuthentication = connection.ErrAuthentication
+	ErrAuthentication = transport.ErrAuthentication
 	// ErrTLS means that the TLS handshake failed: one side did not accept the other's
 	// certificate, or only one side uses TLS.
-	ErrTLS = connection.ErrTLS
+	ErrTLS = transport.ErrTLS
 	// ErrInvalidPartitions is INVALID_PARTITIONS: a number below one, or not
 	// above the number that the topic has.
 	ErrInvalidPartitions = errors.New("invalid number of partitions")
@@ -84,14 +84,14 @@ var (
 	ErrTimeout = errors.New("timed out")
 	// ErrForeignAddress means that a host does not belong to the cluster (see
 	// connection.Hosts): nothing is sent there. The error is an *AddressError.
-	ErrForeignAddress = connection.ErrForeignAddress
+	ErrForeignAddress = transport.ErrForeignAddress
 	// ErrUnreachable means that no broker could be reached.
-	ErrUnreachable = connection.ErrUnreachable
+	ErrUnreachable = transport.ErrUnreachable
 	// ErrNotAnswered means that Kafka's answer is incomplete: the missing part is not
 	// known.
-	ErrNotAnswered = connection.ErrNotAnswered
+	ErrNotAnswered = transport.ErrNotAnswered
 	// ErrClosed means that the client was closed.
-	ErrClosed = connection.ErrClosed
+	ErrClosed = transport.ErrClosed
 )
 
 // class is the meaning of one of Kafka's error codes.
@@ -176,7 +176,7 @@ func Passing(err error) bool {
 
 // NotConnected reports whether no connection could be made: ErrUnreachable, ErrAuthentication
 // or ErrTLS.
-func NotConnected(err error) bool { return connection.NotConnected(err) }
+func NotConnected(err error) bool { return transport.NotConnected(err) }
 
 // Wait returns how long Kafka asks the client to wait after this error; zero if it does
 // not.

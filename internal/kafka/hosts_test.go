@@ -15,7 +15,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/sluice-kafka/sluice/internal/kafka"
-	"github.com/sluice-kafka/sluice/internal/kafka/connection"
+	"github.com/sluice-kafka/sluice/internal/kafka/transport"
 	"github.com/sluice-kafka/sluice/test/kafka/kafkatest"
 )
 
@@ -29,14 +29,14 @@ func (h hostMap) Check(_ context.Context, host string) error {
 	return nil
 }
 
-func (h hostMap) Lookup(ctx context.Context, host, port string) (connection.Host, error) {
+func (h hostMap) Lookup(ctx context.Context, host, port string) (transport.Host, error) {
 	if err := h.Check(ctx, host); err != nil {
-		return connection.Host{}, err
+		return transport.Host{}, err
 	}
 	if h[host] == "" {
-		return connection.Host{}, errors.New("no broker runs there")
+		return transport.Host{}, errors.New("no broker runs there")
 	}
-	return connection.Host{IP: h[host], Port: port}, nil
+	return transport.Host{IP: h[host], Port: port}, nil
 }
 
 func TestOnlyTheClustersOwnHostsAreConnectedTo(t *testing.T) {

@@ -12,7 +12,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/sluice-kafka/sluice/internal/kafka"
-	"github.com/sluice-kafka/sluice/internal/observed"
+	"github.com/sluice-kafka/sluice/internal/kafka/observed"
 	testkafka "github.com/sluice-kafka/sluice/test/kafka"
 	"github.com/sluice-kafka/sluice/test/kafka/kafkatest"
 )

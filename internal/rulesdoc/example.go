@@ -11,8 +11,8 @@ import (
 	"sigs.k8s.io/yaml"
 
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
-	"github.com/sluice-kafka/sluice/internal/facts"
-	"github.com/sluice-kafka/sluice/internal/offline"
+	"github.com/sluice-kafka/sluice/internal/cli/validate"
+	"github.com/sluice-kafka/sluice/internal/cluster/facts"
 	"github.com/sluice-kafka/sluice/internal/validation"
 	"github.com/sluice-kafka/sluice/internal/validation/rule"
 )
@@ -137,16 +137,16 @@ const (
 
 // judge returns the messages for an object of the example, which is the wrong or the
 // fixed one.
-func (e example) judge(ctx context.Context, object string, opts rule.Options) ([]offline.Message, error) {
+func (e example) judge(ctx context.Context, object string, opts rule.Options) ([]validate.Message, error) {
 	if e.deletion {
 		return e.judgeDeletion(object)
 	}
 	if e.noCertManager {
 		opts.NoCertificates = rule.NoCertManager
 	}
-	req := offline.Request{Rules: opts}
+	req := validate.Request{Rules: opts}
 	for _, part := range []struct {
-		to         *[]offline.File
+		to         *[]validate.File
 		name, text string
 	}{
 		{&req.Files, existingFile, e.existing}, {&req.Files, exampleFile, object},
@@ -158,16 +158,16 @@ func (e example) judge(ctx context.Context, object string, opts rule.Options) ([
 		}
 		if len(documents) > 0 {
 			content := bytes.Join(documents, []byte("---\n"))
-			*part.to = append(*part.to, offline.OneFile(part.name, func() (io.ReadCloser, error) {
+			*part.to = append(*part.to, validate.OneFile(part.name, func() (io.ReadCloser, error) {
 				return io.NopCloser(bytes.NewReader(content)), nil
 			}))
 		}
 	}
-	report, err := offline.Run(ctx, req)
+	report, err := validate.Run(ctx, req)
 	if err != nil {
 		return nil, err
 	}
-	var messages []offline.Message
+	var messages []validate.Message
 	for _, m := range report.Messages {
 		if m.File == exampleFile {
 			messages = append(messages, m)
@@ -177,7 +177,7 @@ func (e example) judge(ctx context.Context, object string, opts rule.Options) ([
 }
 
 // judgeDeletion judges the deletion of a node pool, which files cannot express.
-func (e example) judgeDeletion(object string) ([]offline.Message, error) {
+func (e example) judgeDeletion(object string) ([]validate.Message, error) {
 	documents, err := e.documents(e.existing + "---\n" + object)
 	if err != nil {
 		return nil, err
@@ -202,10 +202,10 @@ func (e example) judgeDeletion(object string) ([]offline.Message, error) {
 			return nil, fmt.Errorf("reading the example of rule %s: %w", e.rule, err)
 		}
 	}
-	var messages []offline.Message
+	var messages []validate.Message
 	for _, f := range validation.JudgeDeletion(&pool, n).Refusals {
-		messages = append(messages, offline.Message{
-			File: exampleFile, Severity: offline.Error, Kind: apiv1.KindKafkaNodePool, Rule: f.Rule, Path: f.Path.String(), Text: f.Text(),
+		messages = append(messages, validate.Message{
+			File: exampleFile, Severity: validate.Error, Kind: apiv1.KindKafkaNodePool, Rule: f.Rule, Path: f.Path.String(), Text: f.Text(),
 		})
 	}
 	return messages, nil

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/sluice-kafka/sluice/internal/offline"
+	"github.com/sluice-kafka/sluice/internal/cli/validate"
 	"github.com/sluice-kafka/sluice/internal/validation"
 	"github.com/sluice-kafka/sluice/internal/validation/rule"
 )
@@ -23,17 +23,17 @@ func TestExamplesAreTrue(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			want := offline.Warning
+			want := validate.Warning
 			if e.refused {
-				want = offline.Error
+				want = validate.Error
 			}
-			if !slices.ContainsFunc(got, func(m offline.Message) bool {
+			if !slices.ContainsFunc(got, func(m validate.Message) bool {
 				return m.Rule == d.Name && m.Severity == want && slices.Contains(d.Kinds, m.Kind)
 			}) {
 				t.Errorf("the example does not give this %s for one of %v, but %v", want, d.Kinds, got)
 			}
 			got, err = e.judge(t.Context(), e.fixed, rule.Options{})
-			if err != nil || slices.ContainsFunc(got, func(m offline.Message) bool { return m.Rule == d.Name || m.Severity == offline.Error }) {
+			if err != nil || slices.ContainsFunc(got, func(m validate.Message) bool { return m.Rule == d.Name || m.Severity == validate.Error }) {
 				t.Errorf("the fixed example gives %v, %v", got, err)
 			}
 		})

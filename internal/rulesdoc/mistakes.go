@@ -10,7 +10,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/sluice-kafka/sluice/internal/offline"
+	"github.com/sluice-kafka/sluice/internal/cli/validate"
 	"github.com/sluice-kafka/sluice/internal/validation/rule"
 )
 
@@ -50,9 +50,9 @@ func readMistakes() ([]mistake, error) {
 }
 
 // answers are the refusals and warnings that the object gets.
-func (m mistake) answers(ctx context.Context) ([]offline.Message, error) {
+func (m mistake) answers(ctx context.Context) ([]validate.Message, error) {
 	said, err := m.judge(ctx, m.wrong, rule.Options{})
-	return slices.DeleteFunc(said, func(s offline.Message) bool { return s.Severity == offline.Note }), err
+	return slices.DeleteFunc(said, func(s validate.Message) bool { return s.Severity == validate.Note }), err
 }
 
 const mistakesIntroduction = `<!-- Written by make generate from internal/rulesdoc/mistakes; do not edit. -->
@@ -99,7 +99,7 @@ func renderMistakes(ctx context.Context) ([]byte, error) {
 	return page.Bytes(), nil
 }
 
-var verdicts = map[offline.Severity]string{offline.Error: "refused", offline.Warning: "warning"}
+var verdicts = map[validate.Severity]string{validate.Error: "refused", validate.Warning: "warning"}
 
 // link names an issue by its repository and number.
 func link(url string) string {

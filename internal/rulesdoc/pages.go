@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
-	"github.com/sluice-kafka/sluice/internal/offline"
+	"github.com/sluice-kafka/sluice/internal/cli/validate"
 	"github.com/sluice-kafka/sluice/internal/validation"
 	"github.com/sluice-kafka/sluice/internal/validation/rule"
 	"github.com/sluice-kafka/sluice/internal/validation/volumes"
@@ -75,7 +75,7 @@ type entry struct {
 	example
 	// page is the name of the page with the rule's section, without its ending.
 	page     string
-	messages []offline.Message
+	messages []validate.Message
 	// strict reports that StrictConfig turns the warning into a refusal.
 	strict bool
 }
@@ -126,10 +126,10 @@ func newEntry(ctx context.Context, d rule.Description) (entry, error) {
 	if err != nil {
 		return e, err
 	}
-	e.messages = slices.DeleteFunc(said, func(m offline.Message) bool { return m.Rule != d.Name })
+	e.messages = slices.DeleteFunc(said, func(m validate.Message) bool { return m.Rule != d.Name })
 	if !e.refused {
 		said, err = e.judge(ctx, e.wrong, rule.Options{StrictConfig: true})
-		e.strict = slices.ContainsFunc(said, func(m offline.Message) bool { return m.Rule == d.Name && m.Severity == offline.Error })
+		e.strict = slices.ContainsFunc(said, func(m validate.Message) bool { return m.Rule == d.Name && m.Severity == validate.Error })
 	}
 	return e, err
 }

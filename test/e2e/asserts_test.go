@@ -15,7 +15,7 @@ import (
 
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	internalkafka "github.com/sluice-kafka/sluice/internal/kafka"
-	"github.com/sluice-kafka/sluice/internal/observed"
+	"github.com/sluice-kafka/sluice/internal/kafka/observed"
 	"github.com/sluice-kafka/sluice/test/kafka/mover"
 	"github.com/sluice-kafka/sluice/test/kafka/traffic"
 )

@@ -20,8 +20,8 @@ import (
 	"sigs.k8s.io/yaml"
 
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
-	"github.com/sluice-kafka/sluice/internal/brokerhosts"
 	internalkafka "github.com/sluice-kafka/sluice/internal/kafka"
+	"github.com/sluice-kafka/sluice/internal/kube/brokerhosts"
 	"github.com/sluice-kafka/sluice/test/harness"
 	"github.com/sluice-kafka/sluice/test/kafka"
 )

@@ -15,8 +15,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"k8s.io/apimachinery/pkg/types"
 
-	"github.com/sluice-kafka/sluice/internal/brokerconfig"
-	"github.com/sluice-kafka/sluice/internal/brokerpod"
+	"github.com/sluice-kafka/sluice/internal/cluster/brokerconfig"
+	"github.com/sluice-kafka/sluice/internal/cluster/brokerpod"
 )
 
 // connections are opened all the time. None may fail.

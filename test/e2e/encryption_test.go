@@ -11,7 +11,7 @@ import (
 	"time"
 
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
-	"github.com/sluice-kafka/sluice/internal/brokerconfig"
+	"github.com/sluice-kafka/sluice/internal/cluster/brokerconfig"
 )
 
 // TestEncryption encrypts a cluster that was created without cert-manager, under load.

@@ -13,7 +13,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
-	"github.com/sluice-kafka/sluice/internal/scaledown"
+	"github.com/sluice-kafka/sluice/internal/cluster/scaledown"
 )
 
 // TestScaling changes the size of one cluster again and again, under load. Each scene

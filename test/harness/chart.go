@@ -21,7 +21,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/yaml"
 
-	"github.com/sluice-kafka/sluice/internal/crds"
+	"github.com/sluice-kafka/sluice/internal/kube/crds"
 )
 
 // Namespace is where the chart is installed.

@@ -13,9 +13,9 @@ import (
 	"sigs.k8s.io/yaml"
 
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
-	"github.com/sluice-kafka/sluice/internal/brokerconfig"
-	"github.com/sluice-kafka/sluice/internal/brokerpod"
-	"github.com/sluice-kafka/sluice/internal/nodepool"
+	"github.com/sluice-kafka/sluice/internal/cluster/brokerconfig"
+	"github.com/sluice-kafka/sluice/internal/cluster/brokerpod"
+	"github.com/sluice-kafka/sluice/internal/cluster/nodepool"
 	"github.com/sluice-kafka/sluice/test/harness"
 )
 
@@ -58,7 +58,7 @@ func objectsOfANodeAreAccepted(t *testing.T, cp *harness.ControlPlane, _ string)
 	if err := cp.Client.Create(t.Context(), &schedulingv1.PriorityClass{ObjectMeta: metav1.ObjectMeta{Name: "high"}, Value: 1000}); err != nil {
 		t.Fatal(err)
 	}
-	inputs, err := filepath.Glob("../../internal/brokerpod/testdata/*.in.yaml")
+	inputs, err := filepath.Glob("../../internal/cluster/brokerpod/testdata/*.in.yaml")
 	if err != nil || len(inputs) == 0 {
 		t.Fatalf("no input: %v", err)
 	}

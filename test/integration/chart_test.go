@@ -26,8 +26,8 @@ import (
 	"sigs.k8s.io/yaml"
 
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
-	"github.com/sluice-kafka/sluice/internal/brokerpod"
-	operatoroptions "github.com/sluice-kafka/sluice/internal/options"
+	"github.com/sluice-kafka/sluice/internal/cluster/brokerpod"
+	operatoroptions "github.com/sluice-kafka/sluice/internal/operator/options"
 	"github.com/sluice-kafka/sluice/test/harness"
 )
 

@@ -10,8 +10,8 @@ import (
 	"testing"
 
 	client "github.com/sluice-kafka/sluice/internal/kafka"
-	"github.com/sluice-kafka/sluice/internal/kafka/connection"
 	"github.com/sluice-kafka/sluice/internal/kafka/security"
+	"github.com/sluice-kafka/sluice/internal/kafka/transport"
 	"github.com/sluice-kafka/sluice/test/kafka"
 	"github.com/sluice-kafka/sluice/test/kafka/kafkatest"
 )
@@ -21,8 +21,8 @@ type encryptedPorts struct{ ports sync.Map }
 
 func (*encryptedPorts) Check(context.Context, string) error { return nil }
 
-func (e *encryptedPorts) Lookup(_ context.Context, host, port string) (connection.Host, error) {
-	found := connection.Host{IP: host, Port: port}
+func (e *encryptedPorts) Lookup(_ context.Context, host, port string) (transport.Host, error) {
+	found := transport.Host{IP: host, Port: port}
 	if settings, ok := e.ports.Load(port); ok {
 		found.TLS = settings.(*security.TLS)
 	}

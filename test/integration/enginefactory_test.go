@@ -22,8 +22,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/sluice-kafka/sluice/internal/brokerconfig"
-	"github.com/sluice-kafka/sluice/internal/brokerpod"
+	"github.com/sluice-kafka/sluice/internal/cluster/brokerconfig"
+	"github.com/sluice-kafka/sluice/internal/cluster/brokerpod"
 	"github.com/sluice-kafka/sluice/test/kafka"
 	"github.com/sluice-kafka/sluice/test/kafka/kafkatest"
 	"github.com/sluice-kafka/sluice/test/kafka/policy"
@@ -242,7 +242,7 @@ func TestEngineFactoryComesFromItsSource(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	const folder = "../../internal/brokerpod"
+	const folder = "../../internal/cluster/brokerpod"
 	run := func(name string, args ...string) string {
 		output, err := exec.CommandContext(t.Context(), name, args...).CombinedOutput()
 		if err != nil {

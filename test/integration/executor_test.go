@@ -14,9 +14,9 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"k8s.io/utils/clock"
 
-	"github.com/sluice-kafka/sluice/internal/observed"
+	"github.com/sluice-kafka/sluice/internal/kafka/observed"
 	"github.com/sluice-kafka/sluice/internal/rebalance/executor"
-	"github.com/sluice-kafka/sluice/internal/rebalance/plan"
+	"github.com/sluice-kafka/sluice/internal/rebalance/placement"
 	"github.com/sluice-kafka/sluice/internal/rebalance/proposal"
 	"github.com/sluice-kafka/sluice/test/kafka/kafkatest"
 	"github.com/sluice-kafka/sluice/test/kafka/traffic"
@@ -83,7 +83,7 @@ func (r *moved) executorDrains(t *testing.T) {
 
 func (r *moved) drainBroker(t *testing.T) {
 	r.cordon(t, "*")
-	made := r.propose(t, plan.Operation{Mode: plan.RemoveBrokers, Brokers: []int32{2}})
+	made := r.propose(t, placement.Operation{Mode: placement.RemoveBrokers, Brokers: []int32{2}})
 	began := time.Now()
 	const rate = 2_500_000
 	got := r.until(t, executor.New(r.Client, made, clock.RealClock{}), executor.Settings{Throttle: rate}, ended)
@@ -104,7 +104,7 @@ func (r *moved) drainBroker(t *testing.T) {
 
 // stopRun fills the broker again, and stops when the first bytes have arrived.
 func (r *moved) stopRun(t *testing.T) {
-	made := r.propose(t, plan.Operation{Mode: plan.AddBrokers, Brokers: []int32{2}})
+	made := r.propose(t, placement.Operation{Mode: placement.AddBrokers, Brokers: []int32{2}})
 	stop := false
 	got := r.execute(t, made, func(p executor.Progress) executor.Settings {
 		stop = stop || p.Copied > 0
@@ -145,7 +145,7 @@ func (r *moved) fill(t *testing.T, topic string, partitions int32, size int) {
 	}
 }
 
-func (r *moved) propose(t *testing.T, op plan.Operation) *proposal.Proposal {
+func (r *moved) propose(t *testing.T, op placement.Operation) *proposal.Proposal {
 	t.Helper()
 	seen, err := proposal.Observe(t.Context(), r.Client, proposal.ObserveOptions{})
 	if err != nil {

@@ -11,9 +11,9 @@ import (
 	"k8s.io/utils/clock"
 
 	client "github.com/sluice-kafka/sluice/internal/kafka"
-	"github.com/sluice-kafka/sluice/internal/observed"
+	"github.com/sluice-kafka/sluice/internal/kafka/observed"
 	"github.com/sluice-kafka/sluice/internal/rebalance/executor"
-	"github.com/sluice-kafka/sluice/internal/rebalance/plan"
+	"github.com/sluice-kafka/sluice/internal/rebalance/placement"
 	"github.com/sluice-kafka/sluice/internal/rebalance/proposal"
 	"github.com/sluice-kafka/sluice/test/kafka"
 	"github.com/sluice-kafka/sluice/test/kafka/kafkatest"
@@ -126,7 +126,7 @@ func off(broker int32) func(observed.Partition) bool {
 
 func (r *moved) drain(t *testing.T, broker int32) *proposal.Proposal {
 	t.Helper()
-	return r.propose(t, plan.Operation{Mode: plan.RemoveBrokers, Brokers: []int32{broker}})
+	return r.propose(t, placement.Operation{Mode: placement.RemoveBrokers, Brokers: []int32{broker}})
 }
 
 // targetDies drains broker 3 to the other three, of which one dies.

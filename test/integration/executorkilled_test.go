@@ -18,8 +18,8 @@ import (
 	"k8s.io/utils/clock"
 
 	client "github.com/sluice-kafka/sluice/internal/kafka"
-	"github.com/sluice-kafka/sluice/internal/kafka/connection"
-	"github.com/sluice-kafka/sluice/internal/observed"
+	"github.com/sluice-kafka/sluice/internal/kafka/observed"
+	"github.com/sluice-kafka/sluice/internal/kafka/transport"
 	"github.com/sluice-kafka/sluice/internal/rebalance/executor"
 	"github.com/sluice-kafka/sluice/internal/rebalance/proposal"
 	"github.com/sluice-kafka/sluice/test/gate"
@@ -78,8 +78,8 @@ const relays = "127.0.0.2"
 
 func (relayed) Check(context.Context, string) error { return nil }
 
-func (relayed) Lookup(_ context.Context, _, port string) (connection.Host, error) {
-	return connection.Host{IP: relays, Port: port}, nil
+func (relayed) Lookup(_ context.Context, _, port string) (transport.Host, error) {
+	return transport.Host{IP: relays, Port: port}, nil
 }
 
 func startKilled(t *testing.T) *killed {

@@ -9,8 +9,8 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"github.com/sluice-kafka/sluice/internal/configdef"
-	"github.com/sluice-kafka/sluice/internal/configdef/generate"
+	"github.com/sluice-kafka/sluice/internal/kafka/configdef"
+	"github.com/sluice-kafka/sluice/internal/kafka/configdef/generate"
 	"github.com/sluice-kafka/sluice/test/kafka"
 )
 

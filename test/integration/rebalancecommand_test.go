@@ -14,7 +14,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"github.com/sluice-kafka/sluice/internal/observed"
+	"github.com/sluice-kafka/sluice/internal/kafka/observed"
 	"github.com/sluice-kafka/sluice/test/harness"
 	"github.com/sluice-kafka/sluice/test/kafka/kafkatest"
 	"github.com/sluice-kafka/sluice/test/kafka/traffic"

@@ -9,9 +9,9 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
-	"github.com/sluice-kafka/sluice/internal/autorebalance"
-	"github.com/sluice-kafka/sluice/internal/observed"
-	"github.com/sluice-kafka/sluice/internal/scaledown"
+	"github.com/sluice-kafka/sluice/internal/cluster/scaledown"
+	"github.com/sluice-kafka/sluice/internal/kafka/observed"
+	"github.com/sluice-kafka/sluice/internal/rebalance/autorebalance"
 	"github.com/sluice-kafka/sluice/test/harness"
 )
 

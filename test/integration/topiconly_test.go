@@ -30,7 +30,7 @@ import (
 	"software.sslmate.com/src/go-pkcs12"
 
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
-	operatoroptions "github.com/sluice-kafka/sluice/internal/options"
+	operatoroptions "github.com/sluice-kafka/sluice/internal/operator/options"
 	"github.com/sluice-kafka/sluice/test/harness"
 	testkafka "github.com/sluice-kafka/sluice/test/kafka"
 	"github.com/sluice-kafka/sluice/test/kafka/kafkatest"

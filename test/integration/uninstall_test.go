@@ -20,7 +20,7 @@ import (
 
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/controllers/uninstall"
-	"github.com/sluice-kafka/sluice/internal/options"
+	"github.com/sluice-kafka/sluice/internal/operator/options"
 	"github.com/sluice-kafka/sluice/test/harness"
 )
 

@@ -11,7 +11,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
-	"github.com/sluice-kafka/sluice/internal/podvolumes"
+	"github.com/sluice-kafka/sluice/internal/volumes/podvolumes"
 )
 
 // plan decides from live reads: a pod keeps the volumes with which it is created, and a cache may

@@ -11,15 +11,19 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/webhook/admission"
 
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
-	"github.com/sluice-kafka/sluice/internal/podvolumes"
 	"github.com/sluice-kafka/sluice/internal/validation/rule"
+	"github.com/sluice-kafka/sluice/internal/volumes/podvolumes"
 )
 
 // respond turns a plan into a patch of only what changes. It is written by hand: comparing the pod
 // with its own decoding would also remove fields that a newer API server has and this build does
 // not know.
 func respond(pod *corev1.Pod, plan podvolumes.Plan) admission.Response {
-	resp := passed(plan.Reason, rule.Result{Warnings: plan.Warnings}.WarningTexts()...)
+	var result rule.Result
+	for _, w := range plan.Warnings {
+		result.Warnings = append(result.Warnings, rule.Finding{Severity: rule.Warn, Path: w.Path, Message: w.Message})
+	}
+	resp := passed(plan.Reason, result.WarningTexts()...)
 	resp.Patches = patches(pod, plan)
 	return resp
 }

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/sluice-kafka/sluice/controllers/cluster/fake"
-	"github.com/sluice-kafka/sluice/internal/observed"
+	"github.com/sluice-kafka/sluice/internal/kafka/observed"
 )
 
 // crowd is a cluster with many brokers that do not answer.

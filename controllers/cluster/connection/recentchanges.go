@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/sluice-kafka/sluice/internal/kafka"
-	"github.com/sluice-kafka/sluice/internal/observed"
+	"github.com/sluice-kafka/sluice/internal/kafka/observed"
 )
 
 // PropagationTime is how long a broker may take to show a change that the active controller made. A

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/sluice-kafka/sluice/internal/configdef"
+	"github.com/sluice-kafka/sluice/internal/kafka/configdef"
 )
 
 // cordonLevel is the feature level of 4.3-IV0, from which on brokers accept and report cordoned log

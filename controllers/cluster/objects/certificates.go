@@ -14,9 +14,9 @@ import (
 
 	kafkav1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/controllers/cluster/plan"
-	"github.com/sluice-kafka/sluice/internal/brokerconfig"
-	"github.com/sluice-kafka/sluice/internal/clustercerts"
-	"github.com/sluice-kafka/sluice/internal/servedkinds"
+	"github.com/sluice-kafka/sluice/internal/cluster/brokerconfig"
+	"github.com/sluice-kafka/sluice/internal/cluster/clustercerts"
+	"github.com/sluice-kafka/sluice/internal/kube/served"
 )
 
 // readCertificates reads the certificates of a cluster. cert-manager may be installed or removed while the
@@ -37,7 +37,7 @@ func (r Reader) readCertificates(ctx context.Context, k types.NamespacedName, s 
 	if err := r.readOtherSecrets(ctx, k, s); err != nil {
 		return err
 	}
-	installed, err := servedkinds.Serves(r.Mapper, servedkinds.CertManager)
+	installed, err := served.Serves(r.Mapper, served.CertManager)
 	if err != nil {
 		return err
 	}

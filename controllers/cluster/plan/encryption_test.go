@@ -8,7 +8,7 @@ import (
 	apiextensionsv1 "k8s.io/apiextensions-apiserver/pkg/apis/apiextensions/v1"
 
 	kafkav1 "github.com/sluice-kafka/sluice/api/v1"
-	"github.com/sluice-kafka/sluice/internal/brokerconfig"
+	"github.com/sluice-kafka/sluice/internal/cluster/brokerconfig"
 )
 
 func TestEncryptionChangesInSteps(t *testing.T) {

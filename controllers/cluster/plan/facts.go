@@ -11,9 +11,9 @@ import (
 	"k8s.io/utils/ptr"
 
 	kafkav1 "github.com/sluice-kafka/sluice/api/v1"
-	"github.com/sluice-kafka/sluice/internal/brokerconfig"
-	"github.com/sluice-kafka/sluice/internal/facts"
-	"github.com/sluice-kafka/sluice/internal/observed"
+	"github.com/sluice-kafka/sluice/internal/cluster/brokerconfig"
+	"github.com/sluice-kafka/sluice/internal/cluster/facts"
+	"github.com/sluice-kafka/sluice/internal/kafka/observed"
 )
 
 func (p *Plan) facts(observation observed.Cluster, registration observed.Registration) facts.Cluster {

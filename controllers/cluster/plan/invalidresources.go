@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	kafkav1 "github.com/sluice-kafka/sluice/api/v1"
-	"github.com/sluice-kafka/sluice/internal/brokerpod"
+	"github.com/sluice-kafka/sluice/internal/cluster/brokerpod"
 	"github.com/sluice-kafka/sluice/internal/validation"
 	kafkarules "github.com/sluice-kafka/sluice/internal/validation/kafka"
 	"github.com/sluice-kafka/sluice/internal/validation/rule"

@@ -9,11 +9,11 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	kafkav1 "github.com/sluice-kafka/sluice/api/v1"
-	"github.com/sluice-kafka/sluice/internal/brokerconfig"
-	"github.com/sluice-kafka/sluice/internal/brokerpod"
-	"github.com/sluice-kafka/sluice/internal/formatting"
-	"github.com/sluice-kafka/sluice/internal/nodepool"
-	"github.com/sluice-kafka/sluice/internal/observed"
+	"github.com/sluice-kafka/sluice/internal/cluster/brokerconfig"
+	"github.com/sluice-kafka/sluice/internal/cluster/brokerpod"
+	"github.com/sluice-kafka/sluice/internal/cluster/emptydisks"
+	"github.com/sluice-kafka/sluice/internal/cluster/nodepool"
+	"github.com/sluice-kafka/sluice/internal/kafka/observed"
 )
 
 // metadataVolume is the volume of a node's metadata log. It is in the node's configuration file, or in
@@ -158,9 +158,9 @@ func awaitsFiles(pod *corev1.Pod) bool {
 
 // FormattingInput is the observed state that decides whether controllers may format their disks. The
 // caller adds the quorum.
-func (p *Plan) FormattingInput(s *State, observation observed.Cluster) formatting.Input {
-	in := formatting.Input{
-		Controllers: map[int32]formatting.State{}, New: s.isNew(), Ephemeral: len(s.Claims) == 0,
+func (p *Plan) FormattingInput(s *State, observation observed.Cluster) emptydisks.Input {
+	in := emptydisks.Input{
+		Controllers: map[int32]emptydisks.State{}, New: s.isNew(), Ephemeral: len(s.Claims) == 0,
 		Quorum: observed.Unknown[observed.Quorum](observation.Registration.Err()),
 	}
 	for _, m := range p.Nodes {
@@ -169,11 +169,11 @@ func (p *Plan) FormattingInput(s *State, observation observed.Cluster) formattin
 		}
 		switch pod := s.Pods[m.Pod]; {
 		case pod != nil && brokerpod.AwaitsMetadata(pod):
-			in.Controllers[m.ID] = formatting.Waiting
+			in.Controllers[m.ID] = emptydisks.Waiting
 		case pod != nil && podIsReady(pod):
-			in.Controllers[m.ID] = formatting.Ready
+			in.Controllers[m.ID] = emptydisks.Ready
 		default:
-			in.Controllers[m.ID] = formatting.Down
+			in.Controllers[m.ID] = emptydisks.Down
 		}
 	}
 	return in

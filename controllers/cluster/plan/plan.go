@@ -10,13 +10,13 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	kafkav1 "github.com/sluice-kafka/sluice/api/v1"
-	"github.com/sluice-kafka/sluice/internal/autorebalance"
-	"github.com/sluice-kafka/sluice/internal/brokerconfig"
-	"github.com/sluice-kafka/sluice/internal/brokerpod"
-	"github.com/sluice-kafka/sluice/internal/clustercerts"
-	"github.com/sluice-kafka/sluice/internal/nodepool"
-	"github.com/sluice-kafka/sluice/internal/observed"
-	"github.com/sluice-kafka/sluice/internal/scaledown"
+	"github.com/sluice-kafka/sluice/internal/cluster/brokerconfig"
+	"github.com/sluice-kafka/sluice/internal/cluster/brokerpod"
+	"github.com/sluice-kafka/sluice/internal/cluster/clustercerts"
+	"github.com/sluice-kafka/sluice/internal/cluster/nodepool"
+	"github.com/sluice-kafka/sluice/internal/cluster/scaledown"
+	"github.com/sluice-kafka/sluice/internal/kafka/observed"
+	"github.com/sluice-kafka/sluice/internal/rebalance/autorebalance"
 )
 
 // Plan is the decision what a cluster needs.

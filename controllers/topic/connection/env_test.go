@@ -10,7 +10,7 @@ import (
 	testingclock "k8s.io/utils/clock/testing"
 
 	"github.com/sluice-kafka/sluice/controllers/topic/fake"
-	"github.com/sluice-kafka/sluice/internal/metrics"
+	"github.com/sluice-kafka/sluice/internal/operator/metrics"
 )
 
 var _ Admin = (*fake.Admin)(nil)

@@ -7,9 +7,9 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	kafkav1 "github.com/sluice-kafka/sluice/api/v1"
-	"github.com/sluice-kafka/sluice/internal/brokerhosts"
 	"github.com/sluice-kafka/sluice/internal/kafka"
 	"github.com/sluice-kafka/sluice/internal/kafka/security"
+	"github.com/sluice-kafka/sluice/internal/kube/brokerhosts"
 )
 
 // ClusterOf returns how to connect to the cluster of a Kafka resource, and what prevents it.

@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	kafkav1 "github.com/sluice-kafka/sluice/api/v1"
-	"github.com/sluice-kafka/sluice/internal/brokerconfig"
+	"github.com/sluice-kafka/sluice/internal/cluster/brokerconfig"
 )
 
 // listenerOf returns the listener that topics are reconciled through, with its status: the

@@ -3,8 +3,8 @@ package connection
 import (
 	"context"
 
-	"github.com/sluice-kafka/sluice/internal/brokerhosts"
 	"github.com/sluice-kafka/sluice/internal/kafka/security"
+	"github.com/sluice-kafka/sluice/internal/kube/brokerhosts"
 )
 
 // target returns the cluster with the address to connect to. If Sluice runs the cluster and its brokers are

@@ -9,10 +9,10 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	ctrl "sigs.k8s.io/controller-runtime"
 
-	"github.com/sluice-kafka/sluice/internal/batch"
-	"github.com/sluice-kafka/sluice/internal/brokerhosts"
 	"github.com/sluice-kafka/sluice/internal/kafka"
-	"github.com/sluice-kafka/sluice/internal/kafka/connection"
+	"github.com/sluice-kafka/sluice/internal/kafka/transport"
+	"github.com/sluice-kafka/sluice/internal/kube/brokerhosts"
+	"github.com/sluice-kafka/sluice/internal/topic/batch"
 )
 
 // PodInterval is how often a Kafka without pods is checked for them.
@@ -114,7 +114,7 @@ func (c *Connection) connect(ctx context.Context, cluster Cluster) (id string, e
 		return id, nil
 	}
 	clients.Admin.Close()
-	if at, ok := errors.AsType[*connection.AddressError](err); ok && errors.Is(err, kafka.ErrForeignAddress) {
+	if at, ok := errors.AsType[*transport.AddressError](err); ok && errors.Is(err, kafka.ErrForeignAddress) {
 		foreign := foreignAddress(c.ID, at.Address)
 		c.Disconnect(foreign)
 		return "", foreign

@@ -12,9 +12,9 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 
-	"github.com/sluice-kafka/sluice/internal/brokerhosts"
 	"github.com/sluice-kafka/sluice/internal/kafka"
 	"github.com/sluice-kafka/sluice/internal/kafka/security"
+	"github.com/sluice-kafka/sluice/internal/kube/brokerhosts"
 )
 
 func TestSecretThatIsMissingAgainIsReportedAgain(t *testing.T) {

@@ -7,7 +7,7 @@ import (
 	"slices"
 
 	"github.com/sluice-kafka/sluice/internal/kafka"
-	"github.com/sluice-kafka/sluice/internal/observed"
+	"github.com/sluice-kafka/sluice/internal/kafka/observed"
 )
 
 // Names of the calls, as Calls and TopicErrs use them.

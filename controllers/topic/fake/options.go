@@ -9,8 +9,8 @@ import (
 	"strings"
 	"sync"
 
-	"github.com/sluice-kafka/sluice/internal/configdef"
 	"github.com/sluice-kafka/sluice/internal/kafka"
+	"github.com/sluice-kafka/sluice/internal/kafka/configdef"
 )
 
 // KafkaVersion is the version whose options the cluster has.

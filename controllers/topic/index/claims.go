@@ -3,7 +3,7 @@ package index
 import (
 	"slices"
 
-	"github.com/sluice-kafka/sluice/internal/topicplan"
+	"github.com/sluice-kafka/sluice/internal/topic/topicplan"
 )
 
 // claims is what is known of a topic name.

@@ -3,8 +3,8 @@ package index
 import (
 	"k8s.io/apimachinery/pkg/types"
 
-	"github.com/sluice-kafka/sluice/internal/batch"
-	"github.com/sluice-kafka/sluice/internal/topicplan"
+	"github.com/sluice-kafka/sluice/internal/topic/batch"
+	"github.com/sluice-kafka/sluice/internal/topic/topicplan"
 )
 
 // Subject is a resource of a batch, with everything that is known about it.

@@ -6,8 +6,8 @@ import (
 
 	kafkav1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/internal/kafka"
-	"github.com/sluice-kafka/sluice/internal/metrics"
-	"github.com/sluice-kafka/sluice/internal/topicplan"
+	"github.com/sluice-kafka/sluice/internal/operator/metrics"
+	"github.com/sluice-kafka/sluice/internal/topic/topicplan"
 )
 
 // createTopics creates missing topics. Kafka's answer describes them.

@@ -6,9 +6,9 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/sluice-kafka/sluice/internal/configdef"
 	"github.com/sluice-kafka/sluice/internal/kafka"
-	"github.com/sluice-kafka/sluice/internal/topicplan"
+	"github.com/sluice-kafka/sluice/internal/kafka/configdef"
+	"github.com/sluice-kafka/sluice/internal/topic/topicplan"
 )
 
 // describeTopics reads the topics and then the options of those that exist: two calls for the whole

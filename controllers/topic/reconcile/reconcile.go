@@ -17,9 +17,9 @@ import (
 	kafkav1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/controllers/topic/connection"
 	"github.com/sluice-kafka/sluice/controllers/topic/index"
-	"github.com/sluice-kafka/sluice/internal/batch"
-	"github.com/sluice-kafka/sluice/internal/metrics"
-	"github.com/sluice-kafka/sluice/internal/topicplan"
+	"github.com/sluice-kafka/sluice/internal/operator/metrics"
+	"github.com/sluice-kafka/sluice/internal/topic/batch"
+	"github.com/sluice-kafka/sluice/internal/topic/topicplan"
 )
 
 type key = types.NamespacedName

@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"github.com/sluice-kafka/sluice/internal/kafka"
-	"github.com/sluice-kafka/sluice/internal/observed"
-	"github.com/sluice-kafka/sluice/internal/topicplan"
+	"github.com/sluice-kafka/sluice/internal/kafka/observed"
+	"github.com/sluice-kafka/sluice/internal/topic/topicplan"
 )
 
 // ChangeInterval is how often a topic is checked, and its progress written to the status, while

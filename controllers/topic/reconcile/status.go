@@ -5,8 +5,8 @@ import (
 	"slices"
 
 	kafkav1 "github.com/sluice-kafka/sluice/api/v1"
-	"github.com/sluice-kafka/sluice/internal/metrics"
-	"github.com/sluice-kafka/sluice/internal/topicplan"
+	"github.com/sluice-kafka/sluice/internal/operator/metrics"
+	"github.com/sluice-kafka/sluice/internal/topic/topicplan"
 )
 
 // decideStatuses decides the status of each reconciled resource.

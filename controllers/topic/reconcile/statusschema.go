@@ -10,9 +10,9 @@ import (
 	ctrl "sigs.k8s.io/controller-runtime"
 
 	kafkav1 "github.com/sluice-kafka/sluice/api/v1"
-	"github.com/sluice-kafka/sluice/internal/batch"
-	"github.com/sluice-kafka/sluice/internal/servedschema"
-	"github.com/sluice-kafka/sluice/internal/topicplan"
+	"github.com/sluice-kafka/sluice/internal/kube/served"
+	"github.com/sluice-kafka/sluice/internal/topic/batch"
+	"github.com/sluice-kafka/sluice/internal/topic/topicplan"
 )
 
 // Names of the status fields that Strimzi's CRD does not have. It has replicasChange
@@ -112,7 +112,7 @@ func (s *StatusSchema) Read(ctx context.Context) time.Duration {
 
 // read returns false if the document is the one that was read before.
 func (s *StatusSchema) read(ctx context.Context) (topicplan.KeptFields, bool, error) {
-	document, err := servedschema.Read(ctx, s.documents, s.location)
+	document, err := served.Read(ctx, s.documents, s.location)
 	if err != nil || document == nil {
 		return topicplan.KeptFields{}, false, err
 	}

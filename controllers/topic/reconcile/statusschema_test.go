@@ -12,7 +12,7 @@ import (
 
 	"github.com/sluice-kafka/sluice/controllers/topic/fake"
 	"github.com/sluice-kafka/sluice/controllers/topic/reconcile"
-	"github.com/sluice-kafka/sluice/internal/topicplan"
+	"github.com/sluice-kafka/sluice/internal/topic/topicplan"
 )
 
 func TestFieldMissingFromTheSchemaIsNotWritten(t *testing.T) {

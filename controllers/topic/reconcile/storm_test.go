@@ -15,7 +15,7 @@ import (
 	"github.com/go-logr/logr/funcr"
 
 	"github.com/sluice-kafka/sluice/controllers/topic/fake"
-	"github.com/sluice-kafka/sluice/internal/batch"
+	"github.com/sluice-kafka/sluice/internal/topic/batch"
 )
 
 const stormDefaultSeeds = 250

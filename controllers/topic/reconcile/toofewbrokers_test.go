@@ -15,7 +15,7 @@ import (
 
 	kafkav1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/controllers/topic/fake"
-	"github.com/sluice-kafka/sluice/internal/facts"
+	"github.com/sluice-kafka/sluice/internal/cluster/facts"
 )
 
 func TestFactorRefusedDuringABrokerRestartIsNotReported(t *testing.T) {

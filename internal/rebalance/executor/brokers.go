@@ -3,7 +3,7 @@ package executor
 import (
 	"slices"
 
-	"github.com/sluice-kafka/sluice/internal/observed"
+	"github.com/sluice-kafka/sluice/internal/kafka/observed"
 )
 
 // broker is a registered broker with what is copied to and from it.

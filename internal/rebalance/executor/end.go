@@ -6,7 +6,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/sluice-kafka/sluice/internal/rebalance/plan"
+	"github.com/sluice-kafka/sluice/internal/rebalance/placement"
 )
 
 const (
@@ -83,7 +83,7 @@ func (d *decision) warnOfBrokersDown() {
 	var brokers []int32
 	for _, id := range slices.Sorted(maps.Keys(d.memory.written)) {
 		rates, known := d.memory.written[id].Get()
-		removed := d.proposal.Operation.Mode == plan.RemoveBrokers && slices.Contains(d.proposal.Operation.Brokers, id)
+		removed := d.proposal.Operation.Mode == placement.RemoveBrokers && slices.Contains(d.proposal.Operation.Brokers, id)
 		if !d.up(id) && !removed && d.memory.throttled[id] && (!known || !sameRates(rates, d.before(id))) {
 			brokers = append(brokers, id)
 		}

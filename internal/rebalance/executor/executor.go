@@ -14,8 +14,8 @@ import (
 
 	"k8s.io/utils/clock"
 
-	"github.com/sluice-kafka/sluice/internal/observed"
-	"github.com/sluice-kafka/sluice/internal/rebalance/plan"
+	"github.com/sluice-kafka/sluice/internal/kafka/observed"
+	"github.com/sluice-kafka/sluice/internal/rebalance/placement"
 	"github.com/sluice-kafka/sluice/internal/rebalance/proposal"
 )
 
@@ -211,7 +211,7 @@ type Progress struct {
 	// cancelled, and what to do.
 	Warnings []string
 	// SkippedSteps are some of those that no longer apply, each with its reason.
-	SkippedSteps []plan.LeftOut
+	SkippedSteps []placement.LeftOut
 	// OutOfDate reports that a tenth of the proposal or more no longer applies: it should
 	// be planned again.
 	OutOfDate bool

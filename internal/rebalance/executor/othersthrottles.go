@@ -5,8 +5,8 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/sluice-kafka/sluice/internal/observed"
-	"github.com/sluice-kafka/sluice/internal/rebalance/plan"
+	"github.com/sluice-kafka/sluice/internal/kafka/observed"
+	"github.com/sluice-kafka/sluice/internal/rebalance/placement"
 	"github.com/sluice-kafka/sluice/internal/rebalance/proposal"
 )
 
@@ -50,7 +50,7 @@ type ownership struct {
 }
 
 func newOwnership(p *proposal.Proposal) ownership {
-	o := ownership{before: map[listed]bool{}, steps: make(map[observed.TopicPartition]*proposal.Step, len(p.Steps)), inherits: p.Operation.Mode == plan.ChangeReplicas}
+	o := ownership{before: map[listed]bool{}, steps: make(map[observed.TopicPartition]*proposal.Step, len(p.Steps)), inherits: p.Operation.Mode == placement.ChangeReplicas}
 	for topic, lists := range p.Throttles.Replicas {
 		for _, side := range []side{leaders, followers} {
 			for _, entry := range side.of(lists) {

@@ -1,6 +1,6 @@
 package executor
 
-import "github.com/sluice-kafka/sluice/internal/rebalance/plan"
+import "github.com/sluice-kafka/sluice/internal/rebalance/placement"
 
 // outOfDatePercent of the partitions have changed since the proposal when it is made again.
 const outOfDatePercent = 10
@@ -15,6 +15,6 @@ func isOutOfDate(skipped, partitions int) bool {
 func (p *Progress) skip(s *step) {
 	p.Skipped++
 	if len(p.SkippedSteps) < maxNamed {
-		p.SkippedSteps = append(p.SkippedSteps, plan.LeftOut{Topic: s.Topic, Partition: s.Partition, Why: s.why})
+		p.SkippedSteps = append(p.SkippedSteps, placement.LeftOut{Topic: s.Topic, Partition: s.Partition, Why: s.why})
 	}
 }

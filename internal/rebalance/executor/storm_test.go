@@ -11,10 +11,10 @@ import (
 	"testing"
 	"time"
 
-	"github.com/sluice-kafka/sluice/internal/observed"
+	"github.com/sluice-kafka/sluice/internal/kafka/observed"
 	"github.com/sluice-kafka/sluice/internal/rebalance/executor"
 	"github.com/sluice-kafka/sluice/internal/rebalance/goal"
-	"github.com/sluice-kafka/sluice/internal/rebalance/plan"
+	"github.com/sluice-kafka/sluice/internal/rebalance/placement"
 	"github.com/sluice-kafka/sluice/internal/rebalance/proposal"
 	"github.com/sluice-kafka/sluice/test/kafka/simulated"
 )
@@ -48,7 +48,7 @@ type storm struct {
 	*world
 	random *rand.Rand
 	n      int32
-	op     plan.Operation
+	op     placement.Operation
 	made   *proposal.Proposal
 	// What has to be undone: brokers that are down, and bytes on disks.
 	down   map[int32]bool
@@ -81,26 +81,26 @@ func newStorm(t *testing.T, seed uint64) *storm {
 		world: newWorld(t, opts), random: random, n: n, down: map[int32]bool{}, filled: map[int32]int64{},
 		stuck: map[int32]bool{}, stalled: map[[2]int32]bool{},
 	}
-	s.op = plan.Operation{Mode: plan.RemoveBrokers, Brokers: []int32{n - 1, n - 2}[:1+random.IntN(2)]}
+	s.op = placement.Operation{Mode: placement.RemoveBrokers, Brokers: []int32{n - 1, n - 2}[:1+random.IntN(2)]}
 	holders := n
 	switch random.IntN(6) {
 	case 0:
-		s.op = plan.Operation{Mode: plan.Full}
+		s.op = placement.Operation{Mode: placement.Full}
 	case 1:
-		s.op.Mode = plan.AddBrokers
+		s.op.Mode = placement.AddBrokers
 		holders -= int32(len(s.op.Brokers))
 	case 2:
-		s.op = plan.Operation{Mode: plan.ChangeReplicas, Factors: map[string]int16{"a": 1 + int16(random.IntN(4)), "b": 4}}
+		s.op = placement.Operation{Mode: placement.ChangeReplicas, Factors: map[string]int16{"a": 1 + int16(random.IntN(4)), "b": 4}}
 	case 3:
-		s.op = plan.Operation{Mode: plan.RemoveDisks, Disks: map[int32][]string{}}
+		s.op = placement.Operation{Mode: placement.RemoveDisks, Disks: map[int32][]string{}}
 		for _, b := range opts.Brokers {
 			if len(b.LogDirs) > 1 {
 				s.op.Disks[b.ID] = []string{"/more"}
 			}
 		}
 	}
-	if s.op.Mode == plan.RemoveDisks && len(s.op.Disks) == 0 {
-		s.op = plan.Operation{Mode: plan.Full}
+	if s.op.Mode == placement.RemoveDisks && len(s.op.Disks) == 0 {
+		s.op = placement.Operation{Mode: placement.Full}
 	}
 	s.createTopics(holders)
 	s.uncordon()
@@ -182,7 +182,7 @@ func (s *storm) run() {
 			s.t.Errorf("%+v should have %d replicas", p, n)
 		}
 	}
-	if s.judge() == goal.Met && s.op.Mode == plan.RemoveBrokers {
+	if s.judge() == goal.Met && s.op.Mode == placement.RemoveBrokers {
 		for _, id := range s.op.Brokers {
 			s.Wipe(id)
 		}
@@ -292,21 +292,21 @@ func (s *storm) judge() goal.Answer {
 
 func (s *storm) against(p *observed.Partition) string {
 	switch s.op.Mode {
-	case plan.RemoveBrokers:
+	case placement.RemoveBrokers:
 		if slices.ContainsFunc(s.op.Brokers, func(id int32) bool { return slices.Contains(p.Replicas, id) }) {
 			return "a removed broker is a replica"
 		}
-	case plan.RemoveDisks:
+	case placement.RemoveDisks:
 		if slices.ContainsFunc(p.Replicas, func(id int32) bool {
 			return len(s.op.Disks[id]) > 0 && (s.down[id] || s.dirOf(id, p.Topic, p.ID) == "/more")
 		}) {
 			return "a replica may be in an emptied directory"
 		}
-	case plan.ChangeReplicas:
+	case placement.ChangeReplicas:
 		if factor := s.op.Factors[p.Topic]; factor > 0 && len(p.Replicas) != int(factor) {
 			return "its factor differs"
 		}
-	case plan.Full:
+	case placement.Full:
 		if slices.ContainsFunc(s.made.Steps, func(step proposal.Step) bool {
 			return step.Topic == p.Topic && step.Partition == p.ID && !slices.Equal(step.To, p.Replicas)
 		}) {
@@ -382,7 +382,7 @@ func (s *storm) happen() {
 		s.Fill(id, "/data", -s.filled[id])
 		delete(s.filled, id)
 	case 6:
-		if s.op.Mode != plan.RemoveBrokers || !slices.Contains(s.op.Brokers, id) {
+		if s.op.Mode != placement.RemoveBrokers || !slices.Contains(s.op.Brokers, id) {
 			s.Cordon(id, "*")
 			s.disturbed = true
 		}
@@ -403,7 +403,7 @@ func (s *storm) free(id int32) float64 {
 func (s *storm) uncordon() {
 	for id := range s.n {
 		switch {
-		case s.op.Mode == plan.RemoveBrokers && slices.Contains(s.op.Brokers, id):
+		case s.op.Mode == placement.RemoveBrokers && slices.Contains(s.op.Brokers, id):
 			s.Cordon(id, "*")
 		default:
 			s.Cordon(id, s.op.Disks[id]...)

@@ -4,7 +4,7 @@ import (
 	"math"
 	"time"
 
-	"github.com/sluice-kafka/sluice/internal/observed"
+	"github.com/sluice-kafka/sluice/internal/kafka/observed"
 )
 
 // leastInterval is the least time over which writes are measured: sizes and offsets are not read at once.

@@ -5,11 +5,11 @@ import (
 	"time"
 
 	"github.com/sluice-kafka/sluice/internal/rebalance/goal"
-	"github.com/sluice-kafka/sluice/internal/rebalance/plan"
+	"github.com/sluice-kafka/sluice/internal/rebalance/placement"
 )
 
 func removal(brokers ...int32) goal.Goal {
-	return goal.Goal{Operation: plan.Operation{Mode: plan.RemoveBrokers, Brokers: brokers}}
+	return goal.Goal{Operation: placement.Operation{Mode: placement.RemoveBrokers, Brokers: brokers}}
 }
 
 func TestRemovedBrokerIsEmpty(t *testing.T) {
@@ -189,7 +189,7 @@ func TestRemovedLogDirectoryIsEmpty(t *testing.T) {
 			w := newWorld(t)
 			w.create("orders", 1, gb, 3, 0) // in /a
 			c.given(w)
-			w.check(goal.Goal{Operation: plan.Operation{Mode: plan.RemoveDisks, Disks: map[int32][]string{3: {c.path}}}}, c.want)
+			w.check(goal.Goal{Operation: placement.Operation{Mode: placement.RemoveDisks, Disks: map[int32][]string{3: {c.path}}}}, c.want)
 		})
 	}
 }

@@ -4,9 +4,9 @@ import (
 	"testing"
 	"time"
 
-	"github.com/sluice-kafka/sluice/internal/observed"
+	"github.com/sluice-kafka/sluice/internal/kafka/observed"
 	"github.com/sluice-kafka/sluice/internal/rebalance/goal"
-	"github.com/sluice-kafka/sluice/internal/rebalance/plan"
+	"github.com/sluice-kafka/sluice/internal/rebalance/placement"
 	"github.com/sluice-kafka/sluice/internal/rebalance/proposal"
 )
 
@@ -44,7 +44,7 @@ func TestTopicHasItsReplicationFactor(t *testing.T) {
 			w.Create("orders", [][]int32{{0, 1}, {0, 1, 2}}, gb)
 			w.create("orders-old", 1, gb, 0)
 			c.given(w)
-			w.check(goal.Goal{Operation: plan.Operation{Mode: plan.ChangeReplicas, Factors: map[string]int16{"audit": 1, "orders": 3}}}, c.want)
+			w.check(goal.Goal{Operation: placement.Operation{Mode: placement.ChangeReplicas, Factors: map[string]int16{"audit": 1, "orders": 3}}}, c.want)
 			partitions, err := w.Partitions(t.Context())
 			if err != nil {
 				t.Fatal(err)
@@ -58,7 +58,7 @@ func TestCancelledCopyThatBrokersStillShowIsNoReplica(t *testing.T) {
 	w := newWorld(t)
 	w.create("orders", 1, 100*gb, 0, 1)
 	g := goal.Goal{
-		Operation: plan.Operation{Mode: plan.ChangeReplicas, Factors: map[string]int16{"orders": 3}},
+		Operation: placement.Operation{Mode: placement.ChangeReplicas, Factors: map[string]int16{"orders": 3}},
 		Steps:     []proposal.Step{{Topic: "orders", From: []int32{0, 1}, To: []int32{0, 1, 2}}},
 	}
 	stick := func(stuck bool) {

@@ -6,18 +6,18 @@ import (
 	"context"
 	"fmt"
 
-	"github.com/sluice-kafka/sluice/internal/rebalance/plan"
+	"github.com/sluice-kafka/sluice/internal/rebalance/placement"
 	"github.com/sluice-kafka/sluice/internal/rebalance/proposal"
 )
 
 // Goal is what a rebalance is for.
 type Goal struct {
-	Operation plan.Operation
+	Operation placement.Operation
 	// Steps that were approved. They are the goal of the modes Full and Relieve. One without a
 	// TopicID is for any topic of its name.
 	Steps []proposal.Step
 	// Unmet are the disks that the plan leaves above the limit, which Relieve must not.
-	Unmet []plan.Unmet
+	Unmet []placement.Unmet
 	// Cordons are brokers that get no replicas, besides those that report a cordon.
 	Cordons map[int32]bool
 }
@@ -44,22 +44,22 @@ func Check(ctx context.Context, kafka Kafka, g Goal) Verdict {
 		return f.verdict()
 	}
 	switch g.Operation.Mode {
-	case plan.RemoveBrokers:
+	case placement.RemoveBrokers:
 		c.brokersEmpty(&f, g.Operation.Brokers)
-	case plan.RemoveDisks:
+	case placement.RemoveDisks:
 		c.disksEmpty(&f, g.Operation.Disks)
-	case plan.AddBrokers:
+	case placement.AddBrokers:
 		c.brokersFilled(&f, g)
 		c.warnOfHidden(&f)
-	case plan.ChangeReplicas:
+	case placement.ChangeReplicas:
 		c.factorsReached(&f, g.Operation.Factors)
-	case plan.Relieve:
+	case placement.Relieve:
 		c.stepsShow(&f, g.Steps)
 		for _, u := range g.Unmet {
 			f.left(lasts, "broker %d: %s", u.Broker, u.Why)
 		}
 		c.warnOfHidden(&f)
-	case plan.Full:
+	case placement.Full:
 		c.stepsShow(&f, g.Steps)
 		c.warnOfImbalance(&f, g)
 		c.warnOfHidden(&f)

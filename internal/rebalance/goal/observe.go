@@ -9,8 +9,8 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"github.com/sluice-kafka/sluice/internal/observed"
-	"github.com/sluice-kafka/sluice/internal/rebalance/plan"
+	"github.com/sluice-kafka/sluice/internal/kafka/observed"
+	"github.com/sluice-kafka/sluice/internal/rebalance/placement"
 )
 
 // Kafka has the calls that Check makes.
@@ -48,7 +48,7 @@ const askedAtOnce = 16
 func observe(ctx context.Context, kafka Kafka, g Goal) (*cluster, error) {
 	c := &cluster{hidden: observed.Known[[]string](nil)}
 	var err error
-	if c.partitions, err = kafka.Partitions(ctx); err != nil || g.Operation.Mode == plan.ChangeReplicas {
+	if c.partitions, err = kafka.Partitions(ctx); err != nil || g.Operation.Mode == placement.ChangeReplicas {
 		return c, err
 	}
 	if c.registration, err = kafka.DescribeCluster(ctx); err != nil {
@@ -59,7 +59,7 @@ func observe(ctx context.Context, kafka Kafka, g Goal) (*cluster, error) {
 		c.hidden = observed.From(kafka.HiddenTopics(ctx, c.unlisted))
 	}
 	emptied := slices.Collect(maps.Keys(g.Operation.Disks))
-	if g.Operation.Mode == plan.RemoveBrokers {
+	if g.Operation.Mode == placement.RemoveBrokers {
 		emptied = g.Operation.Brokers
 	}
 	if slices.ContainsFunc(emptied, func(id int32) bool { return !c.runs(id) }) {

@@ -4,12 +4,12 @@ import (
 	"testing"
 
 	"github.com/sluice-kafka/sluice/internal/rebalance/goal"
-	"github.com/sluice-kafka/sluice/internal/rebalance/plan"
+	"github.com/sluice-kafka/sluice/internal/rebalance/placement"
 	"github.com/sluice-kafka/sluice/test/kafka/simulated"
 )
 
 func addition(brokers ...int32) goal.Goal {
-	return goal.Goal{Operation: plan.Operation{Mode: plan.AddBrokers, Brokers: brokers}}
+	return goal.Goal{Operation: placement.Operation{Mode: placement.AddBrokers, Brokers: brokers}}
 }
 
 func TestAddedBrokerIsRegisteredAndOpen(t *testing.T) {

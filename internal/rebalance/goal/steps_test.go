@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"github.com/sluice-kafka/sluice/internal/rebalance/goal"
-	"github.com/sluice-kafka/sluice/internal/rebalance/plan"
+	"github.com/sluice-kafka/sluice/internal/rebalance/placement"
 	"github.com/sluice-kafka/sluice/internal/rebalance/proposal"
 )
 
@@ -58,14 +58,14 @@ func TestApprovedStepsShow(t *testing.T) {
 			want{answer: goal.Unknown, why: "the log directories of 1 partition (orders-0) are not known", settling: true},
 		},
 	} {
-		for _, mode := range []plan.Mode{plan.Full, plan.Relieve} {
+		for _, mode := range []placement.Mode{placement.Full, placement.Relieve} {
 			t.Run(string(mode)+": "+name, func(t *testing.T) {
 				w := newWorld(t)
 				w.create("orders", 1, gb, 0, 3) // in /a
 				step := c.step
 				step.Topic, step.TopicID = "orders", w.Assigned()[0].TopicID
 				c.given(w)
-				w.check(goal.Of(&proposal.Proposal{Operation: plan.Operation{Mode: mode}, Steps: []proposal.Step{step}}), c.want)
+				w.check(goal.Of(&proposal.Proposal{Operation: placement.Operation{Mode: mode}, Steps: []proposal.Step{step}}), c.want)
 			})
 		}
 	}
@@ -75,14 +75,14 @@ func TestApprovedStepsShow(t *testing.T) {
 func TestStepWithoutTopicIDIsForAnyTopicOfItsName(t *testing.T) {
 	w := newWorld(t)
 	w.create("orders", 1, gb, 0)
-	g := goal.Goal{Operation: plan.Operation{Mode: plan.Full}, Steps: []proposal.Step{{Topic: "orders", From: []int32{0}, To: []int32{1}}}}
+	g := goal.Goal{Operation: placement.Operation{Mode: placement.Full}, Steps: []proposal.Step{{Topic: "orders", From: []int32{0}, To: []int32{1}}}}
 	w.check(g, want{answer: goal.NotMet, why: "the plan does not show", settling: true})
 }
 
 func TestImbalanceThatRemainsIsAWarning(t *testing.T) {
 	w := newWorld(t)
 	w.create("orders", 20, gb, 0, 1, 2)
-	g := goal.Goal{Operation: plan.Operation{Mode: plan.Full}}
+	g := goal.Goal{Operation: placement.Operation{Mode: placement.Full}}
 	w.check(g, want{answer: goal.Met, warning: "broker 3 holds 0 replicas, and its share is about 15"})
 	w.Cordon(3, "*")
 	w.check(g, want{answer: goal.Met})
@@ -90,8 +90,8 @@ func TestImbalanceThatRemainsIsAWarning(t *testing.T) {
 
 func TestDiskThatStaysTooFullOnlyFailsItsRelief(t *testing.T) {
 	w := newWorld(t)
-	p := &proposal.Proposal{Operation: plan.Operation{Mode: plan.Relieve}, Unmet: []plan.Unmet{{Broker: 2, Why: "no other disk has room"}}}
+	p := &proposal.Proposal{Operation: placement.Operation{Mode: placement.Relieve}, Unmet: []placement.Unmet{{Broker: 2, Why: "no other disk has room"}}}
 	w.check(goal.Of(p), want{answer: goal.NotMet, why: "broker 2: no other disk has room"})
-	p.Operation.Mode = plan.Full
+	p.Operation.Mode = placement.Full
 	w.check(goal.Of(p), want{answer: goal.Met})
 }

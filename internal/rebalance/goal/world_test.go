@@ -8,7 +8,7 @@ import (
 
 	testingclock "k8s.io/utils/clock/testing"
 
-	"github.com/sluice-kafka/sluice/internal/observed"
+	"github.com/sluice-kafka/sluice/internal/kafka/observed"
 	"github.com/sluice-kafka/sluice/internal/rebalance/goal"
 	"github.com/sluice-kafka/sluice/test/kafka/simulated"
 )

@@ -14,7 +14,7 @@ import (
 
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/internal/cruisecontrol"
-	"github.com/sluice-kafka/sluice/internal/rebalance/plan"
+	"github.com/sluice-kafka/sluice/internal/rebalance/placement"
 	"github.com/sluice-kafka/sluice/internal/rebalance/proposal"
 )
 
@@ -89,8 +89,8 @@ func Request(r *apiv1.KafkaRebalance) (request cruisecontrol.Request, err error)
 }
 
 // CruiseControlOperation returns the operation by which the result of a request is judged.
-func CruiseControlOperation(r *apiv1.KafkaRebalance, request cruisecontrol.Request) plan.Operation {
-	return plan.Operation{Mode: plan.Mode(mode(r)), Brokers: request.Brokers, Disks: request.LogDirs}
+func CruiseControlOperation(r *apiv1.KafkaRebalance, request cruisecontrol.Request) placement.Operation {
+	return placement.Operation{Mode: placement.Mode(mode(r)), Brokers: request.Brokers, Disks: request.LogDirs}
 }
 
 // ExcludedByCruiseControl returns the topics that match spec.excludedTopics; none if only Java knows its syntax.

@@ -8,30 +8,30 @@ import (
 	"slices"
 
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
-	"github.com/sluice-kafka/sluice/internal/rebalance/plan"
+	"github.com/sluice-kafka/sluice/internal/rebalance/placement"
 	"github.com/sluice-kafka/sluice/internal/rebalance/proposal"
 )
 
 // Operation returns the requested operation. The error says what is wrong with the specification, or that ctx
 // has ended: matching a regular expression may take long.
-func Operation(ctx context.Context, r *apiv1.KafkaRebalance, snapshot *proposal.Snapshot) (plan.Operation, error) {
-	op := plan.Operation{Mode: plan.Mode(mode(r))}
+func Operation(ctx context.Context, r *apiv1.KafkaRebalance, snapshot *proposal.Snapshot) (placement.Operation, error) {
+	op := placement.Operation{Mode: placement.Mode(mode(r))}
 	var err error
 	switch op.Mode {
-	case plan.Full:
+	case placement.Full:
 		if r.Spec.RebalanceDisk {
 			return op, errors.New("spec.rebalanceDisk: Sluice does not even out the disks within brokers; " +
 				"remove it, or empty a disk with spec.mode: remove-disks")
 		}
 		if text, there := r.Annotations[apiv1.AnnotationRelieve]; there {
-			op.Mode = plan.Relieve
-			if op.DiskLimit, err = plan.ParseShare(text); err != nil {
+			op.Mode = placement.Relieve
+			if op.DiskLimit, err = placement.ParseShare(text); err != nil {
 				return op, fmt.Errorf("annotation %s: %w", apiv1.AnnotationRelieve, err)
 			}
 		}
-	case plan.AddBrokers, plan.RemoveBrokers:
+	case placement.AddBrokers, placement.RemoveBrokers:
 		op.Brokers, err = brokerIDs(r.Spec.Brokers)
-	case plan.RemoveDisks:
+	case placement.RemoveDisks:
 		op.Disks, err = disks(r.Spec.MoveReplicasOffVolumes)
 	default:
 		err = unknownMode(r)
@@ -40,7 +40,7 @@ func Operation(ctx context.Context, r *apiv1.KafkaRebalance, snapshot *proposal.
 		return op, err
 	}
 	if text, there := r.Annotations[apiv1.AnnotationBalance]; there {
-		if op.Deviation, err = plan.ParseShare(text); err != nil {
+		if op.Deviation, err = placement.ParseShare(text); err != nil {
 			return op, fmt.Errorf("annotation %s: %w", apiv1.AnnotationBalance, err)
 		}
 	}
@@ -51,7 +51,7 @@ func Operation(ctx context.Context, r *apiv1.KafkaRebalance, snapshot *proposal.
 // CheckBrokers refuses the removal of a broker that Kafka knows nothing of. It would count as empty, and its ID is
 // probably mistyped. The brokers of an automatic rebalance are those of the pools, which may never have started.
 func CheckBrokers(r *apiv1.KafkaRebalance, p *proposal.Proposal) error {
-	if p.Operation.Mode != plan.RemoveBrokers || automatic(r) {
+	if p.Operation.Mode != placement.RemoveBrokers || automatic(r) {
 		return nil
 	}
 	for _, id := range p.Operation.Brokers {
@@ -84,7 +84,7 @@ func DiskLimit(k *apiv1.Kafka) (float64, error) {
 	if !there {
 		return 0, nil
 	}
-	limit, err := plan.ParseShare(text)
+	limit, err := placement.ParseShare(text)
 	if err != nil {
 		return 0, fmt.Errorf("annotation %s of Kafka %s: %w", apiv1.AnnotationDiskLimit, k.Name, err)
 	}
@@ -117,7 +117,7 @@ func excluded(ctx context.Context, text string, snapshot *proposal.Snapshot) ([]
 	if text == "" {
 		return nil, nil
 	}
-	matches, err := plan.ParseTopics(text)
+	matches, err := placement.ParseTopics(text)
 	if err != nil {
 		return nil, fmt.Errorf("spec.excludedTopics: %w", err)
 	}

@@ -7,7 +7,7 @@ import (
 	"slices"
 
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
-	"github.com/sluice-kafka/sluice/internal/brokerconfig"
+	"github.com/sluice-kafka/sluice/internal/cluster/brokerconfig"
 )
 
 func disks(volumes []apiv1.BrokerVolumes) (map[int32][]string, error) {

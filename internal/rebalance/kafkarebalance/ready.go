@@ -10,7 +10,7 @@ import (
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/internal/rebalance/executor"
 	"github.com/sluice-kafka/sluice/internal/rebalance/goal"
-	"github.com/sluice-kafka/sluice/internal/rebalance/plan"
+	"github.com/sluice-kafka/sluice/internal/rebalance/placement"
 	"github.com/sluice-kafka/sluice/internal/rebalance/proposal"
 )
 
@@ -89,7 +89,7 @@ func (o Offer) Judged(r *apiv1.KafkaRebalance, v goal.Verdict, rest bool) Offer 
 // whyNot says what is left, and what keeps a proposal from moving it.
 func whyNot(p *proposal.Proposal, v goal.Verdict) string {
 	causes := leftOut(p)
-	if p.Operation.Mode != plan.Relieve { // its verdict has these
+	if p.Operation.Mode != placement.Relieve { // its verdict has these
 		causes = append(causes, unmet(p)...)
 	}
 	switch {

@@ -8,7 +8,7 @@ import (
 
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/internal/rebalance/executor"
-	"github.com/sluice-kafka/sluice/internal/rebalance/plan"
+	"github.com/sluice-kafka/sluice/internal/rebalance/placement"
 )
 
 var now = time.Date(2026, 1, 2, 3, 4, 5, 0, time.UTC)
@@ -33,7 +33,7 @@ func TestProgressSaysWhatItWaitsFor(t *testing.T) {
 	report, data := Moving(executor.Progress{
 		Partitions: 340, Finished: 120, Skipped: 2, Bytes: 1200e9, Copied: 504e9, Rate: 95e6, Left: 2*time.Hour + 10*time.Minute,
 		Waits:        []executor.Wait{{Reason: "BrokerDown", Message: "orders-3: broker 4 is down; start it", Partitions: 1}},
-		SkippedSteps: []plan.LeftOut{{Topic: "old", Partition: 1, Why: "the topic was deleted"}},
+		SkippedSteps: []placement.LeftOut{{Topic: "old", Partition: 1, Why: "the topic was deleted"}},
 	})
 	const want = "42% of 1.2 TB copied, 120 of 340 partitions done, 95 MB/s, about 130m left; waiting: orders-3: broker 4 is down; start it; " +
 		"2 partitions have changed since the proposal and are left out, such as old-1: the topic was deleted"

@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
-	"github.com/sluice-kafka/sluice/internal/autorebalance"
+	"github.com/sluice-kafka/sluice/internal/rebalance/autorebalance"
 )
 
 // States of a Scaling.

@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"slices"
 
-	"github.com/sluice-kafka/sluice/internal/rebalance/plan"
+	"github.com/sluice-kafka/sluice/internal/rebalance/placement"
 )
 
 // disks are what is known of the disks of all brokers.
@@ -78,7 +78,7 @@ func (d *disks) of(p *PartitionSnapshot) []string {
 }
 
 // planBrokers are the brokers as the planner takes them.
-func planBrokers(s *Snapshot, disks *disks, op plan.Operation) []plan.Broker {
+func planBrokers(s *Snapshot, disks *disks, op placement.Operation) []placement.Broker {
 	reassigned := map[place]int64{}
 	for i := range s.Partitions {
 		p := &s.Partitions[i]
@@ -91,10 +91,10 @@ func planBrokers(s *Snapshot, disks *disks, op plan.Operation) []plan.Broker {
 			}
 		}
 	}
-	out := make([]plan.Broker, len(s.Brokers))
+	out := make([]placement.Broker, len(s.Brokers))
 	for i := range s.Brokers {
 		b := &s.Brokers[i]
-		out[i] = plan.Broker{
+		out[i] = placement.Broker{
 			ID: b.ID, Rack: b.Rack, Cordoned: b.Cordoned, Excluded: b.Excluded, Fenced: b.Fenced, Why: cmp.Or(b.Why, b.Unread), Remedy: b.Remedy,
 		}
 		// One that could not be asked gets nothing, as its capacity is not known.
@@ -105,7 +105,7 @@ func planBrokers(s *Snapshot, disks *disks, op plan.Operation) []plan.Broker {
 		all := place{b.ID, wholeBroker}
 		out[i].Capacity, out[i].Reassigned, out[i].Other, out[i].Sharing = total, reassigned[all], max(0, used-disks.held[all]), disks.sharing[all]
 		for j, d := range disks.dirs[b.ID] {
-			dir := plan.LogDir{Path: d.Path, Cordoned: d.Cordoned, Offline: d.Offline}
+			dir := placement.LogDir{Path: d.Path, Cordoned: d.Cordoned, Offline: d.Offline}
 			if at := (place{b.ID, j}); !d.Offline {
 				dir.Capacity, dir.Reassigned, dir.Other, dir.Sharing = d.Total, reassigned[at], max(0, d.Total-d.Usable-disks.held[at]), disks.sharing[at]
 			}

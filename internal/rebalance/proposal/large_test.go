@@ -4,8 +4,8 @@ import (
 	"fmt"
 	"testing"
 
-	"github.com/sluice-kafka/sluice/internal/observed"
-	"github.com/sluice-kafka/sluice/internal/rebalance/plan"
+	"github.com/sluice-kafka/sluice/internal/kafka/observed"
+	"github.com/sluice-kafka/sluice/internal/rebalance/placement"
 	"github.com/sluice-kafka/sluice/internal/rebalance/proposal"
 )
 
@@ -42,7 +42,7 @@ func BenchmarkLookAndMake(b *testing.B) {
 				if err != nil {
 					b.Fatal(err)
 				}
-				p, err := proposal.Make(s, plan.Operation{Mode: plan.RemoveBrokers, Brokers: []int32{0, 1, 2}})
+				p, err := proposal.Make(s, placement.Operation{Mode: placement.RemoveBrokers, Brokers: []int32{0, 1, 2}})
 				if err != nil {
 					b.Fatal(err)
 				}

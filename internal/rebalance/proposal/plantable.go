@@ -13,7 +13,7 @@ import (
 
 	"k8s.io/apimachinery/pkg/util/duration"
 
-	"github.com/sluice-kafka/sluice/internal/rebalance/plan"
+	"github.com/sluice-kafka/sluice/internal/rebalance/placement"
 )
 
 // Width of a printed proposal.
@@ -73,22 +73,22 @@ func (p *Proposal) Write(w io.Writer, rate int64) error {
 }
 
 // Title says what an operation does.
-func Title(op plan.Operation) string {
+func Title(op placement.Operation) string {
 	switch op.Mode {
-	case plan.RemoveBrokers:
+	case placement.RemoveBrokers:
 		return "move all replicas off " + brokers(op.Brokers)
-	case plan.AddBrokers:
+	case placement.AddBrokers:
 		return "give their share of replicas to " + brokers(op.Brokers)
-	case plan.ChangeReplicas:
+	case placement.ChangeReplicas:
 		return "change the replication factors of " + Counted(len(op.Factors), "topic")
-	case plan.RemoveDisks:
+	case placement.RemoveDisks:
 		var dirs []string
 		for _, id := range slices.Sorted(maps.Keys(op.Disks)) {
 			dirs = append(dirs, fmt.Sprintf("%s of broker %d", strings.Join(op.Disks[id], ", "), id))
 		}
 		return "move all replicas out of " + strings.Join(dirs, ", ")
-	case plan.Relieve:
-		return fmt.Sprintf("bring disks below %.3g%%", 100*cmp.Or(op.DiskLimit, plan.DefaultDiskLimit))
+	case placement.Relieve:
+		return fmt.Sprintf("bring disks below %.3g%%", 100*cmp.Or(op.DiskLimit, placement.DefaultDiskLimit))
 	default:
 		return "balance all brokers"
 	}
@@ -144,7 +144,7 @@ func (p *Proposal) writeClosed(out *strings.Builder) {
 }
 
 // Reasons lists each reason once, with examples, the most frequent first.
-func Reasons(left []plan.LeftOut) string {
+func Reasons(left []placement.LeftOut) string {
 	var out strings.Builder
 	byWhy := map[string][]string{}
 	var reasons []string

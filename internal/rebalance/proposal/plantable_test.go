@@ -6,7 +6,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"github.com/sluice-kafka/sluice/internal/rebalance/plan"
+	"github.com/sluice-kafka/sluice/internal/rebalance/placement"
 	"github.com/sluice-kafka/sluice/internal/rebalance/proposal"
 )
 
@@ -22,7 +22,7 @@ func TestWrite(t *testing.T) {
 	}{
 		"a removal": {
 			p: &proposal.Proposal{
-				ClusterID: "5L6g3nShT-eMCtK--X86sw", Operation: plan.Operation{Mode: plan.RemoveBrokers, Brokers: []int32{3, 4}},
+				ClusterID: "5L6g3nShT-eMCtK--X86sw", Operation: placement.Operation{Mode: placement.RemoveBrokers, Brokers: []int32{3, 4}},
 				Steps: make([]proposal.Step, 1204),
 				Brokers: []proposal.Broker{
 					{ID: 0, Rack: "eu-west-1a", Capacity: 2000 * gb, Before: load(900, 12040, 4000), After: load(1200, 18000, 6000), Incoming: 300 * gb, Outgoing: 450 * gb},
@@ -30,12 +30,12 @@ func TestWrite(t *testing.T) {
 					{ID: 4, Before: load(900, 1, 0), After: load(0, 0, 0), Closed: "it is cordoned"},
 					{ID: 5, Capacity: gb, Closed: "it is down"},
 				},
-				LeftOut: []plan.LeftOut{
+				LeftOut: []placement.LeftOut{
 					{Topic: "a", Partition: 1, Why: "it is being reassigned already"},
 					{Topic: "orders", Why: noRoom}, {Topic: "orders", Partition: 1, Why: noRoom},
 					{Topic: "orders", Partition: 2, Why: noRoom}, {Topic: "orders", Partition: 3, Why: noRoom},
 				},
-				Unmet: []plan.Unmet{{Broker: 7, Why: "it gets no replicas, as it is fenced"}},
+				Unmet: []placement.Unmet{{Broker: 7, Why: "it gets no replicas, as it is fenced"}},
 			},
 			want: `
 Cluster 5L6g3nShT-eMCtK--X86sw: move all replicas off brokers 3, 4
@@ -59,7 +59,7 @@ Broker 7: it gets no replicas, as it is fenced
 `,
 		},
 		"nothing to do": {
-			p: &proposal.Proposal{ClusterID: "x", Operation: plan.Operation{Mode: plan.Relieve, DiskLimit: 0.85}},
+			p: &proposal.Proposal{ClusterID: "x", Operation: placement.Operation{Mode: placement.Relieve, DiskLimit: 0.85}},
 			want: `
 Cluster x: bring disks below 85%
 

@@ -10,8 +10,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/sluice-kafka/sluice/internal/observed"
-	"github.com/sluice-kafka/sluice/internal/rebalance/plan"
+	"github.com/sluice-kafka/sluice/internal/kafka/observed"
+	"github.com/sluice-kafka/sluice/internal/rebalance/placement"
 )
 
 // Proposal is a plan with all that is needed to execute it, also by another process.
@@ -21,12 +21,12 @@ type Proposal struct {
 	// ClusterID is Kafka's own ID of the cluster.
 	ClusterID string `json:"clusterID"`
 	// Operation that was planned.
-	Operation plan.Operation `json:"operation"`
+	Operation placement.Operation `json:"operation"`
 	// Steps, sorted by topic and partition: at most one for each partition.
 	Steps []Step `json:"steps"`
 	// LeftOut and Unmet say what the plan does not reach, and why.
-	LeftOut []plan.LeftOut `json:"leftOut,omitempty"`
-	Unmet   []plan.Unmet   `json:"unmet,omitempty"`
+	LeftOut []placement.LeftOut `json:"leftOut,omitempty"`
+	Unmet   []placement.Unmet   `json:"unmet,omitempty"`
 	// Brokers before and after, sorted by ID.
 	Brokers []Broker `json:"brokers"`
 	// Throttles as they were set before the rebalance, which restores them.
@@ -117,33 +117,33 @@ func (p *Proposal) Busiest() int64 {
 }
 
 func (p *Proposal) removes(broker int32) bool {
-	return p.Operation.Mode == plan.RemoveBrokers && slices.Contains(p.Operation.Brokers, broker)
+	return p.Operation.Mode == placement.RemoveBrokers && slices.Contains(p.Operation.Brokers, broker)
 }
 
 // Make plans an operation on an observed cluster. It is pure: the same input yields
 // the same proposal. It fails only where the input contradicts itself.
-func Make(s *Snapshot, op plan.Operation) (*Proposal, error) {
+func Make(s *Snapshot, op placement.Operation) (*Proposal, error) {
 	out := &Proposal{MadeAt: s.At, ClusterID: s.ClusterID, Operation: op, Throttles: throttlesBefore(s, op)}
-	partitions := make([]plan.Partition, 0, len(s.Partitions))
+	partitions := make([]placement.Partition, 0, len(s.Partitions))
 	disks := newDisks(s)
 	for i := range s.Partitions {
 		p := &s.Partitions[i]
 		if why := p.fixed(op); why != "" {
 			if p.concerns(op) {
-				out.LeftOut = append(out.LeftOut, plan.LeftOut{Topic: p.Topic, Partition: p.ID, Why: why})
+				out.LeftOut = append(out.LeftOut, placement.LeftOut{Topic: p.Topic, Partition: p.ID, Why: why})
 			}
 			continue
 		}
-		partitions = append(partitions, plan.Partition{
+		partitions = append(partitions, placement.Partition{
 			Topic: p.Topic, ID: p.ID, Replicas: p.Replicas, Bytes: max(0, p.Bytes), Leader: p.Leader, InSync: p.inSync(), LogDirs: disks.of(p),
 		})
 	}
-	made, err := plan.Make(planBrokers(s, disks, op), partitions, op)
+	made, err := placement.Make(planBrokers(s, disks, op), partitions, op)
 	if err != nil {
 		return nil, err
 	}
 	out.LeftOut = append(out.LeftOut, made.LeftOut...)
-	slices.SortStableFunc(out.LeftOut, func(a, b plan.LeftOut) int {
+	slices.SortStableFunc(out.LeftOut, func(a, b placement.LeftOut) int {
 		return cmp.Or(strings.Compare(a.Topic, b.Topic), cmp.Compare(a.Partition, b.Partition))
 	})
 	out.Unmet = made.Unmet
@@ -154,7 +154,7 @@ func Make(s *Snapshot, op plan.Operation) (*Proposal, error) {
 }
 
 // steps are the planned changes and elections, which it also applies to the loads.
-func steps(s *Snapshot, op plan.Operation, planned []plan.Assignment, loads loads) []Step {
+func steps(s *Snapshot, op placement.Operation, planned []placement.Assignment, loads loads) []Step {
 	out, up := make([]Step, 0, len(planned)), map[int32]bool{}
 	for i := range s.Brokers {
 		up[s.Brokers[i].ID] = !s.Brokers[i].Fenced
@@ -177,16 +177,16 @@ func steps(s *Snapshot, op plan.Operation, planned []plan.Assignment, loads load
 
 // needsElection reports whether a balance has the preferred leader elected. The planner evens out the
 // preferred leaders, and without auto.leader.rebalance.enable others may lead for ever.
-func (p *PartitionSnapshot) needsElection(op plan.Operation, up map[int32]bool) bool {
-	return op.Mode == plan.Full && slices.Index(p.Replicas, p.Leader) > 0 && up[p.Replicas[0]] &&
+func (p *PartitionSnapshot) needsElection(op placement.Operation, up map[int32]bool) bool {
+	return op.Mode == placement.Full && slices.Index(p.Replicas, p.Leader) > 0 && up[p.Replicas[0]] &&
 		!slices.Contains(p.OutOfSync, p.Replicas[0]) && p.concerns(op) && p.fixed(op) == ""
 }
 
 // throttlesBefore are the throttles to restore. What is set for a new broker was left by one
 // that had its ID: Kafka keeps the options of brokers that were removed, and one that is
 // stopped as soon as it is empty still has the throttle of its own removal.
-func throttlesBefore(s *Snapshot, op plan.Operation) Throttles {
-	if op.Mode != plan.AddBrokers {
+func throttlesBefore(s *Snapshot, op placement.Operation) Throttles {
+	if op.Mode != placement.AddBrokers {
 		return s.Throttles
 	}
 	out := s.Throttles
@@ -200,13 +200,13 @@ func throttlesBefore(s *Snapshot, op plan.Operation) Throttles {
 }
 
 // concerns reports whether an operation asks for a change of the partition.
-func (p *PartitionSnapshot) concerns(op plan.Operation) bool {
+func (p *PartitionSnapshot) concerns(op placement.Operation) bool {
 	switch op.Mode {
-	case plan.RemoveBrokers:
+	case placement.RemoveBrokers:
 		return slices.ContainsFunc(p.Replicas, func(id int32) bool { return slices.Contains(op.Brokers, id) })
-	case plan.RemoveDisks:
+	case placement.RemoveDisks:
 		return slices.ContainsFunc(p.Replicas, func(id int32) bool { return len(op.Disks[id]) > 0 })
-	case plan.ChangeReplicas:
+	case placement.ChangeReplicas:
 		// A reassignment in flight may lead to the factor already.
 		factor, asked := op.Factors[p.Topic]
 		return asked && len(p.Replicas)-len(p.Removing) != int(factor)
@@ -223,13 +223,13 @@ func (p *PartitionSnapshot) inSync() []int32 {
 }
 
 // fixed is why a partition cannot be planned; empty where it can.
-func (p *PartitionSnapshot) fixed(op plan.Operation) string {
+func (p *PartitionSnapshot) fixed(op placement.Operation) string {
 	switch {
 	case p.Reassigning():
 		return "it is being reassigned already: " + p.reassignment() + "; wait until that is done, then plan again"
 	// A replication factor can be lowered whatever the size, and what is raised is read from
 	// a leader that has to run for it.
-	case p.Bytes < 0 && op.Mode != plan.ChangeReplicas:
+	case p.Bytes < 0 && op.Mode != placement.ChangeReplicas:
 		return fmt.Sprintf("its size is not known: none of its replicas could be read on %s; start one of them", brokers(p.Replicas))
 	}
 	return ""

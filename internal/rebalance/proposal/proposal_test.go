@@ -5,8 +5,8 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"github.com/sluice-kafka/sluice/internal/observed"
-	"github.com/sluice-kafka/sluice/internal/rebalance/plan"
+	"github.com/sluice-kafka/sluice/internal/kafka/observed"
+	"github.com/sluice-kafka/sluice/internal/rebalance/placement"
 	"github.com/sluice-kafka/sluice/internal/rebalance/proposal"
 )
 
@@ -29,11 +29,11 @@ func TestMake(t *testing.T) {
 		},
 		Throttles: proposal.Throttles{Rates: map[int32]observed.ThrottleRates{3: {Leader: &rate}}},
 	}
-	op := plan.Operation{Mode: plan.RemoveBrokers, Brokers: []int32{0, 7}}
+	op := placement.Operation{Mode: placement.RemoveBrokers, Brokers: []int32{0, 7}}
 	want := &proposal.Proposal{
 		ClusterID: "id", Operation: op,
 		Steps: []proposal.Step{{Topic: "a", TopicID: "A", From: []int32{0, 1}, To: []int32{1, 2}, Bytes: 100}},
-		LeftOut: []plan.LeftOut{
+		LeftOut: []placement.LeftOut{
 			{Topic: "a", Partition: 1, Why: "it is being reassigned already: to broker 1, off broker 0; wait until that is done, then plan again"},
 			{Topic: "b", Why: "its size is not known: none of its replicas could be read on broker 7; start one of them"},
 		},
@@ -64,7 +64,7 @@ func TestMakeRestoresNoThrottleOfABrokerThatWasRemoved(t *testing.T) {
 			0: {Leader: &rate}, 1: {Leader: &rate, Follower: &rate},
 		}},
 	}
-	got, err := proposal.Make(s, plan.Operation{Mode: plan.AddBrokers, Brokers: []int32{1}})
+	got, err := proposal.Make(s, placement.Operation{Mode: placement.AddBrokers, Brokers: []int32{1}})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -93,7 +93,7 @@ func TestMakeGivesANewBrokerItsShareOfASharedDisk(t *testing.T) {
 			for id := range int32(40) {
 				s.Partitions = append(s.Partitions, proposal.PartitionSnapshot{Topic: "a", ID: id, Replicas: []int32{id % 3, (id + 1) % 3}, Bytes: tc.bytes})
 			}
-			got, err := proposal.Make(s, plan.Operation{Mode: plan.AddBrokers, Brokers: []int32{3}})
+			got, err := proposal.Make(s, placement.Operation{Mode: placement.AddBrokers, Brokers: []int32{3}})
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -116,7 +116,7 @@ func TestMakeTakesEmptyDisksForSeparateOnes(t *testing.T) {
 	for id := range int32(60) {
 		s.Partitions = append(s.Partitions, proposal.PartitionSnapshot{Topic: "a", ID: id, Replicas: []int32{0}, Bytes: 1000})
 	}
-	got, err := proposal.Make(s, plan.Operation{Mode: plan.AddBrokers, Brokers: []int32{1, 2, 3}})
+	got, err := proposal.Make(s, placement.Operation{Mode: placement.AddBrokers, Brokers: []int32{1, 2, 3}})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -140,15 +140,15 @@ func TestMakeKnowsLogDirs(t *testing.T) {
 		},
 	}
 	for name, tc := range map[string]struct {
-		op   plan.Operation
+		op   placement.Operation
 		want proposal.Step
 	}{
 		"a new replica goes to the emptier one": {
-			op:   plan.Operation{Mode: plan.RemoveBrokers, Brokers: []int32{0}},
+			op:   placement.Operation{Mode: placement.RemoveBrokers, Brokers: []int32{0}},
 			want: proposal.Step{Topic: "a", TopicID: "A", From: []int32{0}, To: []int32{1}, Bytes: 100, LogDirs: map[int32]string{1: "/a"}},
 		},
 		"one is emptied": {
-			op:   plan.Operation{Mode: plan.RemoveDisks, Disks: map[int32][]string{1: {"/b"}}},
+			op:   placement.Operation{Mode: placement.RemoveDisks, Disks: map[int32][]string{1: {"/b"}}},
 			want: proposal.Step{Topic: "a", TopicID: "A", Partition: 1, From: []int32{1}, To: []int32{1}, Bytes: 500, LogDirs: map[int32]string{1: "/a"}},
 		},
 	} {
@@ -179,7 +179,7 @@ func TestMakeChangesReplicationFactors(t *testing.T) {
 			{Topic: "d", TopicID: "D", ID: 0, Leader: 1, Replicas: []int32{0, 1}, OutOfSync: []int32{0}, Bytes: -1},
 		},
 	}
-	got, err := proposal.Make(s, plan.Operation{Mode: plan.ChangeReplicas, Factors: map[string]int16{"a": 2, "c": 1, "d": 1}})
+	got, err := proposal.Make(s, placement.Operation{Mode: placement.ChangeReplicas, Factors: map[string]int16{"a": 2, "c": 1, "d": 1}})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -190,7 +190,7 @@ func TestMakeChangesReplicationFactors(t *testing.T) {
 	if diff := cmp.Diff(want, got.Steps); diff != "" {
 		t.Errorf("steps (-want +got):\n%s", diff)
 	}
-	left := []plan.LeftOut{
+	left := []placement.LeftOut{
 		{Topic: "a", Partition: 1, Why: "broker 2, which holds a replica, is being removed; wait"},
 		{Topic: "a", Partition: 3, Why: "it is being reassigned already: to broker 1, off broker 0; wait until that is done, then plan again"},
 		{Topic: "c", Why: "none of its replicas [0 1] is in sync on a broker that could keep it, so records would be lost; start a broker that has them all"},
@@ -206,15 +206,15 @@ func TestPartitionThatCannotBePlannedIsOnlyReportedWhereItMatters(t *testing.T) 
 		Partitions: []proposal.PartitionSnapshot{{Topic: "offline", Leader: -1, Replicas: []int32{3}, Bytes: -1}},
 	}
 	for name, tc := range map[string]struct {
-		op   plan.Operation
+		op   placement.Operation
 		want int
 	}{
-		"its broker is removed":               {plan.Operation{Mode: plan.RemoveBrokers, Brokers: []int32{3}}, 1},
-		"another broker is removed":           {plan.Operation{Mode: plan.RemoveBrokers, Brokers: []int32{2}}, 0},
-		"a disk of its broker is emptied":     {plan.Operation{Mode: plan.RemoveDisks, Disks: map[int32][]string{3: {"/"}}}, 1},
-		"a disk of another broker is emptied": {plan.Operation{Mode: plan.RemoveDisks, Disks: map[int32][]string{2: {"/"}}}, 0},
-		"all brokers are balanced":            {plan.Operation{Mode: plan.Full}, 1},
-		"its topic is excluded":               {plan.Operation{Mode: plan.Full, ExcludedTopics: []string{"offline"}}, 0},
+		"its broker is removed":               {placement.Operation{Mode: placement.RemoveBrokers, Brokers: []int32{3}}, 1},
+		"another broker is removed":           {placement.Operation{Mode: placement.RemoveBrokers, Brokers: []int32{2}}, 0},
+		"a disk of its broker is emptied":     {placement.Operation{Mode: placement.RemoveDisks, Disks: map[int32][]string{3: {"/"}}}, 1},
+		"a disk of another broker is emptied": {placement.Operation{Mode: placement.RemoveDisks, Disks: map[int32][]string{2: {"/"}}}, 0},
+		"all brokers are balanced":            {placement.Operation{Mode: placement.Full}, 1},
+		"its topic is excluded":               {placement.Operation{Mode: placement.Full, ExcludedTopics: []string{"offline"}}, 0},
 	} {
 		t.Run(name, func(t *testing.T) {
 			got, err := proposal.Make(s, tc.op)
@@ -230,16 +230,16 @@ func TestPartitionThatCannotBePlannedIsOnlyReportedWhereItMatters(t *testing.T) 
 
 func TestBalanceElectsPreferredLeaders(t *testing.T) {
 	for name, tc := range map[string]struct {
-		change func(*proposal.Snapshot, *plan.Operation)
+		change func(*proposal.Snapshot, *placement.Operation)
 		steps  int
 		after  []int64
 	}{
-		"all can lead":          {func(*proposal.Snapshot, *plan.Operation) {}, 4, []int64{2, 2, 2}},
-		"one is out of sync":    {func(s *proposal.Snapshot, _ *plan.Operation) { s.Partitions[1].OutOfSync = []int32{2} }, 3, []int64{3, 1, 2}},
-		"the topic is excluded": {func(_ *proposal.Snapshot, op *plan.Operation) { op.ExcludedTopics = []string{"orders"} }, 0, []int64{6, 0, 0}},
+		"all can lead":          {func(*proposal.Snapshot, *placement.Operation) {}, 4, []int64{2, 2, 2}},
+		"one is out of sync":    {func(s *proposal.Snapshot, _ *placement.Operation) { s.Partitions[1].OutOfSync = []int32{2} }, 3, []int64{3, 1, 2}},
+		"the topic is excluded": {func(_ *proposal.Snapshot, op *placement.Operation) { op.ExcludedTopics = []string{"orders"} }, 0, []int64{6, 0, 0}},
 	} {
 		t.Run(name, func(t *testing.T) {
-			s, op := inRacks("a", "b", "c"), plan.Operation{Mode: plan.Full}
+			s, op := inRacks("a", "b", "c"), placement.Operation{Mode: placement.Full}
 			for i := range s.Partitions {
 				s.Partitions[i].Leader = 1
 			}

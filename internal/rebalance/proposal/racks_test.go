@@ -6,7 +6,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"github.com/sluice-kafka/sluice/internal/rebalance/plan"
+	"github.com/sluice-kafka/sluice/internal/rebalance/placement"
 	"github.com/sluice-kafka/sluice/internal/rebalance/proposal"
 )
 
@@ -39,20 +39,22 @@ func TestWarningsAboutRacksComeFirst(t *testing.T) {
 			"To prevent that, first add a broker in rack c."
 		missing = "Other brokers have a rack, but not broker 4. A replica there does not count as one in another rack. Set broker.rack on all brokers."
 	)
-	remove := func(ids ...int32) plan.Operation { return plan.Operation{Mode: plan.RemoveBrokers, Brokers: ids} }
+	remove := func(ids ...int32) placement.Operation {
+		return placement.Operation{Mode: placement.RemoveBrokers, Brokers: ids}
+	}
 	for name, tc := range map[string]struct {
 		racks []string
-		op    plan.Operation
+		op    placement.Operation
 		want  []string
 	}{
 		"the last broker of a rack is removed":   {[]string{"a", "b", "c", "a"}, remove(3), []string{lost}},
 		"its successor has no rack":              {[]string{"a", "b", "c", ""}, remove(3), []string{lost, missing}},
 		"its successor is in the same rack":      {[]string{"a", "b", "c", "c"}, remove(3), nil},
 		"its successor is in a new rack":         {[]string{"a", "b", "c", "d"}, remove(3), nil},
-		"one broker has no rack":                 {[]string{"a", "b", "c", ""}, plan.Operation{Mode: plan.Relieve}, []string{missing}},
+		"one broker has no rack":                 {[]string{"a", "b", "c", ""}, placement.Operation{Mode: placement.Relieve}, []string{missing}},
 		"the broker without a rack is removed":   {[]string{"a", "b", "", "c"}, remove(3), nil},
 		"no broker has a rack":                   {[]string{"", "", "", ""}, remove(3), nil},
-		"fewer replicas each keep their own one": {[]string{"a", "b", "c"}, plan.Operation{Mode: plan.ChangeReplicas, Factors: map[string]int16{"orders": 2}}, nil},
+		"fewer replicas each keep their own one": {[]string{"a", "b", "c"}, placement.Operation{Mode: placement.ChangeReplicas, Factors: map[string]int16{"orders": 2}}, nil},
 	} {
 		t.Run(name, func(t *testing.T) {
 			made, err := proposal.Make(inRacks(tc.racks...), tc.op)
@@ -82,7 +84,7 @@ func TestWarningsAboutRacksComeFirst(t *testing.T) {
 }
 
 func TestPlanSaysThatItRepairsRacks(t *testing.T) {
-	made, err := proposal.Make(inRacks("a", "a", "b", "c"), plan.Operation{Mode: plan.Full})
+	made, err := proposal.Make(inRacks("a", "a", "b", "c"), placement.Operation{Mode: placement.Full})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -10,8 +10,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/sluice-kafka/sluice/internal/observed"
-	"github.com/sluice-kafka/sluice/internal/rebalance/plan"
+	"github.com/sluice-kafka/sluice/internal/kafka/observed"
+	"github.com/sluice-kafka/sluice/internal/rebalance/placement"
 )
 
 // ErrInvalid is why Decode refuses what is not a proposal.
@@ -86,12 +86,12 @@ func (c *codec) proposal(p *Proposal) {
 	c.text(&p.ClusterID)
 	c.operation(&p.Operation)
 	slice(c, &p.Steps, c.step)
-	slice(c, &p.LeftOut, func(l *plan.LeftOut) {
+	slice(c, &p.LeftOut, func(l *placement.LeftOut) {
 		c.text(&l.Topic)
 		number(c, &l.Partition)
 		c.text(&l.Why)
 	})
-	slice(c, &p.Unmet, func(u *plan.Unmet) {
+	slice(c, &p.Unmet, func(u *placement.Unmet) {
 		number(c, &u.Broker)
 		c.text(&u.Why)
 	})
@@ -107,10 +107,10 @@ func (c *codec) proposal(p *Proposal) {
 	})
 }
 
-func (c *codec) operation(op *plan.Operation) {
+func (c *codec) operation(op *placement.Operation) {
 	mode := string(op.Mode)
 	if c.text(&mode); c.r != nil {
-		op.Mode = plan.Mode(mode)
+		op.Mode = placement.Mode(mode)
 	}
 	c.ids(&op.Brokers)
 	dictionary(c, &op.Disks, func(id *int32) { number(c, id) }, func(paths *[]string) { slice(c, paths, c.text) })

@@ -15,8 +15,8 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"github.com/sluice-kafka/sluice/internal/observed"
-	"github.com/sluice-kafka/sluice/internal/rebalance/plan"
+	"github.com/sluice-kafka/sluice/internal/kafka/observed"
+	"github.com/sluice-kafka/sluice/internal/rebalance/placement"
 	"github.com/sluice-kafka/sluice/internal/rebalance/proposal"
 )
 
@@ -26,14 +26,14 @@ func example() *proposal.Proposal {
 	rate := int64(10_000_000)
 	return &proposal.Proposal{
 		MadeAt: time.Date(2026, 5, 4, 3, 2, 1, 7_000_000, time.UTC), ClusterID: "cluster",
-		Operation: plan.Operation{Mode: plan.RemoveBrokers, Brokers: []int32{3}, ExcludedTopics: []string{"x"}, DiskLimit: 0.8, Deviation: 0.1,
+		Operation: placement.Operation{Mode: placement.RemoveBrokers, Brokers: []int32{3}, ExcludedTopics: []string{"x"}, DiskLimit: 0.8, Deviation: 0.1,
 			Disks: map[int32][]string{1: {"/data/1"}}, Factors: map[string]int16{"y": 3}},
 		Steps: []proposal.Step{
 			{Topic: "a", TopicID: "id-a", Partition: 0, From: []int32{3, 1}, To: []int32{1, 2}, Bytes: 1 << 40},
 			{Topic: "a", TopicID: "id-a", Partition: 2, From: []int32{1}, To: []int32{1}, LogDirs: map[int32]string{1: "/data/1", 2: "/data/0"}},
 		},
-		LeftOut: []plan.LeftOut{{Topic: "b", Partition: 9, Why: "no room"}},
-		Unmet:   []plan.Unmet{{Broker: 7, Why: "fenced"}},
+		LeftOut: []placement.LeftOut{{Topic: "b", Partition: 9, Why: "no room"}},
+		Unmet:   []placement.Unmet{{Broker: 7, Why: "fenced"}},
 		Brokers: []proposal.Broker{{
 			ID: 3, Rack: "r", Capacity: 1 << 42, Before: proposal.Load{Bytes: 5, Replicas: 4, Leaders: 3},
 			After: proposal.Load{Bytes: 2, Replicas: 1}, Incoming: 8, Outgoing: 9, Closed: "it is down",

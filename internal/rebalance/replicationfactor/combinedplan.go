@@ -9,8 +9,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/sluice-kafka/sluice/internal/observed"
-	"github.com/sluice-kafka/sluice/internal/rebalance/plan"
+	"github.com/sluice-kafka/sluice/internal/kafka/observed"
+	"github.com/sluice-kafka/sluice/internal/rebalance/placement"
 	"github.com/sluice-kafka/sluice/internal/rebalance/proposal"
 )
 
@@ -27,7 +27,7 @@ func (b *Engine) plan(ctx context.Context) error {
 	snapshot, limits := v.Snapshot, v.limits
 	next := &proposal.Proposal{
 		MadeAt: snapshot.At, ClusterID: snapshot.ClusterID, Throttles: snapshot.Throttles,
-		Operation: plan.Operation{Mode: plan.ChangeReplicas, Factors: map[string]int16{}, DiskLimit: limits.DiskLimit},
+		Operation: placement.Operation{Mode: placement.ChangeReplicas, Factors: map[string]int16{}, DiskLimit: limits.DiskLimit},
 	}
 	fresh, planned := b.desiredFactors(snapshot)
 	for topic, s := range planned {
@@ -69,7 +69,7 @@ func (b *Engine) confirmCopies(ctx context.Context, snapshot *proposal.Snapshot,
 	made.steps = slices.DeleteFunc(made.steps, func(s proposal.Step) bool {
 		why := look.doubt(&s)
 		if why != "" {
-			made.left = append(made.left, plan.LeftOut{Topic: s.Topic, Partition: s.Partition, Why: why})
+			made.left = append(made.left, placement.LeftOut{Topic: s.Topic, Partition: s.Partition, Why: why})
 		}
 		return why != ""
 	})
@@ -198,7 +198,7 @@ type factorsPlan struct {
 	factors map[string]int16
 	// steps are sorted by topic and partition.
 	steps []proposal.Step
-	left  []plan.LeftOut
+	left  []placement.LeftOut
 	// failed topics cannot be planned at all.
 	failed map[string]error
 }
@@ -220,7 +220,7 @@ func (f *factorsPlan) add(ctx context.Context, snapshot *proposal.Snapshot, name
 	if len(names) == 0 {
 		return
 	}
-	op := plan.Operation{Mode: plan.ChangeReplicas, Factors: make(map[string]int16, len(names)), DiskLimit: diskLimit}
+	op := placement.Operation{Mode: placement.ChangeReplicas, Factors: make(map[string]int16, len(names)), DiskLimit: diskLimit}
 	for _, name := range names {
 		op.Factors[name] = f.factors[name]
 	}

@@ -13,8 +13,8 @@ import (
 
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/internal/cruisecontrol"
-	"github.com/sluice-kafka/sluice/internal/cruisecontrol/execution"
-	"github.com/sluice-kafka/sluice/internal/observed"
+	"github.com/sluice-kafka/sluice/internal/kafka/observed"
+	"github.com/sluice-kafka/sluice/internal/rebalance/ccexecutor"
 	"github.com/sluice-kafka/sluice/internal/rebalance/executor"
 	"github.com/sluice-kafka/sluice/internal/rebalance/proposal"
 )
@@ -38,7 +38,7 @@ type delegation struct {
 
 	// reverted reports that a topic should no longer lose its replicas. The mutex guards it.
 	reverted  bool
-	execution *execution.Execution
+	execution *ccexecutor.Execution
 	// answered is the time of the last turn without an error.
 	answered time.Time
 	// sameCluster reports that a dry run showed the brokers of this cluster; dryRun is its task while it is
@@ -53,7 +53,7 @@ func (d *delegation) request() cruisecontrol.Request {
 
 // useDelegation makes a delegation the current run. The caller holds the mutex.
 func (b *Engine) useDelegation(d *delegation, begun bool) {
-	d.execution = &execution.Execution{CruiseControl: b.opts.CruiseControl(d.At), Kafka: b.kafka, Clock: b.opts.Clock, ID: d.ID, Begun: begun}
+	d.execution = &ccexecutor.Execution{CruiseControl: b.opts.CruiseControl(d.At), Kafka: b.kafka, Clock: b.opts.Clock, ID: d.ID, Begun: begun}
 	d.answered = b.opts.Clock.Now()
 	b.delegation, b.engine = d, apiv1.EngineCruiseControl
 }
@@ -279,9 +279,9 @@ func (b *Engine) advanceDelegation(ctx context.Context, stop bool, other string)
 	}
 	d := b.delegation
 	if d == nil {
-		return execution.Interval, nil
+		return ccexecutor.Interval, nil
 	}
-	p, err := d.execution.Turn(ctx, execution.Order{
+	p, err := d.execution.Turn(ctx, ccexecutor.Order{
 		Request: d.request(),
 		Stop:    stop || b.harmful(ctx, d), Withdrawn: d.execution.Begun,
 	})
@@ -296,7 +296,7 @@ func (b *Engine) advanceDelegation(ctx context.Context, stop bool, other string)
 	}
 	b.warn(ctx, p)
 	if err := b.endDelegation(ctx, p); err != nil || other == "" {
-		return execution.Interval, err
+		return ccexecutor.Interval, err
 	}
 	return b.yieldTo(other), nil
 }
@@ -327,13 +327,13 @@ func (b *Engine) delegationFailed(ctx context.Context, err error) (time.Duration
 	}
 	b.wait(err.Error())
 	if b.opts.Clock.Since(b.delegation.answered) <= unavailableLimit {
-		return execution.Interval, nil
+		return ccexecutor.Interval, nil
 	}
 	limits, err := b.opts.Limits(ctx)
 	if err == nil && limits.CruiseControl != b.delegation.At {
 		err = b.endDelegation(ctx, executor.Progress{State: executor.Stopped})
 	}
-	return execution.Interval, err
+	return ccexecutor.Interval, err
 }
 
 // endDelegation records the end of a run, if there is one. Requests that were stopped stay open.

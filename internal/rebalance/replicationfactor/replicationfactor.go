@@ -17,8 +17,8 @@ import (
 
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/internal/cruisecontrol"
-	"github.com/sluice-kafka/sluice/internal/cruisecontrol/execution"
-	"github.com/sluice-kafka/sluice/internal/observed"
+	"github.com/sluice-kafka/sluice/internal/kafka/observed"
+	"github.com/sluice-kafka/sluice/internal/rebalance/ccexecutor"
 	"github.com/sluice-kafka/sluice/internal/rebalance/executor"
 	"github.com/sluice-kafka/sluice/internal/rebalance/proposal"
 )
@@ -116,7 +116,7 @@ type Options struct {
 	// Limits, if set, is called before each plan. No change begins if it fails.
 	Limits func(context.Context) (Limits, error)
 	// CruiseControl returns the client of one that Limits selects.
-	CruiseControl func(cruisecontrol.Location) execution.CruiseControl
+	CruiseControl func(cruisecontrol.Location) ccexecutor.CruiseControl
 	// Store of the cluster. Without one, throttles stay set if the process crashes.
 	Store Store
 	// Locks that are shared with the rebalances of this process; its own if nil.

@@ -14,8 +14,8 @@ import (
 	testingclock "k8s.io/utils/clock/testing"
 
 	"github.com/sluice-kafka/sluice/internal/cruisecontrol"
-	"github.com/sluice-kafka/sluice/internal/cruisecontrol/execution"
-	"github.com/sluice-kafka/sluice/internal/observed"
+	"github.com/sluice-kafka/sluice/internal/kafka/observed"
+	"github.com/sluice-kafka/sluice/internal/rebalance/ccexecutor"
 	"github.com/sluice-kafka/sluice/internal/rebalance/executor"
 	"github.com/sluice-kafka/sluice/internal/rebalance/replicationfactor"
 	"github.com/sluice-kafka/sluice/test/kafka/simulated"
@@ -151,7 +151,7 @@ func (e *engine) restart() {
 	e.locks = &executor.Locks{}
 	e.Engine = replicationfactor.New(e.kafka, replicationfactor.Options{
 		Name: "a test", Clock: e.clock, Store: e.store, Locks: e.locks, Stalled: func(copies int) { e.stalled = copies },
-		CruiseControl: func(at cruisecontrol.Location) execution.CruiseControl { return &cruisecontrol.Client{URL: at.URL} },
+		CruiseControl: func(at cruisecontrol.Location) ccexecutor.CruiseControl { return &cruisecontrol.Client{URL: at.URL} },
 		Limits:        func(context.Context) (replicationfactor.Limits, error) { return e.limits, e.limitsErr },
 	})
 }

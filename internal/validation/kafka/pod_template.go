@@ -1,7 +1,7 @@
 package kafka
 
 import (
-	"github.com/sluice-kafka/sluice/internal/brokerpod"
+	"github.com/sluice-kafka/sluice/internal/cluster/brokerpod"
 	"github.com/sluice-kafka/sluice/internal/validation/rule"
 )
 

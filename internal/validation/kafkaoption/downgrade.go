@@ -3,7 +3,7 @@ package kafkaoption
 import (
 	"fmt"
 
-	"github.com/sluice-kafka/sluice/internal/configdef"
+	"github.com/sluice-kafka/sluice/internal/kafka/configdef"
 )
 
 // CheckDowngrade returns an error if a version of Kafka does not support the metadata

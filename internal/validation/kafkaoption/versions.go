@@ -8,7 +8,7 @@ import (
 	"sync"
 
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
-	"github.com/sluice-kafka/sluice/internal/configdef"
+	"github.com/sluice-kafka/sluice/internal/kafka/configdef"
 )
 
 // set is the options of topics, or those of brokers.

@@ -3,9 +3,9 @@ package rebalance
 import (
 	"k8s.io/apimachinery/pkg/util/validation/field"
 
-	"github.com/sluice-kafka/sluice/internal/rebalance/plan"
+	"github.com/sluice-kafka/sluice/internal/rebalance/placement"
 	"github.com/sluice-kafka/sluice/internal/validation/rule"
-	"github.com/sluice-kafka/sluice/internal/validation/words"
+	"github.com/sluice-kafka/sluice/internal/words"
 )
 
 var excludedTopics = rule.Rule[input]{
@@ -18,7 +18,7 @@ var excludedTopics = rule.Rule[input]{
 // say more.
 func checkExcludedTopics(in input) []rule.Finding {
 	topics := in.rebalance.Spec.ExcludedTopics
-	_, err := plan.ParseTopics(topics)
+	_, err := placement.ParseTopics(topics)
 	if err == nil || in.usesCruiseControl() {
 		return nil
 	}

@@ -8,8 +8,8 @@ import (
 
 	"k8s.io/apimachinery/pkg/util/validation/field"
 
-	"github.com/sluice-kafka/sluice/internal/rebalance/plan"
-	"github.com/sluice-kafka/sluice/internal/validation/words"
+	"github.com/sluice-kafka/sluice/internal/rebalance/placement"
+	"github.com/sluice-kafka/sluice/internal/words"
 )
 
 // Choice is an annotation with two possible values.
@@ -48,7 +48,7 @@ func CheckPercentages(annotations map[string]string, names ...string) []Finding 
 		if !exists {
 			continue
 		}
-		if _, err := plan.ParseShare(value); err != nil {
+		if _, err := placement.ParseShare(value); err != nil {
 			found = append(found, Finding{
 				Severity: Refuse, Path: AnnotationPath(name), Element: name, Value: cmp.Or(value, `""`), Message: err.Error(),
 			})

@@ -5,7 +5,7 @@ package rule
 import (
 	"k8s.io/apimachinery/pkg/util/validation/field"
 
-	"github.com/sluice-kafka/sluice/internal/validation/words"
+	"github.com/sluice-kafka/sluice/internal/words"
 )
 
 // Severity is what a finding does to a request.

@@ -5,7 +5,7 @@ import (
 
 	"k8s.io/apimachinery/pkg/util/validation/field"
 
-	"github.com/sluice-kafka/sluice/internal/validation/words"
+	"github.com/sluice-kafka/sluice/internal/words"
 )
 
 // maxRefusals bounds the answer to an object with very many faults.

@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"github.com/sluice-kafka/sluice/internal/validation/rule"
-	"github.com/sluice-kafka/sluice/internal/validation/words"
+	"github.com/sluice-kafka/sluice/internal/words"
 )
 
 // maxTopicName is the longest name that Kafka accepts (MAX_NAME_LENGTH in

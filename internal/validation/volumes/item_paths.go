@@ -8,8 +8,8 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/util/validation/field"
 
-	"github.com/sluice-kafka/sluice/internal/templating"
 	"github.com/sluice-kafka/sluice/internal/validation/rule"
+	"github.com/sluice-kafka/sluice/internal/volumes/templating"
 )
 
 var templatedVolumeItemsCollide = rule.Rule[pods]{

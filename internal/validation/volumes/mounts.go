@@ -8,9 +8,9 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 
-	"github.com/sluice-kafka/sluice/internal/templating"
 	"github.com/sluice-kafka/sluice/internal/validation/rule"
-	"github.com/sluice-kafka/sluice/internal/validation/words"
+	"github.com/sluice-kafka/sluice/internal/volumes/templating"
+	"github.com/sluice-kafka/sluice/internal/words"
 )
 
 // mountRoot is where the mounts of templates may stand.

@@ -6,9 +6,9 @@ import (
 	"strings"
 
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
-	"github.com/sluice-kafka/sluice/internal/nodepool"
-	"github.com/sluice-kafka/sluice/internal/templating"
+	"github.com/sluice-kafka/sluice/internal/cluster/nodepool"
 	"github.com/sluice-kafka/sluice/internal/validation/rule"
+	"github.com/sluice-kafka/sluice/internal/volumes/templating"
 )
 
 // poolNodes are the nodes that a pool is known to have, with those that it

@@ -9,9 +9,9 @@ import (
 	"k8s.io/apimachinery/pkg/util/validation/field"
 
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
-	"github.com/sluice-kafka/sluice/internal/templating"
 	"github.com/sluice-kafka/sluice/internal/validation/rule"
-	"github.com/sluice-kafka/sluice/internal/validation/words"
+	"github.com/sluice-kafka/sluice/internal/volumes/templating"
+	"github.com/sluice-kafka/sluice/internal/words"
 )
 
 // textRole is what a string in a volume's source stands for.

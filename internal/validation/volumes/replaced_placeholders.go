@@ -7,9 +7,9 @@ import (
 	utilvalidation "k8s.io/apimachinery/pkg/util/validation"
 	"k8s.io/apimachinery/pkg/util/validation/field"
 
-	"github.com/sluice-kafka/sluice/internal/templating"
 	"github.com/sluice-kafka/sluice/internal/validation/rule"
-	"github.com/sluice-kafka/sluice/internal/validation/words"
+	"github.com/sluice-kafka/sluice/internal/volumes/templating"
+	"github.com/sluice-kafka/sluice/internal/words"
 )
 
 var templatedVolumeExpansion = rule.Rule[pods]{

@@ -8,7 +8,7 @@ import (
 	testingclock "k8s.io/utils/clock/testing"
 
 	"github.com/sluice-kafka/sluice/internal/rebalance/executor"
-	"github.com/sluice-kafka/sluice/internal/rebalance/plan"
+	"github.com/sluice-kafka/sluice/internal/rebalance/placement"
 	"github.com/sluice-kafka/sluice/internal/rebalance/proposal"
 	"github.com/sluice-kafka/sluice/test/kafka/simulated"
 )
@@ -65,7 +65,7 @@ func (m *model) cluster(clock *testingclock.FakeClock) *simulated.Cluster {
 }
 
 // drain has the executor carry out the removal on a simulated clock.
-func (m *model) drain(op plan.Operation) (drained, error) {
+func (m *model) drain(op placement.Operation) (drained, error) {
 	began := time.Now()
 	ctx := context.Background()
 	clock := testingclock.NewFakeClock(time.Unix(0, 0))
@@ -110,7 +110,7 @@ func drains(paths []string) error {
 		if err != nil {
 			return err
 		}
-		if m.Operation.Kind != plan.RemoveBrokers {
+		if m.Operation.Kind != placement.RemoveBrokers {
 			continue
 		}
 		d, err := m.drain(m.operation(nil))

@@ -4,7 +4,7 @@ import (
 	"math"
 	"slices"
 
-	"github.com/sluice-kafka/sluice/internal/rebalance/plan"
+	"github.com/sluice-kafka/sluice/internal/rebalance/placement"
 )
 
 // figures are what a plan is judged by, over the brokers that stay.
@@ -41,7 +41,7 @@ func (m *model) tally(lists [][]int32) tally {
 }
 
 // judge checks the plan's result without any of the planner's own code.
-func (m *model) judge(made plan.Plan) figures {
+func (m *model) judge(made placement.Plan) figures {
 	before, after := make([][]int32, len(m.Partitions)), make([][]int32, len(m.Partitions))
 	var f figures
 	for i, p := range m.apply(made) {
@@ -59,7 +59,7 @@ func (m *model) judge(made plan.Plan) figures {
 }
 
 // apply returns the partitions as the plan leaves them.
-func (m *model) apply(made plan.Plan) []plan.Partition {
+func (m *model) apply(made placement.Plan) []placement.Partition {
 	type key struct {
 		topic string
 		id    int32
@@ -127,7 +127,7 @@ func (m *model) skewed(lists [][]int32) float64 {
 }
 
 func (m *model) leaves(id int32) bool {
-	return m.Operation.Kind == plan.RemoveBrokers && slices.Contains(m.Operation.Brokers, id)
+	return m.Operation.Kind == placement.RemoveBrokers && slices.Contains(m.Operation.Brokers, id)
 }
 
 func deviation(values []float64) float64 {
@@ -157,7 +157,7 @@ func (m *model) broken(before, after [][]int32) int {
 			broken++
 		}
 		possible := min(len(after[i]), len(staying))
-		if m.Operation.Kind != plan.Full {
+		if m.Operation.Kind != placement.Full {
 			possible = min(possible, count(racks, before[i]))
 		}
 		if count(racks, after[i]) < possible {
@@ -166,7 +166,7 @@ func (m *model) broken(before, after [][]int32) int {
 	}
 	was, is := m.tally(before), m.tally(after)
 	for _, b := range m.Brokers {
-		if is.bytes[b.ID] > max(was.bytes[b.ID], plan.DefaultDiskLimit*float64(b.Capacity)) {
+		if is.bytes[b.ID] > max(was.bytes[b.ID], placement.DefaultDiskLimit*float64(b.Capacity)) {
 			broken++
 		}
 	}
@@ -186,7 +186,7 @@ func count(racks map[int32]string, replicas []int32) int {
 
 // allowed reports whether a partition keeps its replication factor, is on distinct
 // brokers that stay, and moves only as the operation says.
-func (m *model) allowed(p *plan.Partition, before, after []int32) bool {
+func (m *model) allowed(p *placement.Partition, before, after []int32) bool {
 	if len(after) != len(before) {
 		return false
 	}
@@ -196,7 +196,7 @@ func (m *model) allowed(p *plan.Partition, before, after []int32) bool {
 			return false
 		}
 	}
-	if m.Operation.Kind != plan.RemoveBrokers && !slices.Contains(m.Exclude.Topics, p.Topic) {
+	if m.Operation.Kind != placement.RemoveBrokers && !slices.Contains(m.Exclude.Topics, p.Topic) {
 		return true
 	}
 	return !slices.ContainsFunc(before, func(b int32) bool { return !m.leaves(b) && !slices.Contains(after, b) })
@@ -204,5 +204,5 @@ func (m *model) allowed(p *plan.Partition, before, after []int32) bool {
 
 // takes reports whether a broker may receive replicas.
 func (m *model) takes(id int32) bool {
-	return m.Operation.Kind != plan.AddBrokers || slices.Contains(m.Operation.Brokers, id)
+	return m.Operation.Kind != placement.AddBrokers || slices.Contains(m.Operation.Brokers, id)
 }

@@ -13,7 +13,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"github.com/sluice-kafka/sluice/internal/rebalance/plan"
+	"github.com/sluice-kafka/sluice/internal/rebalance/placement"
 	"github.com/sluice-kafka/sluice/test/bench/machine"
 )
 
@@ -68,13 +68,13 @@ type measured struct {
 }
 
 // measure plans several times, as short runs vary, and keeps the least time.
-func measure(m *model, op plan.Operation) (measured, error) {
+func measure(m *model, op placement.Operation) (measured, error) {
 	runtime.LockOSThread()
 	defer runtime.UnlockOSThread()
 	var out measured
-	var result plan.Plan
+	var result placement.Plan
 	for runs, spent := 0, 0.0; runs < 3 || runs < 100 && spent < 2; runs++ {
-		result = plan.Plan{}
+		result = placement.Plan{}
 		runtime.GC()
 		var before, after runtime.MemStats
 		runtime.ReadMemStats(&before)
@@ -82,7 +82,7 @@ func measure(m *model, op plan.Operation) (measured, error) {
 		if err != nil {
 			return out, err
 		}
-		if result, err = plan.Make(m.Brokers, m.Partitions, op); err != nil {
+		if result, err = placement.Make(m.Brokers, m.Partitions, op); err != nil {
 			return out, err
 		}
 		end, err := processorTime()
@@ -97,7 +97,7 @@ func measure(m *model, op plan.Operation) (measured, error) {
 		out.mib = float64(after.TotalAlloc-before.TotalAlloc) / (1 << 20)
 		spent += took
 	}
-	again, err := plan.Make(m.Brokers, m.apply(result), op)
+	again, err := placement.Make(m.Brokers, m.apply(result), op)
 	out.figures, out.leftOut, out.again = m.judge(result), len(result.LeftOut), len(again.Assignments)
 	return out, err
 }

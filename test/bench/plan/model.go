@@ -12,19 +12,19 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/sluice-kafka/sluice/internal/rebalance/plan"
+	"github.com/sluice-kafka/sluice/internal/rebalance/placement"
 )
 
 // model is a cluster with an operation; models/README.md describes the file.
 type model struct {
 	Name      string
 	Operation struct {
-		Kind    plan.Mode
+		Kind    placement.Mode
 		Brokers []int32
 	}
 	Exclude    struct{ Topics []string }
-	Brokers    []plan.Broker
-	Partitions []plan.Partition
+	Brokers    []placement.Broker
+	Partitions []placement.Partition
 }
 
 // reference is what Cruise Control makes of a model.
@@ -77,7 +77,7 @@ func (m *model) check() error {
 			}
 		}
 	}
-	if !slices.ContainsFunc(m.Brokers, func(b plan.Broker) bool { return !m.leaves(b.ID) }) {
+	if !slices.ContainsFunc(m.Brokers, func(b placement.Broker) bool { return !m.leaves(b.ID) }) {
 		return errors.New("all brokers are removed")
 	}
 	return nil
@@ -85,9 +85,9 @@ func (m *model) check() error {
 
 // operation asks for disks as even as Cruise Control makes them: else the bytes moved
 // could not be compared.
-func (m *model) operation(ref *reference) plan.Operation {
-	op := plan.Operation{Mode: m.Operation.Kind, Brokers: m.Operation.Brokers, ExcludedTopics: m.Exclude.Topics}
-	if ref != nil && op.Mode != plan.RemoveBrokers {
+func (m *model) operation(ref *reference) placement.Operation {
+	op := placement.Operation{Mode: m.Operation.Kind, Brokers: m.Operation.Brokers, ExcludedTopics: m.Exclude.Topics}
+	if ref != nil && op.Mode != placement.RemoveBrokers {
 		op.Deviation = ref.CruiseControl.After.Fill.Stddev / ref.CruiseControl.After.Fill.Mean
 	}
 	return op

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/sluice-kafka/sluice/internal/rebalance/plan"
+	"github.com/sluice-kafka/sluice/internal/rebalance/placement"
 )
 
 // Time varies, plans do not.
@@ -30,7 +30,7 @@ func TestPlansAreNoWorseThanThoseOfCruiseControl(t *testing.T) {
 			compared++
 		}
 		t.Run(m.Name, func(t *testing.T) {
-			made, err := plan.Make(m.Brokers, m.Partitions, m.operation(ref))
+			made, err := placement.Make(m.Brokers, m.Partitions, m.operation(ref))
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -43,7 +43,7 @@ func TestPlansAreNoWorseThanThoseOfCruiseControl(t *testing.T) {
 					t.Errorf("%s: %g, and Cruise Control has %g", c.name, c.of(ours)*c.unit, c.of(ref.figures())*c.unit)
 				}
 			}
-			if again, err := plan.Make(m.Brokers, m.apply(made), m.operation(ref)); err != nil || len(again.Assignments) > 0 {
+			if again, err := placement.Make(m.Brokers, m.apply(made), m.operation(ref)); err != nil || len(again.Assignments) > 0 {
 				t.Errorf("planned again, %d partitions change: %v", len(again.Assignments), err)
 			}
 		})

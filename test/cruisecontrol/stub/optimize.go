@@ -10,7 +10,7 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/sluice-kafka/sluice/internal/rebalance/plan"
+	"github.com/sluice-kafka/sluice/internal/rebalance/placement"
 	"github.com/sluice-kafka/sluice/internal/rebalance/proposal"
 )
 
@@ -51,7 +51,7 @@ func restrict(snapshot *proposal.Snapshot, destinations []int32) {
 }
 
 // objection returns the recording with which an operation is refused, if it is.
-func (s *Server) objection(op plan.Operation, snapshot *proposal.Snapshot) string {
+func (s *Server) objection(op placement.Operation, snapshot *proposal.Snapshot) string {
 	if s.fault.Refusal != "" && (s.fault.RefusedTopic == "" || op.Factors[s.fault.RefusedTopic] > 0) {
 		return s.fault.Refusal
 	}
@@ -65,20 +65,20 @@ func (s *Server) objection(op plan.Operation, snapshot *proposal.Snapshot) strin
 			return "topic-configuration-rf-too-high"
 		}
 	}
-	if op.Mode == plan.ChangeReplicas && len(op.Factors) == 0 {
+	if op.Mode == placement.ChangeReplicas && len(op.Factors) == 0 {
 		return "topic-configuration-unknown-topic"
 	}
 	return ""
 }
 
-var modes = map[string]plan.Mode{
-	"rebalance": plan.Full, "add_broker": plan.AddBrokers, "remove_broker": plan.RemoveBrokers,
-	"remove_disks": plan.RemoveDisks, "topic_configuration": plan.ChangeReplicas,
+var modes = map[string]placement.Mode{
+	"rebalance": placement.Full, "add_broker": placement.AddBrokers, "remove_broker": placement.RemoveBrokers,
+	"remove_disks": placement.RemoveDisks, "topic_configuration": placement.ChangeReplicas,
 }
 
-func operation(r *http.Request, snapshot *proposal.Snapshot) plan.Operation {
+func operation(r *http.Request, snapshot *proposal.Snapshot) placement.Operation {
 	query := r.URL.Query()
-	op := plan.Operation{
+	op := placement.Operation{
 		Mode: modes[endpointOf(r)], Brokers: ids(query.Get("brokerid")), ExcludedTopics: matching(query.Get("excluded_topics"), snapshot),
 		Disks: map[int32][]string{}, Factors: map[string]int16{}, DiskLimit: 0.99,
 	}

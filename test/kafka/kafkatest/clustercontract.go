@@ -11,7 +11,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	client "github.com/sluice-kafka/sluice/internal/kafka"
-	"github.com/sluice-kafka/sluice/internal/observed"
+	"github.com/sluice-kafka/sluice/internal/kafka/observed"
 )
 
 // Options of Kafka that the promises are about.

@@ -14,8 +14,8 @@ import (
 	"k8s.io/apimachinery/pkg/util/wait"
 
 	client "github.com/sluice-kafka/sluice/internal/kafka"
-	"github.com/sluice-kafka/sluice/internal/kafka/connection"
-	"github.com/sluice-kafka/sluice/internal/observed"
+	"github.com/sluice-kafka/sluice/internal/kafka/observed"
+	"github.com/sluice-kafka/sluice/internal/kafka/transport"
 	"github.com/sluice-kafka/sluice/test/kafka"
 )
 
@@ -156,8 +156,8 @@ type anyHost struct{}
 
 func (anyHost) Check(context.Context, string) error { return nil }
 
-func (anyHost) Lookup(_ context.Context, host, port string) (connection.Host, error) {
-	return connection.Host{IP: host, Port: port}, nil
+func (anyHost) Lookup(_ context.Context, host, port string) (transport.Host, error) {
+	return transport.Host{IP: host, Port: port}, nil
 }
 
 func newSuite(t *testing.T, bootstrap []string, traits Traits) *suite {

@@ -9,7 +9,7 @@ import (
 	"testing"
 
 	client "github.com/sluice-kafka/sluice/internal/kafka"
-	"github.com/sluice-kafka/sluice/internal/observed"
+	"github.com/sluice-kafka/sluice/internal/kafka/observed"
 )
 
 // RecordBytes is the size of the records of Faulty.Produce.

@@ -10,8 +10,8 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"github.com/sluice-kafka/sluice/internal/configdef"
 	client "github.com/sluice-kafka/sluice/internal/kafka"
+	"github.com/sluice-kafka/sluice/internal/kafka/configdef"
 )
 
 // TieredStorageContract is the part of Contract whose answers differ if the brokers have tiered

@@ -10,7 +10,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	client "github.com/sluice-kafka/sluice/internal/kafka"
-	"github.com/sluice-kafka/sluice/internal/observed"
+	"github.com/sluice-kafka/sluice/internal/kafka/observed"
 )
 
 // Reassigner is what an engine that moves replicas asks of Kafka about topics.

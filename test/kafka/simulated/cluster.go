@@ -19,7 +19,7 @@ import (
 
 	testingclock "k8s.io/utils/clock/testing"
 
-	"github.com/sluice-kafka/sluice/internal/observed"
+	"github.com/sluice-kafka/sluice/internal/kafka/observed"
 )
 
 const (

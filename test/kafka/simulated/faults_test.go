@@ -9,7 +9,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	client "github.com/sluice-kafka/sluice/internal/kafka"
-	"github.com/sluice-kafka/sluice/internal/observed"
+	"github.com/sluice-kafka/sluice/internal/kafka/observed"
 	"github.com/sluice-kafka/sluice/test/kafka/simulated"
 )
 

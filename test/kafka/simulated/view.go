@@ -6,7 +6,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/sluice-kafka/sluice/internal/observed"
+	"github.com/sluice-kafka/sluice/internal/kafka/observed"
 )
 
 // view is what a broker knows of topics: its KRaftMetadataCache. Brokers that are equally far

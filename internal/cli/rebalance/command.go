@@ -1,0 +1,151 @@
+// Package rebalance implements `sluice rebalance`: it shows a plan, asks for confirmation, moves replicas and shows
+// the progress. The state that has to outlast the process is in the plan's file.
+package rebalance
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	"k8s.io/utils/clock"
+
+	"github.com/sluice-kafka/sluice/internal/rebalance/executor"
+	"github.com/sluice-kafka/sluice/internal/rebalance/goal"
+	"github.com/sluice-kafka/sluice/internal/rebalance/proposal"
+)
+
+// Command is one call of `sluice rebalance`.
+type Command struct {
+	Kafka   Kafka
+	Options Options
+	Console Console
+	// Abandon ends the command at once, with copies still in flight, while the end of Run's context
+	// stops the rebalance cleanly.
+	Abandon context.Context
+	// Clock is the system's if nil.
+	Clock clock.Clock
+}
+
+// Run plans, asks for confirmation and moves replicas. It only succeeds if Kafka shows the goal; ErrIncomplete
+// means that it does not.
+func (c *Command) Run(ctx context.Context) error {
+	if c.Clock == nil {
+		c.Clock = clock.RealClock{}
+	}
+	registration, err := c.Kafka.DescribeCluster(ctx)
+	if err != nil {
+		return err
+	}
+	file := newPlanFile(c.Options.PlanFile, registration.ClusterID)
+	saved, err := file.read(registration.ClusterID)
+	if err != nil {
+		return err
+	}
+	switch {
+	case c.Options.DryRun && saved != nil:
+		defer c.say("Without --dry-run this command continues the interrupted rebalance instead of this plan: %s. Its plan is in %s; --stop ends it.",
+			proposal.Title(saved.Operation), file.path)
+	case c.Options.DryRun:
+	case saved != nil:
+		if err := c.resume(ctx, file, saved); !errors.Is(err, errOutOfDate) {
+			return err
+		}
+	case c.Options.Stop:
+		return c.removeLeftovers(ctx, file)
+	}
+	for range maxRounds {
+		if err := c.begin(ctx, file); !errors.Is(err, errOutOfDate) {
+			return err
+		}
+	}
+	c.say("The cluster changes too fast for a plan. Run the same command again when fewer topics are created and deleted.")
+	return ErrIncomplete
+}
+
+// maxRounds bounds how often a plan is made again because the cluster has changed.
+const maxRounds = 10
+
+// begin makes a plan and, after confirmation, executes it.
+func (c *Command) begin(ctx context.Context, file planFile) error {
+	s, err := c.observeAlone(ctx)
+	if err != nil {
+		return err
+	}
+	if err := checkBrokers(s, c.Options.Operation); err != nil {
+		return err
+	}
+	p, err := proposal.Make(s, c.Options.Operation)
+	if err != nil {
+		return err
+	}
+	if err := show(p, c.Options, c.Console); err != nil {
+		return err
+	}
+	c.nameLeftovers(s)
+	if c.Options.DryRun {
+		return errors.Join(c.nameObstacles(ctx, p), complete(p))
+	}
+	if len(p.Steps) > 0 {
+		_ = c.nameObstacles(ctx, p) // what can be moved is moved all the same
+		if err := c.confirm(ctx, s, p); err != nil {
+			return err
+		}
+	}
+	return c.carryOut(ctx, file, p, true)
+}
+
+// carryOut executes a proposal, and asks Kafka for the goal. Brokers or log directories that are being emptied
+// may have got new replicas meanwhile: these are moved, too. A fresh proposal has not been begun before.
+func (c *Command) carryOut(ctx context.Context, file planFile, p *proposal.Proposal, fresh bool) error {
+	for range maxRounds {
+		if len(p.Steps) > 0 || !fresh {
+			if err := c.executeSaved(ctx, file, p, fresh); err != nil || c.Options.Stop {
+				return err
+			}
+		}
+		next, err := c.conclude(ctx, p)
+		if next == nil {
+			return err
+		}
+		c.say("Replicas are still there, or have been created there meanwhile: %s to change.", proposal.Counted(len(next.Steps), "partition"))
+		p, fresh = next, true
+	}
+	c.say("New replicas keep being created there. Cordon it (cordoned.log.dirs, from Kafka 4.3 on), then run the same command again.")
+	return ErrIncomplete
+}
+
+// executeSaved keeps the plan in its file for as long as the same command can continue it.
+func (c *Command) executeSaved(ctx context.Context, file planFile, p *proposal.Proposal, fresh bool) error {
+	if err := file.hold(p); err != nil {
+		return err
+	}
+	resumable, err := c.execute(ctx.Done(), file.path, p, fresh)
+	return errors.Join(err, file.release(!resumable))
+}
+
+// complete returns ErrIncomplete if a plan that is only shown says that it cannot do everything.
+func complete(p *proposal.Proposal) error {
+	if len(p.LeftOut)+len(p.Unmet) > 0 {
+		return ErrIncomplete
+	}
+	return nil
+}
+
+// ErrIncomplete means that the rebalance did not reach its goal. What is left, and why, was already printed.
+var ErrIncomplete = errors.New("the rebalance is not complete")
+
+var (
+	errStopped   = fmt.Errorf("%w: it was stopped", ErrIncomplete)
+	errOutOfDate = errors.New("the plan is out of date")
+)
+
+// Kafka has the calls that a rebalance makes.
+type Kafka interface {
+	proposal.Kafka
+	executor.Kafka
+	goal.Kafka
+}
+
+func (c *Command) say(format string, args ...any) {
+	c.Console.say(format, args...)
+}

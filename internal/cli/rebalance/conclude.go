@@ -1,0 +1,91 @@
+package rebalance
+
+import (
+	"context"
+	"errors"
+
+	"github.com/sluice-kafka/sluice/internal/rebalance/goal"
+	"github.com/sluice-kafka/sluice/internal/rebalance/placement"
+	"github.com/sluice-kafka/sluice/internal/rebalance/proposal"
+)
+
+// conclude asks Kafka for the goal of a proposal that has no step left, and says the result. For a removal
+// that another plan can bring on, it returns that plan instead.
+func (c *Command) conclude(ctx context.Context, p *proposal.Proposal) (*proposal.Proposal, error) {
+	v := c.check(ctx, p)
+	if v.Answer != goal.Met && empties(p.Operation) && len(p.Steps) > 0 && ctx.Err() == nil {
+		s, err := c.observeAlone(ctx)
+		if err != nil {
+			return nil, err
+		}
+		if p, err = proposal.Make(s, p.Operation); err != nil {
+			return nil, err
+		}
+		if len(p.Steps) > 0 {
+			c.warn(p.Warnings())
+			return p, nil
+		}
+		// The first answer may have come from a broker that was behind.
+		if v = c.check(ctx, p); v.Answer != goal.Met && complete(p) != nil {
+			return nil, errors.Join(p.Write(c.Console.Err, rate(c.Options)), c.report(v, p))
+		}
+	}
+	return nil, c.report(v, p)
+}
+
+func empties(op placement.Operation) bool {
+	return op.Mode == placement.RemoveBrokers || op.Mode == placement.RemoveDisks
+}
+
+// check waits for a verdict that is final, or until the user stops the command.
+func (c *Command) check(ctx context.Context, p *proposal.Proposal) goal.Verdict {
+	var watch goal.Watch
+	for {
+		v := goal.Check(c.Abandon, c.Kafka, goal.Of(p))
+		if watch.Final(v, c.Clock.Now()) || !c.pause(ctx, goal.Again) {
+			return v
+		}
+	}
+}
+
+// report is the only source of a success.
+func (c *Command) report(v goal.Verdict, p *proposal.Proposal) error {
+	c.warn(v.Warnings)
+	switch v.Answer {
+	case goal.NotMet:
+		c.say("Not complete: %s.", v.Why)
+		return ErrIncomplete
+	case goal.Unknown:
+		c.say("Not known to be complete: %s.", v.Why)
+		return ErrIncomplete
+	}
+	switch p.Operation.Mode {
+	case placement.RemoveBrokers:
+		c.say("No replica is left on the removed brokers.")
+	case placement.RemoveDisks:
+		c.say("No replica is left in the emptied log directories.")
+	case placement.AddBrokers:
+		c.say("The added brokers hold their share of the replicas.")
+	default:
+		if complete(p) != nil {
+			c.say("Warning: the cluster is not as even as you asked for; the plan above says why.")
+		}
+		if len(p.Steps) > 0 {
+			c.say("Kafka shows every step of the plan.")
+		}
+	}
+	return nil
+}
+
+// nameObstacles says beforehand what keeps a removal from its goal whatever is moved, and returns
+// ErrIncomplete if there is something.
+func (c *Command) nameObstacles(ctx context.Context, p *proposal.Proposal) error {
+	if !empties(p.Operation) {
+		return nil
+	}
+	obstacles := goal.Check(ctx, c.Kafka, goal.Of(p)).Obstacles
+	if c.warn(obstacles); len(obstacles) > 0 {
+		return ErrIncomplete
+	}
+	return nil
+}

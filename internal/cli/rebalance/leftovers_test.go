@@ -1,0 +1,108 @@
+package rebalance_test
+
+import (
+	"os"
+	"testing"
+	"time"
+
+	"github.com/sluice-kafka/sluice/internal/cli/rebalance"
+	"github.com/sluice-kafka/sluice/internal/kafka/observed"
+	"github.com/sluice-kafka/sluice/internal/rebalance/placement"
+	"github.com/sluice-kafka/sluice/test/kafka/simulated"
+)
+
+var stop = rebalance.Options{Operation: placement.Operation{Mode: placement.Full}, Stop: true}
+
+// setStanding sets throttles as an administrator does for good, on broker 7 and its topics, and returns them.
+func (w *world) setStanding() []string {
+	w.kafka.Add(simulated.Broker{ID: 7, Rack: "7"})
+	w.kafka.Cordon(7, "*")
+	w.kafka.Create("archive", [][]int32{{7}}, gb)
+	w.kafka.Create("backup", [][]int32{{7}}, gb)
+	w.kafka.SetLists("archive", "*", "*")
+	w.kafka.SetLists("backup", "0:7", "")
+	rate := int64(77_000_000)
+	if err := w.kafka.SetThrottleRates(w.Context(), 7, observed.ThrottleRates{Leader: &rate, Follower: &rate, WithinBroker: &rate}); err != nil {
+		w.Fatal(err)
+	}
+	return w.kafka.Throttled()
+}
+
+// die has a run lose its process and its plan with copies in flight.
+func (w *world) die(opts rebalance.Options) {
+	opts.Throttle = gb / 20
+	w.duringEveryWait = func() { w.abandon() }
+	w.ends(opts, rebalance.ErrIncomplete, "Stopped at once")
+	w.duringEveryWait = nil
+	if err := os.Remove(w.file); err != nil {
+		w.Fatal(err)
+	}
+}
+
+func TestLeftoversAreNamedAndRemovedWithoutAPlan(t *testing.T) {
+	w := newWorld(t)
+	standing := w.setStanding()
+	w.die(removal(2))
+	w.fails(stop, othersMove)
+	w.kafka.Step(time.Hour)
+	left := w.kafka.Throttled()
+
+	dry := removal(2)
+	dry.DryRun = true
+	w.ends(dry, nil, "left throttles behind: the throttled replicas of topic orders, and the rates of brokers 0,", "--stop")
+	w.throttled(left...)
+
+	w.ends(stop, nil, "leader.replication.throttled.rate=", "They are removed.")
+	w.throttled(standing...)
+	w.hasPlan(false)
+}
+
+func TestLeftoversOutlastAnotherRun(t *testing.T) {
+	w := newWorld(t)
+	w.die(removal(2))
+	w.kafka.Step(time.Hour)
+	w.ends(removal(2), nil, "left throttles behind", emptied)
+	w.ends(stop, nil, "They are removed.")
+	w.throttled()
+}
+
+func TestLeftoverRateWithinABrokerIsRemoved(t *testing.T) {
+	w := newWorld(t)
+	standing := w.setStanding()
+	w.addTwoDisks()
+	opts := diskRemoval("/a")
+	w.die(opts)
+	w.kafka.Step(time.Hour)
+	opts.Stop = true
+	w.ends(opts, nil, "Broker 9 had replica.alter.log.dirs.io.max.bytes.per.second=")
+	w.throttled(standing...)
+}
+
+func TestStandingThrottlesAreNoLeftovers(t *testing.T) {
+	w := newWorld(t)
+	standing := w.setStanding()
+	w.fails(stop, "nothing to stop")
+	w.ends(removal(2), nil, emptied)
+	if w.said("left throttles behind") {
+		t.Error("it takes them for leftovers")
+	}
+	w.throttled(standing...)
+}
+
+func TestDryRunRemovesNoLeftovers(t *testing.T) {
+	w := newWorld(t)
+	w.kafka.SetLists("orders", "0:0", "0:3")
+	opts := stop
+	opts.DryRun = true
+	w.ends(opts, nil, "left throttles behind")
+	if n := w.kafka.Writes(); n > 0 {
+		t.Errorf("%d writes", n)
+	}
+}
+
+func TestLeftoversThatStayAreNoSuccess(t *testing.T) {
+	w := newWorld(t)
+	w.kafka.SetLists("orders", "0:0", "0:3")
+	w.kafka.RefuseLists("orders", simulated.Denied("ALTER_CONFIGS on the topic"))
+	w.fails(stop, "needs ALTER_CONFIGS")
+}

@@ -1,0 +1,73 @@
+package rebalance
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+
+	"github.com/sluice-kafka/sluice/internal/rebalance/proposal"
+)
+
+// planFile stores a plan during the rebalance: it is written before the first change in Kafka, and deleted
+// after the last.
+type planFile struct {
+	path string
+	held *os.File
+}
+
+// newPlanFile returns the file at a path, or by default one in the current directory.
+func newPlanFile(path, clusterID string) planFile {
+	return planFile{path: cmp.Or(path, "sluice-rebalance-"+clusterID+".plan")}
+}
+
+// read returns nil if there is no plan.
+func (f *planFile) read(clusterID string) (*proposal.Proposal, error) {
+	data, err := os.ReadFile(f.path)
+	if errors.Is(err, fs.ErrNotExist) || err == nil && len(data) == 0 {
+		return nil, nil
+	}
+	if err != nil {
+		return nil, fmt.Errorf("read the plan of an interrupted rebalance: %w", err)
+	}
+	p, err := proposal.Decode(data)
+	if err != nil {
+		return nil, fmt.Errorf("%s: %w; remove the file if it is not the plan of an interrupted rebalance", f.path, err)
+	}
+	if p.ClusterID != clusterID {
+		return nil, fmt.Errorf("%s is the plan of another cluster, %s; give another file with --plan", f.path, p.ClusterID)
+	}
+	return p, nil
+}
+
+// hold writes a plan and locks the file, so that no other process executes it at the same time.
+func (f *planFile) hold(p *proposal.Proposal) error {
+	data, err := proposal.Encode(p)
+	if err != nil {
+		return err
+	}
+	f.held, err = os.OpenFile(f.path, os.O_RDWR|os.O_CREATE, 0o600)
+	if err != nil {
+		return fmt.Errorf("save the plan (give another file with --plan): %w", err)
+	}
+	if err := lock(f.held); err != nil {
+		return errors.Join(fmt.Errorf("another `sluice rebalance` is using %s: %w", f.path, err), f.held.Close())
+	}
+	if _, err = f.held.WriteAt(data, 0); err == nil { // else a full disk leaves an empty file
+		err = errors.Join(f.held.Truncate(int64(len(data))), f.held.Sync())
+	}
+	if err != nil {
+		return errors.Join(fmt.Errorf("save the plan: %w", err), f.held.Close())
+	}
+	return nil
+}
+
+// release unlocks the plan, and removes it if it has ended.
+func (f *planFile) release(ended bool) error {
+	var err error
+	if ended {
+		err = os.Remove(f.path)
+	}
+	return errors.Join(err, f.held.Close())
+}

@@ -1,0 +1,28 @@
+package rebalance
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/sluice-kafka/sluice/internal/rebalance/placement"
+	"github.com/sluice-kafka/sluice/internal/rebalance/proposal"
+)
+
+// checkBrokers refuses an operation on a broker that does not exist: otherwise a mistyped ID would seem to
+// succeed.
+func checkBrokers(s *proposal.Snapshot, op placement.Operation) error {
+	var known []int32
+	for i := range s.Brokers {
+		known = append(known, s.Brokers[i].ID)
+	}
+	for _, id := range slices.Sorted(slices.Values(slices.AppendSeq(slices.Clone(op.Brokers), maps.Keys(op.Disks)))) {
+		// An unregistered broker may still have replicas.
+		holds := func(p proposal.PartitionSnapshot) bool { return slices.Contains(p.Replicas, id) }
+		if !slices.Contains(known, id) && !slices.ContainsFunc(s.Partitions, holds) {
+			return fmt.Errorf("there is no broker %d: the cluster has %s", id, strings.Trim(fmt.Sprint(known), "[]"))
+		}
+	}
+	return nil
+}

@@ -1,0 +1,41 @@
+package rebalance
+
+import (
+	"bufio"
+	"context"
+	"errors"
+	"fmt"
+	"os"
+
+	"github.com/sluice-kafka/sluice/internal/rebalance/proposal"
+)
+
+// PlanOffline shows the plan for a saved snapshot of a cluster.
+func PlanOffline(s *proposal.Snapshot, opts Options, console Console) error {
+	if err := checkBrokers(s, opts.Operation); err != nil {
+		return err
+	}
+	p, err := proposal.Make(s, opts.Operation)
+	if err != nil {
+		return err
+	}
+	return errors.Join(show(p, opts, console), complete(p))
+}
+
+func (c *Command) observe(ctx context.Context) (*proposal.Snapshot, error) {
+	s, err := proposal.Observe(ctx, c.Kafka, proposal.ObserveOptions{Clock: c.Clock})
+	if err == nil && c.Options.Snapshot != "" {
+		err = writeSnapshot(s, c.Options.Snapshot)
+	}
+	return s, err
+}
+
+func writeSnapshot(s *proposal.Snapshot, path string) (err error) {
+	out, err := os.Create(path)
+	if err != nil {
+		return fmt.Errorf("write the snapshot: %w", err)
+	}
+	defer func() { err = errors.Join(err, out.Close()) }()
+	buffered := bufio.NewWriter(out)
+	return errors.Join(s.Write(buffered), buffered.Flush())
+}

@@ -1,0 +1,55 @@
+package validate
+
+import (
+	"go.yaml.in/yaml/v4"
+	"k8s.io/apimachinery/pkg/util/validation/field"
+
+	"github.com/sluice-kafka/sluice/internal/validation/fields"
+	"github.com/sluice-kafka/sluice/internal/validation/rule"
+)
+
+const ruleDoubled = "manifest-key-twice"
+
+// doubledKeys warns of keys that an object gives twice.
+func doubledKeys(m *manifest) []rule.Finding {
+	root := m.doc.node()
+	if root == nil {
+		return nil
+	}
+	_, object := find(root, m.prefix, 0, maxDepth)
+	if object == nil {
+		return nil
+	}
+	var found []rule.Finding
+	walk(nil, object, maxDepth, func(at *field.Path) {
+		found = append(found, rule.Finding{
+			Rule: ruleDoubled, Path: at, Value: "twice",
+			Message: "duplicate key, and only the last one counts: remove one of them",
+		})
+	})
+	return found
+}
+
+// walk calls doubled for every key that a mapping repeats.
+func walk(at *field.Path, n *yaml.Node, depth int, doubled func(at *field.Path)) {
+	if depth == 0 {
+		return
+	}
+	switch n.Kind {
+	case yaml.SequenceNode:
+		for i, item := range n.Content {
+			walk(at.Index(i), item, depth-1, doubled)
+		}
+	case yaml.MappingNode:
+		seen := map[string]bool{}
+		for i := 0; i+1 < len(n.Content); i += 2 {
+			k := n.Content[i].Value
+			if seen[k] && k != "<<" {
+				doubled(fields.Child(at, k))
+			}
+			seen[k] = true
+			walk(fields.Child(at, k), n.Content[i+1], depth-1, doubled)
+		}
+	default: // scalars have no keys, and an alias was checked at its anchor
+	}
+}

@@ -1,0 +1,40 @@
+package validate
+
+import (
+	"fmt"
+	"io"
+	"strings"
+)
+
+// gitHubLevels are the workflow commands that annotate a file.
+var gitHubLevels = map[Severity]string{Error: "error", Warning: "warning", Note: "notice"}
+
+var (
+	gitHubText     = strings.NewReplacer("%", "%25", "\r", "%0D", "\n", "%0A")
+	gitHubProperty = strings.NewReplacer("%", "%25", "\r", "%0D", "\n", "%0A", ":", "%3A", ",", "%2C")
+)
+
+// writeGitHub prints the workflow commands of GitHub Actions
+// (docs.github.com, "Workflow commands for GitHub Actions").
+func (r *Report) writeGitHub(w io.Writer) error {
+	for _, m := range r.Messages {
+		var properties []string
+		if m.File != "" && m.File != Stdin {
+			properties = append(properties, "file="+gitHubProperty.Replace(m.File))
+			if m.Line > 0 {
+				properties = append(properties, fmt.Sprintf("line=%d", m.Line))
+			}
+		}
+		if m.Rule != "" {
+			properties = append(properties, "title="+gitHubProperty.Replace("sluice: "+m.Rule))
+		}
+		command := gitHubLevels[m.Severity]
+		if len(properties) > 0 {
+			command += " " + strings.Join(properties, ",")
+		}
+		if _, err := fmt.Fprintf(w, "::%s::%s\n", command, gitHubText.Replace(m.said())); err != nil {
+			return err
+		}
+	}
+	return nil
+}

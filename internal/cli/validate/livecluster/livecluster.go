@@ -1,0 +1,205 @@
+// Package livecluster reads the existing objects for `sluice validate` from a Kubernetes API
+// server. It only reads, and of Secrets only whether they exist.
+package livecluster
+
+import (
+	"context"
+	"fmt"
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"k8s.io/apimachinery/pkg/api/meta"
+	"k8s.io/apimachinery/pkg/api/validate/content"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/runtime"
+	"k8s.io/apimachinery/pkg/types"
+	"k8s.io/client-go/discovery"
+	"k8s.io/client-go/tools/clientcmd"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
+	"github.com/sluice-kafka/sluice/internal/cli/validate"
+	"github.com/sluice-kafka/sluice/internal/cluster/facts"
+	"github.com/sluice-kafka/sluice/internal/kube/served"
+)
+
+// Cluster is a Kubernetes cluster that is read from.
+type Cluster struct {
+	reader    client.Client
+	discovery *discovery.DiscoveryClient
+	// schemas are read once, when they are needed.
+	schemas    *served.Document
+	schemasErr error
+}
+
+var _ validate.Cluster = (*Cluster)(nil)
+
+// pageSize bounds a single answer of the API server.
+const pageSize = 500
+
+// requestTimeout bounds the wait for it.
+const requestTimeout = time.Minute
+
+// Open uses a context of a kubeconfig: the given file, else $KUBECONFIG, else the one in the
+// home directory. It also returns the context's namespace.
+func Open(kubeconfig, context string) (cluster *Cluster, namespace string, err error) {
+	rules := clientcmd.NewDefaultClientConfigLoadingRules()
+	rules.ExplicitPath = kubeconfig
+	loaded := clientcmd.NewNonInteractiveDeferredLoadingClientConfig(rules, &clientcmd.ConfigOverrides{CurrentContext: context})
+	config, err := loaded.ClientConfig()
+	if err != nil {
+		return nil, "", fmt.Errorf("reading context %q of the kubeconfig: %w", context, err)
+	}
+	if namespace, _, err = loaded.Namespace(); err != nil {
+		return nil, "", fmt.Errorf("reading the namespace of context %q: %w", context, err)
+	}
+	// The API server itself is fair between its clients.
+	config.QPS = -1
+	config.Timeout = requestTimeout
+	scheme := runtime.NewScheme()
+	for _, add := range []func(*runtime.Scheme) error{corev1.AddToScheme, apiv1.AddToScheme} {
+		if err := add(scheme); err != nil {
+			return nil, "", fmt.Errorf("registering the API types: %w", err)
+		}
+	}
+	c, err := client.New(config, client.Options{Scheme: scheme})
+	if err != nil {
+		return nil, "", fmt.Errorf("reaching the API server of context %q: %w", context, err)
+	}
+	d, err := discovery.NewDiscoveryClientForConfig(config)
+	if err != nil {
+		return nil, "", fmt.Errorf("reaching the API server of context %q: %w", context, err)
+	}
+	return &Cluster{reader: c, discovery: d}, namespace, nil
+}
+
+// newList returns an empty list for a kind.
+func newList(kind string) client.ObjectList {
+	switch kind {
+	case apiv1.KindKafka:
+		return &apiv1.KafkaList{}
+	case apiv1.KindKafkaNodePool:
+		return &apiv1.KafkaNodePoolList{}
+	case apiv1.KindKafkaTopic:
+		return &apiv1.KafkaTopicList{}
+	case apiv1.KindKafkaRebalance:
+		return &apiv1.KafkaRebalanceList{}
+	case apiv1.KindKafkaConnect:
+		return &apiv1.KafkaConnectList{}
+	case apiv1.KindKafkaMirrorMaker2:
+		return &apiv1.KafkaMirrorMaker2List{}
+	default:
+		return nil
+	}
+}
+
+// Objects implements offline.Cluster.
+func (c *Cluster) Objects(ctx context.Context, kind, namespace string) ([]metav1.Object, error) {
+	list := newList(kind)
+	if list == nil {
+		return nil, fmt.Errorf("%w: kind %s is not one of Sluice's", validate.ErrNotKnown, kind)
+	}
+	if err := askable(namespace); err != nil {
+		return nil, err
+	}
+	var objects []metav1.Object
+	err := c.pages(ctx, kind, list, namespace, nil, func(o runtime.Object) error {
+		accessor, err := meta.Accessor(o)
+		objects = append(objects, accessor)
+		return err
+	})
+	return objects, err
+}
+
+// Facts implements offline.Cluster.
+func (c *Cluster) Facts(ctx context.Context, namespace string) (map[string]facts.Cluster, error) {
+	if err := askable(namespace); err != nil {
+		return nil, err
+	}
+	published := map[string]facts.Cluster{}
+	err := c.pages(ctx, validate.KindFacts, &corev1.ConfigMapList{}, namespace, client.MatchingLabels{apiv1.LabelFacts: "true"}, func(o runtime.Object) error {
+		cm, ok := o.(*corev1.ConfigMap)
+		if !ok {
+			return nil
+		}
+		cluster := cm.Labels[apiv1.LabelCluster]
+		if f, err := facts.Decode(cm); err == nil && cm.Name == facts.Name(cluster) {
+			published[cluster] = f
+		}
+		return nil // facts that cannot be read are not known
+	})
+	return published, err
+}
+
+// pages calls do for every item of a list. An empty namespace means all.
+func (c *Cluster) pages(ctx context.Context, kind string, list client.ObjectList, namespace string, labels client.MatchingLabels, do func(runtime.Object) error) error {
+	what := kind + "s in all namespaces"
+	if namespace != "" {
+		what = fmt.Sprintf("%ss in namespace %q", kind, namespace)
+	}
+	for token := ""; ; {
+		options := []client.ListOption{client.InNamespace(namespace), client.Limit(pageSize), client.Continue(token)}
+		if labels != nil {
+			options = append(options, labels)
+		}
+		if err := c.reader.List(ctx, list, options...); err != nil {
+			return unknown(fmt.Errorf("listing %s: %w", what, err))
+		}
+		items, err := meta.ExtractList(list)
+		if err != nil {
+			return fmt.Errorf("reading %s: %w", what, err)
+		}
+		for _, item := range items {
+			if err := do(item); err != nil {
+				return err
+			}
+		}
+		if token = list.GetContinue(); token == "" {
+			return nil
+		}
+	}
+}
+
+// Exists implements offline.Cluster. Only metadata is read.
+func (c *Cluster) Exists(ctx context.Context, kind, namespace, name string) (bool, error) {
+	if err := askable(namespace, name); err != nil {
+		return false, err
+	}
+	o := &metav1.PartialObjectMetadata{}
+	o.SetGroupVersionKind(corev1.SchemeGroupVersion.WithKind(kind))
+	err := c.reader.Get(ctx, types.NamespacedName{Namespace: namespace, Name: name}, o)
+	if apierrors.IsNotFound(err) {
+		return false, nil
+	}
+	return err == nil, unknown(err)
+}
+
+// HasCertManager implements offline.Cluster.
+func (c *Cluster) HasCertManager() (bool, error) {
+	installed, err := served.Serves(c.reader.RESTMapper(), served.CertManager)
+	return installed, unknown(err)
+}
+
+// askable returns an error for names that no object can have: the client's own one for them
+// looks as if the cluster failed.
+func askable(names ...string) error {
+	for _, name := range names {
+		if name == "" {
+			return fmt.Errorf("%w: the name is empty", validate.ErrNotKnown)
+		}
+		if why := content.IsPathSegmentName(name); len(why) > 0 {
+			return fmt.Errorf("%w: the name %q %s", validate.ErrNotKnown, name, why[0])
+		}
+	}
+	return nil
+}
+
+// unknown marks what this user may not read, or what the cluster does not have: everything
+// else is validated nevertheless.
+func unknown(err error) error {
+	if apierrors.IsForbidden(err) || apierrors.IsNotFound(err) || meta.IsNoMatchError(err) {
+		return fmt.Errorf("%w: %w", validate.ErrNotKnown, err)
+	}
+	return err
+}

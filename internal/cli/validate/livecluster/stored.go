@@ -1,0 +1,41 @@
+package livecluster
+
+import (
+	"context"
+	"encoding/json"
+
+	corev1 "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"k8s.io/apimachinery/pkg/api/meta"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/runtime"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
+	"github.com/sluice-kafka/sluice/internal/cli/validate"
+)
+
+// Each implements offline.Store. Objects are read without their Go types, which would drop unknown fields, and
+// fail for the whole list if one object has a value of the wrong type.
+func (c *Cluster) Each(ctx context.Context, kind, namespace string, do func(raw []byte)) error {
+	version, labels := apiv1.GroupVersion, client.MatchingLabels(nil)
+	if kind == validate.KindFacts {
+		version, labels = corev1.SchemeGroupVersion, client.MatchingLabels{apiv1.LabelFacts: "true"}
+	}
+	list := &unstructured.UnstructuredList{}
+	list.SetGroupVersionKind(version.WithKind(kind + "List"))
+	err := c.pages(ctx, kind, list, namespace, labels, func(o runtime.Object) error {
+		if u, ok := o.(*unstructured.Unstructured); ok {
+			u.SetManagedFields(nil) // large, and no rule reads them
+		}
+		raw, err := json.Marshal(o)
+		if err == nil {
+			do(raw)
+		}
+		return err
+	})
+	if meta.IsNoMatchError(err) || apierrors.IsNotFound(err) {
+		return validate.ErrNotInstalled
+	}
+	return err
+}

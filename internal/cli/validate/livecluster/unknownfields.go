@@ -1,0 +1,43 @@
+package livecluster
+
+import (
+	"context"
+	"fmt"
+
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/types"
+
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
+	"github.com/sluice-kafka/sluice/internal/cli/validate"
+	"github.com/sluice-kafka/sluice/internal/kube/served"
+	"github.com/sluice-kafka/sluice/internal/validation/fields"
+)
+
+// Object implements offline.Cluster.
+func (c *Cluster) Object(ctx context.Context, kind, namespace, name string) (*unstructured.Unstructured, error) {
+	if err := askable(namespace, name); err != nil {
+		return nil, err
+	}
+	o := &unstructured.Unstructured{}
+	o.SetGroupVersionKind(apiv1.GroupVersion.WithKind(kind))
+	if err := c.reader.Get(ctx, types.NamespacedName{Namespace: namespace, Name: name}, o); err != nil {
+		return nil, unknown(fmt.Errorf("reading %s %s/%s: %w", kind, namespace, name, err))
+	}
+	return o, nil
+}
+
+// Schema implements offline.Cluster.
+func (c *Cluster) Schema(ctx context.Context, kind string) (fields.Schema, error) {
+	if c.schemas == nil && c.schemasErr == nil {
+		c.schemas, c.schemasErr = served.Read(ctx, c.discovery.OpenAPIV3WithContext(ctx), "")
+	}
+	var schema fields.Schema
+	err := c.schemasErr
+	if err == nil {
+		err = c.schemas.Decode(kind, &schema)
+	}
+	if err != nil {
+		return fields.Schema{}, fmt.Errorf("%w: %w", validate.ErrNotKnown, err)
+	}
+	return schema, nil
+}

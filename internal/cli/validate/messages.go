@@ -1,0 +1,127 @@
+package validate
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/sluice-kafka/sluice/internal/validation/rule"
+	"github.com/sluice-kafka/sluice/internal/words"
+)
+
+// Severity of a message.
+type Severity string
+
+// Severities.
+const (
+	// Error marks what would be refused.
+	Error Severity = "error"
+	// Warning marks what would be allowed.
+	Warning Severity = "warning"
+	// Note is about something that was not judged.
+	Note Severity = "note"
+)
+
+// Message is one thing that there is to say.
+type Message struct {
+	// File as it was given; "-" is the standard input, and none stands for all, or for the cluster.
+	File string `json:"file,omitempty"`
+	// Line of the field, counted from 1; 0 where none is known.
+	Line     int      `json:"line,omitempty"`
+	Severity Severity `json:"severity"`
+	// Kind, Namespace and Name of the object; empty where there is none.
+	Kind      string `json:"kind,omitempty"`
+	Namespace string `json:"namespace,omitempty"`
+	Name      string `json:"name,omitempty"`
+	// Rule that says it; docs/rules.md describes it.
+	Rule string `json:"rule,omitempty"`
+	// Path of the field in the object.
+	Path string `json:"path,omitempty"`
+	// Text says why and what to write instead.
+	Text string `json:"message"`
+
+	// objectLine is where the object begins, which tells alternatives of one file
+	// apart.
+	objectLine int
+}
+
+// longestPath limits the path of a field, whose name may be very long.
+const longestPath = 300
+
+// said returns a message without its place. What a manifest says must neither control the
+// terminal nor look like another message.
+func (m Message) said() string {
+	var b strings.Builder
+	switch {
+	case m.Kind == "":
+	case m.File == "": // a stored object
+		fmt.Fprintf(&b, "%s %s/%s: ", m.Kind, m.Namespace, m.Name)
+	default:
+		fmt.Fprintf(&b, "%s/%s: ", m.Kind, m.Name)
+	}
+	if m.Path != "" {
+		fmt.Fprintf(&b, "%s: ", words.CutMiddle(m.Path, longestPath))
+	}
+	b.WriteString(m.Text)
+	return words.Printable(b.String())
+}
+
+// String is the line of the text format.
+func (m Message) String() string {
+	place := m.File
+	if m.Line > 0 {
+		place = fmt.Sprintf("%s:%d", m.File, m.Line)
+	}
+	if place != "" {
+		place += ": "
+	}
+	return fmt.Sprintf("%s%s: %s", words.Printable(place), m.Severity, m.said())
+}
+
+// maxMessages bounds what is said of one object, since finding the line of each
+// fault takes time in proportion to the object.
+const maxMessages = 100
+
+// messages leaves out warnings first.
+func (m *manifest) messages(found []rule.Finding) []Message {
+	if len(found) > maxMessages {
+		slices.SortStableFunc(found, func(a, b rule.Finding) int { return cmp.Compare(b.Severity, a.Severity) })
+	}
+	var messages []Message
+	for i, f := range found {
+		if i == maxMessages {
+			return append(messages, m.note(fmt.Sprintf("%d more problems are not shown: fix these first", len(found)-i)))
+		}
+		messages = append(messages, m.message(f))
+	}
+	return messages
+}
+
+func (m *manifest) message(f rule.Finding) Message {
+	severity := Warning
+	if f.Severity == rule.Refuse {
+		severity = Error
+	}
+	at := f.Path.String()
+	return Message{
+		File: m.file, Line: m.doc.lineOf(m.prefix, at), Severity: severity,
+		Kind: m.kind, Namespace: m.namespace, Name: m.name,
+		Rule: f.Rule, Path: at, Text: f.Text(), objectLine: m.line(),
+	}
+}
+
+func (m *manifest) note(text string) Message {
+	return Message{
+		File: m.file, Line: m.line(), Severity: Note, Kind: m.kind, Namespace: m.namespace, Name: m.name,
+		Text: text, objectLine: m.line(),
+	}
+}
+
+// line is that of the object's first field.
+func (m *manifest) line() int {
+	if m.prefix == "" {
+		return m.doc.firstLine()
+	}
+	return m.doc.lineOf(m.prefix, "")
+}

@@ -1,0 +1,56 @@
+package validate
+
+import (
+	"encoding/json"
+	"fmt"
+	"io"
+	"strings"
+)
+
+// Formats of a report.
+const (
+	FormatText   = "text"
+	FormatJSON   = "json"
+	FormatJUnit  = "junit"
+	FormatGitHub = "github"
+)
+
+// Formats are those that Write knows.
+var Formats = []string{FormatText, FormatJSON, FormatJUnit, FormatGitHub}
+
+// Write prints a report in a format.
+func (r *Report) Write(w io.Writer, format string) error {
+	write := map[string]func(io.Writer) error{
+		FormatText: r.writeText, FormatJSON: r.writeJSON, FormatJUnit: r.writeJUnit, FormatGitHub: r.writeGitHub,
+	}[format]
+	if write == nil {
+		return fmt.Errorf("format %q is not one of %s", format, strings.Join(Formats, ", "))
+	}
+	if err := write(w); err != nil {
+		return fmt.Errorf("writing the report as %s: %w", format, err)
+	}
+	return nil
+}
+
+func (r *Report) writeText(w io.Writer) error {
+	for _, m := range r.Messages {
+		if _, err := fmt.Fprintln(w, m); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (r *Report) writeJSON(w io.Writer) error {
+	encoder := json.NewEncoder(w)
+	encoder.SetIndent("", "  ")
+	encoder.SetEscapeHTML(false)
+	return encoder.Encode(struct {
+		Files    int            `json:"files"`
+		Objects  int            `json:"objects"`
+		Errors   int            `json:"errors"`
+		Warnings int            `json:"warnings"`
+		Skipped  map[string]int `json:"skipped"`
+		Messages []Message      `json:"messages"`
+	}{r.Files, len(r.Objects), r.Count(Error), r.Count(Warning), r.Skipped, append([]Message{}, r.Messages...)})
+}

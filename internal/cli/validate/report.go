@@ -1,0 +1,107 @@
+package validate
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/sluice-kafka/sluice/internal/words"
+)
+
+// Object is one that was judged.
+type Object struct {
+	File      string `json:"file"`
+	Line      int    `json:"line"`
+	Kind      string `json:"kind"`
+	Namespace string `json:"namespace,omitempty"`
+	Name      string `json:"name"`
+}
+
+// Report is what came of a run.
+type Report struct {
+	// Files that were read.
+	Files int
+	// Objects that were judged, in the order of the files.
+	Objects []Object
+	// Skipped counts the documents of other kinds by what they are.
+	Skipped map[string]int
+	// Messages in the order of files and lines.
+	Messages []Message
+
+	// stored reports that the objects are from the cluster, and not from files.
+	stored bool
+}
+
+// Count returns how many messages of a severity there are.
+func (r *Report) Count(s Severity) int {
+	n := 0
+	for _, m := range r.Messages {
+		if m.Severity == s {
+			n++
+		}
+	}
+	return n
+}
+
+// sort orders messages by place. Files keep the order in which they were given.
+func (r *Report) sort(files []File) {
+	order := make(map[string]int, len(files))
+	for i, f := range files {
+		order[f.Name] = i + 1
+	}
+	slices.SortStableFunc(r.Messages, func(a, b Message) int {
+		return cmp.Or(
+			cmp.Compare(order[a.File], order[b.File]),
+			cmp.Compare(a.Line, b.Line),
+		)
+	})
+}
+
+func (m *manifest) asObject() Object {
+	return Object{File: m.file, Line: m.line(), Kind: m.kind, Namespace: m.namespace, Name: m.name}
+}
+
+// Summary counts in one line what was done.
+func (r *Report) Summary() string {
+	skipped := 0
+	kinds := slices.SortedFunc(maps.Keys(r.Skipped), func(a, b string) int {
+		return cmp.Or(cmp.Compare(r.Skipped[b], r.Skipped[a]), cmp.Compare(a, b))
+	})
+	var what []string
+	for i, k := range kinds {
+		skipped += r.Skipped[k]
+		if i < fewKinds {
+			what = append(what, fmt.Sprintf("%d %s", r.Skipped[k], k))
+		}
+	}
+	if len(kinds) > fewKinds {
+		what = append(what, fmt.Sprintf("and of %d more kinds", len(kinds)-fewKinds))
+	}
+	s := fmt.Sprintf("%s checked in %s: %s, %s",
+		words.Count(int64(len(r.Objects)), "object"), r.sources(),
+		words.Count(int64(r.Count(Error)), "error"), words.Count(int64(r.Count(Warning)), "warning"))
+	if n := r.Count(Note); n > 0 {
+		s += ", " + words.Count(int64(n), "note")
+	}
+	if skipped > 0 {
+		s += fmt.Sprintf("; %s of other kinds skipped (%s)", words.Count(int64(skipped), "document"), words.Printable(strings.Join(what, ", ")))
+	}
+	return s
+}
+
+// sources counts where the objects are from.
+func (r *Report) sources() string {
+	if !r.stored {
+		return words.Count(int64(r.Files), "file")
+	}
+	namespaces := map[string]bool{}
+	for _, o := range r.Objects {
+		namespaces[o.Namespace] = true
+	}
+	return words.Count(int64(len(namespaces)), "namespace")
+}
+
+// fewKinds is how many of the skipped kinds the summary names.
+const fewKinds = 5

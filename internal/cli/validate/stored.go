@@ -1,0 +1,106 @@
+package validate
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
+	"github.com/sluice-kafka/sluice/internal/cluster/facts"
+	"github.com/sluice-kafka/sluice/internal/topic/topicplan"
+)
+
+// ErrNotInstalled means that the API server does not serve a kind in the version that Sluice reads.
+var ErrNotInstalled = errors.New("the kind is not installed")
+
+// KindFacts is the kind of the objects in which the operator publishes the state of Kafka clusters.
+const KindFacts = "ConfigMap"
+
+// Store lists the objects of the live cluster.
+type Store interface {
+	// Each calls do with the JSON of each object of one of Sluice's kinds, or of KindFacts. An empty namespace
+	// means all. The error is ErrNotKnown if the user may not list them, or ErrNotInstalled.
+	Each(ctx context.Context, kind, namespace string, do func(raw []byte)) error
+}
+
+// RunStored judges the objects that are stored in req.Namespace, or in all namespaces if that is empty, as if they
+// were new. It lists each kind once and reads no single objects. If the user may not list some kinds, it
+// returns both a report of the others and an error.
+func RunStored(ctx context.Context, store Store, req Request) (*Report, error) {
+	c, denied, err := readStored(ctx, store, req.Namespace)
+	if err != nil {
+		return nil, err
+	}
+	notes, err := askCluster(ctx, req.Cluster, c.manifests, true)
+	if err != nil {
+		return nil, err
+	}
+	if err := addCertManager(&req.Rules, req.Cluster, c.manifests); err != nil {
+		return nil, err
+	}
+	s := newSet(c.manifests, liveContent{facts: c.facts, complete: len(denied) == 0})
+	s.stored = true
+	report := &Report{Skipped: map[string]int{}, Messages: slices.Concat(c.messages, notes), stored: true}
+	for _, m := range c.manifests {
+		if err := ctx.Err(); err != nil {
+			return nil, err
+		}
+		messages, _ := judge(m, s, req)
+		report.Objects, report.Messages = append(report.Objects, m.asObject()), append(report.Messages, messages...)
+	}
+	if len(denied) > 0 {
+		return report, fmt.Errorf("the report is incomplete: no permission to list %s; ask for it, or check a namespace in which you have it with -n",
+			strings.Join(denied, ", "))
+	}
+	return report, nil
+}
+
+// readStored returns the objects by namespace, and the kinds that the user may not list.
+func readStored(ctx context.Context, store Store, namespace string) (c content, denied []string, err error) {
+	c = content{skipped: map[string]int{}, facts: map[key]facts.Cluster{}}
+	// Stored objects have no file and no lines.
+	add := func(raw []byte) { c.objects(File{}, &document{}, raw, "", namespace) }
+	say := func(severity Severity, format string, args ...any) {
+		c.messages = append(c.messages, Message{Severity: severity, Text: fmt.Sprintf(format, args...)})
+	}
+	installed := len(readKinds)
+	for _, kind := range readKinds {
+		switch err := store.Each(ctx, kind, namespace, add); {
+		case errors.Is(err, ErrNotInstalled):
+			installed--
+			say(Note, "%s resources were not checked: the cluster does not have this kind in %s", kind, apiv1.GroupVersion)
+		case errors.Is(err, ErrNotKnown):
+			denied = append(denied, kind)
+			say(Error, "%s resources were not checked: %v", kind, err)
+		case err != nil:
+			return c, nil, err
+		}
+	}
+	if installed == 0 {
+		return c, nil, fmt.Errorf("the cluster does not serve %s: check the context; with an older Strimzi, "+
+			"pass the output of kubectl get -o yaml to sluice validate -f -", apiv1.GroupVersion)
+	}
+	slices.SortStableFunc(c.manifests, func(a, b *manifest) int { return strings.Compare(a.namespace, b.namespace) })
+	if err = store.Each(ctx, KindFacts, namespace, add); errors.Is(err, ErrNotKnown) {
+		say(Note, "rules that need to know the brokers and their replicas were skipped: %v", err)
+		err = nil
+	}
+	return c, denied, err
+}
+
+// withoutDuplicates keeps, of the stored resources that claim the topic of t, only the one that manages it.
+// Otherwise the report would advise to delete that one, too.
+func withoutDuplicates(t *apiv1.KafkaTopic, others []apiv1.KafkaTopic) []apiv1.KafkaTopic {
+	var claims []topicplan.Claim
+	for _, o := range append(slices.Clone(others), *t) {
+		if claim, ok := topicplan.ClaimOf(&o, ""); ok && o.ClaimedName() == t.ClaimedName() {
+			claims = append(claims, claim)
+		}
+	}
+	manager, _ := topicplan.Manager(claims)
+	return slices.DeleteFunc(others, func(o apiv1.KafkaTopic) bool {
+		return o.ClaimedName() == t.ClaimedName() && o.Name != manager.Resource.Name
+	})
+}

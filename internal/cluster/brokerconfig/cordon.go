@@ -1,0 +1,123 @@
+package brokerconfig
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"k8s.io/apimachinery/pkg/util/version"
+
+	"github.com/sluice-kafka/sluice/internal/kafka/configdef"
+	"github.com/sluice-kafka/sluice/internal/kafka/observed"
+)
+
+// cordonAll cordons every log directory; it must be the only value (KIP-1066).
+const cordonAll = "*"
+
+// CordonState says what to do about a broker's cordon.
+type CordonState string
+
+// States of a cordon.
+const (
+	// CordonConverged means that the option has the desired value.
+	CordonConverged CordonState = "Converged"
+	// CordonChange means that the option must be changed.
+	CordonChange CordonState = "Change"
+	// CordonUnsupported means that a cordon is desired, but this version of Kafka has none.
+	CordonUnsupported CordonState = "Unsupported"
+	// CordonAwaitsMetadataVersion means that it should be set or removed, and cannot be
+	// below metadata version 4.3-IV0.
+	CordonAwaitsMetadataVersion CordonState = "AwaitsMetadataVersion"
+	// CordonUnobserved means that the broker's configuration or the cluster's features could
+	// not be observed.
+	CordonUnobserved CordonState = "Unobserved"
+)
+
+// cordonChange sets the fields about the cordon.
+func (c *BrokerChange) cordonChange(f File, config observed.Config, features observed.Value[observed.Features]) {
+	if !CanCordon(f.Version) {
+		c.CordonState = CordonConverged
+		if f.Cordon != "" {
+			c.CordonState = CordonUnsupported
+			c.CordonReason = fmt.Sprintf("Kafka %s cannot cordon brokers: that needs version 4.3 or later", f.Version)
+		}
+		return
+	}
+	op := cordonOp(f.Cordon, config[CordonedLogDirs])
+	finalized, ok := features.Get()
+	switch {
+	case op == nil && f.Cordon == "":
+		c.CordonState = CordonConverged
+	case !ok:
+		c.CordonState = CordonUnobserved
+		c.CordonReason = fmt.Sprintf("the cluster's metadata version could not be read: %v", features.Err())
+	case !finalized.Cordons():
+		// Even if the file has it already: it has no effect yet.
+		c.CordonState = CordonAwaitsMetadataVersion
+		c.CordonReason = fmt.Sprintf("brokers can be cordoned from metadata version 4.3-IV0 on: the cluster is at %s", finalized.MetadataVersion)
+	case op == nil:
+		c.CordonState = CordonConverged
+	default:
+		c.CordonState, c.CordonReason, c.Cordon = CordonChange, op.Reason, []Op{*op}
+	}
+}
+
+// cordonOp returns the operation that sets the desired value; nil if none is needed.
+func cordonOp(desired string, entry observed.ConfigEntry) *Op {
+	override, overridden := entry.Synonym(CordonedLogDirs, observed.SourceBroker)
+	static, _ := entry.Synonym(CordonedLogDirs, observed.SourceStatic)
+	effective := static
+	if overridden {
+		effective = override
+	}
+	same := configdef.List.Same
+	switch {
+	case desired != "" && same(effective, desired):
+		return nil
+	case desired == cordonAll:
+		return &Op{Name: CordonedLogDirs, Value: cordonAll, Reason: "the broker must not get new replicas"}
+	case desired != "":
+		return &Op{Name: CordonedLogDirs, Value: desired, Reason: "a KafkaRebalance moves the replicas off these log directories"}
+	case !same(static, "") && same(effective, ""):
+		// Deleting the dynamic value would put the one in the file into effect again.
+		return nil
+	case !same(static, ""):
+		return &Op{Name: CordonedLogDirs, Value: "", Reason: "the broker can get new replicas again; it was started with a cordon in its file, so deleting the option is not enough"}
+	case overridden:
+		return &Op{Name: CordonedLogDirs, Delete: true, Reason: "the broker can get new replicas again"}
+	}
+	return nil
+}
+
+// desiredCordon is the desired value of the option, empty without a cordon. Kafka accepts "*"
+// only alone, and paths only as in log.dirs.
+func desiredCordon(in Input) string {
+	if !in.Node.Broker {
+		return ""
+	}
+	if in.Cordoned {
+		return cordonAll
+	}
+	var emptied []string
+	volumes := Volumes(in.Pool, in.Node)
+	for _, v := range volumes {
+		if slices.Contains(in.EmptiedDirs, v.LogDir) {
+			emptied = append(emptied, v.LogDir)
+		}
+	}
+	if len(emptied) == len(volumes) {
+		// No replica could leave them, and the broker would take no new ones.
+		return ""
+	}
+	return strings.Join(emptied, ",")
+}
+
+// cordonsFrom is the first Kafka that can cordon a broker (KIP-1066).
+var cordonsFrom = version.MustParseGeneric("4.3.0")
+
+// CanCordon reports whether a version of Kafka can cordon brokers. Its metadata version has
+// to allow it, too: see observed.Features.Cordons.
+func CanCordon(kafka string) bool {
+	v, err := version.ParseGeneric(kafka)
+	return err == nil && v.AtLeast(cordonsFrom)
+}

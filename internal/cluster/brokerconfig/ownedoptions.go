@@ -1,0 +1,103 @@
+package brokerconfig
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"unicode"
+
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
+	"github.com/sluice-kafka/sluice/internal/kafka/observed"
+)
+
+// CordonedLogDirs is the option that keeps new replicas off a broker (KIP-1066).
+const CordonedLogDirs = observed.CordonedLogDirs
+
+// ownedPrefixes are the prefixes of options that Strimzi's operator sets
+// itself and drops from a user's config (forbidden prefixes of KafkaClusterSpec
+// in Strimzi's API, compared in lower case).
+var ownedPrefixes = []string{
+	"listeners", "advertised.", "broker.", "listener.", "host.name", "port", "inter.broker.listener.name",
+	"sasl.", "ssl.", "security.", "password.", "log.dir",
+	"zookeeper.connect", "zookeeper.set.acl", "zookeeper.ssl", "zookeeper.clientcnxnsocket", "zookeeper.metadata.migration.enable",
+	"authorizer.", "super.user",
+	"cruise.control.metrics.topic", "cruise.control.metrics.reporter.bootstrap.servers",
+	"node.id", "process.roles", "controller.", "metadata.log.dir",
+	"client.quota.callback.static.kafka.admin.", "client.quota.callback.static.produce", "client.quota.callback.static.fetch",
+	"client.quota.callback.static.storage.per.volume.limit.min.available.",
+	"client.quota.callback.static.excluded.principal.name.list",
+	"prometheus.metrics.reporter.",
+}
+
+// ownedExceptions begin like an owned option, but belong to the user (exceptions to the
+// forbidden prefixes there, compared exactly).
+var ownedExceptions = map[string]bool{
+	"zookeeper.connection.timeout.ms":                     true,
+	"sasl.server.max.receive.size":                        true,
+	"ssl.cipher.suites":                                   true,
+	"ssl.protocol":                                        true,
+	"ssl.enabled.protocols":                               true,
+	"ssl.secure.random.implementation":                    true,
+	"cruise.control.metrics.topic.num.partitions":         true,
+	"cruise.control.metrics.topic.replication.factor":     true,
+	"cruise.control.metrics.topic.retention.ms":           true,
+	"cruise.control.metrics.topic.auto.create.retries":    true,
+	"cruise.control.metrics.topic.auto.create.timeout.ms": true,
+	"cruise.control.metrics.topic.min.insync.replicas":    true,
+	"broker.session.timeout.ms":                           true,
+	"broker.heartbeat.interval.ms":                        true,
+	"controller.socket.timeout.ms":                        true,
+	"controller.quorum.election.backoff.max.ms":           true,
+	"controller.quorum.election.timeout.ms":               true,
+	"controller.quorum.fetch.timeout.ms":                  true,
+}
+
+// perListenerOptions may be given for a declared listener.
+var perListenerOptions = []string{"connections.max.reauth.ms", "max.connections", "max.connection.creation.rate"}
+
+// Owned says which options of spec.kafka.config belong to the operator.
+type Owned struct {
+	exceptions map[string]bool
+	// usersReporter reports that the user configures the metrics reporter of Cruise Control.
+	// Strimzi does that when it deploys Cruise Control, but Sluice deploys none.
+	usersReporter bool
+}
+
+// OwnedIn returns the options that belong to the operator that runs the Kafka. A few options
+// of a declared listener belong to the user.
+func OwnedIn(kafka *apiv1.Kafka) Owned {
+	listeners := kafka.Spec.Kafka.Listeners
+	exceptions := make(map[string]bool, len(listeners)*len(perListenerOptions))
+	for _, l := range listeners {
+		for _, option := range perListenerOptions {
+			exceptions[fmt.Sprintf("listener.name.%s-%d.%s", l.Name, l.Port, option)] = true
+		}
+	}
+	return Owned{exceptions: exceptions, usersReporter: kafka.HandedOver()}
+}
+
+// Prefix returns the prefix by which a key belongs to the operator: empty if it belongs to
+// the user, and the whole name for CordonedLogDirs.
+func (o Owned) Prefix(key string) string {
+	if ownedExceptions[key] || o.exceptions[key] {
+		return ""
+	}
+	name := strings.ToLower(OptionName(key))
+	if name == CordonedLogDirs {
+		return CordonedLogDirs
+	}
+	if o.usersReporter && strings.HasPrefix(name, "cruise.control.metrics.") {
+		return ""
+	}
+	i := slices.IndexFunc(ownedPrefixes, func(p string) bool { return strings.HasPrefix(name, p) })
+	if i < 0 {
+		return ""
+	}
+	return ownedPrefixes[i]
+}
+
+// OptionName is a key of spec.kafka.config as Kafka reads it from a file, without the spaces
+// around it (java.util.Properties).
+func OptionName(key string) string {
+	return strings.TrimFunc(key, func(r rune) bool { return unicode.IsSpace(r) || unicode.IsControl(r) })
+}

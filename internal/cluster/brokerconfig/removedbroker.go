@@ -1,0 +1,66 @@
+package brokerconfig
+
+import (
+	"maps"
+	"slices"
+
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
+	"github.com/sluice-kafka/sluice/internal/kafka/configdef"
+	"github.com/sluice-kafka/sluice/internal/kafka/observed"
+)
+
+// Leftovers returns the dynamic options to delete when a broker is removed, sorted: they
+// outlive its registration, and would apply to the next node with its ID. They are those that
+// were observed or, if its configuration could not be observed, all that it may have: deleting
+// a missing option is no error.
+//
+// Kafka refuses the whole call for an option that cannot be set. So min.insync.replicas is
+// included only if it is known to be accepted, and cordoned.log.dirs is not if the metadata
+// version is known to be too low.
+func Leftovers(kafka *apiv1.Kafka, version string, broker int32, live LiveConfig) []string {
+	config, known := live.Brokers[broker].Get()
+	var names []string
+	if known {
+		for name, entry := range config {
+			if _, overridden := entry.Synonym(name, observed.SourceBroker); overridden {
+				names = append(names, name)
+			}
+		}
+	} else {
+		names = settable(kafka, version, live)
+	}
+	slices.Sort(names)
+	features, known := live.Features.Get()
+	return slices.DeleteFunc(names, func(name string) bool {
+		return name == minInsyncReplicas && !live.minISRSettable() ||
+			name == CordonedLogDirs && known && !features.Cordons()
+	})
+}
+
+// settable returns the options that can be set dynamically on one broker.
+func settable(kafka *apiv1.Kafka, version string, live LiveConfig) []string {
+	listeners := []string{listenerPrefix(replicationListener)}
+	for _, l := range Listeners(kafka) {
+		listeners = append(listeners, listenerPrefix(listenerName(l)))
+	}
+	for _, other := range live.Brokers { // which has the names of listeners that were renamed
+		config, _ := other.Get()
+		for _, name := range ListenerNames(config["listeners"].Value) {
+			listeners = append(listeners, listenerPrefix(name))
+		}
+	}
+	names := map[string]bool{}
+	for _, name := range configdef.BrokerNames() {
+		o, known := configdef.Broker(version, name)
+		if !known || o.Update == configdef.ReadOnly {
+			continue
+		}
+		names[name] = true
+		if o.Update == configdef.PerBroker && name != CordonedLogDirs || listenerLevel[name] {
+			for _, prefix := range listeners {
+				names[prefix+name] = true
+			}
+		}
+	}
+	return slices.Collect(maps.Keys(names))
+}

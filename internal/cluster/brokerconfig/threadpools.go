@@ -1,0 +1,70 @@
+package brokerconfig
+
+import (
+	"math"
+	"strconv"
+	"strings"
+
+	"github.com/sluice-kafka/sluice/internal/kafka/observed"
+)
+
+// pools are the sizes of thread pools that Kafka allows to be at most doubled or halved
+// in one change (DynamicThreadPool, DataPlaneAcceptor, LogCleaner and
+// RemoteLogManager there refuse more). A larger change is made in steps.
+var pools = map[string]bool{
+	"background.threads":                             true,
+	"log.cleaner.threads":                            true,
+	"num.io.threads":                                 true,
+	"num.network.threads":                            true,
+	"num.recovery.threads.per.data.dir":              true,
+	"num.replica.fetchers":                           true,
+	"remote.log.manager.copier.thread.pool.size":     true,
+	"remote.log.manager.expiration.thread.pool.size": true,
+	"remote.log.manager.follower.thread.pool.size":   true,
+	"remote.log.reader.threads":                      true,
+}
+
+// step returns the value closest to the desired one that an option can be changed to at once on
+// all given brokers: the desired one, unless it is the size of a thread pool. It is false if no
+// value suits them all.
+func step(name, desired string, brokers ...observed.Config) (string, bool) {
+	target, err := strconv.ParseInt(strings.TrimSpace(desired), 10, 32)
+	if !pools[name] || err != nil {
+		return desired, true
+	}
+	low, high := int64(1), int64(math.MaxInt32)
+	for _, config := range brokers {
+		now, err := strconv.ParseInt(strings.TrimSpace(config[name].Value), 10, 32)
+		if err != nil || now < 1 {
+			continue
+		}
+		low, high = max(low, now/2), min(high, now*2)
+	}
+	if low > high {
+		return "", false
+	}
+	if low <= target && target <= high {
+		return desired, true
+	}
+	return strconv.FormatInt(min(max(target, low), high), 10), true
+}
+
+// inSteps returns op, or a step towards plain, its final value, if the option cannot be changed
+// that far at once. It returns nil while a step is not in effect yet, and held if no step suits
+// all brokers: a broker that cannot follow logs an error and ignores all other changes, too
+// (updateCurrentConfig in Kafka's DynamicBrokerConfig).
+func inSteps(op *Op, plain, override string, brokers ...observed.Config) (_ *Op, held bool) {
+	if op == nil {
+		return nil, false
+	}
+	value, ok := step(op.Name, plain, brokers...)
+	switch {
+	case !ok:
+		return nil, true
+	case value == plain:
+		return op, false
+	case value == strings.TrimSpace(override):
+		return nil, false
+	}
+	return &Op{Name: op.Name, Value: value, Reason: op.Reason + "; Kafka allows a thread pool to be at most doubled or halved at a time"}, false
+}

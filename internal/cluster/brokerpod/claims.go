@@ -1,0 +1,194 @@
+package brokerpod
+
+import (
+	"maps"
+	"slices"
+	"strconv"
+	"strings"
+
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/api/equality"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/runtime/schema"
+	"k8s.io/utils/ptr"
+
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
+	"github.com/sluice-kafka/sluice/internal/cluster/brokerconfig"
+)
+
+// Claims returns the claims of a node's disks, sorted by name; none for ephemeral ones. With
+// deleteClaim a claim is owned by the Kafka and is deleted with it; AnnotationDeleteClaim keeps
+// that setting when the pool is gone. An error is ErrInvalid.
+func Claims(in Input) ([]*corev1.PersistentVolumeClaim, error) {
+	f := &faults{}
+	all := claims(in, f)
+	if err := f.err(); err != nil {
+		return nil, err
+	}
+	return all, nil
+}
+
+// maxDisks is how many disks a node may have. No cloud attaches more than 128
+// volumes to a machine, and each has all labels and annotations of the template.
+const maxDisks = 100
+
+func claims(in Input, f *faults) []*corev1.PersistentVolumeClaim {
+	disks := brokerconfig.Volumes(in.Pool, in.Node)
+	if len(disks) > maxDisks {
+		f.of(in, true, "storage").child("volumes").fault("must have at most %d volumes, and has %d: use fewer, larger ones", maxDisks, len(disks))
+		return nil
+	}
+	labels, annotations := claimMetadata(in, f)
+	var all []*corev1.PersistentVolumeClaim
+	for _, v := range disks {
+		if v.ClaimName != "" {
+			all = append(all, claim(in, v, labels, annotations, f))
+		}
+	}
+	slices.SortFunc(all, func(a, b *corev1.PersistentVolumeClaim) int { return strings.Compare(a.Name, b.Name) })
+	return all
+}
+
+func claim(in Input, v brokerconfig.Volume, labels, annotations map[string]string, f *faults) *corev1.PersistentVolumeClaim {
+	spec, at := specOf(in, v, f)
+	c := &corev1.PersistentVolumeClaim{
+		ObjectMeta: metav1.ObjectMeta{
+			Name:        v.ClaimName,
+			Namespace:   in.Kafka.Namespace,
+			Labels:      merge(labels, nodeLabels(in), roleLabels(in)),
+			Annotations: merge(annotations, clusterID(in), metadataLog(v), map[string]string{apiv1.AnnotationDeleteClaim: strconv.FormatBool(spec.DeleteClaim)}),
+		},
+		Spec: corev1.PersistentVolumeClaimSpec{
+			AccessModes:               []corev1.PersistentVolumeAccessMode{corev1.ReadWriteOnce},
+			StorageClassName:          pointer(spec.Class),
+			VolumeAttributesClassName: pointer(spec.VolumeAttributesClass),
+		},
+	}
+	if spec.DeleteClaim {
+		c.OwnerReferences = []metav1.OwnerReference{owner(in.Kafka)}
+	}
+	if spec.Size == "" {
+		at.child("size").fault("required for a persistent claim: write a size such as 100Gi")
+	} else if size := quantity(spec.Size, at.child("size")); size != nil {
+		c.Spec.Resources.Requests = corev1.ResourceList{corev1.ResourceStorage: *size}
+	}
+	if selector := stringMap(spec.Selector, at.child("selector")); len(selector) > 0 {
+		c.Spec.Selector = &metav1.LabelSelector{MatchLabels: selector}
+	}
+	return c
+}
+
+// clusterID returns the annotation for the cluster whose data is on a disk. If the claim outlives
+// its Kafka, a new Kafka of the same name finds its cluster by it.
+func clusterID(in Input) map[string]string {
+	if in.ClusterID == "" {
+		return nil
+	}
+	return map[string]string{apiv1.AnnotationClusterID: in.ClusterID}
+}
+
+// metadataLog returns the annotation for a disk with the metadata log.
+func metadataLog(v brokerconfig.Volume) map[string]string {
+	if !v.Metadata {
+		return nil
+	}
+	return map[string]string{apiv1.AnnotationMetadataLog: "true"}
+}
+
+// IdentifiedClaim adds the labels of the node's roles and the cluster's ID to a live claim, unless
+// it has them.
+func IdentifiedClaim(in Input, live *corev1.PersistentVolumeClaim) *corev1.PersistentVolumeClaim {
+	c := live.DeepCopy()
+	c.Labels, c.Annotations = merge(roleLabels(in), live.Labels), merge(clusterID(in), live.Annotations)
+	return c
+}
+
+// claimMetadata returns the labels and annotations of the template: the pool's, if it has one,
+// replaces the Kafka's as a whole.
+func claimMetadata(in Input, f *faults) (labels, annotations map[string]string) {
+	if t := in.Pool.Spec.Template; t != nil && t.PersistentVolumeClaim != nil {
+		return metadata(t.PersistentVolumeClaim.Metadata, f.of(in, true, "template", "persistentVolumeClaim"))
+	}
+	if t := in.Kafka.Spec.Kafka.Template; t != nil && t.PersistentVolumeClaim != nil {
+		return metadata(t.PersistentVolumeClaim.Metadata, f.of(in, false, "template", "persistentVolumeClaim"))
+	}
+	return nil, nil
+}
+
+// pointer returns nil for an empty string.
+func pointer(text string) *string {
+	if text == "" {
+		return nil
+	}
+	return &text
+}
+
+// ClaimChange returns the updated claim and a list of the changes; nil if there are none. It only
+// makes changes that Kubernetes allows: a claim can grow but not shrink, and its class and selector
+// cannot change (ValidatePersistentVolumeClaimUpdate in Kubernetes' pkg/apis/core/validation).
+// Other labels, annotations and owners are kept.
+func ClaimChange(live, desired *corev1.PersistentVolumeClaim) (change *corev1.PersistentVolumeClaim, what []string) {
+	change = live.DeepCopy()
+	if keys := differing(live.Labels, desired.Labels); len(keys) > 0 {
+		change.Labels = merge(live.Labels, desired.Labels)
+		what = append(what, "labels "+strings.Join(keys, ", "))
+	}
+	annotations := maps.Clone(desired.Annotations)
+	if live.Annotations[apiv1.AnnotationClusterID] != "" {
+		delete(annotations, apiv1.AnnotationClusterID) // the disk was formatted with it
+	}
+	if keys := differing(live.Annotations, annotations); len(keys) > 0 {
+		change.Annotations = merge(live.Annotations, annotations)
+		what = append(what, "annotations "+strings.Join(keys, ", "))
+	}
+	if owners := ownersOf(live, desired); !equality.Semantic.DeepEqual(owners, live.OwnerReferences) {
+		change.OwnerReferences = owners
+		what = append(what, "owners")
+	}
+	if size := desired.Spec.Resources.Requests.Storage(); size.Cmp(*live.Spec.Resources.Requests.Storage()) > 0 {
+		change.Spec.Resources.Requests = maps.Clone(live.Spec.Resources.Requests)
+		if change.Spec.Resources.Requests == nil {
+			change.Spec.Resources.Requests = corev1.ResourceList{}
+		}
+		change.Spec.Resources.Requests[corev1.ResourceStorage] = *size
+		what = append(what, "size "+size.String())
+	}
+	if class := desired.Spec.VolumeAttributesClassName; class != nil && *class != ptr.Deref(live.Spec.VolumeAttributesClassName, "") {
+		change.Spec.VolumeAttributesClassName = class
+		what = append(what, "volume attributes class "+*class)
+	}
+	if len(what) == 0 {
+		return nil, nil
+	}
+	return change, what
+}
+
+// differing returns the keys whose desired value is missing in live, sorted.
+func differing(live, desired map[string]string) []string {
+	var keys []string
+	for _, key := range slices.Sorted(maps.Keys(desired)) {
+		if value, ok := live[key]; !ok || value != desired[key] {
+			keys = append(keys, key)
+		}
+	}
+	return keys
+}
+
+// ownersOf returns the owners of a live claim, in which the desired Kafka, if any, replaces other
+// ones: a Kafka that was recreated has another UID.
+func ownersOf(live, desired *corev1.PersistentVolumeClaim) []metav1.OwnerReference {
+	owners := slices.DeleteFunc(slices.Clone(live.OwnerReferences), func(o metav1.OwnerReference) bool {
+		group, err := schema.ParseGroupVersion(o.APIVersion)
+		return err == nil && group.Group == apiv1.GroupVersion.Group && o.Kind == apiv1.KindKafka && !slices.ContainsFunc(desired.OwnerReferences, same(o))
+	})
+	for _, o := range desired.OwnerReferences {
+		if !slices.ContainsFunc(owners, same(o)) {
+			owners = append(owners, o)
+		}
+	}
+	return owners
+}
+
+func same(a metav1.OwnerReference) func(metav1.OwnerReference) bool {
+	return func(b metav1.OwnerReference) bool { return a.UID == b.UID }
+}

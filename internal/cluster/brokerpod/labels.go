@@ -1,0 +1,91 @@
+package brokerpod
+
+import (
+	"maps"
+	"strconv"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/utils/ptr"
+
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
+	"github.com/sluice-kafka/sluice/internal/cluster/nodepool"
+)
+
+// componentName is the value of LabelName for a cluster's nodes, as in Strimzi.
+func componentName(cluster string) string { return cluster + "-kafka" }
+
+// podLabels select all pods of a cluster, and nothing else.
+func podLabels(cluster string) map[string]string {
+	return map[string]string{
+		apiv1.LabelCluster: cluster,
+		apiv1.LabelKind:    apiv1.KindKafka,
+		apiv1.LabelName:    componentName(cluster),
+	}
+}
+
+// clusterLabels are those of every object of a cluster. None of them depends on the version of the
+// operator, because an upgrade would then restart every node.
+func clusterLabels(cluster string) map[string]string {
+	return merge(podLabels(cluster), map[string]string{
+		apiv1.LabelComponentType:     apiv1.ComponentKafka,
+		"app.kubernetes.io/name":     apiv1.ComponentKafka,
+		"app.kubernetes.io/instance": cluster,
+		"app.kubernetes.io/part-of":  cluster,
+		apiv1.LabelManagedBy:         apiv1.FieldManager,
+	})
+}
+
+// nodeLabels are those of every object of a node. They never change.
+func nodeLabels(in Input) map[string]string {
+	return merge(clusterLabels(in.Kafka.Name), map[string]string{
+		apiv1.LabelPoolName: in.Node.Pool,
+		apiv1.LabelPodName:  in.Node.Pod,
+	})
+}
+
+// roleLabels have a node's roles.
+func roleLabels(in Input) map[string]string {
+	return map[string]string{
+		apiv1.LabelBrokerRole:     strconv.FormatBool(in.Node.Broker),
+		apiv1.LabelControllerRole: strconv.FormatBool(in.Node.Controller),
+	}
+}
+
+// ClusterObject returns the metadata that every object of a cluster has.
+func ClusterObject(kafka *apiv1.Kafka, name string) metav1.ObjectMeta {
+	return metav1.ObjectMeta{
+		Name:            name,
+		Namespace:       kafka.Namespace,
+		Labels:          clusterLabels(kafka.Name),
+		OwnerReferences: []metav1.OwnerReference{owner(kafka)},
+	}
+}
+
+// NodeObject returns the metadata that every object of a node has.
+func NodeObject(kafka *apiv1.Kafka, node nodepool.Node, name string) metav1.ObjectMeta {
+	m := ClusterObject(kafka, name)
+	m.Labels = nodeLabels(Input{Kafka: kafka, Node: node})
+	return m
+}
+
+// owner is the Kafka, not the pool: deleting the pool would then delete all of its brokers without
+// the checks of a scale-down. It does not block its owner's deletion, which would need the
+// permission to update the owner's finalizers.
+func owner(kafka *apiv1.Kafka) metav1.OwnerReference {
+	return metav1.OwnerReference{
+		APIVersion: apiv1.GroupVersion.String(),
+		Kind:       apiv1.KindKafka,
+		Name:       kafka.Name,
+		UID:        kafka.UID,
+		Controller: ptr.To(true),
+	}
+}
+
+// merge returns all entries; the last map that has a key wins.
+func merge(all ...map[string]string) map[string]string {
+	out := map[string]string{}
+	for _, m := range all {
+		maps.Copy(out, m)
+	}
+	return out
+}

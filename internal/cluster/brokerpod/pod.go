@@ -1,0 +1,124 @@
+// Package brokerpod renders the Kubernetes objects of a Kafka cluster: the pod, the claims and the
+// ConfigMap of each node, and the cluster's services, NetworkPolicy and PodDisruptionBudget. It is
+// pure: the same input gives the same objects.
+package brokerpod
+
+import (
+	"cmp"
+
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/utils/ptr"
+
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
+	"github.com/sluice-kafka/sluice/internal/cluster/brokerconfig"
+	"github.com/sluice-kafka/sluice/internal/cluster/nodepool"
+	"github.com/sluice-kafka/sluice/internal/volumes/templating"
+)
+
+// Pod returns the pod of a node, with AnnotationRevision. An error is ErrInvalid and names every
+// invalid field.
+func Pod(in Input) (*corev1.Pod, error) {
+	f := &faults{}
+	checkIdentity(in, f)
+	checkPorts(in, f)
+	checkStorage(in, f)
+	pod := assemble(in, f)
+	checkMounts(in, pod, f)
+	// The hash leaves out what is added below, for which no running pod has to be restarted.
+	revision, err := revisionOf(pod)
+	if err != nil {
+		return nil, err
+	}
+	secure(in, pod)
+	// The status of a failed container then includes the end of its log.
+	pod.Spec.Containers[0].TerminationMessagePolicy = corev1.TerminationMessageFallbackToLogsOnError
+	checkSecurity(in, pod, f)
+	if err := f.err(); err != nil {
+		return nil, err
+	}
+	if in.Node.Controller {
+		pod.Spec.InitContainers = []corev1.Container{awaiting(pod.Spec.Containers[0], mounts(in))}
+	}
+	pod.Annotations[apiv1.AnnotationRevision] = revision
+	return pod.DeepCopy(), nil // nothing is shared with what the input came from
+}
+
+// assemble renders the pod from the Kafka and its pool.
+func assemble(in Input, f *faults) *corev1.Pod {
+	pod := &corev1.Pod{
+		ObjectMeta: metav1.ObjectMeta{
+			Name:            in.Node.Pod,
+			Namespace:       in.Kafka.Namespace,
+			OwnerReferences: []metav1.OwnerReference{owner(in.Kafka)},
+		},
+		Spec: corev1.PodSpec{
+			Hostname:                      in.Node.Pod,
+			Subdomain:                     brokerconfig.HeadlessService(in.Kafka.Name),
+			RestartPolicy:                 corev1.RestartPolicyAlways,
+			AutomountServiceAccountToken:  ptr.To(false),
+			EnableServiceLinks:            ptr.To(false),
+			TerminationGracePeriodSeconds: ptr.To[int64](30),
+			SecurityContext:               podSecurity(),
+			Containers:                    []corev1.Container{container(in, f)},
+			Volumes:                       volumes(in, f),
+		},
+	}
+	labels, annotations := applyTemplate(in, &pod.Spec, f)
+	delete(annotations, apiv1.AnnotationStart) // it applies to one pod only
+	pod.Labels = merge(labels, nodeLabels(in), roleLabels(in))
+	pod.Annotations = merge(annotations, map[string]string{
+		apiv1.AnnotationConfigurationHash: in.ConfigurationHash,
+		apiv1.AnnotationKafkaVersion:      in.Version,
+	})
+	return pod
+}
+
+// applyTemplate applies a pod template to a pod, and returns its labels and annotations.
+func applyTemplate(in Input, spec *corev1.PodSpec, f *faults) (labels, annotations map[string]string) {
+	t, ofPool := templating.PodTemplate(in.Kafka.Spec.Kafka.Template, in.Pool.Spec.Template)
+	if t == nil {
+		spec.Affinity = onNodesWith(RackKey(in), nil)
+		return nil, nil
+	}
+	at := f.of(in, ofPool, "template", "pod")
+	spec.Affinity = onNodesWith(RackKey(in), object[corev1.Affinity](t.Affinity, at.child("affinity")))
+	spec.Tolerations = list[corev1.Toleration](t.Tolerations, at.child("tolerations"))
+	spec.TopologySpreadConstraints = list[corev1.TopologySpreadConstraint](t.TopologySpreadConstraints, at.child("topologySpreadConstraints"))
+	spec.ImagePullSecrets = list[corev1.LocalObjectReference](t.ImagePullSecrets, at.child("imagePullSecrets"))
+	spec.HostAliases = list[corev1.HostAlias](t.HostAliases, at.child("hostAliases"))
+	spec.DNSConfig = object[corev1.PodDNSConfig](t.DNSConfig, at.child("dnsConfig"))
+	spec.DNSPolicy = corev1.DNSPolicy(t.DNSPolicy)
+	spec.PriorityClassName = t.PriorityClassName
+	spec.SchedulerName = t.SchedulerName
+	spec.HostUsers = t.HostUsers
+	spec.EnableServiceLinks = cmp.Or(t.EnableServiceLinks, spec.EnableServiceLinks)
+	spec.TerminationGracePeriodSeconds = cmp.Or(t.TerminationGracePeriodSeconds, spec.TerminationGracePeriodSeconds)
+	if s := object[corev1.PodSecurityContext](t.SecurityContext, at.child("securityContext")); s != nil {
+		spec.SecurityContext = s
+	}
+	return metadata(t.Metadata, at)
+}
+
+// Input is what the objects of one node are rendered from.
+type Input struct {
+	// Kafka that the node belongs to. It owns the objects.
+	Kafka *apiv1.Kafka
+	// Pool that the node belongs to.
+	Pool *apiv1.KafkaNodePool
+	// Node with its desired roles.
+	Node nodepool.Node
+	// Version of Kafka to run, such as 4.3.1.
+	Version string
+	// ClusterID that new log directories are formatted with, Kafka's own.
+	ClusterID string
+	// ConfigurationHash covers exactly those options of the node that need a restart.
+	ConfigurationHash string
+	// AssignsUsers is set if the platform assigns user IDs to each namespace and refuses pods
+	// with others, as OpenShift does.
+	AssignsUsers bool
+	// AllowPrivileged lifts the restricted Pod Security Standard.
+	AllowPrivileged bool
+	// Encryption of the connections between the nodes.
+	Encryption brokerconfig.Encryption
+}

@@ -1,0 +1,32 @@
+package brokerpod
+
+import (
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/util/intstr"
+
+	"github.com/sluice-kafka/sluice/internal/cluster/brokerconfig"
+)
+
+// probes check whether the node's own listener is open. A broker opens it once it has recovered its
+// logs and caught up with the controllers (BrokerServer.startup in Kafka's sources). After a crash
+// that may take hours and must not be interrupted, so only an administrator can decide to do so.
+// Likewise a node counts as dead only after minutes without its listener.
+//
+// Probes close the connection without a TLS handshake. Kafka neither logs that nor counts it as a failed
+// authentication (an IOException in org.apache.kafka.common.network.Selector).
+func probes(in Input) (startup, readiness, liveness *corev1.Probe) {
+	port := brokerconfig.ReplicationPort
+	if !in.Node.Broker {
+		port = brokerconfig.ControlPlanePort
+	}
+	probe := func(period, timeout, failures int32) *corev1.Probe {
+		return &corev1.Probe{
+			ProbeHandler:     corev1.ProbeHandler{TCPSocket: &corev1.TCPSocketAction{Port: intstr.FromInt(port)}},
+			PeriodSeconds:    period,
+			TimeoutSeconds:   timeout,
+			FailureThreshold: failures,
+		}
+	}
+	const day = 24 * 60 * 60
+	return probe(2, 5, day/2), probe(5, 5, 3), probe(30, 10, 6)
+}

@@ -1,0 +1,72 @@
+package brokerpod
+
+import (
+	"cmp"
+	"slices"
+
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/utils/ptr"
+
+	"github.com/sluice-kafka/sluice/internal/volumes/templating"
+)
+
+// appuser is the only user of Kafka's own image (docker/jvm/Dockerfile in its
+// sources). The image has its name, but the kubelet only accepts a number as a user that
+// is not root (verifyRunAsNonRoot in pkg/kubelet/kuberuntime).
+const appuser = 1000
+
+// containerSecurity and podSecurity meet the restricted Pod Security Standard
+// (https://kubernetes.io/docs/concepts/security/pod-security-standards).
+func containerSecurity() *corev1.SecurityContext {
+	return &corev1.SecurityContext{
+		AllowPrivilegeEscalation: ptr.To(false),
+		Capabilities:             &corev1.Capabilities{Drop: []corev1.Capability{"ALL"}},
+	}
+}
+
+// podSecurity runs as appuser. Volumes that already belong to its group are not changed at each
+// start.
+func podSecurity() *corev1.PodSecurityContext {
+	return &corev1.PodSecurityContext{
+		RunAsNonRoot:        ptr.To(true),
+		RunAsUser:           ptr.To[int64](appuser),
+		RunAsGroup:          ptr.To[int64](appuser),
+		FSGroup:             ptr.To[int64](appuser),
+		FSGroupChangePolicy: ptr.To(corev1.FSGroupChangeOnRootMismatch),
+		SeccompProfile:      &corev1.SeccompProfile{Type: corev1.SeccompProfileTypeRuntimeDefault},
+	}
+}
+
+// secure adds what the platform needs, and the protections that the security contexts of templates
+// do not set.
+func secure(in Input, pod *corev1.Pod) {
+	p, c := pod.Spec.SecurityContext, pod.Spec.Containers[0].SecurityContext
+	if in.AssignsUsers && !choosesUser(in) {
+		p.RunAsUser, p.RunAsGroup, p.FSGroup = nil, nil, nil
+	}
+	if in.AllowPrivileged {
+		return
+	}
+	c.AllowPrivilegeEscalation = cmp.Or(c.AllowPrivilegeEscalation, ptr.To(false))
+	c.Capabilities = cmp.Or(c.Capabilities, &corev1.Capabilities{})
+	if !slices.Contains(c.Capabilities.Drop, "ALL") {
+		c.Capabilities.Drop = append(c.Capabilities.Drop, "ALL")
+	}
+	if c.SeccompProfile == nil {
+		p.SeccompProfile = cmp.Or(p.SeccompProfile, &corev1.SeccompProfile{Type: corev1.SeccompProfileTypeRuntimeDefault})
+	}
+	// The user of another image is not known: it may be root, or have only a name.
+	known := in.AssignsUsers || c.RunAsUser != nil || p.RunAsUser != nil
+	if !known && in.Kafka.Spec.Kafka.Image == "" {
+		p.RunAsUser, known = ptr.To[int64](appuser), true
+	}
+	if known && c.RunAsNonRoot == nil {
+		p.RunAsNonRoot = cmp.Or(p.RunAsNonRoot, ptr.To(true))
+	}
+}
+
+// choosesUser reports whether a template replaces the users and groups of podSecurity.
+func choosesUser(in Input) bool {
+	template, _ := templating.PodTemplate(in.Kafka.Spec.Kafka.Template, in.Pool.Spec.Template)
+	return template != nil && template.SecurityContext != nil
+}

@@ -1,0 +1,140 @@
+// Package clustercerts decides on the certificates of a Kafka cluster that Sluice runs: which
+// certificates cert-manager issues, which CAs the nodes trust, and how a CA is replaced while the
+// cluster serves.
+package clustercerts
+
+import (
+	"time"
+
+	certmanagerv1 "github.com/cert-manager/cert-manager/pkg/apis/certmanager/v1"
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/runtime"
+
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
+	"github.com/sluice-kafka/sluice/internal/cluster/brokerconfig"
+	"github.com/sluice-kafka/sluice/internal/cluster/nodepool"
+)
+
+// Input is the observed state. Its objects are shared with caches and must not be changed.
+type Input struct {
+	Kafka *apiv1.Kafka
+	// Nodes of the cluster, those that are being removed included.
+	Nodes []nodepool.Node
+	// Certificates and Secrets of the cluster, by name. Secrets is nil if Secrets cannot be read.
+	Certificates map[string]*certmanagerv1.Certificate
+	Secrets      map[string]*corev1.Secret
+	// IssuerCA is the user's Secret with the CA of the user's own issuer; nil if there is none.
+	IssuerCA *corev1.Secret
+	// Trust is the ConfigMap with the trusted CAs; nil if there is none.
+	Trust *corev1.ConfigMap
+	// NoCertManager reports that cert-manager is not installed.
+	NoCertManager bool
+	// NodesReady reports that all pods are ready, so that their kubelets update their volumes.
+	NodesReady bool
+	// Mounted are the names of the Secrets that pods use.
+	Mounted map[string]bool
+	Now     time.Time
+}
+
+// Object is any object of Kubernetes.
+type Object interface {
+	metav1.Object
+	runtime.Object
+}
+
+// Decision is what the certificates of a cluster need.
+type Decision struct {
+	// Objects in their desired state, in the order in which they are needed: issuers,
+	// certificates, Secrets and the ConfigMap with the trusted CAs. The Kafka owns them.
+	Objects []Object
+	// Owned are the Secrets that cert-manager wrote, with the Kafka as their owner: cert-manager
+	// itself never deletes them.
+	Owned []*corev1.Secret
+	// Reissue are the certificates that were issued by a CA that is being replaced.
+	Reissue []*certmanagerv1.Certificate
+	// Unused are certificates and Secrets that no node needs any more.
+	Unused []Object
+	// ClientsTrust are the CA certificates, in PEM form, by which clients verify the brokers.
+	ClientsTrust string
+	// Warnings say what is wrong, and until when the cluster can go on.
+	Warnings []Warning
+	// FirstExpiry is when the first of the certificates expires; zero if none was issued.
+	FirstExpiry time.Time
+	// RequeueAfter is when the decision may change without any event; zero if it does not.
+	RequeueAfter time.Duration
+}
+
+// Warning is about a certificate.
+type Warning struct {
+	// Reason of the condition.
+	Reason string
+	// Message says what is wrong and what to do.
+	Message string
+}
+
+// Decide returns what the certificates of a cluster need.
+func Decide(in Input) Decision {
+	if in.Secrets == nil {
+		return Decision{Warnings: []Warning{secretsUnreadable}}
+	}
+	c := &cluster{Input: in}
+	c.issuer, c.invalidIssuer = brokerconfig.IssuerOf(in.Kafka)
+	c.certificates = c.desiredCertificates()
+	nodes, clients := c.clusterCA(), c.clientsCA()
+	c.replace(nodes)
+	c.replace(clients)
+
+	d := Decision{FirstExpiry: c.firstExpiry()}
+	if !in.NoCertManager {
+		for _, i := range c.issuers() {
+			d.Objects = append(d.Objects, i)
+		}
+		for _, one := range c.certificates {
+			d.Objects = append(d.Objects, one.desired)
+		}
+		d.Reissue = c.reissued(nodes)
+	}
+	published := c.publishedClusterCA(nodes)
+	for _, s := range []*corev1.Secret{c.signingSecret(nodes), c.signingSecret(clients), published, c.publishedClientsCA(clients), c.userOperatorSecret()} {
+		if s != nil {
+			d.Objects = append(d.Objects, s)
+		}
+	}
+	if trust := c.trust(nodes, clients); trust != nil {
+		d.Objects = append(d.Objects, trust)
+	}
+	d.ClientsTrust = string(c.data(publishedCA(nodes.name), keyCA))
+	if published != nil {
+		d.ClientsTrust = string(published.Data[keyCA])
+	}
+	d.Owned, d.Unused, d.Warnings = c.ownedSecrets(), c.unused(), c.warnings(nodes, clients)
+	if !c.next.IsZero() {
+		d.RequeueAfter = max(c.next.Sub(in.Now), time.Second)
+	}
+	return d
+}
+
+// NamesOfCAs are the names of the Secrets that a CA has in Strimzi, too.
+func NamesOfCAs(cluster string) []string {
+	nodes, clients := clusterCAName(cluster), clientsCAName(cluster)
+	return []string{nodes, publishedCA(nodes), clients, publishedCA(clients)}
+}
+
+// cluster is the observed state, and what follows from it.
+type cluster struct {
+	Input
+	// issuer is the user's own; nil if there is none, or if the reference to it is invalid.
+	issuer        *brokerconfig.Issuer
+	invalidIssuer error
+	certificates  []*certificate
+	// next is when the decision may change without any event.
+	next time.Time
+}
+
+// recheckAt has the cluster decided on again at a time.
+func (c *cluster) recheckAt(t time.Time) {
+	if t.After(c.Now) && (c.next.IsZero() || t.Before(c.next)) {
+		c.next = t
+	}
+}

@@ -1,0 +1,87 @@
+package clustercerts
+
+import (
+	"maps"
+	"slices"
+
+	certmanagerv1 "github.com/cert-manager/cert-manager/pkg/apis/certmanager/v1"
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
+	"github.com/sluice-kafka/sluice/internal/cluster/brokerpod"
+)
+
+// ownedSecrets are the Secrets that cert-manager wrote for this cluster and that have no owner yet. A user's own
+// would be deleted with the Kafka.
+func (c *cluster) ownedSecrets() []*corev1.Secret {
+	var owned []*corev1.Secret
+	for _, one := range c.certificates {
+		s := c.Secrets[one.desired.Spec.SecretName]
+		if s == nil || !c.isOwn(s) || s.Annotations[certmanagerv1.CertificateNameKey] != one.desired.Name || slices.ContainsFunc(s.OwnerReferences, func(o metav1.OwnerReference) bool {
+			// cert-manager makes the Certificate the owner if it runs with --enable-certificate-owner-ref.
+			return o.UID == c.Kafka.UID || o.Kind == certmanagerv1.CertificateKind
+		}) {
+			continue
+		}
+		s = s.DeepCopy()
+		owner := brokerpod.ClusterObject(c.Kafka, s.Name).OwnerReferences[0]
+		// An object can have only one owner that is its controller, and cert-manager may add the Certificate.
+		owner.Controller = nil
+		s.OwnerReferences = append(s.OwnerReferences, owner)
+		owned = append(owned, s)
+	}
+	return owned
+}
+
+// unused are the certificates that nothing needs any more: the node was removed, the user's own issuer, or the
+// user operator.
+func (c *cluster) unused() []Object {
+	var unused []Object
+	needed, written := c.neededSecrets(), map[string]bool{}
+	for _, name := range slices.Sorted(maps.Keys(c.Certificates)) {
+		certificate := c.Certificates[name]
+		written[certificate.Spec.SecretName] = true
+		if c.canBeUnused(certificate) && !needed[certificate.Spec.SecretName] {
+			unused = append(unused, certificate)
+		}
+	}
+	for _, name := range slices.Sorted(maps.Keys(c.Secrets)) {
+		// cert-manager would create the Secret of an existing Certificate again.
+		if c.canBeUnused(c.Secrets[name]) && !needed[name] && !written[name] {
+			unused = append(unused, c.Secrets[name])
+		}
+	}
+	return unused
+}
+
+// neededSecrets are those of all nodes, and of the user operator. A pod that is missing may be created again as
+// it was.
+func (c *cluster) neededSecrets() map[string]bool {
+	needed := map[string]bool{}
+	if c.Kafka.Spec.HasUserOperator() {
+		for _, name := range userOperatorSecrets(c.Kafka.Name) {
+			needed[name] = true
+		}
+	}
+	for _, n := range c.Nodes {
+		shown := brokerpod.ListenerCertificate(n.Pod)
+		needed[brokerpod.NodeCertificate(n.Pod)] = true
+		needed[shown] = c.issuer != nil || c.invalidIssuer != nil || c.Mounted[shown] || !c.NodesReady
+	}
+	return needed
+}
+
+// canBeUnused reports whether an object was created for a node of the cluster or for the user operator. If no
+// node is known, none of theirs can be deleted.
+func (c *cluster) canBeUnused(o metav1.Object) bool {
+	ofNode := len(c.Nodes) > 0 && o.GetLabels()[apiv1.LabelPodName] != ""
+	ofUserOperator := o.GetName() == userOperatorCertificate(c.Kafka.Name) || slices.Contains(userOperatorSecrets(c.Kafka.Name), o.GetName())
+	return c.isOwn(o) && (ofNode || ofUserOperator)
+}
+
+// isOwn reports whether an object has the labels of the cluster's own.
+func (c *cluster) isOwn(o metav1.Object) bool {
+	labels := o.GetLabels()
+	return labels[apiv1.LabelCluster] == c.Kafka.Name && labels[apiv1.LabelManagedBy] == apiv1.FieldManager
+}

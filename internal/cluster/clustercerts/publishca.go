@@ -1,0 +1,219 @@
+package clustercerts
+
+import (
+	"bytes"
+	"crypto/rand"
+	"crypto/sha256"
+	"crypto/x509"
+	"encoding/hex"
+	"maps"
+	"slices"
+	"strconv"
+	"strings"
+
+	corev1 "k8s.io/api/core/v1"
+	"software.sslmate.com/src/go-pkcs12"
+
+	"github.com/sluice-kafka/sluice/internal/cluster/brokerconfig"
+	"github.com/sluice-kafka/sluice/internal/cluster/brokerpod"
+)
+
+// Keys of the Secrets of a CA. All but keyTrusted have the names that Strimzi gave them.
+const (
+	keyCA         = "ca.crt"
+	keyCAKey      = "ca.key"
+	keyTrustStore = "ca.p12"
+	keyPassword   = "ca.password"
+	// keyTrusted has the CAs that the nodes trust.
+	keyTrusted = "trusted.crt"
+)
+
+const (
+	annotationPrefix = "sluice.dev/"
+	// annotationChecksum covers the certificates and the trust store that was made from them.
+	annotationChecksum = annotationPrefix + "checksum"
+	// Strimzi's user operator expects these numbers, which increase with each new CA.
+	annotationCertificateGeneration = "strimzi.io/ca-cert-generation"
+	annotationKeyGeneration         = "strimzi.io/ca-key-generation"
+)
+
+// signingSecret has the key pair that signs. The user operator signs with the same key.
+func (c *cluster) signingSecret(a *authority) *corev1.Secret {
+	if a.next == nil {
+		return nil
+	}
+	s := &corev1.Secret{ObjectMeta: brokerpod.ClusterObject(c.Kafka, a.name), Data: map[string][]byte{
+		corev1.TLSCertKey: writeCertificates(a.next.ca), corev1.TLSPrivateKeyKey: a.next.key, keyCAKey: a.next.key,
+	}}
+	if a.file == brokerconfig.FileClusterCA {
+		s.Data[keyTrusted] = writeCertificates(a.trusted...)
+	}
+	if live := c.Secrets[s.Name]; live != nil && len(live.OwnerReferences) == 0 {
+		s.OwnerReferences = nil // a user's own CA is not deleted with the Kafka
+	}
+	c.countGeneration(s, annotationKeyGeneration, keyCAKey)
+	return s
+}
+
+// publishedClusterCA has the CAs by which clients verify the brokers: all of them in ca.crt, beginning with
+// the one that signs what they see. It is nil, and the Secret stays as it is, while they are not known: clients
+// that started with a part of them would refuse the brokers.
+func (c *cluster) publishedClusterCA(a *authority) *corev1.Secret {
+	ofIssuer := c.issuerCAs()
+	if len(a.trusted) == 0 || c.invalidIssuer != nil || c.issuer != nil && len(ofIssuer) == 0 && !c.hasIssued() {
+		return nil
+	}
+	all := slices.Concat(ofIssuer, a.trusted)
+	return c.publish(a, all, writeCertificates(all...))
+}
+
+// publishedClientsCA has only the CA that signs in ca.crt: the user operator issues all certificates again
+// when this entry changes, and accepts a second certificate there only if it signed the first
+// (KafkaUserModel and CertificateUtils in Strimzi). The others have entries of their own.
+func (c *cluster) publishedClientsCA(a *authority) *corev1.Secret {
+	if a.next == nil {
+		return nil
+	}
+	return c.publish(a, a.trusted, writeCertificates(a.next.ca))
+}
+
+func (c *cluster) publish(a *authority, all []*x509.Certificate, first []byte) *corev1.Secret {
+	s := &corev1.Secret{ObjectMeta: brokerpod.ClusterObject(c.Kafka, publishedCA(a.name)), Data: map[string][]byte{keyCA: first}}
+	entries := make([]pkcs12.TrustStoreEntry, 0, len(all))
+	for i, ca := range all {
+		// Strimzi's operators read only the first certificate of each entry.
+		name := keyCA
+		if i > 0 {
+			sum := sha256.Sum256(ca.Raw)
+			name = "ca-" + hex.EncodeToString(sum[:8]) + ".crt"
+			s.Data[name] = writeCertificates(ca)
+		}
+		entries = append(entries, pkcs12.TrustStoreEntry{Cert: ca, FriendlyName: name})
+	}
+	c.countGeneration(s, annotationCertificateGeneration, keyCA)
+	c.addTrustStore(s, entries)
+	return s
+}
+
+// addTrustStore keeps the live trust store if it was made from the same certificates: new ones differ,
+// because they are encrypted with random numbers. The live one is not read, because a changed one could
+// take arbitrarily long to decrypt.
+func (c *cluster) addTrustStore(s *corev1.Secret, entries []pkcs12.TrustStoreEntry) {
+	password := c.data(s.Name, keyPassword)
+	s.Data[keyTrustStore], s.Data[keyPassword] = c.data(s.Name, keyTrustStore), password
+	if live := c.Secrets[s.Name]; live != nil && len(password) > 0 && live.Annotations[annotationChecksum] == checksum(s, entries) {
+		s.Annotations[annotationChecksum] = checksum(s, entries)
+		return
+	}
+	if !isPassword(password) {
+		password = []byte(rand.Text())
+	}
+	// It fails only for passwords that are not Unicode.
+	store, err := pkcs12.Modern2023.EncodeTrustStoreEntries(entries, string(password))
+	if err != nil {
+		delete(s.Data, keyTrustStore)
+		return
+	}
+	s.Data[keyTrustStore], s.Data[keyPassword] = store, password
+	s.Annotations[annotationChecksum] = checksum(s, entries)
+}
+
+// isPassword reports whether clients can go on with a password.
+func isPassword(p []byte) bool {
+	const shortest, longest = 6, 128 // the shortest that keytool accepts
+	return len(p) >= shortest && len(p) <= longest && !bytes.ContainsFunc(p, func(r rune) bool { return r <= ' ' || r > '~' })
+}
+
+func checksum(s *corev1.Secret, entries []pkcs12.TrustStoreEntry) string {
+	h := sha256.New()
+	for _, e := range entries {
+		h.Write(e.Cert.Raw)
+	}
+	for _, key := range []string{keyPassword, keyTrustStore} {
+		sum := sha256.Sum256(s.Data[key])
+		h.Write(sum[:])
+	}
+	return hex.EncodeToString(h.Sum(nil)[:16])
+}
+
+// countGeneration increases the number in an annotation if an entry of a Secret changes.
+func (c *cluster) countGeneration(s *corev1.Secret, annotation, key string) {
+	generation := 0
+	if live := c.Secrets[s.Name]; live != nil {
+		generation, _ = strconv.Atoi(live.Annotations[annotation])
+		if !bytes.Equal(live.Data[key], s.Data[key]) {
+			generation++
+		}
+	}
+	s.Annotations = map[string]string{annotation: strconv.Itoa(generation)}
+}
+
+// publishedCAs are the CAs that a published Secret has. If the Secret is damaged, those that the nodes trust
+// are added.
+func (c *cluster) publishedCAs(a *authority) []*x509.Certificate {
+	s := c.Secrets[publishedCA(a.name)]
+	if s == nil {
+		return nil
+	}
+	var found []*x509.Certificate
+	damaged := len(s.Data[keyCA]) == 0
+	for _, key := range slices.Sorted(maps.Keys(s.Data)) {
+		if !strings.HasSuffix(key, ".crt") || len(found) == mostInBundle {
+			continue
+		}
+		if cas := readCertificates(s.Data[key]); len(cas) > 0 && canSign(cas[0]) {
+			found = append(found, cas[0])
+		} else {
+			damaged = true
+		}
+	}
+	if damaged {
+		found = append(found, a.live...)
+	}
+	return found
+}
+
+// givenCAs are the CA certificates of the user's own issuer that the user gave.
+func (c *cluster) givenCAs() []*x509.Certificate {
+	if c.issuer == nil || c.IssuerCA == nil {
+		return nil
+	}
+	return readCertificates(c.IssuerCA.Data[c.issuer.CAKey])
+}
+
+// hasIssued reports whether the user's own issuer has issued a certificate. Some issuers add no CA to it.
+func (c *cluster) hasIssued() bool {
+	return slices.ContainsFunc(c.certificates, func(one *certificate) bool { return one.ofNode && !one.ofClusterCA && one.found != nil })
+}
+
+// issuerCAs are the CA certificates of the user's own issuer: those that the user gave, or else those in the
+// issued certificates. After the issuer was removed, brokers show its certificates until they restart.
+func (c *cluster) issuerCAs() []*x509.Certificate {
+	if given := c.givenCAs(); len(given) > 0 {
+		return given
+	}
+	var found []*x509.Certificate
+	read := map[string]bool{}
+	for _, n := range c.Nodes {
+		secret := brokerpod.ListenerCertificate(n.Pod)
+		if c.issuer == nil && !c.Mounted[secret] {
+			continue
+		}
+		bundle := c.data(secret, keyCA)
+		if len(bundle) == 0 {
+			// Without a CA, the last certificate of the chain is the one closest to it.
+			bundle = c.data(secret, corev1.TLSCertKey)
+			bundle = bundle[max(0, bytes.LastIndex(bundle, []byte("-----BEGIN"))):]
+		}
+		if read[string(bundle)] || len(found) >= mostInBundle {
+			continue
+		}
+		read[string(bundle)] = true
+		for _, ca := range readCertificates(bundle) {
+			if canSign(ca) && !slices.ContainsFunc(found, ca.Equal) {
+				found = append(found, ca)
+			}
+		}
+	}
+	return found
+}

@@ -1,0 +1,58 @@
+package clustercerts
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
+	"github.com/sluice-kafka/sluice/internal/cluster/brokerconfig"
+)
+
+// notice is how long before clients of an old CA are refused a warning says so.
+const notice = 60 * day
+
+// replacement says what a new CA waits for, or what clients have to do before the old one is gone; empty if nobody
+// has to know.
+func (c *cluster) replacement(a *authority) string {
+	switch {
+	case a.waits && a.signing == nil:
+		return fmt.Sprintf("the key of the CA in Secret %s was lost: a new one signs %s", a.name, a.begins())
+	case a.waits:
+		return fmt.Sprintf("the CA in Secret %s expires at %s: a new one signs %s", a.name, format(a.signing.ca.NotAfter), a.begins())
+	case a.clientsUntil.IsZero() || !c.clientsNeed(a):
+		return ""
+	}
+	c.recheckAt(a.clientsUntil.Add(-notice))
+	if c.Now.Before(a.clientsUntil.Add(-notice)) {
+		return ""
+	}
+	if a.file == brokerconfig.FileClientsCA {
+		return fmt.Sprintf("from %s brokers refuse certificates that an old CA issued to users: by then, restart all clients whose certificate is not from the CA in Secret %s",
+			format(a.clientsUntil), publishedCA(a.name))
+	}
+	return fmt.Sprintf("from %s brokers show certificates of a new CA: by then, restart all clients that do not have the current Secret %s",
+		format(a.clientsUntil), publishedCA(a.name))
+}
+
+// begins is when a CA signs that all nodes have to trust first.
+func (a *authority) begins() string {
+	if trusted, err := time.Parse(time.RFC3339, a.newTrusted); err == nil {
+		return "from " + format(trusted.Add(updateTime))
+	}
+	const begins = "five minutes after all pods are ready"
+	if a.latest.IsZero() {
+		return begins
+	}
+	return begins + ", or at the latest from " + format(a.latest.Add(updateTime))
+}
+
+// clientsNeed reports whether clients verify the brokers by a CA, or have certificates of it.
+func (c *cluster) clientsNeed(a *authority) bool {
+	return slices.ContainsFunc(brokerconfig.Listeners(c.Kafka), func(l apiv1.KafkaListener) bool {
+		if a.file == brokerconfig.FileClientsCA {
+			return brokerconfig.AuthenticationType(l) == brokerconfig.AuthenticationTLS
+		}
+		return l.TLS && c.issuer == nil
+	})
+}

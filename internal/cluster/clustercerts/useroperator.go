@@ -1,0 +1,31 @@
+package clustercerts
+
+import (
+	corev1 "k8s.io/api/core/v1"
+
+	"github.com/sluice-kafka/sluice/internal/cluster/brokerpod"
+)
+
+// userOperatorCertificate is the name of the Certificate of Strimzi's standalone user operator.
+func userOperatorCertificate(cluster string) string { return cluster + "-entity-user-operator" }
+
+// userOperatorSecrets are the Secret that cert-manager writes, and the one that the user operator reads.
+func userOperatorSecrets(cluster string) []string {
+	return []string{userOperatorCertificate(cluster) + "-tls", userOperatorCertificate(cluster) + "-certs"}
+}
+
+// userOperatorSecret has the certificate of Strimzi's standalone user operator under the names that it
+// expects (UserOperatorConfig in Strimzi). It is nil if there is none.
+func (c *cluster) userOperatorSecret() *corev1.Secret {
+	name := userOperatorCertificate(c.Kafka.Name)
+	for _, one := range c.certificates {
+		if one.desired.Name == name && one.found != nil {
+			issued := one.desired.Spec.SecretName
+			return &corev1.Secret{ObjectMeta: brokerpod.ClusterObject(c.Kafka, userOperatorSecrets(c.Kafka.Name)[1]), Data: map[string][]byte{
+				"entity-operator.crt": c.data(issued, corev1.TLSCertKey),
+				"entity-operator.key": c.data(issued, corev1.TLSPrivateKeyKey),
+			}}
+		}
+	}
+	return nil
+}

@@ -1,0 +1,95 @@
+package clustercerts
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	certmanagerv1 "github.com/cert-manager/cert-manager/pkg/apis/certmanager/v1"
+	cmmeta "github.com/cert-manager/cert-manager/pkg/apis/meta/v1"
+
+	"github.com/sluice-kafka/sluice/internal/words"
+)
+
+var secretsUnreadable = Warning{"CertificatesUnknown",
+	"the operator may not read Secrets, so it cannot connect to this cluster or restart its nodes: set the chart value clusters.certificates to true"}
+
+// warnings follow from the certificates in the Secrets: the status of a Certificate says nothing once
+// cert-manager has stopped.
+func (c *cluster) warnings(authorities ...*authority) []Warning {
+	found := c.byState()
+	all := []Warning{
+		{"CertManagerMissing", c.certManagerMissing(found)},
+		{"CertificateMissing", c.certificateMissing(found[missing])},
+		{"CertificateExpired", found[expired].message("a certificate in %s expired at " + format(found[expired].first) +
+			", and connections with it are refused: check that cert-manager runs")},
+		{"InvalidIssuer", c.issuerProblem()},
+	}
+	if !c.NoCertManager {
+		all = append(all, Warning{"CertificateNotRenewed", found[notRenewed].message("a certificate in %s was not renewed: check that cert-manager runs. The cluster works until " +
+			format(found[notRenewed].first))})
+	}
+	for _, a := range authorities {
+		all = append(all, Warning{"ReplacingCA", c.replacement(a)})
+	}
+	return slices.DeleteFunc(all, func(w Warning) bool { return w.Message == "" })
+}
+
+func (c *cluster) certManagerMissing(found map[state]*affected) string {
+	if !c.NoCertManager {
+		return ""
+	}
+	message, first := "cert-manager is not installed, so certificates are not renewed: install it", found[valid].first
+	if late := found[notRenewed].first; first.IsZero() || !late.IsZero() && late.Before(first) {
+		first = late
+	}
+	if !first.IsZero() {
+		message += fmt.Sprintf(" before %s, when the first one expires", format(first))
+	}
+	return message
+}
+
+func (c *cluster) issuerProblem() string {
+	switch {
+	case c.invalidIssuer != nil:
+		return words.CutEnd("the reference to your own issuer is invalid: brokers keep the certificates that they have until you correct "+
+			words.Printable(c.invalidIssuer.Error()), longest)
+	case c.issuer != nil && c.issuer.CASecret != "" && len(c.givenCAs()) == 0:
+		return fmt.Sprintf("Secret %s has no CA certificate in %s: clients get the one in the issued certificates, if there is one", c.issuer.CASecret, c.issuer.CAKey)
+	}
+	return ""
+}
+
+func (c *cluster) certificateMissing(a *affected) string {
+	return a.message("there is no valid certificate in %s: no node that needs it can start or be restarted. Check that cert-manager runs and that " +
+		a.issuer + " is ready: kubectl describe certificaterequest -n " + c.Kafka.Namespace)
+}
+
+// message has the names of the Secrets, and what cert-manager reports. It is empty if there are none.
+func (a *affected) message(format string) string {
+	if len(a.secrets) == 0 {
+		return ""
+	}
+	names := "Secret " + a.secrets[0]
+	if len(a.secrets) > 1 {
+		names = "Secrets " + words.List(a.secrets)
+	}
+	text := fmt.Sprintf(format, names)
+	return text + words.CutEnd(a.reported, max(longest-len(text), longest/3))
+}
+
+func format(t time.Time) string { return t.UTC().Format(time.RFC3339) }
+
+// longest is how many characters a message has with what others report.
+const longest = 300
+
+// reportedBy is what cert-manager reports about a certificate that it could not issue. While it waits, its
+// conditions say only why a new one is needed, not what is wrong with the issuer.
+func reportedBy(live *certmanagerv1.Certificate) string {
+	for _, condition := range live.Status.Conditions {
+		if condition.Type == certmanagerv1.CertificateConditionIssuing && condition.Status == cmmeta.ConditionFalse && condition.Message != "" {
+			return ". cert-manager reports: " + words.Printable(condition.Message)
+		}
+	}
+	return ""
+}

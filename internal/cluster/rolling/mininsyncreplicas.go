@@ -1,0 +1,146 @@
+package rolling
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/sluice-kafka/sluice/internal/kafka/observed"
+)
+
+// judgeBroker checks the partitions of a broker.
+func (c *cluster) judgeBroker(n Node) *Wait {
+	s := c.impacts[n.ID]
+	switch {
+	case !c.in.Partitions.Known():
+		return unobservedWait(n, "the partitions", c.in.Partitions.Err())
+	case s.needed.count > 0:
+		return partitionsWait(n, s.needed)
+	case s.unknown.count > 0:
+		return c.minimumWait(n, s.unknown)
+	}
+	return nil
+}
+
+func partitionsWait(n Node, needed sample) *Wait {
+	return &Wait{n.ID, CausePartitions, fmt.Sprintf("without node %d %s would have too few replicas in sync for min.insync.replicas; "+
+		"bring their other replicas back in sync, or, %s", n.ID, needed.text(), byHand(n.Pod))}
+}
+
+func (c *cluster) minimumWait(n Node, unknown sample) *Wait {
+	reason := "their topics are new"
+	if err := c.in.MinInSync.Err(); err != nil {
+		reason = err.Error()
+	}
+	return &Wait{n.ID, CauseUnobserved, fmt.Sprintf("node %d is in sync for %s whose min.insync.replicas could not be read (%s)", n.ID, unknown.text(), reason)}
+}
+
+// Topics returns the topics whose min.insync.replicas Next needs, sorted: those on nodes that
+// wait for nothing else.
+func Topics(in Input) []string {
+	c := newCluster(in)
+	nodes := map[int32]bool{}
+	var turn *Node
+	for _, n := range c.candidates() {
+		if turn != nil && c.rank(*turn) != c.rank(n) {
+			break
+		}
+		if turn == nil && c.rank(n) > rankBehind {
+			turn = &n
+		}
+		if c.asBroker(n) == up && c.judgeOrder(n) == nil {
+			nodes[n.ID] = true
+		}
+	}
+	partitions, _ := in.Partitions.Get()
+	topics := map[string]bool{}
+	for _, p := range partitions {
+		if slices.ContainsFunc(p.InSync, func(id int32) bool { return nodes[id] }) {
+			topics[p.Topic] = true
+		}
+	}
+	return slices.Sorted(maps.Keys(topics))
+}
+
+// samples is how many partitions a message names.
+const samples = 3
+
+// sample is a number of partitions and the names of the first.
+type sample struct {
+	count int
+	names []string
+}
+
+func (s *sample) add(p observed.Partition) {
+	s.count++
+	if len(s.names) < samples {
+		s.names = append(s.names, fmt.Sprintf("%s-%d", p.Topic, p.ID))
+	}
+}
+
+// text is the number with its noun and the names.
+func (s sample) text() string {
+	text := counted(s.count, "partition") + " (" + strings.Join(s.names, ", ")
+	if s.count > len(s.names) {
+		text += ", …"
+	}
+	return text + ")"
+}
+
+// impact is what the restart of one node means for the partitions.
+type impact struct {
+	leads    bool   // it stands in the ISR of a partition that has a leader
+	behind   sample // partitions that it holds without being in sync
+	needed   sample // partitions that would fall below their minimum without it
+	unknown  sample // partitions that it is in the ISR of, and whose minimum is not known
+	unhelped sample // partitions that no waiting keeps at their minimum without it
+}
+
+// impacts goes once through all partitions, for all nodes.
+func (in Input) impacts() map[int32]*impact {
+	of := make(map[int32]*impact, len(in.Nodes))
+	for _, n := range in.Nodes {
+		of[n.ID] = &impact{}
+	}
+	partitions, _ := in.Partitions.Get()
+	minimums, _ := in.MinInSync.Get()
+	for _, p := range partitions {
+		minimum, known := minimums[p.Topic]
+		for _, id := range p.Replicas {
+			s := of[id]
+			if s == nil {
+				continue
+			}
+			if !slices.Contains(p.InSync, id) {
+				// What a reassignment adds is behind for long, and no restart's fault.
+				if !slices.Contains(p.Adding, id) {
+					s.behind.add(p)
+				}
+				continue
+			}
+			s.leads = s.leads || p.Leader >= 0
+			s.countWithout(p, minimum, known)
+		}
+	}
+	return of
+}
+
+// countWithout counts a partition by its state without one member of its ISR. If it has
+// fewer replicas than its minimum, Kafka requires all of them (effectiveMinIsr in its
+// Partition). If it has exactly as many, any restart takes it below its minimum, now or
+// later: then the restart only waits until all replicas are in sync, so that the others keep
+// serving it.
+func (s *impact) countWithout(p observed.Partition, minimum int, known bool) {
+	if !known {
+		s.unknown.add(p)
+		return
+	}
+	factor, left := len(p.Replicas), len(p.InSync)-1
+	switch {
+	case left < min(minimum, factor-1):
+		s.needed.add(p)
+	case left < min(minimum, factor):
+		s.unhelped.add(p)
+	}
+}

@@ -1,0 +1,49 @@
+package scaledown
+
+import (
+	"fmt"
+	"iter"
+	"slices"
+
+	"github.com/sluice-kafka/sluice/internal/kafka/observed"
+)
+
+// holdings goes once through all partitions, however many brokers are asked for.
+// It judges from the cluster's metadata, which also knows the replicas of brokers and disks that are down.
+func holdings(partitions iter.Seq[observed.Partition], ids []int32) map[int32]holding {
+	of := make(map[int32]holding, len(ids))
+	for _, id := range ids {
+		of[id] = holding{}
+	}
+	for p := range partitions {
+		for _, id := range p.Adding {
+			if h, asked := of[id]; asked {
+				h.targets++
+				of[id] = h.named(p)
+			}
+		}
+		for _, id := range p.Replicas {
+			if h, asked := of[id]; asked && !slices.Contains(p.Adding, id) {
+				h.replicas++
+				of[id] = h.named(p)
+			}
+		}
+	}
+	return of
+}
+
+// holding counts the replicas of a broker.
+type holding struct {
+	replicas int    // that it holds, without targets
+	targets  int    // partitions whose reassignment in flight adds it
+	example  string // the first of all these partitions
+}
+
+func (h holding) empty() bool { return h.replicas == 0 && h.targets == 0 }
+
+func (h holding) named(p observed.Partition) holding {
+	if h.example == "" {
+		h.example = fmt.Sprintf("%s-%d", p.Topic, p.ID)
+	}
+	return h
+}

@@ -1,0 +1,87 @@
+package transport
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/aws/aws-sdk-go-v2/aws"
+	"github.com/aws/aws-sdk-go-v2/aws/retry"
+	awshttp "github.com/aws/aws-sdk-go-v2/aws/transport/http"
+	"github.com/aws/aws-sdk-go-v2/config"
+	"github.com/aws/aws-sdk-go-v2/credentials/endpointcreds"
+	"github.com/aws/aws-sdk-go-v2/credentials/processcreds"
+	"github.com/aws/smithy-go"
+	"github.com/aws/smithy-go/logging"
+	msk "github.com/twmb/franz-go/pkg/sasl/aws"
+
+	"github.com/sluice-kafka/sluice/internal/kafka/security"
+)
+
+// awsLogin signs with the configured keys, else with the identity of this process. With configured keys,
+// which may be a tenant's, the SDK is not used: it reads files, runs programs and sends requests.
+func awsLogin(s security.SASL, timeout time.Duration) (Mechanism, error) {
+	if (s.Username == "") != (s.Password == "") {
+		return nil, fmt.Errorf("%s needs both an access key and a secret key, or neither to use an IAM role", s.Mechanism)
+	}
+	if !s.UsesProcessIdentity() {
+		return login{Mechanism: msk.Auth{AccessKey: s.Username, SecretKey: string(s.Password)}.AsManagedStreamingIAMMechanism(), as: s.String()}, nil
+	}
+	chain, err := awsChain(timeout)
+	if err != nil {
+		return nil, fmt.Errorf("reading the AWS configuration: %w; check the variables that begin with AWS_, and the files that they name", err)
+	}
+	return login{as: s.String(), Mechanism: msk.ManagedStreamingIAM(func(ctx context.Context) (msk.Auth, error) {
+		ctx, cancel := context.WithTimeout(ctx, timeout)
+		defer cancel()
+		keys, err := chain.Retrieve(ctx)
+		if err != nil {
+			return msk.Auth{}, awsFailure(err)
+		}
+		return msk.Auth{AccessKey: keys.AccessKeyID, SecretKey: keys.SecretAccessKey, SessionToken: keys.SessionToken}, nil
+	})}, nil
+}
+
+// awsChain returns the SDK's default credential chain, which caches credentials and renews them before they expire.
+func awsChain(timeout time.Duration) (aws.CredentialsProvider, error) {
+	ctx, cancel := context.WithTimeout(context.Background(), timeout)
+	defer cancel()
+	// All logins share one request, which outlives their contexts (aws.CredentialsCache). Without a timeout of
+	// its own, one request that is never answered would block them all.
+	client := awshttp.NewBuildableClient().WithTimeout(timeout)
+	loaded, err := config.LoadDefaultConfig(ctx,
+		config.WithHTTPClient(client),
+		config.WithEndpointCredentialOptions(func(o *endpointcreds.Options) { o.HTTPClient = client }),
+		config.WithLogger(logging.Nop{}),
+	)
+	return loaded.Credentials, err
+}
+
+// awsFailure classifies an error of the chain. Its text goes into the status of topics, so it has no secrets, and
+// nothing that differs with each attempt, such as the ID of a request.
+func awsFailure(err error) error {
+	const (
+		doing  = "getting AWS credentials"
+		advice = "give Sluice an IAM role, or set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY"
+	)
+	if errors.Is(err, context.Canceled) {
+		return ErrClosed
+	}
+	if _, ok := errors.AsType[*processcreds.ProviderError](err); ok { // it quotes the output
+		return errors.New(doing + ": the credential_process of the profile failed: run it yourself to see why")
+	}
+	if refused, ok := errors.AsType[smithy.APIError](err); ok {
+		if retry.NewStandard().IsErrorRetryable(err) {
+			return fmt.Errorf("%w: %s: AWS answered %s; it may answer later", ErrUnreachable, doing, refused.ErrorCode())
+		}
+		return fmt.Errorf("%s: AWS answered %s: check that the role exists, and that its trust policy allows Sluice's service account", doing, refused.ErrorCode())
+	}
+	if errors.Is(err, context.DeadlineExceeded) || IsNetworkError(err) {
+		return fmt.Errorf("%w: %s: no answer from STS, the Pod Identity agent or the instance metadata service: allow that connection, %s", ErrUnreachable, doing, advice)
+	}
+	if answered, ok := errors.AsType[*awshttp.ResponseError](err); ok {
+		err = answered.Err
+	}
+	return fmt.Errorf("%s: %w; %s", doing, err, advice)
+}

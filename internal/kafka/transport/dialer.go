@@ -1,0 +1,180 @@
+package transport
+
+import (
+	"cmp"
+	"context"
+	"crypto/tls"
+	"errors"
+	"fmt"
+	"net"
+	"sync/atomic"
+	"time"
+
+	"github.com/sluice-kafka/sluice/internal/kafka/security"
+)
+
+// Dialer makes the connections of a client.
+type Dialer struct {
+	// hosts, if set, are the only ones to connect to.
+	hosts Hosts
+	// timeout bounds dialling and the handshake, each.
+	timeout time.Duration
+	// tls has the client's own settings; nil if it does not use TLS.
+	tls *security.TLS
+	// latest is what the latest connection with TLS used; nil before the first one.
+	latest atomic.Pointer[encryption]
+}
+
+// NewDialer returns a dialer that uses TLS if tls is set or a host requires it, and only connects to
+// hosts if that is set. The timeout applies to dialling and to the handshake, each.
+func NewDialer(tls *security.TLS, hosts Hosts, timeout time.Duration) (*Dialer, error) {
+	d := &Dialer{hosts: hosts, timeout: timeout, tls: tls}
+	if tls == nil {
+		return d, nil
+	}
+	if _, err := d.encryption(tls); err != nil {
+		return nil, err
+	}
+	return d, nil
+}
+
+// TLS returns the settings of the latest connection with TLS; nil if there was none.
+func (d *Dialer) TLS() *security.TLS {
+	if latest := d.latest.Load(); latest != nil {
+		return latest.settings
+	}
+	return nil
+}
+
+// encryption parses settings, unless they are those of the latest connection.
+func (d *Dialer) encryption(settings *security.TLS) (*encryption, error) {
+	if latest := d.latest.Load(); latest != nil && latest.settings == settings {
+		return latest, nil
+	}
+	parsed, err := newEncryption(settings)
+	if err != nil {
+		return nil, fmt.Errorf("TLS: %w", err)
+	}
+	d.latest.Store(parsed)
+	return parsed, nil
+}
+
+// Dial connects to a host:port.
+func (d *Dialer) Dial(ctx context.Context, network, address string) (net.Conn, error) {
+	host, port, err := net.SplitHostPort(address)
+	if err != nil {
+		return nil, fmt.Errorf("%q is not host:port: %w", address, err)
+	}
+	at, far, settings := address, net.Addr(nil), d.tls
+	if d.hosts != nil {
+		found, err := d.hosts.Lookup(ctx, host, port)
+		if err != nil {
+			return nil, fmt.Errorf("%w: %w", ErrUnreachable, &AddressError{Address: address, Reason: err})
+		}
+		address = net.JoinHostPort(host, found.Port)
+		at, far, settings = net.JoinHostPort(found.IP, found.Port), hostAddr(address), cmp.Or(found.TLS, d.tls)
+	}
+	conn, err := (&net.Dialer{Timeout: d.timeout}).DialContext(ctx, network, at)
+	if err != nil {
+		return nil, withAddress(err, far)
+	}
+	conn = farConn{Conn: conn, far: far}
+	if settings == nil {
+		return d.bounded(&plainConn{Conn: conn, address: address}), nil
+	}
+	secured, err := d.encrypt(ctx, conn, settings, address, host)
+	if err != nil {
+		_ = conn.Close()
+		return nil, err
+	}
+	return d.bounded(secured), nil
+}
+
+// encrypt makes the TLS handshake on a connection to a host.
+func (d *Dialer) encrypt(ctx context.Context, conn net.Conn, settings *security.TLS, address, host string) (net.Conn, error) {
+	e, err := d.encryption(settings)
+	if err != nil {
+		return nil, err
+	}
+	config := e.config.Clone()
+	config.ServerName = host
+	secured := tls.Client(conn, config)
+	within, cancel := context.WithTimeout(ctx, d.timeout)
+	defer cancel()
+	if err := secured.HandshakeContext(within); err != nil {
+		if ctx.Err() != nil {
+			return nil, ctx.Err()
+		}
+		return nil, e.handshakeError(address, d.timeout, err)
+	}
+	return tlsConn{Conn: secured, encryption: e, address: address}, nil
+}
+
+// bounded limits the answers of brokers that are run by users.
+func (d *Dialer) bounded(conn net.Conn) net.Conn {
+	if d.hosts == nil {
+		return conn
+	}
+	return &boundedConn{Conn: conn}
+}
+
+// farConn removes the local address from errors: its port is different each time, so a status with
+// the error would change with every attempt.
+type farConn struct {
+	net.Conn
+	// far, if set, replaces the remote IP address in errors, which changes with every pod.
+	far net.Addr
+}
+
+// hostAddr is a host:port as an address.
+type hostAddr string
+
+// Network implements net.Addr.
+func (hostAddr) Network() string { return "tcp" }
+
+// String implements net.Addr.
+func (a hostAddr) String() string { return string(a) }
+
+// Read implements net.Conn.
+func (c farConn) Read(p []byte) (int, error) {
+	n, err := c.Conn.Read(p)
+	return n, withAddress(err, c.far)
+}
+
+// Write implements net.Conn.
+func (c farConn) Write(p []byte) (int, error) {
+	n, err := c.Conn.Write(p)
+	return n, withAddress(err, c.far)
+}
+
+// withAddress modifies err in place: each call made its own, so nobody else holds it yet.
+func withAddress(err error, far net.Addr) error {
+	if op, ok := errors.AsType[*net.OpError](err); ok {
+		op.Source = nil
+		if far != nil {
+			op.Addr = far
+		}
+	}
+	return err
+}
+
+// plainConn detects a server that uses TLS by its alert, which begins with the type 21 and the
+// major version 3 (RFC 8446, section 5.1). An answer from Kafka would begin with its length, which
+// would be 336 MiB.
+type plainConn struct {
+	net.Conn
+	address string
+	read    bool
+}
+
+// Read implements net.Conn.
+func (c *plainConn) Read(p []byte) (int, error) {
+	n, err := c.Conn.Read(p)
+	if !c.read && n > 0 {
+		c.read = true
+		if n > 1 && p[0] == 21 && p[1] == 3 {
+			return 0, fmt.Errorf("%w: %s uses TLS: connect with encryption, or to the listener without it", ErrTLS, c.address)
+		}
+	}
+	return n, err
+}

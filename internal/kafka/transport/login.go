@@ -1,0 +1,119 @@
+package transport
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/sasl"
+	"github.com/twmb/franz-go/pkg/sasl/oauth"
+	"github.com/twmb/franz-go/pkg/sasl/plain"
+	"github.com/twmb/franz-go/pkg/sasl/scram"
+
+	"github.com/sluice-kafka/sluice/internal/kafka/security"
+)
+
+// Mechanism is franz-go's mechanism for a login.
+type Mechanism interface {
+	sasl.Mechanism
+	// Refused reports that a login has failed. A session does not learn that: a broker may answer
+	// SASL_AUTHENTICATION_FAILED without a challenge, as Redpanda and Strimzi's OAuth library do.
+	Refused()
+}
+
+// Login returns the mechanism for a login. The timeout bounds each request for a
+// token or for AWS credentials.
+func Login(s security.SASL, timeout time.Duration) (Mechanism, error) {
+	switch s.Mechanism {
+	case security.MechanismOAuthBearer:
+		if s.OAuth == nil {
+			return nil, fmt.Errorf("%s needs a token endpoint and client credentials", s.Mechanism)
+		}
+		tokens, err := newTokens(*s.OAuth, timeout)
+		if err != nil {
+			return nil, err
+		}
+		return login{Mechanism: oauth.Oauth(tokens.auth), as: s.String(), refused: tokens.replace}, nil
+	case security.MechanismAWSMSKIAM:
+		return awsLogin(s, timeout)
+	}
+	if s.Username == "" || s.Password == "" {
+		return nil, fmt.Errorf("%s needs a user name and a password", cmp.Or(s.Mechanism, "a login"))
+	}
+	auth := scram.Auth{User: s.Username, Pass: string(s.Password)}
+	l := login{as: s.String()}
+	switch s.Mechanism {
+	case security.MechanismPlain:
+		l.Mechanism = plain.Auth{User: s.Username, Pass: string(s.Password)}.AsMechanism()
+	case security.MechanismScramSHA256:
+		l.Mechanism = auth.AsSha256Mechanism()
+	case security.MechanismScramSHA512:
+		l.Mechanism = auth.AsSha512Mechanism()
+	default:
+		return nil, fmt.Errorf("unknown mechanism %q; use one of %s", s.Mechanism, strings.Join(security.Mechanisms, ", "))
+	}
+	return l, nil
+}
+
+// login classifies the errors of a mechanism.
+type login struct {
+	sasl.Mechanism
+	// as names mechanism and user.
+	as string
+	// refused, if set, is called when the broker refuses the login.
+	refused func()
+}
+
+// Refused implements Mechanism.
+func (l login) Refused() {
+	if l.refused != nil {
+		l.refused()
+	}
+}
+
+// Authenticate implements sasl.Mechanism.
+func (l login) Authenticate(ctx context.Context, host string) (sasl.Session, []byte, error) {
+	session, first, err := l.Mechanism.Authenticate(ctx, host)
+	if err != nil {
+		return nil, nil, l.failed(err)
+	}
+	return loginSession{Session: session, login: l}, first, nil
+}
+
+func (l login) failed(err error) error {
+	if NotConnected(err) || errors.Is(err, ErrClosed) {
+		return err
+	}
+	return fmt.Errorf("%w with %s: %w", ErrAuthentication, l.as, err)
+}
+
+type loginSession struct {
+	sasl.Session
+	login login
+}
+
+// Challenge implements sasl.Session.
+func (s loginSession) Challenge(answer []byte) (bool, []byte, error) {
+	done, next, err := s.Session.Challenge(answer)
+	if err != nil {
+		err = s.login.failed(err)
+	}
+	return done, next, err
+}
+
+// Advice says what to check where a broker refuses a login.
+func Advice(s *security.SASL) string {
+	switch {
+	case s == nil:
+		return "the listener requires a login: configure a mechanism and credentials"
+	case s.Mechanism == security.MechanismOAuthBearer:
+		return fmt.Sprintf("check which issuer, audience, keys and SASL extensions the broker expects, and that its clock matches that of %s", s.OAuth.Endpoint())
+	case s.Mechanism == security.MechanismAWSMSKIAM:
+		return "check that the credentials are valid, and that the policy of their role or user allows kafka-cluster:Connect"
+	default:
+		return "check that the user exists for this mechanism, and that the password is correct"
+	}
+}

@@ -1,0 +1,147 @@
+package transport
+
+import (
+	"context"
+	"crypto/tls"
+	"crypto/x509"
+	"errors"
+	"fmt"
+	"net"
+	"strings"
+	"time"
+
+	"github.com/sluice-kafka/sluice/internal/kafka/security"
+)
+
+// trust returns the trusted CAs, with a description for errors.
+func trust(bundle []byte) (roots *x509.CertPool, whom string, err error) {
+	if len(bundle) == 0 {
+		return nil, "the system's CAs", nil
+	}
+	certificates, err := security.Certificates(bundle)
+	if err != nil {
+		return nil, "", fmt.Errorf("the CA bundle %w", err)
+	}
+	roots = x509.NewCertPool()
+	var names []string
+	for _, c := range certificates {
+		roots.AddCert(c)
+		names = append(names, fmt.Sprintf("%q", c.Subject))
+	}
+	const most = 3
+	if more := len(names) - most; more > 0 {
+		names = append(names[:most], fmt.Sprintf("%d more", more))
+	}
+	return roots, "the configured CA (" + strings.Join(names, ", ") + ")", nil
+}
+
+// encryption is how connections are encrypted.
+type encryption struct {
+	// settings that the rest was parsed from.
+	settings *security.TLS
+	// config has no ServerName, which is set for each connection.
+	config *tls.Config
+	// whom describes the trusted CAs, as the client's certificate.
+	whom, as string
+}
+
+func newEncryption(t *security.TLS) (*encryption, error) {
+	roots, whom, err := trust(t.CA)
+	if err != nil {
+		return nil, err
+	}
+	e := &encryption{
+		settings: t, config: &tls.Config{MinVersion: tls.VersionTLS12, RootCAs: roots},
+		whom: whom, as: "this client has no certificate; if the listener requires one (mTLS), configure it",
+	}
+	if len(t.Certificate) > 0 || t.Key != "" {
+		pair, err := t.KeyPair()
+		if err != nil {
+			return nil, fmt.Errorf("the client certificate: %w", err)
+		}
+		// Go would only send a certificate from a CA that the broker names. Without one, the
+		// broker could not report what is wrong with it.
+		e.config.GetClientCertificate = func(*tls.CertificateRequestInfo) (*tls.Certificate, error) { return pair, nil }
+		e.as = fmt.Sprintf("this client's certificate is that of %q, issued by %q, valid until %s; check that the broker trusts its CA",
+			pair.Leaf.Subject, pair.Leaf.Issuer, pair.Leaf.NotAfter.UTC().Format(time.RFC3339))
+	}
+	if t.SkipHostName {
+		// Go's own verification always includes the host name: this one leaves it out.
+		e.config.InsecureSkipVerify = true
+		e.config.VerifyConnection = func(state tls.ConnectionState) error { return verifyChain(state, roots) }
+	}
+	return e, nil
+}
+
+func verifyChain(state tls.ConnectionState, roots *x509.CertPool) error {
+	options := x509.VerifyOptions{Roots: roots, Intermediates: x509.NewCertPool()}
+	for _, c := range state.PeerCertificates[1:] {
+		options.Intermediates.AddCert(c)
+	}
+	if _, err := state.PeerCertificates[0].Verify(options); err != nil {
+		return &tls.CertificateVerificationError{UnverifiedCertificates: state.PeerCertificates, Err: err}
+	}
+	return nil
+}
+
+// handshakeError distinguishes an unreachable broker from a certificate that one side does not
+// accept.
+func (e *encryption) handshakeError(address string, timeout time.Duration, err error) error {
+	if errors.Is(err, context.DeadlineExceeded) {
+		return fmt.Errorf("%w: %s did not answer the TLS handshake within %s; is its listener encrypted?", ErrUnreachable, address, timeout)
+	}
+	if invalid, ok := errors.AsType[*tls.CertificateVerificationError](err); ok {
+		return fmt.Errorf("%w: the certificate of %s is not accepted: %w; %s", ErrTLS, address, invalid.Err, e.advice(invalid))
+	}
+	if _, ok := errors.AsType[tls.RecordHeaderError](err); ok {
+		return fmt.Errorf("%w: %s does not use TLS: connect without encryption, or to the encrypted listener", ErrTLS, address)
+	}
+	if alert := e.alert(address, err); alert != nil {
+		return alert
+	}
+	if IsNetworkError(err) {
+		return fmt.Errorf("%w: %s closed the connection in the TLS handshake; is its listener encrypted? (%w)", ErrUnreachable, address, err)
+	}
+	return fmt.Errorf("%w: the TLS handshake with %s failed: %w", ErrTLS, address, err)
+}
+
+func (e *encryption) advice(invalid *tls.CertificateVerificationError) string {
+	if _, ok := errors.AsType[x509.HostnameError](invalid); ok {
+		return "connect to a host name in the certificate, or disable the host name verification"
+	}
+	if _, ok := errors.AsType[x509.UnknownAuthorityError](invalid); ok {
+		issuer := "its issuer"
+		if len(invalid.UnverifiedCertificates) > 0 {
+			issuer = fmt.Sprintf("%q", invalid.UnverifiedCertificates[0].Issuer)
+		}
+		return fmt.Sprintf("it is verified with %s; configure the CA certificate of %s", e.whom, issuer)
+	}
+	return "it is verified with " + e.whom
+}
+
+// alert returns an error if the broker ended the connection with a TLS alert (RFC 8446,
+// section 6). Go has no type for alerts, only the name of the operation (crypto/tls, Conn). If a
+// broker does not accept the client's certificate, the alert comes after the handshake, with the
+// first answer.
+func (e *encryption) alert(address string, err error) error {
+	if op, ok := errors.AsType[*net.OpError](err); !ok || op.Op != "remote error" {
+		return nil
+	}
+	return fmt.Errorf("%w: %s ended the connection: %w; %s", ErrTLS, address, err, e.as)
+}
+
+// tlsConn is an encrypted connection that explains the broker's alerts.
+type tlsConn struct {
+	net.Conn
+	encryption *encryption
+	address    string
+}
+
+// Read implements net.Conn.
+func (c tlsConn) Read(p []byte) (int, error) {
+	n, err := c.Conn.Read(p)
+	if alert := c.encryption.alert(c.address, err); alert != nil {
+		err = alert
+	}
+	return n, err
+}

@@ -1,0 +1,125 @@
+package brokerhosts
+
+import (
+	"bytes"
+	"context"
+	"fmt"
+	"reflect"
+	"sync"
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"k8s.io/apimachinery/pkg/types"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/sluice-kafka/sluice/internal/cluster/brokerconfig"
+	"github.com/sluice-kafka/sluice/internal/cluster/brokerpod"
+	"github.com/sluice-kafka/sluice/internal/kafka/security"
+)
+
+// maxCertificates is the maximum size of certificates in PEM form, in bytes. Users can write them.
+const maxCertificates = 16 << 10
+
+// certificates are those with which the operator and the nodes of a Kafka prove to each other who they are.
+type certificates struct {
+	live  client.Reader
+	kafka types.NamespacedName
+	now   func() time.Time
+
+	mu sync.Mutex
+	// own is the operator's certificate, cas are the CAs of the nodes.
+	own, cas bundle
+	settings *security.TLS
+}
+
+// current returns how to connect; the same pointer as before if nothing has changed. If the Secret or the
+// ConfigMap is missing or invalid, its last valid contents are used until they expire.
+func (c *certificates) current(ctx context.Context) (*security.TLS, error) {
+	secret := &corev1.Secret{}
+	secretErr := c.read(ctx, brokerpod.OperatorCertificate(c.kafka.Name), secret)
+	trust := &corev1.ConfigMap{}
+	trustErr := c.read(ctx, brokerpod.TrustConfigMapName(c.kafka.Name), trust)
+
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	own := bundle{certificates: secret.Data[corev1.TLSCertKey], key: secret.Data[corev1.TLSPrivateKeyKey]}
+	if err := c.own.replace(own, secretErr, ownExpiry, c.now()); err != nil {
+		return nil, fmt.Errorf("the operator's certificate in Secret %s/%s: %w; %s", c.kafka.Namespace, brokerpod.OperatorCertificate(c.kafka.Name), err, advice(err))
+	}
+	cas := bundle{certificates: []byte(trust.Data[brokerconfig.FileClusterCA])}
+	if err := c.cas.replace(cas, trustErr, lastExpiry, c.now()); err != nil {
+		return nil, fmt.Errorf("the CAs of the cluster in ConfigMap %s/%s: %w; Sluice writes them again when it reconciles the Kafka",
+			c.kafka.Namespace, brokerpod.TrustConfigMapName(c.kafka.Name), err)
+	}
+	settings := &security.TLS{CA: c.cas.certificates, Certificate: c.own.certificates, Key: security.Secret(c.own.key)}
+	if !reflect.DeepEqual(c.settings, settings) {
+		c.settings = settings
+	}
+	return c.settings, nil
+}
+
+func advice(err error) string {
+	if apierrors.IsForbidden(err) {
+		return "the operator may read it if the chart's value controllers includes cluster, and clusters.certificates is true"
+	}
+	return "check that cert-manager runs, and can issue it"
+}
+
+func (c *certificates) read(ctx context.Context, name string, into client.Object) error {
+	return c.live.Get(ctx, types.NamespacedName{Namespace: c.kafka.Namespace, Name: name}, into)
+}
+
+// bundle has certificates in PEM form.
+type bundle struct {
+	certificates []byte
+	// key of the first certificate; CAs have none.
+	key []byte
+	// until is when they expire.
+	until time.Time
+}
+
+// replace takes over what was read, if it is valid. Otherwise it keeps what it has; an error means that this
+// has expired.
+func (b *bundle) replace(read bundle, err error, expiry func(bundle) (time.Time, error), now time.Time) error {
+	if err == nil && bytes.Equal(read.certificates, b.certificates) && bytes.Equal(read.key, b.key) && !b.until.IsZero() {
+		return nil
+	}
+	if err == nil && len(read.certificates) > maxCertificates {
+		err = fmt.Errorf("too large: at most %d bytes of certificates are used", maxCertificates)
+	}
+	if err == nil {
+		read.until, err = expiry(read)
+	}
+	if err == nil {
+		*b = read
+		return nil
+	}
+	if now.Before(b.until) {
+		return nil
+	}
+	return err
+}
+
+// ownExpiry fails if the key is not that of the certificate.
+func ownExpiry(b bundle) (time.Time, error) {
+	pair, err := (&security.TLS{Certificate: b.certificates, Key: security.Secret(b.key)}).KeyPair()
+	if err != nil {
+		return time.Time{}, err
+	}
+	return pair.Leaf.NotAfter, nil
+}
+
+// lastExpiry is that of the last CA: during a replacement, there is an old and a new one.
+func lastExpiry(b bundle) (last time.Time, err error) {
+	cas, err := security.Certificates(b.certificates)
+	if err != nil {
+		return last, fmt.Errorf("the key %s %w", brokerconfig.FileClusterCA, err)
+	}
+	for _, ca := range cas {
+		if ca.NotAfter.After(last) {
+			last = ca.NotAfter
+		}
+	}
+	return last, nil
+}

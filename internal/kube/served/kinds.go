@@ -1,0 +1,65 @@
+// Package served finds out which kinds the API server serves, whose CRDs may be installed after the
+// operator has started, and which fields it knows of them. The fields are in its OpenAPI documents,
+// which every authenticated account may read, by the role system:discovery.
+package served
+
+import (
+	"context"
+	"fmt"
+	"time"
+
+	"github.com/go-logr/logr"
+	"k8s.io/apimachinery/pkg/api/meta"
+	"k8s.io/apimachinery/pkg/runtime/schema"
+	"k8s.io/utils/clock"
+)
+
+// interval is how often Wait calls find.
+const interval = 30 * time.Second
+
+// Wait calls find until it returns no error, and logs each new error. It returns false if ctx
+// ends before.
+func Wait(ctx context.Context, log logr.Logger, c clock.Clock, find func() error) bool {
+	for logged := ""; ; {
+		err := find()
+		if err == nil {
+			return true
+		}
+		if reason := err.Error(); reason != logged {
+			logged = reason
+			log.Info("Waiting until the API server serves all kinds that this controller needs", "reason", reason)
+		}
+		timer := c.NewTimer(interval)
+		select {
+		case <-timer.C():
+		case <-ctx.Done():
+			timer.Stop()
+			return false
+		}
+	}
+}
+
+// Find returns an error if the API server does not serve one of the kinds of a group.
+func Find(mapper meta.RESTMapper, group string, kinds ...string) error {
+	for _, kind := range kinds {
+		if _, err := mapper.RESTMapping(schema.GroupKind{Group: group, Kind: kind}); err != nil {
+			return fmt.Errorf("looking for %s: %w", kind, err)
+		}
+	}
+	return nil
+}
+
+// CertManager is a kind that the API server serves if cert-manager is installed.
+var CertManager = schema.GroupKind{Group: "cert-manager.io", Kind: "Certificate"}
+
+// Serves reports whether the API server serves a kind. An error means that this is unknown.
+func Serves(mapper meta.RESTMapper, kind schema.GroupKind) (bool, error) {
+	_, err := mapper.RESTMapping(kind)
+	if meta.IsNoMatchError(err) {
+		return false, nil
+	}
+	if err != nil {
+		return false, fmt.Errorf("looking for the kind %s: %w", kind, err)
+	}
+	return true, nil
+}

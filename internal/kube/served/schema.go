@@ -1,0 +1,85 @@
+package served
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+
+	"k8s.io/client-go/openapi"
+
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
+)
+
+// Document has the schemas of all kinds.
+type Document struct {
+	// Location of the document; it has a hash of the content.
+	Location string
+	kinds    map[string]json.RawMessage
+}
+
+// Read returns the current document, or nil if it is still the one at a known location.
+func Read(ctx context.Context, documents openapi.ClientWithContext, location string) (*Document, error) {
+	paths, err := documents.PathsWithContext(ctx)
+	if err != nil {
+		return nil, fmt.Errorf("listing the API server's OpenAPI documents: %w", err)
+	}
+	path := "apis/" + apiv1.GroupVersion.String()
+	document, ok := paths[path]
+	if !ok {
+		return nil, fmt.Errorf("the API server has no OpenAPI document for %s: are the CRDs installed?", path)
+	}
+	d := &Document{Location: document.ServerRelativeURL()}
+	if d.Location == location {
+		return nil, nil
+	}
+	raw, err := document.SchemaWithContext(ctx, "application/json")
+	if err == nil {
+		d.kinds, err = kindsIn(raw)
+	}
+	if err != nil {
+		return nil, fmt.Errorf("reading the API server's OpenAPI document for %s: %w", path, err)
+	}
+	return d, nil
+}
+
+func kindsIn(document []byte) (map[string]json.RawMessage, error) {
+	var d struct {
+		Components struct {
+			Schemas map[string]json.RawMessage `json:"schemas"`
+		} `json:"components"`
+	}
+	if err := json.Unmarshal(document, &d); err != nil {
+		return nil, fmt.Errorf("decoding it: %w", err)
+	}
+	kinds := map[string]json.RawMessage{}
+	for name, raw := range d.Components.Schemas {
+		var schema struct {
+			Kinds []struct {
+				Group   string `json:"group"`
+				Version string `json:"version"`
+				Kind    string `json:"kind"`
+			} `json:"x-kubernetes-group-version-kind"`
+		}
+		if err := json.Unmarshal(raw, &schema); err != nil {
+			return nil, fmt.Errorf("decoding the schema %s: %w", name, err)
+		}
+		for _, k := range schema.Kinds {
+			if k.Group == apiv1.GroupVersion.Group && k.Version == apiv1.GroupVersion.Version {
+				kinds[k.Kind] = raw
+			}
+		}
+	}
+	return kinds, nil
+}
+
+// Decode decodes the schema of a kind.
+func (d *Document) Decode(kind string, schema any) error {
+	raw, ok := d.kinds[kind]
+	if !ok {
+		return fmt.Errorf("the API server's OpenAPI document does not describe the kind %s", kind)
+	}
+	if err := json.Unmarshal(raw, schema); err != nil {
+		return fmt.Errorf("decoding the schema of the kind %s: %w", kind, err)
+	}
+	return nil
+}

@@ -1,0 +1,61 @@
+package options
+
+import (
+	"time"
+
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
+	"github.com/sluice-kafka/sluice/internal/cluster/scaledown"
+	"github.com/sluice-kafka/sluice/internal/topic/topicplan"
+)
+
+// Default returns the default options.
+func Default() Operator {
+	return Operator{
+		Namespace:   "sluice",
+		Controllers: []string{ControllerTopic, ControllerCluster, ControllerRebalance, ControllerVolumes},
+		LeaderElect: true,
+		InstallCRDs: true,
+		// An API server protects itself (API priority and fairness); these only limit the
+		// damage of a bug. A thousand topics at once are two thousand writes.
+		KubeAPIQPS:   1000,
+		KubeAPIBurst: 2000,
+		Webhooks: Webhooks{
+			Enabled:                 true,
+			Port:                    9443,
+			ValidatingConfiguration: "sluice",
+			MutatingConfiguration:   "sluice",
+		},
+		Certificates: Certificates{
+			Mode:             CertModeSelfSigned,
+			Secret:           "sluice-serving-cert",
+			Service:          "sluice",
+			Validity:         90 * 24 * time.Hour,
+			PropagationDelay: 30 * time.Second,
+			RetireAfter:      time.Hour,
+		},
+		Topics: Topics{
+			MaxBatchSize:     1000,
+			MaxBatchLinger:   100 * time.Millisecond,
+			ResyncInterval:   2 * time.Minute,
+			UnreachableAfter: 2 * time.Minute,
+			Workers:          1,
+			AlterableConfig:  topicplan.AlterableAll,
+			UseFinalizers:    true,
+			OnUnreachable:    apiv1.OnUnreachableWait,
+			OrphanAfter:      10 * time.Minute,
+		},
+		Clusters: Clusters{
+			ResyncInterval:     2 * time.Minute,
+			EmptyFor:           scaledown.DefaultInterval,
+			EmptyForUncordoned: scaledown.DefaultUncordonedInterval,
+			Workers:            4,
+			Certificates:       true,
+		},
+		Serving: Serving{
+			MetricsBindAddress:     ":8443",
+			MetricsSecure:          true,
+			HealthProbeBindAddress: ":8081",
+		},
+		Log: Log{Level: "info", Format: LogFormatJSON},
+	}
+}

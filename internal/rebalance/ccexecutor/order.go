@@ -1,0 +1,153 @@
+package ccexecutor
+
+import (
+	"context"
+	"crypto/sha256"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+
+	"github.com/sluice-kafka/sluice/internal/cruisecontrol"
+	"github.com/sluice-kafka/sluice/internal/kafka/observed"
+)
+
+// Order is what an execution should do. It may change between turns.
+type Order struct {
+	cruisecontrol.Request
+	// Cordons are the brokers that must get no replicas.
+	Cordons map[int32]bool
+	// Stop stops the task. Withdrawn lets it finish, but starts no other.
+	Stop, Withdrawn bool
+}
+
+func reasonPrefix(id string) string { return fmt.Sprintf("sluice-%.8x-", sha256.Sum256([]byte(id))) }
+
+// reason identifies the execution, and everything that its task has to be restarted for.
+func (o Order) reason(id string) string {
+	return fmt.Sprintf("%s%.4x", reasonPrefix(id), sha256.Sum256(fmt.Append(nil, o.Query().Encode(), o.avoided())))
+}
+
+// avoided returns the cordoned brokers that Cruise Control would move replicas to.
+func (o Order) avoided() []int32 {
+	return slices.DeleteFunc(slices.Sorted(maps.Keys(o.Cordons)), func(id int32) bool {
+		switch o.Endpoint {
+		case cruisecontrol.Rebalance:
+			return o.RebalanceDisk
+		case cruisecontrol.AddBroker:
+			return !slices.Contains(o.Brokers, id)
+		case cruisecontrol.RemoveBroker:
+			return slices.Contains(o.Brokers, id)
+		}
+		return true
+	})
+}
+
+// Cluster is the observed state of Kafka.
+type Cluster struct {
+	brokers []observed.Broker
+	topics  []string
+	// used are the brokers with replicas.
+	used     map[int32]bool
+	inFlight []observed.Partition
+}
+
+// Observe reads the state of Kafka.
+func Observe(ctx context.Context, kafka Kafka) (Cluster, error) {
+	registration, err := kafka.DescribeCluster(ctx)
+	if err != nil {
+		return Cluster{}, err
+	}
+	partitions, err := kafka.Partitions(ctx)
+	c := Cluster{brokers: registration.Brokers, used: map[int32]bool{}}
+	for i := range partitions {
+		p := &partitions[i]
+		if i == 0 || p.Topic != partitions[i-1].Topic {
+			c.topics = append(c.topics, p.Topic)
+		}
+		for _, id := range p.Replicas {
+			c.used[id] = true
+		}
+		if len(p.Adding)+len(p.Removing) > 0 {
+			c.inFlight = append(c.inFlight, *p)
+		}
+	}
+	return c, err
+}
+
+// Request returns the request for an order, with the cordons, which Cruise Control knows nothing about. No
+// request is needed to remove empty brokers: Cruise Control would move other replicas instead.
+func (c Cluster) Request(o Order) (r cruisecontrol.Request, needed bool, err error) {
+	r, avoided := o.Request, o.avoided()
+	switch r.Endpoint {
+	case cruisecontrol.AddBroker:
+		r.Brokers = slices.DeleteFunc(slices.Clone(r.Brokers), func(id int32) bool { return o.Cordons[id] })
+		if len(r.Brokers) == 0 {
+			return r, true, errors.New("all brokers to fill are cordoned or being removed")
+		}
+		return r, true, c.checkCordons(o)
+	case cruisecontrol.RemoveBroker:
+		r.Brokers = slices.DeleteFunc(slices.Clone(r.Brokers), func(id int32) bool { return !c.used[id] })
+		if len(r.Brokers) == 0 {
+			return r, false, nil
+		}
+	}
+	if err := c.checkCordons(o); err != nil {
+		return r, true, err
+	}
+	// A list of destinations restricts the goals, so there is none unless it is needed.
+	if len(avoided) == 0 && len(r.Brokers) == len(o.Brokers) {
+		return r, true, nil
+	}
+	if r.Destinations = c.destinations(slices.Concat(avoided, o.Brokers)); len(r.Destinations) == 0 {
+		err = errors.New("no broker can take replicas: all are cordoned, being removed or down")
+	}
+	return r, true, err
+}
+
+// checkCordons refuses moves between brokers while a cordoned one keeps replicas. Kafka refuses every list of
+// replicas that names it (ReplicationControlManager.validateManualPartitionAssignment), and Cruise Control then
+// stops the whole task (Executor.handleDeadInterBrokerReplicaTasks). Where Kafka has no cordons, Cruise Control
+// could give it replicas: destinations do not apply when it swaps two.
+func (c Cluster) checkCordons(o Order) error {
+	if o.RebalanceDisk && o.Endpoint == cruisecontrol.Rebalance || o.Endpoint == cruisecontrol.RemoveDisks || o.Endpoint == cruisecontrol.TopicConfiguration {
+		return nil
+	}
+	for _, id := range slices.Sorted(maps.Keys(o.Cordons)) {
+		if removed := o.Endpoint == cruisecontrol.RemoveBroker && slices.Contains(o.Brokers, id); c.used[id] && !removed {
+			return fmt.Errorf("broker %d is cordoned or being removed, and Cruise Control cannot leave out the partitions that it holds; empty it, or remove the cordon", id)
+		}
+	}
+	return nil
+}
+
+// execution returns the request that starts a task, or with which a known task was started.
+func (c Cluster) execution(o Order, reason string, task cruisecontrol.Task) (r cruisecontrol.Request, needed bool, err error) {
+	r, needed, err = c.Request(o)
+	r.Execute, r.Reason, r.Verbose = true, reason, o.Endpoint == cruisecontrol.Rebalance
+	if task.Reason == reason {
+		r.Verbose = task.Verbose
+	}
+	return r, needed, err
+}
+
+func (c Cluster) destinations(closed []int32) []int32 {
+	var open []int32
+	for _, b := range c.brokers {
+		if !b.Fenced && !slices.Contains(closed, b.ID) {
+			open = append(open, b.ID)
+		}
+	}
+	return open
+}
+
+// Final reports whether the error of a request will not pass by itself. Cruise Control learns of a new broker
+// minutes after Kafka.
+func (c Cluster) Final(r cruisecontrol.Request, err error) bool {
+	if !errors.Is(err, cruisecontrol.ErrUnknownBroker) {
+		return errors.Is(err, cruisecontrol.ErrRefused)
+	}
+	return slices.ContainsFunc(slices.AppendSeq(slices.Clone(r.Brokers), maps.Keys(r.LogDirs)), func(id int32) bool {
+		return !slices.ContainsFunc(c.brokers, func(b observed.Broker) bool { return b.ID == id })
+	})
+}

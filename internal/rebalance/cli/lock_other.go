@@ -1,8 +1,0 @@
-//go:build !unix
-
-package cli
-
-import "os"
-
-// lock does nothing where there is no flock.
-func lock(*os.File) error { return nil }

@@ -1,0 +1,67 @@
+package placement
+
+// negligible are the bytes by which brokers may differ whatever they hold, unless that is more
+// than negligibleShare of a disk.
+const (
+	negligible      = 1 << 20
+	negligibleShare = 0.001
+)
+
+// setShares finds what each broker would hold if all were even.
+func (p *planner) setShares() {
+	var capacity, disks, bytes, staying float64
+	for i := range p.brokers {
+		if b := &p.brokers[i]; b.stays() {
+			staying++
+			bytes += float64(b.Reassigned)
+			if b.Capacity > 0 {
+				capacity, disks = capacity+float64(b.Capacity), disks+1
+			}
+		}
+	}
+	factors := map[int]float64{}
+	for i := range p.topics {
+		t := &p.topics[i]
+		factors[(t.replicas+len(t.parts)/2)/len(t.parts)] += float64(len(t.parts))
+	}
+	for i := range p.parts {
+		bytes += float64(len(p.parts[i].now)) * float64(p.parts[i].bytes)
+	}
+	p.bytes = bytes
+	n, meanDisk := max(1, staying), max(1, capacity)/max(1, disks)
+	// Nearly empty brokers are measured as if they held more: else a few kilobytes would be all that counts.
+	ignored := min(negligible, negligibleShare*meanDisk)
+	p.meanBytes = max(bytes/n, ignored/DefaultDeviation)
+	p.level = bytes / n / p.meanBytes
+	p.desired = max(p.op.Deviation, ignored/p.meanBytes)
+	p.meanReplicas, p.meanLeaders = float64(max(1, p.replicas))/n, float64(len(p.parts))/n
+	p.crowdingCost, p.baseStep = crowding/p.meanReplicas, 2*p.evenReplicas/(p.meanReplicas*p.meanReplicas)
+	for i := range p.brokers {
+		b := &p.brokers[i]
+		size := 1.0
+		if b.Capacity > 0 {
+			b.share = max(1, capacity) / (float64(b.Capacity) * p.meanBytes * n)
+			size = float64(b.Capacity) / meanDisk
+		}
+		fewest, most := p.ofRack(b.rack, factors)
+		b.least, b.most = min(1, size, most/p.meanReplicas), max(1, size, fewest/p.meanReplicas)
+		// The replicas that are on their way to it are not counted, but their bytes are known.
+		b.least *= max(0, 1-float64(b.Reassigned)*b.share)
+	}
+	p.setBands(n)
+}
+
+// ofRack is how many replicas each broker of a rack has to hold and may hold, where so many partitions of
+// each replication factor are spread over the racks.
+func (p *planner) ofRack(r int32, factors map[int]float64) (fewest, most float64) {
+	racks, brokers := max(1, p.stayingRacks), max(1, p.racks[r].staying)
+	for factor, partitions := range factors {
+		if r == p.noRack {
+			most += partitions * float64(max(0, factor-racks))
+			continue
+		}
+		fewest += partitions * float64(min(brokers, factor/racks))
+		most += partitions * float64((factor+racks-1)/racks)
+	}
+	return fewest / float64(brokers), most / float64(brokers)
+}

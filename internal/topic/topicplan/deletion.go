@@ -1,0 +1,135 @@
+package topicplan
+
+import (
+	"encoding/json"
+	"fmt"
+	"slices"
+	"strings"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	kafkav1 "github.com/sluice-kafka/sluice/api/v1"
+	"github.com/sluice-kafka/sluice/internal/kafka/configdef"
+)
+
+func checkDeletion(s ActionInput) (ActionPlan, bool) {
+	if s.Topic.DeletionTimestamp == nil && !s.Gone {
+		return ActionPlan{}, false
+	}
+	if !s.Gone && !slices.Contains(s.Topic.Finalizers, kafkav1.FinalizerTopic) {
+		return ActionPlan{Action: Nothing, Reason: "it is deleted and no longer has Sluice's finalizer"}, true
+	}
+	return deletedAction(s), true
+}
+
+// deletedAction decides what happens to the topic of a resource that is deleted.
+func deletedAction(s ActionInput) ActionPlan {
+	manager, claimed := Manager(s.Claims)
+	switch {
+	case !s.Topic.Managed():
+		return ActionPlan{Action: Release, Reason: "it is deleted and unmanaged"}
+	case retained(s.Topic):
+		return ActionPlan{Action: Release, Reason: "it is deleted and its topic is retained"}
+	case !everManaged(s):
+		return ActionPlan{Action: Release, Reason: "it is deleted and never managed its topic"}
+	case internal(s.Topic.ClaimedName()):
+		return ActionPlan{Action: Release, Reason: "it is deleted and its topic is internal to Kafka", Keeps: true}
+	case len(s.Topic.ClaimedName()) > configdef.MaxStringBytes:
+		return ActionPlan{Action: Release, Reason: "it is deleted and no topic can have its name"}
+	case claimed && !manager.Deleting && manager.Resource != keyOf(s.Topic):
+		return ActionPlan{Action: Release, KeptFor: manager.Resource, Reason: fmt.Sprintf("it is deleted and its topic is managed by %s", manager.Resource)}
+	default:
+		return ActionPlan{Action: Delete, Reason: "it is deleted"}
+	}
+}
+
+// retained reports whether the topic is kept when its resource is deleted. So it is with an
+// unknown policy: whoever wrote it did not want the default.
+func retained(t *kafkav1.KafkaTopic) bool {
+	policy := strings.TrimSpace(t.Annotations[kafkav1.AnnotationDeletionPolicy])
+	return policy != "" && !strings.EqualFold(policy, kafkav1.DeletionPolicyDelete)
+}
+
+// everManaged reports whether this resource may have managed the topic. The topic is
+// deleted only if that is proven, too: see ProvesOwnership. A finalizer means nothing where
+// somebody else put it on, as a manifest does that was taken from a cluster: the topic of
+// that name may be older than the resource. Our own is put on right before the topic is
+// created, or once a topic that was there is taken over, and the status is written after
+// that. It means nothing where a resource gave its topic up later: what it claims since
+// may be another's.
+func everManaged(s ActionInput) bool {
+	return !s.Moved && (s.Topic.Status.TopicName != "" || OwnsFinalizer(s.Topic)) && !gaveUp(s.Topic) ||
+		slices.ContainsFunc(s.Claims, func(c Claim) bool { return c.Recorded && c.Resource == keyOf(s.Topic) })
+}
+
+// gaveUp reports whether the status of a resource says that it manages no topic: another
+// has it, it was paused before it had one, or it was given another name while it was
+// unmanaged.
+func gaveUp(t *kafkav1.KafkaTopic) bool {
+	name := t.Status.TopicName
+	return slices.ContainsFunc(t.Status.Conditions, func(c kafkav1.Condition) bool {
+		return c.Type == kafkav1.ConditionUnmanaged && name != t.EffectiveName() ||
+			name == "" && (c.Type == kafkav1.ConditionReconciliationPaused ||
+				c.Type == kafkav1.ConditionReady && c.Reason == kafkav1.ReasonResourceConflict)
+	})
+}
+
+// ProvesOwnership reports whether the status of a resource proves that the topic of its name is
+// the one that it manages, without asking Kafka.
+func ProvesOwnership(t *kafkav1.KafkaTopic) bool {
+	return t.Status.TopicName != "" && (t.Status.TopicID != "" || wasReady(t))
+}
+
+// Manages reports whether the status of a resource says that it manages the topic with
+// this ID. An ID is empty where Kafka has none. Strimzi's topic operator does not always
+// write one: there the resource has to have been ready, since it names topics too that it
+// never reached.
+func Manages(t *kafkav1.KafkaTopic, id string) bool {
+	s := t.Status
+	switch {
+	case s.TopicName == "":
+		return false
+	case s.TopicID != "" && id != "":
+		return s.TopicID == id
+	default:
+		return id == "" || wasReady(t)
+	}
+}
+
+// wasReady reports whether the status says so, of whatever generation.
+func wasReady(t *kafkav1.KafkaTopic) bool {
+	return slices.ContainsFunc(t.Status.Conditions, func(c kafkav1.Condition) bool {
+		return c.Type == kafkav1.ConditionReady && c.Status == "True"
+	})
+}
+
+// OwnsFinalizer reports whether our finalizer was put on by Sluice. Strimzi's topic
+// operator has one of the same name.
+func OwnsFinalizer(t *kafkav1.KafkaTopic) bool {
+	return slices.ContainsFunc(t.ManagedFields, func(e metav1.ManagedFieldsEntry) bool {
+		return e.Manager == kafkav1.FieldManager && coversFinalizer(e)
+	})
+}
+
+// ownedFinalizer stands for our finalizer among the fields that somebody owns.
+const ownedFinalizer = `v:"` + kafkav1.FinalizerTopic + `"`
+
+// coversFinalizer reports whether our finalizer is among what a manager owns.
+func coversFinalizer(e metav1.ManagedFieldsEntry) bool {
+	if e.FieldsV1 == nil {
+		return false
+	}
+	// A value of a set has a key of its own, a list that is owned as one has
+	// none (FieldsV1 in Kubernetes' apimachinery).
+	var fields struct {
+		Metadata struct {
+			Finalizers map[string]json.RawMessage `json:"f:finalizers"`
+		} `json:"f:metadata"`
+	}
+	if err := json.Unmarshal(e.FieldsV1.GetRawBytes(), &fields); err != nil {
+		return false
+	}
+	finalizers := fields.Metadata.Finalizers
+	_, owned := finalizers[ownedFinalizer]
+	return owned || finalizers != nil && len(finalizers) == 0
+}

@@ -1,0 +1,143 @@
+package topicplan
+
+import (
+	"errors"
+	"fmt"
+	"maps"
+	"math"
+	"slices"
+
+	"k8s.io/utils/ptr"
+
+	kafkav1 "github.com/sluice-kafka/sluice/api/v1"
+	"github.com/sluice-kafka/sluice/internal/kafka/configdef"
+)
+
+// BrokerDefault leaves a number to the broker: num.partitions or
+// default.replication.factor, by KIP-464.
+const BrokerDefault = -1
+
+// Desired is the state of a topic that a resource asks for.
+type Desired struct {
+	// Partitions, or BrokerDefault.
+	Partitions int32
+	// Replicas of each partition, or BrokerDefault.
+	Replicas int16
+	// Internal reports whether the topic is internal to Kafka.
+	Internal bool
+	// Config has the options that are kept as desired, in Kafka's form.
+	Config map[string]string
+	// Initial are the options that are set when the topic is created, and that the
+	// operator may not alter later.
+	Initial map[string]string
+	// Warnings about options that are ignored.
+	Warnings []Problem
+
+	scope scope
+	// refused is what is wrong with Initial: it matters only when the topic is created.
+	refused []Problem
+	// conditions are those of the status, and applied reports that they say that Kafka has accepted
+	// every option of this generation.
+	conditions []kafkav1.Condition
+	applied    bool
+}
+
+// warned reports whether the status has this warning.
+func (w Desired) warned(p Problem) bool { return hasWarning(w.conditions, p) }
+
+// AtCreation are all options that the topic is created with.
+func (w Desired) AtCreation() map[string]string {
+	if len(w.Initial) == 0 {
+		return w.Config
+	}
+	all := maps.Clone(w.Initial)
+	maps.Copy(all, w.Config)
+	return all
+}
+
+// DesiredOf reads the desired topic from a resource. A resource with problems must not be
+// acted on: admission refuses it, but it may be older than the rules. Options that are not
+// changed cause no problem.
+func DesiredOf(t *kafkav1.KafkaTopic, alterable Alterable) (Desired, []Problem) {
+	spec := t.Spec
+	w := Desired{
+		Partitions: BrokerDefault, Replicas: BrokerDefault, Internal: internal(t.ClaimedName()),
+		Config: make(map[string]string, len(spec.Config)), scope: scopeOf(t, alterable),
+		conditions: t.Status.Conditions, applied: ReadyNow(t) && !restoredStatus(t) && !warnsOf(t, kafkav1.ReasonInvalidConfig),
+	}
+	var problems []Problem
+	if p := spec.Partitions; p != nil {
+		if *p < 1 || *p > math.MaxInt32 {
+			problems = append(problems, Problem{kafkav1.ReasonKafkaError, fmt.Sprintf(
+				"spec.partitions: %d is invalid: it must be 1 or more. Leave the field out to use the cluster's default", *p)})
+		} else {
+			w.Partitions = int32(*p)
+		}
+	}
+	if r := spec.Replicas; r != nil {
+		if *r < 1 || *r > math.MaxInt16 {
+			problems = append(problems, Problem{kafkav1.ReasonKafkaError, fmt.Sprintf(
+				"spec.replicas: %d is invalid: it must be between 1 and %d. Leave the field out to use the cluster's default", *r, math.MaxInt16)})
+		} else {
+			w.Replicas = int16(*r)
+		}
+	}
+	if name := t.ClaimedName(); len(name) > configdef.MaxStringBytes {
+		problems = append(problems, tooLong("spec.topicName", len(name)))
+	}
+	problems = append(problems, w.take(spec.Config)...)
+	return w, problems
+}
+
+// take renders the options, except for those that are not changed.
+func (w *Desired) take(config kafkav1.Config) []Problem {
+	var problems []Problem
+	set := slices.Sorted(maps.Keys(config))
+	w.Warnings = w.scope.warnings(set)
+	for _, name := range set {
+		if w.scope.unmanages(name) {
+			continue
+		}
+		value, problem := render(name, config[name].Raw)
+		switch alterable := w.scope.alterable.Allows(name); {
+		case problem != nil && alterable:
+			problems = append(problems, *problem)
+		case problem != nil:
+			w.refused = append(w.refused, *problem)
+		case alterable:
+			w.Config[name] = value
+		default:
+			if w.Initial == nil {
+				w.Initial = map[string]string{}
+			}
+			w.Initial[name] = value
+		}
+	}
+	return problems
+}
+
+func render(name string, raw []byte) (string, *Problem) {
+	if len(name) > configdef.MaxStringBytes { // and too long to be shown
+		return "", ptr.To(tooLong("spec.config: the name of an option", len(name)))
+	}
+	value, err := configdef.RenderValue(raw)
+	if err != nil {
+		return "", &Problem{valueReason(err), fmt.Sprintf("spec.config[%s]: %v", name, err)}
+	}
+	if len(value) > configdef.MaxStringBytes {
+		return "", ptr.To(tooLong(fmt.Sprintf("spec.config[%s]", name), len(value)))
+	}
+	return value, nil
+}
+
+func tooLong(path string, bytes int) Problem {
+	return Problem{kafkav1.ReasonKafkaError, fmt.Sprintf(
+		"%s: %d bytes are too long: Kafka accepts at most %d", path, bytes, configdef.MaxStringBytes)}
+}
+
+func valueReason(err error) string {
+	if errors.Is(err, configdef.ErrNullValue) || errors.Is(err, configdef.ErrNumberRange) {
+		return kafkav1.ReasonKafkaError
+	}
+	return kafkav1.ReasonInternalError
+}

@@ -1,0 +1,88 @@
+package topicplan
+
+import (
+	"fmt"
+
+	kafkav1 "github.com/sluice-kafka/sluice/api/v1"
+	"github.com/sluice-kafka/sluice/internal/kafka/configdef"
+)
+
+// surplus are the options that are set on the topic, not desired, and not left alone.
+func (w Desired) surplus(observed *Observed) []string {
+	var names []string
+	for name, o := range observed.Options {
+		if _, set := w.Config[name]; !set && o.Dynamic && w.removes(name) {
+			names = append(names, name)
+		}
+	}
+	return names
+}
+
+// removes reports whether an option that is set on the topic and not desired goes.
+func (w Desired) removes(option string) bool {
+	return !moverOwned(option) && !w.Internal && !w.scope.leaves(option)
+}
+
+// scope is which options of one topic are touched: set, changed or deleted.
+type scope struct {
+	alterable Alterable
+	// unmanaged options are not touched at all; kept ones are not deleted.
+	unmanaged, kept map[string]bool
+}
+
+func scopeOf(t *kafkav1.KafkaTopic, alterable Alterable) scope {
+	return scope{
+		alterable: alterable,
+		unmanaged: optionNames(t.Annotations[kafkav1.AnnotationUnmanagedConfig]),
+		kept:      optionNames(t.Annotations[kafkav1.AnnotationKeptConfig]),
+	}
+}
+
+func (s scope) leaves(option string) bool {
+	return s.unmanages(option) || s.keeps(option) || !s.alterable.Allows(option)
+}
+
+// keepsTiered reports whether the removal of an option could stop tiered storage for the topic, and
+// with it cut off or delete the records that only the remote store has.
+func keepsTiered(option, value string) bool {
+	switch option {
+	case "remote.storage.enable", "confluent.tier.enable", "diskless.enable":
+		return !configdef.Boolean.Same(value, "false")
+	case "redpanda.remote.write", "redpanda.remote.read", "redpanda.storage.mode":
+		// Redpanda copies its default to each new topic, and shows the copy once the default has
+		// changed (override_if_not_default in its sources). A removal would apply the new one.
+		return true
+	default:
+		return false
+	}
+}
+
+func tieredWarning(option, value string) Problem {
+	return Problem{kafkav1.ReasonInvalidConfig, fmt.Sprintf(
+		"spec.config: %s is missing, but it is not removed from the topic, because it controls tiered storage. "+
+			"Add %s: %q to keep it, or another value to change it", option, option, value)}
+}
+
+// moverOwned reports whether an option belongs to those who move replicas.
+func moverOwned(name string) bool {
+	return name == optionLeaderThrottled || name == optionFollowerThrottled
+}
+
+// Options that a tool which moves replicas sets on a topic meanwhile (KIP-73). It does
+// so before it submits the reassignment, so the options do not show that one is in
+// flight.
+const (
+	optionLeaderThrottled   = "leader.replication.throttled.replicas"
+	optionFollowerThrottled = "follower.replication.throttled.replicas"
+)
+
+func throttleWarnings(w Desired) []Problem {
+	var warnings []Problem
+	for _, name := range []string{optionFollowerThrottled, optionLeaderThrottled} {
+		if _, ok := w.Config[name]; ok {
+			warnings = append(warnings, Problem{kafkav1.ReasonInvalidConfig, fmt.Sprintf(
+				"spec.config[%s]: tools that move replicas set this option themselves, and the two overwrite each other. Remove it", name)})
+		}
+	}
+	return warnings
+}

@@ -1,0 +1,140 @@
+// Package podvolumes decides which templated volumes a pod gets. It is pure: it knows a pod
+// and the list that applies to it, and uses no client.
+package podvolumes
+
+import (
+	"errors"
+	"fmt"
+	"strings"
+
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/util/sets"
+	"k8s.io/apimachinery/pkg/util/validation/field"
+
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
+	"github.com/sluice-kafka/sluice/internal/volumes/templating"
+)
+
+// Decide plans the templated volumes of a pod. Only a pod with a mount whose volume does not
+// exist gets any, and then all of its owner's list, except for those that it already has. An
+// entry that would make the pod invalid is skipped, and so is a duplicate name. If the volume
+// of a mount would still not exist, the pod is not changed, and the API server refuses it.
+func Decide(pod *corev1.Pod, id Identity, owners Owners) (Plan, error) {
+	if len(Dangling(pod)) == 0 {
+		return Plan{Reason: "every mount names a volume"}, nil
+	}
+	var plan Plan
+	applied, err := owners.Applied(id)
+	switch {
+	case errors.Is(err, ErrNoOwner):
+		plan.warn(field.NewPath("metadata", "labels"), err.Error())
+	case err != nil:
+		plan.warn(field.NewPath(applied.Path), ofOwner(err.Error(), applied))
+	}
+	desired := plan.expand(pod, id.Node, applied)
+	carried := plan.complete(pod, desired, applied)
+
+	if left := dangling(pod, names(pod.Spec.Volumes).Union(names(plan.Add))); len(left) > 0 {
+		plan.warn(field.NewPath("spec", "volumes"), "nothing was added, because the volumes of these mounts would still not exist: "+list(left))
+		return Plan{
+			Dangling: left,
+			Warnings: plan.Warnings,
+			Reason:   "a mount names neither a volume of the pod nor a templated one",
+		}, nil
+	}
+	h, err := Hash(carried)
+	if err != nil {
+		return Plan{}, err
+	}
+	if pod.Annotations[apiv1.AnnotationTemplatedVolumesHash] != h {
+		plan.Hash = h
+	}
+	plan.Reason = fmt.Sprintf("adding %d of %d templated volumes of %s %s",
+		len(plan.Add), len(applied.Volumes), applied.Kind, applied.Name)
+	return plan, nil
+}
+
+// Plan is what happens to a pod.
+type Plan struct {
+	// Add are the volumes that the pod lacks, in the owner's order.
+	Add []corev1.Volume
+	// Hash is the new value of AnnotationTemplatedVolumesHash; "" if it does not change.
+	Hash string
+	// Dangling are the mounts whose volume would still not exist; if there are any, nothing is
+	// added.
+	Dangling []Mount
+	// Warnings say what was skipped and why. A path is one in the pod or,
+	// where the message names an owner, in that owner.
+	Warnings []Warning
+	// Reason explains the plan in a few words.
+	Reason string
+}
+
+// Warning says what was skipped at a path, and why.
+type Warning struct {
+	Path    *field.Path
+	Message string
+}
+
+// Empty reports whether the pod stays as it is.
+func (p Plan) Empty() bool { return len(p.Add) == 0 && p.Hash == "" }
+
+// complete adds the desired volumes that the pod lacks to the plan. It returns the desired
+// volumes that the pod has then, whoever added them.
+func (p *Plan) complete(pod *corev1.Pod, desired []corev1.Volume, applied templating.Applied) (carried []corev1.Volume) {
+	have := byName(pod.Spec.Volumes)
+	for _, w := range desired {
+		own, there := have[w.Name]
+		switch {
+		case !there:
+			p.Add = append(p.Add, w)
+			carried = append(carried, w)
+		case sameVolume(*own, w):
+			carried = append(carried, w)
+		default:
+			p.warn(field.NewPath("spec", "volumes").Key(w.Name),
+				ofOwner("the pod already has another volume of this name, which is kept", applied))
+		}
+	}
+	return carried
+}
+
+// expand returns the valid volumes of the list, and warns of the others.
+func (p *Plan) expand(pod *corev1.Pod, node templating.Node, applied templating.Applied) (desired []corev1.Volume) {
+	claims := ephemeralClaims(pod)
+	seen := sets.New[string]()
+	for i, entry := range applied.Volumes {
+		volume := templating.Expand(entry, node)
+		msg := fault(entry, volume, claims)
+		if msg == "" && seen.Has(volume.Name) {
+			msg = fmt.Sprintf("%q is a duplicate: the first one is used", volume.Name)
+		}
+		if msg != "" {
+			p.warn(field.NewPath(applied.Path).Index(i), ofOwner("left out of the pod: "+msg, applied))
+			continue
+		}
+		seen.Insert(volume.Name)
+		desired = append(desired, volume)
+	}
+	return desired
+}
+
+func (p *Plan) warn(path *field.Path, message string) {
+	p.Warnings = append(p.Warnings, Warning{Path: path, Message: message})
+}
+
+func ofOwner(message string, applied templating.Applied) string {
+	return fmt.Sprintf("%s (%s %s)", message, applied.Kind, applied.Name)
+}
+
+func list(mounts []Mount) string {
+	const most = 3
+	texts := make([]string, 0, most)
+	for i, m := range mounts {
+		if i == most {
+			return strings.Join(texts, ", ") + fmt.Sprintf(" and %d more", len(mounts)-most)
+		}
+		texts = append(texts, m.String())
+	}
+	return strings.Join(texts, ", ")
+}

@@ -1,0 +1,95 @@
+package volumerestarts
+
+import (
+	"encoding/json"
+	"fmt"
+	"strings"
+
+	corev1 "k8s.io/api/core/v1"
+
+	"github.com/sluice-kafka/sluice/internal/volumes/podvolumes"
+)
+
+// notes returns all notes, in a fixed order.
+func notes(c *Cluster, verdicts []*podState, b *restartRecords) []Note {
+	var out []Note
+	for _, o := range b.owners {
+		var own []*podState
+		for _, v := range verdicts {
+			if v.owner() == o || v.applied.Kind == "" && o.Kind == c.mainKind() {
+				own = append(own, v)
+			}
+		}
+		out = append(out, waiting(o, own)...)
+		out = append(out, stopped(o, b)...)
+		out = append(out, overruled(o, own)...)
+		out = append(out, undetermined(o, own)...)
+	}
+	return out
+}
+
+// Note is an Event to report for an owner.
+type Note struct {
+	Owner  Owner
+	Reason string
+	// Subject distinguishes notes of the same owner and reason.
+	Subject string
+	Message string
+}
+
+// maxText is the longest text of a note, in bytes. An Event's note must be
+// shorter than 1,024 (ValidateEventCreate in Kubernetes'
+// pkg/apis/core/validation/events.go).
+const maxText = 1000
+
+func note(o Owner, reason, subject, text string) Note {
+	return Note{Owner: o, Reason: reason, Subject: subject, Message: cut(text, maxText)}
+}
+
+// names lists some pods for a message.
+func names(verdicts []*podState) string {
+	const most = 5
+	texts := make([]string, 0, most)
+	for i, v := range verdicts {
+		if i == most {
+			return fmt.Sprintf("Pod %s (and %d more)", strings.Join(texts, ", "), len(verdicts)-most)
+		}
+		texts = append(texts, v.Name)
+	}
+	return "Pod " + strings.Join(texts, ", ")
+}
+
+// describe shows both versions of the first volumes that differ.
+func describe(differences []podvolumes.Difference) string {
+	const most, width = 2, 180
+	texts := make([]string, 0, most)
+	for i, d := range differences {
+		if i == most {
+			texts = append(texts, fmt.Sprintf("%d more volumes differ", len(differences)-most))
+			break
+		}
+		own := "is missing"
+		if d.Actual != nil {
+			own = "is " + cut(source(*d.Actual), width)
+		}
+		texts = append(texts, fmt.Sprintf("Volume %q %s, the template says %s", d.Desired.Name, own, cut(source(d.Desired), width)))
+	}
+	return strings.Join(texts, ". ")
+}
+
+func source(v corev1.Volume) string {
+	raw, err := json.Marshal(v.VolumeSource)
+	if err != nil {
+		return err.Error()
+	}
+	return string(raw)
+}
+
+// cut shortens a string to a number of bytes, without splitting a character.
+func cut(text string, most int) string {
+	if len(text) <= most {
+		return text
+	}
+	const sign = "…"
+	return strings.ToValidUTF8(text[:most-len(sign)], "") + sign
+}

@@ -1,0 +1,178 @@
+package volumerestarts
+
+import (
+	"errors"
+	"fmt"
+	"strings"
+
+	corev1 "k8s.io/api/core/v1"
+
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
+	"github.com/sluice-kafka/sluice/internal/volumes/podvolumes"
+	"github.com/sluice-kafka/sluice/internal/volumes/templating"
+)
+
+var errEntry = errors.New("its entry in the StrimziPodSet cannot be read")
+
+// comparison says how a pod's volumes compare with the desired ones.
+type comparison string
+
+const (
+	// current pods have all that a new one would get.
+	current comparison = "Current"
+	// drifted pods would get other volumes if they were recreated.
+	drifted comparison = "Drifted"
+	// unknown pods cannot be checked; they are not restarted.
+	unknown comparison = "Unknown"
+)
+
+// life is the phase of a pod's life.
+type life string
+
+const (
+	// missing pods do not exist.
+	missing life = "Missing"
+	// terminating pods are being deleted, or have ended and will be replaced.
+	terminating life = "Going"
+	// neverStarted pods have not run any of their containers.
+	neverStarted life = "NeverStarted"
+	ready        life = "Ready"
+	// unready pods have run and are not ready.
+	unready life = "Unready"
+)
+
+// podState is what is known of one pod.
+type podState struct {
+	Pod
+	id      podvolumes.Identity
+	state   comparison
+	life    life
+	applied templating.Applied
+	// drift lists what would differ in a new pod; desired is a hash of all volumes that it
+	// would get, and mark the hash that admission would write to the pod.
+	drift   []podvolumes.Difference
+	desired string
+	mark    string
+	// consent reports whether the pod may be restarted.
+	consent bool
+	// fault says why the state is unknown.
+	fault string
+	// overruled are volumes that are used instead of templated ones.
+	overruled []podvolumes.Difference
+}
+
+func (v *podState) owner() Owner { return Owner{Kind: v.applied.Kind, Name: v.applied.Name} }
+
+// marked reports whether Strimzi was asked to restart the pod.
+func (v *podState) marked() bool {
+	return v.Live != nil && v.Live.Annotations[apiv1.AnnotationManualRollingUpdate] == "true"
+}
+
+// outdated reports whether the pod differs from its entry, so that Strimzi will replace it.
+func (v *podState) outdated() bool {
+	return v.Live != nil && v.Entry != nil &&
+		v.Live.Annotations[apiv1.AnnotationRevision] != v.Entry.Annotations[apiv1.AnnotationRevision]
+}
+
+// judge compares one pod with a new one in its place.
+func judge(c *Cluster, pod Pod) *podState {
+	v := &podState{Pod: pod, state: unknown, life: lifeOf(pod.Live)}
+	given, err := v.given(c)
+	switch {
+	case err != nil:
+		v.fault = err.Error()
+	case pod.Live == nil:
+		v.fault = "it does not exist"
+	default:
+		v.state = current
+		if v.drift = podvolumes.Differences(pod.Live, given); len(v.drift) > 0 {
+			v.state = drifted
+		}
+	}
+	return v
+}
+
+// given returns the volumes that admission would add to a new pod. It also sets fields of v.
+func (v *podState) given(c *Cluster) ([]corev1.Volume, error) {
+	if v.Entry == nil {
+		return nil, errEntry
+	}
+	var err error
+	if v.id, err = podvolumes.Identify(v.Entry); err != nil {
+		return nil, err
+	}
+	owners := c.of(v.id)
+	applied, err := owners.Applied(v.id)
+	if errors.Is(err, podvolumes.ErrNoOwner) {
+		return nil, err
+	}
+	v.applied = applied
+	if err != nil {
+		return nil, err
+	}
+	v.consent = consent(c, v)
+	plan, err := podvolumes.Decide(v.Entry, v.id, owners)
+	if err != nil {
+		return nil, err
+	}
+	if !c.behindFor(v) {
+		if v.overruled, err = podvolumes.Overridden(v.Entry, v.id, owners); err != nil {
+			return nil, err
+		}
+	}
+	if len(plan.Dangling) > 0 {
+		return nil, fmt.Errorf("a new pod would be refused, because the volumes of these mounts do not exist: %s", mounts(plan.Dangling))
+	}
+	v.mark = plan.Hash
+	v.desired, err = podvolumes.Hash(plan.Add)
+	return plan.Add, err
+}
+
+// lifeOf classifies a pod by its status.
+func lifeOf(pod *corev1.Pod) life {
+	switch {
+	case pod == nil:
+		return missing
+	case pod.DeletionTimestamp != nil || pod.Status.Phase == corev1.PodSucceeded || pod.Status.Phase == corev1.PodFailed:
+		return terminating
+	case isReady(pod):
+		return ready
+	case pod.Status.Phase == corev1.PodPending || !everRan(pod.Status.ContainerStatuses):
+		return neverStarted
+	}
+	return unready
+}
+
+func isReady(pod *corev1.Pod) bool {
+	for _, c := range pod.Status.Conditions {
+		if c.Type == corev1.PodReady {
+			return c.Status == corev1.ConditionTrue
+		}
+	}
+	return false
+}
+
+func everRan(containers []corev1.ContainerStatus) bool {
+	for i := range containers {
+		s := &containers[i]
+		if s.State.Running != nil || s.State.Terminated != nil || s.LastTerminationState.Terminated != nil || s.RestartCount > 0 {
+			return true
+		}
+	}
+	return false
+}
+
+func mounts(all []podvolumes.Mount) string {
+	texts := make([]string, 0, len(all))
+	for _, m := range all {
+		texts = append(texts, fmt.Sprint(m))
+	}
+	return strings.Join(texts, ", ")
+}
+
+// behindFor reports whether a pod's entry may still be from an older state of its
+// owners.
+func (c *Cluster) behindFor(v *podState) bool {
+	pool := c.Pools[v.id.Pool]
+	return behind(c.main()) || pool != nil && behind(pool)
+}

@@ -1,0 +1,100 @@
+package volumerestarts
+
+import (
+	"maps"
+	"slices"
+
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
+	"github.com/sluice-kafka/sluice/internal/volumes/podvolumes"
+)
+
+// Cluster is the observed state of one Kafka, KafkaConnect or KafkaMirrorMaker2.
+// Its pods are restarted one at a time, across all of its node pools.
+type Cluster struct {
+	// Component is one of the Component constants of the API.
+	Component string
+	// Owners except for the pool; nil means that one does not exist.
+	Owners podvolumes.Owners
+	// Pools of a Kafka, by name.
+	Pools map[string]*apiv1.KafkaNodePool
+	// Pods are the entries of the cluster's pod sets.
+	Pods []Pod
+	// AdmissionDisabled reports whether the namespace has the emergency label.
+	AdmissionDisabled bool
+}
+
+// Pod is an entry of a pod set, with the pod that was created from it.
+type Pod struct {
+	// Name of both.
+	Name string
+	// Entry is the desired pod; nil if it could not be read.
+	Entry *corev1.Pod
+	// Live is the existing pod; nil if there is none.
+	Live *corev1.Pod
+}
+
+// Owner names a resource that holds a list of templated volumes.
+type Owner struct {
+	Kind, Name string
+}
+
+// main returns the cluster's resource, or nil.
+func (c *Cluster) main() metav1.Object {
+	switch {
+	case c.Component == apiv1.ComponentKafkaConnect && c.Owners.Connect != nil:
+		return c.Owners.Connect
+	case c.Component == apiv1.ComponentMirrorMaker2 && c.Owners.MirrorMaker2 != nil:
+		return c.Owners.MirrorMaker2
+	case c.Component == apiv1.ComponentKafka && c.Owners.Kafka != nil:
+		return c.Owners.Kafka
+	}
+	return nil
+}
+
+// Object returns the resource that is named, or nil.
+func (c *Cluster) Object(o Owner) metav1.Object {
+	if o.Kind == apiv1.KindKafkaNodePool {
+		if pool := c.Pools[o.Name]; pool != nil {
+			return pool
+		}
+		return nil
+	}
+	if m := c.main(); m != nil && m.GetName() == o.Name && c.mainKind() == o.Kind {
+		return m
+	}
+	return nil
+}
+
+func (c *Cluster) mainKind() string {
+	switch c.Component {
+	case apiv1.ComponentKafkaConnect:
+		return apiv1.KindKafkaConnect
+	case apiv1.ComponentMirrorMaker2:
+		return apiv1.KindKafkaMirrorMaker2
+	}
+	return apiv1.KindKafka
+}
+
+// owners returns all resources that may have a list, in a fixed order.
+func (c *Cluster) owners() []Owner {
+	var out []Owner
+	if m := c.main(); m != nil {
+		out = append(out, Owner{Kind: c.mainKind(), Name: m.GetName()})
+	}
+	for _, name := range sortedKeys(c.Pools) {
+		out = append(out, Owner{Kind: apiv1.KindKafkaNodePool, Name: name})
+	}
+	return out
+}
+
+// of returns the owners of one pod.
+func (c *Cluster) of(id podvolumes.Identity) podvolumes.Owners {
+	owners := c.Owners
+	owners.Pool = c.Pools[id.Pool]
+	return owners
+}
+
+func sortedKeys[T any](m map[string]T) []string { return slices.Sorted(maps.Keys(m)) }
