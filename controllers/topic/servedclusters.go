@@ -7,9 +7,11 @@ import (
 	"slices"
 	"sync"
 
+	corev1 "k8s.io/api/core/v1"
 	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
+	kafkav1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/controllers/topic/connection"
 	"github.com/sluice-kafka/sluice/controllers/topic/index"
 )
@@ -154,4 +156,13 @@ func (c *Controller) all() []*loop {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return slices.Clone(c.loops)
+}
+
+// changeCluster handles a resource whose label names another Kafka cluster now. Its topic stays in the old
+// one, and it manages nothing in the new one yet.
+func (c *Controller) changeCluster(t *kafkav1.KafkaTopic, from, to *loop) {
+	to.index.SetMoved(t)
+	c.recorder.Eventf(t, nil, corev1.EventTypeNormal, "ClusterChanged", "Reconcile",
+		"The topic %s stays as it is in the Kafka cluster %s, and is reconciled in %s from now on",
+		t.ClaimedName(), from.id(), to.id())
 }

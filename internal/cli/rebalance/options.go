@@ -1,9 +1,16 @@
 package rebalance
 
 import (
+	"cmp"
+	"encoding/json"
+	"errors"
 	"fmt"
 	"io"
+	"strings"
 
+	"k8s.io/apimachinery/pkg/api/resource"
+
+	"github.com/sluice-kafka/sluice/internal/rebalance/executor"
 	"github.com/sluice-kafka/sluice/internal/rebalance/placement"
 	"github.com/sluice-kafka/sluice/internal/rebalance/proposal"
 )
@@ -45,4 +52,41 @@ func (c Console) say(format string, args ...any) {
 		width = min(width, c.Columns())
 	}
 	fmt.Fprint(c.Err, proposal.Wrap(fmt.Sprintf(format, args...), width))
+}
+
+// ParseRate reads 50MB, 50MB/s, 50MiB and 50000000 as bytes per second.
+func ParseRate(text string) (int64, error) {
+	if text == "" {
+		return 0, nil
+	}
+	number := strings.TrimSuffix(strings.TrimSuffix(text, "/s"), "B")
+	if strings.HasSuffix(number, "K") {
+		number = strings.TrimSuffix(number, "K") + "k"
+	}
+	quantity, err := resource.ParseQuantity(number)
+	if err != nil || quantity.Value() < 1_000_000 {
+		return 0, errors.New("--throttle=" + text + ": the value is in bytes per second: use 1MB or more, such as 50MB")
+	}
+	return quantity.Value(), nil
+}
+
+// rate is how fast a broker is expected to copy.
+func rate(opts Options) int64 { return cmp.Or(opts.Throttle, executor.MaxRate) }
+
+// Formats of a plan.
+const (
+	FormatTable = "table"
+	FormatJSON  = "json"
+)
+
+// Formats are all of them.
+var Formats = []string{FormatTable, FormatJSON}
+
+func show(p *proposal.Proposal, opts Options, console Console) error {
+	if opts.Output == FormatJSON {
+		out := json.NewEncoder(console.Out)
+		out.SetIndent("", "  ")
+		return out.Encode(p)
+	}
+	return p.Write(console.Out, rate(opts))
 }

@@ -4,6 +4,8 @@ package nodepool
 
 import (
 	"cmp"
+	"maps"
+	"math"
 	"slices"
 )
 
@@ -84,4 +86,60 @@ func assign(p Pool, free *allocator) Assignment {
 	}
 	a.Desired = slices.Sorted(slices.Values(append(a.Desired, a.Added...)))
 	return a
+}
+
+// allocator hands out IDs that are free.
+type allocator struct {
+	used map[int32]bool
+	next int32 // all below are used
+}
+
+func (f *allocator) take(first IDs, count int64) []int32 {
+	var ids []int32
+	for id := range first.All() {
+		if int64(len(ids)) >= count {
+			break
+		}
+		if !f.used[id] {
+			f.used[id] = true
+			ids = append(ids, id)
+		}
+	}
+	for int64(len(ids)) < count && f.next < math.MaxInt32 {
+		if !f.used[f.next] {
+			f.used[f.next] = true
+			ids = append(ids, f.next)
+		}
+		f.next++
+	}
+	return slices.Sorted(slices.Values(ids))
+}
+
+// removed picks count of the current IDs, which ascend. It visits each span
+// only where current nodes are, however long it is.
+func removed(current []int32, first IDs, count int) []int32 {
+	gone := map[int32]bool{}
+	for _, s := range first.spans {
+		low, high := s.bounds()
+		var within []int32
+		for _, id := range current {
+			if low <= id && id <= high {
+				within = append(within, id)
+			}
+		}
+		if s.first > s.last {
+			slices.Reverse(within)
+		}
+		for _, id := range within {
+			if len(gone) < count {
+				gone[id] = true
+			}
+		}
+	}
+	for _, id := range slices.Backward(current) {
+		if len(gone) < count {
+			gone[id] = true
+		}
+	}
+	return slices.Sorted(maps.Keys(gone))
 }

@@ -1,8 +1,10 @@
 package autorebalance
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
+	"time"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/utils/ptr"
@@ -108,3 +110,141 @@ func specMode(mode string) string {
 	}
 	return mode
 }
+
+// applyTemplate copies the template of a mode, if it has one. It returns false if that does not exist.
+func (m *machine) applyTemplate(r *apiv1.KafkaRebalance, mode string, brokers []int32) bool {
+	name := templateOf(m.in.Kafka, mode)
+	if name == "" {
+		return true
+	}
+	template := m.named(name)
+	if template == nil || !template.IsTemplate() {
+		m.Warning = Warning{ReasonTemplateMissing, fmt.Sprintf("cannot %s %s: there is no KafkaRebalance %s with the annotation %s: \"true\", "+
+			"which spec.cruiseControl.autoRebalance names as the template; create it, or remove the template's name", verb(specMode(mode)), list(brokers), name, apiv1.AnnotationRebalanceTemplate)}
+		return false
+	}
+	r.Spec = *template.Spec.DeepCopy()
+	if balance, set := template.Annotations[apiv1.AnnotationBalance]; set {
+		r.Annotations[apiv1.AnnotationBalance] = balance
+	}
+	return true
+}
+
+// templateOf is the name of the template of a mode; empty without one.
+func templateOf(k *apiv1.Kafka, mode string) string {
+	for _, a := range configured(k) {
+		if a.Mode == mode && a.Template != nil {
+			return a.Template.Name
+		}
+	}
+	return ""
+}
+
+// leaveStopped warns that a user stopped a rebalance, and says how to continue it. One that fills brokers
+// is not in the way of a removal.
+func (m *machine) leaveStopped(r *apiv1.KafkaRebalance) {
+	if r.Spec.Mode == apiv1.ModeAddBrokers && m.next.Mode == apiv1.ModeRemoveBrokers {
+		m.begin()
+		return
+	}
+	m.Warning = Warning{ReasonStopped, fmt.Sprintf("KafkaRebalance %s, which should %s %s, was stopped or paused: "+
+		"to continue, annotate it with %s=%s, or delete it", r.Name, verb(r.Spec.Mode), list(brokerIDs(r.Spec.Brokers)), apiv1.AnnotationRebalance, apiv1.RebalanceRefresh)}
+}
+
+// stoppedByUser reports whether a user stopped or paused it. Sluice itself deletes what it
+// stops.
+func stoppedByUser(r *apiv1.KafkaRebalance) bool {
+	action := r.Annotations[apiv1.AnnotationRebalance]
+	stopped := r.State() == apiv1.RebalanceStopped && action != apiv1.RebalanceRefresh
+	return stopped || action == apiv1.RebalanceStop || r.Annotations[apiv1.AnnotationPauseReconciliation] == "true"
+}
+
+// awaitDeletion removes the finalizer of a rebalance that is being deleted. Nothing else
+// begins before it is gone, because its moves must stop first.
+func (m *machine) awaitDeletion(r *apiv1.KafkaRebalance) {
+	if m.next.Mode == apiv1.ModeRemoveBrokers {
+		m.MovingFor, m.Moving = reasonRemoving, fmt.Sprintf("Removing %s: waiting until KafkaRebalance %s has stopped", list(m.next.Brokers), r.Name)
+	}
+	if slices.Contains(r.Finalizers, apiv1.FinalizerAutoRebalance) {
+		m.Action = Action{Verb: Delete, Rebalance: r}
+	} else if m.in.Observed.At.Sub(r.DeletionTimestamp.Time) > endingTime {
+		m.Warning = Warning{ReasonStopped, fmt.Sprintf("KafkaRebalance %s is being deleted and has not stopped yet: its finalizers are %v", r.Name, r.Finalizers)}
+	}
+}
+
+const (
+	// firstPause is how long to wait after a rebalance that did not reach its goal; it
+	// doubles each time, up to lastPause. Kafka's metadata may be seconds old, so the
+	// first observation after the end of a rebalance proves nothing.
+	firstPause = 5 * time.Second
+	lastPause  = 5 * time.Minute
+	// provingTime is how long another attempt has to move replicas until the last failure is not shown any more.
+	provingTime = 2 * time.Minute
+)
+
+// Pause returns how long to wait after so many failures in a row.
+func Pause(failures int) time.Duration {
+	return min(firstPause<<min(max(failures-1, 0), 10), lastPause)
+}
+
+// fail gives up a failed rebalance; a new one is tried after a pause. Whether brokers without
+// replicas can be removed is for the package scaledown to say.
+func (m *machine) fail(r *apiv1.KafkaRebalance, begun Operation) {
+	if !m.needs(begun.Mode) {
+		m.delete(r, "", "")
+		return
+	}
+	m.postpone(fmt.Sprintf("KafkaRebalance %s could not %s %s: %s", r.Name, verb(begun.Mode), list(begun.Brokers), cmp.Or(message(r), "no reason given")))
+	m.warnOfFailure()
+	m.delete(r, Failed, m.Warning.Message)
+}
+
+// retry reports whether to empty brokers again now, which hold replicas although their rebalance is Ready.
+func (m *machine) retry(r *apiv1.KafkaRebalance) bool {
+	if !m.failed() || !m.Memory.retriedAt.IsZero() {
+		failure := ""
+		if m.failed() {
+			failure = fmt.Sprintf("KafkaRebalance %s has emptied %s, but replicas keep arriving: stop creating topics and partitions for a while", r.Name, list(m.next.Brokers))
+		}
+		m.postpone(failure)
+	}
+	return m.due()
+}
+
+// failed reports whether the last attempt at the next step has failed.
+func (m *machine) failed() bool {
+	return m.Memory.failures > 0 && m.Memory.failedAt.Mode == m.next.Mode && slices.Equal(m.Memory.failedAt.Brokers, m.next.Brokers)
+}
+
+// due reports whether the pause after a failure is over.
+func (m *machine) due() bool {
+	wait := m.Memory.retryAt.Sub(m.in.Observed.At)
+	if wait <= 0 || !m.failed() {
+		return true
+	}
+	m.RequeueAfter = wait
+	return false
+}
+
+func (m *machine) postpone(failure string) {
+	if !m.failed() {
+		m.Memory.failures = 0
+	}
+	s := &m.Memory
+	s.failures++
+	s.failedAt, s.failure, s.retryAt, s.retriedAt = m.next.Operation, failure, m.in.Observed.At.Add(Pause(s.failures)), time.Time{}
+}
+
+// warnOfFailure shows why the last attempt has failed. The next one may fail within seconds for the same
+// cause, so the warning stays while that begins.
+func (m *machine) warnOfFailure() {
+	switch s := &m.Memory; {
+	case !m.failed() || s.failure == "":
+	case s.retriedAt.IsZero():
+		m.Warning = Warning{ReasonFailed, s.failure + "; trying again at " + s.retryAt.UTC().Format(time.RFC3339)}
+	case m.in.Observed.At.Sub(s.retriedAt) < provingTime:
+		m.Warning = Warning{ReasonFailed, s.failure + "; trying again"}
+	}
+}
+
+func (s *Memory) succeed() { s.failures = 0 }

@@ -1,6 +1,8 @@
 package autorebalance
 
 import (
+	"cmp"
+	"fmt"
 	"time"
 
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
@@ -43,4 +45,92 @@ func (m *machine) status() *apiv1.AutoRebalanceStatus {
 		now.Modes = append(now.Modes, apiv1.AutoRebalanceModeStatus{Mode: apiv1.ModeAddBrokers, Brokers: int64s(m.scaling.Gained)})
 	}
 	return now
+}
+
+// progressInterval is how often to check a rebalance that fills brokers.
+const progressInterval = 30 * time.Second
+
+// Reasons of the condition Rebalancing.
+const (
+	reasonRemoving  = "RemovingBrokers"
+	reasonAdding    = "AddingBrokers"
+	reasonBalancing = "BalancingBrokers"
+)
+
+// reportProgress says how far a rebalance is.
+func (m *machine) reportProgress(r *apiv1.KafkaRebalance) {
+	what, reason := activity(r.Spec.Mode)
+	m.RequeueAfter = cmp.Or(m.RequeueAfter, progressInterval)
+	m.MovingFor = reason
+	m.Moving = fmt.Sprintf("%s %s: %s (KafkaRebalance %s)", what, list(brokerIDs(r.Spec.Brokers)), progress(r), r.Name)
+}
+
+func activity(mode string) (what, reason string) {
+	switch mode {
+	case apiv1.ModeRemoveBrokers:
+		return "Removing", reasonRemoving
+	case apiv1.ModeAddBrokers:
+		return "Adding", reasonAdding
+	}
+	return "Balancing", reasonBalancing
+}
+
+// progress is the message of a rebalance, unless it has numbers: only the message says why it does not go on.
+func progress(r *apiv1.KafkaRebalance) string {
+	switch state := stateOf(r); {
+	case state == apiv1.RebalanceNew:
+		return "waiting for a plan"
+	case state == apiv1.RebalanceReady:
+		return "all replicas of the plan have been moved"
+	case state != apiv1.RebalanceRebalancing || stateCondition(r).Reason != "":
+		return cmp.Or(message(r), "planning")
+	}
+	p := r.Status.Progress
+	if p == nil || p.Moved == "" {
+		return cmp.Or(message(r), "moving replicas")
+	}
+	text := p.Moved + " moved"
+	if p.Rate != "" {
+		text += ", " + p.Rate
+	}
+	if p.TimeLeft != "" {
+		text += ", " + p.TimeLeft + " left"
+	}
+	if p.WaitingFor != "" {
+		text += ", waiting for " + p.WaitingFor
+	}
+	return text
+}
+
+// stateCondition is the condition that has the state.
+func stateCondition(r *apiv1.KafkaRebalance) apiv1.Condition {
+	for _, c := range r.Status.Conditions {
+		if c.Type == string(r.State()) {
+			return c
+		}
+	}
+	return apiv1.Condition{}
+}
+
+func message(r *apiv1.KafkaRebalance) string { return stateCondition(r).Message }
+
+// verb is what a mode does to brokers.
+func verb(mode string) string {
+	switch mode {
+	case apiv1.ModeRemoveBrokers:
+		return "empty"
+	case apiv1.ModeAddBrokers:
+		return "fill"
+	}
+	return "balance"
+}
+
+func pastTense(mode string) string {
+	switch mode {
+	case apiv1.ModeRemoveBrokers:
+		return "emptied"
+	case apiv1.ModeAddBrokers:
+		return "filled"
+	}
+	return "balanced"
 }

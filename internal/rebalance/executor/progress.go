@@ -3,6 +3,8 @@ package executor
 import (
 	"slices"
 	"time"
+
+	"github.com/sluice-kafka/sluice/internal/rebalance/placement"
 )
 
 const (
@@ -165,3 +167,42 @@ func (m *memory) measure(at time.Time, copied int64) int64 {
 	}
 	return max(0, int64(float64(copied-m.samples[0].copied)/at.Sub(m.samples[0].at).Seconds()))
 }
+
+// outOfDatePercent of the partitions have changed since the proposal when it is made again.
+const outOfDatePercent = 10
+
+// isOutOfDate reports whether a proposal must be made again, because too many of its steps no longer
+// apply.
+func isOutOfDate(skipped, partitions int) bool {
+	return skipped > 0 && 100*skipped >= outOfDatePercent*partitions
+}
+
+// skip counts a step that no longer applies, and reports the first ones with their reasons.
+func (p *Progress) skip(s *step) {
+	p.Skipped++
+	if len(p.SkippedSteps) < maxNamed {
+		p.SkippedSteps = append(p.SkippedSteps, placement.LeftOut{Topic: s.Topic, Partition: s.Partition, Why: s.why})
+	}
+}
+
+// Reason is why steps wait. It is the label of a metric, too.
+type Reason = string
+
+// Reasons to wait.
+const (
+	BrokerDown        Reason = "BrokerDown"
+	Cordoned          Reason = "Cordoned"
+	DiskFull          Reason = "DiskFull"
+	DiskOffline       Reason = "DiskOffline"
+	DiskUnknown       Reason = "DiskUnknown"
+	NoLeader          Reason = "NoLeader"
+	NotShown          Reason = "NotShown"
+	OtherReassignment Reason = "OtherReassignment"
+	OutOfSync         Reason = "OutOfSync"
+	Refused           Reason = "Refused"
+	// Slowed: the rate is kept low, because a replica that is not being moved falls behind.
+	Slowed Reason = "Slowed"
+	// Stalled: a copy has gained nothing for two minutes, and none of the other reasons says why.
+	Stalled         Reason = "Stalled"
+	ThrottleUnknown Reason = "ThrottleUnknown"
+)

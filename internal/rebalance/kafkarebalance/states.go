@@ -3,7 +3,12 @@
 package kafkarebalance
 
 import (
+	"crypto/sha256"
+	"encoding/hex"
+	"encoding/json"
+	"fmt"
 	"slices"
+	"strings"
 
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/internal/cruisecontrol"
@@ -208,4 +213,102 @@ func reasonOf(r *apiv1.KafkaRebalance) string {
 		}
 	}
 	return ""
+}
+
+// accepted are the actions that Strimzi accepts in a state.
+var accepted = map[apiv1.RebalanceState][]string{
+	apiv1.RebalancePendingProposal: {apiv1.RebalanceRefresh, apiv1.RebalanceStop},
+	apiv1.RebalanceProposalReady:   {apiv1.RebalanceApprove, apiv1.RebalanceRefresh},
+	apiv1.RebalanceRebalancing:     {apiv1.RebalanceRefresh, apiv1.RebalanceStop},
+}
+
+// answer handles an action without effect: one that was already processed, as after a crash, or one that is
+// not accepted. Both are removed: otherwise an approval would apply to the next proposal, which nobody has
+// read.
+func (d Decision) answer(r *apiv1.KafkaRebalance, state apiv1.RebalanceState, done string) Decision {
+	action, there := r.Annotations[apiv1.AnnotationRebalance]
+	if !there {
+		return d
+	}
+	d.Acted = true
+	if action != done {
+		actions := accepted[state]
+		if actions == nil {
+			actions = []string{apiv1.RebalanceRefresh}
+		}
+		d.Rejected = fmt.Sprintf("%s: %.20q has no effect in state %s and was removed; use %s", apiv1.AnnotationRebalance, action, state, strings.Join(actions, " or "))
+	}
+	return d
+}
+
+// ReasonInvalidAnnotation is Strimzi's reason for an action that is not accepted in a state.
+const ReasonInvalidAnnotation = "InvalidAnnotation"
+
+// asksForOther reports whether the specification has changed since the proposal. Throttles and limits do not
+// count: they apply to a run at once.
+func asksForOther(r *apiv1.KafkaRebalance) bool {
+	s := ParseSession(r.Status.SessionID)
+	if s.Request == "" { // Sluice has made none: every edit counts, as in Strimzi
+		return r.Status.ObservedGeneration > 0 && r.Generation > r.Status.ObservedGeneration
+	}
+	return s.Request != Digest(r, s.CruiseControl)
+}
+
+// engineChanged reports whether the Kafka selects another engine than the one that made the proposal, or
+// found the specification invalid.
+func engineChanged(in Input) bool {
+	r := in.Rebalance
+	open := r.State() == apiv1.RebalanceProposalReady || reasonOf(r) == apiv1.ReasonInvalidResource
+	return open && ParseSession(r.Status.SessionID).CruiseControl != in.CruiseControl
+}
+
+// Digest identifies the request of a KafkaRebalance: it covers everything that needs a new proposal when it
+// changes.
+func Digest(r *apiv1.KafkaRebalance, at cruisecontrol.Location) string {
+	spec := apiv1.KafkaRebalanceSpec{
+		Mode: mode(r), Brokers: slices.Sorted(slices.Values(r.Spec.Brokers)), RebalanceDisk: r.Spec.RebalanceDisk,
+		ExcludedTopics: r.Spec.ExcludedTopics, MoveReplicasOffVolumes: r.Spec.MoveReplicasOffVolumes,
+	}
+	if at.URL != "" {
+		spec.Goals, spec.SkipHardGoalCheck = r.Spec.Goals, r.Spec.SkipHardGoalCheck
+	}
+	text, err := json.Marshal([]any{r.Labels[apiv1.LabelCluster], spec, r.Annotations[apiv1.AnnotationRelieve], r.Annotations[apiv1.AnnotationBalance]})
+	if err != nil {
+		panic(err) // numbers and strings can be written
+	}
+	sum := sha256.Sum256(text)
+	return hex.EncodeToString(sum[:8])
+}
+
+// ReasonClusterPaused says that an approved proposal waits until its Kafka is reconciled again.
+const ReasonClusterPaused = "ClusterPaused"
+
+func paused(r *apiv1.KafkaRebalance) bool {
+	return r.Annotations[apiv1.AnnotationPauseReconciliation] == "true"
+}
+
+// pause decides for a paused KafkaRebalance that moves nothing.
+func pause(r *apiv1.KafkaRebalance) Decision {
+	if ended(r) {
+		return Decision{Verb: Leave, Why: "it is paused, and has ended"}
+	}
+	return enter(apiv1.RebalancePaused, "")
+}
+
+// unlessClusterPaused replaces a decision to move replicas of a paused Kafka. The approval stays valid: a run is
+// stopped and gives up its finalizer, but keeps its state, from which it goes on after the pause.
+func unlessClusterPaused(in Input, d Decision) Decision {
+	r := in.Rebalance
+	if !in.ClusterPaused || d.Verb != Move {
+		return d
+	}
+	why := fmt.Sprintf("Kafka %s is paused; the rebalance goes on when you remove its annotation %s", KafkaOf(r), apiv1.AnnotationPauseReconciliation)
+	if r.State() != apiv1.RebalanceRebalancing {
+		return Decision{Verb: Enter, Next: r.State(), Held: why}
+	}
+	d.Verb, d.Next, d.Reason, d.Why = Enter, apiv1.RebalanceRebalancing, ReasonClusterPaused, why
+	if holds(r) {
+		d.Verb = Halt
+	}
+	return d
 }

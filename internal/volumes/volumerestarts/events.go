@@ -7,6 +7,7 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/internal/volumes/podvolumes"
 )
 
@@ -92,4 +93,73 @@ func cut(text string, most int) string {
 	}
 	const sign = "…"
 	return strings.ToValidUTF8(text[:most-len(sign)], "") + sign
+}
+
+// ReasonOverruled is the reason of Events for a volume that is used instead of a templated one.
+const ReasonOverruled = "VolumesDiffer"
+
+func overruled(o Owner, own []*podState) []Note {
+	pods := map[string][]*podState{}
+	var order []podvolumes.Difference
+	for _, v := range own {
+		for _, d := range v.overruled {
+			if pods[d.Desired.Name] == nil {
+				order = append(order, d)
+			}
+			pods[d.Desired.Name] = append(pods[d.Desired.Name], v)
+		}
+	}
+	var out []Note
+	for _, d := range order {
+		out = append(out, note(o, ReasonOverruled, d.Desired.Name, fmt.Sprintf(
+			"Another volume of the same name is used instead of the templated one in %s. %s",
+			names(pods[d.Desired.Name]), describe([]podvolumes.Difference{d}))))
+	}
+	return out
+}
+
+// ReasonUnknown is the reason of Events for pods that cannot be checked.
+const ReasonUnknown = "VolumesUnknown"
+
+func undetermined(o Owner, own []*podState) []Note {
+	pods := map[string][]*podState{}
+	for _, v := range own {
+		if v.fault != "" && v.life != missing && v.life != terminating {
+			pods[v.fault] = append(pods[v.fault], v)
+		}
+	}
+	var out []Note
+	for _, fault := range sortedKeys(pods) {
+		out = append(out, note(o, ReasonUnknown, fault, fmt.Sprintf(
+			"The templated volumes of %s cannot be checked: %s", names(pods[fault]), fault)))
+	}
+	return out
+}
+
+// ReasonWait is the reason of Events for pods that need a restart which Sluice does not trigger.
+const ReasonWait = "VolumesWaitForRestart"
+
+func waiting(o Owner, own []*podState) []Note {
+	var asked, crashed []*podState
+	for _, v := range own {
+		switch {
+		case v.state != drifted:
+		case !v.consent:
+			asked = append(asked, v)
+		case v.life == unready:
+			crashed = append(crashed, v)
+		}
+	}
+	var out []Note
+	if len(asked) > 0 {
+		out = append(out, note(o, ReasonWait, "", fmt.Sprintf(
+			"%s must be restarted to get the templated volumes: restart it, or annotate this %s with %s: \"true\" to let Sluice do it. %s",
+			names(asked), o.Kind, apiv1.AnnotationRollVolumes, describe(asked[0].drift))))
+	}
+	if len(crashed) > 0 {
+		out = append(out, note(o, ReasonWait, "unready", fmt.Sprintf(
+			"%s must be restarted to get the templated volumes, but is not ready: Sluice restarts it once it is ready; to restart it now, delete it. %s",
+			names(crashed), describe(crashed[0].drift))))
+	}
+	return out
 }

@@ -1,6 +1,8 @@
 package executor
 
-import "sync"
+import (
+	"sync"
+)
 
 // Locks make sure that only one rebalance of this process moves replicas of a Kafka cluster at a time. The
 // zero value is ready for use.

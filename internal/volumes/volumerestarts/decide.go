@@ -189,3 +189,19 @@ func behind(o metav1.Object) bool {
 	}
 	return observed != o.GetGeneration()
 }
+
+// consent reports whether Sluice may restart a pod: its owner says so, or the list is in an
+// annotation, for which nothing else restarts pods.
+func consent(c *Cluster, v *podState) bool {
+	if pool := c.Pools[v.id.Pool]; pool != nil {
+		if value, ok := pool.Annotations[apiv1.AnnotationRollVolumes]; ok {
+			return value == "true"
+		}
+	}
+	if m := c.main(); m != nil {
+		if value, ok := m.GetAnnotations()[apiv1.AnnotationRollVolumes]; ok {
+			return value == "true"
+		}
+	}
+	return v.applied.InAnnotation()
+}

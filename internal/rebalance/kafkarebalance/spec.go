@@ -6,8 +6,10 @@ import (
 	"fmt"
 	"math"
 	"slices"
+	"strings"
 
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
+	"github.com/sluice-kafka/sluice/internal/cluster/brokerconfig"
 	"github.com/sluice-kafka/sluice/internal/rebalance/placement"
 	"github.com/sluice-kafka/sluice/internal/rebalance/proposal"
 )
@@ -137,4 +139,73 @@ func excluded(ctx context.Context, text string, snapshot *proposal.Snapshot) ([]
 		}
 	}
 	return topics, nil
+}
+
+func disks(volumes []apiv1.BrokerVolumes) (map[int32][]string, error) {
+	out := map[int32][]string{}
+	listed := 0
+	for _, v := range volumes {
+		if listed += len(v.VolumeIDs); listed > maxListed {
+			return nil, fmt.Errorf("spec.moveReplicasOffVolumes: these are too many volumes; list %d at most", maxListed)
+		}
+		if v.BrokerID == nil || *v.BrokerID < 0 || *v.BrokerID > math.MaxInt32 || len(v.VolumeIDs) == 0 {
+			return nil, errors.New("spec.moveReplicasOffVolumes: each entry needs a broker and its volumes, as in {brokerId: 0, volumeIds: [1]}")
+		}
+		broker := int32(*v.BrokerID)
+		for _, id := range v.VolumeIDs {
+			if dir := brokerconfig.LogDirOf(id, broker); !slices.Contains(out[broker], dir) {
+				out[broker] = append(out[broker], dir)
+			}
+		}
+	}
+	if len(out) == 0 {
+		return nil, errors.New("spec.moveReplicasOffVolumes: mode remove-disks needs the volumes to empty; list them, as in [{brokerId: 0, volumeIds: [1]}]")
+	}
+	return out, nil
+}
+
+// EmptiedDirs returns the log directories, by broker, that a KafkaRebalance is emptying. There are none before
+// it has begun, or after it has ended: just creating a KafkaRebalance does not keep replicas off a directory.
+func EmptiedDirs(r *apiv1.KafkaRebalance) map[int32][]string {
+	if mode(r) != apiv1.ModeRemoveDisks || r.State() != apiv1.RebalanceRebalancing || Decide(Input{Rebalance: r}).Verb != Move {
+		return nil
+	}
+	dirs, err := disks(r.Spec.MoveReplicasOffVolumes)
+	if err != nil {
+		return nil // there is no proposal for it
+	}
+	return dirs
+}
+
+const reasonIgnored = "IgnoredFields"
+
+// ignored warns of fields that the engine of a proposal does not support.
+func ignored(r *apiv1.KafkaRebalance, s Session) map[string]string {
+	builtin := s.CruiseControl.URL == ""
+	disks := !builtin && mode(r) == apiv1.ModeRemoveDisks
+	noGoals := builtin || disks
+	var names []string
+	for _, f := range []struct {
+		name         string
+		set, ignored bool
+	}{
+		{"spec.goals", len(r.Spec.Goals) > 0, noGoals},
+		{"spec.skipHardGoalCheck", r.Spec.SkipHardGoalCheck, noGoals},
+		{"spec.replicaMovementStrategies", len(r.Spec.ReplicaMovementStrategies) > 0, noGoals},
+		{"spec.replicationThrottle", r.Spec.ReplicationThrottle > 0, disks},
+		{"spec.concurrentIntraBrokerPartitionMovements", r.Spec.ConcurrentIntraBrokerPartitionMovements > 0, disks},
+		{"annotation " + apiv1.AnnotationBalance, r.Annotations[apiv1.AnnotationBalance] != "", !builtin},
+	} {
+		if f.set && f.ignored {
+			names = append(names, f.name)
+		}
+	}
+	if len(names) == 0 || s.Kafka == "" { // no engine has been chosen yet
+		return map[string]string{}
+	}
+	why := fmt.Sprintf("Cruise Control does not support it in mode %.20s", mode(r))
+	if builtin {
+		why = "Sluice moves the replicas of this cluster and not Cruise Control"
+	}
+	return map[string]string{reasonIgnored: fmt.Sprintf("%s: ignored, because %s; remove it", strings.Join(names, ", "), why)}
 }

@@ -1,0 +1,160 @@
+package kafkarebalance
+
+import (
+	"encoding/json"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+
+	apiextensionsv1 "k8s.io/apiextensions-apiserver/pkg/apis/apiextensions/v1"
+	"k8s.io/apimachinery/pkg/util/duration"
+
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
+	"github.com/sluice-kafka/sluice/internal/rebalance/executor"
+	"github.com/sluice-kafka/sluice/internal/rebalance/proposal"
+)
+
+// Offer is the proposal of an engine, with its description.
+type Offer struct {
+	Proposal *proposal.Proposal
+	Report   Report
+	// Data of the ConfigMap.
+	Data map[string]string
+	// Empty reports that it moves nothing, which does not mean that its goal is met.
+	Empty bool
+}
+
+const nothingToMove = "nothing needs to be moved"
+
+// BuiltinOffer describes a proposal of the builtin engine.
+func BuiltinOffer(r *apiv1.KafkaRebalance, p *proposal.Proposal) (Offer, error) {
+	result, err := result(r, p)
+	if err != nil {
+		return Offer{}, err
+	}
+	report, takes := Report{Message: nothingToMove, Result: result}, duration.HumanDuration(p.Duration(rate(r)))
+	unreached := append(leftOut(p), unmet(p)...)
+	report.Warn(reasonIncomplete, unreached...)
+	report.Warn(reasonDrawbacks, p.Warnings()...)
+	if left := executor.FindLeftovers(&proposal.Snapshot{Throttles: p.Throttles}); !left.None() {
+		report.Warn(reasonDrawbacks, fmt.Sprintf("Throttles of another rebalance stay: %s. If it has ended, remove them with `sluice rebalance --stop`, and refresh this proposal.", &left))
+	}
+	switch {
+	case len(p.Steps) > 0:
+		report.Message = fmt.Sprintf("%s of %d partitions will be copied, which takes about %s at %s/s for each broker",
+			proposal.Size(p.Bytes()), len(p.Steps), takes, proposal.Size(rate(r)))
+	case len(unreached) > 0:
+		report.Message = "nothing can be moved"
+	}
+	data, err := brokerLoad(p)
+	return Offer{Proposal: p, Report: awaitApproval(r, report, takes), Data: data, Empty: len(p.Steps) == 0}, err
+}
+
+func awaitApproval(r *apiv1.KafkaRebalance, report Report, takes string) Report {
+	report.State, report.Progress = apiv1.RebalanceProposalReady, &apiv1.RebalanceProgress{Moved: "0%", TimeLeft: takes}
+	if r.Annotations[apiv1.AnnotationRebalanceAutoApproval] != "true" {
+		report.Message += fmt.Sprintf("; to start: kubectl annotate kafkarebalance %s %s=%s", r.Name, apiv1.AnnotationRebalance, apiv1.RebalanceApprove)
+		report.Progress.WaitingFor = "approval"
+	}
+	return report
+}
+
+func rate(r *apiv1.KafkaRebalance) int64 {
+	if r.Spec.ReplicationThrottle > 0 {
+		return r.Spec.ReplicationThrottle
+	}
+	return executor.MaxRate
+}
+
+// reasonIncomplete warns that the proposal does not reach everything that was requested.
+const reasonIncomplete = "ProposalIncomplete"
+
+// leftOut says which partitions a proposal cannot change, with an example.
+func leftOut(p *proposal.Proposal) []string {
+	if len(p.LeftOut) == 0 {
+		return nil
+	}
+	l := p.LeftOut[0]
+	return []string{fmt.Sprintf("%s cannot be changed as requested, such as %s-%d: %s", proposal.Counted(len(p.LeftOut), "partition"), l.Topic, l.Partition, l.Why)}
+}
+
+// unmet says for which brokers a proposal does not reach its goal, with an example.
+func unmet(p *proposal.Proposal) (texts []string) {
+	if n := len(p.Unmet); n > 0 {
+		texts = append(texts, fmt.Sprintf("broker %d: %s", p.Unmet[0].Broker, p.Unmet[0].Why))
+		if n > 1 {
+			texts = append(texts, fmt.Sprintf("%d more brokers are listed in status.optimizationResult.proposal", n-1))
+		}
+	}
+	return texts
+}
+
+// result summarizes a proposal with Cruise Control's names, and adds a readable description.
+func result(r *apiv1.KafkaRebalance, p *proposal.Proposal) (*apiextensionsv1.JSON, error) {
+	var moves, leaders, within int
+	var bytesWithin int64
+	for i := range p.Steps {
+		s := &p.Steps[i]
+		for _, id := range s.To {
+			switch {
+			case !slices.Contains(s.From, id):
+				moves++
+			case s.LogDirs[id] != "":
+				within++
+				bytesWithin += s.Bytes
+			}
+		}
+		if s.From[0] != s.To[0] {
+			leaders++
+		}
+	}
+	var text strings.Builder
+	if err := p.Write(&text, rate(r)); err != nil {
+		return nil, err
+	}
+	raw, err := json.Marshal(map[string]any{
+		"engine":                         apiv1.EngineBuiltin,
+		"numReplicaMovements":            moves,
+		"numLeaderMovements":             leaders,
+		"numIntraBrokerReplicaMovements": within,
+		"dataToMoveMB":                   megabytes(p.Bytes()),
+		"intraBrokerDataToMoveMB":        megabytes(bytesWithin),
+		"afterBeforeLoadConfigMap":       r.Name,
+		"proposal":                       strings.Split(strings.TrimRight(text.String(), "\n"), "\n"),
+	})
+	return &apiextensionsv1.JSON{Raw: raw}, err
+}
+
+func megabytes(bytes int64) int64 { return bytes >> 20 }
+
+// brokerLoad is the ConfigMap's data for a proposal.
+func brokerLoad(p *proposal.Proposal) (map[string]string, error) {
+	brokers := map[string]map[string]change{}
+	for i := range p.Brokers {
+		b := &p.Brokers[i]
+		load := map[string]change{
+			"leaders":    changed(float64(b.Before.Leaders), float64(b.After.Leaders)),
+			"replicas":   changed(float64(b.Before.Replicas), float64(b.After.Replicas)),
+			"diskUsedMB": changed(float64(megabytes(b.Before.Bytes)), float64(megabytes(b.After.Bytes))),
+		}
+		if b.Capacity > 0 {
+			load["diskUsedPercentage"] = changed(100*float64(b.Before.Bytes)/float64(b.Capacity), 100*float64(b.After.Bytes)/float64(b.Capacity))
+		}
+		brokers[strconv.Itoa(int(b.ID))] = load
+	}
+	text, err := json.Marshal(brokers)
+	if err != nil {
+		return nil, err
+	}
+	return map[string]string{keyLoad: string(text), keyPercent: "0"}, nil
+}
+
+// change of a number, as Strimzi writes it.
+type change struct {
+	Before float64 `json:"before"`
+	After  float64 `json:"after"`
+	Diff   float64 `json:"diff"`
+}
+
+func changed(before, after float64) change { return change{before, after, after - before} }
