@@ -15,6 +15,7 @@ linters:
     - funlen
     - gocritic
     - govet
+    - importas
     - ineffassign
     - misspell
     - nilerr
@@ -37,6 +38,11 @@ linters:
       forbid:
         - pattern: ^time\.Sleep$
           msg: wait for a condition with a bound, or inject the clock
+    importas:
+      alias:
+        - {pkg: github.com/sluice-kafka/sluice/api/v1, alias: apiv1}
+        # Only beside another package named kafka.
+        - {pkg: github.com/sluice-kafka/sluice/internal/kafka, alias: kafkaclient}
     nolintlint:
       require-explanation: true
       require-specific: true

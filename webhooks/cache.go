@@ -45,7 +45,7 @@ func poolPodKeys(obj client.Object) []string {
 // shared reads objects without copying them. The rules never change what they read.
 const shared = client.UnsafeDisableDeepCopyOption(true)
 
-// cacheSource finds the neighbours of judged objects in the manager's cache.
+// cacheSource finds the related objects of judged objects in the manager's cache.
 type cacheSource struct {
 	reader   client.Reader
 	clusters []Cluster
@@ -84,19 +84,19 @@ func (s cacheSource) Clusters(ctx context.Context, object metav1.Object) ([]stri
 
 // Cluster implements validation.Source. Once the Kafka is settled, its node pools are in
 // the cache.
-func (s cacheSource) Cluster(ctx context.Context, namespace, name string, kafka *apiv1.Kafka) (rule.Neighbours, error) {
+func (s cacheSource) Cluster(ctx context.Context, namespace, name string, kafka *apiv1.Kafka) (rule.Related, error) {
 	pools, err := s.pools(ctx, namespace, indexPoolCluster, name)
 	if err != nil {
-		return rule.Neighbours{}, err
+		return rule.Related{}, err
 	}
 	observed, err := s.observed(ctx, namespace, name)
-	return rule.Neighbours{Pools: pools, AllPools: rule.Settled(kafka), Observed: observed}, err
+	return rule.Related{Pools: pools, AllPools: rule.Settled(kafka), Observed: observed}, err
 }
 
 // Topics implements validation.Source. An external cluster may have topics from several
 // namespaces.
-func (s cacheSource) Topics(ctx context.Context, t *apiv1.KafkaTopic) (rule.Neighbours, error) {
-	var n rule.Neighbours
+func (s cacheSource) Topics(ctx context.Context, t *apiv1.KafkaTopic) (rule.Related, error) {
+	var n rule.Related
 	cluster, namespaces := t.Labels[apiv1.LabelCluster], []string{t.Namespace}
 	for _, c := range s.clusters {
 		if c.Name == cluster && slices.Contains(c.Namespaces, t.Namespace) {

@@ -53,15 +53,15 @@ func TestFactsAreReadFromTheCache(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			s := cached(t, interceptor.Funcs{}, tc.cm, runningKafka(), nodePool(1, apiv1.RoleBroker))
-			pool, err := validation.FindNeighbours(t.Context(), s, nodePool(1, apiv1.RoleBroker), nil)
+			pool, err := validation.FindRelated(t.Context(), s, nodePool(1, apiv1.RoleBroker), nil)
 			if err != nil || (pool.Observed != nil) != tc.want || pool.Kafka == nil || len(pool.Pools) != 1 || pool.AllPools {
 				t.Errorf("of a pool: %+v, %v", pool, err)
 			}
-			kafka, err := validation.FindNeighbours(t.Context(), s, runningKafka(), nil)
+			kafka, err := validation.FindRelated(t.Context(), s, runningKafka(), nil)
 			if err != nil || (kafka.Observed != nil) != tc.want || len(kafka.Pools) != 1 {
 				t.Errorf("of a Kafka: %+v, %v", kafka, err)
 			}
-			rebalance, err := validation.FindNeighbours(t.Context(), s, &apiv1.KafkaRebalance{ObjectMeta: nodePool(1).ObjectMeta}, nil)
+			rebalance, err := validation.FindRelated(t.Context(), s, &apiv1.KafkaRebalance{ObjectMeta: nodePool(1).ObjectMeta}, nil)
 			if err != nil || (rebalance.Observed != nil) != tc.want || len(rebalance.Pools) != 1 {
 				t.Errorf("of a rebalance: %+v, %v", rebalance, err)
 			}
@@ -73,7 +73,7 @@ func TestFactsAreReadFromTheCache(t *testing.T) {
 		}
 		return c.Get(ctx, key, obj, opts...)
 	}})
-	if _, err := validation.FindNeighbours(t.Context(), failing, runningKafka(), nil); err == nil {
+	if _, err := validation.FindRelated(t.Context(), failing, runningKafka(), nil); err == nil {
 		t.Error("facts that could not be asked for count as not published")
 	}
 }
@@ -175,7 +175,7 @@ func TestRefusalsAreCountedByRule(t *testing.T) {
 	t.Parallel()
 	var got []string
 	a := answers{kind: apiv1.KindKafkaNodePool, refused: func(kind, rule string) { got = append(got, kind+"/"+rule) }}
-	a.answer("brokers", validation.Judge(nodePool(-1), nil, rule.Neighbours{}, rule.Options{}))
+	a.answer("brokers", validation.Validate(nodePool(-1), nil, rule.Related{}, rule.Options{}))
 	if len(got) != 2 || got[0] != "KafkaNodePool/pool-replicas-negative" || got[1] != "KafkaNodePool/pool-role-missing" {
 		t.Errorf("got %q", got)
 	}

@@ -20,7 +20,7 @@ import (
 // which the API server gives up, so that the answer says why.
 const answerWithin = 4 * time.Second
 
-// judge finds the neighbours of objects and applies the rules.
+// judge finds the related objects of objects and applies the rules.
 type judge struct {
 	source validation.Source
 	opts   rule.Options
@@ -31,11 +31,11 @@ type judge struct {
 // change judges a new object, or the update of an old one. An error means that a
 // neighbour could not be read, not that it does not exist.
 func (j judge) change(ctx context.Context, object, old validation.Object) (rule.Result, error) {
-	n, err := validation.FindNeighbours(ctx, j.source, object, old)
+	n, err := validation.FindRelated(ctx, j.source, object, old)
 	if err != nil {
 		return rule.Result{}, err
 	}
-	return validation.Judge(object, old, n, j.options(ctx, object)), nil
+	return validation.Validate(object, old, n, j.options(ctx, object)), nil
 }
 
 // How long the deletion of a node pool waits until the cache knows that its Kafka is
@@ -50,11 +50,11 @@ const (
 func (j judge) deletion(ctx context.Context, object validation.Object) (rule.Result, error) {
 	var result rule.Result
 	err := wait.PollUntilContextTimeout(ctx, deletionInterval, deletionTimeout, true, func(ctx context.Context) (bool, error) {
-		n, err := validation.FindNeighbours(ctx, j.source, object, nil)
+		n, err := validation.FindRelated(ctx, j.source, object, nil)
 		if err != nil {
 			return false, err
 		}
-		result = validation.JudgeDeletion(object, n)
+		result = validation.ValidateDeletion(object, n)
 		return len(result.Refusals) == 0, nil
 	})
 	if len(result.Refusals) > 0 {

@@ -93,7 +93,7 @@ func TestScale(t *testing.T) {
 func TestAtReplicas(t *testing.T) {
 	t.Parallel()
 	p := nodePool(3)
-	result := validation.Judge(p, nil, rule.Neighbours{}, rule.Options{})
+	result := validation.Validate(p, nil, rule.Related{}, rule.Options{})
 	moved := atReplicas(result)
 	if len(moved.Refusals) != 1 || moved.Refusals[0].Path.String() != "spec.replicas" || !strings.HasPrefix(moved.Refusals[0].Message, "spec.roles of the pool: ") {
 		t.Errorf("got %+v", moved.Refusals)

@@ -272,12 +272,12 @@ func TestPoolsAndTheirKafkaFindEachOther(t *testing.T) {
 		}}
 	}
 	s := cached(t, interceptor.Funcs{}, kafka, pool("kafka", "a", "my-cluster"), pool("kafka", "b", "other"), pool("elsewhere", "c", "my-cluster"))
-	facts, err := validation.FindNeighbours(t.Context(), s, kafka, nil)
+	facts, err := validation.FindRelated(t.Context(), s, kafka, nil)
 	if err != nil || len(facts.Pools) != 1 || facts.Pools[0].Name != "a" {
 		t.Errorf("pools: got %+v, %v", facts.Pools, err)
 	}
 	for cluster, want := range map[string]bool{"my-cluster": true, "other": false, "": false} {
-		facts, err := validation.FindNeighbours(t.Context(), s, pool("kafka", "a", cluster), nil)
+		facts, err := validation.FindRelated(t.Context(), s, pool("kafka", "a", cluster), nil)
 		if err != nil || (facts.Kafka != nil) != want {
 			t.Errorf("Kafka of cluster %q: got %v, %v", cluster, facts.Kafka, err)
 		}
@@ -285,7 +285,7 @@ func TestPoolsAndTheirKafkaFindEachOther(t *testing.T) {
 	broken := cached(t, interceptor.Funcs{Get: func(context.Context, client.WithWatch, client.ObjectKey, client.Object, ...client.GetOption) error {
 		return errors.New("not synced")
 	}})
-	if _, err := validation.FindNeighbours(t.Context(), broken, pool("kafka", "a", "my-cluster"), nil); err == nil {
+	if _, err := validation.FindRelated(t.Context(), broken, pool("kafka", "a", "my-cluster"), nil); err == nil {
 		t.Error("a Kafka that cannot be read counts as absent")
 	}
 }

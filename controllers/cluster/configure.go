@@ -100,7 +100,7 @@ func (r *reconciliation) alterOptions(ctx context.Context, c optionCall) outcome
 		return outcome{requeueSoon: true, accepted: true}
 	case errors.Is(err, kafka.ErrUnreachable):
 		return outcome{requeueSoon: true} // a broker that is down is no error
-	case kafka.Passing(err):
+	case kafka.IsRetriable(err):
 		return outcome{failed: fmt.Errorf("changing options of %s: %w", c.of, err)}
 	case len(c.ops) == 1:
 		return outcome{refused: []string{refusal(c.of, c.ops[0], err)}, options: names}
@@ -113,7 +113,7 @@ func (r *reconciliation) alterOptions(ctx context.Context, c optionCall) outcome
 			r.memory.sent.Add(c.resource, r.opts.Clock.Now(), []kafka.ConfigOp{op})
 			r.events.record(r.state.Kafka, c.related, reasonOptionsChanged, "Changed options of %s: %s", c.of, op.Name)
 			o.requeueSoon, o.accepted = true, true
-		case kafka.Passing(err):
+		case kafka.IsRetriable(err):
 			o.failed = errors.Join(o.failed, fmt.Errorf("changing option %s of %s: %w", op.Name, c.of, err))
 		default:
 			o.refused, o.options = append(o.refused, refusal(c.of, op, err)), append(o.options, op.Name)

@@ -18,7 +18,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/cache"
 	"sigs.k8s.io/controller-runtime/pkg/controller"
 
-	kafkav1 "github.com/sluice-kafka/sluice/api/v1"
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/controllers/cluster/connection"
 	"github.com/sluice-kafka/sluice/controllers/cluster/objects"
 	"github.com/sluice-kafka/sluice/controllers/cluster/plan"
@@ -99,8 +99,8 @@ func (c *Controller) Start(ctx context.Context) error {
 
 // served returns an error unless the API server serves all kinds that clusters need.
 func (c *Controller) served() error {
-	if err := served.Find(c.manager.GetRESTMapper(), kafkav1.Group,
-		kafkav1.KindKafka, kafkav1.KindKafkaNodePool, kafkav1.KindKafkaRebalance, kafkav1.KindKafkaTopic); err != nil {
+	if err := served.Find(c.manager.GetRESTMapper(), apiv1.Group,
+		apiv1.KindKafka, apiv1.KindKafkaNodePool, apiv1.KindKafkaRebalance, apiv1.KindKafkaTopic); err != nil {
 		return err
 	}
 	// OpenShift uses this kind to assign the user ID of a pod.

@@ -38,7 +38,7 @@ func (r *reconciliation) cordon(ctx context.Context) error {
 			continue
 		}
 		failures = append(failures, errs[i].Error())
-		if kafka.Passing(errs[i]) {
+		if kafka.IsRetriable(errs[i]) {
 			// Kafka may have made the change although its answer was lost.
 			r.memory.unconfirmedCordons[c.ID] = c.DesiredCordon
 			r.cordonUnanswered = r.cordonUnanswered || !again
@@ -94,7 +94,7 @@ func (r *reconciliation) cordonBroker(ctx context.Context, c plan.BrokerChange) 
 	op := c.Cordon[0]
 	ctrl.LoggerFrom(ctx).Info("Changing the cordon of a broker", "broker", c.ID, "cordon", c.DesiredCordon, "reason", op.Reason)
 	switch err := r.admin.AlterBrokerConfig(ctx, c.ID, kafkaOps(c.Cordon)); {
-	case kafka.Passing(err):
+	case kafka.IsRetriable(err):
 		r.opts.Metrics.Cordon(r.key.Namespace, r.key.Name, metrics.CordonFailed)
 		return fmt.Errorf("it is not known yet whether %s was %s: %w", subject(c), cordonVerb(c), err)
 	case err != nil:

@@ -7,7 +7,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	kafkav1 "github.com/sluice-kafka/sluice/api/v1"
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/controllers/cluster/plan"
 	"github.com/sluice-kafka/sluice/internal/kafka"
 )
@@ -23,7 +23,7 @@ func TestBrokersAreCordonedByHandAndOnlyWhileTheyAreListed(t *testing.T) {
 	e.spread(5)
 	e.turns(1)
 	e.kafka.TakeCalls()
-	e.annotate("c", kafkav1.AnnotationCordon, "1,4")
+	e.annotate("c", apiv1.AnnotationCordon, "1,4")
 	e.turns(2)
 	want := []string{"AlterBrokerConfig 1 (SET cordoned.log.dirs=*)", "AlterBrokerConfig 4 (SET cordoned.log.dirs=*)"}
 	if diff := cmp.Diff(want, sorted(e.kafka.TakeWrites())); diff != "" {
@@ -34,7 +34,7 @@ func TestBrokersAreCordonedByHandAndOnlyWhileTheyAreListed(t *testing.T) {
 	if w := e.kafka.TakeWrites(); len(w) > 0 {
 		t.Errorf("broker 4 was cordoned twice: %v", w)
 	}
-	e.annotate("c", kafkav1.AnnotationCordon, "")
+	e.annotate("c", apiv1.AnnotationCordon, "")
 	e.turns(2)
 	if diff := cmp.Diff([]string{"AlterBrokerConfig 1 (DELETE cordoned.log.dirs)"}, e.kafka.TakeWrites()); diff != "" {
 		t.Errorf("calls: -want +got:\n%s", diff)
@@ -52,7 +52,7 @@ func TestMetadataVersionThatIsTooLowHoldsTheCordonAndNotTheDrain(t *testing.T) {
 	if w := e.kafka.TakeWrites(); len(w) > 0 {
 		t.Errorf("attempted what is refused: %v", w)
 	}
-	if _, ok := e.condition(kafkav1.ConditionWarning, plan.ReasonCordonWaits); !ok {
+	if _, ok := e.condition(apiv1.ConditionWarning, plan.ReasonCordonWaits); !ok {
 		t.Errorf("no condition says that the cordon waits:\n%s", e.describe())
 	}
 	if e.last.RequeueAfter != watchInterval {
@@ -63,7 +63,7 @@ func TestMetadataVersionThatIsTooLowHoldsTheCordonAndNotTheDrain(t *testing.T) {
 			t.Errorf("broker %d was restarted", id)
 		}
 	}
-	edit(e, "c", func(k *kafkav1.Kafka) { k.Spec.Kafka.MetadataVersion = "4.3" })
+	edit(e, "c", func(k *apiv1.Kafka) { k.Spec.Kafka.MetadataVersion = "4.3" })
 	e.turns(3)
 	want := []string{
 		"AlterBrokerConfig 3 (SET cordoned.log.dirs=*)", "AlterBrokerConfig 4 (SET cordoned.log.dirs=*)", "UpdateMetadataVersion (4.3-IV0)",
@@ -71,7 +71,7 @@ func TestMetadataVersionThatIsTooLowHoldsTheCordonAndNotTheDrain(t *testing.T) {
 	if diff := cmp.Diff(want, sorted(e.kafka.TakeWrites())); diff != "" {
 		t.Errorf("calls: -want +got:\n%s", diff)
 	}
-	if _, ok := e.condition(kafkav1.ConditionWarning, plan.ReasonCordonWaits); ok {
+	if _, ok := e.condition(apiv1.ConditionWarning, plan.ReasonCordonWaits); ok {
 		t.Error("the condition stayed")
 	}
 	e.kafka.Drain(3, 4)
@@ -115,7 +115,7 @@ func TestRefusedCordonFailsNothingAndIsTriedAgain(t *testing.T) {
 	e.kafka.Refused["cordoned.log.dirs"] = true
 	e.scale("brokers", 3)
 	e.turns(3)
-	if _, ok := e.condition(kafkav1.ConditionWarning, plan.ReasonCordonFailed); !ok || !e.isReady() {
+	if _, ok := e.condition(apiv1.ConditionWarning, plan.ReasonCordonFailed); !ok || !e.isReady() {
 		t.Errorf("want a warning and Ready:\n%s", e.describe())
 	}
 	if n := count(e.eventReasons(), "CordonRefused"); n != 1 {
@@ -175,7 +175,7 @@ func TestCordonWhoseAnswerIsLostIsReportedAnyway(t *testing.T) {
 	if reasons := e.eventReasons(); count(reasons, "Cordoned")+count(reasons, "CordonRefused") != 0 {
 		t.Errorf("without an answer: events %v", reasons)
 	}
-	if message, ok := e.condition(kafkav1.ConditionWarning, plan.ReasonCordonFailed); !ok || !strings.Contains(message, "not known yet") {
+	if message, ok := e.condition(apiv1.ConditionWarning, plan.ReasonCordonFailed); !ok || !strings.Contains(message, "not known yet") {
 		t.Errorf("condition: %q", message)
 	}
 	delete(e.kafka.CallErrs, call)

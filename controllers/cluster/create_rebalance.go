@@ -10,15 +10,15 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/controller/controllerutil"
 
-	kafkav1 "github.com/sluice-kafka/sluice/api/v1"
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/controllers/cluster/objects"
 	"github.com/sluice-kafka/sluice/internal/rebalance/autorebalance"
 )
 
 // recordNewBrokers writes to the Kafka's status which brokers are new.
 func (r *reconciliation) recordNewBrokers(ctx context.Context) error {
-	queue := r.plan.Rebalance.Status.BrokersOf(kafkav1.ModeAddBrokers)
-	known := r.state.Kafka.Status.AutoRebalance.BrokersOf(kafkav1.ModeAddBrokers)
+	queue := r.plan.Rebalance.Status.BrokersOf(apiv1.ModeAddBrokers)
+	known := r.state.Kafka.Status.AutoRebalance.BrokersOf(apiv1.ModeAddBrokers)
 	if !slices.ContainsFunc(queue, func(id int64) bool { return !slices.Contains(known, id) }) {
 		return nil
 	}
@@ -76,7 +76,7 @@ func (r *reconciliation) keepRebalanceStatus() {
 	r.plan.Rebalance.Status, r.plan.Rebalance.Moving = r.state.Kafka.Status.AutoRebalance, ""
 }
 
-func (r *reconciliation) rebalanceNamed(name string) *kafkav1.KafkaRebalance {
+func (r *reconciliation) rebalanceNamed(name string) *apiv1.KafkaRebalance {
 	for _, rebalance := range r.state.Rebalances {
 		if rebalance.Name == name {
 			return rebalance
@@ -87,8 +87,8 @@ func (r *reconciliation) rebalanceNamed(name string) *kafkav1.KafkaRebalance {
 
 // deleteRebalance deletes a KafkaRebalance and removes this controller's finalizer from it. The
 // finalizer of the rebalance controller keeps it until all moves have stopped.
-func deleteRebalance(ctx context.Context, w *objects.Writer, rebalance *kafkav1.KafkaRebalance) error {
-	if changed := rebalance.DeepCopy(); controllerutil.RemoveFinalizer(changed, kafkav1.FinalizerAutoRebalance) {
+func deleteRebalance(ctx context.Context, w *objects.Writer, rebalance *apiv1.KafkaRebalance) error {
+	if changed := rebalance.DeepCopy(); controllerutil.RemoveFinalizer(changed, apiv1.FinalizerAutoRebalance) {
 		if err := w.Patch(ctx, changed, rebalance); err != nil {
 			return client.IgnoreNotFound(err)
 		}

@@ -14,7 +14,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/controller/controllerutil"
 
-	kafkav1 "github.com/sluice-kafka/sluice/api/v1"
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/controllers/cluster/connection"
 	"github.com/sluice-kafka/sluice/controllers/cluster/fake"
 	"github.com/sluice-kafka/sluice/controllers/cluster/plan"
@@ -33,24 +33,24 @@ func (e *env) move() {
 	e.t.Helper()
 	ctx := e.byKubelet()
 	for _, name := range []string{addition, removal} {
-		rebalance := get[kafkav1.KafkaRebalance](e, name)
+		rebalance := get[apiv1.KafkaRebalance](e, name)
 		if rebalance == nil {
 			continue
 		}
 		if rebalance.DeletionTimestamp != nil {
-			controllerutil.RemoveFinalizer(rebalance, kafkav1.FinalizerRebalance)
+			controllerutil.RemoveFinalizer(rebalance, apiv1.FinalizerRebalance)
 			e.must(client.IgnoreNotFound(e.store.Update(ctx, rebalance)))
 			continue
 		}
-		state := kafkav1.RebalanceNew
-		if rebalance.Annotations[kafkav1.AnnotationRebalance] == "" {
+		state := apiv1.RebalanceNew
+		if rebalance.Annotations[apiv1.AnnotationRebalance] == "" {
 			switch rebalance.State() {
-			case kafkav1.RebalanceNew:
-				state = kafkav1.RebalanceRebalancing
+			case apiv1.RebalanceNew:
+				state = apiv1.RebalanceRebalancing
 			default:
-				state = kafkav1.RebalanceReady
+				state = apiv1.RebalanceReady
 				for _, id := range rebalance.Spec.Brokers {
-					if rebalance.Spec.Mode == kafkav1.ModeRemoveBrokers {
+					if rebalance.Spec.Mode == apiv1.ModeRemoveBrokers {
 						e.kafka.Drain(int32(id))
 					} else {
 						e.kafka.Place("moved", int32(id), int32(id))
@@ -58,25 +58,25 @@ func (e *env) move() {
 				}
 			}
 		}
-		delete(rebalance.Annotations, kafkav1.AnnotationRebalance)
-		controllerutil.AddFinalizer(rebalance, kafkav1.FinalizerRebalance)
+		delete(rebalance.Annotations, apiv1.AnnotationRebalance)
+		controllerutil.AddFinalizer(rebalance, apiv1.FinalizerRebalance)
 		e.must(e.store.Update(ctx, rebalance))
 		e.setState(rebalance, state)
 	}
 }
 
-func (e *env) setState(rebalance *kafkav1.KafkaRebalance, state kafkav1.RebalanceState) {
+func (e *env) setState(rebalance *apiv1.KafkaRebalance, state apiv1.RebalanceState) {
 	e.t.Helper()
 	rebalance.Status.ObservedGeneration = rebalance.Generation
-	rebalance.Status.Conditions = []kafkav1.Condition{{Type: string(state), Status: "True", Message: "as the rebalance says"}}
+	rebalance.Status.Conditions = []apiv1.Condition{{Type: string(state), Status: "True", Message: "as the rebalance says"}}
 	e.must(e.store.Status().Update(e.byKubelet(), rebalance))
 }
 
-func (e *env) autoRebalance() kafkav1.AutoRebalanceStatus {
+func (e *env) autoRebalance() apiv1.AutoRebalanceStatus {
 	e.t.Helper()
 	status := e.kafkaResource().Status.AutoRebalance
 	if status == nil {
-		return kafkav1.AutoRebalanceStatus{}
+		return apiv1.AutoRebalanceStatus{}
 	}
 	return *status
 }
@@ -90,11 +90,11 @@ func (e *env) movingUntil(what string, so func() bool) {
 func (e *env) noRebalances() {
 	e.t.Helper()
 	for _, name := range []string{addition, removal} {
-		if rebalance := get[kafkav1.KafkaRebalance](e, name); rebalance != nil {
+		if rebalance := get[apiv1.KafkaRebalance](e, name); rebalance != nil {
 			e.t.Errorf("left: %s %v", name, rebalance.Finalizers)
 		}
 	}
-	if s := e.autoRebalance(); s.State != kafkav1.AutoRebalanceIdle || len(s.Modes) > 0 {
+	if s := e.autoRebalance(); s.State != apiv1.AutoRebalanceIdle || len(s.Modes) > 0 {
 		e.t.Errorf("status %+v", s)
 	}
 }
@@ -102,20 +102,20 @@ func (e *env) noRebalances() {
 func TestScaleDownEndsByItself(t *testing.T) {
 	t.Parallel()
 	e := held(t)
-	rebalance := get[kafkav1.KafkaRebalance](e, removal)
+	rebalance := get[apiv1.KafkaRebalance](e, removal)
 	if rebalance == nil || !slices.Equal(rebalance.Spec.Brokers, []int64{3, 4}) {
 		t.Fatalf("%+v", rebalance)
 	}
-	if s := e.autoRebalance(); s.State != kafkav1.AutoRebalanceOnScaleDown || !slices.Equal(s.BrokersOf(kafkav1.ModeRemoveBrokers), []int64{3, 4}) {
+	if s := e.autoRebalance(); s.State != apiv1.AutoRebalanceOnScaleDown || !slices.Equal(s.BrokersOf(apiv1.ModeRemoveBrokers), []int64{3, 4}) {
 		t.Errorf("status %+v", s)
 	}
 	e.move()
 	e.turns(1)
 	want := "Removing brokers 3, 4: as the rebalance says (KafkaRebalance " + removal + ")"
-	if message, _ := e.condition(kafkav1.ConditionRebalancing, "RemovingBrokers"); message != want {
+	if message, _ := e.condition(apiv1.ConditionRebalancing, "RemovingBrokers"); message != want {
 		t.Errorf("condition %q, want %q", message, want)
 	}
-	if message, _ := e.condition(kafkav1.ConditionWarning, kafkav1.ReasonScaleDownPreventionCheck); !strings.Contains(message, "Sluice moves the replicas") {
+	if message, _ := e.condition(apiv1.ConditionWarning, apiv1.ReasonScaleDownPreventionCheck); !strings.Contains(message, "Sluice moves the replicas") {
 		t.Errorf("held: %s", message)
 	}
 	e.eventReasons()
@@ -134,25 +134,25 @@ func TestRevertedScaleDownStopsTheMoves(t *testing.T) {
 	e.move()
 	e.scale("brokers", 4)
 	e.turns(1)
-	if rebalance := get[kafkav1.KafkaRebalance](e, removal); rebalance.DeletionTimestamp == nil {
+	if rebalance := get[apiv1.KafkaRebalance](e, removal); rebalance.DeletionTimestamp == nil {
 		t.Errorf("broker 3 is still being emptied: %+v", rebalance)
 	}
 	e.move()
-	e.until("broker 3 takes replicas again", func() bool { return get[kafkav1.KafkaRebalance](e, removal) != nil })
-	if rebalance := get[kafkav1.KafkaRebalance](e, removal); !slices.Equal(rebalance.Spec.Brokers, []int64{4}) || e.kafka.Cordoned(3) {
+	e.until("broker 3 takes replicas again", func() bool { return get[apiv1.KafkaRebalance](e, removal) != nil })
+	if rebalance := get[apiv1.KafkaRebalance](e, removal); !slices.Equal(rebalance.Spec.Brokers, []int64{4}) || e.kafka.Cordoned(3) {
 		t.Errorf("only broker 4 is removed: %+v", rebalance)
 	}
 	e.move()
 	e.scale("brokers", 5)
 	e.turns(1)
-	if rebalance := get[kafkav1.KafkaRebalance](e, removal); rebalance.DeletionTimestamp == nil {
+	if rebalance := get[apiv1.KafkaRebalance](e, removal); rebalance.DeletionTimestamp == nil {
 		t.Errorf("it goes on: %+v", rebalance)
 	}
-	e.movingUntil("they are filled", func() bool { return get[kafkav1.KafkaRebalance](e, addition) != nil })
-	if rebalance := get[kafkav1.KafkaRebalance](e, addition); !slices.Equal(rebalance.Spec.Brokers, []int64{3, 4}) {
+	e.movingUntil("they are filled", func() bool { return get[apiv1.KafkaRebalance](e, addition) != nil })
+	if rebalance := get[apiv1.KafkaRebalance](e, addition); !slices.Equal(rebalance.Spec.Brokers, []int64{3, 4}) {
 		t.Errorf("brokers %v", rebalance.Spec.Brokers)
 	}
-	e.movingUntil("that has ended", func() bool { return get[kafkav1.KafkaRebalance](e, addition) == nil })
+	e.movingUntil("that has ended", func() bool { return get[apiv1.KafkaRebalance](e, addition) == nil })
 	e.turns(2)
 	e.noRebalances()
 	e.settled()
@@ -163,15 +163,15 @@ func TestRemovalWaitsForThePodsOfANewPool(t *testing.T) {
 	e := running(t, 5)
 	e.spread(5)
 	e.busy = func(pod string) bool { return pod == "c-next-6" }
-	e.must(e.store.Create(e.byKubelet(), newPool("next", 2, kafkav1.RoleBroker)))
+	e.must(e.store.Create(e.byKubelet(), newPool("next", 2, apiv1.RoleBroker)))
 	e.scale("brokers", 3)
 	e.turns(3)
-	message, _ := e.condition(kafkav1.ConditionRebalancing, "RemovingBrokers")
-	if get[kafkav1.KafkaRebalance](e, removal) != nil || !strings.HasSuffix(message, ": broker 6 is not registered") {
+	message, _ := e.condition(apiv1.ConditionRebalancing, "RemovingBrokers")
+	if get[apiv1.KafkaRebalance](e, removal) != nil || !strings.HasSuffix(message, ": broker 6 is not registered") {
 		t.Fatalf("it does not wait:\n%s", e.describe())
 	}
 	e.busy = nil
-	e.until("the removal begins", func() bool { return get[kafkav1.KafkaRebalance](e, removal) != nil })
+	e.until("the removal begins", func() bool { return get[apiv1.KafkaRebalance](e, removal) != nil })
 }
 
 // unevenDisks are 40, 45 and 50 % full.
@@ -190,18 +190,18 @@ func TestDisksThatStayUnevenAreBalancedOnceAnHourWhileIdle(t *testing.T) {
 	t.Parallel()
 	e := running(t, 3)
 	e.admins = connection.NewClients(func(connection.Endpoints) (connection.Admin, error) { return unevenDisks{e.kafka}, nil })
-	e.annotate("c", kafkav1.AnnotationAutoRebalance, "imbalance")
+	e.annotate("c", apiv1.AnnotationAutoRebalance, "imbalance")
 	runs := 0
 	for _, pause := range []time.Duration{time.Hour, 58 * time.Minute, 2 * time.Minute} {
 		e.clock.Step(pause)
 		for range 4 {
 			e.turns(1)
-			if state := e.autoRebalance().State; state != kafkav1.AutoRebalanceIdle {
+			if state := e.autoRebalance().State; state != apiv1.AutoRebalanceIdle {
 				t.Fatalf("state %s", state)
 			}
-			if r := get[kafkav1.KafkaRebalance](e, "c-auto-rebalancing-imbalance"); r != nil {
+			if r := get[apiv1.KafkaRebalance](e, "c-auto-rebalancing-imbalance"); r != nil {
 				runs++
-				e.setState(r, kafkav1.RebalanceReady)
+				e.setState(r, apiv1.RebalanceReady)
 			}
 		}
 	}
@@ -247,9 +247,9 @@ func TestNewBrokersAreFilledWhateverHappens(t *testing.T) {
 func TestNodesThatBecomeBrokersAreFilled(t *testing.T) {
 	t.Parallel()
 	e := running(t, 3)
-	edit(e, "controllers", func(p *kafkav1.KafkaNodePool) { p.Spec.Roles = []string{kafkav1.RoleController, kafkav1.RoleBroker} })
-	e.until("they get replicas", func() bool { return get[kafkav1.KafkaRebalance](e, addition) != nil })
-	if rebalance := get[kafkav1.KafkaRebalance](e, addition); !slices.Equal(rebalance.Spec.Brokers, []int64{100, 101, 102}) {
+	edit(e, "controllers", func(p *apiv1.KafkaNodePool) { p.Spec.Roles = []string{apiv1.RoleController, apiv1.RoleBroker} })
+	e.until("they get replicas", func() bool { return get[apiv1.KafkaRebalance](e, addition) != nil })
+	if rebalance := get[apiv1.KafkaRebalance](e, addition); !slices.Equal(rebalance.Spec.Brokers, []int64{100, 101, 102}) {
 		t.Errorf("brokers %v", rebalance.Spec.Brokers)
 	}
 }
@@ -260,17 +260,17 @@ func TestBrokersWaitForTheEndOfWhatFillsThem(t *testing.T) {
 	e := running(t, 3)
 	e.spread(3)
 	e.scale("brokers", 4)
-	e.until("broker 3 gets replicas", func() bool { return get[kafkav1.KafkaRebalance](e, addition) != nil })
-	rebalance := get[kafkav1.KafkaRebalance](e, addition)
-	controllerutil.AddFinalizer(rebalance, kafkav1.FinalizerRebalance)
+	e.until("broker 3 gets replicas", func() bool { return get[apiv1.KafkaRebalance](e, addition) != nil })
+	rebalance := get[apiv1.KafkaRebalance](e, addition)
+	controllerutil.AddFinalizer(rebalance, apiv1.FinalizerRebalance)
 	e.must(e.store.Update(e.byKubelet(), rebalance))
-	e.setState(rebalance, kafkav1.RebalanceRebalancing)
+	e.setState(rebalance, apiv1.RebalanceRebalancing)
 	e.scale("brokers", 3)
 	e.turns(10)
 	if len(e.brokerPods()) != 4 {
 		t.Fatalf("pods %v", e.brokerPods())
 	}
-	if _, ok := e.condition(kafkav1.ConditionWarning, plan.ReasonRemovalWaits); !ok {
+	if _, ok := e.condition(apiv1.ConditionWarning, plan.ReasonRemovalWaits); !ok {
 		t.Errorf("not said:\n%s", e.describe())
 	}
 	e.move()
@@ -292,10 +292,10 @@ func TestRefusedRebalanceIsReportedAndBlocksNothing(t *testing.T) {
 	}
 	e.scale("brokers", 3)
 	e.turns(3)
-	if message, _ := e.condition(kafkav1.ConditionWarning, "RebalanceFailed"); !strings.Contains(message, "denied by a policy") || !e.isReady() {
+	if message, _ := e.condition(apiv1.ConditionWarning, "RebalanceFailed"); !strings.Contains(message, "denied by a policy") || !e.isReady() {
 		t.Errorf("%q\n%s", message, e.describe())
 	}
-	if s := e.autoRebalance(); s.State != kafkav1.AutoRebalanceIdle {
+	if s := e.autoRebalance(); s.State != apiv1.AutoRebalanceIdle {
 		t.Errorf("status %+v", s)
 	}
 }
@@ -304,21 +304,21 @@ func TestRebalancesEndWithTheCluster(t *testing.T) {
 	t.Parallel()
 	for name, end := range map[string]func(*env){
 		"deleted":    func(e *env) { e.must(e.store.Delete(e.byKubelet(), e.kafkaResource())) },
-		"taken back": func(e *env) { e.annotate("c", kafkav1.AnnotationSluiceManaged, "") },
+		"taken back": func(e *env) { e.annotate("c", apiv1.AnnotationSluiceManaged, "") },
 	} {
 		t.Run(name, func(t *testing.T) {
 			e := held(t)
-			strimzis := &kafkav1.KafkaRebalance{}
-			strimzis.Namespace, strimzis.Name, strimzis.Finalizers = "kafka", addition, []string{kafkav1.FinalizerAutoRebalance}
+			strimzis := &apiv1.KafkaRebalance{}
+			strimzis.Namespace, strimzis.Name, strimzis.Finalizers = "kafka", addition, []string{apiv1.FinalizerAutoRebalance}
 			e.must(e.store.Create(e.byKubelet(), strimzis))
 			end(e)
 			if _, err := e.Reconcile(t.Context(), theKey); err != nil {
 				t.Fatal(err)
 			}
-			if rebalance := get[kafkav1.KafkaRebalance](e, removal); rebalance != nil {
+			if rebalance := get[apiv1.KafkaRebalance](e, removal); rebalance != nil {
 				t.Errorf("left: %+v", rebalance.ObjectMeta)
 			}
-			if get[kafkav1.KafkaRebalance](e, addition) == nil {
+			if get[apiv1.KafkaRebalance](e, addition) == nil {
 				t.Error("Strimzi's was deleted")
 			}
 		})
@@ -330,12 +330,12 @@ func TestProgressIsFollowed(t *testing.T) {
 	e := running(t, 3)
 	e.spread(3)
 	e.scale("brokers", 4)
-	e.until("broker 3 gets replicas", func() bool { return get[kafkav1.KafkaRebalance](e, addition) != nil })
+	e.until("broker 3 gets replicas", func() bool { return get[apiv1.KafkaRebalance](e, addition) != nil })
 	e.turns(2)
 	if e.last.RequeueAfter != 30*time.Second {
 		t.Errorf("is requeued after %v", e.last.RequeueAfter)
 	}
-	if _, ok := e.condition(kafkav1.ConditionRebalancing, "AddingBrokers"); !ok {
+	if _, ok := e.condition(apiv1.ConditionRebalancing, "AddingBrokers"); !ok {
 		t.Errorf("not said:\n%s", e.describe())
 	}
 }
@@ -350,14 +350,14 @@ func TestMovesWaitForTheAnswerToACordon(t *testing.T) {
 	e.kafka.CallErrs["AlterBrokerConfig 4"] = kafka.ErrTimeout
 	e.scale("brokers", 4)
 	e.turns(1)
-	if rebalance := get[kafkav1.KafkaRebalance](e, removal); rebalance != nil {
+	if rebalance := get[apiv1.KafkaRebalance](e, removal); rebalance != nil {
 		t.Errorf("created before the cordon was answered: %+v", rebalance)
 	}
-	if s := e.autoRebalance(); s.State != kafkav1.AutoRebalanceIdle {
+	if s := e.autoRebalance(); s.State != apiv1.AutoRebalanceIdle {
 		t.Errorf("status %+v", s)
 	}
 	e.turns(1)
-	if get[kafkav1.KafkaRebalance](e, removal) == nil {
+	if get[apiv1.KafkaRebalance](e, removal) == nil {
 		t.Error("a broker that does not answer is never emptied")
 	}
 }
@@ -374,13 +374,13 @@ func TestNobodyMovesReplicas(t *testing.T) {
 	if !slices.ContainsFunc(e.events, func(text string) bool { return strings.HasPrefix(text, "Cordoned: Broker 3 was cordoned") }) {
 		t.Errorf("events %q", e.events)
 	}
-	if rebalance := get[kafkav1.KafkaRebalance](e, removal); rebalance != nil {
+	if rebalance := get[apiv1.KafkaRebalance](e, removal); rebalance != nil {
 		t.Errorf("created: %+v", rebalance.ObjectMeta)
 	}
-	if message, _ := e.condition(kafkav1.ConditionWarning, "NobodyMovesReplicas"); !strings.Contains(message, "sluice rebalance") {
+	if message, _ := e.condition(apiv1.ConditionWarning, "NobodyMovesReplicas"); !strings.Contains(message, "sluice rebalance") {
 		t.Errorf("%q\n%s", message, e.describe())
 	}
-	if message, _ := e.condition(kafkav1.ConditionWarning, kafkav1.ReasonScaleDownPreventionCheck); strings.Contains(message, "Sluice moves the replicas") {
+	if message, _ := e.condition(apiv1.ConditionWarning, apiv1.ReasonScaleDownPreventionCheck); strings.Contains(message, "Sluice moves the replicas") {
 		t.Errorf("held: %s", message)
 	}
 	if reasons := e.eventReasons(); !slices.Contains(reasons, "NobodyMovesReplicas") {
@@ -389,7 +389,7 @@ func TestNobodyMovesReplicas(t *testing.T) {
 	e.kafka.Drain(3, 4)
 	e.until("brokers 3 and 4 are forgotten", func() bool { return len(e.kafka.Registered()) == 3 })
 	e.turns(1)
-	if message, there := e.condition(kafkav1.ConditionWarning, "NobodyMovesReplicas"); there {
+	if message, there := e.condition(apiv1.ConditionWarning, "NobodyMovesReplicas"); there {
 		t.Errorf("still said: %s", message)
 	}
 }

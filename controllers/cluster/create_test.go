@@ -5,12 +5,12 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	kafkav1 "github.com/sluice-kafka/sluice/api/v1"
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 )
 
 func TestClusterComesUpFromAKafkaAndTwoPools(t *testing.T) {
 	t.Parallel()
-	e := newEnv(t, newKafka(), newPool("brokers", 3, kafkav1.RoleBroker), newPool("controllers", 1, kafkav1.RoleController))
+	e := newEnv(t, newKafka(), newPool("brokers", 3, apiv1.RoleBroker), newPool("controllers", 1, apiv1.RoleController))
 	e.turns(4)
 	want := map[string][]string{
 		"pods":       {"c-brokers-0", "c-brokers-1", "c-brokers-2", "c-controllers-3"},

@@ -9,7 +9,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	ctrl "sigs.k8s.io/controller-runtime"
 
-	kafkav1 "github.com/sluice-kafka/sluice/api/v1"
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/controllers/cluster/objects"
 	"github.com/sluice-kafka/sluice/controllers/cluster/plan"
 	"github.com/sluice-kafka/sluice/internal/cluster/emptydisks"
@@ -27,7 +27,7 @@ func (r *reconciliation) permitFormatting(ctx context.Context) error {
 	var failed []error
 	for _, pod := range done {
 		changed := pod.DeepCopy()
-		delete(changed.Annotations, kafkav1.AnnotationStart)
+		delete(changed.Annotations, apiv1.AnnotationStart)
 		failed = append(failed, r.annotatePod(ctx, changed, pod))
 	}
 	if len(waiting) == 0 {
@@ -55,10 +55,10 @@ func (r *reconciliation) permitFormatting(ctx context.Context) error {
 
 // annotatePod writes the permission to format for this very pod, not for a later one of its name.
 func (r *reconciliation) annotatePod(ctx context.Context, changed, pod *corev1.Pod) error {
-	ctrl.LoggerFrom(ctx).Info("Changing whether a controller may format an empty disk", "pod", pod.Name, "permitted", changed.Annotations[kafkav1.AnnotationStart])
+	ctrl.LoggerFrom(ctx).Info("Changing whether a controller may format an empty disk", "pod", pod.Name, "permitted", changed.Annotations[apiv1.AnnotationStart])
 	err := r.objects.Patch(ctx, changed, pod)
 	if err != nil {
-		return fmt.Errorf("annotating pod %s/%s with %s: %w", pod.Namespace, pod.Name, kafkav1.AnnotationStart, err)
+		return fmt.Errorf("annotating pod %s/%s with %s: %w", pod.Namespace, pod.Name, apiv1.AnnotationStart, err)
 	}
 	return nil
 }

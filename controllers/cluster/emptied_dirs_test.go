@@ -7,24 +7,24 @@ import (
 	"github.com/google/go-cmp/cmp"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	kafkav1 "github.com/sluice-kafka/sluice/api/v1"
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/internal/cruisecontrol"
 	"github.com/sluice-kafka/sluice/internal/rebalance/kafkarebalance"
 )
 
 // emptying is a cluster of two brokers with two disks each, and a KafkaRebalance that
 // empties some of them and is under way.
-func emptying(t *testing.T, version, metadataVersion string, volumes ...kafkav1.BrokerVolumes) *env {
+func emptying(t *testing.T, version, metadataVersion string, volumes ...apiv1.BrokerVolumes) *env {
 	t.Helper()
 	kafka := newKafka()
 	kafka.Spec.Kafka.Version, kafka.Spec.Kafka.MetadataVersion = version, metadataVersion
-	brokers := newPool("brokers", 2, kafkav1.RoleBroker)
-	brokers.Spec.Storage = &kafkav1.Storage{SingleVolume: kafkav1.SingleVolume{Type: kafkav1.StorageJBOD}}
+	brokers := newPool("brokers", 2, apiv1.RoleBroker)
+	brokers.Spec.Storage = &apiv1.Storage{SingleVolume: apiv1.SingleVolume{Type: apiv1.StorageJBOD}}
 	for id := range int64(2) {
-		brokers.Spec.Storage.Volumes = append(brokers.Spec.Storage.Volumes, kafkav1.SingleVolume{ID: &id, Type: kafkav1.StoragePersistentClaim, Size: "1Gi"})
+		brokers.Spec.Storage.Volumes = append(brokers.Spec.Storage.Volumes, apiv1.SingleVolume{ID: &id, Type: apiv1.StoragePersistentClaim, Size: "1Gi"})
 	}
-	controllers := newPool("controllers", 1, kafkav1.RoleController)
-	controllers.Annotations = map[string]string{kafkav1.AnnotationNextNodeIDs: "[100]"}
+	controllers := newPool("controllers", 1, apiv1.RoleController)
+	controllers.Annotations = map[string]string{apiv1.AnnotationNextNodeIDs: "[100]"}
 	e := newEnv(t, kafka, controllers, brokers)
 	e.turns(4)
 	if !e.isReady() {
@@ -32,18 +32,18 @@ func emptying(t *testing.T, version, metadataVersion string, volumes ...kafkav1.
 	}
 	e.eventReasons()
 	e.kafka.TakeCalls()
-	rebalance := &kafkav1.KafkaRebalance{
-		ObjectMeta: metav1.ObjectMeta{Namespace: theKey.Namespace, Name: "empty", Labels: map[string]string{kafkav1.LabelCluster: theKey.Name}, Finalizers: []string{kafkav1.FinalizerRebalance}},
-		Spec:       kafkav1.KafkaRebalanceSpec{Mode: kafkav1.ModeRemoveDisks, MoveReplicasOffVolumes: volumes},
+	rebalance := &apiv1.KafkaRebalance{
+		ObjectMeta: metav1.ObjectMeta{Namespace: theKey.Namespace, Name: "empty", Labels: map[string]string{apiv1.LabelCluster: theKey.Name}, Finalizers: []string{apiv1.FinalizerRebalance}},
+		Spec:       apiv1.KafkaRebalanceSpec{Mode: apiv1.ModeRemoveDisks, MoveReplicasOffVolumes: volumes},
 	}
 	e.must(e.store.Create(e.byKubelet(), rebalance))
 	rebalance.Status.SessionID = kafkarebalance.Session{Kafka: theKey.Name, Request: kafkarebalance.Digest(rebalance, cruisecontrol.Location{}), Plan: kafkarebalance.Plan{Count: 1, Hash: strings.Repeat("0", 64)}}.String()
-	e.setState(rebalance, kafkav1.RebalanceRebalancing)
+	e.setState(rebalance, apiv1.RebalanceRebalancing)
 	return e
 }
 
-func volumesOf(broker int64, ids ...int64) kafkav1.BrokerVolumes {
-	return kafkav1.BrokerVolumes{BrokerID: &broker, VolumeIDs: ids}
+func volumesOf(broker int64, ids ...int64) apiv1.BrokerVolumes {
+	return apiv1.BrokerVolumes{BrokerID: &broker, VolumeIDs: ids}
 }
 
 const emptied = "AlterBrokerConfig 1 (SET cordoned.log.dirs=/var/lib/kafka/data-1/kafka-log1)"
@@ -51,17 +51,17 @@ const emptied = "AlterBrokerConfig 1 (SET cordoned.log.dirs=/var/lib/kafka/data-
 func TestDirectoriesAreCordonedWhileTheyAreEmptied(t *testing.T) {
 	t.Parallel()
 	for name, end := range map[string]func(*env){
-		"done":    func(e *env) { e.setState(get[kafkav1.KafkaRebalance](e, "empty"), kafkav1.RebalanceReady) },
-		"stopped": func(e *env) { e.annotateRebalance(kafkav1.AnnotationRebalance, kafkav1.RebalanceStop) },
-		"paused":  func(e *env) { e.annotateRebalance(kafkav1.AnnotationPauseReconciliation, "true") },
-		"deleted": func(e *env) { e.must(e.store.Delete(e.byKubelet(), get[kafkav1.KafkaRebalance](e, "empty"))) },
+		"done":    func(e *env) { e.setState(get[apiv1.KafkaRebalance](e, "empty"), apiv1.RebalanceReady) },
+		"stopped": func(e *env) { e.annotateRebalance(apiv1.AnnotationRebalance, apiv1.RebalanceStop) },
+		"paused":  func(e *env) { e.annotateRebalance(apiv1.AnnotationPauseReconciliation, "true") },
+		"deleted": func(e *env) { e.must(e.store.Delete(e.byKubelet(), get[apiv1.KafkaRebalance](e, "empty"))) },
 		"changed": func(e *env) {
-			edit(e, "empty", func(rebalance *kafkav1.KafkaRebalance) {
+			edit(e, "empty", func(rebalance *apiv1.KafkaRebalance) {
 				rebalance.Spec.MoveReplicasOffVolumes[0].VolumeIDs = []int64{0}
 			})
 		},
 		"taken from the cluster": func(e *env) {
-			edit(e, "empty", func(rebalance *kafkav1.KafkaRebalance) { rebalance.Labels[kafkav1.LabelCluster] = "other" })
+			edit(e, "empty", func(rebalance *apiv1.KafkaRebalance) { rebalance.Labels[apiv1.LabelCluster] = "other" })
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -84,7 +84,7 @@ func TestDirectoriesAreCordonedWhileTheyAreEmptied(t *testing.T) {
 
 func (e *env) annotateRebalance(name, value string) {
 	e.t.Helper()
-	edit(e, "empty", func(rebalance *kafkav1.KafkaRebalance) { rebalance.Annotations = map[string]string{name: value} })
+	edit(e, "empty", func(rebalance *apiv1.KafkaRebalance) { rebalance.Annotations = map[string]string{name: value} })
 }
 
 func TestNobodyCordonsAllDirectoriesOfABroker(t *testing.T) {
@@ -98,9 +98,9 @@ func TestNobodyCordonsAllDirectoriesOfABroker(t *testing.T) {
 
 func TestWhatIsNotUnderWayCordonsNothing(t *testing.T) {
 	t.Parallel()
-	for _, state := range []kafkav1.RebalanceState{"", kafkav1.RebalancePendingProposal, kafkav1.RebalanceProposalReady, kafkav1.RebalanceStopped, kafkav1.RebalanceNotReady} {
+	for _, state := range []apiv1.RebalanceState{"", apiv1.RebalancePendingProposal, apiv1.RebalanceProposalReady, apiv1.RebalanceStopped, apiv1.RebalanceNotReady} {
 		e := emptying(t, "4.3.1", "", volumesOf(1, 1))
-		e.setState(get[kafkav1.KafkaRebalance](e, "empty"), state)
+		e.setState(get[apiv1.KafkaRebalance](e, "empty"), state)
 		e.turns(2)
 		if w := e.kafka.TakeWrites(); len(w) > 0 {
 			t.Errorf("in state %q: %v", state, w)
@@ -113,9 +113,9 @@ func TestLeavingBrokerIsCordonedAsAWhole(t *testing.T) {
 	e := emptying(t, "4.3.1", "", volumesOf(1, 1))
 	e.turns(2)
 	e.kafka.TakeWrites()
-	e.annotate("c", kafkav1.AnnotationCordon, "1")
+	e.annotate("c", apiv1.AnnotationCordon, "1")
 	e.turns(2)
-	e.annotate("c", kafkav1.AnnotationCordon, "")
+	e.annotate("c", apiv1.AnnotationCordon, "")
 	e.turns(2)
 	if diff := cmp.Diff([]string{"AlterBrokerConfig 1 (SET cordoned.log.dirs=*)", emptied}, e.kafka.TakeWrites()); diff != "" {
 		t.Errorf("calls: -want +got:\n%s", diff)

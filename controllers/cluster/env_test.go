@@ -34,7 +34,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/controller/controllerutil"
 	"sigs.k8s.io/structured-merge-diff/v6/typed"
 
-	kafkav1 "github.com/sluice-kafka/sluice/api/v1"
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/controllers/cluster/connection"
 	"github.com/sluice-kafka/sluice/controllers/cluster/fake"
 	"github.com/sluice-kafka/sluice/controllers/cluster/objects"
@@ -77,14 +77,14 @@ type env struct {
 }
 
 // podSetKind is Strimzi's, whose API server serves it.
-var podSetKind = schema.GroupVersionKind{Group: kafkav1.GroupStrimziPodSet, Version: "v1", Kind: kafkav1.KindStrimziPodSet}
+var podSetKind = schema.GroupVersionKind{Group: apiv1.GroupStrimziPodSet, Version: "v1", Kind: apiv1.KindStrimziPodSet}
 
 // kinds makes the scheme, and a mapper that knows all of it but pod sets.
 var kinds = sync.OnceValues(func() (*runtime.Scheme, *meta.DefaultRESTMapper) {
 	// Not all of Kubernetes' kinds: the fake client goes through them at each write.
 	scheme := runtime.NewScheme()
 	for _, add := range []func(*runtime.Scheme) error{
-		corev1.AddToScheme, appsv1.AddToScheme, networkingv1.AddToScheme, policyv1.AddToScheme, kafkav1.AddToScheme,
+		corev1.AddToScheme, appsv1.AddToScheme, networkingv1.AddToScheme, policyv1.AddToScheme, apiv1.AddToScheme,
 	} {
 		if err := add(scheme); err != nil {
 			panic(err) // two types under one name
@@ -128,7 +128,7 @@ func newEnv(t *testing.T, existing ...client.Object) *env {
 		applyconfigurations.NewTypeConverter(clientgoscheme.Scheme), managedfields.NewDeducedTypeConverter())
 	e.store = builder.WithScheme(scheme).WithRESTMapper(mapper).
 		WithObjects(existing...).
-		WithStatusSubresource(&kafkav1.Kafka{}, &kafkav1.KafkaNodePool{}, &kafkav1.KafkaRebalance{}).
+		WithStatusSubresource(&apiv1.Kafka{}, &apiv1.KafkaNodePool{}, &apiv1.KafkaRebalance{}).
 		WithInterceptorFuncs(e.interceptor()).Build()
 	e.restartOperator()
 	return e
@@ -417,7 +417,7 @@ func (e *env) kubelet() {
 	var voters []int32
 	for i := range pods.Items {
 		pod := &pods.Items[i]
-		if pod.Labels[kafkav1.LabelCluster] != theKey.Name {
+		if pod.Labels[apiv1.LabelCluster] != theKey.Name {
 			continue // another cluster's, or nobody's
 		}
 		n, err := strconv.ParseInt(pod.Name[strings.LastIndex(pod.Name, "-")+1:], 10, 32)
@@ -442,7 +442,7 @@ func (e *env) kubelet() {
 		case !started || len(pod.Status.InitContainerStatuses) > 0:
 			e.start(pod, id)
 		}
-		if pod.Labels[kafkav1.LabelControllerRole] == "true" {
+		if pod.Labels[apiv1.LabelControllerRole] == "true" {
 			voters = append(voters, id)
 		}
 	}
@@ -455,7 +455,7 @@ func (e *env) kubelet() {
 // the permission to begin one.
 func (e *env) hasMetadata(pod *corev1.Pod) bool {
 	e.t.Helper()
-	if pod.Labels[kafkav1.LabelControllerRole] != "true" {
+	if pod.Labels[apiv1.LabelControllerRole] != "true" {
 		return true
 	}
 	disk, file := pod.UID, e.mustConfigMap(pod.Name)[brokerpod.KeyServerConfig]
@@ -466,7 +466,7 @@ func (e *env) hasMetadata(pod *corev1.Pod) bool {
 			}
 		}
 	}
-	if pod.Annotations[kafkav1.AnnotationStart] == "true" {
+	if pod.Annotations[apiv1.AnnotationStart] == "true" {
 		e.metadata[disk] = true
 	}
 	return e.metadata[disk]
@@ -491,8 +491,8 @@ func (e *env) start(pod *corev1.Pod, id int32) {
 	cm := e.mustConfigMap(pod.Name)
 	e.kafka.Format(e.kafkaResource().Status.ClusterID, strings.TrimSpace(cm[brokerpod.KeyMetadataVersion]))
 	starts := e.broken == "" || pod.Spec.Containers[0].Image != e.broken
-	if starts && pod.Labels[kafkav1.LabelBrokerRole] == "true" {
-		e.kafka.Start(id, pod.Annotations[kafkav1.AnnotationKafkaVersion], cm[brokerpod.KeyServerConfig])
+	if starts && pod.Labels[apiv1.LabelBrokerRole] == "true" {
+		e.kafka.Start(id, pod.Annotations[apiv1.AnnotationKafkaVersion], cm[brokerpod.KeyServerConfig])
 	}
 	controllerutil.AddFinalizer(pod, grace)
 	pod.Spec.NodeName = "node-1"
@@ -544,11 +544,11 @@ func get[T any, P interface {
 	return o
 }
 
-func (e *env) kafkaResource() *kafkav1.Kafka { return get[kafkav1.Kafka](e, theKey.Name) }
+func (e *env) kafkaResource() *apiv1.Kafka { return get[apiv1.Kafka](e, theKey.Name) }
 
-func (e *env) poolResources() []kafkav1.KafkaNodePool {
+func (e *env) poolResources() []apiv1.KafkaNodePool {
 	e.t.Helper()
-	var list kafkav1.KafkaNodePoolList
+	var list apiv1.KafkaNodePoolList
 	e.must(e.store.List(e.t.Context(), &list, client.InNamespace(theKey.Namespace)))
 	return list.Items
 }
@@ -606,12 +606,12 @@ func edit[T any, P interface {
 
 func (e *env) scale(pool string, replicas int64) {
 	e.t.Helper()
-	edit(e, pool, func(p *kafkav1.KafkaNodePool) { p.Spec.Replicas = &replicas })
+	edit(e, pool, func(p *apiv1.KafkaNodePool) { p.Spec.Replicas = &replicas })
 }
 
 func (e *env) annotate(name, annotation, value string) {
 	e.t.Helper()
-	edit(e, name, func(k *kafkav1.Kafka) {
+	edit(e, name, func(k *apiv1.Kafka) {
 		k.Annotations = maps.Clone(k.Annotations)
 		if value == "" {
 			delete(k.Annotations, annotation)
@@ -632,33 +632,33 @@ func (e *env) condition(kind, reason string) (string, bool) {
 }
 
 func (e *env) isReady() bool {
-	_, ok := e.condition(kafkav1.ConditionReady, "")
+	_, ok := e.condition(apiv1.ConditionReady, "")
 	return ok
 }
 
 // newKafka is a managed Kafka of version 4.3.1.
-func newKafka() *kafkav1.Kafka {
-	return &kafkav1.Kafka{
+func newKafka() *apiv1.Kafka {
+	return &apiv1.Kafka{
 		ObjectMeta: metav1.ObjectMeta{
 			Namespace: theKey.Namespace, Name: theKey.Name, UID: "the-kafka", Generation: 1,
-			Annotations: map[string]string{kafkav1.AnnotationSluiceManaged: "true"},
+			Annotations: map[string]string{apiv1.AnnotationSluiceManaged: "true"},
 		},
-		Spec: kafkav1.KafkaSpec{Kafka: kafkav1.KafkaClusterSpec{
+		Spec: apiv1.KafkaSpec{Kafka: apiv1.KafkaClusterSpec{
 			Version:   "4.3.1",
-			Listeners: []kafkav1.KafkaListener{{Name: "plain", Port: 9092, Type: kafkav1.ListenerInternal}},
+			Listeners: []apiv1.KafkaListener{{Name: "plain", Port: 9092, Type: apiv1.ListenerInternal}},
 		}},
 	}
 }
 
-func newPool(name string, replicas int64, roles ...string) *kafkav1.KafkaNodePool {
-	storage := &kafkav1.Storage{}
-	storage.Type, storage.Size, storage.DeleteClaim = kafkav1.StoragePersistentClaim, "1Gi", true
-	return &kafkav1.KafkaNodePool{
+func newPool(name string, replicas int64, roles ...string) *apiv1.KafkaNodePool {
+	storage := &apiv1.Storage{}
+	storage.Type, storage.Size, storage.DeleteClaim = apiv1.StoragePersistentClaim, "1Gi", true
+	return &apiv1.KafkaNodePool{
 		ObjectMeta: metav1.ObjectMeta{
 			Namespace: theKey.Namespace, Name: name, UID: types.UID("pool-" + name), Generation: 1,
-			Labels: map[string]string{kafkav1.LabelCluster: theKey.Name},
+			Labels: map[string]string{apiv1.LabelCluster: theKey.Name},
 		},
-		Spec: kafkav1.KafkaNodePoolSpec{Replicas: &replicas, Roles: roles, Storage: storage},
+		Spec: apiv1.KafkaNodePoolSpec{Replicas: &replicas, Roles: roles, Storage: storage},
 	}
 }
 
@@ -678,11 +678,11 @@ func runningAt(t *testing.T, brokers int64, version, metadataVersion string) *en
 }
 
 // brought is a cluster that has come up, of so many controllers and brokers.
-func brought(t *testing.T, kafka *kafkav1.Kafka, voters, brokers int64) *env {
+func brought(t *testing.T, kafka *apiv1.Kafka, voters, brokers int64) *env {
 	t.Helper()
-	controllers := newPool("controllers", voters, kafkav1.RoleController)
-	controllers.Annotations = map[string]string{kafkav1.AnnotationNextNodeIDs: "[100-199]"}
-	e := newEnv(t, kafka, controllers, newPool("brokers", brokers, kafkav1.RoleBroker))
+	controllers := newPool("controllers", voters, apiv1.RoleController)
+	controllers.Annotations = map[string]string{apiv1.AnnotationNextNodeIDs: "[100-199]"}
+	e := newEnv(t, kafka, controllers, newPool("brokers", brokers, apiv1.RoleBroker))
 	e.turns(4)
 	if !e.isReady() {
 		t.Fatalf("the cluster did not come up:\n%s", e.describe())

@@ -9,7 +9,7 @@ import (
 	policyv1 "k8s.io/api/policy/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 
-	kafkav1 "github.com/sluice-kafka/sluice/api/v1"
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/controllers/cluster/plan"
 )
 
@@ -18,7 +18,7 @@ import (
 func (r *reconciliation) reportEviction(m *plan.Node, err error) error {
 	if why := evictionRefusal(err); why != "" {
 		r.warn(plan.ReasonRestartWaits, "node %d waits for its restart because its pod cannot be evicted: %s. "+
-			"To restart it anyway, annotate pod %s with %s=true, then delete it", m.ID, why, m.Pod, kafkav1.AnnotationManualRollingUpdate)
+			"To restart it anyway, annotate pod %s with %s=true, then delete it", m.ID, why, m.Pod, apiv1.AnnotationManualRollingUpdate)
 		return nil
 	}
 	return fmt.Errorf("restarting node %d: stopping pod %s/%s: %w", m.ID, r.key.Namespace, m.Pod, err)

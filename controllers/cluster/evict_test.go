@@ -16,7 +16,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/intstr"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	kafkav1 "github.com/sluice-kafka/sluice/api/v1"
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/controllers/cluster/connection"
 	"github.com/sluice-kafka/sluice/controllers/cluster/fake"
 	"github.com/sluice-kafka/sluice/controllers/cluster/plan"
@@ -115,7 +115,7 @@ func TestNothingIsRestartedOnOldObservations(t *testing.T) {
 			if n := count(e.eventReasons(), "Restarting"); n > 0 {
 				t.Errorf("%d nodes were stopped", n)
 			}
-			if message, _ := e.condition(kafkav1.ConditionWarning, plan.ReasonRestartWaits); !strings.Contains(message, tc.condition) {
+			if message, _ := e.condition(apiv1.ConditionWarning, plan.ReasonRestartWaits); !strings.Contains(message, tc.condition) {
 				t.Errorf("condition %q", message)
 			}
 		})
@@ -127,11 +127,11 @@ func TestSecondDisruptionBudgetIsNamed(t *testing.T) {
 	e := running(t, 3)
 	theirs := &policyv1.PodDisruptionBudget{ObjectMeta: metav1.ObjectMeta{Namespace: theKey.Namespace, Name: "theirs"}}
 	theirs.Spec.MinAvailable = &intstr.IntOrString{IntVal: 1}
-	theirs.Spec.Selector = &metav1.LabelSelector{MatchLabels: map[string]string{kafkav1.LabelCluster: "c"}}
+	theirs.Spec.Selector = &metav1.LabelSelector{MatchLabels: map[string]string{apiv1.LabelCluster: "c"}}
 	e.must(e.store.Create(e.byKubelet(), theirs))
 	e.addVolume()
 	e.turns(3)
-	if message, _ := e.condition(kafkav1.ConditionWarning, plan.ReasonRestartWaits); !strings.Contains(message, "more than one PodDisruptionBudget, which the eviction subresource does not support. To restart it anyway") {
+	if message, _ := e.condition(apiv1.ConditionWarning, plan.ReasonRestartWaits); !strings.Contains(message, "more than one PodDisruptionBudget, which the eviction subresource does not support. To restart it anyway") {
 		t.Errorf("condition %q\n%s", message, e.describe())
 	}
 	e.must(e.store.Delete(e.byKubelet(), theirs))

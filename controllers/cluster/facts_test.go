@@ -10,7 +10,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 	corev1 "k8s.io/api/core/v1"
 
-	kafkav1 "github.com/sluice-kafka/sluice/api/v1"
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/controllers/cluster/plan"
 	"github.com/sluice-kafka/sluice/internal/cluster/facts"
 )
@@ -98,7 +98,7 @@ func TestUnreachableKafkaChangesNothingAndHoldsEverything(t *testing.T) {
 	if diff := cmp.Diff(before, after); diff != "" {
 		t.Errorf("facts were written that were not observed:\n%s", diff)
 	}
-	if _, ok := e.condition(kafkav1.ConditionWarning, plan.ReasonUnreachable); !ok {
+	if _, ok := e.condition(apiv1.ConditionWarning, plan.ReasonUnreachable); !ok {
 		t.Errorf("not said:\n%s", e.describe())
 	}
 	e.kafka.Unreachable = nil

@@ -10,7 +10,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/controller/controllerutil"
 
-	kafkav1 "github.com/sluice-kafka/sluice/api/v1"
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/controllers/cluster/objects"
 )
 
@@ -18,7 +18,7 @@ import (
 func (r *reconciliation) addFinalizers(ctx context.Context) error {
 	for _, p := range r.plan.PoolsToKeep(r.state) {
 		changed := p.DeepCopy()
-		controllerutil.AddFinalizer(changed, kafkav1.FinalizerNodePool)
+		controllerutil.AddFinalizer(changed, apiv1.FinalizerNodePool)
 		if err := patchFinalizers(ctx, r.objects, changed, p); err != nil {
 			if err := r.skipPool(p, err); err != nil {
 				return err
@@ -35,13 +35,13 @@ func (r *reconciliation) removeFinalizers(ctx context.Context) error {
 	for _, p := range r.plan.PoolsToRelease(r.state) {
 		ctrl.LoggerFrom(ctx).Info("Removing the finalizer from a pool whose nodes are gone", "pool", p.Name)
 		changed := p.DeepCopy()
-		controllerutil.RemoveFinalizer(changed, kafkav1.FinalizerNodePool)
+		controllerutil.RemoveFinalizer(changed, apiv1.FinalizerNodePool)
 		failed = append(failed, client.IgnoreNotFound(patchFinalizers(ctx, r.objects, changed, p)))
 	}
 	return errors.Join(failed...)
 }
 
-func patchFinalizers(ctx context.Context, w *objects.Writer, changed, base *kafkav1.KafkaNodePool) error {
+func patchFinalizers(ctx context.Context, w *objects.Writer, changed, base *apiv1.KafkaNodePool) error {
 	err := w.Patch(ctx, changed, base)
 	if err != nil {
 		return fmt.Errorf("changing the finalizers of KafkaNodePool %s/%s: %w", base.Namespace, base.Name, err)
@@ -52,7 +52,7 @@ func patchFinalizers(ctx context.Context, w *objects.Writer, changed, base *kafk
 // release reports whether this operator runs a cluster. If it does not, because the Kafka is gone, is
 // being deleted or is not managed, release removes the finalizers from the pools and deletes the
 // KafkaRebalances that scaling caused.
-func (r *reconciler) release(ctx context.Context, k key, kafka *kafkav1.Kafka) (bool, error) {
+func (r *reconciler) release(ctx context.Context, k key, kafka *apiv1.Kafka) (bool, error) {
 	if r.isOurs(kafka) {
 		return true, nil
 	}
@@ -63,8 +63,8 @@ func (r *reconciler) release(ctx context.Context, k key, kafka *kafkav1.Kafka) (
 	if err != nil {
 		return false, err
 	}
-	pools = slices.DeleteFunc(pools, func(p *kafkav1.KafkaNodePool) bool {
-		return !controllerutil.ContainsFinalizer(p, kafkav1.FinalizerNodePool)
+	pools = slices.DeleteFunc(pools, func(p *apiv1.KafkaNodePool) bool {
+		return !controllerutil.ContainsFinalizer(p, apiv1.FinalizerNodePool)
 	})
 	rebalances, err := r.cached.AutoRebalances(ctx, k)
 	if err != nil || len(pools)+len(rebalances) == 0 {
@@ -82,7 +82,7 @@ func (r *reconciler) release(ctx context.Context, k key, kafka *kafkav1.Kafka) (
 	for _, p := range pools {
 		ctrl.LoggerFrom(ctx).Info("Removing the finalizer from a pool whose Kafka is gone or not managed", "pool", p.Name)
 		changed := p.DeepCopy()
-		controllerutil.RemoveFinalizer(changed, kafkav1.FinalizerNodePool)
+		controllerutil.RemoveFinalizer(changed, apiv1.FinalizerNodePool)
 		failed = append(failed, client.IgnoreNotFound(patchFinalizers(ctx, writer, changed, p)))
 	}
 	for _, rebalance := range rebalances {
@@ -92,6 +92,6 @@ func (r *reconciler) release(ctx context.Context, k key, kafka *kafkav1.Kafka) (
 }
 
 // isOurs reports whether a Kafka exists and is managed by this operator.
-func (r *reconciler) isOurs(kafka *kafkav1.Kafka) bool {
+func (r *reconciler) isOurs(kafka *apiv1.Kafka) bool {
 	return kafka != nil && kafka.DeletionTimestamp == nil && kafka.HandedOver()
 }

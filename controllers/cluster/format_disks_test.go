@@ -9,7 +9,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	kafkav1 "github.com/sluice-kafka/sluice/api/v1"
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/controllers/cluster/plan"
 )
 
@@ -28,7 +28,7 @@ func (e *env) permittedPods() []string {
 	e.t.Helper()
 	var names []string
 	for _, name := range e.podNames() {
-		if e.podOf(name).Annotations[kafkav1.AnnotationStart] != "" {
+		if e.podOf(name).Annotations[apiv1.AnnotationStart] != "" {
 			names = append(names, name)
 		}
 	}
@@ -54,7 +54,7 @@ func TestControllersThatLostTheirDisksWaitForTheMetadata(t *testing.T) {
 	e.restartOperator()
 	e.turns(5)
 	e.staysEmpty("c-controllers-101", "c-controllers-102")
-	message, _ := e.condition(kafkav1.ConditionWarning, plan.ReasonMetadataMissing)
+	message, _ := e.condition(apiv1.ConditionWarning, plan.ReasonMetadataMissing)
 	for _, want := range []string{"c-controllers-101, c-controllers-102", "0 of 3 controllers", "docs/recovery.md"} {
 		if !strings.Contains(message, want) {
 			t.Errorf("the condition %q lacks %q", message, want)
@@ -67,7 +67,7 @@ func TestControllersThatLostTheirDisksWaitForTheMetadata(t *testing.T) {
 	e.staysEmpty("c-controllers-101", "c-controllers-102")
 	// Somebody copies the log to another one.
 	pod := e.podOf("c-controllers-101")
-	pod.Annotations[kafkav1.AnnotationStart] = "true"
+	pod.Annotations[apiv1.AnnotationStart] = "true"
 	e.must(e.store.Update(e.byKubelet(), pod))
 	e.until("the cluster is ready", e.isReady)
 	e.turns(2)
@@ -106,7 +106,7 @@ func TestRestoredClusterFormatsNoDiskBeforeItRuns(t *testing.T) {
 	t.Parallel()
 	e, id := laidDown(t)
 	e.deleteClaims("data-c-controllers-101")
-	for _, o := range []client.Object{secondKafka(), keptPool("controllers", 3, kafkav1.RoleController), keptPool("brokers", 3, kafkav1.RoleBroker)} {
+	for _, o := range []client.Object{secondKafka(), keptPool("controllers", 3, apiv1.RoleController), keptPool("brokers", 3, apiv1.RoleBroker)} {
 		e.must(e.store.Create(e.byKubelet(), o))
 	}
 	e.until("the pods are created", func() bool { return len(e.podNames()) == 6 })
@@ -120,37 +120,37 @@ func TestRestoredClusterFormatsNoDiskBeforeItRuns(t *testing.T) {
 }
 
 // ephemeral has a pool's disks go with their pods.
-func ephemeral(pool *kafkav1.KafkaNodePool) *kafkav1.KafkaNodePool {
-	pool.Spec.Storage = &kafkav1.Storage{SingleVolume: kafkav1.SingleVolume{Type: kafkav1.StorageEphemeral}}
+func ephemeral(pool *apiv1.KafkaNodePool) *apiv1.KafkaNodePool {
+	pool.Spec.Storage = &apiv1.Storage{SingleVolume: apiv1.SingleVolume{Type: apiv1.StorageEphemeral}}
 	return pool
 }
 
 func TestOnlyControllerWithEphemeralStorageIsNotRestarted(t *testing.T) {
 	t.Parallel()
 	for name, tc := range map[string]struct {
-		brokers *kafkav1.KafkaNodePool
+		brokers *apiv1.KafkaNodePool
 		// returns reports whether the cluster comes back after somebody deleted the pod.
 		returns bool
 	}{
-		"brokers with disks wait for its metadata": {brokers: newPool("brokers", 1, kafkav1.RoleBroker)},
-		"without any disks a new cluster starts":   {brokers: ephemeral(newPool("brokers", 1, kafkav1.RoleBroker)), returns: true},
+		"brokers with disks wait for its metadata": {brokers: newPool("brokers", 1, apiv1.RoleBroker)},
+		"without any disks a new cluster starts":   {brokers: ephemeral(newPool("brokers", 1, apiv1.RoleBroker)), returns: true},
 	} {
 		t.Run(name, func(t *testing.T) {
-			e := newEnv(t, newKafka(), ephemeral(newPool("controllers", 1, kafkav1.RoleController)), tc.brokers)
+			e := newEnv(t, newKafka(), ephemeral(newPool("controllers", 1, apiv1.RoleController)), tc.brokers)
 			e.until("the cluster is ready", e.isReady)
 			i := slices.IndexFunc(e.podNames(), func(name string) bool { return strings.HasPrefix(name, "c-controllers") })
 			controller := e.podNames()[i]
 			uid := e.podOf(controller).UID
 			e.addVolume()
 			e.turns(10)
-			message, _ := e.condition(kafkav1.ConditionWarning, plan.ReasonMetadataEphemeral)
+			message, _ := e.condition(apiv1.ConditionWarning, plan.ReasonMetadataEphemeral)
 			if e.podOf(controller).UID != uid || !strings.Contains(message, "restart of "+controller) {
 				t.Fatalf("condition %q\n%s", message, e.describe())
 			}
 			e.must(e.store.Delete(e.byKubelet(), get[corev1.Pod](e, controller)))
 			e.kubelet()
 			e.turns(5)
-			if _, held := e.condition(kafkav1.ConditionWarning, plan.ReasonMetadataMissing); held == tc.returns {
+			if _, held := e.condition(apiv1.ConditionWarning, plan.ReasonMetadataMissing); held == tc.returns {
 				t.Errorf("it waits: %v\n%s", held, e.describe())
 			}
 		})

@@ -14,7 +14,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 	ctrl "sigs.k8s.io/controller-runtime"
 
-	kafkav1 "github.com/sluice-kafka/sluice/api/v1"
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/controllers/cluster/fake"
 	"github.com/sluice-kafka/sluice/controllers/cluster/plan"
 )
@@ -155,14 +155,14 @@ func TestRefusedOptionKeepsNoOtherAway(t *testing.T) {
 	t.Parallel()
 	e := running(t, 3)
 	e.kafka.Refused["log.cleaner.threads"] = true
-	edit(e, "c", func(k *kafkav1.Kafka) {
+	edit(e, "c", func(k *apiv1.Kafka) {
 		k.Spec.Kafka.Config = config(map[string]string{"log.cleaner.threads": "2", "message.max.bytes": "2000000"})
 	})
 	e.turns(2)
 	if got := e.kafka.Defaults(); got["message.max.bytes"] != "2000000" {
 		t.Errorf("defaults %v", got)
 	}
-	message, ok := e.condition(kafkav1.ConditionWarning, plan.ReasonInvalidConfig)
+	message, ok := e.condition(apiv1.ConditionWarning, plan.ReasonInvalidConfig)
 	if !ok || !strings.Contains(message, "log.cleaner.threads") || strings.Contains(message, "message.max.bytes") {
 		t.Errorf("condition %q\n%s", message, e.describe())
 	}
@@ -190,7 +190,7 @@ func TestOptionIsChangedWithOneCallAndNotRepeated(t *testing.T) {
 	for name, tc := range tests {
 		t.Run(name, func(t *testing.T) {
 			e := running(t, 3)
-			edit(e, "c", func(k *kafkav1.Kafka) { k.Spec.Kafka.Config = config(map[string]string{tc.option: tc.value}) })
+			edit(e, "c", func(k *apiv1.Kafka) { k.Spec.Kafka.Config = config(map[string]string{tc.option: tc.value}) })
 			e.turns(2)
 			if diff := cmp.Diff(tc.want, sorted(e.kafka.TakeWrites())); diff != "" {
 				t.Errorf("-want +got:\n%s\n%s", diff, e.describe())
@@ -210,7 +210,7 @@ func TestOptionIsChangedWithOneCallAndNotRepeated(t *testing.T) {
 func TestThreadsChangeInStepsOneSoonAfterTheOther(t *testing.T) {
 	t.Parallel()
 	e := running(t, 3)
-	edit(e, "c", func(k *kafkav1.Kafka) { k.Spec.Kafka.Config = config(map[string]string{"num.io.threads": "40"}) })
+	edit(e, "c", func(k *apiv1.Kafka) { k.Spec.Kafka.Config = config(map[string]string{"num.io.threads": "40"}) })
 	for _, threads := range []string{"16", "32", "40"} {
 		e.turns(1)
 		want := []string{"AlterDefaultConfig (SET num.io.threads=" + threads + ")"}
@@ -228,8 +228,8 @@ func TestThreadsChangeInStepsOneSoonAfterTheOther(t *testing.T) {
 	e.settled()
 }
 
-func config(options map[string]string) kafkav1.Config {
-	c := kafkav1.Config{}
+func config(options map[string]string) apiv1.Config {
+	c := apiv1.Config{}
 	for _, name := range slices.Sorted(maps.Keys(options)) {
 		v := c[name]
 		v.Raw = fmt.Appendf(nil, "%q", options[name])

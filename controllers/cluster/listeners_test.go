@@ -7,21 +7,21 @@ import (
 	"github.com/google/go-cmp/cmp"
 	apiextensionsv1 "k8s.io/apiextensions-apiserver/pkg/apis/apiextensions/v1"
 
-	kafkav1 "github.com/sluice-kafka/sluice/api/v1"
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 )
 
 func TestStatusListsOnlyListenersThatAreServed(t *testing.T) {
 	t.Parallel()
 	kafka := newKafka()
-	kafka.Spec.Kafka.Listeners = []kafkav1.KafkaListener{
-		{Name: "users", Port: 9094, Type: kafkav1.ListenerInternal, Authentication: &apiextensionsv1.JSON{Raw: []byte(`{"type": "custom"}`)}},
+	kafka.Spec.Kafka.Listeners = []apiv1.KafkaListener{
+		{Name: "users", Port: 9094, Type: apiv1.ListenerInternal, Authentication: &apiextensionsv1.JSON{Raw: []byte(`{"type": "custom"}`)}},
 		{Name: "outside", Port: 9095, Type: "nodeport"},
-		{Name: "plain", Port: 9092, Type: kafkav1.ListenerInternal},
+		{Name: "plain", Port: 9092, Type: apiv1.ListenerInternal},
 	}
 	e := brought(t, kafka, 1, 1)
 	host := "c-kafka-bootstrap.kafka.svc"
-	want := []kafkav1.ListenerStatus{{
-		Name: "plain", BootstrapServers: host + ":9092", Addresses: []kafkav1.ListenerAddress{{Host: host, Port: 9092}},
+	want := []apiv1.ListenerStatus{{
+		Name: "plain", BootstrapServers: host + ":9092", Addresses: []apiv1.ListenerAddress{{Host: host, Port: 9092}},
 	}}
 	if diff := cmp.Diff(want, e.kafkaResource().Status.Listeners); diff != "" {
 		t.Errorf("-want +got:\n%s", diff)
@@ -32,9 +32,9 @@ func TestStatusListsOnlyListenersThatAreServed(t *testing.T) {
 func TestListenerKeepsItsNameInKafkaWhenItIsRenamed(t *testing.T) {
 	t.Parallel()
 	e := running(t, 3)
-	edit(e, "c", func(k *kafkav1.Kafka) {
+	edit(e, "c", func(k *apiv1.Kafka) {
 		k.Spec.Kafka.Listeners[0].Name = "clients"
-		k.Spec.Kafka.Config = kafkav1.Config{"listener.name.clients-9092.max.connections": {Raw: []byte("100")}}
+		k.Spec.Kafka.Config = apiv1.Config{"listener.name.clients-9092.max.connections": {Raw: []byte("100")}}
 	})
 	e.scale("brokers", 4)
 	for range 12 {

@@ -4,19 +4,19 @@ import (
 	"strings"
 	"testing"
 
-	kafkav1 "github.com/sluice-kafka/sluice/api/v1"
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/internal/cluster/brokerpod"
 )
 
 // Kafka does not start where it finds its metadata log outside of metadata.log.dir.
 func TestMetadataLogIsNotMoved(t *testing.T) {
 	t.Parallel()
-	shared := func(s *kafkav1.Storage, id int) *kafkav1.Storage {
+	shared := func(s *apiv1.Storage, id int) *apiv1.Storage {
 		s.Volumes[id].KraftMetadata = "shared"
 		return s
 	}
 	for name, tc := range map[string]struct {
-		storage *kafkav1.Storage
+		storage *apiv1.Storage
 		// starts of a broker and of the controller: those that were there, and one for the change.
 		starts    int
 		condition string
@@ -26,15 +26,15 @@ func TestMetadataLogIsNotMoved(t *testing.T) {
 		"the volume of the controllers is gone": {volumes(2), 1, "volume data-1, which has the metadata log of controller 3, is missing"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			mixed := newPool("mixed", 1, kafkav1.RoleController, kafkav1.RoleBroker)
-			brokers := newPool("brokers", 3, kafkav1.RoleBroker)
+			mixed := newPool("mixed", 1, apiv1.RoleController, apiv1.RoleBroker)
+			brokers := newPool("brokers", 3, apiv1.RoleBroker)
 			mixed.Spec.Storage, brokers.Spec.Storage = volumes(1, 2), volumes(1, 2)
 			e := newEnv(t, newKafka(), brokers, mixed)
 			e.until("it is ready", e.isReady)
 			e.turns(2)
 			for _, pool := range []string{"mixed", "brokers"} {
 				if pool == "mixed" || tc.starts > 1 {
-					edit(e, pool, func(p *kafkav1.KafkaNodePool) { p.Spec.Storage = tc.storage })
+					edit(e, pool, func(p *apiv1.KafkaNodePool) { p.Spec.Storage = tc.storage })
 				}
 			}
 			e.turns(16)
@@ -58,16 +58,16 @@ func TestMetadataLogIsNotMoved(t *testing.T) {
 
 func TestMetadataLogIsFoundOnKeptDisks(t *testing.T) {
 	t.Parallel()
-	mixed := keptPool("mixed", 3, kafkav1.RoleController, kafkav1.RoleBroker)
+	mixed := keptPool("mixed", 3, apiv1.RoleController, apiv1.RoleBroker)
 	mixed.Spec.Storage = volumes(1)
 	e := newEnv(t, newKafka(), mixed)
 	e.until("it is ready", e.isReady)
-	edit(e, "mixed", func(p *kafkav1.KafkaNodePool) { p.Spec.Storage = volumes(0, 1) })
+	edit(e, "mixed", func(p *apiv1.KafkaNodePool) { p.Spec.Storage = volumes(0, 1) })
 	e.until("all have the new volume", func() bool { return e.kafka.Starts(0) == 2 && e.kafka.Starts(1) == 2 && e.kafka.Starts(2) == 2 })
 	e.turns(3)
 	e.deleteCluster()
 	e.collectGarbage()
-	again := keptPool("mixed", 3, kafkav1.RoleController, kafkav1.RoleBroker)
+	again := keptPool("mixed", 3, apiv1.RoleController, apiv1.RoleBroker)
 	again.Spec.Storage = volumes(0, 1)
 	e.must(e.store.Create(e.byKubelet(), again))
 	e.must(e.store.Create(e.byKubelet(), secondKafka()))

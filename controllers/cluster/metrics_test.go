@@ -6,7 +6,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/prometheus/client_golang/prometheus/testutil"
 
-	kafkav1 "github.com/sluice-kafka/sluice/api/v1"
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/internal/operator/metrics"
 )
 
@@ -25,7 +25,7 @@ func TestNoSeriesOutlivesWhatItMeasures(t *testing.T) {
 	wantSeries(2, "sluice_cluster_reachable", "sluice_cluster_restarts_total")
 	wantSeries(0, "sluice_cluster_certificate_expiration_timestamp_seconds")
 
-	e.annotate("c", kafkav1.AnnotationPauseReconciliation, "true")
+	e.annotate("c", apiv1.AnnotationPauseReconciliation, "true")
 	e.turns(1)
 	wantSeries(1, "sluice_cluster_condition")
 	wantSeries(0, "sluice_cluster_reachable", "sluice_cluster_nodes")

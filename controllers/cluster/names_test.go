@@ -13,7 +13,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/client/interceptor"
 
-	kafkav1 "github.com/sluice-kafka/sluice/api/v1"
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/controllers/cluster/objects"
 	"github.com/sluice-kafka/sluice/controllers/cluster/plan"
 )
@@ -22,12 +22,12 @@ import (
 // Kafka c-x.
 func TestClustersWhosePodsShareNamesLeaveEachOtherAlone(t *testing.T) {
 	t.Parallel()
-	e := newEnv(t, newKafka(), newPool("x-brokers", 1, kafkav1.RoleBroker, kafkav1.RoleController))
+	e := newEnv(t, newKafka(), newPool("x-brokers", 1, apiv1.RoleBroker, apiv1.RoleController))
 	e.turns(4)
 	before := e.all()
-	other, pool := newKafka(), newPool("brokers", 2, kafkav1.RoleBroker, kafkav1.RoleController)
+	other, pool := newKafka(), newPool("brokers", 2, apiv1.RoleBroker, apiv1.RoleController)
 	other.Name, other.UID = "c-x", "the-other"
-	pool.Labels[kafkav1.LabelCluster] = "c-x"
+	pool.Labels[apiv1.LabelCluster] = "c-x"
 	e.must(e.store.Create(e.byKubelet(), other))
 	e.must(e.store.Create(e.byKubelet(), pool))
 	for range 3 {
@@ -45,7 +45,7 @@ func TestClustersWhosePodsShareNamesLeaveEachOtherAlone(t *testing.T) {
 		t.Errorf("the first cluster is not ready:\n%s", e.describe())
 	}
 	message := ""
-	for _, c := range get[kafkav1.Kafka](e, "c-x").Status.Conditions {
+	for _, c := range get[apiv1.Kafka](e, "c-x").Status.Conditions {
 		if c.Reason == plan.ReasonNameTaken {
 			message = c.Message
 		}
@@ -64,10 +64,10 @@ func TestClustersWhosePodsShareNamesLeaveEachOtherAlone(t *testing.T) {
 // and its write.
 func TestClustersThatAreCreatedAtOnceDoNotTakeEachOthersNames(t *testing.T) {
 	t.Parallel()
-	other, pool := newKafka(), newPool("brokers", 1, kafkav1.RoleBroker, kafkav1.RoleController)
+	other, pool := newKafka(), newPool("brokers", 1, apiv1.RoleBroker, apiv1.RoleController)
 	other.Name, other.UID = "c-x", "the-other"
-	pool.Labels[kafkav1.LabelCluster] = "c-x"
-	e := newEnv(t, newKafka(), newPool("x-brokers", 1, kafkav1.RoleBroker, kafkav1.RoleController), other, pool)
+	pool.Labels[apiv1.LabelCluster] = "c-x"
+	e := newEnv(t, newKafka(), newPool("x-brokers", 1, apiv1.RoleBroker, apiv1.RoleController), other, pool)
 	interrupted := false
 	e.writers = objects.NewWriters(interceptor.NewClient(e.store, interceptor.Funcs{
 		Create: func(ctx context.Context, c client.WithWatch, o client.Object, opts ...client.CreateOption) error {
@@ -133,7 +133,7 @@ func TestObjectsOfOthersAreLeftAlone(t *testing.T) {
 			"without an owner": func(client.Object) {},
 			"of a Deployment, with the labels of the cluster": func(o client.Object) {
 				o.SetLabels(map[string]string{
-					kafkav1.LabelCluster: "c", kafkav1.LabelPoolName: "brokers", kafkav1.LabelManagedBy: kafkav1.FieldManager, kafkav1.LabelFacts: "true",
+					apiv1.LabelCluster: "c", apiv1.LabelPoolName: "brokers", apiv1.LabelManagedBy: apiv1.FieldManager, apiv1.LabelFacts: "true",
 				})
 				yes := true
 				o.SetOwnerReferences([]metav1.OwnerReference{{APIVersion: "apps/v1", Kind: "Deployment", Name: "shop", UID: "1", Controller: &yes}})
@@ -142,13 +142,13 @@ func TestObjectsOfOthersAreLeftAlone(t *testing.T) {
 			t.Run(name+" "+of, func(t *testing.T) {
 				theirs := theirs.DeepCopyObject().(client.Object)
 				change(theirs)
-				e := newEnv(t, newKafka(), newPool("brokers", 2, kafkav1.RoleBroker, kafkav1.RoleController), theirs)
+				e := newEnv(t, newKafka(), newPool("brokers", 2, apiv1.RoleBroker, apiv1.RoleController), theirs)
 				before := e.all()[name]
 				e.turns(4)
 				if diff := cmp.Diff(before, e.all()[name]); diff != "" {
 					t.Errorf("it was changed: -was +is\n%s", diff)
 				}
-				if message, _ := e.condition(kafkav1.ConditionWarning, plan.ReasonNameTaken); !strings.Contains(message, name) {
+				if message, _ := e.condition(apiv1.ConditionWarning, plan.ReasonNameTaken); !strings.Contains(message, name) {
 					t.Errorf("the condition does not name it: %q", message)
 				}
 				if get[corev1.Pod](e, "c-brokers-1") == nil {
@@ -169,12 +169,12 @@ func TestPodOfAnotherIsNeitherCountedNorDeleted(t *testing.T) {
 	theirs := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{
 		Namespace: theKey.Namespace, Name: "c-brokers-0",
 	}}
-	e := newEnv(t, newKafka(), newPool("brokers", 2, kafkav1.RoleBroker, kafkav1.RoleController), theirs)
+	e := newEnv(t, newKafka(), newPool("brokers", 2, apiv1.RoleBroker, apiv1.RoleController), theirs)
 	e.turns(4)
 	if pod := e.podOf("c-brokers-0"); len(pod.OwnerReferences) > 0 || pod.DeletionTimestamp != nil {
 		t.Errorf("the pod became %+v", pod.ObjectMeta)
 	}
-	if message, _ := e.condition(kafkav1.ConditionWarning, plan.ReasonNameTaken); !strings.Contains(message, "Pod c-brokers-0") {
+	if message, _ := e.condition(apiv1.ConditionWarning, plan.ReasonNameTaken); !strings.Contains(message, "Pod c-brokers-0") {
 		t.Errorf("the condition does not name it: %q", message)
 	}
 }
@@ -183,36 +183,36 @@ func TestPodOfAnotherIsNeitherCountedNorDeleted(t *testing.T) {
 func TestDisksAreTakenOverFromStrimzi(t *testing.T) {
 	t.Parallel()
 	for name, tc := range map[string]struct {
-		change func(*kafkav1.Kafka, *corev1.PersistentVolumeClaim)
+		change func(*apiv1.Kafka, *corev1.PersistentVolumeClaim)
 		taken  bool
 	}{
-		"without an owner": {change: func(*kafkav1.Kafka, *corev1.PersistentVolumeClaim) {}},
-		"owned by the Kafka": {change: func(k *kafkav1.Kafka, c *corev1.PersistentVolumeClaim) {
-			c.OwnerReferences = []metav1.OwnerReference{{APIVersion: kafkav1.GroupVersion.String(), Kind: kafkav1.KindKafka, Name: k.Name, UID: k.UID}}
+		"without an owner": {change: func(*apiv1.Kafka, *corev1.PersistentVolumeClaim) {}},
+		"owned by the Kafka": {change: func(k *apiv1.Kafka, c *corev1.PersistentVolumeClaim) {
+			c.OwnerReferences = []metav1.OwnerReference{{APIVersion: apiv1.GroupVersion.String(), Kind: apiv1.KindKafka, Name: k.Name, UID: k.UID}}
 		}},
-		"of an earlier Kafka": {taken: true, change: func(k *kafkav1.Kafka, c *corev1.PersistentVolumeClaim) {
+		"of an earlier Kafka": {taken: true, change: func(k *apiv1.Kafka, c *corev1.PersistentVolumeClaim) {
 			c.CreationTimestamp = metav1.Unix(1000, 0)
 			k.CreationTimestamp = metav1.Unix(2000, 0)
 		}},
-		"of another cluster": {taken: true, change: func(_ *kafkav1.Kafka, c *corev1.PersistentVolumeClaim) { c.Labels[kafkav1.LabelCluster] = "other" }},
+		"of another cluster": {taken: true, change: func(_ *apiv1.Kafka, c *corev1.PersistentVolumeClaim) { c.Labels[apiv1.LabelCluster] = "other" }},
 	} {
 		t.Run(name, func(t *testing.T) {
-			kafka, pool := newKafka(), newPool("nodes", 1, kafkav1.RoleBroker, kafkav1.RoleController)
+			kafka, pool := newKafka(), newPool("nodes", 1, apiv1.RoleBroker, apiv1.RoleController)
 			kafka.Status.ClusterID = "AAAAAAAAAAAAAAAAAAAAAA"
-			pool.Status = kafkav1.KafkaNodePoolStatus{NodeIDs: []int64{0}, Roles: pool.Spec.Roles, ClusterID: kafka.Status.ClusterID}
+			pool.Status = apiv1.KafkaNodePoolStatus{NodeIDs: []int64{0}, Roles: pool.Spec.Roles, ClusterID: kafka.Status.ClusterID}
 			claim := &corev1.PersistentVolumeClaim{ObjectMeta: metav1.ObjectMeta{
 				Namespace: theKey.Namespace, Name: "data-c-nodes-0", UID: "strimzis",
-				Labels: map[string]string{kafkav1.LabelCluster: "c", kafkav1.LabelManagedBy: "strimzi-cluster-operator"},
+				Labels: map[string]string{apiv1.LabelCluster: "c", apiv1.LabelManagedBy: "strimzi-cluster-operator"},
 			}}
 			tc.change(kafka, claim)
 			e := newEnv(t, kafka, pool, claim)
 			e.metadata[claim.UID] = true
 			e.turns(6)
-			message, taken := e.condition(kafkav1.ConditionWarning, plan.ReasonNameTaken)
+			message, taken := e.condition(apiv1.ConditionWarning, plan.ReasonNameTaken)
 			if taken != tc.taken || e.isReady() == tc.taken {
 				t.Errorf("taken %t, want %t: %s\n%s", taken, tc.taken, message, e.describe())
 			}
-			if now := get[corev1.PersistentVolumeClaim](e, claim.Name); now.UID != "strimzis" || (now.Labels[kafkav1.LabelManagedBy] == kafkav1.FieldManager) == tc.taken {
+			if now := get[corev1.PersistentVolumeClaim](e, claim.Name); now.UID != "strimzis" || (now.Labels[apiv1.LabelManagedBy] == apiv1.FieldManager) == tc.taken {
 				t.Errorf("the claim is %+v", now.ObjectMeta)
 			}
 		})

@@ -6,14 +6,14 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 
-	kafkav1 "github.com/sluice-kafka/sluice/api/v1"
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/internal/cluster/brokerpod"
 	"github.com/sluice-kafka/sluice/internal/kafka"
 )
 
 func (e *env) setOptions(options map[string]string) {
 	e.t.Helper()
-	edit(e, "c", func(k *kafkav1.Kafka) { k.Spec.Kafka.Config = config(options) })
+	edit(e, "c", func(k *apiv1.Kafka) { k.Spec.Kafka.Config = config(options) })
 }
 
 func (e *env) hasOption(pod, line string) bool {
@@ -62,7 +62,7 @@ func TestKafkaIsNotReadyWhileNoBrokerCanTakeAnOption(t *testing.T) {
 	e.kafka.Unreachable = kafka.ErrUnreachable
 	e.setOptions(map[string]string{"message.max.bytes": "2000000"})
 	e.turns(3)
-	if message, _ := e.condition(kafkav1.ConditionNotReady, kafkav1.ReasonRollingUpdate); !strings.Contains(message, "have yet to be changed: message.max.bytes") {
+	if message, _ := e.condition(apiv1.ConditionNotReady, apiv1.ReasonRollingUpdate); !strings.Contains(message, "have yet to be changed: message.max.bytes") {
 		t.Errorf("condition %q\n%s", message, e.describe())
 	}
 	e.kafka.Unreachable = nil
@@ -73,7 +73,7 @@ func TestKafkaIsNotReadyWhileNoBrokerCanTakeAnOption(t *testing.T) {
 func TestOptionAndImageTakeOneRestart(t *testing.T) {
 	t.Parallel()
 	e := running(t, 3)
-	edit(e, "c", func(k *kafkav1.Kafka) {
+	edit(e, "c", func(k *apiv1.Kafka) {
 		k.Spec.Kafka.Image, k.Spec.Kafka.Config = "other", config(map[string]string{"num.io.threads": "20"})
 	})
 	e.turns(20)

@@ -12,7 +12,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	kafkav1 "github.com/sluice-kafka/sluice/api/v1"
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 )
 
 // orphan deletes the Kafka as `kubectl delete --cascade=orphan` does: all that it owned
@@ -64,7 +64,7 @@ func TestNodesThatOutlivedTheirKafkaAreRecreatedWhileTheNextIsRefused(t *testing
 					t.Errorf("broker %d was restarted", id)
 				}
 			}
-			edit(e, "c", func(k *kafkav1.Kafka) { k.Spec.Kafka.Listeners = k.Spec.Kafka.Listeners[:1] })
+			edit(e, "c", func(k *apiv1.Kafka) { k.Spec.Kafka.Listeners = k.Spec.Kafka.Listeners[:1] })
 			e.turns(4)
 			e.settled()
 		})

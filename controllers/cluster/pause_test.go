@@ -7,14 +7,14 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 
-	kafkav1 "github.com/sluice-kafka/sluice/api/v1"
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/internal/cluster/brokerpod"
 )
 
 func TestMissingPodsComeBackDuringAPause(t *testing.T) {
 	t.Parallel()
 	e := running(t, 3)
-	e.annotate("c", kafkav1.AnnotationPauseReconciliation, "true")
+	e.annotate("c", apiv1.AnnotationPauseReconciliation, "true")
 	e.addVolume()
 	e.scale("brokers", 5)
 	e.turns(1)
@@ -29,7 +29,7 @@ func TestMissingPodsComeBackDuringAPause(t *testing.T) {
 	e.must(e.store.Status().Update(e.byKubelet(), evicted))
 	e.restartOperator()
 	e.turns(1)
-	if message, _ := e.condition(kafkav1.ConditionReconciliationPaused, ""); !strings.Contains(message, "not ready: c-brokers-1, c-brokers-2, c-controllers-100") {
+	if message, _ := e.condition(apiv1.ConditionReconciliationPaused, ""); !strings.Contains(message, "not ready: c-brokers-1, c-brokers-2, c-controllers-100") {
 		t.Errorf("condition %q", message)
 	}
 	e.turns(3)
@@ -46,18 +46,18 @@ func TestMissingPodsComeBackDuringAPause(t *testing.T) {
 	if w := e.takeWrites(); len(w) > 0 {
 		t.Errorf("wrote %v with nothing to do", w)
 	}
-	e.annotate("c", kafkav1.AnnotationPauseReconciliation, "")
+	e.annotate("c", apiv1.AnnotationPauseReconciliation, "")
 	e.until("the changes are made", func() bool { return len(e.podNames()) == 8 && e.secretOf("c-brokers-0") != "" })
 }
 
 func TestPauseSaysWhichPodsStayDown(t *testing.T) {
 	t.Parallel()
 	e := running(t, 3)
-	e.annotate("c", kafkav1.AnnotationPauseReconciliation, "true")
+	e.annotate("c", apiv1.AnnotationPauseReconciliation, "true")
 	e.deleteRevisions()
 	e.lose("c-brokers-1")
 	e.turns(2)
-	message, _ := e.condition(kafkav1.ConditionReconciliationPaused, "")
+	message, _ := e.condition(apiv1.ConditionReconciliationPaused, "")
 	for _, part := range []string{"scaling and restarts wait", "stay down until then", "c-brokers-1"} {
 		if !strings.Contains(message, part) {
 			t.Errorf("%q does not say %q", message, part)
@@ -72,9 +72,9 @@ func TestPauseNamesTheRebalanceThatItStops(t *testing.T) {
 	t.Parallel()
 	e := held(t)
 	e.move()
-	e.annotate("c", kafkav1.AnnotationPauseReconciliation, "true")
+	e.annotate("c", apiv1.AnnotationPauseReconciliation, "true")
 	e.turns(1)
-	if message, _ := e.condition(kafkav1.ConditionReconciliationPaused, ""); !strings.Contains(message, "the moves of KafkaRebalance "+removal+" are stopped") {
+	if message, _ := e.condition(apiv1.ConditionReconciliationPaused, ""); !strings.Contains(message, "the moves of KafkaRebalance "+removal+" are stopped") {
 		t.Errorf("condition %q", message)
 	}
 }

@@ -11,7 +11,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	kafkav1 "github.com/sluice-kafka/sluice/api/v1"
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/controllers/cluster/plan"
 	"github.com/sluice-kafka/sluice/internal/kafka"
 )
@@ -19,35 +19,35 @@ import (
 func TestDeletedPoolStaysUntilItsBrokersAreEmpty(t *testing.T) {
 	t.Parallel()
 	e := running(t, 3)
-	e.addPool(newPool("others", 2, kafkav1.RoleBroker))
+	e.addPool(newPool("others", 2, apiv1.RoleBroker))
 	e.until("all five brokers run", func() bool { return len(e.kafka.Registered()) == 5 })
 	e.kafka.Place("data", 0, 0, 3)
 	e.kafka.Place("data", 1, 4, 1)
 	e.turns(2)
-	e.must(e.store.Delete(e.byKubelet(), get[kafkav1.KafkaNodePool](e, "others")))
+	e.must(e.store.Delete(e.byKubelet(), get[apiv1.KafkaNodePool](e, "others")))
 	e.turns(5)
-	if pool := get[kafkav1.KafkaNodePool](e, "others"); pool == nil || !slices.Equal(pool.Status.NodeIDs, []int64{3, 4}) {
+	if pool := get[apiv1.KafkaNodePool](e, "others"); pool == nil || !slices.Equal(pool.Status.NodeIDs, []int64{3, 4}) {
 		t.Fatalf("the pool is %v", pool)
 	}
 	if !e.kafka.Cordoned(3) || !e.kafka.Cordoned(4) || e.kafka.Cordoned(0) {
 		t.Error("not those that go are cordoned")
 	}
 	e.kafka.Drain(3, 4)
-	e.until("the pool is gone", func() bool { return get[kafkav1.KafkaNodePool](e, "others") == nil })
+	e.until("the pool is gone", func() bool { return get[apiv1.KafkaNodePool](e, "others") == nil })
 	e.gone(3, 4)
 }
 
 func TestLastBrokersAreRemovedWithoutKafka(t *testing.T) {
 	t.Parallel()
 	e := running(t, 2)
-	e.must(e.store.Delete(e.byKubelet(), get[kafkav1.KafkaNodePool](e, "brokers")))
-	e.until("the pool is gone", func() bool { return get[kafkav1.KafkaNodePool](e, "brokers") == nil })
+	e.must(e.store.Delete(e.byKubelet(), get[apiv1.KafkaNodePool](e, "brokers")))
+	e.until("the pool is gone", func() bool { return get[apiv1.KafkaNodePool](e, "brokers") == nil })
 	if got := e.objectNames()["claims"]; len(got) != 3 {
 		t.Errorf("claims %v", got)
 	}
 }
 
-func (e *env) addPool(p *kafkav1.KafkaNodePool) {
+func (e *env) addPool(p *apiv1.KafkaNodePool) {
 	e.t.Helper()
 	e.must(e.store.Create(e.byKubelet(), p))
 }
@@ -59,11 +59,11 @@ func TestPoolsGoAtOnceWithTheirKafka(t *testing.T) {
 			e.must(e.store.Delete(e.byKubelet(), e.kafkaResource()))
 		},
 		"the Kafka is being deleted": func(e *env) {
-			edit(e, "c", func(k *kafkav1.Kafka) { k.Finalizers = []string{"foregroundDeletion"} })
+			edit(e, "c", func(k *apiv1.Kafka) { k.Finalizers = []string{"foregroundDeletion"} })
 			e.must(e.store.Delete(e.byKubelet(), e.kafkaResource()))
 		},
 		"the Kafka is not handed to the operator any more": func(e *env) {
-			e.annotate("c", kafkav1.AnnotationSluiceManaged, "")
+			e.annotate("c", apiv1.AnnotationSluiceManaged, "")
 		},
 	}
 	for name, let := range tests {
@@ -93,8 +93,8 @@ func TestPoolsGoAtOnceWithTheirKafka(t *testing.T) {
 func TestNobodyElsesKafkaIsTouched(t *testing.T) {
 	t.Parallel()
 	kafka := newKafka()
-	delete(kafka.Annotations, kafkav1.AnnotationSluiceManaged)
-	e := newEnv(t, kafka, newPool("brokers", 3, kafkav1.RoleBroker), newPool("controllers", 3, kafkav1.RoleController))
+	delete(kafka.Annotations, apiv1.AnnotationSluiceManaged)
+	e := newEnv(t, kafka, newPool("brokers", 3, apiv1.RoleBroker), newPool("controllers", 3, apiv1.RoleController))
 	e.turns(3)
 	if w := e.takeWrites(); len(w) > 0 {
 		t.Errorf("wrote %v", w)
@@ -114,7 +114,7 @@ func TestClusterThatStrimziRunsIsLeftAlone(t *testing.T) {
 	if len(e.kafka.Calls()) > 0 {
 		t.Errorf("called %v", e.kafka.Calls())
 	}
-	if message, ok := e.condition(kafkav1.ConditionWarning, plan.ReasonStrimziRuns); !ok || !strings.Contains(message, "c-brokers") {
+	if message, ok := e.condition(apiv1.ConditionWarning, plan.ReasonStrimziRuns); !ok || !strings.Contains(message, "c-brokers") {
 		t.Errorf("condition %q", message)
 	}
 	if n := count(e.eventReasons(), "StrimziPodSetExists"); n != 1 {
@@ -122,7 +122,7 @@ func TestClusterThatStrimziRunsIsLeftAlone(t *testing.T) {
 	}
 	e.must(e.store.Delete(e.byKubelet(), set))
 	e.turns(2)
-	if _, ok := e.condition(kafkav1.ConditionWarning, plan.ReasonStrimziRuns); ok || !e.isReady() {
+	if _, ok := e.condition(apiv1.ConditionWarning, plan.ReasonStrimziRuns); ok || !e.isReady() {
 		t.Errorf("stood back forever:\n%s", e.describe())
 	}
 }
@@ -130,16 +130,16 @@ func TestClusterThatStrimziRunsIsLeftAlone(t *testing.T) {
 func TestPausedKafkaIsLeftAsItIs(t *testing.T) {
 	t.Parallel()
 	e := running(t, 3)
-	e.annotate("c", kafkav1.AnnotationPauseReconciliation, "true")
+	e.annotate("c", apiv1.AnnotationPauseReconciliation, "true")
 	e.scale("brokers", 5)
 	e.turns(3)
 	if got := e.takeWrites(); !slices.Equal(got, []string{"patch Kafka c/status"}) {
 		t.Errorf("wrote %v", got)
 	}
-	if _, ok := e.condition(kafkav1.ConditionReconciliationPaused, ""); !ok {
+	if _, ok := e.condition(apiv1.ConditionReconciliationPaused, ""); !ok {
 		t.Errorf("not said:\n%s", e.describe())
 	}
-	e.annotate("c", kafkav1.AnnotationPauseReconciliation, "")
+	e.annotate("c", apiv1.AnnotationPauseReconciliation, "")
 	e.until("five brokers run", func() bool { return len(e.kafka.Registered()) == 5 })
 }
 
@@ -149,8 +149,8 @@ func TestFaultyResourcesTouchNoPodAndStopNoCordon(t *testing.T) {
 	e.spread(5)
 	e.turns(1)
 	e.takeWrites()
-	edit(e, "c", func(k *kafkav1.Kafka) {
-		k.Spec.Kafka.Listeners = append(k.Spec.Kafka.Listeners, kafkav1.KafkaListener{Name: "plain", Port: 9092, Type: kafkav1.ListenerInternal})
+	edit(e, "c", func(k *apiv1.Kafka) {
+		k.Spec.Kafka.Listeners = append(k.Spec.Kafka.Listeners, apiv1.KafkaListener{Name: "plain", Port: 9092, Type: apiv1.ListenerInternal})
 	})
 	e.scale("brokers", 3)
 	e.turns(3)
@@ -159,7 +159,7 @@ func TestFaultyResourcesTouchNoPodAndStopNoCordon(t *testing.T) {
 			t.Errorf("touched: %s", w)
 		}
 	}
-	if message, ok := e.condition(kafkav1.ConditionNotReady, kafkav1.ReasonInvalidResource); !ok || !strings.Contains(message, "spec.kafka.listeners") {
+	if message, ok := e.condition(apiv1.ConditionNotReady, apiv1.ReasonInvalidResource); !ok || !strings.Contains(message, "spec.kafka.listeners") {
 		t.Errorf("condition %q\n%s", message, e.describe())
 	}
 	if !e.kafka.Cordoned(3) || !e.kafka.Cordoned(4) {
@@ -170,7 +170,7 @@ func TestFaultyResourcesTouchNoPodAndStopNoCordon(t *testing.T) {
 	if len(e.brokerPods()) != 5 {
 		t.Errorf("pods went: %v", e.brokerPods())
 	}
-	edit(e, "c", func(k *kafkav1.Kafka) { k.Spec.Kafka.Listeners = k.Spec.Kafka.Listeners[:1] })
+	edit(e, "c", func(k *apiv1.Kafka) { k.Spec.Kafka.Listeners = k.Spec.Kafka.Listeners[:1] })
 	e.until("brokers 3 and 4 are forgotten", func() bool { return len(e.kafka.Registered()) == 3 })
 	e.turns(2)
 	e.gone(3, 4)
@@ -183,7 +183,7 @@ func TestSkippedCheckLetsBrokersGoAtOnceAndCleansUp(t *testing.T) {
 	e.kafka.SetDynamic(4, "log.cleaner.threads", "2")
 	e.turns(2)
 	e.kafka.TakeCalls()
-	e.annotate("c", kafkav1.AnnotationSkipScaleDownCheck, "true")
+	e.annotate("c", apiv1.AnnotationSkipScaleDownCheck, "true")
 	e.scale("brokers", 3)
 	e.turns(1)
 	if got := e.brokerPods(); !slices.Equal(got, podsOf(0, 1, 2)) {
@@ -206,9 +206,9 @@ func TestRestoredPoolTakesTheNodesOfItsClaims(t *testing.T) {
 	t.Parallel()
 	kafka := newKafka()
 	kafka.Status.ClusterID = "AAAAAAAAAAAAAAAAAAAAAA"
-	controllers := newPool("controllers", 1, kafkav1.RoleController)
-	controllers.Annotations = map[string]string{kafkav1.AnnotationNextNodeIDs: "[100]"}
-	e := newEnv(t, kafka, newPool("brokers", 2, kafkav1.RoleBroker), controllers, claimOf("c-brokers-4"), claimOf("c-brokers-7"))
+	controllers := newPool("controllers", 1, apiv1.RoleController)
+	controllers.Annotations = map[string]string{apiv1.AnnotationNextNodeIDs: "[100]"}
+	e := newEnv(t, kafka, newPool("brokers", 2, apiv1.RoleBroker), controllers, claimOf("c-brokers-4"), claimOf("c-brokers-7"))
 	e.turns(4)
 	if got := e.brokerPods(); !slices.Equal(got, podsOf(4, 7)) {
 		t.Errorf("pods %v", got)
@@ -221,15 +221,15 @@ func TestRestoredPoolTakesTheNodesOfItsClaims(t *testing.T) {
 func claimOf(pod string) *corev1.PersistentVolumeClaim {
 	return &corev1.PersistentVolumeClaim{ObjectMeta: metav1.ObjectMeta{
 		Namespace: "kafka", Name: "data-" + pod,
-		Labels: map[string]string{kafkav1.LabelCluster: "c", kafkav1.LabelPoolName: "brokers", kafkav1.LabelManagedBy: kafkav1.FieldManager},
+		Labels: map[string]string{apiv1.LabelCluster: "c", apiv1.LabelPoolName: "brokers", apiv1.LabelManagedBy: apiv1.FieldManager},
 	}}
 }
 
 func TestClaimsThatAreKeptDoNotComeBackAsNodes(t *testing.T) {
 	t.Parallel()
 	e := running(t, 3)
-	edit(e, "brokers", func(p *kafkav1.KafkaNodePool) { p.Spec.Storage.DeleteClaim = false })
-	e.addPool(newPool("others", 1, kafkav1.RoleBroker))
+	edit(e, "brokers", func(p *apiv1.KafkaNodePool) { p.Spec.Storage.DeleteClaim = false })
+	e.addPool(newPool("others", 1, apiv1.RoleBroker))
 	e.turns(4)
 	e.scale("brokers", 0)
 	e.until("only broker 3 is registered", func() bool { return slices.Equal(e.kafka.Registered(), []int32{3}) })
@@ -246,13 +246,13 @@ func TestClaimsThatAreKeptDoNotComeBackAsNodes(t *testing.T) {
 func TestNodeIDOfABrokerWithoutPoolIsNotReusedWhileKafkaDoesNotAnswer(t *testing.T) {
 	t.Parallel()
 	e := running(t, 2)
-	e.addPool(newPool("others", 1, kafkav1.RoleBroker))
+	e.addPool(newPool("others", 1, apiv1.RoleBroker))
 	e.turns(4)
 	e.kafka.Place("single", 0, 2)
-	edit(e, "others", func(p *kafkav1.KafkaNodePool) { p.Finalizers = nil })
+	edit(e, "others", func(p *apiv1.KafkaNodePool) { p.Finalizers = nil })
 	edit(e, "c-others-2", func(p *corev1.Pod) { p.Finalizers = nil })
 	for _, o := range []client.Object{
-		get[kafkav1.KafkaNodePool](e, "others"), e.podOf("c-others-2"),
+		get[apiv1.KafkaNodePool](e, "others"), e.podOf("c-others-2"),
 		get[corev1.ConfigMap](e, "c-others-2"), get[corev1.PersistentVolumeClaim](e, "data-c-others-2"),
 	} {
 		e.must(e.store.Delete(e.byKubelet(), o))
@@ -264,7 +264,7 @@ func TestNodeIDOfABrokerWithoutPoolIsNotReusedWhileKafkaDoesNotAnswer(t *testing
 	if got := e.nodeIDs("brokers"); !slices.Equal(got, []int64{0, 1}) {
 		t.Errorf("brokers %v while Kafka does not answer", got)
 	}
-	if message, _ := e.condition(kafkav1.ConditionWarning, plan.ReasonNewNodesWait); !strings.Contains(message, "brokers") {
+	if message, _ := e.condition(apiv1.ConditionWarning, plan.ReasonNewNodesWait); !strings.Contains(message, "brokers") {
 		t.Errorf("condition %q", message)
 	}
 	e.kafka.Unreachable = nil
@@ -272,7 +272,7 @@ func TestNodeIDOfABrokerWithoutPoolIsNotReusedWhileKafkaDoesNotAnswer(t *testing
 	if got := e.nodeIDs("brokers"); !slices.Equal(got, []int64{0, 1, 3}) {
 		t.Errorf("brokers %v", got)
 	}
-	if message, waits := e.condition(kafkav1.ConditionWarning, plan.ReasonNewNodesWait); waits {
+	if message, waits := e.condition(apiv1.ConditionWarning, plan.ReasonNewNodesWait); waits {
 		t.Errorf("condition %q", message)
 	}
 }
@@ -297,17 +297,17 @@ func TestPoolThatCannotBeWrittenBlocksNoOther(t *testing.T) {
 			e := running(t, 3)
 			e.beforeWrite = func(write string) error {
 				if write == refused {
-					return apierrors.NewForbidden(kafkav1.GroupVersion.WithResource("kafkanodepools").GroupResource(), "more", errors.New("a policy"))
+					return apierrors.NewForbidden(apiv1.GroupVersion.WithResource("kafkanodepools").GroupResource(), "more", errors.New("a policy"))
 				}
 				return nil
 			}
-			e.addPool(newPool("more", 2, kafkav1.RoleBroker))
+			e.addPool(newPool("more", 2, apiv1.RoleBroker))
 			e.lose("c-brokers-1")
 			_ = e.turn()
 			if got := e.brokerPods(); !slices.Equal(got, podsOf(0, 1, 2)) {
 				t.Errorf("pods %v\n%s", got, e.describe())
 			}
-			if message, _ := e.condition(kafkav1.ConditionNotReady, plan.ReasonFailed); !strings.Contains(message, "KafkaNodePool kafka/more") {
+			if message, _ := e.condition(apiv1.ConditionNotReady, plan.ReasonFailed); !strings.Contains(message, "KafkaNodePool kafka/more") {
 				t.Errorf("condition %q", message)
 			}
 			e.addVolume()
@@ -334,12 +334,12 @@ func TestPoolThatCannotBeWrittenBlocksNoOther(t *testing.T) {
 func TestPoolThatCannotBeWrittenLosesNoNode(t *testing.T) {
 	t.Parallel()
 	e := running(t, 3)
-	e.addPool(newPool("more", 2, kafkav1.RoleBroker))
+	e.addPool(newPool("more", 2, apiv1.RoleBroker))
 	e.until("all five brokers run", func() bool { return len(e.kafka.Registered()) == 5 })
 	e.turns(2)
 	e.beforeWrite = func(write string) error {
 		if write == "patch KafkaNodePool more/status" {
-			return apierrors.NewForbidden(kafkav1.GroupVersion.WithResource("kafkanodepools").GroupResource(), "more", errors.New("a policy"))
+			return apierrors.NewForbidden(apiv1.GroupVersion.WithResource("kafkanodepools").GroupResource(), "more", errors.New("a policy"))
 		}
 		return nil
 	}

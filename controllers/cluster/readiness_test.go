@@ -8,7 +8,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	apiextensionsv1 "k8s.io/apiextensions-apiserver/pkg/apis/apiextensions/v1"
 
-	kafkav1 "github.com/sluice-kafka/sluice/api/v1"
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/controllers/cluster/plan"
 )
 
@@ -28,7 +28,7 @@ func TestKafkaIsNotReadyBeforeTheLastNodeWasRestarted(t *testing.T) {
 	named := false
 	for range 40 {
 		e.turns(1)
-		message, _ := e.condition(kafkav1.ConditionNotReady, kafkav1.ReasonRollingUpdate)
+		message, _ := e.condition(apiv1.ConditionNotReady, apiv1.ReasonRollingUpdate)
 		named = named || strings.Contains(message, "c-brokers-2")
 		if e.isReady() {
 			break
@@ -44,10 +44,10 @@ func TestKafkaIsNotReadyBeforeTheLastNodeWasRestarted(t *testing.T) {
 
 func TestRestartSaysWhatChanged(t *testing.T) {
 	t.Parallel()
-	for want, change := range map[string]func(*kafkav1.Kafka){
-		"Restarting node 100: spec.kafka.image changed from apache/kafka:4.3.1 to example.com/kafka": func(k *kafkav1.Kafka) { k.Spec.Kafka.Image = "example.com/kafka" },
-		"Restarting node 100: option auto.create.topics.enable was set to false": func(k *kafkav1.Kafka) {
-			k.Spec.Kafka.Config = kafkav1.Config{"auto.create.topics.enable": apiextensionsv1.JSON{Raw: []byte("false")}}
+	for want, change := range map[string]func(*apiv1.Kafka){
+		"Restarting node 100: spec.kafka.image changed from apache/kafka:4.3.1 to example.com/kafka": func(k *apiv1.Kafka) { k.Spec.Kafka.Image = "example.com/kafka" },
+		"Restarting node 100: option auto.create.topics.enable was set to false": func(k *apiv1.Kafka) {
+			k.Spec.Kafka.Config = apiv1.Config{"auto.create.topics.enable": apiextensionsv1.JSON{Raw: []byte("false")}}
 		},
 	} {
 		e := brought(t, newKafka(), 1, 1)
@@ -92,7 +92,7 @@ func TestPodThatIsNotReadyIsNamedWithTheReason(t *testing.T) {
 		if tc.want != "" {
 			want += " (" + tc.want + ")"
 		}
-		if got, _ := e.condition(kafkav1.ConditionNotReady, plan.ReasonPodsNotReady); got != want {
+		if got, _ := e.condition(apiv1.ConditionNotReady, plan.ReasonPodsNotReady); got != want {
 			t.Errorf("%s: got %q, want %q", name, got, want)
 		}
 	}
@@ -102,11 +102,11 @@ func TestRefusedClassIsNamed(t *testing.T) {
 	t.Parallel()
 	e := running(t, 1)
 	e.kafka.Refused[metricReporters] = true
-	edit(e, "c", func(k *kafkav1.Kafka) {
-		k.Spec.Kafka.Config = kafkav1.Config{metricReporters: apiextensionsv1.JSON{Raw: []byte(`"org.apache.kafka.common.metrics.JmxReporter,com.example.Reporter"`)}}
+	edit(e, "c", func(k *apiv1.Kafka) {
+		k.Spec.Kafka.Config = apiv1.Config{metricReporters: apiextensionsv1.JSON{Raw: []byte(`"org.apache.kafka.common.metrics.JmxReporter,com.example.Reporter"`)}}
 	})
 	e.turns(1)
-	if message, _ := e.condition(kafkav1.ConditionWarning, plan.ReasonInvalidConfig); !strings.HasPrefix(message, "class com.example.Reporter is not in the image") {
+	if message, _ := e.condition(apiv1.ConditionWarning, plan.ReasonInvalidConfig); !strings.HasPrefix(message, "class com.example.Reporter is not in the image") {
 		t.Errorf("condition %q\n%s", message, e.describe())
 	}
 }

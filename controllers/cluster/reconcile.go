@@ -10,7 +10,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 	ctrl "sigs.k8s.io/controller-runtime"
 
-	kafkav1 "github.com/sluice-kafka/sluice/api/v1"
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/controllers/cluster/connection"
 	"github.com/sluice-kafka/sluice/controllers/cluster/objects"
 	"github.com/sluice-kafka/sluice/controllers/cluster/plan"
@@ -53,7 +53,7 @@ func (r *reconciler) Reconcile(ctx context.Context, k key) (ctrl.Result, error) 
 	return result, err
 }
 
-func (r *reconciler) reconcile(ctx context.Context, k key, kafka *kafkav1.Kafka) (ctrl.Result, error) {
+func (r *reconciler) reconcile(ctx context.Context, k key, kafka *apiv1.Kafka) (ctrl.Result, error) {
 	ctx = ctrl.LoggerInto(ctx, ctrl.LoggerFrom(ctx).WithValues("kafka", k.String()))
 	isOurs, err := r.release(ctx, k, kafka)
 	if err != nil {
@@ -150,8 +150,8 @@ func (r *reconciliation) planFromLive(ctx context.Context) error {
 	return err
 }
 
-func paused(kafka *kafkav1.Kafka) bool {
-	return kafka.Annotations[kafkav1.AnnotationPauseReconciliation] == "true"
+func paused(kafka *apiv1.Kafka) bool {
+	return kafka.Annotations[apiv1.AnnotationPauseReconciliation] == "true"
 }
 
 // errChangedMeanwhile reports that the cached Kafka is out of date.
@@ -186,6 +186,6 @@ func (r *reconciler) reconcilePaused(ctx context.Context, k key, s *plan.State) 
 		}
 		err = c.createNodes(ctx)
 	}
-	writeErr := c.writeCondition(ctx, plan.Condition(kafkav1.ConditionReconciliationPaused, "", c.plan.PausedMessage(c.state, err)))
+	writeErr := c.writeCondition(ctx, plan.Condition(apiv1.ConditionReconciliationPaused, "", c.plan.PausedMessage(c.state, err)))
 	return ctrl.Result{RequeueAfter: r.opts.ResyncInterval}, errors.Join(err, writeErr)
 }

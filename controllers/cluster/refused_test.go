@@ -13,7 +13,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	kafkav1 "github.com/sluice-kafka/sluice/api/v1"
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/controllers/cluster/plan"
 	"github.com/sluice-kafka/sluice/internal/cluster/brokerpod"
 	"github.com/sluice-kafka/sluice/internal/validation"
@@ -21,8 +21,8 @@ import (
 )
 
 // addDuplicateListener adds a listener at the port of another one, which is invalid.
-func addDuplicateListener(k *kafkav1.Kafka) {
-	k.Spec.Kafka.Listeners = append(k.Spec.Kafka.Listeners, kafkav1.KafkaListener{Name: "second", Port: 9092, Type: kafkav1.ListenerInternal})
+func addDuplicateListener(k *apiv1.Kafka) {
+	k.Spec.Kafka.Listeners = append(k.Spec.Kafka.Listeners, apiv1.KafkaListener{Name: "second", Port: 9092, Type: apiv1.ListenerInternal})
 }
 
 // lose deletes a pod, as a drain of its node does, and objects that went with it.
@@ -48,18 +48,18 @@ func TestRefusedResourceKeepsNoPodAway(t *testing.T) {
 	refuse := map[string]func(*env){
 		"a port twice": func(e *env) { edit(e, "c", addDuplicateListener) },
 		"a template that Kubernetes would not take": func(e *env) {
-			edit(e, "c", func(k *kafkav1.Kafka) {
-				k.Spec.Kafka.Template = &kafkav1.KafkaTemplate{Pod: &kafkav1.PodTemplate{Affinity: &apiextensionsv1.JSON{Raw: []byte("3")}}}
+			edit(e, "c", func(k *apiv1.Kafka) {
+				k.Spec.Kafka.Template = &apiv1.KafkaTemplate{Pod: &apiv1.PodTemplate{Affinity: &apiextensionsv1.JSON{Raw: []byte("3")}}}
 			})
 		},
-		"a pool without storage": func(e *env) { edit(e, "brokers", func(p *kafkav1.KafkaNodePool) { p.Spec.Storage = nil }) },
+		"a pool without storage": func(e *env) { edit(e, "brokers", func(p *apiv1.KafkaNodePool) { p.Spec.Storage = nil }) },
 		"a volume that is mounted and not there": func(e *env) {
-			edit(e, "brokers", func(p *kafkav1.KafkaNodePool) {
-				p.Spec.Template = &kafkav1.KafkaTemplate{KafkaContainer: &kafkav1.ContainerTemplate{VolumeMounts: []corev1.VolumeMount{{Name: "a", MountPath: "/mnt/a"}}}}
+			edit(e, "brokers", func(p *apiv1.KafkaNodePool) {
+				p.Spec.Template = &apiv1.KafkaTemplate{KafkaContainer: &apiv1.ContainerTemplate{VolumeMounts: []corev1.VolumeMount{{Name: "a", MountPath: "/mnt/a"}}}}
 			})
 		},
 		"no pool of controllers": func(e *env) {
-			edit(e, "controllers", func(p *kafkav1.KafkaNodePool) { p.Labels = nil })
+			edit(e, "controllers", func(p *apiv1.KafkaNodePool) { p.Labels = nil })
 		},
 	}
 	for name, refuse := range refuse {
@@ -89,17 +89,17 @@ func TestRefusalSaysWhatAdmissionSaysAndWhatRunsOn(t *testing.T) {
 	e := running(t, 3)
 	edit(e, "c", addDuplicateListener)
 	e.turns(1)
-	refused := validation.Judge(e.kafkaResource(), nil, rule.Neighbours{}, rule.Options{}).Errors()
+	refused := validation.Validate(e.kafkaResource(), nil, rule.Related{}, rule.Options{}).Errors()
 	if len(refused) != 1 {
 		t.Fatalf("admission says %v", refused)
 	}
-	message, _ := e.condition(kafkav1.ConditionNotReady, kafkav1.ReasonInvalidResource)
+	message, _ := e.condition(apiv1.ConditionNotReady, apiv1.ReasonInvalidResource)
 	for _, part := range []string{refused[0].Error(), "give each listener its own", "keep the last accepted configuration"} {
 		if !strings.Contains(message, part) {
 			t.Errorf("%q does not say %q", message, part)
 		}
 	}
-	edit(e, "c", func(k *kafkav1.Kafka) { k.Spec.Kafka.Listeners = k.Spec.Kafka.Listeners[:1] })
+	edit(e, "c", func(k *apiv1.Kafka) { k.Spec.Kafka.Listeners = k.Spec.Kafka.Listeners[:1] })
 	e.turns(3)
 	e.settled()
 	for id := range int32(3) {
@@ -158,7 +158,7 @@ func TestDisksGrowWhileAResourceIsRefused(t *testing.T) {
 	t.Parallel()
 	e := running(t, 3)
 	edit(e, "c", addDuplicateListener)
-	edit(e, "brokers", func(p *kafkav1.KafkaNodePool) { p.Spec.Storage.Size = "2Gi" })
+	edit(e, "brokers", func(p *apiv1.KafkaNodePool) { p.Spec.Storage.Size = "2Gi" })
 	e.turns(1)
 	for _, name := range []string{"data-c-brokers-0", "data-c-brokers-1", "data-c-brokers-2"} {
 		if size := get[corev1.PersistentVolumeClaim](e, name).Spec.Resources.Requests.Storage().String(); size != "2Gi" {
@@ -186,8 +186,8 @@ func TestPodThatTheAPIServerRefusesKeepsNoNodeDown(t *testing.T) {
 				return nil
 			}
 			e.lose("c-brokers-1")
-			edit(e, "brokers", func(p *kafkav1.KafkaNodePool) {
-				p.Spec.Template = &kafkav1.KafkaTemplate{Pod: &kafkav1.PodTemplate{PriorityClassName: "wrong"}}
+			edit(e, "brokers", func(p *apiv1.KafkaNodePool) {
+				p.Spec.Template = &apiv1.KafkaTemplate{Pod: &apiv1.PodTemplate{PriorityClassName: "wrong"}}
 			})
 			for range 10 {
 				_ = e.turn()
@@ -198,7 +198,7 @@ func TestPodThatTheAPIServerRefusesKeepsNoNodeDown(t *testing.T) {
 			if n := e.kafka.Starts(1); n != 2 {
 				t.Errorf("broker 1 was started %d times", n)
 			}
-			if message, _ := e.condition(kafkav1.ConditionWarning, plan.ReasonPodInvalid); !strings.Contains(message, "refused") {
+			if message, _ := e.condition(apiv1.ConditionWarning, plan.ReasonPodInvalid); !strings.Contains(message, "refused") {
 				t.Errorf("condition %q", message)
 			}
 		})
@@ -209,8 +209,8 @@ func TestNodesStoreOnlyTheirPresentPod(t *testing.T) {
 	t.Parallel()
 	e := running(t, 3)
 	for _, class := range []string{"high", "higher"} {
-		edit(e, "c", func(k *kafkav1.Kafka) {
-			k.Spec.Kafka.Template = &kafkav1.KafkaTemplate{Pod: &kafkav1.PodTemplate{PriorityClassName: class}}
+		edit(e, "c", func(k *apiv1.Kafka) {
+			k.Spec.Kafka.Template = &apiv1.KafkaTemplate{Pod: &apiv1.PodTemplate{PriorityClassName: class}}
 		})
 		e.turns(14)
 	}
@@ -240,7 +240,7 @@ func TestDiskThatCannotGrowKeepsNoPodAway(t *testing.T) {
 				}
 				return nil
 			}
-			edit(e, "brokers", func(p *kafkav1.KafkaNodePool) { p.Spec.Storage.Size = "2Gi" })
+			edit(e, "brokers", func(p *apiv1.KafkaNodePool) { p.Spec.Storage.Size = "2Gi" })
 			e.lose("c-brokers-1")
 			for range 2 {
 				if err := e.turn(); (err != nil) == apierrors.IsForbidden(refusal) {
@@ -250,7 +250,7 @@ func TestDiskThatCannotGrowKeepsNoPodAway(t *testing.T) {
 			if got := e.brokerPods(); !slices.Equal(got, podsOf(0, 1, 2)) {
 				t.Errorf("pods %v\n%s", got, e.describe())
 			}
-			message, _ := e.condition(kafkav1.ConditionWarning, plan.ReasonClaimUnchanged)
+			message, _ := e.condition(apiv1.ConditionWarning, plan.ReasonClaimUnchanged)
 			for _, part := range []string{"data-c-brokers-1", "size 2Gi", "allowVolumeExpansion"} {
 				if apierrors.IsForbidden(refusal) && !strings.Contains(message, part) {
 					t.Errorf("%q does not say %q", message, part)
@@ -264,7 +264,7 @@ func TestDiskThatCannotGrowKeepsNoPodAway(t *testing.T) {
 func TestPoolThatANewRuleRefusesIsStillManaged(t *testing.T) {
 	t.Parallel()
 	e := withVolumes(t, 0, 1)
-	edit(e, "brokers", func(p *kafkav1.KafkaNodePool) {
+	edit(e, "brokers", func(p *apiv1.KafkaNodePool) {
 		for i := range p.Spec.Storage.Volumes {
 			p.Spec.Storage.Volumes[i].KraftMetadata = "shared"
 		}

@@ -10,7 +10,7 @@ import (
 	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	kafkav1 "github.com/sluice-kafka/sluice/api/v1"
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/controllers/cluster/connection"
 	"github.com/sluice-kafka/sluice/controllers/cluster/objects"
 	"github.com/sluice-kafka/sluice/controllers/cluster/plan"
@@ -25,7 +25,7 @@ func (r *reconciliation) restart(ctx context.Context) error {
 	if len(r.state.Unannotated) > 0 {
 		r.warn(plan.ReasonRevisionRemoved, "pods %s: the annotation %s was removed, which identifies their configuration. "+
 			"Exempt them from the policy or webhook that removes it, or changes may restart them once more than needed",
-			strings.Join(r.state.Unannotated, ", "), kafkav1.AnnotationRevision)
+			strings.Join(r.state.Unannotated, ", "), apiv1.AnnotationRevision)
 	}
 	if !r.plan.NeedsRestart(r.state) {
 		return nil

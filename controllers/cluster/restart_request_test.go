@@ -8,13 +8,13 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	apiextensionsv1 "k8s.io/apiextensions-apiserver/pkg/apis/apiextensions/v1"
 
-	kafkav1 "github.com/sluice-kafka/sluice/api/v1"
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 )
 
 func (e *env) requestRestart(pods ...string) {
 	e.t.Helper()
 	for _, name := range pods {
-		edit(e, name, func(p *corev1.Pod) { p.Annotations[kafkav1.AnnotationManualRollingUpdate] = "true" })
+		edit(e, name, func(p *corev1.Pod) { p.Annotations[apiv1.AnnotationManualRollingUpdate] = "true" })
 	}
 }
 
@@ -31,7 +31,7 @@ func TestAnnotatedPodsAreRestartedOnceAndOneByOne(t *testing.T) {
 	if e.turns(1); e.isReady() {
 		t.Error("Ready before the pods were restarted")
 	}
-	if !strings.Contains(strings.Join(e.events, "\n"), kafkav1.AnnotationManualRollingUpdate) {
+	if !strings.Contains(strings.Join(e.events, "\n"), apiv1.AnnotationManualRollingUpdate) {
 		t.Errorf("no Event says why: %v", e.events)
 	}
 	e.turns(12)
@@ -51,8 +51,8 @@ func TestAnnotationDoesNotRestartForEver(t *testing.T) {
 	annotated := &apiextensionsv1.JSON{Raw: []byte(`{"strimzi.io/manual-rolling-update": "true"}`)}
 	for name, change := range map[string]func(*env){
 		"the template has it too": func(e *env) {
-			edit(e, "brokers", func(p *kafkav1.KafkaNodePool) {
-				p.Spec.Template = &kafkav1.KafkaTemplate{Pod: &kafkav1.PodTemplate{Metadata: &kafkav1.MetadataTemplate{Annotations: annotated}}}
+			edit(e, "brokers", func(p *apiv1.KafkaNodePool) {
+				p.Spec.Template = &apiv1.KafkaTemplate{Pod: &apiv1.PodTemplate{Metadata: &apiv1.MetadataTemplate{Annotations: annotated}}}
 			})
 		},
 		"the pod is recreated as it was, for the resources are refused": func(e *env) {
@@ -62,7 +62,7 @@ func TestAnnotationDoesNotRestartForEver(t *testing.T) {
 			e.turns(1)
 			e.lose("c-brokers-1")
 			e.turns(2)
-			edit(e, "c", func(k *kafkav1.Kafka) { k.Spec.Kafka.Listeners = k.Spec.Kafka.Listeners[:1] })
+			edit(e, "c", func(k *apiv1.Kafka) { k.Spec.Kafka.Listeners = k.Spec.Kafka.Listeners[:1] })
 		},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -12,7 +12,7 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/util/validation/field"
 
-	kafkav1 "github.com/sluice-kafka/sluice/api/v1"
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/controllers/cluster/plan"
 	"github.com/sluice-kafka/sluice/internal/kafka"
 )
@@ -20,10 +20,10 @@ import (
 // addVolume gives all pods of the cluster a volume of their own.
 func (e *env) addVolume() {
 	e.t.Helper()
-	edit(e, "c", func(k *kafkav1.Kafka) {
-		k.Spec.Kafka.Template = &kafkav1.KafkaTemplate{Pod: &kafkav1.PodTemplate{TemplatedVolumes: []kafkav1.TemplatedVolume{
+	edit(e, "c", func(k *apiv1.Kafka) {
+		k.Spec.Kafka.Template = &apiv1.KafkaTemplate{Pod: &apiv1.PodTemplate{TemplatedVolumes: []apiv1.TemplatedVolume{
 			{Name: "creds", Secret: &corev1.SecretVolumeSource{SecretName: "creds-{nodeId}"}},
-		}}, KafkaContainer: &kafkav1.ContainerTemplate{VolumeMounts: []corev1.VolumeMount{{Name: "creds", MountPath: "/mnt/creds"}}}}
+		}}, KafkaContainer: &apiv1.ContainerTemplate{VolumeMounts: []corev1.VolumeMount{{Name: "creds", MountPath: "/mnt/creds"}}}}
 	})
 }
 
@@ -97,7 +97,7 @@ func TestBrokerIsNotRestartedWhileAPartitionNeedsIt(t *testing.T) {
 			t.Errorf("broker %d was restarted", id)
 		}
 	}
-	if message, ok := e.condition(kafkav1.ConditionWarning, plan.ReasonRestartWaits); !ok || !strings.Contains(message, "data") {
+	if message, ok := e.condition(apiv1.ConditionWarning, plan.ReasonRestartWaits); !ok || !strings.Contains(message, "data") {
 		t.Errorf("condition %q\n%s", message, e.describe())
 	}
 	e.kafka.SetInSync("data", 0, 0, 1, 2)
@@ -139,10 +139,10 @@ func TestOnlyNewNodesAreGivenFreeIDs(t *testing.T) {
 func TestRackIsWrittenWhenThePodIsBoundAndRemovedBeforeTheNext(t *testing.T) {
 	t.Parallel()
 	kafka := newKafka()
-	kafka.Spec.Kafka.Rack = &kafkav1.Rack{TopologyKey: "zone"}
+	kafka.Spec.Kafka.Rack = &apiv1.Rack{TopologyKey: "zone"}
 	node := &corev1.Node{}
 	node.Name, node.Labels = "node-1", map[string]string{"zone": "z1"}
-	e := newEnv(t, kafka, newPool("brokers", 3, kafkav1.RoleBroker), newPool("controllers", 1, kafkav1.RoleController), node)
+	e := newEnv(t, kafka, newPool("brokers", 3, apiv1.RoleBroker), newPool("controllers", 1, apiv1.RoleController), node)
 	e.turns(1)
 	if _, ok := e.mustConfigMap("c-brokers-0")["rack"]; ok {
 		t.Error("the rack was written before the pod was bound")
@@ -170,8 +170,8 @@ func TestRackIsWrittenWhenThePodIsBoundAndRemovedBeforeTheNext(t *testing.T) {
 func TestPodThatNoNodeFitsIsNamedWithTheReason(t *testing.T) {
 	t.Parallel()
 	kafka := newKafka()
-	kafka.Spec.Kafka.Rack = &kafkav1.Rack{TopologyKey: "zone"}
-	e := newEnv(t, kafka, newPool("brokers", 3, kafkav1.RoleBroker), newPool("controllers", 1, kafkav1.RoleController))
+	kafka.Spec.Kafka.Rack = &apiv1.Rack{TopologyKey: "zone"}
+	e := newEnv(t, kafka, newPool("brokers", 3, apiv1.RoleBroker), newPool("controllers", 1, apiv1.RoleController))
 	e.turns(1)
 	pod := e.podOf("c-brokers-1")
 	pod.Status.Conditions = []corev1.PodCondition{{
@@ -180,27 +180,27 @@ func TestPodThatNoNodeFitsIsNamedWithTheReason(t *testing.T) {
 	e.must(e.store.Status().Update(e.byKubelet(), pod))
 	e.must(e.turn())
 	const want = "these pods are not ready: c-brokers-1 (no node fits: 0/1 nodes are available; for spec.kafka.rack, nodes need the label zone)"
-	if got, _ := e.condition(kafkav1.ConditionNotReady, "PodsNotReady"); got != want {
+	if got, _ := e.condition(apiv1.ConditionNotReady, "PodsNotReady"); got != want {
 		t.Errorf("got %q, want %q", got, want)
 	}
 }
 
 func TestLostRoleIsGivenUpWhenTheBrokerIsEmpty(t *testing.T) {
 	t.Parallel()
-	e := newEnv(t, newKafka(), newPool("brokers", 3, kafkav1.RoleBroker), newPool("mixed", 3, kafkav1.RoleController, kafkav1.RoleBroker))
+	e := newEnv(t, newKafka(), newPool("brokers", 3, apiv1.RoleBroker), newPool("mixed", 3, apiv1.RoleController, apiv1.RoleBroker))
 	e.turns(4)
 	for id := range int32(6) {
 		e.kafka.Place("data", id, id, (id+1)%6)
 	}
 	e.turns(1)
-	edit(e, "mixed", func(p *kafkav1.KafkaNodePool) { p.Spec.Roles = []string{kafkav1.RoleController} })
+	edit(e, "mixed", func(p *apiv1.KafkaNodePool) { p.Spec.Roles = []string{apiv1.RoleController} })
 	e.turns(4)
 	for id := int32(3); id < 6; id++ {
 		if !e.kafka.Cordoned(id) || e.kafka.Starts(id) != 1 {
 			t.Errorf("broker %d: cordoned %v, starts %d", id, e.kafka.Cordoned(id), e.kafka.Starts(id))
 		}
 	}
-	if pool := get[kafkav1.KafkaNodePool](e, "mixed"); !slices.Contains(pool.Status.Roles, kafkav1.RoleBroker) {
+	if pool := get[apiv1.KafkaNodePool](e, "mixed"); !slices.Contains(pool.Status.Roles, apiv1.RoleBroker) {
 		t.Errorf("roles %v", pool.Status.Roles)
 	}
 	e.kafka.Drain(3, 4, 5)
@@ -208,7 +208,7 @@ func TestLostRoleIsGivenUpWhenTheBrokerIsEmpty(t *testing.T) {
 	e.turns(3)
 	for id := 3; id < 6; id++ {
 		pod := e.podOf(fmt.Sprintf("c-mixed-%d", id))
-		if pod.Labels[kafkav1.LabelBrokerRole] != "false" || pod.Labels[kafkav1.LabelControllerRole] != "true" {
+		if pod.Labels[apiv1.LabelBrokerRole] != "false" || pod.Labels[apiv1.LabelControllerRole] != "true" {
 			t.Errorf("pod %s has labels %v", pod.Name, pod.Labels)
 		}
 	}
@@ -227,7 +227,7 @@ func TestNodeKeepsRunningWhereItsNewPodWouldBeRefused(t *testing.T) {
 	e.addVolume()
 	e.takeWrites()
 	e.turns(5)
-	if message, ok := e.condition(kafkav1.ConditionWarning, plan.ReasonPodInvalid); !ok || !strings.Contains(message, "spec.volumes[2]") {
+	if message, ok := e.condition(apiv1.ConditionWarning, plan.ReasonPodInvalid); !ok || !strings.Contains(message, "spec.volumes[2]") {
 		t.Errorf("warning: %q", message)
 	}
 	for _, write := range e.takeWrites() {
@@ -256,8 +256,8 @@ func TestNodeWhoseDiskGoesWithItsPodIsNotRestarted(t *testing.T) {
 	e.kafka.Place("single", 0, 1)
 	edit(e, "data-c-brokers-1", func(c *corev1.PersistentVolumeClaim) { c.Finalizers = []string{"kubernetes.io/pvc-protection"} })
 	e.deleteClaims("data-c-brokers-1")
-	edit(e, "brokers", func(p *kafkav1.KafkaNodePool) {
-		p.Spec.Template = &kafkav1.KafkaTemplate{Pod: &kafkav1.PodTemplate{PriorityClassName: "high"}}
+	edit(e, "brokers", func(p *apiv1.KafkaNodePool) {
+		p.Spec.Template = &apiv1.KafkaTemplate{Pod: &apiv1.PodTemplate{PriorityClassName: "high"}}
 	})
 	e.turns(12)
 	for id, want := range []int{2, 1, 2} {
@@ -265,7 +265,7 @@ func TestNodeWhoseDiskGoesWithItsPodIsNotRestarted(t *testing.T) {
 			t.Errorf("broker %d was started %d times, want %d\n%s", id, got, want, e.describe())
 		}
 	}
-	if message, _ := e.condition(kafkav1.ConditionWarning, plan.ReasonDiskTerminating); !strings.Contains(message, "data-c-brokers-1") || !strings.Contains(message, "Retain") {
+	if message, _ := e.condition(apiv1.ConditionWarning, plan.ReasonDiskTerminating); !strings.Contains(message, "data-c-brokers-1") || !strings.Contains(message, "Retain") {
 		t.Errorf("condition %q", message)
 	}
 	e.waitsFor("c-brokers-1")
@@ -276,7 +276,7 @@ func TestNodeWhoseDiskGoesWithItsPodIsNotRestarted(t *testing.T) {
 	if got := e.podOf("c-brokers-1").Spec.PriorityClassName; got != "high" {
 		t.Errorf("the new pod has the priority class %q", got)
 	}
-	if message, warns := e.condition(kafkav1.ConditionWarning, plan.ReasonDiskTerminating); warns {
+	if message, warns := e.condition(apiv1.ConditionWarning, plan.ReasonDiskTerminating); warns {
 		t.Errorf("condition %q", message)
 	}
 	e.settled()
@@ -302,7 +302,7 @@ func TestNodeKeepsRunningWhereItsNewPodLacksSomething(t *testing.T) {
 				}
 				return nil
 			}
-			edit(e, "brokers", func(p *kafkav1.KafkaNodePool) { p.Spec.Storage = volumes(0, 1) })
+			edit(e, "brokers", func(p *apiv1.KafkaNodePool) { p.Spec.Storage = volumes(0, 1) })
 			for range 4 {
 				_ = e.turn()
 			}
@@ -327,11 +327,11 @@ func TestNodeKeepsRunningWhereItsNewPodLacksSomething(t *testing.T) {
 }
 
 // volumes are disks with these IDs.
-func volumes(ids ...int64) *kafkav1.Storage {
-	s := &kafkav1.Storage{}
-	s.Type = kafkav1.StorageJBOD
+func volumes(ids ...int64) *apiv1.Storage {
+	s := &apiv1.Storage{}
+	s.Type = apiv1.StorageJBOD
 	for _, id := range ids {
-		s.Volumes = append(s.Volumes, kafkav1.SingleVolume{ID: &id, Type: kafkav1.StoragePersistentClaim, Size: "1Gi"})
+		s.Volumes = append(s.Volumes, apiv1.SingleVolume{ID: &id, Type: apiv1.StoragePersistentClaim, Size: "1Gi"})
 	}
 	return s
 }
@@ -339,10 +339,10 @@ func volumes(ids ...int64) *kafkav1.Storage {
 // withVolumes is a cluster whose three brokers have disks with these IDs.
 func withVolumes(t *testing.T, ids ...int64) *env {
 	t.Helper()
-	brokers := newPool("brokers", 3, kafkav1.RoleBroker)
+	brokers := newPool("brokers", 3, apiv1.RoleBroker)
 	brokers.Spec.Storage = volumes(ids...)
-	controllers := newPool("controllers", 1, kafkav1.RoleController)
-	controllers.Annotations = map[string]string{kafkav1.AnnotationNextNodeIDs: "[100-199]"}
+	controllers := newPool("controllers", 1, apiv1.RoleController)
+	controllers.Annotations = map[string]string{apiv1.AnnotationNextNodeIDs: "[100-199]"}
 	e := newEnv(t, newKafka(), controllers, brokers)
 	e.until("it is ready", e.isReady)
 	return e
@@ -385,7 +385,7 @@ func TestClusterThatIsCutOffLosesOnePodAtMost(t *testing.T) {
 	if len(stopped) > 1 {
 		t.Errorf("when the zone is back all of %v stop at once", stopped)
 	}
-	if message, _ := e.condition(kafkav1.ConditionWarning, plan.ReasonRestartWaits); !strings.Contains(message, "is terminating") {
+	if message, _ := e.condition(apiv1.ConditionWarning, plan.ReasonRestartWaits); !strings.Contains(message, "is terminating") {
 		t.Errorf("condition %q", message)
 	}
 	e.kafka.Unreachable = nil
@@ -425,7 +425,7 @@ func TestPodsWithoutTheirRevisionAreRestartedOnlyForChanges(t *testing.T) {
 			if n := count(e.eventReasons(), "Restarting"); n != 6*tc.useless {
 				t.Errorf("6 nodes were restarted %d times for nothing", n)
 			}
-			if message, _ := e.condition(kafkav1.ConditionWarning, plan.ReasonRevisionRemoved); !strings.Contains(message, "c-brokers-1") {
+			if message, _ := e.condition(apiv1.ConditionWarning, plan.ReasonRevisionRemoved); !strings.Contains(message, "c-brokers-1") {
 				t.Errorf("condition %q", message)
 			}
 			e.addVolume()

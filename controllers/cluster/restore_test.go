@@ -14,7 +14,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	kafkav1 "github.com/sluice-kafka/sluice/api/v1"
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/controllers/cluster/fake"
 	"github.com/sluice-kafka/sluice/controllers/cluster/plan"
 )
@@ -54,7 +54,7 @@ func (e *env) collectGarbage() {
 }
 
 // keptPool is one whose claims outlive it.
-func keptPool(name string, replicas int64, roles ...string) *kafkav1.KafkaNodePool {
+func keptPool(name string, replicas int64, roles ...string) *apiv1.KafkaNodePool {
 	p := newPool(name, replicas, roles...)
 	p.UID += "-second"
 	p.Spec.Storage.DeleteClaim = false
@@ -67,7 +67,7 @@ func laidDown(t *testing.T) (*env, string) {
 	t.Helper()
 	e := running(t, 3)
 	for _, p := range []string{"brokers", "controllers"} {
-		edit(e, p, func(p *kafkav1.KafkaNodePool) { p.Spec.Storage.DeleteClaim = false })
+		edit(e, p, func(p *apiv1.KafkaNodePool) { p.Spec.Storage.DeleteClaim = false })
 	}
 	e.turns(2)
 	id := e.kafkaResource().Status.ClusterID
@@ -79,7 +79,7 @@ func laidDown(t *testing.T) (*env, string) {
 	return e, id
 }
 
-func secondKafka() *kafkav1.Kafka {
+func secondKafka() *apiv1.Kafka {
 	k := newKafka()
 	k.UID = "the-second"
 	return k
@@ -89,8 +89,8 @@ func TestClusterThatIsAppliedAgainRunsOnItsKeptDisks(t *testing.T) {
 	t.Parallel()
 	kafka := func() client.Object { return secondKafka() }
 	// The controllers had the IDs 100 to 102 by an annotation, which is not needed again.
-	controllers := func() client.Object { return keptPool("controllers", 3, kafkav1.RoleController) }
-	brokers := func() client.Object { return keptPool("brokers", 3, kafkav1.RoleBroker) }
+	controllers := func() client.Object { return keptPool("controllers", 3, apiv1.RoleController) }
+	brokers := func() client.Object { return keptPool("brokers", 3, apiv1.RoleBroker) }
 	for name, order := range map[string][]func() client.Object{
 		"the Kafka first":               {kafka, controllers, brokers},
 		"the Kafka first, brokers next": {kafka, brokers, controllers},
@@ -127,7 +127,7 @@ func TestClusterWhoseDisksAreDeletedWithItWaitsForThat(t *testing.T) {
 	e.deleteCluster()
 	e.kafka = fake.New()
 	e.kafka.Now = e.clock.Now
-	for _, o := range []client.Object{secondKafka(), newPool("controllers", 3, kafkav1.RoleController), newPool("brokers", 3, kafkav1.RoleBroker)} {
+	for _, o := range []client.Object{secondKafka(), newPool("controllers", 3, apiv1.RoleController), newPool("brokers", 3, apiv1.RoleBroker)} {
 		e.must(e.store.Create(e.byKubelet(), o))
 	}
 	e.takeWrites()
@@ -137,7 +137,7 @@ func TestClusterWhoseDisksAreDeletedWithItWaitsForThat(t *testing.T) {
 			t.Errorf("did %s before the garbage collector was done", w)
 		}
 	}
-	if message, ok := e.condition(kafkav1.ConditionNotReady, plan.ReasonNotStarted); !ok || !strings.Contains(message, "still being deleted") {
+	if message, ok := e.condition(apiv1.ConditionNotReady, plan.ReasonNotStarted); !ok || !strings.Contains(message, "still being deleted") {
 		t.Errorf("condition %q\n%s", message, e.describe())
 	}
 	e.collectGarbage()
@@ -157,7 +157,7 @@ func (e *env) deleteClaims(names ...string) {
 func (e *env) sayCluster(id string, claims ...string) {
 	e.t.Helper()
 	for _, name := range claims {
-		edit(e, name, func(c *corev1.PersistentVolumeClaim) { c.Annotations[kafkav1.AnnotationClusterID] = id })
+		edit(e, name, func(c *corev1.PersistentVolumeClaim) { c.Annotations[apiv1.AnnotationClusterID] = id })
 	}
 }
 
@@ -166,55 +166,55 @@ func TestClusterIsNotStartedOnDisksThatDoNotFit(t *testing.T) {
 	const other = "AAAAAAAAAAAAAAAAAAAAAA"
 	tests := map[string]struct {
 		// spoil does something to the claims, or to the pools.
-		spoil func(e *env, controllers *kafkav1.KafkaNodePool)
+		spoil func(e *env, controllers *apiv1.KafkaNodePool)
 		says  []string
 	}{
 		"of several clusters": {
-			spoil: func(e *env, _ *kafkav1.KafkaNodePool) { e.sayCluster(other, "data-c-brokers-2") },
+			spoil: func(e *env, _ *apiv1.KafkaNodePool) { e.sayCluster(other, "data-c-brokers-2") },
 			says:  []string{other, "data-c-brokers-2", "kubectl delete pvc"},
 		},
 		"of which nothing says whose they are": {
-			spoil: func(e *env, _ *kafkav1.KafkaNodePool) { e.sayCluster("", e.objectNames()["claims"]...) },
-			says:  []string{kafkav1.AnnotationClusterID, "meta.properties", "kubectl delete pvc"},
+			spoil: func(e *env, _ *apiv1.KafkaNodePool) { e.sayCluster("", e.objectNames()["claims"]...) },
+			says:  []string{apiv1.AnnotationClusterID, "meta.properties", "kubectl delete pvc"},
 		},
 		"with an ID that is none": {
-			spoil: func(e *env, _ *kafkav1.KafkaNodePool) { e.sayCluster("--help", e.objectNames()["claims"]...) },
+			spoil: func(e *env, _ *apiv1.KafkaNodePool) { e.sayCluster("--help", e.objectNames()["claims"]...) },
 			says:  []string{"--help", "meta.properties"},
 		},
 		"without the metadata": {
-			spoil: func(e *env, _ *kafkav1.KafkaNodePool) {
+			spoil: func(e *env, _ *apiv1.KafkaNodePool) {
 				e.deleteClaims("data-c-controllers-100", "data-c-controllers-101", "data-c-controllers-102")
 			},
 			says: []string{"metadata is missing", "kubectl delete pvc"},
 		},
 		"without most of the metadata": {
-			spoil: func(e *env, _ *kafkav1.KafkaNodePool) {
+			spoil: func(e *env, _ *apiv1.KafkaNodePool) {
 				e.deleteClaims("data-c-controllers-100", "data-c-controllers-101")
 			},
 			says: []string{"metadata is missing"},
 		},
 		"and the controllers have no disks": {
-			spoil: func(e *env, controllers *kafkav1.KafkaNodePool) {
+			spoil: func(e *env, controllers *apiv1.KafkaNodePool) {
 				e.deleteClaims("data-c-controllers-100", "data-c-controllers-101", "data-c-controllers-102")
-				controllers.Spec.Storage.Type = kafkav1.StorageEphemeral
+				controllers.Spec.Storage.Type = apiv1.StorageEphemeral
 			},
 			says: []string{"metadata is missing"},
 		},
 		"and the controllers are in another pool": {
-			spoil: func(_ *env, controllers *kafkav1.KafkaNodePool) { controllers.Name = "voters" },
+			spoil: func(_ *env, controllers *apiv1.KafkaNodePool) { controllers.Name = "voters" },
 			says:  []string{"data-c-controllers-100", "same names"},
 		},
 		"and there are fewer controllers": {
-			spoil: func(_ *env, controllers *kafkav1.KafkaNodePool) { *controllers.Spec.Replicas = 1 },
+			spoil: func(_ *env, controllers *apiv1.KafkaNodePool) { *controllers.Spec.Replicas = 1 },
 			says:  []string{"data-c-controllers-101", "as many replicas"},
 		},
 	}
 	for name, tc := range tests {
 		t.Run(name, func(t *testing.T) {
 			e, id := laidDown(t)
-			controllers := keptPool("controllers", 3, kafkav1.RoleController)
+			controllers := keptPool("controllers", 3, apiv1.RoleController)
 			tc.spoil(e, controllers)
-			for _, o := range []client.Object{secondKafka(), controllers, keptPool("brokers", 3, kafkav1.RoleBroker)} {
+			for _, o := range []client.Object{secondKafka(), controllers, keptPool("brokers", 3, apiv1.RoleBroker)} {
 				e.must(e.store.Create(e.byKubelet(), o))
 			}
 			e.takeWrites()
@@ -224,7 +224,7 @@ func TestClusterIsNotStartedOnDisksThatDoNotFit(t *testing.T) {
 					t.Errorf("did %s", w)
 				}
 			}
-			message, _ := e.condition(kafkav1.ConditionNotReady, plan.ReasonNotStarted)
+			message, _ := e.condition(apiv1.ConditionNotReady, plan.ReasonNotStarted)
 			for _, part := range tc.says {
 				if !strings.Contains(message, part) {
 					t.Errorf("%q does not say %q", message, part)
@@ -246,9 +246,9 @@ func TestOneLostControllerKeepsNoClusterDown(t *testing.T) {
 	t.Parallel()
 	e, id := laidDown(t)
 	e.deleteClaims("data-c-controllers-101", "data-c-brokers-2")
-	controllers := keptPool("controllers", 3, kafkav1.RoleController)
-	controllers.Annotations = map[string]string{kafkav1.AnnotationNextNodeIDs: "[100-199]"}
-	for _, o := range []client.Object{secondKafka(), controllers, keptPool("brokers", 3, kafkav1.RoleBroker)} {
+	controllers := keptPool("controllers", 3, apiv1.RoleController)
+	controllers.Annotations = map[string]string{apiv1.AnnotationNextNodeIDs: "[100-199]"}
+	for _, o := range []client.Object{secondKafka(), controllers, keptPool("brokers", 3, apiv1.RoleBroker)} {
 		e.must(e.store.Create(e.byKubelet(), o))
 	}
 	e.turns(5)
@@ -268,8 +268,8 @@ func TestClaimsOfRunningClustersSayWhoseTheyAre(t *testing.T) {
 			id := e.kafkaResource().Status.ClusterID
 			for _, name := range e.objectNames()["claims"] {
 				edit(e, name, func(c *corev1.PersistentVolumeClaim) {
-					delete(c.Annotations, kafkav1.AnnotationClusterID)
-					delete(c.Labels, kafkav1.LabelControllerRole)
+					delete(c.Annotations, apiv1.AnnotationClusterID)
+					delete(c.Labels, apiv1.LabelControllerRole)
 				})
 			}
 			if refused {
@@ -279,7 +279,7 @@ func TestClaimsOfRunningClustersSayWhoseTheyAre(t *testing.T) {
 			for _, name := range e.objectNames()["claims"] {
 				c := get[corev1.PersistentVolumeClaim](e, name)
 				controller := fmt.Sprint(strings.Contains(name, "controllers"))
-				if c.Annotations[kafkav1.AnnotationClusterID] != id || c.Labels[kafkav1.LabelControllerRole] != controller {
+				if c.Annotations[apiv1.AnnotationClusterID] != id || c.Labels[apiv1.LabelControllerRole] != controller {
 					t.Errorf("%s says %v %v", name, c.Annotations, c.Labels)
 				}
 			}
@@ -302,10 +302,10 @@ func TestDiskOfAnotherClusterIsNamedAndStopsNoPod(t *testing.T) {
 	if got := e.brokerPods(); !slices.Equal(got, podsOf(0, 1, 2)) {
 		t.Errorf("pods %v", got)
 	}
-	if message, _ := e.condition(kafkav1.ConditionWarning, plan.ReasonForeignDisk); !strings.Contains(message, "data-c-brokers-1") {
+	if message, _ := e.condition(apiv1.ConditionWarning, plan.ReasonForeignDisk); !strings.Contains(message, "data-c-brokers-1") {
 		t.Errorf("condition %q", message)
 	}
-	if got := get[corev1.PersistentVolumeClaim](e, "data-c-brokers-1").Annotations[kafkav1.AnnotationClusterID]; got != other {
+	if got := get[corev1.PersistentVolumeClaim](e, "data-c-brokers-1").Annotations[apiv1.AnnotationClusterID]; got != other {
 		t.Errorf("the claim says %s now", got)
 	}
 }
@@ -313,7 +313,7 @@ func TestDiskOfAnotherClusterIsNamedAndStopsNoPod(t *testing.T) {
 // takeApart deletes all of a cluster but its Kafka and its disks, while nobody manages it.
 func (e *env) takeApart() {
 	e.t.Helper()
-	e.annotate("c", kafkav1.AnnotationSluiceManaged, "false")
+	e.annotate("c", apiv1.AnnotationSluiceManaged, "false")
 	e.turns(1)
 	for _, p := range e.poolResources() {
 		e.must(e.store.Delete(e.byKubelet(), &p))
@@ -325,14 +325,14 @@ func (e *env) takeApart() {
 	for _, o := range []client.Object{&corev1.ConfigMap{}, &appsv1.ControllerRevision{}} {
 		e.must(e.store.DeleteAllOf(e.byKubelet(), o, client.InNamespace(theKey.Namespace)))
 	}
-	e.annotate("c", kafkav1.AnnotationSluiceManaged, "true")
+	e.annotate("c", apiv1.AnnotationSluiceManaged, "true")
 }
 
 func TestPoolsThatAreAppliedAgainOneByOneKeepTheirDisks(t *testing.T) {
 	t.Parallel()
-	controllers := newPool("controllers", 3, kafkav1.RoleController)
-	brokers := newPool("brokers", 3, kafkav1.RoleBroker)
-	for name, order := range map[string][]*kafkav1.KafkaNodePool{
+	controllers := newPool("controllers", 3, apiv1.RoleController)
+	brokers := newPool("brokers", 3, apiv1.RoleBroker)
+	for name, order := range map[string][]*apiv1.KafkaNodePool{
 		"the controllers first": {controllers, brokers},
 		"the brokers first":     {brokers, controllers},
 	} {
@@ -360,8 +360,8 @@ func TestPoolsThatAreAppliedAgainOneByOneKeepTheirDisks(t *testing.T) {
 func TestNodeIDOfAKeptDiskIsNotTakenFromAnotherPool(t *testing.T) {
 	t.Parallel()
 	e := running(t, 3)
-	edit(e, "brokers", func(p *kafkav1.KafkaNodePool) { p.Spec.Storage.DeleteClaim = false })
-	e.addPool(newPool("others", 1, kafkav1.RoleBroker))
+	edit(e, "brokers", func(p *apiv1.KafkaNodePool) { p.Spec.Storage.DeleteClaim = false })
+	e.addPool(newPool("others", 1, apiv1.RoleBroker))
 	e.turns(4)
 	e.scale("brokers", 1)
 	e.until("brokers 1 and 2 are gone", func() bool { return slices.Equal(e.kafka.Registered(), []int32{0, 3}) })
@@ -371,9 +371,9 @@ func TestNodeIDOfAKeptDiskIsNotTakenFromAnotherPool(t *testing.T) {
 	if got := e.nodeIDs("others"); !slices.Equal(got, []int64{1, 2, 3}) {
 		t.Fatalf("others %v", got)
 	}
-	e.must(e.store.Delete(e.byKubelet(), get[kafkav1.KafkaNodePool](e, "brokers")))
-	e.until("the pool is gone", func() bool { return get[kafkav1.KafkaNodePool](e, "brokers") == nil })
-	e.addPool(keptPool("brokers", 3, kafkav1.RoleBroker))
+	e.must(e.store.Delete(e.byKubelet(), get[apiv1.KafkaNodePool](e, "brokers")))
+	e.until("the pool is gone", func() bool { return get[apiv1.KafkaNodePool](e, "brokers") == nil })
+	e.addPool(keptPool("brokers", 3, apiv1.RoleBroker))
 	e.turns(4)
 	if brokers, others := e.nodeIDs("brokers"), e.nodeIDs("others"); !slices.Equal(brokers, []int64{0, 4, 5}) || !slices.Equal(others, []int64{1, 2, 3}) {
 		t.Errorf("brokers %v, others %v", brokers, others)

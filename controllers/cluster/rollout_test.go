@@ -10,7 +10,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 
-	kafkav1 "github.com/sluice-kafka/sluice/api/v1"
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/controllers/cluster/connection"
 	"github.com/sluice-kafka/sluice/controllers/cluster/plan"
 	"github.com/sluice-kafka/sluice/internal/cluster/brokerpod"
@@ -19,7 +19,7 @@ import (
 // setImage is a change that restarts all nodes.
 func (e *env) setImage(image string) {
 	e.t.Helper()
-	edit(e, "c", func(k *kafkav1.Kafka) { k.Spec.Kafka.Image = image })
+	edit(e, "c", func(k *apiv1.Kafka) { k.Spec.Kafka.Image = image })
 }
 
 func (e *env) imageOf(pod string) string {
@@ -31,7 +31,7 @@ func (e *env) imageOf(pod string) string {
 // pod with the new image does not start. It returns that pod.
 func stoppedRollout(t *testing.T) (*env, string) {
 	t.Helper()
-	e := newEnv(t, newKafka(), newPool("mixed", 3, kafkav1.RoleController, kafkav1.RoleBroker))
+	e := newEnv(t, newKafka(), newPool("mixed", 3, apiv1.RoleController, apiv1.RoleBroker))
 	e.until("it is ready", e.isReady)
 	e.broken = "broken"
 	e.setImage("broken")
@@ -82,7 +82,7 @@ func TestStoppedNodeIsRecreatedAsItWasWhereItsNewPodIsRefused(t *testing.T) {
 	t.Parallel()
 	e := withVolumes(t, 0)
 	was := e.mustConfigMap("c-brokers-0")[brokerpod.KeyServerConfig]
-	edit(e, "brokers", func(p *kafkav1.KafkaNodePool) { p.Spec.Storage = volumes(0, 1) })
+	edit(e, "brokers", func(p *apiv1.KafkaNodePool) { p.Spec.Storage = volumes(0, 1) })
 	e.until("a broker is stopped", func() bool { return len(e.podNames()) < 4 })
 	e.refusePod = func(pod *corev1.Pod) error {
 		if slices.ContainsFunc(pod.Spec.Containers[0].VolumeMounts, func(m corev1.VolumeMount) bool { return m.Name == "data-1" }) {
@@ -113,7 +113,7 @@ func TestStoppedNodeIsRecreatedAsItWasWhereItsNewPodIsRefused(t *testing.T) {
 func TestRunningPodHasNoVolumeInItsFileThatItLacks(t *testing.T) {
 	t.Parallel()
 	e := withVolumes(t, 0)
-	edit(e, "brokers", func(p *kafkav1.KafkaNodePool) { p.Spec.Storage = volumes(0, 1) })
+	edit(e, "brokers", func(p *apiv1.KafkaNodePool) { p.Spec.Storage = volumes(0, 1) })
 	for range 12 {
 		e.turns(1)
 		for _, name := range e.brokerPods() {
@@ -152,8 +152,8 @@ func TestMissingPodThatIsRefusedAsItWasGetsTheCorrectedParts(t *testing.T) {
 	if slices.Contains(e.podNames(), "c-brokers-1") {
 		t.Fatal("the pod was not refused")
 	}
-	edit(e, "brokers", func(p *kafkav1.KafkaNodePool) {
-		p.Spec.Template = &kafkav1.KafkaTemplate{Pod: &kafkav1.PodTemplate{PriorityClassName: "high"}}
+	edit(e, "brokers", func(p *apiv1.KafkaNodePool) {
+		p.Spec.Template = &apiv1.KafkaTemplate{Pod: &apiv1.PodTemplate{PriorityClassName: "high"}}
 	})
 	e.turns(1)
 	if got := e.podOf("c-brokers-1").Spec.PriorityClassName; got != "high" {
@@ -219,10 +219,10 @@ func TestPodThatIsDeletedByHandGetsTheChange(t *testing.T) {
 	e.setImage("good")
 	e.turns(3)
 	const how = "annotate pod c-controllers-100 with strimzi.io/manual-rolling-update=true, then delete it"
-	if message, _ := e.condition(kafkav1.ConditionWarning, plan.ReasonRestartWaits); !strings.Contains(message, how) {
+	if message, _ := e.condition(apiv1.ConditionWarning, plan.ReasonRestartWaits); !strings.Contains(message, how) {
 		t.Errorf("condition %q", message)
 	}
-	edit(e, "c-controllers-100", func(p *corev1.Pod) { p.Annotations[kafkav1.AnnotationManualRollingUpdate] = "true" })
+	edit(e, "c-controllers-100", func(p *corev1.Pod) { p.Annotations[apiv1.AnnotationManualRollingUpdate] = "true" })
 	e.turns(2)
 	e.lose("c-controllers-100")
 	e.lose("c-controllers-101")
@@ -254,7 +254,7 @@ func TestPoolWhosePodsAreRefusedKeepsNoOtherFromItsRestart(t *testing.T) {
 	t.Parallel()
 	e := running(t, 3)
 	e.refusePod = func(pod *corev1.Pod) error {
-		if pod.Labels[kafkav1.LabelPoolName] == "controllers" {
+		if pod.Labels[apiv1.LabelPoolName] == "controllers" {
 			return apierrors.NewForbidden(corev1.Resource("pods"), pod.Name, errors.New("a policy"))
 		}
 		return nil
@@ -313,13 +313,13 @@ func TestVolumeThatNeverCameToBeIsRemovedAgain(t *testing.T) {
 			}
 		}
 	}
-	edit(e, "brokers", func(p *kafkav1.KafkaNodePool) { p.Spec.Storage = volumes(0, 1) })
+	edit(e, "brokers", func(p *apiv1.KafkaNodePool) { p.Spec.Storage = volumes(0, 1) })
 	e.busy = func(pod string) bool { return pod == "c-brokers-0" && len(e.volumesOf(pod)) > 1 }
 	for range 4 {
 		e.turns(1)
 		pending()
 	}
-	edit(e, "brokers", func(p *kafkav1.KafkaNodePool) { p.Spec.Storage = volumes(0) })
+	edit(e, "brokers", func(p *apiv1.KafkaNodePool) { p.Spec.Storage = volumes(0) })
 	e.until("it is ready", e.isReady)
 	e.settled()
 }

@@ -12,7 +12,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 
-	kafkav1 "github.com/sluice-kafka/sluice/api/v1"
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/internal/cluster/brokerpod"
 )
 
@@ -36,7 +36,7 @@ func podsOf(ids ...int) []string {
 	return out
 }
 
-func (e *env) nodeIDs(pool string) []int64 { return get[kafkav1.KafkaNodePool](e, pool).Status.NodeIDs }
+func (e *env) nodeIDs(pool string) []int64 { return get[apiv1.KafkaNodePool](e, pool).Status.NodeIDs }
 
 // cordonInFile reports whether a broker's file cordons it.
 func (e *env) cordonInFile(id int) bool {
@@ -82,7 +82,7 @@ func TestBrokersThatHoldReplicasAreCordonedAndHeld(t *testing.T) {
 			t.Errorf("broker %d: cordoned in its file %v, in effect %v; want %v", id, e.cordonInFile(id), e.kafka.Cordoned(int32(id)), want)
 		}
 	}
-	message, ok := e.condition(kafkav1.ConditionWarning, kafkav1.ReasonScaleDownPreventionCheck)
+	message, ok := e.condition(apiv1.ConditionWarning, apiv1.ReasonScaleDownPreventionCheck)
 	if !ok || !strings.Contains(message, "3") || !strings.Contains(message, "4") {
 		t.Errorf("condition %q", message)
 	}
@@ -130,7 +130,7 @@ func TestHeldBrokersThatAreRemovedUncheckedAreNotReportedAsDrained(t *testing.T)
 	t.Parallel()
 	e := held(t)
 	e.eventReasons()
-	e.annotate("c", kafkav1.AnnotationSkipScaleDownCheck, "true")
+	e.annotate("c", apiv1.AnnotationSkipScaleDownCheck, "true")
 	e.turns(1)
 	if diff := cmp.Diff([]string{"BrokerRemoved", "BrokerRemoved"}, e.eventReasons()); diff != "" {
 		t.Errorf("events: -want +got:\n%s", diff)
@@ -173,7 +173,7 @@ func (e *env) settled() {
 	if !e.isReady() {
 		e.t.Errorf("not ready:\n%s", e.describe())
 	}
-	if m, ok := e.condition(kafkav1.ConditionWarning, kafkav1.ReasonScaleDownPreventionCheck); ok {
+	if m, ok := e.condition(apiv1.ConditionWarning, apiv1.ReasonScaleDownPreventionCheck); ok {
 		e.t.Errorf("held: %s", m)
 	}
 }
@@ -182,7 +182,7 @@ func (e *env) settled() {
 func (e *env) waitsFor(pod string) {
 	e.t.Helper()
 	e.quiet()
-	if m, _ := e.condition(kafkav1.ConditionNotReady, kafkav1.ReasonRollingUpdate); !strings.HasSuffix(m, "restarted: "+pod) {
+	if m, _ := e.condition(apiv1.ConditionNotReady, apiv1.ReasonRollingUpdate); !strings.HasSuffix(m, "restarted: "+pod) {
 		e.t.Errorf("outstanding: %q", m)
 	}
 }
@@ -345,9 +345,9 @@ func TestDisksAreKeptThatThePoolKeepsOnlySinceItsNodesGo(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			e := running(t, 5)
 			e.spread(3)
-			e.annotate("c", kafkav1.AnnotationSkipScaleDownCheck, "true")
+			e.annotate("c", apiv1.AnnotationSkipScaleDownCheck, "true")
 			e.turns(1)
-			edit(e, "brokers", func(p *kafkav1.KafkaNodePool) { *p.Spec.Replicas, p.Spec.Storage.DeleteClaim = 3, false })
+			edit(e, "brokers", func(p *apiv1.KafkaNodePool) { *p.Spec.Replicas, p.Spec.Storage.DeleteClaim = 3, false })
 			if failing {
 				e.beforeWrite = func(write string) error {
 					if strings.HasPrefix(write, "patch PersistentVolumeClaim") {
@@ -365,7 +365,7 @@ func TestDisksAreKeptThatThePoolKeepsOnlySinceItsNodesGo(t *testing.T) {
 				claim := get[corev1.PersistentVolumeClaim](e, name)
 				if claim == nil {
 					t.Errorf("%s was deleted", name)
-				} else if len(claim.OwnerReferences) > 0 || claim.Annotations[kafkav1.AnnotationDeleteClaim] != "false" {
+				} else if len(claim.OwnerReferences) > 0 || claim.Annotations[apiv1.AnnotationDeleteClaim] != "false" {
 					t.Errorf("%s goes with its Kafka: owners %v, annotations %v", name, claim.OwnerReferences, claim.Annotations)
 				}
 			}

@@ -6,7 +6,7 @@ import (
 
 	apiextensionsv1 "k8s.io/apiextensions-apiserver/pkg/apis/apiextensions/v1"
 
-	kafkav1 "github.com/sluice-kafka/sluice/api/v1"
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/controllers/cluster/plan"
 )
 
@@ -17,16 +17,16 @@ func TestNoPrivilegedPodIsMadeUnlessTheOperatorAllowsIt(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			k := newKafka()
 			k.Spec.Kafka.Image = "registry.example.com/kafka"
-			k.Spec.Kafka.Template = &kafkav1.KafkaTemplate{KafkaContainer: &kafkav1.ContainerTemplate{
+			k.Spec.Kafka.Template = &apiv1.KafkaTemplate{KafkaContainer: &apiv1.ContainerTemplate{
 				SecurityContext: &apiextensionsv1.JSON{Raw: []byte(`{"privileged": true, "runAsUser": 0}`)},
 			}}
-			e := newEnv(t, k, newPool("both", 1, kafkav1.RoleBroker, kafkav1.RoleController))
+			e := newEnv(t, k, newPool("both", 1, apiv1.RoleBroker, apiv1.RoleController))
 			e.opts.AllowPrivilegedPods = allowed
 			e.turns(3)
 			if pods := e.podNames(); len(pods) > 0 != allowed {
 				t.Errorf("pods %v", pods)
 			}
-			message, _ := e.condition(kafkav1.ConditionWarning, plan.ReasonPodInvalid)
+			message, _ := e.condition(apiv1.ConditionWarning, plan.ReasonPodInvalid)
 			if strings.Contains(message, "spec.kafka.template.kafkaContainer.securityContext") == allowed {
 				t.Errorf("the condition says %q", message)
 			}
@@ -39,10 +39,10 @@ func TestNoPrivilegedPodIsMadeUnlessTheOperatorAllowsIt(t *testing.T) {
 func TestRunningPodsAreNotRestartedForTheStandard(t *testing.T) {
 	t.Parallel()
 	k := newKafka()
-	k.Spec.Kafka.Template = &kafkav1.KafkaTemplate{KafkaContainer: &kafkav1.ContainerTemplate{
+	k.Spec.Kafka.Template = &apiv1.KafkaTemplate{KafkaContainer: &apiv1.ContainerTemplate{
 		SecurityContext: &apiextensionsv1.JSON{Raw: []byte(`{"privileged": true}`)},
 	}}
-	e := newEnv(t, k, newPool("both", 3, kafkav1.RoleBroker, kafkav1.RoleController))
+	e := newEnv(t, k, newPool("both", 3, apiv1.RoleBroker, apiv1.RoleController))
 	e.opts.AllowPrivilegedPods = true
 	e.turns(4)
 	e.takeWrites()

@@ -11,7 +11,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	ctrlfake "sigs.k8s.io/controller-runtime/pkg/client/fake"
 
-	kafkav1 "github.com/sluice-kafka/sluice/api/v1"
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 )
 
 // remembered is the cache of an informer that hears of nothing from now on.
@@ -20,7 +20,7 @@ func (e *env) remembered() client.Reader {
 	scheme, mapper := kinds()
 	builder := ctrlfake.NewClientBuilder().WithScheme(scheme).WithRESTMapper(mapper)
 	for _, list := range []client.ObjectList{
-		&kafkav1.KafkaList{}, &kafkav1.KafkaNodePoolList{}, &corev1.PodList{}, &corev1.ConfigMapList{}, &corev1.PersistentVolumeClaimList{}, &corev1.ServiceList{},
+		&apiv1.KafkaList{}, &apiv1.KafkaNodePoolList{}, &corev1.PodList{}, &corev1.ConfigMapList{}, &corev1.PersistentVolumeClaimList{}, &corev1.ServiceList{},
 		&networkingv1.NetworkPolicyList{}, &appsv1.ControllerRevisionList{},
 	} {
 		e.must(e.store.List(e.t.Context(), list))
@@ -75,10 +75,10 @@ func TestCacheThatIsBehindStartsNoRebalance(t *testing.T) {
 	e := running(t, 3)
 	e.spread(3)
 	e.scale("brokers", 4)
-	e.until("broker 3 gets replicas", func() bool { return get[kafkav1.KafkaRebalance](e, addition) != nil })
+	e.until("broker 3 gets replicas", func() bool { return get[apiv1.KafkaRebalance](e, addition) != nil })
 	e.turns(2)
 	stale := e.remembered()
-	e.movingUntil("broker 3 is filled", func() bool { return get[kafkav1.KafkaRebalance](e, addition) == nil })
+	e.movingUntil("broker 3 is filled", func() bool { return get[apiv1.KafkaRebalance](e, addition) == nil })
 	e.turns(1)
 	e.noRebalances()
 	e.cached.Resources = stale

@@ -11,7 +11,7 @@ import (
 
 	ctrl "sigs.k8s.io/controller-runtime"
 
-	kafkav1 "github.com/sluice-kafka/sluice/api/v1"
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/controllers/cluster/connection"
 	"github.com/sluice-kafka/sluice/controllers/cluster/plan"
 	"github.com/sluice-kafka/sluice/internal/rebalance/autorebalance"
@@ -44,7 +44,7 @@ func (r *reconciliation) writeStatuses(ctx context.Context, failed error) error 
 }
 
 // since sets the time of each condition: that of the same condition before, or now.
-func (r *reconciliation) since(before, now []kafkav1.Condition) []kafkav1.Condition {
+func (r *reconciliation) since(before, now []apiv1.Condition) []apiv1.Condition {
 	for i := range now {
 		now[i].LastTransitionTime = r.opts.Clock.Now().UTC().Format(time.RFC3339)
 		for _, b := range before {
@@ -83,9 +83,9 @@ func (r *reconciliation) report() {
 
 // writeCondition replaces all conditions by one, if it is not the only one already. The condition
 // says why the cluster is not reconciled.
-func (r *reconciliation) writeCondition(ctx context.Context, c kafkav1.Condition) error {
+func (r *reconciliation) writeCondition(ctx context.Context, c apiv1.Condition) error {
 	before := r.state.Kafka.Status.Conditions
-	now := r.since(before, []kafkav1.Condition{c})
+	now := r.since(before, []apiv1.Condition{c})
 	r.opts.Metrics.Unobserved(r.key.Namespace, r.key.Name)
 	r.opts.Metrics.Conditions(r.key.Namespace, r.key.Name, now)
 	if slices.Equal(before, now) {
@@ -118,7 +118,7 @@ func (r *reconciliation) publishFacts(ctx context.Context) error {
 }
 
 // conditions are those of the Kafka.
-func (r *reconciliation) conditions(failed error) []kafkav1.Condition {
+func (r *reconciliation) conditions(failed error) []apiv1.Condition {
 	if isOutdated(failed) {
 		failed = nil
 	}
@@ -151,7 +151,7 @@ func (r *reconciliation) recordNodes(ctx context.Context) error {
 	return nil
 }
 
-func (r *reconciliation) replacePool(changed *kafkav1.KafkaNodePool) {
+func (r *reconciliation) replacePool(changed *apiv1.KafkaNodePool) {
 	for i, p := range r.state.Pools {
 		if p.Name == changed.Name {
 			r.state.Pools[i] = changed
@@ -163,7 +163,7 @@ func (r *reconciliation) replacePool(changed *kafkav1.KafkaNodePool) {
 // neither created nor removed before they are recorded. It returns the error if the reconciliation
 // cannot continue without the pool: if the pool changed since it was read, or if its controllers
 // change, which the configurations of all nodes name.
-func (r *reconciliation) skipPool(p *kafkav1.KafkaNodePool, err error) error {
+func (r *reconciliation) skipPool(p *apiv1.KafkaNodePool, err error) error {
 	if isOutdated(err) || !r.plan.SkipPool(r.state, p, &r.changes) {
 		return err
 	}

@@ -10,7 +10,7 @@ import (
 	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	kafkav1 "github.com/sluice-kafka/sluice/api/v1"
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/controllers/cluster/plan"
 	"github.com/sluice-kafka/sluice/internal/kube/podsets"
 )
@@ -19,10 +19,10 @@ import (
 func (r *reconciler) leaveToStrimzi(ctx context.Context, s *plan.State) (ctrl.Result, error) {
 	k := client.ObjectKeyFromObject(s.Kafka)
 	message := fmt.Sprintf("Strimzi runs this cluster from the StrimziPodSets %s: remove the annotation %s from this Kafka, or stop Strimzi from managing it and delete them",
-		strings.Join(s.PodSets, ", "), kafkav1.AnnotationSluiceManaged)
+		strings.Join(s.PodSets, ", "), apiv1.AnnotationSluiceManaged)
 	c := r.begin(k, s)
 	c.eventOnce(reasonStrimziRuns, message, "%s", message)
-	err := c.writeCondition(ctx, plan.Condition(kafkav1.ConditionWarning, plan.ReasonStrimziRuns, message))
+	err := c.writeCondition(ctx, plan.Condition(apiv1.ConditionWarning, plan.ReasonStrimziRuns, message))
 	return ctrl.Result{RequeueAfter: r.opts.ResyncInterval}, err
 }
 
@@ -52,6 +52,6 @@ func (r *reconciliation) reportStrimzi(ctx context.Context, wait time.Duration) 
 	if wait <= 0 {
 		return nil
 	}
-	return r.writeCondition(ctx, plan.Condition(kafkav1.ConditionNotReady, plan.ReasonAwaitsStrimzi,
+	return r.writeCondition(ctx, plan.Condition(apiv1.ConditionNotReady, plan.ReasonAwaitsStrimzi,
 		"Strimzi is installed and may create this cluster: Sluice creates it unless Strimzi does so within "+duration.HumanDuration(strimziDelay)))
 }

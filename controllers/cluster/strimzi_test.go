@@ -10,7 +10,7 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
-	kafkav1 "github.com/sluice-kafka/sluice/api/v1"
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/controllers/cluster/plan"
 )
 
@@ -29,14 +29,14 @@ func (e *env) createPodSet() *unstructured.Unstructured {
 	set.SetGroupVersionKind(podSetKind)
 	set.SetNamespace(theKey.Namespace)
 	set.SetName("c-brokers")
-	set.SetLabels(map[string]string{kafkav1.LabelCluster: "c", kafkav1.LabelKind: kafkav1.KindKafka})
+	set.SetLabels(map[string]string{apiv1.LabelCluster: "c", apiv1.LabelKind: apiv1.KindKafka})
 	e.must(e.store.Create(e.byKubelet(), set))
 	return set
 }
 
 func TestNewClusterWaitsForStrimziToBegin(t *testing.T) {
 	t.Parallel()
-	both := newPool("both", 3, kafkav1.RoleBroker, kafkav1.RoleController)
+	both := newPool("both", 3, apiv1.RoleBroker, apiv1.RoleController)
 	t.Run("it does not", func(t *testing.T) {
 		e := newEnv(t, newKafka())
 		e.servePodSets()
@@ -47,7 +47,7 @@ func TestNewClusterWaitsForStrimziToBegin(t *testing.T) {
 		if w := e.takeWrites(); !slices.Equal(w, []string{"patch Kafka c/status"}) {
 			t.Fatalf("within the minute it wrote %v", w)
 		}
-		if text, ok := e.condition(kafkav1.ConditionNotReady, plan.ReasonAwaitsStrimzi); !ok || !strings.Contains(text, "Strimzi") {
+		if text, ok := e.condition(apiv1.ConditionNotReady, plan.ReasonAwaitsStrimzi); !ok || !strings.Contains(text, "Strimzi") {
 			t.Errorf("no condition says what is waited for:\n%s", e.describe())
 		}
 		if e.last.RequeueAfter != 5*time.Second {
@@ -67,7 +67,7 @@ func TestNewClusterWaitsForStrimziToBegin(t *testing.T) {
 		if pods := e.podNames(); len(pods) > 0 {
 			t.Errorf("began beside Strimzi: %v", pods)
 		}
-		if _, ok := e.condition(kafkav1.ConditionWarning, plan.ReasonStrimziRuns); !ok {
+		if _, ok := e.condition(apiv1.ConditionWarning, plan.ReasonStrimziRuns); !ok {
 			t.Errorf("does not say why:\n%s", e.describe())
 		}
 	})

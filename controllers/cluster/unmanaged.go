@@ -7,7 +7,7 @@ import (
 
 	ctrl "sigs.k8s.io/controller-runtime"
 
-	kafkav1 "github.com/sluice-kafka/sluice/api/v1"
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/internal/kube/podsets"
 )
 
@@ -16,7 +16,7 @@ const adviceDelay = 2 * time.Minute
 
 // adviseUnmanaged records one Event if no operator manages a Kafka. An operator that does, such as
 // Strimzi, writes its status.
-func (r *reconciler) adviseUnmanaged(ctx context.Context, k key, kafka *kafkav1.Kafka) (ctrl.Result, error) {
+func (r *reconciler) adviseUnmanaged(ctx context.Context, k key, kafka *apiv1.Kafka) (ctrl.Result, error) {
 	if kafka == nil {
 		r.memories.isNewlyUnmanaged(k, "")
 		return ctrl.Result{}, nil
@@ -33,7 +33,7 @@ func (r *reconciler) adviseUnmanaged(ctx context.Context, k key, kafka *kafkav1.
 	}
 	if r.memories.isNewlyUnmanaged(k, kafka.UID) {
 		r.events.record(kafka, nil, reasonUnclaimed, "No operator manages this Kafka. For Sluice to run it, annotate it: kubectl annotate kafka %s %s=true. "+
-			"For Strimzi to run it, check that its cluster operator is running and watches this namespace", kafka.Name, kafkav1.AnnotationSluiceManaged)
+			"For Strimzi to run it, check that its cluster operator is running and watches this namespace", kafka.Name, apiv1.AnnotationSluiceManaged)
 	}
 	return ctrl.Result{}, nil
 }

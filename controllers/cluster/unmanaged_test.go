@@ -7,23 +7,23 @@ import (
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	kafkav1 "github.com/sluice-kafka/sluice/api/v1"
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 )
 
 func TestUnmanagedKafkaIsReportedOnce(t *testing.T) {
 	t.Parallel()
 	tests := map[string]struct {
-		change  func(*kafkav1.Kafka)
+		change  func(*apiv1.Kafka)
 		strimzi bool
 		want    []string
 	}{
-		"nobody runs it":                   {func(*kafkav1.Kafka) {}, false, []string{"NoOperator"}},
-		"the annotation has another value": {func(k *kafkav1.Kafka) { k.Annotations = map[string]string{kafkav1.AnnotationSluiceManaged: "yes"} }, false, []string{"NoOperator"}},
-		"Strimzi wrote its status":         {func(k *kafkav1.Kafka) { k.Status.Conditions = []kafkav1.Condition{{Type: "NotReady"}} }, false, nil},
-		"Strimzi made its pod sets":        {func(*kafkav1.Kafka) {}, true, nil},
-		"only its topics are Sluice's":     {func(k *kafkav1.Kafka) { k.Annotations = map[string]string{kafkav1.AnnotationSluiceTopics: "true"} }, false, nil},
-		"it is paused": {func(k *kafkav1.Kafka) {
-			k.Annotations = map[string]string{kafkav1.AnnotationPauseReconciliation: "true"}
+		"nobody runs it":                   {func(*apiv1.Kafka) {}, false, []string{"NoOperator"}},
+		"the annotation has another value": {func(k *apiv1.Kafka) { k.Annotations = map[string]string{apiv1.AnnotationSluiceManaged: "yes"} }, false, []string{"NoOperator"}},
+		"Strimzi wrote its status":         {func(k *apiv1.Kafka) { k.Status.Conditions = []apiv1.Condition{{Type: "NotReady"}} }, false, nil},
+		"Strimzi made its pod sets":        {func(*apiv1.Kafka) {}, true, nil},
+		"only its topics are Sluice's":     {func(k *apiv1.Kafka) { k.Annotations = map[string]string{apiv1.AnnotationSluiceTopics: "true"} }, false, nil},
+		"it is paused": {func(k *apiv1.Kafka) {
+			k.Annotations = map[string]string{apiv1.AnnotationPauseReconciliation: "true"}
 		}, false, nil},
 	}
 	for name, tc := range tests {

@@ -7,7 +7,7 @@ import (
 
 	ctrl "sigs.k8s.io/controller-runtime"
 
-	kafkav1 "github.com/sluice-kafka/sluice/api/v1"
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/controllers/cluster/plan"
 	"github.com/sluice-kafka/sluice/internal/cluster/nodepool"
 	"github.com/sluice-kafka/sluice/internal/kafka"
@@ -68,6 +68,6 @@ func (r *reconciliation) warnOfBrokersWithoutPool() {
 			continue
 		}
 		r.warn(plan.ReasonStrayBroker, "broker %d is stopped, belongs to no node pool and stays registered: %s. Move its replicas to other brokers, "+
-			"or assign its ID to a pool with the annotation %s", v.ID, v.Reason, kafkav1.AnnotationNextNodeIDs)
+			"or assign its ID to a pool with the annotation %s", v.ID, v.Reason, apiv1.AnnotationNextNodeIDs)
 	}
 }

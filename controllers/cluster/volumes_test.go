@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	kafkav1 "github.com/sluice-kafka/sluice/api/v1"
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/controllers/cluster/connection"
 	"github.com/sluice-kafka/sluice/controllers/cluster/fake"
 	"github.com/sluice-kafka/sluice/controllers/cluster/plan"
@@ -27,7 +27,7 @@ func TestVolumeStaysWhileItHoldsReplicas(t *testing.T) {
 	t.Parallel()
 	e := withVolumes(t, 0, 1)
 	e.kafka.Place("single", 0, 1) // on the first volume
-	edit(e, "brokers", func(p *kafkav1.KafkaNodePool) { p.Spec.Storage = volumes(1) })
+	edit(e, "brokers", func(p *apiv1.KafkaNodePool) { p.Spec.Storage = volumes(1) })
 	e.turns(10)
 	e.lose("c-brokers-1")
 	e.turns(3)
@@ -36,7 +36,7 @@ func TestVolumeStaysWhileItHoldsReplicas(t *testing.T) {
 			t.Errorf("pod %s has the volumes %v, want %v", pod, got, want)
 		}
 	}
-	message, _ := e.condition(kafkav1.ConditionWarning, plan.ReasonVolumesInUse)
+	message, _ := e.condition(apiv1.ConditionWarning, plan.ReasonVolumesInUse)
 	for _, part := range []string{"data-0 of broker 1 (replicas: 1)", "KafkaRebalance of mode remove-disks"} {
 		if !strings.Contains(message, part) {
 			t.Errorf("%q does not say %q", message, part)
@@ -48,7 +48,7 @@ func TestVolumeStaysWhileItHoldsReplicas(t *testing.T) {
 		return slices.Contains(e.podNames(), "c-brokers-1") && slices.Equal(e.volumesOf("c-brokers-1"), []string{"data-1"})
 	})
 	e.turns(2)
-	if message, warns := e.condition(kafkav1.ConditionWarning, plan.ReasonVolumesInUse); warns {
+	if message, warns := e.condition(apiv1.ConditionWarning, plan.ReasonVolumesInUse); warns {
 		t.Errorf("condition %q", message)
 	}
 	e.settled()
@@ -78,7 +78,7 @@ func TestFailedVolumeGoesWhereOthersHaveItsReplicas(t *testing.T) {
 			e := withVolumes(t, 0, 1)
 			e.kafka.Place("data", 0, tc.replicas...)
 			e.admins = connection.NewClients(func(connection.Endpoints) (connection.Admin, error) { return failedDisks{e.kafka}, nil })
-			edit(e, "brokers", func(p *kafkav1.KafkaNodePool) { p.Spec.Storage = volumes(1) })
+			edit(e, "brokers", func(p *apiv1.KafkaNodePool) { p.Spec.Storage = volumes(1) })
 			e.turns(12)
 			if n := e.kafka.Starts(1); n != tc.starts {
 				t.Errorf("broker 1 was started %d times, want %d\n%s", n, tc.starts, e.describe())
@@ -91,7 +91,7 @@ func TestStorageOfAnotherTypeLeavesNoReplicaBehind(t *testing.T) {
 	t.Parallel()
 	e := running(t, 3)
 	e.kafka.Place("single", 0, 1)
-	edit(e, "brokers", func(p *kafkav1.KafkaNodePool) { p.Spec.Storage = volumes(0) })
+	edit(e, "brokers", func(p *apiv1.KafkaNodePool) { p.Spec.Storage = volumes(0) })
 	e.turns(12)
 	if got := e.volumesOf("c-brokers-1"); !slices.Equal(got, []string{"data"}) {
 		t.Errorf("broker 1 has the volumes %v", got)
@@ -103,7 +103,7 @@ func TestDisksWithReplicasAreNotReplacedByEphemeralOnes(t *testing.T) {
 	e := running(t, 3)
 	e.spread(3)
 	e.turns(1)
-	edit(e, "brokers", func(p *kafkav1.KafkaNodePool) { ephemeral(p) })
+	edit(e, "brokers", func(p *apiv1.KafkaNodePool) { ephemeral(p) })
 	e.turns(8)
 	for id := range int32(3) {
 		if n := e.kafka.Starts(id); n != 1 {

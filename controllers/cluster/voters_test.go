@@ -13,7 +13,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	kafkav1 "github.com/sluice-kafka/sluice/api/v1"
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/controllers/cluster/plan"
 	"github.com/sluice-kafka/sluice/internal/cluster/brokerpod"
 )
@@ -44,19 +44,19 @@ func (e *env) podUIDs() map[string]types.UID {
 
 func (e *env) setRoles(pool string, roles ...string) {
 	e.t.Helper()
-	edit(e, pool, func(p *kafkav1.KafkaNodePool) { p.Spec.Roles = roles })
+	edit(e, pool, func(p *apiv1.KafkaNodePool) { p.Spec.Roles = roles })
 }
 
 func (e *env) deletePool(name string) {
 	e.t.Helper()
-	e.must(e.store.Delete(e.byKubelet(), get[kafkav1.KafkaNodePool](e, name)))
+	e.must(e.store.Delete(e.byKubelet(), get[apiv1.KafkaNodePool](e, name)))
 }
 
 // deletePoolByForce takes the finalizer off first.
 func (e *env) deletePoolByForce(name string) {
 	e.t.Helper()
-	edit(e, name, func(p *kafkav1.KafkaNodePool) { p.Finalizers = nil })
-	if get[kafkav1.KafkaNodePool](e, name) != nil {
+	edit(e, name, func(p *apiv1.KafkaNodePool) { p.Finalizers = nil })
+	if get[apiv1.KafkaNodePool](e, name) != nil {
 		e.deletePool(name)
 	}
 }
@@ -72,10 +72,10 @@ func TestControllersOfARunningClusterDoNotChange(t *testing.T) {
 	}{
 		"their pool is deleted": {
 			change: func(e *env) { e.deletePool("controllers") },
-			says:   kafkav1.FinalizerNodePool,
+			says:   apiv1.FinalizerNodePool,
 			back: func(e *env) {
 				e.deletePoolByForce("controllers")
-				e.addPool(newPool("controllers", 3, kafkav1.RoleController))
+				e.addPool(newPool("controllers", 3, apiv1.RoleController))
 			},
 		},
 		"fewer replicas": {
@@ -85,7 +85,7 @@ func TestControllersOfARunningClusterDoNotChange(t *testing.T) {
 		},
 		"fewer replicas after none were set": {
 			change: func(e *env) {
-				edit(e, "controllers", func(p *kafkav1.KafkaNodePool) { p.Spec.Replicas = nil })
+				edit(e, "controllers", func(p *apiv1.KafkaNodePool) { p.Spec.Replicas = nil })
 				e.turns(2)
 				e.scale("controllers", 1)
 			},
@@ -98,24 +98,24 @@ func TestControllersOfARunningClusterDoNotChange(t *testing.T) {
 			back:   func(e *env) { e.scale("controllers", 3) },
 		},
 		"a new pool of more": {
-			change: func(e *env) { e.addPool(newPool("more", 5, kafkav1.RoleController)) },
+			change: func(e *env) { e.addPool(newPool("more", 5, apiv1.RoleController)) },
 			says:   "KafkaNodePool more would add controllers",
 			back:   func(e *env) { e.deletePool("more") },
 		},
 		"brokers get the role": {
-			change: func(e *env) { e.setRoles("brokers", kafkav1.RoleBroker, kafkav1.RoleController) },
+			change: func(e *env) { e.setRoles("brokers", apiv1.RoleBroker, apiv1.RoleController) },
 			says:   "KafkaNodePool brokers would add controllers",
-			back:   func(e *env) { e.setRoles("brokers", kafkav1.RoleBroker) },
+			back:   func(e *env) { e.setRoles("brokers", apiv1.RoleBroker) },
 		},
 		"two pools swap their roles": {
 			change: func(e *env) {
-				e.setRoles("brokers", kafkav1.RoleController)
-				e.setRoles("controllers", kafkav1.RoleBroker)
+				e.setRoles("brokers", apiv1.RoleController)
+				e.setRoles("controllers", apiv1.RoleBroker)
 			},
 			says: "add controller to its spec.roles again",
 			back: func(e *env) {
-				e.setRoles("brokers", kafkav1.RoleBroker)
-				e.setRoles("controllers", kafkav1.RoleController)
+				e.setRoles("brokers", apiv1.RoleBroker)
+				e.setRoles("controllers", apiv1.RoleController)
 			},
 		},
 	}
@@ -140,7 +140,7 @@ func TestControllersOfARunningClusterDoNotChange(t *testing.T) {
 			tc.change(e)
 			e.turns(10)
 			same("held,")
-			if message, _ := e.condition(kafkav1.ConditionWarning, plan.ReasonControllersKept); !strings.Contains(message, tc.says) {
+			if message, _ := e.condition(apiv1.ConditionWarning, plan.ReasonControllersKept); !strings.Contains(message, tc.says) {
 				t.Errorf("the condition does not say %q: %q", tc.says, message)
 			}
 			e.takeWrites()
@@ -154,7 +154,7 @@ func TestControllersOfARunningClusterDoNotChange(t *testing.T) {
 			tc.back(e)
 			e.turns(6)
 			same("taken back,")
-			if message, held := e.condition(kafkav1.ConditionWarning, plan.ReasonControllersKept); held || !e.isReady() {
+			if message, held := e.condition(apiv1.ConditionWarning, plan.ReasonControllersKept); held || !e.isReady() {
 				t.Errorf("taken back, and still %q\n%s", message, e.describe())
 			}
 			e.settled()
@@ -166,13 +166,13 @@ func TestControllersOfARunningClusterDoNotChange(t *testing.T) {
 func TestBrokersThatWouldBecomeControllersCanBeRemoved(t *testing.T) {
 	t.Parallel()
 	e := running(t, 3)
-	e.addPool(newPool("others", 2, kafkav1.RoleBroker))
+	e.addPool(newPool("others", 2, apiv1.RoleBroker))
 	e.until("all five brokers run", func() bool { return len(e.kafka.Registered()) == 5 })
 	voters := e.voters()
-	e.setRoles("others", kafkav1.RoleController)
+	e.setRoles("others", apiv1.RoleController)
 	e.turns(3)
 	e.deletePool("others")
-	e.until("the pool is gone", func() bool { return get[kafkav1.KafkaNodePool](e, "others") == nil })
+	e.until("the pool is gone", func() bool { return get[apiv1.KafkaNodePool](e, "others") == nil })
 	e.turns(2)
 	e.gone(3, 4)
 	if now := e.voters(); !slices.Equal(now, voters) {
@@ -183,8 +183,8 @@ func TestBrokersThatWouldBecomeControllersCanBeRemoved(t *testing.T) {
 // The other pools of controllers must not go on without it.
 func TestPoolOfControllersThatWasRemovedByForceIsAwaited(t *testing.T) {
 	t.Parallel()
-	second := func() *kafkav1.KafkaNodePool { return newPool("second", 2, kafkav1.RoleController) }
-	e := newEnv(t, newKafka(), newPool("first", 1, kafkav1.RoleController), second(), newPool("brokers", 3, kafkav1.RoleBroker))
+	second := func() *apiv1.KafkaNodePool { return newPool("second", 2, apiv1.RoleController) }
+	e := newEnv(t, newKafka(), newPool("first", 1, apiv1.RoleController), second(), newPool("brokers", 3, apiv1.RoleBroker))
 	e.turns(4)
 	pods, voters := e.podUIDs(), e.voters()
 	e.deletePoolByForce("second")
@@ -192,7 +192,7 @@ func TestPoolOfControllersThatWasRemovedByForceIsAwaited(t *testing.T) {
 	if now := e.voters(); !slices.Equal(now, voters) || !maps.Equal(e.podUIDs(), pods) {
 		t.Errorf("without the pool the voters are %v and the pods %v", now, e.podUIDs())
 	}
-	if message, _ := e.condition(kafkav1.ConditionNotReady, kafkav1.ReasonInvalidResource); !strings.Contains(message, "KafkaNodePool second was deleted") {
+	if message, _ := e.condition(apiv1.ConditionNotReady, apiv1.ReasonInvalidResource); !strings.Contains(message, "KafkaNodePool second was deleted") {
 		t.Errorf("condition %q", message)
 	}
 	e.addPool(second())
@@ -206,8 +206,8 @@ func TestPoolOfControllersThatWasRemovedByForceIsAwaited(t *testing.T) {
 func TestPoolsOfANewClusterMayArriveOneAfterAnother(t *testing.T) {
 	t.Parallel()
 	e := newEnv(t, newKafka())
-	for _, p := range []*kafkav1.KafkaNodePool{
-		newPool("first", 1, kafkav1.RoleController), newPool("brokers", 3, kafkav1.RoleBroker), newPool("second", 2, kafkav1.RoleController),
+	for _, p := range []*apiv1.KafkaNodePool{
+		newPool("first", 1, apiv1.RoleController), newPool("brokers", 3, apiv1.RoleBroker), newPool("second", 2, apiv1.RoleController),
 	} {
 		p.CreationTimestamp = metav1.NewTime(e.clock.Now())
 		e.addPool(p)
@@ -227,9 +227,9 @@ func TestControllersStayWhenAClusterIsTakenOver(t *testing.T) {
 	t.Parallel()
 	kafka := newKafka()
 	kafka.Status.ClusterID = "AAAAAAAAAAAAAAAAAAAAAA"
-	controllers, brokers := newPool("controllers", 5, kafkav1.RoleController), newPool("brokers", 3, kafkav1.RoleBroker)
-	controllers.Status = kafkav1.KafkaNodePoolStatus{NodeIDs: []int64{3, 4, 5}, Roles: controllers.Spec.Roles, ClusterID: kafka.Status.ClusterID}
-	brokers.Status = kafkav1.KafkaNodePoolStatus{NodeIDs: []int64{0, 1, 2}, Roles: brokers.Spec.Roles, ClusterID: kafka.Status.ClusterID}
+	controllers, brokers := newPool("controllers", 5, apiv1.RoleController), newPool("brokers", 3, apiv1.RoleBroker)
+	controllers.Status = apiv1.KafkaNodePoolStatus{NodeIDs: []int64{3, 4, 5}, Roles: controllers.Spec.Roles, ClusterID: kafka.Status.ClusterID}
+	brokers.Status = apiv1.KafkaNodePoolStatus{NodeIDs: []int64{0, 1, 2}, Roles: brokers.Spec.Roles, ClusterID: kafka.Status.ClusterID}
 	e := newEnv(t, kafka, controllers, brokers)
 	e.turns(1)
 	for _, id := range []int{3, 4, 5} { // their disks are Strimzi's
@@ -248,12 +248,12 @@ func TestPoolOfControllersThatIsAppliedAgainWithMoreReplicasKeepsThem(t *testing
 	voters, pods := e.voters(), e.podUIDs()
 	e.deletePoolByForce("controllers")
 	e.turns(2)
-	e.addPool(newPool("controllers", 5, kafkav1.RoleController))
+	e.addPool(newPool("controllers", 5, apiv1.RoleController))
 	e.turns(6)
 	if now := e.voters(); !slices.Equal(now, voters) || !maps.Equal(e.podUIDs(), pods) {
 		t.Errorf("the voters are %v, before %v\n%s", now, voters, e.describe())
 	}
-	if _, held := e.condition(kafkav1.ConditionWarning, plan.ReasonControllersKept); !held {
+	if _, held := e.condition(apiv1.ConditionWarning, plan.ReasonControllersKept); !held {
 		t.Errorf("no condition\n%s", e.describe())
 	}
 }
@@ -263,7 +263,7 @@ func TestNewClusterGetsAllItsControllersWhereverTheOperatorDies(t *testing.T) {
 	for n := 1; n < 12; n++ {
 		var pools []client.Object
 		for _, zone := range []string{"a", "b", "c"} {
-			pools = append(pools, newPool(zone, 1, kafkav1.RoleController, kafkav1.RoleBroker))
+			pools = append(pools, newPool(zone, 1, apiv1.RoleController, apiv1.RoleBroker))
 		}
 		e := newEnv(t, append(pools, newKafka())...)
 		happened := e.killAt(n)
@@ -287,14 +287,14 @@ func TestPoolOfAnotherClusterIsLeftAlone(t *testing.T) {
 	t.Parallel()
 	e := running(t, 3)
 	pods := e.podUIDs()
-	theirs := newPool("theirs", 3, kafkav1.RoleController, kafkav1.RoleBroker)
-	theirs.Status = kafkav1.KafkaNodePoolStatus{NodeIDs: []int64{0, 1, 2}, Roles: theirs.Spec.Roles, ClusterID: "BBBBBBBBBBBBBBBBBBBBBB"}
+	theirs := newPool("theirs", 3, apiv1.RoleController, apiv1.RoleBroker)
+	theirs.Status = apiv1.KafkaNodePoolStatus{NodeIDs: []int64{0, 1, 2}, Roles: theirs.Spec.Roles, ClusterID: "BBBBBBBBBBBBBBBBBBBBBB"}
 	e.addPool(theirs)
 	e.turns(4)
 	if !maps.Equal(e.podUIDs(), pods) || !slices.Equal(e.nodeIDs("theirs"), []int64{0, 1, 2}) {
 		t.Errorf("it was taken over:\n%s", e.describe())
 	}
-	if message, _ := e.condition(kafkav1.ConditionWarning, plan.ReasonPoolOfAnother); !strings.Contains(message, "theirs") {
+	if message, _ := e.condition(apiv1.ConditionWarning, plan.ReasonPoolOfAnother); !strings.Contains(message, "theirs") {
 		t.Errorf("condition %q", message)
 	}
 	e.settled()

@@ -14,7 +14,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 
-	kafkav1 "github.com/sluice-kafka/sluice/api/v1"
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/controllers/cluster/fake"
 	"github.com/sluice-kafka/sluice/internal/kafka"
 )
@@ -105,40 +105,40 @@ var happens = []struct {
 	{"replicas are moved", func(w *walk, _ int) { w.move(); w.move() }},
 	{"the pool brokers is scaled", func(w *walk, how int) { w.scale("brokers", int64(3+how%4)) }},
 	{"the pool more is applied", func(w *walk, how int) {
-		if pool := get[kafkav1.KafkaNodePool](w.env, "more"); pool == nil {
-			w.addPool(newPool("more", int64(how%3), kafkav1.RoleBroker))
+		if pool := get[apiv1.KafkaNodePool](w.env, "more"); pool == nil {
+			w.addPool(newPool("more", int64(how%3), apiv1.RoleBroker))
 		} else if pool.DeletionTimestamp == nil {
 			w.scale("more", int64(how%3))
 		}
 	}},
 	{"the pool more is deleted", func(w *walk, _ int) {
-		if get[kafkav1.KafkaNodePool](w.env, "more") != nil {
+		if get[apiv1.KafkaNodePool](w.env, "more") != nil {
 			w.deletePool("more")
 		}
 	}},
 	{"the controllers become brokers, too, or cease to be", func(w *walk, how int) {
-		w.setRoles("controllers", []string{kafkav1.RoleController, kafkav1.RoleBroker}[:1+how%2]...)
+		w.setRoles("controllers", []string{apiv1.RoleController, apiv1.RoleBroker}[:1+how%2]...)
 	}},
 	{"the pod template changes", func(w *walk, _ int) {
 		w.changes++
-		edit(w.env, "c", func(k *kafkav1.Kafka) {
-			k.Spec.Kafka.Template = &kafkav1.KafkaTemplate{Pod: &kafkav1.PodTemplate{PriorityClassName: fmt.Sprint("class-", w.changes)}}
+		edit(w.env, "c", func(k *apiv1.Kafka) {
+			k.Spec.Kafka.Template = &apiv1.KafkaTemplate{Pod: &apiv1.PodTemplate{PriorityClassName: fmt.Sprint("class-", w.changes)}}
 		})
 	}},
 	{"the image cannot be pulled, or can", func(w *walk, how int) {
-		edit(w.env, "c", func(k *kafkav1.Kafka) { k.Spec.Kafka.Image = []string{"", "broken"}[how%2] })
+		edit(w.env, "c", func(k *apiv1.Kafka) { k.Spec.Kafka.Image = []string{"", "broken"}[how%2] })
 	}},
 	{"the cluster is paused, or goes on", func(w *walk, how int) {
-		w.annotate("c", kafkav1.AnnotationPauseReconciliation, []string{"", "true"}[how%2])
+		w.annotate("c", apiv1.AnnotationPauseReconciliation, []string{"", "true"}[how%2])
 	}},
 	{"options change", func(w *walk, how int) {
 		name := []string{"message.max.bytes", "queued.max.requests"}[how%2]
-		edit(w.env, "c", func(k *kafkav1.Kafka) {
+		edit(w.env, "c", func(k *apiv1.Kafka) {
 			k.Spec.Kafka.Config = config(map[string]string{name: fmt.Sprint(2_000_000 + how)})
 		})
 	}},
 	{"the version changes", func(w *walk, how int) {
-		edit(w.env, "c", func(k *kafkav1.Kafka) { k.Spec.Kafka.Version = []string{"4.3.1", "4.3.0"}[how%2] })
+		edit(w.env, "c", func(k *apiv1.Kafka) { k.Spec.Kafka.Version = []string{"4.3.1", "4.3.0"}[how%2] })
 	}},
 	{"writes fail", func(w *walk, how int) { w.fail = how % 60 }},
 	{"the operator dies", func(w *walk, how int) { w.die = 1 + how%12 }},
@@ -233,10 +233,10 @@ func (w *walk) checkStop(pod *corev1.Pod) {
 			w.t.Errorf("pod %s is stopped, and partition %s-%d has %v in sync of %v", pod.Name, p.Topic, p.ID, p.InSync, p.Replicas)
 		}
 	}
-	if pod.Labels[kafkav1.LabelControllerRole] == "true" {
+	if pod.Labels[apiv1.LabelControllerRole] == "true" {
 		ready := 0
 		for _, name := range w.podNames() {
-			if p := w.podOf(name); name != pod.Name && p.Labels[kafkav1.LabelControllerRole] == "true" && isReady(p) {
+			if p := w.podOf(name); name != pod.Name && p.Labels[apiv1.LabelControllerRole] == "true" && isReady(p) {
 				ready++
 			}
 		}
@@ -260,8 +260,8 @@ func (w *walk) checkStop(pod *corev1.Pod) {
 func (w *walk) rest() {
 	w.log = append(w.log, "everything works again")
 	w.fail, w.die, w.busyWith, w.kafka.Unreachable = 0, 0, 0, nil
-	edit(w.env, "c", func(k *kafkav1.Kafka) { k.Spec.Kafka.Image = "" })
-	w.annotate("c", kafkav1.AnnotationPauseReconciliation, "")
+	edit(w.env, "c", func(k *apiv1.Kafka) { k.Spec.Kafka.Image = "" })
+	w.annotate("c", apiv1.AnnotationPauseReconciliation, "")
 	quiet := 0
 	for range 300 {
 		w.takeWrites()

@@ -18,18 +18,18 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/predicate"
 	"sigs.k8s.io/controller-runtime/pkg/source"
 
-	kafkav1 "github.com/sluice-kafka/sluice/api/v1"
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 )
 
 // sources are the objects in Kubernetes whose changes cause a reconciliation.
 func sources(resources, owned cache.Cache, certificates bool) []source.TypedSource[key] {
 	all := []source.TypedSource[key]{
-		watch(resources, &kafkav1.Kafka{}, func(_ context.Context, o *kafkav1.Kafka) []key {
+		watch(resources, &apiv1.Kafka{}, func(_ context.Context, o *apiv1.Kafka) []key {
 			return []key{client.ObjectKeyFromObject(o)}
-		}, specChanges[*kafkav1.Kafka]()),
-		watch(resources, &kafkav1.KafkaNodePool{}, byLabel[*kafkav1.KafkaNodePool], specChanges[*kafkav1.KafkaNodePool]()),
-		watch(resources, &kafkav1.KafkaRebalance{}, byLabel[*kafkav1.KafkaRebalance], predicate.Or(specChanges[*kafkav1.KafkaRebalance](), stateChanges())),
-		source.TypedKind(resources, &kafkav1.KafkaTopic{}, topicChanges()),
+		}, specChanges[*apiv1.Kafka]()),
+		watch(resources, &apiv1.KafkaNodePool{}, byLabel[*apiv1.KafkaNodePool], specChanges[*apiv1.KafkaNodePool]()),
+		watch(resources, &apiv1.KafkaRebalance{}, byLabel[*apiv1.KafkaRebalance], predicate.Or(specChanges[*apiv1.KafkaRebalance](), stateChanges())),
+		source.TypedKind(resources, &apiv1.KafkaTopic{}, topicChanges()),
 		watch(owned, &corev1.Pod{}, byLabel[*corev1.Pod]),
 		watch(owned, &corev1.ConfigMap{}, byLabel[*corev1.ConfigMap]),
 		watch(owned, &corev1.PersistentVolumeClaim{}, byLabel[*corev1.PersistentVolumeClaim]),
@@ -54,20 +54,20 @@ const topicDelay = 5 * time.Second
 
 // topicChanges causes a reconciliation when a KafkaTopic shows that the replicas on brokers changed.
 // Topics that exist at the start cause none.
-func topicChanges() handler.TypedEventHandler[*kafkav1.KafkaTopic, key] {
-	enqueue := func(ctx context.Context, t *kafkav1.KafkaTopic, queue workqueue.TypedRateLimitingInterface[key]) {
+func topicChanges() handler.TypedEventHandler[*apiv1.KafkaTopic, key] {
+	enqueue := func(ctx context.Context, t *apiv1.KafkaTopic, queue workqueue.TypedRateLimitingInterface[key]) {
 		for _, k := range byLabel(ctx, t) {
 			queue.AddAfter(k, topicDelay)
 		}
 	}
-	return handler.TypedFuncs[*kafkav1.KafkaTopic, key]{
-		UpdateFunc: func(ctx context.Context, e event.TypedUpdateEvent[*kafkav1.KafkaTopic], queue workqueue.TypedRateLimitingInterface[key]) {
+	return handler.TypedFuncs[*apiv1.KafkaTopic, key]{
+		UpdateFunc: func(ctx context.Context, e event.TypedUpdateEvent[*apiv1.KafkaTopic], queue workqueue.TypedRateLimitingInterface[key]) {
 			was, is := e.ObjectOld.Status, e.ObjectNew.Status
 			if was.TopicID != is.TopicID || was.TopicName != is.TopicName || was.Partitions != is.Partitions || was.Replicas != is.Replicas {
 				enqueue(ctx, e.ObjectNew, queue)
 			}
 		},
-		DeleteFunc: func(ctx context.Context, e event.TypedDeleteEvent[*kafkav1.KafkaTopic], queue workqueue.TypedRateLimitingInterface[key]) {
+		DeleteFunc: func(ctx context.Context, e event.TypedDeleteEvent[*apiv1.KafkaTopic], queue workqueue.TypedRateLimitingInterface[key]) {
 			enqueue(ctx, e.Object, queue)
 		},
 	}
@@ -75,15 +75,15 @@ func topicChanges() handler.TypedEventHandler[*kafkav1.KafkaTopic, key] {
 
 // stateChanges selects the changes of a KafkaRebalance's state. Its progress changes more often, and
 // does not matter here.
-func stateChanges() predicate.TypedPredicate[*kafkav1.KafkaRebalance] {
-	return predicate.TypedFuncs[*kafkav1.KafkaRebalance]{UpdateFunc: func(e event.TypedUpdateEvent[*kafkav1.KafkaRebalance]) bool {
+func stateChanges() predicate.TypedPredicate[*apiv1.KafkaRebalance] {
+	return predicate.TypedFuncs[*apiv1.KafkaRebalance]{UpdateFunc: func(e event.TypedUpdateEvent[*apiv1.KafkaRebalance]) bool {
 		return e.ObjectOld.State() != e.ObjectNew.State() || e.ObjectOld.Status.ObservedGeneration != e.ObjectNew.Status.ObservedGeneration
 	}}
 }
 
 // byLabel is the cluster that an object's label names.
 func byLabel[T client.Object](_ context.Context, o T) []key {
-	name := o.GetLabels()[kafkav1.LabelCluster]
+	name := o.GetLabels()[apiv1.LabelCluster]
 	if name == "" {
 		return nil
 	}

@@ -8,7 +8,7 @@ import (
 	"k8s.io/client-go/util/workqueue"
 	"sigs.k8s.io/controller-runtime/pkg/event"
 
-	kafkav1 "github.com/sluice-kafka/sluice/api/v1"
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 )
 
 // delayed records what is queued with a delay.
@@ -21,9 +21,9 @@ func (d *delayed) AddAfter(k key, after time.Duration) { d.keys[k] = after }
 
 func TestChangedTopicCausesAReconciliation(t *testing.T) {
 	t.Parallel()
-	topic := func(partitions int64, message string) *kafkav1.KafkaTopic {
-		o := &kafkav1.KafkaTopic{ObjectMeta: metav1.ObjectMeta{Namespace: "kafka", Name: "t", Labels: map[string]string{kafkav1.LabelCluster: "c"}}}
-		o.Status.Partitions, o.Status.Conditions = partitions, []kafkav1.Condition{{Message: message}}
+	topic := func(partitions int64, message string) *apiv1.KafkaTopic {
+		o := &apiv1.KafkaTopic{ObjectMeta: metav1.ObjectMeta{Namespace: "kafka", Name: "t", Labels: map[string]string{apiv1.LabelCluster: "c"}}}
+		o.Status.Partitions, o.Status.Conditions = partitions, []apiv1.Condition{{Message: message}}
 		return o
 	}
 	for name, tc := range map[string]struct {
@@ -31,16 +31,16 @@ func TestChangedTopicCausesAReconciliation(t *testing.T) {
 		want int
 	}{
 		"it has partitions now": {func(d *delayed) {
-			topicChanges().Update(t.Context(), event.TypedUpdateEvent[*kafkav1.KafkaTopic]{ObjectOld: topic(0, ""), ObjectNew: topic(3, "")}, d)
+			topicChanges().Update(t.Context(), event.TypedUpdateEvent[*apiv1.KafkaTopic]{ObjectOld: topic(0, ""), ObjectNew: topic(3, "")}, d)
 		}, 1},
 		"only its conditions changed": {func(d *delayed) {
-			topicChanges().Update(t.Context(), event.TypedUpdateEvent[*kafkav1.KafkaTopic]{ObjectOld: topic(3, "a"), ObjectNew: topic(3, "b")}, d)
+			topicChanges().Update(t.Context(), event.TypedUpdateEvent[*apiv1.KafkaTopic]{ObjectOld: topic(3, "a"), ObjectNew: topic(3, "b")}, d)
 		}, 0},
 		"it is gone": {func(d *delayed) {
-			topicChanges().Delete(t.Context(), event.TypedDeleteEvent[*kafkav1.KafkaTopic]{Object: topic(3, "")}, d)
+			topicChanges().Delete(t.Context(), event.TypedDeleteEvent[*apiv1.KafkaTopic]{Object: topic(3, "")}, d)
 		}, 1},
 		"it was there at the start": {func(d *delayed) {
-			topicChanges().Create(t.Context(), event.TypedCreateEvent[*kafkav1.KafkaTopic]{Object: topic(3, ""), IsInInitialList: true}, d)
+			topicChanges().Create(t.Context(), event.TypedCreateEvent[*apiv1.KafkaTopic]{Object: topic(3, ""), IsInInitialList: true}, d)
 		}, 0},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -15,7 +15,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/cache"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	kafkav1 "github.com/sluice-kafka/sluice/api/v1"
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/controllers/topic/connection"
 	"github.com/sluice-kafka/sluice/controllers/topic/reconcile"
 )
@@ -38,7 +38,7 @@ type Controller struct {
 	loops []*loop
 	// unassigned are the resources that belong to no loop, as the informer has them: their cluster
 	// may be served later.
-	unassigned map[key]*kafkav1.KafkaTopic
+	unassigned map[key]*apiv1.KafkaTopic
 	// deletedKafkas releases the unassigned resources that are being deleted.
 	deletedKafkas *deletedKafkas
 	running       *running
@@ -104,7 +104,7 @@ func newController(
 		return nil, err
 	}
 	controller := &Controller{
-		opts: opts, recorder: recorder, unassigned: map[key]*kafkav1.KafkaTopic{},
+		opts: opts, recorder: recorder, unassigned: map[key]*apiv1.KafkaTopic{},
 		connections: &connection.Pool{
 			Dial: dial, Live: live, Recorder: recorder, Metrics: opts.Metrics, Clock: opts.Clock,
 			RunsClusters: opts.RunsClusters, UnreachableAfter: opts.UnreachableAfter,
@@ -181,7 +181,7 @@ func (c *Controller) run(ctx context.Context) error {
 }
 
 func (c *Controller) informer(ctx context.Context) (cache.Informer, error) {
-	informer, err := c.cache.GetInformer(ctx, &kafkav1.KafkaTopic{}, cache.BlockUntilSynced(false))
+	informer, err := c.cache.GetInformer(ctx, &apiv1.KafkaTopic{}, cache.BlockUntilSynced(false))
 	if err != nil {
 		return nil, fmt.Errorf("watching KafkaTopics: %w", err)
 	}

@@ -13,7 +13,7 @@ import (
 	"github.com/go-logr/logr/funcr"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	kafkav1 "github.com/sluice-kafka/sluice/api/v1"
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/controllers/topic/fake"
 	"github.com/sluice-kafka/sluice/internal/topic/batch"
 	"github.com/sluice-kafka/sluice/internal/topic/topicplan"
@@ -88,8 +88,8 @@ func TestForcedResyncReportsProgress(t *testing.T) {
 func TestForcedResyncBeginsWithUnreconciledChanges(t *testing.T) {
 	e := newEnv(t)
 	e.settled(2)
-	deleting := aTopic("z-deleting", func(kt *kafkav1.KafkaTopic) { kt.DeletionTimestamp = &metav1.Time{Time: fake.Start} })
-	behind := aTopic("y-behind", func(kt *kafkav1.KafkaTopic) { kt.Generation = 2 })
+	deleting := aTopic("z-deleting", func(kt *apiv1.KafkaTopic) { kt.DeletionTimestamp = &metav1.Time{Time: fake.Start} })
+	behind := aTopic("y-behind", func(kt *apiv1.KafkaTopic) { kt.Generation = 2 })
 	e.loop.index.Put(behind, false)
 	e.loop.index.Put(deleting, false)
 	e.askResync(http.MethodPost)
@@ -132,8 +132,8 @@ func TestChangeIsInTheNextBatchDuringAResync(t *testing.T) {
 func TestResyncWithoutDifferencesLogsNothing(t *testing.T) {
 	e := newEnv(t)
 	e.Create(aTopic("plain"), aTopic("grown", partitions(3), config("retention.ms", "1000")),
-		aTopic("unmanaged", annotation(kafkav1.AnnotationManaged, "false")),
-		aTopic("paused", annotation(kafkav1.AnnotationPauseReconciliation, "true")),
+		aTopic("unmanaged", annotation(apiv1.AnnotationManaged, "false")),
+		aTopic("paused", annotation(apiv1.AnnotationPauseReconciliation, "true")),
 		aTopic("twin", topicName("plain"), createdAfter(1)), aTopic("bad", config("retention.ms", "null")))
 	e.settle()
 	e.TakeWrites()
@@ -153,8 +153,8 @@ func TestResyncWithoutDifferencesLogsNothing(t *testing.T) {
 
 func TestTopicsAreCountedByState(t *testing.T) {
 	e := newEnv(t)
-	e.Create(aTopic("plain"), aTopic("unmanaged", annotation(kafkav1.AnnotationManaged, "false")),
-		aTopic("paused", annotation(kafkav1.AnnotationPauseReconciliation, "true")),
+	e.Create(aTopic("plain"), aTopic("unmanaged", annotation(apiv1.AnnotationManaged, "false")),
+		aTopic("paused", annotation(apiv1.AnnotationPauseReconciliation, "true")),
 		aTopic("twin", topicName("plain"), createdAfter(1)))
 	check := func(when string, want map[topicplan.State]int) {
 		t.Helper()

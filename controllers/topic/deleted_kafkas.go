@@ -11,7 +11,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/controller/controllerutil"
 
-	kafkav1 "github.com/sluice-kafka/sluice/api/v1"
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/controllers/topic/index"
 	"github.com/sluice-kafka/sluice/internal/topic/batch"
 	"github.com/sluice-kafka/sluice/internal/topic/topicplan"
@@ -25,23 +25,23 @@ type deletedKafkas struct {
 	queue *batch.Queue[key]
 
 	mu     sync.Mutex
-	topics map[key]*kafkav1.KafkaTopic
+	topics map[key]*apiv1.KafkaTopic
 }
 
 func newDeletedKafkas(c *Controller) *deletedKafkas {
 	return &deletedKafkas{
 		c:      c,
 		queue:  batch.NewQueue(c.opts.Clock, func(key) string { return "" }),
-		topics: map[key]*kafkav1.KafkaTopic{},
+		topics: map[key]*apiv1.KafkaTopic{},
 	}
 }
 
 // observed takes a new state of a resource; unassigned reports that it belongs to no loop. Where
 // Kafka resources are not served, no resource had its cluster from one.
-func (d *deletedKafkas) observed(t *kafkav1.KafkaTopic, unassigned bool) {
+func (d *deletedKafkas) observed(t *apiv1.KafkaTopic, unassigned bool) {
 	k := client.ObjectKeyFromObject(t)
-	if !unassigned || !d.c.opts.Kafkas || t.DeletionTimestamp == nil || t.Labels[kafkav1.LabelCluster] == "" ||
-		!controllerutil.ContainsFinalizer(t, kafkav1.FinalizerTopic) || !topicplan.OwnsFinalizer(t) || !d.c.opts.Selector.Matches(labels.Set(t.Labels)) {
+	if !unassigned || !d.c.opts.Kafkas || t.DeletionTimestamp == nil || t.Labels[apiv1.LabelCluster] == "" ||
+		!controllerutil.ContainsFinalizer(t, apiv1.FinalizerTopic) || !topicplan.OwnsFinalizer(t) || !d.c.opts.Selector.Matches(labels.Set(t.Labels)) {
 		d.forget(k)
 		return
 	}
@@ -88,23 +88,23 @@ func (d *deletedKafkas) release(ctx context.Context, keys []key) {
 	}
 }
 
-func (d *deletedKafkas) byKafka(keys []key) map[key][]*kafkav1.KafkaTopic {
+func (d *deletedKafkas) byKafka(keys []key) map[key][]*apiv1.KafkaTopic {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	byKafka := map[key][]*kafkav1.KafkaTopic{}
+	byKafka := map[key][]*apiv1.KafkaTopic{}
 	for _, k := range keys {
 		t, known := d.topics[k]
 		if !known {
 			d.queue.Forget(k)
 			continue
 		}
-		kafka := key{Namespace: t.Namespace, Name: t.Labels[kafkav1.LabelCluster]}
+		kafka := key{Namespace: t.Namespace, Name: t.Labels[apiv1.LabelCluster]}
 		byKafka[kafka] = append(byKafka[kafka], t)
 	}
 	return byKafka
 }
 
-func (d *deletedKafkas) released(t *kafkav1.KafkaTopic) {
+func (d *deletedKafkas) released(t *apiv1.KafkaTopic) {
 	k := client.ObjectKeyFromObject(t)
 	d.mu.Lock()
 	if now, known := d.topics[k]; known && now.UID == t.UID {

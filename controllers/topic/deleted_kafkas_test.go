@@ -8,37 +8,37 @@ import (
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	kafkav1 "github.com/sluice-kafka/sluice/api/v1"
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/controllers/topic/fake"
 	"github.com/sluice-kafka/sluice/internal/kafka"
 	"github.com/sluice-kafka/sluice/internal/topic/batch"
 )
 
 func TestDeletedResourceOfADeletedKafkaIsReleased(t *testing.T) {
-	ours := func(kt *kafkav1.KafkaTopic) {
+	ours := func(kt *apiv1.KafkaTopic) {
 		fake.FinalizedByStrimzi(kt)
-		kt.ManagedFields[0].Manager = kafkav1.FieldManager
+		kt.ManagedFields[0].Manager = apiv1.FieldManager
 	}
-	nobodys := func(kt *kafkav1.KafkaTopic) { kt.Labels[kafkav1.LabelCluster] = "nobodys" }
+	nobodys := func(kt *apiv1.KafkaTopic) { kt.Labels[apiv1.LabelCluster] = "nobodys" }
 	for name, test := range map[string]struct {
-		edits []func(*kafkav1.KafkaTopic)
+		edits []func(*apiv1.KafkaTopic)
 		kafka bool
 		keep  bool // not deleted
 		read  error
 		want  bool // it is released
 	}{
-		"its Kafka was deleted":                   {edits: []func(*kafkav1.KafkaTopic){ours, nobodys}, want: true},
-		"its Kafka exists":                        {edits: []func(*kafkav1.KafkaTopic){ours, nobodys}, kafka: true},
-		"the finalizer is of Strimzi's":           {edits: []func(*kafkav1.KafkaTopic){fake.FinalizedByStrimzi, nobodys}},
-		"it is not deleted":                       {edits: []func(*kafkav1.KafkaTopic){ours, nobodys}, keep: true},
-		"it names no cluster":                     {edits: []func(*kafkav1.KafkaTopic){ours, func(kt *kafkav1.KafkaTopic) { kt.Labels = nil }}},
-		"the API server does not answer at first": {edits: []func(*kafkav1.KafkaTopic){ours, nobodys}, read: errors.New("timed out"), want: true},
+		"its Kafka was deleted":                   {edits: []func(*apiv1.KafkaTopic){ours, nobodys}, want: true},
+		"its Kafka exists":                        {edits: []func(*apiv1.KafkaTopic){ours, nobodys}, kafka: true},
+		"the finalizer is of Strimzi's":           {edits: []func(*apiv1.KafkaTopic){fake.FinalizedByStrimzi, nobodys}},
+		"it is not deleted":                       {edits: []func(*apiv1.KafkaTopic){ours, nobodys}, keep: true},
+		"it names no cluster":                     {edits: []func(*apiv1.KafkaTopic){ours, func(kt *apiv1.KafkaTopic) { kt.Labels = nil }}},
+		"the API server does not answer at first": {edits: []func(*apiv1.KafkaTopic){ours, nobodys}, read: errors.New("timed out"), want: true},
 	} {
 		t.Run(name, func(t *testing.T) {
 			e := newEnv(t, func(o *Options) { o.Kafkas = true })
 			e.CreateNamespace("")
 			if test.kafka {
-				k := &kafkav1.Kafka{ObjectMeta: metav1.ObjectMeta{Namespace: "ns", Name: "nobodys"}}
+				k := &apiv1.Kafka{ObjectMeta: metav1.ObjectMeta{Namespace: "ns", Name: "nobodys"}}
 				e.CreateObject(k)
 			}
 			e.Create(aTopic("orders", test.edits...))
@@ -60,7 +60,7 @@ func TestDeletedResourceOfADeletedKafkaIsReleased(t *testing.T) {
 			}
 			if test.kafka && !test.want {
 				// It is released once that is deleted too.
-				e.DeleteObject(&kafkav1.Kafka{ObjectMeta: metav1.ObjectMeta{Namespace: "ns", Name: "nobodys"}})
+				e.DeleteObject(&apiv1.Kafka{ObjectMeta: metav1.ObjectMeta{Namespace: "ns", Name: "nobodys"}})
 				e.clock.Step(batch.MaxBackoff)
 				e.sweep()
 				if e.Exists("orders") {

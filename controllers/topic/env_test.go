@@ -9,7 +9,7 @@ import (
 	testingclock "k8s.io/utils/clock/testing"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	kafkav1 "github.com/sluice-kafka/sluice/api/v1"
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/controllers/topic/connection"
 	"github.com/sluice-kafka/sluice/controllers/topic/fake"
 	"github.com/sluice-kafka/sluice/internal/topic/batch"
@@ -115,7 +115,7 @@ func (e *env) sync() {
 	if e.unwatched {
 		return
 	}
-	var list kafkav1.KafkaTopicList
+	var list apiv1.KafkaTopicList
 	if err := e.Client.List(e.T.Context(), &list); err != nil {
 		e.T.Fatal(err)
 	}

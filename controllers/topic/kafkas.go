@@ -21,7 +21,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/predicate"
 	"sigs.k8s.io/controller-runtime/pkg/source"
 
-	kafkav1 "github.com/sluice-kafka/sluice/api/v1"
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/controllers/topic/connection"
 	"github.com/sluice-kafka/sluice/internal/kube/podsets"
 	"github.com/sluice-kafka/sluice/internal/topic/batch"
@@ -44,7 +44,7 @@ func newKafkas(c *Controller, all cache.Cache, mapper meta.RESTMapper) *kafkas {
 
 // prepare makes the manager start the informer and wait for it.
 func (r *kafkas) prepare() error {
-	if _, err := r.cache.GetInformer(context.Background(), &kafkav1.Kafka{}, cache.BlockUntilSynced(false)); err != nil {
+	if _, err := r.cache.GetInformer(context.Background(), &apiv1.Kafka{}, cache.BlockUntilSynced(false)); err != nil {
 		return fmt.Errorf("watching Kafkas: %w", err)
 	}
 	return nil
@@ -62,18 +62,18 @@ func (r *kafkas) run(ctx context.Context) error {
 	if err != nil {
 		return fmt.Errorf("watching Kafkas: %w", err)
 	}
-	byName := handler.TypedEnqueueRequestsFromMapFunc(func(_ context.Context, k *kafkav1.Kafka) []key {
+	byName := handler.TypedEnqueueRequestsFromMapFunc(func(_ context.Context, k *apiv1.Kafka) []key {
 		return []key{client.ObjectKeyFromObject(k)}
 	})
-	if err := work.Watch(source.TypedKind(r.cache, &kafkav1.Kafka{}, byName, concernsTopics())); err != nil {
+	if err := work.Watch(source.TypedKind(r.cache, &apiv1.Kafka{}, byName, concernsTopics())); err != nil {
 		return fmt.Errorf("watching Kafkas: %w", err)
 	}
 	return work.Start(ctx)
 }
 
 // concernsTopics selects the changes of a Kafka that affect its topics.
-func concernsTopics() predicate.TypedPredicate[*kafkav1.Kafka] {
-	return predicate.TypedFuncs[*kafkav1.Kafka]{UpdateFunc: func(e event.TypedUpdateEvent[*kafkav1.Kafka]) bool {
+func concernsTopics() predicate.TypedPredicate[*apiv1.Kafka] {
+	return predicate.TypedFuncs[*apiv1.Kafka]{UpdateFunc: func(e event.TypedUpdateEvent[*apiv1.Kafka]) bool {
 		was, is := e.ObjectOld, e.ObjectNew
 		return was.UID != is.UID ||
 			was.Generation != is.Generation ||
@@ -85,9 +85,9 @@ func concernsTopics() predicate.TypedPredicate[*kafkav1.Kafka] {
 }
 
 // ready reports whether a Kafka is Ready.
-func ready(k *kafkav1.Kafka) bool {
-	return slices.ContainsFunc(k.Status.Conditions, func(c kafkav1.Condition) bool {
-		return c.Type == kafkav1.ConditionReady && c.Status == string(metav1.ConditionTrue)
+func ready(k *apiv1.Kafka) bool {
+	return slices.ContainsFunc(k.Status.Conditions, func(c apiv1.Condition) bool {
+		return c.Type == apiv1.ConditionReady && c.Status == string(metav1.ConditionTrue)
 	})
 }
 
@@ -113,7 +113,7 @@ func (r *kafkas) Reconcile(ctx context.Context, k key) (ctrl.Result, error) {
 	return again, nil
 }
 
-func (r *kafkas) act(ctx context.Context, k key, kafka *kafkav1.Kafka, what action, others *connection.BlockedError) {
+func (r *kafkas) act(ctx context.Context, k key, kafka *apiv1.Kafka, what action, others *connection.BlockedError) {
 	switch what {
 	case serveTopics:
 		r.serve(ctx, k, kafka)
@@ -133,7 +133,7 @@ func (r *kafkas) act(ctx context.Context, k key, kafka *kafkav1.Kafka, what acti
 	}
 }
 
-func (r *kafkas) serve(ctx context.Context, k key, kafka *kafkav1.Kafka) {
+func (r *kafkas) serve(ctx context.Context, k key, kafka *apiv1.Kafka) {
 	cluster, blocker := connection.ClusterOf(kafka)
 	l := r.c.serving(k.String())
 	if l != nil {
@@ -156,7 +156,7 @@ func (r *kafkas) serve(ctx context.Context, k key, kafka *kafkav1.Kafka) {
 }
 
 // report reports once that somebody else manages the topics of a Kafka.
-func (r *kafkas) report(ctx context.Context, k key, kafka *kafkav1.Kafka, others *connection.BlockedError) {
+func (r *kafkas) report(ctx context.Context, k key, kafka *apiv1.Kafka, others *connection.BlockedError) {
 	if r.lastReported[k] == others.Message {
 		return
 	}
@@ -166,8 +166,8 @@ func (r *kafkas) report(ctx context.Context, k key, kafka *kafkav1.Kafka, others
 }
 
 // kafka reads a Kafka; nil if it does not exist.
-func (r *kafkas) kafka(ctx context.Context, k key) (*kafkav1.Kafka, error) {
-	kafka := &kafkav1.Kafka{}
+func (r *kafkas) kafka(ctx context.Context, k key) (*apiv1.Kafka, error) {
+	kafka := &apiv1.Kafka{}
 	switch err := r.cached.Get(ctx, k, kafka); {
 	case err == nil:
 		return kafka, nil

@@ -21,7 +21,7 @@ import (
 	fakeclient "sigs.k8s.io/controller-runtime/pkg/client/fake"
 	"sigs.k8s.io/controller-runtime/pkg/client/interceptor"
 
-	kafkav1 "github.com/sluice-kafka/sluice/api/v1"
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/controllers/topic/connection"
 	"github.com/sluice-kafka/sluice/controllers/topic/fake"
 	"github.com/sluice-kafka/sluice/internal/operator/metrics"
@@ -66,8 +66,8 @@ func newKafkasEnv(t *testing.T, change ...func(*Options)) *kafkasEnv {
 
 // mapper knows StrimziPodSets.
 func (e *kafkasEnv) mapper() meta.RESTMapper {
-	m := meta.NewDefaultRESTMapper([]schema.GroupVersion{{Group: kafkav1.GroupStrimziPodSet, Version: "v1"}})
-	m.Add(schema.GroupVersionKind{Group: kafkav1.GroupStrimziPodSet, Version: "v1", Kind: kafkav1.KindStrimziPodSet}, meta.RESTScopeNamespace)
+	m := meta.NewDefaultRESTMapper([]schema.GroupVersion{{Group: apiv1.GroupStrimziPodSet, Version: "v1"}})
+	m.Add(schema.GroupVersionKind{Group: apiv1.GroupStrimziPodSet, Version: "v1", Kind: apiv1.KindStrimziPodSet}, meta.RESTScopeNamespace)
 	return m
 }
 
@@ -89,9 +89,9 @@ func (e *kafkasEnv) reconcile(name string) time.Duration {
 }
 
 // put creates or updates a Kafka, and has it reconciled.
-func (e *kafkasEnv) put(k *kafkav1.Kafka) time.Duration {
+func (e *kafkasEnv) put(k *apiv1.Kafka) time.Duration {
 	e.T.Helper()
-	was := &kafkav1.Kafka{}
+	was := &apiv1.Kafka{}
 	err := e.Client.Get(e.ctx, client.ObjectKeyFromObject(k), was)
 	if err == nil {
 		k.ResourceVersion = was.ResourceVersion
@@ -135,7 +135,7 @@ const kServer = "k-kafka-bootstrap.ns.svc:9092"
 func TestTopicsAreReconciledWhileTheirKafkaIsAnnotated(t *testing.T) {
 	e := newKafkasEnv(t)
 	e.Create(aTopic("orders", fake.InCluster("k")), aTopic("other", fake.InCluster("another")))
-	e.put(fake.Kafka("k", func(k *kafkav1.Kafka) { k.Annotations = nil }))
+	e.put(fake.Kafka("k", func(k *apiv1.Kafka) { k.Annotations = nil }))
 	if e.c.serving("ns/k") != nil {
 		t.Fatal("a Kafka without the annotation is served")
 	}
@@ -146,7 +146,7 @@ func TestTopicsAreReconciledWhileTheirKafkaIsAnnotated(t *testing.T) {
 	e.WantReady("orders")
 	id := e.cluster(kServer).Topics()["orders"].ID
 
-	e.put(fake.Kafka("k", func(k *kafkav1.Kafka) { k.Annotations = map[string]string{} }))
+	e.put(fake.Kafka("k", func(k *apiv1.Kafka) { k.Annotations = map[string]string{} }))
 	e.wantEvents(reasonReleased)
 	e.turn()
 	if hasFinalizer(e.Get("orders")) {
@@ -177,11 +177,11 @@ func TestTopicsAreReconciledWhileTheirKafkaIsAnnotated(t *testing.T) {
 }
 
 func TestTopicsOfADeletedKafkaAreForgotten(t *testing.T) {
-	for name, leaves := range map[string]func(e *kafkasEnv, k *kafkav1.Kafka){
-		"deleted": func(e *kafkasEnv, k *kafkav1.Kafka) {
+	for name, leaves := range map[string]func(e *kafkasEnv, k *apiv1.Kafka){
+		"deleted": func(e *kafkasEnv, k *apiv1.Kafka) {
 			e.DeleteObject(k)
 		},
-		"being deleted": func(e *kafkasEnv, k *kafkav1.Kafka) {
+		"being deleted": func(e *kafkasEnv, k *apiv1.Kafka) {
 			k.Finalizers = []string{"example.com/hold"}
 			e.put(k)
 			e.DeleteObject(k)
@@ -216,7 +216,7 @@ func TestNewKafkaOfTheSameNameStartsAgain(t *testing.T) {
 	e.put(fake.Kafka("k"))
 	e.use("k")
 	old := e.loop
-	e.put(fake.Kafka("k", func(k *kafkav1.Kafka) { k.UID = "another"; k.Status.Listeners[0].BootstrapServers = "new:9092" }))
+	e.put(fake.Kafka("k", func(k *apiv1.Kafka) { k.UID = "another"; k.Status.Listeners[0].BootstrapServers = "new:9092" }))
 	e.use("k")
 	e.turn()
 	if e.loop == old || old.index.Len() > 0 || len(e.cluster("new:9092").Topics()) != 1 || len(e.cluster(kServer).Topics()) != 0 {
@@ -266,9 +266,9 @@ func TestExternalClusterPrecedesAKafkaOfItsName(t *testing.T) {
 }
 
 func TestBlockedConnectionIsReportedOnceAndItsTopicsWait(t *testing.T) {
-	named := func(k *kafkav1.Kafka) {
-		fake.Annotated(kafkav1.AnnotationTopicsCredentials, "login")(k)
-		fake.Annotated(kafkav1.AnnotationTopicsListener, "plain")(k)
+	named := func(k *apiv1.Kafka) {
+		fake.Annotated(apiv1.AnnotationTopicsCredentials, "login")(k)
+		fake.Annotated(apiv1.AnnotationTopicsListener, "plain")(k)
 	}
 	secret := &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Namespace: "ns", Name: "login"}, Data: map[string][]byte{
 		"sasl.mechanism": []byte("PLAIN"), "username": []byte("u"), "password": []byte("p"),
@@ -282,19 +282,19 @@ func TestBlockedConnectionIsReportedOnceAndItsTopicsWait(t *testing.T) {
 		}))
 	}
 	for name, test := range map[string]struct {
-		kafka  *kafkav1.Kafka
+		kafka  *apiv1.Kafka
 		before func(*kafkasEnv)
 		fix    func(*kafkasEnv)
 		reason string
 		says   []string
 	}{
 		"no status yet": {
-			kafka:  fake.Kafka("k", func(k *kafkav1.Kafka) { k.Status.Listeners = nil }),
+			kafka:  fake.Kafka("k", func(k *apiv1.Kafka) { k.Status.Listeners = nil }),
 			fix:    func(e *kafkasEnv) { e.put(fake.Kafka("k")) },
 			reason: connection.ReasonNoListenerStatus, says: []string{"status.listeners"},
 		},
 		"no such listener": {
-			kafka:  fake.Kafka("k", fake.Annotated(kafkav1.AnnotationTopicsListener, "tls")),
+			kafka:  fake.Kafka("k", fake.Annotated(apiv1.AnnotationTopicsListener, "tls")),
 			fix:    func(e *kafkasEnv) { e.put(fake.Kafka("k")) },
 			reason: connection.ReasonNoListener, says: []string{"tls"},
 		},
@@ -327,7 +327,7 @@ func TestBlockedConnectionIsReportedOnceAndItsTopicsWait(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			e := newKafkasEnv(t)
-			e.Create(aTopic("orders", fake.InCluster("k")), aTopic("paused", fake.InCluster("k"), annotation(kafkav1.AnnotationPauseReconciliation, "true")))
+			e.Create(aTopic("orders", fake.InCluster("k")), aTopic("paused", fake.InCluster("k"), annotation(apiv1.AnnotationPauseReconciliation, "true")))
 			if test.before != nil {
 				test.before(e)
 			}
@@ -335,7 +335,7 @@ func TestBlockedConnectionIsReportedOnceAndItsTopicsWait(t *testing.T) {
 			e.loop = e.c.serving("ns/k")
 			e.fail(test.reason)
 			e.turn()
-			if c := mainCondition(e.Get("paused")); c.Type != kafkav1.ConditionReconciliationPaused {
+			if c := mainCondition(e.Get("paused")); c.Type != apiv1.ConditionReconciliationPaused {
 				t.Errorf("a resource that needs nothing of Kafka waits for it: %+v", c)
 			}
 			if c := mainCondition(e.Get("orders")); c.Type != "" {
@@ -344,7 +344,7 @@ func TestBlockedConnectionIsReportedOnceAndItsTopicsWait(t *testing.T) {
 			e.clock.Step(e.c.opts.UnreachableAfter)
 			e.fail(test.reason)
 			e.turn()
-			message := e.WantReason("orders", kafkav1.ReasonKafkaError)
+			message := e.WantReason("orders", apiv1.ReasonKafkaError)
 			for _, part := range test.says {
 				if !strings.Contains(message, part) || !strings.Contains(e.Events[0], part) {
 					t.Errorf("condition %q or event %q does not say %q", message, e.Events[0], part)
@@ -401,7 +401,7 @@ func TestMetricsOfAClusterAreRemovedWithIt(t *testing.T) {
 	if n := count(); n < 8 {
 		t.Errorf("%d series of a cluster that is served", n)
 	}
-	e.put(fake.Kafka("k", fake.Annotated(kafkav1.AnnotationSluiceTopics, "no")))
+	e.put(fake.Kafka("k", fake.Annotated(apiv1.AnnotationSluiceTopics, "no")))
 	if n := count(); n != 0 {
 		t.Errorf("%d series of a cluster that is not served any more", n)
 	}
@@ -430,7 +430,7 @@ func TestTopicThatMovesWhileClustersChangeIsKept(t *testing.T) {
 				case "start":
 					e.put(b)
 				case "stop":
-					e.put(fake.Kafka("a", func(k *kafkav1.Kafka) { k.Annotations = nil }))
+					e.put(fake.Kafka("a", func(k *apiv1.Kafka) { k.Annotations = nil }))
 				}
 				e.turn() // of the loop of a
 			}
@@ -456,7 +456,7 @@ func TestRelabelledResourceIsReleasedAfterItsKafkaWasDeleted(t *testing.T) {
 	e.use("k")
 	e.turn()
 	e.c.running = &running{ctx: e.ctx, loops: &sync.WaitGroup{}}
-	e.Change("orders", func(kt *kafkav1.KafkaTopic) { kt.Labels = nil })
+	e.Change("orders", func(kt *apiv1.KafkaTopic) { kt.Labels = nil })
 	e.DeleteObject(k)
 	e.reconcile("k")
 	select {
@@ -478,8 +478,8 @@ func TestRelabelledResourceIsReleasedThoughItsKafkaIsServedAgain(t *testing.T) {
 	e.turn()
 	before := e.loop
 	e.c.running = &running{ctx: e.ctx, loops: &sync.WaitGroup{}}
-	e.Change("orders", func(kt *kafkav1.KafkaTopic) { kt.Labels = nil })
-	e.put(fake.Kafka("k", func(k *kafkav1.Kafka) { k.Annotations = map[string]string{} }))
+	e.Change("orders", func(kt *apiv1.KafkaTopic) { kt.Labels = nil })
+	e.put(fake.Kafka("k", func(k *apiv1.Kafka) { k.Annotations = map[string]string{} }))
 	e.c.running = nil // no loop is to run by itself
 	e.put(fake.Kafka("k"))
 	e.use("k")
@@ -495,12 +495,12 @@ func TestRelabelledResourceIsReleasedThoughItsKafkaIsServedAgain(t *testing.T) {
 
 func TestLoopEndsThoughReleasedResourcesHaveOtherFinalizers(t *testing.T) {
 	e := newKafkasEnv(t)
-	e.Create(aTopic("orders", fake.InCluster("k"), func(kt *kafkav1.KafkaTopic) { kt.Finalizers = []string{"example.com/hold"} }))
+	e.Create(aTopic("orders", fake.InCluster("k"), func(kt *apiv1.KafkaTopic) { kt.Finalizers = []string{"example.com/hold"} }))
 	e.put(fake.Kafka("k"))
 	e.use("k")
 	e.turn()
 	e.c.running = &running{ctx: e.ctx, loops: &sync.WaitGroup{}}
-	e.put(fake.Kafka("k", func(k *kafkav1.Kafka) { k.Annotations = map[string]string{} }))
+	e.put(fake.Kafka("k", func(k *apiv1.Kafka) { k.Annotations = map[string]string{} }))
 	e.Delete("orders")
 	e.turn()
 	if hasFinalizer(e.Get("orders")) || e.loop.index.Len() > 0 {
@@ -514,7 +514,7 @@ func TestServedTopicsAreNotReleasedElsewhere(t *testing.T) {
 	e.put(fake.Kafka("k"))
 	e.use("k")
 	e.turn()
-	e.put(fake.Kafka("k", func(k *kafkav1.Kafka) { k.Annotations = map[string]string{} }))
+	e.put(fake.Kafka("k", func(k *apiv1.Kafka) { k.Annotations = map[string]string{} }))
 	e.Delete("orders")
 	e.put(fake.Kafka("k"))
 	if n := len(e.c.deletedKafkas.topics); n > 0 {

@@ -6,7 +6,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"github.com/prometheus/client_golang/prometheus"
 
-	kafkav1 "github.com/sluice-kafka/sluice/api/v1"
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/controllers/topic/fake"
 	"github.com/sluice-kafka/sluice/internal/operator/metrics"
 )
@@ -48,7 +48,7 @@ func TestReconciliationsAreCountedByResult(t *testing.T) {
 	e.Create(aTopic("a"), aTopic("b"), aTopic("c"), aTopic("refused"), aTopic("invalid", partitions(-5)), aTopic("slow"))
 	e.turn()
 	e.WantReady("a", "b", "c")
-	e.WantReason("refused", kafkav1.ReasonKafkaError)
+	e.WantReason("refused", apiv1.ReasonKafkaError)
 	wantReconciliations(t, reg, "east", reconciliations{Successful: 3, Failed: 2, Retried: 1})
 	wantReconciliations(t, reg, "west", reconciliations{})
 }

@@ -11,7 +11,7 @@ import (
 
 	"k8s.io/apimachinery/pkg/labels"
 
-	kafkav1 "github.com/sluice-kafka/sluice/api/v1"
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/controllers/topic/connection"
 	"github.com/sluice-kafka/sluice/controllers/topic/fake"
 )
@@ -19,12 +19,12 @@ import (
 func TestNextClaimantManagesTheTopicAtOnce(t *testing.T) {
 	for name, release := range map[string]func(*env){
 		"when the manager is deleted":        func(e *env) { e.Delete("older") },
-		"when the manager becomes unmanaged": func(e *env) { e.Change("older", annotation(kafkav1.AnnotationManaged, "false")) },
+		"when the manager becomes unmanaged": func(e *env) { e.Change("older", annotation(apiv1.AnnotationManaged, "false")) },
 		"when the manager moves to a cluster": func(e *env) {
-			e.Change("older", func(kt *kafkav1.KafkaTopic) { kt.Labels[kafkav1.LabelCluster] = "west" })
+			e.Change("older", func(kt *apiv1.KafkaTopic) { kt.Labels[apiv1.LabelCluster] = "west" })
 		},
 		"when the manager leaves all clusters": func(e *env) {
-			e.Change("older", func(kt *kafkav1.KafkaTopic) { kt.Labels = nil })
+			e.Change("older", func(kt *apiv1.KafkaTopic) { kt.Labels = nil })
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -44,12 +44,12 @@ func TestNextClaimantManagesTheTopicAtOnce(t *testing.T) {
 
 func TestResourceThatLeavesAllClustersLosesOurFinalizer(t *testing.T) {
 	e := newEnv(t)
-	e.Create(aTopic("orders"), aTopic("stranger", func(kt *kafkav1.KafkaTopic) {
+	e.Create(aTopic("orders"), aTopic("stranger", func(kt *apiv1.KafkaTopic) {
 		kt.Labels = nil
-		kt.Finalizers = []string{kafkav1.FinalizerTopic}
+		kt.Finalizers = []string{apiv1.FinalizerTopic}
 	}))
 	e.turn()
-	e.Change("orders", func(kt *kafkav1.KafkaTopic) { kt.Labels[kafkav1.LabelCluster] = "nobody's" })
+	e.Change("orders", func(kt *apiv1.KafkaTopic) { kt.Labels[apiv1.LabelCluster] = "nobody's" })
 	e.turn()
 	if hasFinalizer(e.Get("orders")) || len(e.kafka.Topics()) != 1 {
 		t.Error("want the finalizer removed and the topic kept")
@@ -87,15 +87,15 @@ func TestResourceThatIsRelabelledToNoKafkaSaysSo(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			e := newEnv(t, test.options...)
-			e.CreateObject(fake.Kafka("strimzis", func(k *kafkav1.Kafka) { k.Annotations = nil }))
-			e.Create(aTopic("orders", config("retention.ms", "1"), func(kt *kafkav1.KafkaTopic) { kt.Labels["team"] = "a" }))
+			e.CreateObject(fake.Kafka("strimzis", func(k *apiv1.Kafka) { k.Annotations = nil }))
+			e.Create(aTopic("orders", config("retention.ms", "1"), func(kt *apiv1.KafkaTopic) { kt.Labels["team"] = "a" }))
 			e.turn()
 			id := e.Get("orders").Status.TopicID
 			if test.label == "unreadable" {
 				e.FailRead = errors.New("as a test wants it")
 			}
-			e.Change("orders", func(kt *kafkav1.KafkaTopic) {
-				kt.Labels[kafkav1.LabelCluster] = test.label
+			e.Change("orders", func(kt *apiv1.KafkaTopic) {
+				kt.Labels[apiv1.LabelCluster] = test.label
 				maps.Copy(kt.Labels, test.also)
 			})
 			e.turn()
@@ -108,10 +108,10 @@ func TestResourceThatIsRelabelledToNoKafkaSaysSo(t *testing.T) {
 				}
 				return
 			}
-			if message := e.WantReason("orders", kafkav1.ReasonKafkaNotFound); !strings.HasSuffix(message, test.want) {
+			if message := e.WantReason("orders", apiv1.ReasonKafkaNotFound); !strings.HasSuffix(message, test.want) {
 				t.Errorf("message %q, want %q", message, test.want)
 			}
-			e.Change("orders", func(kt *kafkav1.KafkaTopic) { kt.Labels[kafkav1.LabelCluster], kt.Spec.Config = "east", nil })
+			e.Change("orders", func(kt *apiv1.KafkaTopic) { kt.Labels[apiv1.LabelCluster], kt.Spec.Config = "east", nil })
 			e.settle()
 			e.WantReady("orders")
 			if got := e.kafka.Topics()["orders"]; got.ID != id || len(got.Config) > 0 {
@@ -125,7 +125,7 @@ func TestResourceThatMovesToAnotherClusterKeepsOurFinalizer(t *testing.T) {
 	e := newEnv(t)
 	e.Create(aTopic("orders"))
 	e.turn()
-	e.Change("orders", func(kt *kafkav1.KafkaTopic) { kt.Labels[kafkav1.LabelCluster] = "west" })
+	e.Change("orders", func(kt *apiv1.KafkaTopic) { kt.Labels[apiv1.LabelCluster] = "west" })
 	e.turn()
 	if !hasFinalizer(e.Get("orders")) || len(e.kafka.Topics()) != 1 || e.other.queue.Len() != 1 {
 		t.Error("want the finalizer kept, the old topic kept and the resource queued at its new cluster")
@@ -142,7 +142,7 @@ func TestResourceThatReturnsDuringItsReleaseIsKept(t *testing.T) {
 			e.Create(aTopic("orders"), aTopic("beside"))
 			e.turn()
 			relabel := func(cluster string) {
-				e.Change("orders", func(kt *kafkav1.KafkaTopic) { kt.Labels[kafkav1.LabelCluster] = cluster })
+				e.Change("orders", func(kt *apiv1.KafkaTopic) { kt.Labels[apiv1.LabelCluster] = cluster })
 			}
 			relabel("elsewhere")
 			back := func() { relabel("east"); e.unwatched = true }
@@ -174,20 +174,20 @@ func TestResourceThatReturnsDuringItsReleaseIsKept(t *testing.T) {
 // A tenant may have resources that are older than those of another, and give them the
 // names of the other's topics.
 func TestOlderResourceTakesNoTopicFromItsManager(t *testing.T) {
-	spoil := func(kt *kafkav1.KafkaTopic) {
+	spoil := func(kt *apiv1.KafkaTopic) {
 		topicName("orders")(kt)
 		config("retention.ms", "1")(kt)
 	}
 	for name, test := range map[string]struct {
 		// first is the resource until it claims the topic.
-		first func(*kafkav1.KafkaTopic)
-		turns func(*kafkav1.KafkaTopic)
+		first func(*apiv1.KafkaTopic)
+		turns func(*apiv1.KafkaTopic)
 	}{
-		"unmanaged before": {annotation(kafkav1.AnnotationManaged, "false"), func(kt *kafkav1.KafkaTopic) { kt.Annotations = nil }},
-		"paused before":    {annotation(kafkav1.AnnotationPauseReconciliation, "true"), func(kt *kafkav1.KafkaTopic) { kt.Annotations = nil }},
-		"refused before":   {partitions(0), func(kt *kafkav1.KafkaTopic) { kt.Spec.Partitions = nil }},
+		"unmanaged before": {annotation(apiv1.AnnotationManaged, "false"), func(kt *apiv1.KafkaTopic) { kt.Annotations = nil }},
+		"paused before":    {annotation(apiv1.AnnotationPauseReconciliation, "true"), func(kt *apiv1.KafkaTopic) { kt.Annotations = nil }},
+		"refused before":   {partitions(0), func(kt *apiv1.KafkaTopic) { kt.Spec.Partitions = nil }},
 		"from another cluster, where it has that name": {
-			func(kt *kafkav1.KafkaTopic) { fake.InCluster("west")(kt); topicName("orders")(kt) }, fake.InCluster("east"),
+			func(kt *apiv1.KafkaTopic) { fake.InCluster("west")(kt); topicName("orders")(kt) }, fake.InCluster("east"),
 		},
 	} {
 		for _, restarted := range []bool{false, true} {
@@ -204,10 +204,10 @@ func TestOlderResourceTakesNoTopicFromItsManager(t *testing.T) {
 				if restarted {
 					e.restart()
 				}
-				e.Change("old", func(kt *kafkav1.KafkaTopic) { test.turns(kt); spoil(kt) })
+				e.Change("old", func(kt *apiv1.KafkaTopic) { test.turns(kt); spoil(kt) })
 				e.settle()
 				e.WantReady("orders")
-				e.WantReason("old", kafkav1.ReasonResourceConflict)
+				e.WantReason("old", apiv1.ReasonResourceConflict)
 				if got := e.kafka.Topics()["orders"].Config; len(got) > 0 {
 					t.Errorf("options of another's topic were changed: %v", got)
 				}
@@ -221,7 +221,7 @@ func TestResourceRenamedAndMovedDuringCreationStartsAgain(t *testing.T) {
 	e.Create(aTopic("orders", topicName("first")))
 	e.kafka.BeforeCall = func(call string, _ []string) {
 		if call == fake.CreateTopics {
-			e.Change("orders", func(kt *kafkav1.KafkaTopic) { topicName("second")(kt); fake.InCluster("west")(kt) })
+			e.Change("orders", func(kt *apiv1.KafkaTopic) { topicName("second")(kt); fake.InCluster("west")(kt) })
 		}
 	}
 	e.turn()
@@ -240,9 +240,9 @@ func TestPausedResourceThatMovedDeletesNoTopicOfItsNewCluster(t *testing.T) {
 				e.other.connection.Use(connection.Clients{Admin: west})
 				e.Create(aTopic("orders"))
 				e.turn()
-				e.Change("orders", annotation(kafkav1.AnnotationPauseReconciliation, "true"))
+				e.Change("orders", annotation(apiv1.AnnotationPauseReconciliation, "true"))
 				e.turn()
-				e.Change("orders", func(kt *kafkav1.KafkaTopic) { kt.Labels[kafkav1.LabelCluster] = "west" })
+				e.Change("orders", func(kt *apiv1.KafkaTopic) { kt.Labels[apiv1.LabelCluster] = "west" })
 				e.loop = e.other
 				if name != "not reconciled there" {
 					e.turn()
@@ -265,13 +265,13 @@ func TestPausedResourceThatMovedDeletesNoTopicOfItsNewCluster(t *testing.T) {
 // The ID stays with the resource whatever is done to it, and a topic of that name in
 // another Kafka cluster has another one.
 func TestTopicOfTheSameNameInAnotherClusterIsKept(t *testing.T) {
-	paused, unmanaged := annotation(kafkav1.AnnotationPauseReconciliation, "true"), annotation(kafkav1.AnnotationManaged, "false")
-	for name, before := range map[string][]func(*kafkav1.KafkaTopic){
+	paused, unmanaged := annotation(apiv1.AnnotationPauseReconciliation, "true"), annotation(apiv1.AnnotationManaged, "false")
+	for name, before := range map[string][]func(*apiv1.KafkaTopic){
 		"as it is":                           nil,
 		"paused":                             {paused},
-		"paused and no longer":               {paused, annotation(kafkav1.AnnotationPauseReconciliation, "false")},
-		"unmanaged and no longer":            {unmanaged, annotation(kafkav1.AnnotationManaged, "true")},
-		"unmanaged, then paused and managed": {unmanaged, func(kt *kafkav1.KafkaTopic) { paused(kt); annotation(kafkav1.AnnotationManaged, "true")(kt) }},
+		"paused and no longer":               {paused, annotation(apiv1.AnnotationPauseReconciliation, "false")},
+		"unmanaged and no longer":            {unmanaged, annotation(apiv1.AnnotationManaged, "true")},
+		"unmanaged, then paused and managed": {unmanaged, func(kt *apiv1.KafkaTopic) { paused(kt); annotation(apiv1.AnnotationManaged, "true")(kt) }},
 	} {
 		for _, how := range []string{"its address leads there", "the resource is relabelled"} {
 			t.Run(name+"/"+how, func(t *testing.T) {
@@ -296,7 +296,7 @@ func TestTopicOfTheSameNameInAnotherClusterIsKept(t *testing.T) {
 					e.restart()
 				} else {
 					kt := e.Get("orders")
-					kt.Labels[kafkav1.LabelCluster] = "west" // while no operator runs
+					kt.Labels[apiv1.LabelCluster] = "west" // while no operator runs
 					if err := e.Client.Update(e.ctx, kt); err != nil {
 						t.Fatal(err)
 					}
@@ -323,12 +323,12 @@ func TestTopicCreatedInANewClusterIsNotReportedAsRecreated(t *testing.T) {
 			e.Create(aTopic("orders"))
 			e.turn()
 			relabel := func(cluster string) {
-				e.Change("orders", func(kt *kafkav1.KafkaTopic) { kt.Labels[kafkav1.LabelCluster] = cluster })
+				e.Change("orders", func(kt *apiv1.KafkaTopic) { kt.Labels[apiv1.LabelCluster] = cluster })
 			}
 			if test.typo {
 				relabel("wets")
 				e.turn()
-				e.WantReason("orders", kafkav1.ReasonKafkaNotFound)
+				e.WantReason("orders", apiv1.ReasonKafkaNotFound)
 			}
 			if test.restarted {
 				e.restart()
@@ -351,10 +351,10 @@ func TestResourceThatReturnsAfterATypoKeepsItsWarning(t *testing.T) {
 	e.Create(aTopic("orders"))
 	e.settle()
 	for _, cluster := range []string{"eats", "east"} {
-		e.Change("orders", func(kt *kafkav1.KafkaTopic) { kt.Labels[kafkav1.LabelCluster] = cluster })
+		e.Change("orders", func(kt *apiv1.KafkaTopic) { kt.Labels[apiv1.LabelCluster] = cluster })
 		e.settle()
 	}
-	if all := e.Get("orders").Status.Conditions; !slices.ContainsFunc(all, func(c kafkav1.Condition) bool { return c.Reason == kafkav1.ReasonUnmanagedConfig }) {
+	if all := e.Get("orders").Status.Conditions; !slices.ContainsFunc(all, func(c apiv1.Condition) bool { return c.Reason == apiv1.ReasonUnmanagedConfig }) {
 		t.Errorf("conditions %+v, want the warning kept", all)
 	}
 }

@@ -8,7 +8,7 @@ import (
 
 	"k8s.io/utils/ptr"
 
-	kafkav1 "github.com/sluice-kafka/sluice/api/v1"
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/controllers/topic/fake"
 	"github.com/sluice-kafka/sluice/internal/kafka"
 	"github.com/sluice-kafka/sluice/internal/topic/batch"
@@ -52,7 +52,7 @@ func TestLongOutageIsReportedByResourcesThatAreNotReady(t *testing.T) {
 		e.clock.Step(5 * time.Second)
 	}
 	e.WantReady("ready")
-	if message := e.WantReason("new", kafkav1.ReasonKafkaError); !strings.Contains(message, "east:9092") {
+	if message := e.WantReason("new", apiv1.ReasonKafkaError); !strings.Contains(message, "east:9092") {
 		t.Errorf("message %q does not say which cluster", message)
 	}
 	if len(e.Events) != 1 || !strings.HasPrefix(e.Events[0], "KafkaUnreachable") {
@@ -78,8 +78,8 @@ func TestLongOutageHidesNoProblemOfAResource(t *testing.T) {
 		e.turn()
 		e.clock.Step(5 * time.Second)
 	}
-	e.WantReason("new", kafkav1.ReasonKafkaError)
-	if message := e.WantReason("invalid", kafkav1.ReasonKafkaError); !strings.Contains(message, "spec.partitions") {
+	e.WantReason("new", apiv1.ReasonKafkaError)
+	if message := e.WantReason("invalid", apiv1.ReasonKafkaError); !strings.Contains(message, "spec.partitions") {
 		t.Errorf("message %q does not name the field", message)
 	}
 }

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"time"
 
-	kafkav1 "github.com/sluice-kafka/sluice/api/v1"
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/controllers/topic/connection"
 )
 
@@ -22,7 +22,7 @@ const (
 )
 
 // wantsStrimzi reports whether a Kafka deploys Strimzi's own topic operator.
-func wantsStrimzi(k *kafkav1.Kafka) bool {
+func wantsStrimzi(k *apiv1.Kafka) bool {
 	return k.Spec.EntityOperator != nil && k.Spec.EntityOperator.TopicOperator != nil
 }
 
@@ -43,7 +43,7 @@ const (
 // decideAction decides what to do with the topics of a Kafka, nil if it does not exist, and says
 // why somebody else manages them. external reports that an external cluster has its name and
 // namespace, podSets are those from which Strimzi runs it.
-func decideAction(k *kafkav1.Kafka, external bool, podSets []string) (action, *connection.BlockedError) {
+func decideAction(k *apiv1.Kafka, external bool, podSets []string) (action, *connection.BlockedError) {
 	switch {
 	case k == nil || k.DeletionTimestamp != nil:
 		return forgetTopics, nil
@@ -54,7 +54,7 @@ func decideAction(k *kafkav1.Kafka, external bool, podSets []string) (action, *c
 		// nothing changes for the topics of its other namespaces.
 		return leaveTopics, &connection.BlockedError{Reason: reasonExternalCluster, Message: fmt.Sprintf(
 			"the chart's externalClusters has an entry named %s with the namespace %s, which is used for the topics of this Kafka. "+
-				"Remove the namespace from the entry, or the annotation %s from this Kafka", k.Name, k.Namespace, kafkav1.AnnotationSluiceTopics)}
+				"Remove the namespace from the entry, or the annotation %s from this Kafka", k.Name, k.Namespace, apiv1.AnnotationSluiceTopics)}
 	case wantsStrimzi(k) && len(podSets) > 0:
 		return leaveTopics, &connection.BlockedError{Reason: reasonLeftToStrimzi, Message: fmt.Sprintf(
 			"Strimzi runs this cluster from the StrimziPodSets %s, and its topic operator manages the topics, because spec.entityOperator.topicOperator is set: "+

@@ -7,29 +7,29 @@ import (
 	apiextensionsv1 "k8s.io/apiextensions-apiserver/pkg/apis/apiextensions/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	kafkav1 "github.com/sluice-kafka/sluice/api/v1"
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/controllers/topic/fake"
 )
 
-func withStrimzisOperator(k *kafkav1.Kafka) {
-	k.Spec.EntityOperator = &kafkav1.EntityOperatorSpec{TopicOperator: &apiextensionsv1.JSON{Raw: []byte("{}")}}
+func withStrimzisOperator(k *apiv1.Kafka) {
+	k.Spec.EntityOperator = &apiv1.EntityOperatorSpec{TopicOperator: &apiextensionsv1.JSON{Raw: []byte("{}")}}
 }
 
 func TestDecideAction(t *testing.T) {
 	now := metav1.NewTime(time.Unix(1, 0))
 	for name, test := range map[string]struct {
-		kafka   *kafkav1.Kafka
+		kafka   *apiv1.Kafka
 		byTable bool
 		podSets []string
 		want    action
 		reason  string
 	}{
 		"a missing one":                                    {nil, false, nil, forgetTopics, ""},
-		"one that is being deleted":                        {fake.Kafka("k", func(k *kafkav1.Kafka) { k.DeletionTimestamp = &now }), false, nil, forgetTopics, ""},
-		"one without annotations":                          {fake.Kafka("k", func(k *kafkav1.Kafka) { k.Annotations = nil }), false, nil, releaseTopics, ""},
-		"one with the value false":                         {fake.Kafka("k", fake.Annotated(kafkav1.AnnotationSluiceTopics, "false")), false, nil, releaseTopics, ""},
+		"one that is being deleted":                        {fake.Kafka("k", func(k *apiv1.Kafka) { k.DeletionTimestamp = &now }), false, nil, forgetTopics, ""},
+		"one without annotations":                          {fake.Kafka("k", func(k *apiv1.Kafka) { k.Annotations = nil }), false, nil, releaseTopics, ""},
+		"one with the value false":                         {fake.Kafka("k", fake.Annotated(apiv1.AnnotationSluiceTopics, "false")), false, nil, releaseTopics, ""},
 		"one with the annotation":                          {fake.Kafka("k"), false, nil, serveTopics, ""},
-		"one that Sluice runs":                             {fake.Kafka("k", func(k *kafkav1.Kafka) { k.Annotations = map[string]string{kafkav1.AnnotationSluiceManaged: "true"} }), false, nil, serveTopics, ""},
+		"one that Sluice runs":                             {fake.Kafka("k", func(k *apiv1.Kafka) { k.Annotations = map[string]string{apiv1.AnnotationSluiceManaged: "true"} }), false, nil, serveTopics, ""},
 		"one with the name of an external cluster":         {fake.Kafka("k"), true, nil, leaveTopics, reasonExternalCluster},
 		"one that Strimzi runs without its topic operator": {fake.Kafka("k"), false, []string{"k-brokers"}, serveTopics, ""},
 		"one that Strimzi does not run yet":                {fake.Kafka("k", withStrimzisOperator), false, nil, serveTopics, ""},

@@ -12,7 +12,7 @@ import (
 	toolscache "k8s.io/client-go/tools/cache"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	kafkav1 "github.com/sluice-kafka/sluice/api/v1"
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/controllers/topic/connection"
 	"github.com/sluice-kafka/sluice/internal/topic/batch"
 )
@@ -50,7 +50,7 @@ func TestControllerRunsUntilItIsStopped(t *testing.T) {
 		e := newEnv(t)
 		handler := e.c.handler()
 		ready, behind := aTopic("ready"), aTopic("behind")
-		for _, kt := range []*kafkav1.KafkaTopic{ready, behind} {
+		for _, kt := range []*apiv1.KafkaTopic{ready, behind} {
 			e.CreateObject(kt)
 		}
 		handler.OnAdd(e.Get("ready"), true)

@@ -11,7 +11,7 @@ import (
 	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	kafkav1 "github.com/sluice-kafka/sluice/api/v1"
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/controllers/topic/connection"
 	"github.com/sluice-kafka/sluice/controllers/topic/index"
 )
@@ -160,7 +160,7 @@ func (c *Controller) all() []*loop {
 
 // changeCluster handles a resource whose label names another Kafka cluster now. Its topic stays in the old
 // one, and it manages nothing in the new one yet.
-func (c *Controller) changeCluster(t *kafkav1.KafkaTopic, from, to *loop) {
+func (c *Controller) changeCluster(t *apiv1.KafkaTopic, from, to *loop) {
 	to.index.SetMoved(t)
 	c.recorder.Eventf(t, nil, corev1.EventTypeNormal, "ClusterChanged", "Reconcile",
 		"The topic %s stays as it is in the Kafka cluster %s, and is reconciled in %s from now on",

@@ -17,7 +17,7 @@ import (
 	fakeclient "sigs.k8s.io/controller-runtime/pkg/client/fake"
 	"sigs.k8s.io/controller-runtime/pkg/client/interceptor"
 
-	kafkav1 "github.com/sluice-kafka/sluice/api/v1"
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/controllers/topic/connection"
 	"github.com/sluice-kafka/sluice/controllers/topic/fake"
 	"github.com/sluice-kafka/sluice/internal/kafka"
@@ -209,9 +209,9 @@ func TestLoopEndsAfterTheBatchInProgress(t *testing.T) {
 	}
 }
 
-func topicReady(kt *kafkav1.KafkaTopic) bool {
+func topicReady(kt *apiv1.KafkaTopic) bool {
 	c := mainCondition(kt)
-	return c.Type == kafkav1.ConditionReady && c.Status == "True" && kt.Status.ObservedGeneration == kt.Generation
+	return c.Type == apiv1.ConditionReady && c.Status == "True" && kt.Status.ObservedGeneration == kt.Generation
 }
 
 func TestTopicsOfAClusterThatIsServedUnderAnotherNameWait(t *testing.T) {
@@ -291,7 +291,7 @@ func TestTopicsMoveWhileClustersAreAddedAndRemoved(t *testing.T) {
 			}
 			e.sync()
 			if round%4 < 2 {
-				e.put(fake.Kafka(other, func(k *kafkav1.Kafka) { k.Annotations = nil }))
+				e.put(fake.Kafka(other, func(k *apiv1.Kafka) { k.Annotations = nil }))
 			}
 		}
 		e.put(fake.Kafka("a"))
@@ -309,9 +309,9 @@ func TestTopicsMoveWhileClustersAreAddedAndRemoved(t *testing.T) {
 	a, b := e.c.serving("ns/a"), e.c.serving("ns/b")
 	for i := range topics {
 		kt := e.Get(fmt.Sprintf("t%02d", i))
-		inA := kt.Labels[kafkav1.LabelCluster] == "a"
+		inA := kt.Labels[apiv1.LabelCluster] == "a"
 		if a.index.Has(client.ObjectKeyFromObject(kt)) != inA || b.index.Has(client.ObjectKeyFromObject(kt)) == inA {
-			t.Errorf("%s is of %s, and known to a: %v, to b: %v", kt.Name, kt.Labels[kafkav1.LabelCluster], a.index.Has(client.ObjectKeyFromObject(kt)), b.index.Has(client.ObjectKeyFromObject(kt)))
+			t.Errorf("%s is of %s, and known to a: %v, to b: %v", kt.Name, kt.Labels[apiv1.LabelCluster], a.index.Has(client.ObjectKeyFromObject(kt)), b.index.Has(client.ObjectKeyFromObject(kt)))
 		}
 	}
 	if len(e.c.unassigned) > 0 {
@@ -320,7 +320,7 @@ func TestTopicsMoveWhileClustersAreAddedAndRemoved(t *testing.T) {
 }
 
 // tryChange edits a resource that the controller writes to at the same time.
-func (e *env) tryChange(name string, edit func(*kafkav1.KafkaTopic)) {
+func (e *env) tryChange(name string, edit func(*apiv1.KafkaTopic)) {
 	e.T.Helper()
 	e.Await("the resource is changed", func() bool {
 		kt := e.Get(name)

@@ -8,7 +8,7 @@ import (
 
 	"k8s.io/apimachinery/pkg/labels"
 
-	kafkav1 "github.com/sluice-kafka/sluice/api/v1"
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/internal/operator/logging"
 	"github.com/sluice-kafka/sluice/internal/operator/options"
 )
@@ -25,7 +25,7 @@ func TestUnlabelledClusterServesWhatTheSelectorMatches(t *testing.T) {
 	e := newEnv(t, unlabelled("team=a"))
 	mine, theirs, elsewhere := aTopic("mine"), aTopic("theirs"), aTopic("elsewhere")
 	mine.Labels = map[string]string{"team": "a"}
-	theirs.Labels = map[string]string{kafkav1.LabelCluster: "east"}
+	theirs.Labels = map[string]string{apiv1.LabelCluster: "east"}
 	elsewhere.Labels, elsewhere.Namespace = mine.Labels, "other"
 	e.Create(mine, theirs, elsewhere)
 	e.settle()
@@ -34,7 +34,7 @@ func TestUnlabelledClusterServesWhatTheSelectorMatches(t *testing.T) {
 		t.Errorf("Kafka has %v", got)
 	}
 	// One that leaves the selector loses our finalizer, and its topic stays.
-	e.Change("mine", func(kt *kafkav1.KafkaTopic) { kt.Labels = nil })
+	e.Change("mine", func(kt *apiv1.KafkaTopic) { kt.Labels = nil })
 	e.settle()
 	if kt := e.Get("mine"); len(kt.Finalizers) > 0 {
 		t.Errorf("it left the selector and has the finalizers %v", kt.Finalizers)

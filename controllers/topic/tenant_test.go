@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	kafkav1 "github.com/sluice-kafka/sluice/api/v1"
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/controllers/topic/connection"
 	"github.com/sluice-kafka/sluice/controllers/topic/fake"
 	"github.com/sluice-kafka/sluice/internal/kafka"
@@ -77,7 +77,7 @@ func TestKafkaWithAForeignAddressIsNotConnected(t *testing.T) {
 	e.turn()
 	e.clock.Step(e.c.opts.UnreachableAfter)
 	e.turn()
-	if message := e.WantReason("orders", kafkav1.ReasonKafkaError); !strings.Contains(message, "victim.example:9092") {
+	if message := e.WantReason("orders", apiv1.ReasonKafkaError); !strings.Contains(message, "victim.example:9092") {
 		t.Errorf("%q does not name the address", message)
 	}
 	e.cluster(kServer).Unreachable = nil

@@ -7,7 +7,7 @@ import (
 	toolscache "k8s.io/client-go/tools/cache"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	kafkav1 "github.com/sluice-kafka/sluice/api/v1"
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 )
 
 // handler wakes the loops when KafkaTopics change. The informer is not filtered by label: in a
@@ -15,12 +15,12 @@ import (
 func (c *Controller) handler() toolscache.ResourceEventHandler {
 	return toolscache.ResourceEventHandlerDetailedFuncs{
 		AddFunc: func(obj any, initial bool) {
-			if t, ok := obj.(*kafkav1.KafkaTopic); ok {
+			if t, ok := obj.(*apiv1.KafkaTopic); ok {
 				c.observed(t, initial)
 			}
 		},
 		UpdateFunc: func(_, obj any) {
-			if t, ok := obj.(*kafkav1.KafkaTopic); ok {
+			if t, ok := obj.(*apiv1.KafkaTopic); ok {
 				c.observed(t, false)
 			}
 		},
@@ -29,7 +29,7 @@ func (c *Controller) handler() toolscache.ResourceEventHandler {
 			if unconfirmed {
 				obj = final.Obj
 			}
-			if t, ok := obj.(*kafkav1.KafkaTopic); ok {
+			if t, ok := obj.(*apiv1.KafkaTopic); ok {
 				c.deleted(t, unconfirmed)
 			}
 		},
@@ -38,7 +38,7 @@ func (c *Controller) handler() toolscache.ResourceEventHandler {
 
 // observed passes a new state of a resource to the loop that it belongs to, and removes it from the
 // previous loop.
-func (c *Controller) observed(t *kafkav1.KafkaTopic, initial bool) {
+func (c *Controller) observed(t *apiv1.KafkaTopic, initial bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	k, home, releasing := client.ObjectKeyFromObject(t), c.loopOf(t), false
@@ -69,13 +69,13 @@ func (c *Controller) observed(t *kafkav1.KafkaTopic, initial bool) {
 }
 
 // hadNoKafka reports whether the label of a resource named no Kafka when its status was written.
-func hadNoKafka(t *kafkav1.KafkaTopic) bool {
-	return slices.ContainsFunc(t.Status.Conditions, func(c kafkav1.Condition) bool { return c.Reason == kafkav1.ReasonKafkaNotFound })
+func hadNoKafka(t *apiv1.KafkaTopic) bool {
+	return slices.ContainsFunc(t.Status.Conditions, func(c apiv1.Condition) bool { return c.Reason == apiv1.ReasonKafkaNotFound })
 }
 
 // deleted handles the last state of a resource. If finalizers are disabled, its topic is deleted
 // now. unconfirmed marks a deletion that was not observed: the state may be outdated.
-func (c *Controller) deleted(t *kafkav1.KafkaTopic, unconfirmed bool) {
+func (c *Controller) deleted(t *apiv1.KafkaTopic, unconfirmed bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	k, home := client.ObjectKeyFromObject(t), c.loopOf(t)
@@ -92,12 +92,12 @@ func (c *Controller) deleted(t *kafkav1.KafkaTopic, unconfirmed bool) {
 
 // loopOf returns the loop of the cluster that a resource belongs to; nil if the cluster is not
 // served, or the resource is not selected.
-func (c *Controller) loopOf(t *kafkav1.KafkaTopic) *loop {
+func (c *Controller) loopOf(t *apiv1.KafkaTopic) *loop {
 	if !c.opts.Selector.Matches(labels.Set(t.Labels)) {
 		return nil
 	}
 	for _, l := range c.loops {
-		if !l.closing && l.cluster.Serves(t.Namespace, t.Labels[kafkav1.LabelCluster]) {
+		if !l.closing && l.cluster.Serves(t.Namespace, t.Labels[apiv1.LabelCluster]) {
 			return l
 		}
 	}

@@ -13,7 +13,7 @@ import (
 	"github.com/go-logr/logr/funcr"
 	toolscache "k8s.io/client-go/tools/cache"
 
-	kafkav1 "github.com/sluice-kafka/sluice/api/v1"
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/controllers/topic/connection"
 	"github.com/sluice-kafka/sluice/controllers/topic/fake"
 	"github.com/sluice-kafka/sluice/internal/topic/batch"
@@ -102,7 +102,7 @@ func TestUnreconciledChangesComeFirstAtTheStart(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, kt := range []*kafkav1.KafkaTopic{e.Get("t0"), e.Get("t1"), behind} {
+	for _, kt := range []*apiv1.KafkaTopic{e.Get("t0"), e.Get("t1"), behind} {
 		c.handler().OnAdd(kt, true)
 	}
 	b, err := c.loops[0].queue.Next(context.WithoutCancel(t.Context()), batch.Window{MaxSize: 3})

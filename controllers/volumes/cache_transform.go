@@ -9,7 +9,7 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime"
 
-	kafkav1 "github.com/sluice-kafka/sluice/api/v1"
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 )
 
 // stripPod keeps only the fields of a pod that are read: a node's pod has a hundred times
@@ -29,7 +29,7 @@ func stripPod(in any) (any, error) {
 		Spec:   corev1.PodSpec{Volumes: pod.Spec.Volumes},
 		Status: corev1.PodStatus{Phase: pod.Status.Phase, ContainerStatuses: pod.Status.ContainerStatuses},
 	}
-	for _, name := range []string{kafkav1.AnnotationManualRollingUpdate, kafkav1.AnnotationRevision, kafkav1.AnnotationTemplatedVolumesHash} {
+	for _, name := range []string{apiv1.AnnotationManualRollingUpdate, apiv1.AnnotationRevision, apiv1.AnnotationTemplatedVolumesHash} {
 		if value, ok := pod.Annotations[name]; ok {
 			out.Annotations[name] = value
 		}
@@ -76,8 +76,8 @@ func stripPodSet(in any) (any, error) {
 func stripEntry(pod map[string]any) map[string]any {
 	metadata := child(pod, "metadata")
 	out := map[string]any{"metadata": pick(metadata, "name", "labels")}
-	if revision, ok := child(metadata, "annotations")[kafkav1.AnnotationRevision]; ok {
-		child(out, "metadata")["annotations"] = map[string]any{kafkav1.AnnotationRevision: revision}
+	if revision, ok := child(metadata, "annotations")[apiv1.AnnotationRevision]; ok {
+		child(out, "metadata")["annotations"] = map[string]any{apiv1.AnnotationRevision: revision}
 	}
 	spec := child(pod, "spec")
 	kept := pick(spec, "volumes")

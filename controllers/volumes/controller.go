@@ -20,7 +20,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/controller"
 
-	kafkav1 "github.com/sluice-kafka/sluice/api/v1"
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/internal/kube/served"
 )
 
@@ -114,12 +114,12 @@ func (c *Controller) Start(ctx context.Context) error {
 // returns the version of StrimziPodSets; false if ctx ends before.
 func (c *Controller) waitServed(ctx context.Context) (podSets schema.GroupVersionKind, ok bool) {
 	ok = served.Wait(ctx, ctrl.LoggerFrom(ctx), c.clock, func() error {
-		mapping, err := c.mapper.RESTMapping(schema.GroupKind{Group: kafkav1.GroupStrimziPodSet, Kind: kafkav1.KindStrimziPodSet})
+		mapping, err := c.mapper.RESTMapping(schema.GroupKind{Group: apiv1.GroupStrimziPodSet, Kind: apiv1.KindStrimziPodSet})
 		if err != nil {
-			return fmt.Errorf("looking for %s: %w", kafkav1.KindStrimziPodSet, err)
+			return fmt.Errorf("looking for %s: %w", apiv1.KindStrimziPodSet, err)
 		}
 		podSets = mapping.GroupVersionKind
-		return served.Find(c.mapper, kafkav1.Group, kafkav1.KindKafka, kafkav1.KindKafkaNodePool, kafkav1.KindKafkaConnect, kafkav1.KindKafkaMirrorMaker2)
+		return served.Find(c.mapper, apiv1.Group, apiv1.KindKafka, apiv1.KindKafkaNodePool, apiv1.KindKafkaConnect, apiv1.KindKafkaMirrorMaker2)
 	})
 	return podSets, ok
 }

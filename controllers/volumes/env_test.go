@@ -16,12 +16,12 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client/fake"
 	"sigs.k8s.io/controller-runtime/pkg/client/interceptor"
 
-	kafkav1 "github.com/sluice-kafka/sluice/api/v1"
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 )
 
 var (
-	podSets = schema.GroupVersionKind{Group: kafkav1.GroupStrimziPodSet, Version: "v1", Kind: kafkav1.KindStrimziPodSet}
-	kafkaC  = key{component: kafkav1.ComponentKafka, namespace: "kafka", name: "c"}
+	podSets = schema.GroupVersionKind{Group: apiv1.GroupStrimziPodSet, Version: "v1", Kind: apiv1.KindStrimziPodSet}
+	kafkaC  = key{component: apiv1.ComponentKafka, namespace: "kafka", name: "c"}
 )
 
 // env is a reconciler whose writes and Events are remembered.
@@ -35,7 +35,7 @@ type env struct {
 func newEnv(t *testing.T, objects ...client.Object) *env {
 	t.Helper()
 	scheme := runtime.NewScheme()
-	for _, add := range []func(*runtime.Scheme) error{clientgoscheme.AddToScheme, kafkav1.AddToScheme} {
+	for _, add := range []func(*runtime.Scheme) error{clientgoscheme.AddToScheme, apiv1.AddToScheme} {
 		if err := add(scheme); err != nil {
 			t.Fatal(err)
 		}
@@ -88,13 +88,13 @@ func cluster(pods ...*corev1.Pod) []client.Object {
 	set.SetNamespace("kafka")
 	set.SetName("c-brokers")
 	set.SetUID("the-set")
-	set.SetLabels(map[string]string{kafkav1.LabelCluster: "c", kafkav1.LabelKind: kafkav1.KindKafka})
+	set.SetLabels(map[string]string{apiv1.LabelCluster: "c", apiv1.LabelKind: apiv1.KindKafka})
 	out := []client.Object{
 		&corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: "kafka"}},
-		&kafkav1.Kafka{ObjectMeta: metav1.ObjectMeta{Namespace: "kafka", Name: "c", UID: "the-kafka", Annotations: map[string]string{
-			kafkav1.AnnotationPodTemplatedVolumes: `[{name: creds, secret: {secretName: "creds-{nodeId}"}}]`,
+		&apiv1.Kafka{ObjectMeta: metav1.ObjectMeta{Namespace: "kafka", Name: "c", UID: "the-kafka", Annotations: map[string]string{
+			apiv1.AnnotationPodTemplatedVolumes: `[{name: creds, secret: {secretName: "creds-{nodeId}"}}]`,
 		}}},
-		&kafkav1.KafkaNodePool{ObjectMeta: metav1.ObjectMeta{Namespace: "kafka", Name: "brokers", Labels: map[string]string{kafkav1.LabelCluster: "c"}}},
+		&apiv1.KafkaNodePool{ObjectMeta: metav1.ObjectMeta{Namespace: "kafka", Name: "brokers", Labels: map[string]string{apiv1.LabelCluster: "c"}}},
 		set,
 	}
 	for _, p := range pods {
@@ -105,8 +105,8 @@ func cluster(pods ...*corev1.Pod) []client.Object {
 
 func nodeLabels(name string) map[string]any {
 	return map[string]any{
-		kafkav1.LabelComponentType: kafkav1.ComponentKafka, kafkav1.LabelCluster: "c",
-		kafkav1.LabelPoolName: "brokers", kafkav1.LabelPodName: name,
+		apiv1.LabelComponentType: apiv1.ComponentKafka, apiv1.LabelCluster: "c",
+		apiv1.LabelPoolName: "brokers", apiv1.LabelPodName: name,
 	}
 }
 
@@ -114,7 +114,7 @@ func entry(name string) map[string]any {
 	return map[string]any{
 		"apiVersion": "v1", "kind": "Pod",
 		"metadata": map[string]any{"name": name, "labels": nodeLabels(name), "annotations": map[string]any{
-			kafkav1.AnnotationRevision: "1", "other": "dropped",
+			apiv1.AnnotationRevision: "1", "other": "dropped",
 		}},
 		"spec": map[string]any{
 			"hostname": name, "volumes": []any{map[string]any{"name": "data", "emptyDir": map[string]any{}}},
@@ -131,8 +131,8 @@ func ready(name, secret string) *corev1.Pod {
 	p := &corev1.Pod{
 		ObjectMeta: metav1.ObjectMeta{
 			Namespace: "kafka", Name: name, UID: types.UID("uid-" + name), Labels: map[string]string{},
-			Annotations:     map[string]string{kafkav1.AnnotationRevision: "1", "other": "dropped"},
-			OwnerReferences: []metav1.OwnerReference{{APIVersion: "core.strimzi.io/v1", Kind: kafkav1.KindStrimziPodSet, Name: "c-brokers", UID: "the-set"}},
+			Annotations:     map[string]string{apiv1.AnnotationRevision: "1", "other": "dropped"},
+			OwnerReferences: []metav1.OwnerReference{{APIVersion: "core.strimzi.io/v1", Kind: apiv1.KindStrimziPodSet, Name: "c-brokers", UID: "the-set"}},
 		},
 		Spec: corev1.PodSpec{
 			Containers: []corev1.Container{{Name: "kafka", Image: "kafka"}},

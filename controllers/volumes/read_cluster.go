@@ -13,7 +13,7 @@ import (
 	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	kafkav1 "github.com/sluice-kafka/sluice/api/v1"
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/internal/volumes/volumerestarts"
 )
 
@@ -34,26 +34,26 @@ func (g gatherer) gather(ctx context.Context, k key) (*volumerestarts.Cluster, e
 	if err := g.pods.Get(ctx, client.ObjectKey{Name: k.namespace}, ns); err != nil {
 		return nil, fmt.Errorf("reading namespace %s: %w", k.namespace, err)
 	}
-	observed.AdmissionDisabled = ns.Labels[kafkav1.LabelAdmission] == kafkav1.AdmissionDisabled
+	observed.AdmissionDisabled = ns.Labels[apiv1.LabelAdmission] == apiv1.AdmissionDisabled
 	return observed, g.gatherPods(ctx, k, observed)
 }
 
 func (g gatherer) gatherOwners(ctx context.Context, k key, observed *volumerestarts.Cluster) (err error) {
 	switch k.component {
-	case kafkav1.ComponentKafkaConnect:
-		observed.Owners.Connect, err = get[kafkav1.KafkaConnect](ctx, g.owners, k)
-	case kafkav1.ComponentMirrorMaker2:
-		observed.Owners.MirrorMaker2, err = get[kafkav1.KafkaMirrorMaker2](ctx, g.owners, k)
+	case apiv1.ComponentKafkaConnect:
+		observed.Owners.Connect, err = get[apiv1.KafkaConnect](ctx, g.owners, k)
+	case apiv1.ComponentMirrorMaker2:
+		observed.Owners.MirrorMaker2, err = get[apiv1.KafkaMirrorMaker2](ctx, g.owners, k)
 	default:
-		if observed.Owners.Kafka, err = get[kafkav1.Kafka](ctx, g.owners, k); err != nil {
+		if observed.Owners.Kafka, err = get[apiv1.Kafka](ctx, g.owners, k); err != nil {
 			return err
 		}
-		var pools kafkav1.KafkaNodePoolList
-		err = g.owners.List(ctx, &pools, client.InNamespace(k.namespace), client.MatchingLabels{kafkav1.LabelCluster: k.name})
+		var pools apiv1.KafkaNodePoolList
+		err = g.owners.List(ctx, &pools, client.InNamespace(k.namespace), client.MatchingLabels{apiv1.LabelCluster: k.name})
 		if err != nil {
 			return fmt.Errorf("listing the node pools of Kafka %s/%s: %w", k.namespace, k.name, err)
 		}
-		observed.Pools = make(map[string]*kafkav1.KafkaNodePool, len(pools.Items))
+		observed.Pools = make(map[string]*apiv1.KafkaNodePool, len(pools.Items))
 		for i := range pools.Items {
 			observed.Pools[pools.Items[i].Name] = &pools.Items[i]
 		}
@@ -65,7 +65,7 @@ func (g gatherer) gatherOwners(ctx context.Context, k key, observed *volumeresta
 func (g gatherer) gatherPods(ctx context.Context, k key, observed *volumerestarts.Cluster) error {
 	var pods corev1.PodList
 	err := g.pods.List(ctx, &pods, client.InNamespace(k.namespace),
-		client.MatchingLabels{kafkav1.LabelCluster: k.name, kafkav1.LabelComponentType: k.component})
+		client.MatchingLabels{apiv1.LabelCluster: k.name, apiv1.LabelComponentType: k.component})
 	if err != nil {
 		return fmt.Errorf("listing the pods of %s %s/%s: %w", k.component, k.namespace, k.name, err)
 	}
@@ -76,7 +76,7 @@ func (g gatherer) gatherPods(ctx context.Context, k key, observed *volumerestart
 	sets := &unstructured.UnstructuredList{}
 	sets.SetGroupVersionKind(g.podSets.GroupVersion().WithKind(g.podSets.Kind + "List"))
 	err = g.pods.List(ctx, sets, client.InNamespace(k.namespace),
-		client.MatchingLabels{kafkav1.LabelCluster: k.name, kafkav1.LabelKind: kindOf(k.component)})
+		client.MatchingLabels{apiv1.LabelCluster: k.name, apiv1.LabelKind: kindOf(k.component)})
 	if err != nil {
 		return fmt.Errorf("listing the StrimziPodSets of %s %s/%s: %w", k.component, k.namespace, k.name, err)
 	}

@@ -12,7 +12,7 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	kafkav1 "github.com/sluice-kafka/sluice/api/v1"
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 )
 
 func reconcile(t *testing.T, e *env) {
@@ -36,14 +36,14 @@ func TestADriftedPodIsRecordedAndMarked(t *testing.T) {
 	if diff := cmp.Diff([]string{"patch Kafka c", "patch Pod c-brokers-0"}, e.takeWrites()); diff != "" {
 		t.Errorf("writes (-want +got):\n%s", diff)
 	}
-	if got := e.pod(t, "c-brokers-0").Annotations[kafkav1.AnnotationManualRollingUpdate]; got != "true" {
+	if got := e.pod(t, "c-brokers-0").Annotations[apiv1.AnnotationManualRollingUpdate]; got != "true" {
 		t.Errorf("the mark says %q", got)
 	}
-	kafka := &kafkav1.Kafka{}
+	kafka := &apiv1.Kafka{}
 	if err := e.store.Get(t.Context(), client.ObjectKey{Namespace: "kafka", Name: "c"}, kafka); err != nil {
 		t.Fatal(err)
 	}
-	if got := kafka.Annotations[kafkav1.AnnotationVolumeRestarts]; !strings.Contains(got, `"c-brokers-0":{"uid":"uid-c-brokers-0"`) {
+	if got := kafka.Annotations[apiv1.AnnotationVolumeRestarts]; !strings.Contains(got, `"c-brokers-0":{"uid":"uid-c-brokers-0"`) {
 		t.Errorf("the record says %q", got)
 	}
 	if len(e.events) != 1 || !strings.Contains(e.events[0], "VolumesRestart on c: Asked Strimzi to restart pod c-brokers-0") {
@@ -86,11 +86,11 @@ func TestACacheThatIsBehindBeginsNoSecondRestart(t *testing.T) {
 
 func TestLastingStatesAreReportedOnce(t *testing.T) {
 	e := newEnv(t, cluster(ready("c-brokers-0", "old"), ready("c-brokers-1", "creds-1"))...)
-	kafka := &kafkav1.Kafka{}
+	kafka := &apiv1.Kafka{}
 	if err := e.store.Get(t.Context(), client.ObjectKey{Namespace: "kafka", Name: "c"}, kafka); err != nil {
 		t.Fatal(err)
 	}
-	kafka.Annotations[kafkav1.AnnotationRollVolumes] = "false"
+	kafka.Annotations[apiv1.AnnotationRollVolumes] = "false"
 	if err := e.store.Update(t.Context(), kafka); err != nil {
 		t.Fatal(err)
 	}
@@ -157,26 +157,26 @@ func TestOneBrokenEntryLeavesTheOthersTheirTurn(t *testing.T) {
 }
 
 func TestWorkersOfConnectAndMirrorMaker2AreGathered(t *testing.T) {
-	annotations := map[string]string{kafkav1.AnnotationPodTemplatedVolumes: `[{name: creds, secret: {secretName: "creds-{nodeId}"}}]`}
+	annotations := map[string]string{apiv1.AnnotationPodTemplatedVolumes: `[{name: creds, secret: {secretName: "creds-{nodeId}"}}]`}
 	tests := map[string]struct {
 		component, kind, pod string
 		owner                client.Object
 	}{
-		"Connect": {kafkav1.ComponentKafkaConnect, kafkav1.KindKafkaConnect, "w-connect-0",
-			&kafkav1.KafkaConnect{ObjectMeta: metav1.ObjectMeta{Namespace: "kafka", Name: "w", Annotations: annotations}}},
-		"MirrorMaker 2": {kafkav1.ComponentMirrorMaker2, kafkav1.KindKafkaMirrorMaker2, "w-mirrormaker2-0",
-			&kafkav1.KafkaMirrorMaker2{ObjectMeta: metav1.ObjectMeta{Namespace: "kafka", Name: "w", Annotations: annotations}}},
+		"Connect": {apiv1.ComponentKafkaConnect, apiv1.KindKafkaConnect, "w-connect-0",
+			&apiv1.KafkaConnect{ObjectMeta: metav1.ObjectMeta{Namespace: "kafka", Name: "w", Annotations: annotations}}},
+		"MirrorMaker 2": {apiv1.ComponentMirrorMaker2, apiv1.KindKafkaMirrorMaker2, "w-mirrormaker2-0",
+			&apiv1.KafkaMirrorMaker2{ObjectMeta: metav1.ObjectMeta{Namespace: "kafka", Name: "w", Annotations: annotations}}},
 	}
 	for name, tc := range tests {
 		t.Run(name, func(t *testing.T) {
-			labels := map[string]any{kafkav1.LabelComponentType: tc.component, kafkav1.LabelCluster: "w", kafkav1.LabelPodName: tc.pod}
+			labels := map[string]any{apiv1.LabelComponentType: tc.component, apiv1.LabelCluster: "w", apiv1.LabelPodName: tc.pod}
 			worker := entry(tc.pod)
 			worker["metadata"].(map[string]any)["labels"] = labels
 			objects := cluster(ready("c-brokers-0", "old"), ready("c-brokers-1", "old"))
 			set := objects[3].DeepCopyObject().(*unstructured.Unstructured)
 			set.SetName("w")
 			set.SetUID("the-workers")
-			set.SetLabels(map[string]string{kafkav1.LabelCluster: "w", kafkav1.LabelKind: tc.kind})
+			set.SetLabels(map[string]string{apiv1.LabelCluster: "w", apiv1.LabelKind: tc.kind})
 			if err := unstructured.SetNestedSlice(set.Object, []any{worker}, "spec", "pods"); err != nil {
 				t.Fatal(err)
 			}
@@ -214,7 +214,7 @@ func TestStrippedObjectsAreReadAsWhole(t *testing.T) {
 		if err := errors.Join(errA, errB); err != nil {
 			t.Fatal(err)
 		}
-		if diff := cmp.Diff(a, b); diff != "" || len(a.Spec.Volumes) != 1 || len(a.Spec.Containers[0].VolumeMounts) != 1 || a.Annotations[kafkav1.AnnotationRevision] != "1" {
+		if diff := cmp.Diff(a, b); diff != "" || len(a.Spec.Volumes) != 1 || len(a.Spec.Containers[0].VolumeMounts) != 1 || a.Annotations[apiv1.AnnotationRevision] != "1" {
 			t.Errorf("entry %d is read as %+v, -whole +stripped: %s", i, a, diff)
 		}
 	}

@@ -13,7 +13,7 @@ import (
 	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	kafkav1 "github.com/sluice-kafka/sluice/api/v1"
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/internal/volumes/volumerestarts"
 )
 
@@ -33,7 +33,7 @@ func (r *reconciler) apply(ctx context.Context, k key, observed *volumerestarts.
 		if text := rec.Record.String(); text != "" {
 			value = text
 		}
-		if err := r.annotate(ctx, owner, kafkav1.AnnotationVolumeRestarts, value); err != nil {
+		if err := r.annotate(ctx, owner, apiv1.AnnotationVolumeRestarts, value); err != nil {
 			return fmt.Errorf("recording restarts on %s %s/%s: %w", rec.Owner.Kind, k.namespace, rec.Owner.Name, err)
 		}
 	}
@@ -45,7 +45,7 @@ func (r *reconciler) apply(ctx context.Context, k key, observed *volumerestarts.
 	switch d.Action {
 	case volumerestarts.Mark:
 		log.Info("Marking a pod for a restart")
-		if err := r.annotate(ctx, d.Pod, kafkav1.AnnotationManualRollingUpdate, "true"); err != nil {
+		if err := r.annotate(ctx, d.Pod, apiv1.AnnotationManualRollingUpdate, "true"); err != nil {
 			return fmt.Errorf("marking pod %s/%s for a restart: %w", k.namespace, d.Pod.Name, err)
 		}
 		did = "Asked Strimzi to restart pod %s. %s"
@@ -79,5 +79,5 @@ func (r *reconciler) annotate(ctx context.Context, object client.Object, name st
 		return err
 	}
 	target.SetGroupVersionKind(gvk)
-	return r.writer.Patch(ctx, target, client.RawPatch(types.MergePatchType, patch), client.FieldOwner(kafkav1.FieldManager))
+	return r.writer.Patch(ctx, target, client.RawPatch(types.MergePatchType, patch), client.FieldOwner(apiv1.FieldManager))
 }

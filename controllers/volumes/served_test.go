@@ -11,7 +11,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	testingclock "k8s.io/utils/clock/testing"
 
-	kafkav1 "github.com/sluice-kafka/sluice/api/v1"
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 )
 
 // growingMapper learns of kinds while it is used.
@@ -34,11 +34,11 @@ func (m *growingMapper) serve(gvk schema.GroupVersionKind) {
 
 func TestItStandsByUntilAllKindsAreServed(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		mapper := &growingMapper{RESTMapper: meta.NewDefaultRESTMapper([]schema.GroupVersion{kafkav1.GroupVersion, podSets.GroupVersion()})}
+		mapper := &growingMapper{RESTMapper: meta.NewDefaultRESTMapper([]schema.GroupVersion{apiv1.GroupVersion, podSets.GroupVersion()})}
 		clock := testingclock.NewFakeClock(time.Unix(0, 0))
 		c := &Controller{mapper: mapper, clock: clock}
-		for _, kind := range []string{kafkav1.KindKafka, kafkav1.KindKafkaNodePool, kafkav1.KindKafkaConnect, kafkav1.KindKafkaMirrorMaker2} {
-			mapper.serve(kafkav1.GroupVersion.WithKind(kind))
+		for _, kind := range []string{apiv1.KindKafka, apiv1.KindKafkaNodePool, apiv1.KindKafkaConnect, apiv1.KindKafkaMirrorMaker2} {
+			mapper.serve(apiv1.GroupVersion.WithKind(kind))
 		}
 		found := make(chan schema.GroupVersionKind, 1)
 		go func() {

@@ -15,7 +15,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/handler"
 	"sigs.k8s.io/controller-runtime/pkg/source"
 
-	kafkav1 "github.com/sluice-kafka/sluice/api/v1"
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 )
 
 // key names a cluster: a Kafka, KafkaConnect or KafkaMirrorMaker2.
@@ -25,9 +25,9 @@ type key struct {
 
 // components by the kind of their resource.
 var components = map[string]string{
-	kafkav1.KindKafka:             kafkav1.ComponentKafka,
-	kafkav1.KindKafkaConnect:      kafkav1.ComponentKafkaConnect,
-	kafkav1.KindKafkaMirrorMaker2: kafkav1.ComponentMirrorMaker2,
+	apiv1.KindKafka:             apiv1.ComponentKafka,
+	apiv1.KindKafkaConnect:      apiv1.ComponentKafkaConnect,
+	apiv1.KindKafkaMirrorMaker2: apiv1.ComponentMirrorMaker2,
 }
 
 func kindOf(component string) string {
@@ -42,8 +42,8 @@ func kindOf(component string) string {
 // newPodCache creates the cache of pods, pod sets and namespaces. It only exists while this controller runs, and
 // only has the fields that are read.
 func (c *Controller) newPodCache(podSets schema.GroupVersionKind) (cache.Cache, error) {
-	ours, err := labels.NewRequirement(kafkav1.LabelComponentType, selection.In,
-		[]string{kafkav1.ComponentKafka, kafkav1.ComponentKafkaConnect, kafkav1.ComponentMirrorMaker2})
+	ours, err := labels.NewRequirement(apiv1.LabelComponentType, selection.In,
+		[]string{apiv1.ComponentKafka, apiv1.ComponentKafkaConnect, apiv1.ComponentMirrorMaker2})
 	if err != nil {
 		return nil, err
 	}
@@ -74,21 +74,21 @@ func newNamespaceMetadata() *metav1.PartialObjectMetadata {
 // sources returns all changes that may affect a cluster.
 func (c *Controller) sources(pods cache.Cache, podSets schema.GroupVersionKind) []source.TypedSource[key] {
 	return []source.TypedSource[key]{
-		watch(c.owners, &kafkav1.Kafka{}, func(_ context.Context, o *kafkav1.Kafka) []key { return one(kafkav1.KindKafka, o, o.Name) }),
-		watch(c.owners, &kafkav1.KafkaNodePool{}, func(_ context.Context, o *kafkav1.KafkaNodePool) []key {
-			return one(kafkav1.KindKafka, o, o.Labels[kafkav1.LabelCluster])
+		watch(c.owners, &apiv1.Kafka{}, func(_ context.Context, o *apiv1.Kafka) []key { return one(apiv1.KindKafka, o, o.Name) }),
+		watch(c.owners, &apiv1.KafkaNodePool{}, func(_ context.Context, o *apiv1.KafkaNodePool) []key {
+			return one(apiv1.KindKafka, o, o.Labels[apiv1.LabelCluster])
 		}),
-		watch(c.owners, &kafkav1.KafkaConnect{}, func(_ context.Context, o *kafkav1.KafkaConnect) []key {
-			return one(kafkav1.KindKafkaConnect, o, o.Name)
+		watch(c.owners, &apiv1.KafkaConnect{}, func(_ context.Context, o *apiv1.KafkaConnect) []key {
+			return one(apiv1.KindKafkaConnect, o, o.Name)
 		}),
-		watch(c.owners, &kafkav1.KafkaMirrorMaker2{}, func(_ context.Context, o *kafkav1.KafkaMirrorMaker2) []key {
-			return one(kafkav1.KindKafkaMirrorMaker2, o, o.Name)
+		watch(c.owners, &apiv1.KafkaMirrorMaker2{}, func(_ context.Context, o *apiv1.KafkaMirrorMaker2) []key {
+			return one(apiv1.KindKafkaMirrorMaker2, o, o.Name)
 		}),
 		watch(pods, &corev1.Pod{}, func(_ context.Context, o *corev1.Pod) []key {
-			return one(kindOf(o.Labels[kafkav1.LabelComponentType]), o, o.Labels[kafkav1.LabelCluster])
+			return one(kindOf(o.Labels[apiv1.LabelComponentType]), o, o.Labels[apiv1.LabelCluster])
 		}),
 		watch(pods, newPodSet(podSets), func(_ context.Context, o *unstructured.Unstructured) []key {
-			return one(o.GetLabels()[kafkav1.LabelKind], o, o.GetLabels()[kafkav1.LabelCluster])
+			return one(o.GetLabels()[apiv1.LabelKind], o, o.GetLabels()[apiv1.LabelCluster])
 		}),
 		watch(pods, newNamespaceMetadata(), c.inNamespace),
 	}
@@ -110,23 +110,23 @@ func one(kind string, beside client.Object, name string) []key {
 // inNamespace returns the clusters of a namespace, whose label may disable admission.
 func (c *Controller) inNamespace(ctx context.Context, ns *metav1.PartialObjectMetadata) []key {
 	var keys []key
-	for _, list := range []client.ObjectList{&kafkav1.KafkaList{}, &kafkav1.KafkaConnectList{}, &kafkav1.KafkaMirrorMaker2List{}} {
+	for _, list := range []client.ObjectList{&apiv1.KafkaList{}, &apiv1.KafkaConnectList{}, &apiv1.KafkaMirrorMaker2List{}} {
 		if err := c.owners.List(ctx, list, client.InNamespace(ns.Name)); err != nil {
 			ctrl.LoggerFrom(ctx).Error(err, "Failed to list the clusters of a namespace", "namespace", ns.Name)
 			continue
 		}
 		switch list := list.(type) {
-		case *kafkav1.KafkaList:
+		case *apiv1.KafkaList:
 			for i := range list.Items {
-				keys = append(keys, one(kafkav1.KindKafka, &list.Items[i], list.Items[i].Name)...)
+				keys = append(keys, one(apiv1.KindKafka, &list.Items[i], list.Items[i].Name)...)
 			}
-		case *kafkav1.KafkaConnectList:
+		case *apiv1.KafkaConnectList:
 			for i := range list.Items {
-				keys = append(keys, one(kafkav1.KindKafkaConnect, &list.Items[i], list.Items[i].Name)...)
+				keys = append(keys, one(apiv1.KindKafkaConnect, &list.Items[i], list.Items[i].Name)...)
 			}
-		case *kafkav1.KafkaMirrorMaker2List:
+		case *apiv1.KafkaMirrorMaker2List:
 			for i := range list.Items {
-				keys = append(keys, one(kafkav1.KindKafkaMirrorMaker2, &list.Items[i], list.Items[i].Name)...)
+				keys = append(keys, one(apiv1.KindKafkaMirrorMaker2, &list.Items[i], list.Items[i].Name)...)
 			}
 		}
 	}

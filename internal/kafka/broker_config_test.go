@@ -59,7 +59,7 @@ func TestBrokerOptionsThatMayNotBeReadNameTheRight(t *testing.T) {
 		a.Resources = append(a.Resources, r)
 	})
 	_, err := c.BrokerOptions(t.Context(), []string{"min.insync.replicas"})
-	if !errors.Is(err, kafka.ErrAuthorization) || kafka.Passing(err) || !strings.Contains(err.Error(), "DESCRIBE_CONFIGS on the cluster") {
+	if !errors.Is(err, kafka.ErrAuthorization) || kafka.IsRetriable(err) || !strings.Contains(err.Error(), "DESCRIBE_CONFIGS on the cluster") {
 		t.Errorf("got %v", err)
 	}
 	if len(*asked) != 1 {

@@ -81,7 +81,7 @@ func TestABrokerThatCannotShowFencedOnesIsAnError(t *testing.T) {
 		}
 	})
 	_, err := c.DescribeCluster(t.Context())
-	if !errors.Is(err, kafka.ErrUnsupportedVersion) || kafka.Passing(err) || !strings.Contains(fmt.Sprint(err), "Kafka 4.0") {
+	if !errors.Is(err, kafka.ErrUnsupportedVersion) || kafka.IsRetriable(err) || !strings.Contains(fmt.Sprint(err), "Kafka 4.0") {
 		t.Errorf("got %v", err)
 	}
 }
@@ -153,7 +153,7 @@ func TestUpdateMetadataVersion(t *testing.T) {
 			embedded := kafkatest.StartEmbedded(t, 1)
 			c, _ := newClient(t, patience, embedded.Bootstrap()...)
 			asked := answered(embedded, func(_ *kmsg.UpdateFeaturesRequest, a *kmsg.UpdateFeaturesResponse) { a.ErrorCode = test.code })
-			if err := c.UpdateMetadataVersion(t.Context(), test.version); !errors.Is(err, test.wantErr) || err != nil && kafka.Passing(err) {
+			if err := c.UpdateMetadataVersion(t.Context(), test.version); !errors.Is(err, test.wantErr) || err != nil && kafka.IsRetriable(err) {
 				t.Errorf("got %v, want %v", err, test.wantErr)
 			}
 			var got []string
@@ -239,7 +239,7 @@ func TestQuorum(t *testing.T) {
 		t.Errorf("quorum (-want +got):\n%s", diff)
 	}
 	code = kerr.NotController.Code
-	if _, err := c.Quorum(t.Context()); !errors.Is(err, kafka.ErrNotController) || !kafka.Passing(err) {
+	if _, err := c.Quorum(t.Context()); !errors.Is(err, kafka.ErrNotController) || !kafka.IsRetriable(err) {
 		t.Errorf("an error of the partition: %v", err)
 	}
 }
@@ -286,7 +286,7 @@ func TestOneBrokerFailsAloneAndFast(t *testing.T) {
 					}
 					return
 				}
-				if !errors.Is(err, kafka.ErrUnreachable) || !kafka.Passing(err) || !strings.Contains(err.Error(), fmt.Sprintf("broker %d", id)) {
+				if !errors.Is(err, kafka.ErrUnreachable) || !kafka.IsRetriable(err) || !strings.Contains(err.Error(), fmt.Sprintf("broker %d", id)) {
 					t.Fatalf("got %v", err)
 				}
 				// The error names the timeout that ended the call.

@@ -134,7 +134,7 @@ func TestClearBrokerConfig(t *testing.T) {
 				for option := range e.Options {
 					refused = append(refused, option)
 				}
-				if e.Broker != 5 || !strings.Contains(e.Error(), test.refused[0]) || kafka.Passing(err) {
+				if e.Broker != 5 || !strings.Contains(e.Error(), test.refused[0]) || kafka.IsRetriable(err) {
 					t.Errorf("it says %v", e)
 				}
 			}
@@ -198,7 +198,7 @@ func TestNoActiveController(t *testing.T) {
 		run(name, func(t *testing.T) {
 			c, _ := clearing(t, test.timeout, test.controllers...)
 			err := c.ClearBrokerConfig(t.Context(), 5, []string{"a"})
-			if test.want != nil && (!errors.Is(err, test.want) || !kafka.Passing(err)) || err == nil || !strings.Contains(err.Error(), test.text) {
+			if test.want != nil && (!errors.Is(err, test.want) || !kafka.IsRetriable(err)) || err == nil || !strings.Contains(err.Error(), test.text) {
 				t.Errorf("got %v, want %v", err, test.want)
 			}
 		})

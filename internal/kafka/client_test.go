@@ -200,8 +200,8 @@ func TestEveryCallFailsInTimeAndSaysHow(t *testing.T) {
 				if !errors.Is(err, want) {
 					t.Errorf("got %v, want %v", err, want)
 				}
-				if !kafka.Passing(err) {
-					t.Errorf("%v is not passing", err)
+				if !kafka.IsRetriable(err) {
+					t.Errorf("%v is not retriable", err)
 				}
 				if err != nil && !strings.Contains(err.Error(), server) {
 					t.Errorf("%v does not name the cluster", err)
@@ -307,7 +307,7 @@ func TestThrottledTopicsSayForHowLong(t *testing.T) {
 		t.Fatalf("%v, %v", err, created)
 	}
 	late := created["later"].Err
-	if !errors.Is(late, kafka.ErrThrottled) || !kafka.Passing(late) || kafka.Wait(late) != 700*time.Millisecond {
+	if !errors.Is(late, kafka.ErrThrottled) || !kafka.IsRetriable(late) || kafka.Wait(late) != 700*time.Millisecond {
 		t.Errorf("got %v, to wait %s", late, kafka.Wait(late))
 	}
 }

@@ -96,8 +96,8 @@ var (
 
 // class is the meaning of one of Kafka's error codes.
 type class struct {
-	is      error
-	passing bool
+	is        error
+	retriable bool
 }
 
 var classes = map[int16]class{
@@ -107,9 +107,9 @@ var classes = map[int16]class{
 	kerr.TopicDeletionDisabled.Code:      {is: ErrTopicDeletionDisabled},
 	kerr.TopicAuthorizationFailed.Code:   {is: ErrAuthorization},
 	kerr.ClusterAuthorizationFailed.Code: {is: ErrAuthorization},
-	kerr.SaslAuthenticationFailed.Code:   {is: ErrAuthentication, passing: true},
-	kerr.UnsupportedSaslMechanism.Code:   {is: ErrAuthentication, passing: true},
-	kerr.IllegalSaslState.Code:           {is: ErrAuthentication, passing: true},
+	kerr.SaslAuthenticationFailed.Code:   {is: ErrAuthentication, retriable: true},
+	kerr.UnsupportedSaslMechanism.Code:   {is: ErrAuthentication, retriable: true},
+	kerr.IllegalSaslState.Code:           {is: ErrAuthentication, retriable: true},
 	kerr.InvalidPartitions.Code:          {is: ErrInvalidPartitions},
 	kerr.InvalidReplicationFactor.Code:   {is: ErrInvalidReplicationFactor},
 	kerr.InvalidReplicaAssignment.Code:   {is: ErrInvalidReplicaAssignment},
@@ -121,9 +121,9 @@ var classes = map[int16]class{
 	kerr.InvalidUpdateVersion.Code:       {is: ErrInvalidUpdateVersion},
 	kerr.FeatureUpdateFailed.Code:        {is: ErrFeatureUpdateFailed},
 	kerr.UnsupportedVersion.Code:         {is: ErrUnsupportedVersion},
-	kerr.ThrottlingQuotaExceeded.Code:    {is: ErrThrottled, passing: true},
-	kerr.NotController.Code:              {is: ErrNotController, passing: true},
-	kerr.RequestTimedOut.Code:            {is: ErrTimeout, passing: true},
+	kerr.ThrottlingQuotaExceeded.Code:    {is: ErrThrottled, retriable: true},
+	kerr.NotController.Code:              {is: ErrNotController, retriable: true},
+	kerr.RequestTimedOut.Code:            {is: ErrTimeout, retriable: true},
 }
 
 // Error is an error in an answer from Kafka.
@@ -149,25 +149,25 @@ func (e *Error) Is(target error) bool {
 	return known && c.is == target
 }
 
-// passing reports whether the error may disappear. For unknown codes it depends on whether
+// retriable reports whether the error may disappear. For unknown codes it depends on whether
 // Kafka calls them retriable.
-func (e *Error) passing() bool {
+func (e *Error) retriable() bool {
 	if c, known := classes[e.Code]; known {
-		return c.passing
+		return c.retriable
 	}
 	return kerr.IsRetriable(kerr.ErrorForCode(e.Code))
 }
 
-// Passing reports whether the same request may succeed later. Then the cause is Kafka, the
+// IsRetriable reports whether the same request may succeed later. Then the cause is Kafka, the
 // network, or the client's own credentials and certificates, and not the topic.
-func Passing(err error) bool {
+func IsRetriable(err error) bool {
 	if e, ok := errors.AsType[*Error](err); ok {
-		return e.passing()
+		return e.retriable()
 	}
-	for _, passing := range []error{
+	for _, retriable := range []error{
 		ErrTimeout, ErrUnreachable, ErrAuthentication, ErrTLS, ErrNotController, ErrNotAnswered, ErrClosed, context.Canceled, context.DeadlineExceeded,
 	} {
-		if errors.Is(err, passing) {
+		if errors.Is(err, retriable) {
 			return true
 		}
 	}

@@ -13,28 +13,28 @@ import (
 
 func TestClassification(t *testing.T) {
 	tests := map[string]struct {
-		code        int16
-		wantIs      error
-		wantPassing bool
+		code          int16
+		wantIs        error
+		wantRetriable bool
 	}{
 		"unknown topic":                            {code: 3, wantIs: ErrUnknownTopic},
 		"topic exists":                             {code: 36, wantIs: ErrTopicExists},
 		"deletion disabled":                        {code: 73, wantIs: ErrTopicDeletionDisabled},
 		"no right to the topic":                    {code: 29, wantIs: ErrAuthorization},
 		"no right to the cluster":                  {code: 31, wantIs: ErrAuthorization},
-		"not authenticated":                        {code: 58, wantIs: ErrAuthentication, wantPassing: true},
-		"a mechanism that is not offered":          {code: 33, wantIs: ErrAuthentication, wantPassing: true},
-		"a login where none is expected":           {code: 34, wantIs: ErrAuthentication, wantPassing: true},
+		"not authenticated":                        {code: 58, wantIs: ErrAuthentication, wantRetriable: true},
+		"a mechanism that is not offered":          {code: 33, wantIs: ErrAuthentication, wantRetriable: true},
+		"a login where none is expected":           {code: 34, wantIs: ErrAuthentication, wantRetriable: true},
 		"invalid partitions":                       {code: 37, wantIs: ErrInvalidPartitions},
 		"invalid replication factor":               {code: 38, wantIs: ErrInvalidReplicationFactor},
 		"invalid topic":                            {code: 17, wantIs: ErrInvalidTopic},
 		"invalid config":                           {code: 40, wantIs: ErrInvalidConfig},
 		"invalid request":                          {code: 42, wantIs: ErrInvalidRequest},
 		"policy":                                   {code: 44, wantIs: ErrPolicyViolation},
-		"throttled":                                {code: 89, wantIs: ErrThrottled, wantPassing: true},
-		"timed out in kafka":                       {code: 7, wantIs: ErrTimeout, wantPassing: true},
-		"no controller":                            {code: 41, wantIs: ErrNotController, wantPassing: true},
-		"retriable to Kafka, without a name here":  {code: kerr.BrokerNotAvailable.Code, wantPassing: true},
+		"throttled":                                {code: 89, wantIs: ErrThrottled, wantRetriable: true},
+		"timed out in kafka":                       {code: 7, wantIs: ErrTimeout, wantRetriable: true},
+		"no controller":                            {code: 41, wantIs: ErrNotController, wantRetriable: true},
+		"retriable to Kafka, without a name here":  {code: kerr.BrokerNotAvailable.Code, wantRetriable: true},
 		"a broker that is not registered":          {code: 102, wantIs: ErrBrokerNotRegistered},
 		"a feature level that cannot be":           {code: 95, wantIs: ErrInvalidUpdateVersion},
 		"a feature update that failed":             {code: 96, wantIs: ErrFeatureUpdateFailed},
@@ -58,8 +58,8 @@ func TestClassification(t *testing.T) {
 					t.Errorf("is %q: %t, want %t", sentinel, got, want)
 				}
 			}
-			if got := Passing(err); got != test.wantPassing {
-				t.Errorf("passing: %t, want %t", got, test.wantPassing)
+			if got := IsRetriable(err); got != test.wantRetriable {
+				t.Errorf("retriable: %t, want %t", got, test.wantRetriable)
 			}
 			e, ok := errors.AsType[*Error](err)
 			if !ok || e.Code != test.code || e.Name == "" || e.Message == "" {
@@ -115,22 +115,22 @@ func TestPassingWithoutKafkasCode(t *testing.T) {
 		err  error
 		want bool
 	}{
-		"unreachable":         {err: ErrUnreachable, want: true},
-		"not logged in":       {err: ErrAuthentication, want: true},
-		"not trusted":         {err: ErrTLS, want: true},
-		"timeout":             {err: ErrTimeout, want: true},
-		"not answered":        {err: ErrNotAnswered, want: true},
-		"all are passive":     {err: ErrNotController, want: true},
-		"closed":              {err: ErrClosed, want: true},
-		"the caller gave up":  {err: context.Canceled, want: true},
-		"the caller ran out":  {err: context.DeadlineExceeded, want: true},
-		"something else":      {err: errors.New("certificate signed by unknown authority")},
-		"nothing":             {err: nil},
-		"wrapped and passing": {err: fmt.Errorf("at: %w", ErrUnreachable), want: true},
+		"unreachable":           {err: ErrUnreachable, want: true},
+		"not logged in":         {err: ErrAuthentication, want: true},
+		"not trusted":           {err: ErrTLS, want: true},
+		"timeout":               {err: ErrTimeout, want: true},
+		"not answered":          {err: ErrNotAnswered, want: true},
+		"all are passive":       {err: ErrNotController, want: true},
+		"closed":                {err: ErrClosed, want: true},
+		"the caller gave up":    {err: context.Canceled, want: true},
+		"the caller ran out":    {err: context.DeadlineExceeded, want: true},
+		"something else":        {err: errors.New("certificate signed by unknown authority")},
+		"nothing":               {err: nil},
+		"wrapped and retriable": {err: fmt.Errorf("at: %w", ErrUnreachable), want: true},
 	}
 	for name, test := range tests {
 		t.Run(name, func(t *testing.T) {
-			if got := Passing(test.err); got != test.want {
+			if got := IsRetriable(test.err); got != test.want {
 				t.Errorf("got %t, want %t", got, test.want)
 			}
 		})

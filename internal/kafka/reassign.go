@@ -124,7 +124,7 @@ const preferred = 0
 //
 // Every partition is answered, and succeeds or fails alone. It is no error if the preferred
 // leader already leads. If it is not in sync, the leader does not change, and the error is
-// Passing.
+// IsRetriable.
 func (c *Client) ElectLeaders(ctx context.Context, partitions []observed.TopicPartition) (map[observed.TopicPartition]error, error) {
 	op := operation{verb: "elect the preferred leader of", noun: "partition", needs: "ALTER on the cluster"}
 	answers, err := partitionBatch[observed.TopicPartition]{

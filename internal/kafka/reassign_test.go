@@ -160,7 +160,7 @@ func TestReassign(t *testing.T) {
 	if len(got) != 2 || len(got["b"]) != 2 || len(got["a"]) != 1 || got["b"][0] != nil || got["a"][7] != nil {
 		t.Errorf("answered %v", got)
 	}
-	if e := got["b"][1]; !errors.Is(e, kafka.ErrInvalidReplicaAssignment) || kafka.Passing(e) || !strings.Contains(e.Error(), `reassign partition "b-1": INVALID_REPLICA_ASSIGNMENT (39)`) {
+	if e := got["b"][1]; !errors.Is(e, kafka.ErrInvalidReplicaAssignment) || kafka.IsRetriable(e) || !strings.Contains(e.Error(), `reassign partition "b-1": INVALID_REPLICA_ASSIGNMENT (39)`) {
 		t.Errorf("b-1: %v", e)
 	}
 	if diff := cmp.Diff(map[string]int{"AlterPartitionAssignments": 1}, calls.Take()); diff != "" {

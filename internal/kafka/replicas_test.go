@@ -121,7 +121,7 @@ func TestElectLeaders(t *testing.T) {
 		t.Fatalf("got %v, %v", got, err)
 	}
 	for p, answer := range got {
-		if (answer != nil) != (p.Partition == 2) || answer != nil && !kafka.Passing(answer) {
+		if (answer != nil) != (p.Partition == 2) || answer != nil && !kafka.IsRetriable(answer) {
 			t.Errorf("%v: %v", p, answer)
 		}
 	}

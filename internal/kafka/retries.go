@@ -86,7 +86,7 @@ func final(err error) bool {
 // does not offer the request. franz-go does not send such a request, but does not export its error
 // either, so a broker is asked.
 func (c *Client) lacking(ctx context.Context, req kmsg.Request, err error) error {
-	if err == nil || final(err) || Passing(err) || errors.Is(err, ErrForeignAddress) {
+	if err == nil || final(err) || IsRetriable(err) || errors.Is(err, ErrForeignAddress) {
 		return err
 	}
 	offered, unknown := apiVersions().RequestWith(ctx, c.toAny().to)

@@ -113,7 +113,7 @@ func TestARefusedLoginEndsEveryCallAtOnce(t *testing.T) {
 			if !errors.Is(err, kafka.ErrAuthentication) || errors.Is(err, kafka.ErrUnreachable) || errors.Is(err, kafka.ErrTimeout) {
 				t.Fatalf("got %v", err)
 			}
-			if !kafka.Passing(err) || !kafka.NotConnected(err) {
+			if !kafka.IsRetriable(err) || !kafka.NotConnected(err) {
 				t.Errorf("%v is taken for a verdict on what was asked", err)
 			}
 			for _, part := range []string{"PLAIN", `"me"`, "password", "no such user"} {

@@ -33,7 +33,7 @@ func TestARequestThatTheBrokerLacksIsUnsupportedAndNotRepeated(t *testing.T) {
 		t.Run(call, func(t *testing.T) {
 			c, counted := newClient(t, patience, cluster.ListenAddrs()...)
 			err := do(t.Context(), c)
-			if unsupported := errors.Is(err, kafka.ErrUnsupportedVersion); unsupported == onlyOffered[call] || unsupported && kafka.Passing(err) {
+			if unsupported := errors.Is(err, kafka.ErrUnsupportedVersion); unsupported == onlyOffered[call] || unsupported && kafka.IsRetriable(err) {
 				t.Errorf("got %v", err)
 			}
 			for api, n := range counted.Take() {

@@ -183,7 +183,7 @@ func (e example) judgeDeletion(object string) ([]validate.Message, error) {
 		return nil, err
 	}
 	var pool apiv1.KafkaNodePool
-	var n rule.Neighbours
+	var n rule.Related
 	for i, raw := range documents {
 		var cm corev1.ConfigMap
 		switch {
@@ -203,7 +203,7 @@ func (e example) judgeDeletion(object string) ([]validate.Message, error) {
 		}
 	}
 	var messages []validate.Message
-	for _, f := range validation.JudgeDeletion(&pool, n).Refusals {
+	for _, f := range validation.ValidateDeletion(&pool, n).Refusals {
 		messages = append(messages, validate.Message{
 			File: exampleFile, Severity: validate.Error, Kind: apiv1.KindKafkaNodePool, Rule: f.Rule, Path: f.Path.String(), Text: f.Text(),
 		})

@@ -29,8 +29,8 @@ func BenchmarkKafkaTopic(b *testing.B) {
 			obj := topic(partitions(12), replicas(3), option("retention.ms", "86400000"), created("orders", 12))
 			b.ReportAllocs()
 			for b.Loop() {
-				known := rule.Neighbours{Topics: byMetric[topicrules.MetricName(obj.ClaimedName())]}
-				if r := validation.Judge(obj, old, known, rule.Options{}); len(r.Refusals) > 0 {
+				known := rule.Related{Topics: byMetric[topicrules.MetricName(obj.ClaimedName())]}
+				if r := validation.Validate(obj, old, known, rule.Options{}); len(r.Refusals) > 0 {
 					b.Fatal(r.Errors())
 				}
 			}
@@ -42,7 +42,7 @@ func BenchmarkKafkaTopic(b *testing.B) {
 // 20 pools.
 func BenchmarkKafka(b *testing.B) {
 	obj := workload.SetKafkaOption(workload.Kafka("bench"), 1)
-	facts := rule.Neighbours{AllPools: true}
+	facts := rule.Related{AllPools: true}
 	for _, p := range workload.NodePools("bench") {
 		facts.Pools = append(facts.Pools, *p)
 	}
@@ -50,7 +50,7 @@ func BenchmarkKafka(b *testing.B) {
 		b.Run(name, func(b *testing.B) {
 			b.ReportAllocs()
 			for b.Loop() {
-				if r := validation.Judge(obj, old, facts, rule.Options{}); len(r.Refusals) > 0 {
+				if r := validation.Validate(obj, old, facts, rule.Options{}); len(r.Refusals) > 0 {
 					b.Fatal(r.Errors())
 				}
 			}
@@ -61,16 +61,16 @@ func BenchmarkKafka(b *testing.B) {
 // TestTheWorkloadHasNoFault keeps the benchmarks from measuring refusals.
 func TestTheWorkloadHasNoFault(t *testing.T) {
 	t.Parallel()
-	var facts rule.Neighbours
+	var facts rule.Related
 	k := workload.Kafka("bench")
 	for _, p := range workload.NodePools("bench") {
 		facts.Pools = append(facts.Pools, *p)
 	}
-	wantSaid(t, validation.Judge(k, nil, facts, rule.Options{}))
+	wantSaid(t, validation.Validate(k, nil, facts, rule.Options{}))
 	for i := range facts.Pools {
-		wantSaid(t, validation.Judge(&facts.Pools[i], nil, rule.Neighbours{Kafka: k, Pools: facts.Pools}, rule.Options{}))
+		wantSaid(t, validation.Validate(&facts.Pools[i], nil, rule.Related{Kafka: k, Pools: facts.Pools}, rule.Options{}))
 	}
-	wantSaid(t, validation.Judge(workload.Topic("bench", 7), nil, rule.Neighbours{Kafka: k}, rule.Options{}))
+	wantSaid(t, validation.Validate(workload.Topic("bench", 7), nil, rule.Related{Kafka: k}, rule.Options{}))
 }
 
 // TestLargeObjectsTakeBoundedTime gives the rules about as much as the API
@@ -96,15 +96,15 @@ func TestLargeObjectsTakeBoundedTime(t *testing.T) {
 		config.Spec.Config[fmt.Sprint(i)] = apiv1.Config{}["null"]
 	}
 	start := time.Now()
-	r := validation.Judge(p, p.DeepCopy(), rule.Neighbours{Kafka: kafka(kafkaTemplate(many))}, rule.Options{})
+	r := validation.Validate(p, p.DeepCopy(), rule.Related{Kafka: kafka(kafkaTemplate(many))}, rule.Options{})
 	if len(r.Refusals) > 0 {
 		t.Errorf("an unchanged pool is refused: %v", r.Errors()[0])
 	}
-	r = validation.Judge(p, nil, rule.Neighbours{}, rule.Options{})
+	r = validation.Validate(p, nil, rule.Related{}, rule.Options{})
 	if len(r.Refusals) < 2*n {
 		t.Errorf("got %d refusals of at least %d", len(r.Refusals), 2*n)
 	}
-	r = validation.Judge(config, nil, rule.Neighbours{}, rule.Options{})
+	r = validation.Validate(config, nil, rule.Related{}, rule.Options{})
 	if len(r.Refusals) != n {
 		t.Errorf("got %d refusals of %d", len(r.Refusals), n)
 	}

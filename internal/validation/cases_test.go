@@ -57,28 +57,28 @@ func judgeCase(t *testing.T, c cases.Case) rule.Result {
 		if old != nil {
 			obj.Status, obj.Generation = old.Status, old.Generation
 		}
-		return validation.Judge(obj, old, rule.Neighbours{}, rule.Options{})
+		return validation.Validate(obj, old, rule.Related{}, rule.Options{})
 	case apiv1.KindKafkaNodePool:
 		obj, old := objects[apiv1.KafkaNodePool](t, c)
 		if old != nil {
 			obj.Status, obj.Generation = old.Status, old.Generation
 		}
-		return validation.Judge(obj, old, rule.Neighbours{SamePodNames: existing[apiv1.KafkaNodePool](t, c)}, rule.Options{})
+		return validation.Validate(obj, old, rule.Related{SamePodNames: existing[apiv1.KafkaNodePool](t, c)}, rule.Options{})
 	case apiv1.KindKafkaTopic:
 		obj, old := objects[apiv1.KafkaTopic](t, c)
 		if old != nil {
 			obj.Status, obj.Generation = old.Status, old.Generation
 		}
-		return validation.Judge(obj, old, withTopics(obj, existing[apiv1.KafkaTopic](t, c)), rule.Options{})
+		return validation.Validate(obj, old, withTopics(obj, existing[apiv1.KafkaTopic](t, c)), rule.Options{})
 	case apiv1.KindKafkaConnect:
 		obj, old := objects[apiv1.KafkaConnect](t, c)
-		return validation.Judge(obj, old, rule.Neighbours{}, rule.Options{})
+		return validation.Validate(obj, old, rule.Related{}, rule.Options{})
 	case apiv1.KindKafkaMirrorMaker2:
 		obj, old := objects[apiv1.KafkaMirrorMaker2](t, c)
-		return validation.Judge(obj, old, rule.Neighbours{}, rule.Options{})
+		return validation.Validate(obj, old, rule.Related{}, rule.Options{})
 	case apiv1.KindKafkaRebalance:
 		obj, old := objects[apiv1.KafkaRebalance](t, c)
-		return validation.Judge(obj, old, rule.Neighbours{}, rule.Options{})
+		return validation.Validate(obj, old, rule.Related{}, rule.Options{})
 	}
 	t.Fatalf("no rules for kind %q", meta.Kind)
 	return rule.Result{}
@@ -126,8 +126,8 @@ func existing[T any](t *testing.T, c cases.Case) []T {
 }
 
 // withTopics returns those of others that the index of the webhook finds.
-func withTopics(topic *apiv1.KafkaTopic, others []apiv1.KafkaTopic) rule.Neighbours {
-	var n rule.Neighbours
+func withTopics(topic *apiv1.KafkaTopic, others []apiv1.KafkaTopic) rule.Related {
+	var n rule.Related
 	name := topicrules.MetricName(topic.ClaimedName())
 	for _, o := range others {
 		if o.Labels[apiv1.LabelCluster] == topic.Labels[apiv1.LabelCluster] && topicrules.MetricName(o.ClaimedName()) == name {

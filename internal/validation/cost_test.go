@@ -113,20 +113,20 @@ func judgeAny(t testing.TB, kind, object string) rule.Result {
 		for i := range 200 {
 			pools = append(pools, *pool(fmt.Sprint("p", i), 1))
 		}
-		return validation.Judge(k, nil, rule.Neighbours{Observed: seen, Pools: pools}, rule.Options{})
+		return validation.Validate(k, nil, rule.Related{Observed: seen, Pools: pools}, rule.Options{})
 	case apiv1.KindKafkaNodePool:
 		p := of[apiv1.KafkaNodePool](t, object)
-		validation.Judge(&apiv1.KafkaNodePool{ObjectMeta: p.ObjectMeta, Spec: apiv1.KafkaNodePoolSpec{Storage: &apiv1.Storage{SingleVolume: apiv1.SingleVolume{Type: "jbod"}}}}, p,
-			rule.Neighbours{Kafka: sluice, Observed: seen, AllPools: true}, rule.Options{})
-		return validation.Judge(p, nil, rule.Neighbours{Kafka: sluice, Observed: seen, AllPools: true}, rule.Options{})
+		validation.Validate(&apiv1.KafkaNodePool{ObjectMeta: p.ObjectMeta, Spec: apiv1.KafkaNodePoolSpec{Storage: &apiv1.Storage{SingleVolume: apiv1.SingleVolume{Type: "jbod"}}}}, p,
+			rule.Related{Kafka: sluice, Observed: seen, AllPools: true}, rule.Options{})
+		return validation.Validate(p, nil, rule.Related{Kafka: sluice, Observed: seen, AllPools: true}, rule.Options{})
 	case apiv1.KindKafkaTopic:
-		return validation.Judge(of[apiv1.KafkaTopic](t, object), nil, rule.Neighbours{Kafka: sluice}, rule.Options{})
+		return validation.Validate(of[apiv1.KafkaTopic](t, object), nil, rule.Related{Kafka: sluice}, rule.Options{})
 	case apiv1.KindKafkaConnect:
-		return validation.Judge(of[apiv1.KafkaConnect](t, object), nil, rule.Neighbours{}, rule.Options{})
+		return validation.Validate(of[apiv1.KafkaConnect](t, object), nil, rule.Related{}, rule.Options{})
 	case apiv1.KindKafkaMirrorMaker2:
-		return validation.Judge(of[apiv1.KafkaMirrorMaker2](t, object), nil, rule.Neighbours{}, rule.Options{})
+		return validation.Validate(of[apiv1.KafkaMirrorMaker2](t, object), nil, rule.Related{}, rule.Options{})
 	case apiv1.KindKafkaRebalance:
-		return validation.Judge(of[apiv1.KafkaRebalance](t, object), nil, rule.Neighbours{Observed: seen}, rule.Options{})
+		return validation.Validate(of[apiv1.KafkaRebalance](t, object), nil, rule.Related{Observed: seen}, rule.Options{})
 	}
 	t.Fatalf("no rules for kind %q", kind)
 	return rule.Result{}

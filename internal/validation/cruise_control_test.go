@@ -55,7 +55,7 @@ func TestCruiseControlAnnotations(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			r := validation.Judge(with(tc.now), with(tc.old), rule.Neighbours{}, rule.Options{})
+			r := validation.Validate(with(tc.now), with(tc.old), rule.Related{}, rule.Options{})
 			wantSaid(t, r, tc.want...)
 			waived, _ := validation.WarnOnly(r)
 			if text := fmt.Sprint(r.Errors(), waived.WarningTexts()); strings.Contains(text, "hunter2") {
@@ -76,11 +76,11 @@ func TestCruiseControlIsNotStarted(t *testing.T) {
 		"moves replicas itself: autoRebalance works": kafka(bySluice, auto),
 		"cruise-control-url: autoRebalance works":    kafka(bySluice, auto, withCruiseControlURL),
 	} {
-		r := validation.Judge(k, nil, rule.Neighbours{}, rule.Options{})
+		r := validation.Validate(k, nil, rule.Related{}, rule.Options{})
 		wantSaid(t, r, "warn kafka-field-without-effect spec.cruiseControl")
 		wantText(t, r, want)
 	}
-	wantSaid(t, validation.Judge(kafka(empty), nil, rule.Neighbours{}, rule.Options{}))
+	wantSaid(t, validation.Validate(kafka(empty), nil, rule.Related{}, rule.Options{}))
 }
 
 func TestRebalanceWithEachEngine(t *testing.T) {
@@ -103,9 +103,9 @@ func TestRebalanceWithEachEngine(t *testing.T) {
 			if tc.annotation != "" {
 				r.Annotations = map[string]string{tc.annotation: "50%"}
 			}
-			wantSaid(t, validation.Judge(r, nil, rule.Neighbours{}, rule.Options{}), tc.wantBuiltin...)
-			wantSaid(t, validation.Judge(r, nil, rule.Neighbours{Kafka: kafka(bySluice)}, rule.Options{}), tc.wantBuiltin...)
-			wantSaid(t, validation.Judge(r, nil, rule.Neighbours{Kafka: kafka(bySluice, withCruiseControlURL)}, rule.Options{}), tc.wantCruiseControl...)
+			wantSaid(t, validation.Validate(r, nil, rule.Related{}, rule.Options{}), tc.wantBuiltin...)
+			wantSaid(t, validation.Validate(r, nil, rule.Related{Kafka: kafka(bySluice)}, rule.Options{}), tc.wantBuiltin...)
+			wantSaid(t, validation.Validate(r, nil, rule.Related{Kafka: kafka(bySluice, withCruiseControlURL)}, rule.Options{}), tc.wantCruiseControl...)
 		})
 	}
 }

@@ -85,17 +85,17 @@ func fuzz[T any](f *testing.F, judge func(obj, old, other *T) rule.Result) {
 func FuzzKafkaTopic(f *testing.F) {
 	seed(f, apiv1.KindKafkaTopic)
 	fuzz(f, func(obj, old, other *apiv1.KafkaTopic) rule.Result {
-		return validation.Judge(obj, old, withTopics(obj, []apiv1.KafkaTopic{*other}), rule.Options{})
+		return validation.Validate(obj, old, withTopics(obj, []apiv1.KafkaTopic{*other}), rule.Options{})
 	})
 }
 
 func FuzzKafka(f *testing.F) {
 	seed(f, apiv1.KindKafka)
 	fuzz(f, func(obj, old, other *apiv1.Kafka) rule.Result {
-		beside := rule.Neighbours{Pools: []apiv1.KafkaNodePool{{
+		beside := rule.Related{Pools: []apiv1.KafkaNodePool{{
 			ObjectMeta: other.ObjectMeta, Spec: apiv1.KafkaNodePoolSpec{Template: other.Spec.Kafka.Template},
 		}}, AllPools: true, Observed: observe(3, 0, 1)}
-		return validation.Judge(obj, old, beside, rule.Options{StrictConfig: true})
+		return validation.Validate(obj, old, beside, rule.Options{StrictConfig: true})
 	})
 }
 
@@ -105,29 +105,29 @@ func FuzzKafkaNodePool(f *testing.F) {
 		kafka := &apiv1.Kafka{ObjectMeta: other.ObjectMeta}
 		kafka.Spec.Kafka.Template = other.Spec.Template
 		kafka.Status.ClusterID = "abc"
-		known := rule.Neighbours{Kafka: kafka, Pools: []apiv1.KafkaNodePool{*other}, AllPools: true, Observed: observe(3, 0, 1)}
-		validation.JudgeDeletion(obj, known)
-		return validation.Judge(obj, old, known, rule.Options{})
+		known := rule.Related{Kafka: kafka, Pools: []apiv1.KafkaNodePool{*other}, AllPools: true, Observed: observe(3, 0, 1)}
+		validation.ValidateDeletion(obj, known)
+		return validation.Validate(obj, old, known, rule.Options{})
 	})
 }
 
 func FuzzKafkaRebalance(f *testing.F) {
 	seed(f, apiv1.KindKafkaRebalance)
 	fuzz(f, func(obj, old, _ *apiv1.KafkaRebalance) rule.Result {
-		return validation.Judge(obj, old, rule.Neighbours{Observed: observe(3, 0, 1)}, rule.Options{})
+		return validation.Validate(obj, old, rule.Related{Observed: observe(3, 0, 1)}, rule.Options{})
 	})
 }
 
 func FuzzKafkaConnect(f *testing.F) {
 	seed(f, apiv1.KindKafkaConnect)
 	fuzz(f, func(obj, old, _ *apiv1.KafkaConnect) rule.Result {
-		return validation.Judge(obj, old, rule.Neighbours{}, rule.Options{})
+		return validation.Validate(obj, old, rule.Related{}, rule.Options{})
 	})
 }
 
 func FuzzKafkaMirrorMaker2(f *testing.F) {
 	seed(f, apiv1.KindKafkaMirrorMaker2)
 	fuzz(f, func(obj, old, _ *apiv1.KafkaMirrorMaker2) rule.Result {
-		return validation.Judge(obj, old, rule.Neighbours{}, rule.Options{})
+		return validation.Validate(obj, old, rule.Related{}, rule.Options{})
 	})
 }

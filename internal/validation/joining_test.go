@@ -84,7 +84,7 @@ func TestKafkaBesideItsPools(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			var facts rule.Neighbours
+			var facts rule.Related
 			for _, p := range tc.pools {
 				p.Spec.Roles = []string{apiv1.RoleBroker, apiv1.RoleController}
 				facts.Pools = append(facts.Pools, *p)
@@ -96,17 +96,17 @@ func TestKafkaBesideItsPools(t *testing.T) {
 				}
 				return want
 			}
-			wantSaid(t, validation.Judge(tc.kafka, nil, facts, rule.Options{}), inState("warn")...)
+			wantSaid(t, validation.Validate(tc.kafka, nil, facts, rule.Options{}), inState("warn")...)
 			before := kafka(settled, func(k *apiv1.Kafka) {
 				// What the update adds must be new.
 				k.Spec.Kafka.Template = nil
 			})
 			if tc.kafka.Spec.Kafka.Template != nil {
-				wantSaid(t, validation.Judge(tc.kafka, before, facts, rule.Options{}), inState("refuse")...)
+				wantSaid(t, validation.Validate(tc.kafka, before, facts, rule.Options{}), inState("refuse")...)
 			}
 			stored := *tc.kafka
 			settled(&stored)
-			wantSaid(t, validation.Judge(&stored, &stored, facts, rule.Options{}))
+			wantSaid(t, validation.Validate(&stored, &stored, facts, rule.Options{}))
 		})
 	}
 }
@@ -173,14 +173,14 @@ func TestPoolBesideItsKafka(t *testing.T) {
 				return want
 			}
 			warned := append(state("warn"), tc.open...)
-			wantSaid(t, validation.Judge(tc.pool, nil, rule.Neighbours{Kafka: &open}, rule.Options{}), warned...)
-			wantSaid(t, validation.Judge(tc.pool, nil, rule.Neighbours{Kafka: &done}, rule.Options{}), state("refuse")...)
+			wantSaid(t, validation.Validate(tc.pool, nil, rule.Related{Kafka: &open}, rule.Options{}), warned...)
+			wantSaid(t, validation.Validate(tc.pool, nil, rule.Related{Kafka: &done}, rule.Options{}), state("refuse")...)
 			rolling := done
 			rolling.Status.Conditions = []apiv1.Condition{{Type: apiv1.ConditionNotReady, Reason: apiv1.ReasonRollingUpdate, Status: "True"}}
-			wantSaid(t, validation.Judge(tc.pool, nil, rule.Neighbours{Kafka: &rolling}, rule.Options{}), state("refuse")...)
+			wantSaid(t, validation.Validate(tc.pool, nil, rule.Related{Kafka: &rolling}, rule.Options{}), state("refuse")...)
 			// Ready, but not at its generation: something is on its way.
 			done.Generation++
-			wantSaid(t, validation.Judge(tc.pool, nil, rule.Neighbours{Kafka: &done}, rule.Options{}), warned...)
+			wantSaid(t, validation.Validate(tc.pool, nil, rule.Related{Kafka: &done}, rule.Options{}), warned...)
 		})
 	}
 }
@@ -192,20 +192,20 @@ func TestKafkaNeedsBrokersAndControllers(t *testing.T) {
 	scaledDown := *pool("controllers", 0, roles(apiv1.RoleController), nodeIDs(3, 4, 5))
 	for name, tc := range map[string]struct {
 		kafka, old *apiv1.Kafka
-		known      rule.Neighbours
+		known      rule.Related
 		want       []string
 	}{
-		"controllers without replicas":    {known: rule.Neighbours{Pools: []apiv1.KafkaNodePool{brokers, noControllers}}, want: []string{"warn join-role-missing spec"}},
-		"controllers that stay":           {known: rule.Neighbours{Pools: []apiv1.KafkaNodePool{brokers, scaledDown}}},
-		"brokers without replicas":        {known: rule.Neighbours{Pools: []apiv1.KafkaNodePool{noBrokers, controllers}}, want: []string{"warn join-role-missing spec"}},
-		"which Sluice allows":             {kafka: kafka(runBySluice), known: rule.Neighbours{Pools: []apiv1.KafkaNodePool{noBrokers, controllers}}},
+		"controllers without replicas":    {known: rule.Related{Pools: []apiv1.KafkaNodePool{brokers, noControllers}}, want: []string{"warn join-role-missing spec"}},
+		"controllers that stay":           {known: rule.Related{Pools: []apiv1.KafkaNodePool{brokers, scaledDown}}},
+		"brokers without replicas":        {known: rule.Related{Pools: []apiv1.KafkaNodePool{noBrokers, controllers}}, want: []string{"warn join-role-missing spec"}},
+		"which Sluice allows":             {kafka: kafka(runBySluice), known: rule.Related{Pools: []apiv1.KafkaNodePool{noBrokers, controllers}}},
 		"no pool has arrived yet":         {},
-		"there are both":                  {known: rule.Neighbours{Pools: []apiv1.KafkaNodePool{brokers, controllers}}},
-		"controllers may follow":          {known: rule.Neighbours{Pools: []apiv1.KafkaNodePool{brokers}}, want: []string{"warn join-role-missing spec"}},
-		"brokers may follow":              {known: rule.Neighbours{Pools: []apiv1.KafkaNodePool{controllers}}, want: []string{"warn join-role-missing spec"}},
-		"the manifests have no other":     {known: rule.Neighbours{Pools: []apiv1.KafkaNodePool{brokers}, AllPools: true, SameSource: true}, want: []string{"refuse join-role-missing spec"}},
-		"one of the manifests is unclear": {known: rule.Neighbours{Pools: []apiv1.KafkaNodePool{brokers}, PoolsUnclear: true, SameSource: true}},
-		"an update of something else":     {old: kafka(), known: rule.Neighbours{Pools: []apiv1.KafkaNodePool{brokers}, AllPools: true}},
+		"there are both":                  {known: rule.Related{Pools: []apiv1.KafkaNodePool{brokers, controllers}}},
+		"controllers may follow":          {known: rule.Related{Pools: []apiv1.KafkaNodePool{brokers}}, want: []string{"warn join-role-missing spec"}},
+		"brokers may follow":              {known: rule.Related{Pools: []apiv1.KafkaNodePool{controllers}}, want: []string{"warn join-role-missing spec"}},
+		"the manifests have no other":     {known: rule.Related{Pools: []apiv1.KafkaNodePool{brokers}, AllPools: true, SameSource: true}, want: []string{"refuse join-role-missing spec"}},
+		"one of the manifests is unclear": {known: rule.Related{Pools: []apiv1.KafkaNodePool{brokers}, PoolsUnclear: true, SameSource: true}},
+		"an update of something else":     {old: kafka(), known: rule.Related{Pools: []apiv1.KafkaNodePool{brokers}, AllPools: true}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -213,7 +213,7 @@ func TestKafkaNeedsBrokersAndControllers(t *testing.T) {
 			if k == nil {
 				k = kafka()
 			}
-			wantSaid(t, validation.Judge(k, tc.old, tc.known, rule.Options{}), tc.want...)
+			wantSaid(t, validation.Validate(k, tc.old, tc.known, rule.Options{}), tc.want...)
 		})
 	}
 }

@@ -46,7 +46,7 @@ func TestListeners(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			wantSaid(t, validation.Judge(tc.kafka, tc.old, rule.Neighbours{}, rule.Options{}), tc.want...)
+			wantSaid(t, validation.Validate(tc.kafka, tc.old, rule.Related{}, rule.Options{}), tc.want...)
 		})
 	}
 }
@@ -76,7 +76,7 @@ func TestKafkaAnnotations(t *testing.T) {
 			if tc.wrong {
 				want = []string{"warn kafka-annotation-value metadata.annotations[" + tc.annotation + "]"}
 			}
-			wantSaid(t, validation.Judge(k, nil, rule.Neighbours{}, rule.Options{}), want...)
+			wantSaid(t, validation.Validate(k, nil, rule.Related{}, rule.Options{}), want...)
 		})
 	}
 }
@@ -94,7 +94,7 @@ func TestAutoRebalanceAnnotation(t *testing.T) {
 			if wrong {
 				want = []string{"refuse kafka-auto-rebalance-annotation metadata.annotations[" + apiv1.AnnotationAutoRebalance + "]"}
 			}
-			wantSaid(t, validation.Judge(k, nil, rule.Neighbours{}, rule.Options{}), want...)
+			wantSaid(t, validation.Validate(k, nil, rule.Related{}, rule.Options{}), want...)
 		})
 	}
 }
@@ -111,7 +111,7 @@ func TestCordonByHand(t *testing.T) {
 	draining.Brokers[0].Draining = true
 	for name, tc := range map[string]struct {
 		kafka, old *apiv1.Kafka
-		known      rule.Neighbours
+		known      rule.Related
 		want       []string
 	}{
 		"plain IDs":                            {kafka: cordon("3,4")},
@@ -120,26 +120,26 @@ func TestCordonByHand(t *testing.T) {
 		"a word":                               {kafka: cordon("3, four"), want: []string{"refuse kafka-cordon-unreadable" + at}},
 		"a word, where Sluice does not run it": {kafka: kafka(func(k *apiv1.Kafka) { k.Annotations = map[string]string{apiv1.AnnotationCordon: "x"} }), want: []string{"refuse kafka-cordon-unreadable" + at}},
 		"a word from before":                   {old: cordon("x"), kafka: cordon("x", brokerOption("num.partitions", "3"))},
-		"known brokers":                        {kafka: cordon("3"), known: rule.Neighbours{Observed: observe(3, 0, 1, 2, 3)}},
-		"an unknown one":                       {kafka: cordon("7"), known: rule.Neighbours{Observed: observe(3, 0, 1, 2, 3)}, want: []string{"warn kafka-cordon-unknown-broker" + at}},
-		"billions of them":                     {kafka: cordon("[0-2147483647]"), known: rule.Neighbours{Observed: observe(1, 0)}, want: []string{"warn kafka-cordon-too-many" + at, "warn kafka-cordon-unknown-broker" + at}},
-		"one that is in no pool":               {kafka: cordon("7"), known: rule.Neighbours{AllPools: true, Pools: []apiv1.KafkaNodePool{*pool("a", 2, nodeIDs(0, 1))}}, want: []string{"warn kafka-cordon-unknown-broker" + at}},
-		"while pools may be missing":           {kafka: cordon("7"), known: rule.Neighbours{Pools: []apiv1.KafkaNodePool{*pool("a", 2, nodeIDs(0, 1))}}},
-		"too many":                             {kafka: cordon("2,3"), known: rule.Neighbours{Observed: observe(3, 0, 1, 2, 3)}, want: []string{"warn kafka-cordon-too-many" + at}},
-		"too many beside those that drain":     {kafka: cordon("2,3"), known: rule.Neighbours{Observed: draining}, want: []string{"warn kafka-cordon-too-many" + at}},
-		"just enough are left":                 {kafka: cordon("2,3"), known: rule.Neighbours{Observed: observe(2, 0, 1, 2, 3)}},
+		"known brokers":                        {kafka: cordon("3"), known: rule.Related{Observed: observe(3, 0, 1, 2, 3)}},
+		"an unknown one":                       {kafka: cordon("7"), known: rule.Related{Observed: observe(3, 0, 1, 2, 3)}, want: []string{"warn kafka-cordon-unknown-broker" + at}},
+		"billions of them":                     {kafka: cordon("[0-2147483647]"), known: rule.Related{Observed: observe(1, 0)}, want: []string{"warn kafka-cordon-too-many" + at, "warn kafka-cordon-unknown-broker" + at}},
+		"one that is in no pool":               {kafka: cordon("7"), known: rule.Related{AllPools: true, Pools: []apiv1.KafkaNodePool{*pool("a", 2, nodeIDs(0, 1))}}, want: []string{"warn kafka-cordon-unknown-broker" + at}},
+		"while pools may be missing":           {kafka: cordon("7"), known: rule.Related{Pools: []apiv1.KafkaNodePool{*pool("a", 2, nodeIDs(0, 1))}}},
+		"too many":                             {kafka: cordon("2,3"), known: rule.Related{Observed: observe(3, 0, 1, 2, 3)}, want: []string{"warn kafka-cordon-too-many" + at}},
+		"too many beside those that drain":     {kafka: cordon("2,3"), known: rule.Related{Observed: draining}, want: []string{"warn kafka-cordon-too-many" + at}},
+		"just enough are left":                 {kafka: cordon("2,3"), known: rule.Related{Observed: observe(2, 0, 1, 2, 3)}},
 		"an old Kafka":                         {kafka: cordon("3", version("4.2.2")), want: []string{"warn kafka-cordon-without-effect" + at}},
 		"one that is not supported any more":   {kafka: cordon("3", version("3.9.0")), want: []string{"warn kafka-cordon-without-effect" + at}},
 		"one that can":                         {kafka: cordon("3", version("4.3.0"))},
 		"one of no known version":              {kafka: cordon("3", version("newest"))},
 		"Sluice does not run it": {
 			kafka: kafka(func(k *apiv1.Kafka) { k.Annotations = map[string]string{apiv1.AnnotationCordon: "9"} }),
-			known: rule.Neighbours{Observed: observe(3, 0)}, want: []string{"warn kafka-cordon-without-effect" + at},
+			known: rule.Related{Observed: observe(3, 0)}, want: []string{"warn kafka-cordon-without-effect" + at},
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			r := validation.Judge(tc.kafka, tc.old, tc.known, rule.Options{})
+			r := validation.Validate(tc.kafka, tc.old, tc.known, rule.Options{})
 			// Rules for options of a version belong to other tests.
 			r.Refusals, r.Warnings = only(r.Refusals, "kafka-cordon"), only(r.Warnings, "kafka-cordon")
 			wantSaid(t, r, tc.want...)
@@ -181,7 +181,7 @@ func TestAutoRebalance(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			wantSaid(t, validation.Judge(tc.kafka, nil, rule.Neighbours{Templates: tc.templates}, rule.Options{}), tc.want...)
+			wantSaid(t, validation.Validate(tc.kafka, nil, rule.Related{Templates: tc.templates}, rule.Options{}), tc.want...)
 		})
 	}
 }
@@ -214,7 +214,7 @@ func TestReplicationFactorOfAKafkaAndItsPools(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			wantSaid(t, validation.Judge(three, tc.old, rule.Neighbours{Pools: tc.pools}, rule.Options{}), tc.want...)
+			wantSaid(t, validation.Validate(three, tc.old, rule.Related{Pools: tc.pools}, rule.Options{}), tc.want...)
 		})
 	}
 	settledThree := kafka(brokerOption("default.replication.factor", "3"), settled)
@@ -232,7 +232,7 @@ func TestReplicationFactorOfAKafkaAndItsPools(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			r := validation.Judge(tc.pool, tc.old, rule.Neighbours{Kafka: tc.kafka}, rule.Options{})
+			r := validation.Validate(tc.pool, tc.old, rule.Related{Kafka: tc.kafka}, rule.Options{})
 			r.Refusals, r.Warnings = only(r.Refusals, "join-replication"), only(r.Warnings, "join-replication")
 			wantSaid(t, r, tc.want...)
 		})
@@ -263,8 +263,8 @@ func TestFieldsWithoutEffect(t *testing.T) {
 		warned + "spec.kafka.template.initContainer", warned + "spec.kafka.template.podDisruptionBudget.maxUnavailable", warned + "spec.kafka.template.serviceAccount",
 		warned + "spec.kafka.listeners[1].type", warned + "spec.kafka.listeners[1].authentication.type",
 	}
-	wantSaid(t, validation.Judge(kafka(bySluice, everything), nil, rule.Neighbours{}, rule.Options{}), want...)
-	wantSaid(t, validation.Judge(kafka(everything), nil, rule.Neighbours{}, rule.Options{}))
+	wantSaid(t, validation.Validate(kafka(bySluice, everything), nil, rule.Related{}, rule.Options{}), want...)
+	wantSaid(t, validation.Validate(kafka(everything), nil, rule.Related{}, rule.Options{}))
 	plain := func(k *apiv1.Kafka) {
 		k.Spec.Kafka.Rack = &apiv1.Rack{TopologyKey: "zone"}
 		k.Spec.Kafka.JVMOptions = &apiv1.JVMOptions{Xmx: "1g"}
@@ -275,12 +275,12 @@ func TestFieldsWithoutEffect(t *testing.T) {
 		}
 		k.Spec.Kafka.Listeners = []apiv1.KafkaListener{listener("plain", 9092)}
 	}
-	wantSaid(t, validation.Judge(kafka(bySluice, plain), nil, rule.Neighbours{}, rule.Options{}))
+	wantSaid(t, validation.Validate(kafka(bySluice, plain), nil, rule.Related{}, rule.Options{}))
 
 	p := pool("a", 3, poolTemplate(&apiv1.KafkaTemplate{PerPodIngress: set}))
-	wantSaid(t, validation.Judge(p, nil, rule.Neighbours{Kafka: kafka(bySluice)}, rule.Options{}),
+	wantSaid(t, validation.Validate(p, nil, rule.Related{Kafka: kafka(bySluice)}, rule.Options{}),
 		"warn pool-field-without-effect spec.template.perPodIngress")
-	wantSaid(t, validation.Judge(p, nil, rule.Neighbours{Kafka: kafka()}, rule.Options{}))
+	wantSaid(t, validation.Validate(p, nil, rule.Related{Kafka: kafka()}, rule.Options{}))
 }
 
 // A part that is kept as it was written is judged where Sluice is to make a pod of
@@ -291,23 +291,23 @@ func TestFieldsThatKubernetesWouldNotTake(t *testing.T) {
 	odd := func(k *apiv1.Kafka) {
 		k.Spec.Kafka.Template = &apiv1.KafkaTemplate{Pod: &apiv1.PodTemplate{Affinity: near}}
 	}
-	wantSaid(t, validation.Judge(kafka(bySluice, odd), nil, rule.Neighbours{}, rule.Options{}),
+	wantSaid(t, validation.Validate(kafka(bySluice, odd), nil, rule.Related{}, rule.Options{}),
 		"refuse kafka-field-unreadable spec.kafka.template.pod.affinity")
-	wantSaid(t, validation.Judge(kafka(bySluice, odd), kafka(bySluice, odd), rule.Neighbours{}, rule.Options{}))
-	wantSaid(t, validation.Judge(kafka(odd), nil, rule.Neighbours{}, rule.Options{}))
+	wantSaid(t, validation.Validate(kafka(bySluice, odd), kafka(bySluice, odd), rule.Related{}, rule.Options{}))
+	wantSaid(t, validation.Validate(kafka(odd), nil, rule.Related{}, rule.Options{}))
 
 	p := pool("a", 3, func(p *apiv1.KafkaNodePool) { p.Spec.Resources = near })
-	wantSaid(t, validation.Judge(p, nil, rule.Neighbours{Kafka: kafka(bySluice)}, rule.Options{}),
+	wantSaid(t, validation.Validate(p, nil, rule.Related{Kafka: kafka(bySluice)}, rule.Options{}),
 		"refuse pool-field-unreadable spec.resources")
-	wantSaid(t, validation.Judge(p, nil, rule.Neighbours{Kafka: kafka()}, rule.Options{}))
-	wantSaid(t, validation.Judge(p, nil, rule.Neighbours{}, rule.Options{}))
+	wantSaid(t, validation.Validate(p, nil, rule.Related{Kafka: kafka()}, rule.Options{}))
+	wantSaid(t, validation.Validate(p, nil, rule.Related{}, rule.Options{}))
 }
 
 func TestNamesOfSluicesOwnVolumes(t *testing.T) {
 	t.Parallel()
 	own := kafkaTemplate(template(secret("sluice-config", "x")))
-	wantSaid(t, validation.Judge(kafka(own), nil, rule.Neighbours{}, rule.Options{}))
-	wantSaid(t, validation.Judge(kafka(own, bySluice), nil, rule.Neighbours{}, rule.Options{}),
+	wantSaid(t, validation.Validate(kafka(own), nil, rule.Related{}, rule.Options{}))
+	wantSaid(t, validation.Validate(kafka(own, bySluice), nil, rule.Related{}, rule.Options{}),
 		"refuse volume-name-reserved spec.kafka.template.pod.templatedVolumes[0].name")
 }
 
@@ -326,7 +326,7 @@ func TestRebalance(t *testing.T) {
 	nine := int64(9)
 	for name, tc := range map[string]struct {
 		rebalance, old *apiv1.KafkaRebalance
-		known          rule.Neighbours
+		known          rule.Related
 		want           []string
 	}{
 		"full":                        {rebalance: rebalance(apiv1.KafkaRebalanceSpec{})},
@@ -341,19 +341,19 @@ func TestRebalance(t *testing.T) {
 		"until it is no template":     {old: template, rebalance: rebalance(template.Spec), want: []string{"refuse rebalance-brokers-missing spec.brokers", "refuse rebalance-disk-with-goals spec.goals"}},
 		"an old fault stays":          {old: rebalance(apiv1.KafkaRebalanceSpec{Mode: "add-brokers"}), rebalance: rebalance(apiv1.KafkaRebalanceSpec{Mode: "add-brokers", Goals: []string{"g"}})},
 		"in another mode it is new":   {old: rebalance(apiv1.KafkaRebalanceSpec{Mode: "add-brokers"}), rebalance: rebalance(apiv1.KafkaRebalanceSpec{Mode: "remove-brokers"}), want: []string{"refuse rebalance-brokers-missing spec.brokers"}},
-		"brokers that there are":      {rebalance: rebalance(apiv1.KafkaRebalanceSpec{Mode: "remove-brokers", Brokers: []int64{3}}), known: rule.Neighbours{Observed: observe(3, 0, 1, 2, 3)}},
-		"one that there is not":       {rebalance: rebalance(apiv1.KafkaRebalanceSpec{Mode: "add-brokers", Brokers: []int64{1, 9}}), known: rule.Neighbours{Observed: observe(3, 0, 1, 2, 3)}, want: []string{"warn rebalance-broker-unknown spec.brokers[1]"}},
-		"one that nobody can be":      {rebalance: rebalance(apiv1.KafkaRebalanceSpec{Mode: "add-brokers", Brokers: []int64{1 << 40}}), known: rule.Neighbours{Observed: observe(3, 0, 1, 2, 3)}, want: []string{"warn rebalance-broker-unknown spec.brokers[0]"}},
-		"a volume of none":            {rebalance: rebalance(apiv1.KafkaRebalanceSpec{Mode: "remove-disks", MoveReplicasOffVolumes: []apiv1.BrokerVolumes{{BrokerID: &nine}}}), known: rule.Neighbours{Observed: observe(3, 0, 1, 2, 3)}, want: []string{"warn rebalance-broker-unknown spec.moveReplicasOffVolumes[0].brokerId"}},
-		"known from the pools":        {rebalance: rebalance(apiv1.KafkaRebalanceSpec{Mode: "add-brokers", Brokers: []int64{9}}), known: rule.Neighbours{AllPools: true, Pools: []apiv1.KafkaNodePool{*pool("a", 1, nodeIDs(0))}}, want: []string{"warn rebalance-broker-unknown spec.brokers[0]"}},
+		"brokers that there are":      {rebalance: rebalance(apiv1.KafkaRebalanceSpec{Mode: "remove-brokers", Brokers: []int64{3}}), known: rule.Related{Observed: observe(3, 0, 1, 2, 3)}},
+		"one that there is not":       {rebalance: rebalance(apiv1.KafkaRebalanceSpec{Mode: "add-brokers", Brokers: []int64{1, 9}}), known: rule.Related{Observed: observe(3, 0, 1, 2, 3)}, want: []string{"warn rebalance-broker-unknown spec.brokers[1]"}},
+		"one that nobody can be":      {rebalance: rebalance(apiv1.KafkaRebalanceSpec{Mode: "add-brokers", Brokers: []int64{1 << 40}}), known: rule.Related{Observed: observe(3, 0, 1, 2, 3)}, want: []string{"warn rebalance-broker-unknown spec.brokers[0]"}},
+		"a volume of none":            {rebalance: rebalance(apiv1.KafkaRebalanceSpec{Mode: "remove-disks", MoveReplicasOffVolumes: []apiv1.BrokerVolumes{{BrokerID: &nine}}}), known: rule.Related{Observed: observe(3, 0, 1, 2, 3)}, want: []string{"warn rebalance-broker-unknown spec.moveReplicasOffVolumes[0].brokerId"}},
+		"known from the pools":        {rebalance: rebalance(apiv1.KafkaRebalanceSpec{Mode: "add-brokers", Brokers: []int64{9}}), known: rule.Related{AllPools: true, Pools: []apiv1.KafkaNodePool{*pool("a", 1, nodeIDs(0))}}, want: []string{"warn rebalance-broker-unknown spec.brokers[0]"}},
 		"of a cluster that is hidden": {rebalance: rebalance(apiv1.KafkaRebalanceSpec{Mode: "remove-brokers", Brokers: []int64{0, 1, 2, 3, 4}})},
-		"too many":                    {rebalance: rebalance(apiv1.KafkaRebalanceSpec{Mode: "remove-brokers", Brokers: []int64{2, 3}}), known: rule.Neighbours{Observed: observe(3, 0, 1, 2, 3)}, want: []string{"refuse rebalance-removes-too-many spec.brokers"}},
-		"one twice is one":            {rebalance: rebalance(apiv1.KafkaRebalanceSpec{Mode: "remove-brokers", Brokers: []int64{3, 3}}), known: rule.Neighbours{Observed: observe(3, 0, 1, 2, 3)}},
-		"while no topic is known":     {rebalance: rebalance(apiv1.KafkaRebalanceSpec{Mode: "remove-brokers", Brokers: []int64{0}}), known: rule.Neighbours{Observed: &facts.Cluster{Brokers: []facts.Broker{{ID: 0}}}}},
+		"too many":                    {rebalance: rebalance(apiv1.KafkaRebalanceSpec{Mode: "remove-brokers", Brokers: []int64{2, 3}}), known: rule.Related{Observed: observe(3, 0, 1, 2, 3)}, want: []string{"refuse rebalance-removes-too-many spec.brokers"}},
+		"one twice is one":            {rebalance: rebalance(apiv1.KafkaRebalanceSpec{Mode: "remove-brokers", Brokers: []int64{3, 3}}), known: rule.Related{Observed: observe(3, 0, 1, 2, 3)}},
+		"while no topic is known":     {rebalance: rebalance(apiv1.KafkaRebalanceSpec{Mode: "remove-brokers", Brokers: []int64{0}}), known: rule.Related{Observed: &facts.Cluster{Brokers: []facts.Broker{{ID: 0}}}}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			wantSaid(t, validation.Judge(tc.rebalance, tc.old, tc.known, rule.Options{}), tc.want...)
+			wantSaid(t, validation.Validate(tc.rebalance, tc.old, tc.known, rule.Options{}), tc.want...)
 		})
 	}
 }
@@ -378,28 +378,28 @@ func TestReplicasOfATopicWithoutAnEngine(t *testing.T) {
 	twoObserved := topic(created("orders", 1), func(k *apiv1.KafkaTopic) { k.Status.Replicas = 2 })
 	for name, tc := range map[string]struct {
 		old, topic *apiv1.KafkaTopic
-		known      rule.Neighbours
+		known      rule.Related
 		advice     string // empty for no warning
 	}{
-		"of Strimzi's topic operator alone":           {two, three, rule.Neighbours{Kafka: kafka(strimzis)}, "set spec.cruiseControl"},
-		"with a word that hands nothing over":         {two, three, rule.Neighbours{Kafka: kafka(strimzis, annotated(topics, "True"))}, "set spec.cruiseControl"},
-		"of Strimzi's with Cruise Control":            {two, three, rule.Neighbours{Kafka: kafka(strimzis, cruiseControl)}, ""},
-		"of an operator that the Kafka does not name": {two, three, rule.Neighbours{Kafka: kafka()}, ""},
-		"of Sluice":                                      {two, three, rule.Neighbours{Kafka: kafka(annotated(topics, "true"))}, ""},
-		"of Sluice beside Cruise Control":                {two, three, rule.Neighbours{Kafka: kafka(cruiseControl, annotated(topics, "true"))}, url},
-		"of Sluice, with Cruise Control by annotation":   {two, three, rule.Neighbours{Kafka: kafka(annotated(topics, "true", engine, "cruise-control"))}, url},
-		"of Sluice, without it by annotation":            {two, three, rule.Neighbours{Kafka: kafka(cruiseControl, annotated(topics, "true", engine, "builtin"))}, ""},
-		"of Sluice's own Kafka":                          {two, three, rule.Neighbours{Kafka: kafka(runBySluice)}, ""},
-		"of Sluice's own Kafka with Cruise Control":      {two, three, rule.Neighbours{Kafka: kafka(strimzis, cruiseControl, runBySluice)}, ""},
-		"of Sluice, with the URL of Cruise Control":      {two, three, rule.Neighbours{Kafka: kafka(cruiseControl, annotated(topics, "true", url, "http://cc"))}, ""},
-		"annotated, but Strimzi may still manage it":     {two, three, rule.Neighbours{Kafka: kafka(strimzis, cruiseControl, annotated(topics, "true"))}, ""},
-		"of an external cluster":                         {two, three, rule.Neighbours{External: true}, "set replicasEngine: builtin"},
-		"of an external cluster whose replicas may move": {two, three, rule.Neighbours{External: true, ReplicasEngine: true}, ""},
-		"of a cluster that is not known":                 {two, three, rule.Neighbours{}, ""},
-		"that never was":                                 {topic(replicas(2)), topic(replicas(3)), rule.Neighbours{External: true}, ""},
-		"that keeps the number":                          {two, topic(created("orders", 1), replicas(2), partitions(3)), rule.Neighbours{External: true}, ""},
-		"that gets the number for the first time":        {twoObserved, three, rule.Neighbours{External: true}, "replicasEngine"},
-		"that gets the number that it has":               {twoObserved, two, rule.Neighbours{External: true}, ""},
+		"of Strimzi's topic operator alone":           {two, three, rule.Related{Kafka: kafka(strimzis)}, "set spec.cruiseControl"},
+		"with a word that hands nothing over":         {two, three, rule.Related{Kafka: kafka(strimzis, annotated(topics, "True"))}, "set spec.cruiseControl"},
+		"of Strimzi's with Cruise Control":            {two, three, rule.Related{Kafka: kafka(strimzis, cruiseControl)}, ""},
+		"of an operator that the Kafka does not name": {two, three, rule.Related{Kafka: kafka()}, ""},
+		"of Sluice":                                      {two, three, rule.Related{Kafka: kafka(annotated(topics, "true"))}, ""},
+		"of Sluice beside Cruise Control":                {two, three, rule.Related{Kafka: kafka(cruiseControl, annotated(topics, "true"))}, url},
+		"of Sluice, with Cruise Control by annotation":   {two, three, rule.Related{Kafka: kafka(annotated(topics, "true", engine, "cruise-control"))}, url},
+		"of Sluice, without it by annotation":            {two, three, rule.Related{Kafka: kafka(cruiseControl, annotated(topics, "true", engine, "builtin"))}, ""},
+		"of Sluice's own Kafka":                          {two, three, rule.Related{Kafka: kafka(runBySluice)}, ""},
+		"of Sluice's own Kafka with Cruise Control":      {two, three, rule.Related{Kafka: kafka(strimzis, cruiseControl, runBySluice)}, ""},
+		"of Sluice, with the URL of Cruise Control":      {two, three, rule.Related{Kafka: kafka(cruiseControl, annotated(topics, "true", url, "http://cc"))}, ""},
+		"annotated, but Strimzi may still manage it":     {two, three, rule.Related{Kafka: kafka(strimzis, cruiseControl, annotated(topics, "true"))}, ""},
+		"of an external cluster":                         {two, three, rule.Related{External: true}, "set replicasEngine: builtin"},
+		"of an external cluster whose replicas may move": {two, three, rule.Related{External: true, ReplicasEngine: true}, ""},
+		"of a cluster that is not known":                 {two, three, rule.Related{}, ""},
+		"that never was":                                 {topic(replicas(2)), topic(replicas(3)), rule.Related{External: true}, ""},
+		"that keeps the number":                          {two, topic(created("orders", 1), replicas(2), partitions(3)), rule.Related{External: true}, ""},
+		"that gets the number for the first time":        {twoObserved, three, rule.Related{External: true}, "replicasEngine"},
+		"that gets the number that it has":               {twoObserved, two, rule.Related{External: true}, ""},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -407,7 +407,7 @@ func TestReplicasOfATopicWithoutAnEngine(t *testing.T) {
 			if tc.advice != "" {
 				want = []string{"warn topic-replicas-without-engine spec.replicas"}
 			}
-			r := validation.Judge(tc.topic, tc.old, tc.known, rule.Options{})
+			r := validation.Validate(tc.topic, tc.old, tc.known, rule.Options{})
 			wantSaid(t, r, want...)
 			wantText(t, r, tc.advice)
 		})

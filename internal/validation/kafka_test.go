@@ -71,7 +71,7 @@ func TestKafkaOptions(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			wantSaid(t, validation.Judge(tc.kafka, tc.old, rule.Neighbours{}, rule.Options{StrictConfig: tc.strict}), tc.want...)
+			wantSaid(t, validation.Validate(tc.kafka, tc.old, rule.Related{}, rule.Options{StrictConfig: tc.strict}), tc.want...)
 		})
 	}
 }
@@ -89,8 +89,8 @@ func TestMisplacedTemplatedVolumes(t *testing.T) {
 		"refuse templated-volumes-misplaced spec.entityOperator.template.pod.templatedVolumes",
 		"refuse templated-volumes-misplaced spec.kafkaExporter.template.pod.templatedVolumes",
 	}
-	wantSaid(t, validation.Judge(everywhere, nil, rule.Neighbours{}, rule.Options{}), want...)
-	wantSaid(t, validation.Judge(everywhere, everywhere, rule.Neighbours{}, rule.Options{}))
+	wantSaid(t, validation.Validate(everywhere, nil, rule.Related{}, rule.Options{}), want...)
+	wantSaid(t, validation.Validate(everywhere, everywhere, rule.Related{}, rule.Options{}))
 }
 
 func TestRemovingATemplatedVolumeOfAKafka(t *testing.T) {
@@ -111,7 +111,7 @@ func TestRemovingATemplatedVolumeOfAKafka(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			old := kafka(kafkaTemplate(tc.before))
-			wantSaid(t, validation.Judge(kafka(kafkaTemplate(tc.after)), old, rule.Neighbours{}, rule.Options{}), tc.want...)
+			wantSaid(t, validation.Validate(kafka(kafkaTemplate(tc.after)), old, rule.Related{}, rule.Options{}), tc.want...)
 		})
 	}
 }
@@ -136,7 +136,7 @@ func TestDowngrade(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			wantSaid(t, validation.Judge(tc.kafka, tc.old, rule.Neighbours{}, rule.Options{}), tc.want...)
+			wantSaid(t, validation.Validate(tc.kafka, tc.old, rule.Related{}, rule.Options{}), tc.want...)
 		})
 	}
 }

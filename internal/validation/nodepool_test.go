@@ -159,7 +159,7 @@ func TestPoolAlone(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			wantSaid(t, validation.Judge(tc.pool, tc.old, rule.Neighbours{}, rule.Options{}), tc.want...)
+			wantSaid(t, validation.Validate(tc.pool, tc.old, rule.Related{}, rule.Options{}), tc.want...)
 		})
 	}
 }
@@ -177,7 +177,7 @@ func TestStorageClassChanges(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			r := validation.Judge(changed, old, rule.Neighbours{Kafka: tc.kafka}, rule.Options{})
+			r := validation.Validate(changed, old, rule.Related{Kafka: tc.kafka}, rule.Options{})
 			wantSaid(t, r, "warn pool-storage-class-changed spec.storage.class")
 			wantText(t, r, tc.text)
 		})
@@ -279,12 +279,12 @@ func TestPoolScalesDown(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			known := rule.Neighbours{Kafka: tc.kafka, Pools: append(tc.others, *tc.old), Observed: tc.seen}
+			known := rule.Related{Kafka: tc.kafka, Pools: append(tc.others, *tc.old), Observed: tc.seen}
 			if known.Kafka == nil {
 				known.Kafka = kafka()
 			}
 			tc.pool.Status = tc.old.Status
-			r := validation.Judge(tc.pool, tc.old, known, rule.Options{})
+			r := validation.Validate(tc.pool, tc.old, known, rule.Options{})
 			wantSaid(t, r, tc.want...)
 			all := strings.Join(r.WarningTexts(), "\n")
 			for _, e := range r.Errors() {
@@ -332,7 +332,7 @@ func TestPoolLosesAVolume(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			tc.pool.Status = old.Status
-			wantSaid(t, validation.Judge(tc.pool, old, rule.Neighbours{Observed: tc.seen}, rule.Options{}), tc.want...)
+			wantSaid(t, validation.Validate(tc.pool, old, rule.Related{Observed: tc.seen}, rule.Options{}), tc.want...)
 		})
 	}
 }
@@ -369,7 +369,7 @@ func TestPoolMovesItsMetadataLog(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			result := validation.Judge(tc.pool, tc.old, rule.Neighbours{Observed: tc.seen}, rule.Options{})
+			result := validation.Validate(tc.pool, tc.old, rule.Related{Observed: tc.seen}, rule.Options{})
 			result.Warnings = nil // two controllers are one too few
 			wantSaid(t, result, tc.want...)
 		})
@@ -437,8 +437,8 @@ func TestPoolControllers(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			known := rule.Neighbours{Kafka: tc.kafka, Pools: tc.others}
-			wantSaid(t, validation.Judge(tc.pool, tc.old, known, rule.Options{}), tc.want...)
+			known := rule.Related{Kafka: tc.kafka, Pools: tc.others}
+			wantSaid(t, validation.Validate(tc.pool, tc.old, known, rule.Options{}), tc.want...)
 		})
 	}
 }
@@ -476,13 +476,13 @@ func TestPoolIsDeleted(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			wantSaid(t, validation.JudgeDeletion(tc.pool, rule.Neighbours{Kafka: tc.kafka, Observed: tc.seen}), tc.want...)
+			wantSaid(t, validation.ValidateDeletion(tc.pool, rule.Related{Kafka: tc.kafka, Observed: tc.seen}), tc.want...)
 		})
 	}
 	voters := pool("voters", 3, roles("controller"), nodeIDs(0, 1, 2), func(p *apiv1.KafkaNodePool) { p.Status.Roles = []string{"controller"} })
-	known := rule.Neighbours{Kafka: kafka(running), Pools: []apiv1.KafkaNodePool{*voters}}
-	wantSaid(t, validation.JudgeDeletion(pool("late", 3, roles("controller")), known))
-	wantSaid(t, validation.JudgeDeletion(voters, known), controllers...)
+	known := rule.Related{Kafka: kafka(running), Pools: []apiv1.KafkaNodePool{*voters}}
+	wantSaid(t, validation.ValidateDeletion(pool("late", 3, roles("controller")), known))
+	wantSaid(t, validation.ValidateDeletion(voters, known), controllers...)
 }
 
 // IDs that a pool will get are tried too, where all pools are known.
@@ -491,14 +491,14 @@ func TestExpansionLooksAtPlannedNodes(t *testing.T) {
 	// A name that is valid up to a node ID of two digits.
 	long := strings.Repeat("a", 251) + "{nodeId}"
 	p := pool("a", 3, poolTemplate(template(secret("creds", long))), annotated(apiv1.AnnotationNextNodeIDs, "[100-200]"))
-	known := rule.Neighbours{Kafka: kafka()}
-	wantSaid(t, validation.Judge(p, nil, known, rule.Options{}))
+	known := rule.Related{Kafka: kafka()}
+	wantSaid(t, validation.Validate(p, nil, known, rule.Options{}))
 	known.AllPools = true
-	wantSaid(t, validation.Judge(p, nil, known, rule.Options{}),
+	wantSaid(t, validation.Validate(p, nil, known, rule.Options{}),
 		"refuse templated-volume-expansion spec.template.pod.templatedVolumes[0].secret.secretName")
 	huge := int64(1) << 60
 	p.Spec.Replicas = &huge
-	if r := validation.Judge(p, nil, known, rule.Options{}); len(r.Refusals) == 0 {
+	if r := validation.Validate(p, nil, known, rule.Options{}); len(r.Refusals) == 0 {
 		t.Error("very many nodes hide the fault")
 	}
 }

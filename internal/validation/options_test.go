@@ -79,11 +79,11 @@ func TestTopicOptions(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			var facts rule.Neighbours
+			var facts rule.Related
 			if tc.version != "" {
 				facts.Kafka = kafka(kafkaVersion(tc.version))
 			}
-			r := validation.Judge(tc.topic, tc.old, facts, rule.Options{KafkaVersion: tc.assumed})
+			r := validation.Validate(tc.topic, tc.old, facts, rule.Options{KafkaVersion: tc.assumed})
 			wantSaid(t, r, tc.want...)
 			wantText(t, r, tc.text)
 		})
@@ -174,7 +174,7 @@ func TestBrokerOptions(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			r := validation.Judge(tc.kafka, nil, rule.Neighbours{}, rule.Options{})
+			r := validation.Validate(tc.kafka, nil, rule.Related{}, rule.Options{})
 			wantSaid(t, r, tc.want...)
 			wantText(t, r, tc.text)
 		})
@@ -197,7 +197,7 @@ func TestUnknownOptionsAreRefusedOnlyForCertain(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			wantSaid(t, validation.Judge(topic(option("cleanup_policy", `"compact"`)), nil, rule.Neighbours{Kafka: tc.kafka}, rule.Options{}),
+			wantSaid(t, validation.Validate(topic(option("cleanup_policy", `"compact"`)), nil, rule.Related{Kafka: tc.kafka}, rule.Options{}),
 				tc.want+" topic-option-unknown spec.config[cleanup_policy]")
 		})
 	}
@@ -258,7 +258,7 @@ func TestKafkaVersions(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			r := validation.Judge(tc.kafka, tc.old, rule.Neighbours{}, rule.Options{})
+			r := validation.Validate(tc.kafka, tc.old, rule.Related{}, rule.Options{})
 			wantSaid(t, r, tc.want...)
 			wantText(t, r, tc.text)
 		})
@@ -270,8 +270,8 @@ func TestTheVersionInUseCounts(t *testing.T) {
 	t.Parallel()
 	small := topic(option("segment.bytes", "1000"))
 	upgrading := kafka(kafkaVersion("4.3.2"), func(k *apiv1.Kafka) { k.Status.KafkaVersion = "4.0.2" })
-	wantSaid(t, validation.Judge(small, nil, rule.Neighbours{Kafka: upgrading}, rule.Options{}))
-	wantSaid(t, validation.Judge(small, nil, rule.Neighbours{Kafka: kafka()}, rule.Options{KafkaVersion: "4.3.2"}),
+	wantSaid(t, validation.Validate(small, nil, rule.Related{Kafka: upgrading}, rule.Options{}))
+	wantSaid(t, validation.Validate(small, nil, rule.Related{Kafka: kafka()}, rule.Options{KafkaVersion: "4.3.2"}),
 		"refuse topic-option-value spec.config[segment.bytes]")
 }
 
@@ -288,10 +288,10 @@ func TestManyUnknownOptionsTakeBoundedTime(t *testing.T) {
 		k.Spec.Kafka.Config[key], plugged.Spec.Kafka.Config[key] = one, one
 	}
 	start := time.Now()
-	if r := validation.Judge(k, nil, rule.Neighbours{}, rule.Options{}); len(r.Warnings) != n {
+	if r := validation.Validate(k, nil, rule.Related{}, rule.Options{}); len(r.Warnings) != n {
 		t.Errorf("got %d warnings", len(r.Warnings))
 	}
-	if r := validation.Judge(plugged, nil, rule.Neighbours{}, rule.Options{}); len(r.Warnings) != 0 {
+	if r := validation.Validate(plugged, nil, rule.Related{}, rule.Options{}); len(r.Warnings) != 0 {
 		t.Errorf("got %d warnings beside a plugin", len(r.Warnings))
 	}
 	if took := time.Since(start); took > explosive {

@@ -54,12 +54,12 @@ func TestPodTemplateOfAPool(t *testing.T) {
 		template   *apiv1.KafkaTemplate
 		annotation string
 		mods       []mod[apiv1.KafkaNodePool]
-		facts      rule.Neighbours
+		facts      rule.Related
 		want       []string
 	}{
 		"every source, mounted": {template: template(
 			secret("s", "s-{nodeId}", item("k-{nodeId}", "{nodePodName}/k")), configMap("c1", "{nodePodName}-c"), claim("p1", "p-{nodeId}")),
-			facts: rule.Neighbours{Kafka: kafka(func(k *apiv1.Kafka) { k.Annotations = map[string]string{apiv1.AnnotationSluiceManaged: "true"} })}},
+			facts: rule.Related{Kafka: kafka(func(k *apiv1.Kafka) { k.Annotations = map[string]string{apiv1.AnnotationSluiceManaged: "true"} })}},
 		"the annotation stands for the field": {template: mounting("creds"), annotation: `[{"name":"creds","secret":{"secretName":"creds-{nodeId}"}}]`},
 		"the field wins over the annotation": {
 			template: template(creds), annotation: `[{"name":"Other"}]`, want: []string{"warn templated-volumes-annotation-unused " + atText},
@@ -150,7 +150,7 @@ func TestPodTemplateOfAPool(t *testing.T) {
 		"the init container mounts it": {template: with(template(creds), func(t *apiv1.KafkaTemplate) { t.InitContainer, t.KafkaContainer = t.KafkaContainer, nil })},
 		"the Kafka's container mounts it": {
 			template: with(template(creds), func(t *apiv1.KafkaTemplate) { t.KafkaContainer = nil }),
-			facts:    rule.Neighbours{Kafka: kafka(kafkaTemplate(mounting("creds")))},
+			facts:    rule.Related{Kafka: kafka(kafkaTemplate(mounting("creds")))},
 		},
 		"a placeholder in the mount of a templated volume": {
 			template: setMount(func(m *corev1.VolumeMount) { m.MountPath, m.SubPath = "/mnt/{nodeId}", "{nodePodName}" }),
@@ -193,8 +193,8 @@ func TestPodTemplateOfAPool(t *testing.T) {
 				mods = append(mods, poolAnnotation(tc.annotation))
 			}
 			p := pool("brokers", 3, mods...)
-			wantSaid(t, validation.Judge(p, nil, tc.facts, rule.Options{}), tc.want...)
-			wantSaid(t, validation.Judge(p, p, tc.facts, rule.Options{}))
+			wantSaid(t, validation.Validate(p, nil, tc.facts, rule.Options{}), tc.want...)
+			wantSaid(t, validation.Validate(p, p, tc.facts, rule.Options{}))
 		})
 	}
 }
@@ -238,11 +238,11 @@ func TestPodTemplateOfWorkers(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			meta := metav1.ObjectMeta{Namespace: "kafka", Name: "c"}
-			wantSaid(t, validation.Judge(&apiv1.KafkaConnect{ObjectMeta: meta, Spec: tc.spec}, nil, rule.Neighbours{}, rule.Options{}), tc.want...)
+			wantSaid(t, validation.Validate(&apiv1.KafkaConnect{ObjectMeta: meta, Spec: tc.spec}, nil, rule.Related{}, rule.Options{}), tc.want...)
 			if tc.mm2 == nil {
 				tc.mm2 = tc.want
 			}
-			wantSaid(t, validation.Judge(&apiv1.KafkaMirrorMaker2{ObjectMeta: meta, Spec: tc.spec}, nil, rule.Neighbours{}, rule.Options{}), tc.mm2...)
+			wantSaid(t, validation.Validate(&apiv1.KafkaMirrorMaker2{ObjectMeta: meta, Spec: tc.spec}, nil, rule.Related{}, rule.Options{}), tc.mm2...)
 		})
 	}
 }
@@ -266,14 +266,14 @@ func TestVolumesThatStrimziMakesOfSecrets(t *testing.T) {
 	mm2.Template.ConnectContainer.VolumeMounts[4].MountPath = "/mnt/again"
 
 	meta := metav1.ObjectMeta{Namespace: "kafka", Name: "c"}
-	wantSaid(t, validation.Judge(&apiv1.KafkaConnect{ObjectMeta: meta, Spec: connect(secret("ca", "a"), secret("me", "a"), secret("tls", "a"))}, nil, rule.Neighbours{}, rule.Options{}),
+	wantSaid(t, validation.Validate(&apiv1.KafkaConnect{ObjectMeta: meta, Spec: connect(secret("ca", "a"), secret("me", "a"), secret("tls", "a"))}, nil, rule.Related{}, rule.Options{}),
 		warned+"[0].name", warned+"[1].name")
-	wantSaid(t, validation.Judge(&apiv1.KafkaMirrorMaker2{ObjectMeta: meta, Spec: mm2}, nil, rule.Neighbours{}, rule.Options{}),
+	wantSaid(t, validation.Validate(&apiv1.KafkaMirrorMaker2{ObjectMeta: meta, Spec: mm2}, nil, rule.Related{}, rule.Options{}),
 		warned+"[0].name", warned+"[1].name", "refuse mount-of-no-volume spec.template.connectContainer.volumeMounts[5].name")
 
 	mounted := connect()
 	mounted.Template.ConnectContainer.VolumeMounts = append(mounted.Template.ConnectContainer.VolumeMounts, mount("ca"))
-	wantSaid(t, validation.Judge(&apiv1.KafkaConnect{ObjectMeta: meta, Spec: mounted}, nil, rule.Neighbours{}, rule.Options{}))
+	wantSaid(t, validation.Validate(&apiv1.KafkaConnect{ObjectMeta: meta, Spec: mounted}, nil, rule.Related{}, rule.Options{}))
 }
 
 // TestAnExpansionNamesTheFirstNodeThatItFailsFor judges many nodes by few of
@@ -305,12 +305,12 @@ func TestAnExpansionNamesTheFirstNodeThatItFailsFor(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			var facts rule.Neighbours
+			var facts rule.Related
 			for _, p := range tc.pools {
 				p.Spec.Roles = []string{apiv1.RoleBroker, apiv1.RoleController}
 				facts.Pools = append(facts.Pools, *p)
 			}
-			r := validation.Judge(kafka(kafkaTemplate(tc.template)), nil, facts, rule.Options{})
+			r := validation.Validate(kafka(kafkaTemplate(tc.template)), nil, facts, rule.Options{})
 			said := strings.Join(r.WarningTexts(), "\n")
 			if len(r.Refusals) > 0 || !strings.Contains(said, tc.want) || tc.want == "" && said != "" {
 				t.Errorf("got %q, want %q", said, tc.want)

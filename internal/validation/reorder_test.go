@@ -65,10 +65,10 @@ func TestReorderingAListBringsNoFault(t *testing.T) {
 				before.Pod.TemplatedVolumes = append(before.Pod.TemplatedVolumes, items("f"))
 			}
 			old := pool("brokers", 3, poolTemplate(before))
-			if r := validation.Judge(old, nil, rule.Neighbours{}, rule.Options{}); len(r.Refusals) == 0 {
+			if r := validation.Validate(old, nil, rule.Related{}, rule.Options{}); len(r.Refusals) == 0 {
 				t.Fatal("the object has no fault that could move")
 			}
-			r := validation.Judge(pool("brokers", 3, poolTemplate(reversed(before))), old, rule.Neighbours{}, rule.Options{})
+			r := validation.Validate(pool("brokers", 3, poolTemplate(reversed(before))), old, rule.Related{}, rule.Options{})
 			wantSaid(t, r)
 		})
 	}
@@ -80,6 +80,6 @@ func TestAnAnnotationThatExpandsWithoutEndIsRefused(t *testing.T) {
 	for c := 'b'; c < 'l'; c++ {
 		bomb += string(c) + ": &" + string(c) + " [" + strings.Repeat("*"+string(c-1)+",", 10) + "]\n"
 	}
-	r := validation.Judge(pool("brokers", 3, poolAnnotation(bomb)), nil, rule.Neighbours{}, rule.Options{})
+	r := validation.Validate(pool("brokers", 3, poolAnnotation(bomb)), nil, rule.Related{}, rule.Options{})
 	wantSaid(t, r, "refuse templated-volumes-unreadable "+atText)
 }

@@ -52,9 +52,9 @@ func TestWhatNeedsCertManager(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			wantSaid(t, validation.Judge(tc.kafka, nil, rule.Neighbours{}, rule.Options{}))
+			wantSaid(t, validation.Validate(tc.kafka, nil, rule.Related{}, rule.Options{}))
 			for _, reason := range []string{rule.NoCertManager, rule.CertificatesDisabled} {
-				r := validation.Judge(tc.kafka, nil, rule.Neighbours{}, rule.Options{NoCertificates: reason})
+				r := validation.Validate(tc.kafka, nil, rule.Related{}, rule.Options{NoCertificates: reason})
 				if tc.want == "" {
 					wantSaid(t, r)
 					continue
@@ -65,7 +65,7 @@ func TestWhatNeedsCertManager(t *testing.T) {
 				}
 			}
 			// cert-manager was removed: that must not keep anybody from changing something else.
-			wantSaid(t, validation.Judge(tc.kafka, tc.kafka, rule.Neighbours{}, rule.Options{NoCertificates: rule.NoCertManager}))
+			wantSaid(t, validation.Validate(tc.kafka, tc.kafka, rule.Related{}, rule.Options{NoCertificates: rule.NoCertManager}))
 		})
 	}
 }
@@ -116,8 +116,8 @@ func TestSecuritySettingsThatCannotWork(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			wantSaid(t, validation.Judge(tc.kafka, nil, rule.Neighbours{}, rule.Options{}), tc.want...)
-			wantSaid(t, validation.Judge(tc.kafka, tc.kafka, rule.Neighbours{}, rule.Options{}))
+			wantSaid(t, validation.Validate(tc.kafka, nil, rule.Related{}, rule.Options{}), tc.want...)
+			wantSaid(t, validation.Validate(tc.kafka, tc.kafka, rule.Related{}, rule.Options{}))
 		})
 	}
 }
@@ -134,11 +134,11 @@ func TestUnsupportedPartsOfSecurity(t *testing.T) {
 	k.Spec.ClusterCA = raw(`{"generateCertificateAuthority":false,"certificateExpirationPolicy":"replace-key","generateSecretOwnerReference":true}`)
 	k.Spec.ClientsCA = raw(`{"type":"cert-manager.io","generateCertificateAuthority":false,"generateSecretOwnerReference":false,"certificateExpirationPolicy":"renew-certificate"}`)
 	const warned = "warn kafka-field-without-effect spec."
-	wantSaid(t, validation.Judge(k, nil, rule.Neighbours{}, rule.Options{}),
+	wantSaid(t, validation.Validate(k, nil, rule.Related{}, rule.Options{}),
 		warned+"kafka.authorization.type", warned+"kafka.listeners[0].authentication.type",
 		warned+"kafka.listeners[1].configuration.brokerCertChainAndKey", warned+"kafka.listeners[2].configuration",
 		warned+"clusterCa.generateCertificateAuthority", warned+"clusterCa.certificateExpirationPolicy",
 		warned+"clientsCa.type", warned+"clientsCa.generateCertificateAuthority", warned+"clientsCa.generateSecretOwnerReference")
 	k.Annotations = nil
-	wantSaid(t, validation.Judge(k, nil, rule.Neighbours{}, rule.Options{}))
+	wantSaid(t, validation.Validate(k, nil, rule.Related{}, rule.Options{}))
 }

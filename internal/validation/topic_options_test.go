@@ -44,7 +44,7 @@ func TestAnExternalClusterMayHaveItsOwnOptionsAndValues(t *testing.T) {
 		t.Run(tc.option+"="+tc.value, func(t *testing.T) {
 			t.Parallel()
 			// The version is that of the clusters whose Kafka is missing, and not of this one.
-			r := validation.Judge(topic(option(tc.option, tc.value)), nil, rule.Neighbours{External: true}, rule.Options{KafkaVersion: "4.3.2"})
+			r := validation.Validate(topic(option(tc.option, tc.value)), nil, rule.Related{External: true}, rule.Options{KafkaVersion: "4.3.2"})
 			if got := said(r); len(got) == 0 || got[0] != tc.want+" spec.config["+tc.option+"]" {
 				t.Fatalf("got %q, want %s first", got, tc.want)
 			}
@@ -58,10 +58,10 @@ func TestAnExternalClusterMayHaveItsOwnOptionsAndValues(t *testing.T) {
 func TestListedOptionsOfAServiceGetNoWarning(t *testing.T) {
 	t.Parallel()
 	const own = "confluent.placement.constraints"
-	external := rule.Neighbours{External: true}
-	wantSaid(t, validation.Judge(topic(listing(own, own)), nil, external, rule.Options{}))
-	wantSaid(t, validation.Judge(topic(listing("-", own+",retnetion.ms")), nil, rule.Neighbours{}, rule.Options{}))
-	wantSaid(t, validation.Judge(topic(listing("retnetion.ms", "-")), nil, external, rule.Options{}),
+	external := rule.Related{External: true}
+	wantSaid(t, validation.Validate(topic(listing(own, own)), nil, external, rule.Options{}))
+	wantSaid(t, validation.Validate(topic(listing("-", own+",retnetion.ms")), nil, rule.Related{}, rule.Options{}))
+	wantSaid(t, validation.Validate(topic(listing("retnetion.ms", "-")), nil, external, rule.Options{}),
 		"warn topic-option-left-alone metadata.annotations[sluice.dev/unmanaged-config]")
 }
 
@@ -95,7 +95,7 @@ func TestAnOptionThatIsNotListedAnyMoreIsWarnedOf(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			r := validation.Judge(tc.now, old, rule.Neighbours{External: true, Alterable: tc.alterable}, rule.Options{})
+			r := validation.Validate(tc.now, old, rule.Related{External: true, Alterable: tc.alterable}, rule.Options{})
 			wantSaid(t, r, tc.want...)
 			for _, f := range r.Warnings {
 				if strings.Contains(f.Message, "can delete records") != tc.deletes {

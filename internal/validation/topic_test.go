@@ -191,7 +191,7 @@ func TestKafkaTopic(t *testing.T) {
 			for _, o := range tc.others {
 				others = append(others, *o)
 			}
-			r := validation.Judge(tc.topic, tc.old, withTopics(tc.topic, others), rule.Options{StrictConfig: tc.strict})
+			r := validation.Validate(tc.topic, tc.old, withTopics(tc.topic, others), rule.Options{StrictConfig: tc.strict})
 			wantSaid(t, r, tc.want...)
 		})
 	}
@@ -207,7 +207,7 @@ func TestTopicDuplicateNamesTheOldest(t *testing.T) {
 		*topic(resourceName("kafka", "old-b"), topicName("orders"), at(10)),
 		*topic(resourceName("kafka", "old-a"), topicName("orders"), at(10)),
 	}
-	r := validation.Judge(topic(), nil, withTopics(topic(), others), rule.Options{})
+	r := validation.Validate(topic(), nil, withTopics(topic(), others), rule.Options{})
 	if msg := r.Errors().ToAggregate().Error(); !strings.Contains(msg, "kafka/old-a ") {
 		t.Errorf("the refusal does not name the oldest, then first by name: %s", msg)
 	}
@@ -223,21 +223,21 @@ func TestOptionsThatTheOperatorMayNotAlter(t *testing.T) {
 	judged := topic(option("retention.ms", "5"), option("cleanup.policy", `"compact"`))
 	want := []string{"warn topic-option-left-alone spec.config[retention.ms]"}
 	for name, tc := range map[string]struct {
-		facts rule.Neighbours
+		facts rule.Related
 		want  []string
 	}{
-		"of a cluster that is Sluice's":  {rule.Neighbours{Kafka: ours}, want},
-		"of an external cluster":         {rule.Neighbours{External: true}, want},
-		"of one whose entry allows all":  {rule.Neighbours{External: true, Alterable: &topicplan.Alterable{}}, nil},
-		"of a cluster that Strimzi runs": {rule.Neighbours{Kafka: kafka()}, nil},
-		"of a cluster that is not known": {rule.Neighbours{}, nil},
+		"of a cluster that is Sluice's":  {rule.Related{Kafka: ours}, want},
+		"of an external cluster":         {rule.Related{External: true}, want},
+		"of one whose entry allows all":  {rule.Related{External: true, Alterable: &topicplan.Alterable{}}, nil},
+		"of a cluster that Strimzi runs": {rule.Related{Kafka: kafka()}, nil},
+		"of a cluster that is not known": {rule.Related{}, nil},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			wantSaid(t, validation.Judge(judged, nil, tc.facts, rule.Options{Alterable: alterable}), tc.want...)
+			wantSaid(t, validation.Validate(judged, nil, tc.facts, rule.Options{Alterable: alterable}), tc.want...)
 		})
 	}
-	r := validation.Judge(judged, nil, rule.Neighbours{External: true, Alterable: new(alterable.OfEntry("central"))}, rule.Options{})
+	r := validation.Validate(judged, nil, rule.Related{External: true, Alterable: new(alterable.OfEntry("central"))}, rule.Options{})
 	wantSaid(t, r, want...)
 	if got := r.Warnings[0].Message; !strings.Contains(got, "alterableConfig of the entry central") || strings.Contains(got, "--alterable") {
 		t.Errorf("%q does not name the list of the entry alone", got)

@@ -1,5 +1,5 @@
 // Package validation judges objects by the rules of admission. The webhooks and
-// `sluice validate` call Judge, and so say the same. The rules are in a package for
+// `sluice validate` call Validate, and so say the same. The rules are in a package for
 // each kind; those for volumes are in one for all kinds.
 package validation
 
@@ -16,42 +16,42 @@ import (
 	"github.com/sluice-kafka/sluice/internal/validation/volumes"
 )
 
-// Judge returns what the rules find in an object; old is its version before an update,
+// Validate returns what the rules find in an object; old is its version before an update,
 // nil on creation. Objects of other kinds have no rules.
-func Judge(object, old metav1.Object, n rule.Neighbours, opts rule.Options) rule.Result {
+func Validate(object, old metav1.Object, n rule.Related, opts rule.Options) rule.Result {
 	switch o := object.(type) {
 	case *apiv1.Kafka:
 		was, _ := old.(*apiv1.Kafka)
-		return kafka.Judge(o, was, n, opts)
+		return kafka.Validate(o, was, n, opts)
 	case *apiv1.KafkaNodePool:
 		was, _ := old.(*apiv1.KafkaNodePool)
-		return nodepool.Judge(o, was, n, opts)
+		return nodepool.Validate(o, was, n, opts)
 	case *apiv1.KafkaTopic:
 		was, _ := old.(*apiv1.KafkaTopic)
-		return topic.Judge(o, was, n, opts)
+		return topic.Validate(o, was, n, opts)
 	case *apiv1.KafkaRebalance:
 		was, _ := old.(*apiv1.KafkaRebalance)
-		return rebalance.Judge(o, was, n)
+		return rebalance.Validate(o, was, n)
 	case *apiv1.KafkaConnect:
 		was, _ := old.(*apiv1.KafkaConnect)
-		return volumes.JudgeConnect(o, was)
+		return volumes.ValidateConnect(o, was)
 	case *apiv1.KafkaMirrorMaker2:
 		was, _ := old.(*apiv1.KafkaMirrorMaker2)
-		return volumes.JudgeMirrorMaker2(o, was)
+		return volumes.ValidateMirrorMaker2(o, was)
 	}
 	return rule.Result{}
 }
 
-// JudgeDeletion returns what the rules find in the deletion of an object. Only node
+// ValidateDeletion returns what the rules find in the deletion of an object. Only node
 // pools have such rules.
-func JudgeDeletion(object metav1.Object, n rule.Neighbours) rule.Result {
+func ValidateDeletion(object metav1.Object, n rule.Related) rule.Result {
 	if pool, ok := object.(*apiv1.KafkaNodePool); ok {
-		return nodepool.JudgeDeletion(pool, n)
+		return nodepool.ValidateDeletion(pool, n)
 	}
 	return rule.Result{}
 }
 
-// Object is one that Judge can judge.
+// Object is one that Validate can judge.
 type Object interface {
 	metav1.Object
 	runtime.Object

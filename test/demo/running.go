@@ -13,7 +13,7 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 
-	sluicekafka "github.com/sluice-kafka/sluice/internal/kafka"
+	kafkaclient "github.com/sluice-kafka/sluice/internal/kafka"
 	"github.com/sluice-kafka/sluice/test/harness"
 	"github.com/sluice-kafka/sluice/test/kafka"
 	"github.com/sluice-kafka/sluice/test/kafka/traffic"
@@ -75,7 +75,7 @@ type runningDemo struct {
 	plane    *harness.ControlPlane
 	operator *harness.Operator
 	kubectl  *kubectl
-	admin    *sluicekafka.Client
+	admin    *kafkaclient.Client
 	traffic  *traffic.Traffic
 	shown    map[string]bool // Events
 }
@@ -180,13 +180,13 @@ func (d *runningDemo) bringUp(ctx context.Context) error {
 	if err := d.showEncryption(ctx); err != nil {
 		return err
 	}
-	d.admin, err = sluicekafka.New(sluicekafka.Config{BootstrapServers: []string{bootstrap}, Timeout: patience / 4})
+	d.admin, err = kafkaclient.New(kafkaclient.Config{BootstrapServers: []string{bootstrap}, Timeout: patience / 4})
 	return err
 }
 
 // showEncryption tries to connect to a broker as the other brokers do, but without a certificate.
 func (d *runningDemo) showEncryption(ctx context.Context) error {
-	stranger, err := sluicekafka.New(sluicekafka.Config{BootstrapServers: []string{strings.Replace(bootstrap, ":9092", ":9091", 1)}, Timeout: 3 * time.Second})
+	stranger, err := kafkaclient.New(kafkaclient.Config{BootstrapServers: []string{strings.Replace(bootstrap, ":9092", ":9091", 1)}, Timeout: 3 * time.Second})
 	if err != nil {
 		return err
 	}

@@ -14,7 +14,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
-	internalkafka "github.com/sluice-kafka/sluice/internal/kafka"
+	kafkaclient "github.com/sluice-kafka/sluice/internal/kafka"
 	"github.com/sluice-kafka/sluice/internal/kafka/observed"
 	"github.com/sluice-kafka/sluice/test/kafka/mover"
 	"github.com/sluice-kafka/sluice/test/kafka/traffic"
@@ -24,7 +24,7 @@ import (
 func (c *cluster) createTopic(topic string, partitions int32, factor int16) {
 	c.t.Helper()
 	c.await(30*time.Second, func(ctx context.Context) error {
-		created, err := c.admin.CreateTopics(ctx, []internalkafka.NewTopic{{Name: topic, Partitions: partitions, ReplicationFactor: factor}})
+		created, err := c.admin.CreateTopics(ctx, []kafkaclient.NewTopic{{Name: topic, Partitions: partitions, ReplicationFactor: factor}})
 		if err != nil {
 			return err
 		}

@@ -20,7 +20,7 @@ import (
 	"sigs.k8s.io/yaml"
 
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
-	internalkafka "github.com/sluice-kafka/sluice/internal/kafka"
+	kafkaclient "github.com/sluice-kafka/sluice/internal/kafka"
 	"github.com/sluice-kafka/sluice/internal/kube/brokerhosts"
 	"github.com/sluice-kafka/sluice/test/harness"
 	"github.com/sluice-kafka/sluice/test/kafka"
@@ -39,7 +39,7 @@ type cluster struct {
 	chart    *harness.Installation
 	operator *harness.Operator
 	client   client.Client
-	admin    *internalkafka.Client
+	admin    *kafkaclient.Client
 	kadm     *kadm.Client
 	raw      *kgo.Client
 	// access is how clients connect.
@@ -299,7 +299,7 @@ func (c *cluster) configure(options map[string]any) {
 func (c *cluster) connect() {
 	c.t.Helper()
 	var err error
-	c.admin, err = internalkafka.New(internalkafka.Config{
+	c.admin, err = kafkaclient.New(kafkaclient.Config{
 		BootstrapServers: []string{bootstrap(9091)},
 		Hosts:            brokerhosts.Of(c.client, types.NamespacedName{Namespace: namespace, Name: name}),
 	})

@@ -19,7 +19,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/apimachinery/pkg/util/wait"
 
-	internalkafka "github.com/sluice-kafka/sluice/internal/kafka"
+	kafkaclient "github.com/sluice-kafka/sluice/internal/kafka"
 	"github.com/sluice-kafka/sluice/internal/kafka/observed"
 	"github.com/sluice-kafka/sluice/test/gate"
 	"github.com/sluice-kafka/sluice/test/harness"
@@ -168,7 +168,7 @@ func (faults) apiServerRestarts(c *cluster) {
 	before := c.running()
 	keeper := c.keepOperator()
 	// The usual client asks the API server for the addresses of the brokers.
-	direct, err := internalkafka.New(internalkafka.Config{BootstrapServers: []string{bootstrap(c.access.port)}})
+	direct, err := kafkaclient.New(kafkaclient.Config{BootstrapServers: []string{bootstrap(c.access.port)}})
 	if err != nil {
 		c.t.Fatal(err)
 	}
@@ -462,7 +462,7 @@ func (c *cluster) registeredOf(want []int32, fenced ...int32) func(context.Conte
 func (c *cluster) placeOnCordoned(topic string, brokers ...int32) error {
 	ctx := c.t.Context()
 	cordon := func(dirs string) error {
-		return c.admin.AlterBrokerConfig(ctx, brokers[0], []internalkafka.ConfigOp{{Name: cordonOption, Value: dirs}})
+		return c.admin.AlterBrokerConfig(ctx, brokers[0], []kafkaclient.ConfigOp{{Name: cordonOption, Value: dirs}})
 	}
 	if err := cordon(""); err != nil {
 		return err

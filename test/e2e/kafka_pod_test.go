@@ -14,7 +14,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/apimachinery/pkg/util/intstr"
 
-	internalkafka "github.com/sluice-kafka/sluice/internal/kafka"
+	kafkaclient "github.com/sluice-kafka/sluice/internal/kafka"
 	"github.com/sluice-kafka/sluice/test/harness"
 	"github.com/sluice-kafka/sluice/test/kafka"
 )
@@ -101,17 +101,17 @@ func TestKafkaPod(t *testing.T) {
 		}
 		return err
 	})
-	c, err := internalkafka.New(internalkafka.Config{BootstrapServers: []string{name + ":9092"}})
+	c, err := kafkaclient.New(kafkaclient.Config{BootstrapServers: []string{name + ":9092"}})
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer c.Close()
 	createTopic := func(topic string) error {
-		created, err := c.CreateTopics(t.Context(), []internalkafka.NewTopic{{Name: topic, Partitions: 1, ReplicationFactor: 1}})
+		created, err := c.CreateTopics(t.Context(), []kafkaclient.NewTopic{{Name: topic, Partitions: 1, ReplicationFactor: 1}})
 		if err != nil {
 			return err
 		}
-		if err := created[topic].Err; !errors.Is(err, internalkafka.ErrTopicExists) {
+		if err := created[topic].Err; !errors.Is(err, kafkaclient.ErrTopicExists) {
 			return err
 		}
 		return nil // an answer was lost

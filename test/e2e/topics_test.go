@@ -13,7 +13,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	internalkafka "github.com/sluice-kafka/sluice/internal/kafka"
+	kafkaclient "github.com/sluice-kafka/sluice/internal/kafka"
 )
 
 // topics are created all the time, and each is given a record at once.
@@ -70,12 +70,12 @@ func (s *topics) run(ctx context.Context, interval time.Duration) {
 // create creates a topic and checks on which brokers it landed; avoid has applied since
 // before its creation.
 func (s *topics) create(ctx context.Context, topic string, avoid []int32) error {
-	answer, err := s.admin.CreateTopics(ctx, []internalkafka.NewTopic{{Name: topic, Partitions: 1, ReplicationFactor: 3}})
+	answer, err := s.admin.CreateTopics(ctx, []kafkaclient.NewTopic{{Name: topic, Partitions: 1, ReplicationFactor: 3}})
 	if err != nil {
 		return err
 	}
 	// It exists already where the answer was lost, and the client asked again.
-	if err := answer[topic].Err; err != nil && !errors.Is(err, internalkafka.ErrTopicExists) {
+	if err := answer[topic].Err; err != nil && !errors.Is(err, kafkaclient.ErrTopicExists) {
 		return err
 	}
 	s.mu.Lock()

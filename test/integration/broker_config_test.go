@@ -20,7 +20,7 @@ import (
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/internal/cluster/brokerconfig"
 	"github.com/sluice-kafka/sluice/internal/cluster/nodepool"
-	client "github.com/sluice-kafka/sluice/internal/kafka"
+	kafkaclient "github.com/sluice-kafka/sluice/internal/kafka"
 	"github.com/sluice-kafka/sluice/internal/kafka/observed"
 	"github.com/sluice-kafka/sluice/test/kafka"
 	"github.com/sluice-kafka/sluice/test/kafka/kafkatest"
@@ -29,7 +29,7 @@ import (
 // configured is a real broker, number 0, whose configuration is changed as
 // brokerconfig says.
 type configured struct {
-	client  *client.Client
+	client  *kafkaclient.Client
 	calls   *kafkatest.Calls
 	options map[string]string
 	cordon  bool
@@ -62,7 +62,7 @@ func TestBrokerConfigOnRealKafka(t *testing.T) {
 			c := &configured{options: read}
 			c.calls = &kafkatest.Calls{}
 			var err error
-			c.client, err = client.New(client.Config{BootstrapServers: cluster.Bootstrap(), Controllers: cluster.Controllers(), Observe: c.calls.Observe, Timeout: kafkatest.Timeout})
+			c.client, err = kafkaclient.New(kafkaclient.Config{BootstrapServers: cluster.Bootstrap(), Controllers: cluster.Controllers(), Observe: c.calls.Observe, Timeout: kafkatest.Timeout})
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -118,12 +118,12 @@ func (c *configured) changes(t *testing.T, elr bool) {
 
 // strays sets options that Sluice did not set before.
 func (c *configured) strays(t *testing.T, elr bool) {
-	ops := []client.ConfigOp{{Name: "compression.type", Value: "zstd"}, {Name: "leader.replication.throttled.rate", Value: "1000"}}
+	ops := []kafkaclient.ConfigOp{{Name: "compression.type", Value: "zstd"}, {Name: "leader.replication.throttled.rate", Value: "1000"}}
 	want := []string{"compression.type deleted"}
-	isr := []client.ConfigOp{{Name: "min.insync.replicas", Value: "2"}}
+	isr := []kafkaclient.ConfigOp{{Name: "min.insync.replicas", Value: "2"}}
 	err := c.client.AlterBrokerConfig(t.Context(), 0, isr)
 	switch {
-	case elr && !errors.Is(err, client.ErrInvalidConfig):
+	case elr && !errors.Is(err, kafkaclient.ErrInvalidConfig):
 		t.Errorf("Kafka took a broker's own min.insync.replicas: %v", err)
 	case !elr && err != nil:
 		t.Error(err)
@@ -181,8 +181,8 @@ func (c *configured) cordonsOnceTheLevelRises(t *testing.T) {
 	if change.CordonState != brokerconfig.CordonAwaitsMetadataVersion || change.Cordon != nil {
 		t.Errorf("below the level: %+v", change)
 	}
-	err := c.client.AlterBrokerConfig(t.Context(), 0, []client.ConfigOp{{Name: brokerconfig.CordonedLogDirs, Value: "*"}})
-	if !errors.Is(err, client.ErrInvalidConfig) {
+	err := c.client.AlterBrokerConfig(t.Context(), 0, []kafkaclient.ConfigOp{{Name: brokerconfig.CordonedLogDirs, Value: "*"}})
+	if !errors.Is(err, kafkaclient.ErrInvalidConfig) {
 		t.Errorf("Kafka took a cordon below the level: %v", err)
 	}
 	if err := c.client.UpdateMetadataVersion(t.Context(), "4.3-IV0"); err != nil {
@@ -200,7 +200,7 @@ func (c *configured) cordonsOnceTheLevelRises(t *testing.T) {
 // leaves clears all that the broker may carry, as of one whose configuration
 // cannot be read any more: Kafka refuses none of it.
 func (c *configured) leaves(t *testing.T) {
-	ops := []client.ConfigOp{
+	ops := []kafkaclient.ConfigOp{
 		{Name: "ssl.protocol", Value: "TLSv1.2"}, {Name: "listener.name.plain-9092.max.connections", Value: "5"},
 		{Name: "follower.replication.throttled.rate", Value: "1000"}, {Name: "compression.type", Value: "zstd"},
 	}
@@ -328,10 +328,10 @@ func (c *configured) await(t *testing.T, want map[string]string) {
 	})
 }
 
-func kafkaOps(ops []brokerconfig.Op) []client.ConfigOp {
-	var list []client.ConfigOp
+func kafkaOps(ops []brokerconfig.Op) []kafkaclient.ConfigOp {
+	var list []kafkaclient.ConfigOp
 	for _, op := range ops {
-		list = append(list, client.ConfigOp{Name: op.Name, Value: op.Value, Delete: op.Delete})
+		list = append(list, kafkaclient.ConfigOp{Name: op.Name, Value: op.Value, Delete: op.Delete})
 	}
 	return list
 }

@@ -15,7 +15,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	client "github.com/sluice-kafka/sluice/internal/kafka"
+	kafkaclient "github.com/sluice-kafka/sluice/internal/kafka"
 	"github.com/sluice-kafka/sluice/internal/kafka/observed"
 	"github.com/sluice-kafka/sluice/test/kafka"
 	"github.com/sluice-kafka/sluice/test/kafka/kafkatest"
@@ -73,7 +73,7 @@ func TestClusterAdmin(t *testing.T) {
 
 // admin is a client under test, with another to make what it must see.
 type admin struct {
-	*client.Client
+	*kafkaclient.Client
 	cluster *kafka.Cluster
 	calls   *kafkatest.Calls
 	raw     *kgo.Client
@@ -83,7 +83,7 @@ func newAdmin(t *testing.T, cluster *kafka.Cluster) *admin {
 	t.Helper()
 	a := &admin{cluster: cluster, calls: &kafkatest.Calls{}}
 	var err error
-	a.Client, err = client.New(client.Config{BootstrapServers: cluster.Bootstrap(), Controllers: cluster.Controllers(), Observe: a.calls.Observe, Timeout: kafkatest.Timeout})
+	a.Client, err = kafkaclient.New(kafkaclient.Config{BootstrapServers: cluster.Bootstrap(), Controllers: cluster.Controllers(), Observe: a.calls.Observe, Timeout: kafkatest.Timeout})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -101,7 +101,7 @@ const adminReplicas = 2*3 + 1 + 3*3
 // createTopics makes topics, an internal one among them, and waits until every
 // broker knows of all of them and has its replicas.
 func (a *admin) createTopics(t *testing.T) {
-	created, err := a.CreateTopics(t.Context(), []client.NewTopic{
+	created, err := a.CreateTopics(t.Context(), []kafkaclient.NewTopic{
 		{Name: "admin-all", Partitions: 2, ReplicationFactor: 3, Config: map[string]string{"min.insync.replicas": "2"}},
 		{Name: "admin-one", Partitions: 1, ReplicationFactor: 1},
 	})
@@ -223,9 +223,9 @@ func (a *admin) describeBroker(t *testing.T, broker int32) int64 {
 }
 
 func (a *admin) refusedCordon(t *testing.T) {
-	for name, op := range map[string]client.ConfigOp{"SET": {Name: cordoned, Value: "*"}, "DELETE": {Name: cordoned, Delete: true}} {
-		err := a.AlterBrokerConfig(t.Context(), 0, []client.ConfigOp{op})
-		if !errors.Is(err, client.ErrInvalidConfig) || client.Passing(err) {
+	for name, op := range map[string]kafkaclient.ConfigOp{"SET": {Name: cordoned, Value: "*"}, "DELETE": {Name: cordoned, Delete: true}} {
+		err := a.AlterBrokerConfig(t.Context(), 0, []kafkaclient.ConfigOp{op})
+		if !errors.Is(err, kafkaclient.ErrInvalidConfig) || kafkaclient.IsRetriable(err) {
 			t.Errorf("%s: %v", name, err)
 		}
 	}
@@ -248,28 +248,28 @@ func (a *admin) raise(t *testing.T, before, after string) {
 		}
 		return err
 	})
-	if err := a.UpdateMetadataVersion(t.Context(), before); !errors.Is(err, client.ErrInvalidUpdateVersion) || client.Passing(err) {
+	if err := a.UpdateMetadataVersion(t.Context(), before); !errors.Is(err, kafkaclient.ErrInvalidUpdateVersion) || kafkaclient.IsRetriable(err) {
 		t.Errorf("lowered: %v", err)
 	}
-	if err := a.UpdateMetadataVersion(t.Context(), "99.0-IV0"); !errors.Is(err, client.ErrInvalidUpdateVersion) {
+	if err := a.UpdateMetadataVersion(t.Context(), "99.0-IV0"); !errors.Is(err, kafkaclient.ErrInvalidUpdateVersion) {
 		t.Errorf("to an unknown one: %v", err)
 	}
 }
 
 func (a *admin) cordon(t *testing.T) {
 	steps := []struct {
-		op       client.ConfigOp
+		op       kafkaclient.ConfigOp
 		cordoned bool
 		set      bool
 	}{
-		{op: client.ConfigOp{Name: cordoned, Value: "*"}, cordoned: true, set: true},
-		{op: client.ConfigOp{Name: cordoned, Value: ""}, set: true},
-		{op: client.ConfigOp{Name: cordoned, Value: "*"}, cordoned: true, set: true},
-		{op: client.ConfigOp{Name: cordoned, Delete: true}},
+		{op: kafkaclient.ConfigOp{Name: cordoned, Value: "*"}, cordoned: true, set: true},
+		{op: kafkaclient.ConfigOp{Name: cordoned, Value: ""}, set: true},
+		{op: kafkaclient.ConfigOp{Name: cordoned, Value: "*"}, cordoned: true, set: true},
+		{op: kafkaclient.ConfigOp{Name: cordoned, Delete: true}},
 	}
 	for _, step := range steps {
 		a.calls.Take()
-		if err := a.AlterBrokerConfig(t.Context(), 1, []client.ConfigOp{step.op}); err != nil {
+		if err := a.AlterBrokerConfig(t.Context(), 1, []kafkaclient.ConfigOp{step.op}); err != nil {
 			t.Fatalf("%+v: %v", step.op, err)
 		}
 		wantCalls(t, a.calls, map[string]int{"IncrementalAlterConfigs": 1})
@@ -277,8 +277,8 @@ func (a *admin) cordon(t *testing.T) {
 		a.wantSet(t, 1, map[string]bool{cordoned: step.set})
 	}
 	a.wantCordon(t, 0, false)
-	err := a.AlterDefaultConfig(t.Context(), []client.ConfigOp{{Name: cordoned, Value: "*"}})
-	if !errors.Is(err, client.ErrInvalidRequest) {
+	err := a.AlterDefaultConfig(t.Context(), []kafkaclient.ConfigOp{{Name: cordoned, Value: "*"}})
+	if !errors.Is(err, kafkaclient.ErrInvalidRequest) {
 		t.Errorf("all brokers at once: %v", err)
 	}
 }
@@ -326,7 +326,7 @@ func (a *admin) defaults(t *testing.T) {
 		})
 	}
 	effective(map[string]int{"admin-all": 2, "admin-one": 1})
-	err := a.AlterDefaultConfig(t.Context(), []client.ConfigOp{{Name: "min.insync.replicas", Value: "3"}, {Name: "log.retention.ms", Value: "777777"}})
+	err := a.AlterDefaultConfig(t.Context(), []kafkaclient.ConfigOp{{Name: "min.insync.replicas", Value: "3"}, {Name: "log.retention.ms", Value: "777777"}})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -348,16 +348,16 @@ func (a *admin) defaults(t *testing.T) {
 	})
 	// One bad option takes the other with it. What is no number a broker refuses
 	// before the controller is asked, which would say ErrInvalidConfig.
-	err = a.AlterDefaultConfig(t.Context(), []client.ConfigOp{{Name: "min.insync.replicas", Value: "1"}, {Name: "log.retention.ms", Value: "soon"}})
-	if !errors.Is(err, client.ErrInvalidRequest) {
+	err = a.AlterDefaultConfig(t.Context(), []kafkaclient.ConfigOp{{Name: "min.insync.replicas", Value: "1"}, {Name: "log.retention.ms", Value: "soon"}})
+	if !errors.Is(err, kafkaclient.ErrInvalidRequest) {
 		t.Errorf("a bad value: %v", err)
 	}
 	// With eligible leader replicas the default may not be deleted.
-	err = a.AlterDefaultConfig(t.Context(), []client.ConfigOp{{Name: "min.insync.replicas", Delete: true}})
-	if !errors.Is(err, client.ErrInvalidConfig) {
+	err = a.AlterDefaultConfig(t.Context(), []kafkaclient.ConfigOp{{Name: "min.insync.replicas", Delete: true}})
+	if !errors.Is(err, kafkaclient.ErrInvalidConfig) {
 		t.Errorf("deleted: %v", err)
 	}
-	err = a.AlterDefaultConfig(t.Context(), []client.ConfigOp{{Name: "min.insync.replicas", Value: "1"}, {Name: "log.retention.ms", Delete: true}})
+	err = a.AlterDefaultConfig(t.Context(), []kafkaclient.ConfigOp{{Name: "min.insync.replicas", Value: "1"}, {Name: "log.retention.ms", Delete: true}})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -365,13 +365,13 @@ func (a *admin) defaults(t *testing.T) {
 }
 
 func (a *admin) brokerMinInSync(t *testing.T) {
-	other := client.ConfigOp{Name: "log.retention.ms", Value: "888888"}
-	for name, op := range map[string]client.ConfigOp{
+	other := kafkaclient.ConfigOp{Name: "log.retention.ms", Value: "888888"}
+	for name, op := range map[string]kafkaclient.ConfigOp{
 		"SET":    {Name: "min.insync.replicas", Value: "2"},
 		"DELETE": {Name: "min.insync.replicas", Delete: true},
 	} {
-		err := a.AlterBrokerConfig(t.Context(), 1, []client.ConfigOp{other, op})
-		if !errors.Is(err, client.ErrInvalidConfig) {
+		err := a.AlterBrokerConfig(t.Context(), 1, []kafkaclient.ConfigOp{other, op})
+		if !errors.Is(err, kafkaclient.ErrInvalidConfig) {
 			t.Errorf("%s: %v", name, err)
 		}
 	}
@@ -388,12 +388,12 @@ func (a *admin) reassignment(t *testing.T) {
 	a.fill(t, topic)
 	// A byte a second: after the first fetch, of a megabyte, it waits for as long
 	// as Kafka's quotas look back, eleven seconds.
-	throttle := []client.ConfigOp{{Name: "leader.replication.throttled.rate", Value: "1"}}
+	throttle := []kafkaclient.ConfigOp{{Name: "leader.replication.throttled.rate", Value: "1"}}
 	if err := a.AlterBrokerConfig(t.Context(), source, throttle); err != nil {
 		t.Fatal(err)
 	}
-	throttled := client.TopicConfigChange{Name: topic, Ops: []client.ConfigOp{{Name: "leader.replication.throttled.replicas", Value: "*"}}}
-	if altered, err := a.AlterTopicConfigs(t.Context(), []client.TopicConfigChange{throttled}); err != nil || altered[topic] != nil {
+	throttled := kafkaclient.TopicConfigChange{Name: topic, Ops: []kafkaclient.ConfigOp{{Name: "leader.replication.throttled.replicas", Value: "*"}}}
+	if altered, err := a.AlterTopicConfigs(t.Context(), []kafkaclient.TopicConfigChange{throttled}); err != nil || altered[topic] != nil {
 		t.Fatal(err, altered)
 	}
 	a.wantSet(t, source, map[string]bool{throttle[0].Name: true})
@@ -410,7 +410,7 @@ func (a *admin) reassignment(t *testing.T) {
 		}
 		return nil
 	})
-	throttle[0] = client.ConfigOp{Name: throttle[0].Name, Delete: true}
+	throttle[0] = kafkaclient.ConfigOp{Name: throttle[0].Name, Delete: true}
 	if err := a.AlterBrokerConfig(t.Context(), source, throttle); err != nil {
 		t.Fatal(err)
 	}
@@ -467,9 +467,9 @@ func (a *admin) reassign(t *testing.T, name string, to []int32) {
 
 // dead kills broker 2, with options set on it, and leaves it so.
 func (a *admin) dead(t *testing.T, cordons bool) {
-	ops := []client.ConfigOp{{Name: "log.retention.ms", Value: "999999"}}
+	ops := []kafkaclient.ConfigOp{{Name: "log.retention.ms", Value: "999999"}}
 	if cordons {
-		ops = append(ops, client.ConfigOp{Name: cordoned, Value: "*"})
+		ops = append(ops, kafkaclient.ConfigOp{Name: cordoned, Value: "*"})
 	}
 	if err := a.AlterBrokerConfig(t.Context(), 2, ops); err != nil {
 		t.Fatal(err)
@@ -509,9 +509,9 @@ func (a *admin) wantUnreachable(t *testing.T, broker int32) {
 	t.Helper()
 	_, err1 := a.BrokerConfig(t.Context(), broker)
 	_, err2 := a.LogDirs(t.Context(), broker)
-	err3 := a.AlterBrokerConfig(t.Context(), broker, []client.ConfigOp{{Name: "log.retention.ms", Value: "1"}})
+	err3 := a.AlterBrokerConfig(t.Context(), broker, []kafkaclient.ConfigOp{{Name: "log.retention.ms", Value: "1"}})
 	for _, err := range []error{err1, err2, err3} {
-		if !errors.Is(err, client.ErrUnreachable) || errors.Is(err, client.ErrTimeout) || !client.Passing(err) {
+		if !errors.Is(err, kafkaclient.ErrUnreachable) || errors.Is(err, kafkaclient.ErrTimeout) || !kafkaclient.IsRetriable(err) {
 			t.Errorf("broker %d: %v", broker, err)
 		}
 	}
@@ -534,7 +534,7 @@ func (a *admin) remove(t *testing.T) {
 		}
 	}
 	wantCalls(t, a.calls, map[string]int{"UnregisterBroker": 2})
-	if err := a.ClearBrokerConfig(t.Context(), 2, []string{"log.retention.ms"}); !errors.Is(err, client.ErrBrokerNotRegistered) || client.Passing(err) {
+	if err := a.ClearBrokerConfig(t.Context(), 2, []string{"log.retention.ms"}); !errors.Is(err, kafkaclient.ErrBrokerNotRegistered) || kafkaclient.IsRetriable(err) {
 		t.Errorf("cleared after it was unregistered: %v", err)
 	}
 	kafkatest.Eventually(t, func(ctx context.Context) error {

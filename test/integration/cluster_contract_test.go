@@ -4,7 +4,7 @@ import (
 	"context"
 	"testing"
 
-	client "github.com/sluice-kafka/sluice/internal/kafka"
+	kafkaclient "github.com/sluice-kafka/sluice/internal/kafka"
 	"github.com/sluice-kafka/sluice/test/kafka"
 	"github.com/sluice-kafka/sluice/test/kafka/kafkatest"
 )
@@ -16,7 +16,7 @@ func TestClusterContract(t *testing.T) {
 	cluster := kafkatest.Start(t, kafka.Options{
 		Brokers: 3, MetadataVersion: kafkatest.ClusterContractMetadata, Config: kafkatest.ClusterContractConfig(),
 	})
-	c, err := client.New(client.Config{BootstrapServers: cluster.Bootstrap(), Controllers: cluster.Controllers(), Timeout: kafkatest.Timeout})
+	c, err := kafkaclient.New(kafkaclient.Config{BootstrapServers: cluster.Bootstrap(), Controllers: cluster.Controllers(), Timeout: kafkatest.Timeout})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -34,7 +34,7 @@ func TestClusterContract(t *testing.T) {
 			}
 		},
 		Create: func(ctx context.Context, topic string, factor int) error {
-			created, err := c.CreateTopics(ctx, []client.NewTopic{{Name: topic, Partitions: 1, ReplicationFactor: int16(factor)}})
+			created, err := c.CreateTopics(ctx, []kafkaclient.NewTopic{{Name: topic, Partitions: 1, ReplicationFactor: int16(factor)}})
 			if err != nil {
 				return err
 			}

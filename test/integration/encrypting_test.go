@@ -9,7 +9,7 @@ import (
 	"sync"
 	"testing"
 
-	client "github.com/sluice-kafka/sluice/internal/kafka"
+	kafkaclient "github.com/sluice-kafka/sluice/internal/kafka"
 	"github.com/sluice-kafka/sluice/internal/kafka/security"
 	"github.com/sluice-kafka/sluice/internal/kafka/transport"
 	"github.com/sluice-kafka/sluice/test/kafka"
@@ -54,7 +54,7 @@ func TestOneClientWhileAClusterIsEncrypted(t *testing.T) {
 		Brokers: 2, Authority: ca, Listeners: []kafka.Listener{{Name: "NODES", TLS: true, Mutual: true}}, Config: protocols("PLAINTEXT"),
 	})
 	at, hosts := cluster.At("NODES"), &encryptedPorts{}
-	c, err := client.New(client.Config{BootstrapServers: at, Hosts: hosts, Timeout: kafkatest.Timeout})
+	c, err := kafkaclient.New(kafkaclient.Config{BootstrapServers: at, Hosts: hosts, Timeout: kafkatest.Timeout})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -98,7 +98,7 @@ func TestOneClientWhileAClusterIsEncrypted(t *testing.T) {
 	}
 	restart(0)
 	restart(1)
-	if _, err := c.DescribeCluster(t.Context()); !errors.Is(err, client.ErrTLS) || !strings.Contains(err.Error(), "CN=first") || !strings.Contains(err.Error(), "CN=second") {
+	if _, err := c.DescribeCluster(t.Context()); !errors.Is(err, kafkaclient.ErrTLS) || !strings.Contains(err.Error(), "CN=first") || !strings.Contains(err.Error(), "CN=second") {
 		t.Errorf("with the old CA: %v", err)
 	}
 	hosts.encrypt(t, ca, at...)

@@ -10,7 +10,7 @@ import (
 
 	"k8s.io/utils/clock"
 
-	client "github.com/sluice-kafka/sluice/internal/kafka"
+	kafkaclient "github.com/sluice-kafka/sluice/internal/kafka"
 	"github.com/sluice-kafka/sluice/internal/kafka/observed"
 	"github.com/sluice-kafka/sluice/internal/rebalance/executor"
 	"github.com/sluice-kafka/sluice/internal/rebalance/placement"
@@ -27,7 +27,7 @@ func TestRebalanceThroughFaults(t *testing.T) {
 	r := startMovedOn(t, cluster)
 	var err error
 	// Only the controllers can lift the throttle of a broker that is down.
-	if r.Client, err = client.New(client.Config{BootstrapServers: cluster.Bootstrap(), Controllers: cluster.Controllers(), Timeout: kafkatest.Timeout}); err != nil {
+	if r.Client, err = kafkaclient.New(kafkaclient.Config{BootstrapServers: cluster.Bootstrap(), Controllers: cluster.Controllers(), Timeout: kafkatest.Timeout}); err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(r.Close)
@@ -179,7 +179,7 @@ func (r *moved) besideOthers(t *testing.T) {
 		}
 	}
 	r.until(t, e, slow, func(p executor.Progress) bool { watch(p); return begun(p) })
-	deleted, err := r.DeleteTopics(t.Context(), []client.TopicDeletion{{Name: "doomed"}})
+	deleted, err := r.DeleteTopics(t.Context(), []kafkaclient.TopicDeletion{{Name: "doomed"}})
 	if err := errors.Join(err, deleted["doomed"]); err != nil {
 		t.Fatal(err)
 	}

@@ -17,7 +17,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"k8s.io/utils/clock"
 
-	client "github.com/sluice-kafka/sluice/internal/kafka"
+	kafkaclient "github.com/sluice-kafka/sluice/internal/kafka"
 	"github.com/sluice-kafka/sluice/internal/kafka/observed"
 	"github.com/sluice-kafka/sluice/internal/kafka/transport"
 	"github.com/sluice-kafka/sluice/internal/rebalance/executor"
@@ -148,7 +148,7 @@ func (k *killed) run(ctx context.Context, t *testing.T, p *proposal.Proposal) {
 	t.Helper()
 	ctx, cancel := context.WithTimeoutCause(ctx, patience, errors.New("the run does not end"))
 	defer cancel()
-	c, err := client.New(client.Config{BootstrapServers: k.cluster.Bootstrap(), Hosts: relayed{}, Timeout: kafkatest.Timeout})
+	c, err := kafkaclient.New(kafkaclient.Config{BootstrapServers: k.cluster.Bootstrap(), Hosts: relayed{}, Timeout: kafkatest.Timeout})
 	if err != nil {
 		t.Fatal(err)
 	}

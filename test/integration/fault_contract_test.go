@@ -15,7 +15,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	client "github.com/sluice-kafka/sluice/internal/kafka"
+	kafkaclient "github.com/sluice-kafka/sluice/internal/kafka"
 	"github.com/sluice-kafka/sluice/internal/kafka/observed"
 	"github.com/sluice-kafka/sluice/internal/kafka/security"
 	"github.com/sluice-kafka/sluice/test/kafka/kafkatest"
@@ -25,13 +25,13 @@ import (
 type realFaults struct {
 	*moved
 	// user begins without any permission.
-	user     *client.Client
+	user     *kafkaclient.Client
 	producer *kgo.Client
 }
 
 func newFaults(t *testing.T, r *moved) *realFaults {
 	t.Helper()
-	user, err := client.New(client.Config{BootstrapServers: r.cluster.At("LOGIN"), Timeout: kafkatest.Timeout, Security: security.Config{
+	user, err := kafkaclient.New(kafkaclient.Config{BootstrapServers: r.cluster.At("LOGIN"), Timeout: kafkatest.Timeout, Security: security.Config{
 		SASL: &security.SASL{Mechanism: security.MechanismPlain, Username: "sluice", Password: "sluice-secret"},
 	}})
 	if err != nil {
@@ -106,7 +106,7 @@ func (f *realFaults) produce(ctx context.Context, p observed.TopicPartition, rec
 // setOption returns when every running broker shows the value.
 func (f *realFaults) setOption(t *testing.T, topic, name, value string) {
 	t.Helper()
-	answers, err := f.AlterTopicConfigs(t.Context(), []client.TopicConfigChange{{Name: topic, Ops: []client.ConfigOp{{Name: name, Value: value}}}})
+	answers, err := f.AlterTopicConfigs(t.Context(), []kafkaclient.TopicConfigChange{{Name: topic, Ops: []kafkaclient.ConfigOp{{Name: name, Value: value}}}})
 	if err := errors.Join(err, answers[topic]); err != nil {
 		t.Fatal(err)
 	}
@@ -140,7 +140,7 @@ func (f *realFaults) onEveryBroker(t *testing.T, check func(context.Context, *kg
 
 func (f *realFaults) cordonDir(t *testing.T, id int32, path string) {
 	t.Helper()
-	if err := f.AlterBrokerConfig(t.Context(), id, []client.ConfigOp{{Name: observed.CordonedLogDirs, Value: path, Delete: path == ""}}); err != nil {
+	if err := f.AlterBrokerConfig(t.Context(), id, []kafkaclient.ConfigOp{{Name: observed.CordonedLogDirs, Value: path, Delete: path == ""}}); err != nil {
 		t.Fatal(err)
 	}
 	kafkatest.Eventually(t, func(ctx context.Context) error {
@@ -227,7 +227,7 @@ func (f *realFaults) missingPermissions(t *testing.T) {
 
 // hiddenPatterns leaves the user with all permissions.
 func (f *realFaults) hiddenPatterns(t *testing.T) {
-	want := func(user *client.Client, pattern string) {
+	want := func(user *kafkaclient.Client, pattern string) {
 		t.Helper()
 		if got, err := user.HiddenPattern(t.Context()); got != pattern || err != nil {
 			t.Errorf("got %q, %v, want %q", got, err, pattern)

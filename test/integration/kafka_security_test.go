@@ -17,7 +17,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	client "github.com/sluice-kafka/sluice/internal/kafka"
+	kafkaclient "github.com/sluice-kafka/sluice/internal/kafka"
 	"github.com/sluice-kafka/sluice/internal/kafka/security"
 	"github.com/sluice-kafka/sluice/test/kafka"
 	"github.com/sluice-kafka/sluice/test/kafka/kafkatest"
@@ -167,7 +167,7 @@ type way struct {
 	cluster string
 }
 
-func (w way) client(t *testing.T, s *secured) *client.Client {
+func (w way) client(t *testing.T, s *secured) *kafkaclient.Client {
 	t.Helper()
 	config := security.Config{}
 	if w.data != nil {
@@ -183,7 +183,7 @@ func (w way) client(t *testing.T, s *secured) *client.Client {
 	if w.cluster != "" {
 		config = config.WithTLS(security.TLS{CA: []byte(w.cluster)})
 	}
-	c, err := client.New(client.Config{BootstrapServers: s.cluster.At(w.at), Security: config, Timeout: kafkatest.Timeout})
+	c, err := kafkaclient.New(kafkaclient.Config{BootstrapServers: s.cluster.At(w.at), Security: config, Timeout: kafkatest.Timeout})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -224,9 +224,9 @@ func (s *secured) run(t *testing.T) {
 }
 
 // workOnTopic creates, describes, changes and deletes a topic.
-func workOnTopic(t *testing.T, c *client.Client) {
+func workOnTopic(t *testing.T, c *kafkaclient.Client) {
 	const name = "secured"
-	created, err := c.CreateTopics(t.Context(), []client.NewTopic{{Name: name, Partitions: 1, ReplicationFactor: 1}})
+	created, err := c.CreateTopics(t.Context(), []kafkaclient.NewTopic{{Name: name, Partitions: 1, ReplicationFactor: 1}})
 	if err = errors.Join(err, created[name].Err); err != nil {
 		t.Fatal(err)
 	}
@@ -234,7 +234,7 @@ func workOnTopic(t *testing.T, c *client.Client) {
 		seen, err := c.DescribeTopics(ctx, []string{name})
 		return errors.Join(err, seen[name].Err)
 	})
-	altered, err := c.AlterTopicConfigs(t.Context(), []client.TopicConfigChange{{Name: name, Ops: []client.ConfigOp{{Name: "retention.ms", Value: "5000"}}}})
+	altered, err := c.AlterTopicConfigs(t.Context(), []kafkaclient.TopicConfigChange{{Name: name, Ops: []kafkaclient.ConfigOp{{Name: "retention.ms", Value: "5000"}}}})
 	if err = errors.Join(err, altered[name]); err != nil {
 		t.Error(err)
 	}
@@ -245,17 +245,17 @@ func workOnTopic(t *testing.T, c *client.Client) {
 		}
 		return err
 	})
-	grown, err := c.CreatePartitions(t.Context(), []client.PartitionGrowth{{Name: name, Total: 2}})
+	grown, err := c.CreatePartitions(t.Context(), []kafkaclient.PartitionGrowth{{Name: name, Total: 2}})
 	if err = errors.Join(err, grown[name]); err != nil {
 		t.Error(err)
 	}
-	deleted, err := c.DeleteTopics(t.Context(), []client.TopicDeletion{{Name: name}})
+	deleted, err := c.DeleteTopics(t.Context(), []kafkaclient.TopicDeletion{{Name: name}})
 	if err = errors.Join(err, deleted[name]); err != nil {
 		t.Error(err)
 	}
 	kafkatest.Eventually(t, func(ctx context.Context) error {
 		seen, err := c.DescribeTopics(ctx, []string{name})
-		if err == nil && !errors.Is(seen[name].Err, client.ErrUnknownTopic) {
+		if err == nil && !errors.Is(seen[name].Err, kafkaclient.ErrUnknownTopic) {
 			err = errors.New("it is still there")
 		}
 		return err
@@ -286,7 +286,7 @@ func (s *secured) wrongWays(t *testing.T) map[string]wrongWay {
 	if err != nil {
 		t.Fatal(err)
 	}
-	authentication, untrusted, unreachable := client.ErrAuthentication, client.ErrTLS, client.ErrUnreachable
+	authentication, untrusted, unreachable := kafkaclient.ErrAuthentication, kafkaclient.ErrTLS, kafkaclient.ErrUnreachable
 	wrong := data{"password": "guessed-password"}
 	return map[string]wrongWay{
 		"a wrong password of PLAIN":         {way: change("PLAIN", wrong), want: authentication, says: []string{`PLAIN as "topic-operator"`, "password"}},
@@ -351,7 +351,7 @@ func (w wrongWay) check(t *testing.T, s *secured) {
 	c := w.client(t, s)
 	for range 2 {
 		_, err := c.DescribeTopics(t.Context(), []string{"secured"})
-		for _, sentinel := range []error{client.ErrAuthentication, client.ErrTLS, client.ErrUnreachable} {
+		for _, sentinel := range []error{kafkaclient.ErrAuthentication, kafkaclient.ErrTLS, kafkaclient.ErrUnreachable} {
 			if got := errors.Is(err, sentinel); got != errors.Is(w.want, sentinel) {
 				t.Errorf("is %q: %t, of %v", sentinel, got, err)
 			}
@@ -359,7 +359,7 @@ func (w wrongWay) check(t *testing.T, s *secured) {
 		if err == nil {
 			return
 		}
-		if !client.Passing(err) || !client.NotConnected(err) {
+		if !kafkaclient.IsRetriable(err) || !kafkaclient.NotConnected(err) {
 			t.Errorf("taken for a fault of the topic: %v", err)
 		}
 		for _, part := range w.says {
@@ -399,7 +399,7 @@ func (s *secured) replaceToken(t *testing.T) {
 	w := s.ways(t)["OAUTHBEARER"]
 	w.data = w.data.with(data{"oauth.token.endpoint.uri": s.tokens + "/forged-once"})
 	c := w.client(t, s)
-	if _, err := c.DescribeTopics(t.Context(), []string{"any"}); !errors.Is(err, client.ErrAuthentication) {
+	if _, err := c.DescribeTopics(t.Context(), []string{"any"}); !errors.Is(err, kafkaclient.ErrAuthentication) {
 		t.Fatalf("with the forged token: %v", err)
 	}
 	if _, err := c.DescribeTopics(t.Context(), []string{"any"}); err != nil {
@@ -435,7 +435,7 @@ func (s *secured) changePassword(t *testing.T) {
 	if _, err := before.DescribeTopics(t.Context(), []string{"any"}); err != nil {
 		t.Errorf("a connection that was there: %v", err)
 	}
-	if _, err := old.client(t, s).DescribeTopics(t.Context(), []string{"any"}); !errors.Is(err, client.ErrAuthentication) {
+	if _, err := old.client(t, s).DescribeTopics(t.Context(), []string{"any"}); !errors.Is(err, kafkaclient.ErrAuthentication) {
 		t.Errorf("a new connection with the old password: %v", err)
 	}
 }

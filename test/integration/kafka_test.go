@@ -10,7 +10,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	client "github.com/sluice-kafka/sluice/internal/kafka"
+	kafkaclient "github.com/sluice-kafka/sluice/internal/kafka"
 	"github.com/sluice-kafka/sluice/test/kafka"
 	"github.com/sluice-kafka/sluice/test/kafka/kafkatest"
 )
@@ -35,10 +35,10 @@ func TestKafkaContract(t *testing.T) {
 }
 
 // kafkaClient is a client of the cluster, and its count of requests.
-func kafkaClient(t *testing.T, bootstrap []string) (*client.Client, *kafkatest.Calls) {
+func kafkaClient(t *testing.T, bootstrap []string) (*kafkaclient.Client, *kafkatest.Calls) {
 	t.Helper()
 	calls := &kafkatest.Calls{}
-	c, err := client.New(client.Config{BootstrapServers: bootstrap, Observe: calls.Observe, Timeout: kafkatest.Timeout})
+	c, err := kafkaclient.New(kafkaclient.Config{BootstrapServers: bootstrap, Observe: calls.Observe, Timeout: kafkatest.Timeout})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -51,7 +51,7 @@ func kafkaClient(t *testing.T, bootstrap []string) (*client.Client, *kafkatest.C
 func outage(t *testing.T, cluster *kafka.Cluster) {
 	c, _ := kafkaClient(t, cluster.Bootstrap())
 	create := func(name string) error {
-		created, err := c.CreateTopics(t.Context(), []client.NewTopic{{Name: name, Partitions: 1, ReplicationFactor: 1}})
+		created, err := c.CreateTopics(t.Context(), []kafkaclient.NewTopic{{Name: name, Partitions: 1, ReplicationFactor: 1}})
 		return errors.Join(err, created[name].Err)
 	}
 	if err := create("outage-before"); err != nil {
@@ -69,7 +69,7 @@ func outage(t *testing.T, cluster *kafka.Cluster) {
 	if err := cluster.KillNode(0); err != nil {
 		t.Fatal(err)
 	}
-	if err := create("outage-during"); !errors.Is(err, client.ErrUnreachable) || errors.Is(err, client.ErrTimeout) || !client.Passing(err) {
+	if err := create("outage-during"); !errors.Is(err, kafkaclient.ErrUnreachable) || errors.Is(err, kafkaclient.ErrTimeout) || !kafkaclient.IsRetriable(err) {
 		t.Errorf("while the cluster is away: %v", err)
 	}
 	if err := cluster.StartNode(t.Context(), 0); err != nil {
@@ -81,7 +81,7 @@ func outage(t *testing.T, cluster *kafka.Cluster) {
 		if err != nil {
 			return err
 		}
-		if !errors.Is(seen["outage-during"].Err, client.ErrUnknownTopic) {
+		if !errors.Is(seen["outage-during"].Err, kafkaclient.ErrUnknownTopic) {
 			return fmt.Errorf("outage-during: %w", seen["outage-during"].Err)
 		}
 		return errors.Join(seen["outage-before"].Err, seen["outage-after-restart"].Err)
@@ -107,25 +107,25 @@ func TestKafkaLimits(t *testing.T) {
 	t.Run("topics are split by their partitions", func(t *testing.T) {
 		// The limit is checked first: a replication factor that cannot be
 		// spares the broker the partitions.
-		created, err := c.CreateTopics(t.Context(), []client.NewTopic{
+		created, err := c.CreateTopics(t.Context(), []kafkaclient.NewTopic{
 			{Name: "limit-a", Partitions: 6000, ReplicationFactor: 2},
 			{Name: "limit-b", Partitions: 6000, ReplicationFactor: 2},
 		})
-		wantCreated(t, created, err, client.ErrInvalidReplicationFactor, "limit-a", "limit-b")
+		wantCreated(t, created, err, kafkaclient.ErrInvalidReplicationFactor, "limit-a", "limit-b")
 		wantCalls(t, calls, map[string]int{"CreateTopics": 2})
 	})
 	t.Run("a refused request is halved", func(t *testing.T) {
-		created, err := c.CreateTopics(t.Context(), []client.NewTopic{
+		created, err := c.CreateTopics(t.Context(), []kafkaclient.NewTopic{
 			{Name: "limit-default-a", Partitions: -1, ReplicationFactor: 2},
 			{Name: "limit-default-b", Partitions: -1, ReplicationFactor: 2},
 		})
-		wantCreated(t, created, err, client.ErrInvalidReplicationFactor, "limit-default-a", "limit-default-b")
+		wantCreated(t, created, err, kafkaclient.ErrInvalidReplicationFactor, "limit-default-a", "limit-default-b")
 		wantCalls(t, calls, map[string]int{"CreateTopics": 3})
 	})
 	kafkatest.LimitContract(t, cluster.Bootstrap(), kafkatest.Real)
 }
 
-func wantCreated(t *testing.T, created map[string]client.CreatedTopic, err, want error, names ...string) {
+func wantCreated(t *testing.T, created map[string]kafkaclient.CreatedTopic, err, want error, names ...string) {
 	t.Helper()
 	if err != nil {
 		t.Fatal(err)
@@ -152,7 +152,7 @@ func TestKafkaWithOneBrokerDown(t *testing.T) {
 	t.Parallel()
 	cluster := kafkatest.Start(t, kafka.Options{Brokers: 3})
 	c, _ := kafkaClient(t, cluster.Bootstrap())
-	created, err := c.CreateTopics(t.Context(), []client.NewTopic{{Name: "down", Partitions: 3, ReplicationFactor: 3}})
+	created, err := c.CreateTopics(t.Context(), []kafkaclient.NewTopic{{Name: "down", Partitions: 3, ReplicationFactor: 3}})
 	wantCreated(t, created, err, nil, "down")
 	if err := cluster.KillNode(1); err != nil {
 		t.Fatal(err)
@@ -160,7 +160,7 @@ func TestKafkaWithOneBrokerDown(t *testing.T) {
 	// As many as there are brokers, so that each would have had its turn.
 	for i := range 3 {
 		name := fmt.Sprintf("down-%d", i)
-		created, err := c.CreateTopics(t.Context(), []client.NewTopic{{Name: name, Partitions: 1, ReplicationFactor: 2}})
+		created, err := c.CreateTopics(t.Context(), []kafkaclient.NewTopic{{Name: name, Partitions: 1, ReplicationFactor: 2}})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -168,7 +168,7 @@ func TestKafkaWithOneBrokerDown(t *testing.T) {
 		if err := created[name].Err; err != nil {
 			t.Errorf("creating %s: %v", name, err)
 		}
-		altered, err := c.AlterTopicConfigs(t.Context(), []client.TopicConfigChange{{Name: "down", Ops: []client.ConfigOp{{Name: "retention.ms", Value: fmt.Sprint(1000 + i)}}}})
+		altered, err := c.AlterTopicConfigs(t.Context(), []kafkaclient.TopicConfigChange{{Name: "down", Ops: []kafkaclient.ConfigOp{{Name: "retention.ms", Value: fmt.Sprint(1000 + i)}}}})
 		if err = errors.Join(err, altered["down"]); err != nil {
 			t.Errorf("altering: %v", err)
 		}

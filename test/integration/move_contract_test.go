@@ -8,7 +8,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	client "github.com/sluice-kafka/sluice/internal/kafka"
+	kafkaclient "github.com/sluice-kafka/sluice/internal/kafka"
 	"github.com/sluice-kafka/sluice/test/kafka"
 	"github.com/sluice-kafka/sluice/test/kafka/kafkatest"
 )
@@ -35,7 +35,7 @@ func TestMoveContract(t *testing.T) {
 			})
 			r := &moved{whole: t, cluster: cluster}
 			var err error
-			if r.Client, err = client.New(client.Config{BootstrapServers: cluster.Bootstrap(), Controllers: cluster.Controllers(), Timeout: kafkatest.Timeout}); err != nil {
+			if r.Client, err = kafkaclient.New(kafkaclient.Config{BootstrapServers: cluster.Bootstrap(), Controllers: cluster.Controllers(), Timeout: kafkatest.Timeout}); err != nil {
 				t.Fatal(err)
 			}
 			t.Cleanup(r.Close)

@@ -15,7 +15,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	client "github.com/sluice-kafka/sluice/internal/kafka"
+	kafkaclient "github.com/sluice-kafka/sluice/internal/kafka"
 	"github.com/sluice-kafka/sluice/internal/kafka/observed"
 	"github.com/sluice-kafka/sluice/internal/rebalance/replicationfactor"
 	"github.com/sluice-kafka/sluice/test/kafka"
@@ -59,7 +59,7 @@ func TestReplicationFactors(t *testing.T) {
 
 // moved is the builtin engine on a cluster, with its client and one beside it.
 type moved struct {
-	*client.Client
+	*kafkaclient.Client
 	// whole outlives its subtests, and so do the clients.
 	whole   *testing.T
 	cluster *kafka.Cluster
@@ -280,7 +280,7 @@ func (r *moved) otherRack(t *testing.T) {
 // cordon sets or clears the cordon of broker 2 and waits until it says so.
 func (r *moved) cordon(t *testing.T, value string) {
 	t.Helper()
-	if err := r.AlterBrokerConfig(t.Context(), 2, []client.ConfigOp{{Name: cordoned, Value: value}}); err != nil {
+	if err := r.AlterBrokerConfig(t.Context(), 2, []kafkaclient.ConfigOp{{Name: cordoned, Value: value}}); err != nil {
 		t.Fatal(err)
 	}
 	kafkatest.Eventually(t, func(ctx context.Context) error {
@@ -318,7 +318,7 @@ func (r *moved) cordoned(t *testing.T) {
 	// controller hears of a cordon later than the broker says so.
 	kafkatest.Eventually(t, func(ctx context.Context) error {
 		answers, err := r.Reassign(ctx, map[string]map[int32][]int32{"holder": {0: {2}}})
-		if err == nil && !errors.Is(answers["holder"][0], client.ErrInvalidReplicaAssignment) {
+		if err == nil && !errors.Is(answers["holder"][0], kafkaclient.ErrInvalidReplicaAssignment) {
 			err = fmt.Errorf("answered %v", answers)
 		}
 		return err

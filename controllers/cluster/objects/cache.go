@@ -11,17 +11,17 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/cache"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	kafkav1 "github.com/sluice-kafka/sluice/api/v1"
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 )
 
 // NewCache returns a cache of the objects that the operator creates for clusters. It holds no other
 // pods, ConfigMaps and Secrets, and no Secrets at all without certificates. Nil namespaces are all.
 func NewCache(mgr ctrl.Manager, namespaces map[string]cache.Config, certificates bool) (cache.Cache, error) {
-	ours, err := labels.NewRequirement(kafkav1.LabelManagedBy, selection.Equals, []string{kafkav1.FieldManager})
+	ours, err := labels.NewRequirement(apiv1.LabelManagedBy, selection.Equals, []string{apiv1.FieldManager})
 	if err != nil {
 		return nil, err
 	}
-	ofCluster, err := labels.NewRequirement(kafkav1.LabelCluster, selection.Exists, nil)
+	ofCluster, err := labels.NewRequirement(apiv1.LabelCluster, selection.Exists, nil)
 	if err != nil {
 		return nil, err
 	}

@@ -12,7 +12,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	kafkav1 "github.com/sluice-kafka/sluice/api/v1"
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/controllers/cluster/plan"
 	"github.com/sluice-kafka/sluice/internal/cluster/brokerconfig"
 	"github.com/sluice-kafka/sluice/internal/cluster/clustercerts"
@@ -89,8 +89,8 @@ func (r Reader) readOtherSecrets(ctx context.Context, k types.NamespacedName, s 
 // it. A user who brings an own CA sets only these, before creating the Kafka
 // (https://strimzi.io/docs/operators/latest/deploying#installing-your-own-ca-certificates-str), and a backup may be
 // restored in this order, too.
-func isStrimzisCA(secret *corev1.Secret, kafka *kafkav1.Kafka) bool {
-	return secret.Labels[kafkav1.LabelKind] == kafkav1.KindKafka && secret.Labels[kafkav1.LabelCluster] == kafka.Name && !hasOtherOwner(secret, kafka)
+func isStrimzisCA(secret *corev1.Secret, kafka *apiv1.Kafka) bool {
+	return secret.Labels[apiv1.LabelKind] == apiv1.KindKafka && secret.Labels[apiv1.LabelCluster] == kafka.Name && !hasOtherOwner(secret, kafka)
 }
 
 // secret reads a Secret that no cache holds; nil if there is none.
@@ -106,6 +106,6 @@ func (r Reader) secret(ctx context.Context, namespace, name string) (*corev1.Sec
 	return secret, nil
 }
 
-func isOwnedBy(o client.Object, kafka *kafkav1.Kafka) bool {
+func isOwnedBy(o client.Object, kafka *apiv1.Kafka) bool {
 	return slices.ContainsFunc(o.GetOwnerReferences(), func(r metav1.OwnerReference) bool { return r.UID == kafka.UID })
 }

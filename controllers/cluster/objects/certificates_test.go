@@ -16,7 +16,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/client/fake"
 
-	kafkav1 "github.com/sluice-kafka/sluice/api/v1"
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/controllers/cluster/plan"
 )
 
@@ -27,16 +27,16 @@ func TestSecretsOfOthersAreNotTheClusters(t *testing.T) {
 	created := metav1.NewTime(time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC))
 	before := metav1.NewTime(created.Add(-time.Hour))
 	owned := func(kind, name string, uid types.UID) []metav1.OwnerReference {
-		return []metav1.OwnerReference{{APIVersion: kafkav1.GroupVersion.String(), Kind: kind, Name: name, UID: uid}}
+		return []metav1.OwnerReference{{APIVersion: apiv1.GroupVersion.String(), Kind: kind, Name: name, UID: uid}}
 	}
-	strimzis := map[string]string{kafkav1.LabelCluster: "c", kafkav1.LabelKind: "Kafka"}
+	strimzis := map[string]string{apiv1.LabelCluster: "c", apiv1.LabelKind: "Kafka"}
 	tests := map[string]struct {
 		secret metav1.ObjectMeta
 		counts bool
 	}{
 		"a user's":                     {metav1.ObjectMeta{Name: "c-cluster-ca"}, false},
-		"a user's, with a label":       {metav1.ObjectMeta{Name: "c-cluster-ca", Labels: map[string]string{kafkav1.LabelCluster: "c"}}, false},
-		"labelled for another Kafka":   {metav1.ObjectMeta{Name: "c-cluster-ca", Labels: map[string]string{kafkav1.LabelCluster: "d", kafkav1.LabelKind: "Kafka"}}, false},
+		"a user's, with a label":       {metav1.ObjectMeta{Name: "c-cluster-ca", Labels: map[string]string{apiv1.LabelCluster: "c"}}, false},
+		"labelled for another Kafka":   {metav1.ObjectMeta{Name: "c-cluster-ca", Labels: map[string]string{apiv1.LabelCluster: "d", apiv1.LabelKind: "Kafka"}}, false},
 		"of another Kafka":             {metav1.ObjectMeta{Name: "c-cluster-ca", Labels: strimzis, OwnerReferences: owned("Kafka", "d", "2")}, false},
 		"of another name":              {metav1.ObjectMeta{Name: "c-cluster-ca-issued", Labels: strimzis}, false},
 		"the user's own CA in Strimzi": {metav1.ObjectMeta{Name: "c-cluster-ca", Labels: strimzis, CreationTimestamp: before}, true},
@@ -47,7 +47,7 @@ func TestSecretsOfOthersAreNotTheClusters(t *testing.T) {
 	}
 	for name, tc := range tests {
 		t.Run(name, func(t *testing.T) {
-			kafka := &kafkav1.Kafka{ObjectMeta: metav1.ObjectMeta{Name: "c", Namespace: "ns", UID: "1", CreationTimestamp: created}}
+			kafka := &apiv1.Kafka{ObjectMeta: metav1.ObjectMeta{Name: "c", Namespace: "ns", UID: "1", CreationTimestamp: created}}
 			kafka.Spec.ClusterCA = &apiextensionsv1.JSON{Raw: []byte(`{"type": "cert-manager.io", "certManager": {"issuerRef": {"name": "i"}, "caCert": {"secretName": "company", "certificate": "ca.crt"}}}`)}
 			tc.secret.Namespace = "ns"
 			store := fake.NewClientBuilder().WithScheme(clientgoscheme.Scheme).WithObjects(&corev1.Secret{ObjectMeta: tc.secret}).Build()

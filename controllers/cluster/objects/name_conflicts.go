@@ -16,7 +16,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/client/apiutil"
 
-	kafkav1 "github.com/sluice-kafka/sluice/api/v1"
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/internal/cluster/brokerpod"
 )
 
@@ -31,7 +31,7 @@ var errNameTaken = errors.New("an object of this name exists and does not belong
 // deleted with --cascade=orphan if Sluice wrote it, or else is a user's own. Caches hold no
 // managedFields, so there the labels decide.
 func ownerConflict(o client.Object, cluster string) string {
-	owners, labelled := o.GetOwnerReferences(), o.GetLabels()[kafkav1.LabelCluster]
+	owners, labelled := o.GetOwnerReferences(), o.GetLabels()[apiv1.LabelCluster]
 	switch {
 	case slices.ContainsFunc(owners, func(r metav1.OwnerReference) bool { return isKafka(r) && r.Name == cluster }):
 		return ""
@@ -47,12 +47,12 @@ func ownerConflict(o client.Object, cluster string) string {
 
 func isKafka(r metav1.OwnerReference) bool {
 	group, err := schema.ParseGroupVersion(r.APIVersion)
-	return err == nil && group.Group == kafkav1.Group && r.Kind == kafkav1.KindKafka
+	return err == nil && group.Group == apiv1.Group && r.Kind == apiv1.KindKafka
 }
 
 func bySluice(o client.Object) bool {
 	labels, fields := o.GetLabels(), o.GetManagedFields()
-	if labels[kafkav1.LabelManagedBy] != kafkav1.FieldManager && labels[kafkav1.LabelFacts] != "true" {
+	if labels[apiv1.LabelManagedBy] != apiv1.FieldManager && labels[apiv1.LabelFacts] != "true" {
 		return false
 	}
 	switch o.(type) {
@@ -60,7 +60,7 @@ func bySluice(o client.Object) bool {
 		return true
 	}
 	return len(fields) == 0 ||
-		slices.ContainsFunc(fields, func(e metav1.ManagedFieldsEntry) bool { return e.Manager == kafkav1.FieldManager })
+		slices.ContainsFunc(fields, func(e metav1.ManagedFieldsEntry) bool { return e.Manager == apiv1.FieldManager })
 }
 
 // createIfFree creates a missing object of the cluster. If an object of its name belongs to somebody
@@ -114,19 +114,19 @@ func (w *Writer) checkName(ctx context.Context, namespace, name string, gvk sche
 
 func isLabelled(o client.Object, cluster string) bool {
 	labels := o.GetLabels()
-	return labels[kafkav1.LabelManagedBy] == kafkav1.FieldManager && labels[kafkav1.LabelCluster] == cluster
+	return labels[apiv1.LabelManagedBy] == apiv1.FieldManager && labels[apiv1.LabelCluster] == cluster
 }
 
 // leftByStrimzi reports whether a disk is from the time when Strimzi ran this cluster.
 // One that is older than the Kafka belonged to an earlier cluster.
-func leftByStrimzi(o client.Object, kafka *kafkav1.Kafka) bool {
+func leftByStrimzi(o client.Object, kafka *apiv1.Kafka) bool {
 	labels, created := o.GetLabels(), o.GetCreationTimestamp()
-	return labels[kafkav1.LabelManagedBy] == "strimzi-cluster-operator" && labels[kafkav1.LabelCluster] == kafka.Name &&
+	return labels[apiv1.LabelManagedBy] == "strimzi-cluster-operator" && labels[apiv1.LabelCluster] == kafka.Name &&
 		!created.Before(&kafka.CreationTimestamp) && !hasOtherOwner(o, kafka)
 }
 
 // hasOtherOwner reports whether something else than a Kafka of this name owns an object.
-func hasOtherOwner(o client.Object, kafka *kafkav1.Kafka) bool {
+func hasOtherOwner(o client.Object, kafka *apiv1.Kafka) bool {
 	return slices.ContainsFunc(o.GetOwnerReferences(), func(r metav1.OwnerReference) bool { return !isKafka(r) || r.Name != kafka.Name })
 }
 

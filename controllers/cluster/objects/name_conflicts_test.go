@@ -7,14 +7,14 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	kafkav1 "github.com/sluice-kafka/sluice/api/v1"
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 )
 
 func TestOtherOwner(t *testing.T) {
 	yes := true
-	ours := map[string]string{kafkav1.LabelCluster: "c", kafkav1.LabelManagedBy: kafkav1.FieldManager}
+	ours := map[string]string{apiv1.LabelCluster: "c", apiv1.LabelManagedBy: apiv1.FieldManager}
 	owned := func(kind, name string) []metav1.OwnerReference {
-		return []metav1.OwnerReference{{APIVersion: kafkav1.GroupVersion.String(), Kind: kind, Name: name, UID: "1", Controller: &yes}}
+		return []metav1.OwnerReference{{APIVersion: apiv1.GroupVersion.String(), Kind: kind, Name: name, UID: "1", Controller: &yes}}
 	}
 	by := func(manager string) []metav1.ManagedFieldsEntry {
 		return []metav1.ManagedFieldsEntry{{Manager: manager}}
@@ -33,7 +33,7 @@ func TestOtherOwner(t *testing.T) {
 		"a kept claim":                            {&corev1.PersistentVolumeClaim{ObjectMeta: metav1.ObjectMeta{Labels: ours, ManagedFields: by("sluice")}}, ""},
 		"a claim that was restored from a backup": {&corev1.PersistentVolumeClaim{ObjectMeta: metav1.ObjectMeta{Labels: ours, ManagedFields: by("velero")}}, ""},
 		"a kept claim of another Kafka": {&corev1.PersistentVolumeClaim{ObjectMeta: metav1.ObjectMeta{
-			Labels: map[string]string{kafkav1.LabelCluster: "c-x", kafkav1.LabelManagedBy: kafkav1.FieldManager}}}, "belongs to Kafka c-x"},
+			Labels: map[string]string{apiv1.LabelCluster: "c-x", apiv1.LabelManagedBy: apiv1.FieldManager}}}, "belongs to Kafka c-x"},
 	}
 	for name, tc := range tests {
 		t.Run(name, func(t *testing.T) {

@@ -17,7 +17,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/controller/controllerutil"
 
-	kafkav1 "github.com/sluice-kafka/sluice/api/v1"
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/controllers/cluster/plan"
 	"github.com/sluice-kafka/sluice/internal/cluster/brokerpod"
 	"github.com/sluice-kafka/sluice/internal/cluster/facts"
@@ -39,8 +39,8 @@ type Reader struct {
 }
 
 // Kafka reads a Kafka; nil is one that does not exist.
-func (r Reader) Kafka(ctx context.Context, k types.NamespacedName) (*kafkav1.Kafka, error) {
-	kafka := &kafkav1.Kafka{}
+func (r Reader) Kafka(ctx context.Context, k types.NamespacedName) (*apiv1.Kafka, error) {
+	kafka := &apiv1.Kafka{}
 	err := r.Resources.Get(ctx, k, kafka)
 	switch {
 	case err == nil:
@@ -52,29 +52,29 @@ func (r Reader) Kafka(ctx context.Context, k types.NamespacedName) (*kafkav1.Kaf
 }
 
 // Pools lists the pools of a cluster, sorted by name.
-func (r Reader) Pools(ctx context.Context, k types.NamespacedName) ([]*kafkav1.KafkaNodePool, error) {
-	var list kafkav1.KafkaNodePoolList
-	if err := r.Resources.List(ctx, &list, client.InNamespace(k.Namespace), client.MatchingLabels{kafkav1.LabelCluster: k.Name}); err != nil {
+func (r Reader) Pools(ctx context.Context, k types.NamespacedName) ([]*apiv1.KafkaNodePool, error) {
+	var list apiv1.KafkaNodePoolList
+	if err := r.Resources.List(ctx, &list, client.InNamespace(k.Namespace), client.MatchingLabels{apiv1.LabelCluster: k.Name}); err != nil {
 		return nil, fmt.Errorf("listing the node pools of Kafka %s: %w", k, err)
 	}
-	pools := make([]*kafkav1.KafkaNodePool, 0, len(list.Items))
+	pools := make([]*apiv1.KafkaNodePool, 0, len(list.Items))
 	for i := range list.Items {
 		pools = append(pools, &list.Items[i])
 	}
-	slices.SortFunc(pools, func(a, b *kafkav1.KafkaNodePool) int { return cmp.Compare(a.Name, b.Name) })
+	slices.SortFunc(pools, func(a, b *apiv1.KafkaNodePool) int { return cmp.Compare(a.Name, b.Name) })
 	return pools, nil
 }
 
 // Cluster reads everything in Kubernetes that belongs to a Kafka's cluster. It fails if a part cannot
 // be read: an object is missing only if a successful list does not have it.
-func (r Reader) Cluster(ctx context.Context, kafka *kafkav1.Kafka) (*plan.State, error) {
+func (r Reader) Cluster(ctx context.Context, kafka *apiv1.Kafka) (*plan.State, error) {
 	k := client.ObjectKeyFromObject(kafka)
 	s := &plan.State{Kafka: kafka, Racks: map[string]string{}, RacksUnreadable: r.Namespaced}
 	var err error
 	if s.Pools, err = r.Pools(ctx, k); err != nil {
 		return nil, err
 	}
-	s.Pools = slices.DeleteFunc(s.Pools, func(p *kafkav1.KafkaNodePool) bool {
+	s.Pools = slices.DeleteFunc(s.Pools, func(p *apiv1.KafkaNodePool) bool {
 		id := p.Status.ClusterID
 		other := id != "" && kafka.Status.ClusterID != "" && id != kafka.Status.ClusterID
 		if other {
@@ -97,16 +97,16 @@ func (r Reader) Cluster(ctx context.Context, kafka *kafkav1.Kafka) (*plan.State,
 	return s, r.readRacks(ctx, s)
 }
 
-func (r Reader) rebalances(ctx context.Context, namespace string) ([]*kafkav1.KafkaRebalance, error) {
-	var list kafkav1.KafkaRebalanceList
+func (r Reader) rebalances(ctx context.Context, namespace string) ([]*apiv1.KafkaRebalance, error) {
+	var list apiv1.KafkaRebalanceList
 	if err := r.Resources.List(ctx, &list, client.InNamespace(namespace)); err != nil {
 		return nil, fmt.Errorf("listing the KafkaRebalances in namespace %s: %w", namespace, err)
 	}
-	out := make([]*kafkav1.KafkaRebalance, 0, len(list.Items))
+	out := make([]*apiv1.KafkaRebalance, 0, len(list.Items))
 	for i := range list.Items {
 		out = append(out, &list.Items[i])
 	}
-	slices.SortFunc(out, func(a, b *kafkav1.KafkaRebalance) int { return cmp.Compare(a.Name, b.Name) })
+	slices.SortFunc(out, func(a, b *apiv1.KafkaRebalance) int { return cmp.Compare(a.Name, b.Name) })
 	return out, nil
 }
 
@@ -138,7 +138,7 @@ func (r Reader) readObjects(ctx context.Context, k types.NamespacedName, s *plan
 	s.Trust = byName(configMaps.Items, k.Name, false)[brokerpod.TrustConfigMapName(k.Name)]
 	s.Revisions = map[string][]*appsv1.ControllerRevision{}
 	for i := range revisions.Items {
-		pod := revisions.Items[i].Labels[kafkav1.LabelPodName]
+		pod := revisions.Items[i].Labels[apiv1.LabelPodName]
 		s.Revisions[pod] = append(s.Revisions[pod], &revisions.Items[i])
 	}
 	s.RestoreRevisions()
@@ -153,7 +153,7 @@ func (r Reader) readObjects(ctx context.Context, k types.NamespacedName, s *plan
 
 // ofCluster selects the objects that the operator created for a cluster.
 func ofCluster(k types.NamespacedName) []client.ListOption {
-	return []client.ListOption{client.InNamespace(k.Namespace), client.MatchingLabels{kafkav1.LabelCluster: k.Name, kafkav1.LabelManagedBy: kafkav1.FieldManager}}
+	return []client.ListOption{client.InNamespace(k.Namespace), client.MatchingLabels{apiv1.LabelCluster: k.Name, apiv1.LabelManagedBy: apiv1.FieldManager}}
 }
 
 // byName are the objects of a cluster by name: those of its nodes, which have the label of a pool, or
@@ -165,7 +165,7 @@ func byName[T any, P interface {
 	objects := make(map[string]P, len(items))
 	for i := range items {
 		o := P(&items[i])
-		if (!ofNodes || o.GetLabels()[kafkav1.LabelPoolName] != "") && ownerConflict(o, cluster) == "" {
+		if (!ofNodes || o.GetLabels()[apiv1.LabelPoolName] != "") && ownerConflict(o, cluster) == "" {
 			objects[o.GetName()] = o
 		}
 	}
@@ -181,7 +181,7 @@ func (r Reader) readRacks(ctx context.Context, s *plan.State) error {
 	}
 	for _, pod := range s.Pods {
 		node := pod.Spec.NodeName
-		if _, known := s.Racks[node]; known || !plan.IsLive(pod) || node == "" || pod.Labels[kafkav1.LabelCluster] != s.Kafka.Name {
+		if _, known := s.Racks[node]; known || !plan.IsLive(pod) || node == "" || pod.Labels[apiv1.LabelCluster] != s.Kafka.Name {
 			continue
 		}
 		if _, written := s.WrittenRack(pod.Name); written {
@@ -203,10 +203,10 @@ func (r Reader) readRacks(ctx context.Context, s *plan.State) error {
 
 // AutoRebalances are the KafkaRebalances that this operator created when a cluster was scaled.
 // Strimzi's have the same names and finalizer, but no owner.
-func (r Reader) AutoRebalances(ctx context.Context, k types.NamespacedName) ([]*kafkav1.KafkaRebalance, error) {
+func (r Reader) AutoRebalances(ctx context.Context, k types.NamespacedName) ([]*apiv1.KafkaRebalance, error) {
 	rebalances, err := r.rebalances(ctx, k.Namespace)
-	return slices.DeleteFunc(rebalances, func(rebalance *kafkav1.KafkaRebalance) bool {
+	return slices.DeleteFunc(rebalances, func(rebalance *apiv1.KafkaRebalance) bool {
 		owner := metav1.GetControllerOf(rebalance)
-		return owner == nil || !isKafka(*owner) || owner.Name != k.Name || !controllerutil.ContainsFinalizer(rebalance, kafkav1.FinalizerAutoRebalance)
+		return owner == nil || !isKafka(*owner) || owner.Name != k.Name || !controllerutil.ContainsFinalizer(rebalance, apiv1.FinalizerAutoRebalance)
 	}), err
 }

@@ -17,7 +17,7 @@ import (
 	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	kafkav1 "github.com/sluice-kafka/sluice/api/v1"
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/controllers/cluster/plan"
 )
 
@@ -37,13 +37,13 @@ func NewWriters(c client.Client, live client.Reader) *Writers {
 
 // For returns a writer for one cluster. Without a Kafka it can change and delete objects, but not
 // create any by Change.
-func (w *Writers) For(kafka *kafkav1.Kafka) *Writer { return &Writer{Writers: w, kafka: kafka} }
+func (w *Writers) For(kafka *apiv1.Kafka) *Writer { return &Writer{Writers: w, kafka: kafka} }
 
 // Writer writes the objects of one cluster. All writes have the operator's own field manager (see
 // kafkav1.FieldManager), and none changes an object of others.
 type Writer struct {
 	*Writers
-	kafka *kafkav1.Kafka
+	kafka *apiv1.Kafka
 	// conflicts are the objects of others that have the names of the cluster's own.
 	conflicts nameConflicts
 }
@@ -51,18 +51,18 @@ type Writer struct {
 // Patch writes the difference between an object as it was read, base, and as changed. It fails with a
 // conflict if the object changed since it was read.
 func (w *Writer) Patch(ctx context.Context, changed, base client.Object) error {
-	return w.client.Patch(ctx, changed, client.MergeFromWithOptions(base, client.MergeFromWithOptimisticLock{}), client.FieldOwner(kafkav1.FieldManager))
+	return w.client.Patch(ctx, changed, client.MergeFromWithOptions(base, client.MergeFromWithOptimisticLock{}), client.FieldOwner(apiv1.FieldManager))
 }
 
 // PatchStatus does the same for the status of an object.
 func (w *Writer) PatchStatus(ctx context.Context, changed, base client.Object) error {
 	return w.client.Status().Patch(ctx, changed, client.MergeFromWithOptions(base, client.MergeFromWithOptimisticLock{}),
-		client.FieldOwner(kafkav1.FieldManager))
+		client.FieldOwner(apiv1.FieldManager))
 }
 
 // Create creates an object, whatever else has its name.
 func (w *Writer) Create(ctx context.Context, o client.Object, opts ...client.CreateOption) error {
-	return w.client.Create(ctx, o, append(opts, client.FieldOwner(kafkav1.FieldManager))...)
+	return w.client.Create(ctx, o, append(opts, client.FieldOwner(apiv1.FieldManager))...)
 }
 
 // Apply writes an object by server-side apply: fields that others added stay, and fields that
@@ -73,7 +73,7 @@ func (w *Writer) Apply(ctx context.Context, o client.Object, opts ...client.Appl
 		return err
 	}
 	return w.client.Apply(ctx, client.ApplyConfigurationFromUnstructured(&unstructured.Unstructured{Object: fields}),
-		append(opts, client.FieldOwner(kafkav1.FieldManager), client.ForceOwnership)...)
+		append(opts, client.FieldOwner(apiv1.FieldManager), client.ForceOwnership)...)
 }
 
 // Delete deletes the very object that was read, not a later one of the same name. It is no

@@ -8,7 +8,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	kafkav1 "github.com/sluice-kafka/sluice/api/v1"
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/internal/cluster/brokerconfig"
 	"github.com/sluice-kafka/sluice/internal/cluster/brokerpod"
 	"github.com/sluice-kafka/sluice/internal/cluster/clustercerts"
@@ -46,11 +46,11 @@ func (p *Plan) certifiedNodes(s *State) []nodepool.Node {
 		desired[m.Pod] = true
 	}
 	for _, pod := range s.Pods {
-		pool := pod.Labels[kafkav1.LabelPoolName]
+		pool := pod.Labels[apiv1.LabelPoolName]
 		if id, ok := nodeIDOf(pod, s.Kafka.Name, pool); ok && !desired[pod.Name] {
 			nodes = append(nodes, nodepool.Node{
 				ID: id, Pool: pool, Pod: pod.Name,
-				Broker: pod.Labels[kafkav1.LabelBrokerRole] == "true", Controller: pod.Labels[kafkav1.LabelControllerRole] == "true",
+				Broker: pod.Labels[apiv1.LabelBrokerRole] == "true", Controller: pod.Labels[apiv1.LabelControllerRole] == "true",
 			})
 		}
 	}

@@ -13,7 +13,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	kafkav1 "github.com/sluice-kafka/sluice/api/v1"
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/internal/cluster/brokerconfig"
 	"github.com/sluice-kafka/sluice/internal/kafka/observed"
 )
@@ -109,7 +109,7 @@ func (s *State) recordedID() (string, error) {
 		}
 	}
 	for _, name := range slices.Sorted(maps.Keys(s.Claims)) {
-		if id := s.Claims[name].Annotations[kafkav1.AnnotationClusterID]; id != "" {
+		if id := s.Claims[name].Annotations[apiv1.AnnotationClusterID]; id != "" {
 			by[id] = append(by[id], "PersistentVolumeClaim "+name)
 		}
 	}
@@ -124,16 +124,16 @@ func (s *State) recordedID() (string, error) {
 			ErrKeptDisks, strings.Join(clusters, "; "), s.deleteClaims())
 	case len(ids) == 1 && !isClusterID(ids[0]):
 		return "", fmt.Errorf("%w: %s has the annotation %s: %q, which is not the ID of a Kafka cluster. Set it to the cluster.id in meta.properties on the disk",
-			ErrKeptDisks, shortList(by[ids[0]]), kafkav1.AnnotationClusterID, ids[0])
+			ErrKeptDisks, shortList(by[ids[0]]), apiv1.AnnotationClusterID, ids[0])
 	case len(ids) == 0 && len(s.Claims) > 0 && len(s.Pods) == 0:
 		return "", fmt.Errorf("%w: it is not known which Kafka cluster they belong to. Annotate the claims with %s=ID, which is the cluster.id in meta.properties "+
-			"on each disk, or delete them for a new, empty cluster: %s", ErrKeptDisks, kafkav1.AnnotationClusterID, s.deleteClaims())
+			"on each disk, or delete them for a new, empty cluster: %s", ErrKeptDisks, apiv1.AnnotationClusterID, s.deleteClaims())
 	}
 	return strings.Join(ids, ""), nil
 }
 
 func (s *State) deleteClaims() string {
-	return fmt.Sprintf("kubectl delete pvc -n %s -l %s=%s", s.Kafka.Namespace, kafkav1.LabelCluster, s.Kafka.Name)
+	return fmt.Sprintf("kubectl delete pvc -n %s -l %s=%s", s.Kafka.Namespace, apiv1.LabelCluster, s.Kafka.Name)
 }
 
 // checkMetadata checks that the controllers have the cluster's metadata: brokers set aside the replicas
@@ -154,7 +154,7 @@ func (p *Plan) checkMetadata(s *State) error {
 	}
 	var unused []string
 	for _, name := range slices.Sorted(maps.Keys(s.Claims)) {
-		if labels := s.Claims[name].Labels; labels[kafkav1.LabelControllerRole] == "true" && !controllers[labels[kafkav1.LabelPodName]] {
+		if labels := s.Claims[name].Labels; labels[apiv1.LabelControllerRole] == "true" && !controllers[labels[apiv1.LabelPodName]] {
 			unused = append(unused, name)
 		}
 	}

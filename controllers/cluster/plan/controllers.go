@@ -7,7 +7,7 @@ import (
 	"strconv"
 	"strings"
 
-	kafkav1 "github.com/sluice-kafka/sluice/api/v1"
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 )
 
 // The voters of a cluster are in the configuration of each node (controller.quorum.voters), and never change. If
@@ -22,8 +22,8 @@ func (s *State) controllersWithoutPool() []string {
 	}
 	gone := map[string]bool{}
 	for _, cm := range s.ConfigMaps {
-		name := cm.Labels[kafkav1.LabelPoolName]
-		if cm.Labels[kafkav1.LabelControllerRole] == "true" && s.Pool(name) == nil && s.hasControllers(name) {
+		name := cm.Labels[apiv1.LabelPoolName]
+		if cm.Labels[apiv1.LabelControllerRole] == "true" && s.Pool(name) == nil && s.hasControllers(name) {
 			gone[name] = true
 		}
 	}
@@ -129,13 +129,13 @@ func (n *poolNodes) controllerRefusal() string {
 	switch {
 	case !n.wasController:
 		return fmt.Sprintf("KafkaNodePool %s would add controllers, and %s: remove %s from its spec.roles, or delete the pool",
-			n.pool.Name, fixed, kafkav1.RoleController)
+			n.pool.Name, fixed, apiv1.RoleController)
 	case n.pool.DeletionTimestamp != nil:
 		return fmt.Sprintf("KafkaNodePool %s is being deleted and has controllers, without which the cluster is lost, so its nodes stay. "+
 			"To keep the cluster, remove the finalizer %s from the pool and apply the pool again; to remove the cluster, delete the Kafka",
-			n.pool.Name, kafkav1.FinalizerNodePool)
+			n.pool.Name, apiv1.FinalizerNodePool)
 	case !n.controller:
-		return fmt.Sprintf("KafkaNodePool %s would remove controllers, and %s: add %s to its spec.roles again", n.pool.Name, fixed, kafkav1.RoleController)
+		return fmt.Sprintf("KafkaNodePool %s would remove controllers, and %s: add %s to its spec.roles again", n.pool.Name, fixed, apiv1.RoleController)
 	}
 	return fmt.Sprintf("KafkaNodePool %s has %d controllers, and %s: set its spec.replicas to %[2]d again", n.pool.Name, len(n.Current), fixed)
 }

@@ -11,7 +11,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/utils/ptr"
 
-	kafkav1 "github.com/sluice-kafka/sluice/api/v1"
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/internal/cluster/brokerconfig"
 	"github.com/sluice-kafka/sluice/internal/cluster/brokerpod"
 	"github.com/sluice-kafka/sluice/internal/kafka/observed"
@@ -34,7 +34,7 @@ func (p *Plan) offlineLogDirs(observation observed.Cluster) string {
 		return ""
 	}
 	return fmt.Sprintf("these log directories are offline after a disk error, and so are the replicas in them: %s. The pod's log names the error. "+
-		"Repair the disk, then annotate the pod with %s: \"true\" to restart it", shortList(offline), kafkav1.AnnotationManualRollingUpdate)
+		"Repair the disk, then annotate the pod with %s: \"true\" to restart it", shortList(offline), apiv1.AnnotationManualRollingUpdate)
 }
 
 // diskOf names the claim of a log directory in parentheses; empty if it has none.
@@ -87,7 +87,7 @@ func (s *State) returnedClaims(m *Node) []string {
 	var names []string
 	for _, c := range m.claims {
 		live := s.Claims[c.Name]
-		if live != nil && live.Annotations[kafkav1.AnnotationVolumeRemoved] == "true" && !slices.Contains(claimNames(s.Pods[m.Pod]), c.Name) {
+		if live != nil && live.Annotations[apiv1.AnnotationVolumeRemoved] == "true" && !slices.Contains(claimNames(s.Pods[m.Pod]), c.Name) {
 			names = append(names, c.Name)
 		}
 	}
@@ -162,7 +162,7 @@ func (p *Plan) otherClustersDisks(s *State) string {
 		for _, c := range m.claims {
 			id := ""
 			if live := s.Claims[c.Name]; live != nil {
-				id = live.Annotations[kafkav1.AnnotationClusterID]
+				id = live.Annotations[apiv1.AnnotationClusterID]
 			}
 			if id != "" && s.Kafka.Status.ClusterID != "" && id != s.Kafka.Status.ClusterID {
 				names = append(names, c.Name)
@@ -183,7 +183,7 @@ func (p *Plan) otherClustersDisks(s *State) string {
 // may hold them. Kafka would replace these by empty replicas, even if there is no other copy.
 func (s *State) volumesInUse(m *Node, observation observed.Cluster) []string {
 	pod := s.Pods[m.Pod]
-	if !IsLive(pod) || pod.Labels[kafkav1.LabelBrokerRole] != "true" || s.Kafka.Annotations[kafkav1.AnnotationSkipScaleDownCheck] == "true" {
+	if !IsLive(pod) || pod.Labels[apiv1.LabelBrokerRole] != "true" || s.Kafka.Annotations[apiv1.AnnotationSkipScaleDownCheck] == "true" {
 		return nil
 	}
 	var kept []string
@@ -258,7 +258,7 @@ func (p *Plan) volumesInUse(s *State, observation observed.Cluster) string {
 	}
 	return fmt.Sprintf("node pools no longer list volumes that hold replicas, which would be lost: %s. These brokers keep their volumes and are not restarted. "+
 		"Put the volumes back, and empty them first with a KafkaRebalance of mode %s. To lose the replicas, annotate the Kafka with %s: \"true\"",
-		shortList(kept), kafkav1.ModeRemoveDisks, kafkav1.AnnotationSkipScaleDownCheck)
+		shortList(kept), apiv1.ModeRemoveDisks, apiv1.AnnotationSkipScaleDownCheck)
 }
 
 // removedVolumes are the changes after which the claims that pods mount say whether the next restart
@@ -277,11 +277,11 @@ func (p *Plan) removedVolumes(s *State) []Change {
 				continue // nothing was ever written to it
 			}
 			removed := !slices.Contains(next, name)
-			if removed == (claim.Annotations[kafkav1.AnnotationVolumeRemoved] == "true") {
+			if removed == (claim.Annotations[apiv1.AnnotationVolumeRemoved] == "true") {
 				continue
 			}
 			changed := claim.DeepCopy()
-			metav1.SetMetaDataAnnotation(&changed.ObjectMeta, kafkav1.AnnotationVolumeRemoved, strconv.FormatBool(removed))
+			metav1.SetMetaDataAnnotation(&changed.ObjectMeta, apiv1.AnnotationVolumeRemoved, strconv.FormatBool(removed))
 			changes = append(changes, Change{Verb: Patch, Object: changed, Live: claim, Reason: "its volume is removed from the node, or no longer removed"})
 		}
 	}

@@ -5,7 +5,7 @@ import (
 	"maps"
 	"slices"
 
-	kafkav1 "github.com/sluice-kafka/sluice/api/v1"
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/internal/cluster/brokerconfig"
 	"github.com/sluice-kafka/sluice/internal/cluster/brokerpod"
 )
@@ -21,7 +21,7 @@ type encryption struct {
 // decideEncryption returns the next stage of a cluster. A step is finished before the next one begins,
 // because only nodes in neighbouring stages can connect to each other.
 func (p *Plan) decideEncryption(s *State) encryption {
-	desired := s.Kafka.Annotations[kafkav1.AnnotationEncryption]
+	desired := s.Kafka.Annotations[apiv1.AnnotationEncryption]
 	stages := p.encryptionStages(s)
 	if len(stages) == 0 || s.isNew() && !slices.ContainsFunc(slices.Collect(maps.Values(s.Pods)), podIsReady) {
 		e := brokerconfig.Encrypted
@@ -95,19 +95,19 @@ func (p *Plan) encryptionProgress(s *State) (reason, message string) {
 	switch e := p.encryption; {
 	case e.lowest == brokerconfig.Encrypted && e.target == brokerconfig.Encrypted:
 		return "", ""
-	case s.NoCertManager && max(e.lowest, e.stage) != brokerconfig.Plain && s.Kafka.Annotations[kafkav1.AnnotationEncryption] != "false":
+	case s.NoCertManager && max(e.lowest, e.stage) != brokerconfig.Plain && s.Kafka.Annotations[apiv1.AnnotationEncryption] != "false":
 		return reasonEncrypting, "the connections between nodes are not completely encrypted yet, and the next rolling restart waits: " + s.neededForCertificates()
 	case e.stage != brokerconfig.Plain && e.target == brokerconfig.Encrypted:
 		return reasonEncrypting, fmt.Sprintf("the connections between nodes are being encrypted: rolling restart %d of %d", e.stage, encryptionSteps)
 	case e.lowest != brokerconfig.Plain || e.stage != brokerconfig.Plain:
 		return reasonEncrypting, fmt.Sprintf("the encryption between nodes is being removed, because the annotation %s is \"false\": %d more rolling restarts",
-			kafkav1.AnnotationEncryption, max(e.stage, 1))
+			apiv1.AnnotationEncryption, max(e.stage, 1))
 	}
 	message = fmt.Sprintf("the connections between nodes, to the ports %d and %d, are neither encrypted nor authenticated: the NetworkPolicy %s blocks other clients "+
 		"if the network plugin enforces it. ", brokerconfig.ControlPlanePort, brokerconfig.ReplicationPort, brokerpod.NetworkPolicyName(s.Kafka.Name))
-	advice := fmt.Sprintf("To encrypt them, annotate this Kafka with %s=true: all nodes restart %d times, one after another", kafkav1.AnnotationEncryption, encryptionSteps)
+	advice := fmt.Sprintf("To encrypt them, annotate this Kafka with %s=true: all nodes restart %d times, one after another", apiv1.AnnotationEncryption, encryptionSteps)
 	if s.NoCertManager {
-		advice = fmt.Sprintf("To encrypt them, %s, then annotate this Kafka with %s=true", s.neededForCertificates(), kafkav1.AnnotationEncryption)
+		advice = fmt.Sprintf("To encrypt them, %s, then annotate this Kafka with %s=true", s.neededForCertificates(), apiv1.AnnotationEncryption)
 	}
 	return reasonPlainListeners, message + advice
 }

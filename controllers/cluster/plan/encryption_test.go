@@ -7,7 +7,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	apiextensionsv1 "k8s.io/apiextensions-apiserver/pkg/apis/apiextensions/v1"
 
-	kafkav1 "github.com/sluice-kafka/sluice/api/v1"
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/internal/cluster/brokerconfig"
 )
 
@@ -35,9 +35,9 @@ func TestEncryptionChangesInSteps(t *testing.T) {
 		{name: "a pod created by hand", stages: []brokerconfig.Encryption{encrypted, plain, encrypted}, want: encrypted},
 	} {
 		t.Run(test.name, func(t *testing.T) {
-			s := &State{Kafka: &kafkav1.Kafka{}, Pods: map[string]*corev1.Pod{}, NoCertManager: test.noCertManager}
+			s := &State{Kafka: &apiv1.Kafka{}, Pods: map[string]*corev1.Pod{}, NoCertManager: test.noCertManager}
 			if test.annotation != "" {
-				s.Kafka.Annotations = map[string]string{kafkav1.AnnotationEncryption: test.annotation}
+				s.Kafka.Annotations = map[string]string{apiv1.AnnotationEncryption: test.annotation}
 			}
 			for i, stage := range test.stages {
 				s.Pods[string(rune('a'+i))] = &corev1.Pod{Spec: corev1.PodSpec{Containers: []corev1.Container{{Env: []corev1.EnvVar{{Name: brokerconfig.EnvEncryption, Value: stage.String()}}}}}}
@@ -58,7 +58,7 @@ func TestAdviceWithoutCertificates(t *testing.T) {
 			"not installed": {map[string]*corev1.Secret{}, "install cert-manager"},
 			"not permitted": {nil, "clusters.certificates"},
 		} {
-			p, s := &Plan{encryption: encryption{lowest, lowest, lowest}}, &State{Kafka: &kafkav1.Kafka{}, Secrets: test.secrets, NoCertManager: true}
+			p, s := &Plan{encryption: encryption{lowest, lowest, lowest}}, &State{Kafka: &apiv1.Kafka{}, Secrets: test.secrets, NoCertManager: true}
 			if _, message := p.encryptionProgress(s); !strings.Contains(message, test.want) {
 				t.Errorf("%s, %s: %q does not say %q", lowest, name, message, test.want)
 			}
@@ -68,7 +68,7 @@ func TestAdviceWithoutCertificates(t *testing.T) {
 
 func TestAuthorizationThatIsNotInEffectIsReported(t *testing.T) {
 	for lowest := brokerconfig.Plain; lowest <= brokerconfig.Encrypted; lowest++ {
-		p, s := &Plan{encryption: encryption{lowest: lowest}}, &State{Kafka: &kafkav1.Kafka{}}
+		p, s := &Plan{encryption: encryption{lowest: lowest}}, &State{Kafka: &apiv1.Kafka{}}
 		if message := p.openAuthorization(s); message != "" {
 			t.Errorf("%s: without authorization it says %q", lowest, message)
 		}

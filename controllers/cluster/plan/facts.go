@@ -10,7 +10,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/utils/ptr"
 
-	kafkav1 "github.com/sluice-kafka/sluice/api/v1"
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/internal/cluster/brokerconfig"
 	"github.com/sluice-kafka/sluice/internal/cluster/facts"
 	"github.com/sluice-kafka/sluice/internal/kafka/observed"
@@ -120,7 +120,7 @@ func (p *Plan) PublishedFacts(s *State, observation observed.Cluster) (*corev1.C
 	// Without blockOwnerDeletion, which would need permission to change the finalizers of Kafkas if the
 	// admission plugin OwnerReferencesPermissionEnforcement is on.
 	cm.OwnerReferences = []metav1.OwnerReference{{
-		APIVersion: kafkav1.GroupVersion.String(), Kind: kafkav1.KindKafka, Name: s.Kafka.Name, UID: s.Kafka.UID, Controller: ptr.To(true),
+		APIVersion: apiv1.GroupVersion.String(), Kind: apiv1.KindKafka, Name: s.Kafka.Name, UID: s.Kafka.UID, Controller: ptr.To(true),
 	}}
 	return cm, nil
 }

@@ -3,7 +3,7 @@ package plan
 import (
 	"slices"
 
-	kafkav1 "github.com/sluice-kafka/sluice/api/v1"
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/internal/cluster/brokerpod"
 	"github.com/sluice-kafka/sluice/internal/validation"
 	kafkarules "github.com/sluice-kafka/sluice/internal/validation/kafka"
@@ -32,8 +32,8 @@ var tolerated = []string{
 // applied after their Kafka.
 func validate(s *State) (faults, missing []string) {
 	kafka := s.Kafka.DeepCopy()
-	kafka.Status = kafkav1.KafkaStatus{}
-	pools := make([]kafkav1.KafkaNodePool, 0, len(s.Pools))
+	kafka.Status = apiv1.KafkaStatus{}
+	pools := make([]apiv1.KafkaNodePool, 0, len(s.Pools))
 	for _, p := range s.Pools {
 		pools = append(pools, *p)
 	}
@@ -50,10 +50,10 @@ func validate(s *State) (faults, missing []string) {
 	}
 	// Privileged pods are refused when they are rendered. They are no reason to stop managing a running cluster.
 	opts := rule.Options{AllowPrivilegedPods: true}
-	neighbours := rule.Neighbours{Kafka: kafka, Pools: pools, AllPools: true, SameSource: true}
-	add("Kafka "+s.Kafka.Name, validation.Judge(kafka, nil, neighbours, opts))
+	related := rule.Related{Kafka: kafka, Pools: pools, AllPools: true, SameSource: true}
+	add("Kafka "+s.Kafka.Name, validation.Validate(kafka, nil, related, opts))
 	for _, p := range s.Pools {
-		add("KafkaNodePool "+p.Name, validation.Judge(p, nil, neighbours, opts))
+		add("KafkaNodePool "+p.Name, validation.Validate(p, nil, related, opts))
 	}
 	// A broker would be stopped, and its next pod would wait for its rack forever.
 	if s.RacksUnreadable && brokerpod.RackKey(brokerpod.Input{Kafka: kafka}) != "" {

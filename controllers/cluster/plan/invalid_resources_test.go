@@ -7,7 +7,7 @@ import (
 	apiextensionsv1 "k8s.io/apiextensions-apiserver/pkg/apis/apiextensions/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	kafkav1 "github.com/sluice-kafka/sluice/api/v1"
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/internal/validation"
 	"github.com/sluice-kafka/sluice/internal/validation/rule"
 )
@@ -16,13 +16,13 @@ import (
 func TestOldSecuritySettingsDoNotStopACluster(t *testing.T) {
 	t.Parallel()
 	raw := func(text string) *apiextensionsv1.JSON { return &apiextensionsv1.JSON{Raw: []byte(text)} }
-	kafka := &kafkav1.Kafka{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "orders", Annotations: map[string]string{
-		kafkav1.AnnotationSluiceManaged: "true", kafkav1.AnnotationEncryption: "yes",
+	kafka := &apiv1.Kafka{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "orders", Annotations: map[string]string{
+		apiv1.AnnotationSluiceManaged: "true", apiv1.AnnotationEncryption: "yes",
 	}}}
 	kafka.Spec.ClusterCA = raw(`{"validityDays":30,"renewalDays":30}`)
 	kafka.Spec.Kafka.Authorization = raw(`{"type":"simple","superUsers":["a;b"]}`)
-	kafka.Spec.Kafka.Listeners = []kafkav1.KafkaListener{{Name: "clients", Port: 9093, Type: kafkav1.ListenerInternal, Authentication: raw(`{"type":"tls"}`)}}
-	if refused := validation.Judge(kafka, nil, rule.Neighbours{}, rule.Options{}).Errors(); len(refused) != 4 {
+	kafka.Spec.Kafka.Listeners = []apiv1.KafkaListener{{Name: "clients", Port: 9093, Type: apiv1.ListenerInternal, Authentication: raw(`{"type":"tls"}`)}}
+	if refused := validation.Validate(kafka, nil, rule.Related{}, rule.Options{}).Errors(); len(refused) != 4 {
 		t.Errorf("admission refuses %v", refused)
 	}
 	if faults, _ := validate(&State{Kafka: kafka}); len(faults) > 0 {
@@ -33,11 +33,11 @@ func TestOldSecuritySettingsDoNotStopACluster(t *testing.T) {
 // Without encrypted connections between nodes, nobody would check what clients may do.
 func TestAuthorizationIsNotLostWithTheEncryption(t *testing.T) {
 	t.Parallel()
-	kafka := &kafkav1.Kafka{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "orders", Annotations: map[string]string{
-		kafkav1.AnnotationSluiceManaged: "true", kafkav1.AnnotationEncryption: "false",
+	kafka := &apiv1.Kafka{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "orders", Annotations: map[string]string{
+		apiv1.AnnotationSluiceManaged: "true", apiv1.AnnotationEncryption: "false",
 	}}}
 	kafka.Spec.Kafka.Authorization = &apiextensionsv1.JSON{Raw: []byte(`{"type":"simple"}`)}
-	if faults, _ := validate(&State{Kafka: kafka}); len(faults) != 1 || !strings.Contains(faults[0], kafkav1.AnnotationEncryption) {
+	if faults, _ := validate(&State{Kafka: kafka}); len(faults) != 1 || !strings.Contains(faults[0], apiv1.AnnotationEncryption) {
 		t.Errorf("faults: %v", faults)
 	}
 }

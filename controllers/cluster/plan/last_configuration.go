@@ -11,7 +11,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	kafkav1 "github.com/sluice-kafka/sluice/api/v1"
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/internal/cluster/brokerpod"
 	"github.com/sluice-kafka/sluice/internal/cluster/nodepool"
 	"github.com/sluice-kafka/sluice/internal/rebalance/kafkarebalance"
@@ -53,7 +53,7 @@ func (s *State) RestoreRevisions() {
 			continue
 		}
 		s.Unannotated = append(s.Unannotated, name)
-		annotations := map[string]string{kafkav1.AnnotationRevision: unknownRevision}
+		annotations := map[string]string{apiv1.AnnotationRevision: unknownRevision}
 		if revisions := s.revisionsOf(name); len(revisions) > 0 {
 			// The latest parts may be those of a pod that replaces this one later.
 			if parts, err := brokerpod.ReadAccepted(revisions[len(revisions)-1]); err == nil {
@@ -116,7 +116,7 @@ func (m *Node) partsToStore(s *State) []brokerpod.Parts {
 	if pod == nil || IsLive(pod) || len(s.revisionsOf(m.Pod)) == 0 {
 		all = append(all, m.parts)
 	}
-	if pod != nil && pod.Annotations[kafkav1.AnnotationManualRollingUpdate] == "true" && m.Next.Pod != nil && !m.Incomplete && !m.lacksCertificate {
+	if pod != nil && pod.Annotations[apiv1.AnnotationManualRollingUpdate] == "true" && m.Next.Pod != nil && !m.Incomplete && !m.lacksCertificate {
 		all = append(all, m.Next)
 	}
 	return all
@@ -182,9 +182,9 @@ func PausedPlan(s *State) *Plan {
 // PausedMessage says what waits for the end of a pause, and which pods are down.
 func (p *Plan) PausedMessage(s *State, failed error) string {
 	message := fmt.Sprintf("changes of the Kafka and its node pools, rebalances, scaling and restarts wait until the annotation %s is removed; "+
-		"pods that go missing are recreated as they were", kafkav1.AnnotationPauseReconciliation)
+		"pods that go missing are recreated as they were", apiv1.AnnotationPauseReconciliation)
 	for _, r := range s.Rebalances {
-		if kafkarebalance.KafkaOf(r) == s.Kafka.Name && r.State() == kafkav1.RebalanceRebalancing {
+		if kafkarebalance.KafkaOf(r) == s.Kafka.Name && r.State() == apiv1.RebalanceRebalancing {
 			message += "; the moves of KafkaRebalance " + r.Name + " are stopped, and its status says when they have ended"
 		}
 	}

@@ -8,7 +8,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	kafkav1 "github.com/sluice-kafka/sluice/api/v1"
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/internal/cluster/brokerconfig"
 	"github.com/sluice-kafka/sluice/internal/cluster/brokerpod"
 	"github.com/sluice-kafka/sluice/internal/cluster/emptydisks"
@@ -18,12 +18,12 @@ import (
 
 // metadataVolume is the volume of a node's metadata log. It is in the node's configuration file, or in
 // the annotation of a claim if the node is restored from its disks.
-func (s *State) metadataVolume(pool *kafkav1.KafkaNodePool, node nodepool.Node) string {
+func (s *State) metadataVolume(pool *apiv1.KafkaNodePool, node nodepool.Node) string {
 	if name := brokerconfig.MetadataVolume(s.optionsOf(node.Pod)); name != "" {
 		return name
 	}
 	for _, v := range brokerconfig.Volumes(pool, node) {
-		if c := s.Claims[v.ClaimName]; c != nil && c.Annotations[kafkav1.AnnotationMetadataLog] == "true" {
+		if c := s.Claims[v.ClaimName]; c != nil && c.Annotations[apiv1.AnnotationMetadataLog] == "true" {
 			return v.Name
 		}
 	}
@@ -35,7 +35,7 @@ func (s *State) metadataVolume(pool *kafkav1.KafkaNodePool, node nodepool.Node) 
 func (p *Plan) metadataVolumes() map[string][]int64 {
 	all := map[string][]int64{}
 	for _, m := range p.Nodes {
-		if m.pool.Spec.Storage == nil || m.pool.Spec.Storage.Type != kafkav1.StorageJBOD {
+		if m.pool.Spec.Storage == nil || m.pool.Spec.Storage.Type != apiv1.StorageJBOD {
 			continue
 		}
 		for _, v := range brokerconfig.Volumes(m.pool, m.Node) {
@@ -131,7 +131,7 @@ func (m *Node) newPod(s *State) *corev1.Pod {
 // PermitFormatting returns a copy of a controller's pod that may format an empty disk.
 func PermitFormatting(pod *corev1.Pod) *corev1.Pod {
 	pod = pod.DeepCopy()
-	metav1.SetMetaDataAnnotation(&pod.ObjectMeta, kafkav1.AnnotationStart, "true")
+	metav1.SetMetaDataAnnotation(&pod.ObjectMeta, apiv1.AnnotationStart, "true")
 	return pod
 }
 
@@ -144,7 +144,7 @@ func (p *Plan) ControllerPods(s *State) (waiting, done []*corev1.Pod) {
 		case !m.Controller || !IsLive(pod):
 		case brokerpod.AwaitsMetadata(pod):
 			waiting = append(waiting, pod)
-		case podIsReady(pod) && pod.Annotations[kafkav1.AnnotationStart] == "true":
+		case podIsReady(pod) && pod.Annotations[apiv1.AnnotationStart] == "true":
 			done = append(done, pod)
 		}
 	}
@@ -153,7 +153,7 @@ func (p *Plan) ControllerPods(s *State) (waiting, done []*corev1.Pod) {
 
 // awaitsFiles reports whether somebody may be copying files to a node's disk, or from it.
 func awaitsFiles(pod *corev1.Pod) bool {
-	return IsLive(pod) && (brokerpod.AwaitsMetadata(pod) || pod.Annotations[kafkav1.AnnotationStart] == "false")
+	return IsLive(pod) && (brokerpod.AwaitsMetadata(pod) || pod.Annotations[apiv1.AnnotationStart] == "false")
 }
 
 // FormattingInput is the observed state that decides whether controllers may format their disks. The

@@ -10,14 +10,14 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	"sigs.k8s.io/controller-runtime/pkg/controller/controllerutil"
 
-	kafkav1 "github.com/sluice-kafka/sluice/api/v1"
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/internal/cluster/nodepool"
 	"github.com/sluice-kafka/sluice/internal/kafka/observed"
 )
 
 // poolNodes are the desired nodes and roles of a pool.
 type poolNodes struct {
-	pool *kafkav1.KafkaNodePool
+	pool *apiv1.KafkaNodePool
 	nodepool.Assignment
 	// broker and controller are the desired roles.
 	broker, controller bool
@@ -61,7 +61,7 @@ func (s *State) currentIDs() map[string][]int32 {
 		reserve(p.Name, s.idsInUse(p))
 	}
 	for _, c := range slices.SortedFunc(maps.Values(s.Claims), newestFirst) {
-		p := s.Pool(c.Labels[kafkav1.LabelPoolName])
+		p := s.Pool(c.Labels[apiv1.LabelPoolName])
 		if p == nil || len(p.Status.NodeIDs) > 0 || p.Status.ClusterID != "" {
 			continue
 		}
@@ -135,7 +135,7 @@ func (s *State) takenIDs(known observed.Registration) []int32 {
 	}
 	// A deleted pool may be applied again to use its kept claims.
 	for _, c := range s.Claims {
-		if name := c.Labels[kafkav1.LabelPoolName]; s.Pool(name) == nil {
+		if name := c.Labels[apiv1.LabelPoolName]; s.Pool(name) == nil {
 			if id, ok := nodeIDOf(c, s.Kafka.Name, name); ok {
 				taken = append(taken, id)
 			}
@@ -148,7 +148,7 @@ func (s *State) takenIDs(known observed.Registration) []int32 {
 // may no longer exist in Kubernetes, but hold replicas: a new broker with its ID would replace it with an
 // empty disk.
 func (s *State) hasRegistration(currentIDs map[string][]int32) bool {
-	return s.Kafka.Status.KafkaMetadataVersion != "" && slices.ContainsFunc(s.Pools, func(p *kafkav1.KafkaNodePool) bool {
+	return s.Kafka.Status.KafkaMetadataVersion != "" && slices.ContainsFunc(s.Pools, func(p *apiv1.KafkaNodePool) bool {
 		return s.wasBroker(p) && len(currentIDs[p.Name]) > 0
 	})
 }
@@ -171,10 +171,10 @@ func (l layout) stayingBrokers() (staying, gained []int32) {
 }
 
 // PoolsToKeep are the pools that need the finalizer.
-func (p *Plan) PoolsToKeep(s *State) []*kafkav1.KafkaNodePool {
-	var pools []*kafkav1.KafkaNodePool
+func (p *Plan) PoolsToKeep(s *State) []*apiv1.KafkaNodePool {
+	var pools []*apiv1.KafkaNodePool
 	for _, pool := range s.Pools {
-		if pool.DeletionTimestamp == nil && !controllerutil.ContainsFinalizer(pool, kafkav1.FinalizerNodePool) {
+		if pool.DeletionTimestamp == nil && !controllerutil.ContainsFinalizer(pool, apiv1.FinalizerNodePool) {
 			pools = append(pools, pool)
 		}
 	}
@@ -182,11 +182,11 @@ func (p *Plan) PoolsToKeep(s *State) []*kafkav1.KafkaNodePool {
 }
 
 // PoolsToRelease are the deleted pools that no longer need the finalizer, because their nodes are gone.
-func (p *Plan) PoolsToRelease(s *State) []*kafkav1.KafkaNodePool {
-	var pools []*kafkav1.KafkaNodePool
+func (p *Plan) PoolsToRelease(s *State) []*apiv1.KafkaNodePool {
+	var pools []*apiv1.KafkaNodePool
 	for _, n := range p.layout.pools {
 		pool := s.Pool(n.pool.Name)
-		if pool.DeletionTimestamp != nil && len(n.Current) == 0 && len(s.idsInUse(pool)) == 0 && controllerutil.ContainsFinalizer(pool, kafkav1.FinalizerNodePool) {
+		if pool.DeletionTimestamp != nil && len(n.Current) == 0 && len(s.idsInUse(pool)) == 0 && controllerutil.ContainsFinalizer(pool, apiv1.FinalizerNodePool) {
 			pools = append(pools, pool)
 		}
 	}
@@ -195,8 +195,8 @@ func (p *Plan) PoolsToRelease(s *State) []*kafkav1.KafkaNodePool {
 
 // UncommittedPools are copies of the pools whose status does not have the nodes and roles of the plan
 // yet, with that status.
-func (p *Plan) UncommittedPools(s *State) []*kafkav1.KafkaNodePool {
-	var pools []*kafkav1.KafkaNodePool
+func (p *Plan) UncommittedPools(s *State) []*apiv1.KafkaNodePool {
+	var pools []*apiv1.KafkaNodePool
 	for _, pool := range s.Pools {
 		c, status := p.commitments[pool.Name], pool.Status
 		if slices.Equal(status.NodeIDs, c.nodeIDs) && slices.Equal(status.Roles, c.roles) && status.ClusterID == s.Kafka.Status.ClusterID {
@@ -212,7 +212,7 @@ func (p *Plan) UncommittedPools(s *State) []*kafkav1.KafkaNodePool {
 // SkipPool removes the changes of a pool's nodes from the plan, because its status or finalizer cannot be
 // written. It returns false if that is impossible: if the pool's controllers change, which the
 // configurations of all nodes name.
-func (p *Plan) SkipPool(s *State, pool *kafkav1.KafkaNodePool, changes *Changes) bool {
+func (p *Plan) SkipPool(s *State, pool *apiv1.KafkaNodePool, changes *Changes) bool {
 	ofPool := func(n nodepool.Node) bool { return n.Pool == pool.Name }
 	if slices.ContainsFunc(p.Removed, func(n nodepool.Node) bool { return ofPool(n) && n.Controller }) {
 		return false
@@ -245,10 +245,10 @@ func commitmentOf(n poolNodes, ids []int32, broker bool) commitment {
 		c.nodeIDs = append(c.nodeIDs, int64(id))
 	}
 	if n.controller {
-		c.roles = append(c.roles, kafkav1.RoleController)
+		c.roles = append(c.roles, apiv1.RoleController)
 	}
 	if broker {
-		c.roles = append(c.roles, kafkav1.RoleBroker)
+		c.roles = append(c.roles, apiv1.RoleBroker)
 	}
 	return c
 }
@@ -268,5 +268,5 @@ func (s *State) ignoredPools() string {
 		return ""
 	}
 	return fmt.Sprintf("these node pools have nodes of another Kafka cluster, and are ignored: %s. Restore their label %s",
-		shortList(s.OtherPools), kafkav1.LabelCluster)
+		shortList(s.OtherPools), apiv1.LabelCluster)
 }

@@ -8,21 +8,21 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	kafkav1 "github.com/sluice-kafka/sluice/api/v1"
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/internal/kafka/observed"
 )
 
 func TestNodeIDOfTwoKeptDisksGoesToThePoolThatHadItLast(t *testing.T) {
 	s := &State{
-		Kafka:  &kafkav1.Kafka{ObjectMeta: metav1.ObjectMeta{Namespace: "kafka", Name: "c"}},
+		Kafka:  &apiv1.Kafka{ObjectMeta: metav1.ObjectMeta{Namespace: "kafka", Name: "c"}},
 		Claims: map[string]*corev1.PersistentVolumeClaim{},
 	}
 	for i, pool := range []string{"a", "b", "c"} {
-		s.Pools = append(s.Pools, &kafkav1.KafkaNodePool{
-			ObjectMeta: metav1.ObjectMeta{Namespace: "kafka", Name: pool}, Spec: kafkav1.KafkaNodePoolSpec{Roles: []string{kafkav1.RoleBroker}},
+		s.Pools = append(s.Pools, &apiv1.KafkaNodePool{
+			ObjectMeta: metav1.ObjectMeta{Namespace: "kafka", Name: pool}, Spec: apiv1.KafkaNodePoolSpec{Roles: []string{apiv1.RoleBroker}},
 		})
 		claim := &corev1.PersistentVolumeClaim{ObjectMeta: metav1.ObjectMeta{
-			Namespace: "kafka", Name: "data-c-" + pool + "-7", Labels: map[string]string{kafkav1.LabelPoolName: pool},
+			Namespace: "kafka", Name: "data-c-" + pool + "-7", Labels: map[string]string{apiv1.LabelPoolName: pool},
 			CreationTimestamp: metav1.Unix([]int64{10, 30, 20}[i], 0),
 		}}
 		s.Claims[claim.Name] = claim

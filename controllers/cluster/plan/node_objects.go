@@ -6,7 +6,7 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 
-	kafkav1 "github.com/sluice-kafka/sluice/api/v1"
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/internal/cluster/brokerconfig"
 	"github.com/sluice-kafka/sluice/internal/cluster/brokerpod"
 	"github.com/sluice-kafka/sluice/internal/cluster/nodepool"
@@ -173,7 +173,7 @@ func (m *Node) acceptedClaims(s *State) []*corev1.PersistentVolumeClaim {
 		all[c.Name] = c
 	}
 	for name, c := range s.Claims {
-		if c.Labels[kafkav1.LabelPodName] == m.Pod {
+		if c.Labels[apiv1.LabelPodName] == m.Pod {
 			all[name] = brokerpod.IdentifiedClaim(m.input, c)
 		}
 	}

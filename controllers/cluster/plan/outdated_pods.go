@@ -8,7 +8,7 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 
-	kafkav1 "github.com/sluice-kafka/sluice/api/v1"
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/internal/cluster/brokerpod"
 	"github.com/sluice-kafka/sluice/internal/cluster/rolling"
 )
@@ -50,8 +50,8 @@ func (m Node) revisionAfter(pod *corev1.Pod) string {
 // with a terminating claim is not restarted, because the claim would be deleted with it.
 func (s *State) isRestartRequested(m Node) bool {
 	pod := s.Pods[m.Pod]
-	return IsLive(pod) && pod.Annotations[kafkav1.AnnotationManualRollingUpdate] == "true" &&
-		m.Next.Pod != nil && m.Next.Pod.Annotations[kafkav1.AnnotationManualRollingUpdate] != "true" &&
+	return IsLive(pod) && pod.Annotations[apiv1.AnnotationManualRollingUpdate] == "true" &&
+		m.Next.Pod != nil && m.Next.Pod.Annotations[apiv1.AnnotationManualRollingUpdate] != "true" &&
 		!m.Incomplete && !m.lacksCertificate && len(s.terminatingClaims(pod)) == 0
 }
 
@@ -61,7 +61,7 @@ func (s *State) restartReason(m Node) string {
 	pod, was := s.Pods[m.Pod], s.lastParts(m.Pod)
 	switch {
 	case brokerpod.Revision(pod) == m.revisionAfter(pod):
-		return fmt.Sprintf("pod %s has the annotation %s", m.Pod, kafkav1.AnnotationManualRollingUpdate)
+		return fmt.Sprintf("pod %s has the annotation %s", m.Pod, apiv1.AnnotationManualRollingUpdate)
 	case was.Pod == nil || m.Next.Pod == nil:
 		return ""
 	}
@@ -91,7 +91,7 @@ func (p *Plan) NodesToRoll(s *State, now time.Time) []rolling.Node {
 			Requested: s.isRestartRequested(m),
 		}
 		if pod != nil {
-			n.Broker, n.Controller = pod.Labels[kafkav1.LabelBrokerRole] == "true", pod.Labels[kafkav1.LabelControllerRole] == "true"
+			n.Broker, n.Controller = pod.Labels[apiv1.LabelBrokerRole] == "true", pod.Labels[apiv1.LabelControllerRole] == "true"
 			n.Revision, n.Starting, n.Failed = brokerpod.Revision(pod), isStarting(pod, now), hasFailed(pod)
 		}
 		// A restart would delete its disk, or interrupt a user who copies files to it.

@@ -9,7 +9,7 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 
-	kafkav1 "github.com/sluice-kafka/sluice/api/v1"
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/internal/cluster/brokerconfig"
 	"github.com/sluice-kafka/sluice/internal/cluster/brokerpod"
 	"github.com/sluice-kafka/sluice/internal/cluster/clustercerts"
@@ -60,7 +60,7 @@ type Plan struct {
 // Node is a desired node with its configuration and objects.
 type Node struct {
 	nodepool.Node
-	pool *kafkav1.KafkaNodePool
+	pool *apiv1.KafkaNodePool
 	// input and config are what its objects are rendered from.
 	input  brokerpod.Input
 	config brokerconfig.File
@@ -118,7 +118,7 @@ func (p *Plan) UpdateMemory(m *Memory) { m.guard, m.rebalance = p.ScaleDown.Memo
 // Decide returns the plan of a cluster for its observed state. It has no side effects.
 func Decide(s *State, observation observed.Cluster, memory Memory, opts Options) *Plan {
 	p := &Plan{versions: decideVersions(s.Kafka, observation.Features), commitments: map[string]commitment{}, operatorNamespace: opts.OperatorNamespace}
-	skip := s.Kafka.Annotations[kafkav1.AnnotationSkipScaleDownCheck] == "true"
+	skip := s.Kafka.Annotations[apiv1.AnnotationSkipScaleDownCheck] == "true"
 	in := scaledown.Input{
 		Pods: s.guardedPods(), Observed: observation, VersionCordons: p.versions.cordons(), Skip: skip, Memory: memory.guard,
 		Interval: opts.EmptyFor, UncordonedInterval: opts.EmptyForUncordoned,
@@ -187,13 +187,13 @@ func (p *Plan) decideNodes(s *State) {
 }
 
 // desiredCordon is the union of the brokers that are being drained and those that the annotation names.
-func (p *Plan) desiredCordon(kafka *kafkav1.Kafka) map[int32]bool {
+func (p *Plan) desiredCordon(kafka *apiv1.Kafka) map[int32]bool {
 	cordoned := map[int32]bool{}
 	for _, id := range p.ScaleDown.Cordon {
 		cordoned[id] = true
 	}
 	// validate reports an invalid list.
-	byHand, _ := nodepool.ParseCordon(kafka.Annotations[kafkav1.AnnotationCordon])
+	byHand, _ := nodepool.ParseCordon(kafka.Annotations[apiv1.AnnotationCordon])
 	for _, m := range p.Nodes {
 		if m.Broker && byHand.Contains(m.ID) {
 			cordoned[m.ID] = true

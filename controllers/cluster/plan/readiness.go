@@ -10,7 +10,7 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 
-	kafkav1 "github.com/sluice-kafka/sluice/api/v1"
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/internal/cluster/brokerconfig"
 	"github.com/sluice-kafka/sluice/internal/cluster/brokerpod"
 	"github.com/sluice-kafka/sluice/internal/cluster/rolling"
@@ -19,30 +19,30 @@ import (
 
 // mainCondition is Ready only if no change is outstanding, because scripts wait for it after a change.
 // A scale-down that is held does not count: a warning reports it, as with Strimzi.
-func (p *Plan) mainCondition(s *State, observation observed.Cluster, failed error) kafkav1.Condition {
+func (p *Plan) mainCondition(s *State, observation observed.Cluster, failed error) apiv1.Condition {
 	if len(p.Problems) > 0 {
 		message := strings.Join(p.Problems, "; ")
 		if slices.ContainsFunc(p.Nodes, func(m Node) bool { return m.DesiredPod != nil }) {
 			message += "; until this is corrected, the pods keep the last accepted configuration, and missing pods are recreated from it"
 		}
-		return Condition(kafkav1.ConditionNotReady, kafkav1.ReasonInvalidResource, message)
+		return Condition(apiv1.ConditionNotReady, apiv1.ReasonInvalidResource, message)
 	}
 	if p.NotStarted != nil {
-		return Condition(kafkav1.ConditionNotReady, ReasonNotStarted, p.NotStarted.Error())
+		return Condition(apiv1.ConditionNotReady, ReasonNotStarted, p.NotStarted.Error())
 	}
 	if p.versions.refusal != "" {
-		return Condition(kafkav1.ConditionNotReady, ReasonVersionUnsupported, p.versions.refusal)
+		return Condition(apiv1.ConditionNotReady, ReasonVersionUnsupported, p.versions.refusal)
 	}
 	if failed != nil {
-		return Condition(kafkav1.ConditionNotReady, ReasonFailed, failed.Error())
+		return Condition(apiv1.ConditionNotReady, ReasonFailed, failed.Error())
 	}
 	if unready := p.unreadyPods(s); len(unready) > 0 {
-		return Condition(kafkav1.ConditionNotReady, ReasonPodsNotReady, "these pods are not ready: "+strings.Join(unready, ", "))
+		return Condition(apiv1.ConditionNotReady, ReasonPodsNotReady, "these pods are not ready: "+strings.Join(unready, ", "))
 	}
 	if outstanding := p.outstanding(s, observation); len(outstanding) > 0 {
-		return Condition(kafkav1.ConditionNotReady, kafkav1.ReasonRollingUpdate, strings.Join(outstanding, "; "))
+		return Condition(apiv1.ConditionNotReady, apiv1.ReasonRollingUpdate, strings.Join(outstanding, "; "))
 	}
-	return Condition(kafkav1.ConditionReady, "", "")
+	return Condition(apiv1.ConditionReady, "", "")
 }
 
 // unreadyPods names the pods that are not ready, with the reasons.

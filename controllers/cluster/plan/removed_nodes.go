@@ -9,7 +9,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	kafkav1 "github.com/sluice-kafka/sluice/api/v1"
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/internal/cluster/brokerconfig"
 	"github.com/sluice-kafka/sluice/internal/cluster/brokerpod"
 	"github.com/sluice-kafka/sluice/internal/cluster/nodepool"
@@ -40,9 +40,9 @@ func (s *State) findLeaving(out *layout, current map[int32]bool) {
 			pod := nodepool.PodName(s.Kafka.Name, n.pool.Name, id)
 			broker := true
 			if cm := s.ConfigMaps[pod]; cm != nil {
-				broker = cm.Labels[kafkav1.LabelBrokerRole] != "false"
+				broker = cm.Labels[apiv1.LabelBrokerRole] != "false"
 			} else if p := s.Pods[pod]; p != nil {
-				broker = p.Labels[kafkav1.LabelBrokerRole] != "false"
+				broker = p.Labels[apiv1.LabelBrokerRole] != "false"
 			}
 			out.leaving[id] = leavingNode{id: id, pool: n.pool.Name, broker: broker}
 		}
@@ -146,7 +146,7 @@ func (l leavingNode) deletions(s *State) []Change {
 // deletes reports whether a claim is deleted with the node.
 func (l leavingNode) deletes(s *State, claim *corev1.PersistentVolumeClaim) bool {
 	id, ok := nodeIDOf(claim, s.Kafka.Name, l.pool)
-	isOfNode := ok && id == l.id && claim.Labels[kafkav1.LabelPoolName] == l.pool
+	isOfNode := ok && id == l.id && claim.Labels[apiv1.LabelPoolName] == l.pool
 	return isOfNode && claim.DeletionTimestamp == nil && s.goesWithNode(claim) && !s.outlivesNode(claim)
 }
 
@@ -182,12 +182,12 @@ func (p *Plan) keptClaims(s *State) []Change {
 	var changes []Change
 	for _, name := range slices.Sorted(maps.Keys(s.Claims)) {
 		claim := s.Claims[name]
-		if nodes[claim.Labels[kafkav1.LabelPodName]] || !s.goesWithNode(claim) || !s.outlivesNode(claim) {
+		if nodes[claim.Labels[apiv1.LabelPodName]] || !s.goesWithNode(claim) || !s.outlivesNode(claim) {
 			continue
 		}
 		desired := claim.DeepCopy()
 		desired.OwnerReferences = nil
-		metav1.SetMetaDataAnnotation(&desired.ObjectMeta, kafkav1.AnnotationDeleteClaim, "false")
+		metav1.SetMetaDataAnnotation(&desired.ObjectMeta, apiv1.AnnotationDeleteClaim, "false")
 		if kept, why := brokerpod.ClaimChange(claim, desired); kept != nil {
 			changes = append(changes, Change{Verb: Patch, Object: kept, Live: claim, Reason: fmt.Sprint(why)})
 		}
@@ -207,7 +207,7 @@ func (s *State) goesWithNode(claim *corev1.PersistentVolumeClaim) bool {
 
 // outlivesNode reports whether a claim's pool has deleteClaim: false. The claim itself may not be updated yet.
 func (s *State) outlivesNode(claim *corev1.PersistentVolumeClaim) bool {
-	pool := s.Pool(claim.Labels[kafkav1.LabelPoolName])
+	pool := s.Pool(claim.Labels[apiv1.LabelPoolName])
 	if pool == nil {
 		return false
 	}
@@ -227,7 +227,7 @@ func (p *Plan) releaseLastBrokers(s *State) {
 		}
 	}
 	for _, pod := range s.Pods {
-		if pod.Labels[kafkav1.LabelBrokerRole] == "true" {
+		if pod.Labels[apiv1.LabelBrokerRole] == "true" {
 			return
 		}
 	}
@@ -248,9 +248,9 @@ func (p *Plan) removesNodes() bool {
 }
 
 // heldMessageFor says why brokers are not removed yet; empty if none is held.
-func heldMessageFor(kafka *kafkav1.Kafka, guard scaledown.Decision, nobodyMoves bool) string {
+func heldMessageFor(kafka *apiv1.Kafka, guard scaledown.Decision, nobodyMoves bool) string {
 	switch {
-	case !autorebalance.Enabled(kafka, kafkav1.ModeRemoveBrokers):
+	case !autorebalance.Enabled(kafka, apiv1.ModeRemoveBrokers):
 		return guard.Message(scaledown.MovesUser)
 	case nobodyMoves:
 		return guard.Message(scaledown.MovesNobody)
@@ -261,7 +261,7 @@ func heldMessageFor(kafka *kafkav1.Kafka, guard scaledown.Decision, nobodyMoves 
 // chosenForRemoval names the nodes that the next scale-down removes first. The annotation that lists
 // them stays after its use, and applies again to a later node with the same ID.
 func (n poolNodes) chosenForRemoval() string {
-	listed, err := nodepool.ParseIDs(n.pool.Annotations[kafkav1.AnnotationRemoveNodeIDs])
+	listed, err := nodepool.ParseIDs(n.pool.Annotations[apiv1.AnnotationRemoveNodeIDs])
 	if err != nil || len(n.Removed) > 0 {
 		return ""
 	}
@@ -275,7 +275,7 @@ func (n poolNodes) chosenForRemoval() string {
 		return ""
 	}
 	return fmt.Sprintf("the annotation %[1]s is still set: the next scale-down removes these nodes first: %[2]s. If it was for an earlier scale-down, remove it: "+
-		"kubectl annotate kafkanodepool %[3]s %[1]s-", kafkav1.AnnotationRemoveNodeIDs, shortList(ids), n.pool.Name)
+		"kubectl annotate kafkanodepool %[3]s %[1]s-", apiv1.AnnotationRemoveNodeIDs, shortList(ids), n.pool.Name)
 }
 
 // removalWaits says which rebalance the removal of empty brokers waits for; empty if it waits for none.

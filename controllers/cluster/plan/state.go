@@ -13,7 +13,7 @@ import (
 	policyv1 "k8s.io/api/policy/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	kafkav1 "github.com/sluice-kafka/sluice/api/v1"
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/internal/cluster/nodepool"
 	"github.com/sluice-kafka/sluice/internal/cluster/scaledown"
 )
@@ -21,9 +21,9 @@ import (
 // State is the observed state of a cluster in Kubernetes. Its objects are shared with the cache and must not
 // be changed.
 type State struct {
-	Kafka *kafkav1.Kafka
+	Kafka *apiv1.Kafka
 	// Pools with the cluster's label, sorted by name.
-	Pools []*kafkav1.KafkaNodePool
+	Pools []*apiv1.KafkaNodePool
 	// OtherPools also have the cluster's label, but their nodes belong to another Kafka cluster.
 	OtherPools []string
 	// Pods, ConfigMaps and Claims of nodes, by name.
@@ -50,7 +50,7 @@ type State struct {
 	// Facts is the ConfigMap of package facts; nil if there is none.
 	Facts *corev1.ConfigMap
 	// Rebalances in the namespace, sorted by name. Not only the cluster's: templates need no label.
-	Rebalances []*kafkav1.KafkaRebalance
+	Rebalances []*apiv1.KafkaRebalance
 	// PodSets are the names of the StrimziPodSets from which Strimzi runs this cluster.
 	PodSets []string
 	// Racks of Kubernetes nodes, by name. Only those that are needed were read.
@@ -60,7 +60,7 @@ type State struct {
 }
 
 // Pool returns a pool by name; nil if there is none.
-func (s *State) Pool(name string) *kafkav1.KafkaNodePool {
+func (s *State) Pool(name string) *apiv1.KafkaNodePool {
 	for _, p := range s.Pools {
 		if p.Name == name {
 			return p
@@ -100,7 +100,7 @@ func nodeIDOf(o client.Object, cluster, pool string) (int32, bool) {
 func idsOf[T client.Object](objects map[string]T, cluster, pool string, keep func(T) bool) []int32 {
 	var ids []int32
 	for _, o := range objects {
-		if o.GetLabels()[kafkav1.LabelPoolName] != pool || !keep(o) {
+		if o.GetLabels()[apiv1.LabelPoolName] != pool || !keep(o) {
 			continue
 		}
 		if id, ok := nodeIDOf(o, cluster, pool); ok {
@@ -118,17 +118,17 @@ func (s *State) runsAsBroker(pod string) (broker, running bool) {
 	if p == nil {
 		return false, false
 	}
-	return p.Labels[kafkav1.LabelBrokerRole] == "true", true
+	return p.Labels[apiv1.LabelBrokerRole] == "true", true
 }
 
 // wasBroker reports whether a pool's nodes have been brokers until now: by its status, which commits a change
 // of roles, or by its pods if the status was lost.
-func (s *State) wasBroker(pool *kafkav1.KafkaNodePool) bool {
+func (s *State) wasBroker(pool *apiv1.KafkaNodePool) bool {
 	if len(pool.Status.Roles) > 0 {
-		return slices.Contains(pool.Status.Roles, kafkav1.RoleBroker)
+		return slices.Contains(pool.Status.Roles, apiv1.RoleBroker)
 	}
 	for _, p := range s.Pods {
-		if p.Labels[kafkav1.LabelPoolName] == pool.Name && IsLive(p) && p.Labels[kafkav1.LabelBrokerRole] == "true" {
+		if p.Labels[apiv1.LabelPoolName] == pool.Name && IsLive(p) && p.Labels[apiv1.LabelBrokerRole] == "true" {
 			return true
 		}
 	}
@@ -137,9 +137,9 @@ func (s *State) wasBroker(pool *kafkav1.KafkaNodePool) bool {
 
 // wasController reports whether a pool's nodes have been controllers until now: by its status, or by its pods
 // and disks if the pool was deleted and applied again.
-func (s *State) wasController(pool *kafkav1.KafkaNodePool) bool {
+func (s *State) wasController(pool *apiv1.KafkaNodePool) bool {
 	if len(pool.Status.Roles) > 0 {
-		return slices.Contains(pool.Status.Roles, kafkav1.RoleController)
+		return slices.Contains(pool.Status.Roles, apiv1.RoleController)
 	}
 	return s.hasControllers(pool.Name)
 }
@@ -151,7 +151,7 @@ func (s *State) hasControllers(pool string) bool {
 
 func hasController[T client.Object](objects map[string]T, pool string) bool {
 	for _, o := range objects {
-		if l := o.GetLabels(); l[kafkav1.LabelPoolName] == pool && l[kafkav1.LabelControllerRole] == "true" {
+		if l := o.GetLabels(); l[apiv1.LabelPoolName] == pool && l[apiv1.LabelControllerRole] == "true" {
 			return true
 		}
 	}
@@ -160,7 +160,7 @@ func hasController[T client.Object](objects map[string]T, pool string) bool {
 
 // idsInUse are the IDs of nodes that still have objects which are deleted with them. Until then the IDs are
 // not free.
-func (s *State) idsInUse(pool *kafkav1.KafkaNodePool) []int32 {
+func (s *State) idsInUse(pool *apiv1.KafkaNodePool) []int32 {
 	ids := idsOf(s.Pods, s.Kafka.Name, pool.Name, anyObject[*corev1.Pod])
 	ids = append(ids, idsOf(s.ConfigMaps, s.Kafka.Name, pool.Name, anyObject[*corev1.ConfigMap])...)
 	return append(ids, idsOf(s.Claims, s.Kafka.Name, pool.Name, s.goesWithNode)...)
@@ -171,8 +171,8 @@ func (s *State) idsInUse(pool *kafkav1.KafkaNodePool) []int32 {
 func (s *State) guardedPods() map[int32]scaledown.Pod {
 	pods := map[int32]scaledown.Pod{}
 	for _, pod := range s.Pods {
-		if id, ok := nodeIDOf(pod, s.Kafka.Name, pod.Labels[kafkav1.LabelPoolName]); ok {
-			pods[id] = scaledown.Pod{Ready: podIsReady(pod), Broker: pod.Labels[kafkav1.LabelBrokerRole] == "true"}
+		if id, ok := nodeIDOf(pod, s.Kafka.Name, pod.Labels[apiv1.LabelPoolName]); ok {
+			pods[id] = scaledown.Pod{Ready: podIsReady(pod), Broker: pod.Labels[apiv1.LabelBrokerRole] == "true"}
 		}
 	}
 	return pods
@@ -184,5 +184,5 @@ func (s *State) Differs(before *State) bool {
 		return a.GetUID() == b.GetUID() && a.GetGeneration() == b.GetGeneration() && maps.Equal(a.GetAnnotations(), b.GetAnnotations())
 	}
 	return !same(s.Kafka, before.Kafka) ||
-		!slices.EqualFunc(s.Pools, before.Pools, func(a, b *kafkav1.KafkaNodePool) bool { return same(a, b) })
+		!slices.EqualFunc(s.Pools, before.Pools, func(a, b *apiv1.KafkaNodePool) bool { return same(a, b) })
 }

@@ -7,7 +7,7 @@ import (
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	kafkav1 "github.com/sluice-kafka/sluice/api/v1"
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/internal/cluster/brokerconfig"
 	"github.com/sluice-kafka/sluice/internal/cluster/brokerpod"
 	"github.com/sluice-kafka/sluice/internal/kafka/observed"
@@ -15,7 +15,7 @@ import (
 
 // FillStatus sets the status of the Kafka except for its conditions. Fields that were not observed stay as they
 // were.
-func (p *Plan) FillStatus(s *State, observation observed.Cluster, status *kafkav1.KafkaStatus) {
+func (p *Plan) FillStatus(s *State, observation observed.Cluster, status *apiv1.KafkaStatus) {
 	status.ObservedGeneration = s.Kafka.Generation
 	if p.NotStarted == nil {
 		status.AutoRebalance = p.Rebalance.Status
@@ -31,15 +31,15 @@ func (p *Plan) FillStatus(s *State, observation observed.Cluster, status *kafkav
 	for _, n := range p.layout.pools {
 		// Admission takes a pool that is listed for one that may be applied again.
 		if n.refusal == "" || len(n.Current) > 0 {
-			status.KafkaNodePools = append(status.KafkaNodePools, kafkav1.UsedNodePool{Name: n.pool.Name})
+			status.KafkaNodePools = append(status.KafkaNodePools, apiv1.UsedNodePool{Name: n.pool.Name})
 		}
 	}
 	status.Listeners = nil
 	host := brokerpod.BootstrapServiceName(s.Kafka.Name) + "." + s.Kafka.Namespace + ".svc"
 	for _, l := range brokerconfig.Listeners(s.Kafka) {
-		listener := kafkav1.ListenerStatus{
+		listener := apiv1.ListenerStatus{
 			Name: l.Name, BootstrapServers: fmt.Sprintf("%s:%d", host, l.Port),
-			Addresses: []kafkav1.ListenerAddress{{Host: host, Port: l.Port}},
+			Addresses: []apiv1.ListenerAddress{{Host: host, Port: l.Port}},
 		}
 		if l.TLS && p.Certificates.ClientsTrust != "" {
 			listener.Certificates = []string{p.Certificates.ClientsTrust}
@@ -49,15 +49,15 @@ func (p *Plan) FillStatus(s *State, observation observed.Cluster, status *kafkav
 }
 
 // FillPoolStatus sets the status of a pool except for its conditions.
-func (p *Plan) FillPoolStatus(pool *kafkav1.KafkaNodePool) {
+func (p *Plan) FillPoolStatus(pool *apiv1.KafkaNodePool) {
 	pool.Status.ObservedGeneration = pool.Generation
 	if len(p.Problems) > 0 || p.NotStarted != nil {
 		return
 	}
-	cluster := pool.Labels[kafkav1.LabelCluster]
+	cluster := pool.Labels[apiv1.LabelCluster]
 	pool.Status.Replicas = int64(len(pool.Status.NodeIDs))
 	pool.Status.LabelSelector = fmt.Sprintf("%s=%s,%s=%s-kafka,%s=%s",
-		kafkav1.LabelCluster, cluster, kafkav1.LabelName, cluster, kafkav1.LabelPoolName, pool.Name)
+		apiv1.LabelCluster, cluster, apiv1.LabelName, cluster, apiv1.LabelPoolName, pool.Name)
 }
 
 // Reasons of conditions, in addition to those of the API.
@@ -74,7 +74,7 @@ const (
 	ReasonCordonWaits        = "CordonAwaitsMetadataVersion"
 	ReasonCordonFailed       = "CordonRefused"
 	ReasonCordonUnsupported  = "CordonUnsupported"
-	ReasonInvalidConfig      = kafkav1.ReasonInvalidConfig
+	ReasonInvalidConfig      = apiv1.ReasonInvalidConfig
 	ReasonIgnoredConfig      = "IgnoredConfig"
 	ReasonUnreachable        = "KafkaUnreachable"
 	ReasonRestartWaits       = "RestartWaits"
@@ -102,10 +102,10 @@ const (
 
 // Conditions are one main condition, and one warning for each reason. found are the warnings of the
 // steps, in addition to those of the plan.
-func (p *Plan) Conditions(s *State, observation observed.Cluster, failed error, found []Warning) []kafkav1.Condition {
-	conditions := []kafkav1.Condition{p.mainCondition(s, observation, failed)}
+func (p *Plan) Conditions(s *State, observation observed.Cluster, failed error, found []Warning) []apiv1.Condition {
+	conditions := []apiv1.Condition{p.mainCondition(s, observation, failed)}
 	if moving := p.Rebalance.Moving; moving != "" {
-		conditions = append(conditions, Condition(kafkav1.ConditionRebalancing, p.Rebalance.MovingFor, moving))
+		conditions = append(conditions, Condition(apiv1.ConditionRebalancing, p.Rebalance.MovingFor, moving))
 	}
 	all := append(p.warnings(s, observation), found...)
 	slices.SortStableFunc(all, func(a, b Warning) int { return strings.Compare(a.Reason, b.Reason) })
@@ -114,14 +114,14 @@ func (p *Plan) Conditions(s *State, observation observed.Cluster, failed error, 
 		for ; i < len(all) && all[i].Reason == reason; i++ {
 			messages = append(messages, all[i].Message)
 		}
-		conditions = append(conditions, Condition(kafkav1.ConditionWarning, reason, strings.Join(messages, "; ")))
+		conditions = append(conditions, Condition(apiv1.ConditionWarning, reason, strings.Join(messages, "; ")))
 	}
 	return conditions
 }
 
 // Condition returns a condition with status True.
-func Condition(kind, reason, message string) kafkav1.Condition {
-	return kafkav1.Condition{Type: kind, Status: string(metav1.ConditionTrue), Reason: reason, Message: message}
+func Condition(kind, reason, message string) apiv1.Condition {
+	return apiv1.Condition{Type: kind, Status: string(metav1.ConditionTrue), Reason: reason, Message: message}
 }
 
 // warnings are those of the plan itself.
@@ -137,7 +137,7 @@ func (p *Plan) warnings(s *State, observation observed.Cluster) []Warning {
 	for _, w := range p.Certificates.Warnings {
 		add(w.Reason, w.Message)
 	}
-	add(kafkav1.ReasonScaleDownPreventionCheck, p.HeldMessage)
+	add(apiv1.ReasonScaleDownPreventionCheck, p.HeldMessage)
 	add(ReasonControllersKept, p.keptControllers())
 	add(p.Rebalance.Warning.Reason, p.Rebalance.Warning.Message)
 	add(ReasonRemovalWaits, p.removalWaits())
@@ -156,17 +156,17 @@ func (p *Plan) warnings(s *State, observation observed.Cluster) []Warning {
 }
 
 // PoolConditions are the warnings about a pool.
-func (p *Plan) PoolConditions(pool string) []kafkav1.Condition {
+func (p *Plan) PoolConditions(pool string) []apiv1.Condition {
 	n := p.layout.pools[slices.IndexFunc(p.layout.pools, func(n poolNodes) bool { return n.pool.Name == pool })]
-	var conditions []kafkav1.Condition
+	var conditions []apiv1.Condition
 	if message := p.HeldMessage; message != "" && len(n.Removed)+len(n.UsedToBeBroker) > 0 {
-		conditions = append(conditions, Condition(kafkav1.ConditionWarning, kafkav1.ReasonScaleDownPreventionCheck, message))
+		conditions = append(conditions, Condition(apiv1.ConditionWarning, apiv1.ReasonScaleDownPreventionCheck, message))
 	}
 	if n.refusal != "" {
-		conditions = append(conditions, Condition(kafkav1.ConditionWarning, ReasonControllersKept, n.refusal))
+		conditions = append(conditions, Condition(apiv1.ConditionWarning, ReasonControllersKept, n.refusal))
 	}
 	if message := n.chosenForRemoval(); message != "" {
-		conditions = append(conditions, Condition(kafkav1.ConditionWarning, ReasonRemovalChosen, message))
+		conditions = append(conditions, Condition(apiv1.ConditionWarning, ReasonRemovalChosen, message))
 	}
 	return conditions
 }

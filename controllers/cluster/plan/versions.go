@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"strings"
 
-	kafkav1 "github.com/sluice-kafka/sluice/api/v1"
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/internal/cluster/brokerconfig"
 	"github.com/sluice-kafka/sluice/internal/kafka/configdef"
 	"github.com/sluice-kafka/sluice/internal/kafka/observed"
@@ -28,7 +28,7 @@ type versions struct {
 
 // decideVersions uses the versions in the spec if that is safe: a version of Kafka that does not know the
 // finalized metadata version would not start, because its controllers cannot read the log.
-func decideVersions(kafka *kafkav1.Kafka, features observed.Value[observed.Features]) versions {
+func decideVersions(kafka *apiv1.Kafka, features observed.Value[observed.Features]) versions {
 	spec, status := kafka.Spec.Kafka, kafka.Status
 	v := versions{desired: cmp.Or(spec.Version, configdef.Latest())}
 	v.oldest = cmp.Or(status.KafkaVersion, v.desired)
@@ -129,7 +129,7 @@ func (p *Plan) allNodesUpgraded(s *State, observation observed.Cluster) bool {
 		}
 	}
 	for _, pod := range s.Pods {
-		if pod.Annotations[kafkav1.AnnotationKafkaVersion] != p.versions.desired {
+		if pod.Annotations[apiv1.AnnotationKafkaVersion] != p.versions.desired {
 			return false
 		}
 	}
@@ -144,7 +144,7 @@ func (p *Plan) NextMetadataVersion(s *State, observation observed.Cluster) (vers
 
 // fillMetadataVersion sets the metadata version of the cluster. If Kafka never answered, it is the one at which
 // the disks were formatted. Without one the cluster counts as new.
-func (p *Plan) fillMetadataVersion(s *State, observation observed.Cluster, status *kafkav1.KafkaStatus) {
+func (p *Plan) fillMetadataVersion(s *State, observation observed.Cluster, status *apiv1.KafkaStatus) {
 	f, answered := observation.Features.Get()
 	switch {
 	case status.ClusterID == "": // another cluster may have answered

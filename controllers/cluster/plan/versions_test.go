@@ -4,7 +4,7 @@ import (
 	"errors"
 	"testing"
 
-	kafkav1 "github.com/sluice-kafka/sluice/api/v1"
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/internal/kafka/observed"
 )
 
@@ -45,7 +45,7 @@ func TestVersions(t *testing.T) {
 	}
 	for name, tc := range tests {
 		t.Run(name, func(t *testing.T) {
-			kafka := &kafkav1.Kafka{}
+			kafka := &apiv1.Kafka{}
 			kafka.Spec.Kafka.Version, kafka.Spec.Kafka.MetadataVersion = tc.version, tc.metadata
 			kafka.Status.KafkaVersion, kafka.Status.KafkaMetadataVersion = tc.statusVersion, tc.statusMetadata
 			got := decideVersions(kafka, tc.features)

@@ -9,7 +9,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/types"
 
-	kafkav1 "github.com/sluice-kafka/sluice/api/v1"
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/internal/kafka/security"
 	"github.com/sluice-kafka/sluice/internal/topic/topicplan"
 )
@@ -95,7 +95,7 @@ func (c Cluster) Serves(namespace, label string) bool {
 // with the cluster's name in its first namespace.
 func (c Cluster) Reference() *corev1.ObjectReference {
 	return &corev1.ObjectReference{
-		APIVersion: kafkav1.GroupVersion.String(), Kind: kafkav1.KindKafka,
+		APIVersion: apiv1.GroupVersion.String(), Kind: apiv1.KindKafka,
 		Namespace: c.Namespaces[0], Name: c.Name, UID: c.UID,
 	}
 }

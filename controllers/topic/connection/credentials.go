@@ -10,7 +10,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	kafkav1 "github.com/sluice-kafka/sluice/api/v1"
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/internal/kafka/security"
 )
 
@@ -82,7 +82,7 @@ func refusedLogin(cluster Cluster, own security.Config) string {
 			"use another mechanism, or have an administrator add the cluster there", login.Mechanism)
 	case login.Mechanism == security.MechanismPlain && !cluster.ListenerNamed && own.TLS == nil && cluster.Security.TLS == nil:
 		return fmt.Sprintf("%s would send the password unencrypted: use a listener with tls: true, or name this one in the annotation %s",
-			login.Mechanism, kafkav1.AnnotationTopicsListener)
+			login.Mechanism, apiv1.AnnotationTopicsListener)
 	}
 	return ""
 }

@@ -3,7 +3,7 @@ package connection
 import (
 	"fmt"
 
-	kafkav1 "github.com/sluice-kafka/sluice/api/v1"
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 )
 
 // foreignAddress is why a Kafka resource is not connected whose brokers give an address outside its
@@ -12,5 +12,5 @@ func foreignAddress(cluster string, address string) *BlockedError {
 	return &BlockedError{Reason: ReasonForeignAddress, Message: fmt.Sprintf(
 		"the Kafka cluster %s gives its address as %s, and for a Kafka resource Sluice connects only to its own pods, in its own namespace: "+
 			"name a listener of type internal in the annotation %s, without other advertised hosts, or have an administrator add the cluster to the chart's value externalClusters",
-		cluster, address, kafkav1.AnnotationTopicsListener)}
+		cluster, address, apiv1.AnnotationTopicsListener)}
 }

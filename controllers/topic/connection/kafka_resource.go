@@ -6,23 +6,23 @@ import (
 
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	kafkav1 "github.com/sluice-kafka/sluice/api/v1"
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/internal/kafka"
 	"github.com/sluice-kafka/sluice/internal/kafka/security"
 	"github.com/sluice-kafka/sluice/internal/kube/brokerhosts"
 )
 
 // ClusterOf returns how to connect to the cluster of a Kafka resource, and what prevents it.
-func ClusterOf(k *kafkav1.Kafka) (Cluster, *BlockedError) {
+func ClusterOf(k *apiv1.Kafka) (Cluster, *BlockedError) {
 	name := client.ObjectKeyFromObject(k)
 	cluster := Cluster{Name: k.Name, Namespaces: []string{k.Namespace}, Kafka: &name, UID: k.UID}
 	if k.TopicsEngine() == "" {
 		cluster.NoEngine = noEngineCruiseControl
 	}
-	if secret := k.Annotations[kafkav1.AnnotationTopicsCredentials]; secret != "" {
+	if secret := k.Annotations[apiv1.AnnotationTopicsCredentials]; secret != "" {
 		cluster.Credentials = &client.ObjectKey{Namespace: k.Namespace, Name: secret}
 	}
-	cluster.ListenerNamed = k.Annotations[kafkav1.AnnotationTopicsListener] != ""
+	cluster.ListenerNamed = k.Annotations[apiv1.AnnotationTopicsListener] != ""
 	cluster.OwnCertificate = k.HandedOver() && !cluster.ListenerNamed && cluster.Credentials == nil
 	listener, status, blocker := listenerOf(k)
 	if blocker != nil {
@@ -38,7 +38,7 @@ func ClusterOf(k *kafkav1.Kafka) (Cluster, *BlockedError) {
 // ConfigOf returns the client configuration of a Kafka that somebody else runs: the
 // listener and the credentials that its topics are reconciled with. An error says what to
 // correct. live should read from the API server itself.
-func ConfigOf(ctx context.Context, live client.Reader, k *kafkav1.Kafka) (kafka.Config, error) {
+func ConfigOf(ctx context.Context, live client.Reader, k *apiv1.Kafka) (kafka.Config, error) {
 	cluster, blocker := ClusterOf(k)
 	if blocker != nil {
 		return kafka.Config{}, blocker

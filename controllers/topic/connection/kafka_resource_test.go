@@ -7,26 +7,26 @@ import (
 
 	apiextensionsv1 "k8s.io/apiextensions-apiserver/pkg/apis/apiextensions/v1"
 
-	kafkav1 "github.com/sluice-kafka/sluice/api/v1"
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/controllers/topic/fake"
 )
 
 func TestClusterOf(t *testing.T) {
-	second := kafkav1.KafkaListener{Name: "tls", Port: 9093, Type: kafkav1.ListenerInternal, TLS: true}
-	secondStatus := kafkav1.ListenerStatus{Name: "tls", BootstrapServers: "a:9093,b:9093", Certificates: []string{"one", "two"}}
-	addSecond := func(k *kafkav1.Kafka) {
+	second := apiv1.KafkaListener{Name: "tls", Port: 9093, Type: apiv1.ListenerInternal, TLS: true}
+	secondStatus := apiv1.ListenerStatus{Name: "tls", BootstrapServers: "a:9093,b:9093", Certificates: []string{"one", "two"}}
+	addSecond := func(k *apiv1.Kafka) {
 		k.Spec.Kafka.Listeners = append(k.Spec.Kafka.Listeners, second)
 		k.Status.Listeners = append(k.Status.Listeners, secondStatus)
 	}
-	external := func(k *kafkav1.Kafka) { k.Spec.Kafka.Listeners[0].Type = "nodeport" }
-	login := fake.Annotated(kafkav1.AnnotationTopicsCredentials, "login")
-	authentication := func(kind string) func(*kafkav1.Kafka) {
-		return func(k *kafkav1.Kafka) {
+	external := func(k *apiv1.Kafka) { k.Spec.Kafka.Listeners[0].Type = "nodeport" }
+	login := fake.Annotated(apiv1.AnnotationTopicsCredentials, "login")
+	authentication := func(kind string) func(*apiv1.Kafka) {
+		return func(k *apiv1.Kafka) {
 			k.Spec.Kafka.Listeners[0].Authentication = &apiextensionsv1.JSON{Raw: []byte(`{"type":"` + kind + `"}`)}
 		}
 	}
 	for name, test := range map[string]struct {
-		edits []func(*kafkav1.Kafka)
+		edits []func(*apiv1.Kafka)
 		want  []string
 		ca    string
 		// waits is the reason, and says parts of the message.
@@ -34,42 +34,42 @@ func TestClusterOf(t *testing.T) {
 		says  []string
 	}{
 		"by its first internal listener": {
-			edits: []func(*kafkav1.Kafka){addSecond}, want: []string{"k-kafka-bootstrap.ns.svc:9092"},
+			edits: []func(*apiv1.Kafka){addSecond}, want: []string{"k-kafka-bootstrap.ns.svc:9092"},
 		},
 		"by the first that is internal": {
-			edits: []func(*kafkav1.Kafka){external, addSecond}, want: []string{"a:9093", "b:9093"}, ca: "one\ntwo",
+			edits: []func(*apiv1.Kafka){external, addSecond}, want: []string{"a:9093", "b:9093"}, ca: "one\ntwo",
 		},
 		"by the first that is served": {
-			edits: []func(*kafkav1.Kafka){addSecond, func(k *kafkav1.Kafka) { k.Status.Listeners = k.Status.Listeners[1:] }}, want: []string{"a:9093", "b:9093"}, ca: "one\ntwo",
+			edits: []func(*apiv1.Kafka){addSecond, func(k *apiv1.Kafka) { k.Status.Listeners = k.Status.Listeners[1:] }}, want: []string{"a:9093", "b:9093"}, ca: "one\ntwo",
 		},
 		"by the one that is named, whatever its type": {
-			edits: []func(*kafkav1.Kafka){external, addSecond, fake.Annotated(kafkav1.AnnotationTopicsListener, "plain")}, want: []string{"k-kafka-bootstrap.ns.svc:9092"},
+			edits: []func(*apiv1.Kafka){external, addSecond, fake.Annotated(apiv1.AnnotationTopicsListener, "plain")}, want: []string{"k-kafka-bootstrap.ns.svc:9092"},
 		},
 		"with credentials by the first that is encrypted": {
-			edits: []func(*kafkav1.Kafka){addSecond, login}, want: []string{"a:9093", "b:9093"}, ca: "one\ntwo",
+			edits: []func(*apiv1.Kafka){addSecond, login}, want: []string{"a:9093", "b:9093"}, ca: "one\ntwo",
 		},
 		"with credentials by the first that does not ask for the password": {
-			edits: []func(*kafkav1.Kafka){addSecond, login, authentication("scram-sha-512")}, want: []string{"k-kafka-bootstrap.ns.svc:9092"},
+			edits: []func(*apiv1.Kafka){addSecond, login, authentication("scram-sha-512")}, want: []string{"k-kafka-bootstrap.ns.svc:9092"},
 		},
 		"with credentials by a plain one where it is named": {
-			edits: []func(*kafkav1.Kafka){addSecond, login, fake.Annotated(kafkav1.AnnotationTopicsListener, "plain")}, want: []string{"k-kafka-bootstrap.ns.svc:9092"},
+			edits: []func(*apiv1.Kafka){addSecond, login, fake.Annotated(apiv1.AnnotationTopicsListener, "plain")}, want: []string{"k-kafka-bootstrap.ns.svc:9092"},
 		},
 		"with credentials not by a plain one": {
-			edits: []func(*kafkav1.Kafka){login, authentication("custom")},
-			waits: ReasonNoListener, says: []string{"tls: true", "scram-sha-512", "it has plain", kafkav1.AnnotationTopicsListener},
+			edits: []func(*apiv1.Kafka){login, authentication("custom")},
+			waits: ReasonNoListener, says: []string{"tls: true", "scram-sha-512", "it has plain", apiv1.AnnotationTopicsListener},
 		},
 		"not by a missing one": {
-			edits: []func(*kafkav1.Kafka){addSecond, fake.Annotated(kafkav1.AnnotationTopicsListener, "scram")},
-			waits: ReasonNoListener, says: []string{kafkav1.AnnotationTopicsListener, "scram", "plain, tls"},
+			edits: []func(*apiv1.Kafka){addSecond, fake.Annotated(apiv1.AnnotationTopicsListener, "scram")},
+			waits: ReasonNoListener, says: []string{apiv1.AnnotationTopicsListener, "scram", "plain, tls"},
 		},
 		"not where none is internal": {
-			edits: []func(*kafkav1.Kafka){external}, waits: ReasonNoListener, says: []string{"type internal", "it has plain", "add one"},
+			edits: []func(*apiv1.Kafka){external}, waits: ReasonNoListener, says: []string{"type internal", "it has plain", "add one"},
 		},
 		"not before the status has listeners": {
-			edits: []func(*kafkav1.Kafka){func(k *kafkav1.Kafka) { k.Status.Listeners = nil }}, waits: ReasonNoListenerStatus, says: []string{"plain", "status.listeners"},
+			edits: []func(*apiv1.Kafka){func(k *apiv1.Kafka) { k.Status.Listeners = nil }}, waits: ReasonNoListenerStatus, says: []string{"plain", "status.listeners"},
 		},
 		"not where the status has no address": {
-			edits: []func(*kafkav1.Kafka){func(k *kafkav1.Kafka) { k.Status.Listeners[0].BootstrapServers = "" }}, waits: ReasonNoListenerStatus,
+			edits: []func(*apiv1.Kafka){func(k *apiv1.Kafka) { k.Status.Listeners[0].BootstrapServers = "" }}, waits: ReasonNoListenerStatus,
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -97,16 +97,16 @@ func TestClusterOf(t *testing.T) {
 }
 
 func TestEngineOfAKafka(t *testing.T) {
-	cruiseControl := func(k *kafkav1.Kafka) { k.Spec.CruiseControl = &kafkav1.CruiseControlSpec{} }
+	cruiseControl := func(k *apiv1.Kafka) { k.Spec.CruiseControl = &apiv1.CruiseControlSpec{} }
 	for name, test := range map[string]struct {
-		kafka *kafkav1.Kafka
+		kafka *apiv1.Kafka
 		want  bool
 	}{
 		"Sluice":                         {fake.Kafka("k"), true},
 		"nobody without the URL":         {fake.Kafka("k", cruiseControl), false},
-		"Sluice where the Kafka says so": {fake.Kafka("k", cruiseControl, fake.Annotated(kafkav1.AnnotationRebalanceEngine, "builtin")), true},
-		"Cruise Control with its URL":    {fake.Kafka("k", cruiseControl, fake.Annotated(kafkav1.AnnotationCruiseControlURL, "http://balancer:9090")), true},
-		"nobody where the Kafka says so": {fake.Kafka("k", fake.Annotated(kafkav1.AnnotationRebalanceEngine, "cruise-control")), false},
+		"Sluice where the Kafka says so": {fake.Kafka("k", cruiseControl, fake.Annotated(apiv1.AnnotationRebalanceEngine, "builtin")), true},
+		"Cruise Control with its URL":    {fake.Kafka("k", cruiseControl, fake.Annotated(apiv1.AnnotationCruiseControlURL, "http://balancer:9090")), true},
+		"nobody where the Kafka says so": {fake.Kafka("k", fake.Annotated(apiv1.AnnotationRebalanceEngine, "cruise-control")), false},
 	} {
 		if cluster, _ := ClusterOf(test.kafka); (cluster.NoEngine == "") != test.want {
 			t.Errorf("%s: without an engine since %q, want one: %v", name, cluster.NoEngine, test.want)

@@ -9,7 +9,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	kafkav1 "github.com/sluice-kafka/sluice/api/v1"
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/internal/cluster/facts"
 	"github.com/sluice-kafka/sluice/internal/cluster/nodepool"
 	"github.com/sluice-kafka/sluice/internal/rebalance/kafkarebalance"
@@ -24,7 +24,7 @@ func MoveLimits(live client.Reader, kafka types.NamespacedName) func(context.Con
 	return func(ctx context.Context) (limits replicationfactor.Limits, err error) {
 		ctx, cancel := context.WithTimeout(ctx, RequestTimeout)
 		defer cancel()
-		k := &kafkav1.Kafka{}
+		k := &apiv1.Kafka{}
 		if err := live.Get(ctx, kafka, k); err != nil {
 			return limits, fmt.Errorf("reading which brokers of Kafka %s are cordoned: %w", kafka, err)
 		}
@@ -39,9 +39,9 @@ func MoveLimits(live client.Reader, kafka types.NamespacedName) func(context.Con
 		}
 		limits.Namespace, limits.Name = k.Namespace, k.Name
 		limits.RackAware = k.Spec.Kafka.Rack != nil
-		byHand, err := nodepool.ParseCordon(k.Annotations[kafkav1.AnnotationCordon])
+		byHand, err := nodepool.ParseCordon(k.Annotations[apiv1.AnnotationCordon])
 		if err != nil {
-			return limits, fmt.Errorf("reading the annotation %s of Kafka %s: %w", kafkav1.AnnotationCordon, kafka, err)
+			return limits, fmt.Errorf("reading the annotation %s of Kafka %s: %w", apiv1.AnnotationCordon, kafka, err)
 		}
 		published, found, err := PublishedFacts(ctx, live, kafka)
 		if err != nil {

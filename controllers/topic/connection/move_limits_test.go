@@ -8,7 +8,7 @@ import (
 
 	"k8s.io/apimachinery/pkg/types"
 
-	kafkav1 "github.com/sluice-kafka/sluice/api/v1"
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/controllers/topic/fake"
 	"github.com/sluice-kafka/sluice/internal/cluster/facts"
 	"github.com/sluice-kafka/sluice/internal/rebalance/replicationfactor"
@@ -30,13 +30,13 @@ func TestMoveLimits(t *testing.T) {
 		"those that are removed":                         {published: published, want: map[int32]replicationfactor.Cordon{2: replicationfactor.Draining, 3: replicationfactor.Draining}},
 		"both, where removal takes precedence":           {cordon: "2", published: published, want: map[int32]replicationfactor.Cordon{2: replicationfactor.Draining, 3: replicationfactor.Draining}},
 		"nothing is known of a missing Kafka":            {absent: true, wantErr: "ns/k"},
-		"nothing is known where the annotation is wrong": {cordon: "many", wantErr: kafkav1.AnnotationCordon},
+		"nothing is known where the annotation is wrong": {cordon: "many", wantErr: apiv1.AnnotationCordon},
 		"nothing is known where facts cannot be read":    {published: &facts.Cluster{}, wantErr: "being emptied"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			e := newEnv(t)
 			if !test.absent {
-				e.CreateObject(fake.Kafka("k", fake.Annotated(kafkav1.AnnotationCordon, test.cordon)))
+				e.CreateObject(fake.Kafka("k", fake.Annotated(apiv1.AnnotationCordon, test.cordon)))
 			}
 			if test.published != nil {
 				cm, err := facts.Encode("ns", "k", *published)

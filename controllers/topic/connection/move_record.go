@@ -12,7 +12,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	kafkav1 "github.com/sluice-kafka/sluice/api/v1"
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/internal/rebalance/replicationfactor"
 )
 
@@ -83,9 +83,9 @@ func (r record) Save(ctx context.Context, data []byte) error {
 	}
 	cm.Data, cm.BinaryData = map[string]string{clusterKey: r.cluster}, map[string][]byte{recordKey: data}
 	if present != nil {
-		err = r.writer.Update(ctx, cm, client.FieldOwner(kafkav1.FieldManager))
+		err = r.writer.Update(ctx, cm, client.FieldOwner(apiv1.FieldManager))
 	} else {
-		err = r.writer.Create(ctx, cm, client.FieldOwner(kafkav1.FieldManager))
+		err = r.writer.Create(ctx, cm, client.FieldOwner(apiv1.FieldManager))
 	}
 	if err != nil {
 		return fmt.Errorf("writing ConfigMap %s: %w", r.key, err)

@@ -9,7 +9,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	kafkav1 "github.com/sluice-kafka/sluice/api/v1"
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/controllers/topic/fake"
 	"github.com/sluice-kafka/sluice/internal/cluster/brokerconfig"
 	"github.com/sluice-kafka/sluice/internal/kube/brokerhosts"
@@ -18,7 +18,7 @@ import (
 func broker(name string, e brokerconfig.Encryption) *corev1.Pod {
 	return &corev1.Pod{ObjectMeta: metav1.ObjectMeta{
 		Namespace: "ns", Name: name,
-		Labels: map[string]string{kafkav1.LabelCluster: "k", kafkav1.LabelComponentType: kafkav1.ComponentKafka, kafkav1.LabelBrokerRole: "true"},
+		Labels: map[string]string{apiv1.LabelCluster: "k", apiv1.LabelComponentType: apiv1.ComponentKafka, apiv1.LabelBrokerRole: "true"},
 	}, Spec: corev1.PodSpec{Containers: []corev1.Container{{Env: []corev1.EnvVar{{Name: brokerconfig.EnvEncryption, Value: e.String()}}}}}}
 }
 
@@ -28,12 +28,12 @@ const (
 )
 
 func TestAddressOfAClusterThatSluiceRuns(t *testing.T) {
-	managed := fake.Annotated(kafkav1.AnnotationSluiceManaged, "true")
-	noListener := func(k *kafkav1.Kafka) { k.Spec.Kafka.Listeners, k.Status.Listeners = nil, nil }
+	managed := fake.Annotated(apiv1.AnnotationSluiceManaged, "true")
+	noListener := func(k *apiv1.Kafka) { k.Spec.Kafka.Listeners, k.Status.Listeners = nil, nil }
 	encrypted := []*corev1.Pod{broker("k-brokers-0", brokerconfig.PortsEncrypted), broker("k-brokers-1", brokerconfig.Encrypted)}
 	plain := []*corev1.Pod{broker("k-brokers-0", brokerconfig.TemporaryUsed), broker("k-brokers-1", brokerconfig.TemporaryOpened)}
 	for name, test := range map[string]struct {
-		edits   []func(*kafkav1.Kafka)
+		edits   []func(*apiv1.Kafka)
 		brokers []*corev1.Pod
 		// another reports that another process runs the clusters.
 		another bool
@@ -42,16 +42,16 @@ func TestAddressOfAClusterThatSluiceRuns(t *testing.T) {
 		blocked string
 		err     error
 	}{
-		"encrypted":                         {edits: []func(*kafkav1.Kafka){managed}, brokers: encrypted, want: ownAddress},
-		"encrypted, without a listener":     {edits: []func(*kafkav1.Kafka){managed, noListener}, brokers: encrypted, want: ownAddress},
-		"plain":                             {edits: []func(*kafkav1.Kafka){managed}, brokers: plain, want: listenerAddress},
-		"plain, without a listener":         {edits: []func(*kafkav1.Kafka){managed, noListener}, brokers: plain, blocked: ReasonNoListener},
-		"no brokers yet":                    {edits: []func(*kafkav1.Kafka){managed}, err: brokerhosts.ErrNoPod},
-		"no brokers yet and no listener":    {edits: []func(*kafkav1.Kafka){managed, noListener}, err: brokerhosts.ErrNoPod},
-		"no brokers yet and no status":      {edits: []func(*kafkav1.Kafka){managed, func(k *kafkav1.Kafka) { k.Status.Listeners = nil }}, blocked: ReasonNoListenerStatus},
-		"encrypted, with a listener named":  {edits: []func(*kafkav1.Kafka){managed, fake.Annotated(kafkav1.AnnotationTopicsListener, "plain")}, brokers: encrypted, want: listenerAddress},
-		"encrypted, with credentials named": {edits: []func(*kafkav1.Kafka){managed, fake.Annotated(kafkav1.AnnotationTopicsCredentials, "x")}, brokers: encrypted, blocked: ReasonNoListener},
-		"encrypted by another process":      {edits: []func(*kafkav1.Kafka){managed}, brokers: encrypted, another: true, want: listenerAddress},
+		"encrypted":                         {edits: []func(*apiv1.Kafka){managed}, brokers: encrypted, want: ownAddress},
+		"encrypted, without a listener":     {edits: []func(*apiv1.Kafka){managed, noListener}, brokers: encrypted, want: ownAddress},
+		"plain":                             {edits: []func(*apiv1.Kafka){managed}, brokers: plain, want: listenerAddress},
+		"plain, without a listener":         {edits: []func(*apiv1.Kafka){managed, noListener}, brokers: plain, blocked: ReasonNoListener},
+		"no brokers yet":                    {edits: []func(*apiv1.Kafka){managed}, err: brokerhosts.ErrNoPod},
+		"no brokers yet and no listener":    {edits: []func(*apiv1.Kafka){managed, noListener}, err: brokerhosts.ErrNoPod},
+		"no brokers yet and no status":      {edits: []func(*apiv1.Kafka){managed, func(k *apiv1.Kafka) { k.Status.Listeners = nil }}, blocked: ReasonNoListenerStatus},
+		"encrypted, with a listener named":  {edits: []func(*apiv1.Kafka){managed, fake.Annotated(apiv1.AnnotationTopicsListener, "plain")}, brokers: encrypted, want: listenerAddress},
+		"encrypted, with credentials named": {edits: []func(*apiv1.Kafka){managed, fake.Annotated(apiv1.AnnotationTopicsCredentials, "x")}, brokers: encrypted, blocked: ReasonNoListener},
+		"encrypted by another process":      {edits: []func(*apiv1.Kafka){managed}, brokers: encrypted, another: true, want: listenerAddress},
 		"run by somebody else":              {brokers: encrypted, want: listenerAddress},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -82,7 +82,7 @@ func TestAddressOfAClusterThatSluiceRuns(t *testing.T) {
 func TestClusterThatGetsEncryptedIsConnectedAgainOnce(t *testing.T) {
 	e := newEnv(t)
 	e.pool.RunsClusters = true
-	cluster, blocker := ClusterOf(fake.Kafka("k", fake.Annotated(kafkav1.AnnotationSluiceManaged, "true")))
+	cluster, blocker := ClusterOf(fake.Kafka("k", fake.Annotated(apiv1.AnnotationSluiceManaged, "true")))
 	c := e.pool.New(cluster, blocker, idle{})
 	pod := broker("k-brokers-0", brokerconfig.Plain)
 	for _, step := range []struct {

@@ -18,7 +18,7 @@ import (
 	fakeclient "sigs.k8s.io/controller-runtime/pkg/client/fake"
 	"sigs.k8s.io/controller-runtime/pkg/client/interceptor"
 
-	kafkav1 "github.com/sluice-kafka/sluice/api/v1"
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 )
 
 // Kubernetes is an API server with KafkaTopics. It records the writes of the controller and its
@@ -49,10 +49,10 @@ func NewKubernetes(t testing.TB) *Kubernetes {
 	t.Helper()
 	k := &Kubernetes{T: t, Schema: &Schema{Fields: []string{"partitions", "replicas"}}}
 	scheme := runtime.NewScheme()
-	if err := errors.Join(kafkav1.AddToScheme(scheme), corev1.AddToScheme(scheme)); err != nil {
+	if err := errors.Join(apiv1.AddToScheme(scheme), corev1.AddToScheme(scheme)); err != nil {
 		t.Fatal(err)
 	}
-	k.Client = fakeclient.NewClientBuilder().WithScheme(scheme).WithStatusSubresource(&kafkav1.KafkaTopic{}).WithReturnManagedFields().
+	k.Client = fakeclient.NewClientBuilder().WithScheme(scheme).WithStatusSubresource(&apiv1.KafkaTopic{}).WithReturnManagedFields().
 		WithInterceptorFuncs(interceptor.Funcs{Get: k.read, Patch: k.patch, SubResourcePatch: k.patchStatus}).Build()
 	return k
 }
@@ -91,7 +91,7 @@ func (k *Kubernetes) patchStatus(ctx context.Context, c client.Client, sub strin
 	if err := c.SubResource(sub).Patch(ctx, o, p, opts...); err != nil {
 		return err
 	}
-	return k.Schema.prune(ctx, c, o.(*kafkav1.KafkaTopic))
+	return k.Schema.prune(ctx, c, o.(*apiv1.KafkaTopic))
 }
 
 func (k *Kubernetes) record(write string) error {
@@ -147,7 +147,7 @@ func (k *Kubernetes) TakeWrites() []string {
 }
 
 // Create creates resources as a user would.
-func (k *Kubernetes) Create(topics ...*kafkav1.KafkaTopic) {
+func (k *Kubernetes) Create(topics ...*apiv1.KafkaTopic) {
 	k.T.Helper()
 	for _, kt := range topics {
 		if err := k.Client.Create(k.T.Context(), kt); err != nil {
@@ -158,9 +158,9 @@ func (k *Kubernetes) Create(topics ...*kafkav1.KafkaTopic) {
 }
 
 // Get returns a resource of the namespace ns.
-func (k *Kubernetes) Get(name string) *kafkav1.KafkaTopic {
+func (k *Kubernetes) Get(name string) *apiv1.KafkaTopic {
 	k.T.Helper()
-	kt := &kafkav1.KafkaTopic{}
+	kt := &apiv1.KafkaTopic{}
 	if err := k.Client.Get(k.T.Context(), client.ObjectKey{Namespace: "ns", Name: name}, kt); err != nil {
 		k.T.Fatal(err)
 	}
@@ -170,7 +170,7 @@ func (k *Kubernetes) Get(name string) *kafkav1.KafkaTopic {
 // Exists reports whether a resource exists.
 func (k *Kubernetes) Exists(name string) bool {
 	k.T.Helper()
-	err := k.Client.Get(k.T.Context(), client.ObjectKey{Namespace: "ns", Name: name}, &kafkav1.KafkaTopic{})
+	err := k.Client.Get(k.T.Context(), client.ObjectKey{Namespace: "ns", Name: name}, &apiv1.KafkaTopic{})
 	if err != nil && !apierrors.IsNotFound(err) {
 		k.T.Fatal(err)
 	}
@@ -179,7 +179,7 @@ func (k *Kubernetes) Exists(name string) bool {
 
 // Change edits a resource as a user would. A change of the spec raises the generation, which the
 // client of this fake does not do.
-func (k *Kubernetes) Change(name string, edit func(*kafkav1.KafkaTopic)) {
+func (k *Kubernetes) Change(name string, edit func(*apiv1.KafkaTopic)) {
 	k.T.Helper()
 	kt := k.Get(name)
 	edit(kt)
@@ -221,7 +221,7 @@ func (k *Kubernetes) DeleteObject(o client.Object) {
 func (k *Kubernetes) CreateNamespace(onUnreachable string, finalizers ...string) {
 	k.T.Helper()
 	k.CreateObject(&corev1.Namespace{ObjectMeta: metav1.ObjectMeta{
-		Name: "ns", Annotations: map[string]string{kafkav1.AnnotationOnUnreachable: onUnreachable}, Finalizers: finalizers,
+		Name: "ns", Annotations: map[string]string{apiv1.AnnotationOnUnreachable: onUnreachable}, Finalizers: finalizers,
 	}})
 }
 
@@ -252,7 +252,7 @@ func (k *Kubernetes) WantReady(names ...string) {
 	k.T.Helper()
 	for _, name := range names {
 		kt := k.Get(name)
-		if c := MainCondition(kt); c.Type != kafkav1.ConditionReady || c.Status != "True" || kt.Status.ObservedGeneration != kt.Generation {
+		if c := MainCondition(kt); c.Type != apiv1.ConditionReady || c.Status != "True" || kt.Status.ObservedGeneration != kt.Generation {
 			k.T.Errorf("%s: condition %+v at generation %d of %d, want Ready", name, c, kt.Status.ObservedGeneration, kt.Generation)
 		}
 	}
@@ -262,16 +262,16 @@ func (k *Kubernetes) WantReady(names ...string) {
 func (k *Kubernetes) WantReason(name, reason string) string {
 	k.T.Helper()
 	c := MainCondition(k.Get(name))
-	if c.Type != kafkav1.ConditionReady || c.Status != "False" || c.Reason != reason {
+	if c.Type != apiv1.ConditionReady || c.Status != "False" || c.Reason != reason {
 		k.T.Errorf("%s: condition %+v, want Ready=False with the reason %s", name, c, reason)
 	}
 	return c.Message
 }
 
 // MainCondition returns the first condition; an empty one if there is none.
-func MainCondition(kt *kafkav1.KafkaTopic) kafkav1.Condition {
+func MainCondition(kt *apiv1.KafkaTopic) apiv1.Condition {
 	if len(kt.Status.Conditions) == 0 {
-		return kafkav1.Condition{}
+		return apiv1.Condition{}
 	}
 	return kt.Status.Conditions[0]
 }

@@ -8,17 +8,17 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 
-	kafkav1 "github.com/sluice-kafka/sluice/api/v1"
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 )
 
 // Start is when tests begin, and when resources are created that do not say otherwise.
 var Start = time.Date(2026, 3, 1, 12, 0, 0, 0, time.UTC)
 
 // KafkaTopic makes a resource of the Kafka cluster east, in the namespace ns.
-func KafkaTopic(name string, edits ...func(*kafkav1.KafkaTopic)) *kafkav1.KafkaTopic {
-	kt := &kafkav1.KafkaTopic{ObjectMeta: metav1.ObjectMeta{
+func KafkaTopic(name string, edits ...func(*apiv1.KafkaTopic)) *apiv1.KafkaTopic {
+	kt := &apiv1.KafkaTopic{ObjectMeta: metav1.ObjectMeta{
 		Name: name, Namespace: "ns", UID: types.UID("uid-" + name), Generation: 1,
-		Labels:            map[string]string{kafkav1.LabelCluster: "east"},
+		Labels:            map[string]string{apiv1.LabelCluster: "east"},
 		CreationTimestamp: metav1.NewTime(Start),
 	}}
 	for _, edit := range edits {
@@ -28,28 +28,28 @@ func KafkaTopic(name string, edits ...func(*kafkav1.KafkaTopic)) *kafkav1.KafkaT
 }
 
 // Partitions sets the number of partitions.
-func Partitions(n int64) func(*kafkav1.KafkaTopic) {
-	return func(kt *kafkav1.KafkaTopic) { kt.Spec.Partitions = &n }
+func Partitions(n int64) func(*apiv1.KafkaTopic) {
+	return func(kt *apiv1.KafkaTopic) { kt.Spec.Partitions = &n }
 }
 
 // Replicas sets the replication factor.
-func Replicas(n int64) func(*kafkav1.KafkaTopic) {
-	return func(kt *kafkav1.KafkaTopic) { kt.Spec.Replicas = &n }
+func Replicas(n int64) func(*apiv1.KafkaTopic) {
+	return func(kt *apiv1.KafkaTopic) { kt.Spec.Replicas = &n }
 }
 
 // TopicName sets the name of the topic.
-func TopicName(name string) func(*kafkav1.KafkaTopic) {
-	return func(kt *kafkav1.KafkaTopic) { kt.Spec.TopicName = &name }
+func TopicName(name string) func(*apiv1.KafkaTopic) {
+	return func(kt *apiv1.KafkaTopic) { kt.Spec.TopicName = &name }
 }
 
 // CreatedAfter sets when the resource was created, counted from Start.
-func CreatedAfter(d time.Duration) func(*kafkav1.KafkaTopic) {
-	return func(kt *kafkav1.KafkaTopic) { kt.CreationTimestamp = metav1.NewTime(Start.Add(d)) }
+func CreatedAfter(d time.Duration) func(*apiv1.KafkaTopic) {
+	return func(kt *apiv1.KafkaTopic) { kt.CreationTimestamp = metav1.NewTime(Start.Add(d)) }
 }
 
 // Annotation sets an annotation of a topic.
-func Annotation(name, value string) func(*kafkav1.KafkaTopic) {
-	return func(kt *kafkav1.KafkaTopic) {
+func Annotation(name, value string) func(*apiv1.KafkaTopic) {
+	return func(kt *apiv1.KafkaTopic) {
 		if kt.Annotations == nil {
 			kt.Annotations = map[string]string{}
 		}
@@ -58,48 +58,48 @@ func Annotation(name, value string) func(*kafkav1.KafkaTopic) {
 }
 
 // Config sets an option, in JSON.
-func Config(option, json string) func(*kafkav1.KafkaTopic) {
-	return func(kt *kafkav1.KafkaTopic) {
+func Config(option, json string) func(*apiv1.KafkaTopic) {
+	return func(kt *apiv1.KafkaTopic) {
 		if kt.Spec.Config == nil {
-			kt.Spec.Config = kafkav1.Config{}
+			kt.Spec.Config = apiv1.Config{}
 		}
 		kt.Spec.Config[option] = apiextensionsv1.JSON{Raw: []byte(json)}
 	}
 }
 
 // InCluster labels the resource with another Kafka cluster.
-func InCluster(name string) func(*kafkav1.KafkaTopic) {
-	return func(kt *kafkav1.KafkaTopic) { kt.Labels = map[string]string{kafkav1.LabelCluster: name} }
+func InCluster(name string) func(*apiv1.KafkaTopic) {
+	return func(kt *apiv1.KafkaTopic) { kt.Labels = map[string]string{apiv1.LabelCluster: name} }
 }
 
 // Finalized has a topic begin with our finalizer.
-func Finalized(kt *kafkav1.KafkaTopic) { kt.Finalizers = []string{kafkav1.FinalizerTopic} }
+func Finalized(kt *apiv1.KafkaTopic) { kt.Finalizers = []string{apiv1.FinalizerTopic} }
 
 // FinalizedByStrimzi has a topic begin with the finalizer as Strimzi's topic operator adds it.
-func FinalizedByStrimzi(kt *kafkav1.KafkaTopic) {
+func FinalizedByStrimzi(kt *apiv1.KafkaTopic) {
 	Finalized(kt)
 	kt.ManagedFields = []metav1.ManagedFieldsEntry{{
-		Manager: "strimzi-topic-operator", Operation: metav1.ManagedFieldsOperationUpdate, APIVersion: kafkav1.GroupVersion.String(), FieldsType: "FieldsV1",
+		Manager: "strimzi-topic-operator", Operation: metav1.ManagedFieldsOperationUpdate, APIVersion: apiv1.GroupVersion.String(), FieldsType: "FieldsV1",
 		FieldsV1: metav1.NewFieldsV1(`{"f:metadata":{"f:finalizers":{".":{},"v:\"strimzi.io/topic-operator\"":{}}}}`),
 	}}
 }
 
 // HasFinalizer reports whether a topic has our finalizer.
-func HasFinalizer(kt *kafkav1.KafkaTopic) bool {
-	return slices.Contains(kt.Finalizers, kafkav1.FinalizerTopic)
+func HasFinalizer(kt *apiv1.KafkaTopic) bool {
+	return slices.Contains(kt.Finalizers, apiv1.FinalizerTopic)
 }
 
 // Kafka makes a Kafka whose topics Sluice manages, with one listener whose address is in the
 // status.
-func Kafka(name string, edits ...func(*kafkav1.Kafka)) *kafkav1.Kafka {
-	k := &kafkav1.Kafka{
+func Kafka(name string, edits ...func(*apiv1.Kafka)) *apiv1.Kafka {
+	k := &apiv1.Kafka{
 		ObjectMeta: metav1.ObjectMeta{
-			Namespace: "ns", Name: name, UID: types.UID("uid-" + name), Annotations: map[string]string{kafkav1.AnnotationSluiceTopics: "true"},
+			Namespace: "ns", Name: name, UID: types.UID("uid-" + name), Annotations: map[string]string{apiv1.AnnotationSluiceTopics: "true"},
 		},
-		Spec: kafkav1.KafkaSpec{Kafka: kafkav1.KafkaClusterSpec{
-			Listeners: []kafkav1.KafkaListener{{Name: "plain", Port: 9092, Type: kafkav1.ListenerInternal}},
+		Spec: apiv1.KafkaSpec{Kafka: apiv1.KafkaClusterSpec{
+			Listeners: []apiv1.KafkaListener{{Name: "plain", Port: 9092, Type: apiv1.ListenerInternal}},
 		}},
-		Status: kafkav1.KafkaStatus{Listeners: []kafkav1.ListenerStatus{{Name: "plain", BootstrapServers: name + "-kafka-bootstrap.ns.svc:9092"}}},
+		Status: apiv1.KafkaStatus{Listeners: []apiv1.ListenerStatus{{Name: "plain", BootstrapServers: name + "-kafka-bootstrap.ns.svc:9092"}}},
 	}
 	for _, edit := range edits {
 		edit(k)
@@ -108,6 +108,6 @@ func Kafka(name string, edits ...func(*kafkav1.Kafka)) *kafkav1.Kafka {
 }
 
 // Annotated sets an annotation of a Kafka.
-func Annotated(name, value string) func(*kafkav1.Kafka) {
-	return func(k *kafkav1.Kafka) { k.Annotations[name] = value }
+func Annotated(name, value string) func(*apiv1.Kafka) {
+	return func(k *apiv1.Kafka) { k.Annotations[name] = value }
 }

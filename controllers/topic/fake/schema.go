@@ -9,7 +9,7 @@ import (
 	"k8s.io/client-go/openapi"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	kafkav1 "github.com/sluice-kafka/sluice/api/v1"
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 )
 
 // Schema is what the API server publishes of KafkaTopics. Like the API server, it drops the
@@ -53,7 +53,7 @@ func (s *Schema) SchemaWithContext(context.Context, string) ([]byte, error) {
 }
 
 // prune drops from a written status what the schema does not have, before it is answered.
-func (s *Schema) prune(ctx context.Context, c client.Client, kt *kafkav1.KafkaTopic) error {
+func (s *Schema) prune(ctx context.Context, c client.Client, kt *apiv1.KafkaTopic) error {
 	pruned := kt.DeepCopy()
 	if !slices.Contains(s.Fields, "partitions") {
 		pruned.Status.Partitions = 0

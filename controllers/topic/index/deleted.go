@@ -7,14 +7,14 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	kafkav1 "github.com/sluice-kafka/sluice/api/v1"
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/internal/topic/topicplan"
 )
 
 // lastState is the last state of a resource that was deleted without our finalizer. Only this state
 // says which topic to delete, so it is kept in memory until that is done.
 type lastState struct {
-	topic *kafkav1.KafkaTopic
+	topic *apiv1.KafkaTopic
 	// manager is the zero value unless this process observed the resource manage its
 	// topic.
 	manager Manager
@@ -27,7 +27,7 @@ type lastState struct {
 // Delete removes a resource that no longer exists. Unless its topic was deleted before our
 // finalizer was removed, Delete keeps its last state, and returns true. unconfirmed marks a
 // deletion that was not observed. rivals are the other resources that claim the topic name.
-func (x *Index) Delete(final *kafkav1.KafkaTopic, unconfirmed bool) (kept bool, rivals []types.NamespacedName) {
+func (x *Index) Delete(final *apiv1.KafkaTopic, unconfirmed bool) (kept bool, rivals []types.NamespacedName) {
 	x.mu.Lock()
 	defer x.mu.Unlock()
 	k := client.ObjectKeyFromObject(final)
@@ -75,10 +75,10 @@ func (x *Index) Forget(k types.NamespacedName, uid types.UID) {
 
 // Deleted returns the last states of the resources that no longer exist and whose topics
 // still have to be deleted, in order.
-func (x *Index) Deleted() []*kafkav1.KafkaTopic {
+func (x *Index) Deleted() []*apiv1.KafkaTopic {
 	x.mu.Lock()
 	defer x.mu.Unlock()
-	var topics []*kafkav1.KafkaTopic
+	var topics []*apiv1.KafkaTopic
 	for _, k := range slices.SortedFunc(maps.Keys(x.deleted), CompareKeys) {
 		for _, s := range x.deleted[k] {
 			topics = append(topics, s.topic)

@@ -10,7 +10,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	kafkav1 "github.com/sluice-kafka/sluice/api/v1"
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/internal/topic/topicplan"
 )
 
@@ -35,7 +35,7 @@ type Index struct {
 // entry is the latest known state of a resource. The object is shared with the informer and never
 // changed.
 type entry struct {
-	topic *kafkav1.KafkaTopic
+	topic *apiv1.KafkaTopic
 	// claims to the resource's topic name, among them its own.
 	claims *claims
 	// releasing marks a resource that no longer belongs to this cluster.
@@ -61,7 +61,7 @@ func New() *Index {
 // Update is what a new state of a resource changes.
 type Update struct {
 	// Old is the state before; nil if the resource was not known.
-	Old *kafkav1.KafkaTopic
+	Old *apiv1.KafkaTopic
 	// WasReleasing reports that the resource did not belong to this cluster before.
 	WasReleasing bool
 	// Rivals are the other resources that claim a topic name which this one released or claims now.
@@ -70,7 +70,7 @@ type Update struct {
 
 // Put stores an observed state; releasing marks a resource that no longer belongs to
 // this cluster. It returns false if the state is not new.
-func (x *Index) Put(t *kafkav1.KafkaTopic, releasing bool) (Update, bool) {
+func (x *Index) Put(t *apiv1.KafkaTopic, releasing bool) (Update, bool) {
 	x.mu.Lock()
 	defer x.mu.Unlock()
 	old, known := x.entry(client.ObjectKeyFromObject(t))
@@ -94,7 +94,7 @@ func (x *Index) Put(t *kafkav1.KafkaTopic, releasing bool) (Update, bool) {
 // The answer to a write that deletes a resource, by removing its last finalizer, has the old
 // resource version (deleteWithoutFinalizers in k8s.io/apiserver's generic registry), but is stored,
 // too.
-func (x *Index) PutWritten(t *kafkav1.KafkaTopic) {
+func (x *Index) PutWritten(t *apiv1.KafkaTopic) {
 	x.mu.Lock()
 	defer x.mu.Unlock()
 	old := x.entries.get(client.ObjectKeyFromObject(t))
@@ -116,7 +116,7 @@ func (x *Index) entry(k key) (entry, bool) {
 
 func (e *entry) key() key { return client.ObjectKeyFromObject(e.topic) }
 
-func (x *Index) set(t *kafkav1.KafkaTopic, releasing bool) {
+func (x *Index) set(t *apiv1.KafkaTopic, releasing bool) {
 	k := client.ObjectKeyFromObject(t)
 	e := x.entries.get(k)
 	if e != nil {
@@ -143,7 +143,7 @@ func (x *Index) Remove(k types.NamespacedName) (rivals []types.NamespacedName) {
 
 // RemoveReleased removes a released resource, unless it belongs to this cluster again, or another
 // resource has its name now.
-func (x *Index) RemoveReleased(t *kafkav1.KafkaTopic) {
+func (x *Index) RemoveReleased(t *apiv1.KafkaTopic) {
 	x.mu.Lock()
 	defer x.mu.Unlock()
 	k := client.ObjectKeyFromObject(t)
@@ -166,7 +166,7 @@ func (x *Index) remove(k key) entry {
 }
 
 // Get returns the latest known state of a resource.
-func (x *Index) Get(k types.NamespacedName) (*kafkav1.KafkaTopic, bool) {
+func (x *Index) Get(k types.NamespacedName) (*apiv1.KafkaTopic, bool) {
 	x.mu.Lock()
 	defer x.mu.Unlock()
 	e, known := x.entry(k)
@@ -198,10 +198,10 @@ func (x *Index) Keys() []types.NamespacedName {
 }
 
 // Topics returns the resources that belong to this cluster, in order.
-func (x *Index) Topics() []*kafkav1.KafkaTopic {
+func (x *Index) Topics() []*apiv1.KafkaTopic {
 	x.mu.Lock()
 	defer x.mu.Unlock()
-	var topics []*kafkav1.KafkaTopic
+	var topics []*apiv1.KafkaTopic
 	for _, e := range x.entries.all() {
 		if !e.releasing {
 			topics = append(topics, e.topic)

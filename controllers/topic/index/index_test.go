@@ -7,19 +7,19 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 
-	kafkav1 "github.com/sluice-kafka/sluice/api/v1"
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 )
 
 func TestResourceDeletedDuringItsBatchManagesNoTopic(t *testing.T) {
 	x := New()
-	topic := func(name string) *kafkav1.KafkaTopic {
-		return &kafkav1.KafkaTopic{ObjectMeta: metav1.ObjectMeta{Namespace: "ns", Name: name, UID: types.UID(name)}}
+	topic := func(name string) *apiv1.KafkaTopic {
+		return &apiv1.KafkaTopic{ObjectMeta: metav1.ObjectMeta{Namespace: "ns", Name: name, UID: types.UID(name)}}
 	}
 	kept, deleted := topic("kept"), topic("deleted")
 	x.Put(kept, false)
 	x.Put(deleted, false)
 	x.Delete(deleted, false)
-	for _, kt := range []*kafkav1.KafkaTopic{kept, deleted} {
+	for _, kt := range []*apiv1.KafkaTopic{kept, deleted} {
 		x.SetManager(kt.Name, Manager{UID: kt.UID}, kt)
 	}
 	if x.claims.len() != 1 || x.claims.get("kept").manager.UID != kept.UID {
@@ -30,10 +30,10 @@ func TestResourceDeletedDuringItsBatchManagesNoTopic(t *testing.T) {
 	}
 }
 
-func resource(name, topicName, version string) *kafkav1.KafkaTopic {
-	return &kafkav1.KafkaTopic{
+func resource(name, topicName, version string) *apiv1.KafkaTopic {
+	return &apiv1.KafkaTopic{
 		ObjectMeta: metav1.ObjectMeta{Namespace: "ns", Name: name, UID: types.UID(name), ResourceVersion: version},
-		Spec:       kafkav1.KafkaTopicSpec{TopicName: &topicName},
+		Spec:       apiv1.KafkaTopicSpec{TopicName: &topicName},
 	}
 }
 

@@ -4,7 +4,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	kafkav1 "github.com/sluice-kafka/sluice/api/v1"
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 )
 
 // Manager is what this process knows about the resource that manages a topic.
@@ -18,7 +18,7 @@ type Manager struct {
 
 // SetManager records that a resource manages the topic with a name, even if the resource was
 // deleted since the batch began.
-func (x *Index) SetManager(name string, m Manager, t *kafkav1.KafkaTopic) {
+func (x *Index) SetManager(name string, m Manager, t *apiv1.KafkaTopic) {
 	x.mu.Lock()
 	defer x.mu.Unlock()
 	k := client.ObjectKeyFromObject(t)
@@ -66,7 +66,7 @@ func (x *Index) HandOver(name, topicID string, to types.NamespacedName) bool {
 }
 
 // SetMoved records that a resource comes from another cluster.
-func (x *Index) SetMoved(t *kafkav1.KafkaTopic) {
+func (x *Index) SetMoved(t *apiv1.KafkaTopic) {
 	x.mu.Lock()
 	defer x.mu.Unlock()
 	x.moved[client.ObjectKeyFromObject(t)] = t.UID

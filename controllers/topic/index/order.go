@@ -7,17 +7,17 @@ import (
 	"k8s.io/apimachinery/pkg/util/resourceversion"
 	"sigs.k8s.io/controller-runtime/pkg/controller/controllerutil"
 
-	kafkav1 "github.com/sluice-kafka/sluice/api/v1"
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 )
 
 // Urgent reports whether a resource is being deleted or has a change that was not
 // reconciled yet.
-func Urgent(t *kafkav1.KafkaTopic) bool {
+func Urgent(t *apiv1.KafkaTopic) bool {
 	return t.DeletionTimestamp != nil || t.Status.ObservedGeneration != t.Generation
 }
 
-func isFinalizing(t *kafkav1.KafkaTopic) bool {
-	return t.DeletionTimestamp != nil && controllerutil.ContainsFinalizer(t, kafkav1.FinalizerTopic)
+func isFinalizing(t *apiv1.KafkaTopic) bool {
+	return t.DeletionTimestamp != nil && controllerutil.ContainsFinalizer(t, apiv1.FinalizerTopic)
 }
 
 // CompareKeys orders resources by namespace and name.
@@ -30,7 +30,7 @@ func CompareKeys(a, b types.NamespacedName) int {
 
 // compareAge compares two states of a resource; the result is positive if a is newer. An object
 // with another UID is newer than the known one, and so is one whose version cannot be compared.
-func compareAge(a, b *kafkav1.KafkaTopic) int {
+func compareAge(a, b *apiv1.KafkaTopic) int {
 	if a.UID != b.UID {
 		return 1
 	}

@@ -9,7 +9,7 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 
-	kafkav1 "github.com/sluice-kafka/sluice/api/v1"
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/controllers/topic/index"
 	"github.com/sluice-kafka/sluice/internal/kafka"
 	"github.com/sluice-kafka/sluice/internal/operator/metrics"
@@ -74,7 +74,7 @@ func (w *work) takesOver() bool {
 func (p *pass) checkTakeovers(ctx context.Context) {
 	for _, w := range p.planned(func(w *work) bool { return w.takesOver() && w.replicas.Start }) {
 		if brokers, known := p.registeredBrokers(ctx); known && int(w.desired.Replicas) > brokers {
-			w.faults.replicas = &topicplan.Problem{Reason: kafkav1.ReasonKafkaError, Message: fmt.Sprintf(
+			w.faults.replicas = &topicplan.Problem{Reason: apiv1.ReasonKafkaError, Message: fmt.Sprintf(
 				"spec.replicas: %d replicas need as many brokers, and Kafka has %d. Lower the number, or add brokers", w.desired.Replicas, brokers)}
 		}
 	}
@@ -107,7 +107,7 @@ func (p *pass) validateOptions(ctx context.Context, works []*work, opsOf func(*w
 	for _, w := range works {
 		switch err := answers[w.name]; {
 		case !ok, err == nil:
-		case kafka.Passing(err), errors.Is(err, kafka.ErrUnknownTopic):
+		case kafka.IsRetriable(err), errors.Is(err, kafka.ErrUnknownTopic):
 			w.postpone(err)
 		default:
 			refusals[w] = err
@@ -151,7 +151,7 @@ func (p *pass) adopt(ctx context.Context) {
 func (p *pass) adoptionPatch(w *work) (map[string]any, *topicplan.Problem) {
 	finalizers := w.topic.Finalizers
 	if p.config.UseFinalizers && !hasFinalizer(w.topic) {
-		finalizers = append(slices.Clone(finalizers), kafkav1.FinalizerTopic)
+		finalizers = append(slices.Clone(finalizers), apiv1.FinalizerTopic)
 	}
 	patch := finalizerPatch(w.topic, finalizers)
 	if listing := w.adoption.listing; len(listing.Options) > 0 {
@@ -187,7 +187,7 @@ func (p *pass) reportRecreated(ctx context.Context, w *work) {
 		return
 	}
 	p.log(ctx, w, "The topic of a resource was deleted with its records, and was created again", "topicID", w.topic.Status.TopicID, "newTopicID", w.observed.ID)
-	p.config.Recorder.Eventf(w.topic, nil, corev1.EventTypeWarning, kafkav1.ReasonTopicRecreated, "Reconcile", "%s", w.recreated.Message)
+	p.config.Recorder.Eventf(w.topic, nil, corev1.EventTypeWarning, apiv1.ReasonTopicRecreated, "Reconcile", "%s", w.recreated.Message)
 }
 
 // recordManagers records which resource manages which topic. A resource that could not

@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	kafkav1 "github.com/sluice-kafka/sluice/api/v1"
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/controllers/topic/fake"
 )
 
@@ -21,10 +21,10 @@ func compacted() map[string]string {
 func (e *env) wantUnmanaged(name, annotation string, options ...string) {
 	e.T.Helper()
 	kt := e.Get(name)
-	if got := kt.Annotations[kafkav1.AnnotationUnmanagedConfig]; got != annotation {
+	if got := kt.Annotations[apiv1.AnnotationUnmanagedConfig]; got != annotation {
 		e.T.Errorf("annotation: %q, want %q", got, annotation)
 	}
-	i := slices.IndexFunc(kt.Status.Conditions, func(c kafkav1.Condition) bool { return c.Reason == kafkav1.ReasonUnmanagedConfig })
+	i := slices.IndexFunc(kt.Status.Conditions, func(c apiv1.Condition) bool { return c.Reason == apiv1.ReasonUnmanagedConfig })
 	if (i >= 0) != (len(options) > 0) {
 		e.T.Errorf("conditions: %+v, want one on %v", kt.Status.Conditions, options)
 	} else if i >= 0 && !strings.Contains(kt.Status.Conditions[i].Message, "are missing from spec.config: "+strings.Join(options, ", ")+".") {
@@ -50,13 +50,13 @@ func TestAdoptedTopicKeepsItsOptions(t *testing.T) {
 		t.Errorf("writes: %v, options: %v, want nothing done", w, e.kafka.Topics()["orders"].Config)
 	}
 
-	e.Change("orders", annotation(kafkav1.AnnotationUnmanagedConfig, "cleanup.policy"))
+	e.Change("orders", annotation(apiv1.AnnotationUnmanagedConfig, "cleanup.policy"))
 	e.settle()
 	e.wantUnmanaged("orders", "cleanup.policy", "cleanup.policy")
 	if got := e.kafka.Topics()["orders"].Config; !maps.Equal(got, map[string]string{"cleanup.policy": "compact"}) {
 		t.Errorf("options: %v, want the one reset that was given up", got)
 	}
-	e.Change("orders", annotation(kafkav1.AnnotationUnmanagedConfig, ""))
+	e.Change("orders", annotation(apiv1.AnnotationUnmanagedConfig, ""))
 	e.settle()
 	e.wantUnmanaged("orders", "")
 	if got := e.kafka.Topics()["orders"].Config; len(got) > 0 {
@@ -75,11 +75,11 @@ func TestAdoptedTopicKeepsItsOptionsWithoutTheAnnotation(t *testing.T) {
 			if restarted {
 				e.restart()
 			}
-			e.Change("orders", func(kt *kafkav1.KafkaTopic) { kt.Annotations, kt.Finalizers = nil, nil })
+			e.Change("orders", func(kt *apiv1.KafkaTopic) { kt.Annotations, kt.Finalizers = nil, nil })
 			e.settle()
 			e.WantReady("orders")
 			e.wantUnmanaged("orders", "cleanup.policy,retention.ms", "cleanup.policy", "retention.ms")
-			e.Change("orders", func(kt *kafkav1.KafkaTopic) { kt.Annotations = nil; partitions(2)(kt) }) // which is refused
+			e.Change("orders", func(kt *apiv1.KafkaTopic) { kt.Annotations = nil; partitions(2)(kt) }) // which is refused
 			e.settle()
 			e.Change("orders", partitions(4))
 			e.settle()
@@ -97,20 +97,20 @@ func TestAdoptedTopicKeepsItsOptionsWithoutTheAnnotation(t *testing.T) {
 }
 
 func TestAdoption(t *testing.T) {
-	retained := annotation(kafkav1.AnnotationDeletionPolicy, kafkav1.DeletionPolicyRetain)
+	retained := annotation(apiv1.AnnotationDeletionPolicy, apiv1.DeletionPolicyRetain)
 	for name, test := range map[string]struct {
 		prepare func(e *env)
-		edits   []func(*kafkav1.KafkaTopic)
+		edits   []func(*apiv1.KafkaTopic)
 		// want is the annotation afterwards, and wantConfig what is set in Kafka.
 		want       string
 		wantConfig map[string]string
 	}{
 		"a topic of whose options the resource names one": {
-			edits: []func(*kafkav1.KafkaTopic){config("retention.ms", "5")},
+			edits: []func(*apiv1.KafkaTopic){config("retention.ms", "5")},
 			want:  "cleanup.policy", wantConfig: map[string]string{"cleanup.policy": "compact", "retention.ms": "5"},
 		},
 		"a topic of whose options the resource leaves one alone already": {
-			edits: []func(*kafkav1.KafkaTopic){annotation(kafkav1.AnnotationUnmanagedConfig, "Retention.ms, segment.bytes,")},
+			edits: []func(*apiv1.KafkaTopic){annotation(apiv1.AnnotationUnmanagedConfig, "Retention.ms, segment.bytes,")},
 			want:  "Retention.ms, segment.bytes,", wantConfig: compacted(),
 		},
 		"a topic that somebody retained": {
@@ -136,8 +136,8 @@ func TestAdoption(t *testing.T) {
 			want: "cleanup.policy,retention.ms", wantConfig: compacted(),
 		},
 		"no topic that Strimzi's operator managed for the resource": {
-			edits: []func(*kafkav1.KafkaTopic){fake.Finalized, func(kt *kafkav1.KafkaTopic) {
-				kt.Status = kafkav1.KafkaTopicStatus{TopicName: "orders", ObservedGeneration: 1, Conditions: []kafkav1.Condition{{Type: "Ready", Status: "True"}}}
+			edits: []func(*apiv1.KafkaTopic){fake.Finalized, func(kt *apiv1.KafkaTopic) {
+				kt.Status = apiv1.KafkaTopicStatus{TopicName: "orders", ObservedGeneration: 1, Conditions: []apiv1.Condition{{Type: "Ready", Status: "True"}}}
 			}},
 			wantConfig: map[string]string{},
 		},
@@ -161,7 +161,7 @@ func TestAdoption(t *testing.T) {
 			}
 			e.settle()
 			e.WantReady("orders")
-			if got := e.Get("orders").Annotations[kafkav1.AnnotationUnmanagedConfig]; got != test.want {
+			if got := e.Get("orders").Annotations[apiv1.AnnotationUnmanagedConfig]; got != test.want {
 				t.Errorf("annotation: %q, want %q", got, test.want)
 			}
 			if got := e.kafka.Topics()["orders"].Config; !maps.Equal(got, test.wantConfig) {
@@ -206,9 +206,9 @@ func TestInterruptedAdoptionLosesNoOption(t *testing.T) {
 func TestFullAnnotationBlocksTheAdoption(t *testing.T) {
 	e := newEnv(t)
 	e.kafka.SetTopic("orders", fake.Topic{Partitions: 1, Replicas: 1, Config: compacted()})
-	e.Create(aTopic("orders", annotation(kafkav1.AnnotationUnmanagedConfig, ""), annotation(kafkav1.AnnotationKeptConfig, strings.Repeat("x", 4090))))
+	e.Create(aTopic("orders", annotation(apiv1.AnnotationUnmanagedConfig, ""), annotation(apiv1.AnnotationKeptConfig, strings.Repeat("x", 4090))))
 	e.settle()
-	if message := e.WantReason("orders", kafkav1.ReasonInvalidConfig); !strings.Contains(message, "cleanup.policy, retention.ms") {
+	if message := e.WantReason("orders", apiv1.ReasonInvalidConfig); !strings.Contains(message, "cleanup.policy, retention.ms") {
 		t.Errorf("message: %q", message)
 	}
 	if got := e.kafka.Topics()["orders"].Config; !maps.Equal(got, compacted()) || len(e.Get("orders").Finalizers) > 0 {

@@ -7,7 +7,7 @@ import (
 
 	"github.com/go-logr/logr"
 
-	kafkav1 "github.com/sluice-kafka/sluice/api/v1"
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/controllers/topic/connection"
 	"github.com/sluice-kafka/sluice/internal/kafka"
 	"github.com/sluice-kafka/sluice/internal/topic/batch"
@@ -38,11 +38,11 @@ func BenchmarkResync(b *testing.B) {
 	for i := range n {
 		name := fmt.Sprintf("orders-%d", i)
 		kt := aTopic(name, partitions(3), replicas(1), config("retention.ms", "604800000"), config("segment.bytes", "1073741824"), config("min.insync.replicas", "1"))
-		kt.Status = kafkav1.KafkaTopicStatus{
+		kt.Status = apiv1.KafkaTopicStatus{
 			ObservedGeneration: 1, TopicName: name, TopicID: "id", Partitions: 3, Replicas: 1,
-			Conditions: []kafkav1.Condition{{Type: kafkav1.ConditionReady, Status: "True"}},
+			Conditions: []apiv1.Condition{{Type: apiv1.ConditionReady, Status: "True"}},
 		}
-		kt.Finalizers = []string{kafkav1.FinalizerTopic}
+		kt.Finalizers = []string{apiv1.FinalizerTopic}
 		e.index.Put(kt, false)
 		d := kafka.TopicDescription{ID: "id"}
 		for p := range int32(3) {

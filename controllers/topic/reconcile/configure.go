@@ -7,7 +7,7 @@ import (
 	"fmt"
 	"slices"
 
-	kafkav1 "github.com/sluice-kafka/sluice/api/v1"
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/internal/kafka"
 	"github.com/sluice-kafka/sluice/internal/topic/topicplan"
 )
@@ -57,7 +57,7 @@ func (p *pass) takeAlteration(ctx context.Context, w *work, a *topicplan.Alterat
 		// Kafka may have changed the values: check whether they were applied.
 		w.next.after = topicplan.SettleTime
 		a.Accepted()
-	case kafka.Passing(err), errors.Is(err, kafka.ErrUnknownTopic):
+	case kafka.IsRetriable(err), errors.Is(err, kafka.ErrUnknownTopic):
 		w.postpone(err)
 		return false
 	case !denied && !errors.Is(err, kafka.ErrUnsupportedVersion) && a.Split():
@@ -71,14 +71,14 @@ func (p *pass) takeAlteration(ctx context.Context, w *work, a *topicplan.Alterat
 
 // configProblem is Kafka's refusal of changes of options, because of which others were held back.
 func configProblem(ops, held []topicplan.ConfigOp, err error) topicplan.Problem {
-	problem := topicplan.Problem{Reason: kafkav1.ReasonKafkaError, Message: fmt.Sprintf("spec.config[%s]: %v", topicplan.Names(ops), err)}
+	problem := topicplan.Problem{Reason: apiv1.ReasonKafkaError, Message: fmt.Sprintf("spec.config[%s]: %v", topicplan.Names(ops), err)}
 	switch {
 	case errors.Is(err, kafka.ErrUnsupportedVersion):
-		problem.Reason = kafkav1.ReasonNotSupported
+		problem.Reason = apiv1.ReasonNotSupported
 		problem.Message += ". This Kafka cannot change options: set alterableConfig: " + topicplan.AlterableNone +
 			" for it (--alterable-topic-config), and change them with the tools of the service"
 	case !errors.Is(err, kafka.ErrAuthorization):
-		problem.Message += ". Correct the option or, if this Kafka does not let it be changed, list it in the annotation " + kafkav1.AnnotationUnmanagedConfig
+		problem.Message += ". Correct the option or, if this Kafka does not let it be changed, list it in the annotation " + apiv1.AnnotationUnmanagedConfig
 	}
 	if len(held) > 0 {
 		problem.Message += fmt.Sprintf(". Until then the change of %s is held back, because alone it could delete records", topicplan.Names(held))
@@ -116,7 +116,7 @@ func (p *pass) keepDefaults(ctx context.Context) {
 		case err == nil:
 			p.recent.keepsDefault(op.Name)
 			p.log(ctx, w, "Set an option that the topic had as the cluster's default", "option", op.Name, "value", op.Value)
-		case kafka.Passing(err), errors.Is(err, kafka.ErrUnknownTopic):
+		case kafka.IsRetriable(err), errors.Is(err, kafka.ErrUnknownTopic):
 			continue
 		case !logged:
 			logged = true

@@ -9,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	kafkav1 "github.com/sluice-kafka/sluice/api/v1"
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/controllers/topic/fake"
 	"github.com/sluice-kafka/sluice/internal/kafka"
 	"github.com/sluice-kafka/sluice/internal/topic/topicplan"
@@ -24,7 +24,7 @@ func (e *env) wantWarnings(name string, parts ...string) {
 		return
 	}
 	for i, part := range parts {
-		if c := conditions[i+1]; c.Type != kafkav1.ConditionWarning || c.Status != "True" || c.Reason != kafkav1.ReasonInvalidConfig || !strings.Contains(c.Message, part) {
+		if c := conditions[i+1]; c.Type != apiv1.ConditionWarning || c.Status != "True" || c.Reason != apiv1.ReasonInvalidConfig || !strings.Contains(c.Message, part) {
 			e.T.Errorf("condition %+v of %s, want a warning with %q", c, name, part)
 		}
 	}
@@ -63,7 +63,7 @@ func TestOptionsThatAreNotAlterableAreLeftAlone(t *testing.T) {
 
 func TestUnmanagedOptionsAreLeftAlone(t *testing.T) {
 	e := newEnv(t)
-	e.Create(aTopic("orders", annotation(kafkav1.AnnotationUnmanagedConfig, "retention.ms")))
+	e.Create(aTopic("orders", annotation(apiv1.AnnotationUnmanagedConfig, "retention.ms")))
 	e.turn()
 	e.configure("orders", map[string]string{"retention.ms": "7", "preallocate": "true"})
 	e.clock.Step(time.Hour)
@@ -80,7 +80,7 @@ func TestUnmanagedOptionsAreLeftAlone(t *testing.T) {
 	if got := e.kafka.Topics()["orders"].Config["retention.ms"]; got != "7" {
 		t.Errorf("retention.ms is %q", got)
 	}
-	e.Change("orders", func(kt *kafkav1.KafkaTopic) { kt.Annotations = nil })
+	e.Change("orders", func(kt *apiv1.KafkaTopic) { kt.Annotations = nil })
 	e.settle()
 	e.wantWarnings("orders")
 	if got := e.kafka.Topics()["orders"].Config["retention.ms"]; got != "9" {
@@ -114,9 +114,9 @@ func TestProblemsAreReportedInOrder(t *testing.T) {
 	e.turn()
 	e.kafka.TopicErrs[fake.AlterConfigs+" orders"] = fake.ErrInvalidConfig
 	e.kafka.TopicErrs[fake.CreatePartitions+" orders"] = fake.ErrNotAuthorized
-	e.Change("orders", func(kt *kafkav1.KafkaTopic) { partitions(4)(kt); replicas(3)(kt); config("retention.ms", "5")(kt) })
+	e.Change("orders", func(kt *apiv1.KafkaTopic) { partitions(4)(kt); replicas(3)(kt); config("retention.ms", "5")(kt) })
 	e.turn()
-	message := e.WantReason("orders", kafkav1.ReasonKafkaError)
+	message := e.WantReason("orders", apiv1.ReasonKafkaError)
 	last := -1
 	for _, part := range []string{"INVALID_CONFIG", "TOPIC_AUTHORIZATION_FAILED", "spec.replicas"} {
 		at := strings.Index(message, part)
@@ -129,7 +129,7 @@ func TestProblemsAreReportedInOrder(t *testing.T) {
 	delete(e.kafka.TopicErrs, fake.CreatePartitions+" orders")
 	e.queue.Add(0, e.index.Keys()...)
 	e.turn()
-	e.WantReason("orders", kafkav1.ReasonNotSupported)
+	e.WantReason("orders", apiv1.ReasonNotSupported)
 	if topic := e.kafka.Topics()["orders"]; topic.Partitions != 4 || topic.Config["retention.ms"] != "5" {
 		t.Errorf("topic in Kafka: %+v: one refusal blocked another change", topic)
 	}
@@ -169,7 +169,7 @@ func TestOptionRevertedBeforeItIsDescribedIsReverted(t *testing.T) {
 	e.Change("orders", config("retention.ms", "1"))
 	e.turn()
 	e.kafka.ShownConfigs["orders"] = nil // as is desired again
-	e.Change("orders", func(kt *kafkav1.KafkaTopic) { kt.Spec.Config = nil })
+	e.Change("orders", func(kt *apiv1.KafkaTopic) { kt.Spec.Config = nil })
 	e.turn()
 	if s := e.Get("orders").Status; s.ObservedGeneration == e.Get("orders").Generation {
 		t.Errorf("status %+v: an outdated description was used", s)

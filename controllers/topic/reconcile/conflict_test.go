@@ -7,7 +7,7 @@ import (
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	kafkav1 "github.com/sluice-kafka/sluice/api/v1"
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/controllers/topic/fake"
 	"github.com/sluice-kafka/sluice/internal/topic/topicplan"
 )
@@ -17,7 +17,7 @@ func TestOldestResourceManagesASharedName(t *testing.T) {
 	e.Create(aTopic("younger", topicName("orders"), createdAfter(time.Minute)), aTopic("older", topicName("orders")))
 	e.turn()
 	e.WantReady("older")
-	if message := e.WantReason("younger", kafkav1.ReasonResourceConflict); !strings.Contains(message, "ns/older") {
+	if message := e.WantReason("younger", apiv1.ReasonResourceConflict); !strings.Contains(message, "ns/older") {
 		t.Errorf("message %q does not name the manager", message)
 	}
 	if kt := e.Get("younger"); kt.Status.TopicName != "" || hasFinalizer(kt) {
@@ -33,18 +33,18 @@ func TestPausedManagerKeepsItsClaim(t *testing.T) {
 	e := newEnv(t)
 	e.Create(aTopic("older", topicName("orders")), aTopic("younger", topicName("orders"), createdAfter(time.Minute)))
 	e.turn()
-	e.Change("older", func(kt *kafkav1.KafkaTopic) {
-		annotation(kafkav1.AnnotationPauseReconciliation, "true")(kt)
+	e.Change("older", func(kt *apiv1.KafkaTopic) {
+		annotation(apiv1.AnnotationPauseReconciliation, "true")(kt)
 		partitions(9)(kt)
 	})
 	e.turn()
-	if c := mainCondition(e.Get("older")); c.Type != kafkav1.ConditionReconciliationPaused {
+	if c := mainCondition(e.Get("older")); c.Type != apiv1.ConditionReconciliationPaused {
 		t.Errorf("condition: %+v", c)
 	}
 	if s := e.Get("older").Status; s.TopicName != "orders" || s.TopicID != e.kafka.Topics()["orders"].ID {
 		t.Errorf("status of the paused: %+v, want the name and the ID", s)
 	}
-	e.WantReason("younger", kafkav1.ReasonResourceConflict)
+	e.WantReason("younger", apiv1.ReasonResourceConflict)
 	if got := e.kafka.Topics()["orders"].Partitions; got != 1 {
 		t.Errorf("%d partitions: a paused resource was acted on", got)
 	}
@@ -70,7 +70,7 @@ func TestRenamedResourceKeepsAndDeletesItsOldName(t *testing.T) {
 	e.turn()
 	e.Change("orders", topicName("payments"))
 	e.turn()
-	if message := e.WantReason("orders", kafkav1.ReasonNotSupported); !strings.Contains(message, `back to "orders"`) {
+	if message := e.WantReason("orders", apiv1.ReasonNotSupported); !strings.Contains(message, `back to "orders"`) {
 		t.Errorf("message %q does not say what to do", message)
 	}
 	if got := e.Get("orders").Status.TopicName; got != "orders" {
@@ -90,9 +90,9 @@ func TestRenamedResourceKeepsAndDeletesItsOldName(t *testing.T) {
 
 func TestUnmanagedResourceIsLeftAlone(t *testing.T) {
 	e := newEnv(t)
-	e.Create(aTopic("orders", annotation(kafkav1.AnnotationManaged, "false")))
+	e.Create(aTopic("orders", annotation(apiv1.AnnotationManaged, "false")))
 	e.turn()
-	if c := mainCondition(e.Get("orders")); c.Type != kafkav1.ConditionUnmanaged {
+	if c := mainCondition(e.Get("orders")); c.Type != apiv1.ConditionUnmanaged {
 		t.Errorf("condition: %+v", c)
 	}
 	e.wantCalls(e.kafka.Calls())
@@ -108,7 +108,7 @@ func TestReleasedResourceNeedsNothingMore(t *testing.T) {
 	e := newEnv(t)
 	dying := aTopic("orders")
 	deleted := metav1.NewTime(fake.Start)
-	dying.Finalizers, dying.DeletionTimestamp, dying.ResourceVersion = []string{kafkav1.FinalizerTopic}, &deleted, "7"
+	dying.Finalizers, dying.DeletionTimestamp, dying.ResourceVersion = []string{apiv1.FinalizerTopic}, &deleted, "7"
 	e.observe(dying)
 	// What the API server answers; the deletion is observed later.
 	answer := dying.DeepCopy()
@@ -131,7 +131,7 @@ func TestLateAnswerDoesNotHideTheNextResourceOfTheName(t *testing.T) {
 	e.AfterWrite = func(string) {
 		e.AfterWrite = nil
 		e.sync()
-		e.Create(aTopic("orders", func(kt *kafkav1.KafkaTopic) { kt.UID = "uid-next" }))
+		e.Create(aTopic("orders", func(kt *apiv1.KafkaTopic) { kt.UID = "uid-next" }))
 		e.unwatched = true
 	}
 	e.turn()
@@ -152,11 +152,11 @@ func TestOldestResourceComesFirstWhileNoneManagesTheTopic(t *testing.T) {
 	e.kafka.SetTopic("orders", fake.Topic{Partitions: 4, Replicas: 1})
 	e.Create(aTopic("younger", topicName("orders"), partitions(2)))
 	e.turn()
-	e.WantReason("younger", kafkav1.ReasonNotSupported)
+	e.WantReason("younger", apiv1.ReasonNotSupported)
 	e.Create(aTopic("older", topicName("orders"), createdAfter(-time.Minute)))
 	e.turn()
 	e.WantReady("older")
-	e.WantReason("younger", kafkav1.ReasonResourceConflict)
+	e.WantReason("younger", apiv1.ReasonResourceConflict)
 }
 
 // The user's change comes between the creation and the status that names the topic.
@@ -174,7 +174,7 @@ func TestResourceRenamedDuringCreationManagesTheFirstTopic(t *testing.T) {
 	if topics := e.kafka.Topics(); len(topics) != 1 || topics["first"].ID == "" {
 		t.Errorf("Kafka holds %v, want the one topic that was made first", topics)
 	}
-	e.WantReason("orders", kafkav1.ReasonNotSupported)
+	e.WantReason("orders", apiv1.ReasonNotSupported)
 	e.Delete("orders")
 	e.turn()
 	if len(e.kafka.Topics()) > 0 || e.Exists("orders") {

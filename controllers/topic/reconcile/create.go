@@ -4,7 +4,7 @@ import (
 	"context"
 	"errors"
 
-	kafkav1 "github.com/sluice-kafka/sluice/api/v1"
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/internal/kafka"
 	"github.com/sluice-kafka/sluice/internal/operator/metrics"
 	"github.com/sluice-kafka/sluice/internal/topic/topicplan"
@@ -46,7 +46,7 @@ func (p *pass) takeCreation(ctx context.Context, w *work, created kafka.CreatedT
 		w.managed = true
 		w.noteRecreated(true)
 		// Options that the resource did not ask for are the service's own.
-		w.adoption.listing = w.desired.Keep(w.observed, kafkav1.AnnotationKeptConfig)
+		w.adoption.listing = w.desired.Keep(w.observed, apiv1.AnnotationKeptConfig)
 		w.plan.Warnings = topicplan.CreatedWarnings(w.desired, w.observed)
 		w.memory = topicplan.Memory{At: p.config.Clock.Now(), ID: created.ID, Partitions: partitions}
 		p.remember(w)
@@ -57,7 +57,7 @@ func (p *pass) takeCreation(ctx context.Context, w *work, created kafka.CreatedT
 		p.remember(w)
 		w.finish("the topic already exists")
 		w.next.unanswered = true
-	case kafka.Passing(err), p.factorMayFitSoon(ctx, w, err):
+	case kafka.IsRetriable(err), p.factorMayFitSoon(ctx, w, err):
 		w.postpone(err)
 	default:
 		w.faults.topic = p.refusal(ctx, w, err)
@@ -78,7 +78,7 @@ func (p *pass) claimCreated(ctx context.Context) {
 			continue
 		}
 		// A resource that also moved to another Kafka cluster starts again there.
-		if now.UID == w.topic.UID && p.cluster.Serves(now.Namespace, now.Labels[kafkav1.LabelCluster]) &&
+		if now.UID == w.topic.UID && p.cluster.Serves(now.Namespace, now.Labels[apiv1.LabelCluster]) &&
 			now.ClaimedName() != w.name && now.Status.TopicName == "" {
 			w.topic = now
 			works = append(works, w)

@@ -12,7 +12,7 @@ import (
 	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	kafkav1 "github.com/sluice-kafka/sluice/api/v1"
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/internal/kafka"
 	"github.com/sluice-kafka/sluice/internal/topic/topicplan"
 )
@@ -43,7 +43,7 @@ func (p *pass) confirmDeletions(ctx context.Context) {
 	}
 	workqueue.ParallelizeUntil(ctx, concurrency, len(unconfirmed), func(i int) {
 		w := unconfirmed[i]
-		_, err := readMetadata(ctx, p.config.Live, kafkav1.GroupVersion.WithKind(kafkav1.KindKafkaTopic), w.key())
+		_, err := readMetadata(ctx, p.config.Live, apiv1.GroupVersion.WithKind(apiv1.KindKafkaTopic), w.key())
 		p.heart.Beat()
 		switch {
 		case apierrors.IsNotFound(err):
@@ -104,7 +104,7 @@ func (p *pass) takeDeletion(ctx context.Context, w *work, err error) {
 			"The topic %s with the ID %s was deleted already. If there is another topic of that name in %s, it is kept",
 			w.name, w.managedID(), p.cluster.ID())
 		w.released = true
-	case kafka.Passing(err):
+	case kafka.IsRetriable(err):
 		if w.deleted {
 			logNotDeleted(ctx, w.topic, err.Error())
 		}
@@ -125,7 +125,7 @@ func (p *pass) refuseDeletion(ctx context.Context, w *work, err error) {
 		problem.Message += ". Set delete.topic.enable=true on the brokers"
 		if !w.deleted {
 			problem.Message += ", or keep the topic: annotate this resource " +
-				kafkav1.AnnotationDeletionPolicy + "=" + kafkav1.DeletionPolicyRetain
+				apiv1.AnnotationDeletionPolicy + "=" + apiv1.DeletionPolicyRetain
 		}
 		w.next.after = wait
 	}
@@ -140,13 +140,13 @@ func (p *pass) refuseDeletion(ctx context.Context, w *work, err error) {
 }
 
 // ReportNotDeleted reports that the topic of a deleted resource could not be deleted yet.
-func (c *Config) ReportNotDeleted(ctx context.Context, t *kafkav1.KafkaTopic, cluster, why string) {
+func (c *Config) ReportNotDeleted(ctx context.Context, t *apiv1.KafkaTopic, cluster, why string) {
 	logNotDeleted(ctx, t, why)
 	c.Recorder.Eventf(t, nil, corev1.EventTypeWarning, "TopicNotDeleted", "Reconcile",
 		"The topic %s could not be deleted from %s, and Sluice tries again: %s", t.ClaimedName(), cluster, why)
 }
 
-func logNotDeleted(ctx context.Context, t *kafkav1.KafkaTopic, why string) {
+func logNotDeleted(ctx context.Context, t *apiv1.KafkaTopic, why string) {
 	ctrl.LoggerFrom(ctx).Info("Failed to delete a topic whose resource no longer exists: trying again",
 		"kafkaTopic", client.ObjectKeyFromObject(t).String(), "topicName", t.ClaimedName(), "reason", why)
 }

@@ -9,14 +9,14 @@ import (
 
 	"k8s.io/apimachinery/pkg/types"
 
-	kafkav1 "github.com/sluice-kafka/sluice/api/v1"
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/controllers/topic/fake"
 	"github.com/sluice-kafka/sluice/internal/topic/batch"
 )
 
 func withoutFinalizers(e *env) { e.config.UseFinalizers = false }
 
-func uid(u types.UID) func(*kafkav1.KafkaTopic) { return func(kt *kafkav1.KafkaTopic) { kt.UID = u } }
+func uid(u types.UID) func(*apiv1.KafkaTopic) { return func(kt *apiv1.KafkaTopic) { kt.UID = u } }
 
 func TestTopicIsDeletedWithoutFinalizers(t *testing.T) {
 	e := newEnv(t, withoutFinalizers)
@@ -37,26 +37,26 @@ func TestTopicIsDeletedWithoutFinalizers(t *testing.T) {
 }
 
 func TestTopicsThatAreKeptWithoutFinalizers(t *testing.T) {
-	paused := annotation(kafkav1.AnnotationPauseReconciliation, "true")
+	paused := annotation(apiv1.AnnotationPauseReconciliation, "true")
 	for name, test := range map[string]struct {
-		edit func(*kafkav1.KafkaTopic)
+		edit func(*apiv1.KafkaTopic)
 		// later is done to the resource once it manages its topic.
-		later func(*kafkav1.KafkaTopic)
+		later func(*apiv1.KafkaTopic)
 		want  bool
 	}{
-		"retained":                      {later: annotation(kafkav1.AnnotationDeletionPolicy, "retain"), want: true},
-		"unmanaged":                     {later: annotation(kafkav1.AnnotationManaged, "false"), want: true},
-		"unmanaged from the start":      {edit: annotation(kafkav1.AnnotationManaged, "false"), want: true},
+		"retained":                      {later: annotation(apiv1.AnnotationDeletionPolicy, "retain"), want: true},
+		"unmanaged":                     {later: annotation(apiv1.AnnotationManaged, "false"), want: true},
+		"unmanaged from the start":      {edit: annotation(apiv1.AnnotationManaged, "false"), want: true},
 		"paused before it managed it":   {edit: paused, want: true},
 		"never valid":                   {edit: partitions(0), want: true},
 		"paused since":                  {later: paused},
 		"managed":                       {},
-		"no longer of a served cluster": {later: func(kt *kafkav1.KafkaTopic) { kt.Labels = nil }, want: true},
+		"no longer of a served cluster": {later: func(kt *apiv1.KafkaTopic) { kt.Labels = nil }, want: true},
 	} {
 		t.Run(name, func(t *testing.T) {
 			e := newEnv(t, withoutFinalizers)
 			e.kafka.SetTopic("orders", fake.Topic{Partitions: 1, Replicas: 1})
-			edits := []func(*kafkav1.KafkaTopic){}
+			edits := []func(*apiv1.KafkaTopic){}
 			if test.edit != nil {
 				edits = append(edits, test.edit)
 			}
@@ -77,10 +77,10 @@ func TestTopicsThatAreKeptWithoutFinalizers(t *testing.T) {
 }
 
 func TestDeletionPrecedesTheNextCreationWithoutFinalizers(t *testing.T) {
-	for name, again := range map[string]*kafkav1.KafkaTopic{
+	for name, again := range map[string]*apiv1.KafkaTopic{
 		"of the same topic":  aTopic("orders", uid("second"), partitions(3)),
 		"of another topic":   aTopic("orders", uid("second"), topicName("payments")),
-		"that is unmanaged":  aTopic("orders", uid("second"), annotation(kafkav1.AnnotationManaged, "false")),
+		"that is unmanaged":  aTopic("orders", uid("second"), annotation(apiv1.AnnotationManaged, "false")),
 		"of a later managed": aTopic("orders", uid("second"), createdAfter(time.Hour)),
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -117,7 +117,7 @@ func TestLaterResourceOfTheNameIsReconciled(t *testing.T) {
 	e.Create(aTopic("orders"))
 	e.turn()
 	id := e.kafka.Topics()["orders"].ID
-	e.Change("orders", annotation(kafkav1.AnnotationDeletionPolicy, kafkav1.DeletionPolicyRetain))
+	e.Change("orders", annotation(apiv1.AnnotationDeletionPolicy, apiv1.DeletionPolicyRetain))
 	e.Delete("orders")
 	e.Create(aTopic("orders", uid("second")))
 	e.oneBatch() // without another event for the later one
@@ -153,15 +153,15 @@ func TestClaimedTopicIsKeptThoughItsResourceIsCreatedAgain(t *testing.T) {
 		t.Errorf("the topic's ID is %q, was %q", got, id)
 	}
 	e.WantReady("b")
-	e.WantReason("a", kafkav1.ReasonResourceConflict)
+	e.WantReason("a", apiv1.ReasonResourceConflict)
 }
 
 func TestUnusedFinalizersAreRemoved(t *testing.T) {
 	e := newEnv(t)
 	e.Create(aTopic("ready"), aTopic("conflicting", topicName("ready"), createdAfter(time.Minute), fake.Finalized), aTopic("paused"), aTopic("unmanaged"), aTopic("dying", finalized2))
 	e.turn()
-	e.Change("paused", annotation(kafkav1.AnnotationPauseReconciliation, "true"))
-	e.Change("unmanaged", annotation(kafkav1.AnnotationManaged, "false"))
+	e.Change("paused", annotation(apiv1.AnnotationPauseReconciliation, "true"))
+	e.Change("unmanaged", annotation(apiv1.AnnotationManaged, "false"))
 	e.turn()
 	e.Delete("dying")
 	e.config.UseFinalizers = false
@@ -179,7 +179,7 @@ func TestUnusedFinalizersAreRemoved(t *testing.T) {
 	}
 	e.kafka.SetTopic("dying", fake.Topic{Partitions: 1, Replicas: 1})
 	e.kafka.Reset()
-	e.Change("dying", func(kt *kafkav1.KafkaTopic) { kt.Finalizers = nil })
+	e.Change("dying", func(kt *apiv1.KafkaTopic) { kt.Finalizers = nil })
 	e.turn()
 	if e.Exists("dying") || len(e.kafka.Calls()) > 0 {
 		t.Errorf("calls: %v, want none when the resource is deleted", e.kafka.Calls())
@@ -192,7 +192,7 @@ func TestUnusedFinalizersAreRemoved(t *testing.T) {
 	e.wantNothingLeft()
 }
 
-func finalized2(kt *kafkav1.KafkaTopic) { kt.Finalizers = []string{"example.com/another"} }
+func finalized2(kt *apiv1.KafkaTopic) { kt.Finalizers = []string{"example.com/another"} }
 
 func TestFailedDeletionIsReportedAndRetriedWithoutFinalizers(t *testing.T) {
 	for name, test := range map[string]struct {

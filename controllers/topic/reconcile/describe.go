@@ -64,7 +64,7 @@ func (w *work) takeDescription(d kafka.TopicDescription) bool {
 		return true
 	case errors.Is(d.Err, kafka.ErrUnknownTopic):
 		w.described = true
-	case kafka.Passing(d.Err):
+	case kafka.IsRetriable(d.Err):
 		w.await(d.Err.Error(), kafka.Wait(d.Err))
 	default:
 		w.faults.topic = kafkaProblem(d.Err)
@@ -78,7 +78,7 @@ func (w *work) takeConfig(c kafka.TopicConfig) {
 		w.observed.Options = optionsOf(c.Entries, w.desired.Config)
 	case errors.Is(c.Err, kafka.ErrUnknownTopic):
 		w.await("the topic is described but its options are not known yet", 0)
-	case kafka.Passing(c.Err):
+	case kafka.IsRetriable(c.Err):
 		w.await(c.Err.Error(), kafka.Wait(c.Err))
 	default:
 		// Partitions can be added anyway.

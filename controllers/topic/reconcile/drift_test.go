@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	kafkav1 "github.com/sluice-kafka/sluice/api/v1"
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/controllers/topic/fake"
 )
 
@@ -56,7 +56,7 @@ func TestValueThatKafkaChangesIsWarnedOfAndRarelyWritten(t *testing.T) {
 	e.kafka.Normalise = func(_, _ string) string { return "86400000" }
 	e.Change("orders", config("retention.ms", "1"))
 	e.elapse(time.Minute)
-	e.WantReason("orders", kafkav1.ReasonInvalidConfig)
+	e.WantReason("orders", apiv1.ReasonInvalidConfig)
 	e.elapse(2 * time.Minute)
 	e.WantReady("orders")
 	e.wantWarnings("orders", `accepts "1" but shows "86400000"`)
@@ -92,7 +92,7 @@ func TestReadyTopicThatCannotBeCorrectedIsNotReady(t *testing.T) {
 			e.kafka.TopicErrs[test.call+" orders"] = fake.ErrTimedOut
 			test.change(e)
 			e.elapse(6 * time.Minute)
-			e.WantReason("orders", kafkav1.ReasonKafkaError)
+			e.WantReason("orders", apiv1.ReasonKafkaError)
 			clear(e.kafka.TopicErrs)
 			e.elapse(2 * time.Minute)
 			e.WantReady("orders")
@@ -129,7 +129,7 @@ func TestRefusedOptionHoldsBackOnlyWhatCouldDeleteRecords(t *testing.T) {
 			e.hostedBy(&service{fixed: []string{test.refused}})
 			e.Create(aTopic("orders", config("retention.ms", "-1")))
 			e.elapse(time.Minute)
-			e.Change("orders", func(kt *kafkav1.KafkaTopic) {
+			e.Change("orders", func(kt *apiv1.KafkaTopic) {
 				kt.Spec.Config = nil
 				for option, value := range test.spec {
 					config(option, value)(kt)
@@ -139,7 +139,7 @@ func TestRefusedOptionHoldsBackOnlyWhatCouldDeleteRecords(t *testing.T) {
 			e.TakeWrites()
 			e.elapse(5 * time.Minute)
 			e.wantOptions("orders", test.want)
-			message := e.WantReason("orders", kafkav1.ReasonKafkaError)
+			message := e.WantReason("orders", apiv1.ReasonKafkaError)
 			if !strings.Contains(message, test.refused) || strings.Contains(message, "the change of "+test.held+" is held back") != (test.held != "") {
 				t.Errorf("message: %q", message)
 			}

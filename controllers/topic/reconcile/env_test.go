@@ -14,7 +14,7 @@ import (
 	testingclock "k8s.io/utils/clock/testing"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	kafkav1 "github.com/sluice-kafka/sluice/api/v1"
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/controllers/topic/connection"
 	"github.com/sluice-kafka/sluice/controllers/topic/fake"
 	"github.com/sluice-kafka/sluice/controllers/topic/index"
@@ -123,7 +123,7 @@ func (e *env) sync() {
 	if e.unwatched {
 		return
 	}
-	var list kafkav1.KafkaTopicList
+	var list apiv1.KafkaTopicList
 	if err := e.Client.List(e.T.Context(), &list); err != nil {
 		e.T.Fatal(err)
 	}
@@ -143,7 +143,7 @@ func (e *env) sync() {
 	}
 }
 
-func (e *env) observe(t *kafkav1.KafkaTopic) {
+func (e *env) observe(t *apiv1.KafkaTopic) {
 	if e.serves(t) {
 		e.reconciler.Observe(t, false)
 	} else if e.index.Has(client.ObjectKeyFromObject(t)) {
@@ -151,8 +151,8 @@ func (e *env) observe(t *kafkav1.KafkaTopic) {
 	}
 }
 
-func (e *env) serves(t *kafkav1.KafkaTopic) bool {
-	return e.cluster.Serves(t.Namespace, t.Labels[kafkav1.LabelCluster])
+func (e *env) serves(t *apiv1.KafkaTopic) bool {
+	return e.cluster.Serves(t.Namespace, t.Labels[apiv1.LabelCluster])
 }
 
 // reconcile reconciles a batch.

@@ -13,7 +13,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/client/interceptor"
 
-	kafkav1 "github.com/sluice-kafka/sluice/api/v1"
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/controllers/topic/fake"
 	"github.com/sluice-kafka/sluice/internal/cluster/facts"
 )
@@ -49,7 +49,7 @@ func TestFactorRefusedDuringABrokerRestartIsNotReported(t *testing.T) {
 			}
 			for _, kt := range []string{"new", "grown"} {
 				if test.wrong {
-					if message := e.WantReason(kt, kafkav1.ReasonKafkaError); !strings.Contains(message, "INVALID_REPLICATION_FACTOR (38)") {
+					if message := e.WantReason(kt, apiv1.ReasonKafkaError); !strings.Contains(message, "INVALID_REPLICATION_FACTOR (38)") {
 						t.Errorf("message %q does not carry Kafka's code", message)
 					}
 				} else if c := mainCondition(e.Get(kt)); c.Status == "False" {
@@ -109,7 +109,7 @@ func TestTooFewBrokersForAReplicationFactor(t *testing.T) {
 				e.clock.Step(4 * time.Second)
 			}
 			for _, kt := range []string{"new", "grown"} {
-				if message := e.WantReason(kt, kafkav1.ReasonKafkaError); !strings.Contains(message, test.want) || !strings.Contains(message, "INVALID_REPLICATION_FACTOR (38)") {
+				if message := e.WantReason(kt, apiv1.ReasonKafkaError); !strings.Contains(message, test.want) || !strings.Contains(message, "INVALID_REPLICATION_FACTOR (38)") {
 					t.Errorf("message %q lacks %q", message, test.want)
 				}
 			}
@@ -154,7 +154,7 @@ func TestFactsAreReadOnceABatchAndOnlyWhenNeeded(t *testing.T) {
 	failing = true
 	e.clock.Step(time.Second)
 	e.turn()
-	if message := e.WantReason("c", kafkav1.ReasonKafkaError); strings.Contains(message, "scale-down") {
+	if message := e.WantReason("c", apiv1.ReasonKafkaError); strings.Contains(message, "scale-down") {
 		t.Errorf("message %q names what could not be read", message)
 	}
 }

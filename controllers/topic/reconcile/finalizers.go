@@ -4,7 +4,7 @@ import (
 	"context"
 	"slices"
 
-	kafkav1 "github.com/sluice-kafka/sluice/api/v1"
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/internal/operator/metrics"
 	"github.com/sluice-kafka/sluice/internal/topic/topicplan"
 )
@@ -100,7 +100,7 @@ func (p *pass) handOver(ctx context.Context) {
 
 func (p *pass) setFinalizers(ctx context.Context, works []*work) {
 	p.patchAll(ctx, works, metrics.WriteFinalizer, func(w *work) (map[string]any, bool) {
-		return finalizerPatch(w.topic, append(slices.Clone(w.topic.Finalizers), kafkav1.FinalizerTopic)), false
+		return finalizerPatch(w.topic, append(slices.Clone(w.topic.Finalizers), apiv1.FinalizerTopic)), false
 	})
 }
 

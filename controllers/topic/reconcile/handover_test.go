@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	kafkav1 "github.com/sluice-kafka/sluice/api/v1"
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/controllers/topic/fake"
 	"github.com/sluice-kafka/sluice/internal/topic/batch"
 )
@@ -163,7 +163,7 @@ func TestNextManagerHasTheFinalizerBeforeTheFirstIsReleased(t *testing.T) {
 	for name, meanwhile := range map[string]func(e *env){
 		"nothing happens":      func(*env) {},
 		"the heir is deleted":  func(e *env) { e.Delete("heir") },
-		"the heir is paused":   func(e *env) { e.Change("heir", annotation(kafkav1.AnnotationPauseReconciliation, "true")) },
+		"the heir is paused":   func(e *env) { e.Change("heir", annotation(apiv1.AnnotationPauseReconciliation, "true")) },
 		"the write fails once": func(e *env) { e.FailWrite = func(string) error { e.FailWrite = nil; return fake.ErrOutage } },
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -233,7 +233,7 @@ func TestTopicOfAResourceThatLeftItsClusterIsKept(t *testing.T) {
 				e.turn()
 				relabel := func(string, []string) {
 					e.kafka.BeforeCall = func(string, []string) {}
-					e.Change("orders", func(kt *kafkav1.KafkaTopic) { kt.Labels = nil })
+					e.Change("orders", func(kt *apiv1.KafkaTopic) { kt.Labels = nil })
 					e.Delete("orders")
 				}
 				if inFlight {

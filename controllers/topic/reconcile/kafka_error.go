@@ -4,7 +4,7 @@ import (
 	"context"
 	"fmt"
 
-	kafkav1 "github.com/sluice-kafka/sluice/api/v1"
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/controllers/topic/connection"
 	"github.com/sluice-kafka/sluice/internal/topic/batch"
 	"github.com/sluice-kafka/sluice/internal/topic/topicplan"
@@ -23,7 +23,7 @@ func (p *pass) reportWaiting(context.Context) {
 		if w.described && w.plan.Stale == "" {
 			observed = p.observation(w)
 		}
-		s := topicplan.ReadyStatus(w.topic, observed, []topicplan.Problem{{Reason: kafkav1.ReasonKafkaError, Message: fmt.Sprintf(
+		s := topicplan.ReadyStatus(w.topic, observed, []topicplan.Problem{{Reason: apiv1.ReasonKafkaError, Message: fmt.Sprintf(
 			"the Kafka cluster %s has not completed this request for more than %s, and Sluice tries again until it does: %s",
 			p.cluster.ID(), p.config.UnreachableAfter, w.next.why)}}, w.plan.Warnings, p.now)
 		w.status = &s
@@ -42,7 +42,7 @@ func (r *Reconciler) MarkUnready(ctx context.Context, cluster connection.Cluster
 	p := r.newPass(r.index.All(), cluster, heart)
 	for _, w := range p.works {
 		if p.waits(w) && !topicplan.ReadyNow(w.topic) {
-			s := topicplan.RefusedStatus(w.topic, topicplan.Problem{Reason: kafkav1.ReasonKafkaError, Message: why}, p.now)
+			s := topicplan.RefusedStatus(w.topic, topicplan.Problem{Reason: apiv1.ReasonKafkaError, Message: why}, p.now)
 			w.status = &s
 		}
 	}
@@ -59,5 +59,5 @@ func (p *pass) waits(w *work) bool {
 }
 
 func kafkaProblem(err error) *topicplan.Problem {
-	return &topicplan.Problem{Reason: kafkav1.ReasonKafkaError, Message: err.Error()}
+	return &topicplan.Problem{Reason: apiv1.ReasonKafkaError, Message: err.Error()}
 }

@@ -9,7 +9,7 @@ import (
 	"k8s.io/apimachinery/pkg/labels"
 	ctrl "sigs.k8s.io/controller-runtime"
 
-	kafkav1 "github.com/sluice-kafka/sluice/api/v1"
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/internal/kafka"
 	"github.com/sluice-kafka/sluice/internal/kafka/observed"
 	"github.com/sluice-kafka/sluice/internal/operator/metrics"
@@ -66,7 +66,7 @@ func (p *pass) needsRecordCheck(ctx context.Context, w *work, d kafka.TopicDescr
 	switch {
 	case errors.Is(d.Err, kafka.ErrUnknownTopic):
 		w.released = true // it was never created
-	case kafka.Passing(d.Err):
+	case kafka.IsRetriable(d.Err):
 		w.await(d.Err.Error(), kafka.Wait(d.Err))
 	case d.Err != nil:
 		p.keepUnproven(ctx, w, d.Err.Error())
@@ -85,7 +85,7 @@ func (p *pass) keepWritten(ctx context.Context, w *work, written observed.Value[
 	case known && yes:
 		p.keepUnproven(ctx, w, "the topic has records, or had some")
 	case known:
-	case kafka.Passing(written.Err()):
+	case kafka.IsRetriable(written.Err()):
 		w.await(written.Err().Error(), kafka.Wait(written.Err()))
 	default:
 		p.keepUnproven(ctx, w, fmt.Sprintf("it is not known whether the topic has records: %v", written.Err()))
@@ -114,12 +114,12 @@ func (p *pass) release(ctx context.Context, w *work) {
 func (p *pass) reportUnknownClusters(ctx context.Context) {
 	missing := map[key]string{}
 	var works []*work
-	statuses := map[*work]kafkav1.KafkaTopicStatus{}
+	statuses := map[*work]apiv1.KafkaTopicStatus{}
 	for _, w := range p.in(topicplan.Release) {
 		if w.deleted || w.topic.DeletionTimestamp != nil || !p.leftCluster(w.topic) {
 			continue
 		}
-		k := key{Namespace: w.topic.Namespace, Name: w.topic.Labels[kafkav1.LabelCluster]}
+		k := key{Namespace: w.topic.Namespace, Name: w.topic.Labels[apiv1.LabelCluster]}
 		why, known := missing[k]
 		if !known {
 			why = p.missingKafka(ctx, k)
@@ -128,9 +128,9 @@ func (p *pass) reportUnknownClusters(ctx context.Context) {
 		if why == "" {
 			continue
 		}
-		s := topicplan.RefusedStatus(w.topic, topicplan.Problem{Reason: kafkav1.ReasonKafkaNotFound, Message: fmt.Sprintf(
+		s := topicplan.RefusedStatus(w.topic, topicplan.Problem{Reason: apiv1.ReasonKafkaNotFound, Message: fmt.Sprintf(
 			"metadata.labels[%s]: %s, and this operator does not manage this topic. Unless another one does, set the label back to %q, or to the name of another Kafka",
-			kafkav1.LabelCluster, why, p.cluster.Name)}, p.now)
+			apiv1.LabelCluster, why, p.cluster.Name)}, p.now)
 		if !topicplan.SameStatus(w.topic.Status, s, p.kept) {
 			statuses[w] = s
 			works = append(works, w)
@@ -143,8 +143,8 @@ func (p *pass) reportUnknownClusters(ctx context.Context) {
 
 // leftCluster reports whether a resource has the label of another cluster, or none, although it
 // still matches the selector: other resources are those of another operator.
-func (p *pass) leftCluster(t *kafkav1.KafkaTopic) bool {
-	return !p.config.TopicOnly && t.Labels[kafkav1.LabelCluster] != p.cluster.Name &&
+func (p *pass) leftCluster(t *apiv1.KafkaTopic) bool {
+	return !p.config.TopicOnly && t.Labels[apiv1.LabelCluster] != p.cluster.Name &&
 		(p.config.Selector == nil || p.config.Selector.Matches(labels.Set(t.Labels)))
 }
 

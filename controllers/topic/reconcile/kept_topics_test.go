@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	kafkav1 "github.com/sluice-kafka/sluice/api/v1"
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/controllers/topic/fake"
 	"github.com/sluice-kafka/sluice/internal/kafka"
 	"github.com/sluice-kafka/sluice/internal/topic/batch"
@@ -92,12 +92,12 @@ func TestInternalTopicsAreKept(t *testing.T) {
 }
 
 func TestTopicIsKeptIfItsResourceNeverManagedIt(t *testing.T) {
-	finalizer := func(kt *kafkav1.KafkaTopic) { kt.Finalizers = []string{kafkav1.FinalizerTopic} }
-	for name, edit := range map[string]func(*kafkav1.KafkaTopic){
-		"paused since its creation":            annotation(kafkav1.AnnotationPauseReconciliation, "true"),
+	finalizer := func(kt *apiv1.KafkaTopic) { kt.Finalizers = []string{apiv1.FinalizerTopic} }
+	for name, edit := range map[string]func(*apiv1.KafkaTopic){
+		"paused since its creation":            annotation(apiv1.AnnotationPauseReconciliation, "true"),
 		"never valid":                          partitions(0),
-		"deleted before it was first observed": func(*kafkav1.KafkaTopic) {},
-		"unmanaged, then managed and deleted":  annotation(kafkav1.AnnotationManaged, "false"),
+		"deleted before it was first observed": func(*apiv1.KafkaTopic) {},
+		"unmanaged, then managed and deleted":  annotation(apiv1.AnnotationManaged, "false"),
 	} {
 		t.Run(name, func(t *testing.T) {
 			e := newEnv(t)
@@ -106,7 +106,7 @@ func TestTopicIsKeptIfItsResourceNeverManagedIt(t *testing.T) {
 			if !strings.HasPrefix(name, "deleted before") {
 				e.sync()
 				e.turn()
-				e.Change("orders", func(kt *kafkav1.KafkaTopic) { delete(kt.Annotations, kafkav1.AnnotationManaged) })
+				e.Change("orders", func(kt *apiv1.KafkaTopic) { delete(kt.Annotations, apiv1.AnnotationManaged) })
 			}
 			e.Delete("orders")
 			e.turn()
@@ -143,7 +143,7 @@ func TestInvalidDeletionPolicyKeepsTheTopic(t *testing.T) {
 	}{{"retain", true}, {"Retain", true}, {" retain ", true}, {"retian", true}, {"keep", true}, {"delete", false}, {"Delete", false}, {"", false}} {
 		policy, wantKept := c.policy, c.wantKept
 		e := newEnv(t)
-		e.Create(aTopic("orders", annotation(kafkav1.AnnotationDeletionPolicy, policy)))
+		e.Create(aTopic("orders", annotation(apiv1.AnnotationDeletionPolicy, policy)))
 		e.turn()
 		e.Delete("orders")
 		e.turn()
@@ -154,20 +154,20 @@ func TestInvalidDeletionPolicyKeepsTheTopic(t *testing.T) {
 }
 
 func TestTopicThatAResourceGaveUpIsKept(t *testing.T) {
-	retain := annotation(kafkav1.AnnotationDeletionPolicy, kafkav1.DeletionPolicyRetain)
-	paused := annotation(kafkav1.AnnotationPauseReconciliation, "true")
+	retain := annotation(apiv1.AnnotationDeletionPolicy, apiv1.DeletionPolicyRetain)
+	paused := annotation(apiv1.AnnotationPauseReconciliation, "true")
 	// The topic is handed over to an older resource, and the first claims it again.
-	lose := func(e *env, edits ...func(*kafkav1.KafkaTopic)) {
-		e.Change("gives", annotation(kafkav1.AnnotationManaged, "false"))
+	lose := func(e *env, edits ...func(*apiv1.KafkaTopic)) {
+		e.Change("gives", annotation(apiv1.AnnotationManaged, "false"))
 		e.Create(aTopic("older", topicName("orders"), createdAfter(-time.Minute)))
 		e.turn()
 		for _, edit := range edits {
 			e.Change("older", edit)
 		}
-		e.Change("gives", annotation(kafkav1.AnnotationManaged, "true"))
+		e.Change("gives", annotation(apiv1.AnnotationManaged, "true"))
 		e.turn()
 		e.resync()
-		e.WantReason("gives", kafkav1.ReasonResourceConflict)
+		e.WantReason("gives", apiv1.ReasonResourceConflict)
 	}
 	for name, test := range map[string]func(e *env){
 		"deleted right before its manager, which retains it": func(e *env) {
@@ -188,10 +188,10 @@ func TestTopicThatAResourceGaveUpIsKept(t *testing.T) {
 			e.Delete("gives")
 		},
 		"unmanaged, renamed and managed": func(e *env) {
-			e.Change("gives", annotation(kafkav1.AnnotationManaged, "false"))
+			e.Change("gives", annotation(apiv1.AnnotationManaged, "false"))
 			e.turn()
 			e.Change("gives", topicName("payments"))
-			e.Change("gives", annotation(kafkav1.AnnotationManaged, "true"))
+			e.Change("gives", annotation(apiv1.AnnotationManaged, "true"))
 			e.Delete("gives")
 		},
 	} {
@@ -240,7 +240,7 @@ func TestTopicRecreatedBySomebodyElseIsDeletedWithItsResource(t *testing.T) {
 // A topic that existed before is deleted only with a resource that adopted it.
 func TestExistingTopicIsKeptUnlessItWasAdopted(t *testing.T) {
 	for name, test := range map[string]struct {
-		edit  func(*kafkav1.KafkaTopic)
+		edit  func(*apiv1.KafkaTopic)
 		fault func(*fake.Admin)
 		// want is the reason of the condition; none while Kafka is down.
 		want string
@@ -248,22 +248,22 @@ func TestExistingTopicIsKeptUnlessItWasAdopted(t *testing.T) {
 		"Kafka is down": {
 			fault: func(a *fake.Admin) { a.Unreachable = fmt.Errorf("%w: down", kafka.ErrUnreachable) },
 		},
-		"it has more partitions than the resource asks for": {edit: partitions(2), want: kafkav1.ReasonNotSupported},
-		"nothing can change its replication factor":         {edit: replicas(1), want: kafkav1.ReasonNotSupported},
-		"the resource asks for no number of partitions":     {edit: partitions(0), want: kafkav1.ReasonKafkaError},
+		"it has more partitions than the resource asks for": {edit: partitions(2), want: apiv1.ReasonNotSupported},
+		"nothing can change its replication factor":         {edit: replicas(1), want: apiv1.ReasonNotSupported},
+		"the resource asks for no number of partitions":     {edit: partitions(0), want: apiv1.ReasonKafkaError},
 		"Kafka refuses an option": {
 			edit:  config("retention.ms", `"x"`),
-			fault: func(a *fake.Admin) { a.TopicErrs[fake.AlterConfigs+" orders"] = fake.ErrInvalidConfig }, want: kafkav1.ReasonKafkaError,
+			fault: func(a *fake.Admin) { a.TopicErrs[fake.AlterConfigs+" orders"] = fake.ErrInvalidConfig }, want: apiv1.ReasonKafkaError,
 		},
 		"Kafka refuses more partitions": {
 			edit:  partitions(20),
-			fault: func(a *fake.Admin) { a.TopicErrs[fake.CreatePartitions+" orders"] = fake.ErrNotAuthorized }, want: kafkav1.ReasonKafkaError,
+			fault: func(a *fake.Admin) { a.TopicErrs[fake.CreatePartitions+" orders"] = fake.ErrNotAuthorized }, want: apiv1.ReasonKafkaError,
 		},
 		"the operator may not describe it": {
-			fault: func(a *fake.Admin) { a.TopicErrs[fake.DescribeTopics+" orders"] = fake.ErrNotAuthorized }, want: kafkav1.ReasonKafkaError,
+			fault: func(a *fake.Admin) { a.TopicErrs[fake.DescribeTopics+" orders"] = fake.ErrNotAuthorized }, want: apiv1.ReasonKafkaError,
 		},
 		"the operator may not see its options": {
-			fault: func(a *fake.Admin) { a.TopicErrs[fake.DescribeConfigs+" orders"] = fake.ErrNotAuthorized }, want: kafkav1.ReasonKafkaError,
+			fault: func(a *fake.Admin) { a.TopicErrs[fake.DescribeConfigs+" orders"] = fake.ErrNotAuthorized }, want: apiv1.ReasonKafkaError,
 		},
 	} {
 		for mode, change := range map[string]func(*env){"finalizers": func(*env) {}, "none": withoutFinalizers} {
@@ -273,7 +273,7 @@ func TestExistingTopicIsKeptUnlessItWasAdopted(t *testing.T) {
 					e.kafka.SetTopic("orders", fake.Topic{ID: "years-old", Partitions: 4, Replicas: 3})
 					edit, fault := test.edit, test.fault
 					if edit == nil {
-						edit = func(*kafkav1.KafkaTopic) {}
+						edit = func(*apiv1.KafkaTopic) {}
 					}
 					if fault != nil {
 						fault(e.kafka)
@@ -390,7 +390,7 @@ func TestEmptyTopicIsKeptIfItsResourceWasRefused(t *testing.T) {
 			e.turn()
 			e.Delete("before")
 			e.turn()
-			e.WantReason("orders", kafkav1.ReasonNotSupported)
+			e.WantReason("orders", apiv1.ReasonNotSupported)
 		},
 	} {
 		for _, restarted := range []bool{false, true} {
@@ -439,7 +439,7 @@ func TestMissingTopicIsCreatedAgainWithAWarningForSevenDays(t *testing.T) {
 			}
 			warning := func() bool {
 				c := e.Get("orders").Status.Conditions
-				return len(c) == 2 && c[1].Type == kafkav1.ConditionWarning && c[1].Reason == kafkav1.ReasonTopicRecreated && strings.Contains(c[1].Message, old)
+				return len(c) == 2 && c[1].Type == apiv1.ConditionWarning && c[1].Reason == apiv1.ReasonTopicRecreated && strings.Contains(c[1].Message, old)
 			}
 			if !warning() {
 				t.Fatalf("conditions: %+v, want a warning", e.Get("orders").Status.Conditions)
@@ -453,12 +453,12 @@ func TestMissingTopicIsCreatedAgainWithAWarningForSevenDays(t *testing.T) {
 			if w := e.TakeWrites(); len(w) > 0 || !warning() || len(e.Events) > 0 {
 				t.Errorf("six days later: writes %v, events %q, conditions %+v", w, e.Events, e.Get("orders").Status.Conditions)
 			}
-			e.Change("orders", annotation(kafkav1.AnnotationPauseReconciliation, "true"))
+			e.Change("orders", annotation(apiv1.AnnotationPauseReconciliation, "true"))
 			e.turn()
 			if !warning() {
 				t.Errorf("conditions while paused: %+v", e.Get("orders").Status.Conditions)
 			}
-			e.Change("orders", annotation(kafkav1.AnnotationPauseReconciliation, "false"))
+			e.Change("orders", annotation(apiv1.AnnotationPauseReconciliation, "false"))
 			e.turn()
 			e.TakeWrites()
 			e.clock.Step(24 * time.Hour)

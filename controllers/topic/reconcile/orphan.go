@@ -13,7 +13,7 @@ import (
 	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	kafkav1 "github.com/sluice-kafka/sluice/api/v1"
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/internal/operator/metrics"
 	"github.com/sluice-kafka/sluice/internal/topic/topicplan"
 )
@@ -74,7 +74,7 @@ func (c *Config) NewOrphans() *Orphans {
 // KafkaGone asks the API server, not the cache, whether a Kafka is deleted or being deleted, and
 // says which. The answer is empty if it exists.
 func (o *Orphans) KafkaGone(ctx context.Context, k types.NamespacedName) (string, error) {
-	object, err := readMetadata(ctx, o.config.Live, kafkav1.GroupVersion.WithKind(kafkav1.KindKafka), k)
+	object, err := readMetadata(ctx, o.config.Live, apiv1.GroupVersion.WithKind(apiv1.KindKafka), k)
 	switch {
 	case apierrors.IsNotFound(err):
 		return fmt.Sprintf("the Kafka %s does not exist", k), nil
@@ -88,7 +88,7 @@ func (o *Orphans) KafkaGone(ctx context.Context, k types.NamespacedName) (string
 
 // Release removes our finalizer from a resource whose Kafka is gone, as KafkaGone says. It returns
 // false if this has to be tried again.
-func (o *Orphans) Release(ctx context.Context, t *kafkav1.KafkaTopic, kafka types.NamespacedName, gone string) bool {
+func (o *Orphans) Release(ctx context.Context, t *apiv1.KafkaTopic, kafka types.NamespacedName, gone string) bool {
 	_, err := patch(ctx, o.config.Client, client.ObjectKeyFromObject(t), finalizerPatch(t, otherFinalizers(t)), false)
 	switch {
 	case err == nil:
@@ -103,7 +103,7 @@ func (o *Orphans) Release(ctx context.Context, t *kafkav1.KafkaTopic, kafka type
 	return true
 }
 
-func (o *Orphans) report(ctx context.Context, t *kafkav1.KafkaTopic, cluster string, why orphaning) {
+func (o *Orphans) report(ctx context.Context, t *apiv1.KafkaTopic, cluster string, why orphaning) {
 	o.config.Metrics.Orphaned(cluster, why.reason)
 	ctrl.LoggerFrom(ctx).Info("Left a topic in Kafka", "kafkaTopic", client.ObjectKeyFromObject(t).String(), "topicName", t.ClaimedName(), "reason", why.message)
 	if !o.terminating(ctx, t.Namespace) {
@@ -172,16 +172,16 @@ func (o *Orphans) allowed(ctx context.Context, name string) bool {
 		}
 		return o.config.OrphanUnreachable
 	}
-	switch policy := ns.Annotations[kafkav1.AnnotationOnUnreachable]; policy {
-	case kafkav1.OnUnreachableOrphan:
+	switch policy := ns.Annotations[apiv1.AnnotationOnUnreachable]; policy {
+	case apiv1.OnUnreachableOrphan:
 		return true
-	case kafkav1.OnUnreachableWait:
+	case apiv1.OnUnreachableWait:
 		return false
 	case "":
 		return o.config.OrphanUnreachable
 	default:
 		log.Error(errors.New("unknown value"), "Keeping the resources of a namespace with an invalid annotation",
-			"annotation", kafkav1.AnnotationOnUnreachable, "value", policy, "known", []string{kafkav1.OnUnreachableWait, kafkav1.OnUnreachableOrphan})
+			"annotation", apiv1.AnnotationOnUnreachable, "value", policy, "known", []string{apiv1.OnUnreachableWait, apiv1.OnUnreachableOrphan})
 		return false
 	}
 }

@@ -11,7 +11,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
-	kafkav1 "github.com/sluice-kafka/sluice/api/v1"
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/controllers/topic/fake"
 	"github.com/sluice-kafka/sluice/internal/kafka"
 	"github.com/sluice-kafka/sluice/internal/topic/batch"
@@ -22,19 +22,19 @@ func ofAKafka(e *env) { e.cluster.Kafka = &key{Namespace: "ns", Name: "east"} }
 
 func (e *env) createKafka(finalizers ...string) {
 	e.T.Helper()
-	e.CreateObject(&kafkav1.Kafka{ObjectMeta: metav1.ObjectMeta{Namespace: "ns", Name: "east", Finalizers: finalizers}})
+	e.CreateObject(&apiv1.Kafka{ObjectMeta: metav1.ObjectMeta{Namespace: "ns", Name: "east", Finalizers: finalizers}})
 }
 
 func (e *env) deleteKafka() {
 	e.T.Helper()
-	e.DeleteObject(&kafkav1.Kafka{ObjectMeta: metav1.ObjectMeta{Namespace: "ns", Name: "east"}})
+	e.DeleteObject(&apiv1.Kafka{ObjectMeta: metav1.ObjectMeta{Namespace: "ns", Name: "east"}})
 }
 
 func TestResourceDoesNotWaitForADeletedKafka(t *testing.T) {
 	for name, test := range map[string]struct {
 		change func(*env)
 		setUp  func(e *env)
-		edit   func(*kafkav1.KafkaTopic)
+		edit   func(*apiv1.KafkaTopic)
 		// wantCalls to Kafka for the deletion.
 		wantCalls    []string
 		wantOrphaned int
@@ -76,7 +76,7 @@ func TestResourceDoesNotWaitForADeletedKafka(t *testing.T) {
 			}
 			e := newEnv(t, changes...)
 			e.CreateNamespace("")
-			edits := []func(*kafkav1.KafkaTopic){}
+			edits := []func(*apiv1.KafkaTopic){}
 			if test.edit != nil {
 				edits = append(edits, test.edit)
 			}
@@ -178,7 +178,7 @@ func TestOrphaningWhileKafkaIsUnreachable(t *testing.T) {
 
 func TestNamespaceIsReadOnceABatch(t *testing.T) {
 	e := newEnv(t)
-	e.CreateNamespace(kafkav1.OnUnreachableOrphan)
+	e.CreateNamespace(apiv1.OnUnreachableOrphan)
 	e.Create(aTopic("t0"), aTopic("t1"))
 	e.turn()
 	e.kafka.Unreachable = fmt.Errorf("%w: %w", kafka.ErrUnreachable, fake.ErrOutage)

@@ -43,7 +43,7 @@ func (p *pass) grow(ctx context.Context, works []*work, call func(context.Contex
 			w.memory.GrowthRefused, w.memory.GrowthError = w.observed.Partitions, err.Error()
 			p.remember(w)
 			w.postpone(err)
-		case kafka.Passing(err), errors.Is(err, kafka.ErrUnknownTopic), p.factorMayFitSoon(ctx, w, err):
+		case kafka.IsRetriable(err), errors.Is(err, kafka.ErrUnknownTopic), p.factorMayFitSoon(ctx, w, err):
 			w.postpone(err)
 		default:
 			w.faults.partitions = p.refusal(ctx, w, err)

@@ -14,7 +14,7 @@ import (
 	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	kafkav1 "github.com/sluice-kafka/sluice/api/v1"
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/controllers/topic/connection"
 )
 
@@ -54,19 +54,19 @@ func (p *pass) patchAll(ctx context.Context, works []*work, kind string, patchOf
 	}
 }
 
-func patch(ctx context.Context, c client.Client, k key, patch map[string]any, status bool) (*kafkav1.KafkaTopic, error) {
+func patch(ctx context.Context, c client.Client, k key, patch map[string]any, status bool) (*apiv1.KafkaTopic, error) {
 	data, err := json.Marshal(patch)
 	if err != nil {
 		return nil, fmt.Errorf("encoding the patch of KafkaTopic %s: %w", k, err)
 	}
 	ctx, cancel := context.WithTimeout(ctx, connection.RequestTimeout)
 	defer cancel()
-	answer := &kafkav1.KafkaTopic{ObjectMeta: metav1.ObjectMeta{Namespace: k.Namespace, Name: k.Name}}
+	answer := &apiv1.KafkaTopic{ObjectMeta: metav1.ObjectMeta{Namespace: k.Namespace, Name: k.Name}}
 	merge := client.RawPatch(types.MergePatchType, data)
 	if status {
-		err = c.Status().Patch(ctx, answer, merge, client.FieldOwner(kafkav1.FieldManager))
+		err = c.Status().Patch(ctx, answer, merge, client.FieldOwner(apiv1.FieldManager))
 	} else {
-		err = c.Patch(ctx, answer, merge, client.FieldOwner(kafkav1.FieldManager))
+		err = c.Patch(ctx, answer, merge, client.FieldOwner(apiv1.FieldManager))
 	}
 	if err != nil {
 		return nil, fmt.Errorf("patching KafkaTopic %s: %w", k, err)
@@ -75,11 +75,11 @@ func patch(ctx context.Context, c client.Client, k key, patch map[string]any, st
 }
 
 // otherFinalizers returns all finalizers of a resource except for ours.
-func otherFinalizers(t *kafkav1.KafkaTopic) []string {
-	return slices.DeleteFunc(slices.Clone(t.Finalizers), func(f string) bool { return f == kafkav1.FinalizerTopic })
+func otherFinalizers(t *apiv1.KafkaTopic) []string {
+	return slices.DeleteFunc(slices.Clone(t.Finalizers), func(f string) bool { return f == apiv1.FinalizerTopic })
 }
 
-func finalizerPatch(t *kafkav1.KafkaTopic, finalizers []string) map[string]any {
+func finalizerPatch(t *apiv1.KafkaTopic, finalizers []string) map[string]any {
 	var value any // a null removes the list
 	if len(finalizers) > 0 {
 		value = finalizers
@@ -106,9 +106,9 @@ func readMetadata(ctx context.Context, live client.Reader, kind schema.GroupVers
 }
 
 // read reads a resource from the API server.
-func (p *pass) read(ctx context.Context, k key) (*kafkav1.KafkaTopic, error) {
+func (p *pass) read(ctx context.Context, k key) (*apiv1.KafkaTopic, error) {
 	ctx, cancel := context.WithTimeout(ctx, connection.RequestTimeout)
 	defer cancel()
-	t := &kafkav1.KafkaTopic{}
+	t := &apiv1.KafkaTopic{}
 	return t, p.config.Live.Get(ctx, k, t)
 }

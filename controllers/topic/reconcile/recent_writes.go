@@ -7,7 +7,7 @@ import (
 
 	"k8s.io/apimachinery/pkg/types"
 
-	kafkav1 "github.com/sluice-kafka/sluice/api/v1"
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/internal/topic/topicplan"
 )
 
@@ -38,7 +38,7 @@ func newRecentWrites() *recentWrites {
 // recall returns what is remembered of a topic for the current generation of its resource. What was
 // written for another generation, or for another resource, still counts if Kafka may not show it
 // yet. What was refused is tried again after a day.
-func (m *recentWrites) recall(name string, t *kafkav1.KafkaTopic, now time.Time) topicplan.Memory {
+func (m *recentWrites) recall(name string, t *apiv1.KafkaTopic, now time.Time) topicplan.Memory {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	r := m.byName[name]
@@ -60,7 +60,7 @@ func (m *recentWrites) recall(name string, t *kafkav1.KafkaTopic, now time.Time)
 }
 
 // keep stores the memory of a topic, or drops it if it is no longer needed.
-func (m *recentWrites) keep(name string, t *kafkav1.KafkaTopic, memory topicplan.Memory, now time.Time) {
+func (m *recentWrites) keep(name string, t *apiv1.KafkaTopic, memory topicplan.Memory, now time.Time) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if memory.Expired(now) {

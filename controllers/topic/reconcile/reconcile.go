@@ -14,7 +14,7 @@ import (
 	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	kafkav1 "github.com/sluice-kafka/sluice/api/v1"
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/controllers/topic/connection"
 	"github.com/sluice-kafka/sluice/controllers/topic/index"
 	"github.com/sluice-kafka/sluice/internal/operator/metrics"
@@ -156,7 +156,7 @@ func (p *pass) decideWithoutKafka(ctx context.Context) {
 		if w.next.done {
 			continue
 		}
-		var s kafkav1.KafkaTopicStatus
+		var s apiv1.KafkaTopicStatus
 		switch w.decision.Action {
 		case topicplan.Release:
 			p.release(ctx, w)
@@ -171,7 +171,7 @@ func (p *pass) decideWithoutKafka(ctx context.Context) {
 			s = topicplan.PausedStatus(w.topic, w.moved, p.now)
 		case topicplan.Refuse:
 			w.failed = true
-			if w.decision.Problem.Reason == kafkav1.ReasonResourceConflict {
+			if w.decision.Problem.Reason == apiv1.ReasonResourceConflict {
 				p.index.RemoveManager(w.name, w.topic.UID)
 			}
 			s = topicplan.RefusedStatus(w.topic, w.decision.Problem, p.now)

@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	kafkav1 "github.com/sluice-kafka/sluice/api/v1"
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/controllers/topic/fake"
 	"github.com/sluice-kafka/sluice/internal/topic/batch"
 )
@@ -22,7 +22,7 @@ func TestNewTopicIsCreatedWithItsSettingsAndReported(t *testing.T) {
 		t.Errorf("topic in Kafka: %+v", got)
 	}
 	kt := e.Get("orders")
-	if !slices.Equal(kt.Finalizers, []string{kafkav1.FinalizerTopic}) {
+	if !slices.Equal(kt.Finalizers, []string{apiv1.FinalizerTopic}) {
 		t.Errorf("finalizers: %v", kt.Finalizers)
 	}
 	if s := kt.Status; s.TopicName != "orders" || s.TopicID != got.ID || s.Partitions != 3 || s.Replicas != 2 {
@@ -36,7 +36,7 @@ func TestNewTopicIsCreatedWithItsSettingsAndReported(t *testing.T) {
 
 func TestResyncMakesTwoCallsAndWritesNothing(t *testing.T) {
 	e := newEnv(t, func(e *env) { e.maxBatchSize = 50 })
-	var topics []*kafkav1.KafkaTopic
+	var topics []*apiv1.KafkaTopic
 	for i := range 100 {
 		topics = append(topics, aTopic(fmt.Sprintf("topic-%d", i), partitions(2), config("retention.ms", "1000")))
 	}
@@ -58,7 +58,7 @@ func TestBatchMakesOneCallOfEachKind(t *testing.T) {
 	e.turn()
 	e.kafka.Reset()
 	for i := range 20 {
-		e.Change(fmt.Sprintf("old-%d", i), func(kt *kafkav1.KafkaTopic) { partitions(4)(kt); config("retention.ms", "5")(kt) })
+		e.Change(fmt.Sprintf("old-%d", i), func(kt *apiv1.KafkaTopic) { partitions(4)(kt); config("retention.ms", "5")(kt) })
 		e.Delete(fmt.Sprintf("dying-%d", i))
 		e.Create(aTopic(fmt.Sprintf("new-%d", i)))
 	}
@@ -75,7 +75,7 @@ func TestChangedOptionsAreSetAndRemovedOnesDeleted(t *testing.T) {
 	e := newEnv(t)
 	e.Create(aTopic("orders", config("retention.ms", "1000"), config("preallocate", "true")))
 	e.turn()
-	e.Change("orders", func(kt *kafkav1.KafkaTopic) {
+	e.Change("orders", func(kt *apiv1.KafkaTopic) {
 		delete(kt.Spec.Config, "preallocate")
 		config("retention.ms", `"2000"`)(kt)
 	})
@@ -114,7 +114,7 @@ func TestPartitionsGrowAndNeverShrink(t *testing.T) {
 	}
 	e.Change("orders", partitions(3))
 	e.turn()
-	message := e.WantReason("orders", kafkav1.ReasonNotSupported)
+	message := e.WantReason("orders", apiv1.ReasonNotSupported)
 	if !strings.Contains(message, "has 5") {
 		t.Errorf("message %q does not say what the topic has", message)
 	}
@@ -127,9 +127,9 @@ func TestReplicationFactorIsNotChanged(t *testing.T) {
 	e := newEnv(t)
 	e.Create(aTopic("orders", partitions(2), replicas(1)))
 	e.turn()
-	e.Change("orders", func(kt *kafkav1.KafkaTopic) { replicas(3)(kt); config("retention.ms", "7")(kt) })
+	e.Change("orders", func(kt *apiv1.KafkaTopic) { replicas(3)(kt); config("retention.ms", "7")(kt) })
 	e.turn()
-	message := e.WantReason("orders", kafkav1.ReasonNotSupported)
+	message := e.WantReason("orders", apiv1.ReasonNotSupported)
 	if !strings.Contains(message, "0-1") {
 		t.Errorf("message %q does not name the partitions", message)
 	}
@@ -140,7 +140,7 @@ func TestReplicationFactorIsNotChanged(t *testing.T) {
 
 func TestTopicIsDeletedWithItsResource(t *testing.T) {
 	e := newEnv(t)
-	e.Create(aTopic("orders"), aTopic("kept", annotation(kafkav1.AnnotationDeletionPolicy, kafkav1.DeletionPolicyRetain)))
+	e.Create(aTopic("orders"), aTopic("kept", annotation(apiv1.AnnotationDeletionPolicy, apiv1.DeletionPolicyRetain)))
 	e.turn()
 	e.Delete("orders", "kept")
 	e.turn()
@@ -175,7 +175,7 @@ func TestDisabledDeletionIsReportedAndRetried(t *testing.T) {
 	e.Delete("orders")
 	e.kafka.TopicErrs[fake.DeleteTopics+" orders"] = fake.ErrDeletionDisabled
 	e.turn()
-	if message := e.WantReason("orders", kafkav1.ReasonKafkaError); !strings.Contains(message, "TOPIC_DELETION_DISABLED") ||
+	if message := e.WantReason("orders", apiv1.ReasonKafkaError); !strings.Contains(message, "TOPIC_DELETION_DISABLED") ||
 		!strings.Contains(message, "delete.topic.enable") {
 		t.Errorf("message: %q", message)
 	}
@@ -222,10 +222,10 @@ func TestResyncOfTenThousandTopicsWithoutDifferences(t *testing.T) {
 	e := newEnv(t)
 	for i := range 10_000 {
 		kt := aTopic(fmt.Sprintf("topic-%d", i), partitions(2))
-		kt.Finalizers = []string{kafkav1.FinalizerTopic}
-		kt.Status = kafkav1.KafkaTopicStatus{
+		kt.Finalizers = []string{apiv1.FinalizerTopic}
+		kt.Status = apiv1.KafkaTopicStatus{
 			TopicName: kt.Name, TopicID: kt.Name, ObservedGeneration: 1, Partitions: 2, Replicas: 1,
-			Conditions: []kafkav1.Condition{{Type: kafkav1.ConditionReady, Status: "True"}},
+			Conditions: []apiv1.Condition{{Type: apiv1.ConditionReady, Status: "True"}},
 		}
 		e.kafka.SetTopic(kt.Name, fake.Topic{ID: kt.Name, Partitions: 2, Replicas: 1})
 		e.observe(kt)

@@ -52,7 +52,7 @@ func (p *pass) pollReplicas(ctx context.Context) {
 // engineError is what a status says of an error of the engine: nothing where it will pass by
 // itself.
 func engineError(err error) string {
-	if kafka.Passing(err) {
+	if kafka.IsRetriable(err) {
 		return ""
 	}
 	return err.Error()
@@ -80,7 +80,7 @@ func (p *pass) listReassignments(ctx context.Context) {
 		switch {
 		case err == nil, errors.Is(err, kafka.ErrUnsupportedVersion): // without the request there are none
 			w.observed.MovingKnown, w.observed.Moving = true, movingOf(moving[w.name])
-		case kafka.Passing(err):
+		case kafka.IsRetriable(err):
 			w.postpone(err)
 		default:
 			w.faults.replicas = kafkaProblem(err)

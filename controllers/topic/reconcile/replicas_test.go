@@ -13,7 +13,7 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
-	kafkav1 "github.com/sluice-kafka/sluice/api/v1"
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/controllers/topic/connection"
 	"github.com/sluice-kafka/sluice/controllers/topic/fake"
 	"github.com/sluice-kafka/sluice/controllers/topic/reconcile"
@@ -69,7 +69,7 @@ func (e *env) later() {
 	e.turn()
 }
 
-func (e *env) wantChange(name string, want *kafkav1.ReplicasChange) {
+func (e *env) wantChange(name string, want *apiv1.ReplicasChange) {
 	e.T.Helper()
 	if diff := cmp.Diff(want, e.Get(name).Status.ReplicasChange); diff != "" {
 		e.T.Errorf("status.replicasChange of %s (-want +got): %s", name, diff)
@@ -83,8 +83,8 @@ func (e *env) wantBegun(want ...map[string]int16) {
 	}
 }
 
-func session(n int, message string) *kafkav1.ReplicasChange {
-	return &kafkav1.ReplicasChange{TargetReplicas: 3, State: "ongoing", SessionID: fmt.Sprintf("session-%d", n), Message: message}
+func session(n int, message string) *apiv1.ReplicasChange {
+	return &apiv1.ReplicasChange{TargetReplicas: 3, State: "ongoing", SessionID: fmt.Sprintf("session-%d", n), Message: message}
 }
 
 // Otherwise Cruise Control would make the change when it answers again.
@@ -141,12 +141,12 @@ func TestBatchOfFactorChangesMakesOneCallOfEachKind(t *testing.T) {
 	e.turn()
 	e.wantBegun(map[string]int16{"a": 3, "b": 3, "c": 3})
 	e.wantChange("a", session(1, ""))
-	e.wantChange("b", &kafkav1.ReplicasChange{TargetReplicas: 3, State: "pending", Message: "there are only two brokers"})
+	e.wantChange("b", &apiv1.ReplicasChange{TargetReplicas: 3, State: "pending", Message: "there are only two brokers"})
 	e.WantReady("a", "c")
-	if !topicplan.Warned(e.Get("a"), topicplan.Problem{Reason: kafkav1.ReasonReplicasChanging, Message: "spec.replicas: the change to 3 is not complete. See status.replicasChange for its progress"}) {
+	if !topicplan.Warned(e.Get("a"), topicplan.Problem{Reason: apiv1.ReasonReplicasChanging, Message: "spec.replicas: the change to 3 is not complete. See status.replicasChange for its progress"}) {
 		t.Errorf("conditions: %+v, want a warning of the change", e.Get("a").Status.Conditions)
 	}
-	if message := e.WantReason("b", kafkav1.ReasonKafkaError); !strings.Contains(message, "only two brokers") {
+	if message := e.WantReason("b", apiv1.ReasonKafkaError); !strings.Contains(message, "only two brokers") {
 		t.Errorf("message: %q", message)
 	}
 	delete(e.engine.Errs, "b")
@@ -174,14 +174,14 @@ func TestFactorChangeThatDoesNotStartIsRetriedWithBackoff(t *testing.T) {
 	if w := e.TakeWrites(); len(w) != 1 {
 		t.Errorf("writes: %v, want one", w)
 	}
-	e.WantReason("orders", kafkav1.ReasonKafkaError)
+	e.WantReason("orders", apiv1.ReasonKafkaError)
 }
 
 func TestShortOutageOfTheEngineLeavesNoMessage(t *testing.T) {
 	e := changing(t, "orders")
 	e.engine.NextChangeErr = fmt.Errorf("asking: %w", kafka.ErrTimeout)
 	e.turn()
-	e.wantChange("orders", &kafkav1.ReplicasChange{TargetReplicas: 3, State: "pending"})
+	e.wantChange("orders", &apiv1.ReplicasChange{TargetReplicas: 3, State: "pending"})
 	e.later()
 	e.wantChange("orders", session(1, ""))
 	e.engine.NextPollErr = fmt.Errorf("asking: %w", kafka.ErrTimeout)
@@ -204,7 +204,7 @@ func TestShortOutageOfTheEngineLeavesNoMessage(t *testing.T) {
 func TestFactorChangeContinuesAfterARestart(t *testing.T) {
 	for name, test := range map[string]struct {
 		engineToo bool
-		want      *kafkav1.ReplicasChange
+		want      *apiv1.ReplicasChange
 	}{
 		"and its engine knows the session":   {false, session(1, "moving")},
 		"and its engine, which begins again": {true, session(2, "")},
@@ -228,7 +228,7 @@ func TestFactorChangeContinuesAfterARestart(t *testing.T) {
 
 // Strimzi keeps the state of a change that failed and drops its session.
 func TestFactorChangeOfStrimziIsContinued(t *testing.T) {
-	for name, left := range map[string]*kafkav1.ReplicasChange{
+	for name, left := range map[string]*apiv1.ReplicasChange{
 		"pending":           {TargetReplicas: 3, State: "pending"},
 		"failed":            {TargetReplicas: 3, State: "ongoing", Message: "Replicas change failed, Connection refused"},
 		"ongoing elsewhere": {TargetReplicas: 3, State: "ongoing", SessionID: "1c6f8b3a-user-task"},
@@ -237,7 +237,7 @@ func TestFactorChangeOfStrimziIsContinued(t *testing.T) {
 			e := newEnv(t).withEngine()
 			e.kafka.Brokers = 3
 			e.kafka.SetTopic("orders", fake.Topic{Partitions: 1, Replicas: 2})
-			e.Create(aTopic("orders", replicas(3), func(kt *kafkav1.KafkaTopic) { kt.Status.ReplicasChange = left }))
+			e.Create(aTopic("orders", replicas(3), func(kt *apiv1.KafkaTopic) { kt.Status.ReplicasChange = left }))
 			if kt := e.Get("orders"); kt.Status.ReplicasChange == nil {
 				kt.Status.ReplicasChange = left
 				if err := e.Client.Status().Update(e.ctx, kt); err != nil {
@@ -290,7 +290,7 @@ func TestNewFactorWaitsForTheSession(t *testing.T) {
 	e.later()
 	e.later()
 	e.wantBegun(map[string]int16{"orders": 4})
-	e.wantChange("orders", &kafkav1.ReplicasChange{TargetReplicas: 4, State: "ongoing", SessionID: "session-2"})
+	e.wantChange("orders", &apiv1.ReplicasChange{TargetReplicas: 4, State: "ongoing", SessionID: "session-2"})
 }
 
 func TestReplicasMovedBySomebodyElseAreNoDifference(t *testing.T) {
@@ -324,7 +324,7 @@ func TestReassignmentsThatCannotBeListedAffectOnlyReplicas(t *testing.T) {
 	e.Change("orders", config("retention.ms", "5"))
 	e.kafka.NextReassignmentsErr = fmt.Errorf("list the reassignments in flight: %w", fake.ErrNotAuthorized)
 	e.turn()
-	if message := e.WantReason("orders", kafkav1.ReasonKafkaError); !strings.Contains(message, "reassignments in flight") {
+	if message := e.WantReason("orders", apiv1.ReasonKafkaError); !strings.Contains(message, "reassignments in flight") {
 		t.Errorf("message: %q", message)
 	}
 	e.wantBegun()
@@ -349,7 +349,7 @@ func TestReassignmentsThatCannotBeListedAffectOnlyReplicas(t *testing.T) {
 }
 
 func TestMissingEngineIsExplained(t *testing.T) {
-	withCruiseControl, _ := connection.ClusterOf(fake.Kafka("k", func(k *kafkav1.Kafka) { k.Spec.CruiseControl = &kafkav1.CruiseControlSpec{} }))
+	withCruiseControl, _ := connection.ClusterOf(fake.Kafka("k", func(k *apiv1.Kafka) { k.Spec.CruiseControl = &apiv1.CruiseControlSpec{} }))
 	for why, want := range map[string]string{
 		"": "nothing changes replication factors", connection.NoEngineExternal: "replicasEngine: builtin",
 		withCruiseControl.NoEngine: "sluice.dev/rebalance-engine: builtin", connection.NoEngineTopicOnly: "topic operator",
@@ -358,7 +358,7 @@ func TestMissingEngineIsExplained(t *testing.T) {
 		e.kafka.SetTopic("orders", fake.Topic{Partitions: 3, Replicas: 1})
 		e.Create(aTopic("orders", replicas(3)))
 		e.turn()
-		message := e.WantReason("orders", kafkav1.ReasonNotSupported)
+		message := e.WantReason("orders", apiv1.ReasonNotSupported)
 		if !strings.Contains(message, want) || !strings.Contains(message, "partitions 0-2") {
 			t.Errorf("message %q lacks %q or the partitions", message, want)
 		}
@@ -368,7 +368,7 @@ func TestMissingEngineIsExplained(t *testing.T) {
 func TestFactorChangeOfPausedAndUnmanagedResources(t *testing.T) {
 	e := changing(t, "orders")
 	e.turn()
-	e.Change("orders", annotation(kafkav1.AnnotationPauseReconciliation, "true"))
+	e.Change("orders", annotation(apiv1.AnnotationPauseReconciliation, "true"))
 	e.turn()
 	e.engine.TakePolls()
 	e.later()
@@ -376,8 +376,8 @@ func TestFactorChangeOfPausedAndUnmanagedResources(t *testing.T) {
 	if polls := e.engine.TakePolls(); len(polls) > 0 {
 		t.Errorf("asked %v for a paused resource", polls)
 	}
-	e.Change("orders", func(kt *kafkav1.KafkaTopic) {
-		kt.Annotations = map[string]string{kafkav1.AnnotationManaged: "false"}
+	e.Change("orders", func(kt *apiv1.KafkaTopic) {
+		kt.Annotations = map[string]string{apiv1.AnnotationManaged: "false"}
 	})
 	e.turn()
 	e.wantChange("orders", nil)
@@ -390,7 +390,7 @@ func TestWaitingFactorChangeDoesNotProlongOtherErrors(t *testing.T) {
 		e.clock.Step(4 * time.Second)
 		e.turn()
 	}
-	e.WantReason("orders", kafkav1.ReasonKafkaError)
+	e.WantReason("orders", apiv1.ReasonKafkaError)
 	e.kafka.TopicErrs[fake.AlterConfigs+" orders"] = fake.ErrTimedOut
 	e.Change("orders", config("retention.ms", "5"))
 	e.turn()
@@ -402,7 +402,7 @@ func TestWaitingFactorChangeDoesNotProlongOtherErrors(t *testing.T) {
 		e.clock.Step(4 * time.Second)
 		e.turn()
 	}
-	if message := e.WantReason("orders", kafkav1.ReasonKafkaError); !strings.Contains(message, "REQUEST_TIMED_OUT") {
+	if message := e.WantReason("orders", apiv1.ReasonKafkaError); !strings.Contains(message, "REQUEST_TIMED_OUT") {
 		t.Errorf("message: %q", message)
 	}
 }
@@ -417,7 +417,7 @@ func TestSessionIsKeptWhileOptionsCannotBeDescribed(t *testing.T) {
 		e.clock.Step(4 * time.Second)
 		e.turn()
 	}
-	e.WantReason("orders", kafkav1.ReasonKafkaError)
+	e.WantReason("orders", apiv1.ReasonKafkaError)
 	if got := e.Get("orders").Status.ReplicasChange; got == nil || got.SessionID != "session-1" {
 		t.Errorf("status.replicasChange is %+v, want the session", got)
 	}

@@ -7,7 +7,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	kafkav1 "github.com/sluice-kafka/sluice/api/v1"
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/controllers/topic/index"
 	"github.com/sluice-kafka/sluice/internal/kafka"
 	"github.com/sluice-kafka/sluice/internal/topic/batch"
@@ -15,7 +15,7 @@ import (
 
 // Observe stores a new state of a resource, and queues it if it has to be reconciled. initial marks
 // the states at the start of the watch.
-func (r *Reconciler) Observe(t *kafkav1.KafkaTopic, initial bool) {
+func (r *Reconciler) Observe(t *apiv1.KafkaTopic, initial bool) {
 	update, fresh := r.index.Put(t, false)
 	switch {
 	case !fresh:
@@ -30,7 +30,7 @@ func (r *Reconciler) Observe(t *kafkav1.KafkaTopic, initial bool) {
 
 // Release queues a resource that no longer belongs to this cluster, to remove our finalizer. It is
 // forgotten after that.
-func (r *Reconciler) Release(t *kafkav1.KafkaTopic) {
+func (r *Reconciler) Release(t *apiv1.KafkaTopic) {
 	if update, fresh := r.index.Put(t, true); fresh {
 		r.queue.Add(batch.Change, client.ObjectKeyFromObject(t))
 		r.queue.Add(batch.Change, update.Rivals...)
@@ -44,7 +44,7 @@ func (r *Reconciler) Forget(k types.NamespacedName) {
 
 // Delete queues the topic of a deleted resource to be deleted, unless that was done before our
 // finalizer was removed. unconfirmed marks a deletion that was not observed: t may be an old state.
-func (r *Reconciler) Delete(t *kafkav1.KafkaTopic, unconfirmed bool) {
+func (r *Reconciler) Delete(t *apiv1.KafkaTopic, unconfirmed bool) {
 	kept, rivals := r.index.Delete(t, unconfirmed)
 	if kept {
 		r.queue.Add(batch.Change, client.ObjectKeyFromObject(t))
@@ -54,7 +54,7 @@ func (r *Reconciler) Delete(t *kafkav1.KafkaTopic, unconfirmed bool) {
 
 // needsReconcile reports whether a change has to be reconciled. A change of the status alone does
 // not, nor does our finalizer being added.
-func needsReconcile(old, t *kafkav1.KafkaTopic) bool {
+func needsReconcile(old, t *apiv1.KafkaTopic) bool {
 	return old.UID != t.UID ||
 		old.Generation != t.Generation ||
 		(old.DeletionTimestamp == nil) != (t.DeletionTimestamp == nil) ||

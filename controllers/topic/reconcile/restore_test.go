@@ -4,7 +4,7 @@ import (
 	"testing"
 	"time"
 
-	kafkav1 "github.com/sluice-kafka/sluice/api/v1"
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 )
 
 // A restored resource begins at generation 1 again, so its status may seem to be about a spec that
@@ -12,7 +12,7 @@ import (
 func TestRestoredStatusDoesNotVouchForAMisspeltOption(t *testing.T) {
 	e := newEnv(t)
 	e.hostedBy(&service{fixed: []string{"retention.millis"}})
-	e.Create(aTopic("balances", config("retention.ms", "-1"), annotation(kafkav1.AnnotationDeletionPolicy, "retain")))
+	e.Create(aTopic("balances", config("retention.ms", "-1"), annotation(apiv1.AnnotationDeletionPolicy, "retain")))
 	e.elapse(time.Minute)
 	status := e.Get("balances").Status
 	e.Delete("balances")
@@ -28,7 +28,7 @@ func TestRestoredStatusDoesNotVouchForAMisspeltOption(t *testing.T) {
 	e.unwatched = false
 	e.restart()
 	e.elapse(time.Minute)
-	e.WantReason("balances", kafkav1.ReasonKafkaError)
+	e.WantReason("balances", apiv1.ReasonKafkaError)
 	if got := e.kafka.Topics()["balances"].Config["retention.ms"]; got != "-1" {
 		t.Errorf("retention.ms is %q, want it to stay -1", got)
 	}

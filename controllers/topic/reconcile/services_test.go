@@ -14,7 +14,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 	"github.com/twmb/franz-go/pkg/kversion"
 
-	kafkav1 "github.com/sluice-kafka/sluice/api/v1"
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/controllers/topic/connection"
 	"github.com/sluice-kafka/sluice/controllers/topic/fake"
 	"github.com/sluice-kafka/sluice/internal/kafka"
@@ -175,13 +175,13 @@ func TestTieredStorageIsTurnedOffOnlyByName(t *testing.T) {
 	s := e.hostedBy(&service{})
 	e.Create(aTopic("orders", config(option, "true")))
 	e.turn()
-	e.Change("orders", func(kt *kafkav1.KafkaTopic) { kt.Spec.Config = nil })
+	e.Change("orders", func(kt *apiv1.KafkaTopic) { kt.Spec.Config = nil })
 	e.settle()
 	e.wantOneWarning("orders", "tiered storage")
 	if len(s.sent) > 0 {
 		t.Errorf("sent: %+v", s.sent)
 	}
-	e.Change("orders", func(kt *kafkav1.KafkaTopic) {
+	e.Change("orders", func(kt *apiv1.KafkaTopic) {
 		config(option, "false")(kt)
 		config("remote.log.delete.on.disable", "true")(kt)
 	})
@@ -274,7 +274,7 @@ func TestServiceWithoutReplicasAndChangesOfOptions(t *testing.T) {
 	}
 	e.resync()
 	for _, name := range []string{"edited", "drifted"} {
-		if message := e.WantReason(name, kafkav1.ReasonNotSupported); !strings.Contains(message, "alterableConfig: NONE") {
+		if message := e.WantReason(name, apiv1.ReasonNotSupported); !strings.Contains(message, "alterableConfig: NONE") {
 			t.Errorf("message: %q, want the remedy", message)
 		}
 	}
@@ -304,7 +304,7 @@ func TestLifeOfATopicWithOlderRequests(t *testing.T) {
 			for _, topic := range topics {
 				e.Create(aTopic(topic, partitions(3), config("retention.ms", "1000")))
 				e.elapse(time.Minute)
-				e.Change(topic, func(kt *kafkav1.KafkaTopic) { partitions(4)(kt); config("retention.ms", "2000")(kt) })
+				e.Change(topic, func(kt *apiv1.KafkaTopic) { partitions(4)(kt); config("retention.ms", "2000")(kt) })
 				e.elapse(2 * time.Minute)
 				e.WantReady(topic)
 				e.wantWarnings(topic)
@@ -328,7 +328,7 @@ func TestStatusQuotesWhyATopicExistsThatIsNotShown(t *testing.T) {
 	e.kafka.TopicErrs[fake.CreateTopics+" orders"] = &kafka.Error{Code: 36, Name: "TOPIC_ALREADY_EXISTS", Message: "Topic 'orders' is marked for deletion"}
 	e.Create(aTopic("orders"))
 	e.elapse(6 * time.Minute)
-	if message := e.WantReason("orders", kafkav1.ReasonKafkaError); !strings.Contains(message, "marked for deletion") {
+	if message := e.WantReason("orders", apiv1.ReasonKafkaError); !strings.Contains(message, "marked for deletion") {
 		t.Errorf("message: %q", message)
 	}
 }
@@ -349,7 +349,7 @@ func TestPolicyThatRefusesAllTopicsAlikeCostsFewRequests(t *testing.T) {
 		}
 		return answer, nil, true
 	})
-	var all []*kafkav1.KafkaTopic
+	var all []*apiv1.KafkaTopic
 	for i := range topics {
 		all = append(all, aTopic(fmt.Sprint("t", i), replicas(1)))
 	}
@@ -359,7 +359,7 @@ func TestPolicyThatRefusesAllTopicsAlikeCostsFewRequests(t *testing.T) {
 	if n := requests.Load(); n > 20 {
 		t.Errorf("%d requests in two comparisons of %d topics", n, topics)
 	}
-	if message := e.WantReason("t99", kafkav1.ReasonKafkaError); !strings.Contains(message, "must be 3") {
+	if message := e.WantReason("t99", apiv1.ReasonKafkaError); !strings.Contains(message, "must be 3") {
 		t.Errorf("message: %q", message)
 	}
 }

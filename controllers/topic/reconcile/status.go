@@ -4,7 +4,7 @@ import (
 	"context"
 	"slices"
 
-	kafkav1 "github.com/sluice-kafka/sluice/api/v1"
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/internal/operator/metrics"
 	"github.com/sluice-kafka/sluice/internal/topic/topicplan"
 )
@@ -45,7 +45,7 @@ func (w *work) verdict() (problems, warnings []topicplan.Problem) {
 	problems, warnings = w.problems(), w.plan.Warnings
 	if w.observed != nil && !w.managed {
 		if len(problems) == 0 && w.recreated != nil {
-			problems = append(problems, topicplan.Problem{Reason: kafkav1.ReasonKafkaError, Message: w.next.why})
+			problems = append(problems, topicplan.Problem{Reason: apiv1.ReasonKafkaError, Message: w.next.why})
 		}
 		if len(problems) > 0 {
 			problems = append(problems, topicplan.Problem{Message: "this resource has not taken the existing topic over, and does not change it"})
@@ -102,7 +102,7 @@ func (p *pass) writeStatuses(ctx context.Context) {
 
 // statusPatch has every field that is decided here, with a null to remove it: another manager may
 // own it.
-func statusPatch(t *kafkav1.KafkaTopic, s kafkav1.KafkaTopicStatus, kept topicplan.KeptFields) map[string]any {
+func statusPatch(t *apiv1.KafkaTopic, s apiv1.KafkaTopicStatus, kept topicplan.KeptFields) map[string]any {
 	fields := map[string]any{
 		"conditions":         s.Conditions,
 		"observedGeneration": s.ObservedGeneration,
@@ -121,7 +121,7 @@ func statusPatch(t *kafkav1.KafkaTopic, s kafkav1.KafkaTopicStatus, kept topicpl
 
 // changeFields has every field, too: a merge patch does not change fields that it does not have,
 // even within an object.
-func changeFields(change *kafkav1.ReplicasChange) any {
+func changeFields(change *apiv1.ReplicasChange) any {
 	if change == nil {
 		return nil
 	}

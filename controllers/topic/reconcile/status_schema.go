@@ -9,7 +9,7 @@ import (
 	"k8s.io/utils/clock"
 	ctrl "sigs.k8s.io/controller-runtime"
 
-	kafkav1 "github.com/sluice-kafka/sluice/api/v1"
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/internal/kube/served"
 	"github.com/sluice-kafka/sluice/internal/topic/batch"
 	"github.com/sluice-kafka/sluice/internal/topic/topicplan"
@@ -117,7 +117,7 @@ func (s *StatusSchema) read(ctx context.Context) (topicplan.KeptFields, bool, er
 		return topicplan.KeptFields{}, false, err
 	}
 	var topic node
-	if err := document.Decode(kafkav1.KindKafkaTopic, &topic); err != nil {
+	if err := document.Decode(apiv1.KindKafkaTopic, &topic); err != nil {
 		return topicplan.KeptFields{}, false, err
 	}
 	s.location = document.Location

@@ -19,7 +19,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	kafkav1 "github.com/sluice-kafka/sluice/api/v1"
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/controllers/topic/fake"
 )
 
@@ -40,18 +40,18 @@ type stormAPIServer struct {
 // stormResource is a resource from its creation to its deletion.
 type stormResource struct {
 	// KafkaTopic is its latest state. A state is never changed.
-	*kafkav1.KafkaTopic
+	*apiv1.KafkaTopic
 	gone bool
 	// random decides which writes fail, whatever the order in which the resources are written.
 	random *rand.Rand
 }
 
 type stormChange struct {
-	state   *kafkav1.KafkaTopic
+	state   *apiv1.KafkaTopic
 	deleted bool
 }
 
-var stormKafkaTopics = kafkav1.GroupVersion.WithResource("kafkatopics").GroupResource()
+var stormKafkaTopics = apiv1.GroupVersion.WithResource("kafkatopics").GroupResource()
 
 // existing returns the resources that exist, the oldest first.
 func (a *stormAPIServer) existing() []*stormResource {
@@ -69,7 +69,7 @@ func (a *stormAPIServer) named(name string) *stormResource {
 }
 
 // create ignores the status, as the API server does.
-func (a *stormAPIServer) create(from *kafkav1.KafkaTopic) *stormResource {
+func (a *stormAPIServer) create(from *apiv1.KafkaTopic) *stormResource {
 	kt := aTopic(from.Name, createdAfter(a.storm.env.clock.Since(fake.Start)))
 	kt.UID = types.UID(fmt.Sprintf("uid-%d", len(a.resources)))
 	kt.Annotations, kt.Finalizers, kt.Spec = from.Annotations, from.Finalizers, from.Spec
@@ -80,7 +80,7 @@ func (a *stormAPIServer) create(from *kafkav1.KafkaTopic) *stormResource {
 }
 
 // edit changes a resource as a user.
-func (a *stormAPIServer) edit(r *stormResource, change func(*kafkav1.KafkaTopic)) {
+func (a *stormAPIServer) edit(r *stormResource, change func(*apiv1.KafkaTopic)) {
 	next := r.DeepCopy()
 	change(next)
 	if !reflect.DeepEqual(next.Spec, r.Spec) {
@@ -92,7 +92,7 @@ func (a *stormAPIServer) edit(r *stormResource, change func(*kafkav1.KafkaTopic)
 }
 
 func (a *stormAPIServer) delete(r *stormResource) {
-	a.edit(r, func(kt *kafkav1.KafkaTopic) {
+	a.edit(r, func(kt *apiv1.KafkaTopic) {
 		if kt.DeletionTimestamp == nil {
 			kt.DeletionTimestamp = new(metav1.NewTime(a.storm.env.clock.Now()))
 			kt.Generation++
@@ -101,7 +101,7 @@ func (a *stormAPIServer) delete(r *stormResource) {
 }
 
 // store makes next the state of a resource. If that ends its deletion, the watch shows the state before.
-func (a *stormAPIServer) store(r *stormResource, next *kafkav1.KafkaTopic) {
+func (a *stormAPIServer) store(r *stormResource, next *apiv1.KafkaTopic) {
 	if !hasFinalizer(next) {
 		next.ManagedFields = nil
 	}
@@ -141,7 +141,7 @@ func (a *stormAPIServer) list() {
 
 // Get implements client.Client.
 func (a *stormAPIServer) Get(ctx context.Context, k key, o client.Object, opts ...client.GetOption) error {
-	kt, is := o.(*kafkav1.KafkaTopic)
+	kt, is := o.(*apiv1.KafkaTopic)
 	if !is {
 		return a.Client.Get(ctx, k, o, opts...)
 	}
@@ -157,10 +157,10 @@ func (a *stormAPIServer) Get(ctx context.Context, k key, o client.Object, opts .
 
 // Patch implements client.Client.
 func (a *stormAPIServer) Patch(_ context.Context, o client.Object, p client.Patch, _ ...client.PatchOption) error {
-	return a.patch(o.(*kafkav1.KafkaTopic), p, func(next, patched *kafkav1.KafkaTopic) {
+	return a.patch(o.(*apiv1.KafkaTopic), p, func(next, patched *apiv1.KafkaTopic) {
 		if hasFinalizer(patched) && !hasFinalizer(next) {
 			fake.FinalizedByStrimzi(next)
-			next.ManagedFields[0].Manager = kafkav1.FieldManager
+			next.ManagedFields[0].Manager = apiv1.FieldManager
 		}
 		next.Finalizers, next.Annotations = patched.Finalizers, patched.Annotations
 	})
@@ -176,11 +176,11 @@ type stormStatusWriter struct {
 
 // Patch implements client.SubResourceWriter.
 func (w stormStatusWriter) Patch(_ context.Context, o client.Object, p client.Patch, _ ...client.SubResourcePatchOption) error {
-	return w.api.patch(o.(*kafkav1.KafkaTopic), p, func(next, patched *kafkav1.KafkaTopic) { next.Status = patched.Status })
+	return w.api.patch(o.(*apiv1.KafkaTopic), p, func(next, patched *apiv1.KafkaTopic) { next.Status = patched.Status })
 }
 
 // patch answers a merge patch of the operator. take copies the fields that the request may change.
-func (a *stormAPIServer) patch(answer *kafkav1.KafkaTopic, p client.Patch, take func(next, patched *kafkav1.KafkaTopic)) error {
+func (a *stormAPIServer) patch(answer *apiv1.KafkaTopic, p client.Patch, take func(next, patched *apiv1.KafkaTopic)) error {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	s, r := a.storm, a.named(answer.Name)
@@ -214,7 +214,7 @@ func (a *stormAPIServer) patch(answer *kafkav1.KafkaTopic, p client.Patch, take 
 	return nil
 }
 
-func stormPatched(kt *kafkav1.KafkaTopic, p client.Patch) (*kafkav1.KafkaTopic, error) {
+func stormPatched(kt *apiv1.KafkaTopic, p client.Patch) (*apiv1.KafkaTopic, error) {
 	var object, patch any
 	stored, err1 := json.Marshal(kt)
 	sent, err2 := p.Data(kt)
@@ -222,7 +222,7 @@ func stormPatched(kt *kafkav1.KafkaTopic, p client.Patch) (*kafkav1.KafkaTopic, 
 		return nil, err
 	}
 	merged, err := json.Marshal(stormMerge(object, patch))
-	patched := &kafkav1.KafkaTopic{}
+	patched := &apiv1.KafkaTopic{}
 	return patched, errors.Join(err, json.Unmarshal(merged, patched))
 }
 
@@ -251,7 +251,7 @@ func (a *stormAPIServer) Eventf(regarding, _ runtime.Object, _, reason, _, note 
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	for _, r := range a.resources {
-		if kt, is := regarding.(*kafkav1.KafkaTopic); is && kt.UID == r.UID && !a.storm.dead {
+		if kt, is := regarding.(*apiv1.KafkaTopic); is && kt.UID == r.UID && !a.storm.dead {
 			a.storm.note("    Event %s on %s: %s", reason, r.Name, fmt.Sprintf(note, args...))
 			a.storm.oracle.eventRecorded(r, reason)
 		}
@@ -259,7 +259,7 @@ func (a *stormAPIServer) Eventf(regarding, _ runtime.Object, _, reason, _, note 
 }
 
 // stormConfig returns spec.config, in which a storm has only strings.
-func stormConfig(kt *kafkav1.KafkaTopic) map[string]string {
+func stormConfig(kt *apiv1.KafkaTopic) map[string]string {
 	options := map[string]string{}
 	for name, value := range kt.Spec.Config {
 		options[name] = strings.Trim(string(value.Raw), `"`)
@@ -267,7 +267,7 @@ func stormConfig(kt *kafkav1.KafkaTopic) map[string]string {
 	return options
 }
 
-func stormDescribe(kt *kafkav1.KafkaTopic) string {
+func stormDescribe(kt *apiv1.KafkaTopic) string {
 	var b strings.Builder
 	b.WriteString(kt.Name)
 	if kt.Spec.Partitions != nil {

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	kafkav1 "github.com/sluice-kafka/sluice/api/v1"
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/controllers/topic/fake"
 	"github.com/sluice-kafka/sluice/internal/kafka"
 )
@@ -45,7 +45,7 @@ type stormOracle struct {
 type stormHistory struct {
 	// seen is its state when the batch began, and seenGone whether it was gone by then. Sluice cannot
 	// know of a later change.
-	seen     *kafkav1.KafkaTopic
+	seen     *apiv1.KafkaTopic
 	seenGone bool
 	// lost reports that it disappeared although nobody deleted it.
 	lost bool
@@ -78,34 +78,34 @@ func (o *stormOracle) batchBegins() {
 	}
 }
 
-func stormUnmanaged(kt *kafkav1.KafkaTopic) bool {
-	return kt.Annotations[kafkav1.AnnotationManaged] == "false"
+func stormUnmanaged(kt *apiv1.KafkaTopic) bool {
+	return kt.Annotations[apiv1.AnnotationManaged] == "false"
 }
 
 // stormActive reports whether a resource asks to be applied.
-func stormActive(kt *kafkav1.KafkaTopic) bool {
-	return kt.DeletionTimestamp == nil && !stormUnmanaged(kt) && kt.Annotations[kafkav1.AnnotationPauseReconciliation] != "true"
+func stormActive(kt *apiv1.KafkaTopic) bool {
+	return kt.DeletionTimestamp == nil && !stormUnmanaged(kt) && kt.Annotations[apiv1.AnnotationPauseReconciliation] != "true"
 }
 
-func stormReady(kt *kafkav1.KafkaTopic) bool {
+func stormReady(kt *apiv1.KafkaTopic) bool {
 	c := mainCondition(kt)
-	return c.Type == kafkav1.ConditionReady && c.Status == "True"
+	return c.Type == apiv1.ConditionReady && c.Status == "True"
 }
 
-func stormInConflict(kt *kafkav1.KafkaTopic) bool {
-	return mainCondition(kt).Reason == kafkav1.ReasonResourceConflict
+func stormInConflict(kt *apiv1.KafkaTopic) bool {
+	return mainCondition(kt).Reason == apiv1.ReasonResourceConflict
 }
 
-func stormWarns(kt *kafkav1.KafkaTopic, is func(kafkav1.Condition) bool) bool {
-	return slices.ContainsFunc(kt.Status.Conditions, func(c kafkav1.Condition) bool { return c.Type == kafkav1.ConditionWarning && is(c) })
+func stormWarns(kt *apiv1.KafkaTopic, is func(apiv1.Condition) bool) bool {
+	return slices.ContainsFunc(kt.Status.Conditions, func(c apiv1.Condition) bool { return c.Type == apiv1.ConditionWarning && is(c) })
 }
 
-func stormWarnsOfReplacement(kt *kafkav1.KafkaTopic) bool {
-	return stormWarns(kt, func(c kafkav1.Condition) bool { return c.Reason == kafkav1.ReasonTopicRecreated })
+func stormWarnsOfReplacement(kt *apiv1.KafkaTopic) bool {
+	return stormWarns(kt, func(c apiv1.Condition) bool { return c.Reason == apiv1.ReasonTopicRecreated })
 }
 
 // stormWanted returns the options in spec.config that are not ignored.
-func stormWanted(kt *kafkav1.KafkaTopic) map[string]string {
+func stormWanted(kt *apiv1.KafkaTopic) map[string]string {
 	options := stormConfig(kt)
 	for _, option := range stormListed(kt, stormUnmanagedConfig) {
 		delete(options, option)
@@ -113,14 +113,14 @@ func stormWanted(kt *kafkav1.KafkaTopic) map[string]string {
 	return options
 }
 
-func stormLists(kt *kafkav1.KafkaTopic, option string) bool {
+func stormLists(kt *apiv1.KafkaTopic, option string) bool {
 	return slices.Contains(stormListed(kt, stormUnmanagedConfig), option) || slices.Contains(stormListed(kt, stormKeptConfig), option)
 }
 
 // What users do.
 
 // manifestWritten follows an apply or a replace.
-func (o *stormOracle) manifestWritten(r *stormResource, before, manifest *kafkav1.KafkaTopic) {
+func (o *stormOracle) manifestWritten(r *stormResource, before, manifest *apiv1.KafkaTopic) {
 	h := o.of(r)
 	list, own := manifest.Annotations[stormUnmanagedConfig]
 	edited := own && (h.ownList == nil || *h.ownList != list)
@@ -180,7 +180,7 @@ func (o *stormOracle) topicChanged(id, name string) {
 
 // What Sluice writes to Kubernetes.
 
-func (o *stormOracle) resourceWritten(r *stormResource, before *kafkav1.KafkaTopic) {
+func (o *stormOracle) resourceWritten(r *stormResource, before *apiv1.KafkaTopic) {
 	if o.idle != nil {
 		o.violated(stormRuleQuiet, "%s became %s", stormDescribe(before), stormDescribe(r.KafkaTopic))
 	}
@@ -207,7 +207,7 @@ func (o *stormOracle) resourceWritten(r *stormResource, before *kafkav1.KafkaTop
 	}
 }
 
-func (h *stormHistory) noteLists(kt *kafkav1.KafkaTopic) {
+func (h *stormHistory) noteLists(kt *apiv1.KafkaTopic) {
 	for option := range h.kept {
 		if stormLists(kt, option) {
 			h.kept[option] = !slices.Contains(stormListed(kt, stormKeptConfig), option)
@@ -240,7 +240,7 @@ func (o *stormOracle) takenOver(r *stormResource, h *stormHistory) {
 }
 
 // misfit says why no Kafka can make a topic equal to a resource; empty if there is no such reason.
-func (o *stormOracle) misfit(kt *kafkav1.KafkaTopic, topic fake.Topic) string {
+func (o *stormOracle) misfit(kt *apiv1.KafkaTopic, topic fake.Topic) string {
 	for option, value := range stormWanted(kt) {
 		if stormMistakes[option] == value {
 			return "an option is invalid"
@@ -263,7 +263,7 @@ func (o *stormOracle) eventRecorded(r *stormResource, reason string) {
 	if o.idle != nil {
 		o.violated(stormRuleQuiet, "%s got the Event %s", r.Name, reason)
 	}
-	if reason == kafkav1.ReasonTopicRecreated {
+	if reason == apiv1.ReasonTopicRecreated {
 		o.of(r).announced = true
 	}
 }
@@ -366,7 +366,7 @@ func (o *stormOracle) deleted(name, id string) {
 	for _, r := range o.api.resources {
 		h := o.of(r)
 		if h.had[id] && !h.lost && h.seen != nil && (h.seenGone || h.seen.DeletionTimestamp != nil) &&
-			!stormUnmanaged(h.seen) && h.seen.Annotations[kafkav1.AnnotationDeletionPolicy] != "retain" {
+			!stormUnmanaged(h.seen) && h.seen.Annotations[apiv1.AnnotationDeletionPolicy] != "retain" {
 			with = append(with, r.Name)
 		}
 	}
@@ -390,7 +390,7 @@ type stormDifference struct {
 	cause string
 }
 
-func (o *stormOracle) differences(kt *kafkav1.KafkaTopic) []stormDifference {
+func (o *stormOracle) differences(kt *apiv1.KafkaTopic) []stormDifference {
 	k, name, wanted := o.kafka, *kt.Spec.TopicName, stormConfig(kt)
 	entries := k.options(k.Admin, name).Entries
 	for option, e := range entries {
@@ -439,7 +439,7 @@ func (o *stormOracle) soonAfter() {
 	}
 }
 
-func (o *stormOracle) judgeReady(kt *kafkav1.KafkaTopic, topic fake.Topic) {
+func (o *stormOracle) judgeReady(kt *apiv1.KafkaTopic, topic fake.Topic) {
 	if !stormActive(kt) || topic.ID == "" || kt.Status.TopicID != topic.ID || kt.Status.ObservedGeneration != kt.Generation ||
 		hasFinalizer(kt) != o.env.config.UseFinalizers || kt.Status.Partitions != int64(topic.Partitions) ||
 		kt.Spec.Partitions != nil && *kt.Spec.Partitions != int64(topic.Partitions) ||
@@ -447,7 +447,7 @@ func (o *stormOracle) judgeReady(kt *kafkav1.KafkaTopic, topic fake.Topic) {
 		o.violated(stormRuleReady, "Kafka has %+v for %s", topic, stormDescribe(kt))
 	}
 	for _, d := range o.differences(kt) {
-		if !stormWarns(kt, func(c kafkav1.Condition) bool { return strings.Contains(c.Message, d.option) }) {
+		if !stormWarns(kt, func(c apiv1.Condition) bool { return strings.Contains(c.Message, d.option) }) {
 			o.violated(stormRuleNamed, "%+v of %s", d, stormDescribe(kt))
 		}
 	}
@@ -494,7 +494,7 @@ func (o *stormOracle) isManager(r *stormResource) bool {
 	return true
 }
 
-func (o *stormOracle) judgeManager(kt *kafkav1.KafkaTopic, topic fake.Topic) {
+func (o *stormOracle) judgeManager(kt *apiv1.KafkaTopic, topic fake.Topic) {
 	if slices.Contains(stormInternalTopics, *kt.Spec.TopicName) {
 		o.count("at rest: internal topic")
 	}

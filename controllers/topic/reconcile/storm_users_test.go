@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	kafkav1 "github.com/sluice-kafka/sluice/api/v1"
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/controllers/topic/fake"
 )
 
@@ -28,14 +28,14 @@ type stormUsers struct {
 
 // stormFile is what a user has of one resource.
 type stormFile struct {
-	manifest *kafkav1.KafkaTopic
+	manifest *apiv1.KafkaTopic
 	// lastApplied is what kubectl keeps in the annotation last-applied-configuration.
-	lastApplied *kafkav1.KafkaTopic
+	lastApplied *apiv1.KafkaTopic
 	backup      *stormBackup
 }
 
 type stormBackup struct {
-	state, lastApplied *kafkav1.KafkaTopic
+	state, lastApplied *apiv1.KafkaTopic
 	history            *stormHistory
 }
 
@@ -105,11 +105,11 @@ func (u *stormUsers) actOn(f *stormFile, r *stormResource) {
 		u.happened("backup", "%s", r.Name)
 		f.backup = &stormBackup{r.KafkaTopic, f.lastApplied, u.oracle.backedUp(r)}
 	case n < 17:
-		u.toggle(r, "pause", kafkav1.AnnotationPauseReconciliation, "true")
+		u.toggle(r, "pause", apiv1.AnnotationPauseReconciliation, "true")
 	case n < 18:
-		u.toggle(r, "unmanage", kafkav1.AnnotationManaged, "false")
+		u.toggle(r, "unmanage", apiv1.AnnotationManaged, "false")
 	case n < 20:
-		u.toggle(r, "retain", kafkav1.AnnotationDeletionPolicy, "retain")
+		u.toggle(r, "retain", apiv1.AnnotationDeletionPolicy, "retain")
 	case n < 22:
 		u.takeNameOut(r)
 	default:
@@ -159,7 +159,7 @@ func (u *stormUsers) editManifest(f *stormFile) {
 }
 
 // correct removes from a manifest what does not fit its topic.
-func (u *stormUsers) correct(kt *kafkav1.KafkaTopic) {
+func (u *stormUsers) correct(kt *apiv1.KafkaTopic) {
 	for name, value := range stormConfig(kt) {
 		if stormMistakes[name] == value {
 			delete(kt.Spec.Config, name)
@@ -198,7 +198,7 @@ func (u *stormUsers) apply(f *stormFile, kind string) {
 		return
 	}
 	before := r.KafkaTopic
-	u.api.edit(r, func(kt *kafkav1.KafkaTopic) {
+	u.api.edit(r, func(kt *apiv1.KafkaTopic) {
 		kt.Spec = *manifest.Spec.DeepCopy()
 		if last != nil {
 			for name := range last.Annotations {
@@ -223,7 +223,7 @@ func (u *stormUsers) replace(f *stormFile, r *stormResource) {
 	u.happened("replace", "%s", stormDescribe(f.manifest))
 	f.lastApplied = nil
 	before := r.KafkaTopic
-	u.api.edit(r, func(kt *kafkav1.KafkaTopic) {
+	u.api.edit(r, func(kt *apiv1.KafkaTopic) {
 		kt.Spec, kt.Annotations, kt.Finalizers = *f.manifest.Spec.DeepCopy(), maps.Clone(f.manifest.Annotations), nil
 	})
 	u.oracle.manifestWritten(r, before, f.manifest)
@@ -249,7 +249,7 @@ func (u *stormUsers) restore(f *stormFile) {
 	kind := "restore without status"
 	if u.oneIn(2) {
 		kind = "restore with status"
-		u.api.edit(r, func(kt *kafkav1.KafkaTopic) { kt.Status = *b.state.Status.DeepCopy() })
+		u.api.edit(r, func(kt *apiv1.KafkaTopic) { kt.Status = *b.state.Status.DeepCopy() })
 	}
 	u.happened(kind, "%s", stormDescribe(r.KafkaTopic))
 	u.oracle.restored(r, b.history)
@@ -257,7 +257,7 @@ func (u *stormUsers) restore(f *stormFile) {
 
 // toggle is kubectl annotate.
 func (u *stormUsers) toggle(r *stormResource, kind, name, value string) {
-	u.api.edit(r, func(kt *kafkav1.KafkaTopic) {
+	u.api.edit(r, func(kt *apiv1.KafkaTopic) {
 		if _, there := kt.Annotations[name]; there {
 			u.note("%s ends: %s", kind, r.Name)
 			delete(kt.Annotations, name)
@@ -282,7 +282,7 @@ func (u *stormUsers) takeNameOut(r *stormResource) {
 }
 
 // stormListed returns the options in an annotation.
-func stormListed(kt *kafkav1.KafkaTopic, list string) []string {
+func stormListed(kt *apiv1.KafkaTopic, list string) []string {
 	return strings.FieldsFunc(kt.Annotations[list], func(r rune) bool { return r == ',' || r == ' ' })
 }
 

@@ -8,11 +8,11 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	kafkav1 "github.com/sluice-kafka/sluice/api/v1"
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/controllers/topic/fake"
 )
 
-type edit = func(*kafkav1.KafkaTopic)
+type edit = func(*apiv1.KafkaTopic)
 
 func TestResourceThatCannotTakeATopicOverChangesNothing(t *testing.T) {
 	shortLived := []edit{config("cleanup.policy", `"delete"`), config("retention.ms", "3600000"), config("preallocate", "false")}
@@ -84,7 +84,7 @@ func TestTakeoverIsInTheStatusBeforeTheTopicIsChanged(t *testing.T) {
 		}
 		kt := e.Get("orders")
 		applied := e.kafka.Topics()["orders"].Partitions == 2
-		if kt.Status.TopicID != "old" || !hasFinalizer(kt) || !applied && mainCondition(kt).Reason != kafkav1.ReasonTakingOver {
+		if kt.Status.TopicID != "old" || !hasFinalizer(kt) || !applied && mainCondition(kt).Reason != apiv1.ReasonTakingOver {
 			t.Errorf("%s for a resource with the status %+v", call, kt.Status)
 		}
 	}
@@ -107,7 +107,7 @@ func TestTakeoverIsInTheStatusBeforeTheTopicIsChanged(t *testing.T) {
 }
 
 func TestKeptOptionsSurviveWhatManifestsDoToAnnotations(t *testing.T) {
-	const unmanaged, kept = kafkav1.AnnotationUnmanagedConfig, kafkav1.AnnotationKeptConfig
+	const unmanaged, kept = apiv1.AnnotationUnmanagedConfig, apiv1.AnnotationKeptConfig
 	for name, test := range map[string]struct {
 		// created are the annotations of the new resource, and applied those after each apply.
 		created, applied map[string]string
@@ -125,10 +125,10 @@ func TestKeptOptionsSurviveWhatManifestsDoToAnnotations(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			e := newEnv(t)
 			e.kafka.SetTopic("profiles", fake.Topic{Partitions: 1, Replicas: 1, Config: compacted()})
-			e.Create(aTopic("profiles", fake.Finalized, func(kt *kafkav1.KafkaTopic) { kt.Annotations = test.created }))
+			e.Create(aTopic("profiles", fake.Finalized, func(kt *apiv1.KafkaTopic) { kt.Annotations = test.created }))
 			e.settle()
 			for range 3 {
-				e.Change("profiles", func(kt *kafkav1.KafkaTopic) { kt.Annotations = test.applied })
+				e.Change("profiles", func(kt *apiv1.KafkaTopic) { kt.Annotations = test.applied })
 				e.restart()
 				e.settle()
 				e.WantReady("profiles")
@@ -141,14 +141,14 @@ func TestKeptOptionsSurviveWhatManifestsDoToAnnotations(t *testing.T) {
 func TestKeptOptionIsManagedBySpecAndResetByRemovingItsName(t *testing.T) {
 	e := newEnv(t)
 	e.kafka.SetTopic("orders", fake.Topic{Partitions: 1, Replicas: 1, Config: compacted()})
-	e.Create(aTopic("orders", annotation(kafkav1.AnnotationUnmanagedConfig, "segment.ms")))
+	e.Create(aTopic("orders", annotation(apiv1.AnnotationUnmanagedConfig, "segment.ms")))
 	e.settle()
-	if got := e.Get("orders").Annotations[kafkav1.AnnotationKeptConfig]; got != "cleanup.policy,retention.ms" {
+	if got := e.Get("orders").Annotations[apiv1.AnnotationKeptConfig]; got != "cleanup.policy,retention.ms" {
 		t.Errorf("annotation: %q", got)
 	}
-	e.Change("orders", func(kt *kafkav1.KafkaTopic) {
+	e.Change("orders", func(kt *apiv1.KafkaTopic) {
 		config("retention.ms", "5")(kt)
-		annotation(kafkav1.AnnotationKeptConfig, "retention.ms")(kt)
+		annotation(apiv1.AnnotationKeptConfig, "retention.ms")(kt)
 	})
 	e.settle()
 	e.wantWarnings("orders")
@@ -164,16 +164,16 @@ func TestRecreatedTopicIsReportedOnceEvenIfItDoesNotFit(t *testing.T) {
 	wantReport := func() {
 		t.Helper()
 		conditions := e.Get("clicks").Status.Conditions
-		i := slices.IndexFunc(conditions, func(c kafkav1.Condition) bool { return c.Reason == kafkav1.ReasonTopicRecreated })
+		i := slices.IndexFunc(conditions, func(c apiv1.Condition) bool { return c.Reason == apiv1.ReasonTopicRecreated })
 		if i < 0 || !strings.Contains(conditions[i].Message, "cleanup.policy, retention.ms") {
 			t.Errorf("conditions: %+v, want a warning that names the lost options", conditions)
 		}
-		if n := e.CountEvents(kafkav1.ReasonTopicRecreated); n != 1 {
+		if n := e.CountEvents(apiv1.ReasonTopicRecreated); n != 1 {
 			t.Errorf("%d Events, want one", n)
 		}
 	}
 	e.resync()
-	e.WantReason("clicks", kafkav1.ReasonNotSupported)
+	e.WantReason("clicks", apiv1.ReasonNotSupported)
 	wantReport()
 	e.restart()
 	e.elapse(5 * time.Minute)
@@ -189,14 +189,14 @@ func TestTopicOfTieredStorageIsNeitherGrownNorDeleted(t *testing.T) {
 	e := newEnv(t)
 	e.Create(aTopic("metadata", topicName(name)))
 	e.turn()
-	e.WantReason("metadata", kafkav1.ReasonNotSupported)
+	e.WantReason("metadata", apiv1.ReasonNotSupported)
 	e.kafka.SetTopic(name, fake.Topic{Partitions: 50, Replicas: 1, Config: map[string]string{"retention.ms": "-1"}})
 	before := e.kafka.Topics()
 	e.resync()
 	e.WantReady("metadata")
 	e.Change("metadata", partitions(60))
 	e.turn()
-	e.WantReason("metadata", kafkav1.ReasonNotSupported)
+	e.WantReason("metadata", apiv1.ReasonNotSupported)
 	e.Delete("metadata")
 	e.turn()
 	if diff := cmp.Diff(before, e.kafka.Topics()); diff != "" || e.Exists("metadata") {

@@ -13,7 +13,7 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
-	kafkav1 "github.com/sluice-kafka/sluice/api/v1"
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/controllers/topic/fake"
 	"github.com/sluice-kafka/sluice/internal/kafka"
 	"github.com/sluice-kafka/sluice/internal/topic/batch"
@@ -65,10 +65,10 @@ func TestRefusedTopicDoesNotBlockTheBatch(t *testing.T) {
 	e.Create(aTopic("bad"), aTopic("secret"), aTopic("good"))
 	e.turn()
 	e.WantReady("good")
-	if message := e.WantReason("bad", kafkav1.ReasonKafkaError); !strings.Contains(message, "INVALID_TOPIC_EXCEPTION (17)") {
+	if message := e.WantReason("bad", apiv1.ReasonKafkaError); !strings.Contains(message, "INVALID_TOPIC_EXCEPTION (17)") {
 		t.Errorf("message %q does not carry Kafka's code", message)
 	}
-	e.WantReason("secret", kafkav1.ReasonKafkaError)
+	e.WantReason("secret", apiv1.ReasonKafkaError)
 	if got := e.Get("bad").Status.TopicName; got != "" {
 		t.Errorf("name in the status: %q: a resource without a topic must be free to be renamed", got)
 	}
@@ -108,7 +108,7 @@ func TestLastingRefusalIsReported(t *testing.T) {
 		e.clock.Step(5 * time.Second)
 	}
 	e.WantReady("old") // it was, and nothing was asked of it since
-	if message := e.WantReason("busy", kafkav1.ReasonKafkaError); !strings.Contains(message, "THROTTLING_QUOTA_EXCEEDED") {
+	if message := e.WantReason("busy", apiv1.ReasonKafkaError); !strings.Contains(message, "THROTTLING_QUOTA_EXCEEDED") {
 		t.Errorf("message %q does not carry Kafka's code", message)
 	}
 	if s := e.Get("busy").Status; s.TopicName != "" {
@@ -125,9 +125,9 @@ func TestAllProblemsOfATopicAreReported(t *testing.T) {
 	e.Create(aTopic("orders", partitions(4), replicas(1)))
 	e.turn()
 	e.kafka.TopicErrs[fake.AlterConfigs+" orders"] = fake.ErrInvalidConfig
-	e.Change("orders", func(kt *kafkav1.KafkaTopic) { partitions(2)(kt); replicas(3)(kt); config("retention.ms", `"x"`)(kt) })
+	e.Change("orders", func(kt *apiv1.KafkaTopic) { partitions(2)(kt); replicas(3)(kt); config("retention.ms", `"x"`)(kt) })
 	e.turn()
-	message := e.WantReason("orders", kafkav1.ReasonKafkaError)
+	message := e.WantReason("orders", apiv1.ReasonKafkaError)
 	for _, part := range []string{"INVALID_CONFIG", "spec.partitions", "spec.replicas"} {
 		if !strings.Contains(message, part) {
 			t.Errorf("message %q lacks %q", message, part)
@@ -139,8 +139,8 @@ func TestInvalidValuesAreReportedWithoutACall(t *testing.T) {
 	e := newEnv(t)
 	e.Create(aTopic("null", config("retention.ms", "")), aTopic("map", config("retention.ms", `{"a":1}`)))
 	e.turn()
-	e.WantReason("null", kafkav1.ReasonKafkaError)
-	e.WantReason("map", kafkav1.ReasonInternalError)
+	e.WantReason("null", apiv1.ReasonKafkaError)
+	e.WantReason("map", apiv1.ReasonInternalError)
 	e.wantCalls(e.kafka.Calls())
 }
 
@@ -219,7 +219,7 @@ func TestRefusedPartitionsBesideAnotherProblemAreReportedOnce(t *testing.T) {
 		e.turn()
 		e.clock.Step(time.Minute) // for the judgement
 		e.turn()
-		if message := e.WantReason("orders", kafkav1.ReasonKafkaError); !strings.Contains(message, "INVALID_CONFIG") || !strings.Contains(message, "INVALID_PARTITIONS") {
+		if message := e.WantReason("orders", apiv1.ReasonKafkaError); !strings.Contains(message, "INVALID_CONFIG") || !strings.Contains(message, "INVALID_PARTITIONS") {
 			t.Errorf("message: %q, want both", message)
 		}
 		if w := e.TakeWrites(); resync > 0 && len(w) > 0 {
@@ -274,7 +274,7 @@ func TestProcessKilledAfterAnyWrite(t *testing.T) {
 			e := newEnv(t)
 			e.Create(aTopic("grown"), aTopic("dying"))
 			e.turn()
-			e.Change("grown", func(kt *kafkav1.KafkaTopic) { partitions(3)(kt); config("retention.ms", "5")(kt) })
+			e.Change("grown", func(kt *apiv1.KafkaTopic) { partitions(3)(kt); config("retention.ms", "5")(kt) })
 			e.Delete("dying")
 			e.Create(aTopic("new", partitions(2)))
 
@@ -349,7 +349,7 @@ func TestCallThatIsNeverAnsweredBacksOff(t *testing.T) {
 				e.clock.Step(5 * time.Second)
 				e.turn()
 			}
-			if message := e.WantReason(waiting, kafkav1.ReasonKafkaError); !strings.Contains(message, "cut") {
+			if message := e.WantReason(waiting, apiv1.ReasonKafkaError); !strings.Contains(message, "cut") {
 				t.Errorf("message %q does not say what Kafka does not do", message)
 			}
 			if w := e.TakeWrites(); count(w, "status "+waiting) != 1 {
@@ -374,7 +374,7 @@ func TestRefusedPartitionsDoNotAffectTheNextResource(t *testing.T) {
 	e.Change("older", partitions(9))
 	e.turn()
 	// Not known to be refused yet: it is tried again.
-	e.Create(aTopic("younger", topicName("orders"), createdAfter(time.Minute), partitions(2), func(kt *kafkav1.KafkaTopic) { kt.Generation = 2 }))
+	e.Create(aTopic("younger", topicName("orders"), createdAfter(time.Minute), partitions(2), func(kt *apiv1.KafkaTopic) { kt.Generation = 2 }))
 	delete(e.kafka.TopicErrs, fake.CreatePartitions+" orders")
 	e.Delete("older")
 	e.turn()
@@ -399,7 +399,7 @@ func TestTooLongNameBlocksNoOtherTopic(t *testing.T) {
 	e.Create(aTopic("orders"), aTopic("endless", endless))
 	e.turn()
 	e.WantReady("orders")
-	e.WantReason("endless", kafkav1.ReasonKafkaError)
+	e.WantReason("endless", apiv1.ReasonKafkaError)
 
 	// One that had another name before has our finalizer.
 	e.kafka.TopicErrs[fake.CreateTopics+" renamed"] = fake.ErrInvalidConfig
@@ -434,7 +434,7 @@ func TestReportOfAWaitingTopicDoesNotDependOnTheBatch(t *testing.T) {
 				e.clock.Step(batch.MaxBackoff)
 				e.turn()
 			}
-			e.WantReason("orders", kafkav1.ReasonKafkaError)
+			e.WantReason("orders", apiv1.ReasonKafkaError)
 			e.Create(aTopic("later"))
 			e.turn()
 			e.TakeWrites()

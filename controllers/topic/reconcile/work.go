@@ -11,7 +11,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/controller/controllerutil"
 
-	kafkav1 "github.com/sluice-kafka/sluice/api/v1"
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/controllers/topic/connection"
 	"github.com/sluice-kafka/sluice/controllers/topic/index"
 	"github.com/sluice-kafka/sluice/internal/kafka"
@@ -50,7 +50,7 @@ type pass struct {
 
 // work is a resource of a batch, with what is known about it and what to do.
 type work struct {
-	topic    *kafkav1.KafkaTopic
+	topic    *apiv1.KafkaTopic
 	priority batch.Priority
 	name     string
 	decision topicplan.ActionPlan
@@ -88,7 +88,7 @@ type work struct {
 	released bool
 	// orphaned says why the topic stays in Kafka; empty if it does not.
 	orphaned orphaning
-	status   *kafkav1.KafkaTopicStatus
+	status   *apiv1.KafkaTopicStatus
 	next     next
 }
 
@@ -171,15 +171,15 @@ func names(works []*work) []string {
 	return list
 }
 
-func hasFinalizer(t *kafkav1.KafkaTopic) bool {
-	return controllerutil.ContainsFinalizer(t, kafkav1.FinalizerTopic)
+func hasFinalizer(t *apiv1.KafkaTopic) bool {
+	return controllerutil.ContainsFinalizer(t, apiv1.FinalizerTopic)
 }
 
 // reportedNotReady reports whether the status says so at the present generation.
-func reportedNotReady(t *kafkav1.KafkaTopic) bool {
+func reportedNotReady(t *apiv1.KafkaTopic) bool {
 	s := &t.Status
 	return s.ObservedGeneration == t.Generation && len(s.Conditions) > 0 &&
-		s.Conditions[0].Type == kafkav1.ConditionReady && s.Conditions[0].Status == "False"
+		s.Conditions[0].Type == apiv1.ConditionReady && s.Conditions[0].Status == "False"
 }
 
 // Monitor records whether Kafka answers, and decides what happens then.

@@ -9,7 +9,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
-// unsettled collects which neighbours were left out, and for whom.
+// unsettled collects which related objects were left out, and for whom.
 type unsettled map[key][]*manifest
 
 func (u unsettled) add(l *lookup) {

@@ -24,7 +24,7 @@ func missingReferences(ctx context.Context, cluster Cluster, manifests []*manife
 		if m.object == nil {
 			continue
 		}
-		n, _ := validation.FindNeighbours(ctx, l, m.object, m.old) // no error, as in judge
+		n, _ := validation.FindRelated(ctx, l, m.object, m.old) // no error, as in judge
 		if err := r.check(ctx, m, volumes.Objects(m.object, n)); err != nil {
 			return r.messages, err
 		}

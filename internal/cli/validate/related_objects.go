@@ -39,7 +39,7 @@ func (l *lookup) Clusters(_ context.Context, object metav1.Object) ([]string, er
 }
 
 // Topics implements validation.Source.
-func (l *lookup) Topics(_ context.Context, t *apiv1.KafkaTopic) (rule.Neighbours, error) {
+func (l *lookup) Topics(_ context.Context, t *apiv1.KafkaTopic) (rule.Related, error) {
 	cluster, name := t.Labels[apiv1.LabelCluster], t.ClaimedName()
 	keys := l.set.topicsByClaim[scoped(l.from.namespace, cluster, name)]
 	if t.Status.TopicName == "" { // Kafka has accepted the names of existing topics
@@ -47,7 +47,7 @@ func (l *lookup) Topics(_ context.Context, t *apiv1.KafkaTopic) (rule.Neighbours
 	}
 	// Whether the cluster has an engine is not known here, so a change of replicas is allowed.
 	external := slices.Contains(l.external, cluster)
-	n := rule.Neighbours{External: external, ReplicasEngine: external}
+	n := rule.Related{External: external, ReplicasEngine: external}
 	for _, k := range keys {
 		if m := l.find(k); m != nil {
 			if other, ok := m.object.(*apiv1.KafkaTopic); ok {
@@ -86,7 +86,7 @@ func (l *lookup) PoolsWithPodNames(_ context.Context, p *apiv1.KafkaNodePool) ([
 }
 
 // Cluster implements validation.Source.
-func (l *lookup) Cluster(_ context.Context, _, name string, _ *apiv1.Kafka) (rule.Neighbours, error) {
+func (l *lookup) Cluster(_ context.Context, _, name string, _ *apiv1.Kafka) (rule.Related, error) {
 	at := key{apiv1.KindKafka, l.from.namespace, name}
 	if at == l.from.key {
 		return l.cluster(at), nil
@@ -94,7 +94,7 @@ func (l *lookup) Cluster(_ context.Context, _, name string, _ *apiv1.Kafka) (rul
 	kafka := l.find(at)
 	switch {
 	case kafka == nil && len(l.set.byKey[at]) > 0:
-		return rule.Neighbours{}, nil
+		return rule.Related{}, nil
 	case kafka == nil:
 		n := (&lookup{set: l.set, from: l.from}).cluster(at)
 		n.AllPools, n.SameSource = false, false
@@ -108,8 +108,8 @@ func (l *lookup) Cluster(_ context.Context, _, name string, _ *apiv1.Kafka) (rul
 
 // cluster returns what is known of a Kafka besides itself. A folder with a Kafka is
 // assumed to have all of its pools, unless it is ambiguous which these are.
-func (l *lookup) cluster(kafka key) rule.Neighbours {
-	var n rule.Neighbours
+func (l *lookup) cluster(kafka key) rule.Related {
+	var n rule.Related
 	before := len(l.ambiguous)
 	for _, k := range l.set.poolsByCluster[scoped(kafka.namespace, kafka.name)] {
 		m := l.find(k)
@@ -219,13 +219,13 @@ func index(to map[string][]key, at string, k key) {
 	}
 }
 
-// lookup is what is found out about one manifest's neighbours.
+// lookup is what is found out about one manifest's related objects.
 type lookup struct {
 	set  *set
 	from *manifest
 	// external are the names of external clusters.
 	external []string
-	// ambiguous are the neighbours of which no one knows which alternative it is.
+	// ambiguous are the related objects of which no one knows which alternative it is.
 	ambiguous []key
 }
 

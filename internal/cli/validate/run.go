@@ -179,8 +179,8 @@ func judge(m *manifest, s *set, req Request) (messages []Message, left *lookup) 
 			"pass the old one under the same file name"))
 	}
 	// Files that could not be read are reported already, so there is no error.
-	n, _ := validation.FindNeighbours(context.Background(), l, m.object, m.old)
-	result := validation.Judge(m.object, m.old, n, req.Rules).WithUnknownFields(unknown)
+	n, _ := validation.FindRelated(context.Background(), l, m.object, m.old)
+	result := validation.Validate(m.object, m.old, n, req.Rules).WithUnknownFields(unknown)
 	if req.WarnOnly {
 		result, _ = validation.WarnOnly(result)
 	}

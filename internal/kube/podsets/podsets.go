@@ -13,11 +13,11 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	kafkav1 "github.com/sluice-kafka/sluice/api/v1"
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/internal/kube/served"
 )
 
-var kind = schema.GroupKind{Group: kafkav1.GroupStrimziPodSet, Kind: kafkav1.KindStrimziPodSet}
+var kind = schema.GroupKind{Group: apiv1.GroupStrimziPodSet, Kind: apiv1.KindStrimziPodSet}
 
 // Served reports whether the API server serves pod sets: Strimzi is installed then, and
 // may run any Kafka.
@@ -37,9 +37,9 @@ func Of(ctx context.Context, mapper meta.RESTMapper, live client.Reader, kafka t
 		return nil, fmt.Errorf("looking for StrimziPodSets of Kafka %s: %w", kafka, err)
 	}
 	list := &metav1.PartialObjectMetadataList{}
-	list.SetGroupVersionKind(mapping.GroupVersionKind.GroupVersion().WithKind(kafkav1.KindStrimziPodSet + "List"))
+	list.SetGroupVersionKind(mapping.GroupVersionKind.GroupVersion().WithKind(apiv1.KindStrimziPodSet + "List"))
 	err = live.List(ctx, list, client.InNamespace(kafka.Namespace),
-		client.MatchingLabels{kafkav1.LabelCluster: kafka.Name, kafkav1.LabelKind: kafkav1.KindKafka})
+		client.MatchingLabels{apiv1.LabelCluster: kafka.Name, apiv1.LabelKind: apiv1.KindKafka})
 	if err != nil {
 		return nil, fmt.Errorf("listing the StrimziPodSets of Kafka %s: %w", kafka, err)
 	}

@@ -8,7 +8,7 @@ import (
 
 	"k8s.io/apimachinery/pkg/types"
 
-	kafkav1 "github.com/sluice-kafka/sluice/api/v1"
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 )
 
 // DecideAction decides what a resource needs. The order of the checks is part of their
@@ -61,7 +61,7 @@ type Problem struct {
 
 // ActionInput is a resource with what is known about it at one moment.
 type ActionInput struct {
-	Topic *kafkav1.KafkaTopic
+	Topic *apiv1.KafkaTopic
 	// Selected reports whether the resource is managed here.
 	Selected bool
 	// Gone reports whether the resource was deleted without waiting for Sluice's finalizer:
@@ -98,14 +98,14 @@ func checkUnmanaged(s ActionInput) (ActionPlan, bool) {
 	if s.Topic.Managed() {
 		return ActionPlan{}, false
 	}
-	return ActionPlan{Action: Unmanaged, Reason: "it is annotated " + kafkav1.AnnotationManaged + "=false"}, true
+	return ActionPlan{Action: Unmanaged, Reason: "it is annotated " + apiv1.AnnotationManaged + "=false"}, true
 }
 
 func checkPause(s ActionInput) (ActionPlan, bool) {
 	if !paused(s.Topic) {
 		return ActionPlan{}, false
 	}
-	return ActionPlan{Action: Pause, Reason: "it is annotated " + kafkav1.AnnotationPauseReconciliation + "=true"}, true
+	return ActionPlan{Action: Pause, Reason: "it is annotated " + apiv1.AnnotationPauseReconciliation + "=true"}, true
 }
 
 func checkName(s ActionInput) (ActionPlan, bool) {
@@ -113,7 +113,7 @@ func checkName(s ActionInput) (ActionPlan, bool) {
 	if current == "" || current == desired {
 		return ActionPlan{}, false
 	}
-	return refuse(kafkav1.ReasonNotSupported, fmt.Sprintf(
+	return refuse(apiv1.ReasonNotSupported, fmt.Sprintf(
 		"spec.topicName: a topic cannot be renamed: this resource manages %q. "+
 			"Set spec.topicName back to %q, and create another KafkaTopic for %q", current, current, desired)), true
 }
@@ -122,11 +122,11 @@ func refuse(reason, message string) ActionPlan {
 	return ActionPlan{Action: Refuse, Reason: reason, Problem: Problem{Reason: reason, Message: message}}
 }
 
-func keyOf(t *kafkav1.KafkaTopic) types.NamespacedName {
+func keyOf(t *apiv1.KafkaTopic) types.NamespacedName {
 	return types.NamespacedName{Namespace: t.Namespace, Name: t.Name}
 }
 
 // paused reports whether the reconciliation of a resource is paused.
-func paused(t *kafkav1.KafkaTopic) bool {
-	return strings.EqualFold(t.Annotations[kafkav1.AnnotationPauseReconciliation], "true")
+func paused(t *apiv1.KafkaTopic) bool {
+	return strings.EqualFold(t.Annotations[apiv1.AnnotationPauseReconciliation], "true")
 }

@@ -8,7 +8,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 
-	kafkav1 "github.com/sluice-kafka/sluice/api/v1"
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 )
 
 func claim(name string, edits ...func(*Claim)) Claim {
@@ -54,15 +54,15 @@ func TestManager(t *testing.T) {
 }
 
 func TestJudge(t *testing.T) {
-	deleted := func(kt *kafkav1.KafkaTopic) { kt.DeletionTimestamp = &metav1.Time{Time: now} }
-	finalized := func(kt *kafkav1.KafkaTopic) { kt.Finalizers = []string{"other", kafkav1.FinalizerTopic} }
-	annotated := func(name, value string) func(*kafkav1.KafkaTopic) {
-		return func(kt *kafkav1.KafkaTopic) { kt.Annotations = map[string]string{name: value} }
+	deleted := func(kt *apiv1.KafkaTopic) { kt.DeletionTimestamp = &metav1.Time{Time: now} }
+	finalized := func(kt *apiv1.KafkaTopic) { kt.Finalizers = []string{"other", apiv1.FinalizerTopic} }
+	annotated := func(name, value string) func(*apiv1.KafkaTopic) {
+		return func(kt *apiv1.KafkaTopic) { kt.Annotations = map[string]string{name: value} }
 	}
-	unmanaged, paused := annotated(kafkav1.AnnotationManaged, "false"), annotated(kafkav1.AnnotationPauseReconciliation, "true")
-	managing := func(kt *kafkav1.KafkaTopic) { kt.Status.TopicName = "a" }
-	finalizedBy := func(manager string) func(*kafkav1.KafkaTopic) {
-		return func(kt *kafkav1.KafkaTopic) {
+	unmanaged, paused := annotated(apiv1.AnnotationManaged, "false"), annotated(apiv1.AnnotationPauseReconciliation, "true")
+	managing := func(kt *apiv1.KafkaTopic) { kt.Status.TopicName = "a" }
+	finalizedBy := func(manager string) func(*apiv1.KafkaTopic) {
+		return func(kt *apiv1.KafkaTopic) {
 			finalized(kt)
 			kt.ManagedFields = []metav1.ManagedFieldsEntry{
 				{Manager: manager, FieldsV1: metav1.NewFieldsV1(`{"f:metadata":{"f:finalizers":{".":{},"v:\"strimzi.io/topic-operator\"":{}}}}`)},
@@ -70,10 +70,10 @@ func TestJudge(t *testing.T) {
 			}
 		}
 	}
-	renamed := func(kt *kafkav1.KafkaTopic) { kt.Status.TopicName = "before" }
+	renamed := func(kt *apiv1.KafkaTopic) { kt.Status.TopicName = "before" }
 	mine, others := []Claim{claim("a")}, []Claim{claim("a", func(c *Claim) { c.Created = now.Add(time.Hour) }), claim("b")}
 	for name, test := range map[string]struct {
-		edits      []func(*kafkav1.KafkaTopic)
+		edits      []func(*apiv1.KafkaTopic)
 		unselected bool
 		gone       bool
 		claims     []Claim
@@ -82,33 +82,33 @@ func TestJudge(t *testing.T) {
 	}{
 		"one that manages its topic is reconciled":        {claims: mine, want: Reconcile},
 		"one that is not selected is released":            {unselected: true, want: Release},
-		"one that is deleted deletes its topic":           {edits: []func(*kafkav1.KafkaTopic){managing, deleted, finalized}, claims: mine, want: Delete},
-		"one that is deleted though paused deletes it":    {edits: []func(*kafkav1.KafkaTopic){managing, paused, deleted, finalized}, claims: mine, want: Delete},
-		"one whose finalizer is ours deletes its topic":   {edits: []func(*kafkav1.KafkaTopic){deleted, finalizedBy("sluice")}, claims: mine, want: Delete},
-		"one that was recorded deletes its topic":         {edits: []func(*kafkav1.KafkaTopic){deleted, finalizedBy("kubectl")}, claims: []Claim{claim("a", func(c *Claim) { c.Recorded = true })}, want: Delete},
-		"one that never managed its topic is released":    {edits: []func(*kafkav1.KafkaTopic){deleted, finalizedBy("kubectl")}, claims: mine, want: Release},
-		"nor does that another did help it":               {edits: []func(*kafkav1.KafkaTopic){deleted, finalizedBy("kubectl")}, claims: []Claim{claim("a"), claim("b", func(c *Claim) { c.Recorded, c.Deleting, c.Created = true, true, now.Add(time.Hour) })}, want: Release},
-		"one that is deleted though renamed deletes it":   {edits: []func(*kafkav1.KafkaTopic){renamed, deleted, finalized}, claims: mine, want: Delete},
-		"one that another manages is only released":       {edits: []func(*kafkav1.KafkaTopic){deleted, finalized}, claims: others, want: Release},
-		"one that is deleted and unmanaged is released":   {edits: []func(*kafkav1.KafkaTopic){unmanaged, deleted, finalized}, want: Release},
-		"one whose topic is retained is released":         {edits: []func(*kafkav1.KafkaTopic){annotated(kafkav1.AnnotationDeletionPolicy, "retain"), deleted, finalized}, claims: mine, want: Release},
-		"one that is deleted without our finalizer rests": {edits: []func(*kafkav1.KafkaTopic){deleted}, claims: mine, want: Nothing},
-		"of two deleted together each may delete it":      {edits: []func(*kafkav1.KafkaTopic){managing, deleted, finalized}, claims: []Claim{claim("a", func(c *Claim) { c.Deleting, c.Created = true, now.Add(time.Hour) }), claim("b", func(c *Claim) { c.Deleting = true })}, want: Delete},
-		"one that is gone deletes its topic":              {edits: []func(*kafkav1.KafkaTopic){managing}, gone: true, want: Delete},
+		"one that is deleted deletes its topic":           {edits: []func(*apiv1.KafkaTopic){managing, deleted, finalized}, claims: mine, want: Delete},
+		"one that is deleted though paused deletes it":    {edits: []func(*apiv1.KafkaTopic){managing, paused, deleted, finalized}, claims: mine, want: Delete},
+		"one whose finalizer is ours deletes its topic":   {edits: []func(*apiv1.KafkaTopic){deleted, finalizedBy("sluice")}, claims: mine, want: Delete},
+		"one that was recorded deletes its topic":         {edits: []func(*apiv1.KafkaTopic){deleted, finalizedBy("kubectl")}, claims: []Claim{claim("a", func(c *Claim) { c.Recorded = true })}, want: Delete},
+		"one that never managed its topic is released":    {edits: []func(*apiv1.KafkaTopic){deleted, finalizedBy("kubectl")}, claims: mine, want: Release},
+		"nor does that another did help it":               {edits: []func(*apiv1.KafkaTopic){deleted, finalizedBy("kubectl")}, claims: []Claim{claim("a"), claim("b", func(c *Claim) { c.Recorded, c.Deleting, c.Created = true, true, now.Add(time.Hour) })}, want: Release},
+		"one that is deleted though renamed deletes it":   {edits: []func(*apiv1.KafkaTopic){renamed, deleted, finalized}, claims: mine, want: Delete},
+		"one that another manages is only released":       {edits: []func(*apiv1.KafkaTopic){deleted, finalized}, claims: others, want: Release},
+		"one that is deleted and unmanaged is released":   {edits: []func(*apiv1.KafkaTopic){unmanaged, deleted, finalized}, want: Release},
+		"one whose topic is retained is released":         {edits: []func(*apiv1.KafkaTopic){annotated(apiv1.AnnotationDeletionPolicy, "retain"), deleted, finalized}, claims: mine, want: Release},
+		"one that is deleted without our finalizer rests": {edits: []func(*apiv1.KafkaTopic){deleted}, claims: mine, want: Nothing},
+		"of two deleted together each may delete it":      {edits: []func(*apiv1.KafkaTopic){managing, deleted, finalized}, claims: []Claim{claim("a", func(c *Claim) { c.Deleting, c.Created = true, now.Add(time.Hour) }), claim("b", func(c *Claim) { c.Deleting = true })}, want: Delete},
+		"one that is gone deletes its topic":              {edits: []func(*apiv1.KafkaTopic){managing}, gone: true, want: Delete},
 		"one that is gone and was recorded as well":       {gone: true, claims: []Claim{claim("a", func(c *Claim) { c.Recorded, c.Deleting = true, true })}, want: Delete},
-		"one that is gone and never managed leaves it":    {edits: []func(*kafkav1.KafkaTopic){finalizedBy("kubectl")}, gone: true, want: Release},
-		"one that is gone and was unmanaged leaves it":    {edits: []func(*kafkav1.KafkaTopic){managing, unmanaged}, gone: true, want: Release},
-		"one that is gone and retains it leaves it":       {edits: []func(*kafkav1.KafkaTopic){managing, annotated(kafkav1.AnnotationDeletionPolicy, "retain")}, gone: true, want: Release},
-		"one that is gone though paused deletes it":       {edits: []func(*kafkav1.KafkaTopic){managing, paused}, gone: true, want: Delete},
-		"one that is gone leaves it to whoever claims it": {edits: []func(*kafkav1.KafkaTopic){managing}, gone: true, claims: []Claim{claim("b")}, want: Release},
-		"but not to one that is being deleted as well":    {edits: []func(*kafkav1.KafkaTopic){managing}, gone: true, claims: []Claim{claim("b", func(c *Claim) { c.Deleting = true })}, want: Delete},
-		"one that is unmanaged says so":                   {edits: []func(*kafkav1.KafkaTopic){unmanaged}, claims: others, want: Unmanaged},
-		"one that is paused has no conflict reported":     {edits: []func(*kafkav1.KafkaTopic){paused}, claims: others, want: Pause},
-		"one that was renamed is refused":                 {edits: []func(*kafkav1.KafkaTopic){renamed}, claims: mine, want: Refuse, wantReason: kafkav1.ReasonNotSupported},
-		"one whose name another manages is refused":       {claims: others, want: Refuse, wantReason: kafkav1.ReasonResourceConflict},
+		"one that is gone and never managed leaves it":    {edits: []func(*apiv1.KafkaTopic){finalizedBy("kubectl")}, gone: true, want: Release},
+		"one that is gone and was unmanaged leaves it":    {edits: []func(*apiv1.KafkaTopic){managing, unmanaged}, gone: true, want: Release},
+		"one that is gone and retains it leaves it":       {edits: []func(*apiv1.KafkaTopic){managing, annotated(apiv1.AnnotationDeletionPolicy, "retain")}, gone: true, want: Release},
+		"one that is gone though paused deletes it":       {edits: []func(*apiv1.KafkaTopic){managing, paused}, gone: true, want: Delete},
+		"one that is gone leaves it to whoever claims it": {edits: []func(*apiv1.KafkaTopic){managing}, gone: true, claims: []Claim{claim("b")}, want: Release},
+		"but not to one that is being deleted as well":    {edits: []func(*apiv1.KafkaTopic){managing}, gone: true, claims: []Claim{claim("b", func(c *Claim) { c.Deleting = true })}, want: Delete},
+		"one that is unmanaged says so":                   {edits: []func(*apiv1.KafkaTopic){unmanaged}, claims: others, want: Unmanaged},
+		"one that is paused has no conflict reported":     {edits: []func(*apiv1.KafkaTopic){paused}, claims: others, want: Pause},
+		"one that was renamed is refused":                 {edits: []func(*apiv1.KafkaTopic){renamed}, claims: mine, want: Refuse, wantReason: apiv1.ReasonNotSupported},
+		"one whose name another manages is refused":       {claims: others, want: Refuse, wantReason: apiv1.ReasonResourceConflict},
 	} {
 		t.Run(name, func(t *testing.T) {
-			kt := &kafkav1.KafkaTopic{ObjectMeta: metav1.ObjectMeta{Namespace: "ns", Name: "a"}}
+			kt := &apiv1.KafkaTopic{ObjectMeta: metav1.ObjectMeta{Namespace: "ns", Name: "a"}}
 			for _, edit := range test.edits {
 				edit(kt)
 			}

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	kafkav1 "github.com/sluice-kafka/sluice/api/v1"
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 )
 
 // Alterable is the set of topic options that the operator may set and delete. Some
@@ -84,7 +84,7 @@ func (a Alterable) warning(forbidden []string) []Problem {
 	if len(forbidden) == 0 {
 		return nil
 	}
-	return []Problem{{kafkav1.ReasonInvalidConfig, fmt.Sprintf(
+	return []Problem{{apiv1.ReasonInvalidConfig, fmt.Sprintf(
 		"spec.config: this operator may change %s, so changes of %s are ignored once the topic exists. "+
 			"To apply them, add the option to %s",
 		a, listed(forbidden), a.Setting())}}

@@ -10,7 +10,7 @@ import (
 	apiextensionsv1 "k8s.io/apiextensions-apiserver/pkg/apis/apiextensions/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	kafkav1 "github.com/sluice-kafka/sluice/api/v1"
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 )
 
 func TestTheWarningNamesTheListThatIsInForce(t *testing.T) {
@@ -68,9 +68,9 @@ func TestParseAlterable(t *testing.T) {
 }
 
 // resource builds a KafkaTopic from options in JSON.
-func resource(options map[string]string, edits ...func(*kafkav1.KafkaTopic)) *kafkav1.KafkaTopic {
-	kt := &kafkav1.KafkaTopic{ObjectMeta: metav1.ObjectMeta{Namespace: "ns", Name: "orders"}}
-	kt.Spec.Config = kafkav1.Config{}
+func resource(options map[string]string, edits ...func(*apiv1.KafkaTopic)) *apiv1.KafkaTopic {
+	kt := &apiv1.KafkaTopic{ObjectMeta: metav1.ObjectMeta{Namespace: "ns", Name: "orders"}}
+	kt.Spec.Config = apiv1.Config{}
 	for name, json := range options {
 		kt.Spec.Config[name] = apiextensionsv1.JSON{Raw: []byte(json)}
 	}
@@ -80,16 +80,16 @@ func resource(options map[string]string, edits ...func(*kafkav1.KafkaTopic)) *ka
 	return kt
 }
 
-func unmanaging(list string) func(*kafkav1.KafkaTopic) {
-	return func(kt *kafkav1.KafkaTopic) {
-		kt.Annotations = map[string]string{kafkav1.AnnotationUnmanagedConfig: list}
+func unmanaging(list string) func(*apiv1.KafkaTopic) {
+	return func(kt *apiv1.KafkaTopic) {
+		kt.Annotations = map[string]string{apiv1.AnnotationUnmanagedConfig: list}
 	}
 }
 
 func TestWhatIsLeftAlone(t *testing.T) {
 	dynamic := func(value string) Option { return Option{Value: value, Dynamic: true} }
 	for name, test := range map[string]struct {
-		topic     *kafkav1.KafkaTopic
+		topic     *apiv1.KafkaTopic
 		alterable string
 		seen      map[string]Option
 		// wantCreated are the options given at creation.
@@ -161,13 +161,13 @@ func TestWhatIsLeftAlone(t *testing.T) {
 
 func TestValuesThatAreNone(t *testing.T) {
 	for name, test := range map[string]struct{ json, wantReason string }{
-		"null":                    {"null", kafkav1.ReasonKafkaError},
-		"nothing":                 {"", kafkav1.ReasonKafkaError},
-		"a map":                   {`{"a":1}`, kafkav1.ReasonInternalError},
-		"a list in a list":        {`[["a"]]`, kafkav1.ReasonInternalError},
-		"null in a list":          {`["a",null]`, kafkav1.ReasonInternalError},
-		"what is no JSON":         {`{`, kafkav1.ReasonInternalError},
-		"a number without an end": {"1e999999999", kafkav1.ReasonKafkaError},
+		"null":                    {"null", apiv1.ReasonKafkaError},
+		"nothing":                 {"", apiv1.ReasonKafkaError},
+		"a map":                   {`{"a":1}`, apiv1.ReasonInternalError},
+		"a list in a list":        {`[["a"]]`, apiv1.ReasonInternalError},
+		"null in a list":          {`["a",null]`, apiv1.ReasonInternalError},
+		"what is no JSON":         {`{`, apiv1.ReasonInternalError},
+		"a number without an end": {"1e999999999", apiv1.ReasonKafkaError},
 	} {
 		t.Run(name, func(t *testing.T) {
 			_, problems := DesiredOf(resource(map[string]string{"a": test.json, "b": "1"}), Alterable{})
@@ -192,7 +192,7 @@ func TestValuesAreRenderedForKafka(t *testing.T) {
 
 func TestNumbersOutOfRangeAreProblems(t *testing.T) {
 	for _, n := range []int64{0, -1, 1 << 40} {
-		w, problems := DesiredOf(resource(nil, func(kt *kafkav1.KafkaTopic) { kt.Spec.Partitions, kt.Spec.Replicas = &n, &n }), Alterable{})
+		w, problems := DesiredOf(resource(nil, func(kt *apiv1.KafkaTopic) { kt.Spec.Partitions, kt.Spec.Replicas = &n, &n }), Alterable{})
 		if len(problems) != 2 || w.Partitions != BrokerDefault || w.Replicas != BrokerDefault {
 			t.Errorf("%d: desired %+v with problems %+v, want two problems", n, w, problems)
 		}
@@ -205,7 +205,7 @@ func TestTextsThatNoRequestCanHoldAreProblems(t *testing.T) {
 	long := strings.Repeat("x", 32768)
 	for name, test := range map[string]struct {
 		config   map[string]string
-		edit     func(*kafkav1.KafkaTopic)
+		edit     func(*apiv1.KafkaTopic)
 		wantPath string
 	}{
 		"as much as fits":              {config: map[string]string{"a": strconv.Quote(long[1:])}},
@@ -213,20 +213,20 @@ func TestTextsThatNoRequestCanHoldAreProblems(t *testing.T) {
 		"a value of more bytes":        {config: map[string]string{"a": strconv.Quote(strings.Repeat("é", 16384))}, wantPath: "spec.config[a]"},
 		"a list":                       {config: map[string]string{"a": `["` + long[:20000] + `","` + long[:20000] + `"]`}, wantPath: "spec.config[a]"},
 		"an option":                    {config: map[string]string{long: "1"}, wantPath: "spec.config"},
-		"a name":                       {edit: func(kt *kafkav1.KafkaTopic) { kt.Spec.TopicName = &long }, wantPath: "spec.topicName"},
+		"a name":                       {edit: func(kt *apiv1.KafkaTopic) { kt.Spec.TopicName = &long }, wantPath: "spec.topicName"},
 		"a value that is left alone":   {config: map[string]string{"a": strconv.Quote(long)}, edit: unmanaging("a")},
 		"an option that is left alone": {config: map[string]string{long: "1"}, edit: unmanaging(long)},
 	} {
 		t.Run(name, func(t *testing.T) {
 			edit := test.edit
 			if edit == nil {
-				edit = func(*kafkav1.KafkaTopic) {}
+				edit = func(*apiv1.KafkaTopic) {}
 			}
 			_, problems := DesiredOf(resource(test.config, edit), Alterable{})
 			if test.wantPath == "" && len(problems) > 0 || test.wantPath != "" && len(problems) != 1 {
 				t.Fatalf("%d problems", len(problems))
 			}
-			if len(problems) == 1 && (problems[0].Reason != kafkav1.ReasonKafkaError || !strings.HasPrefix(problems[0].Message, test.wantPath+": ") ||
+			if len(problems) == 1 && (problems[0].Reason != apiv1.ReasonKafkaError || !strings.HasPrefix(problems[0].Message, test.wantPath+": ") ||
 				!strings.Contains(problems[0].Message, "32767") || len(problems[0].Message) > 500) {
 				t.Errorf("problem %s: %.500s", problems[0].Reason, problems[0].Message)
 			}

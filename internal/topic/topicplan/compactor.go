@@ -13,7 +13,7 @@ import (
 	apiextensionsv1 "k8s.io/apiextensions-apiserver/pkg/apis/apiextensions/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	kafkav1 "github.com/sluice-kafka/sluice/api/v1"
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 )
 
 // Compactor reduces the memory of cached resources, of which there may be tens of
@@ -21,14 +21,14 @@ import (
 // changed. It can be used concurrently.
 type Compactor struct {
 	labels, annotations shared[map[string]string]
-	config              shared[kafkav1.Config]
+	config              shared[apiv1.Config]
 	owners              shared[[]metav1.ManagedFieldsEntry]
 }
 
 // Compact reduces the size of a resource. Of managedFields, which are nearly half of it,
 // only the owner of Sluice's finalizer is kept: nothing else is read. Nor is the copy of the
 // whole resource that kubectl keeps in an annotation.
-func (c *Compactor) Compact(t *kafkav1.KafkaTopic) {
+func (c *Compactor) Compact(t *apiv1.KafkaTopic) {
 	owners := compactOwners(t.ManagedFields)
 	t.ManagedFields = c.owners.one(owners, textOfOwners(owners))
 	for _, s := range []*string{&t.Kind, &t.APIVersion, &t.Namespace} {

@@ -11,7 +11,7 @@ import (
 	apiextensionsv1 "k8s.io/apiextensions-apiserver/pkg/apis/apiextensions/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	kafkav1 "github.com/sluice-kafka/sluice/api/v1"
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 )
 
 // stored is a resource as the API server sends it.
@@ -25,9 +25,9 @@ const stored = `{"apiVersion":"kafka.strimzi.io/v1","kind":"KafkaTopic","metadat
 "spec":{"topicName":"orders","partitions":3,"config":{"retention.ms":1000,"cleanup.policy":"compact"}},
 "status":{"conditions":[{"type":"Ready","status":"True","lastTransitionTime":"2026-03-01T12:00:00Z"}],"observedGeneration":2,"topicName":"orders","topicId":"id"}}`
 
-func decoded(t *testing.T) *kafkav1.KafkaTopic {
+func decoded(t *testing.T) *apiv1.KafkaTopic {
 	t.Helper()
-	kt := &kafkav1.KafkaTopic{}
+	kt := &apiv1.KafkaTopic{}
 	if err := json.Unmarshal([]byte(stored), kt); err != nil {
 		t.Fatal(err)
 	}
@@ -40,7 +40,7 @@ func TestACompactResourceSaysWhatItSaid(t *testing.T) {
 	if !OwnsFinalizer(kt) {
 		t.Error("it no longer shows that our finalizer is our own")
 	}
-	if len(kt.ManagedFields) != 1 || kt.ManagedFields[0].Manager != kafkav1.FieldManager {
+	if len(kt.ManagedFields) != 1 || kt.ManagedFields[0].Manager != apiv1.FieldManager {
 		t.Errorf("managedFields: %+v, want the owner of our finalizer", kt.ManagedFields)
 	}
 	kt.ManagedFields, want.ManagedFields = nil, nil
@@ -65,9 +65,9 @@ func TestACompactResourceTellsEveryOwnerOfOurFinalizer(t *testing.T) {
 }
 
 func TestCompactTakesResourcesThatLackEverything(t *testing.T) {
-	kt := &kafkav1.KafkaTopic{ObjectMeta: metav1.ObjectMeta{ManagedFields: []metav1.ManagedFieldsEntry{{Manager: kafkav1.FieldManager}}}}
+	kt := &apiv1.KafkaTopic{ObjectMeta: metav1.ObjectMeta{ManagedFields: []metav1.ManagedFieldsEntry{{Manager: apiv1.FieldManager}}}}
 	new(Compactor).Compact(kt)
-	if diff := cmp.Diff(&kafkav1.KafkaTopic{}, kt); diff != "" {
+	if diff := cmp.Diff(&apiv1.KafkaTopic{}, kt); diff != "" {
 		t.Errorf("(-want +got):\n%s", diff)
 	}
 }
@@ -77,7 +77,7 @@ func TestCompactResourcesShareWhatIsEqual(t *testing.T) {
 	a, b, other := decoded(t), decoded(t), decoded(t)
 	other.Labels["strimzi.io/cluster"] = "west"
 	other.Spec.Config["retention.ms"] = apiextensionsv1.JSON{Raw: []byte("2000")}
-	for _, kt := range []*kafkav1.KafkaTopic{a, b, other} {
+	for _, kt := range []*apiv1.KafkaTopic{a, b, other} {
 		c.Compact(kt)
 	}
 	same := func(x, y any) bool { return reflect.ValueOf(x).Pointer() == reflect.ValueOf(y).Pointer() }
@@ -118,7 +118,7 @@ func TestCompactResourcesKeepTheirOwnOwners(t *testing.T) {
 func TestMapsThatAreSharedAreBounded(t *testing.T) {
 	c := new(Compactor)
 	for i := range 3 * maxShared {
-		kt := &kafkav1.KafkaTopic{ObjectMeta: metav1.ObjectMeta{Labels: map[string]string{"n": strconv.Itoa(i)}}}
+		kt := &apiv1.KafkaTopic{ObjectMeta: metav1.ObjectMeta{Labels: map[string]string{"n": strconv.Itoa(i)}}}
 		c.Compact(kt)
 		if kt.Labels["n"] != strconv.Itoa(i) {
 			t.Fatalf("labels of number %d: %v", i, kt.Labels)

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"time"
 
-	kafkav1 "github.com/sluice-kafka/sluice/api/v1"
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 )
 
 func decideConfig(p *Plan, w Desired, observed *Observed, m Memory, now time.Time) {
@@ -137,7 +137,7 @@ func (d difference) warning() Problem {
 		message = fmt.Sprintf("spec.config[%s]: Kafka accepts %q but shows %q after each write. To stop the warning, set a value that Kafka keeps",
 			name, d.op.Value, have)
 	}
-	return Problem{kafkav1.ReasonInvalidConfig, message}
+	return Problem{apiv1.ReasonInvalidConfig, message}
 }
 
 // doubt names a difference that is still there after a write.
@@ -146,7 +146,7 @@ func (d difference) doubt() Problem {
 	if d.op.Delete {
 		written = "the removal"
 	}
-	return Problem{kafkav1.ReasonInvalidConfig, fmt.Sprintf(
+	return Problem{apiv1.ReasonInvalidConfig, fmt.Sprintf(
 		"spec.config[%s]: Kafka accepted %s but shows %q, and Sluice tries again. Find out whether somebody else changes the option",
 		d.op.Name, written, d.have.Value)}
 }

@@ -8,7 +8,7 @@ import (
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	kafkav1 "github.com/sluice-kafka/sluice/api/v1"
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/internal/kafka/configdef"
 )
 
@@ -16,7 +16,7 @@ func checkDeletion(s ActionInput) (ActionPlan, bool) {
 	if s.Topic.DeletionTimestamp == nil && !s.Gone {
 		return ActionPlan{}, false
 	}
-	if !s.Gone && !slices.Contains(s.Topic.Finalizers, kafkav1.FinalizerTopic) {
+	if !s.Gone && !slices.Contains(s.Topic.Finalizers, apiv1.FinalizerTopic) {
 		return ActionPlan{Action: Nothing, Reason: "it is deleted and no longer has Sluice's finalizer"}, true
 	}
 	return deletedAction(s), true
@@ -45,9 +45,9 @@ func deletedAction(s ActionInput) ActionPlan {
 
 // retained reports whether the topic is kept when its resource is deleted. So it is with an
 // unknown policy: whoever wrote it did not want the default.
-func retained(t *kafkav1.KafkaTopic) bool {
-	policy := strings.TrimSpace(t.Annotations[kafkav1.AnnotationDeletionPolicy])
-	return policy != "" && !strings.EqualFold(policy, kafkav1.DeletionPolicyDelete)
+func retained(t *apiv1.KafkaTopic) bool {
+	policy := strings.TrimSpace(t.Annotations[apiv1.AnnotationDeletionPolicy])
+	return policy != "" && !strings.EqualFold(policy, apiv1.DeletionPolicyDelete)
 }
 
 // everManaged reports whether this resource may have managed the topic. The topic is
@@ -65,18 +65,18 @@ func everManaged(s ActionInput) bool {
 // gaveUp reports whether the status of a resource says that it manages no topic: another
 // has it, it was paused before it had one, or it was given another name while it was
 // unmanaged.
-func gaveUp(t *kafkav1.KafkaTopic) bool {
+func gaveUp(t *apiv1.KafkaTopic) bool {
 	name := t.Status.TopicName
-	return slices.ContainsFunc(t.Status.Conditions, func(c kafkav1.Condition) bool {
-		return c.Type == kafkav1.ConditionUnmanaged && name != t.EffectiveName() ||
-			name == "" && (c.Type == kafkav1.ConditionReconciliationPaused ||
-				c.Type == kafkav1.ConditionReady && c.Reason == kafkav1.ReasonResourceConflict)
+	return slices.ContainsFunc(t.Status.Conditions, func(c apiv1.Condition) bool {
+		return c.Type == apiv1.ConditionUnmanaged && name != t.EffectiveName() ||
+			name == "" && (c.Type == apiv1.ConditionReconciliationPaused ||
+				c.Type == apiv1.ConditionReady && c.Reason == apiv1.ReasonResourceConflict)
 	})
 }
 
 // ProvesOwnership reports whether the status of a resource proves that the topic of its name is
 // the one that it manages, without asking Kafka.
-func ProvesOwnership(t *kafkav1.KafkaTopic) bool {
+func ProvesOwnership(t *apiv1.KafkaTopic) bool {
 	return t.Status.TopicName != "" && (t.Status.TopicID != "" || wasReady(t))
 }
 
@@ -84,7 +84,7 @@ func ProvesOwnership(t *kafkav1.KafkaTopic) bool {
 // this ID. An ID is empty where Kafka has none. Strimzi's topic operator does not always
 // write one: there the resource has to have been ready, since it names topics too that it
 // never reached.
-func Manages(t *kafkav1.KafkaTopic, id string) bool {
+func Manages(t *apiv1.KafkaTopic, id string) bool {
 	s := t.Status
 	switch {
 	case s.TopicName == "":
@@ -97,22 +97,22 @@ func Manages(t *kafkav1.KafkaTopic, id string) bool {
 }
 
 // wasReady reports whether the status says so, of whatever generation.
-func wasReady(t *kafkav1.KafkaTopic) bool {
-	return slices.ContainsFunc(t.Status.Conditions, func(c kafkav1.Condition) bool {
-		return c.Type == kafkav1.ConditionReady && c.Status == "True"
+func wasReady(t *apiv1.KafkaTopic) bool {
+	return slices.ContainsFunc(t.Status.Conditions, func(c apiv1.Condition) bool {
+		return c.Type == apiv1.ConditionReady && c.Status == "True"
 	})
 }
 
 // OwnsFinalizer reports whether our finalizer was put on by Sluice. Strimzi's topic
 // operator has one of the same name.
-func OwnsFinalizer(t *kafkav1.KafkaTopic) bool {
+func OwnsFinalizer(t *apiv1.KafkaTopic) bool {
 	return slices.ContainsFunc(t.ManagedFields, func(e metav1.ManagedFieldsEntry) bool {
-		return e.Manager == kafkav1.FieldManager && coversFinalizer(e)
+		return e.Manager == apiv1.FieldManager && coversFinalizer(e)
 	})
 }
 
 // ownedFinalizer stands for our finalizer among the fields that somebody owns.
-const ownedFinalizer = `v:"` + kafkav1.FinalizerTopic + `"`
+const ownedFinalizer = `v:"` + apiv1.FinalizerTopic + `"`
 
 // coversFinalizer reports whether our finalizer is among what a manager owns.
 func coversFinalizer(e metav1.ManagedFieldsEntry) bool {

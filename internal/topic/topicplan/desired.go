@@ -9,7 +9,7 @@ import (
 
 	"k8s.io/utils/ptr"
 
-	kafkav1 "github.com/sluice-kafka/sluice/api/v1"
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/internal/kafka/configdef"
 )
 
@@ -38,7 +38,7 @@ type Desired struct {
 	refused []Problem
 	// conditions are those of the status, and applied reports that they say that Kafka has accepted
 	// every option of this generation.
-	conditions []kafkav1.Condition
+	conditions []apiv1.Condition
 	applied    bool
 }
 
@@ -58,17 +58,17 @@ func (w Desired) AtCreation() map[string]string {
 // DesiredOf reads the desired topic from a resource. A resource with problems must not be
 // acted on: admission refuses it, but it may be older than the rules. Options that are not
 // changed cause no problem.
-func DesiredOf(t *kafkav1.KafkaTopic, alterable Alterable) (Desired, []Problem) {
+func DesiredOf(t *apiv1.KafkaTopic, alterable Alterable) (Desired, []Problem) {
 	spec := t.Spec
 	w := Desired{
 		Partitions: BrokerDefault, Replicas: BrokerDefault, Internal: internal(t.ClaimedName()),
 		Config: make(map[string]string, len(spec.Config)), scope: scopeOf(t, alterable),
-		conditions: t.Status.Conditions, applied: ReadyNow(t) && !restoredStatus(t) && !warnsOf(t, kafkav1.ReasonInvalidConfig),
+		conditions: t.Status.Conditions, applied: ReadyNow(t) && !restoredStatus(t) && !warnsOf(t, apiv1.ReasonInvalidConfig),
 	}
 	var problems []Problem
 	if p := spec.Partitions; p != nil {
 		if *p < 1 || *p > math.MaxInt32 {
-			problems = append(problems, Problem{kafkav1.ReasonKafkaError, fmt.Sprintf(
+			problems = append(problems, Problem{apiv1.ReasonKafkaError, fmt.Sprintf(
 				"spec.partitions: %d is invalid: it must be 1 or more. Leave the field out to use the cluster's default", *p)})
 		} else {
 			w.Partitions = int32(*p)
@@ -76,7 +76,7 @@ func DesiredOf(t *kafkav1.KafkaTopic, alterable Alterable) (Desired, []Problem) 
 	}
 	if r := spec.Replicas; r != nil {
 		if *r < 1 || *r > math.MaxInt16 {
-			problems = append(problems, Problem{kafkav1.ReasonKafkaError, fmt.Sprintf(
+			problems = append(problems, Problem{apiv1.ReasonKafkaError, fmt.Sprintf(
 				"spec.replicas: %d is invalid: it must be between 1 and %d. Leave the field out to use the cluster's default", *r, math.MaxInt16)})
 		} else {
 			w.Replicas = int16(*r)
@@ -90,7 +90,7 @@ func DesiredOf(t *kafkav1.KafkaTopic, alterable Alterable) (Desired, []Problem) 
 }
 
 // take renders the options, except for those that are not changed.
-func (w *Desired) take(config kafkav1.Config) []Problem {
+func (w *Desired) take(config apiv1.Config) []Problem {
 	var problems []Problem
 	set := slices.Sorted(maps.Keys(config))
 	w.Warnings = w.scope.warnings(set)
@@ -131,13 +131,13 @@ func render(name string, raw []byte) (string, *Problem) {
 }
 
 func tooLong(path string, bytes int) Problem {
-	return Problem{kafkav1.ReasonKafkaError, fmt.Sprintf(
+	return Problem{apiv1.ReasonKafkaError, fmt.Sprintf(
 		"%s: %d bytes are too long: Kafka accepts at most %d", path, bytes, configdef.MaxStringBytes)}
 }
 
 func valueReason(err error) string {
 	if errors.Is(err, configdef.ErrNullValue) || errors.Is(err, configdef.ErrNumberRange) {
-		return kafkav1.ReasonKafkaError
+		return apiv1.ReasonKafkaError
 	}
-	return kafkav1.ReasonInternalError
+	return apiv1.ReasonInternalError
 }

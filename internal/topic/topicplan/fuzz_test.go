@@ -9,7 +9,7 @@ import (
 
 	"sigs.k8s.io/yaml"
 
-	kafkav1 "github.com/sluice-kafka/sluice/api/v1"
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/internal/kafka/configdef"
 	"github.com/sluice-kafka/sluice/internal/rebalance/replicationfactor"
 	"github.com/sluice-kafka/sluice/test/cases"
@@ -28,7 +28,7 @@ func FuzzDecide(f *testing.F) {
 		}
 	}
 	f.Fuzz(func(t *testing.T, object []byte, alterable string, replicas int16, state uint8) {
-		var kt kafkav1.KafkaTopic
+		var kt apiv1.KafkaTopic
 		if json.Unmarshal(object, &kt) != nil {
 			return
 		}

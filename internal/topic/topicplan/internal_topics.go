@@ -3,7 +3,7 @@ package topicplan
 import (
 	"fmt"
 
-	kafkav1 "github.com/sluice-kafka/sluice/api/v1"
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 )
 
 // internalTopics are those that Kafka creates and writes itself
@@ -28,13 +28,13 @@ var internalTopics = map[string]bool{
 func internal(name string) bool { return internalTopics[name] }
 
 func internalAbsent() Problem {
-	return Problem{kafkav1.ReasonNotSupported,
+	return Problem{apiv1.ReasonNotSupported,
 		"this topic is internal to Kafka, which creates it on first use: " +
 			"spec.config is applied after that. Delete this resource if it sets no options"}
 }
 
 func internalGrowth(have, want int32) Problem {
-	return Problem{kafkav1.ReasonNotSupported, fmt.Sprintf(
+	return Problem{apiv1.ReasonNotSupported, fmt.Sprintf(
 		"spec.partitions: an internal topic cannot be resized: with %d partitions instead of %d Kafka would not find its data. "+
 			"Remove the field, or set it to %d", want, have, have)}
 }

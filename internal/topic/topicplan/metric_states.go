@@ -1,6 +1,6 @@
 package topicplan
 
-import kafkav1 "github.com/sluice-kafka/sluice/api/v1"
+import apiv1 "github.com/sluice-kafka/sluice/api/v1"
 
 // State of a resource, for metrics.
 type State string
@@ -25,7 +25,7 @@ const (
 var States = []State{StateDeleting, StateUnmanaged, StatePaused, StatePending, StateReady, StateNotReady}
 
 // StateOf reads the state of a resource from its metadata and status.
-func StateOf(t *kafkav1.KafkaTopic) State {
+func StateOf(t *apiv1.KafkaTopic) State {
 	switch {
 	case t.DeletionTimestamp != nil:
 		return StateDeleting

@@ -6,7 +6,7 @@ import (
 	"strconv"
 	"strings"
 
-	kafkav1 "github.com/sluice-kafka/sluice/api/v1"
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 )
 
 // MinInSync is the option for how many replicas must have a record before it is
@@ -25,7 +25,7 @@ func inSyncWarning(w Desired, observed *Observed) []Problem {
 	if least, whose = minInSync(w, observed); least <= factor || factor < 1 {
 		return nil
 	}
-	return []Problem{{kafkav1.ReasonInvalidConfig, fmt.Sprintf(
+	return []Problem{{apiv1.ReasonInvalidConfig, fmt.Sprintf(
 		"spec.replicas: the replication factor %d is lower than %s, which is %d (%s): "+
 			"writes with acks=all fail while any replica is down. Increase the replication factor or decrease the option",
 		factor, MinInSync, least, whose)}}

@@ -3,24 +3,24 @@ package topicplan
 import (
 	"fmt"
 
-	kafkav1 "github.com/sluice-kafka/sluice/api/v1"
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 )
 
 func decidePartitions(p *Plan, w Desired, observed *Observed, m Memory) {
 	switch {
 	case w.Partitions == BrokerDefault || w.Partitions == observed.Partitions:
 	case w.Partitions < observed.Partitions:
-		p.Problems = append(p.Problems, Problem{kafkav1.ReasonNotSupported, fmt.Sprintf(
+		p.Problems = append(p.Problems, Problem{apiv1.ReasonNotSupported, fmt.Sprintf(
 			"spec.partitions: partitions cannot be decreased: the topic has %d. Set it to %d or more, not %d",
 			observed.Partitions, observed.Partitions, w.Partitions)})
 	case w.Internal:
 		p.Problems = append(p.Problems, internalGrowth(observed.Partitions, w.Partitions))
 	case int64(w.Partitions)-int64(observed.Partitions) > maxGrowth:
-		p.Problems = append(p.Problems, Problem{kafkav1.ReasonNotSupported, fmt.Sprintf(
+		p.Problems = append(p.Problems, Problem{apiv1.ReasonNotSupported, fmt.Sprintf(
 			"spec.partitions: at most %d partitions can be added at a time: the topic has %d. Set it to %d or less first, not %d",
 			maxGrowth, observed.Partitions, int64(observed.Partitions)+maxGrowth, w.Partitions)})
 	case m.GrowthRefused == observed.Partitions && m.GrowthError != "":
-		p.Problems = append(p.Problems, Problem{kafkav1.ReasonKafkaError, m.GrowthError})
+		p.Problems = append(p.Problems, Problem{apiv1.ReasonKafkaError, m.GrowthError})
 	default:
 		p.GrowTo = w.Partitions
 	}

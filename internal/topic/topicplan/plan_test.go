@@ -9,7 +9,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"github.com/google/go-cmp/cmp/cmpopts"
 
-	kafkav1 "github.com/sluice-kafka/sluice/api/v1"
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/internal/kafka/configdef"
 )
 
@@ -247,7 +247,7 @@ func wantWords(t *testing.T, what string, got []Problem, words []string) {
 }
 
 func TestStatusesKeepTimesUntilSomethingChanges(t *testing.T) {
-	kt := &kafkav1.KafkaTopic{}
+	kt := &apiv1.KafkaTopic{}
 	kt.Generation = 1
 	warning := []Problem{{Reason: "InvalidConfig", Message: "w"}}
 	o := StatusInput{Name: "t", Known: true, ID: "id", Partitions: 1, Replicas: 1}

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"time"
 
-	kafkav1 "github.com/sluice-kafka/sluice/api/v1"
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 )
 
 // SettleTime is how long after the write of an option Sluice checks whether it took
@@ -43,7 +43,7 @@ type Memory struct {
 	Writes Writes
 	// Begun is the change of the replication factor that was begun at BegunAt, until
 	// the status of the resource tells of it.
-	Begun   *kafkav1.ReplicasChange
+	Begun   *apiv1.ReplicasChange
 	BegunAt time.Time
 }
 
@@ -74,7 +74,7 @@ const begunTime = time.Hour
 
 // Change is what is known of a change of the replication factor: what the status
 // says, unless that is behind what was begun.
-func (m Memory) Change(t *kafkav1.KafkaTopic) *kafkav1.ReplicasChange {
+func (m Memory) Change(t *apiv1.KafkaTopic) *apiv1.ReplicasChange {
 	if m.Begun != nil {
 		return m.Begun
 	}

@@ -3,7 +3,7 @@ package topicplan
 import (
 	"fmt"
 
-	kafkav1 "github.com/sluice-kafka/sluice/api/v1"
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/internal/kafka/configdef"
 )
 
@@ -30,11 +30,11 @@ type scope struct {
 	unmanaged, kept map[string]bool
 }
 
-func scopeOf(t *kafkav1.KafkaTopic, alterable Alterable) scope {
+func scopeOf(t *apiv1.KafkaTopic, alterable Alterable) scope {
 	return scope{
 		alterable: alterable,
-		unmanaged: optionNames(t.Annotations[kafkav1.AnnotationUnmanagedConfig]),
-		kept:      optionNames(t.Annotations[kafkav1.AnnotationKeptConfig]),
+		unmanaged: optionNames(t.Annotations[apiv1.AnnotationUnmanagedConfig]),
+		kept:      optionNames(t.Annotations[apiv1.AnnotationKeptConfig]),
 	}
 }
 
@@ -58,7 +58,7 @@ func keepsTiered(option, value string) bool {
 }
 
 func tieredWarning(option, value string) Problem {
-	return Problem{kafkav1.ReasonInvalidConfig, fmt.Sprintf(
+	return Problem{apiv1.ReasonInvalidConfig, fmt.Sprintf(
 		"spec.config: %s is missing, but it is not removed from the topic, because it controls tiered storage. "+
 			"Add %s: %q to keep it, or another value to change it", option, option, value)}
 }
@@ -80,7 +80,7 @@ func throttleWarnings(w Desired) []Problem {
 	var warnings []Problem
 	for _, name := range []string{optionFollowerThrottled, optionLeaderThrottled} {
 		if _, ok := w.Config[name]; ok {
-			warnings = append(warnings, Problem{kafkav1.ReasonInvalidConfig, fmt.Sprintf(
+			warnings = append(warnings, Problem{apiv1.ReasonInvalidConfig, fmt.Sprintf(
 				"spec.config[%s]: tools that move replicas set this option themselves, and the two overwrite each other. Remove it", name)})
 		}
 	}

@@ -6,7 +6,7 @@ import (
 	"strconv"
 	"strings"
 
-	kafkav1 "github.com/sluice-kafka/sluice/api/v1"
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/internal/rebalance/replicationfactor"
 )
 
@@ -45,7 +45,7 @@ const (
 
 // Session returns the session ID of a change in progress; empty if there is none. Another
 // operator may have written the status, without an ID.
-func Session(change *kafkav1.ReplicasChange) string {
+func Session(change *apiv1.ReplicasChange) string {
 	if change == nil || change.State != ChangeOngoing {
 		return ""
 	}
@@ -55,14 +55,14 @@ func Session(change *kafkav1.ReplicasChange) string {
 // AsksForReassignments reports whether the reassignments in flight decide what
 // happens to the number of replicas: where it differs from what is desired, and where
 // it is being changed, since replicas that are added count from the start.
-func AsksForReassignments(w Desired, observed *Observed, was *kafkav1.ReplicasChange, engine bool) bool {
+func AsksForReassignments(w Desired, observed *Observed, was *apiv1.ReplicasChange, engine bool) bool {
 	return observed != nil && (engine && was != nil || len(differing(w.Replicas, observed)) > 0)
 }
 
 // ReplicasInput is what is known when a change of the replication factor is decided.
 type ReplicasInput struct {
 	// Current is the change in the status; nil if there is none.
-	Current *kafkav1.ReplicasChange
+	Current *apiv1.ReplicasChange
 	// Desired number of replicas, or BrokerDefault.
 	Desired  int16
 	Observed *Observed
@@ -93,7 +93,7 @@ const (
 type ReplicasPlan struct {
 	// Next is what the status is to say of a change; nil ends it. If Start is set, it
 	// depends on the answer: see Started and NotStarted.
-	Next *kafkav1.ReplicasChange
+	Next *apiv1.ReplicasChange
 	// Start asks the engine for Next.TargetReplicas.
 	Start bool
 	// Recheck is when to check again.
@@ -161,7 +161,7 @@ func (in ReplicasInput) begin(reason, message string) ReplicasPlan {
 
 func (in ReplicasInput) pending(message, reason string, again Recheck) ReplicasPlan {
 	return ReplicasPlan{
-		Next:    &kafkav1.ReplicasChange{TargetReplicas: int64(in.Desired), State: ChangePending, Message: message},
+		Next:    &apiv1.ReplicasChange{TargetReplicas: int64(in.Desired), State: ChangePending, Message: message},
 		Recheck: again,
 		Reason:  reason,
 	}
@@ -181,7 +181,7 @@ func (in ReplicasInput) message() string {
 
 // Started is the plan after the change was started; the message names what was left out.
 func (p ReplicasPlan) Started(session, message string) ReplicasPlan {
-	p.Next = &kafkav1.ReplicasChange{TargetReplicas: p.Next.TargetReplicas, State: ChangeOngoing, SessionID: session, Message: message}
+	p.Next = &apiv1.ReplicasChange{TargetReplicas: p.Next.TargetReplicas, State: ChangeOngoing, SessionID: session, Message: message}
 	p.Start, p.Recheck = false, Soon
 	return p
 }
@@ -224,7 +224,7 @@ func (in ReplicasInput) unsupported(off []int) *Problem {
 	if why == "" {
 		why = "nothing changes replication factors in this cluster"
 	}
-	return &Problem{kafkav1.ReasonNotSupported, fmt.Sprintf(
+	return &Problem{apiv1.ReasonNotSupported, fmt.Sprintf(
 		"spec.replicas: the replication factor cannot be changed: it is %d instead of %d on partitions %s, and %s. "+
 			"Set spec.replicas back, or reassign the partitions with Kafka's own tools",
 		in.Observed.target(off[0]), in.Desired, ranges(off), why)}
@@ -235,7 +235,7 @@ func hiddenReplicasWarning(w Desired, observed *Observed) []Problem {
 	if w.Replicas == BrokerDefault || observed == nil || !slices.Contains(observed.Replicas, 0) {
 		return nil
 	}
-	return []Problem{{kafkav1.ReasonInvalidConfig,
+	return []Problem{{apiv1.ReasonInvalidConfig,
 		"spec.replicas: this Kafka does not show replicas, so it is not known how many the topic has. Remove the field"}}
 }
 
@@ -246,10 +246,10 @@ func (p ReplicasPlan) Unfinished() (problem, warning *Problem) {
 	case c == nil:
 		return nil, nil
 	case c.State == ChangePending && c.Message != "":
-		return &Problem{kafkav1.ReasonKafkaError, fmt.Sprintf(
+		return &Problem{apiv1.ReasonKafkaError, fmt.Sprintf(
 			"spec.replicas: the change to %d has not started, and Sluice tries again: %s", c.TargetReplicas, c.Message)}, nil
 	default:
-		return nil, &Problem{kafkav1.ReasonReplicasChanging, fmt.Sprintf(
+		return nil, &Problem{apiv1.ReasonReplicasChanging, fmt.Sprintf(
 			"spec.replicas: the change to %d is not complete. See status.replicasChange for its progress", c.TargetReplicas)}
 	}
 }

@@ -8,16 +8,16 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	kafkav1 "github.com/sluice-kafka/sluice/api/v1"
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/internal/rebalance/replicationfactor"
 )
 
-func pending(target int64, message string) *kafkav1.ReplicasChange {
-	return &kafkav1.ReplicasChange{TargetReplicas: target, State: ChangePending, Message: message}
+func pending(target int64, message string) *apiv1.ReplicasChange {
+	return &apiv1.ReplicasChange{TargetReplicas: target, State: ChangePending, Message: message}
 }
 
-func ongoing(target int64, message string) *kafkav1.ReplicasChange {
-	return &kafkav1.ReplicasChange{TargetReplicas: target, State: ChangeOngoing, SessionID: "s", Message: message}
+func ongoing(target int64, message string) *apiv1.ReplicasChange {
+	return &apiv1.ReplicasChange{TargetReplicas: target, State: ChangeOngoing, SessionID: "s", Message: message}
 }
 
 func progress(s replicationfactor.State) *replicationfactor.Progress {
@@ -34,7 +34,7 @@ func TestDecideReplicas(t *testing.T) {
 	notAsked := &Observed{ID: "id", Partitions: 2, Replicas: []int16{2, 2}}
 	for name, test := range map[string]struct {
 		in        ReplicasInput
-		want      *kafkav1.ReplicasChange
+		want      *apiv1.ReplicasChange
 		wantBegin bool
 		wantAgain Recheck
 	}{
@@ -59,11 +59,11 @@ func TestDecideReplicas(t *testing.T) {
 		"pending: no number is desired any more":                            {in: ReplicasInput{Current: pending(3, "m"), Desired: BrokerDefault, Observed: two}},
 		"pending: what is in flight fixes it":                               {in: ReplicasInput{Current: pending(3, "m"), Desired: 3, Observed: observedReplicas(map[int32]int{0: 3, 1: 3}, 3, 3)}, want: pending(3, ""), wantAgain: Soon},
 		"ongoing without a session, as Strimzi leaves one that failed, is pending": {
-			in:   ReplicasInput{Current: &kafkav1.ReplicasChange{TargetReplicas: 3, State: ChangeOngoing, Message: "m"}, Desired: 3, Observed: two},
+			in:   ReplicasInput{Current: &apiv1.ReplicasChange{TargetReplicas: 3, State: ChangeOngoing, Message: "m"}, Desired: 3, Observed: two},
 			want: pending(3, "m"), wantBegin: true, wantAgain: AfterBackoff,
 		},
 		"a state that is not known is pending": {
-			in: ReplicasInput{Current: &kafkav1.ReplicasChange{State: "x", SessionID: "s"}, Desired: 3, Observed: two}, want: pending(3, ""), wantBegin: true, wantAgain: AfterBackoff,
+			in: ReplicasInput{Current: &apiv1.ReplicasChange{State: "x", SessionID: "s"}, Desired: 3, Observed: two}, want: pending(3, ""), wantBegin: true, wantAgain: AfterBackoff,
 		},
 
 		"ongoing: it runs": {
@@ -139,7 +139,7 @@ func TestReplicasWithoutAnEngine(t *testing.T) {
 				t.Fatalf("plan: %+v", got)
 			}
 			for _, part := range test.want {
-				if got.Problem.Reason != kafkav1.ReasonNotSupported || !strings.Contains(got.Problem.Message, part) {
+				if got.Problem.Reason != apiv1.ReasonNotSupported || !strings.Contains(got.Problem.Message, part) {
 					t.Errorf("problem %+v lacks %q", got.Problem, part)
 				}
 			}
@@ -185,7 +185,7 @@ func TestAnyChangeComesToItsEnd(t *testing.T) {
 // model is a topic, its resource and an engine.
 type model struct {
 	r        *rand.Rand
-	status   *kafkav1.ReplicasChange
+	status   *apiv1.ReplicasChange
 	desired  int16
 	replicas []int16
 	// target of the session that runs; 0 if none does.

@@ -8,7 +8,7 @@ import (
 
 	"k8s.io/apimachinery/pkg/types"
 
-	kafkav1 "github.com/sluice-kafka/sluice/api/v1"
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 )
 
 func checkConflict(s ActionInput) (ActionPlan, bool) {
@@ -16,7 +16,7 @@ func checkConflict(s ActionInput) (ActionPlan, bool) {
 	if !claimed || manager.Resource == keyOf(s.Topic) {
 		return ActionPlan{}, false
 	}
-	return refuse(kafkav1.ReasonResourceConflict, fmt.Sprintf(
+	return refuse(apiv1.ReasonResourceConflict, fmt.Sprintf(
 		"the topic %q is already managed by KafkaTopic %s. Delete one of the two, or change spec.topicName of this one",
 		s.Topic.ClaimedName(), manager.Resource)), true
 }
@@ -39,7 +39,7 @@ type Claim struct {
 
 // ClaimOf reads the claim of a resource. A resource that is not managed has
 // none.
-func ClaimOf(t *kafkav1.KafkaTopic, recorded types.UID) (Claim, bool) {
+func ClaimOf(t *apiv1.KafkaTopic, recorded types.UID) (Claim, bool) {
 	if !t.Managed() {
 		return Claim{}, false
 	}

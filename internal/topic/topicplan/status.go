@@ -6,7 +6,7 @@ import (
 	"strings"
 	"time"
 
-	kafkav1 "github.com/sluice-kafka/sluice/api/v1"
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 )
 
 // StatusInput is what is known of the topic when the status is written. Fields that
@@ -20,29 +20,29 @@ type StatusInput struct {
 	Partitions int64
 	Replicas   int64
 	// Change of the replication factor, as it is now, if Known.
-	Change *kafkav1.ReplicasChange
+	Change *apiv1.ReplicasChange
 	// Notices are warnings that are kept although their cause is over: see Notices.
 	Notices []Problem
 }
 
 // ReadyStatus is the status of a topic that was reconciled: Ready unless there
 // are problems, of which the first gives the reason.
-func ReadyStatus(t *kafkav1.KafkaTopic, o StatusInput, problems, warnings []Problem, now time.Time) kafkav1.KafkaTopicStatus {
+func ReadyStatus(t *apiv1.KafkaTopic, o StatusInput, problems, warnings []Problem, now time.Time) apiv1.KafkaTopicStatus {
 	return statusOf(t, o, readyCondition(problems), warnings, now)
 }
 
 // TakeoverStatus records that a resource manages a topic which does not match it yet. The generation
 // is not observed until its changes have been tried.
-func TakeoverStatus(t *kafkav1.KafkaTopic, o StatusInput, warnings []Problem, now time.Time) kafkav1.KafkaTopicStatus {
-	next := statusOf(t, o, kafkav1.Condition{
-		Type: kafkav1.ConditionReady, Status: "Unknown", Reason: kafkav1.ReasonTakingOver,
+func TakeoverStatus(t *apiv1.KafkaTopic, o StatusInput, warnings []Problem, now time.Time) apiv1.KafkaTopicStatus {
+	next := statusOf(t, o, apiv1.Condition{
+		Type: apiv1.ConditionReady, Status: "Unknown", Reason: apiv1.ReasonTakingOver,
 		Message: "this resource has taken over the existing topic, and its changes are being applied",
 	}, warnings, now)
 	next.ObservedGeneration = t.Status.ObservedGeneration
 	return next
 }
 
-func statusOf(t *kafkav1.KafkaTopic, o StatusInput, main kafkav1.Condition, warnings []Problem, now time.Time) kafkav1.KafkaTopicStatus {
+func statusOf(t *apiv1.KafkaTopic, o StatusInput, main apiv1.Condition, warnings []Problem, now time.Time) apiv1.KafkaTopicStatus {
 	next := base(t)
 	if o.Name != "" {
 		next.TopicName, next.TopicID = o.Name, o.ID
@@ -58,7 +58,7 @@ func statusOf(t *kafkav1.KafkaTopic, o StatusInput, main kafkav1.Condition, warn
 
 // ChangeStatus updates only the change of the replication factor: nothing else is known
 // yet.
-func ChangeStatus(t *kafkav1.KafkaTopic, change *kafkav1.ReplicasChange) kafkav1.KafkaTopicStatus {
+func ChangeStatus(t *apiv1.KafkaTopic, change *apiv1.ReplicasChange) apiv1.KafkaTopicStatus {
 	next := *t.Status.DeepCopy()
 	next.ReplicasChange = change
 	return next
@@ -67,10 +67,10 @@ func ChangeStatus(t *kafkav1.KafkaTopic, change *kafkav1.ReplicasChange) kafkav1
 // RefusedStatus is the status of a resource that was refused before its topic
 // was checked. One that lost its name to another resource no longer has it in the status,
 // so that it can be given a new one.
-func RefusedStatus(t *kafkav1.KafkaTopic, p Problem, now time.Time) kafkav1.KafkaTopicStatus {
+func RefusedStatus(t *apiv1.KafkaTopic, p Problem, now time.Time) apiv1.KafkaTopicStatus {
 	next := base(t)
 	notices := Notices(t, now)
-	if p.Reason == kafkav1.ReasonResourceConflict {
+	if p.Reason == apiv1.ReasonResourceConflict {
 		forget(&next)
 		notices = nil
 	}
@@ -81,32 +81,32 @@ func RefusedStatus(t *kafkav1.KafkaTopic, p Problem, now time.Time) kafkav1.Kafk
 // UnmanagedStatus is the status of a resource whose topic is left alone. The name and ID
 // of the topic that it managed stay, for a deletion after it is managed again, unless it
 // asks for another topic by now.
-func UnmanagedStatus(t *kafkav1.KafkaTopic, now time.Time) kafkav1.KafkaTopicStatus {
+func UnmanagedStatus(t *apiv1.KafkaTopic, now time.Time) apiv1.KafkaTopicStatus {
 	next := base(t)
 	forget(&next)
 	if t.Status.TopicName == t.EffectiveName() {
 		next.TopicName, next.TopicID = t.Status.TopicName, t.Status.TopicID
 	}
-	next.Conditions = conditionsOf(t, leftAlone(kafkav1.ConditionUnmanaged, kafkav1.AnnotationManaged, "false"), Notices(t, now), now)
+	next.Conditions = conditionsOf(t, leftAlone(apiv1.ConditionUnmanaged, apiv1.AnnotationManaged, "false"), Notices(t, now), now)
 	return next
 }
 
 // PausedStatus is the status of a resource whose reconciliation is paused. It
 // keeps its name, and so its claim, and the ID, by which its topic is deleted, unless it
 // moved here from another Kafka cluster, where they are from.
-func PausedStatus(t *kafkav1.KafkaTopic, moved bool, now time.Time) kafkav1.KafkaTopicStatus {
+func PausedStatus(t *apiv1.KafkaTopic, moved bool, now time.Time) apiv1.KafkaTopicStatus {
 	next := base(t)
 	if moved {
 		forget(&next)
 	}
-	next.Conditions = conditionsOf(t, leftAlone(kafkav1.ConditionReconciliationPaused, kafkav1.AnnotationPauseReconciliation, "true"), Notices(t, now), now)
+	next.Conditions = conditionsOf(t, leftAlone(apiv1.ConditionReconciliationPaused, apiv1.AnnotationPauseReconciliation, "true"), Notices(t, now), now)
 	return next
 }
 
 // leftAlone is Strimzi's condition for a topic that is not changed because of an annotation. The
 // reason, which Strimzi leaves out, is for kubectl get: there is no condition Ready.
-func leftAlone(condition, annotation, value string) kafkav1.Condition {
-	return kafkav1.Condition{Type: condition, Status: "True", Reason: condition, Message: fmt.Sprintf(
+func leftAlone(condition, annotation, value string) apiv1.Condition {
+	return apiv1.Condition{Type: condition, Status: "True", Reason: condition, Message: fmt.Sprintf(
 		"changes are not applied to the topic while the annotation %s is %q", annotation, value)}
 }
 
@@ -120,7 +120,7 @@ type KeptFields struct {
 
 // SameStatus reports whether two statuses differ in nothing but times and what is
 // not kept.
-func SameStatus(a, b kafkav1.KafkaTopicStatus, kept KeptFields) bool {
+func SameStatus(a, b apiv1.KafkaTopicStatus, kept KeptFields) bool {
 	if a.ObservedGeneration != b.ObservedGeneration || a.TopicName != b.TopicName || a.TopicID != b.TopicID ||
 		kept.Partitions && a.Partitions != b.Partitions || kept.Replicas && a.Replicas != b.Replicas ||
 		!sameChange(a.ReplicasChange, b.ReplicasChange) || len(a.Conditions) != len(b.Conditions) {
@@ -136,7 +136,7 @@ func SameStatus(a, b kafkav1.KafkaTopicStatus, kept KeptFields) bool {
 	return true
 }
 
-func sameChange(a, b *kafkav1.ReplicasChange) bool {
+func sameChange(a, b *apiv1.ReplicasChange) bool {
 	if a == nil || b == nil {
 		return a == b
 	}
@@ -144,36 +144,36 @@ func sameChange(a, b *kafkav1.ReplicasChange) bool {
 }
 
 // base keeps what is not decided here: another part of the operator may own it.
-func base(t *kafkav1.KafkaTopic) kafkav1.KafkaTopicStatus {
+func base(t *apiv1.KafkaTopic) apiv1.KafkaTopicStatus {
 	next := *t.Status.DeepCopy()
 	next.ObservedGeneration = t.Generation
 	return next
 }
 
-func forget(s *kafkav1.KafkaTopicStatus) {
+func forget(s *apiv1.KafkaTopicStatus) {
 	s.TopicName, s.TopicID, s.Partitions, s.Replicas, s.ReplicasChange = "", "", 0, 0, nil
 }
 
-func readyCondition(problems []Problem) kafkav1.Condition {
+func readyCondition(problems []Problem) apiv1.Condition {
 	if len(problems) == 0 {
-		return kafkav1.Condition{Type: kafkav1.ConditionReady, Status: "True"}
+		return apiv1.Condition{Type: apiv1.ConditionReady, Status: "True"}
 	}
 	messages := make([]string, len(problems))
 	for i, p := range problems {
 		messages[i] = p.Message
 	}
-	return kafkav1.Condition{
-		Type: kafkav1.ConditionReady, Status: "False",
+	return apiv1.Condition{
+		Type: apiv1.ConditionReady, Status: "False",
 		Reason: problems[0].Reason, Message: strings.Join(messages, "; "),
 	}
 }
 
 // conditionsOf are the main condition and the warnings of a resource.
-func conditionsOf(t *kafkav1.KafkaTopic, main kafkav1.Condition, warnings []Problem, now time.Time) []kafkav1.Condition {
-	list := []kafkav1.Condition{main}
+func conditionsOf(t *apiv1.KafkaTopic, main apiv1.Condition, warnings []Problem, now time.Time) []apiv1.Condition {
+	list := []apiv1.Condition{main}
 	for _, w := range warnings {
-		list = append(list, kafkav1.Condition{
-			Type: kafkav1.ConditionWarning, Status: "True", Reason: w.Reason, Message: w.Message,
+		list = append(list, apiv1.Condition{
+			Type: apiv1.ConditionWarning, Status: "True", Reason: w.Reason, Message: w.Message,
 		})
 	}
 	return withTimes(t.Status.Conditions, list, now)
@@ -181,12 +181,12 @@ func conditionsOf(t *kafkav1.KafkaTopic, main kafkav1.Condition, warnings []Prob
 
 // withTimes keeps the time of a condition whose status did not change. Warnings
 // share a type; their messages distinguish them.
-func withTimes(old, next []kafkav1.Condition, now time.Time) []kafkav1.Condition {
+func withTimes(old, next []apiv1.Condition, now time.Time) []apiv1.Condition {
 	for i := range next {
 		next[i].LastTransitionTime = now.UTC().Format(time.RFC3339)
 		for _, o := range old {
 			if o.Type == next[i].Type && o.Status == next[i].Status && o.LastTransitionTime != "" &&
-				(o.Type != kafkav1.ConditionWarning || o.Message == next[i].Message) {
+				(o.Type != apiv1.ConditionWarning || o.Message == next[i].Message) {
 				next[i].LastTransitionTime = o.LastTransitionTime
 				break
 			}
@@ -196,18 +196,18 @@ func withTimes(old, next []kafkav1.Condition, now time.Time) []kafkav1.Condition
 }
 
 // ReadyNow reports whether the status says Ready for the present generation.
-func ReadyNow(t *kafkav1.KafkaTopic) bool {
+func ReadyNow(t *apiv1.KafkaTopic) bool {
 	if t.Status.ObservedGeneration != t.Generation {
 		return false
 	}
-	return slices.ContainsFunc(t.Status.Conditions, func(c kafkav1.Condition) bool {
-		return c.Type == kafkav1.ConditionReady && c.Status == "True"
+	return slices.ContainsFunc(t.Status.Conditions, func(c apiv1.Condition) bool {
+		return c.Type == apiv1.ConditionReady && c.Status == "True"
 	})
 }
 
 // restoredStatus reports whether the main condition is older than the resource. A resource that is
 // restored from a backup begins at generation 1 again, so its status may be about another spec.
-func restoredStatus(t *kafkav1.KafkaTopic) bool {
+func restoredStatus(t *apiv1.KafkaTopic) bool {
 	if len(t.Status.Conditions) == 0 {
 		return false
 	}

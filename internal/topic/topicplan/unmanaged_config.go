@@ -7,13 +7,13 @@ import (
 	"strings"
 	"unicode"
 
-	kafkav1 "github.com/sluice-kafka/sluice/api/v1"
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 )
 
 // UnmanagedOptions are the names in the annotation sluice.dev/unmanaged-config of a
 // topic, in lower case, which Sluice does not change.
-func UnmanagedOptions(t *kafkav1.KafkaTopic) []string {
-	return slices.Sorted(maps.Keys(optionNames(t.Annotations[kafkav1.AnnotationUnmanagedConfig])))
+func UnmanagedOptions(t *apiv1.KafkaTopic) []string {
+	return slices.Sorted(maps.Keys(optionNames(t.Annotations[apiv1.AnnotationUnmanagedConfig])))
 }
 
 // optionNames reads names with commas between them.
@@ -43,7 +43,7 @@ func (s scope) keeps(option string) bool { return s.kept[strings.ToLower(option)
 
 // listedWarnings name the options that the topic has only because an annotation lists them. They
 // are also the record that the annotation is needed: see lost.
-func listedWarnings(t *kafkav1.KafkaTopic, w Desired, observed *Observed) []Problem {
+func listedWarnings(t *apiv1.KafkaTopic, w Desired, observed *Observed) []Problem {
 	var unmanaged, kept []string
 	for name, o := range observed.Options {
 		if _, set := t.Spec.Config[name]; set || !o.Dynamic || moverOwned(name) {
@@ -57,8 +57,8 @@ func listedWarnings(t *kafkav1.KafkaTopic, w Desired, observed *Observed) []Prob
 		}
 	}
 	return slices.Concat(
-		listedWarning(kafkav1.ReasonUnmanagedConfig, kafkav1.AnnotationUnmanagedConfig, unmanaged, " and remove it from the annotation"),
-		listedWarning(kafkav1.ReasonKeptConfig, kafkav1.AnnotationKeptConfig, kept, ""))
+		listedWarning(apiv1.ReasonUnmanagedConfig, apiv1.AnnotationUnmanagedConfig, unmanaged, " and remove it from the annotation"),
+		listedWarning(apiv1.ReasonKeptConfig, apiv1.AnnotationKeptConfig, kept, ""))
 }
 
 func listedWarning(reason, annotation string, names []string, more string) []Problem {
@@ -78,9 +78,9 @@ func ignoredWarning(unmanaged []string) []Problem {
 	if len(unmanaged) == 0 {
 		return nil
 	}
-	return []Problem{{kafkav1.ReasonInvalidConfig, fmt.Sprintf(
+	return []Problem{{apiv1.ReasonInvalidConfig, fmt.Sprintf(
 		"spec.config: the annotation %s lists %s, so the value here is ignored. Remove it from one of the two",
-		kafkav1.AnnotationUnmanagedConfig, listed(unmanaged))}}
+		apiv1.AnnotationUnmanagedConfig, listed(unmanaged))}}
 }
 
 // Listing is an annotation that has to list more options.
@@ -93,11 +93,11 @@ type Listing struct {
 // ListFor is the annotation in which a resource lists the options that it finds on its topic. If
 // it has sluice.dev/unmanaged-config already, that may come from a manifest, and the next apply
 // would take out what was added to it.
-func ListFor(t *kafkav1.KafkaTopic) string {
-	if _, there := t.Annotations[kafkav1.AnnotationUnmanagedConfig]; there || lost(t, kafkav1.ReasonKeptConfig, kafkav1.AnnotationKeptConfig) {
-		return kafkav1.AnnotationKeptConfig
+func ListFor(t *apiv1.KafkaTopic) string {
+	if _, there := t.Annotations[apiv1.AnnotationUnmanagedConfig]; there || lost(t, apiv1.ReasonKeptConfig, apiv1.AnnotationKeptConfig) {
+		return apiv1.AnnotationKeptConfig
 	}
-	return kafkav1.AnnotationUnmanagedConfig
+	return apiv1.AnnotationUnmanagedConfig
 }
 
 // Keep leaves alone what is set on the topic and absent from the resource, as if the annotation
@@ -106,7 +106,7 @@ func (w *Desired) Keep(observed *Observed, annotation string) Listing {
 	names := w.surplus(observed)
 	slices.Sort(names)
 	list := &w.scope.kept
-	if annotation == kafkav1.AnnotationUnmanagedConfig {
+	if annotation == apiv1.AnnotationUnmanagedConfig {
 		list = &w.scope.unmanaged
 	}
 	for _, name := range names {
@@ -120,13 +120,13 @@ func (w *Desired) Keep(observed *Observed, annotation string) Listing {
 
 // Value is that of the annotation with the options: what it has stays as it is. There is a problem
 // where that would be too long.
-func (l Listing) Value(t *kafkav1.KafkaTopic) (string, *Problem) {
+func (l Listing) Value(t *apiv1.KafkaTopic) (string, *Problem) {
 	value := strings.Join(l.Options, ",")
 	if have := strings.TrimRight(t.Annotations[l.Annotation], ", \t\r\n"); have != "" {
 		value = have + "," + value
 	}
 	if len(value) > maxListing {
-		return "", &Problem{kafkav1.ReasonInvalidConfig, fmt.Sprintf(
+		return "", &Problem{apiv1.ReasonInvalidConfig, fmt.Sprintf(
 			"the topic exists with options that are missing from spec.config (%s), and they do not fit into the annotation %s: "+
 				"it would have %d bytes, and %d are allowed. Shorten the annotation, or add the options to spec.config",
 			listed(l.Options), l.Annotation, len(value), maxListing)}
@@ -142,12 +142,12 @@ const maxListing = 4096
 // alone for it. A manifest that lacks it removes it, without the user's intention to reset the
 // options: with `kubectl replace`, or with `kubectl apply` after a restore. To reset them, a user
 // keeps the annotation and removes their names.
-func LostListing(t *kafkav1.KafkaTopic) bool {
-	return lost(t, kafkav1.ReasonUnmanagedConfig, kafkav1.AnnotationUnmanagedConfig) ||
-		lost(t, kafkav1.ReasonKeptConfig, kafkav1.AnnotationKeptConfig)
+func LostListing(t *apiv1.KafkaTopic) bool {
+	return lost(t, apiv1.ReasonUnmanagedConfig, apiv1.AnnotationUnmanagedConfig) ||
+		lost(t, apiv1.ReasonKeptConfig, apiv1.AnnotationKeptConfig)
 }
 
-func lost(t *kafkav1.KafkaTopic, reason, annotation string) bool {
+func lost(t *apiv1.KafkaTopic, reason, annotation string) bool {
 	_, there := t.Annotations[annotation]
 	return !there && warnsOf(t, reason)
 }

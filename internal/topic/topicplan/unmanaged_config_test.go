@@ -5,26 +5,26 @@ import (
 	"strings"
 	"testing"
 
-	kafkav1 "github.com/sluice-kafka/sluice/api/v1"
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 )
 
 func TestManages(t *testing.T) {
-	ready := []kafkav1.Condition{{Type: kafkav1.ConditionReady, Status: "True"}}
-	refused := []kafkav1.Condition{{Type: kafkav1.ConditionReady, Status: "False", Reason: kafkav1.ReasonKafkaError}}
+	ready := []apiv1.Condition{{Type: apiv1.ConditionReady, Status: "True"}}
+	refused := []apiv1.Condition{{Type: apiv1.ConditionReady, Status: "False", Reason: apiv1.ReasonKafkaError}}
 	for name, test := range map[string]struct {
-		status kafkav1.KafkaTopicStatus
+		status apiv1.KafkaTopicStatus
 		id     string
 		want   bool
 	}{
 		"a resource without a status":                     {id: "a"},
-		"one with the ID of the topic":                    {kafkav1.KafkaTopicStatus{TopicName: "orders", TopicID: "a", Conditions: refused}, "a", true},
-		"one with another ID":                             {kafkav1.KafkaTopicStatus{TopicName: "orders", TopicID: "b", Conditions: ready}, "a", false},
-		"one that was ready, by an operator without IDs":  {kafkav1.KafkaTopicStatus{TopicName: "orders", Conditions: ready}, "a", true},
-		"one that was refused by an operator without IDs": {kafkav1.KafkaTopicStatus{TopicName: "orders", Conditions: refused}, "a", false},
-		"one of a Kafka without IDs":                      {kafkav1.KafkaTopicStatus{TopicName: "orders", Conditions: refused}, "", true},
+		"one with the ID of the topic":                    {apiv1.KafkaTopicStatus{TopicName: "orders", TopicID: "a", Conditions: refused}, "a", true},
+		"one with another ID":                             {apiv1.KafkaTopicStatus{TopicName: "orders", TopicID: "b", Conditions: ready}, "a", false},
+		"one that was ready, by an operator without IDs":  {apiv1.KafkaTopicStatus{TopicName: "orders", Conditions: ready}, "a", true},
+		"one that was refused by an operator without IDs": {apiv1.KafkaTopicStatus{TopicName: "orders", Conditions: refused}, "a", false},
+		"one of a Kafka without IDs":                      {apiv1.KafkaTopicStatus{TopicName: "orders", Conditions: refused}, "", true},
 	} {
 		t.Run(name, func(t *testing.T) {
-			if got := Manages(&kafkav1.KafkaTopic{Status: test.status}, test.id); got != test.want {
+			if got := Manages(&apiv1.KafkaTopic{Status: test.status}, test.id); got != test.want {
 				t.Errorf("got %v, want %v", got, test.want)
 			}
 		})
@@ -38,13 +38,13 @@ func TestWhatAnAdoptionKeeps(t *testing.T) {
 	}
 	for name, test := range map[string]struct {
 		alterable string
-		topic     *kafkav1.KafkaTopic
+		topic     *apiv1.KafkaTopic
 		want      []string
 	}{
 		"what the resource does not name":          {topic: resource(map[string]string{"a": "2"}), want: []string{"b"}},
 		"nothing that it leaves alone already":     {topic: resource(nil, unmanaging("A,b"))},
 		"nothing that the operator may not alter":  {topic: resource(nil), alterable: "b", want: []string{"b"}},
-		"nothing of a topic that is Kafka's own":   {topic: resource(nil, func(kt *kafkav1.KafkaTopic) { kt.Name = "__consumer_offsets" })},
+		"nothing of a topic that is Kafka's own":   {topic: resource(nil, func(kt *apiv1.KafkaTopic) { kt.Name = "__consumer_offsets" })},
 		"everything where the resource names none": {topic: resource(nil), want: []string{"a", "b"}},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -67,12 +67,12 @@ func TestWhatAnAdoptionKeeps(t *testing.T) {
 
 func TestTheAnnotationKeepsWhatAUserWrote(t *testing.T) {
 	for before, want := range map[string]string{"": "a,b", "X, y": "X, y,a,b", " x ,, ": " x,a,b"} {
-		got, problem := Listing{kafkav1.AnnotationUnmanagedConfig, []string{"a", "b"}}.Value(resource(nil, unmanaging(before)))
+		got, problem := Listing{apiv1.AnnotationUnmanagedConfig, []string{"a", "b"}}.Value(resource(nil, unmanaging(before)))
 		if got != want || problem != nil {
 			t.Errorf("%q becomes %q (%v), want %q", before, got, problem, want)
 		}
 	}
-	if _, problem := (Listing{kafkav1.AnnotationUnmanagedConfig, []string{"a"}}).Value(resource(nil, unmanaging(strings.Repeat("x", 5000)))); problem == nil || len(problem.Message) > 1000 {
+	if _, problem := (Listing{apiv1.AnnotationUnmanagedConfig, []string{"a"}}).Value(resource(nil, unmanaging(strings.Repeat("x", 5000)))); problem == nil || len(problem.Message) > 1000 {
 		t.Errorf("problem: %+v, want a short one", problem)
 	}
 }

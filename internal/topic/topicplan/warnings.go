@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	kafkav1 "github.com/sluice-kafka/sluice/api/v1"
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 )
 
 // Warnings are those that do not depend on what is planned; observed is nil where
@@ -33,15 +33,15 @@ func (s scope) warnings(set []string) []Problem {
 
 // Notices are the warnings in the status of a resource that are kept although their cause
 // can no longer be observed in Kafka.
-func Notices(t *kafkav1.KafkaTopic, now time.Time) []Problem {
+func Notices(t *apiv1.KafkaTopic, now time.Time) []Problem {
 	var notices []Problem
 	for _, c := range t.Status.Conditions {
-		if c.Type != kafkav1.ConditionWarning {
+		if c.Type != apiv1.ConditionWarning {
 			continue
 		}
 		switch c.Reason {
-		case kafkav1.ReasonUnmanagedConfig, kafkav1.ReasonKeptConfig:
-		case kafkav1.ReasonTopicRecreated:
+		case apiv1.ReasonUnmanagedConfig, apiv1.ReasonKeptConfig:
+		case apiv1.ReasonTopicRecreated:
 			if !recreatedLately(c, now) {
 				continue
 			}
@@ -65,12 +65,12 @@ type Finding struct {
 }
 
 // NoticesAfter are the Notices of a resource after an observation of its topic.
-func NoticesAfter(t *kafkav1.KafkaTopic, w Desired, observed *Observed, f Finding, now time.Time) []Problem {
+func NoticesAfter(t *apiv1.KafkaTopic, w Desired, observed *Observed, f Finding, now time.Time) []Problem {
 	var listings, recreated []Problem
 	for _, n := range Notices(t, now) {
 		switch {
 		case f.Moved:
-		case n.Reason == kafkav1.ReasonTopicRecreated:
+		case n.Reason == apiv1.ReasonTopicRecreated:
 			recreated = append(recreated, n)
 		default:
 			listings = append(listings, n)
@@ -86,18 +86,18 @@ func NoticesAfter(t *kafkav1.KafkaTopic, w Desired, observed *Observed, f Findin
 }
 
 // warnsOf reports whether the status has a warning with this reason.
-func warnsOf(t *kafkav1.KafkaTopic, reason string) bool {
-	return slices.ContainsFunc(t.Status.Conditions, func(c kafkav1.Condition) bool {
-		return c.Type == kafkav1.ConditionWarning && c.Reason == reason
+func warnsOf(t *apiv1.KafkaTopic, reason string) bool {
+	return slices.ContainsFunc(t.Status.Conditions, func(c apiv1.Condition) bool {
+		return c.Type == apiv1.ConditionWarning && c.Reason == reason
 	})
 }
 
 // Warned reports whether the status of a resource has this warning.
-func Warned(t *kafkav1.KafkaTopic, p Problem) bool { return hasWarning(t.Status.Conditions, p) }
+func Warned(t *apiv1.KafkaTopic, p Problem) bool { return hasWarning(t.Status.Conditions, p) }
 
-func hasWarning(conditions []kafkav1.Condition, p Problem) bool {
-	return slices.ContainsFunc(conditions, func(c kafkav1.Condition) bool {
-		return c.Type == kafkav1.ConditionWarning && c.Reason == p.Reason && c.Message == p.Message
+func hasWarning(conditions []apiv1.Condition, p Problem) bool {
+	return slices.ContainsFunc(conditions, func(c apiv1.Condition) bool {
+		return c.Type == apiv1.ConditionWarning && c.Reason == p.Reason && c.Message == p.Message
 	})
 }
 
@@ -115,14 +115,14 @@ func listed(names []string) string {
 const recreatedDays = 7
 
 // recreatedLately reports whether the status still warns that a topic was recreated.
-func recreatedLately(c kafkav1.Condition, now time.Time) bool {
+func recreatedLately(c apiv1.Condition, now time.Time) bool {
 	since, err := time.Parse(time.RFC3339, c.LastTransitionTime)
 	return err == nil && now.Sub(since) < recreatedDays*24*time.Hour
 }
 
 // Recreated is the warning that the topic is not the one that the resource managed; nil if it is, or
 // if the resource managed none. created reports that Sluice has just created it.
-func Recreated(t *kafkav1.KafkaTopic, observed *Observed, created bool) *Problem {
+func Recreated(t *apiv1.KafkaTopic, observed *Observed, created bool) *Problem {
 	was := t.Status.TopicID
 	replaced := was != "" && observed.ID != "" && was != observed.ID
 	if !ProvesOwnership(t) || !created && !replaced {
@@ -132,15 +132,15 @@ func Recreated(t *kafkav1.KafkaTopic, observed *Observed, created bool) *Problem
 	if names := lostOptions(t, observed); len(names) > 0 {
 		options = fmt.Sprintf(" The options %s were not managed here, and are lost, too: set them again.", listed(names))
 	}
-	return &Problem{kafkav1.ReasonTopicRecreated, fmt.Sprintf(
+	return &Problem{apiv1.ReasonTopicRecreated, fmt.Sprintf(
 		"the topic of this resource%s was deleted from the Kafka cluster and replaced by a new one%s, "+
 			"without the old records.%s Find out who deleted it. This warning disappears after %d days",
 		bracketed(was), bracketed(observed.ID), options, recreatedDays)}
 }
 
 // lostOptions are those that the annotations list and that the new topic does not have.
-func lostOptions(t *kafkav1.KafkaTopic, observed *Observed) []string {
-	names := optionNames(t.Annotations[kafkav1.AnnotationUnmanagedConfig] + "," + t.Annotations[kafkav1.AnnotationKeptConfig])
+func lostOptions(t *apiv1.KafkaTopic, observed *Observed) []string {
+	names := optionNames(t.Annotations[apiv1.AnnotationUnmanagedConfig] + "," + t.Annotations[apiv1.AnnotationKeptConfig])
 	unmanaged := UnmanagedOptions(t)
 	return slices.DeleteFunc(slices.Sorted(maps.Keys(names)), func(name string) bool {
 		_, set := t.Spec.Config[name]

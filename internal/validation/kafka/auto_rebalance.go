@@ -61,7 +61,7 @@ func checkAutoRebalanceTemplateMissing(in input) []rule.Finding {
 		if a.Template == nil || a.Template.Name == "" {
 			continue
 		}
-		if there, known := in.neighbours.Templates[a.Template.Name]; there || !known {
+		if there, known := in.related.Templates[a.Template.Name]; there || !known {
 			continue
 		}
 		found = append(found, rule.Finding{

@@ -52,7 +52,7 @@ var cordonUnknownBroker = rule.Rule[input]{
 }
 
 func checkCordonUnknownBroker(in input) []rule.Finding {
-	known := in.neighbours.Brokers()
+	known := in.related.Brokers()
 	if known == nil {
 		return nil
 	}
@@ -76,7 +76,7 @@ var cordonTooMany = rule.Rule[input]{
 // checkCordonTooMany: Kafka places the replicas of a new topic on uncordoned
 // brokers alone, each on another.
 func checkCordonTooMany(in input) []rule.Finding {
-	observed, ids := in.neighbours.Observed, in.cordoned()
+	observed, ids := in.related.Observed, in.cordoned()
 	if observed == nil || observed.HighestFactor == nil || ids.Empty() {
 		return nil
 	}

@@ -14,16 +14,16 @@ import (
 
 // input is what the rules for a Kafka read.
 type input struct {
-	kafka      *apiv1.Kafka
-	neighbours rule.Neighbours
-	opts       rule.Options
+	kafka   *apiv1.Kafka
+	related rule.Related
+	opts    rule.Options
 	// versions of Kafka that read the options, and those of the options that they get.
 	versions kafkaoption.Versions
 	options  []userOption
 }
 
-func newInput(kafka *apiv1.Kafka, n rule.Neighbours, opts rule.Options) input {
-	return input{kafka: kafka, neighbours: n, opts: opts, versions: brokerVersions(kafka, opts), options: userOptions(kafka)}
+func newInput(kafka *apiv1.Kafka, n rule.Related, opts rule.Options) input {
+	return input{kafka: kafka, related: n, opts: opts, versions: brokerVersions(kafka, opts), options: userOptions(kafka)}
 }
 
 var rules = []rule.Rule[input]{
@@ -69,10 +69,10 @@ var rules = []rule.Rule[input]{
 	roleMissing,
 }
 
-// Judge returns the findings for a Kafka; old is nil on creation. Rules about the
+// Validate returns the findings for a Kafka; old is nil on creation. Rules about the
 // Kafka and its pools refuse only if the stored Kafka is settled, or if all come from
 // the same manifests.
-func Judge(kafka, old *apiv1.Kafka, n rule.Neighbours, opts rule.Options) rule.Result {
+func Validate(kafka, old *apiv1.Kafka, n rule.Related, opts rule.Options) rule.Result {
 	settled := rule.Settled(old) || n.SameSource
 	return rule.Changes(kafka, old, old != nil, func(kafka, old *apiv1.Kafka) []rule.Finding {
 		found := rule.Run(rules, newInput(kafka, n, opts))

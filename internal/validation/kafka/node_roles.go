@@ -23,7 +23,7 @@ var roleMissing = rule.Rule[input]{
 // checkRoleMissing is a rule of the Kafka alone: when a pool is created, the next one may have the
 // role.
 func checkRoleMissing(in input) []rule.Finding {
-	n := in.neighbours
+	n := in.related
 	if n.PoolsUnclear || !n.AllPools && len(n.Pools) == 0 {
 		return nil
 	}

@@ -60,12 +60,12 @@ var replicationFactor = rule.Rule[input]{
 }
 
 func checkReplicationFactor(in input) []rule.Finding {
-	if in.neighbours.PoolsUnclear {
+	if in.related.PoolsUnclear {
 		return nil
 	}
 	var pools []*apiv1.KafkaNodePool
-	for i := range in.neighbours.Pools {
-		if p := &in.neighbours.Pools[i]; p.DeletionTimestamp == nil {
+	for i := range in.related.Pools {
+		if p := &in.related.Pools[i]; p.DeletionTimestamp == nil {
 			pools = append(pools, p)
 		}
 	}

@@ -27,7 +27,7 @@ func checkClusterLabelMissing(in input) []rule.Finding {
 var clusterLabelUnknown = rule.Rule[input]{
 	Name:    rule.ClusterLabelUnknown,
 	Summary: "No Kafka has the name in the label `strimzi.io/cluster`, but one has a similar name.",
-	Check:   func(in input) []rule.Finding { return rule.CheckClusterLabel(in.pool, in.neighbours) },
+	Check:   func(in input) []rule.Finding { return rule.CheckClusterLabel(in.pool, in.related) },
 }
 
 var clusterChanged = rule.Rule[input]{

@@ -31,7 +31,7 @@ func committedControllers(p *apiv1.KafkaNodePool) int64 {
 
 // otherControllers reports whether another pool of the cluster has controllers.
 func (in input) otherControllers() bool {
-	return slices.ContainsFunc(in.neighbours.Pools, func(p apiv1.KafkaNodePool) bool {
+	return slices.ContainsFunc(in.related.Pools, func(p apiv1.KafkaNodePool) bool {
 		return p.Name != in.pool.Name && committedControllers(&p) > 0
 	})
 }
@@ -51,7 +51,7 @@ func (in input) desiredControllers() (int64, bool) {
 func (in input) currentControllers() (int64, bool) {
 	if in.old == nil {
 		// The controllers run of a pool that was removed by force and is applied again.
-		again := slices.ContainsFunc(in.neighbours.Kafka.Status.KafkaNodePools, func(p apiv1.UsedNodePool) bool { return p.Name == in.pool.Name })
+		again := slices.ContainsFunc(in.related.Kafka.Status.KafkaNodePools, func(p apiv1.UsedNodePool) bool { return p.Name == in.pool.Name })
 		return 0, !again
 	}
 	if n := committedControllers(in.old); n > 0 || in.otherControllers() {
@@ -69,7 +69,7 @@ var controllersChanged = rule.Rule[input]{
 // checkControllersChanged: the voters of a static quorum are the same for its
 // whole life (controller.quorum.voters; a dynamic one is KIP-853).
 func checkControllersChanged(in input) []rule.Finding {
-	k := in.neighbours.Kafka
+	k := in.related.Kafka
 	if k == nil || k.Status.ClusterID == "" {
 		return nil
 	}
@@ -112,11 +112,11 @@ var controllersEven = rule.Rule[input]{
 // checkControllersEven: a quorum of 2n voters stands no more failures than one of
 // 2n−1.
 func checkControllersEven(in input) []rule.Finding {
-	if !nodepool.IsController(in.pool) || in.neighbours.PoolsUnclear {
+	if !nodepool.IsController(in.pool) || in.related.PoolsUnclear {
 		return nil
 	}
 	var total int64
-	for _, p := range in.neighbours.PoolsWith(in.pool) {
+	for _, p := range in.related.PoolsWith(in.pool) {
 		n, ok := controllersOf(p)
 		if !ok {
 			return nil

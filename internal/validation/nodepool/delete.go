@@ -17,14 +17,14 @@ var deletionRules = []rule.Rule[input]{
 	deletionReplicas,
 }
 
-// JudgeDeletion returns the findings for the deletion of a pool. There are none if its
+// ValidateDeletion returns the findings for the deletion of a pool. There are none if its
 // Kafka does not exist or is being deleted, since that removes the whole cluster.
-func JudgeDeletion(pool *apiv1.KafkaNodePool, n rule.Neighbours) rule.Result {
+func ValidateDeletion(pool *apiv1.KafkaNodePool, n rule.Related) rule.Result {
 	if n.Kafka == nil || n.Kafka.DeletionTimestamp != nil {
 		return rule.Result{}
 	}
 	return rule.Changes(pool, nil, false, func(pool, _ *apiv1.KafkaNodePool) []rule.Finding {
-		return rule.Run(deletionRules, input{pool: pool, neighbours: n})
+		return rule.Run(deletionRules, input{pool: pool, related: n})
 	})
 }
 
@@ -37,7 +37,7 @@ var deletionControllers = rule.Rule[input]{
 func checkDeletionControllers(in input) []rule.Finding {
 	controllers := nodepool.IsController(in.pool) || slices.Contains(in.pool.Status.Roles, apiv1.RoleController)
 	replicas, _ := nodepool.DesiredReplicas(in.pool)
-	if in.neighbours.Kafka.Status.ClusterID == "" || !controllers || replicas == 0 && len(in.pool.Status.NodeIDs) == 0 {
+	if in.related.Kafka.Status.ClusterID == "" || !controllers || replicas == 0 && len(in.pool.Status.NodeIDs) == 0 {
 		return nil
 	}
 	if committedControllers(in.pool) == 0 && in.otherControllers() {
@@ -46,7 +46,7 @@ func checkDeletionControllers(in input) []rule.Finding {
 	return []rule.Finding{{
 		Severity: rule.Refuse, Path: field.NewPath("metadata", "name"), Value: in.pool.Name,
 		Message: fmt.Sprintf("the pool has the controllers of Kafka %s, which is running and needs them: keep it; "+
-			"to remove the whole cluster, delete the Kafka first", in.neighbours.Kafka.Name),
+			"to remove the whole cluster, delete the Kafka first", in.related.Kafka.Name),
 	}}
 }
 
@@ -57,13 +57,13 @@ var deletionReplicas = rule.Rule[input]{
 }
 
 func checkDeletionReplicas(in input) []rule.Finding {
-	if in.neighbours.Observed == nil {
+	if in.related.Observed == nil {
 		return nil
 	}
 	var brokers []int32
 	var replicas int64
 	for _, id := range nodepool.ValidIDs(in.pool.Status.NodeIDs) {
-		b, _ := in.neighbours.Observed.Broker(id)
+		b, _ := in.related.Observed.Broker(id)
 		if held, ok := b.ReplicaCount(); ok && held > 0 {
 			brokers, replicas = append(brokers, id), replicas+held
 		}

@@ -19,12 +19,12 @@ var metadataLogMoves = rule.Rule[input]{
 // checkMetadataLogMoves: Kafka does not start where it finds its metadata log outside of
 // metadata.log.dir (KafkaRaftServer.initializeLogDirs), and a controller without its log cannot vote.
 func checkMetadataLogMoves(in input) []rule.Finding {
-	if in.old == nil || in.neighbours.Observed == nil || storageType(in.old) != apiv1.StorageJBOD || storageType(in.pool) != apiv1.StorageJBOD {
+	if in.old == nil || in.related.Observed == nil || storageType(in.old) != apiv1.StorageJBOD || storageType(in.pool) != apiv1.StorageJBOD {
 		return nil
 	}
 	var found []rule.Finding
 	before, now := byKey(volumesOf(in.old)), volumesOf(in.pool)
-	for _, id := range in.neighbours.Observed.MetadataVolumes[in.pool.Name] {
+	for _, id := range in.related.Observed.MetadataVolumes[in.pool.Name] {
 		key := "id " + strconv.FormatInt(id, 10)
 		_, was := before[key]
 		if i := slices.IndexFunc(now, func(v volume) bool { return v.key == key }); i < 0 {

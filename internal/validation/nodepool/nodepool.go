@@ -12,9 +12,9 @@ import (
 
 // input is what the rules for a node pool read. old is nil on creation.
 type input struct {
-	pool, old  *apiv1.KafkaNodePool
-	neighbours rule.Neighbours
-	opts       rule.Options
+	pool, old *apiv1.KafkaNodePool
+	related   rule.Related
+	opts      rule.Options
 }
 
 var rules = []rule.Rule[input]{
@@ -49,13 +49,13 @@ var rules = []rule.Rule[input]{
 	replicationFactor,
 }
 
-// Judge returns the findings for a node pool; old is nil on creation. Rules about the
+// Validate returns the findings for a node pool; old is nil on creation. Rules about the
 // pool and its Kafka refuse only if the Kafka is settled, or if both come from the same
 // manifests.
-func Judge(pool, old *apiv1.KafkaNodePool, n rule.Neighbours, opts rule.Options) rule.Result {
+func Validate(pool, old *apiv1.KafkaNodePool, n rule.Related, opts rule.Options) rule.Result {
 	settled := rule.Settled(n.Kafka) || n.SameSource
 	return rule.Changes(pool, old, old != nil, func(pool, old *apiv1.KafkaNodePool) []rule.Finding {
-		found := rule.Run(rules, input{pool: pool, old: old, neighbours: n, opts: opts})
+		found := rule.Run(rules, input{pool: pool, old: old, related: n, opts: opts})
 		found = append(found, volumes.CheckPool(pool, n)...)
 		return rule.Settle(found, settled)
 	})

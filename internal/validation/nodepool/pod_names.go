@@ -32,8 +32,8 @@ func checkPodNamesTaken(in input) []rule.Finding {
 	if prefix == "" {
 		return nil
 	}
-	for i := range in.neighbours.SamePodNames {
-		other := &in.neighbours.SamePodNames[i]
+	for i := range in.related.SamePodNames {
+		other := &in.related.SamePodNames[i]
 		cluster := other.Labels[apiv1.LabelCluster]
 		if cluster == in.pool.Labels[apiv1.LabelCluster] || PodPrefix(other) != prefix || other.DeletionTimestamp != nil {
 			continue

@@ -15,7 +15,7 @@ var fieldWithoutEffect = rule.Rule[input]{
 }
 
 func checkFieldWithoutEffect(in input) []rule.Finding {
-	if !in.neighbours.Kafka.HandedOver() {
+	if !in.related.Kafka.HandedOver() {
 		return nil
 	}
 	return kafka.CheckUnsupportedTemplate(in.pool.Spec.Template, field.NewPath("spec", "template"))
@@ -28,7 +28,7 @@ var fieldUnreadable = rule.Rule[input]{
 }
 
 func checkFieldUnreadable(in input) []rule.Finding {
-	if !in.neighbours.Kafka.HandedOver() {
+	if !in.related.Kafka.HandedOver() {
 		return nil
 	}
 	return kafka.InvalidFields(brokerpod.CheckPool(in.pool))
@@ -41,8 +41,8 @@ var podSecurity = rule.Rule[input]{
 }
 
 func checkPodSecurity(in input) []rule.Finding {
-	if !in.neighbours.Kafka.HandedOver() || in.opts.AllowPrivilegedPods {
+	if !in.related.Kafka.HandedOver() || in.opts.AllowPrivilegedPods {
 		return nil
 	}
-	return kafka.InsecureFields(brokerpod.CheckSecurityOfPool(in.pool, in.neighbours.Kafka))
+	return kafka.InsecureFields(brokerpod.CheckSecurityOfPool(in.pool, in.related.Kafka))
 }

@@ -17,7 +17,7 @@ var volumeHoldsReplicas = rule.Rule[input]{
 
 // checkVolumeHoldsReplicas: a volume that goes takes its replicas with it.
 func checkVolumeHoldsReplicas(in input) []rule.Finding {
-	if in.old == nil || in.neighbours.Observed == nil || storageType(in.old) != apiv1.StorageJBOD || storageType(in.pool) != apiv1.StorageJBOD {
+	if in.old == nil || in.related.Observed == nil || storageType(in.old) != apiv1.StorageJBOD || storageType(in.pool) != apiv1.StorageJBOD {
 		return nil
 	}
 	now, holding := byKey(volumesOf(in.pool)), in.holding()
@@ -32,9 +32,9 @@ func checkVolumeHoldsReplicas(in input) []rule.Finding {
 			f.Severity = rule.Refuse
 			f.Message = fmt.Sprintf("volume %d holds %s on %s, which would be lost: put it back, and empty it first "+
 				"with a KafkaRebalance of mode %s", v.id, words.Count(h.replicas, "replica"), words.Brokers(h.brokers), apiv1.ModeRemoveDisks)
-		case in.neighbours.Observed.UnobservedSince != nil:
+		case in.related.Observed.UnobservedSince != nil:
 			f.Message = fmt.Sprintf("replicas on volume %d would be lost, and it is not known whether it has any, because %s: put it back until Kafka answers",
-				v.id, unanswered(in.neighbours.Observed))
+				v.id, unanswered(in.related.Observed))
 		default:
 			continue
 		}
@@ -56,7 +56,7 @@ func (in input) holding() map[int64]held {
 		ours[id] = true
 	}
 	all := map[int64]held{}
-	for _, b := range in.neighbours.Observed.Brokers {
+	for _, b := range in.related.Observed.Brokers {
 		for _, v := range b.Volumes {
 			if ours[b.ID] && v.Replicas > 0 {
 				h := all[v.ID]

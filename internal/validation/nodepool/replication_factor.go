@@ -20,16 +20,16 @@ var replicationFactor = rule.Rule[input]{
 // checkReplicationFactor returns findings only if the update removes brokers: otherwise
 // the fault is the Kafka's.
 func checkReplicationFactor(in input) []rule.Finding {
-	k := in.neighbours.Kafka
-	if k == nil || in.neighbours.PoolsUnclear {
+	k := in.related.Kafka
+	if k == nil || in.related.PoolsUnclear {
 		return nil
 	}
-	brokers, ok := kafka.DesiredBrokers(in.neighbours.PoolsWith(in.pool))
+	brokers, ok := kafka.DesiredBrokers(in.related.PoolsWith(in.pool))
 	if !ok {
 		return nil
 	}
 	if in.old != nil {
-		before, ok := kafka.DesiredBrokers(in.neighbours.PoolsWith(in.old))
+		before, ok := kafka.DesiredBrokers(in.related.PoolsWith(in.old))
 		if !ok || before <= brokers {
 			return nil
 		}

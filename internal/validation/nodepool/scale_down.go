@@ -20,11 +20,11 @@ import (
 func (in input) assignment() (pools []*apiv1.KafkaNodePool, all map[string]nodepool.Assignment) {
 	judged := in.pool.DeepCopy()
 	judged.Status = in.observed()
-	pools = in.neighbours.PoolsWith(judged)
+	pools = in.related.PoolsWith(judged)
 	was := func(p *apiv1.KafkaNodePool) bool {
 		return slices.Contains(p.Status.Roles, apiv1.RoleBroker) || p.Name == in.pool.Name && in.wasBroker()
 	}
-	return pools, in.neighbours.Assign(pools, was)
+	return pools, in.related.Assign(pools, was)
 }
 
 // scalesDown reports whether this update lowers the number of brokers of the pool.
@@ -74,7 +74,7 @@ func (in input) leave(ids []int32, what string) string {
 	if len(ids) == 1 {
 		hold, once = "it holds", "it does so once it is known to hold no replicas"
 	}
-	observed := in.neighbours.Observed
+	observed := in.related.Observed
 	switch {
 	case observed == nil:
 		return text + "it is not known how many replicas " + hold
@@ -95,7 +95,7 @@ func (in input) leave(ids []int32, what string) string {
 	}
 	switch {
 	case replicas > 0:
-	case skipsCheck(in.neighbours.Kafka):
+	case skipsCheck(in.related.Kafka):
 		return text + "replicas that are there by then are lost: " + apiv1.AnnotationSkipScaleDownCheck + " on the Kafka switches the check off"
 	default:
 		// What was observed may be minutes old, and topics created since.
@@ -105,7 +105,7 @@ func (in input) leave(ids []int32, what string) string {
 	if sized {
 		text += " of " + words.Size(bytes)
 	}
-	if skipsCheck(in.neighbours.Kafka) {
+	if skipsCheck(in.related.Kafka) {
 		return text + ", which are lost: " + apiv1.AnnotationSkipScaleDownCheck + " on the Kafka switches the check off"
 	}
 	return text + ", which have to move to other brokers first"
@@ -129,7 +129,7 @@ var scaleDownNeverEnds = rule.Rule[input]{
 // checkScaleDownNeverEnds: a partition never has two replicas on one broker, so
 // with fewer brokers than the factor the last replicas have nowhere to go.
 func checkScaleDownNeverEnds(in input) []rule.Finding {
-	observed, k := in.neighbours.Observed, in.neighbours.Kafka
+	observed, k := in.related.Observed, in.related.Kafka
 	if k == nil || observed == nil || observed.HighestFactor == nil || skipsCheck(k) || !in.scalesDown() && !in.losesRole() {
 		return nil
 	}
@@ -155,7 +155,7 @@ func checkScaleDownNeverEnds(in input) []rule.Finding {
 // going. One whose pool is not known stays.
 func (in input) remaining() int64 {
 	pools, all := in.assignment()
-	brokers := in.neighbours.Observed.IDs()
+	brokers := in.related.Observed.IDs()
 	for _, p := range pools {
 		a := all[p.Name]
 		for _, id := range slices.Concat(a.Removed, a.UsedToBeBroker) {

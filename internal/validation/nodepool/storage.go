@@ -185,7 +185,7 @@ func checkStorageClassChanged(in input) []rule.Finding {
 	}
 	message := "Strimzi ignores all storage changes of this pool while the class differs: " +
 		"set it back; to move the data, add a pool with the new class and scale this one down"
-	if in.neighbours.Kafka.HandedOver() {
+	if in.related.Kafka.HandedOver() {
 		message = "existing disks keep their storage class, and only new nodes get this one: " +
 			"to move the data, add a pool with the new class and scale this one down"
 	}

@@ -15,7 +15,7 @@ var storageSize = rule.Rule[input]{
 
 // checkStorageSize leaves the pools of clusters that Sluice runs to fieldUnreadable.
 func checkStorageSize(in input) []rule.Finding {
-	if in.neighbours.Kafka.HandedOver() {
+	if in.related.Kafka.HandedOver() {
 		return nil
 	}
 	var found []rule.Finding

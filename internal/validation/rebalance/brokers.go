@@ -56,7 +56,7 @@ var brokerUnknown = rule.Rule[input]{
 }
 
 func checkBrokerUnknown(in input) []rule.Finding {
-	known := in.neighbours.Brokers()
+	known := in.related.Brokers()
 	if known == nil {
 		return nil
 	}
@@ -89,7 +89,7 @@ var removesTooMany = rule.Rule[input]{
 }
 
 func checkRemovesTooMany(in input) []rule.Finding {
-	observed := in.neighbours.Observed
+	observed := in.related.Observed
 	if in.mode() != apiv1.ModeRemoveBrokers || observed == nil || observed.HighestFactor == nil {
 		return nil
 	}

@@ -7,7 +7,7 @@ import (
 
 var clusterLabelUnknown = rule.Rule[input]{
 	Name:  rule.ClusterLabelUnknown, // described in package nodepool
-	Check: func(in input) []rule.Finding { return rule.CheckClusterLabel(in.rebalance, in.neighbours) },
+	Check: func(in input) []rule.Finding { return rule.CheckClusterLabel(in.rebalance, in.related) },
 }
 
 var clusterLabelMissing = rule.Rule[input]{

@@ -9,7 +9,7 @@ import (
 
 // usesCruiseControl reports whether Sluice is known to send the rebalance to Cruise Control.
 func (in input) usesCruiseControl() bool {
-	k := in.neighbours.Kafka
+	k := in.related.Kafka
 	return k.HandedOver() && k.Annotations[apiv1.AnnotationCruiseControlURL] != ""
 }
 
@@ -26,7 +26,7 @@ func checkRelieveEngine(in input) []rule.Finding {
 	return []rule.Finding{{
 		Severity: rule.Refuse, Path: rule.AnnotationPath(apiv1.AnnotationRelieve), Forbidden: true,
 		Message: fmt.Sprintf("Kafka %s uses Cruise Control, which cannot relieve only the fullest disks: remove this annotation, or %s from the Kafka",
-			in.neighbours.Kafka.Name, apiv1.AnnotationCruiseControlURL),
+			in.related.Kafka.Name, apiv1.AnnotationCruiseControlURL),
 	}}
 }
 
@@ -42,6 +42,6 @@ func checkBalanceIgnored(in input) []rule.Finding {
 	}
 	return []rule.Finding{{
 		Path: rule.AnnotationPath(apiv1.AnnotationBalance), Value: "ignored",
-		Message: fmt.Sprintf("has no effect, because Kafka %s uses Cruise Control: remove it, and set disk.balance.threshold in Cruise Control", in.neighbours.Kafka.Name),
+		Message: fmt.Sprintf("has no effect, because Kafka %s uses Cruise Control: remove it, and set disk.balance.threshold in Cruise Control", in.related.Kafka.Name),
 	}}
 }

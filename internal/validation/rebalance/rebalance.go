@@ -9,8 +9,8 @@ import (
 )
 
 type input struct {
-	rebalance  *apiv1.KafkaRebalance
-	neighbours rule.Neighbours
+	rebalance *apiv1.KafkaRebalance
+	related   rule.Related
 }
 
 var rules = []rule.Rule[input]{
@@ -33,14 +33,14 @@ var rules = []rule.Rule[input]{
 	actionUnknown,
 }
 
-// Judge returns the findings for a rebalance; old is nil on creation. A template is
+// Validate returns the findings for a rebalance; old is nil on creation. A template is
 // never run, and has none.
-func Judge(rebalance, old *apiv1.KafkaRebalance, n rule.Neighbours) rule.Result {
+func Validate(rebalance, old *apiv1.KafkaRebalance, n rule.Related) rule.Result {
 	return rule.Changes(rebalance, old, old != nil, func(r, _ *apiv1.KafkaRebalance) []rule.Finding {
 		if r.IsTemplate() {
 			return nil
 		}
-		return rule.Run(rules, input{rebalance: r, neighbours: n})
+		return rule.Run(rules, input{rebalance: r, related: n})
 	})
 }
 

@@ -18,7 +18,7 @@ const ClusterLabelUnknown = "cluster-label-unknown"
 
 // CheckClusterLabel warns of a label strimzi.io/cluster that names no cluster, if it is similar to
 // the name of one. Without a similar name the Kafka is probably applied later.
-func CheckClusterLabel(object metav1.Object, n Neighbours) []Finding {
+func CheckClusterLabel(object metav1.Object, n Related) []Finding {
 	name := object.GetLabels()[apiv1.LabelCluster]
 	if name == "" || slices.Contains(n.Clusters, name) {
 		return nil

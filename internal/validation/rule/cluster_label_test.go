@@ -39,7 +39,7 @@ func TestCheckClusterLabel(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			object := &apiv1.KafkaTopic{ObjectMeta: metav1.ObjectMeta{Labels: map[string]string{apiv1.LabelCluster: tc.label}}}
-			found := CheckClusterLabel(object, Neighbours{Clusters: tc.clusters})
+			found := CheckClusterLabel(object, Related{Clusters: tc.clusters})
 			if tc.want == "" {
 				if len(found) > 0 {
 					t.Errorf("unexpected findings: %+v", found)

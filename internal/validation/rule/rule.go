@@ -33,7 +33,7 @@ const (
 )
 
 // Rule is one check. In is what it reads: the object, its old version and its
-// neighbours.
+// related objects.
 type Rule[In any] struct {
 	// Name is stable: findings, metrics and docs/rules.md carry it.
 	Name string

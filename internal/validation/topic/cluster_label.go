@@ -24,5 +24,5 @@ func checkClusterLabelMissing(in input) []rule.Finding {
 
 var clusterLabelUnknown = rule.Rule[input]{
 	Name:  rule.ClusterLabelUnknown, // described in package nodepool
-	Check: func(in input) []rule.Finding { return rule.CheckClusterLabel(in.topic, in.neighbours) },
+	Check: func(in input) []rule.Finding { return rule.CheckClusterLabel(in.topic, in.related) },
 }

@@ -75,7 +75,7 @@ func checkOptionValue(in input) []rule.Finding {
 		}
 		f := rule.Finding{Severity: rule.Refuse, Path: topicConfigPath(key), Element: key, Value: kafkaoption.Text(config[key]), Message: err.Error()}
 		// A service has its own ranges and words: Redpanda takes -1 for segment.ms, and none for compression.type.
-		if in.neighbours.External && !errors.Is(err, configdef.ErrNoNumber) && !errors.Is(err, configdef.ErrNumberRange) {
+		if in.related.External && !errors.Is(err, configdef.ErrNoNumber) && !errors.Is(err, configdef.ErrNumberRange) {
 			f.Severity, f.Message = rule.Warn, "Apache Kafka rejects this value, but a service may accept it: "+f.Message
 		}
 		found = append(found, f)
@@ -104,8 +104,8 @@ func checkOptionUnknown(in input) []rule.Finding {
 // knowsOptions reports whether it is certain which options the Kafka of the topic has. An image
 // may have a Kafka with options of its own, and a Kafka may be about to be upgraded.
 func (in input) knowsOptions() bool {
-	k := in.neighbours.Kafka
-	return in.versions.Exact() && !in.neighbours.External && (k == nil || k.Spec.Kafka.Image == "" &&
+	k := in.related.Kafka
+	return in.versions.Exact() && !in.related.External && (k == nil || k.Spec.Kafka.Image == "" &&
 		(k.Spec.Kafka.Version == "" || k.Spec.Kafka.Version == in.versions.Named))
 }
 
@@ -129,7 +129,7 @@ func (in input) unknownOptions(names []string, onlySimilar bool, findingOf func(
 		if fix == "" && kafkaoption.VersionsOf("").Unknown(kafkaoption.TopicOptions, name) {
 			f.Severity = rule.Warn // the cluster's image may have a Kafka with options of its own
 		}
-		if in.neighbours.External {
+		if in.related.External {
 			f.Message = "not a topic option of the supported versions of Apache Kafka: check that this cluster has it" + fix
 		} else {
 			f.Message = in.versions.ExplainUnknown(kafkaoption.TopicOptions, name, fix)
@@ -142,7 +142,7 @@ func (in input) unknownOptions(names []string, onlySimilar bool, findingOf func(
 // fix says what to write in place of an unknown name; empty if nothing is similar. It does not advise
 // a removal for an external cluster, which would reset an option of the service.
 func (in input) fix(name string) string {
-	if !in.neighbours.External {
+	if !in.related.External {
 		return kafkaoption.Fix(kafkaoption.TopicOptions, kafkaoption.BrokerOptions, name)
 	}
 	if like, _ := kafkaoption.Meant(kafkaoption.TopicOptions, kafkaoption.BrokerOptions, name); like != "" {

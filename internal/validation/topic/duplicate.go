@@ -22,7 +22,7 @@ func checkDuplicate(in input) []rule.Finding {
 		return nil
 	}
 	name := in.topic.ClaimedName()
-	other := firstClaimant(in, in.neighbours.Topics, func(claim string) bool { return claim == name })
+	other := firstClaimant(in, in.related.Topics, func(claim string) bool { return claim == name })
 	if other == nil {
 		return nil
 	}
@@ -41,7 +41,7 @@ func firstClaimant(in input, others []apiv1.KafkaTopic, matches func(claim strin
 		o := &others[i]
 		switch {
 		case o.Namespace == in.topic.Namespace && o.Name == in.topic.Name,
-			// The old object may have belonged to another Kafka than the neighbours do.
+			// The old object may have belonged to another Kafka than the related objects do.
 			o.Labels[apiv1.LabelCluster] != in.topic.Labels[apiv1.LabelCluster],
 			o.DeletionTimestamp != nil, !o.Managed(), !matches(o.ClaimedName()):
 			continue

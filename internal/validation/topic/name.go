@@ -103,7 +103,7 @@ func checkMetricCollision(in input) []rule.Finding {
 		return nil
 	}
 	name := in.topic.EffectiveName()
-	other := firstClaimant(in, in.neighbours.Topics, func(claim string) bool {
+	other := firstClaimant(in, in.related.Topics, func(claim string) bool {
 		return claim != name && MetricName(claim) == MetricName(name)
 	})
 	if other == nil {

@@ -66,9 +66,9 @@ func checkReplicasWithoutEngine(in input) []rule.Finding {
 // missingEngine says why nothing moves the replicas of the topic, and what would; empty if something
 // does, or if it is not known who manages the topic. Strimzi's topic operator needs Cruise Control.
 func (in input) missingEngine() (why, fix string) {
-	k := in.neighbours.Kafka
+	k := in.related.Kafka
 	switch {
-	case in.neighbours.External && !in.neighbours.ReplicasEngine:
+	case in.related.External && !in.related.ReplicasEngine:
 		return "Sluice does not move replicas in this external cluster", "set replicasEngine: builtin in its entry of the chart's externalClusters"
 	case k == nil:
 	case !k.TopicsHandedOver():

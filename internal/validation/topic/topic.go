@@ -14,7 +14,7 @@ import (
 // input is what the rules for a topic read. old is nil on creation.
 type input struct {
 	topic, old *apiv1.KafkaTopic
-	neighbours rule.Neighbours
+	related    rule.Related
 	opts       rule.Options
 	// options are the keys of spec.config, sorted, and versions those of Kafka that may
 	// read them.
@@ -22,12 +22,12 @@ type input struct {
 	versions kafkaoption.Versions
 }
 
-func newInput(topic, old *apiv1.KafkaTopic, n rule.Neighbours, opts rule.Options) input {
+func newInput(topic, old *apiv1.KafkaTopic, n rule.Related, opts rule.Options) input {
 	if n.Alterable != nil {
 		opts.Alterable = *n.Alterable
 	}
 	return input{
-		topic: topic, old: old, neighbours: n, opts: opts,
+		topic: topic, old: old, related: n, opts: opts,
 		options: kafkaoption.Keys(topic.Spec.Config), versions: versions(topic, n.Kafka, opts),
 	}
 }
@@ -53,9 +53,9 @@ var rules = []rule.Rule[input]{
 	replicasWithoutEngine,
 }
 
-// Judge returns the findings for a topic; old is nil on creation. If the topic is not
+// Validate returns the findings for a topic; old is nil on creation. If the topic is not
 // managed, all of them are warnings.
-func Judge(topic, old *apiv1.KafkaTopic, n rule.Neighbours, opts rule.Options) rule.Result {
+func Validate(topic, old *apiv1.KafkaTopic, n rule.Related, opts rule.Options) rule.Result {
 	return rule.Changes(topic, old, old != nil, func(topic, old *apiv1.KafkaTopic) []rule.Finding {
 		found := rule.Run(rules, newInput(topic, old, n, opts))
 		if !topic.Managed() {

@@ -23,7 +23,7 @@ var optionLeftAlone = rule.Rule[input]{
 func checkOptionLeftAlone(in input) []rule.Finding {
 	unmanaged := topicplan.UnmanagedOptions(in.topic)
 	// At a takeover Sluice itself lists the options of a service there.
-	found := in.unknownOptions(unmanaged, in.versions.Open || in.neighbours.External, func(name string) rule.Finding {
+	found := in.unknownOptions(unmanaged, in.versions.Open || in.related.External, func(name string) rule.Finding {
 		return rule.Finding{Path: rule.AnnotationPath(apiv1.AnnotationUnmanagedConfig), Element: name, Value: name}
 	})
 	ours := in.served()
@@ -48,5 +48,5 @@ func checkOptionLeftAlone(in input) []rule.Finding {
 
 // served reports whether it is Sluice that works on the topic, as far as is known.
 func (in input) served() bool {
-	return in.neighbours.External || in.neighbours.Kafka.TopicsHandedOver()
+	return in.related.External || in.related.Kafka.TopicsHandedOver()
 }

@@ -7,16 +7,16 @@ import (
 	"github.com/sluice-kafka/sluice/internal/validation/rule"
 )
 
-// JudgeConnect returns the findings for a Connect cluster; old is nil on creation.
-func JudgeConnect(connect, old *apiv1.KafkaConnect) rule.Result {
+// ValidateConnect returns the findings for a Connect cluster; old is nil on creation.
+func ValidateConnect(connect, old *apiv1.KafkaConnect) rule.Result {
 	return rule.Changes(connect, old, old != nil, func(c, _ *apiv1.KafkaConnect) []rule.Finding {
 		return rule.Run(templateRules, podsOfConnect(c))
 	})
 }
 
-// JudgeMirrorMaker2 returns the findings for a MirrorMaker 2 cluster; old is nil on
+// ValidateMirrorMaker2 returns the findings for a MirrorMaker 2 cluster; old is nil on
 // creation.
-func JudgeMirrorMaker2(mm2, old *apiv1.KafkaMirrorMaker2) rule.Result {
+func ValidateMirrorMaker2(mm2, old *apiv1.KafkaMirrorMaker2) rule.Result {
 	return rule.Changes(mm2, old, old != nil, func(m, _ *apiv1.KafkaMirrorMaker2) []rule.Finding {
 		return rule.Run(templateRules, podsOfMirrorMaker2(m))
 	})

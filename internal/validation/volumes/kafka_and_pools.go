@@ -14,8 +14,8 @@ import (
 // kafkaJoin is a Kafka with its known pools, in order of name.
 type kafkaJoin struct {
 	ofKafka
-	all        []combination
-	neighbours rule.Neighbours
+	all     []combination
+	related rule.Related
 }
 
 var kafkaRules = []rule.Rule[kafkaJoin]{
@@ -29,8 +29,8 @@ var kafkaRules = []rule.Rule[kafkaJoin]{
 // each pool may have all those of the Kafka.
 const maxCombined = 100_000
 
-func joinOfKafka(kafka *apiv1.Kafka, n rule.Neighbours) kafkaJoin {
-	j := kafkaJoin{ofKafka: readKafka(kafka), neighbours: n}
+func joinOfKafka(kafka *apiv1.Kafka, n rule.Related) kafkaJoin {
+	j := kafkaJoin{ofKafka: readKafka(kafka), related: n}
 	for i := range n.Pools {
 		if n.Pools[i].DeletionTimestamp == nil {
 			j.all = append(j.all, combination{pool: &n.Pools[i]})
@@ -74,7 +74,7 @@ func templatedOf(t *apiv1.KafkaTemplate) []apiv1.TemplatedVolume {
 type poolJoin struct {
 	ofKafka
 	combination
-	neighbours rule.Neighbours
+	related rule.Related
 }
 
 var poolRules = []rule.Rule[poolJoin]{
@@ -84,12 +84,12 @@ var poolRules = []rule.Rule[poolJoin]{
 	poolTemplatedVolumeClaimShared,
 }
 
-func joinOfPool(pool *apiv1.KafkaNodePool, n rule.Neighbours) poolJoin {
+func joinOfPool(pool *apiv1.KafkaNodePool, n rule.Related) poolJoin {
 	if n.Kafka == nil {
 		return poolJoin{}
 	}
 	k := readKafka(n.Kafka)
-	return poolJoin{ofKafka: k, combination: combine(k, pool, false), neighbours: n}
+	return poolJoin{ofKafka: k, combination: combine(k, pool, false), related: n}
 }
 
 // combination is what the pods of one pool get from the pool and its Kafka

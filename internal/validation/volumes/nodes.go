@@ -13,13 +13,13 @@ import (
 
 // poolNodes are the nodes that a pool is known to have, with those that it
 // will get where all pools are known, or one specimen.
-func poolNodes(pool *apiv1.KafkaNodePool, n rule.Neighbours) []templating.Node {
+func poolNodes(pool *apiv1.KafkaNodePool, n rule.Related) []templating.Node {
 	return nodesWith(pool, addedNodes(n.PoolsWith(pool), n)[pool.Name])
 }
 
 // kafkaListNodes are those of the nodes of a Kafka's pools, as poolNodes has
 // them, that the Kafka's list of templated volumes is for.
-func kafkaListNodes(all []combination, n rule.Neighbours) []templating.Node {
+func kafkaListNodes(all []combination, n rule.Related) []templating.Node {
 	pools := make([]*apiv1.KafkaNodePool, 0, len(all))
 	for _, c := range all {
 		pools = append(pools, c.pool)
@@ -36,7 +36,7 @@ func kafkaListNodes(all []combination, n rule.Neighbours) []templating.Node {
 
 // addedNodes are the IDs of the nodes that pools will get, by the pool's
 // name; none where not all pools are known.
-func addedNodes(pools []*apiv1.KafkaNodePool, n rule.Neighbours) map[string][]int32 {
+func addedNodes(pools []*apiv1.KafkaNodePool, n rule.Related) map[string][]int32 {
 	if !n.AllPools {
 		return nil
 	}

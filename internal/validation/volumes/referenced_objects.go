@@ -21,7 +21,7 @@ type Object struct {
 
 // Objects returns the objects that the templated volumes of an object refer to, except
 // for optional ones. A Kafka's are those for the nodes of the known pools that use them.
-func Objects(object any, n rule.Neighbours) []Object {
+func Objects(object any, n rule.Related) []Object {
 	switch o := object.(type) {
 	case *apiv1.Kafka:
 		p := podsOfKafka(o, nil, n)

@@ -81,7 +81,7 @@ func checkKafkaTemplatedVolumeExpansion(j kafkaJoin) []rule.Finding {
 	if j.err != nil {
 		return nil
 	}
-	nodes := kafkaListNodes(j.all, j.neighbours)
+	nodes := kafkaListNodes(j.all, j.related)
 	if len(nodes) == 0 {
 		return nil
 	}
@@ -117,7 +117,7 @@ func checkPoolTemplatedVolumeExpansion(j poolJoin) []rule.Finding {
 	if j.kafka == nil || !j.kafkaList || j.unreadable || j.err != nil {
 		return nil
 	}
-	bad := checkTemplatedVolumeExpansion(pods{texts: textsOf(j.list.Volumes, field.NewPath(j.list.Path)), nodes: poolNodes(j.pool, j.neighbours)})
+	bad := checkTemplatedVolumeExpansion(pods{texts: textsOf(j.list.Volumes, field.NewPath(j.list.Path)), nodes: poolNodes(j.pool, j.related)})
 	var found []rule.Finding
 	for _, b := range bad {
 		if !templating.HasPlaceholder(b.Value) {

@@ -77,13 +77,13 @@ var examples embed.FS
 
 // CheckKafka returns the findings for the volumes of a Kafka, alone and together with
 // its pools; old is nil on creation.
-func CheckKafka(kafka, old *apiv1.Kafka, n rule.Neighbours) []rule.Finding {
+func CheckKafka(kafka, old *apiv1.Kafka, n rule.Related) []rule.Finding {
 	return append(rule.Run(templateRules, podsOfKafka(kafka, old, n)), rule.Run(kafkaRules, joinOfKafka(kafka, n))...)
 }
 
 // CheckPool returns the findings for the volumes of a node pool, alone and together
 // with its Kafka.
-func CheckPool(pool *apiv1.KafkaNodePool, n rule.Neighbours) []rule.Finding {
+func CheckPool(pool *apiv1.KafkaNodePool, n rule.Related) []rule.Finding {
 	return append(rule.Run(templateRules, podsOfPool(pool, n)), rule.Run(poolRules, joinOfPool(pool, n))...)
 }
 
@@ -136,7 +136,7 @@ func (p pods) names() map[string]bool {
 	return names
 }
 
-func podsOfKafka(kafka, old *apiv1.Kafka, n rule.Neighbours) pods {
+func podsOfKafka(kafka, old *apiv1.Kafka, n rule.Related) pods {
 	p := pods{
 		kind: apiv1.KindKafka, base: field.NewPath("spec", "kafka", "template"),
 		bySluice:  kafka.HandedOver(),
@@ -189,7 +189,7 @@ func misplaced(path *field.Path, t *apiv1.OtherPodTemplate) []*field.Path {
 	return []*field.Path{path.Child("templatedVolumes")}
 }
 
-func podsOfPool(pool *apiv1.KafkaNodePool, n rule.Neighbours) pods {
+func podsOfPool(pool *apiv1.KafkaNodePool, n rule.Related) pods {
 	p := pods{
 		kind: apiv1.KindKafkaNodePool, base: field.NewPath("spec", "template"),
 		bySluice:  n.Kafka.HandedOver(),

@@ -10,7 +10,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	client "github.com/sluice-kafka/sluice/internal/kafka"
+	kafkaclient "github.com/sluice-kafka/sluice/internal/kafka"
 	"github.com/sluice-kafka/sluice/internal/kafka/observed"
 )
 
@@ -31,8 +31,8 @@ type ClusterAdmin interface {
 	DefaultConfig(ctx context.Context) (observed.Config, error)
 	Quorum(ctx context.Context) (observed.Quorum, error)
 	MinInSyncReplicas(ctx context.Context, topics []string) (map[string]int, error)
-	AlterBrokerConfig(ctx context.Context, broker int32, ops []client.ConfigOp) error
-	AlterDefaultConfig(ctx context.Context, ops []client.ConfigOp) error
+	AlterBrokerConfig(ctx context.Context, broker int32, ops []kafkaclient.ConfigOp) error
+	AlterDefaultConfig(ctx context.Context, ops []kafkaclient.ConfigOp) error
 	ClearBrokerConfig(ctx context.Context, broker int32, options []string) error
 	UnregisterBroker(ctx context.Context, broker int32) error
 	UpdateMetadataVersion(ctx context.Context, version string) error
@@ -76,7 +76,7 @@ func ClusterContract(t *testing.T, driven Driven) {
 
 type contract struct{ Driven }
 
-func (d *contract) alter(t *testing.T, broker int32, ops ...client.ConfigOp) {
+func (d *contract) alter(t *testing.T, broker int32, ops ...kafkaclient.ConfigOp) {
 	t.Helper()
 	if err := d.AlterBrokerConfig(t.Context(), broker, ops); err != nil {
 		t.Fatalf("changing %+v on broker %d: %v", ops, broker, err)
@@ -86,13 +86,15 @@ func (d *contract) alter(t *testing.T, broker int32, ops ...client.ConfigOp) {
 // refused fails unless the error is a permanent refusal.
 func refused(t *testing.T, what string, err, want error) {
 	t.Helper()
-	if !errors.Is(err, want) || client.Passing(err) {
+	if !errors.Is(err, want) || kafkaclient.IsRetriable(err) {
 		t.Errorf("%s: %v, want: %v", what, err, want)
 	}
 }
 
-func setTo(name, value string) client.ConfigOp { return client.ConfigOp{Name: name, Value: value} }
-func unset(name string) client.ConfigOp        { return client.ConfigOp{Name: name, Delete: true} }
+func setTo(name, value string) kafkaclient.ConfigOp {
+	return kafkaclient.ConfigOp{Name: name, Value: value}
+}
+func unset(name string) kafkaclient.ConfigOp { return kafkaclient.ConfigOp{Name: name, Delete: true} }
 
 // cordoned waits until exactly these brokers report that they are cordoned.
 func (d *contract) cordoned(t *testing.T, want ...int32) {
@@ -145,8 +147,8 @@ func (d *contract) placesNone(t *testing.T, topic string, factor int) {
 	Eventually(t, func(ctx context.Context) error {
 		tries++
 		err := d.Create(ctx, fmt.Sprintf("%s-%d", topic, tries), factor)
-		if !errors.Is(err, client.ErrInvalidReplicationFactor) {
-			return fmt.Errorf("a topic of factor %d: %w, want: %w", factor, err, client.ErrInvalidReplicationFactor)
+		if !errors.Is(err, kafkaclient.ErrInvalidReplicationFactor) {
+			return fmt.Errorf("a topic of factor %d: %w, want: %w", factor, err, kafkaclient.ErrInvalidReplicationFactor)
 		}
 		return nil
 	})
@@ -157,9 +159,9 @@ func (d *contract) belowLevel(t *testing.T) {
 	if err != nil || features.MetadataVersion != ClusterContractMetadata || !features.EligibleLeaderReplicas {
 		t.Fatalf("features %+v, %v", features, err)
 	}
-	refused(t, "SET", d.AlterBrokerConfig(t.Context(), 0, []client.ConfigOp{setTo(cordonedDirs, "*")}), client.ErrInvalidConfig)
-	refused(t, "SET to nothing", d.AlterBrokerConfig(t.Context(), 0, []client.ConfigOp{setTo(cordonedDirs, "")}), client.ErrInvalidConfig)
-	refused(t, "DELETE", d.AlterBrokerConfig(t.Context(), 0, []client.ConfigOp{unset(cordonedDirs)}), client.ErrInvalidConfig)
+	refused(t, "SET", d.AlterBrokerConfig(t.Context(), 0, []kafkaclient.ConfigOp{setTo(cordonedDirs, "*")}), kafkaclient.ErrInvalidConfig)
+	refused(t, "SET to nothing", d.AlterBrokerConfig(t.Context(), 0, []kafkaclient.ConfigOp{setTo(cordonedDirs, "")}), kafkaclient.ErrInvalidConfig)
+	refused(t, "DELETE", d.AlterBrokerConfig(t.Context(), 0, []kafkaclient.ConfigOp{unset(cordonedDirs)}), kafkaclient.ErrInvalidConfig)
 	d.cordoned(t)
 	d.has(t, 0, cordonedDirs, "*", observed.SourceStatic)
 	if err := d.Create(t.Context(), "before", 3); err != nil {
@@ -180,8 +182,8 @@ func (d *contract) rises(t *testing.T) {
 		}
 		return err
 	})
-	refused(t, "lowered", d.UpdateMetadataVersion(t.Context(), ClusterContractMetadata), client.ErrInvalidUpdateVersion)
-	refused(t, "to an unknown one", d.UpdateMetadataVersion(t.Context(), "99.0-IV0"), client.ErrInvalidUpdateVersion)
+	refused(t, "lowered", d.UpdateMetadataVersion(t.Context(), ClusterContractMetadata), kafkaclient.ErrInvalidUpdateVersion)
+	refused(t, "to an unknown one", d.UpdateMetadataVersion(t.Context(), "99.0-IV0"), kafkaclient.ErrInvalidUpdateVersion)
 	d.cordoned(t, 0, 1, 2)
 	d.placesNone(t, "nowhere", 1)
 }
@@ -208,9 +210,9 @@ func (d *contract) cordonValues(t *testing.T) {
 		t.Fatal(err)
 	}
 	for what, value := range map[string]string{"another directory": "/no/such/dir", "all and one": "*," + dirs[0].Path} {
-		refused(t, what, d.AlterBrokerConfig(t.Context(), 1, []client.ConfigOp{setTo(cordonedDirs, value)}), client.ErrInvalidRequest)
+		refused(t, what, d.AlterBrokerConfig(t.Context(), 1, []kafkaclient.ConfigOp{setTo(cordonedDirs, value)}), kafkaclient.ErrInvalidRequest)
 	}
-	refused(t, "for all brokers", d.AlterDefaultConfig(t.Context(), []client.ConfigOp{setTo(cordonedDirs, "*")}), client.ErrInvalidRequest)
+	refused(t, "for all brokers", d.AlterDefaultConfig(t.Context(), []kafkaclient.ConfigOp{setTo(cordonedDirs, "*")}), kafkaclient.ErrInvalidRequest)
 	d.alter(t, 1, setTo(cordonedDirs, dirs[0].Path))
 	d.cordoned(t, 1)
 	d.alter(t, 1, setTo(cordonedDirs, ""))
@@ -219,22 +221,22 @@ func (d *contract) cordonValues(t *testing.T) {
 
 func (d *contract) allOrNone(t *testing.T) {
 	other := setTo("compression.type", "zstd")
-	for what, op := range map[string]client.ConfigOp{
+	for what, op := range map[string]kafkaclient.ConfigOp{
 		"a broker's own minimum is set": setTo(minInSync, "2"), "and deleted": unset(minInSync),
 	} {
-		refused(t, what, d.AlterBrokerConfig(t.Context(), 1, []client.ConfigOp{other, op}), client.ErrInvalidConfig)
+		refused(t, what, d.AlterBrokerConfig(t.Context(), 1, []kafkaclient.ConfigOp{other, op}), kafkaclient.ErrInvalidConfig)
 	}
 	refused(t, "an option that a restart takes",
-		d.AlterBrokerConfig(t.Context(), 1, []client.ConfigOp{other, setTo("queued.max.requests", "400")}), client.ErrInvalidRequest)
+		d.AlterBrokerConfig(t.Context(), 1, []kafkaclient.ConfigOp{other, setTo("queued.max.requests", "400")}), kafkaclient.ErrInvalidRequest)
 	refused(t, "the default of the minimum is deleted",
-		d.AlterDefaultConfig(t.Context(), []client.ConfigOp{other, unset(minInSync)}), client.ErrInvalidConfig)
+		d.AlterDefaultConfig(t.Context(), []kafkaclient.ConfigOp{other, unset(minInSync)}), kafkaclient.ErrInvalidConfig)
 	refused(t, "an option that a restart takes, for all",
-		d.AlterDefaultConfig(t.Context(), []client.ConfigOp{other, setTo("queued.max.requests", "400")}), client.ErrInvalidRequest)
+		d.AlterDefaultConfig(t.Context(), []kafkaclient.ConfigOp{other, setTo("queued.max.requests", "400")}), kafkaclient.ErrInvalidRequest)
 	d.has(t, 1, other.Name, "producer")
 }
 
 func (d *contract) ranks(t *testing.T) {
-	if err := d.AlterDefaultConfig(t.Context(), []client.ConfigOp{setTo(retention, "7200000"), setTo(minInSync, "2")}); err != nil {
+	if err := d.AlterDefaultConfig(t.Context(), []kafkaclient.ConfigOp{setTo(retention, "7200000"), setTo(minInSync, "2")}); err != nil {
 		t.Fatal(err)
 	}
 	d.has(t, 1, retention, "7200000", observed.SourceDefault, observed.SourceStatic)
@@ -261,7 +263,7 @@ func (d *contract) ranks(t *testing.T) {
 	if diff := cmp.Diff(map[string]string{retention: "7200000", minInSync: "2"}, set); diff != "" {
 		t.Errorf("set for all (-want +got):\n%s", diff)
 	}
-	if err := d.AlterDefaultConfig(t.Context(), []client.ConfigOp{unset(retention), setTo(minInSync, "1")}); err != nil {
+	if err := d.AlterDefaultConfig(t.Context(), []kafkaclient.ConfigOp{unset(retention), setTo(minInSync, "1")}); err != nil {
 		t.Fatal(err)
 	}
 	d.alter(t, 1, unset(retention))
@@ -275,9 +277,9 @@ func (d *contract) killed(t *testing.T) {
 	d.isFenced(t)
 	for what, err := range map[string]error{
 		"its options": second(d.BrokerConfig(t.Context(), 2)), "its directories": second(d.LogDirs(t.Context(), 2)),
-		"a change": d.AlterBrokerConfig(t.Context(), 2, []client.ConfigOp{unset(cordonedDirs)}),
+		"a change": d.AlterBrokerConfig(t.Context(), 2, []kafkaclient.ConfigOp{unset(cordonedDirs)}),
 	} {
-		if !errors.Is(err, client.ErrUnreachable) {
+		if !errors.Is(err, kafkaclient.ErrUnreachable) {
 			t.Errorf("%s: %v", what, err)
 		}
 	}
@@ -334,7 +336,7 @@ func (d *contract) forget(t *testing.T) {
 		}
 		return err
 	})
-	refused(t, "cleared after it was unregistered", d.ClearBrokerConfig(t.Context(), 2, []string{"compression.type"}), client.ErrBrokerNotRegistered)
+	refused(t, "cleared after it was unregistered", d.ClearBrokerConfig(t.Context(), 2, []string{"compression.type"}), kafkaclient.ErrBrokerNotRegistered)
 }
 
 func (d *contract) outlives(t *testing.T) {

@@ -13,7 +13,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"k8s.io/apimachinery/pkg/util/wait"
 
-	client "github.com/sluice-kafka/sluice/internal/kafka"
+	kafkaclient "github.com/sluice-kafka/sluice/internal/kafka"
 	"github.com/sluice-kafka/sluice/internal/kafka/observed"
 	"github.com/sluice-kafka/sluice/internal/kafka/transport"
 	"github.com/sluice-kafka/sluice/test/kafka"
@@ -48,14 +48,14 @@ var (
 
 // TopicAdmin has the calls that the topic controller makes.
 type TopicAdmin interface {
-	DescribeTopics(ctx context.Context, names []string) (map[string]client.TopicDescription, error)
-	DescribeTopicConfigs(ctx context.Context, names []string, options ...string) (map[string]client.TopicConfig, error)
-	CreateTopics(ctx context.Context, topics []client.NewTopic) (map[string]client.CreatedTopic, error)
-	CreatePartitions(ctx context.Context, growth []client.PartitionGrowth) (map[string]error, error)
-	ValidatePartitions(ctx context.Context, growth []client.PartitionGrowth) (map[string]error, error)
-	AlterTopicConfigs(ctx context.Context, changes []client.TopicConfigChange) (map[string]error, error)
-	ValidateTopicConfigs(ctx context.Context, changes []client.TopicConfigChange) (map[string]error, error)
-	DeleteTopics(ctx context.Context, topics []client.TopicDeletion) (map[string]error, error)
+	DescribeTopics(ctx context.Context, names []string) (map[string]kafkaclient.TopicDescription, error)
+	DescribeTopicConfigs(ctx context.Context, names []string, options ...string) (map[string]kafkaclient.TopicConfig, error)
+	CreateTopics(ctx context.Context, topics []kafkaclient.NewTopic) (map[string]kafkaclient.CreatedTopic, error)
+	CreatePartitions(ctx context.Context, growth []kafkaclient.PartitionGrowth) (map[string]error, error)
+	ValidatePartitions(ctx context.Context, growth []kafkaclient.PartitionGrowth) (map[string]error, error)
+	AlterTopicConfigs(ctx context.Context, changes []kafkaclient.TopicConfigChange) (map[string]error, error)
+	ValidateTopicConfigs(ctx context.Context, changes []kafkaclient.TopicConfigChange) (map[string]error, error)
+	DeleteTopics(ctx context.Context, topics []kafkaclient.TopicDeletion) (map[string]error, error)
 	Written(ctx context.Context, topics map[string]int32) (map[string]observed.Value[bool], error)
 	DescribeCluster(ctx context.Context) (observed.Registration, error)
 	BrokerOptions(ctx context.Context, names []string) (map[string]string, error)
@@ -164,7 +164,7 @@ func newSuite(t *testing.T, bootstrap []string, traits Traits) *suite {
 	t.Helper()
 	s := &suite{traits: traits, calls: &Calls{}, produce: producer(bootstrap)}
 	var err error
-	if s.client, err = client.New(client.Config{BootstrapServers: bootstrap, Observe: s.calls.Observe, Hosts: anyHost{}, Timeout: Timeout}); err != nil {
+	if s.client, err = kafkaclient.New(kafkaclient.Config{BootstrapServers: bootstrap, Observe: s.calls.Observe, Hosts: anyHost{}, Timeout: Timeout}); err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(s.client.Close)
@@ -183,9 +183,9 @@ func (s *suite) wantCalls(t *testing.T, want map[string]int) {
 // create makes topics of one partition that later steps need.
 func (s *suite) create(t *testing.T, names ...string) {
 	t.Helper()
-	var topics []client.NewTopic
+	var topics []kafkaclient.NewTopic
 	for _, name := range names {
-		topics = append(topics, client.NewTopic{Name: name, Partitions: 1, ReplicationFactor: 1})
+		topics = append(topics, kafkaclient.NewTopic{Name: name, Partitions: 1, ReplicationFactor: 1})
 	}
 	created, err := s.client.CreateTopics(t.Context(), topics)
 	if err != nil {
@@ -262,11 +262,11 @@ func wantErrors(t *testing.T, got, want map[string]error) {
 }
 
 func isKafkas(err error) bool {
-	e, ok := errors.AsType[*client.Error](err)
+	e, ok := errors.AsType[*kafkaclient.Error](err)
 	return ok && e.Code != 0 && e.Name != "" && e.Message != ""
 }
 
-func createErrors(created map[string]client.CreatedTopic) map[string]error {
+func createErrors(created map[string]kafkaclient.CreatedTopic) map[string]error {
 	out := map[string]error{}
 	for name, c := range created {
 		out[name] = c.Err
@@ -274,7 +274,7 @@ func createErrors(created map[string]client.CreatedTopic) map[string]error {
 	return out
 }
 
-func partitionIDs(d client.TopicDescription) []int32 {
+func partitionIDs(d kafkaclient.TopicDescription) []int32 {
 	ids := []int32{}
 	for _, p := range d.Partitions {
 		ids = append(ids, p.ID)
@@ -283,7 +283,7 @@ func partitionIDs(d client.TopicDescription) []int32 {
 }
 
 // wantReplicas fails the test unless each partition has that many.
-func wantReplicas(t *testing.T, name string, d client.TopicDescription, rf int) {
+func wantReplicas(t *testing.T, name string, d kafkaclient.TopicDescription, rf int) {
 	t.Helper()
 	for _, p := range d.Partitions {
 		if len(p.Replicas) != rf || len(slices.Compact(slices.Sorted(slices.Values(p.Replicas)))) != rf {
@@ -294,7 +294,7 @@ func wantReplicas(t *testing.T, name string, d client.TopicDescription, rf int) 
 
 // wantEntry fails the test unless the option has this value and is dynamic or not, as
 // given.
-func wantEntry(t *testing.T, c client.TopicConfig, option, value string, dynamic bool) {
+func wantEntry(t *testing.T, c kafkaclient.TopicConfig, option, value string, dynamic bool) {
 	t.Helper()
 	e, ok := c.Entries[option]
 	if !ok {

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	client "github.com/sluice-kafka/sluice/internal/kafka"
+	kafkaclient "github.com/sluice-kafka/sluice/internal/kafka"
 	"github.com/sluice-kafka/sluice/internal/kafka/observed"
 )
 
@@ -178,7 +178,7 @@ func (f *faultContract) hidden(t *testing.T) {
 			return fmt.Errorf("the partitions are %v, and the disks have %v", partitions, dirs)
 		}
 		_, offsets := f.User.EndOffsets(ctx, 0, []observed.TopicPartition{at(shown, 0), at(topic, 0)})
-		if !slices.Equal(names, []string{topic}) || pattern != topic || !errors.Is(lists[topic].Err(), client.ErrAuthorization) || !errors.Is(offsets, client.ErrAuthorization) {
+		if !slices.Equal(names, []string{topic}) || pattern != topic || !errors.Is(lists[topic].Err(), kafkaclient.ErrAuthorization) || !errors.Is(offsets, kafkaclient.ErrAuthorization) {
 			return fmt.Errorf("hidden are %q and the pattern %q; the lists: %w; the offsets: %w", names, pattern, lists[topic].Err(), offsets)
 		}
 		return nil
@@ -202,7 +202,7 @@ func (f *faultContract) blanks(t *testing.T) {
 }
 
 func (f *faultContract) longName(t *testing.T) {
-	for length, want := range map[int]error{213: nil, 214: client.ErrInvalidTopic} {
+	for length, want := range map[int]error{213: nil, 214: kafkaclient.ErrInvalidTopic} {
 		p := at(strings.Repeat("x", length), 0)
 		f.m.moved.create(t, p.Topic, []int32{0})
 		_, answer := f.moveAway(t, 0, p)
@@ -354,7 +354,7 @@ func (f *faultContract) fenced(t *testing.T) {
 	t.Run("nothing is in sync after the last replica, and a cancellation is refused", func(t *testing.T) {
 		f.awaitPartition(t, offline, func(p observed.Partition) bool { return p.Leader < 0 && len(p.InSync) == 0 })
 		f.m.moved.reassign(t, offline, 0, []int32{2, 1}, nil)
-		f.cancel(t, offline, client.ErrInvalidReplicaAssignment)
+		f.cancel(t, offline, kafkaclient.ErrInvalidReplicaAssignment)
 	})
 	t.Run("a cancellation deletes an added replica that is in sync", func(t *testing.T) {
 		f.MinInSync(t, needed, 2)
@@ -399,7 +399,7 @@ func (f *faultContract) offlineDir(t *testing.T) {
 	})
 	for _, path := range slices.DeleteFunc(paths, func(path string) bool { return path == to }) {
 		answers, err := f.AlterReplicaLogDirs(t.Context(), 1, map[observed.TopicPartition]string{p: path})
-		if refusal, ok := errors.AsType[*client.Error](answers[p]); err != nil || !ok || refusal.Name != "KAFKA_STORAGE_ERROR" {
+		if refusal, ok := errors.AsType[*kafkaclient.Error](answers[p]); err != nil || !ok || refusal.Name != "KAFKA_STORAGE_ERROR" {
 			t.Errorf("a move to %s: %v, %v", path, answers[p], err)
 		}
 	}

@@ -11,7 +11,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	client "github.com/sluice-kafka/sluice/internal/kafka"
+	kafkaclient "github.com/sluice-kafka/sluice/internal/kafka"
 	"github.com/sluice-kafka/sluice/test/kafka"
 )
 
@@ -100,11 +100,11 @@ func LimitContract(t *testing.T, bootstrap []string, traits Traits) {
 }
 
 func (s *suite) tooLarge(t *testing.T) {
-	created, err := s.client.CreateTopics(t.Context(), []client.NewTopic{{Name: "limit-large", Partitions: limit + 1, ReplicationFactor: 1}})
+	created, err := s.client.CreateTopics(t.Context(), []kafkaclient.NewTopic{{Name: "limit-large", Partitions: limit + 1, ReplicationFactor: 1}})
 	if err != nil {
 		t.Fatal(err)
 	}
-	wantErrors(t, createErrors(created), map[string]error{"limit-large": client.ErrPolicyViolation})
+	wantErrors(t, createErrors(created), map[string]error{"limit-large": kafkaclient.ErrPolicyViolation})
 	s.wantCalls(t, map[string]int{"CreateTopics": 1})
 }
 
@@ -130,10 +130,10 @@ func TwelveOptions(value string) map[string]string {
 }
 
 func (s *suite) splitTopics(t *testing.T) {
-	var topics []client.NewTopic
+	var topics []kafkaclient.NewTopic
 	want := map[string]error{}
 	for _, name := range limitNames() {
-		topics = append(topics, client.NewTopic{Name: name, Partitions: 1, ReplicationFactor: 1, Config: TwelveOptions("2000000")})
+		topics = append(topics, kafkaclient.NewTopic{Name: name, Partitions: 1, ReplicationFactor: 1, Config: TwelveOptions("2000000")})
 		want[name] = nil
 	}
 	created, err := s.client.CreateTopics(t.Context(), topics)
@@ -145,13 +145,13 @@ func (s *suite) splitTopics(t *testing.T) {
 }
 
 func (s *suite) splitChanges(t *testing.T) {
-	var changes []client.TopicConfigChange
+	var changes []kafkaclient.TopicConfigChange
 	want := map[string]error{}
 	values := TwelveOptions("3000000")
 	for _, name := range limitNames() {
-		change := client.TopicConfigChange{Name: name}
+		change := kafkaclient.TopicConfigChange{Name: name}
 		for _, option := range slices.Sorted(maps.Keys(values)) {
-			change.Ops = append(change.Ops, client.ConfigOp{Name: option, Value: values[option]})
+			change.Ops = append(change.Ops, kafkaclient.ConfigOp{Name: option, Value: values[option]})
 		}
 		changes = append(changes, change)
 		want[name] = nil
@@ -169,11 +169,11 @@ func (s *suite) splitChanges(t *testing.T) {
 func (s *suite) splitLongChanges(t *testing.T) {
 	const option, topics = "leader.replication.throttled.replicas", 300
 	long := strings.TrimSuffix(strings.Repeat("0:0,", 8000), ",")
-	var changes, back []client.TopicConfigChange
+	var changes, back []kafkaclient.TopicConfigChange
 	want := map[string]error{}
 	for _, name := range limitNames()[:topics] {
-		changes = append(changes, client.TopicConfigChange{Name: name, Ops: []client.ConfigOp{{Name: option, Value: long}}})
-		back = append(back, client.TopicConfigChange{Name: name, Ops: []client.ConfigOp{{Name: option, Delete: true}}})
+		changes = append(changes, kafkaclient.TopicConfigChange{Name: name, Ops: []kafkaclient.ConfigOp{{Name: option, Value: long}}})
+		back = append(back, kafkaclient.TopicConfigChange{Name: name, Ops: []kafkaclient.ConfigOp{{Name: option, Delete: true}}})
 		want[name] = nil
 	}
 	got, err := s.client.AlterTopicConfigs(t.Context(), changes)
@@ -206,7 +206,7 @@ func (s *suite) describeThousand(t *testing.T) {
 // it with as many partitions as still fitted. The broker needs a while to open them,
 // which this does not wait for: the controller knows.
 func (s *suite) splitGrowth(t *testing.T) {
-	growth := []client.PartitionGrowth{{Name: "limit-0", Total: 5500}, {Name: "limit-1", Total: 5500}}
+	growth := []kafkaclient.PartitionGrowth{{Name: "limit-0", Total: 5500}, {Name: "limit-1", Total: 5500}}
 	got, err := s.client.CreatePartitions(t.Context(), growth)
 	if err = errors.Join(err, got["limit-0"], got["limit-1"]); err != nil {
 		t.Fatal(err)
@@ -220,7 +220,7 @@ func (s *suite) splitGrowth(t *testing.T) {
 		t.Fatal(err)
 	}
 	for name, err := range got {
-		if !errors.Is(err, client.ErrInvalidPartitions) {
+		if !errors.Is(err, kafkaclient.ErrInvalidPartitions) {
 			t.Errorf("%s has not all of its partitions: growing it again gives %v", name, err)
 		}
 	}

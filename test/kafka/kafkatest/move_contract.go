@@ -10,7 +10,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"github.com/google/go-cmp/cmp/cmpopts"
 
-	client "github.com/sluice-kafka/sluice/internal/kafka"
+	kafkaclient "github.com/sluice-kafka/sluice/internal/kafka"
 	"github.com/sluice-kafka/sluice/internal/kafka/observed"
 )
 
@@ -213,12 +213,12 @@ func (m *moveContract) lists(t *testing.T) {
 	fine := map[string]error{topic: nil}
 	throttle(t, m.AddThrottledReplicas, of("7:9"), fine)
 	for range 2 {
-		throttle(t, m.AddThrottledReplicas, ours, map[string]error{topic: nil, gone: client.ErrUnknownTopic})
+		throttle(t, m.AddThrottledReplicas, ours, map[string]error{topic: nil, gone: kafkaclient.ErrUnknownTopic})
 	}
 	m.throttled(t, topic, observed.ThrottledReplicas{Leaders: []string{"7:9", "0:0", "0:1"}, Followers: []string{"0:2"}})
 	// Whatever a broker knows by now: what was added just before stays.
 	throttle(t, m.AddThrottledReplicas, of("8:9"), fine)
-	throttle(t, m.RemoveThrottledReplicas, ours, map[string]error{topic: nil, gone: client.ErrUnknownTopic})
+	throttle(t, m.RemoveThrottledReplicas, ours, map[string]error{topic: nil, gone: kafkaclient.ErrUnknownTopic})
 	m.throttled(t, topic, of("7:9", "8:9"))
 	for range 2 {
 		throttle(t, m.RemoveThrottledReplicas, of("7:9", "8:9"), fine)
@@ -236,7 +236,7 @@ func (m *moveContract) fullList(t *testing.T) {
 	for i := range 5_000 {
 		many.Leaders = append(many.Leaders, fmt.Sprintf("%d:0", 1_000+i))
 	}
-	throttle(t, m.AddThrottledReplicas, many, map[string]error{topic: client.ErrThrottledReplicasFull})
+	throttle(t, m.AddThrottledReplicas, many, map[string]error{topic: kafkaclient.ErrThrottledReplicasFull})
 	m.throttled(t, topic, observed.ThrottledReplicas{Leaders: many.Leaders[:fit]})
 	throttle(t, m.RemoveThrottledReplicas, many, map[string]error{topic: nil})
 	m.throttled(t, topic, observed.ThrottledReplicas{})
@@ -299,7 +299,7 @@ func (m *moveContract) election(t *testing.T) {
 	for range 2 { // the second time it is not needed
 		answers, err := m.ElectLeaders(t.Context(), []observed.TopicPartition{at(topic, 0), at("move-gone", 0), at(topic, 5)})
 		answeredAll(t, answers, err, map[observed.TopicPartition]error{
-			at(topic, 0): nil, at("move-gone", 0): client.ErrUnknownTopic, at(topic, 5): client.ErrUnknownTopic,
+			at(topic, 0): nil, at("move-gone", 0): kafkaclient.ErrUnknownTopic, at(topic, 5): kafkaclient.ErrUnknownTopic,
 		})
 		m.leads(t, topic, 1)
 	}
@@ -337,7 +337,7 @@ func (m *moveContract) stopped(t *testing.T) {
 	for range 2 { // the second time nothing is in flight
 		answers, err := m.CancelReassignments(t.Context(), []observed.TopicPartition{at("move-cancelled", 0), at("move-led", 0), at("move-gone", 0)})
 		answeredAll(t, answers, err, map[observed.TopicPartition]error{
-			at("move-cancelled", 0): nil, at("move-led", 0): nil, at("move-gone", 0): client.ErrUnknownTopic,
+			at("move-cancelled", 0): nil, at("move-led", 0): nil, at("move-gone", 0): kafkaclient.ErrUnknownTopic,
 		})
 		// The one that would have been removed comes last.
 		m.moved.settles(t, "move-cancelled", []int32{1, 0})
@@ -345,13 +345,13 @@ func (m *moveContract) stopped(t *testing.T) {
 
 	m.leads(t, "move-led", 1)
 	answers, err := m.ElectLeaders(t.Context(), []observed.TopicPartition{at("move-led", 0)})
-	if answer := answers[at("move-led", 0)]; err != nil || answer == nil || !client.Passing(answer) {
+	if answer := answers[at("move-led", 0)]; err != nil || answer == nil || !kafkaclient.IsRetriable(answer) {
 		t.Errorf("electing a stopped broker: %v, %v", answers, err)
 	}
 
 	rates := observed.ThrottleRates{Leader: new(int64(50_000_000))}
 	m.setRates(t, 2, rates)
-	if _, err := m.ThrottleRates(t.Context(), 2); !errors.Is(err, client.ErrUnreachable) {
+	if _, err := m.ThrottleRates(t.Context(), 2); !errors.Is(err, kafkaclient.ErrUnreachable) {
 		t.Errorf("the throttle of a stopped broker: %v", err)
 	}
 	m.Start(t, 2)

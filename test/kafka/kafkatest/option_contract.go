@@ -10,7 +10,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	client "github.com/sluice-kafka/sluice/internal/kafka"
+	kafkaclient "github.com/sluice-kafka/sluice/internal/kafka"
 	"github.com/sluice-kafka/sluice/internal/kafka/configdef"
 )
 
@@ -26,15 +26,17 @@ func TieredStorageContract(t *testing.T, bootstrap []string) {
 
 type options = map[string]string
 
-func set(name, value string) client.ConfigOp       { return client.ConfigOp{Name: name, Value: value} }
-func remove(name string) client.ConfigOp           { return client.ConfigOp{Name: name, Delete: true} }
-func ops(all ...client.ConfigOp) []client.ConfigOp { return all }
+func set(name, value string) kafkaclient.ConfigOp {
+	return kafkaclient.ConfigOp{Name: name, Value: value}
+}
+func remove(name string) kafkaclient.ConfigOp                { return kafkaclient.ConfigOp{Name: name, Delete: true} }
+func ops(all ...kafkaclient.ConfigOp) []kafkaclient.ConfigOp { return all }
 
 // verdict is what Kafka makes of a change of the options of one topic.
 type verdict struct {
 	what   string
 	before options
-	ops    []client.ConfigOp
+	ops    []kafkaclient.ConfigOp
 	// after are the options that are set afterwards, as they are shown; nil if Kafka refuses.
 	after options
 }
@@ -112,15 +114,15 @@ func (s *suite) tieredStorage(t *testing.T) {
 func (s *suite) wantVerdicts(t *testing.T, prefix string, verdicts []verdict) {
 	t.Helper()
 	none := prefix + "-none"
-	changes := []client.TopicConfigChange{{Name: none, Ops: ops(set("retention.ms", "1"))}}
-	want, before, after := map[string]error{none: client.ErrUnknownTopic}, map[string]options{}, map[string]options{}
+	changes := []kafkaclient.TopicConfigChange{{Name: none, Ops: ops(set("retention.ms", "1"))}}
+	want, before, after := map[string]error{none: kafkaclient.ErrUnknownTopic}, map[string]options{}, map[string]options{}
 	for _, v := range verdicts {
 		name := prefix + "-" + strings.ReplaceAll(v.what, " ", "-")
 		s.createWith(t, name, v.before)
-		changes = append(changes, client.TopicConfigChange{Name: name, Ops: v.ops})
+		changes = append(changes, kafkaclient.TopicConfigChange{Name: name, Ops: v.ops})
 		want[name], before[name], after[name] = nil, v.before, v.after
 		if v.after == nil {
-			want[name], after[name] = client.ErrInvalidConfig, v.before
+			want[name], after[name] = kafkaclient.ErrInvalidConfig, v.before
 		}
 	}
 	got, err := s.client.ValidateTopicConfigs(t.Context(), changes)
@@ -141,7 +143,7 @@ func (s *suite) wantVerdicts(t *testing.T, prefix string, verdicts []verdict) {
 func (s *suite) wantSet(t *testing.T, marker string, want map[string]options) {
 	t.Helper()
 	s.create(t, marker)
-	var configs map[string]client.TopicConfig
+	var configs map[string]kafkaclient.TopicConfig
 	Eventually(t, func(ctx context.Context) (err error) {
 		configs, err = s.client.DescribeTopicConfigs(ctx, append(slices.Collect(maps.Keys(want)), marker), minInSync)
 		return errors.Join(err, configs[marker].Err)
@@ -166,18 +168,18 @@ func (s *suite) defaults(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	types := map[configdef.Type]client.ConfigType{
-		configdef.Boolean: client.ConfigTypeBoolean, configdef.String: client.ConfigTypeString, configdef.Int: client.ConfigTypeInt,
-		configdef.Long: client.ConfigTypeLong, configdef.Double: client.ConfigTypeDouble, configdef.List: client.ConfigTypeList,
+	types := map[configdef.Type]kafkaclient.ConfigType{
+		configdef.Boolean: kafkaclient.ConfigTypeBoolean, configdef.String: kafkaclient.ConfigTypeString, configdef.Int: kafkaclient.ConfigTypeInt,
+		configdef.Long: kafkaclient.ConfigTypeLong, configdef.Double: kafkaclient.ConfigTypeDouble, configdef.List: kafkaclient.ConfigTypeList,
 	}
 	// The table has the newest patch release, which may have more options than an older one.
 	older := !slices.Contains(configdef.Versions(), s.traits.Version)
-	described, untyped := map[string]client.ConfigEntry{}, map[string]client.ConfigEntry{}
+	described, untyped := map[string]kafkaclient.ConfigEntry{}, map[string]kafkaclient.ConfigEntry{}
 	for _, option := range configdef.TopicNames() {
 		o, known := configdef.Topic(s.traits.Version, option)
 		if _, shown := configs[name].Entries[option]; known && !o.Internal && (shown || !older) {
-			described[option] = client.ConfigEntry{Value: *o.Default, Type: types[o.Type]}
-			untyped[option] = client.ConfigEntry{Value: *o.Default}
+			described[option] = kafkaclient.ConfigEntry{Value: *o.Default, Type: types[o.Type]}
+			untyped[option] = kafkaclient.ConfigEntry{Value: *o.Default}
 		}
 	}
 	if diff := cmp.Diff(described, configs[name].Entries); diff != "" {

@@ -9,7 +9,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	client "github.com/sluice-kafka/sluice/internal/kafka"
+	kafkaclient "github.com/sluice-kafka/sluice/internal/kafka"
 	"github.com/sluice-kafka/sluice/internal/kafka/observed"
 )
 
@@ -114,9 +114,9 @@ func (m *reassignContract) alone(t *testing.T) {
 		t.Fatal(err)
 	}
 	wantRefusals(t, answers, map[string]map[int32]error{
-		"moved-a":    {0: nil, 1: client.ErrInvalidReplicaAssignment, 7: client.ErrUnknownTopic},
+		"moved-a":    {0: nil, 1: kafkaclient.ErrInvalidReplicaAssignment, 7: kafkaclient.ErrUnknownTopic},
 		"moved-b":    {0: nil},
-		"moved-none": {0: client.ErrUnknownTopic},
+		"moved-none": {0: kafkaclient.ErrUnknownTopic},
 	})
 	m.settles(t, "moved-a", []int32{0, 1}, []int32{1})
 	m.settles(t, "moved-b", []int32{2, 0, 1})
@@ -149,7 +149,7 @@ func (m *reassignContract) impossible(t *testing.T) {
 	m.create(t, "moved-not", []int32{0})
 	for what, list := range map[string][]int32{"none": nil, "no replica": {}, "one twice": {0, 1, 1}} {
 		t.Run(what, func(t *testing.T) {
-			m.reassign(t, "moved-not", 0, list, client.ErrInvalidReplicaAssignment)
+			m.reassign(t, "moved-not", 0, list, kafkaclient.ErrInvalidReplicaAssignment)
 		})
 	}
 	m.settles(t, "moved-not", []int32{0})

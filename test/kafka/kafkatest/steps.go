@@ -11,11 +11,11 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	client "github.com/sluice-kafka/sluice/internal/kafka"
+	kafkaclient "github.com/sluice-kafka/sluice/internal/kafka"
 )
 
 func (s *suite) createMixed(t *testing.T) {
-	created, err := s.client.CreateTopics(t.Context(), []client.NewTopic{
+	created, err := s.client.CreateTopics(t.Context(), []kafkaclient.NewTopic{
 		{Name: "contract-mixed-1", Partitions: 1, ReplicationFactor: 1},
 		{Name: "contract-mixed-12", Partitions: 12, ReplicationFactor: 1, Config: map[string]string{"retention.ms": "1000", "cleanup.policy": "compact"}},
 		{Name: "contract-mixed-default", Partitions: -1, ReplicationFactor: -1, Config: map[string]string{"segment.bytes": "1048576", minInSync: "2"}},
@@ -65,7 +65,7 @@ func (s *suite) createMixed(t *testing.T) {
 	wantEntry(t, configs["contract-mixed-default"], minInSync, "2", true)
 }
 
-func (s *suite) wantMinInSync(t *testing.T, made client.CreatedTopic, want string) {
+func (s *suite) wantMinInSync(t *testing.T, made kafkaclient.CreatedTopic, want string) {
 	t.Helper()
 	if made.Entries[minInSync].Value != want {
 		t.Errorf("created with %s=%q, want %q", minInSync, made.Entries[minInSync].Value, want)
@@ -74,7 +74,7 @@ func (s *suite) wantMinInSync(t *testing.T, made client.CreatedTopic, want strin
 
 func (s *suite) createBad(t *testing.T) {
 	s.create(t, "contract-bad.there")
-	created, err := s.client.CreateTopics(t.Context(), []client.NewTopic{
+	created, err := s.client.CreateTopics(t.Context(), []kafkaclient.NewTopic{
 		{Name: "contract-bad.there", Partitions: 1, ReplicationFactor: 1},
 		{Name: "contract-bad_there", Partitions: 1, ReplicationFactor: 1},
 		{Name: "contract-bad-rf", Partitions: 1, ReplicationFactor: 100},
@@ -85,16 +85,16 @@ func (s *suite) createBad(t *testing.T) {
 		t.Fatal(err)
 	}
 	wantErrors(t, createErrors(created), map[string]error{
-		"contract-bad.there":      client.ErrTopicExists,
-		"contract-bad_there":      client.ErrInvalidTopic,
-		"contract-bad-rf":         client.ErrInvalidReplicationFactor,
-		"contract-bad-partitions": client.ErrInvalidPartitions,
+		"contract-bad.there":      kafkaclient.ErrTopicExists,
+		"contract-bad_there":      kafkaclient.ErrInvalidTopic,
+		"contract-bad-rf":         kafkaclient.ErrInvalidReplicationFactor,
+		"contract-bad-partitions": kafkaclient.ErrInvalidPartitions,
 		"contract-bad-good":       nil,
 	})
 	if !s.traits.ChecksOptions {
 		return
 	}
-	created, err = s.client.CreateTopics(t.Context(), []client.NewTopic{
+	created, err = s.client.CreateTopics(t.Context(), []kafkaclient.NewTopic{
 		{Name: "contract-bad-no-replica", Partitions: 1, ReplicationFactor: 0},
 		{Name: "contract-bad/name", Partitions: 1, ReplicationFactor: 1},
 		{Name: "contract-bad-value", Partitions: 1, ReplicationFactor: 1, Config: map[string]string{"retention.ms": "soon"}},
@@ -104,10 +104,10 @@ func (s *suite) createBad(t *testing.T) {
 		t.Fatal(err)
 	}
 	wantErrors(t, createErrors(created), map[string]error{
-		"contract-bad-no-replica": client.ErrInvalidReplicationFactor,
-		"contract-bad/name":       client.ErrInvalidTopic,
-		"contract-bad-value":      client.ErrInvalidConfig,
-		"contract-bad-option":     client.ErrInvalidConfig,
+		"contract-bad-no-replica": kafkaclient.ErrInvalidReplicationFactor,
+		"contract-bad/name":       kafkaclient.ErrInvalidTopic,
+		"contract-bad-value":      kafkaclient.ErrInvalidConfig,
+		"contract-bad-option":     kafkaclient.ErrInvalidConfig,
 	})
 	if e := created["contract-bad-value"].Err; !strings.Contains(e.Error(), "soon") {
 		t.Errorf("the error lost Kafka's own message: %v", e)
@@ -125,7 +125,7 @@ func (s *suite) describeUnknown(t *testing.T) {
 	for name, d := range seen {
 		got[name] = d.Err
 	}
-	wantErrors(t, got, map[string]error{"contract-known": nil, "contract-unknown": client.ErrUnknownTopic})
+	wantErrors(t, got, map[string]error{"contract-known": nil, "contract-unknown": kafkaclient.ErrUnknownTopic})
 
 	configs, err := s.client.DescribeTopicConfigs(t.Context(), names)
 	if err != nil {
@@ -135,14 +135,14 @@ func (s *suite) describeUnknown(t *testing.T) {
 	for name, c := range configs {
 		got[name] = c.Err
 	}
-	wantErrors(t, got, map[string]error{"contract-known": nil, "contract-unknown": client.ErrUnknownTopic})
+	wantErrors(t, got, map[string]error{"contract-known": nil, "contract-unknown": kafkaclient.ErrUnknownTopic})
 
 	// A describe must not have created it.
 	seen, err = s.client.DescribeTopics(t.Context(), []string{"contract-unknown"})
 	if err != nil {
 		t.Fatal(err)
 	}
-	if err := seen["contract-unknown"].Err; !errors.Is(err, client.ErrUnknownTopic) {
+	if err := seen["contract-unknown"].Err; !errors.Is(err, kafkaclient.ErrUnknownTopic) {
 		t.Errorf("described again: %v, want that it is unknown", err)
 	}
 }
@@ -167,7 +167,7 @@ func (s *suite) values(t *testing.T) {
 	if !s.traits.NormalisesValues {
 		kept = given
 	}
-	created, err := s.client.CreateTopics(t.Context(), []client.NewTopic{{Name: "contract-values", Partitions: 1, ReplicationFactor: 1, Config: given}})
+	created, err := s.client.CreateTopics(t.Context(), []kafkaclient.NewTopic{{Name: "contract-values", Partitions: 1, ReplicationFactor: 1, Config: given}})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -182,18 +182,18 @@ func (s *suite) values(t *testing.T) {
 		wantEntry(t, config, option, value, true)
 		if s.traits.TellsDefaults {
 			// The answer to the creation repeats the values as they were given.
-			wantEntry(t, client.TopicConfig{Entries: created["contract-values"].Entries}, option, given[option], true)
+			wantEntry(t, kafkaclient.TopicConfig{Entries: created["contract-values"].Entries}, option, given[option], true)
 		}
 	}
-	types := map[string]client.ConfigType{
-		"retention.ms":   client.ConfigTypeLong,
-		"segment.bytes":  client.ConfigTypeInt,
-		"cleanup.policy": client.ConfigTypeList,
+	types := map[string]kafkaclient.ConfigType{
+		"retention.ms":   kafkaclient.ConfigTypeLong,
+		"segment.bytes":  kafkaclient.ConfigTypeInt,
+		"cleanup.policy": kafkaclient.ConfigTypeList,
 	}
 	if s.traits.ChecksOptions {
-		types["preallocate"] = client.ConfigTypeBoolean
-		types["min.cleanable.dirty.ratio"] = client.ConfigTypeDouble
-		types["compression.type"] = client.ConfigTypeString
+		types["preallocate"] = kafkaclient.ConfigTypeBoolean
+		types["min.cleanable.dirty.ratio"] = kafkaclient.ConfigTypeDouble
+		types["compression.type"] = kafkaclient.ConfigTypeString
 	}
 	for option, want := range types {
 		if got := config.Entries[option].Type; got != want {
@@ -204,22 +204,22 @@ func (s *suite) values(t *testing.T) {
 
 func (s *suite) alter(t *testing.T) {
 	s.create(t, "contract-alter-a", "contract-alter-b")
-	changes := []client.TopicConfigChange{
-		{Name: "contract-alter-a", Ops: []client.ConfigOp{{Name: "retention.ms", Value: "5000"}, {Name: "segment.bytes", Value: "1048576"}}},
-		{Name: "contract-alter-b", Ops: []client.ConfigOp{{Name: "cleanup.policy", Value: "compact"}}},
-		{Name: "contract-alter-none", Ops: []client.ConfigOp{{Name: "cleanup.policy", Value: "compact"}}},
+	changes := []kafkaclient.TopicConfigChange{
+		{Name: "contract-alter-a", Ops: []kafkaclient.ConfigOp{{Name: "retention.ms", Value: "5000"}, {Name: "segment.bytes", Value: "1048576"}}},
+		{Name: "contract-alter-b", Ops: []kafkaclient.ConfigOp{{Name: "cleanup.policy", Value: "compact"}}},
+		{Name: "contract-alter-none", Ops: []kafkaclient.ConfigOp{{Name: "cleanup.policy", Value: "compact"}}},
 	}
 	got, err := s.client.AlterTopicConfigs(t.Context(), changes)
 	if err != nil {
 		t.Fatal(err)
 	}
 	s.wantCalls(t, map[string]int{"IncrementalAlterConfigs": 1})
-	wantErrors(t, got, map[string]error{"contract-alter-a": nil, "contract-alter-b": nil, "contract-alter-none": client.ErrUnknownTopic})
+	wantErrors(t, got, map[string]error{"contract-alter-a": nil, "contract-alter-b": nil, "contract-alter-none": kafkaclient.ErrUnknownTopic})
 	s.configs(t, "contract-alter-a", map[string]string{"retention.ms": "5000", "segment.bytes": "1048576"})
 	s.configs(t, "contract-alter-b", map[string]string{"cleanup.policy": "compact"})
 
-	got, err = s.client.AlterTopicConfigs(t.Context(), []client.TopicConfigChange{
-		{Name: "contract-alter-a", Ops: []client.ConfigOp{{Name: "retention.ms", Delete: true}, {Name: "segment.bytes", Value: "2097152"}}},
+	got, err = s.client.AlterTopicConfigs(t.Context(), []kafkaclient.TopicConfigChange{
+		{Name: "contract-alter-a", Ops: []kafkaclient.ConfigOp{{Name: "retention.ms", Delete: true}, {Name: "segment.bytes", Value: "2097152"}}},
 	})
 	if err != nil {
 		t.Fatal(err)
@@ -269,7 +269,7 @@ func (s *suite) some(t *testing.T, name string, set map[string]string) {
 
 func (s *suite) grow(t *testing.T) {
 	s.create(t, "contract-grow-a", "contract-grow-b", "contract-grow-same")
-	got, err := s.client.CreatePartitions(t.Context(), []client.PartitionGrowth{
+	got, err := s.client.CreatePartitions(t.Context(), []kafkaclient.PartitionGrowth{
 		{Name: "contract-grow-a", Total: 3},
 		{Name: "contract-grow-b", Total: 7},
 		{Name: "contract-grow-same", Total: 1},
@@ -279,7 +279,7 @@ func (s *suite) grow(t *testing.T) {
 		t.Fatal(err)
 	}
 	s.wantCalls(t, map[string]int{"CreatePartitions": 1})
-	same := client.ErrInvalidPartitions
+	same := kafkaclient.ErrInvalidPartitions
 	if !s.traits.RefusesSameCount {
 		same = nil
 	}
@@ -287,7 +287,7 @@ func (s *suite) grow(t *testing.T) {
 		"contract-grow-a":    nil,
 		"contract-grow-b":    nil,
 		"contract-grow-same": same,
-		"contract-grow-none": client.ErrUnknownTopic,
+		"contract-grow-none": kafkaclient.ErrUnknownTopic,
 	})
 	want := map[string]int{"contract-grow-a": 3, "contract-grow-b": 7, "contract-grow-same": 1}
 	Eventually(t, func(ctx context.Context) error {
@@ -310,10 +310,10 @@ func (s *suite) validateGrowth(t *testing.T) {
 	const more, same, fewer, none = "contract-validate-more", "contract-validate-same", "contract-validate-fewer", "contract-validate-none"
 	s.create(t, more, same, fewer)
 	s.growTo(t, fewer, 3)
-	growth := []client.PartitionGrowth{{Name: more, Total: 3}, {Name: fewer, Total: 2}, {Name: none, Total: 2}}
-	want := map[string]error{more: nil, fewer: client.ErrInvalidPartitions, none: client.ErrUnknownTopic}
+	growth := []kafkaclient.PartitionGrowth{{Name: more, Total: 3}, {Name: fewer, Total: 2}, {Name: none, Total: 2}}
+	want := map[string]error{more: nil, fewer: kafkaclient.ErrInvalidPartitions, none: kafkaclient.ErrUnknownTopic}
 	if s.traits.RefusesSameCount {
-		growth, want[same] = append(growth, client.PartitionGrowth{Name: same, Total: 1}), client.ErrInvalidPartitions
+		growth, want[same] = append(growth, kafkaclient.PartitionGrowth{Name: same, Total: 1}), kafkaclient.ErrInvalidPartitions
 	}
 	got, err := s.client.ValidatePartitions(t.Context(), growth)
 	if err != nil {
@@ -330,7 +330,7 @@ func (s *suite) validateGrowth(t *testing.T) {
 
 func (s *suite) growTo(t *testing.T, name string, total int32) {
 	t.Helper()
-	got, err := s.client.CreatePartitions(t.Context(), []client.PartitionGrowth{{Name: name, Total: total}})
+	got, err := s.client.CreatePartitions(t.Context(), []kafkaclient.PartitionGrowth{{Name: name, Total: total}})
 	if err := errors.Join(err, got[name]); err != nil {
 		t.Fatal(err)
 	}
@@ -346,13 +346,13 @@ func (s *suite) replicas(t *testing.T) {
 		t.Errorf("the cluster is described with the ID %q, and has %q (%v)", cluster.ClusterID, id, err)
 	}
 	brokers := int16(len(cluster.Brokers))
-	created, err := s.client.CreateTopics(t.Context(), []client.NewTopic{
+	created, err := s.client.CreateTopics(t.Context(), []kafkaclient.NewTopic{
 		{Name: all, Partitions: 2, ReplicationFactor: brokers}, {Name: more, Partitions: 2, ReplicationFactor: brokers + 1},
 	})
 	if err != nil {
 		t.Fatal(err)
 	}
-	wantErrors(t, createErrors(created), map[string]error{all: nil, more: client.ErrInvalidReplicationFactor})
+	wantErrors(t, createErrors(created), map[string]error{all: nil, more: kafkaclient.ErrInvalidReplicationFactor})
 	described := s.described(t, all, created[all].ID)
 	wantReplicas(t, all, described, int(brokers))
 	for _, id := range described.Partitions[0].Replicas {
@@ -363,7 +363,7 @@ func (s *suite) replicas(t *testing.T) {
 }
 
 // described waits until the topic with this ID has the name.
-func (s *suite) described(t *testing.T, name, id string) (d client.TopicDescription) {
+func (s *suite) described(t *testing.T, name, id string) (d kafkaclient.TopicDescription) {
 	t.Helper()
 	Eventually(t, func(ctx context.Context) error {
 		seen, err := s.client.DescribeTopics(ctx, []string{name})
@@ -379,7 +379,7 @@ func (s *suite) recreate(t *testing.T) {
 	const name = "contract-recreated"
 	old := s.createWith(t, name, map[string]string{"cleanup.policy": "compact"})
 	// The ID alone says which topic is meant.
-	got, err := s.client.DeleteTopics(t.Context(), []client.TopicDeletion{{Name: "contract-misnamed", ID: old.ID}})
+	got, err := s.client.DeleteTopics(t.Context(), []kafkaclient.TopicDeletion{{Name: "contract-misnamed", ID: old.ID}})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -389,20 +389,20 @@ func (s *suite) recreate(t *testing.T) {
 		t.Errorf("both topics have the ID %s", old.ID)
 	}
 	s.configs(t, name, map[string]string{})
-	if got, err = s.client.DeleteTopics(t.Context(), []client.TopicDeletion{{Name: name, ID: old.ID}}); err != nil {
+	if got, err = s.client.DeleteTopics(t.Context(), []kafkaclient.TopicDeletion{{Name: name, ID: old.ID}}); err != nil {
 		t.Fatal(err)
 	}
-	wantErrors(t, got, map[string]error{name: client.ErrUnknownTopicID})
-	if got, err = s.client.DeleteTopics(t.Context(), []client.TopicDeletion{{Name: name, ID: again.ID}}); err != nil {
+	wantErrors(t, got, map[string]error{name: kafkaclient.ErrUnknownTopicID})
+	if got, err = s.client.DeleteTopics(t.Context(), []kafkaclient.TopicDeletion{{Name: name, ID: again.ID}}); err != nil {
 		t.Fatal(err)
 	}
 	wantErrors(t, got, map[string]error{name: nil})
 }
 
 // createWith makes a topic with options, and waits until it shows.
-func (s *suite) createWith(t *testing.T, name string, options map[string]string) client.CreatedTopic {
+func (s *suite) createWith(t *testing.T, name string, options map[string]string) kafkaclient.CreatedTopic {
 	t.Helper()
-	created, err := s.client.CreateTopics(t.Context(), []client.NewTopic{{Name: name, Partitions: 1, ReplicationFactor: 1, Config: options}})
+	created, err := s.client.CreateTopics(t.Context(), []kafkaclient.NewTopic{{Name: name, Partitions: 1, ReplicationFactor: 1, Config: options}})
 	if err := errors.Join(err, created[name].Err); err != nil {
 		t.Fatal(err)
 	}
@@ -412,10 +412,10 @@ func (s *suite) createWith(t *testing.T, name string, options map[string]string)
 
 func (s *suite) badNames(t *testing.T) {
 	want := map[string]error{}
-	var topics []client.NewTopic
+	var topics []kafkaclient.NewTopic
 	for _, name := range []string{"contract name", "contract-é", ".", "..", strings.Repeat("c", 250)} {
-		want[name] = client.ErrInvalidTopic
-		topics = append(topics, client.NewTopic{Name: name, Partitions: 1, ReplicationFactor: 1})
+		want[name] = kafkaclient.ErrInvalidTopic
+		topics = append(topics, kafkaclient.NewTopic{Name: name, Partitions: 1, ReplicationFactor: 1})
 	}
 	created, err := s.client.CreateTopics(t.Context(), topics)
 	if err != nil {
@@ -432,7 +432,7 @@ func (s *suite) badNames(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, name := range names {
-		if !errors.Is(seen[name].Err, client.ErrInvalidTopic) || !errors.Is(configs[name].Err, client.ErrInvalidTopic) {
+		if !errors.Is(seen[name].Err, kafkaclient.ErrInvalidTopic) || !errors.Is(configs[name].Err, kafkaclient.ErrInvalidTopic) {
 			t.Errorf("%q is described with %v, and its options with %v", name, seen[name].Err, configs[name].Err)
 		}
 	}
@@ -443,16 +443,16 @@ func (s *suite) badNames(t *testing.T) {
 func (s *suite) repeated(t *testing.T) {
 	const twice, option, once = "contract-twice", "contract-twice-option", "contract-once"
 	s.create(t, twice, option, once)
-	changes := []client.TopicConfigChange{
-		{Name: twice, Ops: []client.ConfigOp{set("retention.ms", "1")}}, {Name: twice, Ops: []client.ConfigOp{set("flush.ms", "1")}},
-		{Name: option, Ops: []client.ConfigOp{set("retention.ms", "1"), remove("retention.ms")}},
-		{Name: once, Ops: []client.ConfigOp{set("retention.ms", "1")}},
+	changes := []kafkaclient.TopicConfigChange{
+		{Name: twice, Ops: []kafkaclient.ConfigOp{set("retention.ms", "1")}}, {Name: twice, Ops: []kafkaclient.ConfigOp{set("flush.ms", "1")}},
+		{Name: option, Ops: []kafkaclient.ConfigOp{set("retention.ms", "1"), remove("retention.ms")}},
+		{Name: once, Ops: []kafkaclient.ConfigOp{set("retention.ms", "1")}},
 	}
 	got, err := s.client.AlterTopicConfigs(t.Context(), changes)
 	if err != nil {
 		t.Fatal(err)
 	}
-	wantErrors(t, got, map[string]error{twice: client.ErrInvalidRequest, option: client.ErrInvalidRequest, once: nil})
+	wantErrors(t, got, map[string]error{twice: kafkaclient.ErrInvalidRequest, option: kafkaclient.ErrInvalidRequest, once: nil})
 	s.configs(t, once, map[string]string{"retention.ms": "1"})
 	s.configs(t, twice, map[string]string{})
 }
@@ -467,15 +467,15 @@ func (s *suite) atRest(t *testing.T) {
 
 func (s *suite) closed(t *testing.T) {
 	s.client.Close()
-	if _, err := s.client.DescribeTopics(t.Context(), []string{"contract-known"}); !errors.Is(err, client.ErrClosed) {
-		t.Errorf("got %v, want %v", err, client.ErrClosed)
+	if _, err := s.client.DescribeTopics(t.Context(), []string{"contract-known"}); !errors.Is(err, kafkaclient.ErrClosed) {
+		t.Errorf("got %v, want %v", err, kafkaclient.ErrClosed)
 	}
 }
 
 func (s *suite) delete(t *testing.T) {
 	s.create(t, "contract-delete-a", "contract-delete-b", "contract-delete-kept")
 	b := s.id(t, "contract-delete-b")
-	got, err := s.client.DeleteTopics(t.Context(), []client.TopicDeletion{
+	got, err := s.client.DeleteTopics(t.Context(), []kafkaclient.TopicDeletion{
 		{Name: "contract-delete-a"}, {Name: "contract-delete-none"}, {Name: "contract-delete-b", ID: b}, {Name: "contract-delete-a"},
 		// Another topic than the one that has the name.
 		{Name: "contract-delete-kept", ID: "AAAAAAAAAAAAAAAAAAAAAQ"},
@@ -484,14 +484,14 @@ func (s *suite) delete(t *testing.T) {
 		t.Fatal(err)
 	}
 	s.wantCalls(t, map[string]int{"DeleteTopics": 1})
-	wantErrors(t, got, map[string]error{"contract-delete-a": nil, "contract-delete-b": nil, "contract-delete-none": client.ErrUnknownTopic, "contract-delete-kept": client.ErrUnknownTopicID})
+	wantErrors(t, got, map[string]error{"contract-delete-a": nil, "contract-delete-b": nil, "contract-delete-none": kafkaclient.ErrUnknownTopic, "contract-delete-kept": kafkaclient.ErrUnknownTopicID})
 	Eventually(t, func(ctx context.Context) error {
 		seen, err := s.client.DescribeTopics(ctx, []string{"contract-delete-a", "contract-delete-b", "contract-delete-kept"})
 		if err != nil {
 			return err
 		}
 		for _, gone := range []string{"contract-delete-a", "contract-delete-b"} {
-			if !errors.Is(seen[gone].Err, client.ErrUnknownTopic) {
+			if !errors.Is(seen[gone].Err, kafkaclient.ErrUnknownTopic) {
 				return fmt.Errorf("%s is still there", gone)
 			}
 		}

@@ -9,7 +9,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kerr"
 
-	client "github.com/sluice-kafka/sluice/internal/kafka"
+	kafkaclient "github.com/sluice-kafka/sluice/internal/kafka"
 )
 
 // Call is one that the cluster is asked.
@@ -84,13 +84,13 @@ func answer[T any](ctx context.Context, c *Cluster, name string, do func() (T, e
 	}
 	out, err := do()
 	if fault.Lost {
-		return none, cmp.Or(fault.Err, fmt.Errorf("%s: %w", name, client.ErrTimeout))
+		return none, cmp.Or(fault.Err, fmt.Errorf("%s: %w", name, kafkaclient.ErrTimeout))
 	}
 	return out, err
 }
 
 func kafkaError(code *kerr.Error, message string) error {
-	return &client.Error{Code: code.Code, Name: code.Message, Message: message}
+	return &kafkaclient.Error{Code: code.Code, Name: code.Message, Message: message}
 }
 
 func (c *Cluster) registered(id int32) (*broker, error) {
@@ -104,7 +104,7 @@ func (c *Cluster) running(id int32) (*broker, error) {
 	if b := c.broker(id); b != nil && b.up {
 		return b, nil
 	}
-	return nil, fmt.Errorf("broker %d: %w", id, client.ErrUnreachable)
+	return nil, fmt.Errorf("broker %d: %w", id, kafkaclient.ErrUnreachable)
 }
 
 func (p *partition) name() string { return partitionName(p.topic.name, p.id) }

@@ -9,7 +9,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 	testingclock "k8s.io/utils/clock/testing"
 
-	client "github.com/sluice-kafka/sluice/internal/kafka"
+	kafkaclient "github.com/sluice-kafka/sluice/internal/kafka"
 	"github.com/sluice-kafka/sluice/internal/kafka/observed"
 	"github.com/sluice-kafka/sluice/internal/rebalance/executor"
 	"github.com/sluice-kafka/sluice/internal/rebalance/proposal"
@@ -181,7 +181,7 @@ func TestListsThatNameCordonedBrokersAreRefused(t *testing.T) {
 	c := cluster(simulated.Options{Brokers: brokers(4, 0)})
 	c.Create("t", [][]int32{{0, 1, 2}})
 	c.Cordon(2, "*")
-	if err := reassign(t, c, "t", 0, 0, 3, 2); !errors.Is(err, client.ErrInvalidReplicaAssignment) {
+	if err := reassign(t, c, "t", 0, 0, 3, 2); !errors.Is(err, kafkaclient.ErrInvalidReplicaAssignment) {
 		t.Errorf("got %v", err)
 	}
 	if err := reassign(t, c, "t", 0, 0, 3, 1); err != nil {
@@ -225,7 +225,7 @@ func TestADeadBrokerLeadsNothing(t *testing.T) {
 	if p := partition(t, c, "alone", 0); p.Leader != -1 || len(p.InSync) != 0 {
 		t.Errorf("got %+v", p)
 	}
-	if _, err := c.Replicas(t.Context(), 0); !errors.Is(err, client.ErrUnreachable) {
+	if _, err := c.Replicas(t.Context(), 0); !errors.Is(err, kafkaclient.ErrUnreachable) {
 		t.Errorf("got %v", err)
 	}
 	c.Start(0)
@@ -326,7 +326,7 @@ func TestFaults(t *testing.T) {
 		t.Errorf("got %v", err)
 	}
 	want(t, c, []int32{0}, []int32{0}, nil, nil)
-	if _, err := c.Reassign(t.Context(), lists); !errors.Is(err, client.ErrTimeout) {
+	if _, err := c.Reassign(t.Context(), lists); !errors.Is(err, kafkaclient.ErrTimeout) {
 		t.Errorf("got %v", err)
 	}
 	want(t, c, []int32{0, 1}, []int32{0}, []int32{1}, nil)

@@ -8,7 +8,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	client "github.com/sluice-kafka/sluice/internal/kafka"
+	kafkaclient "github.com/sluice-kafka/sluice/internal/kafka"
 	"github.com/sluice-kafka/sluice/internal/kafka/observed"
 	"github.com/sluice-kafka/sluice/test/kafka/simulated"
 )
@@ -155,9 +155,9 @@ func TestListsAreShownLateAndCanBeRefused(t *testing.T) {
 		refusal, want error
 		left          int
 	}{
-		{simulated.Denied("ALTER_CONFIGS on the topic"), client.ErrAuthorization, 2},
-		{simulated.Forbidden("no throttles"), client.ErrPolicyViolation, 2},
-		{nil, client.ErrTimeout, 1},
+		{simulated.Denied("ALTER_CONFIGS on the topic"), kafkaclient.ErrAuthorization, 2},
+		{simulated.Forbidden("no throttles"), kafkaclient.ErrPolicyViolation, 2},
+		{nil, kafkaclient.ErrTimeout, 1},
 	} {
 		c.RefuseLists("t", step.refusal)
 		answers, err := c.RemoveThrottledReplicas(t.Context(), map[string]observed.ThrottledReplicas{"t": {Leaders: []string{"0:1"}}})

@@ -14,7 +14,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kerr"
 
-	client "github.com/sluice-kafka/sluice/internal/kafka"
+	kafkaclient "github.com/sluice-kafka/sluice/internal/kafka"
 	"github.com/sluice-kafka/sluice/internal/kafka/observed"
 )
 
@@ -85,7 +85,7 @@ func (l list) append(entries []string) (list, error) {
 			continue
 		}
 		if length+len(",")+len(e) > maxList {
-			full = client.ErrThrottledReplicasFull
+			full = kafkaclient.ErrThrottledReplicasFull
 			continue
 		}
 		there[e] = true
@@ -176,7 +176,7 @@ func (c *Cluster) AddThrottledReplicas(ctx context.Context, replicas map[string]
 		leaders, err1 := t.throttled.leaders.append(r.Leaders)
 		followers, err2 := t.throttled.followers.append(r.Followers)
 		err := errors.Join(err1, err2)
-		if err == nil || errors.Is(err, client.ErrThrottledReplicasFull) {
+		if err == nil || errors.Is(err, kafkaclient.ErrThrottledReplicasFull) {
 			c.setLists(t, throttled{leaders, followers})
 		}
 		return err
@@ -191,7 +191,7 @@ func (c *Cluster) RemoveThrottledReplicas(ctx context.Context, replicas map[stri
 		v := c.views[0]
 		v.hear(c.at)
 		if shown := v.lists[t]; v.behind > clientWaits && (shown.leaders.loses(r.Leaders) || shown.followers.loses(r.Followers)) {
-			return fmt.Errorf("topic %q: %w: the brokers do not show yet which entries are left", t.name, client.ErrTimeout)
+			return fmt.Errorf("topic %q: %w: the brokers do not show yet which entries are left", t.name, kafkaclient.ErrTimeout)
 		}
 		return nil
 	})

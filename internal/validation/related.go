@@ -11,7 +11,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/validation/topic"
 )
 
-// Source finds the neighbours of an object. The webhooks ask the cache of the manager,
+// Source finds the related objects of an object. The webhooks ask the cache of the manager,
 // `sluice validate` the files. An error means that something could not be read, not
 // that it does not exist.
 type Source interface {
@@ -19,21 +19,21 @@ type Source interface {
 	Kafka(ctx context.Context, namespace, name string) (*apiv1.Kafka, error)
 	// Cluster returns the fields Pools, AllPools, SameSource and Observed for the Kafka
 	// with that name. kafka is nil if it is unknown.
-	Cluster(ctx context.Context, namespace, name string, kafka *apiv1.Kafka) (rule.Neighbours, error)
+	Cluster(ctx context.Context, namespace, name string, kafka *apiv1.Kafka) (rule.Related, error)
 	// Clusters returns the names of the clusters that an object can belong to; nil if a Kafka has the
 	// name in its label strimzi.io/cluster.
 	Clusters(ctx context.Context, object metav1.Object) ([]string, error)
 	// Topics returns the fields Topics, External, ReplicasEngine and Alterable.
-	Topics(ctx context.Context, topic *apiv1.KafkaTopic) (rule.Neighbours, error)
+	Topics(ctx context.Context, topic *apiv1.KafkaTopic) (rule.Related, error)
 	// PoolsWithPodNames returns the node pools whose pods have the names of this one's.
 	PoolsWithPodNames(ctx context.Context, pool *apiv1.KafkaNodePool) ([]apiv1.KafkaNodePool, error)
 	// HasTemplate reports whether a KafkaRebalance exists and is a template.
 	HasTemplate(ctx context.Context, namespace, name string) (exists, known bool, err error)
 }
 
-// FindNeighbours returns the neighbours that the rules need to judge an object; old is
+// FindRelated returns the related objects that the rules need to judge an object; old is
 // its version before an update, nil on creation.
-func FindNeighbours(ctx context.Context, s Source, object, old metav1.Object) (rule.Neighbours, error) {
+func FindRelated(ctx context.Context, s Source, object, old metav1.Object) (rule.Related, error) {
 	cluster := object.GetLabels()[apiv1.LabelCluster]
 	switch o := object.(type) {
 	case *apiv1.Kafka:
@@ -52,10 +52,10 @@ func FindNeighbours(ctx context.Context, s Source, object, old metav1.Object) (r
 			return withKafka(ctx, s, o, cluster)
 		}
 	}
-	return rule.Neighbours{}, nil
+	return rule.Related{}, nil
 }
 
-func ofKafka(ctx context.Context, s Source, k *apiv1.Kafka) (rule.Neighbours, error) {
+func ofKafka(ctx context.Context, s Source, k *apiv1.Kafka) (rule.Related, error) {
 	n, err := s.Cluster(ctx, k.Namespace, k.Name, k)
 	if err != nil || k.Spec.CruiseControl == nil {
 		return n, err
@@ -79,11 +79,11 @@ func ofKafka(ctx context.Context, s Source, k *apiv1.Kafka) (rule.Neighbours, er
 	return n, nil
 }
 
-// withKafka returns the neighbours that belong to the cluster of an object, its Kafka among them.
-func withKafka(ctx context.Context, s Source, object metav1.Object, cluster string) (rule.Neighbours, error) {
+// withKafka returns the related objects that belong to the cluster of an object, its Kafka among them.
+func withKafka(ctx context.Context, s Source, object metav1.Object, cluster string) (rule.Related, error) {
 	kafka, err := s.Kafka(ctx, object.GetNamespace(), cluster)
 	if err != nil {
-		return rule.Neighbours{}, err
+		return rule.Related{}, err
 	}
 	n, err := s.Cluster(ctx, object.GetNamespace(), cluster, kafka)
 	if err == nil && kafka == nil {
@@ -93,7 +93,7 @@ func withKafka(ctx context.Context, s Source, object metav1.Object, cluster stri
 	return n, err
 }
 
-func ofPool(ctx context.Context, s Source, p *apiv1.KafkaNodePool, cluster string) (rule.Neighbours, error) {
+func ofPool(ctx context.Context, s Source, p *apiv1.KafkaNodePool, cluster string) (rule.Related, error) {
 	n, err := withKafka(ctx, s, p, cluster)
 	if err != nil {
 		return n, err
@@ -102,7 +102,7 @@ func ofPool(ctx context.Context, s Source, p *apiv1.KafkaNodePool, cluster strin
 	return n, err
 }
 
-func ofTopic(ctx context.Context, s Source, t, old *apiv1.KafkaTopic, cluster string) (rule.Neighbours, error) {
+func ofTopic(ctx context.Context, s Source, t, old *apiv1.KafkaTopic, cluster string) (rule.Related, error) {
 	n, err := s.Topics(ctx, t)
 	if err != nil || n.External {
 		return n, err // a Kafka with the same name is another one

@@ -7,9 +7,9 @@ import (
 	"github.com/sluice-kafka/sluice/internal/topic/topicplan"
 )
 
-// Neighbours are the objects that rules compare a judged one with, as far as they
+// Related are the objects that rules compare a judged one with, as far as they
 // are known.
-type Neighbours struct {
+type Related struct {
 	// Kafka that a topic or a node pool belongs to; nil if it is unknown.
 	Kafka *apiv1.Kafka
 	// External reports that a topic belongs to a Kafka cluster outside of Kubernetes,
@@ -49,7 +49,7 @@ type Neighbours struct {
 }
 
 // Brokers returns the IDs of the brokers of the cluster; nil if they are unknown.
-func (n *Neighbours) Brokers() map[int32]bool {
+func (n *Related) Brokers() map[int32]bool {
 	if n.Observed != nil {
 		return n.Observed.IDs()
 	}
@@ -73,7 +73,7 @@ func (n *Neighbours) Brokers() map[int32]bool {
 
 // PoolsWith returns the pools of the cluster with the judged one in place of its
 // stored version, without those that are being deleted.
-func (n *Neighbours) PoolsWith(pool *apiv1.KafkaNodePool) []*apiv1.KafkaNodePool {
+func (n *Related) PoolsWith(pool *apiv1.KafkaNodePool) []*apiv1.KafkaNodePool {
 	all := make([]*apiv1.KafkaNodePool, 1, len(n.Pools)+1)
 	all[0] = pool
 	for i := range n.Pools {
@@ -87,7 +87,7 @@ func (n *Neighbours) PoolsWith(pool *apiv1.KafkaNodePool) []*apiv1.KafkaNodePool
 // Assign returns the node IDs that the operator would assign to the nodes of pools,
 // by the name of the pool. wasBroker reports whether the current nodes of a pool are
 // brokers.
-func (n *Neighbours) Assign(pools []*apiv1.KafkaNodePool, wasBroker func(*apiv1.KafkaNodePool) bool) map[string]nodepool.Assignment {
+func (n *Related) Assign(pools []*apiv1.KafkaNodePool, wasBroker func(*apiv1.KafkaNodePool) bool) map[string]nodepool.Assignment {
 	list := make([]nodepool.Pool, 0, len(pools))
 	for _, p := range pools {
 		list = append(list, nodepool.Desired(p, nodepool.ValidIDs(p.Status.NodeIDs), wasBroker(p)))
