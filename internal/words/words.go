@@ -1,7 +1,10 @@
-// Package words helps to write the messages of rules.
+// Package words writes the parts that many messages have: numbers with their nouns, sizes, lists and shortened
+// strings. It imports only the standard library, so that every package can use it.
 package words
 
 import (
+	"fmt"
+	"math"
 	"strconv"
 	"strings"
 	"unicode"
@@ -25,13 +28,32 @@ func Printable(s string) string {
 	return b.String()
 }
 
+// ellipsis stands for what was cut off.
+const ellipsis = "…"
+
 // CutEnd shortens a string to a number of characters by cutting off its end.
 func CutEnd(s string, limit int) string {
 	r := []rune(s)
 	if len(r) <= limit {
 		return s
 	}
-	return string(r[:limit-1]) + "…"
+	return string(r[:limit-1]) + ellipsis
+}
+
+// CutAfter keeps a number of characters of a string. Unlike in CutEnd, the sign for the rest does not count.
+func CutAfter(s string, keep int) string {
+	if r := []rune(s); len(r) > keep {
+		return string(r[:keep]) + ellipsis
+	}
+	return s
+}
+
+// CutBytes shortens a string to a number of bytes by cutting off its end, without splitting a character.
+func CutBytes(s string, limit int) string {
+	if len(s) <= limit {
+		return s
+	}
+	return strings.ToValidUTF8(s[:limit-len(ellipsis)], "") + ellipsis
 }
 
 // CutMiddle shortens a string to a number of characters by leaving out its middle.
@@ -42,7 +64,7 @@ func CutMiddle(s string, limit int) string {
 	}
 	head := (limit - 1) / 2
 	tail := limit - 1 - head
-	return string(r[:head]) + "…" + string(r[len(r)-tail:])
+	return string(r[:head]) + ellipsis + string(r[len(r)-tail:])
 }
 
 // Quote quotes a value and limits its length.
@@ -50,13 +72,39 @@ func Quote(s string) string {
 	return strconv.Quote(CutMiddle(s, 80))
 }
 
-// List joins names; of very many only the first few.
-func List(names []string) string {
-	const few = 5
-	if len(names) <= few {
-		return strings.Join(names, ", ")
+// Limits of lists.
+const (
+	// Few is the usual limit.
+	Few = 5
+	// All leaves nothing out.
+	All = math.MaxInt
+)
+
+// Join is strings.Join for anything that fmt prints.
+func Join[T any](items []T, separator string) string {
+	texts := make([]string, len(items))
+	for i, item := range items {
+		texts[i] = fmt.Sprint(item)
 	}
-	return strings.Join(names[:few], ", ") + " and " + strconv.Itoa(len(names)-few) + " more"
+	return strings.Join(texts, separator)
+}
+
+// List names items up to a limit, and counts the others: "a, b and 3 more".
+func List[T any](items []T, limit int) string {
+	if len(items) <= limit {
+		return Join(items, ", ")
+	}
+	return Join(items[:limit], ", ") + " and " + strconv.Itoa(len(items)-limit) + " more"
+}
+
+// Named is a List after its noun: "topic a", or "topics a, b and 3 more".
+func Named[T any](noun string, items []T, limit int) string {
+	return plural(len(items), noun) + " " + List(items, limit)
+}
+
+// Brokers names brokers by their IDs: "broker 1", or "brokers 1, 2 and 3 more".
+func Brokers(ids []int32, limit int) string {
+	return Named("broker", ids, limit)
 }
 
 // OneOf joins words as a choice.
@@ -67,24 +115,16 @@ func OneOf(all []string) string {
 	return strings.Join(all[:len(all)-1], ", ") + " or " + all[len(all)-1]
 }
 
-// Count returns a number with its noun.
-func Count(n int64, noun string) string {
-	if n != 1 {
-		noun += "s"
-	}
-	return strconv.FormatInt(n, 10) + " " + noun
+// Count returns a number with its noun: "1 broker", or "3 brokers".
+func Count[N int | int32 | int64](n N, noun string) string {
+	return strconv.FormatInt(int64(n), 10) + " " + plural(n, noun)
 }
 
-// Brokers lists the IDs of brokers; of very many only the first few.
-func Brokers(ids []int32) string {
-	texts := make([]string, 0, len(ids))
-	for _, id := range ids {
-		texts = append(texts, strconv.Itoa(int(id)))
+func plural[N int | int32 | int64](n N, noun string) string {
+	if n == 1 {
+		return noun
 	}
-	if len(texts) == 1 {
-		return "broker " + texts[0]
-	}
-	return "brokers " + List(texts)
+	return noun + "s"
 }
 
 // Size returns a number of bytes with three significant digits and a unit.

@@ -72,7 +72,7 @@ func (a *affected) message(format string) string {
 	}
 	names := "Secret " + a.secrets[0]
 	if len(a.secrets) > 1 {
-		names = "Secrets " + words.List(a.secrets)
+		names = "Secrets " + words.List(a.secrets, words.Few)
 	}
 	text := fmt.Sprintf(format, names)
 	return text + words.CutEnd(a.reported, max(longest-len(text), longest/3))

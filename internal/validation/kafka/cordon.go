@@ -63,7 +63,7 @@ func checkCordonUnknownBroker(in input) []rule.Finding {
 	}
 	return []rule.Finding{{
 		Path: cordonPath(), Value: in.kafka.Annotations[apiv1.AnnotationCordon],
-		Message: fmt.Sprintf("there is no %s: correct the list", words.Brokers(unknown)),
+		Message: fmt.Sprintf("there is no %s: correct the list", words.Brokers(unknown, words.Few)),
 	}}
 }
 

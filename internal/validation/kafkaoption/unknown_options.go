@@ -24,7 +24,7 @@ func (v Versions) ExplainUnknown(set set, name, fix string) string {
 	if v.Exact() {
 		text = fmt.Sprintf("Kafka %s has no %s option with this name", v.ofNames[0], set.of)
 		if having := versionsWith(set, name); len(having) > 0 {
-			return text + ", only Kafka " + words.List(having) + " has: remove it"
+			return text + ", only Kafka " + words.List(having, words.Few) + " has: remove it"
 		}
 	}
 	if fix == "" {

@@ -74,6 +74,6 @@ func checkDeletionReplicas(in input) []rule.Finding {
 	return []rule.Finding{{
 		Severity: rule.Refuse, Path: field.NewPath("metadata", "name"), Value: in.pool.Name,
 		Message: fmt.Sprintf("%s of this pool hold %s, which would be lost: set spec.replicas to 0, and delete the pool once its brokers are gone; "+
-			"to remove the whole cluster, delete the Kafka first", words.Brokers(brokers), words.Count(replicas, "replica")),
+			"to remove the whole cluster, delete the Kafka first", words.Brokers(brokers, words.Few), words.Count(replicas, "replica")),
 	}}
 }

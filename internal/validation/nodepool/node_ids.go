@@ -50,8 +50,8 @@ func checkRemoveNodeIDsUsed(in input) []rule.Finding {
 		return nil
 	}
 	return []rule.Finding{{
-		Path: rule.AnnotationPath(apiv1.AnnotationRemoveNodeIDs), Value: words.Brokers(chosen),
+		Path: rule.AnnotationPath(apiv1.AnnotationRemoveNodeIDs), Value: words.Brokers(chosen, words.Few),
 		Message: fmt.Sprintf("still set, and selects %s. Remove it after the scale-down, or it selects brokers again at the next one: kubectl annotate kafkanodepool %s %s-",
-			words.Brokers(chosen), in.pool.Name, apiv1.AnnotationRemoveNodeIDs),
+			words.Brokers(chosen, words.Few), in.pool.Name, apiv1.AnnotationRemoveNodeIDs),
 	}}
 }

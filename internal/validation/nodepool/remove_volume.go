@@ -31,7 +31,7 @@ func checkVolumeHoldsReplicas(in input) []rule.Finding {
 		case h.replicas > 0:
 			f.Severity = rule.Refuse
 			f.Message = fmt.Sprintf("volume %d holds %s on %s, which would be lost: put it back, and empty it first "+
-				"with a KafkaRebalance of mode %s", v.id, words.Count(h.replicas, "replica"), words.Brokers(h.brokers), apiv1.ModeRemoveDisks)
+				"with a KafkaRebalance of mode %s", v.id, words.Count(h.replicas, "replica"), words.Brokers(h.brokers, words.Few), apiv1.ModeRemoveDisks)
 		case in.related.Observed.UnobservedSince != nil:
 			f.Message = fmt.Sprintf("replicas on volume %d would be lost, and it is not known whether it has any, because %s: put it back until Kafka answers",
 				v.id, unanswered(in.related.Observed))

@@ -70,7 +70,7 @@ func checkScaleDown(in input) []rule.Finding {
 
 // leave says what becomes of brokers and of what they hold.
 func (in input) leave(ids []int32, what string) string {
-	text, hold, once := fmt.Sprintf("%s would %s; ", words.Brokers(ids), what), "they hold", "they do so once they are known to hold no replicas"
+	text, hold, once := fmt.Sprintf("%s would %s; ", words.Brokers(ids, words.Few), what), "they hold", "they do so once they are known to hold no replicas"
 	if len(ids) == 1 {
 		hold, once = "it holds", "it does so once it is known to hold no replicas"
 	}

@@ -113,5 +113,5 @@ func idsText(ids []int64) string {
 	for _, id := range ids {
 		texts = append(texts, strconv.FormatInt(id, 10))
 	}
-	return words.List(texts)
+	return words.List(texts, words.Few)
 }

@@ -37,7 +37,7 @@ func checkDiskWithGoals(in input) []rule.Finding {
 		return nil
 	}
 	return []rule.Finding{{
-		Severity: rule.Refuse, Path: field.NewPath("spec", "goals"), Value: words.List(in.rebalance.Spec.Goals),
+		Severity: rule.Refuse, Path: field.NewPath("spec", "goals"), Value: words.List(in.rebalance.Spec.Goals, words.Few),
 		Message: "rebalanceDisk uses goals of its own: remove the goals, or rebalanceDisk",
 	}}
 }

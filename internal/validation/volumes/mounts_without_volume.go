@@ -48,7 +48,7 @@ func known(names map[string]bool) string {
 	if len(names) == 0 {
 		return ""
 	}
-	return " (there are " + words.List(slices.Sorted(maps.Keys(names))) + ")"
+	return " (there are " + words.List(slices.Sorted(maps.Keys(names)), words.Few) + ")"
 }
 
 var templatedVolumeRemoved = rule.Rule[pods]{

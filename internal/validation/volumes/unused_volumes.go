@@ -75,8 +75,8 @@ func checkPoolTemplatedVolumesDropped(j poolJoin) []rule.Finding {
 		return nil
 	}
 	return []rule.Finding{{
-		Joining: true, Path: field.NewPath("spec", "template", "pod"), Value: words.List(dropped),
+		Joining: true, Path: field.NewPath("spec", "template", "pod"), Value: words.List(dropped, words.Few),
 		Message: fmt.Sprintf("the pool's own list replaces the list of Kafka %s, so its nodes do not get %s: add what they need here",
-			j.kafka.Name, words.List(dropped)),
+			j.kafka.Name, words.List(dropped, words.Few)),
 	}}
 }
