@@ -100,7 +100,8 @@ topics:
   alterableConfig: ALL
 
 clusters:
-  # -- How often a Kafka cluster is reconciled when nothing changes in Kubernetes.
+  # -- How often a Kafka cluster is reconciled when nothing changes in Kubernetes. The deprecated
+  # name `lookInterval` overrides it.
   resyncInterval: 2m
   # -- How long a cordoned broker has to be without replicas before it is removed.
   emptyFor: 5s

@@ -124,7 +124,7 @@ spec:
             - --orphan-after={{ .Values.topics.orphanAfter }}
             - --skip-cluster-config-review={{ .Values.topics.skipClusterConfigReview }}
             - {{ printf "--alterable-topic-config=%s" .Values.topics.alterableConfig | quote }}
-            - --cluster-resync-interval={{ .Values.clusters.resyncInterval }}
+            - --cluster-resync-interval={{ .Values.clusters.lookInterval | default .Values.clusters.resyncInterval }}
             - --empty-for={{ .Values.clusters.emptyFor }}
             - --empty-for-uncordoned={{ .Values.clusters.emptyForUncordoned }}
             - --cluster-workers={{ .Values.clusters.workers | int64 }}
