@@ -78,6 +78,7 @@ linters:
             - "!**/internal/cli/validate/livecluster/**"
             - "!**/internal/operator/options/**"
             - "!**/internal/operator/metrics/**"
+            - "!**/internal/kube/events/**"
             - "!**/internal/kube/podsets/**"
             - "!**/internal/kube/served/**"
             - "!**/internal/kube/brokerhosts/**"
@@ -148,6 +149,7 @@ linters:
             - github.com/sluice-kafka/sluice/internal/cluster
             - github.com/sluice-kafka/sluice/internal/kafka
             - github.com/sluice-kafka/sluice/internal/cruisecontrol
+            - github.com/sluice-kafka/sluice/internal/conditions
             - github.com/sluice-kafka/sluice/internal/words
         layer-topic:
           list-mode: lax
@@ -157,6 +159,7 @@ linters:
             - github.com/sluice-kafka/sluice/internal/topic
             - github.com/sluice-kafka/sluice/internal/rebalance
             - github.com/sluice-kafka/sluice/internal/kafka
+            - github.com/sluice-kafka/sluice/internal/conditions
             - github.com/sluice-kafka/sluice/internal/words
         layer-rebalance:
           list-mode: lax
@@ -167,6 +170,7 @@ linters:
             - github.com/sluice-kafka/sluice/internal/cluster
             - github.com/sluice-kafka/sluice/internal/kafka
             - github.com/sluice-kafka/sluice/internal/cruisecontrol
+            - github.com/sluice-kafka/sluice/internal/conditions
             - github.com/sluice-kafka/sluice/internal/words
         layer-cluster:
           list-mode: lax
@@ -177,6 +181,7 @@ linters:
             - github.com/sluice-kafka/sluice/internal/volumes
             - github.com/sluice-kafka/sluice/internal/kafka
             - github.com/sluice-kafka/sluice/internal/tlskeys
+            - github.com/sluice-kafka/sluice/internal/conditions
             - github.com/sluice-kafka/sluice/internal/words
         layer-volumes:
           list-mode: lax
@@ -184,6 +189,7 @@ linters:
           deny: *layers
           allow:
             - github.com/sluice-kafka/sluice/internal/volumes
+            - github.com/sluice-kafka/sluice/internal/conditions
             - github.com/sluice-kafka/sluice/internal/words
         layer-kafka:
           list-mode: lax
@@ -206,6 +212,13 @@ linters:
           deny: *layers
           allow:
             - github.com/sluice-kafka/sluice/internal/tlskeys
+            - github.com/sluice-kafka/sluice/internal/words
+        layer-conditions:
+          list-mode: lax
+          files: ["**/internal/conditions/**", "!$test"]
+          deny: *layers
+          allow:
+            - github.com/sluice-kafka/sluice/internal/conditions
             - github.com/sluice-kafka/sluice/internal/words
         layer-words:
           list-mode: lax
