@@ -43,6 +43,7 @@ var (
 			echo 'resources: [topics.yaml]' > overlays/prod/kustomization.yaml`},
 		{path: "docs/warn-only.md"},
 		{path: "docs/monitoring.md", before: prometheusCRDs},
+		{path: "docs/conditions.md"},
 		{path: "docs/troubleshooting.md"},
 		{path: "docs/upgrade.md"},
 		{path: "docs/kafka-permissions.md", prepare: startKafkaWithACLs},

@@ -18,9 +18,10 @@ import (
 )
 
 const (
-	page          = "docs/monitoring.md"
-	alertsFile    = "charts/sluice/files/alerts.yaml"
-	dashboardFile = "charts/sluice/files/dashboard.json"
+	monitoringPage = "docs/monitoring.md"
+	conditionsPage = "docs/conditions.md"
+	alertsFile     = "charts/sluice/files/alerts.yaml"
+	dashboardFile  = "charts/sluice/files/dashboard.json"
 )
 
 var repository = os.DirFS("../../..")
@@ -30,10 +31,10 @@ func TestPageHasEveryMetricWithItsLabels(t *testing.T) {
 	for name, labels := range allMetrics() {
 		inCode.Insert(name + "{" + labels + "}")
 	}
-	for name, cells := range rows(t, "Metrics") {
+	for name, cells := range rows(t, monitoringPage, "Metrics") {
 		onPage.Insert(name + "{" + strings.Join(quoted(cells[1]), ",") + "}")
 	}
-	agree(t, inCode, onPage)
+	agree(t, monitoringPage, inCode, onPage)
 }
 
 func TestPageHasEveryAlert(t *testing.T) {
@@ -52,22 +53,22 @@ func TestPageHasEveryAlert(t *testing.T) {
 	for _, r := range file.Groups[0].Rules {
 		inCode.Insert(r.Alert + ", " + r.Labels.Severity + " after " + r.For)
 	}
-	for name, cells := range rows(t, "Alerts") {
+	for name, cells := range rows(t, monitoringPage, "Alerts") {
 		onPage.Insert(name + ", " + cells[1] + " after " + cells[2])
 	}
-	agree(t, inCode, onPage)
+	agree(t, monitoringPage, inCode, onPage)
 }
 
 func TestPageHasEveryReason(t *testing.T) {
-	inCode, events := allReasons(t), sets.KeySet(rows(t, "Events"))
-	agree(t, inCode.events.Union(inCode.others), events.Union(sets.KeySet(rows(t, "Conditions"))))
+	inCode, events := allReasons(t), sets.KeySet(rows(t, conditionsPage, "Events"))
+	agree(t, conditionsPage, inCode.events.Union(inCode.others), events.Union(sets.KeySet(rows(t, conditionsPage, "Conditions"))))
 	for _, reason := range sets.List(inCode.events.Difference(events)) {
-		t.Errorf("%s lacks the Event %s: add a row", page, reason)
+		t.Errorf("%s lacks the Event %s: add a row", conditionsPage, reason)
 	}
 }
 
 func TestQueriesNameWhatExists(t *testing.T) {
-	queries, all, conditions := read(t, alertsFile)+read(t, dashboardFile), allMetrics(), rows(t, "Conditions")
+	queries, all, conditions := read(t, alertsFile)+read(t, dashboardFile), allMetrics(), rows(t, conditionsPage, "Conditions")
 	for _, name := range regexp.MustCompile(`sluice_\w+`).FindAllString(queries, -1) {
 		if _, ok := all[strings.TrimSuffix(name, "_bucket")]; !ok {
 			t.Errorf("an alert or the dashboard uses the metric %s, which does not exist", name)
@@ -82,7 +83,7 @@ func TestQueriesNameWhatExists(t *testing.T) {
 	}
 }
 
-func agree(t *testing.T, inCode, onPage sets.Set[string]) {
+func agree(t *testing.T, page string, inCode, onPage sets.Set[string]) {
 	t.Helper()
 	for _, name := range sets.List(inCode.Difference(onPage)) {
 		t.Errorf("%s lacks %s: add a row with its meaning and what to do", page, name)
@@ -102,7 +103,7 @@ func read(t *testing.T, path string) string {
 }
 
 // rows returns the cells of the tables below a heading, by each name in the first column.
-func rows(t *testing.T, heading string) map[string][]string {
+func rows(t *testing.T, page, heading string) map[string][]string {
 	t.Helper()
 	_, section, _ := strings.Cut(read(t, page), "\n## "+heading+"\n")
 	section, _, _ = strings.Cut(section, "\n## ")
