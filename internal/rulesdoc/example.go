@@ -129,17 +129,17 @@ func (e example) documents(text string) ([][]byte, error) {
 	return all, nil
 }
 
-// Names of the files that the parts of an example are judged as.
+// Names of the files that the parts of an example are validated as.
 const (
 	existingFile = "existing.yaml"
 	exampleFile  = "example.yaml"
 )
 
-// judge returns the messages for an object of the example, which is the wrong or the
+// validate returns the messages for an object of the example, which is the wrong or the
 // fixed one.
-func (e example) judge(ctx context.Context, object string, opts rule.Options) ([]validate.Message, error) {
+func (e example) validate(ctx context.Context, object string, opts rule.Options) ([]validate.Message, error) {
 	if e.deletion {
-		return e.judgeDeletion(object)
+		return e.validateDeletion(object)
 	}
 	if e.noCertManager {
 		opts.NoCertificates = rule.NoCertManager
@@ -176,8 +176,8 @@ func (e example) judge(ctx context.Context, object string, opts rule.Options) ([
 	return messages, nil
 }
 
-// judgeDeletion judges the deletion of a node pool, which files cannot express.
-func (e example) judgeDeletion(object string) ([]validate.Message, error) {
+// validateDeletion validates the deletion of a node pool, which files cannot express.
+func (e example) validateDeletion(object string) ([]validate.Message, error) {
 	documents, err := e.documents(e.existing + "---\n" + object)
 	if err != nil {
 		return nil, err

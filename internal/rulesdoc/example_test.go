@@ -9,7 +9,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/validation/rule"
 )
 
-// TestExamplesAreTrue judges the example of each rule, and its fix.
+// TestExamplesAreTrue validates the example of each rule, and its fix.
 func TestExamplesAreTrue(t *testing.T) {
 	t.Parallel()
 	for _, d := range validation.Rules() {
@@ -19,7 +19,7 @@ func TestExamplesAreTrue(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			got, err := e.judge(t.Context(), e.wrong, rule.Options{})
+			got, err := e.validate(t.Context(), e.wrong, rule.Options{})
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -32,7 +32,7 @@ func TestExamplesAreTrue(t *testing.T) {
 			}) {
 				t.Errorf("the example does not give this %s for one of %v, but %v", want, d.Kinds, got)
 			}
-			got, err = e.judge(t.Context(), e.fixed, rule.Options{})
+			got, err = e.validate(t.Context(), e.fixed, rule.Options{})
 			if err != nil || slices.ContainsFunc(got, func(m validate.Message) bool { return m.Rule == d.Name || m.Severity == validate.Error }) {
 				t.Errorf("the fixed example gives %v, %v", got, err)
 			}

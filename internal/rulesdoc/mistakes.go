@@ -19,7 +19,7 @@ import (
 // the object under "# written".
 type mistake struct {
 	example
-	what, asked string
+	what string
 }
 
 //go:embed mistakes
@@ -38,8 +38,8 @@ func readMistakes() ([]mistake, error) {
 			return nil, err
 		}
 		comments, documents, _ := strings.Cut(string(text), "---\n")
-		what, asked, _ := strings.Cut(strings.TrimPrefix(comments, "# "), "\n")
-		m := mistake{what: what, asked: strings.TrimSpace(strings.TrimPrefix(asked, "# "))}
+		what, _, _ := strings.Cut(strings.TrimPrefix(comments, "# "), "\n")
+		m := mistake{what: what}
 		m.example, err = parse(rule.Description{Name: strings.TrimSuffix(path.Base(file), ".yaml"), Example: documents})
 		if err != nil {
 			return nil, err
@@ -51,7 +51,7 @@ func readMistakes() ([]mistake, error) {
 
 // answers are the refusals and warnings that the object gets.
 func (m mistake) answers(ctx context.Context) ([]validate.Message, error) {
-	said, err := m.judge(ctx, m.wrong, rule.Options{})
+	said, err := m.validate(ctx, m.wrong, rule.Options{})
 	return slices.DeleteFunc(said, func(s validate.Message) bool { return s.Severity == validate.Note }), err
 }
 
@@ -60,13 +60,13 @@ const mistakesIntroduction = `<!-- Written by make generate from internal/rulesd
 # Common mistakes
 
 What people wrote in Strimzi's resources, and what Sluice answers at ` + "`kubectl apply`" + ` and in
-[` + "`sluice validate`" + `](validate.md). The links lead to where somebody asked. [Rules of admission](rules.md) has all rules.
+[` + "`sluice validate`" + `](validate.md). [Rules of admission](rules.md) has all rules.
 
 Only ` + "`sluice validate`" + ` gives answers that end in ` + "`[manifest-…]`" + `; the API server refuses these itself. Rules that
 begin with ` + "`join-`" + ` only warn at apply until the Kafka is ready.
 
-| resource | written | answer | asked |
-| --- | --- | --- | --- |
+| resource | written | answer |
+| --- | --- | --- |
 `
 
 // renderMistakes returns the page with the table of mistakes.
@@ -89,7 +89,7 @@ func renderMistakes(ctx context.Context) ([]byte, error) {
 			texts = append(texts, fmt.Sprintf("%s: `%s: %s`", verdicts[s.Severity], s.Path, strings.ReplaceAll(s.Text, "|", `\|`)))
 		}
 		if len(said) > 0 {
-			fmt.Fprintf(rows[said[0].Kind], "| %s | %s | %s | %s |\n", said[0].Kind, m.what, strings.Join(texts, "<br>"), link(m.asked))
+			fmt.Fprintf(rows[said[0].Kind], "| %s | %s | %s |\n", said[0].Kind, m.what, strings.Join(texts, "<br>"))
 		}
 	}
 	page := bytes.NewBufferString(mistakesIntroduction)
@@ -100,12 +100,3 @@ func renderMistakes(ctx context.Context) ([]byte, error) {
 }
 
 var verdicts = map[validate.Severity]string{validate.Error: "refused", validate.Warning: "warning"}
-
-// link names an issue by its repository and number.
-func link(url string) string {
-	parts := strings.Split(url, "/")
-	if len(parts) < 4 {
-		return ""
-	}
-	return fmt.Sprintf("[%s %s](%s)", parts[len(parts)-3], parts[len(parts)-1], url)
-}

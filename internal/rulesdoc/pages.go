@@ -122,13 +122,13 @@ func newEntry(ctx context.Context, d rule.Description) (entry, error) {
 		return entry{}, err
 	}
 	e := entry{Description: d, example: parsed, page: strings.ToLower(d.Kinds[0])}
-	said, err := e.judge(ctx, e.wrong, rule.Options{})
+	said, err := e.validate(ctx, e.wrong, rule.Options{})
 	if err != nil {
 		return e, err
 	}
 	e.messages = slices.DeleteFunc(said, func(m validate.Message) bool { return m.Rule != d.Name })
 	if !e.refused {
-		said, err = e.judge(ctx, e.wrong, rule.Options{StrictConfig: true})
+		said, err = e.validate(ctx, e.wrong, rule.Options{StrictConfig: true})
 		e.strict = slices.ContainsFunc(said, func(m validate.Message) bool { return m.Rule == d.Name && m.Severity == validate.Error })
 	}
 	return e, err

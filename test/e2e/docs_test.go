@@ -47,6 +47,10 @@ var (
 		{path: "docs/troubleshooting.md"},
 		{path: "docs/upgrade.md"},
 		{path: "docs/kafka-permissions.md", prepare: startKafkaWithACLs},
+		{path: "docs/webhook-certificate.md"},
+		{path: "docs/configuration.md"},
+		{path: "docs/annotations.md"},
+		{path: "docs/security.md"},
 		{path: "docs/install.md", before: "helm uninstall sluice -n sluice --wait"},
 	}
 	pagesWithBrokers = []page{
