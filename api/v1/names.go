@@ -51,7 +51,7 @@ const (
 const (
 	// AnnotationManaged set to "false" on a KafkaTopic excludes its topic from all changes.
 	AnnotationManaged = "strimzi.io/managed"
-	// AnnotationPauseReconciliation set to "true" pauses a resource.
+	// AnnotationPauseReconciliation set to "true", in any case, pauses a resource.
 	AnnotationPauseReconciliation = "strimzi.io/pause-reconciliation"
 	// AnnotationNextNodeIDs lists the IDs of new nodes of a pool.
 	AnnotationNextNodeIDs = "strimzi.io/next-node-ids"

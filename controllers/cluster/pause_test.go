@@ -78,3 +78,13 @@ func TestPauseNamesTheRebalanceThatItStops(t *testing.T) {
 		t.Errorf("condition %q", message)
 	}
 }
+
+func TestPauseIsReadInAnyCase(t *testing.T) {
+	t.Parallel()
+	e := running(t, 3)
+	e.annotate("c", apiv1.AnnotationPauseReconciliation, "True")
+	e.turns(1)
+	if _, paused := e.condition(apiv1.ConditionReconciliationPaused, ""); !paused {
+		t.Errorf("conditions %v", e.kafkaResource().Status.Conditions)
+	}
+}

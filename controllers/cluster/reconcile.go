@@ -69,7 +69,7 @@ func (r *reconciler) reconcile(ctx context.Context, k key, kafka *apiv1.Kafka) (
 	if len(s.PodSets) > 0 {
 		return r.leaveToStrimzi(ctx, s)
 	}
-	if paused(kafka) {
+	if apiv1.Paused(kafka) {
 		return r.reconcilePaused(ctx, k, s)
 	}
 	return r.reconcileCluster(ctx, k, s)
@@ -119,7 +119,7 @@ func (r *reconciliation) readLive(ctx context.Context) (*plan.State, error) {
 	if err != nil {
 		return nil, err
 	}
-	if kafka == nil || kafka.UID != r.state.Kafka.UID || kafka.DeletionTimestamp != nil || !kafka.HandedOver() || paused(kafka) != paused(r.state.Kafka) {
+	if kafka == nil || kafka.UID != r.state.Kafka.UID || kafka.DeletionTimestamp != nil || !kafka.HandedOver() || apiv1.Paused(kafka) != apiv1.Paused(r.state.Kafka) {
 		return nil, errChangedMeanwhile
 	}
 	return r.live.Cluster(ctx, kafka)
@@ -148,10 +148,6 @@ func (r *reconciliation) planFromLive(ctx context.Context) error {
 	}
 	r.changes, err = r.plan.Changes(r.state)
 	return err
-}
-
-func paused(kafka *apiv1.Kafka) bool {
-	return kafka.Annotations[apiv1.AnnotationPauseReconciliation] == "true"
 }
 
 // errChangedMeanwhile reports that the cached Kafka is out of date.

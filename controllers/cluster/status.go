@@ -7,13 +7,13 @@ import (
 	"reflect"
 	"slices"
 	"strings"
-	"time"
 
 	ctrl "sigs.k8s.io/controller-runtime"
 
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/controllers/cluster/connection"
 	"github.com/sluice-kafka/sluice/controllers/cluster/plan"
+	"github.com/sluice-kafka/sluice/internal/conditions"
 	"github.com/sluice-kafka/sluice/internal/rebalance/autorebalance"
 )
 
@@ -21,7 +21,7 @@ import (
 func (r *reconciliation) writeStatuses(ctx context.Context, failed error) error {
 	changed := r.state.Kafka.DeepCopy()
 	r.plan.FillStatus(r.state, r.observed, &changed.Status)
-	changed.Status.Conditions = r.since(changed.Status.Conditions, r.conditions(failed))
+	changed.Status.Conditions = conditions.Replace(changed.Status.Conditions, r.conditions(failed), conditions.ByReason, r.opts.Clock.Now())
 	r.opts.Metrics.Conditions(r.key.Namespace, r.key.Name, changed.Status.Conditions)
 	var errs []error
 	if !reflect.DeepEqual(changed.Status, r.state.Kafka.Status) {
@@ -32,7 +32,7 @@ func (r *reconciliation) writeStatuses(ctx context.Context, failed error) error 
 	for _, p := range r.state.Pools {
 		pool := p.DeepCopy()
 		r.plan.FillPoolStatus(pool)
-		pool.Status.Conditions = r.since(pool.Status.Conditions, r.plan.PoolConditions(pool.Name))
+		pool.Status.Conditions = conditions.Replace(pool.Status.Conditions, r.plan.PoolConditions(pool.Name), conditions.ByReason, r.opts.Clock.Now())
 		if reflect.DeepEqual(pool.Status, p.Status) {
 			continue
 		}
@@ -41,19 +41,6 @@ func (r *reconciliation) writeStatuses(ctx context.Context, failed error) error 
 		}
 	}
 	return errors.Join(errs...)
-}
-
-// since sets the time of each condition: that of the same condition before, or now.
-func (r *reconciliation) since(before, now []apiv1.Condition) []apiv1.Condition {
-	for i := range now {
-		now[i].LastTransitionTime = r.opts.Clock.Now().UTC().Format(time.RFC3339)
-		for _, b := range before {
-			if b.Type == now[i].Type && b.Status == now[i].Status && b.Reason == now[i].Reason {
-				now[i].LastTransitionTime = b.LastTransitionTime
-			}
-		}
-	}
-	return now
 }
 
 // report records Events about states that last, and the metrics of the cluster.
@@ -85,7 +72,7 @@ func (r *reconciliation) report() {
 // says why the cluster is not reconciled.
 func (r *reconciliation) writeCondition(ctx context.Context, c apiv1.Condition) error {
 	before := r.state.Kafka.Status.Conditions
-	now := r.since(before, []apiv1.Condition{c})
+	now := conditions.Replace(before, []apiv1.Condition{c}, conditions.ByReason, r.opts.Clock.Now())
 	r.opts.Metrics.Unobserved(r.key.Namespace, r.key.Name)
 	r.opts.Metrics.Conditions(r.key.Namespace, r.key.Name, now)
 	if slices.Equal(before, now) {

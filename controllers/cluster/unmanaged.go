@@ -21,7 +21,7 @@ func (r *reconciler) adviseUnmanaged(ctx context.Context, k key, kafka *apiv1.Ka
 		r.memories.isNewlyUnmanaged(k, "")
 		return ctrl.Result{}, nil
 	}
-	if kafka.DeletionTimestamp != nil || kafka.TopicsHandedOver() || paused(kafka) || !reflect.ValueOf(kafka.Status).IsZero() {
+	if kafka.DeletionTimestamp != nil || kafka.TopicsHandedOver() || apiv1.Paused(kafka) || !reflect.ValueOf(kafka.Status).IsZero() {
 		return ctrl.Result{}, nil
 	}
 	if wait := adviceDelay - r.opts.Clock.Since(kafka.CreationTimestamp.Time); wait > 0 {

@@ -78,7 +78,7 @@ func (g gatherer) gather(ctx context.Context, k key) (*state, error) {
 		s.Cluster, err = g.withoutSluice(ctx, s)
 		return s, err
 	}
-	s.ClusterPaused = s.kafka.Annotations[apiv1.AnnotationPauseReconciliation] == "true"
+	s.ClusterPaused = apiv1.Paused(s.kafka)
 	s.CruiseControl, s.noEngine = kafkarebalance.CruiseControlOf(s.kafka)
 	s.podSets, err = podsets.Of(ctx, g.mapper, g.live, client.ObjectKeyFromObject(s.kafka))
 	if len(s.podSets) > 0 {

@@ -115,7 +115,7 @@ func pausedKafkaStartsNothing(t *testing.T, engine string) {
 	r := newRemoval("it", 0)
 	delete(r.Annotations, approved)
 	e := newEnvWith(t, engine, r)
-	e.pauseKafka("true")
+	e.pauseKafka("True")
 	e.settle("it")
 	e.annotate("it", apiv1.RebalanceApprove)
 	if e.settle("it").State() != apiv1.RebalanceProposalReady || e.kafka.Writes() > 0 {

@@ -210,7 +210,7 @@ func findBlocker(kafka *apiv1.Kafka, podSets []string) string {
 		return fmt.Sprintf("spec.cruiseControl is set, but only one of the two may move replicas: remove it, or the annotation %s", apiv1.AnnotationSluiceRebalance)
 	case kafka.Annotations[apiv1.AnnotationCruiseControlURL] != "":
 		return fmt.Sprintf("%s is set, but only one engine may move replicas: remove it, or the annotation %s", apiv1.AnnotationCruiseControlURL, apiv1.AnnotationSluiceRebalance)
-	case kafka.Annotations[apiv1.AnnotationPauseReconciliation] == "true":
+	case apiv1.Paused(kafka):
 		return fmt.Sprintf("no replica is moved while the Kafka is paused: remove the annotation %s to continue", apiv1.AnnotationPauseReconciliation)
 	case len(podSets) == 0:
 		return fmt.Sprintf("Strimzi does not run this Kafka, which has no StrimziPodSet: for Sluice to run it, use the annotation %s instead of %s",

@@ -348,6 +348,7 @@ func TestLeavesOthersAlone(t *testing.T) {
 		"not asked for":           func(k *apiv1.Kafka) { k.Annotations = nil },
 		"Cruise Control is there": func(k *apiv1.Kafka) { k.Spec.CruiseControl = &apiv1.CruiseControlSpec{} },
 		"it is paused":            func(k *apiv1.Kafka) { k.Annotations[apiv1.AnnotationPauseReconciliation] = "true" },
+		"it is paused with True":  func(k *apiv1.Kafka) { k.Annotations[apiv1.AnnotationPauseReconciliation] = "True" },
 		"Sluice runs it":          func(k *apiv1.Kafka) { k.Annotations[apiv1.AnnotationSluiceManaged] = "true" },
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -10,7 +10,6 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/api/meta"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/client-go/util/workqueue"
 	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/cache"
@@ -23,6 +22,7 @@ import (
 
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/controllers/topic/connection"
+	"github.com/sluice-kafka/sluice/internal/conditions"
 	"github.com/sluice-kafka/sluice/internal/kube/podsets"
 	"github.com/sluice-kafka/sluice/internal/topic/batch"
 )
@@ -80,15 +80,8 @@ func concernsTopics() predicate.TypedPredicate[*apiv1.Kafka] {
 			(was.DeletionTimestamp == nil) != (is.DeletionTimestamp == nil) ||
 			!maps.Equal(was.Annotations, is.Annotations) ||
 			!reflect.DeepEqual(was.Status.Listeners, is.Status.Listeners) ||
-			ready(was) != ready(is)
+			conditions.Ready(was.Status.Conditions) != conditions.Ready(is.Status.Conditions)
 	}}
-}
-
-// ready reports whether a Kafka is Ready.
-func ready(k *apiv1.Kafka) bool {
-	return slices.ContainsFunc(k.Status.Conditions, func(c apiv1.Condition) bool {
-		return c.Type == apiv1.ConditionReady && c.Status == string(metav1.ConditionTrue)
-	})
 }
 
 // Reconcile adds, changes or removes the loop of a Kafka.
@@ -150,7 +143,7 @@ func (r *kafkas) serve(ctx context.Context, k key, kafka *apiv1.Kafka) {
 	if l == nil {
 		ctrl.LoggerFrom(ctx).Info("Reconciling the topics of a Kafka", "kafka", k.String())
 	}
-	if l = r.c.serve(cluster, blocker); ready(kafka) && !l.connection.Connected() {
+	if l = r.c.serve(cluster, blocker); conditions.Ready(kafka.Status.Conditions) && !l.connection.Connected() {
 		l.connection.Recheck() // it may just have started
 	}
 }

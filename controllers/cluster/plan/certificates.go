@@ -22,7 +22,7 @@ func (p *Plan) decideCertificates(s *State, now time.Time) {
 	}
 	p.Certificates = clustercerts.Decide(clustercerts.Input{
 		Kafka: s.Kafka, Nodes: p.certifiedNodes(s), Certificates: s.Certificates, Secrets: s.Secrets, IssuerCA: s.IssuerCA, Trust: s.Trust,
-		NoCertManager: s.NoCertManager, NodesReady: !slices.ContainsFunc(p.Nodes, func(m Node) bool { return s.Pods[m.Pod] == nil || !podIsReady(s.Pods[m.Pod]) }),
+		NoCertManager: s.NoCertManager, NodesReady: !slices.ContainsFunc(p.Nodes, func(m Node) bool { return !podIsReady(s.Pods[m.Pod]) }),
 		Mounted: s.mountedSecrets(), Now: now,
 	})
 }

@@ -194,7 +194,7 @@ func (p *Plan) PausedMessage(s *State, failed error) string {
 		switch {
 		case pod == nil && m.DesiredPod == nil:
 			lost = append(lost, m.Pod)
-		case pod == nil || !podIsReady(pod):
+		case !podIsReady(pod):
 			unready = append(unready, m.Pod+notReadyReason(m, pod))
 		}
 	}

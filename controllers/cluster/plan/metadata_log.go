@@ -111,7 +111,7 @@ func (p *Plan) runsControllers(s *State) bool {
 	runs := false
 	for _, m := range p.Nodes {
 		if m.Controller {
-			if pod := s.Pods[m.Pod]; pod == nil || !podIsReady(pod) {
+			if pod := s.Pods[m.Pod]; !podIsReady(pod) {
 				return false
 			}
 			runs = true
@@ -170,7 +170,7 @@ func (p *Plan) FormattingInput(s *State, observation observed.Cluster) emptydisk
 		switch pod := s.Pods[m.Pod]; {
 		case pod != nil && brokerpod.AwaitsMetadata(pod):
 			in.Controllers[m.ID] = emptydisks.Waiting
-		case pod != nil && podIsReady(pod):
+		case podIsReady(pod):
 			in.Controllers[m.ID] = emptydisks.Ready
 		default:
 			in.Controllers[m.ID] = emptydisks.Down

@@ -49,7 +49,7 @@ func (p *Plan) mainCondition(s *State, observation observed.Cluster, failed erro
 func (p *Plan) unreadyPods(s *State) []string {
 	var unready []string
 	for _, m := range p.Nodes {
-		if pod := s.Pods[m.Pod]; pod == nil || !podIsReady(pod) || m.Err != nil {
+		if pod := s.Pods[m.Pod]; !podIsReady(pod) || m.Err != nil {
 			unready = append(unready, m.Pod+notReadyReason(m, pod))
 		}
 	}

@@ -16,6 +16,7 @@ import (
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/internal/cluster/nodepool"
 	"github.com/sluice-kafka/sluice/internal/cluster/scaledown"
+	"github.com/sluice-kafka/sluice/internal/conditions"
 )
 
 // State is the observed state of a cluster in Kubernetes. Its objects are shared with the cache and must not
@@ -72,14 +73,7 @@ func (s *State) Pool(name string) *apiv1.KafkaNodePool {
 // IsLive reports whether a pod exists and is not being deleted.
 func IsLive(pod *corev1.Pod) bool { return pod != nil && pod.DeletionTimestamp == nil }
 
-func podIsReady(pod *corev1.Pod) bool {
-	for _, c := range pod.Status.Conditions {
-		if c.Type == corev1.PodReady {
-			return c.Status == corev1.ConditionTrue && IsLive(pod)
-		}
-	}
-	return false
-}
+func podIsReady(pod *corev1.Pod) bool { return IsLive(pod) && conditions.PodReady(pod) }
 
 // nodeIDOf returns the node ID in the name of an object of a pool's node. The name ends with that of the pod.
 func nodeIDOf(o client.Object, cluster, pool string) (int32, bool) {

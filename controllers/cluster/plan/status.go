@@ -5,11 +5,10 @@ import (
 	"slices"
 	"strings"
 
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/internal/cluster/brokerconfig"
 	"github.com/sluice-kafka/sluice/internal/cluster/brokerpod"
+	"github.com/sluice-kafka/sluice/internal/conditions"
 	"github.com/sluice-kafka/sluice/internal/kafka/observed"
 )
 
@@ -103,9 +102,9 @@ const (
 // Conditions are one main condition, and one warning for each reason. found are the warnings of the
 // steps, in addition to those of the plan.
 func (p *Plan) Conditions(s *State, observation observed.Cluster, failed error, found []Warning) []apiv1.Condition {
-	conditions := []apiv1.Condition{p.mainCondition(s, observation, failed)}
+	list := []apiv1.Condition{p.mainCondition(s, observation, failed)}
 	if moving := p.Rebalance.Moving; moving != "" {
-		conditions = append(conditions, Condition(apiv1.ConditionRebalancing, p.Rebalance.MovingFor, moving))
+		list = append(list, Condition(apiv1.ConditionRebalancing, p.Rebalance.MovingFor, moving))
 	}
 	all := append(p.warnings(s, observation), found...)
 	slices.SortStableFunc(all, func(a, b Warning) int { return strings.Compare(a.Reason, b.Reason) })
@@ -114,14 +113,14 @@ func (p *Plan) Conditions(s *State, observation observed.Cluster, failed error, 
 		for ; i < len(all) && all[i].Reason == reason; i++ {
 			messages = append(messages, all[i].Message)
 		}
-		conditions = append(conditions, Condition(apiv1.ConditionWarning, reason, strings.Join(messages, "; ")))
+		list = append(list, Condition(apiv1.ConditionWarning, reason, strings.Join(messages, "; ")))
 	}
-	return conditions
+	return list
 }
 
 // Condition returns a condition with status True.
 func Condition(kind, reason, message string) apiv1.Condition {
-	return apiv1.Condition{Type: kind, Status: string(metav1.ConditionTrue), Reason: reason, Message: message}
+	return conditions.True(kind, reason, message)
 }
 
 // warnings are those of the plan itself.
@@ -158,17 +157,17 @@ func (p *Plan) warnings(s *State, observation observed.Cluster) []Warning {
 // PoolConditions are the warnings about a pool.
 func (p *Plan) PoolConditions(pool string) []apiv1.Condition {
 	n := p.layout.pools[slices.IndexFunc(p.layout.pools, func(n poolNodes) bool { return n.pool.Name == pool })]
-	var conditions []apiv1.Condition
+	var list []apiv1.Condition
 	if message := p.HeldMessage; message != "" && len(n.Removed)+len(n.UsedToBeBroker) > 0 {
-		conditions = append(conditions, Condition(apiv1.ConditionWarning, apiv1.ReasonScaleDownPreventionCheck, message))
+		list = append(list, Condition(apiv1.ConditionWarning, apiv1.ReasonScaleDownPreventionCheck, message))
 	}
 	if n.refusal != "" {
-		conditions = append(conditions, Condition(apiv1.ConditionWarning, ReasonControllersKept, n.refusal))
+		list = append(list, Condition(apiv1.ConditionWarning, ReasonControllersKept, n.refusal))
 	}
 	if message := n.chosenForRemoval(); message != "" {
-		conditions = append(conditions, Condition(apiv1.ConditionWarning, ReasonRemovalChosen, message))
+		list = append(list, Condition(apiv1.ConditionWarning, ReasonRemovalChosen, message))
 	}
-	return conditions
+	return list
 }
 
 // shortList names up to five things, and how many more there are.

@@ -26,7 +26,7 @@ func Decide(in Input) Decision {
 		return Decision{Verb: Release, Next: r.State()}
 	case r.DeletionTimestamp != nil || r.IsTemplate():
 		return Decision{Verb: Leave, Why: "it is a template or being deleted"}
-	case paused(r):
+	case apiv1.Paused(r):
 		return pause(r)
 	}
 	return unlessClusterPaused(in, waiting(in))
@@ -132,7 +132,7 @@ func underWay(r *apiv1.KafkaRebalance) Decision {
 		return Decision{Verb: Halt, Next: apiv1.RebalanceStopped, Why: "it has become a template"}
 	case action == apiv1.RebalanceStop:
 		return Decision{Verb: Halt, Next: apiv1.RebalanceStopped, Acted: true, Why: "it was stopped"}
-	case paused(r):
+	case apiv1.Paused(r):
 		return Decision{Verb: Halt, Next: apiv1.RebalancePaused, Why: "it is paused"}
 	case action == apiv1.RebalanceRefresh:
 		return Decision{Verb: Halt, Next: apiv1.RebalancePendingProposal, Acted: true, Why: "a new proposal was requested"}
@@ -282,10 +282,6 @@ func Digest(r *apiv1.KafkaRebalance, at cruisecontrol.Location) string {
 
 // ReasonClusterPaused says that an approved proposal waits until its Kafka is reconciled again.
 const ReasonClusterPaused = "ClusterPaused"
-
-func paused(r *apiv1.KafkaRebalance) bool {
-	return r.Annotations[apiv1.AnnotationPauseReconciliation] == "true"
-}
 
 // pause decides for a paused KafkaRebalance that moves nothing.
 func pause(r *apiv1.KafkaRebalance) Decision {

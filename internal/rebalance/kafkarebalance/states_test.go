@@ -122,6 +122,7 @@ func TestDecide(t *testing.T) {
 		"invalid, corrected":            {r: newRebalance(notReady, otherBrokers), do: Enter, next: pending},
 		"its Kafka is there now":        {r: newRebalance(notReady, clusterMissing), do: Enter, next: pending},
 		"paused":                        {r: newRebalance(proposed, pause), do: Enter, next: asleep},
+		"paused with True":              {r: newRebalance(proposed, annotate(apiv1.AnnotationPauseReconciliation, "True")), do: Enter, next: asleep},
 		"still paused":                  {r: newRebalance(asleep, pause, action("approve")), do: Enter, next: asleep},
 		"not paused any more":           {r: newRebalance(asleep), do: Enter, next: pending},
 		"a template":                    {r: newRebalance("", template), do: Leave},

@@ -7,9 +7,9 @@ import (
 	"time"
 
 	apiextensionsv1 "k8s.io/apiextensions-apiserver/pkg/apis/apiextensions/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
+	"github.com/sluice-kafka/sluice/internal/conditions"
 )
 
 // Report is the new information for the status of a KafkaRebalance.
@@ -35,17 +35,9 @@ func Status(r *apiv1.KafkaRebalance, report Report, now time.Time) apiv1.KafkaRe
 	warnings := warningsOf(r, report, ParseSession(next.SessionID))
 	next.Conditions = []apiv1.Condition{stateCondition(r, report)}
 	for _, reason := range slices.Sorted(maps.Keys(warnings)) {
-		next.Conditions = append(next.Conditions, condition(apiv1.ConditionWarning, reason, warnings[reason]))
+		next.Conditions = append(next.Conditions, conditions.True(apiv1.ConditionWarning, reason, warnings[reason]))
 	}
-	for i := range next.Conditions {
-		c := &next.Conditions[i]
-		c.LastTransitionTime = now.UTC().Format(time.RFC3339)
-		for _, old := range r.Status.Conditions {
-			if old.Type == c.Type && old.Status == c.Status && (old.Reason == c.Reason || c.Type != apiv1.ConditionWarning) {
-				c.LastTransitionTime = old.LastTransitionTime
-			}
-		}
-	}
+	next.Conditions = conditions.Replace(r.Status.Conditions, next.Conditions, conditions.ByReason, now)
 	next.OptimizationResult = cmp.Or(report.Result, next.OptimizationResult)
 	next.Progress = progressOf(r, report)
 	return next
@@ -73,7 +65,7 @@ func stateCondition(r *apiv1.KafkaRebalance, report Report) apiv1.Condition {
 			}
 		}
 	}
-	return condition(string(report.State), report.Reason, report.Message)
+	return conditions.True(string(report.State), report.Reason, report.Message)
 }
 
 func progressOf(r *apiv1.KafkaRebalance, report Report) *apiv1.RebalanceProgress {
@@ -100,10 +92,6 @@ func Waiting(r *apiv1.KafkaRebalance, why string) *apiv1.RebalanceProgress {
 		progress.Moved = r.Status.Progress.Moved
 	}
 	return progress
-}
-
-func condition(kind, reason, message string) apiv1.Condition {
-	return apiv1.Condition{Type: kind, Status: string(metav1.ConditionTrue), Reason: reason, Message: message}
 }
 
 // Same reports whether two statuses are equal. Of the progress it compares only the field that Strimzi's CRD

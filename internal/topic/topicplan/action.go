@@ -4,7 +4,6 @@ package topicplan
 
 import (
 	"fmt"
-	"strings"
 
 	"k8s.io/apimachinery/pkg/types"
 
@@ -102,7 +101,7 @@ func checkUnmanaged(s ActionInput) (ActionPlan, bool) {
 }
 
 func checkPause(s ActionInput) (ActionPlan, bool) {
-	if !paused(s.Topic) {
+	if !apiv1.Paused(s.Topic) {
 		return ActionPlan{}, false
 	}
 	return ActionPlan{Action: Pause, Reason: "it is annotated " + apiv1.AnnotationPauseReconciliation + "=true"}, true
@@ -124,9 +123,4 @@ func refuse(reason, message string) ActionPlan {
 
 func keyOf(t *apiv1.KafkaTopic) types.NamespacedName {
 	return types.NamespacedName{Namespace: t.Namespace, Name: t.Name}
-}
-
-// paused reports whether the reconciliation of a resource is paused.
-func paused(t *apiv1.KafkaTopic) bool {
-	return strings.EqualFold(t.Annotations[apiv1.AnnotationPauseReconciliation], "true")
 }

@@ -31,7 +31,7 @@ func StateOf(t *apiv1.KafkaTopic) State {
 		return StateDeleting
 	case !t.Managed():
 		return StateUnmanaged
-	case paused(t):
+	case apiv1.Paused(t):
 		return StatePaused
 	case t.Status.ObservedGeneration != t.Generation:
 		return StatePending

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
+	"github.com/sluice-kafka/sluice/internal/conditions"
 )
 
 // StatusInput is what is known of the topic when the status is written. Fields that
@@ -106,8 +107,8 @@ func PausedStatus(t *apiv1.KafkaTopic, moved bool, now time.Time) apiv1.KafkaTop
 // leftAlone is Strimzi's condition for a topic that is not changed because of an annotation. The
 // reason, which Strimzi leaves out, is for kubectl get: there is no condition Ready.
 func leftAlone(condition, annotation, value string) apiv1.Condition {
-	return apiv1.Condition{Type: condition, Status: "True", Reason: condition, Message: fmt.Sprintf(
-		"changes are not applied to the topic while the annotation %s is %q", annotation, value)}
+	return conditions.True(condition, condition, fmt.Sprintf(
+		"changes are not applied to the topic while the annotation %s is %q", annotation, value))
 }
 
 // KeptFields says which of the status fields beyond Strimzi's the API server keeps:
@@ -156,7 +157,7 @@ func forget(s *apiv1.KafkaTopicStatus) {
 
 func readyCondition(problems []Problem) apiv1.Condition {
 	if len(problems) == 0 {
-		return apiv1.Condition{Type: apiv1.ConditionReady, Status: "True"}
+		return conditions.True(apiv1.ConditionReady, "", "")
 	}
 	messages := make([]string, len(problems))
 	for i, p := range problems {
@@ -172,37 +173,14 @@ func readyCondition(problems []Problem) apiv1.Condition {
 func conditionsOf(t *apiv1.KafkaTopic, main apiv1.Condition, warnings []Problem, now time.Time) []apiv1.Condition {
 	list := []apiv1.Condition{main}
 	for _, w := range warnings {
-		list = append(list, apiv1.Condition{
-			Type: apiv1.ConditionWarning, Status: "True", Reason: w.Reason, Message: w.Message,
-		})
+		list = append(list, conditions.True(apiv1.ConditionWarning, w.Reason, w.Message))
 	}
-	return withTimes(t.Status.Conditions, list, now)
-}
-
-// withTimes keeps the time of a condition whose status did not change. Warnings
-// share a type; their messages distinguish them.
-func withTimes(old, next []apiv1.Condition, now time.Time) []apiv1.Condition {
-	for i := range next {
-		next[i].LastTransitionTime = now.UTC().Format(time.RFC3339)
-		for _, o := range old {
-			if o.Type == next[i].Type && o.Status == next[i].Status && o.LastTransitionTime != "" &&
-				(o.Type != apiv1.ConditionWarning || o.Message == next[i].Message) {
-				next[i].LastTransitionTime = o.LastTransitionTime
-				break
-			}
-		}
-	}
-	return next
+	return conditions.Replace(t.Status.Conditions, list, conditions.ByMessage, now)
 }
 
 // ReadyNow reports whether the status says Ready for the present generation.
 func ReadyNow(t *apiv1.KafkaTopic) bool {
-	if t.Status.ObservedGeneration != t.Generation {
-		return false
-	}
-	return slices.ContainsFunc(t.Status.Conditions, func(c apiv1.Condition) bool {
-		return c.Type == apiv1.ConditionReady && c.Status == "True"
-	})
+	return t.Status.ObservedGeneration == t.Generation && conditions.Ready(t.Status.Conditions)
 }
 
 // restoredStatus reports whether the main condition is older than the resource. A resource that is

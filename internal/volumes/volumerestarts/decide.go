@@ -111,7 +111,7 @@ func choose(c *Cluster, verdicts []*podState, records *restartRecords) (*podStat
 	if !slices.ContainsFunc(verdicts, func(v *podState) bool { return v.state == drifted }) {
 		return nil, Wait, "no pod has drifted"
 	}
-	if paused(c) {
+	if slices.ContainsFunc(c.owners(), func(o Owner) bool { return apiv1.Paused(c.Object(o)) }) {
 		return nil, Wait, "its reconciliation is paused"
 	}
 	hanging, running := candidates(verdicts, records)
@@ -145,12 +145,6 @@ func candidates(verdicts []*podState, records *restartRecords) (hanging, running
 		}
 	}
 	return hanging, running
-}
-
-func paused(c *Cluster) bool {
-	return slices.ContainsFunc(c.owners(), func(o Owner) bool {
-		return c.Object(o).GetAnnotations()[apiv1.AnnotationPauseReconciliation] == "true"
-	})
 }
 
 // blocker says why no ready pod may be restarted, or "".

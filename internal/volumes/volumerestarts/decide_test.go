@@ -174,6 +174,10 @@ func TestDecide(t *testing.T) {
 			cluster: cluster(wrong(0), wrong(1, hangs)).edit(func(c *Cluster) { annotate(c.Owners.Kafka, apiv1.AnnotationPauseReconciliation, "true") }),
 			want:    Wait, wantReason: "paused",
 		},
+		"a pool is paused with True": {
+			cluster: cluster(wrong(0)).edit(func(c *Cluster) { annotate(c.Pools["brokers"], apiv1.AnnotationPauseReconciliation, "True") }),
+			want:    Wait, wantReason: "paused",
+		},
 		"the namespace has the emergency label": {
 			cluster: cluster(wrong(0), wrong(1, hangs)).edit(func(c *Cluster) { c.AdmissionDisabled = true }), want: Wait, wantReason: "sluice.dev/admission=disabled",
 		},

@@ -8,6 +8,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
+	"github.com/sluice-kafka/sluice/internal/conditions"
 	"github.com/sluice-kafka/sluice/internal/volumes/podvolumes"
 	"github.com/sluice-kafka/sluice/internal/volumes/templating"
 )
@@ -135,21 +136,12 @@ func lifeOf(pod *corev1.Pod) life {
 		return missing
 	case pod.DeletionTimestamp != nil || pod.Status.Phase == corev1.PodSucceeded || pod.Status.Phase == corev1.PodFailed:
 		return terminating
-	case isReady(pod):
+	case conditions.PodReady(pod):
 		return ready
 	case pod.Status.Phase == corev1.PodPending || !everRan(pod.Status.ContainerStatuses):
 		return neverStarted
 	}
 	return unready
-}
-
-func isReady(pod *corev1.Pod) bool {
-	for _, c := range pod.Status.Conditions {
-		if c.Type == corev1.PodReady {
-			return c.Status == corev1.ConditionTrue
-		}
-	}
-	return false
 }
 
 func everRan(containers []corev1.ContainerStatus) bool {

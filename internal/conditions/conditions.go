@@ -1,0 +1,50 @@
+// Package conditions sets and reads the conditions in statuses.
+package conditions
+
+import (
+	"slices"
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
+)
+
+// True returns a condition with the status True.
+func True(kind, reason, message string) apiv1.Condition {
+	return apiv1.Condition{Type: kind, Status: "True", Reason: reason, Message: message}
+}
+
+// ByReason identifies the warnings of a resource that has one for each reason.
+func ByReason(c apiv1.Condition) string { return c.Reason }
+
+// ByMessage identifies the warnings of a resource that may have several with one reason.
+func ByMessage(c apiv1.Condition) string { return c.Message }
+
+// Replace sets the times of the conditions that replace those before, and returns them. A condition keeps its
+// time as long as its status stays. Warnings share a type, so identity tells them apart.
+func Replace(before, next []apiv1.Condition, identity func(apiv1.Condition) string, now time.Time) []apiv1.Condition {
+	for i, c := range next {
+		next[i].LastTransitionTime = now.UTC().Format(time.RFC3339)
+		for _, b := range before {
+			if b.Type == c.Type && b.Status == c.Status && b.LastTransitionTime != "" &&
+				(c.Type != apiv1.ConditionWarning || identity(b) == identity(c)) {
+				next[i].LastTransitionTime = b.LastTransitionTime
+				break
+			}
+		}
+	}
+	return next
+}
+
+// Ready reports whether the condition Ready is True.
+func Ready(all []apiv1.Condition) bool {
+	return slices.ContainsFunc(all, func(c apiv1.Condition) bool { return c.Type == apiv1.ConditionReady && c.Status == "True" })
+}
+
+// PodReady reports whether a pod exists and has the condition Ready. One that is being deleted may still have it.
+func PodReady(pod *corev1.Pod) bool {
+	return pod != nil && slices.ContainsFunc(pod.Status.Conditions, func(c corev1.PodCondition) bool {
+		return c.Type == corev1.PodReady && c.Status == corev1.ConditionTrue
+	})
+}
