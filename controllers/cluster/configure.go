@@ -47,15 +47,15 @@ func (r *reconciliation) configure(ctx context.Context) error {
 		refused = append(refused, o.refused...)
 		taken = taken || o.accepted
 		for _, name := range o.options {
-			r.memory.decisions.RefusedOptions[name] = r.plan.DesiredOption(name)
+			r.history.evidence.RefusedOptions[name] = r.plan.DesiredOption(name)
 		}
 		r.requeueSoon = r.requeueSoon || o.requeueSoon
 	}
-	r.memory.recordOptionChange(taken, r.opts.Clock.Now())
+	r.history.recordOptionChange(taken, r.opts.Clock.Now())
 	if len(refused) > 0 {
 		r.warn(plan.ReasonInvalidConfig, "%s", strings.Join(refused, "; "))
 	}
-	r.eventOnce(reasonOptionRefused, strings.Join(refused, "; "), "%s", strings.Join(refused, "; "))
+	r.eventOnce(reasonOptionRefused, strings.Join(refused, "; "))
 	return err
 }
 
@@ -95,8 +95,8 @@ func (r *reconciliation) alterOptions(ctx context.Context, c optionCall) outcome
 	err := c.alter(ctx, c.ops)
 	switch {
 	case err == nil:
-		r.memory.sent.Add(c.resource, r.opts.Clock.Now(), c.ops)
-		r.events.record(r.state.Kafka, c.related, reasonOptionsChanged, "Changed options of %s: %s", c.of, strings.Join(names, ", "))
+		r.history.sent.Add(c.resource, r.opts.Clock.Now(), c.ops)
+		r.event(c.related, reasonOptionsChanged, "Changed options of %s: %s", c.of, strings.Join(names, ", "))
 		return outcome{requeueSoon: true, accepted: true}
 	case errors.Is(err, kafka.ErrUnreachable):
 		return outcome{requeueSoon: true} // a broker that is down is no error
@@ -110,8 +110,8 @@ func (r *reconciliation) alterOptions(ctx context.Context, c optionCall) outcome
 		err := c.alter(ctx, []kafka.ConfigOp{op})
 		switch {
 		case err == nil:
-			r.memory.sent.Add(c.resource, r.opts.Clock.Now(), []kafka.ConfigOp{op})
-			r.events.record(r.state.Kafka, c.related, reasonOptionsChanged, "Changed options of %s: %s", c.of, op.Name)
+			r.history.sent.Add(c.resource, r.opts.Clock.Now(), []kafka.ConfigOp{op})
+			r.event(c.related, reasonOptionsChanged, "Changed options of %s: %s", c.of, op.Name)
 			o.requeueSoon, o.accepted = true, true
 		case kafka.IsRetriable(err):
 			o.failed = errors.Join(o.failed, fmt.Errorf("changing option %s of %s: %w", op.Name, c.of, err))
@@ -172,6 +172,6 @@ func (r *reconciliation) raiseMetadataVersion(ctx context.Context) error {
 	if err := r.admin.UpdateMetadataVersion(ctx, version); err != nil {
 		return fmt.Errorf("raising the metadata version from %s to %s: %w", features.MetadataVersion, version, err)
 	}
-	r.events.record(r.state.Kafka, nil, reasonMetadataVersion, "Raised the metadata version from %s to %s", features.MetadataVersion, version)
+	r.event(nil, reasonMetadataVersion, "Raised the metadata version from %s to %s", features.MetadataVersion, version)
 	return nil
 }

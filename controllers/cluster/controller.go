@@ -22,6 +22,7 @@ import (
 	"github.com/sluice-kafka/sluice/controllers/cluster/connection"
 	"github.com/sluice-kafka/sluice/controllers/cluster/objects"
 	"github.com/sluice-kafka/sluice/controllers/cluster/plan"
+	"github.com/sluice-kafka/sluice/internal/kube/events"
 	"github.com/sluice-kafka/sluice/internal/kube/served"
 	"github.com/sluice-kafka/sluice/internal/operator/metrics"
 	"github.com/sluice-kafka/sluice/internal/operator/options"
@@ -71,7 +72,7 @@ func (c *Controller) Start(ctx context.Context) error {
 			opts:    c.opts,
 			cached:  objects.Reader{Resources: resources, Objects: owned, Live: live, Mapper: mapper, Certificates: c.opts.Certificates, Namespaced: namespaced},
 			live:    objects.Reader{Resources: live, Objects: live, Live: live, Mapper: mapper, Certificates: c.opts.Certificates, Namespaced: namespaced},
-			writers: objects.NewWriters(c.manager.GetClient(), live), events: events{c.manager.GetEventRecorder("sluice-cluster")}, admins: admins, memories: newMemories(),
+			writers: objects.NewWriters(c.manager.GetClient(), live), recorder: events.For(c.manager, "sluice-cluster"), admins: admins,
 		},
 		MaxConcurrentReconciles: c.opts.Workers,
 		RateLimiter:             workqueue.NewTypedItemExponentialFailureRateLimiter[key](firstRetry, lastRetry),

@@ -21,7 +21,7 @@ func (r *reconciliation) cordon(ctx context.Context) error {
 	r.reportLateCordons()
 	changes := slices.DeleteFunc(slices.Clone(r.brokerChanges), func(c plan.BrokerChange) bool { return len(c.Cordon) == 0 })
 	if len(changes) == 0 || r.admin == nil {
-		r.eventOnce(reasonCordonRefused, "", "")
+		r.eventOnce(reasonCordonRefused, "")
 		return nil
 	}
 	r.requeueSoon = true // a change takes effect after the request
@@ -32,15 +32,15 @@ func (r *reconciliation) cordon(ctx context.Context) error {
 	})
 	var failures, refusals []string
 	for i, c := range changes {
-		_, again := r.memory.unconfirmedCordons[c.ID]
-		delete(r.memory.unconfirmedCordons, c.ID)
+		_, again := r.history.unconfirmedCordons[c.ID]
+		delete(r.history.unconfirmedCordons, c.ID)
 		if errs[i] == nil {
 			continue
 		}
 		failures = append(failures, errs[i].Error())
 		if kafka.IsRetriable(errs[i]) {
 			// Kafka may have made the change although its answer was lost.
-			r.memory.unconfirmedCordons[c.ID] = c.DesiredCordon
+			r.history.unconfirmedCordons[c.ID] = c.DesiredCordon
 			r.cordonUnanswered = r.cordonUnanswered || !again
 		} else {
 			refusals = append(refusals, errs[i].Error())
@@ -49,16 +49,16 @@ func (r *reconciliation) cordon(ctx context.Context) error {
 	if len(failures) > 0 {
 		r.warn(plan.ReasonCordonFailed, "%s", strings.Join(failures, "; "))
 	}
-	r.eventOnce(reasonCordonRefused, strings.Join(refusals, "; "), "%s", strings.Join(refusals, "; "))
+	r.eventOnce(reasonCordonRefused, strings.Join(refusals, "; "))
 	return err
 }
 
 // reportLateCordons reports changes that Kafka made although its answer was lost.
 func (r *reconciliation) reportLateCordons() {
 	for _, c := range r.brokerChanges {
-		cordon, unsure := r.memory.unconfirmedCordons[c.ID]
+		cordon, unsure := r.history.unconfirmedCordons[c.ID]
 		if unsure && c.CordonState == brokerconfig.CordonConverged {
-			delete(r.memory.unconfirmedCordons, c.ID)
+			delete(r.history.unconfirmedCordons, c.ID)
 			if cordon == c.DesiredCordon {
 				r.reportCordon(c, "its configuration says so; the answer to the request was lost")
 			}
@@ -101,7 +101,7 @@ func (r *reconciliation) cordonBroker(ctx context.Context, c plan.BrokerChange) 
 		r.opts.Metrics.Cordon(r.key.Namespace, r.key.Name, metrics.CordonRefused)
 		return fmt.Errorf("%s could not be %s: %w", subject(c), cordonVerb(c), err)
 	}
-	r.memory.sent.Add(c.ID, r.opts.Clock.Now(), kafkaOps(c.Cordon))
+	r.history.sent.Add(c.ID, r.opts.Clock.Now(), kafkaOps(c.Cordon))
 	r.reportCordon(c, op.Reason)
 	return nil
 }
@@ -128,5 +128,5 @@ func (r *reconciliation) reportCordon(c plan.BrokerChange, reason string) {
 	}
 	r.opts.Metrics.Cordon(r.key.Namespace, r.key.Name, measure)
 	what := subject(c)
-	r.events.record(r.state.Kafka, r.podOrReference(c.Pod), why, "%s%s was %s: %s", strings.ToUpper(what[:1]), what[1:], cordonVerb(c), reason)
+	r.event(r.podOrReference(c.Pod), why, "%s%s was %s: %s", strings.ToUpper(what[:1]), what[1:], cordonVerb(c), reason)
 }

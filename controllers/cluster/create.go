@@ -89,7 +89,7 @@ func (r *reconciliation) createNode(ctx context.Context, m *plan.Node, changes [
 	for _, changes := range m.Alternatives(r.state) {
 		if r.objects.ChangeAll(ctx, withoutResizes(changes)) == nil {
 			ctrl.LoggerFrom(ctx).Info("Created an alternative pod of a node because the first was refused", "pod", m.Pod, "refusal", refusal.Error())
-			r.memory.refused.add(m.DesiredPod)
+			r.history.refused.add(m.DesiredPod)
 			return nil
 		}
 	}
@@ -129,10 +129,10 @@ func (r *reconciliation) recordClusterID(ctx context.Context) error {
 	}
 	if isNew {
 		ctrl.LoggerFrom(ctx).Info("Creating a Kafka cluster", "clusterId", id)
-		r.events.record(r.state.Kafka, nil, reasonCreated, "Creating the Kafka cluster %s", id)
+		r.event(nil, reasonCreated, "Creating the Kafka cluster %s", id)
 	} else if len(r.state.Pods) == 0 && len(r.state.Claims) > 0 {
 		ctrl.LoggerFrom(ctx).Info("Starting a Kafka cluster from its existing disks", "clusterId", id)
-		r.events.record(r.state.Kafka, nil, reasonRestored, "Starting the Kafka cluster %s from its existing disks", id)
+		r.event(nil, reasonRestored, "Starting the Kafka cluster %s from its existing disks", id)
 	}
 	changed := r.state.Kafka.DeepCopy()
 	changed.Status.ClusterID = id

@@ -66,7 +66,7 @@ func (r *reconciliation) rebalance(ctx context.Context) error {
 		return fmt.Errorf("%s of KafkaRebalance %s/%s: %w", action.Verb, rebalance.Namespace, rebalance.Name, err)
 	}
 	if action.Event != "" {
-		r.events.record(r.state.Kafka, rebalance, reason(action.Event), "%s", action.Note)
+		r.event(rebalance, reason(action.Event), "%s", action.Note)
 	}
 	return nil
 }

@@ -39,6 +39,7 @@ import (
 	"github.com/sluice-kafka/sluice/controllers/cluster/fake"
 	"github.com/sluice-kafka/sluice/controllers/cluster/objects"
 	"github.com/sluice-kafka/sluice/internal/cluster/brokerpod"
+	"github.com/sluice-kafka/sluice/internal/kube/events"
 )
 
 var theKey = key{Namespace: "kafka", Name: "c"}
@@ -58,7 +59,6 @@ type env struct {
 	mu      sync.Mutex // the reconciler writes side by side
 	writes  []string
 	events  []string
-	notes   map[string]string // of Events, by what makes two the same
 	nextUID int
 	lists   listCache
 	// metadata are the disks with a metadata log, by the UID of the claim or of the pod.
@@ -136,14 +136,13 @@ func newEnv(t *testing.T, existing ...client.Object) *env {
 
 // restartOperator replaces the reconciler by one that remembers nothing.
 func (e *env) restartOperator() {
-	e.notes = map[string]string{} // the recorder forgets too
 	from := objects.Reader{Resources: e.store, Objects: e.store, Live: e.store, Mapper: e.store.RESTMapper()}
 	if e.served != nil {
 		from.Mapper = e.served
 	}
 	e.reconciler = &reconciler{
-		opts: Options{Clock: e.clock, Namespace: "sluice"}.complete(), cached: from, live: from, writers: objects.NewWriters(e.store, e.store), events: events{e},
-		admins: connection.NewClients(func(connection.Endpoints) (connection.Admin, error) { return e.kafka, nil }), memories: newMemories(),
+		opts: Options{Clock: e.clock, Namespace: "sluice"}.complete(), cached: from, live: from, writers: objects.NewWriters(e.store, e.store), recorder: events.Wrap(e, e.store.Scheme()),
+		admins: connection.NewClients(func(connection.Endpoints) (connection.Admin, error) { return e.kafka, nil }),
 	}
 }
 
@@ -322,9 +321,8 @@ func (e *env) newUID() types.UID {
 	return types.UID(fmt.Sprintf("uid-%d", e.nextUID))
 }
 
-// Eventf implements recorder. It fails where client-go's would swallow the note,
-// for an Event with all else the same was recorded before.
-func (e *env) Eventf(about, related runtime.Object, _, reason, _, note string, args ...any) {
+// Eventf implements events.Recorder.
+func (e *env) Eventf(_, _ runtime.Object, _, reason, _, note string, args ...any) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	text := fmt.Sprintf(note, args...)
@@ -332,16 +330,6 @@ func (e *env) Eventf(about, related runtime.Object, _, reason, _, note string, a
 		e.t.Errorf("an Event that does not say why: %s", text)
 	}
 	e.events = append(e.events, reason+": "+text)
-	isSame := reason
-	for _, o := range []runtime.Object{about, related} {
-		if o, ok := o.(client.Object); ok {
-			isSame += fmt.Sprintf(" %T %s %s", o, o.GetName(), o.GetResourceVersion())
-		}
-	}
-	if before, known := e.notes[isSame]; known && before != text {
-		e.t.Errorf("the Event %q would be taken for a repetition of %q", text, before)
-	}
-	e.notes[isSame] = text
 }
 
 // eventReasons are the reasons of the Events since the last call.

@@ -6,6 +6,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime"
 
 	"github.com/sluice-kafka/sluice/controllers/cluster/plan"
+	"github.com/sluice-kafka/sluice/internal/kube/events"
 	"github.com/sluice-kafka/sluice/internal/rebalance/autorebalance"
 )
 
@@ -68,18 +69,20 @@ func (r reason) isWarning() bool {
 }
 
 // record records an Event about something that just happened.
-func (e events) record(about, related runtime.Object, why reason, note string, args ...any) {
+func (r reason) record(to events.Recorder, about, related runtime.Object, note string, args ...any) {
 	eventType := corev1.EventTypeNormal
-	if why.isWarning() {
+	if r.isWarning() {
 		eventType = corev1.EventTypeWarning
 	}
-	e.recorder.Eventf(about, related, eventType, string(why), why.action(), note, args...)
+	to.Eventf(about, related, eventType, string(r), r.action(), note, args...)
 }
 
-// podOrReference is the pod that an Event is related to, whether it exists or not. It is needed
-// wherever several nodes may have the same Event at once: client-go's recorder takes Events that
-// differ only in their note for repetitions, and drops the note (getKey in
-// k8s.io/client-go/tools/events).
+// event records an Event about the Kafka.
+func (r *reconciliation) event(related runtime.Object, why reason, note string, args ...any) {
+	why.record(r.recorder, r.state.Kafka, related, note, args...)
+}
+
+// podOrReference is the pod that an Event is related to, whether it exists or not.
 func (r *reconciliation) podOrReference(name string) runtime.Object {
 	if pod := r.state.Pods[name]; pod != nil {
 		return pod
@@ -87,17 +90,10 @@ func (r *reconciliation) podOrReference(name string) runtime.Object {
 	return &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Namespace: r.key.Namespace, Name: name}}
 }
 
-// eventOnce records an Event about a state that may last, once until the state changes. An empty
-// state ends it.
-func (r *reconciliation) eventOnce(why reason, state, note string, args ...any) {
-	if r.memory.lastReported[string(why)] == state {
-		return
-	}
-	r.memory.lastReported[string(why)] = state
-	if state != "" {
-		r.events.record(r.state.Kafka, nil, why, note, args...)
+// eventOnce records an Event about a state that may last, once until its note changes. An empty
+// note ends it.
+func (r *reconciliation) eventOnce(why reason, note string) {
+	if r.history.reported.IsNew(why, note) {
+		r.event(nil, why, "%s", note)
 	}
 }
-
-// events records what a user should know.
-type events struct{ recorder recorder }

@@ -57,7 +57,7 @@ func (r *reconciler) release(ctx context.Context, k key, kafka *apiv1.Kafka) (bo
 		return true, nil
 	}
 	r.admins.Close(k)
-	r.memories.forget(k)
+	r.histories.Forget(k)
 	r.opts.Metrics.Forget(k.Namespace, k.Name)
 	pools, err := r.cached.Pools(ctx, k)
 	if err != nil {

@@ -6,7 +6,6 @@ import (
 	"time"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
-	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/types"
 	ctrl "sigs.k8s.io/controller-runtime"
 
@@ -14,24 +13,23 @@ import (
 	"github.com/sluice-kafka/sluice/controllers/cluster/connection"
 	"github.com/sluice-kafka/sluice/controllers/cluster/objects"
 	"github.com/sluice-kafka/sluice/controllers/cluster/plan"
+	"github.com/sluice-kafka/sluice/internal/kube/events"
+	"github.com/sluice-kafka/sluice/internal/kube/perobject"
 )
 
 // conflictRetry is the pause after a write whose object had changed.
 const conflictRetry = time.Second
-
-// recorder records Events, as the manager's does.
-type recorder interface {
-	Eventf(regarding, related runtime.Object, eventtype, reason, action, note string, args ...any)
-}
 
 // reconciler reconciles clusters, several of them concurrently.
 type reconciler struct {
 	opts         Options
 	cached, live objects.Reader
 	writers      *objects.Writers
-	events       events
+	recorder     events.Recorder
 	admins       *connection.Clients
-	memories     *memories
+	histories    perobject.Store[history]
+	// unmanaged has the UIDs of the Kafkas that were reported as run by no operator.
+	unmanaged events.Once[key]
 }
 
 // Reconcile observes a cluster and makes the changes that it needs.
@@ -78,7 +76,7 @@ func (r *reconciler) reconcile(ctx context.Context, k key, kafka *apiv1.Kafka) (
 // begin returns a new reconciliation of a cluster.
 func (r *reconciler) begin(k key, s *plan.State) *reconciliation {
 	return &reconciliation{
-		opts: r.opts, events: r.events, live: r.live, objects: r.writers.For(s.Kafka), key: k, state: s, memory: r.memories.of(k, s.Kafka.UID),
+		opts: r.opts, recorder: r.recorder, live: r.live, objects: r.writers.For(s.Kafka), key: k, state: s, history: r.historyOf(s.Kafka),
 	}
 }
 
@@ -92,8 +90,8 @@ func (r *reconciler) reconcileCluster(ctx context.Context, k key, s *plan.State)
 		return ctrl.Result{}, err
 	}
 	c.observed = connection.Observe(ctx, c.admin, s.Kafka.Status.ClusterID, r.opts.Clock.Now(), concurrentCalls)
-	c.requeueSoon = c.memory.sent.ApplyTo(&c.observed)
-	c.plan = plan.Decide(s, c.observed, c.memory.decisions, r.opts.decisions())
+	c.requeueSoon = c.history.sent.ApplyTo(&c.observed)
+	c.plan = plan.Decide(s, c.observed, c.history.evidence, r.opts.decisions())
 	if wait, err := c.awaitStrimzi(); wait > 0 || err != nil {
 		return ctrl.Result{RequeueAfter: wait}, errors.Join(err, c.reportStrimzi(ctx, wait))
 	}
@@ -108,7 +106,7 @@ func (r *reconciler) reconcileCluster(ctx context.Context, k key, s *plan.State)
 			return r.leaveToStrimzi(ctx, c.state)
 		}
 	}
-	c.plan.UpdateMemory(&c.memory.decisions)
+	c.plan.UpdateMemory(&c.history.evidence)
 	err = c.runSteps(ctx)
 	return ctrl.Result{RequeueAfter: c.requeueAfter()}, err
 }
@@ -134,7 +132,7 @@ func (r *reconciliation) planFromLive(ctx context.Context) error {
 	if r.state = s; len(r.state.PodSets) > 0 {
 		return nil
 	}
-	r.plan = plan.Decide(r.state, r.observed, r.memory.decisions, r.opts.decisions())
+	r.plan = plan.Decide(r.state, r.observed, r.history.evidence, r.opts.decisions())
 	if r.state.Kafka.Status.ClusterID == "" {
 		switch err := r.recordClusterID(ctx); {
 		case errors.Is(err, plan.ErrClusterIDLost), errors.Is(err, plan.ErrLeftovers), errors.Is(err, plan.ErrKeptDisks):
@@ -144,7 +142,7 @@ func (r *reconciliation) planFromLive(ctx context.Context) error {
 		case err != nil:
 			return err
 		}
-		r.plan = plan.Decide(r.state, r.observed, r.memory.decisions, r.opts.decisions())
+		r.plan = plan.Decide(r.state, r.observed, r.history.evidence, r.opts.decisions())
 	}
 	r.changes, err = r.plan.Changes(r.state)
 	return err
@@ -167,7 +165,7 @@ type key = types.NamespacedName
 func (r *reconciler) reconcilePaused(ctx context.Context, k key, s *plan.State) (ctrl.Result, error) {
 	c := r.begin(k, s)
 	c.plan = plan.PausedPlan(s)
-	c.memory.awaitsStrimziSince = time.Time{}
+	c.history.awaitsStrimziSince = time.Time{}
 	changes, err := c.plan.Changes(s)
 	if err != nil {
 		return ctrl.Result{}, err

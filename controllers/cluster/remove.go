@@ -46,7 +46,7 @@ func (r *reconciliation) removeNodes(ctx context.Context) error {
 		}
 		r.podsDeleted = true
 		if n.Broker {
-			r.events.record(r.state.Kafka, pod, reasonRemoved, "Broker %d is removed: its pod %s is deleted", n.ID, pod.Name)
+			r.event(pod, reasonRemoved, "Broker %d is removed: its pod %s is deleted", n.ID, pod.Name)
 		}
 	}
 	return errors.Join(failed...)
@@ -61,8 +61,8 @@ func (r *reconciliation) reportDrained() {
 		}
 	}
 	// If the check is skipped, nothing is known of their replicas.
-	if len(ids) > 0 && len(r.plan.ScaleDown.Cordon) > 0 && r.memory.lastReported[string(reasonHeld)] != "" {
-		r.events.record(r.state.Kafka, nil, reasonDrained, "Brokers %s no longer hold replicas", strings.Join(ids, ", "))
+	if len(ids) > 0 && len(r.plan.ScaleDown.Cordon) > 0 && r.history.reported.Lasts(reasonHeld) {
+		r.event(nil, reasonDrained, "Brokers %s no longer hold replicas", strings.Join(ids, ", "))
 	}
 }
 
@@ -71,7 +71,7 @@ func (r *reconciliation) reportDrained() {
 func (r *reconciliation) reportRestored() {
 	for _, v := range r.plan.Departure.Restore {
 		if pool := r.plan.Restored[v.ID]; pool != "" {
-			r.events.record(r.state.Kafka, r.podOrReference(nodepool.PodName(r.key.Name, pool, v.ID)), reasonBrokerRestored, "Broker %d is restored: %s", v.ID, v.Reason)
+			r.event(r.podOrReference(nodepool.PodName(r.key.Name, pool, v.ID)), reasonBrokerRestored, "Broker %d is restored: %s", v.ID, v.Reason)
 		}
 	}
 }

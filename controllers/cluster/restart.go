@@ -34,7 +34,7 @@ func (r *reconciliation) restart(ctx context.Context) error {
 	if r.podsDeleted {
 		return nil // the observed state still has the deleted pods as running
 	}
-	if since := r.memory.optionsChangingSince; !since.IsZero() && r.opts.Clock.Since(since) < connection.PropagationTime {
+	if since := r.history.optionsChangingSince; !since.IsZero() && r.opts.Clock.Since(since) < connection.PropagationTime {
 		return nil // a controller that is restarted now would be restarted again for these options
 	}
 	in := r.restartInput(ctx)
@@ -150,7 +150,7 @@ func (r *reconciliation) restartNode(ctx context.Context, m *plan.Node, pod *cor
 	}
 	r.podsDeleted = true
 	r.opts.Metrics.Restarted(r.key.Namespace, r.key.Name)
-	r.events.record(r.state.Kafka, pod, reasonRestarting, "Restarting node %d: %s", m.ID, decision.Reason)
+	r.event(pod, reasonRestarting, "Restarting node %d: %s", m.ID, decision.Reason)
 	return nil
 }
 
@@ -164,7 +164,7 @@ func (r *reconciliation) dryRun(ctx context.Context, next brokerpod.Parts) error
 	}
 	err := r.objects.Create(ctx, next.Pod.DeepCopy(), client.DryRunAll)
 	switch {
-	case err == nil, apierrors.IsAlreadyExists(err), exceedsQuota(err) && !r.memory.refused.has(next.Pod):
+	case err == nil, apierrors.IsAlreadyExists(err), exceedsQuota(err) && !r.history.refused.has(next.Pod):
 		return nil
 	case objects.IsRefused(err):
 		return fmt.Errorf("its next pod is refused. Correct the pod template: %w", err)

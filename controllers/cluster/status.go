@@ -49,19 +49,22 @@ func (r *reconciliation) report() {
 	for _, h := range r.plan.ScaleDown.Held {
 		ids = append(ids, fmt.Sprint(h.ID))
 	}
-	r.eventOnce(reasonHeld, strings.Join(ids, ", "), "%s", r.plan.HeldMessage)
+	// The message changes with each replica that is moved.
+	if r.history.reported.IsNew(reasonHeld, strings.Join(ids, ", ")) {
+		r.event(nil, reasonHeld, "%s", r.plan.HeldMessage)
+	}
 	if !r.plan.LacksPools {
-		r.eventOnce(reasonInvalid, strings.Join(r.plan.Problems, "; "), "%s", strings.Join(r.plan.Problems, "; "))
+		r.eventOnce(reasonInvalid, strings.Join(r.plan.Problems, "; "))
 	}
 	if errors.Is(r.plan.NotStarted, plan.ErrKeptDisks) {
-		r.eventOnce(reasonKeptDisks, r.plan.NotStarted.Error(), "%v", r.plan.NotStarted)
+		r.eventOnce(reasonKeptDisks, r.plan.NotStarted.Error())
 	}
 	if w := r.plan.Rebalance.Warning; w.Reason == autorebalance.ReasonNobodyMoves {
-		r.eventOnce(reasonNobodyMoves, w.Message, "%s", w.Message)
+		r.eventOnce(reasonNobodyMoves, w.Message)
 	} else {
-		r.eventOnce(reasonNobodyMoves, "", "")
+		r.eventOnce(reasonNobodyMoves, "")
 	}
-	r.eventOnce(reasonVersionRefused, r.plan.VersionRefusal(), "%s", r.plan.VersionRefusal())
+	r.eventOnce(reasonVersionRefused, r.plan.VersionRefusal())
 	_, answered := r.observed.Registration.Get()
 	r.opts.Metrics.Reachable(r.key.Namespace, r.key.Name, answered)
 	r.opts.Metrics.CertificateExpiry(r.key.Namespace, r.key.Name, r.plan.Certificates.FirstExpiry)

@@ -14,18 +14,19 @@ import (
 	"github.com/sluice-kafka/sluice/controllers/cluster/objects"
 	"github.com/sluice-kafka/sluice/controllers/cluster/plan"
 	"github.com/sluice-kafka/sluice/internal/kafka/observed"
+	"github.com/sluice-kafka/sluice/internal/kube/events"
 )
 
 // reconciliation is what the steps for one cluster share.
 type reconciliation struct {
-	opts   Options
-	events events
+	opts     Options
+	recorder events.Recorder
 	// live reads from the API server.
 	live     objects.Reader
 	state    *plan.State
 	key      key
 	admin    connection.Admin
-	memory   *clusterMemory
+	history  *history
 	observed observed.Cluster
 	plan     *plan.Plan
 	// changes of objects that the plan needs.

@@ -21,7 +21,7 @@ func (r *reconciler) leaveToStrimzi(ctx context.Context, s *plan.State) (ctrl.Re
 	message := fmt.Sprintf("Strimzi runs this cluster from the StrimziPodSets %s: remove the annotation %s from this Kafka, or stop Strimzi from managing it and delete them",
 		strings.Join(s.PodSets, ", "), apiv1.AnnotationSluiceManaged)
 	c := r.begin(k, s)
-	c.eventOnce(reasonStrimziRuns, message, "%s", message)
+	c.eventOnce(reasonStrimziRuns, message)
 	err := c.writeCondition(ctx, plan.Condition(apiv1.ConditionWarning, plan.ReasonStrimziRuns, message))
 	return ctrl.Result{RequeueAfter: r.opts.ResyncInterval}, err
 }
@@ -35,17 +35,17 @@ const strimziDelay = time.Minute
 // Strimzi.
 func (r *reconciliation) awaitStrimzi() (time.Duration, error) {
 	if r.state.Kafka.Status.ClusterID != "" || len(r.state.Pods) > 0 || len(r.plan.Problems) > 0 {
-		r.memory.awaitsStrimziSince = time.Time{}
+		r.history.awaitsStrimziSince = time.Time{}
 		return 0, nil
 	}
 	served, err := podsets.Served(r.live.Mapper)
 	if err != nil || !served {
 		return 0, err
 	}
-	if r.memory.awaitsStrimziSince.IsZero() {
-		r.memory.awaitsStrimziSince = r.opts.Clock.Now()
+	if r.history.awaitsStrimziSince.IsZero() {
+		r.history.awaitsStrimziSince = r.opts.Clock.Now()
 	}
-	return strimziDelay - r.opts.Clock.Since(r.memory.awaitsStrimziSince), nil
+	return strimziDelay - r.opts.Clock.Since(r.history.awaitsStrimziSince), nil
 }
 
 func (r *reconciliation) reportStrimzi(ctx context.Context, wait time.Duration) error {

@@ -18,7 +18,7 @@ const adviceDelay = 2 * time.Minute
 // Strimzi, writes its status.
 func (r *reconciler) adviseUnmanaged(ctx context.Context, k key, kafka *apiv1.Kafka) (ctrl.Result, error) {
 	if kafka == nil {
-		r.memories.isNewlyUnmanaged(k, "")
+		r.unmanaged.End(k)
 		return ctrl.Result{}, nil
 	}
 	if kafka.DeletionTimestamp != nil || kafka.TopicsHandedOver() || apiv1.Paused(kafka) || !reflect.ValueOf(kafka.Status).IsZero() {
@@ -31,8 +31,8 @@ func (r *reconciler) adviseUnmanaged(ctx context.Context, k key, kafka *apiv1.Ka
 	if err != nil || len(podSets) > 0 {
 		return ctrl.Result{}, err
 	}
-	if r.memories.isNewlyUnmanaged(k, kafka.UID) {
-		r.events.record(kafka, nil, reasonUnclaimed, "No operator manages this Kafka. For Sluice to run it, annotate it: kubectl annotate kafka %s %s=true. "+
+	if r.unmanaged.IsNew(k, string(kafka.UID)) {
+		reasonUnclaimed.record(r.recorder, kafka, nil, "No operator manages this Kafka. For Sluice to run it, annotate it: kubectl annotate kafka %s %s=true. "+
 			"For Strimzi to run it, check that its cluster operator is running and watches this namespace", kafka.Name, apiv1.AnnotationSluiceManaged)
 	}
 	return ctrl.Result{}, nil

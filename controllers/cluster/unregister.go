@@ -55,9 +55,9 @@ func (r *reconciliation) unregisterBroker(ctx context.Context, id int32) error {
 		r.requeueSoon = true
 		return fmt.Errorf("unregistering broker %d: %w", id, err)
 	}
-	r.memory.sent.AddUnregistered(id, r.opts.Clock.Now())
+	r.history.sent.AddUnregistered(id, r.opts.Clock.Now())
 	r.opts.Metrics.Unregistered(r.key.Namespace, r.key.Name)
-	r.events.record(r.state.Kafka, r.podOrReference(nodepool.PodName(r.key.Name, r.plan.PoolOf(id), id)), reasonUnregistered, "Broker %d is unregistered", id)
+	r.event(r.podOrReference(nodepool.PodName(r.key.Name, r.plan.PoolOf(id), id)), reasonUnregistered, "Broker %d is unregistered", id)
 	return nil
 }
 

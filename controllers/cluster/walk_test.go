@@ -167,7 +167,6 @@ func (w *walk) step(what, how int) {
 }
 
 func (w *walk) turn() {
-	w.notes = map[string]string{} // what becomes of Events is another test's matter
 	if err := w.env.turn(); err != nil {
 		w.log = append(w.log, "    "+strings.ReplaceAll(err.Error(), "\n", "; "))
 	}

@@ -41,7 +41,7 @@ type cordonWait struct {
 // that the run has begun.
 func (t *turn) awaitCordon(ctx context.Context) (waits bool, again time.Duration, err error) {
 	emptied, now := kafkarebalance.EmptiedDirs(t.Rebalance), t.opts.Clock.Now()
-	wait := &t.memory.cordon
+	wait := &t.attempts.cordon
 	if wait.session != t.Rebalance.Status.SessionID {
 		*wait = cordonWait{session: t.Rebalance.Status.SessionID, since: now}
 	}

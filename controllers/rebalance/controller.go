@@ -18,6 +18,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/source"
 
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
+	"github.com/sluice-kafka/sluice/internal/kube/events"
 	"github.com/sluice-kafka/sluice/internal/kube/served"
 	"github.com/sluice-kafka/sluice/internal/rebalance/kafkarebalance"
 )
@@ -42,7 +43,7 @@ type Controller struct {
 	cached      cache.Cache
 	live        client.Reader
 	writer      client.Client
-	recorder    recorder
+	recorder    events.Recorder
 }
 
 // Add adds the rebalance controller to a manager. dial makes the clients of clusters that
@@ -50,7 +51,7 @@ type Controller struct {
 func Add(mgr ctrl.Manager, opts Options, dial, dialStrimzi Dial) error {
 	return mgr.Add(&Controller{
 		opts: opts.complete(), dial: dial, dialStrimzi: dialStrimzi, mapper: mgr.GetRESTMapper(), cached: mgr.GetCache(),
-		live: mgr.GetAPIReader(), writer: mgr.GetClient(), recorder: mgr.GetEventRecorder("sluice-rebalance"),
+		live: mgr.GetAPIReader(), writer: mgr.GetClient(), recorder: events.For(mgr, "sluice-rebalance"),
 	})
 }
 
@@ -97,9 +98,9 @@ func (c *Controller) work(ctx context.Context, name string, reconciler reconcile
 	return work.Start(ctx)
 }
 
-func newReconciler(opts Options, dial Dial, from gatherer, writer client.Client, events recorder) *reconciler {
+func newReconciler(opts Options, dial Dial, from gatherer, writer client.Client, recorder events.Recorder) *reconciler {
 	return &reconciler{
-		opts: opts, gatherer: from, store: store{live: from.live, writer: writer}, writer: writer, recorder: events,
+		opts: opts, gatherer: from, store: store{live: from.live, writer: writer}, writer: writer, recorder: recorder,
 		runner: newRunner(dial, from.servers, opts.Locks, opts.Clock),
 	}
 }

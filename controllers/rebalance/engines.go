@@ -114,11 +114,11 @@ func (t cruiseControl) dryRun(ctx context.Context, kafka Kafka, order ccexecutor
 	if !needed {
 		return none, nil
 	}
-	result, err := t.client.Submit(ctx, request, t.memory.dryRun)
-	t.memory.dryRun = ""
+	result, err := t.client.Submit(ctx, request, t.attempts.dryRun)
+	t.attempts.dryRun = ""
 	switch {
 	case errors.Is(err, cruisecontrol.ErrPending):
-		t.memory.dryRun = result.Task
+		t.attempts.dryRun = result.Task
 	case cluster.Final(request, err):
 		return none, invalid(err)
 	}

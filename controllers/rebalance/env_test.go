@@ -28,6 +28,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/cruisecontrol"
 	"github.com/sluice-kafka/sluice/internal/kafka"
 	"github.com/sluice-kafka/sluice/internal/kafka/observed"
+	"github.com/sluice-kafka/sluice/internal/kube/events"
 	"github.com/sluice-kafka/sluice/internal/rebalance/ccexecutor"
 	"github.com/sluice-kafka/sluice/test/cruisecontrol/stub"
 	"github.com/sluice-kafka/sluice/test/kafka/simulated"
@@ -151,7 +152,7 @@ func (e *env) restart() {
 		}
 		return e.remote
 	}
-	e.reconciler = newReconciler(Options{Clock: e.clock, CruiseControl: remote}.complete(), dial, gatherer{live: e.store, cached: e.store, mapper: e.kinds}, e.store, e)
+	e.reconciler = newReconciler(Options{Clock: e.clock, CruiseControl: remote}.complete(), dial, gatherer{live: e.store, cached: e.store, mapper: e.kinds}, e.store, events.Wrap(e, e.store.Scheme()))
 }
 
 func newKafka() *apiv1.Kafka {
@@ -232,7 +233,7 @@ func (e *env) interceptor() interceptor.Funcs {
 	}
 }
 
-// Eventf implements recorder.
+// Eventf implements events.Recorder.
 func (e *env) Eventf(_, _ runtime.Object, _, reason, _, note string, args ...any) {
 	e.events = append(e.events, reason+": "+fmt.Sprintf(note, args...))
 }

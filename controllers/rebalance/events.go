@@ -5,7 +5,6 @@ import (
 	"strings"
 
 	corev1 "k8s.io/api/core/v1"
-	"k8s.io/apimachinery/pkg/runtime"
 
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/internal/rebalance/kafkarebalance"
@@ -33,14 +32,6 @@ const (
 	reasonNameTaken = "NameTaken"
 )
 
-// maxNote keeps an Event below the 1,024 bytes that the API server accepts.
-const maxNote = 1000
-
-// recorder records Events, like the manager's.
-type recorder interface {
-	Eventf(regarding, related runtime.Object, eventtype, reason, action, note string, args ...any)
-}
-
 // event records an Event.
 func (t *turn) event(why reason, note string, args ...any) {
 	eventType := corev1.EventTypeNormal
@@ -48,14 +39,7 @@ func (t *turn) event(why reason, note string, args ...any) {
 	case reasonInvalid, reasonFailed, reasonUnreached, reasonAbandoned, reasonIgnored, reasonNotCordoned, reasonLeftovers:
 		eventType = corev1.EventTypeWarning
 	}
-	recordEvent(t.recorder, t.Rebalance, eventType, why, fmt.Sprintf(note, args...))
-}
-
-func recordEvent(to recorder, regarding runtime.Object, eventType string, why reason, text string) {
-	if len(text) > maxNote {
-		text = strings.ToValidUTF8(text[:maxNote], "") + "…"
-	}
-	to.Eventf(regarding, nil, eventType, string(why), "Rebalance", "%s", text)
+	t.recorder.Eventf(t.Rebalance, nil, eventType, string(why), "Rebalance", note, args...)
 }
 
 // announce records the Event of a state that was entered, with what a run has left behind.
@@ -87,8 +71,7 @@ func (t *turn) announce(report kafkarebalance.Report, leftovers []string) {
 
 // eventOnce records an Event unless the last one for this reason had the same message.
 func (t *turn) eventOnce(why reason, note string, args ...any) {
-	if text := fmt.Sprintf(note, args...); t.memory.lastReported[why] != text {
-		t.memory.lastReported[why] = text
+	if text := fmt.Sprintf(note, args...); t.attempts.reported.IsNew(why, text) {
 		t.event(why, "%s", text)
 	}
 }

@@ -30,9 +30,9 @@ func (t *turn) judge(ctx context.Context, p executor.Progress, cordons map[int32
 	if err != nil {
 		return t.failed(ctx, err)
 	}
-	runs := t.memory.runs + 1
+	runs := t.attempts.runs + 1
 	g, verdict := t.engine(t.session()).judge(ctx, run, cordons)
-	if !kafkarebalance.PlansAgain(p, runs) && !t.memory.watch.Final(verdict, t.opts.Clock.Now()) {
+	if !kafkarebalance.PlansAgain(p, runs) && !t.attempts.watch.Final(verdict, t.opts.Clock.Now()) {
 		p.Note = fmt.Sprintf("%v (%s)", errSettling, verdict.Why)
 		return settleRetry, t.reportProgress(ctx, p)
 	}
@@ -40,7 +40,7 @@ func (t *turn) judge(ctx context.Context, p executor.Progress, cordons map[int32
 	if err := t.end(ctx, report, data, p.Warnings); err != nil || report.State != apiv1.RebalancePendingProposal {
 		return 0, err
 	}
-	t.memory.runs, t.memory.unmet = runs, g.Steps
+	t.attempts.runs, t.attempts.unmet = runs, g.Steps
 	if p.OutOfDate && p.Finished == 0 {
 		return fruitlessRetry, nil
 	}

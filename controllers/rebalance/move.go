@@ -101,7 +101,7 @@ func lost(err error) bool { return errors.Is(err, errLost) || errors.Is(err, err
 
 // reportProgress writes the progress of a run to the status, but not too often.
 func (t *turn) reportProgress(ctx context.Context, p executor.Progress) error {
-	recent := t.opts.Clock.Since(t.memory.written) < writeInterval && t.decision.Rejected == ""
+	recent := t.opts.Clock.Since(t.attempts.written) < writeInterval && t.decision.Rejected == ""
 	if recent || t.Rebalance.DeletionTimestamp != nil {
 		return nil
 	}
@@ -112,7 +112,7 @@ func (t *turn) reportProgress(ctx context.Context, p executor.Progress) error {
 	if err := t.describe(ctx, &report, data); err != nil {
 		return err
 	}
-	if text := t.memory.cordon.warning; text != "" {
+	if text := t.attempts.cordon.warning; text != "" {
 		report.Warn(string(reasonNotCordoned), text)
 	}
 	return t.report(ctx, report)

@@ -43,7 +43,7 @@ func (t *turn) propose(ctx context.Context) (time.Duration, error) {
 	if err := t.finish(ctx, report); err != nil {
 		return 0, err
 	}
-	t.memory.unmet = nil
+	t.attempts.unmet = nil
 	t.announce(report, nil)
 	t.prune(ctx)
 	return t.next(report.State), nil
@@ -89,7 +89,7 @@ func (t *turn) plan(ctx context.Context, session kafkarebalance.Session) (kafkar
 	if err != nil {
 		return offer, err
 	}
-	rest := t.memory.runs > 0
+	rest := t.attempts.runs > 0
 	if err := kafkarebalance.CheckBrokers(t.Rebalance, offer.Proposal); err != nil && !rest {
 		return offer, invalid(err)
 	}
@@ -100,9 +100,9 @@ func (t *turn) plan(ctx context.Context, session kafkarebalance.Session) (kafkar
 		return offer, nil
 	}
 	g := goal.Of(offer.Proposal)
-	g.Steps, g.Cordons = t.memory.unmet, cordons
+	g.Steps, g.Cordons = t.attempts.unmet, cordons
 	verdict := t.runner.check(ctx, t.target(), g)
-	if !t.memory.watch.Final(verdict, t.opts.Clock.Now()) {
+	if !t.attempts.watch.Final(verdict, t.opts.Clock.Now()) {
 		return offer, fmt.Errorf("%w: %s", errSettling, verdict.Why)
 	}
 	return offer.Judged(t.Rebalance, verdict, rest), nil

@@ -18,8 +18,8 @@ import (
 // scaling is a Kafka that Strimzi runs with what is known of its brokers.
 type scaling struct {
 	*strimziScaler
-	kafka  *apiv1.Kafka
-	memory *scalingMemory
+	kafka    *apiv1.Kafka
+	attempts *scalingAttempts
 	// kept is the state in the ConfigMap.
 	kept kafkarebalance.Scaling
 	// pools has the brokers that are being removed, and the new ones.
@@ -66,7 +66,7 @@ func (r *strimziScaler) gather(ctx context.Context, k key) (*scaling, error) {
 	s.blocker = findBlocker(kafka, podSets)
 	pools, err := r.pools(ctx, kafka)
 	s.pools = autorebalance.ScalingOf(pools, s.kept.Known)
-	s.memory = r.memoryOf(kafka)
+	s.attempts = r.allAttempts.Of(kafka)
 	return s, err
 }
 

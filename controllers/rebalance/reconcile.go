@@ -13,6 +13,8 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/controller/controllerutil"
 
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
+	"github.com/sluice-kafka/sluice/internal/kube/events"
+	"github.com/sluice-kafka/sluice/internal/kube/perobject"
 	"github.com/sluice-kafka/sluice/internal/rebalance/kafkarebalance"
 )
 
@@ -32,8 +34,8 @@ type reconciler struct {
 	store       store
 	runner      *runner
 	writer      client.Client
-	recorder    recorder
-	memories    memories
+	recorder    events.Recorder
+	allAttempts perobject.Store[attempts]
 	remoteTurns remoteTurns
 }
 
@@ -48,7 +50,7 @@ func (r *reconciler) Reconcile(ctx context.Context, k key) (ctrl.Result, error) 
 		r.forget(k)
 		return ctrl.Result{}, nil
 	}
-	t := &turn{reconciler: r, state: s, memory: r.memories.of(k, s.Rebalance.UID), decision: kafkarebalance.Decide(s.Input)}
+	t := &turn{reconciler: r, state: s, attempts: r.allAttempts.Of(s.Rebalance), decision: kafkarebalance.Decide(s.Input)}
 	log.V(1).Info("Decided on a rebalance", "do", t.decision.Verb, "next", t.decision.Next, "why", t.decision.Why)
 	if t.callsCruiseControl() {
 		if !r.remoteTurns.begin(k.Namespace) {
@@ -69,7 +71,7 @@ func (r *reconciler) forget(k key) {
 	gone := &apiv1.KafkaRebalance{}
 	gone.Namespace, gone.Name = k.Namespace, k.Name
 	r.runner.end(holder(gone))
-	r.memories.forget(k)
+	r.allAttempts.Forget(k)
 	r.opts.Metrics.Forget(k.Namespace, k.Name)
 }
 
@@ -77,7 +79,7 @@ func (r *reconciler) forget(k key) {
 type turn struct {
 	*reconciler
 	*state
-	memory   *memory
+	attempts *attempts
 	decision kafkarebalance.Decision
 }
 
@@ -87,7 +89,7 @@ func (t *turn) apply(ctx context.Context) (time.Duration, error) {
 		t.runner.end(holder(t.Rebalance)) // it may have been about to begin
 		t.opts.Metrics.Forget(t.Rebalance.Namespace, t.Rebalance.Name)
 	}
-	t.memory.decided(t.decision)
+	t.attempts.decided(t.decision)
 	switch d := t.decision; d.Verb {
 	case kafkarebalance.Enter:
 		return t.enter(ctx)
@@ -156,7 +158,7 @@ func (t *turn) report(ctx context.Context, report kafkarebalance.Report) error {
 	if err != nil {
 		return fmt.Errorf("writing the status of %s: %w", holder(r), err)
 	}
-	t.Rebalance, t.memory.written = changed, now
+	t.Rebalance, t.attempts.written = changed, now
 	return nil
 }
 

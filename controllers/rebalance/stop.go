@@ -21,7 +21,7 @@ func (t *turn) stop(ctx context.Context) (time.Duration, error) {
 	if err != nil {
 		return t.failedStop(ctx, err)
 	}
-	t.memory.failing = time.Time{}
+	t.attempts.failing = time.Time{}
 	t.opts.Metrics.Progress(t.Rebalance.Namespace, t.Rebalance.Name, progress)
 	if progress.State == executor.Running {
 		return progress.Again, t.reportProgress(ctx, progress)
@@ -35,10 +35,10 @@ func (t *turn) stop(ctx context.Context) (time.Duration, error) {
 
 // failedStop tries again, or gives up: the run keeps the lock of its cluster until it has ended.
 func (t *turn) failedStop(ctx context.Context, err error) (time.Duration, error) {
-	if t.memory.failing.IsZero() {
-		t.memory.failing = t.opts.Clock.Now()
+	if t.attempts.failing.IsZero() {
+		t.attempts.failing = t.opts.Clock.Now()
 	}
-	if !lost(err) && t.opts.Clock.Since(t.memory.failing) <= unreachableLimit {
+	if !lost(err) && t.opts.Clock.Since(t.attempts.failing) <= unreachableLimit {
 		if t.decision.Next == "" {
 			return busyRetry, nil
 		}

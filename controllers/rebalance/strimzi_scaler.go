@@ -6,16 +6,16 @@ import (
 	"reflect"
 	"slices"
 	"strings"
-	"sync"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
-	"k8s.io/apimachinery/pkg/types"
 	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
+	"github.com/sluice-kafka/sluice/internal/kube/events"
+	"github.com/sluice-kafka/sluice/internal/kube/perobject"
 	"github.com/sluice-kafka/sluice/internal/rebalance/autorebalance"
 	"github.com/sluice-kafka/sluice/internal/rebalance/goal"
 	"github.com/sluice-kafka/sluice/internal/rebalance/kafkarebalance"
@@ -32,19 +32,17 @@ const scalingInterval = 30 * time.Second
 //
 // The status of such a Kafka belongs to Strimzi, so the progress is in a ConfigMap.
 type strimziScaler struct {
-	opts     Options
-	gatherer gatherer
-	store    store
-	runner   *runner
-	recorder recorder
-	// memories has a *scalingMemory by key. Each is used by one worker at a time.
-	memories sync.Map
+	opts        Options
+	gatherer    gatherer
+	store       store
+	runner      *runner
+	recorder    events.Recorder
+	allAttempts perobject.Store[scalingAttempts]
 }
 
-// scalingMemory is kept for a Kafka between reconciliations. If it is lost, waits begin again, what has
+// scalingAttempts are the steps, waits and failures of the scaling of a Kafka. If they are lost, waits begin again, what has
 // failed is tried at once, and some Events are repeated.
-type scalingMemory struct {
-	uid     types.UID
+type scalingAttempts struct {
 	waiting autorebalance.Waiting
 	watch   goal.Watch
 	// step is the last one, which was decided for some pools at a time.
@@ -57,19 +55,8 @@ type scalingMemory struct {
 	retryAt  time.Time
 	// written is when the ConfigMap was last written.
 	written time.Time
-	// lastReported is the message of the last Event, by reason.
-	lastReported map[reason]string
-}
-
-func (r *strimziScaler) memoryOf(kafka *apiv1.Kafka) *scalingMemory {
-	k := client.ObjectKeyFromObject(kafka)
-	stored, _ := r.memories.Load(k)
-	if m, there := stored.(*scalingMemory); there && m.uid == kafka.UID {
-		return m
-	}
-	m := &scalingMemory{uid: kafka.UID, lastReported: map[reason]string{}}
-	r.memories.Store(k, m)
-	return m
+	// reported has the message of the last Event, by reason.
+	reported events.Once[reason]
 }
 
 // Reconcile makes the next step for the scaling of a Kafka.
@@ -80,7 +67,7 @@ func (r *strimziScaler) Reconcile(ctx context.Context, k key) (ctrl.Result, erro
 	}
 	if s == nil {
 		r.endRun(k)
-		r.memories.Delete(k)
+		r.allAttempts.Forget(k)
 		return ctrl.Result{}, nil
 	}
 	after, err := s.advance(ctx)
@@ -123,17 +110,17 @@ func (s *scaling) begin(ctx context.Context) (time.Duration, error) {
 		s.pools.Drained, message = true, success(removal)
 	}
 	step := s.decide(ctx)
-	pause := s.memory.retryAt.Sub(s.opts.Clock.Now())
+	pause := s.attempts.retryAt.Sub(s.opts.Clock.Now())
 	switch {
 	case step.Mode == "":
-		s.memory.failures = 0
-		delete(s.memory.lastReported, reasonScalingFailed)
+		s.attempts.failures = 0
+		s.attempts.reported.End(reasonScalingFailed)
 		return scalingInterval, s.rest(ctx, kafkarebalance.ScalingIdle, message)
 	case step.Overdue:
 		return scalingInterval, s.warn(ctx, step.String()+": "+step.Waits)
 	case step.Waits != "":
 		return busyRetry, s.rest(ctx, kafkarebalance.ScalingWaiting, step.String()+": "+step.Waits)
-	case pause > 0 && s.memory.failedAt == step.String():
+	case pause > 0 && s.attempts.failedAt == step.String():
 		return min(pause, scalingInterval), nil
 	}
 	return s.propose(ctx, step.Operation)
@@ -141,7 +128,7 @@ func (s *scaling) begin(ctx context.Context) (time.Duration, error) {
 
 // decide returns the next step. Kafka is only asked if there are brokers to empty or to fill.
 func (s *scaling) decide(ctx context.Context) autorebalance.Step {
-	m := s.memory
+	m := s.attempts
 	m.decidedOn, m.decidedAt = s.pools, s.opts.Clock.Now()
 	if s.pools.Done() {
 		m.step, m.waiting = autorebalance.Step{}, autorebalance.Waiting{}
@@ -153,7 +140,7 @@ func (s *scaling) decide(ctx context.Context) autorebalance.Step {
 
 // outdated reports whether the run was planned for other brokers than the cluster will have.
 func (s *scaling) outdated(ctx context.Context) bool {
-	begun, m := s.kept.Operation, s.memory
+	begun, m := s.kept.Operation, s.attempts
 	// Brokers that were leaving before an addition was planned had been drained.
 	s.pools.Drained = begun.Mode == apiv1.ModeAddBrokers && !slices.ContainsFunc(s.pools.Leaving, func(id int32) bool { return slices.Contains(begun.Among, id) })
 	if !reflect.DeepEqual(m.decidedOn, s.pools) || s.opts.Clock.Since(m.decidedAt) >= scalingInterval {
@@ -181,22 +168,20 @@ func (s *scaling) warn(ctx context.Context, message string) error {
 
 func (s *scaling) write(ctx context.Context, next kafkarebalance.Scaling, progress map[string]string) error {
 	err := s.store.describe(ctx, recordOf(s.kafka), func(map[string]string) map[string]string { return next.Data(progress) })
-	s.memory.written = s.opts.Clock.Now()
+	s.attempts.written = s.opts.Clock.Now()
 	return err
 }
 
 // eventOnce reports something once, until it changes.
 func (s *scaling) eventOnce(eventType string, why reason, text string) {
-	if s.memory.lastReported[why] == text {
-		return
+	if s.attempts.reported.IsNew(why, text) {
+		s.recorder.Eventf(s.kafka, nil, eventType, string(why), "Rebalance", "%s", strings.TrimSpace(text))
 	}
-	s.memory.lastReported[why] = text
-	recordEvent(s.recorder, s.kafka, eventType, why, strings.TrimSpace(text))
 }
 
-func newStrimziScaler(opts Options, dial Dial, from gatherer, writer client.Client, events recorder) *strimziScaler {
+func newStrimziScaler(opts Options, dial Dial, from gatherer, writer client.Client, recorder events.Recorder) *strimziScaler {
 	return &strimziScaler{
-		opts: opts, gatherer: from, store: store{live: from.live, writer: writer}, recorder: events,
+		opts: opts, gatherer: from, store: store{live: from.live, writer: writer}, recorder: recorder,
 		runner: newRunner(dial, nil, opts.Locks, opts.Clock),
 	}
 }

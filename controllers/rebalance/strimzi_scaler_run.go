@@ -41,7 +41,7 @@ func (s *scaling) propose(ctx context.Context, op autorebalance.Operation) (time
 	if err := s.write(ctx, next, nil); err != nil {
 		return 0, err
 	}
-	delete(s.memory.lastReported, reasonFinished)
+	s.attempts.reported.End(reasonFinished)
 	s.eventOnce(corev1.EventTypeNormal, reasonStarted, fmt.Sprintf("%s: %s", op, next.Message))
 	return immediately, s.store.prune(ctx, recordOf(s.kafka), next.Plan)
 }
@@ -87,7 +87,7 @@ func (s *scaling) move(ctx context.Context, stop bool) (time.Duration, error) {
 	if progress.State != executor.Running {
 		return s.finish(ctx, progress, stop)
 	}
-	if s.opts.Clock.Since(s.memory.written) < writeInterval {
+	if s.opts.Clock.Since(s.attempts.written) < writeInterval {
 		return progress.Again, nil
 	}
 	report, data := kafkarebalance.Moving(progress)
@@ -127,12 +127,12 @@ func (s *scaling) check(ctx context.Context, op autorebalance.Operation) goal.Ve
 func (s *scaling) conclude(ctx context.Context, op autorebalance.Operation, obstacles []string) (time.Duration, error) {
 	verdict := s.check(ctx, op)
 	switch {
-	case !s.memory.watch.Final(verdict, s.opts.Clock.Now()):
+	case !s.attempts.watch.Final(verdict, s.opts.Clock.Now()):
 		return goal.Again, nil
 	case verdict.Answer != goal.Met:
 		return s.fail(ctx, op, strings.Join(append([]string{verdict.Why}, obstacles...), "; "))
 	}
-	s.memory.failures = 0
+	s.attempts.failures = 0
 	s.pools.Gained = slices.DeleteFunc(s.pools.Gained, func(id int32) bool { return op.Mode == apiv1.ModeAddBrokers && slices.Contains(op.Brokers, id) })
 	if err := s.rest(ctx, kafkarebalance.ScalingIdle, success(op)); err != nil {
 		return 0, err
@@ -151,7 +151,7 @@ func success(op autorebalance.Operation) string {
 
 // fail says why an operation has not reached its goal. It is planned again after a pause.
 func (s *scaling) fail(ctx context.Context, op autorebalance.Operation, why string) (time.Duration, error) {
-	m := s.memory
+	m := s.attempts
 	if m.failedAt != op.String() {
 		m.failedAt, m.failures = op.String(), 0
 	}

@@ -17,6 +17,7 @@ import (
 	ctrl "sigs.k8s.io/controller-runtime"
 
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
+	"github.com/sluice-kafka/sluice/internal/kube/events"
 	"github.com/sluice-kafka/sluice/internal/rebalance/kafkarebalance"
 	"github.com/sluice-kafka/sluice/internal/rebalance/proposal"
 	"github.com/sluice-kafka/sluice/test/kafka/simulated"
@@ -403,7 +404,7 @@ func TestForgedProposalRemovesNoReplica(t *testing.T) {
 
 func TestLongMessagesOfAScalingFitIntoAnEvent(t *testing.T) {
 	e := newStrimziEnv(t)
-	s := &scaling{strimziScaler: &strimziScaler{recorder: e}, memory: &scalingMemory{lastReported: map[reason]string{}}}
+	s := &scaling{strimziScaler: &strimziScaler{recorder: events.Wrap(e, nil)}, attempts: &scalingAttempts{}}
 	s.eventOnce("Warning", reasonScalingFailed, strings.Repeat("ü", 2000))
 	if _, note, _ := strings.Cut(e.events[len(e.events)-1], ": "); len(note) > 1024 || !strings.HasSuffix(note, "ü…") {
 		t.Errorf("%d bytes: %s", len(note), note)

@@ -10,7 +10,6 @@ import (
 	"k8s.io/client-go/discovery"
 	"k8s.io/client-go/openapi"
 	toolscache "k8s.io/client-go/tools/cache"
-	"k8s.io/client-go/tools/events"
 	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/cache"
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -18,6 +17,7 @@ import (
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/controllers/topic/connection"
 	"github.com/sluice-kafka/sluice/controllers/topic/reconcile"
+	"github.com/sluice-kafka/sluice/internal/kube/events"
 )
 
 type key = types.NamespacedName
@@ -26,7 +26,7 @@ type key = types.NamespacedName
 type Controller struct {
 	opts     Options
 	cache    cache.Cache
-	recorder events.EventRecorder
+	recorder events.Recorder
 	// kafkas serves Kafka resources; nil where they are not served.
 	kafkas      *kafkas
 	connections *connection.Pool
@@ -60,9 +60,9 @@ func add(mgr ctrl.Manager, opts Options, dial func(connection.Cluster) (connecti
 	if err != nil {
 		return err
 	}
-	var recorder events.EventRecorder = eventLog{mgr.GetLogger()}
+	var recorder events.Recorder = eventLog{mgr.GetLogger()}
 	if !opts.TopicOnly {
-		recorder = mgr.GetEventRecorder("sluice-topic")
+		recorder = events.For(mgr, "sluice-topic")
 	}
 	c, err := newController(mgr.GetClient(), mgr.GetAPIReader(), recorder, documents.OpenAPIV3WithContext(context.Background()), opts, dial)
 	if err != nil {
@@ -96,7 +96,7 @@ func add(mgr ctrl.Manager, opts Options, dial func(connection.Cluster) (connecti
 }
 
 func newController(
-	c client.Client, live client.Reader, recorder events.EventRecorder, documents openapi.ClientWithContext,
+	c client.Client, live client.Reader, recorder events.Recorder, documents openapi.ClientWithContext,
 	opts Options, dial func(connection.Cluster) (connection.Clients, error),
 ) (*Controller, error) {
 	opts, err := opts.complete()

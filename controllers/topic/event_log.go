@@ -13,7 +13,7 @@ import (
 // eventLog logs Events instead of creating them.
 type eventLog struct{ log logr.Logger }
 
-// Eventf implements events.EventRecorder.
+// Eventf implements events.Recorder.
 func (l eventLog) Eventf(regarding, _ runtime.Object, _, reason, _, note string, args ...any) {
 	var object types.NamespacedName
 	if ref, ok := regarding.(*corev1.ObjectReference); ok {

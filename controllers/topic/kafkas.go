@@ -23,6 +23,7 @@ import (
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/controllers/topic/connection"
 	"github.com/sluice-kafka/sluice/internal/conditions"
+	"github.com/sluice-kafka/sluice/internal/kube/events"
 	"github.com/sluice-kafka/sluice/internal/kube/podsets"
 	"github.com/sluice-kafka/sluice/internal/topic/batch"
 )
@@ -33,13 +34,12 @@ type kafkas struct {
 	cache  cache.Cache
 	cached client.Reader
 	mapper meta.RESTMapper
-	// lastReported has the last reports about Kafkas whose topics somebody else manages. Only one
-	// Kafka is reconciled at a time.
-	lastReported map[key]string
+	// reported has the reports about Kafkas whose topics somebody else manages.
+	reported events.Once[key]
 }
 
 func newKafkas(c *Controller, all cache.Cache, mapper meta.RESTMapper) *kafkas {
-	return &kafkas{c: c, cache: all, cached: all, mapper: mapper, lastReported: map[key]string{}}
+	return &kafkas{c: c, cache: all, cached: all, mapper: mapper}
 }
 
 // prepare makes the manager start the informer and wait for it.
@@ -100,7 +100,7 @@ func (r *kafkas) Reconcile(ctx context.Context, k key) (ctrl.Result, error) {
 	}
 	what, others := decideAction(kafka, r.c.isExternal(k), podSets)
 	if what != leaveTopics {
-		delete(r.lastReported, k)
+		r.reported.End(k)
 	}
 	r.act(ctx, k, kafka, what, others)
 	return again, nil
@@ -150,10 +150,9 @@ func (r *kafkas) serve(ctx context.Context, k key, kafka *apiv1.Kafka) {
 
 // report reports once that somebody else manages the topics of a Kafka.
 func (r *kafkas) report(ctx context.Context, k key, kafka *apiv1.Kafka, others *connection.BlockedError) {
-	if r.lastReported[k] == others.Message {
+	if !r.reported.IsNew(k, others.Message) {
 		return
 	}
-	r.lastReported[k] = others.Message
 	ctrl.LoggerFrom(ctx).Info("Somebody else manages the topics of a Kafka", "kafka", k.String(), "reason", others.Reason, "message", others.Message)
 	r.c.recorder.Eventf(kafka, nil, corev1.EventTypeWarning, others.Reason, "Reconcile", "%s", others.Message)
 }

@@ -21,6 +21,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/controller"
 
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
+	"github.com/sluice-kafka/sluice/internal/kube/events"
 	"github.com/sluice-kafka/sluice/internal/kube/served"
 )
 
@@ -32,11 +33,6 @@ const (
 	lastRetry  = time.Minute
 )
 
-// recorder records Events, like the manager's.
-type recorder interface {
-	Eventf(regarding, related runtime.Object, eventtype, reason, action, note string, args ...any)
-}
-
 // Controller restarts pods while this replica is the leader.
 type Controller struct {
 	clock      clock.Clock
@@ -47,7 +43,7 @@ type Controller struct {
 	owners     cache.Cache
 	live       client.Reader
 	writer     client.Client
-	recorder   recorder
+	recorder   events.Recorder
 }
 
 // Add adds the volumes controller to a manager.
@@ -61,7 +57,7 @@ func Add(mgr ctrl.Manager) error {
 		owners:     mgr.GetCache(),
 		live:       mgr.GetAPIReader(),
 		writer:     mgr.GetClient(),
-		recorder:   mgr.GetEventRecorder("sluice-volumes"),
+		recorder:   events.For(mgr, "sluice-volumes"),
 	})
 }
 
@@ -85,7 +81,6 @@ func (c *Controller) Start(ctx context.Context) error {
 			live:     gatherer{owners: c.live, pods: c.live, podSets: podSets},
 			writer:   c.writer,
 			recorder: c.recorder,
-			reported: newMemory(),
 		},
 		RateLimiter:           workqueue.NewTypedItemExponentialFailureRateLimiter[key](firstRetry, lastRetry),
 		ReconciliationTimeout: turnLimit,

@@ -54,11 +54,11 @@ func newEnv(t *testing.T, objects ...client.Object) *env {
 		},
 	}).Build()
 	from := gatherer{owners: e.store, pods: e.store, podSets: podSets}
-	e.reconciler = &reconciler{cached: from, live: from, writer: e.store, recorder: e, reported: newMemory()}
+	e.reconciler = &reconciler{cached: from, live: from, writer: e.store, recorder: e}
 	return e
 }
 
-// Eventf implements recorder.
+// Eventf implements events.Recorder.
 func (e *env) Eventf(regarding, _ runtime.Object, _, reason, _, note string, args ...any) {
 	name := regarding.(client.Object).GetName()
 	e.events = append(e.events, fmt.Sprintf("%s on %s: ", reason, name)+fmt.Sprintf(note, args...))

@@ -7,6 +7,7 @@ import (
 	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
+	"github.com/sluice-kafka/sluice/internal/kube/events"
 	"github.com/sluice-kafka/sluice/internal/volumes/volumerestarts"
 )
 
@@ -17,8 +18,8 @@ const staleRetry = time.Second
 type reconciler struct {
 	cached, live gatherer
 	writer       client.Client
-	recorder     recorder
-	reported     *memory
+	recorder     events.Recorder
+	reported     events.Once[subject]
 }
 
 // Reconcile decides from the caches whether there is anything to do, and then again from live reads before it does

@@ -32,14 +32,12 @@ func (c *Connection) ReviewBrokerOptions(ctx context.Context) {
 	if cluster, _ := c.Cluster(); cluster.SkipReview {
 		return
 	}
-	var reported finding
 	for failures := 0; ; {
 		pause := ReviewInterval
 		found, err := c.reviewBrokerOptions(ctx)
 		if err == nil {
 			failures = 0
-			c.reportFinding(ctx, reported, found)
-			reported = found
+			c.reportFinding(ctx, found)
 		} else {
 			// The batches report it if Kafka does not answer.
 			ctrl.LoggerFrom(ctx).V(1).Info("Failed to read the brokers' options: trying again", "error", err.Error())
@@ -90,12 +88,11 @@ func (c *Connection) skipSetting() string {
 	return "skipClusterConfigReview: true in its entry of externalClusters, or for all clusters with " + flag
 }
 
-func (c *Connection) reportFinding(ctx context.Context, before, now finding) {
-	switch {
-	case now == before:
-	case now.reason == "":
-		ctrl.LoggerFrom(ctx).Info("The brokers' options are fixed", "reason", before.reason)
-	default:
+func (c *Connection) reportFinding(ctx context.Context, now finding) {
+	if now.reason == "" && c.reported.Lasts(aboutBrokerOptions) {
+		ctrl.LoggerFrom(ctx).Info("The brokers' options are fixed")
+	}
+	if c.reported.IsNew(aboutBrokerOptions, now.message) {
 		ctrl.LoggerFrom(ctx).Info("The brokers' options need attention", "reason", now.reason, "message", now.message)
 		cluster, _ := c.Cluster()
 		c.pool.Recorder.Eventf(cluster.Reference(), nil, corev1.EventTypeWarning, now.reason, "Review", "%s", now.message)

@@ -8,10 +8,10 @@ import (
 	"sync"
 	"time"
 
-	"k8s.io/client-go/tools/events"
 	"k8s.io/utils/clock"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
+	"github.com/sluice-kafka/sluice/internal/kube/events"
 	"github.com/sluice-kafka/sluice/internal/operator/metrics"
 )
 
@@ -22,7 +22,7 @@ type Pool struct {
 	Dial func(Cluster) (Clients, error)
 	// Live reads Secrets from the API server: none is watched or cached.
 	Live     client.Reader
-	Recorder events.EventRecorder
+	Recorder events.Recorder
 	Metrics  *metrics.Topic
 	Clock    clock.Clock
 	// RunsClusters reports that this process runs clusters, too, and may read the certificates with
@@ -53,10 +53,9 @@ type Connection struct {
 	owner  Owner
 	leases leases
 	outage outage
-	// connectedWith has the settings of the current clients, and lastReported the last reported
-	// reason why the cluster cannot be connected to. Only Check uses them.
+	// connectedWith has the settings of the current clients. Only Check uses it.
 	connectedWith Cluster
-	lastReported  string
+	reported      events.Once[subject]
 	recheck       chan struct{}
 
 	mu      sync.Mutex
@@ -65,6 +64,14 @@ type Connection struct {
 	// servers are the addresses that Check connected to last.
 	servers []string
 }
+
+// subject of an Event about a state that may last.
+type subject int
+
+const (
+	aboutBlocker subject = iota
+	aboutBrokerOptions
+)
 
 // New returns the connection of a cluster, which Check or Maintain connects. blocker says why the
 // cluster cannot be connected to yet; nil if it can.

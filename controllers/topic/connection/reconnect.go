@@ -82,14 +82,15 @@ func (c *Connection) check(ctx context.Context) error {
 	}
 	had, same := c.Connected(), reflect.DeepEqual(cluster, c.connectedWith)
 	if had && same && !c.leadsElsewhere(ctx) {
-		c.lastReported = "" // what was wrong is fixed
+		c.reported.End(aboutBlocker) // what was wrong is fixed
 		return nil
 	}
 	id, err := c.connect(ctx, cluster)
 	if err != nil {
 		return err
 	}
-	c.connectedWith, c.lastReported = cluster, ""
+	c.connectedWith = cluster
+	c.reported.End(aboutBlocker)
 	c.Answered(ctx)
 	c.owner.Connected()
 	ctrl.LoggerFrom(ctx).Info("Connected to Kafka", "bootstrapServers", cluster.BootstrapServers, "clusterID", id, "reconnected", had)
@@ -139,8 +140,7 @@ func (c *Connection) report(ctx context.Context, err error) {
 		c.Disconnect(err)
 	}
 	switch blocker, ok := errors.AsType[*BlockedError](err); {
-	case ok && c.lastReported != blocker.Message:
-		c.lastReported = blocker.Message
+	case ok && c.reported.IsNew(aboutBlocker, blocker.Message):
 		eventType := corev1.EventTypeWarning
 		if blocker.Temporary {
 			eventType = corev1.EventTypeNormal

@@ -9,6 +9,7 @@ import (
 
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/internal/volumes/podvolumes"
+	"github.com/sluice-kafka/sluice/internal/words"
 )
 
 // notes returns all notes, in a fixed order.
@@ -38,13 +39,8 @@ type Note struct {
 	Message string
 }
 
-// maxText is the longest text of a note, in bytes. An Event's note must be
-// shorter than 1,024 (ValidateEventCreate in Kubernetes'
-// pkg/apis/core/validation/events.go).
-const maxText = 1000
-
 func note(o Owner, reason, subject, text string) Note {
-	return Note{Owner: o, Reason: reason, Subject: subject, Message: cut(text, maxText)}
+	return Note{Owner: o, Reason: reason, Subject: subject, Message: text}
 }
 
 // names lists some pods for a message.
@@ -71,9 +67,9 @@ func describe(differences []podvolumes.Difference) string {
 		}
 		own := "is missing"
 		if d.Actual != nil {
-			own = "is " + cut(source(*d.Actual), width)
+			own = "is " + words.CutBytes(source(*d.Actual), width)
 		}
-		texts = append(texts, fmt.Sprintf("Volume %q %s, the template says %s", d.Desired.Name, own, cut(source(d.Desired), width)))
+		texts = append(texts, fmt.Sprintf("Volume %q %s, the template says %s", d.Desired.Name, own, words.CutBytes(source(d.Desired), width)))
 	}
 	return strings.Join(texts, ". ")
 }
@@ -84,15 +80,6 @@ func source(v corev1.Volume) string {
 		return err.Error()
 	}
 	return string(raw)
-}
-
-// cut shortens a string to a number of bytes, without splitting a character.
-func cut(text string, most int) string {
-	if len(text) <= most {
-		return text
-	}
-	const sign = "…"
-	return strings.ToValidUTF8(text[:most-len(sign)], "") + sign
 }
 
 // ReasonOverruled is the reason of Events for a volume that is used instead of a templated one.

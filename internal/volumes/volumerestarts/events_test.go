@@ -98,7 +98,7 @@ func TestNotesFitIntoEvents(t *testing.T) {
 		c.Pods = append(c.Pods, pod(n, strings.Repeat("é", 400)))
 	}
 	got := Decide(c.edit(inField)).Notes
-	if len(got) != 1 || len(got[0].Message) > maxText || !utf8.ValidString(got[0].Message) {
+	if len(got) != 1 || len(got[0].Message) > 1024 || !utf8.ValidString(got[0].Message) {
 		t.Fatalf("%d bytes: %v", len(got[0].Message), got)
 	}
 	for _, part := range []string{"c-brokers-4 (and 35 more)", "the template says"} {

@@ -1,0 +1,48 @@
+// Package events records the Events of all controllers, so that none is lost and none is repeated.
+package events
+
+import (
+	"fmt"
+	"hash/crc64"
+
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/runtime"
+	"k8s.io/client-go/tools/events"
+	"k8s.io/client-go/tools/reference"
+	"sigs.k8s.io/controller-runtime/pkg/manager"
+
+	"github.com/sluice-kafka/sluice/internal/words"
+)
+
+// maxNote is the longest note that the API server accepts, in bytes (ValidateEventCreate in
+// Kubernetes' pkg/apis/core/validation/events.go).
+const maxNote = 1024
+
+// Recorder records Events.
+type Recorder = events.EventRecorder
+
+// For returns the recorder of a controller.
+func For(mgr manager.Manager, controller string) Recorder {
+	return Wrap(mgr.GetEventRecorder(controller), mgr.GetScheme())
+}
+
+// Wrap returns a recorder that passes Events on in a form in which their notes arrive.
+func Wrap(next Recorder, scheme *runtime.Scheme) Recorder { return recorder{next, scheme} }
+
+type recorder struct {
+	next   Recorder
+	scheme *runtime.Scheme
+}
+
+// Eventf cuts a note that is too long, and puts its checksum into related.fieldPath. client-go takes
+// Events that differ only in their notes for a series, and keeps only the first note (getKey in
+// k8s.io/client-go/tools/events). That field is part of its key, and kubectl does not show it.
+func (r recorder) Eventf(regarding, related runtime.Object, eventType, reason, action, format string, args ...any) {
+	note := words.CutBytes(fmt.Sprintf(format, args...), maxNote)
+	var marked corev1.ObjectReference
+	if ref, err := reference.GetReference(r.scheme, related); err == nil { // there may be no related object
+		marked = *ref
+	}
+	marked.FieldPath = fmt.Sprintf("note{%x}", crc64.Checksum([]byte(note), crc64.MakeTable(crc64.ISO)))
+	r.next.Eventf(regarding, &marked, eventType, reason, action, "%s", note)
+}

@@ -1,0 +1,33 @@
+// Package perobject keeps what a controller knows of each object between reconciliations.
+package perobject
+
+import (
+	"sync"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/types"
+)
+
+// Store has a T for each object. Only one worker reconciles an object at a time, so a T needs no
+// lock. The zero value is ready.
+type Store[T any] struct{ entries sync.Map }
+
+type entry[T any] struct {
+	uid   types.UID
+	value T
+}
+
+// Of returns the value of an object. It is zero at first, also if an earlier object had the same name.
+func (s *Store[T]) Of(o metav1.Object) *T {
+	name := types.NamespacedName{Namespace: o.GetNamespace(), Name: o.GetName()}
+	stored, _ := s.entries.Load(name)
+	e, ok := stored.(*entry[T])
+	if !ok || e.uid != o.GetUID() {
+		e = &entry[T]{uid: o.GetUID()}
+		s.entries.Store(name, e)
+	}
+	return &e.value
+}
+
+// Forget drops the value of an object.
+func (s *Store[T]) Forget(name types.NamespacedName) { s.entries.Delete(name) }
