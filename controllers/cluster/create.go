@@ -48,7 +48,7 @@ func (r *reconciliation) createServices(ctx context.Context) error {
 // applyDisruptionBudget limits how many pods may be evicted. It runs after the pods are created: if
 // it counted one that could not be created, no other could be evicted.
 func (r *reconciliation) applyDisruptionBudget(ctx context.Context) error {
-	changes, err := r.plan.BudgetChanges(r.state)
+	changes, err := r.achieved().BudgetChanges(r.state)
 	if err != nil {
 		return err
 	}
@@ -64,13 +64,19 @@ func (r *reconciliation) createNodes(ctx context.Context) error {
 		}
 	}
 	indexes := slices.Sorted(maps.Keys(r.changes.Nodes))
-	refused := make([][]string, len(indexes))
+	refused, complete := make([][]string, len(indexes)), make([]bool, len(indexes))
 	err := inParallel(ctx, len(indexes), func(i int) error {
 		changes, m := r.changes.Nodes[indexes[i]], &r.plan.Nodes[indexes[i]]
-		var failed error
-		refused[i], failed = r.resizeClaims(ctx, changes)
-		return errors.Join(failed, r.createNode(ctx, m, changes))
+		var resizeErr, createErr error
+		refused[i], resizeErr = r.resizeClaims(ctx, changes)
+		complete[i], createErr = r.createNode(ctx, m, changes)
+		return errors.Join(resizeErr, createErr)
 	})
+	for i, index := range indexes {
+		if !complete[i] {
+			r.outcome.Incomplete = append(r.outcome.Incomplete, r.plan.Nodes[index].ID)
+		}
+	}
 	for _, text := range slices.Concat(refused...) {
 		r.warn(plan.ReasonClaimUnchanged, "%s", text)
 	}
@@ -79,21 +85,20 @@ func (r *reconciliation) createNodes(ctx context.Context) error {
 
 // createNode creates the missing objects of a node. It does not wait for changes of existing claims:
 // the pod runs with its disks as they are. If the pod is missing, and the API server refuses it or
-// an object that it needs, the alternatives are tried.
-func (r *reconciliation) createNode(ctx context.Context, m *plan.Node, changes []plan.Change) error {
+// an object that it needs, the alternatives are tried. complete reports that all changes were made.
+func (r *reconciliation) createNode(ctx context.Context, m *plan.Node, changes []plan.Change) (complete bool, err error) {
 	refusal := r.objects.ChangeAll(ctx, withoutResizes(changes))
-	m.Incomplete = refusal != nil
 	if !objects.IsRefused(refusal) || r.state.Pods[m.Pod] != nil {
-		return objects.IgnoreNameTaken(refusal)
+		return refusal == nil, objects.IgnoreNameTaken(refusal)
 	}
 	for _, changes := range m.Alternatives(r.state) {
 		if r.objects.ChangeAll(ctx, withoutResizes(changes)) == nil {
 			ctrl.LoggerFrom(ctx).Info("Created an alternative pod of a node because the first was refused", "pod", m.Pod, "refusal", refusal.Error())
 			r.history.refused.add(m.DesiredPod)
-			return nil
+			return false, nil
 		}
 	}
-	return refusal
+	return false, refusal
 }
 
 // refusedPods are the revisions of pods that were refused, by the pods' names.

@@ -38,7 +38,7 @@ func (r *reconciliation) rebalance(ctx context.Context) error {
 		return nil
 	}
 	if r.cordonUnanswered && action.Verb != autorebalance.Delete {
-		r.keepRebalanceStatus()
+		r.outcome.RebalanceUnchanged = true
 		return nil
 	}
 	rebalance := action.Rebalance.DeepCopy()
@@ -52,9 +52,7 @@ func (r *reconciliation) rebalance(ctx context.Context) error {
 	case autorebalance.Delete:
 		err = deleteRebalance(ctx, r.objects, rebalance)
 	}
-	if err != nil {
-		r.keepRebalanceStatus()
-	}
+	r.outcome.RebalanceUnchanged = err != nil
 	switch {
 	case apierrors.IsAlreadyExists(err):
 		r.requeueSoon = true // the cache does not show it yet
@@ -69,11 +67,6 @@ func (r *reconciliation) rebalance(ctx context.Context) error {
 		r.event(rebalance, reason(action.Event), "%s", action.Note)
 	}
 	return nil
-}
-
-// keepRebalanceStatus restores the previous status after an action that was not done.
-func (r *reconciliation) keepRebalanceStatus() {
-	r.plan.Rebalance.Status, r.plan.Rebalance.Moving = r.state.Kafka.Status.AutoRebalance, ""
 }
 
 func (r *reconciliation) rebalanceNamed(name string) *apiv1.KafkaRebalance {

@@ -49,33 +49,31 @@ func patchFinalizers(ctx context.Context, w *objects.Writer, changed, base *apiv
 	return nil
 }
 
-// release reports whether this operator runs a cluster. If it does not, because the Kafka is gone, is
-// being deleted or is not managed, release removes the finalizers from the pools and deletes the
-// KafkaRebalances that scaling caused.
-func (r *reconciler) release(ctx context.Context, k key, kafka *apiv1.Kafka) (bool, error) {
-	if r.isOurs(kafka) {
-		return true, nil
-	}
+// release lets go of a cluster that this operator does not run, because the Kafka is gone, is being
+// deleted or is not managed. It removes the finalizers from the pools and deletes the KafkaRebalances
+// that scaling caused.
+func (r *reconciler) release(ctx context.Context, k key) error {
 	r.admins.Close(k)
 	r.histories.Forget(k)
 	r.opts.Metrics.Forget(k.Namespace, k.Name)
 	pools, err := r.cached.Pools(ctx, k)
 	if err != nil {
-		return false, err
+		return err
 	}
 	pools = slices.DeleteFunc(pools, func(p *apiv1.KafkaNodePool) bool {
 		return !controllerutil.ContainsFinalizer(p, apiv1.FinalizerNodePool)
 	})
 	rebalances, err := r.cached.AutoRebalances(ctx, k)
 	if err != nil || len(pools)+len(rebalances) == 0 {
-		return false, err
+		return err
 	}
 	// If the cache did not show a new Kafka yet, its brokers could be removed without a check.
-	if kafka, err = r.live.Kafka(ctx, k); err != nil {
-		return false, err
+	kafka, err := r.live.Kafka(ctx, k)
+	if err != nil {
+		return err
 	}
-	if r.isOurs(kafka) {
-		return false, nil // an event follows when the cache shows it
+	if isOurs(kafka) {
+		return nil // an event follows when the cache shows it
 	}
 	var failed []error
 	writer := r.writers.For(nil)
@@ -88,10 +86,10 @@ func (r *reconciler) release(ctx context.Context, k key, kafka *apiv1.Kafka) (bo
 	for _, rebalance := range rebalances {
 		failed = append(failed, deleteRebalance(ctx, writer, rebalance))
 	}
-	return false, errors.Join(failed...)
+	return errors.Join(failed...)
 }
 
 // isOurs reports whether a Kafka exists and is managed by this operator.
-func (r *reconciler) isOurs(kafka *apiv1.Kafka) bool {
+func isOurs(kafka *apiv1.Kafka) bool {
 	return kafka != nil && kafka.DeletionTimestamp == nil && kafka.HandedOver()
 }

@@ -45,7 +45,7 @@ func (r *reconciler) Reconcile(ctx context.Context, k key) (ctrl.Result, error) 
 		result, err = ctrl.Result{RequeueAfter: conflictRetry}, nil
 	}
 	// Any label of a pool leads here, and nothing would delete the series of a Kafka that does not exist.
-	if r.isOurs(kafka) {
+	if isOurs(kafka) {
 		r.opts.Metrics.Reconciled(k.Namespace, k.Name, r.opts.Clock.Since(start), err)
 	}
 	return result, err
@@ -53,11 +53,10 @@ func (r *reconciler) Reconcile(ctx context.Context, k key) (ctrl.Result, error) 
 
 func (r *reconciler) reconcile(ctx context.Context, k key, kafka *apiv1.Kafka) (ctrl.Result, error) {
 	ctx = ctrl.LoggerInto(ctx, ctrl.LoggerFrom(ctx).WithValues("kafka", k.String()))
-	isOurs, err := r.release(ctx, k, kafka)
-	if err != nil {
-		return ctrl.Result{}, err
-	}
-	if !isOurs {
+	if !isOurs(kafka) {
+		if err := r.release(ctx, k); err != nil {
+			return ctrl.Result{}, err
+		}
 		return r.adviseUnmanaged(ctx, k, kafka)
 	}
 	s, err := r.cached.Cluster(ctx, kafka)
@@ -117,7 +116,7 @@ func (r *reconciliation) readLive(ctx context.Context) (*plan.State, error) {
 	if err != nil {
 		return nil, err
 	}
-	if kafka == nil || kafka.UID != r.state.Kafka.UID || kafka.DeletionTimestamp != nil || !kafka.HandedOver() || apiv1.Paused(kafka) != apiv1.Paused(r.state.Kafka) {
+	if !isOurs(kafka) || kafka.UID != r.state.Kafka.UID || apiv1.Paused(kafka) != apiv1.Paused(r.state.Kafka) {
 		return nil, errChangedMeanwhile
 	}
 	return r.live.Cluster(ctx, kafka)
@@ -136,7 +135,7 @@ func (r *reconciliation) planFromLive(ctx context.Context) error {
 	if r.state.Kafka.Status.ClusterID == "" {
 		switch err := r.recordClusterID(ctx); {
 		case errors.Is(err, plan.ErrClusterIDLost), errors.Is(err, plan.ErrLeftovers), errors.Is(err, plan.ErrKeptDisks):
-			r.plan.NotStarted = err
+			r.outcome.NotStarted = err
 			r.requeueSoon = !errors.Is(err, plan.ErrKeptDisks) // a user has to act first
 			return nil
 		case err != nil:

@@ -27,7 +27,7 @@ func (r *reconciliation) restart(ctx context.Context) error {
 			"Exempt them from the policy or webhook that removes it, or changes may restart them once more than needed",
 			strings.Join(r.state.Unannotated, ", "), apiv1.AnnotationRevision)
 	}
-	if !r.plan.NeedsRestart(r.state) {
+	if !r.achieved().NeedsRestart(r.state) {
 		return nil
 	}
 	r.requeueSoon = true
@@ -40,7 +40,7 @@ func (r *reconciliation) restart(ctx context.Context) error {
 	in := r.restartInput(ctx)
 	m := r.nodeToRestart(rolling.Next(in))
 	for m != nil && r.isNextPodRefused(ctx, m) {
-		in.Nodes = r.plan.NodesToRoll(r.state, r.opts.Clock.Now())
+		in.Nodes = r.achieved().NodesToRoll(r.state, r.opts.Clock.Now())
 		m = r.nodeToRestart(rolling.Next(in))
 	}
 	if m == nil {
@@ -60,7 +60,7 @@ func (r *reconciliation) restart(ctx context.Context) error {
 // restartInput is the state that restarts depend on. The parts that only restarts need are read from
 // Kafka now.
 func (r *reconciliation) restartInput(ctx context.Context) rolling.Input {
-	in := rolling.Input{Nodes: r.plan.NodesToRoll(r.state, r.opts.Clock.Now()), Registration: r.observed.Registration, Partitions: r.observed.Partitions}
+	in := rolling.Input{Nodes: r.achieved().NodesToRoll(r.state, r.opts.Clock.Now()), Registration: r.observed.Registration, Partitions: r.observed.Partitions}
 	if r.admin != nil {
 		in.Quorum = observed.From(r.admin.Quorum(ctx))
 		in.MinInSync = observed.Known(map[string]int{})
@@ -93,9 +93,9 @@ func (r *reconciliation) isNextPodRefused(ctx context.Context, m *plan.Node) boo
 		return false
 	}
 	r.warn(plan.ReasonPodInvalid, "node %d keeps running as it is: %v", m.ID, err)
-	for i := range r.plan.Nodes {
-		if other := &r.plan.Nodes[i]; other.Pool == m.Pool {
-			other.Incomplete = true
+	for _, other := range r.plan.Nodes {
+		if other.Pool == m.Pool {
+			r.outcome.Incomplete = append(r.outcome.Incomplete, other.ID)
 		}
 	}
 	return true
@@ -109,7 +109,7 @@ func (r *reconciliation) refresh(ctx context.Context, in *rolling.Input) (*plan.
 	if err != nil {
 		return nil, err
 	}
-	in.Nodes = r.plan.NodesToRoll(s, r.opts.Clock.Now())
+	in.Nodes = r.achieved().NodesToRoll(s, r.opts.Clock.Now())
 	if r.admin == nil {
 		return s, nil
 	}

@@ -19,8 +19,8 @@ import (
 
 // writeStatuses writes the statuses of the Kafka and its pools.
 func (r *reconciliation) writeStatuses(ctx context.Context, failed error) error {
-	changed := r.state.Kafka.DeepCopy()
-	r.plan.FillStatus(r.state, r.observed, &changed.Status)
+	achieved, changed := r.achieved(), r.state.Kafka.DeepCopy()
+	achieved.FillStatus(r.state, r.observed, &changed.Status)
 	changed.Status.Conditions = conditions.Replace(changed.Status.Conditions, r.conditions(failed), conditions.ByReason, r.opts.Clock.Now())
 	r.opts.Metrics.Conditions(r.key.Namespace, r.key.Name, changed.Status.Conditions)
 	var errs []error
@@ -31,8 +31,8 @@ func (r *reconciliation) writeStatuses(ctx context.Context, failed error) error 
 	}
 	for _, p := range r.state.Pools {
 		pool := p.DeepCopy()
-		r.plan.FillPoolStatus(pool)
-		pool.Status.Conditions = conditions.Replace(pool.Status.Conditions, r.plan.PoolConditions(pool.Name), conditions.ByReason, r.opts.Clock.Now())
+		achieved.FillPoolStatus(pool)
+		pool.Status.Conditions = conditions.Replace(pool.Status.Conditions, achieved.PoolConditions(pool.Name), conditions.ByReason, r.opts.Clock.Now())
 		if reflect.DeepEqual(pool.Status, p.Status) {
 			continue
 		}
@@ -56,8 +56,8 @@ func (r *reconciliation) report() {
 	if !r.plan.LacksPools {
 		r.eventOnce(reasonInvalid, strings.Join(r.plan.Problems, "; "))
 	}
-	if errors.Is(r.plan.NotStarted, plan.ErrKeptDisks) {
-		r.eventOnce(reasonKeptDisks, r.plan.NotStarted.Error())
+	if errors.Is(r.outcome.NotStarted, plan.ErrKeptDisks) {
+		r.eventOnce(reasonKeptDisks, r.outcome.NotStarted.Error())
 	}
 	if w := r.plan.Rebalance.Warning; w.Reason == autorebalance.ReasonNobodyMoves {
 		r.eventOnce(reasonNobodyMoves, w.Message)
@@ -118,7 +118,7 @@ func (r *reconciliation) conditions(failed error) []apiv1.Condition {
 	if err := r.observed.Registration.Err(); err != nil && r.admin != nil {
 		r.warn(plan.ReasonUnreachable, "%s", connection.Unreachable(err))
 	}
-	return r.plan.Conditions(r.state, r.observed, failed, r.warnings)
+	return r.achieved().Conditions(r.state, r.observed, failed, r.warnings)
 }
 
 // recordNodes writes the node IDs and roles to the statuses of the pools.

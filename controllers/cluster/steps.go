@@ -29,6 +29,8 @@ type reconciliation struct {
 	history  *history
 	observed observed.Cluster
 	plan     *plan.Plan
+	// outcome is where the steps fell short of the plan.
+	outcome plan.Outcome
 	// changes of objects that the plan needs.
 	changes plan.Changes
 	// objects writes them.
@@ -47,6 +49,9 @@ type reconciliation struct {
 	// does not answer the second request either counts as unreachable.
 	cordonUnanswered bool
 }
+
+// achieved is the plan as far as the steps have been able to carry it out.
+func (r *reconciliation) achieved() *plan.Plan { return r.plan.After(r.state, r.outcome) }
 
 // step of a reconciliation.
 type step struct {
@@ -108,7 +113,7 @@ func (r *reconciliation) runSteps(ctx context.Context) error {
 	r.brokerChanges = r.plan.BrokerChanges(r.observed)
 	var failures []error
 	for _, s := range steps {
-		if r.plan.NotStarted != nil {
+		if r.outcome.NotStarted != nil {
 			break
 		}
 		if len(r.plan.Problems) > 0 && !s.evenIfInvalid {

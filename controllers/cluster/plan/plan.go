@@ -150,6 +150,30 @@ func Decide(s *State, observation observed.Cluster, memory Memory, opts Options)
 	return p
 }
 
+// Outcome is where the steps of a reconciliation fell short of its plan.
+type Outcome struct {
+	// NotStarted is why a cluster without an ID is not started; nil if it is.
+	NotStarted error
+	// Incomplete are the IDs of the nodes whose next pods, or objects that these need, could not be written.
+	Incomplete []int32
+	// RebalanceUnchanged reports that the action on the KafkaRebalance was not done.
+	RebalanceUnchanged bool
+}
+
+// After returns a copy of the plan with an outcome, on which later steps and the statuses depend.
+func (p *Plan) After(s *State, o Outcome) *Plan {
+	after := *p
+	after.NotStarted, after.Nodes = o.NotStarted, slices.Clone(p.Nodes)
+	for i := range after.Nodes {
+		n := &after.Nodes[i]
+		n.Incomplete = n.Incomplete || slices.Contains(o.Incomplete, n.ID)
+	}
+	if o.RebalanceUnchanged {
+		after.Rebalance.Status, after.Rebalance.Moving = s.Kafka.Status.AutoRebalance, ""
+	}
+	return &after
+}
+
 // held reports whether removals have to wait.
 func (p *Plan) held() bool {
 	return len(p.ScaleDown.Held) > 0 || p.Rebalance.RemovalWaits != "" || len(p.Problems) > 0
