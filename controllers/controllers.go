@@ -11,7 +11,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/cache"
-	"sigs.k8s.io/controller-runtime/pkg/metrics"
+	ctrlmetrics "sigs.k8s.io/controller-runtime/pkg/metrics"
 
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/controllers/cluster"
@@ -24,7 +24,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/cruisecontrol"
 	"github.com/sluice-kafka/sluice/internal/kafka"
 	"github.com/sluice-kafka/sluice/internal/kube/brokerhosts"
-	sluicemetrics "github.com/sluice-kafka/sluice/internal/operator/metrics"
+	"github.com/sluice-kafka/sluice/internal/operator/metrics"
 	"github.com/sluice-kafka/sluice/internal/operator/options"
 	"github.com/sluice-kafka/sluice/internal/rebalance/ccexecutor"
 	"github.com/sluice-kafka/sluice/internal/rebalance/executor"
@@ -120,16 +120,16 @@ func topicOptions(opts options.Topics) (topic.Options, error) {
 
 		SkipClusterConfigReview: opts.SkipClusterConfigReview,
 
-		Metrics: sluicemetrics.NewTopic(metrics.Registry),
+		Metrics: metrics.NewTopic(ctrlmetrics.Registry),
 	}, nil
 }
 
 // dialTopics makes clients with a client ID; the default one if it is empty. engine returns the
 // options of the engine of a cluster that has one.
-func dialTopics(mgr ctrl.Manager, measures *sluicemetrics.Topic, clientID string, engine func(connection.Cluster) replicationfactor.Options) func(connection.Cluster) (connection.Clients, error) {
+func dialTopics(mgr ctrl.Manager, topicMetrics *metrics.Topic, clientID string, engine func(connection.Cluster) replicationfactor.Options) func(connection.Cluster) (connection.Clients, error) {
 	return func(c connection.Cluster) (connection.Clients, error) {
 		config := kafka.Config{
-			BootstrapServers: c.BootstrapServers, Security: c.Security, ClientID: clientID, Observe: measures.AdminObserver(c.ID()),
+			BootstrapServers: c.BootstrapServers, Security: c.Security, ClientID: clientID, Observe: topicMetrics.AdminObserver(c.ID()),
 		}
 		if c.Kafka != nil {
 			config.Hosts = brokerhosts.Of(mgr.GetAPIReader(), *c.Kafka)
@@ -141,7 +141,7 @@ func dialTopics(mgr ctrl.Manager, measures *sluicemetrics.Topic, clientID string
 		clients := connection.Clients{Admin: client}
 		if c.NoEngine == "" {
 			options := engine(c)
-			options.Stalled = measures.StalledObserver(c.ID())
+			options.Stalled = topicMetrics.StalledObserver(c.ID())
 			clients.Engine = replicationfactor.New(client, options)
 		}
 		return clients, nil
@@ -153,12 +153,12 @@ func dialTopics(mgr ctrl.Manager, measures *sluicemetrics.Topic, clientID string
 const brokerTimeout = 10 * time.Second
 
 func addCluster(mgr ctrl.Manager, opts options.Operator, _ *executor.Locks) error {
-	measures := sluicemetrics.NewCluster(metrics.Registry)
+	clusterMetrics := metrics.NewCluster(ctrlmetrics.Registry)
 	dial := func(e clusterconnection.Endpoints) (clusterconnection.Admin, error) {
 		return kafka.New(kafka.Config{
 			BootstrapServers: e.Brokers, Controllers: e.Controllers,
 			Hosts:   brokerhosts.Of(mgr.GetAPIReader(), types.NamespacedName{Namespace: e.Namespace, Name: e.Name}),
-			Timeout: brokerTimeout, Observe: measures.AdminObserver(e.Namespace, e.Name),
+			Timeout: brokerTimeout, Observe: clusterMetrics.AdminObserver(e.Namespace, e.Name),
 		})
 	}
 	return cluster.Add(mgr, cluster.Options{
@@ -172,14 +172,16 @@ func addCluster(mgr ctrl.Manager, opts options.Operator, _ *executor.Locks) erro
 		EmptyForUncordoned: opts.Clusters.EmptyForUncordoned,
 		Workers:            opts.Clusters.Workers,
 		NobodyMoves:        !slices.Contains(opts.Controllers, options.ControllerRebalance),
-		Metrics:            measures,
+		Metrics:            clusterMetrics,
 	}, dial)
 }
 
 func addRebalance(mgr ctrl.Manager, _ options.Operator, locks *executor.Locks) error {
+	rebalanceMetrics := metrics.NewRebalance(ctrlmetrics.Registry)
 	dial := func(_ context.Context, of types.NamespacedName, brokers, controllers []string) (rebalancer.Kafka, error) {
 		return kafka.New(kafka.Config{
 			BootstrapServers: brokers, Controllers: controllers, Hosts: brokerhosts.Of(mgr.GetAPIReader(), of), Timeout: brokerTimeout,
+			Observe: rebalanceMetrics.AdminObserver(of.Namespace, of.Name),
 		})
 	}
 	dialStrimzi := func(ctx context.Context, of types.NamespacedName, _, _ []string) (rebalancer.Kafka, error) {
@@ -191,13 +193,13 @@ func addRebalance(mgr ctrl.Manager, _ options.Operator, locks *executor.Locks) e
 		if err != nil {
 			return nil, err
 		}
-		config.Timeout = brokerTimeout
+		config.Timeout, config.Observe = brokerTimeout, rebalanceMetrics.AdminObserver(of.Namespace, of.Name)
 		return kafka.New(config)
 	}
 	cruiseControl := func(of types.NamespacedName, at cruisecontrol.Location) ccexecutor.CruiseControl {
 		return brokerhosts.CruiseControl(mgr.GetAPIReader(), of, at)
 	}
-	return rebalancer.Add(mgr, rebalancer.Options{CruiseControl: cruiseControl, Locks: locks, Metrics: sluicemetrics.NewRebalance(metrics.Registry)}, dial, dialStrimzi)
+	return rebalancer.Add(mgr, rebalancer.Options{CruiseControl: cruiseControl, Locks: locks, Metrics: rebalanceMetrics}, dial, dialStrimzi)
 }
 
 func addVolumes(mgr ctrl.Manager, _ options.Operator, _ *executor.Locks) error {

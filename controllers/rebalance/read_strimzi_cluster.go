@@ -45,6 +45,9 @@ func recordOf(kafka *apiv1.Kafka) record {
 // gather returns nil where there is nothing to do.
 func (r *strimziScaler) gather(ctx context.Context, k key) (*scaling, error) {
 	kafka, err := get[apiv1.Kafka](ctx, r.gatherer.live, k)
+	if kafka == nil && err == nil {
+		r.opts.Metrics.ForgetCluster(k.Namespace, k.Name) // the deletion of any Kafka leads here
+	}
 	if kafka == nil || kafka.DeletionTimestamp != nil || err != nil {
 		return nil, err
 	}

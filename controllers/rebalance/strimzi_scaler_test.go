@@ -10,6 +10,8 @@ import (
 	"time"
 
 	"github.com/go-logr/logr"
+	"github.com/prometheus/client_golang/prometheus"
+	"github.com/prometheus/client_golang/prometheus/testutil"
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
@@ -18,6 +20,7 @@ import (
 
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/internal/kube/events"
+	"github.com/sluice-kafka/sluice/internal/operator/metrics"
 	"github.com/sluice-kafka/sluice/internal/rebalance/kafkarebalance"
 	"github.com/sluice-kafka/sluice/internal/rebalance/proposal"
 	"github.com/sluice-kafka/sluice/test/kafka/simulated"
@@ -399,6 +402,26 @@ func TestForgedProposalRemovesNoReplica(t *testing.T) {
 		if len(p.Replicas) != 2 {
 			t.Errorf("%s-%d has replicas %v", p.Topic, p.ID, p.Replicas)
 		}
+	}
+}
+
+func TestRequestMetricsLastAsLongAsTheirKafka(t *testing.T) {
+	e := newStrimziEnv(t)
+	registry := prometheus.NewRegistry()
+	e.scaler.opts.Metrics = metrics.NewRebalance(registry)
+	var kafka *apiv1.Kafka
+	e.editKafka(func(k *apiv1.Kafka) { kafka, k.Annotations = k, nil })
+	e.scaler.opts.Metrics.AdminObserver(kafka.Namespace, kafka.Name)("Metadata", time.Second, nil)
+	series := func() int {
+		e.must(e.reconcile())
+		return testutil.CollectAndCount(registry, "sluice_rebalance_admin_call_duration_seconds")
+	}
+	if n := series(); n != 1 {
+		t.Errorf("%d series while the Kafka exists", n)
+	}
+	e.must(e.store.Delete(t.Context(), kafka))
+	if n := series(); n != 0 {
+		t.Errorf("%d series after its deletion", n)
 	}
 }
 

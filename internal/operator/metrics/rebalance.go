@@ -1,17 +1,20 @@
 package metrics
 
 import (
+	"time"
+
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/prometheus/client_golang/prometheus/promauto"
 
 	"github.com/sluice-kafka/sluice/internal/rebalance/executor"
 )
 
-// Rebalance measures rebalances. Each metric has the labels namespace and
+// Rebalance measures rebalances. Each gauge has the labels namespace and
 // name, those of the KafkaRebalance.
 type Rebalance struct {
 	moved, bytes, copied, rate, throttle *prometheus.GaugeVec
 	partitions, waiting, stalled         *prometheus.GaugeVec
+	adminCalls                           *prometheus.HistogramVec
 }
 
 // NewRebalance makes the rebalance controller's metrics and registers them; a nil
@@ -30,6 +33,11 @@ func NewRebalance(reg prometheus.Registerer) *Rebalance {
 		partitions: gauge("sluice_rebalance_partitions", "Partitions to change, by state (pending, in_flight, finished, skipped).", "state"),
 		waiting:    gauge("sluice_rebalance_waiting_partitions", "Partitions that are waiting, by reason.", "reason"),
 		stalled:    gauge("sluice_rebalance_stalled_copies", "Copies of replicas that have gained nothing for two minutes."),
+		adminCalls: f.NewHistogramVec(prometheus.HistogramOpts{
+			Name:    "sluice_rebalance_admin_call_duration_seconds",
+			Help:    "Durations of requests to Kafka, by API and result (successful, failed); their count is the number of requests.",
+			Buckets: prometheus.ExponentialBuckets(0.001, 2, 16),
+		}, []string{"namespace", "cluster", "api", "result"}),
 	}
 }
 
@@ -58,4 +66,16 @@ func (m *Rebalance) Forget(namespace, name string) {
 	for _, g := range []*prometheus.GaugeVec{m.moved, m.bytes, m.copied, m.rate, m.throttle, m.partitions, m.waiting, m.stalled} {
 		g.DeletePartialMatch(labels)
 	}
+}
+
+// AdminObserver returns a function that records requests to one cluster, for the Kafka client.
+func (m *Rebalance) AdminObserver(namespace, cluster string) func(api string, d time.Duration, err error) {
+	return func(api string, d time.Duration, err error) {
+		m.adminCalls.WithLabelValues(namespace, cluster, api, result(err)).Observe(d.Seconds())
+	}
+}
+
+// ForgetCluster deletes the metrics of the requests to a cluster that is gone.
+func (m *Rebalance) ForgetCluster(namespace, cluster string) {
+	m.adminCalls.DeletePartialMatch(prometheus.Labels{"namespace": namespace, "cluster": cluster})
 }
