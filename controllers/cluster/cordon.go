@@ -12,6 +12,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/cluster/brokerconfig"
 	"github.com/sluice-kafka/sluice/internal/kafka"
 	"github.com/sluice-kafka/sluice/internal/operator/metrics"
+	"github.com/sluice-kafka/sluice/internal/words"
 )
 
 // cordon sets which brokers accept no new replicas. If Kafka refuses, a condition says so, and the
@@ -69,20 +70,20 @@ func (r *reconciliation) reportLateCordons() {
 // warnOfUncordoned names the brokers that cannot be cordoned. For log directories, the
 // KafkaRebalance that empties them reports it.
 func (r *reconciliation) warnOfUncordoned() {
-	in := map[brokerconfig.CordonState][]string{}
+	in := map[brokerconfig.CordonState][]int32{}
 	for _, c := range r.brokerChanges {
 		if c.IsCordoned {
-			in[c.CordonState] = append(in[c.CordonState], fmt.Sprint(c.ID))
+			in[c.CordonState] = append(in[c.CordonState], c.ID)
 		}
 	}
 	if ids := in[brokerconfig.CordonAwaitsMetadataVersion]; len(ids) > 0 {
 		r.requeueSoon = true
 		r.warn(plan.ReasonCordonWaits, "brokers %s cannot be cordoned below metadata version 4.3-IV0: "+
-			"until the version rises, new topics may be placed on them. They are drained anyway", strings.Join(ids, ", "))
+			"until the version rises, new topics may be placed on them. They are drained anyway", words.Join(ids, ", "))
 	}
 	if ids := in[brokerconfig.CordonUnsupported]; len(ids) > 0 {
 		r.warn(plan.ReasonCordonUnsupported, "brokers %s cannot be cordoned below Kafka 4.3: "+
-			"new topics may be placed on them. They are drained anyway", strings.Join(ids, ", "))
+			"new topics may be placed on them. They are drained anyway", words.Join(ids, ", "))
 	}
 	if len(in[brokerconfig.CordonUnobserved]) > 0 && r.admin != nil {
 		r.requeueSoon = true

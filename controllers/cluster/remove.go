@@ -5,12 +5,12 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strings"
 
 	ctrl "sigs.k8s.io/controller-runtime"
 
 	"github.com/sluice-kafka/sluice/controllers/cluster/plan"
 	"github.com/sluice-kafka/sluice/internal/cluster/nodepool"
+	"github.com/sluice-kafka/sluice/internal/words"
 )
 
 // keepClaims marks the disks that outlive their removed nodes. A claim that cannot be written is kept
@@ -54,15 +54,15 @@ func (r *reconciliation) removeNodes(ctx context.Context) error {
 
 // reportDrained records that brokers whose removal was held are empty now.
 func (r *reconciliation) reportDrained() {
-	var ids []string
+	var ids []int32
 	for _, n := range r.plan.Removed {
 		if n.Broker {
-			ids = append(ids, fmt.Sprint(n.ID))
+			ids = append(ids, n.ID)
 		}
 	}
 	// If the check is skipped, nothing is known of their replicas.
 	if len(ids) > 0 && len(r.plan.ScaleDown.Cordon) > 0 && r.history.reported.Lasts(reasonHeld) {
-		r.event(nil, reasonDrained, "Brokers %s no longer hold replicas", strings.Join(ids, ", "))
+		r.event(nil, reasonDrained, "Brokers %s no longer hold replicas", words.Join(ids, ", "))
 	}
 }
 

@@ -15,6 +15,7 @@ import (
 	"github.com/sluice-kafka/sluice/controllers/cluster/plan"
 	"github.com/sluice-kafka/sluice/internal/conditions"
 	"github.com/sluice-kafka/sluice/internal/rebalance/autorebalance"
+	"github.com/sluice-kafka/sluice/internal/words"
 )
 
 // writeStatuses writes the statuses of the Kafka and its pools.
@@ -45,12 +46,12 @@ func (r *reconciliation) writeStatuses(ctx context.Context, failed error) error 
 
 // report records Events about states that last, and the metrics of the cluster.
 func (r *reconciliation) report() {
-	var ids []string
+	var ids []int32
 	for _, h := range r.plan.ScaleDown.Held {
-		ids = append(ids, fmt.Sprint(h.ID))
+		ids = append(ids, h.ID)
 	}
 	// The message changes with each replica that is moved.
-	if r.history.reported.IsNew(reasonHeld, strings.Join(ids, ", ")) {
+	if r.history.reported.IsNew(reasonHeld, words.Join(ids, ", ")) {
 		r.event(nil, reasonHeld, "%s", r.plan.HeldMessage)
 	}
 	if !r.plan.LacksPools {

@@ -16,6 +16,7 @@ import (
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/internal/cluster/brokerconfig"
 	"github.com/sluice-kafka/sluice/internal/kafka/observed"
+	"github.com/sluice-kafka/sluice/internal/words"
 )
 
 // Reasons not to start a cluster whose ID is not in its Kafka's status.
@@ -61,7 +62,7 @@ func (p *Plan) existingClusterID(s *State, registration observed.Value[observed.
 	}
 	if len(left) > 0 {
 		slices.Sort(left)
-		return "", fmt.Errorf("%w: the cluster starts when these are gone: %s", ErrLeftovers, shortList(slices.Compact(left)))
+		return "", fmt.Errorf("%w: the cluster starts when these are gone: %s", ErrLeftovers, words.List(slices.Compact(left), words.Few))
 	}
 	if len(s.Claims)+len(s.Pods) == 0 {
 		return "", nil // no disk is left of the cluster whose ID the pools have
@@ -118,13 +119,13 @@ func (s *State) recordedID() (string, error) {
 	case len(ids) > 1:
 		var clusters []string
 		for _, id := range ids {
-			clusters = append(clusters, fmt.Sprintf("%s of %s", shortList(by[id]), id))
+			clusters = append(clusters, fmt.Sprintf("%s of %s", words.List(by[id], words.Few), id))
 		}
 		return "", fmt.Errorf("%w: they belong to several Kafka clusters: %s. Delete the claims of all but one, or of all for a new, empty cluster: %s",
 			ErrKeptDisks, strings.Join(clusters, "; "), s.deleteClaims())
 	case len(ids) == 1 && !isClusterID(ids[0]):
 		return "", fmt.Errorf("%w: %s has the annotation %s: %q, which is not the ID of a Kafka cluster. Set it to the cluster.id in meta.properties on the disk",
-			ErrKeptDisks, shortList(by[ids[0]]), apiv1.AnnotationClusterID, ids[0])
+			ErrKeptDisks, words.List(by[ids[0]], words.Few), apiv1.AnnotationClusterID, ids[0])
 	case len(ids) == 0 && len(s.Claims) > 0 && len(s.Pods) == 0:
 		return "", fmt.Errorf("%w: it is not known which Kafka cluster they belong to. Annotate the claims with %s=ID, which is the cluster.id in meta.properties "+
 			"on each disk, or delete them for a new, empty cluster: %s", ErrKeptDisks, apiv1.AnnotationClusterID, s.deleteClaims())
@@ -160,11 +161,11 @@ func (p *Plan) checkMetadata(s *State) error {
 	}
 	if len(unused) > 0 {
 		return fmt.Errorf("%w: no node pool uses these disks of controllers: %s. Apply the pools of controllers as they were, with the same names "+
-			"and as many replicas, or delete these claims if they are not needed", ErrKeptDisks, shortList(unused))
+			"and as many replicas, or delete these claims if they are not needed", ErrKeptDisks, words.List(unused, words.Few))
 	}
 	if 2*len(missing) >= len(controllers) {
 		return fmt.Errorf("%w: the cluster's metadata is missing, without which brokers set their partitions aside: these controllers have no disk "+
-			"of the earlier cluster: %s. Restore their claims or, for a new, empty cluster, delete all: %s", ErrKeptDisks, shortList(missing), s.deleteClaims())
+			"of the earlier cluster: %s. Restore their claims or, for a new, empty cluster, delete all: %s", ErrKeptDisks, words.List(missing, words.Few), s.deleteClaims())
 	}
 	return nil
 }

@@ -15,6 +15,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/cluster/brokerconfig"
 	"github.com/sluice-kafka/sluice/internal/cluster/brokerpod"
 	"github.com/sluice-kafka/sluice/internal/kafka/observed"
+	"github.com/sluice-kafka/sluice/internal/words"
 )
 
 // offlineLogDirs names the log directories that brokers stopped using after an error, and their disks.
@@ -34,7 +35,7 @@ func (p *Plan) offlineLogDirs(observation observed.Cluster) string {
 		return ""
 	}
 	return fmt.Sprintf("these log directories are offline after a disk error, and so are the replicas in them: %s. The pod's log names the error. "+
-		"Repair the disk, then annotate the pod with %s: \"true\" to restart it", shortList(offline), apiv1.AnnotationManualRollingUpdate)
+		"Repair the disk, then annotate the pod with %s: \"true\" to restart it", words.List(offline, words.Few), apiv1.AnnotationManualRollingUpdate)
 }
 
 // diskOf names the claim of a log directory in parentheses; empty if it has none.
@@ -71,11 +72,11 @@ func (p *Plan) keptClasses(s *State) string {
 	var messages []string
 	if len(kept) > 0 {
 		messages = append(messages, fmt.Sprintf("the storage class of existing disks cannot change. These PersistentVolumeClaims keep theirs: %s. Only nodes and volumes "+
-			"that are added get the new class; to move the data, add a KafkaNodePool with it and scale this one down", shortList(kept)))
+			"that are added get the new class; to move the data, add a KafkaNodePool with it and scale this one down", words.List(kept, words.Few)))
 	}
 	if len(unbound) > 0 {
 		messages = append(messages, fmt.Sprintf("these PersistentVolumeClaims have no disk yet, and their storage class is not that of their KafkaNodePool: %s. "+
-			"Delete them, then their pods: both are created again", shortList(unbound)))
+			"Delete them, then their pods: both are created again", words.List(unbound, words.Few)))
 	}
 	return strings.Join(messages, ". ")
 }
@@ -120,7 +121,7 @@ func (p *Plan) returnedDisks() string {
 		return ""
 	}
 	return fmt.Sprintf("these PersistentVolumeClaims date from before their volume was removed: %s. Kafka does not start with two copies of a partition, "+
-		"so these pods are not changed: %s. To start with an empty volume, delete the claims or give the volume another id", shortList(claims), shortList(pods))
+		"so these pods are not changed: %s. To start with an empty volume, delete the claims or give the volume another id", words.List(claims, words.Few), words.List(pods, words.Few))
 }
 
 // terminatingClaims are the deleted claims of a running pod: Kubernetes deletes them when no pod uses
@@ -151,7 +152,7 @@ func (p *Plan) terminatingDisks(s *State) string {
 	}
 	return fmt.Sprintf("these PersistentVolumeClaims were deleted, and their data is lost when their pods stop: %s. These pods are therefore not restarted: %s. "+
 		"To keep the data, set persistentVolumeReclaimPolicy: Retain on the PersistentVolumes. To get empty disks, delete the pods one by one "+
-		"once other nodes have all of the data", shortList(claims), shortList(pods))
+		"once other nodes have all of the data", words.List(claims, words.Few), words.List(pods, words.Few))
 }
 
 // otherClustersDisks names the claims of a cluster's nodes that have the annotation of another Kafka
@@ -173,7 +174,7 @@ func (p *Plan) otherClustersDisks(s *State) string {
 		return ""
 	}
 	return fmt.Sprintf("these PersistentVolumeClaims were kept from another Kafka cluster, and Kafka does not start on their disks: %s. "+
-		"Delete each of them with its pod for an empty disk", shortList(names))
+		"Delete each of them with its pod for an empty disk", words.List(names, words.Few))
 }
 
 // Admission does not let a pool drop a volume that holds replicas. If that happened without it, the
@@ -258,7 +259,7 @@ func (p *Plan) volumesInUse(s *State, observation observed.Cluster) string {
 	}
 	return fmt.Sprintf("node pools no longer list volumes that hold replicas, which would be lost: %s. These brokers keep their volumes and are not restarted. "+
 		"Put the volumes back, and empty them first with a KafkaRebalance of mode %s. To lose the replicas, annotate the Kafka with %s: \"true\"",
-		shortList(kept), apiv1.ModeRemoveDisks, apiv1.AnnotationSkipScaleDownCheck)
+		words.List(kept, words.Few), apiv1.ModeRemoveDisks, apiv1.AnnotationSkipScaleDownCheck)
 }
 
 // removedVolumes are the changes after which the claims that pods mount say whether the next restart

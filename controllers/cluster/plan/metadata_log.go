@@ -14,6 +14,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/cluster/emptydisks"
 	"github.com/sluice-kafka/sluice/internal/cluster/nodepool"
 	"github.com/sluice-kafka/sluice/internal/kafka/observed"
+	"github.com/sluice-kafka/sluice/internal/words"
 )
 
 // metadataVolume is the volume of a node's metadata log. It is in the node's configuration file, or in
@@ -99,9 +100,9 @@ func (p *Plan) ephemeralMetadata(s *State) string {
 		return ""
 	}
 	message := fmt.Sprintf("the cluster's metadata is on ephemeral volumes, and all topics are lost when these pods are deleted: %s. "+
-		"To keep topics, create the cluster with storage of type persistent-claim", shortList(names))
+		"To keep topics, create the cluster with storage of type persistent-claim", words.List(names, words.Few))
 	if len(outdated) > 0 {
-		message += fmt.Sprintf(". A change needs a restart of %s, which is left to you: delete the pod to start with an empty cluster", shortList(outdated))
+		message += fmt.Sprintf(". A change needs a restart of %s, which is left to you: delete the pod to start with an empty cluster", words.List(outdated, words.Few))
 	}
 	return message
 }
@@ -187,5 +188,5 @@ func MetadataMissing(waiting []*corev1.Pod, why string) string {
 	}
 	return fmt.Sprintf("these controllers have no metadata log on their disks, and wait because the cluster could lose all of its topics if they started: %s. "+
 		"Controllers that have the log must run first (%s). If they cannot, restore the disks, or copy the log from another node: "+
-		"see docs/recovery.md under \"When controllers lost their disks\"", shortList(names), why)
+		"see docs/recovery.md under \"When controllers lost their disks\"", words.List(names, words.Few), why)
 }

@@ -13,6 +13,7 @@ import (
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/internal/cluster/nodepool"
 	"github.com/sluice-kafka/sluice/internal/kafka/observed"
+	"github.com/sluice-kafka/sluice/internal/words"
 )
 
 // poolNodes are the desired nodes and roles of a pool.
@@ -268,5 +269,5 @@ func (s *State) ignoredPools() string {
 		return ""
 	}
 	return fmt.Sprintf("these node pools have nodes of another Kafka cluster, and are ignored: %s. Restore their label %s",
-		shortList(s.OtherPools), apiv1.LabelCluster)
+		words.List(s.OtherPools, words.Few), apiv1.LabelCluster)
 }

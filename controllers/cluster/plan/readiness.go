@@ -15,6 +15,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/cluster/brokerpod"
 	"github.com/sluice-kafka/sluice/internal/cluster/rolling"
 	"github.com/sluice-kafka/sluice/internal/kafka/observed"
+	"github.com/sluice-kafka/sluice/internal/words"
 )
 
 // mainCondition is Ready only if no change is outstanding, because scripts wait for it after a change.
@@ -60,20 +61,20 @@ func (p *Plan) unreadyPods(s *State) []string {
 func (p *Plan) outstanding(s *State, observation observed.Cluster) []string {
 	var all []string
 	if outdated := p.outdatedPods(s); len(outdated) > 0 {
-		all = append(all, "these pods have yet to be restarted: "+shortList(outdated))
+		all = append(all, "these pods have yet to be restarted: "+words.List(outdated, words.Few))
 	}
 	leaving := maps.Clone(s.Pods)
 	for _, m := range p.Nodes {
 		delete(leaving, m.Pod)
 	}
 	if len(leaving) > 0 {
-		all = append(all, "these pods are being removed: "+shortList(slices.Sorted(maps.Keys(leaving))))
+		all = append(all, "these pods are being removed: "+words.List(slices.Sorted(maps.Keys(leaving)), words.Few))
 	}
 	if pools := p.layout.waiting; len(pools) > 0 {
-		all = append(all, "these node pools wait for new nodes: "+shortList(pools))
+		all = append(all, "these node pools wait for new nodes: "+words.List(pools, words.Few))
 	}
 	if options := p.pendingOptions; len(options) > 0 {
-		all = append(all, "these options have yet to be changed: "+shortList(options))
+		all = append(all, "these options have yet to be changed: "+words.List(options, words.Few))
 	}
 	if version := p.versions.raise(observation.Features, true); version != "" {
 		all = append(all, "the metadata version has yet to be raised to "+version)
@@ -209,13 +210,7 @@ func lastError(log string) string {
 }
 
 // truncate limits the length of a message of others.
-func truncate(message string) string {
-	const longest = 300
-	if r := []rune(message); len(r) > longest {
-		return string(r[:longest]) + "…"
-	}
-	return message
-}
+func truncate(message string) string { return words.CutAfter(message, 300) }
 
 func podState(pod *corev1.Pod) rolling.PodState {
 	switch {

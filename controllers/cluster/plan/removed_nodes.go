@@ -16,6 +16,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/cluster/scaledown"
 	"github.com/sluice-kafka/sluice/internal/kafka/observed"
 	"github.com/sluice-kafka/sluice/internal/rebalance/autorebalance"
+	"github.com/sluice-kafka/sluice/internal/words"
 )
 
 // leavingNode is a node that is being removed, or that is losing its role as a broker.
@@ -275,7 +276,7 @@ func (n poolNodes) chosenForRemoval() string {
 		return ""
 	}
 	return fmt.Sprintf("the annotation %[1]s is still set: the next scale-down removes these nodes first: %[2]s. If it was for an earlier scale-down, remove it: "+
-		"kubectl annotate kafkanodepool %[3]s %[1]s-", apiv1.AnnotationRemoveNodeIDs, shortList(ids), n.pool.Name)
+		"kubectl annotate kafkanodepool %[3]s %[1]s-", apiv1.AnnotationRemoveNodeIDs, words.List(ids, words.Few), n.pool.Name)
 }
 
 // removalWaits says which rebalance the removal of empty brokers waits for; empty if it waits for none.

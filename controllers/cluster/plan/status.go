@@ -170,15 +170,6 @@ func (p *Plan) PoolConditions(pool string) []apiv1.Condition {
 	return list
 }
 
-// shortList names up to five things, and how many more there are.
-func shortList(names []string) string {
-	const longest = 5
-	if len(names) <= longest {
-		return strings.Join(names, ", ")
-	}
-	return fmt.Sprintf("%s and %d more", strings.Join(names[:longest], ", "), len(names)-longest)
-}
-
 // Warning is a condition of type Warning.
 type Warning struct {
 	Reason, Message string
