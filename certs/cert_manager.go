@@ -10,18 +10,18 @@ import (
 	corev1 "k8s.io/api/core/v1"
 )
 
-func (k *reconciler) pairOfCertManager(ctx context.Context, secret *corev1.Secret) (*pair, error) {
+func (r *reconciler) pairOfCertManager(ctx context.Context, secret *corev1.Secret) (*pair, error) {
 	if secret == nil {
-		k.logger(ctx).Info("Waiting for cert-manager to issue the serving certificate; `kubectl describe certificate` in this namespace shows the reason",
-			"secret", k.secretKey())
+		r.logger(ctx).Info("Waiting for cert-manager to issue the serving certificate; `kubectl describe certificate` in this namespace shows the reason",
+			"secret", r.secretKey())
 		return nil, nil
 	}
 	p, err := parsePair(secret.Data)
 	if err != nil {
-		return nil, fmt.Errorf("reading the certificate of cert-manager in Secret %s: %w", k.secretKey(), err)
+		return nil, fmt.Errorf("reading the certificate of cert-manager in Secret %s: %w", r.secretKey(), err)
 	}
-	if err := usable(p, k.Hosts, k.Clock.Now()); err != nil {
-		return nil, fmt.Errorf("not serving the certificate of cert-manager in Secret %s, because API servers would refuse it: %w", k.secretKey(), err)
+	if err := usable(p, r.Hosts, r.Clock.Now()); err != nil {
+		return nil, fmt.Errorf("not serving the certificate of cert-manager in Secret %s, because API servers would refuse it: %w", r.secretKey(), err)
 	}
 	return p, nil
 }

@@ -42,10 +42,10 @@ type reconciler struct {
 }
 
 // Reconcile updates the Secret, the CA bundles and the served certificate.
-func (k *reconciler) Reconcile(ctx context.Context, _ reconcile.Request) (reconcile.Result, error) {
-	next, err := k.reconcile(ctx)
+func (r *reconciler) Reconcile(ctx context.Context, _ reconcile.Request) (reconcile.Result, error) {
+	next, err := r.reconcile(ctx)
 	if lostRace(err) {
-		k.logger(ctx).V(1).Info("Another replica was faster, trying again", "cause", err.Error())
+		r.logger(ctx).V(1).Info("Another replica was faster, trying again", "cause", err.Error())
 		return reconcile.Result{RequeueAfter: raceRetry}, nil
 	}
 	if err != nil {
@@ -55,54 +55,54 @@ func (k *reconciler) Reconcile(ctx context.Context, _ reconcile.Request) (reconc
 }
 
 // reconcile returns after how long to reconcile again.
-func (k *reconciler) reconcile(ctx context.Context) (time.Duration, error) {
+func (r *reconciler) reconcile(ctx context.Context) (time.Duration, error) {
 	// Read the configurations before the Secret: see publish.
-	configurations, err := k.readConfigurations(ctx)
+	configurations, err := r.readConfigurations(ctx)
 	if err != nil {
 		return 0, err
 	}
-	target, secretErr := k.ensureCertificate(ctx)
+	target, secretErr := r.ensureCertificate(ctx)
 	if lostRace(secretErr) {
 		return 0, secretErr
 	}
-	k.observe(target, configurations)
+	r.observe(target, configurations)
 
 	// If the Secret is unusable, the served certificate still has to be trusted.
-	retireIn, err := k.publishCAs(ctx, configurations)
+	retireIn, err := r.publishCAs(ctx, configurations)
 	if err := errors.Join(secretErr, err); err != nil {
 		return 0, err
 	}
-	serveIn := k.serveWhenTrusted(ctx)
-	return soonest(checkInterval, retireIn, serveIn, k.renewIn()), nil
+	serveIn := r.serveWhenTrusted(ctx)
+	return soonest(checkInterval, retireIn, serveIn, r.renewIn()), nil
 }
 
 // observe records the certificate in the Secret, and what is published before this
 // reconciliation changes it.
-func (k *reconciler) observe(target *pair, configurations []configuration) {
+func (r *reconciler) observe(target *pair, configurations []configuration) {
 	if target == nil {
 		return
 	}
 	anywhere, everywhere := publishedIn(configurations)
-	if !target.same(k.target) {
-		k.target = target
-		k.publishedSince = time.Time{}
+	if !target.same(r.target) {
+		r.target = target
+		r.publishedSince = time.Time{}
 		own := bundleOf(target.cas...)
-		k.othersTrusted = false
+		r.othersTrusted = false
 		for fp, ca := range anywhere {
-			if _, ok := own[fp]; !ok && !k.Clock.Now().After(ca.NotAfter) {
-				k.othersTrusted = true
+			if _, ok := own[fp]; !ok && !r.Clock.Now().After(ca.NotAfter) {
+				r.othersTrusted = true
 			}
 		}
 	}
 	if len(configurations) > 0 && !everywhere.contains(target.cas) {
 		// It is new, or somebody has removed it: the delay starts again.
-		k.publishedSince = time.Time{}
+		r.publishedSince = time.Time{}
 	}
 }
 
-func (k *reconciler) publishCAs(ctx context.Context, configurations []configuration) (next time.Duration, err error) {
+func (r *reconciler) publishCAs(ctx context.Context, configurations []configuration) (next time.Duration, err error) {
 	needed := bundle{}
-	for _, p := range []*pair{k.source.served(), k.target} {
+	for _, p := range []*pair{r.source.served(), r.target} {
 		if p != nil {
 			needed.add(p.cas)
 		}
@@ -110,34 +110,34 @@ func (k *reconciler) publishCAs(ctx context.Context, configurations []configurat
 	if len(needed) > 0 {
 		anywhere, _ := publishedIn(configurations)
 		var want bundle
-		want, k.retiring, next = planBundle(k.Clock.Now(), k.RetireAfter, needed, anywhere, k.retiring)
-		if err := k.publish(ctx, configurations, want); err != nil {
+		want, r.retiring, next = planBundle(r.Clock.Now(), r.RetireAfter, needed, anywhere, r.retiring)
+		if err := r.publish(ctx, configurations, want); err != nil {
 			return 0, err
 		}
 	}
-	if k.publishedSince.IsZero() {
+	if r.publishedSince.IsZero() {
 		// The delay starts after the write.
-		k.publishedSince = k.Clock.Now()
+		r.publishedSince = r.Clock.Now()
 	}
 	return next, nil
 }
 
-func (k *reconciler) serveWhenTrusted(ctx context.Context) (wait time.Duration) {
-	if k.target == nil {
+func (r *reconciler) serveWhenTrusted(ctx context.Context) (wait time.Duration) {
+	if r.target == nil {
 		return 0
 	}
 	serve, wait, reason := planServing(servingInput{
-		now:              k.Clock.Now(),
-		served:           k.source.served(),
-		target:           k.target,
-		publishedSince:   k.publishedSince,
-		othersTrusted:    k.othersTrusted,
-		propagationDelay: k.PropagationDelay,
+		now:              r.Clock.Now(),
+		served:           r.source.served(),
+		target:           r.target,
+		publishedSince:   r.publishedSince,
+		othersTrusted:    r.othersTrusted,
+		propagationDelay: r.PropagationDelay,
 	})
 	if serve {
-		k.source.serve(k.target)
-		k.logger(ctx).Info("Serving a new certificate", "reason", reason,
-			"hosts", k.target.hosts(), "notAfter", k.target.leaf().NotAfter.UTC())
+		r.source.serve(r.target)
+		r.logger(ctx).Info("Serving a new certificate", "reason", reason,
+			"hosts", r.target.hosts(), "notAfter", r.target.leaf().NotAfter.UTC())
 		// Reconcile again soon, to retire the CAs that are no longer needed.
 		return raceRetry
 	}
@@ -145,14 +145,14 @@ func (k *reconciler) serveWhenTrusted(ctx context.Context) (wait time.Duration) 
 }
 
 // renewIn is how long until the certificate has to be renewed; zero if cert-manager does.
-func (k *reconciler) renewIn() time.Duration {
-	if k.target == nil || k.Mode != ModeSelfSigned {
+func (r *reconciler) renewIn() time.Duration {
+	if r.target == nil || r.Mode != ModeSelfSigned {
 		return 0
 	}
-	return renewalTime(k.target).Sub(k.Clock.Now())
+	return renewalTime(r.target).Sub(r.Clock.Now())
 }
 
-func (k *reconciler) logger(ctx context.Context) logr.Logger { return log.FromContext(ctx) }
+func (r *reconciler) logger(ctx context.Context) logr.Logger { return log.FromContext(ctx) }
 
 // lostRace reports whether another replica was faster, and nothing else failed.
 func lostRace(err error) bool {

@@ -34,39 +34,39 @@ const (
 //
 // If several replicas write the Secret, one of them succeeds. The others get an
 // AlreadyExists or Conflict error, and use its certificate when they try again.
-func (k *reconciler) ensureCertificate(ctx context.Context) (*pair, error) {
-	secret, err := k.readSecret(ctx)
+func (r *reconciler) ensureCertificate(ctx context.Context) (*pair, error) {
+	secret, err := r.readSecret(ctx)
 	if err != nil {
 		return nil, err
 	}
-	if k.Mode == ModeCertManager {
-		return k.pairOfCertManager(ctx, secret)
+	if r.Mode == ModeCertManager {
+		return r.pairOfCertManager(ctx, secret)
 	}
-	due, current := checkRenewal(secret, k.Hosts, k.Clock.Now())
+	due, current := checkRenewal(secret, r.Hosts, r.Clock.Now())
 	if !due.due() {
 		return current, nil
 	}
-	return k.renew(ctx, secret, due, current)
+	return r.renew(ctx, secret, due, current)
 }
 
 // readSecret returns nil if the Secret does not exist. It does not use a cache, which might
 // be outdated.
-func (k *reconciler) readSecret(ctx context.Context) (*corev1.Secret, error) {
+func (r *reconciler) readSecret(ctx context.Context) (*corev1.Secret, error) {
 	secret := &corev1.Secret{}
-	err := k.reader.Get(ctx, k.secretKey(), secret)
+	err := r.reader.Get(ctx, r.secretKey(), secret)
 	if apierrors.IsNotFound(err) {
 		return nil, nil
 	}
 	if err != nil {
-		return nil, fmt.Errorf("reading Secret %s with the serving certificate: %w", k.secretKey(), err)
+		return nil, fmt.Errorf("reading Secret %s with the serving certificate: %w", r.secretKey(), err)
 	}
 	return secret, nil
 }
 
-func (k *reconciler) renew(ctx context.Context, old *corev1.Secret, due renewal, current *pair) (*pair, error) {
-	hosts := hostsFor(due, current, k.Hosts)
-	k.logger(ctx).Info("Renewing the serving certificate", "secret", k.secretKey(), "reason", due.reason, "hosts", hosts)
-	fresh, err := issue(k.Clock.Now(), hosts, k.Validity)
+func (r *reconciler) renew(ctx context.Context, old *corev1.Secret, due renewal, current *pair) (*pair, error) {
+	hosts := hostsFor(due, current, r.Hosts)
+	r.logger(ctx).Info("Renewing the serving certificate", "secret", r.secretKey(), "reason", due.reason, "hosts", hosts)
+	fresh, err := issue(r.Clock.Now(), hosts, r.Validity)
 	if err != nil {
 		return nil, err
 	}
@@ -82,16 +82,16 @@ func (k *reconciler) renew(ctx context.Context, old *corev1.Secret, due renewal,
 	if old == nil {
 		secret := &corev1.Secret{
 			ObjectMeta: metav1.ObjectMeta{
-				Namespace:   k.Namespace,
-				Name:        k.SecretName,
+				Namespace:   r.Namespace,
+				Name:        r.SecretName,
 				Labels:      map[string]string{"app.kubernetes.io/managed-by": "sluice"},
 				Annotations: map[string]string{annotationIssuer: issuerSelf},
 			},
 			Type: corev1.SecretTypeTLS,
 			Data: data,
 		}
-		if err := k.writer.Create(ctx, secret, fieldOwner); err != nil {
-			return nil, fmt.Errorf("creating Secret %s: %w", k.secretKey(), err)
+		if err := r.writer.Create(ctx, secret, fieldOwner); err != nil {
+			return nil, fmt.Errorf("creating Secret %s: %w", r.secretKey(), err)
 		}
 		return p, nil
 	}
@@ -100,14 +100,14 @@ func (k *reconciler) renew(ctx context.Context, old *corev1.Secret, due renewal,
 	secret := old.DeepCopy()
 	secret.Data = data
 	metav1.SetMetaDataAnnotation(&secret.ObjectMeta, annotationIssuer, issuerSelf)
-	if err := k.writer.Update(ctx, secret, fieldOwner); err != nil {
-		return nil, fmt.Errorf("updating Secret %s: %w", k.secretKey(), err)
+	if err := r.writer.Update(ctx, secret, fieldOwner); err != nil {
+		return nil, fmt.Errorf("updating Secret %s: %w", r.secretKey(), err)
 	}
 	return p, nil
 }
 
-func (k *reconciler) secretKey() client.ObjectKey {
-	return client.ObjectKey{Namespace: k.Namespace, Name: k.SecretName}
+func (r *reconciler) secretKey() client.ObjectKey {
+	return client.ObjectKey{Namespace: r.Namespace, Name: r.SecretName}
 }
 
 // keyCA is the key of the CAs in the Secret. It is the same in both modes, so that you can

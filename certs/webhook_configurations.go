@@ -40,29 +40,29 @@ func clients(object client.Object) []*admissionv1.WebhookClientConfig {
 
 // readConfigurations reads the configurations from the API server, not from a cache. Missing
 // ones are omitted, and logged once, because their webhooks do not run.
-func (k *reconciler) readConfigurations(ctx context.Context) ([]configuration, error) {
+func (r *reconciler) readConfigurations(ctx context.Context) ([]configuration, error) {
 	named := []struct {
 		kind, name string
 		object     client.Object
 	}{
-		{"ValidatingWebhookConfiguration", k.ValidatingConfiguration, &admissionv1.ValidatingWebhookConfiguration{}},
-		{"MutatingWebhookConfiguration", k.MutatingConfiguration, &admissionv1.MutatingWebhookConfiguration{}},
+		{"ValidatingWebhookConfiguration", r.ValidatingConfiguration, &admissionv1.ValidatingWebhookConfiguration{}},
+		{"MutatingWebhookConfiguration", r.MutatingConfiguration, &admissionv1.MutatingWebhookConfiguration{}},
 	}
 	var out []configuration
 	for _, w := range named {
 		if w.name == "" {
 			continue
 		}
-		err := k.reader.Get(ctx, client.ObjectKey{Name: w.name}, w.object)
+		err := r.reader.Get(ctx, client.ObjectKey{Name: w.name}, w.object)
 		if apierrors.IsNotFound(err) {
-			if !k.missing[w.kind] {
-				k.logger(ctx).Error(err, "Failed to find a webhook configuration: its webhooks do not run. Install the chart again",
+			if !r.missing[w.kind] {
+				r.logger(ctx).Error(err, "Failed to find a webhook configuration: its webhooks do not run. Install the chart again",
 					"kind", w.kind, "name", w.name)
 			}
-			k.missing[w.kind] = true
+			r.missing[w.kind] = true
 			continue
 		}
-		delete(k.missing, w.kind)
+		delete(r.missing, w.kind)
 		if err != nil {
 			return nil, fmt.Errorf("reading the caBundle of %s %s: %w", w.kind, w.name, err)
 		}
@@ -100,7 +100,7 @@ func publishedIn(configurations []configuration) (anywhere, everywhere bundle) {
 // The patch has the resource version that was read. The Secret was read after the
 // configuration, so a replica with an older certificate cannot undo what another one has
 // published in the meantime.
-func (k *reconciler) publish(ctx context.Context, configurations []configuration, want bundle) error {
+func (r *reconciler) publish(ctx context.Context, configurations []configuration, want bundle) error {
 	var failures []error
 	for _, c := range configurations {
 		base, _ := c.object.DeepCopyObject().(client.Object)
@@ -108,11 +108,11 @@ func (k *reconciler) publish(ctx context.Context, configurations []configuration
 			continue
 		}
 		patch := client.StrategicMergeFrom(base, client.MergeFromWithOptimisticLock{})
-		if err := k.writer.Patch(ctx, c.object, patch, fieldOwner); err != nil {
+		if err := r.writer.Patch(ctx, c.object, patch, fieldOwner); err != nil {
 			failures = append(failures, fmt.Errorf("patching the caBundle of %s %s: %w", c.kind, c.object.GetName(), err))
 			continue
 		}
-		k.logger(ctx).Info("Published the CA bundle", "kind", c.kind, "name", c.object.GetName(), "cas", describe(want))
+		r.logger(ctx).Info("Published the CA bundle", "kind", c.kind, "name", c.object.GetName(), "cas", describe(want))
 	}
 	return errors.Join(failures...)
 }

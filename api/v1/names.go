@@ -202,8 +202,8 @@ const (
 
 // Reasons of the conditions of a cluster and its pools.
 const (
-	// ReasonInvalidResource: a resource is invalid.
-	ReasonInvalidResource = "InvalidResourceException"
+	// ReasonInvalidResourceException: a resource is invalid.
+	ReasonInvalidResourceException = "InvalidResourceException"
 	// ReasonScaleDownPreventionCheck: brokers to be removed are still in use.
 	ReasonScaleDownPreventionCheck = "ScaleDownPreventionCheck"
 	// ReasonRollingUpdate: all pods are ready, but some changes are pending.

@@ -172,6 +172,6 @@ func (r *reconciliation) raiseMetadataVersion(ctx context.Context) error {
 	if err := r.admin.UpdateMetadataVersion(ctx, version); err != nil {
 		return fmt.Errorf("raising the metadata version from %s to %s: %w", features.MetadataVersion, version, err)
 	}
-	r.event(nil, reasonMetadataVersion, "Raised the metadata version from %s to %s", features.MetadataVersion, version)
+	r.event(nil, reasonMetadataVersionRaised, "Raised the metadata version from %s to %s", features.MetadataVersion, version)
 	return nil
 }

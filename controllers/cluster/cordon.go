@@ -48,7 +48,7 @@ func (r *reconciliation) cordon(ctx context.Context) error {
 		}
 	}
 	if len(failures) > 0 {
-		r.warn(plan.ReasonCordonFailed, "%s", strings.Join(failures, "; "))
+		r.warn(plan.ReasonCordonRefused, "%s", strings.Join(failures, "; "))
 	}
 	r.eventOnce(reasonCordonRefused, strings.Join(refusals, "; "))
 	return err
@@ -78,7 +78,7 @@ func (r *reconciliation) warnOfUncordoned() {
 	}
 	if ids := in[brokerconfig.CordonAwaitsMetadataVersion]; len(ids) > 0 {
 		r.requeueSoon = true
-		r.warn(plan.ReasonCordonWaits, "brokers %s cannot be cordoned below metadata version 4.3-IV0: "+
+		r.warn(plan.ReasonCordonAwaitsMetadataVersion, "brokers %s cannot be cordoned below metadata version 4.3-IV0: "+
 			"until the version rises, new topics may be placed on them. They are drained anyway", words.Join(ids, ", "))
 	}
 	if ids := in[brokerconfig.CordonUnsupported]; len(ids) > 0 {

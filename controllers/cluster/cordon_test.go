@@ -52,7 +52,7 @@ func TestMetadataVersionThatIsTooLowHoldsTheCordonAndNotTheDrain(t *testing.T) {
 	if w := e.kafka.TakeWrites(); len(w) > 0 {
 		t.Errorf("attempted what is refused: %v", w)
 	}
-	if _, ok := e.condition(apiv1.ConditionWarning, plan.ReasonCordonWaits); !ok {
+	if _, ok := e.condition(apiv1.ConditionWarning, plan.ReasonCordonAwaitsMetadataVersion); !ok {
 		t.Errorf("no condition says that the cordon waits:\n%s", e.describe())
 	}
 	if e.last.RequeueAfter != watchInterval {
@@ -71,7 +71,7 @@ func TestMetadataVersionThatIsTooLowHoldsTheCordonAndNotTheDrain(t *testing.T) {
 	if diff := cmp.Diff(want, sorted(e.kafka.TakeWrites())); diff != "" {
 		t.Errorf("calls: -want +got:\n%s", diff)
 	}
-	if _, ok := e.condition(apiv1.ConditionWarning, plan.ReasonCordonWaits); ok {
+	if _, ok := e.condition(apiv1.ConditionWarning, plan.ReasonCordonAwaitsMetadataVersion); ok {
 		t.Error("the condition stayed")
 	}
 	e.kafka.Drain(3, 4)
@@ -115,7 +115,7 @@ func TestRefusedCordonFailsNothingAndIsTriedAgain(t *testing.T) {
 	e.kafka.Refused["cordoned.log.dirs"] = true
 	e.scale("brokers", 3)
 	e.turns(3)
-	if _, ok := e.condition(apiv1.ConditionWarning, plan.ReasonCordonFailed); !ok || !e.isReady() {
+	if _, ok := e.condition(apiv1.ConditionWarning, plan.ReasonCordonRefused); !ok || !e.isReady() {
 		t.Errorf("want a warning and Ready:\n%s", e.describe())
 	}
 	if n := count(e.eventReasons(), "CordonRefused"); n != 1 {
@@ -175,7 +175,7 @@ func TestCordonWhoseAnswerIsLostIsReportedAnyway(t *testing.T) {
 	if reasons := e.eventReasons(); count(reasons, "Cordoned")+count(reasons, "CordonRefused") != 0 {
 		t.Errorf("without an answer: events %v", reasons)
 	}
-	if message, ok := e.condition(apiv1.ConditionWarning, plan.ReasonCordonFailed); !ok || !strings.Contains(message, "not known yet") {
+	if message, ok := e.condition(apiv1.ConditionWarning, plan.ReasonCordonRefused); !ok || !strings.Contains(message, "not known yet") {
 		t.Errorf("condition: %q", message)
 	}
 	delete(e.kafka.CallErrs, call)

@@ -78,7 +78,7 @@ func (r *reconciliation) createNodes(ctx context.Context) error {
 		}
 	}
 	for _, text := range slices.Concat(refused...) {
-		r.warn(plan.ReasonClaimUnchanged, "%s", text)
+		r.warn(plan.ReasonClaimNotChanged, "%s", text)
 	}
 	return err
 }
@@ -134,10 +134,10 @@ func (r *reconciliation) recordClusterID(ctx context.Context) error {
 	}
 	if isNew {
 		ctrl.LoggerFrom(ctx).Info("Creating a Kafka cluster", "clusterId", id)
-		r.event(nil, reasonCreated, "Creating the Kafka cluster %s", id)
+		r.event(nil, reasonClusterCreated, "Creating the Kafka cluster %s", id)
 	} else if len(r.state.Pods) == 0 && len(r.state.Claims) > 0 {
 		ctrl.LoggerFrom(ctx).Info("Starting a Kafka cluster from its existing disks", "clusterId", id)
-		r.event(nil, reasonRestored, "Starting the Kafka cluster %s from its existing disks", id)
+		r.event(nil, reasonClusterRestored, "Starting the Kafka cluster %s from its existing disks", id)
 	}
 	changed := r.state.Kafka.DeepCopy()
 	changed.Status.ClusterID = id

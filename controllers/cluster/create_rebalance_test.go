@@ -270,7 +270,7 @@ func TestBrokersWaitForTheEndOfWhatFillsThem(t *testing.T) {
 	if len(e.brokerPods()) != 4 {
 		t.Fatalf("pods %v", e.brokerPods())
 	}
-	if _, ok := e.condition(apiv1.ConditionWarning, plan.ReasonRemovalWaits); !ok {
+	if _, ok := e.condition(apiv1.ConditionWarning, plan.ReasonScaleDownAwaitsRebalance); !ok {
 		t.Errorf("not said:\n%s", e.describe())
 	}
 	e.move()

@@ -46,7 +46,7 @@ func (r *reconciliation) permitFormatting(ctx context.Context) error {
 	for _, pod := range waiting {
 		err := r.annotatePod(ctx, plan.PermitFormatting(pod), pod)
 		if err == nil && !in.New {
-			r.event(pod, reasonFormatted, "Controller %s starts with an empty disk: %s", pod.Name, why)
+			r.event(pod, reasonEmptyDiskFormatted, "Controller %s starts with an empty disk: %s", pod.Name, why)
 		}
 		failed = append(failed, err)
 	}

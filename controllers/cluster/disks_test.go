@@ -35,12 +35,12 @@ func TestChangedStorageClassSaysWhichDisksGetIt(t *testing.T) {
 	brokers.Spec.Storage.Class = "standard"
 	e := newEnv(t, newKafka(), newPool("controllers", 1, apiv1.RoleController), brokers)
 	e.turns(4)
-	if message, ok := e.condition(apiv1.ConditionWarning, plan.ReasonClassKept); ok {
+	if message, ok := e.condition(apiv1.ConditionWarning, plan.ReasonStorageClassNotChanged); ok {
 		t.Fatalf("nothing changed, and the condition is %q", message)
 	}
 	edit(e, "brokers", func(p *apiv1.KafkaNodePool) { p.Spec.Storage.Class, p.Spec.Replicas = "fast", ptr.To[int64](4) })
 	e.turns(3)
-	message, _ := e.condition(apiv1.ConditionWarning, plan.ReasonClassKept)
+	message, _ := e.condition(apiv1.ConditionWarning, plan.ReasonStorageClassNotChanged)
 	for _, part := range []string{"data-c-brokers-0 (standard instead of fast)", "data-c-brokers-2", "Only nodes and volumes that are added"} {
 		if !strings.Contains(message, part) {
 			t.Errorf("%q does not say %q", message, part)
@@ -62,7 +62,7 @@ func TestClaimWithoutADiskGetsTheCorrectedStorageClass(t *testing.T) {
 	e.must(e.store.Status().Update(e.byKubelet(), claim))
 	edit(e, "brokers", func(p *apiv1.KafkaNodePool) { p.Spec.Storage.Class = "fast" })
 	e.turns(1)
-	if message, _ := e.condition(apiv1.ConditionWarning, plan.ReasonClassKept); !strings.Contains(message, "no disk yet") || !strings.Contains(message, "data-c-brokers-0 (fats instead of fast)") {
+	if message, _ := e.condition(apiv1.ConditionWarning, plan.ReasonStorageClassNotChanged); !strings.Contains(message, "no disk yet") || !strings.Contains(message, "data-c-brokers-0 (fats instead of fast)") {
 		t.Errorf("condition %q", message)
 	}
 	e.must(e.store.Delete(e.byKubelet(), get[corev1.PersistentVolumeClaim](e, claim.Name)))
@@ -86,7 +86,7 @@ func TestListOfNodesToRemoveThatIsStillSetIsReported(t *testing.T) {
 	e.turns(1)
 	warning := func() string {
 		for _, c := range get[apiv1.KafkaNodePool](e, "brokers").Status.Conditions {
-			if c.Reason == plan.ReasonRemovalChosen {
+			if c.Reason == plan.ReasonRemoveNodeIDsSet {
 				return c.Message
 			}
 		}

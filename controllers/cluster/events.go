@@ -14,31 +14,31 @@ import (
 type reason string
 
 const (
-	reasonCreated         reason = "ClusterCreated"
-	reasonRestored        reason = "ClusterRestored"
-	reasonKeptDisks       reason = "ClusterNotStarted"
-	reasonStrimziRuns     reason = plan.ReasonStrimziRuns
-	reasonUnclaimed       reason = "NoOperator"
-	reasonInvalid         reason = "InvalidResource"
-	reasonCordoned        reason = "Cordoned"
-	reasonUncordoned      reason = "Uncordoned"
-	reasonCordonRefused   reason = "CordonRefused"
-	reasonOptionsChanged  reason = "OptionsChanged"
-	reasonOptionRefused   reason = "OptionRefused"
-	reasonHeld            reason = "ScaleDownHeld"
-	reasonDrained         reason = "Drained"
-	reasonBrokerRestored  reason = "BrokerRestored"
-	reasonRebalancing     reason = "Rebalancing"
-	reasonRebalanced      reason = "Rebalanced"
-	reasonRebalanceEnded  reason = "RebalanceStopped"
-	reasonRebalanceFailed reason = "RebalanceFailed"
-	reasonNobodyMoves     reason = autorebalance.ReasonNobodyMoves
-	reasonRemoved         reason = "BrokerRemoved"
-	reasonUnregistered    reason = "BrokerUnregistered"
-	reasonRestarting      reason = "Restarting"
-	reasonMetadataVersion reason = "MetadataVersionRaised"
-	reasonVersionRefused  reason = "VersionRefused"
-	reasonFormatted       reason = "EmptyDiskFormatted"
+	reasonClusterCreated        reason = "ClusterCreated"
+	reasonClusterRestored       reason = "ClusterRestored"
+	reasonClusterNotStarted     reason = "ClusterNotStarted"
+	reasonStrimziPodSetExists   reason = plan.ReasonStrimziPodSetExists
+	reasonNoOperator            reason = "NoOperator"
+	reasonInvalidResource       reason = "InvalidResource"
+	reasonCordoned              reason = "Cordoned"
+	reasonUncordoned            reason = "Uncordoned"
+	reasonCordonRefused         reason = "CordonRefused"
+	reasonOptionsChanged        reason = "OptionsChanged"
+	reasonOptionRefused         reason = "OptionRefused"
+	reasonScaleDownHeld         reason = "ScaleDownHeld"
+	reasonDrained               reason = "Drained"
+	reasonBrokerRestored        reason = "BrokerRestored"
+	reasonRebalancing           reason = "Rebalancing"
+	reasonRebalanced            reason = "Rebalanced"
+	reasonRebalanceStopped      reason = "RebalanceStopped"
+	reasonRebalanceFailed       reason = "RebalanceFailed"
+	reasonNobodyMovesReplicas   reason = autorebalance.ReasonNobodyMoves
+	reasonBrokerRemoved         reason = "BrokerRemoved"
+	reasonBrokerUnregistered    reason = "BrokerUnregistered"
+	reasonRestarting            reason = "Restarting"
+	reasonMetadataVersionRaised reason = "MetadataVersionRaised"
+	reasonVersionRefused        reason = "VersionRefused"
+	reasonEmptyDiskFormatted    reason = "EmptyDiskFormatted"
 )
 
 // action is what the controller was doing, as the API of Events requires.
@@ -46,13 +46,13 @@ func (r reason) action() string {
 	switch r {
 	case reasonCordoned, reasonUncordoned, reasonCordonRefused, reasonOptionsChanged, reasonOptionRefused:
 		return "Configure"
-	case reasonHeld, reasonDrained, reasonBrokerRestored, reasonRemoved, reasonUnregistered:
+	case reasonScaleDownHeld, reasonDrained, reasonBrokerRestored, reasonBrokerRemoved, reasonBrokerUnregistered:
 		return "ScaleDown"
-	case reasonRebalancing, reasonRebalanced, reasonRebalanceEnded, reasonRebalanceFailed, reasonNobodyMoves:
+	case reasonRebalancing, reasonRebalanced, reasonRebalanceStopped, reasonRebalanceFailed, reasonNobodyMovesReplicas:
 		return "Rebalance"
 	case reasonRestarting:
 		return "Restart"
-	case reasonMetadataVersion, reasonVersionRefused:
+	case reasonMetadataVersionRaised, reasonVersionRefused:
 		return "Upgrade"
 	}
 	return "Reconcile"
@@ -61,8 +61,8 @@ func (r reason) action() string {
 // isWarning reports whether the Event has type Warning.
 func (r reason) isWarning() bool {
 	switch r {
-	case reasonFormatted, reasonKeptDisks, reasonStrimziRuns, reasonUnclaimed, reasonInvalid, reasonCordonRefused, reasonOptionRefused,
-		reasonVersionRefused, reasonRebalanceFailed, reasonNobodyMoves:
+	case reasonEmptyDiskFormatted, reasonClusterNotStarted, reasonStrimziPodSetExists, reasonNoOperator, reasonInvalidResource, reasonCordonRefused, reasonOptionRefused,
+		reasonVersionRefused, reasonRebalanceFailed, reasonNobodyMovesReplicas:
 		return true
 	}
 	return false

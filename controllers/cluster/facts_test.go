@@ -98,7 +98,7 @@ func TestUnreachableKafkaChangesNothingAndHoldsEverything(t *testing.T) {
 	if diff := cmp.Diff(before, after); diff != "" {
 		t.Errorf("facts were written that were not observed:\n%s", diff)
 	}
-	if _, ok := e.condition(apiv1.ConditionWarning, plan.ReasonUnreachable); !ok {
+	if _, ok := e.condition(apiv1.ConditionWarning, plan.ReasonKafkaUnreachable); !ok {
 		t.Errorf("not said:\n%s", e.describe())
 	}
 	e.kafka.Unreachable = nil

@@ -13,7 +13,7 @@ import (
 // evidence is gathered again, and lasting states are reported again.
 type history struct {
 	// evidence is what the next plan builds on.
-	evidence plan.Memory
+	evidence plan.Evidence
 	// reported are the lasting states that Events have reported.
 	reported events.Once[reason]
 	// unconfirmedCordons are the cordons, as in brokerconfig.File, that were set or lifted by a

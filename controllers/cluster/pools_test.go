@@ -114,7 +114,7 @@ func TestClusterThatStrimziRunsIsLeftAlone(t *testing.T) {
 	if len(e.kafka.Calls()) > 0 {
 		t.Errorf("called %v", e.kafka.Calls())
 	}
-	if message, ok := e.condition(apiv1.ConditionWarning, plan.ReasonStrimziRuns); !ok || !strings.Contains(message, "c-brokers") {
+	if message, ok := e.condition(apiv1.ConditionWarning, plan.ReasonStrimziPodSetExists); !ok || !strings.Contains(message, "c-brokers") {
 		t.Errorf("condition %q", message)
 	}
 	if n := count(e.eventReasons(), "StrimziPodSetExists"); n != 1 {
@@ -122,7 +122,7 @@ func TestClusterThatStrimziRunsIsLeftAlone(t *testing.T) {
 	}
 	e.must(e.store.Delete(e.byKubelet(), set))
 	e.turns(2)
-	if _, ok := e.condition(apiv1.ConditionWarning, plan.ReasonStrimziRuns); ok || !e.isReady() {
+	if _, ok := e.condition(apiv1.ConditionWarning, plan.ReasonStrimziPodSetExists); ok || !e.isReady() {
 		t.Errorf("stood back forever:\n%s", e.describe())
 	}
 }
@@ -159,7 +159,7 @@ func TestFaultyResourcesTouchNoPodAndStopNoCordon(t *testing.T) {
 			t.Errorf("touched: %s", w)
 		}
 	}
-	if message, ok := e.condition(apiv1.ConditionNotReady, apiv1.ReasonInvalidResource); !ok || !strings.Contains(message, "spec.kafka.listeners") {
+	if message, ok := e.condition(apiv1.ConditionNotReady, apiv1.ReasonInvalidResourceException); !ok || !strings.Contains(message, "spec.kafka.listeners") {
 		t.Errorf("condition %q\n%s", message, e.describe())
 	}
 	if !e.kafka.Cordoned(3) || !e.kafka.Cordoned(4) {
@@ -307,7 +307,7 @@ func TestPoolThatCannotBeWrittenBlocksNoOther(t *testing.T) {
 			if got := e.brokerPods(); !slices.Equal(got, podsOf(0, 1, 2)) {
 				t.Errorf("pods %v\n%s", got, e.describe())
 			}
-			if message, _ := e.condition(apiv1.ConditionNotReady, plan.ReasonFailed); !strings.Contains(message, "KafkaNodePool kafka/more") {
+			if message, _ := e.condition(apiv1.ConditionNotReady, plan.ReasonReconciliationFailed); !strings.Contains(message, "KafkaNodePool kafka/more") {
 				t.Errorf("condition %q", message)
 			}
 			e.addVolume()

@@ -105,7 +105,7 @@ func (r *reconciler) reconcileCluster(ctx context.Context, k key, s *plan.State)
 			return r.leaveToStrimzi(ctx, c.state)
 		}
 	}
-	c.plan.UpdateMemory(&c.history.evidence)
+	c.plan.UpdateEvidence(&c.history.evidence)
 	err = c.runSteps(ctx)
 	return ctrl.Result{RequeueAfter: c.requeueAfter()}, err
 }

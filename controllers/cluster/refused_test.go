@@ -93,7 +93,7 @@ func TestRefusalSaysWhatAdmissionSaysAndWhatRunsOn(t *testing.T) {
 	if len(refused) != 1 {
 		t.Fatalf("admission says %v", refused)
 	}
-	message, _ := e.condition(apiv1.ConditionNotReady, apiv1.ReasonInvalidResource)
+	message, _ := e.condition(apiv1.ConditionNotReady, apiv1.ReasonInvalidResourceException)
 	for _, part := range []string{refused[0].Error(), "give each listener its own", "keep the last accepted configuration"} {
 		if !strings.Contains(message, part) {
 			t.Errorf("%q does not say %q", message, part)
@@ -250,7 +250,7 @@ func TestDiskThatCannotGrowKeepsNoPodAway(t *testing.T) {
 			if got := e.brokerPods(); !slices.Equal(got, podsOf(0, 1, 2)) {
 				t.Errorf("pods %v\n%s", got, e.describe())
 			}
-			message, _ := e.condition(apiv1.ConditionWarning, plan.ReasonClaimUnchanged)
+			message, _ := e.condition(apiv1.ConditionWarning, plan.ReasonClaimNotChanged)
 			for _, part := range []string{"data-c-brokers-1", "size 2Gi", "allowVolumeExpansion"} {
 				if apierrors.IsForbidden(refusal) && !strings.Contains(message, part) {
 					t.Errorf("%q does not say %q", message, part)

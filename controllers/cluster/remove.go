@@ -46,7 +46,7 @@ func (r *reconciliation) removeNodes(ctx context.Context) error {
 		}
 		r.podsDeleted = true
 		if n.Broker {
-			r.event(pod, reasonRemoved, "Broker %d is removed: its pod %s is deleted", n.ID, pod.Name)
+			r.event(pod, reasonBrokerRemoved, "Broker %d is removed: its pod %s is deleted", n.ID, pod.Name)
 		}
 	}
 	return errors.Join(failed...)
@@ -61,7 +61,7 @@ func (r *reconciliation) reportDrained() {
 		}
 	}
 	// If the check is skipped, nothing is known of their replicas.
-	if len(ids) > 0 && len(r.plan.ScaleDown.Cordon) > 0 && r.history.reported.Lasts(reasonHeld) {
+	if len(ids) > 0 && len(r.plan.ScaleDown.Cordon) > 0 && r.history.reported.Lasts(reasonScaleDownHeld) {
 		r.event(nil, reasonDrained, "Brokers %s no longer hold replicas", words.Join(ids, ", "))
 	}
 }

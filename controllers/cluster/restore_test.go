@@ -137,7 +137,7 @@ func TestClusterWhoseDisksAreDeletedWithItWaitsForThat(t *testing.T) {
 			t.Errorf("did %s before the garbage collector was done", w)
 		}
 	}
-	if message, ok := e.condition(apiv1.ConditionNotReady, plan.ReasonNotStarted); !ok || !strings.Contains(message, "still being deleted") {
+	if message, ok := e.condition(apiv1.ConditionNotReady, plan.ReasonClusterNotStarted); !ok || !strings.Contains(message, "still being deleted") {
 		t.Errorf("condition %q\n%s", message, e.describe())
 	}
 	e.collectGarbage()
@@ -224,7 +224,7 @@ func TestClusterIsNotStartedOnDisksThatDoNotFit(t *testing.T) {
 					t.Errorf("did %s", w)
 				}
 			}
-			message, _ := e.condition(apiv1.ConditionNotReady, plan.ReasonNotStarted)
+			message, _ := e.condition(apiv1.ConditionNotReady, plan.ReasonClusterNotStarted)
 			for _, part := range tc.says {
 				if !strings.Contains(message, part) {
 					t.Errorf("%q does not say %q", message, part)
@@ -302,7 +302,7 @@ func TestDiskOfAnotherClusterIsNamedAndStopsNoPod(t *testing.T) {
 	if got := e.brokerPods(); !slices.Equal(got, podsOf(0, 1, 2)) {
 		t.Errorf("pods %v", got)
 	}
-	if message, _ := e.condition(apiv1.ConditionWarning, plan.ReasonForeignDisk); !strings.Contains(message, "data-c-brokers-1") {
+	if message, _ := e.condition(apiv1.ConditionWarning, plan.ReasonDiskOfAnotherCluster); !strings.Contains(message, "data-c-brokers-1") {
 		t.Errorf("condition %q", message)
 	}
 	if got := get[corev1.PersistentVolumeClaim](e, "data-c-brokers-1").Annotations[apiv1.AnnotationClusterID]; got != other {

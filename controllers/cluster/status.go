@@ -51,19 +51,19 @@ func (r *reconciliation) report() {
 		ids = append(ids, h.ID)
 	}
 	// The message changes with each replica that is moved.
-	if r.history.reported.IsNew(reasonHeld, words.Join(ids, ", ")) {
-		r.event(nil, reasonHeld, "%s", r.plan.HeldMessage)
+	if r.history.reported.IsNew(reasonScaleDownHeld, words.Join(ids, ", ")) {
+		r.event(nil, reasonScaleDownHeld, "%s", r.plan.HeldMessage)
 	}
 	if !r.plan.LacksPools {
-		r.eventOnce(reasonInvalid, strings.Join(r.plan.Problems, "; "))
+		r.eventOnce(reasonInvalidResource, strings.Join(r.plan.Problems, "; "))
 	}
 	if errors.Is(r.outcome.NotStarted, plan.ErrKeptDisks) {
-		r.eventOnce(reasonKeptDisks, r.outcome.NotStarted.Error())
+		r.eventOnce(reasonClusterNotStarted, r.outcome.NotStarted.Error())
 	}
 	if w := r.plan.Rebalance.Warning; w.Reason == autorebalance.ReasonNobodyMoves {
-		r.eventOnce(reasonNobodyMoves, w.Message)
+		r.eventOnce(reasonNobodyMovesReplicas, w.Message)
 	} else {
-		r.eventOnce(reasonNobodyMoves, "")
+		r.eventOnce(reasonNobodyMovesReplicas, "")
 	}
 	r.eventOnce(reasonVersionRefused, r.plan.VersionRefusal())
 	_, answered := r.observed.Registration.Get()
@@ -117,7 +117,7 @@ func (r *reconciliation) conditions(failed error) []apiv1.Condition {
 		r.warn(plan.ReasonNameTaken, "%s", message)
 	}
 	if err := r.observed.Registration.Err(); err != nil && r.admin != nil {
-		r.warn(plan.ReasonUnreachable, "%s", connection.Unreachable(err))
+		r.warn(plan.ReasonKafkaUnreachable, "%s", connection.Unreachable(err))
 	}
 	return r.achieved().Conditions(r.state, r.observed, failed, r.warnings)
 }

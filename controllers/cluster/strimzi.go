@@ -21,8 +21,8 @@ func (r *reconciler) leaveToStrimzi(ctx context.Context, s *plan.State) (ctrl.Re
 	message := fmt.Sprintf("Strimzi runs this cluster from the StrimziPodSets %s: remove the annotation %s from this Kafka, or stop Strimzi from managing it and delete them",
 		strings.Join(s.PodSets, ", "), apiv1.AnnotationSluiceManaged)
 	c := r.begin(k, s)
-	c.eventOnce(reasonStrimziRuns, message)
-	err := c.writeCondition(ctx, plan.Condition(apiv1.ConditionWarning, plan.ReasonStrimziRuns, message))
+	c.eventOnce(reasonStrimziPodSetExists, message)
+	err := c.writeCondition(ctx, plan.Condition(apiv1.ConditionWarning, plan.ReasonStrimziPodSetExists, message))
 	return ctrl.Result{RequeueAfter: r.opts.ResyncInterval}, err
 }
 

@@ -67,7 +67,7 @@ func TestNewClusterWaitsForStrimziToBegin(t *testing.T) {
 		if pods := e.podNames(); len(pods) > 0 {
 			t.Errorf("began beside Strimzi: %v", pods)
 		}
-		if _, ok := e.condition(apiv1.ConditionWarning, plan.ReasonStrimziRuns); !ok {
+		if _, ok := e.condition(apiv1.ConditionWarning, plan.ReasonStrimziPodSetExists); !ok {
 			t.Errorf("does not say why:\n%s", e.describe())
 		}
 	})

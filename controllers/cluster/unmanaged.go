@@ -32,7 +32,7 @@ func (r *reconciler) adviseUnmanaged(ctx context.Context, k key, kafka *apiv1.Ka
 		return ctrl.Result{}, err
 	}
 	if r.unmanaged.IsNew(k, string(kafka.UID)) {
-		reasonUnclaimed.record(r.recorder, kafka, nil, "No operator manages this Kafka. For Sluice to run it, annotate it: kubectl annotate kafka %s %s=true. "+
+		reasonNoOperator.record(r.recorder, kafka, nil, "No operator manages this Kafka. For Sluice to run it, annotate it: kubectl annotate kafka %s %s=true. "+
 			"For Strimzi to run it, check that its cluster operator is running and watches this namespace", kafka.Name, apiv1.AnnotationSluiceManaged)
 	}
 	return ctrl.Result{}, nil

@@ -57,7 +57,7 @@ func (r *reconciliation) unregisterBroker(ctx context.Context, id int32) error {
 	}
 	r.history.sent.AddUnregistered(id, r.opts.Clock.Now())
 	r.opts.Metrics.Unregistered(r.key.Namespace, r.key.Name)
-	r.event(r.podOrReference(nodepool.PodName(r.key.Name, r.plan.PoolOf(id), id)), reasonUnregistered, "Broker %d is unregistered", id)
+	r.event(r.podOrReference(nodepool.PodName(r.key.Name, r.plan.PoolOf(id), id)), reasonBrokerUnregistered, "Broker %d is unregistered", id)
 	return nil
 }
 
@@ -67,7 +67,7 @@ func (r *reconciliation) warnOfBrokersWithoutPool() {
 		if r.plan.Restored[v.ID] != "" {
 			continue
 		}
-		r.warn(plan.ReasonStrayBroker, "broker %d is stopped, belongs to no node pool and stays registered: %s. Move its replicas to other brokers, "+
+		r.warn(plan.ReasonBrokerWithoutPool, "broker %d is stopped, belongs to no node pool and stays registered: %s. Move its replicas to other brokers, "+
 			"or assign its ID to a pool with the annotation %s", v.ID, v.Reason, apiv1.AnnotationNextNodeIDs)
 	}
 }

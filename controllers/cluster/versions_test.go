@@ -39,7 +39,7 @@ func TestRefusedVersionRestartsNothing(t *testing.T) {
 			t.Errorf("broker %d was restarted", id)
 		}
 	}
-	if message, ok := e.condition(apiv1.ConditionNotReady, plan.ReasonVersionUnsupported); !ok || !strings.Contains(message, "4.3-IV0") {
+	if message, ok := e.condition(apiv1.ConditionNotReady, plan.ReasonUnsupportedVersion); !ok || !strings.Contains(message, "4.3-IV0") {
 		t.Errorf("condition %q\n%s", message, e.describe())
 	}
 	if n := count(e.eventReasons(), "VersionRefused"); n != 1 {

@@ -36,7 +36,7 @@ func TestVolumeStaysWhileItHoldsReplicas(t *testing.T) {
 			t.Errorf("pod %s has the volumes %v, want %v", pod, got, want)
 		}
 	}
-	message, _ := e.condition(apiv1.ConditionWarning, plan.ReasonVolumesInUse)
+	message, _ := e.condition(apiv1.ConditionWarning, plan.ReasonVolumesHoldReplicas)
 	for _, part := range []string{"data-0 of broker 1 (replicas: 1)", "KafkaRebalance of mode remove-disks"} {
 		if !strings.Contains(message, part) {
 			t.Errorf("%q does not say %q", message, part)
@@ -48,7 +48,7 @@ func TestVolumeStaysWhileItHoldsReplicas(t *testing.T) {
 		return slices.Contains(e.podNames(), "c-brokers-1") && slices.Equal(e.volumesOf("c-brokers-1"), []string{"data-1"})
 	})
 	e.turns(2)
-	if message, warns := e.condition(apiv1.ConditionWarning, plan.ReasonVolumesInUse); warns {
+	if message, warns := e.condition(apiv1.ConditionWarning, plan.ReasonVolumesHoldReplicas); warns {
 		t.Errorf("condition %q", message)
 	}
 	e.settled()

@@ -140,7 +140,7 @@ func TestControllersOfARunningClusterDoNotChange(t *testing.T) {
 			tc.change(e)
 			e.turns(10)
 			same("held,")
-			if message, _ := e.condition(apiv1.ConditionWarning, plan.ReasonControllersKept); !strings.Contains(message, tc.says) {
+			if message, _ := e.condition(apiv1.ConditionWarning, plan.ReasonControllersCannotChange); !strings.Contains(message, tc.says) {
 				t.Errorf("the condition does not say %q: %q", tc.says, message)
 			}
 			e.takeWrites()
@@ -154,7 +154,7 @@ func TestControllersOfARunningClusterDoNotChange(t *testing.T) {
 			tc.back(e)
 			e.turns(6)
 			same("taken back,")
-			if message, held := e.condition(apiv1.ConditionWarning, plan.ReasonControllersKept); held || !e.isReady() {
+			if message, held := e.condition(apiv1.ConditionWarning, plan.ReasonControllersCannotChange); held || !e.isReady() {
 				t.Errorf("taken back, and still %q\n%s", message, e.describe())
 			}
 			e.settled()
@@ -192,7 +192,7 @@ func TestPoolOfControllersThatWasRemovedByForceIsAwaited(t *testing.T) {
 	if now := e.voters(); !slices.Equal(now, voters) || !maps.Equal(e.podUIDs(), pods) {
 		t.Errorf("without the pool the voters are %v and the pods %v", now, e.podUIDs())
 	}
-	if message, _ := e.condition(apiv1.ConditionNotReady, apiv1.ReasonInvalidResource); !strings.Contains(message, "KafkaNodePool second was deleted") {
+	if message, _ := e.condition(apiv1.ConditionNotReady, apiv1.ReasonInvalidResourceException); !strings.Contains(message, "KafkaNodePool second was deleted") {
 		t.Errorf("condition %q", message)
 	}
 	e.addPool(second())
@@ -253,7 +253,7 @@ func TestPoolOfControllersThatIsAppliedAgainWithMoreReplicasKeepsThem(t *testing
 	if now := e.voters(); !slices.Equal(now, voters) || !maps.Equal(e.podUIDs(), pods) {
 		t.Errorf("the voters are %v, before %v\n%s", now, voters, e.describe())
 	}
-	if _, held := e.condition(apiv1.ConditionWarning, plan.ReasonControllersKept); !held {
+	if _, held := e.condition(apiv1.ConditionWarning, plan.ReasonControllersCannotChange); !held {
 		t.Errorf("no condition\n%s", e.describe())
 	}
 }
@@ -294,7 +294,7 @@ func TestPoolOfAnotherClusterIsLeftAlone(t *testing.T) {
 	if !maps.Equal(e.podUIDs(), pods) || !slices.Equal(e.nodeIDs("theirs"), []int64{0, 1, 2}) {
 		t.Errorf("it was taken over:\n%s", e.describe())
 	}
-	if message, _ := e.condition(apiv1.ConditionWarning, plan.ReasonPoolOfAnother); !strings.Contains(message, "theirs") {
+	if message, _ := e.condition(apiv1.ConditionWarning, plan.ReasonPoolOfAnotherCluster); !strings.Contains(message, "theirs") {
 		t.Errorf("condition %q", message)
 	}
 	e.settled()

@@ -39,34 +39,34 @@ type cordonWait struct {
 // awaitCordon reports whether a run still waits for the log directories that it empties to be
 // cordoned, and when to check again. The cluster controller does that once the status says
 // that the run has begun.
-func (t *turn) awaitCordon(ctx context.Context) (waits bool, again time.Duration, err error) {
-	emptied, now := kafkarebalance.EmptiedDirs(t.Rebalance), t.opts.Clock.Now()
-	wait := &t.attempts.cordon
-	if wait.session != t.Rebalance.Status.SessionID {
-		*wait = cordonWait{session: t.Rebalance.Status.SessionID, since: now}
+func (r *reconciliation) awaitCordon(ctx context.Context) (waits bool, again time.Duration, err error) {
+	emptied, now := kafkarebalance.EmptiedDirs(r.Rebalance), r.opts.Clock.Now()
+	wait := &r.attempts.cordon
+	if wait.session != r.Rebalance.Status.SessionID {
+		*wait = cordonWait{session: r.Rebalance.Status.SessionID, since: now}
 	}
 	if len(emptied) == 0 || wait.over {
 		return false, 0, nil
 	}
-	open, err := t.runner.uncordoned(ctx, t.target(), holder(t.Rebalance), t.load(ctx), emptied)
+	open, err := r.runner.uncordoned(ctx, r.target(), holder(r.Rebalance), r.load(ctx), emptied)
 	switch {
 	case errors.Is(err, errNoCordons):
 		wait.warning = fmt.Sprintf("Kafka may create new replicas in the log directories that are being emptied: %v", err)
 	case err != nil:
-		again, err = t.failed(ctx, err)
+		again, err = r.failed(ctx, err)
 		return true, again, err
 	case len(open) > 0 && now.Sub(wait.since) < cordonLimit:
 		why := "the cordon of " + strings.Join(open, ", ")
-		return true, cordonRetry, t.report(ctx, kafkarebalance.Report{
-			State: apiv1.RebalanceRebalancing, Message: "waiting for " + why, Progress: kafkarebalance.Waiting(t.Rebalance, why),
+		return true, cordonRetry, r.report(ctx, kafkarebalance.Report{
+			State: apiv1.RebalanceRebalancing, Message: "waiting for " + why, Progress: kafkarebalance.Waiting(r.Rebalance, why),
 		})
 	case len(open) > 0:
 		wait.warning = fmt.Sprintf("Kafka may create new replicas in the log directories that are being emptied, because these could not be cordoned: %s; "+
-			"the conditions of Kafka %s may say why", strings.Join(open, ", "), t.kafka.Name)
+			"the conditions of Kafka %s may say why", strings.Join(open, ", "), r.kafka.Name)
 	}
 	wait.over = true
 	if wait.warning != "" {
-		t.event(reasonNotCordoned, "%s", wait.warning)
+		r.event(reasonNotCordoned, "%s", wait.warning)
 	}
 	return false, 0, nil
 }

@@ -24,8 +24,8 @@ import (
 )
 
 const (
-	// turnLimit bounds one reconciliation, which may make several calls to Kafka.
-	turnLimit = 5 * time.Minute
+	// reconciliationTimeout bounds one reconciliation, which may make several calls to Kafka.
+	reconciliationTimeout = 5 * time.Minute
 	// workers is how many KafkaRebalances are reconciled at the same time.
 	workers = 4
 	// firstRetry and lastRetry are the shortest and the longest pause after a failure.
@@ -84,7 +84,7 @@ func (c *Controller) work(ctx context.Context, name string, reconciler reconcile
 		Reconciler:              reconciler,
 		MaxConcurrentReconciles: workers,
 		RateLimiter:             workqueue.NewTypedItemExponentialFailureRateLimiter[key](firstRetry, lastRetry),
-		ReconciliationTimeout:   turnLimit,
+		ReconciliationTimeout:   reconciliationTimeout,
 		Logger:                  ctrl.LoggerFrom(ctx),
 	})
 	if err != nil {

@@ -61,7 +61,7 @@ func TestCruiseControlRefusals(t *testing.T) {
 			e.settle("late")
 			e.annotate("late", apiv1.RebalanceApprove)
 			e.balancer.Fail(stub.Fault{Refusal: recording, Slow: slow})
-			for name, reason := range map[string]string{"early": apiv1.ReasonInvalidResource, "late": "CruiseControlFailed"} {
+			for name, reason := range map[string]string{"early": apiv1.ReasonInvalidResourceException, "late": "CruiseControlFailed"} {
 				if r := e.settle(name); len(r.Finalizers) > 0 {
 					t.Errorf("it is not released: %s", e.describe(name))
 				}
@@ -76,7 +76,7 @@ func TestCruiseControlWithAnUnknownBroker(t *testing.T) {
 	r.Spec.Mode = apiv1.ModeAddBrokers
 	e := newEnvWith(t, apiv1.EngineCruiseControl, r)
 	e.settle("it")
-	e.wantCondition("it", apiv1.RebalanceNotReady, apiv1.ReasonInvalidResource, "Broker [99] does not exist")
+	e.wantCondition("it", apiv1.RebalanceNotReady, apiv1.ReasonInvalidResourceException, "Broker [99] does not exist")
 }
 
 func TestCruiseControlIsAskedOnce(t *testing.T) {
@@ -242,11 +242,11 @@ func TestSlowCruiseControlsLeaveWorkersForOthers(t *testing.T) {
 		for engine, want := range map[string]apiv1.RebalanceState{apiv1.EngineBuiltin: apiv1.RebalanceProposalReady, apiv1.EngineCruiseControl: apiv1.RebalancePendingProposal} {
 			e := newEnvWith(t, engine, newRebalance("it"))
 			for _, name := range busy {
-				e.remoteTurns.begin(name)
+				e.remoteSlots.begin(name)
 			}
 			e.pass("it", time.Minute)
 			e.wantCondition("it", want, "", "")
-			e.remoteTurns.end(busy[0])
+			e.remoteSlots.end(busy[0])
 			e.until("it", apiv1.RebalanceProposalReady)
 		}
 	}
@@ -256,7 +256,7 @@ func TestCruiseControlDoesNotBalanceACordonedBroker(t *testing.T) {
 	e := newEnvWith(t, apiv1.EngineCruiseControl, newRebalance("it"))
 	e.drain(1)
 	e.settle("it")
-	e.wantCondition("it", apiv1.RebalanceNotReady, apiv1.ReasonInvalidResource, "broker 1 is cordoned")
+	e.wantCondition("it", apiv1.RebalanceNotReady, apiv1.ReasonInvalidResourceException, "broker 1 is cordoned")
 }
 
 func TestCruiseControlLearnsOfANewCordon(t *testing.T) {
@@ -283,7 +283,7 @@ func TestCruiseControlOfAnotherKafka(t *testing.T) {
 	e := newEnvWith(t, apiv1.EngineCruiseControl, newRemoval("it", 0))
 	e.balancer.Host = "other-brokers-0.other-kafka-brokers.kafka.svc"
 	e.settle("it")
-	e.wantCondition("it", apiv1.RebalanceNotReady, apiv1.ReasonInvalidResource, "belongs to Kafka kafka/other")
+	e.wantCondition("it", apiv1.RebalanceNotReady, apiv1.ReasonInvalidResourceException, "belongs to Kafka kafka/other")
 
 	e.editKafka(func(k *apiv1.Kafka) {
 		k.Annotations[apiv1.AnnotationCruiseControlURL] = "http://balancer.neighbour.svc:9090"
@@ -365,7 +365,7 @@ func TestCruiseControlIsNotAskedWhileACordonedBrokerStays(t *testing.T) {
 		e.drain(1)
 		e.kafka.Cordon(1, "*")
 		e.settle("it")
-		if e.wantCondition("it", apiv1.RebalanceNotReady, apiv1.ReasonInvalidResource, "broker 1 is cordoned"); e.balancer.Executions() > 0 {
+		if e.wantCondition("it", apiv1.RebalanceNotReady, apiv1.ReasonInvalidResourceException, "broker 1 is cordoned"); e.balancer.Executions() > 0 {
 			t.Errorf("mode %s was executed", mode)
 		}
 	}

@@ -25,78 +25,78 @@ type engine interface {
 	judge(ctx context.Context, run *run, cordons map[int32]bool) (goal.Goal, goal.Verdict)
 }
 
-func (t *turn) engine(s kafkarebalance.Session) engine {
+func (r *reconciliation) engine(s kafkarebalance.Session) engine {
 	if s.CruiseControl.URL == "" {
-		return builtin{t}
+		return builtin{r}
 	}
-	return cruiseControl{t, t.opts.CruiseControl(t.target().name, s.CruiseControl)}
+	return cruiseControl{r, r.opts.CruiseControl(r.target().name, s.CruiseControl)}
 }
 
 // matchLimit bounds how long to match topics with spec.excludedTopics.
 const matchLimit = 10 * time.Second
 
-type builtin struct{ *turn }
+type builtin struct{ *reconciliation }
 
-func (t builtin) offer(ctx context.Context, cordons map[int32]bool) (kafkarebalance.Offer, error) {
-	p, err := t.runner.propose(ctx, t.target(), holder(t.Rebalance), cordons, func(snapshot *proposal.Snapshot) (placement.Operation, error) {
+func (b builtin) offer(ctx context.Context, cordons map[int32]bool) (kafkarebalance.Offer, error) {
+	p, err := b.runner.propose(ctx, b.target(), holder(b.Rebalance), cordons, func(snapshot *proposal.Snapshot) (placement.Operation, error) {
 		ctx, cancel := context.WithTimeout(ctx, matchLimit)
 		defer cancel()
-		op, err := kafkarebalance.Operation(ctx, t.Rebalance, snapshot)
+		op, err := kafkarebalance.Operation(ctx, b.Rebalance, snapshot)
 		if err == nil && op.DiskLimit == 0 {
-			op.DiskLimit, err = kafkarebalance.DiskLimit(t.kafka)
+			op.DiskLimit, err = kafkarebalance.DiskLimit(b.kafka)
 		}
 		return op, err
 	})
 	if err != nil {
 		return kafkarebalance.Offer{}, err
 	}
-	return kafkarebalance.BuiltinOffer(t.Rebalance, p)
+	return kafkarebalance.BuiltinOffer(b.Rebalance, p)
 }
 
-func (t builtin) execute(ctx context.Context, cordons map[int32]bool, stop bool) (executor.Progress, error) {
-	settings := kafkarebalance.Settings(t.Rebalance)
+func (b builtin) execute(ctx context.Context, cordons map[int32]bool, stop bool) (executor.Progress, error) {
+	settings := kafkarebalance.Settings(b.Rebalance)
 	settings.Cordons, settings.Stop = cordons, stop
-	return t.runner.turn(ctx, t.target(), holder(t.Rebalance), t.load(ctx), settings)
+	return b.runner.turn(ctx, b.target(), holder(b.Rebalance), b.load(ctx), settings)
 }
 
 type cruiseControl struct {
-	*turn
+	*reconciliation
 	client ccexecutor.CruiseControl
 }
 
 // offer makes a dry run. The stored proposal has no steps, only the operation and the throttles to restore.
-func (t cruiseControl) offer(ctx context.Context, cordons map[int32]bool) (none kafkarebalance.Offer, err error) {
-	request, err := kafkarebalance.Request(t.Rebalance)
+func (c cruiseControl) offer(ctx context.Context, cordons map[int32]bool) (none kafkarebalance.Offer, err error) {
+	request, err := kafkarebalance.Request(c.Rebalance)
 	if err != nil {
 		return none, invalid(err)
 	}
-	kafka, release, err := t.runner.open(ctx, t.target(), holder(t.Rebalance))
+	kafka, release, err := c.runner.open(ctx, c.target(), holder(c.Rebalance))
 	if err != nil {
 		return none, err
 	}
 	defer release()
-	result, err := t.dryRun(ctx, kafka, ccexecutor.Order{Request: request, Cordons: cordons})
+	result, err := c.dryRun(ctx, kafka, ccexecutor.Order{Request: request, Cordons: cordons})
 	if err != nil {
 		return none, err
 	}
-	if err := kafkarebalance.CheckCluster(t.kafka, result); err != nil {
+	if err := kafkarebalance.CheckCluster(c.kafka, result); err != nil {
 		return none, invalid(err)
 	}
-	snapshot, err := t.runner.observe(ctx, kafka, t.target(), cordons)
+	snapshot, err := c.runner.observe(ctx, kafka, c.target(), cordons)
 	if err != nil {
 		return none, err
 	}
 	matching, cancel := context.WithTimeout(ctx, matchLimit)
 	defer cancel()
 	p := proposal.Empty(snapshot)
-	p.Operation = kafkarebalance.CruiseControlOperation(t.Rebalance, request)
-	p.Operation.ExcludedTopics = kafkarebalance.ExcludedByCruiseControl(matching, t.Rebalance, snapshot)
+	p.Operation = kafkarebalance.CruiseControlOperation(c.Rebalance, request)
+	p.Operation.ExcludedTopics = kafkarebalance.ExcludedByCruiseControl(matching, c.Rebalance, snapshot)
 	p.Throttles.Rates = ccexecutor.RatesBefore(snapshot)
-	return kafkarebalance.CruiseControlOffer(t.Rebalance, p, result)
+	return kafkarebalance.CruiseControlOffer(c.Rebalance, p, result)
 }
 
-func (t cruiseControl) dryRun(ctx context.Context, kafka Kafka, order ccexecutor.Order) (none cruisecontrol.Result, err error) {
-	current, err := t.client.Executor(ctx)
+func (c cruiseControl) dryRun(ctx context.Context, kafka Kafka, order ccexecutor.Order) (none cruisecontrol.Result, err error) {
+	current, err := c.client.Executor(ctx)
 	if err != nil {
 		return none, err
 	}
@@ -114,28 +114,28 @@ func (t cruiseControl) dryRun(ctx context.Context, kafka Kafka, order ccexecutor
 	if !needed {
 		return none, nil
 	}
-	result, err := t.client.Submit(ctx, request, t.attempts.dryRun)
-	t.attempts.dryRun = ""
+	result, err := c.client.Submit(ctx, request, c.attempts.dryRun)
+	c.attempts.dryRun = ""
 	switch {
 	case errors.Is(err, cruisecontrol.ErrPending):
-		t.attempts.dryRun = result.Task
+		c.attempts.dryRun = result.Task
 	case cluster.Final(request, err):
 		return none, invalid(err)
 	}
 	return result, err
 }
 
-func (t cruiseControl) execute(ctx context.Context, cordons map[int32]bool, stop bool) (none executor.Progress, err error) {
+func (c cruiseControl) execute(ctx context.Context, cordons map[int32]bool, stop bool) (none executor.Progress, err error) {
 	// Only the specification of a run that is being stopped can be invalid.
-	request, _ := kafkarebalance.Request(t.Rebalance)
-	run, err := t.runner.run(ctx, t.target(), holder(t.Rebalance), t.load(ctx))
+	request, _ := kafkarebalance.Request(c.Rebalance)
+	run, err := c.runner.run(ctx, c.target(), holder(c.Rebalance), c.load(ctx))
 	if err != nil {
 		return none, err
 	}
 	if run.execution == nil {
 		run.execution = &ccexecutor.Execution{
-			CruiseControl: t.client, Kafka: run.client, Clock: t.opts.Clock,
-			ID: fmt.Sprint(t.Rebalance.UID, t.Rebalance.Status.SessionID), Rates: run.proposal.Throttles.Rates, Begun: t.begun || stop,
+			CruiseControl: c.client, Kafka: run.client, Clock: c.opts.Clock,
+			ID: fmt.Sprint(c.Rebalance.UID, c.Rebalance.Status.SessionID), Rates: run.proposal.Throttles.Rates, Begun: c.begun || stop,
 		}
 	}
 	progress, err := run.execution.Turn(ctx, ccexecutor.Order{Request: request, Cordons: cordons, Stop: stop})

@@ -14,64 +14,64 @@ import (
 type reason string
 
 const (
-	reasonProposed  reason = "ProposalReady"
-	reasonStarted   reason = "RebalanceStarted"
-	reasonFinished  reason = "RebalanceFinished"
-	reasonStopped   reason = "RebalanceStopped"
-	reasonOutOfDate reason = "ProposalOutOfDate"
-	reasonInvalid   reason = "InvalidResource"
-	reasonAbandoned reason = "RebalanceAbandoned"
-	reasonFailed    reason = "CruiseControlFailed"
-	reasonUnreached reason = "RebalanceIncomplete"
-	reasonIgnored   reason = "RebalanceIgnored"
-	// reasonNotCordoned and reasonLeftovers are of conditions, too.
-	reasonLeftovers   reason = "CleanupIncomplete"
-	reasonNotCordoned reason = "NotCordoned"
+	reasonProposalReady       reason = "ProposalReady"
+	reasonRebalanceStarted    reason = "RebalanceStarted"
+	reasonRebalanceFinished   reason = "RebalanceFinished"
+	reasonRebalanceStopped    reason = "RebalanceStopped"
+	reasonProposalOutOfDate   reason = "ProposalOutOfDate"
+	reasonInvalidResource     reason = "InvalidResource"
+	reasonRebalanceAbandoned  reason = "RebalanceAbandoned"
+	reasonCruiseControlFailed reason = "CruiseControlFailed"
+	reasonRebalanceIncomplete reason = "RebalanceIncomplete"
+	reasonRebalanceIgnored    reason = "RebalanceIgnored"
+	// reasonNotCordoned and reasonCleanupIncomplete are of conditions, too.
+	reasonCleanupIncomplete reason = "CleanupIncomplete"
+	reasonNotCordoned       reason = "NotCordoned"
 
 	// reasonNameTaken is of a condition.
 	reasonNameTaken = "NameTaken"
 )
 
 // event records an Event.
-func (t *turn) event(why reason, note string, args ...any) {
+func (r *reconciliation) event(why reason, note string, args ...any) {
 	eventType := corev1.EventTypeNormal
 	switch why {
-	case reasonInvalid, reasonFailed, reasonUnreached, reasonAbandoned, reasonIgnored, reasonNotCordoned, reasonLeftovers:
+	case reasonInvalidResource, reasonCruiseControlFailed, reasonRebalanceIncomplete, reasonRebalanceAbandoned, reasonRebalanceIgnored, reasonNotCordoned, reasonCleanupIncomplete:
 		eventType = corev1.EventTypeWarning
 	}
-	t.recorder.Eventf(t.Rebalance, nil, eventType, string(why), "Rebalance", note, args...)
+	r.recorder.Eventf(r.Rebalance, nil, eventType, string(why), "Rebalance", note, args...)
 }
 
 // announce records the Event of a state that was entered, with what a run has left behind.
-func (t *turn) announce(report kafkarebalance.Report, leftovers []string) {
-	why := reasonStopped
+func (r *reconciliation) announce(report kafkarebalance.Report, leftovers []string) {
+	why := reasonRebalanceStopped
 	switch report.State {
 	case apiv1.RebalanceProposalReady:
-		why = reasonProposed
+		why = reasonProposalReady
 	case apiv1.RebalanceReady:
-		why = reasonFinished
+		why = reasonRebalanceFinished
 	case apiv1.RebalancePendingProposal:
-		why = reasonOutOfDate
+		why = reasonProposalOutOfDate
 	case apiv1.RebalanceNotReady:
-		why = reasonUnreached
+		why = reasonRebalanceIncomplete
 	}
 	if report.Reason == kafkarebalance.ReasonCruiseControlFailed {
-		why = reasonFailed
+		why = reasonCruiseControlFailed
 	}
 	left := strings.Join(leftovers, "; ")
 	if report.State == "" && left != "" {
-		t.event(reasonAbandoned, "It is released without having been stopped: %s", left)
+		r.event(reasonRebalanceAbandoned, "It is released without having been stopped: %s", left)
 		return
 	}
-	t.event(why, "%s", report.Message)
+	r.event(why, "%s", report.Message)
 	if left != "" {
-		t.event(reasonLeftovers, "%s", left)
+		r.event(reasonCleanupIncomplete, "%s", left)
 	}
 }
 
 // eventOnce records an Event unless the last one for this reason had the same message.
-func (t *turn) eventOnce(why reason, note string, args ...any) {
-	if text := fmt.Sprintf(note, args...); t.attempts.reported.IsNew(why, text) {
-		t.event(why, "%s", text)
+func (r *reconciliation) eventOnce(why reason, note string, args ...any) {
+	if text := fmt.Sprintf(note, args...); r.attempts.reported.IsNew(why, text) {
+		r.event(why, "%s", text)
 	}
 }

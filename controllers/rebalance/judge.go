@@ -25,45 +25,45 @@ const (
 var errSettling = errors.New("waiting for Kafka to show the result")
 
 // judge ends a run that has done what it could, with what Kafka shows of its goal.
-func (t *turn) judge(ctx context.Context, p executor.Progress, cordons map[int32]bool) (time.Duration, error) {
-	run, err := t.runner.run(ctx, t.target(), holder(t.Rebalance), t.load(ctx))
+func (r *reconciliation) judge(ctx context.Context, p executor.Progress, cordons map[int32]bool) (time.Duration, error) {
+	run, err := r.runner.run(ctx, r.target(), holder(r.Rebalance), r.load(ctx))
 	if err != nil {
-		return t.failed(ctx, err)
+		return r.failed(ctx, err)
 	}
-	runs := t.attempts.runs + 1
-	g, verdict := t.engine(t.session()).judge(ctx, run, cordons)
-	if !kafkarebalance.PlansAgain(p, runs) && !t.attempts.watch.Final(verdict, t.opts.Clock.Now()) {
+	runs := r.attempts.runs + 1
+	g, verdict := r.engine(r.session()).judge(ctx, run, cordons)
+	if !kafkarebalance.PlansAgain(p, runs) && !r.attempts.watch.Final(verdict, r.opts.Clock.Now()) {
 		p.Note = fmt.Sprintf("%v (%s)", errSettling, verdict.Why)
-		return settleRetry, t.reportProgress(ctx, p)
+		return settleRetry, r.reportProgress(ctx, p)
 	}
-	report, data := kafkarebalance.Outcome(t.Rebalance, p, verdict, runs)
-	if err := t.end(ctx, report, data, p.Warnings); err != nil || report.State != apiv1.RebalancePendingProposal {
+	report, data := kafkarebalance.Outcome(r.Rebalance, p, verdict, runs)
+	if err := r.end(ctx, report, data, p.Warnings); err != nil || report.State != apiv1.RebalancePendingProposal {
 		return 0, err
 	}
-	t.attempts.runs, t.attempts.unmet = runs, g.Steps
+	r.attempts.runs, r.attempts.unmet = runs, g.Steps
 	if p.OutOfDate && p.Finished == 0 {
 		return fruitlessRetry, nil
 	}
 	return immediately, nil
 }
 
-func (t builtin) judge(ctx context.Context, run *run, cordons map[int32]bool) (goal.Goal, goal.Verdict) {
+func (b builtin) judge(ctx context.Context, run *run, cordons map[int32]bool) (goal.Goal, goal.Verdict) {
 	g := goal.Of(run.proposal)
 	g.Cordons = cordons
-	return g, t.runner.check(ctx, run.target, g)
+	return g, b.runner.check(ctx, run.target, g)
 }
 
 // judge takes the goal from the specification, because the stored proposal may be missing. For mode full it is
 // what Cruise Control has planned for its task.
-func (t cruiseControl) judge(ctx context.Context, run *run, cordons map[int32]bool) (goal.Goal, goal.Verdict) {
-	request, _ := kafkarebalance.Request(t.Rebalance) // it was valid for the proposal, and has not changed
-	g := goal.Goal{Operation: kafkarebalance.CruiseControlOperation(t.Rebalance, request), Cordons: cordons}
+func (c cruiseControl) judge(ctx context.Context, run *run, cordons map[int32]bool) (goal.Goal, goal.Verdict) {
+	request, _ := kafkarebalance.Request(c.Rebalance) // it was valid for the proposal, and has not changed
+	g := goal.Goal{Operation: kafkarebalance.CruiseControlOperation(c.Rebalance, request), Cordons: cordons}
 	g.Operation.ExcludedTopics = run.proposal.Operation.ExcludedTopics
 	var known bool
 	if g.Steps, known = run.execution.Steps(); !known && g.Operation.Mode == placement.Full {
 		return g, goal.Verdict{Answer: goal.Unknown, Why: "Cruise Control has completed its task, but does not list the moves: it has forgotten them, or they are too many"}
 	}
-	verdict := t.runner.check(ctx, run.target, g)
+	verdict := c.runner.check(ctx, run.target, g)
 	if request.RebalanceDisk && len(g.Steps) > 0 {
 		verdict.Warnings = append(verdict.Warnings, "Cruise Control does not say to which log directories it moves replicas, so these were not checked")
 	}

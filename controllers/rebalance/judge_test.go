@@ -168,7 +168,7 @@ func TestProgressOfAnEarlierRequestIsNotShown(t *testing.T) {
 	e.settle("it")
 	e.events = nil
 	e.edit("it", func(r *apiv1.KafkaRebalance) { r.Spec.Mode = "fill" })
-	e.wantUnreached("it", apiv1.ReasonInvalidResource, "spec.mode")
+	e.wantUnreached("it", apiv1.ReasonInvalidResourceException, "spec.mode")
 }
 
 func TestWarningsLastAsLongAsTheirProposal(t *testing.T) {

@@ -19,8 +19,8 @@ const busyRetry = 10 * time.Second
 var errBusy = errors.New("replicas of this cluster are being moved by")
 
 // checkOthers returns errBusy if another KafkaRebalance moves replicas of the cluster.
-func (t *turn) checkOthers(ctx context.Context) error {
-	other, err := t.gatherer.otherRebalance(ctx, t.state)
+func (r *reconciliation) checkOthers(ctx context.Context) error {
+	other, err := r.gatherer.otherRebalance(ctx, r.state)
 	if other != "" {
 		return fmt.Errorf("%w %s", errBusy, other)
 	}

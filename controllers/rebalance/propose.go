@@ -15,82 +15,82 @@ import (
 )
 
 // propose makes a proposal and stores it before the status names it.
-func (t *turn) propose(ctx context.Context) (time.Duration, error) {
+func (r *reconciliation) propose(ctx context.Context) (time.Duration, error) {
 	// An old approval must not apply to this proposal, which nobody has read.
-	if err := t.editMetadata(ctx, t.decision.Acted, func(*apiv1.KafkaRebalance) {}); err != nil {
+	if err := r.editMetadata(ctx, r.decision.Acted, func(*apiv1.KafkaRebalance) {}); err != nil {
 		return 0, err
 	}
 	session := kafkarebalance.Session{
-		Kafka: t.kafka.Name, Request: kafkarebalance.Digest(t.Rebalance, t.CruiseControl), Plan: t.session().Plan, CruiseControl: t.CruiseControl,
+		Kafka: r.kafka.Name, Request: kafkarebalance.Digest(r.Rebalance, r.CruiseControl), Plan: r.session().Plan, CruiseControl: r.CruiseControl,
 	}
-	offer, err := t.plan(ctx, session)
+	offer, err := r.plan(ctx, session)
 	switch {
 	case errors.Is(err, errInvalid):
-		return 0, t.refuse(ctx, session, err)
+		return 0, r.refuse(ctx, session, err)
 	case errors.Is(err, errSettling):
-		return busyRetry, t.report(ctx, kafkarebalance.Report{State: apiv1.RebalancePendingProposal, Message: err.Error()})
+		return busyRetry, r.report(ctx, kafkarebalance.Report{State: apiv1.RebalancePendingProposal, Message: err.Error()})
 	case err != nil:
-		return t.wait(ctx, err)
+		return r.wait(ctx, err)
 	}
-	if session.Plan, err = t.store.save(ctx, t.record(), session.Plan, offer.Proposal); err != nil {
-		return t.wait(ctx, err)
+	if session.Plan, err = r.store.save(ctx, r.record(), session.Plan, offer.Proposal); err != nil {
+		return r.wait(ctx, err)
 	}
 	report := offer.Report
 	report.Session = &session
-	if err := t.describe(ctx, &report, offer.Data); err != nil {
+	if err := r.describe(ctx, &report, offer.Data); err != nil {
 		return 0, err
 	}
-	if err := t.finish(ctx, report); err != nil {
+	if err := r.finish(ctx, report); err != nil {
 		return 0, err
 	}
-	t.attempts.unmet = nil
-	t.announce(report, nil)
-	t.prune(ctx)
-	return t.next(report.State), nil
+	r.attempts.unmet = nil
+	r.announce(report, nil)
+	r.prune(ctx)
+	return r.next(report.State), nil
 }
 
 // refuse reports a request that cannot be planned.
-func (t *turn) refuse(ctx context.Context, session kafkarebalance.Session, why error) error {
+func (r *reconciliation) refuse(ctx context.Context, session kafkarebalance.Session, why error) error {
 	session.Plan.Count, session.Plan.Hash = 0, ""
-	t.eventOnce(reasonInvalid, "%v", why)
-	report := kafkarebalance.Report{State: apiv1.RebalanceNotReady, Reason: apiv1.ReasonInvalidResource, Message: why.Error(), Session: &session}
-	if t.Rebalance.Status.OptimizationResult != nil { // the progress is that of another request
-		if err := t.describe(ctx, &report, kafkarebalance.NoProgress()); err != nil {
+	r.eventOnce(reasonInvalidResource, "%v", why)
+	report := kafkarebalance.Report{State: apiv1.RebalanceNotReady, Reason: apiv1.ReasonInvalidResourceException, Message: why.Error(), Session: &session}
+	if r.Rebalance.Status.OptimizationResult != nil { // the progress is that of another request
+		if err := r.describe(ctx, &report, kafkarebalance.NoProgress()); err != nil {
 			return err
 		}
 	}
-	return t.finish(ctx, report)
+	return r.finish(ctx, report)
 }
 
 // prune deletes the proposals before the one in the status.
-func (t *turn) prune(ctx context.Context) {
-	if err := t.store.prune(ctx, t.record(), t.session().Plan); err != nil {
+func (r *reconciliation) prune(ctx context.Context) {
+	if err := r.store.prune(ctx, r.record(), r.session().Plan); err != nil {
 		ctrl.LoggerFrom(ctx).Info("Failed to delete an earlier proposal", "error", err.Error())
 	}
 }
 
 // next is how long after entering a state a KafkaRebalance is checked again.
-func (t *turn) next(state apiv1.RebalanceState) time.Duration {
-	if state == apiv1.RebalanceProposalReady && t.Rebalance.Annotations[apiv1.AnnotationRebalanceAutoApproval] == "true" {
+func (r *reconciliation) next(state apiv1.RebalanceState) time.Duration {
+	if state == apiv1.RebalanceProposalReady && r.Rebalance.Annotations[apiv1.AnnotationRebalanceAutoApproval] == "true" {
 		return immediately
 	}
 	return 0
 }
 
-func (t *turn) plan(ctx context.Context, session kafkarebalance.Session) (kafkarebalance.Offer, error) {
-	if err := cmp.Or(t.noEngine, t.checkOthers(ctx)); err != nil {
+func (r *reconciliation) plan(ctx context.Context, session kafkarebalance.Session) (kafkarebalance.Offer, error) {
+	if err := cmp.Or(r.noEngine, r.checkOthers(ctx)); err != nil {
 		return kafkarebalance.Offer{}, err
 	}
-	cordons, err := t.gatherer.cordons(ctx, t.kafka)
+	cordons, err := r.gatherer.cordons(ctx, r.kafka)
 	if err != nil {
 		return kafkarebalance.Offer{}, err
 	}
-	offer, err := t.engine(session).offer(ctx, cordons)
+	offer, err := r.engine(session).offer(ctx, cordons)
 	if err != nil {
 		return offer, err
 	}
-	rest := t.attempts.runs > 0
-	if err := kafkarebalance.CheckBrokers(t.Rebalance, offer.Proposal); err != nil && !rest {
+	rest := r.attempts.runs > 0
+	if err := kafkarebalance.CheckBrokers(r.Rebalance, offer.Proposal); err != nil && !rest {
 		return offer, invalid(err)
 	}
 	if !offer.Empty {
@@ -100,25 +100,25 @@ func (t *turn) plan(ctx context.Context, session kafkarebalance.Session) (kafkar
 		return offer, nil
 	}
 	g := goal.Of(offer.Proposal)
-	g.Steps, g.Cordons = t.attempts.unmet, cordons
-	verdict := t.runner.check(ctx, t.target(), g)
-	if !t.attempts.watch.Final(verdict, t.opts.Clock.Now()) {
+	g.Steps, g.Cordons = r.attempts.unmet, cordons
+	verdict := r.runner.check(ctx, r.target(), g)
+	if !r.attempts.watch.Final(verdict, r.opts.Clock.Now()) {
 		return offer, fmt.Errorf("%w: %s", errSettling, verdict.Why)
 	}
-	return offer.Judged(t.Rebalance, verdict, rest), nil
+	return offer.Judged(r.Rebalance, verdict, rest), nil
 }
 
 // describe writes the ConfigMap with the brokers' load and the progress. If the name is taken, it adds a warning
 // to the report.
-func (t *turn) describe(ctx context.Context, report *kafkarebalance.Report, data map[string]string) error {
-	err := t.store.describe(ctx, t.record(), func(before map[string]string) map[string]string { return kafkarebalance.Data(before, data) })
+func (r *reconciliation) describe(ctx context.Context, report *kafkarebalance.Report, data map[string]string) error {
+	err := r.store.describe(ctx, r.record(), func(before map[string]string) map[string]string { return kafkarebalance.Data(before, data) })
 	if errors.Is(err, errNameTaken) {
 		report.Warn(reasonNameTaken, "the progress is not published: "+err.Error())
 		return nil
 	}
 	report.Warn(reasonNameTaken)
 	if err == nil && report.Progress != nil {
-		report.Progress.RebalanceProgressConfigMap = t.Rebalance.Name
+		report.Progress.RebalanceProgressConfigMap = r.Rebalance.Name
 	}
 	return err
 }

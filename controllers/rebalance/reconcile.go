@@ -36,7 +36,7 @@ type reconciler struct {
 	writer      client.Client
 	recorder    events.Recorder
 	allAttempts perobject.Store[attempts]
-	remoteTurns remoteTurns
+	remoteSlots remoteSlots
 }
 
 // Reconcile makes the next step for a KafkaRebalance.
@@ -50,13 +50,13 @@ func (r *reconciler) Reconcile(ctx context.Context, k key) (ctrl.Result, error) 
 		r.forget(k)
 		return ctrl.Result{}, nil
 	}
-	t := &turn{reconciler: r, state: s, attempts: r.allAttempts.Of(s.Rebalance), decision: kafkarebalance.Decide(s.Input)}
+	t := &reconciliation{reconciler: r, state: s, attempts: r.allAttempts.Of(s.Rebalance), decision: kafkarebalance.Decide(s.Input)}
 	log.V(1).Info("Decided on a rebalance", "do", t.decision.Verb, "next", t.decision.Next, "why", t.decision.Why)
 	if t.callsCruiseControl() {
-		if !r.remoteTurns.begin(k.Namespace) {
+		if !r.remoteSlots.begin(k.Namespace) {
 			return ctrl.Result{RequeueAfter: 2 * staleRetry}, nil
 		}
-		defer r.remoteTurns.end(k.Namespace)
+		defer r.remoteSlots.end(k.Namespace)
 	}
 	after, err := t.apply(ctrl.LoggerInto(ctx, log))
 	if apierrors.IsConflict(err) || apierrors.IsNotFound(err) {
@@ -75,8 +75,8 @@ func (r *reconciler) forget(k key) {
 	r.opts.Metrics.Forget(k.Namespace, k.Name)
 }
 
-// turn is one reconciliation of a KafkaRebalance.
-type turn struct {
+// reconciliation is what the steps for one KafkaRebalance share.
+type reconciliation struct {
 	*reconciler
 	*state
 	attempts *attempts
@@ -84,33 +84,33 @@ type turn struct {
 }
 
 // apply does what was decided, and returns when to check again; zero waits for an event.
-func (t *turn) apply(ctx context.Context) (time.Duration, error) {
-	if t.decision.Verb != kafkarebalance.Move && t.decision.Verb != kafkarebalance.Halt {
-		t.runner.end(holder(t.Rebalance)) // it may have been about to begin
-		t.opts.Metrics.Forget(t.Rebalance.Namespace, t.Rebalance.Name)
+func (r *reconciliation) apply(ctx context.Context) (time.Duration, error) {
+	if r.decision.Verb != kafkarebalance.Move && r.decision.Verb != kafkarebalance.Halt {
+		r.runner.end(holder(r.Rebalance)) // it may have been about to begin
+		r.opts.Metrics.Forget(r.Rebalance.Namespace, r.Rebalance.Name)
 	}
-	t.attempts.decided(t.decision)
-	switch d := t.decision; d.Verb {
+	r.attempts.decided(r.decision)
+	switch d := r.decision; d.Verb {
 	case kafkarebalance.Enter:
-		return t.enter(ctx)
+		return r.enter(ctx)
 	case kafkarebalance.Propose:
-		return t.propose(ctx)
+		return r.propose(ctx)
 	case kafkarebalance.Move, kafkarebalance.Halt:
-		return t.move(ctx)
+		return r.move(ctx)
 	case kafkarebalance.Release:
-		return immediately, t.release(ctx, kafkarebalance.Report{State: d.Next, Reason: d.Reason, Message: d.Why})
+		return immediately, r.release(ctx, kafkarebalance.Report{State: d.Next, Reason: d.Reason, Message: d.Why})
 	}
-	if len(t.podSets) == 0 {
+	if len(r.podSets) == 0 {
 		return 0, nil
 	}
-	t.eventOnce(reasonIgnored, "Strimzi runs Kafka %s from the StrimziPodSets %s, and moves its replicas: Sluice ignores this KafkaRebalance. "+
-		"Remove the annotation %s from the Kafka, or stop Strimzi from running it", t.kafka.Name, strings.Join(t.podSets, ", "), apiv1.AnnotationSluiceManaged)
+	r.eventOnce(reasonRebalanceIgnored, "Strimzi runs Kafka %s from the StrimziPodSets %s, and moves its replicas: Sluice ignores this KafkaRebalance. "+
+		"Remove the annotation %s from the Kafka, or stop Strimzi from running it", r.kafka.Name, strings.Join(r.podSets, ", "), apiv1.AnnotationSluiceManaged)
 	return recheckInterval, nil
 }
 
-func (t *turn) enter(ctx context.Context) (time.Duration, error) {
-	d := t.decision
-	if err := t.finish(ctx, kafkarebalance.Report{State: d.Next, Reason: d.Reason, Message: d.Why}); err != nil {
+func (r *reconciliation) enter(ctx context.Context) (time.Duration, error) {
+	d := r.decision
+	if err := r.finish(ctx, kafkarebalance.Report{State: d.Next, Reason: d.Reason, Message: d.Why}); err != nil {
 		return 0, err
 	}
 	if d.Next == apiv1.RebalancePendingProposal {
@@ -121,71 +121,71 @@ func (t *turn) enter(ctx context.Context) (time.Duration, error) {
 
 // finish writes the status, and then removes the annotation that was processed: in this order nothing is lost if
 // the operator crashes in between.
-func (t *turn) finish(ctx context.Context, report kafkarebalance.Report) error {
-	if err := t.report(ctx, report); err != nil {
+func (r *reconciliation) finish(ctx context.Context, report kafkarebalance.Report) error {
+	if err := r.report(ctx, report); err != nil {
 		return err
 	}
-	return t.editMetadata(ctx, t.decision.Acted, func(*apiv1.KafkaRebalance) {})
+	return r.editMetadata(ctx, r.decision.Acted, func(*apiv1.KafkaRebalance) {})
 }
 
 // release writes the status, removes the finalizer and unlocks the cluster.
-func (t *turn) release(ctx context.Context, report kafkarebalance.Report) error {
-	if report.State != "" && t.Rebalance.DeletionTimestamp == nil {
-		if err := t.report(ctx, report); err != nil {
+func (r *reconciliation) release(ctx context.Context, report kafkarebalance.Report) error {
+	if report.State != "" && r.Rebalance.DeletionTimestamp == nil {
+		if err := r.report(ctx, report); err != nil {
 			return err
 		}
 	}
-	t.runner.end(holder(t.Rebalance))
-	t.opts.Metrics.Forget(t.Rebalance.Namespace, t.Rebalance.Name)
-	return t.editMetadata(ctx, t.decision.Acted, func(r *apiv1.KafkaRebalance) { controllerutil.RemoveFinalizer(r, apiv1.FinalizerRebalance) })
+	r.runner.end(holder(r.Rebalance))
+	r.opts.Metrics.Forget(r.Rebalance.Namespace, r.Rebalance.Name)
+	return r.editMetadata(ctx, r.decision.Acted, func(changed *apiv1.KafkaRebalance) { controllerutil.RemoveFinalizer(changed, apiv1.FinalizerRebalance) })
 }
 
 // report writes the status if it has changed.
-func (t *turn) report(ctx context.Context, report kafkarebalance.Report) error {
-	r := t.Rebalance
-	if t.decision.Rejected != "" {
-		report.Warn(kafkarebalance.ReasonInvalidAnnotation, t.decision.Rejected)
+func (r *reconciliation) report(ctx context.Context, report kafkarebalance.Report) error {
+	before := r.Rebalance
+	if r.decision.Rejected != "" {
+		report.Warn(kafkarebalance.ReasonInvalidAnnotation, r.decision.Rejected)
 	}
-	report.Warn(kafkarebalance.ReasonClusterPaused, t.decision.Held)
-	now := t.opts.Clock.Now()
-	next := kafkarebalance.Status(r, report, now)
-	if kafkarebalance.Same(r.Status, next) {
+	report.Warn(kafkarebalance.ReasonClusterPaused, r.decision.Held)
+	now := r.opts.Clock.Now()
+	next := kafkarebalance.Status(before, report, now)
+	if kafkarebalance.Same(before.Status, next) {
 		return nil
 	}
-	changed := r.DeepCopy()
+	changed := before.DeepCopy()
 	changed.Status = next
-	err := t.writer.Status().Patch(ctx, changed, client.MergeFromWithOptions(r, client.MergeFromWithOptimisticLock{}), client.FieldOwner(apiv1.FieldManager))
+	err := r.writer.Status().Patch(ctx, changed, client.MergeFromWithOptions(before, client.MergeFromWithOptimisticLock{}), client.FieldOwner(apiv1.FieldManager))
 	if err != nil {
-		return fmt.Errorf("writing the status of %s: %w", holder(r), err)
+		return fmt.Errorf("writing the status of %s: %w", holder(before), err)
 	}
-	t.Rebalance, t.attempts.written = changed, now
+	r.Rebalance, r.attempts.written = changed, now
 	return nil
 }
 
 // editMetadata changes finalizers, and removes the annotation if it was processed.
-func (t *turn) editMetadata(ctx context.Context, acted bool, edit func(*apiv1.KafkaRebalance)) error {
-	r := t.Rebalance
-	changed := r.DeepCopy()
+func (r *reconciliation) editMetadata(ctx context.Context, acted bool, edit func(*apiv1.KafkaRebalance)) error {
+	before := r.Rebalance
+	changed := before.DeepCopy()
 	edit(changed)
 	if acted {
 		delete(changed.Annotations, apiv1.AnnotationRebalance)
 	}
-	if len(changed.Annotations) == len(r.Annotations) && len(changed.Finalizers) == len(r.Finalizers) {
+	if len(changed.Annotations) == len(before.Annotations) && len(changed.Finalizers) == len(before.Finalizers) {
 		return nil
 	}
-	err := t.writer.Patch(ctx, changed, client.MergeFromWithOptions(r, client.MergeFromWithOptimisticLock{}), client.FieldOwner(apiv1.FieldManager))
+	err := r.writer.Patch(ctx, changed, client.MergeFromWithOptions(before, client.MergeFromWithOptimisticLock{}), client.FieldOwner(apiv1.FieldManager))
 	if err != nil {
-		return fmt.Errorf("writing the annotations and finalizers of %s: %w", holder(r), err)
+		return fmt.Errorf("writing the annotations and finalizers of %s: %w", holder(before), err)
 	}
-	t.Rebalance = changed
+	r.Rebalance = changed
 	return nil
 }
 
 // wait reports what a KafkaRebalance waits for.
-func (t *turn) wait(ctx context.Context, why error) (time.Duration, error) {
-	report := kafkarebalance.Report{State: t.Rebalance.State(), Message: why.Error(), Progress: kafkarebalance.Waiting(t.Rebalance, why.Error())}
+func (r *reconciliation) wait(ctx context.Context, why error) (time.Duration, error) {
+	report := kafkarebalance.Report{State: r.Rebalance.State(), Message: why.Error(), Progress: kafkarebalance.Waiting(r.Rebalance, why.Error())}
 	report.Reason = kafkarebalance.WaitReason(why)
-	err := t.report(ctx, report)
+	err := r.report(ctx, report)
 	if errors.Is(why, errBusy) || report.Reason != "" {
 		return busyRetry, err
 	}

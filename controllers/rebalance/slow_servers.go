@@ -6,15 +6,15 @@ import (
 	"github.com/sluice-kafka/sluice/internal/rebalance/kafkarebalance"
 )
 
-// remoteTurns limits the workers that wait for a Cruise Control, which its owner can make as slow as they
+// remoteSlots limits the workers that wait for a Cruise Control, which its owner can make as slow as they
 // like: one for each namespace, and half of all.
-type remoteTurns struct {
+type remoteSlots struct {
 	mu         sync.Mutex
 	namespaces map[string]bool
 }
 
-// begin reports whether a turn may start now. It does not wait.
-func (r *remoteTurns) begin(namespace string) bool {
+// begin reports whether a reconciliation may start now. It does not wait.
+func (r *remoteSlots) begin(namespace string) bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if r.namespaces[namespace] || len(r.namespaces) >= workers/2 {
@@ -27,18 +27,18 @@ func (r *remoteTurns) begin(namespace string) bool {
 	return true
 }
 
-func (r *remoteTurns) end(namespace string) {
+func (r *remoteSlots) end(namespace string) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	delete(r.namespaces, namespace)
 }
 
-func (t *turn) callsCruiseControl() bool {
-	switch t.decision.Verb {
+func (r *reconciliation) callsCruiseControl() bool {
+	switch r.decision.Verb {
 	case kafkarebalance.Propose:
-		return t.CruiseControl.URL != ""
+		return r.CruiseControl.URL != ""
 	case kafkarebalance.Move, kafkarebalance.Halt:
-		return t.session().CruiseControl.URL != ""
+		return r.session().CruiseControl.URL != ""
 	}
 	return false
 }

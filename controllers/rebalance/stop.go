@@ -16,56 +16,56 @@ import (
 const unreachableLimit = 5 * time.Minute
 
 // stop makes a turn of a run that has to end.
-func (t *turn) stop(ctx context.Context) (time.Duration, error) {
-	progress, err := t.engine(t.session()).execute(ctx, nil, true)
+func (r *reconciliation) stop(ctx context.Context) (time.Duration, error) {
+	progress, err := r.engine(r.session()).execute(ctx, nil, true)
 	if err != nil {
-		return t.failedStop(ctx, err)
+		return r.failedStop(ctx, err)
 	}
-	t.attempts.failing = time.Time{}
-	t.opts.Metrics.Progress(t.Rebalance.Namespace, t.Rebalance.Name, progress)
+	r.attempts.failing = time.Time{}
+	r.opts.Metrics.Progress(r.Rebalance.Namespace, r.Rebalance.Name, progress)
 	if progress.State == executor.Running {
-		return progress.Again, t.reportProgress(ctx, progress)
+		return progress.Again, r.reportProgress(ctx, progress)
 	}
-	report, data := t.decision.Halted(progress)
+	report, data := r.decision.Halted(progress)
 	if report.State == "" {
 		report.Message = cmp.Or(progress.Note, "No reassignment is in flight any more, and the throttles are restored")
 	}
-	return t.stopped(ctx, report, data, progress.Warnings)
+	return r.stopped(ctx, report, data, progress.Warnings)
 }
 
 // failedStop tries again, or gives up: the run keeps the lock of its cluster until it has ended.
-func (t *turn) failedStop(ctx context.Context, err error) (time.Duration, error) {
-	if t.attempts.failing.IsZero() {
-		t.attempts.failing = t.opts.Clock.Now()
+func (r *reconciliation) failedStop(ctx context.Context, err error) (time.Duration, error) {
+	if r.attempts.failing.IsZero() {
+		r.attempts.failing = r.opts.Clock.Now()
 	}
-	if !lost(err) && t.opts.Clock.Since(t.attempts.failing) <= unreachableLimit {
-		if t.decision.Next == "" {
+	if !lost(err) && r.opts.Clock.Since(r.attempts.failing) <= unreachableLimit {
+		if r.decision.Next == "" {
 			return busyRetry, nil
 		}
-		why := fmt.Sprintf("stopping, because %s: %v", t.decision.Why, err)
-		return busyRetry, t.report(ctx, kafkarebalance.Report{
-			State: apiv1.RebalanceRebalancing, Reason: kafkarebalance.WaitReason(err), Message: why, Progress: kafkarebalance.Waiting(t.Rebalance, err.Error()),
+		why := fmt.Sprintf("stopping, because %s: %v", r.decision.Why, err)
+		return busyRetry, r.report(ctx, kafkarebalance.Report{
+			State: apiv1.RebalanceRebalancing, Reason: kafkarebalance.WaitReason(err), Message: why, Progress: kafkarebalance.Waiting(r.Rebalance, err.Error()),
 		})
 	}
 	left := "reassignments in flight will complete; then remove their throttles with `sluice rebalance --stop`"
-	if t.session().CruiseControl.URL != "" {
+	if r.session().CruiseControl.URL != "" {
 		left = "Cruise Control may still be moving replicas"
 	}
 	p := executor.Progress{Note: "the moves could not be stopped", Warnings: []string{fmt.Sprintf("%s, because the stop failed: %v", left, err)}}
-	report, _ := t.decision.Halted(p)
-	report.Progress = kafkarebalance.Waiting(t.Rebalance, report.Progress.WaitingFor) // how far it came is not known
-	return t.stopped(ctx, report, nil, p.Warnings)
+	report, _ := r.decision.Halted(p)
+	report.Progress = kafkarebalance.Waiting(r.Rebalance, report.Progress.WaitingFor) // how far it came is not known
+	return r.stopped(ctx, report, nil, p.Warnings)
 }
 
 // stopped enters the state for which the run was stopped.
-func (t *turn) stopped(ctx context.Context, report kafkarebalance.Report, data map[string]string, leftovers []string) (time.Duration, error) {
-	if report.State == apiv1.RebalanceRebalancing && t.session().CruiseControl.URL != "" {
-		if err := t.renewSession(ctx, &report); err != nil {
+func (r *reconciliation) stopped(ctx context.Context, report kafkarebalance.Report, data map[string]string, leftovers []string) (time.Duration, error) {
+	if report.State == apiv1.RebalanceRebalancing && r.session().CruiseControl.URL != "" {
+		if err := r.renewSession(ctx, &report); err != nil {
 			return 0, err
 		}
-		defer t.prune(ctx)
+		defer r.prune(ctx)
 	}
-	if err := t.end(ctx, report, data, leftovers); err != nil {
+	if err := r.end(ctx, report, data, leftovers); err != nil {
 		return 0, err
 	}
 	if report.State == "" || report.State == apiv1.RebalancePendingProposal {
@@ -76,13 +76,13 @@ func (t *turn) stopped(ctx context.Context, report kafkarebalance.Report, data m
 
 // renewSession stores the proposal under the next number, for a run that goes on later. The session identifies the
 // tasks of Cruise Control, and the stopped one would be taken for a failure.
-func (t *turn) renewSession(ctx context.Context, report *kafkarebalance.Report) error {
-	p, err := t.load(ctx)()
+func (r *reconciliation) renewSession(ctx context.Context, report *kafkarebalance.Report) error {
+	p, err := r.load(ctx)()
 	if err != nil {
 		return err
 	}
-	session := t.session()
-	session.Plan, err = t.store.save(ctx, t.record(), session.Plan, p)
+	session := r.session()
+	session.Plan, err = r.store.save(ctx, r.record(), session.Plan, p)
 	report.Session = &session
 	return err
 }

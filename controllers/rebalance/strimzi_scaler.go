@@ -21,8 +21,8 @@ import (
 	"github.com/sluice-kafka/sluice/internal/rebalance/kafkarebalance"
 )
 
-// reasonScalingFailed is the reason of an Event about brokers that cannot be emptied or filled.
-const reasonScalingFailed reason = autorebalance.ReasonFailed
+// reasonRebalanceFailed is the reason of an Event about brokers that cannot be emptied or filled.
+const reasonRebalanceFailed reason = autorebalance.ReasonFailed
 
 // scalingInterval is how often to check whether Strimzi scales a cluster.
 const scalingInterval = 30 * time.Second
@@ -89,7 +89,7 @@ func scalingHolder(k key) string { return "the scaling of Kafka " + k.String() }
 
 func (s *scaling) advance(ctx context.Context) (time.Duration, error) {
 	if s.blocker != "" {
-		s.eventOnce(corev1.EventTypeWarning, reasonIgnored, s.blocker)
+		s.eventOnce(corev1.EventTypeWarning, reasonRebalanceIgnored, s.blocker)
 	}
 	switch {
 	case s.kept.Running():
@@ -114,7 +114,7 @@ func (s *scaling) begin(ctx context.Context) (time.Duration, error) {
 	switch {
 	case step.Mode == "":
 		s.attempts.failures = 0
-		s.attempts.reported.End(reasonScalingFailed)
+		s.attempts.reported.End(reasonRebalanceFailed)
 		return scalingInterval, s.rest(ctx, kafkarebalance.ScalingIdle, message)
 	case step.Overdue:
 		return scalingInterval, s.warn(ctx, step.String()+": "+step.Waits)
@@ -162,7 +162,7 @@ func (s *scaling) rest(ctx context.Context, state, message string) error {
 
 // warn says why no replica is moved, where a user has to act.
 func (s *scaling) warn(ctx context.Context, message string) error {
-	s.eventOnce(corev1.EventTypeWarning, reasonScalingFailed, message)
+	s.eventOnce(corev1.EventTypeWarning, reasonRebalanceFailed, message)
 	return s.rest(ctx, kafkarebalance.ScalingWaiting, message)
 }
 

@@ -41,8 +41,8 @@ func (s *scaling) propose(ctx context.Context, op autorebalance.Operation) (time
 	if err := s.write(ctx, next, nil); err != nil {
 		return 0, err
 	}
-	s.attempts.reported.End(reasonFinished)
-	s.eventOnce(corev1.EventTypeNormal, reasonStarted, fmt.Sprintf("%s: %s", op, next.Message))
+	s.attempts.reported.End(reasonRebalanceFinished)
+	s.eventOnce(corev1.EventTypeNormal, reasonRebalanceStarted, fmt.Sprintf("%s: %s", op, next.Message))
 	return immediately, s.store.prune(ctx, recordOf(s.kafka), next.Plan)
 }
 
@@ -100,7 +100,7 @@ func (s *scaling) finish(ctx context.Context, progress executor.Progress, stoppe
 	op := s.kept.Operation
 	s.endRun(s.key())
 	if len(progress.Warnings) > 0 {
-		s.eventOnce(corev1.EventTypeWarning, reasonAbandoned, op.String()+": "+strings.Join(progress.Warnings, "; "))
+		s.eventOnce(corev1.EventTypeWarning, reasonRebalanceAbandoned, op.String()+": "+strings.Join(progress.Warnings, "; "))
 	}
 	report, _ := kafkarebalance.Ended(progress, apiv1.RebalanceStopped)
 	switch {
@@ -111,7 +111,7 @@ func (s *scaling) finish(ctx context.Context, progress executor.Progress, stoppe
 		if err := s.rest(ctx, kafkarebalance.ScalingIdle, message); err != nil {
 			return 0, err
 		}
-		s.eventOnce(corev1.EventTypeNormal, reasonStopped, message)
+		s.eventOnce(corev1.EventTypeNormal, reasonRebalanceStopped, message)
 		return staleRetry, nil
 	}
 	next := s.kept
@@ -137,7 +137,7 @@ func (s *scaling) conclude(ctx context.Context, op autorebalance.Operation, obst
 	if err := s.rest(ctx, kafkarebalance.ScalingIdle, success(op)); err != nil {
 		return 0, err
 	}
-	s.eventOnce(corev1.EventTypeNormal, reasonFinished, strings.Join(append([]string{success(op)}, verdict.Warnings...), "; "))
+	s.eventOnce(corev1.EventTypeNormal, reasonRebalanceFinished, strings.Join(append([]string{success(op)}, verdict.Warnings...), "; "))
 	return staleRetry, nil
 }
 

@@ -428,7 +428,7 @@ func TestRequestMetricsLastAsLongAsTheirKafka(t *testing.T) {
 func TestLongMessagesOfAScalingFitIntoAnEvent(t *testing.T) {
 	e := newStrimziEnv(t)
 	s := &scaling{strimziScaler: &strimziScaler{recorder: events.Wrap(e, nil)}, attempts: &scalingAttempts{}}
-	s.eventOnce("Warning", reasonScalingFailed, strings.Repeat("ü", 2000))
+	s.eventOnce("Warning", reasonRebalanceFailed, strings.Repeat("ü", 2000))
 	if _, note, _ := strings.Cut(e.events[len(e.events)-1], ": "); len(note) > 1024 || !strings.HasSuffix(note, "ü…") {
 		t.Errorf("%d bytes: %s", len(note), note)
 	}

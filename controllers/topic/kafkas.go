@@ -116,7 +116,7 @@ func (r *kafkas) act(ctx context.Context, k key, kafka *apiv1.Kafka, what action
 	case releaseTopics:
 		if r.c.abandon(k.String(), true) {
 			ctrl.LoggerFrom(ctx).Info("Releasing the topics of a Kafka whose annotation was removed", "kafka", k.String())
-			r.c.recorder.Eventf(kafka, nil, corev1.EventTypeNormal, reasonReleased, "Reconcile",
+			r.c.recorder.Eventf(kafka, nil, corev1.EventTypeNormal, reasonTopicsReleased, "Reconcile",
 				"The topics stay as they are in Kafka, and are no longer reconciled")
 		}
 	case forgetTopics:

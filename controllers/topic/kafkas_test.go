@@ -147,7 +147,7 @@ func TestTopicsAreReconciledWhileTheirKafkaIsAnnotated(t *testing.T) {
 	id := e.cluster(kServer).Topics()["orders"].ID
 
 	e.put(fake.Kafka("k", func(k *apiv1.Kafka) { k.Annotations = map[string]string{} }))
-	e.wantEvents(reasonReleased)
+	e.wantEvents(reasonTopicsReleased)
 	e.turn()
 	if hasFinalizer(e.Get("orders")) {
 		t.Error("the finalizer of a topic stayed that is not reconciled any more")
@@ -245,14 +245,14 @@ func TestTopicsAreLeftToStrimziWhileItManagesThem(t *testing.T) {
 	if !strings.Contains(strings.Join(e.Events, ""), "k-brokers, k-controllers") {
 		t.Errorf("events: %q", e.Events)
 	}
-	e.wantEvents(reasonLeftToStrimzi)
+	e.wantEvents(reasonTopicsLeftToStrimzi)
 	if again := e.put(fake.Kafka("k")); again != 0 {
 		t.Errorf("checks again after %v", again)
 	}
 	e.use("k")
 	// It is reported again when that changes again.
 	e.put(fake.Kafka("k", withStrimzisOperator))
-	e.wantEvents(reasonLeftToStrimzi)
+	e.wantEvents(reasonTopicsLeftToStrimzi)
 }
 
 func TestExternalClusterPrecedesAKafkaOfItsName(t *testing.T) {
@@ -262,7 +262,7 @@ func TestExternalClusterPrecedesAKafkaOfItsName(t *testing.T) {
 	if e.c.serving("ns/east") != nil || e.c.serving("east") == nil {
 		t.Error("the Kafka is served beside the external cluster")
 	}
-	e.wantEvents(reasonExternalCluster)
+	e.wantEvents(reasonTopicsInExternalClusters)
 }
 
 func TestBlockedConnectionIsReportedOnceAndItsTopicsWait(t *testing.T) {
@@ -291,15 +291,15 @@ func TestBlockedConnectionIsReportedOnceAndItsTopicsWait(t *testing.T) {
 		"no status yet": {
 			kafka:  fake.Kafka("k", func(k *apiv1.Kafka) { k.Status.Listeners = nil }),
 			fix:    func(e *kafkasEnv) { e.put(fake.Kafka("k")) },
-			reason: connection.ReasonNoListenerStatus, says: []string{"status.listeners"},
+			reason: connection.ReasonTopicsAwaitKafka, says: []string{"status.listeners"},
 		},
 		"no such listener": {
 			kafka:  fake.Kafka("k", fake.Annotated(apiv1.AnnotationTopicsListener, "tls")),
 			fix:    func(e *kafkasEnv) { e.put(fake.Kafka("k")) },
-			reason: connection.ReasonNoListener, says: []string{"tls"},
+			reason: connection.ReasonTopicsListenerMissing, says: []string{"tls"},
 		},
 		"no Secret": {
-			kafka: fake.Kafka("k", named), fix: create, reason: connection.ReasonNoSecret, says: []string{"ns/login", "create it"},
+			kafka: fake.Kafka("k", named), fix: create, reason: connection.ReasonTopicsCredentialsMissing, says: []string{"ns/login", "create it"},
 		},
 		"a Secret that may not be read": {
 			kafka: fake.Kafka("k", named),
@@ -308,7 +308,7 @@ func TestBlockedConnectionIsReportedOnceAndItsTopicsWait(t *testing.T) {
 				refuse(e, apierrors.NewForbidden(schema.GroupResource{Resource: "secrets"}, "login", errors.New("no")))
 			},
 			fix:    func(e *kafkasEnv) { e.setLive(e.Client) },
-			reason: connection.ReasonSecretForbidden, says: []string{"{namespace: ns, name: login}", "topics.credentials.secrets", "topics.credentials.anySecret"},
+			reason: connection.ReasonTopicsCredentialsForbidden, says: []string{"{namespace: ns, name: login}", "topics.credentials.secrets", "topics.credentials.anySecret"},
 		},
 		"an invalid Secret": {
 			kafka: fake.Kafka("k", named),
@@ -322,7 +322,7 @@ func TestBlockedConnectionIsReportedOnceAndItsTopicsWait(t *testing.T) {
 					e.T.Fatal(err)
 				}
 			},
-			reason: connection.ReasonBadCredentials, says: []string{"ns/login"},
+			reason: connection.ReasonTopicsCredentialsInvalid, says: []string{"ns/login"},
 		},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -16,9 +16,9 @@ const strimziInterval = 30 * time.Second
 
 // Reasons of Events about who manages the topics of a Kafka.
 const (
-	reasonLeftToStrimzi   = "TopicsLeftToStrimzi"
-	reasonExternalCluster = "TopicsInExternalClusters"
-	reasonReleased        = "TopicsReleased"
+	reasonTopicsLeftToStrimzi      = "TopicsLeftToStrimzi"
+	reasonTopicsInExternalClusters = "TopicsInExternalClusters"
+	reasonTopicsReleased           = "TopicsReleased"
 )
 
 // wantsStrimzi reports whether a Kafka deploys Strimzi's own topic operator.
@@ -52,11 +52,11 @@ func decideAction(k *apiv1.Kafka, external bool, podSets []string) (action, *con
 	case external:
 		// It is not known which of the two the user means, and the external cluster was there first:
 		// nothing changes for the topics of its other namespaces.
-		return leaveTopics, &connection.BlockedError{Reason: reasonExternalCluster, Message: fmt.Sprintf(
+		return leaveTopics, &connection.BlockedError{Reason: reasonTopicsInExternalClusters, Message: fmt.Sprintf(
 			"the chart's externalClusters has an entry named %s with the namespace %s, which is used for the topics of this Kafka. "+
 				"Remove the namespace from the entry, or the annotation %s from this Kafka", k.Name, k.Namespace, apiv1.AnnotationSluiceTopics)}
 	case wantsStrimzi(k) && len(podSets) > 0:
-		return leaveTopics, &connection.BlockedError{Reason: reasonLeftToStrimzi, Message: fmt.Sprintf(
+		return leaveTopics, &connection.BlockedError{Reason: reasonTopicsLeftToStrimzi, Message: fmt.Sprintf(
 			"Strimzi runs this cluster from the StrimziPodSets %s, and its topic operator manages the topics, because spec.entityOperator.topicOperator is set: "+
 				"remove it to have Sluice manage them", strings.Join(podSets, ", "))}
 	}

@@ -30,10 +30,10 @@ func TestDecideAction(t *testing.T) {
 		"one with the value false":                         {fake.Kafka("k", fake.Annotated(apiv1.AnnotationSluiceTopics, "false")), false, nil, releaseTopics, ""},
 		"one with the annotation":                          {fake.Kafka("k"), false, nil, serveTopics, ""},
 		"one that Sluice runs":                             {fake.Kafka("k", func(k *apiv1.Kafka) { k.Annotations = map[string]string{apiv1.AnnotationSluiceManaged: "true"} }), false, nil, serveTopics, ""},
-		"one with the name of an external cluster":         {fake.Kafka("k"), true, nil, leaveTopics, reasonExternalCluster},
+		"one with the name of an external cluster":         {fake.Kafka("k"), true, nil, leaveTopics, reasonTopicsInExternalClusters},
 		"one that Strimzi runs without its topic operator": {fake.Kafka("k"), false, []string{"k-brokers"}, serveTopics, ""},
 		"one that Strimzi does not run yet":                {fake.Kafka("k", withStrimzisOperator), false, nil, serveTopics, ""},
-		"one that Strimzi runs with its topic operator":    {fake.Kafka("k", withStrimzisOperator), false, []string{"k-brokers"}, leaveTopics, reasonLeftToStrimzi},
+		"one that Strimzi runs with its topic operator":    {fake.Kafka("k", withStrimzisOperator), false, []string{"k-brokers"}, leaveTopics, reasonTopicsLeftToStrimzi},
 	} {
 		t.Run(name, func(t *testing.T) {
 			got, others := decideAction(test.kafka, test.byTable, test.podSets)

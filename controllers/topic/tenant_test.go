@@ -48,7 +48,7 @@ func TestExternalClusterPrecedesAKafkaOfTheSameID(t *testing.T) {
 		t.Fatal(err)
 	}
 	var o *connection.BlockedError
-	if err := e.loop.connection.Check(e.ctx); !errors.As(err, &o) || o.Reason != connection.ReasonSameKafka || e.loop.connection.Connected() {
+	if err := e.loop.connection.Check(e.ctx); !errors.As(err, &o) || o.Reason != connection.ReasonSameKafkaClusterTwice || e.loop.connection.Connected() {
 		t.Errorf("error %v: the Kafka is reconciled beside the external cluster", err)
 	}
 	if err := e.other.connection.Check(e.ctx); err != nil || !e.other.connection.Connected() {
@@ -71,8 +71,8 @@ func TestKafkaWithAForeignAddressIsNotConnected(t *testing.T) {
 	e.WantReady("orders")
 	e.Events = nil
 	e.cluster(kServer).Unreachable = foreign
-	e.fail(connection.ReasonForeignAddress)
-	e.wantEvents(connection.ReasonForeignAddress)
+	e.fail(connection.ReasonTopicsAddressForeign)
+	e.wantEvents(connection.ReasonTopicsAddressForeign)
 	e.Change("orders", partitions(3))
 	e.turn()
 	e.clock.Step(e.c.opts.UnreachableAfter)

@@ -26,8 +26,8 @@ import (
 )
 
 const (
-	// turnLimit bounds one reconciliation of one cluster, its writes included.
-	turnLimit = time.Minute
+	// reconciliationTimeout bounds one reconciliation of one cluster, its writes included.
+	reconciliationTimeout = time.Minute
 	// firstRetry and lastRetry are the shortest and the longest pause after a failure.
 	firstRetry = 200 * time.Millisecond
 	lastRetry  = time.Minute
@@ -83,7 +83,7 @@ func (c *Controller) Start(ctx context.Context) error {
 			recorder: c.recorder,
 		},
 		RateLimiter:           workqueue.NewTypedItemExponentialFailureRateLimiter[key](firstRetry, lastRetry),
-		ReconciliationTimeout: turnLimit,
+		ReconciliationTimeout: reconciliationTimeout,
 		Logger:                ctrl.LoggerFrom(ctx),
 	})
 	if err != nil {

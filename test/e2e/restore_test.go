@@ -51,7 +51,7 @@ func (c *cluster) podComesBack() {
 		return map[string]any{"spec": map[string]any{"kafka": map[string]any{"listeners": l}}}
 	}
 	c.patch(listeners(plain, map[string]any{"name": "second", "port": 9092, "type": "internal"}))
-	c.await(time.Minute, c.hasCondition(apiv1.ConditionNotReady, apiv1.ReasonInvalidResource))
+	c.await(time.Minute, c.hasCondition(apiv1.ConditionNotReady, apiv1.ReasonInvalidResourceException))
 	// The first pod comes back as it was created, the second, of which nothing is
 	// stored, as it ran.
 	for i, pod := range []string{podOf("brokers", 0), podOf("brokers", 1)} {

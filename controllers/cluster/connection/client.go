@@ -36,21 +36,21 @@ func NewClients(dial Dial) *Clients {
 }
 
 // ForCluster returns the client of a cluster whose nodes have these pods; nil if no broker runs.
-func (a *Clients) ForCluster(k types.NamespacedName, pods map[string]*corev1.Pod) (Admin, error) {
+func (c *Clients) ForCluster(k types.NamespacedName, pods map[string]*corev1.Pod) (Admin, error) {
 	brokers, controllers := brokerhosts.Servers(k, maps.Values(pods))
-	a.mu.Lock()
-	defer a.mu.Unlock()
-	open := a.open[k]
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	open := c.open[k]
 	if len(brokers) == 0 {
 		return nil, nil
 	}
 	if open == nil {
-		client, err := a.dial(Endpoints{Namespace: k.Namespace, Name: k.Name, Brokers: brokers, Controllers: controllers})
+		client, err := c.dial(Endpoints{Namespace: k.Namespace, Name: k.Name, Brokers: brokers, Controllers: controllers})
 		if err != nil {
 			return nil, fmt.Errorf("creating the client of Kafka %s: %w", k, err)
 		}
 		open = &openClient{Admin: client, brokers: brokers, controllers: controllers}
-		a.open[k] = open
+		c.open[k] = open
 	}
 	if !slices.Equal(open.brokers, brokers) || !slices.Equal(open.controllers, controllers) {
 		if err := open.SetServers(brokers, controllers); err != nil {
@@ -62,25 +62,25 @@ func (a *Clients) ForCluster(k types.NamespacedName, pods map[string]*corev1.Pod
 }
 
 // Close closes the client of a cluster, if there is one.
-func (a *Clients) Close(k types.NamespacedName) {
-	a.mu.Lock()
-	defer a.mu.Unlock()
-	if open := a.open[k]; open != nil {
+func (c *Clients) Close(k types.NamespacedName) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if open := c.open[k]; open != nil {
 		open.Close()
-		delete(a.open, k)
+		delete(c.open, k)
 	}
 }
 
 // CloseAll closes all clients.
-func (a *Clients) CloseAll() {
-	a.mu.Lock()
-	keys := make([]types.NamespacedName, 0, len(a.open))
-	for k := range a.open {
+func (c *Clients) CloseAll() {
+	c.mu.Lock()
+	keys := make([]types.NamespacedName, 0, len(c.open))
+	for k := range c.open {
 		keys = append(keys, k)
 	}
-	a.mu.Unlock()
+	c.mu.Unlock()
 	for _, k := range keys {
-		a.Close(k)
+		c.Close(k)
 	}
 }
 

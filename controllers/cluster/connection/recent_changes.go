@@ -35,38 +35,38 @@ type recentOption struct {
 }
 
 // Add remembers changes of options that Kafka made.
-func (s *RecentChanges) Add(resource int32, at time.Time, ops []kafka.ConfigOp) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	if s.options == nil {
-		s.options = map[int32]map[string]recentOption{}
+func (r *RecentChanges) Add(resource int32, at time.Time, ops []kafka.ConfigOp) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if r.options == nil {
+		r.options = map[int32]map[string]recentOption{}
 	}
-	if s.options[resource] == nil {
-		s.options[resource] = map[string]recentOption{}
+	if r.options[resource] == nil {
+		r.options[resource] = map[string]recentOption{}
 	}
 	for _, op := range ops {
-		s.options[resource][op.Name] = recentOption{ConfigOp: op, at: at}
+		r.options[resource][op.Name] = recentOption{ConfigOp: op, at: at}
 	}
 }
 
 // AddUnregistered remembers that a broker was unregistered.
-func (s *RecentChanges) AddUnregistered(broker int32, at time.Time) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	delete(s.options, broker)
-	if s.unregistered == nil {
-		s.unregistered = map[int32]time.Time{}
+func (r *RecentChanges) AddUnregistered(broker int32, at time.Time) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	delete(r.options, broker)
+	if r.unregistered == nil {
+		r.unregistered = map[int32]time.Time{}
 	}
-	s.unregistered[broker] = at
+	r.unregistered[broker] = at
 }
 
 // ApplyTo adds the recent changes to an observation that does not show them yet, and reports whether
 // there were any. It drops changes that the observation shows, and those older than PropagationTime.
-func (s *RecentChanges) ApplyTo(observation *observed.Cluster) (late bool) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	late = s.applyToRegistration(observation)
-	for resource, sent := range s.options {
+func (r *RecentChanges) ApplyTo(observation *observed.Cluster) (late bool) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	late = r.applyToRegistration(observation)
+	for resource, sent := range r.options {
 		source, of := observed.SourceBroker, observation.Configs[resource]
 		if resource == AllBrokers {
 			source, of = observed.SourceDefault, observation.Default
@@ -79,7 +79,7 @@ func (s *RecentChanges) ApplyTo(observation *observed.Cluster) (late bool) {
 			return observation.At.Sub(op.at) > PropagationTime || op.showsIn(config, source)
 		})
 		if len(sent) == 0 {
-			delete(s.options, resource)
+			delete(r.options, resource)
 			continue
 		}
 		late = true
@@ -98,22 +98,22 @@ func (s *RecentChanges) ApplyTo(observation *observed.Cluster) (late bool) {
 
 // applyToRegistration removes the unregistered brokers from an observation. One that is not fenced
 // has registered again.
-func (s *RecentChanges) applyToRegistration(observation *observed.Cluster) (late bool) {
+func (r *RecentChanges) applyToRegistration(observation *observed.Cluster) (late bool) {
 	registration, ok := observation.Registration.Get()
-	if !ok || len(s.unregistered) == 0 {
+	if !ok || len(r.unregistered) == 0 {
 		return false
 	}
 	fenced := map[int32]bool{}
 	for _, b := range registration.Brokers {
 		fenced[b.ID] = b.Fenced
 	}
-	maps.DeleteFunc(s.unregistered, func(id int32, at time.Time) bool { return observation.At.Sub(at) > PropagationTime || !fenced[id] })
+	maps.DeleteFunc(r.unregistered, func(id int32, at time.Time) bool { return observation.At.Sub(at) > PropagationTime || !fenced[id] })
 	registration.Brokers = slices.DeleteFunc(slices.Clone(registration.Brokers), func(b observed.Broker) bool {
-		_, left := s.unregistered[b.ID]
+		_, left := r.unregistered[b.ID]
 		return left
 	})
 	observation.Registration = observed.Known(registration)
-	return len(s.unregistered) > 0
+	return len(r.unregistered) > 0
 }
 
 func (op recentOption) showsIn(config observed.Config, source observed.ConfigSource) bool {

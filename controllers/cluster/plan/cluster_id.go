@@ -171,8 +171,8 @@ func (p *Plan) checkMetadata(s *State) error {
 }
 
 // hasMetadata reports whether the claim of a controller's metadata log exists.
-func (m *Node) hasMetadata(s *State) bool {
-	return slices.ContainsFunc(brokerconfig.Volumes(m.pool, m.Node), func(v brokerconfig.Volume) bool {
+func (n *Node) hasMetadata(s *State) bool {
+	return slices.ContainsFunc(brokerconfig.Volumes(n.pool, n.Node), func(v brokerconfig.Volume) bool {
 		return v.Metadata && v.ClaimName != "" && s.Claims[v.ClaimName] != nil
 	})
 }

@@ -96,11 +96,11 @@ func (p *Plan) encryptionProgress(s *State) (reason, message string) {
 	case e.lowest == brokerconfig.Encrypted && e.target == brokerconfig.Encrypted:
 		return "", ""
 	case s.NoCertManager && max(e.lowest, e.stage) != brokerconfig.Plain && s.Kafka.Annotations[apiv1.AnnotationEncryption] != "false":
-		return reasonEncrypting, "the connections between nodes are not completely encrypted yet, and the next rolling restart waits: " + s.neededForCertificates()
+		return reasonEncryptingNodes, "the connections between nodes are not completely encrypted yet, and the next rolling restart waits: " + s.neededForCertificates()
 	case e.stage != brokerconfig.Plain && e.target == brokerconfig.Encrypted:
-		return reasonEncrypting, fmt.Sprintf("the connections between nodes are being encrypted: rolling restart %d of %d", e.stage, encryptionSteps)
+		return reasonEncryptingNodes, fmt.Sprintf("the connections between nodes are being encrypted: rolling restart %d of %d", e.stage, encryptionSteps)
 	case e.lowest != brokerconfig.Plain || e.stage != brokerconfig.Plain:
-		return reasonEncrypting, fmt.Sprintf("the encryption between nodes is being removed, because the annotation %s is \"false\": %d more rolling restarts",
+		return reasonEncryptingNodes, fmt.Sprintf("the encryption between nodes is being removed, because the annotation %s is \"false\": %d more rolling restarts",
 			apiv1.AnnotationEncryption, max(e.stage, 1))
 	}
 	message = fmt.Sprintf("the connections between nodes, to the ports %d and %d, are neither encrypted nor authenticated: the NetworkPolicy %s blocks other clients "+

@@ -107,28 +107,28 @@ func (s *State) removeUnowned(pod string) (owned []*appsv1.ControllerRevision, c
 // partsToStore are the parts of the node's running pod, or of the one that is being created. For a
 // terminating pod, the stored parts already say what comes after it. If a user requested a restart that has
 // to wait, they may delete the pod themselves, so the next parts are stored, too.
-func (m *Node) partsToStore(s *State) []brokerpod.Parts {
-	pod := s.Pods[m.Pod]
+func (n *Node) partsToStore(s *State) []brokerpod.Parts {
+	pod := s.Pods[n.Pod]
 	if pod != nil && !s.owns(pod) {
 		return nil
 	}
 	var all []brokerpod.Parts
-	if pod == nil || IsLive(pod) || len(s.revisionsOf(m.Pod)) == 0 {
-		all = append(all, m.parts)
+	if pod == nil || IsLive(pod) || len(s.revisionsOf(n.Pod)) == 0 {
+		all = append(all, n.parts)
 	}
-	if pod != nil && pod.Annotations[apiv1.AnnotationManualRollingUpdate] == "true" && m.Next.Pod != nil && !m.Incomplete && !m.lacksCertificate {
-		all = append(all, m.Next)
+	if pod != nil && pod.Annotations[apiv1.AnnotationManualRollingUpdate] == "true" && n.Next.Pod != nil && !n.Incomplete && !n.lacksCertificate {
+		all = append(all, n.Next)
 	}
 	return all
 }
 
 // storeAccepted returns the changes after which exactly the parts of a node's pod are stored.
-func (m *Node) storeAccepted(s *State) ([]Change, error) {
-	all := m.partsToStore(s)
+func (n *Node) storeAccepted(s *State) ([]Change, error) {
+	all := n.partsToStore(s)
 	if len(all) == 0 {
 		return nil, nil
 	}
-	owned, changes := s.removeUnowned(m.Pod)
+	owned, changes := s.removeUnowned(n.Pod)
 	names := map[string]bool{}
 	for _, parts := range all {
 		name := brokerpod.AcceptedName(parts.Pod)
@@ -141,10 +141,10 @@ func (m *Node) storeAccepted(s *State) ([]Change, error) {
 		}
 		names[name] = true
 	}
-	if pod := s.Pods[m.Pod]; pod != nil && !IsLive(pod) {
+	if pod := s.Pods[n.Pod]; pod != nil && !IsLive(pod) {
 		return changes, nil
 	}
-	for _, r := range s.revisionsOf(m.Pod) {
+	for _, r := range s.revisionsOf(n.Pod) {
 		if !names[r.Name] {
 			changes = append(changes, Change{Verb: Remove, Object: r, Reason: "the node's pod was replaced"})
 		}

@@ -122,11 +122,11 @@ func (p *Plan) runsControllers(s *State) bool {
 }
 
 // newPod is the pod to create for a node.
-func (m *Node) newPod(s *State) *corev1.Pod {
-	if !m.Controller || !s.isNew() {
-		return m.DesiredPod
+func (n *Node) newPod(s *State) *corev1.Pod {
+	if !n.Controller || !s.isNew() {
+		return n.DesiredPod
 	}
-	return PermitFormatting(m.DesiredPod)
+	return PermitFormatting(n.DesiredPod)
 }
 
 // PermitFormatting returns a copy of a controller's pod that may format an empty disk.

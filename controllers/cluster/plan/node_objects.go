@@ -86,42 +86,42 @@ func (s *State) usesNext(m *Node) bool {
 	return m.losesMetadata || len(stored) != 1 || stored[0].Name == brokerpod.AcceptedName(m.Next.Pod)
 }
 
-func (m *Node) useNext() {
-	m.parts, m.configMap, m.claims, m.DesiredPod = m.Next, m.Next.ConfigMap, m.Next.Claims, m.Next.Pod
+func (n *Node) useNext() {
+	n.parts, n.configMap, n.claims, n.DesiredPod = n.Next, n.Next.ConfigMap, n.Next.Claims, n.Next.Pod
 }
 
 // useParts keeps a node's objects as they were, or restores them. Without a pod in the parts, none are
 // created.
-func (m *Node) useParts(s *State, parts brokerpod.Parts) {
-	m.parts, m.DesiredPod, m.configMap = parts, parts.Pod, parts.ConfigMap
-	if m.Controller && m.DesiredPod != nil {
-		m.DesiredPod = brokerpod.WithMetadataWait(m.DesiredPod)
+func (n *Node) useParts(s *State, parts brokerpod.Parts) {
+	n.parts, n.DesiredPod, n.configMap = parts, parts.Pod, parts.ConfigMap
+	if n.Controller && n.DesiredPod != nil {
+		n.DesiredPod = brokerpod.WithMetadataWait(n.DesiredPod)
 	}
-	m.claims = m.acceptedClaims(s)
-	if live := s.ConfigMaps[m.Pod]; live != nil && (IsLive(s.Pods[m.Pod]) || m.configMap == nil) {
-		m.configMap = live // it has the options that were changed at run time since then
+	n.claims = n.acceptedClaims(s)
+	if live := s.ConfigMaps[n.Pod]; live != nil && (IsLive(s.Pods[n.Pod]) || n.configMap == nil) {
+		n.configMap = live // it has the options that were changed at run time since then
 	}
-	if m.configMap != nil {
-		m.configMap = brokerpod.WithRack(m.configMap, s.acceptedRack(m))
+	if n.configMap != nil {
+		n.configMap = brokerpod.WithRack(n.configMap, s.acceptedRack(n))
 	}
 }
 
 // fallbacks are alternatives for a node whose pod is missing and whose objects are refused: the earlier
 // parts or, if these are refused too, the desired ones.
-func (m *Node) fallbacks(s *State) []Node {
+func (n *Node) fallbacks(s *State) []Node {
 	var all []Node
-	for _, r := range s.revisionsOf(m.Pod) {
+	for _, r := range s.revisionsOf(n.Pod) {
 		parts, err := brokerpod.ReadAccepted(r)
-		if err != nil || parts.Pod.Name != m.Pod || m.Next.Pod != nil && r.Name == brokerpod.AcceptedName(m.Next.Pod) {
+		if err != nil || parts.Pod.Name != n.Pod || n.Next.Pod != nil && r.Name == brokerpod.AcceptedName(n.Next.Pod) {
 			continue
 		}
-		before := *m
+		before := *n
 		before.Next.Pod = nil
 		before.useParts(s, parts.OwnedBy(s.Kafka))
 		all = append(all, before)
 	}
-	if m.Next.Pod != nil && brokerpod.Revision(m.DesiredPod) != brokerpod.Revision(m.Next.Pod) {
-		desired := *m
+	if n.Next.Pod != nil && brokerpod.Revision(n.DesiredPod) != brokerpod.Revision(n.Next.Pod) {
+		desired := *n
 		desired.useNext()
 		all = append(all, desired)
 	}
@@ -167,18 +167,18 @@ func (s *State) acceptedRack(m *Node) *string {
 
 // acceptedClaims are the claims that a node has or had. They are still resized, because a full disk has to
 // grow even if something else is refused. New claims are created only for the next pod.
-func (m *Node) acceptedClaims(s *State) []*corev1.PersistentVolumeClaim {
+func (n *Node) acceptedClaims(s *State) []*corev1.PersistentVolumeClaim {
 	all := map[string]*corev1.PersistentVolumeClaim{}
-	for _, c := range m.parts.Claims {
+	for _, c := range n.parts.Claims {
 		all[c.Name] = c
 	}
 	for name, c := range s.Claims {
-		if c.Labels[apiv1.LabelPodName] == m.Pod {
-			all[name] = brokerpod.IdentifiedClaim(m.input, c)
+		if c.Labels[apiv1.LabelPodName] == n.Pod {
+			all[name] = brokerpod.IdentifiedClaim(n.input, c)
 		}
 	}
-	for _, c := range m.claims {
-		if all[c.Name] != nil || m.Next.Pod != nil {
+	for _, c := range n.claims {
+		if all[c.Name] != nil || n.Next.Pod != nil {
 			all[c.Name] = c
 		}
 	}
@@ -190,11 +190,11 @@ func (m *Node) acceptedClaims(s *State) []*corev1.PersistentVolumeClaim {
 }
 
 // Alternatives are the changes to create a node in other ways if its objects are refused, best first.
-func (m *Node) Alternatives(s *State) [][]Change {
+func (n *Node) Alternatives(s *State) [][]Change {
 	unwritten := *s
 	unwritten.ConfigMaps = nil // the node's may have been written since
 	var all [][]Change
-	for _, other := range m.fallbacks(s) {
+	for _, other := range n.fallbacks(s) {
 		if changes, err := other.changes(&unwritten); err == nil {
 			all = append(all, changes)
 		}

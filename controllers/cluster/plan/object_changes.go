@@ -54,8 +54,8 @@ type Changes struct {
 }
 
 // Any reports whether there are any changes.
-func (o Changes) Any() bool {
-	return len(o.Cluster)+len(o.Certificates)+len(o.budget)+len(o.Kept)+len(o.Nodes) > 0
+func (c Changes) Any() bool {
+	return len(c.Cluster)+len(c.Certificates)+len(c.budget)+len(c.Kept)+len(c.Nodes) > 0
 }
 
 // Changes compares the observed with the desired objects.
@@ -155,12 +155,12 @@ func (p *Plan) existingPods(s *State) int {
 // claims and the ConfigMap come first: the pod would wait for them, and would start with old options
 // if the ConfigMap were old. The ConfigMap names the disks that Kafka writes to, so it comes after
 // their claims.
-func (m *Node) changes(s *State) ([]Change, error) {
+func (n *Node) changes(s *State) ([]Change, error) {
 	var changes []Change
-	if m.DesiredPod == nil {
+	if n.DesiredPod == nil {
 		return nil, nil
 	}
-	for _, desired := range m.claims {
+	for _, desired := range n.claims {
 		claim := s.Claims[desired.Name]
 		if claim == nil {
 			changes = append(changes, Change{Verb: Create, Object: desired, Reason: "the node's disk has no claim"})
@@ -170,18 +170,18 @@ func (m *Node) changes(s *State) ([]Change, error) {
 			changes = append(changes, Change{Verb: Patch, Object: resized, Live: claim, Reason: strings.Join(why, ", ")})
 		}
 	}
-	if m.configMap != nil {
-		if err := appendApply(&changes, m.configMap, live(s.ConfigMaps, m.configMap.Name)); err != nil {
+	if n.configMap != nil {
+		if err := appendApply(&changes, n.configMap, live(s.ConfigMaps, n.configMap.Name)); err != nil {
 			return nil, err
 		}
 	}
-	switch pod := s.Pods[m.Pod]; {
+	switch pod := s.Pods[n.Pod]; {
 	case pod == nil:
-		changes = append(changes, Change{Verb: Create, Object: m.newPod(s), Reason: "the node has no pod"})
+		changes = append(changes, Change{Verb: Create, Object: n.newPod(s), Reason: "the node has no pod"})
 	case IsLive(pod) && hasEnded(pod):
 		changes = append(changes, Change{Verb: Remove, Object: pod, Reason: "it has ended: " + pod.Status.Reason})
 	}
-	stored, err := m.storeAccepted(s)
+	stored, err := n.storeAccepted(s)
 	return append(changes, stored...), err
 }
 

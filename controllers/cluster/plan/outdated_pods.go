@@ -35,14 +35,14 @@ func (p *Plan) NeedsRestart(s *State) bool {
 
 // revisionAfter is the revision that a node's pod has after its next restart. It is the current one if no
 // other pod can be created, or if the cluster's metadata would be lost with the current one.
-func (m Node) revisionAfter(pod *corev1.Pod) string {
-	if pod != nil && (m.Next.Pod == nil || m.Incomplete || m.lacksCertificate || m.losesMetadata) {
+func (n Node) revisionAfter(pod *corev1.Pod) string {
+	if pod != nil && (n.Next.Pod == nil || n.Incomplete || n.lacksCertificate || n.losesMetadata) {
 		return brokerpod.Revision(pod)
 	}
-	if m.Next.Pod == nil {
+	if n.Next.Pod == nil {
 		return ""
 	}
-	return brokerpod.Revision(m.Next.Pod)
+	return brokerpod.Revision(n.Next.Pod)
 }
 
 // isRestartRequested reports whether a user annotated a node's pod to restart it, as with Strimzi. The next

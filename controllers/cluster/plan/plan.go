@@ -100,9 +100,8 @@ type Options struct {
 	AllowPrivileged bool
 }
 
-// Memory is what the plan remembers of a cluster from one reconciliation to the next. It may be lost: then
-// evidence is gathered again.
-type Memory struct {
+// Evidence is what earlier plans of a cluster have found out. It may be lost: then it is gathered again.
+type Evidence struct {
 	// guard has the evidence on brokers that leave.
 	guard scaledown.Memory
 	// rebalance has what failed.
@@ -112,15 +111,17 @@ type Memory struct {
 	RefusedOptions map[string]string
 }
 
-// UpdateMemory stores what the plan remembers.
-func (p *Plan) UpdateMemory(m *Memory) { m.guard, m.rebalance = p.ScaleDown.Memory, p.Rebalance.Memory }
+// UpdateEvidence stores what the plan has found out.
+func (p *Plan) UpdateEvidence(e *Evidence) {
+	e.guard, e.rebalance = p.ScaleDown.Memory, p.Rebalance.Memory
+}
 
 // Decide returns the plan of a cluster for its observed state. It has no side effects.
-func Decide(s *State, observation observed.Cluster, memory Memory, opts Options) *Plan {
+func Decide(s *State, observation observed.Cluster, evidence Evidence, opts Options) *Plan {
 	p := &Plan{versions: decideVersions(s.Kafka, observation.Features), commitments: map[string]commitment{}, operatorNamespace: opts.OperatorNamespace}
 	skip := s.Kafka.Annotations[apiv1.AnnotationSkipScaleDownCheck] == "true"
 	in := scaledown.Input{
-		Pods: s.guardedPods(), Observed: observation, VersionCordons: p.versions.cordons(), Skip: skip, Memory: memory.guard,
+		Pods: s.guardedPods(), Observed: observation, VersionCordons: p.versions.cordons(), Skip: skip, Memory: evidence.guard,
 		Interval: opts.EmptyFor, UncordonedInterval: opts.EmptyForUncordoned,
 	}
 	p.layout = assignNodes(s, observation.Registration, nil)
@@ -139,13 +140,13 @@ func Decide(s *State, observation observed.Cluster, memory Memory, opts Options)
 	staying, gained := p.layout.stayingBrokers()
 	p.Rebalance = autorebalance.Decide(autorebalance.Input{
 		Kafka: s.Kafka, Rebalances: s.Rebalances, ScaleDown: p.ScaleDown, Staying: staying, Gained: gained, Observed: observation,
-		NoRebalancer: opts.NobodyMoves, Memory: memory.rebalance,
+		NoRebalancer: opts.NobodyMoves, Memory: evidence.rebalance,
 	})
 	p.decideNodes(s)
 	p.releaseLastBrokers(s)
 	p.findEphemeralMetadata()
 	p.encryption = p.decideEncryption(s)
-	p.composeNodes(s, observation, memory.RefusedOptions, opts)
+	p.composeNodes(s, observation, evidence.RefusedOptions, opts)
 	p.decideCertificates(s, observation.At)
 	return p
 }

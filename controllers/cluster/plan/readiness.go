@@ -26,16 +26,16 @@ func (p *Plan) mainCondition(s *State, observation observed.Cluster, failed erro
 		if slices.ContainsFunc(p.Nodes, func(m Node) bool { return m.DesiredPod != nil }) {
 			message += "; until this is corrected, the pods keep the last accepted configuration, and missing pods are recreated from it"
 		}
-		return Condition(apiv1.ConditionNotReady, apiv1.ReasonInvalidResource, message)
+		return Condition(apiv1.ConditionNotReady, apiv1.ReasonInvalidResourceException, message)
 	}
 	if p.NotStarted != nil {
-		return Condition(apiv1.ConditionNotReady, ReasonNotStarted, p.NotStarted.Error())
+		return Condition(apiv1.ConditionNotReady, ReasonClusterNotStarted, p.NotStarted.Error())
 	}
 	if p.versions.refusal != "" {
-		return Condition(apiv1.ConditionNotReady, ReasonVersionUnsupported, p.versions.refusal)
+		return Condition(apiv1.ConditionNotReady, ReasonUnsupportedVersion, p.versions.refusal)
 	}
 	if failed != nil {
-		return Condition(apiv1.ConditionNotReady, ReasonFailed, failed.Error())
+		return Condition(apiv1.ConditionNotReady, ReasonReconciliationFailed, failed.Error())
 	}
 	if unready := p.unreadyPods(s); len(unready) > 0 {
 		return Condition(apiv1.ConditionNotReady, ReasonPodsNotReady, "these pods are not ready: "+strings.Join(unready, ", "))

@@ -61,42 +61,42 @@ func (p *Plan) FillPoolStatus(pool *apiv1.KafkaNodePool) {
 
 // Reasons of conditions, in addition to those of the API.
 const (
-	ReasonFailed             = "ReconciliationFailed"
-	ReasonPodsNotReady       = "PodsNotReady"
-	ReasonLogDirOffline      = "LogDirOffline"
-	ReasonDiskReturned       = "DiskReturned"
-	ReasonClassKept          = "StorageClassNotChanged"
-	ReasonRemovalChosen      = "RemoveNodeIDsSet"
-	reasonPlainListeners     = "PlainListeners"
-	reasonEncrypting         = "EncryptingNodes"
-	reasonOpenAuthorization  = "AuthorizationNotInEffect"
-	ReasonCordonWaits        = "CordonAwaitsMetadataVersion"
-	ReasonCordonFailed       = "CordonRefused"
-	ReasonCordonUnsupported  = "CordonUnsupported"
-	ReasonInvalidConfig      = apiv1.ReasonInvalidConfig
-	ReasonIgnoredConfig      = "IgnoredConfig"
-	ReasonUnreachable        = "KafkaUnreachable"
-	ReasonRestartWaits       = "RestartWaits"
-	ReasonRemovalWaits       = "ScaleDownAwaitsRebalance"
-	ReasonVersionUnsupported = "UnsupportedVersion"
-	reasonMetadataNotLowered = "MetadataVersionNotLowered"
-	ReasonStrayBroker        = "BrokerWithoutPool"
-	ReasonPodInvalid         = "PodInvalid"
-	ReasonRevisionRemoved    = "RevisionRemoved"
-	ReasonClaimUnchanged     = "ClaimNotChanged"
-	ReasonStrimziRuns        = "StrimziPodSetExists"
-	ReasonNameTaken          = "NameTaken"
-	ReasonAwaitsStrimzi      = "AwaitsStrimzi"
-	ReasonNotStarted         = "ClusterNotStarted"
-	ReasonForeignDisk        = "DiskOfAnotherCluster"
-	ReasonNewNodesWait       = "NewNodesWait"
-	ReasonDiskTerminating    = "DiskTerminating"
-	ReasonPoolOfAnother      = "PoolOfAnotherCluster"
-	reasonMetadataLogStays   = "MetadataLogStays"
-	ReasonVolumesInUse       = "VolumesHoldReplicas"
-	ReasonControllersKept    = "ControllersCannotChange"
-	ReasonMetadataMissing    = "MetadataMissing"
-	ReasonMetadataEphemeral  = "MetadataEphemeral"
+	ReasonReconciliationFailed        = "ReconciliationFailed"
+	ReasonPodsNotReady                = "PodsNotReady"
+	ReasonLogDirOffline               = "LogDirOffline"
+	ReasonDiskReturned                = "DiskReturned"
+	ReasonStorageClassNotChanged      = "StorageClassNotChanged"
+	ReasonRemoveNodeIDsSet            = "RemoveNodeIDsSet"
+	reasonPlainListeners              = "PlainListeners"
+	reasonEncryptingNodes             = "EncryptingNodes"
+	reasonAuthorizationNotInEffect    = "AuthorizationNotInEffect"
+	ReasonCordonAwaitsMetadataVersion = "CordonAwaitsMetadataVersion"
+	ReasonCordonRefused               = "CordonRefused"
+	ReasonCordonUnsupported           = "CordonUnsupported"
+	ReasonInvalidConfig               = apiv1.ReasonInvalidConfig
+	ReasonIgnoredConfig               = "IgnoredConfig"
+	ReasonKafkaUnreachable            = "KafkaUnreachable"
+	ReasonRestartWaits                = "RestartWaits"
+	ReasonScaleDownAwaitsRebalance    = "ScaleDownAwaitsRebalance"
+	ReasonUnsupportedVersion          = "UnsupportedVersion"
+	reasonMetadataVersionNotLowered   = "MetadataVersionNotLowered"
+	ReasonBrokerWithoutPool           = "BrokerWithoutPool"
+	ReasonPodInvalid                  = "PodInvalid"
+	ReasonRevisionRemoved             = "RevisionRemoved"
+	ReasonClaimNotChanged             = "ClaimNotChanged"
+	ReasonStrimziPodSetExists         = "StrimziPodSetExists"
+	ReasonNameTaken                   = "NameTaken"
+	ReasonAwaitsStrimzi               = "AwaitsStrimzi"
+	ReasonClusterNotStarted           = "ClusterNotStarted"
+	ReasonDiskOfAnotherCluster        = "DiskOfAnotherCluster"
+	ReasonNewNodesWait                = "NewNodesWait"
+	ReasonDiskTerminating             = "DiskTerminating"
+	ReasonPoolOfAnotherCluster        = "PoolOfAnotherCluster"
+	reasonMetadataLogStays            = "MetadataLogStays"
+	ReasonVolumesHoldReplicas         = "VolumesHoldReplicas"
+	ReasonControllersCannotChange     = "ControllersCannotChange"
+	ReasonMetadataMissing             = "MetadataMissing"
+	ReasonMetadataEphemeral           = "MetadataEphemeral"
 )
 
 // Conditions are one main condition, and one warning for each reason. found are the warnings of the
@@ -132,24 +132,24 @@ func (p *Plan) warnings(s *State, observation observed.Cluster) []Warning {
 		}
 	}
 	add(p.encryptionProgress(s))
-	add(reasonOpenAuthorization, p.openAuthorization(s))
+	add(reasonAuthorizationNotInEffect, p.openAuthorization(s))
 	for _, w := range p.Certificates.Warnings {
 		add(w.Reason, w.Message)
 	}
 	add(apiv1.ReasonScaleDownPreventionCheck, p.HeldMessage)
-	add(ReasonControllersKept, p.keptControllers())
+	add(ReasonControllersCannotChange, p.keptControllers())
 	add(p.Rebalance.Warning.Reason, p.Rebalance.Warning.Message)
-	add(ReasonRemovalWaits, p.removalWaits())
-	add(ReasonForeignDisk, p.otherClustersDisks(s))
-	add(ReasonPoolOfAnother, s.ignoredPools())
+	add(ReasonScaleDownAwaitsRebalance, p.removalWaits())
+	add(ReasonDiskOfAnotherCluster, p.otherClustersDisks(s))
+	add(ReasonPoolOfAnotherCluster, s.ignoredPools())
 	add(reasonMetadataLogStays, p.keptMetadataLogs())
 	add(ReasonDiskTerminating, p.terminatingDisks(s))
 	add(ReasonLogDirOffline, p.offlineLogDirs(observation))
 	add(ReasonDiskReturned, p.returnedDisks())
-	add(ReasonClassKept, p.keptClasses(s))
+	add(ReasonStorageClassNotChanged, p.keptClasses(s))
 	add(ReasonMetadataEphemeral, p.ephemeralMetadata(s))
-	add(ReasonVolumesInUse, p.volumesInUse(s, observation))
-	add(reasonMetadataNotLowered, p.versions.notLowered)
+	add(ReasonVolumesHoldReplicas, p.volumesInUse(s, observation))
+	add(reasonMetadataVersionNotLowered, p.versions.notLowered)
 	add(ReasonNewNodesWait, p.newNodesWait(observation))
 	return warnings
 }
@@ -162,10 +162,10 @@ func (p *Plan) PoolConditions(pool string) []apiv1.Condition {
 		list = append(list, Condition(apiv1.ConditionWarning, apiv1.ReasonScaleDownPreventionCheck, message))
 	}
 	if n.refusal != "" {
-		list = append(list, Condition(apiv1.ConditionWarning, ReasonControllersKept, n.refusal))
+		list = append(list, Condition(apiv1.ConditionWarning, ReasonControllersCannotChange, n.refusal))
 	}
 	if message := n.chosenForRemoval(); message != "" {
-		list = append(list, Condition(apiv1.ConditionWarning, ReasonRemovalChosen, message))
+		list = append(list, Condition(apiv1.ConditionWarning, ReasonRemoveNodeIDsSet, message))
 	}
 	return list
 }

@@ -139,13 +139,13 @@ func (b *BlockedError) Error() string { return b.Message }
 
 // Reasons of Events about connections.
 const (
-	ReasonNoListener         = "TopicsListenerMissing"
-	ReasonNoSecret           = "TopicsCredentialsMissing"
-	ReasonSecretForbidden    = "TopicsCredentialsForbidden"
-	ReasonBadCredentials     = "TopicsCredentialsInvalid"
-	ReasonBadSettings        = "TopicsSettingsInvalid"
-	ReasonSameKafka          = "SameKafkaClusterTwice"
-	ReasonForeignAddress     = "TopicsAddressForeign"
-	ReasonNoListenerStatus   = "TopicsAwaitKafka"
-	ReasonCredentialsChanged = "TopicsCredentialsChanged"
+	ReasonTopicsListenerMissing      = "TopicsListenerMissing"
+	ReasonTopicsCredentialsMissing   = "TopicsCredentialsMissing"
+	ReasonTopicsCredentialsForbidden = "TopicsCredentialsForbidden"
+	ReasonTopicsCredentialsInvalid   = "TopicsCredentialsInvalid"
+	ReasonTopicsSettingsInvalid      = "TopicsSettingsInvalid"
+	ReasonSameKafkaClusterTwice      = "SameKafkaClusterTwice"
+	ReasonTopicsAddressForeign       = "TopicsAddressForeign"
+	ReasonTopicsAwaitKafka           = "TopicsAwaitKafka"
+	ReasonTopicsCredentialsChanged   = "TopicsCredentialsChanged"
 )

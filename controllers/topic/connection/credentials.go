@@ -29,11 +29,11 @@ func withSecrets(ctx context.Context, live client.Reader, cluster Cluster) (Clus
 			return cluster, err
 		}
 		if own, err = security.Parse(data); err != nil {
-			return cluster, &BlockedError{Reason: ReasonBadCredentials, Message: fmt.Sprintf(
+			return cluster, &BlockedError{Reason: ReasonTopicsCredentialsInvalid, Message: fmt.Sprintf(
 				"the Secret %s does not hold credentials for the Kafka cluster %s: %v", cluster.Credentials, cluster.ID(), err)}
 		}
 		if why := refusedLogin(cluster, own); why != "" {
-			return cluster, &BlockedError{Reason: ReasonBadCredentials, Message: fmt.Sprintf(
+			return cluster, &BlockedError{Reason: ReasonTopicsCredentialsInvalid, Message: fmt.Sprintf(
 				"the credentials in the Secret %s are not used for the Kafka cluster %s: %s", cluster.Credentials, cluster.ID(), why)}
 		}
 	}
@@ -45,7 +45,7 @@ func withSecrets(ctx context.Context, live client.Reader, cluster Cluster) (Clus
 		}
 		ca := data[cluster.CA.Key]
 		if len(ca) == 0 {
-			return cluster, &BlockedError{Reason: ReasonBadCredentials, Message: fmt.Sprintf(
+			return cluster, &BlockedError{Reason: ReasonTopicsCredentialsInvalid, Message: fmt.Sprintf(
 				"the key %[2]s of the Secret %[1]s is missing or empty: set it to the CA certificates of the brokers of %[3]s, in PEM format",
 				cluster.CA.NamespacedName, cluster.CA.Key, cluster.ID())}
 		}
@@ -91,7 +91,7 @@ func refusedLogin(cluster Cluster, own security.Config) string {
 func (c Cluster) withLogin(ctx context.Context) (Cluster, error) {
 	own, err := c.Login(ctx)
 	if err != nil {
-		return c, &BlockedError{Reason: ReasonBadCredentials, Message: fmt.Sprintf(
+		return c, &BlockedError{Reason: ReasonTopicsCredentialsInvalid, Message: fmt.Sprintf(
 			"the settings for connecting to the Kafka cluster %s cannot be read: %v", c.ID(), err)}
 	}
 	c.Security, c.Login = own, nil
@@ -108,10 +108,10 @@ func secret(ctx context.Context, live client.Reader, cluster Cluster, name types
 	case err == nil:
 		return secret.Data, nil
 	case apierrors.IsNotFound(err):
-		return nil, &BlockedError{Reason: ReasonNoSecret, Message: fmt.Sprintf(
+		return nil, &BlockedError{Reason: ReasonTopicsCredentialsMissing, Message: fmt.Sprintf(
 			"the Secret %s with the credentials for the Kafka cluster %s does not exist: create it", name, cluster.ID())}
 	case apierrors.IsForbidden(err):
-		return nil, &BlockedError{Reason: ReasonSecretForbidden, Message: forbidden(cluster, name)}
+		return nil, &BlockedError{Reason: ReasonTopicsCredentialsForbidden, Message: forbidden(cluster, name)}
 	}
 	return nil, fmt.Errorf("reading the Secret %s of the Kafka cluster %s: %w", name, cluster.ID(), err)
 }

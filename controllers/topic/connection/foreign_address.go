@@ -9,7 +9,7 @@ import (
 // foreignAddress is why a Kafka resource is not connected whose brokers give an address outside its
 // own pods: whoever may write the resource could lead the operator to somebody else's Kafka.
 func foreignAddress(cluster string, address string) *BlockedError {
-	return &BlockedError{Reason: ReasonForeignAddress, Message: fmt.Sprintf(
+	return &BlockedError{Reason: ReasonTopicsAddressForeign, Message: fmt.Sprintf(
 		"the Kafka cluster %s gives its address as %s, and for a Kafka resource Sluice connects only to its own pods, in its own namespace: "+
 			"name a listener of type internal in the annotation %s, without other advertised hosts, or have an administrator add the cluster to the chart's value externalClusters",
 		cluster, address, apiv1.AnnotationTopicsListener)}

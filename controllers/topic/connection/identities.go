@@ -48,7 +48,7 @@ func (x *identities) use(c *Connection, id string, clients Clients) error {
 		}
 	}
 	if busy != nil {
-		return &BlockedError{Reason: ReasonSameKafka, Temporary: true, Message: fmt.Sprintf(
+		return &BlockedError{Reason: ReasonSameKafkaClusterTwice, Temporary: true, Message: fmt.Sprintf(
 			"%s used the same Kafka cluster (its ID is %s) until now: waiting for its last batch to end", busy.ID, id)}
 	}
 	c.Use(clients)
@@ -110,7 +110,7 @@ func sameKafka(c, first *Connection, id string) *BlockedError {
 	if !c.external() {
 		entry = first
 	}
-	return &BlockedError{Reason: ReasonSameKafka, Message: fmt.Sprintf(
+	return &BlockedError{Reason: ReasonSameKafkaClusterTwice, Message: fmt.Sprintf(
 		"%s and %s have the same cluster ID (%s), so resources of both could manage, and delete, the same topic: only the topics of %s are reconciled. "+
 			"If they are one cluster, give it one name, with all of its namespaces in one entry of externalClusters, or have only one of the two served. "+
 			"If they are two clusters that were formatted with the same ID, as the image apache/kafka does without CLUSTER_ID, "+

@@ -34,7 +34,7 @@ func TestKafkaClusterWithTwoNamesIsConnectedOnce(t *testing.T) {
 			t.Fatalf("error %v, want one that names both", err)
 		}
 	}
-	if events := e.TakeEvents(); len(events) != 1 || !strings.HasPrefix(events[0], ReasonSameKafka) {
+	if events := e.TakeEvents(); len(events) != 1 || !strings.HasPrefix(events[0], ReasonSameKafkaClusterTwice) {
 		t.Errorf("events: %q", events)
 	}
 	// When the first is closed, the second is checked at once.
@@ -82,7 +82,7 @@ func TestTwoNamesThatBecomeOneKafkaClusterAreNoticed(t *testing.T) {
 	}
 	e.westKafka.ID = e.kafka.ID
 	var b *BlockedError
-	if err := e.west.Check(e.ctx); !errors.As(err, &b) || b.Reason != ReasonSameKafka {
+	if err := e.west.Check(e.ctx); !errors.As(err, &b) || b.Reason != ReasonSameKafkaClusterTwice {
 		t.Errorf("error %v, want one that says that both are the same", err)
 	}
 	if e.west.Connected() || !e.east.Connected() {

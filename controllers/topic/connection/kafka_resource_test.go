@@ -56,20 +56,20 @@ func TestClusterOf(t *testing.T) {
 		},
 		"with credentials not by a plain one": {
 			edits: []func(*apiv1.Kafka){login, authentication("custom")},
-			waits: ReasonNoListener, says: []string{"tls: true", "scram-sha-512", "it has plain", apiv1.AnnotationTopicsListener},
+			waits: ReasonTopicsListenerMissing, says: []string{"tls: true", "scram-sha-512", "it has plain", apiv1.AnnotationTopicsListener},
 		},
 		"not by a missing one": {
 			edits: []func(*apiv1.Kafka){addSecond, fake.Annotated(apiv1.AnnotationTopicsListener, "scram")},
-			waits: ReasonNoListener, says: []string{apiv1.AnnotationTopicsListener, "scram", "plain, tls"},
+			waits: ReasonTopicsListenerMissing, says: []string{apiv1.AnnotationTopicsListener, "scram", "plain, tls"},
 		},
 		"not where none is internal": {
-			edits: []func(*apiv1.Kafka){external}, waits: ReasonNoListener, says: []string{"type internal", "it has plain", "add one"},
+			edits: []func(*apiv1.Kafka){external}, waits: ReasonTopicsListenerMissing, says: []string{"type internal", "it has plain", "add one"},
 		},
 		"not before the status has listeners": {
-			edits: []func(*apiv1.Kafka){func(k *apiv1.Kafka) { k.Status.Listeners = nil }}, waits: ReasonNoListenerStatus, says: []string{"plain", "status.listeners"},
+			edits: []func(*apiv1.Kafka){func(k *apiv1.Kafka) { k.Status.Listeners = nil }}, waits: ReasonTopicsAwaitKafka, says: []string{"plain", "status.listeners"},
 		},
 		"not where the status has no address": {
-			edits: []func(*apiv1.Kafka){func(k *apiv1.Kafka) { k.Status.Listeners[0].BootstrapServers = "" }}, waits: ReasonNoListenerStatus,
+			edits: []func(*apiv1.Kafka){func(k *apiv1.Kafka) { k.Status.Listeners[0].BootstrapServers = "" }}, waits: ReasonTopicsAwaitKafka,
 		},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -35,10 +35,10 @@ func listenerOf(k *apiv1.Kafka) (listener apiv1.KafkaListener, status apiv1.List
 		}
 	}
 	if len(fit) > 0 {
-		return listener, status, &BlockedError{Reason: ReasonNoListenerStatus, Temporary: true, Message: fmt.Sprintf(
+		return listener, status, &BlockedError{Reason: ReasonTopicsAwaitKafka, Temporary: true, Message: fmt.Sprintf(
 			"status.listeners has no address of the listener %s yet: the topics wait until the operator that runs this Kafka adds it", fit[0].Name)}
 	}
-	return listener, status, &BlockedError{Reason: ReasonNoListener, Message: noListener(named, login, names)}
+	return listener, status, &BlockedError{Reason: ReasonTopicsListenerMissing, Message: noListener(named, login, names)}
 }
 
 // noListener says which listener is missing, and which exist.

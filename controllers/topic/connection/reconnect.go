@@ -95,7 +95,7 @@ func (c *Connection) check(ctx context.Context) error {
 	c.owner.Connected()
 	ctrl.LoggerFrom(ctx).Info("Connected to Kafka", "bootstrapServers", cluster.BootstrapServers, "clusterID", id, "reconnected", had)
 	if had && !same {
-		c.pool.Recorder.Eventf(cluster.Reference(), nil, corev1.EventTypeNormal, ReasonCredentialsChanged, "Reconcile",
+		c.pool.Recorder.Eventf(cluster.Reference(), nil, corev1.EventTypeNormal, ReasonTopicsCredentialsChanged, "Reconcile",
 			"The topics of the Kafka cluster %s are reconciled with its new settings and credentials", c.ID)
 	}
 	return nil
@@ -105,7 +105,7 @@ func (c *Connection) check(ctx context.Context) error {
 func (c *Connection) connect(ctx context.Context, cluster Cluster) (id string, err error) {
 	clients, err := c.pool.Dial(cluster)
 	if err != nil {
-		return "", &BlockedError{Reason: ReasonBadSettings, Message: "the Kafka client cannot be set up: check the cluster's settings: " + err.Error()}
+		return "", &BlockedError{Reason: ReasonTopicsSettingsInvalid, Message: "the Kafka client cannot be set up: check the cluster's settings: " + err.Error()}
 	}
 	id, err = clients.Admin.ClusterID(ctx)
 	if err == nil {

@@ -38,7 +38,7 @@ func TestSecretThatIsMissingAgainIsReportedAgain(t *testing.T) {
 			}
 		}
 	}
-	if got := e.CountEvents(ReasonNoSecret); got != 2 {
+	if got := e.CountEvents(ReasonTopicsCredentialsMissing); got != 2 {
 		t.Errorf("events: %q, want the missing Secret once each time", e.Events)
 	}
 }

@@ -26,23 +26,23 @@ type adoption struct {
 
 // decideOwners decides whether resources manage the observed topics. One that does not will try to
 // adopt its topic.
-func (p *pass) decideOwners(context.Context) {
-	for _, w := range p.works {
+func (r *reconciliation) decideOwners(context.Context) {
+	for _, w := range r.works {
 		if w.observed != nil {
-			p.decideOwnership(w)
+			r.decideOwnership(w)
 		}
 	}
 }
 
-func (p *pass) decideOwnership(w *work) {
+func (r *reconciliation) decideOwnership(w *work) {
 	w.managed = w.managedBefore(w.observed.ID)
 	w.noteRecreated(false)
 	if !w.managed {
 		// What became of earlier writes says nothing about this topic.
-		maps.DeleteFunc(w.memory.Writes, func(_ string, write topicplan.Write) bool { return !write.Unsettled(p.now) })
+		maps.DeleteFunc(w.memory.Writes, func(_ string, write topicplan.Write) bool { return !write.Unsettled(r.now) })
 	}
 	// In topic-only mode a takeover resets what is not named, as Strimzi does.
-	if topicplan.LostListing(w.topic) || !w.managed && !p.config.TopicOnly {
+	if topicplan.LostListing(w.topic) || !w.managed && !r.config.TopicOnly {
 		w.adoption.listing = w.desired.Keep(w.observed, topicplan.ListFor(w.topic))
 	}
 }
@@ -71,9 +71,9 @@ func (w *work) takesOver() bool {
 
 // checkTakeovers finds out whether Kafka would accept the changes of the resources that want an
 // existing topic. A resource that does not fit probably means another topic.
-func (p *pass) checkTakeovers(ctx context.Context) {
-	for _, w := range p.planned(func(w *work) bool { return w.takesOver() && w.replicas.Start }) {
-		if brokers, known := p.registeredBrokers(ctx); known && int(w.desired.Replicas) > brokers {
+func (r *reconciliation) checkTakeovers(ctx context.Context) {
+	for _, w := range r.planned(func(w *work) bool { return w.takesOver() && w.replicas.Start }) {
+		if brokers, known := r.registeredBrokers(ctx); known && int(w.desired.Replicas) > brokers {
 			w.faults.replicas = &topicplan.Problem{Reason: apiv1.ReasonKafkaError, Message: fmt.Sprintf(
 				"spec.replicas: %d replicas need as many brokers, and Kafka has %d. Lower the number, or add brokers", w.desired.Replicas, brokers)}
 		}
@@ -81,29 +81,29 @@ func (p *pass) checkTakeovers(ctx context.Context) {
 	// If Kafka refuses all options together, it may still accept those that are required.
 	all := func(w *work) []topicplan.ConfigOp { return w.plan.Ops }
 	required := func(w *work) []topicplan.ConfigOp { return w.plan.Required(w.plan.Ops) }
-	refusals := p.validateOptions(ctx, p.planned(func(w *work) bool { return w.takesOver() && len(w.plan.Ops) > 0 }), all)
-	again := p.planned(func(w *work) bool {
+	refusals := r.validateOptions(ctx, r.planned(func(w *work) bool { return w.takesOver() && len(w.plan.Ops) > 0 }), all)
+	again := r.planned(func(w *work) bool {
 		return refusals[w] != nil && !errors.Is(refusals[w], kafka.ErrAuthorization) && len(required(w)) < len(all(w))
 	})
 	for _, w := range again {
 		delete(refusals, w)
 	}
 	again = slices.DeleteFunc(again, func(w *work) bool { return len(required(w)) == 0 })
-	maps.Copy(refusals, p.validateOptions(ctx, again, required))
+	maps.Copy(refusals, r.validateOptions(ctx, again, required))
 	for w, err := range refusals {
 		w.faults.config = append(w.faults.config, configProblem(all(w), nil, err))
 	}
-	p.grow(ctx, p.planned(func(w *work) bool { return w.takesOver() && w.plan.GrowTo > 0 }), p.kafka.ValidatePartitions)
+	r.grow(ctx, r.planned(func(w *work) bool { return w.takesOver() && w.plan.GrowTo > 0 }), r.kafka.ValidatePartitions)
 }
 
 // validateOptions returns Kafka's refusals. Works without an answer are postponed.
-func (p *pass) validateOptions(ctx context.Context, works []*work, opsOf func(*work) []topicplan.ConfigOp) map[*work]error {
+func (r *reconciliation) validateOptions(ctx context.Context, works []*work, opsOf func(*work) []topicplan.ConfigOp) map[*work]error {
 	refusals := map[*work]error{}
 	if len(works) == 0 {
 		return refusals
 	}
-	answers, err := p.kafka.ValidateTopicConfigs(ctx, optionChanges(works, opsOf))
-	answers, ok := p.answers(ctx, works, "configuring", answers, err)
+	answers, err := r.kafka.ValidateTopicConfigs(ctx, optionChanges(works, opsOf))
+	answers, ok := r.answers(ctx, works, "configuring", answers, err)
 	for _, w := range works {
 		switch err := answers[w.name]; {
 		case !ok, err == nil:
@@ -119,11 +119,11 @@ func (p *pass) validateOptions(ctx context.Context, works []*work, opsOf func(*w
 // adopt makes resources manage topics that existed before. One write adds the finalizer and lists
 // the options that are left alone. Until the topic is in the status, too, each batch starts the
 // adoption again, and removes nothing.
-func (p *pass) adopt(ctx context.Context) {
+func (r *reconciliation) adopt(ctx context.Context) {
 	var adopts, written []*work
 	patches := map[*work]map[string]any{}
-	for _, w := range p.planned(func(w *work) bool { return w.takesOver() || w.managed && len(w.adoption.listing.Options) > 0 }) {
-		patch, problem := p.adoptionPatch(w)
+	for _, w := range r.planned(func(w *work) bool { return w.takesOver() || w.managed && len(w.adoption.listing.Options) > 0 }) {
+		patch, problem := r.adoptionPatch(w)
 		if problem != nil {
 			w.faults.config = append(w.faults.config, *problem)
 			continue
@@ -134,23 +134,23 @@ func (p *pass) adopt(ctx context.Context) {
 			written = append(written, w)
 		}
 	}
-	p.patchAll(ctx, written, metrics.WriteFinalizer, func(w *work) (map[string]any, bool) { return patches[w], false })
+	r.patchAll(ctx, written, metrics.WriteFinalizer, func(w *work) (map[string]any, bool) { return patches[w], false })
 	for _, w := range adopts {
 		switch listing := w.adoption.listing; {
 		case w.next.done:
 		case w.managed:
-			p.log(ctx, w, "Listed options that are left alone", "annotation", listing.Annotation, "options", listing.Options)
+			r.log(ctx, w, "Listed options that are left alone", "annotation", listing.Annotation, "options", listing.Options)
 		default:
 			w.managed, w.adoption.done = true, true
-			p.log(ctx, w, "Adopted an existing topic", "topicID", w.observed.ID, "optionsLeftAlone", listing.Options, "optionsChanged", w.plan.Ops)
+			r.log(ctx, w, "Adopted an existing topic", "topicID", w.observed.ID, "optionsLeftAlone", listing.Options, "optionsChanged", w.plan.Ops)
 		}
 	}
 }
 
 // adoptionPatch returns nil if there is nothing to write.
-func (p *pass) adoptionPatch(w *work) (map[string]any, *topicplan.Problem) {
+func (r *reconciliation) adoptionPatch(w *work) (map[string]any, *topicplan.Problem) {
 	finalizers := w.topic.Finalizers
-	if p.config.UseFinalizers && !hasFinalizer(w.topic) {
+	if r.config.UseFinalizers && !hasFinalizer(w.topic) {
 		finalizers = append(slices.Clone(finalizers), apiv1.FinalizerTopic)
 	}
 	patch := finalizerPatch(w.topic, finalizers)
@@ -168,40 +168,40 @@ func (p *pass) adoptionPatch(w *work) (map[string]any, *topicplan.Problem) {
 
 // recordTakeovers writes adopted topics to the statuses before they are changed. The write fails if
 // the resource has changed meanwhile, and then the topic stays as it is.
-func (p *pass) recordTakeovers(ctx context.Context) {
-	works := p.changes(func(w *work) bool {
+func (r *reconciliation) recordTakeovers(ctx context.Context) {
+	works := r.changes(func(w *work) bool {
 		return w.adoption.done && (len(w.plan.Ops) > 0 || w.plan.GrowTo > 0 || w.replicas.Start)
 	})
 	for _, w := range works {
-		p.reportRecreated(ctx, w)
+		r.reportRecreated(ctx, w)
 	}
-	p.patchAll(ctx, works, metrics.WriteStatus, func(w *work) (map[string]any, bool) {
-		return statusPatch(w.topic, topicplan.TakeoverStatus(w.topic, p.observation(w), w.plan.Warnings, p.now), p.kept), true
+	r.patchAll(ctx, works, metrics.WriteStatus, func(w *work) (map[string]any, bool) {
+		return statusPatch(w.topic, topicplan.TakeoverStatus(w.topic, r.observation(w), w.plan.Warnings, r.now), r.kept), true
 	})
 }
 
 // reportRecreated reports a new topic once: the status of a resource that cannot take it over keeps
 // the old ID.
-func (p *pass) reportRecreated(ctx context.Context, w *work) {
+func (r *reconciliation) reportRecreated(ctx context.Context, w *work) {
 	if w.recreated == nil || !w.plan.Create && topicplan.Warned(w.topic, *w.recreated) {
 		return
 	}
-	p.log(ctx, w, "The topic of a resource was deleted with its records, and was created again", "topicID", w.topic.Status.TopicID, "newTopicID", w.observed.ID)
-	p.config.Recorder.Eventf(w.topic, nil, corev1.EventTypeWarning, apiv1.ReasonTopicRecreated, "Reconcile", "%s", w.recreated.Message)
+	r.log(ctx, w, "The topic of a resource was deleted with its records, and was created again", "topicID", w.topic.Status.TopicID, "newTopicID", w.observed.ID)
+	r.config.Recorder.Eventf(w.topic, nil, corev1.EventTypeWarning, apiv1.ReasonTopicRecreated, "Reconcile", "%s", w.recreated.Message)
 }
 
 // recordManagers records which resource manages which topic. A resource that could not
 // adopt a topic is no longer its heir.
-func (p *pass) recordManagers(context.Context) {
-	for _, w := range p.works {
+func (r *reconciliation) recordManagers(context.Context) {
+	for _, w := range r.works {
 		switch {
 		case w.adoption.done && !topicplan.Manages(w.topic, w.observed.ID):
 			// An adoption is not over until the topic is in the status. With a record, the deletion of
 			// the resource would delete the topic.
 		case w.managed:
-			p.index.SetManager(w.name, index.Manager{UID: w.topic.UID, TopicID: w.observed.ID}, w.topic)
+			r.index.SetManager(w.name, index.Manager{UID: w.topic.UID, TopicID: w.observed.ID}, w.topic)
 		case w.observed != nil && w.failed:
-			p.index.RemoveManager(w.name, w.topic.UID)
+			r.index.RemoveManager(w.name, w.topic.UID)
 		}
 	}
 }

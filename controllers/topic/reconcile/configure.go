@@ -14,20 +14,20 @@ import (
 
 // configureTopics sets and deletes options: with one call, and with more for the topics whose changes
 // Kafka refuses together.
-func (p *pass) configureTopics(ctx context.Context) {
-	works := p.changes(func(w *work) bool { return len(w.plan.Ops) > 0 })
+func (r *reconciliation) configureTopics(ctx context.Context) {
+	works := r.changes(func(w *work) bool { return len(w.plan.Ops) > 0 })
 	alterations := make(map[*work]*topicplan.Alteration, len(works))
 	for _, w := range works {
 		alterations[w] = topicplan.NewAlteration(&w.plan, w.observed)
 	}
 	for len(works) > 0 {
-		answers, err := p.kafka.AlterTopicConfigs(ctx, optionChanges(works, func(w *work) []topicplan.ConfigOp { return alterations[w].Next() }))
-		answers, ok := p.answers(ctx, works, "configuring", answers, err)
+		answers, err := r.kafka.AlterTopicConfigs(ctx, optionChanges(works, func(w *work) []topicplan.ConfigOp { return alterations[w].Next() }))
+		answers, ok := r.answers(ctx, works, "configuring", answers, err)
 		if !ok {
 			return
 		}
 		works = slices.DeleteFunc(works, func(w *work) bool {
-			return !p.takeAlteration(ctx, w, alterations[w], answers[w.name])
+			return !r.takeAlteration(ctx, w, alterations[w], answers[w.name])
 		})
 	}
 }
@@ -45,15 +45,15 @@ func optionChanges(works []*work, opsOf func(*work) []topicplan.ConfigOp) []kafk
 }
 
 // takeAlteration reports whether more has to be sent.
-func (p *pass) takeAlteration(ctx context.Context, w *work, a *topicplan.Alteration, err error) bool {
+func (r *reconciliation) takeAlteration(ctx context.Context, w *work, a *topicplan.Alteration, err error) bool {
 	ops, denied := a.Next(), errors.Is(err, kafka.ErrAuthorization)
 	switch {
 	case err == nil:
-		p.log(ctx, w, "Changed options", "options", ops)
+		r.log(ctx, w, "Changed options", "options", ops)
 		for _, op := range ops {
-			w.memory.Wrote(op, p.config.Clock.Now())
+			w.memory.Wrote(op, r.config.Clock.Now())
 		}
-		p.remember(w)
+		r.remember(w)
 		// Kafka may have changed the values: check whether they were applied.
 		w.next.after = topicplan.SettleTime
 		a.Accepted()
@@ -61,8 +61,8 @@ func (p *pass) takeAlteration(ctx context.Context, w *work, a *topicplan.Alterat
 		w.postpone(err)
 		return false
 	case !denied && !errors.Is(err, kafka.ErrUnsupportedVersion) && a.Split():
-	case !denied && a.Tolerate(&w.memory, p.config.Clock.Now()):
-		p.log(ctx, w, "Kafka refuses to change options", "options", ops, "error", err.Error())
+	case !denied && a.Tolerate(&w.memory, r.config.Clock.Now()):
+		r.log(ctx, w, "Kafka refuses to change options", "options", ops, "error", err.Error())
 	default:
 		w.faults.config = append(w.faults.config, configProblem(ops, a.Refused(), err))
 	}
@@ -89,16 +89,16 @@ func configProblem(ops, held []topicplan.ConfigOp, err error) topicplan.Problem 
 // keepDefaults sets options that topics have only as the cluster's defaults. Nothing depends on it at
 // the moment, so it delays nothing, and no status mentions it. Some Kafka services refuse it: options
 // are set one at a time, so that it is known which one was refused.
-func (p *pass) keepDefaults(ctx context.Context) {
-	if p.unreachable {
+func (r *reconciliation) keepDefaults(ctx context.Context) {
+	if r.unreachable {
 		return
 	}
 	var works []*work
-	for _, w := range p.in(topicplan.Reconcile) {
+	for _, w := range r.in(topicplan.Reconcile) {
 		if !w.managed || !topicplan.Manages(w.topic, w.observed.ID) {
 			continue
 		}
-		i := slices.IndexFunc(w.plan.Defaults, func(op topicplan.ConfigOp) bool { return p.recent.mayKeepDefault(op.Name, p.now) })
+		i := slices.IndexFunc(w.plan.Defaults, func(op topicplan.ConfigOp) bool { return r.recent.mayKeepDefault(op.Name, r.now) })
 		if i >= 0 {
 			w.plan.Defaults = w.plan.Defaults[i : i+1]
 			works = append(works, w)
@@ -107,25 +107,25 @@ func (p *pass) keepDefaults(ctx context.Context) {
 	if len(works) == 0 {
 		return
 	}
-	answers, failed := p.kafka.AlterTopicConfigs(ctx, optionChanges(works, func(w *work) []topicplan.ConfigOp { return w.plan.Defaults }))
-	p.heart.Beat()
+	answers, failed := r.kafka.AlterTopicConfigs(ctx, optionChanges(works, func(w *work) []topicplan.ConfigOp { return w.plan.Defaults }))
+	r.heart.Beat()
 	logged := false
 	for _, w := range works {
 		op, err := w.plan.Defaults[0], cmp.Or(failed, answers[w.name])
 		switch {
 		case err == nil:
-			p.recent.keepsDefault(op.Name)
-			p.log(ctx, w, "Set an option that the topic had as the cluster's default", "option", op.Name, "value", op.Value)
+			r.recent.keepsDefault(op.Name)
+			r.log(ctx, w, "Set an option that the topic had as the cluster's default", "option", op.Name, "value", op.Value)
 		case kafka.IsRetriable(err), errors.Is(err, kafka.ErrUnknownTopic):
 			continue
 		case !logged:
 			logged = true
-			p.log(ctx, w, "Kafka refuses to set an option that the topic has as the cluster's default", "option", op.Name, "error", err.Error())
+			r.log(ctx, w, "Kafka refuses to set an option that the topic has as the cluster's default", "option", op.Name, "error", err.Error())
 		}
 		// What it leaves is known: the same value.
 		w.memory.Record(op.Name, topicplan.Write{
-			Value: op.Value, At: p.now, Refused: err != nil, Checked: true, Left: w.observed.Options[op.Name].Value,
+			Value: op.Value, At: r.now, Refused: err != nil, Checked: true, Left: w.observed.Options[op.Name].Value,
 		})
-		p.remember(w)
+		r.remember(w)
 	}
 }

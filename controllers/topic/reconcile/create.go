@@ -11,8 +11,8 @@ import (
 )
 
 // createTopics creates missing topics. Kafka's answer describes them.
-func (p *pass) createTopics(ctx context.Context) {
-	works, topics := p.planned(func(w *work) bool { return w.plan.Create }), []kafka.NewTopic(nil)
+func (r *reconciliation) createTopics(ctx context.Context) {
+	works, topics := r.planned(func(w *work) bool { return w.plan.Create }), []kafka.NewTopic(nil)
 	for _, w := range works {
 		topics = append(topics, kafka.NewTopic{
 			Name: w.name, Partitions: w.desired.Partitions, ReplicationFactor: w.desired.Replicas, Config: w.desired.AtCreation(),
@@ -21,20 +21,20 @@ func (p *pass) createTopics(ctx context.Context) {
 	if len(works) == 0 {
 		return
 	}
-	answers, err := p.kafka.CreateTopics(ctx, topics)
+	answers, err := r.kafka.CreateTopics(ctx, topics)
 	answers, err = perTopic(works, answers, err, func(err error) kafka.CreatedTopic { return kafka.CreatedTopic{Err: err} })
-	if !p.changed(ctx, works, "creating", err) {
+	if !r.changed(ctx, works, "creating", err) {
 		return
 	}
 	for _, w := range works {
-		p.takeCreation(ctx, w, answers[w.name])
+		r.takeCreation(ctx, w, answers[w.name])
 	}
 }
 
-func (p *pass) takeCreation(ctx context.Context, w *work, created kafka.CreatedTopic) {
+func (r *reconciliation) takeCreation(ctx context.Context, w *work, created kafka.CreatedTopic) {
 	switch err := created.Err; {
 	case err == nil:
-		p.log(ctx, w, "Created a topic", "partitions", created.Partitions, "replicas", created.ReplicationFactor)
+		r.log(ctx, w, "Created a topic", "partitions", created.Partitions, "replicas", created.ReplicationFactor)
 		// Kafka omits the numbers for a principal that may not describe the options of the
 		// topic (KIP-525).
 		partitions := max(created.Partitions, w.desired.Partitions, 0)
@@ -48,43 +48,43 @@ func (p *pass) takeCreation(ctx context.Context, w *work, created kafka.CreatedT
 		// Options that the resource did not ask for are the service's own.
 		w.adoption.listing = w.desired.Keep(w.observed, apiv1.AnnotationKeptConfig)
 		w.plan.Warnings = topicplan.CreatedWarnings(w.desired, w.observed)
-		w.memory = topicplan.Memory{At: p.config.Clock.Now(), ID: created.ID, Partitions: partitions}
-		p.remember(w)
+		w.memory = topicplan.Memory{At: r.config.Clock.Now(), ID: created.ID, Partitions: partitions}
+		r.remember(w)
 	case errors.Is(err, kafka.ErrTopicExists):
 		// Somebody else was faster, or an earlier answer was lost: describe the topic. With
 		// ZooKeeper it may also be waiting for its deletion, which only the message says.
-		w.memory = topicplan.Memory{At: p.config.Clock.Now(), Exists: err.Error()}
-		p.remember(w)
+		w.memory = topicplan.Memory{At: r.config.Clock.Now(), Exists: err.Error()}
+		r.remember(w)
 		w.finish("the topic already exists")
 		w.next.unanswered = true
-	case kafka.IsRetriable(err), p.factorMayFitSoon(ctx, w, err):
+	case kafka.IsRetriable(err), r.factorMayFitSoon(ctx, w, err):
 		w.postpone(err)
 	default:
-		w.faults.topic = p.refusal(ctx, w, err)
+		w.faults.topic = r.refusal(ctx, w, err)
 	}
 }
 
 // claimCreated makes a resource manage the topic that was created for it, even if its topic name
 // was changed before the first one was in the status: otherwise nobody would manage the topic.
-func (p *pass) claimCreated(ctx context.Context) {
+func (r *reconciliation) claimCreated(ctx context.Context) {
 	var works []*work
-	for _, w := range p.works {
+	for _, w := range r.works {
 		if !w.conflict || !w.plan.Create || w.observed == nil {
 			continue
 		}
-		now, err := p.read(ctx, w.key())
-		p.heart.Beat()
+		now, err := r.read(ctx, w.key())
+		r.heart.Beat()
 		if err != nil {
 			continue
 		}
 		// A resource that also moved to another Kafka cluster starts again there.
-		if now.UID == w.topic.UID && p.cluster.Serves(now.Namespace, now.Labels[apiv1.LabelCluster]) &&
+		if now.UID == w.topic.UID && r.cluster.Serves(now.Namespace, now.Labels[apiv1.LabelCluster]) &&
 			now.ClaimedName() != w.name && now.Status.TopicName == "" {
 			w.topic = now
 			works = append(works, w)
 		}
 	}
-	p.patchAll(ctx, works, metrics.WriteStatus, func(w *work) (map[string]any, bool) {
+	r.patchAll(ctx, works, metrics.WriteStatus, func(w *work) (map[string]any, bool) {
 		return map[string]any{
 			"metadata": map[string]any{"resourceVersion": w.topic.ResourceVersion},
 			"status":   map[string]any{"topicName": w.name, "topicId": orNull(w.observed.ID)},

@@ -21,9 +21,9 @@ import (
 const disabledWait = 10 * time.Minute
 
 // deletions are the works whose topics still have to be deleted.
-func (p *pass) deletions() []*work {
+func (r *reconciliation) deletions() []*work {
 	var list []*work
-	for _, w := range p.in(topicplan.Delete) {
+	for _, w := range r.in(topicplan.Delete) {
 		if !w.released {
 			list = append(list, w)
 		}
@@ -34,26 +34,26 @@ func (p *pass) deletions() []*work {
 // confirmDeletions asks the API server about resources whose deletion was not observed, because the
 // watch was interrupted. The topic of a resource that exists is kept. If there is now another
 // resource with the same name, it takes over the topic.
-func (p *pass) confirmDeletions(ctx context.Context) {
+func (r *reconciliation) confirmDeletions(ctx context.Context) {
 	var unconfirmed []*work
-	for _, w := range p.deletions() {
+	for _, w := range r.deletions() {
 		if w.unconfirmed {
 			unconfirmed = append(unconfirmed, w)
 		}
 	}
 	workqueue.ParallelizeUntil(ctx, concurrency, len(unconfirmed), func(i int) {
 		w := unconfirmed[i]
-		_, err := readMetadata(ctx, p.config.Live, apiv1.GroupVersion.WithKind(apiv1.KindKafkaTopic), w.key())
-		p.heart.Beat()
+		_, err := readMetadata(ctx, r.config.Live, apiv1.GroupVersion.WithKind(apiv1.KindKafkaTopic), w.key())
+		r.heart.Beat()
 		switch {
 		case apierrors.IsNotFound(err):
 			w.unconfirmed = false
-			p.index.Confirm(w.key(), w.topic.UID)
+			r.index.Confirm(w.key(), w.topic.UID)
 		case err != nil:
 			ctrl.LoggerFrom(ctx).Error(err, "Failed to read whether a resource was deleted: trying again", "kafkaTopic", w.key().String())
 			w.retry(fmt.Sprintf("reading whether it was deleted: %v", err), 0)
 		default:
-			p.log(ctx, w, "Keeping a topic: its resource was reported as deleted but exists")
+			r.log(ctx, w, "Keeping a topic: its resource was reported as deleted but exists")
 			w.finish("it exists")
 		}
 	})
@@ -66,9 +66,9 @@ func (p *pass) confirmDeletions(ctx context.Context) {
 
 // deleteTopics deletes the topics that the deleted resources managed, by ID. Another topic may have
 // the name by now, created by somebody else or in another Kafka cluster, and must be kept.
-func (p *pass) deleteTopics(ctx context.Context) {
-	works := p.deletions()
-	if p.unreachable {
+func (r *reconciliation) deleteTopics(ctx context.Context) {
+	works := r.deletions()
+	if r.unreachable {
 		requeueUnanswered(works, "kafka does not answer")
 		return
 	}
@@ -79,30 +79,30 @@ func (p *pass) deleteTopics(ctx context.Context) {
 	for i, w := range works {
 		topics[i] = kafka.TopicDeletion{Name: w.name, ID: w.managedID()}
 	}
-	answers, err := p.kafka.DeleteTopics(ctx, topics)
-	answers, ok := p.answers(ctx, works, "deleting", answers, err)
+	answers, err := r.kafka.DeleteTopics(ctx, topics)
+	answers, ok := r.answers(ctx, works, "deleting", answers, err)
 	if !ok {
 		return
 	}
 	for _, w := range works {
-		p.takeDeletion(ctx, w, answers[w.name])
+		r.takeDeletion(ctx, w, answers[w.name])
 	}
 }
 
-func (p *pass) takeDeletion(ctx context.Context, w *work, err error) {
+func (r *reconciliation) takeDeletion(ctx context.Context, w *work, err error) {
 	switch {
 	case err == nil:
-		p.log(ctx, w, "Deleted a topic")
-		w.memory = topicplan.Memory{At: p.config.Clock.Now(), Deleted: true, ID: w.managedID()}
-		p.remember(w)
+		r.log(ctx, w, "Deleted a topic")
+		w.memory = topicplan.Memory{At: r.config.Clock.Now(), Deleted: true, ID: w.managedID()}
+		r.remember(w)
 		w.released = true
 	case errors.Is(err, kafka.ErrUnknownTopic):
 		w.released = true
 	case errors.Is(err, kafka.ErrUnknownTopicID):
-		p.log(ctx, w, "The topic was deleted before its resource", "topicID", w.managedID())
-		p.config.Recorder.Eventf(w.topic, nil, corev1.EventTypeNormal, "TopicGone", "Reconcile",
+		r.log(ctx, w, "The topic was deleted before its resource", "topicID", w.managedID())
+		r.config.Recorder.Eventf(w.topic, nil, corev1.EventTypeNormal, "TopicGone", "Reconcile",
 			"The topic %s with the ID %s was deleted already. If there is another topic of that name in %s, it is kept",
-			w.name, w.managedID(), p.cluster.ID())
+			w.name, w.managedID(), r.cluster.ID())
 		w.released = true
 	case kafka.IsRetriable(err):
 		if w.deleted {
@@ -110,16 +110,16 @@ func (p *pass) takeDeletion(ctx context.Context, w *work, err error) {
 		}
 		w.await(err.Error(), kafka.Wait(err))
 	default:
-		p.refuseDeletion(ctx, w, err)
+		r.refuseDeletion(ctx, w, err)
 	}
 }
 
 // refuseDeletion reports that Kafka refuses to delete a topic: in the status or, if the resource no
 // longer exists, in an Event. It is tried again in the next resync, or later if the settings of the
 // brokers have to change first.
-func (p *pass) refuseDeletion(ctx context.Context, w *work, err error) {
+func (r *reconciliation) refuseDeletion(ctx context.Context, w *work, err error) {
 	w.failed = true
-	problem, wait := kafkaProblem(err), p.config.ResyncInterval
+	problem, wait := kafkaProblem(err), r.config.ResyncInterval
 	if disabled := errors.Is(err, kafka.ErrTopicDeletionDisabled); disabled {
 		wait = disabledWait
 		problem.Message += ". Set delete.topic.enable=true on the brokers"
@@ -131,12 +131,12 @@ func (p *pass) refuseDeletion(ctx context.Context, w *work, err error) {
 	}
 	w.finish(err.Error())
 	if !w.deleted {
-		s := topicplan.RefusedStatus(w.topic, *problem, p.now)
+		s := topicplan.RefusedStatus(w.topic, *problem, r.now)
 		w.status = &s
 		return
 	}
 	w.next.after = wait
-	p.config.ReportNotDeleted(ctx, w.topic, p.cluster.ID(), problem.Message)
+	r.config.ReportNotDeleted(ctx, w.topic, r.cluster.ID(), problem.Message)
 }
 
 // ReportNotDeleted reports that the topic of a deleted resource could not be deleted yet.

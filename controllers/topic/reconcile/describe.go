@@ -13,17 +13,17 @@ import (
 
 // describeTopics reads the topics and then the options of those that exist: two calls for the whole
 // batch.
-func (p *pass) describeTopics(ctx context.Context) {
-	works := p.in(topicplan.Reconcile)
-	if p.unreachable {
+func (r *reconciliation) describeTopics(ctx context.Context) {
+	works := r.in(topicplan.Reconcile)
+	if r.unreachable {
 		requeueUnanswered(works, "kafka does not answer")
 		return
 	}
 	if len(works) == 0 {
 		return
 	}
-	topics, err := p.kafka.DescribeTopics(ctx, names(works))
-	if !p.described(ctx, works, err) {
+	topics, err := r.kafka.DescribeTopics(ctx, names(works))
+	if !r.described(ctx, works, err) {
 		return
 	}
 	var existing []*work
@@ -35,9 +35,9 @@ func (p *pass) describeTopics(ctx context.Context) {
 	if len(existing) == 0 {
 		return
 	}
-	configs, err := p.kafka.DescribeTopicConfigs(ctx, names(existing), optionsToDescribe(existing)...)
+	configs, err := r.kafka.DescribeTopicConfigs(ctx, names(existing), optionsToDescribe(existing)...)
 	configs, err = perTopic(existing, configs, err, func(err error) kafka.TopicConfig { return kafka.TopicConfig{Err: err} })
-	if !p.described(ctx, works, err) {
+	if !r.described(ctx, works, err) {
 		return
 	}
 	for _, w := range existing {

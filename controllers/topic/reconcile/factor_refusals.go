@@ -58,12 +58,12 @@ func (r *factorRefusals) lasting(f refusedFactor, now time.Time) bool {
 // refusal is the problem to report if Kafka refused to create a topic or partitions. A replication
 // factor that is too high for the brokers that accept new replicas may fit after a scale-down: it
 // is tried again.
-func (p *pass) refusal(ctx context.Context, w *work, err error) *topicplan.Problem {
+func (r *reconciliation) refusal(ctx context.Context, w *work, err error) *topicplan.Problem {
 	problem := kafkaProblem(err)
 	if !errors.Is(err, kafka.ErrInvalidReplicationFactor) {
 		return problem
 	}
-	if why := p.shortageOfBrokers(ctx); why != "" {
+	if why := r.shortageOfBrokers(ctx); why != "" {
 		problem.Message += ". " + why
 		w.next.later = true
 	}
@@ -72,8 +72,8 @@ func (p *pass) refusal(ctx context.Context, w *work, err error) *topicplan.Probl
 
 // factorMayFitSoon reports whether Kafka refused a replication factor that does not have to be
 // reported yet: enough brokers are registered for it, or their number is not known.
-func (p *pass) factorMayFitSoon(ctx context.Context, w *work, err error) bool {
-	if !errors.Is(err, kafka.ErrInvalidReplicationFactor) || p.shortageOfBrokers(ctx) != "" || reportedNotReady(w.topic) {
+func (r *reconciliation) factorMayFitSoon(ctx context.Context, w *work, err error) bool {
+	if !errors.Is(err, kafka.ErrInvalidReplicationFactor) || r.shortageOfBrokers(ctx) != "" || reportedNotReady(w.topic) {
 		return false // what is missing is known, or was reported
 	}
 	factor := w.desired.Replicas
@@ -82,50 +82,50 @@ func (p *pass) factorMayFitSoon(ctx context.Context, w *work, err error) bool {
 			factor = max(factor, n)
 		}
 	}
-	if brokers, known := p.registeredBrokers(ctx); known && int(factor) > brokers {
+	if brokers, known := r.registeredBrokers(ctx); known && int(factor) > brokers {
 		return false
 	}
-	return !p.refusals.lasting(refusedFactor{w.name, w.topic.Generation}, p.now)
+	return !r.refusals.lasting(refusedFactor{w.name, w.topic.Generation}, r.now)
 }
 
 // registeredBrokers counts the registered brokers, whether they run or not. It asks once per batch.
-func (p *pass) registeredBrokers(ctx context.Context) (n int, known bool) {
-	if p.registration == nil {
-		r, err := p.kafka.DescribeCluster(ctx)
+func (r *reconciliation) registeredBrokers(ctx context.Context) (n int, known bool) {
+	if r.registration == nil {
+		registration, err := r.kafka.DescribeCluster(ctx)
 		if err != nil {
 			ctrl.LoggerFrom(ctx).V(1).Info("Failed to count the brokers after a replication factor was refused", "error", err.Error())
 		}
-		p.registration = &observed.Registration{}
+		r.registration = &observed.Registration{}
 		if err == nil {
-			p.registration = &r
+			r.registration = &registration
 		}
 	}
-	return len(p.registration.Brokers), len(p.registration.Brokers) > 0
+	return len(r.registration.Brokers), len(r.registration.Brokers) > 0
 }
 
 // shortageOfBrokers says which brokers of the cluster accept no new replicas; empty if none is
 // known. It asks once per batch.
-func (p *pass) shortageOfBrokers(ctx context.Context) string {
-	if p.shortage == nil {
+func (r *reconciliation) shortageOfBrokers(ctx context.Context) string {
+	if r.shortage == nil {
 		why := ""
-		if published, ok := p.facts(ctx); ok {
+		if published, ok := r.facts(ctx); ok {
 			why = shortageIn(published)
 		}
-		p.shortage = &why
+		r.shortage = &why
 	}
-	return *p.shortage
+	return *r.shortage
 }
 
 // facts are those that the cluster controller published about the cluster.
-func (p *pass) facts(ctx context.Context) (facts.Cluster, bool) {
-	if p.cluster.Kafka == nil {
+func (r *reconciliation) facts(ctx context.Context) (facts.Cluster, bool) {
+	if r.cluster.Kafka == nil {
 		return facts.Cluster{}, false
 	}
 	ctx, cancel := context.WithTimeout(ctx, connection.RequestTimeout)
 	defer cancel()
-	published, found, err := connection.PublishedFacts(ctx, p.config.Client, *p.cluster.Kafka)
+	published, found, err := connection.PublishedFacts(ctx, r.config.Client, *r.cluster.Kafka)
 	if err != nil {
-		ctrl.LoggerFrom(ctx).Error(err, "Failed to read which brokers accept no new replicas after a replication factor was refused", "kafka", p.cluster.Kafka.String())
+		ctrl.LoggerFrom(ctx).Error(err, "Failed to read which brokers accept no new replicas after a replication factor was refused", "kafka", r.cluster.Kafka.String())
 	}
 	return published, found
 }

@@ -13,19 +13,19 @@ import (
 // reportWaiting updates the statuses of resources that have waited for Kafka for UnreachableAfter,
 // although Kafka answers: they say what they wait for. Those that are ready at their generation
 // stay as they are, unless their topics are known to differ.
-func (p *pass) reportWaiting(context.Context) {
-	for _, w := range p.works {
+func (r *reconciliation) reportWaiting(context.Context) {
+	for _, w := range r.works {
 		if !w.next.awaitsKafka || w.deleted || len(w.problems()) > 0 || topicplan.ReadyNow(w.topic) && !w.differs() ||
-			p.queue.Failing(w.key()) < p.config.UnreachableAfter {
+			r.queue.Failing(w.key()) < r.config.UnreachableAfter {
 			continue
 		}
-		observed := topicplan.StatusInput{Notices: topicplan.Notices(w.topic, p.now)}
+		observed := topicplan.StatusInput{Notices: topicplan.Notices(w.topic, r.now)}
 		if w.described && w.plan.Stale == "" {
-			observed = p.observation(w)
+			observed = r.observation(w)
 		}
 		s := topicplan.ReadyStatus(w.topic, observed, []topicplan.Problem{{Reason: apiv1.ReasonKafkaError, Message: fmt.Sprintf(
 			"the Kafka cluster %s has not completed this request for more than %s, and Sluice tries again until it does: %s",
-			p.cluster.ID(), p.config.UnreachableAfter, w.next.why)}}, w.plan.Warnings, p.now)
+			r.cluster.ID(), r.config.UnreachableAfter, w.next.why)}}, w.plan.Warnings, r.now)
 		w.status = &s
 	}
 }
@@ -39,22 +39,22 @@ func (w *work) differs() bool {
 // MarkUnready writes the reason to the statuses of all resources of a cluster that wait for Kafka.
 // Those that are ready at their generation stay as they are, and so do invalid ones, which do not wait.
 func (r *Reconciler) MarkUnready(ctx context.Context, cluster connection.Cluster, heart *batch.Heartbeat, why string) {
-	p := r.newPass(r.index.All(), cluster, heart)
-	for _, w := range p.works {
-		if p.waits(w) && !topicplan.ReadyNow(w.topic) {
-			s := topicplan.RefusedStatus(w.topic, topicplan.Problem{Reason: apiv1.ReasonKafkaError, Message: why}, p.now)
+	c := r.newReconciliation(r.index.All(), cluster, heart)
+	for _, w := range c.works {
+		if c.waits(w) && !topicplan.ReadyNow(w.topic) {
+			s := topicplan.RefusedStatus(w.topic, topicplan.Problem{Reason: apiv1.ReasonKafkaError, Message: why}, c.now)
 			w.status = &s
 		}
 	}
-	p.writeStatuses(ctx)
+	c.writeStatuses(ctx)
 }
 
 // waits reports whether a resource needs Kafka.
-func (p *pass) waits(w *work) bool {
+func (r *reconciliation) waits(w *work) bool {
 	if w.decision.Action != topicplan.Reconcile {
 		return w.decision.Action == topicplan.Delete
 	}
-	_, problems := topicplan.DesiredOf(w.topic, p.alterable())
+	_, problems := topicplan.DesiredOf(w.topic, r.alterable())
 	return len(problems) == 0
 }
 

@@ -21,9 +21,9 @@ import (
 // Such a topic may belong to somebody else. It is deleted only if nothing was ever written to it
 // and its resource has no status yet, which would name the topic or a refusal. Otherwise it is
 // kept, and an Event says so.
-func (p *pass) keepUnprovenTopics(ctx context.Context) {
+func (r *reconciliation) keepUnprovenTopics(ctx context.Context) {
 	var works []*work
-	for _, w := range p.deletions() {
+	for _, w := range r.deletions() {
 		if !w.proven() {
 			works = append(works, w)
 		}
@@ -31,14 +31,14 @@ func (p *pass) keepUnprovenTopics(ctx context.Context) {
 	if len(works) == 0 {
 		return
 	}
-	topics, err := p.kafka.DescribeTopics(ctx, names(works))
-	if !p.described(ctx, works, err) {
+	topics, err := r.kafka.DescribeTopics(ctx, names(works))
+	if !r.described(ctx, works, err) {
 		return
 	}
 	var unclear []*work
 	partitions := map[string]int32{}
 	for _, w := range works {
-		if d := topics[w.name]; p.needsRecordCheck(ctx, w, d) {
+		if d := topics[w.name]; r.needsRecordCheck(ctx, w, d) {
 			w.manager.TopicID = d.ID // the topic that is checked is the one that is deleted
 			unclear, partitions[w.name] = append(unclear, w), int32(len(d.Partitions))
 		}
@@ -46,12 +46,12 @@ func (p *pass) keepUnprovenTopics(ctx context.Context) {
 	if len(unclear) == 0 {
 		return
 	}
-	written, err := p.kafka.Written(ctx, partitions)
-	if !p.described(ctx, unclear, err) {
+	written, err := r.kafka.Written(ctx, partitions)
+	if !r.described(ctx, unclear, err) {
 		return
 	}
 	for _, w := range unclear {
-		p.keepWritten(ctx, w, written[w.name])
+		r.keepWritten(ctx, w, written[w.name])
 	}
 }
 
@@ -62,67 +62,67 @@ func (w *work) proven() bool {
 
 // needsRecordCheck reports whether the topic is deleted only if it has no records. For all other
 // topics it decides.
-func (p *pass) needsRecordCheck(ctx context.Context, w *work, d kafka.TopicDescription) bool {
+func (r *reconciliation) needsRecordCheck(ctx context.Context, w *work, d kafka.TopicDescription) bool {
 	switch {
 	case errors.Is(d.Err, kafka.ErrUnknownTopic):
 		w.released = true // it was never created
 	case kafka.IsRetriable(d.Err):
 		w.await(d.Err.Error(), kafka.Wait(d.Err))
 	case d.Err != nil:
-		p.keepUnproven(ctx, w, d.Err.Error())
+		r.keepUnproven(ctx, w, d.Err.Error())
 	case d.ID == "" && w.topic.Status.TopicName != "":
 		// This Kafka has no topic IDs.
 	case len(w.topic.Status.Conditions) > 0:
-		p.keepUnproven(ctx, w, "its status names no topic")
+		r.keepUnproven(ctx, w, "its status names no topic")
 	default:
 		return true
 	}
 	return false
 }
 
-func (p *pass) keepWritten(ctx context.Context, w *work, written observed.Value[bool]) {
+func (r *reconciliation) keepWritten(ctx context.Context, w *work, written observed.Value[bool]) {
 	switch yes, known := written.Get(); {
 	case known && yes:
-		p.keepUnproven(ctx, w, "the topic has records, or had some")
+		r.keepUnproven(ctx, w, "the topic has records, or had some")
 	case known:
 	case kafka.IsRetriable(written.Err()):
 		w.await(written.Err().Error(), kafka.Wait(written.Err()))
 	default:
-		p.keepUnproven(ctx, w, fmt.Sprintf("it is not known whether the topic has records: %v", written.Err()))
+		r.keepUnproven(ctx, w, fmt.Sprintf("it is not known whether the topic has records: %v", written.Err()))
 	}
 }
 
-func (p *pass) keepUnproven(ctx context.Context, w *work, why string) {
+func (r *reconciliation) keepUnproven(ctx context.Context, w *work, why string) {
 	w.released = true
-	p.log(ctx, w, "Keeping a topic that its resource is not known to manage", "reason", why)
-	p.config.Recorder.Eventf(w.topic, nil, corev1.EventTypeWarning, "TopicKept", "Reconcile",
+	r.log(ctx, w, "Keeping a topic that its resource is not known to manage", "reason", why)
+	r.config.Recorder.Eventf(w.topic, nil, corev1.EventTypeWarning, "TopicKept", "Reconcile",
 		"The topic %s is kept, because this resource is not known to manage it (%s). If nobody needs it, delete it with Kafka's own tools", w.name, why)
 }
 
-func (p *pass) release(ctx context.Context, w *work) {
+func (r *reconciliation) release(ctx context.Context, w *work) {
 	w.released = true
 	if !w.decision.Keeps {
 		return
 	}
-	p.log(ctx, w, "Keeping the topic of a deleted resource", "reason", w.decision.Reason)
-	p.config.Recorder.Eventf(w.topic, nil, corev1.EventTypeNormal, "TopicKept", "Reconcile",
+	r.log(ctx, w, "Keeping the topic of a deleted resource", "reason", w.decision.Reason)
+	r.config.Recorder.Eventf(w.topic, nil, corev1.EventTypeNormal, "TopicKept", "Reconcile",
 		"The topic %s is internal to Kafka and is not deleted with its resource", w.name)
 }
 
 // reportUnknownClusters updates the statuses of resources whose cluster label was changed to a Kafka
 // that does not exist: nobody else may say that their topics are no longer managed.
-func (p *pass) reportUnknownClusters(ctx context.Context) {
+func (r *reconciliation) reportUnknownClusters(ctx context.Context) {
 	missing := map[key]string{}
 	var works []*work
 	statuses := map[*work]apiv1.KafkaTopicStatus{}
-	for _, w := range p.in(topicplan.Release) {
-		if w.deleted || w.topic.DeletionTimestamp != nil || !p.leftCluster(w.topic) {
+	for _, w := range r.in(topicplan.Release) {
+		if w.deleted || w.topic.DeletionTimestamp != nil || !r.leftCluster(w.topic) {
 			continue
 		}
 		k := key{Namespace: w.topic.Namespace, Name: w.topic.Labels[apiv1.LabelCluster]}
 		why, known := missing[k]
 		if !known {
-			why = p.missingKafka(ctx, k)
+			why = r.missingKafka(ctx, k)
 			missing[k] = why
 		}
 		if why == "" {
@@ -130,31 +130,31 @@ func (p *pass) reportUnknownClusters(ctx context.Context) {
 		}
 		s := topicplan.RefusedStatus(w.topic, topicplan.Problem{Reason: apiv1.ReasonKafkaNotFound, Message: fmt.Sprintf(
 			"metadata.labels[%s]: %s, and this operator does not manage this topic. Unless another one does, set the label back to %q, or to the name of another Kafka",
-			apiv1.LabelCluster, why, p.cluster.Name)}, p.now)
-		if !topicplan.SameStatus(w.topic.Status, s, p.kept) {
+			apiv1.LabelCluster, why, r.cluster.Name)}, r.now)
+		if !topicplan.SameStatus(w.topic.Status, s, r.kept) {
 			statuses[w] = s
 			works = append(works, w)
 		}
 	}
-	p.patchAll(ctx, works, metrics.WriteStatus, func(w *work) (map[string]any, bool) {
-		return statusPatch(w.topic, statuses[w], p.kept), true
+	r.patchAll(ctx, works, metrics.WriteStatus, func(w *work) (map[string]any, bool) {
+		return statusPatch(w.topic, statuses[w], r.kept), true
 	})
 }
 
 // leftCluster reports whether a resource has the label of another cluster, or none, although it
 // still matches the selector: other resources are those of another operator.
-func (p *pass) leftCluster(t *apiv1.KafkaTopic) bool {
-	return !p.config.TopicOnly && t.Labels[apiv1.LabelCluster] != p.cluster.Name &&
-		(p.config.Selector == nil || p.config.Selector.Matches(labels.Set(t.Labels)))
+func (r *reconciliation) leftCluster(t *apiv1.KafkaTopic) bool {
+	return !r.config.TopicOnly && t.Labels[apiv1.LabelCluster] != r.cluster.Name &&
+		(r.config.Selector == nil || r.config.Selector.Matches(labels.Set(t.Labels)))
 }
 
 // missingKafka says that a Kafka does not exist; it is empty if it does, or if that is not known.
-func (p *pass) missingKafka(ctx context.Context, k key) string {
+func (r *reconciliation) missingKafka(ctx context.Context, k key) string {
 	if k.Name == "" {
 		return "the label is missing"
 	}
-	gone, err := p.orphans.KafkaGone(ctx, k)
-	p.heart.Beat()
+	gone, err := r.orphans.KafkaGone(ctx, k)
+	r.heart.Beat()
 	if err != nil {
 		ctrl.LoggerFrom(ctx).Error(err, "Failed to read whether the Kafka of relabelled topics exists")
 	}

@@ -29,13 +29,13 @@ type orphaning struct {
 // orphanWithoutKafka releases resources that are being deleted if the Kafka of their topics is
 // deleted or being deleted: neither they nor their namespaces have to wait for a Kafka that will
 // never answer. It makes one request per batch.
-func (p *pass) orphanWithoutKafka(ctx context.Context) {
-	works := p.deletions()
-	if len(works) == 0 || p.cluster.Kafka == nil {
+func (r *reconciliation) orphanWithoutKafka(ctx context.Context) {
+	works := r.deletions()
+	if len(works) == 0 || r.cluster.Kafka == nil {
 		return
 	}
-	gone, err := p.orphans.KafkaGone(ctx, *p.cluster.Kafka)
-	p.heart.Beat()
+	gone, err := r.orphans.KafkaGone(ctx, *r.cluster.Kafka)
+	r.heart.Beat()
 	if err != nil {
 		// It is not known whether the Kafka exists: delete the topics as usual.
 		ctrl.LoggerFrom(ctx).Error(err, "Failed to read whether the Kafka exists: deleting topics as if it did")
@@ -135,25 +135,25 @@ func (o *Orphans) namespace(ctx context.Context, name string) namespace {
 
 // orphanUnreachable releases resources that are being deleted if Kafka has been unreachable for
 // long, and the operator or the namespace allows it.
-func (p *pass) orphanUnreachable(ctx context.Context) {
-	if !p.unreachable || p.result.UnreachableFor < p.config.OrphanAfter {
+func (r *reconciliation) orphanUnreachable(ctx context.Context) {
+	if !r.unreachable || r.result.UnreachableFor < r.config.OrphanAfter {
 		return
 	}
 	allowed := map[string]bool{}
-	for _, w := range p.works {
+	for _, w := range r.works {
 		if w.decision.Action != topicplan.Delete || !w.next.unanswered {
 			continue
 		}
 		orphan, known := allowed[w.topic.Namespace]
 		if !known {
-			orphan = p.orphans.allowed(ctx, w.topic.Namespace)
+			orphan = r.orphans.allowed(ctx, w.topic.Namespace)
 			allowed[w.topic.Namespace] = orphan
-			p.heart.Beat()
+			r.heart.Beat()
 		}
 		if orphan {
 			w.next, w.released = next{}, true
 			w.orphaned = orphaning{metrics.OrphanUnreachable, fmt.Sprintf("the Kafka cluster %s has been unreachable for %s",
-				p.cluster.ID(), p.result.UnreachableFor.Round(time.Second))}
+				r.cluster.ID(), r.result.UnreachableFor.Round(time.Second))}
 		}
 	}
 }

@@ -8,18 +8,18 @@ import (
 )
 
 // addPartitions adds partitions.
-func (p *pass) addPartitions(ctx context.Context) {
-	works := p.changes(func(w *work) bool { return w.plan.GrowTo > 0 })
-	for _, w := range p.grow(ctx, works, p.kafka.CreatePartitions) {
-		p.log(ctx, w, "Added partitions", "from", w.observed.Partitions, "to", w.plan.GrowTo)
-		w.memory.At, w.memory.Deleted, w.memory.ID, w.memory.Partitions = p.config.Clock.Now(), false, w.observed.ID, w.plan.GrowTo
+func (r *reconciliation) addPartitions(ctx context.Context) {
+	works := r.changes(func(w *work) bool { return w.plan.GrowTo > 0 })
+	for _, w := range r.grow(ctx, works, r.kafka.CreatePartitions) {
+		r.log(ctx, w, "Added partitions", "from", w.observed.Partitions, "to", w.plan.GrowTo)
+		w.memory.At, w.memory.Deleted, w.memory.ID, w.memory.Partitions = r.config.Clock.Now(), false, w.observed.ID, w.plan.GrowTo
 		w.observed.Partitions = w.plan.GrowTo
-		p.remember(w)
+		r.remember(w)
 	}
 }
 
 // grow makes a call that adds or validates partitions, and returns the works that Kafka accepted.
-func (p *pass) grow(ctx context.Context, works []*work, call func(context.Context, []kafka.PartitionGrowth) (map[string]error, error)) []*work {
+func (r *reconciliation) grow(ctx context.Context, works []*work, call func(context.Context, []kafka.PartitionGrowth) (map[string]error, error)) []*work {
 	if len(works) == 0 {
 		return nil
 	}
@@ -28,7 +28,7 @@ func (p *pass) grow(ctx context.Context, works []*work, call func(context.Contex
 		totals[i] = kafka.PartitionGrowth{Name: w.name, Total: w.plan.GrowTo}
 	}
 	answers, err := call(ctx, totals)
-	answers, ok := p.answers(ctx, works, "adding partitions to", answers, err)
+	answers, ok := r.answers(ctx, works, "adding partitions to", answers, err)
 	if !ok {
 		return nil
 	}
@@ -41,12 +41,12 @@ func (p *pass) grow(ctx context.Context, works []*work, call func(context.Contex
 			// The description may be older than the partitions that we added: only the answer after a
 			// new one counts.
 			w.memory.GrowthRefused, w.memory.GrowthError = w.observed.Partitions, err.Error()
-			p.remember(w)
+			r.remember(w)
 			w.postpone(err)
-		case kafka.IsRetriable(err), errors.Is(err, kafka.ErrUnknownTopic), p.factorMayFitSoon(ctx, w, err):
+		case kafka.IsRetriable(err), errors.Is(err, kafka.ErrUnknownTopic), r.factorMayFitSoon(ctx, w, err):
 			w.postpone(err)
 		default:
-			w.faults.partitions = p.refusal(ctx, w, err)
+			w.faults.partitions = r.refusal(ctx, w, err)
 		}
 	}
 	return accepted

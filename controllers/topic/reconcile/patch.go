@@ -25,16 +25,16 @@ const (
 
 // patchAll patches resources concurrently. A resource that was changed or deleted since it was read
 // leaves the batch and is queued again.
-func (p *pass) patchAll(ctx context.Context, works []*work, kind string, patchOf func(*work) (patch map[string]any, status bool)) {
+func (r *reconciliation) patchAll(ctx context.Context, works []*work, kind string, patchOf func(*work) (patch map[string]any, status bool)) {
 	workqueue.ParallelizeUntil(ctx, concurrency, len(works), func(i int) {
 		w := works[i]
 		data, status := patchOf(w)
-		start := p.config.Clock.Now()
-		answer, err := patch(ctx, p.config.Client, w.key(), data, status)
-		p.config.Metrics.KubernetesWrite(p.cluster.ID(), kind, p.config.Clock.Since(start), err)
-		p.heart.Beat()
+		start := r.config.Clock.Now()
+		answer, err := patch(ctx, r.config.Client, w.key(), data, status)
+		r.config.Metrics.KubernetesWrite(r.cluster.ID(), kind, r.config.Clock.Since(start), err)
+		r.heart.Beat()
 		if err == nil {
-			p.index.PutWritten(answer)
+			r.index.PutWritten(answer)
 			w.topic = answer
 			return
 		}
@@ -106,9 +106,9 @@ func readMetadata(ctx context.Context, live client.Reader, kind schema.GroupVers
 }
 
 // read reads a resource from the API server.
-func (p *pass) read(ctx context.Context, k key) (*apiv1.KafkaTopic, error) {
+func (r *reconciliation) read(ctx context.Context, k key) (*apiv1.KafkaTopic, error) {
 	ctx, cancel := context.WithTimeout(ctx, connection.RequestTimeout)
 	defer cancel()
 	t := &apiv1.KafkaTopic{}
-	return t, p.config.Live.Get(ctx, k, t)
+	return t, r.config.Live.Get(ctx, k, t)
 }

@@ -38,71 +38,71 @@ func newRecentWrites() *recentWrites {
 // recall returns what is remembered of a topic for the current generation of its resource. What was
 // written for another generation, or for another resource, still counts if Kafka may not show it
 // yet. What was refused is tried again after a day.
-func (m *recentWrites) recall(name string, t *apiv1.KafkaTopic, now time.Time) topicplan.Memory {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	r := m.byName[name]
-	if r.Expired(now) {
+func (r *recentWrites) recall(name string, t *apiv1.KafkaTopic, now time.Time) topicplan.Memory {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	known := r.byName[name]
+	if known.Expired(now) {
 		return topicplan.Memory{} // whether or not it was dropped yet
 	}
-	r.Writes = maps.Clone(r.Writes)
-	if r.Begun != nil && r.Begun.SessionID == topicplan.Session(t.Status.ReplicasChange) {
-		r.Begun = nil
+	known.Writes = maps.Clone(known.Writes)
+	if known.Begun != nil && known.Begun.SessionID == topicplan.Session(t.Status.ReplicasChange) {
+		known.Begun = nil
 	}
-	changed := r.uid != t.UID || r.generation != t.Generation
+	changed := known.uid != t.UID || known.generation != t.Generation
 	if changed {
-		r.GrowthRefused, r.GrowthError = 0, ""
+		known.GrowthRefused, known.GrowthError = 0, ""
 	}
-	maps.DeleteFunc(r.Writes, func(_ string, w topicplan.Write) bool {
+	maps.DeleteFunc(known.Writes, func(_ string, w topicplan.Write) bool {
 		return changed && !w.Unsettled(now) || w.Refused && now.Sub(w.At) >= 24*time.Hour
 	})
-	return r.Memory
+	return known.Memory
 }
 
 // keep stores the memory of a topic, or drops it if it is no longer needed.
-func (m *recentWrites) keep(name string, t *apiv1.KafkaTopic, memory topicplan.Memory, now time.Time) {
-	m.mu.Lock()
-	defer m.mu.Unlock()
+func (r *recentWrites) keep(name string, t *apiv1.KafkaTopic, memory topicplan.Memory, now time.Time) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
 	if memory.Expired(now) {
-		delete(m.byName, name)
+		delete(r.byName, name)
 		return
 	}
-	m.byName[name] = remembered{Memory: memory, uid: t.UID, generation: t.Generation}
+	r.byName[name] = remembered{Memory: memory, uid: t.UID, generation: t.Generation}
 }
 
 // forgetOld drops the memories that are no longer needed. It does not look after every batch, or the cost
 // of a batch would grow with the number of all topics.
-func (m *recentWrites) forgetOld(now time.Time) {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	if now.Sub(m.swept) < topicplan.BeliefTime {
+func (r *recentWrites) forgetOld(now time.Time) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if now.Sub(r.swept) < topicplan.BeliefTime {
 		return
 	}
-	m.swept = now
-	maps.DeleteFunc(m.byName, func(_ string, r remembered) bool { return r.Expired(now) })
+	r.swept = now
+	maps.DeleteFunc(r.byName, func(_ string, known remembered) bool { return known.Expired(now) })
 }
 
 // mayKeepDefault reports whether to set an option on a topic that has it as the cluster's default. Until
 // Kafka has accepted that once, only one topic an hour tries it.
-func (m *recentWrites) mayKeepDefault(option string, now time.Time) bool {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	next, tried := m.defaults[option]
+func (r *recentWrites) mayKeepDefault(option string, now time.Time) bool {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	next, tried := r.defaults[option]
 	if now.Before(next) {
 		return false
 	}
 	if !tried || !next.IsZero() {
-		m.defaults[option] = now.Add(time.Hour)
+		r.defaults[option] = now.Add(time.Hour)
 	}
 	return true
 }
 
 // keepsDefault records that Kafka accepted such an option.
-func (m *recentWrites) keepsDefault(option string) {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	m.defaults[option] = time.Time{}
+func (r *recentWrites) keepsDefault(option string) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.defaults[option] = time.Time{}
 }
 
 // remember stores a write immediately, so that it is not lost with the rest of the batch.
-func (p *pass) remember(w *work) { p.recent.keep(w.name, w.topic, w.memory, p.now) }
+func (r *reconciliation) remember(w *work) { r.recent.keep(w.name, w.topic, w.memory, r.now) }

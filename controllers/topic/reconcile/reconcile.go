@@ -79,60 +79,60 @@ type Result struct {
 
 // Batch reconciles a batch with the clients of its cluster, and queues what has to be tried again.
 func (r *Reconciler) Batch(ctx context.Context, b batch.Batch[types.NamespacedName], cluster connection.Cluster, clients connection.Clients, heart *batch.Heartbeat) Result {
-	p := r.newPass(r.index.Snapshot(b), cluster, heart)
-	p.kafka, p.engine, p.orphans = clients.Admin, clients.Engine, r.config.NewOrphans()
+	c := r.newReconciliation(r.index.Snapshot(b), cluster, heart)
+	c.kafka, c.engine, c.orphans = clients.Admin, clients.Engine, r.config.NewOrphans()
 	for _, step := range []func(context.Context){
-		p.removeUnusedFinalizers,
+		c.removeUnusedFinalizers,
 		// Resources that need nothing from Kafka come first: they must not wait for a Kafka that
 		// does not answer.
-		p.decideWithoutKafka,
+		c.decideWithoutKafka,
 		// A topic name may be deleted and created in the same batch: it must be deleted before the
 		// topics are described.
-		p.confirmDeletions,
-		p.orphanWithoutKafka,
-		p.keepUnprovenTopics,
-		p.deleteTopics,
-		p.orphanUnreachable,
-		p.handOver,
-		p.reportUnknownClusters,
-		p.releaseFinalizers,
+		c.confirmDeletions,
+		c.orphanWithoutKafka,
+		c.keepUnprovenTopics,
+		c.deleteTopics,
+		c.orphanUnreachable,
+		c.handOver,
+		c.reportUnknownClusters,
+		c.releaseFinalizers,
 		// This comes before the topics are described, so that the description shows the result of a
 		// finished session.
-		p.pollReplicas,
-		p.describeTopics,
-		p.decideOwners,
-		p.listReassignments,
-		p.plan,
+		c.pollReplicas,
+		c.describeTopics,
+		c.decideOwners,
+		c.listReassignments,
+		c.plan,
 		// Without the finalizer a resource could be deleted unnoticed; a resource with it
 		// manages its topic, or will create it now.
-		p.addFinalizers,
-		p.createTopics,
+		c.addFinalizers,
+		c.createTopics,
 		// A resource changes only a topic that its status names, and takes one over only if nothing
 		// stands in the way of its changes.
-		p.checkTakeovers,
-		p.adopt,
-		p.recordTakeovers,
+		c.checkTakeovers,
+		c.adopt,
+		c.recordTakeovers,
 		// What cannot be taken back comes last.
-		p.configureTopics,
-		p.addPartitions,
-		p.changeReplicas,
-		p.decideStatuses,
-		p.reportWaiting,
-		p.writeStatuses,
-		p.claimCreated,
-		p.keepDefaults,
-		p.recordManagers,
+		c.configureTopics,
+		c.addPartitions,
+		c.changeReplicas,
+		c.decideStatuses,
+		c.reportWaiting,
+		c.writeStatuses,
+		c.claimCreated,
+		c.keepDefaults,
+		c.recordManagers,
 	} {
 		step(ctx)
 	}
-	p.requeue(b)
-	p.measure(ctx, b)
-	return p.result
+	c.requeue(b)
+	c.measure(ctx, b)
+	return c.result
 }
 
-func (p *pass) measure(ctx context.Context, b batch.Batch[key]) {
+func (r *reconciliation) measure(ctx context.Context, b batch.Batch[key]) {
 	counts := metrics.Reconciliations{Locked: b.SetAside}
-	for _, w := range p.works {
+	for _, w := range r.works {
 		switch {
 		case w.next.retry, w.next.unanswered:
 			counts.Retried++
@@ -142,48 +142,48 @@ func (p *pass) measure(ctx context.Context, b batch.Batch[key]) {
 			counts.Successful++
 		}
 	}
-	d := p.config.Clock.Since(p.now)
-	p.config.Metrics.Batch(p.cluster.ID(), len(b.Keys), len(b.Keys)+b.Left, d)
-	p.config.Metrics.Reconciled(p.cluster.ID(), counts)
-	p.recent.forgetOld(p.now)
+	d := r.config.Clock.Since(r.now)
+	r.config.Metrics.Batch(r.cluster.ID(), len(b.Keys), len(b.Keys)+b.Left, d)
+	r.config.Metrics.Reconciled(r.cluster.ID(), counts)
+	r.recent.forgetOld(r.now)
 	ctrl.LoggerFrom(ctx).V(1).Info("Reconciled a batch", "topics", len(b.Keys), "successful", counts.Successful,
 		"failed", counts.Failed, "retried", counts.Retried, "setAside", b.SetAside, "left", b.Left, "duration", d.String())
 }
 
 // decideWithoutKafka ends the steps for the resources that need nothing from Kafka.
-func (p *pass) decideWithoutKafka(ctx context.Context) {
-	for _, w := range p.works {
+func (r *reconciliation) decideWithoutKafka(ctx context.Context) {
+	for _, w := range r.works {
 		if w.next.done {
 			continue
 		}
 		var s apiv1.KafkaTopicStatus
 		switch w.decision.Action {
 		case topicplan.Release:
-			p.release(ctx, w)
+			r.release(ctx, w)
 			continue
 		case topicplan.Nothing:
 			w.finish(w.decision.Reason)
 			continue
 		case topicplan.Unmanaged:
-			p.index.RemoveManager(w.name, w.topic.UID)
-			s = topicplan.UnmanagedStatus(w.topic, p.now)
+			r.index.RemoveManager(w.name, w.topic.UID)
+			s = topicplan.UnmanagedStatus(w.topic, r.now)
 		case topicplan.Pause:
-			s = topicplan.PausedStatus(w.topic, w.moved, p.now)
+			s = topicplan.PausedStatus(w.topic, w.moved, r.now)
 		case topicplan.Refuse:
 			w.failed = true
 			if w.decision.Problem.Reason == apiv1.ReasonResourceConflict {
-				p.index.RemoveManager(w.name, w.topic.UID)
+				r.index.RemoveManager(w.name, w.topic.UID)
 			}
-			s = topicplan.RefusedStatus(w.topic, w.decision.Problem, p.now)
+			s = topicplan.RefusedStatus(w.topic, w.decision.Problem, r.now)
 		case topicplan.Delete:
 			continue
 		case topicplan.Reconcile:
 			var problems []topicplan.Problem
-			if w.desired, problems = topicplan.DesiredOf(w.topic, p.alterable()); len(problems) == 0 {
+			if w.desired, problems = topicplan.DesiredOf(w.topic, r.alterable()); len(problems) == 0 {
 				continue
 			}
 			w.failed = true
-			s = topicplan.ReadyStatus(w.topic, topicplan.StatusInput{Notices: topicplan.Notices(w.topic, p.now)}, problems, w.desired.Warnings, p.now)
+			s = topicplan.ReadyStatus(w.topic, topicplan.StatusInput{Notices: topicplan.Notices(w.topic, r.now)}, problems, w.desired.Warnings, r.now)
 		}
 		w.status = &s
 		w.finish(w.decision.Reason)
@@ -191,18 +191,18 @@ func (p *pass) decideWithoutKafka(ctx context.Context) {
 }
 
 // plan plans the changes of the described topics.
-func (p *pass) plan(ctx context.Context) {
-	for _, w := range p.in(topicplan.Reconcile) {
+func (r *reconciliation) plan(ctx context.Context) {
+	for _, w := range r.in(topicplan.Reconcile) {
 		if !w.described {
 			continue
 		}
-		w.plan = topicplan.Decide(w.desired, w.observed, w.memory, p.now)
+		w.plan = topicplan.Decide(w.desired, w.observed, w.memory, r.now)
 		if w.plan.Stale != "" {
 			ctrl.LoggerFrom(ctx).V(1).Info("Describing a topic again later", "kafkaTopic", w.key(), "reason", w.plan.Stale)
 			w.await(w.plan.Stale, 0)
 			continue
 		}
 		w.memory.Writes = w.plan.Writes
-		p.decideReplicas(ctx, w)
+		r.decideReplicas(ctx, w)
 	}
 }

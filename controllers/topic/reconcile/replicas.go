@@ -22,12 +22,12 @@ const engineTimeout = time.Minute
 
 // pollReplicas asks the engine for the progress of the sessions that statuses name: one call
 // for the whole batch.
-func (p *pass) pollReplicas(ctx context.Context) {
-	if p.engine == nil || p.unreachable {
+func (r *reconciliation) pollReplicas(ctx context.Context) {
+	if r.engine == nil || r.unreachable {
 		return
 	}
 	works, sessions := []*work(nil), map[string]string{}
-	for _, w := range p.in(topicplan.Reconcile) {
+	for _, w := range r.in(topicplan.Reconcile) {
 		if session := topicplan.Session(w.memory.Change(w.topic)); session != "" {
 			works, sessions[w.name] = append(works, w), session
 		}
@@ -37,8 +37,8 @@ func (p *pass) pollReplicas(ctx context.Context) {
 	}
 	within, cancel := context.WithTimeout(ctx, engineTimeout)
 	defer cancel()
-	answers, err := p.engine.PollReplicas(within, sessions)
-	p.heart.Beat()
+	answers, err := r.engine.PollReplicas(within, sessions)
+	r.heart.Beat()
 	for _, w := range works {
 		switch progress, answered := answers[w.name]; {
 		case err != nil:
@@ -60,20 +60,20 @@ func engineError(err error) string {
 
 // listReassignments reads the reassignments in progress, with one call, if they may explain the
 // observed state. It makes no call while all topics are as desired.
-func (p *pass) listReassignments(ctx context.Context) {
+func (r *reconciliation) listReassignments(ctx context.Context) {
 	var works []*work
-	for _, w := range p.in(topicplan.Reconcile) {
-		if w.described && topicplan.AsksForReassignments(w.desired, w.observed, w.memory.Change(w.topic), p.engine != nil) {
+	for _, w := range r.in(topicplan.Reconcile) {
+		if w.described && topicplan.AsksForReassignments(w.desired, w.observed, w.memory.Change(w.topic), r.engine != nil) {
 			works = append(works, w)
 		}
 	}
-	if len(works) == 0 || p.unreachable {
+	if len(works) == 0 || r.unreachable {
 		return
 	}
-	moving, err := p.kafka.Reassignments(ctx, names(works))
-	p.heart.Beat()
+	moving, err := r.kafka.Reassignments(ctx, names(works))
+	r.heart.Beat()
 	if errors.Is(err, kafka.ErrUnreachable) {
-		p.described(ctx, works, err)
+		r.described(ctx, works, err)
 		return
 	}
 	for _, w := range works {
@@ -98,7 +98,7 @@ func movingOf(partitions []observed.Partition) map[int32]int {
 	return moving
 }
 
-func (p *pass) decideReplicas(ctx context.Context, w *work) {
+func (r *reconciliation) decideReplicas(ctx context.Context, w *work) {
 	if w.observed == nil {
 		w.replicas = topicplan.ReplicasPlan{} // it is created as desired
 		return
@@ -106,28 +106,28 @@ func (p *pass) decideReplicas(ctx context.Context, w *work) {
 	was := w.memory.Change(w.topic)
 	if was != nil && !w.managed {
 		// The change was for another topic of this name.
-		if p.engine != nil {
-			p.engine.Withdraw(w.name)
+		if r.engine != nil {
+			r.engine.Withdraw(w.name)
 		}
 		was, w.memory.Begun = nil, nil
 	}
 	w.replicas = topicplan.DecideReplicas(topicplan.ReplicasInput{
 		Current: was, Desired: w.desired.Replicas, Observed: w.observed,
-		Engine: p.engine != nil, NoEngine: p.cluster.NoEngine,
+		Engine: r.engine != nil, NoEngine: r.cluster.NoEngine,
 		Progress: w.progress, Fault: w.sessionError,
 	})
-	if p.engine != nil && was != nil && was.TargetReplicas != int64(w.desired.Replicas) {
-		p.engine.Withdraw(w.name)
+	if r.engine != nil && was != nil && was.TargetReplicas != int64(w.desired.Replicas) {
+		r.engine.Withdraw(w.name)
 	}
 	if was != nil && w.replicas.Next == nil {
-		p.log(ctx, w, "Finished changing the replication factor", "reason", w.replicas.Reason, "targetReplicas", was.TargetReplicas)
+		r.log(ctx, w, "Finished changing the replication factor", "reason", w.replicas.Reason, "targetReplicas", was.TargetReplicas)
 		w.memory.Begun = nil
 	}
 }
 
 // changeReplicas makes the engine start the planned changes: one call for the whole batch.
-func (p *pass) changeReplicas(ctx context.Context) {
-	works := p.changes(func(w *work) bool { return w.replicas.Start })
+func (r *reconciliation) changeReplicas(ctx context.Context) {
+	works := r.changes(func(w *work) bool { return w.replicas.Start })
 	if len(works) == 0 {
 		return
 	}
@@ -137,9 +137,9 @@ func (p *pass) changeReplicas(ctx context.Context) {
 	}
 	within, cancel := context.WithTimeout(ctx, engineTimeout)
 	defer cancel()
-	answers, err := p.engine.ChangeReplicas(within, targets)
-	p.heart.Beat()
-	p.monitor.ReplicasChanging()
+	answers, err := r.engine.ChangeReplicas(within, targets)
+	r.heart.Beat()
+	r.monitor.ReplicasChanging()
 	for _, w := range works {
 		started, answered := answers[w.name]
 		switch {
@@ -152,10 +152,10 @@ func (p *pass) changeReplicas(ctx context.Context) {
 			w.replicas = w.replicas.NotStarted(engineError(started.Err))
 			continue
 		}
-		p.log(ctx, w, "Changing the replication factor", "reason", w.replicas.Reason, "to", w.desired.Replicas, "session", started.Session)
+		r.log(ctx, w, "Changing the replication factor", "reason", w.replicas.Reason, "to", w.desired.Replicas, "session", started.Session)
 		w.replicas = w.replicas.Started(started.Session, started.Message)
-		w.memory.Begun, w.memory.BegunAt = w.replicas.Next, p.config.Clock.Now()
-		p.remember(w)
+		w.memory.Begun, w.memory.BegunAt = w.replicas.Next, r.config.Clock.Now()
+		r.remember(w)
 	}
 }
 

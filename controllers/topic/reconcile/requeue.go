@@ -112,43 +112,43 @@ func requeueUnanswered(works []*work, why string) {
 
 // requeue queues the keys that have to be tried again. It runs before the batch is done, so that no
 // key seems to be neither in progress nor queued.
-func (p *pass) requeue(b batch.Batch[key]) {
-	worked := make(map[key]bool, len(p.works))
-	for _, w := range p.works {
+func (r *reconciliation) requeue(b batch.Batch[key]) {
+	worked := make(map[key]bool, len(r.works))
+	for _, w := range r.works {
 		worked[w.key()] = true
 	}
 	for i, k := range b.Keys {
 		switch {
 		case worked[k]:
-		case p.index.NameOf(k) != "":
-			p.queue.Add(b.Priorities[i], k) // it stands for another name by now
+		case r.index.NameOf(k) != "":
+			r.queue.Add(b.Priorities[i], k) // it stands for another name by now
 		default:
-			p.queue.Forget(k)
+			r.queue.Forget(k)
 		}
 	}
-	for _, w := range p.works {
-		p.requeueWork(w)
+	for _, w := range r.works {
+		r.requeueWork(w)
 	}
 }
 
-func (p *pass) requeueWork(w *work) {
+func (r *reconciliation) requeueWork(w *work) {
 	switch {
 	case w.next.retry, w.next.later:
-		p.queue.Retry(w.key(), w.priority, w.next.wait)
+		r.queue.Retry(w.key(), w.priority, w.next.wait)
 		if !w.next.awaitsKafka {
-			p.queue.ResetFailing(w.key())
+			r.queue.ResetFailing(w.key())
 		}
 		return
 	case w.next.unanswered:
-		p.queue.Add(w.priority, w.key())
+		r.queue.Add(w.priority, w.key())
 		return
 	case w.next.after > 0:
-		p.queue.AddAfter(w.key(), batch.Resync, w.next.after)
+		r.queue.AddAfter(w.key(), batch.Resync, w.next.after)
 	case w.deleted:
-		p.index.Forget(w.key(), w.topic.UID)
-		if p.index.NameOf(w.key()) != "" {
-			p.queue.Add(batch.Change, w.key()) // a later resource of the name had to wait
+		r.index.Forget(w.key(), w.topic.UID)
+		if r.index.NameOf(w.key()) != "" {
+			r.queue.Add(batch.Change, w.key()) // a later resource of the name had to wait
 		}
 	}
-	p.queue.Forget(w.key())
+	r.queue.Forget(w.key())
 }

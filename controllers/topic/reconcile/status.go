@@ -10,8 +10,8 @@ import (
 )
 
 // decideStatuses decides the status of each reconciled resource.
-func (p *pass) decideStatuses(ctx context.Context) {
-	for _, w := range p.works {
+func (r *reconciliation) decideStatuses(ctx context.Context) {
+	for _, w := range r.works {
 		if w.decision.Action != topicplan.Reconcile || w.next.done {
 			continue
 		}
@@ -23,7 +23,7 @@ func (p *pass) decideStatuses(ctx context.Context) {
 			w.memory.GrowthRefused, w.memory.GrowthError = 0, ""
 		}
 		if w.described {
-			p.remember(w)
+			r.remember(w)
 		}
 		if w.next.retry && (len(problems) == 0 || w.partitionsUnclear() && reportedNotReady(w.topic)) {
 			// There is no final result to report yet, or less than was already reported. But the
@@ -34,9 +34,9 @@ func (p *pass) decideStatuses(ctx context.Context) {
 			}
 			continue
 		}
-		s := topicplan.ReadyStatus(w.topic, p.observation(w), problems, warnings, p.now)
+		s := topicplan.ReadyStatus(w.topic, r.observation(w), problems, warnings, r.now)
 		w.status = &s
-		p.reportRecreated(ctx, w)
+		r.reportRecreated(ctx, w)
 	}
 }
 
@@ -61,13 +61,13 @@ func (w *work) verdict() (problems, warnings []topicplan.Problem) {
 	return problems, warnings
 }
 
-func (p *pass) observation(w *work) topicplan.StatusInput {
+func (r *reconciliation) observation(w *work) topicplan.StatusInput {
 	if w.observed == nil {
-		return topicplan.StatusInput{Known: w.described, Notices: topicplan.Notices(w.topic, p.now)}
+		return topicplan.StatusInput{Known: w.described, Notices: topicplan.Notices(w.topic, r.now)}
 	}
 	o := topicplan.StatusInput{
 		Known: true, Partitions: int64(w.observed.Partitions),
-		Notices: topicplan.NoticesAfter(w.topic, w.desired, w.observed, topicplan.Finding{Moved: w.moved, Managed: w.managed, Recreated: w.recreated}, p.now),
+		Notices: topicplan.NoticesAfter(w.topic, w.desired, w.observed, topicplan.Finding{Moved: w.moved, Managed: w.managed, Recreated: w.recreated}, r.now),
 	}
 	if w.managed {
 		o.Name, o.ID, o.Change = w.name, w.observed.ID, w.replicas.Next
@@ -81,20 +81,20 @@ func (p *pass) observation(w *work) topicplan.StatusInput {
 }
 
 // writeStatuses writes the statuses that changed.
-func (p *pass) writeStatuses(ctx context.Context) {
+func (r *reconciliation) writeStatuses(ctx context.Context) {
 	var works []*work
-	for _, w := range p.works {
-		if w.status != nil && !topicplan.SameStatus(w.topic.Status, *w.status, p.kept) {
+	for _, w := range r.works {
+		if w.status != nil && !topicplan.SameStatus(w.topic.Status, *w.status, r.kept) {
 			works = append(works, w)
 		}
 	}
-	p.patchAll(ctx, works, metrics.WriteStatus, func(w *work) (map[string]any, bool) {
-		return statusPatch(w.topic, *w.status, p.kept), true
+	r.patchAll(ctx, works, metrics.WriteStatus, func(w *work) (map[string]any, bool) {
+		return statusPatch(w.topic, *w.status, r.kept), true
 	})
 	for _, w := range works {
 		// Where the write succeeded, the topic is what the API server made of it.
-		if !w.next.done && !topicplan.SameStatus(w.topic.Status, *w.status, p.kept) {
-			p.config.Schema.Recheck()
+		if !w.next.done && !topicplan.SameStatus(w.topic.Status, *w.status, r.kept) {
+			r.config.Schema.Recheck()
 			return
 		}
 	}

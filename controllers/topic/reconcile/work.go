@@ -21,8 +21,8 @@ import (
 	"github.com/sluice-kafka/sluice/internal/topic/topicplan"
 )
 
-// pass runs the steps for one batch.
-type pass struct {
+// reconciliation runs the steps for one batch.
+type reconciliation struct {
 	config  *Config
 	cluster connection.Cluster
 	kafka   connection.Admin
@@ -123,9 +123,9 @@ func (w *work) key() key { return client.ObjectKeyFromObject(w.topic) }
 // What this process did may not be in the status yet.
 func (w *work) managedID() string { return cmp.Or(w.manager.TopicID, w.topic.Status.TopicID) }
 
-// newPass collects the state from which a batch is decided.
-func (r *Reconciler) newPass(subjects []index.Subject, cluster connection.Cluster, heart *batch.Heartbeat) *pass {
-	p := &pass{
+// newReconciliation collects the state from which a batch is decided.
+func (r *Reconciler) newReconciliation(subjects []index.Subject, cluster connection.Cluster, heart *batch.Heartbeat) *reconciliation {
+	c := &reconciliation{
 		config: r.config, cluster: cluster, monitor: r.monitor, index: r.index, queue: r.queue, recent: r.recent,
 		heart: heart, now: r.config.Clock.Now(), kept: r.config.Schema.Kept(),
 		refusals: r.refusals,
@@ -135,17 +135,17 @@ func (r *Reconciler) newPass(subjects []index.Subject, cluster connection.Cluste
 			topic: s.Topic, priority: s.Priority, name: s.Topic.ClaimedName(), decision: topicplan.DecideAction(s.ActionInput),
 			deleted: s.Gone, unconfirmed: s.Unconfirmed, moved: s.Moved, manager: s.Manager,
 		}
-		w.memory = r.recent.recall(w.name, s.Topic, p.now)
+		w.memory = r.recent.recall(w.name, s.Topic, c.now)
 		w.replicas.Next = w.memory.Change(s.Topic) // as it was, until it is decided
-		p.works = append(p.works, w)
+		c.works = append(c.works, w)
 	}
-	return p
+	return c
 }
 
 // in returns the works in progress that need an action.
-func (p *pass) in(action topicplan.Action) []*work {
+func (r *reconciliation) in(action topicplan.Action) []*work {
 	var list []*work
-	for _, w := range p.works {
+	for _, w := range r.works {
 		if w.decision.Action == action && !w.next.done {
 			list = append(list, w)
 		}
@@ -154,12 +154,12 @@ func (p *pass) in(action topicplan.Action) []*work {
 }
 
 // alterable are the options that may be altered in the cluster of the batch.
-func (p *pass) alterable() topicplan.Alterable {
-	return *cmp.Or(p.cluster.Alterable, &p.config.Alterable)
+func (r *reconciliation) alterable() topicplan.Alterable {
+	return *cmp.Or(r.cluster.Alterable, &r.config.Alterable)
 }
 
 // log logs what was done to a topic.
-func (p *pass) log(ctx context.Context, w *work, what string, keysAndValues ...any) {
+func (r *reconciliation) log(ctx context.Context, w *work, what string, keysAndValues ...any) {
 	ctrl.LoggerFrom(ctx).Info(what, append([]any{"kafkaTopic", w.key().String(), "topicName", w.name}, keysAndValues...)...)
 }
 
@@ -193,14 +193,14 @@ type Monitor interface {
 
 // planned are the works in progress that need a call to Kafka. If Kafka does not answer, they are
 // queued again unchanged, and their plans are dropped.
-func (p *pass) planned(needs func(*work) bool) []*work {
+func (r *reconciliation) planned(needs func(*work) bool) []*work {
 	var list []*work
-	for _, w := range p.in(topicplan.Reconcile) {
+	for _, w := range r.in(topicplan.Reconcile) {
 		if w.described && needs(w) {
 			list = append(list, w)
 		}
 	}
-	if p.unreachable {
+	if r.unreachable {
 		requeueUnanswered(list, "kafka does not answer")
 		return nil
 	}
@@ -208,8 +208,8 @@ func (p *pass) planned(needs func(*work) bool) []*work {
 }
 
 // changes are the planned works that may change their topics.
-func (p *pass) changes(needs func(*work) bool) []*work {
-	return p.planned(func(w *work) bool { return w.managed && needs(w) })
+func (r *reconciliation) changes(needs func(*work) bool) []*work {
+	return r.planned(func(w *work) bool { return w.managed && needs(w) })
 }
 
 // perTopic turns the error of a request that this Kafka lacks into its refusal of each topic: trying
@@ -226,37 +226,37 @@ func perTopic[T any](works []*work, answers map[string]T, err error, refusal fun
 }
 
 // answers reports whether Kafka answered a call that changes topics, and returns its error for each.
-func (p *pass) answers(ctx context.Context, works []*work, doing string, answers map[string]error, err error) (map[string]error, bool) {
+func (r *reconciliation) answers(ctx context.Context, works []*work, doing string, answers map[string]error, err error) (map[string]error, bool) {
 	answers, err = perTopic(works, answers, err, func(err error) error { return err })
-	return answers, p.changed(ctx, works, doing, err)
+	return answers, r.changed(ctx, works, doing, err)
 }
 
 // described reports whether Kafka answered a call that describes topics. Without an answer nothing
 // is known about any topic, so no further call is made.
-func (p *pass) described(ctx context.Context, works []*work, err error) bool {
-	p.heart.Beat()
+func (r *reconciliation) described(ctx context.Context, works []*work, err error) bool {
+	r.heart.Beat()
 	if err == nil {
-		p.answered = true
-		p.monitor.Answered(ctx)
+		r.answered = true
+		r.monitor.Answered(ctx)
 		return true
 	}
-	p.noAnswer(ctx, works, fmt.Errorf("describing topics: %w", err))
+	r.noAnswer(ctx, works, fmt.Errorf("describing topics: %w", err))
 	return false
 }
 
 // changed reports whether Kafka answered a call that changes topics. If not, it is unknown
 // what the call did, and its topics are described again.
-func (p *pass) changed(ctx context.Context, works []*work, doing string, err error) bool {
-	p.heart.Beat()
+func (r *reconciliation) changed(ctx context.Context, works []*work, doing string, err error) bool {
+	r.heart.Beat()
 	if err == nil {
-		p.answered = true
-		p.monitor.Answered(ctx)
+		r.answered = true
+		r.monitor.Answered(ctx)
 		return true
 	}
 	// The statuses quote it, so it must not contain the number of other topics in the call.
 	err = fmt.Errorf("%s topics: %w", doing, err)
 	if errors.Is(err, kafka.ErrUnreachable) {
-		p.noAnswer(ctx, works, err)
+		r.noAnswer(ctx, works, err)
 		return false
 	}
 	if ctx.Err() == nil { // else we are being stopped
@@ -270,11 +270,11 @@ func (p *pass) changed(ctx context.Context, works []*work, doing string, err err
 
 // noAnswer ends the steps for works whose call was not answered. If Kafka answered an earlier call,
 // it is reachable. Only these works are then retried, with growing delays.
-func (p *pass) noAnswer(ctx context.Context, works []*work, err error) {
-	p.unreachable = true
-	if !p.answered {
+func (r *reconciliation) noAnswer(ctx context.Context, works []*work, err error) {
+	r.unreachable = true
+	if !r.answered {
 		requeueUnanswered(works, err.Error())
-		p.result.UnreachableFor = p.monitor.Unanswered(ctx, err)
+		r.result.UnreachableFor = r.monitor.Unanswered(ctx, err)
 		return
 	}
 	if ctx.Err() == nil { // else we are being stopped

@@ -258,7 +258,7 @@ func asksForOther(r *apiv1.KafkaRebalance) bool {
 // found the specification invalid.
 func engineChanged(in Input) bool {
 	r := in.Rebalance
-	open := r.State() == apiv1.RebalanceProposalReady || reasonOf(r) == apiv1.ReasonInvalidResource
+	open := r.State() == apiv1.RebalanceProposalReady || reasonOf(r) == apiv1.ReasonInvalidResourceException
 	return open && ParseSession(r.Status.SessionID).CruiseControl != in.CruiseControl
 }
 

@@ -82,8 +82,8 @@ func source(v corev1.Volume) string {
 	return string(raw)
 }
 
-// ReasonOverruled is the reason of Events for a volume that is used instead of a templated one.
-const ReasonOverruled = "VolumesDiffer"
+// ReasonVolumesDiffer is the reason of Events for a volume that is used instead of a templated one.
+const ReasonVolumesDiffer = "VolumesDiffer"
 
 func overruled(o Owner, own []*podState) []Note {
 	pods := map[string][]*podState{}
@@ -98,15 +98,15 @@ func overruled(o Owner, own []*podState) []Note {
 	}
 	var out []Note
 	for _, d := range order {
-		out = append(out, note(o, ReasonOverruled, d.Desired.Name, fmt.Sprintf(
+		out = append(out, note(o, ReasonVolumesDiffer, d.Desired.Name, fmt.Sprintf(
 			"Another volume of the same name is used instead of the templated one in %s. %s",
 			names(pods[d.Desired.Name]), describe([]podvolumes.Difference{d}))))
 	}
 	return out
 }
 
-// ReasonUnknown is the reason of Events for pods that cannot be checked.
-const ReasonUnknown = "VolumesUnknown"
+// ReasonVolumesUnknown is the reason of Events for pods that cannot be checked.
+const ReasonVolumesUnknown = "VolumesUnknown"
 
 func undetermined(o Owner, own []*podState) []Note {
 	pods := map[string][]*podState{}
@@ -117,14 +117,14 @@ func undetermined(o Owner, own []*podState) []Note {
 	}
 	var out []Note
 	for _, fault := range sortedKeys(pods) {
-		out = append(out, note(o, ReasonUnknown, fault, fmt.Sprintf(
+		out = append(out, note(o, ReasonVolumesUnknown, fault, fmt.Sprintf(
 			"The templated volumes of %s cannot be checked: %s", names(pods[fault]), fault)))
 	}
 	return out
 }
 
-// ReasonWait is the reason of Events for pods that need a restart which Sluice does not trigger.
-const ReasonWait = "VolumesWaitForRestart"
+// ReasonVolumesWaitForRestart is the reason of Events for pods that need a restart which Sluice does not trigger.
+const ReasonVolumesWaitForRestart = "VolumesWaitForRestart"
 
 func waiting(o Owner, own []*podState) []Note {
 	var asked, crashed []*podState
@@ -139,12 +139,12 @@ func waiting(o Owner, own []*podState) []Note {
 	}
 	var out []Note
 	if len(asked) > 0 {
-		out = append(out, note(o, ReasonWait, "", fmt.Sprintf(
+		out = append(out, note(o, ReasonVolumesWaitForRestart, "", fmt.Sprintf(
 			"%s must be restarted to get the templated volumes: restart it, or annotate this %s with %s: \"true\" to let Sluice do it. %s",
 			names(asked), o.Kind, apiv1.AnnotationRollVolumes, describe(asked[0].drift))))
 	}
 	if len(crashed) > 0 {
-		out = append(out, note(o, ReasonWait, "unready", fmt.Sprintf(
+		out = append(out, note(o, ReasonVolumesWaitForRestart, "unready", fmt.Sprintf(
 			"%s must be restarted to get the templated volumes, but is not ready: Sluice restarts it once it is ready; to restart it now, delete it. %s",
 			names(crashed), describe(crashed[0].drift))))
 	}

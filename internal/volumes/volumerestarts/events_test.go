@@ -22,19 +22,19 @@ func TestNotes(t *testing.T) {
 		},
 		"pods that wait, with both versions": {
 			cluster(wrong(0), wrong(1), right(2)).edit(inField),
-			[][]string{{"Kafka c", ReasonWait, "Pod c-brokers-0, c-brokers-1 must be restarted", `annotate this Kafka with sluice.dev/roll-volumes: "true"`,
+			[][]string{{"Kafka c", ReasonVolumesWaitForRestart, "Pod c-brokers-0, c-brokers-1 must be restarted", `annotate this Kafka with sluice.dev/roll-volumes: "true"`,
 				`Volume "creds" is {"secret":{"secretName":"old"}}, the template says {"secret":{"secretName":"creds-0"}}`}},
 		},
 		"pods that crash": {
-			cluster(wrong(0, crashes)), [][]string{{"Kafka c", ReasonWait, "Pod c-brokers-0 must be restarted", "is not ready", "delete it"}},
+			cluster(wrong(0, crashes)), [][]string{{"Kafka c", ReasonVolumesWaitForRestart, "Pod c-brokers-0 must be restarted", "is not ready", "delete it"}},
 		},
 		"a restart that did not help": {
 			cluster(wrong(0, successor), wrong(1)).remember(kafkaC, began("c-brokers-0")),
-			[][]string{{"Kafka c", ReasonStopped, "Pod c-brokers-0 was restarted and still lacks", "sluice.dev/volume-restarts", `"old"`, `"creds-0"`}},
+			[][]string{{"Kafka c", ReasonVolumesRestartStopped, "Pod c-brokers-0 was restarted and still lacks", "sluice.dev/volume-restarts", `"old"`, `"creds-0"`}},
 		},
 		"a record that cannot be read": {
 			cluster(right(0)).edit(func(c *Cluster) { annotate(c.Owners.Kafka, apiv1.AnnotationVolumeRestarts, "{") }),
-			[][]string{{"Kafka c", ReasonStopped, "is not a record of restarts", "remove it"}},
+			[][]string{{"Kafka c", ReasonVolumesRestartStopped, "is not a record of restarts", "remove it"}},
 		},
 		"the creator's own volume, where it differs": {
 			cluster(wrong(0), right(1)).edit(func(c *Cluster) {
@@ -42,7 +42,7 @@ func TestNotes(t *testing.T) {
 					p.Entry.Spec.Volumes = []corev1.Volume{secretVolume("creds", "creds-1")}
 				}
 			}),
-			[][]string{{"Kafka c", ReasonOverruled, "Another volume of the same name is used", "in Pod c-brokers-0.", `is {"secret":{"secretName":"creds-1"}}, the template says {"secret":{"secretName":"creds-0"}}`}},
+			[][]string{{"Kafka c", ReasonVolumesDiffer, "Another volume of the same name is used", "in Pod c-brokers-0.", `is {"secret":{"secretName":"creds-1"}}, the template says {"secret":{"secretName":"creds-0"}}`}},
 		},
 		"the creator's own volume, while it may not have read the template": {
 			cluster(right(0)).edit(func(c *Cluster) {
@@ -52,21 +52,21 @@ func TestNotes(t *testing.T) {
 		},
 		"a list that cannot be read": {
 			cluster(wrong(0)).edit(func(c *Cluster) { annotate(c.Owners.Kafka, apiv1.AnnotationPodTemplatedVolumes, "{") }),
-			[][]string{{"Kafka c", ReasonUnknown, "c-brokers-0 cannot be checked", "is not a list of templated volumes"}},
+			[][]string{{"Kafka c", ReasonVolumesUnknown, "c-brokers-0 cannot be checked", "is not a list of templated volumes"}},
 		},
 		"pods that would be refused": {
 			cluster(right(0, func(p *Pod) { p.Entry.Spec.Containers[0].VolumeMounts[0].Name = "nobody's" })),
-			[][]string{{"Kafka c", ReasonUnknown, "a new pod would be refused", `"nobody's" of container kafka`}},
+			[][]string{{"Kafka c", ReasonVolumesUnknown, "a new pod would be refused", `"nobody's" of container kafka`}},
 		},
 		"an entry that cannot be read": {
-			cluster(right(0, opaque)), [][]string{{"Kafka c", ReasonUnknown, "c-brokers-0", "its entry in the StrimziPodSet cannot be read"}},
+			cluster(right(0, opaque)), [][]string{{"Kafka c", ReasonVolumesUnknown, "c-brokers-0", "its entry in the StrimziPodSet cannot be read"}},
 		},
 		"the list of a pool is the pool's affair": {
 			cluster(wrong(0)).edit(func(c *Cluster) {
 				annotate(c.Pools["brokers"], apiv1.AnnotationPodTemplatedVolumes, list)
 				rollPool("false")(c)
 			}),
-			[][]string{{"KafkaNodePool brokers", ReasonWait, "annotate this KafkaNodePool"}},
+			[][]string{{"KafkaNodePool brokers", ReasonVolumesWaitForRestart, "annotate this KafkaNodePool"}},
 		},
 		"where admission is off": {
 			cluster(wrong(0)).edit(inField).edit(func(c *Cluster) { c.AdmissionDisabled = true }), nil,

@@ -62,17 +62,17 @@ type podState struct {
 	overruled []podvolumes.Difference
 }
 
-func (v *podState) owner() Owner { return Owner{Kind: v.applied.Kind, Name: v.applied.Name} }
+func (p *podState) owner() Owner { return Owner{Kind: p.applied.Kind, Name: p.applied.Name} }
 
 // marked reports whether Strimzi was asked to restart the pod.
-func (v *podState) marked() bool {
-	return v.Live != nil && v.Live.Annotations[apiv1.AnnotationManualRollingUpdate] == "true"
+func (p *podState) marked() bool {
+	return p.Live != nil && p.Live.Annotations[apiv1.AnnotationManualRollingUpdate] == "true"
 }
 
 // outdated reports whether the pod differs from its entry, so that Strimzi will replace it.
-func (v *podState) outdated() bool {
-	return v.Live != nil && v.Entry != nil &&
-		v.Live.Annotations[apiv1.AnnotationRevision] != v.Entry.Annotations[apiv1.AnnotationRevision]
+func (p *podState) outdated() bool {
+	return p.Live != nil && p.Entry != nil &&
+		p.Live.Annotations[apiv1.AnnotationRevision] != p.Entry.Annotations[apiv1.AnnotationRevision]
 }
 
 // judge compares one pod with a new one in its place.
@@ -94,38 +94,38 @@ func judge(c *Cluster, pod Pod) *podState {
 }
 
 // given returns the volumes that admission would add to a new pod. It also sets fields of v.
-func (v *podState) given(c *Cluster) ([]corev1.Volume, error) {
-	if v.Entry == nil {
+func (p *podState) given(c *Cluster) ([]corev1.Volume, error) {
+	if p.Entry == nil {
 		return nil, errEntry
 	}
 	var err error
-	if v.id, err = podvolumes.Identify(v.Entry); err != nil {
+	if p.id, err = podvolumes.Identify(p.Entry); err != nil {
 		return nil, err
 	}
-	owners := c.of(v.id)
-	applied, err := owners.Applied(v.id)
+	owners := c.of(p.id)
+	applied, err := owners.Applied(p.id)
 	if errors.Is(err, podvolumes.ErrNoOwner) {
 		return nil, err
 	}
-	v.applied = applied
+	p.applied = applied
 	if err != nil {
 		return nil, err
 	}
-	v.consent = consent(c, v)
-	plan, err := podvolumes.Decide(v.Entry, v.id, owners)
+	p.consent = consent(c, p)
+	plan, err := podvolumes.Decide(p.Entry, p.id, owners)
 	if err != nil {
 		return nil, err
 	}
-	if !c.behindFor(v) {
-		if v.overruled, err = podvolumes.Overridden(v.Entry, v.id, owners); err != nil {
+	if !c.behindFor(p) {
+		if p.overruled, err = podvolumes.Overridden(p.Entry, p.id, owners); err != nil {
 			return nil, err
 		}
 	}
 	if len(plan.Dangling) > 0 {
 		return nil, fmt.Errorf("a new pod would be refused, because the volumes of these mounts do not exist: %s", mounts(plan.Dangling))
 	}
-	v.mark = plan.Hash
-	v.desired, err = podvolumes.Hash(plan.Add)
+	p.mark = plan.Hash
+	p.desired, err = podvolumes.Hash(plan.Add)
 	return plan.Add, err
 }
 

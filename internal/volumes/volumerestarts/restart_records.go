@@ -10,17 +10,17 @@ import (
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 )
 
-// ReasonStopped is the reason of Events for an owner whose last restart did not help.
-const ReasonStopped = "VolumesRestartStopped"
+// ReasonVolumesRestartStopped is the reason of Events for an owner whose last restart did not help.
+const ReasonVolumesRestartStopped = "VolumesRestartStopped"
 
 func stopped(o Owner, b *restartRecords) []Note {
 	if err := b.unreadable[o]; err != nil {
-		return []Note{note(o, ReasonStopped, "", fmt.Sprintf("No pod is restarted: %v; remove it", err))}
+		return []Note{note(o, ReasonVolumesRestartStopped, "", fmt.Sprintf("No pod is restarted: %v; remove it", err))}
 	}
 	if len(b.failed[o]) == 0 {
 		return nil
 	}
-	return []Note{note(o, ReasonStopped, "", fmt.Sprintf(
+	return []Note{note(o, ReasonVolumesRestartStopped, "", fmt.Sprintf(
 		"%s was restarted and still lacks the templated volumes, so no other pod is restarted: find out why, then change the list or remove the annotation %s from this %s. %s",
 		names(b.failed[o]), apiv1.AnnotationVolumeRestarts, o.Kind, describe(b.failed[o][0].drift)))}
 }
@@ -75,9 +75,9 @@ func (a Attempt) failed(v *podState) bool {
 
 // hasOlderList reports whether the pod got the volumes of an older list, because the webhook
 // did not know the latest one yet. Changes by other webhooks leave no such trace.
-func (v *podState) hasOlderList() bool {
-	noted := v.Live.Annotations[apiv1.AnnotationTemplatedVolumesHash]
-	return noted != "" && noted != v.mark
+func (p *podState) hasOlderList() bool {
+	noted := p.Live.Annotations[apiv1.AnnotationTemplatedVolumesHash]
+	return noted != "" && noted != p.mark
 }
 
 // over reports whether a restart can be forgotten. That is not known while the state of the
@@ -95,18 +95,18 @@ func over(a Attempt, v *podState, o Owner) bool {
 }
 
 // stopped reports whether no pod may be restarted for an owner.
-func (b *restartRecords) stopped(o Owner) bool {
-	return b.unreadable[o] != nil || len(b.failed[o]) > 0
+func (r *restartRecords) stopped(o Owner) bool {
+	return r.unreadable[o] != nil || len(r.failed[o]) > 0
 }
 
 // underWay returns the name of a pod that is being restarted and has not been replaced yet.
-func (b *restartRecords) underWay(verdicts []*podState) string {
+func (r *restartRecords) underWay(verdicts []*podState) string {
 	for _, v := range verdicts {
 		if v.life != missing && v.life != terminating {
 			continue
 		}
-		for _, o := range b.owners {
-			if _, ok := b.after[o][v.Name]; ok {
+		for _, o := range r.owners {
+			if _, ok := r.after[o][v.Name]; ok {
 				return v.Name
 			}
 		}
@@ -115,16 +115,16 @@ func (b *restartRecords) underWay(verdicts []*podState) string {
 }
 
 // begin records the restart of a pod.
-func (b *restartRecords) begin(v *podState) {
-	_, again := b.after[v.owner()][v.Name]
-	b.after[v.owner()][v.Name] = Attempt{UID: v.Live.UID, Desired: v.desired, Again: again}
+func (r *restartRecords) begin(v *podState) {
+	_, again := r.after[v.owner()][v.Name]
+	r.after[v.owner()][v.Name] = Attempt{UID: v.Live.UID, Desired: v.desired, Again: again}
 }
 
-func (b *restartRecords) changes() []OwnerRecord {
+func (r *restartRecords) changes() []OwnerRecord {
 	var out []OwnerRecord
-	for _, o := range b.owners {
-		if b.unreadable[o] == nil && !maps.Equal(b.before[o], b.after[o]) {
-			out = append(out, OwnerRecord{Owner: o, Record: b.after[o]})
+	for _, o := range r.owners {
+		if r.unreadable[o] == nil && !maps.Equal(r.before[o], r.after[o]) {
+			out = append(out, OwnerRecord{Owner: o, Record: r.after[o]})
 		}
 	}
 	return out

@@ -1,0 +1,23 @@
+package connection
+
+// Reasons by the names that earlier releases have.
+const (
+	// Deprecated: Use ReasonTopicsListenerMissing.
+	ReasonNoListener = ReasonTopicsListenerMissing
+	// Deprecated: Use ReasonTopicsCredentialsMissing.
+	ReasonNoSecret = ReasonTopicsCredentialsMissing
+	// Deprecated: Use ReasonTopicsCredentialsForbidden.
+	ReasonSecretForbidden = ReasonTopicsCredentialsForbidden
+	// Deprecated: Use ReasonTopicsCredentialsInvalid.
+	ReasonBadCredentials = ReasonTopicsCredentialsInvalid
+	// Deprecated: Use ReasonTopicsSettingsInvalid.
+	ReasonBadSettings = ReasonTopicsSettingsInvalid
+	// Deprecated: Use ReasonSameKafkaClusterTwice.
+	ReasonSameKafka = ReasonSameKafkaClusterTwice
+	// Deprecated: Use ReasonTopicsAddressForeign.
+	ReasonForeignAddress = ReasonTopicsAddressForeign
+	// Deprecated: Use ReasonTopicsAwaitKafka.
+	ReasonNoListenerStatus = ReasonTopicsAwaitKafka
+	// Deprecated: Use ReasonTopicsCredentialsChanged.
+	ReasonCredentialsChanged = ReasonTopicsCredentialsChanged
+)
