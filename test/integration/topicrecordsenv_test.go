@@ -447,7 +447,7 @@ func (s *scene) compared() {
 }
 
 // expired waits until each broker has deleted old records of a topic that is created for this purpose.
-// By then it has seen all earlier changes, and checked the retention of its other topics.
+// By then it has read all earlier changes, and checked the retention of its other topics.
 func (s *scene) expired() {
 	s.Helper()
 	name, brokers := "expiring-"+rand.Text(), len(s.kafka.BootstrapServers)
