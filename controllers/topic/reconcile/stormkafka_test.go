@@ -38,12 +38,6 @@ var stormValues = map[string][]string{
 	stormTiered[1]:      {"true"},
 }
 
-// stormDefaults complete those of the fake: Kafka shows every option that it knows.
-var stormDefaults = map[string]string{
-	"cleanup.policy": "delete", "max.message.bytes": "1048588", stormNormalised: "604800000", stormFrozen: "1073741824",
-	stormTiered[0]: "false", stormTiered[1]: "false",
-}
-
 // stormMistakes are refused by every Kafka.
 var stormMistakes = map[string]string{"cleanup.policy": "compat", "max.message.bytes": "-5", "retention.millis": "1000"}
 
@@ -83,7 +77,6 @@ type stormTopicChange struct {
 
 func newStormKafka(s *storm) *stormKafka {
 	k := &stormKafka{Admin: s.env.kafka, broker: fake.NewAdmin(), storm: s, described: map[string]fake.Topic{}}
-	k.Brokers, k.broker.Brokers = 3, 3
 	if s.oneIn(2) {
 		return k
 	}
@@ -159,14 +152,8 @@ func (k *stormKafka) options(broker *fake.Admin, name string, asked ...string) k
 	if err != nil {
 		return kafka.TopicConfig{Err: err}
 	}
-	entries := configs[name].Entries
-	for option, value := range stormDefaults {
-		if _, shown := entries[option]; entries != nil && !shown && (len(asked) == 0 || slices.Contains(asked, option)) {
-			entries[option] = kafka.ConfigEntry{Value: value}
-		}
-	}
 	if k.hides {
-		delete(entries, stormHidden)
+		delete(configs[name].Entries, stormHidden)
 	}
 	return configs[name]
 }
@@ -299,7 +286,9 @@ func (k *stormKafka) CreateTopics(ctx context.Context, topics []kafka.NewTopic) 
 				return failed(fake.ErrInvalidConfig)
 			}
 		}
-		t.Config = k.atCreation(t.Config)
+		// The fake would check the options against each other. A storm combines them freely.
+		options := k.atCreation(t.Config)
+		t.Config = nil
 		answers, err := k.Admin.CreateTopics(ctx, []kafka.NewTopic{t})
 		if err != nil {
 			return failed(err)
@@ -307,6 +296,9 @@ func (k *stormKafka) CreateTopics(ctx context.Context, topics []kafka.NewTopic) 
 		created := answers[t.Name]
 		if created.Err == nil {
 			k.storm.happened("Sluice creates", "%s", t.Name)
+			topic := k.Topics()[t.Name]
+			topic.Config = options
+			k.SetTopic(t.Name, topic)
 			k.changed(t.Name)
 			k.storm.oracle.created(t.Name, created.ID)
 			created.Entries = k.options(k.Admin, t.Name).Entries
