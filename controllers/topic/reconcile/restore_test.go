@@ -8,7 +8,7 @@ import (
 )
 
 // A restored resource begins at generation 1 again, so its status may seem to be about a spec that
-// Kafka never saw.
+// was never sent to Kafka.
 func TestRestoredStatusDoesNotVouchForAMisspeltOption(t *testing.T) {
 	e := newEnv(t)
 	e.hostedBy(&service{fixed: []string{"retention.millis"}})

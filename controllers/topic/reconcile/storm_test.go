@@ -16,6 +16,7 @@ import (
 
 	"github.com/sluice-kafka/sluice/controllers/topic/fake"
 	"github.com/sluice-kafka/sluice/internal/batch"
+	"github.com/sluice-kafka/sluice/internal/topicplan"
 )
 
 const stormDefaultSeeds = 250
@@ -53,6 +54,8 @@ type storm struct {
 	kafka  *stormKafka
 	users  *stormUsers
 	oracle *stormOracle
+	// alterable is the operator's --alterable-topic-config; empty for all options.
+	alterable string
 	// rough is the share of the calls that go wrong; zero at rest.
 	rough float64
 	// dead reports that the operator was killed in the current batch: nothing that it does arrives.
@@ -82,6 +85,14 @@ func newStorm(t *testing.T, seed uint64) *storm {
 	s.happenedIf(s.env.config.TopicOnly, "topic-only mode")
 	s.kafka = newStormKafka(s)
 	s.env.admin = s.kafka
+	if s.oneIn(10) || s.kafka.lacksRequest && s.oneIn(2) {
+		s.alterable = stormPick(s, "NONE", "retention.ms,max.message.bytes")
+		s.happened("few options are alterable", "%s", s.alterable)
+		var err error
+		if s.env.config.Alterable, err = topicplan.ParseAlterable(s.alterable); err != nil {
+			t.Fatal(err)
+		}
+	}
 	s.users = newStormUsers(s)
 	return s
 }
@@ -217,7 +228,7 @@ func (s *storm) violated(rule, format string, args ...any) {
 // stormKinds must all happen in the default number of runs. Otherwise a rule may hold only because
 // nothing tried it.
 var stormKinds = []string{
-	"no finalizers", "topic-only mode", "restart", "killed in a batch", "change during a batch",
+	"no finalizers", "topic-only mode", "few options are alterable", "restart", "killed in a batch", "change during a batch",
 
 	"apply", "apply again", "apply with an own annotation", "apply removes an annotation", "replace", "backup",
 	"restore with status", "restore without status", "pause", "unmanage", "retain", "take a name out", "delete",
@@ -232,7 +243,7 @@ var stormKinds = []string{
 
 	"at rest: Ready", "at rest: does not fit", "at rest: not taken over", "at rest: two resources", "at rest: internal topic",
 	"at rest: replaced topic", "at rest: kept option", "at rest: unmanaged option", "at rest: hidden option",
-	"at rest: normalised option", "at rest: unalterable option", "at rest: tiered storage",
+	"at rest: normalised option", "at rest: unalterable option", "at rest: tiered storage", "at rest: ignored option",
 }
 
 // stormTally sums up the runs.

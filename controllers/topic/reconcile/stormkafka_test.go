@@ -375,12 +375,12 @@ func (k *stormKafka) AlterTopicConfigs(_ context.Context, changes []kafka.TopicC
 // DeleteTopics implements connection.Admin.
 func (k *stormKafka) DeleteTopics(ctx context.Context, topics []kafka.TopicDeletion) (map[string]error, error) {
 	return stormCall(k, fake.DeleteTopics, topics, func(t kafka.TopicDeletion) string { return t.Name }, stormSame, func(t kafka.TopicDeletion) error {
-		id := k.Topics()[t.Name].ID
+		topic := k.Topics()[t.Name]
 		if err := stormOnly(k.Admin.DeleteTopics(ctx, []kafka.TopicDeletion{t})); err != nil {
 			return err
 		}
 		k.storm.happened("Sluice deletes", "%s", t.Name)
-		k.storm.oracle.deleted(t.Name, id)
+		k.storm.oracle.deleted(t.Name, topic)
 		k.changed(t.Name)
 		return nil
 	})

@@ -113,6 +113,11 @@ func stormWanted(kt *kafkav1.KafkaTopic) map[string]string {
 	return options
 }
 
+// mayAlter reports whether the operator is allowed to change an option of an existing topic.
+func (o *stormOracle) mayAlter(option string) bool {
+	return o.alterable == "" || slices.Contains(strings.Split(o.alterable, ","), option)
+}
+
 func stormLists(kt *kafkav1.KafkaTopic, option string) bool {
 	return slices.Contains(stormListed(kt, stormUnmanagedConfig), option) || slices.Contains(stormListed(kt, stormKeptConfig), option)
 }
@@ -155,7 +160,7 @@ func (o *stormOracle) backedUp(r *stormResource) *stormHistory {
 	return backup
 }
 
-// restored gives a resource the past that its status tells. Without one, it takes the topic over anew.
+// restored gives a resource the past that its status tells. Without one, it takes the topic over again.
 func (o *stormOracle) restored(r *stormResource, backup *stormHistory) {
 	h := o.of(r)
 	h.ownList, h.announced = backup.ownList, stormWarnsOfReplacement(r.KafkaTopic)
@@ -242,7 +247,7 @@ func (o *stormOracle) takenOver(r *stormResource, h *stormHistory) {
 // misfit says why no Kafka can make a topic equal to a resource; empty if there is no such reason.
 func (o *stormOracle) misfit(kt *kafkav1.KafkaTopic, topic fake.Topic) string {
 	for option, value := range stormWanted(kt) {
-		if stormMistakes[option] == value {
+		if stormMistakes[option] == value && (topic.ID == "" || o.mayAlter(option)) {
 			return "an option is invalid"
 		}
 	}
@@ -289,7 +294,7 @@ func (o *stormOracle) writers(name string) []*stormResource {
 	}
 	writers := having(id)
 	if shown := o.kafka.described[name].ID; shown != id && shown != "" {
-		// Requests for options and partitions have no field for the ID of the topic.
+		// The manual: Kafka changes options and partitions by the name of a topic, not by its ID.
 		if writers = append(writers, having(shown)...); len(writers) > 0 {
 			o.happened("limit: the topic was replaced after its description", "%s", name)
 		}
@@ -340,6 +345,9 @@ func (o *stormOracle) altering(c kafka.TopicConfigChange, accepted bool) {
 		if o.idle != nil && accepted {
 			o.idle[c.Name+" "+op.Name]++
 		}
+		if !o.mayAlter(op.Name) {
+			o.violated(stormRuleAsked, "%s of %s is not alterable", op.Name, c.Name)
+		}
 		if !op.Delete {
 			o.count("Sluice sets")
 			o.want(writers, func(h *stormHistory) bool { return stormWanted(h.seen)[op.Name] == op.Value },
@@ -360,13 +368,20 @@ func (o *stormOracle) altering(c kafka.TopicConfigChange, accepted bool) {
 	}
 }
 
-func (o *stormOracle) deleted(name, id string) {
+func (o *stormOracle) deleted(name string, topic fake.Topic) {
+	id := topic.ID
 	o.notInternal(name, "deleted")
 	var with []string
 	for _, r := range o.api.resources {
 		h := o.of(r)
-		if h.had[id] && !h.lost && h.seen != nil && (h.seenGone || h.seen.DeletionTimestamp != nil) &&
-			!stormUnmanaged(h.seen) && h.seen.Annotations[kafkav1.AnnotationDeletionPolicy] != "retain" {
+		switch {
+		case h.lost, h.seen == nil, !h.seenGone && h.seen.DeletionTimestamp == nil:
+		case stormUnmanaged(h.seen), h.seen.Annotations[kafkav1.AnnotationDeletionPolicy] == "retain":
+		case h.had[id]:
+			with = append(with, r.Name)
+		case topic.Unwritten && *r.Spec.TopicName == name && !h.seenGone && hasFinalizer(h.seen) && len(h.seen.Status.Conditions) == 0:
+			// The manual: between the finalizer and the first status, a takeover looks like a creation.
+			o.happened("limit: an empty topic goes with a resource that has no status yet", "%s", name)
 			with = append(with, r.Name)
 		}
 	}
@@ -409,8 +424,12 @@ func (o *stormOracle) differences(kt *kafkav1.KafkaTopic) []stormDifference {
 			d.cause = "unmanaged option"
 		case d.want == "" && stormLists(kt, option):
 			d.cause = "kept option"
+		case !o.mayAlter(option) && d.want == "":
+			continue // the manual: a warning names only those that are in spec.config
 		case d.want == "" && slices.Contains(stormTiered, option):
 			d.cause = "tiered storage"
+		case !o.mayAlter(option):
+			d.cause = "ignored option"
 		case k.unalterable(option):
 			d.cause = "unalterable option"
 		case d.want != "" && k.stored(option, d.want) == "":

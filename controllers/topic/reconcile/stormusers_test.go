@@ -330,7 +330,7 @@ func (u *stormUsers) actInKafka(name string) {
 	}
 }
 
-// createTopic creates a topic with records.
+// createTopic creates a topic as somebody else.
 func (u *stormUsers) createTopic(name string) {
 	options := map[string]string{}
 	for range u.random.IntN(4) {
@@ -339,6 +339,7 @@ func (u *stormUsers) createTopic(name string) {
 	}
 	u.kafka.SetTopic(name, fake.Topic{
 		Partitions: 1 + u.random.Int32N(4), Replicas: stormPick[int16](u.storm, 1, 3, 3), Config: u.kafka.atCreation(options),
+		Unwritten: u.oneIn(4),
 	})
 	u.kafka.changed(name)
 }
