@@ -94,7 +94,8 @@ func (q *Queue[K]) opening(w Window, now time.Time) time.Duration {
 // take hands out up to size ready keys, and sets aside those whose key or lock is in
 // flight.
 func (q *Queue[K]) take(size int) Batch[K] {
-	var b Batch[K]
+	n := min(size, q.ready.Len())
+	b := Batch[K]{Keys: make([]K, 0, n), Priorities: make([]Priority, 0, n), Locks: make([]string, 0, n)}
 	changes := 0
 	for q.ready.Len() > 0 && len(b.Keys) < q.room(changes, size) {
 		it := heap.Pop(&q.ready).(*item[K])

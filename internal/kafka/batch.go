@@ -64,7 +64,7 @@ type batch[T, A any] struct {
 func (b batch[T, A]) run(ctx context.Context, c *Client, items []T) (map[string]A, error) {
 	ctx, cancel := c.bound(ctx)
 	defer cancel()
-	r := &batchRun[T, A]{batch: b, turn: &c.sampleTurn, out: make(map[string]A, len(items)), answered: len(items) == 0}
+	r := &batchRun[T, A]{batch: b, turn: &c.sampleTurn, out: map[string]A{}, answered: len(items) == 0}
 	for _, part := range b.split(items) {
 		r.settle(ctx, part, nil)
 	}

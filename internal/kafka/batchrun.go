@@ -104,6 +104,10 @@ func (r *batchRun[T, A]) request(ctx context.Context, part []T) (answers map[str
 
 func (r *batchRun[T, A]) take(answers map[string]A) {
 	r.answered = r.answered || len(answers) > 0
+	if len(r.out) == 0 && answers != nil {
+		r.out = answers // most calls are one request
+		return
+	}
 	maps.Copy(r.out, answers)
 }
 

@@ -33,7 +33,7 @@ func decideConfig(p *Plan, w Desired, observed *Observed, m Memory, now time.Tim
 
 // comparedOptions are the desired options and the surplus ones, sorted.
 func comparedOptions(w Desired, observed *Observed) []string {
-	names := append(slices.Collect(maps.Keys(w.Config)), w.surplus(observed)...)
+	names := slices.AppendSeq(slices.Grow(w.surplus(observed), len(w.Config)), maps.Keys(w.Config))
 	slices.Sort(names)
 	return names
 }

@@ -92,7 +92,8 @@ func DesiredOf(t *kafkav1.KafkaTopic, alterable Alterable) (Desired, []Problem) 
 // take renders the options, except for those that are not changed.
 func (w *Desired) take(config kafkav1.Config) []Problem {
 	var problems []Problem
-	set := slices.Sorted(maps.Keys(config))
+	set := slices.AppendSeq(make([]string, 0, len(config)), maps.Keys(config))
+	slices.Sort(set)
 	w.Warnings = w.scope.warnings(set)
 	for _, name := range set {
 		if w.scope.unmanages(name) {

@@ -94,7 +94,7 @@ func (p *pass) keepDefaults(ctx context.Context) {
 		return
 	}
 	var works []*work
-	for _, w := range p.in(topicplan.Reconcile) {
+	for w := range p.in(topicplan.Reconcile) {
 		if !w.managed || !topicplan.Manages(w.topic, w.observed.ID) {
 			continue
 		}

@@ -41,7 +41,7 @@ func (p *pass) takeCreation(ctx context.Context, w *work, created kafka.CreatedT
 		replicas := max(created.ReplicationFactor, w.desired.Replicas, 0)
 		w.observed = &topicplan.Observed{ID: created.ID, Partitions: partitions, Replicas: []int16{replicas}}
 		if created.Entries != nil {
-			w.observed.Options = optionsOf(created.Entries, w.desired.Config)
+			w.observed.Options = w.optionsOf(created.Entries)
 		}
 		w.managed = true
 		w.noteRecreated(true)

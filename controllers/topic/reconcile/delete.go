@@ -23,7 +23,7 @@ const disabledWait = 10 * time.Minute
 // deletions are the works whose topics still have to be deleted.
 func (p *pass) deletions() []*work {
 	var list []*work
-	for _, w := range p.in(topicplan.Delete) {
+	for w := range p.in(topicplan.Delete) {
 		if !w.released {
 			list = append(list, w)
 		}

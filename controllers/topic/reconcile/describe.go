@@ -14,7 +14,7 @@ import (
 // describeTopics reads the topics and then the options of those that exist: two calls for the whole
 // batch.
 func (p *pass) describeTopics(ctx context.Context) {
-	works := p.in(topicplan.Reconcile)
+	works := slices.AppendSeq(make([]*work, 0, len(p.works)), p.in(topicplan.Reconcile))
 	if p.unreachable {
 		requeueUnanswered(works, "kafka does not answer")
 		return
@@ -75,7 +75,7 @@ func (w *work) takeDescription(d kafka.TopicDescription) bool {
 func (w *work) takeConfig(c kafka.TopicConfig) {
 	switch {
 	case c.Err == nil:
-		w.observed.Options = optionsOf(c.Entries, w.desired.Config)
+		w.observed.Options = w.optionsOf(c.Entries)
 	case errors.Is(c.Err, kafka.ErrUnknownTopic):
 		w.await("the topic is described but its options are not known yet", 0)
 	case kafka.Passing(c.Err):
@@ -97,8 +97,8 @@ func observedOf(d kafka.TopicDescription) *topicplan.Observed {
 
 // optionsOf returns the options that a plan needs: those that are set on the topic, and those in
 // the resource. A desired one whose value Kafka hides counts as not shown.
-func optionsOf(entries map[string]kafka.ConfigEntry, desired map[string]string) map[string]topicplan.Option {
-	options := map[string]topicplan.Option{}
+func (w *work) optionsOf(entries map[string]kafka.ConfigEntry) map[string]topicplan.Option {
+	options, desired := w.options, w.desired.Config
 	for name, e := range entries {
 		if _, ok := desired[name]; ok && !e.Sensitive || !ok && (e.Dynamic || name == topicplan.MinInSync) {
 			options[name] = topicplan.Option{Value: e.Value, Type: typeOf(e.Type), Dynamic: e.Dynamic, ReadOnly: e.ReadOnly}

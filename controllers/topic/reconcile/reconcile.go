@@ -80,6 +80,7 @@ type Result struct {
 // Batch reconciles a batch with the clients of its cluster, and queues what has to be tried again.
 func (r *Reconciler) Batch(ctx context.Context, b batch.Batch[types.NamespacedName], cluster connection.Cluster, clients connection.Clients, heart *batch.Heartbeat) Result {
 	p := r.newPass(r.index.Snapshot(b), cluster, heart)
+	defer p.end()
 	p.kafka, p.engine, p.orphans = clients.Admin, clients.Engine, r.config.NewOrphans()
 	for _, step := range []func(context.Context){
 		p.removeUnusedFinalizers,
@@ -192,7 +193,7 @@ func (p *pass) decideWithoutKafka(ctx context.Context) {
 
 // plan plans the changes of the described topics.
 func (p *pass) plan(ctx context.Context) {
-	for _, w := range p.in(topicplan.Reconcile) {
+	for w := range p.in(topicplan.Reconcile) {
 		if !w.described {
 			continue
 		}

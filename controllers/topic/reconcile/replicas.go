@@ -27,7 +27,7 @@ func (p *pass) pollReplicas(ctx context.Context) {
 		return
 	}
 	works, sessions := []*work(nil), map[string]string{}
-	for _, w := range p.in(topicplan.Reconcile) {
+	for w := range p.in(topicplan.Reconcile) {
 		if session := topicplan.Session(w.memory.Change(w.topic)); session != "" {
 			works, sessions[w.name] = append(works, w), session
 		}
@@ -62,7 +62,7 @@ func engineError(err error) string {
 // observed state. It makes no call while all topics are as desired.
 func (p *pass) listReassignments(ctx context.Context) {
 	var works []*work
-	for _, w := range p.in(topicplan.Reconcile) {
+	for w := range p.in(topicplan.Reconcile) {
 		if w.described && topicplan.AsksForReassignments(w.desired, w.observed, w.memory.Change(w.topic), p.engine != nil) {
 			works = append(works, w)
 		}

@@ -113,13 +113,11 @@ func requeueUnanswered(works []*work, why string) {
 // requeue queues the keys that have to be tried again. It runs before the batch is done, so that no
 // key seems to be neither in progress nor queued.
 func (p *pass) requeue(b batch.Batch[key]) {
-	worked := make(map[key]bool, len(p.works))
-	for _, w := range p.works {
-		worked[w.key()] = true
-	}
+	worked := p.works // in the order of the keys
 	for i, k := range b.Keys {
 		switch {
-		case worked[k]:
+		case len(worked) > 0 && worked[0].key() == k:
+			worked = worked[1:]
 		case p.index.NameOf(k) != "":
 			p.queue.Add(b.Priorities[i], k) // it stands for another name by now
 		default:

@@ -115,7 +115,7 @@ func (p *pass) reportUnknownClusters(ctx context.Context) {
 	missing := map[key]string{}
 	var works []*work
 	statuses := map[*work]kafkav1.KafkaTopicStatus{}
-	for _, w := range p.in(topicplan.Release) {
+	for w := range p.in(topicplan.Release) {
 		if w.deleted || w.topic.DeletionTimestamp != nil || !p.leftCluster(w.topic) {
 			continue
 		}

@@ -5,6 +5,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"iter"
+	"sync"
 	"time"
 
 	ctrl "sigs.k8s.io/controller-runtime"
@@ -73,7 +75,9 @@ type work struct {
 	// described reports that Kafka answered; observed is nil if the topic does not exist.
 	described bool
 	observed  *topicplan.Observed
-	plan      topicplan.Plan
+	// options is an empty map for those of observed.
+	options map[string]topicplan.Option
+	plan    topicplan.Plan
 	// progress of the session that changes the replication factor; nil if it is not known,
 	// and then sessionError says why.
 	progress     *replicationfactor.Progress
@@ -128,11 +132,13 @@ func (r *Reconciler) newPass(subjects []index.Subject, cluster connection.Cluste
 	p := &pass{
 		config: r.config, cluster: cluster, monitor: r.monitor, index: r.index, queue: r.queue, recent: r.recent,
 		heart: heart, now: r.config.Clock.Now(), kept: r.config.Schema.Kept(),
-		refusals: r.refusals,
+		refusals: r.refusals, works: make([]*work, 0, len(subjects)),
 	}
 	for _, s := range subjects {
-		w := &work{
-			topic: s.Topic, priority: s.Priority, name: s.Topic.ClaimedName(), decision: topicplan.DecideAction(s.ActionInput),
+		w := spareWorks.Get().(*work)
+		*w = work{
+			options: w.options,
+			topic:   s.Topic, priority: s.Priority, name: s.Topic.ClaimedName(), decision: topicplan.DecideAction(s.ActionInput),
 			deleted: s.Gone, unconfirmed: s.Unconfirmed, moved: s.Moved, manager: s.Manager,
 		}
 		w.memory = r.recent.recall(w.name, s.Topic, p.now)
@@ -142,15 +148,28 @@ func (r *Reconciler) newPass(subjects []index.Subject, cluster connection.Cluste
 	return p
 }
 
-// in returns the works in progress that need an action.
-func (p *pass) in(action topicplan.Action) []*work {
-	var list []*work
+// spareWorks are used again by later batches. Works are a quarter of what a comparison allocates, and
+// each garbage collection visits all topics.
+var spareWorks = sync.Pool{New: func() any { return &work{options: map[string]topicplan.Option{}} }}
+
+// end gives the works of a pass to later ones.
+func (p *pass) end() {
 	for _, w := range p.works {
-		if w.decision.Action == action && !w.next.done {
-			list = append(list, w)
+		clear(w.options)
+		*w = work{options: w.options}
+		spareWorks.Put(w)
+	}
+}
+
+// in returns the works in progress that need an action.
+func (p *pass) in(action topicplan.Action) iter.Seq[*work] {
+	return func(yield func(*work) bool) {
+		for _, w := range p.works {
+			if w.decision.Action == action && !w.next.done && !yield(w) {
+				return
+			}
 		}
 	}
-	return list
 }
 
 // alterable are the options that may be altered in the cluster of the batch.
@@ -195,7 +214,7 @@ type Monitor interface {
 // queued again unchanged, and their plans are dropped.
 func (p *pass) planned(needs func(*work) bool) []*work {
 	var list []*work
-	for _, w := range p.in(topicplan.Reconcile) {
+	for w := range p.in(topicplan.Reconcile) {
 		if w.described && needs(w) {
 			list = append(list, w)
 		}
