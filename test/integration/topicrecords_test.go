@@ -84,6 +84,13 @@ func TestTopicsKeepTheirRecords(t *testing.T) {
 		{"manifest with its own annotation", withAdmission, manifestWithItsOwnAnnotation},
 		{"restore of a grown topic without status", withAdmission, restoreOfAGrownTopic(false)},
 		{"restore of a grown topic with status", withAdmission, restoreOfAGrownTopic(true)},
+		{"restore with both annotations", withAdmission, restoreWithBothAnnotations},
+		{"replace while paused", withAdmission, replaceWhile(annotatedWith(apiv1.AnnotationPauseReconciliation + "=true"))},
+		{"replace while unmanaged", withAdmission, replaceWhile(annotatedWith(apiv1.AnnotationManaged + "=false"))},
+		{"replace while the topic is hidden", withAdmission, replaceWhile(withoutRight(kmsg.ACLOperationDescribe))},
+		{"replace while its options are hidden", withAdmission, replaceWhile(withoutRight(kmsg.ACLOperationDescribeConfigs))},
+		{"replace while the spec is invalid", withoutAdmission, replaceWhile(patched(`{"spec":{"config":{"flush.ms":{"a":1}}}}`))},
+		{"replace while renamed", withoutAdmission, replaceWhile(patched(`{"spec":{"topicName":"another"}}`))},
 		{"consent to reset an option", withAdmission, consentToReset},
 
 		{"change just after a correction", withAdmission, changeAfterAWrite(func(s *scene) { s.setInKafka(retentionMs, "1000") }, thirtyDays)},
@@ -99,6 +106,7 @@ func TestTopicsKeepTheirRecords(t *testing.T) {
 		{"edit against a policy", withAdmission, editAgainstAPolicy},
 
 		{"recreated by a producer", withAdmission, recreatedByAProducer},
+		{"deletion after a producer has recreated it", withAdmission, deletionAfterRecreation},
 		{"recreated without its kept options", withAdmission, recreatedWithoutKeptOptions},
 
 		{"tiered storage dropped from a manifest", withAdmission, tieredStorageDropped},
@@ -289,6 +297,61 @@ func manifestWithItsOwnAnnotation(s *scene) {
 	s.takenOver(topic, annotated(apiv1.AnnotationKeptConfig, cleanupPolicy), warning(apiv1.ReasonKeptConfig, cleanupPolicy))
 }
 
+// restoreWithBothAnnotations is followed by a manifest that has only the user's own.
+func restoreWithBothAnnotations(s *scene) {
+	topic := s.given(compacted())
+	own := configs{apiv1.AnnotationUnmanagedConfig: "flush.ms"}
+	s.apply(manifest{partitions: 1, annotations: merged(own, configs{apiv1.AnnotationKeptConfig: cleanupPolicy}), finalizers: []string{apiv1.FinalizerTopic}})
+	s.takenOver(topic)
+	s.apply(manifest{partitions: 1, annotations: own})
+	s.remains(topic)
+	s.takenOver(topic, annotated(apiv1.AnnotationKeptConfig, cleanupPolicy), warning(apiv1.ReasonKeptConfig, cleanupPolicy))
+}
+
+// An interruption keeps the operator from comparing the topic, until the resource is replaced and end is called.
+type interruption func(*scene) (end func())
+
+func annotatedWith(annotation string) interruption {
+	return func(s *scene) func() {
+		s.run(nil, "annotate", "kafkatopic", s.name, annotation)
+		return func() {}
+	}
+}
+
+func patched(patch string) interruption {
+	return func(s *scene) func() {
+		s.run(nil, "patch", "kafkatopic", s.name, "--type=merge", "-p", patch)
+		return func() {}
+	}
+}
+
+func withoutRight(operation kmsg.ACLOperation) interruption {
+	return func(s *scene) func() { return rights{s.topicEnv}.deny(operation, s.topicName) }
+}
+
+// replaceWhile removes the annotation with the kept options at a time when the status was not written
+// from a comparison with Kafka.
+func replaceWhile(interrupt interruption) func(*scene) {
+	return func(s *scene) {
+		topic, m := s.given(compacted()), manifest{partitions: 1}
+		s.apply(m)
+		s.takenOver(topic)
+		end := interrupt(s)
+		s.await(func(kt *apiv1.KafkaTopic) error {
+			if isReady(kt) {
+				return errors.New("the resource is still ready")
+			}
+			return nil
+		})
+		s.run(s.render(m), "replace", "-f", "-")
+		s.compared()
+		end()
+		s.await(becomesReady)
+		s.remains(topic)
+		s.takenOver(topic, annotated(apiv1.AnnotationUnmanagedConfig, cleanupPolicy), warning(apiv1.ReasonUnmanagedConfig, cleanupPolicy))
+	}
+}
+
 // restoreOfAGrownTopic restores a backup that is older than the topic's number of partitions.
 func restoreOfAGrownTopic(withStatus bool) func(*scene) {
 	return func(s *scene) {
@@ -338,7 +401,12 @@ func consentToReset(s *scene) {
 	s.takenOver(topic, warning(apiv1.ReasonUnmanagedConfig, cleanupPolicy))
 	s.run(nil, "annotate", "kafkatopic", s.name, "--overwrite", apiv1.AnnotationUnmanagedConfig+"=")
 	topic.config, topic.records = nil, 0
-	s.awaitInKafka(topic)
+	s.until(func(context.Context) error {
+		if n := s.consume(); n > 0 {
+			return fmt.Errorf("the topic still has %d records", n)
+		}
+		return nil
+	})
 	s.remains(topic)
 	s.await(becomesReady, withoutWarnings)
 }
@@ -393,8 +461,10 @@ func editAgainstAPolicy(s *scene) {
 	s.remains(topic.with(configs{retentionMs: "-1"}))
 }
 
-// recreatedByAProducer gets the brokers' number of partitions, which is more than the resource has.
-func recreatedByAProducer(s *scene) {
+// recreateByProducing gives the topic the brokers' number of partitions, which is more than the
+// resource has.
+func (s *scene) recreateByProducing() (topicState, statusCheck) {
+	s.Helper()
 	old := s.created(manifest{partitions: 2, replicas: 1}, 100)
 	// The producer must be faster than the operator.
 	rights{s.topicEnv}.deny(kmsg.ACLOperationCreate, s.topicName)
@@ -403,11 +473,23 @@ func recreatedByAProducer(s *scene) {
 	topic := topicState{id: s.settings().id, partitions: 4, replicas: 1, records: 1}
 	recreated := warning(apiv1.ReasonTopicRecreated, old.id, topic.id)
 	s.await(notReady(apiv1.ReasonNotSupported, "partitions"), recreated)
+	return topic, recreated
+}
+
+func recreatedByAProducer(s *scene) {
+	topic, recreated := s.recreateByProducing()
 	s.remains(topic)
 	s.apply(manifest{partitions: 4, replicas: 1})
 	s.takenOver(topic, recreated)
 	s.remains(topic)
 	s.wantOneEvent(apiv1.ReasonTopicRecreated)
+}
+
+// deletionAfterRecreation keeps the new topic, which the resource has not taken over.
+func deletionAfterRecreation(s *scene) {
+	topic, _ := s.recreateByProducing()
+	s.remove()
+	s.remains(topic)
 }
 
 func (s *scene) deleteInKafka() {
