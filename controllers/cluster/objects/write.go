@@ -40,7 +40,7 @@ func NewWriters(c client.Client, live client.Reader) *Writers {
 func (w *Writers) For(kafka *apiv1.Kafka) *Writer { return &Writer{Writers: w, kafka: kafka} }
 
 // Writer writes the objects of one cluster. All writes have the operator's own field manager (see
-// kafkav1.FieldManager), and none changes an object of others.
+// apiv1.FieldManager), and none changes an object of others.
 type Writer struct {
 	*Writers
 	kafka *apiv1.Kafka

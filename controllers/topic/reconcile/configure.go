@@ -94,7 +94,7 @@ func (r *reconciliation) keepDefaults(ctx context.Context) {
 		return
 	}
 	var works []*work
-	for _, w := range r.in(topicplan.Reconcile) {
+	for w := range r.in(topicplan.Reconcile) {
 		if !w.managed || !topicplan.Manages(w.topic, w.observed.ID) {
 			continue
 		}

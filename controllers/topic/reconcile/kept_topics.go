@@ -115,7 +115,7 @@ func (r *reconciliation) reportUnknownClusters(ctx context.Context) {
 	missing := map[key]string{}
 	var works []*work
 	statuses := map[*work]apiv1.KafkaTopicStatus{}
-	for _, w := range r.in(topicplan.Release) {
+	for w := range r.in(topicplan.Release) {
 		if w.deleted || w.topic.DeletionTimestamp != nil || !r.leftCluster(w.topic) {
 			continue
 		}
