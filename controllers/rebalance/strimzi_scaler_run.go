@@ -17,6 +17,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/rebalance/kafkarebalance"
 	"github.com/sluice-kafka/sluice/internal/rebalance/placement"
 	"github.com/sluice-kafka/sluice/internal/rebalance/proposal"
+	"github.com/sluice-kafka/sluice/internal/words"
 )
 
 // propose plans an operation, stores the proposal and starts it.
@@ -37,7 +38,7 @@ func (s *scaling) propose(ctx context.Context, op autorebalance.Operation) (time
 	if next.Plan, err = s.store.save(ctx, recordOf(s.kafka), s.kept.Plan.Next(), p); err != nil {
 		return 0, err
 	}
-	next.Message = strings.Join(append(p.Warnings(), fmt.Sprintf("%s of %d partitions will be copied", proposal.Size(p.Bytes()), len(p.Steps))), " ")
+	next.Message = strings.Join(append(p.Warnings(), fmt.Sprintf("%s of %d partitions will be copied", words.Size(p.Bytes()), len(p.Steps))), " ")
 	if err := s.write(ctx, next, nil); err != nil {
 		return 0, err
 	}
@@ -50,7 +51,7 @@ func (s *scaling) propose(ctx context.Context, op autorebalance.Operation) (time
 func obstacles(p *proposal.Proposal) (why []string) {
 	if len(p.LeftOut) > 0 {
 		l := p.LeftOut[0]
-		why = append(why, fmt.Sprintf("%s cannot be moved, such as %s-%d: %s", proposal.Counted(len(p.LeftOut), "partition"), l.Topic, l.Partition, l.Why))
+		why = append(why, fmt.Sprintf("%s cannot be moved, such as %s-%d: %s", words.Count(len(p.LeftOut), "partition"), l.Topic, l.Partition, l.Why))
 	}
 	if len(p.Unmet) > 0 {
 		why = append(why, fmt.Sprintf("broker %d: %s", p.Unmet[0].Broker, p.Unmet[0].Why))

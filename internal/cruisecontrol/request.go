@@ -12,6 +12,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"github.com/sluice-kafka/sluice/internal/words"
 )
 
 // Endpoints that move replicas.
@@ -150,7 +152,7 @@ func (r Request) Query() url.Values {
 				dirs = append(dirs, fmt.Sprintf("%d-%s", id, dir))
 			}
 		}
-		set(q, "brokerid_and_logdirs", joined(dirs))
+		set(q, "brokerid_and_logdirs", words.Join(dirs, ","))
 		return q
 	case TopicConfiguration:
 		set(q, "skip_rack_awareness_check", !r.RackAware)
@@ -161,17 +163,17 @@ func (r Request) Query() url.Values {
 		set(q, "rebalance_disk", r.RebalanceDisk)
 		set(q, "concurrent_intra_broker_partition_movements", r.MovesWithinBroker)
 	default:
-		set(q, "brokerid", joined(r.Brokers))
+		set(q, "brokerid", words.Join(r.Brokers, ","))
 	}
 	if r.Endpoint != AddBroker {
-		set(q, "destination_broker_ids", joined(r.Destinations))
+		set(q, "destination_broker_ids", words.Join(r.Destinations, ","))
 	}
 	// By default a broker would stay empty after its removal was reverted.
 	q.Set("exclude_recently_removed_brokers", "false")
-	set(q, "goals", joined(r.Goals))
+	set(q, "goals", words.Join(r.Goals, ","))
 	set(q, "skip_hard_goal_check", r.SkipHardGoalCheck)
 	set(q, "excluded_topics", r.ExcludedTopics)
-	set(q, "replica_movement_strategies", joined(r.Strategies))
+	set(q, "replica_movement_strategies", words.Join(r.Strategies, ","))
 	set(q, "replication_throttle", r.Throttle)
 	set(q, "concurrent_partition_movements_per_broker", r.MovesPerBroker)
 	set(q, "concurrent_leader_movements", r.LeaderMoves)
@@ -200,12 +202,4 @@ func set[T comparable](q url.Values, name string, value T) {
 	if value != zero {
 		q.Set(name, fmt.Sprint(value))
 	}
-}
-
-func joined[T any](items []T) string {
-	texts := make([]string, len(items))
-	for i, item := range items {
-		texts[i] = fmt.Sprint(item)
-	}
-	return strings.Join(texts, ",")
 }

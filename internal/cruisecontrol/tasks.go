@@ -7,6 +7,8 @@ import (
 	"net/url"
 	"regexp"
 	"strings"
+
+	"github.com/sluice-kafka/sluice/internal/words"
 )
 
 // Statuses of a task.
@@ -48,7 +50,7 @@ func (c *Client) Tasks(ctx context.Context) ([]Task, error) {
 			StartMs                        int64 `json:",string"`
 		}
 	}
-	endpoints := strings.ToUpper(joined([]string{Rebalance, AddBroker, RemoveBroker, RemoveDisks, TopicConfiguration}))
+	endpoints := strings.ToUpper(words.Join([]string{Rebalance, AddBroker, RemoveBroker, RemoveDisks, TopicConfiguration}, ","))
 	if err := c.ask(ctx, http.MethodGet, "user_tasks", url.Values{"endpoints": {endpoints}}, &answer); err != nil {
 		return nil, err
 	}

@@ -12,6 +12,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/rebalance/executor"
 	"github.com/sluice-kafka/sluice/internal/rebalance/goal"
 	"github.com/sluice-kafka/sluice/internal/rebalance/proposal"
+	"github.com/sluice-kafka/sluice/internal/words"
 )
 
 // Command is one call of `sluice rebalance`.
@@ -107,7 +108,7 @@ func (c *Command) carryOut(ctx context.Context, file planFile, p *proposal.Propo
 		if next == nil {
 			return err
 		}
-		c.say("Replicas are still there, or have been created there meanwhile: %s to change.", proposal.Counted(len(next.Steps), "partition"))
+		c.say("Replicas are still there, or have been created there meanwhile: %s to change.", words.Count(len(next.Steps), "partition"))
 		p, fresh = next, true
 	}
 	c.say("New replicas keep being created there. Cordon it (cordoned.log.dirs, from Kafka 4.3 on), then run the same command again.")

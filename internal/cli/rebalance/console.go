@@ -14,6 +14,7 @@ import (
 
 	"github.com/sluice-kafka/sluice/internal/rebalance/executor"
 	"github.com/sluice-kafka/sluice/internal/rebalance/proposal"
+	"github.com/sluice-kafka/sluice/internal/words"
 )
 
 // confirm asks, and then reads the cluster again: the answer may have taken hours. Without a question
@@ -42,7 +43,7 @@ func (c *Command) ask(ctx context.Context, p *proposal.Proposal) error {
 	if !c.Console.Answers {
 		return errors.New("cannot ask for confirmation, because the input is not a terminal: add --yes to move replicas, or --dry-run to only see the plan")
 	}
-	fmt.Fprintf(c.Console.Err, "\nMove %s now? [y/N] ", proposal.Size(p.Bytes()+p.Within()))
+	fmt.Fprintf(c.Console.Err, "\nMove %s now? [y/N] ", words.Size(p.Bytes()+p.Within()))
 	answer := make(chan string, 1)
 	go func() {
 		// No answer means no.
@@ -110,7 +111,7 @@ func (v *progressView) show(p executor.Progress) {
 	}
 	if v.written.IsZero() || now.Sub(v.written) >= lineEvery {
 		v.written = now
-		fmt.Fprintf(v.console.Err, "%s of %s copied, %s\n", proposal.Size(p.Copied), proposal.Size(p.Bytes), summary(p, proposal.Width))
+		fmt.Fprintf(v.console.Err, "%s of %s copied, %s\n", words.Size(p.Copied), words.Size(p.Bytes), summary(p, proposal.Width))
 	}
 }
 
@@ -121,7 +122,7 @@ const leastBar = 16
 func summary(p executor.Progress, width int) string {
 	parts := []string{fmt.Sprintf("%d/%d partitions", p.Finished+p.Skipped, p.Partitions)}
 	if p.Rate > 0 {
-		parts = append(parts, proposal.Size(p.Rate)+"/s")
+		parts = append(parts, words.Size(p.Rate)+"/s")
 	}
 	if p.Left > 0 {
 		parts = append(parts, duration.HumanDuration(p.Left)+" left")
@@ -151,7 +152,7 @@ func (v *progressView) finish() {
 func (r *run) end(p executor.Progress) error {
 	r.view.finish()
 	if p.Skipped > 0 {
-		r.say("%s left out, because the plan no longer applies to them:", proposal.Counted(p.Skipped, "partition"))
+		r.say("%s left out, because the plan no longer applies to them:", words.Count(p.Skipped, "partition"))
 		fmt.Fprint(r.Console.Err, proposal.Reasons(p.SkippedSteps))
 	}
 	r.warn(p.Warnings)
@@ -184,7 +185,7 @@ func (r *run) end(p executor.Progress) error {
 }
 
 func summaryOfEnd(p executor.Progress) string {
-	text := fmt.Sprintf("%d of %s moved", p.Finished, proposal.Counted(p.Partitions, "partition"))
+	text := fmt.Sprintf("%d of %s moved", p.Finished, words.Count(p.Partitions, "partition"))
 	if len(p.Warnings) == 0 {
 		text += ", and the throttles are as they were before"
 	}

@@ -4,10 +4,10 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"strings"
 
 	"github.com/sluice-kafka/sluice/internal/rebalance/placement"
 	"github.com/sluice-kafka/sluice/internal/rebalance/proposal"
+	"github.com/sluice-kafka/sluice/internal/words"
 )
 
 // checkBrokers refuses an operation on a broker that does not exist: otherwise a mistyped ID would seem to
@@ -21,7 +21,7 @@ func checkBrokers(s *proposal.Snapshot, op placement.Operation) error {
 		// An unregistered broker may still have replicas.
 		holds := func(p proposal.PartitionSnapshot) bool { return slices.Contains(p.Replicas, id) }
 		if !slices.Contains(known, id) && !slices.ContainsFunc(s.Partitions, holds) {
-			return fmt.Errorf("there is no broker %d: the cluster has %s", id, strings.Trim(fmt.Sprint(known), "[]"))
+			return fmt.Errorf("there is no broker %d: the cluster has %s", id, words.Join(known, " "))
 		}
 	}
 	return nil

@@ -38,7 +38,7 @@ func (u unsettled) notes(s *set) []Message {
 		}
 		others := ""
 		if n := len(u[k]) - 1; n > 0 {
-			others = fmt.Sprintf(" (and %s)", words.Count(int64(n), "other object"))
+			others = fmt.Sprintf(" (and %s)", words.Count(n, "other object"))
 		}
 		messages = append(messages, u[k][0].note(fmt.Sprintf(
 			"%s is defined %d times, in %s, and it is unclear which of them belongs to this object%s, so rules that need it were skipped: "+
@@ -54,5 +54,5 @@ func few(names []string, what string) string {
 	if len(names) <= shown {
 		return strings.Join(names, ", ")
 	}
-	return fmt.Sprintf("%s and %s", strings.Join(names[:shown], ", "), words.Count(int64(len(names)-shown), "more "+what))
+	return fmt.Sprintf("%s and %s", strings.Join(names[:shown], ", "), words.Count(len(names)-shown, "more "+what))
 }

@@ -80,13 +80,13 @@ func (r *Report) Summary() string {
 		what = append(what, fmt.Sprintf("and of %d more kinds", len(kinds)-fewKinds))
 	}
 	s := fmt.Sprintf("%s checked in %s: %s, %s",
-		words.Count(int64(len(r.Objects)), "object"), r.sources(),
-		words.Count(int64(r.Count(Error)), "error"), words.Count(int64(r.Count(Warning)), "warning"))
+		words.Count(len(r.Objects), "object"), r.sources(),
+		words.Count(r.Count(Error), "error"), words.Count(r.Count(Warning), "warning"))
 	if n := r.Count(Note); n > 0 {
-		s += ", " + words.Count(int64(n), "note")
+		s += ", " + words.Count(n, "note")
 	}
 	if skipped > 0 {
-		s += fmt.Sprintf("; %s of other kinds skipped (%s)", words.Count(int64(skipped), "document"), words.Printable(strings.Join(what, ", ")))
+		s += fmt.Sprintf("; %s of other kinds skipped (%s)", words.Count(skipped, "document"), words.Printable(strings.Join(what, ", ")))
 	}
 	return s
 }
@@ -94,13 +94,13 @@ func (r *Report) Summary() string {
 // sources counts where the objects are from.
 func (r *Report) sources() string {
 	if !r.stored {
-		return words.Count(int64(r.Files), "file")
+		return words.Count(r.Files, "file")
 	}
 	namespaces := map[string]bool{}
 	for _, o := range r.Objects {
 		namespaces[o.Namespace] = true
 	}
-	return words.Count(int64(len(namespaces)), "namespace")
+	return words.Count(len(namespaces), "namespace")
 }
 
 // fewKinds is how many of the skipped kinds the summary names.

@@ -9,6 +9,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"github.com/sluice-kafka/sluice/internal/words"
 )
 
 // ErrIDs means that a string is not a list of node IDs.
@@ -76,7 +78,7 @@ func parseSpans(text string) (IDs, error) {
 		item = strings.TrimSpace(item)
 		m := one.FindStringSubmatch(item)
 		if m == nil {
-			return IDs{}, fmt.Errorf("%w: %q is neither an ID such as 3 nor a range such as 10-20", ErrIDs, cut(item))
+			return IDs{}, fmt.Errorf("%w: %q is neither an ID such as 3 nor a range such as 10-20", ErrIDs, words.CutAfter(item, maxShown))
 		}
 		if m[2] == "" {
 			m[2] = m[1]
@@ -84,7 +86,7 @@ func parseSpans(text string) (IDs, error) {
 		first, err1 := strconv.ParseInt(m[1], 10, 32)
 		last, err2 := strconv.ParseInt(m[2], 10, 32)
 		if err1 != nil || err2 != nil {
-			return IDs{}, fmt.Errorf("%w: %q exceeds the largest node ID, 2147483647", ErrIDs, cut(item))
+			return IDs{}, fmt.Errorf("%w: %q exceeds the largest node ID, 2147483647", ErrIDs, words.CutAfter(item, maxShown))
 		}
 		fresh := listed.add(int32(min(first, last)), int32(max(first, last)))
 		if first > last {
@@ -120,14 +122,8 @@ func (r *ranges) add(low, high int32) (fresh []span) {
 	return fresh
 }
 
-// cut keeps a message short.
-func cut(s string) string {
-	const longest = 40
-	if r := []rune(s); len(r) > longest {
-		return string(r[:longest]) + "…"
-	}
-	return s
-}
+// maxShown limits what an error repeats of a list.
+const maxShown = 40
 
 // All yields the IDs in order, each once. There may be billions: stop early.
 func (ids IDs) All() iter.Seq[int32] {

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/sluice-kafka/sluice/internal/kafka/observed"
+	"github.com/sluice-kafka/sluice/internal/words"
 )
 
 // judgeController checks the quorum. The only controller is restarted anyway: waiting would
@@ -24,7 +25,7 @@ func (c *cluster) judgeController(n Node) *Wait {
 
 func quorumWait(n Node, have, need int) *Wait {
 	return &Wait{n.ID, CauseQuorum, fmt.Sprintf("without node %d only %s would be caught up where %d have to be; "+
-		"bring the others back, or, %s", n.ID, counted(have, "controller"), need, byHand(n.Pod))}
+		"bring the others back, or, %s", n.ID, words.Count(have, "controller"), need, byHand(n.Pod))}
 }
 
 // DefaultFetchTimeout is Kafka's default of controller.quorum.fetch.timeout.ms

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/sluice-kafka/sluice/internal/kafka/observed"
+	"github.com/sluice-kafka/sluice/internal/words"
 )
 
 // judgeBroker checks the partitions of a broker.
@@ -81,7 +82,7 @@ func (s *sample) add(p observed.Partition) {
 
 // text is the number with its noun and the names.
 func (s sample) text() string {
-	text := counted(s.count, "partition") + " (" + strings.Join(s.names, ", ")
+	text := words.Count(s.count, "partition") + " (" + strings.Join(s.names, ", ")
 	if s.count > len(s.names) {
 		text += ", …"
 	}

@@ -3,8 +3,9 @@ package rolling
 import (
 	"fmt"
 	"slices"
-	"strconv"
 	"strings"
+
+	"github.com/sluice-kafka/sluice/internal/words"
 )
 
 // Message is the message of a condition that says why no node is restarted; empty if one
@@ -24,9 +25,9 @@ func (d Decision) Message() string {
 			left++
 		}
 	}
-	message := counted(len(d.Need), "node") + " must be restarted, but none can be now: " + strings.Join(texts, "; ")
+	message := words.Count(len(d.Need), "node") + " must be restarted, but none can be now: " + strings.Join(texts, "; ")
 	if left > 0 {
-		message += "; and " + counted(left, "more node")
+		message += "; and " + words.Count(left, "more node")
 	}
 	return message + "."
 }
@@ -176,12 +177,4 @@ func unobservedWait(n Node, what string, err error) *Wait {
 
 func byHand(pod string) string {
 	return "to restart it anyway, annotate pod " + pod + " with strimzi.io/manual-rolling-update=true, then delete it"
-}
-
-// counted is a number with its noun.
-func counted(n int, noun string) string {
-	if n != 1 {
-		noun += "s"
-	}
-	return strconv.Itoa(n) + " " + noun
 }

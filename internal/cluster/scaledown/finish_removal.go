@@ -3,6 +3,8 @@ package scaledown
 import (
 	"fmt"
 	"slices"
+
+	"github.com/sluice-kafka/sluice/internal/words"
 )
 
 // Removal says what to do with brokers whose removal is committed. Lists ascend;
@@ -82,6 +84,6 @@ func (in Input) unsure(v view, id int32) string {
 }
 
 func arrivedLateText(h holding) string {
-	what := counted(h.replicas+h.targets, "replica")
+	what := words.Count(h.replicas+h.targets, "replica")
 	return fmt.Sprintf("%s arrived after it was last found empty, among them %s", what, h.example)
 }

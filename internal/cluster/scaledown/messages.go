@@ -5,6 +5,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"github.com/sluice-kafka/sluice/internal/words"
 )
 
 // named is how many brokers a condition describes.
@@ -36,7 +38,7 @@ func (d Decision) Message(moves Moves) string {
 		}
 	}
 	if more := len(d.Held) - len(texts); more > 0 {
-		texts = append(texts, "and "+counted(more, "more broker"))
+		texts = append(texts, "and "+words.Count(more, "more broker"))
 	}
 	message := "Brokers are removed once all of them are empty: " + strings.Join(texts, "; ") + "."
 	if awaited[AwaitsDrain] {
@@ -78,7 +80,7 @@ func (in Input) why(h Held, l observation, m mode) string {
 	case AwaitsPartitions:
 		return fmt.Sprintf("may hold replicas: the partitions could not be listed (%v)", in.Observed.Partitions.Err())
 	case AwaitsLogs:
-		return "is in no list of replicas, but reports " + counted(l.view.logs(l.id), "log")
+		return "is in no list of replicas, but reports " + words.Count(l.view.logs(l.id), "log")
 	case AwaitsRegistration:
 		return fmt.Sprintf("is empty, but its registration could not be read (%v)", in.Observed.Registration.Err())
 	case AwaitsFeatures:
@@ -97,14 +99,14 @@ func (in Input) why(h Held, l observation, m mode) string {
 func holds(h Held, example string) string {
 	var parts []string
 	if h.Replicas > 0 {
-		text := "holds " + counted(h.Replicas, "replica")
+		text := "holds " + words.Count(h.Replicas, "replica")
 		if bytes, known := h.Bytes.Get(); known {
 			text += " (" + size(bytes) + ")"
 		}
 		parts = append(parts, text)
 	}
 	if h.Targets > 0 {
-		parts = append(parts, "is the target of "+counted(h.Targets, "reassignment"))
+		parts = append(parts, "is the target of "+words.Count(h.Targets, "reassignment"))
 	}
 	return strings.Join(parts, " and ") + ", among them " + example
 }
@@ -134,26 +136,12 @@ func modeNote(m mode) string {
 
 func clockText(t time.Time) string { return t.UTC().Format(time.RFC3339) }
 
-// counted is a number with its noun.
-func counted(n int, noun string) string {
-	if n != 1 {
-		noun += "s"
-	}
-	return strconv.Itoa(n) + " " + noun
-}
-
 // size is a number of bytes with two significant digits, so that a string does not
 // change with every record that is written.
 func size(bytes int64) string {
-	units := []string{"bytes", "kB", "MB", "GB", "TB", "PB", "EB"}
 	step := uint64(1)
 	for uint64(max(bytes, 0))/step >= 100 {
 		step *= 10
 	}
-	value, unit := float64((uint64(max(bytes, 0))+step/2)/step*step), 0
-	for value >= 1000 && unit < len(units)-1 {
-		value /= 1000
-		unit++
-	}
-	return strconv.FormatFloat(value, 'f', -1, 64) + " " + units[unit]
+	return words.Size(int64((uint64(max(bytes, 0)) + step/2) / step * step))
 }

@@ -8,6 +8,8 @@ import (
 	"strings"
 
 	"github.com/agnivade/levenshtein"
+
+	"github.com/sluice-kafka/sluice/internal/words"
 )
 
 // suggestion guesses which valid value was meant.
@@ -23,7 +25,7 @@ func (o Option) suggestion(value string) string {
 func (o Option) guesses(value string) []string {
 	switch {
 	case o.Type == Boolean:
-		return words[strings.ToLower(value)]
+		return synonyms[strings.ToLower(value)]
 	case o.Type == Short || o.Type == Int || o.Type == Long:
 		return wholeNumbers(o.Name, value)
 	case len(o.Values) > 0:
@@ -35,7 +37,7 @@ func (o Option) guesses(value string) []string {
 }
 
 // words that people write for true and false.
-var words = map[string][]string{
+var synonyms = map[string][]string{
 	"yes": {"true"}, "y": {"true"}, "on": {"true"}, "1": {"true"},
 	"no": {"false"}, "n": {"false"}, "off": {"false"}, "0": {"false"},
 }
@@ -133,10 +135,4 @@ func (o Option) nearest(item string) string {
 }
 
 // shown quotes a value and limits its length.
-func shown(s string) string {
-	const most = 60
-	if r := []rune(s); len(r) > most {
-		s = string(r[:most]) + "…"
-	}
-	return strconv.Quote(s)
-}
+func shown(s string) string { return strconv.Quote(words.CutAfter(s, 60)) }

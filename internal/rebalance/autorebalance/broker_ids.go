@@ -4,6 +4,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"github.com/sluice-kafka/sluice/internal/words"
 )
 
 // list names brokers; none are all.
@@ -11,10 +13,7 @@ func list(brokers []int32) string {
 	if len(brokers) == 0 {
 		return "the brokers"
 	}
-	if len(brokers) == 1 {
-		return "broker " + JoinIDs(brokers)
-	}
-	return "brokers " + strings.ReplaceAll(JoinIDs(brokers), ",", ", ")
+	return words.Brokers(brokers, words.All)
 }
 
 // brokerIDs leaves out numbers that are not broker IDs.
@@ -29,13 +28,7 @@ func brokerIDs(ids []int64) []int32 {
 }
 
 // JoinIDs writes broker IDs with commas between them.
-func JoinIDs(ids []int32) string {
-	texts := make([]string, len(ids))
-	for i, id := range ids {
-		texts[i] = strconv.Itoa(int(id))
-	}
-	return strings.Join(texts, ",")
-}
+func JoinIDs(ids []int32) string { return words.Join(ids, ",") }
 
 // maxIDs limits how many broker IDs are read.
 const maxIDs = 5000

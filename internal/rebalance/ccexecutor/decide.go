@@ -6,7 +6,7 @@ import (
 
 	"github.com/sluice-kafka/sluice/internal/cruisecontrol"
 	"github.com/sluice-kafka/sluice/internal/rebalance/executor"
-	"github.com/sluice-kafka/sluice/internal/rebalance/proposal"
+	"github.com/sluice-kafka/sluice/internal/words"
 )
 
 // ownTask returns the task of an execution that runs, or else its last one; the zero value if there is none.
@@ -67,7 +67,7 @@ func decide(o Order, reason string, task cruisecontrol.Task, busy bool, c Cluste
 		// They may be left from a task that Cruise Control forgot. If they are somebody else's, a new
 		// execution would cancel them (auto.stop.external.agent).
 		return decision{verb: await, why: fmt.Sprintf("Kafka is reassigning %s that Cruise Control does not know of, such as %s-%d",
-			proposal.Counted(len(c.inFlight), "partition"), c.inFlight[0].Topic, c.inFlight[0].ID)}
+			words.Count(len(c.inFlight), "partition"), c.inFlight[0].Topic, c.inFlight[0].ID)}
 	}
 	d.restore = len(c.inFlight) == 0
 	return d

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/sluice-kafka/sluice/internal/rebalance/placement"
+	"github.com/sluice-kafka/sluice/internal/words"
 )
 
 const (
@@ -66,10 +67,10 @@ const removeThrottles = "remove them with `sluice rebalance --stop` or kafka-con
 // leaveThrottles gives up on what could not be restored.
 func (d *decision) leaveThrottles() {
 	if brokers := slices.Sorted(maps.Keys(d.rates)); len(brokers) > 0 {
-		d.warn("the throttle rates of %s could not be restored; %s", listOf("broker", brokers), removeThrottles)
+		d.warn("the throttle rates of %s could not be restored; %s", words.Brokers(brokers, maxNamed), removeThrottles)
 	}
 	if topics := slices.Sorted(maps.Keys(d.unthrottle)); len(topics) > 0 {
-		d.warn("the throttled replicas of %s may still be listed; %s", listOf("topic", topics), removeThrottles)
+		d.warn("the throttled replicas of %s may still be listed; %s", words.Named("topic", topics, maxNamed), removeThrottles)
 	}
 	for _, w := range d.unrestored[:min(len(d.unrestored), maxNamed)] {
 		d.warn("throttles may be left, because %s; %s", w.Message, removeThrottles)
@@ -89,7 +90,7 @@ func (d *decision) warnOfBrokersDown() {
 		}
 	}
 	if len(brokers) > 0 {
-		d.warn("the throttle rates of %s cannot be restored while it is down; they slow nothing down until replicas are throttled again; remove them with kafka-configs.sh", listOf("broker", brokers))
+		d.warn("the throttle rates of %s cannot be restored while it is down; they slow nothing down until replicas are throttled again; remove them with kafka-configs.sh", words.Brokers(brokers, maxNamed))
 	}
 }
 

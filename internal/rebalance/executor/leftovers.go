@@ -2,12 +2,12 @@ package executor
 
 import (
 	"context"
-	"fmt"
 	"maps"
 	"slices"
 
 	"github.com/sluice-kafka/sluice/internal/kafka/observed"
 	"github.com/sluice-kafka/sluice/internal/rebalance/proposal"
+	"github.com/sluice-kafka/sluice/internal/words"
 )
 
 // Leftovers are throttles that look like those of a rebalance that died, of Sluice or of another tool. No run
@@ -89,11 +89,11 @@ func (l *Leftovers) String() string {
 	topics, brokers := slices.Sorted(maps.Keys(l.Replicas)), slices.Sorted(maps.Keys(l.Rates))
 	switch {
 	case len(brokers) == 0:
-		return "the throttled replicas of " + listOf("topic", topics)
+		return "the throttled replicas of " + words.Named("topic", topics, maxNamed)
 	case len(topics) == 0:
-		return "the rates of " + listOf("broker", brokers)
+		return "the rates of " + words.Brokers(brokers, maxNamed)
 	}
-	return "the throttled replicas of " + listOf("topic", topics) + ", and the rates of " + listOf("broker", brokers)
+	return "the throttled replicas of " + words.Named("topic", topics, maxNamed) + ", and the rates of " + words.Brokers(brokers, maxNamed)
 }
 
 // Remove removes them; set are all rates of the brokers. The rates go first: without the entries they could
@@ -124,21 +124,4 @@ func (l *Leftovers) Remove(ctx context.Context, kafka Kafka, set map[int32]obser
 		}
 	}
 	return nil
-}
-
-// listOf names the first few of some things.
-func listOf[T int32 | string](noun string, things []T) string {
-	if len(things) > 1 {
-		noun += "s"
-	}
-	for i, thing := range things[:min(len(things), maxNamed)] {
-		if i > 0 {
-			noun += ","
-		}
-		noun += fmt.Sprintf(" %v", thing)
-	}
-	if len(things) > maxNamed {
-		noun += fmt.Sprintf(" and %d more", len(things)-maxNamed)
-	}
-	return noun
 }

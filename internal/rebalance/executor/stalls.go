@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/sluice-kafka/sluice/internal/rebalance/proposal"
+	"github.com/sluice-kafka/sluice/internal/words"
 )
 
 const (
@@ -106,7 +106,7 @@ func (d *decision) whyStalled(s *step, broker int32, g Gain) string {
 			copies, leader, broker)
 	}
 	return fmt.Sprintf("%s: producers write about %s/s to the partition, and it gets no more than that from broker %d; raise the throttle, move fewer partitions at a time, or check the network and the disks",
-		copies, proposal.Size(int64(d.written(s.current, leader))), leader)
+		copies, words.Size(int64(d.written(s.current, leader))), leader)
 }
 
 // findStallsWithin judges the moves between the log directories of a broker together: Kafka copies one of
@@ -129,7 +129,7 @@ func (d *decision) findStallsWithin() {
 	for _, p := range moving {
 		if d.now.at.Sub(last[p.broker.ID]) >= stall {
 			d.stalled(p.step, fmt.Sprintf("the copy to log directory %s of broker %d has gained nothing for two minutes, while producers write about %s/s to the partitions that move there; "+
-				"Kafka deletes none of their old records meanwhile; raise the throttle, check the disks, or stop the rebalance", p.to.Path, p.broker.ID, proposal.Size(int64(p.broker.within.written))))
+				"Kafka deletes none of their old records meanwhile; raise the throttle, check the disks, or stop the rebalance", p.to.Path, p.broker.ID, words.Size(int64(p.broker.within.written))))
 		}
 	}
 }

@@ -3,6 +3,8 @@ package executor
 import (
 	"fmt"
 	"slices"
+
+	"github.com/sluice-kafka/sluice/internal/words"
 )
 
 // stop cancels the reassignments in flight for which that is safe.
@@ -37,10 +39,10 @@ func (d *decision) leaveInFlight() {
 		s.phase, s.unsettled = abandoned, false
 	}
 	if len(reassigned) > 0 {
-		d.warn("the reassignment of %s could not be cancelled safely, and is still in flight; Kafka completes it, without a throttle, when the brokers of its replicas run", listOf("partition", reassigned))
+		d.warn("the reassignment of %s could not be cancelled safely, and is still in flight; Kafka completes it, without a throttle, when the brokers of its replicas run", words.Named("partition", reassigned, maxNamed))
 	}
 	if len(moved) > 0 {
-		d.warn("the move of %s to another log directory could not be cancelled, and is still in flight", listOf("partition", moved))
+		d.warn("the move of %s to another log directory could not be cancelled, and is still in flight", words.Named("partition", moved, maxNamed))
 	}
 }
 

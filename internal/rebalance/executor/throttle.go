@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"github.com/sluice-kafka/sluice/internal/kafka/observed"
-	"github.com/sluice-kafka/sluice/internal/rebalance/proposal"
+	"github.com/sluice-kafka/sluice/internal/words"
 )
 
 // The rate of copies if the user sets no throttle, in bytes per second for each broker: it increases by a
@@ -53,7 +53,7 @@ func (d *decision) slowed() []Wait {
 	}
 	return []Wait{{
 		Reason: Slowed, Partitions: d.progress.InFlight,
-		Message: fmt.Sprintf("brokers copy at only %s/s, because %s; check that broker, or set a throttle", proposal.Size(d.rate), d.slowedBy),
+		Message: fmt.Sprintf("brokers copy at only %s/s, because %s; check that broker, or set a throttle", words.Size(d.rate), d.slowedBy),
 	}}
 }
 

@@ -8,6 +8,7 @@ import (
 
 	"github.com/sluice-kafka/sluice/internal/rebalance/placement"
 	"github.com/sluice-kafka/sluice/internal/rebalance/proposal"
+	"github.com/sluice-kafka/sluice/internal/words"
 )
 
 // Goal is what a rebalance is for.
@@ -86,5 +87,5 @@ func (s *some) of(noun string) string {
 	if s.n == 1 {
 		return fmt.Sprintf("1 %s (%s)", noun, s.first)
 	}
-	return fmt.Sprintf("%s (such as %s)", proposal.Counted(s.n, noun), s.first)
+	return fmt.Sprintf("%s (such as %s)", words.Count(s.n, noun), s.first)
 }

@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"github.com/sluice-kafka/sluice/internal/kafka/observed"
-	"github.com/sluice-kafka/sluice/internal/rebalance/proposal"
+	"github.com/sluice-kafka/sluice/internal/words"
 )
 
 const (
@@ -69,11 +69,11 @@ func (s share) lack() string {
 	fullByBytes := s.due.bytes > noise && s.held.bytes >= 0.9*s.due.bytes
 	switch {
 	case s.held.replicas+1 <= enough*s.due.replicas && !fullByBytes:
-		return fmt.Sprintf("%s, and its share is about %.0f", proposal.Counted(int(s.held.replicas), "replica"), s.due.replicas)
+		return fmt.Sprintf("%s, and its share is about %.0f", words.Count(int(s.held.replicas), "replica"), s.due.replicas)
 	case s.held.replicas == 0 && 1 <= enough*s.even:
 		return "0 replicas, and its disks are far smaller than those of the others"
 	case s.held.bytes+s.largest+noise < enough*s.due.bytes:
-		return fmt.Sprintf("%s, and its share is about %s", proposal.Size(int64(s.held.bytes)), proposal.Size(int64(s.due.bytes)))
+		return fmt.Sprintf("%s, and its share is about %s", words.Size(int64(s.held.bytes)), words.Size(int64(s.due.bytes)))
 	}
 	return ""
 }

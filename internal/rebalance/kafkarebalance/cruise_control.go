@@ -16,6 +16,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/cruisecontrol"
 	"github.com/sluice-kafka/sluice/internal/rebalance/placement"
 	"github.com/sluice-kafka/sluice/internal/rebalance/proposal"
+	"github.com/sluice-kafka/sluice/internal/words"
 )
 
 // Reasons of a state with Cruise Control.
@@ -127,7 +128,7 @@ func CruiseControlOffer(r *apiv1.KafkaRebalance, p *proposal.Proposal, result cr
 	empty := moves+s.LeaderMovements == 0
 	if !empty {
 		message = fmt.Sprintf("Cruise Control proposes to move %s with %s, and %s; it plans again when it starts",
-			proposal.Counted(moves, "replica"), proposal.Size((s.DataToMoveMB+s.IntraBrokerDataToMoveMB)<<20), proposal.Counted(s.LeaderMovements, "leader"))
+			words.Count(moves, "replica"), words.Size((s.DataToMoveMB+s.IntraBrokerDataToMoveMB)<<20), words.Count(s.LeaderMovements, "leader"))
 	}
 	report := awaitApproval(r, Report{Message: message, Result: &apiextensionsv1.JSON{Raw: raw}}, "")
 	load, err := json.Marshal(expectedLoad(p, result.Brokers))

@@ -18,12 +18,13 @@ import (
 	"github.com/sluice-kafka/sluice/internal/rebalance/goal"
 	"github.com/sluice-kafka/sluice/internal/rebalance/placement"
 	"github.com/sluice-kafka/sluice/internal/rebalance/proposal"
+	"github.com/sluice-kafka/sluice/internal/words"
 )
 
 // Moving returns the report and the ConfigMap's data for a run in progress.
 func Moving(p executor.Progress) (Report, map[string]string) {
 	shown := &apiv1.RebalanceProgress{Moved: fmt.Sprintf("%d%%", Percent(p))}
-	message := fmt.Sprintf("%s of %s copied, %d of %d partitions done", shown.Moved, proposal.Size(p.Bytes), p.Finished, p.Partitions)
+	message := fmt.Sprintf("%s of %s copied, %d of %d partitions done", shown.Moved, words.Size(p.Bytes), p.Finished, p.Partitions)
 	switch {
 	case p.Note != "" && p.Partitions == 0:
 		message = p.Note
@@ -31,7 +32,7 @@ func Moving(p executor.Progress) (Report, map[string]string) {
 		message = p.Note + ": " + message
 	}
 	if p.Rate > 0 {
-		shown.Rate = proposal.Size(p.Rate) + "/s"
+		shown.Rate = words.Size(p.Rate) + "/s"
 		message += ", " + shown.Rate
 	}
 	data := map[string]string{keyPercent: strconv.Itoa(Percent(p)), keyState: executorState(p)}
@@ -47,7 +48,7 @@ func Moving(p executor.Progress) (Report, map[string]string) {
 	report := Report{State: apiv1.RebalanceRebalancing, Message: message + skipped(p), Progress: shown}
 	report.Warn(reasonLeftovers, p.Warnings...)
 	if p.Stalled > 0 {
-		report.Warn(reasonStalled, fmt.Sprintf("the copying of %s has gained nothing for two minutes: %s", proposal.Counted(p.Stalled, "replica"), Waits(p)))
+		report.Warn(reasonStalled, fmt.Sprintf("the copying of %s has gained nothing for two minutes: %s", words.Count(p.Stalled, "replica"), Waits(p)))
 	}
 	return report, data
 }

@@ -13,6 +13,7 @@ import (
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/internal/rebalance/executor"
 	"github.com/sluice-kafka/sluice/internal/rebalance/proposal"
+	"github.com/sluice-kafka/sluice/internal/words"
 )
 
 // Offer is the proposal of an engine, with its description.
@@ -43,7 +44,7 @@ func BuiltinOffer(r *apiv1.KafkaRebalance, p *proposal.Proposal) (Offer, error) 
 	switch {
 	case len(p.Steps) > 0:
 		report.Message = fmt.Sprintf("%s of %d partitions will be copied, which takes about %s at %s/s for each broker",
-			proposal.Size(p.Bytes()), len(p.Steps), takes, proposal.Size(rate(r)))
+			words.Size(p.Bytes()), len(p.Steps), takes, words.Size(rate(r)))
 	case len(unreached) > 0:
 		report.Message = "nothing can be moved"
 	}
@@ -76,7 +77,7 @@ func leftOut(p *proposal.Proposal) []string {
 		return nil
 	}
 	l := p.LeftOut[0]
-	return []string{fmt.Sprintf("%s cannot be changed as requested, such as %s-%d: %s", proposal.Counted(len(p.LeftOut), "partition"), l.Topic, l.Partition, l.Why)}
+	return []string{fmt.Sprintf("%s cannot be changed as requested, such as %s-%d: %s", words.Count(len(p.LeftOut), "partition"), l.Topic, l.Partition, l.Why)}
 }
 
 // unmet says for which brokers a proposal does not reach its goal, with an example.

@@ -14,6 +14,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/duration"
 
 	"github.com/sluice-kafka/sluice/internal/rebalance/placement"
+	"github.com/sluice-kafka/sluice/internal/words"
 )
 
 // Width of a printed proposal.
@@ -47,19 +48,19 @@ func (p *Proposal) Write(w io.Writer, rate int64) error {
 	case len(p.Steps) == 0:
 		paragraph(&out, "", "Nothing moves.")
 	case copied == 0 && p.Within() == 0:
-		paragraph(&out, "", Counted(len(p.Steps), "partition")+" to change, nothing to copy.")
+		paragraph(&out, "", words.Count(len(p.Steps), "partition")+" to change, nothing to copy.")
 	case copied == 0:
-		paragraph(&out, "", fmt.Sprintf("%s to change, nothing to copy between brokers, %s within them.", Counted(len(p.Steps), "partition"), Size(p.Within())))
+		paragraph(&out, "", fmt.Sprintf("%s to change, nothing to copy between brokers, %s within them.", words.Count(len(p.Steps), "partition"), words.Size(p.Within())))
 	default:
 		paragraph(&out, "", fmt.Sprintf("%s to change, %s to copy: about %s at %s/s for each broker.",
-			Counted(len(p.Steps), "partition"), Size(copied), duration.HumanDuration(p.Duration(rate)), Size(rate)))
+			words.Count(len(p.Steps), "partition"), words.Size(copied), duration.HumanDuration(p.Duration(rate)), words.Size(rate)))
 	}
 	if repaired := p.repairedRacks(); repaired > 0 {
-		paragraph(&out, "", fmt.Sprintf("Replicas of %s share a rack, and are spread over more racks.", Counted(repaired, "partition")))
+		paragraph(&out, "", fmt.Sprintf("Replicas of %s share a rack, and are spread over more racks.", words.Count(repaired, "partition")))
 	}
 	p.writeClosed(&out)
 	if len(p.LeftOut) > 0 {
-		fmt.Fprintf(&out, "\n%s cannot be changed as requested:\n", Counted(len(p.LeftOut), "partition"))
+		fmt.Fprintf(&out, "\n%s cannot be changed as requested:\n", words.Count(len(p.LeftOut), "partition"))
 		out.WriteString(Reasons(p.LeftOut))
 	}
 	if len(p.Unmet) > 0 {
@@ -76,11 +77,11 @@ func (p *Proposal) Write(w io.Writer, rate int64) error {
 func Title(op placement.Operation) string {
 	switch op.Mode {
 	case placement.RemoveBrokers:
-		return "move all replicas off " + brokers(op.Brokers)
+		return "move all replicas off " + words.Brokers(op.Brokers, words.All)
 	case placement.AddBrokers:
-		return "give their share of replicas to " + brokers(op.Brokers)
+		return "give their share of replicas to " + words.Brokers(op.Brokers, words.All)
 	case placement.ChangeReplicas:
-		return "change the replication factors of " + Counted(len(op.Factors), "topic")
+		return "change the replication factors of " + words.Count(len(op.Factors), "topic")
 	case placement.RemoveDisks:
 		var dirs []string
 		for _, id := range slices.Sorted(maps.Keys(op.Disks)) {
@@ -107,25 +108,18 @@ func (p *Proposal) Within() int64 {
 	return sum
 }
 
-func brokers(ids []int32) string {
-	if len(ids) == 1 {
-		return "broker " + list(ids)
-	}
-	return "brokers " + list(ids)
-}
-
 func (p *Proposal) writeBrokers(out io.Writer) {
 	table := tabwriter.NewWriter(out, 0, 0, 2, ' ', 0)
 	fmt.Fprintln(table, "BROKER\tRACK\tDISK USED\tREPLICAS\tLEADERS\tRECEIVES")
 	for i := range p.Brokers {
 		b := &p.Brokers[i]
-		used := change(Size(b.Before.Bytes), Size(b.After.Bytes))
+		used := change(words.Size(b.Before.Bytes), words.Size(b.After.Bytes))
 		if b.Capacity > 0 {
 			used = change(percent(b.Before.Bytes, b.Capacity), percent(b.After.Bytes, b.Capacity))
 		}
 		incoming := "-"
 		if b.Incoming > 0 {
-			incoming = Size(b.Incoming)
+			incoming = words.Size(b.Incoming)
 		}
 		fmt.Fprintf(table, "%d\t%s\t%s\t%s\t%s\t%s\n", b.ID, short(cmp.Or(b.Rack, "-")), used,
 			change(number64(b.Before.Replicas), number64(b.After.Replicas)), change(number64(b.Before.Leaders), number64(b.After.Leaders)), incoming)
@@ -156,12 +150,7 @@ func Reasons(left []placement.LeftOut) string {
 	}
 	slices.SortStableFunc(reasons, func(a, b string) int { return cmp.Compare(len(byWhy[b]), len(byWhy[a])) })
 	for _, why := range reasons {
-		names := byWhy[why]
-		examples := strings.Join(names[:min(len(names), maxExamples)], ", ")
-		if more := len(names) - maxExamples; more > 0 {
-			examples += fmt.Sprintf(" and %d more", more)
-		}
-		paragraph(&out, "  ", examples+": "+why)
+		paragraph(&out, "  ", words.List(byWhy[why], maxExamples)+": "+why)
 	}
 	return out.String()
 }
@@ -214,22 +203,3 @@ func percent(part, of int64) string {
 }
 
 func number64(n int64) string { return strconv.FormatInt(n, 10) }
-
-// Counted is a number with its noun.
-func Counted(n int, noun string) string {
-	if n != 1 {
-		noun += "s"
-	}
-	return strconv.Itoa(n) + " " + noun
-}
-
-// Size formats a number of bytes, with at most three digits.
-func Size(bytes int64) string {
-	units := []string{"bytes", "kB", "MB", "GB", "TB", "PB", "EB"}
-	value, unit := float64(bytes), 0
-	for value >= 999.5 && unit < len(units)-1 {
-		value /= 1000
-		unit++
-	}
-	return strconv.FormatFloat(value, 'g', 3, 64) + " " + units[unit]
-}

@@ -12,6 +12,7 @@ import (
 
 	"github.com/sluice-kafka/sluice/internal/kafka/observed"
 	"github.com/sluice-kafka/sluice/internal/rebalance/placement"
+	"github.com/sluice-kafka/sluice/internal/words"
 )
 
 // Proposal is a plan with all that is needed to execute it, also by another process.
@@ -230,7 +231,7 @@ func (p *PartitionSnapshot) fixed(op placement.Operation) string {
 	// A replication factor can be lowered whatever the size, and what is raised is read from
 	// a leader that has to run for it.
 	case p.Bytes < 0 && op.Mode != placement.ChangeReplicas:
-		return fmt.Sprintf("its size is not known: none of its replicas could be read on %s; start one of them", brokers(p.Replicas))
+		return fmt.Sprintf("its size is not known: none of its replicas could be read on %s; start one of them", words.Brokers(p.Replicas, words.All))
 	}
 	return ""
 }
@@ -238,14 +239,10 @@ func (p *PartitionSnapshot) fixed(op placement.Operation) string {
 func (p *PartitionSnapshot) reassignment() string {
 	var changes []string
 	if len(p.Adding) > 0 {
-		changes = append(changes, "to "+brokers(p.Adding))
+		changes = append(changes, "to "+words.Brokers(p.Adding, words.All))
 	}
 	if len(p.Removing) > 0 {
-		changes = append(changes, "off "+brokers(p.Removing))
+		changes = append(changes, "off "+words.Brokers(p.Removing, words.All))
 	}
 	return strings.Join(changes, ", ")
-}
-
-func list(ids []int32) string {
-	return strings.ReplaceAll(strings.Trim(fmt.Sprint(ids), "[]"), " ", ", ")
 }

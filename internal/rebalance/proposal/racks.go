@@ -5,6 +5,8 @@ import (
 	"maps"
 	"slices"
 	"strings"
+
+	"github.com/sluice-kafka/sluice/internal/words"
 )
 
 // Warnings are what somebody has to know before approving the proposal, the gravest first. Each
@@ -77,7 +79,7 @@ func (p *Proposal) lostRacks() string {
 	}
 	where += strings.Join(slices.Sorted(maps.Keys(lost)), ", ")
 	return fmt.Sprintf("This plan leaves %s in fewer racks: %s-%d goes from %d to %d. The failure of one rack then takes more of their replicas. To prevent that, first add a broker in %s.",
-		Counted(count, "partition"), first.Topic, first.Partition, len(racks.of(first.From)), len(racks.of(first.To)), where)
+		words.Count(count, "partition"), first.Topic, first.Partition, len(racks.of(first.From)), len(racks.of(first.To)), where)
 }
 
 // missingRacks names the brokers that can get replicas and have no rack, where others have one.
@@ -91,7 +93,7 @@ func (p *Proposal) missingRacks() string {
 	if len(without) == 0 || len(p.racks()) == 0 {
 		return ""
 	}
-	return fmt.Sprintf("Other brokers have a rack, but not %s. A replica there does not count as one in another rack. Set broker.rack on all brokers.", brokers(without))
+	return fmt.Sprintf("Other brokers have a rack, but not %s. A replica there does not count as one in another rack. Set broker.rack on all brokers.", words.Brokers(without, words.All))
 }
 
 // repairedRacks counts the partitions whose replicas shared a rack, and get another one.

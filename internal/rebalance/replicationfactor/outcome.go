@@ -3,6 +3,8 @@ package replicationfactor
 import (
 	"fmt"
 	"strings"
+
+	"github.com/sluice-kafka/sluice/internal/words"
 )
 
 // outcome is the result for an observed topic.
@@ -58,20 +60,7 @@ func sentence(reasons []reason) string {
 			texts = append(texts, fmt.Sprintf("%d more reasons", len(reasons)-i))
 			break
 		}
-		texts = append(texts, listed("partition", r.partitions)+": "+r.why)
+		texts = append(texts, words.Named("partition", r.partitions, maxListed)+": "+r.why)
 	}
 	return strings.Join(texts, "; ")
-}
-
-// listed names things by their numbers, such as "partitions 0, 1 and 9 more".
-func listed(noun string, ids []int32) string {
-	if len(ids) == 1 {
-		return fmt.Sprintf("%s %d", noun, ids[0])
-	}
-	shown := ids[:min(len(ids), maxListed)]
-	text := noun + "s " + strings.Trim(strings.ReplaceAll(fmt.Sprint(shown), " ", ", "), "[]")
-	if more := len(ids) - len(shown); more > 0 {
-		text += fmt.Sprintf(" and %d more", more)
-	}
-	return text
 }

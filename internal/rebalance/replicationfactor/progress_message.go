@@ -10,6 +10,7 @@ import (
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/internal/kafka/observed"
 	"github.com/sluice-kafka/sluice/internal/rebalance/goal"
+	"github.com/sluice-kafka/sluice/internal/words"
 )
 
 // PollReplicas returns the progress of the sessions of topics, with one observation of their partitions. The
@@ -58,7 +59,7 @@ func (b *Engine) progress(name string, s session, topic observed.Topic) Progress
 	case t.moving > 0:
 		message += fmt.Sprintf(", %d in flight", t.moving)
 		if ids := slices.Sorted(maps.Keys(t.behind)); len(ids) > 0 {
-			message += " until the replicas on " + listed("broker", ids) + " are in sync"
+			message += " until the replicas on " + words.Brokers(ids, maxListed) + " are in sync"
 		}
 		if why := b.waitsFor(name, request); why != "" {
 			message += "; " + why

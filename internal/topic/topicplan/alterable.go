@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
+	"github.com/sluice-kafka/sluice/internal/words"
 )
 
 // Alterable is the set of topic options that the operator may set and delete. Some
@@ -75,7 +76,7 @@ func (a Alterable) String() string {
 	case len(a.names) == 0:
 		return "no topic options"
 	default:
-		return "only the topic options " + listed(slices.Sorted(maps.Keys(a.names)))
+		return "only the topic options " + words.List(slices.Sorted(maps.Keys(a.names)), maxListed)
 	}
 }
 
@@ -87,5 +88,5 @@ func (a Alterable) warning(forbidden []string) []Problem {
 	return []Problem{{apiv1.ReasonInvalidConfig, fmt.Sprintf(
 		"spec.config: this operator may change %s, so changes of %s are ignored once the topic exists. "+
 			"To apply them, add the option to %s",
-		a, listed(forbidden), a.Setting())}}
+		a, words.List(forbidden, maxListed), a.Setting())}}
 }

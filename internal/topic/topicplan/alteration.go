@@ -4,6 +4,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/sluice-kafka/sluice/internal/words"
 )
 
 // maxApart is how many changes of one topic are sent apart at most: each takes a request. It is
@@ -136,5 +138,5 @@ func Names(ops []ConfigOp) string {
 	for i, op := range ops {
 		names[i] = op.Name
 	}
-	return listed(names)
+	return words.List(names, maxListed)
 }

@@ -8,6 +8,7 @@ import (
 	"unicode"
 
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
+	"github.com/sluice-kafka/sluice/internal/words"
 )
 
 // UnmanagedOptions are the names in the annotation sluice.dev/unmanaged-config of a
@@ -70,7 +71,7 @@ func listedWarning(reason, annotation string, names []string, more string) []Pro
 		"the topic has options that are missing from spec.config: %s. They are not changed, because the annotation %s lists them. "+
 			"To manage an option here, add it to spec.config%s; to reset it, only remove its name from the annotation. "+
 			"Keep the annotation even if it is empty: if it is removed, it is added again",
-		listed(names), annotation, more)}}
+		words.List(names, maxListed), annotation, more)}}
 }
 
 // ignoredWarning warns that options in spec.config are ignored because of the annotation.
@@ -80,7 +81,7 @@ func ignoredWarning(unmanaged []string) []Problem {
 	}
 	return []Problem{{apiv1.ReasonInvalidConfig, fmt.Sprintf(
 		"spec.config: the annotation %s lists %s, so the value here is ignored. Remove it from one of the two",
-		apiv1.AnnotationUnmanagedConfig, listed(unmanaged))}}
+		apiv1.AnnotationUnmanagedConfig, words.List(unmanaged, maxListed))}}
 }
 
 // Listing is an annotation that has to list more options.
@@ -129,7 +130,7 @@ func (l Listing) Value(t *apiv1.KafkaTopic) (string, *Problem) {
 		return "", &Problem{apiv1.ReasonInvalidConfig, fmt.Sprintf(
 			"the topic exists with options that are missing from spec.config (%s), and they do not fit into the annotation %s: "+
 				"it would have %d bytes, and %d are allowed. Shorten the annotation, or add the options to spec.config",
-			listed(l.Options), l.Annotation, len(value), maxListing)}
+			words.List(l.Options, maxListed), l.Annotation, len(value), maxListing)}
 	}
 	return value, nil
 }

@@ -4,10 +4,10 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"strings"
 	"time"
 
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
+	"github.com/sluice-kafka/sluice/internal/words"
 )
 
 // Warnings are those that do not depend on what is planned; observed is nil where
@@ -104,13 +104,6 @@ func hasWarning(conditions []apiv1.Condition, p Problem) bool {
 // maxListed bounds what a condition lists.
 const maxListed = 20
 
-func listed(names []string) string {
-	if more := len(names) - maxListed; more > 0 {
-		return fmt.Sprintf("%s and %d more", strings.Join(names[:maxListed], ", "), more)
-	}
-	return strings.Join(names, ", ")
-}
-
 // recreatedDays is how long the status warns that the topic of a resource was recreated.
 const recreatedDays = 7
 
@@ -130,7 +123,7 @@ func Recreated(t *apiv1.KafkaTopic, observed *Observed, created bool) *Problem {
 	}
 	options := ""
 	if names := lostOptions(t, observed); len(names) > 0 {
-		options = fmt.Sprintf(" The options %s were not managed here, and are lost, too: set them again.", listed(names))
+		options = fmt.Sprintf(" The options %s were not managed here, and are lost, too: set them again.", words.List(names, maxListed))
 	}
 	return &Problem{apiv1.ReasonTopicRecreated, fmt.Sprintf(
 		"the topic of this resource%s was deleted from the Kafka cluster and replaced by a new one%s, "+

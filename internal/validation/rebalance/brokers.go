@@ -102,16 +102,8 @@ func checkRemovesTooMany(in input) []rule.Finding {
 		return nil
 	}
 	return []rule.Finding{{
-		Severity: rule.Refuse, Path: field.NewPath("spec", "brokers"), Element: strconv.Itoa(len(left)), Value: idsText(in.rebalance.Spec.Brokers),
+		Severity: rule.Refuse, Path: field.NewPath("spec", "brokers"), Element: strconv.Itoa(len(left)), Value: words.List(in.rebalance.Spec.Brokers, words.Few),
 		Message: fmt.Sprintf("only %s would remain, and topic %s has replication factor %d, so its replicas cannot move away: "+
-			"list fewer brokers, or lower the replication factor of the topic first", words.Count(int64(len(left)), "broker"), words.Quote(highest.Topic), highest.Factor),
+			"list fewer brokers, or lower the replication factor of the topic first", words.Count(len(left), "broker"), words.Quote(highest.Topic), highest.Factor),
 	}}
-}
-
-func idsText(ids []int64) string {
-	texts := make([]string, 0, len(ids))
-	for _, id := range ids {
-		texts = append(texts, strconv.FormatInt(id, 10))
-	}
-	return words.List(texts, words.Few)
 }

@@ -5,7 +5,6 @@ package podvolumes
 import (
 	"errors"
 	"fmt"
-	"strings"
 
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/util/sets"
@@ -13,6 +12,7 @@ import (
 
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/internal/volumes/templating"
+	"github.com/sluice-kafka/sluice/internal/words"
 )
 
 // Decide plans the templated volumes of a pod. Only a pod with a mount whose volume does not
@@ -35,7 +35,7 @@ func Decide(pod *corev1.Pod, id Identity, owners Owners) (Plan, error) {
 	carried := plan.complete(pod, desired, applied)
 
 	if left := dangling(pod, names(pod.Spec.Volumes).Union(names(plan.Add))); len(left) > 0 {
-		plan.warn(field.NewPath("spec", "volumes"), "nothing was added, because the volumes of these mounts would still not exist: "+list(left))
+		plan.warn(field.NewPath("spec", "volumes"), "nothing was added, because the volumes of these mounts would still not exist: "+words.List(left, 3))
 		return Plan{
 			Dangling: left,
 			Warnings: plan.Warnings,
@@ -125,16 +125,4 @@ func (p *Plan) warn(path *field.Path, message string) {
 
 func ofOwner(message string, applied templating.Applied) string {
 	return fmt.Sprintf("%s (%s %s)", message, applied.Kind, applied.Name)
-}
-
-func list(mounts []Mount) string {
-	const most = 3
-	texts := make([]string, 0, most)
-	for i, m := range mounts {
-		if i == most {
-			return strings.Join(texts, ", ") + fmt.Sprintf(" and %d more", len(mounts)-most)
-		}
-		texts = append(texts, m.String())
-	}
-	return strings.Join(texts, ", ")
 }
