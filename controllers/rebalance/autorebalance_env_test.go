@@ -30,7 +30,7 @@ type scaledEnv struct {
 	staying, removing, gained []int32
 	// byHand are cordoned for maintenance, and draining are published as such.
 	byHand, draining []int32
-	guard            scaledown.Memory
+	guard            scaledown.Evidence
 	last             autorebalance.Decision
 	// notes are the Events of the Kafka.
 	notes   []string

@@ -88,11 +88,11 @@ func brokerEntries(in []kmsg.DescribeConfigsResponseResourceConfig) observed.Con
 	return out
 }
 
-func (n interner) optional(s *string) string {
+func (in interner) optional(s *string) string {
 	if s == nil {
 		return ""
 	}
-	return n.one(*s)
+	return in.one(*s)
 }
 
 // AlterBrokerConfig changes options of one broker, all or none, with one
@@ -157,11 +157,11 @@ func brokerResource(name string) string {
 // interner keeps one copy of strings that repeat.
 type interner map[string]string
 
-func (n interner) one(s string) string {
-	if kept, ok := n[s]; ok {
+func (in interner) one(s string) string {
+	if kept, ok := in[s]; ok {
 		return kept
 	}
-	n[s] = s
+	in[s] = s
 	return s
 }
 

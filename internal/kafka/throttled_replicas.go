@@ -104,7 +104,7 @@ func (c *Client) AddThrottledReplicas(ctx context.Context, replicas map[string]o
 
 // append adds the entries that fit to a list, even those that the broker already shows:
 // another call may just have removed them. Kafka ignores duplicates.
-func (t *TopicConfigChange) append(option string, config TopicConfig, entries []string) error {
+func (c *TopicConfigChange) append(option string, config TopicConfig, entries []string) error {
 	has := config.list(option)
 	if slices.Contains(has, everyReplica) {
 		return nil
@@ -129,13 +129,13 @@ func (t *TopicConfigChange) append(option string, config TopicConfig, entries []
 		fit = append(fit, entry)
 	}
 	if len(fit) > 0 {
-		t.Ops = append(t.Ops, ConfigOp{Name: option, Value: strings.Join(fit, ","), Append: true})
+		c.Ops = append(c.Ops, ConfigOp{Name: option, Value: strings.Join(fit, ","), Append: true})
 	}
 	if left == 0 {
 		return nil
 	}
 	return fmt.Errorf("%w: %s of topic %q has %d entries, and %d more do not fit into the %d bytes that Kafka accepts; move fewer of its partitions at a time",
-		ErrThrottledReplicasFull, option, t.Name, len(there), left, maxThrottled)
+		ErrThrottledReplicasFull, option, c.Name, len(there), left, maxThrottled)
 }
 
 // RemoveThrottledReplicas removes entries from the lists of throttled replicas of topics,
@@ -179,7 +179,7 @@ func (c *Client) RemoveThrottledReplicas(ctx context.Context, replicas map[strin
 
 // subtract removes entries from a list, and returns those that do not fit into the request:
 // Kafka closes the connection if a string is longer than 32,767 bytes.
-func (t *TopicConfigChange) subtract(option string, entries []string) (left []string) {
+func (c *TopicConfigChange) subtract(option string, entries []string) (left []string) {
 	length := 0
 	for i, entry := range entries {
 		if length += len(entry) + len(","); length > maxThrottled && i > 0 {
@@ -189,7 +189,7 @@ func (t *TopicConfigChange) subtract(option string, entries []string) (left []st
 	}
 	entries = slices.DeleteFunc(slices.Clone(entries), func(entry string) bool { return entry == everyReplica })
 	if len(entries) > 0 {
-		t.Ops = append(t.Ops, ConfigOp{Name: option, Value: strings.Join(entries, ","), Subtract: true})
+		c.Ops = append(c.Ops, ConfigOp{Name: option, Value: strings.Join(entries, ","), Subtract: true})
 	}
 	return left
 }
@@ -233,9 +233,9 @@ func (c *Client) removeThrottled(ctx context.Context, changes []TopicConfigChang
 }
 
 // deletion deletes the lists that are empty.
-func (t *TopicConfigChange) deletion(config TopicConfig) TopicConfigChange {
-	deletion := TopicConfigChange{Name: t.Name}
-	for _, op := range t.Ops {
+func (c *TopicConfigChange) deletion(config TopicConfig) TopicConfigChange {
+	deletion := TopicConfigChange{Name: c.Name}
+	for _, op := range c.Ops {
 		if config.Entries[op.Name].Dynamic && len(config.list(op.Name)) == 0 {
 			deletion.Ops = append(deletion.Ops, ConfigOp{Name: op.Name, Delete: true})
 		}
@@ -267,16 +267,16 @@ func (c *Client) awaitLists(ctx context.Context, changes []TopicConfigChange, sh
 
 // showsIn reports whether a configuration shows the effect of subtractions: afterwards the
 // list is set, even if it is empty.
-func (t *TopicConfigChange) showsIn(config TopicConfig) bool {
+func (c *TopicConfigChange) showsIn(config TopicConfig) bool {
 	if config.Err != nil {
 		return !errors.Is(config.Err, ErrUnknownTopic)
 	}
-	return !t.remainsIn(config) && !slices.ContainsFunc(t.Ops, func(op ConfigOp) bool { return !config.Entries[op.Name].Dynamic })
+	return !c.remainsIn(config) && !slices.ContainsFunc(c.Ops, func(op ConfigOp) bool { return !config.Entries[op.Name].Dynamic })
 }
 
 // remainsIn reports whether a configuration still has entries that were subtracted.
-func (t *TopicConfigChange) remainsIn(config TopicConfig) bool {
-	return slices.ContainsFunc(t.Ops, func(op ConfigOp) bool {
+func (c *TopicConfigChange) remainsIn(config TopicConfig) bool {
+	return slices.ContainsFunc(c.Ops, func(op ConfigOp) bool {
 		gone := op.entries()
 		return slices.ContainsFunc(config.list(op.Name), func(entry string) bool { return gone[entry] })
 	})

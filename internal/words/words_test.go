@@ -9,7 +9,7 @@ import (
 func TestWords(t *testing.T) {
 	for name, c := range map[string]struct{ got, want string }{
 		"none is plural":             {words.Count(0, "broker"), "0 brokers"},
-		"one is singular":            {words.Count(1, "broker"), "1 broker"},
+		"one is singular":            {words.Count(int64(1), "broker"), "1 broker"},
 		"an empty list":              {words.List([]string{}, 2), ""},
 		"a list at its limit":        {words.List([]string{"a", "b"}, 2), "a, b"},
 		"a list over its limit":      {words.List([]string{"a", "b", "c"}, 2), "a, b and 1 more"},

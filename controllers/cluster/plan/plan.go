@@ -103,9 +103,9 @@ type Options struct {
 // Evidence is what earlier plans of a cluster have found out. It may be lost: then it is gathered again.
 type Evidence struct {
 	// guard has the evidence on brokers that leave.
-	guard scaledown.Memory
+	guard scaledown.Evidence
 	// rebalance has what failed.
-	rebalance autorebalance.Memory
+	rebalance autorebalance.Attempts
 	// RefusedOptions are the values that Kafka refused at run time, by the option; empty if it refused to
 	// unset the option.
 	RefusedOptions map[string]string

@@ -48,12 +48,12 @@ func (r *reconciliation) takeCreation(ctx context.Context, w *work, created kafk
 		// Options that the resource did not ask for are the service's own.
 		w.adoption.listing = w.desired.Keep(w.observed, apiv1.AnnotationKeptConfig)
 		w.plan.Warnings = topicplan.CreatedWarnings(w.desired, w.observed)
-		w.memory = topicplan.Memory{At: r.config.Clock.Now(), ID: created.ID, Partitions: partitions}
+		w.memory = topicplan.RecentWrites{At: r.config.Clock.Now(), ID: created.ID, Partitions: partitions}
 		r.remember(w)
 	case errors.Is(err, kafka.ErrTopicExists):
 		// Somebody else was faster, or an earlier answer was lost: describe the topic. With
 		// ZooKeeper it may also be waiting for its deletion, which only the message says.
-		w.memory = topicplan.Memory{At: r.config.Clock.Now(), Exists: err.Error()}
+		w.memory = topicplan.RecentWrites{At: r.config.Clock.Now(), Exists: err.Error()}
 		r.remember(w)
 		w.finish("the topic already exists")
 		w.next.unanswered = true

@@ -93,7 +93,7 @@ func (r *reconciliation) takeDeletion(ctx context.Context, w *work, err error) {
 	switch {
 	case err == nil:
 		r.log(ctx, w, "Deleted a topic")
-		w.memory = topicplan.Memory{At: r.config.Clock.Now(), Deleted: true, ID: w.managedID()}
+		w.memory = topicplan.RecentWrites{At: r.config.Clock.Now(), Deleted: true, ID: w.managedID()}
 		r.remember(w)
 		w.released = true
 	case errors.Is(err, kafka.ErrUnknownTopic):

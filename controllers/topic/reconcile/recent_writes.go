@@ -26,7 +26,7 @@ type recentWrites struct {
 // remembered is the memory of a topic. What was refused or written counts only for the spec
 // that it was written for.
 type remembered struct {
-	topicplan.Memory
+	topicplan.RecentWrites
 	uid        types.UID
 	generation int64
 }
@@ -38,12 +38,12 @@ func newRecentWrites() *recentWrites {
 // recall returns what is remembered of a topic for the current generation of its resource. What was
 // written for another generation, or for another resource, still counts if Kafka may not show it
 // yet. What was refused is tried again after a day.
-func (r *recentWrites) recall(name string, t *apiv1.KafkaTopic, now time.Time) topicplan.Memory {
+func (r *recentWrites) recall(name string, t *apiv1.KafkaTopic, now time.Time) topicplan.RecentWrites {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	known := r.byName[name]
 	if known.Expired(now) {
-		return topicplan.Memory{} // whether or not it was dropped yet
+		return topicplan.RecentWrites{} // whether or not it was dropped yet
 	}
 	known.Writes = maps.Clone(known.Writes)
 	if known.Begun != nil && known.Begun.SessionID == topicplan.Session(t.Status.ReplicasChange) {
@@ -56,18 +56,18 @@ func (r *recentWrites) recall(name string, t *apiv1.KafkaTopic, now time.Time) t
 	maps.DeleteFunc(known.Writes, func(_ string, w topicplan.Write) bool {
 		return changed && !w.Unsettled(now) || w.Refused && now.Sub(w.At) >= 24*time.Hour
 	})
-	return known.Memory
+	return known.RecentWrites
 }
 
 // keep stores the memory of a topic, or drops it if it is no longer needed.
-func (r *recentWrites) keep(name string, t *apiv1.KafkaTopic, memory topicplan.Memory, now time.Time) {
+func (r *recentWrites) keep(name string, t *apiv1.KafkaTopic, memory topicplan.RecentWrites, now time.Time) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if memory.Expired(now) {
 		delete(r.byName, name)
 		return
 	}
-	r.byName[name] = remembered{Memory: memory, uid: t.UID, generation: t.Generation}
+	r.byName[name] = remembered{RecentWrites: memory, uid: t.UID, generation: t.Generation}
 }
 
 // forgetOld drops the memories that are no longer needed. It does not look after every batch, or the cost

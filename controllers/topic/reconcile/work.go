@@ -71,7 +71,7 @@ type work struct {
 	recreated *topicplan.Problem
 
 	desired topicplan.Desired
-	memory  topicplan.Memory
+	memory  topicplan.RecentWrites
 	// described reports that Kafka answered; observed is nil if the topic does not exist.
 	described bool
 	observed  *topicplan.Observed

@@ -132,29 +132,29 @@ const (
 )
 
 // check refuses impossible values.
-func (f Cluster) check() error {
-	if f.Brokers == nil {
+func (c Cluster) check() error {
+	if c.Brokers == nil {
 		return errors.New("brokers are not given")
 	}
-	if f.ObservedAt.IsZero() {
+	if c.ObservedAt.IsZero() {
 		return errors.New("observedAt is not given")
 	}
-	if err := f.HighestFactor.check(); err != nil {
+	if err := c.HighestFactor.check(); err != nil {
 		return err
 	}
-	if len(f.MetadataVolumes) > maxBrokers {
-		return fmt.Errorf("%d node pools are more than %d", len(f.MetadataVolumes), maxBrokers)
+	if len(c.MetadataVolumes) > maxBrokers {
+		return fmt.Errorf("%d node pools are more than %d", len(c.MetadataVolumes), maxBrokers)
 	}
-	for pool, volumes := range f.MetadataVolumes {
+	for pool, volumes := range c.MetadataVolumes {
 		if len(volumes) > maxVolumes {
 			return fmt.Errorf("node pool %.*q: %d volumes are more than %d", maxTopic, pool, len(volumes), maxVolumes)
 		}
 	}
-	if len(f.Brokers) > maxBrokers {
-		return fmt.Errorf("%d brokers are more than %d", len(f.Brokers), maxBrokers)
+	if len(c.Brokers) > maxBrokers {
+		return fmt.Errorf("%d brokers are more than %d", len(c.Brokers), maxBrokers)
 	}
 	seen := map[int32]bool{}
-	for _, b := range f.Brokers {
+	for _, b := range c.Brokers {
 		if b.ID < 0 || seen[b.ID] {
 			return fmt.Errorf("broker %d is negative or given twice", b.ID)
 		}
@@ -232,18 +232,18 @@ func rounded(bytes int64) int64 {
 }
 
 // Broker returns what is known of a broker.
-func (f Cluster) Broker(id int32) (Broker, bool) {
-	i := slices.IndexFunc(f.Brokers, func(b Broker) bool { return b.ID == id })
+func (c Cluster) Broker(id int32) (Broker, bool) {
+	i := slices.IndexFunc(c.Brokers, func(b Broker) bool { return b.ID == id })
 	if i < 0 {
 		return Broker{}, false
 	}
-	return f.Brokers[i], true
+	return c.Brokers[i], true
 }
 
 // IDs are those of the brokers.
-func (f Cluster) IDs() map[int32]bool {
-	ids := make(map[int32]bool, len(f.Brokers))
-	for _, b := range f.Brokers {
+func (c Cluster) IDs() map[int32]bool {
+	ids := make(map[int32]bool, len(c.Brokers))
+	for _, b := range c.Brokers {
 		ids[b.ID] = true
 	}
 	return ids

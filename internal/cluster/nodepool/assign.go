@@ -94,23 +94,23 @@ type allocator struct {
 	next int32 // all below are used
 }
 
-func (f *allocator) take(first IDs, count int64) []int32 {
+func (a *allocator) take(first IDs, count int64) []int32 {
 	var ids []int32
 	for id := range first.All() {
 		if int64(len(ids)) >= count {
 			break
 		}
-		if !f.used[id] {
-			f.used[id] = true
+		if !a.used[id] {
+			a.used[id] = true
 			ids = append(ids, id)
 		}
 	}
-	for int64(len(ids)) < count && f.next < math.MaxInt32 {
-		if !f.used[f.next] {
-			f.used[f.next] = true
-			ids = append(ids, f.next)
+	for int64(len(ids)) < count && a.next < math.MaxInt32 {
+		if !a.used[a.next] {
+			a.used[a.next] = true
+			ids = append(ids, a.next)
 		}
-		f.next++
+		a.next++
 	}
 	return slices.Sorted(slices.Values(ids))
 }

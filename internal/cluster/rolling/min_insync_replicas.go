@@ -132,16 +132,16 @@ func (in Input) impacts() map[int32]*impact {
 // Partition). If it has exactly as many, any restart takes it below its minimum, now or
 // later: then the restart only waits until all replicas are in sync, so that the others keep
 // serving it.
-func (s *impact) countWithout(p observed.Partition, minimum int, known bool) {
+func (i *impact) countWithout(p observed.Partition, minimum int, known bool) {
 	if !known {
-		s.unknown.add(p)
+		i.unknown.add(p)
 		return
 	}
 	factor, left := len(p.Replicas), len(p.InSync)-1
 	switch {
 	case left < min(minimum, factor-1):
-		s.needed.add(p)
+		i.needed.add(p)
 	case left < min(minimum, factor):
-		s.unhelped.add(p)
+		i.unhelped.add(p)
 	}
 }

@@ -120,7 +120,7 @@ func TestLateArrivals(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			var memory scaledown.Memory
+			var memory scaledown.Evidence
 			if tc.before != nil {
 				memory = scaledown.Decide(input(removing(), leaving(3), tc.before)).Memory
 			}
@@ -156,7 +156,7 @@ func TestADeadBrokerLeavesAtOnce(t *testing.T) {
 // late, is never unregistered.
 func TestALateReplicaIsObservedWhereverItIsRead(t *testing.T) {
 	t.Parallel()
-	var memory scaledown.Memory
+	var memory scaledown.Evidence
 	for i, see := range []change{noPod(3), dead(3), both(dead(3), holds(3))} {
 		in := input(removing(), leaving(3), see)
 		in.Observed.At = start.Add(time.Duration(i) * time.Second)

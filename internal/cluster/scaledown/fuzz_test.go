@@ -124,7 +124,7 @@ func armed(before []glance, at time.Time) bool {
 // they prove. It returns how often the broker was let go.
 func check(t *testing.T, all []glance) int {
 	t.Helper()
-	var memory scaledown.Memory
+	var memory scaledown.Evidence
 	released := 0
 	for i := range all {
 		in := input(removing(3), all[i].change)
@@ -184,7 +184,7 @@ func FuzzDecide(f *testing.F) {
 func TestBrokersAreJudgedAlone(t *testing.T) {
 	t.Parallel()
 	const s = time.Second
-	var alone, together scaledown.Memory
+	var alone, together scaledown.Evidence
 	for i, see := range []change{cordoned(3), cordoned(3), both(cordoned(3), holds(4)), both(cordoned(3), dead(4))} {
 		at := func(in *scaledown.Input) { in.Observed.At = start.Add(time.Duration(i) * 5 * s) }
 		a := input(see, at, removing(3))

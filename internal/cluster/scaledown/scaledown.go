@@ -94,7 +94,7 @@ type Input struct {
 	// Interval and UncordonedInterval replace the defaults where they are above zero.
 	Interval, UncordonedInterval time.Duration
 	// Memory of the last decision; the zero value after a start.
-	Memory Memory
+	Memory Evidence
 }
 
 // Decision says what to do about a removal. All lists ascend.
@@ -111,7 +111,7 @@ type Decision struct {
 	// what the last observation with partitions gave.
 	Observed bool
 	// Memory is for the next decision.
-	Memory Memory
+	Memory Evidence
 	// RequeueAfter is when to check again; zero when nothing is awaited here.
 	RequeueAfter time.Duration
 }
@@ -160,9 +160,8 @@ const (
 	AwaitsConfirmation Awaits = "Confirmation"
 )
 
-// Memory is what a decision keeps for the next one. It is soft: where it is lost,
-// the evidence starts again.
-type Memory struct {
+// Evidence is what earlier observations have shown of each broker. If it is lost, it is gathered again.
+type Evidence struct {
 	brokers map[int32]record
 }
 

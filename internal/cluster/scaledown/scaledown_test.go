@@ -234,7 +234,7 @@ func TestEvidence(t *testing.T) {
 // tell goes through a story as a controller does.
 func tell(t *testing.T, story []step, always ...change) {
 	t.Helper()
-	var memory scaledown.Memory
+	var memory scaledown.Evidence
 	for i, step := range story {
 		in := input(always...)
 		in.Observed.At = start.Add(step.at)

@@ -36,7 +36,7 @@ func (o Option) guesses(value string) []string {
 	return nil
 }
 
-// words that people write for true and false.
+// synonyms are what people write for true and false.
 var synonyms = map[string][]string{
 	"yes": {"true"}, "y": {"true"}, "on": {"true"}, "1": {"true"},
 	"no": {"false"}, "n": {"false"}, "off": {"false"}, "0": {"false"},

@@ -28,18 +28,18 @@ func From[T any](value T, err error) Value[T] {
 }
 
 // Get returns the value, and whether it was observed.
-func (o Value[T]) Get() (T, bool) { return o.value, o.known }
+func (v Value[T]) Get() (T, bool) { return v.value, v.known }
 
 // Known reports whether the value was observed.
-func (o Value[T]) Known() bool { return o.known }
+func (v Value[T]) Known() bool { return v.known }
 
 // Err is why the value was not observed; nil where it was.
-func (o Value[T]) Err() error {
-	if o.known {
+func (v Value[T]) Err() error {
+	if v.known {
 		return nil
 	}
-	if o.err == nil {
+	if v.err == nil {
 		return ErrNotAsked
 	}
-	return o.err
+	return v.err
 }

@@ -78,13 +78,13 @@ const (
 var Mechanisms = []string{MechanismPlain, MechanismScramSHA256, MechanismScramSHA512, MechanismOAuthBearer, MechanismAWSMSKIAM}
 
 // String describes the settings, without secrets.
-func (s Config) String() string {
+func (c Config) String() string {
 	encrypted, login := "not encrypted", "no login"
-	if s.TLS != nil {
-		encrypted = s.TLS.String()
+	if c.TLS != nil {
+		encrypted = c.TLS.String()
 	}
-	if s.SASL != nil {
-		login = s.SASL.String()
+	if c.SASL != nil {
+		login = c.SASL.String()
 	}
 	return encrypted + ", " + login
 }
@@ -129,7 +129,7 @@ func (o OAuth) Endpoint() string {
 
 // Format implements fmt.Formatter: a verb that does not suit would print the fields
 // without asking their own Format.
-func (s Config) Format(f fmt.State, _ rune) { _, _ = io.WriteString(f, s.String()) }
+func (c Config) Format(f fmt.State, _ rune) { _, _ = io.WriteString(f, c.String()) }
 
 // Format implements fmt.Formatter, as that of Config.
 func (t TLS) Format(f fmt.State, _ rune) { _, _ = io.WriteString(f, t.String()) }
@@ -141,27 +141,27 @@ func (s SASL) Format(f fmt.State, _ rune) { _, _ = io.WriteString(f, s.String())
 func (o OAuth) Format(f fmt.State, _ rune) { _, _ = io.WriteString(f, o.String()) }
 
 // WithoutSecrets has what errors need.
-func (s Config) WithoutSecrets() Config {
-	if s.TLS != nil {
-		s.TLS = &TLS{CA: s.TLS.CA, Certificate: s.TLS.Certificate, SkipHostName: s.TLS.SkipHostName}
+func (c Config) WithoutSecrets() Config {
+	if c.TLS != nil {
+		c.TLS = &TLS{CA: c.TLS.CA, Certificate: c.TLS.Certificate, SkipHostName: c.TLS.SkipHostName}
 	}
-	if s.SASL == nil {
-		return s
+	if c.SASL == nil {
+		return c
 	}
-	known := SASL{Mechanism: s.SASL.Mechanism, Username: s.SASL.Username}
-	if s.SASL.OAuth != nil {
-		known.OAuth = &OAuth{TokenURL: s.SASL.OAuth.TokenURL, ClientID: s.SASL.OAuth.ClientID}
+	known := SASL{Mechanism: c.SASL.Mechanism, Username: c.SASL.Username}
+	if c.SASL.OAuth != nil {
+		known.OAuth = &OAuth{TokenURL: c.SASL.OAuth.TokenURL, ClientID: c.SASL.OAuth.ClientID}
 	}
-	s.SASL = &known
-	return s
+	c.SASL = &known
+	return c
 }
 
 // WithTLS returns s encrypted: what s does not say of TLS itself (its CA and its own
 // certificate) is taken from the given, which is what is known of the cluster.
-func (s Config) WithTLS(cluster TLS) Config {
+func (c Config) WithTLS(cluster TLS) Config {
 	out := TLS{SkipHostName: cluster.SkipHostName}
-	if s.TLS != nil {
-		out = *s.TLS
+	if c.TLS != nil {
+		out = *c.TLS
 		out.SkipHostName = out.SkipHostName || cluster.SkipHostName
 	}
 	if len(out.CA) == 0 {
@@ -170,6 +170,6 @@ func (s Config) WithTLS(cluster TLS) Config {
 	if len(out.Certificate) == 0 && out.Key == "" {
 		out.Certificate, out.Key = slices.Clone(cluster.Certificate), cluster.Key
 	}
-	s.TLS = &out
-	return s
+	c.TLS = &out
+	return c
 }

@@ -98,7 +98,7 @@ type Input struct {
 	// NoRebalancer reports that no controller executes KafkaRebalances.
 	NoRebalancer bool
 	// Memory of the last decision; the zero value after a start.
-	Memory Memory
+	Memory Attempts
 }
 
 // Decision is what to do about the replicas.
@@ -116,7 +116,7 @@ type Decision struct {
 	// RemovalWaits says why brokers must not be removed yet although they are empty.
 	RemovalWaits string
 	// Memory is for the next decision.
-	Memory Memory
+	Memory Attempts
 	// RequeueAfter is when to check again; zero where nothing is awaited here.
 	RequeueAfter time.Duration
 }
@@ -167,9 +167,9 @@ type Action struct {
 	Note  string
 }
 
-// Memory is what a decision keeps for the next one. If it is lost, what has failed is retried
-// at once.
-type Memory struct {
+// Attempts are the failures and waits that a decision keeps for the next one. If they are lost, what has
+// failed is retried at once.
+type Attempts struct {
 	// failures in a row at an operation, and the cause of the last one.
 	failures int
 	failedAt Operation

@@ -184,7 +184,7 @@ func TestCreatedRebalance(t *testing.T) {
 // once.
 func TestPausesAfterFailures(t *testing.T) {
 	t.Parallel()
-	at, memory := start, autorebalance.Memory{}
+	at, memory := start, autorebalance.Attempts{}
 	look := func(changes ...change) autorebalance.Decision {
 		in := input(changes...)
 		in.Observed.At, in.Memory = at, memory

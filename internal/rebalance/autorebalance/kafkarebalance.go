@@ -247,4 +247,4 @@ func (m *machine) warnOfFailure() {
 	}
 }
 
-func (s *Memory) succeed() { s.failures = 0 }
+func (a *Attempts) succeed() { a.failures = 0 }

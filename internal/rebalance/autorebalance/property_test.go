@@ -21,7 +21,7 @@ type world struct {
 	at         time.Time
 	status     *apiv1.AutoRebalanceStatus
 	rebalances map[string]*apiv1.KafkaRebalance
-	memory     autorebalance.Memory
+	memory     autorebalance.Attempts
 	going      []int32
 	holds      map[int32]bool
 	log        []string
@@ -118,7 +118,7 @@ func (w *world) disturb() {
 	states := []apiv1.RebalanceState{"New", "PendingProposal", "ProposalReady", "Rebalancing", "Stopped", "Ready", "NotReady", "ReconciliationPaused"}
 	switch w.random.IntN(9) {
 	case 0:
-		w.memory = autorebalance.Memory{}
+		w.memory = autorebalance.Attempts{}
 	case 1:
 		w.status = &apiv1.AutoRebalanceStatus{State: []string{idle, down, up, "RebalanceOnImbalance", ""}[w.random.IntN(5)]}
 	case 2:

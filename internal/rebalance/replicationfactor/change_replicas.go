@@ -15,44 +15,44 @@ import (
 // for all of them. It writes nothing: Turn removes and copies replicas. Topics that have their factor,
 // or are being changed to it, are skipped without asking the brokers. The result has an entry for every
 // topic; the error is only set if all failed.
-func (b *Engine) ChangeReplicas(ctx context.Context, factors map[string]int16) (map[string]Started, error) {
-	topics, err := b.kafka.TopicPartitions(ctx, slices.Sorted(maps.Keys(factors)))
+func (e *Engine) ChangeReplicas(ctx context.Context, factors map[string]int16) (map[string]Started, error) {
+	topics, err := e.kafka.TopicPartitions(ctx, slices.Sorted(maps.Keys(factors)))
 	if err != nil {
 		return nil, fmt.Errorf("change replication factors: %w", err)
 	}
-	if err := b.resume(ctx); err != nil {
+	if err := e.resume(ctx); err != nil {
 		return nil, fmt.Errorf("change replication factors: %w", err)
 	}
 	c := change{factors: factors, topics: map[string]observed.Topic{}, begun: map[string]int{}, started: map[string]Started{}}
 	for name := range factors {
 		if observation, exists := topics[name]; exists {
-			b.take(&c, name, observation)
+			e.take(&c, name, observation)
 		} else {
 			c.fail(name, ErrNoTopic)
 		}
 	}
 	if len(c.partitions) > 0 {
-		if err := b.begin(ctx, &c); err != nil {
+		if err := e.begin(ctx, &c); err != nil {
 			return nil, fmt.Errorf("change replication factors: %w", err)
 		}
 	}
 	for name := range c.topics {
 		if _, failed := c.started[name]; !failed {
-			c.started[name] = c.outcome(name, b.engineOr(apiv1.EngineBuiltin))
+			c.started[name] = c.outcome(name, e.engineOr(apiv1.EngineBuiltin))
 		}
 	}
 	return c.started, nil
 }
 
 // take finds out whether something has to be planned for a topic.
-func (b *Engine) take(c *change, name string, observation observed.Value[observed.Topic]) {
+func (e *Engine) take(c *change, name string, observation observed.Value[observed.Topic]) {
 	topic, known := observation.Get()
 	if !known {
 		c.fail(name, observation.Err())
 		return
 	}
 	c.topics[name] = topic
-	if underway, why := b.underway(name, session{topic.ID, c.factors[name]}); why != "" {
+	if underway, why := e.underway(name, session{topic.ID, c.factors[name]}); why != "" {
 		c.fail(name, fmt.Errorf("%w: %s", ErrLeftOut, why))
 	} else if !underway {
 		c.take(name, topic)
@@ -60,14 +60,14 @@ func (b *Engine) take(c *change, name string, observation observed.Value[observe
 }
 
 // begin remembers the changes that are possible.
-func (b *Engine) begin(ctx context.Context, c *change) error {
+func (e *Engine) begin(ctx context.Context, c *change) error {
 	slices.SortFunc(c.partitions, comparePartitions)
-	v, err := b.observe(ctx, someTopics{b.kafka, c.partitions})
+	v, err := e.observe(ctx, someTopics{e.kafka, c.partitions})
 	if err != nil {
 		return err
 	}
-	if b.choose(v.ClusterID, v.limits) {
-		b.enqueue(c, v)
+	if e.choose(v.ClusterID, v.limits) {
+		e.enqueue(c, v)
 		return nil
 	}
 	made := planFactors(ctx, v.Snapshot, c.differing(), v.limits.DiskLimit)
@@ -77,9 +77,9 @@ func (b *Engine) begin(ctx context.Context, c *change) error {
 	for name, err := range made.failed {
 		c.fail(name, err)
 	}
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	now, requested := b.opts.Clock.Now(), requests{}
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	now, requested := e.opts.Clock.Now(), requests{}
 	for _, s := range made.steps {
 		r := requested[s.Topic]
 		if r == nil {
@@ -93,7 +93,7 @@ func (b *Engine) begin(ctx context.Context, c *change) error {
 			r.removal = newRemoval()
 		}
 	}
-	maps.Copy(b.requests, requested)
+	maps.Copy(e.requests, requested)
 	return nil
 }
 
@@ -104,8 +104,8 @@ type someTopics struct {
 	partitions []observed.Partition
 }
 
-func (a someTopics) Partitions(context.Context) ([]observed.Partition, error) {
-	return a.partitions, nil
+func (s someTopics) Partitions(context.Context) ([]observed.Partition, error) {
+	return s.partitions, nil
 }
 
 func (someTopics) ThrottleRates(context.Context, int32) (observed.ThrottleRates, error) {

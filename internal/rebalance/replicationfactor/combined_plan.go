@@ -19,9 +19,9 @@ const maxStored = 900 << 10
 
 // plan plans a run for all requests, and stores it. Steps of the current run are kept: Kafka may have begun
 // them without showing it yet, and a new plan might copy the replicas elsewhere.
-func (b *Engine) plan(ctx context.Context) error {
-	v, err := b.observe(ctx, b.kafka)
-	if err != nil || b.choose(v.ClusterID, v.limits) {
+func (e *Engine) plan(ctx context.Context) error {
+	v, err := e.observe(ctx, e.kafka)
+	if err != nil || e.choose(v.ClusterID, v.limits) {
 		return err
 	}
 	snapshot, limits := v.Snapshot, v.limits
@@ -29,16 +29,16 @@ func (b *Engine) plan(ctx context.Context) error {
 		MadeAt: snapshot.At, ClusterID: snapshot.ClusterID, Throttles: snapshot.Throttles,
 		Operation: placement.Operation{Mode: placement.ChangeReplicas, Factors: map[string]int16{}, DiskLimit: limits.DiskLimit},
 	}
-	fresh, planned := b.desiredFactors(snapshot)
+	fresh, planned := e.desiredFactors(snapshot)
 	for topic, s := range planned {
 		next.Operation.Factors[topic] = s.factor
 	}
-	if b.run != nil {
-		next.Throttles = b.run.throttles()
-		next.Steps = b.run.kept(snapshot, planned)
+	if e.run != nil {
+		next.Throttles = e.run.throttles()
+		next.Steps = e.run.kept(snapshot, planned)
 	}
 	made := planFactors(ctx, snapshot, fresh, limits.DiskLimit)
-	if err := b.confirmCopies(ctx, snapshot, &made); err != nil {
+	if err := e.confirmCopies(ctx, snapshot, &made); err != nil {
 		return err
 	}
 	maps.Copy(next.Operation.Factors, fresh)
@@ -46,23 +46,23 @@ func (b *Engine) plan(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if len(next.Steps) > 0 || b.run != nil {
-		if err := b.opts.Store.Save(ctx, data); err != nil {
+	if len(next.Steps) > 0 || e.run != nil {
+		if err := e.opts.Store.Save(ctx, data); err != nil {
 			return fmt.Errorf("store the plan: %w", err)
 		}
-		b.run = b.newRun(next)
+		e.run = e.newRun(next)
 	}
-	b.notePlan(next, made)
+	e.notePlan(next, made)
 	return nil
 }
 
 // confirmCopies keeps the steps that add replicas to a list that a second look confirms. Planned from an
 // old list, a higher factor would delete the replicas that were added since.
-func (b *Engine) confirmCopies(ctx context.Context, snapshot *proposal.Snapshot, made *factorsPlan) error {
+func (e *Engine) confirmCopies(ctx context.Context, snapshot *proposal.Snapshot, made *factorsPlan) error {
 	if made.steps = slices.DeleteFunc(made.steps, onlyRemoves); len(made.steps) == 0 {
 		return ctx.Err()
 	}
-	look, err := b.lookAgain(ctx, snapshot)
+	look, err := e.lookAgain(ctx, snapshot)
 	if err != nil {
 		return err
 	}
@@ -78,21 +78,21 @@ func (b *Engine) confirmCopies(ctx context.Context, snapshot *proposal.Snapshot,
 
 // desiredFactors returns the factors of topics that need a plan, and the sessions of those whose steps are
 // kept.
-func (b *Engine) desiredFactors(snapshot *proposal.Snapshot) (fresh map[string]int16, planned map[string]session) {
+func (e *Engine) desiredFactors(snapshot *proposal.Snapshot) (fresh map[string]int16, planned map[string]session) {
 	ids := map[string]string{}
 	for i := range snapshot.Partitions {
 		ids[snapshot.Partitions[i].Topic] = snapshot.Partitions[i].TopicID
 	}
-	b.mu.Lock()
-	defer b.mu.Unlock()
+	e.mu.Lock()
+	defer e.mu.Unlock()
 	fresh, planned = map[string]int16{}, map[string]session{}
-	for topic, r := range b.requests {
+	for topic, r := range e.requests {
 		switch {
 		case ids[topic] != r.topicID:
-			delete(b.requests, topic)
-		case !r.copies(b.opts.Clock.Now()):
+			delete(e.requests, topic)
+		case !r.copies(e.opts.Clock.Now()):
 			r.planned = false
-		case r.planned && !b.run.stuck:
+		case r.planned && !e.run.stuck:
 			planned[topic] = r.session
 		default:
 			fresh[topic] = r.factor
@@ -102,7 +102,7 @@ func (b *Engine) desiredFactors(snapshot *proposal.Snapshot) (fresh map[string]i
 }
 
 // notePlan marks the requests that are part of the run, and records why others are not.
-func (b *Engine) notePlan(p *proposal.Proposal, made factorsPlan) {
+func (e *Engine) notePlan(p *proposal.Proposal, made factorsPlan) {
 	has := map[string]bool{}
 	for i := range p.Steps {
 		has[p.Steps[i].Topic] = true
@@ -111,18 +111,18 @@ func (b *Engine) notePlan(p *proposal.Proposal, made factorsPlan) {
 	for _, l := range made.left {
 		left[l.Topic] = addReason(left[l.Topic], l.Partition, l.Why)
 	}
-	b.mu.Lock()
-	defer b.mu.Unlock()
+	e.mu.Lock()
+	defer e.mu.Unlock()
 	for topic, factor := range made.factors {
-		r := b.requests[topic]
+		r := e.requests[topic]
 		switch {
 		case r == nil || r.factor != factor:
 		case has[topic]:
 			r.planned, r.left = true, sentence(left[topic])
 		case made.failed[topic] != nil:
-			r.end(made.failed[topic].Error(), b.opts.Clock.Now())
+			r.end(made.failed[topic].Error(), e.opts.Clock.Now())
 		default:
-			r.endCopies(sentence(left[topic]), b.opts.Clock.Now())
+			r.endCopies(sentence(left[topic]), e.opts.Clock.Now())
 		}
 	}
 }

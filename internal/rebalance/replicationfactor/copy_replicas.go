@@ -30,44 +30,44 @@ const (
 //
 // A rebalance of the same cluster has priority: the copies stop, and start again when it is done. Otherwise
 // one large topic could delay the removal of a broker for hours.
-func (b *Engine) Turn(ctx context.Context, stop bool) (time.Duration, error) {
-	defer b.reportStalled()
-	if err := b.resume(ctx); err != nil {
+func (e *Engine) Turn(ctx context.Context, stop bool) (time.Duration, error) {
+	defer e.reportStalled()
+	if err := e.resume(ctx); err != nil {
 		return 0, fmt.Errorf("change replication factors: %w", err)
 	}
-	now := b.opts.Clock.Now()
-	cluster, pause, open := b.pending(now)
-	if b.idle() && (stop || !open) {
+	now := e.opts.Clock.Now()
+	cluster, pause, open := e.pending(now)
+	if e.idle() && (stop || !open) {
 		return 0, nil
 	}
-	if !b.idle() {
+	if !e.idle() {
 		pause = 0
 	}
-	if pause = max(pause, b.yieldsUntil.Sub(now)); pause > 0 {
+	if pause = max(pause, e.yieldsUntil.Sub(now)); pause > 0 {
 		return pause, nil
 	}
-	if other, ok := b.lock(cluster, now); !ok {
-		return b.awaitRebalance(other), nil
+	if other, ok := e.lock(cluster, now); !ok {
+		return e.awaitRebalance(other), nil
 	}
-	after, err := b.advance(ctx, cluster, stop)
-	b.unlock(cluster)
+	after, err := e.advance(ctx, cluster, stop)
+	e.unlock(cluster)
 	if err != nil {
-		b.wait(willBeRepeated(err))
+		e.wait(willBeRepeated(err))
 		return 0, fmt.Errorf("change replication factors: %w", err)
 	}
 	return after, nil
 }
 
-func (b *Engine) reportStalled() {
-	if b.idle() {
-		b.stalled = 0
+func (e *Engine) reportStalled() {
+	if e.idle() {
+		e.stalled = 0
 	}
-	if b.opts.Stalled != nil {
-		b.opts.Stalled(b.stalled)
+	if e.opts.Stalled != nil {
+		e.opts.Stalled(e.stalled)
 	}
 }
 
-func (b *Engine) idle() bool { return b.run == nil && b.delegation == nil }
+func (e *Engine) idle() bool { return e.run == nil && e.delegation == nil }
 
 // run is the plan in progress.
 type run struct {
@@ -93,15 +93,15 @@ func (r *run) has(p *observed.Partition) bool {
 }
 
 // pending returns the cluster's ID, whether something is left to do, and how long until the first of it is due.
-func (b *Engine) pending(now time.Time) (cluster string, pause time.Duration, open bool) {
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	b.requests.forget(now)
+func (e *Engine) pending(now time.Time) (cluster string, pause time.Duration, open bool) {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	e.requests.forget(now)
 	var due []time.Time
-	for _, r := range b.requests {
+	for _, r := range e.requests {
 		switch {
 		case !r.open(now):
-		case b.engine == apiv1.EngineCruiseControl:
+		case e.engine == apiv1.EngineCruiseControl:
 			due = append(due, now)
 		case r.removal == nil:
 			due = append(due, r.retryAt)
@@ -112,86 +112,86 @@ func (b *Engine) pending(now time.Time) (cluster string, pause time.Duration, op
 		}
 	}
 	if len(due) == 0 {
-		return b.cluster, 0, false
+		return e.cluster, 0, false
 	}
-	return b.cluster, max(0, slices.MinFunc(due, time.Time.Compare).Sub(now)), true
+	return e.cluster, max(0, slices.MinFunc(due, time.Time.Compare).Sub(now)), true
 }
 
 // wait records why nothing is being copied.
-func (b *Engine) wait(why string) {
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	b.waits = why
+func (e *Engine) wait(why string) {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	e.waits = why
 }
 
 // advance makes a turn while holding the lock.
-func (b *Engine) advance(ctx context.Context, cluster string, stop bool) (time.Duration, error) {
-	other := b.opts.Locks.Waiting(cluster)
+func (e *Engine) advance(ctx context.Context, cluster string, stop bool) (time.Duration, error) {
+	other := e.opts.Locks.Waiting(cluster)
 	stop = stop || other != ""
-	if b.idle() && stop {
+	if e.idle() && stop {
 		return busyRetry, nil
 	}
-	if !stop && !b.delegates() {
-		if err := b.prepare(ctx); err != nil {
+	if !stop && !e.delegates() {
+		if err := e.prepare(ctx); err != nil {
 			return 0, err
 		}
 	}
 	switch {
-	case b.run != nil:
+	case e.run != nil:
 		// It has to end before Cruise Control takes over.
-		return b.advanceRun(ctx, stop || b.delegates(), other)
-	case b.delegates():
-		return b.advanceDelegation(ctx, stop, other)
+		return e.advanceRun(ctx, stop || e.delegates(), other)
+	case e.delegates():
+		return e.advanceDelegation(ctx, stop, other)
 	}
-	if _, pause, open := b.pending(b.opts.Clock.Now()); open {
+	if _, pause, open := e.pending(e.opts.Clock.Now()); open {
 		return max(pause, time.Second), nil
 	}
 	return 0, nil
 }
 
 // prepare removes replicas, which makes room, and then plans the copies.
-func (b *Engine) prepare(ctx context.Context) error {
-	if b.idle() {
-		b.wait("")
+func (e *Engine) prepare(ctx context.Context) error {
+	if e.idle() {
+		e.wait("")
 	}
-	b.removeReplicas(ctx)
-	if b.delegates() || !b.outdated(b.opts.Clock.Now()) {
+	e.removeReplicas(ctx)
+	if e.delegates() || !e.outdated(e.opts.Clock.Now()) {
 		return ctx.Err()
 	}
-	return b.plan(ctx)
+	return e.plan(ctx)
 }
 
-func (b *Engine) delegates() bool { return b.engineOr("") == apiv1.EngineCruiseControl }
+func (e *Engine) delegates() bool { return e.engineOr("") == apiv1.EngineCruiseControl }
 
 // advanceRun is the turn of the builtin engine. other is a rebalance that waits for it.
-func (b *Engine) advanceRun(ctx context.Context, stop bool, other string) (time.Duration, error) {
-	p, err := b.run.executor.Turn(ctx, executor.Settings{Stop: stop, Cordons: b.cordons(ctx)})
+func (e *Engine) advanceRun(ctx context.Context, stop bool, other string) (time.Duration, error) {
+	p, err := e.run.executor.Turn(ctx, executor.Settings{Stop: stop, Cordons: e.cordons(ctx)})
 	if err != nil {
 		return 0, err
 	}
 	if p.State == executor.Running {
-		b.report(p)
+		e.report(p)
 		return p.Again, nil
 	}
-	if err := b.opts.Store.Save(ctx, nil); err != nil {
+	if err := e.opts.Store.Save(ctx, nil); err != nil {
 		return 0, fmt.Errorf("delete the finished plan: %w", err)
 	}
-	b.end(p)
-	b.warn(ctx, p)
+	e.end(p)
+	e.warn(ctx, p)
 	if other != "" {
-		return b.yieldTo(other), nil
+		return e.yieldTo(other), nil
 	}
 	return time.Second, nil
 }
 
 // cordons returns the brokers that must get no replicas. After an error the last ones stay in effect.
-func (b *Engine) cordons(ctx context.Context) map[int32]bool {
-	r := b.run
-	if b.opts.Clock.Since(r.cordonsAt) < cordonsInterval {
+func (e *Engine) cordons(ctx context.Context) map[int32]bool {
+	r := e.run
+	if e.opts.Clock.Since(r.cordonsAt) < cordonsInterval {
 		return r.cordons
 	}
-	r.cordonsAt = b.opts.Clock.Now()
-	if limits, err := b.opts.Limits(ctx); err == nil {
+	r.cordonsAt = e.opts.Clock.Now()
+	if limits, err := e.opts.Limits(ctx); err == nil {
 		r.cordons = map[int32]bool{}
 		for id, c := range limits.Cordons {
 			r.cordons[id] = c != NotCordoned
@@ -201,15 +201,15 @@ func (b *Engine) cordons(ctx context.Context) map[int32]bool {
 }
 
 // outdated reports whether the requests need a new plan.
-func (b *Engine) outdated(now time.Time) bool {
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	for topic, r := range b.requests {
-		if b.run == nil && r.copies(now) || b.run != nil && b.run.outdatedBy(topic, r, now) {
+func (e *Engine) outdated(now time.Time) bool {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	for topic, r := range e.requests {
+		if e.run == nil && r.copies(now) || e.run != nil && e.run.outdatedBy(topic, r, now) {
 			return true
 		}
 	}
-	return b.run != nil && b.run.stuck && now.Sub(b.run.planned) >= replanInterval
+	return e.run != nil && e.run.stuck && now.Sub(e.run.planned) >= replanInterval
 }
 
 // outdatedBy reports whether a request needs a new plan. Steps that are no longer needed should not begin;
@@ -223,22 +223,22 @@ func (r *run) outdatedBy(topic string, request *request, now time.Time) bool {
 }
 
 // report remembers, by topic, what the steps wait for.
-func (b *Engine) report(p executor.Progress) {
-	b.run.stuck, b.stalled = p.InFlight == 0 && len(p.Waits) > 0, p.Stalled
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	b.waits, b.steps = "", p.TopicWaits
+func (e *Engine) report(p executor.Progress) {
+	e.run.stuck, e.stalled = p.InFlight == 0 && len(p.Waits) > 0, p.Stalled
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	e.waits, e.steps = "", p.TopicWaits
 }
 
 // end records the end of a run. Requests that were stopped or have failed stay open.
-func (b *Engine) end(p executor.Progress) {
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	now := b.opts.Clock.Now()
-	b.waits, b.steps, b.run = "", nil, nil
+func (e *Engine) end(p executor.Progress) {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	now := e.opts.Clock.Now()
+	e.waits, e.steps, e.run = "", nil, nil
 	retryAt := now.Add(failurePause)
 	failure := strings.Join(slices.Concat([]string{p.Note}, p.Warnings, []string{"the next attempt is at " + retryAt.UTC().Format(time.RFC3339)}), "; ")
-	for _, r := range b.requests {
+	for _, r := range e.requests {
 		switch {
 		case !r.planned || !r.ended.IsZero():
 		case p.State == executor.Done:
@@ -251,12 +251,12 @@ func (b *Engine) end(p executor.Progress) {
 }
 
 // warn logs what a run leaves behind, such as a throttle: its topics may have no status that could say it.
-func (b *Engine) warn(ctx context.Context, p executor.Progress) {
+func (e *Engine) warn(ctx context.Context, p executor.Progress) {
 	for _, warning := range p.Warnings {
-		logr.FromContextOrDiscard(ctx).Info("A change of replication factors has left something behind", "cluster", b.opts.Name, "warning", warning)
+		logr.FromContextOrDiscard(ctx).Info("A change of replication factors has left something behind", "cluster", e.opts.Name, "warning", warning)
 	}
 }
 
-func (b *Engine) newRun(p *proposal.Proposal) *run {
-	return &run{proposal: p, executor: executor.New(b.kafka, p, b.opts.Clock), planned: b.opts.Clock.Now()}
+func (e *Engine) newRun(p *proposal.Proposal) *run {
+	return &run{proposal: p, executor: executor.New(e.kafka, p, e.opts.Clock), planned: e.opts.Clock.Now()}
 }

@@ -52,25 +52,25 @@ func (d *delegation) request() cruisecontrol.Request {
 }
 
 // useDelegation makes a delegation the current run. The caller holds the mutex.
-func (b *Engine) useDelegation(d *delegation, begun bool) {
-	d.execution = &ccexecutor.Execution{CruiseControl: b.opts.CruiseControl(d.At), Kafka: b.kafka, Clock: b.opts.Clock, ID: d.ID, Begun: begun}
-	d.answered = b.opts.Clock.Now()
-	b.delegation, b.engine = d, apiv1.EngineCruiseControl
+func (e *Engine) useDelegation(d *delegation, begun bool) {
+	d.execution = &ccexecutor.Execution{CruiseControl: e.opts.CruiseControl(d.At), Kafka: e.kafka, Clock: e.opts.Clock, ID: d.ID, Begun: begun}
+	d.answered = e.opts.Clock.Now()
+	e.delegation, e.engine = d, apiv1.EngineCruiseControl
 }
 
 // enqueue is begin for Cruise Control, which removes replicas, too.
-func (b *Engine) enqueue(c *change, v view) {
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	now := b.opts.Clock.Now()
+func (e *Engine) enqueue(c *change, v view) {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	now := e.opts.Clock.Now()
 	for name, factor := range c.differing() {
 		if why := v.obstacle(c.topics[name], factor); why != "" {
-			delete(b.requests, name)
+			delete(e.requests, name)
 			c.fail(name, fmt.Errorf("%w: %s", ErrLeftOut, why))
 			continue
 		}
 		// The removal is for the builtin engine, if that takes the request over.
-		b.requests[name] = &request{session: session{c.topics[name].ID, factor}, adds: grows(c.topics[name], factor), removal: newRemoval(), since: now, asked: now}
+		e.requests[name] = &request{session: session{c.topics[name].ID, factor}, adds: grows(c.topics[name], factor), removal: newRemoval(), since: now, asked: now}
 	}
 }
 
@@ -137,38 +137,38 @@ func (l *secondLook) topicObjection(name string, topic observed.Topic, factor in
 
 // delegable returns a run of the oldest requests that Cruise Control can execute now, and ends those that it
 // cannot: it refuses all topics of a request because of one.
-func (b *Engine) delegable(ctx context.Context) (*delegation, error) {
-	v, err := b.observe(ctx, someTopics{Kafka: b.kafka})
+func (e *Engine) delegable(ctx context.Context) (*delegation, error) {
+	v, err := e.observe(ctx, someTopics{Kafka: e.kafka})
 	if err != nil {
 		return nil, err
 	}
 	d := &delegation{ClusterID: v.ClusterID, At: v.limits.CruiseControl, RackAware: v.limits.RackAware, Factors: map[string]int16{}}
-	names := b.oldest()
+	names := e.oldest()
 	if d.At.URL == "" || len(names) == 0 {
 		return d, nil
 	}
-	topics, err := b.kafka.TopicPartitions(ctx, names)
+	topics, err := e.kafka.TopicPartitions(ctx, names)
 	if err != nil {
 		return nil, err
 	}
-	look, err := b.lookAgain(ctx, v.Snapshot)
+	look, err := e.lookAgain(ctx, v.Snapshot)
 	if err == nil {
-		b.addTopics(d, names, topics, v, look)
+		e.addTopics(d, names, topics, v, look)
 	}
 	return d, err
 }
 
-func (b *Engine) addTopics(d *delegation, names []string, topics map[string]observed.Value[observed.Topic], v view, look *secondLook) {
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	now := b.opts.Clock.Now()
+func (e *Engine) addTopics(d *delegation, names []string, topics map[string]observed.Value[observed.Topic], v view, look *secondLook) {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	now := e.opts.Clock.Now()
 	for _, name := range names {
-		r := b.requests[name]
+		r := e.requests[name]
 		topic, known := topics[name].Get()
 		switch {
 		case r == nil || !r.open(now):
 		case !known || topic.ID != r.topicID:
-			delete(b.requests, name) // it is requested again if it still applies
+			delete(e.requests, name) // it is requested again if it still applies
 		case r.met(name, topic):
 			r.end("", now)
 		default:
@@ -183,74 +183,74 @@ func (b *Engine) addTopics(d *delegation, names []string, topics map[string]obse
 
 // oldest returns the topics for the next request. Those of a request that failed are tried in halves, until
 // the cause is alone. Topics that lose replicas are not mixed with others, whose copies a revert would cancel.
-func (b *Engine) oldest() []string {
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	now := b.opts.Clock.Now()
-	names := slices.DeleteFunc(slices.Collect(maps.Keys(b.requests)), func(name string) bool { return !b.requests[name].open(now) })
+func (e *Engine) oldest() []string {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	now := e.opts.Clock.Now()
+	names := slices.DeleteFunc(slices.Collect(maps.Keys(e.requests)), func(name string) bool { return !e.requests[name].open(now) })
 	if len(names) == 0 {
 		return nil
 	}
 	slices.SortFunc(names, func(x, y string) int {
-		return cmp.Or(b.requests[x].since.Compare(b.requests[y].since), strings.Compare(x, y))
+		return cmp.Or(e.requests[x].since.Compare(e.requests[y].since), strings.Compare(x, y))
 	})
-	first := b.requests[names[0]]
-	names = slices.DeleteFunc(names, func(name string) bool { return b.requests[name].adds != first.adds })
+	first := e.requests[names[0]]
+	names = slices.DeleteFunc(names, func(name string) bool { return e.requests[name].adds != first.adds })
 	return names[:min(len(names), cmp.Or(first.batchSize, maxDelegated))]
 }
 
 // delegate stores a new run, or replaces one that has not begun if other factors are requested now.
-func (b *Engine) delegate(ctx context.Context) error {
-	d, err := b.delegable(ctx)
+func (e *Engine) delegate(ctx context.Context) error {
+	d, err := e.delegable(ctx)
 	if err != nil {
 		return err
 	}
 	if len(d.Factors) == 0 {
-		defer b.choose(d.ClusterID, Limits{CruiseControl: d.At})
-		return b.endDelegation(ctx, executor.Progress{State: executor.Stopped})
+		defer e.choose(d.ClusterID, Limits{CruiseControl: d.At})
+		return e.endDelegation(ctx, executor.Progress{State: executor.Stopped})
 	}
-	if last := b.delegation; last != nil && last.At == d.At {
+	if last := e.delegation; last != nil && last.At == d.At {
 		if maps.Equal(last.Factors, d.Factors) {
 			return nil
 		}
 		d.sameCluster = last.sameCluster
 	}
-	d.ID = fmt.Sprint(b.holder(), b.opts.Clock.Now().UnixNano())
+	d.ID = fmt.Sprint(e.holder(), e.opts.Clock.Now().UnixNano())
 	data, err := json.Marshal(d)
 	if err == nil {
-		err = b.opts.Store.Save(ctx, data)
+		err = e.opts.Store.Save(ctx, data)
 	}
 	if err != nil {
 		return fmt.Errorf("store the request for Cruise Control: %w", err)
 	}
-	b.mu.Lock()
-	defer b.mu.Unlock()
+	e.mu.Lock()
+	defer e.mu.Unlock()
 	for name, factor := range d.Factors { // Withdraw did not know of this run while it was being stored
-		if r := b.requests[name]; r == nil || r.factor != factor {
+		if r := e.requests[name]; r == nil || r.factor != factor {
 			d.reverted = true
 		}
 	}
-	b.useDelegation(d, false)
+	e.useDelegation(d, false)
 	return nil
 }
 
 // prepareDelegation makes a run ready to start. The dry run may take long, so the replicas are checked again
 // after it.
-func (b *Engine) prepareDelegation(ctx context.Context) error {
+func (e *Engine) prepareDelegation(ctx context.Context) error {
 	for {
-		if err := b.delegate(ctx); err != nil {
+		if err := e.delegate(ctx); err != nil {
 			return err
 		}
-		d := b.delegation
+		d := e.delegation
 		if d == nil || d.sameCluster || d.execution.Begun {
 			return nil
 		}
-		err := b.dryRun(ctx, d)
+		err := e.dryRun(ctx, d)
 		if errors.Is(err, errOtherCluster) {
-			b.refuseAll(d, err.Error())
+			e.refuseAll(d, err.Error())
 		}
 		if errors.Is(err, errOtherCluster) || errors.Is(err, cruisecontrol.ErrRefused) {
-			return b.endDelegation(ctx, executor.Progress{State: executor.Failed, Note: err.Error()})
+			return e.endDelegation(ctx, executor.Progress{State: executor.Failed, Note: err.Error()})
 		}
 		if err != nil {
 			return err
@@ -259,57 +259,57 @@ func (b *Engine) prepareDelegation(ctx context.Context) error {
 }
 
 // refuseAll ends the requests of a run for a cause that no topic has by itself.
-func (b *Engine) refuseAll(d *delegation, why string) {
-	b.mu.Lock()
-	defer b.mu.Unlock()
+func (e *Engine) refuseAll(d *delegation, why string) {
+	e.mu.Lock()
+	defer e.mu.Unlock()
 	for name, factor := range d.Factors {
-		if r := b.requests[name]; r != nil && r.factor == factor {
-			r.end(why, b.opts.Clock.Now())
+		if r := e.requests[name]; r != nil && r.factor == factor {
+			r.end(why, e.opts.Clock.Now())
 		}
 	}
 }
 
 // advanceDelegation is the turn of Cruise Control. A task that it forgot is not sent again as it was: users
 // may have changed their topics since.
-func (b *Engine) advanceDelegation(ctx context.Context, stop bool, other string) (time.Duration, error) {
-	if !stop && (b.delegation == nil || !b.delegation.execution.Begun) {
-		if err := b.prepareDelegation(ctx); err != nil {
-			return b.delegationFailed(ctx, err)
+func (e *Engine) advanceDelegation(ctx context.Context, stop bool, other string) (time.Duration, error) {
+	if !stop && (e.delegation == nil || !e.delegation.execution.Begun) {
+		if err := e.prepareDelegation(ctx); err != nil {
+			return e.delegationFailed(ctx, err)
 		}
 	}
-	d := b.delegation
+	d := e.delegation
 	if d == nil {
 		return ccexecutor.Interval, nil
 	}
 	p, err := d.execution.Turn(ctx, ccexecutor.Order{
 		Request: d.request(),
-		Stop:    stop || b.harmful(ctx, d), Withdrawn: d.execution.Begun,
+		Stop:    stop || e.harmful(ctx, d), Withdrawn: d.execution.Begun,
 	})
 	if err != nil {
-		return b.delegationFailed(ctx, err)
+		return e.delegationFailed(ctx, err)
 	}
-	d.answered = b.opts.Clock.Now()
+	d.answered = e.opts.Clock.Now()
 	if p.State == executor.Running {
-		b.stalled = p.Stalled
-		b.wait(noteOf(p))
+		e.stalled = p.Stalled
+		e.wait(noteOf(p))
 		return p.Again, nil
 	}
-	b.warn(ctx, p)
-	if err := b.endDelegation(ctx, p); err != nil || other == "" {
+	e.warn(ctx, p)
+	if err := e.endDelegation(ctx, p); err != nil || other == "" {
 		return ccexecutor.Interval, err
 	}
-	return b.yieldTo(other), nil
+	return e.yieldTo(other), nil
 }
 
 // harmful reports whether a run would remove replicas that are desired again, or could add some to a broker
 // that was cordoned since it began.
-func (b *Engine) harmful(ctx context.Context, d *delegation) bool {
+func (e *Engine) harmful(ctx context.Context, d *delegation) bool {
 	if d.Adds {
-		limits, _ := b.opts.Limits(ctx) // an error is no reason to cancel copies
+		limits, _ := e.opts.Limits(ctx) // an error is no reason to cancel copies
 		return len(limits.Cordons) > 0
 	}
-	b.mu.Lock()
-	defer b.mu.Unlock()
+	e.mu.Lock()
+	defer e.mu.Unlock()
 	return d.reverted
 }
 
@@ -321,40 +321,40 @@ func noteOf(p executor.Progress) string {
 }
 
 // delegationFailed waits for Cruise Control, unless it was taken out of use and does not come back.
-func (b *Engine) delegationFailed(ctx context.Context, err error) (time.Duration, error) {
-	if _, remote := errors.AsType[cruisecontrol.Error](err); !remote || b.delegation == nil {
+func (e *Engine) delegationFailed(ctx context.Context, err error) (time.Duration, error) {
+	if _, remote := errors.AsType[cruisecontrol.Error](err); !remote || e.delegation == nil {
 		return 0, err
 	}
-	b.wait(err.Error())
-	if b.opts.Clock.Since(b.delegation.answered) <= unavailableLimit {
+	e.wait(err.Error())
+	if e.opts.Clock.Since(e.delegation.answered) <= unavailableLimit {
 		return ccexecutor.Interval, nil
 	}
-	limits, err := b.opts.Limits(ctx)
-	if err == nil && limits.CruiseControl != b.delegation.At {
-		err = b.endDelegation(ctx, executor.Progress{State: executor.Stopped})
+	limits, err := e.opts.Limits(ctx)
+	if err == nil && limits.CruiseControl != e.delegation.At {
+		err = e.endDelegation(ctx, executor.Progress{State: executor.Stopped})
 	}
 	return ccexecutor.Interval, err
 }
 
 // endDelegation records the end of a run, if there is one. Requests that were stopped stay open.
-func (b *Engine) endDelegation(ctx context.Context, p executor.Progress) error {
-	d := b.delegation
+func (e *Engine) endDelegation(ctx context.Context, p executor.Progress) error {
+	d := e.delegation
 	if d == nil {
 		return nil
 	}
-	if err := b.opts.Store.Save(ctx, nil); err != nil {
+	if err := e.opts.Store.Save(ctx, nil); err != nil {
 		return fmt.Errorf("delete the finished request for Cruise Control: %w", err)
 	}
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	b.delegation, b.waits = nil, ""
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	e.delegation, e.waits = nil, ""
 	for name, factor := range d.Factors {
-		switch r := b.requests[name]; {
+		switch r := e.requests[name]; {
 		case r == nil || r.factor != factor || !r.ended.IsZero() || p.State == executor.Stopped:
 		case p.State == executor.Done:
-			r.end("", b.opts.Clock.Now())
+			r.end("", e.opts.Clock.Now())
 		case len(d.Factors) == 1:
-			r.end(p.Note, b.opts.Clock.Now())
+			r.end(p.Note, e.opts.Clock.Now())
 		default:
 			r.batchSize = (len(d.Factors) + 1) / 2
 		}

@@ -20,7 +20,7 @@ import (
 var errOtherCluster = errors.New("no replicas are changed, because Cruise Control may serve another Kafka cluster")
 
 // dryRun finds out whether Cruise Control serves this cluster, before it executes anything.
-func (b *Engine) dryRun(ctx context.Context, d *delegation) error {
+func (e *Engine) dryRun(ctx context.Context, d *delegation) error {
 	result, err := d.execution.CruiseControl.Submit(ctx, d.request(), d.dryRun)
 	if errors.Is(err, cruisecontrol.ErrPending) {
 		d.dryRun = result.Task
@@ -29,15 +29,15 @@ func (b *Engine) dryRun(ctx context.Context, d *delegation) error {
 	if d.dryRun = ""; err != nil {
 		return err
 	}
-	limits, err := b.opts.Limits(ctx)
+	limits, err := e.opts.Limits(ctx)
 	if err != nil {
 		return err
 	}
-	registration, err := b.kafka.DescribeCluster(ctx)
+	registration, err := e.kafka.DescribeCluster(ctx)
 	if err != nil {
 		return err
 	}
-	partitions, err := b.kafka.Partitions(ctx)
+	partitions, err := e.kafka.Partitions(ctx)
 	if err != nil {
 		return err
 	}

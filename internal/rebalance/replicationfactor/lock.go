@@ -14,38 +14,38 @@ const (
 )
 
 // lock takes the lock of the cluster, or returns who has it.
-func (b *Engine) lock(cluster string, now time.Time) (other string, ok bool) {
-	other, ok = b.opts.Locks.Acquire(cluster, b.holder())
-	if !ok || b.opts.Locks.Waiting(cluster) == "" {
-		b.awaitedSince = time.Time{}
-	} else if b.awaitedSince.IsZero() {
-		b.awaitedSince = now
+func (e *Engine) lock(cluster string, now time.Time) (other string, ok bool) {
+	other, ok = e.opts.Locks.Acquire(cluster, e.holder())
+	if !ok || e.opts.Locks.Waiting(cluster) == "" {
+		e.awaitedSince = time.Time{}
+	} else if e.awaitedSince.IsZero() {
+		e.awaitedSince = now
 	}
 	return other, ok
 }
 
 // unlock releases the lock after a turn, unless a run needs it. A run that has to give it up is kept, and
 // continues after the rebalance.
-func (b *Engine) unlock(cluster string) {
-	overdue := !b.awaitedSince.IsZero() && b.opts.Clock.Since(b.awaitedSince) >= longestStop
+func (e *Engine) unlock(cluster string) {
+	overdue := !e.awaitedSince.IsZero() && e.opts.Clock.Since(e.awaitedSince) >= longestStop
 	if overdue {
-		b.yieldTo(b.opts.Locks.Waiting(cluster))
+		e.yieldTo(e.opts.Locks.Waiting(cluster))
 	}
-	if overdue || b.idle() {
-		b.opts.Locks.Release(cluster, b.holder())
+	if overdue || e.idle() {
+		e.opts.Locks.Release(cluster, e.holder())
 	}
 }
 
 // awaitRebalance returns when to try again while a rebalance is in progress.
-func (b *Engine) awaitRebalance(other string) time.Duration {
-	b.wait(forRebalance(other))
+func (e *Engine) awaitRebalance(other string) time.Duration {
+	e.wait(forRebalance(other))
 	return busyRetry
 }
 
 // yieldTo returns how long copies wait after they were stopped for a rebalance.
-func (b *Engine) yieldTo(other string) time.Duration {
-	b.yieldsUntil = b.opts.Clock.Now().Add(yieldTime)
-	b.wait(forRebalance(other))
+func (e *Engine) yieldTo(other string) time.Duration {
+	e.yieldsUntil = e.opts.Clock.Now().Add(yieldTime)
+	e.wait(forRebalance(other))
 	return yieldTime
 }
 
@@ -54,11 +54,11 @@ func forRebalance(other string) string {
 }
 
 // holder is the name of these changes in the messages of others that wait for them.
-func (b *Engine) holder() string { return "changes of replication factors in " + b.opts.Name }
+func (e *Engine) holder() string { return "changes of replication factors in " + e.opts.Name }
 
 // Release lets others move replicas of the cluster, whatever is in flight.
-func (b *Engine) Release() {
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	b.opts.Locks.Release(b.cluster, b.holder())
+func (e *Engine) Release() {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	e.opts.Locks.Release(e.cluster, e.holder())
 }

@@ -15,8 +15,8 @@ import (
 
 // PollReplicas returns the progress of the sessions of topics, with one observation of their partitions. The
 // result has an entry for every topic; the error is only set if all failed.
-func (b *Engine) PollReplicas(ctx context.Context, sessions map[string]string) (map[string]Progress, error) {
-	topics, err := b.kafka.TopicPartitions(ctx, slices.Sorted(maps.Keys(sessions)))
+func (e *Engine) PollReplicas(ctx context.Context, sessions map[string]string) (map[string]Progress, error) {
+	topics, err := e.kafka.TopicPartitions(ctx, slices.Sorted(maps.Keys(sessions)))
 	if err != nil {
 		return nil, fmt.Errorf("follow changes of replication factors: %w", err)
 	}
@@ -25,8 +25,8 @@ func (b *Engine) PollReplicas(ctx context.Context, sessions map[string]string) (
 		s, engine, ours := parseSession(text)
 		observation, exists := topics[name]
 		switch {
-		case !ours || engine != b.engineOr(engine):
-			out[name] = Progress{State: Unknown, Message: fmt.Sprintf("the session %q is not one of the %s engine", text, b.engineOr(apiv1.EngineBuiltin))}
+		case !ours || engine != e.engineOr(engine):
+			out[name] = Progress{State: Unknown, Message: fmt.Sprintf("the session %q is not one of the %s engine", text, e.engineOr(apiv1.EngineBuiltin))}
 		case !exists:
 			out[name] = Progress{State: Unknown, Message: ErrNoTopic.Error()}
 		case !observation.Known():
@@ -34,26 +34,26 @@ func (b *Engine) PollReplicas(ctx context.Context, sessions map[string]string) (
 			out[name] = Progress{State: Running, Message: fmt.Sprintf("its progress could not be read: %v", observation.Err())}
 		default:
 			topic, _ := observation.Get()
-			out[name] = b.progress(name, s, topic)
+			out[name] = e.progress(name, s, topic)
 		}
 	}
 	return out, nil
 }
 
 // progress returns the progress of a session, by the observed state of its topic.
-func (b *Engine) progress(name string, s session, topic observed.Topic) Progress {
+func (e *Engine) progress(name string, s session, topic observed.Topic) Progress {
 	if topic.ID != s.topicID {
 		return Progress{State: Unknown, Message: "the topic was deleted and created again"}
 	}
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	request := b.requests.of(name, s, b.opts.Clock.Now())
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	request := e.requests.of(name, s, e.opts.Clock.Now())
 	t := s.tally(topic)
 	message := fmt.Sprintf("%d of %d partitions have %d replicas (%d %%)", t.done, t.total, s.factor, 100*t.done/max(t.total, 1))
 	switch {
 	case s.met(name, topic):
 		if request != nil {
-			request.end("", b.opts.Clock.Now())
+			request.end("", e.opts.Clock.Now())
 		}
 		return Progress{State: Done, Message: message}
 	case t.moving > 0:
@@ -61,7 +61,7 @@ func (b *Engine) progress(name string, s session, topic observed.Topic) Progress
 		if ids := slices.Sorted(maps.Keys(t.behind)); len(ids) > 0 {
 			message += " until the replicas on " + words.Brokers(ids, maxListed) + " are in sync"
 		}
-		if why := b.waitsFor(name, request); why != "" {
+		if why := e.waitsFor(name, request); why != "" {
 			message += "; " + why
 		}
 		return Progress{State: Running, Message: message}
@@ -74,7 +74,7 @@ func (b *Engine) progress(name string, s session, topic observed.Topic) Progress
 	case !request.ended.IsZero():
 		return Progress{State: Running, Message: message + "; brokers may not show the rest yet"}
 	}
-	return Progress{State: Waiting, Message: message + "; " + cmp.Or(b.waitsFor(name, request), "the others wait for their turn")}
+	return Progress{State: Waiting, Message: message + "; " + cmp.Or(e.waitsFor(name, request), "the others wait for their turn")}
 }
 
 // met reports whether a topic, just read, has the factor. Nothing else ends a change with success.
@@ -83,15 +83,15 @@ func (s session) met(name string, topic observed.Topic) bool {
 }
 
 // waitsFor says what holds a topic up; empty if nothing does. The caller holds the mutex.
-func (b *Engine) waitsFor(name string, r *request) string {
+func (e *Engine) waitsFor(name string, r *request) string {
 	var removal, failure string
 	if r != nil && r.removal != nil {
 		removal = r.removal.waits
 	}
-	if r != nil && b.opts.Clock.Now().Before(r.retryAt) {
+	if r != nil && e.opts.Clock.Now().Before(r.retryAt) {
 		failure = r.failure
 	}
-	return cmp.Or(failure, b.waits, b.steps[name].Message, removal)
+	return cmp.Or(failure, e.waits, e.steps[name].Message, removal)
 }
 
 // tally counts the partitions of a topic by their progress.

@@ -63,18 +63,18 @@ type round struct {
 
 // removeReplicas makes a round of the removals that are due. The caller holds the lock. An error only
 // concerns their topics: copies have to go on.
-func (b *Engine) removeReplicas(ctx context.Context) {
-	o := &round{requests: b.dueRemovals(), lists: map[string]map[int32][]int32{}, held: map[string][]reason{}, left: map[string][]reason{}}
+func (e *Engine) removeReplicas(ctx context.Context) {
+	o := &round{requests: e.dueRemovals(), lists: map[string]map[int32][]int32{}, held: map[string][]reason{}, left: map[string][]reason{}}
 	if len(o.requests) == 0 {
 		return
 	}
-	err := b.chooseRemovals(ctx, o)
+	err := e.chooseRemovals(ctx, o)
 	if err == nil {
-		err = b.sendRemovals(ctx, o)
+		err = e.sendRemovals(ctx, o)
 	}
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	now := b.opts.Clock.Now()
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	now := e.opts.Clock.Now()
 	for name, r := range o.requests {
 		waits := sentence(o.held[name])
 		if err != nil {
@@ -90,11 +90,11 @@ func (b *Engine) removeReplicas(ctx context.Context) {
 	}
 }
 
-func (b *Engine) dueRemovals() map[string]*request {
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	now, due := b.opts.Clock.Now(), map[string]*request{}
-	for name, r := range b.requests {
+func (e *Engine) dueRemovals() map[string]*request {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	now, due := e.opts.Clock.Now(), map[string]*request{}
+	for name, r := range e.requests {
 		if r.open(now) && r.removal != nil && !now.Before(r.removal.due) {
 			due[name] = r
 		}
@@ -103,16 +103,16 @@ func (b *Engine) dueRemovals() map[string]*request {
 }
 
 // chooseRemovals plans, and checks again what would stay.
-func (b *Engine) chooseRemovals(ctx context.Context, o *round) error {
-	partitions, err := b.kafka.Partitions(ctx)
+func (e *Engine) chooseRemovals(ctx context.Context, o *round) error {
+	partitions, err := e.kafka.Partitions(ctx)
 	if err != nil {
 		return err
 	}
-	v, err := b.observe(ctx, someTopics{b.kafka, partitions})
+	v, err := e.observe(ctx, someTopics{e.kafka, partitions})
 	if err != nil {
 		return err
 	}
-	if b.choose(v.ClusterID, v.limits) {
+	if e.choose(v.ClusterID, v.limits) {
 		return errDelegated
 	}
 	factors := map[string]int16{}
@@ -120,15 +120,15 @@ func (b *Engine) chooseRemovals(ctx context.Context, o *round) error {
 		factors[name] = r.factor
 	}
 	made := planFactors(ctx, only(v.Snapshot, slices.Sorted(maps.Keys(factors))), factors, v.limits.DiskLimit)
-	look, err := b.lookAgain(ctx, v.Snapshot)
+	look, err := e.lookAgain(ctx, v.Snapshot)
 	if err != nil {
 		return err
 	}
-	b.mu.Lock()
-	defer b.mu.Unlock()
+	e.mu.Lock()
+	defer e.mu.Unlock()
 	// What was withdrawn, replaced or completed while Kafka was being asked is not sent.
-	maps.DeleteFunc(o.requests, func(name string, r *request) bool { return b.requests[name] != r || r.removal == nil })
-	o.decide(made, look, look.otherMover(b.run), b.opts.Clock.Now())
+	maps.DeleteFunc(o.requests, func(name string, r *request) bool { return e.requests[name] != r || r.removal == nil })
+	o.decide(made, look, look.otherMover(e.run), e.opts.Clock.Now())
 	return nil
 }
 
@@ -159,16 +159,16 @@ func (o *round) decide(made factorsPlan, look *secondLook, otherMover string, no
 }
 
 // sendRemovals sends all lists with one call.
-func (b *Engine) sendRemovals(ctx context.Context, o *round) error {
+func (e *Engine) sendRemovals(ctx context.Context, o *round) error {
 	if len(o.lists) == 0 {
 		return nil
 	}
-	answers, err := b.kafka.Reassign(ctx, o.lists)
+	answers, err := e.kafka.Reassign(ctx, o.lists)
 	if err != nil {
 		return err
 	}
-	b.mu.Lock()
-	defer b.mu.Unlock()
+	e.mu.Lock()
+	defer e.mu.Unlock()
 	for topic, lists := range o.lists {
 		for _, id := range slices.Sorted(maps.Keys(lists)) {
 			switch err, answered := answers[topic][id]; {

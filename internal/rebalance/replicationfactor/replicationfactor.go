@@ -152,12 +152,12 @@ type view struct {
 	refused map[int32]bool
 }
 
-func (b *Engine) observe(ctx context.Context, kafka proposal.Kafka) (view, error) {
-	limits, err := b.opts.Limits(ctx)
+func (e *Engine) observe(ctx context.Context, kafka proposal.Kafka) (view, error) {
+	limits, err := e.opts.Limits(ctx)
 	if err != nil {
 		return view{}, err
 	}
-	s, err := proposal.Observe(ctx, kafka, proposal.ObserveOptions{Clock: b.opts.Clock})
+	s, err := proposal.Observe(ctx, kafka, proposal.ObserveOptions{Clock: e.opts.Clock})
 	if err != nil {
 		return view{}, err
 	}
@@ -226,19 +226,19 @@ func parseSession(text string) (s session, engine string, ok bool) {
 }
 
 // engineOr returns the name of the engine that is in use, or else the given one.
-func (b *Engine) engineOr(otherwise string) string {
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	return cmp.Or(b.engine, otherwise)
+func (e *Engine) engineOr(otherwise string) string {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	return cmp.Or(e.engine, otherwise)
 }
 
 // choose records the engine for new changes, and reports whether it is Cruise Control.
-func (b *Engine) choose(cluster string, limits Limits) bool {
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	b.cluster, b.engine = cluster, apiv1.EngineBuiltin
-	if limits.CruiseControl.URL != "" || b.delegation != nil {
-		b.engine = apiv1.EngineCruiseControl
+func (e *Engine) choose(cluster string, limits Limits) bool {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	e.cluster, e.engine = cluster, apiv1.EngineBuiltin
+	if limits.CruiseControl.URL != "" || e.delegation != nil {
+		e.engine = apiv1.EngineCruiseControl
 	}
-	return b.engine == apiv1.EngineCruiseControl
+	return e.engine == apiv1.EngineCruiseControl
 }

@@ -91,26 +91,26 @@ func (r requests) forget(now time.Time) {
 }
 
 // Withdraw drops a change that is no longer desired, except for copies that are part of the builtin engine's run.
-func (b *Engine) Withdraw(topic string) {
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	if d := b.delegation; d != nil && d.Factors[topic] != 0 {
+func (e *Engine) Withdraw(topic string) {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	if d := e.delegation; d != nil && d.Factors[topic] != 0 {
 		d.reverted = true
 	}
-	switch r := b.requests[topic]; {
+	switch r := e.requests[topic]; {
 	case r == nil || !r.ended.IsZero():
 	case r.planned:
 		r.removal = nil
 	default:
-		delete(b.requests, topic)
+		delete(e.requests, topic)
 	}
 }
 
 // underway reports whether a change is in progress, and why it cannot be now.
-func (b *Engine) underway(topic string, s session) (yes bool, why string) {
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	r := b.requests.of(topic, s, b.opts.Clock.Now())
+func (e *Engine) underway(topic string, s session) (yes bool, why string) {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	r := e.requests.of(topic, s, e.opts.Clock.Now())
 	if r == nil {
 		return false, ""
 	}

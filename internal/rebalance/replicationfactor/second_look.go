@@ -36,8 +36,8 @@ type secondLook struct {
 }
 
 // lookAgain reads the metadata again, and then the disks of the brokers that answered the first time.
-func (b *Engine) lookAgain(ctx context.Context, first *proposal.Snapshot) (*secondLook, error) {
-	partitions, err := b.kafka.Partitions(ctx)
+func (e *Engine) lookAgain(ctx context.Context, first *proposal.Snapshot) (*secondLook, error) {
+	partitions, err := e.kafka.Partitions(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -52,7 +52,7 @@ func (b *Engine) lookAgain(ctx context.Context, first *proposal.Snapshot) (*seco
 			continue
 		}
 		group.Go(func() error {
-			if dirs, err := b.kafka.Replicas(within, broker.ID); err == nil {
+			if dirs, err := e.kafka.Replicas(within, broker.ID); err == nil {
 				mu.Lock()
 				defer mu.Unlock()
 				l.dirs[broker.ID] = dirs

@@ -149,8 +149,8 @@ func TestWhatIsLeftAlone(t *testing.T) {
 			if !maps.Equal(w.Config, test.wantCreated) {
 				t.Errorf("created with %v, want %v", w.Config, test.wantCreated)
 			}
-			wantWords(t, "warnings at creation", Decide(w, nil, Memory{}, now).Warnings, test.wantWarnings)
-			plan := Decide(w, observedWith(test.seen), Memory{}, now)
+			wantWords(t, "warnings at creation", Decide(w, nil, RecentWrites{}, now).Warnings, test.wantWarnings)
+			plan := Decide(w, observedWith(test.seen), RecentWrites{}, now)
 			if !slices.Equal(plan.Ops, test.wantOps) {
 				t.Errorf("changes: %+v, want %+v", plan.Ops, test.wantOps)
 			}

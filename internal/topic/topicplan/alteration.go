@@ -51,7 +51,7 @@ func (a *Alteration) Split() bool {
 
 // Tolerate gives Next up, which Kafka refused, if none of it is required. The plan then warns of it,
 // and the memory keeps it from being sent in each comparison.
-func (a *Alteration) Tolerate(m *Memory, now time.Time) bool {
+func (a *Alteration) Tolerate(recent *RecentWrites, now time.Time) bool {
 	if len(a.plan.Required(a.Next())) > 0 {
 		return false
 	}
@@ -62,8 +62,8 @@ func (a *Alteration) Tolerate(m *Memory, now time.Time) bool {
 		}
 		a.plan.Problems = slices.DeleteFunc(a.plan.Problems, func(p Problem) bool { return p == d.doubt() })
 		write := d.settled(now)
-		write.Misses = max(write.Misses, m.Writes[op.Name].Misses+1)
-		m.Record(op.Name, write)
+		write.Misses = max(write.Misses, recent.Writes[op.Name].Misses+1)
+		recent.Record(op.Name, write)
 	}
 	a.parts = a.parts[1:]
 	return true

@@ -32,7 +32,7 @@ func TestValuesAreComparedAsKafkaParsesThem(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			plan := Decide(desiredConfig(map[string]string{"o": test.desired}),
-				observedWith(map[string]Option{"o": {Value: test.shown, Type: test.kind, Dynamic: true}}), Memory{}, now)
+				observedWith(map[string]Option{"o": {Value: test.shown, Type: test.kind, Dynamic: true}}), RecentWrites{}, now)
 			if differs := len(plan.Ops) > 0; differs != test.differ {
 				t.Errorf("%q against %q: differs is %v, want %v", test.desired, test.shown, differs, test.differ)
 			}
@@ -77,7 +77,7 @@ func TestReplicasBelowTheMinimumInSync(t *testing.T) {
 			if test.want != "" {
 				want = []string{test.want}
 			}
-			wantWords(t, "warnings", Decide(test.desired, observed, Memory{}, now).Warnings, want)
+			wantWords(t, "warnings", Decide(test.desired, observed, RecentWrites{}, now).Warnings, want)
 		})
 	}
 }

@@ -9,8 +9,8 @@ import (
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 )
 
-func decideConfig(p *Plan, w Desired, observed *Observed, m Memory, now time.Time) {
-	for name, write := range m.Writes {
+func decideConfig(p *Plan, w Desired, observed *Observed, recent RecentWrites, now time.Time) {
+	for name, write := range recent.Writes {
 		if write.Unsettled(now) { // and shown, or nothing would be decided
 			write.Shown = true
 			p.keep(name, write)
@@ -24,9 +24,9 @@ func decideConfig(p *Plan, w Desired, observed *Observed, m Memory, now time.Tim
 		case !set && keepsTiered(name, have.Value):
 			p.Warnings = append(p.Warnings, tieredWarning(name, have.Value))
 		case !set || !shown || !have.Type.Same(value, have.Value):
-			decideOption(p, w, d, m.Writes[name], now)
+			decideOption(p, w, d, recent.Writes[name], now)
 		default:
-			decideDefault(p, d, m.Writes[name])
+			decideDefault(p, d, recent.Writes[name])
 		}
 	}
 }

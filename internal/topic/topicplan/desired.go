@@ -43,15 +43,15 @@ type Desired struct {
 }
 
 // warned reports whether the status has this warning.
-func (w Desired) warned(p Problem) bool { return hasWarning(w.conditions, p) }
+func (d Desired) warned(p Problem) bool { return hasWarning(d.conditions, p) }
 
 // AtCreation are all options that the topic is created with.
-func (w Desired) AtCreation() map[string]string {
-	if len(w.Initial) == 0 {
-		return w.Config
+func (d Desired) AtCreation() map[string]string {
+	if len(d.Initial) == 0 {
+		return d.Config
 	}
-	all := maps.Clone(w.Initial)
-	maps.Copy(all, w.Config)
+	all := maps.Clone(d.Initial)
+	maps.Copy(all, d.Config)
 	return all
 }
 
@@ -90,28 +90,28 @@ func DesiredOf(t *apiv1.KafkaTopic, alterable Alterable) (Desired, []Problem) {
 }
 
 // take renders the options, except for those that are not changed.
-func (w *Desired) take(config apiv1.Config) []Problem {
+func (d *Desired) take(config apiv1.Config) []Problem {
 	var problems []Problem
 	set := slices.AppendSeq(make([]string, 0, len(config)), maps.Keys(config))
 	slices.Sort(set)
-	w.Warnings = w.scope.warnings(set)
+	d.Warnings = d.scope.warnings(set)
 	for _, name := range set {
-		if w.scope.unmanages(name) {
+		if d.scope.unmanages(name) {
 			continue
 		}
 		value, problem := render(name, config[name].Raw)
-		switch alterable := w.scope.alterable.Allows(name); {
+		switch alterable := d.scope.alterable.Allows(name); {
 		case problem != nil && alterable:
 			problems = append(problems, *problem)
 		case problem != nil:
-			w.refused = append(w.refused, *problem)
+			d.refused = append(d.refused, *problem)
 		case alterable:
-			w.Config[name] = value
+			d.Config[name] = value
 		default:
-			if w.Initial == nil {
-				w.Initial = map[string]string{}
+			if d.Initial == nil {
+				d.Initial = map[string]string{}
 			}
-			w.Initial[name] = value
+			d.Initial[name] = value
 		}
 	}
 	return problems

@@ -42,12 +42,12 @@ func FuzzDecide(f *testing.F) {
 				t.Errorf("a problem without words: %+v", p)
 			}
 		}
-		Decide(w, nil, Memory{}, now)
+		Decide(w, nil, RecentWrites{}, now)
 		observed := &Observed{ID: "id", Partitions: 2, Replicas: []int16{replicas, 2}, Options: map[string]Option{
 			"retention.ms": {Value: "1", Type: configdef.Long, Dynamic: true}, MinInSync: {Value: "2"}, "cleanup.policy": {Dynamic: true},
 		}}
-		taken(w, Decide(w, observed, Memory{}, now), observed)
-		if again := Decide(w, observed, Memory{}, now.Add(time.Hour)); !again.Empty() {
+		taken(w, Decide(w, observed, RecentWrites{}, now), observed)
+		if again := Decide(w, observed, RecentWrites{}, now.Add(time.Hour)); !again.Empty() {
 			t.Errorf("something is left to be done: %+v", again)
 		}
 		for _, known := range []bool{false, true} {

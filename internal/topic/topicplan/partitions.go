@@ -6,7 +6,7 @@ import (
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 )
 
-func decidePartitions(p *Plan, w Desired, observed *Observed, m Memory) {
+func decidePartitions(p *Plan, w Desired, observed *Observed, recent RecentWrites) {
 	switch {
 	case w.Partitions == BrokerDefault || w.Partitions == observed.Partitions:
 	case w.Partitions < observed.Partitions:
@@ -19,8 +19,8 @@ func decidePartitions(p *Plan, w Desired, observed *Observed, m Memory) {
 		p.Problems = append(p.Problems, Problem{apiv1.ReasonNotSupported, fmt.Sprintf(
 			"spec.partitions: at most %d partitions can be added at a time: the topic has %d. Set it to %d or less first, not %d",
 			maxGrowth, observed.Partitions, int64(observed.Partitions)+maxGrowth, w.Partitions)})
-	case m.GrowthRefused == observed.Partitions && m.GrowthError != "":
-		p.Problems = append(p.Problems, Problem{apiv1.ReasonKafkaError, m.GrowthError})
+	case recent.GrowthRefused == observed.Partitions && recent.GrowthError != "":
+		p.Problems = append(p.Problems, Problem{apiv1.ReasonKafkaError, recent.GrowthError})
 	default:
 		p.GrowTo = w.Partitions
 	}

@@ -9,9 +9,9 @@ import (
 // Decide compares the desired with the observed state, except for the number of
 // replicas: see DecideReplicas. observed is nil where Kafka showed that the topic does
 // not exist.
-func Decide(w Desired, observed *Observed, m Memory, now time.Time) Plan {
-	if why := staleness(observed, m, now); why != "" {
-		return Plan{Stale: why, Writes: m.Writes}
+func Decide(w Desired, observed *Observed, recent RecentWrites, now time.Time) Plan {
+	if why := staleness(observed, recent, now); why != "" {
+		return Plan{Stale: why, Writes: recent.Writes}
 	}
 	if observed == nil && w.Internal {
 		return Plan{Problems: []Problem{internalAbsent()}}
@@ -19,13 +19,13 @@ func Decide(w Desired, observed *Observed, m Memory, now time.Time) Plan {
 	if observed == nil {
 		return Plan{Create: len(w.refused) == 0, Problems: w.refused, Warnings: Warnings(w, nil)}
 	}
-	if why := m.Writes.unshown(observed, now); why != "" {
-		return Plan{Stale: why, Writes: m.Writes}
+	if why := recent.Writes.unshown(observed, now); why != "" {
+		return Plan{Stale: why, Writes: recent.Writes}
 	}
 	var p Plan
-	decideConfig(&p, w, observed, m, now)
+	decideConfig(&p, w, observed, recent, now)
 	p.Warnings = append(p.Warnings, Warnings(w, observed)...)
-	decidePartitions(&p, w, observed, m)
+	decidePartitions(&p, w, observed, recent)
 	return p
 }
 

@@ -30,7 +30,7 @@ func TestDecide(t *testing.T) {
 	for name, test := range map[string]struct {
 		desired  Desired
 		observed *Observed
-		memory   Memory
+		memory   RecentWrites
 		want     Plan
 		// problems and warnings by a word of each
 		wantProblems, wantWarnings []string
@@ -62,13 +62,13 @@ func TestDecide(t *testing.T) {
 		"but only once, even if Kafka does not show it": {
 			desired:  desiredConfig(map[string]string{"retention.ms": "100"}),
 			observed: observedWith(map[string]Option{"retention.ms": long("100", false)}),
-			memory:   Memory{Writes: Writes{"retention.ms": {Value: "100", At: now.Add(-time.Hour)}}},
+			memory:   RecentWrites{Writes: Writes{"retention.ms": {Value: "100", At: now.Add(-time.Hour)}}},
 			want:     Plan{Writes: Writes{"retention.ms": {Value: "100", At: now.Add(-time.Hour), Checked: true, Left: "100"}}},
 		},
 		"and again when the default has changed": {
 			desired:  desiredConfig(map[string]string{"retention.ms": "100"}),
 			observed: observedWith(map[string]Option{"retention.ms": long("200", false)}),
-			memory:   Memory{Writes: Writes{"retention.ms": {Value: "100", At: now.Add(-time.Hour), Checked: true, Left: "100"}}},
+			memory:   RecentWrites{Writes: Writes{"retention.ms": {Value: "100", At: now.Add(-time.Hour), Checked: true, Left: "100"}}},
 			want:     Plan{Ops: []ConfigOp{{Name: "retention.ms", Value: "100"}}},
 		},
 		"options that differ are set, those set by others deleted, in order": {
@@ -108,16 +108,16 @@ func TestDecide(t *testing.T) {
 		},
 		"a growth that Kafka refused after a fresh look is a problem": {
 			desired: Desired{Partitions: 5, Replicas: BrokerDefault}, observed: observedWith(nil),
-			memory:       Memory{GrowthRefused: 3, GrowthError: "INVALID_PARTITIONS"},
+			memory:       RecentWrites{GrowthRefused: 3, GrowthError: "INVALID_PARTITIONS"},
 			wantProblems: []string{"INVALID_PARTITIONS"},
 		},
 		"a growth that was refused at another count is planned again": {
 			desired: Desired{Partitions: 5, Replicas: BrokerDefault}, observed: observedWith(nil),
-			memory: Memory{GrowthRefused: 2, GrowthError: "INVALID_PARTITIONS"}, want: Plan{GrowTo: 5},
+			memory: RecentWrites{GrowthRefused: 2, GrowthError: "INVALID_PARTITIONS"}, want: Plan{GrowTo: 5},
 		},
 		"an option written a moment ago may not show yet": {
 			desired: desiredConfig(map[string]string{"retention.ms": "1"}), observed: observedWith(map[string]Option{"retention.ms": long("2", true)}),
-			memory: Memory{Writes: Writes{"retention.ms": {Value: "1", At: now.Add(-time.Second)}}},
+			memory: RecentWrites{Writes: Writes{"retention.ms": {Value: "1", At: now.Add(-time.Second)}}},
 			want: Plan{
 				Stale:  "option retention.ms was written a moment ago",
 				Writes: Writes{"retention.ms": {Value: "1", At: now.Add(-time.Second)}},
@@ -125,7 +125,7 @@ func TestDecide(t *testing.T) {
 		},
 		"nor may it where it is no longer desired": {
 			desired: desiredConfig(nil), observed: observedWith(nil),
-			memory: Memory{Writes: Writes{"retention.ms": {Value: "1", At: now.Add(-BeliefTime + 1)}}},
+			memory: RecentWrites{Writes: Writes{"retention.ms": {Value: "1", At: now.Add(-BeliefTime + 1)}}},
 			want: Plan{
 				Stale:  "option retention.ms was written a moment ago",
 				Writes: Writes{"retention.ms": {Value: "1", At: now.Add(-BeliefTime + 1)}},
@@ -133,7 +133,7 @@ func TestDecide(t *testing.T) {
 		},
 		"nor a removal of what is desired again": {
 			desired: desiredConfig(map[string]string{"retention.ms": "2"}), observed: observedWith(map[string]Option{"retention.ms": long("2", true)}),
-			memory: Memory{Writes: Writes{"retention.ms": {Delete: true, At: now}}},
+			memory: RecentWrites{Writes: Writes{"retention.ms": {Delete: true, At: now}}},
 			want: Plan{
 				Stale:  "option retention.ms was written a moment ago",
 				Writes: Writes{"retention.ms": {Delete: true, At: now}},
@@ -141,12 +141,12 @@ func TestDecide(t *testing.T) {
 		},
 		"a removal that shows is done": {
 			desired: desiredConfig(nil), observed: observedWith(map[string]Option{"retention.ms": long("2", false)}),
-			memory: Memory{Writes: Writes{"retention.ms": {Delete: true, At: now}}},
+			memory: RecentWrites{Writes: Writes{"retention.ms": {Delete: true, At: now}}},
 			want:   Plan{Writes: Writes{"retention.ms": {Delete: true, At: now, Shown: true}}},
 		},
 		"a write that does not show is repeated, and the topic is not ready": {
 			desired: desiredConfig(map[string]string{"retention.ms": "1"}), observed: observedWith(map[string]Option{"retention.ms": long("2", true)}),
-			memory: Memory{Writes: Writes{"retention.ms": {Value: "1", At: now.Add(-time.Minute)}}},
+			memory: RecentWrites{Writes: Writes{"retention.ms": {Value: "1", At: now.Add(-time.Minute)}}},
 			want: Plan{
 				Ops:    []ConfigOp{{Name: "retention.ms", Value: "1"}},
 				Writes: Writes{"retention.ms": {Value: "1", At: now.Add(-time.Minute), Checked: true, Left: "2", Misses: 1}},
@@ -155,13 +155,13 @@ func TestDecide(t *testing.T) {
 		},
 		"after the third time the value is Kafka's, and is warned of": {
 			desired: desiredConfig(map[string]string{"retention.ms": "1"}), observed: observedWith(map[string]Option{"retention.ms": long("2", true)}),
-			memory:       Memory{Writes: Writes{"retention.ms": {Value: "1", At: now.Add(-time.Minute), Left: "2", Misses: 2}}},
+			memory:       RecentWrites{Writes: Writes{"retention.ms": {Value: "1", At: now.Add(-time.Minute), Left: "2", Misses: 2}}},
 			want:         Plan{Writes: Writes{"retention.ms": {Value: "1", At: now.Add(-time.Minute), Checked: true, Left: "2", Misses: 3}}},
 			wantWarnings: []string{"retention.ms"},
 		},
 		"but it is tried again within the hour": {
 			desired: desiredConfig(map[string]string{"retention.ms": "1"}), observed: observedWith(map[string]Option{"retention.ms": long("2", true)}),
-			memory: Memory{Writes: Writes{"retention.ms": {Value: "1", At: now.Add(-time.Hour), Checked: true, Left: "2", Misses: 900}}},
+			memory: RecentWrites{Writes: Writes{"retention.ms": {Value: "1", At: now.Add(-time.Hour), Checked: true, Left: "2", Misses: 900}}},
 			want: Plan{
 				Ops:    []ConfigOp{{Name: "retention.ms", Value: "1"}},
 				Writes: Writes{"retention.ms": {Value: "1", At: now.Add(-time.Hour), Checked: true, Left: "2", Misses: 900}},
@@ -170,44 +170,44 @@ func TestDecide(t *testing.T) {
 		},
 		"an option that somebody changed since is set again": {
 			desired: desiredConfig(map[string]string{"retention.ms": "1"}), observed: observedWith(map[string]Option{"retention.ms": long("3", true)}),
-			memory: Memory{Writes: Writes{"retention.ms": {Value: "1", At: now.Add(-time.Minute), Checked: true, Left: "2", Misses: 3}}},
+			memory: RecentWrites{Writes: Writes{"retention.ms": {Value: "1", At: now.Add(-time.Minute), Checked: true, Left: "2", Misses: 3}}},
 			want:   Plan{Ops: []ConfigOp{{Name: "retention.ms", Value: "1"}}},
 		},
 		"and so is one whose write was shown": {
 			desired: desiredConfig(map[string]string{"retention.ms": "1"}), observed: observedWith(map[string]Option{"retention.ms": long("2", true)}),
-			memory: Memory{Writes: Writes{"retention.ms": {Value: "1", At: now.Add(-time.Minute), Shown: true, Left: "2", Misses: 2}}},
+			memory: RecentWrites{Writes: Writes{"retention.ms": {Value: "1", At: now.Add(-time.Minute), Shown: true, Left: "2", Misses: 2}}},
 			want:   Plan{Ops: []ConfigOp{{Name: "retention.ms", Value: "1"}}},
 		},
 		"a removal that never shows is warned of too": {
 			desired: desiredConfig(nil), observed: observedWith(map[string]Option{"retention.ms": long("2", true)}),
-			memory:       Memory{Writes: Writes{"retention.ms": {Delete: true, At: now.Add(-time.Minute), Left: "2", Misses: 2}}},
+			memory:       RecentWrites{Writes: Writes{"retention.ms": {Delete: true, At: now.Add(-time.Minute), Left: "2", Misses: 2}}},
 			want:         Plan{Writes: Writes{"retention.ms": {Delete: true, At: now.Add(-time.Minute), Checked: true, Left: "2", Misses: 3}}},
 			wantWarnings: []string{"retention.ms"},
 		},
 		"an old write that is no longer desired is forgotten": {
-			desired: desiredConfig(nil), observed: observedWith(nil), memory: Memory{Writes: Writes{"retention.ms": {Value: "1", At: now.Add(-BeliefTime)}}},
+			desired: desiredConfig(nil), observed: observedWith(nil), memory: RecentWrites{Writes: Writes{"retention.ms": {Value: "1", At: now.Add(-BeliefTime)}}},
 		},
 		"a write that shows is forgotten": {
 			desired: desiredConfig(map[string]string{"retention.ms": "1"}), observed: observedWith(map[string]Option{"retention.ms": long("1", true)}),
-			memory: Memory{Writes: Writes{"retention.ms": {Value: "1", At: now.Add(-BeliefTime)}}},
+			memory: RecentWrites{Writes: Writes{"retention.ms": {Value: "1", At: now.Add(-BeliefTime)}}},
 		},
 		"a created topic that is not shown yet is not created again": {
-			desired: desiredConfig(nil), memory: Memory{At: now.Add(-time.Second), Partitions: 3},
+			desired: desiredConfig(nil), memory: RecentWrites{At: now.Add(-time.Second), Partitions: 3},
 			want: Plan{Stale: "the topic was created but is not shown yet"},
 		},
 		"a created topic that is not shown for long is created again": {
-			desired: desiredConfig(nil), memory: Memory{At: now.Add(-BeliefTime), Partitions: 3}, want: Plan{Create: true},
+			desired: desiredConfig(nil), memory: RecentWrites{At: now.Add(-BeliefTime), Partitions: 3}, want: Plan{Create: true},
 		},
 		"fewer partitions than were made are not believed": {
-			desired: Desired{Partitions: 5, Replicas: BrokerDefault}, observed: observedWith(nil), memory: Memory{At: now, Partitions: 5},
+			desired: Desired{Partitions: 5, Replicas: BrokerDefault}, observed: observedWith(nil), memory: RecentWrites{At: now, Partitions: 5},
 			want: Plan{Stale: "the topic has 5 partitions but 3 are shown"},
 		},
 		"a deleted topic that is still shown is not believed": {
-			desired: desiredConfig(nil), observed: observedWith(nil), memory: Memory{At: now, Deleted: true, ID: "id"},
+			desired: desiredConfig(nil), observed: observedWith(nil), memory: RecentWrites{At: now, Deleted: true, ID: "id"},
 			want: Plan{Stale: "the topic was deleted but is still shown"},
 		},
 		"a created topic is not mistaken for the one before it": {
-			desired: desiredConfig(nil), observed: observedWith(nil), memory: Memory{At: now, ID: "new", Partitions: 3},
+			desired: desiredConfig(nil), observed: observedWith(nil), memory: RecentWrites{At: now, ID: "new", Partitions: 3},
 			want: Plan{Stale: "the topic is shown as it was before it was created"},
 		},
 		"a topic of Kafka's own is not created": {
@@ -219,7 +219,7 @@ func TestDecide(t *testing.T) {
 			wantProblems: []string{"internal topic"},
 		},
 		"another topic of a deleted one's name is believed": {
-			desired: desiredConfig(nil), observed: observedWith(nil), memory: Memory{At: now, Deleted: true, ID: "old"},
+			desired: desiredConfig(nil), observed: observedWith(nil), memory: RecentWrites{At: now, Deleted: true, ID: "old"},
 		},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -21,10 +21,10 @@ const SettleTime = time.Second
 // option, or Kafka made something else of the value.
 const BeliefTime = 30 * time.Second
 
-// Memory holds Sluice's writes to one topic that may not be observable yet:
+// RecentWrites are Sluice's writes to one topic that may not be observable yet:
 // a broker answers from its copy of the metadata, which follows the controller's
 // (KIP-500).
-type Memory struct {
+type RecentWrites struct {
 	// At is when the last creation, growth or deletion succeeded.
 	At time.Time
 	// Deleted reports whether it was a deletion.
@@ -49,24 +49,24 @@ type Memory struct {
 
 // Wrote records that Kafka accepted the write of an option. The result of one that has missed often
 // enough is not waited for.
-func (m *Memory) Wrote(op ConfigOp, at time.Time) {
+func (r *RecentWrites) Wrote(op ConfigOp, at time.Time) {
 	w := Write{Value: op.Value, Delete: op.Delete, At: at}
-	if last := m.Writes[op.Name]; last.same(op) && !last.Shown {
+	if last := r.Writes[op.Name]; last.same(op) && !last.Shown {
 		w.Left, w.Misses = last.Left, last.Misses
 	}
 	if w.certain() {
 		w.Checked = true
 		w.Misses++
 	}
-	m.Record(op.Name, w)
+	r.Record(op.Name, w)
 }
 
 // Record stores a write of an option.
-func (m *Memory) Record(option string, w Write) {
-	if m.Writes == nil {
-		m.Writes = Writes{}
+func (r *RecentWrites) Record(option string, w Write) {
+	if r.Writes == nil {
+		r.Writes = Writes{}
 	}
-	m.Writes[option] = w
+	r.Writes[option] = w
 }
 
 // begunTime is how long a change is remembered that found no way into a status.
@@ -74,17 +74,17 @@ const begunTime = time.Hour
 
 // Change is what is known of a change of the replication factor: what the status
 // says, unless that is behind what was begun.
-func (m Memory) Change(t *apiv1.KafkaTopic) *apiv1.ReplicasChange {
-	if m.Begun != nil {
-		return m.Begun
+func (r RecentWrites) Change(t *apiv1.KafkaTopic) *apiv1.ReplicasChange {
+	if r.Begun != nil {
+		return r.Begun
 	}
 	return t.Status.ReplicasChange
 }
 
-// Expired reports whether the memory has nothing left to compare with.
-func (m Memory) Expired(now time.Time) bool {
-	return now.Sub(m.At) >= BeliefTime && m.Writes.over(now) && m.GrowthError == "" &&
-		(m.Begun == nil || now.Sub(m.BegunAt) >= begunTime)
+// Expired reports whether nothing is left to compare with.
+func (r RecentWrites) Expired(now time.Time) bool {
+	return now.Sub(r.At) >= BeliefTime && r.Writes.over(now) && r.GrowthError == "" &&
+		(r.Begun == nil || now.Sub(r.BegunAt) >= begunTime)
 }
 
 // Writes holds the last write of each option.
@@ -182,21 +182,21 @@ func (w Write) same(op ConfigOp) bool {
 }
 
 // staleness says which write an observation contradicts; empty if none.
-func staleness(observed *Observed, m Memory, now time.Time) string {
-	if m.At.IsZero() || now.Sub(m.At) >= BeliefTime {
+func staleness(observed *Observed, recent RecentWrites, now time.Time) string {
+	if recent.At.IsZero() || now.Sub(recent.At) >= BeliefTime {
 		return ""
 	}
 	switch {
-	case m.Deleted:
-		if observed != nil && (m.ID == "" || m.ID == observed.ID) {
+	case recent.Deleted:
+		if observed != nil && (recent.ID == "" || recent.ID == observed.ID) {
 			return "the topic was deleted but is still shown"
 		}
 	case observed == nil:
-		return cmp.Or(m.Exists, "the topic was created but is not shown yet")
-	case m.ID != "" && m.ID != observed.ID:
+		return cmp.Or(recent.Exists, "the topic was created but is not shown yet")
+	case recent.ID != "" && recent.ID != observed.ID:
 		return "the topic is shown as it was before it was created"
-	case observed.Partitions < m.Partitions:
-		return fmt.Sprintf("the topic has %d partitions but %d are shown", m.Partitions, observed.Partitions)
+	case observed.Partitions < recent.Partitions:
+		return fmt.Sprintf("the topic has %d partitions but %d are shown", recent.Partitions, observed.Partitions)
 	}
 	return ""
 }

@@ -8,10 +8,10 @@ import (
 )
 
 // surplus are the options that are set on the topic, not desired, and not left alone.
-func (w Desired) surplus(observed *Observed) []string {
+func (d Desired) surplus(observed *Observed) []string {
 	var names []string
 	for name, o := range observed.Options {
-		if _, set := w.Config[name]; !set && o.Dynamic && w.removes(name) {
+		if _, set := d.Config[name]; !set && o.Dynamic && d.removes(name) {
 			names = append(names, name)
 		}
 	}
@@ -19,8 +19,8 @@ func (w Desired) surplus(observed *Observed) []string {
 }
 
 // removes reports whether an option that is set on the topic and not desired goes.
-func (w Desired) removes(option string) bool {
-	return !moverOwned(option) && !w.Internal && !w.scope.leaves(option)
+func (d Desired) removes(option string) bool {
+	return !moverOwned(option) && !d.Internal && !d.scope.leaves(option)
 }
 
 // scope is which options of one topic are touched: set, changed or deleted.

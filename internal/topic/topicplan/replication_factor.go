@@ -212,11 +212,11 @@ func differing(desired int16, observed *Observed) []int {
 	return off
 }
 
-func (s *Observed) target(partition int) int {
-	if n, moving := s.Moving[int32(partition)]; moving {
+func (o *Observed) target(partition int) int {
+	if n, moving := o.Moving[int32(partition)]; moving {
 		return n
 	}
-	return int(s.Replicas[partition])
+	return int(o.Replicas[partition])
 }
 
 func (in ReplicasInput) unsupported(off []int) *Problem {

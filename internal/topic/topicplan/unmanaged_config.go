@@ -103,12 +103,12 @@ func ListFor(t *apiv1.KafkaTopic) string {
 
 // Keep leaves alone what is set on the topic and absent from the resource, as if the annotation
 // listed it already: the user has not agreed to reset it.
-func (w *Desired) Keep(observed *Observed, annotation string) Listing {
-	names := w.surplus(observed)
+func (d *Desired) Keep(observed *Observed, annotation string) Listing {
+	names := d.surplus(observed)
 	slices.Sort(names)
-	list := &w.scope.kept
+	list := &d.scope.kept
 	if annotation == apiv1.AnnotationUnmanagedConfig {
-		list = &w.scope.unmanaged
+		list = &d.scope.unmanaged
 	}
 	for _, name := range names {
 		if *list == nil {

@@ -56,7 +56,7 @@ func TestWhatAnAdoptionKeeps(t *testing.T) {
 			if got := w.Keep(observedWith(seen), ListFor(test.topic)).Options; !slices.Equal(got, test.want) {
 				t.Errorf("kept %v, want %v", got, test.want)
 			}
-			for _, op := range Decide(w, observedWith(seen), Memory{}, now).Ops {
+			for _, op := range Decide(w, observedWith(seen), RecentWrites{}, now).Ops {
 				if op.Delete {
 					t.Errorf("%s is removed", op.Name)
 				}
@@ -89,10 +89,10 @@ func TestATopicThatIsCreatedWithABadOptionThatMayNotBeAltered(t *testing.T) {
 	if got := w.AtCreation(); len(got) != 2 || got["d"] != "2" {
 		t.Errorf("created with %v", got)
 	}
-	if plan := Decide(w, nil, Memory{}, now); plan.Create || len(plan.Problems) != 1 {
+	if plan := Decide(w, nil, RecentWrites{}, now); plan.Create || len(plan.Problems) != 1 {
 		t.Errorf("plan: %+v, want the problem", plan)
 	}
-	if plan := Decide(w, observedWith(map[string]Option{"a": {Value: "1", Dynamic: true}}), Memory{}, now); !plan.Empty() || len(plan.Problems) > 0 {
+	if plan := Decide(w, observedWith(map[string]Option{"a": {Value: "1", Dynamic: true}}), RecentWrites{}, now); !plan.Empty() || len(plan.Problems) > 0 {
 		t.Errorf("plan of one that exists: %+v", plan)
 	}
 }

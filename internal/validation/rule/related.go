@@ -49,19 +49,19 @@ type Related struct {
 }
 
 // Brokers returns the IDs of the brokers of the cluster; nil if they are unknown.
-func (n *Related) Brokers() map[int32]bool {
-	if n.Observed != nil {
-		return n.Observed.IDs()
+func (r *Related) Brokers() map[int32]bool {
+	if r.Observed != nil {
+		return r.Observed.IDs()
 	}
-	if !n.AllPools {
+	if !r.AllPools {
 		return nil
 	}
 	ids := map[int32]bool{}
-	for i := range n.Pools {
-		if !nodepool.IsBroker(&n.Pools[i]) {
+	for i := range r.Pools {
+		if !nodepool.IsBroker(&r.Pools[i]) {
 			continue
 		}
-		for _, id := range nodepool.ValidIDs(n.Pools[i].Status.NodeIDs) {
+		for _, id := range nodepool.ValidIDs(r.Pools[i].Status.NodeIDs) {
 			ids[id] = true
 		}
 	}
@@ -73,11 +73,11 @@ func (n *Related) Brokers() map[int32]bool {
 
 // PoolsWith returns the pools of the cluster with the judged one in place of its
 // stored version, without those that are being deleted.
-func (n *Related) PoolsWith(pool *apiv1.KafkaNodePool) []*apiv1.KafkaNodePool {
-	all := make([]*apiv1.KafkaNodePool, 1, len(n.Pools)+1)
+func (r *Related) PoolsWith(pool *apiv1.KafkaNodePool) []*apiv1.KafkaNodePool {
+	all := make([]*apiv1.KafkaNodePool, 1, len(r.Pools)+1)
 	all[0] = pool
-	for i := range n.Pools {
-		if p := &n.Pools[i]; p.Name != pool.Name && p.DeletionTimestamp == nil {
+	for i := range r.Pools {
+		if p := &r.Pools[i]; p.Name != pool.Name && p.DeletionTimestamp == nil {
 			all = append(all, p)
 		}
 	}
@@ -87,14 +87,14 @@ func (n *Related) PoolsWith(pool *apiv1.KafkaNodePool) []*apiv1.KafkaNodePool {
 // Assign returns the node IDs that the operator would assign to the nodes of pools,
 // by the name of the pool. wasBroker reports whether the current nodes of a pool are
 // brokers.
-func (n *Related) Assign(pools []*apiv1.KafkaNodePool, wasBroker func(*apiv1.KafkaNodePool) bool) map[string]nodepool.Assignment {
+func (r *Related) Assign(pools []*apiv1.KafkaNodePool, wasBroker func(*apiv1.KafkaNodePool) bool) map[string]nodepool.Assignment {
 	list := make([]nodepool.Pool, 0, len(pools))
 	for _, p := range pools {
 		list = append(list, nodepool.Desired(p, nodepool.ValidIDs(p.Status.NodeIDs), wasBroker(p)))
 	}
 	var registered []int32
-	if n.Observed != nil {
-		for _, b := range n.Observed.Brokers {
+	if r.Observed != nil {
+		for _, b := range r.Observed.Brokers {
 			registered = append(registered, b.ID)
 		}
 	}
