@@ -154,7 +154,7 @@ type partitionBatch[T any] struct {
 
 func (b partitionBatch[T]) run(ctx context.Context, c *Client, items []T) (map[observed.TopicPartition]error, error) {
 	name := func(item T) string { return partitionName(b.of(item).Topic, b.of(item).Partition) }
-	items = slices.SortedFunc(slices.Values(items), func(a, z T) int { return comparePartitions(b.of(a), b.of(z)) })
+	items = slices.SortedFunc(slices.Values(items), func(a, z T) int { return observed.Compare(b.of(a), b.of(z)) })
 	items = slices.CompactFunc(items, func(a, z T) bool { return b.of(a) == b.of(z) })
 	answers, err := batch[T, error]{
 		op:      b.op,
@@ -177,10 +177,6 @@ func (b partitionBatch[T]) run(ctx context.Context, c *Client, items []T) (map[o
 // partitionName is in the form of Kafka's org.apache.kafka.common.TopicPartition.toString.
 func partitionName(topic string, partition int32) string {
 	return topic + "-" + strconv.Itoa(int(partition))
-}
-
-func comparePartitions(a, b observed.TopicPartition) int {
-	return cmp.Or(cmp.Compare(a.Topic, b.Topic), cmp.Compare(a.Partition, b.Partition))
 }
 
 // byTopic returns the partitions of each topic, in the form of requests.

@@ -89,7 +89,7 @@ func logDir(op operation, in *kmsg.DescribeLogDirsResponseDir, held bool) (obser
 			}
 		}
 	}
-	slices.SortFunc(out.Held, func(a, b observed.Replica) int { return comparePartitions(a.TopicPartition, b.TopicPartition) })
+	slices.SortFunc(out.Held, func(a, b observed.Replica) int { return observed.Compare(a.TopicPartition, b.TopicPartition) })
 	return out, nil
 }
 
@@ -123,7 +123,7 @@ var logDirRefusals = map[int16]*string{
 func alterReplicaLogDirs(ctx context.Context, to sender, dirs map[observed.TopicPartition]string) (map[observed.TopicPartition]error, error) {
 	op := operation{verb: "choose the log directory of", noun: "partition", needs: "ALTER on the cluster"}
 	byDir := map[string][]observed.TopicPartition{}
-	for _, p := range slices.SortedFunc(maps.Keys(dirs), comparePartitions) {
+	for _, p := range slices.SortedFunc(maps.Keys(dirs), observed.Compare) {
 		byDir[dirs[p]] = append(byDir[dirs[p]], p)
 	}
 	req := kmsg.NewPtrAlterReplicaLogDirsRequest()

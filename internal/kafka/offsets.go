@@ -174,7 +174,7 @@ func replicaOffsets(ctx context.Context, to sender, partitions []observed.TopicP
 	op := operation{verb: "read the offsets of", needs: "DESCRIBE on the topic"}
 	req := kmsg.NewPtrListOffsetsRequest()
 	req.ReplicaID = debugging
-	sorted := slices.SortedFunc(slices.Values(partitions), comparePartitions)
+	sorted := slices.SortedFunc(slices.Values(partitions), observed.Compare)
 	for topic, ids := range byTopic(slices.Compact(sorted)) {
 		t := kmsg.NewListOffsetsRequestTopic()
 		t.Topic = topic

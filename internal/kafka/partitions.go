@@ -155,10 +155,10 @@ func (c *Client) reassignments(ctx context.Context) ([]observed.Partition, error
 // merge adds the reassignments in flight to the partitions. A partition that the broker does
 // not show, because it is new or was just deleted, is added, too: its brokers are not empty.
 func merge(shown, moving []observed.Partition) []observed.Partition {
-	slices.SortFunc(shown, byName)
+	observed.SortPartitions(shown)
 	sorted := len(shown)
 	for _, m := range moving {
-		i, ok := slices.BinarySearchFunc(shown[:sorted], m, byName)
+		i, ok := observed.SearchPartition(shown[:sorted], m.Key())
 		if !ok {
 			shown = append(shown, m)
 			continue
@@ -166,13 +166,9 @@ func merge(shown, moving []observed.Partition) []observed.Partition {
 		shown[i].Replicas, shown[i].Adding, shown[i].Removing = m.Replicas, m.Adding, m.Removing
 	}
 	if len(shown) > sorted {
-		slices.SortFunc(shown, byName)
+		observed.SortPartitions(shown)
 	}
 	return shown
-}
-
-func byName(a, b observed.Partition) int {
-	return cmp.Or(cmp.Compare(a.Topic, b.Topic), cmp.Compare(a.ID, b.ID))
 }
 
 // TopicPartitions is Partitions for some topics: one Metadata request to any

@@ -68,7 +68,7 @@ func Observe(ctx context.Context, kafka Kafka) (Cluster, error) {
 		for _, id := range p.Replicas {
 			c.used[id] = true
 		}
-		if len(p.Adding)+len(p.Removing) > 0 {
+		if p.Reassigning() {
 			c.inFlight = append(c.inFlight, *p)
 		}
 	}

@@ -94,7 +94,7 @@ func (c Cluster) copies() (all []replicaCopy) {
 		p := &c.inFlight[i]
 		for _, id := range p.Adding {
 			if !slices.Contains(p.InSync, id) {
-				all = append(all, replicaCopy{replica: replica{observed.TopicPartition{Topic: p.Topic, Partition: p.ID}, id}, leader: p.Leader})
+				all = append(all, replicaCopy{replica: replica{p.Key(), id}, leader: p.Leader})
 			}
 		}
 	}

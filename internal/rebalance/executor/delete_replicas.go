@@ -40,7 +40,7 @@ func (d *decision) mayDelete(s *step, staying, deleted []int32) bool {
 
 // tryCancel takes a reassignment back if that is safe, and reports whether it does.
 func (d *decision) tryCancel(s *step) bool {
-	if s.cancelled || !reassigning(s.current) {
+	if s.cancelled || !s.current.Reassigning() {
 		return false
 	}
 	if r, refused := d.memory.refusedCancels[s.key()]; refused {

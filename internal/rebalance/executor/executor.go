@@ -140,7 +140,7 @@ type decision struct {
 // nothing.
 func (d *decision) othersMoving() (n int) {
 	for i := range d.now.partitions {
-		if p := &d.now.partitions[i]; reassigning(p) && p.Leader >= 0 {
+		if p := &d.now.partitions[i]; p.Reassigning() && p.Leader >= 0 {
 			if s := d.step(p.Topic, p.ID); s == nil || s.reason == OtherReassignment {
 				n++
 			}
@@ -311,8 +311,4 @@ func (d *decision) step(topic string, partition int32) *step {
 		return nil
 	}
 	return &d.steps[i]
-}
-
-func compare(p *observed.Partition, topic string, id int32) int {
-	return cmp.Or(strings.Compare(p.Topic, topic), cmp.Compare(p.ID, id))
 }

@@ -76,7 +76,7 @@ func (d *decision) relieveDisks() {
 		return cmp.Or(cmp.Compare(a.bytes, b.bytes), strings.Compare(b.step.Topic, a.step.Topic), cmp.Compare(b.step.Partition, a.step.Partition))
 	})
 	for _, c := range copies {
-		if !c.dir.tooFull(d.rate) || c.step.cancelled || !reassigning(c.step.current) {
+		if !c.dir.tooFull(d.rate) || c.step.cancelled || !c.step.current.Reassigning() {
 			continue
 		}
 		if !d.tryCancel(c.step) {

@@ -68,7 +68,7 @@ func (l *lag) judge(before *lag, now *observation) (pressure, pair) {
 }
 
 func (v *observation) inSync(of observed.TopicPartition, broker int32) bool {
-	p := v.partition(of)
+	p := observed.FindPartition(v.partitions, of)
 	return p != nil && slices.Contains(p.InSync, broker)
 }
 
@@ -93,10 +93,10 @@ func choosePairs(partitions []observed.Partition, dirs map[int32]observed.Value[
 	sizes := map[link]int64{}
 	for i := range partitions {
 		p := &partitions[i]
-		if p.Leader < 0 || reassigning(p) {
+		if p.Leader < 0 || p.Reassigning() {
 			continue
 		}
-		of := observed.TopicPartition{Topic: p.Topic, Partition: p.ID}
+		of := p.Key()
 		held, _ := dirs[p.Leader].Get()
 		replica, at := observed.FindReplica(held, of, false)
 		if at < 0 {

@@ -2,10 +2,8 @@ package executor
 
 import (
 	"context"
+	"maps"
 	"slices"
-	"sync"
-
-	"golang.org/x/sync/errgroup"
 
 	"github.com/sluice-kafka/sluice/internal/kafka/observed"
 )
@@ -66,7 +64,7 @@ func (e *Executor) watched(v *observation, now *brokerObservations) map[int32][]
 	for i := range e.proposal.Steps {
 		s := &e.proposal.Steps[i]
 		of := observed.TopicPartition{Topic: s.Topic, Partition: s.Partition}
-		if p := v.partition(of); p != nil && (reassigning(p) || len(p.Replicas) > len(s.To)) {
+		if p := observed.FindPartition(v.partitions, of); p != nil && (p.Reassigning() || len(p.Replicas) > len(s.To)) {
 			watch(of, p.Replicas...)
 		}
 		for id := range s.LogDirs {
@@ -77,7 +75,7 @@ func (e *Executor) watched(v *observation, now *brokerObservations) map[int32][]
 		}
 	}
 	for _, other := range v.others {
-		watch(keyOf(other.partition), other.broker)
+		watch(other.partition.Key(), other.broker)
 	}
 	return out
 }
@@ -86,38 +84,15 @@ func (e *Executor) watched(v *observation, now *brokerObservations) map[int32][]
 func askOffsets(ctx context.Context, asked map[int32][]observed.TopicPartition,
 	ask func(context.Context, int32, []observed.TopicPartition) (map[observed.TopicPartition]int64, error),
 ) offsets {
+	answers := observed.AskEach(slices.Collect(maps.Keys(asked)), func(id int32) map[observed.TopicPartition]int64 {
+		answer, _ := ask(ctx, id, asked[id])
+		return answer
+	})
 	out := offsets{}
-	var mu sync.Mutex
-	var group errgroup.Group
-	group.SetLimit(askedAtOnce)
-	for id, partitions := range asked {
-		group.Go(func() error {
-			answer, _ := ask(ctx, id, partitions)
-			mu.Lock()
-			defer mu.Unlock()
-			for of, offset := range answer {
-				out[replica{of, id}] = offset
-			}
-			return nil
-		})
+	for id, answer := range answers {
+		for of, offset := range answer {
+			out[replica{of, id}] = offset
+		}
 	}
-	_ = group.Wait() // none of them fails
 	return out
-}
-
-// partition returns nil if Kafka does not show it.
-func (v *observation) partition(of observed.TopicPartition) *observed.Partition {
-	i, found := v.search(of)
-	if !found {
-		return nil
-	}
-	return &v.partitions[i]
-}
-
-func (v *observation) search(of observed.TopicPartition) (int, bool) {
-	return slices.BinarySearchFunc(v.partitions, of, func(p observed.Partition, of observed.TopicPartition) int { return compare(&p, of.Topic, of.Partition) })
-}
-
-func keyOf(p *observed.Partition) observed.TopicPartition {
-	return observed.TopicPartition{Topic: p.Topic, Partition: p.ID}
 }

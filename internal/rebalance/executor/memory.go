@@ -233,7 +233,7 @@ func (m *memory) rememberSent(d *decision) {
 		s := d.step(key.Topic, key.Partition)
 		switch {
 		case sent.begun.Equal(d.now.at):
-		case s.phase == copying && reassigning(s.current):
+		case s.phase == copying && s.current.Reassigning():
 			sent.at = d.now.at
 			m.sent[key] = sent
 		case s.phase == finished || s.phase == skipped:

@@ -5,20 +5,13 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"sync"
 	"time"
-
-	"golang.org/x/sync/errgroup"
 
 	"github.com/sluice-kafka/sluice/internal/kafka/observed"
 )
 
-const (
-	// brokersEvery is how often brokers are asked one by one while copying between them.
-	brokersEvery = 10 * time.Second
-	// askedAtOnce bounds how many are asked side by side.
-	askedAtOnce = 16
-)
+// brokersEvery is how often brokers are asked one by one while copying between them.
+const brokersEvery = 10 * time.Second
 
 // observation is the state of the cluster at one time.
 type observation struct {
@@ -97,27 +90,21 @@ func (e *Executor) askBrokers(ctx context.Context, v *observation) brokerObserva
 		asked: v.asked, dirsAt: v.at,
 		dirs: map[int32]observed.Value[[]observed.LogDir]{}, rates: map[int32]observed.Value[observed.ThrottleRates]{},
 	}
-	var mu sync.Mutex
-	var group errgroup.Group
-	group.SetLimit(askedAtOnce)
-	for _, b := range v.registration.Brokers {
-		if _, ours := slices.BinarySearch(v.asked, b.ID); !ours {
-			continue
-		}
-		group.Go(func() error {
-			// Only the broker itself tells its throttle. While it is down that stays as it was
-			// last observed or set.
-			rates, dirs := v.rates[b.ID], observed.Unknown[[]observed.LogDir](errDown)
-			if !b.Fenced {
-				rates, dirs = observed.From(e.kafka.ThrottleRates(ctx, b.ID)), observed.From(e.kafka.Replicas(ctx, b.ID))
-			}
-			mu.Lock()
-			defer mu.Unlock()
-			out.rates[b.ID], out.dirs[b.ID] = rates, dirs
-			return nil
-		})
+	brokers := slices.DeleteFunc(slices.Clone(v.registration.Brokers), func(b observed.Broker) bool { return !slices.Contains(v.asked, b.ID) })
+	type answer struct {
+		rates observed.Value[observed.ThrottleRates]
+		dirs  observed.Value[[]observed.LogDir]
 	}
-	_ = group.Wait() // none of them fails
+	answers := observed.AskEach(brokers, func(b observed.Broker) answer {
+		if b.Fenced {
+			// Only the broker itself tells its throttle. While it is down that stays as it was last observed or set.
+			return answer{v.rates[b.ID], observed.Unknown[[]observed.LogDir](errDown)}
+		}
+		return answer{observed.From(e.kafka.ThrottleRates(ctx, b.ID)), observed.From(e.kafka.Replicas(ctx, b.ID))}
+	})
+	for b, a := range answers {
+		out.rates[b.ID], out.dirs[b.ID] = a.rates, a.dirs
+	}
 	return out
 }
 

@@ -89,7 +89,7 @@ func (v *observation) findThrottledByOthers(o ownership) (out []throttledByOther
 				}
 			}
 		}
-		first, _ := v.search(observed.TopicPartition{Topic: topic})
+		first, _ := observed.SearchPartition(v.partitions, observed.TopicPartition{Topic: topic})
 		for i := first; len(foreign) > 0 && i < len(v.partitions) && v.partitions[i].Topic == topic; i++ {
 			p := &v.partitions[i]
 			for _, id := range p.Replicas {

@@ -57,7 +57,7 @@ func (d *decision) count(s *step) bool {
 		return true
 	default:
 		// One whose topic is not shown may still be in flight.
-		return !d.settings.Stop || s.unsettled || s.current != nil && reassigning(s.current) && ours(s.Step, s.current)
+		return !d.settings.Stop || s.unsettled || s.current != nil && s.current.Reassigning() && ours(s.Step, s.current)
 	}
 }
 

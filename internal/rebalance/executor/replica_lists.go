@@ -72,9 +72,6 @@ func containsAny(ids, some []int32) bool {
 	return slices.ContainsFunc(some, func(id int32) bool { return slices.Contains(ids, id) })
 }
 
-// reassigning reports whether a reassignment of the partition is in flight.
-func reassigning(p *observed.Partition) bool { return len(p.Adding)+len(p.Removing) > 0 }
-
 // between reports whether replicas are From, To, or what next makes of one on the way to
 // the other: a partition first gets its additional replicas, then each new one
 // replaces an old one.

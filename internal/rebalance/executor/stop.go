@@ -25,7 +25,7 @@ func (d *decision) leaveInFlight() {
 		if s.phase == finished || s.phase == skipped || s.phase == failed {
 			continue
 		}
-		if s.phase == copying && reassigning(s.current) {
+		if s.phase == copying && s.current.Reassigning() {
 			reassigned = append(reassigned, fmt.Sprintf("%s-%d", s.Topic, s.Partition))
 			d.warnOfFullDisks(s)
 		}
@@ -84,7 +84,7 @@ func (d *decision) restoreOrder() {
 // cancelledBefore reports whether the replicas are in an order that a cancelled
 // reassignment leaves.
 func (s *step) cancelledBefore() bool {
-	if s.current == nil || s.current.TopicID != s.TopicID || reassigning(s.current) || len(s.current.Replicas) != len(s.From) || !between(s.Step, s.current.Replicas) {
+	if s.current == nil || s.current.TopicID != s.TopicID || s.current.Reassigning() || len(s.current.Replicas) != len(s.From) || !between(s.Step, s.current.Replicas) {
 		return false
 	}
 	replicas := s.current.Replicas

@@ -203,7 +203,7 @@ func (m *memory) observeRates(v *observation, s Settings) {
 // underWay reports whether a partition is no longer as it was in the proposal.
 func (m *memory) underWay(v *observation) bool {
 	return slices.ContainsFunc(v.partitions, func(p observed.Partition) bool {
-		s := m.ownership.steps[keyOf(&p)]
+		s := m.ownership.steps[p.Key()]
 		return s != nil && !slices.Equal(p.Replicas, s.From)
 	})
 }

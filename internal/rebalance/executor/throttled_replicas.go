@@ -167,6 +167,6 @@ func (l listed) addTo(topics map[string]observed.ThrottledReplicas) {
 // reassigns.
 func (d *decision) othersMove(l listed) bool {
 	id, _, _ := parseEntry(l.entry)
-	p, s := d.now.partition(observed.TopicPartition{Topic: l.topic, Partition: id}), d.step(l.topic, id)
-	return p != nil && reassigning(p) && !d.memory.listed[l] && (s == nil || !ours(s.Step, p))
+	p, s := observed.FindPartition(d.now.partitions, observed.TopicPartition{Topic: l.topic, Partition: id}), d.step(l.topic, id)
+	return p != nil && p.Reassigning() && !d.memory.listed[l] && (s == nil || !ours(s.Step, p))
 }

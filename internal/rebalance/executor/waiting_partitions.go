@@ -16,10 +16,10 @@ func (d *decision) classify() {
 	for i := range d.steps {
 		s := &d.steps[i]
 		s.Step = &d.proposal.Steps[i]
-		for next < len(d.now.partitions) && compare(&d.now.partitions[next], s.Topic, s.Partition) < 0 {
+		for next < len(d.now.partitions) && observed.Compare(d.now.partitions[next].Key(), s.key()) < 0 {
 			next++
 		}
-		if next < len(d.now.partitions) && compare(&d.now.partitions[next], s.Topic, s.Partition) == 0 {
+		if next < len(d.now.partitions) && d.now.partitions[next].Key() == s.key() {
 			s.current = &d.now.partitions[next]
 		}
 		d.classifyStep(s)
@@ -37,7 +37,7 @@ func (d *decision) classifyStep(s *step) {
 		}
 	case s.current.TopicID != s.TopicID:
 		s.skip("the topic was deleted and created again after the proposal was made")
-	case reassigning(s.current):
+	case s.current.Reassigning():
 		d.classifyInFlight(s)
 	default:
 		s.current = d.newest(s)

@@ -57,7 +57,7 @@ func (m *memory) observeWrites(v *observation) {
 
 // written is what producers write to a partition in bytes a second, as a broker's log shows it.
 func (d *decision) written(p *observed.Partition, broker int32) float64 {
-	return d.memory.meters[replica{keyOf(p), broker}].rate
+	return d.memory.meters[replica{p.Key(), broker}].rate
 }
 
 // addWritten counts what producers write to partitions in flight. Their followers are never

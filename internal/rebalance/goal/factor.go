@@ -27,11 +27,11 @@ func (c *cluster) factorsReached(f *findings, factors map[string]int16) {
 
 func factorReached(f *findings, partitions []observed.Partition, topic string, factor int16) {
 	var moving, other, unsure some
-	first, _ := search(partitions, observed.TopicPartition{Topic: topic})
+	first, _ := observed.SearchPartition(partitions, observed.TopicPartition{Topic: topic})
 	i := first
 	for ; i < len(partitions) && partitions[i].Topic == topic; i++ {
 		switch p := &partitions[i]; {
-		case reassigning(p):
+		case p.Reassigning():
 			moving.add(topic, p.ID)
 		case len(p.Replicas) != int(factor):
 			other.add(topic, p.ID)

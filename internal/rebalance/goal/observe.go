@@ -1,13 +1,9 @@
 package goal
 
 import (
-	"cmp"
 	"context"
 	"maps"
 	"slices"
-	"strings"
-
-	"golang.org/x/sync/errgroup"
 
 	"github.com/sluice-kafka/sluice/internal/kafka/observed"
 	"github.com/sluice-kafka/sluice/internal/rebalance/placement"
@@ -42,9 +38,6 @@ type cluster struct {
 	hiddenPattern observed.Value[string]
 }
 
-// askedAtOnce bounds how many brokers are asked side by side.
-const askedAtOnce = 16
-
 func observe(ctx context.Context, kafka Kafka, g Goal) (*cluster, error) {
 	c := &cluster{hidden: observed.Known[[]string](nil)}
 	var err error
@@ -69,24 +62,13 @@ func observe(ctx context.Context, kafka Kafka, g Goal) (*cluster, error) {
 }
 
 func (c *cluster) askBrokers(ctx context.Context, kafka Kafka) {
-	answers := make([]observed.Value[[]observed.LogDir], len(c.registration.Brokers))
-	var group errgroup.Group
-	group.SetLimit(askedAtOnce)
-	for i, b := range c.registration.Brokers {
+	var running []int32
+	for _, b := range c.registration.Brokers {
 		if !b.Fenced {
-			group.Go(func() error {
-				answers[i] = observed.From(kafka.Replicas(ctx, b.ID))
-				return nil
-			})
+			running = append(running, b.ID)
 		}
 	}
-	_ = group.Wait() // none of them fails
-	c.dirs = map[int32]observed.Value[[]observed.LogDir]{}
-	for i, b := range c.registration.Brokers {
-		if !b.Fenced {
-			c.dirs[b.ID] = answers[i]
-		}
-	}
+	c.dirs = observed.AskEach(running, func(id int32) observed.Value[[]observed.LogDir] { return observed.From(kafka.Replicas(ctx, id)) })
 }
 
 func (c *cluster) findUnlisted(g Goal) {
@@ -125,25 +107,8 @@ func (c *cluster) isHidden(topic string) bool {
 
 func (c *cluster) mayBeHidden(topic string) bool { return !c.hidden.Known() || c.isHidden(topic) }
 
-// partition returns nil if Kafka does not show it.
-func (c *cluster) partition(of observed.TopicPartition) *observed.Partition {
-	i, found := search(c.partitions, of)
-	if !found {
-		return nil
-	}
-	return &c.partitions[i]
-}
-
 // assigned reports whether Kafka shows a replica of a partition on a broker.
 func (c *cluster) assigned(of observed.TopicPartition, broker int32) bool {
-	p := c.partition(of)
+	p := observed.FindPartition(c.partitions, of)
 	return p != nil && slices.Contains(p.Replicas, broker)
 }
-
-func search(partitions []observed.Partition, of observed.TopicPartition) (int, bool) {
-	return slices.BinarySearchFunc(partitions, of, func(p observed.Partition, of observed.TopicPartition) int {
-		return cmp.Or(strings.Compare(p.Topic, of.Topic), cmp.Compare(p.ID, of.Partition))
-	})
-}
-
-func reassigning(p *observed.Partition) bool { return len(p.Adding)+len(p.Removing) > 0 }

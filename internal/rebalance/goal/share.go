@@ -123,7 +123,7 @@ func (c *cluster) loads(g Goal) (held map[int32]load, byFactor []load, largest f
 		if excluded[p.Topic] {
 			continue
 		}
-		bytes, factor := sizes[observed.TopicPartition{Topic: p.Topic, Partition: p.ID}], len(p.Replicas)-len(p.Adding)
+		bytes, factor := sizes[p.Key()], len(p.Replicas)-len(p.Adding)
 		for _, id := range p.Replicas {
 			if !slices.Contains(p.Adding, id) {
 				held[id] = load{held[id].replicas + 1, held[id].bytes + bytes}

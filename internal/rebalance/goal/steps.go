@@ -12,9 +12,9 @@ func (c *cluster) stepsShow(f *findings, steps []proposal.Step) {
 	var hidden, moving, other, unread, unled some
 	for i := range steps {
 		s := &steps[i]
-		p := c.partition(observed.TopicPartition{Topic: s.Topic, Partition: s.Partition})
+		p := observed.FindPartition(c.partitions, observed.TopicPartition{Topic: s.Topic, Partition: s.Partition})
 		switch {
-		case p != nil && reassigning(p):
+		case p != nil && p.Reassigning():
 			moving.add(s.Topic, s.Partition)
 		case p == nil && c.mayBeHidden(s.Topic):
 			hidden.add(s.Topic, s.Partition)

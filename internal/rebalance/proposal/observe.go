@@ -5,11 +5,8 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strings"
-	"sync"
 	"time"
 
-	"golang.org/x/sync/errgroup"
 	"k8s.io/utils/clock"
 
 	"github.com/sluice-kafka/sluice/internal/kafka/observed"
@@ -43,9 +40,6 @@ type ObserveOptions struct {
 	Cordons map[int32]bool
 }
 
-// atOnce is how many brokers are asked at the same time.
-const atOnce = 16
-
 // Observe reads everything that a rebalance is planned from. The number of calls does not depend on the
 // number of topics; three are made for each broker that is up. A broker that does not answer is no error:
 // it is marked as Unread. A missing permission is one.
@@ -76,36 +70,22 @@ func Observe(ctx context.Context, kafka Kafka, opts ObserveOptions) (*Snapshot, 
 		LogDirs: map[int32]observed.Value[[]observed.LogDir]{}, Configs: map[int32]observed.Value[observed.Config]{},
 	}
 	s.Throttles.Rates = map[int32]observed.ThrottleRates{}
-	unread := map[int32]error{}
-	var mu sync.Mutex
-	var group errgroup.Group
-	group.SetLimit(atOnce)
-	for _, b := range registration.Brokers {
-		group.Go(func() error {
-			asked := askBroker(ctx, kafka, b)
-			mu.Lock()
-			defer mu.Unlock()
-			places.add(b.ID, asked.dirs)
-			cluster.LogDirs[b.ID], cluster.Configs[b.ID] = observed.From(asked.dirs, asked.err), asked.config
-			if asked.rates != (observed.ThrottleRates{}) {
-				s.Throttles.Rates[b.ID] = asked.rates
-			}
-			if asked.err != nil {
-				unread[b.ID] = asked.err
-			}
-			return nil
-		})
-	}
-	_ = group.Wait() // none of them fails
+	answers := observed.AskEach(registration.Brokers, func(b observed.Broker) brokerAnswers { return askBroker(ctx, kafka, b) })
 	if err := ctx.Err(); err != nil {
 		return nil, fmt.Errorf("read the disks of %d brokers: %w", len(registration.Brokers), err)
 	}
 	for _, b := range registration.Brokers {
+		asked := answers[b]
 		// No broker would get replicas, and an empty plan would hide the cause.
-		if errors.Is(unread[b.ID], observed.ErrAuthorization) {
-			return nil, unread[b.ID]
+		if errors.Is(asked.err, observed.ErrAuthorization) {
+			return nil, asked.err
 		}
-		s.Brokers = append(s.Brokers, brokerSnapshot(cluster, b, unread[b.ID], opts.Cordons[b.ID]))
+		places.add(b.ID, asked.dirs)
+		cluster.LogDirs[b.ID], cluster.Configs[b.ID] = observed.From(asked.dirs, asked.err), asked.config
+		if asked.rates != (observed.ThrottleRates{}) {
+			s.Throttles.Rates[b.ID] = asked.rates
+		}
+		s.Brokers = append(s.Brokers, brokerSnapshot(cluster, b, asked.err, opts.Cordons[b.ID]))
 	}
 	s.Partitions = places.snapshots()
 	return s, nil
@@ -222,12 +202,7 @@ func (p *replicaPlaces) find(of observed.TopicPartition) (int, bool) {
 	if i := first + int(of.Partition); i < len(p.partitions) && p.partitions[i].Topic == of.Topic && p.partitions[i].ID == of.Partition {
 		return i, true
 	}
-	return slices.BinarySearchFunc(p.partitions, of, func(a observed.Partition, b observed.TopicPartition) int {
-		if c := strings.Compare(a.Topic, b.Topic); c != 0 {
-			return c
-		}
-		return int(a.ID) - int(b.Partition)
-	})
+	return observed.SearchPartition(p.partitions, of)
 }
 
 func (p *replicaPlaces) add(broker int32, dirs []observed.LogDir) {

@@ -61,7 +61,7 @@ func (e *Engine) take(c *change, name string, observation observed.Value[observe
 
 // begin remembers the changes that are possible.
 func (e *Engine) begin(ctx context.Context, c *change) error {
-	slices.SortFunc(c.partitions, comparePartitions)
+	observed.SortPartitions(c.partitions)
 	v, err := e.observe(ctx, someTopics{e.kafka, c.partitions})
 	if err != nil {
 		return err
@@ -140,7 +140,7 @@ func (c *change) take(name string, topic observed.Topic) {
 		p := &topic.Partitions[i]
 		if len(target(p)) != int(c.factors[name]) {
 			differs = true
-		} else if inFlight(p) {
+		} else if p.Reassigning() {
 			c.begun[name]++
 		}
 	}

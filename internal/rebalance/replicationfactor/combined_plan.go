@@ -251,15 +251,8 @@ func only(snapshot *proposal.Snapshot, names []string) *proposal.Snapshot {
 	return &out
 }
 
-func comparePartitions(a, b observed.Partition) int {
-	return cmp.Or(strings.Compare(a.Topic, b.Topic), cmp.Compare(a.ID, b.ID))
-}
-
 // target returns the replicas that a partition has after its reassignment.
 func target(p *observed.Partition) []int32 { return without(p.Replicas, p.Removing) }
-
-// inFlight reports whether a partition is being reassigned.
-func inFlight(p *observed.Partition) bool { return len(p.Adding)+len(p.Removing) > 0 }
 
 // without returns the IDs that are not in gone, in their order.
 func without(ids, gone []int32) []int32 {

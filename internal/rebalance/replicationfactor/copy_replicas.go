@@ -86,8 +86,8 @@ func (r *run) has(p *observed.Partition) bool {
 	if r == nil {
 		return false
 	}
-	_, found := slices.BinarySearchFunc(r.proposal.Steps, *p, func(s proposal.Step, p observed.Partition) int {
-		return comparePartitions(observed.Partition{Topic: s.Topic, ID: s.Partition}, p)
+	_, found := slices.BinarySearchFunc(r.proposal.Steps, p.Key(), func(s proposal.Step, of observed.TopicPartition) int {
+		return observed.Compare(observed.TopicPartition{Topic: s.Topic, Partition: s.Partition}, of)
 	})
 	return found
 }

@@ -106,7 +106,7 @@ func (s session) tally(topic observed.Topic) tally {
 	for i := range topic.Partitions {
 		p := &topic.Partitions[i]
 		switch {
-		case inFlight(p):
+		case p.Reassigning():
 			t.moving++
 			for _, id := range awaited(p) {
 				t.behind[id] = true

@@ -5,21 +5,14 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"sync"
 	"time"
-
-	"golang.org/x/sync/errgroup"
 
 	"github.com/sluice-kafka/sluice/internal/kafka/observed"
 	"github.com/sluice-kafka/sluice/internal/rebalance/proposal"
 )
 
-const (
-	// justSeen limits the wait for brokers, so that one that hangs does not make the answers of the others old.
-	justSeen = 10 * time.Second
-	// askedAtOnce is how many brokers are asked at the same time.
-	askedAtOnce = 16
-)
+// justSeen limits the wait for brokers, so that one that hangs does not make the answers of the others old.
+const justSeen = 10 * time.Second
 
 // secondLook is what Kafka shows immediately before a list of replicas is sent, by either engine. A list
 // deletes every replica that it does not name, and the reading that it was planned from may be old: each
@@ -44,34 +37,25 @@ func (e *Engine) lookAgain(ctx context.Context, first *proposal.Snapshot) (*seco
 	l := &secondLook{first: first, partitions: partitions, dirs: map[int32][]observed.LogDir{}}
 	within, cancel := context.WithTimeout(ctx, justSeen)
 	defer cancel()
-	var mu sync.Mutex
-	var group errgroup.Group
-	group.SetLimit(askedAtOnce)
-	for _, broker := range first.Brokers {
-		if broker.Fenced || broker.Unread != "" {
-			continue
+	var asked []int32
+	for _, b := range first.Brokers {
+		if !b.Fenced && b.Unread == "" {
+			asked = append(asked, b.ID)
 		}
-		group.Go(func() error {
-			if dirs, err := e.kafka.Replicas(within, broker.ID); err == nil {
-				mu.Lock()
-				defer mu.Unlock()
-				l.dirs[broker.ID] = dirs
-			}
-			return nil
-		})
 	}
-	_ = group.Wait() // none of them fails
+	answers := observed.AskEach(asked, func(id int32) observed.Value[[]observed.LogDir] { return observed.From(e.kafka.Replicas(within, id)) })
+	for id, answer := range answers {
+		if dirs, known := answer.Get(); known {
+			l.dirs[id] = dirs
+		}
+	}
 	l.answered = slices.Sorted(maps.Keys(l.dirs))
 	return l, ctx.Err()
 }
 
 // partition returns nil for one that is not shown.
-func (l *secondLook) partition(topic string, id int32) *observed.Partition {
-	i, found := slices.BinarySearchFunc(l.partitions, observed.Partition{Topic: topic, ID: id}, comparePartitions)
-	if !found {
-		return nil
-	}
-	return &l.partitions[i]
+func (l *secondLook) partition(s *proposal.Step) *observed.Partition {
+	return observed.FindPartition(l.partitions, observed.TopicPartition{Topic: s.Topic, Partition: s.Partition})
 }
 
 // broker returns one that is fenced for one that is not registered.
@@ -84,15 +68,15 @@ func (l *secondLook) broker(id int32) proposal.BrokerSnapshot {
 
 // holds reports whether a broker has just shown a log of the partition. An offline directory shows none.
 func (l *secondLook) holds(broker int32, p *observed.Partition) bool {
-	_, dir := observed.FindReplica(l.dirs[broker], observed.TopicPartition{Topic: p.Topic, Partition: p.ID}, false)
+	_, dir := observed.FindReplica(l.dirs[broker], p.Key(), false)
 	return dir >= 0
 }
 
 // doubt says why the replicas that a step starts from may not be the present ones; empty if the second
 // reading and the disks confirm them.
 func (l *secondLook) doubt(s *proposal.Step) string {
-	p := l.partition(s.Topic, s.Partition)
-	if p == nil || p.TopicID != s.TopicID || inFlight(p) || !slices.Equal(p.Replicas, s.From) {
+	p := l.partition(s)
+	if p == nil || p.TopicID != s.TopicID || p.Reassigning() || !slices.Equal(p.Replicas, s.From) {
 		return "two readings of its replicas differ; this continues when all brokers show the same"
 	}
 	for _, id := range l.answered {
@@ -110,7 +94,7 @@ func (l *secondLook) objection(s *proposal.Step) string {
 	if why := l.doubt(s); why != "" {
 		return why
 	}
-	p := l.partition(s.Topic, s.Partition)
+	p := l.partition(s)
 	for _, id := range s.To {
 		_, answered := l.dirs[id]
 		switch {
@@ -129,7 +113,7 @@ func (l *secondLook) objection(s *proposal.Step) string {
 // stops listing a reassignment, brokers can still show the old and the new replicas together, on their disks
 // too, and a new one as out of sync.
 func (l *secondLook) mayBeMoveEnding(s *proposal.Step) bool {
-	p := l.partition(s.Topic, s.Partition)
+	p := l.partition(s)
 	return slices.ContainsFunc(without(s.From, s.To), func(id int32) bool { return !l.broker(id).Fenced && !slices.Contains(p.InSync, id) })
 }
 
@@ -138,7 +122,7 @@ func (l *secondLook) mayBeMoveEnding(s *proposal.Step) bool {
 func (l *secondLook) otherMover(own *run) string {
 	for i := range l.partitions {
 		p := &l.partitions[i]
-		if !inFlight(p) || own.has(p) || p.Leader < 0 || slices.ContainsFunc(awaited(p), func(id int32) bool { return l.broker(id).Fenced }) {
+		if !p.Reassigning() || own.has(p) || p.Leader < 0 || slices.ContainsFunc(awaited(p), func(id int32) bool { return l.broker(id).Fenced }) {
 			continue
 		}
 		return fmt.Sprintf("somebody else is reassigning partitions, such as %s-%d; replicas are removed when that has ended", p.Topic, p.ID)

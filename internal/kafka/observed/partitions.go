@@ -1,0 +1,51 @@
+package observed
+
+import (
+	"cmp"
+	"slices"
+)
+
+// Key returns the name of the partition.
+func (p *Partition) Key() TopicPartition { return TopicPartition{Topic: p.Topic, Partition: p.ID} }
+
+// Reassigning reports whether a reassignment of the partition is in flight.
+func (p *Partition) Reassigning() bool { return len(p.Adding)+len(p.Removing) > 0 }
+
+// Compare orders by topic and ID.
+func Compare(a, b TopicPartition) int {
+	return cmp.Or(cmp.Compare(a.Topic, b.Topic), cmp.Compare(a.Partition, b.Partition))
+}
+
+// SortPartitions sorts by topic and ID.
+func SortPartitions(partitions []Partition) {
+	slices.SortFunc(partitions, func(a, b Partition) int { return Compare(a.Key(), b.Key()) })
+}
+
+// SearchPartition returns where a partition is or would be among sorted ones, and whether it is there.
+func SearchPartition(partitions []Partition, of TopicPartition) (int, bool) {
+	return slices.BinarySearchFunc(partitions, of, func(p Partition, of TopicPartition) int { return Compare(p.Key(), of) })
+}
+
+// FindPartition returns one of the sorted partitions; nil if it is not among them.
+func FindPartition(partitions []Partition, of TopicPartition) *Partition {
+	i, found := SearchPartition(partitions, of)
+	if !found {
+		return nil
+	}
+	return &partitions[i]
+}
+
+// FindReplica returns the replica of a partition in the log directories of a broker, and the index of its
+// directory; -1 without one. With future set it is the one that is to replace the present one.
+func FindReplica(dirs []LogDir, of TopicPartition, future bool) (Replica, int) {
+	for i := range dirs {
+		held := dirs[i].Held
+		first, _ := slices.BinarySearchFunc(held, of, func(r Replica, of TopicPartition) int { return Compare(r.TopicPartition, of) })
+		for ; first < len(held) && held[first].TopicPartition == of; first++ {
+			if held[first].Future == future {
+				return held[first], i
+			}
+		}
+	}
+	return Replica{}, -1
+}
