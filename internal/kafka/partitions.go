@@ -120,7 +120,7 @@ func (c *Client) Reassignments(ctx context.Context, topics []string) (map[string
 		}
 	}
 	for _, partitions := range out {
-		slices.SortFunc(partitions, byName)
+		observed.SortPartitions(partitions)
 	}
 	return out, nil
 }
@@ -216,7 +216,7 @@ func (c *Client) topicPartitions(ctx context.Context, op operation, names []stri
 			p := &t.Partitions[i]
 			topic.Partitions[i] = observed.Partition{Topic: name, TopicID: id, ID: p.Partition, Leader: p.Leader, Replicas: p.Replicas, InSync: p.ISR}
 		}
-		slices.SortFunc(topic.Partitions, byName)
+		observed.SortPartitions(topic.Partitions)
 		out[name] = observed.Known(topic)
 	})
 	return out, err

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/sluice-kafka/sluice/internal/kafka/brokerids"
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
@@ -38,7 +39,7 @@ type BrokerReason struct {
 // With in.Skip a broker is removed with its replicas.
 func FinishRemoval(in Input) Removal {
 	var d Removal
-	leaving := sorted(in.Leaving)
+	leaving := brokerids.Union(in.Leaving)
 	if len(leaving) == 0 {
 		return d
 	}

@@ -10,6 +10,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/sluice-kafka/sluice/internal/kafka/brokerids"
 	"github.com/sluice-kafka/sluice/internal/kafka/observed"
 )
 
@@ -38,8 +39,8 @@ func decide(in Input, partitions iter.Seq[observed.Partition]) Decision {
 	if in.Skip {
 		return d
 	}
-	guarded := sorted(in.Removing, in.LosingRole)
-	d.Cordon = sorted(guarded, in.Leaving)
+	guarded := brokerids.Union(in.Removing, in.LosingRole)
+	d.Cordon = brokerids.Union(guarded, in.Leaving)
 	if len(d.Cordon) == 0 {
 		return d
 	}
@@ -222,9 +223,4 @@ func (in Input) judge(l observation, guard bool) (record, *Held) {
 	}
 	h.Message = in.message(*h, l, m)
 	return now, h
-}
-
-// sorted merges lists of IDs, without duplicates.
-func sorted(lists ...[]int32) []int32 {
-	return slices.Compact(slices.Sorted(slices.Values(slices.Concat(lists...))))
 }

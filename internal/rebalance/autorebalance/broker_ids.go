@@ -1,10 +1,10 @@
 package autorebalance
 
 import (
-	"slices"
 	"strconv"
 	"strings"
 
+	"github.com/sluice-kafka/sluice/internal/kafka/brokerids"
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
@@ -24,7 +24,7 @@ func brokerIDs(ids []int64) []int32 {
 			out = append(out, int32(id))
 		}
 	}
-	return sorted(out)
+	return brokerids.Union(out)
 }
 
 // JoinIDs writes broker IDs with commas between them.
@@ -52,18 +52,4 @@ func int64s(ids []int32) []int64 {
 		out = append(out, int64(id))
 	}
 	return out
-}
-
-// sorted merges lists of IDs, without duplicates.
-func sorted(lists ...[]int32) []int32 {
-	return slices.Compact(slices.Sorted(slices.Values(slices.Concat(lists...))))
-}
-
-// both returns the IDs that are in a and in b.
-func both(a, b []int32) []int32 {
-	return slices.DeleteFunc(slices.Clone(a), func(id int32) bool { return !slices.Contains(b, id) })
-}
-
-func without(a, b []int32) []int32 {
-	return slices.DeleteFunc(slices.Clone(a), func(id int32) bool { return slices.Contains(b, id) })
 }

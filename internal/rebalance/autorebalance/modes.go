@@ -10,6 +10,7 @@ import (
 
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/internal/cluster/nodepool"
+	"github.com/sluice-kafka/sluice/internal/kafka/brokerids"
 	"github.com/sluice-kafka/sluice/internal/kafka/observed"
 	"github.com/sluice-kafka/sluice/internal/rebalance/placement"
 )
@@ -46,19 +47,19 @@ const startingInterval = 5 * time.Second
 // scalingOf returns the brokers to empty and to fill, of the modes that are on. The status lists them until
 // that is done: a leaving broker that stays after all is filled like a new one.
 func scalingOf(in Input) Scaling {
-	s, before := Scaling{Staying: sorted(in.Staying), Drained: true}, in.Kafka.Status.AutoRebalance
+	s, before := Scaling{Staying: brokerids.Union(in.Staying), Drained: true}, in.Kafka.Status.AutoRebalance
 	if Enabled(in.Kafka, apiv1.ModeRemoveBrokers) {
 		s.Leaving, s.Drained = in.ScaleDown.Cordon, len(in.ScaleDown.Drain) == 0
 	}
 	if !Enabled(in.Kafka, apiv1.ModeAddBrokers) {
 		return s
 	}
-	gained := sorted(brokerIDs(before.BrokersOf(apiv1.ModeAddBrokers)), brokerIDs(before.BrokersOf(apiv1.ModeRemoveBrokers)))
+	gained := brokerids.Union(brokerIDs(before.BrokersOf(apiv1.ModeAddBrokers)), brokerIDs(before.BrokersOf(apiv1.ModeRemoveBrokers)))
 	// The initial brokers of a cluster do not count: its version is in the status once all of its nodes have run.
 	if in.Kafka.Status.KafkaVersion != "" {
-		gained = sorted(gained, in.Gained)
+		gained = brokerids.Union(gained, in.Gained)
 	}
-	s.Gained = both(gained, s.Staying)
+	s.Gained = brokerids.Both(gained, s.Staying)
 	return s
 }
 
@@ -70,7 +71,7 @@ func (m *machine) scale(r *apiv1.KafkaRebalance, mode string) {
 	switch why := m.invalid(r, mode); {
 	case why != "":
 		m.delete(r, Stopped, why)
-	case len(m.in.ScaleDown.Cordon)+len(both(begun.Brokers, m.scaling.Staying)) == 0:
+	case len(m.in.ScaleDown.Cordon)+len(brokerids.Both(begun.Brokers, m.scaling.Staying)) == 0:
 		m.delete(r, "", "") // its brokers are gone
 	case outdated && !m.needs(mode):
 		m.delete(r, Stopped, "it is not needed any more")
@@ -90,7 +91,7 @@ func (m *machine) scale(r *apiv1.KafkaRebalance, mode string) {
 // operationOf returns what a rebalance was planned for. One without the annotation counts as planned without
 // the new brokers.
 func (m *machine) operationOf(r *apiv1.KafkaRebalance, mode string) Operation {
-	op := Operation{Mode: mode, Brokers: brokerIDs(r.Spec.Brokers), Among: without(m.scaling.Staying, m.scaling.Gained)}
+	op := Operation{Mode: mode, Brokers: brokerIDs(r.Spec.Brokers), Among: brokerids.Without(m.scaling.Staying, m.scaling.Gained)}
 	if text, there := r.Annotations[apiv1.AnnotationPlannedFor]; there {
 		op.Among = ParseIDs(text)
 	}
@@ -110,7 +111,7 @@ func (m *machine) needs(mode string) bool {
 func (m *machine) finish(r *apiv1.KafkaRebalance, begun Operation) {
 	switch {
 	case begun.Mode == apiv1.ModeAddBrokers:
-		m.scaling.Gained = without(m.scaling.Gained, begun.Brokers)
+		m.scaling.Gained = brokerids.Without(m.scaling.Gained, begun.Brokers)
 	case m.scaling.Drained:
 	case m.retry(r):
 		m.planAgain(r)
@@ -271,9 +272,9 @@ func mayFill(r *apiv1.KafkaRebalance, going []int32) bool {
 	case !terminating && !slices.Contains(moving, r.State()):
 		return false
 	case r.Spec.Mode == apiv1.ModeRemoveBrokers:
-		return len(without(going, brokers)) > 0 || len(going) > 0 && pending(r)
+		return len(brokerids.Without(going, brokers)) > 0 || len(going) > 0 && pending(r)
 	case r.Spec.Mode == apiv1.ModeAddBrokers:
-		return len(both(brokers, going)) > 0
+		return len(brokerids.Both(brokers, going)) > 0
 	}
 	return len(going) > 0
 }

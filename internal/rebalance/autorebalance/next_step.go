@@ -7,6 +7,7 @@ import (
 	"time"
 
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
+	"github.com/sluice-kafka/sluice/internal/kafka/brokerids"
 	"github.com/sluice-kafka/sluice/internal/kafka/observed"
 )
 
@@ -98,7 +99,7 @@ func (s Scaling) Next(seen observed.Cluster, before Waiting) (Step, Waiting) {
 		w.since = before.since
 	}
 	n := s.newcomers(seen, before)
-	w.starting, step.Among = n.since, without(s.wanted(), n.overdue)
+	w.starting, step.Among = n.since, brokerids.Without(s.wanted(), n.overdue)
 	if step.Mode == apiv1.ModeRemoveBrokers {
 		return s.removal(step, n, s.lostRacks(registration, step.Among), seen.At.Sub(w.since)), w
 	}
@@ -120,7 +121,7 @@ func (s Scaling) removal(step Step, n newcomers, lostRacks []string, waited time
 }
 
 func (s Scaling) addition(step Step, n newcomers, waited time.Duration) Step {
-	open := without(s.Gained, n.overdue)
+	open := brokerids.Without(s.Gained, n.overdue)
 	switch {
 	case len(n.overdue) < len(n.since):
 		step.Waits = "waiting for new brokers: " + n.String()
@@ -140,11 +141,11 @@ const checkPods = "Check their pods and cordons"
 // A broker that it was planned for and that is down for a while is no reason.
 func (s Scaling) Outdates(begun Operation, next Step) bool {
 	if begun.Mode == apiv1.ModeRemoveBrokers {
-		more := len(without(next.Brokers, begun.Brokers))+len(without(next.Among, begun.Among)) > 0
-		return len(s.Leaving) == 0 || len(both(begun.Brokers, s.Staying)) > 0 || next.Mode == begun.Mode && more
+		more := len(brokerids.Without(next.Brokers, begun.Brokers))+len(brokerids.Without(next.Among, begun.Among)) > 0
+		return len(s.Leaving) == 0 || len(brokerids.Both(begun.Brokers, s.Staying)) > 0 || next.Mode == begun.Mode && more
 	}
-	more := next.Waits == "" && len(without(next.Brokers, begun.Brokers)) > 0
-	return begun.Mode == "" || next.Mode != begun.Mode || more || len(without(begun.Brokers, s.Gained)) > 0
+	more := next.Waits == "" && len(brokerids.Without(next.Brokers, begun.Brokers)) > 0
+	return begun.Mode == "" || next.Mode != begun.Mode || more || len(brokerids.Without(begun.Brokers, s.Gained)) > 0
 }
 
 func (s Scaling) wanted() []int32 {

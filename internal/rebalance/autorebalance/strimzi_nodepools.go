@@ -7,6 +7,7 @@ import (
 
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/internal/cluster/nodepool"
+	"github.com/sluice-kafka/sluice/internal/kafka/brokerids"
 )
 
 // ScalingOf finds out from the node pools of a cluster how Strimzi is scaling it. known are the brokers that
@@ -23,11 +24,11 @@ func ScalingOf(pools []*apiv1.KafkaNodePool, known []int32) Scaling {
 		s.Unnamed = s.Unnamed || pool.Broker && ptr.Deref(p.Spec.Replicas, 0) > int64(brokers)
 	}
 	for _, a := range nodepool.Assign(all, nil) {
-		s.Leaving = sorted(s.Leaving, a.Removed, a.UsedToBeBroker)
+		s.Leaving = brokerids.Union(s.Leaving, a.Removed, a.UsedToBeBroker)
 	}
-	s.Staying = without(sorted(s.Staying), s.Leaving)
+	s.Staying = brokerids.Without(brokerids.Union(s.Staying), s.Leaving)
 	if known != nil {
-		s.Gained = without(s.Staying, known)
+		s.Gained = brokerids.Without(s.Staying, known)
 	}
 	return s
 }

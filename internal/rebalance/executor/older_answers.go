@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/sluice-kafka/sluice/internal/kafka/brokerids"
 	"github.com/sluice-kafka/sluice/internal/kafka/observed"
 	"github.com/sluice-kafka/sluice/internal/rebalance/proposal"
 )
@@ -23,7 +24,7 @@ func distance(s *proposal.Step, replicas []int32) int {
 	if slices.Equal(replicas, s.To) {
 		return 0
 	}
-	return 1 + len(without(s.To, replicas)) + len(without(replicas, s.To))
+	return 1 + len(brokerids.Without(s.To, replicas)) + len(brokerids.Without(replicas, s.To))
 }
 
 // newest returns what an earlier answer showed of a partition at rest if that was further on, unless a
@@ -33,7 +34,7 @@ func (d *decision) newest(s *step) *observed.Partition {
 	if r == nil || !mixed(s.Step, s.current.Replicas) || distance(s.Step, s.current.Replicas) <= distance(s.Step, r.Replicas) {
 		return s.current
 	}
-	for _, id := range without(r.Replicas, s.current.Replicas) {
+	for _, id := range brokerids.Without(r.Replicas, s.current.Replicas) {
 		if d.now.dirsAt.After(r.at) && d.lacksLog(s, id) {
 			return s.current
 		}
@@ -55,15 +56,15 @@ func (d *decision) lacksLog(s *step, id int32) bool {
 // the step's final list is safe to send: it deletes none of them.
 func (d *decision) mayBeFurther(s *step) bool {
 	if sent, known := d.memory.sent[s.key()]; known {
-		return len(without(sent.replicas, s.current.Replicas)) > 0
+		return len(brokerids.Without(sent.replicas, s.current.Replicas)) > 0
 	}
-	return slices.ContainsFunc(without(s.To, s.current.Replicas), func(id int32) bool { return d.up(id) && !d.lacksLog(s, id) })
+	return slices.ContainsFunc(brokerids.Without(s.To, s.current.Replicas), func(id int32) bool { return d.up(id) && !d.lacksLog(s, id) })
 }
 
 // advanced reports whether a partition at rest has come some of the way. A reassignment that was just
 // cancelled can look like that, but for the replicas in sync.
 func (s *step) advanced() bool {
-	return distance(s.Step, s.current.Replicas) < distance(s.Step, s.From) && containsAll(s.current.InSync, without(s.current.Replicas, s.From))
+	return distance(s.Step, s.current.Replicas) < distance(s.Step, s.From) && containsAll(s.current.InSync, brokerids.Without(s.current.Replicas, s.From))
 }
 
 func (m *memory) rememberReached(d *decision) {

@@ -3,6 +3,7 @@ package executor
 import (
 	"slices"
 
+	"github.com/sluice-kafka/sluice/internal/kafka/brokerids"
 	"github.com/sluice-kafka/sluice/internal/kafka/observed"
 	"github.com/sluice-kafka/sluice/internal/rebalance/proposal"
 )
@@ -15,7 +16,7 @@ import (
 // Where a list in between would name a broker that is not registered, or may be cordoned,
 // Kafka would refuse it; then all leave at once. So they do if the partition may be further on.
 func (d *decision) next(s *step) (list, adding []int32) {
-	missing, leaving := without(s.To, s.held), without(s.held, s.To)
+	missing, leaving := brokerids.Without(s.To, s.held), brokerids.Without(s.held, s.To)
 	_, refused := d.memory.refusals[s.key()]
 	if len(missing) <= 1 || refused || d.mayBeFurther(s) {
 		return s.To, missing
@@ -43,28 +44,12 @@ func (d *decision) nextIfTaken(s *step, list, missing []int32) (next, adding []i
 			return s.To, missing
 		}
 	}
-	return list, without(list, s.held)
-}
-
-// without returns the IDs that are not in gone, in their order.
-func without(ids, gone []int32) []int32 {
-	var out []int32
-	for _, id := range ids {
-		if !slices.Contains(gone, id) {
-			out = append(out, id)
-		}
-	}
-	return out
+	return list, brokerids.Without(list, s.held)
 }
 
 // containsAll reports whether all of some are among ids.
 func containsAll(ids, some []int32) bool {
-	for _, id := range some {
-		if !slices.Contains(ids, id) {
-			return false
-		}
-	}
-	return true
+	return !slices.ContainsFunc(some, func(id int32) bool { return !slices.Contains(ids, id) })
 }
 
 // containsAny reports whether one of some is among ids.
@@ -76,11 +61,11 @@ func containsAny(ids, some []int32) bool {
 // the other: a partition first gets its additional replicas, then each new one
 // replaces an old one.
 func between(s *proposal.Step, replicas []int32) bool {
-	missing, leaving := len(without(s.To, replicas)), len(without(replicas, s.To))
+	missing, leaving := len(brokerids.Without(s.To, replicas)), len(brokerids.Without(replicas, s.To))
 	if !mixed(s, replicas) || missing+leaving == 0 {
 		return missing+leaving == 0
 	}
-	added, removed := len(without(s.To, s.From)), len(without(s.From, s.To))
+	added, removed := len(brokerids.Without(s.To, s.From)), len(brokerids.Without(s.From, s.To))
 	return leaving == min(removed, missing+max(0, removed-added))
 }
 
@@ -102,14 +87,14 @@ func mixed(s *proposal.Step, replicas []int32) bool {
 
 // ours reports whether a reassignment in flight is one that the step asks for.
 func ours(s *proposal.Step, p *observed.Partition) bool {
-	return containsAll(s.To, p.Adding) && !containsAny(s.To, p.Removing) && between(s, without(p.Replicas, p.Removing))
+	return containsAll(s.To, p.Adding) && !containsAny(s.To, p.Removing) && between(s, brokerids.Without(p.Replicas, p.Removing))
 }
 
 // inOrder returns replicas in the order that they have in From, where each that was
 // replaced gives its place to one that was added. It is the list that was there before a
 // reassignment which was cancelled: Kafka leaves the replicas that would have been removed at the end.
 func inOrder(s *proposal.Step, replicas []int32) []int32 {
-	added := without(replicas, s.From)
+	added := brokerids.Without(replicas, s.From)
 	out := make([]int32, 0, len(replicas))
 	for _, id := range s.From {
 		switch {

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/sluice-kafka/sluice/internal/kafka/brokerids"
 	"github.com/sluice-kafka/sluice/internal/kafka/observed"
 	"github.com/sluice-kafka/sluice/internal/rebalance/proposal"
 )
@@ -126,7 +127,7 @@ func (d *decision) classifyInFlight(s *step) {
 		s.wait(OtherReassignment, "another reassignment is in flight; it continues when that has ended or is cancelled")
 		return
 	}
-	s.phase, s.held, s.adding = copying, without(s.current.Replicas, s.current.Adding), s.current.Adding
+	s.phase, s.held, s.adding = copying, brokerids.Without(s.current.Replicas, s.current.Adding), s.current.Adding
 	for _, id := range s.adding {
 		if !d.up(id) {
 			s.reason, s.why = BrokerDown, fmt.Sprintf("broker %d is down, and a replica is being copied to it; start it, or stop the rebalance", id)
@@ -153,7 +154,7 @@ func (d *decision) classifyAtRest(s *step) {
 	s.held = replicas
 	sent, known := d.memory.sent[s.key()]
 	if known && d.awaited(s, sent) {
-		s.phase, s.adding = copying, without(sent.replicas, replicas)
+		s.phase, s.adding = copying, brokerids.Without(sent.replicas, replicas)
 		if d.now.at.Sub(sent.at) > 2*latest {
 			s.say(NotShown, "Kafka has taken its new replicas, but the broker that answers does not show them; look for a broker whose metadata is behind")
 		}
@@ -211,7 +212,7 @@ func (d *decision) classifyUnmoved(s *step) {
 		return
 	}
 	s.next, s.adding = d.next(s)
-	switch leaving := without(s.held, s.next); {
+	switch leaving := brokerids.Without(s.held, s.next); {
 	case len(s.adding) > 0:
 		d.classifyCopy(s)
 	case len(leaving) > 0 && !d.settings.Stop && !d.mayDelete(s, s.next, leaving):

@@ -2,9 +2,9 @@ package kafkarebalance
 
 import (
 	"maps"
-	"slices"
 
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
+	"github.com/sluice-kafka/sluice/internal/kafka/brokerids"
 	"github.com/sluice-kafka/sluice/internal/rebalance/autorebalance"
 )
 
@@ -85,7 +85,7 @@ func ParseScaling(data map[string]string) Scaling {
 	case s.State == ScalingEmptying:
 		op.Mode = apiv1.ModeRemoveBrokers
 	case s.State == ScalingFilling:
-		op.Mode, op.Among = apiv1.ModeAddBrokers, slices.Compact(slices.Sorted(slices.Values(slices.Concat(op.Among, op.Brokers))))
+		op.Mode, op.Among = apiv1.ModeAddBrokers, brokerids.Union(op.Among, op.Brokers)
 	default:
 		return s
 	}

@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/sluice-kafka/sluice/internal/kafka/brokerids"
 	"github.com/sluice-kafka/sluice/internal/kafka/observed"
 	"github.com/sluice-kafka/sluice/internal/rebalance/placement"
 	"github.com/sluice-kafka/sluice/internal/words"
@@ -220,7 +221,7 @@ func (p *PartitionSnapshot) inSync() []int32 {
 	if len(p.OutOfSync) == 0 {
 		return p.Replicas
 	}
-	return slices.DeleteFunc(slices.Clone(p.Replicas), func(id int32) bool { return slices.Contains(p.OutOfSync, id) })
+	return brokerids.Without(p.Replicas, p.OutOfSync)
 }
 
 // fixed is why a partition cannot be planned; empty where it can.

@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/sluice-kafka/sluice/internal/kafka/brokerids"
 	"github.com/sluice-kafka/sluice/internal/kafka/observed"
 	"github.com/sluice-kafka/sluice/internal/rebalance/placement"
 	"github.com/sluice-kafka/sluice/internal/rebalance/proposal"
@@ -159,16 +160,16 @@ func (r *run) kept(snapshot *proposal.Snapshot, planned map[string]session) []pr
 			continue
 		}
 		p := &snapshot.Partitions[at]
-		held := without(p.Replicas, p.Adding)
+		held := brokerids.Without(p.Replicas, p.Adding)
 		if _, goesOn := planned[s.Topic]; !goesOn {
-			ours := len(without(p.Adding, s.To)) == 0 && len(without(p.Removing, s.To)) == len(p.Removing)
+			ours := len(brokerids.Without(p.Adding, s.To)) == 0 && len(brokerids.Without(p.Removing, s.To)) == len(p.Removing)
 			if !p.Reassigning() || !ours {
 				continue
 			}
-			s.From, s.To = held, without(p.Replicas, p.Removing)
+			s.From, s.To = held, brokerids.Without(p.Replicas, p.Removing)
 		}
 		out = append(out, s)
-		p.Adding = without(s.To, held)
+		p.Adding = brokerids.Without(s.To, held)
 		p.Replicas, p.LogDirs = append(slices.Clone(held), p.Adding...), nil
 	}
 	return out
@@ -252,12 +253,4 @@ func only(snapshot *proposal.Snapshot, names []string) *proposal.Snapshot {
 }
 
 // target returns the replicas that a partition has after its reassignment.
-func target(p *observed.Partition) []int32 { return without(p.Replicas, p.Removing) }
-
-// without returns the IDs that are not in gone, in their order.
-func without(ids, gone []int32) []int32 {
-	if len(gone) == 0 {
-		return ids
-	}
-	return slices.DeleteFunc(slices.Clone(ids), func(id int32) bool { return slices.Contains(gone, id) })
-}
+func target(p *observed.Partition) []int32 { return brokerids.Without(p.Replicas, p.Removing) }

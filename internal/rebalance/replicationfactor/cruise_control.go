@@ -13,6 +13,7 @@ import (
 
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/internal/cruisecontrol"
+	"github.com/sluice-kafka/sluice/internal/kafka/brokerids"
 	"github.com/sluice-kafka/sluice/internal/kafka/observed"
 	"github.com/sluice-kafka/sluice/internal/rebalance/ccexecutor"
 	"github.com/sluice-kafka/sluice/internal/rebalance/executor"
@@ -108,7 +109,7 @@ func (v view) keepsCordoned(p *observed.Partition, factor int) string {
 		return ""
 	}
 	leader := []int32{p.Leader}
-	kept := slices.Concat(leader, without(target(p), leader))[:factor]
+	kept := slices.Concat(leader, brokerids.Without(target(p), leader))[:factor]
 	for _, b := range v.Brokers {
 		if v.refused[b.ID] && slices.Contains(kept, b.ID) {
 			return fmt.Sprintf("Cruise Control would keep the replica of partition %d on broker %d, which is %s, and Kafka refuses that; %s",

@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
+	"github.com/sluice-kafka/sluice/internal/kafka/brokerids"
 	"github.com/sluice-kafka/sluice/internal/kafka/observed"
 	"github.com/sluice-kafka/sluice/internal/rebalance/goal"
 	"github.com/sluice-kafka/sluice/internal/words"
@@ -124,8 +125,8 @@ func (s session) tally(topic observed.Topic) tally {
 // (maybeCompleteReassignment in Kafka's PartitionReassignmentReplicas). The version need not be known: if
 // all added replicas are in sync and the reassignment is not complete, it waits for the others.
 func awaited(p *observed.Partition) []int32 {
-	if added := without(p.Adding, p.InSync); len(added) > 0 && len(p.Adding) >= len(p.Removing) {
+	if added := brokerids.Without(p.Adding, p.InSync); len(added) > 0 && len(p.Adding) >= len(p.Removing) {
 		return added
 	}
-	return without(target(p), p.InSync)
+	return brokerids.Without(target(p), p.InSync)
 }

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/sluice-kafka/sluice/internal/kafka/brokerids"
 	"github.com/sluice-kafka/sluice/internal/rebalance/proposal"
 )
 
@@ -51,7 +52,7 @@ func (r *removal) hold(l *secondLook, s *proposal.Step, now time.Time) string {
 	return fmt.Sprintf("a replica is out of sync, as when a reassignment has just ended; this continues when Kafka has shown the same replicas for %s", settle)
 }
 
-func onlyRemoves(s proposal.Step) bool { return len(without(s.To, s.From)) == 0 }
+func onlyRemoves(s proposal.Step) bool { return len(brokerids.Without(s.To, s.From)) == 0 }
 
 // round is one check of the removals that are due.
 type round struct {

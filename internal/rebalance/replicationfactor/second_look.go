@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/sluice-kafka/sluice/internal/kafka/brokerids"
 	"github.com/sluice-kafka/sluice/internal/kafka/observed"
 	"github.com/sluice-kafka/sluice/internal/rebalance/proposal"
 )
@@ -114,7 +115,7 @@ func (l *secondLook) objection(s *proposal.Step) string {
 // too, and a new one as out of sync.
 func (l *secondLook) mayBeMoveEnding(s *proposal.Step) bool {
 	p := l.partition(s)
-	return slices.ContainsFunc(without(s.From, s.To), func(id int32) bool { return !l.broker(id).Fenced && !slices.Contains(p.InSync, id) })
+	return slices.ContainsFunc(brokerids.Without(s.From, s.To), func(id int32) bool { return !l.broker(id).Fenced && !slices.Contains(p.InSync, id) })
 }
 
 // otherMover names a reassignment of somebody else, whose next ones may be for any partition; empty if there

@@ -1,6 +1,7 @@
 package topicplan
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -67,7 +68,7 @@ func Manager(claims []Claim) (Claim, bool) {
 }
 
 func compareClaims(a, b Claim) int {
-	return firstNonZero(
+	return cmp.Or(
 		compareBool(!a.Deleting, !b.Deleting),
 		compareBool(a.Recorded || a.Proven, b.Recorded || b.Proven),
 		a.Created.Compare(b.Created),
@@ -88,13 +89,4 @@ func compareBool(a, b bool) int {
 	default:
 		return 1
 	}
-}
-
-func firstNonZero(results ...int) int {
-	for _, r := range results {
-		if r != 0 {
-			return r
-		}
-	}
-	return 0
 }
