@@ -3,7 +3,6 @@ package volumes
 import (
 	"fmt"
 	"path"
-	"strings"
 
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/util/validation/field"
@@ -69,21 +68,9 @@ func itemsCollide(base *field.Path, volume string, items []corev1.KeyToPath, nod
 	return found
 }
 
-// invalidItemPath follows ValidateLocalNonReservedPath in Kubernetes'
-// pkg/apis/core/validation.
-func invalidItemPath(text string) string {
-	switch {
-	case text == "":
-		return "an item needs a path: set the file's name in the volume"
-	case path.IsAbs(text):
-		return "a path in a volume must be relative: remove the leading /"
-	case strings.HasPrefix(text, ".."):
-		return "a path in a volume must not start with ..: name a file inside the volume"
-	}
-	for segment := range strings.SplitSeq(text, "/") {
-		if segment == ".." {
-			return "a path in a volume must not have a segment ..: name a file inside the volume"
-		}
-	}
-	return ""
+var pathMessages = map[templating.PathFault]string{
+	templating.PathEmpty:          "an item needs a path: set the file's name in the volume",
+	templating.PathAbsolute:       "a path in a volume must be relative: remove the leading /",
+	templating.PathStartsWithDots: "a path in a volume must not start with ..: name a file inside the volume",
+	templating.PathHasParent:      "a path in a volume must not have a segment ..: name a file inside the volume",
 }

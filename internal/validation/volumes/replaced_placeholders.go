@@ -66,7 +66,7 @@ func invalidText(role textRole, text string) string {
 			return "a key must be 1 to 253 letters, digits, '-', '_' and '.', and cannot be . or start with .."
 		}
 	case rolePath:
-		return invalidItemPath(text)
+		return pathMessages[templating.CheckItemPath(text)]
 	}
 	return ""
 }

@@ -2,7 +2,6 @@ package podvolumes
 
 import (
 	"fmt"
-	"path"
 	"strings"
 
 	corev1 "k8s.io/api/core/v1"
@@ -10,6 +9,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/validation"
 
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
+	"github.com/sluice-kafka/sluice/internal/volumes/templating"
 )
 
 // fault says why a volume would make its pod invalid, or "". It checks no more than the API
@@ -91,7 +91,7 @@ func itemFault(at string, it corev1.KeyToPath) string {
 	if it.Key == "" {
 		return at + ".key is empty"
 	}
-	if msg := pathFault(it.Path); msg != "" {
+	if msg := templating.CheckItemPath(it.Path); msg != "" {
 		return fmt.Sprintf("%s.path %q %s", at, it.Path, msg)
 	}
 	if msg := modeFault(at+".mode", it.Mode); msg != "" {
@@ -113,23 +113,6 @@ func userFault(at string, user *int64) string {
 	}
 	if msgs := validation.IsValidUserID(*user); len(msgs) > 0 {
 		return fmt.Sprintf("%s %d is not a user ID: %s", at, *user, msgs[0])
-	}
-	return ""
-}
-
-func pathFault(p string) string {
-	switch {
-	case p == "":
-		return "is empty"
-	case path.IsAbs(p):
-		return "is not relative"
-	case strings.HasPrefix(p, ".."):
-		return "starts with \"..\""
-	}
-	for segment := range strings.SplitSeq(p, "/") {
-		if segment == ".." {
-			return "has a segment \"..\""
-		}
 	}
 	return ""
 }
