@@ -33,11 +33,11 @@ func (e *Executor) cancel(ctx context.Context, d *decision) error {
 	}
 	for _, of := range d.cancels {
 		if err := answers[of]; err != nil {
-			e.memory.refusedCancels[of] = e.memory.refusedCancels[of].repeated(d.now.at, err)
+			e.history.refusedCancels[of] = e.history.refusedCancels[of].repeated(d.now.at, err)
 			continue
 		}
-		delete(e.memory.refusedCancels, of)
-		e.memory.sent[of] = sent{begun: d.now.at, at: d.now.at, replicas: d.step(of.Topic, of.Partition).held, cancelled: true}
+		delete(e.history.refusedCancels, of)
+		e.history.sent[of] = sent{begun: d.now.at, at: d.now.at, replicas: d.step(of.Topic, of.Partition).held, cancelled: true}
 	}
 	return nil
 }
@@ -51,7 +51,7 @@ func (e *Executor) list(ctx context.Context, d *decision) error {
 	for _, topic := range slices.Sorted(maps.Keys(d.throttle)) {
 		refused, answered := answers[topic]
 		if !hopeless(err) && !hopeless(refused) { // else it surely had no effect
-			e.memory.list(topic, d.throttle[topic], true)
+			e.history.list(topic, d.throttle[topic], true)
 		}
 		if !answered {
 			refused = errNotAnswered
@@ -59,10 +59,10 @@ func (e *Executor) list(ctx context.Context, d *decision) error {
 		switch {
 		case err != nil:
 		case refused != nil:
-			e.memory.refuse(topicKey(topic), d.now.at, fmt.Errorf("throttle topic %s: %w", topic, refused))
+			e.history.refuse(topicKey(topic), d.now.at, fmt.Errorf("throttle topic %s: %w", topic, refused))
 			d.holdBack(func(s *step) bool { return s.Topic == topic })
 		default:
-			delete(e.memory.refusals, topicKey(topic))
+			delete(e.history.refusals, topicKey(topic))
 		}
 	}
 	return err
@@ -77,15 +77,15 @@ func (e *Executor) unlist(ctx context.Context, d *decision) error {
 		return err
 	}
 	for topic, entries := range d.unthrottle {
-		err, before := answers[topic], e.memory.refusedRemovals[topic]
+		err, before := answers[topic], e.history.refusedRemovals[topic]
 		if !hopeless(err) {
 			// Such as a timeout, after which the entries may be gone: the brokers will show it.
 			before = refusal{}
-			e.memory.list(topic, entries, false)
+			e.history.list(topic, entries, false)
 		}
-		if delete(e.memory.refusedRemovals, topic); err != nil {
+		if delete(e.history.refusedRemovals, topic); err != nil {
 			before.wait = min(before.wait, restoreBound/12) // several attempts have to fit
-			e.memory.refusedRemovals[topic] = before.repeated(d.now.at, err)
+			e.history.refusedRemovals[topic] = before.repeated(d.now.at, err)
 		}
 	}
 	return nil
@@ -96,9 +96,9 @@ func (e *Executor) setRates(ctx context.Context, d *decision) error {
 	for _, id := range slices.Sorted(maps.Keys(d.rates)) {
 		err := e.kafka.SetThrottleRates(ctx, id, d.rates[id])
 		if !hopeless(err) { // else it surely had no effect
-			e.memory.brokers.rates[id] = observed.From(d.rates[id], err)
-			e.memory.written[id] = e.memory.brokers.rates[id]
-			e.memory.throttled[id] = e.memory.throttled[id] || !sameRates(d.rates[id], d.before(id))
+			e.history.brokers.rates[id] = observed.From(d.rates[id], err)
+			e.history.written[id] = e.history.brokers.rates[id]
+			e.history.throttled[id] = e.history.throttled[id] || !sameRates(d.rates[id], d.original(id))
 		}
 		if ctx.Err() != nil {
 			return ctx.Err()
@@ -112,9 +112,9 @@ func (e *Executor) setRates(ctx context.Context, d *decision) error {
 
 func (e *Executor) brokerNotThrottled(d *decision, id int32, err error) {
 	if !d.up(id) {
-		e.memory.unrestored[id]++
+		e.history.unrestored[id]++
 	}
-	e.memory.deny(d.now.at, err)
+	e.history.deny(d.now.at, err)
 	held := d.holdBack(func(s *step) bool { return slices.Contains(s.held, id) || slices.Contains(s.next, id) })
 	for of := range d.dirs[id] {
 		begins := func(p place) bool { return p.broker.ID == id && p.changed && p.arrived < 0 }
@@ -124,7 +124,7 @@ func (e *Executor) brokerNotThrottled(d *decision, id int32, err error) {
 		}
 	}
 	for _, of := range held {
-		e.memory.refuse(of, d.now.at, err)
+		e.history.refuse(of, d.now.at, err)
 	}
 }
 
@@ -157,12 +157,12 @@ func (e *Executor) assignDirs(ctx context.Context, d *decision) error {
 			}
 			switch {
 			case refused == nil && s.phase == placing:
-				delete(e.memory.refusals, of)
+				delete(e.history.refusals, of)
 			// The name of a future log would be too long (ReplicaManager.alterReplicaLogDirs). Kafka chooses
 			// the directory of such a new replica.
 			case refused == nil, s.phase != placing && errors.Is(refused, observed.ErrInvalidTopic):
 			case s.phase == placing || len(d.holdBack(func(other *step) bool { return other == s })) > 0:
-				e.memory.refuse(of, d.now.at, fmt.Errorf("choose log directory %s of broker %d: %w", path, id, refused))
+				e.history.refuse(of, d.now.at, fmt.Errorf("choose log directory %s of broker %d: %w", path, id, refused))
 			}
 		}
 	}
@@ -185,18 +185,18 @@ func (e *Executor) reassign(ctx context.Context, d *decision) error {
 				err = errNotAnswered
 			}
 			if err != nil {
-				e.memory.refuse(of, d.now.at, err)
+				e.history.refuse(of, d.now.at, err)
 				continue
 			}
-			delete(e.memory.refusals, of)
-			delete(e.memory.refusedCancels, of)
-			e.memory.sent[of] = sent{begun: d.now.at, at: d.now.at, replicas: replicas}
+			delete(e.history.refusals, of)
+			delete(e.history.refusedCancels, of)
+			e.history.sent[of] = sent{begun: d.now.at, at: d.now.at, replicas: replicas}
 			s := d.step(topic, id)
 			if d.reloads(s) {
-				e.memory.reloadedAt = d.now.at
+				e.history.reloadedAt = d.now.at
 			}
 			for _, broker := range s.adding {
-				e.memory.arrivals[replica{of, broker}] = arriving{bytes: s.Bytes}
+				e.history.arrivals[replica{of, broker}] = arriving{bytes: s.Bytes}
 			}
 		}
 	}
@@ -212,10 +212,10 @@ func (e *Executor) elect(ctx context.Context, d *decision) error {
 		return err
 	}
 	for _, of := range d.elect {
-		e.memory.elections[of]++
-		e.memory.deny(d.now.at, answers[of])
+		e.history.elections[of]++
+		e.history.deny(d.now.at, answers[of])
 		if coordinates(of.Topic) {
-			e.memory.reloadedAt = d.now.at
+			e.history.reloadedAt = d.now.at
 		}
 	}
 	return nil

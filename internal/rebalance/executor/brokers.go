@@ -53,7 +53,7 @@ func (d *decision) setBrokers() {
 		b.cordoned, b.cordonKnown = cluster.Cordoned(r.ID)
 		b.shown, _ = d.now.dirs[r.ID].Get()
 		for _, in := range b.shown {
-			b.dirs = append(b.dirs, d.memory.withCancelled(r.ID, in, d.now.dirsAt))
+			b.dirs = append(b.dirs, d.history.withCancelled(r.ID, in, d.now.dirsAt))
 		}
 		d.brokers[r.ID] = b
 	}

@@ -43,7 +43,7 @@ func (d *decision) tryCancel(s *step) bool {
 	if s.cancelled || !s.current.Reassigning() {
 		return false
 	}
-	if r, refused := d.memory.refusedCancels[s.key()]; refused {
+	if r, refused := d.history.refusedCancels[s.key()]; refused {
 		s.say(Refused, "Kafka did not cancel its reassignment: %v", r.err)
 		if d.now.at.Before(r.until) {
 			return false

@@ -34,7 +34,7 @@ func coordinates(topic string) bool {
 
 // mayReload counts one more coordinator that changes, if there may be one.
 func (d *decision) mayReload() bool {
-	if d.coordinators >= coordinatorMoves || d.now.at.Sub(d.memory.reloadedAt) < reload {
+	if d.coordinators >= coordinatorMoves || d.now.at.Sub(d.history.reloadedAt) < reload {
 		return false
 	}
 	d.coordinators++

@@ -39,12 +39,12 @@ func (w *stopwatch) tick(now time.Time, running bool) {
 func (d *decision) end() {
 	p := &d.progress
 	bound := restoreBound
-	if d.memory.denial.final {
+	if d.history.denial.final {
 		bound = insists
 	}
 	switch {
 	case d.atRest && d.now.allTopics:
-	case d.stepsEnded && d.memory.restoring.ran >= bound:
+	case d.stepsEnded && d.history.restoring.ran >= bound:
 		d.leaveThrottles()
 	default:
 		return
@@ -53,8 +53,8 @@ func (d *decision) end() {
 	p.State, p.Again, p.Throttle, p.Rate, p.Warnings = Done, 0, 0, 0, d.warnings
 	refused := slices.IndexFunc(p.Waits, func(w Wait) bool { return w.Reason == Refused })
 	switch {
-	case d.memory.denial.final:
-		p.State, p.Note = Failed, d.memory.denial.err.Error()
+	case d.history.denial.final:
+		p.State, p.Note = Failed, d.history.denial.err.Error()
 	case d.settings.Stop && p.Finished+p.Skipped < p.Partitions:
 		p.State = Stopped
 	case d.failures > 0 && refused >= 0:
@@ -82,10 +82,10 @@ func (d *decision) leaveThrottles() {
 // expected to.
 func (d *decision) warnOfBrokersDown() {
 	var brokers []int32
-	for _, id := range slices.Sorted(maps.Keys(d.memory.written)) {
-		rates, known := d.memory.written[id].Get()
+	for _, id := range slices.Sorted(maps.Keys(d.history.written)) {
+		rates, known := d.history.written[id].Get()
 		removed := d.proposal.Operation.Mode == placement.RemoveBrokers && slices.Contains(d.proposal.Operation.Brokers, id)
-		if !d.up(id) && !removed && d.memory.throttled[id] && (!known || !sameRates(rates, d.before(id))) {
+		if !d.up(id) && !removed && d.history.throttled[id] && (!known || !sameRates(rates, d.original(id))) {
 			brokers = append(brokers, id)
 		}
 	}
@@ -99,9 +99,9 @@ func (d *decision) warn(format string, args ...any) {
 }
 
 // unobservable is the end of a run whose user may no longer read the cluster.
-func (m *memory) unobservable() Progress {
-	p := m.progress
-	p.State, p.Again, p.Note, p.Waits, p.TopicWaits = Failed, 0, m.denial.err.Error(), nil, nil
+func (h *history) unobservable() Progress {
+	p := h.progress
+	p.State, p.Again, p.Note, p.Waits, p.TopicWaits = Failed, 0, h.denial.err.Error(), nil, nil
 	p.Warnings = []string{"reassignments may still be in flight, and throttles may be left; when they have ended, " + removeThrottles}
 	return p
 }

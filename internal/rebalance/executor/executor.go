@@ -27,41 +27,41 @@ type Executor struct {
 	kafka    Kafka
 	proposal *proposal.Proposal
 	clock    clock.PassiveClock
-	memory   memory
+	history  history
 }
 
 // New returns an Executor of a proposal, which must not change any more.
 func New(kafka Kafka, p *proposal.Proposal, clock clock.PassiveClock) *Executor {
-	return &Executor{kafka: kafka, proposal: p, clock: clock, memory: newMemory(p)}
+	return &Executor{kafka: kafka, proposal: p, clock: clock, history: newHistory(p)}
 }
 
 // Turn observes the cluster, continues the run, and reports its progress. Call it again after Progress.Again,
 // as long as the run is Running. After an error call it again with a backoff.
 func (e *Executor) Turn(ctx context.Context, s Settings) (Progress, error) {
-	s.Stop = s.Stop || e.memory.denial.final
+	s.Stop = s.Stop || e.history.denial.final
 	now, err := e.observe(ctx, s)
 	if err != nil {
-		if e.memory.deny(e.clock.Now(), err); hopeless(err) && e.memory.denial.final {
-			return e.memory.unobservable(), nil
+		if e.history.deny(e.clock.Now(), err); hopeless(err) && e.history.denial.final {
+			return e.history.unobservable(), nil
 		}
 		return Progress{}, fmt.Errorf("rebalance: %w", err)
 	}
-	e.memory.observe(now, s)
-	d := decide(e.proposal, now, s, &e.memory)
+	e.history.observe(now, s)
+	d := decide(e.proposal, now, s, &e.history)
 	err = e.apply(ctx, d)
-	e.memory.remember(d)
+	e.history.remember(d)
 	if err != nil {
-		e.memory.deny(now.at, err)
+		e.history.deny(now.at, err)
 		return Progress{}, fmt.Errorf("rebalance: %w", err)
 	}
 	return d.progress, nil
 }
 
-// decide is pure: the same proposal, observations, settings and memory yield the same
+// decide is pure: the same proposal, observations, settings and history yield the same
 // decision.
-func decide(p *proposal.Proposal, now *observation, s Settings, m *memory) *decision {
+func decide(p *proposal.Proposal, now *observation, s Settings, h *history) *decision {
 	d := &decision{
-		proposal: p, now: now, settings: s, memory: m, listBytes: map[string]int{},
+		proposal: p, now: now, settings: s, history: h, listBytes: map[string]int{},
 		actions: actions{
 			throttle: map[string]observed.ThrottledReplicas{}, unthrottle: map[string]observed.ThrottledReplicas{},
 			rates: map[int32]observed.ThrottleRates{}, dirs: map[int32]map[observed.TopicPartition]string{}, reassign: map[string]map[int32][]int32{},
@@ -82,7 +82,7 @@ func decide(p *proposal.Proposal, now *observation, s Settings, m *memory) *deci
 		d.electLeaders()
 		d.restoreOrder()
 		d.movePlaces()
-	case m.stopping.ran < stopBound:
+	case h.stopping.ran < stopBound:
 		d.stop()
 		d.restoreOrder()
 		d.movePlaces()
@@ -101,7 +101,7 @@ type decision struct {
 	proposal *proposal.Proposal
 	now      *observation
 	settings Settings
-	memory   *memory
+	history  *history
 
 	steps   []step
 	brokers map[int32]*broker

@@ -45,7 +45,7 @@ func (d *dir) tooFull(rate int64) bool {
 // addArrivals counts replicas that have arrived since the brokers were asked for their
 // disks: the space that they take does not show yet.
 func (d *decision) addArrivals() {
-	for key, a := range d.memory.arrivals {
+	for key, a := range d.history.arrivals {
 		s, b := d.step(key.of.Topic, key.of.Partition), d.brokers[key.broker]
 		if b == nil || s.phase == copying {
 			continue
@@ -130,9 +130,9 @@ type freed struct {
 
 // withCancelled adds to an observation of a log directory what it does not show of cancelled
 // copies: the bytes that will be deleted, and those that have come since.
-func (m *memory) withCancelled(broker int32, in observed.LogDir, at time.Time) dir {
+func (h *history) withCancelled(broker int32, in observed.LogDir, at time.Time) dir {
 	d := dir{LogDir: in}
-	for _, f := range m.freed {
+	for _, f := range h.freed {
 		if f.broker != broker || f.path != in.Path {
 			continue
 		}

@@ -181,7 +181,7 @@ func (d *decision) repeatDirs() {
 		s := &d.steps[i]
 		for _, c := range s.copies {
 			path := s.LogDirs[c.broker.ID]
-			if path == "" || c.broker.Fenced || c.broker.unread != nil || c.dir == nil || c.dir.Path != path || d.memory.begunAfter(s.key(), d.now.dirsAt) {
+			if path == "" || c.broker.Fenced || c.broker.unread != nil || c.dir == nil || c.dir.Path != path || d.history.begunAfter(s.key(), d.now.dirsAt) {
 				continue
 			}
 			if _, at := c.broker.held(s.key(), false); at < 0 {

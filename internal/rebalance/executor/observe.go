@@ -44,7 +44,7 @@ type brokerObservations struct {
 // observe reads everything that a turn needs. The number of calls does not depend on the number of
 // partitions.
 func (e *Executor) observe(ctx context.Context, s Settings) (*observation, error) {
-	v := &observation{at: e.clock.Now(), brokerObservations: e.memory.brokers, allTopics: e.memory.allTopics, lag: e.memory.lag}
+	v := &observation{at: e.clock.Now(), brokerObservations: e.history.brokers, allTopics: e.history.allTopics, lag: e.history.lag}
 	var err error
 	if v.registration, err = e.kafka.DescribeCluster(ctx); err != nil {
 		return nil, err
@@ -55,18 +55,18 @@ func (e *Executor) observe(ctx context.Context, s Settings) (*observation, error
 	if v.partitions, err = e.kafka.Partitions(ctx); err != nil {
 		return nil, err
 	}
-	topics := e.memory.topicsToAsk()
+	topics := e.history.topicsToAsk()
 	if len(topics) > 0 {
 		if v.lists, err = e.kafka.ThrottledReplicas(ctx, topics); err != nil {
 			return nil, err
 		}
 	}
-	v.others = v.findThrottledByOthers(e.memory.ownership)
-	if s.Stop || v.outdated(e.memory.askAfter) {
+	v.others = v.findThrottledByOthers(e.history.ownership)
+	if s.Stop || v.outdated(e.history.askAfter) {
 		now := e.askBrokers(ctx, v)
 		now.logs = e.askLogs(ctx, v, &now)
 		v.brokerObservations = now
-		if e.memory.copying && s.Throttle <= 0 && !s.Stop {
+		if e.history.copying && s.Throttle <= 0 && !s.Stop {
 			v.lag = e.askLag(ctx, v)
 		}
 	}
@@ -112,7 +112,7 @@ func (e *Executor) askBrokers(ctx context.Context, v *observation) brokerObserva
 // missing.
 func (e *Executor) askLag(ctx context.Context, v *observation) *lag {
 	out := &lag{at: v.at, chosen: v.at}
-	if old := e.memory.lag; old != nil && v.at.Sub(old.chosen) < resample {
+	if old := e.history.lag; old != nil && v.at.Sub(old.chosen) < resample {
 		out.pairs, out.chosen = old.pairs, old.chosen
 	} else {
 		out.pairs = choosePairs(v.partitions, v.dirs)

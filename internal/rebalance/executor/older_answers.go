@@ -30,7 +30,7 @@ func distance(s *proposal.Step, replicas []int32) int {
 // newest returns what an earlier answer showed of a partition at rest if that was further on, unless a
 // broker has since shown that it no longer has its replica.
 func (d *decision) newest(s *step) *observed.Partition {
-	r := d.memory.reached[s.key()]
+	r := d.history.reached[s.key()]
 	if r == nil || !mixed(s.Step, s.current.Replicas) || distance(s.Step, s.current.Replicas) <= distance(s.Step, r.Replicas) {
 		return s.current
 	}
@@ -55,7 +55,7 @@ func (d *decision) lacksLog(s *step, id int32) bool {
 // mayBeFurther reports whether a partition may have replicas of its step that it is not shown with. Then only
 // the step's final list is safe to send: it deletes none of them.
 func (d *decision) mayBeFurther(s *step) bool {
-	if sent, known := d.memory.sent[s.key()]; known {
+	if sent, known := d.history.sent[s.key()]; known {
 		return len(brokerids.Without(sent.replicas, s.current.Replicas)) > 0
 	}
 	return slices.ContainsFunc(brokerids.Without(s.To, s.current.Replicas), func(id int32) bool { return d.up(id) && !d.lacksLog(s, id) })
@@ -67,13 +67,13 @@ func (s *step) advanced() bool {
 	return distance(s.Step, s.current.Replicas) < distance(s.Step, s.From) && containsAll(s.current.InSync, brokerids.Without(s.current.Replicas, s.From))
 }
 
-func (m *memory) rememberReached(d *decision) {
+func (h *history) rememberReached(d *decision) {
 	for i := range d.steps {
 		s := &d.steps[i]
-		r := m.reached[s.key()]
+		r := h.reached[s.key()]
 		switch {
 		case s.phase == skipped || s.reason == OtherReassignment:
-			delete(m.reached, s.key())
+			delete(h.reached, s.key())
 		case s.phase == copying || s.reason == NotShown || r != nil && s.current == &r.Partition:
 		case r != nil && slices.Equal(r.Replicas, s.current.Replicas):
 			r.Leader, r.InSync = s.current.Leader, append(r.InSync[:0], s.current.InSync...)
@@ -81,9 +81,9 @@ func (m *memory) rememberReached(d *decision) {
 			r = &reached{Partition: *s.current, at: d.now.at}
 			// The lists of an answer share their memory.
 			r.Replicas, r.InSync = slices.Clone(r.Replicas), slices.Clone(r.InSync)
-			m.reached[s.key()] = r
+			h.reached[s.key()] = r
 		default:
-			delete(m.reached, s.key())
+			delete(h.reached, s.key())
 		}
 	}
 }

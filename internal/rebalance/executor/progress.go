@@ -30,7 +30,7 @@ func (d *decision) report() {
 	}
 	p.OutOfDate = isOutOfDate(p.Skipped, p.Partitions)
 	p.Waits, p.TopicWaits = d.waits(), d.topicWaits()
-	p.Rate = d.memory.measure(d.now.dirsAt, p.Copied)
+	p.Rate = d.history.measure(d.now.dirsAt, p.Copied)
 	p.Left = d.left()
 	d.atRest = d.stepsEnded && len(d.unrestored) == 0 && d.none()
 	p.Again = d.again()
@@ -161,11 +161,11 @@ func (d *decision) pace() time.Duration {
 const measured = time.Minute
 
 // measure is the rate at which bytes have been copied.
-func (m *memory) measure(at time.Time, copied int64) int64 {
-	if len(m.samples) == 0 || !at.After(m.samples[0].at) {
+func (h *history) measure(at time.Time, copied int64) int64 {
+	if len(h.samples) == 0 || !at.After(h.samples[0].at) {
 		return 0
 	}
-	return max(0, int64(float64(copied-m.samples[0].copied)/at.Sub(m.samples[0].at).Seconds()))
+	return max(0, int64(float64(copied-h.samples[0].copied)/at.Sub(h.samples[0].at).Seconds()))
 }
 
 // outOfDatePercent of the partitions have changed since the proposal when it is made again.

@@ -45,22 +45,22 @@ func (r refusal) repeated(at time.Time, err error) refusal {
 }
 
 // refuse records that Kafka refused to change a partition, or the options of a topic.
-func (m *memory) refuse(of observed.TopicPartition, at time.Time, err error) {
-	m.refusals[of] = m.refusals[of].repeated(at, err)
+func (h *history) refuse(of observed.TopicPartition, at time.Time, err error) {
+	h.refusals[of] = h.refusals[of].repeated(at, err)
 	if of.Partition != wholeTopic && errors.Is(err, observed.ErrAuthorization) {
-		m.deny(at, err) // replicas are moved with permissions on the cluster
+		h.deny(at, err) // replicas are moved with permissions on the cluster
 	}
 }
 
 // deny records an error of the whole run. One that retrying cannot fix ends the run, once it is final.
-func (m *memory) deny(at time.Time, err error) {
-	if !hopeless(err) || m.denial.final {
+func (h *history) deny(at time.Time, err error) {
+	if !hopeless(err) || h.denial.final {
 		return
 	}
-	if at.Sub(m.deniedAt) > forgotten {
-		m.denial = refusal{}
+	if at.Sub(h.deniedAt) > forgotten {
+		h.denial = refusal{}
 	}
-	m.denial, m.deniedAt = m.denial.repeated(at, err), at
+	h.denial, h.deniedAt = h.denial.repeated(at, err), at
 }
 
 func topicKey(topic string) observed.TopicPartition {
@@ -70,7 +70,7 @@ func topicKey(topic string) observed.TopicPartition {
 // heldBack reports whether a step has to wait, or is given up, because of a refusal. While it is tried
 // again, the step keeps the reason.
 func (d *decision) heldBack(s *step, key observed.TopicPartition) bool {
-	r, refused := d.memory.refusals[key]
+	r, refused := d.history.refusals[key]
 	switch {
 	case !refused:
 		return false
@@ -88,5 +88,5 @@ func (d *decision) heldBack(s *step, key observed.TopicPartition) bool {
 
 // backsOff reports whether it is too early to ask again for what Kafka refused.
 func (d *decision) backsOff(key observed.TopicPartition) bool {
-	return d.now.at.Before(d.memory.refusals[key].until)
+	return d.now.at.Before(d.history.refusals[key].until)
 }

@@ -17,7 +17,7 @@ import (
 // Kafka would refuse it; then all leave at once. So they do if the partition may be further on.
 func (d *decision) next(s *step) (list, adding []int32) {
 	missing, leaving := brokerids.Without(s.To, s.held), brokerids.Without(s.held, s.To)
-	_, refused := d.memory.refusals[s.key()]
+	_, refused := d.history.refusals[s.key()]
 	if len(missing) <= 1 || refused || d.mayBeFurther(s) {
 		return s.To, missing
 	}

@@ -75,7 +75,7 @@ func (d *decision) findStalls() {
 // follow takes a new reading of a copy, if this turn has one.
 func (d *decision) follow(s *step, broker int32, known bool, lag, end int64) Gain {
 	key := replica{s.key(), broker}
-	g, followed := d.memory.gains[key]
+	g, followed := d.history.gains[key]
 	if !followed {
 		g = NewGain(d.now.at)
 	}

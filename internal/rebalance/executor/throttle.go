@@ -30,11 +30,11 @@ func (d *decision) setRate() {
 		d.rate = max(d.settings.Throttle, leastRate)
 		return
 	}
-	d.rate, d.slowedBy = max(min(cmp.Or(d.memory.rate, d.rateInForce(), startRate), MaxRate), leastRate), d.memory.slowedBy
-	if d.now.lag == nil || d.memory.lag == nil || d.now.lag == d.memory.lag {
+	d.rate, d.slowedBy = max(min(cmp.Or(d.history.rate, d.rateInForce(), startRate), MaxRate), leastRate), d.history.slowedBy
+	if d.now.lag == nil || d.history.lag == nil || d.now.lag == d.history.lag {
 		return
 	}
-	switch pressure, p := d.now.lag.judge(d.memory.lag, d.now); {
+	switch pressure, p := d.now.lag.judge(d.history.lag, d.now); {
 	case pressure == suffering:
 		d.rate = max(d.rate/2, leastRate)
 		d.slowedBy = fmt.Sprintf("the replica of %s-%d on broker %d falls behind broker %d", p.of.Topic, p.of.Partition, p.follower, p.leader)
@@ -62,8 +62,8 @@ func (d *decision) rateInForce() int64 {
 	least := int64(0)
 	for _, id := range d.now.asked {
 		rates, _ := d.now.rates[id].Get()
-		before, _ := d.memory.before[id].Get()
-		if rates.Follower != nil && !equal(rates.Follower, before.Follower) && (least == 0 || *rates.Follower < least) {
+		original, _ := d.history.original[id].Get()
+		if rates.Follower != nil && !equal(rates.Follower, original.Follower) && (least == 0 || *rates.Follower < least) {
 			least = *rates.Follower
 		}
 	}
@@ -91,20 +91,20 @@ func (d *decision) setRates() {
 		// the controllers' addresses that cannot be changed, and without throttled
 		// replicas it does no harm: the run does not wait for a broker that was removed.
 		case !across[id] && !within[id] && d.restorable(id):
-			d.rates[id] = d.before(id)
+			d.rates[id] = d.original(id)
 		}
 	}
 }
 
 // wroteOther reports whether the run may have set other rates last, whatever the broker shows so far.
 func (d *decision) wroteOther(id int32, want observed.ThrottleRates) bool {
-	written, tried := d.memory.written[id]
+	written, tried := d.history.written[id]
 	rates, known := written.Get()
 	return tried && (!known || !sameRates(rates, want))
 }
 
 func (d *decision) ratesOf(b *broker, present observed.ThrottleRates, across, within bool) observed.ThrottleRates {
-	want := d.before(b.ID)
+	want := d.original(b.ID)
 	if across {
 		want.Leader = d.rateOf(b, &b.out, present.Leader, want.Leader)
 		want.Follower = d.rateOf(b, &b.in, present.Follower, want.Follower)
@@ -116,15 +116,15 @@ func (d *decision) ratesOf(b *broker, present observed.ThrottleRates, across, wi
 }
 
 // rateOf is the rate of this run for one direction of a broker; nil for none.
-func (d *decision) rateOf(b *broker, f *flow, present, before *int64) *int64 {
+func (d *decision) rateOf(b *broker, f *flow, present, original *int64) *int64 {
 	rate := f.withWritten(d.rate)
 	switch {
 	case f.paused: // a full disk would take all its replicas out of sync
 		rate = pausedRate
-	case f.yields && before == nil:
+	case f.yields && original == nil:
 		return nil
 	case f.yields:
-		rate = max(rate, *before)
+		rate = max(rate, *original)
 	case present == nil:
 	case d.settings.Stop:
 		return present
@@ -169,52 +169,61 @@ const maxRestores = 3
 // restorable reports whether the throttle of a broker that is down can be restored, as far as
 // is known.
 func (d *decision) restorable(id int32) bool {
-	return d.memory.before[id].Known() && d.memory.unrestored[id] < maxRestores
+	return d.history.original[id].Known() && d.history.unrestored[id] < maxRestores
 }
 
-// before are the rates that a broker goes back to.
-func (d *decision) before(id int32) observed.ThrottleRates {
-	rates, _ := d.memory.before[id].Get()
+// original returns the rates that a broker had before this run, and goes back to.
+func (d *decision) original(id int32) observed.ThrottleRates {
+	rates, _ := d.history.original[id].Get()
 	return rates
 }
 
-// observeRates completes what was set before this run: a broker that did not answer when the proposal was
-// made tells it once it does. That is not stored, so a process that continues the run has to find out whether one
-// before it has changed the rates. It has if it has listed replicas on the broker. It probably has if both
-// directions are set, as a run does it, and the run is under way or has this very rate.
-func (m *memory) observeRates(v *observation, s Settings) {
-	if !m.observed {
-		m.observed, m.continues = true, m.underWay(v)
+// observeRates completes the original rates: a broker that did not answer when the proposal was made tells them
+// once it does. That is not stored, so what the broker shows may be the throttle of this very run, set by a
+// process before this one. Taken for the original, it would stay after the run; a user's rates that are taken
+// for the run's would be removed. The rates between brokers count as the run's in these cases:
+//
+//   - The run has listed replicas on the broker. Then it has set the rates, too.
+//   - Both directions are set, as a run does it, and the run was under way before this process.
+//   - Both directions are set, and one has the rate that this run begins with.
+//
+// The last two are only likely.
+func (h *history) observeRates(v *observation, s Settings) {
+	if !h.observed {
+		h.observed, h.continues = true, h.underWay(v)
 	}
 	rate := cmp.Or(s.Throttle, startRate)
 	for id, rates := range v.rates {
 		present, known := rates.Get()
-		if !known || m.before[id].Known() {
+		if !known || h.original[id].Known() {
 			continue
 		}
-		both := present.Leader != nil && present.Follower != nil
-		if m.throttles(v, id) || both && (m.continues || *present.Leader == rate || *present.Follower == rate) {
+		bothSet := present.Leader != nil && present.Follower != nil
+		listsReplicas := h.throttles(v, id)
+		setWhileUnderWay := bothSet && h.continues
+		hasRateOfRun := bothSet && (*present.Leader == rate || *present.Follower == rate)
+		if listsReplicas || setWhileUnderWay || hasRateOfRun {
 			present.Leader, present.Follower = nil, nil
 		}
-		m.before[id] = observed.Known(present)
+		h.original[id] = observed.Known(present)
 	}
 }
 
 // underWay reports whether a partition is no longer as it was in the proposal.
-func (m *memory) underWay(v *observation) bool {
+func (h *history) underWay(v *observation) bool {
 	return slices.ContainsFunc(v.partitions, func(p observed.Partition) bool {
-		s := m.ownership.steps[p.Key()]
+		s := h.ownership.steps[p.Key()]
 		return s != nil && !slices.Equal(p.Replicas, s.From)
 	})
 }
 
 // throttles reports whether the run has listed a replica on a broker.
-func (m *memory) throttles(v *observation, broker int32) bool {
+func (h *history) throttles(v *observation, broker int32) bool {
 	for topic, list := range v.lists {
 		lists, _ := list.Get()
 		for _, side := range []side{leaders, followers} {
 			for _, entry := range side.of(lists) {
-				if _, id, _ := parseEntry(entry); id == broker && m.ownership.owns(listed{topic, side, entry}) {
+				if _, id, _ := parseEntry(entry); id == broker && h.ownership.owns(listed{topic, side, entry}) {
 					return true
 				}
 			}

@@ -100,7 +100,7 @@ func (d *decision) setLists() {
 			}
 		}
 	}
-	maps.Copy(shown, d.memory.listed)
+	maps.Copy(shown, d.history.listed)
 	d.unlist(shown, wanted)
 }
 
@@ -111,7 +111,7 @@ func (d *decision) lacks(s *step, l listed, shown map[listed]bool) bool {
 	case shown[listed{l.topic, l.side, all}]:
 		return false
 	case shown[l]:
-		return s.started && d.memory.ownership.owns(l)
+		return s.started && d.history.ownership.owns(l)
 	}
 	return s.started || !d.backsOff(topicKey(l.topic))
 }
@@ -136,14 +136,14 @@ func (d *decision) shownEntries() map[listed]bool {
 func (d *decision) unlist(present, wanted map[listed]bool) {
 	for l := range present {
 		// The lists of a deleted topic have gone with it.
-		if d.now.lists[l.topic].Known() && !wanted[l] && d.memory.ownership.owns(l) && !d.othersMove(l) {
+		if d.now.lists[l.topic].Known() && !wanted[l] && d.history.ownership.owns(l) && !d.othersMove(l) {
 			l.addTo(d.unthrottle)
 		}
 	}
 	for _, topic := range slices.Sorted(maps.Keys(d.unthrottle)) {
 		slices.Sort(d.unthrottle[topic].Leaders)
 		slices.Sort(d.unthrottle[topic].Followers)
-		r, refused := d.memory.refusedRemovals[topic]
+		r, refused := d.history.refusedRemovals[topic]
 		if refused {
 			d.unrestored = append(d.unrestored, Wait{Reason: Refused, Message: fmt.Sprintf("the throttled replicas of topic %s cannot be removed: %v", topic, r.err)})
 		}
@@ -168,5 +168,5 @@ func (l listed) addTo(topics map[string]observed.ThrottledReplicas) {
 func (d *decision) othersMove(l listed) bool {
 	id, _, _ := parseEntry(l.entry)
 	p, s := observed.FindPartition(d.now.partitions, observed.TopicPartition{Topic: l.topic, Partition: id}), d.step(l.topic, id)
-	return p != nil && p.Reassigning() && !d.memory.listed[l] && (s == nil || !ours(s.Step, p))
+	return p != nil && p.Reassigning() && !d.history.listed[l] && (s == nil || !ours(s.Step, p))
 }

@@ -118,7 +118,7 @@ func (s *step) say(reason Reason, format string, args ...any) {
 // unsure reports whether what is shown of a partition may still be out of date.
 func (d *decision) unsure(s *step) bool {
 	d.maybeStale = append(d.maybeStale, s.key())
-	since, known := d.memory.maybeStale[s.key()]
+	since, known := d.history.maybeStale[s.key()]
 	return !known || d.now.at.Sub(since) < settle
 }
 
@@ -152,7 +152,7 @@ const noLeader = "the partition has no leader to copy from; start a broker that 
 func (d *decision) classifyAtRest(s *step) {
 	replicas := s.current.Replicas
 	s.held = replicas
-	sent, known := d.memory.sent[s.key()]
+	sent, known := d.history.sent[s.key()]
 	if known && d.awaited(s, sent) {
 		s.phase, s.adding = copying, brokerids.Without(sent.replicas, replicas)
 		if d.now.at.Sub(sent.at) > 2*latest {
@@ -193,7 +193,7 @@ func (d *decision) classifyMoved(s *step) {
 	// Where the preferred leader is down or out of sync, Kafka elects it when it is back
 	// (auto.leader.rebalance.enable).
 	case s.current.Leader >= 0 && s.current.Leader != preferred && d.up(preferred) && slices.Contains(s.current.InSync, preferred) &&
-		d.memory.elections[s.key()] < maxElections:
+		d.history.elections[s.key()] < maxElections:
 		s.phase = electing
 	default:
 		s.phase = finished

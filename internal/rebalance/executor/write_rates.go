@@ -44,20 +44,20 @@ func (m meter) after(now meter) meter {
 }
 
 // observeWrites takes the readings of an observation.
-func (m *memory) observeWrites(v *observation) {
+func (h *history) observeWrites(v *observation) {
 	meters := make(map[replica]meter, len(v.logs.ends))
 	for r, end := range v.logs.ends {
 		dirs, _ := v.dirs[r.broker].Get()
 		if log, at := observed.FindReplica(dirs, r.of, false); at >= 0 {
-			meters[r] = m.meters[r].after(meter{at: v.dirsAt, start: v.logs.starts[r], end: end, bytes: log.Bytes})
+			meters[r] = h.meters[r].after(meter{at: v.dirsAt, start: v.logs.starts[r], end: end, bytes: log.Bytes})
 		}
 	}
-	m.meters = meters
+	h.meters = meters
 }
 
 // written is what producers write to a partition in bytes a second, as a broker's log shows it.
 func (d *decision) written(p *observed.Partition, broker int32) float64 {
-	return d.memory.meters[replica{p.Key(), broker}].rate
+	return d.history.meters[replica{p.Key(), broker}].rate
 }
 
 // addWritten counts what producers write to partitions in flight. Their followers are never

@@ -50,27 +50,38 @@ func retained(t *apiv1.KafkaTopic) bool {
 	return policy != "" && !strings.EqualFold(policy, apiv1.DeletionPolicyDelete)
 }
 
-// everManaged reports whether this resource may have managed the topic. The topic is
-// deleted only if that is proven, too: see ProvesOwnership. A finalizer means nothing where
-// somebody else put it on, as a manifest does that was taken from a cluster: the topic of
-// that name may be older than the resource. Our own is put on right before the topic is
-// created, or once a topic that was there is taken over, and the status is written after
-// that. It means nothing where a resource gave its topic up later: what it claims since
-// may be another's.
+// everManaged reports whether this resource may have managed the topic. If not, the topic is kept. If so, it
+// is still deleted only if that is proven: see ProvesOwnership.
 func everManaged(s ActionInput) bool {
-	return !s.Moved && (s.Topic.Status.TopicName != "" || OwnsFinalizer(s.Topic)) && !gaveUp(s.Topic) ||
-		slices.ContainsFunc(s.Claims, func(c Claim) bool { return c.Recorded && c.Resource == keyOf(s.Topic) })
+	recorded := slices.ContainsFunc(s.Claims, func(c Claim) bool { return c.Recorded && c.Resource == keyOf(s.Topic) })
+	switch {
+	case recorded:
+		// This process has seen it manage the topic, whatever reached the status.
+		return true
+	case s.Moved:
+		// Its status and its finalizer are from another Kafka cluster.
+		return false
+	case gaveUp(s.Topic):
+		// The name that it claims since then may be that of another resource's topic.
+		return false
+	case s.Topic.Status.TopicName != "":
+		return true
+	default:
+		// Sluice adds its finalizer right before it creates a topic, or once it has taken one over, and writes
+		// the status after that. One that somebody else added means nothing: a manifest that was exported
+		// from a cluster has it, and the topic may be older than the resource.
+		return OwnsFinalizer(s.Topic)
+	}
 }
 
-// gaveUp reports whether the status of a resource says that it manages no topic: another
-// has it, it was paused before it had one, or it was given another name while it was
-// unmanaged.
+// gaveUp reports whether the status of a resource says that it manages no topic.
 func gaveUp(t *apiv1.KafkaTopic) bool {
-	name := t.Status.TopicName
+	hasNoTopic := t.Status.TopicName == ""
 	return slices.ContainsFunc(t.Status.Conditions, func(c apiv1.Condition) bool {
-		return c.Type == apiv1.ConditionUnmanaged && name != t.EffectiveName() ||
-			name == "" && (c.Type == apiv1.ConditionReconciliationPaused ||
-				c.Type == apiv1.ConditionReady && c.Reason == apiv1.ReasonResourceConflict)
+		renamedWhileUnmanaged := c.Type == apiv1.ConditionUnmanaged && t.Status.TopicName != t.EffectiveName()
+		pausedFromTheStart := hasNoTopic && c.Type == apiv1.ConditionReconciliationPaused
+		lostToAnother := hasNoTopic && c.Type == apiv1.ConditionReady && c.Reason == apiv1.ReasonResourceConflict
+		return renamedWhileUnmanaged || pausedFromTheStart || lostToAnother
 	})
 }
 

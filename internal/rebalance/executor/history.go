@@ -12,8 +12,8 @@ import (
 
 var errDown = errors.New("the broker is down")
 
-// memory is what an Executor keeps from turn to turn. All of it can be lost.
-type memory struct {
+// history is what an Executor has observed and written in earlier turns. All of it can be lost.
+type history struct {
 	// sent are the reassignments that Kafka took, until brokers show them.
 	sent map[observed.TopicPartition]sent
 	// reached is how far partitions have come.
@@ -51,8 +51,8 @@ type memory struct {
 	throttled map[int32]bool
 	// askAfter is how long it is enough to know what brokers said.
 	askAfter time.Duration
-	// before are the throttles that were set before this run.
-	before map[int32]observed.Value[observed.ThrottleRates]
+	// original are the throttles that were set before this run.
+	original map[int32]observed.Value[observed.ThrottleRates]
 	// continues reports that the run was under way when it was first observed.
 	observed, continues bool
 	// unrestored counts how often the throttle of a broker that is down could not be
@@ -101,7 +101,7 @@ type sample struct {
 	copied int64
 }
 
-func newMemory(p *proposal.Proposal) memory {
+func newHistory(p *proposal.Proposal) history {
 	topics, brokers := map[string]bool{}, map[int32]bool{}
 	for i := range p.Steps {
 		s := &p.Steps[i]
@@ -122,15 +122,15 @@ func newMemory(p *proposal.Proposal) memory {
 			brokers[id] = true
 		}
 	}
-	before := map[int32]observed.Value[observed.ThrottleRates]{}
+	original := map[int32]observed.Value[observed.ThrottleRates]{}
 	for id := range brokers {
-		before[id] = observed.Known(p.Throttles.Rates[id])
+		original[id] = observed.Known(p.Throttles.Rates[id])
 	}
 	for _, id := range p.Unread() {
-		before[id] = observed.Unknown[observed.ThrottleRates](errDown)
+		original[id] = observed.Unknown[observed.ThrottleRates](errDown)
 	}
-	return memory{
-		before:     before,
+	return history{
+		original:   original,
 		unrestored: map[int32]int{}, ownership: ownership, reached: map[observed.TopicPartition]*reached{},
 		listed: map[listed]bool{}, written: map[int32]observed.Value[observed.ThrottleRates]{}, throttled: map[int32]bool{},
 		refusedCancels: map[observed.TopicPartition]refusal{}, refusedRemovals: map[string]refusal{},
@@ -141,134 +141,134 @@ func newMemory(p *proposal.Proposal) memory {
 	}
 }
 
-func (m *memory) topicsToAsk() []string {
-	if m.allTopics {
-		return m.every
+func (h *history) topicsToAsk() []string {
+	if h.allTopics {
+		return h.every
 	}
-	return slices.Sorted(maps.Keys(m.topics))
+	return slices.Sorted(maps.Keys(h.topics))
 }
 
 // begunAfter reports whether the reassignment of a partition began after a time.
-func (m *memory) begunAfter(of observed.TopicPartition, at time.Time) bool {
-	sent, known := m.sent[of]
+func (h *history) begunAfter(of observed.TopicPartition, at time.Time) bool {
+	sent, known := h.sent[of]
 	return known && sent.begun.After(at)
 }
 
 // observe remembers what an observation showed.
-func (m *memory) observe(v *observation, s Settings) {
-	m.stopping.tick(v.at, s.Stop)
+func (h *history) observe(v *observation, s Settings) {
+	h.stopping.tick(v.at, s.Stop)
 	if v.dirsAt.Equal(v.at) {
-		m.observeWrites(v)
-		m.observeDenials(v)
+		h.observeWrites(v)
+		h.observeDenials(v)
 	}
-	m.brokers = v.brokerObservations
+	h.brokers = v.brokerObservations
 	if v.allTopics {
-		m.topics = map[string]bool{}
+		h.topics = map[string]bool{}
 	}
 	for topic, list := range v.lists {
 		replicas, known := list.Get()
 		if !known || len(replicas.Leaders)+len(replicas.Followers) > 0 {
-			m.topics[topic] = true
+			h.topics[topic] = true
 		} else {
-			delete(m.topics, topic)
+			delete(h.topics, topic)
 		}
 	}
-	for l := range m.listed {
-		m.topics[l.topic] = true
+	for l := range h.listed {
+		h.topics[l.topic] = true
 	}
-	m.observeRates(v, s)
+	h.observeRates(v, s)
 }
 
 // observeDenials counts what the user may not read like what the user may not change.
-func (m *memory) observeDenials(v *observation) {
+func (h *history) observeDenials(v *observation) {
 	for _, id := range v.asked {
-		m.deny(v.at, v.rates[id].Err())
-		m.deny(v.at, v.dirs[id].Err())
+		h.deny(v.at, v.rates[id].Err())
+		h.deny(v.at, v.dirs[id].Err())
 	}
 	for topic, list := range v.lists {
 		if hopeless(list.Err()) {
-			m.refuse(topicKey(topic), v.at, list.Err())
+			h.refuse(topicKey(topic), v.at, list.Err())
 		}
 	}
 }
 
 // list notes that entries were added to the lists of a topic, or removed.
-func (m *memory) list(topic string, lists observed.ThrottledReplicas, added bool) {
-	m.topics[topic] = true
+func (h *history) list(topic string, lists observed.ThrottledReplicas, added bool) {
+	h.topics[topic] = true
 	for _, side := range []side{leaders, followers} {
 		for _, entry := range side.of(lists) {
-			if l := (listed{topic, side, entry}); added && m.ownership.owns(l) {
-				m.listed[l] = true
+			if l := (listed{topic, side, entry}); added && h.ownership.owns(l) {
+				h.listed[l] = true
 			} else {
-				delete(m.listed, l)
+				delete(h.listed, l)
 			}
 		}
 	}
 }
 
 // remember keeps the parts of an applied decision that the next turn needs.
-func (m *memory) remember(d *decision) {
+func (h *history) remember(d *decision) {
 	maybeStale := make(map[observed.TopicPartition]time.Time, len(d.maybeStale))
 	for _, key := range d.maybeStale {
-		since, known := m.maybeStale[key]
+		since, known := h.maybeStale[key]
 		if !known {
 			since = d.now.at
 		}
 		maybeStale[key] = since
 	}
-	m.maybeStale = maybeStale
-	m.freed = slices.DeleteFunc(append(m.freed, d.freed...), func(f freed) bool { return !d.now.dirsAt.Before(f.at.Add(deletion)) })
-	m.rememberSent(d)
-	m.rememberArrivals(d)
-	m.rememberReached(d)
-	m.rememberCopied(d)
-	m.restoring.tick(d.now.at, d.stepsEnded && d.progress.State == Running)
-	m.progress, m.gains, m.slowedBy = d.progress, d.gains, d.slowedBy
-	m.allTopics, m.copying, m.askAfter = d.atRest, d.progress.InFlight > 0, d.askAfter()
-	m.rate, m.lag = min(d.rate, MaxRate), d.now.lag
+	h.maybeStale = maybeStale
+	h.freed = slices.DeleteFunc(append(h.freed, d.freed...), func(f freed) bool { return !d.now.dirsAt.Before(f.at.Add(deletion)) })
+	h.rememberSent(d)
+	h.rememberArrivals(d)
+	h.rememberReached(d)
+	h.rememberCopied(d)
+	h.restoring.tick(d.now.at, d.stepsEnded && d.progress.State == Running)
+	h.progress, h.gains, h.slowedBy = d.progress, d.gains, d.slowedBy
+	h.allTopics, h.copying, h.askAfter = d.atRest, d.progress.InFlight > 0, d.askAfter()
+	h.rate, h.lag = min(d.rate, MaxRate), d.now.lag
 }
 
-func (m *memory) rememberSent(d *decision) {
-	for key, sent := range m.sent {
+func (h *history) rememberSent(d *decision) {
+	for key, sent := range h.sent {
 		s := d.step(key.Topic, key.Partition)
 		switch {
 		case sent.begun.Equal(d.now.at):
 		case s.phase == copying && s.current.Reassigning():
 			sent.at = d.now.at
-			m.sent[key] = sent
+			h.sent[key] = sent
 		case s.phase == finished || s.phase == skipped:
-			delete(m.sent, key)
+			delete(h.sent, key)
 		case d.now.at.Sub(sent.at) >= settle || !sent.cancelled && s.current != nil && slices.Equal(s.current.Replicas, sent.replicas):
 			sent.shown = true
-			m.sent[key] = sent
+			h.sent[key] = sent
 		}
 	}
 }
 
-func (m *memory) rememberArrivals(d *decision) {
+func (h *history) rememberArrivals(d *decision) {
 	// Another process may have begun them, and partitions grow.
 	for i := range d.steps {
 		for _, c := range d.steps[i].copies {
-			m.arrivals[replica{c.step.key(), c.broker.ID}] = arriving{bytes: c.bytes + c.left}
+			h.arrivals[replica{c.step.key(), c.broker.ID}] = arriving{bytes: c.bytes + c.left}
 		}
 	}
-	for key, a := range m.arrivals {
+	for key, a := range h.arrivals {
 		if d.step(key.of.Topic, key.of.Partition).phase == copying {
 			continue
 		}
 		if a.ended.IsZero() && !d.step(key.of.Topic, key.of.Partition).started {
 			a.ended = d.now.at
-			m.arrivals[key] = a
+			h.arrivals[key] = a
 		}
 		if !a.ended.IsZero() && !d.now.dirsAt.Before(a.ended) {
-			delete(m.arrivals, key)
+			delete(h.arrivals, key)
 		}
 	}
 }
 
-func (m *memory) rememberCopied(d *decision) {
-	if len(m.samples) == 0 || d.now.dirsAt.After(m.samples[len(m.samples)-1].at) {
-		m.samples = append(m.samples, sample{d.now.dirsAt, d.progress.Copied})
-		m.samples = slices.DeleteFunc(m.samples, func(s sample) bool { return d.now.dirsAt.Sub(s.at) > measured })
+func (h *history) rememberCopied(d *decision) {
+	if len(h.samples) == 0 || d.now.dirsAt.After(h.samples[len(h.samples)-1].at) {
+		h.samples = append(h.samples, sample{d.now.dirsAt, d.progress.Copied})
+		h.samples = slices.DeleteFunc(h.samples, func(s sample) bool { return d.now.dirsAt.Sub(s.at) > measured })
 	}
 }
