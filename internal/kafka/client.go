@@ -1,5 +1,3 @@
-// Package kafka is the product's only importer of a Kafka client library. It has its own
-// types, makes calls in batches, and classifies every error.
 package kafka
 
 import (

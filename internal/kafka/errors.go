@@ -83,7 +83,7 @@ var (
 	// too long. Whether a write took effect is unknown.
 	ErrTimeout = errors.New("timed out")
 	// ErrForeignAddress means that a host does not belong to the cluster (see
-	// connection.Hosts): nothing is sent there. The error is an *AddressError.
+	// transport.Hosts): nothing is sent there. The error is an *AddressError.
 	ErrForeignAddress = transport.ErrForeignAddress
 	// ErrUnreachable means that no broker could be reached.
 	ErrUnreachable = transport.ErrUnreachable

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"strings"
 	"time"
 
@@ -16,6 +17,25 @@ import (
 	"github.com/sluice-kafka/sluice/internal/rebalance/proposal"
 	"github.com/sluice-kafka/sluice/internal/words"
 )
+
+// Console is the terminal, or other input and output, of the command.
+type Console struct {
+	In       io.Reader
+	Out, Err io.Writer
+	// Answers reports whether questions can be answered.
+	Answers bool
+	// Columns returns the width of Err if it is a terminal, which can show a progress bar; nil if
+	// it is not.
+	Columns func() int
+}
+
+func (c Console) say(format string, args ...any) {
+	width := proposal.Width
+	if c.Columns != nil {
+		width = min(width, c.Columns())
+	}
+	fmt.Fprint(c.Err, proposal.Wrap(fmt.Sprintf(format, args...), width))
+}
 
 // confirm asks, and then reads the cluster again: the answer may have taken hours. Without a question
 // it still checks for other movers: once both have begun, both may give way.

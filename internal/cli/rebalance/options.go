@@ -4,8 +4,6 @@ import (
 	"cmp"
 	"encoding/json"
 	"errors"
-	"fmt"
-	"io"
 	"strings"
 
 	"k8s.io/apimachinery/pkg/api/resource"
@@ -33,25 +31,6 @@ type Options struct {
 	PlanFile string
 	// Snapshot is the file to write the observed state of the cluster to; none if empty.
 	Snapshot string
-}
-
-// Console is the terminal, or other input and output, of the command.
-type Console struct {
-	In       io.Reader
-	Out, Err io.Writer
-	// Answers reports whether questions can be answered.
-	Answers bool
-	// Columns returns the width of Err if it is a terminal, which can show a progress bar; nil if
-	// it is not.
-	Columns func() int
-}
-
-func (c Console) say(format string, args ...any) {
-	width := proposal.Width
-	if c.Columns != nil {
-		width = min(width, c.Columns())
-	}
-	fmt.Fprint(c.Err, proposal.Wrap(fmt.Sprintf(format, args...), width))
 }
 
 // ParseRate reads 50MB, 50MB/s, 50MiB and 50000000 as bytes per second.

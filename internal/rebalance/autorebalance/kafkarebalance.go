@@ -230,20 +230,20 @@ func (m *machine) postpone(failure string) {
 	if !m.failed() {
 		m.Memory.failures = 0
 	}
-	s := &m.Memory
-	s.failures++
-	s.failedAt, s.failure, s.retryAt, s.retriedAt = m.next.Operation, failure, m.in.Observed.At.Add(Pause(s.failures)), time.Time{}
+	a := &m.Memory
+	a.failures++
+	a.failedAt, a.failure, a.retryAt, a.retriedAt = m.next.Operation, failure, m.in.Observed.At.Add(Pause(a.failures)), time.Time{}
 }
 
 // warnOfFailure shows why the last attempt has failed. The next one may fail within seconds for the same
 // cause, so the warning stays while that begins.
 func (m *machine) warnOfFailure() {
-	switch s := &m.Memory; {
-	case !m.failed() || s.failure == "":
-	case s.retriedAt.IsZero():
-		m.Warning = Warning{ReasonFailed, s.failure + "; trying again at " + s.retryAt.UTC().Format(time.RFC3339)}
-	case m.in.Observed.At.Sub(s.retriedAt) < provingTime:
-		m.Warning = Warning{ReasonFailed, s.failure + "; trying again"}
+	switch a := &m.Memory; {
+	case !m.failed() || a.failure == "":
+	case a.retriedAt.IsZero():
+		m.Warning = Warning{ReasonFailed, a.failure + "; trying again at " + a.retryAt.UTC().Format(time.RFC3339)}
+	case m.in.Observed.At.Sub(a.retriedAt) < provingTime:
+		m.Warning = Warning{ReasonFailed, a.failure + "; trying again"}
 	}
 }
 

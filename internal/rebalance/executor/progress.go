@@ -14,6 +14,8 @@ const (
 	readEachSecond = 10_000
 	// maxNamed bounds how many waits and skipped steps are reported.
 	maxNamed = 10
+	// outOfDatePercent of the partitions have changed since the proposal when it is made again.
+	outOfDatePercent = 10
 )
 
 // report sums up how far the run is, with what this turn does.
@@ -58,6 +60,14 @@ func (d *decision) count(s *step) bool {
 	default:
 		// One whose topic is not shown may still be in flight.
 		return !d.settings.Stop || s.unsettled || s.current != nil && s.current.Reassigning() && ours(s.Step, s.current)
+	}
+}
+
+// skip counts a step that no longer applies, and reports the first ones with their reasons.
+func (p *Progress) skip(s *step) {
+	p.Skipped++
+	if len(p.SkippedSteps) < maxNamed {
+		p.SkippedSteps = append(p.SkippedSteps, placement.LeftOut{Topic: s.Topic, Partition: s.Partition, Why: s.why})
 	}
 }
 
@@ -168,41 +178,8 @@ func (h *history) measure(at time.Time, copied int64) int64 {
 	return max(0, int64(float64(copied-h.samples[0].copied)/at.Sub(h.samples[0].at).Seconds()))
 }
 
-// outOfDatePercent of the partitions have changed since the proposal when it is made again.
-const outOfDatePercent = 10
-
 // isOutOfDate reports whether a proposal must be made again, because too many of its steps no longer
 // apply.
 func isOutOfDate(skipped, partitions int) bool {
 	return skipped > 0 && 100*skipped >= outOfDatePercent*partitions
 }
-
-// skip counts a step that no longer applies, and reports the first ones with their reasons.
-func (p *Progress) skip(s *step) {
-	p.Skipped++
-	if len(p.SkippedSteps) < maxNamed {
-		p.SkippedSteps = append(p.SkippedSteps, placement.LeftOut{Topic: s.Topic, Partition: s.Partition, Why: s.why})
-	}
-}
-
-// Reason is why steps wait. It is the label of a metric, too.
-type Reason = string
-
-// Reasons to wait.
-const (
-	BrokerDown        Reason = "BrokerDown"
-	Cordoned          Reason = "Cordoned"
-	DiskFull          Reason = "DiskFull"
-	DiskOffline       Reason = "DiskOffline"
-	DiskUnknown       Reason = "DiskUnknown"
-	NoLeader          Reason = "NoLeader"
-	NotShown          Reason = "NotShown"
-	OtherReassignment Reason = "OtherReassignment"
-	OutOfSync         Reason = "OutOfSync"
-	Refused           Reason = "Refused"
-	// Slowed: the rate is kept low, because a replica that is not being moved falls behind.
-	Slowed Reason = "Slowed"
-	// Stalled: a copy has gained nothing for two minutes, and none of the other reasons says why.
-	Stalled         Reason = "Stalled"
-	ThrottleUnknown Reason = "ThrottleUnknown"
-)

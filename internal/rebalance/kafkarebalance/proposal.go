@@ -12,6 +12,8 @@ import (
 
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/internal/rebalance/executor"
+	"github.com/sluice-kafka/sluice/internal/rebalance/goal"
+	"github.com/sluice-kafka/sluice/internal/rebalance/placement"
 	"github.com/sluice-kafka/sluice/internal/rebalance/proposal"
 	"github.com/sluice-kafka/sluice/internal/words"
 )
@@ -50,6 +52,39 @@ func BuiltinOffer(r *apiv1.KafkaRebalance, p *proposal.Proposal) (Offer, error) 
 	}
 	data, err := brokerLoad(p)
 	return Offer{Proposal: p, Report: awaitApproval(r, report, takes), Data: data, Empty: len(p.Steps) == 0}, err
+}
+
+// Judged returns an Empty offer with the verdict on its goal. Only one whose goal is met can be approved, and
+// the rest of an approved request needs no approval.
+func (o Offer) Judged(r *apiv1.KafkaRebalance, v goal.Verdict, rest bool) Offer {
+	switch {
+	case v.Answer != goal.Met:
+		o.Report.State, o.Report.Progress = apiv1.RebalanceNotReady, &apiv1.RebalanceProgress{}
+		o.Report.Reason, o.Report.Message = ReasonGoalNotMet, whyNot(o.Proposal, v)+thenRefresh(r)
+		if v.Answer == goal.Unknown {
+			o.Report.Reason = ReasonGoalUnknown
+		}
+	case rest:
+		o.Report.State, o.Report.Progress = apiv1.RebalanceReady, &apiv1.RebalanceProgress{Moved: complete}
+		o.Report.Message, o.Data[keyPercent], o.Data[keyMinutes] = "the goal is met without another proposal", "100", "0"
+	}
+	o.Report.Warn(reasonReservations, v.Warnings...)
+	return o
+}
+
+// whyNot says what is left, and what keeps a proposal from moving it.
+func whyNot(p *proposal.Proposal, v goal.Verdict) string {
+	causes := leftOut(p)
+	if p.Operation.Mode != placement.Relieve { // its verdict has these
+		causes = append(causes, unmet(p)...)
+	}
+	switch {
+	case len(p.LeftOut) > 0:
+		causes = append(causes, "remove that cause, or add brokers or disk space")
+	case len(causes) == 0 && len(v.Obstacles) == 0:
+		causes = []string{"the engine finds nothing that it can move"}
+	}
+	return strings.Join(slices.Insert(causes, 0, v.Why), "; ")
 }
 
 func awaitApproval(r *apiv1.KafkaRebalance, report Report, takes string) Report {

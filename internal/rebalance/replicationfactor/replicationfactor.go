@@ -1,6 +1,6 @@
-// Package replicationfactor changes replication factors. Package plan decides where replicas go, and package executor
-// copies them, as for every other move of replicas; this package combines the changes of many topics, and
-// reports the progress of each.
+// Package replicationfactor changes replication factors. Package placement decides where replicas go, and
+// package executor copies them, as for every other move of replicas; this package combines the changes of
+// many topics, and reports the progress of each.
 package replicationfactor
 
 import (

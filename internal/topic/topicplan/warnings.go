@@ -10,6 +10,9 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
+// maxListed bounds what a condition lists.
+const maxListed = 20
+
 // Warnings are those that do not depend on what is planned; observed is nil where
 // nothing is known of the topic.
 func Warnings(w Desired, observed *Observed) []Problem {
@@ -100,9 +103,6 @@ func hasWarning(conditions []apiv1.Condition, p Problem) bool {
 		return c.Type == apiv1.ConditionWarning && c.Reason == p.Reason && c.Message == p.Message
 	})
 }
-
-// maxListed bounds what a condition lists.
-const maxListed = 20
 
 // recreatedDays is how long the status warns that the topic of a resource was recreated.
 const recreatedDays = 7

@@ -1,5 +1,3 @@
-// Package kafkaoption checks the names and values of Kafka's options for the versions of
-// Kafka that may read them.
 package kafkaoption
 
 import (

@@ -1,5 +1,3 @@
-// Package rule has what all rules of admission share. A rule is a pure function of an
-// object, its old version and its related objects, and returns findings.
 package rule
 
 import (

@@ -94,7 +94,7 @@ func newList(kind string) client.ObjectList {
 	}
 }
 
-// Objects implements offline.Cluster.
+// Objects implements validate.Cluster.
 func (c *Cluster) Objects(ctx context.Context, kind, namespace string) ([]metav1.Object, error) {
 	list := newList(kind)
 	if list == nil {
@@ -112,7 +112,7 @@ func (c *Cluster) Objects(ctx context.Context, kind, namespace string) ([]metav1
 	return objects, err
 }
 
-// Facts implements offline.Cluster.
+// Facts implements validate.Cluster.
 func (c *Cluster) Facts(ctx context.Context, namespace string) (map[string]facts.Cluster, error) {
 	if err := askable(namespace); err != nil {
 		return nil, err
@@ -161,7 +161,7 @@ func (c *Cluster) pages(ctx context.Context, kind string, list client.ObjectList
 	}
 }
 
-// Exists implements offline.Cluster. Only metadata is read.
+// Exists implements validate.Cluster. Only metadata is read.
 func (c *Cluster) Exists(ctx context.Context, kind, namespace, name string) (bool, error) {
 	if err := askable(namespace, name); err != nil {
 		return false, err
@@ -175,7 +175,7 @@ func (c *Cluster) Exists(ctx context.Context, kind, namespace, name string) (boo
 	return err == nil, unknown(err)
 }
 
-// HasCertManager implements offline.Cluster.
+// HasCertManager implements validate.Cluster.
 func (c *Cluster) HasCertManager() (bool, error) {
 	installed, err := served.Serves(c.reader.RESTMapper(), served.CertManager)
 	return installed, unknown(err)

@@ -15,7 +15,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/cli/validate"
 )
 
-// Each implements offline.Store. Objects are read without their Go types, which would drop unknown fields, and
+// Each implements validate.Store. Objects are read without their Go types, which would drop unknown fields, and
 // fail for the whole list if one object has a value of the wrong type.
 func (c *Cluster) Each(ctx context.Context, kind, namespace string, do func(raw []byte)) error {
 	version, labels := apiv1.GroupVersion, client.MatchingLabels(nil)

@@ -13,7 +13,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/validation/fields"
 )
 
-// Object implements offline.Cluster.
+// Object implements validate.Cluster.
 func (c *Cluster) Object(ctx context.Context, kind, namespace, name string) (*unstructured.Unstructured, error) {
 	if err := askable(namespace, name); err != nil {
 		return nil, err
@@ -26,7 +26,7 @@ func (c *Cluster) Object(ctx context.Context, kind, namespace, name string) (*un
 	return o, nil
 }
 
-// Schema implements offline.Cluster.
+// Schema implements validate.Cluster.
 func (c *Cluster) Schema(ctx context.Context, kind string) (fields.Schema, error) {
 	if c.schemas == nil && c.schemasErr == nil {
 		c.schemas, c.schemasErr = served.Read(ctx, c.discovery.OpenAPIV3WithContext(ctx), "")
