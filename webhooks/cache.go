@@ -45,7 +45,7 @@ func poolPodKeys(obj client.Object) []string {
 // shared reads objects without copying them. The rules never change what they read.
 const shared = client.UnsafeDisableDeepCopyOption(true)
 
-// cacheSource finds the related objects of judged objects in the manager's cache.
+// cacheSource finds the related objects of validated objects in the manager's cache.
 type cacheSource struct {
 	reader   client.Reader
 	clusters []Cluster
@@ -96,22 +96,22 @@ func (s cacheSource) Cluster(ctx context.Context, namespace, name string, kafka 
 // Topics implements validation.Source. An external cluster may have topics from several
 // namespaces.
 func (s cacheSource) Topics(ctx context.Context, t *apiv1.KafkaTopic) (rule.Related, error) {
-	var n rule.Related
+	var related rule.Related
 	cluster, namespaces := t.Labels[apiv1.LabelCluster], []string{t.Namespace}
 	for _, c := range s.clusters {
 		if c.Name == cluster && slices.Contains(c.Namespaces, t.Namespace) {
-			n.External, n.ReplicasEngine, n.Alterable, namespaces = true, c.ReplicasEngine, c.Alterable, c.Namespaces
+			related.External, related.ReplicasEngine, related.Alterable, namespaces = true, c.ReplicasEngine, c.Alterable, c.Namespaces
 			break
 		}
 	}
 	for _, namespace := range namespaces {
 		others, err := topicsWithMetricName(ctx, s.reader, namespace, t)
 		if err != nil {
-			return n, fmt.Errorf("looking up other topics in namespace %s: %w", namespace, err)
+			return related, fmt.Errorf("looking up other topics in namespace %s: %w", namespace, err)
 		}
-		n.Topics = append(n.Topics, others...)
+		related.Topics = append(related.Topics, others...)
 	}
-	return n, nil
+	return related, nil
 }
 
 // PoolsWithPodNames implements validation.Source.

@@ -14,13 +14,13 @@ import (
 
 // options returns the options for the rules about an object. cert-manager may be installed at any time, so
 // the API server is asked whenever a Kafka needs it. If that fails, nothing is refused for it.
-func (j judge) options(ctx context.Context, object validation.Object) rule.Options {
-	opts := j.opts
+func (v validator) options(ctx context.Context, object validation.Object) rule.Options {
+	opts := v.opts
 	k, ok := object.(*apiv1.Kafka)
 	if !ok || opts.NoCertificates != "" || !kafka.NeedsCertificates(k) {
 		return opts
 	}
-	installed, err := served.Serves(j.mapper, served.CertManager)
+	installed, err := served.Serves(v.mapper, served.CertManager)
 	if err != nil {
 		log.FromContext(ctx).Error(err, "Not checking whether cert-manager is installed", "namespace", k.Namespace, "kafka", k.Name)
 	} else if !installed {

@@ -48,11 +48,11 @@ func TestCertManagerIsOnlyMissingIfTheAPIServerSaysSo(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			served := &servedKinds{err: tc.err}
-			j := judge{source: cached(t, interceptor.Funcs{}), mapper: served}
+			v := validator{source: cached(t, interceptor.Funcs{}), mapper: served}
 			if tc.disabled {
-				j.opts.NoCertificates = rule.CertificatesDisabled
+				v.opts.NoCertificates = rule.CertificatesDisabled
 			}
-			result, err := j.change(t.Context(), tc.kafka, nil)
+			result, err := v.change(t.Context(), tc.kafka, nil)
 			if err != nil {
 				t.Fatal(err)
 			}

@@ -82,7 +82,7 @@ func TestDeletionWaitsForTheCacheToHear(t *testing.T) {
 	t.Parallel()
 	controllers := nodePool(3, apiv1.RoleController)
 	deletion := func(t *testing.T, s cacheSource) admission.Response {
-		h := &handler{answers: silent(apiv1.KindKafkaNodePool), judge: judge{source: s}}
+		h := &handler{answers: silent(apiv1.KindKafkaNodePool), validator: validator{source: s}}
 		object := controllers.DeepCopy()
 		object.TypeMeta = metav1.TypeMeta{APIVersion: apiv1.GroupVersion.String(), Kind: apiv1.KindKafkaNodePool}
 		return h.Handle(t.Context(), admission.Request{AdmissionRequest: admissionv1.AdmissionRequest{
@@ -200,7 +200,7 @@ func TestPoolWhosePodsWouldHaveTheNamesOfAnothersIsRefused(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			s := cached(t, interceptor.Funcs{}, pool("shop", "eu-brokers"))
-			result, err := (judge{source: s}).change(t.Context(), tc.pool, nil)
+			result, err := (validator{source: s}).change(t.Context(), tc.pool, nil)
 			if err != nil || len(result.Refusals) != tc.want {
 				t.Errorf("got %v, %v, want %d refusals", result.Errors(), err, tc.want)
 			}

@@ -20,22 +20,22 @@ import (
 // which the API server gives up, so that the answer says why.
 const answerWithin = 4 * time.Second
 
-// judge finds the related objects of objects and applies the rules.
-type judge struct {
+// validator finds the related objects and applies the rules.
+type validator struct {
 	source validation.Source
 	opts   rule.Options
 	// mapper has the kinds that the API server serves.
 	mapper meta.RESTMapper
 }
 
-// change judges a new object, or the update of an old one. An error means that a
-// neighbour could not be read, not that it does not exist.
-func (j judge) change(ctx context.Context, object, old validation.Object) (rule.Result, error) {
-	n, err := validation.FindRelated(ctx, j.source, object, old)
+// change validates a new object, or the update of an old one. An error means that a
+// related object could not be read, not that it does not exist.
+func (v validator) change(ctx context.Context, object, old validation.Object) (rule.Result, error) {
+	related, err := validation.FindRelated(ctx, v.source, object, old)
 	if err != nil {
 		return rule.Result{}, err
 	}
-	return validation.Validate(object, old, n, j.options(ctx, object)), nil
+	return validation.Validate(object, old, related, v.options(ctx, object)), nil
 }
 
 // How long the deletion of a node pool waits until the cache knows that its Kafka is
@@ -47,14 +47,14 @@ const (
 
 // deletion waits a moment before it refuses: `kubectl delete -f` deletes a Kafka and,
 // right after that, its node pools, which the cache may learn in the other order.
-func (j judge) deletion(ctx context.Context, object validation.Object) (rule.Result, error) {
+func (v validator) deletion(ctx context.Context, object validation.Object) (rule.Result, error) {
 	var result rule.Result
 	err := wait.PollUntilContextTimeout(ctx, deletionInterval, deletionTimeout, true, func(ctx context.Context) (bool, error) {
-		n, err := validation.FindRelated(ctx, j.source, object, nil)
+		related, err := validation.FindRelated(ctx, v.source, object, nil)
 		if err != nil {
 			return false, err
 		}
-		result = validation.ValidateDeletion(object, n)
+		result = validation.ValidateDeletion(object, related)
 		return len(result.Refusals) == 0, nil
 	})
 	if len(result.Refusals) > 0 {
@@ -63,12 +63,12 @@ func (j judge) deletion(ctx context.Context, object validation.Object) (rule.Res
 	return result, err
 }
 
-// handler answers the requests for one kind: it decodes the object and judges it. Dry
+// handler answers the requests for one kind: it decodes the object and validates it. Dry
 // runs get the same answer, since nothing is changed.
 type handler struct {
 	answers
-	judge  judge
-	served *servedSchemas
+	validator validator
+	served    *servedSchemas
 }
 
 var _ admission.Handler = (*handler)(nil)
@@ -107,7 +107,7 @@ func (h *handler) change(ctx context.Context, req admission.Request) admission.R
 	if err != nil {
 		return h.undecodable(req.Name, err)
 	}
-	result, err := h.judge.change(ctx, object, old)
+	result, err := h.validator.change(ctx, object, old)
 	if err != nil {
 		return h.unavailable(req.Name, err)
 	}
@@ -139,7 +139,7 @@ func (h *handler) deletion(ctx context.Context, req admission.Request) admission
 	if h.kind != apiv1.KindKafkaNodePool || h.decode(req.OldObject.Raw, object) != nil {
 		return admission.Allowed("")
 	}
-	result, err := h.judge.deletion(ctx, object)
+	result, err := h.validator.deletion(ctx, object)
 	if err != nil {
 		return h.unavailable(object.GetName(), err)
 	}

@@ -19,7 +19,7 @@ import (
 const maxReview = 7 << 20
 
 // reviewer answers the AdmissionReviews of the API server. The webhook of controller-runtime
-// would read each review twice, once only for its kind, which takes longer than to judge it.
+// would read each review twice, once only for its kind, which takes longer than to validate it.
 type reviewer struct {
 	// webhook recovers from a panic, and refuses with code 500.
 	webhook admission.Webhook

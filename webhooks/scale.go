@@ -23,12 +23,12 @@ const subresourceScale = "scale"
 // liveWithin limits the time for the only read that does not use the cache.
 const liveWithin = time.Second
 
-// scaleHandler judges the Scale of a pool, which `kubectl scale` and autoscalers
+// scaleHandler validates the Scale of a pool, which `kubectl scale` and autoscalers
 // send, as if the pool itself had been changed.
 type scaleHandler struct {
 	answers
 	cache, live client.Reader
-	judge       judge
+	validator   validator
 }
 
 // Handle answers one request.
@@ -56,7 +56,7 @@ func (h *scaleHandler) Handle(ctx context.Context, req admission.Request) admiss
 		old.Spec.Replicas = wide(was.Spec.Replicas)
 	}
 	scaled.Spec.Replicas = wide(now.Spec.Replicas)
-	result, err := h.judge.change(ctx, scaled, old)
+	result, err := h.validator.change(ctx, scaled, old)
 	if err != nil {
 		return h.unavailable(req.Name, err)
 	}

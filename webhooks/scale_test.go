@@ -72,7 +72,7 @@ func TestScale(t *testing.T) {
 			if tc.stored != nil {
 				live = live.WithObjects(tc.stored.DeepCopy())
 			}
-			h := &scaleHandler{answers: silent(apiv1.KindKafkaNodePool), cache: s.reader, live: live.Build(), judge: judge{source: s}}
+			h := &scaleHandler{answers: silent(apiv1.KindKafkaNodePool), cache: s.reader, live: live.Build(), validator: validator{source: s}}
 			if tc.operation == "" {
 				tc.operation = admissionv1.Update
 			}

@@ -62,7 +62,7 @@ const ofSluice = `{"type":"object","x-kubernetes-preserve-unknown-fields":true}`
 
 func handlerWith(t *testing.T, kind string, s *schemas) *handler {
 	t.Helper()
-	return &handler{answers: silent(kind), judge: judge{source: cached(t, interceptor.Funcs{})}, served: newServedSchemas(s)}
+	return &handler{answers: silent(kind), validator: validator{source: cached(t, interceptor.Funcs{})}, served: newServedSchemas(s)}
 }
 
 func TestUnknownFields(t *testing.T) {

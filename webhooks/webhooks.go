@@ -1,4 +1,4 @@
-// Package webhooks serves admission: it judges objects by the rules of
+// Package webhooks serves admission: it validates objects by the rules of
 // internal/validation, and package webhooks/pod adds volumes to pods. Other objects that
 // the rules need come from the manager's cache. Admission never connects to Kafka.
 package webhooks
@@ -88,12 +88,12 @@ func Add(mgr ctrl.Manager, opts Options) error {
 			return fmt.Errorf("watching %T for admission: %w", obj, err)
 		}
 	}
-	j := judge{
+	v := validator{
 		source: cacheSource{reader: mgr.GetCache(), clusters: opts.Clusters}, mapper: mgr.GetRESTMapper(),
 		opts: rule.Options{StrictConfig: opts.StrictConfig, Alterable: opts.Alterable, AllowPrivilegedPods: opts.AllowPrivilegedPods},
 	}
 	if !opts.ClusterCertificates {
-		j.opts.NoCertificates = rule.CertificatesDisabled
+		v.opts.NoCertificates = rule.CertificatesDisabled
 	}
 	documents, err := discovery.NewDiscoveryClientForConfigAndClient(mgr.GetConfig(), mgr.GetHTTPClient())
 	if err != nil {
@@ -106,10 +106,10 @@ func Add(mgr ctrl.Manager, opts Options) error {
 		pathKafka: apiv1.KindKafka, pathNodePool: apiv1.KindKafkaNodePool, pathTopic: apiv1.KindKafkaTopic,
 		pathRebalance: apiv1.KindKafkaRebalance, pathConnect: apiv1.KindKafkaConnect, pathMirrorMaker2: apiv1.KindKafkaMirrorMaker2,
 	} {
-		r.serve(path, kind, &handler{answers: r.answers(kind), judge: j, served: served})
+		r.serve(path, kind, &handler{answers: r.answers(kind), validator: v, served: served})
 	}
 	r.serve(pathScale, apiv1.KindKafkaNodePool, &scaleHandler{
-		answers: r.answers(apiv1.KindKafkaNodePool), cache: mgr.GetCache(), live: mgr.GetAPIReader(), judge: j,
+		answers: r.answers(apiv1.KindKafkaNodePool), cache: mgr.GetCache(), live: mgr.GetAPIReader(), validator: v,
 	})
 	return pod.Add(mgr, r.serve)
 }

@@ -84,7 +84,7 @@ func silent(kind string) answers { return answers{kind: kind, refused: func(stri
 func topicHandler(t *testing.T, s cacheSource) *webhook.Admission {
 	t.Helper()
 	return &webhook.Admission{Handler: &handler{
-		answers: silent(apiv1.KindKafkaTopic), judge: judge{source: s}, served: newServedSchemas(&schemas{spec: ofSluice}),
+		answers: silent(apiv1.KindKafkaTopic), validator: validator{source: s}, served: newServedSchemas(&schemas{spec: ofSluice}),
 	}}
 }
 
@@ -115,24 +115,24 @@ func TestAnswers(t *testing.T) {
 		wantMessage string
 		wantWarning string
 	}{
-		"a good object passes":                 {object: goodTopic, wantAllowed: true},
-		"a fault is a 422 with path and fix":   {object: badTopic, wantCode: 422, wantMessage: `spec.partitions: Invalid value: "0": must be 1 or more; leave it out to use the broker's num.partitions [topic-partitions-range]`},
-		"a lesser fault is a warning":          {object: warnedTopic, wantAllowed: true, wantWarning: "metadata.labels[strimzi.io/cluster]: without this label"},
-		"a status is not judged":               {object: badTopic, subresource: "status", wantAllowed: true},
-		"a deletion is not judged":             {operation: admissionv1.Delete, old: badTopic, wantAllowed: true},
-		"an update is judged against the old":  {operation: admissionv1.Update, object: badTopic, old: badTopic, wantAllowed: true},
-		"and refused for what it brings about": {operation: admissionv1.Update, object: badTopic, old: goodTopic, wantCode: 422, wantMessage: "spec.partitions"},
-		"wrong types are a 400":                {object: unreadable, wantCode: 400, wantMessage: "kubectl explain KafkaTopic"},
-		"another kind is a 400":                {object: anotherKind, wantCode: 400, wantMessage: `KafkaTopic "x" cannot be decoded`},
-		"no JSON is a 400":                     {object: brokenObject, wantCode: 400, wantMessage: "cannot be decoded"},
-		"no object is a 400":                   {wantCode: 400, wantMessage: "cannot be decoded"},
+		"a good object passes":                   {object: goodTopic, wantAllowed: true},
+		"a fault is a 422 with path and fix":     {object: badTopic, wantCode: 422, wantMessage: `spec.partitions: Invalid value: "0": must be 1 or more; leave it out to use the broker's num.partitions [topic-partitions-range]`},
+		"a lesser fault is a warning":            {object: warnedTopic, wantAllowed: true, wantWarning: "metadata.labels[strimzi.io/cluster]: without this label"},
+		"a status is not validated":              {object: badTopic, subresource: "status", wantAllowed: true},
+		"a deletion is not validated":            {operation: admissionv1.Delete, old: badTopic, wantAllowed: true},
+		"an update is validated against the old": {operation: admissionv1.Update, object: badTopic, old: badTopic, wantAllowed: true},
+		"and refused for what it brings about":   {operation: admissionv1.Update, object: badTopic, old: goodTopic, wantCode: 422, wantMessage: "spec.partitions"},
+		"wrong types are a 400":                  {object: unreadable, wantCode: 400, wantMessage: "kubectl explain KafkaTopic"},
+		"another kind is a 400":                  {object: anotherKind, wantCode: 400, wantMessage: `KafkaTopic "x" cannot be decoded`},
+		"no JSON is a 400":                       {object: brokenObject, wantCode: 400, wantMessage: "cannot be decoded"},
+		"no object is a 400":                     {wantCode: 400, wantMessage: "cannot be decoded"},
 		"an unreadable old object does not stand in the way of its fix": {
 			operation: admissionv1.Update, object: goodTopic, old: unreadable, wantAllowed: true,
 		},
 		"nor of a change that leaves it as it is": {
 			operation: admissionv1.Update, object: unreadable, old: unreadable, wantAllowed: true, wantWarning: "spec: this KafkaTopic cannot be decoded, as before",
 		},
-		"but its fix is judged":                    {operation: admissionv1.Update, object: badTopic, old: unreadable, wantCode: 422, wantMessage: "spec.partitions"},
+		"but its fix is validated":                 {operation: admissionv1.Update, object: badTopic, old: unreadable, wantCode: 422, wantMessage: "spec.partitions"},
 		"becoming unreadable is a 400":             {operation: admissionv1.Update, object: unreadable, old: goodTopic, wantCode: 400, wantMessage: "cannot be decoded"},
 		"a fact that cannot be had is a 503":       {object: goodTopic, funcs: unavailable, wantCode: 503, wantMessage: "try again: looking up other topics"},
 		"a panic is a refusal and not an outage":   {object: goodTopic, funcs: panics, wantCode: 500, wantMessage: "panic: boom"},
@@ -186,7 +186,7 @@ func TestTopicsOfOneCluster(t *testing.T) {
 			t.Parallel()
 			s := cached(t, interceptor.Funcs{}, tc.stored)
 			s.clusters = tc.clusters
-			result, err := (judge{source: s}).change(t.Context(), newTopic("kafka", "orders", ""), nil)
+			result, err := (validator{source: s}).change(t.Context(), newTopic("kafka", "orders", ""), nil)
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -236,7 +236,7 @@ func TestAMistypedClusterLabelIsWarnedOf(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			result, err := (judge{source: s}).change(t.Context(), tc.object, tc.old)
+			result, err := (validator{source: s}).change(t.Context(), tc.object, tc.old)
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -251,14 +251,14 @@ func TestAMistypedClusterLabelIsWarnedOf(t *testing.T) {
 func TestMetricCollisionIsFound(t *testing.T) {
 	t.Parallel()
 	s := cached(t, interceptor.Funcs{}, newTopic("kafka", "other", "a.b"))
-	j := judge{source: s}
-	result, err := j.change(t.Context(), newTopic("kafka", "x", "a_b"), nil)
+	v := validator{source: s}
+	result, err := v.change(t.Context(), newTopic("kafka", "x", "a_b"), nil)
 	if err != nil || len(result.Refusals) != 1 || result.Refusals[0].Rule != "topic-metric-collision" {
 		t.Errorf("got %+v, %v", result, err)
 	}
 	created := newTopic("kafka", "x", "a_b")
 	created.Status.TopicName = "a_b"
-	if result, err = j.change(t.Context(), created, created); err != nil || len(result.Refusals) != 0 {
+	if result, err = v.change(t.Context(), created, created); err != nil || len(result.Refusals) != 0 {
 		t.Errorf("what Kafka has already: got %+v, %v", result, err)
 	}
 }
@@ -304,7 +304,7 @@ func FuzzHandler(f *testing.F) {
 	reader := fake.NewClientBuilder().WithScheme(s).
 		WithIndex(&apiv1.KafkaTopic{}, indexTopicMetric, topicMetricKeys).Build()
 	h := &webhook.Admission{Handler: &handler{
-		answers: silent(apiv1.KindKafkaTopic), judge: judge{source: cacheSource{reader: reader}},
+		answers: silent(apiv1.KindKafkaTopic), validator: validator{source: cacheSource{reader: reader}},
 		served: newServedSchemas(&schemas{spec: ofSluice}),
 	}}
 	f.Fuzz(func(t *testing.T, object, old []byte) {
@@ -319,7 +319,7 @@ func FuzzHandler(f *testing.F) {
 	})
 }
 
-func TestATopicIsJudgedByTheVersionOfItsKafka(t *testing.T) {
+func TestATopicIsValidatedByTheVersionOfItsKafka(t *testing.T) {
 	t.Parallel()
 	small := newTopic("kafka", "x", "")
 	small.Spec.Config = apiv1.Config{"segment.bytes": {Raw: []byte("1000")}} // enough for Kafka 4.0 alone
@@ -334,7 +334,7 @@ func TestATopicIsJudgedByTheVersionOfItsKafka(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			result, err := (judge{source: cached(t, interceptor.Funcs{}, tc.objects...)}).change(t.Context(), small, nil)
+			result, err := (validator{source: cached(t, interceptor.Funcs{}, tc.objects...)}).change(t.Context(), small, nil)
 			if err != nil || len(result.Refusals) != tc.want {
 				t.Errorf("got %+v, %v; want %d refusals", result.Refusals, err, tc.want)
 			}
@@ -343,7 +343,7 @@ func TestATopicIsJudgedByTheVersionOfItsKafka(t *testing.T) {
 	broken := cached(t, interceptor.Funcs{Get: func(context.Context, client.WithWatch, client.ObjectKey, client.Object, ...client.GetOption) error {
 		return errors.New("not synced")
 	}})
-	if _, err := (judge{source: broken}).change(t.Context(), small, nil); err == nil {
+	if _, err := (validator{source: broken}).change(t.Context(), small, nil); err == nil {
 		t.Error("a Kafka that cannot be read counts as one of no known version")
 	}
 }

@@ -105,7 +105,7 @@ func (r *reconciliation) plan(ctx context.Context, session kafkarebalance.Sessio
 	if !r.attempts.watch.Final(verdict, r.opts.Clock.Now()) {
 		return offer, fmt.Errorf("%w: %s", errSettling, verdict.Why)
 	}
-	return offer.Judged(r.Rebalance, verdict, rest), nil
+	return offer.WithVerdict(r.Rebalance, verdict, rest), nil
 }
 
 // describe writes the ConfigMap with the brokers' load and the progress. If the name is taken, it adds a warning

@@ -14,7 +14,7 @@ import (
 	"github.com/sluice-kafka/sluice/test/bench/workload"
 )
 
-// BenchmarkKafkaTopic judges one update among others that are found by index,
+// BenchmarkKafkaTopic validates one update among others that are found by index,
 // as the webhook's cache finds them: their number must not show.
 func BenchmarkKafkaTopic(b *testing.B) {
 	for _, others := range []int{0, 100, 10_000} {
@@ -38,7 +38,7 @@ func BenchmarkKafkaTopic(b *testing.B) {
 	}
 }
 
-// BenchmarkKafka judges a new Kafka and an update, with 50 templated volumes and
+// BenchmarkKafka validates a new Kafka and an update, with 50 templated volumes and
 // 20 pools.
 func BenchmarkKafka(b *testing.B) {
 	obj := workload.SetKafkaOption(workload.Kafka("bench"), 1)

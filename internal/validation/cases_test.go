@@ -27,7 +27,7 @@ func TestAdmissionCases(t *testing.T) {
 		seen[c.Name] = true
 		t.Run(c.Name, func(t *testing.T) {
 			t.Parallel()
-			r := judgeCase(t, c).WithUnknownFields(fields.Check(content(t, c.Object), content(t, c.Before), fields.Schema{}))
+			r := validateCase(t, c).WithUnknownFields(fields.Check(content(t, c.Object), content(t, c.Before), fields.Schema{}))
 			var refusals, warnings []cases.Said
 			for _, e := range r.Errors() {
 				refusals = append(refusals, cases.Said{Path: e.Field, Text: e.Error()})
@@ -47,7 +47,7 @@ func TestAdmissionCases(t *testing.T) {
 	}
 }
 
-func judgeCase(t *testing.T, c cases.Case) rule.Result {
+func validateCase(t *testing.T, c cases.Case) rule.Result {
 	t.Helper()
 	var meta metav1.TypeMeta
 	decode(t, c.Object, &meta)
@@ -113,7 +113,7 @@ func decode(t testing.TB, data []byte, into any) {
 	}
 }
 
-// existing are the objects beside the judged one, which are of its kind.
+// existing are the objects beside the validated one, which are of its kind.
 func existing[T any](t *testing.T, c cases.Case) []T {
 	t.Helper()
 	var all []T
@@ -127,12 +127,12 @@ func existing[T any](t *testing.T, c cases.Case) []T {
 
 // withTopics returns those of others that the index of the webhook finds.
 func withTopics(topic *apiv1.KafkaTopic, others []apiv1.KafkaTopic) rule.Related {
-	var n rule.Related
+	var related rule.Related
 	name := topicrules.MetricName(topic.ClaimedName())
 	for _, o := range others {
 		if o.Labels[apiv1.LabelCluster] == topic.Labels[apiv1.LabelCluster] && topicrules.MetricName(o.ClaimedName()) == name {
-			n.Topics = append(n.Topics, o)
+			related.Topics = append(related.Topics, o)
 		}
 	}
-	return n
+	return related
 }

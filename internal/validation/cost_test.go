@@ -99,7 +99,7 @@ func each(size int, format string) string {
 	return strings.Join(parts, ",")
 }
 
-func judgeAny(t testing.TB, kind, object string) rule.Result {
+func validateAny(t testing.TB, kind, object string) rule.Result {
 	t.Helper()
 	seen := &facts.Cluster{HighestFactor: &facts.TopicFactor{Topic: "t", Factor: 3}}
 	for i := range int32(1000) {
@@ -158,7 +158,7 @@ func TestCostIsInProportion(t *testing.T) {
 			var before, after runtime.MemStats
 			runtime.ReadMemStats(&before)
 			start := time.Now()
-			r := judgeAny(t, kind, object)
+			r := validateAny(t, kind, object)
 			_, _ = r.Errors(), r.WarningTexts()
 			took := time.Since(start)
 			runtime.ReadMemStats(&after)

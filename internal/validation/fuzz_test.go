@@ -49,21 +49,21 @@ func asJSON(f *testing.F, doc []byte) []byte {
 
 // fuzz decodes two objects and holds the rules to what is true of any: they say
 // the same twice, nothing new of an unchanged object, and within the bounds.
-func fuzz[T any](f *testing.F, judge func(obj, old, other *T) rule.Result) {
+func fuzz[T any](f *testing.F, validate func(obj, old, other *T) rule.Result) {
 	f.Helper()
 	f.Fuzz(func(t *testing.T, a, b []byte) {
 		var obj, other T
 		if json.Unmarshal(a, &obj) != nil || json.Unmarshal(b, &other) != nil {
 			return
 		}
-		once, twice := judge(&obj, nil, &other), judge(&obj, nil, &other)
+		once, twice := validate(&obj, nil, &other), validate(&obj, nil, &other)
 		if !slices.Equal(said(once), said(twice)) {
 			t.Errorf("said different things of one object: %v and %v", said(once), said(twice))
 		}
-		if same := judge(&obj, &obj, &other); len(same.Refusals)+len(same.Warnings) > 0 {
+		if same := validate(&obj, &obj, &other); len(same.Refusals)+len(same.Warnings) > 0 {
 			t.Errorf("faulted an update that changes nothing: %v", said(same))
 		}
-		update := judge(&obj, &other, &other)
+		update := validate(&obj, &other, &other)
 		for _, r := range []rule.Result{once, update} {
 			for _, text := range r.WarningTexts() {
 				if utf8.RuneCountInString(text) > 256 {

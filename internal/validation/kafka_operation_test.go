@@ -283,8 +283,8 @@ func TestFieldsWithoutEffect(t *testing.T) {
 	wantSaid(t, validation.Validate(p, nil, rule.Related{Kafka: kafka()}, rule.Options{}))
 }
 
-// A part that is kept as it was written is judged where Sluice is to make a pod of
-// it. On a cluster of Strimzi's, its own schema and its operator judge it.
+// A part that is kept as it was written is validated where Sluice is to make a pod of
+// it. On a cluster of Strimzi's, its own schema and its operator validate it.
 func TestFieldsThatKubernetesWouldNotTake(t *testing.T) {
 	t.Parallel()
 	near := &apiextensionsv1.JSON{Raw: []byte(`"near"`)}

@@ -30,7 +30,7 @@ func TestTopicOptions(t *testing.T) {
 	}{
 		"a duration is no number":                  {topic: topic(option("retention.ms", `"7d"`)), want: value("retention.ms"), text: "write 604800000"},
 		"a policy with a typo":                     {topic: topic(option("cleanup.policy", `"compacted"`)), want: value("cleanup.policy"), text: "write compact"},
-		"a list is judged item by item":            {topic: topic(option("cleanup.policy", `["compact","remove"]`)), want: value("cleanup.policy"), text: `"remove" is not one of compact, delete`},
+		"a list is validated item by item":         {topic: topic(option("cleanup.policy", `["compact","remove"]`)), want: value("cleanup.policy"), text: `"remove" is not one of compact, delete`},
 		"a list of what there is":                  {topic: topic(option("cleanup.policy", `["compact","delete"]`))},
 		"blanks and capitals as Kafka takes them":  {topic: topic(option("preallocate", `" TRUE "`), option("retention.ms", `" 0100 "`))},
 		"a JSON number":                            {topic: topic(option("retention.ms", "604800000"))},

@@ -276,7 +276,7 @@ func TestVolumesThatStrimziMakesOfSecrets(t *testing.T) {
 	wantSaid(t, validation.Validate(&apiv1.KafkaConnect{ObjectMeta: meta, Spec: mounted}, nil, rule.Related{}, rule.Options{}))
 }
 
-// TestAnExpansionNamesTheFirstNodeThatItFailsFor judges many nodes by few of
+// TestAnExpansionNamesTheFirstNodeThatItFailsFor validates many nodes by few of
 // them, which must not show in what is said.
 func TestAnExpansionNamesTheFirstNodeThatItFailsFor(t *testing.T) {
 	t.Parallel()

@@ -31,7 +31,7 @@ type Source interface {
 	HasTemplate(ctx context.Context, namespace, name string) (exists, known bool, err error)
 }
 
-// FindRelated returns the related objects that the rules need to judge an object; old is
+// FindRelated returns the related objects that the rules need to validate an object; old is
 // its version before an update, nil on creation.
 func FindRelated(ctx context.Context, s Source, object, old metav1.Object) (rule.Related, error) {
 	cluster := object.GetLabels()[apiv1.LabelCluster]

@@ -37,7 +37,7 @@ func TestKafkaTopic(t *testing.T) {
 		"a dot alone is refused":      {topic: topic(topicName(".")), want: []string{"refuse topic-name-illegal spec.topicName"}},
 		"249 characters are a name":   {topic: topic(topicName(strings.Repeat("a", 249)))},
 		"250 characters are too many": {topic: topic(topicName(strings.Repeat("a", 250))), want: []string{"refuse topic-name-illegal spec.topicName"}},
-		"metadata.name is judged where no other name is given": {
+		"metadata.name is validated where no other name is given": {
 			topic: topic(resourceName("kafka", strings.Repeat("a", 250))), want: []string{"refuse topic-name-illegal metadata.name"},
 		},
 		"letters beyond ASCII are refused": {topic: topic(topicName("bestellungen-für-alle")), want: []string{"refuse topic-name-illegal spec.topicName"}},
@@ -220,7 +220,7 @@ func TestOptionsThatTheOperatorMayNotAlter(t *testing.T) {
 		t.Fatal(err)
 	}
 	ours := kafka(func(k *apiv1.Kafka) { k.Annotations = map[string]string{"sluice.dev/managed": "true"} })
-	judged := topic(option("retention.ms", "5"), option("cleanup.policy", `"compact"`))
+	validated := topic(option("retention.ms", "5"), option("cleanup.policy", `"compact"`))
 	want := []string{"warn topic-option-left-alone spec.config[retention.ms]"}
 	for name, tc := range map[string]struct {
 		facts rule.Related
@@ -234,10 +234,10 @@ func TestOptionsThatTheOperatorMayNotAlter(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			wantSaid(t, validation.Validate(judged, nil, tc.facts, rule.Options{Alterable: alterable}), tc.want...)
+			wantSaid(t, validation.Validate(validated, nil, tc.facts, rule.Options{Alterable: alterable}), tc.want...)
 		})
 	}
-	r := validation.Validate(judged, nil, rule.Related{External: true, Alterable: new(alterable.OfEntry("central"))}, rule.Options{})
+	r := validation.Validate(validated, nil, rule.Related{External: true, Alterable: new(alterable.OfEntry("central"))}, rule.Options{})
 	wantSaid(t, r, want...)
 	if got := r.Warnings[0].Message; !strings.Contains(got, "alterableConfig of the entry central") || strings.Contains(got, "--alterable") {
 		t.Errorf("%q does not name the list of the entry alone", got)

@@ -1,4 +1,4 @@
-// Package validation judges objects by the rules of admission. The webhooks and
+// Package validation checks objects by the rules of admission. The webhooks and
 // `sluice validate` call Validate, and so say the same. The rules are in a package for
 // each kind; those for volumes are in one for all kinds.
 package validation
@@ -18,20 +18,20 @@ import (
 
 // Validate returns what the rules find in an object; old is its version before an update,
 // nil on creation. Objects of other kinds have no rules.
-func Validate(object, old metav1.Object, n rule.Related, opts rule.Options) rule.Result {
+func Validate(object, old metav1.Object, related rule.Related, opts rule.Options) rule.Result {
 	switch o := object.(type) {
 	case *apiv1.Kafka:
 		was, _ := old.(*apiv1.Kafka)
-		return kafka.Validate(o, was, n, opts)
+		return kafka.Validate(o, was, related, opts)
 	case *apiv1.KafkaNodePool:
 		was, _ := old.(*apiv1.KafkaNodePool)
-		return nodepool.Validate(o, was, n, opts)
+		return nodepool.Validate(o, was, related, opts)
 	case *apiv1.KafkaTopic:
 		was, _ := old.(*apiv1.KafkaTopic)
-		return topic.Validate(o, was, n, opts)
+		return topic.Validate(o, was, related, opts)
 	case *apiv1.KafkaRebalance:
 		was, _ := old.(*apiv1.KafkaRebalance)
-		return rebalance.Validate(o, was, n)
+		return rebalance.Validate(o, was, related)
 	case *apiv1.KafkaConnect:
 		was, _ := old.(*apiv1.KafkaConnect)
 		return volumes.ValidateConnect(o, was)
@@ -44,14 +44,14 @@ func Validate(object, old metav1.Object, n rule.Related, opts rule.Options) rule
 
 // ValidateDeletion returns what the rules find in the deletion of an object. Only node
 // pools have such rules.
-func ValidateDeletion(object metav1.Object, n rule.Related) rule.Result {
+func ValidateDeletion(object metav1.Object, related rule.Related) rule.Result {
 	if pool, ok := object.(*apiv1.KafkaNodePool); ok {
-		return nodepool.ValidateDeletion(pool, n)
+		return nodepool.ValidateDeletion(pool, related)
 	}
 	return rule.Result{}
 }
 
-// Object is one that Validate can judge.
+// Object is one that Validate has rules for.
 type Object interface {
 	metav1.Object
 	runtime.Object

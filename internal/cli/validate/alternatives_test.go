@@ -62,10 +62,10 @@ spec:
 
 var onePool = strings.NewReplacer("name: brokers", "name: one", "replicas: 3", "replicas: 1").Replace(pool)
 
-// TestNeighbours covers which objects of a set are judged together. In all of it
+// TestRelatedObjects covers which objects of a set are validated together. In all of it
 // "dangling" is what is said of a mount without a volume, and "claimed" of a
 // topic that another resource manages.
-func TestNeighbours(t *testing.T) {
+func TestRelatedObjects(t *testing.T) {
 	t.Parallel()
 	const dangling, claimed, unsettled = "creds", "manages this topic already", "unclear which"
 	tests := map[string]struct {
@@ -154,7 +154,7 @@ func TestNeighbours(t *testing.T) {
 		"a topic of a Kafka that is somewhere else": {
 			files: map[string]string{"kafka.yaml": kafka("creds"), "t.yaml": strings.Replace(topic("a", "orders"), "my-cluster", "payments", 1)},
 		},
-		"a neighbour that cannot be read is not known": {
+		"a related object that cannot be read is not known": {
 			files: map[string]string{"kafka.yaml": kafka(""), "pool.yaml": strings.Replace(pool, "replicas: 3", "replicas: three", 1)},
 			want:  []string{"pool.yaml: error: whole number"},
 		},
@@ -222,7 +222,7 @@ func TestOldObjects(t *testing.T) {
 	for name, tc := range tests {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			lines := judge(t, validate.Request{Files: folder(t, texts(tc.files)), Old: folder(t, texts(tc.old))})
+			lines := reportLines(t, validate.Request{Files: folder(t, texts(tc.files)), Old: folder(t, texts(tc.old))})
 			if !slices.ContainsFunc(lines, func(l string) bool { return strings.HasPrefix(l, tc.want) && (l == "") == (tc.want == "") }) {
 				t.Errorf("want %q, got\n%s", tc.want, strings.Join(lines, "\n"))
 			}

@@ -22,7 +22,7 @@ type content struct {
 	manifests []*manifest
 	// messages say where the file cannot be read, and what is odd in it.
 	messages []Message
-	// skipped counts the documents that are not judged, by what they are.
+	// skipped counts the documents that are not validated, by what they are.
 	skipped map[string]int
 	// facts that the operator published, by the key of their Kafka.
 	facts map[key]facts.Cluster
@@ -79,7 +79,7 @@ func (c *content) objects(file File, doc *document, raw []byte, prefix, namespac
 		return
 	}
 	wrong := h.wrongKind()
-	if !h.judged() && len(wrong) == 0 {
+	if !h.validated() && len(wrong) == 0 {
 		c.skipped[h.what()]++
 		return
 	}
@@ -147,7 +147,7 @@ func items(raw []byte, content map[string]any) (objects []json.RawMessage, list 
 	return l.Items, true
 }
 
-// isList tells a v1 List and the lists of the kinds that are judged.
+// isList tells a v1 List and the lists of the kinds that are validated.
 func isList(content map[string]any) bool {
 	var h header
 	h.fill(content)
@@ -173,7 +173,7 @@ type key struct {
 
 func (k key) String() string { return k.kind + "/" + k.name }
 
-// manifest is one object of a kind that is judged.
+// manifest is one object of a kind that is validated.
 type manifest struct {
 	key
 	version string // of the API; empty for an object of the live cluster

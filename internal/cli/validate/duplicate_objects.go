@@ -18,7 +18,7 @@ func (u unsettled) add(l *lookup) {
 	}
 }
 
-// notes say it once for each neighbour: a folder may hold ten thousand topics
+// notes say it once for each related object: a folder may hold ten thousand topics
 // beside two Kafkas of one name.
 func (u unsettled) notes(s *set) []Message {
 	keys := make([]key, 0, len(u))

@@ -30,8 +30,8 @@ func (h *header) groupVersion() schema.GroupVersion {
 	return gv
 }
 
-// judged reports whether there are rules for the document.
-func (h *header) judged() bool {
+// validated reports whether there are rules for the document.
+func (h *header) validated() bool {
 	gv := h.groupVersion()
 	return gv.Group == apiv1.Group && validation.NewObject(h.Kind) != nil &&
 		(gv == apiv1.GroupVersion || gv.Version == oldVersions[0] || h.Kind == apiv1.KindKafkaTopic && slices.Contains(oldVersions, gv.Version))
@@ -43,7 +43,7 @@ func (h *header) wrongKind() []rule.Finding {
 	gv, hasRules := h.groupVersion(), validation.NewObject(h.Kind) != nil
 	f := rule.Finding{Rule: ruleKind, Severity: rule.Refuse, Path: field.NewPath("apiVersion"), Value: h.APIVersion}
 	switch {
-	case h.judged() || h.APIVersion == "" || gv.Group != apiv1.Group && (gv.Group != "" || !hasRules):
+	case h.validated() || h.APIVersion == "" || gv.Group != apiv1.Group && (gv.Group != "" || !hasRules):
 		return nil
 	case !hasRules:
 		similar := words.Similar(h.Kind, slices.Concat(fields.Kinds(), otherKinds))

@@ -232,7 +232,7 @@ func TestLiveCluster(t *testing.T) {
 	for name, tc := range tests {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			lines := judge(t, validate.Request{Files: folder(t, texts(tc.files)), Namespace: "shop", Cluster: tc.cluster(t)})
+			lines := reportLines(t, validate.Request{Files: folder(t, texts(tc.files)), Namespace: "shop", Cluster: tc.cluster(t)})
 			if len(lines) != 1 || !strings.HasPrefix(lines[0], tc.want) || (lines[0] == "") != (tc.want == "") {
 				t.Errorf("want %q, got\n%s", tc.want, strings.Join(lines, "\n"))
 			}
@@ -241,7 +241,7 @@ func TestLiveCluster(t *testing.T) {
 	t.Run("the CRDs cannot be read", func(t *testing.T) {
 		t.Parallel()
 		files := map[string]string{"t.yaml": topic("a", "orders") + "  partition: 12\n", "u.yaml": topic("b", "payments") + "  partition: 12\n"}
-		lines := judge(t, validate.Request{Files: folder(t, texts(files)), Namespace: "shop", Cluster: &fakeCluster{noCRDs: true}})
+		lines := reportLines(t, validate.Request{Files: folder(t, texts(files)), Namespace: "shop", Cluster: &fakeCluster{noCRDs: true}})
 		slices.Sort(lines)
 		want := []string{"note: the fields of the cluster's CRDs could not be read", "t.yaml:8: warning: ", "u.yaml:8: warning: "}
 		if !slices.EqualFunc(lines, want, strings.HasPrefix) {

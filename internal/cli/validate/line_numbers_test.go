@@ -48,7 +48,7 @@ func TestLines(t *testing.T) {
 				t.Fatal("no line is marked")
 			}
 			want := "t.yaml:" + strconv.Itoa(1+strings.Count(before, "\n")) + ": error: "
-			lines := judge(t, validate.Request{Files: folder(t, texts(map[string]string{"t.yaml": text}))})
+			lines := reportLines(t, validate.Request{Files: folder(t, texts(map[string]string{"t.yaml": text}))})
 			for _, l := range lines {
 				if strings.HasPrefix(l, want) || strings.HasPrefix(l, strings.Replace(want, "error", "warning", 1)) {
 					return

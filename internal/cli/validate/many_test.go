@@ -34,7 +34,7 @@ func TestManyFiles(t *testing.T) {
 	amongMany := costOfOne(n)
 	took := time.Since(begin)
 	if err != nil || len(report.Objects) != n || report.Count(validate.Error) != n/100 {
-		t.Fatalf("judged %d objects with %d errors, %v", len(report.Objects), report.Count(validate.Error), err)
+		t.Fatalf("validated %d objects with %d errors, %v", len(report.Objects), report.Count(validate.Error), err)
 	}
 	if progress.total.Load() != 2*n || progress.done.Load() != 2*n {
 		t.Errorf("progress went to %d of %d", progress.done.Load(), progress.total.Load())

@@ -19,7 +19,7 @@ const (
 	Error Severity = "error"
 	// Warning marks what would be allowed.
 	Warning Severity = "warning"
-	// Note is about something that was not judged.
+	// Note is about something that was not validated.
 	Note Severity = "note"
 )
 

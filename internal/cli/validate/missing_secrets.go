@@ -24,8 +24,8 @@ func missingReferences(ctx context.Context, cluster Cluster, manifests []*manife
 		if m.object == nil {
 			continue
 		}
-		n, _ := validation.FindRelated(ctx, l, m.object, m.old) // no error, as in judge
-		if err := r.check(ctx, m, volumes.Objects(m.object, n)); err != nil {
+		related, _ := validation.FindRelated(ctx, l, m.object, m.old) // no error, as in validateOne
+		if err := r.check(ctx, m, volumes.Objects(m.object, related)); err != nil {
 			return r.messages, err
 		}
 	}

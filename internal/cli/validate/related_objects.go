@@ -47,18 +47,18 @@ func (l *lookup) Topics(_ context.Context, t *apiv1.KafkaTopic) (rule.Related, e
 	}
 	// Whether the cluster has an engine is not known here, so a change of replicas is allowed.
 	external := slices.Contains(l.external, cluster)
-	n := rule.Related{External: external, ReplicasEngine: external}
+	related := rule.Related{External: external, ReplicasEngine: external}
 	for _, k := range keys {
 		if m := l.find(k); m != nil {
 			if other, ok := m.object.(*apiv1.KafkaTopic); ok {
-				n.Topics = append(n.Topics, *other)
+				related.Topics = append(related.Topics, *other)
 			}
 		}
 	}
 	if l.set.stored {
-		n.Topics = withoutDuplicates(t, n.Topics)
+		related.Topics = withoutDuplicates(t, related.Topics)
 	}
-	return n, nil
+	return related, nil
 }
 
 // HasTemplate implements validation.Source. Files alone do not prove that there is no
@@ -109,7 +109,7 @@ func (l *lookup) Cluster(_ context.Context, _, name string, _ *apiv1.Kafka) (rul
 // cluster returns what is known of a Kafka besides itself. A folder with a Kafka is
 // assumed to have all of its pools, unless it is ambiguous which these are.
 func (l *lookup) cluster(kafka key) rule.Related {
-	var n rule.Related
+	var related rule.Related
 	before := len(l.ambiguous)
 	for _, k := range l.set.poolsByCluster[scoped(kafka.namespace, kafka.name)] {
 		m := l.find(k)
@@ -117,16 +117,16 @@ func (l *lookup) cluster(kafka key) rule.Related {
 			continue
 		}
 		if pool, ok := m.object.(*apiv1.KafkaNodePool); ok && pool.Labels[apiv1.LabelCluster] == kafka.name {
-			n.Pools = append(n.Pools, *pool)
-			n.SameSource = n.SameSource || m.doc != nil
+			related.Pools = append(related.Pools, *pool)
+			related.SameSource = related.SameSource || m.doc != nil
 		}
 	}
-	n.PoolsUnclear = len(l.ambiguous) > before || l.set.unreadablePools[kafka.namespace]
-	n.AllPools = len(n.Pools) > 0 && !n.PoolsUnclear
+	related.PoolsUnclear = len(l.ambiguous) > before || l.set.unreadablePools[kafka.namespace]
+	related.AllPools = len(related.Pools) > 0 && !related.PoolsUnclear
 	if observed, ok := l.set.facts[kafka]; ok {
-		n.Observed = &observed
+		related.Observed = &observed
 	}
-	return n
+	return related
 }
 
 // set is everything that is known: the manifests of the files, and the objects
@@ -142,7 +142,7 @@ type set struct {
 	facts map[key]facts.Cluster
 	// complete reports that no object of the live cluster is missing.
 	complete bool
-	// stored reports that the judged objects are those of the live cluster.
+	// stored reports that the validated objects are those of the live cluster.
 	stored bool
 	// unreadablePools are the namespaces with node pools that have faults, of which nothing is known.
 	unreadablePools map[string]bool
@@ -208,13 +208,13 @@ func (s *set) add(m *manifest) {
 // have a slash.
 func scoped(parts ...string) string { return strings.Join(parts, "/") }
 
-// maxNeighbours bounds the work where very many claim one thing; to refuse it
+// maxRelated bounds the work where very many claim one thing; to refuse it
 // takes one of them.
-const maxNeighbours = 50
+const maxRelated = 50
 
 // index adds a key once: alternatives are one object.
 func index(to map[string][]key, at string, k key) {
-	if len(to[at]) < maxNeighbours && !slices.Contains(to[at], k) {
+	if len(to[at]) < maxRelated && !slices.Contains(to[at], k) {
 		to[at] = append(to[at], k)
 	}
 }

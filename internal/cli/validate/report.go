@@ -10,7 +10,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
-// Object is one that was judged.
+// Object is one that was validated.
 type Object struct {
 	File      string `json:"file"`
 	Line      int    `json:"line"`
@@ -23,7 +23,7 @@ type Object struct {
 type Report struct {
 	// Files that were read.
 	Files int
-	// Objects that were judged, in the order of the files.
+	// Objects that were validated, in the order of the files.
 	Objects []Object
 	// Skipped counts the documents of other kinds by what they are.
 	Skipped map[string]int

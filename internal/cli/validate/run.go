@@ -14,7 +14,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/validation/rule"
 )
 
-// Request is what to judge.
+// Request is what to validate.
 type Request struct {
 	// Files of the manifests. Two of one name are read once.
 	Files []File
@@ -29,7 +29,7 @@ type Request struct {
 	Rules rule.Options
 	// ExternalClusters are the names of the clusters that have no Kafka resource.
 	ExternalClusters []string
-	// WarnOnly judges as the webhooks do in warn-only mode.
+	// WarnOnly validates as the webhooks do in warn-only mode.
 	WarnOnly bool
 	// Progress receives the number of steps, of which each file takes two, and
 	// every completed step. It is called from several goroutines.
@@ -42,9 +42,9 @@ type Progress interface {
 	Step()
 }
 
-// Run reads, judges and reports. An error means that something could not be
+// Run reads, validates and reports. An error means that something could not be
 // read; the report then covers the rest, and is nil only where nothing could be
-// judged.
+// validated.
 func Run(ctx context.Context, req Request) (*Report, error) {
 	files := distinct(req.Files)
 	if req.Progress != nil {
@@ -83,7 +83,7 @@ func Run(ctx context.Context, req Request) (*Report, error) {
 		return nil, err
 	}
 	s := newSet(manifests, live)
-	report.Messages = append(report.Messages, judgeAll(ctx, contents, s, req)...)
+	report.Messages = append(report.Messages, validateAll(ctx, contents, s, req)...)
 	if err := ctx.Err(); err != nil {
 		return nil, err
 	}
@@ -128,12 +128,12 @@ func advance(p Progress) {
 	}
 }
 
-// judgeAll keeps the order of the manifests.
-func judgeAll(ctx context.Context, contents []content, s *set, req Request) []Message {
+// validateAll keeps the order of the manifests.
+func validateAll(ctx context.Context, contents []content, s *set, req Request) []Message {
 	said, left := make([][]Message, len(contents)), make([][]*lookup, len(contents))
 	each(ctx, len(contents), func(i int) {
 		for _, m := range contents[i].manifests {
-			messages, l := judge(m, s, req)
+			messages, l := validateOne(m, s, req)
 			said[i], left[i] = append(said[i], messages...), append(left[i], l)
 		}
 		advance(req.Progress)
@@ -161,9 +161,9 @@ func each(ctx context.Context, n int, do func(i int)) {
 	_ = g.Wait() // do returns no error
 }
 
-// judge says everything that there is to say of one manifest; left is what the
+// validateOne says everything that there is to say of one manifest; left is what the
 // rules could not know.
-func judge(m *manifest, s *set, req Request) (messages []Message, left *lookup) {
+func validateOne(m *manifest, s *set, req Request) (messages []Message, left *lookup) {
 	l := &lookup{set: s, from: m, external: req.ExternalClusters}
 	unknown := m.unknownFields()
 	if m.object == nil {
@@ -175,8 +175,8 @@ func judge(m *manifest, s *set, req Request) (messages []Message, left *lookup) 
 			"pass the old one under the same file name"))
 	}
 	// Files that could not be read are reported already, so there is no error.
-	n, _ := validation.FindRelated(context.Background(), l, m.object, m.old)
-	result := validation.Validate(m.object, m.old, n, req.Rules).WithUnknownFields(unknown)
+	related, _ := validation.FindRelated(context.Background(), l, m.object, m.old)
+	result := validation.Validate(m.object, m.old, related, req.Rules).WithUnknownFields(unknown)
 	if req.WarnOnly {
 		result, _ = validation.WarnOnly(result)
 	}

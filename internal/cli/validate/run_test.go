@@ -36,8 +36,8 @@ func texts(files map[string]string) fs.FS {
 	return m
 }
 
-// judge returns the lines of the text format.
-func judge(t *testing.T, req validate.Request) []string {
+// reportLines returns the lines of the text format.
+func reportLines(t *testing.T, req validate.Request) []string {
 	t.Helper()
 	report, err := validate.Run(t.Context(), req)
 	if err != nil {

@@ -25,7 +25,7 @@ type Store interface {
 	Each(ctx context.Context, kind, namespace string, do func(raw []byte)) error
 }
 
-// RunStored judges the objects that are stored in req.Namespace, or in all namespaces if that is empty, as if they
+// RunStored validates the objects that are stored in req.Namespace, or in all namespaces if that is empty, as if they
 // were new. It lists each kind once and reads no single objects. If the user may not list some kinds, it
 // returns both a report of the others and an error.
 func RunStored(ctx context.Context, store Store, req Request) (*Report, error) {
@@ -47,7 +47,7 @@ func RunStored(ctx context.Context, store Store, req Request) (*Report, error) {
 		if err := ctx.Err(); err != nil {
 			return nil, err
 		}
-		messages, _ := judge(m, s, req)
+		messages, _ := validateOne(m, s, req)
 		report.Objects, report.Messages = append(report.Objects, m.asObject()), append(report.Messages, messages...)
 	}
 	if len(denied) > 0 {

@@ -26,7 +26,7 @@ func TestEveryMisspeltFieldIsAnError(t *testing.T) {
 		files[fmt.Sprintf("%d.json", i)] = string(text)
 	}
 	errs := map[string][]string{}
-	for _, line := range judge(t, validate.Request{Files: folder(t, texts(files))}) {
+	for _, line := range reportLines(t, validate.Request{Files: folder(t, texts(files))}) {
 		if file, _, _ := strings.Cut(line, ":"); strings.Contains(line, "error: ") {
 			errs[file] = append(errs[file], line)
 		}
@@ -60,7 +60,7 @@ func TestKindsAndVersions(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			text := "apiVersion: " + tc.apiVersion + "\nkind: " + tc.kind + "\nmetadata:\n  name: x\n  labels: {strimzi.io/cluster: c}\nspec:\n  partition: 1\n"
-			lines := judge(t, validate.Request{Files: folder(t, texts(map[string]string{"t.yaml": text}))})
+			lines := reportLines(t, validate.Request{Files: folder(t, texts(map[string]string{"t.yaml": text}))})
 			if !slices.ContainsFunc(lines, func(l string) bool { return strings.HasPrefix(l, tc.want) && (l == "") == (tc.want == "") }) {
 				t.Errorf("got %q, want %q", lines, tc.want)
 			}
@@ -77,7 +77,7 @@ func TestUnknownFieldsBesideOtherFaults(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			var rules []string
-			for _, line := range judge(t, validate.Request{Files: folder(t, texts(map[string]string{"t.yaml": tc.manifest}))}) {
+			for _, line := range reportLines(t, validate.Request{Files: folder(t, texts(map[string]string{"t.yaml": tc.manifest}))}) {
 				if _, rule, ok := strings.Cut(line, " ["); ok {
 					rules = append(rules, strings.TrimSuffix(strings.TrimSpace(rule), "]"))
 				}

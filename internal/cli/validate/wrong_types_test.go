@@ -53,7 +53,7 @@ func TestWrongTypes(t *testing.T) {
 			}
 			report, err := validate.Run(t.Context(), validate.Request{Files: folder(t, texts(map[string]string{"t.yaml": text}))})
 			if err != nil || len(report.Objects) != 1 {
-				t.Fatalf("judged %v, %v", report, err)
+				t.Fatalf("validated %v, %v", report, err)
 			}
 			var said []string
 			for _, m := range report.Messages {

@@ -8,9 +8,9 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
-// judgeController checks the quorum. The only controller is restarted anyway: waiting would
+// checkController checks the quorum. The only controller is restarted anyway: waiting would
 // not make it safer.
-func (c *cluster) judgeController(n Node) *Wait {
+func (c *cluster) checkController(n Node) *Wait {
 	if !c.quorum.known {
 		if c.controllers == 1 {
 			return nil

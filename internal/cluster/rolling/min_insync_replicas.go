@@ -10,8 +10,8 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
-// judgeBroker checks the partitions of a broker.
-func (c *cluster) judgeBroker(n Node) *Wait {
+// checkBroker checks the partitions of a broker.
+func (c *cluster) checkBroker(n Node) *Wait {
 	s := c.impacts[n.ID]
 	switch {
 	case !c.in.Partitions.Known():
@@ -50,7 +50,7 @@ func Topics(in Input) []string {
 		if turn == nil && c.rank(n) > rankBehind {
 			turn = &n
 		}
-		if c.asBroker(n) == up && c.judgeOrder(n) == nil {
+		if c.asBroker(n) == up && c.checkOrder(n) == nil {
 			nodes[n.ID] = true
 		}
 	}

@@ -35,24 +35,24 @@ func (d Decision) Message() string {
 // maxReasons is how many different reasons a condition gives.
 const maxReasons = 3
 
-// judge returns why a node may not be restarted now; nil if it may.
-func (c *cluster) judge(n Node) *Wait {
-	if wait := c.judgeOrder(n); wait != nil {
+// check returns why a node may not be restarted now; nil if it may.
+func (c *cluster) check(n Node) *Wait {
+	if wait := c.checkOrder(n); wait != nil {
 		return wait
 	}
 	if c.asBroker(n) == up {
-		if wait := c.judgeBroker(n); wait != nil {
+		if wait := c.checkBroker(n); wait != nil {
 			return wait
 		}
 	}
 	if c.asController(n) == up {
-		return c.judgeController(n)
+		return c.checkController(n)
 	}
 	return nil
 }
 
-// judgeOrder checks the state of the other nodes.
-func (c *cluster) judgeOrder(n Node) *Wait {
+// checkOrder checks the state of the other nodes.
+func (c *cluster) checkOrder(n Node) *Wait {
 	// Pods on unreachable Kubernetes nodes look down but keep running: those that were
 	// deleted meanwhile would all stop at once when the nodes are back.
 	if i := slices.IndexFunc(c.unfinished, func(o Node) bool { return o.State == Terminating }); i >= 0 {

@@ -33,7 +33,7 @@ func Next(in Input) Decision {
 		case turn == nil && c.rank(n) > rankBehind:
 			turn = &n
 		}
-		if wait := c.judge(n); wait != nil {
+		if wait := c.check(n); wait != nil {
 			d.Waits = append(d.Waits, *wait)
 			continue
 		}

@@ -55,7 +55,7 @@ func decide(in Input, partitions iter.Seq[observed.Partition]) Decision {
 	for _, id := range d.Cordon {
 		o := observation{id: id, at: in.Observed.At, observed: d.Observed, holding: held[id], view: v}
 		_, guard := slices.BinarySearch(guarded, id)
-		now, h := in.judge(o, guard)
+		now, h := in.assess(o, guard)
 		d.Memory.brokers[id] = now
 		drain = drain || now.holding
 		if h == nil {
@@ -184,9 +184,9 @@ type observation struct {
 	view     view
 }
 
-// judge compares an observation with earlier ones; the broker may go if the second result
+// assess compares an observation with earlier ones; the broker may go if the second result
 // is nil. For one that is not guarded it only updates the memory.
-func (in Input) judge(l observation, guard bool) (record, *Held) {
+func (in Input) assess(l observation, guard bool) (record, *Held) {
 	m, awaits := l.view.of(l.id)
 	before := in.Memory.brokers[l.id]
 	now, unbroken := before.next(l.at, m)

@@ -42,7 +42,7 @@ var throttled = regexp.MustCompile(`^(?:[0-9]+:[0-9]+)?$`)
 // error is ErrType or ErrRange, and says which values are valid and, if it can guess, which one was
 // meant.
 func (o Option) Check(value string) error {
-	f := o.judge(value)
+	f := o.faultOf(value)
 	switch {
 	case f.kind == nil:
 		return nil
@@ -52,8 +52,8 @@ func (o Option) Check(value string) error {
 	return f
 }
 
-// judge returns what is wrong with a value: no kind if nothing is, and no text if validValues says enough.
-func (o Option) judge(value string) fault {
+// faultOf returns what is wrong with a value: no kind if nothing is, and no text if validValues says enough.
+func (o Option) faultOf(value string) fault {
 	switch o.Type {
 	case Boolean:
 		if _, ok := parseBoolean(value); !ok {
@@ -64,22 +64,22 @@ func (o Option) judge(value string) fault {
 		if !ok {
 			return o.noInteger(value)
 		}
-		return o.judgeNumber(float64(n), strconv.FormatInt(n, 10))
+		return o.numberFault(float64(n), strconv.FormatInt(n, 10))
 	case Double:
 		n, ok := parseDouble(value)
 		if !ok {
 			return fault{kind: ErrNoNumber}
 		}
-		return o.judgeNumber(n, trim(value))
+		return o.numberFault(n, trim(value))
 	case List:
-		return o.judgeList(items(value))
+		return o.listFault(items(value))
 	case Class:
 		// Only the broker knows which classes exist.
 		if trim(value) == "" {
 			return fault{kind: ErrType}
 		}
 	default:
-		return o.judgeText(trim(value))
+		return o.textFault(trim(value))
 	}
 	return fault{}
 }
@@ -99,8 +99,8 @@ func (o Option) noInteger(value string) fault {
 	}
 }
 
-// judgeNumber compares as doubles, like Kafka's ConfigDef.Range.
-func (o Option) judgeNumber(n float64, plain string) fault {
+// numberFault compares as doubles, like Kafka's ConfigDef.Range.
+func (o Option) numberFault(n float64, plain string) fault {
 	if limit, ok := bound(o.Min); ok && n < limit {
 		return fault{kind: ErrRange}
 	}
@@ -121,7 +121,7 @@ func bound(text string) (float64, bool) {
 	return n, err == nil
 }
 
-func (o Option) judgeText(value string) fault {
+func (o Option) textFault(value string) fault {
 	if o.NotEmpty && value == "" || len(o.Values) > 0 && !o.has(value) {
 		return fault{kind: ErrRange}
 	}
@@ -135,12 +135,12 @@ func (o Option) has(value string) bool {
 	return slices.Contains(o.Values, value)
 }
 
-func (o Option) judgeList(list []string) fault {
+func (o Option) listFault(list []string) fault {
 	if o.NotEmpty && len(list) == 0 {
 		return fault{kind: ErrRange}
 	}
 	if o.Form == formThrottled {
-		return judgeThrottled(list)
+		return throttledFault(list)
 	}
 	seen := make(map[string]bool, len(list))
 	for _, item := range list {
@@ -157,7 +157,7 @@ func (o Option) judgeList(list []string) fault {
 	return fault{}
 }
 
-func judgeThrottled(list []string) fault {
+func throttledFault(list []string) fault {
 	if strings.Join(list, "") == "*" {
 		return fault{}
 	}

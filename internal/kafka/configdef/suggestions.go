@@ -15,7 +15,7 @@ import (
 // suggestion guesses which valid value was meant.
 func (o Option) suggestion(value string) string {
 	for _, guess := range o.guesses(trim(value)) {
-		if o.judge(guess).kind == nil {
+		if o.faultOf(guess).kind == nil {
 			return ": write " + guess
 		}
 	}

@@ -148,8 +148,8 @@ func (m *machine) reportWait() {
 	m.MovingFor, m.Moving, m.RequeueAfter = reason, text, startingInterval
 }
 
-// judgeInterval is how long after the last rebalance of a cluster its balance is checked.
-const judgeInterval = time.Hour
+// balanceInterval is how long after the last rebalance of a cluster its balance is checked.
+const balanceInterval = time.Hour
 
 // balanceDue reports whether it is time to check the balance of a cluster. A user who rebalances it may want
 // it to be uneven, for example to remove a broker.
@@ -162,7 +162,7 @@ func (m *machine) balanceDue() bool {
 		state := r.State()
 		return m.isOfCluster(r) && (state == apiv1.RebalanceNew || state == apiv1.RebalancePendingProposal || state == apiv1.RebalanceRebalancing)
 	})
-	return !runs && m.in.Observed.At.Sub(m.restingSince()) >= judgeInterval
+	return !runs && m.in.Observed.At.Sub(m.restingSince()) >= balanceInterval
 }
 
 // restingSince is when a rebalance of the cluster last changed its state; zero if that does not matter or is
@@ -177,7 +177,7 @@ func (m *machine) restingSince() (last time.Time) {
 		if r.DeletionTimestamp != nil {
 			at = r.DeletionTimestamp.Time
 		}
-		if m.isOfCluster(r) && at.After(last) && at.Before(m.in.Observed.At.Add(judgeInterval)) {
+		if m.isOfCluster(r) && at.After(last) && at.Before(m.in.Observed.At.Add(balanceInterval)) {
 			last = at
 		}
 	}

@@ -42,10 +42,10 @@ const (
 	suffering
 )
 
-// judge compares two observations. The in-sync lists show a replica that falls behind only after
+// pressureSince compares two observations. The in-sync lists show a replica that falls behind only after
 // replica.lag.time.max.ms; here one does that lacks what its leader had at the last observation
 // already. It also returns the pair that suffers.
-func (l *lag) judge(before *lag, now *observation) (pressure, pair) {
+func (l *lag) pressureSince(before *lag, now *observation) (pressure, pair) {
 	out := fine
 	for _, p := range l.pairs {
 		leader, leaderKnown := l.ends[replica{p.of, p.leader}]

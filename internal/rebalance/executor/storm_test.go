@@ -182,7 +182,7 @@ func (s *storm) run() {
 			s.t.Errorf("%+v should have %d replicas", p, n)
 		}
 	}
-	if s.judge() == goal.Met && s.op.Mode == placement.RemoveBrokers {
+	if s.checkGoal() == goal.Met && s.op.Mode == placement.RemoveBrokers {
 		for _, id := range s.op.Brokers {
 			s.Wipe(id)
 		}
@@ -250,7 +250,7 @@ func (s *storm) weather() (*executor.Executor, settings) {
 			s.wantInForce()
 		}
 		if turn%10 == 0 || p.State == executor.Done {
-			s.judge()
+			s.checkGoal()
 		}
 		s.Step(max(p.Again, time.Second))
 		s.wantDisks()
@@ -276,8 +276,8 @@ func (s *storm) wantProgressOrReason(e *executor.Executor, set settings) {
 	}
 }
 
-// judge compares the check of the goal with what the controller and the disks have.
-func (s *storm) judge() goal.Answer {
+// checkGoal compares the check of the goal with what the controller and the disks have.
+func (s *storm) checkGoal() goal.Answer {
 	answer := goal.Check(context.Background(), s.Cluster, goal.Of(s.made)).Answer
 	if answer != goal.Met {
 		return answer

@@ -34,7 +34,7 @@ func (d *decision) setRate() {
 	if d.now.lag == nil || d.history.lag == nil || d.now.lag == d.history.lag {
 		return
 	}
-	switch pressure, p := d.now.lag.judge(d.history.lag, d.now); {
+	switch pressure, p := d.now.lag.pressureSince(d.history.lag, d.now); {
 	case pressure == suffering:
 		d.rate = max(d.rate/2, leastRate)
 		d.slowedBy = fmt.Sprintf("the replica of %s-%d on broker %d falls behind broker %d", p.of.Topic, p.of.Partition, p.follower, p.leader)

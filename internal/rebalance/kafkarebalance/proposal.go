@@ -54,9 +54,9 @@ func BuiltinOffer(r *apiv1.KafkaRebalance, p *proposal.Proposal) (Offer, error) 
 	return Offer{Proposal: p, Report: awaitApproval(r, report, takes), Data: data, Empty: len(p.Steps) == 0}, err
 }
 
-// Judged returns an Empty offer with the verdict on its goal. Only one whose goal is met can be approved, and
+// WithVerdict returns an Empty offer with the verdict on its goal. Only one whose goal is met can be approved, and
 // the rest of an approved request needs no approval.
-func (o Offer) Judged(r *apiv1.KafkaRebalance, v goal.Verdict, rest bool) Offer {
+func (o Offer) WithVerdict(r *apiv1.KafkaRebalance, v goal.Verdict, rest bool) Offer {
 	switch {
 	case v.Answer != goal.Met:
 		o.Report.State, o.Report.Progress = apiv1.RebalanceNotReady, &apiv1.RebalanceProgress{}

@@ -22,8 +22,8 @@ type input struct {
 	options  []userOption
 }
 
-func newInput(kafka *apiv1.Kafka, n rule.Related, opts rule.Options) input {
-	return input{kafka: kafka, related: n, opts: opts, versions: brokerVersions(kafka, opts), options: userOptions(kafka)}
+func newInput(kafka *apiv1.Kafka, related rule.Related, opts rule.Options) input {
+	return input{kafka: kafka, related: related, opts: opts, versions: brokerVersions(kafka, opts), options: userOptions(kafka)}
 }
 
 var rules = []rule.Rule[input]{
@@ -72,11 +72,11 @@ var rules = []rule.Rule[input]{
 // Validate returns the findings for a Kafka; old is nil on creation. Rules about the
 // Kafka and its pools refuse only if the stored Kafka is settled, or if all come from
 // the same manifests.
-func Validate(kafka, old *apiv1.Kafka, n rule.Related, opts rule.Options) rule.Result {
-	settled := rule.Settled(old) || n.SameSource
+func Validate(kafka, old *apiv1.Kafka, related rule.Related, opts rule.Options) rule.Result {
+	settled := rule.Settled(old) || related.SameSource
 	return rule.Changes(kafka, old, old != nil, func(kafka, old *apiv1.Kafka) []rule.Finding {
-		found := rule.Run(rules, newInput(kafka, n, opts))
-		found = append(found, volumes.CheckKafka(kafka, old, n)...)
+		found := rule.Run(rules, newInput(kafka, related, opts))
+		found = append(found, volumes.CheckKafka(kafka, old, related)...)
 		return rule.Settle(found, settled)
 	})
 }

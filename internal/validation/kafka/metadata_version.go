@@ -16,7 +16,7 @@ var metadataVersion = rule.Rule[input]{
 	Check:   checkMetadataVersion,
 }
 
-// checkMetadataVersion judges what a cluster's records are written in (KIP-584):
+// checkMetadataVersion validates what a cluster's records are written in (KIP-584):
 // brokers that are older cannot read them.
 func checkMetadataVersion(in input) []rule.Finding {
 	desired := in.kafka.Spec.Kafka.MetadataVersion

@@ -29,7 +29,7 @@ type Versions struct {
 	Named string
 	// Open reports that the version is not known here, and may have other options.
 	Open bool
-	// ofValues judge values, and ofNames whether there is an option of a name.
+	// ofValues validate values, and ofNames whether there is an option of a name.
 	ofValues, ofNames []string
 	// typesOnly reports that another version than those reads the values: ranges
 	// may differ there, types hardly do.

@@ -19,12 +19,12 @@ var deletionRules = []rule.Rule[input]{
 
 // ValidateDeletion returns the findings for the deletion of a pool. There are none if its
 // Kafka does not exist or is being deleted, since that removes the whole cluster.
-func ValidateDeletion(pool *apiv1.KafkaNodePool, n rule.Related) rule.Result {
-	if n.Kafka == nil || n.Kafka.DeletionTimestamp != nil {
+func ValidateDeletion(pool *apiv1.KafkaNodePool, related rule.Related) rule.Result {
+	if related.Kafka == nil || related.Kafka.DeletionTimestamp != nil {
 		return rule.Result{}
 	}
 	return rule.Changes(pool, nil, false, func(pool, _ *apiv1.KafkaNodePool) []rule.Finding {
-		return rule.Run(deletionRules, input{pool: pool, related: n})
+		return rule.Run(deletionRules, input{pool: pool, related: related})
 	})
 }
 

@@ -52,11 +52,11 @@ var rules = []rule.Rule[input]{
 // Validate returns the findings for a node pool; old is nil on creation. Rules about the
 // pool and its Kafka refuse only if the Kafka is settled, or if both come from the same
 // manifests.
-func Validate(pool, old *apiv1.KafkaNodePool, n rule.Related, opts rule.Options) rule.Result {
-	settled := rule.Settled(n.Kafka) || n.SameSource
+func Validate(pool, old *apiv1.KafkaNodePool, related rule.Related, opts rule.Options) rule.Result {
+	settled := rule.Settled(related.Kafka) || related.SameSource
 	return rule.Changes(pool, old, old != nil, func(pool, old *apiv1.KafkaNodePool) []rule.Finding {
-		found := rule.Run(rules, input{pool: pool, old: old, related: n, opts: opts})
-		found = append(found, volumes.CheckPool(pool, n)...)
+		found := rule.Run(rules, input{pool: pool, old: old, related: related, opts: opts})
+		found = append(found, volumes.CheckPool(pool, related)...)
 		return rule.Settle(found, settled)
 	})
 }

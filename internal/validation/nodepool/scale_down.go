@@ -18,9 +18,9 @@ import (
 
 // assignment is what this update makes of all known nodes of the cluster.
 func (in input) assignment() (pools []*apiv1.KafkaNodePool, all map[string]nodepool.Assignment) {
-	judged := in.pool.DeepCopy()
-	judged.Status = in.observed()
-	pools = in.related.PoolsWith(judged)
+	validated := in.pool.DeepCopy()
+	validated.Status = in.observed()
+	pools = in.related.PoolsWith(validated)
 	was := func(p *apiv1.KafkaNodePool) bool {
 		return slices.Contains(p.Status.Roles, apiv1.RoleBroker) || p.Name == in.pool.Name && in.wasBroker()
 	}

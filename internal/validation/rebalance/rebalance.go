@@ -35,12 +35,12 @@ var rules = []rule.Rule[input]{
 
 // Validate returns the findings for a rebalance; old is nil on creation. A template is
 // never run, and has none.
-func Validate(rebalance, old *apiv1.KafkaRebalance, n rule.Related) rule.Result {
+func Validate(rebalance, old *apiv1.KafkaRebalance, related rule.Related) rule.Result {
 	return rule.Changes(rebalance, old, old != nil, func(r, _ *apiv1.KafkaRebalance) []rule.Finding {
 		if r.IsTemplate() {
 			return nil
 		}
-		return rule.Run(rules, input{rebalance: r, related: n})
+		return rule.Run(rules, input{rebalance: r, related: related})
 	})
 }
 

@@ -18,13 +18,13 @@ const ClusterLabelUnknown = "cluster-label-unknown"
 
 // CheckClusterLabel warns of a label strimzi.io/cluster that names no cluster, if it is similar to
 // the name of one. Without a similar name the Kafka is probably applied later.
-func CheckClusterLabel(object metav1.Object, n Related) []Finding {
+func CheckClusterLabel(object metav1.Object, related Related) []Finding {
 	name := object.GetLabels()[apiv1.LabelCluster]
-	if name == "" || slices.Contains(n.Clusters, name) {
+	if name == "" || slices.Contains(related.Clusters, name) {
 		return nil
 	}
 	// Clusters are numbered on purpose: kafka-2 is no mistyped kafka-1.
-	others := slices.DeleteFunc(slices.Clone(n.Clusters), func(other string) bool { return withoutDigits(other) == withoutDigits(name) })
+	others := slices.DeleteFunc(slices.Clone(related.Clusters), func(other string) bool { return withoutDigits(other) == withoutDigits(name) })
 	similar := words.Similar(name, others)
 	if len(similar) == 0 {
 		return nil

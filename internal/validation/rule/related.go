@@ -7,7 +7,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/topic/topicplan"
 )
 
-// Related are the objects that rules compare a judged one with, as far as they
+// Related are the objects that rules compare a validated one with, as far as they
 // are known.
 type Related struct {
 	// Kafka that a topic or a node pool belongs to; nil if it is unknown.
@@ -19,14 +19,14 @@ type Related struct {
 	ReplicasEngine bool
 	// Alterable, if set, replaces that of Options in that cluster.
 	Alterable *topicplan.Alterable
-	// Clusters are the names that the label strimzi.io/cluster of the judged object can
+	// Clusters are the names that the label strimzi.io/cluster of the validated object can
 	// have, if there is no Kafka with its present one.
 	Clusters []string
-	// Topics of the same Kafka that have the name of the judged topic, or one that
-	// Kafka's metrics cannot distinguish from it. The judged one may be among them.
+	// Topics of the same Kafka that have the name of the validated topic, or one that
+	// Kafka's metrics cannot distinguish from it. The validated one may be among them.
 	Topics []apiv1.KafkaTopic
 
-	// Pools of the same Kafka, in any order. The judged pool may be among them, as it
+	// Pools of the same Kafka, in any order. The validated pool may be among them, as it
 	// is stored.
 	Pools []apiv1.KafkaNodePool
 	// AllPools reports that Pools is complete.
@@ -38,7 +38,7 @@ type Related struct {
 	// none of them is still to be applied, and rules about both can refuse.
 	SameSource bool
 	// SamePodNames are the pools of the namespace whose pods have the names of the
-	// judged pool's. The judged pool may be among them.
+	// validated pool's. The validated pool may be among them.
 	SamePodNames []apiv1.KafkaNodePool
 	// Observed is what the operator observed of the running cluster; nil if unknown.
 	Observed *facts.Cluster
@@ -71,7 +71,7 @@ func (r *Related) Brokers() map[int32]bool {
 	return ids
 }
 
-// PoolsWith returns the pools of the cluster with the judged one in place of its
+// PoolsWith returns the pools of the cluster with the validated one in place of its
 // stored version, without those that are being deleted.
 func (r *Related) PoolsWith(pool *apiv1.KafkaNodePool) []*apiv1.KafkaNodePool {
 	all := make([]*apiv1.KafkaNodePool, 1, len(r.Pools)+1)

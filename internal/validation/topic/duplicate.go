@@ -33,7 +33,7 @@ func checkDuplicate(in input) []rule.Finding {
 	}}
 }
 
-// firstClaimant returns the oldest managed topic of others, except the judged
+// firstClaimant returns the oldest managed topic of others, except the validated
 // one, whose claimed name matches.
 func firstClaimant(in input, others []apiv1.KafkaTopic, matches func(claim string) bool) *apiv1.KafkaTopic {
 	var first *apiv1.KafkaTopic

@@ -22,13 +22,13 @@ type input struct {
 	versions kafkaoption.Versions
 }
 
-func newInput(topic, old *apiv1.KafkaTopic, n rule.Related, opts rule.Options) input {
-	if n.Alterable != nil {
-		opts.Alterable = *n.Alterable
+func newInput(topic, old *apiv1.KafkaTopic, related rule.Related, opts rule.Options) input {
+	if related.Alterable != nil {
+		opts.Alterable = *related.Alterable
 	}
 	return input{
-		topic: topic, old: old, related: n, opts: opts,
-		options: kafkaoption.Keys(topic.Spec.Config), versions: versions(topic, n.Kafka, opts),
+		topic: topic, old: old, related: related, opts: opts,
+		options: kafkaoption.Keys(topic.Spec.Config), versions: versions(topic, related.Kafka, opts),
 	}
 }
 
@@ -55,9 +55,9 @@ var rules = []rule.Rule[input]{
 
 // Validate returns the findings for a topic; old is nil on creation. If the topic is not
 // managed, all of them are warnings.
-func Validate(topic, old *apiv1.KafkaTopic, n rule.Related, opts rule.Options) rule.Result {
+func Validate(topic, old *apiv1.KafkaTopic, related rule.Related, opts rule.Options) rule.Result {
 	return rule.Changes(topic, old, old != nil, func(topic, old *apiv1.KafkaTopic) []rule.Finding {
-		found := rule.Run(rules, newInput(topic, old, n, opts))
+		found := rule.Run(rules, newInput(topic, old, related, opts))
 		if !topic.Managed() {
 			rule.OnlyWarn(found)
 		}
@@ -71,7 +71,7 @@ var examples embed.FS
 // Rules describes the rules of this package.
 func Rules() []rule.Description { return rule.Describe(rules, examples, apiv1.KindKafkaTopic) }
 
-// NeedsKafka reports whether a topic is judged differently where its Kafka is
+// NeedsKafka reports whether a topic is validated differently where its Kafka is
 // known, so that nobody looks it up in vain.
 func NeedsKafka(topic, old *apiv1.KafkaTopic) bool {
 	return len(topic.Spec.Config) > 0 || changesReplicas(topic, old)

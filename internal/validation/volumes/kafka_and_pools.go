@@ -29,11 +29,11 @@ var kafkaRules = []rule.Rule[kafkaJoin]{
 // each pool may have all those of the Kafka.
 const maxCombined = 100_000
 
-func joinOfKafka(kafka *apiv1.Kafka, n rule.Related) kafkaJoin {
-	j := kafkaJoin{ofKafka: readKafka(kafka), related: n}
-	for i := range n.Pools {
-		if n.Pools[i].DeletionTimestamp == nil {
-			j.all = append(j.all, combination{pool: &n.Pools[i]})
+func joinOfKafka(kafka *apiv1.Kafka, related rule.Related) kafkaJoin {
+	j := kafkaJoin{ofKafka: readKafka(kafka), related: related}
+	for i := range related.Pools {
+		if related.Pools[i].DeletionTimestamp == nil {
+			j.all = append(j.all, combination{pool: &related.Pools[i]})
 		}
 	}
 	slices.SortFunc(j.all, func(a, b combination) int { return cmp.Compare(a.pool.Name, b.pool.Name) })
@@ -84,12 +84,12 @@ var poolRules = []rule.Rule[poolJoin]{
 	poolTemplatedVolumeClaimShared,
 }
 
-func joinOfPool(pool *apiv1.KafkaNodePool, n rule.Related) poolJoin {
-	if n.Kafka == nil {
+func joinOfPool(pool *apiv1.KafkaNodePool, related rule.Related) poolJoin {
+	if related.Kafka == nil {
 		return poolJoin{}
 	}
-	k := readKafka(n.Kafka)
-	return poolJoin{ofKafka: k, combination: combine(k, pool, false), related: n}
+	k := readKafka(related.Kafka)
+	return poolJoin{ofKafka: k, combination: combine(k, pool, false), related: related}
 }
 
 // combination is what the pods of one pool get from the pool and its Kafka

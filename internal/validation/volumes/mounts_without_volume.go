@@ -19,7 +19,7 @@ var mountOfNoVolume = rule.Rule[pods]{
 	Check:   checkMountOfNoVolume,
 }
 
-// checkMountOfNoVolume judges on sight where no other object can add the volume.
+// checkMountOfNoVolume validates on sight where no other object can add the volume.
 // Elsewhere it takes both objects; see the joining rules.
 func checkMountOfNoVolume(p pods) []rule.Finding {
 	if !p.final || p.listErr != nil {
@@ -139,7 +139,7 @@ func checkPoolMountOfNoVolume(j poolJoin) []rule.Finding {
 }
 
 // dangling returns the mounts that name no volume, except those that the pool's
-// own rules judge on sight.
+// own rules validate on sight.
 func (c combination) dangling() []placedMount {
 	if c.unreadable {
 		return nil

@@ -13,18 +13,18 @@ import (
 
 // poolNodes are the nodes that a pool is known to have, with those that it
 // will get where all pools are known, or one specimen.
-func poolNodes(pool *apiv1.KafkaNodePool, n rule.Related) []templating.Node {
-	return nodesWith(pool, addedNodes(n.PoolsWith(pool), n)[pool.Name])
+func poolNodes(pool *apiv1.KafkaNodePool, related rule.Related) []templating.Node {
+	return nodesWith(pool, addedNodes(related.PoolsWith(pool), related)[pool.Name])
 }
 
 // kafkaListNodes are those of the nodes of a Kafka's pools, as poolNodes has
 // them, that the Kafka's list of templated volumes is for.
-func kafkaListNodes(all []combination, n rule.Related) []templating.Node {
+func kafkaListNodes(all []combination, related rule.Related) []templating.Node {
 	pools := make([]*apiv1.KafkaNodePool, 0, len(all))
 	for _, c := range all {
 		pools = append(pools, c.pool)
 	}
-	added := addedNodes(pools, n)
+	added := addedNodes(pools, related)
 	var nodes []templating.Node
 	for _, c := range all {
 		if c.kafkaList {
@@ -36,13 +36,13 @@ func kafkaListNodes(all []combination, n rule.Related) []templating.Node {
 
 // addedNodes are the IDs of the nodes that pools will get, by the pool's
 // name; none where not all pools are known.
-func addedNodes(pools []*apiv1.KafkaNodePool, n rule.Related) map[string][]int32 {
-	if !n.AllPools {
+func addedNodes(pools []*apiv1.KafkaNodePool, related rule.Related) map[string][]int32 {
+	if !related.AllPools {
 		return nil
 	}
 	never := func(*apiv1.KafkaNodePool) bool { return false }
 	added := make(map[string][]int32, len(pools))
-	for name, a := range n.Assign(pools, never) {
+	for name, a := range related.Assign(pools, never) {
 		added[name] = a.Added
 	}
 	return added

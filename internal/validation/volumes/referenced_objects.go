@@ -21,14 +21,14 @@ type Object struct {
 
 // Objects returns the objects that the templated volumes of an object refer to, except
 // for optional ones. A Kafka's are those for the nodes of the known pools that use them.
-func Objects(object any, n rule.Related) []Object {
+func Objects(object any, related rule.Related) []Object {
 	switch o := object.(type) {
 	case *apiv1.Kafka:
-		p := podsOfKafka(o, nil, n)
-		p.nodes = kafkaListNodes(joinOfKafka(o, n).all, n)
+		p := podsOfKafka(o, nil, related)
+		p.nodes = kafkaListNodes(joinOfKafka(o, related).all, related)
 		return p.objects()
 	case *apiv1.KafkaNodePool:
-		return podsOfPool(o, n).objects()
+		return podsOfPool(o, related).objects()
 	case *apiv1.KafkaConnect:
 		return podsOfConnect(o).objects()
 	case *apiv1.KafkaMirrorMaker2:

@@ -49,7 +49,7 @@ type container struct {
 	mounts []corev1.VolumeMount
 }
 
-// templateRules judge the pod template of every kind, in the order of reading: whether the
+// templateRules validate the pod template of every kind, in the order of reading: whether the
 // list can be parsed, then each volume, then all of them together.
 var templateRules = []rule.Rule[pods]{
 	templatedVolumesMisplaced,
@@ -77,14 +77,14 @@ var examples embed.FS
 
 // CheckKafka returns the findings for the volumes of a Kafka, alone and together with
 // its pools; old is nil on creation.
-func CheckKafka(kafka, old *apiv1.Kafka, n rule.Related) []rule.Finding {
-	return append(rule.Run(templateRules, podsOfKafka(kafka, old, n)), rule.Run(kafkaRules, joinOfKafka(kafka, n))...)
+func CheckKafka(kafka, old *apiv1.Kafka, related rule.Related) []rule.Finding {
+	return append(rule.Run(templateRules, podsOfKafka(kafka, old, related)), rule.Run(kafkaRules, joinOfKafka(kafka, related))...)
 }
 
 // CheckPool returns the findings for the volumes of a node pool, alone and together
 // with its Kafka.
-func CheckPool(pool *apiv1.KafkaNodePool, n rule.Related) []rule.Finding {
-	return append(rule.Run(templateRules, podsOfPool(pool, n)), rule.Run(poolRules, joinOfPool(pool, n))...)
+func CheckPool(pool *apiv1.KafkaNodePool, related rule.Related) []rule.Finding {
+	return append(rule.Run(templateRules, podsOfPool(pool, related)), rule.Run(poolRules, joinOfPool(pool, related))...)
 }
 
 // Rules describes the rules of this package.
@@ -136,7 +136,7 @@ func (p pods) names() map[string]bool {
 	return names
 }
 
-func podsOfKafka(kafka, old *apiv1.Kafka, n rule.Related) pods {
+func podsOfKafka(kafka, old *apiv1.Kafka, related rule.Related) pods {
 	p := pods{
 		kind: apiv1.KindKafka, base: field.NewPath("spec", "kafka", "template"),
 		bySluice:  kafka.HandedOver(),
@@ -145,8 +145,8 @@ func podsOfKafka(kafka, old *apiv1.Kafka, n rule.Related) pods {
 		elsewhere: map[string]bool{},
 	}
 	p = p.withKafkaTemplate(kafka.Spec.Kafka.Template).withList(kafka.Annotations)
-	for i := range n.Pools {
-		for _, c := range kafkaContainers(p.base, n.Pools[i].Spec.Template) {
+	for i := range related.Pools {
+		for _, c := range kafkaContainers(p.base, related.Pools[i].Spec.Template) {
 			addMounts(p.elsewhere, c.mounts)
 		}
 	}
@@ -189,22 +189,22 @@ func misplaced(path *field.Path, t *apiv1.OtherPodTemplate) []*field.Path {
 	return []*field.Path{path.Child("templatedVolumes")}
 }
 
-func podsOfPool(pool *apiv1.KafkaNodePool, n rule.Related) pods {
+func podsOfPool(pool *apiv1.KafkaNodePool, related rule.Related) pods {
 	p := pods{
 		kind: apiv1.KindKafkaNodePool, base: field.NewPath("spec", "template"),
-		bySluice:  n.Kafka.HandedOver(),
-		nodes:     poolNodes(pool, n),
+		bySluice:  related.Kafka.HandedOver(),
+		nodes:     poolNodes(pool, related),
 		count:     poolCount(pool),
 		elsewhere: map[string]bool{},
 	}
 	p = p.withKafkaTemplate(pool.Spec.Template).withList(pool.Annotations)
 	p.final = p.pod != nil
-	if n.Kafka != nil {
+	if related.Kafka != nil {
 		own := map[string]bool{}
 		for _, c := range p.containers {
 			own[c.name] = true
 		}
-		for _, c := range kafkaContainers(p.base, n.Kafka.Spec.Kafka.Template) {
+		for _, c := range kafkaContainers(p.base, related.Kafka.Spec.Kafka.Template) {
 			if !own[c.name] {
 				addMounts(p.elsewhere, c.mounts)
 			}
