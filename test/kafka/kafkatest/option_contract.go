@@ -139,13 +139,14 @@ func (s *suite) wantVerdicts(t *testing.T, prefix string, verdicts []verdict) {
 }
 
 // wantSet compares the options that are set on topics, once all earlier changes show. Brokers
-// read changes in order, so that is when a new topic shows.
+// read changes in order, so that is when a new topic shows. It is first in the request: a broker reads
+// its metadata again for each topic (ConfigHelper.describeConfigs), and may catch up in between.
 func (s *suite) wantSet(t *testing.T, marker string, want map[string]options) {
 	t.Helper()
 	s.create(t, marker)
 	var configs map[string]kafkaclient.TopicConfig
 	Eventually(t, func(ctx context.Context) (err error) {
-		configs, err = s.client.DescribeTopicConfigs(ctx, append(slices.Collect(maps.Keys(want)), marker), minInSync)
+		configs, err = s.client.DescribeTopicConfigs(ctx, slices.AppendSeq([]string{marker}, maps.Keys(want)), minInSync)
 		return errors.Join(err, configs[marker].Err)
 	})
 	for name := range want {
