@@ -23,11 +23,29 @@ type CreatedTopic struct {
 	ID                string
 	Partitions        int32
 	ReplicationFactor int16
-	// Entries are the options in effect, without their types; nil if the principal may not read
-	// them, or if this Kafka does not return them (KIP-525).
-	Entries map[string]ConfigEntry
+	// Config has the options in effect, without their types. A pointer keeps the type comparable.
+	Config *TopicConfig
+	// MinInSync is the min.insync.replicas of Entries.
+	//
+	// Deprecated: use Entries.
+	MinInSync string
 	// Err is why the topic was not created; ErrTopicExists if it exists.
 	Err error
+}
+
+// Entries returns the options in effect; nil if the principal may not read them, or if this Kafka
+// does not return them (KIP-525).
+func (t CreatedTopic) Entries() map[string]ConfigEntry {
+	if t.Config == nil {
+		return nil
+	}
+	return t.Config.Entries
+}
+
+// WithEntries returns the answer with these options.
+func (t CreatedTopic) WithEntries(entries map[string]ConfigEntry) CreatedTopic {
+	t.Config, t.MinInSync = &TopicConfig{Entries: entries}, entries[minInSync].Value
+	return t
 }
 
 // PartitionGrowth increases the number of partitions of a topic.
@@ -96,8 +114,7 @@ func (c *Client) createTopics(ctx context.Context, op operation, topics []NewTop
 			ID:                topicID(t.TopicID),
 			Partitions:        t.NumPartitions,
 			ReplicationFactor: t.ReplicationFactor,
-			Entries:           createdEntries(t.Configs),
-		}
+		}.WithEntries(createdEntries(t.Configs))
 	}
 	return out, nil
 }

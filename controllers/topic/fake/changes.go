@@ -59,7 +59,7 @@ func (a *Admin) create(n kafka.NewTopic) kafka.CreatedTopic {
 		}
 		entries[option] = e
 	}
-	return kafka.CreatedTopic{ID: t.ID, Partitions: t.Partitions, ReplicationFactor: t.Replicas, Entries: entries}
+	return kafka.CreatedTopic{ID: t.ID, Partitions: t.Partitions, ReplicationFactor: t.Replicas}.WithEntries(entries)
 }
 
 func (a *Admin) validateSize(t Topic) error {

@@ -40,8 +40,8 @@ func (r *reconciliation) takeCreation(ctx context.Context, w *work, created kafk
 		partitions := max(created.Partitions, w.desired.Partitions, 0)
 		replicas := max(created.ReplicationFactor, w.desired.Replicas, 0)
 		w.observed = &topicplan.Observed{ID: created.ID, Partitions: partitions, Replicas: []int16{replicas}}
-		if created.Entries != nil {
-			w.observed.Options = w.optionsOf(created.Entries)
+		if created.Entries() != nil {
+			w.observed.Options = w.optionsOf(created.Entries())
 		}
 		w.managed = true
 		w.noteRecreated(true)

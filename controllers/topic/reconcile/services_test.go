@@ -60,9 +60,9 @@ func (s *service) CreateTopics(ctx context.Context, topics []kafka.NewTopic) (ma
 	}
 	answers, err := s.Admin.CreateTopics(ctx, changed)
 	for name, created := range answers {
-		s.hide(created.Entries)
+		s.hide(created.Entries())
 		if s.terse {
-			created.Entries = nil
+			created = created.WithEntries(nil)
 		}
 		answers[name] = created
 	}

@@ -301,7 +301,7 @@ func (k *stormKafka) CreateTopics(ctx context.Context, topics []kafka.NewTopic) 
 			k.SetTopic(t.Name, topic)
 			k.changed(t.Name)
 			k.storm.oracle.created(t.Name, created.ID)
-			created.Entries = k.options(k.Admin, t.Name).Entries
+			created = created.WithEntries(k.options(k.Admin, t.Name).Entries)
 		}
 		return created
 	})

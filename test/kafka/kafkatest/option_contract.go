@@ -186,7 +186,7 @@ func (s *suite) defaults(t *testing.T) {
 	if diff := cmp.Diff(described, configs[name].Entries); diff != "" {
 		t.Errorf("described options (-want +got):\n%s", diff)
 	}
-	if diff := cmp.Diff(untyped, created.Entries); diff != "" {
+	if diff := cmp.Diff(untyped, created.Entries()); diff != "" {
 		t.Errorf("options in the answer to the creation (-want +got):\n%s", diff)
 	}
 }

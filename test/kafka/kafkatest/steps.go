@@ -67,8 +67,11 @@ func (s *suite) createMixed(t *testing.T) {
 
 func (s *suite) wantMinInSync(t *testing.T, made kafkaclient.CreatedTopic, want string) {
 	t.Helper()
-	if made.Entries[minInSync].Value != want {
-		t.Errorf("created with %s=%q, want %q", minInSync, made.Entries[minInSync].Value, want)
+	if made.Entries()[minInSync].Value != want {
+		t.Errorf("created with %s=%q, want %q", minInSync, made.Entries()[minInSync].Value, want)
+	}
+	if got := made.MinInSync; got != want { //nolint:staticcheck // a release offered the field
+		t.Errorf("MinInSync is %q, want %q", got, want)
 	}
 }
 
@@ -182,7 +185,7 @@ func (s *suite) values(t *testing.T) {
 		wantEntry(t, config, option, value, true)
 		if s.traits.TellsDefaults {
 			// The answer to the creation repeats the values as they were given.
-			wantEntry(t, kafkaclient.TopicConfig{Entries: created["contract-values"].Entries}, option, given[option], true)
+			wantEntry(t, kafkaclient.TopicConfig{Entries: created["contract-values"].Entries()}, option, given[option], true)
 		}
 	}
 	types := map[string]kafkaclient.ConfigType{
