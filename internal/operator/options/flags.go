@@ -34,6 +34,7 @@ func (o *Operator) AddFlags(fs *pflag.FlagSet) {
 	o.addTopicFlags(fs)
 	o.addClusterFlags(fs)
 	o.addServingFlags(fs)
+	addDeprecatedFlags(fs)
 	fs.VisitAll(func(f *pflag.Flag) { f.Usage += " [" + envName(f.Name) + "]" })
 }
 
@@ -116,7 +117,7 @@ func BindEnv(fs *pflag.FlagSet, lookup func(string) (string, bool)) error {
 	var failures []error
 	fs.VisitAll(func(f *pflag.Flag) {
 		value, ok := lookup(envName(f.Name))
-		if f.Changed || !ok || value == "" {
+		if !ok || value == "" || overridesVariable(fs, f, lookup) {
 			return
 		}
 		if err := fs.Set(f.Name, value); err != nil {

@@ -117,6 +117,7 @@ func (t *TopicOnly) AddFlags(fs *pflag.FlagSet) {
 			fs.AddFlag(f)
 		}
 	})
+	addDeprecatedTopicOnlyFlags(fs)
 }
 
 // Read reads the options from the environment, NAME=VALUE each: a flag takes precedence over its SLUICE_

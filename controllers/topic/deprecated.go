@@ -1,0 +1,57 @@
+package topic
+
+import (
+	"context"
+
+	"k8s.io/apimachinery/pkg/types"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/sluice-kafka/sluice/controllers/topic/connection"
+	"github.com/sluice-kafka/sluice/internal/rebalance/replicationfactor"
+)
+
+// Admin is what the controller asks of a Kafka cluster.
+//
+// Deprecated: use [connection.Admin].
+type Admin = connection.Admin
+
+// Cluster is a Kafka cluster whose topics are managed.
+//
+// Deprecated: use [connection.Cluster].
+type Cluster = connection.Cluster
+
+// Connection has the clients of a cluster.
+//
+// Deprecated: use [connection.Clients].
+type Connection = connection.Clients
+
+// Engine changes replication factors.
+//
+// Deprecated: use [connection.Engine].
+type Engine = connection.Engine
+
+// SecretKey names a key of a Secret.
+//
+// Deprecated: use [connection.SecretKey].
+type SecretKey = connection.SecretKey
+
+// NoEngineExternal says why no replicas are moved in an external cluster.
+//
+// Deprecated: use [connection.NoEngineExternal].
+const NoEngineExternal = connection.NoEngineExternal
+
+// NoEngineTopicOnly says why the standalone topic operator moves no replicas.
+//
+// Deprecated: use [connection.NoEngineTopicOnly].
+const NoEngineTopicOnly = connection.NoEngineTopicOnly
+
+// Cordons returns a function that reads which brokers of a Kafka get no new replicas. Like MoveLimits,
+// it fails if no replicas can be moved in that Kafka.
+//
+// Deprecated: use [connection.MoveLimits].
+func Cordons(live client.Reader, kafka types.NamespacedName) func(context.Context) (map[int32]replicationfactor.Cordon, error) {
+	return func(ctx context.Context) (map[int32]replicationfactor.Cordon, error) {
+		limits, err := connection.MoveLimits(live, kafka)(ctx)
+		return limits.Cordons, err
+	}
+}

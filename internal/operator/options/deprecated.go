@@ -1,0 +1,45 @@
+package options
+
+import "github.com/spf13/pflag"
+
+// deprecatedFlags maps each deprecated name of a flag to its current one.
+var deprecatedFlags = map[string]string{
+	"cluster-look-interval": "cluster-resync-interval",
+}
+
+// addDeprecatedFlags adds the deprecated names, which the help does not show. Both names set the same
+// option, so the last on the command line counts: the chart's extraArgs override its own arguments.
+func addDeprecatedFlags(fs *pflag.FlagSet) {
+	for deprecated, current := range deprecatedFlags {
+		f := fs.Lookup(current)
+		fs.AddFlag(&pflag.Flag{
+			Name: deprecated, Usage: f.Usage, Value: f.Value, DefValue: f.DefValue, NoOptDefVal: f.NoOptDefVal,
+			Deprecated: "use --" + current, Hidden: true,
+		})
+	}
+}
+
+// addDeprecatedTopicOnlyFlags accepts --enable-debug and ignores it. Profiles contain the memory of the
+// process, and a topic-only Sluice serves its metrics to everybody.
+func addDeprecatedTopicOnlyFlags(fs *pflag.FlagSet) {
+	const name = "enable-debug"
+	fs.String(name, "false", "no effect ["+envName(name)+"]")
+	f := fs.Lookup(name)
+	f.NoOptDefVal, f.Hidden = "true", true
+	f.Deprecated = "it has no effect, because profiles would be served to everybody who can reach the metrics"
+}
+
+// overridesVariable reports whether something takes precedence over the variable of f: the flag under
+// any of its names, or, for a deprecated variable, the current one.
+func overridesVariable(fs *pflag.FlagSet, f *pflag.Flag, lookup func(string) (string, bool)) bool {
+	if current, ok := deprecatedFlags[f.Name]; ok {
+		value, _ := lookup(envName(current))
+		return f.Changed || fs.Changed(current) || value != ""
+	}
+	for deprecated, current := range deprecatedFlags {
+		if current == f.Name && fs.Changed(deprecated) {
+			return true
+		}
+	}
+	return f.Changed
+}
