@@ -121,7 +121,7 @@ tidy: ## Tidy every module
 	@for m in $(filter-out .,$(MODULES)); do (cd "$$m" && go mod tidy) || exit 1; done
 
 .PHONY: verify
-verify: ## Generate, format and tidy; fail if a file changed, or if a page has a broken link
+verify: verify-releases ## Generate, format and tidy; fail if a file changed, a page has a broken link, or a released name is gone
 	@.tools/check-links
 	@before=$$(.tools/tree-state); $(MAKE) --no-print-directory generate format tidy; after=$$(.tools/tree-state); \
 	if [ "$$before" != "$$after" ]; then \
@@ -129,10 +129,21 @@ verify: ## Generate, format and tidy; fail if a file changed, or if a page has a
 	  git status --short; git diff --stat; exit 1; \
 	fi; echo "verify: nothing to change"
 
+# docs/releases.md describes these two targets. Only the second needs git.
+SURFACE = go run -C .tools/surface .
+.PHONY: verify-releases record-release
+verify-releases: ## Fail if a flag, value, annotation, metric, reason, rule or Go name of a release is gone
+	@$(SURFACE) check '$(CURDIR)' $(patsubst %,'$(CURDIR)/%',$(wildcard .release/surface/*))
+record-release: ## Record what the tag or commit FROM offers, for make verify
+	$(if $(FROM),,$(error FROM is missing: name the tag of a release, as in FROM=v$(VERSION)))
+	@tmp=$$(mktemp -d); trap 'rm -rf "$$tmp"' EXIT; git archive '$(FROM)' | tar -x -C "$$tmp"; \
+	$(SURFACE) record "$$tmp" '$(CURDIR)/.release/surface/$(FROM)'; \
+	sed '/^  repository: /d' "$$tmp/charts/sluice/values.yaml" > 'test/integration/testdata/values/$(FROM).yaml'
+
 .PHONY: lint
 lint: lint-prose $(GOLANGCI_LINT) ## Check code, imports and words
 	$(GOLANGCI_LINT) run --allow-parallel-runners ./...
-	@for m in $(filter-out .tools/% .,$(MODULES)); do echo "lint $$m"; (cd "$$m" && $(GOLANGCI_LINT) run --allow-parallel-runners --config $(CURDIR)/.golangci.yml ./...) || exit 1; done
+	@for m in $(filter-out .tools/% .,$(MODULES)) .tools/surface; do echo "lint $$m"; (cd "$$m" && $(GOLANGCI_LINT) run --allow-parallel-runners --config $(CURDIR)/.golangci.yml ./...) || exit 1; done
 
 # PROSE=docs checks only these folders or files.
 PROSE ?= .
@@ -215,6 +226,7 @@ test-race: RACE = 1
 test-race: ## Run the tests that need only Go with the race detector (needs a C compiler)
 test-unit test-race: $(GOTESTSUM)
 	$(TESTSUM) --format pkgname -- $(LIMIT) -shuffle=on $(if $(RACE),-race) $(UNIT)
+	go test -C .tools/surface $(LIMIT) .
 
 # What is downloaded or built once for the tests in test/.
 .PHONY: test-assets
