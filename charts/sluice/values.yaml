@@ -16,7 +16,7 @@ watchNamespaces: []
 rbac:
   # -- Built-in roles of Kubernetes that get permissions for Kafka resources: `view` reads them,
   # `edit` also writes KafkaTopics, and Kubernetes gives both to `admin`. Add `admin` to let it write
-  # all kinds, after reading docs/install.md. Not with `watchNamespaces`.
+  # all kinds, after reading docs/security.md. Not with `watchNamespaces`.
   aggregateTo: [view, edit]
 
 image:
