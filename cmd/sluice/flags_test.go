@@ -26,8 +26,8 @@ func TestEveryFlagOfEachReleaseIsAccepted(t *testing.T) {
 			t.Fatalf("%s: read %d of %d flags", record, len(flags), want)
 		}
 		for _, flag := range flags {
-			// The default of a list is printed in brackets.
-			command, argument := flag[1], flag[2]+"="+strings.Trim(flag[3], "[]")
+			// The default of a list is printed in brackets, and an empty one cannot be written.
+			command, argument := flag[1], flag[2]+"="+strings.NewReplacer("[]", "1", "[", "", "]", "").Replace(flag[3])
 			root := newRoot()
 			root.SetOut(io.Discard)
 			cmd, _, err := root.Find([]string{command})
