@@ -56,7 +56,7 @@ func everManaged(s ActionInput) bool {
 	recorded := slices.ContainsFunc(s.Claims, func(c Claim) bool { return c.Recorded && c.Resource == keyOf(s.Topic) })
 	switch {
 	case recorded:
-		// This process has seen it manage the topic, whatever reached the status.
+		// This process has observed that it manages the topic, whatever reached the status.
 		return true
 	case s.Moved:
 		// Its status and its finalizer are from another Kafka cluster.
