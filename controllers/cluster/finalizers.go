@@ -49,7 +49,7 @@ func patchFinalizers(ctx context.Context, w *objects.Writer, changed, base *apiv
 	return nil
 }
 
-// release lets go of a cluster that this operator does not run, because the Kafka is gone, is being
+// release cleans up after a cluster that this operator does not run, because the Kafka is gone, is being
 // deleted or is not managed. It removes the finalizers from the pools and deletes the KafkaRebalances
 // that scaling caused.
 func (r *reconciler) release(ctx context.Context, k key) error {

@@ -62,7 +62,7 @@ func Servers(kafka types.NamespacedName, pods iter.Seq[*corev1.Pod]) (brokers, c
 	return brokers, controllers
 }
 
-// Hosts are those of a Kafka's pods. It implements connection.Hosts.
+// Hosts are those of a Kafka's pods. It implements transport.Hosts.
 type Hosts struct {
 	live         client.Reader
 	kafka        types.NamespacedName
@@ -78,7 +78,7 @@ func Of(live client.Reader, kafka types.NamespacedName) *Hosts {
 	return &Hosts{live: live, kafka: kafka, certificates: certificates{live: live, kafka: kafka, now: time.Now}}
 }
 
-// Check implements connection.Hosts. It reads pods only for an IP address.
+// Check implements transport.Hosts. It reads pods only for an IP address.
 func (h *Hosts) Check(ctx context.Context, host string) error {
 	want, err := h.parse(host)
 	if err != nil || want.ip == "" {
@@ -88,7 +88,7 @@ func (h *Hosts) Check(ctx context.Context, host string) error {
 	return err
 }
 
-// Lookup implements connection.Hosts.
+// Lookup implements transport.Hosts.
 func (h *Hosts) Lookup(ctx context.Context, host, port string) (transport.Host, error) {
 	want, err := h.parse(host)
 	if err != nil {

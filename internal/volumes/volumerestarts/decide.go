@@ -1,6 +1,3 @@
-// Package volumerestarts decides which pods that Strimzi created must be restarted to get
-// their templated volumes, and which of them can be restarted now. It is pure: it knows the
-// observed state of one cluster, and uses no client.
 package volumerestarts
 
 import (
@@ -28,7 +25,7 @@ func Decide(c *Cluster) Decision {
 	if why := skipReason(c); why != "" {
 		return Decision{Action: Wait, Undecided: true, Reason: why}
 	}
-	verdicts := judgeAll(c)
+	verdicts := statesOf(c)
 	records := readRecords(c, verdicts)
 	d := Decision{Action: Wait, Notes: notes(c, verdicts, records)}
 	chosen, action, reason := choose(c, verdicts, records)
@@ -95,10 +92,10 @@ func skipReason(c *Cluster) string {
 	return ""
 }
 
-func judgeAll(c *Cluster) []*podState {
+func statesOf(c *Cluster) []*podState {
 	verdicts := make([]*podState, 0, len(c.Pods))
 	for _, p := range c.Pods {
-		verdicts = append(verdicts, judge(c, p))
+		verdicts = append(verdicts, stateOf(c, p))
 	}
 	slices.SortFunc(verdicts, func(a, b *podState) int {
 		return cmp.Or(cmp.Compare(a.id.Node.ID, b.id.Node.ID), cmp.Compare(a.Name, b.Name))

@@ -75,8 +75,8 @@ func (p *podState) outdated() bool {
 		p.Live.Annotations[apiv1.AnnotationRevision] != p.Entry.Annotations[apiv1.AnnotationRevision]
 }
 
-// judge compares one pod with a new one in its place.
-func judge(c *Cluster, pod Pod) *podState {
+// stateOf compares one pod with a new one in its place.
+func stateOf(c *Cluster, pod Pod) *podState {
 	v := &podState{Pod: pod, state: unknown, life: lifeOf(pod.Live)}
 	given, err := v.given(c)
 	switch {
