@@ -238,16 +238,17 @@ test-assets: $(GOTESTSUM) build
 test-integration: test-assets ## Run all tests on a real API server and a real Kafka
 	$(ON_REAL_PARTS) ./test/integration $(TEST_SUPPORT)
 
-# The chart and the operator that TestHelmUpgrade starts from.
-UPGRADE_FROM ?= HEAD~1
+# The chart and the operator that TestHelmUpgrade starts from: the last release. The one before it is 9f52076c.
+UPGRADE_FROM ?= db6c007b
 .PHONY: previous
 previous:
 	@rm -rf out/previous && mkdir -p out/previous/source
+	git rev-parse --verify '$(UPGRADE_FROM)^{commit}' > out/previous/commit
 	git archive $(UPGRADE_FROM) | tar -x -C out/previous/source
 	cd out/previous && go build -C source -buildvcs=false -o ../sluice ./cmd/sluice && mv source/charts/sluice chart && rm -rf source
 
 .PHONY: test-install
-test-install: test-assets previous ## Upgrade from UPGRADE_FROM (HEAD~1) under load, stop replicas, uninstall, and fire all alerts
+test-install: test-assets previous ## Upgrade from UPGRADE_FROM (the last release) under load, stop replicas, uninstall, and fire all alerts
 	go test ./test/e2e -v -count=1 -timeout 40m -run '^Test(HelmUpgrade|ReplicasStop|HelmUninstall|NamespacedUninstall|Monitoring)$$'
 
 # Only all tests together use every permission. make test-all includes this check.

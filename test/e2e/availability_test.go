@@ -4,8 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"os"
-	"path/filepath"
 	"strings"
 	"sync"
 	"testing"
@@ -17,35 +15,6 @@ import (
 
 	"github.com/sluice-kafka/sluice/test/harness"
 )
-
-// TestHelmUpgrade upgrades from the chart and the operator of an earlier commit, and rolls back,
-// while resources are admitted and records are written.
-func TestHelmUpgrade(t *testing.T) {
-	root, err := harness.Root()
-	if err != nil {
-		t.Fatal(err)
-	}
-	previous := filepath.Join(root, "out", "previous")
-	binary := filepath.Join(previous, "sluice")
-	if _, err := os.Stat(binary); err != nil {
-		t.Fatalf("run `make previous` first: %v", err)
-	}
-	c := startKubernetes(t, harness.ControlPlaneOptions{}, map[string]harness.Image{"sluice:previous": {Folder: binary, Path: "/sluice"}})
-	c.helm("install", "sluice", filepath.Join(previous, "chart"), "--create-namespace", "--wait", "--set", "image.repository=sluice,image.tag=previous")
-	c.runSingleNode()
-	c.createTopic("orders", 1, 1)
-	records, brokers := c.startLoad("orders"), c.running()
-
-	for _, command := range [][]string{{"upgrade", "sluice", "charts/sluice", "--reset-values"}, {"rollback", "sluice"}} {
-		old, load := c.replicas(), c.startAdmissions()
-		c.helm(append(command, "--wait")...)
-		c.replicas(old...)
-		c.reconciles(command[0])
-		load.stopAndVerify(command[0])
-	}
-	c.notRestarted(brokers)
-	records.stopAndVerify()
-}
 
 // TestReplicasStop ends the replicas of the operator in turn, while resources are admitted.
 func TestReplicasStop(t *testing.T) {
@@ -216,6 +185,8 @@ func (c *cluster) admit(ctx context.Context, valid bool) error {
 		return errors.New("an invalid topic was admitted")
 	case strings.Contains(err.Error(), "[topic-name-illegal]"):
 		return nil
+	case strings.Contains(err.Error(), `denied the request: KafkaTopic.kafka.strimzi.io "admitted" is invalid: spec.topicName`):
+		return nil // the first release does not name its rules
 	}
 	return err
 }

@@ -122,15 +122,6 @@ func smallTopic(topic string) *apiv1.KafkaTopic {
 	}
 }
 
-// reconciles waits until a leader has processed a new topic and a change of the Kafka.
-func (c *cluster) reconciles(topic string) {
-	c.t.Helper()
-	create(c.t, c.client, smallTopic(topic))
-	c.await(slow, c.topicsAreManaged)
-	c.configure(map[string]any{"log.retention.ms": time.Now().Unix()})
-	c.await(slow, c.isReady)
-}
-
 func (c *cluster) topicsAreManaged(ctx context.Context) error {
 	list := &apiv1.KafkaTopicList{}
 	err := c.client.List(ctx, list, client.InNamespace(namespace))
