@@ -1,0 +1,28 @@
+package v1_test
+
+import (
+	"reflect"
+	"testing"
+
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
+	"github.com/sluice-kafka/sluice/test/stored"
+)
+
+// The CRDs are generated from these types, so the API server keeps what they keep.
+func TestReleasedResourcesAndTheirStatusesOpenWhole(t *testing.T) {
+	for _, release := range []stored.Release{stored.First, stored.Second} {
+		wantWhole[apiv1.Kafka](t, release, "cluster.jsonl")
+		wantWhole[apiv1.KafkaNodePool](t, release, "cluster.jsonl")
+		wantWhole[apiv1.KafkaTopic](t, release, "cluster.jsonl")
+	}
+	wantWhole[apiv1.KafkaRebalance](t, stored.Second, "rebalance-builtin.jsonl")
+	wantWhole[apiv1.KafkaRebalance](t, stored.Second, "rebalance-cruise-control.jsonl")
+}
+
+func wantWhole[T any](t *testing.T, release stored.Release, file string) {
+	t.Helper()
+	lines := release.Lines(t, file, reflect.TypeFor[T]().Name())
+	for i, o := range stored.Objects[T](t, release, file) {
+		stored.WantKept(t, lines[i], o)
+	}
+}

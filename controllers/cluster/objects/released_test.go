@@ -1,0 +1,154 @@
+package objects
+
+import (
+	"maps"
+	"slices"
+	"testing"
+	"time"
+
+	certmanagerv1 "github.com/cert-manager/cert-manager/pkg/apis/certmanager/v1"
+	appsv1 "k8s.io/api/apps/v1"
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/api/meta"
+	"k8s.io/apimachinery/pkg/runtime"
+	"k8s.io/apimachinery/pkg/runtime/schema"
+	"k8s.io/apimachinery/pkg/runtime/serializer"
+	clientgoscheme "k8s.io/client-go/kubernetes/scheme"
+	"sigs.k8s.io/controller-runtime/pkg/client/fake"
+
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
+	"github.com/sluice-kafka/sluice/controllers/cluster/plan"
+	"github.com/sluice-kafka/sluice/internal/cluster/brokerpod"
+	"github.com/sluice-kafka/sluice/internal/kafka/observed"
+	"github.com/sluice-kafka/sluice/test/stored"
+)
+
+// readReleased reads a cluster as a release left it.
+func readReleased(t *testing.T, release stored.Release, file string) *plan.State {
+	t.Helper()
+	scheme := runtime.NewScheme()
+	kinds := runtime.NewSchemeBuilder(clientgoscheme.AddToScheme, apiv1.AddToScheme, certmanagerv1.AddToScheme)
+	if err := kinds.AddToScheme(scheme); err != nil {
+		t.Fatal(err)
+	}
+	builder, decoder := fake.NewClientBuilder().WithScheme(scheme), serializer.NewCodecFactory(scheme).UniversalDeserializer()
+	mapper := meta.NewDefaultRESTMapper([]schema.GroupVersion{certmanagerv1.SchemeGroupVersion})
+	for _, line := range release.Lines(t, file, "") {
+		o, kind, err := decoder.Decode(line, nil, nil)
+		if err != nil {
+			t.Fatal(err)
+		}
+		builder.WithRuntimeObjects(o)
+		mapper.Add(*kind, meta.RESTScopeNamespace)
+	}
+	store := builder.Build()
+	r := Reader{Resources: store, Objects: store, Live: store, Mapper: mapper, Certificates: true}
+	s, err := r.Cluster(t.Context(), stored.Objects[apiv1.Kafka](t, release, file)[0])
+	if err != nil {
+		t.Fatal(err)
+	}
+	return s
+}
+
+// decideReleased plans an hour after the cluster became ready, so that its certificates never expire. It
+// fails the test unless the plan has exactly the nodes that run.
+func decideReleased(t *testing.T, s *plan.State) (*plan.Plan, plan.Changes) {
+	t.Helper()
+	ready, err := time.Parse(time.RFC3339, s.Kafka.Status.Conditions[0].LastTransitionTime)
+	if err != nil {
+		t.Fatal(err)
+	}
+	observation := observed.Cluster{At: ready.Add(time.Hour), Features: observed.Known(observed.Features{MetadataVersion: s.Kafka.Status.KafkaMetadataVersion})}
+	p := plan.Decide(s, observation, plan.Memory{}, plan.Options{OperatorNamespace: "sluice"})
+	var pods []string
+	for _, node := range p.Nodes {
+		pods = append(pods, node.Pod)
+	}
+	if len(pods) == 0 || !slices.Equal(pods, slices.Sorted(maps.Keys(s.Pods))) || len(p.Problems)+len(p.Removed) > 0 || p.NotStarted != nil {
+		t.Fatalf("it plans the nodes %v and removes %v: %v, %v", pods, p.Removed, p.Problems, p.NotStarted)
+	}
+	changes, err := p.Changes(s)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return p, changes
+}
+
+// The plan compares the revisions and hashes of pods, the ConfigMaps of nodes and of CAs, the annotations of
+// claims and Certificates, and the Secrets of CAs with its own. If a change has to restart the nodes, say so in
+// docs/upgrade.md.
+func TestReleasedClustersGoOnUnchanged(t *testing.T) {
+	t.Parallel()
+	for file, encrypted := range map[string]bool{"cluster.jsonl": true, "plain-cluster.jsonl": false} {
+		t.Run(file, func(t *testing.T) {
+			s := readReleased(t, stored.Second, file)
+			p, changes := decideReleased(t, s)
+			if p.NeedsRestart(s) {
+				t.Errorf("nodes restart: %+v", p.NodesToRoll(s, time.Time{}))
+			}
+			for _, c := range slices.Concat(append(slices.Collect(maps.Values(changes.Nodes)), changes.Certificates, changes.Kept)...) {
+				t.Errorf("%s %T %s: %s", c.Verb, c.Object, c.Object.GetName(), c.Reason)
+			}
+			c := p.Certificates
+			if len(c.Reissue)+len(c.Warnings) > 0 || (c.ClientsTrust != "") != encrypted {
+				t.Errorf("%d certificates are reissued, and clients trust %q: %v", len(c.Reissue), c.ClientsTrust, c.Warnings)
+			}
+		})
+	}
+}
+
+// docs/upgrade.md announces this restart.
+func TestTheClusterOfTheFirstReleaseRestartsOnItsDisks(t *testing.T) {
+	t.Parallel()
+	s := readReleased(t, stored.First, "cluster.jsonl")
+	p, changes := decideReleased(t, s)
+	for i, node := range p.Nodes {
+		if node.Next.Pod == nil || brokerpod.Revision(s.Pods[node.Pod]) == "" {
+			t.Fatalf("pod %s has no revision, or no successor: %v", node.Pod, node.Err)
+		}
+		for _, c := range changes.Nodes[i] {
+			if _, isRevision := c.Object.(*appsv1.ControllerRevision); c.Verb == plan.Remove || c.Verb == plan.Create && !isRevision {
+				t.Errorf("%s %T %s: %s", c.Verb, c.Object, c.Object.GetName(), c.Reason)
+			}
+		}
+		for _, claim := range node.Next.Claims {
+			if s.Claims[claim.Name] == nil || claim.Annotations[apiv1.AnnotationClusterID] != s.Kafka.Status.ClusterID {
+				t.Errorf("pod %s gets the claim %s with %v", node.Pod, claim.Name, claim.Annotations)
+			}
+		}
+	}
+	if !p.NeedsRestart(s) {
+		t.Error("no node restarts")
+	}
+}
+
+func TestAReleasedClaimOfARemovedVolumeIsNotMountedAgain(t *testing.T) {
+	t.Parallel()
+	for id, restarts := range map[int64]bool{1: false, 2: true} {
+		s := readReleased(t, stored.Second, "plain-cluster.jsonl")
+		storage := s.Pools[0].Spec.Storage
+		added := *storage.Volumes[0].DeepCopy()
+		added.ID = &id
+		storage.Volumes = append(storage.Volumes, added)
+		if p, _ := decideReleased(t, s); p.NeedsRestart(s) != restarts {
+			t.Errorf("the node gets volume %d: %t, want %t", id, !restarts, restarts)
+		}
+	}
+}
+
+func TestReleasedRevisionsOpenWhole(t *testing.T) {
+	t.Parallel()
+	for _, file := range []string{"cluster.jsonl", "plain-cluster.jsonl"} {
+		pods := stored.Objects[corev1.Pod](t, stored.Second, file)
+		for _, r := range stored.Objects[appsv1.ControllerRevision](t, stored.Second, file) {
+			parts, err := brokerpod.ReadAccepted(r)
+			if err != nil {
+				t.Fatal(err)
+			}
+			stored.WantKept(t, r.Data.Raw, parts)
+			if !slices.ContainsFunc(pods, func(pod *corev1.Pod) bool { return brokerpod.AcceptedName(pod) == r.Name }) {
+				t.Errorf("no pod finds its ControllerRevision %s", r.Name)
+			}
+		}
+	}
+}

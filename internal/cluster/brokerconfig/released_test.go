@@ -1,0 +1,28 @@
+package brokerconfig_test
+
+import (
+	"slices"
+	"strings"
+	"testing"
+
+	corev1 "k8s.io/api/core/v1"
+
+	"github.com/sluice-kafka/sluice/internal/cluster/brokerconfig"
+	"github.com/sluice-kafka/sluice/test/stored"
+)
+
+// A stage that is not known counts as plain, so a renamed one would take the encryption off a cluster.
+func TestReleasedStagesOfEncryptionAreKnown(t *testing.T) {
+	var got []brokerconfig.Encryption
+	for variable := range strings.FieldsSeq(string(stored.Second.File(t, "encryption-stages"))) {
+		name, value, _ := strings.Cut(variable, "=")
+		pod := &corev1.Pod{Spec: corev1.PodSpec{Containers: []corev1.Container{{Env: []corev1.EnvVar{{Name: name, Value: value}}}}}}
+		got = append(got, brokerconfig.EncryptionOf(pod))
+	}
+	want := []brokerconfig.Encryption{
+		brokerconfig.Plain, brokerconfig.TemporaryOpened, brokerconfig.TemporaryUsed, brokerconfig.PortsEncrypted, brokerconfig.PortsUsed, brokerconfig.Encrypted,
+	}
+	if !slices.Equal(got, want) {
+		t.Errorf("the stages are read as %v, want %v", got, want)
+	}
+}

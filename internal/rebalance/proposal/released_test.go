@@ -1,0 +1,45 @@
+package proposal_test
+
+import (
+	"bytes"
+	"testing"
+	"time"
+
+	"github.com/google/go-cmp/cmp"
+
+	"github.com/sluice-kafka/sluice/internal/rebalance/proposal"
+	"github.com/sluice-kafka/sluice/test/stored"
+)
+
+func TestAReleasedPlanFileOpensWhole(t *testing.T) {
+	got, err := proposal.Decode(stored.Second.File(t, "rebalance.plan"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	if diff := cmp.Diff(example(), got); diff != "" {
+		t.Errorf("(-want +got):\n%s", diff)
+	}
+}
+
+func TestAReleasedSnapshotOpensWhole(t *testing.T) {
+	got, err := proposal.ReadSnapshot(bytes.NewReader(stored.Second.File(t, "snapshot.jsonl")))
+	if err != nil {
+		t.Fatal(err)
+	}
+	want := &proposal.Snapshot{
+		At: time.Date(2026, 5, 4, 3, 2, 1, 0, time.UTC), ClusterID: "cluster", MetadataVersion: "4.3-IV0", Throttles: example().Throttles,
+		Brokers: []proposal.BrokerSnapshot{
+			{ID: 1, Rack: "a", Cordoned: true, Excluded: true, Why: "being removed", Remedy: "wait", LogDirs: []proposal.LogDir{
+				{Path: "/data/0", Total: 100, Usable: 40, Cordoned: true}, {Path: "/data/1", Total: -1, Usable: -1, Offline: true},
+			}},
+			{ID: 2, Fenced: true, Unread: "it is down"},
+		},
+		Partitions: []proposal.PartitionSnapshot{{
+			Topic: "a", TopicID: "id-a", ID: 3, Replicas: []int32{1, 2}, Leader: 1, Bytes: 60,
+			Adding: []int32{2}, Removing: []int32{1}, OutOfSync: []int32{2}, LogDirs: []int32{0, -1},
+		}},
+	}
+	if diff := cmp.Diff(want, got); diff != "" {
+		t.Errorf("(-want +got):\n%s", diff)
+	}
+}
