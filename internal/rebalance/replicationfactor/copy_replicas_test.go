@@ -237,13 +237,10 @@ func TestWhatIsStoredMustFit(t *testing.T) {
 	other.begin("t", 3)
 	other.turns(1)
 	e := newEngine(t, 3)
-	for name, data := range map[string][]byte{"of another cluster": withOtherID(t, other.store.data), "nonsense": []byte("nonsense")} {
-		e.store.data = data
-		e.restart()
-		e.wantWrites(0, func() { e.turns(0) })
-		if e.store.data != nil {
-			t.Errorf("%s: it is still stored", name)
-		}
+	e.store.data = withOtherID(t, other.store.data)
+	e.wantWrites(0, func() { e.turns(0) })
+	if e.store.data != nil {
+		t.Error("the run of another cluster is still stored")
 	}
 }
 

@@ -3,10 +3,18 @@ package replicationfactor
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
+
+	"github.com/go-logr/logr"
 
 	"github.com/sluice-kafka/sluice/internal/rebalance/proposal"
 )
+
+// ErrUnreadable means that the stored run cannot be continued, for example because a later version of Sluice
+// stored it. It is kept, and no change begins, which would overwrite it: nothing else says which throttles
+// the run has set.
+var ErrUnreadable = errors.New("the record of an interrupted change cannot be read")
 
 // resume continues the run of an earlier process.
 func (e *Engine) resume(ctx context.Context) error {
@@ -23,22 +31,52 @@ func (e *Engine) resume(ctx context.Context) error {
 		e.resumed = true
 		return nil
 	}
+	cluster, resume, err := e.readRun(data)
+	if err != nil {
+		return fmt.Errorf("%w (%w); run the version of Sluice that wrote it, or delete this cluster's ConfigMap sluice-copying-… "+
+			"in the operator's namespace and remove the throttles that are left", ErrUnreadable, err)
+	}
 	registration, err := e.kafka.DescribeCluster(ctx)
 	if err != nil {
 		return err
 	}
-	if e.resumeDelegation(data, registration.ClusterID) {
-		return nil
-	}
-	p, err := proposal.Decode(data)
-	if err != nil || p.ClusterID != registration.ClusterID {
-		// It is invalid, or the cluster was recreated.
+	if cluster != registration.ClusterID {
+		logr.FromContextOrDiscard(ctx).Info("Deleting the record of an interrupted change of replication factors: the cluster was recreated",
+			"recordedClusterID", cluster, "clusterID", registration.ClusterID)
 		err := e.opts.Store.Save(ctx, nil)
 		e.resumed = err == nil
 		return err
 	}
 	e.mu.Lock()
 	defer e.mu.Unlock()
+	e.cluster, e.resumed = cluster, true
+	resume()
+	return nil
+}
+
+// readRun returns the cluster ID of a stored run, and the function that continues it while the mutex is held.
+// A run of Cruise Control is a JSON object, and one of the builtin engine a proposal.
+func (e *Engine) readRun(data []byte) (cluster string, resume func(), err error) {
+	if !json.Valid(data) {
+		p, err := proposal.Decode(data)
+		if err != nil {
+			return "", nil, err
+		}
+		return p.ClusterID, func() { e.resumeProposal(p) }, nil
+	}
+	d := &delegation{}
+	switch err := json.Unmarshal(data, d); {
+	case err != nil:
+		return "", nil, err
+	case d.ClusterID == "" || d.ID == "" || d.At.URL == "" || len(d.Factors) == 0:
+		return "", nil, errors.New("it is not a complete request to Cruise Control")
+	case e.opts.CruiseControl == nil:
+		return "", nil, errors.New("it is a request to Cruise Control, which this operator cannot use")
+	}
+	return d.ClusterID, func() { e.useDelegation(d, true) }, nil
+}
+
+func (e *Engine) resumeProposal(p *proposal.Proposal) {
 	now := e.opts.Clock.Now()
 	for i := range p.Steps {
 		s := &p.Steps[i]
@@ -46,20 +84,5 @@ func (e *Engine) resume(ctx context.Context) error {
 			e.requests[s.Topic] = &request{session: session{s.TopicID, factor}, asked: now, adds: true, planned: true}
 		}
 	}
-	e.cluster, e.resumed = p.ClusterID, true
 	e.run = e.newRun(p)
-	return nil
-}
-
-// resumeDelegation reports whether the stored run is one of Cruise Control, and follows it to its end.
-func (e *Engine) resumeDelegation(data []byte, cluster string) bool {
-	d := &delegation{}
-	if json.Unmarshal(data, d) != nil || d.ClusterID != cluster || e.opts.CruiseControl == nil {
-		return false
-	}
-	e.mu.Lock()
-	defer e.mu.Unlock()
-	e.cluster, e.resumed = cluster, true
-	e.useDelegation(d, true)
-	return true
 }
