@@ -97,8 +97,8 @@ func (c *cluster) changeOperator(restarts int, meanwhile func(), command ...stri
 	old, load := c.replicas(), c.startAdmissions()
 	c.helm(append(command, "--wait")...)
 	c.replicas(old...)
-	c.updatesTopic("orders")
 	load.stopAndVerify(what)
+	c.updatesTopic("orders")
 	if meanwhile != nil {
 		meanwhile()
 	}
