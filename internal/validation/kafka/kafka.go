@@ -8,6 +8,7 @@ import (
 
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/internal/validation/kafkaoption"
+	"github.com/sluice-kafka/sluice/internal/validation/pause"
 	"github.com/sluice-kafka/sluice/internal/validation/rule"
 	"github.com/sluice-kafka/sluice/internal/validation/volumes"
 )
@@ -77,6 +78,7 @@ func Validate(kafka, old *apiv1.Kafka, related rule.Related, opts rule.Options) 
 	return rule.Changes(kafka, old, old != nil, func(kafka, old *apiv1.Kafka) []rule.Finding {
 		found := rule.Run(rules, newInput(kafka, related, opts))
 		found = append(found, volumes.CheckKafka(kafka, old, related)...)
+		found = append(found, pause.Check(kafka.Annotations)...)
 		return rule.Settle(found, settled)
 	})
 }

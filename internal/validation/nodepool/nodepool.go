@@ -6,6 +6,7 @@ import (
 
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/internal/cluster/nodepool"
+	"github.com/sluice-kafka/sluice/internal/validation/pause"
 	"github.com/sluice-kafka/sluice/internal/validation/rule"
 	"github.com/sluice-kafka/sluice/internal/validation/volumes"
 )
@@ -57,6 +58,7 @@ func Validate(pool, old *apiv1.KafkaNodePool, related rule.Related, opts rule.Op
 	return rule.Changes(pool, old, old != nil, func(pool, old *apiv1.KafkaNodePool) []rule.Finding {
 		found := rule.Run(rules, input{pool: pool, old: old, related: related, opts: opts})
 		found = append(found, volumes.CheckPool(pool, related)...)
+		found = append(found, pause.Check(pool.Annotations)...)
 		return rule.Settle(found, settled)
 	})
 }

@@ -5,6 +5,7 @@ import (
 	"embed"
 
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
+	"github.com/sluice-kafka/sluice/internal/validation/pause"
 	"github.com/sluice-kafka/sluice/internal/validation/rule"
 )
 
@@ -40,7 +41,7 @@ func Validate(rebalance, old *apiv1.KafkaRebalance, related rule.Related) rule.R
 		if r.IsTemplate() {
 			return nil
 		}
-		return rule.Run(rules, input{rebalance: r, related: related})
+		return append(rule.Run(rules, input{rebalance: r, related: related}), pause.Check(r.Annotations)...)
 	})
 }
 

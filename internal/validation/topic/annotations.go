@@ -4,13 +4,14 @@ import (
 	"strings"
 
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
+	"github.com/sluice-kafka/sluice/internal/validation/pause"
 	"github.com/sluice-kafka/sluice/internal/validation/rule"
 )
 
 // topicChoices are read in any case, as Strimzi does.
 var topicChoices = []rule.Choice{
 	{Annotation: apiv1.AnnotationManaged, Values: rule.TrueOrFalse, Otherwise: "the topic is managed, and deleted with this resource"},
-	{Annotation: apiv1.AnnotationPauseReconciliation, Values: rule.TrueOrFalse, Otherwise: "reconciliation is not paused"},
+	pause.Choice,
 	{Annotation: apiv1.AnnotationDeletionPolicy, Values: [2]string{apiv1.DeletionPolicyRetain, apiv1.DeletionPolicyDelete}, Otherwise: "the topic is kept when this resource is deleted"},
 }
 

@@ -4,13 +4,14 @@ import (
 	"k8s.io/apimachinery/pkg/util/validation/field"
 
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
+	"github.com/sluice-kafka/sluice/internal/validation/pause"
 	"github.com/sluice-kafka/sluice/internal/validation/rule"
 )
 
 // ValidateConnect returns the findings for a Connect cluster; old is nil on creation.
 func ValidateConnect(connect, old *apiv1.KafkaConnect) rule.Result {
 	return rule.Changes(connect, old, old != nil, func(c, _ *apiv1.KafkaConnect) []rule.Finding {
-		return rule.Run(templateRules, podsOfConnect(c))
+		return append(rule.Run(templateRules, podsOfConnect(c)), pause.Check(c.Annotations)...)
 	})
 }
 
@@ -18,7 +19,7 @@ func ValidateConnect(connect, old *apiv1.KafkaConnect) rule.Result {
 // creation.
 func ValidateMirrorMaker2(mm2, old *apiv1.KafkaMirrorMaker2) rule.Result {
 	return rule.Changes(mm2, old, old != nil, func(m, _ *apiv1.KafkaMirrorMaker2) []rule.Finding {
-		return rule.Run(templateRules, podsOfMirrorMaker2(m))
+		return append(rule.Run(templateRules, podsOfMirrorMaker2(m)), pause.Check(m.Annotations)...)
 	})
 }
 

@@ -1,0 +1,33 @@
+// Package pause has the rule for the annotation that pauses a resource.
+package pause
+
+import (
+	"embed"
+	"strings"
+
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
+	"github.com/sluice-kafka/sluice/internal/validation/rule"
+)
+
+var rules = []rule.Rule[map[string]string]{{
+	Name:    "pause-annotation-value",
+	Summary: "`strimzi.io/pause-reconciliation` must be `true` or `false`, in any case. Another value pauses nothing.",
+	Check: func(annotations map[string]string) []rule.Finding {
+		return rule.CheckChoices(annotations, []rule.Choice{Choice}, strings.EqualFold)
+	},
+}}
+
+// Choice has the values of the annotation. Topics check it with their other annotations.
+var Choice = rule.Choice{Annotation: apiv1.AnnotationPauseReconciliation, Values: rule.TrueOrFalse, Otherwise: "reconciliation is not paused"}
+
+// Check returns the findings for the annotations of a resource.
+func Check(annotations map[string]string) []rule.Finding { return rule.Run(rules, annotations) }
+
+//go:embed examples
+var examples embed.FS
+
+// Rules describes the rules of this package.
+func Rules() []rule.Description {
+	return rule.Describe(rules, examples,
+		apiv1.KindKafka, apiv1.KindKafkaNodePool, apiv1.KindKafkaRebalance, apiv1.KindKafkaConnect, apiv1.KindKafkaMirrorMaker2)
+}
