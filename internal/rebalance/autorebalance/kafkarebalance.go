@@ -156,7 +156,7 @@ func (m *machine) leaveStopped(r *apiv1.KafkaRebalance) {
 func stoppedByUser(r *apiv1.KafkaRebalance) bool {
 	action := r.Annotations[apiv1.AnnotationRebalance]
 	stopped := r.State() == apiv1.RebalanceStopped && action != apiv1.RebalanceRefresh
-	return stopped || action == apiv1.RebalanceStop || r.Annotations[apiv1.AnnotationPauseReconciliation] == "true"
+	return stopped || action == apiv1.RebalanceStop || apiv1.Paused(r)
 }
 
 // awaitDeletion removes the finalizer of a rebalance that is being deleted. Nothing else
