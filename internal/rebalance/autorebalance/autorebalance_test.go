@@ -79,6 +79,7 @@ func TestDecide(t *testing.T) {
 		},
 		"being stopped by the user":         {in: []change{was(down), going(2, 3), rebalance(removal, "Rebalancing", []int64{3}, ask("stop"))}, want: "RebalanceOnScaleDown; remove-brokers[2 3]; warns RebalanceStopped"},
 		"paused by the user":                {in: []change{was(down), going(3), rebalance(removal, "Rebalancing", []int64{2}, annotation(apiv1.AnnotationPauseReconciliation, "true"))}, want: "RebalanceOnScaleDown; remove-brokers[3]; warns RebalanceStopped"},
+		"paused with a capital letter":      {in: []change{was(down), going(3), rebalance(removal, "Rebalancing", []int64{2}, annotation(apiv1.AnnotationPauseReconciliation, "True"))}, want: "RebalanceOnScaleDown; remove-brokers[3]; warns RebalanceStopped"},
 		"stopped, and refreshed":            {in: []change{was(down), going(3), rebalance(removal, "Stopped", []int64{3}, ask("refresh"))}, want: "RebalanceOnScaleDown; remove-brokers[3]"},
 		"stopped, and cancelled":            {in: []change{was(down), rebalance(removal, "Stopped", []int64{3})}, want: "delete remove-brokers; Idle"},
 		"stopped, and the brokers are gone": {in: []change{was(down), gone(3), rebalance(removal, "Stopped", []int64{3})}, want: "delete remove-brokers; Idle"},
