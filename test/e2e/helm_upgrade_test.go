@@ -2,6 +2,7 @@ package e2e
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -137,7 +138,7 @@ func (c *cluster) updatesTopic(topic string) {
 				}
 			}
 		}
-		return fmt.Errorf("topic %s does not have %s=%s (%v)", topic, option, value, err)
+		return errors.Join(fmt.Errorf("topic %s does not have %s=%s", topic, option, value), err)
 	})
 }
 

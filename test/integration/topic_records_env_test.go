@@ -154,7 +154,7 @@ func condition(kind, status, reason string, parts ...string) statusCheck {
 	return func(kt *apiv1.KafkaTopic) error {
 		for _, c := range kt.Status.Conditions {
 			lacks := func(part string) bool { return !strings.Contains(c.Message, part) }
-			if c.Type == kind && string(c.Status) == status && c.Reason == reason && !slices.ContainsFunc(parts, lacks) {
+			if c.Type == kind && c.Status == status && c.Reason == reason && !slices.ContainsFunc(parts, lacks) {
 				return nil
 			}
 		}

@@ -59,7 +59,7 @@ func decideReleased(t *testing.T, s *plan.State) (*plan.Plan, plan.Changes) {
 		t.Fatal(err)
 	}
 	observation := observed.Cluster{At: ready.Add(time.Hour), Features: observed.Known(observed.Features{MetadataVersion: s.Kafka.Status.KafkaMetadataVersion})}
-	p := plan.Decide(s, observation, plan.Memory{}, plan.Options{OperatorNamespace: "sluice"})
+	p := plan.Decide(s, observation, plan.Evidence{}, plan.Options{OperatorNamespace: "sluice"})
 	var pods []string
 	for _, node := range p.Nodes {
 		pods = append(pods, node.Pod)
