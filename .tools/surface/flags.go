@@ -47,7 +47,7 @@ func (n names) addFlags(source string) error {
 	if err != nil {
 		return err
 	}
-	defer os.RemoveAll(tmp)
+	defer func() { _ = os.RemoveAll(tmp) }()
 	file, overlay := filepath.Join(tmp, "flags.go"), filepath.Join(tmp, "overlay.json")
 	replace, err := json.Marshal(map[string]any{"Replace": map[string]string{filepath.Join(source, command, "zz_flags.go"): file}})
 	if err != nil {
