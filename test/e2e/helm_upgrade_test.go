@@ -98,8 +98,8 @@ func (c *cluster) changeOperator(restarts int, meanwhile func(), command ...stri
 	old, load := c.replicas(), c.startAdmissions()
 	c.helm(append(command, "--wait")...)
 	c.replicas(old...)
-	load.stopAndVerify(what)
 	c.updatesTopic("orders")
+	load.stopAndVerify(what)
 	if meanwhile != nil {
 		meanwhile()
 	}
