@@ -74,10 +74,10 @@ func (a *Alteration) Tolerate(recent *RecentWrites, now time.Time) bool {
 func (a *Alteration) Refused() (held []ConfigOp) {
 	holds := slices.ContainsFunc(a.Next(), func(op ConfigOp) bool {
 		_, shown := a.observed.Options[op.Name]
-		return !shown || decidesRetention(op.Name)
+		return !shown || DecidesRetention(op.Name)
 	})
 	a.parts = slices.DeleteFunc(a.parts[1:], func(part []ConfigOp) bool {
-		if !holds || !decidesRetention(part[0].Name) {
+		if !holds || !DecidesRetention(part[0].Name) {
 			return false
 		}
 		held = append(held, part...)
@@ -102,7 +102,7 @@ func (p *Plan) apart(ops []ConfigOp) [][]ConfigOp {
 	var parts [][]ConfigOp
 	var retention []ConfigOp
 	for _, op := range ops {
-		if decidesRetention(op.Name) {
+		if DecidesRetention(op.Name) {
 			retention = append(retention, op)
 		} else {
 			parts = append(parts, []ConfigOp{op})
@@ -125,8 +125,8 @@ func (p *Plan) apart(ops []ConfigOp) [][]ConfigOp {
 	return parts
 }
 
-// decidesRetention reports whether an option has a say in how long records live, or where.
-func decidesRetention(option string) bool {
+// DecidesRetention reports whether an option has a say in how long records live, or where.
+func DecidesRetention(option string) bool {
 	return slices.ContainsFunc([]string{"cleanup.policy", "retention", "compaction.lag", "remote."}, func(part string) bool {
 		return strings.Contains(option, part)
 	})

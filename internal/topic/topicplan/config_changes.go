@@ -105,7 +105,7 @@ func (d difference) mayStay(w Desired) bool {
 	case !d.shown:
 		return w.applied // as Redpanda's options that count only when a topic is created
 	default:
-		return d.have.ReadOnly && !decidesRetention(d.op.Name)
+		return d.have.ReadOnly && !DecidesRetention(d.op.Name)
 	}
 }
 

@@ -19,6 +19,3 @@ func Unlisted(old, t *apiv1.KafkaTopic, annotation string, alterable Alterable) 
 		return set || !w.removes(name) || keepsTiered(name, "true")
 	})
 }
-
-// CanDeleteRecords reports whether a change of an option can shorten the life of records.
-func CanDeleteRecords(option string) bool { return decidesRetention(option) }

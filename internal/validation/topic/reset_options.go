@@ -25,7 +25,7 @@ func checkOptionReset(in input) []rule.Finding {
 	for _, annotation := range []string{apiv1.AnnotationUnmanagedConfig, apiv1.AnnotationKeptConfig} {
 		for _, name := range topicplan.Unlisted(in.old, in.topic, annotation, in.opts.Alterable) {
 			f := rule.Finding{Path: rule.AnnotationPath(annotation), Element: name, Value: name}
-			if !topicplan.CanDeleteRecords(name) {
+			if !topicplan.DecidesRetention(name) {
 				f.Message = fmt.Sprintf("%s is not listed any more, so it is reset in Kafka: set it in spec.config, unless that is intended", name)
 				found = append(found, f)
 				continue
