@@ -3,6 +3,7 @@ package kafkatest
 import (
 	"context"
 	"errors"
+	"fmt"
 	"maps"
 	"slices"
 	"strings"
@@ -188,5 +189,125 @@ func (s *suite) defaults(t *testing.T) {
 	}
 	if diff := cmp.Diff(untyped, created.Entries()); diff != "" {
 		t.Errorf("options in the answer to the creation (-want +got):\n%s", diff)
+	}
+}
+
+func (s *suite) values(t *testing.T) {
+	given := map[string]string{
+		"min.cleanable.dirty.ratio": "0.50",
+		"cleanup.policy":            "compact, delete",
+		"preallocate":               "TRUE",
+		"retention.ms":              " 0100 ",
+		"segment.bytes":             "+1048576",
+		"compression.type":          " zstd ",
+	}
+	kept := map[string]string{
+		"min.cleanable.dirty.ratio": "0.5",
+		"cleanup.policy":            "compact,delete",
+		"preallocate":               "true",
+		"retention.ms":              "100",
+		"segment.bytes":             "1048576",
+		"compression.type":          "zstd",
+	}
+	if !s.traits.NormalisesValues {
+		kept = given
+	}
+	created, err := s.client.CreateTopics(t.Context(), []kafkaclient.NewTopic{{Name: "contract-values", Partitions: 1, ReplicationFactor: 1, Config: given}})
+	if err != nil {
+		t.Fatal(err)
+	}
+	wantErrors(t, createErrors(created), map[string]error{"contract-values": nil})
+	s.shown(t, "contract-values")
+	configs, err := s.client.DescribeTopicConfigs(t.Context(), []string{"contract-values"})
+	if err != nil {
+		t.Fatal(err)
+	}
+	config := configs["contract-values"]
+	for option, value := range kept {
+		wantEntry(t, config, option, value, true)
+		if s.traits.TellsDefaults {
+			// The answer to the creation repeats the values as they were given.
+			wantEntry(t, kafkaclient.TopicConfig{Entries: created["contract-values"].Entries()}, option, given[option], true)
+		}
+	}
+	types := map[string]kafkaclient.ConfigType{
+		"retention.ms":   kafkaclient.ConfigTypeLong,
+		"segment.bytes":  kafkaclient.ConfigTypeInt,
+		"cleanup.policy": kafkaclient.ConfigTypeList,
+	}
+	if s.traits.ChecksOptions {
+		types["preallocate"] = kafkaclient.ConfigTypeBoolean
+		types["min.cleanable.dirty.ratio"] = kafkaclient.ConfigTypeDouble
+		types["compression.type"] = kafkaclient.ConfigTypeString
+	}
+	for option, want := range types {
+		if got := config.Entries[option].Type; got != want {
+			t.Errorf("%s: type %d, want %d", option, got, want)
+		}
+	}
+}
+
+func (s *suite) alter(t *testing.T) {
+	s.create(t, "contract-alter-a", "contract-alter-b")
+	changes := []kafkaclient.TopicConfigChange{
+		{Name: "contract-alter-a", Ops: []kafkaclient.ConfigOp{{Name: "retention.ms", Value: "5000"}, {Name: "segment.bytes", Value: "1048576"}}},
+		{Name: "contract-alter-b", Ops: []kafkaclient.ConfigOp{{Name: "cleanup.policy", Value: "compact"}}},
+		{Name: "contract-alter-none", Ops: []kafkaclient.ConfigOp{{Name: "cleanup.policy", Value: "compact"}}},
+	}
+	got, err := s.client.AlterTopicConfigs(t.Context(), changes)
+	if err != nil {
+		t.Fatal(err)
+	}
+	s.wantCalls(t, map[string]int{"IncrementalAlterConfigs": 1})
+	wantErrors(t, got, map[string]error{"contract-alter-a": nil, "contract-alter-b": nil, "contract-alter-none": kafkaclient.ErrUnknownTopic})
+	s.configs(t, "contract-alter-a", map[string]string{"retention.ms": "5000", "segment.bytes": "1048576"})
+	s.configs(t, "contract-alter-b", map[string]string{"cleanup.policy": "compact"})
+
+	got, err = s.client.AlterTopicConfigs(t.Context(), []kafkaclient.TopicConfigChange{
+		{Name: "contract-alter-a", Ops: []kafkaclient.ConfigOp{{Name: "retention.ms", Delete: true}, {Name: "segment.bytes", Value: "2097152"}}},
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	wantErrors(t, got, map[string]error{"contract-alter-a": nil})
+	s.configs(t, "contract-alter-a", map[string]string{"segment.bytes": "2097152"})
+}
+
+// configs waits until exactly these options are set on the topic.
+func (s *suite) configs(t *testing.T, name string, want map[string]string) {
+	t.Helper()
+	Eventually(t, func(ctx context.Context) error {
+		configs, err := s.client.DescribeTopicConfigs(ctx, []string{name})
+		if err != nil {
+			return err
+		}
+		got := map[string]string{}
+		for option, e := range configs[name].Entries {
+			if e.Dynamic {
+				got[option] = e.Value
+			}
+		}
+		if diff := cmp.Diff(want, got); diff != "" {
+			return fmt.Errorf("%s: options (-want +got):\n%s", name, diff)
+		}
+		return nil
+	})
+	s.some(t, name, want)
+}
+
+// some holds the answer to what is set on the topic and the option that is named.
+func (s *suite) some(t *testing.T, name string, set map[string]string) {
+	t.Helper()
+	const named = "max.message.bytes"
+	configs, err := s.client.DescribeTopicConfigs(t.Context(), []string{name}, named)
+	if err != nil {
+		t.Fatal(err)
+	}
+	want := slices.Sorted(maps.Keys(set))
+	if _, ok := set[named]; !ok {
+		want = slices.Sorted(slices.Values(append(want, named)))
+	}
+	if got := slices.Sorted(maps.Keys(configs[name].Entries)); !slices.Equal(got, want) {
+		t.Errorf("%s: the answer has the options %v, want %v", name, got, want)
 	}
 }
