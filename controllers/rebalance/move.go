@@ -80,7 +80,8 @@ func (r *reconciliation) load(ctx context.Context) func() (*proposal.Proposal, e
 	return func() (*proposal.Proposal, error) {
 		p, err := r.store.load(ctx, r.record(), r.session().Plan)
 		if errors.Is(err, errLost) && r.session().CruiseControl.URL != "" {
-			// Cruise Control goes on without it. Only the throttles from before are lost.
+			r.eventOnce(reasonCleanupIncomplete, "Cruise Control goes on, but the throttles that were set before this rebalance "+
+				"cannot be restored, because %v. If there were any, set them again when it has ended", err)
 			return &proposal.Proposal{ClusterID: r.target().id}, nil
 		}
 		return p, err

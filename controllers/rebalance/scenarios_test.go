@@ -322,11 +322,11 @@ func deletionStopsIt(t *testing.T, engine string) {
 		"Kafka does not answer any more": {func(e *env) {
 			e.kafka.Fail(func(simulated.Call) simulated.Fault { return simulated.Fault{Err: errors.New("unreachable")} })
 		}, unreachableLimit + time.Minute, true, "RebalanceAbandoned"},
-		// Cruise Control does not need it.
+		// Cruise Control does not need it, but the throttles from before the run are not known any more.
 		"the proposal is gone": {func(e *env) {
 			e.restart()
 			e.must(e.store.Delete(e.user(), e.configMap("even-plan-0")))
-		}, byEngine(engine, time.Second, time.Minute), byEngine(engine, true, false), byEngine(engine, "RebalanceAbandoned", "RebalanceStopped")},
+		}, byEngine(engine, time.Second, time.Minute), byEngine(engine, true, false), byEngine(engine, "RebalanceAbandoned", "CleanupIncomplete RebalanceStopped")},
 	}
 	for name, tc := range tests {
 		t.Run(name, func(t *testing.T) {
