@@ -110,6 +110,7 @@ func TestTopicsKeepTheirRecords(t *testing.T) {
 		{"recreated without its kept options", withAdmission, recreatedWithoutKeptOptions},
 
 		{"tiered storage dropped from a manifest", withAdmission, tieredStorageDropped},
+		{"removal that Kafka refuses", withAdmission, refusedRemoval},
 		{"takeover of a tiered topic in topic-only mode", inTopicOnlyMode, tieredTakeoverInTopicOnlyMode},
 	} {
 		scenes.Go(func() {
@@ -551,6 +552,19 @@ func tieredStorageDropped(s *scene) {
 	s.await(becomesReady)
 	s.remains(topic.with(harmless))
 	s.await(becomesReady, warning(apiv1.ReasonInvalidConfig, remoteStorage))
+}
+
+// refusedRemoval meets a real refusal of the kind that hosted services make: the default retention
+// would be shorter than the local one.
+func refusedRemoval(s *scene) {
+	config := merged(tiered().config, configs{"local.retention.ms": thirtyDays})
+	topic := s.created(manifest{partitions: 1, config: config}, 100)
+	harmless := configs{compressionType: "zstd"}
+	config = merged(config, harmless)
+	delete(config, retentionMs)
+	s.apply(manifest{partitions: 1, config: config})
+	s.await(becomesReady, warning(apiv1.ReasonInvalidConfig, retentionMs, "does not remove"))
+	s.remains(topic.with(harmless))
 }
 
 func tieredTakeoverInTopicOnlyMode(s *scene) {
