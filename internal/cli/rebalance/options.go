@@ -3,10 +3,7 @@ package rebalance
 import (
 	"cmp"
 	"encoding/json"
-	"errors"
-	"strings"
-
-	"k8s.io/apimachinery/pkg/api/resource"
+	"fmt"
 
 	"github.com/sluice-kafka/sluice/internal/rebalance/executor"
 	"github.com/sluice-kafka/sluice/internal/rebalance/placement"
@@ -33,20 +30,16 @@ type Options struct {
 	Snapshot string
 }
 
-// ParseRate reads 50MB, 50MB/s, 50MiB and 50000000 as bytes per second.
+// ParseRate reads the value of --throttle; zero if it is empty.
 func ParseRate(text string) (int64, error) {
 	if text == "" {
 		return 0, nil
 	}
-	number := strings.TrimSuffix(strings.TrimSuffix(text, "/s"), "B")
-	if strings.HasSuffix(number, "K") {
-		number = strings.TrimSuffix(number, "K") + "k"
+	rate, err := executor.ParseRate(text)
+	if err != nil {
+		return 0, fmt.Errorf("--throttle=%s: %w", text, err)
 	}
-	quantity, err := resource.ParseQuantity(number)
-	if err != nil || quantity.Value() < 1_000_000 {
-		return 0, errors.New("--throttle=" + text + ": the value is in bytes per second: use 1MB or more, such as 50MB")
-	}
-	return quantity.Value(), nil
+	return rate, nil
 }
 
 // rate is how fast a broker is expected to copy.

@@ -1,0 +1,16 @@
+package v1
+
+// Annotations of a Kafka with AnnotationSluiceRebalance. Sluice only reads them, and answers in the
+// ConfigMap <kafka>-sluice-rebalance.
+const (
+	// AnnotationRebalanceRequest asks for a proposal: "full", "relieve", or "relieve:70%". Any text
+	// may follow after an "@", and each new value is a new request.
+	AnnotationRebalanceRequest = "sluice.dev/rebalance-request"
+	// AnnotationRebalanceApprove is the ID of the proposal that may start.
+	AnnotationRebalanceApprove = "sluice.dev/rebalance-approve"
+	// AnnotationReplicationThrottle is how many bytes each broker may copy in a second, such as "50MB".
+	AnnotationReplicationThrottle = "sluice.dev/replication-throttle"
+	// AnnotationPauseRebalance set to "true" keeps Sluice from moving replicas. Unlike
+	// AnnotationPauseReconciliation, it does not affect Strimzi.
+	AnnotationPauseRebalance = "sluice.dev/pause-rebalance"
+)

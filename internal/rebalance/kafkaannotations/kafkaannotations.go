@@ -1,0 +1,100 @@
+// Package kafkaannotations reads the annotations with which users direct the moves of replicas in a cluster
+// that Strimzi runs. Admission and the controller share it.
+package kafkaannotations
+
+import (
+	"fmt"
+	"regexp"
+	"strings"
+
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
+	"github.com/sluice-kafka/sluice/internal/rebalance/executor"
+	"github.com/sluice-kafka/sluice/internal/rebalance/placement"
+	"github.com/sluice-kafka/sluice/internal/words"
+)
+
+// Names are the annotations that Parse reads.
+var Names = []string{
+	apiv1.AnnotationRebalanceRequest, apiv1.AnnotationRebalanceApprove, apiv1.AnnotationReplicationThrottle, apiv1.AnnotationPauseRebalance,
+}
+
+// Values of the annotations. Those that are missing, empty or invalid are zero.
+type Values struct {
+	// Request is the text of the request, even of an invalid one, and Operation is what it asks for.
+	Request   string
+	Operation placement.Operation
+	// Approved is the ID of a proposal.
+	Approved string
+	// Throttle in bytes per second for each broker.
+	Throttle int64
+	Paused   bool
+}
+
+// Problem is an invalid value.
+type Problem struct {
+	Annotation string
+	// Message says what is wrong, and how to fix it.
+	Message string
+}
+
+// String begins with the annotation.
+func (p Problem) String() string { return fmt.Sprintf("annotation %s: %s", p.Annotation, p.Message) }
+
+// Parse reads the annotations of a Kafka.
+func Parse(annotations map[string]string) (v Values, problems []Problem) {
+	for _, name := range Names {
+		if text := annotations[name]; text != "" {
+			if err := v.set(name, text); err != nil {
+				problems = append(problems, Problem{Annotation: name, Message: err.Error()})
+			}
+		}
+	}
+	return v, problems
+}
+
+var proposalID = regexp.MustCompile(`^p-[0-9a-f]{16}$`)
+
+func (v *Values) set(name, text string) (err error) {
+	switch name {
+	case apiv1.AnnotationRebalanceRequest:
+		v.Request = words.CutEnd(text, maxRequest)
+		v.Operation, err = parseRequest(text)
+	case apiv1.AnnotationRebalanceApprove:
+		if !proposalID.MatchString(text) {
+			return fmt.Errorf("%.30q is not the ID of a proposal: copy proposalId from the ConfigMap <kafka>-sluice-rebalance", text)
+		}
+		v.Approved = text
+	case apiv1.AnnotationReplicationThrottle:
+		if v.Throttle, err = executor.ParseRate(text); err != nil {
+			return fmt.Errorf("%.30q is not a throttle: %w", text, err)
+		}
+	case apiv1.AnnotationPauseRebalance:
+		if v.Paused = strings.EqualFold(text, "true"); !v.Paused && !strings.EqualFold(text, "false") {
+			return fmt.Errorf(`%.30q is neither "true" nor "false": write one of them`, text)
+		}
+	}
+	return err
+}
+
+// maxRequest bounds the length of a request, which messages repeat.
+const maxRequest = 100
+
+func parseRequest(text string) (none placement.Operation, err error) {
+	if len(text) > maxRequest {
+		return none, fmt.Errorf("%d bytes are too many: write %d at most", len(text), maxRequest)
+	}
+	what, _, _ := strings.Cut(text, "@")
+	switch mode, limit, limited := strings.Cut(what, ":"); {
+	case what == "full":
+		return placement.Operation{Mode: placement.Full}, nil
+	case what == "relieve":
+		return placement.Operation{Mode: placement.Relieve}, nil
+	case mode == "relieve" && limited:
+		share, err := placement.ParseShare(limit)
+		if err != nil {
+			return none, err
+		}
+		return placement.Operation{Mode: placement.Relieve, DiskLimit: share}, nil
+	}
+	return none, fmt.Errorf("%.30q is not a request: write full, relieve or relieve:70%%; to ask again, add any text after an @, as in full@2", text)
+}
