@@ -136,11 +136,7 @@ func (r Reader) readObjects(ctx context.Context, k types.NamespacedName, s *plan
 	s.Budgets = byName(budgets.Items, k.Name, false)
 	s.Policies = byName(policies.Items, k.Name, false)
 	s.Trust = byName(configMaps.Items, k.Name, false)[brokerpod.TrustConfigMapName(k.Name)]
-	s.Revisions = map[string][]*appsv1.ControllerRevision{}
-	for i := range revisions.Items {
-		pod := revisions.Items[i].Labels[apiv1.LabelPodName]
-		s.Revisions[pod] = append(s.Revisions[pod], &revisions.Items[i])
-	}
+	s.SetRevisions(revisions.Items)
 	s.RestoreRevisions()
 	// The facts do not have these labels: admission selects them by another.
 	published := &corev1.ConfigMap{}

@@ -132,7 +132,7 @@ func (n *Node) storeAccepted(s *State) ([]Change, error) {
 	names := map[string]bool{}
 	for _, parts := range all {
 		name := brokerpod.AcceptedName(parts.Pod)
-		if !names[name] && !slices.ContainsFunc(owned, func(r *appsv1.ControllerRevision) bool { return r.Name == name }) {
+		if !names[name] && !s.isUnreadable(name) && !slices.ContainsFunc(owned, func(r *appsv1.ControllerRevision) bool { return r.Name == name }) {
 			store, err := s.Store(parts, int64(len(names)), "the parts of the node's pod are not stored")
 			if err != nil {
 				return nil, err
@@ -203,6 +203,9 @@ func (p *Plan) PausedMessage(s *State, failed error) string {
 	}
 	if len(lost) > 0 {
 		message += "; these pods stay down until then because their last configuration is not known: " + strings.Join(lost, ", ")
+	}
+	if unreadable := s.unreadableRevisions(); unreadable != "" {
+		message += "; " + unreadable
 	}
 	if failed != nil {
 		message += "; " + failed.Error()

@@ -82,8 +82,9 @@ func (s *State) usesNext(m *Node) bool {
 	if pod := s.Pods[m.Pod]; IsLive(pod) {
 		return brokerpod.Revision(pod) == brokerpod.Revision(m.Next.Pod)
 	}
-	stored := s.revisionsOf(m.Pod)
-	return m.losesMetadata || len(stored) != 1 || stored[0].Name == brokerpod.AcceptedName(m.Next.Pod)
+	stored, next := s.revisionsOf(m.Pod), brokerpod.AcceptedName(m.Next.Pod)
+	// A restart cannot store the next parts if their name is taken, and would be repeated forever.
+	return m.losesMetadata || len(stored) != 1 || stored[0].Name == next || s.isUnreadable(next)
 }
 
 func (n *Node) useNext() {

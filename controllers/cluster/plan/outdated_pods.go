@@ -74,7 +74,7 @@ func (s *State) restartReason(m Node) string {
 
 // awaitsCreation reports whether a node is new and could not be created.
 func (s *State) awaitsCreation(m Node) bool {
-	return s.Pods[m.Pod] == nil && m.Incomplete && len(s.revisionsOf(m.Pod)) == 0
+	return s.Pods[m.Pod] == nil && m.Incomplete && !s.hadPod(m.Pod)
 }
 
 // NodesToRoll are the plan's nodes, with the pods of a state, as package rolling needs them to order the

@@ -46,6 +46,8 @@ type State struct {
 	NoCertManager bool
 	// Revisions store the parts of nodes, by the name of the pod.
 	Revisions map[string][]*appsv1.ControllerRevision
+	// unreadable are the other ControllerRevisions, by their own names.
+	unreadable map[string]unreadableRevision
 	// Unannotated are the names of the pods whose revision was removed, sorted.
 	Unannotated []string
 	// Facts is the ConfigMap of package facts; nil if there is none.

@@ -83,6 +83,7 @@ const (
 	ReasonBrokerWithoutPool           = "BrokerWithoutPool"
 	ReasonPodInvalid                  = "PodInvalid"
 	ReasonRevisionRemoved             = "RevisionRemoved"
+	ReasonRevisionUnreadable          = "RevisionUnreadable"
 	ReasonClaimNotChanged             = "ClaimNotChanged"
 	ReasonStrimziPodSetExists         = "StrimziPodSetExists"
 	ReasonNameTaken                   = "NameTaken"
@@ -150,6 +151,7 @@ func (p *Plan) warnings(s *State, observation observed.Cluster) []Warning {
 	add(ReasonMetadataEphemeral, p.ephemeralMetadata(s))
 	add(ReasonVolumesHoldReplicas, p.volumesInUse(s, observation))
 	add(reasonMetadataVersionNotLowered, p.versions.notLowered)
+	add(ReasonRevisionUnreadable, s.unreadableRevisions())
 	add(ReasonNewNodesWait, p.newNodesWait(observation))
 	return warnings
 }
