@@ -78,40 +78,57 @@ func TestFactsAreReadFromTheCache(t *testing.T) {
 	}
 }
 
-func TestDeletionWaitsForTheCacheToHear(t *testing.T) {
+func TestFactsOfAKafkaThatSluiceNoLongerRunsAreIgnored(t *testing.T) {
 	t.Parallel()
-	controllers := nodePool(3, apiv1.RoleController)
-	deletion := func(t *testing.T, s cacheSource) admission.Response {
-		h := &handler{answers: silent(apiv1.KindKafkaNodePool), validator: validator{source: s}}
-		object := controllers.DeepCopy()
-		object.TypeMeta = metav1.TypeMeta{APIVersion: apiv1.GroupVersion.String(), Kind: apiv1.KindKafkaNodePool}
-		return h.Handle(t.Context(), admission.Request{AdmissionRequest: admissionv1.AdmissionRequest{
-			Namespace: "kafka", Name: "brokers", Operation: admissionv1.Delete, OldObject: raw(t, object),
-		}})
+	left := runningKafka()
+	left.Annotations = nil
+	s := cached(t, interceptor.Funcs{}, published(t), left)
+	for _, object := range []client.Object{left, nodePool(1, apiv1.RoleBroker), &apiv1.KafkaRebalance{ObjectMeta: nodePool(1).ObjectMeta}} {
+		if related, err := validation.FindRelated(t.Context(), s, object, nil); err != nil || related.Observed != nil {
+			t.Errorf("of a %T: %+v, %v", object, related.Observed, err)
+		}
 	}
-	// The Kafka is gone at the third read.
-	goesAt := func(read int32) cacheSource {
-		var reads atomic.Int32
-		return cached(t, interceptor.Funcs{Get: func(ctx context.Context, c client.WithWatch, key client.ObjectKey, obj client.Object, opts ...client.GetOption) error {
-			err := c.Get(ctx, key, obj, opts...)
-			if k, ok := obj.(*apiv1.Kafka); ok && reads.Add(1) >= read {
-				now := metav1.Now()
-				k.DeletionTimestamp = &now
+}
+
+func TestDeletionAsksTheAPIServerForTheKafka(t *testing.T) {
+	t.Parallel()
+	brokers := nodePool(1, apiv1.RoleBroker)
+	brokers.TypeMeta = metav1.TypeMeta{APIVersion: apiv1.GroupVersion.String(), Kind: apiv1.KindKafkaNodePool}
+	brokers.Status.NodeIDs = []int64{0}
+	with := func(funcs interceptor.Funcs) cacheSource { return cached(t, funcs, runningKafka()) }
+	without := cached(t, interceptor.Funcs{})
+	var reads atomic.Int32
+	goesLater := interceptor.Funcs{Get: func(ctx context.Context, c client.WithWatch, key client.ObjectKey, obj client.Object, opts ...client.GetOption) error {
+		err := c.Get(ctx, key, obj, opts...)
+		if reads.Add(1) > 1 {
+			obj.SetDeletionTimestamp(new(metav1.Now()))
+		}
+		return err
+	}}
+	fails := interceptor.Funcs{Get: func(context.Context, client.WithWatch, client.ObjectKey, client.Object, ...client.GetOption) error {
+		return errors.New("no answer")
+	}}
+	for name, tc := range map[string]struct {
+		cache, live cacheSource
+		// refusal is the code of the answer; 0 if the deletion is allowed.
+		refusal int32
+	}{
+		"it stays":                           {with(interceptor.Funcs{}), with(interceptor.Funcs{}), http.StatusUnprocessableEntity},
+		"it is gone, but still in the cache": {with(interceptor.Funcs{}), without, 0},
+		"it is not in the cache yet":         {without, with(interceptor.Funcs{}), http.StatusUnprocessableEntity},
+		"it is deleted at the same time":     {with(interceptor.Funcs{}), with(goesLater), 0},
+		"it cannot be read":                  {without, with(fails), http.StatusServiceUnavailable},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			h := &handler{answers: silent(apiv1.KindKafkaNodePool), validator: validator{source: tc.cache, live: tc.live.reader}}
+			resp := h.Handle(t.Context(), admission.Request{AdmissionRequest: admissionv1.AdmissionRequest{
+				Namespace: "kafka", Name: "brokers", Operation: admissionv1.Delete, OldObject: raw(t, brokers),
+			}})
+			if resp.Allowed != (tc.refusal == 0) || !resp.Allowed && resp.Result.Code != tc.refusal {
+				t.Errorf("allowed: %v, %+v; want the code %d", resp.Allowed, resp.Result, tc.refusal)
 			}
-			return err
-		}}, runningKafka(), controllers)
-	}
-	if resp := deletion(t, goesAt(3)); !resp.Allowed {
-		t.Errorf("refused though the Kafka goes: %+v", resp.Result)
-	}
-	if resp := deletion(t, goesAt(1000)); resp.Allowed || resp.Result.Code != http.StatusUnprocessableEntity {
-		t.Errorf("a Kafka that stays: %+v", resp)
-	}
-	unavailable := cached(t, interceptor.Funcs{Get: func(context.Context, client.WithWatch, client.ObjectKey, client.Object, ...client.GetOption) error {
-		return errors.New("not synced")
-	}})
-	if resp := deletion(t, unavailable); resp.Allowed || resp.Result.Code != http.StatusServiceUnavailable {
-		t.Errorf("a Kafka that cannot be read: %+v", resp)
+		})
 	}
 }
 

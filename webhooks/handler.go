@@ -9,6 +9,7 @@ import (
 	"k8s.io/apimachinery/pkg/api/meta"
 	utiljson "k8s.io/apimachinery/pkg/util/json"
 	"k8s.io/apimachinery/pkg/util/wait"
+	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/webhook/admission"
 
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
@@ -23,7 +24,9 @@ const answerWithin = 4 * time.Second
 // validator finds the related objects and applies the rules.
 type validator struct {
 	source validation.Source
-	opts   rule.Options
+	// live reads from the API server.
+	live client.Reader
+	opts rule.Options
 	// mapper has the kinds that the API server serves.
 	mapper meta.RESTMapper
 }
@@ -38,19 +41,21 @@ func (v validator) change(ctx context.Context, object, old validation.Object) (r
 	return validation.Validate(object, old, related, v.options(ctx, object)), nil
 }
 
-// How long the deletion of a node pool waits until the cache knows that its Kafka is
-// being deleted, too, and how often it checks.
+// How long the deletion of a node pool waits for that of its Kafka, and how often it checks.
 const (
 	deletionTimeout  = time.Second
-	deletionInterval = 20 * time.Millisecond
+	deletionInterval = 200 * time.Millisecond
 )
 
-// deletion waits a moment before it refuses: `kubectl delete -f` deletes a Kafka and,
-// right after that, its node pools, which the cache may learn in the other order.
+// deletion reads the Kafka from the API server: Helm deletes the node pools right after their Kafka, sooner than
+// the cache may hear of it, and does not try again. It waits a moment before it refuses, for tools that
+// delete all of them at the same time.
 func (v validator) deletion(ctx context.Context, object validation.Object) (rule.Result, error) {
 	var result rule.Result
-	err := wait.PollUntilContextTimeout(ctx, deletionInterval, deletionTimeout, true, func(ctx context.Context) (bool, error) {
-		related, err := validation.FindRelated(ctx, v.source, object, nil)
+	source := liveKafka{Source: v.source, live: v.live}
+	// Only the request limits a read: a slow answer of the API server still counts.
+	err := wait.PollUntilContextTimeout(ctx, deletionInterval, deletionTimeout, true, func(context.Context) (bool, error) {
+		related, err := validation.FindRelated(ctx, source, object, nil)
 		if err != nil {
 			return false, err
 		}
@@ -61,6 +66,17 @@ func (v validator) deletion(ctx context.Context, object validation.Object) (rule
 		return result, nil
 	}
 	return result, err
+}
+
+// liveKafka is a source that reads Kafkas from the API server.
+type liveKafka struct {
+	validation.Source
+	live client.Reader
+}
+
+// Kafka implements validation.Source.
+func (s liveKafka) Kafka(ctx context.Context, namespace, name string) (*apiv1.Kafka, error) {
+	return get[apiv1.Kafka](ctx, s.live, namespace, name)
 }
 
 // handler answers the requests for one kind: it decodes the object and validates it. Dry

@@ -20,7 +20,7 @@ import (
 
 const subresourceScale = "scale"
 
-// liveWithin limits the time for the only read that does not use the cache.
+// liveWithin limits the time to read a pool that the cache does not have.
 const liveWithin = time.Second
 
 // scaleHandler validates the Scale of a pool, which `kubectl scale` and autoscalers

@@ -89,7 +89,7 @@ func Add(mgr ctrl.Manager, opts Options) error {
 		}
 	}
 	v := validator{
-		source: cacheSource{reader: mgr.GetCache(), clusters: opts.Clusters}, mapper: mgr.GetRESTMapper(),
+		source: cacheSource{reader: mgr.GetCache(), clusters: opts.Clusters}, live: mgr.GetAPIReader(), mapper: mgr.GetRESTMapper(),
 		opts: rule.Options{StrictConfig: opts.StrictConfig, Alterable: opts.Alterable, AllowPrivilegedPods: opts.AllowPrivilegedPods},
 	}
 	if !opts.ClusterCertificates {

@@ -104,8 +104,7 @@ const (
 	// AnnotationSluiceTopics set to "true" lets Sluice manage the topics of a Kafka.
 	AnnotationSluiceTopics = "sluice.dev/topics"
 	// AnnotationTopicsListener names the listener of a Kafka through which Sluice manages its
-	// topics. The default is the first internal one; with credentials, the first internal one
-	// with TLS or SCRAM.
+	// topics. The default is the first internal one that accepts the credentials.
 	AnnotationTopicsListener = "sluice.dev/topics-listener"
 	// AnnotationTopicsCredentials names a Secret, in the Kafka's namespace, with the
 	// credentials for that listener.

@@ -313,6 +313,8 @@ func TestPoolLosesAVolume(t *testing.T) {
 	}
 	elsewhere := observe(1, 7)
 	want := []string{"refuse pool-volume-holds-replicas spec.storage.volumes"}
+	unknown := []string{"warn pool-volume-holds-replicas spec.storage.volumes"}
+	replaced := []string{"refuse pool-volumes-replaced spec.storage.volumes"}
 	for name, tc := range map[string]struct {
 		pool *apiv1.KafkaNodePool
 		seen *facts.Cluster
@@ -322,9 +324,15 @@ func TestPoolLosesAVolume(t *testing.T) {
 		"the other one":                      {pool("a", 2, jbod("1:1Gi")), observe(1, 0, 1), want},
 		"replaced by a third":                {pool("a", 2, jbod("0:1Gi", "2:1Gi")), observe(1, 0, 1), want},
 		"empty":                              {pool("a", 2, jbod("0:1Gi")), emptied, nil},
-		"empty before Kafka went silent":     {pool("a", 2, jbod("0:1Gi")), before, []string{"warn pool-volume-holds-replicas spec.storage.volumes"}},
-		"of which nothing is known":          {pool("a", 2, jbod("0:1Gi")), silent, nil},
-		"in a cluster of which as little":    {pool("a", 2, jbod("0:1Gi")), nil, nil},
+		"empty before Kafka went silent":     {pool("a", 2, jbod("0:1Gi")), before, unknown},
+		"of which nothing is known":          {pool("a", 2, jbod("0:1Gi")), silent, unknown},
+		"in a cluster of which as little":    {pool("a", 2, jbod("0:1Gi")), nil, unknown},
+		"all, in such a cluster":             {pool("a", 2, jbod("2:1Gi", "3:1Gi")), nil, replaced},
+		"all, of which nothing is known":     {pool("a", 2, jbod("2:1Gi")), silent, replaced},
+		"all, after Kafka went silent":       {pool("a", 2, jbod("2:1Gi")), unanswered(&facts.Cluster{}), replaced},
+		"all, with replicas":                 {pool("a", 2, jbod("2:1Gi")), observe(1, 0, 1), append(want, want...)},
+		"all, known to be empty":             {pool("a", 2, jbod("2:1Gi")), elsewhere, nil},
+		"all, and none is added":             {pool("a", 2, jbod()), nil, []string{"refuse pool-jbod-volumes spec.storage.volumes"}},
 		"that only brokers elsewhere fill":   {pool("a", 2, jbod("0:1Gi")), elsewhere, nil},
 		"none, the list is only turned":      {pool("a", 2, jbod("1:1Gi", "0:1Gi")), observe(1, 0, 1), nil},
 		"none, the storage changes its type": {pool("a", 2, storage("ephemeral", "")), observe(1, 0, 1), []string{"refuse pool-storage-type-changed spec.storage.type"}},
@@ -333,6 +341,30 @@ func TestPoolLosesAVolume(t *testing.T) {
 			t.Parallel()
 			tc.pool.Status = old.Status
 			wantSaid(t, validation.Validate(tc.pool, old, rule.Related{Observed: tc.seen}, rule.Options{}), tc.want...)
+		})
+	}
+}
+
+func TestStorageOfAPoolOfStrimziIsReplaced(t *testing.T) {
+	t.Parallel()
+	single, replaced := storage("persistent-claim", "1Gi"), []string{"refuse pool-volumes-replaced spec.storage.volumes"}
+	// Strimzi ignores this change, even for the ID 0 (testChangeStorageType in its StorageDiffTest).
+	typeChanged := []string{"refuse pool-storage-type-changed spec.storage.type"}
+	for name, tc := range map[string]struct {
+		old, pool *apiv1.KafkaNodePool
+		want      []string
+	}{
+		"the only volume gets another ID":  {pool("a", 1, jbod("0:1Gi"), nodeIDs(0)), pool("a", 1, jbod("1:1Gi")), replaced},
+		"that of controllers":              {pool("c", 1, roles("controller"), jbod("0:1Gi"), nodeIDs(0)), pool("c", 1, roles("controller"), jbod("1:1Gi")), replaced},
+		"in files, which have no status":   {pool("a", 1, jbod("0:1Gi")), pool("a", 1, jbod("1:1Gi")), replaced},
+		"while the last broker is emptied": {pool("a", 0, jbod("0:1Gi"), nodeIDs(0)), pool("a", 0, jbod("1:1Gi")), replaced},
+		"after it is gone":                 {pool("a", 0, jbod("0:1Gi")), pool("a", 1, jbod("1:1Gi")), nil},
+		"a claim becomes volume 0":         {pool("a", 1, single, nodeIDs(0)), pool("a", 1, jbod("0:1Gi")), typeChanged},
+		"volume 0 becomes a claim":         {pool("a", 1, jbod("0:1Gi"), nodeIDs(0)), pool("a", 1, single), typeChanged},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			wantSaid(t, validation.Validate(tc.pool, tc.old, rule.Related{Kafka: kafka()}, rule.Options{}), tc.want...)
 		})
 	}
 }
@@ -450,6 +482,9 @@ func TestPoolIsDeleted(t *testing.T) {
 	goingPool := func(p *apiv1.KafkaNodePool) { p.DeletionTimestamp = &now }
 	controllers := []string{"refuse pool-deletion-controllers metadata.name"}
 	replicas := []string{"refuse pool-deletion-replicas metadata.name"}
+	lost := []string{"warn pool-deletion-replicas metadata.name"}
+	wereBrokers := func(p *apiv1.KafkaNodePool) { p.Status.Roles = []string{apiv1.RoleBroker} }
+	skipInCapitals := withAnnotation(apiv1.AnnotationSkipScaleDownCheck, "True")
 	empty := observe(1, 0, 1)
 	for i := range empty.Brokers {
 		none := int64(0)
@@ -468,7 +503,19 @@ func TestPoolIsDeleted(t *testing.T) {
 		"brokers with replicas":              {pool("a", 2, nodeIDs(0, 1)), kafka(running), observe(1, 0, 1), replicas},
 		"both":                               {pool("a", 2, nodeIDs(0, 1), roles("broker", "controller")), kafka(running), observe(1, 0, 1), append(controllers, replicas...)},
 		"brokers without replicas":           {pool("a", 2, nodeIDs(0, 1)), kafka(running), empty, nil},
-		"brokers of which nothing is known":  {pool("a", 2, nodeIDs(0, 1)), kafka(running), nil, nil},
+		"brokers of which nothing is known":  {pool("a", 2, nodeIDs(0, 1)), kafka(running), nil, replicas},
+		"before the Kafka has a status":      {pool("a", 2, nodeIDs(0, 1)), kafka(), nil, replicas},
+		"that are still being emptied":       {pool("a", 0, nodeIDs(0, 1)), kafka(running), nil, replicas},
+		"that are losing their role":         {pool("a", 0, nodeIDs(0), roles(), wereBrokers), kafka(running), nil, replicas},
+		"that are gone":                      {pool("a", 0), kafka(running), nil, nil},
+		"that never got IDs":                 {pool("a", 2), kafka(running), nil, nil},
+		"controllers hold no replicas":       {pool("c", 3, roles("controller"), nodeIDs(0, 1, 2)), kafka(), nil, nil},
+		"the check is switched off":          {pool("a", 2, nodeIDs(0, 1)), kafka(running, skipCheck), nil, lost},
+		"with known replicas, too":           {pool("a", 2, nodeIDs(0, 1)), kafka(running, skipCheck), observe(1, 0, 1), lost},
+		"in capitals, for Strimzi":           {pool("a", 2, nodeIDs(0, 1)), kafka(running, skipInCapitals), nil, lost},
+		"in capitals, for Sluice":            {pool("a", 2, nodeIDs(0, 1)), kafka(running, bySluice, skipInCapitals), nil, replicas},
+		"but not for controllers":            {pool("c", 3, roles("controller")), kafka(running, skipCheck), nil, controllers},
+		"unknown, and the Kafka goes":        {pool("a", 2, nodeIDs(0, 1)), kafka(running, going), nil, nil},
 		"others hold replicas":               {pool("a", 2, nodeIDs(0, 1)), kafka(running), observe(1, 7), nil},
 		"the Kafka is being deleted":         {pool("a", 2, nodeIDs(0, 1), roles("broker", "controller")), kafka(running, going), observe(1, 0, 1), nil},
 		"the Kafka is gone":                  {pool("a", 2, nodeIDs(0, 1), roles("broker", "controller")), nil, observe(1, 0, 1), nil},
@@ -483,6 +530,14 @@ func TestPoolIsDeleted(t *testing.T) {
 	known := rule.Related{Kafka: kafka(running), Pools: []apiv1.KafkaNodePool{*voters}}
 	wantSaid(t, validation.ValidateDeletion(pool("late", 3, roles("controller")), known))
 	wantSaid(t, validation.ValidateDeletion(voters, known), controllers...)
+}
+
+func TestRefusedDeletionNamesTheWaysOut(t *testing.T) {
+	t.Parallel()
+	r := validation.ValidateDeletion(pool("a", 2, nodeIDs(3, 4)), rule.Related{Kafka: kafka(running)})
+	for _, text := range []string{"brokers 3, 4 of this pool may hold replicas", "scale the pool to 0 first", "delete the Kafka first", apiv1.AnnotationSkipScaleDownCheck + "=true"} {
+		wantText(t, r, text)
+	}
 }
 
 // IDs that a pool will get are tried too, where all pools are known.

@@ -55,8 +55,17 @@ func FindRelated(ctx context.Context, s Source, object, old metav1.Object) (rule
 	return rule.Related{}, nil
 }
 
+// ofCluster leaves out the facts of a Kafka that Sluice does not run any more: nobody keeps them up to date.
+func ofCluster(ctx context.Context, s Source, namespace, name string, kafka *apiv1.Kafka) (rule.Related, error) {
+	n, err := s.Cluster(ctx, namespace, name, kafka)
+	if kafka != nil && !kafka.HandedOver() {
+		n.Observed = nil
+	}
+	return n, err
+}
+
 func ofKafka(ctx context.Context, s Source, k *apiv1.Kafka) (rule.Related, error) {
-	n, err := s.Cluster(ctx, k.Namespace, k.Name, k)
+	n, err := ofCluster(ctx, s, k.Namespace, k.Name, k)
 	if err != nil || k.Spec.CruiseControl == nil {
 		return n, err
 	}
@@ -85,7 +94,7 @@ func withKafka(ctx context.Context, s Source, object metav1.Object, cluster stri
 	if err != nil {
 		return rule.Related{}, err
 	}
-	n, err := s.Cluster(ctx, object.GetNamespace(), cluster, kafka)
+	n, err := ofCluster(ctx, s, object.GetNamespace(), cluster, kafka)
 	if err == nil && kafka == nil {
 		n.Clusters, err = s.Clusters(ctx, object)
 	}

@@ -32,6 +32,7 @@ var alwaysEnforced = map[string]string{
 	"pool-storage-type-changed":      "nodes would start with empty disks",
 	"pool-storage-type-unknown":      "the type cannot be corrected later",
 	"pool-volume-holds-replicas":     "the replicas would be lost",
+	"pool-volumes-replaced":          "nodes would start with empty disks",
 	"pool-volume-id-duplicate":       "two volumes would share one disk",
 }
 

@@ -19,7 +19,7 @@ const (
 		pool-cluster-label-missing pool-controllers-changed pool-deletion-controllers pool-deletion-replicas pool-jbod-volumes
 		pool-metadata-log-moves pool-metadata-volume-duplicate pool-node-ids-unreadable pool-pod-names-taken pool-pod-security
 		pool-replicas-negative pool-role-missing pool-role-unknown pool-storage-type-changed pool-storage-type-unknown
-		pool-volume-holds-replicas pool-volume-id-duplicate topic-duplicate topic-renamed`
+		pool-volume-holds-replicas pool-volume-id-duplicate pool-volumes-replaced topic-duplicate topic-renamed`
 	waivedRules = `
 		join-mount-of-no-volume join-replication-factor join-role-missing join-templated-volume-expansion
 		kafka-auto-rebalance-annotation kafka-auto-rebalance-mode kafka-certificate-renewal kafka-cordon-unreadable

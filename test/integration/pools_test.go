@@ -150,6 +150,10 @@ func TestPoolsThroughTheAPIServer(t *testing.T) {
 		"facts that cannot be read are no facts":     unreadableFactsAreIgnored,
 		"deletion is judged":                         deletionIsJudged,
 		"a cluster is deleted as a whole":            aClusterIsDeletedAsAWhole,
+		"a pool of Strimzi is scaled to 0 first":     aPoolOfStrimziIsScaledToZeroFirst,
+		"a pool of Strimzi is deleted on request":    aPoolOfStrimziIsDeletedOnRequest,
+		"the namespace of such a pool is deleted":    theNamespaceOfAClusterOfStrimziIsDeleted,
+		"Helm uninstalls a whole cluster":            helmUninstallsAWholeCluster,
 		"a rebalance knows the brokers":              aRebalanceKnowsTheBrokers,
 		"a second fault is refused alone":            aSecondFaultIsRefusedAlone,
 		"the template of an auto-rebalance is found": autoRebalanceTemplateIsRecognized,
@@ -260,11 +264,11 @@ func deletionIsJudged(t *testing.T, in *harness.Installation) {
 		return func() error { return c.Delete(t.Context(), o, opts...) }
 	}
 	c.awaitAnswer(t, remove(c.controllers, client.DryRunAll), func(r, _ []cases.Said) bool { return len(r) == 1 })
-	if r, _, err := c.ask(remove(c.brokers, client.DryRunAll)); err != nil || len(r) > 0 {
-		t.Errorf("of brokers of which nothing is known: %q, %v", r, err)
-	}
+	c.refuses(t, remove(c.brokers), "metadata.name", "may hold replicas")
 	c.publish(t, 3)
-	c.awaitAnswer(t, remove(c.brokers, client.DryRunAll), func(r, _ []cases.Said) bool { return len(r) == 1 })
+	c.awaitAnswer(t, remove(c.brokers, client.DryRunAll), func(r, _ []cases.Said) bool {
+		return len(r) == 1 && !strings.Contains(r[0].Text, "may hold replicas")
+	})
 
 	c.refuses(t, remove(c.controllers), "metadata.name", "which is running and needs them")
 	c.refuses(t, remove(c.brokers), "metadata.name", "brokers 0, 1, 2, 3 of this pool hold 40 replicas")

@@ -182,7 +182,7 @@ not have also belongs in installer-role.yaml.
   {{- end }}
   {{- if $webhook }}
   # Resources with templated volumes. The volumes controller stores its restarts in an
-  # annotation.
+  # annotation. Admission also gets the Kafka of a pool that is deleted.
   - apiGroups: [kafka.strimzi.io]
     resources: [kafkas, kafkanodepools, kafkaconnects, kafkamirrormaker2s]
     verbs: [get, list, watch{{ if $volumes }}, patch{{ end }}]

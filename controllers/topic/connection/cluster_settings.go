@@ -10,6 +10,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
+	"github.com/sluice-kafka/sluice/internal/cluster/adminlistener"
 	"github.com/sluice-kafka/sluice/internal/kafka/security"
 	"github.com/sluice-kafka/sluice/internal/topic/topicplan"
 )
@@ -55,6 +56,9 @@ type Cluster struct {
 	SkipReview bool
 	// Distinct states that no other name leads to this cluster, even if one has the same cluster ID.
 	Distinct bool
+
+	// listeners are those of a Kafka whose Secret is still to be read.
+	listeners *adminlistener.Listeners
 }
 
 // SecretKey is a key of a Secret.

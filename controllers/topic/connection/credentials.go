@@ -24,17 +24,9 @@ func withSecrets(ctx context.Context, live client.Reader, cluster Cluster) (Clus
 	}
 	own := security.Config{}
 	if cluster.Credentials != nil {
-		data, err := secret(ctx, live, cluster, *cluster.Credentials)
-		if err != nil {
+		var err error
+		if cluster, own, err = readCredentials(ctx, live, cluster); err != nil {
 			return cluster, err
-		}
-		if own, err = security.Parse(data); err != nil {
-			return cluster, &BlockedError{Reason: ReasonTopicsCredentialsInvalid, Message: fmt.Sprintf(
-				"the Secret %s does not hold credentials for the Kafka cluster %s: %v", cluster.Credentials, cluster.ID(), err)}
-		}
-		if why := refusedLogin(cluster, own); why != "" {
-			return cluster, &BlockedError{Reason: ReasonTopicsCredentialsInvalid, Message: fmt.Sprintf(
-				"the credentials in the Secret %s are not used for the Kafka cluster %s: %s", cluster.Credentials, cluster.ID(), why)}
 		}
 	}
 	known := cluster.Security
@@ -64,6 +56,29 @@ func withSecrets(ctx context.Context, live client.Reader, cluster Cluster) (Clus
 	}
 	cluster.Security = own
 	return cluster, nil
+}
+
+// readCredentials returns the cluster at the listener that accepts its credentials, and these.
+func readCredentials(ctx context.Context, live client.Reader, cluster Cluster) (Cluster, security.Config, error) {
+	data, err := secret(ctx, live, cluster, *cluster.Credentials)
+	if err != nil {
+		return cluster, security.Config{}, err
+	}
+	own, err := security.Parse(data)
+	if err != nil {
+		return cluster, own, &BlockedError{Reason: ReasonTopicsCredentialsInvalid, Message: fmt.Sprintf(
+			"the Secret %s does not hold credentials for the Kafka cluster %s: %v", cluster.Credentials, cluster.ID(), err)}
+	}
+	cluster, blocker := cluster.atListenerFor(own)
+	// This comes first: another listener would not help.
+	if why := refusedLogin(cluster, own); why != "" {
+		return cluster, own, &BlockedError{Reason: ReasonTopicsCredentialsInvalid, Message: fmt.Sprintf(
+			"the credentials in the Secret %s are not used for the Kafka cluster %s: %s", cluster.Credentials, cluster.ID(), why)}
+	}
+	if blocker != nil {
+		return cluster, own, blocker
+	}
+	return cluster, own, nil
 }
 
 // refusedLogin says why the credentials of a Kafka resource are not used, and what to do. Users who

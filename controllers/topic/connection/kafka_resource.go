@@ -2,17 +2,17 @@ package connection
 
 import (
 	"context"
-	"strings"
 
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
+	"github.com/sluice-kafka/sluice/internal/cluster/adminlistener"
 	"github.com/sluice-kafka/sluice/internal/kafka"
-	"github.com/sluice-kafka/sluice/internal/kafka/security"
 	"github.com/sluice-kafka/sluice/internal/kube/brokerhosts"
 )
 
-// ClusterOf returns how to connect to the cluster of a Kafka resource, and what prevents it.
+// ClusterOf returns how to connect to the cluster of a Kafka resource, and what prevents it. If the
+// resource names a Secret, the listener is chosen again when that is read.
 func ClusterOf(k *apiv1.Kafka) (Cluster, *BlockedError) {
 	name := client.ObjectKeyFromObject(k)
 	cluster := Cluster{Name: k.Name, Namespaces: []string{k.Namespace}, Kafka: &name, UID: k.UID}
@@ -24,15 +24,11 @@ func ClusterOf(k *apiv1.Kafka) (Cluster, *BlockedError) {
 	}
 	cluster.ListenerNamed = k.Annotations[apiv1.AnnotationTopicsListener] != ""
 	cluster.OwnCertificate = k.HandedOver() && !cluster.ListenerNamed && cluster.Credentials == nil
-	listener, status, blocker := listenerOf(k)
-	if blocker != nil {
-		return cluster, blocker
+	listeners := adminlistener.Of(k)
+	if cluster.Credentials != nil {
+		cluster.listeners = &listeners
 	}
-	cluster.BootstrapServers = strings.Split(status.BootstrapServers, ",")
-	if listener.TLS {
-		cluster.Security.TLS = &security.TLS{CA: []byte(strings.Join(status.Certificates, "\n"))}
-	}
-	return cluster, nil
+	return cluster.atListener(listeners, nil)
 }
 
 // ConfigOf returns the client configuration of a Kafka that somebody else runs: the

@@ -58,6 +58,13 @@ func TestClusterOf(t *testing.T) {
 			edits: []func(*apiv1.Kafka){login, authentication("custom")},
 			waits: ReasonTopicsListenerMissing, says: []string{"tls: true", "scram-sha-512", "it has plain", apiv1.AnnotationTopicsListener},
 		},
+		"without credentials by the first that needs no login": {
+			edits: []func(*apiv1.Kafka){addSecond, authentication("scram-sha-512")}, want: []string{"a:9093", "b:9093"}, ca: "one\ntwo",
+		},
+		"without credentials not where all need a login": {
+			edits: []func(*apiv1.Kafka){authentication("scram-sha-512")},
+			waits: ReasonTopicsCredentialsMissing, says: []string{"KafkaUser of type scram-sha-512", apiv1.AnnotationTopicsCredentials},
+		},
 		"not by a missing one": {
 			edits: []func(*apiv1.Kafka){addSecond, fake.Annotated(apiv1.AnnotationTopicsListener, "scram")},
 			waits: ReasonTopicsListenerMissing, says: []string{apiv1.AnnotationTopicsListener, "scram", "plain, tls"},

@@ -75,8 +75,8 @@ func (c *Connection) check(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	c.setServers(cluster.BootstrapServers)
 	cluster, err = withSecrets(ctx, c.pool.Live, cluster)
+	c.setServers(cluster.BootstrapServers)
 	if err != nil {
 		return err
 	}

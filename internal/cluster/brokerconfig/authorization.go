@@ -2,6 +2,7 @@ package brokerconfig
 
 import (
 	"encoding/json"
+	"slices"
 	"strings"
 
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
@@ -25,6 +26,16 @@ func AuthorizationOf(k *apiv1.Kafka) Authorization {
 		_ = json.Unmarshal(raw.Raw, &a) // the schema of the CRD says what is wrong
 	}
 	return a
+}
+
+// Anonymous is the name in Kafka of clients that do not authenticate.
+const Anonymous = "ANONYMOUS"
+
+// DeniesAnonymous reports whether clients that do not authenticate may do only what ACLs for Anonymous allow.
+func DeniesAnonymous(k *apiv1.Kafka) bool {
+	a := AuthorizationOf(k)
+	allowWithoutACL := strings.Trim(string(k.Spec.Kafka.Config["allow.everyone.if.no.acl.found"].Raw), `"`)
+	return a.Type == AuthorizationSimple && !slices.Contains(a.SuperUsers, Anonymous) && !strings.EqualFold(allowWithoutACL, "true")
 }
 
 // Authorizes reports whether the nodes of a Kafka check what clients may do: if it has the authorization

@@ -10,14 +10,10 @@ import (
 
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/internal/cluster/brokerconfig"
-	"github.com/sluice-kafka/sluice/internal/validation/kafkaoption"
 	"github.com/sluice-kafka/sluice/internal/validation/rule"
 )
 
 func authorizationPath() *field.Path { return field.NewPath("spec", "kafka", "authorization") }
-
-// anonymous is the name in Kafka of clients that do not authenticate.
-const anonymous = "ANONYMOUS"
 
 var authorizationCertificates = rule.Rule[input]{
 	Name:    "kafka-authorization",
@@ -83,7 +79,7 @@ func (in input) unlikelyUser(name string) string {
 	}
 	subject := strings.Contains(name, "=")
 	switch {
-	case len(types) != 1 || name == anonymous:
+	case len(types) != 1 || name == brokerconfig.Anonymous:
 	case types[0] == brokerconfig.AuthenticationScram && subject:
 		return fmt.Sprintf("all listeners authenticate users by a password, and such names have no %q: write only the user name", "CN=")
 	case types[0] == brokerconfig.AuthenticationTLS && !subject:
@@ -98,21 +94,16 @@ var listenerAnonymous = rule.Rule[input]{
 	Check:   checkListenerAnonymous,
 }
 
-// allowWithoutACL is the option of Kafka's authorizer that allows what no ACL is about.
-const allowWithoutACL = "allow.everyone.if.no.acl.found"
-
 func checkListenerAnonymous(in input) []rule.Finding {
-	spec, authorization := in.kafka.Spec.Kafka, brokerconfig.AuthorizationOf(in.kafka)
-	if authorization.Type != brokerconfig.AuthorizationSimple || slices.Contains(authorization.SuperUsers, anonymous) ||
-		kafkaoption.Text(spec.Config[allowWithoutACL]) == "true" {
+	if !brokerconfig.DeniesAnonymous(in.kafka) {
 		return nil
 	}
 	var found []rule.Finding
-	for i, l := range spec.Listeners {
+	for i, l := range in.kafka.Spec.Kafka.Listeners {
 		if !isSet(l.Authentication) {
 			found = append(found, rule.Finding{
 				Path: listenersPath().Index(i), Element: l.Name, Value: "given",
-				Message: "clients without authentication are denied everything by spec.kafka.authorization: set authentication, or add ACLs for User:" + anonymous,
+				Message: "clients without authentication are denied everything by spec.kafka.authorization: set authentication, or add ACLs for User:" + brokerconfig.Anonymous,
 			})
 		}
 	}

@@ -59,6 +59,8 @@ var rules = []rule.Rule[input]{
 	cruiseControlUnencrypted,
 	cruiseControlUnused,
 	annotationValue,
+	topicsListener,
+	topicsCredentials,
 	cordonUnreadable,
 	cordonUnknownBroker,
 	cordonTooMany,

@@ -51,29 +51,53 @@ func checkDeletionControllers(in input) []rule.Finding {
 }
 
 var deletionReplicas = rule.Rule[input]{
-	Name:    "pool-deletion-replicas",
-	Summary: "Deleting the node pool would delete the replicas on its brokers.",
-	Check:   checkDeletionReplicas,
+	Name: "pool-deletion-replicas",
+	Summary: "Deleting the node pool would delete the replicas on its brokers. In a cluster of Strimzi, Sluice does not know what they hold, " +
+		"and refuses while the pool has brokers. With `strimzi.io/skip-broker-scaledown-check` on the Kafka this is a warning.",
+	Check: checkDeletionReplicas,
 }
 
+// checkDeletionReplicas: Strimzi checks brokers only in a scale-down (KafkaClusterCreator). The pods of a
+// deleted pool are removed by the garbage collector, whatever they hold.
 func checkDeletionReplicas(in input) []rule.Finding {
-	if in.related.Observed == nil {
+	loss := in.lossByDeletion()
+	if loss == "" {
 		return nil
+	}
+	f := rule.Finding{Path: field.NewPath("metadata", "name"), Value: in.pool.Name}
+	if skipsCheck(in.related.Kafka) {
+		f.Message = fmt.Sprintf("%s, and the data is lost: %s on the Kafka switches the check off", loss, apiv1.AnnotationSkipScaleDownCheck)
+		return []rule.Finding{f}
+	}
+	f.Severity = rule.Refuse
+	f.Message = fmt.Sprintf("%s, which would be lost: scale the pool to 0 first (spec.replicas), and delete it once its brokers are gone; "+
+		"to remove the whole cluster, delete the Kafka first; to delete the pool with its data, annotate the Kafka with %s=true", loss, apiv1.AnnotationSkipScaleDownCheck)
+	return []rule.Finding{f}
+}
+
+// lossByDeletion says what the brokers of the pool hold; nothing if it has none, or if they were observed
+// without replicas.
+func (in input) lossByDeletion() string {
+	ids := nodepool.ValidIDs(in.pool.Status.NodeIDs)
+	if in.related.Observed == nil {
+		if len(ids) == 0 || !nodepool.IsBroker(in.pool) && !slices.Contains(in.pool.Status.Roles, apiv1.RoleBroker) {
+			return ""
+		}
+		return words.Brokers(ids, words.Few) + " of this pool may hold replicas"
 	}
 	var brokers []int32
 	var replicas int64
-	for _, id := range nodepool.ValidIDs(in.pool.Status.NodeIDs) {
+	for _, id := range ids {
 		b, _ := in.related.Observed.Broker(id)
 		if held, ok := b.ReplicaCount(); ok && held > 0 {
 			brokers, replicas = append(brokers, id), replicas+held
 		}
 	}
-	if replicas <= 0 {
-		return nil
+	switch len(brokers) {
+	case 0:
+		return ""
+	case 1:
+		return fmt.Sprintf("broker %d of this pool holds %s", brokers[0], words.Count(replicas, "replica"))
 	}
-	return []rule.Finding{{
-		Severity: rule.Refuse, Path: field.NewPath("metadata", "name"), Value: in.pool.Name,
-		Message: fmt.Sprintf("%s of this pool hold %s, which would be lost: set spec.replicas to 0, and delete the pool once its brokers are gone; "+
-			"to remove the whole cluster, delete the Kafka first", words.Brokers(brokers, words.Few), words.Count(replicas, "replica")),
-	}}
+	return fmt.Sprintf("%s of this pool hold %s", words.Brokers(brokers, words.Few), words.Count(replicas, "replica"))
 }

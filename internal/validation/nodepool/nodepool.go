@@ -36,6 +36,7 @@ var rules = []rule.Rule[input]{
 	storageTypeChanged,
 	storageShrinks,
 	storageClassChanged,
+	volumesReplaced,
 	volumeHoldsReplicas,
 	metadataLogMoves,
 	scaleDown,

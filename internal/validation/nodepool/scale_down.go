@@ -116,8 +116,14 @@ func unanswered(observed *facts.Cluster) string {
 	return "Kafka has not answered since " + observed.UnobservedSince.UTC().Format(time.RFC3339)
 }
 
+// skipsCheck reports whether the operator of a Kafka removes brokers that hold replicas. Strimzi accepts the
+// value in any case (booleanAnnotation in its Annotations.java).
 func skipsCheck(k *apiv1.Kafka) bool {
-	return k != nil && k.Annotations[apiv1.AnnotationSkipScaleDownCheck] == "true"
+	if k == nil {
+		return false
+	}
+	value := k.Annotations[apiv1.AnnotationSkipScaleDownCheck]
+	return value == "true" || !k.HandedOver() && strings.EqualFold(value, "true")
 }
 
 var scaleDownNeverEnds = rule.Rule[input]{

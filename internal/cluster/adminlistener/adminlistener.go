@@ -1,0 +1,149 @@
+// Package adminlistener chooses the listener of a Kafka through which Sluice manages topics and moves
+// replicas, or says why there is none. Admission and the controllers use it, and so say the same.
+package adminlistener
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
+	"github.com/sluice-kafka/sluice/internal/cluster/brokerconfig"
+	"github.com/sluice-kafka/sluice/internal/words"
+)
+
+// Listeners is what the choice depends on in a Kafka.
+type Listeners struct {
+	all []Listener
+	// named and secret are the values of the annotations; empty if they are not set.
+	named, secret   string
+	deniesAnonymous bool
+}
+
+// Of returns the listeners of a Kafka.
+func Of(k *apiv1.Kafka) Listeners {
+	l := Listeners{
+		named: k.Annotations[apiv1.AnnotationTopicsListener], secret: k.Annotations[apiv1.AnnotationTopicsCredentials],
+		deniesAnonymous: brokerconfig.DeniesAnonymous(k),
+	}
+	for _, spec := range k.Spec.Kafka.Listeners {
+		l.all = append(l.all, newListener(spec, k.Status.Listeners))
+	}
+	return l
+}
+
+// Cause is why no listener can be used.
+type Cause int
+
+// Causes of a Problem.
+const (
+	// NoListener: the Kafka has no listener that suits its annotations and its Secret.
+	NoListener Cause = iota
+	// NoCredentials: the listeners need a login, and the Kafka names no Secret.
+	NoCredentials
+	// NoAddress: the listener is not in the status yet.
+	NoAddress
+)
+
+// Problem is why no listener can be used.
+type Problem struct {
+	Cause Cause
+	// Message says how to fix it. It is short enough for a warning of admission.
+	Message string
+}
+
+// Choose returns the first listener that accepts a login and has an address. login is nil if the Kafka
+// names no Secret, or if that was not read yet.
+func (l Listeners) Choose(login *Login) (Listener, *Problem) {
+	fit, problem := l.fitting(login)
+	if problem != nil {
+		return Listener{}, problem
+	}
+	if i := slices.IndexFunc(fit, func(c Listener) bool { return c.BootstrapServers != "" }); i >= 0 {
+		return fit[i], nil
+	}
+	return Listener{}, &Problem{NoAddress, fmt.Sprintf(
+		"status.listeners has no address of the listener %s yet: Sluice waits until the operator that runs this Kafka adds it", fit[0].Name)}
+}
+
+// Check returns what is known to be missing without the Secret and the status; nil if nothing is. It also
+// reports what Choose tries anyway, because it depends on ACLs or addresses whether that works.
+func (l Listeners) Check() *Problem {
+	fit, problem := l.fitting(nil)
+	switch {
+	case problem != nil:
+		return problem
+	case !fit[0].internal:
+		return &Problem{NoListener, fmt.Sprintf("Sluice connects only to listeners of type internal, which %s is not: correct the annotation %s, or remove it",
+			fit[0].Name, apiv1.AnnotationTopicsListener)}
+	case l.secret == "" && l.deniesAnonymous && fit[0].authentication == "":
+		return &Problem{NoCredentials, fmt.Sprintf("without a login, authorization denies Sluice everything: create a KafkaUser (see docs/credentials.md), "+
+			"and name its Secret in the annotation %s", apiv1.AnnotationTopicsCredentials)}
+	}
+	return nil
+}
+
+// fitting returns the listeners that may accept a login, the best first.
+func (l Listeners) fitting(login *Login) ([]Listener, *Problem) {
+	fit, problem := l.eligible()
+	if problem != nil || login == nil && l.secret != "" {
+		return fit, problem
+	}
+	first, has := fit[0], *cmp.Or(login, &Login{})
+	fit = slices.DeleteFunc(fit, func(c Listener) bool { return !c.isSatisfiedBy(has) || l.named == "" && !c.takes(has) })
+	if len(fit) == 0 {
+		return nil, l.noneAccepts(first, has)
+	}
+	// A listener without authentication takes a certificate, too, but ignores it. That matters only with ACLs.
+	if i := slices.IndexFunc(fit, func(c Listener) bool { return c.certificate }); i > 0 && l.deniesAnonymous {
+		fit = slices.DeleteFunc(fit, func(c Listener) bool { return c.authentication == "" })
+	}
+	return fit, nil
+}
+
+// eligible returns the listener that the Kafka names, or else those of type internal. Credentials are
+// sent only to those that are encrypted or use SCRAM, which does not send the password.
+func (l Listeners) eligible() ([]Listener, *Problem) {
+	fit := slices.DeleteFunc(slices.Clone(l.all), func(c Listener) bool {
+		if l.named != "" {
+			return c.Name != l.named
+		}
+		return !c.internal || l.secret != "" && !c.TLS && c.authentication != brokerconfig.AuthenticationScram
+	})
+	switch {
+	case len(fit) > 0:
+		return fit, nil
+	case l.named != "":
+		return nil, &Problem{NoListener, fmt.Sprintf("spec.kafka.listeners has no listener %s (%s): correct the annotation %s, or remove it",
+			words.Quote(l.named), l.names(), apiv1.AnnotationTopicsListener)}
+	case l.secret != "":
+		return nil, &Problem{NoListener, fmt.Sprintf("credentials are sent only to an internal listener with tls: true or scram-sha-512, and the Kafka has none (%s): "+
+			"add one, or name another in %s", l.names(), apiv1.AnnotationTopicsListener)}
+	}
+	return nil, &Problem{NoListener, fmt.Sprintf("spec.kafka.listeners has no listener of type internal (%s): add one", l.names())}
+}
+
+func (l Listeners) names() string {
+	if len(l.all) == 0 {
+		return "it has none"
+	}
+	var names []string
+	for _, c := range l.all {
+		names = append(names, c.Name)
+	}
+	return "it has " + words.List(names, words.Few)
+}
+
+// noneAccepts says how to get a login that the first of the eligible listeners accepts.
+func (l Listeners) noneAccepts(first Listener, login Login) *Problem {
+	switch {
+	case l.secret == "":
+		return &Problem{NoCredentials, fmt.Sprintf("Sluice needs a login for the listener %s: create %s (see docs/credentials.md), and name its Secret in the annotation %s",
+			first.Name, first.user(), apiv1.AnnotationTopicsCredentials)}
+	case l.named != "":
+		return &Problem{NoListener, fmt.Sprintf("the Secret %s has %s, but the listener %s needs %s: remove the annotation %s to let Sluice choose, or name the Secret of %s in %s",
+			l.secret, login, first.Name, first.needs(), apiv1.AnnotationTopicsListener, first.user(), apiv1.AnnotationTopicsCredentials)}
+	}
+	return &Problem{NoListener, fmt.Sprintf("the Secret %s has %s, which no listener of type internal accepts (%s needs %s): add a listener that does, or correct the annotation %s",
+		l.secret, login, first.Name, first.needs(), apiv1.AnnotationTopicsCredentials)}
+}

@@ -1,0 +1,127 @@
+package adminlistener
+
+import (
+	"encoding/json"
+	"slices"
+	"strings"
+
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
+	"github.com/sluice-kafka/sluice/internal/cluster/brokerconfig"
+)
+
+// Login is what a Secret has to connect with.
+type Login struct {
+	// Mechanism of SASL, in capitals; empty if there is none.
+	Mechanism string
+	// Certificate reports a client certificate.
+	Certificate bool
+	// TLS reports that the Secret asks for encrypted connections.
+	TLS bool
+}
+
+// String describes the login for a message.
+func (l Login) String() string {
+	switch {
+	case l.Mechanism != "" && l.TLS:
+		return "a login with " + l.Mechanism + " over TLS"
+	case l.Mechanism != "":
+		return "a login with " + l.Mechanism
+	case l.Certificate:
+		return "a client certificate"
+	}
+	return "no login"
+}
+
+// Listener is a listener of a Kafka, with its status.
+type Listener struct {
+	Name string
+	TLS  bool
+	// BootstrapServers are separated by commas; empty until the status has them.
+	BootstrapServers string
+	// Certificates verify the brokers.
+	Certificates []string
+
+	internal bool
+	// authentication is its type; empty if there is none.
+	authentication string
+	// certificate and sasl are what clients need.
+	certificate, sasl bool
+	// mechanisms of SASL; nil if they are not known.
+	mechanisms []string
+}
+
+func newListener(spec apiv1.KafkaListener, statuses []apiv1.ListenerStatus) Listener {
+	l := Listener{Name: spec.Name, TLS: spec.TLS, internal: spec.Type == apiv1.ListenerInternal, authentication: brokerconfig.AuthenticationType(spec)}
+	if i := slices.IndexFunc(statuses, func(s apiv1.ListenerStatus) bool { return s.Name == l.Name && s.BootstrapServers != "" }); i >= 0 {
+		l.BootstrapServers, l.Certificates = statuses[i].BootstrapServers, slices.Clone(statuses[i].Certificates)
+	}
+	switch l.authentication {
+	case "":
+	case brokerconfig.AuthenticationTLS:
+		l.certificate = true
+	case brokerconfig.AuthenticationScram:
+		l.sasl, l.mechanisms = true, []string{"SCRAM-SHA-512"}
+	case "custom":
+		l.readCustom(spec.Authentication.Raw)
+	default: // oauth, before Strimzi 1.0
+		l.sasl = true
+	}
+	return l
+}
+
+// readCustom reads the options that Strimzi passes on to the listener (configureAuthentication in its
+// KafkaBrokerConfigurationBuilder).
+func (l *Listener) readCustom(authentication []byte) {
+	var custom struct {
+		SASL   bool `json:"sasl"`
+		Config struct {
+			Mechanisms string `json:"sasl.enabled.mechanisms"`
+			ClientAuth string `json:"ssl.client.auth"`
+		} `json:"listenerConfig"`
+	}
+	_ = json.Unmarshal(authentication, &custom) // a value of another type counts as not set
+	l.sasl, l.certificate = custom.SASL, l.TLS && strings.EqualFold(custom.Config.ClientAuth, "required")
+	if listed := strings.Fields(strings.ReplaceAll(strings.ToUpper(custom.Config.Mechanisms), ",", " ")); l.sasl && len(listed) > 0 {
+		l.mechanisms = listed
+	}
+}
+
+// isSatisfiedBy reports whether a login has all that the listener asks for.
+func (l Listener) isSatisfiedBy(login Login) bool {
+	if l.certificate && !login.Certificate {
+		return false
+	}
+	return !l.sasl || login.Mechanism != "" && (l.mechanisms == nil || slices.Contains(l.mechanisms, login.Mechanism))
+}
+
+// takes reports whether the listener speaks all that a client with the login does: a broker ends
+// a connection with a handshake of TLS or SASL that it does not expect.
+func (l Listener) takes(login Login) bool {
+	return (l.TLS || !login.TLS) && (l.sasl || login.Mechanism == "")
+}
+
+// needs describes the login for the listener.
+func (l Listener) needs() string {
+	text := Login{Certificate: l.certificate}.String()
+	switch {
+	case l.mechanisms != nil:
+		text = "a login with " + strings.Join(l.mechanisms, " or ")
+	case l.sasl:
+		text = "a login with SASL"
+	}
+	if l.sasl && l.certificate {
+		text += " and a client certificate"
+	}
+	if !l.TLS {
+		text += " without TLS"
+	}
+	return text
+}
+
+// user describes who can log in to a listener with authentication.
+func (l Listener) user() string {
+	if l.authentication == brokerconfig.AuthenticationTLS || l.authentication == brokerconfig.AuthenticationScram {
+		return "a KafkaUser of type " + l.authentication
+	}
+	return "a user"
+}
