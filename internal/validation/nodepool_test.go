@@ -348,7 +348,7 @@ func TestPoolLosesAVolume(t *testing.T) {
 func TestStorageOfAPoolOfStrimziIsReplaced(t *testing.T) {
 	t.Parallel()
 	single, replaced := storage("persistent-claim", "1Gi"), []string{"refuse pool-volumes-replaced spec.storage.volumes"}
-	// Strimzi ignores this change, even for the ID 0 (testChangeStorageType in its StorageDiffTest).
+	// Strimzi ignores this change, even for the ID 0 (testCrossDiff in its StorageDiffTest).
 	typeChanged := []string{"refuse pool-storage-type-changed spec.storage.type"}
 	for name, tc := range map[string]struct {
 		old, pool *apiv1.KafkaNodePool

@@ -10,6 +10,7 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/client-go/util/retry"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/sluice-kafka/sluice/test/harness"
@@ -59,11 +60,14 @@ func apply(ctx context.Context, c client.Client, o *unstructured.Unstructured) e
 	if !apierrors.IsAlreadyExists(err) {
 		return err
 	}
-	there := &unstructured.Unstructured{}
-	there.SetGroupVersionKind(o.GroupVersionKind())
-	if err := c.Get(ctx, client.ObjectKeyFromObject(o), there); err != nil {
-		return err
-	}
-	o.SetResourceVersion(there.GetResourceVersion())
-	return c.Update(ctx, o)
+	// Files can be alternatives for one object, whose status the operator may be writing.
+	return retry.RetryOnConflict(retry.DefaultBackoff, func() error {
+		there := &unstructured.Unstructured{}
+		there.SetGroupVersionKind(o.GroupVersionKind())
+		if err := c.Get(ctx, client.ObjectKeyFromObject(o), there); err != nil {
+			return err
+		}
+		o.SetResourceVersion(there.GetResourceVersion())
+		return c.Update(ctx, o)
+	})
 }
