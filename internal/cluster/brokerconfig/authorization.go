@@ -31,10 +31,13 @@ func AuthorizationOf(k *apiv1.Kafka) Authorization {
 // Anonymous is the name in Kafka of clients that do not authenticate.
 const Anonymous = "ANONYMOUS"
 
+// AllowWithoutACL is the option of Kafka's authorizer that allows what no ACL is about.
+const AllowWithoutACL = "allow.everyone.if.no.acl.found"
+
 // DeniesAnonymous reports whether clients that do not authenticate may do only what ACLs for Anonymous allow.
 func DeniesAnonymous(k *apiv1.Kafka) bool {
 	a := AuthorizationOf(k)
-	allowWithoutACL := strings.Trim(string(k.Spec.Kafka.Config["allow.everyone.if.no.acl.found"].Raw), `"`)
+	allowWithoutACL := strings.Trim(string(k.Spec.Kafka.Config[AllowWithoutACL].Raw), `"`)
 	return a.Type == AuthorizationSimple && !slices.Contains(a.SuperUsers, Anonymous) && !strings.EqualFold(allowWithoutACL, "true")
 }
 

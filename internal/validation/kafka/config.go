@@ -77,7 +77,7 @@ func checkOptionValue(in input) []rule.Finding {
 // pluginPrefixes begin the options of what ships with Kafka or Strimzi and reads
 // its own: config providers (KIP-297), the JMX reporter (KIP-606), Kafka's
 // authorizer, Cruise Control's reporter, and Strimzi's plugins.
-var pluginPrefixes = []string{allowWithoutACL, "config.providers", "metrics.jmx.", "cruise.control.metrics.", "client.quota.callback.", "strimzi."}
+var pluginPrefixes = []string{brokerconfig.AllowWithoutACL, "config.providers", "metrics.jmx.", "cruise.control.metrics.", "client.quota.callback.", "strimzi."}
 
 // remotePrefixes begin the options of the plugins of tiered storage, unless the
 // option says otherwise (RemoteLogManagerConfig in Kafka).

@@ -80,7 +80,11 @@ func checkDeletionReplicas(in input) []rule.Finding {
 func (in input) lossByDeletion() string {
 	ids := nodepool.ValidIDs(in.pool.Status.NodeIDs)
 	if in.related.Observed == nil {
-		if len(ids) == 0 || !nodepool.IsBroker(in.pool) && !slices.Contains(in.pool.Status.Roles, apiv1.RoleBroker) {
+		roles := in.pool.Status.Roles
+		if len(roles) == 0 {
+			roles = in.pool.Spec.Roles
+		}
+		if len(ids) == 0 || !slices.Contains(roles, apiv1.RoleBroker) {
 			return ""
 		}
 		return words.Brokers(ids, words.Few) + " of this pool may hold replicas"
