@@ -3,6 +3,7 @@ package controllers
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"time"
@@ -190,6 +191,9 @@ func addRebalance(mgr ctrl.Manager, _ options.Operator, locks *executor.Locks) e
 			return nil, fmt.Errorf("reading Kafka %s: %w", of, err)
 		}
 		config, err := connection.ConfigOf(ctx, mgr.GetAPIReader(), resource)
+		if blocked, is := errors.AsType[*connection.BlockedError](err); is && !blocked.Temporary {
+			return nil, rebalancer.SettingsError{Err: err}
+		}
 		if err != nil {
 			return nil, err
 		}

@@ -30,6 +30,9 @@ const (
 var (
 	// errLost means that a stored proposal is missing or was changed.
 	errLost = errors.New("the stored proposal is missing or was changed")
+	// errUnreadable means that a stored proposal is unchanged, but cannot be read. It is kept: it has the moves in
+	// flight and the throttles to restore, and the version that wrote it can go on with it.
+	errUnreadable = errors.New("it is kept, and no more replicas are moved; go back to the version of Sluice that wrote it")
 	// errNameTaken means that a ConfigMap belongs to somebody else.
 	errNameTaken = errors.New("is not Sluice's: rename or delete it")
 )
@@ -123,7 +126,7 @@ func (s store) get(ctx context.Context, k key) (*corev1.ConfigMap, error) {
 	return cm, nil
 }
 
-// load reads a proposal. An error may be errLost.
+// load reads a proposal. An error may be errLost or errUnreadable.
 func (s store) load(ctx context.Context, r record, at kafkarebalance.Plan) (*proposal.Proposal, error) {
 	var data []byte
 	for n := range at.Count {
@@ -141,7 +144,7 @@ func (s store) load(ctx context.Context, r record, at kafkarebalance.Plan) (*pro
 	}
 	p, err := proposal.Decode(data)
 	if err != nil {
-		return nil, fmt.Errorf("%w: %w", errLost, err)
+		return nil, fmt.Errorf("ConfigMap %s: %w: %w, or delete that ConfigMap to have it planned again", r.configMapKey(at.First), err, errUnreadable)
 	}
 	// For clusters that Strimzi runs the hash is in a ConfigMap, too, and may have been changed.
 	for i := range p.Steps {

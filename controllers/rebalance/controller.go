@@ -12,6 +12,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/cache"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/controller"
+	"sigs.k8s.io/controller-runtime/pkg/event"
 	"sigs.k8s.io/controller-runtime/pkg/handler"
 	"sigs.k8s.io/controller-runtime/pkg/predicate"
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
@@ -121,9 +122,16 @@ func (c *Controller) scalingSources() []source.TypedSource[key] {
 	return []source.TypedSource[key]{
 		source.TypedKind(c.cached, &apiv1.Kafka{}, handler.TypedEnqueueRequestsFromMapFunc(func(_ context.Context, k *apiv1.Kafka) []key {
 			return []key{client.ObjectKeyFromObject(k)}
-		}), userChanges[*apiv1.Kafka]()),
+		}), predicate.Or(userChanges[*apiv1.Kafka](), clusterStarts())),
 		source.TypedKind(c.cached, &apiv1.KafkaNodePool{}, handler.TypedEnqueueRequestsFromMapFunc(kafkaOfPool)),
 	}
+}
+
+// clusterStarts lets the status pass with which Strimzi reports a new cluster.
+func clusterStarts() predicate.TypedPredicate[*apiv1.Kafka] {
+	return predicate.TypedFuncs[*apiv1.Kafka]{UpdateFunc: func(e event.TypedUpdateEvent[*apiv1.Kafka]) bool {
+		return e.ObjectOld.Status.ClusterID != e.ObjectNew.Status.ClusterID
+	}}
 }
 
 // kafkaOfPool returns nothing for a pool without the label of a cluster: reading a Kafka

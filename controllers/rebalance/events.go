@@ -7,6 +7,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
+	"github.com/sluice-kafka/sluice/internal/rebalance/autorebalance"
 	"github.com/sluice-kafka/sluice/internal/rebalance/kafkarebalance"
 )
 
@@ -24,7 +25,11 @@ const (
 	reasonCruiseControlFailed reason = "CruiseControlFailed"
 	reasonRebalanceIncomplete reason = "RebalanceIncomplete"
 	reasonRebalanceIgnored    reason = "RebalanceIgnored"
-	// reasonNotCordoned and reasonCleanupIncomplete are of conditions, too.
+	// These two are only on a Kafka that Strimzi runs.
+	reasonRebalanceFailed reason = autorebalance.ReasonFailed
+	reasonCannotConnect   reason = "CannotConnect"
+	// These are of conditions, too.
+	reasonRecordUnreadable  reason = kafkarebalance.ReasonRecordUnreadable
 	reasonCleanupIncomplete reason = "CleanupIncomplete"
 	reasonNotCordoned       reason = "NotCordoned"
 
@@ -32,29 +37,37 @@ const (
 	reasonNameTaken = "NameTaken"
 )
 
+func (why reason) eventType() string {
+	switch why {
+	case reasonProposalReady, reasonRebalanceStarted, reasonRebalanceFinished, reasonRebalanceStopped, reasonProposalOutOfDate:
+		return corev1.EventTypeNormal
+	}
+	return corev1.EventTypeWarning
+}
+
+// reasonOfEntering is the reason of the Event about a state that was entered.
+func reasonOfEntering(state apiv1.RebalanceState) reason {
+	switch state {
+	case apiv1.RebalanceProposalReady:
+		return reasonProposalReady
+	case apiv1.RebalanceReady:
+		return reasonRebalanceFinished
+	case apiv1.RebalancePendingProposal:
+		return reasonProposalOutOfDate
+	case apiv1.RebalanceNotReady:
+		return reasonRebalanceIncomplete
+	}
+	return reasonRebalanceStopped
+}
+
 // event records an Event.
 func (r *reconciliation) event(why reason, note string, args ...any) {
-	eventType := corev1.EventTypeNormal
-	switch why {
-	case reasonInvalidResource, reasonCruiseControlFailed, reasonRebalanceIncomplete, reasonRebalanceAbandoned, reasonRebalanceIgnored, reasonNotCordoned, reasonCleanupIncomplete:
-		eventType = corev1.EventTypeWarning
-	}
-	r.recorder.Eventf(r.Rebalance, nil, eventType, string(why), "Rebalance", note, args...)
+	r.recorder.Eventf(r.Rebalance, nil, why.eventType(), string(why), "Rebalance", note, args...)
 }
 
 // announce records the Event of a state that was entered, with what a run has left behind.
 func (r *reconciliation) announce(report kafkarebalance.Report, leftovers []string) {
-	why := reasonRebalanceStopped
-	switch report.State {
-	case apiv1.RebalanceProposalReady:
-		why = reasonProposalReady
-	case apiv1.RebalanceReady:
-		why = reasonRebalanceFinished
-	case apiv1.RebalancePendingProposal:
-		why = reasonProposalOutOfDate
-	case apiv1.RebalanceNotReady:
-		why = reasonRebalanceIncomplete
-	}
+	why := reasonOfEntering(report.State)
 	if report.Reason == kafkarebalance.ReasonCruiseControlFailed {
 		why = reasonCruiseControlFailed
 	}

@@ -79,7 +79,9 @@ func (r *reconciliation) begin(ctx context.Context) (time.Duration, error) {
 func (r *reconciliation) load(ctx context.Context) func() (*proposal.Proposal, error) {
 	return func() (*proposal.Proposal, error) {
 		p, err := r.store.load(ctx, r.record(), r.session().Plan)
-		if errors.Is(err, errLost) && r.session().CruiseControl.URL != "" {
+		// Cruise Control can be stopped without the proposal.
+		without := errors.Is(err, errLost) || errors.Is(err, errUnreadable) && r.decision.Verb == kafkarebalance.Halt
+		if without && r.session().CruiseControl.URL != "" {
 			r.eventOnce(reasonCleanupIncomplete, "Cruise Control goes on, but the throttles that were set before this rebalance "+
 				"cannot be restored, because %v. If there were any, set them again when it has ended", err)
 			return &proposal.Proposal{ClusterID: r.target().id}, nil
@@ -90,6 +92,13 @@ func (r *reconciliation) load(ctx context.Context) func() (*proposal.Proposal, e
 
 // failed handles a turn that failed.
 func (r *reconciliation) failed(ctx context.Context, err error) (time.Duration, error) {
+	if errors.Is(err, errUnreadable) {
+		r.eventOnce(reasonRecordUnreadable, "%v", err)
+		return busyRetry, r.report(ctx, kafkarebalance.Report{
+			State: apiv1.RebalanceRebalancing, Reason: kafkarebalance.ReasonRecordUnreadable, Message: err.Error(),
+			Progress: kafkarebalance.Waiting(r.Rebalance, "a version of Sluice that can read its proposal"),
+		})
+	}
 	if lost(err) {
 		r.event(reasonProposalOutOfDate, "A new proposal is being made: %v", err)
 		return immediately, r.release(ctx, kafkarebalance.Report{State: apiv1.RebalancePendingProposal, Reason: kafkarebalance.ReasonProposalLost, Message: err.Error()})

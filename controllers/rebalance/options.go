@@ -1,6 +1,7 @@
 // Package rebalance executes KafkaRebalances on the clusters that Sluice runs. It gathers the state of the
 // resource and its cluster, internal/rebalance/kafkarebalance decides what to do next, and a runner, which knows
-// nothing about KafkaRebalances, plans and executes the moves of replicas.
+// nothing about KafkaRebalances, plans and executes the moves of replicas. For clusters that Strimzi runs, a
+// second reconciler uses such a runner for scalings and for requests in annotations of the Kafka.
 package rebalance
 
 import (
@@ -47,6 +48,12 @@ type Kafka interface {
 // host:port pairs of the listeners between nodes; there are none for a cluster that Strimzi
 // runs.
 type Dial func(ctx context.Context, kafka types.NamespacedName, brokers, controllers []string) (Kafka, error)
+
+// SettingsError is an error of Dial that lasts until a user changes something. It says what.
+type SettingsError struct{ Err error }
+
+// Error implements error.
+func (e SettingsError) Error() string { return e.Err.Error() }
 
 // servers returns the addresses of a Kafka's nodes.
 type servers func(ctx context.Context, kafka key) (brokers, controllers []string, err error)

@@ -95,7 +95,7 @@ func (r *reconciliation) plan(ctx context.Context, session kafkarebalance.Sessio
 	}
 	if !offer.Empty {
 		if rest {
-			offer.Report.Message = "the last proposal has not reached the goal; " + offer.Report.Message
+			offer = offer.OfTheRest()
 		}
 		return offer, nil
 	}

@@ -12,6 +12,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/kafka/observed"
 	"github.com/sluice-kafka/sluice/internal/kube/podsets"
 	"github.com/sluice-kafka/sluice/internal/rebalance/autorebalance"
+	"github.com/sluice-kafka/sluice/internal/rebalance/kafkaannotations"
 	"github.com/sluice-kafka/sluice/internal/rebalance/kafkarebalance"
 )
 
@@ -24,10 +25,16 @@ type scaling struct {
 	kept kafkarebalance.Scaling
 	// pools has the brokers that are being removed, and the new ones.
 	pools autorebalance.Scaling
-	// blocker says why nothing can be moved although it was requested; withdrawn reports that it is no
-	// longer requested.
-	blocker   string
-	withdrawn bool
+	// asked are the annotations, and problems the invalid ones.
+	asked    kafkaannotations.Values
+	problems []kafkaannotations.Problem
+	// request is the one in kept, as far as it still applies.
+	request kafkarebalance.Requested
+	// hold keeps replicas from being moved; zero if nothing does.
+	hold hold
+	// recorded reports that the ConfigMap exists. With unusable, it must not be written.
+	recorded bool
+	unusable hold
 }
 
 func (s *scaling) key() key       { return client.ObjectKeyFromObject(s.kafka) }
@@ -51,29 +58,49 @@ func (r *strimziScaler) gather(ctx context.Context, k key) (*scaling, error) {
 	if kafka == nil || kafka.DeletionTimestamp != nil || err != nil {
 		return nil, err
 	}
-	s := &scaling{strimziScaler: r, kafka: kafka, withdrawn: kafka.Annotations[apiv1.AnnotationSluiceRebalance] != "true"}
-	cm, err := r.store.get(ctx, recordOf(kafka).key)
-	if err != nil {
+	s := &scaling{strimziScaler: r, kafka: kafka}
+	s.asked, s.problems = kafkaannotations.Parse(kafka.Annotations)
+	if err := s.readRecord(ctx); err != nil || !s.concerned() {
 		return nil, err
-	}
-	if cm != nil && recordOf(kafka).owns(cm) {
-		s.kept = kafkarebalance.ParseScaling(cm.Data)
-	}
-	if s.withdrawn && !s.kept.Running() {
-		return nil, nil
 	}
 	podSets, err := podsets.Of(ctx, r.gatherer.mapper, r.gatherer.live, k)
 	if err != nil {
 		return nil, err
 	}
-	s.blocker = findBlocker(kafka, podSets)
+	s.hold = s.findHold(len(podSets) > 0)
 	pools, err := r.pools(ctx, kafka)
 	s.pools = autorebalance.ScalingOf(pools, s.kept.Known)
+	if s.enabled() {
+		s.request = s.kept.Request.Update(s.asked.Request, s.pools)
+	}
 	s.attempts = r.allAttempts.Of(kafka)
 	return s, err
 }
 
-// observe reads what the next step depends on: who is registered, and whether new brokers take replicas.
+func (s *scaling) enabled() bool {
+	return s.kafka.Annotations[apiv1.AnnotationSluiceRebalance] == "true"
+}
+
+// concerned reports whether there is something to move, to stop or to say.
+func (s *scaling) concerned() bool { return s.enabled() || s.recorded || s.asked.Request != "" }
+
+func (s *scaling) readRecord(ctx context.Context) error {
+	record := recordOf(s.kafka)
+	cm, err := s.store.get(ctx, record.key)
+	if cm == nil || err != nil {
+		return err
+	}
+	if s.recorded = record.owns(cm); !s.recorded {
+		s.unusable = hold{reason: reasonRebalanceIgnored, message: fmt.Sprintf("no replica is moved, because ConfigMap %s %v", record.key, errNameTaken)}
+	} else if s.kept, err = kafkarebalance.ParseScaling(cm.Data); err != nil {
+		s.unusable = hold{reason: reasonRecordUnreadable, message: fmt.Sprintf("ConfigMap %s cannot be read: %v. It is kept, and no more replicas are moved: "+
+			"correct the value, or go back to the version of Sluice that wrote it. If you delete it, throttles may stay and new brokers are not filled", record.key, err)}
+	}
+	return nil
+}
+
+// observe reads what the next step depends on: who is registered, and whether new brokers take replicas. It
+// also notes whether Sluice has access to the cluster.
 func (s *scaling) observe(ctx context.Context) observed.Cluster {
 	seen := observed.Cluster{
 		At: s.opts.Clock.Now(), LogDirs: map[int32]observed.Value[[]observed.LogDir]{}, Configs: map[int32]observed.Value[observed.Config]{},
@@ -81,14 +108,18 @@ func (s *scaling) observe(ctx context.Context) observed.Cluster {
 	kafka, err := s.runner.connect(ctx, s.target())
 	if err != nil {
 		seen.Registration = observed.Unknown[observed.Registration](err)
+		s.noteAccess(err)
 		return seen
 	}
 	defer kafka.Close()
 	seen.Registration = observed.From(kafka.DescribeCluster(ctx))
 	registration, known := seen.Registration.Get()
-	if known {
-		seen.Features = observed.From(kafka.Features(ctx))
+	if !known {
+		s.noteAccess(seen.Registration.Err())
+		return seen
 	}
+	s.noteAccess(denial(ctx, kafka, registration))
+	seen.Features = observed.From(kafka.Features(ctx))
 	for _, id := range s.pools.Gained {
 		if b, registered := registration.Broker(id); registered && !b.Fenced {
 			seen.LogDirs[id], seen.Configs[id] = observed.From(kafka.Replicas(ctx, id)), observed.From(kafka.BrokerConfig(ctx, id))

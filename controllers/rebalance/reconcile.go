@@ -103,7 +103,7 @@ func (r *reconciliation) apply(ctx context.Context) (time.Duration, error) {
 	if len(r.podSets) == 0 {
 		return 0, nil
 	}
-	r.eventOnce(reasonRebalanceIgnored, "Strimzi runs Kafka %s from the StrimziPodSets %s, and moves its replicas: Sluice ignores this KafkaRebalance. "+
+	r.eventOnce(reasonRebalanceIgnored, "Kafka %s has the StrimziPodSets %s, so its replicas are left to Strimzi: Sluice ignores this KafkaRebalance. "+
 		"Remove the annotation %s from the Kafka, or stop Strimzi from running it", r.kafka.Name, strings.Join(r.podSets, ", "), apiv1.AnnotationSluiceManaged)
 	return recheckInterval, nil
 }

@@ -79,13 +79,14 @@ func TestAReleasedScalingOfStrimziIsFinished(t *testing.T) {
 		e.must(e.store.Create(e.user(), cm))
 	}
 	data := e.configMap("my-cluster-sluice-rebalance").Data
-	s := kafkarebalance.ParseScaling(data)
+	s, err := kafkarebalance.ParseScaling(data)
+	e.must(err)
 	if !s.Running() || s.Operation.Mode != apiv1.ModeRemoveBrokers || s.Message == "" ||
 		!slices.Equal(s.Operation.Brokers, []int32{1}) || !slices.Equal(s.Known, []int32{0, 2}) {
 		t.Errorf("%v is read as %+v", data, s)
 	}
 	e.scale(2)
-	e.until("they are empty, and Strimzi removes them")
+	e.until("it is empty, and Strimzi removes it")
 	if e.held(1) > 0 || e.storedProposal() {
 		t.Errorf("%d replicas are left; writes %q", e.held(1), e.writes)
 	}

@@ -224,6 +224,13 @@ func (r *runner) run(ctx context.Context, t target, holder string, load func() (
 	return fresh, nil
 }
 
+// has reports whether this process has begun a run of a holder.
+func (r *runner) has(holder string) bool {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return r.runs[holder] != nil
+}
+
 // refresh updates the addresses of the nodes after a failed turn.
 func (r *runner) refresh(ctx context.Context, known *run) error {
 	if !known.failed || r.servers == nil {

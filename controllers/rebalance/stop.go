@@ -3,6 +3,7 @@ package rebalance
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"time"
 
@@ -38,7 +39,7 @@ func (r *reconciliation) failedStop(ctx context.Context, err error) (time.Durati
 	if r.attempts.failing.IsZero() {
 		r.attempts.failing = r.opts.Clock.Now()
 	}
-	if !lost(err) && r.opts.Clock.Since(r.attempts.failing) <= unreachableLimit {
+	if !lost(err) && !errors.Is(err, errUnreadable) && r.opts.Clock.Since(r.attempts.failing) <= unreachableLimit {
 		if r.decision.Next == "" {
 			return busyRetry, nil
 		}
@@ -77,6 +78,9 @@ func (r *reconciliation) stopped(ctx context.Context, report kafkarebalance.Repo
 // renewSession stores the proposal under the next number, for a run that goes on later. The session identifies the
 // tasks of Cruise Control, and the stopped one would be taken for a failure.
 func (r *reconciliation) renewSession(ctx context.Context, report *kafkarebalance.Report) error {
+	if _, err := r.store.load(ctx, r.record(), r.session().Plan); errors.Is(err, errUnreadable) {
+		return nil // it must not be replaced
+	}
 	p, err := r.load(ctx)()
 	if err != nil {
 		return err

@@ -2,13 +2,11 @@ package rebalance
 
 import (
 	"context"
-	"fmt"
+	"errors"
 	"reflect"
 	"slices"
-	"strings"
 	"time"
 
-	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -19,16 +17,15 @@ import (
 	"github.com/sluice-kafka/sluice/internal/rebalance/autorebalance"
 	"github.com/sluice-kafka/sluice/internal/rebalance/goal"
 	"github.com/sluice-kafka/sluice/internal/rebalance/kafkarebalance"
+	"github.com/sluice-kafka/sluice/internal/rebalance/proposal"
 )
-
-// reasonRebalanceFailed is the reason of an Event about brokers that cannot be emptied or filled.
-const reasonRebalanceFailed reason = autorebalance.ReasonFailed
 
 // scalingInterval is how often to check whether Strimzi scales a cluster.
 const scalingInterval = 30 * time.Second
 
 // strimziScaler empties the brokers that Strimzi will remove and fills new ones, for Kafkas with the annotation.
-// Strimzi does the rest: it removes a broker once it is empty.
+// Strimzi does the rest: it removes a broker once it is empty. In between, it executes the rebalances that
+// users request.
 //
 // The status of such a Kafka belongs to Strimzi, so the progress is in a ConfigMap.
 type strimziScaler struct {
@@ -52,7 +49,12 @@ type scalingAttempts struct {
 	// failures in a row at an operation, and when to try again.
 	failures int
 	failedAt string
+	failure  string
 	retryAt  time.Time
+	access   access
+	// runs have ended for the request without meeting its goal, and unmet are the steps of the last one.
+	runs  int
+	unmet []proposal.Step
 	// written is when the ConfigMap was last written.
 	written time.Time
 	// reported has the message of the last Event, by reason.
@@ -85,17 +87,27 @@ func (r *strimziScaler) endRun(k key) {
 // scalingLabel is the name in the metrics. A KafkaRebalance may have the name of its Kafka, but not this one.
 func scalingLabel(k key) string { return "Kafka/" + k.Name }
 
-func scalingHolder(k key) string { return "the scaling of Kafka " + k.String() }
+func scalingHolder(k key) string { return "the scaling or requested rebalance of Kafka " + k.String() }
 
 func (s *scaling) advance(ctx context.Context) (time.Duration, error) {
-	if s.blocker != "" {
-		s.eventOnce(corev1.EventTypeWarning, reasonRebalanceIgnored, s.blocker)
+	if s.unusable.message != "" {
+		s.endRun(s.key())
+		s.eventOnce(s.unusable.reason, s.unusable.message)
+		return scalingInterval, nil
 	}
+	s.reportHold()
 	switch {
+	case s.kept.Running() && s.kept.Request.HasPlan():
+		return s.moveRequested(ctx)
 	case s.kept.Running():
-		return s.move(ctx, s.withdrawn || s.blocker != "" || s.outdated(ctx))
-	case s.blocker != "":
-		return recheckInterval, nil
+		return s.move(ctx)
+	case s.runner.has(s.holder()):
+		return s.stopUnrecorded(ctx)
+	}
+	s.endRun(s.key()) // a run that could not begin has the lock
+	switch {
+	case s.hold.message != "":
+		return s.stayHeld(ctx)
 	case s.kept.Operation.Mode != "":
 		return s.conclude(ctx, s.kept.Operation, nil)
 	}
@@ -104,37 +116,59 @@ func (s *scaling) advance(ctx context.Context) (time.Duration, error) {
 
 // begin starts the operation that the brokers need next, if the cluster is ready for it.
 func (s *scaling) begin(ctx context.Context) (time.Duration, error) {
-	message := "no broker needs to be emptied or filled"
 	removal := autorebalance.Operation{Mode: apiv1.ModeRemoveBrokers, Brokers: s.pools.Leaving}
-	if len(removal.Brokers) > 0 && s.check(ctx, removal).Answer == goal.Met {
-		s.pools.Drained, message = true, success(removal)
-	}
+	s.pools.Drained = len(removal.Brokers) > 0 && s.check(ctx, removal).Answer == goal.Met
 	step := s.decide(ctx)
+	if !s.pools.Settled() || s.request.Text != s.kept.Request.Text {
+		s.attempts.runs, s.attempts.unmet = 0, nil
+	}
 	pause := s.attempts.retryAt.Sub(s.opts.Clock.Now())
 	switch {
+	case s.attempts.access.err != nil:
+		return s.reportNoAccess(), s.rest(ctx, kafkarebalance.ScalingCannotConnect, s.noAccess())
 	case step.Mode == "":
-		s.attempts.failures = 0
-		s.attempts.reported.End(reasonRebalanceFailed)
-		return scalingInterval, s.rest(ctx, kafkarebalance.ScalingIdle, message)
+		return s.idle(ctx, removal)
 	case step.Overdue:
 		return scalingInterval, s.warn(ctx, step.String()+": "+step.Waits)
 	case step.Waits != "":
 		return busyRetry, s.rest(ctx, kafkarebalance.ScalingWaiting, step.String()+": "+step.Waits)
 	case pause > 0 && s.attempts.failedAt == step.String():
-		return min(pause, scalingInterval), nil
+		return min(pause, scalingInterval), s.rest(ctx, kafkarebalance.ScalingWaiting, s.attempts.failure)
 	}
 	return s.propose(ctx, step.Operation)
 }
 
-// decide returns the next step. Kafka is only asked if there are brokers to empty or to fill.
+// idle is for a cluster in which no broker has to be emptied or filled.
+func (s *scaling) idle(ctx context.Context, removal autorebalance.Operation) (time.Duration, error) {
+	s.attempts.failures = 0
+	if s.request.State != apiv1.RebalancePendingProposal {
+		s.attempts.reported.End(reasonRebalanceFailed)
+	}
+	switch {
+	case s.pools.Unnamed:
+		return scalingInterval, s.rest(ctx, kafkarebalance.ScalingWaiting, "waiting for Strimzi to add the brokers that the pools ask for")
+	case s.pools.Drained:
+		return scalingInterval, s.rest(ctx, kafkarebalance.ScalingIdle, success(removal))
+	case s.request.Text != "":
+		return s.serveRequest(ctx)
+	}
+	return scalingInterval, s.rest(ctx, kafkarebalance.ScalingIdle, "no broker needs to be emptied or filled")
+}
+
+// decide returns the next step. Kafka is only asked if there are brokers to empty or to fill, or to check the access.
 func (s *scaling) decide(ctx context.Context) autorebalance.Step {
 	m := s.attempts
 	m.decidedOn, m.decidedAt = s.pools, s.opts.Clock.Now()
-	if s.pools.Done() {
+	if s.pools.Done() && s.kept.Known != nil && !s.accessIsDue() {
 		m.step, m.waiting = autorebalance.Step{}, autorebalance.Waiting{}
-	} else {
-		m.step, m.waiting = s.pools.Next(s.observe(ctx), m.waiting)
+		return m.step
 	}
+	seen := s.observe(ctx)
+	if registration, known := seen.Registration.Get(); known && s.kept.Known == nil {
+		// The annotation may have come in one apply with more replicas.
+		s.pools.Gained = slices.DeleteFunc(slices.Clone(s.pools.Staying), func(id int32) bool { _, there := registration.Broker(id); return there })
+	}
+	m.step, m.waiting = s.pools.Next(seen, m.waiting)
 	return m.step
 }
 
@@ -152,30 +186,53 @@ func (s *scaling) outdated(ctx context.Context) bool {
 // known returns the brokers that are neither new nor being removed. An emptied broker must be filled again if it
 // stays after all, or if a new broker gets its ID.
 func (s *scaling) known() []int32 {
-	return slices.DeleteFunc(slices.Clone(s.pools.Staying), func(id int32) bool { return slices.Contains(s.pools.Gained, id) })
+	if s.kept.Known == nil && (s.kafka.Status.ClusterID == "" || len(s.pools.Staying)+len(s.pools.Leaving) == 0) {
+		return nil // the pools of a new cluster get their IDs one after the other
+	}
+	return slices.DeleteFunc(append([]int32{}, s.pools.Staying...), func(id int32) bool { return slices.Contains(s.pools.Gained, id) })
 }
 
-// rest writes a state in which no replica is moved.
+// rest writes a state in which no replica is moved. Only the proposal of the request is kept.
 func (s *scaling) rest(ctx context.Context, state, message string) error {
-	return s.write(ctx, kafkarebalance.Scaling{State: state, Message: message, Known: s.known(), Plan: s.kept.Plan.Next()}, nil)
+	next := kafkarebalance.Scaling{State: state, Message: message, Known: s.known(), Plan: s.kept.Plan, Request: s.request}
+	if !s.request.HasPlan() {
+		next.Plan = next.Plan.Next()
+	}
+	if err := s.write(ctx, next, nil); err != nil {
+		return err
+	}
+	s.prune(ctx, next.Plan)
+	return nil
+}
+
+// prune deletes the proposals before one. If that fails, the next state without moves tries again.
+func (s *scaling) prune(ctx context.Context, before kafkarebalance.Plan) {
+	if err := s.store.prune(ctx, recordOf(s.kafka), before); err != nil && !errors.Is(err, errNameTaken) {
+		ctrl.LoggerFrom(ctx).Info("Failed to delete an earlier proposal", "error", err.Error())
+	}
 }
 
 // warn says why no replica is moved, where a user has to act.
 func (s *scaling) warn(ctx context.Context, message string) error {
-	s.eventOnce(corev1.EventTypeWarning, reasonRebalanceFailed, message)
+	s.eventOnce(reasonRebalanceFailed, message)
 	return s.rest(ctx, kafkarebalance.ScalingWaiting, message)
 }
 
 func (s *scaling) write(ctx context.Context, next kafkarebalance.Scaling, progress map[string]string) error {
-	err := s.store.describe(ctx, recordOf(s.kafka), func(map[string]string) map[string]string { return next.Data(progress) })
+	err := s.store.describe(ctx, recordOf(s.kafka), func(before map[string]string) map[string]string { return next.Data(before, progress) })
 	s.attempts.written = s.opts.Clock.Now()
 	return err
 }
 
-// eventOnce reports something once, until it changes.
-func (s *scaling) eventOnce(eventType string, why reason, text string) {
+// event reports something that has happened.
+func (s *scaling) event(why reason, text string) {
+	s.recorder.Eventf(s.kafka, nil, why.eventType(), string(why), "Rebalance", "%s", text)
+}
+
+// eventOnce reports something that lasts, until it changes.
+func (s *scaling) eventOnce(why reason, text string) {
 	if s.attempts.reported.IsNew(why, text) {
-		s.recorder.Eventf(s.kafka, nil, eventType, string(why), "Rebalance", "%s", strings.TrimSpace(text))
+		s.event(why, text)
 	}
 }
 
@@ -184,22 +241,4 @@ func newStrimziScaler(opts Options, dial Dial, from gatherer, writer client.Clie
 		opts: opts, gatherer: from, store: store{live: from.live, writer: writer}, recorder: recorder,
 		runner: newRunner(dial, nil, opts.Locks, opts.Clock),
 	}
-}
-
-// findBlocker says why nothing can be moved although it was requested; empty if nothing prevents it.
-func findBlocker(kafka *apiv1.Kafka, podSets []string) string {
-	switch {
-	case kafka.HandedOver():
-		return fmt.Sprintf("%s is for clusters that Strimzi runs, but Sluice runs this one (%s): remove it", apiv1.AnnotationSluiceRebalance, apiv1.AnnotationSluiceManaged)
-	case kafka.Spec.CruiseControl != nil:
-		return fmt.Sprintf("spec.cruiseControl is set, but only one of the two may move replicas: remove it, or the annotation %s", apiv1.AnnotationSluiceRebalance)
-	case kafka.Annotations[apiv1.AnnotationCruiseControlURL] != "":
-		return fmt.Sprintf("%s is set, but only one engine may move replicas: remove it, or the annotation %s", apiv1.AnnotationCruiseControlURL, apiv1.AnnotationSluiceRebalance)
-	case apiv1.Paused(kafka):
-		return fmt.Sprintf("no replica is moved while the Kafka is paused: remove the annotation %s to continue", apiv1.AnnotationPauseReconciliation)
-	case len(podSets) == 0:
-		return fmt.Sprintf("Strimzi does not run this Kafka, which has no StrimziPodSet: for Sluice to run it, use the annotation %s instead of %s",
-			apiv1.AnnotationSluiceManaged, apiv1.AnnotationSluiceRebalance)
-	}
-	return ""
 }

@@ -1,62 +1,64 @@
 package rebalance
 
 import (
+	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"slices"
 	"strings"
 	"time"
 
-	corev1 "k8s.io/api/core/v1"
-
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
+	"github.com/sluice-kafka/sluice/internal/kafka/brokerids"
 	"github.com/sluice-kafka/sluice/internal/rebalance/autorebalance"
 	"github.com/sluice-kafka/sluice/internal/rebalance/executor"
 	"github.com/sluice-kafka/sluice/internal/rebalance/goal"
 	"github.com/sluice-kafka/sluice/internal/rebalance/kafkarebalance"
 	"github.com/sluice-kafka/sluice/internal/rebalance/placement"
 	"github.com/sluice-kafka/sluice/internal/rebalance/proposal"
-	"github.com/sluice-kafka/sluice/internal/words"
 )
 
 // propose plans an operation, stores the proposal and starts it.
 func (s *scaling) propose(ctx context.Context, op autorebalance.Operation) (time.Duration, error) {
-	p, err := s.runner.propose(ctx, s.target(), s.holder(), s.cordons(), func(*proposal.Snapshot) (placement.Operation, error) {
-		limit, err := kafkarebalance.DiskLimit(s.kafka)
-		return placement.Operation{Mode: placement.Mode(op.Mode), Brokers: op.Brokers, DiskLimit: limit}, err
-	})
+	p, err := s.plan(ctx, placement.Operation{Mode: placement.Mode(op.Mode), Brokers: op.Brokers})
 	switch {
 	case errors.Is(err, errBusy):
 		return busyRetry, s.rest(ctx, kafkarebalance.ScalingWaiting, op.String()+": "+err.Error())
 	case err != nil:
-		return s.fail(ctx, op, err.Error())
+		return s.fail(ctx, op, s.explain(err))
+	case len(p.Steps) == 0 && fillsClosed(p):
+		// The broker may be open again by now, with enough for the goal but less than its share.
+		return s.fail(ctx, op, strings.Join(kafkarebalance.Obstacles(p), "; "))
 	case len(p.Steps) == 0:
-		return s.conclude(ctx, op, obstacles(p))
+		return s.conclude(ctx, op, kafkarebalance.Obstacles(p))
 	}
-	next := kafkarebalance.Scaling{State: kafkarebalance.ScalingState(op.Mode), Operation: op, Known: s.known()}
-	if next.Plan, err = s.store.save(ctx, recordOf(s.kafka), s.kept.Plan.Next(), p); err != nil {
+	next := kafkarebalance.Scaling{State: kafkarebalance.ScalingState(op.Mode), Operation: op, Known: s.known(), Request: s.request}
+	if next.Plan, err = s.store.save(ctx, recordOf(s.kafka), s.kept.Plan, p); err != nil {
 		return 0, err
 	}
-	next.Message = strings.Join(append(p.Warnings(), fmt.Sprintf("%s of %d partitions will be copied", words.Size(p.Bytes()), len(p.Steps))), " ")
+	next.Message = strings.Join(append(p.Warnings(), kafkarebalance.Copies(p)), " ")
 	if err := s.write(ctx, next, nil); err != nil {
 		return 0, err
 	}
-	s.attempts.reported.End(reasonRebalanceFinished)
-	s.eventOnce(corev1.EventTypeNormal, reasonRebalanceStarted, fmt.Sprintf("%s: %s", op, next.Message))
-	return immediately, s.store.prune(ctx, recordOf(s.kafka), next.Plan)
+	s.event(reasonRebalanceStarted, op.String()+": "+next.Message)
+	s.prune(ctx, next.Plan)
+	return immediately, nil
 }
 
-// obstacles say why a proposal does not move more.
-func obstacles(p *proposal.Proposal) (why []string) {
-	if len(p.LeftOut) > 0 {
-		l := p.LeftOut[0]
-		why = append(why, fmt.Sprintf("%s cannot be moved, such as %s-%d: %s", words.Count(len(p.LeftOut), "partition"), l.Topic, l.Partition, l.Why))
-	}
-	if len(p.Unmet) > 0 {
-		why = append(why, fmt.Sprintf("broker %d: %s", p.Unmet[0].Broker, p.Unmet[0].Why))
-	}
-	return why
+// plan uses the disk limit of the Kafka, unless the operation has its own.
+func (s *scaling) plan(ctx context.Context, op placement.Operation) (*proposal.Proposal, error) {
+	return s.runner.propose(ctx, s.target(), s.holder(), s.cordons(), func(*proposal.Snapshot) (_ placement.Operation, err error) {
+		if op.DiskLimit == 0 {
+			op.DiskLimit, err = kafkarebalance.DiskLimit(s.kafka)
+		}
+		return op, err
+	})
+}
+
+// fillsClosed reports whether a broker that a proposal is to fill took no replicas when it was made.
+func fillsClosed(p *proposal.Proposal) bool {
+	return p.Operation.Mode == placement.AddBrokers &&
+		slices.ContainsFunc(p.Brokers, func(b proposal.Broker) bool { return b.Closed != "" && slices.Contains(p.Operation.Brokers, b.ID) })
 }
 
 // cordons are the leaving brokers, which Strimzi cannot cordon before Kafka 4.3.
@@ -69,51 +71,25 @@ func (s *scaling) cordons() map[int32]bool {
 }
 
 // move continues the current operation, or stops it.
-func (s *scaling) move(ctx context.Context, stop bool) (time.Duration, error) {
-	load := func() (*proposal.Proposal, error) { return s.store.load(ctx, recordOf(s.kafka), s.kept.Plan) }
-	progress, err := s.runner.turn(ctx, s.target(), s.holder(), load, executor.Settings{Stop: stop, Cordons: s.cordons()})
-	next := s.kept
-	switch {
-	case errors.Is(err, errLost) || errors.Is(err, errOtherCluster):
-		s.endRun(s.key())
-		return immediately, s.rest(ctx, kafkarebalance.ScalingIdle, "planned again: "+err.Error())
-	case errors.Is(err, errBusy):
-		next.Message = err.Error()
-		return busyRetry, s.write(ctx, next, nil)
-	case err != nil:
-		next.Message = err.Error()
-		return 0, errors.Join(err, s.write(ctx, next, nil))
+func (s *scaling) move(ctx context.Context) (time.Duration, error) {
+	stop := s.hold.message
+	if stop == "" && s.outdated(ctx) {
+		stop = "the brokers of the pools have changed"
 	}
-	s.opts.Metrics.Progress(s.kafka.Namespace, scalingLabel(s.key()), progress)
-	if progress.State != executor.Running {
-		return s.finish(ctx, progress, stop)
-	}
-	if s.opts.Clock.Since(s.attempts.written) < writeInterval {
-		return progress.Again, nil
-	}
-	report, data := kafkarebalance.Moving(progress)
-	next.Message = report.Message
-	return progress.Again, s.write(ctx, next, data)
+	return s.turn(ctx, stop, func(progress executor.Progress) (time.Duration, error) { return s.finish(ctx, progress, stop) })
 }
 
-// finish ends a run. After a complete one the ConfigMap keeps the operation, whose goal is checked next.
-func (s *scaling) finish(ctx context.Context, progress executor.Progress, stopped bool) (time.Duration, error) {
+// finish ends a run. After a complete one the ConfigMap keeps the operation, whose goal is checked next. A stop may
+// come too late to prevent that: Strimzi removes a broker as soon as it is empty.
+func (s *scaling) finish(ctx context.Context, progress executor.Progress, stop string) (time.Duration, error) {
 	op := s.kept.Operation
-	s.endRun(s.key())
-	if len(progress.Warnings) > 0 {
-		s.eventOnce(corev1.EventTypeWarning, reasonRebalanceAbandoned, op.String()+": "+strings.Join(progress.Warnings, "; "))
-	}
+	s.endTurns(op.String(), progress)
 	report, _ := kafkarebalance.Ended(progress, apiv1.RebalanceStopped)
 	switch {
-	case progress.State == executor.Failed, progress.OutOfDate && progress.Finished == 0 && !stopped:
+	case progress.State == executor.Failed, progress.OutOfDate && progress.Finished == 0 && stop == "":
 		return s.fail(ctx, op, report.Message)
-	case stopped, progress.OutOfDate:
-		message := op.String() + ": " + report.Message
-		if err := s.rest(ctx, kafkarebalance.ScalingIdle, message); err != nil {
-			return 0, err
-		}
-		s.eventOnce(corev1.EventTypeNormal, reasonRebalanceStopped, message)
-		return staleRetry, nil
+	case progress.State == executor.Stopped, progress.OutOfDate, op.Mode == "":
+		return s.stopped(ctx, op.String(), cmp.Or(stop, "it has to be planned again")+"; "+report.Message)
 	}
 	next := s.kept
 	next.Message, next.Plan = op.String()+": checking the result", next.Plan.Next()
@@ -126,6 +102,10 @@ func (s *scaling) check(ctx context.Context, op autorebalance.Operation) goal.Ve
 
 // conclude asks Kafka for the result of an operation that has nothing left to move.
 func (s *scaling) conclude(ctx context.Context, op autorebalance.Operation, obstacles []string) (time.Duration, error) {
+	if s.pools.Cancels(op) {
+		s.attempts.watch = goal.Watch{}
+		return s.stopped(ctx, op.String(), "the brokers of the pools have changed")
+	}
 	verdict := s.check(ctx, op)
 	switch {
 	case !s.attempts.watch.Final(verdict, s.opts.Clock.Now()):
@@ -134,30 +114,49 @@ func (s *scaling) conclude(ctx context.Context, op autorebalance.Operation, obst
 		return s.fail(ctx, op, strings.Join(append([]string{verdict.Why}, obstacles...), "; "))
 	}
 	s.attempts.failures = 0
-	s.pools.Gained = slices.DeleteFunc(s.pools.Gained, func(id int32) bool { return op.Mode == apiv1.ModeAddBrokers && slices.Contains(op.Brokers, id) })
-	if err := s.rest(ctx, kafkarebalance.ScalingIdle, success(op)); err != nil {
+	if op.Mode == apiv1.ModeAddBrokers {
+		s.pools.Gained = brokerids.Without(s.pools.Gained, op.Brokers)
+	} else {
+		s.pools.Drained = len(brokerids.Without(s.pools.Leaving, op.Brokers)) == 0
+	}
+	state := kafkarebalance.ScalingWaiting
+	if s.pools.Done() {
+		state = kafkarebalance.ScalingIdle
+	}
+	if err := s.rest(ctx, state, success(op)); err != nil {
 		return 0, err
 	}
-	s.eventOnce(corev1.EventTypeNormal, reasonRebalanceFinished, strings.Join(append([]string{success(op)}, verdict.Warnings...), "; "))
+	s.event(reasonRebalanceFinished, strings.Join(append([]string{success(op)}, verdict.Warnings...), "; "))
 	return staleRetry, nil
 }
 
 // success is the message for an operation whose goal is met.
 func success(op autorebalance.Operation) string {
+	one, several := "it has its share", "they have their share"
 	if op.Mode == apiv1.ModeRemoveBrokers {
-		return op.String() + ": they are empty, and Strimzi removes them with its next reconciliation"
+		one, several = "it is empty, and Strimzi removes it with its next reconciliation", "they are empty, and Strimzi removes them with its next reconciliation"
 	}
-	return op.String() + ": they have their share"
+	if len(op.Brokers) == 1 {
+		return op.String() + ": " + one
+	}
+	return op.String() + ": " + several
 }
 
-// fail says why an operation has not reached its goal. It is planned again after a pause.
+// fail says why an operation has not reached its goal. It is planned again after a pause. It is no failure if
+// the cluster is no longer ready for it, as when Strimzi restarts or cordons a new broker.
 func (s *scaling) fail(ctx context.Context, op autorebalance.Operation, why string) (time.Duration, error) {
+	if step := s.decide(ctx); step.Mode == op.Mode && step.Waits != "" && !step.Overdue {
+		if s.kept.Operation.Mode != "" {
+			return s.stopped(ctx, op.String(), step.Waits)
+		}
+		return busyRetry, s.rest(ctx, kafkarebalance.ScalingWaiting, step.String()+": "+step.Waits)
+	}
 	m := s.attempts
 	if m.failedAt != op.String() {
 		m.failedAt, m.failures = op.String(), 0
 	}
 	m.failures++
 	pause := autorebalance.Pause(m.failures)
-	m.retryAt = s.opts.Clock.Now().Add(pause)
-	return min(pause, scalingInterval), s.warn(ctx, op.String()+": "+why)
+	m.retryAt, m.failure = s.opts.Clock.Now().Add(pause), op.String()+": "+why
+	return min(pause, scalingInterval), s.warn(ctx, m.failure)
 }

@@ -26,11 +26,17 @@ import (
 	"github.com/sluice-kafka/sluice/test/kafka/simulated"
 )
 
+const ownConfigMap = "my-cluster-sluice-rebalance"
+
 // strimziEnv has a cluster of three brokers that Strimzi runs, and a part of Strimzi.
 type strimziEnv struct {
 	*env
 	journeys
 	scaler *strimziScaler
+	// undialled is the error of making a client, if any.
+	undialled error
+	// removed are the brokers that Strimzi has removed.
+	removed map[int32]bool
 }
 
 func newStrimziEnv(t *testing.T) *strimziEnv {
@@ -62,6 +68,9 @@ func (e *strimziEnv) restart() {
 		e.scaler.runner.endAll()
 	}
 	dial := func(context.Context, key, []string, []string) (Kafka, error) {
+		if e.undialled != nil {
+			return nil, e.undialled
+		}
 		e.clients++
 		return connection{e.kafka, e.env}, nil
 	}
@@ -101,7 +110,7 @@ func (e *strimziEnv) until(message string) {
 }
 
 func (e *strimziEnv) message() string {
-	if cm := e.configMap("my-cluster-sluice-rebalance"); cm != nil {
+	if cm := e.configMap(ownConfigMap); cm != nil {
 		return cm.Data["state"] + ": " + cm.Data["message"]
 	}
 	return ""
@@ -160,7 +169,7 @@ func TestStrimziReplacesABrokerThatWasEmptied(t *testing.T) {
 	e := newStrimziEnv(t)
 	e.until("no broker needs to be emptied")
 	e.scale(2)
-	e.until("they are empty, and Strimzi removes them")
+	e.until("it is empty, and Strimzi removes it")
 	e.scale(3)
 	e.until("Idle: no broker needs to be emptied")
 	if held, _ := e.replicas(1); held < 10 {
@@ -198,7 +207,7 @@ func TestBrokerOfStrimziIsFilledWhenItTakesReplicas(t *testing.T) {
 	e.reconcileFor(time.Minute)
 	e.wantSaid("broker 3 is cordoned")
 	e.kafka.Cordon(3)
-	e.until("they have their share")
+	e.until("it has its share")
 	if got := e.reasons(); e.held(3) < 10 || got != "RebalanceStarted RebalanceFinished" {
 		t.Errorf("%d replicas on the new broker; events %s", e.held(3), got)
 	}
@@ -263,7 +272,7 @@ func TestBrokerOfStrimziThatCannotBeEmptiedOrFilledIsReported(t *testing.T) {
 				t.Errorf("events %s", got)
 			}
 			e.kafka.Cordon(0)
-			e.until("Idle: " + name + ": they")
+			e.until("Idle: " + name + ": it ")
 		})
 	}
 }
@@ -274,11 +283,11 @@ func TestRunOfStrimziContinuesWithoutItsStayingBrokers(t *testing.T) {
 	e.until("no broker needs to be emptied")
 	e.scale(2)
 	e.until("% of")
-	cm := e.configMap("my-cluster-sluice-rebalance")
+	cm := e.configMap(ownConfigMap)
 	cm.Data = map[string]string{"state": "EmptyingBrokers", "message": "", "brokers": "1", "knownBrokers": "0,2", "plan": cm.Data["plan"]}
 	e.must(e.store.Update(e.user(), cm))
 	e.restart()
-	e.until("they are empty")
+	e.until("it is empty")
 	if got := e.reasons(); got != "RebalanceStarted RebalanceFinished" {
 		t.Errorf("events %s", got)
 	}
@@ -306,8 +315,10 @@ func TestScaleDownOfStrimziIsTakenBack(t *testing.T) {
 				e.must(e.reconcile())
 			}
 			e.settled(name)
-			if got := e.message(); !strings.HasPrefix(got, "Idle") {
-				t.Errorf("it says %s", got)
+			if paused := name == "the Kafka is paused" || name == "Cruise Control is deployed"; paused {
+				e.wantSaid("Paused: ")
+			} else {
+				e.wantSaid("Idle: ")
 			}
 		})
 	}
@@ -333,7 +344,7 @@ func TestOperatorDiesWhileStrimziScales(t *testing.T) {
 			if err := e.reconcile(); err != nil {
 				e.restart()
 			}
-			if strings.Contains(e.message(), "they are empty") {
+			if strings.Contains(e.message(), "it is empty") {
 				break
 			}
 		}
@@ -382,7 +393,7 @@ func TestForgedProposalRemovesNoReplica(t *testing.T) {
 	e.until("no broker needs to be emptied")
 	e.scale(2)
 	e.until("will be copied")
-	status, stored := e.configMap("my-cluster-sluice-rebalance"), e.configMap("my-cluster-sluice-rebalance-plan-0")
+	status, stored := e.configMap(ownConfigMap), e.configMap("my-cluster-sluice-rebalance-plan-0")
 	p, err := proposal.Decode(stored.BinaryData[partKey])
 	e.must(err)
 	for i := range p.Steps {
@@ -395,7 +406,7 @@ func TestForgedProposalRemovesNoReplica(t *testing.T) {
 	e.must(e.store.Update(e.user(), stored))
 	e.must(e.store.Update(e.user(), status))
 	e.restart()
-	e.until("they are empty, and Strimzi removes them")
+	e.until("it is empty, and Strimzi removes it")
 	partitions, err := e.kafka.Partitions(t.Context())
 	e.must(err)
 	for _, p := range partitions {
@@ -428,7 +439,7 @@ func TestRequestMetricsLastAsLongAsTheirKafka(t *testing.T) {
 func TestLongMessagesOfAScalingFitIntoAnEvent(t *testing.T) {
 	e := newStrimziEnv(t)
 	s := &scaling{strimziScaler: &strimziScaler{recorder: events.Wrap(e, nil)}, attempts: &scalingAttempts{}}
-	s.eventOnce("Warning", reasonRebalanceFailed, strings.Repeat("ü", 2000))
+	s.eventOnce(reasonRebalanceFailed, strings.Repeat("ü", 2000))
 	if _, note, _ := strings.Cut(e.events[len(e.events)-1], ": "); len(note) > 1024 || !strings.HasSuffix(note, "ü…") {
 		t.Errorf("%d bytes: %s", len(note), note)
 	}

@@ -30,6 +30,9 @@ type Scaling struct {
 	// Staying are the brokers of the cluster as it will be. Gained are those of them that lack their
 	// share, because they are new or stay after all.
 	Staying, Gained []int32
+	// Unconfirmed are staying brokers whose pool has changed since its operator last acted on it. That
+	// operator may still be about to cordon or remove them.
+	Unconfirmed []int32
 	// Unnamed reports that the pools ask for more brokers, which have no ID yet.
 	Unnamed bool
 	// Leaving are being removed, and Drained reports that none of them holds a replica.
@@ -39,6 +42,17 @@ type Scaling struct {
 
 // Done reports that no broker has to be emptied or filled.
 func (s Scaling) Done() bool { return len(s.Gained) == 0 && (s.Drained || len(s.Leaving) == 0) }
+
+// Settled reports that the cluster has the brokers that it will have, and all of them have their share.
+func (s Scaling) Settled() bool { return len(s.Gained) == 0 && len(s.Leaving) == 0 && !s.Unnamed }
+
+// Cancels reports whether brokers that an operation empties stay after all, or those that it fills do not.
+func (s Scaling) Cancels(begun Operation) bool {
+	if begun.Mode == apiv1.ModeRemoveBrokers {
+		return len(brokerids.Both(begun.Brokers, s.Staying)) > 0
+	}
+	return len(brokerids.Without(begun.Brokers, s.Gained)) > 0
+}
 
 // Operation empties or fills brokers; the zero value is none.
 type Operation struct {
@@ -142,10 +156,10 @@ const checkPods = "Check their pods and cordons"
 func (s Scaling) Outdates(begun Operation, next Step) bool {
 	if begun.Mode == apiv1.ModeRemoveBrokers {
 		more := len(brokerids.Without(next.Brokers, begun.Brokers))+len(brokerids.Without(next.Among, begun.Among)) > 0
-		return len(s.Leaving) == 0 || len(brokerids.Both(begun.Brokers, s.Staying)) > 0 || next.Mode == begun.Mode && more
+		return len(s.Leaving) == 0 || s.Cancels(begun) || next.Mode == begun.Mode && more
 	}
 	more := next.Waits == "" && len(brokerids.Without(next.Brokers, begun.Brokers)) > 0
-	return begun.Mode == "" || next.Mode != begun.Mode || more || len(brokerids.Without(begun.Brokers, s.Gained)) > 0
+	return begun.Mode == "" || next.Mode != begun.Mode || more || s.Cancels(begun)
 }
 
 func (s Scaling) wanted() []int32 {
@@ -230,10 +244,14 @@ func (s Scaling) notOpen(seen observed.Cluster, id int32, wasStarting bool) stri
 		return fmt.Sprintf("broker %d is not registered", id)
 	case b.Fenced && (gained || wasStarting):
 		return fmt.Sprintf("broker %d is fenced", id)
-	case gained && !answered:
+	case !gained:
+		return ""
+	case !answered:
 		return fmt.Sprintf("broker %d reports no usable log directory", id)
-	case gained && cordoned:
+	case cordoned:
 		return fmt.Sprintf("broker %d is cordoned", id)
+	case slices.Contains(s.Unconfirmed, id):
+		return fmt.Sprintf("Strimzi has not acted on the last change of the pool of broker %d", id)
 	}
 	return ""
 }

@@ -21,16 +21,27 @@ func ScalingOf(pools []*apiv1.KafkaNodePool, known []int32) Scaling {
 			all, brokers = append(all, pool), len(pool.Current)
 			s.Staying = append(s.Staying, pool.Current...)
 		}
+		if isAheadOfStrimzi(p) {
+			s.Unconfirmed = brokerids.Union(s.Unconfirmed, pool.Current)
+		}
 		s.Unnamed = s.Unnamed || pool.Broker && ptr.Deref(p.Spec.Replicas, 0) > int64(brokers)
 	}
 	for _, a := range nodepool.Assign(all, nil) {
 		s.Leaving = brokerids.Union(s.Leaving, a.Removed, a.UsedToBeBroker)
 	}
 	s.Staying = brokerids.Without(brokerids.Union(s.Staying), s.Leaving)
+	s.Unconfirmed = brokerids.Both(s.Unconfirmed, s.Staying)
 	if known != nil {
 		s.Gained = brokerids.Without(s.Staying, known)
 	}
 	return s
+}
+
+// isAheadOfStrimzi reports whether Strimzi may still be acting on an earlier specification of a pool. It reconciles
+// a Kafka once at a time, and writes observedGeneration after it has removed brokers and before it changes cordons
+// (reconcile in its KafkaReconciler.java).
+func isAheadOfStrimzi(p *apiv1.KafkaNodePool) bool {
+	return p.Status.ObservedGeneration > 0 && p.Status.ObservedGeneration < p.Generation
 }
 
 // strimziPool ignores nodes that do not exist yet: they have no ID.

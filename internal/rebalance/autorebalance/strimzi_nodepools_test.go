@@ -18,6 +18,16 @@ func strimzisPool(name string, replicas int64, ids ...int64) *apiv1.KafkaNodePoo
 	}
 }
 
+func TestBrokersAreUnconfirmedUntilStrimziHasActedOnTheirPool(t *testing.T) {
+	t.Parallel()
+	changed, other := strimzisPool("a", 2, 0, 1), strimzisPool("b", 1, 2)
+	changed.Generation, changed.Status.ObservedGeneration = 3, 2
+	other.Generation, other.Status.ObservedGeneration = 5, 5
+	if got := ScalingOf([]*apiv1.KafkaNodePool{changed, other}, nil).Unconfirmed; !slices.Equal(got, []int32{0, 1}) {
+		t.Errorf("got %v", got)
+	}
+}
+
 func TestScalingOf(t *testing.T) {
 	t.Parallel()
 	chosen := strimzisPool("a", 2, 0, 1, 2)

@@ -98,7 +98,7 @@ func (d *decision) whyStalled(s *step, broker int32, g Gain) string {
 	copies := fmt.Sprintf("the copy to broker %d has gained nothing for two minutes", broker)
 	for _, id := range []int32{broker, leader} {
 		if _, shown := d.now.logs.ends[replica{s.key(), id}]; !shown {
-			return fmt.Sprintf("%s: broker %d does not report its replica; check its disks and its log, or stop the rebalance", copies, id)
+			return fmt.Sprintf("%s: broker %d does not report its replica; check its disks and its log", copies, id)
 		}
 	}
 	if d.now.at.Sub(g.fetched) >= stall/2 {
@@ -129,7 +129,7 @@ func (d *decision) findStallsWithin() {
 	for _, p := range moving {
 		if d.now.at.Sub(last[p.broker.ID]) >= stall {
 			d.stalled(p.step, fmt.Sprintf("the copy to log directory %s of broker %d has gained nothing for two minutes, while producers write about %s/s to the partitions that move there; "+
-				"Kafka deletes none of their old records meanwhile; raise the throttle, check the disks, or stop the rebalance", p.to.Path, p.broker.ID, words.Size(int64(p.broker.within.written))))
+				"Kafka deletes none of their old records meanwhile; raise the throttle, or check the disks", p.to.Path, p.broker.ID, words.Size(int64(p.broker.within.written))))
 		}
 	}
 }

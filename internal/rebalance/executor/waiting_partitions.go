@@ -130,7 +130,7 @@ func (d *decision) classifyInFlight(s *step) {
 	s.phase, s.held, s.adding = copying, brokerids.Without(s.current.Replicas, s.current.Adding), s.current.Adding
 	for _, id := range s.adding {
 		if !d.up(id) {
-			s.reason, s.why = BrokerDown, fmt.Sprintf("broker %d is down, and a replica is being copied to it; start it, or stop the rebalance", id)
+			s.reason, s.why = BrokerDown, fmt.Sprintf("broker %d is down, and a replica is being copied to it; the copy continues when it runs again", id)
 		}
 	}
 	switch {

@@ -30,7 +30,7 @@ const (
 // Moving returns the report and the ConfigMap's data for a run in progress.
 func Moving(p executor.Progress) (Report, map[string]string) {
 	shown := &apiv1.RebalanceProgress{Moved: fmt.Sprintf("%d%%", Percent(p))}
-	message := fmt.Sprintf("%s of %s copied, %d of %d partitions done", shown.Moved, words.Size(p.Bytes), p.Finished, p.Partitions)
+	message := fmt.Sprintf("%s of %s copied, %d of %s done", shown.Moved, words.Size(p.Bytes), p.Finished, words.Count(p.Partitions, "partition"))
 	switch {
 	case p.Note != "" && p.Partitions == 0:
 		message = p.Note
@@ -85,6 +85,9 @@ func skipped(p executor.Progress) string {
 		return ""
 	}
 	text := fmt.Sprintf("; %d partitions have changed since the proposal and are left out", p.Skipped)
+	if p.Skipped == 1 {
+		text = "; 1 partition has changed since the proposal and is left out"
+	}
 	if len(p.SkippedSteps) > 0 {
 		s := p.SkippedSteps[0]
 		text += fmt.Sprintf(", such as %s-%d: %s", s.Topic, s.Partition, s.Why)
@@ -127,7 +130,12 @@ const complete = "100%"
 func PlansAgain(p executor.Progress, runs int) bool { return p.OutOfDate && runs < maxRuns }
 
 // Outcome returns the report and the ConfigMap's data for a run that has done what it could.
-func Outcome(r *apiv1.KafkaRebalance, p executor.Progress, v goal.Verdict, runs int) (report Report, data map[string]string) {
+func Outcome(r *apiv1.KafkaRebalance, p executor.Progress, v goal.Verdict, runs int) (Report, map[string]string) {
+	return outcome(p, v, runs, thenRefresh(r))
+}
+
+// outcome ends the message of a failure with retry, which says how to try again.
+func outcome(p executor.Progress, v goal.Verdict, runs int, retry string) (report Report, data map[string]string) {
 	switch {
 	case PlansAgain(p, runs):
 		report, data = Ended(p, apiv1.RebalancePendingProposal)
@@ -140,10 +148,10 @@ func Outcome(r *apiv1.KafkaRebalance, p executor.Progress, v goal.Verdict, runs 
 	case v.Answer == goal.NotMet:
 		report, data = Ended(p, apiv1.RebalanceNotReady)
 		report.Reason = ReasonGoalNotMet
-		report.Message = fmt.Sprintf("after %d proposals, %s%s; check whether Kafka refuses the moves, or something else places replicas%s", runs, v.Why, skipped(p), thenRefresh(r))
+		report.Message = fmt.Sprintf("after %d proposals, %s%s; check whether Kafka refuses the moves, or something else places replicas%s", runs, v.Why, skipped(p), retry)
 	default:
 		report, data = Ended(p, apiv1.RebalanceNotReady)
-		report.Reason, report.Message = ReasonGoalUnknown, "the moves have ended, but their result is not known: "+v.Why+thenRefresh(r)
+		report.Reason, report.Message = ReasonGoalUnknown, "the moves have ended, but their result is not known: "+v.Why+retry
 	}
 	report.Warn(reasonReservations, v.Warnings...)
 	return report, data
@@ -170,7 +178,7 @@ func thenRefresh(r *apiv1.KafkaRebalance) string {
 // Ended returns the report and the ConfigMap's data for a run that has ended. The state may be Ready only if the
 // goal is met.
 func Ended(p executor.Progress, state apiv1.RebalanceState) (Report, map[string]string) {
-	message := cmp.Or(p.Note, fmt.Sprintf("%d of %d partitions are as proposed", p.Finished, p.Partitions))
+	message := cmp.Or(p.Note, fmt.Sprintf("%d of %s moved as proposed", p.Finished, words.Count(p.Partitions, "partition")))
 	report := Report{State: state, Message: message + skipped(p), Progress: &apiv1.RebalanceProgress{Moved: fmt.Sprintf("%d%%", Percent(p))}}
 	report.Warn(reasonLeftovers, p.Warnings...)
 	if state != apiv1.RebalanceReady {

@@ -28,48 +28,83 @@ type Offer struct {
 	Empty bool
 }
 
-const nothingToMove = "nothing needs to be moved"
+const (
+	nothingToMove = "nothing needs to be moved"
+	notReachedYet = "the last proposal has not reached the goal; "
+)
 
 // BuiltinOffer describes a proposal of the builtin engine.
 func BuiltinOffer(r *apiv1.KafkaRebalance, p *proposal.Proposal) (Offer, error) {
-	result, err := result(r, p)
-	if err != nil {
+	report := summary(p, r.Spec.ReplicationThrottle)
+	var err error
+	if report.Result, err = result(r, p); err != nil {
 		return Offer{}, err
 	}
-	report, takes := Report{Message: nothingToMove, Result: result}, duration.HumanDuration(p.Duration(rate(r)))
-	unreached := append(leftOut(p), unmet(p)...)
+	data, err := brokerLoad(p)
+	return Offer{Proposal: p, Report: awaitApproval(r, report, takes(p, r.Spec.ReplicationThrottle)), Data: data, Empty: len(p.Steps) == 0}, err
+}
+
+// summary says what a proposal of the builtin engine copies, and warns of what it does not reach.
+func summary(p *proposal.Proposal, throttle int64) Report {
+	report := Report{Message: nothingToMove}
+	unreached := Obstacles(p)
 	report.Warn(reasonIncomplete, unreached...)
-	report.Warn(reasonDrawbacks, p.Warnings()...)
+	drawbacks := p.Warnings()
 	if left := executor.FindLeftovers(&proposal.Snapshot{Throttles: p.Throttles}); !left.None() {
-		report.Warn(reasonDrawbacks, fmt.Sprintf("Throttles of another rebalance stay: %s. If it has ended, remove them with `sluice rebalance --stop`, and refresh this proposal.", &left))
+		drawbacks = append(drawbacks, fmt.Sprintf("Throttles of another rebalance stay: %s. If it has ended, remove them with `sluice rebalance --stop`, and refresh this proposal.", &left))
 	}
+	report.Warn(reasonDrawbacks, drawbacks...)
 	switch {
 	case len(p.Steps) > 0:
-		report.Message = fmt.Sprintf("%s of %d partitions will be copied, which takes about %s at %s/s for each broker",
-			words.Size(p.Bytes()), len(p.Steps), takes, words.Size(rate(r)))
+		report.Message = fmt.Sprintf("%s, which takes about %s at %s/s for each broker", Copies(p), takes(p, throttle), words.Size(rate(throttle)))
 	case len(unreached) > 0:
 		report.Message = "nothing can be moved"
 	}
-	data, err := brokerLoad(p)
-	return Offer{Proposal: p, Report: awaitApproval(r, report, takes), Data: data, Empty: len(p.Steps) == 0}, err
+	return report
+}
+
+// Copies says how much a proposal copies.
+func Copies(p *proposal.Proposal) string {
+	return fmt.Sprintf("%s of %s will be copied", words.Size(p.Bytes()), words.Count(len(p.Steps), "partition"))
+}
+
+// Obstacles say why a proposal does not move more.
+func Obstacles(p *proposal.Proposal) []string { return append(leftOut(p), unmet(p)...) }
+
+func takes(p *proposal.Proposal, throttle int64) string {
+	return duration.HumanDuration(p.Duration(rate(throttle)))
+}
+
+// OfTheRest returns an offer for what an approved one has left.
+func (o Offer) OfTheRest() Offer {
+	o.Report.Message = notReachedYet + o.Report.Message
+	return o
 }
 
 // WithVerdict returns an Empty offer with the verdict on its goal. Only one whose goal is met can be approved, and
 // the rest of an approved request needs no approval.
 func (o Offer) WithVerdict(r *apiv1.KafkaRebalance, v goal.Verdict, rest bool) Offer {
+	if o.Report = withVerdict(o.Report, o.Proposal, v, rest, thenRefresh(r)); o.Report.State == apiv1.RebalanceReady {
+		o.Data[keyPercent], o.Data[keyMinutes] = "100", "0"
+	}
+	return o
+}
+
+// withVerdict is for a proposal that moves nothing. retry says how to try again.
+func withVerdict(report Report, p *proposal.Proposal, v goal.Verdict, rest bool, retry string) Report {
 	switch {
 	case v.Answer != goal.Met:
-		o.Report.State, o.Report.Progress = apiv1.RebalanceNotReady, &apiv1.RebalanceProgress{}
-		o.Report.Reason, o.Report.Message = ReasonGoalNotMet, whyNot(o.Proposal, v)+thenRefresh(r)
+		report.State, report.Progress = apiv1.RebalanceNotReady, &apiv1.RebalanceProgress{}
+		report.Reason, report.Message = ReasonGoalNotMet, whyNot(p, v)+retry
 		if v.Answer == goal.Unknown {
-			o.Report.Reason = ReasonGoalUnknown
+			report.Reason = ReasonGoalUnknown
 		}
 	case rest:
-		o.Report.State, o.Report.Progress = apiv1.RebalanceReady, &apiv1.RebalanceProgress{Moved: complete}
-		o.Report.Message, o.Data[keyPercent], o.Data[keyMinutes] = "the goal is met without another proposal", "100", "0"
+		report.State, report.Progress = apiv1.RebalanceReady, &apiv1.RebalanceProgress{Moved: complete}
+		report.Message = "the goal is met without another proposal"
 	}
-	o.Report.Warn(reasonReservations, v.Warnings...)
-	return o
+	report.Warn(reasonReservations, v.Warnings...)
+	return report
 }
 
 // whyNot says what is left, and what keeps a proposal from moving it.
@@ -96,9 +131,9 @@ func awaitApproval(r *apiv1.KafkaRebalance, report Report, takes string) Report 
 	return report
 }
 
-func rate(r *apiv1.KafkaRebalance) int64 {
-	if r.Spec.ReplicationThrottle > 0 {
-		return r.Spec.ReplicationThrottle
+func rate(throttle int64) int64 {
+	if throttle > 0 {
+		return throttle
 	}
 	return executor.MaxRate
 }
@@ -120,7 +155,7 @@ func unmet(p *proposal.Proposal) (texts []string) {
 	if n := len(p.Unmet); n > 0 {
 		texts = append(texts, fmt.Sprintf("broker %d: %s", p.Unmet[0].Broker, p.Unmet[0].Why))
 		if n > 1 {
-			texts = append(texts, fmt.Sprintf("%d more brokers are listed in status.optimizationResult.proposal", n-1))
+			texts = append(texts, "the goal is not reached for "+words.Count(n-1, "more broker"))
 		}
 	}
 	return texts
@@ -146,7 +181,7 @@ func result(r *apiv1.KafkaRebalance, p *proposal.Proposal) (*apiextensionsv1.JSO
 		}
 	}
 	var text strings.Builder
-	if err := p.Write(&text, rate(r)); err != nil {
+	if err := p.Write(&text, rate(r.Spec.ReplicationThrottle)); err != nil {
 		return nil, err
 	}
 	raw, err := json.Marshal(map[string]any{

@@ -102,6 +102,8 @@ const (
 	ReasonOutOfDate = "ProposalOutOfDate"
 	// ReasonProposalLost: the stored proposal is missing or was changed.
 	ReasonProposalLost = "ProposalLost"
+	// ReasonRecordUnreadable: the stored proposal is the one that was shown, but this version cannot read it.
+	ReasonRecordUnreadable = "RecordUnreadable"
 )
 
 func withoutCluster(in Input) Decision {
