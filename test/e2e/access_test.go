@@ -28,7 +28,9 @@ func bootstrap(port int) string {
 type access struct {
 	client.Reader
 	port int
-	tls  bool
+	// servers, if set, are used in place of the bootstrap Service and the port.
+	servers []string
+	tls     bool
 	// certificate is the Secret with the client's certificate, if it has one.
 	certificate types.NamespacedName
 	// user and password for SCRAM-SHA-512, if set.
@@ -41,7 +43,10 @@ type access struct {
 func (c *cluster) options(more ...kgo.Opt) []kgo.Opt { return c.access.options(more...) }
 
 func (a access) options(more ...kgo.Opt) []kgo.Opt {
-	opts := []kgo.Opt{kgo.SeedBrokers(bootstrap(a.port)), kgo.Dialer(a.dial)}
+	if a.servers == nil {
+		a.servers = []string{bootstrap(a.port)}
+	}
+	opts := []kgo.Opt{kgo.SeedBrokers(a.servers...), kgo.Dialer(a.dial)}
 	if a.user != "" {
 		opts = append(opts, kgo.SASL(scram.Auth{User: a.user, Pass: a.password}.AsSha512Mechanism()))
 	}

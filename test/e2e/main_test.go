@@ -63,8 +63,8 @@ func startNodes(t *testing.T, opts harness.NodesOptions) (*harness.ControlPlane,
 	return startNodesOn(t, harness.ControlPlaneOptions{}, opts)
 }
 
-// startNodesOn fails the test at its end if the roles of the chart did not allow a request.
-func startNodesOn(t *testing.T, plane harness.ControlPlaneOptions, opts harness.NodesOptions) (*harness.ControlPlane, *harness.Nodes) {
+// startPlane fails the test at its end if the roles of the chart did not allow a request.
+func startPlane(t *testing.T, plane harness.ControlPlaneOptions) *harness.ControlPlane {
 	t.Helper()
 	plane.ControllerManager, plane.Audit, plane.Dir, plane.Out = true, true, t.ArtifactDir(), os.Stderr
 	cp, err := harness.StartControlPlane(t.Context(), plane)
@@ -85,6 +85,12 @@ func startNodesOn(t *testing.T, plane harness.ControlPlaneOptions, opts harness.
 			}
 		}
 	})
+	return cp
+}
+
+func startNodesOn(t *testing.T, plane harness.ControlPlaneOptions, opts harness.NodesOptions) (*harness.ControlPlane, *harness.Nodes) {
+	t.Helper()
+	cp := startPlane(t, plane)
 	opts.Out = os.Stderr
 	nodes, err := cp.StartNodes(t.Context(), opts)
 	if err != nil {

@@ -19,6 +19,7 @@ import (
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/test/harness"
 	"github.com/sluice-kafka/sluice/test/kafka/kafkatest"
+	"github.com/sluice-kafka/sluice/test/strimzi"
 )
 
 const ourCRDs = 6
@@ -237,7 +238,7 @@ func earlierChart(t *testing.T) string {
 	}
 	for _, crd := range crds {
 		crd.SetAnnotations(map[string]string{"controller-gen.kubebuilder.io/version": "v0.23.0", "helm.sh/resource-policy": "keep"})
-		dropTemplatedVolumes(crd.Object["spec"].(map[string]any)["versions"].([]any)[0].(map[string]any)["schema"].(map[string]any)["openAPIV3Schema"].(map[string]any))
+		strimzi.DropTemplatedVolumes(crd)
 		manifest, err := yaml.Marshal(crd.Object)
 		if err != nil {
 			t.Fatal(err)

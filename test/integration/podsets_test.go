@@ -20,35 +20,16 @@ import (
 
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/test/harness"
+	"github.com/sluice-kafka/sluice/test/strimzi"
 )
 
 // missingSecret is a Secret without which a pod hangs.
 const missingSecret = "missing"
 
-// installPodSets makes the API server serve StrimziPodSets, as Strimzi's own CRD
-// has them where it matters: each pod is an object with whatever is in it.
+// installPodSets makes the API server serve StrimziPodSets.
 func installPodSets(t *testing.T, cp *harness.ControlPlane) {
 	t.Helper()
-	crd := map[string]any{
-		"apiVersion": "apiextensions.k8s.io/v1", "kind": "CustomResourceDefinition",
-		"metadata": map[string]any{"name": "strimzipodsets.core.strimzi.io"},
-		"spec": map[string]any{
-			"group": apiv1.GroupStrimziPodSet, "scope": "Namespaced",
-			"names": map[string]any{"kind": apiv1.KindStrimziPodSet, "listKind": "StrimziPodSetList", "plural": "strimzipodsets", "singular": "strimzipodset"},
-			"versions": []any{map[string]any{
-				"name": "v1", "served": true, "storage": true,
-				"schema": map[string]any{"openAPIV3Schema": map[string]any{"type": "object", "properties": map[string]any{
-					"spec": map[string]any{"type": "object", "properties": map[string]any{
-						"selector": map[string]any{"type": "object", "x-kubernetes-preserve-unknown-fields": true},
-						"pods": map[string]any{"type": "array", "items": map[string]any{
-							"type": "object", "x-kubernetes-preserve-unknown-fields": true,
-						}},
-					}},
-				}}},
-			}},
-		},
-	}
-	if err := cp.Install(t.Context(), []*unstructured.Unstructured{{Object: crd}}); err != nil {
+	if err := cp.Install(t.Context(), []*unstructured.Unstructured{strimzi.PodSetCRD()}); err != nil {
 		t.Fatal(err)
 	}
 }

@@ -10,6 +10,7 @@ import (
 	"maps"
 	"os"
 	"path/filepath"
+	"slices"
 
 	"golang.org/x/sync/errgroup"
 
@@ -95,7 +96,7 @@ type Cluster struct {
 	libs    string
 	dir     string
 	ownDir  bool
-	// nodes are the brokers in the order of their IDs, then the controller.
+	// nodes are the brokers in the order in which they were added, then the controller.
 	nodes []*node
 }
 
@@ -149,14 +150,18 @@ func (c *Cluster) prepare(ctx context.Context) error {
 	if err := c.render(); err != nil {
 		return err
 	}
-	return c.format(ctx)
+	return c.format(ctx, c.nodes...)
+}
+
+// voters is the value of controller.quorum.voters.
+func (c *Cluster) voters() string {
+	quorum := c.nodes[len(c.nodes)-1]
+	return fmt.Sprintf("%d@%s", quorum.id, quorum.controller.Address())
 }
 
 func (c *Cluster) render() error {
-	quorum := c.nodes[len(c.nodes)-1]
-	voters := fmt.Sprintf("%d@%s", quorum.id, quorum.controller.Address())
 	for _, n := range c.nodes {
-		if err := n.render(voters, &c.options); err != nil {
+		if err := n.render(c.voters(), &c.options); err != nil {
 			return err
 		}
 	}
@@ -175,41 +180,43 @@ func (c *Cluster) Configure(config map[string]string) error {
 }
 
 func (c *Cluster) layOut() error {
-	add := func(id int32, broker, controller bool) error {
-		n := &node{id: id, dir: filepath.Join(c.dir, fmt.Sprintf("node-%d", id))}
-		c.nodes = append(c.nodes, n)
-		var err error
-		if broker && int(id) < len(c.options.Racks) {
-			n.rack = c.options.Racks[id]
-		}
-		if broker {
-			if n.broker, err = port.Reserve(); err != nil {
-				return err
-			}
-			c.BootstrapServers = append(c.BootstrapServers, n.address())
-			for range c.options.Listeners {
-				p, err := port.Reserve()
-				if err != nil {
-					return err
-				}
-				n.secured = append(n.secured, p)
-			}
-		}
-		if controller {
-			n.controller, err = port.Reserve()
-		}
-		return err
-	}
 	combined := c.options.Brokers == 1
 	for i := range c.options.Brokers {
-		if err := add(int32(i), true, combined); err != nil {
+		if _, err := c.add(len(c.nodes), int32(i), true, combined); err != nil {
 			return err
 		}
 	}
-	if !combined {
-		return add(controllerID, false, true)
+	if combined {
+		return nil
 	}
-	return nil
+	_, err := c.add(len(c.nodes), controllerID, false, true)
+	return err
+}
+
+// add inserts a node at a position, and reserves its ports.
+func (c *Cluster) add(at int, id int32, broker, controller bool) (n *node, err error) {
+	n = &node{id: id, dir: filepath.Join(c.dir, fmt.Sprintf("node-%d", id))}
+	c.nodes = slices.Insert(c.nodes, at, n)
+	if broker && int(id) < len(c.options.Racks) {
+		n.rack = c.options.Racks[id]
+	}
+	if broker {
+		if n.broker, err = port.Reserve(); err != nil {
+			return nil, err
+		}
+		c.BootstrapServers = append(c.BootstrapServers, n.address())
+		for range c.options.Listeners {
+			p, err := port.Reserve()
+			if err != nil {
+				return nil, err
+			}
+			n.secured = append(n.secured, p)
+		}
+	}
+	if controller {
+		n.controller, err = port.Reserve()
+	}
+	return n, err
 }
 
 // randomID identifies a cluster or a folder. The first bits are cleared since an ID that begins
@@ -295,6 +302,41 @@ func (c *Cluster) StartNode(ctx context.Context, id int32) error {
 		return err
 	}
 	return c.awaitReady(ctx, []*node{n}, []int32{id})
+}
+
+// AddBroker starts a broker with empty disks, and returns when it is ready. Its ID may be that of a
+// broker which was removed.
+func (c *Cluster) AddBroker(ctx context.Context, id int32) error {
+	if _, err := c.node(id); err == nil {
+		return fmt.Errorf("the cluster has a kafka node %d already", id)
+	}
+	n, err := c.add(len(c.nodes)-1, id, true, false)
+	if err != nil {
+		return err
+	}
+	if err := n.render(c.voters(), &c.options); err != nil {
+		return err
+	}
+	if err := c.format(ctx, n); err != nil {
+		return err
+	}
+	if err := c.start(n); err != nil {
+		return err
+	}
+	return c.awaitReady(ctx, []*node{n}, []int32{id})
+}
+
+// RemoveBroker stops a broker in order, and deletes its data and its log. It stays registered.
+func (c *Cluster) RemoveBroker(ctx context.Context, id int32) error {
+	n, err := c.node(id)
+	if err != nil {
+		return err
+	}
+	err = n.process.stop(ctx)
+	c.nodes = slices.DeleteFunc(c.nodes, func(other *node) bool { return other == n })
+	c.BootstrapServers = slices.DeleteFunc(slices.Clone(c.BootstrapServers), func(address string) bool { return address == n.address() })
+	n.release()
+	return errors.Join(err, os.RemoveAll(n.dir))
 }
 
 func (c *Cluster) node(id int32) (*node, error) {

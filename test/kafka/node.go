@@ -167,13 +167,13 @@ func (c *Cluster) jvm(heap string, args ...string) []string {
 // depends on. The tool takes a second for each node.
 var formatted sync.Map
 
-// format prepares the empty data folders of all nodes.
-func (c *Cluster) format(ctx context.Context) error {
+// format prepares the empty data folders of nodes.
+func (c *Cluster) format(ctx context.Context, nodes ...*node) error {
 	const checkpoint = "bootstrap.checkpoint"
 	key := fmt.Sprint(c.options.Version, c.options.MetadataVersion, c.options.scrams())
 	content, known := formatted.Load(key)
 	if !known {
-		first := c.nodes[0]
+		first := nodes[0]
 		if err := c.runFormat(ctx, first); err != nil {
 			return err
 		}
@@ -184,7 +184,7 @@ func (c *Cluster) format(ctx context.Context) error {
 		formatted.Store(key, written)
 		content = written
 	}
-	for _, n := range c.nodes {
+	for _, n := range nodes {
 		for _, dir := range n.logDirs {
 			identity := fmt.Sprintf("version=1\ncluster.id=%s\nnode.id=%d\ndirectory.id=%s\n", c.id, n.id, randomID())
 			err := errors.Join(os.MkdirAll(dir, 0o755), os.WriteFile(filepath.Join(dir, checkpoint), content.([]byte), 0o644),

@@ -5,6 +5,7 @@ package traffic
 import (
 	"context"
 	"fmt"
+	"maps"
 	"slices"
 	"strconv"
 	"sync"
@@ -117,13 +118,24 @@ func (t *Traffic) Stop(ctx context.Context) (Report, error) {
 		return Report{}, fmt.Errorf("waiting for the last acknowledgements: %w", err)
 	}
 	t.client.Close()
+	return t.Verify(ctx)
+}
+
+// Verify looks for every record that was acknowledged up to now. The writing goes on.
+func (t *Traffic) Verify(ctx context.Context) (Report, error) {
+	t.mu.Lock()
 	r := Report{Acknowledged: t.acknowledged.Load(), Refused: t.failed.Load(), Worst: t.worst, WorstAt: t.worstAt, Refusal: t.lastErr}
+	written := map[string][]int64{}
+	for topic, numbers := range t.written {
+		written[topic] = slices.Collect(maps.Keys(numbers))
+	}
+	t.mu.Unlock()
 	for _, topic := range t.topics {
 		there, err := read(ctx, t.connect, topic)
 		if err != nil {
 			return r, err
 		}
-		for n := range t.written[topic] {
+		for _, n := range written[topic] {
 			if !there[n] {
 				r.Lost++
 			}
