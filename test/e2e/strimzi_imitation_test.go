@@ -34,7 +34,10 @@ func TestBesideImitation(t *testing.T) {
 	if err := plane.Install(t.Context(), crds); err != nil {
 		t.Fatal(err)
 	}
-	if c.chart, err = plane.InstallChart(t.Context(), os.Stderr, map[string]any{"controllers": []any{"rebalance"}}); err != nil {
+	create(t, c.client, &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: namespace}})
+	var values map[string]any
+	fromYAML("{controllers: [rebalance], topics: {credentials: {secrets: [{namespace: kafka, name: sluice}]}}}", &values)
+	if c.chart, err = plane.InstallChart(t.Context(), os.Stderr, values); err != nil {
 		t.Fatal(err)
 	}
 	if *previousOperator {
@@ -46,7 +49,6 @@ func TestBesideImitation(t *testing.T) {
 			t.Error(err)
 		}
 	})
-	create(t, c.client, &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: namespace}})
 	s := imitation{strimzi.Start(strimzi.Options{
 		Client: c.client, Kafka: types.NamespacedName{Namespace: namespace, Name: name}, Delay: c.scalingIsReconciled,
 		Logf: func(format string, args ...any) {
