@@ -206,6 +206,18 @@ func TestRemovalThatOvertakesSluiceIsReportedAsFinished(t *testing.T) {
 	}
 }
 
+// Strimzi's topic operator deletes the options of a topic that its KafkaTopic lacks.
+func TestThrottledReplicasThatStrimziDeletesAreWrittenAgain(t *testing.T) {
+	e := newEvenEnv(t)
+	e.resize(3)
+	e.until("% of")
+	e.kafka.SetLists("payments", "", "")
+	e.must(e.reconcile())
+	if lists := e.kafka.Lists("payments"); len(lists.Leaders) == 0 || len(lists.Followers) == 0 {
+		t.Errorf("the throttled replicas are %+v", lists)
+	}
+}
+
 func TestCordonDuringAFillIsNoFailure(t *testing.T) {
 	e := newEvenEnv(t)
 	e.resize(5)

@@ -96,6 +96,9 @@ func (s *scaling) advance(ctx context.Context) (time.Duration, error) {
 		return scalingInterval, nil
 	}
 	s.reportHold()
+	if !s.pools.Settled() || s.request.Text != s.kept.Request.Text {
+		s.attempts.runs, s.attempts.unmet = 0, nil // the next proposal is not for the rest of an earlier one
+	}
 	switch {
 	case s.kept.Running() && s.kept.Request.HasPlan():
 		return s.moveRequested(ctx)
@@ -119,9 +122,6 @@ func (s *scaling) begin(ctx context.Context) (time.Duration, error) {
 	removal := autorebalance.Operation{Mode: apiv1.ModeRemoveBrokers, Brokers: s.pools.Leaving}
 	s.pools.Drained = len(removal.Brokers) > 0 && s.check(ctx, removal).Answer == goal.Met
 	step := s.decide(ctx)
-	if !s.pools.Settled() || s.request.Text != s.kept.Request.Text {
-		s.attempts.runs, s.attempts.unmet = 0, nil
-	}
 	pause := s.attempts.retryAt.Sub(s.opts.Clock.Now())
 	switch {
 	case s.attempts.access.err != nil:

@@ -89,6 +89,17 @@ func TestRequestRunsOnceAfterItsApproval(t *testing.T) {
 	}
 }
 
+func TestRequestThatIsMadeDuringAPauseIsNotTheRestOfTheLastOne(t *testing.T) {
+	e, _ := newRunningRequest(t)
+	e.untilReady()
+	e.set(apiv1.AnnotationPauseRebalance, "true")
+	e.set(apiv1.AnnotationRebalanceRequest, "full@2")
+	e.until("Paused: ")
+	e.set(apiv1.AnnotationPauseRebalance, "")
+	e.until("Ready: ")
+	e.wantSaid("nothing needs to be moved")
+}
+
 func TestRequestRelievesAFullDisk(t *testing.T) {
 	for request, want := range map[string]int{"relieve": 30, "relieve:5%": 16} {
 		t.Run(request, func(t *testing.T) {
