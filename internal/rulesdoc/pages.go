@@ -34,6 +34,8 @@ Each message has the field, the problem, how to fix it and, in brackets, the nam
 A rule either **refuses** a request, and nothing is stored, or it **warns**: the request
 succeeds, and ` + "`kubectl`" + ` prints the warning.
 
+- Some rules work only in [clusters that Sluice runs](clusters.md), for example because only there it knows which replicas
+  each broker holds. The column **clusters** says which, and each section also says what ` + "`sluice validate`" + ` needs.
 - An update is refused only for what it changes: existing faults never prevent other changes.
 - With ` + "`--strict-config`" + ` some warnings become refusals; the tables say which.
 - In [warn-only mode](warn-only.md) most refusals become warnings. The tables say **always refuses** for
@@ -161,7 +163,7 @@ func alwaysEnforcedPage(entries []entry) []byte {
 func page(title, name string, entries []entry, in func(entry) bool) []byte {
 	var b bytes.Buffer
 	fmt.Fprintf(&b, "%s# %s\n\n[Rules of admission](../rules.md) explains how to read this page.\n\n", generated, title)
-	b.WriteString("| rule | result | problem |\n| --- | --- | --- |\n")
+	b.WriteString("| rule | result | clusters | problem |\n| --- | --- | --- | --- |\n")
 	for _, e := range entries {
 		if !in(e) {
 			continue
@@ -170,7 +172,7 @@ func page(title, name string, entries []entry, in func(entry) bool) []byte {
 		if e.page != name {
 			link = e.page + ".md" + link
 		}
-		fmt.Fprintf(&b, "| [`%s`](%s) | %s | %s |\n", e.Name, link, e.result(), e.Summary)
+		fmt.Fprintf(&b, "| [`%s`](%s) | %s | %s | %s |\n", e.Name, link, e.result(), clustersText[e.Clusters].cell, e.Summary)
 	}
 	for _, e := range entries {
 		if e.page == name {
@@ -196,7 +198,7 @@ func (e entry) result() string {
 }
 
 func (e entry) section(b *bytes.Buffer) {
-	fmt.Fprintf(b, "\n## %s\n\n%s\n", e.Name, e.Summary)
+	fmt.Fprintf(b, "\n## %s\n\n%s\n\n%s\n", e.Name, e.Summary, scope(e.Description))
 	if len(e.Kinds) > 1 {
 		fmt.Fprintf(b, "\nApplies to %s.\n", strings.Join(e.Kinds, ", "))
 	}

@@ -45,7 +45,7 @@ func TestAnnotatingAKafkaSaysWhatSluiceNeedsToConnect(t *testing.T) {
 			want: warn("credentials", "rebalance"), text: nextStep,
 		},
 		"nothing where Sluice has its own certificate": {kafka: kafka(bySluice, secure, topics)},
-		"unless a listener is named":                   {kafka: kafka(bySluice, secure, named("tls")), want: warn("credentials", "topics-listener")},
+		"unless a listener is named":                   {kafka: kafka(bySluice, secure, named("tls")), want: warn("listener", "topics-listener"), text: nextStep},
 		"a listener that exists": {
 			kafka: kafka(secure, named("sasl")), want: warn("listener", "topics-listener"),
 			text: `no listener "sasl" (it has scramscram1, tls): correct the annotation sluice.dev/topics-listener, or remove it`,

@@ -25,6 +25,7 @@ func Rules() []rule.Description {
 			m := &merged[last]
 			m.Kinds = slices.Concat(m.Kinds, d.Kinds)
 			m.Summary, m.Example = m.Summary+d.Summary, cmp.Or(m.Example, d.Example)
+			m.Clusters, m.Needs = cmp.Or(m.Clusters, d.Clusters), cmp.Or(m.Needs, d.Needs)
 			continue
 		}
 		merged = append(merged, d)

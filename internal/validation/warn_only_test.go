@@ -26,7 +26,7 @@ const (
 		kafka-cordoned-log-dirs kafka-cruise-control-conflict kafka-cruise-control-secret kafka-cruise-control-url kafka-disk-limit
 		kafka-field-unreadable kafka-issuer kafka-listener-authentication kafka-listener-duplicate kafka-listener-name
 		kafka-listener-port kafka-listener-tls kafka-listener-type-unknown kafka-metadata-version kafka-option-value
-		kafka-version-downgrade kafka-version-unknown mount-of-no-volume mount-path-duplicate mount-placeholder
+		kafka-rebalance-value kafka-version-downgrade kafka-version-unknown mount-of-no-volume mount-path-duplicate mount-placeholder
 		pool-field-unreadable pool-scale-down-never-ends pool-storage-shrinks pool-storage-size rebalance-brokers-missing
 		rebalance-disk-with-goals rebalance-mode-unknown rebalance-relieve-engine rebalance-relieve-mode rebalance-removes-too-many
 		rebalance-setting-negative rebalance-share-illegal rebalance-volumes-missing templated-volume-expansion

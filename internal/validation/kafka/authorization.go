@@ -16,9 +16,11 @@ import (
 func authorizationPath() *field.Path { return field.NewPath("spec", "kafka", "authorization") }
 
 var authorizationCertificates = rule.Rule[input]{
-	Name:    "kafka-authorization",
-	Summary: "Authorization in clusters that Sluice runs needs cert-manager, because nodes identify each other by certificates.",
-	Check:   checkAuthorization,
+	Name:     "kafka-authorization",
+	Summary:  "Authorization in clusters that Sluice runs needs cert-manager, because nodes identify each other by certificates.",
+	Clusters: rule.OfSluice,
+	Needs:    rule.NeedsState,
+	Check:    checkAuthorization,
 }
 
 func checkAuthorization(in input) []rule.Finding {

@@ -58,9 +58,10 @@ func checkCertificateRenewal(in input) []rule.Finding {
 }
 
 var issuer = rule.Rule[input]{
-	Name:    "kafka-issuer",
-	Summary: "The reference to an issuer of cert-manager is incomplete or unreadable.",
-	Check:   checkIssuer,
+	Name:     "kafka-issuer",
+	Summary:  "The reference to an issuer of cert-manager is incomplete or unreadable.",
+	Clusters: rule.OfSluice,
+	Check:    checkIssuer,
 }
 
 func checkIssuer(in input) []rule.Finding {

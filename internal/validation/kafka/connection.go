@@ -16,40 +16,45 @@ var topicsListener = rule.Rule[input]{
 }
 
 func checkTopicsListener(in input) []rule.Finding {
-	if in.kafka.Annotations[apiv1.AnnotationTopicsListener] != "" {
-		return in.connectionProblem(adminlistener.NoListener, []string{apiv1.AnnotationTopicsListener})
+	var annotations []string
+	switch a := in.kafka.Annotations; {
+	case a[apiv1.AnnotationTopicsListener] != "":
+		annotations = []string{apiv1.AnnotationTopicsListener}
+	case in.kafka.HandedOver() && a[apiv1.AnnotationTopicsCredentials] != "":
+		annotations = []string{apiv1.AnnotationTopicsCredentials}
+	case len(in.kafka.Spec.Kafka.Listeners) > 0: // Strimzi's CRD requires one
+		annotations = in.tasksBesideStrimzi()
 	}
-	if len(in.kafka.Spec.Kafka.Listeners) == 0 {
-		return nil // Strimzi's CRD requires one
-	}
-	return in.connectionProblem(adminlistener.NoListener, in.needListener())
+	// Sluice has a certificate for the clusters that it runs, so only a named listener makes it need a login there.
+	return in.connectionProblem(annotations, func(c adminlistener.Cause) bool { return c == adminlistener.NoListener || in.kafka.HandedOver() })
 }
 
 var topicsCredentials = rule.Rule[input]{
-	Name:    "kafka-topics-credentials",
-	Summary: "Sluice is to move replicas or manage topics, but [has no login](../credentials.md#beside-strimzi) for the cluster.",
-	Check: func(in input) []rule.Finding {
-		return in.connectionProblem(adminlistener.NoCredentials, in.needListener())
-	},
+	Name:     "kafka-topics-credentials",
+	Summary:  "Sluice is to move replicas or manage topics, but [has no login](../credentials.md#beside-strimzi) for the cluster.",
+	Clusters: rule.OfStrimzi,
+	Check:    checkTopicsCredentials,
 }
 
-// needListener returns the annotations that make Sluice connect to a listener of the Kafka. In a cluster that it
-// runs, it has a certificate of its own unless the Kafka names a listener or a Secret.
-func (in input) needListener() []string {
-	a := in.kafka.Annotations
+func checkTopicsCredentials(in input) []rule.Finding {
+	return in.connectionProblem(in.tasksBesideStrimzi(), func(c adminlistener.Cause) bool { return c == adminlistener.NoCredentials })
+}
+
+// tasksBesideStrimzi returns the annotations that make Sluice connect to a Kafka that it does not run.
+func (in input) tasksBesideStrimzi() []string {
 	if in.kafka.HandedOver() {
-		return slices.DeleteFunc([]string{apiv1.AnnotationTopicsListener, apiv1.AnnotationTopicsCredentials}, func(name string) bool { return a[name] == "" })
+		return nil
 	}
-	return slices.DeleteFunc([]string{apiv1.AnnotationSluiceRebalance, apiv1.AnnotationSluiceTopics}, func(name string) bool { return a[name] != "true" })
+	return slices.DeleteFunc([]string{apiv1.AnnotationSluiceRebalance, apiv1.AnnotationSluiceTopics}, func(name string) bool { return in.kafka.Annotations[name] != "true" })
 }
 
 // connectionProblem warns once, at the first of the annotations, and again when another one is added.
-func (in input) connectionProblem(cause adminlistener.Cause, annotations []string) []rule.Finding {
+func (in input) connectionProblem(annotations []string, reports func(adminlistener.Cause) bool) []rule.Finding {
 	if len(annotations) == 0 {
 		return nil
 	}
 	problem := adminlistener.Of(in.kafka).Check()
-	if problem == nil || problem.Cause != cause {
+	if problem == nil || !reports(problem.Cause) {
 		return nil
 	}
 	return []rule.Finding{{Path: rule.AnnotationPath(annotations[0]), Element: strings.Join(annotations, ","), Value: problem.Message, Message: problem.Message}}

@@ -46,9 +46,11 @@ func checkCordonUnreadable(in input) []rule.Finding {
 }
 
 var cordonUnknownBroker = rule.Rule[input]{
-	Name:    "kafka-cordon-unknown-broker",
-	Summary: "`sluice.dev/cordon` lists a broker that does not exist.",
-	Check:   checkCordonUnknownBroker,
+	Name:     "kafka-cordon-unknown-broker",
+	Summary:  "`sluice.dev/cordon` lists a broker that does not exist.",
+	Clusters: rule.OfSluice,
+	Needs:    rule.NeedsState,
+	Check:    checkCordonUnknownBroker,
 }
 
 func checkCordonUnknownBroker(in input) []rule.Finding {
@@ -68,9 +70,11 @@ func checkCordonUnknownBroker(in input) []rule.Finding {
 }
 
 var cordonTooMany = rule.Rule[input]{
-	Name:    "kafka-cordon-too-many",
-	Summary: "Too few brokers stay uncordoned to create topics with the replication factor that is in use.",
-	Check:   checkCordonTooMany,
+	Name:     "kafka-cordon-too-many",
+	Summary:  "Too few brokers stay uncordoned to create topics with the replication factor that is in use.",
+	Clusters: rule.OfSluice,
+	Needs:    rule.NeedsState,
+	Check:    checkCordonTooMany,
 }
 
 // checkCordonTooMany: Kafka places the replicas of a new topic on uncordoned

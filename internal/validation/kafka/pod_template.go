@@ -6,9 +6,10 @@ import (
 )
 
 var fieldUnreadable = rule.Rule[input]{
-	Name:    "kafka-field-unreadable",
-	Summary: "Kubernetes would reject what Sluice creates from this field.",
-	Check:   checkFieldUnreadable,
+	Name:     "kafka-field-unreadable",
+	Summary:  "Kubernetes would reject what Sluice creates from this field.",
+	Clusters: rule.OfSluice,
+	Check:    checkFieldUnreadable,
 }
 
 func checkFieldUnreadable(in input) []rule.Finding {
@@ -30,9 +31,10 @@ func InvalidFields(faults []brokerpod.Fault) []rule.Finding {
 }
 
 var podSecurity = rule.Rule[input]{
-	Name:    "kafka-pod-security",
-	Summary: "The pods would violate the restricted Pod Security Standard. The chart's value `clusters.allowPrivilegedPods` allows them.",
-	Check:   checkPodSecurity,
+	Name:     "kafka-pod-security",
+	Summary:  "The pods would violate the restricted Pod Security Standard. The chart's value `clusters.allowPrivilegedPods` allows them.",
+	Clusters: rule.OfSluice,
+	Check:    checkPodSecurity,
 }
 
 func checkPodSecurity(in input) []rule.Finding {

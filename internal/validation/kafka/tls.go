@@ -24,9 +24,11 @@ func (in input) withoutCertificates() bool {
 }
 
 var listenerTLS = rule.Rule[input]{
-	Name:    "kafka-listener-tls",
-	Summary: "TLS listeners of clusters that Sluice runs need [cert-manager](https://cert-manager.io).",
-	Check:   checkListenerTLS,
+	Name:     "kafka-listener-tls",
+	Summary:  "TLS listeners of clusters that Sluice runs need [cert-manager](https://cert-manager.io).",
+	Clusters: rule.OfSluice,
+	Needs:    rule.NeedsState,
+	Check:    checkListenerTLS,
 }
 
 func checkListenerTLS(in input) []rule.Finding {
@@ -66,9 +68,10 @@ func checkListenerAuthentication(in input) []rule.Finding {
 }
 
 var encryption = rule.Rule[input]{
-	Name:    "kafka-encryption",
-	Summary: "`sluice.dev/encryption` must be \"true\" or \"false\", and \"true\" needs cert-manager.",
-	Check:   checkEncryption,
+	Name:     "kafka-encryption",
+	Summary:  "`sluice.dev/encryption` must be \"true\" or \"false\", and \"true\" needs cert-manager.",
+	Clusters: rule.OfSluice,
+	Check:    checkEncryption,
 }
 
 func checkEncryption(in input) []rule.Finding {
@@ -91,9 +94,10 @@ func checkEncryption(in input) []rule.Finding {
 }
 
 var userOperator = rule.Rule[input]{
-	Name:    "kafka-user-operator",
-	Summary: "Sluice does not start Strimzi's user operator, but creates the Secrets for it: see [Users](../tls.md#users).",
-	Check:   checkUserOperator,
+	Name:     "kafka-user-operator",
+	Summary:  "Sluice does not start Strimzi's user operator, but creates the Secrets for it: see [Users](../tls.md#users).",
+	Clusters: rule.OfSluice,
+	Check:    checkUserOperator,
 }
 
 func checkUserOperator(in input) []rule.Finding {

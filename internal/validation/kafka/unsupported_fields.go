@@ -142,9 +142,10 @@ func checkUnsupported[T any](table []unsupported[T], obj T, element string, base
 }
 
 var fieldWithoutEffect = rule.Rule[input]{
-	Name:    "kafka-field-without-effect",
-	Summary: "Sluice does not support this field of Strimzi's API on clusters that it runs.",
-	Check:   checkFieldWithoutEffect,
+	Name:     "kafka-field-without-effect",
+	Summary:  "Sluice does not support this field of Strimzi's API on clusters that it runs.",
+	Clusters: rule.OfSluice,
+	Check:    checkFieldWithoutEffect,
 }
 
 func checkFieldWithoutEffect(in input) []rule.Finding {

@@ -37,9 +37,11 @@ func checkVersionUnknown(in input) []rule.Finding {
 }
 
 var versionDowngrade = rule.Rule[input]{
-	Name:    "kafka-version-downgrade",
-	Summary: "This version of Kafka does not support the cluster's metadata version.",
-	Check:   checkVersionDowngrade,
+	Name:     "kafka-version-downgrade",
+	Summary:  "This version of Kafka does not support the cluster's metadata version.",
+	Clusters: rule.OfSluice,
+	Needs:    rule.NeedsState,
+	Check:    checkVersionDowngrade,
 }
 
 // checkVersionDowngrade: the operator refuses it, too, but only after the change was accepted.

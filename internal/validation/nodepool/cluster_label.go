@@ -33,6 +33,7 @@ var clusterLabelUnknown = rule.Rule[input]{
 var clusterChanged = rule.Rule[input]{
 	Name:    "pool-cluster-changed",
 	Summary: "Nodes cannot move to another cluster: their disks are formatted with the cluster's ID.",
+	Needs:   rule.NeedsState,
 	Check:   checkClusterChanged,
 }
 

@@ -31,6 +31,7 @@ func ValidateDeletion(pool *apiv1.KafkaNodePool, related rule.Related) rule.Resu
 var deletionControllers = rule.Rule[input]{
 	Name:    "pool-deletion-controllers",
 	Summary: "A running cluster needs its controllers.",
+	Needs:   rule.NeedsDeletion,
 	Check:   checkDeletionControllers,
 }
 
@@ -54,6 +55,7 @@ var deletionReplicas = rule.Rule[input]{
 	Name: "pool-deletion-replicas",
 	Summary: "Deleting the node pool would delete the replicas on its brokers. In a cluster of Strimzi, Sluice does not know what they hold, " +
 		"and refuses while the pool has brokers. With `strimzi.io/skip-broker-scaledown-check` on the Kafka this is a warning.",
+	Needs: rule.NeedsDeletion,
 	Check: checkDeletionReplicas,
 }
 

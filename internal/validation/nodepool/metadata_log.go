@@ -11,9 +11,11 @@ import (
 )
 
 var metadataLogMoves = rule.Rule[input]{
-	Name:    "pool-metadata-log-moves",
-	Summary: "The metadata log cannot move to another volume.",
-	Check:   checkMetadataLogMoves,
+	Name:     "pool-metadata-log-moves",
+	Summary:  "The metadata log cannot move to another volume.",
+	Clusters: rule.OfSluice,
+	Needs:    rule.NeedsState,
+	Check:    checkMetadataLogMoves,
 }
 
 // checkMetadataLogMoves: Kafka does not start where it finds its metadata log outside of

@@ -9,9 +9,10 @@ import (
 )
 
 var fieldWithoutEffect = rule.Rule[input]{
-	Name:    "pool-field-without-effect",
-	Summary: "Sluice does not support this field of Strimzi's API on clusters that it runs.",
-	Check:   checkFieldWithoutEffect,
+	Name:     "pool-field-without-effect",
+	Summary:  "Sluice does not support this field of Strimzi's API on clusters that it runs.",
+	Clusters: rule.OfSluice,
+	Check:    checkFieldWithoutEffect,
 }
 
 func checkFieldWithoutEffect(in input) []rule.Finding {
@@ -22,9 +23,10 @@ func checkFieldWithoutEffect(in input) []rule.Finding {
 }
 
 var fieldUnreadable = rule.Rule[input]{
-	Name:    "pool-field-unreadable",
-	Summary: "Kubernetes would reject what Sluice creates from this field.",
-	Check:   checkFieldUnreadable,
+	Name:     "pool-field-unreadable",
+	Summary:  "Kubernetes would reject what Sluice creates from this field.",
+	Clusters: rule.OfSluice,
+	Check:    checkFieldUnreadable,
 }
 
 func checkFieldUnreadable(in input) []rule.Finding {
@@ -35,9 +37,10 @@ func checkFieldUnreadable(in input) []rule.Finding {
 }
 
 var podSecurity = rule.Rule[input]{
-	Name:    "pool-pod-security",
-	Summary: "The pool's pods would violate the restricted Pod Security Standard. The chart's value `clusters.allowPrivilegedPods` allows them.",
-	Check:   checkPodSecurity,
+	Name:     "pool-pod-security",
+	Summary:  "The pool's pods would violate the restricted Pod Security Standard. The chart's value `clusters.allowPrivilegedPods` allows them.",
+	Clusters: rule.OfSluice,
+	Check:    checkPodSecurity,
 }
 
 func checkPodSecurity(in input) []rule.Finding {

@@ -50,6 +50,7 @@ func (in input) volumesUnknown() string {
 var volumesReplaced = rule.Rule[input]{
 	Name:    "pool-volumes-replaced",
 	Summary: "No JBOD volume keeps its ID, so the nodes would start with empty disks. If Sluice has observed what the volumes hold, `pool-volume-holds-replicas` decides.",
+	Needs:   rule.NeedsOldObject,
 	Check:   checkVolumesReplaced,
 }
 
@@ -70,6 +71,7 @@ func checkVolumesReplaced(in input) []rule.Finding {
 var volumeHoldsReplicas = rule.Rule[input]{
 	Name:    "pool-volume-holds-replicas",
 	Summary: "Removing a JBOD volume would delete the replicas on it. If Sluice does not know what it holds, as in a cluster of Strimzi, this is a warning.",
+	Needs:   rule.NeedsOldObject,
 	Check:   checkVolumeHoldsReplicas,
 }
 

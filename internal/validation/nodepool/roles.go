@@ -43,6 +43,7 @@ func checkRoleUnknown(in input) []rule.Finding {
 var brokerRoleRemoved = rule.Rule[input]{
 	Name:    "pool-broker-role-removed",
 	Summary: "The pool's nodes stop being brokers. The warning lists them, and how many replicas they hold.",
+	Needs:   rule.NeedsOldObject,
 	Check:   checkBrokerRoleRemoved,
 }
 

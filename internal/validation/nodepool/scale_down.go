@@ -45,6 +45,7 @@ func (in input) losesRole() bool {
 var scaleDown = rule.Rule[input]{
 	Name:    "pool-scale-down",
 	Summary: "Brokers are removed. The warning lists them, and how many replicas they hold.",
+	Needs:   rule.NeedsOldObject,
 	Check:   checkScaleDown,
 }
 
@@ -127,9 +128,11 @@ func skipsCheck(k *apiv1.Kafka) bool {
 }
 
 var scaleDownNeverEnds = rule.Rule[input]{
-	Name:    "pool-scale-down-never-ends",
-	Summary: "Fewer brokers would remain than a topic has replicas, so the replicas cannot move and the scale-down cannot finish.",
-	Check:   checkScaleDownNeverEnds,
+	Name:     "pool-scale-down-never-ends",
+	Summary:  "Fewer brokers would remain than a topic has replicas, so the replicas cannot move and the scale-down cannot finish.",
+	Clusters: rule.OfSluice,
+	Needs:    rule.NeedsState,
+	Check:    checkScaleDownNeverEnds,
 }
 
 // checkScaleDownNeverEnds: a partition never has two replicas on one broker, so

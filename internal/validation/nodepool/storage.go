@@ -112,6 +112,7 @@ func checkVolumeIDDuplicate(in input) []rule.Finding {
 var storageTypeChanged = rule.Rule[input]{
 	Name:    "pool-storage-type-changed",
 	Summary: "The storage type cannot change, because the data would not move along.",
+	Needs:   rule.NeedsOldObject,
 	Check:   checkStorageTypeChanged,
 }
 
@@ -141,6 +142,7 @@ func checkStorageTypeChanged(in input) []rule.Finding {
 var storageShrinks = rule.Rule[input]{
 	Name:    "pool-storage-shrinks",
 	Summary: "The size of a persistent volume cannot be decreased.",
+	Needs:   rule.NeedsOldObject,
 	Check:   checkStorageShrinks,
 }
 
@@ -173,6 +175,7 @@ func checkStorageShrinks(in input) []rule.Finding {
 var storageClassChanged = rule.Rule[input]{
 	Name:    "pool-storage-class-changed",
 	Summary: "Existing volumes keep their storage class. Strimzi ignores all storage changes of the pool while it differs. In clusters that Sluice runs, new nodes get the new class.",
+	Needs:   rule.NeedsOldObject,
 	Check:   checkStorageClassChanged,
 }
 

@@ -8,9 +8,10 @@ import (
 )
 
 var storageSize = rule.Rule[input]{
-	Name:    "pool-storage-size",
-	Summary: "A persistent volume needs a size that Kubernetes can read, such as `100Gi`.",
-	Check:   checkStorageSize,
+	Name:     "pool-storage-size",
+	Summary:  "A persistent volume needs a size that Kubernetes can read, such as `100Gi`.",
+	Clusters: rule.OfStrimzi,
+	Check:    checkStorageSize,
 }
 
 // checkStorageSize leaves the pools of clusters that Sluice runs to fieldUnreadable.

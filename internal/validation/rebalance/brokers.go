@@ -52,6 +52,7 @@ func checkBrokersIgnored(in input) []rule.Finding {
 var brokerUnknown = rule.Rule[input]{
 	Name:    "rebalance-broker-unknown",
 	Summary: "A listed broker does not exist.",
+	Needs:   rule.NeedsState,
 	Check:   checkBrokerUnknown,
 }
 
@@ -83,9 +84,11 @@ func checkBrokerUnknown(in input) []rule.Finding {
 }
 
 var removesTooMany = rule.Rule[input]{
-	Name:    "rebalance-removes-too-many",
-	Summary: "Fewer brokers would remain than a topic has replicas, so the replicas cannot move.",
-	Check:   checkRemovesTooMany,
+	Name:     "rebalance-removes-too-many",
+	Summary:  "Fewer brokers would remain than a topic has replicas, so the replicas cannot move.",
+	Clusters: rule.OfSluice,
+	Needs:    rule.NeedsState,
+	Check:    checkRemovesTooMany,
 }
 
 func checkRemovesTooMany(in input) []rule.Finding {

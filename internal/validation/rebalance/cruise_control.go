@@ -14,9 +14,10 @@ func (in input) usesCruiseControl() bool {
 }
 
 var relieveEngine = rule.Rule[input]{
-	Name:    "rebalance-relieve-engine",
-	Summary: "`sluice.dev/relieve` does not work with Cruise Control.",
-	Check:   checkRelieveEngine,
+	Name:     "rebalance-relieve-engine",
+	Summary:  "`sluice.dev/relieve` does not work with Cruise Control.",
+	Clusters: rule.OfSluice,
+	Check:    checkRelieveEngine,
 }
 
 func checkRelieveEngine(in input) []rule.Finding {
@@ -31,9 +32,10 @@ func checkRelieveEngine(in input) []rule.Finding {
 }
 
 var balanceIgnored = rule.Rule[input]{
-	Name:    "rebalance-balance-ignored",
-	Summary: "Cruise Control ignores `sluice.dev/balance`.",
-	Check:   checkBalanceIgnored,
+	Name:     "rebalance-balance-ignored",
+	Summary:  "Cruise Control ignores `sluice.dev/balance`.",
+	Clusters: rule.OfSluice,
+	Check:    checkBalanceIgnored,
 }
 
 func checkBalanceIgnored(in input) []rule.Finding {
@@ -43,5 +45,32 @@ func checkBalanceIgnored(in input) []rule.Finding {
 	return []rule.Finding{{
 		Path: rule.AnnotationPath(apiv1.AnnotationBalance), Value: "ignored",
 		Message: fmt.Sprintf("has no effect, because Kafka %s uses Cruise Control: remove it, and set disk.balance.threshold in Cruise Control", in.related.Kafka.Name),
+	}}
+}
+
+var withoutCruiseControl = rule.Rule[input]{
+	Name: "rebalance-without-cruise-control",
+	Summary: "Strimzi runs a KafkaRebalance only with Cruise Control, and Sluice leaves those of Strimzi's clusters alone. " +
+		"[Request a rebalance](../beside-strimzi.md#rebalancing-on-request) on the Kafka instead.",
+	Clusters: rule.OfStrimzi,
+	Check:    checkWithoutCruiseControl,
+}
+
+// checkWithoutCruiseControl: Strimzi marks such a resource NotReady (KafkaRebalanceAssemblyOperator).
+func checkWithoutCruiseControl(in input) []rule.Finding {
+	k := in.related.Kafka
+	if k == nil || k.HandedOver() || k.Spec.CruiseControl != nil {
+		return nil
+	}
+	instead := "annotate it with " + apiv1.AnnotationRebalanceRequest + "=full"
+	switch {
+	case in.mode() != apiv1.ModeFull:
+		instead = "use the command sluice rebalance"
+	case k.Annotations[apiv1.AnnotationSluiceRebalance] != "true":
+		instead = fmt.Sprintf("annotate it with %s=true and %s=full", apiv1.AnnotationSluiceRebalance, apiv1.AnnotationRebalanceRequest)
+	}
+	return []rule.Finding{{
+		Path: rule.ClusterLabelPath(), Value: k.Name,
+		Message: "Strimzi will not run this rebalance, because the Kafka has no spec.cruiseControl: " + instead + " instead",
 	}}
 }

@@ -32,6 +32,7 @@ var rules = []rule.Rule[input]{
 	relieveEngine,
 	balanceIgnored,
 	actionUnknown,
+	withoutCruiseControl,
 }
 
 // Validate returns the findings for a rebalance; old is nil on creation. A template is

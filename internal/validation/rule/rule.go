@@ -44,7 +44,10 @@ type Rule[In any] struct {
 	Summary string
 	// Kinds that the rule applies to, if not to all kinds of its list.
 	Kinds []string
-	Check func(In) []Finding
+	// Clusters and Needs say where the rule works. They are set where Summary is.
+	Clusters Clusters
+	Needs    Needs
+	Check    func(In) []Finding
 }
 
 // Run applies rules, and adds the name of each rule to its findings.
@@ -63,6 +66,8 @@ func Run[In any](rules []Rule[In], in In) []Finding {
 type Description struct {
 	Name, Summary string
 	Kinds         []string
+	Clusters      Clusters
+	Needs         Needs
 	// Example is the content of the rule's YAML file; see internal/rulesdoc.
 	Example string
 }
@@ -72,7 +77,7 @@ type Description struct {
 func Describe[In any](rules []Rule[In], examples fs.FS, kinds ...string) []Description {
 	all := make([]Description, 0, len(rules))
 	for _, r := range rules {
-		d := Description{Name: r.Name, Summary: r.Summary, Kinds: kinds}
+		d := Description{Name: r.Name, Summary: r.Summary, Kinds: kinds, Clusters: r.Clusters, Needs: r.Needs}
 		if r.Kinds != nil {
 			d.Kinds = r.Kinds
 		}

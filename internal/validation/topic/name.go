@@ -57,6 +57,7 @@ func firstRune(s string) string {
 var renamed = rule.Rule[input]{
 	Name:    "topic-renamed",
 	Summary: "A topic cannot be renamed.",
+	Needs:   rule.NeedsState,
 	Check:   checkRenamed,
 }
 

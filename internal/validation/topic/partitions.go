@@ -38,6 +38,7 @@ func checkPartitionsRange(in input) []rule.Finding {
 var partitionsShrink = rule.Rule[input]{
 	Name:    "topic-partitions-shrink",
 	Summary: "The number of partitions cannot be decreased.",
+	Needs:   rule.NeedsState,
 	Check:   checkPartitionsShrink,
 }
 

@@ -13,6 +13,7 @@ var optionReset = rule.Rule[input]{
 	Name: "topic-option-reset",
 	Summary: "An update removes an option from `sluice.dev/unmanaged-config` or `sluice.dev/kept-config`, and `spec.config` lacks it: " +
 		"the option is reset in Kafka, which can delete records.",
+	Needs: rule.NeedsOldObject,
 	Check: checkOptionReset,
 }
 

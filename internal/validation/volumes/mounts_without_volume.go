@@ -55,6 +55,7 @@ var templatedVolumeRemoved = rule.Rule[pods]{
 	Name:    "templated-volume-removed",
 	Summary: "A templated volume is removed while a container still mounts it.",
 	Kinds:   []string{apiv1.KindKafka},
+	Needs:   rule.NeedsOldObject,
 	Check:   checkTemplatedVolumeRemoved,
 }
 

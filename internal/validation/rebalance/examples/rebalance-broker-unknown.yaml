@@ -1,13 +1,20 @@
 # existing
-kind: ConfigMap
+kind: Kafka
 metadata:
-  name: my-cluster-sluice-facts
-data:
-  facts.json: |
-    {"observedAt": "2026-01-01T00:00:00Z",
-     "brokers": [{"id": 0, "replicas": 20}, {"id": 1, "replicas": 20}, {"id": 2, "replicas": 20},
-                 {"id": 3, "replicas": 20, "volumes": [{"id": 0, "replicas": 15, "bytes": 1000000}, {"id": 1, "replicas": 5, "bytes": 1000000}]}],
-     "highestReplicationFactor": {"topic": "orders", "replicationFactor": 3}}
+  name: my-cluster
+spec:
+  kafka: {}
+  cruiseControl: {}
+---
+# existing
+kind: KafkaNodePool
+metadata:
+  name: brokers
+spec:
+  replicas: 4
+  roles: [broker]
+status:
+  nodeIds: [0, 1, 2, 3]
 ---
 # warned
 kind: KafkaRebalance

@@ -2,10 +2,11 @@
 kind: Kafka
 metadata:
   name: my-cluster
+  annotations:
+    sluice.dev/topics: "true"
+    sluice.dev/rebalance-engine: cruise-control
 spec:
   kafka: {}
-  entityOperator:
-    topicOperator: {}
 ---
 # before
 kind: KafkaTopic

@@ -1,0 +1,22 @@
+package main
+
+import "github.com/sluice-kafka/sluice/internal/validation/rule"
+
+// clustersText has the words for a sentence, and for the cell of a table.
+var clustersText = map[rule.Clusters]struct{ sentence, cell string }{
+	rule.AllClusters: {"in all clusters", "all"},
+	rule.OfSluice:    {"only in clusters that Sluice runs", "Sluice's"},
+	rule.OfStrimzi:   {"only in clusters that Sluice does not run", "Strimzi's"},
+}
+
+var offlineText = map[rule.Needs]string{
+	rule.NeedsManifests: "`sluice validate` finds it in files.",
+	rule.NeedsOldObject: "`sluice validate` needs the old object, from `--old` or `--kube-context`.",
+	rule.NeedsState:     "`sluice validate` needs the state of the cluster, from `--kube-context`.",
+	rule.NeedsDeletion:  "`sluice validate` does not check deletions.",
+}
+
+// scope says where a rule works.
+func scope(d rule.Description) string {
+	return "Admission checks this " + clustersText[d.Clusters].sentence + ". " + offlineText[d.Needs]
+}

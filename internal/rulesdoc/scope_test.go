@@ -1,0 +1,109 @@
+package main
+
+import (
+	"slices"
+	"strings"
+	"testing"
+
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"sigs.k8s.io/yaml"
+
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
+	"github.com/sluice-kafka/sluice/internal/cli/validate"
+	"github.com/sluice-kafka/sluice/internal/validation"
+	"github.com/sluice-kafka/sluice/internal/validation/rule"
+)
+
+// TestRulesWorkWhereTheirPagesSay tries the example of each rule in other places.
+func TestRulesWorkWhereTheirPagesSay(t *testing.T) {
+	t.Parallel()
+	for _, d := range validation.Rules() {
+		t.Run(d.Name, func(t *testing.T) {
+			t.Parallel()
+			e, err := parse(d)
+			if err != nil {
+				t.Fatal(err)
+			}
+			if e.deletion != (d.Needs == rule.NeedsDeletion) {
+				t.Errorf("only a rule about a deletion has NeedsDeletion: %s", scope(d))
+			}
+			inFiles := e.withoutState(t)
+			created := inFiles
+			created.before = ""
+			for place, tc := range map[string]struct {
+				example example
+				want    bool
+			}{
+				"a cluster that Sluice runs": {e.runBy(t, true), d.Clusters != rule.OfStrimzi},
+				"a cluster of Strimzi":       {e.runBy(t, false), d.Clusters != rule.OfSluice},
+				"files with the old object":  {inFiles, d.Needs <= rule.NeedsOldObject},
+				"files":                      {created, d.Needs == rule.NeedsManifests},
+			} {
+				if e.deletion && strings.HasPrefix(place, "files") {
+					continue // they have no deletions
+				}
+				said, err := tc.example.validate(t.Context(), tc.example.wrong, rule.Options{})
+				found := slices.ContainsFunc(said, func(m validate.Message) bool { return m.Rule == d.Name })
+				if err != nil || found != tc.want {
+					t.Errorf("found in %s: %v (%v); correct Clusters or Needs of the rule", place, found, err)
+				}
+			}
+		})
+	}
+}
+
+// edited returns the example with each document changed; those for which edit returns false are left out.
+func (e example) edited(t *testing.T, edit func(*unstructured.Unstructured) bool) example {
+	t.Helper()
+	for _, text := range []*string{&e.existing, &e.before, &e.wrong} {
+		documents, err := e.documents(*text)
+		if err != nil {
+			t.Fatal(err)
+		}
+		*text = ""
+		for _, raw := range documents {
+			o := &unstructured.Unstructured{}
+			if err := yaml.Unmarshal(raw, &o.Object); err != nil {
+				t.Fatal(err)
+			}
+			if !edit(o) {
+				continue
+			}
+			if raw, err = yaml.Marshal(o.Object); err != nil {
+				t.Fatal(err)
+			}
+			add(text, string(raw))
+		}
+	}
+	return e
+}
+
+// withoutState leaves only what users write.
+func (e example) withoutState(t *testing.T) example {
+	t.Helper()
+	e.noCertManager = false
+	return e.edited(t, func(o *unstructured.Unstructured) bool {
+		delete(o.Object, "status")
+		return o.GetKind() != "ConfigMap"
+	})
+}
+
+// runBy gives the cluster to Sluice, or to Strimzi, for whose clusters there are no facts.
+func (e example) runBy(t *testing.T, sluice bool) example {
+	t.Helper()
+	if !slices.Contains(strings.Split(e.existing+e.wrong, "\n"), "kind: Kafka") {
+		add(&e.existing, "kind: Kafka\nspec:\n  kafka: {}\n")
+	}
+	return e.edited(t, func(o *unstructured.Unstructured) bool {
+		if o.GetKind() == apiv1.KindKafka {
+			path := []string{"metadata", "annotations", apiv1.AnnotationSluiceManaged}
+			unstructured.RemoveNestedField(o.Object, path...)
+			if sluice {
+				if err := unstructured.SetNestedField(o.Object, "true", path...); err != nil {
+					t.Fatal(err)
+				}
+			}
+		}
+		return sluice || o.GetKind() != "ConfigMap"
+	})
+}

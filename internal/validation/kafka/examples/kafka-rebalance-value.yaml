@@ -1,0 +1,17 @@
+# refused
+kind: Kafka
+metadata:
+  annotations:
+    sluice.dev/rebalance: "true"
+    sluice.dev/rebalance-request: all
+spec:
+  kafka: {}
+---
+# fixed
+kind: Kafka
+metadata:
+  annotations:
+    sluice.dev/rebalance: "true"
+    sluice.dev/rebalance-request: full
+spec:
+  kafka: {}

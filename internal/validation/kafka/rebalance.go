@@ -1,0 +1,68 @@
+package kafka
+
+import (
+	"fmt"
+
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
+	"github.com/sluice-kafka/sluice/internal/rebalance/kafkaannotations"
+	"github.com/sluice-kafka/sluice/internal/validation/rule"
+)
+
+var rebalanceValue = rule.Rule[input]{
+	Name:    "kafka-rebalance-value",
+	Summary: "An annotation that [requests, approves](../beside-strimzi.md#rebalancing-on-request), [throttles or pauses](../beside-strimzi.md#throttling-and-pausing) a rebalance has an invalid value.",
+	Check:   checkRebalanceValue,
+}
+
+func checkRebalanceValue(in input) []rule.Finding {
+	var found []rule.Finding
+	_, problems := kafkaannotations.Parse(in.kafka.Annotations)
+	for _, p := range problems {
+		found = append(found, rule.Finding{
+			Severity: rule.Refuse, Path: rule.AnnotationPath(p.Annotation), Element: p.Annotation, Value: in.kafka.Annotations[p.Annotation], Message: p.Message,
+		})
+	}
+	return found
+}
+
+var rebalanceUnused = rule.Rule[input]{
+	Name:    "kafka-rebalance-unused",
+	Summary: "These annotations work only on a Kafka of Strimzi with `sluice.dev/rebalance`: the request of a rebalance, its approval, the throttle and the pause.",
+	Check:   checkRebalanceUnused,
+}
+
+func checkRebalanceUnused(in input) []rule.Finding {
+	var message string
+	switch {
+	case in.kafka.HandedOver():
+		message = "has no effect, because Sluice runs this Kafka: remove it, and use a KafkaRebalance (see docs/rebalancing.md)"
+	case in.kafka.Annotations[apiv1.AnnotationSluiceRebalance] != "true":
+		message = fmt.Sprintf(`has no effect, because Sluice does not move the replicas of this Kafka: remove it, or add %s: "true"`, apiv1.AnnotationSluiceRebalance)
+	default:
+		return nil
+	}
+	var found []rule.Finding
+	for _, name := range kafkaannotations.Names {
+		if value := in.kafka.Annotations[name]; value != "" {
+			found = append(found, rule.Finding{Path: rule.AnnotationPath(name), Element: name, Value: value, Message: message})
+		}
+	}
+	return found
+}
+
+var rebalanceBesideCruiseControl = rule.Rule[input]{
+	Name:     "kafka-rebalance-beside-cruise-control",
+	Summary:  "`sluice.dev/rebalance` has no effect while Strimzi runs Cruise Control for the cluster.",
+	Clusters: rule.OfStrimzi,
+	Check:    checkRebalanceBesideCruiseControl,
+}
+
+func checkRebalanceBesideCruiseControl(in input) []rule.Finding {
+	if in.kafka.HandedOver() || in.kafka.Annotations[apiv1.AnnotationSluiceRebalance] != "true" || in.kafka.Spec.CruiseControl == nil {
+		return nil
+	}
+	return []rule.Finding{{
+		Path: rule.AnnotationPath(apiv1.AnnotationSluiceRebalance), Value: "true",
+		Message: "has no effect, because Sluice and Cruise Control cannot both move replicas: remove this annotation, or spec.cruiseControl",
+	}}
+}
