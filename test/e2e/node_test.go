@@ -188,12 +188,16 @@ func ended(pid int) error {
 func TestNodes(t *testing.T) {
 	cp, nodes := startNodes(t, harness.NodesOptions{Nodes: map[string]map[string]string{
 		"node-a": {corev1.LabelTopologyZone: "a"}, "node-b": {corev1.LabelTopologyZone: "b"},
+	}, Images: map[string]harness.Image{
+		configuredImage: {Folder: t.TempDir(), Path: "/opt/app", Dir: "/opt/app", Env: map[string]string{"ONE": "image", "TWO": "image"}},
 	}})
 	n := nodeTest{ControlPlane: cp, nodes: nodes}
 	n.create(t, &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: podsNamespace}})
 	for name, test := range map[string]func(*testing.T){
 		"a container gets its environment":                      n.environment,
 		"a missing key holds the container until it is there":   n.missingKey,
+		"an image has a working directory and variables":        n.imageDefaults,
+		"a container has a /tmp of its own":                     n.ownTmp,
 		"an unknown image holds the container":                  n.unknownImage,
 		"init containers run first and in order":                n.initContainers,
 		"an object that a volume needs holds the pod":           n.missingVolume,
@@ -264,6 +268,33 @@ func (n nodeTest) missingKey(t *testing.T) {
 	}
 	awaitReady(t, n.Client, client.ObjectKeyFromObject(p))
 	n.says(t, p, "rack is zone-a")
+}
+
+const configuredImage = "configured"
+
+func (n nodeTest) imageDefaults(t *testing.T) {
+	p := n.run(t, shell(podsNamespace, "image-defaults", `echo "$ONE $TWO in $(pwd)"; `+forever, func(p *corev1.Pod) {
+		p.Spec.Containers[0].Image = configuredImage
+		p.Spec.Containers[0].Env = []corev1.EnvVar{{Name: "TWO", Value: "container"}}
+	}))
+	n.says(t, p, "image container in /opt/app\n")
+}
+
+// ownTmp matters because the scripts of some images, such as Strimzi's, delete everything in /tmp.
+func (n nodeTest) ownTmp(t *testing.T) {
+	outside, err := os.CreateTemp("/tmp", "sluice-outside-")
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer func() { _, _ = outside.Close(), os.Remove(outside.Name()) }()
+	const script = `echo "/tmp has [$(ls -A /tmp)]"; ` + forever
+	plain := n.run(t, shell(podsNamespace, "tmp-plain", script))
+	mounted := n.run(t, shell(podsNamespace, "tmp-mounted", script, func(p *corev1.Pod) {
+		p.Spec.Volumes = []corev1.Volume{{Name: "tmp", VolumeSource: corev1.VolumeSource{EmptyDir: &corev1.EmptyDirVolumeSource{}}}}
+		p.Spec.Containers[0].VolumeMounts = []corev1.VolumeMount{{Name: "tmp", MountPath: "/tmp"}}
+	}))
+	n.says(t, plain, "/tmp has []\n")
+	n.says(t, mounted, "/tmp has []\n")
 }
 
 func (n nodeTest) unknownImage(t *testing.T) {
@@ -491,12 +522,12 @@ func (n nodeTest) names(t *testing.T) {
 	one := n.run(t, shell(podsNamespace, "name-one", "hostname -f; "+forever, named("one")))
 	n.says(t, one, "one.names.pods.svc.cluster.local\n")
 	two := shell(podsNamespace, "name-two",
-		"for peer in one.names.pods.svc one.names.pods.svc.cluster.local; do until getent hosts $peer; do sleep 0.1; done; done | tr -s ' '; getent ahosts names.pods.svc; "+forever, named("two"))
+		"for peer in one.names one.names.pods.svc one.names.pods.svc.cluster.local; do until getent hosts $peer; do sleep 0.1; done; done | tr -s ' '; getent ahosts names.pods.svc; "+forever, named("two"))
 	two = n.run(t, two)
 	line := one.Status.PodIP + " one.names.pods.svc.cluster.local one.names.pods.svc"
 	n.says(t, two, line)
-	if text := n.log(two); strings.Count(text, line) != 2 {
-		t.Errorf("two names of one pod:\n%s", text)
+	if text := n.log(two); strings.Count(text, line) != 3 {
+		t.Errorf("three names of one pod:\n%s", text)
 	}
 	if one.Status.PodIP == two.Status.PodIP {
 		t.Errorf("both pods have %s", one.Status.PodIP)

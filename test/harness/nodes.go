@@ -2,6 +2,7 @@ package harness
 
 import (
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
@@ -57,6 +58,9 @@ func PrepareNodes(ctx context.Context, out io.Writer, more ...string) error {
 // mounted at, read-only. A program in place of the folder is also the entrypoint.
 type Image struct {
 	Folder, Path string
+	// Dir and Env are its working directory and its variables, unless the container has its own.
+	Dir string
+	Env map[string]string
 }
 
 // OperatorImage returns the chart's default image, and what stands for it on nodes.
@@ -152,10 +156,11 @@ func (n *Nodes) arguments(cp *ControlPlane, opts NodesOptions) []string {
 		}
 		args = append(args, "--node="+node)
 	}
-	for _, name := range slices.Sorted(maps.Keys(opts.Images)) {
-		args = append(args, "--image="+name+"="+opts.Images[name].Folder+":"+opts.Images[name].Path)
-	}
-	args = append(args, "--image="+HostImage)
+	images := map[string]Image{HostImage: {}}
+	maps.Copy(images, opts.Images)
+	// Strings and maps of them always have a JSON form.
+	encoded, _ := json.Marshal(images)
+	args = append(args, "--images="+string(encoded))
 	for _, env := range []map[string]string{cp.podEnv, opts.Env} {
 		for _, name := range slices.Sorted(maps.Keys(env)) {
 			args = append(args, "--env="+name+"="+env[name])

@@ -43,6 +43,9 @@ type Node struct {
 // folder is also the entrypoint.
 type Image struct {
 	Folder, Path string
+	// Dir and Env are its working directory and its variables, unless the container has its own.
+	Dir string
+	Env map[string]string
 }
 
 // Config of an agent.

@@ -3,6 +3,7 @@
 package agent
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"maps"
@@ -143,7 +144,8 @@ func (c *container) start() (*sandbox.Process, string, error) {
 		return nil, reasonRunError, err
 	}
 	p, err := c.w.sandbox.Start(sandbox.Container{
-		Root: root, Mounts: mounts, Command: command, Env: volumes.Pairs(env), Dir: c.spec.WorkingDir,
+		Root: root, Mounts: mounts, Command: command, Env: volumes.Pairs(env),
+		Dir: cmp.Or(c.spec.WorkingDir, c.w.Images[c.spec.Image].Dir),
 	}, output)
 	if err != nil {
 		return nil, reasonRunError, err
@@ -179,6 +181,7 @@ func (c *container) environment(pod *corev1.Pod) (map[string]string, error) {
 	}
 	env := map[string]string{"PATH": os.Getenv("PATH"), "HOME": "/tmp", "HOSTNAME": hostname}
 	maps.Copy(env, c.w.Env)
+	maps.Copy(env, c.w.Images[c.spec.Image].Env)
 	maps.Copy(env, own)
 	return env, nil
 }

@@ -18,16 +18,15 @@ const localhost = "127.0.0.1 localhost\n::1 localhost\n"
 // writeHosts stands in for the cluster's DNS: it writes the names of services
 // and of their pods into the hosts file of every pod and into the agent's own.
 func (a *Agent) writeHosts(context.Context) (done bool) {
-	shared := a.serviceNames()
 	done = true
 	if a.Hosts != "" {
-		if err := overwrite(a.Hosts, localhost+shared); err != nil {
+		if err := overwrite(a.Hosts, localhost+a.serviceNames("")); err != nil {
 			a.Log.Error("Writing the hosts file", "error", err)
 			done = false
 		}
 	}
 	a.eachWorker(func(w *worker) {
-		if err := w.writeHosts(shared); err != nil {
+		if err := w.writeHosts(); err != nil {
 			a.Log.Error("Writing the hosts file of a pod", "pod", w.key, "error", err)
 			done = false
 		}
@@ -37,8 +36,9 @@ func (a *Agent) writeHosts(context.Context) (done bool) {
 
 // serviceNames are the records that a cluster's DNS would have: for a headless
 // service its pods, and each that has a host name below the service's; for any
-// other its pods as well, since nothing else stands for its own address.
-func (a *Agent) serviceNames() string {
+// other its pods as well, since nothing else stands for its own address. A pod in the
+// namespace from also finds those of that namespace without naming it.
+func (a *Agent) serviceNames(from string) string {
 	services, err := a.services.List(labels.Everything())
 	if err != nil {
 		a.Log.Error("Listing services", "error", err)
@@ -57,9 +57,9 @@ func (a *Agent) serviceNames() string {
 			var names []string
 			if s.Spec.ClusterIP == corev1.ClusterIPNone && p.Spec.Subdomain == s.Name && p.Spec.Hostname != "" {
 				// First, since the first is what an address's name is.
-				names = domains(p.Spec.Hostname+"."+s.Name, s.Namespace)
+				names = domains(p.Spec.Hostname+"."+s.Name, s.Namespace, from)
 			}
-			names = append(names, domains(s.Name, s.Namespace)...)
+			names = append(names, domains(s.Name, s.Namespace, from)...)
 			fmt.Fprintf(&text, "%s %s\n", p.Status.PodIP, strings.Join(names, " "))
 		}
 	}
@@ -77,9 +77,13 @@ func published(s *corev1.Service, p *corev1.Pod) bool {
 	return ready || s.Spec.PublishNotReadyAddresses
 }
 
-func domains(name, namespace string) []string {
+func domains(name, namespace, from string) []string {
 	short := name + "." + namespace
-	return []string{short + ".svc.cluster.local", short + ".svc", short}
+	all := []string{short + ".svc.cluster.local", short + ".svc", short}
+	if namespace == from {
+		all = append(all, name)
+	}
+	return all
 }
 
 // overwrite replaces a file's content in place: the file is mounted, and a new

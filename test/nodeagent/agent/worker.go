@@ -210,7 +210,7 @@ func (w *worker) tryPrepare() error {
 		w.sandbox, w.ip = s, ip
 		w.mu.Unlock()
 	}
-	if err := w.writeHosts(w.serviceNames()); err != nil {
+	if err := w.writeHosts(); err != nil {
 		return err
 	}
 	folders, err := w.mountVolumes(w.desired)
@@ -224,7 +224,7 @@ func (w *worker) tryPrepare() error {
 }
 
 // writeHosts writes the pod's hosts file: its own name, then those of services.
-func (w *worker) writeHosts(shared string) error {
+func (w *worker) writeHosts() error {
 	pod, ip := w.current(), w.address()
 	if ip == "" {
 		return nil
@@ -235,9 +235,9 @@ func (w *worker) writeHosts(shared string) error {
 	}
 	own := hostname
 	if pod.Spec.Subdomain != "" {
-		own = domains(hostname+"."+pod.Spec.Subdomain, pod.Namespace)[0] + " " + hostname
+		own = domains(hostname+"."+pod.Spec.Subdomain, pod.Namespace, pod.Namespace)[0] + " " + hostname
 	}
-	err := overwrite(w.hostsPath(pod), localhost+fmt.Sprintf("%s %s\n", ip, own)+shared)
+	err := overwrite(w.hostsPath(pod), localhost+fmt.Sprintf("%s %s\n", ip, own)+w.serviceNames(pod.Namespace))
 	if os.IsNotExist(err) {
 		return nil // on its way out
 	}

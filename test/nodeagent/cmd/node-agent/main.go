@@ -6,6 +6,7 @@ package main
 
 import (
 	"context"
+	"encoding/json"
 	"flag"
 	"fmt"
 	"log/slog"
@@ -62,14 +63,8 @@ func run(args []string) error {
 		config.Nodes = append(config.Nodes, node)
 		return nil
 	})
-	flags.Func("image", "IMAGE[=FOLDER:PATH], the folder to mount at the path for an image", func(s string) error {
-		image, rest, hasFolder := strings.Cut(s, "=")
-		folder, path, hasPath := strings.Cut(rest, ":")
-		if hasFolder != hasPath {
-			return fmt.Errorf("%q is not IMAGE[=FOLDER:PATH]", s)
-		}
-		config.Images[image] = agent.Image{Folder: folder, Path: path}
-		return nil
+	flags.Func("images", "JSON object with an agent.Image for each name of an image", func(s string) error {
+		return json.Unmarshal([]byte(s), &config.Images)
 	})
 	flags.Func("env", "NAME=VALUE, set in every container that does not set it", func(s string) error {
 		name, value, _ := strings.Cut(s, "=")
