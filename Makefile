@@ -273,6 +273,14 @@ test-strimzi-examples: $(if $(STRIMZI),build) ## Run Strimzi's examples for Crui
 	$(if $(STRIMZI),,$(error STRIMZI is missing: name a clone of Strimzi's repository, as in STRIMZI=../strimzi-kafka-operator))
 	go test ./test/e2e -v -count=1 -timeout 60m -run '^TestCruiseControlExamples$$' -strimzi '$(abspath $(STRIMZI))'
 
+# CONTRIBUTING.md describes STRIMZI_HOME. RUN selects tests and scenes, as go test -run does.
+RUN ?= ^TestRealStrimzi
+.PHONY: test-strimzi
+test-strimzi: $(if $(STRIMZI_HOME),build) ## Run Sluice beside the real Strimzi; STRIMZI_HOME=DIR has the contents of its images and its chart
+	$(if $(STRIMZI_HOME),,$(error STRIMZI_HOME is missing: name a folder with the contents of Strimzi's images and its chart, as "The real Strimzi" in CONTRIBUTING.md describes))
+	go test -tags strimzi ./test/e2e -v -count=1 -timeout 120m -run '$(RUN)' \
+	  $(if $(RESULTS),-artifacts -outputdir '$(abspath $(RESULTS))') -strimzi-home '$(abspath $(STRIMZI_HOME))'
+
 # As make test-e2e does for a few minutes only; it also replaces the key of a CA.
 .PHONY: test-renewal
 test-renewal: build ## Renew all certificates of a cluster every five minutes for half an hour, under load
