@@ -53,10 +53,13 @@ func brokersUpTo(last int32) (ids []int32) {
 	return ids
 }
 
-// beginWith scales the first pool. What Sluice does for that is no part of the scene.
+// beginWith leaves so many brokers, all in the first pool. What Sluice does for that is no part of the scene.
 func (b *beside) beginWith(brokers int32) {
 	b.t.Helper()
 	b.scale("brokers", int(brokers))
+	if b.hasSecondPool() {
+		b.scale("extra", 0)
+	}
 	b.settlesWith(brokersUpTo(brokers - 1)...)
 	b.await(time.Minute, func(context.Context) error {
 		// An Event arrives a moment after the state.

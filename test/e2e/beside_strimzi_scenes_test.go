@@ -146,8 +146,12 @@ func (b *beside) secondPool() {
 	b.eventsAre("RebalanceStarted: Filling broker 4", "RebalanceFinished: Filling broker 4")
 }
 
+func (b *beside) hasSecondPool() bool {
+	return b.isGone(&apiv1.KafkaNodePool{}, "extra")(b.t.Context()) != nil
+}
+
 func (b *beside) beginWithSecondPool() {
-	if b.isGone(&apiv1.KafkaNodePool{}, "extra")(b.t.Context()) == nil {
+	if !b.hasSecondPool() {
 		b.secondPool()
 		b.since = time.Now()
 	}

@@ -35,8 +35,9 @@ func TestBesideImitation(t *testing.T) {
 		t.Fatal(err)
 	}
 	create(t, c.client, &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: namespace}})
+	// A Role for the one Secret would go with the namespace, perhaps before the Kafka.
 	var values map[string]any
-	fromYAML("{controllers: [rebalance], topics: {credentials: {secrets: [{namespace: kafka, name: sluice}]}}}", &values)
+	fromYAML("{controllers: [rebalance], topics: {credentials: {anySecret: true}}}", &values)
 	if c.chart, err = plane.InstallChart(t.Context(), os.Stderr, values); err != nil {
 		t.Fatal(err)
 	}
