@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kgo"
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -286,7 +287,13 @@ type load struct {
 
 func (c *cluster) startLoad(topics ...string) load {
 	c.t.Helper()
-	tr, err := traffic.StartWith(c.options(), topics...)
+	return c.startLingeringLoad(0, topics...)
+}
+
+// startLingeringLoad writes as many records in fewer requests, for which brokers need much less processor time.
+func (c *cluster) startLingeringLoad(linger time.Duration, topics ...string) load {
+	c.t.Helper()
+	tr, err := traffic.StartWith(c.options(kgo.ProducerLinger(linger)), topics...)
 	if err != nil {
 		c.t.Fatal(err)
 	}

@@ -79,10 +79,11 @@ func besideStrimzi(c *cluster, operator strimziOperator, more ...besideScene) {
 	b.play("namespace deletion", (*beside).namespaceDeletion)
 }
 
+// play goes on after a scene that fails, because the cluster takes long to start.
 func (b *beside) play(name string, play func(*beside)) {
-	b.scene(name, func(c *cluster) {
-		in := *b
-		in.cluster, in.since = c, time.Now()
+	b.t.Run(name, func(t *testing.T) {
+		c, in := *b.cluster, *b
+		c.t, in.cluster, in.since = t, &c, time.Now()
 		defer in.explainFailure()
 		play(&in)
 	})
@@ -152,7 +153,7 @@ func (b *beside) createCluster() {
 	// Strimzi's topic operator does not know this topic, so its copies stay throttled.
 	b.createTopic("bulk", besidePartitions, 3)
 	b.fill("bulk", besidePartitions, 1_000_000)
-	b.records = b.startLoad("orders")
+	b.records = b.startLingeringLoad(time.Second, "orders")
 	b.await(2*time.Minute, b.sluiceKnows(0, 1, 2))
 }
 

@@ -9,6 +9,7 @@ import (
 	"os"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/google/go-cmp/cmp"
 	corev1 "k8s.io/api/core/v1"
@@ -44,7 +45,7 @@ func TestRealStrimziBeforeSluice(t *testing.T) {
 	c, strimzi := startKubernetesForStrimzi(t)
 	strimzi.install(t)
 	strimzi.runSmallCluster()
-	records := c.startLoad(smallClusterTopic)
+	records := c.startLingeringLoad(time.Second, smallClusterTopic)
 
 	crds, pods := c.strimziCRDs(), c.running()
 	c.install()

@@ -40,11 +40,10 @@ func Start(bootstrap []string, topics ...string) (*Traffic, error) {
 	return StartWith([]kgo.Opt{kgo.SeedBrokers(bootstrap...)}, topics...)
 }
 
-// StartWith is Start for clusters that need more than addresses to connect.
+// StartWith is Start for clusters that need more than addresses to connect. The options may set a linger.
 func StartWith(connect []kgo.Opt, topics ...string) (*Traffic, error) {
-	client, err := kgo.NewClient(append(slices.Clone(connect),
+	client, err := kgo.NewClient(append(slices.Concat([]kgo.Opt{kgo.ProducerLinger(0)}, connect),
 		kgo.RequiredAcks(kgo.AllISRAcks()),
-		kgo.ProducerLinger(0),
 		kgo.MetadataMinAge(200*time.Millisecond),
 		// A record that Kafka does not take in that time is not acknowledged, and
 		// counts as refused.
