@@ -11,6 +11,7 @@ package batch
 
 import (
 	"container/heap"
+	"slices"
 	"sync"
 	"time"
 
@@ -52,11 +53,10 @@ type Queue[K comparable] struct {
 	mu       sync.Mutex
 	seq      uint64
 	waiting  map[K]*item[K]
-	ready    itemHeap[K]
-	delayed  itemHeap[K]
+	ready    lines[K]
+	delayed  dueHeap[K]
 	aside    []*item[K]
 	setAside int // since the last batch
-	resyncs  int // of the items in ready
 	flying   map[K]string
 	locks    map[string]struct{}
 	failing  map[K]failing
@@ -72,8 +72,6 @@ func NewQueue[K comparable](c clock.Clock, lockOf func(K) string) *Queue[K] {
 		clock:   c,
 		lockOf:  lockOf,
 		waiting: map[K]*item[K]{},
-		ready:   itemHeap[K]{before: byPriority[K]},
-		delayed: itemHeap[K]{before: byDue[K]},
 		flying:  map[K]string{},
 		locks:   map[string]struct{}{},
 		failing: map[K]failing{},
@@ -118,8 +116,7 @@ func (q *Queue[K]) add(k K, p Priority, now time.Time) {
 		it.priority, it.since = p, now
 		q.pushReady(it)
 	case inReady:
-		heap.Remove(&q.ready, it.index)
-		q.resyncs--
+		q.ready[it.priority].remove(it)
 		it.priority, it.since = p, now
 		q.pushReady(it)
 	case inAside:
@@ -161,7 +158,7 @@ func (q *Queue[K]) Done(b Batch[K]) {
 		delete(q.locks, q.flying[k])
 		delete(q.flying, k)
 	}
-	for _, it := range q.aside {
+	for _, it := range slices.Backward(q.aside) { // the oldest last, so that each goes to the front
 		q.putReady(it)
 	}
 	q.aside = nil
@@ -218,10 +215,7 @@ func (q *Queue[K]) pushReady(it *item[K]) {
 // its old place.
 func (q *Queue[K]) putReady(it *item[K]) {
 	it.place = inReady
-	if it.priority == Resync {
-		q.resyncs++
-	}
-	heap.Push(&q.ready, it)
+	q.ready[it.priority].insert(it)
 }
 
 func (q *Queue[K]) next() uint64 {

@@ -61,7 +61,7 @@ func (q *Queue[K]) tryTake(w Window) (Batch[K], time.Duration, <-chan struct{}) 
 		return Batch[K]{}, wait, q.changed
 	}
 	q.promote(now)
-	for q.ready.Len() > 0 {
+	for q.ready.len() > 0 {
 		if wait := q.opening(w, now); wait > 0 {
 			return Batch[K]{}, wait, q.changed
 		}
@@ -70,14 +70,14 @@ func (q *Queue[K]) tryTake(w Window) (Batch[K], time.Duration, <-chan struct{}) 
 		}
 	}
 	if q.delayed.Len() > 0 {
-		return Batch[K]{}, q.delayed.items[0].since.Sub(now), q.changed
+		return Batch[K]{}, q.delayed[0].since.Sub(now), q.changed
 	}
 	return Batch[K]{}, forever, q.changed
 }
 
 // promote makes keys ready whose delay is over.
 func (q *Queue[K]) promote(now time.Time) {
-	for q.delayed.Len() > 0 && !q.delayed.items[0].since.After(now) {
+	for q.delayed.Len() > 0 && !q.delayed[0].since.After(now) {
 		it := heap.Pop(&q.delayed).(*item[K])
 		q.pushReady(it)
 	}
@@ -85,23 +85,21 @@ func (q *Queue[K]) promote(now time.Time) {
 
 // opening is how much longer the window of the first ready key stays open.
 func (q *Queue[K]) opening(w Window, now time.Time) time.Duration {
-	if q.ready.Len() >= w.MaxSize || q.resyncs > 0 {
+	if q.ready.len() >= w.MaxSize || q.ready[Resync].len > 0 {
 		return 0
 	}
-	return q.ready.items[0].since.Add(w.Linger).Sub(now)
+	return q.ready.first().since.Add(w.Linger).Sub(now)
 }
 
 // take hands out up to size ready keys, and sets aside those whose key or lock is in
 // flight.
 func (q *Queue[K]) take(size int) Batch[K] {
-	n := min(size, q.ready.Len())
+	n := min(size, q.ready.len())
 	b := Batch[K]{Keys: make([]K, 0, n), Priorities: make([]Priority, 0, n), Locks: make([]string, 0, n)}
 	changes := 0
-	for q.ready.Len() > 0 && len(b.Keys) < q.room(changes, size) {
-		it := heap.Pop(&q.ready).(*item[K])
-		if it.priority == Resync {
-			q.resyncs--
-		}
+	for q.ready.len() > 0 && len(b.Keys) < q.room(changes, size) {
+		it := q.ready.first()
+		q.ready[it.priority].remove(it)
 		lock := q.lockOf(it.key)
 		if q.inFlight(it.key, lock) {
 			it.place = inAside
@@ -136,7 +134,7 @@ const shareOfResync = 10
 // room is how many keys a batch with so many changes may have if the next ready key is
 // added.
 func (q *Queue[K]) room(changes, size int) int {
-	if changes == 0 || q.ready.items[0].priority == Change {
+	if changes == 0 || q.ready.first().priority == Change {
 		return size
 	}
 	return min(size, changes+max(1, size/shareOfResync))
