@@ -81,23 +81,32 @@ func (b batch[T, A]) ask(ctx context.Context, part []T) (map[string]A, error) {
 	if err != nil {
 		return nil, err
 	}
+	asked := b.onePerItem(part, answers)
+	for _, item := range part {
+		if err = b.problem(asked[b.name(item)]); !errors.Is(err, ErrNotController) {
+			return asked, nil
+		}
+	}
+	return nil, err
+}
+
+// onePerItem drops the answers that nobody asked for, and makes a missing one an error.
+func (b batch[T, A]) onePerItem(part []T, answers map[string]A) map[string]A {
+	unanswered := func(item T) bool {
+		_, ok := answers[b.name(item)]
+		return !ok
+	}
+	if len(answers) == len(part) && !slices.ContainsFunc(part, unanswered) {
+		return answers
+	}
 	asked := make(map[string]A, len(part))
-	moving := 0
 	for _, item := range part {
 		name := b.name(item)
-		a, ok := answers[name]
-		if !ok {
-			a = b.failure(fmt.Errorf("%s %s: %w", b.op.verb, b.op.item(name), ErrNotAnswered))
+		if asked[name] = answers[name]; unanswered(item) {
+			asked[name] = b.failure(fmt.Errorf("%s %s: %w", b.op.verb, b.op.item(name), ErrNotAnswered))
 		}
-		if err = b.problem(a); errors.Is(err, ErrNotController) {
-			moving++
-		}
-		asked[name] = a
 	}
-	if moving == len(part) {
-		return nil, err
-	}
-	return asked, nil
+	return asked
 }
 
 // split divides the items into parts within the limits, in order. An item that exceeds

@@ -45,7 +45,7 @@ func (c *Client) ThrottledReplicas(ctx context.Context, topics []string) (map[st
 }
 
 func (c *Client) throttledConfigs(ctx context.Context, topics []string) (map[string]TopicConfig, error) {
-	return c.topicConfigs(ctx, topics, []string{throttledLeaders, throttledFollowers}, keepOptions(nil))
+	return c.topicConfigs(ctx, topics, []string{throttledLeaders, throttledFollowers}, nil)
 }
 
 // list gives the entries of an option that is a list.

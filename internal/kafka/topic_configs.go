@@ -92,25 +92,17 @@ func (c *Client) DescribeTopicConfigs(ctx context.Context, names []string, optio
 	return c.topicConfigs(ctx, names, nil, keepOptions(options))
 }
 
-// keepOptions returns a function that reports whether to keep an option that is not set on the
-// topic.
-func keepOptions(options []string) func(string) bool {
-	if len(options) == 0 {
-		return func(string) bool { return true }
+func keepOptions(options []string) keptOptions {
+	keep := make(keptOptions, len(options))
+	for _, name := range options {
+		keep[name] = name
 	}
-	keep := make(map[string]struct{}, len(options))
-	for _, o := range options {
-		keep[o] = struct{}{}
-	}
-	return func(name string) bool {
-		_, ok := keep[name]
-		return ok
-	}
+	return keep
 }
 
 // topicConfigs asks for some options of the topics, or for all where none are
-// named, and keeps those that keep accepts or that are set on the topic.
-func (c *Client) topicConfigs(ctx context.Context, names, options []string, keep func(string) bool) (map[string]TopicConfig, error) {
+// named, and keeps those that keep has or that are set on the topic.
+func (c *Client) topicConfigs(ctx context.Context, names, options []string, keep keptOptions) (map[string]TopicConfig, error) {
 	op := operation{verb: "describe the configuration of", needs: "DESCRIBE_CONFIGS on the topic"}
 	return batch[string, TopicConfig]{
 		op:   op,
@@ -123,7 +115,7 @@ func (c *Client) topicConfigs(ctx context.Context, names, options []string, keep
 	}.run(ctx, c, distinct(names, itself[string]))
 }
 
-func (c *Client) describeConfigs(ctx context.Context, op operation, names, options []string, keep func(string) bool) (map[string]TopicConfig, error) {
+func (c *Client) describeConfigs(ctx context.Context, op operation, names, options []string, keep keptOptions) (map[string]TopicConfig, error) {
 	req := kmsg.NewPtrDescribeConfigsRequest()
 	req.Resources = make([]kmsg.DescribeConfigsRequestResource, len(names))
 	for i, name := range names {
@@ -132,20 +124,11 @@ func (c *Client) describeConfigs(ctx context.Context, op operation, names, optio
 		req.Resources[i].ResourceName = name
 		req.Resources[i].ConfigNames = options
 	}
-	resp, err := req.RequestWith(ctx, c.toCluster())
+	resp, err := c.toAny().Request(ctx, configsRequest{req, op, keep})
 	if err != nil {
 		return nil, err
 	}
-	out := make(map[string]TopicConfig, len(resp.Resources))
-	for i := range resp.Resources {
-		r := &resp.Resources[i]
-		if err := op.topicError(r.ResourceName, answer{code: r.ErrorCode, message: r.ErrorMessage}); err != nil {
-			out[r.ResourceName] = TopicConfig{Err: err}
-			continue
-		}
-		out[r.ResourceName] = TopicConfig{Entries: entries(r.Configs, keep)}
-	}
-	return out, nil
+	return resp.(*configsAnswer).topics, nil
 }
 
 // minInSync is the name of the option.
@@ -156,7 +139,7 @@ const minInSync = "min.insync.replicas"
 // it. Topics that do not exist are left out. If others could not be read, the result has the
 // rest, and the error is that of the first.
 func (c *Client) MinInSyncReplicas(ctx context.Context, topics []string) (map[string]int, error) {
-	configs, err := c.topicConfigs(ctx, topics, []string{minInSync}, keepOptions(nil))
+	configs, err := c.topicConfigs(ctx, topics, []string{minInSync}, nil)
 	if err != nil {
 		return nil, fmt.Errorf("read %s of %d topics: %w", minInSync, len(topics), err)
 	}
@@ -185,27 +168,6 @@ func (c *Client) MinInSyncReplicas(ctx context.Context, topics []string) (map[st
 		return out, fmt.Errorf("read %s: %d of %d topics failed, the first with: %w", minInSync, failed, len(topics), first)
 	}
 	return out, nil
-}
-
-func entries(in []kmsg.DescribeConfigsResponseResourceConfig, keep func(string) bool) map[string]ConfigEntry {
-	out := map[string]ConfigEntry{}
-	for i := range in {
-		dynamic := in[i].Source == kmsg.ConfigSourceDynamicTopicConfig
-		if !dynamic && !keep(in[i].Name) {
-			continue
-		}
-		entry := ConfigEntry{
-			Type:      ConfigType(in[i].ConfigType),
-			Dynamic:   dynamic,
-			ReadOnly:  in[i].ReadOnly,
-			Sensitive: in[i].IsSensitive,
-		}
-		if in[i].Value != nil && !entry.Sensitive {
-			entry.Value = *in[i].Value
-		}
-		out[in[i].Name] = entry
-	}
-	return out
 }
 
 // AlterTopicConfigs sets and deletes options with as few IncrementalAlterConfigs requests as
