@@ -26,7 +26,11 @@ func (x *Index) SetManager(name string, m Manager, t *apiv1.KafkaTopic) {
 		if m.TopicID == e.topic.Status.TopicID {
 			m.TopicID = e.topic.Status.TopicID // so that it is held once
 		}
-		x.claimsTo(name).manager = m
+		c := e.claims
+		if e.topic.ClaimedName() != name {
+			c = x.claimsTo(name)
+		}
+		c.manager = m
 		if t.Status.TopicName == name && t.Status.TopicID == m.TopicID {
 			delete(x.moved, k) // the status is of this cluster by now
 		}

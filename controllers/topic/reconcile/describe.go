@@ -98,7 +98,7 @@ func observedOf(d kafka.TopicDescription) *topicplan.Observed {
 // optionsOf returns the options that a plan needs: those that are set on the topic, and those in
 // the resource. A desired one whose value Kafka hides counts as not shown.
 func (w *work) optionsOf(entries map[string]kafka.ConfigEntry) map[string]topicplan.Option {
-	options, desired := w.options, w.desired.Config
+	options, desired := w.spare.observed, w.desired.Config
 	for name, e := range entries {
 		if _, ok := desired[name]; ok && !e.Sensitive || !ok && (e.Dynamic || name == topicplan.MinInSync) {
 			options[name] = topicplan.Option{Value: e.Value, Type: typeOf(e.Type), Dynamic: e.Dynamic, ReadOnly: e.ReadOnly}

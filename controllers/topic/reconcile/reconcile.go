@@ -180,13 +180,13 @@ func (r *reconciliation) decideWithoutKafka(ctx context.Context) {
 			continue
 		case topicplan.Reconcile:
 			var problems []topicplan.Problem
-			if w.desired, problems = topicplan.DesiredOf(w.topic, r.alterable()); len(problems) == 0 {
+			if w.desired, problems = topicplan.DesiredIn(w.spare.desired, w.topic, r.alterable()); len(problems) == 0 {
 				continue
 			}
 			w.failed = true
 			s = topicplan.ReadyStatus(w.topic, topicplan.StatusInput{Notices: topicplan.Notices(w.topic, r.now)}, problems, w.desired.Warnings, r.now)
 		}
-		w.status = &s
+		w.status = new(s)
 		w.finish(w.decision.Reason)
 	}
 }

@@ -75,9 +75,8 @@ type work struct {
 	// described reports that Kafka answered; observed is nil if the topic does not exist.
 	described bool
 	observed  *topicplan.Observed
-	// options is an empty map for those of observed.
-	options map[string]topicplan.Option
-	plan    topicplan.Plan
+	spare     spare
+	plan      topicplan.Plan
 	// progress of the session that changes the replication factor; nil if it is not known,
 	// and then sessionError says why.
 	progress     *replicationfactor.Progress
@@ -137,8 +136,8 @@ func (r *Reconciler) newReconciliation(subjects []index.Subject, cluster connect
 	for _, s := range subjects {
 		w := spareWorks.Get().(*work)
 		*w = work{
-			options: w.options,
-			topic:   s.Topic, priority: s.Priority, name: s.Topic.ClaimedName(), decision: topicplan.DecideAction(s.ActionInput),
+			spare: w.spare,
+			topic: s.Topic, priority: s.Priority, name: s.Topic.ClaimedName(), decision: topicplan.DecideAction(s.ActionInput),
 			deleted: s.Gone, unconfirmed: s.Unconfirmed, moved: s.Moved, manager: s.Manager,
 		}
 		w.memory = r.recent.recall(w.name, s.Topic, c.now)
@@ -150,13 +149,22 @@ func (r *Reconciler) newReconciliation(subjects []index.Subject, cluster connect
 
 // spareWorks are used again by later batches. Works are a quarter of what a comparison allocates, and
 // each garbage collection visits all topics.
-var spareWorks = sync.Pool{New: func() any { return &work{options: map[string]topicplan.Option{}} }}
+var spareWorks = sync.Pool{New: func() any {
+	return &work{spare: spare{desired: map[string]string{}, observed: map[string]topicplan.Option{}}}
+}}
+
+// spare has empty maps for the options of a work.
+type spare struct {
+	desired  map[string]string
+	observed map[string]topicplan.Option
+}
 
 // end gives the works of a reconciliation to later ones.
 func (r *reconciliation) end() {
 	for _, w := range r.works {
-		clear(w.options)
-		*w = work{options: w.options}
+		clear(w.spare.desired)
+		clear(w.spare.observed)
+		*w = work{spare: w.spare}
 		spareWorks.Put(w)
 	}
 }

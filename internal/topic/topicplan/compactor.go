@@ -23,6 +23,8 @@ type Compactor struct {
 	labels, annotations shared[map[string]string]
 	config              shared[apiv1.Config]
 	owners              shared[[]metav1.ManagedFieldsEntry]
+	finalizers          shared[[]string]
+	numbers             shared[*int64]
 }
 
 // Compact reduces the size of a resource. Of managedFields, which are nearly half of it,
@@ -34,8 +36,11 @@ func (c *Compactor) Compact(t *apiv1.KafkaTopic) {
 	for _, s := range []*string{&t.Kind, &t.APIVersion, &t.Namespace} {
 		share(s)
 	}
-	for i := range t.Finalizers {
-		share(&t.Finalizers[i])
+	t.Finalizers = c.finalizers.one(slices.Clip(t.Finalizers), fmt.Sprintf("%#v", t.Finalizers))
+	for _, n := range []**int64{&t.Spec.Partitions, &t.Spec.Replicas} {
+		if *n != nil {
+			*n = c.numbers.one(*n, strconv.FormatInt(**n, 10))
+		}
 	}
 	for i := range t.Status.Conditions {
 		c := &t.Status.Conditions[i]
@@ -43,18 +48,31 @@ func (c *Compactor) Compact(t *apiv1.KafkaTopic) {
 			share(s)
 		}
 	}
-	// The resource's name, the one that it asks for and the one that it manages are
-	// mostly the same.
-	if t.Status.TopicName == t.Name {
-		t.Status.TopicName = t.Name
-	}
-	if name := t.Status.TopicName; t.Spec.TopicName != nil && *t.Spec.TopicName == name {
-		t.Spec.TopicName = &name
-	}
+	joinNames(t)
 	t.Labels = c.labels.one(t.Labels, textOf(t.Labels, itself))
 	annotations := withoutLastApplied(t.Annotations)
 	t.Annotations = c.annotations.one(annotations, textOf(annotations, itself))
 	t.Spec.Config = c.config.one(t.Spec.Config, textOf(t.Spec.Config, func(v apiextensionsv1.JSON) string { return string(v.Raw) }))
+}
+
+// joinNames stores the strings that only this resource has in one piece of memory, because every
+// garbage collection visits each piece. The resource's name, the one that it asks for and the one
+// that it manages are mostly the same, and then stored once.
+func joinNames(t *apiv1.KafkaTopic) {
+	names := []*string{&t.Name, (*string)(&t.UID), &t.ResourceVersion, &t.Status.TopicID, &t.Status.TopicName}
+	if t.Spec.TopicName != nil {
+		names = append(names, t.Spec.TopicName)
+	}
+	var joined string
+	for _, name := range names {
+		if !strings.Contains(joined, *name) {
+			joined += *name
+		}
+	}
+	for _, name := range names {
+		at := strings.Index(joined, *name)
+		*name = joined[at : at+len(*name)]
+	}
 }
 
 func itself(s string) string { return s }

@@ -84,6 +84,9 @@ func TestCompactResourcesShareWhatIsEqual(t *testing.T) {
 	if !same(a.Labels, b.Labels) || !same(a.Spec.Config, b.Spec.Config) || !same(a.ManagedFields, b.ManagedFields) || !same(a.Annotations, b.Annotations) {
 		t.Error("equal values are held twice")
 	}
+	if !same(a.Finalizers, b.Finalizers) || !same(a.Spec.Partitions, b.Spec.Partitions) {
+		t.Error("equal finalizers or numbers are held twice")
+	}
 	if other.Labels["strimzi.io/cluster"] != "west" || string(other.Spec.Config["retention.ms"].Raw) != "2000" {
 		t.Errorf("another's maps were taken for its own: %v %v", other.Labels, other.Spec.Config)
 	}
@@ -137,5 +140,21 @@ func TestEqualTextsAreOfEqualMaps(t *testing.T) {
 			t.Errorf("%v and %v have one text", m, other)
 		}
 		texts[text] = m
+	}
+}
+
+func TestNamesThatOverlapOrAreEmptyStayWhatTheyAre(t *testing.T) {
+	for _, names := range [][5]string{
+		{"orders-1", "1", "orders", "s-11", "Orders_1"},
+		{"a", "", "aa", "", "aaa"},
+		{"ab", "cd", "bc", "abcd", "d"},
+	} {
+		kt := &apiv1.KafkaTopic{}
+		kt.Name, kt.ResourceVersion, kt.Status.TopicName, kt.Status.TopicID, kt.Spec.TopicName = names[0], names[1], names[2], names[3], new(names[4])
+		want := kt.DeepCopy()
+		new(Compactor).Compact(kt)
+		if diff := cmp.Diff(want, kt); diff != "" {
+			t.Errorf("%q (-want +got):\n%s", names, diff)
+		}
 	}
 }

@@ -59,10 +59,15 @@ func (d Desired) AtCreation() map[string]string {
 // acted on: admission refuses it, but it may be older than the rules. Options that are not
 // changed cause no problem.
 func DesiredOf(t *apiv1.KafkaTopic, alterable Alterable) (Desired, []Problem) {
+	return DesiredIn(map[string]string{}, t, alterable)
+}
+
+// DesiredIn is DesiredOf for callers that have an empty map for Config.
+func DesiredIn(config map[string]string, t *apiv1.KafkaTopic, alterable Alterable) (Desired, []Problem) {
 	spec := t.Spec
 	w := Desired{
 		Partitions: BrokerDefault, Replicas: BrokerDefault, Internal: internal(t.ClaimedName()),
-		Config: make(map[string]string, len(spec.Config)), scope: scopeOf(t, alterable),
+		Config: config, scope: scopeOf(t, alterable),
 		conditions: t.Status.Conditions, applied: ReadyNow(t) && !restoredStatus(t) && !warnsOf(t, apiv1.ReasonInvalidConfig),
 	}
 	var problems []Problem

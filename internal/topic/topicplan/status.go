@@ -145,9 +145,10 @@ func sameChange(a, b *apiv1.ReplicasChange) bool {
 }
 
 // base keeps what is not decided here: another part of the operator may own it.
+// base is the status of the present generation, without conditions.
 func base(t *apiv1.KafkaTopic) apiv1.KafkaTopicStatus {
-	next := *t.Status.DeepCopy()
-	next.ObservedGeneration = t.Generation
+	next := t.Status
+	next.ObservedGeneration, next.Conditions, next.ReplicasChange = t.Generation, nil, t.Status.ReplicasChange.DeepCopy()
 	return next
 }
 
