@@ -61,7 +61,7 @@ func (d *runningDemo) fill(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	d.say("Replicas by broker: %s", counts(held))
+	d.say("Replicas by broker: %s", counts(held, going))
 	return nil
 }
 
@@ -127,7 +127,7 @@ func (d *runningDemo) scaleUp(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	d.say("Replicas by broker: %s", counts(held))
+	d.say("Replicas by broker: %s", counts(held, going[:1]))
 	// Disks that other things fill as well, as here, need less to be even.
 	return d.check(held[3] > held[0]/3, "broker 3 has taken replicas over from the others")
 }
@@ -153,13 +153,14 @@ func (d *runningDemo) landed(ctx context.Context, topic string, brokers []int32,
 	if err != nil {
 		return err
 	}
-	d.say("Replicas of topic %s by broker: %s", topic, counts(held))
+	d.say("Replicas of topic %s by broker: %s", topic, counts(held, going))
 	return d.check(slices.Equal(slices.Sorted(maps.Keys(held)), brokers), "%s", what)
 }
 
-func counts(held map[int32]int) string {
+// counts lists the replicas of the brokers that stay, and of the others that exist now.
+func counts(held map[int32]int, others []int32) string {
 	var texts []string
-	for _, id := range slices.Concat(staying, going) {
+	for _, id := range slices.Concat(staying, others) {
 		texts = append(texts, fmt.Sprintf("%d: %d", id, held[id]))
 	}
 	return strings.Join(texts, ", ")
