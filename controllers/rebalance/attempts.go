@@ -23,6 +23,8 @@ type attempts struct {
 	// verb is the last one that was decided. watch bounds how long it waits for a verdict.
 	verb  kafkarebalance.Verb
 	watch goal.Watch
+	// answers bounds how long a proposal waits for brokers that do not answer.
+	answers goal.Watch
 	// runs have ended for the request without meeting its goal, and unmet are the steps of the last one.
 	runs  int
 	unmet []proposal.Step

@@ -38,7 +38,7 @@ const matchLimit = 10 * time.Second
 type builtin struct{ *reconciliation }
 
 func (b builtin) offer(ctx context.Context, cordons map[int32]bool) (kafkarebalance.Offer, error) {
-	p, err := b.runner.propose(ctx, b.target(), holder(b.Rebalance), cordons, func(snapshot *proposal.Snapshot) (placement.Operation, error) {
+	p, err := b.runner.propose(ctx, b.target(), holder(b.Rebalance), cordons, &b.attempts.answers, func(snapshot *proposal.Snapshot) (placement.Operation, error) {
 		ctx, cancel := context.WithTimeout(ctx, matchLimit)
 		defer cancel()
 		op, err := kafkarebalance.Operation(ctx, b.Rebalance, snapshot)

@@ -27,7 +27,7 @@ func (r *reconciliation) propose(ctx context.Context) (time.Duration, error) {
 	switch {
 	case errors.Is(err, errInvalid):
 		return 0, r.refuse(ctx, session, err)
-	case errors.Is(err, errSettling):
+	case errors.Is(err, errSettling), errors.Is(err, errUnanswered):
 		return busyRetry, r.report(ctx, kafkarebalance.Report{State: apiv1.RebalancePendingProposal, Message: err.Error()})
 	case err != nil:
 		return r.wait(ctx, err)

@@ -15,6 +15,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/rebalance/goal"
 	"github.com/sluice-kafka/sluice/internal/rebalance/placement"
 	"github.com/sluice-kafka/sluice/internal/rebalance/proposal"
+	"github.com/sluice-kafka/sluice/internal/words"
 )
 
 var (
@@ -23,9 +24,14 @@ var (
 	// errOtherCluster means that a proposal was made for another cluster than the Kafka's current
 	// one.
 	errOtherCluster = errors.New("the proposal was made for a cluster that this Kafka had before")
+	// errUnanswered means that running brokers have not reported their disks.
+	errUnanswered = errors.New("waiting for the sizes of the replicas on")
 	// errNotRunning means that there is no broker to ask.
 	errNotRunning = errors.New("no broker of the cluster runs")
 )
+
+// maxUnanswered bounds the brokers that errUnanswered names.
+const maxUnanswered = 5
 
 func invalid(err error) error { return fmt.Errorf("%w: %w", errInvalid, err) }
 
@@ -128,8 +134,9 @@ func (r *runner) observe(ctx context.Context, kafka Kafka, t target, cordons map
 	return snapshot, err
 }
 
-// propose observes a cluster and plans the requested operation.
-func (r *runner) propose(ctx context.Context, t target, holder string, cordons map[int32]bool,
+// propose observes a cluster and plans the requested operation. An error may be errUnanswered, for as long as
+// patience allows: a plan would take a broker that is only slow for one that is down.
+func (r *runner) propose(ctx context.Context, t target, holder string, cordons map[int32]bool, patience *goal.Watch,
 	request func(*proposal.Snapshot) (placement.Operation, error),
 ) (*proposal.Proposal, error) {
 	kafka, release, err := r.open(ctx, t, holder)
@@ -140,6 +147,10 @@ func (r *runner) propose(ctx context.Context, t target, holder string, cordons m
 	snapshot, err := r.observe(ctx, kafka, t, cordons)
 	if err != nil {
 		return nil, err
+	}
+	silent := snapshot.Unanswered()
+	if !patience.Final(goal.Verdict{Settling: len(silent) > 0}, r.clock.Now()) {
+		return nil, fmt.Errorf("%w %s", errUnanswered, words.Brokers(silent, maxUnanswered))
 	}
 	op, err := request(snapshot)
 	if err != nil {

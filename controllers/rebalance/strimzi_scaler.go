@@ -52,6 +52,8 @@ type scalingAttempts struct {
 	failure  string
 	retryAt  time.Time
 	access   access
+	// answers bounds how long a proposal waits for brokers that do not answer.
+	answers goal.Watch
 	// runs have ended for the request without meeting its goal, and unmet are the steps of the last one.
 	runs  int
 	unmet []proposal.Step

@@ -62,6 +62,27 @@ func TestMissingAccessIsOneWarningWithTheFix(t *testing.T) {
 	}
 }
 
+func TestSlowBrokersAreAwaitedForAMinuteBeforeAPlanFails(t *testing.T) {
+	for slow, want := range map[time.Duration]string{30 * time.Second: "RebalanceStarted", 3 * time.Minute: "RebalanceFailed"} {
+		e := newEvenEnv(t)
+		e.resize(3)
+		e.kafka.Fail(func(c simulated.Call) (f simulated.Fault) {
+			if c.Name == "Replicas" {
+				f.Err = kafka.ErrUnreachable
+			}
+			return f
+		})
+		e.must(e.reconcile())
+		e.wantSaid("Waiting: Emptying broker 3: waiting for the sizes of the replicas on brokers 0, 1, 2, 3")
+		e.reconcileBlindly(slow)
+		e.failCalls(nil, "")
+		e.until("it is empty")
+		if got := e.reasons(); !strings.HasPrefix(got, want) {
+			t.Errorf("after %s without answers: events %s", slow, got)
+		}
+	}
+}
+
 func TestShortOutageIsNoWarning(t *testing.T) {
 	e := newStrimziEnv(t)
 	e.failCalls(kafka.ErrUnreachable, "")

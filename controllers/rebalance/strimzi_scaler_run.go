@@ -22,7 +22,7 @@ import (
 func (s *scaling) propose(ctx context.Context, op autorebalance.Operation) (time.Duration, error) {
 	p, err := s.plan(ctx, placement.Operation{Mode: placement.Mode(op.Mode), Brokers: op.Brokers})
 	switch {
-	case errors.Is(err, errBusy):
+	case errors.Is(err, errBusy), errors.Is(err, errUnanswered):
 		return busyRetry, s.rest(ctx, kafkarebalance.ScalingWaiting, op.String()+": "+err.Error())
 	case err != nil:
 		return s.fail(ctx, op, s.explain(err))
@@ -47,7 +47,7 @@ func (s *scaling) propose(ctx context.Context, op autorebalance.Operation) (time
 
 // plan uses the disk limit of the Kafka, unless the operation has its own.
 func (s *scaling) plan(ctx context.Context, op placement.Operation) (*proposal.Proposal, error) {
-	return s.runner.propose(ctx, s.target(), s.holder(), s.cordons(), func(*proposal.Snapshot) (_ placement.Operation, err error) {
+	return s.runner.propose(ctx, s.target(), s.holder(), s.cordons(), &s.attempts.answers, func(*proposal.Snapshot) (_ placement.Operation, err error) {
 		if op.DiskLimit == 0 {
 			op.DiskLimit, err = kafkarebalance.DiskLimit(s.kafka)
 		}

@@ -1,7 +1,6 @@
 package proposal
 
 import (
-	"cmp"
 	"slices"
 
 	"github.com/sluice-kafka/sluice/internal/rebalance/placement"
@@ -95,7 +94,10 @@ func planBrokers(s *Snapshot, disks *disks, op placement.Operation) []placement.
 	for i := range s.Brokers {
 		b := &s.Brokers[i]
 		out[i] = placement.Broker{
-			ID: b.ID, Rack: b.Rack, Cordoned: b.Cordoned, Excluded: b.Excluded, Fenced: b.Fenced, Why: cmp.Or(b.Why, b.Unread), Remedy: b.Remedy,
+			ID: b.ID, Rack: b.Rack, Cordoned: b.Cordoned, Excluded: b.Excluded, Fenced: b.Fenced, Why: b.Why, Remedy: b.Remedy,
+		}
+		if b.Why == "" && b.Unread != "" {
+			out[i].Why = "of unknown disk size (" + b.Unread + ")"
 		}
 		// One that could not be asked gets nothing, as its capacity is not known.
 		total, used, known := b.Capacity()

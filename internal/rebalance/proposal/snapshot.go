@@ -81,6 +81,16 @@ type PartitionSnapshot struct {
 	LogDirs []int32 `json:"logDirs,omitempty"`
 }
 
+// Unanswered are the running brokers that could not be asked about their disks.
+func (s *Snapshot) Unanswered() (ids []int32) {
+	for i := range s.Brokers {
+		if b := &s.Brokers[i]; !b.Fenced && b.Unread != "" {
+			ids = append(ids, b.ID)
+		}
+	}
+	return ids
+}
+
 // Reassigning reports whether a reassignment is in flight.
 func (p *PartitionSnapshot) Reassigning() bool { return len(p.Adding)+len(p.Removing) > 0 }
 
