@@ -25,7 +25,10 @@ type expired struct {
 	after time.Duration
 }
 
-func (e expired) Error() string { return fmt.Sprintf("%v: no answer within %s", e.is, e.after) }
+func (e expired) Error() string {
+	return fmt.Sprintf("%v: no answer within %s", e.is, e.after.Round(time.Millisecond))
+}
+
 func (e expired) Unwrap() error { return e.is }
 
 // classify wraps the error of a request with one of this package's; earlier is the error
