@@ -76,6 +76,7 @@ linters:
             - "!**/internal/kafka/transport/**"
             - "!**/internal/cruisecontrol/*.go"
             - "!**/internal/kube/crds/install.go"
+            - "!**/internal/kube/crds/strimzi_check.go"
             - "!**/internal/cli/validate/livecluster/**"
             - "!**/internal/operator/options/**"
             - "!**/internal/operator/metrics/**"

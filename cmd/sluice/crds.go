@@ -7,10 +7,14 @@ import (
 	"github.com/spf13/cobra"
 	apiextensionsv1 "k8s.io/apiextensions-apiserver/pkg/apis/apiextensions/v1"
 	"k8s.io/apimachinery/pkg/runtime"
+	"k8s.io/client-go/discovery"
 	"k8s.io/client-go/rest"
+	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/sluice-kafka/sluice/internal/kube/crds"
+	"github.com/sluice-kafka/sluice/internal/kube/events"
+	"github.com/sluice-kafka/sluice/internal/operator/options"
 )
 
 func newCRDsCommand() *cobra.Command {
@@ -39,4 +43,17 @@ func ensureCRDs(ctx context.Context, config *rest.Config, install bool) error {
 		return crds.Check(c.RESTMapper())
 	}
 	return crds.Install(ctx, c)
+}
+
+// addStrimziCheck has the operator warn if Strimzi runs with Sluice's CRDs.
+func addStrimziCheck(mgr ctrl.Manager, opts options.Operator) error {
+	documents, err := discovery.NewDiscoveryClientForConfigAndClient(mgr.GetConfig(), mgr.GetHTTPClient())
+	if err != nil {
+		return fmt.Errorf("creating a client for the API server's schemas: %w", err)
+	}
+	check := &crds.StrimziCheck{Mapper: mgr.GetRESTMapper(), Documents: documents.OpenAPIV3WithContext(context.Background())}
+	if !opts.Namespaced() && len(opts.Controllers) > 0 { // the permission comes with the controllers
+		check.Recorder = events.For(mgr, "sluice")
+	}
+	return mgr.Add(check)
 }

@@ -2,6 +2,7 @@ package main
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"os"
@@ -84,7 +85,7 @@ func runOperator(ctx context.Context, opts options.Operator, log logr.Logger) er
 			return err
 		}
 	}
-	if err := controllers.Add(mgr, opts); err != nil {
+	if err := errors.Join(controllers.Add(mgr, opts), addStrimziCheck(mgr, opts)); err != nil {
 		return err
 	}
 	if err := health.register(mgr); err != nil {

@@ -68,7 +68,7 @@ func Check(mapper meta.RESTMapper) error {
 	}
 	problems := map[string]error{}
 	for _, crd := range all {
-		if !served(mapper, crd) {
+		if !isServed(mapper, crd) {
 			problems[crd.Name] = errNotAllowed
 		}
 	}
@@ -95,7 +95,7 @@ func settle(ctx context.Context, c client.Client, desired *apiextensionsv1.Custo
 	err := c.Get(ctx, client.ObjectKeyFromObject(desired), observed)
 	switch {
 	case apierrors.IsForbidden(err):
-		if served(c.RESTMapper(), desired) {
+		if isServed(c.RESTMapper(), desired) {
 			return nil
 		}
 		return errNotAllowed
@@ -110,30 +110,43 @@ func settle(ctx context.Context, c client.Client, desired *apiextensionsv1.Custo
 	}
 	log := ctrl.LoggerFrom(ctx).WithValues("crd", desired.Name, "reason", reason)
 	if act == create || act == replace {
-		if err := write(ctx, c, desired, observed); err != nil {
+		if observed, err = write(ctx, c, desired, observed); err != nil {
 			return fmt.Errorf("failed to %s: %w", act, err)
 		}
 		log.Info("Wrote a CRD", "action", act)
 	}
-	if !served(c.RESTMapper(), desired) {
+	if !isServed(c.RESTMapper(), desired) {
 		return errors.New(whyNotServed(observed))
 	}
 	if act == leave {
 		log.Info("Left a CRD as it is")
+		return nil
+	}
+	return disown(ctx, c, observed)
+}
+
+// disown is a write of its own, because a write always makes its author the owner of what it changes.
+func disown(ctx context.Context, c client.Client, observed *apiextensionsv1.CustomResourceDefinition) error {
+	crd, err := disowned(observed)
+	if err != nil || crd == nil {
+		return err
+	}
+	if err := c.Update(ctx, crd, client.FieldOwner(fieldManager)); err != nil {
+		return fmt.Errorf("failed to update its managedFields: %w", err)
 	}
 	return nil
 }
 
-// write fails if the CRD has changed since it was observed.
-func write(ctx context.Context, c client.Client, desired, observed *apiextensionsv1.CustomResourceDefinition) error {
+// write returns the CRD as it is stored. It fails if the CRD has changed since it was observed.
+func write(ctx context.Context, c client.Client, desired, observed *apiextensionsv1.CustomResourceDefinition) (*apiextensionsv1.CustomResourceDefinition, error) {
 	crd, err := written(desired, observed, revision)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	if observed == nil {
-		return c.Create(ctx, crd, client.FieldOwner(fieldManager))
+		return crd, c.Create(ctx, crd, client.FieldOwner(fieldManager))
 	}
-	return c.Update(ctx, crd, client.FieldOwner(fieldManager))
+	return crd, c.Update(ctx, crd, client.FieldOwner(fieldManager))
 }
 
 // written is the CRD to write in place of the observed one. Labels and annotations stay:
@@ -157,7 +170,7 @@ func written(desired, observed *apiextensionsv1.CustomResourceDefinition, revisi
 	return crd, nil
 }
 
-func served(mapper meta.RESTMapper, crd *apiextensionsv1.CustomResourceDefinition) bool {
+func isServed(mapper meta.RESTMapper, crd *apiextensionsv1.CustomResourceDefinition) bool {
 	_, err := mapper.RESTMapping(schema.GroupKind{Group: crd.Spec.Group, Kind: crd.Spec.Names.Kind}, apiv1.GroupVersion.Version)
 	return err == nil
 }

@@ -1,0 +1,106 @@
+package crds
+
+import (
+	"context"
+	"fmt"
+	"strings"
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+	apiextensionsv1 "k8s.io/apiextensions-apiserver/pkg/apis/apiextensions/v1"
+	"k8s.io/apimachinery/pkg/api/meta"
+	"k8s.io/apimachinery/pkg/util/wait"
+	"k8s.io/client-go/openapi"
+	ctrl "sigs.k8s.io/controller-runtime"
+
+	"github.com/sluice-kafka/sluice/internal/kube/events"
+	"github.com/sluice-kafka/sluice/internal/kube/podsets"
+	"github.com/sluice-kafka/sluice/internal/kube/served"
+)
+
+// checkInterval is how often StrimziCheck looks, and how long it may take.
+const checkInterval = 30 * time.Second
+
+const reasonStrimziLacksItsCRDs = "StrimziLacksItsCRDs"
+
+// StrimziCheck warns while Strimzi is installed and some CRDs are still Sluice's. It reads only what every
+// client may read, so it also finds CRDs that an administrator applied. It runs in the leader.
+type StrimziCheck struct {
+	Mapper    meta.RESTMapper
+	Documents openapi.ClientWithContext
+	// Recorder is nil if the operator may not record Events about cluster-wide objects.
+	Recorder events.Recorder
+
+	// location is that of the last document that was read.
+	location string
+	// reported has the names of the CRDs that the last warning was about.
+	reported string
+}
+
+// Start implements manager.Runnable.
+func (c *StrimziCheck) Start(ctx context.Context) error {
+	wait.UntilWithContext(ctx, func(ctx context.Context) {
+		limited, cancel := context.WithTimeout(ctx, checkInterval)
+		defer cancel()
+		if err := c.check(limited); err != nil && ctx.Err() == nil {
+			ctrl.LoggerFrom(ctx).Info("Could not check whether Strimzi has its own CRDs: trying again", "reason", err.Error())
+		}
+	}, checkInterval)
+	return nil
+}
+
+func (c *StrimziCheck) check(ctx context.Context) error {
+	if installed, err := podsets.Served(c.Mapper); err != nil || !installed {
+		return err
+	}
+	document, err := served.Read(ctx, c.Documents, c.location)
+	if err != nil || document == nil {
+		return err
+	}
+	names, err := sluicesIn(document)
+	if err != nil {
+		return err
+	}
+	c.location = document.Location
+	c.report(ctx, names)
+	return nil
+}
+
+// sluicesIn names the CRDs that are served with Sluice's schemas. These keep unknown fields at their
+// top, which none of Strimzi's does.
+func sluicesIn(document *served.Document) ([]string, error) {
+	all, err := All()
+	if err != nil {
+		return nil, fmt.Errorf("reading the CRDs: %w", err)
+	}
+	var names []string
+	for _, crd := range all {
+		var schema struct {
+			KeepsUnknown bool `json:"x-kubernetes-preserve-unknown-fields"`
+		}
+		// It fails for a kind that is not installed.
+		if document.Decode(crd.Spec.Names.Kind, &schema) == nil && schema.KeepsUnknown {
+			names = append(names, crd.Name)
+		}
+	}
+	return names, nil
+}
+
+func (c *StrimziCheck) report(ctx context.Context, names []string) {
+	list := strings.Join(names, ", ")
+	if list == c.reported {
+		return
+	}
+	c.reported = list
+	if len(names) == 0 {
+		ctrl.LoggerFrom(ctx).Info("Strimzi has its own CRDs now")
+		return
+	}
+	message := "Strimzi is installed, but these CRDs are Sluice's: " + list + ". They accept values that Strimzi cannot read, " +
+		"and lack the version v1beta2, which Strimzi before 1.0 needs. Apply Strimzi's CRDs with kubectl apply --server-side --force-conflicts"
+	ctrl.LoggerFrom(ctx).Error(nil, message)
+	if c.Recorder != nil {
+		regarding := &corev1.ObjectReference{APIVersion: apiextensionsv1.SchemeGroupVersion.String(), Kind: "CustomResourceDefinition", Name: names[0]}
+		c.Recorder.Eventf(regarding, nil, corev1.EventTypeWarning, reasonStrimziLacksItsCRDs, "Compare", "%s", message)
+	}
+}
