@@ -40,6 +40,7 @@ import (
 	"github.com/sluice-kafka/sluice/controllers/cluster/objects"
 	"github.com/sluice-kafka/sluice/internal/cluster/brokerpod"
 	"github.com/sluice-kafka/sluice/internal/kube/events"
+	"github.com/sluice-kafka/sluice/internal/kube/podsets"
 )
 
 var theKey = key{Namespace: "kafka", Name: "c"}
@@ -405,8 +406,8 @@ func (e *env) kubelet() {
 	var voters []int32
 	for i := range pods.Items {
 		pod := &pods.Items[i]
-		if pod.Labels[apiv1.LabelCluster] != theKey.Name {
-			continue // another cluster's, or nobody's
+		if pod.Labels[apiv1.LabelCluster] != theKey.Name || pod.Labels[apiv1.LabelManagedBy] == podsets.Strimzi {
+			continue // another cluster's, another operator's, or nobody's
 		}
 		n, err := strconv.ParseInt(pod.Name[strings.LastIndex(pod.Name, "-")+1:], 10, 32)
 		if err != nil {

@@ -18,6 +18,8 @@ const (
 	reasonClusterRestored       reason = "ClusterRestored"
 	reasonClusterNotStarted     reason = "ClusterNotStarted"
 	reasonStrimziPodSetExists   reason = plan.ReasonStrimziPodSetExists
+	reasonStrimziPodsRemain     reason = plan.ReasonStrimziPodsRemain
+	reasonEntityOperatorRuns    reason = plan.ReasonStrimziEntityOperatorRuns
 	reasonNoOperator            reason = "NoOperator"
 	reasonInvalidResource       reason = "InvalidResource"
 	reasonCordoned              reason = "Cordoned"
@@ -62,7 +64,7 @@ func (r reason) action() string {
 func (r reason) isWarning() bool {
 	switch r {
 	case reasonEmptyDiskFormatted, reasonClusterNotStarted, reasonStrimziPodSetExists, reasonNoOperator, reasonInvalidResource, reasonCordonRefused, reasonOptionRefused,
-		reasonVersionRefused, reasonRebalanceFailed, reasonNobodyMovesReplicas:
+		reasonVersionRefused, reasonRebalanceFailed, reasonNobodyMovesReplicas, reasonStrimziPodsRemain, reasonEntityOperatorRuns:
 		return true
 	}
 	return false

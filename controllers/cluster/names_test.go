@@ -190,6 +190,14 @@ func TestDisksAreTakenOverFromStrimzi(t *testing.T) {
 		"owned by the Kafka": {change: func(k *apiv1.Kafka, c *corev1.PersistentVolumeClaim) {
 			c.OwnerReferences = []metav1.OwnerReference{{APIVersion: apiv1.GroupVersion.String(), Kind: apiv1.KindKafka, Name: k.Name, UID: k.UID}}
 		}},
+		"owned by its pool": {change: func(_ *apiv1.Kafka, c *corev1.PersistentVolumeClaim) { asStrimzi(c, "nodes") }},
+		"owned by another pool": {taken: true, change: func(_ *apiv1.Kafka, c *corev1.PersistentVolumeClaim) {
+			asStrimzi(c, "nodes")
+			c.OwnerReferences[0].Name = "other"
+		}},
+		"older than the Kafka, with the cluster's ID": {change: func(k *apiv1.Kafka, c *corev1.PersistentVolumeClaim) {
+			k.CreationTimestamp, c.Annotations = metav1.Unix(2000, 0), map[string]string{apiv1.AnnotationClusterID: k.Status.ClusterID}
+		}},
 		"of an earlier Kafka": {taken: true, change: func(k *apiv1.Kafka, c *corev1.PersistentVolumeClaim) {
 			c.CreationTimestamp = metav1.Unix(1000, 0)
 			k.CreationTimestamp = metav1.Unix(2000, 0)

@@ -101,32 +101,6 @@ func TestNobodyElsesKafkaIsTouched(t *testing.T) {
 	}
 }
 
-func TestClusterThatStrimziRunsIsLeftAlone(t *testing.T) {
-	t.Parallel()
-	e := running(t, 3)
-	set := e.createPodSet()
-	e.servePodSets()
-	e.scale("brokers", 1)
-	e.turns(3)
-	if got := e.takeWrites(); !slices.Equal(got, []string{"patch Kafka c/status"}) {
-		t.Errorf("wrote %v", got)
-	}
-	if len(e.kafka.Calls()) > 0 {
-		t.Errorf("called %v", e.kafka.Calls())
-	}
-	if message, ok := e.condition(apiv1.ConditionWarning, plan.ReasonStrimziPodSetExists); !ok || !strings.Contains(message, "c-brokers") {
-		t.Errorf("condition %q", message)
-	}
-	if n := count(e.eventReasons(), "StrimziPodSetExists"); n != 1 {
-		t.Errorf("reported %d times", n)
-	}
-	e.must(e.store.Delete(e.byKubelet(), set))
-	e.turns(2)
-	if _, ok := e.condition(apiv1.ConditionWarning, plan.ReasonStrimziPodSetExists); ok || !e.isReady() {
-		t.Errorf("stood back forever:\n%s", e.describe())
-	}
-}
-
 func TestPausedKafkaIsLeftAsItIs(t *testing.T) {
 	t.Parallel()
 	e := running(t, 3)

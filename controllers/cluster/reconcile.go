@@ -63,7 +63,7 @@ func (r *reconciler) reconcile(ctx context.Context, k key, kafka *apiv1.Kafka) (
 	if err != nil {
 		return ctrl.Result{}, err
 	}
-	if len(s.PodSets) > 0 {
+	if s.IsStrimzis() {
 		return r.leaveToStrimzi(ctx, s)
 	}
 	if apiv1.Paused(kafka) {
@@ -101,9 +101,12 @@ func (r *reconciler) reconcileCluster(ctx context.Context, k key, s *plan.State)
 		if err := c.planFromLive(ctx); err != nil {
 			return ctrl.Result{}, err
 		}
-		if len(c.state.PodSets) > 0 {
+		if c.state.IsStrimzis() {
 			return r.leaveToStrimzi(ctx, c.state)
 		}
+	}
+	if c.state.IsContested() {
+		return c.keepNodes(ctx)
 	}
 	c.plan.UpdateEvidence(&c.history.evidence)
 	err = c.runSteps(ctx)
@@ -128,7 +131,7 @@ func (r *reconciliation) planFromLive(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if r.state = s; len(r.state.PodSets) > 0 {
+	if r.state = s; s.IsStrimzis() {
 		return nil
 	}
 	r.plan = plan.Decide(r.state, r.observed, r.history.evidence, r.opts.decisions())
@@ -172,6 +175,9 @@ func (r *reconciler) reconcilePaused(ctx context.Context, k key, s *plan.State) 
 	if changes.Any() {
 		if c.state, err = c.readLive(ctx); err != nil {
 			return ctrl.Result{}, err
+		}
+		if c.state.IsStrimzis() {
+			return r.leaveToStrimzi(ctx, c.state)
 		}
 		c.plan = plan.PausedPlan(c.state)
 		if c.changes, err = c.plan.Changes(c.state); err != nil {

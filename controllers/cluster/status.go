@@ -65,6 +65,8 @@ func (r *reconciliation) report() {
 	} else {
 		r.eventOnce(reasonNobodyMovesReplicas, "")
 	}
+	r.eventOnce(reasonStrimziPodSetExists, "")
+	r.eventOnce(reasonEntityOperatorRuns, r.state.RemainingEntityOperator())
 	r.eventOnce(reasonVersionRefused, r.plan.VersionRefusal())
 	_, answered := r.observed.Registration.Get()
 	r.opts.Metrics.Reachable(r.key.Namespace, r.key.Name, answered)

@@ -2,8 +2,7 @@ package cluster
 
 import (
 	"context"
-	"fmt"
-	"strings"
+	"errors"
 	"time"
 
 	"k8s.io/apimachinery/pkg/util/duration"
@@ -15,15 +14,30 @@ import (
 	"github.com/sluice-kafka/sluice/internal/kube/podsets"
 )
 
-// leaveToStrimzi reports that Strimzi runs a cluster, and does nothing else.
+// leaveToStrimzi reports that Strimzi runs a cluster, and changes none of its objects. Strimzi's are not watched, and the
+// cluster is down from when the last of its pods is gone, so it is checked often.
 func (r *reconciler) leaveToStrimzi(ctx context.Context, s *plan.State) (ctrl.Result, error) {
-	k := client.ObjectKeyFromObject(s.Kafka)
-	message := fmt.Sprintf("Strimzi runs this cluster from the StrimziPodSets %s: remove the annotation %s from this Kafka, or stop Strimzi from managing it and delete them",
-		strings.Join(s.PodSets, ", "), apiv1.AnnotationSluiceManaged)
-	c := r.begin(k, s)
-	c.eventOnce(reasonStrimziPodSetExists, message)
-	err := c.writeCondition(ctx, plan.Condition(apiv1.ConditionWarning, plan.ReasonStrimziPodSetExists, message))
-	return ctrl.Result{RequeueAfter: r.opts.ResyncInterval}, err
+	c := r.begin(client.ObjectKeyFromObject(s.Kafka), s)
+	err := errors.Join(c.objects.ChangeAll(ctx, s.ObsoleteParts()), c.reportOnly(ctx, s.Takeover()))
+	return ctrl.Result{RequeueAfter: watchInterval}, err
+}
+
+// keepNodes runs only those steps for a contested cluster without which a missing pod could not start. Strimzi
+// deletes the ConfigMaps with the cluster's labels that it does not know, such as that with the trusted CAs
+// (perBrokerKafkaConfiguration in its KafkaReconciler).
+func (r *reconciliation) keepNodes(ctx context.Context) (ctrl.Result, error) {
+	failed := errors.Join(r.requestCertificates(ctx), r.createNodes(ctx), r.permitFormatting(ctx))
+	shown := failed
+	if taken := r.objects.TakenNames(); taken != "" {
+		shown = errors.Join(failed, errors.New(taken))
+	}
+	return ctrl.Result{RequeueAfter: watchInterval}, errors.Join(failed, r.reportOnly(ctx, r.plan.Contest(r.state, shown)))
+}
+
+// reportOnly makes a warning the only condition, and records it as an Event.
+func (r *reconciliation) reportOnly(ctx context.Context, w plan.Warning) error {
+	r.eventOnce(reason(w.Reason), w.Message)
+	return r.writeCondition(ctx, plan.Condition(apiv1.ConditionWarning, w.Reason, w.Message))
 }
 
 // strimziDelay is how long a new cluster waits in case Strimzi creates it.

@@ -10,14 +10,13 @@ import (
 
 	certmanagerv1 "github.com/cert-manager/cert-manager/pkg/apis/certmanager/v1"
 	corev1 "k8s.io/api/core/v1"
-	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/client/apiutil"
 
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
-	"github.com/sluice-kafka/sluice/internal/cluster/brokerpod"
+	"github.com/sluice-kafka/sluice/controllers/cluster/plan"
 )
 
 // errNameTaken reports that an object that the cluster needs exists and belongs to somebody else.
@@ -45,9 +44,11 @@ func ownerConflict(o client.Object, cluster string) string {
 	return ""
 }
 
-func isKafka(r metav1.OwnerReference) bool {
+func isKafka(r metav1.OwnerReference) bool { return isKind(r, apiv1.KindKafka) }
+
+func isKind(r metav1.OwnerReference, kind string) bool {
 	group, err := schema.ParseGroupVersion(r.APIVersion)
-	return err == nil && group.Group == apiv1.Group && r.Kind == apiv1.KindKafka
+	return err == nil && group.Group == apiv1.Group && r.Kind == kind
 }
 
 func bySluice(o client.Object) bool {
@@ -66,7 +67,8 @@ func bySluice(o client.Object) bool {
 // createIfFree creates a missing object of the cluster. If an object of its name belongs to somebody
 // else, which an apply would take over, it returns errNameTaken, and a condition names the owner. The
 // name is reserved meanwhile, because another cluster may create the same object.
-func (w *Writer) createIfFree(ctx context.Context, desired client.Object, create func() error) error {
+func (w *Writer) createIfFree(ctx context.Context, change plan.Change, create func() error) error {
+	desired := change.Object
 	gvk, err := apiutil.GVKForObject(desired, w.client.Scheme())
 	if err != nil {
 		return err
@@ -77,19 +79,20 @@ func (w *Writer) createIfFree(ctx context.Context, desired client.Object, create
 		return errNameTaken
 	}
 	defer w.creating.Delete(name)
-	if err := w.checkName(ctx, desired.GetNamespace(), desired.GetName(), gvk); err != nil {
+	if err := w.checkName(ctx, desired.GetNamespace(), desired.GetName(), gvk, change); err != nil {
 		return err
 	}
 	if c, ok := desired.(*certmanagerv1.Certificate); ok {
 		// cert-manager overwrites any Secret of that name.
-		if err := w.checkName(ctx, c.Namespace, c.Spec.SecretName, corev1.SchemeGroupVersion.WithKind("Secret")); err != nil {
+		if err := w.checkName(ctx, c.Namespace, c.Spec.SecretName, corev1.SchemeGroupVersion.WithKind("Secret"), change); err != nil {
 			return err
 		}
 	}
 	return create()
 }
 
-func (w *Writer) checkName(ctx context.Context, namespace, name string, gvk schema.GroupVersionKind) error {
+// checkName returns errNameTaken unless the cluster may use a name. It frees that of a ConfigMap which Strimzi wrote for it.
+func (w *Writer) checkName(ctx context.Context, namespace, name string, gvk schema.GroupVersionKind, c plan.Change) error {
 	// A list by name needs no other permission than the caches.
 	list := &metav1.PartialObjectMetadataList{}
 	list.SetGroupVersionKind(gvk.GroupVersion().WithKind(gvk.Kind + "List"))
@@ -98,13 +101,13 @@ func (w *Writer) checkName(ctx context.Context, namespace, name string, gvk sche
 		return fmt.Errorf("checking whether %s %s/%s exists: %w", gvk.Kind, namespace, name, err)
 	}
 	for i := range list.Items {
-		if gvk.Kind == "PersistentVolumeClaim" && leftByStrimzi(&list.Items[i], w.kafka) {
-			continue
+		existing := &list.Items[i]
+		existing.SetGroupVersionKind(gvk)
+		if gvk.Kind == "ConfigMap" && byStrimzi(existing, w.kafka) {
+			// An apply would keep its other keys and its owner.
+			return w.Delete(ctx, existing)
 		}
-		if gvk.Kind == "Secret" && isLabelled(&list.Items[i], w.kafka.Name) {
-			continue // cert-manager wrote it for the cluster
-		}
-		if whose := ownerConflict(&list.Items[i], w.kafka.Name); whose != "" {
+		if whose := w.otherOwner(existing, c); whose != "" {
 			w.conflicts.add(gvk.Kind, name, whose)
 			return errNameTaken
 		}
@@ -112,42 +115,27 @@ func (w *Writer) checkName(ctx context.Context, namespace, name string, gvk sche
 	return nil
 }
 
+// otherOwner is ownerConflict, except for the objects that others write for the cluster.
+func (w *Writer) otherOwner(existing *metav1.PartialObjectMetadata, c plan.Change) string {
+	switch {
+	case existing.Kind == "Secret" && isLabelled(existing, w.kafka.Name): // cert-manager wrote it
+		return ""
+	case existing.Kind != "PersistentVolumeClaim" || !byStrimzi(existing, w.kafka):
+		return ownerConflict(existing, w.kafka.Name)
+	case mayAdopt(existing, w.kafka, c):
+		return ""
+	}
+	return fmt.Sprintf("is Strimzi's and older than this Kafka (if it is a disk of this cluster, annotate it with %s=%s)", apiv1.AnnotationClusterID, w.kafka.Status.ClusterID)
+}
+
 func isLabelled(o client.Object, cluster string) bool {
 	labels := o.GetLabels()
 	return labels[apiv1.LabelManagedBy] == apiv1.FieldManager && labels[apiv1.LabelCluster] == cluster
 }
 
-// leftByStrimzi reports whether a disk is from the time when Strimzi ran this cluster.
-// One that is older than the Kafka belonged to an earlier cluster.
-func leftByStrimzi(o client.Object, kafka *apiv1.Kafka) bool {
-	labels, created := o.GetLabels(), o.GetCreationTimestamp()
-	return labels[apiv1.LabelManagedBy] == "strimzi-cluster-operator" && labels[apiv1.LabelCluster] == kafka.Name &&
-		!created.Before(&kafka.CreationTimestamp) && !hasOtherOwner(o, kafka)
-}
-
 // hasOtherOwner reports whether something else than a Kafka of this name owns an object.
 func hasOtherOwner(o client.Object, kafka *apiv1.Kafka) bool {
 	return slices.ContainsFunc(o.GetOwnerReferences(), func(r metav1.OwnerReference) bool { return !isKafka(r) || r.Name != kafka.Name })
-}
-
-// adoptClaim takes over a claim that Strimzi created. Its size is changed in a later reconciliation,
-// like that of the cluster's other claims.
-func (w *Writer) adoptClaim(ctx context.Context, desired *corev1.PersistentVolumeClaim) error {
-	var list corev1.PersistentVolumeClaimList
-	err := w.live.List(ctx, &list, client.InNamespace(desired.Namespace), client.MatchingFields{metav1.ObjectNameField: desired.Name})
-	if err != nil {
-		return fmt.Errorf("reading the PersistentVolumeClaim that Strimzi created: %w", err)
-	}
-	for i := range list.Items {
-		live := &list.Items[i]
-		adopted, _ := brokerpod.ClaimChange(live, desired)
-		if adopted == nil || !leftByStrimzi(live, w.kafka) {
-			continue
-		}
-		adopted.Spec = live.Spec
-		return w.Patch(ctx, adopted, live)
-	}
-	return errNameTaken
 }
 
 // nameConflicts collects the objects of others that have the names of the cluster's own. Nodes are
@@ -173,15 +161,6 @@ func (n *nameConflicts) message() string {
 	slices.Sort(n.objects)
 	return "objects with names that this cluster needs already exist: " + strings.Join(n.objects, ", ") +
 		". Sluice does not change them: rename this Kafka or its node pool, or delete the objects if nobody needs them"
-}
-
-// createOrAdopt creates an object. It takes over a claim that Strimzi created for the cluster.
-func (w *Writer) createOrAdopt(ctx context.Context, o client.Object) error {
-	err := w.Create(ctx, o)
-	if claim, ok := o.(*corev1.PersistentVolumeClaim); ok && apierrors.IsAlreadyExists(err) {
-		return w.adoptClaim(ctx, claim)
-	}
-	return err
 }
 
 // IsOwn reports whether an existing object belongs to the cluster. If not, TakenNames names it.

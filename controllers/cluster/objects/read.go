@@ -91,10 +91,26 @@ func (r Reader) Cluster(ctx context.Context, kafka *apiv1.Kafka) (*plan.State, e
 	if err := r.readCertificates(ctx, k, s); err != nil {
 		return nil, err
 	}
-	if s.PodSets, err = podsets.Of(ctx, r.Mapper, r.Live, k); err != nil {
+	if err := r.readStrimzi(ctx, k, s); err != nil {
 		return nil, err
 	}
 	return s, r.readRacks(ctx, s)
+}
+
+// readStrimzi reads what Strimzi has created for the cluster.
+func (r Reader) readStrimzi(ctx context.Context, k types.NamespacedName, s *plan.State) (err error) {
+	if s.PodSets, err = podsets.Of(ctx, r.Mapper, r.Live, k); err != nil {
+		return err
+	}
+	pods, err := podsets.PodsOf(ctx, r.Live, k, podsets.Strimzi)
+	if err != nil {
+		return err
+	}
+	s.StrimziPods, s.HasEntityOperator = pods.Nodes, len(pods.EntityOperator) > 0
+	if s.IsContested() && len(s.Pods) == 0 { // whole pod sets are large
+		s.PodSetsHadPods, err = podsets.HadPods(ctx, r.Mapper, r.Live, k)
+	}
+	return err
 }
 
 func (r Reader) rebalances(ctx context.Context, namespace string) ([]*apiv1.KafkaRebalance, error) {

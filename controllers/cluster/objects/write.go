@@ -110,7 +110,7 @@ func (w *Writer) Change(ctx context.Context, c plan.Change) error {
 		ctrl.LoggerFrom(ctx).Info("Changing an object", "verb", c.Verb, "kind", kind, "name", c.Object.GetName(), "reason", c.Reason)
 		switch c.Verb {
 		case plan.Create:
-			return w.createOrAdopt(ctx, c.Object)
+			return w.createOrAdopt(ctx, c)
 		case plan.Apply:
 			return w.Apply(ctx, c.Object)
 		case plan.Patch:
@@ -120,7 +120,7 @@ func (w *Writer) Change(ctx context.Context, c plan.Change) error {
 	}
 	var err error
 	if c.Live == nil && c.Verb != plan.Remove {
-		err = w.createIfFree(ctx, c.Object, write)
+		err = w.createIfFree(ctx, c, write)
 	} else {
 		err = write()
 	}

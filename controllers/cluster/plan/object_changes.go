@@ -38,6 +38,8 @@ type Change struct {
 	Live client.Object
 	// Reason for the log.
 	Reason string
+	// WasMounted reports that the claim to create is one with which the node has run.
+	WasMounted bool
 }
 
 // Changes are the changes of Kubernetes that a plan needs.
@@ -156,20 +158,10 @@ func (p *Plan) existingPods(s *State) int {
 // if the ConfigMap were old. The ConfigMap names the disks that Kafka writes to, so it comes after
 // their claims.
 func (n *Node) changes(s *State) ([]Change, error) {
-	var changes []Change
-	if n.DesiredPod == nil {
+	if n.DesiredPod == nil || s.hasStrimzisPod(n.Pod) {
 		return nil, nil
 	}
-	for _, desired := range n.claims {
-		claim := s.Claims[desired.Name]
-		if claim == nil {
-			changes = append(changes, Change{Verb: Create, Object: desired, Reason: "the node's disk has no claim"})
-			continue
-		}
-		if resized, why := brokerpod.ClaimChange(claim, desired); resized != nil {
-			changes = append(changes, Change{Verb: Patch, Object: resized, Live: claim, Reason: strings.Join(why, ", ")})
-		}
-	}
+	changes := n.claimChanges(s)
 	if n.configMap != nil {
 		if err := appendApply(&changes, n.configMap, live(s.ConfigMaps, n.configMap.Name)); err != nil {
 			return nil, err
@@ -183,6 +175,20 @@ func (n *Node) changes(s *State) ([]Change, error) {
 	}
 	stored, err := n.storeAccepted(s)
 	return append(changes, stored...), err
+}
+
+func (n *Node) claimChanges(s *State) []Change {
+	var changes []Change
+	for _, desired := range n.claims {
+		claim := s.Claims[desired.Name]
+		if claim == nil {
+			mounted := slices.ContainsFunc(s.lastParts(n.Pod).Claims, func(c *corev1.PersistentVolumeClaim) bool { return c.Name == desired.Name })
+			changes = append(changes, Change{Verb: Create, Object: desired, Reason: "the node's disk has no claim", WasMounted: mounted})
+		} else if resized, why := brokerpod.ClaimChange(claim, desired); resized != nil {
+			changes = append(changes, Change{Verb: Patch, Object: resized, Live: claim, Reason: strings.Join(why, ", ")})
+		}
+	}
+	return changes
 }
 
 // hasEnded reports whether a pod never runs again, for example because the kubelet evicted it.

@@ -36,8 +36,8 @@ type Plan struct {
 	Restored map[int32]string
 	// Rebalance says how replicas are moved after the nodes changed.
 	Rebalance autorebalance.Decision
-	// Problems are why the resources are invalid. Meanwhile nodes keep the last accepted configuration,
-	// and only the steps that are evenIfInvalid run.
+	// Problems are why the resources are invalid, or cannot be applied. Meanwhile nodes keep the last
+	// accepted configuration, and only the steps that are evenIfInvalid run.
 	Problems []string
 	// NotStarted is why a cluster without an ID is not started; nil if it is.
 	NotStarted error
@@ -136,6 +136,9 @@ func Decide(s *State, observation observed.Cluster, evidence Evidence, opts Opti
 	p.HeldMessage = heldMessageFor(s.Kafka, p.ScaleDown, opts.NobodyMoves)
 	faults, missing := validate(s)
 	p.Problems = slices.Concat(faults, missing)
+	if s.IsContested() {
+		p.Problems = append(p.Problems, "Strimzi overwrites the objects of this cluster")
+	}
 	p.LacksPools = len(faults) == 0 && len(missing) > 0 && s.Kafka.Status.ClusterID == ""
 	staying, gained := p.layout.stayingBrokers()
 	p.Rebalance = autorebalance.Decide(autorebalance.Input{

@@ -54,8 +54,14 @@ type State struct {
 	Facts *corev1.ConfigMap
 	// Rebalances in the namespace, sorted by name. Not only the cluster's: templates need no label.
 	Rebalances []*apiv1.KafkaRebalance
-	// PodSets are the names of the StrimziPodSets from which Strimzi runs this cluster.
+	// PodSets are the names of the StrimziPodSets that Strimzi has created for this cluster.
 	PodSets []string
+	// PodSetsHadPods reports that Strimzi last counted pods of its own in one of them. It is read only if no pod exists.
+	PodSetsHadPods bool
+	// StrimziPods are the names of the nodes' pods that Strimzi created, sorted.
+	StrimziPods []string
+	// HasEntityOperator reports that a pod of Strimzi's entity operator exists.
+	HasEntityOperator bool
 	// Racks of Kubernetes nodes, by name. Only those that are needed were read.
 	Racks map[string]string
 	// RacksUnreadable reports that the operator may not read Kubernetes nodes.

@@ -86,6 +86,8 @@ const (
 	ReasonRevisionUnreadable          = "RevisionUnreadable"
 	ReasonClaimNotChanged             = "ClaimNotChanged"
 	ReasonStrimziPodSetExists         = "StrimziPodSetExists"
+	ReasonStrimziPodsRemain           = "StrimziPodsRemain"
+	ReasonStrimziEntityOperatorRuns   = "StrimziEntityOperatorRuns"
 	ReasonNameTaken                   = "NameTaken"
 	ReasonAwaitsStrimzi               = "AwaitsStrimzi"
 	ReasonClusterNotStarted           = "ClusterNotStarted"
@@ -152,6 +154,8 @@ func (p *Plan) warnings(s *State, observation observed.Cluster) []Warning {
 	add(ReasonVolumesHoldReplicas, p.volumesInUse(s, observation))
 	add(reasonMetadataVersionNotLowered, p.versions.notLowered)
 	add(ReasonRevisionUnreadable, s.unreadableRevisions())
+	add(ReasonStrimziPodsRemain, s.remainingPods())
+	add(ReasonStrimziEntityOperatorRuns, s.RemainingEntityOperator())
 	add(ReasonNewNodesWait, p.newNodesWait(observation))
 	return warnings
 }

@@ -29,24 +29,31 @@ func Served(mapper meta.RESTMapper) (bool, error) {
 // The reader should ask the API server, not a cache, to find out at once when Strimzi begins
 // to run the same cluster.
 func Of(ctx context.Context, mapper meta.RESTMapper, live client.Reader, kafka types.NamespacedName) ([]string, error) {
-	mapping, err := mapper.RESTMapping(kind)
-	if meta.IsNoMatchError(err) {
-		return nil, nil
-	}
-	if err != nil {
-		return nil, fmt.Errorf("looking for StrimziPodSets of Kafka %s: %w", kafka, err)
-	}
-	list := &metav1.PartialObjectMetadataList{}
-	list.SetGroupVersionKind(mapping.GroupVersionKind.GroupVersion().WithKind(apiv1.KindStrimziPodSet + "List"))
-	err = live.List(ctx, list, client.InNamespace(kafka.Namespace),
-		client.MatchingLabels{apiv1.LabelCluster: kafka.Name, apiv1.LabelKind: apiv1.KindKafka})
-	if err != nil {
-		return nil, fmt.Errorf("listing the StrimziPodSets of Kafka %s: %w", kafka, err)
+	sets := &metav1.PartialObjectMetadataList{}
+	if err := list(ctx, mapper, live, kafka, sets); err != nil {
+		return nil, err
 	}
 	var names []string
-	for i := range list.Items {
-		names = append(names, list.Items[i].Name)
+	for i := range sets.Items {
+		names = append(names, sets.Items[i].Name)
 	}
 	slices.Sort(names)
 	return names, nil
+}
+
+func list(ctx context.Context, mapper meta.RESTMapper, live client.Reader, kafka types.NamespacedName, into client.ObjectList) error {
+	mapping, err := mapper.RESTMapping(kind)
+	if meta.IsNoMatchError(err) {
+		return nil
+	}
+	if err != nil {
+		return fmt.Errorf("looking for StrimziPodSets of Kafka %s: %w", kafka, err)
+	}
+	into.GetObjectKind().SetGroupVersionKind(mapping.GroupVersionKind.GroupVersion().WithKind(apiv1.KindStrimziPodSet + "List"))
+	err = live.List(ctx, into, client.InNamespace(kafka.Namespace),
+		client.MatchingLabels{apiv1.LabelCluster: kafka.Name, apiv1.LabelKind: apiv1.KindKafka})
+	if client.IgnoreNotFound(err) != nil { // the mapper still has the kind after Strimzi was removed
+		return fmt.Errorf("listing the StrimziPodSets of Kafka %s: %w", kafka, err)
+	}
+	return nil
 }

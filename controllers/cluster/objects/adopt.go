@@ -1,0 +1,64 @@
+package objects
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	corev1 "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
+	"github.com/sluice-kafka/sluice/controllers/cluster/plan"
+	"github.com/sluice-kafka/sluice/internal/cluster/brokerpod"
+	"github.com/sluice-kafka/sluice/internal/kube/podsets"
+)
+
+// byStrimzi reports whether Strimzi wrote an object for this cluster. It gives those of a node to the node's pool.
+func byStrimzi(o client.Object, kafka *apiv1.Kafka) bool {
+	labels := o.GetLabels()
+	return labels[apiv1.LabelManagedBy] == podsets.Strimzi && labels[apiv1.LabelCluster] == kafka.Name &&
+		!slices.ContainsFunc(o.GetOwnerReferences(), func(r metav1.OwnerReference) bool {
+			return (!isKafka(r) || r.Name != kafka.Name) && (!isPool(r) || r.Name != labels[apiv1.LabelPoolName])
+		})
+}
+
+func isPool(r metav1.OwnerReference) bool { return isKind(r, apiv1.KindKafkaNodePool) }
+
+// mayAdopt reports whether a claim that Strimzi wrote is a disk of this cluster. One that is older than the Kafka
+// may have the data of an earlier cluster, unless the node has run with it, or a user has given it the cluster's ID.
+func mayAdopt(claim client.Object, kafka *apiv1.Kafka, c plan.Change) bool {
+	created, id := claim.GetCreationTimestamp(), claim.GetAnnotations()[apiv1.AnnotationClusterID]
+	return byStrimzi(claim, kafka) && (!created.Before(&kafka.CreationTimestamp) || c.WasMounted || id != "" && id == kafka.Status.ClusterID)
+}
+
+// createOrAdopt creates an object. It takes over a claim that Strimzi wrote for the cluster.
+func (w *Writer) createOrAdopt(ctx context.Context, c plan.Change) error {
+	err := w.Create(ctx, c.Object)
+	if claim, ok := c.Object.(*corev1.PersistentVolumeClaim); ok && apierrors.IsAlreadyExists(err) {
+		return w.adoptClaim(ctx, claim, c)
+	}
+	return err
+}
+
+// adoptClaim takes over a claim. It no longer belongs to its pool, whose deletion would delete it without the checks
+// of a scale-down. Its size is changed in a later reconciliation, like that of the cluster's other claims.
+func (w *Writer) adoptClaim(ctx context.Context, desired *corev1.PersistentVolumeClaim, c plan.Change) error {
+	var list corev1.PersistentVolumeClaimList
+	err := w.live.List(ctx, &list, client.InNamespace(desired.Namespace), client.MatchingFields{metav1.ObjectNameField: desired.Name})
+	if err != nil {
+		return fmt.Errorf("reading the PersistentVolumeClaim that Strimzi created: %w", err)
+	}
+	for i := range list.Items {
+		live := &list.Items[i]
+		adopted, _ := brokerpod.ClaimChange(live, desired)
+		if adopted == nil || !mayAdopt(live, w.kafka, c) {
+			continue
+		}
+		adopted.Spec, adopted.OwnerReferences = live.Spec, slices.DeleteFunc(adopted.OwnerReferences, isPool)
+		return w.Patch(ctx, adopted, live)
+	}
+	return errNameTaken
+}

@@ -1,0 +1,107 @@
+package plan
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
+	"github.com/sluice-kafka/sluice/internal/words"
+)
+
+// Strimzi ignores the annotation that has Sluice run a Kafka, so both operators may want one cluster. It belongs
+// to the one whose pods it has. Strimzi cannot adopt a pod of Sluice, which has a controlling owner, and stops
+// at the first one of each pod set: it creates no missing pod after that (its StrimziPodSetController). The nodes
+// of the two do not accept each other's certificates, so no cluster can run with both.
+
+// IsStrimzis reports whether Strimzi runs the cluster, or its pods still do.
+func (s *State) IsStrimzis() bool {
+	switch {
+	case len(s.Pods) > 0:
+		return false
+	case len(s.StrimziPods) > 0 || s.PodSetsHadPods:
+		return true
+	}
+	// No pod exists. If parts are stored, those of Sluice went missing.
+	return len(s.PodSets) > 0 && len(s.Revisions) == 0
+}
+
+// IsContested reports whether Strimzi tries to run a cluster of Sluice. It overwrites ConfigMaps, claims and
+// Services then, so Sluice only keeps the nodes running as they are.
+func (s *State) IsContested() bool { return len(s.PodSets) > 0 && !s.IsStrimzis() }
+
+// hasStrimzisPod reports whether Strimzi created the pod that a node has.
+func (s *State) hasStrimzisPod(pod string) bool { return slices.Contains(s.StrimziPods, pod) }
+
+// ObsoleteParts are the changes that delete the stored parts of nodes that Strimzi runs now. It may change their
+// versions and disks, so that a pod from these parts would harm them after a takeover.
+func (s *State) ObsoleteParts() []Change {
+	var changes []Change
+	for _, pod := range s.StrimziPods {
+		for _, r := range s.revisionsOf(pod) {
+			changes = append(changes, Change{Verb: Remove, Object: r, Reason: "Strimzi runs the node"})
+		}
+	}
+	return changes
+}
+
+const keepStrimziAway = "keep Strimzi away from this Kafka, with its STRIMZI_CUSTOM_RESOURCE_SELECTOR or its watched namespaces"
+
+// Takeover says which steps are left until Sluice runs a cluster that IsStrimzis.
+func (s *State) Takeover() Warning {
+	w := Warning{ReasonStrimziPodsRemain, fmt.Sprintf("%s of Strimzi still run without a StrimziPodSet, and nobody recreates them. "+
+		"Sluice starts its own when all are gone. Left to do: ", words.Named("pod", s.StrimziPods, words.Few))}
+	var steps []string
+	if faults, missing := validate(s); len(faults)+len(missing) > 0 {
+		steps = append(steps, "correct what Sluice cannot run ("+words.CutEnd(strings.Join(slices.Concat(faults, missing), "; "), 300)+")")
+	}
+	if len(s.PodSets) > 0 {
+		w = Warning{ReasonStrimziPodSetExists, fmt.Sprintf("Strimzi runs this cluster from the StrimziPodSets %s. To leave it so, remove the annotation %s. "+
+			"To have Sluice take it over: ", strings.Join(s.PodSets, ", "), apiv1.AnnotationSluiceManaged)}
+		steps = append(steps, keepStrimziAway, s.deletePodSets()+" --cascade=orphan")
+	}
+	if s.HasEntityOperator {
+		steps = append(steps, s.deleteEntityOperator())
+	}
+	w.Message += strings.Join(append(steps, "delete the pods of all nodes, brokers first, which is an outage of the whole cluster"), "; then ")
+	return w
+}
+
+// Contest says how to repair a cluster that IsContested.
+func (p *Plan) Contest(s *State, failed error) Warning {
+	message := fmt.Sprintf("Strimzi has created the StrimziPodSets %s for this cluster, which Sluice runs, and overwrites its objects. "+
+		"Sluice recreates missing pods as they were, and all changes wait. To repair this: %s; then %s",
+		strings.Join(s.PodSets, ", "), keepStrimziAway, s.deletePodSets())
+	if len(s.StrimziPods) > 0 {
+		message += "; this also replaces the pods that Strimzi created, which cannot join the others: " + words.List(s.StrimziPods, words.Few)
+	}
+	if failed != nil {
+		message += "; " + failed.Error()
+	}
+	return Warning{ReasonStrimziPodSetExists, message}
+}
+
+func (s *State) deletePodSets() string {
+	return fmt.Sprintf("kubectl delete strimzipodsets -n %s %s", s.Kafka.Namespace, strings.Join(s.PodSets, " "))
+}
+
+func (s *State) deleteEntityOperator() string {
+	return fmt.Sprintf("kubectl delete deployment -n %s %s-entity-operator", s.Kafka.Namespace, s.Kafka.Name)
+}
+
+// remainingPods names the pods of Strimzi in a cluster that Sluice runs; empty if there is none.
+func (s *State) remainingPods() string {
+	if len(s.StrimziPods) == 0 {
+		return ""
+	}
+	return "these pods are Strimzi's, and cannot join the other nodes: " + words.List(s.StrimziPods, words.Few) + ". Delete them, and Sluice creates its own"
+}
+
+// RemainingEntityOperator says that Strimzi's entity operator runs; empty if it does not.
+func (s *State) RemainingEntityOperator() string {
+	if !s.HasEntityOperator {
+		return ""
+	}
+	return "Strimzi's entity operator still runs. The nodes refuse it, so no KafkaUser is applied, and it marks healthy KafkaTopics as not ready: " +
+		s.deleteEntityOperator() + ". For KafkaUsers, run Strimzi's standalone user operator"
+}
