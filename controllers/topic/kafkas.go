@@ -90,12 +90,12 @@ func (r *kafkas) Reconcile(ctx context.Context, k key) (ctrl.Result, error) {
 	if err != nil {
 		return ctrl.Result{}, err
 	}
-	var podSets []string
+	podSets, err := r.podSets(ctx, k, kafka)
+	if err != nil {
+		return ctrl.Result{}, err
+	}
 	var again ctrl.Result
 	if kafka.TopicsHandedOver() && wantsStrimzi(kafka) {
-		if podSets, err = podsets.Of(ctx, r.mapper, r.c.reconcile.Live, k); err != nil {
-			return ctrl.Result{}, err
-		}
 		again.RequeueAfter = strimziInterval
 	}
 	what, others := decideAction(kafka, r.c.isExternal(k), podSets)
@@ -104,6 +104,23 @@ func (r *kafkas) Reconcile(ctx context.Context, k key) (ctrl.Result, error) {
 	}
 	r.act(ctx, k, kafka, what, others)
 	return again, nil
+}
+
+// podSets are those from which Strimzi runs a Kafka; none where they make no difference. They do not count beside pods
+// of Sluice: Strimzi cannot take these, and never gets as far as its topic operator.
+func (r *kafkas) podSets(ctx context.Context, k key, kafka *apiv1.Kafka) ([]string, error) {
+	if kafka == nil || !wantsStrimzi(kafka) || !kafka.TopicsHandedOver() && r.c.serving(k.String()) == nil {
+		return nil, nil
+	}
+	sets, err := podsets.Of(ctx, r.mapper, r.c.reconcile.Live, k)
+	if err != nil || len(sets) == 0 || !kafka.HandedOver() {
+		return sets, err
+	}
+	own, err := podsets.PodsOf(ctx, r.c.reconcile.Live, k, apiv1.FieldManager)
+	if err != nil || len(own.Nodes) > 0 {
+		return nil, err
+	}
+	return sets, nil
 }
 
 func (r *kafkas) act(ctx context.Context, k key, kafka *apiv1.Kafka, what action, others *connection.BlockedError) {
@@ -118,6 +135,12 @@ func (r *kafkas) act(ctx context.Context, k key, kafka *apiv1.Kafka, what action
 			ctrl.LoggerFrom(ctx).Info("Releasing the topics of a Kafka whose annotation was removed", "kafka", k.String())
 			r.c.recorder.Eventf(kafka, nil, corev1.EventTypeNormal, reasonTopicsReleased, "Reconcile",
 				"The topics stay as they are in Kafka, and are no longer reconciled")
+		}
+	case returnTopics:
+		if r.c.abandon(k.String(), false) {
+			ctrl.LoggerFrom(ctx).Info("Returning the topics of a Kafka to Strimzi's topic operator", "kafka", k.String())
+			r.c.recorder.Eventf(kafka, nil, corev1.EventTypeNormal, reasonTopicsLeftToStrimzi, "Reconcile",
+				"Strimzi's topic operator manages the topics from now on. Their finalizers stay, so a KafkaTopic that is deleted waits for it")
 		}
 	case forgetTopics:
 		if r.c.abandon(k.String(), false) {

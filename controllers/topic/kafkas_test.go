@@ -31,8 +31,8 @@ import (
 type kafkasEnv struct {
 	*env
 	kafkas *kafkas
-	// podSets are in the namespace.
-	podSets []string
+	// podSets and sluicesPods are in the namespace.
+	podSets, sluicesPods []string
 	// clusters by bootstrap server, made when first dialled.
 	clusters map[string]*fake.Admin
 	dialled  []connection.Cluster
@@ -50,9 +50,13 @@ func newKafkasEnv(t *testing.T, change ...func(*Options)) *kafkasEnv {
 			return e.Client.Get(ctx, k, o, opts...)
 		},
 		List: func(_ context.Context, _ client.WithWatch, list client.ObjectList, _ ...client.ListOption) error {
-			for _, name := range e.podSets {
+			names := e.podSets
+			if list.GetObjectKind().GroupVersionKind().Kind == "PodList" {
+				names = e.sluicesPods
+			}
+			for _, name := range names {
 				l := list.(*metav1.PartialObjectMetadataList)
-				l.Items = append(l.Items, metav1.PartialObjectMetadata{ObjectMeta: metav1.ObjectMeta{Name: name}})
+				l.Items = append(l.Items, metav1.PartialObjectMetadata{ObjectMeta: metav1.ObjectMeta{Name: name, Labels: map[string]string{apiv1.LabelName: "k-kafka"}}})
 			}
 			return nil
 		},
@@ -253,6 +257,45 @@ func TestTopicsAreLeftToStrimziWhileItManagesThem(t *testing.T) {
 	// It is reported again when that changes again.
 	e.put(fake.Kafka("k", withStrimzisOperator))
 	e.wantEvents(reasonTopicsLeftToStrimzi)
+}
+
+func TestFinalizersStayWhenTopicsReturnToStrimzi(t *testing.T) {
+	withoutAnnotation := func(k *apiv1.Kafka) { k.Annotations = nil }
+	for name, steps := range map[string][]*apiv1.Kafka{
+		"in one change":            {fake.Kafka("k", withStrimzisOperator, withoutAnnotation)},
+		"its topic operator first": {fake.Kafka("k", withStrimzisOperator), fake.Kafka("k", withStrimzisOperator, withoutAnnotation)},
+	} {
+		t.Run(name, func(t *testing.T) {
+			e := newKafkasEnv(t)
+			e.podSets = []string{"k-brokers"}
+			e.Create(aTopic("orders", fake.InCluster("k")))
+			e.put(fake.Kafka("k"))
+			e.use("k")
+			e.turn()
+			e.Events = nil
+			for _, kafka := range steps {
+				e.put(kafka)
+			}
+			e.wantEvents(reasonTopicsLeftToStrimzi)
+			if e.c.serving("ns/k") != nil || e.loop.index.Len() > 0 || !hasFinalizer(e.Get("orders")) {
+				t.Error("the topic is still reconciled, or its finalizer is being removed")
+			}
+		})
+	}
+}
+
+func TestTopicsAreNotLeftToAStrimziThatCannotRunTheCluster(t *testing.T) {
+	e := newKafkasEnv(t)
+	e.podSets, e.sluicesPods = []string{"k-brokers"}, []string{"k-brokers-0"}
+	e.put(fake.Kafka("k", withStrimzisOperator, fake.Annotated(apiv1.AnnotationSluiceManaged, "true")))
+	if e.c.serving("ns/k") == nil {
+		t.Error("nobody manages the topics")
+	}
+	e.sluicesPods = nil
+	e.reconcile("k")
+	if e.c.serving("ns/k") != nil {
+		t.Error("they are reconciled although Strimzi runs the cluster")
+	}
 }
 
 func TestExternalClusterPrecedesAKafkaOfItsName(t *testing.T) {

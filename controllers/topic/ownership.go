@@ -34,6 +34,10 @@ const (
 	forgetTopics action = iota
 	// releaseTopics of a Kafka without the annotation.
 	releaseTopics
+	// returnTopics of a Kafka without the annotation to Strimzi's topic operator. Its finalizer has the same
+	// name as Sluice's, which therefore stays: a resource that is deleted before that operator has started
+	// would otherwise leave its topic in Kafka.
+	returnTopics
 	// leaveTopics to somebody else.
 	leaveTopics
 	// serveTopics of a Kafka.
@@ -47,6 +51,8 @@ func decideAction(k *apiv1.Kafka, external bool, podSets []string) (action, *con
 	switch {
 	case k == nil || k.DeletionTimestamp != nil:
 		return forgetTopics, nil
+	case !k.TopicsHandedOver() && wantsStrimzi(k) && len(podSets) > 0:
+		return returnTopics, nil
 	case !k.TopicsHandedOver():
 		return releaseTopics, nil
 	case external:
