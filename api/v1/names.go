@@ -150,6 +150,8 @@ const (
 	// AnnotationVolumeRestarts on a resource with templated volumes records the restarts that
 	// are in progress, or that did not help.
 	AnnotationVolumeRestarts = "sluice.dev/volume-restarts"
+	// AnnotationRetriedAt on a StrimziPodSet is when Sluice last asked Strimzi to create a missing pod.
+	AnnotationRetriedAt = "sluice.dev/retried-at"
 	// AnnotationUnmanagedConfig lists topic options that Sluice does not change.
 	AnnotationUnmanagedConfig = "sluice.dev/unmanaged-config"
 	// AnnotationKeptConfig lists topic options that Sluice does not reset although spec.config lacks

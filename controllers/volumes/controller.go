@@ -76,12 +76,8 @@ func (c *Controller) Start(ctx context.Context) error {
 		return fmt.Errorf("watching pods and StrimziPodSets: %w", err)
 	}
 	work, err := controller.NewTypedUnmanaged("volumes", controller.TypedOptions[key]{
-		Reconciler: &reconciler{
-			cached:   gatherer{owners: c.owners, pods: pods, podSets: podSets},
-			live:     gatherer{owners: c.live, pods: c.live, podSets: podSets},
-			writer:   c.writer,
-			recorder: c.recorder,
-		},
+		Reconciler: newReconciler(gatherer{owners: c.owners, pods: pods, podSets: podSets}, gatherer{owners: c.live, pods: c.live, podSets: podSets},
+			c.writer, c.recorder, c.clock),
 		RateLimiter:           workqueue.NewTypedItemExponentialFailureRateLimiter[key](firstRetry, lastRetry),
 		ReconciliationTimeout: reconciliationTimeout,
 		Logger:                ctrl.LoggerFrom(ctx),

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"testing"
+	"time"
 
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -12,6 +13,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/apimachinery/pkg/types"
 	clientgoscheme "k8s.io/client-go/kubernetes/scheme"
+	clocktesting "k8s.io/utils/clock/testing"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/client/fake"
 	"sigs.k8s.io/controller-runtime/pkg/client/interceptor"
@@ -28,6 +30,7 @@ var (
 type env struct {
 	*reconciler
 	store  client.Client
+	time   *clocktesting.FakeClock
 	writes []string
 	events []string
 }
@@ -42,7 +45,7 @@ func newEnv(t *testing.T, objects ...client.Object) *env {
 	}
 	scheme.AddKnownTypeWithName(podSets, &unstructured.Unstructured{})
 	scheme.AddKnownTypeWithName(podSets.GroupVersion().WithKind(podSets.Kind+"List"), &unstructured.UnstructuredList{})
-	e := &env{}
+	e := &env{time: clocktesting.NewFakeClock(time.Date(2026, 1, 2, 3, 4, 5, 0, time.UTC))}
 	e.store = fake.NewClientBuilder().WithScheme(scheme).WithObjects(objects...).WithInterceptorFuncs(interceptor.Funcs{
 		Patch: func(ctx context.Context, c client.WithWatch, o client.Object, p client.Patch, opts ...client.PatchOption) error {
 			e.writes = append(e.writes, fmt.Sprintf("patch %s %s", o.GetObjectKind().GroupVersionKind().Kind, o.GetName()))
@@ -54,7 +57,7 @@ func newEnv(t *testing.T, objects ...client.Object) *env {
 		},
 	}).Build()
 	from := gatherer{owners: e.store, pods: e.store, podSets: podSets}
-	e.reconciler = &reconciler{cached: from, live: from, writer: e.store, recorder: e}
+	e.reconciler = newReconciler(from, from, e.store, e, e.time)
 	return e
 }
 

@@ -1,6 +1,9 @@
 package volumes
 
 import (
+	"maps"
+	"time"
+
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -15,8 +18,9 @@ type subject struct {
 	reason, subject string
 }
 
-// recordEvents records the notes of a cluster that are new, and forgets those that no longer apply.
-func (r *reconciler) recordEvents(k key, observed *volumerestarts.Cluster, notes []volumerestarts.Note) {
+// recordEvents records the notes of a cluster that are new, and forgets those that no longer apply. It
+// returns the time until the next note is due; zero if none waits.
+func (r *reconciler) recordEvents(k key, observed *volumerestarts.Cluster, notes []volumerestarts.Note) (next time.Duration) {
 	lasting := map[subject]bool{}
 	for _, n := range notes {
 		owner, ok := observed.Object(n.Owner).(client.Object)
@@ -25,9 +29,16 @@ func (r *reconciler) recordEvents(k key, observed *volumerestarts.Cluster, notes
 		}
 		s := subject{cluster: k, owner: owner.GetUID(), reason: n.Reason, subject: n.Subject}
 		lasting[s] = true
-		if r.reported.IsNew(s, n.Message) {
+		if _, known := r.notedSince[s]; !known {
+			r.notedSince[s] = r.clock.Now()
+		}
+		if wait := n.After - r.clock.Since(r.notedSince[s]); wait > 0 {
+			next = sooner(next, wait)
+		} else if r.reported.IsNew(s, n.Message) {
 			r.recorder.Eventf(owner, nil, corev1.EventTypeWarning, n.Reason, "Compare", "%s", n.Message)
 		}
 	}
 	r.reported.EndFunc(func(s subject) bool { return s.cluster == k && !lasting[s] })
+	maps.DeleteFunc(r.notedSince, func(s subject, _ time.Time) bool { return s.cluster == k && !lasting[s] })
+	return next
 }

@@ -92,9 +92,11 @@ func (g gatherer) gatherPods(ctx context.Context, k key, observed *volumerestart
 				ctrl.LoggerFrom(ctx).Info("Ignoring a pod whose entry in its StrimziPodSet cannot be read",
 					"podSet", set.GetName(), "index", j, "pod", name, "reason", err.Error())
 			}
-			p := volumerestarts.Pod{Name: name, Entry: pod}
+			p := volumerestarts.Pod{Name: name, Entry: pod, Set: set.GetName()}
 			if made := live[name]; made != nil && madeFrom(made, set) {
 				p.Live = made
+			} else {
+				p.NameTaken = made != nil
 			}
 			observed.Pods = append(observed.Pods, p)
 		}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"time"
 
+	"k8s.io/utils/clock"
 	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
@@ -20,6 +21,17 @@ type reconciler struct {
 	writer       client.Client
 	recorder     events.Recorder
 	reported     events.Once[subject]
+	clock        clock.PassiveClock
+	// notedSince is since when each note has applied.
+	notedSince map[subject]time.Time
+	absences   map[absence]*reminders
+}
+
+func newReconciler(cached, live gatherer, writer client.Client, recorder events.Recorder, c clock.PassiveClock) *reconciler {
+	return &reconciler{
+		cached: cached, live: live, writer: writer, recorder: recorder, clock: c,
+		notedSince: map[subject]time.Time{}, absences: map[absence]*reminders{},
+	}
 }
 
 // Reconcile decides from the caches whether there is anything to do, and then again from live reads before it does
@@ -39,8 +51,9 @@ func (r *reconciler) Reconcile(ctx context.Context, k key) (ctrl.Result, error) 
 		decision = volumerestarts.Decide(observed)
 	}
 	log.V(1).Info("Decided on the restart of pods", "action", decision.Action, "reason", decision.Reason)
+	var nextNote time.Duration
 	if !decision.Undecided {
-		r.recordEvents(k, observed, decision.Notes)
+		nextNote = r.recordEvents(k, observed, decision.Notes)
 	}
 	if err := r.apply(ctx, k, observed, decision); err != nil {
 		if isStale(err) {
@@ -49,5 +62,9 @@ func (r *reconciler) Reconcile(ctx context.Context, k key) (ctrl.Result, error) 
 		}
 		return ctrl.Result{}, err
 	}
-	return ctrl.Result{}, nil
+	nextReminder, err := r.remindStrimzi(ctx, k, observed, decision.Missing)
+	if err != nil {
+		return ctrl.Result{}, err
+	}
+	return ctrl.Result{RequeueAfter: sooner(nextNote, nextReminder)}, nil
 }

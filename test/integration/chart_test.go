@@ -111,7 +111,7 @@ func TestChartGrantsOnlyTheRightsThatAreNeeded(t *testing.T) {
 		others     = "kafka.strimzi.io/kafkas,kafkanodepools,kafkaconnects,kafkamirrormaker2s: get list watch"
 		rebalances = "kafka.strimzi.io/kafkarebalances: get list watch"
 		published  = "/configmaps: get list watch"
-		sets       = "core.strimzi.io/strimzipodsets: list watch"
+		sets       = "core.strimzi.io/strimzipodsets: list watch patch"
 		pods       = "/pods: list watch patch delete"
 		spaces     = "/namespaces: get list watch"
 		bundles    = "admissionregistration.k8s.io/validatingwebhookconfigurations,mutatingwebhookconfigurations[sluice]: get list watch patch"

@@ -12,6 +12,8 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	eventsv1 "k8s.io/api/events/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/apimachinery/pkg/util/wait"
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -61,11 +63,34 @@ func TestPodsAreRestartedForTheirTemplatedVolumes(t *testing.T) {
 		{"workers of Connect and MirrorMaker 2", restartsWorkers},
 		{"none at install, none where nobody allowed it", restartsNoneAtInstall},
 		{"none in a namespace with the emergency label, until it goes", restartsNoneInAnEmergency},
+		{"Strimzi is reminded of a pod that is missing", remindsOfAMissingPod},
 		{"two pods that hang are fixed", restartsHangingPods},
 		{"the creator's own volume stands, and both versions are reported", reportsTheCreatorsVolume},
 		{"a restart that did not help is the last, also after the operator's", stopsWhereARestartDoesNotHelp},
 	} {
 		t.Run(test.name, func(t *testing.T) { test.run(t, d) })
+	}
+}
+
+// Strimzi has given up on the pod, and looks again when its pod set changes.
+func remindsOfAMissingPod(t *testing.T, d *drift) {
+	ns := createNamespace(t, d.Installation, nil)
+	annotatedCluster(t, d.Installation, ns, "creds")
+	entry, err := runtime.DefaultUnstructuredConverter.ToUnstructured(brokerPod(ns, "0", "creds"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	set := &unstructured.Unstructured{Object: map[string]any{
+		"apiVersion": apiv1.GroupStrimziPodSet + "/v1", "kind": apiv1.KindStrimziPodSet,
+		"spec": map[string]any{"selector": map[string]any{}, "pods": []any{entry}},
+	}}
+	set.SetNamespace(ns)
+	set.SetName("c-brokers")
+	set.SetLabels(map[string]string{apiv1.LabelCluster: "c", apiv1.LabelKind: apiv1.KindKafka})
+	createAll(t, d.Installation, set)
+	waitEvent(t, d.Installation, ns, "Kafka", "VolumesPodMissing", "c-brokers-0")
+	if err := d.Client.Get(t.Context(), client.ObjectKeyFromObject(set), set); err != nil || set.GetAnnotations()[apiv1.AnnotationRetriedAt] == "" {
+		t.Errorf("the pod set has the annotations %v: %v", set.GetAnnotations(), err)
 	}
 }
 

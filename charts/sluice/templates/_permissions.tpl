@@ -197,10 +197,11 @@ not have also belongs in installer-role.yaml.
     verbs: [get, list, watch]
   {{- end }}
   {{- if $volumes }}
-  # Pods are annotated for a restart by Strimzi; those that never started are deleted.
+  # Pods are annotated for a restart by Strimzi; those that never started are deleted. A pod
+  # set is annotated so that Strimzi tries again to create a pod.
   - apiGroups: [core.strimzi.io]
     resources: [strimzipodsets]
-    verbs: [list, watch]
+    verbs: [list, watch, patch]
   - apiGroups: [""]
     resources: [pods]
     verbs: [list, watch, patch, delete]

@@ -15,8 +15,8 @@ import (
 // only while nothing else is going on: Strimzi must have reconciled the latest resources and
 // have no pod to replace, and all other pods must be ready. A pod that never started comes
 // first and waits only for the replacement of another: it may keep the others from becoming
-// ready. It does not wait for Strimzi, which writes a pool's status only after all of its pods
-// are ready (updateNodePoolStatuses comes last in its KafkaReconciler).
+// ready. It does not wait for Strimzi, which writes a Kafka's status only after it has waited
+// for all of its pods (podsReady in its KafkaReconciler).
 //
 // A restart is recorded before it begins. If the new pod still lacks the desired volumes, no
 // other pod of that owner is restarted until the desired volumes change or the record is
@@ -27,7 +27,7 @@ func Decide(c *Cluster) Decision {
 	}
 	verdicts := statesOf(c)
 	records := readRecords(c, verdicts)
-	d := Decision{Action: Wait, Notes: notes(c, verdicts, records)}
+	d := Decision{Action: Wait, Notes: notes(c, verdicts, records), Missing: missingPods(verdicts)}
 	chosen, action, reason := choose(c, verdicts, records)
 	if action != Wait {
 		d.Action, d.Pod, d.Owner, d.Change = action, chosen.Live, chosen.owner(), describe(chosen.drift)
@@ -50,6 +50,8 @@ type Decision struct {
 	Records []OwnerRecord
 	// Notes to report as Events of the owners. They are complete unless Undecided.
 	Notes []Note
+	// Missing are the pods that do not exist, and that get volumes from Sluice when they are created.
+	Missing []MissingPod
 	// Undecided reports whether the cluster was not checked this time.
 	Undecided bool
 	// Reason explains the decision.
@@ -76,6 +78,24 @@ const (
 type OwnerRecord struct {
 	Owner  Owner
 	Record Record
+}
+
+// MissingPod is a pod that Strimzi has yet to create.
+type MissingPod struct {
+	// Name of the pod, and of its pod set.
+	Name, Set string
+	// Owner of its list of volumes.
+	Owner Owner
+}
+
+func missingPods(verdicts []*podState) []MissingPod {
+	var out []MissingPod
+	for _, v := range verdicts {
+		if v.life == missing && !v.NameTaken && v.getsVolumes {
+			out = append(out, MissingPod{Name: v.Name, Set: v.Set, Owner: v.owner()})
+		}
+	}
+	return out
 }
 
 // skipReason says why a cluster is not checked, or "".

@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"strings"
+	"time"
 
 	corev1 "k8s.io/api/core/v1"
 
@@ -22,7 +23,7 @@ func notes(c *Cluster, verdicts []*podState, b *restartRecords) []Note {
 				own = append(own, v)
 			}
 		}
-		out = append(out, waiting(o, own)...)
+		out = append(out, waiting(c, o, own)...)
 		out = append(out, stopped(o, b)...)
 		out = append(out, overruled(o, own)...)
 		out = append(out, undetermined(o, own)...)
@@ -37,6 +38,8 @@ type Note struct {
 	// Subject distinguishes notes of the same owner and reason.
 	Subject string
 	Message string
+	// After is how long it must have applied before it is reported.
+	After time.Duration
 }
 
 func note(o Owner, reason, subject, text string) Note {
@@ -126,11 +129,17 @@ func undetermined(o Owner, own []*podState) []Note {
 // ReasonVolumesWaitForRestart is the reason of Events for pods that need a restart which Sluice does not trigger.
 const ReasonVolumesWaitForRestart = "VolumesWaitForRestart"
 
-func waiting(o Owner, own []*podState) []Note {
+// podSetDelay is how long Strimzi may take to write a pod set after it wrote the status of its pool
+// (updateNodePoolStatuses comes before podSet in its KafkaReconciler).
+const podSetDelay = time.Minute
+
+func waiting(c *Cluster, o Owner, own []*podState) []Note {
 	var asked, crashed []*podState
 	for _, v := range own {
 		switch {
 		case v.state != drifted:
+		case !v.consent && (c.behindFor(v) || v.outdated()):
+			// Strimzi 1.2 applies the field itself, and any Strimzi replaces an outdated pod.
 		case !v.consent:
 			asked = append(asked, v)
 		case v.life == unready:
@@ -139,9 +148,13 @@ func waiting(o Owner, own []*podState) []Note {
 	}
 	var out []Note
 	if len(asked) > 0 {
-		out = append(out, note(o, ReasonVolumesWaitForRestart, "", fmt.Sprintf(
+		n := note(o, ReasonVolumesWaitForRestart, "", fmt.Sprintf(
 			"%s must be restarted to get the templated volumes: restart it, or annotate this %s with %s: \"true\" to let Sluice do it. %s",
-			names(asked), o.Kind, apiv1.AnnotationRollVolumes, describe(asked[0].drift))))
+			names(asked), o.Kind, apiv1.AnnotationRollVolumes, describe(asked[0].drift)))
+		if o.Kind == apiv1.KindKafkaNodePool {
+			n.After = podSetDelay
+		}
+		out = append(out, n)
 	}
 	if len(crashed) > 0 {
 		out = append(out, note(o, ReasonVolumesWaitForRestart, "unready", fmt.Sprintf(

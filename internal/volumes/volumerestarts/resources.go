@@ -34,6 +34,10 @@ type Pod struct {
 	Entry *corev1.Pod
 	// Live is the existing pod; nil if there is none.
 	Live *corev1.Pod
+	// Set is the name of the pod set.
+	Set string
+	// NameTaken reports that a pod of this name exists which was not created from the pod set.
+	NameTaken bool
 }
 
 // Owner names a resource that holds a list of templated volumes.

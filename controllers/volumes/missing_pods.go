@@ -1,0 +1,88 @@
+package volumes
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/runtime"
+	"k8s.io/apimachinery/pkg/types"
+	ctrl "sigs.k8s.io/controller-runtime"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
+	"github.com/sluice-kafka/sluice/internal/volumes/volumerestarts"
+)
+
+// The API server refuses a pod that needs Sluice's webhook while Sluice is down. Strimzi then tries again only
+// when the pod set or one of its pods changes, or after five minutes (its StrimziPodSetController).
+
+// reminderTimes are how long a pod has been missing when Strimzi is reminded of it. The webhook may begin to
+// answer later than this controller starts. After the last one, Strimzi's own interval is nearly over.
+var reminderTimes = []time.Duration{10 * time.Second, 30 * time.Second, time.Minute, 2 * time.Minute}
+
+// absence is a pod that is missing.
+type absence struct {
+	cluster key
+	pod     string
+}
+
+// reminders are those that were sent about an absence.
+type reminders struct {
+	since time.Time
+	sent  int
+}
+
+// remindStrimzi has Strimzi try again to create the missing pods. It returns the time until the next
+// reminder; zero if there is none.
+func (r *reconciler) remindStrimzi(ctx context.Context, k key, observed *volumerestarts.Cluster, missing []volumerestarts.MissingPod) (next time.Duration, err error) {
+	before := maps.Clone(r.absences)
+	maps.DeleteFunc(r.absences, func(a absence, _ *reminders) bool { return a.cluster == k })
+	for _, pod := range missing {
+		a := absence{k, pod.Name}
+		if r.absences[a] = before[a]; before[a] == nil {
+			r.absences[a] = &reminders{since: r.clock.Now()}
+		}
+	}
+	for _, pod := range missing {
+		state := r.absences[absence{k, pod.Name}]
+		if state.sent < len(reminderTimes) && r.clock.Since(state.since) >= reminderTimes[state.sent] {
+			if err := r.remind(ctx, k, observed, pod); err != nil {
+				return 0, err
+			}
+			state.sent++
+		}
+		if state.sent < len(reminderTimes) {
+			next = sooner(next, max(time.Second, reminderTimes[state.sent]-r.clock.Since(state.since)))
+		}
+	}
+	return next, nil
+}
+
+// remind changes an annotation of a pod's pod set.
+func (r *reconciler) remind(ctx context.Context, k key, observed *volumerestarts.Cluster, pod volumerestarts.MissingPod) error {
+	ctrl.LoggerFrom(ctx).Info("Asking Strimzi to try again to create a pod", "pod", pod.Name, "podSet", pod.Set)
+	set := newPodSet(r.live.podSets)
+	set.SetNamespace(k.namespace)
+	set.SetName(pod.Set)
+	patch := fmt.Appendf(nil, `{"metadata":{"annotations":{%q:%q}}}`, apiv1.AnnotationRetriedAt, r.clock.Now().UTC().Format(time.RFC3339))
+	if err := r.writer.Patch(ctx, set, client.RawPatch(types.MergePatchType, patch), client.FieldOwner(apiv1.FieldManager)); err != nil {
+		return client.IgnoreNotFound(fmt.Errorf("annotating StrimziPodSet %s/%s: %w", k.namespace, pod.Set, err))
+	}
+	if owner, ok := observed.Object(pod.Owner).(runtime.Object); ok {
+		r.recorder.Eventf(owner, nil, corev1.EventTypeWarning, "VolumesPodMissing", "Remind",
+			"Pod %s is missing, and cannot be created while Sluice's webhook does not answer. Asked Strimzi to try again. "+
+				"If the pod stays away, the status of StrimziPodSet %s says why", pod.Name, pod.Set)
+	}
+	return nil
+}
+
+// sooner returns the shorter of two waits, of which zero means none.
+func sooner(a, b time.Duration) time.Duration {
+	if a == 0 || b == 0 {
+		return max(a, b)
+	}
+	return min(a, b)
+}
