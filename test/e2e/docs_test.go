@@ -51,7 +51,7 @@ var (
 		{path: "docs/configuration.md"},
 		{path: "docs/annotations.md"},
 		{path: "docs/security.md"},
-		{path: "docs/install.md", before: "helm uninstall sluice -n sluice --wait"},
+		{path: "docs/install.md", before: "helm uninstall sluice -n sluice --wait" + strimziChart},
 	}
 	pagesWithBrokers = []page{
 		{path: "docs/clusters.md", prepare: (*terminal).install, essential: true},
@@ -77,8 +77,51 @@ var (
 		{path: "docs/uninstall.md"},
 		{path: "docs/topic-only.md", before: `kubectl apply -n kafka -f "$REPOSITORY/test/integration/testdata/topic-operator.yaml"`},
 	}
-	pagesWithCertManager = []page{{path: "docs/tls.md"}}
+	pagesWithCertManager = []page{
+		{path: "docs/tls.md"},
+		{path: "docs/takeover.md", before: strimziChart + leftByStrimzi, after: `
+			test "$(kubectl get pvc -n kafka -l app.kubernetes.io/managed-by=sluice -o jsonpath='{.items[*].metadata.uid}')" = "${CLAIMS:?}"
+			test -z "$(kubectl get pods,configmaps -n kafka -l app.kubernetes.io/managed-by=strimzi-cluster-operator -o name)"`},
+	}
 )
+
+// strimziChart stands in for Strimzi's chart. It has only the kind StrimziPodSet, without its schema.
+const strimziChart = `
+STRIMZI_CHART=$PWD/strimzi-chart
+mkdir -p "$STRIMZI_CHART/crds"
+echo '{apiVersion: v2, name: stand-in, version: 1.0.0}' > "$STRIMZI_CHART/Chart.yaml"
+cat > "$STRIMZI_CHART/crds/podsets.yaml" <<END
+apiVersion: apiextensions.k8s.io/v1
+kind: CustomResourceDefinition
+metadata: {name: strimzipodsets.core.strimzi.io}
+spec:
+  group: core.strimzi.io
+  scope: Namespaced
+  names: {kind: StrimziPodSet, plural: strimzipodsets}
+  versions:
+    - {name: v1, served: true, storage: true, schema: {openAPIV3Schema: {type: object, x-kubernetes-preserve-unknown-fields: true}}}
+END`
+
+// leftByStrimzi gives the running nodes the labels and owners that they have under Strimzi.
+const leftByStrimzi = `
+helm install strimzi "$STRIMZI_CHART" -n kafka
+kubectl annotate kafka my-cluster -n kafka sluice.dev/managed-
+until test -z "$(kubectl get kafkanodepools -n kafka -o jsonpath='{.items[*].metadata.finalizers}')"; do sleep 1; done
+CLAIMS=$(kubectl get pvc -n kafka -o jsonpath='{.items[*].metadata.uid}')
+own() {
+	OWNER=$(kubectl get "$1" -n kafka -o jsonpath='apiVersion: {.apiVersion}, kind: {.kind}, name: {.metadata.name}, uid: {.metadata.uid}')
+	kubectl patch -n kafka $(kubectl get "$2" -n kafka -l "strimzi.io/pool-name=$POOL" -o name) --type merge \
+		-p "metadata: {labels: {app.kubernetes.io/managed-by: strimzi-cluster-operator}, ownerReferences: [{$OWNER}]}"
+}
+for POOL in brokers controllers; do
+	kubectl create -n kafka -f - <<END
+apiVersion: core.strimzi.io/v1
+kind: StrimziPodSet
+metadata: {name: my-cluster-$POOL, labels: {strimzi.io/cluster: my-cluster, strimzi.io/kind: Kafka}}
+END
+	own "strimzipodset/my-cluster-$POOL" pods
+	own "kafkanodepool/$POOL" configmaps,pvc
+done`
 
 // prometheusCRDs creates the kinds of the Prometheus Operator, without their schemas.
 const prometheusCRDs = `
