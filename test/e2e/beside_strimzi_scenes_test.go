@@ -179,6 +179,7 @@ func (b *beside) noCredentials() {
 	b.scale("extra", 0)
 	b.await(3*time.Minute, b.hasWarned("CannotConnect", apiv1.AnnotationTopicsCredentials))
 	b.await(3*time.Minute, b.cordoned(3, 4))
+	b.await(time.Minute, b.stateIs("CannotConnect"))
 	b.nothingHasMoved(before)
 
 	b.since = time.Now()

@@ -98,6 +98,8 @@ type Cluster struct {
 	ownDir  bool
 	// nodes are the brokers in the order in which they were added, then the controller.
 	nodes []*node
+	// removed are the brokers that were removed, by ID. They keep their ports.
+	removed map[int32]*node
 }
 
 // Start starts a cluster and returns when all of its brokers are ready. The
@@ -106,7 +108,7 @@ func Start(ctx context.Context, options Options) (_ *Cluster, err error) {
 	if err := options.complete(); err != nil {
 		return nil, err
 	}
-	c := &Cluster{options: options, dir: options.Dir, id: randomID()}
+	c := &Cluster{options: options, dir: options.Dir, id: randomID(), removed: map[int32]*node{}}
 	if c.libs, err = Fetch(ctx, options.Version, options.Out); err != nil {
 		return nil, err
 	}
@@ -304,14 +306,17 @@ func (c *Cluster) StartNode(ctx context.Context, id int32) error {
 	return c.awaitReady(ctx, []*node{n}, []int32{id})
 }
 
-// AddBroker starts a broker with empty disks, and returns when it is ready. Its ID may be that of a
-// broker which was removed.
-func (c *Cluster) AddBroker(ctx context.Context, id int32) error {
+// AddBroker starts a broker with empty disks, and returns when it is ready. With the ID of a broker that
+// was removed it also gets that one's addresses, as a pod does with its name.
+func (c *Cluster) AddBroker(ctx context.Context, id int32) (err error) {
 	if _, err := c.node(id); err == nil {
 		return fmt.Errorf("the cluster has a kafka node %d already", id)
 	}
-	n, err := c.add(len(c.nodes)-1, id, true, false)
-	if err != nil {
+	n := c.removed[id]
+	if n != nil {
+		delete(c.removed, id)
+		c.nodes, c.BootstrapServers = slices.Insert(c.nodes, len(c.nodes)-1, n), append(c.BootstrapServers, n.address())
+	} else if n, err = c.add(len(c.nodes)-1, id, true, false); err != nil {
 		return err
 	}
 	if err := n.render(c.voters(), &c.options); err != nil {
@@ -335,7 +340,7 @@ func (c *Cluster) RemoveBroker(ctx context.Context, id int32) error {
 	err = n.process.stop(ctx)
 	c.nodes = slices.DeleteFunc(c.nodes, func(other *node) bool { return other == n })
 	c.BootstrapServers = slices.DeleteFunc(slices.Clone(c.BootstrapServers), func(address string) bool { return address == n.address() })
-	n.release()
+	c.removed[id] = n
 	return errors.Join(err, os.RemoveAll(n.dir))
 }
 
@@ -381,10 +386,10 @@ func (c *Cluster) Kill() {
 }
 
 func (c *Cluster) cleanUp() error {
-	for _, n := range c.nodes {
+	for _, n := range slices.AppendSeq(c.nodes, maps.Values(c.removed)) {
 		n.release()
 	}
-	c.nodes = nil
+	c.nodes, c.removed = nil, nil
 	if !c.ownDir {
 		return nil
 	}
