@@ -190,7 +190,7 @@ ON_REAL_PARTS = $(TESTSUM) --format testname -- $(LIMIT) -count=1 -p 1 -parallel
 QUICK_INTEGRATION := TestAdmissionThroughTheAPIServer|TestAdmissionWhileNoOperatorRuns|TestPoolsThroughTheAPIServer|TestSchema|TestChart.*|TestKafkaContract|TestTopics|TestDrains
 QUICK_E2E         := TestScaleDown|TestDocsAreRun|TestDocBlocks
 # The other end-to-end tests are left to make test-e2e.
-LONG_E2E          := TestRollback|TestNodes|TestNodesEnd|TestKafkaPod
+LONG_E2E          := TestBesideImitation|TestRollback|TestNodes|TestNodesEnd|TestKafkaPod
 # The tests of the harness, the imitations of Kafka and the benchmarks.
 TEST_SUPPORT = $$(go list ./test/... | grep -v -E '/test/(integration|e2e|release)$$')
 
