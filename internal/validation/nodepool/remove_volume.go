@@ -9,7 +9,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
-// removedVolumes returns the JBOD volumes that this update takes away, and how many stay. A change
+// removedVolumes returns the JBOD volumes that this update removes, and how many stay. A change
 // of the storage type is refused by another rule.
 func (in input) removedVolumes() (removed []volume, stay int) {
 	if in.old == nil || storageType(in.old) != apiv1.StorageJBOD || storageType(in.pool) != apiv1.StorageJBOD {

@@ -15,7 +15,7 @@ const (
 )
 
 // Needs is what a rule has to know besides manifests. Admission has all of it, `sluice validate` only some.
-// The same test takes it away from the example.
+// The same test removes it from the example.
 type Needs int
 
 // Needs of a rule; each includes those before it.
