@@ -25,10 +25,10 @@ func TestNotes(t *testing.T) {
 			[][]string{{"Kafka c", ReasonVolumesWaitForRestart, "Pod c-brokers-0, c-brokers-1 must be restarted", `annotate this Kafka with sluice.dev/roll-volumes: "true"`,
 				`Volume "creds" is {"secret":{"secretName":"old"}}, the template says {"secret":{"secretName":"creds-0"}}`}},
 		},
-		"a field that Strimzi has not seen yet": {
+		"a field that Strimzi has not read yet": {
 			cluster(wrong(0)).edit(inField).edit(func(c *Cluster) { c.Owners.Kafka.Generation++ }), nil,
 		},
-		"a pod that Strimzi is about to replace": {cluster(wrong(0, older)).edit(inField), nil},
+		"a pod that Strimzi will replace": {cluster(wrong(0, older)).edit(inField), nil},
 		"pods that crash": {
 			cluster(wrong(0, crashes)), [][]string{{"Kafka c", ReasonVolumesWaitForRestart, "Pod c-brokers-0 must be restarted", "is not ready", "delete it"}},
 		},
