@@ -98,7 +98,7 @@ func (b *beside) hasItsShare(broker int32) {
 	}
 }
 
-// onDisk is what a broker itself reports. Unlike the metadata of another broker, it cannot be behind what Sluice has seen.
+// onDisk is what a broker itself reports. Unlike the metadata of another broker, it cannot be behind what Sluice has observed.
 func (b *beside) onDisk(broker int32) (replicas, bytes int64) {
 	b.t.Helper()
 	dirs, err := b.admin.Replicas(b.t.Context(), broker)

@@ -12,7 +12,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/kafka/observed"
 )
 
-// Events of the broker that comes and goes, as told returns them.
+// Events of the broker that comes and goes, in the form in which scenes compare them.
 const (
 	fillingStarted   = "RebalanceStarted: Filling broker 3"
 	fillingFinished  = "RebalanceFinished: Filling broker 3"

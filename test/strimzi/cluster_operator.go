@@ -24,7 +24,7 @@ type reconciliation struct {
 	*Imitation
 	kafka *apiv1.Kafka
 	pools []apiv1.KafkaNodePool
-	// nodes are the IDs that each pool is to have.
+	// nodes are the IDs that each pool should have.
 	nodes map[string][]int64
 	// blocked are the brokers that are not removed yet, because one of them has replicas.
 	blocked []int32
@@ -53,7 +53,7 @@ func (s *Imitation) reconcileCluster(ctx context.Context) error {
 	return nil
 }
 
-// after takes a step once Sluice has seen the state before it.
+// after takes a step once Sluice has observed the state before it.
 func (r *reconciliation) after(ctx context.Context, what string, step func() error) error {
 	if r.brokers != nil {
 		if err := r.Delay(ctx); err != nil {
@@ -91,7 +91,7 @@ func (r *reconciliation) assignNodes(ctx context.Context) error {
 	return nil
 }
 
-// poolsOfBrokers has the pool of each broker that the cluster is to have.
+// poolsOfBrokers has the pool of each broker that the cluster should have.
 func (r *reconciliation) poolsOfBrokers() map[int32]string {
 	all := map[int32]string{}
 	for _, p := range r.pools {
@@ -106,7 +106,7 @@ func (r *reconciliation) poolsOfBrokers() map[int32]string {
 
 func (r *reconciliation) brokerIDs() []int32 { return slices.Sorted(maps.Keys(r.poolsOfBrokers())) }
 
-// checkScaleDown keeps all brokers of all pools while one that is to be removed has a replica. The brokers of a deleted
+// checkScaleDown keeps all brokers of all pools while one that should be removed has a replica. The brokers of a deleted
 // pool are not checked.
 func (r *reconciliation) checkScaleDown(ctx context.Context) error {
 	var leaving []int32
