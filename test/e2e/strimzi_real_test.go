@@ -40,7 +40,7 @@ func TestRealStrimziAfterSluice(t *testing.T) {
 }
 
 // TestRealStrimziBeforeSluice installs Sluice beside a cluster of Strimzi that is in use. Sluice then
-// takes it over, and at last Strimzi is let at it again by mistake.
+// takes it over, and finally Strimzi watches it again by mistake.
 func TestRealStrimziBeforeSluice(t *testing.T) {
 	c, strimzi := startKubernetesForStrimzi(t)
 	strimzi.install(t)
@@ -61,17 +61,17 @@ func TestRealStrimziBeforeSluice(t *testing.T) {
 		t.Errorf("Sluice changed the CRDs of Strimzi, -before +after:\n%s", diff)
 	}
 
+	noRecordIsLost := func(c *cluster) { (&beside{cluster: c, records: records}).noRecordIsLost() }
+	noRecordIsLost(c)
+
 	c.scene("takeover", func(c *cluster) {
 		strimzi.handOver(c)
 		c.holdsHalfEach()
-		c.scene("Strimzi returns", strimzi.returnByMistake)
-	})
-	acknowledged := records.Acknowledged()
-	c.await(slow, func(context.Context) error {
-		if records.Acknowledged() == acknowledged {
-			return fmt.Errorf("no record was acknowledged after the first %d", acknowledged)
-		}
-		return nil
+		noRecordIsLost(c)
+		c.scene("Strimzi returns", func(c *cluster) {
+			strimzi.returnByMistake(c)
+			noRecordIsLost(c)
+		})
 	})
 	records.stopAndVerify()
 }
