@@ -97,7 +97,7 @@ func planBrokers(s *Snapshot, disks *disks, op placement.Operation) []placement.
 			ID: b.ID, Rack: b.Rack, Cordoned: b.Cordoned, Excluded: b.Excluded, Fenced: b.Fenced, Why: b.Why, Remedy: b.Remedy,
 		}
 		if b.Why == "" && b.Unread != "" {
-			out[i].Why = "of unknown disk size (" + b.Unread + ")"
+			out[i].Why = "of unknown disk size: " + b.Unread
 		}
 		// One that could not be asked gets nothing, as its capacity is not known.
 		total, used, known := b.Capacity()

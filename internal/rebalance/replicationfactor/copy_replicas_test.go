@@ -389,7 +389,7 @@ func TestBrokersThatTakeNoReplicas(t *testing.T) {
 		"all of its directories are cordoned": {set: func(e *engine) { e.kafka.Cordon(1, "*") }, want: "broker 1 (cordoned)"},
 		"it is being removed":                 {set: func(e *engine) { e.limits.Cordons = map[int32]replicationfactor.Cordon{1: replicationfactor.Draining} }, want: "broker 1 (being removed: a scale-down is in progress)"},
 		"it is fenced":                        {set: func(e *engine) { e.kafka.Kill(1); e.kafka.Step(time.Minute) }, want: "broker 1 (fenced"},
-		"it does not answer":                  {set: func(e *engine) { e.kafka.unasked[1] = errors.New("not authorized, needs DESCRIBE") }, want: "broker 1 (not authorized, needs DESCRIBE)"},
+		"it does not answer":                  {set: func(e *engine) { e.kafka.unasked[1] = errors.New("not authorized, needs DESCRIBE") }, want: "broker 1 (of unknown disk size: not authorized, needs DESCRIBE)"},
 		"it is not registered":                {set: func(e *engine) { e.kafka.Kill(1); e.kafka.Unregister(1) }, want: "only 1 hold a replica or can take one [0]"},
 		"its disk is full":                    {set: func(e *engine) { e.kafka.Fill(1, "/data", 850*gb) }, want: "broker 1 (too full)"},
 		"its disk is fuller than allowed":     {set: func(e *engine) { e.kafka.Fill(1, "/data", 550*gb); e.limits.DiskLimit = 0.5 }, want: "broker 1 (too full)"},
