@@ -117,21 +117,30 @@ func (b *beside) reusedID() {
 	b.newBroker()
 }
 
+// besidePage has the commands of the scene fullRebalance.
+const besidePage = "docs/beside-strimzi.md"
+
 func (b *beside) fullRebalance() {
+	blocks := slices.DeleteFunc(readBlocks(b.t, besidePage), func(c block) bool { return c.mark != markBeside })
+	if len(blocks) != 3 {
+		b.t.Fatalf("%s has %d blocks to run beside Strimzi, want those to follow, request and approve a rebalance", besidePage, len(blocks))
+	}
+	follow, request, approve := blocks[0].script, blocks[1].script, blocks[2].script
+	term := openTerminal(b.t, *b.cluster)
 	b.beginWith(4)
 	b.putOn("bulk", slices.Repeat([][]int32{{0, 1, 2}}, besidePartitions)...)
 	b.settlesWith(0, 1, 2, 3)
 	before := b.assignments()
-	b.mustKubectl("annotate", "kafka", name, apiv1.AnnotationRebalanceRequest+"=full")
-	b.mustKubectl("wait", progressMap, "--for=jsonpath={.data.state}=ProposalReady", "--timeout=10m")
+	term.mustRun(request)
 	if b.mustKubectl("get", progressMap, "-o", "jsonpath={.data.proposal}") == "" {
 		b.t.Error("there is no proposal to read")
 	}
-	id := b.mustKubectl("get", progressMap, "-o", "jsonpath={.data.proposalId}")
 	b.nothingHasMoved(before)
 
-	b.mustKubectl("annotate", "kafka", name, apiv1.AnnotationRebalanceApprove+"="+id)
-	b.mustKubectl("wait", progressMap, "--for=jsonpath={.data.state}=Ready", "--timeout=10m")
+	term.mustRun(approve)
+	if out, err := term.run(follow); err != nil || !strings.Contains(out, "Ready: ") {
+		b.t.Errorf("the state is %q, %v; want Ready", out, err)
+	}
 	b.hasItsShare(3)
 	b.mustKubectl("annotate", "kafka", name, apiv1.AnnotationRebalanceRequest+"-", apiv1.AnnotationRebalanceApprove+"-")
 	b.settlesWith(0, 1, 2, 3)

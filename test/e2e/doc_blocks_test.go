@@ -13,6 +13,7 @@ const (
 	markRefused = "refused"
 	markVaries  = "output varies"
 	markNotRun  = "not run: "
+	markBeside  = "run beside Strimzi"
 )
 
 // block is a block of commands in a page.
@@ -61,7 +62,7 @@ func parseBlocks(page string) ([]block, error) {
 		switch {
 		case b.mark == markRefused && b.shown == "":
 			errs = append(errs, fmt.Errorf("line %d: show the refusal in a block of text directly below", b.line))
-		case b.mark != "" && b.mark != markRefused && b.mark != markVaries && b.whyNotRun() == "":
+		case b.mark != "" && b.mark != markRefused && b.mark != markVaries && b.mark != markBeside && b.whyNotRun() == "":
 			errs = append(errs, fmt.Errorf("line %d: unknown comment %q: CONTRIBUTING.md lists the known ones", b.line, b.mark))
 		}
 	}

@@ -176,6 +176,8 @@ func TestDocsAreRun(t *testing.T) {
 			case b.whyNotRun() != "":
 				t.Logf("%s:%d is not run: %s", path, b.line, b.whyNotRun())
 				notRun++
+			case b.mark == markBeside && path != besidePage:
+				t.Errorf("%s:%d: the scenes beside Strimzi run only the commands of %s", path, b.line, besidePage)
 			case slices.ContainsFunc(listed, func(p page) bool { return p.path == path }):
 				run++
 			default:
@@ -202,7 +204,7 @@ func (c *cluster) follow(pages []page) {
 			}
 			term.mustRun(p.before)
 			for _, b := range readBlocks(t, p.path) {
-				if b.whyNotRun() != "" {
+				if b.whyNotRun() != "" || b.mark == markBeside {
 					continue
 				}
 				if err := term.runBlock(b); err != nil {
