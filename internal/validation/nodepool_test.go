@@ -490,6 +490,7 @@ func TestPoolIsDeleted(t *testing.T) {
 		none := int64(0)
 		empty.Brokers[i].Replicas, empty.Brokers[i].Volumes = &none, []facts.Volume{}
 	}
+	wereEmpty, uncounted := *empty, &facts.Cluster{Brokers: []facts.Broker{empty.Brokers[0], {ID: 1}}}
 	for name, tc := range map[string]struct {
 		pool  *apiv1.KafkaNodePool
 		kafka *apiv1.Kafka
@@ -503,6 +504,8 @@ func TestPoolIsDeleted(t *testing.T) {
 		"brokers with replicas":              {pool("a", 2, nodeIDs(0, 1)), kafka(running), observe(1, 0, 1), replicas},
 		"both":                               {pool("a", 2, nodeIDs(0, 1), roles("broker", "controller")), kafka(running), observe(1, 0, 1), append(controllers, replicas...)},
 		"brokers without replicas":           {pool("a", 2, nodeIDs(0, 1)), kafka(running), empty, nil},
+		"one whose replicas are not counted": {pool("a", 2, nodeIDs(0, 1)), kafka(running), uncounted, replicas},
+		"empty when Kafka last answered":     {pool("a", 2, nodeIDs(0, 1)), kafka(running), unanswered(&wereEmpty), replicas},
 		"brokers of which nothing is known":  {pool("a", 2, nodeIDs(0, 1)), kafka(running), nil, replicas},
 		"before the Kafka has a status":      {pool("a", 2, nodeIDs(0, 1)), kafka(), nil, replicas},
 		"that are still being emptied":       {pool("a", 0, nodeIDs(0, 1)), kafka(running), nil, replicas},

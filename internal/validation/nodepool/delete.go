@@ -80,30 +80,38 @@ func checkDeletionReplicas(in input) []rule.Finding {
 // lossByDeletion says what the brokers of the pool hold; nothing if it has none, or if they were observed
 // without replicas.
 func (in input) lossByDeletion() string {
-	ids := nodepool.ValidIDs(in.pool.Status.NodeIDs)
-	if in.related.Observed == nil {
-		roles := in.pool.Status.Roles
-		if len(roles) == 0 {
-			roles = in.pool.Spec.Roles
-		}
-		if len(ids) == 0 || !slices.Contains(roles, apiv1.RoleBroker) {
-			return ""
-		}
-		return words.Brokers(ids, words.Few) + " of this pool may hold replicas"
+	roles := in.pool.Status.Roles
+	if len(roles) == 0 {
+		roles = in.pool.Spec.Roles
 	}
-	var brokers []int32
+	var holding, unknown []int32
 	var replicas int64
-	for _, id := range ids {
-		b, _ := in.related.Observed.Broker(id)
-		if held, ok := b.ReplicaCount(); ok && held > 0 {
-			brokers, replicas = append(brokers, id), replicas+held
+	for _, id := range nodepool.ValidIDs(in.pool.Status.NodeIDs) {
+		switch held, known := in.replicasOn(id); {
+		case held > 0:
+			holding, replicas = append(holding, id), replicas+held
+		case !known && slices.Contains(roles, apiv1.RoleBroker):
+			unknown = append(unknown, id)
 		}
 	}
-	switch len(brokers) {
-	case 0:
-		return ""
-	case 1:
-		return fmt.Sprintf("broker %d of this pool holds %s", brokers[0], words.Count(replicas, "replica"))
+	switch {
+	case len(holding) == 1:
+		return fmt.Sprintf("broker %d of this pool holds %s", holding[0], words.Count(replicas, "replica"))
+	case len(holding) > 1:
+		return fmt.Sprintf("%s of this pool hold %s", words.Brokers(holding, words.Few), words.Count(replicas, "replica"))
+	case len(unknown) > 0:
+		return words.Brokers(unknown, words.Few) + " of this pool may hold replicas"
 	}
-	return fmt.Sprintf("%s of this pool hold %s", words.Brokers(brokers, words.Few), words.Count(replicas, "replica"))
+	return ""
+}
+
+// replicasOn returns what a node held when it was last observed, and whether that is known to be so now.
+func (in input) replicasOn(id int32) (held int64, known bool) {
+	observed := in.related.Observed
+	if observed == nil {
+		return 0, false
+	}
+	b, registered := observed.Broker(id)
+	held, counted := b.ReplicaCount()
+	return held, observed.UnobservedSince == nil && (counted || !registered)
 }
