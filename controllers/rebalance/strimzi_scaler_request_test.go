@@ -8,6 +8,7 @@ import (
 
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/internal/kafka"
+	"github.com/sluice-kafka/sluice/internal/rebalance/kafkarebalance"
 	"github.com/sluice-kafka/sluice/test/kafka/simulated"
 )
 
@@ -269,4 +270,15 @@ func TestOperatorDiesDuringARequest(t *testing.T) {
 		e.settled("it dies")
 		died = writes >= n
 	}
+}
+
+// The release db6c007b executes whatever proposal the key "plan" names.
+func TestAfterARollbackNoProposalRunsThatWasNotApproved(t *testing.T) {
+	e := newStrimziEnv(t)
+	id := e.request("full")
+	if plan := e.configMap(ownConfigMap).Data["plan"]; kafkarebalance.ParsePlan(plan).Count > 0 {
+		t.Errorf("the key plan names the proposal %s before its approval", plan)
+	}
+	e.set(apiv1.AnnotationRebalanceApprove, id)
+	e.untilReady()
 }

@@ -1,6 +1,7 @@
 package kafkarebalance
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -36,6 +37,9 @@ const (
 	keyRequestAmong   = "proposalBrokers"
 	keyRequestID      = "proposalId"
 	keyRequestTable   = "proposal"
+	// keyRequestPlan has the location of a proposal that must not run now. After a rollback, the release
+	// db6c007b would execute one that keyScalingPlan names.
+	keyRequestPlan = "waitingPlan"
 )
 
 // Scaling is the progress of moving replicas in a cluster that Strimzi runs.
@@ -72,9 +76,12 @@ func (p Plan) Next() Plan { return Plan{First: p.First + p.Count} }
 func (s Scaling) Data(before, progress map[string]string) map[string]string {
 	data := map[string]string{}
 	maps.Copy(data, before)
-	r := s.Request
+	r, plan, waiting := s.Request, s.Plan, ""
+	if plan.Count > 0 && !s.Running() {
+		plan, waiting = plan.Next(), plan.String()
+	}
 	for key, value := range map[string]string{
-		keyScalingState: s.State, keyScalingMessage: s.Message, keyScalingPlan: s.Plan.String(), keyScalingKnown: "",
+		keyScalingState: s.State, keyScalingMessage: s.Message, keyScalingPlan: plan.String(), keyRequestPlan: waiting, keyScalingKnown: "",
 		keyScalingBrokers: autorebalance.JoinIDs(s.Operation.Brokers), keyScalingAmong: autorebalance.JoinIDs(s.Operation.Among),
 		keyRequest: r.Text, keyRequestState: string(r.State), keyRequestMessage: r.Message,
 		keyRequestID: r.ID, keyRequestTable: r.Table, keyRequestAmong: autorebalance.JoinIDs(r.Among),
@@ -93,7 +100,7 @@ func (s Scaling) Data(before, progress map[string]string) map[string]string {
 // ParseScaling reads what Data wrote. The error names a value that it cannot read, which a user or a later
 // version may have written.
 func ParseScaling(data map[string]string) (Scaling, error) {
-	s := Scaling{State: data[keyScalingState], Message: data[keyScalingMessage], Plan: ParsePlan(data[keyScalingPlan])}
+	s := Scaling{State: data[keyScalingState], Message: data[keyScalingMessage], Plan: ParsePlan(cmp.Or(data[keyRequestPlan], data[keyScalingPlan]))}
 	s.Request = Requested{
 		Text: data[keyRequest], State: apiv1.RebalanceState(data[keyRequestState]), Message: data[keyRequestMessage],
 		ID: data[keyRequestID], Table: data[keyRequestTable], Among: autorebalance.ParseIDs(data[keyRequestAmong]),
@@ -109,6 +116,7 @@ func ParseScaling(data map[string]string) (Scaling, error) {
 	}{
 		{keyScalingState, slices.Contains(scalingStates, s.State) || slices.Contains(requestStates, apiv1.RebalanceState(s.State))},
 		{keyScalingPlan, wholePlan.MatchString(data[keyScalingPlan])},
+		{keyRequestPlan, wholePlan.MatchString(data[keyRequestPlan])},
 		{keyScalingKnown, s.Known != nil},
 		{keyScalingBrokers, autorebalance.ParseIDs(data[keyScalingBrokers]) != nil},
 		{keyRequestState, slices.Contains(requestStates, s.Request.State)},
