@@ -59,6 +59,7 @@ func besideStrimzi(c *cluster, operator strimziOperator, more ...besideScene) {
 	b := &beside{cluster: c, strimzi: operator}
 	b.crdsAllowWhatTheImitationAllows()
 	b.createCluster()
+	b.await(2*time.Minute, b.sluiceKnows(0, 1, 2))
 	for _, scene := range append([]besideScene{
 		{"new broker", (*beside).newBroker},
 		{"cancel in the middle", (*beside).cancelInTheMiddle},
@@ -154,7 +155,6 @@ func (b *beside) createCluster() {
 	b.createTopic("bulk", besidePartitions, 3)
 	b.fill("bulk", besidePartitions, 1_000_000)
 	b.records = b.startLingeringLoad(time.Second, "orders")
-	b.await(2*time.Minute, b.sluiceKnows(0, 1, 2))
 }
 
 // userOfTheExample has the ACLs that the example gives to Sluice.

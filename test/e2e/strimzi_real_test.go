@@ -39,9 +39,29 @@ func TestRealStrimziAfterSluice(t *testing.T) {
 	besideStrimzi(c, strimzi)
 }
 
-// TestRealStrimziBeforeSluice installs Sluice beside a cluster of Strimzi that is in use. Sluice then
-// takes it over, and finally Strimzi watches it again by mistake.
+// TestRealStrimziBeforeSluice installs Sluice beside a secured cluster of Strimzi that is in use.
 func TestRealStrimziBeforeSluice(t *testing.T) {
+	c, strimzi := startKubernetesForStrimzi(t)
+	strimzi.install(t)
+	create(t, c.client, &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: namespace}})
+	b := &beside{cluster: c, strimzi: strimzi}
+	b.createCluster()
+
+	crds, pods := c.strimziCRDs(), c.running()
+	c.install()
+	c.awaitAdmission()
+	b.await(2*time.Minute, b.sluiceKnows(0, 1, 2))
+	b.play("new broker", (*beside).newBroker)
+	c.notRestarted(pods)
+	if diff := cmp.Diff(crds, c.strimziCRDs()); diff != "" {
+		t.Errorf("Sluice changed the CRDs of Strimzi, -before +after:\n%s", diff)
+	}
+	b.records.stopAndVerify()
+}
+
+// TestRealStrimziIsReplaced has Sluice scale a small cluster of Strimzi and then take it over. Finally Strimzi
+// watches it again by mistake.
+func TestRealStrimziIsReplaced(t *testing.T) {
 	c, strimzi := startKubernetesForStrimzi(t)
 	strimzi.install(t)
 	strimzi.runSmallCluster()
