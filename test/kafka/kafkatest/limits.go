@@ -94,8 +94,8 @@ func LimitContract(t *testing.T, bootstrap []string, traits Traits) {
 	t.Run("the cluster refuses a single topic above the limit", s.tooLarge)
 	t.Run("topics are split by their records", s.splitTopics)
 	t.Run("changes are split by their keys", s.splitChanges)
-	t.Run("changes are split by the length of their texts", s.splitLongChanges)
 	t.Run("a thousand topics are one request each to describe", s.describeThousand)
+	t.Run("changes are split by the length of their texts", s.splitLongChanges)
 	t.Run("growth is split by partitions", s.splitGrowth)
 }
 
@@ -168,7 +168,9 @@ func (s *suite) splitChanges(t *testing.T) {
 // would answer UNKNOWN_SERVER_ERROR for every topic.
 func (s *suite) splitLongChanges(t *testing.T) {
 	const option, topics = "leader.replication.throttled.replicas", 300
-	long := strings.TrimSuffix(strings.Repeat("0:0,", 8000), ",")
+	// The list has one long entry. Kafka compiles a regular expression for each entry whenever it reads
+	// the list: with thousands of them, the broker answers nothing for minutes.
+	long := strings.Repeat("0", 31_997) + ":0"
 	var changes, back []kafkaclient.TopicConfigChange
 	want := map[string]error{}
 	for _, name := range limitNames()[:topics] {
