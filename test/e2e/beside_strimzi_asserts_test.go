@@ -176,6 +176,9 @@ func (b *beside) noRecordIsLost() {
 		b.t.Fatalf("of %d acknowledged records %d are gone: %v", r.Acknowledged, r.Lost, err)
 	}
 	b.t.Logf("all %d acknowledged records are there, %d were refused", r.Acknowledged, r.Refused)
+	if r.Refused > 0 {
+		b.t.Logf("the last refusal: %v", r.Refusal)
+	}
 }
 
 // sluicesEvents are those about the Kafka, in order. One that was repeated counts at its last time.
