@@ -10,6 +10,13 @@ const (
 	KindKafkaMirrorMaker2 = "KafkaMirrorMaker2"
 )
 
+// Kinds of the group that Sluice only validates. It has neither Go types nor CRDs for them.
+const (
+	KindKafkaUser      = "KafkaUser"
+	KindKafkaConnector = "KafkaConnector"
+	KindKafkaBridge    = "KafkaBridge"
+)
+
 // StrimziPodSet is the resource from which Strimzi creates pods; see
 // https://strimzi.io/docs/operators/latest/configuring#type-StrimziPodSet-reference.
 const (

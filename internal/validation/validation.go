@@ -13,6 +13,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/validation/rebalance"
 	"github.com/sluice-kafka/sluice/internal/validation/rule"
 	"github.com/sluice-kafka/sluice/internal/validation/topic"
+	"github.com/sluice-kafka/sluice/internal/validation/untyped"
 	"github.com/sluice-kafka/sluice/internal/validation/volumes"
 )
 
@@ -72,6 +73,8 @@ func NewObject(kind string) Object {
 		return &apiv1.KafkaConnect{}
 	case apiv1.KindKafkaMirrorMaker2:
 		return &apiv1.KafkaMirrorMaker2{}
+	case apiv1.KindKafkaUser, apiv1.KindKafkaConnector, apiv1.KindKafkaBridge:
+		return untyped.New(kind)
 	}
 	return nil
 }
