@@ -9,6 +9,7 @@ import (
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/internal/validation/fields"
 	"github.com/sluice-kafka/sluice/internal/validation/rule"
 )
@@ -20,6 +21,16 @@ type unknownFields struct {
 	// onlyWarn is true if the served schema could not be read.
 	onlyWarn bool
 }
+
+// keepIfFaulty keeps the content of a manifest, unless it surely agrees with the schema.
+func (m *manifest) keepIfFaulty(raw []byte, content map[string]any) {
+	if m.version != apiv1.GroupVersion.Version || !fields.AllKnown(m.kind, raw) {
+		m.unknown.object = &unstructured.Unstructured{Object: content}
+	}
+}
+
+// schemaFindings returns where a manifest differs from the schema.
+func (m *manifest) schemaFindings(*lookup) []rule.Finding { return m.unknownFields() }
 
 func (m *manifest) unknownFields() []rule.Finding {
 	if m.unknown.object == nil {
