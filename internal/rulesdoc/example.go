@@ -169,7 +169,8 @@ func (e example) validate(ctx context.Context, object string, opts rule.Options)
 	}
 	var messages []validate.Message
 	for _, m := range report.Messages {
-		if m.File == exampleFile {
+		// Examples leave out the fields that do not matter, also required ones.
+		if m.File == exampleFile && (m.Rule != "field-required" || e.rule == m.Rule) {
 			messages = append(messages, m)
 		}
 	}
