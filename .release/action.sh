@@ -10,6 +10,7 @@ add() {
 }
 add --filename= "$INPUT_PATHS"
 add --old= "$INPUT_OLD"
+add --exclude= "$INPUT_EXCLUDE"
 add '' "$INPUT_ARGS"
 
 # The runner empties this folder for each job, so an earlier job cannot replace the binary.

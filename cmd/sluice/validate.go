@@ -29,6 +29,7 @@ var errRefused = errors.New("a manifest would be refused")
 
 type validateOptions struct {
 	files, old    []string
+	exclude       []string
 	external      []string
 	recursive     bool
 	allNamespaces bool
@@ -53,6 +54,7 @@ func newValidateCommand() *cobra.Command {
 		Example: "  sluice validate -R -f topics/\n" +
 			"  helm template my-release my-chart | sluice validate -f -\n" +
 			"  sluice validate -f new/ --old old/\n" +
+			"  sluice validate -R -f . --exclude tests/ --exclude '*.draft.yaml'\n" +
 			"  sluice validate -R -f . -o github\n" +
 			"  sluice validate --kube-context prod -A",
 		Args: cobra.NoArgs,
@@ -63,6 +65,7 @@ func newValidateCommand() *cobra.Command {
 	f := cmd.Flags()
 	f.StringArrayVarP(&opts.files, "filename", "f", nil, "file or folder to check, or - for the standard input; can be repeated")
 	f.BoolVarP(&opts.recursive, "recursive", "R", false, "also read subfolders")
+	f.StringArrayVar(&opts.exclude, "exclude", nil, "skip the files and subfolders that match this pattern, written as in .gitignore; can be repeated")
 	f.StringArrayVar(&opts.old, "old", nil, "file or folder with the old objects: check those with the same name as updates; can be repeated")
 	f.StringVarP(&opts.namespace, "namespace", "n", "", "namespace of objects without one (default: that of --kube-context); without -f, check the resources stored in it")
 	f.BoolVarP(&opts.allNamespaces, "all-namespaces", "A", false, "check the resources stored in all namespaces of --kube-context, instead of files")
@@ -121,12 +124,34 @@ func (o validateOptions) request(stdin io.Reader) (validate.Request, error) {
 	if o.kubeconfig != "" && o.kubeContext == "" {
 		return req, errors.New("--kubeconfig is given without --kube-context: name the context to use")
 	}
-	var err error
-	if req.Files, err = list("--filename", o.files, o.recursive, stdin); err != nil {
+	exclude, err := validate.ParseExclude(o.exclude)
+	if err != nil {
+		return req, fmt.Errorf("--exclude: %w", err)
+	}
+	if req.Files, err = list("--filename", o.files, o.recursive, exclude, stdin); err != nil {
 		return req, err
 	}
-	req.Old, err = list("--old", o.old, o.recursive, nil)
+	req.Files = withoutOld(req.Files, o.files, o.old)
+	req.Old, err = list("--old", o.old, o.recursive, exclude, nil)
 	return req, err
+}
+
+// withoutOld removes the old files that lie within a folder of new ones, as with -f . --old .old.
+func withoutOld(files []validate.File, given, olds []string) []validate.File {
+	for _, old := range olds {
+		if !slices.ContainsFunc(given, func(name string) bool { return within(name, old) }) {
+			files = slices.DeleteFunc(files, func(f validate.File) bool { return f.Name != validate.Stdin && within(f.Name, old) })
+		}
+	}
+	return files
+}
+
+// within reports whether a path is the folder, or below it.
+func within(path, folder string) bool {
+	path, pathErr := filepath.Abs(path)
+	folder, folderErr := filepath.Abs(folder)
+	below, err := filepath.Rel(folder, path)
+	return errors.Join(pathErr, folderErr, err) == nil && filepath.IsLocal(below)
 }
 
 // checkSource returns an error unless the flags select either files or stored resources.
@@ -136,7 +161,7 @@ func (o validateOptions) checkSource() error {
 		return errors.New("--all-namespaces checks all stored resources: remove it, or remove --filename and --namespace")
 	case len(o.files) > 0:
 		return nil
-	case !o.allNamespaces && o.namespace == "", len(o.old) > 0, o.recursive:
+	case !o.allNamespaces && o.namespace == "", len(o.old) > 0, len(o.exclude) > 0, o.recursive:
 		return errors.New("--filename is missing: name a file or folder, or - for the standard input; to check stored resources, use only --kube-context with -A or -n")
 	case o.kubeContext == "":
 		return errors.New("--kube-context is missing: name the cluster whose resources to check, or name files with --filename")
@@ -162,7 +187,7 @@ func (o validateOptions) run(ctx context.Context, req validate.Request) (*valida
 }
 
 // list returns the files for the values of a flag.
-func list(flag string, names []string, recursive bool, stdin io.Reader) ([]validate.File, error) {
+func list(flag string, names []string, recursive bool, exclude validate.Exclude, stdin io.Reader) ([]validate.File, error) {
 	var files []validate.File
 	for _, name := range names {
 		if name == validate.Stdin {
@@ -180,7 +205,7 @@ func list(flag string, names []string, recursive bool, stdin io.Reader) ([]valid
 			files = append(files, validate.OneFile(filepath.Clean(name), func() (io.ReadCloser, error) { return os.Open(name) }))
 			continue
 		}
-		found, err := folder(name, recursive)
+		found, err := folder(name, recursive, exclude)
 		if err != nil {
 			return nil, fmt.Errorf("%s: %w", flag, err)
 		}
@@ -189,10 +214,10 @@ func list(flag string, names []string, recursive bool, stdin io.Reader) ([]valid
 	return files, nil
 }
 
-func folder(name string, recursive bool) ([]validate.File, error) {
+func folder(name string, recursive bool, exclude validate.Exclude) ([]validate.File, error) {
 	files, err := validate.Folder(os.DirFS(name), recursive, func(below string) string {
 		return filepath.Join(name, filepath.FromSlash(below))
-	})
+	}, exclude)
 	if errors.Is(err, validate.ErrNoFiles) && !recursive && hasFolders(name) {
 		return nil, fmt.Errorf("%w; -R also reads subfolders", err)
 	}

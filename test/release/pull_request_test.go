@@ -49,6 +49,7 @@ func TestAction(t *testing.T) {
 		"a valid topic":      {want: "1 object checked"},
 		"an invalid topic":   {with: inputs{"paths": "good\r\n\n bad\n"}, wantCode: 1, want: "::error file=bad/team/topic.yaml,line=5,"},
 		"an old mistake":     {with: inputs{"paths": "bad", "old": "bad"}, want: " 0 errors"},
+		"an excluded folder": {with: inputs{"paths": ".", "exclude": "bad/\n" + hostile}, want: " 0 errors"},
 		"no paths":           {with: inputs{"paths": ""}, wantCode: 2, want: "--filename is missing"},
 		"pinned checksums":   {with: inputs{"checksums-sha256": pin}, want: "1 object checked"},
 		"an unknown version": {with: inputs{"version": "0.0.0"}, wantCode: 2, want: "version 0.0.0 is released"},
@@ -99,6 +100,7 @@ func TestPreCommitHook(t *testing.T) {
 	t.Setenv("SLUICE_VERSION", version)
 	t.Setenv("SLUICE_CACHE", filepath.Join(t.TempDir(), hostile))
 	checkInProject(t, hook(hooks[0].Args...), 1, "bad/team/topic.yaml:5: error")
+	checkInProject(t, hook("--filename=.", "--exclude=bad/"), 0, " 0 errors")
 
 	t.Run("the cache does not bypass a pin", func(t *testing.T) {
 		t.Setenv("SLUICE_CHECKSUMS_SHA256", strings.Repeat("0", 64))

@@ -9,6 +9,8 @@ inputs:
     required: true
   old:
     description: Files or folders with the manifests before the change, one on each line
+  exclude:
+    description: Files and subfolders to skip, one pattern on each line, written as in .gitignore
   args:
     description: More arguments of sluice validate, one on each line, such as --strict-config
   version:
@@ -26,6 +28,7 @@ runs:
       env:
         INPUT_PATHS: ${{ inputs.paths }}
         INPUT_OLD: ${{ inputs.old }}
+        INPUT_EXCLUDE: ${{ inputs.exclude }}
         INPUT_ARGS: ${{ inputs.args }}
         SLUICE_VERSION: ${{ inputs.version }}
         SLUICE_CHECKSUMS_SHA256: ${{ inputs.checksums-sha256 }}

@@ -132,6 +132,7 @@ func TestRelatedObjects(t *testing.T) {
 		},
 		"one topic twice in a file": {
 			files: map[string]string{"t.yaml": topic("a", "orders") + "---\n" + topic("a", "orders")},
+			want:  []string{"t.yaml: warning: line 1 of this file defines the same object"},
 		},
 		"a topic that only one of two alternatives clashes with": {
 			files: map[string]string{"dev.yaml": topic("a", "orders"), "prod.yaml": topic("a", "other"), "b.yaml": topic("b", "orders")},

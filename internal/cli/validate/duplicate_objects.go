@@ -6,8 +6,24 @@ import (
 	"slices"
 	"strings"
 
+	"k8s.io/apimachinery/pkg/util/validation/field"
+
+	"github.com/sluice-kafka/sluice/internal/validation/rule"
 	"github.com/sluice-kafka/sluice/internal/words"
 )
+
+const ruleObjectTwice = "manifest-object-twice"
+
+// definedTwice warns of an object that its file has already. Patches may repeat a name, and so may objects with generateName.
+func definedTwice(earlier, m *manifest) []rule.Finding {
+	if earlier.file != m.file || earlier.object == nil || m.object == nil || m.object.GetName() == "" {
+		return nil
+	}
+	return []rule.Finding{{
+		Rule: ruleObjectTwice, Path: field.NewPath("metadata", "name"), Value: m.name,
+		Message: fmt.Sprintf("line %d of this file defines the same object, and only the last one counts: rename or remove one of them", earlier.line()),
+	}}
+}
 
 // unsettled collects which related objects were left out, and for whom.
 type unsettled map[key][]*manifest
@@ -41,9 +57,9 @@ func (u unsettled) notes(s *set) []Message {
 			others = fmt.Sprintf(" (and %s)", words.Count(n, "other object"))
 		}
 		messages = append(messages, u[k][0].note(fmt.Sprintf(
-			"%s is defined %d times, in %s, and it is unclear which of them belongs to this object%s, so rules that need it were skipped: "+
-				"put related objects into one file, or check the alternatives separately",
-			k, len(s.byKey[k]), few(files, "file"), others)))
+			"%s is defined more than once, in %s, and it is unclear which of them belongs to this object%s, so rules that need it were skipped: "+
+				"put related objects into one file or folder, or check the alternatives separately",
+			k, few(files, "file"), others)))
 	}
 	return messages
 }

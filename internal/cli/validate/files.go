@@ -6,6 +6,7 @@ import (
 	"io"
 	"io/fs"
 	"path"
+	"path/filepath"
 	"slices"
 )
 
@@ -24,6 +25,8 @@ type File struct {
 	Relative string
 	// Open gives the content.
 	Open func() (io.ReadCloser, error)
+	// Skipped says why something that was found in a folder is not read; nil if it is read.
+	Skipped *Message
 }
 
 // OneFile is a file that was given by name, whatever its ending.
@@ -32,39 +35,100 @@ func OneFile(name string, open func() (io.ReadCloser, error)) File {
 }
 
 // Folder lists the manifests of a folder, in order of name; of its subfolders
-// too where recursive. Shown turns a path in the folder into what is shown.
-func Folder(folder fs.FS, recursive bool, shown func(string) string) ([]File, error) {
-	var files []File
-	err := fs.WalkDir(folder, ".", func(name string, entry fs.DirEntry, err error) error {
-		switch {
-		case err != nil:
-			return fmt.Errorf("listing %s: %w", shown(name), err)
-		case entry.IsDir() && name != "." && !recursive:
-			return fs.SkipDir
-		case entry.IsDir() || !isManifest(name) || linksFolder(folder, name, entry):
-			return nil
-		}
-		files = append(files, File{Name: shown(name), Relative: name, Open: func() (io.ReadCloser, error) { return folder.Open(name) }})
-		return nil
-	})
-	if err == nil && len(files) == 0 {
+// too where recursive. Shown turns a path in the folder into what is shown, and patterns apply to both.
+func Folder(folder fs.FS, recursive bool, shown func(string) string, exclude ...Exclude) ([]File, error) {
+	l := listing{folder: folder, recursive: recursive, shown: shown, exclude: slices.Concat(exclude...)}
+	err := fs.WalkDir(folder, ".", l.visit)
+	switch {
+	case err != nil || len(l.files) > 0:
+	case l.excluded:
+		err = fmt.Errorf("%s: %w, apart from what --exclude matches", shown("."), ErrNoFiles)
+	default:
 		err = fmt.Errorf("%s: %w", shown("."), ErrNoFiles)
 	}
-	return files, err
+	return l.files, err
+}
+
+// listing collects the files of a folder.
+type listing struct {
+	folder    fs.FS
+	recursive bool
+	shown     func(string) string
+	exclude   Exclude
+
+	files    []File
+	excluded bool
+}
+
+func (l *listing) visit(name string, entry fs.DirEntry, err error) error {
+	switch {
+	case name == "." && err != nil:
+		return fmt.Errorf("listing %s: %w", l.shown(name), err)
+	case name == ".":
+	case err != nil:
+		// Git stores no such folder. It is usually the data of a container.
+		l.skip(name, Warning, fmt.Errorf("the folder cannot be listed (%w)", err), "make it readable, or skip it with --exclude")
+	case !entry.IsDir():
+		l.add(name, entry)
+	case !l.recursive || entry.Name() == ".git" || l.excludes(name, true):
+		return fs.SkipDir
+	}
+	return nil
+}
+
+func (l *listing) excludes(name string, folder bool) bool {
+	excluded := len(l.exclude) > 0 && l.exclude.has(folder, name, filepath.ToSlash(l.shown(name)))
+	l.excluded = l.excluded || excluded
+	return excluded
+}
+
+// add takes a manifest, or a link to one. Opening a pipe or reading a device may never end.
+func (l *listing) add(name string, entry fs.DirEntry) {
+	mode, err := l.typeOf(name, entry)
+	switch {
+	case mode.IsDir():
+		l.addLinkedFolder(name)
+	case !isManifest(name) || l.excludes(name, false):
+	case err != nil:
+		l.skip(name, Note, fmt.Errorf("the link leads to no file (%w)", err), "repair it, or skip it with --exclude")
+	case !mode.IsRegular():
+		l.skip(name, Note, errors.New("it is not a regular file"), "name it with --filename, or skip it with --exclude")
+	default:
+		l.files = append(l.files, File{Name: l.shown(name), Relative: name, Open: func() (io.ReadCloser, error) { return l.folder.Open(name) }})
+	}
+}
+
+// typeOf follows a symbolic link.
+func (l *listing) typeOf(name string, entry fs.DirEntry) (fs.FileMode, error) {
+	if entry.Type()&fs.ModeSymlink == 0 {
+		return entry.Type(), nil
+	}
+	info, err := fs.Stat(l.folder, name)
+	if err != nil {
+		return 0, err
+	}
+	return info.Mode(), nil
+}
+
+// addLinkedFolder follows no link, which might form a circle. What lies within the folder is read under its own name.
+func (l *listing) addLinkedFolder(name string) {
+	target, err := fs.ReadLink(l.folder, name)
+	within := err == nil && !filepath.IsAbs(target) && filepath.IsLocal(filepath.Join(path.Dir(name), target))
+	if l.recursive && !within && !l.excludes(name, true) {
+		l.skip(name, Note, errors.New("links to folders are not followed"), "name it with --filename, or skip it with --exclude")
+	}
+}
+
+func (l *listing) skip(name string, severity Severity, why error, fix string) {
+	l.files = append(l.files, File{
+		Name: l.shown(name), Relative: name, Open: func() (io.ReadCloser, error) { return nil, why },
+		Skipped: &Message{File: l.shown(name), Severity: severity, Text: fmt.Sprintf("not checked, because %v: %s", why, fix)},
+	})
 }
 
 // isManifest goes by the endings that kubectl reads.
 func isManifest(name string) bool {
 	return slices.Contains([]string{".yaml", ".yml", ".json"}, path.Ext(name))
-}
-
-// linksFolder tells a symbolic link to a folder, which is not followed.
-func linksFolder(folder fs.FS, name string, entry fs.DirEntry) bool {
-	if entry.Type()&fs.ModeSymlink == 0 {
-		return false
-	}
-	info, err := fs.Stat(folder, name)
-	return err == nil && info.IsDir()
 }
 
 func (f File) read() ([]byte, error) {

@@ -1,7 +1,8 @@
 package validate
 
 import (
-	"slices"
+	"path/filepath"
+	"strings"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
@@ -9,8 +10,7 @@ import (
 )
 
 // pair gives each manifest the object that it updates: one of the old files, or
-// a live one where no old files are given. Of alternatives it is the one in the
-// file of the same relative name.
+// a live one where no old files are given.
 func pair(manifests []*manifest, olds []content, live liveContent, haveOld bool) {
 	byKey := map[key][]*manifest{}
 	for _, c := range olds {
@@ -23,11 +23,12 @@ func pair(manifests []*manifest, olds []content, live liveContent, haveOld bool)
 			byKey[m.key] = append(byKey[m.key], m)
 		}
 	}
+	var ps places
+	if len(byKey) > 0 {
+		ps = newPlaces(manifests, func(m *manifest) string { return m.relative })
+	}
 	for _, m := range manifests {
-		candidates := byKey[m.key]
-		if len(candidates) > 1 {
-			candidates = slices.DeleteFunc(slices.Clone(candidates), func(c *manifest) bool { return c.relative != m.relative })
-		}
+		candidates := predecessors(m, byKey[m.key], ps)
 		if len(candidates) == 1 {
 			m.unknown.old = candidates[0].unknown.object
 		}
@@ -37,10 +38,43 @@ func pair(manifests []*manifest, olds []content, live liveContent, haveOld bool)
 			m.old = candidates[0].object
 			keepObserved(m.object, m.old)
 		case len(candidates) != 1:
-			m.oldUnsettled = len(byKey[m.key]) > 0
+			m.oldUnsettled = len(candidates) > 1
 			forget(m.object)
 		}
 	}
+}
+
+// predecessors returns those of the old alternatives that a manifest may update: not those of other environments,
+// and of several the one whose path ends most like its own.
+func predecessors(m *manifest, olds []*manifest, ps places) []*manifest {
+	var found []*manifest
+	best := 0
+	for _, old := range olds {
+		if ps.file(m.relative).apart(ps.file(old.relative)) {
+			continue
+		}
+		alike := 0
+		if old.relative == m.relative {
+			alike = 1 + commonEnd(old.file, m.file)
+		}
+		if alike > best {
+			found, best = nil, alike
+		}
+		if alike == best {
+			found = append(found, old)
+		}
+	}
+	return found
+}
+
+// commonEnd counts the names with which both paths end.
+func commonEnd(a, b string) int {
+	as, bs := strings.Split(filepath.ToSlash(a), "/"), strings.Split(filepath.ToSlash(b), "/")
+	n := 0
+	for n < len(as) && n < len(bs) && as[len(as)-1-n] == bs[len(bs)-1-n] {
+		n++
+	}
+	return n
 }
 
 // keepObserved gives an update the status and the generation of what it updates:

@@ -33,7 +33,9 @@ func (l *lookup) Clusters(_ context.Context, object metav1.Object) ([]string, er
 	}
 	var names []string
 	for _, k := range l.set.kafkas[l.from.namespace] {
-		names = append(names, k.name)
+		if slices.ContainsFunc(l.set.byKey[k], l.goesWith) {
+			names = append(names, k.name)
+		}
 	}
 	return names, nil
 }
@@ -41,16 +43,13 @@ func (l *lookup) Clusters(_ context.Context, object metav1.Object) ([]string, er
 // Topics implements validation.Source.
 func (l *lookup) Topics(_ context.Context, t *apiv1.KafkaTopic) (rule.Related, error) {
 	cluster, name := t.Labels[apiv1.LabelCluster], t.ClaimedName()
-	keys := l.set.topicsByClaim[scoped(l.from.namespace, cluster, name)]
-	if t.Status.TopicName == "" { // Kafka has accepted the names of existing topics
-		keys = slices.Concat(keys, l.set.topicsByMetric[scoped(l.from.namespace, cluster, topic.MetricName(name))])
-	}
 	// Whether the cluster has an engine is not known here, so a change of replicas is allowed.
 	external := slices.Contains(l.external, cluster)
 	related := rule.Related{External: external, ReplicasEngine: external}
-	for _, k := range keys {
-		if m := l.find(k); m != nil {
-			if other, ok := m.object.(*apiv1.KafkaTopic); ok {
+	for _, similar := range l.set.topics[scoped(l.from.namespace, cluster, topic.MetricName(name))] {
+		if m := l.find(similar.key); m != nil {
+			// Kafka has accepted the names of existing topics.
+			if other, ok := m.object.(*apiv1.KafkaTopic); ok && (t.Status.TopicName == "" || other.ClaimedName() == name) {
 				related.Topics = append(related.Topics, *other)
 			}
 		}
@@ -69,7 +68,7 @@ func (l *lookup) HasTemplate(_ context.Context, _, name string) (exists, known b
 		r, ok := m.object.(*apiv1.KafkaRebalance)
 		return ok && r.IsTemplate(), true, nil
 	}
-	return false, len(l.set.byKey[at]) == 0 && (l.set.complete || l.set.templates[l.from.namespace]), nil
+	return false, len(l.set.byKey[at]) == 0 && (l.set.complete || slices.ContainsFunc(l.set.templates[l.from.namespace], l.goesWith)), nil
 }
 
 // PoolsWithPodNames implements validation.Source.
@@ -89,39 +88,40 @@ func (l *lookup) PoolsWithPodNames(_ context.Context, p *apiv1.KafkaNodePool) ([
 func (l *lookup) Cluster(_ context.Context, _, name string, _ *apiv1.Kafka) (rule.Related, error) {
 	at := key{apiv1.KindKafka, l.from.namespace, name}
 	if at == l.from.key {
-		return l.cluster(at), nil
+		return l.cluster(at, l.from), nil
 	}
 	kafka := l.find(at)
 	switch {
 	case kafka == nil && len(l.set.byKey[at]) > 0:
 		return rule.Related{}, nil
-	case kafka == nil:
-		n := (&lookup{set: l.set, from: l.from}).cluster(at)
+	case kafka == nil || kafka.object == nil:
+		n := (&lookup{set: l.set, from: l.from}).cluster(at, l.from)
 		n.AllPools, n.SameSource = false, false
 		return n, nil
 	}
 	// Of several alternatives, those pools belong to the Kafka that it would find itself.
-	n := (&lookup{set: l.set, from: kafka}).cluster(at)
+	n := (&lookup{set: l.set, from: kafka}).cluster(at, l.from)
 	n.SameSource = kafka.doc != nil
 	return n, nil
 }
 
-// cluster returns what is known of a Kafka besides itself. A folder with a Kafka is
-// assumed to have all of its pools, unless it is ambiguous which these are.
-func (l *lookup) cluster(kafka key) rule.Related {
+// cluster returns what is known of a Kafka besides itself, for the rules of the validated manifest. A folder
+// with a Kafka is assumed to have all of its pools, unless it is ambiguous which these are.
+func (l *lookup) cluster(kafka key, validated *manifest) rule.Related {
 	var related rule.Related
 	before := len(l.ambiguous)
-	for _, k := range l.set.poolsByCluster[scoped(kafka.namespace, kafka.name)] {
-		m := l.find(k)
-		if m == nil {
+	pools, unclear := l.pools(kafka)
+	own := &lookup{set: l.set, from: validated}
+	for _, m := range pools {
+		// A Kafka that several environments share may have other pools in each, or patches of them.
+		if m != validated && own.find(m.key) != m || slices.ContainsFunc(pools, func(other *manifest) bool { return l.set.apart(m, other) }) {
+			unclear = true
 			continue
 		}
-		if pool, ok := m.object.(*apiv1.KafkaNodePool); ok && pool.Labels[apiv1.LabelCluster] == kafka.name {
-			related.Pools = append(related.Pools, *pool)
-			related.SameSource = related.SameSource || m.doc != nil
-		}
+		related.Pools = append(related.Pools, *m.object.(*apiv1.KafkaNodePool))
+		related.SameSource = related.SameSource || m.doc != nil
 	}
-	related.PoolsUnclear = len(l.ambiguous) > before || l.set.unreadablePools[kafka.namespace]
+	related.PoolsUnclear = unclear || len(l.ambiguous) > before || l.missesPool(pools) || own.missesPool(pools)
 	related.AllPools = len(related.Pools) > 0 && !related.PoolsUnclear
 	if observed, ok := l.set.facts[kafka]; ok {
 		related.Observed = &observed
@@ -129,39 +129,74 @@ func (l *lookup) cluster(kafka key) rule.Related {
 	return related
 }
 
+// pools returns the node pools of a Kafka, and whether it may have more.
+func (l *lookup) pools(kafka key) (pools []*manifest, unclear bool) {
+	keys := l.set.poolsByCluster[scoped(kafka.namespace, kafka.name)]
+	unclear = len(keys) == maxRelated
+	for _, k := range keys {
+		m := l.find(k)
+		if m == nil || m.object == nil || m.object.GetLabels()[apiv1.LabelCluster] != kafka.name {
+			continue
+		}
+		if owner := (&lookup{set: l.set, from: m}).find(kafka); owner != nil && owner != l.from && l.from.key == kafka {
+			// The pool belongs to a nearer alternative, which may be a patch of this Kafka.
+			unclear = unclear || owner.object == nil
+			continue
+		}
+		pools = append(pools, m)
+	}
+	return pools, unclear
+}
+
+// missesPool reports whether a pool of which nothing is known may belong to these. One that is farther away than
+// all of them and outside of the folder does not, unless they lack brokers or controllers.
+func (l *lookup) missesPool(pools []*manifest) bool {
+	farthest := l.set.places[l.from.file].nearnessOfFolder()
+	var brokers, controllers bool
+	for _, m := range pools {
+		pool := m.object.(*apiv1.KafkaNodePool)
+		brokers, controllers = brokers || slices.Contains(pool.Spec.Roles, apiv1.RoleBroker), controllers || slices.Contains(pool.Spec.Roles, apiv1.RoleController)
+		farthest = min(farthest, l.set.nearness(l.from, m))
+	}
+	if !brokers || !controllers {
+		farthest = 0
+	}
+	return slices.ContainsFunc(l.set.unreadablePools[l.from.namespace], func(m *manifest) bool {
+		return l.set.nearness(l.from, m) >= farthest && l.goesWith(m)
+	})
+}
+
 // set is everything that is known: the manifests of the files, and the objects
 // of the live cluster that no file replaces.
 type set struct {
-	byKey  map[key][]*manifest
-	inFile map[inFile][]*manifest
+	// byKey has the alternatives of each object, at most two of each file.
+	byKey map[key][]*manifest
+	// places are those of the files, by their names as they are shown.
+	places places
 	// kafkas are indexed by namespace.
 	kafkas map[string][]key
 	// Indexes by namespace, cluster and what is looked for.
-	topicsByClaim, topicsByMetric, poolsByCluster, poolsByPods map[string][]key
+	poolsByCluster, poolsByPods map[string][]key
+	// topics are indexed by namespace, cluster and their name in metrics, with one alternative of each.
+	topics map[string][]*manifest
 	// facts are what the operator published, by the key of the Kafka.
 	facts map[key]facts.Cluster
 	// complete reports that no object of the live cluster is missing.
 	complete bool
 	// stored reports that the validated objects are those of the live cluster.
 	stored bool
-	// unreadablePools are the namespaces with node pools that have faults, of which nothing is known.
-	unreadablePools map[string]bool
-	// templates are the namespaces in which a template for rebalances is known.
-	templates map[string]bool
-}
-
-// inFile is a key within one file.
-type inFile struct {
-	key
-	file string
+	// unreadablePools are the node pools of which nothing is known, by namespace.
+	unreadablePools map[string][]*manifest
+	// templates for rebalances, by namespace.
+	templates map[string][]*manifest
 }
 
 func newSet(files []*manifest, live liveContent) *set {
 	s := &set{
-		byKey: map[key][]*manifest{}, inFile: map[inFile][]*manifest{}, facts: live.facts, complete: live.complete, templates: map[string]bool{},
-		kafkas: map[string][]key{}, topicsByClaim: map[string][]key{}, topicsByMetric: map[string][]key{}, poolsByCluster: map[string][]key{}, poolsByPods: map[string][]key{},
+		byKey: map[key][]*manifest{}, places: newPlaces(files, func(m *manifest) string { return m.file }), facts: live.facts, complete: live.complete,
+		kafkas: map[string][]key{}, topics: map[string][]*manifest{}, poolsByCluster: map[string][]key{}, poolsByPods: map[string][]key{},
+		unreadablePools: map[string][]*manifest{}, templates: map[string][]*manifest{},
 	}
-	s.unreadablePools = map[string]bool{}
 	for _, m := range files {
 		s.add(m)
 	}
@@ -175,27 +210,31 @@ func newSet(files []*manifest, live liveContent) *set {
 
 func (s *set) add(m *manifest) {
 	if m.object == nil && m.kind == apiv1.KindKafkaNodePool {
-		s.unreadablePools[m.namespace] = true
+		s.unreadablePools[m.namespace] = append(s.unreadablePools[m.namespace], m)
 	}
 	if m.name == "" {
 		return // its faults say so
 	}
-	s.byKey[m.key] = append(s.byKey[m.key], m)
-	here := inFile{m.key, m.file}
-	s.inFile[here] = append(s.inFile[here], m)
+	others := s.byKey[m.key]
+	if n := len(others); n > 0 {
+		m.faults = append(m.faults, definedTwice(others[n-1], m)...)
+	}
+	if n := len(others); n < 2 || others[n-2].file != m.file {
+		s.byKey[m.key] = append(others, m)
+	}
+	s.indexObject(m)
+}
+
+func (s *set) indexObject(m *manifest) {
 	switch o := m.object.(type) {
 	case *apiv1.Kafka:
 		index(s.kafkas, m.namespace, m.key)
 	case *apiv1.KafkaTopic:
-		cluster := o.Labels[apiv1.LabelCluster]
-		if cluster == "" || !o.Managed() {
-			return
-		}
-		claim := o.ClaimedName()
-		index(s.topicsByClaim, scoped(m.namespace, cluster, claim), m.key)
-		index(s.topicsByMetric, scoped(m.namespace, cluster, topic.MetricName(claim)), m.key)
+		s.indexTopic(m, o)
 	case *apiv1.KafkaRebalance:
-		s.templates[m.namespace] = s.templates[m.namespace] || o.IsTemplate()
+		if o.IsTemplate() {
+			s.templates[m.namespace] = append(s.templates[m.namespace], m)
+		}
 	case *apiv1.KafkaNodePool:
 		if cluster := o.Labels[apiv1.LabelCluster]; cluster != "" {
 			index(s.poolsByCluster, scoped(m.namespace, cluster), m.key)
@@ -203,6 +242,22 @@ func (s *set) add(m *manifest) {
 		}
 	}
 }
+
+func (s *set) indexTopic(m *manifest, t *apiv1.KafkaTopic) {
+	cluster := t.Labels[apiv1.LabelCluster]
+	if cluster == "" || !t.Managed() {
+		return
+	}
+	at := scoped(m.namespace, cluster, topic.MetricName(t.ClaimedName()))
+	if others := s.topics[at]; len(others) < maxRelated && !slices.ContainsFunc(others, func(o *manifest) bool { return o.key == m.key }) {
+		s.topics[at] = append(others, m)
+	}
+}
+
+// apart reports whether two manifests belong to different environments.
+func (s *set) apart(a, b *manifest) bool { return s.places[a.file].apart(s.places[b.file]) }
+
+func (s *set) nearness(a, b *manifest) int { return s.places[a.file].nearness(s.places[b.file]) }
 
 // scoped joins what makes an index's key. None of the parts but the last can
 // have a slash.
@@ -229,28 +284,29 @@ type lookup struct {
 	ambiguous []key
 }
 
+// goesWith reports whether a manifest may be applied together with the one that the look-up is for.
+func (l *lookup) goesWith(m *manifest) bool { return !l.set.apart(l.from, m) }
+
 // find returns the one manifest of a key that goes together with the one that
 // the look-up is for; nil where there is none, or where that is not settled.
 // Several of one key are alternatives, as in overlays or in a folder of
-// examples: the one of the same file counts. What stands in one file with an
-// alternative of the manifest that is looked from goes with that one.
+// examples: the nearest one counts.
 func (l *lookup) find(k key) *manifest {
 	if k == l.from.key {
 		return nil
 	}
-	all, near := l.set.byKey[k], l.set.inFile[inFile{k, l.from.file}]
-	if len(near) == 1 {
-		return near[0]
+	var nearest *manifest
+	from, best, tie := l.set.places[l.from.file], -1, false
+	for _, m := range l.set.byKey[k] {
+		there := l.set.places[m.file]
+		if n := from.nearness(there); (n > best || n == best && !tie) && !from.apart(there) {
+			nearest, best, tie = m, n, n == best
+		}
 	}
-	free := slices.IndexFunc(all, func(m *manifest) bool {
-		return m.file == l.from.file || len(l.set.inFile[inFile{l.from.key, m.file}]) == 0
-	})
-	switch {
-	case free < 0:
-		return nil
-	case len(all) == 1:
-		return all[0]
-	case !slices.Contains(l.ambiguous, k):
+	if !tie {
+		return nearest
+	}
+	if !slices.Contains(l.ambiguous, k) {
 		l.ambiguous = append(l.ambiguous, k)
 	}
 	return nil

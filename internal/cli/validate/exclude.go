@@ -1,0 +1,53 @@
+package validate
+
+import (
+	"fmt"
+	"path"
+	"strings"
+
+	"github.com/bmatcuk/doublestar/v4"
+)
+
+// Exclude selects the files and folders that are not read.
+type Exclude []exclusion
+
+type exclusion struct {
+	glob                 string
+	negated, onlyFolders bool
+}
+
+// ParseExclude reads patterns that are written like the lines of .gitignore.
+func ParseExclude(patterns []string) (Exclude, error) {
+	var all Exclude
+	for _, pattern := range patterns {
+		var e exclusion
+		e.glob, e.negated = strings.CutPrefix(pattern, "!")
+		e.glob, e.onlyFolders = strings.CutSuffix(e.glob, "/")
+		if e.glob == "" || !doublestar.ValidatePattern(e.glob) {
+			return nil, fmt.Errorf("%q is not a pattern: write a name or a path, as in .gitignore, and close each [ and {", pattern)
+		}
+		if !strings.Contains(e.glob, "/") {
+			e.glob = "**/" + e.glob
+		}
+		// To doublestar, a/** is also the folder a. To Git it is only its content, so that ! can take a file back.
+		if strings.HasSuffix(e.glob, "/**") {
+			e.glob += "/*"
+		}
+		e.glob = strings.TrimPrefix(path.Clean(e.glob), "/")
+		all = append(all, e)
+	}
+	return all, nil
+}
+
+// has reports whether a file or folder is excluded under one of its paths. The last pattern that matches decides.
+func (x Exclude) has(folder bool, paths ...string) bool {
+	excluded := false
+	for _, e := range x {
+		for _, p := range paths {
+			if (folder || !e.onlyFolders) && doublestar.MatchUnvalidated(e.glob, strings.TrimPrefix(p, "/")) {
+				excluded = !e.negated
+			}
+		}
+	}
+	return excluded
+}
