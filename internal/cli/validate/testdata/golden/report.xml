@@ -36,7 +36,7 @@
   </testsuite>
   <testsuite name="pool.yaml" tests="1" failures="0">
     <testcase name="KafkaNodePool shop/brokers" classname="pool.yaml" file="pool.yaml" line="1">
-      <system-out>pool.yaml:1: note: KafkaNodePool/brokers: Kafka/my-cluster is defined 2 times, in overlays/dev/kafka.yaml, overlays/prod/kafka.yaml, and it is unclear which of them belongs to this object (and 2 other objects), so rules that need it were skipped: put related objects into one file, or check the alternatives separately&#xA;</system-out>
+      <system-out>pool.yaml:1: note: KafkaNodePool/brokers: Kafka/my-cluster is defined more than once, in overlays/dev/kafka.yaml, overlays/prod/kafka.yaml, and it is unclear which of them belongs to this object (and 2 other objects), so rules that need it were skipped: put related objects into one file or folder, or check the alternatives separately&#xA;</system-out>
     </testcase>
   </testsuite>
   <testsuite name="topics.yaml" tests="2" failures="2">
