@@ -199,6 +199,24 @@ type CruiseControlSpec struct {
 	// AutoRebalance lists the rebalances that start when the cluster is scaled.
 	// +optional
 	AutoRebalance []AutoRebalance `json:"autoRebalance,omitempty"`
+	// Config holds options of Cruise Control.
+	// +optional
+	Config *apiextensionsv1.JSON `json:"config,omitempty"`
+	// APIUsers are further users of its REST API.
+	// +optional
+	APIUsers *apiextensionsv1.JSON `json:"apiUsers,omitempty"`
+	// Resources of its container.
+	// +optional
+	Resources *apiextensionsv1.JSON `json:"resources,omitempty"`
+	// JVMOptions of its container.
+	// +optional
+	JVMOptions *apiextensionsv1.JSON `json:"jvmOptions,omitempty"`
+	// Logging configures its log levels.
+	// +optional
+	Logging *apiextensionsv1.JSON `json:"logging,omitempty"`
+	// MetricsConfig configures its metrics exporter.
+	// +optional
+	MetricsConfig *apiextensionsv1.JSON `json:"metricsConfig,omitempty"`
 	// Template customises the generated resources.
 	// +optional
 	Template *OtherTemplate `json:"template,omitempty"`
@@ -223,6 +241,9 @@ type TemplateReference struct {
 
 // KafkaExporterSpec configures the Kafka Exporter.
 type KafkaExporterSpec struct {
+	// Resources of its container.
+	// +optional
+	Resources *apiextensionsv1.JSON `json:"resources,omitempty"`
 	// Template customises the generated resources.
 	// +optional
 	Template *OtherTemplate `json:"template,omitempty"`

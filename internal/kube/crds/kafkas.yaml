@@ -79,6 +79,9 @@ spec:
               cruiseControl:
                 description: CruiseControl configures Cruise Control.
                 properties:
+                  apiUsers:
+                    description: APIUsers are further users of its REST API.
+                    x-kubernetes-preserve-unknown-fields: true
                   autoRebalance:
                     description: AutoRebalance lists the rebalances that start when
                       the cluster is scaled.
@@ -101,6 +104,21 @@ spec:
                       type: object
                       x-kubernetes-preserve-unknown-fields: true
                     type: array
+                  config:
+                    description: Config holds options of Cruise Control.
+                    x-kubernetes-preserve-unknown-fields: true
+                  jvmOptions:
+                    description: JVMOptions of its container.
+                    x-kubernetes-preserve-unknown-fields: true
+                  logging:
+                    description: Logging configures its log levels.
+                    x-kubernetes-preserve-unknown-fields: true
+                  metricsConfig:
+                    description: MetricsConfig configures its metrics exporter.
+                    x-kubernetes-preserve-unknown-fields: true
+                  resources:
+                    description: Resources of its container.
+                    x-kubernetes-preserve-unknown-fields: true
                   template:
                     description: Template customises the generated resources.
                     properties:
@@ -1070,6 +1088,9 @@ spec:
               kafkaExporter:
                 description: KafkaExporter configures the Kafka Exporter.
                 properties:
+                  resources:
+                    description: Resources of its container.
+                    x-kubernetes-preserve-unknown-fields: true
                   template:
                     description: Template customises the generated resources.
                     properties:

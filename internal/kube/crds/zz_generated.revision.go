@@ -3,4 +3,4 @@
 package crds
 
 // revision numbers the CRDs: the higher, the newer.
-const revision = 9 // 824b2408cb7de20d
+const revision = 10 // 8a248ec0abdf728c

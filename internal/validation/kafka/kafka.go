@@ -3,10 +3,13 @@ package kafka
 
 import (
 	"embed"
+	"slices"
 
 	"k8s.io/apimachinery/pkg/util/validation/field"
 
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
+	"github.com/sluice-kafka/sluice/internal/validation/component"
+	"github.com/sluice-kafka/sluice/internal/validation/compute"
 	"github.com/sluice-kafka/sluice/internal/validation/kafkaoption"
 	"github.com/sluice-kafka/sluice/internal/validation/pause"
 	"github.com/sluice-kafka/sluice/internal/validation/rule"
@@ -82,6 +85,7 @@ func Validate(kafka, old *apiv1.Kafka, related rule.Related, opts rule.Options) 
 	settled := rule.Settled(old) || related.SameSource
 	return rule.Changes(kafka, old, old != nil, func(kafka, old *apiv1.Kafka) []rule.Finding {
 		found := rule.Run(rules, newInput(kafka, related, opts))
+		found = append(found, checkComponents(kafka, related)...)
 		found = append(found, volumes.CheckKafka(kafka, old, related)...)
 		found = append(found, pause.Check(kafka.Annotations)...)
 		return rule.Settle(found, settled)
@@ -91,8 +95,10 @@ func Validate(kafka, old *apiv1.Kafka, related rule.Related, opts rule.Options) 
 //go:embed examples
 var examples embed.FS
 
-// Rules describes the rules of this package.
-func Rules() []rule.Description { return rule.Describe(rules, examples, apiv1.KindKafka) }
+// Rules describes the rules of this package, and those for its components.
+func Rules() []rule.Description {
+	return slices.Concat(rule.Describe(rules, examples, apiv1.KindKafka), component.Rules(), compute.Rules())
+}
 
 // ConfigPath returns the path of a broker option.
 func ConfigPath(key string) *field.Path {

@@ -58,6 +58,7 @@ func Validate(pool, old *apiv1.KafkaNodePool, related rule.Related, opts rule.Op
 	settled := rule.Settled(related.Kafka) || related.SameSource
 	return rule.Changes(pool, old, old != nil, func(pool, old *apiv1.KafkaNodePool) []rule.Finding {
 		found := rule.Run(rules, input{pool: pool, old: old, related: related, opts: opts})
+		found = append(found, checkComponent(pool, related.Kafka)...)
 		found = append(found, volumes.CheckPool(pool, related)...)
 		found = append(found, pause.Check(pool.Annotations)...)
 		return rule.Settle(found, settled)

@@ -74,7 +74,13 @@ func Rules() []rule.Description { return rule.Describe(rules, examples, apiv1.Ki
 // NeedsKafka reports whether a topic is validated differently where its Kafka is
 // known, so that nobody looks it up in vain.
 func NeedsKafka(topic, old *apiv1.KafkaTopic) bool {
-	return len(topic.Spec.Config) > 0 || changesReplicas(topic, old)
+	return len(topic.Spec.Config) > 0 || changesReplicas(topic, old) || NeedsPools(topic, old)
+}
+
+// NeedsPools reports the same for the node pools of its Kafka.
+func NeedsPools(topic, old *apiv1.KafkaTopic) bool {
+	r := topic.Spec.Replicas
+	return r != nil && *r > 1 && (old == nil || old.Spec.Replicas == nil || *old.Spec.Replicas != *r)
 }
 
 // observed returns the status that counts: a new object carries none of its own

@@ -2,15 +2,10 @@
 kind: KafkaTopic
 spec:
   config:
-    retention.ms: null
+    retention.ms: {days: 7}
 ---
 # fixed
 kind: KafkaTopic
-metadata:
-  name: orders
-  labels:
-    strimzi.io/cluster: my-cluster
-  annotations:
-    sluice.dev/unmanaged-config: retention.ms
 spec:
-  config: {}
+  config:
+    retention.ms: 604800000

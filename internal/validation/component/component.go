@@ -1,0 +1,66 @@
+// Package component has the rules for the logging, the metrics and the labels of whatever Strimzi
+// runs in pods, for all kinds.
+package component
+
+import (
+	"embed"
+	"encoding/json"
+
+	apiextensionsv1 "k8s.io/apiextensions-apiserver/pkg/apis/apiextensions/v1"
+	utiljson "k8s.io/apimachinery/pkg/util/json"
+	"k8s.io/apimachinery/pkg/util/validation/field"
+
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
+	"github.com/sluice-kafka/sluice/internal/validation/rule"
+)
+
+// Spec is the part of a resource that configures one component.
+type Spec struct {
+	// Path is that of the parent of the other fields.
+	Path          *field.Path           `json:"-"`
+	Logging       *apiextensionsv1.JSON `json:"logging"`
+	MetricsConfig *apiextensionsv1.JSON `json:"metricsConfig"`
+	Template      *apiextensionsv1.JSON `json:"template"`
+}
+
+// Read returns the component whose fields are in parent, which may be nil.
+func Read(path *field.Path, parent *apiextensionsv1.JSON) Spec {
+	s := Decode[Spec](parent)
+	s.Path = path
+	return s
+}
+
+// Decode returns as much of a field as fits T. The schema of the CRD says what is wrong with the rest.
+// Names must have the right case, as for the API server.
+func Decode[T any](j *apiextensionsv1.JSON) T {
+	var v T
+	if j != nil {
+		_ = utiljson.Unmarshal(j.Raw, &v)
+	}
+	return v
+}
+
+// JSON returns a field that has a Go type as JSON; nil if it is not set.
+func JSON[T any](typed *T) *apiextensionsv1.JSON {
+	if typed == nil {
+		return nil
+	}
+	raw, err := json.Marshal(typed)
+	if err != nil {
+		return nil
+	}
+	return &apiextensionsv1.JSON{Raw: raw}
+}
+
+var rules = []rule.Rule[Spec]{loggingMetricsIncomplete, labelReserved}
+
+// Check returns the findings for a component.
+func Check(s Spec) []rule.Finding { return rule.Run(rules, s) }
+
+//go:embed examples
+var examples embed.FS
+
+// Rules describes the rules of this package.
+func Rules() []rule.Description {
+	return rule.Describe(rules, examples, apiv1.KindKafka, apiv1.KindKafkaConnect, apiv1.KindKafkaMirrorMaker2, apiv1.KindKafkaBridge)
+}

@@ -1,0 +1,102 @@
+package component
+
+import (
+	"errors"
+	"fmt"
+	"regexp/syntax"
+	"slices"
+
+	"k8s.io/apimachinery/pkg/util/validation/field"
+
+	"github.com/sluice-kafka/sluice/internal/validation/rule"
+)
+
+var loggingMetricsIncomplete = rule.Rule[Spec]{
+	Name: "logging-metrics-incomplete",
+	Summary: "`logging` of type `external` and `metricsConfig` of type `jmxPrometheusExporter` need the name and a key of a ConfigMap. " +
+		"An `allowList` needs at least one regular expression.",
+	Clusters: rule.OfStrimzi,
+	Check:    checkLoggingAndMetrics,
+}
+
+// source has the fields of logging and of metricsConfig.
+type source struct {
+	Type      string `json:"type"`
+	ValueFrom struct {
+		ConfigMapKeyRef KeyReference `json:"configMapKeyRef"`
+	} `json:"valueFrom"`
+	Values struct {
+		AllowList []string `json:"allowList"`
+	} `json:"values"`
+}
+
+// KeyReference names a key of a ConfigMap or a Secret.
+type KeyReference struct {
+	Name string `json:"name"`
+	Key  string `json:"key"`
+}
+
+// Check refuses a reference that lacks a part. It is to an object of a kind, which holds content.
+func (r KeyReference) Check(path *field.Path, kind, content string) []rule.Finding {
+	f := rule.Finding{Severity: rule.Refuse, Path: path, Element: path.String()}
+	switch {
+	case r.Name == "" && r.Key == "":
+		f.Message = fmt.Sprintf("set the name of the %s with %s, and its key", kind, content)
+	case r.Name == "":
+		f.Path, f.Message = path.Child("name"), fmt.Sprintf("set the name of the %s with %s", kind, content)
+	case r.Key == "":
+		f.Path, f.Message = path.Child("key"), fmt.Sprintf("set the key under which the %s has %s", kind, content)
+	default:
+		return nil
+	}
+	return []rule.Finding{f}
+}
+
+// checkLoggingAndMetrics follows LoggingUtils, JmxPrometheusExporterModel and StrimziMetricsReporterModel in Strimzi.
+func checkLoggingAndMetrics(s Spec) []rule.Finding {
+	var found []rule.Finding
+	if logging := Decode[source](s.Logging); logging.Type == "external" {
+		found = logging.ValueFrom.ConfigMapKeyRef.Check(s.Path.Child("logging", "valueFrom", "configMapKeyRef"), "ConfigMap", "the configuration of Log4j")
+	}
+	switch metrics := Decode[source](s.MetricsConfig); metrics.Type {
+	case "jmxPrometheusExporter":
+		path := s.Path.Child("metricsConfig", "valueFrom", "configMapKeyRef")
+		found = append(found, metrics.ValueFrom.ConfigMapKeyRef.Check(path, "ConfigMap", "the rules of the exporter")...)
+	case "strimziMetricsReporter":
+		found = append(found, checkAllowList(s.Path.Child("metricsConfig", "values", "allowList"), metrics.Values.AllowList)...)
+	}
+	return found
+}
+
+// sharedSyntaxErrors are those of Go's regular expressions that Java's have, too, except in
+// nested character classes. So they give only a warning.
+var sharedSyntaxErrors = []syntax.ErrorCode{
+	syntax.ErrMissingBracket, syntax.ErrMissingParen, syntax.ErrUnexpectedParen, syntax.ErrMissingRepeatArgument, syntax.ErrTrailingBackslash,
+}
+
+// maxParsed limits the bytes of expressions that are parsed: a class of Unicode takes kilobytes.
+const maxParsed = 8 << 10
+
+func checkAllowList(path *field.Path, list []string) []rule.Finding {
+	if list != nil && len(list) == 0 {
+		return []rule.Finding{{
+			Severity: rule.Refuse, Path: path, Element: path.String(), Value: "[]",
+			Message: "must not be empty: add a regular expression, or remove the list to get the default metrics",
+		}}
+	}
+	var found []rule.Finding
+	parsed := 0
+	for i, expression := range list {
+		if parsed += len(expression) + 1; parsed > maxParsed {
+			break
+		}
+		_, err := syntax.Parse(expression, syntax.Perl)
+		if e, ok := errors.AsType[*syntax.Error](err); ok && slices.Contains(sharedSyntaxErrors, e.Code) {
+			found = append(found, rule.Finding{
+				Path: path.Index(i), Element: path.String(), Value: expression,
+				Message: fmt.Sprintf("Strimzi rejects what is no regular expression (%s): write one such as kafka_server.*", e.Code),
+			})
+		}
+	}
+	return found
+}

@@ -1,0 +1,46 @@
+// Package compute has the rules for the resources and the heap of a container, for all kinds.
+package compute
+
+import (
+	"embed"
+
+	apiextensionsv1 "k8s.io/apiextensions-apiserver/pkg/apis/apiextensions/v1"
+	utiljson "k8s.io/apimachinery/pkg/util/json"
+	"k8s.io/apimachinery/pkg/util/validation/field"
+
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
+	"github.com/sluice-kafka/sluice/internal/validation/rule"
+)
+
+// Container is a part of a resource that has the fields resources and jvmOptions.
+type Container struct {
+	// Path is that of the parent of both fields.
+	Path       *field.Path           `json:"-"`
+	Resources  *apiextensionsv1.JSON `json:"resources"`
+	JVMOptions *apiv1.JVMOptions     `json:"jvmOptions"`
+	// ZeroWorks reports that the operator may accept amounts of zero, as Kubernetes does.
+	ZeroWorks bool `json:"-"`
+}
+
+// Read returns the container whose fields are in parent, which may be nil.
+func Read(path *field.Path, parent *apiextensionsv1.JSON) Container {
+	c := Container{Path: path}
+	if parent != nil {
+		_ = utiljson.Unmarshal(parent.Raw, &c) // the schema of the CRD says what is wrong
+	}
+	return c
+}
+
+var rules = []rule.Rule[Container]{resourcesAmount, jvmHeap}
+
+// Check returns the findings for a container.
+func Check(c Container) []rule.Finding { return rule.Run(rules, c) }
+
+//go:embed examples
+var examples embed.FS
+
+// Rules describes the rules of this package.
+func Rules() []rule.Description {
+	return rule.Describe(rules, examples,
+		apiv1.KindKafka, apiv1.KindKafkaNodePool, apiv1.KindKafkaConnect, apiv1.KindKafkaMirrorMaker2, apiv1.KindKafkaBridge)
+}

@@ -1,0 +1,89 @@
+package compute
+
+import (
+	"fmt"
+	"math"
+	"regexp"
+	"strconv"
+	"strings"
+
+	"github.com/sluice-kafka/sluice/internal/validation/rule"
+)
+
+var jvmHeap = rule.Rule[Container]{
+	Name:    "jvm-heap",
+	Summary: "Java does not start with this heap. It writes sizes as `512m` or `2g`, and `-Xms` must not be above `-Xmx`.",
+	Check:   checkHeap,
+}
+
+// Sizes as Java reads them, and its smallest heaps (Arguments::atojulong and GCArguments in HotSpot).
+var javaSize = regexp.MustCompile(`^(?:([0-9]+)|0[xX]([0-9a-fA-F]+))([kKmMgGtT]?)$`)
+
+const (
+	smallestInitialHeap = 1 << 20
+	smallestMaximumHeap = 2 << 20
+)
+
+// otherSize is a size in the units of Kubernetes or of everyday use, or with a fraction.
+var otherSize = regexp.MustCompile(`^(?i)([0-9]{1,6}(?:\.[0-9]{1,6})?) ?([mg])i?b?$`)
+
+func checkHeap(c Container) []rule.Finding {
+	o := c.JVMOptions
+	if o == nil {
+		return nil
+	}
+	initial, initialFault := heapSize(o.Xms, smallestInitialHeap)
+	maximum, maximumFault := heapSize(o.Xmx, smallestMaximumHeap)
+	switch {
+	case o.Xmx == "" || maximumFault != "":
+	case maximum == 0:
+		maximumFault = "Java does not start without a heap: set a size such as 2g, or remove this option"
+	case initial > maximum:
+		initialFault = fmt.Sprintf("Java does not start if this is above -Xmx, which is %s: lower it, or raise -Xmx", o.Xmx)
+	}
+	var found []rule.Finding
+	for _, of := range []struct{ option, value, fault string }{{"-Xms", o.Xms, initialFault}, {"-Xmx", o.Xmx, maximumFault}} {
+		if of.fault != "" {
+			path := c.Path.Child("jvmOptions", of.option)
+			found = append(found, rule.Finding{Severity: rule.Refuse, Path: path, Element: path.String(), Value: of.value, Message: of.fault})
+		}
+	}
+	return found
+}
+
+// heapSize returns the bytes of a size, or why Java rejects it. An empty one has none.
+func heapSize(text string, smallest float64) (bytes float64, fault string) {
+	if text == "" {
+		return 0, ""
+	}
+	m := javaSize.FindStringSubmatch(text)
+	if m == nil {
+		return 0, "Java does not start with this size: write " + asJavaSize(text)
+	}
+	n, err := strconv.ParseUint(m[1], 10, 64)
+	if m[2] != "" {
+		n, err = strconv.ParseUint(m[2], 16, 64)
+	}
+	bytes = math.Ldexp(float64(n), 10*max(0, strings.Index(" kmgt", strings.ToLower(m[3]))))
+	switch {
+	case err != nil || bytes >= math.MaxUint64:
+		return 0, "Java does not start with such a large heap: write a size such as 2g"
+	case bytes > 0 && bytes < smallest:
+		return 0, "Java does not start with such a small heap, and a number alone counts bytes: write a size such as 512m or 2g"
+	}
+	return bytes, ""
+}
+
+// asJavaSize suggests how to write a size for Java.
+func asJavaSize(text string) string {
+	m := otherSize.FindStringSubmatch(text)
+	if m == nil {
+		return "a whole number with the unit m or g, such as 512m or 2g"
+	}
+	n, _ := strconv.ParseFloat(m[1], 64) // otherSize matches only numbers
+	unit := strings.ToLower(m[2])
+	if unit == "g" && n != math.Trunc(n) {
+		n, unit = n*1024, "m"
+	}
+	return fmt.Sprintf("%.0f%s", n, unit)
+}

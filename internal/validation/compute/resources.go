@@ -1,0 +1,78 @@
+package compute
+
+import (
+	"encoding/json"
+	"fmt"
+	"regexp"
+	"strings"
+
+	"k8s.io/apimachinery/pkg/api/resource"
+	utiljson "k8s.io/apimachinery/pkg/util/json"
+
+	"github.com/sluice-kafka/sluice/internal/validation/rule"
+)
+
+var resourcesAmount = rule.Rule[Container]{
+	Name: "resources-amount",
+	Summary: "A request is above its limit, or an amount is negative: Kubernetes rejects such pods. " +
+		"Strimzi also rejects zero for `cpu` and `memory`.",
+	Check: checkResources,
+}
+
+// quantityForm leaves out long numbers and exponents, which take very long to parse and compare.
+var quantityForm = regexp.MustCompile(`^[-+]?[0-9.]{1,40}(?:[A-Za-z]{0,2}|[eE][-+]?[0-9]{1,2})$`)
+
+// amount is a request or a limit as it is written: a string or a number.
+type amount struct{ json.RawMessage }
+
+func (a amount) String() string { return strings.Trim(string(a.RawMessage), `" `) }
+
+// quantity returns false for what is no quantity. The schema of the CRD reports that.
+func (a amount) quantity() (resource.Quantity, bool) {
+	if !quantityForm.MatchString(a.String()) {
+		return resource.Quantity{}, false
+	}
+	q, err := resource.ParseQuantity(a.String())
+	return q, err == nil
+}
+
+// checkResources follows validateResourceRequirements in Kubernetes and ModelUtils.validateComputeResources in Strimzi.
+func checkResources(c Container) []rule.Finding {
+	if c.Resources == nil {
+		return nil
+	}
+	var written struct {
+		Requests map[string]amount `json:"requests"`
+		Limits   map[string]amount `json:"limits"`
+	}
+	_ = utiljson.Unmarshal(c.Resources.Raw, &written) // the schema of the CRD says what is wrong
+	return append(c.checkAmounts("requests", written.Requests, written.Limits), c.checkAmounts("limits", written.Limits, nil)...)
+}
+
+func (c Container) checkAmounts(part string, amounts, limits map[string]amount) []rule.Finding {
+	var found []rule.Finding
+	for name, a := range amounts {
+		q, ok := a.quantity()
+		if !ok {
+			continue
+		}
+		f := rule.Finding{Severity: rule.Refuse, Value: a.String()}
+		switch limit, limited := limits[name].quantity(); {
+		case q.Sign() < 0:
+			f.Message = "must not be negative: set a positive amount, or remove it"
+		case q.IsZero() && (name == "cpu" || name == "memory"):
+			f.Message = "Strimzi rejects zero: set a positive amount, or remove it"
+			if c.ZeroWorks {
+				f.Severity = rule.Warn
+			}
+		case limited && q.Cmp(limit) > 0:
+			f.Message = fmt.Sprintf("must not be above the limit, which is %s: lower the request, or raise the limit", limits[name])
+		default:
+			continue
+		}
+		f.Path = c.Path.Child("resources", part).Key(name)
+		f.Element = f.Path.String()
+		found = append(found, f)
+	}
+	return found
+}

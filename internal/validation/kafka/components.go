@@ -1,0 +1,52 @@
+package kafka
+
+import (
+	"slices"
+
+	apiextensionsv1 "k8s.io/apiextensions-apiserver/pkg/apis/apiextensions/v1"
+	"k8s.io/apimachinery/pkg/util/validation/field"
+
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
+	"github.com/sluice-kafka/sluice/internal/validation/component"
+	"github.com/sluice-kafka/sluice/internal/validation/compute"
+	"github.com/sluice-kafka/sluice/internal/validation/rule"
+)
+
+// checkComponents applies the rules that all kinds with pods share. Sluice starts only the nodes.
+func checkComponents(k *apiv1.Kafka, related rule.Related) []rule.Finding {
+	nodes := k.Spec.Kafka
+	path := field.NewPath("spec", "kafka")
+	found := compute.Check(compute.Container{Path: path, JVMOptions: nodes.JVMOptions})
+	if !slices.ContainsFunc(related.Pools, func(p apiv1.KafkaNodePool) bool { return p.Spec.JVMOptions == nil && hasNodes(p) }) {
+		rule.OnlyWarn(found) // no node is known to get these options
+	}
+	if k.HandedOver() {
+		return found
+	}
+	ofStrimzi := slices.Concat(
+		component.CheckLabels(k),
+		component.Check(component.Spec{Path: path, Logging: nodes.Logging, MetricsConfig: nodes.MetricsConfig, Template: component.JSON(nodes.Template)}),
+		checkOtherComponents(k.Spec),
+	)
+	if StrimziRejects(k) == rule.Warn {
+		rule.OnlyWarn(ofStrimzi)
+	}
+	return append(found, ofStrimzi...)
+}
+
+func checkOtherComponents(spec apiv1.KafkaSpec) []rule.Finding {
+	var found []rule.Finding
+	check := func(part *apiextensionsv1.JSON, names ...string) {
+		if part != nil {
+			path := field.NewPath("spec", names...)
+			found = slices.Concat(found, compute.Check(compute.Read(path, part)), component.Check(component.Read(path, part)))
+		}
+	}
+	if e := spec.EntityOperator; e != nil {
+		check(e.TopicOperator, "entityOperator", "topicOperator")
+		check(e.UserOperator, "entityOperator", "userOperator")
+	}
+	check(component.JSON(spec.CruiseControl), "cruiseControl")
+	check(component.JSON(spec.KafkaExporter), "kafkaExporter")
+	return found
+}

@@ -1,0 +1,28 @@
+package nodepool
+
+import (
+	"k8s.io/apimachinery/pkg/util/validation/field"
+
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
+	"github.com/sluice-kafka/sluice/internal/validation/component"
+	"github.com/sluice-kafka/sluice/internal/validation/compute"
+	"github.com/sluice-kafka/sluice/internal/validation/kafka"
+	"github.com/sluice-kafka/sluice/internal/validation/rule"
+)
+
+// checkComponent applies the rules that all kinds with pods share; k is nil if it is unknown.
+func checkComponent(pool *apiv1.KafkaNodePool, k *apiv1.Kafka) []rule.Finding {
+	path, mayWork := field.NewPath("spec"), kafka.StrimziRejects(k) == rule.Warn
+	found := compute.Check(compute.Container{Path: path, Resources: pool.Spec.Resources, JVMOptions: pool.Spec.JVMOptions, ZeroWorks: mayWork})
+	if pool.Spec.Replicas != nil && *pool.Spec.Replicas == 0 {
+		rule.OnlyWarn(found) // no pod has to start
+	}
+	if k.HandedOver() {
+		return found
+	}
+	ofStrimzi := append(component.CheckLabels(pool), component.Check(component.Spec{Path: path, Template: component.JSON(pool.Spec.Template)})...)
+	if mayWork {
+		rule.OnlyWarn(ofStrimzi)
+	}
+	return append(found, ofStrimzi...)
+}
