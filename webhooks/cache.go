@@ -58,6 +58,11 @@ func (s cacheSource) Kafka(ctx context.Context, namespace, name string) (*apiv1.
 	return get[apiv1.Kafka](ctx, s.reader, namespace, name)
 }
 
+// Connect implements validation.Source.
+func (s cacheSource) Connect(ctx context.Context, namespace, name string) (*apiv1.KafkaConnect, error) {
+	return get[apiv1.KafkaConnect](ctx, s.reader, namespace, name)
+}
+
 // Clusters implements validation.Source.
 func (s cacheSource) Clusters(ctx context.Context, object metav1.Object) ([]string, error) {
 	namespace := object.GetNamespace()
@@ -91,6 +96,12 @@ func (s cacheSource) Cluster(ctx context.Context, namespace, name string, kafka 
 	}
 	observed, err := s.observed(ctx, namespace, name)
 	return rule.Related{Pools: pools, AllPools: rule.Settled(kafka), Observed: observed}, err
+}
+
+// Pools implements validation.Source.
+func (s cacheSource) Pools(ctx context.Context, kafka *apiv1.Kafka) (pools []apiv1.KafkaNodePool, all bool, err error) {
+	pools, err = s.pools(ctx, kafka.Namespace, indexPoolCluster, kafka.Name)
+	return pools, rule.Settled(kafka), err
 }
 
 // Topics implements validation.Source. An external cluster may have topics from several

@@ -35,6 +35,9 @@ const (
 	pathRebalance    = "/validate-kafkarebalances"
 	pathConnect      = "/validate-kafkaconnects"
 	pathMirrorMaker2 = "/validate-kafkamirrormaker2s"
+	pathUser         = "/validate-kafkausers"
+	pathConnector    = "/validate-kafkaconnectors"
+	pathBridge       = "/validate-kafkabridges"
 )
 
 // Options of the webhooks.
@@ -105,6 +108,7 @@ func Add(mgr ctrl.Manager, opts Options) error {
 	for path, kind := range map[string]string{
 		pathKafka: apiv1.KindKafka, pathNodePool: apiv1.KindKafkaNodePool, pathTopic: apiv1.KindKafkaTopic,
 		pathRebalance: apiv1.KindKafkaRebalance, pathConnect: apiv1.KindKafkaConnect, pathMirrorMaker2: apiv1.KindKafkaMirrorMaker2,
+		pathUser: apiv1.KindKafkaUser, pathConnector: apiv1.KindKafkaConnector, pathBridge: apiv1.KindKafkaBridge,
 	} {
 		r.serve(path, kind, &handler{answers: r.answers(kind), validator: v, served: served})
 	}

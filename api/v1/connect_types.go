@@ -3,6 +3,7 @@ package v1
 import (
 	apiextensionsv1 "k8s.io/apiextensions-apiserver/pkg/apis/apiextensions/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	utiljson "k8s.io/apimachinery/pkg/util/json"
 )
 
 // KafkaConnect is a Kafka Connect cluster.
@@ -85,6 +86,17 @@ type ConnectSpec struct {
 	// Template customises the generated resources.
 	// +optional
 	Template *ConnectTemplate `json:"template,omitempty"`
+
+	// Written is the JSON that the spec was decoded from. Admission reads the other fields from
+	// it, so that none of their values can make the resource unreadable. It is not encoded.
+	Written string `json:"-"`
+}
+
+// UnmarshalJSON implements json.Unmarshaler, and sets Written.
+func (s *ConnectSpec) UnmarshalJSON(data []byte) error {
+	type plain ConnectSpec
+	s.Written = string(data)
+	return utiljson.Unmarshal(data, (*plain)(s))
 }
 
 // ConnectTemplate customises what is generated for Connect workers.

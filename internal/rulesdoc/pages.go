@@ -56,6 +56,7 @@ const sample = "topic-partitions-shrink"
 // kinds in the order of the overview.
 var kinds = []string{
 	apiv1.KindKafka, apiv1.KindKafkaNodePool, apiv1.KindKafkaTopic, apiv1.KindKafkaRebalance, apiv1.KindKafkaConnect, apiv1.KindKafkaMirrorMaker2,
+	apiv1.KindKafkaConnector, apiv1.KindKafkaBridge, apiv1.KindKafkaUser,
 }
 
 const volumesPage = "volumes"
@@ -66,8 +67,11 @@ var about = map[string]string{
 	"kafkanodepool":     "roles, storage, scaling down, deletion, pod templates",
 	"kafkatopic":        "names, duplicates, partitions, replicas, options",
 	"kafkarebalance":    "modes, brokers, throttles",
-	"kafkaconnect":      "misspelt fields, volumes",
-	"kafkamirrormaker2": "misspelt fields, volumes",
+	"kafkaconnect":      "authentication, options, builds, plugins, resources, volumes",
+	"kafkamirrormaker2": "aliases, patterns, authentication, options, resources, volumes",
+	"kafkaconnector":    "class, options, annotations, whether its Connect runs it",
+	"kafkabridge":       "HTTP, authentication, options, resources, volumes",
+	"kafkauser":         "names, passwords, ACLs, quotas",
 	volumesPage:         "names, paths and placeholders, in all kinds that have pods",
 }
 

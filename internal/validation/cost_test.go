@@ -81,6 +81,13 @@ var hostile = map[string]func(size int) (kind, object string){
 		return apiv1.KindKafka, fmt.Sprintf(`{"spec":{"kafka":{"template":{"pod":{"volumes":[%s]},"kafkaContainer":{"volumeMounts":[%s]}}}}}`,
 			each(size/2, `{"name":"v%d"}`), each(size/2, `{"name":"v%d"}`))
 	},
+	"a long alias before many options and connectors": func(size int) (string, string) {
+		return apiv1.KindKafkaMirrorMaker2, fmt.Sprintf(`{"spec":{"target":{"alias":%q},"mirrors":[{"source":{"alias":%[1]q,"config":{%s}}},%s]}}`,
+			strings.Repeat("a", size/4), each(size/4, `"o%d":[]`), each(size/4, `{"sourceConnector":{"tasksMax":%d}}`))
+	},
+	"many patterns of topics": func(size int) (string, string) {
+		return apiv1.KindKafkaMirrorMaker2, fmt.Sprintf(`{"spec":{"mirrors":[%s]}}`, each(size, `{"topicsPattern":"%d`+strings.Repeat(`\\pL`, 100)+`"}`))
+	},
 	"many roles": func(size int) (string, string) {
 		return apiv1.KindKafkaNodePool, fmt.Sprintf(`{"spec":{"roles":[%s]}}`, each(size, `"r%d"`))
 	},

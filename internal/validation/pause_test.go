@@ -14,6 +14,7 @@ func TestPauseValueIsCheckedOnEveryKind(t *testing.T) {
 	path := rule.AnnotationPath(apiv1.AnnotationPauseReconciliation).String()
 	for _, kind := range []string{
 		apiv1.KindKafka, apiv1.KindKafkaNodePool, apiv1.KindKafkaTopic, apiv1.KindKafkaRebalance, apiv1.KindKafkaConnect, apiv1.KindKafkaMirrorMaker2,
+		apiv1.KindKafkaConnector, apiv1.KindKafkaBridge, apiv1.KindKafkaUser,
 	} {
 		for value, want := range map[string]bool{"true": false, "True": false, "FALSE": false, "yes": true, "": true} {
 			o := validation.NewObject(kind)

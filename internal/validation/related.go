@@ -9,6 +9,7 @@ import (
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/internal/validation/rule"
 	"github.com/sluice-kafka/sluice/internal/validation/topic"
+	"github.com/sluice-kafka/sluice/internal/validation/untyped"
 )
 
 // Source finds the related objects of an object. The webhooks ask the cache of the manager,
@@ -17,9 +18,13 @@ import (
 type Source interface {
 	// Kafka returns the Kafka with that name; nil if it does not exist or is unknown.
 	Kafka(ctx context.Context, namespace, name string) (*apiv1.Kafka, error)
+	// Connect returns the KafkaConnect with that name; nil if it does not exist or is unknown.
+	Connect(ctx context.Context, namespace, name string) (*apiv1.KafkaConnect, error)
 	// Cluster returns the fields Pools, AllPools, SameSource and Observed for the Kafka
 	// with that name. kafka is nil if it is unknown.
 	Cluster(ctx context.Context, namespace, name string, kafka *apiv1.Kafka) (rule.Related, error)
+	// Pools returns only Pools and AllPools, which takes less time.
+	Pools(ctx context.Context, kafka *apiv1.Kafka) (pools []apiv1.KafkaNodePool, all bool, err error)
 	// Clusters returns the names of the clusters that an object can belong to; nil if a Kafka has the
 	// name in its label strimzi.io/cluster.
 	Clusters(ctx context.Context, object metav1.Object) ([]string, error)
@@ -34,25 +39,41 @@ type Source interface {
 // FindRelated returns the related objects that the rules need to validate an object; old is
 // its version before an update, nil on creation.
 func FindRelated(ctx context.Context, s Source, object, old metav1.Object) (rule.Related, error) {
+	if k, ok := object.(*apiv1.Kafka); ok {
+		return ofKafka(ctx, s, k)
+	}
 	cluster := object.GetLabels()[apiv1.LabelCluster]
+	if cluster == "" {
+		return rule.Related{}, nil
+	}
 	switch o := object.(type) {
-	case *apiv1.Kafka:
-		return ofKafka(ctx, s, o)
 	case *apiv1.KafkaNodePool:
-		if cluster != "" {
-			return ofPool(ctx, s, o, cluster)
-		}
+		return ofPool(ctx, s, o, cluster)
 	case *apiv1.KafkaTopic:
-		if cluster != "" {
-			was, _ := old.(*apiv1.KafkaTopic)
-			return ofTopic(ctx, s, o, was, cluster)
-		}
+		was, _ := old.(*apiv1.KafkaTopic)
+		return ofTopic(ctx, s, o, was, cluster)
 	case *apiv1.KafkaRebalance:
-		if cluster != "" {
-			return withKafka(ctx, s, o, cluster)
-		}
+		return withKafka(ctx, s, o, cluster)
+	case *untyped.Object:
+		return ofUntyped(ctx, s, o, cluster), nil
 	}
 	return rule.Related{}, nil
+}
+
+// ofUntyped leaves out what cannot be read. The rules that need it only warn, and a failure of Sluice must not
+// block these kinds.
+func ofUntyped(ctx context.Context, s Source, o *untyped.Object, cluster string) rule.Related {
+	var n rule.Related
+	switch o.Kind {
+	case apiv1.KindKafkaUser:
+		var err error
+		if n.Kafka, err = s.Kafka(ctx, o.Namespace, cluster); err == nil && n.Kafka == nil {
+			n.Clusters, _ = s.Clusters(ctx, o)
+		}
+	case apiv1.KindKafkaConnector:
+		n.Connect, _ = s.Connect(ctx, o.Namespace, cluster)
+	}
+	return n
 }
 
 // ofCluster leaves out the facts of a Kafka that Sluice does not run any more: nobody keeps them up to date.
@@ -119,8 +140,12 @@ func ofTopic(ctx context.Context, s Source, t, old *apiv1.KafkaTopic, cluster st
 	if topic.NeedsKafka(t, old) {
 		n.Kafka, err = s.Kafka(ctx, t.Namespace, cluster)
 	}
-	if err == nil && n.Kafka == nil {
+	switch {
+	case err != nil:
+	case n.Kafka == nil:
 		n.Clusters, err = s.Clusters(ctx, t)
+	case topic.NeedsPools(t, old):
+		n.Pools, n.AllPools, err = s.Pools(ctx, n.Kafka)
 	}
 	return n, err
 }

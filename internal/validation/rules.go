@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"slices"
 
+	"github.com/sluice-kafka/sluice/internal/validation/clients"
 	"github.com/sluice-kafka/sluice/internal/validation/fields"
 	"github.com/sluice-kafka/sluice/internal/validation/kafka"
 	"github.com/sluice-kafka/sluice/internal/validation/nodepool"
@@ -11,13 +12,15 @@ import (
 	"github.com/sluice-kafka/sluice/internal/validation/rebalance"
 	"github.com/sluice-kafka/sluice/internal/validation/rule"
 	"github.com/sluice-kafka/sluice/internal/validation/topic"
+	"github.com/sluice-kafka/sluice/internal/validation/user"
 	"github.com/sluice-kafka/sluice/internal/validation/volumes"
 )
 
 // Rules describes all rules, sorted by name. A rule with checks for several kinds is
 // listed once, with all of these kinds.
 func Rules() []rule.Description {
-	all := slices.Concat(fields.Rules(), kafka.Rules(), nodepool.Rules(), pause.Rules(), topic.Rules(), rebalance.Rules(), volumes.Rules())
+	all := slices.Concat(fields.Rules(), kafka.Rules(), nodepool.Rules(), pause.Rules(), topic.Rules(), rebalance.Rules(), volumes.Rules(),
+		clients.Rules(), user.Rules())
 	slices.SortStableFunc(all, func(a, b rule.Description) int { return cmp.Compare(a.Name, b.Name) })
 	var merged []rule.Description
 	for _, d := range all {

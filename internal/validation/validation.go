@@ -8,13 +8,14 @@ import (
 	"k8s.io/apimachinery/pkg/runtime"
 
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
+	"github.com/sluice-kafka/sluice/internal/validation/clients"
 	"github.com/sluice-kafka/sluice/internal/validation/kafka"
 	"github.com/sluice-kafka/sluice/internal/validation/nodepool"
 	"github.com/sluice-kafka/sluice/internal/validation/rebalance"
 	"github.com/sluice-kafka/sluice/internal/validation/rule"
 	"github.com/sluice-kafka/sluice/internal/validation/topic"
 	"github.com/sluice-kafka/sluice/internal/validation/untyped"
-	"github.com/sluice-kafka/sluice/internal/validation/volumes"
+	"github.com/sluice-kafka/sluice/internal/validation/user"
 )
 
 // Validate returns what the rules find in an object; old is its version before an update,
@@ -35,10 +36,16 @@ func Validate(object, old metav1.Object, related rule.Related, opts rule.Options
 		return rebalance.Validate(o, was, related)
 	case *apiv1.KafkaConnect:
 		was, _ := old.(*apiv1.KafkaConnect)
-		return volumes.ValidateConnect(o, was)
+		return clients.ValidateConnect(o, was)
 	case *apiv1.KafkaMirrorMaker2:
 		was, _ := old.(*apiv1.KafkaMirrorMaker2)
-		return volumes.ValidateMirrorMaker2(o, was)
+		return clients.ValidateMirrorMaker2(o, was)
+	case *untyped.Object:
+		was, _ := old.(*untyped.Object)
+		if o.Kind == apiv1.KindKafkaUser {
+			return user.Validate(o, was, related)
+		}
+		return clients.Validate(o, was, related)
 	}
 	return rule.Result{}
 }

@@ -21,6 +21,8 @@ const (
 		pool-replicas-negative pool-role-missing pool-role-unknown pool-storage-type-changed pool-storage-type-unknown
 		pool-volume-holds-replicas pool-volume-id-duplicate pool-volumes-replaced topic-duplicate topic-renamed`
 	waivedRules = `
+		bridge-http client-authentication client-name client-option-value client-volume connect-build connect-plugin connect-version
+		connector-class
 		join-mount-of-no-volume join-replication-factor join-role-missing join-templated-volume-expansion jvm-heap
 		kafka-auto-rebalance-annotation kafka-auto-rebalance-mode kafka-certificate-renewal kafka-cordon-unreadable
 		kafka-cordoned-log-dirs kafka-cruise-control-conflict kafka-cruise-control-secret kafka-cruise-control-url kafka-disk-limit
@@ -34,6 +36,7 @@ const (
 		templated-volume-items-collide templated-volume-placeholder templated-volume-removed templated-volume-source
 		templated-volumes-misplaced templated-volumes-unreadable topic-config-shape topic-metric-collision topic-name-illegal
 		topic-option-unknown topic-option-value topic-partitions-range topic-partitions-shrink topic-replicas-range
+		user-acl user-authentication user-quota
 		volume-name-duplicate volume-name-illegal volume-name-reserved`
 )
 

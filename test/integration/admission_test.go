@@ -98,6 +98,7 @@ func TestAdmissionWhileNoOperatorRuns(t *testing.T) {
 	in := installation(t, harness.ControlPlaneOptions{}, nil)
 	t.Run("only pods that lack a volume wait", func(t *testing.T) { onlyPodsThatLackAVolumeWait(t, in) })
 	t.Run("irrelevant requests pass", func(t *testing.T) { irrelevantRequestsPass(t, in) })
+	t.Run("users, connectors and bridges never wait", func(t *testing.T) { optionalKindsNeverWait(t, in) })
 }
 
 func admissionCases(t *testing.T, in *harness.Installation) {

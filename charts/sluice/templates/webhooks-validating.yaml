@@ -6,6 +6,8 @@ removing a finalizer. Every condition works if the object is null or has no labe
 because the API server refuses a request if a condition fails to evaluate.
 */}}
 {{- if .Values.webhook.enabled }}
+{{- /* Sluice only checks these kinds, and nothing that it does depends on that. They never need it to be running. */}}
+{{- $optional := list "kafkausers" "kafkaconnectors" "kafkabridges" }}
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingWebhookConfiguration
 metadata:
@@ -13,7 +15,7 @@ metadata:
   labels:
     {{- include "sluice.labels" . | nindent 4 }}
 webhooks:
-  {{- range $resource := list "kafkas" "kafkanodepools" "kafkatopics" "kafkarebalances" "kafkaconnects" "kafkamirrormaker2s" }}
+  {{- range $resource := concat (list "kafkas" "kafkanodepools" "kafkatopics" "kafkarebalances" "kafkaconnects" "kafkamirrormaker2s") $optional }}
   - name: {{ $resource }}.sluice.dev
     admissionReviewVersions: [v1]
     clientConfig:
@@ -39,10 +41,10 @@ webhooks:
           object.?spec != oldObject.?spec ||
           object.metadata.?labels != oldObject.metadata.?labels ||
           object.metadata.?annotations != oldObject.metadata.?annotations
-    failurePolicy: Fail
+    failurePolicy: {{ has $resource $optional | ternary "Ignore" "Fail" }}
     matchPolicy: Equivalent
     sideEffects: None
-    timeoutSeconds: 5
+    timeoutSeconds: {{ has $resource $optional | ternary 2 5 }}
   {{- end }}
   # Deleting a pool deletes its nodes and their data. Deletions by the garbage collector and
   # the namespace controller must not wait for Sluice: they were validated when the owner was

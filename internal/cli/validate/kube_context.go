@@ -44,6 +44,10 @@ var readKinds = []string{
 	apiv1.KindKafkaRebalance, apiv1.KindKafkaConnect, apiv1.KindKafkaMirrorMaker2,
 }
 
+// optionalKinds are those for which Sluice installs no CRD, and which no other object needs. A cluster may not
+// have them, and a user may not be allowed to list them.
+var optionalKinds = []string{apiv1.KindKafkaUser, apiv1.KindKafkaConnector, apiv1.KindKafkaBridge}
+
 // liveContent is what was read from the cluster.
 type liveContent struct {
 	manifests []*manifest
@@ -59,10 +63,16 @@ func readCluster(ctx context.Context, cluster Cluster, manifests []*manifest) (l
 		return live, nil
 	}
 	live.complete = true
+	kinds := slices.Clone(readKinds)
+	for _, kind := range optionalKinds {
+		if slices.ContainsFunc(manifests, func(m *manifest) bool { return m.kind == kind }) {
+			kinds = append(kinds, kind)
+		}
+	}
 	for _, namespace := range namespaces(manifests) {
-		for _, kind := range readKinds {
+		for _, kind := range kinds {
 			objects, err := cluster.Objects(ctx, kind, namespace)
-			if err := live.unknown(err, "the objects of kind "+kind, namespace); err != nil {
+			if err := live.unknown(err, kind, "the objects of kind "+kind, namespace); err != nil {
 				return live, err
 			}
 			for _, o := range objects {
@@ -70,7 +80,7 @@ func readCluster(ctx context.Context, cluster Cluster, manifests []*manifest) (l
 			}
 		}
 		published, err := cluster.Facts(ctx, namespace)
-		if err := live.unknown(err, "the facts of Kafka clusters", namespace); err != nil {
+		if err := live.unknown(err, KindFacts, "the facts of Kafka clusters", namespace); err != nil {
 			return live, err
 		}
 		for name, f := range published {
@@ -81,9 +91,9 @@ func readCluster(ctx context.Context, cluster Cluster, manifests []*manifest) (l
 }
 
 // unknown notes what is not available from the cluster, and passes on any other error.
-func (l *liveContent) unknown(err error, what, namespace string) error {
+func (l *liveContent) unknown(err error, kind, what, namespace string) error {
 	if errors.Is(err, ErrNotKnown) {
-		l.complete = false
+		l.complete = l.complete && slices.Contains(optionalKinds, kind)
 		l.messages = append(l.messages, Message{
 			Severity: Note, Namespace: namespace,
 			Text: fmt.Sprintf("%s in namespace %s could not be read, and rules that need them were skipped: %v", what, namespace, err),

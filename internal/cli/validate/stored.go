@@ -82,6 +82,14 @@ func readStored(ctx context.Context, store Store, namespace string) (c content, 
 		return c, nil, fmt.Errorf("the cluster does not serve %s: check the context; with an older Strimzi, "+
 			"pass the output of kubectl get -o yaml to sluice validate -f -", apiv1.GroupVersion)
 	}
+	for _, kind := range optionalKinds {
+		switch err := store.Each(ctx, kind, namespace, add); {
+		case errors.Is(err, ErrNotKnown):
+			say(Note, "%s resources were not checked: %v", kind, err)
+		case err != nil && !errors.Is(err, ErrNotInstalled):
+			return c, nil, err
+		}
+	}
 	slices.SortStableFunc(c.manifests, func(a, b *manifest) int { return strings.Compare(a.namespace, b.namespace) })
 	if err = store.Each(ctx, KindFacts, namespace, add); errors.Is(err, ErrNotKnown) {
 		say(Note, "rules that need to know the brokers and their replicas were skipped: %v", err)

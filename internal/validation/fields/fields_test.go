@@ -259,6 +259,9 @@ func TestTableHasTheFieldsOfTheTypes(t *testing.T) {
 			for value.Kind() == reflect.Pointer || value.Kind() == reflect.Slice {
 				value = value.Elem()
 			}
+			if name == "-" {
+				continue
+			}
 			if name == "" {
 				walk(value, known)
 				continue

@@ -29,5 +29,6 @@ var examples embed.FS
 // Rules describes the rules of this package.
 func Rules() []rule.Description {
 	return rule.Describe(rules, examples,
-		apiv1.KindKafka, apiv1.KindKafkaNodePool, apiv1.KindKafkaRebalance, apiv1.KindKafkaConnect, apiv1.KindKafkaMirrorMaker2)
+		apiv1.KindKafka, apiv1.KindKafkaNodePool, apiv1.KindKafkaRebalance, apiv1.KindKafkaConnect, apiv1.KindKafkaMirrorMaker2,
+		apiv1.KindKafkaConnector, apiv1.KindKafkaBridge, apiv1.KindKafkaUser)
 }

@@ -12,6 +12,8 @@ import (
 type Related struct {
 	// Kafka that a topic or a node pool belongs to; nil if it is unknown.
 	Kafka *apiv1.Kafka
+	// Connect is the cluster that a connector belongs to; nil if it is unknown.
+	Connect *apiv1.KafkaConnect
 	// External reports that a topic belongs to a Kafka cluster outside of Kubernetes,
 	// which the operator is configured to manage topics in.
 	External bool

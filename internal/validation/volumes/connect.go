@@ -4,23 +4,17 @@ import (
 	"k8s.io/apimachinery/pkg/util/validation/field"
 
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
-	"github.com/sluice-kafka/sluice/internal/validation/pause"
 	"github.com/sluice-kafka/sluice/internal/validation/rule"
 )
 
-// ValidateConnect returns the findings for a Connect cluster; old is nil on creation.
-func ValidateConnect(connect, old *apiv1.KafkaConnect) rule.Result {
-	return rule.Changes(connect, old, old != nil, func(c, _ *apiv1.KafkaConnect) []rule.Finding {
-		return append(rule.Run(templateRules, podsOfConnect(c)), pause.Check(c.Annotations)...)
-	})
+// CheckConnect returns the findings for the volumes of a Connect cluster.
+func CheckConnect(c *apiv1.KafkaConnect) []rule.Finding {
+	return rule.Run(templateRules, podsOfConnect(c))
 }
 
-// ValidateMirrorMaker2 returns the findings for a MirrorMaker 2 cluster; old is nil on
-// creation.
-func ValidateMirrorMaker2(mm2, old *apiv1.KafkaMirrorMaker2) rule.Result {
-	return rule.Changes(mm2, old, old != nil, func(m, _ *apiv1.KafkaMirrorMaker2) []rule.Finding {
-		return append(rule.Run(templateRules, podsOfMirrorMaker2(m)), pause.Check(m.Annotations)...)
-	})
+// CheckMirrorMaker2 returns the findings for the volumes of a MirrorMaker 2 cluster.
+func CheckMirrorMaker2(m *apiv1.KafkaMirrorMaker2) []rule.Finding {
+	return rule.Run(templateRules, podsOfMirrorMaker2(m))
 }
 
 func podsOfConnect(c *apiv1.KafkaConnect) pods {

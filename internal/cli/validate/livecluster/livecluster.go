@@ -4,6 +4,7 @@ package livecluster
 
 import (
 	"context"
+	"encoding/json"
 	"fmt"
 	"time"
 
@@ -12,6 +13,7 @@ import (
 	"k8s.io/apimachinery/pkg/api/meta"
 	"k8s.io/apimachinery/pkg/api/validate/content"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/client-go/discovery"
@@ -22,6 +24,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/cli/validate"
 	"github.com/sluice-kafka/sluice/internal/cluster/facts"
 	"github.com/sluice-kafka/sluice/internal/kube/served"
+	"github.com/sluice-kafka/sluice/internal/validation"
 )
 
 // Cluster is a Kubernetes cluster that is read from.
@@ -74,7 +77,7 @@ func Open(kubeconfig, context string) (cluster *Cluster, namespace string, err e
 	return &Cluster{reader: c, discovery: d}, namespace, nil
 }
 
-// newList returns an empty list for a kind.
+// newList returns an empty list for a kind; nil if it has no Go type.
 func newList(kind string) client.ObjectList {
 	switch kind {
 	case apiv1.KindKafka:
@@ -96,18 +99,38 @@ func newList(kind string) client.ObjectList {
 
 // Objects implements validate.Cluster.
 func (c *Cluster) Objects(ctx context.Context, kind, namespace string) ([]metav1.Object, error) {
-	list := newList(kind)
-	if list == nil {
+	if validation.NewObject(kind) == nil {
 		return nil, fmt.Errorf("%w: kind %s is not one of Sluice's", validate.ErrNotKnown, kind)
 	}
 	if err := askable(namespace); err != nil {
 		return nil, err
+	}
+	list := newList(kind)
+	if list == nil {
+		return c.untypedObjects(ctx, kind, namespace)
 	}
 	var objects []metav1.Object
 	err := c.pages(ctx, kind, list, namespace, nil, func(o runtime.Object) error {
 		accessor, err := meta.Accessor(o)
 		objects = append(objects, accessor)
 		return err
+	})
+	return objects, err
+}
+
+// untypedObjects returns the objects of a kind that has no Go type.
+func (c *Cluster) untypedObjects(ctx context.Context, kind, namespace string) ([]metav1.Object, error) {
+	list := &unstructured.UnstructuredList{}
+	list.SetGroupVersionKind(apiv1.GroupVersion.WithKind(kind + "List"))
+	var objects []metav1.Object
+	err := c.pages(ctx, kind, list, namespace, nil, func(o runtime.Object) error {
+		raw, err := json.Marshal(o)
+		if err != nil {
+			return err
+		}
+		object := validation.NewObject(kind)
+		objects = append(objects, object)
+		return json.Unmarshal(raw, object)
 	})
 	return objects, err
 }

@@ -1,0 +1,22 @@
+package validate
+
+import (
+	"context"
+
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
+)
+
+// Connect implements validation.Source.
+func (l *lookup) Connect(_ context.Context, namespace, name string) (*apiv1.KafkaConnect, error) {
+	var connect *apiv1.KafkaConnect
+	if m := l.find(key{apiv1.KindKafkaConnect, namespace, name}); m != nil {
+		connect, _ = m.object.(*apiv1.KafkaConnect)
+	}
+	return connect, nil
+}
+
+// Pools implements validation.Source.
+func (l *lookup) Pools(ctx context.Context, kafka *apiv1.Kafka) (pools []apiv1.KafkaNodePool, all bool, err error) {
+	related, err := l.Cluster(ctx, kafka.Namespace, kafka.Name, kafka)
+	return related.Pools, related.AllPools, err
+}

@@ -1,0 +1,94 @@
+package clients
+
+import (
+	"cmp"
+	"regexp"
+	"slices"
+	"strings"
+
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
+	"github.com/sluice-kafka/sluice/internal/validation/rule"
+)
+
+// Annotations with which users ask Strimzi to act on connectors.
+const (
+	annotationUseConnectors = "strimzi.io/use-connector-resources"
+	annotationOffsets       = "strimzi.io/connector-offsets"
+	annotationOfConnector   = "strimzi.io/mirrormaker-connector"
+)
+
+var connectorAnnotation = rule.Rule[input]{
+	Name:    "connector-annotation",
+	Summary: "An annotation that should restart a connector or manage its offsets has a wrong value, or lacks what it needs.",
+	Kinds:   slices.Concat(connector, connect, mirrorMaker),
+	Check:   func(in input) []rule.Finding { return append(checkForms(in), checkOffsets(in)...) },
+}
+
+const restartArguments = `\s*(includeTasks|onlyFailed)\s*(,\s*(includeTasks|onlyFailed)\s*)*`
+
+// forms are the values that KafkaConnectAssemblyOperator and KafkaMirrorMaker2AssemblyOperator understand.
+var forms = []struct {
+	kinds      []string
+	annotation string
+	form       *regexp.Regexp
+	described  string
+}{
+	{connect, annotationUseConnectors, regexp.MustCompile(`(?i)^(true|false)$`), "true or false"},
+	{connector, "strimzi.io/restart", regexp.MustCompile(`(?i)^(\s*(true|false|)\s*|` + restartArguments + `)$`), "true, or includeTasks, onlyFailed or both"},
+	{connector, "strimzi.io/restart-task", regexp.MustCompile(`^[-+]?\d+$`), "the number of a task"},
+	{mirrorMaker, "strimzi.io/restart-connector", regexp.MustCompile(`(?i)^[^:]+->[^:]+(:` + restartArguments + `)?$`),
+		"a connector such as a->b.MirrorSourceConnector, optionally with :includeTasks,onlyFailed"},
+	{mirrorMaker, "strimzi.io/restart-connector-task", regexp.MustCompile(`^.+:\d+\s*$`), "a connector and a task, such as a->b.MirrorSourceConnector:0"},
+	{slices.Concat(connector, mirrorMaker), annotationOffsets, regexp.MustCompile(`^(list|alter|reset|none)$`), "list, alter or reset"},
+}
+
+func checkForms(in input) []rule.Finding {
+	var found []rule.Finding
+	for _, f := range forms {
+		if value, exists := in.meta.Annotations[f.annotation]; exists && slices.Contains(f.kinds, in.kind) && !f.form.MatchString(value) {
+			found = append(found, in.warnOf(f.annotation, "Strimzi does not understand it: write "+f.described)...)
+		}
+	}
+	return found
+}
+
+func (in input) warnOf(annotation, message string) []rule.Finding {
+	return []rule.Finding{{Path: rule.AnnotationPath(annotation), Element: annotation, Value: cmp.Or(in.meta.Annotations[annotation], `""`), Message: message}}
+}
+
+// checkOffsets has the checks of AbstractConnectOperator. It only warns, because the annotations and the spec can
+// be changed one after the other.
+func checkOffsets(in input) []rule.Finding {
+	action, asked := in.meta.Annotations[annotationOffsets]
+	name, named := in.meta.Annotations[annotationOfConnector]
+	switch {
+	case in.kind == apiv1.KindKafkaConnect || !asked && !named:
+		return nil
+	case in.kind == apiv1.KindKafkaConnector:
+		name = ""
+	case !named:
+		return in.warnOf(annotationOffsets, "it does nothing alone: name the connector in the annotation "+annotationOfConnector)
+	case !asked:
+		return in.warnOf(annotationOfConnector, "it does nothing alone: say what to do in the annotation "+annotationOffsets)
+	}
+	for _, c := range in.connectors() {
+		if c.name != name {
+			continue
+		}
+		if missing := c.missingFor(action); len(missing) > 0 {
+			return in.warnOf(annotationOffsets, "Strimzi cannot "+action+" the offsets: set "+strings.Join(missing, " and "))
+		}
+	}
+	return nil
+}
+
+func (c connectorSpec) missingFor(action string) []string {
+	var missing []string
+	if field := action + "Offsets"; (action == "list" || action == "alter") && !c.Has(field) {
+		missing = append(missing, c.Get(field).Path.String())
+	}
+	if state := c.Get("state"); (action == "alter" || action == "reset") && state.Text() != "stopped" {
+		missing = append(missing, state.Path.String()+" to stopped")
+	}
+	return missing
+}

@@ -1,0 +1,106 @@
+package clients
+
+import (
+	"slices"
+
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
+	"github.com/sluice-kafka/sluice/internal/validation/rule"
+	"github.com/sluice-kafka/sluice/internal/validation/untyped"
+)
+
+var authentication = rule.Rule[input]{
+	Name:    "client-authentication",
+	Summary: "Each type of `authentication` needs its credentials, and the type `tls` needs an encrypted connection.",
+	Kinds:   withPods,
+	Check:   checkAuthentication,
+}
+
+var withPassword = untyped.Variant{Needs: []string{"username", "passwordSecret"}, Ignores: []string{"certificateAndKey", "config", "sasl"}}
+
+// authentications has the checks of AuthenticationUtils.
+var authentications = untyped.Variants{
+	"tls":           {Needs: []string{"certificateAndKey"}, Ignores: []string{"username", "passwordSecret", "config", "sasl"}},
+	"plain":         withPassword,
+	"scram-sha-256": withPassword,
+	"scram-sha-512": withPassword,
+	"custom":        {Ignores: []string{"certificateAndKey", "username", "passwordSecret"}},
+}
+
+// connection has the fields bootstrapServers, tls and authentication for one Kafka.
+type connection struct {
+	untyped.Value
+	// ofPods reports that the pods themselves connect with it, and not only connectors of MirrorMaker 2.
+	ofPods bool
+	// idle reports that nothing connects with it, so Strimzi does not read all of it.
+	idle bool
+}
+
+func (in input) connections() []connection {
+	switch in.kind {
+	case apiv1.KindKafkaMirrorMaker2:
+		return mirrorConnections(in.spec)
+	case apiv1.KindKafkaConnector:
+		return nil
+	}
+	return []connection{{Value: in.spec, ofPods: true}}
+}
+
+func checkAuthentication(in input) []rule.Finding {
+	var all []rule.Finding
+	for _, c := range in.connections() {
+		auth := c.Get("authentication")
+		found := authentications.Check(auth)
+		kind := auth.Get("type")
+		if kind.Text() == "tls" && !c.Has("tls") {
+			found = append(found, kind.Warn("a certificate is only sent on an encrypted connection: add tls beside authentication"))
+		}
+		if kind.Text() == "oauth" {
+			found = append(found, checkOAuth(auth)...)
+		}
+		// Strimzi validates OAuth only for the pods.
+		if c.idle || kind.Text() == "oauth" && !c.ofPods {
+			rule.OnlyWarn(found)
+		}
+		all = append(all, found...)
+	}
+	return all
+}
+
+// oauthGrants are the ways to get a token, each with its fields. Only v1beta2 has the type oauth.
+var oauthGrants = [][]string{
+	{"accessToken"},
+	{"accessTokenLocation"},
+	{"tokenEndpointUri", "clientId", "refreshToken"},
+	{"tokenEndpointUri", "clientId", "clientSecret"},
+	{"tokenEndpointUri", "clientId", "clientAssertion"},
+	{"tokenEndpointUri", "clientId", "clientAssertionLocation"},
+	{"tokenEndpointUri", "clientId", "username", "passwordSecret"},
+}
+
+var oauthMinimums = []struct {
+	name    string
+	least   float64
+	message string
+}{
+	{"connectTimeoutSeconds", 1, "must be above 0"}, {"readTimeoutSeconds", 1, "must be above 0"},
+	{"httpRetries", 0, "must not be negative"}, {"httpRetryPauseMs", 0, "must not be negative"},
+}
+
+func checkOAuth(auth untyped.Value) []rule.Finding {
+	var found []rule.Finding
+	complete := func(grant []string) bool {
+		return !slices.ContainsFunc(grant, func(name string) bool { return !auth.Has(name) })
+	}
+	if !slices.ContainsFunc(oauthGrants, complete) {
+		f := auth.Refuse("there is no way to get a token: set accessToken or accessTokenLocation, or tokenEndpointUri and clientId with " +
+			"clientSecret, refreshToken, clientAssertion, clientAssertionLocation, or username and passwordSecret")
+		f.Value = ""
+		found = append(found, f)
+	}
+	for _, m := range oauthMinimums {
+		if n, ok := auth.Get(m.name).Number(); ok && n < m.least {
+			found = append(found, auth.Get(m.name).Refuse(m.message))
+		}
+	}
+	return found
+}

@@ -1,0 +1,116 @@
+// Package clients has the rules for the clients of Kafka that Strimzi runs: KafkaConnects, KafkaMirrorMaker2s,
+// KafkaConnectors and KafkaBridges. Names of classes in comments are those of Strimzi's cluster operator.
+//
+// The rules tell versions of the API apart by their fields if they can: admission gets a request
+// for v1beta2 with the version v1.
+package clients
+
+import (
+	"embed"
+	"slices"
+
+	apiextensionsv1 "k8s.io/apiextensions-apiserver/pkg/apis/apiextensions/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
+	"github.com/sluice-kafka/sluice/internal/validation/component"
+	"github.com/sluice-kafka/sluice/internal/validation/compute"
+	"github.com/sluice-kafka/sluice/internal/validation/pause"
+	"github.com/sluice-kafka/sluice/internal/validation/rule"
+	"github.com/sluice-kafka/sluice/internal/validation/untyped"
+	"github.com/sluice-kafka/sluice/internal/validation/volumes"
+)
+
+type input struct {
+	kind string
+	meta *metav1.ObjectMeta
+	spec untyped.Value
+	// old reports that the manifest may be for a Strimzi before 0.49.
+	old     bool
+	related rule.Related
+}
+
+// The kinds that rules apply to.
+var (
+	connect     = []string{apiv1.KindKafkaConnect}
+	mirrorMaker = []string{apiv1.KindKafkaMirrorMaker2}
+	connector   = []string{apiv1.KindKafkaConnector}
+	bridge      = []string{apiv1.KindKafkaBridge}
+	withPods    = slices.Concat(connect, mirrorMaker, bridge)
+	allKinds    = slices.Concat(withPods, connector)
+)
+
+var rules = []rule.Rule[input]{
+	nameIllegal,
+	versionUnsupported,
+	authentication,
+	optionValue,
+	optionIgnored,
+	variableIgnored,
+	volumeRejected,
+	build,
+	plugin,
+	mirrorAlias,
+	mirrorPattern,
+	connectorClass,
+	connectorLabelMissing,
+	connectorNotRun,
+	connectorAnnotation,
+	bridgeHTTP,
+}
+
+// rulesOf has the rules by kind.
+var rulesOf = func() map[string][]rule.Rule[input] {
+	byKind := map[string][]rule.Rule[input]{}
+	for _, r := range rules {
+		for _, kind := range r.Kinds {
+			byKind[kind] = append(byKind[kind], r)
+		}
+	}
+	return byKind
+}()
+
+// ValidateConnect returns the findings for a Connect cluster; old is nil on creation.
+func ValidateConnect(object, old *apiv1.KafkaConnect) rule.Result {
+	return rule.Changes(object, old, old != nil, func(c, _ *apiv1.KafkaConnect) []rule.Finding {
+		return append(check(apiv1.KindKafkaConnect, c.TypeMeta, &c.ObjectMeta, []byte(c.Spec.Written), rule.Related{}), volumes.CheckConnect(c)...)
+	})
+}
+
+// ValidateMirrorMaker2 returns the findings for a MirrorMaker 2 cluster; old is nil on creation.
+func ValidateMirrorMaker2(object, old *apiv1.KafkaMirrorMaker2) rule.Result {
+	return rule.Changes(object, old, old != nil, func(m, _ *apiv1.KafkaMirrorMaker2) []rule.Finding {
+		return append(check(apiv1.KindKafkaMirrorMaker2, m.TypeMeta, &m.ObjectMeta, []byte(m.Spec.Written), rule.Related{}), volumes.CheckMirrorMaker2(m)...)
+	})
+}
+
+// Validate returns the findings for a connector or a bridge; old is nil on creation.
+func Validate(object, old *untyped.Object, related rule.Related) rule.Result {
+	return rule.Changes(object, old, old != nil, func(o, _ *untyped.Object) []rule.Finding {
+		return check(object.Kind, o.TypeMeta, &o.ObjectMeta, o.Spec.Raw, related)
+	})
+}
+
+func check(kind string, t metav1.TypeMeta, meta *metav1.ObjectMeta, spec []byte, related rule.Related) []rule.Finding {
+	in := input{kind: kind, meta: meta, spec: untyped.Spec(spec), old: untyped.IsOld(t), related: related}
+	found := append(rule.Run(rulesOf[kind], in), pause.Check(meta.Annotations)...)
+	if kind == apiv1.KindKafkaConnector {
+		return found
+	}
+	raw, build := &apiextensionsv1.JSON{Raw: spec}, in.spec.Get("build")
+	for _, c := range []compute.Container{compute.Read(in.spec.Path, raw), compute.Read(build.Path, build.JSON())} {
+		c.ZeroWorks = in.old
+		found = append(found, compute.Check(c)...)
+	}
+	shared := append(component.Check(component.Read(in.spec.Path, raw)), component.CheckLabels(meta)...)
+	if in.old { // older versions of Strimzi had fewer of these checks
+		rule.OnlyWarn(shared)
+	}
+	return append(found, shared...)
+}
+
+//go:embed examples
+var examples embed.FS
+
+// Rules describes the rules of this package.
+func Rules() []rule.Description { return rule.Describe(rules, examples) }

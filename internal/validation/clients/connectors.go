@@ -1,0 +1,85 @@
+package clients
+
+import (
+	"fmt"
+	"strings"
+
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
+	"github.com/sluice-kafka/sluice/internal/validation/rule"
+	"github.com/sluice-kafka/sluice/internal/validation/untyped"
+	"github.com/sluice-kafka/sluice/internal/words"
+)
+
+// connectorSpec is the spec of a KafkaConnector, or a connector of a mirror.
+type connectorSpec struct {
+	untyped.Value
+	// name is that of a mirror's connector in Connect.
+	name string
+}
+
+// maxAlias is the limit of Strimzi's CRD.
+const maxAlias = 100
+
+func (in input) connectors() []connectorSpec {
+	if in.kind == apiv1.KindKafkaConnector {
+		return []connectorSpec{{Value: in.spec}}
+	}
+	var all []connectorSpec
+	target := words.CutEnd(targetAlias(in.spec).Text(), maxAlias)
+	for _, m := range mirrorsOf(in.spec) {
+		for _, c := range mirrorConnectors {
+			if m.Has(c.field) {
+				all = append(all, connectorSpec{Value: m.Get(c.field), name: sourceAlias(m).Text() + "->" + target + "." + c.class})
+			}
+		}
+	}
+	return all
+}
+
+var connectorClass = rule.Rule[input]{
+	Name:    "connector-class",
+	Summary: "Connect rejects a connector without `class`.",
+	Kinds:   connector,
+	Check: func(in input) []rule.Finding {
+		if class := in.spec.Get("class"); in.spec.Exists() && class.IsEmpty() {
+			return []rule.Finding{class.Refuse("Connect rejects a connector without it: set it to the Java class of the connector")}
+		}
+		return nil
+	},
+}
+
+var connectorLabelMissing = rule.Rule[input]{
+	Name:    "connector-cluster-label-missing",
+	Summary: "Without the label `strimzi.io/cluster` the connector is not created.",
+	Kinds:   connector,
+	Check: func(in input) []rule.Finding {
+		if in.meta.Labels[apiv1.LabelCluster] != "" {
+			return nil
+		}
+		return []rule.Finding{{Path: rule.ClusterLabelPath(), Message: "without this label Strimzi rejects the connector: set it to the name of the KafkaConnect"}}
+	},
+}
+
+var connectorNotRun = rule.Rule[input]{
+	Name:    "connector-not-run",
+	Summary: "A connector only runs if its `KafkaConnect` has workers, and the annotation `strimzi.io/use-connector-resources`.",
+	Kinds:   connector,
+	Check:   checkConnectorNotRun,
+}
+
+// checkConnectorNotRun only warns: the change of the KafkaConnect may be applied after the connector.
+func checkConnectorNotRun(in input) []rule.Finding {
+	cluster := in.related.Connect
+	var problem string
+	switch {
+	case cluster == nil:
+		return nil
+	case !strings.EqualFold(cluster.Annotations[annotationUseConnectors], "true"):
+		problem = fmt.Sprintf(`does not accept KafkaConnectors: give it the annotation %s: "true"`, annotationUseConnectors)
+	case cluster.Spec.Replicas != nil && *cluster.Spec.Replicas == 0:
+		problem = "has no workers to run the connector: raise its spec.replicas"
+	default:
+		return nil
+	}
+	return []rule.Finding{{Path: rule.ClusterLabelPath(), Value: cluster.Name, Message: "KafkaConnect " + words.Quote(cluster.Name) + " " + problem}}
+}

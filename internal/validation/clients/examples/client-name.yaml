@@ -1,0 +1,9 @@
+# refused
+kind: KafkaConnect
+metadata:
+  name: orders.eu
+---
+# fixed
+kind: KafkaConnect
+metadata:
+  name: orders-eu

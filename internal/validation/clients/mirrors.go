@@ -1,0 +1,149 @@
+package clients
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/sluice-kafka/sluice/internal/validation/rule"
+	"github.com/sluice-kafka/sluice/internal/validation/untyped"
+)
+
+// A MirrorMaker 2 of v1 has spec.target, and a source in each mirror. One of v1beta2 can have these, or
+// refer to the aliases of spec.clusters in connectCluster, sourceCluster and targetCluster.
+
+// mirrorConnectors has the classes of the connectors of a mirror, and their fields.
+var mirrorConnectors = []struct{ field, class string }{
+	{"sourceConnector", "MirrorSourceConnector"}, {"checkpointConnector", "MirrorCheckpointConnector"}, {"heartbeatConnector", "MirrorHeartbeatConnector"},
+}
+
+func mirrorsOf(spec untyped.Value) []untyped.Value { return spec.Get("mirrors").Items("source.alias") }
+
+// sourceAlias returns the field that names the source of a mirror.
+func sourceAlias(mirror untyped.Value) untyped.Value {
+	if mirror.Has("source") {
+		return mirror.Get("source.alias")
+	}
+	return mirror.Get("sourceCluster")
+}
+
+// targetAlias returns the field that names the cluster of the workers.
+func targetAlias(spec untyped.Value) untyped.Value {
+	if spec.Has("target") {
+		return spec.Get("target.alias")
+	}
+	return spec.Get("connectCluster")
+}
+
+func mirrorConnections(spec untyped.Value) []connection {
+	all := []connection{{Value: spec.Get("target"), ofPods: true}}
+	used := map[string]bool{}
+	for _, m := range mirrorsOf(spec) {
+		runs := slices.ContainsFunc(mirrorConnectors, func(c struct{ field, class string }) bool { return m.Has(c.field) })
+		if m.Has("source") {
+			all = append(all, connection{Value: m.Get("source"), idle: !runs})
+		} else if runs {
+			used[sourceAlias(m).Text()] = true
+		}
+	}
+	for _, c := range spec.Get("clusters").Items("alias") {
+		alias := c.Get("alias").Text()
+		ofPods := !spec.Has("target") && alias == targetAlias(spec).Text()
+		all = append(all, connection{Value: c, ofPods: ofPods, idle: !ofPods && !used[alias]})
+	}
+	return all
+}
+
+var mirrorAlias = rule.Rule[input]{
+	Name:    "mirror-alias",
+	Summary: "The target and the source of each mirror need different aliases. In `v1beta2` each alias must be one of `spec.clusters`.",
+	Kinds:   mirrorMaker,
+	Check:   func(in input) []rule.Finding { return append(checkRepeatedAliases(in.spec), checkReferences(in)...) },
+}
+
+// checkRepeatedAliases only warns: Strimzi 0.51 rejects them, but 0.45 and 1.2 do not.
+func checkRepeatedAliases(spec untyped.Value) []rule.Finding {
+	var found []rule.Finding
+	taken := map[string]bool{targetAlias(spec).Text(): true}
+	for _, m := range mirrorsOf(spec) {
+		alias := sourceAlias(m)
+		if !alias.IsEmpty() && taken[alias.Text()] {
+			found = append(found, alias.Warn("the target or another mirror has this alias, which names the connectors; some versions of Strimzi reject that: use another one"))
+		}
+		taken[alias.Text()] = true
+	}
+	return found
+}
+
+// checkReferences has the checks of KafkaMirrorMaker2Cluster in Strimzi 0.51. It only warns of those that
+// KafkaMirrorMaker2Connectors in 0.45 did not have.
+func checkReferences(in input) []rule.Finding {
+	spec := in.spec
+	if !in.old && !spec.Has("clusters") {
+		return nil
+	}
+	var found []rule.Finding
+	aliases := map[string]bool{}
+	for _, c := range spec.Get("clusters").Items("") {
+		alias := c.Get("alias")
+		if aliases[alias.Text()] {
+			found = append(found, alias.Warn("Strimzi rejects two clusters with one alias: rename or remove one"))
+		}
+		aliases[alias.Text()] = true
+	}
+	if !spec.Has("target") {
+		found = append(found, checkReference(targetAlias(spec), aliases)...)
+	}
+	if mirrors := spec.Get("mirrors"); mirrors.IsEmpty() {
+		found = append(found, mirrors.Warn("Strimzi 0.51 rejects a MirrorMaker 2 without mirrors: add one"))
+	}
+	for _, m := range mirrorsOf(spec) {
+		if !m.Has("source") {
+			found = append(found, checkReference(sourceAlias(m), aliases)...)
+		}
+		found = append(found, checkTarget(m.Get("targetCluster"), targetAlias(spec), aliases)...)
+	}
+	return found
+}
+
+func checkReference(alias untyped.Value, aliases map[string]bool) []rule.Finding {
+	if alias.Exists() && aliases[alias.Text()] {
+		return nil
+	}
+	return []rule.Finding{alias.Refuse("must be the alias of one of spec.clusters")}
+}
+
+func checkTarget(alias, ofWorkers untyped.Value, aliases map[string]bool) []rule.Finding {
+	switch {
+	case !alias.Exists() || alias.Text() == ofWorkers.Text():
+		return nil
+	case aliases[alias.Text()]:
+		return []rule.Finding{alias.Warn("Strimzi 0.51 rejects another target than " + ofWorkers.Path.String() + ": use one MirrorMaker 2 for each target")}
+	}
+	return checkReference(alias, aliases)
+}
+
+var mirrorPattern = rule.Rule[input]{
+	Name:    "mirror-pattern",
+	Summary: "The patterns of topics and groups are regular expressions, separated by commas. A lone `*` is none.",
+	Kinds:   mirrorMaker,
+	Check:   checkPatterns,
+}
+
+// checkPatterns only warns: the workers start, and only a connector that uses the pattern fails. Kafka joins
+// the parts to one expression (MirrorUtils.compilePatternList).
+func checkPatterns(in input) []rule.Finding {
+	var found []rule.Finding
+	for _, m := range mirrorsOf(in.spec) {
+		for _, name := range []string{"topicsPattern", "topicsExcludePattern", "groupsPattern", "groupsExcludePattern"} {
+			pattern := m.Get(name)
+			parts := strings.Split(pattern.Text(), ",")
+			for i := range parts {
+				parts[i] = strings.TrimSpace(parts[i])
+			}
+			if why := javaRejects(strings.Join(parts, "|")); why != "" {
+				found = append(found, pattern.Warn(why))
+			}
+		}
+	}
+	return found
+}

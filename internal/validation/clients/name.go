@@ -1,0 +1,36 @@
+package clients
+
+import (
+	"fmt"
+	"strings"
+
+	utilvalidation "k8s.io/apimachinery/pkg/util/validation"
+	"k8s.io/apimachinery/pkg/util/validation/field"
+
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
+	"github.com/sluice-kafka/sluice/internal/validation/rule"
+)
+
+var nameIllegal = rule.Rule[input]{
+	Name:    "client-name",
+	Summary: "The name is part of the name of a Service, which can have 63 characters and no dots.",
+	Kinds:   withPods,
+	Check:   checkName,
+}
+
+// serviceSuffixes follow the name of the resource in the longest name of a Service.
+var serviceSuffixes = map[string]string{
+	apiv1.KindKafkaConnect: "-connect-api", apiv1.KindKafkaMirrorMaker2: "-mirrormaker2-api", apiv1.KindKafkaBridge: "-bridge-service",
+}
+
+func checkName(in input) []rule.Finding {
+	name, suffix := in.meta.Name, serviceSuffixes[in.kind]
+	most := utilvalidation.DNS1123LabelMaxLength - len(suffix)
+	if len(name) <= most && !strings.Contains(name, ".") {
+		return nil
+	}
+	return []rule.Finding{{
+		Severity: rule.Refuse, Path: field.NewPath("metadata", "name"), Value: name,
+		Message: fmt.Sprintf("Kubernetes rejects a Service with this name and the ending %s: use at most %d characters, and no dots", suffix, most),
+	}}
+}

@@ -1,0 +1,129 @@
+package clients
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/sluice-kafka/sluice/internal/validation/rule"
+	"github.com/sluice-kafka/sluice/internal/validation/untyped"
+)
+
+var build = rule.Rule[input]{
+	Name:    "connect-build",
+	Summary: "A build needs plugins with different names, complete artifacts, options that Strimzi allows, and another image than `spec.image`.",
+	Kinds:   connect,
+	Check:   checkBuild,
+}
+
+var download = untyped.Variant{NeedsText: []string{"url"}, Ignores: []string{"group", "artifact", "version", "repository"}}
+
+// artifacts has the checks of KafkaConnectDockerfile.
+var artifacts = untyped.Variants{
+	"jar": download, "tgz": download, "zip": download, "other": download,
+	"maven": {NeedsText: []string{"group", "artifact", "version"}, Ignores: []string{"url", "sha512sum"}},
+}
+
+// checkBuild has the checks of KafkaConnectBuild.
+func checkBuild(in input) []rule.Finding {
+	var found []rule.Finding
+	names := map[string]bool{}
+	for _, p := range in.spec.Get("build.plugins").Items("name") {
+		name := p.Get("name")
+		if name.Exists() && names[name.Text()] {
+			found = append(found, name.Refuse("Strimzi rejects two plugins with one name: rename one, or merge their artifacts"))
+		}
+		names[name.Text()] = true
+		for _, a := range p.Get("artifacts").Items("") {
+			found = append(found, artifacts.Check(a)...)
+		}
+	}
+	output := in.spec.Get("build.output")
+	if output.Get("type").Text() != "docker" {
+		return found
+	}
+	if image := output.Get("image"); !image.IsEmpty() && image.Text() == in.spec.Get("image").Text() {
+		found = append(found, image.Refuse("spec.image is the image that the build starts from, and must be another one: remove spec.image, or change this"))
+	}
+	return append(found, in.checkBuildOptions(output)...)
+}
+
+// The options that Strimzi passes to the programs that build images (DockerOutput in its API).
+var (
+	kaniko = strings.Fields(`--custom-platform --customPlatform --ignore-path --insecure --insecure-pull --insecure-registry --log-format
+		--log-timestamp --registry-certificate --registry-client-cert --registry-mirror --reproducible --single-snapshot --skip-tls-verify
+		--skip-tls-verify-pull --skip-tls-verify-registry --snapshotMode --use-new-run --verbosity`)
+	buildahBuild = strings.Fields("--authfile --cert-dir --creds --decryption-key --retry --retry-delay --tls-verify")
+	buildahPush  = strings.Fields("--authfile --cert-dir --creds --quiet --retry --retry-delay --tls-verify")
+)
+
+// checkBuildOptions only refuses what no builder accepts: a feature gate of the operator chooses it.
+func (in input) checkBuildOptions(output untyped.Value) []rule.Finding {
+	var found []rule.Finding
+	each := func(field string, allowed []string, do func(option untyped.Value)) {
+		for _, option := range output.Get(field).Items("") {
+			if name, _, _ := strings.Cut(option.Text(), "="); !slices.Contains(allowed, name) {
+				do(option)
+			}
+		}
+	}
+	const buildah = "Strimzi rejects it if it builds with Buildah, its default: use only "
+	each("additionalKanikoOptions", kaniko, func(o untyped.Value) {
+		found = append(found, o.Refuse("Strimzi rejects it: use only "+strings.Join(kaniko, ", ")))
+	})
+	each("additionalBuildOptions", slices.Concat(buildahBuild, kaniko), func(o untyped.Value) {
+		found = append(found, o.Refuse(fmt.Sprintf("Strimzi rejects it: use only %s with Buildah, or %s with Kaniko",
+			strings.Join(buildahBuild, ", "), strings.Join(kaniko, ", "))))
+	})
+	if !in.old { // the default was Kaniko
+		each("additionalBuildOptions", buildahBuild, func(o untyped.Value) { found = append(found, o.Warn(buildah+strings.Join(buildahBuild, ", "))) })
+	}
+	each("additionalPushOptions", buildahPush, func(o untyped.Value) { found = append(found, o.Warn(buildah+strings.Join(buildahPush, ", "))) })
+	return found
+}
+
+var plugin = rule.Rule[input]{
+	Name:    "connect-plugin",
+	Summary: "Each artifact in `spec.plugins` becomes a volume, so the name of its plugin can have 47 characters and no `_`, and no image can be there twice.",
+	Kinds:   connect,
+	Check:   checkPlugins,
+}
+
+// maxPluginName is what remains of the name of a volume (KafkaConnectCluster.getMountedPluginVolumes).
+const maxPluginName = 63 - len("plugin--") - 8
+
+func checkPlugins(in input) []rule.Finding {
+	var found []rule.Finding
+	mounted := map[string]map[string]bool{}
+	for _, p := range in.spec.Get("plugins").Items("name") {
+		name, list := p.Get("name"), p.Get("artifacts")
+		switch text := name.Text(); {
+		case !list.Exists(): // the CRD requires it
+		case list.IsEmpty():
+			found = append(found, list.Warn("Strimzi ignores a plugin without artifacts: add its image"))
+		case len(text) > maxPluginName || strings.Contains(text, "_"):
+			found = append(found, name.Refuse(fmt.Sprintf("Kubernetes rejects the volume of this plugin: use at most %d characters, and '-' for '_'", maxPluginName)))
+		}
+		if mounted[name.Text()] == nil {
+			mounted[name.Text()] = map[string]bool{}
+		}
+		found = append(found, checkImages(list, mounted[name.Text()])...)
+	}
+	return found
+}
+
+// checkImages adds the images of a plugin to those that are mounted under its name.
+func checkImages(list untyped.Value, mounted map[string]bool) []rule.Finding {
+	var found []rule.Finding
+	for _, a := range list.Items("reference") {
+		image, policy := a.Get("reference"), a.Get("pullPolicy")
+		if image.Exists() && mounted[image.Text()] {
+			found = append(found, image.Refuse("the plugin has this image already, and Kubernetes rejects two volumes with one name: remove one"))
+		}
+		mounted[image.Text()] = true
+		if !slices.Contains([]string{"", "Always", "IfNotPresent", "Never"}, policy.Text()) {
+			found = append(found, policy.Refuse("supported values: Always, IfNotPresent, Never"))
+		}
+	}
+	return found
+}

@@ -1,0 +1,34 @@
+package clients
+
+import (
+	"regexp"
+	"slices"
+
+	"github.com/sluice-kafka/sluice/internal/validation/rule"
+)
+
+var versionUnsupported = rule.Rule[input]{
+	Name:    "connect-version",
+	Summary: "Without `image`, `version` must be a release of Kafka with three numbers. With the API `v1` it must be 4.0.0 or newer.",
+	Kinds:   slices.Concat(connect, mirrorMaker),
+	Check:   checkVersion,
+}
+
+var (
+	release      = regexp.MustCompile(`^\d+\.\d+\.\d+`)
+	beforeKafka4 = regexp.MustCompile(`^[0-3]\.`)
+)
+
+// checkVersion: the operator looks the version up in its list of images (KafkaVersion.Lookup). Which releases
+// that has depends on the operator.
+func checkVersion(in input) []rule.Finding {
+	version := in.spec.Get("version")
+	switch {
+	case !version.IsScalar() || in.spec.Has("image"):
+	case !release.MatchString(version.Text()):
+		return []rule.Finding{version.Refuse("Strimzi has no image for it: write a release of Kafka such as 4.1.0, or remove it for the newest")}
+	case !in.old && beforeKafka4.MatchString(version.Text()):
+		return []rule.Finding{version.Warn("Strimzi 0.49 and newer, which serve v1, have no image for it: use Kafka 4, or remove it for the newest")}
+	}
+	return nil
+}

@@ -1,0 +1,83 @@
+package user
+
+import (
+	"fmt"
+
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
+	"github.com/sluice-kafka/sluice/internal/validation/rule"
+	"github.com/sluice-kafka/sluice/internal/validation/untyped"
+	"github.com/sluice-kafka/sluice/internal/words"
+)
+
+var aclIncomplete = rule.Rule[input]{
+	Name:    "user-acl",
+	Summary: "An ACL needs the name of its topic, group or transactional ID. In `v1beta2` it needs either `operations` or `operation`.",
+	Check:   checkACLs,
+}
+
+// resources: Strimzi rejects a missing name (SimpleAclRuleResource), and Kafka an empty one (AclControlManager).
+var resources = untyped.Variants{
+	"topic":           {NeedsText: []string{"name"}},
+	"group":           {NeedsText: []string{"name"}},
+	"transactionalId": {NeedsText: []string{"name"}},
+}
+
+func checkACLs(in input) []rule.Finding {
+	var found []rule.Finding
+	for _, acl := range in.spec.Get("authorization.acls").Items("resource.name") {
+		found = append(found, resources.Check(acl.Get("resource"))...)
+		switch one, many := acl.Has("operation"), acl.Has("operations"); {
+		case one && many:
+			found = append(found, acl.Get("operation").Refuse("Strimzi rejects it beside operations: move it to that list"))
+		case !one && !many && untyped.IsOld(in.user.TypeMeta): // the CRD of v1 requires it
+			found = append(found, acl.Get("operations").Refuse("Strimzi rejects an ACL without operations: list them, as in [Read, Describe]"))
+		}
+	}
+	return found
+}
+
+var withoutAuthorization = rule.Rule[input]{
+	Name:    "user-without-authorization",
+	Summary: "A user with `authorization` is not created if its Kafka has no authorizer that stores ACLs.",
+	Check:   checkWithoutAuthorization,
+}
+
+// aclSwitches has, by type of authorization, the field that makes the Kafka's user operator accept ACLs
+// (supportsAdminApi of KafkaAuthorization in Strimzi's API).
+var aclSwitches = map[string]string{"custom": "supportsAdminApi", "keycloak": "delegateToKafkaAcls"}
+
+// checkWithoutAuthorization only warns: the change of the Kafka may be applied after the user.
+func checkWithoutAuthorization(in input) []rule.Finding {
+	kafka, wanted := in.related.Kafka, in.spec.Get("authorization.type")
+	if kafka == nil || !wanted.Exists() {
+		return nil
+	}
+	fix := missingForACLs(kafka)
+	if fix == "" {
+		return nil
+	}
+	f := wanted.Warn(fmt.Sprintf("Kafka %s does not support ACLs, so the user operator rejects the user: set its %s, or remove this",
+		words.Quote(kafka.Name), fix))
+	f.Path = in.spec.Get("authorization").Path
+	return []rule.Finding{f}
+}
+
+// missingForACLs returns the setting that a Kafka lacks; it is empty if there is none.
+func missingForACLs(kafka *apiv1.Kafka) string {
+	const simple = "spec.kafka.authorization.type to simple"
+	if kafka.Spec.Kafka.Authorization == nil {
+		return simple
+	}
+	authorization := untyped.Spec(kafka.Spec.Kafka.Authorization.Raw)
+	kind := authorization.Get("type").Text()
+	// A standalone user operator has its own setting.
+	standalone := !kafka.Spec.HasUserOperator() || kafka.HandedOver()
+	switch field := aclSwitches[kind]; {
+	case kind == "opa":
+		return simple
+	case field == "" || standalone || authorization.Get(field).IsTrue():
+		return ""
+	default:
+		return "spec.kafka.authorization." + field + " to true"
+	}
+}

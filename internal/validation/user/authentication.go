@@ -1,0 +1,44 @@
+package user
+
+import (
+	"fmt"
+
+	"k8s.io/apimachinery/pkg/util/validation/field"
+
+	"github.com/sluice-kafka/sluice/internal/validation/rule"
+	"github.com/sluice-kafka/sluice/internal/validation/untyped"
+)
+
+var authentication = rule.Rule[input]{
+	Name:    "user-authentication",
+	Summary: "The name of a user with `tls` can have 64 characters. A `password` needs `scram-sha-512`, and the name and key of a Secret.",
+	Check:   checkAuthentication,
+}
+
+// maxCommonName is the limit of X.509 (ub-common-name in RFC 5280).
+const maxCommonName = 64
+
+var withoutPassword = untyped.Variants{
+	"tls":          {Ignores: []string{"password"}},
+	"tls-external": {Ignores: []string{"password"}},
+}
+
+var withPassword = untyped.Variants{
+	"scram-sha-512": {NeedsText: []string{"password.valueFrom.secretKeyRef.name", "password.valueFrom.secretKeyRef.key"}},
+}
+
+// checkAuthentication has the checks of KafkaUserModel in Strimzi's user operator.
+func checkAuthentication(in input) []rule.Finding {
+	auth := in.spec.Get("authentication")
+	found := withoutPassword.Check(auth)
+	if auth.Has("password") {
+		found = append(found, withPassword.Check(auth)...)
+	}
+	if name := in.user.Name; auth.Get("type").Text() == "tls" && len(name) > maxCommonName {
+		found = append(found, rule.Finding{
+			Severity: rule.Refuse, Path: field.NewPath("metadata", "name"), Value: name,
+			Message: fmt.Sprintf("it has %d characters, and the name in a certificate can have %d: use a shorter one", len(name), maxCommonName),
+		})
+	}
+	return found
+}

@@ -1,0 +1,27 @@
+package user
+
+import (
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
+	"github.com/sluice-kafka/sluice/internal/validation/rule"
+)
+
+var clusterLabelUnknown = rule.Rule[input]{
+	Name:  rule.ClusterLabelUnknown, // described in package nodepool
+	Check: func(in input) []rule.Finding { return rule.CheckClusterLabel(in.user, in.related) },
+}
+
+var clusterLabelMissing = rule.Rule[input]{
+	Name:    "user-cluster-label-missing",
+	Summary: "Without the label `strimzi.io/cluster` only a standalone user operator with another selector creates the user.",
+	Check:   checkClusterLabelMissing,
+}
+
+func checkClusterLabelMissing(in input) []rule.Finding {
+	if in.user.Labels[apiv1.LabelCluster] != "" {
+		return nil
+	}
+	return []rule.Finding{{
+		Path:    rule.ClusterLabelPath(),
+		Message: "without this label the user operator of a Kafka ignores the user: set it to the name of the Kafka",
+	}}
+}

@@ -1,0 +1,46 @@
+package user
+
+import (
+	"fmt"
+	"math"
+
+	"github.com/sluice-kafka/sluice/internal/validation/rule"
+	"github.com/sluice-kafka/sluice/internal/validation/untyped"
+)
+
+var quota = rule.Rule[input]{
+	Name:    "user-quota",
+	Summary: "A quota must be above 0. Rates of bytes and the percentage must be below 2³¹.",
+	Check:   checkQuotas,
+}
+
+// quotas has the largest value of each: that of its type in Strimzi's KafkaUserQuotas.
+var quotas = []struct {
+	name string
+	most float64
+}{
+	{"producerByteRate", math.MaxInt32}, {"consumerByteRate", math.MaxInt32}, {"requestPercentage", math.MaxInt32},
+	{"controllerMutationRate", math.MaxFloat64},
+}
+
+// checkQuotas leaves negative values to the CRD. Kafka's ClientQuotaControlManager rejects 0, but a cluster
+// with ZooKeeper, which only older versions of the API can describe, accepts it.
+func checkQuotas(in input) []rule.Finding {
+	if !in.spec.Has("quotas") {
+		return nil
+	}
+	var found []rule.Finding
+	for _, q := range quotas {
+		value := in.spec.Get("quotas").Get(q.name)
+		switch n, ok := value.Number(); {
+		case !ok:
+		case n == 0 && untyped.IsOld(in.user.TypeMeta):
+			found = append(found, value.Warn("with KRaft, Kafka rejects a quota of 0: raise it, or remove it for no limit"))
+		case n == 0:
+			found = append(found, value.Refuse("Kafka rejects a quota of 0: raise it, or remove it for no limit"))
+		case n > q.most:
+			found = append(found, value.Refuse(fmt.Sprintf("the user operator cannot read a number above %.0f: lower it, or remove it for no limit", q.most)))
+		}
+	}
+	return found
+}
