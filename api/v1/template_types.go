@@ -201,10 +201,28 @@ type OtherTemplate struct {
 	// Pod template.
 	// +optional
 	Pod *OtherPodTemplate `json:"pod,omitempty"`
+	// Container is that of the Kafka Exporter.
+	// +optional
+	Container *apiextensionsv1.JSON `json:"container,omitempty"`
+	// CruiseControlContainer is that of Cruise Control.
+	// +optional
+	CruiseControlContainer *apiextensionsv1.JSON `json:"cruiseControlContainer,omitempty"`
+	// TopicOperatorContainer is that of the topic operator.
+	// +optional
+	TopicOperatorContainer *apiextensionsv1.JSON `json:"topicOperatorContainer,omitempty"`
+	// UserOperatorContainer is that of the user operator.
+	// +optional
+	UserOperatorContainer *apiextensionsv1.JSON `json:"userOperatorContainer,omitempty"`
 }
 
 // OtherPodTemplate is a pod template that does not support templated volumes.
 type OtherPodTemplate struct {
+	// Metadata of the pod.
+	// +optional
+	Metadata *apiextensionsv1.JSON `json:"metadata,omitempty"`
+	// Volumes are additional volumes of the pod.
+	// +optional
+	Volumes *apiextensionsv1.JSON `json:"volumes,omitempty"`
 	// TemplatedVolumes are not supported here. The field exists so that they can be refused.
 	// +optional
 	TemplatedVolumes *apiextensionsv1.JSON `json:"templatedVolumes,omitempty"`

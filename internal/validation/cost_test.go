@@ -37,6 +37,19 @@ var hostile = map[string]func(size int) (kind, object string){
 	"many listeners": func(size int) (string, string) {
 		return apiv1.KindKafka, fmt.Sprintf(`{"metadata":{"annotations":{"sluice.dev/managed":"true"}},"spec":{"kafka":{"listeners":[%s]}}}`, each(size, `{"name":"a","port":%d,"type":"internal"}`))
 	},
+	"many brokers of a listener": func(size int) (string, string) {
+		return apiv1.KindKafka, fmt.Sprintf(`{"spec":{"kafka":{"listeners":[{"name":"a","type":"ingress","configuration":{"brokers":[%s]}}]}}}`, each(size, `{"nodePort":%d}`))
+	},
+	"many listeners without hosts": func(size int) (string, string) {
+		return apiv1.KindKafka, fmt.Sprintf(`{"spec":{"kafka":{"listeners":[%s]}}}`, each(size, `{"name":"a%d","type":"tlsroute","configuration":{"brokers":[]}}`))
+	},
+	"many expressions for metrics": func(size int) (string, string) {
+		return apiv1.KindKafka, fmt.Sprintf(`{"spec":{"kafka":{"metricsConfig":{"type":"strimziMetricsReporter","values":{"allowList":[%s]}}}}}`, each(size, `"(?i)\\pL%d"`))
+	},
+	"many reserved labels below a long name": func(size int) (string, string) {
+		return apiv1.KindKafka, fmt.Sprintf(`{"spec":{"entityOperator":{"topicOperator":{"template":{%q:{"metadata":{"labels":{%s}}}}}}}}`,
+			strings.Repeat("a", size/2), each(size/2, `"strimzi.io/%d":""`))
+	},
 	"many volumes and mounts": func(size int) (string, string) {
 		return apiv1.KindKafkaNodePool, fmt.Sprintf(`{"spec":{"roles":["broker"],"template":{"pod":{"templatedVolumes":[%s],"volumes":[%s]},"kafkaContainer":{"volumeMounts":[%s]}}}}`,
 			each(size/3, `{"name":"v%d","secret":{"secretName":"x-{nodeId}"}}`), each(size/3, `{"name":"v%d","csi":{}}`), each(size/3, `{"name":"v%d","mountPath":"/x"}`))

@@ -258,7 +258,7 @@ func TestFieldsWithoutEffect(t *testing.T) {
 	}
 	const warned = "warn kafka-field-without-effect "
 	want := []string{
-		warned + "spec.kafkaExporter", warned + "spec.entityOperator.topicOperator", "warn kafka-user-operator spec.entityOperator.userOperator",
+		warned + "spec.kafkaExporter", "warn kafka-user-operator spec.entityOperator.userOperator",
 		warned + "spec.kafka.authorization.type", warned + "spec.kafka.metricsConfig", warned + "spec.kafka.template.perPodService",
 		warned + "spec.kafka.template.initContainer", warned + "spec.kafka.template.podDisruptionBudget.maxUnavailable", warned + "spec.kafka.template.serviceAccount",
 		warned + "spec.kafka.listeners[1].type", warned + "spec.kafka.listeners[1].authentication.type",

@@ -111,7 +111,7 @@ func TestPoolAlone(t *testing.T) {
 		"an empty list":                     {pool: pool("a", 3, annotated(apiv1.AnnotationNextNodeIDs, "[]"))},
 		"disks of no type":                  {pool: pool("a", 3, storage("disk", "")), want: []string{"refuse pool-storage-type-unknown spec.storage.type"}},
 		"one volume twice":                  {pool: pool("a", 3, jbod("0:1Gi", "1:1Gi", "0:1Gi")), want: []string{"refuse pool-volume-id-duplicate spec.storage.volumes[2].id"}},
-		"two without IDs":                   {pool: pool("a", 3, jbod("-:1Gi", "-:1Gi")), want: []string{"refuse pool-volume-id-duplicate spec.storage.volumes[1].id"}},
+		"two without IDs":                   {pool: pool("a", 3, jbod("-:1Gi", "-:1Gi")), want: []string{"refuse pool-volume-id-missing spec.storage.volumes[0].id", "refuse pool-volume-id-duplicate spec.storage.volumes[1].id"}},
 		"new disks that go with their pods": {pool: pool("a", 3, storage("ephemeral", "")), want: []string{"warn pool-storage-ephemeral spec.storage.type"}},
 		"old disks that do":                 {old: pool("a", 3, storage("ephemeral", "")), pool: pool("a", 4, storage("ephemeral", ""))},
 		"no size":                           {pool: pool("a", 3, jbod("0:1Gi", "1:")), want: []string{"refuse pool-storage-size spec.storage.volumes[1].size"}},

@@ -75,9 +75,15 @@ spec:
                   buildPod:
                     description: BuildPod is the pod that builds the Connect image.
                     properties:
+                      metadata:
+                        description: Metadata of the pod.
+                        x-kubernetes-preserve-unknown-fields: true
                       templatedVolumes:
                         description: TemplatedVolumes are not supported here. The
                           field exists so that they can be refused.
+                        x-kubernetes-preserve-unknown-fields: true
+                      volumes:
+                        description: Volumes are additional volumes of the pod.
                         x-kubernetes-preserve-unknown-fields: true
                     type: object
                     x-kubernetes-preserve-unknown-fields: true

@@ -122,14 +122,32 @@ spec:
                   template:
                     description: Template customises the generated resources.
                     properties:
+                      container:
+                        description: Container is that of the Kafka Exporter.
+                        x-kubernetes-preserve-unknown-fields: true
+                      cruiseControlContainer:
+                        description: CruiseControlContainer is that of Cruise Control.
+                        x-kubernetes-preserve-unknown-fields: true
                       pod:
                         description: Pod template.
                         properties:
+                          metadata:
+                            description: Metadata of the pod.
+                            x-kubernetes-preserve-unknown-fields: true
                           templatedVolumes:
                             description: TemplatedVolumes are not supported here.
                               The field exists so that they can be refused.
                             x-kubernetes-preserve-unknown-fields: true
+                          volumes:
+                            description: Volumes are additional volumes of the pod.
+                            x-kubernetes-preserve-unknown-fields: true
                         type: object
+                        x-kubernetes-preserve-unknown-fields: true
+                      topicOperatorContainer:
+                        description: TopicOperatorContainer is that of the topic operator.
+                        x-kubernetes-preserve-unknown-fields: true
+                      userOperatorContainer:
+                        description: UserOperatorContainer is that of the user operator.
                         x-kubernetes-preserve-unknown-fields: true
                     type: object
                     x-kubernetes-preserve-unknown-fields: true
@@ -141,14 +159,32 @@ spec:
                   template:
                     description: Template customises the generated resources.
                     properties:
+                      container:
+                        description: Container is that of the Kafka Exporter.
+                        x-kubernetes-preserve-unknown-fields: true
+                      cruiseControlContainer:
+                        description: CruiseControlContainer is that of Cruise Control.
+                        x-kubernetes-preserve-unknown-fields: true
                       pod:
                         description: Pod template.
                         properties:
+                          metadata:
+                            description: Metadata of the pod.
+                            x-kubernetes-preserve-unknown-fields: true
                           templatedVolumes:
                             description: TemplatedVolumes are not supported here.
                               The field exists so that they can be refused.
                             x-kubernetes-preserve-unknown-fields: true
+                          volumes:
+                            description: Volumes are additional volumes of the pod.
+                            x-kubernetes-preserve-unknown-fields: true
                         type: object
+                        x-kubernetes-preserve-unknown-fields: true
+                      topicOperatorContainer:
+                        description: TopicOperatorContainer is that of the topic operator.
+                        x-kubernetes-preserve-unknown-fields: true
+                      userOperatorContainer:
+                        description: UserOperatorContainer is that of the user operator.
                         x-kubernetes-preserve-unknown-fields: true
                     type: object
                     x-kubernetes-preserve-unknown-fields: true
@@ -1094,14 +1130,32 @@ spec:
                   template:
                     description: Template customises the generated resources.
                     properties:
+                      container:
+                        description: Container is that of the Kafka Exporter.
+                        x-kubernetes-preserve-unknown-fields: true
+                      cruiseControlContainer:
+                        description: CruiseControlContainer is that of Cruise Control.
+                        x-kubernetes-preserve-unknown-fields: true
                       pod:
                         description: Pod template.
                         properties:
+                          metadata:
+                            description: Metadata of the pod.
+                            x-kubernetes-preserve-unknown-fields: true
                           templatedVolumes:
                             description: TemplatedVolumes are not supported here.
                               The field exists so that they can be refused.
                             x-kubernetes-preserve-unknown-fields: true
+                          volumes:
+                            description: Volumes are additional volumes of the pod.
+                            x-kubernetes-preserve-unknown-fields: true
                         type: object
+                        x-kubernetes-preserve-unknown-fields: true
+                      topicOperatorContainer:
+                        description: TopicOperatorContainer is that of the topic operator.
+                        x-kubernetes-preserve-unknown-fields: true
+                      userOperatorContainer:
+                        description: UserOperatorContainer is that of the user operator.
                         x-kubernetes-preserve-unknown-fields: true
                     type: object
                     x-kubernetes-preserve-unknown-fields: true

@@ -3,4 +3,4 @@
 package crds
 
 // revision numbers the CRDs: the higher, the newer.
-const revision = 10 // 8a248ec0abdf728c
+const revision = 11 // a77baaaedaab1d38

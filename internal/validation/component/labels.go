@@ -12,20 +12,25 @@ import (
 	"github.com/sluice-kafka/sluice/internal/validation/rule"
 )
 
-const reservedPrefix = "strimzi.io/"
+const (
+	ruleLabelReserved = "label-reserved"
+	reservedPrefix    = "strimzi.io/"
+)
 
 var labelReserved = rule.Rule[Spec]{
-	Name: "label-reserved",
-	Summary: "Strimzi rejects labels that begin with `strimzi.io/`, except `strimzi.io/cluster`, and in templates also such annotations. " +
-		"In a template this is a warning, because it may not be used.",
-	Kinds:    []string{apiv1.KindKafka, apiv1.KindKafkaNodePool, apiv1.KindKafkaConnect, apiv1.KindKafkaMirrorMaker2, apiv1.KindKafkaBridge},
+	Name: ruleLabelReserved,
+	Summary: "Strimzi rejects labels that begin with `strimzi.io/`, except `strimzi.io/cluster`, and in templates and listeners also such annotations. " +
+		"There this is a warning, because they may not be used.",
+	Kinds:    []string{apiv1.KindKafka, apiv1.KindKafkaNodePool, apiv1.KindKafkaConnect, apiv1.KindKafkaMirrorMaker2, apiv1.KindKafkaBridge, apiv1.KindKafkaUser},
 	Clusters: rule.OfStrimzi,
 	Check:    checkTemplate,
 }
 
+func hasReservedPrefix(key string) bool { return strings.HasPrefix(key, reservedPrefix) }
+
 // isReservedLabel follows Labels.additionalLabels in Strimzi.
 func isReservedLabel(key string) bool {
-	return strings.HasPrefix(key, reservedPrefix) && !strings.HasPrefix(key, apiv1.LabelCluster)
+	return hasReservedPrefix(key) && !strings.HasPrefix(key, apiv1.LabelCluster)
 }
 
 // CheckLabels refuses reserved labels of a resource, which Strimzi would copy to what it creates.
@@ -34,7 +39,7 @@ func CheckLabels(object metav1.Object) []rule.Finding {
 	for key := range object.GetLabels() {
 		if isReservedLabel(key) {
 			found = append(found, rule.Finding{
-				Rule: labelReserved.Name, Severity: rule.Refuse, Path: field.NewPath("metadata", "labels").Key(key), Element: key, Value: "given", Forbidden: true,
+				Rule: ruleLabelReserved, Severity: rule.Refuse, Path: field.NewPath("metadata", "labels").Key(key), Element: key, Value: "given", Forbidden: true,
 				Message: "Strimzi rejects labels that begin with " + reservedPrefix + ": remove it or, if it is meant as an annotation, move it there",
 			})
 		}
@@ -42,39 +47,56 @@ func CheckLabels(object metav1.Object) []rule.Finding {
 	return found
 }
 
-// mergedParts are the parts of templates that Strimzi merges with its own annotations. It then
+// mergedLabels and mergedAnnotations are the parts of templates in which Strimzi merges these with its own. It then
 // rejects all keys with its prefix (Util.mergeLabelsOrAnnotations).
-var mergedParts = []string{
-	"pod", "buildPod", "podSet", "deployment", "persistentVolumeClaim", "bootstrapService", "apiService", "clusterCaCert", "jmxSecret",
-	"externalBootstrapService", "perPodService", "externalBootstrapIngress", "perPodIngress",
-}
+var (
+	mergedLabels = []string{
+		"pod", "buildPod", "bootstrapService", "apiService", "externalBootstrapService", "perPodService", "clusterCaCert", "jmxSecret", "secret",
+	}
+	mergedAnnotations = append([]string{"podSet", "deployment", "persistentVolumeClaim", "externalBootstrapIngress", "perPodIngress"}, mergedLabels...)
+)
+
+// maxPartName is above the length of all names of parts. Each finding repeats the name.
+const maxPartName = 40
 
 func checkTemplate(s Spec) []rule.Finding {
 	if s.Template == nil || !bytes.Contains(s.Template.Raw, []byte(reservedPrefix)) {
 		return nil
 	}
 	var found []rule.Finding
-	for part, template := range Decode[map[string]struct {
-		Metadata struct {
-			Labels      map[string]any `json:"labels"`
-			Annotations map[string]any `json:"annotations"`
-		} `json:"metadata"`
-	}](s.Template) {
-		warn := func(what, key string) {
-			path := s.Path.Child("template", part, "metadata", what).Key(key)
+	for part, template := range Decode[map[string]map[string]any](s.Template) {
+		if len(part) > maxPartName {
+			continue
+		}
+		metadata, _ := template["metadata"].(map[string]any)
+		path := s.Path.Child("template", part, "metadata")
+		isReserved := isReservedLabel
+		if slices.Contains(mergedLabels, part) {
+			isReserved = hasReservedPrefix
+		}
+		found = append(found, checkKeys(path, metadata, "labels", isReserved)...)
+		if slices.Contains(mergedAnnotations, part) {
+			found = append(found, checkKeys(path, metadata, "annotations", hasReservedPrefix)...)
+		}
+	}
+	return found
+}
+
+// CheckMerged warns of reserved keys in the fields labels and annotations of parent, which Strimzi merges with its own.
+func CheckMerged(path *field.Path, parent map[string]any) []rule.Finding {
+	return append(checkKeys(path, parent, "labels", hasReservedPrefix), checkKeys(path, parent, "annotations", hasReservedPrefix)...)
+}
+
+func checkKeys(path *field.Path, parent map[string]any, name string, isReserved func(string) bool) []rule.Finding {
+	var found []rule.Finding
+	keys, _ := parent[name].(map[string]any)
+	for key := range keys {
+		if isReserved(key) {
+			at := path.Child(name).Key(key)
 			found = append(found, rule.Finding{
-				Path: path, Element: path.String(), Value: "given", Message: "Strimzi rejects " + what + " that begin with " + reservedPrefix + " here: remove it",
+				Rule: ruleLabelReserved, Path: at, Element: at.String(), Value: "given",
+				Message: "Strimzi rejects " + name + " that begin with " + reservedPrefix + " here: remove it",
 			})
-		}
-		for key := range template.Metadata.Labels {
-			if isReservedLabel(key) || part == "pod" && strings.HasPrefix(key, reservedPrefix) {
-				warn("labels", key)
-			}
-		}
-		for key := range template.Metadata.Annotations {
-			if strings.HasPrefix(key, reservedPrefix) && slices.Contains(mergedParts, part) {
-				warn("annotations", key)
-			}
 		}
 	}
 	return found

@@ -77,6 +77,18 @@ var sharedSyntaxErrors = []syntax.ErrorCode{
 // maxParsed limits the bytes of expressions that are parsed: a class of Unicode takes kilobytes.
 const maxParsed = 8 << 10
 
+// ExpressionFault says why Java probably rejects a regular expression; empty if it does not, or if that is unknown.
+func ExpressionFault(expression string) string {
+	if len(expression) > maxParsed {
+		return ""
+	}
+	_, err := syntax.Parse(expression, syntax.Perl)
+	if e, ok := errors.AsType[*syntax.Error](err); ok && slices.Contains(sharedSyntaxErrors, e.Code) {
+		return e.Code.String()
+	}
+	return ""
+}
+
 func checkAllowList(path *field.Path, list []string) []rule.Finding {
 	if list != nil && len(list) == 0 {
 		return []rule.Finding{{
@@ -90,11 +102,10 @@ func checkAllowList(path *field.Path, list []string) []rule.Finding {
 		if parsed += len(expression) + 1; parsed > maxParsed {
 			break
 		}
-		_, err := syntax.Parse(expression, syntax.Perl)
-		if e, ok := errors.AsType[*syntax.Error](err); ok && slices.Contains(sharedSyntaxErrors, e.Code) {
+		if fault := ExpressionFault(expression); fault != "" {
 			found = append(found, rule.Finding{
 				Path: path.Index(i), Element: path.String(), Value: expression,
-				Message: fmt.Sprintf("Strimzi rejects what is no regular expression (%s): write one such as kafka_server.*", e.Code),
+				Message: fmt.Sprintf("Strimzi rejects what is no regular expression (%s): write one such as kafka_server.*", fault),
 			})
 		}
 	}

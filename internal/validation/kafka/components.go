@@ -13,11 +13,11 @@ import (
 )
 
 // checkComponents applies the rules that all kinds with pods share. Sluice starts only the nodes.
-func checkComponents(k *apiv1.Kafka, related rule.Related) []rule.Finding {
-	nodes := k.Spec.Kafka
+func checkComponents(in input) []rule.Finding {
+	k, nodes := in.kafka, in.kafka.Spec.Kafka
 	path := field.NewPath("spec", "kafka")
 	found := compute.Check(compute.Container{Path: path, JVMOptions: nodes.JVMOptions})
-	if !slices.ContainsFunc(related.Pools, func(p apiv1.KafkaNodePool) bool { return p.Spec.JVMOptions == nil && hasNodes(p) }) {
+	if !slices.ContainsFunc(in.related.Pools, func(p apiv1.KafkaNodePool) bool { return p.Spec.JVMOptions == nil && hasNodes(p) }) {
 		rule.OnlyWarn(found) // no node is known to get these options
 	}
 	if k.HandedOver() {
@@ -26,12 +26,25 @@ func checkComponents(k *apiv1.Kafka, related rule.Related) []rule.Finding {
 	ofStrimzi := slices.Concat(
 		component.CheckLabels(k),
 		component.Check(component.Spec{Path: path, Logging: nodes.Logging, MetricsConfig: nodes.MetricsConfig, Template: component.JSON(nodes.Template)}),
+		eachListener(checkListenerLabels)(in),
 		checkOtherComponents(k.Spec),
 	)
 	if StrimziRejects(k) == rule.Warn {
 		rule.OnlyWarn(ofStrimzi)
 	}
 	return append(found, ofStrimzi...)
+}
+
+// checkListenerLabels: Strimzi merges the labels and annotations of routes and ingresses, not those of Services.
+func checkListenerLabels(l listener) []rule.Finding {
+	if !slices.Contains(withHosts, l.Type) {
+		return nil
+	}
+	var found []rule.Finding
+	for _, a := range l.addresses() {
+		found = append(found, component.CheckMerged(a.path, a.options)...)
+	}
+	return found
 }
 
 func checkOtherComponents(spec apiv1.KafkaSpec) []rule.Finding {
@@ -43,6 +56,7 @@ func checkOtherComponents(spec apiv1.KafkaSpec) []rule.Finding {
 		}
 	}
 	if e := spec.EntityOperator; e != nil {
+		check(component.JSON(&apiv1.EntityOperatorSpec{Template: e.Template}), "entityOperator")
 		check(e.TopicOperator, "entityOperator", "topicOperator")
 		check(e.UserOperator, "entityOperator", "userOperator")
 	}

@@ -22,12 +22,16 @@ type input struct {
 	related rule.Related
 	opts    rule.Options
 	// versions of Kafka that read the options, and those of the options that they get.
-	versions kafkaoption.Versions
-	options  []userOption
+	versions  kafkaoption.Versions
+	options   []userOption
+	listeners []listener
 }
 
 func newInput(kafka *apiv1.Kafka, related rule.Related, opts rule.Options) input {
-	return input{kafka: kafka, related: related, opts: opts, versions: brokerVersions(kafka, opts), options: userOptions(kafka)}
+	return input{
+		kafka: kafka, related: related, opts: opts,
+		versions: brokerVersions(kafka, opts), options: userOptions(kafka), listeners: listenersOf(kafka),
+	}
 }
 
 var rules = []rule.Rule[input]{
@@ -35,6 +39,7 @@ var rules = []rule.Rule[input]{
 	optionOwned,
 	optionValue,
 	optionUnknown,
+	settingRejected,
 	minISRAboveFactor,
 	versionUnknown,
 	versionDowngrade,
@@ -43,6 +48,8 @@ var rules = []rule.Rule[input]{
 	listenerDuplicate,
 	listenerPort,
 	listenerTypeUnknown,
+	listenerOption,
+	listenerIncomplete,
 	listenerTLS,
 	listenerAuthentication,
 	listenerAnonymous,
@@ -76,6 +83,7 @@ var rules = []rule.Rule[input]{
 	podSecurity,
 	replicationFactor,
 	roleMissing,
+	poolsRejected,
 }
 
 // Validate returns the findings for a Kafka; old is nil on creation. Rules about the
@@ -84,8 +92,8 @@ var rules = []rule.Rule[input]{
 func Validate(kafka, old *apiv1.Kafka, related rule.Related, opts rule.Options) rule.Result {
 	settled := rule.Settled(old) || related.SameSource
 	return rule.Changes(kafka, old, old != nil, func(kafka, old *apiv1.Kafka) []rule.Finding {
-		found := rule.Run(rules, newInput(kafka, related, opts))
-		found = append(found, checkComponents(kafka, related)...)
+		in := newInput(kafka, related, opts)
+		found := append(rule.Run(rules, in), checkComponents(in)...)
 		found = append(found, volumes.CheckKafka(kafka, old, related)...)
 		found = append(found, pause.Check(kafka.Annotations)...)
 		return rule.Settle(found, settled)

@@ -9,7 +9,18 @@ import (
 	"k8s.io/apimachinery/pkg/util/validation/field"
 
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
+	"github.com/sluice-kafka/sluice/internal/validation/component"
 	"github.com/sluice-kafka/sluice/internal/validation/rule"
+)
+
+// Types of listeners that only Strimzi opens.
+const (
+	listenerClusterIP    = "cluster-ip"
+	listenerNodePort     = "nodeport"
+	listenerLoadBalancer = "loadbalancer"
+	listenerIngress      = "ingress"
+	listenerRoute        = "route"
+	listenerTLSRoute     = "tlsroute"
 )
 
 // Names and ports of listeners as Strimzi's operator accepts them
@@ -19,12 +30,51 @@ var (
 	// operatorPorts are in use in every pod: control plane, replication, metrics,
 	// JMX, health.
 	operatorPorts = []int64{9090, 9091, 9404, 9999, 8080}
-	listenerTypes = []string{apiv1.ListenerInternal, "cluster-ip", "nodeport", "loadbalancer", "ingress", "route", "tlsroute"}
+	listenerTypes = []string{apiv1.ListenerInternal, listenerClusterIP, listenerNodePort, listenerLoadBalancer, listenerIngress, listenerRoute, listenerTLSRoute}
 )
 
 const lowestListenerPort = 9092
 
 func listenersPath() *field.Path { return field.NewPath("spec", "kafka", "listeners") }
+
+// listener is one with a valid name and type, with its configuration decoded.
+type listener struct {
+	apiv1.KafkaListener
+	path          *field.Path
+	configuration map[string]any
+}
+
+func listenersOf(k *apiv1.Kafka) []listener {
+	var all []listener
+	for i, l := range k.Spec.Kafka.Listeners {
+		// Findings repeat the name, so a long one would multiply.
+		if slices.Contains(listenerTypes, l.Type) && listenerNameForm.MatchString(l.Name) {
+			all = append(all, listener{l, listenersPath().Index(i), component.Decode[map[string]any](l.Configuration)})
+		}
+	}
+	return all
+}
+
+// eachListener makes the check of a Kafka from that of a listener.
+func eachListener(check func(listener) []rule.Finding) func(input) []rule.Finding {
+	return func(in input) []rule.Finding {
+		var found []rule.Finding
+		for _, l := range in.listeners {
+			found = append(found, check(l)...)
+		}
+		return found
+	}
+}
+
+// brokers returns the items of configuration.brokers.
+func (l listener) brokers() []map[string]any {
+	items, _ := l.configuration["brokers"].([]any)
+	all := make([]map[string]any, len(items))
+	for i, item := range items {
+		all[i], _ = item.(map[string]any)
+	}
+	return all
+}
 
 var listenerName = rule.Rule[input]{
 	Name:    "kafka-listener-name",

@@ -27,7 +27,7 @@ func checkRoleMissing(in input) []rule.Finding {
 	if n.PoolsUnclear || !n.AllPools && len(n.Pools) == 0 {
 		return nil
 	}
-	if v := in.kafka.APIVersion; v != "" && v != apiv1.GroupVersion.String() {
+	if hasOldAPI(in.kafka) {
 		return nil // before version v1 a cluster can have ZooKeeper instead of controllers
 	}
 	var found []rule.Finding

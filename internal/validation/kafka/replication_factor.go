@@ -20,20 +20,39 @@ var minISRAboveFactor = rule.Rule[input]{
 
 func checkMinISRAboveFactor(in input) []rule.Finding {
 	isr, haveISR := kafkaoption.Int(in.kafka.Spec.Kafka.Config, topic.MinInsyncReplicas)
-	factor, haveFactor := kafkaoption.Int(in.kafka.Spec.Kafka.Config, "default.replication.factor")
+	factor, haveFactor := kafkaoption.Int(in.kafka.Spec.Kafka.Config, defaultFactor)
 	if !haveISR || !haveFactor || isr <= factor {
 		return nil
 	}
-	return []rule.Finding{topic.MinISRFinding(in.opts, ConfigPath(topic.MinInsyncReplicas), isr, factor, "default.replication.factor")}
+	return []rule.Finding{topic.MinISRFinding(in.opts, ConfigPath(topic.MinInsyncReplicas), isr, factor, defaultFactor)}
 }
 
-// factorOptions are broker options that hold a replication factor.
-var factorOptions = []string{
-	"default.replication.factor",
-	"offsets.topic.replication.factor",
-	"share.coordinator.state.topic.replication.factor",
-	"transaction.state.log.replication.factor",
-	"cruise.control.metrics.topic.replication.factor",
+// Options with a number of replicas that Strimzi compares with the number of brokers (KafkaCluster).
+const (
+	defaultFactor      = "default.replication.factor"
+	offsetsFactor      = "offsets.topic.replication.factor"
+	transactionsFactor = "transaction.state.log.replication.factor"
+	transactionsMinISR = "transaction.state.log.min.isr"
+)
+
+// factorOptions are broker options that hold a number of replicas, with the severity of one above
+// the number of brokers. Kafka itself starts with any minimum of in-sync replicas.
+var factorOptions = []struct {
+	name     string
+	severity func(*apiv1.Kafka) rule.Severity
+}{
+	{defaultFactor, always(rule.Refuse)},
+	{offsetsFactor, always(rule.Refuse)},
+	{"share.coordinator.state.topic.replication.factor", always(rule.Refuse)},
+	{transactionsFactor, always(rule.Refuse)},
+	{metricsTopicFactor, always(rule.Refuse)},
+	{transactionsMinISR, StrimziRejects},
+	{"share.coordinator.state.topic.min.isr", always(rule.Warn)},
+	{topic.MinInsyncReplicas, always(rule.Warn)},
+}
+
+func always(s rule.Severity) func(*apiv1.Kafka) rule.Severity {
+	return func(*apiv1.Kafka) rule.Severity { return s }
 }
 
 // DesiredBrokers returns how many brokers pools ask for together. That is unknown if
@@ -55,21 +74,12 @@ func DesiredBrokers(pools []*apiv1.KafkaNodePool) (int64, bool) {
 
 var replicationFactor = rule.Rule[input]{
 	Name:    "join-replication-factor",
-	Summary: "A replication factor is higher than the number of brokers.",
+	Summary: "A replication factor, or a minimum of in-sync replicas, is higher than the number of brokers.",
 	Check:   checkReplicationFactor,
 }
 
 func checkReplicationFactor(in input) []rule.Finding {
-	if in.related.PoolsUnclear {
-		return nil
-	}
-	var pools []*apiv1.KafkaNodePool
-	for i := range in.related.Pools {
-		if p := &in.related.Pools[i]; p.DeletionTimestamp == nil {
-			pools = append(pools, p)
-		}
-	}
-	brokers, ok := DesiredBrokers(pools)
+	brokers, ok := DesiredBrokers(in.pools())
 	if !ok {
 		return nil
 	}
@@ -87,12 +97,12 @@ func checkReplicationFactor(in input) []rule.Finding {
 func FactorsAbove(brokers int64, k *apiv1.Kafka, describe func(option string, factor int64) rule.Finding) []rule.Finding {
 	var found []rule.Finding
 	for _, option := range factorOptions {
-		factor, ok := kafkaoption.Int(k.Spec.Kafka.Config, option)
+		factor, ok := kafkaoption.Int(k.Spec.Kafka.Config, option.name)
 		if !ok || factor <= brokers {
 			continue
 		}
-		f := describe(option, factor)
-		f.Severity, f.Joining, f.Element = rule.Refuse, true, option
+		f := describe(option.name, factor)
+		f.Severity, f.Joining, f.Element = option.severity(k), true, option.name
 		found = append(found, f)
 	}
 	return found

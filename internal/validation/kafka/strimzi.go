@@ -14,6 +14,20 @@ func StrimziRejects(k *apiv1.Kafka) rule.Severity {
 	return rule.Refuse
 }
 
+// ofStrimzi limits a check to the clusters that Strimzi runs. In the others fieldWithoutEffect names what Sluice ignores.
+func ofStrimzi(check func(input) []rule.Finding) func(input) []rule.Finding {
+	return func(in input) []rule.Finding {
+		if in.kafka.HandedOver() {
+			return nil
+		}
+		found := check(in)
+		if StrimziRejects(in.kafka) == rule.Warn {
+			rule.OnlyWarn(found)
+		}
+		return found
+	}
+}
+
 func hasOldAPI(k *apiv1.Kafka) bool {
 	return k.APIVersion != "" && k.APIVersion != apiv1.GroupVersion.String()
 }

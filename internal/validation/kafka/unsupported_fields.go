@@ -10,6 +10,7 @@ import (
 
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/internal/cluster/brokerconfig"
+	"github.com/sluice-kafka/sluice/internal/validation/component"
 	"github.com/sluice-kafka/sluice/internal/validation/rule"
 )
 
@@ -51,9 +52,8 @@ var ofKafka = func() []unsupported[*apiv1.Kafka] {
 		{field.NewPath("spec", "kafka", "rack", "envVarName"), func(k *apiv1.Kafka) bool {
 			return k.Spec.Kafka.Rack != nil && isSet(k.Spec.Kafka.Rack.EnvVarName)
 		}, "brokers get the rack that topologyKey specifies, or none"},
-		{field.NewPath("spec", "entityOperator", "topicOperator"), func(k *apiv1.Kafka) bool {
-			return k.Spec.EntityOperator != nil && isSet(k.Spec.EntityOperator.TopicOperator)
-		}, "no topic operator is started, because Sluice manages the topics itself"},
+		{field.NewPath("spec", "entityOperator", "topicOperator", "watchedNamespace"), watchesOtherNamespace,
+			"Sluice manages only the KafkaTopics in the namespace of the Kafka; move them there"},
 		spec("maintenanceTimeWindows", func(s apiv1.KafkaSpec) bool { return isSet(s.MaintenanceTimeWindows) }, "certificates are renewed at any time"),
 		{field.NewPath("spec", "clusterCa", "generateCertificateAuthority"), func(k *apiv1.Kafka) bool {
 			return isFalse(authorityOf(k.Spec.ClusterCA).GenerateCertificateAuthority)
@@ -66,6 +66,15 @@ var ofKafka = func() []unsupported[*apiv1.Kafka] {
 		spec("kafkaExporter", func(s apiv1.KafkaSpec) bool { return s.KafkaExporter != nil }, "the exporter is not started"),
 	}
 }()
+
+// watchesOtherNamespace reports whether the topics are in another namespace. In all else Sluice does the work of the topic operator.
+func watchesOtherNamespace(k *apiv1.Kafka) bool {
+	if k.Spec.EntityOperator == nil {
+		return false
+	}
+	watched, _ := component.Decode[map[string]any](k.Spec.EntityOperator.TopicOperator)["watchedNamespace"].(string)
+	return watched != "" && watched != k.Namespace
+}
 
 // hasOwnCertificate reports whether a listener has a certificate from the user.
 func hasOwnCertificate(l apiv1.KafkaListener) bool {

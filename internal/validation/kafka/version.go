@@ -1,7 +1,7 @@
 package kafka
 
 import (
-	"fmt"
+	"regexp"
 	"strings"
 
 	"k8s.io/apimachinery/pkg/util/validation/field"
@@ -12,10 +12,14 @@ import (
 )
 
 var versionUnknown = rule.Rule[input]{
-	Name:    "kafka-version-unknown",
-	Summary: "Sluice does not support this version of Kafka. In clusters that another operator runs, this is only a warning that options are not checked.",
-	Check:   checkVersionUnknown,
+	Name: "kafka-version-unknown",
+	Summary: "Sluice does not support this version of Kafka. " +
+		"In clusters of Strimzi this is a warning, and only if no release with the API `v1` supports it.",
+	Check: checkVersionUnknown,
 }
+
+// kafka4OrNewer matches the beginning of a version, which may end with the name of a vendor.
+var kafka4OrNewer = regexp.MustCompile(`^([4-9]|[1-9][0-9]+)\.[0-9]+\.[0-9]+`)
 
 func checkVersionUnknown(in input) []rule.Finding {
 	version := in.kafka.Spec.Kafka.Version
@@ -26,12 +30,14 @@ func checkVersionUnknown(in input) []rule.Finding {
 		return nil
 	}
 	f := rule.Finding{Path: field.NewPath("spec", "kafka", "version"), Value: version}
-	known := configdef.Versions()
-	if in.kafka.HandedOver() {
+	switch {
+	case in.kafka.HandedOver():
 		f.Severity = rule.Refuse
-		f.Message = "Sluice does not support this version of Kafka: use one of " + strings.Join(known, ", ") + " or another patch of these"
-	} else {
-		f.Message = fmt.Sprintf("its options are not checked: Sluice knows those of Kafka %s to %s", minorOf(known[0]), minorOf(known[len(known)-1]))
+		f.Message = "Sluice does not support this version of Kafka: use one of " + strings.Join(configdef.Versions(), ", ") + " or another patch of these"
+	case hasOldAPI(in.kafka) || kafka4OrNewer.MatchString(version):
+		return nil // Strimzi may well support it
+	default:
+		f.Message = "Strimzi with the API v1 runs only Kafka 4 and newer: write a whole version that your release supports, or remove this field"
 	}
 	return []rule.Finding{f}
 }

@@ -31,6 +31,7 @@ var rules = []rule.Rule[input]{
 	storageSize,
 	storageEphemeral,
 	jbodVolumes,
+	volumeIDMissing,
 	volumeIDDuplicate,
 	metadataVolumeDuplicate,
 	storageTypeChanged,
@@ -49,6 +50,7 @@ var rules = []rule.Rule[input]{
 	fieldUnreadable,
 	podSecurity,
 	replicationFactor,
+	poolsRejected,
 }
 
 // Validate returns the findings for a node pool; old is nil on creation. Rules about the

@@ -80,6 +80,25 @@ func checkStorageTypeUnknown(in input) []rule.Finding {
 	return found
 }
 
+var volumeIDMissing = rule.Rule[input]{
+	Name:    "pool-volume-id-missing",
+	Summary: "A JBOD volume needs an ID. Strimzi rejects the cluster without it, and Sluice leaves the disk out.",
+	Check:   checkVolumeIDMissing,
+}
+
+// checkVolumeIDMissing leaves further volumes without an ID to volumeIDDuplicate.
+func checkVolumeIDMissing(in input) []rule.Finding {
+	for _, v := range volumesOf(in.pool) {
+		if v.key == "" {
+			return []rule.Finding{{
+				Severity: rule.Refuse, Path: v.path.Child("id"),
+				Message: "the name of the disk contains its ID: set a number that no other volume has",
+			}}
+		}
+	}
+	return nil
+}
+
 var volumeIDDuplicate = rule.Rule[input]{
 	Name:    "pool-volume-id-duplicate",
 	Summary: "Two JBOD volumes have the same ID.",
@@ -111,7 +130,7 @@ func checkVolumeIDDuplicate(in input) []rule.Finding {
 
 var storageTypeChanged = rule.Rule[input]{
 	Name:    "pool-storage-type-changed",
-	Summary: "The storage type cannot change, because the data would not move along.",
+	Summary: "The storage type cannot change or be removed, because the data would not move along.",
 	Needs:   rule.NeedsOldObject,
 	Check:   checkStorageTypeChanged,
 }
@@ -121,22 +140,33 @@ func checkStorageTypeChanged(in input) []rule.Finding {
 	if in.old == nil {
 		return nil
 	}
-	const message = "the storage type cannot change from %s to %s, because the data would not move along: " +
-		"set it back, and create another pool with the new storage"
 	was, now := storageType(in.old), storageType(in.pool)
-	if was != now && was != "" && now != "" {
-		return []rule.Finding{{Severity: rule.Refuse, Path: storagePath().Child("type"), Value: now, Message: fmt.Sprintf(message, was, now)}}
+	switch {
+	case was == "" || was == now:
+	case in.pool.Spec.Storage == nil:
+		return []rule.Finding{{Severity: rule.Refuse, Path: storagePath(), Message: "cannot be removed, because the nodes have their data on it: put it back"}}
+	default:
+		return []rule.Finding{typeChanged(storagePath(), "", was, now)}
 	}
 	var found []rule.Finding
 	before := byKey(volumesOf(in.old))
 	for _, v := range volumesOf(in.pool) {
-		if old, ok := before[v.key]; ok && old.Type != v.Type && old.Type != "" && v.Type != "" {
-			found = append(found, rule.Finding{
-				Severity: rule.Refuse, Path: v.path.Child("type"), Element: v.key, Value: v.Type, Message: fmt.Sprintf(message, old.Type, v.Type),
-			})
+		if old, ok := before[v.key]; ok && old.Type != v.Type && old.Type != "" {
+			found = append(found, typeChanged(v.path, v.key, old.Type, v.Type))
 		}
 	}
 	return found
+}
+
+// typeChanged also refuses the removal of a type, after which the next update could set any.
+func typeChanged(storage *field.Path, element, was, now string) rule.Finding {
+	f := rule.Finding{Severity: rule.Refuse, Path: storage.Child("type"), Element: element, Value: now}
+	f.Message = fmt.Sprintf("the storage type cannot change from %s to %s, because the data would not move along: "+
+		"set it back, and create another pool with the new storage", was, now)
+	if now == "" {
+		f.Message = "the storage type cannot be removed: set it back to " + was
+	}
+	return f
 }
 
 var storageShrinks = rule.Rule[input]{

@@ -8,7 +8,9 @@ import (
 	"k8s.io/apimachinery/pkg/util/validation/field"
 
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
+	"github.com/sluice-kafka/sluice/internal/cluster/nodepool"
 	"github.com/sluice-kafka/sluice/internal/validation/rule"
+	"github.com/sluice-kafka/sluice/internal/words"
 )
 
 var replicasRange = rule.Rule[input]{
@@ -27,6 +29,36 @@ func checkReplicasRange(in input) []rule.Finding {
 	return []rule.Finding{{
 		Severity: rule.Refuse, Path: field.NewPath("spec", "replicas"), Value: strconv.FormatInt(*r, 10),
 		Message: fmt.Sprintf("must be 1 to %d; leave it out to use the broker's default.replication.factor", math.MaxInt16),
+	}}
+}
+
+var replicasAboveBrokers = rule.Rule[input]{
+	Name:    "topic-replicas-above-brokers",
+	Summary: "The topic has more replicas than the node pools have brokers. Kafka cannot place them until there are more.",
+	Check:   checkReplicasAboveBrokers,
+}
+
+func checkReplicasAboveBrokers(in input) []rule.Finding {
+	r := in.topic.Spec.Replicas
+	if r == nil || !in.related.AllPools {
+		return nil
+	}
+	var brokers int64
+	for i := range in.related.Pools {
+		if p := &in.related.Pools[i]; nodepool.IsBroker(p) {
+			n, known := nodepool.DesiredReplicas(p)
+			if !known {
+				return nil
+			}
+			brokers += min(n, nodepool.MaxNodes)
+		}
+	}
+	if brokers == 0 || *r <= brokers {
+		return nil
+	}
+	return []rule.Finding{{
+		Path: field.NewPath("spec", "replicas"), Value: strconv.FormatInt(*r, 10),
+		Message: fmt.Sprintf("the node pools have %s, so Kafka cannot place %d replicas: set it to %d or less, or add brokers", words.Count(brokers, "broker"), *r, brokers),
 	}}
 }
 

@@ -44,6 +44,7 @@ var rules = []rule.Rule[input]{
 	partitionsRange,
 	partitionsShrink,
 	replicasRange,
+	replicasAboveBrokers,
 	configShape,
 	optionValue,
 	optionUnknown,

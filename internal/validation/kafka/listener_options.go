@@ -1,0 +1,157 @@
+package kafka
+
+import (
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/util/validation/field"
+
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
+	"github.com/sluice-kafka/sluice/internal/validation/rule"
+	"github.com/sluice-kafka/sluice/internal/words"
+)
+
+// Types of listeners that share options.
+var (
+	withHosts       = []string{listenerIngress, listenerRoute, listenerTLSRoute}
+	withNodePorts   = []string{listenerNodePort, listenerLoadBalancer}
+	withOwnServices = []string{listenerClusterIP, listenerNodePort, listenerLoadBalancer, listenerIngress, listenerRoute, listenerTLSRoute}
+)
+
+// typedOption is an option that only some types of listener have.
+type typedOption struct {
+	name  string
+	types []string
+	// harmless, if set, reports whether all types accept a value, because it asks for nothing.
+	harmless func(value any) bool
+}
+
+func isEmpty(value any) bool {
+	list, isList := value.([]any)
+	object, isObject := value.(map[string]any)
+	return isList && len(list) == 0 || isObject && len(object) == 0
+}
+
+// listenerOptions are those in configuration, and addressOptions those in its bootstrap and in each of its
+// brokers (ListenersValidator in Strimzi).
+var (
+	listenerOptions = []typedOption{
+		{name: "allocateLoadBalancerNodePorts", types: []string{listenerLoadBalancer}},
+		{name: "class", types: []string{listenerIngress, listenerLoadBalancer}},
+		{name: "createBootstrapService", types: []string{listenerLoadBalancer}, harmless: func(value any) bool { return value != any(false) }},
+		{name: "externalTrafficPolicy", types: withNodePorts},
+		{name: "finalizers", types: []string{listenerLoadBalancer}, harmless: isEmpty},
+		{name: "hostTemplate", types: withHosts},
+		{name: "ipFamilies", types: withOwnServices},
+		{name: "ipFamilyPolicy", types: withOwnServices},
+		{name: "loadBalancerSourceRanges", types: []string{listenerLoadBalancer}, harmless: isEmpty},
+		{name: "parentRefs", types: []string{listenerTLSRoute}},
+		{name: "perBrokerAnnotationsTemplate", types: withOwnServices, harmless: isEmpty},
+		{name: "perBrokerLabelsTemplate", types: withOwnServices, harmless: isEmpty},
+		{name: "preferredNodePortAddressType", types: []string{listenerNodePort}},
+		{name: "publishNotReadyAddresses", types: withOwnServices},
+		{name: "useServiceDnsDomain", types: []string{apiv1.ListenerInternal, listenerClusterIP}},
+	}
+	addressOptions = []typedOption{
+		{name: "annotations", types: withOwnServices, harmless: isEmpty},
+		{name: "externalIPs", types: []string{listenerNodePort}},
+		{name: "host", types: withHosts},
+		{name: "labels", types: withOwnServices, harmless: isEmpty},
+		{name: "loadBalancerIP", types: []string{listenerLoadBalancer}},
+		{name: "nodePort", types: withNodePorts},
+	}
+)
+
+var listenerOption = rule.Rule[input]{
+	Name: "kafka-listener-option",
+	Summary: "Strimzi rejects this option of a listener: it belongs to another type of listener, it needs `tls: true`, " +
+		"or it is an `advertisedPortTemplate` that gives no number.",
+	Clusters: rule.OfStrimzi,
+	Check:    ofStrimzi(eachListener(checkListenerOptions)),
+}
+
+func checkListenerOptions(l listener) []rule.Finding {
+	path := l.path.Child("configuration")
+	found := l.checkTypes(listenerOptions, l.configuration, path, "")
+	for _, a := range l.addresses() {
+		found = append(found, l.checkTypes(addressOptions, a.options, a.path, a.element)...)
+	}
+	if !l.TLS && l.configuration["brokerCertChainAndKey"] != nil {
+		found = append(found, rule.Finding{
+			Severity: rule.Refuse, Path: path.Child("brokerCertChainAndKey"), Element: l.Name + " certificate", Value: "given", Forbidden: true,
+			Message: "a listener without TLS shows no certificate: set tls: true, or remove this option",
+		})
+	}
+	return append(found, l.checkPortTemplate()...)
+}
+
+// address is the bootstrap or one of the brokers in the configuration of a listener.
+type address struct {
+	options map[string]any
+	path    *field.Path
+	element string
+}
+
+func (l listener) addresses() []address {
+	path := l.path.Child("configuration")
+	bootstrap, _ := l.configuration["bootstrap"].(map[string]any)
+	all := []address{{bootstrap, path.Child("bootstrap"), "bootstrap"}}
+	for i, broker := range l.brokers() {
+		id, _ := broker["broker"].(int64)
+		all = append(all, address{broker, path.Child("brokers").Index(i), fmt.Sprint("broker ", id)})
+	}
+	return all
+}
+
+// checkTypes refuses the options of a part of the listener that its type does not have.
+func (l listener) checkTypes(options []typedOption, part map[string]any, path *field.Path, element string) []rule.Finding {
+	var found []rule.Finding
+	for _, o := range options {
+		value := part[o.name]
+		if value == nil || slices.Contains(o.types, l.Type) || o.harmless != nil && o.harmless(value) {
+			continue
+		}
+		found = append(found, rule.Finding{
+			Severity: rule.Refuse, Path: path.Child(o.name), Element: l.Name + " " + element + " " + o.name, Value: "given", Forbidden: true,
+			Message: fmt.Sprintf("only for listeners of type %s, and this one has type %s: remove this option, or change the type", words.OneOf(o.types), l.Type),
+		})
+	}
+	return found
+}
+
+// operand is a number with the parentheses around it.
+const operand = `[\s(]*(?:[0-9][0-9,]*\.?[0-9]*|\.[0-9]+)(?:E[0-9]+)?[\s)]*`
+
+var portFormula = regexp.MustCompile(`^` + operand + `(?:[-+*]` + operand + `)*$`)
+
+// isPortFormula reports whether Strimzi can evaluate a template (ListenersUtils).
+func isPortFormula(template string) bool {
+	open := 0
+	for i := 0; i < len(template) && open >= 0; i++ {
+		switch template[i] {
+		case '(':
+			open++
+		case ')':
+			open--
+		}
+	}
+	return open == 0 && portFormula.MatchString(strings.ReplaceAll(template, "{nodeId}", "0"))
+}
+
+func (l listener) checkPortTemplate() []rule.Finding {
+	template, set, _ := unstructured.NestedString(l.configuration, "advertisedPortTemplate")
+	if !set || isPortFormula(template) {
+		return nil
+	}
+	f := rule.Finding{
+		Severity: rule.Refuse, Path: l.path.Child("configuration", "advertisedPortTemplate"), Element: l.Name, Value: template,
+		Message: "may have only numbers, {nodeId}, +, -, * and parentheses: write a formula such as 9000 + {nodeId}",
+	}
+	if slices.ContainsFunc(l.brokers(), func(b map[string]any) bool { return b["advertisedPort"] != nil }) {
+		f.Severity = rule.Warn // all brokers may have a port of their own
+	}
+	return []rule.Finding{f}
+}

@@ -1,0 +1,68 @@
+package kafka
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+
+	"github.com/sluice-kafka/sluice/internal/validation/rule"
+)
+
+// withoutOwnHosts are the types of listener whose hosts nobody but the user can choose.
+var withoutOwnHosts = []string{listenerIngress, listenerTLSRoute}
+
+// requiredOptions are options in configuration that some types of listener need (ListenersValidator in Strimzi).
+var requiredOptions = []struct {
+	// anyOf are paths with dots. One of them is enough.
+	anyOf []string
+	types []string
+	fix   string
+}{
+	{[]string{"bootstrap.host"}, withoutOwnHosts, "the host that clients connect to first: set one such as kafka.example.com"},
+	{[]string{"hostTemplate", "brokers"}, withoutOwnHosts, "a host for each broker: set a template such as broker-{nodeId}.example.com, or list the hosts in brokers"},
+	{[]string{"parentRefs"}, []string{listenerTLSRoute}, "a Gateway: name it, as in [{name: my-gateway}]"},
+}
+
+var listenerIncomplete = rule.Rule[input]{
+	Name: "kafka-listener-incomplete",
+	Summary: "A listener lacks what its type needs: hosts for `ingress` and `tlsroute`, `parentRefs` for `tlsroute`, " +
+		"and `tls: true` for `ingress` and `route`. Or a part of its `brokerCertChainAndKey` is empty.",
+	Clusters: rule.OfStrimzi,
+	Check:    ofStrimzi(eachListener(checkListenerIncomplete)),
+}
+
+func checkListenerIncomplete(l listener) []rule.Finding {
+	var found []rule.Finding
+	missing := func(option, message string) {
+		found = append(found, rule.Finding{
+			Severity: rule.Refuse, Path: l.path.Child("configuration", strings.Split(option, ".")...), Element: l.Name + " " + option, Message: message,
+		})
+	}
+	for _, r := range requiredOptions {
+		if slices.Contains(r.types, l.Type) && !slices.ContainsFunc(r.anyOf, l.has) {
+			missing(r.anyOf[0], fmt.Sprintf("a listener of type %s needs %s", l.Type, r.fix))
+		}
+	}
+	if certificate, set := l.configuration["brokerCertChainAndKey"].(map[string]any); set {
+		for _, part := range []string{"secretName", "certificate", "key"} {
+			if name, _ := certificate[part].(string); name == "" {
+				missing("brokerCertChainAndKey."+part, "set the name of the Secret, and the keys under which it has the certificate and the private key")
+			}
+		}
+	}
+	if !l.TLS && (l.Type == listenerIngress || l.Type == listenerRoute) {
+		found = append(found, rule.Finding{
+			Severity: rule.Refuse, Path: l.path.Child("tls"), Element: l.Name, Value: "false",
+			Message: fmt.Sprintf("a listener of type %s finds the broker by the host in the TLS handshake: set tls: true", l.Type),
+		})
+	}
+	return found
+}
+
+// has reports whether an option, a path with dots, is set.
+func (l listener) has(option string) bool {
+	value, _, _ := unstructured.NestedFieldNoCopy(l.configuration, strings.Split(option, ".")...)
+	return value != nil
+}

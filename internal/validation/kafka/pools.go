@@ -1,0 +1,128 @@
+package kafka
+
+import (
+	"fmt"
+	"slices"
+
+	"k8s.io/apimachinery/pkg/util/validation/field"
+
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
+	"github.com/sluice-kafka/sluice/internal/cluster/nodepool"
+	"github.com/sluice-kafka/sluice/internal/kafka/configdef"
+	"github.com/sluice-kafka/sluice/internal/validation/rule"
+)
+
+// RulePoolsRejected is the name of the rule whose check is CheckPools.
+const RulePoolsRejected = "join-pools-rejected"
+
+var poolsRejected = rule.Rule[input]{
+	Name: RulePoolsRejected,
+	Summary: "Strimzi rejects the Kafka with these node pools: a listener of type `ingress` or `tlsroute` has no host for a broker, " +
+		"Cruise Control has only one broker, or the metadata version is too old for several disks. A change of a pool gets only a warning.",
+	Clusters: rule.OfStrimzi,
+	Check:    ofStrimzi(func(in input) []rule.Finding { return CheckPools(in.kafka, in.pools()) }),
+}
+
+// pools returns the node pools that stay; none if they are unclear.
+func (in input) pools() []*apiv1.KafkaNodePool {
+	var pools []*apiv1.KafkaNodePool
+	for i := range in.related.Pools {
+		if p := &in.related.Pools[i]; p.DeletionTimestamp == nil && !in.related.PoolsUnclear {
+			pools = append(pools, p)
+		}
+	}
+	return pools
+}
+
+// CheckPools returns what Strimzi rejects in a Kafka that has these pools.
+func CheckPools(k *apiv1.Kafka, pools []*apiv1.KafkaNodePool) []rule.Finding {
+	brokers, ok := DesiredBrokers(pools)
+	if !ok {
+		return nil
+	}
+	found := slices.Concat(checkBrokerHosts(k, pools), checkSeveralDisks(k, pools))
+	if k.Spec.CruiseControl != nil && brokers == 1 { // CruiseControlMetricsReporter in Strimzi
+		found = append(found, rule.Finding{
+			Severity: rule.Refuse, Path: field.NewPath("spec", "cruiseControl"), Element: "cruiseControl", Value: "given", Forbidden: true,
+			Message: "Cruise Control needs two brokers, and the node pools have one: add a broker, or remove this field",
+		})
+	}
+	for i := range found {
+		found[i].Joining = true
+	}
+	return found
+}
+
+func checkBrokerHosts(k *apiv1.Kafka, pools []*apiv1.KafkaNodePool) []rule.Finding {
+	var found []rule.Finding
+	var ids []int32
+	var certain bool
+	for _, l := range listenersOf(k) {
+		if !slices.Contains(withoutOwnHosts, l.Type) || l.has("hostTemplate") || !l.has("brokers") {
+			continue
+		}
+		if ids == nil {
+			ids, certain = brokerIDs(pools)
+		}
+		hosts := l.brokersWithHost()
+		i := slices.IndexFunc(ids, func(id int32) bool { return !hosts[int64(id)] })
+		if i < 0 {
+			continue
+		}
+		f := rule.Finding{
+			Severity: rule.Refuse, Path: l.path.Child("configuration", "brokers"), Element: l.Name, Value: fmt.Sprint("without ", ids[i]),
+			Message: fmt.Sprintf("has no host for broker %d: add one for each broker, or set hostTemplate", ids[i]),
+		}
+		if !certain && len(hosts) >= len(ids) {
+			f.Severity = rule.Warn
+			f.Message = fmt.Sprintf("has no host for ID %d, which a new broker would get: add one, set hostTemplate, or choose the IDs with %s", ids[i], apiv1.AnnotationNextNodeIDs)
+		}
+		found = append(found, f)
+	}
+	return found
+}
+
+func (l listener) brokersWithHost() map[int64]bool {
+	hosts := map[int64]bool{}
+	for _, b := range l.brokers() {
+		if id, ok := b["broker"].(int64); ok && b["host"] != nil {
+			hosts[id] = true
+		}
+	}
+	return hosts
+}
+
+// brokerIDs returns the IDs that the brokers of pools have or get, and whether all of them exist already.
+// Files do not show the IDs of a running cluster, which depend on its history.
+func brokerIDs(pools []*apiv1.KafkaNodePool) (ids []int32, certain bool) {
+	assigned := new(rule.Related).Assign(pools, nodepool.IsBroker)
+	certain = true
+	for _, p := range pools {
+		if nodepool.IsBroker(p) {
+			ids = append(ids, assigned[p.Name].Desired...)
+			certain = certain && len(assigned[p.Name].Added) == 0
+		}
+	}
+	slices.Sort(ids)
+	return ids, certain
+}
+
+// firstWithSeveralDisks is the metadata version of KIP-858.
+const firstWithSeveralDisks = "3.7-IV2"
+
+// checkSeveralDisks follows NodePoolUtils in Strimzi.
+func checkSeveralDisks(k *apiv1.Kafka, pools []*apiv1.KafkaNodePool) []rule.Finding {
+	version := k.Spec.Kafka.MetadataVersion
+	if !configdef.MetadataVersionForm(version) || configdef.CompareMetadataVersions(version, firstWithSeveralDisks) >= 0 {
+		return nil
+	}
+	for _, p := range pools {
+		if s := p.Spec.Storage; s != nil && s.Type == apiv1.StorageJBOD && len(s.Volumes) > 1 {
+			return []rule.Finding{{
+				Severity: rule.Refuse, Path: field.NewPath("spec", "kafka", "metadataVersion"), Element: "metadataVersion", Value: version,
+				Message: fmt.Sprintf("KafkaNodePool %s has several disks, which need %s or newer: raise the version, or keep one disk", p.Name, firstWithSeveralDisks),
+			}}
+		}
+	}
+	return nil
+}

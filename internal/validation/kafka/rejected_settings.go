@@ -1,0 +1,152 @@
+package kafka
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	apiextensionsv1 "k8s.io/apiextensions-apiserver/pkg/apis/apiextensions/v1"
+	"k8s.io/apimachinery/pkg/util/validation/field"
+
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
+	"github.com/sluice-kafka/sluice/internal/validation/component"
+	"github.com/sluice-kafka/sluice/internal/validation/kafkaoption"
+	"github.com/sluice-kafka/sluice/internal/validation/rule"
+)
+
+var settingRejected = rule.Rule[input]{
+	Name: "kafka-setting-rejected",
+	Summary: "Strimzi rejects this setting: a list as the value of an option, a config provider with one of Strimzi's names, " +
+		"two limits for free disk space, tiered storage without a manager, a wrong setting for Cruise Control, " +
+		"or a wrong name of a volume or path of a mount in the entity operator, Cruise Control or the exporter.",
+	Clusters: rule.OfStrimzi,
+	Check: ofStrimzi(func(in input) []rule.Finding {
+		k := in.kafka
+		return slices.Concat(
+			checkScalars(k.Spec.Kafka.Config, ConfigPath), checkProviders(k), checkNumbers(k), checkQuotas(k), checkTieredStorage(k),
+			checkCruiseControl(k), checkOtherVolumes(k.Spec))
+	}),
+}
+
+func refuseOption(path *field.Path, value apiextensionsv1.JSON, message string) rule.Finding {
+	return rule.Finding{Severity: rule.Refuse, Path: path, Element: path.String(), Value: kafkaoption.Text(value), Message: message}
+}
+
+// checkScalars refuses lists, which Strimzi does not join (OrderedProperties). Other shapes are for optionValue.
+func checkScalars(config apiv1.Config, path func(key string) *field.Path) []rule.Finding {
+	var found []rule.Finding
+	for key, value := range config {
+		if kafkaoption.ShapeOf(value) == kafkaoption.ShapeList {
+			found = append(found, refuseOption(path(key), value, "Strimzi rejects a list here: write one string with commas between the items"))
+		}
+	}
+	return found
+}
+
+// ownProviders are Strimzi's config providers (KafkaBrokerConfigurationBuilder).
+var ownProviders = []string{"strimzienv", "strimzisecrets", "strimzifile", "strimzidir"}
+
+func checkProviders(k *apiv1.Kafka) []rule.Finding {
+	const key = "config.providers"
+	value := k.Spec.Kafka.Config[key]
+	for name := range strings.SplitSeq(kafkaoption.Text(value), ",") {
+		if slices.Contains(ownProviders, name) {
+			return []rule.Finding{refuseOption(ConfigPath(key), value, fmt.Sprintf("Strimzi has a provider named %s itself: give yours another name", name))}
+		}
+	}
+	return nil
+}
+
+// Options of the topic to which brokers write the metrics for Cruise Control.
+const (
+	metricsTopicFactor = "cruise.control.metrics.topic.replication.factor"
+	metricsTopicMinISR = "cruise.control.metrics.topic.min.insync.replicas"
+)
+
+// checkNumbers checks the options that Strimzi reads itself (KafkaCluster and CruiseControlMetricsReporter). Those
+// of Kafka with any other text than a placeholder are for optionValue.
+func checkNumbers(k *apiv1.Kafka) []rule.Finding {
+	ofKafka := []string{defaultFactor, offsetsFactor, transactionsFactor, transactionsMinISR}
+	var ofReporter []string
+	if k.Spec.CruiseControl != nil {
+		ofReporter = []string{"cruise.control.metrics.topic.num.partitions", metricsTopicFactor, metricsTopicMinISR}
+	}
+	var found []rule.Finding
+	for _, key := range slices.Concat(ofKafka, ofReporter) {
+		value := k.Spec.Kafka.Config[key]
+		if _, ok := kafkaoption.Int(k.Spec.Kafka.Config, key); ok || kafkaoption.ShapeOf(value) != kafkaoption.ShapeScalar {
+			continue
+		}
+		f := refuseOption(ConfigPath(key), value, "Strimzi reads this option itself, without config providers: write a whole number")
+		if strings.Contains(f.Value, "${") {
+			f.Severity = rule.Warn // a tool may replace it before it is applied
+		} else if !slices.Contains(ofReporter, key) {
+			continue
+		}
+		found = append(found, f)
+	}
+	return found
+}
+
+// checkQuotas follows KafkaCluster.validateConfigurationOfQuotasPlugin in Strimzi.
+func checkQuotas(k *apiv1.Kafka) []rule.Finding {
+	quotas := component.Decode[map[string]any](k.Spec.Kafka.Quotas)
+	if quotas["type"] != "strimzi" || quotas["minAvailableBytesPerVolume"] == nil || quotas["minAvailableRatioPerVolume"] == nil {
+		return nil
+	}
+	return []rule.Finding{{
+		Severity: rule.Refuse, Path: field.NewPath("spec", "kafka", "quotas", "minAvailableRatioPerVolume"), Element: "quotas", Value: "given", Forbidden: true,
+		Message: "minAvailableBytesPerVolume is set, too: keep one of them",
+	}}
+}
+
+// checkTieredStorage: without a manager Strimzi fails to write the options (KafkaBrokerConfigurationBuilder).
+func checkTieredStorage(k *apiv1.Kafka) []rule.Finding {
+	storage := component.Decode[map[string]any](k.Spec.Kafka.TieredStorage)
+	if storage["type"] != "custom" || storage["remoteStorageManager"] != nil {
+		return nil
+	}
+	return []rule.Finding{{
+		Severity: rule.Refuse, Path: field.NewPath("spec", "kafka", "tieredStorage", "remoteStorageManager"), Element: "tieredStorage",
+		Message: "tiered storage needs a plugin: set its className and classPath",
+	}}
+}
+
+// checkCruiseControl follows HashLoginServiceApiCredentials and CruiseControlConfiguration in Strimzi.
+func checkCruiseControl(k *apiv1.Kafka) []rule.Finding {
+	spec, path := k.Spec.CruiseControl, field.NewPath("spec", "cruiseControl")
+	if spec == nil {
+		return nil
+	}
+	config := component.Decode[apiv1.Config](spec.Config)
+	found := append(checkScalars(config, path.Child("config").Key), checkMetricsTopic(k.Spec.Kafka.Config)...)
+	for key, value := range config {
+		if shape := kafkaoption.ShapeOf(value); shape == kafkaoption.ShapeMap || shape == kafkaoption.ShapeNestedList {
+			found = append(found, refuseOption(path.Child("config").Key(key), value, "must be a string, a number or a boolean: write the whole name of the option, with dots, as one key"))
+		}
+	}
+	if spec.APIUsers != nil {
+		users := component.Decode[struct {
+			ValueFrom struct {
+				SecretKeyRef component.KeyReference `json:"secretKeyRef"`
+			} `json:"valueFrom"`
+		}](spec.APIUsers)
+		found = append(found, users.ValueFrom.SecretKeyRef.Check(path.Child("apiUsers", "valueFrom", "secretKeyRef"), "Secret", "the users")...)
+	}
+	return found
+}
+
+// checkMetricsTopic follows CruiseControlMetricsReporter in Strimzi.
+func checkMetricsTopic(config apiv1.Config) []rule.Finding {
+	factor, known := int64(1), true
+	for _, key := range []string{defaultFactor, metricsTopicFactor} { // the last one wins
+		if _, set := config[key]; set {
+			factor, known = kafkaoption.Int(config, key)
+		}
+	}
+	if isr, set := kafkaoption.Int(config, metricsTopicMinISR); !set || !known || isr <= factor {
+		return nil
+	}
+	return []rule.Finding{refuseOption(ConfigPath(metricsTopicMinISR), config[metricsTopicMinISR],
+		fmt.Sprintf("must not be above the replication factor of the topic, which is %d: lower it, or raise %s", factor, metricsTopicFactor))}
+}
