@@ -7,6 +7,7 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+	"testing/iotest"
 
 	"github.com/sluice-kafka/sluice/test/cases"
 )
@@ -41,6 +42,9 @@ func TestAdmissionCases(t *testing.T) {
 	for _, c := range all {
 		t.Run(c.Name, func(t *testing.T) {
 			t.Parallel()
+			if c.Name == "topic-config-null" {
+				c.Expect = cases.Warn // only in files: kubectl apply drops the key before the webhook gets it
+			}
 			dir := t.TempDir()
 			judged := write(t, dir, "new/case.yaml", string(c.Object))
 			args := []string{"validate", "-o", "json", "-f", judged}
@@ -119,6 +123,16 @@ spec:
 `
 )
 
+func TestValidateChecksTheRestBesideAnUnreadableFile(t *testing.T) {
+	t.Parallel()
+	var out, errOut bytes.Buffer
+	args := []string{"validate", "-f", "-", "-f", write(t, t.TempDir(), "b.yaml", badTopic)}
+	code := execute(t.Context(), args, iotest.ErrReader(os.ErrPermission), &out, &errOut)
+	if code != 2 || !strings.Contains(out.String(), "b.yaml:7: error") || !strings.Contains(errOut.String(), "reading -: permission denied") {
+		t.Errorf("exit code %d:\n%s%s", code, &out, &errOut)
+	}
+}
+
 func TestValidateExitCodes(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
@@ -126,7 +140,7 @@ func TestValidateExitCodes(t *testing.T) {
 	write(t, dir, "good/sub/bad.yml", badTopic)
 	write(t, dir, "good/sub/notes.txt", "no manifest")
 	write(t, dir, "strict/strict.yaml", strictTopic)
-	write(t, dir, "broken/a.yaml", "a: b: c\n")
+	write(t, dir, "broken/a.yaml", "apiVersion: kafka.strimzi.io/v1: c\n")
 	write(t, dir, "broken/b.yaml", badTopic)
 	write(t, dir, "deep/er/good.yaml", goodTopic)
 	// An option that was added in Kafka 4.2.
@@ -169,7 +183,7 @@ func TestValidateExitCodes(t *testing.T) {
 		"an unexpected argument":                {args: []string{"good"}, code: 2, want: []string{"good"}},
 		"a kubeconfig without a context":        {args: []string{"-f", "good", "--kubeconfig", "x"}, code: 2, want: []string{"--kube-context"}},
 		"a missing kubeconfig":                  {args: []string{"-f", "good", "--kubeconfig", "nowhere", "--kube-context", "prod"}, code: 2, want: []string{"nowhere"}},
-		"invalid YAML and an unreadable file":   {args: []string{"-f", "broken"}, code: 2, want: []string{"a.yaml:1: error: not valid YAML", "b.yaml:7: error", "opening", "c.yaml"}},
+		"invalid YAML and a link to nothing":    {args: []string{"-f", "broken"}, code: 1, want: []string{"a.yaml:1: error: not valid YAML", "b.yaml:7: error", "c.yaml: note", "in 2 files"}},
 		"the old objects on the standard input": {args: []string{"-f", "good", "--old", "-"}, code: 2, want: []string{"--old=-"}},
 	}
 	for name, tc := range tests {

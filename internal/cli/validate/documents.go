@@ -1,19 +1,24 @@
 package validate
 
 import (
+	"bytes"
+	"cmp"
+	"context"
 	"encoding/json"
 	"fmt"
+	"maps"
+	"regexp"
+	"slices"
 	"strings"
+	"unicode/utf8"
 
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	utiljson "k8s.io/apimachinery/pkg/util/json"
 
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/internal/cluster/facts"
 	"github.com/sluice-kafka/sluice/internal/validation"
-	"github.com/sluice-kafka/sluice/internal/validation/fields"
 	"github.com/sluice-kafka/sluice/internal/validation/rule"
 )
 
@@ -26,29 +31,152 @@ type content struct {
 	skipped map[string]int
 	// facts that the operator published, by the key of their Kafka.
 	facts map[key]facts.Cluster
+	// unread has the name of the file for each template of which nothing can be checked.
+	unread        []string
+	kustomization *kustomization
+	// testStep reports that the file belongs to a test of kuttl or Chainsaw.
+	testStep bool
 }
 
+func newContent() content {
+	return content{skipped: map[string]int{}, facts: map[key]facts.Cluster{}}
+}
+
+// add appends what a later part of the file holds.
+func (c *content) add(part content) {
+	c.manifests, c.messages = append(c.manifests, part.manifests...), append(c.messages, part.messages...)
+	c.unread, c.testStep = append(c.unread, part.unread...), c.testStep || part.testStep
+	c.kustomization = cmp.Or(c.kustomization, part.kustomization)
+	maps.Copy(c.facts, part.facts)
+	for what, n := range part.skipped {
+		c.skipped[what] += n
+	}
+}
+
+// batch is how many documents or manifests of a file one processor takes at a time.
+const batch = 1000
+
 // read takes a file apart. A document that cannot be read does not stand in the
-// way of the others.
-func read(file File, data []byte, namespace string) content {
-	c := content{skipped: map[string]int{}, facts: map[key]facts.Cluster{}}
-	for _, doc := range split(data) {
-		raw, doubled, err := doc.toJSON()
-		if err != nil {
-			line, why := doc.fault(err)
-			c.messages = append(c.messages, Message{File: file.Name, Line: line, Severity: Error, Rule: ruleSyntax,
-				Text: rule.Finding{Rule: ruleSyntax, Message: why}.Text()})
-			continue
-		}
-		before := len(c.manifests)
-		c.objects(file, doc, raw, "", namespace)
-		if doubled {
-			for _, m := range c.manifests[before:] {
-				m.faults = append(m.faults, doubledKeys(m)...)
+// way of the others. With slim, only stubs of topics are kept.
+func read(ctx context.Context, file File, namespace string, slim bool) (content, error) {
+	c := newContent()
+	if file.Skipped != nil {
+		c.messages = []Message{*file.Skipped}
+		return c, nil
+	}
+	data, whole, err := file.load(maxFile)
+	if err != nil {
+		return c, err
+	}
+	batches := slices.Collect(slices.Chunk(c.documents(file, plainText(data), whole), batch))
+	parts := make([]content, len(batches))
+	each(ctx, len(batches), func(i int) {
+		part, labels := newContent(), sharedLabels{}
+		for _, doc := range batches[i] {
+			before := len(part.manifests)
+			part.document(file, doc, namespace)
+			doc.tree = nil
+			for _, m := range part.manifests[before:] {
+				m.keepStub(slim, labels)
 			}
 		}
+		parts[i] = part
+	})
+	for _, part := range parts {
+		c.add(part)
 	}
-	return c
+	return c, nil
+}
+
+// documents cuts the text of a file, unless it is above a limit.
+func (c *content) documents(file File, text []byte, whole bool) []*document {
+	endsWithCR := replaceCR(text)
+	if !whole {
+		c.messages = append(c.messages, tooLarge(file, 0, text, fmt.Sprintf("the file is larger than the limit of %d MiB", maxFile>>20)))
+		return nil
+	}
+	if len(text) > maxForeign && !forStrimzi(text) {
+		c.skipped[largeText]++
+		return nil
+	}
+	var docs []*document
+	cut := split(text)
+	for _, doc := range cut {
+		if docs = append(docs, cutList(doc)...); len(docs) > maxDocuments {
+			c.messages = append(c.messages, tooLarge(file, 0, text, fmt.Sprintf("the file has more than the limit of %d objects", maxDocuments)))
+			return nil
+		}
+	}
+	if endsWithCR && len(cut) > 1 && forStrimzi(text) {
+		c.messages = append(c.messages, fileMessage(file, 1, Note, "",
+			"lines end with CR, after which kubectl does not find ---, so it may apply only the first object: save the file with LF or CRLF"))
+	}
+	return docs
+}
+
+// document adds the objects of one document.
+func (c *content) document(file File, doc *document, namespace string) {
+	switch {
+	case len(doc.text) > maxForeign && !forStrimzi(doc.text):
+		c.skipped[largeText]++
+		return
+	case len(doc.text) > maxDocument:
+		c.messages = append(c.messages, tooLarge(file, doc.line, doc.text, fmt.Sprintf("the document is larger than the limit of %d MiB", maxDocument>>20)))
+		return
+	}
+	raw, doubled, err := doc.toJSON()
+	if (err != nil || templateInComments(doc.text)) && (forStrimzi(doc.text) || isKustomization(file)) {
+		if rest := doc.withoutTemplate(); rest != nil {
+			doc = rest
+			raw, _, err = doc.toJSON()
+		}
+	}
+	if err != nil {
+		c.unreadable(file, doc, err)
+		return
+	}
+	c.parsed(file, doc, raw, doubled, namespace)
+}
+
+// unreadable reports a document that is not valid YAML, if it is a manifest of Strimzi.
+func (c *content) unreadable(file File, doc *document, err error) {
+	switch {
+	case isKustomization(file) || !doc.template && !forStrimzi(doc.text):
+		c.skipped[notYAML]++
+	case doc.partial:
+		c.unread = append(c.unread, file.Name)
+	default:
+		line, why := doc.fault(err)
+		c.messages = append(c.messages, fileMessage(file, line, Error, ruleSyntax, why))
+	}
+}
+
+// parsed adds the objects of a document that is valid YAML, and says where it does not mean what it seems to.
+func (c *content) parsed(file File, doc *document, raw []byte, doubled bool, namespace string) {
+	if spaceBeforeKey(raw) && forStrimzi(doc.text) {
+		if line, name := doc.invisibleCharacter(false); line > 0 {
+			c.messages = append(c.messages, fileMessage(file, line, Error, ruleSyntax, "this line has "+name))
+			return
+		}
+	}
+	if line, severity, why := doc.lostObject(); line > 0 && !doc.template && forStrimzi(doc.text) {
+		id := map[Severity]string{Error: ruleSyntax, Warning: ruleDoubled}[severity]
+		c.messages, doubled = append(c.messages, fileMessage(file, line, severity, id, why)), false
+	}
+	before := len(c.manifests)
+	c.objects(file, doc, raw, "", namespace)
+	if doubled {
+		for _, m := range c.manifests[before:] {
+			m.faults = append(m.faults, doubledKeys(m)...)
+		}
+	}
+}
+
+var invisibleKey = regexp.MustCompile(`[{,]"[^\PZ ]|[{,]"\p{Cf}`)
+
+// spaceBeforeKey reports whether a key in JSON begins with what was meant as indentation.
+func spaceBeforeKey(raw []byte) bool {
+	return slices.ContainsFunc(raw, func(b byte) bool { return b >= utf8.RuneSelf }) && invisibleKey.Match(raw)
 }
 
 // maxLists is how many lists may stand in one another. Each is read once more for
@@ -59,36 +187,68 @@ const maxLists = 5
 func (c *content) objects(file File, doc *document, raw []byte, prefix, namespace string) {
 	var value any
 	_ = utiljson.Unmarshal(raw, &value) // it is JSON already
-	object, ok := value.(map[string]any)
-	if !ok {
-		if value != nil {
-			c.skipped["no Kubernetes object"]++
-		}
-		return
-	}
-	if list, ok := items(raw, object); ok && strings.Count(prefix, "items[") < maxLists {
-		for i, item := range list {
-			c.objects(file, doc, item, itemPrefix(prefix, i), namespace)
-		}
-		return
-	}
+	object, _ := value.(map[string]any)
 	var h header
 	h.fill(object)
+	if value == nil || c.list(file, doc, h, raw, prefix, namespace) {
+		return
+	}
 	if k, f, ok := publishedFacts(h, raw, namespace); ok {
 		c.facts[k] = f
 		return
 	}
-	wrong := h.wrongKind()
-	if !h.validated() && len(wrong) == 0 {
-		c.skipped[h.what()]++
-		return
+	wrong := h.wrongKind(object)
+	switch {
+	case h.templated() && forStrimzi(doc.text):
+		c.unread = append(c.unread, file.Name)
+	case !h.validated() && len(wrong) == 0:
+		c.foreign(file, h, raw)
+	default:
+		m := newManifest(h, namespace)
+		m.file, m.relative, m.doc, m.prefix = file.Name, file.Relative, doc, prefix
+		if m.firstLine = doc.firstLine(); prefix != "" {
+			m.firstLine = doc.lineOf(prefix, "")
+		}
+		if m.faults = wrong; len(wrong) == 0 {
+			m.read(raw, object)
+		}
+		c.manifests = append(c.manifests, m)
 	}
-	m := newManifest(h, namespace)
-	if m.faults = wrong; len(wrong) == 0 {
-		m.read(raw, object)
+}
+
+// list adds the objects of a list, and reports whether raw is one.
+func (c *content) list(file File, doc *document, h header, raw []byte, prefix, namespace string) bool {
+	name, list := h.itemsField(), json.RawMessage(raw)
+	var fields map[string]json.RawMessage
+	if name != "" && json.Unmarshal(raw, &fields) == nil {
+		list = fields[name]
 	}
-	m.file, m.relative, m.doc, m.prefix = file.Name, file.Relative, doc, prefix
-	c.manifests = append(c.manifests, m)
+	var items []json.RawMessage
+	// A bare array is a list only if it has manifests.
+	if !bytes.HasPrefix(bytes.TrimSpace(list), []byte("[")) || name == "" && !forStrimzi(list) ||
+		strings.Count(prefix, "[") >= maxLists || json.Unmarshal(list, &items) != nil {
+		return false
+	}
+	before := len(c.manifests)
+	for i, item := range items {
+		c.objects(file, doc, item, join(prefix, fmt.Sprintf("%s[%d]", name, i)), namespace)
+	}
+	if bytes.Contains(fields["labels"], []byte(apiv1.LabelCluster)) { // a Template gives them to all its objects
+		for _, m := range c.manifests[before:] {
+			m.supply([]addition{{paths: []string{clusterLabel}}})
+		}
+	}
+	return true
+}
+
+// foreign counts a document that has no rules, and keeps what it says of other files.
+func (c *content) foreign(file File, h header, raw []byte) {
+	c.skipped[h.what()]++
+	c.testStep = c.testStep || h.isTestStep()
+	if isKustomization(file) {
+		c.kustomization = &kustomization{}
+		_ = json.Unmarshal(raw, c.kustomization) // fields of a wrong type stay empty
+	}
 }
 
 // publishedFacts reads a ConfigMap with what the operator observed of a cluster, which
@@ -133,39 +293,6 @@ func (h *header) fill(content map[string]any) {
 		text(meta, "name"), text(meta, "generateName"), text(meta, "namespace")
 }
 
-// items returns the objects of a list, or of any other document itself.
-func items(raw []byte, content map[string]any) (objects []json.RawMessage, list bool) {
-	if _, ok := content["items"].([]any); !ok || !isList(content) {
-		return []json.RawMessage{raw}, false
-	}
-	var l struct {
-		Items []json.RawMessage `json:"items"`
-	}
-	if json.Unmarshal(raw, &l) != nil {
-		return []json.RawMessage{raw}, false
-	}
-	return l.Items, true
-}
-
-// isList tells a v1 List and the lists of the kinds that are validated.
-func isList(content map[string]any) bool {
-	var h header
-	h.fill(content)
-	if h.APIVersion == "v1" && h.Kind == "List" {
-		return true
-	}
-	const suffix = "List"
-	if h.groupVersion().Group != apiv1.Group || len(h.Kind) <= len(suffix) {
-		return false
-	}
-	kind := h.Kind[:len(h.Kind)-len(suffix)]
-	return kind+suffix == h.Kind && validation.NewObject(kind) != nil
-}
-
-func itemPrefix(prefix string, i int) string {
-	return join(prefix, fmt.Sprintf("items[%d]", i))
-}
-
 // key says which object a manifest is of.
 type key struct {
 	kind, namespace, name string
@@ -182,10 +309,14 @@ type manifest struct {
 	file, relative string
 	doc            *document
 	prefix         string // path of the object in its document
+	firstLine      int
 
 	// object is nil where the manifest has values of a wrong type: it is there, and
 	// what it says is not known.
 	object metav1.Object
+	// raw is the whole object in JSON, where object is only a stub.
+	raw  []byte
+	gaps gaps
 	// faults for which the API server itself would refuse it, and what else there
 	// is to say of how it is written.
 	faults []rule.Finding
@@ -211,11 +342,17 @@ func newManifest(h header, namespace string) *manifest {
 
 // read reads the object. Content is that of raw.
 func (m *manifest) read(raw []byte, content map[string]any) {
-	if m.version != apiv1.GroupVersion.Version || !fields.AllKnown(m.kind, raw) {
-		m.unknown.object = &unstructured.Unstructured{Object: content}
-	}
 	object := validation.NewObject(m.kind)
-	if m.faults = wrongTypes(content, object); len(m.faults) > 0 {
+	s := scan{text: m.doc.text}
+	if m.file != "" { // what a cluster has stored is filled in
+		s.fields(content)
+	}
+	m.faults = slices.DeleteFunc(wrongTypes(content, object), func(f rule.Finding) bool { return s.removeAt(f.Path.String()) })
+	if m.gaps = s.gaps; s.changed {
+		raw, _ = json.Marshal(content) // it was JSON before
+	}
+	m.keepIfFaulty(raw, content)
+	if len(m.faults) > 0 {
 		return
 	}
 	if err := utiljson.Unmarshal(raw, object); err != nil {
@@ -224,4 +361,7 @@ func (m *manifest) read(raw []byte, content map[string]any) {
 	}
 	object.SetNamespace(m.namespace)
 	m.faults, m.object = badMetadata(object), object
+	if m.kind == apiv1.KindKafkaTopic && m.file != "" {
+		m.raw = raw
+	}
 }

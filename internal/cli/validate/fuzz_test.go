@@ -40,7 +40,7 @@ func FuzzRun(f *testing.F) {
 		if got > uint64(len(data))*mostPerByte+mostAtAll {
 			t.Errorf("%d bytes allocate %d MiB", len(data), got>>20)
 		}
-		lines := 1 + bytes.Count(data, []byte("\n"))
+		lines := 1 + bytes.Count(data, []byte("\n")) + bytes.Count(data, []byte("\r"))
 		for _, m := range report.Messages {
 			if m.File != "" && (m.Line < 1 || m.Line > lines) {
 				t.Errorf("line %d of %d: %s", m.Line, lines, m)

@@ -3,26 +3,30 @@ package validate
 import (
 	"fmt"
 	"maps"
+	"regexp"
 	"slices"
 	"strings"
+	"unicode"
 
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/apimachinery/pkg/util/validation/field"
 
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/internal/validation"
-	"github.com/sluice-kafka/sluice/internal/validation/fields"
 	"github.com/sluice-kafka/sluice/internal/validation/rule"
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
 const ruleKind = "manifest-kind"
 
-// oldVersions of the API: Strimzi 0.51 was the last to serve them, all but the first only for topics.
+// oldVersions of the API: Strimzi 0.51 was the last to serve them, all but the first only for topics and users.
 var oldVersions = []string{"v1beta2", "v1beta1", "v1alpha1"}
 
-// otherKinds of Strimzi have no rules.
-var otherKinds = []string{"KafkaBridge", "KafkaConnector", "KafkaMirrorMaker", "KafkaUser"}
+// strimziKinds are all that Strimzi has or had in its group, with or without rules.
+var strimziKinds = []string{
+	apiv1.KindKafka, apiv1.KindKafkaNodePool, apiv1.KindKafkaTopic, apiv1.KindKafkaUser, apiv1.KindKafkaRebalance, apiv1.KindKafkaConnect,
+	apiv1.KindKafkaConnector, apiv1.KindKafkaBridge, apiv1.KindKafkaMirrorMaker2, "KafkaMirrorMaker", "KafkaConnectS2I",
+}
 
 // groupVersion returns the parts of apiVersion; they are empty if it is not valid.
 func (h *header) groupVersion() schema.GroupVersion {
@@ -34,24 +38,30 @@ func (h *header) groupVersion() schema.GroupVersion {
 func (h *header) validated() bool {
 	gv := h.groupVersion()
 	return gv.Group == apiv1.Group && validation.NewObject(h.Kind) != nil &&
-		(gv == apiv1.GroupVersion || gv.Version == oldVersions[0] || h.Kind == apiv1.KindKafkaTopic && slices.Contains(oldVersions, gv.Version))
+		(gv == apiv1.GroupVersion || gv.Version == oldVersions[0] || (h.Kind == apiv1.KindKafkaTopic || h.Kind == apiv1.KindKafkaUser) && slices.Contains(oldVersions, gv.Version))
+}
+
+// templated reports whether a placeholder hides what kind of object a document is.
+func (h *header) templated() bool {
+	return placeholderIn(h.APIVersion, false) != "" || placeholderIn(h.Kind, false) != ""
 }
 
 // wrongKind returns a finding if Strimzi has no such kind, or not in this version, and one of Strimzi's seems to be
-// meant.
-func (h *header) wrongKind() []rule.Finding {
-	gv, hasRules := h.groupVersion(), validation.NewObject(h.Kind) != nil
+// meant. Content is that of the document.
+func (h *header) wrongKind(content map[string]any) []rule.Finding {
+	if h.validated() || !h.meansStrimzi(content) {
+		return nil
+	}
+	gv := h.groupVersion()
 	f := rule.Finding{Rule: ruleKind, Severity: rule.Refuse, Path: field.NewPath("apiVersion"), Value: h.APIVersion}
 	switch {
-	case h.validated() || h.APIVersion == "" || gv.Group != apiv1.Group && (gv.Group != "" || !hasRules):
+	case gv.Group != apiv1.Group:
+		f.Message = "write " + apiv1.GroupVersion.String()
+	case !slices.Contains(strimziKinds, h.Kind):
+		return []rule.Finding{h.unknownKind()}
+	case validation.NewObject(h.Kind) == nil:
 		return nil
-	case !hasRules:
-		similar := words.Similar(h.Kind, slices.Concat(fields.Kinds(), otherKinds))
-		if len(similar) == 0 || slices.Contains(otherKinds, h.Kind) {
-			return nil
-		}
-		f.Path, f.Value, f.Message = field.NewPath("kind"), h.Kind, fmt.Sprintf("did you mean %s?", words.OneOf(similar))
-	case gv.Group != "" && !strings.HasPrefix(gv.Version, "v1"):
+	case newerVersion.MatchString(gv.Version):
 		f.Severity, f.Message = rule.Warn, fmt.Sprintf("not checked, because this version of Sluice does not know %s", h.APIVersion)
 	default:
 		f.Message = "write " + apiv1.GroupVersion.String()
@@ -59,10 +69,68 @@ func (h *header) wrongKind() []rule.Finding {
 	return []rule.Finding{f}
 }
 
+var newerVersion = regexp.MustCompile(`^v[2-9]`)
+
+// meansStrimzi reports whether a document seems to be one of Strimzi's resources. Other operators have kinds of the
+// same names, in groups of their own.
+func (h *header) meansStrimzi(content map[string]any) bool {
+	written := strings.ToLower(visible(h.APIVersion))
+	group, _, hasGroup := strings.Cut(written, "/")
+	switch {
+	case group == apiv1.Group:
+		return true
+	case written == "":
+		return content["metadata"] != nil && slices.Contains(strimziKinds, h.Kind)
+	case strings.Contains(group, "strimzi") || len(words.Similar(group, []string{apiv1.Group})) > 0:
+		return len(kindsLike(h.Kind)) > 0
+	default:
+		return !hasGroup && slices.Contains(strimziKinds, h.Kind)
+	}
+}
+
+func (h *header) unknownKind() rule.Finding {
+	f := rule.Finding{Rule: ruleKind, Severity: rule.Refuse, Path: field.NewPath("kind"), Value: h.Kind}
+	switch similar := kindsLike(h.Kind); {
+	case h.Kind == "":
+		f.Message = "write the kind of the object, such as " + apiv1.KindKafkaTopic
+	case len(similar) == 0:
+		f.Severity, f.Message = rule.Warn, fmt.Sprintf("not checked, because this version of Sluice does not know the kind %s", words.Quote(h.Kind))
+	case visible(h.Kind) != h.Kind:
+		f.Message = fmt.Sprintf("has spaces, invisible characters or full-width letters: write %s", similar[0])
+	default:
+		f.Message = fmt.Sprintf("did you mean %s?", words.OneOf(similar))
+	}
+	return f
+}
+
+// kindsLike returns the kinds of Strimzi that may be meant, in quotes.
+func kindsLike(written string) []string {
+	if written = visible(written); written == "" {
+		return nil
+	}
+	if similar := words.Similar(written, strimziKinds); len(similar) > 0 {
+		return similar
+	}
+	return words.Similar("Kafka"+written, strimziKinds[1:])
+}
+
+// visible returns a name without spaces and invisible characters, and with ordinary letters for full-width ones.
+func visible(name string) string {
+	return strings.Map(func(r rune) rune {
+		switch {
+		case unicode.IsSpace(r) || invisible(r):
+			return -1
+		case r >= '！' && r <= '～':
+			return r - '！' + '!'
+		}
+		return r
+	}, name)
+}
+
 // what names a document that has no rules.
 func (h *header) what() string {
 	if h.APIVersion == "" || h.Kind == "" {
-		return "no Kubernetes object"
+		return noObject
 	}
 	return h.APIVersion + " " + h.Kind
 }

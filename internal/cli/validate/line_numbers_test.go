@@ -35,7 +35,7 @@ func TestLines(t *testing.T) {
 			"spec:\n  template:\n    connectContainer:\n      volumeMounts:\n      - {name: creds, mountPath: /mnt/x}\n",
 		"bad YAML":            head + "spec: a: b # HERE\n",
 		"bad YAML further on": head + "---\n" + head + "spec:\n\t- b # HERE\n",
-		"a template":          head + "spec:\n  config: {{ .Values.config }} # HERE\n",
+		"a template":          head + "spec:\n  config: {{ .Values.config }}\n  partitions: 0 # HERE\n",
 		"a wrong type":        head + "spec:\n  config:\n    a: b\n  replicas: three # HERE\n",
 		"JSON": "{\"kind\": \"Other\"}\n{\"apiVersion\": \"kafka.strimzi.io/v1\", \"kind\": \"KafkaTopic\",\n" +
 			"\t\"metadata\": {\"name\": \"t\", \"labels\": {\"strimzi.io/cluster\": \"c\", \"x\": \"HERE\"}}, \"spec\": {\"partitions\": 0}}\n",

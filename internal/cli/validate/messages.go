@@ -111,6 +111,11 @@ func (m *manifest) message(f rule.Finding) Message {
 	}
 }
 
+// fileMessage is about a file or one of its lines, and about no object.
+func fileMessage(file File, line int, severity Severity, name, text string) Message {
+	return Message{File: file.Name, Line: line, Severity: severity, Rule: name, Text: rule.Finding{Rule: name, Message: text}.Text()}
+}
+
 func (m *manifest) note(text string) Message {
 	return Message{
 		File: m.file, Line: m.line(), Severity: Note, Kind: m.kind, Namespace: m.namespace, Name: m.name,
@@ -120,8 +125,5 @@ func (m *manifest) note(text string) Message {
 
 // line is that of the object's first field.
 func (m *manifest) line() int {
-	if m.prefix == "" {
-		return m.doc.firstLine()
-	}
-	return m.doc.lineOf(m.prefix, "")
+	return m.firstLine
 }

@@ -46,11 +46,12 @@ func (r *Report) writeJSON(w io.Writer) error {
 	encoder.SetIndent("", "  ")
 	encoder.SetEscapeHTML(false)
 	return encoder.Encode(struct {
-		Files    int            `json:"files"`
-		Objects  int            `json:"objects"`
-		Errors   int            `json:"errors"`
-		Warnings int            `json:"warnings"`
-		Skipped  map[string]int `json:"skipped"`
-		Messages []Message      `json:"messages"`
-	}{r.Files, len(r.Objects), r.Count(Error), r.Count(Warning), r.Skipped, append([]Message{}, r.Messages...)})
+		Files      int            `json:"files"`
+		Objects    int            `json:"objects"`
+		Errors     int            `json:"errors"`
+		Warnings   int            `json:"warnings"`
+		Skipped    map[string]int `json:"skipped"`
+		Incomplete map[string]int `json:"incomplete,omitempty"`
+		Messages   []Message      `json:"messages"`
+	}{r.Files, len(r.Objects), r.Count(Error), r.Count(Warning), r.Skipped, r.Incomplete, append([]Message{}, r.Messages...)})
 }

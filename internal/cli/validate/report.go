@@ -27,6 +27,8 @@ type Report struct {
 	Objects []Object
 	// Skipped counts the documents of other kinds by what they are.
 	Skipped map[string]int
+	// Incomplete counts what was checked only in part, by the reason.
+	Incomplete map[string]int
 	// Messages in the order of files and lines.
 	Messages []Message
 

@@ -50,15 +50,18 @@ func Run(ctx context.Context, req Request) (*Report, error) {
 	if req.Progress != nil {
 		req.Progress.Start(2 * len(files))
 	}
-	contents, unread := readAll(ctx, files, req)
-	olds, oldUnread := readAll(ctx, distinct(req.Old), Request{Namespace: req.Namespace})
+	contents, unread := readAll(ctx, files, req, true)
+	olds, oldUnread := readAll(ctx, distinct(req.Old), Request{Namespace: req.Namespace}, false)
 	if err := errors.Join(ctx.Err(), oldUnread); err != nil {
 		return nil, err
 	}
 	var manifests []*manifest
-	report := &Report{Files: len(files), Skipped: map[string]int{}}
+	report := &Report{Skipped: map[string]int{}}
 	published := map[key]facts.Cluster{}
-	for _, c := range contents {
+	for i, c := range contents {
+		if files[i].Skipped == nil {
+			report.Files++
+		}
 		manifests = append(manifests, c.manifests...)
 		maps.Copy(published, c.facts)
 		report.Messages = append(report.Messages, c.messages...)
@@ -66,14 +69,15 @@ func Run(ctx context.Context, req Request) (*Report, error) {
 			report.Skipped[what] += n
 		}
 	}
-	report.Messages = append(report.Messages, noteOldVersions(manifests)...)
+	incomplete, note := noteIncomplete(contents)
+	report.Incomplete, report.Messages = incomplete, slices.Concat(report.Messages, note, noteOldVersions(manifests))
 	live, err := readCluster(ctx, req.Cluster, manifests)
 	if err != nil {
 		return nil, err
 	}
 	report.Messages = append(report.Messages, live.messages...)
 	maps.Copy(live.facts, published)
-	pair(manifests, olds, live, req.Old != nil)
+	pairAlike(manifests, olds, live, req.Old != nil)
 	notes, err := askCluster(ctx, req.Cluster, manifests, req.Old != nil)
 	if err != nil {
 		return nil, err
@@ -82,13 +86,14 @@ func Run(ctx context.Context, req Request) (*Report, error) {
 	if err := addCertManager(&req.Rules, req.Cluster, manifests); err != nil {
 		return nil, err
 	}
-	s := newSet(manifests, live)
+	s := newSet(forOthers(manifests), live)
 	report.Messages = append(report.Messages, validateAll(ctx, contents, s, req)...)
 	if err := ctx.Err(); err != nil {
 		return nil, err
 	}
 	missing, err := missingReferences(ctx, req.Cluster, manifests, s)
 	report.Messages = append(report.Messages, missing...)
+	report.Objects = slices.Grow(report.Objects, len(manifests))
 	for _, m := range manifests {
 		report.Objects = append(report.Objects, m.asObject())
 	}
@@ -108,17 +113,14 @@ func distinct(files []File) []File {
 
 // readAll reads files side by side. One that cannot be read does not stand in
 // the way of the others.
-func readAll(ctx context.Context, files []File, req Request) ([]content, error) {
+func readAll(ctx context.Context, files []File, req Request, slim bool) ([]content, error) {
 	contents, errs := make([]content, len(files)), make([]error, len(files))
 	each(ctx, len(files), func(i int) {
-		data, err := files[i].read()
-		if err != nil {
-			errs[i] = err
-		} else {
-			contents[i] = read(files[i], data, req.Namespace)
-		}
+		contents[i], errs[i] = read(ctx, files[i], req.Namespace, slim)
 		advance(req.Progress)
 	})
+	applyKustomizations(files, contents)
+	markAssertions(files, contents)
 	return contents, errors.Join(errs...)
 }
 
@@ -132,10 +134,7 @@ func advance(p Progress) {
 func validateAll(ctx context.Context, contents []content, s *set, req Request) []Message {
 	said, left := make([][]Message, len(contents)), make([][]*lookup, len(contents))
 	each(ctx, len(contents), func(i int) {
-		for _, m := range contents[i].manifests {
-			messages, l := validateOne(m, s, req)
-			said[i], left[i] = append(said[i], messages...), append(left[i], l)
-		}
+		said[i], left[i] = validateFile(ctx, contents[i].manifests, s, req)
 		advance(req.Progress)
 	})
 	u := unsettled{}
@@ -145,8 +144,42 @@ func validateAll(ctx context.Context, contents []content, s *set, req Request) [
 	return append(slices.Concat(said...), u.notes(s)...)
 }
 
+// validateFile returns the messages of a file, and the look-ups that left something out.
+func validateFile(ctx context.Context, manifests []*manifest, s *set, req Request) ([]Message, []*lookup) {
+	batches := inBatches(manifests)
+	said, left := make([][]Message, len(batches)), make([][]*lookup, len(batches))
+	each(ctx, len(batches), func(i int) {
+		for j, m := range batches[i] {
+			messages, l := validateOne(m, s, req)
+			if said[i] = append(said[i], messages...); len(l.ambiguous) > 0 && !m.partial() {
+				left[i] = append(left[i], l)
+			}
+			if j+1 == len(batches[i]) || batches[i][j+1].doc != m.doc {
+				m.doc.tree = nil
+			}
+		}
+	})
+	return slices.Concat(said...), slices.Concat(left...)
+}
+
+// inBatches keeps the manifests of one document together.
+func inBatches(manifests []*manifest) (batches [][]*manifest) {
+	for len(manifests) > 0 {
+		n := min(batch, len(manifests))
+		for n < len(manifests) && manifests[n].doc == manifests[n-1].doc {
+			n++
+		}
+		batches, manifests = append(batches, manifests[:n]), manifests[n:]
+	}
+	return batches
+}
+
 // each calls do for 0 to n−1 on all processors until ctx is done.
 func each(ctx context.Context, n int, do func(i int)) {
+	if n == 1 && ctx.Err() == nil {
+		do(0)
+		return
+	}
 	var g errgroup.Group
 	g.SetLimit(runtime.GOMAXPROCS(0))
 	for i := range n {
@@ -165,20 +198,24 @@ func each(ctx context.Context, n int, do func(i int)) {
 // rules could not know.
 func validateOne(m *manifest, s *set, req Request) (messages []Message, left *lookup) {
 	l := &lookup{set: s, from: m, external: req.ExternalClusters}
-	unknown := m.unknownFields()
+	unknown := m.schemaFindings(l)
 	if m.object == nil {
 		unknown = slices.DeleteFunc(unknown, m.insideWrongType)
-		return m.messages(slices.Concat(m.faults, unknown)), l
+		return m.messages(m.certain(slices.Concat(m.faults, unknown))), l
 	}
 	if m.oldUnsettled {
 		messages = append(messages, m.note("several objects have this name, so it is unclear which one this updates, and it was checked as a new one: "+
 			"pass the old one under the same file name"))
 	}
 	// Files that could not be read are reported already, so there is no error.
-	related, _ := validation.FindRelated(context.Background(), l, m.object, m.old)
-	result := validation.Validate(m.object, m.old, related, req.Rules).WithUnknownFields(unknown)
+	object := m.whole()
+	related, _ := validation.FindRelated(context.Background(), l, object, m.old)
+	result := validation.Validate(object, m.old, related, req.Rules).WithUnknownFields(unknown)
+	if m.file != "" {
+		result = allowEmptyOptions(result)
+	}
 	if req.WarnOnly {
 		result, _ = validation.WarnOnly(result)
 	}
-	return append(messages, m.messages(slices.Concat(m.faults, result.Refusals, result.Warnings))...), l
+	return append(messages, m.messages(m.certain(slices.Concat(m.faults, result.Refusals, result.Warnings)))...), l
 }

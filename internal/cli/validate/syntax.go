@@ -2,11 +2,12 @@ package validate
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
+	"regexp"
 	"strings"
-	"sync"
 	"unicode"
 
 	"go.yaml.in/yaml/v4"
@@ -20,37 +21,47 @@ type document struct {
 	line int // of the file, at which text begins; the first is 1
 	text []byte
 
-	parse sync.Once
-	root  *yaml.Node // nil where the text cannot be parsed
-	err   error
+	// template reports that text is what remains of a template, and partial that fields were left out of it.
+	template, partial bool
+
+	// tree is parsed only to find lines.
+	tree *parsed
 }
 
-// split cuts a file into its documents. A file that begins with a brace is a
+type parsed struct {
+	root *yaml.Node // nil where the text cannot be parsed
+	err  error
+}
+
+// split cuts a file into its documents, and stops above maxDocuments. A file that begins with a brace is a
 // stream of JSON documents, as for kubectl, unless it is none.
 func split(data []byte) []*document {
-	data = bytes.TrimPrefix(data, []byte("\xef\xbb\xbf"))
 	if trimmed := bytes.TrimLeftFunc(data, unicode.IsSpace); len(trimmed) > 0 && trimmed[0] == '{' {
-		if docs := splitJSON(data); docs != nil {
+		if json.Valid(data) {
+			return []*document{{line: 1, text: data}}
+		}
+		if docs := jsonValues(json.NewDecoder(bytes.NewReader(data)), data, 1); docs != nil {
 			return docs
 		}
 	}
 	return splitYAML(data)
 }
 
-// splitJSON returns nil where the data is not JSON.
-func splitJSON(data []byte) []*document {
-	var docs []*document
-	decoder := json.NewDecoder(bytes.NewReader(data))
-	line, counted := 1, 0
-	for decoder.More() {
-		var raw json.RawMessage
+// jsonValues returns the next values of a decoder of data, which begins at a line; nil where they are not JSON.
+func jsonValues(decoder *json.Decoder, data []byte, line int) []*document {
+	var (
+		docs    []*document
+		raw     json.RawMessage
+		counted int
+	)
+	for decoder.More() && len(docs) <= maxDocuments {
 		if decoder.Decode(&raw) != nil {
 			return nil
 		}
 		start := int(decoder.InputOffset()) - len(raw)
 		line += bytes.Count(data[counted:start], []byte("\n"))
 		counted = start
-		docs = append(docs, &document{line: line, text: raw})
+		docs = append(docs, &document{line: line, text: data[start : start+len(raw)]})
 	}
 	return docs
 }
@@ -59,21 +70,21 @@ func splitJSON(data []byte) []*document {
 // k8s.io/apimachinery pkg/util/yaml), and keeps the numbers of the lines.
 func splitYAML(data []byte) []*document {
 	var docs []*document
-	begin, number := 1, 0
-	var text []byte
+	first, number, begin, end := 1, 0, 0, 0
 	flush := func() {
-		if len(bytes.TrimSpace(text)) > 0 {
-			docs = append(docs, &document{line: begin, text: text})
+		if text := data[begin:end]; len(bytes.TrimSpace(text)) > 0 {
+			docs = append(docs, &document{line: first, text: text})
 		}
 	}
 	for line := range bytes.Lines(data) {
 		number++
 		if separates(line) {
-			flush()
-			text, begin = nil, number+1
-			continue
+			if flush(); len(docs) > maxDocuments {
+				return docs
+			}
+			first, begin = number+1, end+len(line)
 		}
-		text = append(text, line...)
+		end += len(line)
 	}
 	flush()
 	return docs
@@ -108,15 +119,15 @@ func (d *document) toJSON() (asJSON []byte, doubled bool, err error) {
 }
 
 // node returns the document's tree, for looking up lines; nil where there is
-// none.
+// none. Only one goroutine may work on a document.
 func (d *document) node() *yaml.Node {
-	d.parse.Do(func() {
+	if d.tree == nil {
 		var root yaml.Node
-		if d.err = yaml.Load(d.text, &root, yaml.WithV3Defaults()); d.err == nil {
-			d.root = &root
+		if d.tree = (&parsed{err: yaml.Load(d.text, &root, yaml.WithV3Defaults())}); d.tree.err == nil {
+			d.tree.root = &root
 		}
-	})
-	return d.root
+	}
+	return d.tree.root
 }
 
 // fault tells at which line of the file the document cannot be read, and why.
@@ -128,18 +139,70 @@ func (d *document) fault(err error) (line int, why string) {
 	root := d.node()
 	line, why = d.line, strings.TrimSpace(err.Error())
 	var load *yaml.LoadError
-	if errors.As(d.err, &load) && load.Mark.Line > 0 {
+	if errors.As(d.tree.err, &load) && load.Mark.Line > 0 {
 		line, why = d.line+load.Mark.Line-1, load.Message
 	} else if k := mapAsKey(root, maxDepth); k != nil {
 		line, why = d.line+k.Line-1, "keys must be strings"
 	}
-	fix := "correct it, or exclude the file"
-	if bytes.Contains(d.text, []byte("{{")) {
-		fix = "if it is a template, render it first and check the result"
-	}
 	// What is missing at the end is missed behind it.
 	line = min(line, d.line+bytes.Count(bytes.TrimSpace(d.text), []byte("\n")))
-	return line, fmt.Sprintf("not valid YAML: %s; %s", why, fix)
+	if at, name := d.invisibleCharacter(true); at > 0 {
+		return at, "not valid YAML: this line has " + name
+	}
+	return line, fmt.Sprintf("not valid YAML: %s; correct it, or skip the file with --exclude", why)
+}
+
+// layout matches the indentation of a line, and control characters, which it allows nowhere.
+var layout = regexp.MustCompile(`^[\s\pZ\p{Cf}-]+|[\x00-\x08\x0b\x0c\x0e-\x1f\x7f]`)
+
+// afterKey matches a key and a character after it that is no ordinary space.
+var afterKey = regexp.MustCompile(`^[^:#"']*:[\pZ\p{Cf}]`)
+
+// invisibleCharacter returns the first line whose layout has an invisible character, and names that.
+func (d *document) invisibleCharacter(withTabs bool) (line int, name string) {
+	line = d.line
+	for text := range bytes.Lines(d.text) {
+		if bytes.ContainsFunc(text, invisible) && len(bytes.Trim(text, " \t\r\n")) > 0 {
+			found := bytes.Join(append(layout.FindAll(text, -1), afterKey.Find(text)), nil)
+			if !withTabs {
+				found = bytes.ReplaceAll(found, []byte("\t"), nil)
+			}
+			if name = nameInvisible(found); name != "" {
+				return line, name
+			}
+		}
+		line++
+	}
+	return 0, ""
+}
+
+// lostObject returns the line of a document from which kubectl loses an object or stops reading, and why; 0 if
+// there is none.
+func (d *document) lostObject() (line int, severity Severity, why string) {
+	var (
+		seen  [3]bool
+		again int // the line of the first key that is there twice
+		twice int
+	)
+	line = d.line
+	for text := range bytes.Lines(d.text) {
+		if bytes.HasPrefix(text, []byte("---")) {
+			return line, Error, "only a comment can follow the --- between two documents: move the rest to the next line"
+		}
+		for i, key := range [...]string{"apiVersion:", "kind:", "metadata:"} {
+			if bytes.HasPrefix(text, []byte(key)) {
+				if seen[i] {
+					again, twice = cmp.Or(again, line), twice+1
+				}
+				seen[i] = true
+			}
+		}
+		line++
+	}
+	if twice < 2 {
+		return 0, "", ""
+	}
+	return again, Warning, "another object begins here without --- before it, so only one of them is checked and applied: add a line with ---"
 }
 
 // mapAsKey finds a key that is not a string. YAML allows it, JSON does not; in

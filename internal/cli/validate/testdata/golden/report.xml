@@ -9,7 +9,7 @@
       <system-out>broken.yaml:21: warning: KafkaTopic/Under_Score: spec.partitions: duplicate key, and only the last one counts: remove one of them [manifest-key-twice]&#xA;</system-out>
     </testcase>
     <testcase name="the file" classname="broken.yaml" file="broken.yaml">
-      <failure message="not valid YAML: keys must be strings; if it is a template, render it first and check the result [manifest-syntax]" type="manifest-syntax">broken.yaml:4: error: not valid YAML: keys must be strings; if it is a template, render it first and check the result [manifest-syntax]&#xA;</failure>
+      <failure message="not valid YAML: mapping values are not allowed in this context; correct it, or skip the file with --exclude [manifest-syntax]" type="manifest-syntax">broken.yaml:4: error: not valid YAML: mapping values are not allowed in this context; correct it, or skip the file with --exclude [manifest-syntax]&#xA;</failure>
     </testcase>
   </testsuite>
   <testsuite name="list.json" tests="2" failures="1">
@@ -45,7 +45,8 @@
       <system-out>topics.yaml:15: warning: KafkaTopic/orders: spec.config[min.insync.replicas]: higher than replicas, which is 2, so writes with acks=all fail while any replica is down: set it to 1 or less [topic-min-isr-above-replicas]&#xA;</system-out>
     </testcase>
     <testcase name="KafkaTopic shop/orders-again" classname="topics.yaml" file="topics.yaml" line="18">
-      <failure message="KafkaTopic/orders-again: spec.topicName: Invalid value: &#34;orders&#34;: KafkaTopic shop/orders manages this topic already: delete this resource or choose another name (to hand the topic over, annotate the other one strimzi.io/managed: &#34;false&#34; first) [topic-duplicate]" type="topic-duplicate">topics.yaml:26: error: KafkaTopic/orders-again: spec.topicName: Invalid value: &#34;orders&#34;: KafkaTopic shop/orders manages this topic already: delete this resource or choose another name (to hand the topic over, annotate the other one strimzi.io/managed: &#34;false&#34; first) [topic-duplicate]&#xA;topics.yaml:28: error: KafkaTopic/orders-again: spec.config[retention.ms]: Invalid value: &#34;null&#34;: null is not a value: remove the key to use Kafka&#39;s default, or list it in the annotation sluice.dev/unmanaged-config to keep the value that Kafka has [topic-config-shape]&#xA;topics.yaml:29: error: KafkaTopic/orders-again: spec.config[cleanup.policy]: Invalid value: &#34;{\&#34;delete\&#34;:true}&#34;: must be a string, a number, a boolean or a list of these, not a map [topic-config-shape]&#xA;</failure>
+      <failure message="KafkaTopic/orders-again: spec.topicName: Invalid value: &#34;orders&#34;: KafkaTopic shop/orders manages this topic already: delete this resource or choose another name (to hand the topic over, annotate the other one strimzi.io/managed: &#34;false&#34; first) [topic-duplicate]" type="topic-duplicate">topics.yaml:26: error: KafkaTopic/orders-again: spec.topicName: Invalid value: &#34;orders&#34;: KafkaTopic shop/orders manages this topic already: delete this resource or choose another name (to hand the topic over, annotate the other one strimzi.io/managed: &#34;false&#34; first) [topic-duplicate]&#xA;topics.yaml:29: error: KafkaTopic/orders-again: spec.config[cleanup.policy]: Invalid value: &#34;{\&#34;delete\&#34;:true}&#34;: must be a string, a number, a boolean or a list of these, not a map [topic-config-shape]&#xA;</failure>
+      <system-out>topics.yaml:28: warning: KafkaTopic/orders-again: spec.config[retention.ms]: has no value: set one, or remove the key; kubectl apply drops it, but other ways to apply are refused [topic-config-shape]&#xA;</system-out>
     </testcase>
   </testsuite>
   <testsuite name="all files" tests="1" failures="0">

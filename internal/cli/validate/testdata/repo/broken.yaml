@@ -1,7 +1,7 @@
 apiVersion: kafka.strimzi.io/v1
 kind: KafkaTopic
 metadata:
-  name: {{ .Values.name }}
+  name: a: b
 ---
 apiVersion: kafka.strimzi.io/v1
 kind: KafkaTopic

@@ -1,0 +1,37 @@
+package validate
+
+import (
+	"path"
+	"regexp"
+	"strings"
+)
+
+var (
+	// assertFile matches 01-assert.yaml, topic-assert.yaml and asserts/topic.yaml.
+	assertFile = regexp.MustCompile(`(^|[/_.-])asserts?([_.-][^/]*|/[^/]*)$`)
+	// stepFile matches the other files of a test: what must not exist, and steps, which kuttl applies as patches.
+	stepFile = regexp.MustCompile(`^\d+-|(^|[_.-])(errors?|patch)[_.-]`)
+)
+
+// isTestStep reports whether a document belongs to a test of kuttl or Chainsaw.
+func (h *header) isTestStep() bool {
+	return strings.HasPrefix(h.APIVersion, "kuttl.dev/") && h.Kind != "TestSuite" || strings.HasPrefix(h.APIVersion, "chainsaw.kyverno.io/")
+}
+
+// markAssertions marks the manifests with which tests of kuttl and Chainsaw compare or change objects.
+func markAssertions(files []File, contents []content) {
+	tests := map[string]bool{}
+	for i, c := range contents {
+		if name := slashed(files[i]); c.testStep || assertFile.MatchString(name) {
+			tests[path.Dir(name)] = true
+		}
+	}
+	for i, c := range contents {
+		name := slashed(files[i])
+		if tests[path.Dir(name)] && (assertFile.MatchString(name) || stepFile.MatchString(path.Base(name))) {
+			for _, m := range c.manifests {
+				m.gaps.assertion = true
+			}
+		}
+	}
+}

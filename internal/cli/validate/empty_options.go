@@ -1,0 +1,21 @@
+package validate
+
+import (
+	"slices"
+
+	"github.com/sluice-kafka/sluice/internal/validation/rule"
+)
+
+// allowEmptyOptions only warns of options without a value. Since version 1.31, kubectl apply drops such keys, so
+// the webhook, which refuses them, may never get them.
+func allowEmptyOptions(r rule.Result) rule.Result {
+	r.Refusals = slices.DeleteFunc(r.Refusals, func(f rule.Finding) bool {
+		empty := f.Value == "null" && f.Rule == "topic-config-shape"
+		if empty {
+			f.Severity, f.Message = rule.Warn, "has no value: set one, or remove the key; kubectl apply drops it, but other ways to apply are refused"
+			r.Warnings = append(r.Warnings, f)
+		}
+		return empty
+	})
+	return r
+}

@@ -1,0 +1,241 @@
+package validate
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
+	"github.com/sluice-kafka/sluice/internal/validation/rule"
+	"github.com/sluice-kafka/sluice/internal/words"
+)
+
+// gaps are what a manifest does not say of the object that will be applied. Paths are dotted.
+type gaps struct {
+	// patch and assertion are not whole objects, and keys reports that the names of some fields are placeholders.
+	patch, assertion, keys bool
+	// vague reports that a value is unknown on which the meaning of others depends.
+	vague bool
+	// unplaced reports that the manifest does not say which cluster it belongs to.
+	unplaced     bool
+	placeholders []placeholder
+	// supplied are the fields that a kustomization or a Template sets.
+	supplied []string
+}
+
+type placeholder struct {
+	at, text string
+	// affects is the part of the object in which rules may compare other values with it.
+	affects string
+}
+
+const clusterLabel = "metadata.labels." + apiv1.LabelCluster
+
+var brackets = strings.NewReplacer("[", ".", "]", "")
+
+// dotted writes a path with dots only, because rules differ in where they use brackets.
+func dotted(path string) string { return brackets.Replace(path) }
+
+// within reports whether a path is another one, or below it.
+func within(path, outer string) bool {
+	rest, ok := strings.CutPrefix(path, outer)
+	return ok && (rest == "" || rest[0] == '.')
+}
+
+// affected returns the part of an object that may be compared with a field.
+func affected(path []string) string {
+	switch at := strings.Join(path, "."); {
+	case at == "metadata.name" || at == clusterLabel:
+		return "metadata"
+	case len(path) > 2 && path[0] == "spec":
+		return strings.Join(path[:len(path)-1], ".")
+	default:
+		return at
+	}
+}
+
+// decides reports whether the value of a field decides what other fields mean.
+func decides(path []string) bool {
+	key := path[len(path)-1]
+	if path[0] == "spec" {
+		return slices.Contains([]string{"type", "mode", "roles", "version", "metadataVersion"}, key)
+	}
+	return len(path) == 3 && path[1] == "annotations" && (strings.HasPrefix(key, "strimzi.io/") || strings.HasPrefix(key, "sluice.dev/"))
+}
+
+// standAlone are the rules that judge a value by itself, whatever else the object has.
+var standAlone = []string{
+	ruleKind, ruleType, ruleMetadata, ruleDoubled,
+	"field-unknown", "field-required", "field-type", "field-value",
+	"topic-name-illegal", "topic-name-internal", "topic-partitions-range", "topic-replicas-range", "topic-annotation-value",
+	"topic-config-shape", "topic-option-value", "topic-option-unknown",
+	"kafka-listener-name", "kafka-listener-port", "kafka-listener-type-unknown", "kafka-option-value", "kafka-option-unknown",
+	"kafka-annotation-value", "kafka-disk-limit", "kafka-cordon-unreadable", "pause-annotation-value",
+	"pool-role-unknown", "pool-replicas-negative", "pool-storage-type-unknown", "pool-storage-size", "pool-node-ids-unreadable",
+	"rebalance-mode-unknown", "rebalance-action-unknown", "rebalance-setting-negative", "rebalance-share-illegal",
+	"volume-name-illegal", "templated-volume-placeholder", "jvm-heap", "resources-amount", "label-reserved",
+	"client-option-value", "client-name", "user-quota", "user-acl", "user-authentication", "mirror-pattern", "connect-plugin",
+}
+
+// partial reports whether the object will have fields that the manifest lacks.
+func (m *manifest) partial() bool {
+	return m.gaps.patch || m.gaps.assertion || m.gaps.keys || m.doc.partial
+}
+
+// certain keeps the findings that hold however the gaps are filled.
+func (m *manifest) certain(found []rule.Finding) []rule.Finding {
+	return slices.DeleteFunc(found, func(f rule.Finding) bool {
+		at, alone := dotted(f.Path.String()), slices.Contains(standAlone, f.Rule)
+		if !alone && (m.partial() || m.gaps.vague) || m.filledLater(f, at) {
+			return true
+		}
+		return slices.ContainsFunc(m.gaps.placeholders, func(p placeholder) bool { return p.explains(f, at, alone) })
+	})
+}
+
+// filledLater reports whether a finding is about something that is missing only so far.
+func (m *manifest) filledLater(f rule.Finding, at string) bool {
+	if m.gaps.patch && at == "metadata.name" {
+		return true // with a target, the name of a patch does not count
+	}
+	if !m.partial() && !slices.ContainsFunc(m.gaps.supplied, func(set string) bool { return within(at, set) || within(set, at) }) {
+		return false
+	}
+	return f.Value == "" && !f.Forbidden || f.Value == "null" || f.Rule != ruleMetadata && !m.written(f.Path.String())
+}
+
+func (p placeholder) explains(f rule.Finding, at string, alone bool) bool {
+	quotes := func(s string) bool { return p.text != "" && strings.Contains(s, p.text) }
+	return within(at, p.at) || f.Rule != ruleType && quotes(f.Value) || !alone && (within(at, p.affects) || quotes(f.Message))
+}
+
+// written reports whether the manifest has a field.
+func (m *manifest) written(path string) bool {
+	root := m.doc.node()
+	if root == nil {
+		return false
+	}
+	_, node := find(root, join(m.prefix, path), 0, maxDepth)
+	return node != nil
+}
+
+func (g *gaps) hasPlaceholderAt(path string) bool {
+	return slices.ContainsFunc(g.placeholders, func(p placeholder) bool { return p.at == path })
+}
+
+// forOthers returns the manifests as the checks of other objects may use them. Of one with gaps that matter
+// to these, only its existence is known.
+func forOthers(manifests []*manifest) []*manifest {
+	others := make([]*manifest, 0, len(manifests))
+	for _, m := range manifests {
+		if m.gaps.assertion {
+			continue
+		}
+		unnamed := m.gaps.hasPlaceholderAt("metadata.name")
+		if unnamed || m.partial() || m.gaps.vague || m.doc.template || m.gaps.unplaced {
+			unknown := *m
+			unknown.object, unknown.faults = nil, nil
+			if unnamed {
+				unknown.name = ""
+			}
+			m = &unknown
+		}
+		others = append(others, m)
+	}
+	return others
+}
+
+// pairAlike pairs whole objects with whole ones, and patches with patches. If the old object is vague, so is
+// the change.
+func pairAlike(manifests []*manifest, olds []content, live liveContent, haveOld bool) {
+	fragment := func(m *manifest) bool { return m.gaps.patch || m.gaps.assertion }
+	var now, before [2][]*manifest
+	sortInto := func(to *[2][]*manifest, m *manifest) {
+		if fragment(m) {
+			to[1] = append(to[1], m)
+		} else {
+			to[0] = append(to[0], m)
+		}
+	}
+	vague := map[metav1.Object]bool{}
+	for _, c := range olds {
+		for _, m := range c.manifests {
+			sortInto(&before, m)
+			if m.object != nil && (m.partial() || m.gaps.vague || len(m.gaps.placeholders) > 0 && m.kind != apiv1.KindKafkaTopic) {
+				vague[m.object] = true
+			}
+		}
+	}
+	for _, m := range manifests {
+		sortInto(&now, m)
+	}
+	for i := range now {
+		pair(now[i], []content{{manifests: before[i]}}, live, haveOld)
+	}
+	for _, m := range manifests {
+		m.gaps.vague = m.gaps.vague || vague[m.old]
+	}
+}
+
+// What is checked only in part, as Report.Incomplete counts it.
+const (
+	inTemplate      = "template"
+	withPlaceholder = "placeholder"
+	asPatch         = "patch"
+	asAssertion     = "assertion"
+	unreadTemplate  = "unreadTemplate"
+)
+
+// incomplete returns why a manifest is checked only in part, or nothing.
+func (m *manifest) incomplete() string {
+	switch {
+	case m.gaps.assertion:
+		return asAssertion
+	case m.gaps.patch:
+		return asPatch
+	case m.doc.template:
+		return inTemplate
+	case m.gaps.keys || len(m.gaps.placeholders) > 0:
+		return withPlaceholder
+	}
+	return ""
+}
+
+// noteIncomplete counts in one line what was checked only in part, and names the first file of each sort.
+func noteIncomplete(contents []content) (counts map[string]int, note []Message) {
+	counts, first := map[string]int{}, map[string]string{}
+	count := func(what, file string) {
+		if counts[what]++; counts[what] == 1 {
+			first[what] = file
+		}
+	}
+	for _, c := range contents {
+		for _, m := range c.manifests {
+			if what := m.incomplete(); what != "" {
+				count(what, m.file)
+			}
+		}
+		for _, file := range c.unread {
+			count(unreadTemplate, file)
+		}
+	}
+	var parts []string
+	for _, sort := range []struct{ what, noun, rest string }{
+		{inTemplate, "template", ""},
+		{withPlaceholder, "object", " with placeholders"},
+		{asPatch, "object", " in patches"},
+		{asAssertion, "object", " in tests"},
+		{unreadTemplate, "template", " of which nothing could be checked"},
+	} {
+		if n := counts[sort.what]; n > 0 {
+			parts = append(parts, fmt.Sprintf("%s%s (%s)", words.Count(n, sort.noun), sort.rest, strings.Repeat("first in ", min(n-1, 1))+first[sort.what]))
+		}
+	}
+	if len(parts) == 0 {
+		return counts, nil
+	}
+	return counts, []Message{{Severity: Note, Text: "checked only in part: " + strings.Join(parts, ", ") +
+		"; to check everything, pass the rendered manifests to -f -"}}
+}

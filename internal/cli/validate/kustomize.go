@@ -1,0 +1,195 @@
+package validate
+
+import (
+	"encoding/json"
+	"path"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
+)
+
+// kustomization is what a kustomization.yaml says of other files.
+type kustomization struct {
+	Resources             []string          `json:"resources"`
+	Bases                 []string          `json:"bases"`
+	Components            []string          `json:"components"`
+	Patches               []patchEntry      `json:"patches"`
+	PatchesJSON6902       []patchEntry      `json:"patchesJson6902"`
+	PatchesStrategicMerge []patchEntry      `json:"patchesStrategicMerge"`
+	CommonLabels          map[string]string `json:"commonLabels"`
+	Labels                []struct {
+		Pairs map[string]string `json:"pairs"`
+	} `json:"labels"`
+}
+
+type patchEntry struct {
+	Path   string `json:"path"`
+	Patch  string `json:"patch"`
+	Target *struct {
+		Kind string `json:"kind"`
+		Name string `json:"name"`
+	} `json:"target"`
+}
+
+// UnmarshalJSON also reads the older form, which is a path or the patch itself.
+func (p *patchEntry) UnmarshalJSON(raw []byte) error {
+	type plain patchEntry
+	var text string
+	switch {
+	case json.Unmarshal(raw, &text) != nil:
+		return json.Unmarshal(raw, (*plain)(p))
+	case strings.Contains(text, "\n"):
+		p.Patch = text
+	default:
+		p.Path = text
+	}
+	return nil
+}
+
+func isKustomization(file File) bool {
+	return slices.Contains([]string{"kustomization.yaml", "kustomization.yml", "Kustomization"}, filepath.Base(file.Name))
+}
+
+// addition is what a kustomization sets in the objects of a kind and name; these are empty for all.
+type addition struct {
+	kind  string
+	name  *regexp.Regexp
+	paths []string
+}
+
+// tree is the files of a run, by their clean names with slashes.
+type tree struct {
+	files     map[string]File
+	manifests map[string][]*manifest
+	// kustomizations and their additions are by folder.
+	kustomizations map[string]*kustomization
+	additions      map[string][]addition
+}
+
+func slashed(file File) string { return path.Clean(filepath.ToSlash(file.Name)) }
+
+// applyKustomizations marks the manifests that are patches, and notes in the others which fields they get later.
+func applyKustomizations(files []File, contents []content) {
+	t := tree{map[string]File{}, map[string][]*manifest{}, map[string]*kustomization{}, map[string][]addition{}}
+	for i, c := range contents {
+		name := slashed(files[i])
+		t.files[name], t.manifests[name] = files[i], c.manifests
+		if c.kustomization != nil {
+			t.kustomizations[path.Dir(name)] = c.kustomization
+		}
+	}
+	for folder, k := range t.kustomizations {
+		t.additions[folder] = t.readAdditions(folder, k)
+	}
+	for folder, k := range t.kustomizations {
+		additions := slices.Clone(t.additions[folder])
+		for _, component := range k.Components {
+			additions = append(additions, t.additions[path.Join(folder, component)]...)
+		}
+		if len(additions) > 0 {
+			t.eachResource(folder, map[string]bool{}, func(m *manifest) { m.supply(additions) })
+		}
+	}
+}
+
+func (t tree) readAdditions(folder string, k *kustomization) []addition {
+	var additions []addition
+	labelled := k.CommonLabels[apiv1.LabelCluster] != ""
+	for _, l := range k.Labels {
+		labelled = labelled || l.Pairs[apiv1.LabelCluster] != ""
+	}
+	if labelled {
+		additions = append(additions, addition{paths: []string{clusterLabel}})
+	}
+	for _, p := range slices.Concat(k.Patches, k.PatchesJSON6902, k.PatchesStrategicMerge) {
+		text := []byte(p.Patch)
+		if name := path.Join(folder, p.Path); p.Path != "" && t.files[name].Open != nil {
+			for _, m := range t.manifests[name] {
+				m.gaps.patch = true
+			}
+			text, _, _ = t.files[name].load(maxForeign) // an error is reported already
+		}
+		for _, doc := range split(plainText(text)) {
+			additions = append(additions, p.addition(doc))
+		}
+	}
+	return additions
+}
+
+// addition reads a strategic merge patch or a JSON patch. One that cannot be read adds nothing.
+func (p *patchEntry) addition(doc *document) addition {
+	raw, _, _ := doc.toJSON()
+	var (
+		operations []struct{ Op, Path string }
+		object     map[string]any
+		h          header
+		a          addition
+	)
+	_, _ = json.Unmarshal(raw, &operations), json.Unmarshal(raw, &object)
+	for _, o := range operations {
+		if o.Op != "remove" && o.Op != "test" {
+			a.paths = append(a.paths, pointerToDotted.Replace(strings.TrimPrefix(o.Path, "/")))
+		}
+	}
+	h.fill(object)
+	a.paths = append(a.paths, leaves("", object)...)
+	kind, name := h.Kind, regexp.QuoteMeta(h.Metadata.Name)
+	if p.Target != nil {
+		kind, name = p.Target.Kind, p.Target.Name
+	}
+	a.kind = kind
+	if name != "" {
+		a.name, _ = regexp.Compile("^(" + name + ")$") // kustomize refuses one that is not valid
+	}
+	return a
+}
+
+var pointerToDotted = strings.NewReplacer("/", ".", "~1", "/", "~0", "~")
+
+// leaves returns the paths of the values and lists in an object, except those that say which object it is.
+func leaves(prefix string, object map[string]any) []string {
+	var paths []string
+	for key, value := range object {
+		if inner, ok := value.(map[string]any); ok {
+			paths = append(paths, leaves(prefix+key+".", inner)...)
+		} else if at := prefix + key; value != nil && !slices.Contains([]string{"apiVersion", "kind", "metadata.name"}, at) {
+			paths = append(paths, at)
+		}
+	}
+	return paths
+}
+
+// eachResource calls do for the manifests of a file, or for those that the kustomization of a folder includes.
+func (t tree) eachResource(name string, visited map[string]bool, do func(*manifest)) {
+	if visited[name] {
+		return
+	}
+	visited[name] = true
+	for _, m := range t.manifests[name] {
+		do(m)
+	}
+	if k := t.kustomizations[name]; k != nil {
+		for _, resource := range slices.Concat(k.Resources, k.Bases, k.Components) {
+			t.eachResource(path.Join(name, resource), visited, do)
+		}
+	}
+}
+
+// supply notes what additions set in a manifest.
+func (m *manifest) supply(additions []addition) {
+	for _, a := range additions {
+		if a.kind != "" && a.kind != m.kind || a.name != nil && !a.name.MatchString(m.name) {
+			continue
+		}
+		m.gaps.supplied = append(m.gaps.supplied, a.paths...)
+	}
+	// Without one of these, a pool would count wrongly for its cluster.
+	later := func(at string) bool { return slices.Contains(m.gaps.supplied, at) && !m.written(at) }
+	if m.kind == apiv1.KindKafkaNodePool {
+		m.gaps.vague = m.gaps.vague || later("spec.replicas") || later("spec.roles")
+		m.gaps.unplaced = m.gaps.unplaced || later(clusterLabel)
+	}
+}

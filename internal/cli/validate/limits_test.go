@@ -1,0 +1,66 @@
+package validate
+
+import (
+	"io"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+)
+
+func TestFileAboveTheLimitGetsOneLineWithoutBeingRead(t *testing.T) {
+	t.Parallel()
+	for beginning, want := range map[string]Severity{"apiVersion: kafka.strimzi.io/v1\n": Error, "a: b\n": Warning} {
+		name := filepath.Join(t.TempDir(), "f.yaml")
+		if err := os.WriteFile(name, []byte(beginning), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		if err := os.Truncate(name, maxFile+1); err != nil {
+			t.Fatal(err)
+		}
+		file := OneFile(name, func() (io.ReadCloser, error) { return os.Open(name) })
+		if data, _, err := file.load(maxFile); err != nil || len(data) != sample {
+			t.Errorf("read %d bytes, %v", len(data), err)
+		}
+		report, err := Run(t.Context(), Request{Files: []File{file}})
+		if err != nil || len(report.Messages) != 1 {
+			t.Fatal(report, err)
+		}
+		if m := report.Messages[0]; m.Severity != want || m.File != name || !strings.Contains(m.Text, "400 MiB") {
+			t.Errorf("want a %s, got %s", want, m)
+		}
+	}
+}
+
+func TestStreamIsReadUpToTheLimit(t *testing.T) {
+	t.Parallel()
+	const limit = 2 * sample
+	for size, want := range map[int]bool{0: true, sample: true, limit: true, limit + 1: false} {
+		data, whole, err := readStream(strings.NewReader(strings.Repeat("x", size)), limit)
+		if err != nil || whole != want || whole && len(data) != size {
+			t.Errorf("%d bytes: read %d, whole %t, %v", size, len(data), whole, err)
+		}
+	}
+}
+
+func TestTooManyObjectsGetOneLine(t *testing.T) {
+	t.Parallel()
+	c := newContent()
+	docs := c.documents(File{Name: "f"}, []byte(strings.Repeat("kind: Kafka\n---\n", maxDocuments+1)), true)
+	if docs != nil || len(c.messages) != 1 || c.messages[0].Severity != Error || !strings.Contains(c.messages[0].Text, "500000 objects") {
+		t.Errorf("%d documents, %v", len(docs), c.messages)
+	}
+}
+
+func TestOnlyAStubOfATopicIsKept(t *testing.T) {
+	t.Parallel()
+	const text = "apiVersion: kafka.strimzi.io/v1\nkind: KafkaTopic\nmetadata: {name: a, annotations: {a: b}}\nspec: {partitions: 1}\n"
+	c, err := read(t.Context(), OneFile("f", func() (io.ReadCloser, error) { return io.NopCloser(strings.NewReader(text)), nil }), "", true)
+	if err != nil {
+		t.Fatal(err)
+	}
+	m := c.manifests[0]
+	if m.object.GetAnnotations() != nil || m.unknown.object != nil || m.doc.tree != nil || m.whole().GetAnnotations()["a"] != "b" {
+		t.Errorf("kept %+v", m)
+	}
+}

@@ -1,0 +1,112 @@
+package validate
+
+import (
+	"bytes"
+	"encoding/json"
+	"regexp"
+	"slices"
+	"strings"
+
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
+)
+
+// itemsField returns the field in which a v1 List, a list of Strimzi or a Template of OpenShift has its objects.
+func (h *header) itemsField() string {
+	switch {
+	case h.Kind == "List" && h.APIVersion == "v1", strings.HasSuffix(h.Kind, "List") && h.groupVersion().Group == apiv1.Group:
+		return "items"
+	case h.Kind == "Template" && (h.APIVersion == "v1" || h.APIVersion == "template.openshift.io/v1"):
+		return "objects"
+	}
+	return ""
+}
+
+// longList is the size from which the items of a list are parsed one by one: the tree of a whole
+// export needs many times the memory of its text.
+const longList = 64 << 10
+
+// cutList returns the items of a long list as documents, and any other document itself.
+func cutList(doc *document) []*document {
+	if len(doc.text) < longList {
+		return []*document{doc}
+	}
+	cut := cutYAMLList
+	if json.Valid(doc.text) {
+		cut = cutJSONList
+	}
+	if items := cut(doc); len(items) > 0 {
+		return items
+	}
+	return []*document{doc}
+}
+
+func cutJSONList(doc *document) []*document {
+	var h header
+	if json.Unmarshal(doc.text, &h) != nil || h.itemsField() != "items" {
+		return nil
+	}
+	decoder := json.NewDecoder(bytes.NewReader(doc.text))
+	_, _ = decoder.Token() // the text is valid, and an object
+	for decoder.More() {
+		if key, _ := decoder.Token(); key != "items" {
+			_ = decoder.Decode(new(json.RawMessage))
+		} else if open, _ := decoder.Token(); open == json.Delim('[') {
+			return jsonValues(decoder, doc.text, doc.line)
+		} else {
+			break
+		}
+	}
+	return nil
+}
+
+// anchor matches what may tie the items of a list together.
+var anchor = regexp.MustCompile(`[:-] +$`)
+
+// cutYAMLList cuts at the dashes below "items:", and replaces them with spaces.
+func cutYAMLList(doc *document) []*document {
+	begin := bytes.Index(doc.text, []byte("items:"))
+	if after := bytes.Index(doc.text, []byte("\nitems:")); begin != 0 {
+		begin = after + 1
+	}
+	if !bytes.HasPrefix(doc.text[begin:], []byte("items:")) || eachBefore(doc.text, "&", anchor.Match) {
+		return nil
+	}
+	starts, indent, end := itemStarts(doc.text, begin)
+	raw, _, err := (&document{text: slices.Concat(doc.text[:begin], doc.text[end:])}).toJSON()
+	var h header
+	if err != nil || json.Unmarshal(raw, &h) != nil || h.itemsField() != "items" {
+		return nil
+	}
+	items := make([]*document, len(starts))
+	line, counted := doc.line, 0
+	for i, start := range starts {
+		next := end
+		if i+1 < len(starts) {
+			next = starts[i+1]
+		}
+		line, counted = line+bytes.Count(doc.text[counted:start], []byte("\n")), start
+		doc.text[start+indent] = ' '
+		items[i] = &document{line: line, text: doc.text[start:next]}
+	}
+	return items
+}
+
+// itemStarts returns where the items begin that follow the line at begin, how far their dashes are indented, and where
+// the last one ends.
+func itemStarts(text []byte, begin int) (starts []int, indent, end int) {
+	end = begin
+	for line := range bytes.Lines(text[begin:]) {
+		content := bytes.TrimLeft(line, " ")
+		depth := len(line) - len(content)
+		dash := len(content) > 1 && content[0] == '-' && content[1] <= ' '
+		switch {
+		case end == begin, len(bytes.TrimSpace(content)) == 0, content[0] == '#':
+		case dash && (starts == nil || depth == indent):
+			starts, indent = append(starts, end), depth
+		case starts == nil, depth == 0:
+			return starts, indent, end
+		}
+		end += len(line)
+	}
+	return starts, indent, end
+}
