@@ -17,22 +17,30 @@ import (
 	"github.com/sluice-kafka/sluice/internal/validation/rule"
 )
 
-// unknownFields returns the fields that do not exist, if the request adds them. The object must be valid
-// JSON. Only requests for version v1 are checked: CRDs that serve older versions are Strimzi's, and the API
-// server drops all fields that these do not have.
+// unknownFields returns the fields that do not exist and the values that Strimzi's CRDs do not allow, if the request adds
+// them. The object must be valid JSON. Only requests for version v1 are checked: CRDs that serve older versions are
+// Strimzi's, and the API server drops all fields that these do not have.
 func (h *handler) unknownFields(ctx context.Context, req admission.Request) []rule.Finding {
-	if fields.AllKnown(h.kind, req.Object.Raw) || req.RequestKind != nil && req.RequestKind.Version != apiv1.GroupVersion.Version {
+	version := apiv1.GroupVersion.Version
+	if fields.Conforms(h.kind, version, req.Object.Raw) || req.RequestKind != nil && req.RequestKind.Version != version {
 		return nil
 	}
 	object, old := h.content(req.Object.Raw), h.content(req.OldObject.Raw)
-	if object == nil || len(fields.Check(object, old, fields.Schema{})) == 0 {
+	if object == nil {
+		return nil
+	}
+	violations := fields.Violations(object, old, fields.Schema{}, true)
+	if len(violations) == 0 && len(fields.Check(object, old, fields.Schema{})) == 0 {
 		return nil
 	}
 	// The CRDs may be from a newer version of Strimzi, and have the field.
 	served, err := h.served.fields(ctx, h.kind)
 	found := fields.Check(object, old, served)
+	if err != nil || served.OfSluice() { // with Strimzi's CRDs, the API server has checked the values
+		found = append(found, violations...)
+	}
 	if err != nil {
-		log.FromContext(ctx).Error(err, "Warning of unknown fields instead of refusing them", "kind", h.kind)
+		log.FromContext(ctx).Error(err, "Warning of unknown fields and invalid values instead of refusing them", "kind", h.kind)
 		rule.OnlyWarn(found)
 	}
 	return found

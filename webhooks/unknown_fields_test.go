@@ -106,6 +106,38 @@ func TestUnknownFields(t *testing.T) {
 	}
 }
 
+func TestWhatStrimzisCRDsRequire(t *testing.T) {
+	t.Parallel()
+	const (
+		pool     = `{"apiVersion":"kafka.strimzi.io/v1","kind":"KafkaNodePool","metadata":{"name":"x","namespace":"kafka","labels":{"strimzi.io/cluster":"c"}},"spec":{"roles":["broker"],%s}}`
+		replicas = `"replicas":3`
+		storage  = `"storage":{"type":"persistent-claim","size":"1Gi"}`
+	)
+	for name, tc := range map[string]struct {
+		fields, old     string
+		schemas         schemas
+		refused, warned bool
+	}{
+		"a pool that Sluice cannot run":   {fields: replicas, schemas: schemas{spec: ofSluice}, refused: true},
+		"a pool that Sluice can run":      {fields: storage, schemas: schemas{spec: ofSluice}, warned: true},
+		"the field was missing before":    {fields: replicas, old: replicas, schemas: schemas{spec: ofSluice}},
+		"Strimzi's CRD has accepted it":   {fields: replicas, schemas: schemas{spec: `{"properties":{}}`}},
+		"it is unknown whose CRD that is": {fields: replicas, schemas: schemas{err: errors.New("the API server is busy")}, warned: true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			req := admissionv1.AdmissionRequest{Operation: admissionv1.Create, Object: raw(t, fmt.Sprintf(pool, tc.fields))}
+			if tc.old != "" {
+				req.Operation, req.OldObject = admissionv1.Update, raw(t, fmt.Sprintf(pool, tc.old))
+			}
+			resp := handlerWith(t, apiv1.KindKafkaNodePool, &tc.schemas).Handle(t.Context(), admission.Request{AdmissionRequest: req})
+			if resp.Allowed == tc.refused || strings.Contains(fmt.Sprint(resp.Warnings), "[field-required]") != tc.warned {
+				t.Errorf("got %+v with warnings %q", resp.Result, resp.Warnings)
+			}
+		})
+	}
+}
+
 // Sluice's CRDs have these fields only because several kinds use the same Go types.
 func TestFieldsOfOtherKindsDoNotExist(t *testing.T) {
 	t.Parallel()

@@ -22,23 +22,21 @@ const (
 		pool-volume-holds-replicas pool-volume-id-duplicate pool-volumes-replaced topic-duplicate topic-renamed`
 	waivedRules = `
 		bridge-http client-authentication client-name client-option-value client-volume connect-build connect-plugin connect-version
-		connector-class
-		join-mount-of-no-volume join-pools-rejected join-replication-factor join-role-missing join-templated-volume-expansion jvm-heap
-		kafka-auto-rebalance-annotation kafka-auto-rebalance-mode kafka-certificate-renewal kafka-cordon-unreadable
-		kafka-cordoned-log-dirs kafka-cruise-control-conflict kafka-cruise-control-secret kafka-cruise-control-url kafka-disk-limit
-		kafka-field-unreadable kafka-issuer kafka-listener-authentication kafka-listener-duplicate
-		kafka-listener-incomplete kafka-listener-name kafka-listener-option
-		kafka-listener-port kafka-listener-tls kafka-listener-type-unknown kafka-metadata-version kafka-option-value
-		kafka-rebalance-value kafka-setting-rejected kafka-version-downgrade kafka-version-unknown
-		label-reserved logging-metrics-incomplete mount-of-no-volume mount-path-duplicate mount-placeholder
-		pool-field-unreadable pool-scale-down-never-ends pool-storage-shrinks pool-storage-size pool-volume-id-missing rebalance-brokers-missing
+		connector-class field-combination field-required field-type field-value join-mount-of-no-volume join-pools-rejected
+		join-replication-factor join-role-missing join-templated-volume-expansion jvm-heap kafka-auto-rebalance-annotation
+		kafka-auto-rebalance-mode kafka-certificate-renewal kafka-cordon-unreadable kafka-cordoned-log-dirs
+		kafka-cruise-control-conflict kafka-cruise-control-secret kafka-cruise-control-url kafka-disk-limit kafka-field-unreadable
+		kafka-issuer kafka-listener-authentication kafka-listener-duplicate kafka-listener-incomplete kafka-listener-name
+		kafka-listener-option kafka-listener-port kafka-listener-tls kafka-listener-type-unknown kafka-metadata-version
+		kafka-option-value kafka-rebalance-value kafka-setting-rejected kafka-version-downgrade kafka-version-unknown label-reserved
+		logging-metrics-incomplete mount-of-no-volume mount-path-duplicate mount-placeholder pool-field-unreadable
+		pool-scale-down-never-ends pool-storage-shrinks pool-storage-size pool-volume-id-missing rebalance-brokers-missing
 		rebalance-disk-with-goals rebalance-mode-unknown rebalance-relieve-engine rebalance-relieve-mode rebalance-removes-too-many
 		rebalance-setting-negative rebalance-share-illegal rebalance-volumes-missing resources-amount templated-volume-expansion
 		templated-volume-items-collide templated-volume-placeholder templated-volume-removed templated-volume-source
 		templated-volumes-misplaced templated-volumes-unreadable topic-config-shape topic-metric-collision topic-name-illegal
-		topic-option-unknown topic-option-value topic-partitions-range topic-partitions-shrink topic-replicas-range
-		user-acl user-authentication user-quota
-		volume-name-duplicate volume-name-illegal volume-name-reserved`
+		topic-option-unknown topic-option-value topic-partitions-range topic-partitions-shrink topic-replicas-range user-acl
+		user-authentication user-quota volume-name-duplicate volume-name-illegal volume-name-reserved`
 )
 
 func TestWhichRulesRefuseInWarnOnlyMode(t *testing.T) {

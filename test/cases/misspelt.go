@@ -19,12 +19,6 @@ type Misspelt struct {
 // misspeltAtOnce is how many misspelt fields one object has, fewer than a report shows.
 const misspeltAtOnce = 60
 
-// lists are the fields with a list of objects, of those that package api/v1 has a type for.
-var lists = []string{
-	"autoRebalance", "env", "hostAliases", "imagePullSecrets", "items", "javaSystemProperties", "listeners",
-	"moveReplicasOffVolumes", "templatedVolumes", "tolerations", "topologySpreadConstraints", "volumeMounts", "volumes",
-}
-
 // MisspeltFields returns objects with every field of Strimzi's kinds, each with one letter dropped, doubled or
 // swapped with the next one. table is the path of the file internal/validation/fields/strimzi.txt.
 func MisspeltFields(table string) ([]Misspelt, error) {
@@ -32,17 +26,7 @@ func MisspeltFields(table string) ([]Misspelt, error) {
 	if err != nil {
 		return nil, fmt.Errorf("reading the fields of Strimzi's kinds: %w", err)
 	}
-	objects := map[string]map[string]string{}
-	for line := range strings.Lines(string(text)) {
-		fields := strings.Fields(line)
-		objects[fields[0]] = map[string]string{}
-		for _, f := range fields[1:] {
-			f, value, _ := strings.Cut(f, ":")
-			if name, only, _ := strings.Cut(f, "@"); only != "v1beta2" {
-				objects[fields[0]][name] = value
-			}
-		}
-	}
+	objects := readObjects(string(text))
 	var all []Misspelt
 	for _, kind := range []string{"Kafka", "KafkaNodePool", "KafkaTopic", "KafkaRebalance", "KafkaConnect", "KafkaMirrorMaker2"} {
 		seen := map[string]bool{}
@@ -51,9 +35,9 @@ func MisspeltFields(table string) ([]Misspelt, error) {
 			seen[object] = true
 			all = append(all, misspelt(kind, slices.Sorted(maps.Keys(objects[object])), wrap)...)
 			for _, name := range slices.Sorted(maps.Keys(objects[object])) {
-				if value := objects[object][name]; value != "" && !seen[value] {
-					walk(value, func(v any) any {
-						if slices.Contains(lists, name) {
+				if f := objects[object][name]; objects[f.value] != nil && !seen[f.value] {
+					walk(f.value, func(v any) any {
+						if f.list {
 							v = []any{v}
 						}
 						return wrap(map[string]any{name: v})
@@ -61,9 +45,41 @@ func MisspeltFields(table string) ([]Misspelt, error) {
 				}
 			}
 		}
-		walk(kind, func(spec any) any { return spec })
+		walk(objects[kind+"@v1"]["spec"].value, func(spec any) any { return spec })
 	}
 	return all, nil
+}
+
+// member is a field whose value, or each item of it, is described by another line of the table.
+type member struct {
+	value string
+	list  bool
+}
+
+// readObjects returns the fields of each line that has some.
+func readObjects(table string) map[string]map[string]member {
+	objects, items := map[string]map[string]member{}, map[string]string{}
+	for line := range strings.Lines(table) {
+		parts := strings.Fields(line)
+		for _, part := range parts[2:] {
+			if item, ok := strings.CutPrefix(part, "of="); ok && parts[1] == "array" {
+				items[parts[0]] = item
+			}
+			name, value, ok := strings.Cut(part, ":")
+			if !ok || strings.Contains(name, "=") {
+				continue
+			}
+			value, list := strings.CutPrefix(value, "[]")
+			if item, ok := items[value]; ok {
+				value, list = item, true
+			}
+			if objects[parts[0]] == nil {
+				objects[parts[0]] = map[string]member{}
+			}
+			objects[parts[0]][strings.TrimSuffix(name, "!")] = member{value, list}
+		}
+	}
+	return objects
 }
 
 func misspelt(kind string, names []string, wrap func(any) any) []Misspelt {

@@ -324,7 +324,8 @@ func manyWarningsArriveBounded(t *testing.T, in *harness.Installation) {
 	for i := range 500 {
 		config[fmt.Sprintf("ssl.%s.%d", strings.Repeat("ü", 300), i)] = "x"
 	}
-	kafka.Object["spec"] = map[string]any{"kafka": map[string]any{"config": config}}
+	listeners := []any{map[string]any{"name": "plain", "port": int64(9092), "type": "internal", "tls": false}}
+	kafka.Object["spec"] = map[string]any{"kafka": map[string]any{"config": config, "listeners": listeners}}
 	refusals, warnings, err := a.ask(func() error { return a.Create(t.Context(), kafka) })
 	if err != nil || len(refusals) > 0 {
 		t.Fatalf("refused: %v, %v", refusals, err)

@@ -375,6 +375,7 @@ func autoRebalanceTemplateIsRecognized(t *testing.T, in *harness.Installation) {
 			{Mode: apiv1.ModeAddBrokers, Template: &apiv1.TemplateReference{Name: "mine"}},
 		}}},
 	}
+	kafka.Spec.Kafka.Listeners = []apiv1.KafkaListener{{Name: "tls", Port: 9093, Type: apiv1.ListenerInternal, TLS: true}}
 	create := func() error { return a.Create(t.Context(), kafka.DeepCopy(), client.DryRunAll) }
 	if _, w, err := a.ask(create); err != nil || len(w) != 1 || w[0].Path != "spec.cruiseControl.autoRebalance[0].template.name" {
 		t.Errorf("got %q, %v", w, err)

@@ -42,6 +42,9 @@ metadata: {name: payments, namespace: live, labels: {strimzi.io/cluster: live}}
 spec: {topicName: orders, partitions: 6, partition: 6}
 `
 
+// connectRequires are fields that the spec of every KafkaConnect has.
+const connectRequires = "  bootstrapServers: live:9092\n  groupId: c\n  configStorageTopic: configs\n  offsetStorageTopic: offsets\n  statusStorageTopic: status\n"
+
 // validateReadsALiveCluster runs the command as a user does. Its manifests name their namespace.
 func validateReadsALiveCluster(t *testing.T, cp *harness.ControlPlane, _ string) {
 	live, err := harness.DecodeYAML(strings.NewReader(liveObjects))
@@ -75,13 +78,13 @@ func validateReadsALiveCluster(t *testing.T, cp *harness.ControlPlane, _ string)
 		},
 		"a Secret of two is not there": {
 			manifest: "kind: KafkaConnect\nmetadata: {name: c}\nspec:\n  replicas: 2\n  template:\n    pod:\n      templatedVolumes:\n      - name: creds\n" +
-				"        secret: {secretName: 'creds-{nodeId}'}\n    connectContainer: {volumeMounts: [{name: creds, mountPath: /mnt/creds}]}\n",
+				"        secret: {secretName: 'creds-{nodeId}'}\n    connectContainer: {volumeMounts: [{name: creds, mountPath: /mnt/creds}]}\n" + connectRequires,
 			code: 0, want: []string{"m.yaml:10: warning: KafkaConnect/c: ", "for node 1 it is Secret creds-1"},
 		},
 		"Secrets that the user may not see": {
 			kubeconfig: limited,
 			manifest: "kind: KafkaConnect\nmetadata: {name: c}\nspec:\n  replicas: 1\n  template:\n    pod:\n      templatedVolumes:\n      - name: creds\n" +
-				"        secret: {secretName: 'creds-{nodeId}'}\n    connectContainer: {volumeMounts: [{name: creds, mountPath: /mnt/creds}]}\n",
+				"        secret: {secretName: 'creds-{nodeId}'}\n    connectContainer: {volumeMounts: [{name: creds, mountPath: /mnt/creds}]}\n" + connectRequires,
 			code: 0, want: []string{"note: KafkaConnect/c: cannot check whether Secret creds-0 exists", "note: the facts of Kafka clusters", "0 errors, 0 warnings"},
 		},
 	}

@@ -36,6 +36,7 @@ spec:
       pod: %s
       kafkaContainer:
         volumeMounts: [{name: creds, mountPath: /mnt/creds}]
+    listeners: [{name: plain, port: 9092, type: internal, tls: false}]
 `, pod)
 }
 
@@ -58,6 +59,7 @@ metadata:
 spec:
   kafka:
     config: {default.replication.factor: 3}
+    listeners: [{name: plain, port: 9092, type: internal, tls: false}]
 `
 
 var onePool = strings.NewReplacer("name: brokers", "name: one", "replicas: 3", "replicas: 1").Replace(pool)

@@ -115,6 +115,11 @@ spec:
       volumeMounts:
       - {name: creds, mountPath: /mnt/creds}
       - {name: more, mountPath: /mnt/more}
+  bootstrapServers: my-cluster-kafka-bootstrap:9092
+  groupId: connect
+  configStorageTopic: configs
+  offsetStorageTopic: offsets
+  statusStorageTopic: status
 `
 
 const encrypted = `kind: Kafka
@@ -125,7 +130,8 @@ metadata:
     sluice.dev/encryption: "true"
     sluice.dev/managed: "true"
 spec:
-  kafka: {}
+  kafka:
+    listeners: [{name: plain, port: 9092, type: internal, tls: false}]
 `
 
 func TestLiveCluster(t *testing.T) {

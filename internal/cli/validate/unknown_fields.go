@@ -14,7 +14,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/validation/rule"
 )
 
-// unknownFields is what decides which fields of a manifest do not exist.
+// unknownFields is what decides where a manifest differs from the schema.
 type unknownFields struct {
 	object, old *unstructured.Unstructured
 	served      fields.Schema
@@ -24,42 +24,63 @@ type unknownFields struct {
 
 // keepIfFaulty keeps the content of a manifest, unless it surely agrees with the schema.
 func (m *manifest) keepIfFaulty(raw []byte, content map[string]any) {
-	if m.version != apiv1.GroupVersion.Version || !fields.AllKnown(m.kind, raw) {
+	if !fields.Conforms(m.kind, m.version, raw) {
 		m.unknown.object = &unstructured.Unstructured{Object: content}
 	}
 }
 
 // schemaFindings returns where a manifest differs from the schema.
-func (m *manifest) schemaFindings(*lookup) []rule.Finding { return m.unknownFields() }
-
-func (m *manifest) unknownFields() []rule.Finding {
+func (m *manifest) schemaFindings(l *lookup) []rule.Finding {
 	if m.unknown.object == nil {
 		return nil
 	}
-	found := fields.Check(m.unknown.object, m.unknown.old, m.unknown.served)
-	if m.unknown.onlyWarn {
+	return m.unknown.findings(m.ofSluice(l))
+}
+
+func (u unknownFields) findings(ofSluice bool) []rule.Finding {
+	found := append(fields.Check(u.object, u.old, u.served), fields.Violations(u.object, u.old, u.served, ofSluice)...)
+	if u.onlyWarn {
 		rule.OnlyWarn(found)
 	}
 	return found
 }
 
-// insideWrongType reports whether a finding is about a part of a value that has the wrong type itself.
+// ofSluice reports whether a manifest is known to be for a cluster that Strimzi does not run.
+func (m *manifest) ofSluice(l *lookup) bool {
+	cluster := m.unknown.object.GetLabels()[apiv1.LabelCluster]
+	switch m.kind {
+	case apiv1.KindKafka:
+		var kafka apiv1.Kafka
+		kafka.Annotations = m.unknown.object.GetAnnotations()
+		return kafka.HandedOver()
+	case apiv1.KindKafkaTopic, apiv1.KindKafkaNodePool, apiv1.KindKafkaRebalance:
+		// A lookup of its own causes no note, and files that could not be read are reported already.
+		kafka, _ := (&lookup{set: l.set, from: m}).Kafka(context.Background(), m.namespace, cluster)
+		if m.kind == apiv1.KindKafkaTopic {
+			return kafka.TopicsHandedOver() || slices.Contains(l.external, cluster)
+		}
+		return kafka.HandedOver()
+	}
+	return false
+}
+
+// insideWrongType reports whether a finding is about a value that has the wrong type, or about a part of it.
 func (m *manifest) insideWrongType(f rule.Finding) bool {
 	return slices.ContainsFunc(m.faults, func(whole rule.Finding) bool {
 		rest, inside := strings.CutPrefix(f.Path.String(), whole.Path.String())
-		return inside && whole.Rule == ruleType && (strings.HasPrefix(rest, ".") || strings.HasPrefix(rest, "["))
+		return inside && whole.Rule == ruleType && (rest == "" && !f.Forbidden || strings.HasPrefix(rest, ".") || strings.HasPrefix(rest, "["))
 	})
 }
 
-// askCluster completes manifests that seem to have unknown fields: the CRDs of the live cluster may be from
-// a newer version of Strimzi, and an existing object may have the same fields. As in the webhook, unknown
-// fields only give warnings if the CRDs cannot be read.
+// askCluster completes manifests that seem to differ from the schema: the CRDs of the live cluster may be from
+// a newer version of Strimzi, and an existing object may have the same faults. As in the webhook, these
+// only give warnings if the CRDs cannot be read.
 func askCluster(ctx context.Context, cluster Cluster, manifests []*manifest, haveOld bool) (notes []Message, err error) {
 	if cluster == nil {
 		return nil, nil
 	}
 	for _, m := range manifests {
-		if len(m.unknownFields()) == 0 {
+		if m.unknown.object == nil || len(m.unknown.findings(false)) == 0 {
 			continue
 		}
 		if m.unknown.served, err = cluster.Schema(ctx, m.kind); err != nil {
@@ -67,7 +88,7 @@ func askCluster(ctx context.Context, cluster Cluster, manifests []*manifest, hav
 				return nil, err
 			}
 			m.unknown.onlyWarn = true
-			notes = []Message{{Severity: Note, Text: fmt.Sprintf("the fields of the cluster's CRDs could not be read, so unknown fields only give warnings: %v", err)}}
+			notes = []Message{{Severity: Note, Text: fmt.Sprintf("the fields of the cluster's CRDs could not be read, so unknown fields only give warnings, as do missing fields and invalid values: %v", err)}}
 		}
 		if haveOld {
 			continue

@@ -73,6 +73,8 @@ func TestUnknownFieldsBesideOtherFaults(t *testing.T) {
 	const topic = "apiVersion: kafka.strimzi.io/v1\nkind: KafkaTopic\nmetadata: {name: t, labels: {strimzi.io/cluster: c}}\n"
 	for name, tc := range map[string]struct{ manifest, want string }{
 		"the whole value has the wrong type": {topic + "spec: [{partition: 1}]\n", "manifest-wrong-type"},
+		"a value has the wrong type":         {topic + "spec: {partitions: x}\n", "manifest-wrong-type"},
+		"another rule refuses the value":     {topic + "spec: {partitions: 0}\n", "topic-partitions-range"},
 		"the key around it is given twice":   {topic + "spec: {}\nspec: {partition: 1}\n", "manifest-key-twice field-unknown"},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -86,5 +88,36 @@ func TestUnknownFieldsBesideOtherFaults(t *testing.T) {
 				t.Errorf("rules %q, want %q", got, tc.want)
 			}
 		})
+	}
+}
+
+func TestWhatStrimziRefusesOnlyWarnsInClustersOfSluice(t *testing.T) {
+	t.Parallel()
+	const manifests = `apiVersion: kafka.strimzi.io/v1
+kind: Kafka
+metadata: {name: c, annotations: {sluice.dev/managed: "%t"}}
+spec: {kafka: {listeners: [{name: plain, port: 9092, type: internal}]}}
+---
+apiVersion: kafka.strimzi.io/v1
+kind: KafkaNodePool
+metadata: {name: p, labels: {strimzi.io/cluster: c}}
+spec: {roles: [broker, controller], storage: {type: persistent-claim, size: 1Gi}}
+---
+apiVersion: kafka.strimzi.io/v1
+kind: KafkaTopic
+metadata: {name: t, labels: {strimzi.io/cluster: c}}
+---
+apiVersion: kafka.strimzi.io/v1
+kind: KafkaRebalance
+metadata: {name: r, labels: {strimzi.io/cluster: c}}
+`
+	for managed, severity := range map[bool]string{true: "warning", false: "error"} {
+		files := folder(t, texts(map[string]string{"t.yaml": fmt.Sprintf(manifests, managed)}))
+		said := strings.Join(reportLines(t, validate.Request{Files: files}), "\n")
+		for _, want := range []string{"Kafka/c: spec.kafka.listeners[0].tls: ", "KafkaNodePool/p: spec.replicas: ", "KafkaTopic/t: spec: ", "KafkaRebalance/r: spec: "} {
+			if !strings.Contains(said, severity+": "+want) {
+				t.Errorf("no %s for %s in\n%s", severity, want, said)
+			}
+		}
 	}
 }

@@ -7,7 +7,6 @@ import (
 	"math"
 	"reflect"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 
@@ -16,6 +15,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/validation/field"
 
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
+	"github.com/sluice-kafka/sluice/internal/validation/fields"
 	"github.com/sluice-kafka/sluice/internal/validation/rule"
 	"github.com/sluice-kafka/sluice/internal/words"
 )
@@ -45,12 +45,8 @@ type typeCheck struct {
 }
 
 func (c *typeCheck) refuse(at *field.Path, v any, why string) {
-	text, ok := v.(string)
-	if asJSON, err := json.Marshal(v); err == nil && (!ok || text == "") {
-		text = string(asJSON)
-	}
 	c.found = append(c.found, rule.Finding{
-		Rule: ruleType, Severity: rule.Refuse, Path: at, Value: text, Message: why,
+		Rule: ruleType, Severity: rule.Refuse, Path: at, Value: fields.Written(v), Message: why,
 	})
 }
 
@@ -98,7 +94,7 @@ func (c *typeCheck) special(at *field.Path, v any, want reflect.Type) {
 func (c *typeCheck) object(at *field.Path, v any) (map[string]any, bool) {
 	m, ok := v.(map[string]any)
 	if !ok {
-		c.refuse(at, v, fmt.Sprintf("must be an object, and is %s: indent its fields under it, or leave it out", a(v)))
+		c.refuse(at, v, fields.WrongType("object", v))
 	}
 	return m, ok
 }
@@ -112,7 +108,7 @@ func (c *typeCheck) fields(at *field.Path, m map[string]any, of reflect.Type) {
 			c.fields(at, m, f.Type)
 			continue
 		}
-		if v := m[name]; v != nil {
+		if v := m[name]; v != nil && name != "-" {
 			c.value(at.Child(name), v, f.Type)
 		}
 	}
@@ -121,7 +117,7 @@ func (c *typeCheck) fields(at *field.Path, m map[string]any, of reflect.Type) {
 func (c *typeCheck) list(at *field.Path, v any, want reflect.Type) {
 	items, ok := v.([]any)
 	if !ok {
-		c.refuse(at, v, fmt.Sprintf("must be a list, and is %s: write each item on its own line, after a dash", a(v)))
+		c.refuse(at, v, fields.WrongType("array", v))
 		return
 	}
 	for i, item := range items {
@@ -133,11 +129,11 @@ func (c *typeCheck) scalar(at *field.Path, v any, want reflect.Type) {
 	switch want.Kind() {
 	case reflect.String:
 		if _, ok := v.(string); !ok {
-			c.refuse(at, v, fmt.Sprintf("must be a string, and is %s: %s", a(v), asText(v)))
+			c.refuse(at, v, fields.WrongType("string", v))
 		}
 	case reflect.Bool:
 		if _, ok := v.(bool); !ok {
-			c.refuse(at, v, fmt.Sprintf("must be true or false without quotes, and is %s", a(v)))
+			c.refuse(at, v, fields.WrongType("boolean", v))
 		}
 	case reflect.Int, reflect.Int32, reflect.Int64:
 		c.integer(at, v, want)
@@ -154,42 +150,8 @@ func (c *typeCheck) integer(at *field.Path, v any, want reflect.Type) {
 	switch {
 	case ok && (n < low || n > high):
 		c.refuse(at, v, fmt.Sprintf("must be a number from %d to %d", low, high))
-	case ok:
-	default:
-		fix := "write digits only"
-		if s, ok := v.(string); ok {
-			if _, err := strconv.ParseInt(strings.TrimSpace(s), 10, 64); err == nil {
-				fix = "remove the quotes"
-			}
-		}
-		c.refuse(at, v, fmt.Sprintf("must be a whole number, and is %s: %s", a(v), fix))
-	}
-}
-
-// a names the type of a value that was written.
-func a(v any) string {
-	switch v.(type) {
-	case nil:
-		return "empty"
-	case string:
-		return "a string"
-	case bool:
-		return "a boolean"
-	case int64, float64:
-		return "a number"
-	case []any:
-		return "a list"
-	default:
-		return "an object"
-	}
-}
-
-func asText(v any) string {
-	switch v.(type) {
-	case bool, int64, float64:
-		return "put it in quotes"
-	default:
-		return "write a single value"
+	case !ok:
+		c.refuse(at, v, fields.WrongType("integer", v))
 	}
 }
 

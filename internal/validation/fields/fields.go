@@ -1,9 +1,10 @@
-// Package fields finds fields that do not exist, such as misspelt ones. The API server keeps them if the
-// CRD preserves unknown fields, as Sluice's CRDs do.
+// Package fields compares objects with Strimzi's CRDs. It finds fields that do not exist, such as misspelt ones, and
+// values that the API server would refuse. With Sluice's CRDs, the API server accepts both.
 package fields
 
 import (
 	"embed"
+	"fmt"
 	"maps"
 	"slices"
 	"strings"
@@ -20,14 +21,31 @@ const (
 	v1beta2 = "v1beta2"
 )
 
-// Schema is what the API server knows of a value: the part of an OpenAPI schema that names fields. An empty
-// one knows nothing.
+// schemaVersion returns the version whose schema an object has: older ones have that of v1beta2.
+func schemaVersion(version string) string {
+	if version == v1 {
+		return v1
+	}
+	return v1beta2
+}
+
+// Schema is what the API server knows of a value: a part of its OpenAPI schema. An empty one knows nothing.
 type Schema struct {
 	Properties map[string]Schema `json:"properties"`
 	Items      *Schema           `json:"items"`
 	// Open is true in Sluice's CRDs, and false in Strimzi's.
 	Open bool `json:"x-kubernetes-preserve-unknown-fields"`
+
+	Type     string   `json:"type"`
+	Required []string `json:"required"`
+	Enum     []any    `json:"enum"`
+	Pattern  string   `json:"pattern"`
+	Minimum  *float64 `json:"minimum"`
+	Maximum  *float64 `json:"maximum"`
 }
+
+// OfSluice reports whether the schema of a kind is that of Sluice's CRD.
+func (s Schema) OfSluice() bool { return s.Properties["spec"].Open }
 
 func (s Schema) field(name string) (Schema, bool) {
 	for s.Items != nil {
@@ -84,7 +102,7 @@ var examples embed.FS
 
 // Rules describes the rules of this package.
 func Rules() []rule.Description {
-	return rule.Describe(rules, examples, Kinds()...)
+	return append(rule.Describe(rules, examples, Kinds()...), rule.Describe(violationRules, examples, Kinds()...)...)
 }
 
 // Kinds returns the kinds whose fields are known.
@@ -96,8 +114,8 @@ func Kinds() []string {
 	return kinds
 }
 
-// maxUnknown limits the work for an object with very many unknown fields.
-const maxUnknown = 200
+// maxFound limits the work for an object with very many faults.
+const maxFound = 200
 
 // Check returns a finding for each field of an object that does not exist, and that its old version did not
 // have; old is nil on creation. Fields that the API server knows are from a newer version of Strimzi.
@@ -107,28 +125,29 @@ func Check(object, old *unstructured.Unstructured, served Schema) []rule.Finding
 	}
 	found := find(object, served)
 	if old != nil && len(found) > 0 {
-		before := find(old, served)
-		if len(before) == maxUnknown {
-			return nil // there may be more, and they would seem to be new
-		}
-		known := map[string]int{}
-		for _, u := range before {
-			known[u.String()]++
-		}
-		found = slices.DeleteFunc(found, func(u unknown) bool {
-			known[u.String()]--
-			return known[u.String()] >= 0
-		})
+		found = added(found, find(old, served))
 	}
 	return rule.Run(rules, found)
 }
 
-func find(o *unstructured.Unstructured, served Schema) []unknown {
-	f := finder{version: o.GroupVersionKind().Version}
-	if f.version != v1 {
-		f.version = v1beta2 // older ones have the same fields
+// added returns the faults that an update adds. Equal ones are counted.
+func added[T fmt.Stringer](found, before []T) []T {
+	if len(before) == maxFound {
+		return nil // there may be more, and they would seem to be new
 	}
-	if served.Properties["spec"].Open {
+	known := map[string]int{}
+	for _, f := range before {
+		known[f.String()]++
+	}
+	return slices.DeleteFunc(found, func(f T) bool {
+		known[f.String()]--
+		return known[f.String()] >= 0
+	})
+}
+
+func find(o *unstructured.Unstructured, served Schema) []unknown {
+	f := finder{version: schemaVersion(o.GroupVersionKind().Version)}
+	if served.OfSluice() {
 		f.shared = load().shared[o.GetKind()]
 	}
 	f.value(nil, o.Object, &place{known: load().kinds[o.GetKind()]}, served)
@@ -158,7 +177,7 @@ func (f *finder) value(path *field.Path, value any, in *place, served Schema) {
 		known, ok := in.known[name]
 		inSchema, isServed := served.field(name)
 		switch {
-		case len(f.found) == maxUnknown:
+		case len(f.found) == maxFound:
 			return
 		case ok && known.in(f.version):
 			if known.value != nil {

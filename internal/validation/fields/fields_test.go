@@ -118,6 +118,27 @@ func TestMessages(t *testing.T) {
 				`warn spec.replicationFactor: unknown field "replicationFactor": did you mean "replicas"?`,
 			},
 		},
+		"a name with more words": {
+			object: `{kind: KafkaNodePool, spec: {storage: {storageClassName: fast}}}`,
+			want:   []string{`warn spec.storage.storageClassName: unknown field "storageClassName": did you mean "class"?`},
+		},
+		"a small part of a name": {
+			object: `{kind: Kafka, spec: {kafka: {listeners: [{reusePortWhenIdle: true}]}}}`,
+			want:   []string{`warn spec.kafka.listeners[0].reusePortWhenIdle: unknown field "reusePortWhenIdle": Strimzi 1.2.0 and older ignore it: correct its name or indentation, or remove it`},
+		},
+		"a list that is not given": {
+			object: `{kind: KafkaNodePool, spec: {template: {pod: {name: a}}}}`,
+			want:   []string{`warn spec.template.pod.name: unknown field "name": Strimzi 1.2.0 and older ignore it: correct its name or indentation, or remove it`},
+		},
+		"one level too low, and set above": {
+			object: `{kind: Kafka, spec: {kafka: {listeners: [{configuration: {allocateLoadBalancerNodePorts: false, brokers: [{allocateLoadBalancerNodePorts: false}]}}]}}}`,
+			want: []string{`warn spec.kafka.listeners[0].configuration.brokers[0].allocateLoadBalancerNodePorts: unknown field "allocateLoadBalancerNodePorts": ` +
+				`it belongs at spec.kafka.listeners.configuration.allocateLoadBalancerNodePorts, where it is set already: write it only there`},
+		},
+		"one level too high, and set below": {
+			object: `{kind: KafkaNodePool, spec: {size: 1Gi, storage: {size: 1Gi}}}`,
+			want:   []string{`warn spec.size: unknown field "size": it belongs at spec.storage.size, where it is set already: write it only there`},
+		},
 		"no field is similar": {
 			object: `{kind: KafkaTopic, spec: {team: shop}}`,
 			want:   []string{`warn spec.team: unknown field "team": Strimzi 1.2.0 and older ignore it: correct its name or indentation, or remove it`},
@@ -180,9 +201,9 @@ func TestOnlyAddedFieldsCount(t *testing.T) {
 		"another field":                      {`{kind: KafkaTopic, spec: {partition: 1}}`, `{kind: KafkaTopic, spec: {partition: 1, replica: 1}}`, 1},
 		"a list in another order":            {`{kind: Kafka, spec: {kafka: {listeners: [{prot: a}, {port: b}]}}}`, `{kind: Kafka, spec: {kafka: {listeners: [{port: b}, {prot: a}]}}}`, 0},
 		"one more in a list":                 {`{kind: Kafka, spec: {kafka: {listeners: [{prot: a}, {port: b}]}}}`, `{kind: Kafka, spec: {kafka: {listeners: [{prot: a}, {prot: b}]}}}`, 1},
-		"one of very many is removed":        {many(maxUnknown + 1), many(maxUnknown), 0},
+		"one of very many is removed":        {many(maxFound + 1), many(maxFound), 0},
 		"an object that is being deleted":    {"", `{kind: KafkaTopic, metadata: {deletionTimestamp: "2026-01-31T12:00:00Z"}, spec: {partition: 1}}`, 0},
-		"very many fields in a new resource": {"", many(10 * maxUnknown), maxUnknown},
+		"very many fields in a new resource": {"", many(10 * maxFound), maxFound},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -207,7 +228,7 @@ func TestHostileObjects(t *testing.T) {
 		found int
 	}{
 		"a long name":        {`{"` + strings.Repeat("a", size) + `":1}`, 1},
-		"many unknown names": {`{` + many.String() + `"x":1}`, maxUnknown},
+		"many unknown names": {`{` + many.String() + `"x":1}`, maxFound},
 		// Each would have a path with all indexes.
 		"unknown names in lists of lists": {strings.Repeat("[", depth) + `{"x":1,"y":1}` + strings.Repeat("]", depth), 0},
 	} {
@@ -219,13 +240,13 @@ func TestHostileObjects(t *testing.T) {
 				t.Fatal(err)
 			}
 			start := time.Now()
-			known, found := AllKnown("Kafka", []byte(text)), Check(o, nil, Schema{})
+			conforms, found, violations := Conforms("Kafka", v1, []byte(text)), Check(o, nil, Schema{}), Violations(o, nil, Schema{}, false)
 			// It takes less than a second, or some hundred times as long with the race detector on a busy machine.
 			if took := time.Since(start); took > 3*time.Minute {
 				t.Errorf("took %v", took)
 			}
-			if known != (tc.found == 0) || len(found) != tc.found {
-				t.Errorf("found %d, want %d; all are known: %v", len(found), tc.found, known)
+			if conforms || len(found) != tc.found || len(violations) != 1 {
+				t.Errorf("found %d, want %d; conforms: %v, %d violations", len(found), tc.found, conforms, len(violations))
 			}
 		})
 	}
@@ -283,8 +304,8 @@ func TestTableHasTheFieldsOfTheTypes(t *testing.T) {
 	}
 }
 
-// FuzzAllKnown compares the reader of requests with a whole decoder.
-func FuzzAllKnown(f *testing.F) {
+// FuzzConforms compares the reader of requests with a whole decoder.
+func FuzzConforms(f *testing.F) {
 	for _, text := range []string{
 		`{}`, `null`, `[]`, `"\\\""`, `{"spec":{"partitions":-1.5e+3,"config":{"a":[{"}":"]\\"}]}}}`,
 		`{ "spec" : { "partition" : [ true , false ] } }`, `{"spec":{"p\u0061rtitions":1}}`, `{"spec":[[{"x":1}]]}`, `{"status":{"x":{}},"metadata":{"labels":{"a":"b"}}}`,
@@ -294,7 +315,7 @@ func FuzzAllKnown(f *testing.F) {
 	f.Fuzz(func(t *testing.T, raw []byte) {
 		var content map[string]any
 		valid := json.Unmarshal(raw, &content) == nil
-		known := AllKnown("KafkaTopic", raw) // must also end for invalid JSON
+		known := Conforms("KafkaTopic", v1, raw) // must also end for invalid JSON
 		if !valid || content == nil {
 			return
 		}
@@ -302,19 +323,19 @@ func FuzzAllKnown(f *testing.F) {
 			o := &unstructured.Unstructured{Object: maps.Clone(content)}
 			o.SetAPIVersion("kafka.strimzi.io/v1")
 			o.SetKind("KafkaTopic")
-			return len(find(o, Schema{}))
+			return len(find(o, Schema{})) + len(violations(o, Schema{}, false))
 		}
 		if known && find() > 0 {
-			t.Errorf("an unknown field was not found")
+			t.Errorf("a fault was not found")
 		}
 		// Without escapes and repeated names.
-		if again, err := json.Marshal(content); err != nil || AllKnown("KafkaTopic", again) != (find() == 0) {
-			t.Errorf("%s: %d unknown fields, %v", again, find(), err)
+		if again, err := json.Marshal(content); err != nil || Conforms("KafkaTopic", v1, again) != (find() == 0) {
+			t.Errorf("%s: %d faults, %v", again, find(), err)
 		}
 	})
 }
 
-func BenchmarkAllKnown(b *testing.B) {
+func BenchmarkConforms(b *testing.B) {
 	raw, err := json.Marshal(workload.Kafka("bench"))
 	if err != nil {
 		b.Fatal(err)
@@ -322,8 +343,8 @@ func BenchmarkAllKnown(b *testing.B) {
 	b.SetBytes(int64(len(raw)))
 	b.ReportAllocs()
 	for b.Loop() {
-		if !AllKnown("Kafka", raw) {
-			b.Fatal("the workload has an unknown field")
+		if !Conforms("Kafka", v1, raw) {
+			b.Fatal("the workload does not conform")
 		}
 	}
 }

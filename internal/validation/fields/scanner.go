@@ -1,13 +1,21 @@
 package fields
 
-import "strings"
+import (
+	"bytes"
+	"math/bits"
+	"strconv"
+	"strings"
 
-// AllKnown reports whether an object in JSON has only fields that exist. It runs for every request, and so
-// reads the object once and allocates nothing. It is wrong about names with escapes, such as "\u0061":
-// only Check reports which fields do not exist.
-func AllKnown(kind string, object []byte) bool {
+	utiljson "k8s.io/apimachinery/pkg/util/json"
+)
+
+// Conforms reports whether an object in JSON surely has only fields that exist, and values that Strimzi's CRD allows.
+// It runs for every request, and so reads the object once, and allocates only for the few small objects with rules in CEL.
+// It is false in doubt, as for names with escapes such as "\u0061": only Check and Violations say what is wrong.
+func Conforms(kind, version string, object []byte) bool {
+	root := load().shapes[resource{kind, schemaVersion(version)}]
 	s := scanner{json: object}
-	return s.value(load().kinds[kind])
+	return root == nil || s.value(root)
 }
 
 // scanner reads valid JSON. Colons and commas say nothing that the other tokens do not say.
@@ -16,35 +24,108 @@ type scanner struct {
 	at   int
 }
 
-// value reads a value, and reports whether all fields in it are known. If known is nil, it can have any.
-func (s *scanner) value(known object) bool {
-	begin := s.next()
-	if known == nil || begin != '{' && begin != '[' {
-		s.skip()
-		return true
+// value reads a value, and reports whether it has a shape. If not, it may stop anywhere.
+func (s *scanner) value(want *shape) bool {
+	first, begin := s.next(), s.at
+	switch {
+	case first == '{' && (want.fields != nil || want.is == typeObject && want.of != nil):
+		return s.object(want) && (want.rules == nil || followsRules(want, s.json[begin:s.at]))
+	case first == '[' && want.is == typeArray:
+		return s.list(want)
 	}
-	s.at++
-	for {
-		switch s.next() {
-		case '}', ']', 0:
-			s.at++
-			return true
+	s.skip()
+	return want.allows(s.json[begin:s.at])
+}
+
+func (s *scanner) object(want *shape) bool {
+	var given uint64
+	for s.at++; s.next() == '"'; {
+		name, f := s.text(), member{shape: want.of}
+		if want.of == nil {
+			f = want.fields[string(name)]
 		}
-		inside := known
-		if begin == '[' && s.next() == '[' {
-			inside = nil // Check ignores lists in a list, too
-		}
-		if begin == '{' {
-			f, ok := known[string(s.text())]
-			if !ok || !f.in(v1) {
-				return false
-			}
-			inside = f.value
-		}
-		if !s.value(inside) {
+		switch {
+		case f.shape == nil:
+			return false
+		case s.next() == 'n': // the API server drops a null
+			s.skip()
+			given &^= f.bit
+		case s.value(f.shape):
+			given |= f.bit
+		default:
 			return false
 		}
 	}
+	return s.end('}') && given&want.requiredBits == want.requiredBits && (want.oneOf == nil || bits.OnesCount64(given&want.oneOfBits) == 1)
+}
+
+func (s *scanner) list(want *shape) bool {
+	items := 0
+	for s.at++; s.next() != ']' && s.next() != 0; items++ {
+		if !s.value(want.of) {
+			return false
+		}
+	}
+	return s.end(']') && items >= want.minItems
+}
+
+// end reads the last token of an object or a list.
+func (s *scanner) end(token byte) bool {
+	if s.next() != token {
+		return false
+	}
+	s.at++
+	return true
+}
+
+func followsRules(want *shape, object []byte) bool {
+	var given map[string]any
+	return utiljson.Unmarshal(object, &given) == nil && len(want.brokenRules(given)) == 0
+}
+
+// allows reports whether a value in JSON has a shape that says nothing about its parts.
+func (s *shape) allows(value []byte) bool {
+	switch {
+	case len(value) == 0:
+		return false
+	case s.is == typeAny:
+		return s.fields == nil
+	}
+	switch value[0] {
+	case '{':
+		return s.is == typeObject
+	case 't', 'f':
+		return s.is == typeBoolean
+	case '"':
+		return s.allowsText(bytes.TrimSuffix(value[1:], []byte(`"`)))
+	case '[', 'n':
+		return false
+	}
+	return s.allowsNumber(value)
+}
+
+func (s *shape) allowsText(text []byte) bool {
+	switch {
+	case s.is != typeString && s.is != typeIntOrString:
+		return false
+	case s.pattern != nil:
+		return bytes.IndexByte(text, '\\') < 0 && s.pattern.Match(text)
+	}
+	for _, allowed := range s.enum {
+		if allowed == string(text) {
+			return true
+		}
+	}
+	return s.enum == nil
+}
+
+func (s *shape) allowsNumber(text []byte) bool {
+	if s.is == typeNumber {
+		n, err := strconv.ParseFloat(string(text), 64)
+		return err == nil && s.inRange(n)
+	}
+	n, err := strconv.ParseInt(string(text), 10, 64)
+	return err == nil && (s.is == typeInteger || s.is == typeIntOrString) && s.inRange(float64(n))
 }
 
 // skip reads a value.

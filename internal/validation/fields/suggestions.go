@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"unicode"
 
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/internal/kafka/configdef"
@@ -28,15 +29,18 @@ func (u unknown) explain() (rule.Severity, string) {
 	if u.parent == nil {
 		ifMisplaced = rule.Refuse
 	}
+	const meant = "did you mean %s?"
 	for _, guess := range []struct {
 		severity rule.Severity
+		format   string
 		names    func() []string
 	}{
-		{rule.Refuse, func() []string { return words.Similar(u.name, u.candidates()) }},
-		{rule.Refuse, u.inMap},
-		{ifMisplaced, func() []string { return u.elsewhere(1) }},
-		{rule.Warn, func() []string { return u.elsewhere(2) }},
-		{rule.Warn, u.related},
+		{rule.Refuse, meant, func() []string { return words.Similar(u.name, u.candidates()) }},
+		{rule.Refuse, meant, u.inMap},
+		{ifMisplaced, meant, func() []string { return u.elsewhere(1) }},
+		{rule.Warn, "it belongs at %s, where it is set already: write it only there", u.setNearby},
+		{rule.Warn, meant, func() []string { return u.elsewhere(2) }},
+		{rule.Warn, meant, u.related},
 	} {
 		if len(u.name) > maxCompared {
 			break
@@ -46,10 +50,10 @@ func (u unknown) explain() (rule.Severity, string) {
 			break
 		}
 		if len(names) > 0 {
-			return guess.severity, what + "did you mean " + words.OneOf(names) + "?"
+			return guess.severity, what + fmt.Sprintf(guess.format, words.OneOf(names))
 		}
 	}
-	return rule.Warn, what + fmt.Sprintf("Strimzi %s and older ignore it: correct its name or indentation, or remove it", load().strimzi)
+	return rule.Warn, what + fmt.Sprintf("Strimzi %s and older ignore it: correct its name or indentation, or remove it", load().strimzi[v1])
 }
 
 // maxGuesses is how many names a message has. If more are equally likely, none of them is.
@@ -91,15 +95,19 @@ func (u unknown) inMap() []string {
 	return nil
 }
 
-// related returns fields whose names are part of the unknown one or the other way round, such as partitions for
-// numPartitions and class for storageClass, or else the nearest one.
+// related returns fields whose names differ from the unknown one by a word at the beginning or the end, such as
+// partitions for numPartitions and class for storageClassName, or else the nearest one.
 func (u unknown) related() []string {
-	stem := func(name string) string { return strings.TrimSuffix(strings.ToLower(name), "s") }
-	candidates, written := u.candidates(), stem(u.name)
+	candidates := u.candidates()
+	written, count := stem(u.name)
 	var names []string
 	for _, c := range candidates {
-		s := stem(c)
-		if min(len(s), len(written)) > 3 && (strings.Contains(s, written) || strings.Contains(written, s)) {
+		s, n := stem(c)
+		short, long := s, written
+		if len(short) > len(long) {
+			short, long = long, short
+		}
+		if len(short) > 3 && max(n-count, count-n) <= 1 && (strings.HasPrefix(long, short) || strings.HasSuffix(long, short)) {
 			names = append(names, strconv.Quote(c))
 		}
 	}
@@ -109,21 +117,46 @@ func (u unknown) related() []string {
 	return names
 }
 
-// elsewhere returns the paths at which a field with this name is missing, if it is so many levels away: those in
-// objects that are given, or else all.
-func (u unknown) elsewhere(levels int) []string {
-	for _, inGiven := range []bool{true, false} {
-		var paths []string
-		above := u.place
-		for up := 0; up <= levels && above != nil; up++ {
-			paths = append(paths, above.missing(u.name, u.version, levels-up, inGiven)...)
-			above = above.parent
-		}
-		if len(paths) > 0 {
-			return paths
+// stem returns a name without the endings that say nothing, and the number of its words.
+func stem(name string) (text string, count int) {
+	name = strings.TrimSuffix(name, "Name")
+	count = 1
+	for i := 1; i < len(name); i++ {
+		if name[i] == '_' || name[i] == '-' || unicode.IsUpper(rune(name[i])) && unicode.IsLower(rune(name[i-1])) {
+			count++
 		}
 	}
-	return nil
+	return strings.TrimSuffix(strings.ToLower(name), "s"), count
+}
+
+// setNearby returns the paths at which a field with this name is given, one level above or below.
+func (u unknown) setNearby() []string {
+	near := u.below(u.version, true)
+	if u.parent != nil {
+		near = append(near, u.parent)
+	}
+	var paths []string
+	for _, p := range near {
+		if f, ok := p.known[u.name]; ok && f.in(u.version) && p.given[u.name] != nil {
+			paths = append(paths, p.pathOf(u.name))
+		}
+	}
+	return paths
+}
+
+// elsewhere returns the paths at which a field with this name is missing, if it is so many levels away: those in
+// objects that are given, or else those straight below.
+func (u unknown) elsewhere(levels int) []string {
+	var paths []string
+	above := u.place
+	for up := 0; up <= levels && above != nil; up++ {
+		paths = append(paths, above.missing(u.name, u.version, levels-up, true)...)
+		above = above.parent
+	}
+	if len(paths) > 0 {
+		return paths
+	}
+	return u.missing(u.name, u.version, levels, false)
 }
 
 // missing returns the paths of fields with a name that are so many levels below, and not given.
@@ -133,17 +166,32 @@ func (p *place) missing(name, version string, levels int, inGiven bool) []string
 		if f, ok := p.known[name]; !ok || given || !f.in(version) {
 			return nil
 		}
-		return []string{strings.TrimPrefix(p.String()+"."+name, ".")}
+		return []string{p.pathOf(name)}
 	}
 	var paths []string
-	for _, below := range slices.Sorted(maps.Keys(p.known)) {
-		value, isGiven := p.given[below]
-		f := p.known[below]
-		if f.value == nil || !f.in(version) || inGiven && !isGiven {
-			continue
-		}
-		given, _ := value.(map[string]any)
-		paths = append(paths, (&place{parent: p, name: below, known: f.value, given: given}).missing(name, version, levels-1, inGiven)...)
+	for _, below := range p.below(version, inGiven) {
+		paths = append(paths, below.missing(name, version, levels-1, inGiven)...)
 	}
 	return paths
 }
+
+// below returns the objects in the fields of this one. The last item of a list stands for all. Nobody means an
+// item of a list that is not given.
+func (p *place) below(version string, onlyGiven bool) []*place {
+	var all []*place
+	for _, name := range slices.Sorted(maps.Keys(p.known)) {
+		value, isGiven := p.given[name]
+		f := p.known[name]
+		if f.value == nil || !f.in(version) || !isGiven && (onlyGiven || f.list) {
+			continue
+		}
+		if list, _ := value.([]any); len(list) > 0 {
+			value = list[len(list)-1]
+		}
+		given, _ := value.(map[string]any)
+		all = append(all, &place{parent: p, name: name, known: f.value, given: given})
+	}
+	return all
+}
+
+func (p *place) pathOf(name string) string { return strings.TrimPrefix(p.String()+"."+name, ".") }

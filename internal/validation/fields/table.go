@@ -11,13 +11,18 @@ import (
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 )
 
-// data has a line for each object, with its name and its fields. A field can end with the only
-// version of the API that has it, and with the object that is its value: storage@v1beta2:storage.
+// data has a line for each shape of a value, with its name, its type, its limits and its fields:
+//
+//	port integer minimum=9092
+//	listeners object port!:port tls!:boolean networkPolicyPeers:[]networkPolicyPeers
+//
+// A field with "!" is required. The lines of whole resources have names such as Kafka@v1. The first line has the
+// versions of Strimzi that v1 and v1beta2 are from.
 //
 //go:embed strimzi.txt
 var data string
 
-// object has the fields of an object by name.
+// object has the fields of an object in all versions of the API, by name.
 type object map[string]property
 
 type property struct {
@@ -26,14 +31,20 @@ type property struct {
 	// value has the fields of the value, or of each item of a list. It is nil for scalars, and for
 	// objects that can have any fields.
 	value object
+	list  bool
 }
 
 func (p property) in(version string) bool { return p.only == "" || p.only == version }
 
+// resource is a kind in a version of the API.
+type resource struct{ kind, version string }
+
 type table struct {
-	// strimzi is the version of Strimzi that the fields are from.
-	strimzi string
-	kinds   map[string]object
+	// strimzi has the version of Strimzi that each version of the API is from.
+	strimzi map[string]string
+	// shapes are those of whole resources.
+	shapes map[resource]*shape
+	kinds  map[string]object
 	// shared has the fields that Sluice's CRD of a kind has only because other kinds use the same Go types.
 	shared map[string]map[string]bool
 }
@@ -49,41 +60,79 @@ var specs = []struct {
 	{apiv1.KindKafkaRebalance, reflect.TypeFor[apiv1.KafkaRebalanceSpec]()},
 	{apiv1.KindKafkaConnect, reflect.TypeFor[apiv1.ConnectSpec]()},
 	{apiv1.KindKafkaMirrorMaker2, reflect.TypeFor[apiv1.ConnectSpec]()},
+	{apiv1.KindKafkaUser, untyped},
+	{apiv1.KindKafkaConnector, untyped},
+	{apiv1.KindKafkaBridge, untyped},
 }
+
+// untyped stands for a specification that package api/v1 has no type for.
+var untyped = reflect.TypeFor[struct{}]()
 
 // load reads the table on first use.
 var load = sync.OnceValue(func() table {
-	version, lines, _ := strings.Cut(data, "\n")
-	objects := map[string]object{}
-	for line := range strings.Lines(lines) {
-		name, fields, _ := strings.Cut(strings.TrimSpace(line), " ")
-		o := object{}
-		for text := range strings.FieldsSeq(fields) {
-			text, value, _ := strings.Cut(text, ":")
-			name, only, _ := strings.Cut(text, "@")
-			o[name] = property{only: only, value: objects[value]}
-		}
-		objects[name] = o
+	first, lines, _ := strings.Cut(data, "\n")
+	versions, named := strings.Fields(first), readShapes(lines)
+	t := table{
+		strimzi: map[string]string{v1: versions[1], v1beta2: versions[2]},
+		shapes:  map[resource]*shape{}, kinds: map[string]object{}, shared: map[string]map[string]bool{},
 	}
 	metadata := object{}
 	metadata.addKubernetes(reflect.TypeFor[metav1.ObjectMeta]())
-	t := table{strimzi: strings.TrimPrefix(version, "Strimzi "), kinds: map[string]object{}, shared: map[string]map[string]bool{}}
+	// The API server checks these by other rules, or ignores them.
+	common := map[string]*shape{"apiVersion": {}, "kind": {}, "metadata": {fields: map[string]member{}}, "status": {}}
+	for name := range metadata {
+		common["metadata"].fields[name] = member{shape: &shape{}}
+	}
+	merged := merger{}
 	for _, s := range specs {
-		spec := objects[s.kind]
+		for _, version := range []string{v1, v1beta2} {
+			root := named[s.kind+"@"+version]
+			for name, value := range common {
+				root.fields[name] = member{shape: value}
+			}
+			t.shapes[resource{s.kind, version}] = root
+		}
+		t.kinds[s.kind] = merged.object(t.shapes[resource{s.kind, v1}], t.shapes[resource{s.kind, v1beta2}])
+		spec := t.kinds[s.kind]["spec"].value
 		spec.addKubernetes(s.spec)
-		t.kinds[s.kind] = object{"apiVersion": {}, "kind": {}, "metadata": {value: metadata}, "spec": {value: spec}, "status": {}}
 		t.shared[s.kind] = map[string]bool{}
 		addShared(t.shared[s.kind], "spec", s.spec, spec)
 	}
 	return t
 })
 
+// merger has the object for each pair of shapes, in v1 and in v1beta2.
+type merger map[[2]*shape]object
+
+// object returns the fields of a value in both versions, or nil if it can have any.
+func (m merger) object(now, old *shape) object {
+	now, old = now.item(), old.item()
+	if o, ok := m[[2]*shape{now, old}]; ok || now.fields == nil && old.fields == nil {
+		return o
+	}
+	o := object{}
+	for name, f := range old.fields {
+		if _, ok := now.fields[name]; !ok {
+			o[name] = property{only: v1beta2, value: m.object(f.shape, f.shape), list: f.is == typeArray}
+		}
+	}
+	for name, f := range now.fields {
+		before, only := old.fields[name], ""
+		if before.shape == nil {
+			before, only = f, v1
+		}
+		o[name] = property{only: only, value: m.object(f.shape, before.shape), list: f.is == typeArray}
+	}
+	m[[2]*shape{now, old}] = o
+	return o
+}
+
 // addShared adds the paths of fields that a type has, but not version v1 of Strimzi's API.
 func addShared(paths map[string]bool, path string, of reflect.Type, known object) {
 	for _, f := range reflect.VisibleFields(of) {
 		name, _, _ := strings.Cut(f.Tag.Get("json"), ",")
-		if name == "" {
-			continue // its fields follow
+		if name == "" || name == "-" {
+			continue // its fields follow, or it is not in JSON
 		}
 		at, value := path+"."+name, item(f.Type)
 		property, ok := known[name]

@@ -34,23 +34,39 @@ func NewResult(found []Finding) Result {
 	return r
 }
 
-// WithUnknownFields adds findings about fields that do not exist. If another rule has a finding for such a
-// field, that explains it better.
+// WithUnknownFields adds findings about fields that do not exist, which are Forbidden, and about what else the schema
+// does not allow. If another rule has a finding for such a field, that explains it better; but a warning does not
+// replace the refusal of a value. A value is also explained by the refusal of an object around it.
 func (r Result) WithUnknownFields(found []Finding) Result {
 	if len(found) == 0 {
 		return r
 	}
 	all := slices.Concat(r.Refusals, r.Warnings)
-	explained := map[string]bool{}
+	said, refused := map[string]bool{}, map[string]bool{}
 	for _, f := range all {
-		explained[f.Path.String()] = true
+		said[f.Path.String()] = true
+	}
+	for _, f := range r.Refusals {
+		refused[f.Path.String()] = true
 	}
 	for _, f := range found {
-		if !explained[f.Path.String()] {
+		path := f.Path.String()
+		explained := said[path] && (f.Forbidden || f.Severity == Warn) || !f.Forbidden && isWithin(path, refused)
+		if !explained {
 			all = append(all, f)
 		}
 	}
 	return NewResult(all)
+}
+
+// isWithin reports whether a path is one of some paths, or below one.
+func isWithin(path string, paths map[string]bool) bool {
+	for end := len(path); end > 0; end = strings.LastIndexAny(path[:end], ".[") {
+		if paths[path[:end]] {
+			return true
+		}
+	}
+	return false
 }
 
 func compareFindings(a, b Finding) int {

@@ -181,3 +181,31 @@ func sign(n int) int {
 	}
 	return 0
 }
+
+func TestAValueIsExplainedOnlyOnce(t *testing.T) {
+	t.Parallel()
+	list := field.NewPath("spec", "listeners")
+	value := list.Index(1).Child("type")
+	for name, tc := range map[string]struct {
+		other  Finding
+		schema Severity
+		want   string
+	}{
+		"both refuse":               {Finding{Severity: Refuse, Path: value}, Refuse, "other"},
+		"both warn":                 {Finding{Path: value}, Warn, "other"},
+		"only the schema refuses":   {Finding{Path: value}, Refuse, "schema"},
+		"its object is refused":     {Finding{Severity: Refuse, Path: list.Index(1)}, Refuse, "other"},
+		"its object has a warning":  {Finding{Path: list.Index(1)}, Warn, "other schema"},
+		"another object is refused": {Finding{Severity: Refuse, Path: list.Index(0)}, Refuse, "other schema"},
+	} {
+		tc.other.Rule = "other"
+		r := NewResult([]Finding{tc.other}).WithUnknownFields([]Finding{{Rule: "schema", Severity: tc.schema, Path: value}})
+		var got []string
+		for _, f := range append(r.Refusals, r.Warnings...) {
+			got = append(got, f.Rule)
+		}
+		if strings.Join(got, " ") != tc.want {
+			t.Errorf("%s: got %q, want %q", name, got, tc.want)
+		}
+	}
+}

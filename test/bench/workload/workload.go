@@ -82,7 +82,7 @@ func Kafka(name string) *apiv1.Kafka {
 	}
 	k.Spec.Kafka = apiv1.KafkaClusterSpec{
 		Version:   "4.3.2",
-		Listeners: []apiv1.KafkaListener{{Name: "plain", Port: 9092, Type: "internal"}},
+		Listeners: []apiv1.KafkaListener{{Name: "plain", Port: 9092, Type: "internal", TLS: true}},
 		Config: apiv1.Config{
 			"default.replication.factor": number(3), "min.insync.replicas": number(2),
 			"offsets.topic.replication.factor": number(3), "message.max.bytes": number(1048588),

@@ -1,16 +1,19 @@
-// Command generate writes the names of all fields of Strimzi's resources to a file. It reads the CRDs
-// from a clone of Strimzi's repository.
+// Command generate writes the fields of Strimzi's resources to a file, with what the API server requires of
+// their values. It reads the CRDs from a clone of Strimzi's repository. Package fields describes the format.
 //
 // Usage: generate CLONE FILE
 package main
 
 import (
 	"bytes"
+	"encoding/json"
 	"errors"
 	"fmt"
+	"hash/crc32"
 	"maps"
 	"os"
 	"os/exec"
+	"reflect"
 	"slices"
 	"strings"
 
@@ -28,7 +31,8 @@ const (
 // files of the CRDs in Strimzi's repository.
 var files = []string{
 	"040-Crd-kafka.yaml", "041-Crd-kafkaconnect.yaml", "043-Crd-kafkatopic.yaml",
-	"045-Crd-kafkanodepool.yaml", "048-Crd-kafkamirrormaker2.yaml", "049-Crd-kafkarebalance.yaml",
+	"044-Crd-kafkauser.yaml", "045-Crd-kafkanodepool.yaml", "046-Crd-kafkabridge.yaml",
+	"047-Crd-kafkaconnector.yaml", "048-Crd-kafkamirrormaker2.yaml", "049-Crd-kafkarebalance.yaml",
 }
 
 func main() {
@@ -42,119 +46,184 @@ func main() {
 	}
 }
 
+type schema = apiextensionsv1.JSONSchemaProps
+
 func run(clone, file string) error {
 	w := writer{names: map[string]string{}, taken: map[string]bool{}}
-	fmt.Fprintln(&w.out, "Strimzi", newest)
-	for _, f := range files {
-		kind, now, err := spec(clone, newest, f, "v1")
-		if err != nil {
-			return err
-		}
-		_, old, err := spec(clone, last, f, "v1beta2")
-		if err != nil {
-			return err
-		}
-		if err := w.kind(kind, now, old); err != nil {
-			return fmt.Errorf("%s: %w", kind, err)
+	for _, name := range []string{"any", "boolean", "integer", "intOrString", "number", "object", "string"} {
+		w.names[name], w.taken[name] = name, true
+	}
+	fmt.Fprintln(&w.out, "Strimzi", newest, last)
+	for _, from := range []struct{ strimzi, version string }{{newest, "v1"}, {last, "v1beta2"}} {
+		for _, f := range files {
+			kind, root, err := read(clone, from.strimzi, f, from.version)
+			if err != nil {
+				return err
+			}
+			text, err := w.describe(kind, root)
+			if err != nil {
+				return fmt.Errorf("%s of Strimzi %s: %w", kind, from.strimzi, err)
+			}
+			fmt.Fprintf(&w.out, "%s@%s %s\n", kind, from.version, text)
 		}
 	}
 	return os.WriteFile(file, w.out.Bytes(), 0o644)
 }
 
-// spec returns the schema of a resource's specification in a version of the API.
-func spec(clone, strimzi, file, version string) (kind string, schema *apiextensionsv1.JSONSchemaProps, err error) {
+// read returns the schema of a resource in a version of the API, with spec as its only field.
+func read(clone, strimzi, file, version string) (kind string, root schema, err error) {
 	raw, err := exec.Command("git", "-C", clone, "show", strimzi+":install/cluster-operator/"+file).Output()
 	if err != nil {
-		return "", nil, fmt.Errorf("reading %s of Strimzi %s in %s: %w", file, strimzi, clone, err)
+		return "", root, fmt.Errorf("reading %s of Strimzi %s in %s: %w", file, strimzi, clone, err)
 	}
 	var crd apiextensionsv1.CustomResourceDefinition
 	if err := yaml.Unmarshal(raw, &crd); err != nil {
-		return "", nil, fmt.Errorf("%s of Strimzi %s: %w", file, strimzi, err)
+		return "", root, fmt.Errorf("%s of Strimzi %s: %w", file, strimzi, err)
 	}
 	for _, v := range crd.Spec.Versions {
 		if v.Name == version {
-			spec := v.Schema.OpenAPIV3Schema.Properties["spec"]
-			return crd.Spec.Names.Kind, &spec, nil
+			root = *v.Schema.OpenAPIV3Schema
+			root.Properties = map[string]schema{"spec": root.Properties["spec"]}
+			return crd.Spec.Names.Kind, root, nil
 		}
 	}
-	return "", nil, fmt.Errorf("%s of Strimzi %s has no version %s", file, strimzi, version)
+	return "", root, fmt.Errorf("%s of Strimzi %s has no version %s", file, strimzi, version)
 }
 
-// writer writes a line for each object: its name and its fields. Objects with the same fields are
-// written once.
+// writer writes a line for each shape of a value. Equal ones are written once.
 type writer struct {
 	out   bytes.Buffer
-	names map[string]string // by the fields
+	names map[string]string // by the rest of the line
 	taken map[string]bool
 }
 
-func (w *writer) kind(kind string, now, old *apiextensionsv1.JSONSchemaProps) error {
-	fields, err := w.fields(now, old)
+// shape returns the name of the line that describes the value of a field.
+func (w *writer) shape(field string, s schema) (string, error) {
+	text, err := w.describe(field, s)
 	if err != nil {
-		return err
+		return "", fmt.Errorf("%s: %w", field, err)
 	}
-	fmt.Fprintf(&w.out, "%s%s\n", kind, fields)
-	return nil
-}
-
-// object returns the name of the line with the fields of an object; it is empty if the value is a
-// scalar, or has any fields.
-func (w *writer) object(name string, now, old *apiextensionsv1.JSONSchemaProps) (string, error) {
-	fields, err := w.fields(now, old)
-	if err != nil || fields == "" {
-		return "", err
+	if item, ok := strings.CutPrefix(text, "array of="); ok && !strings.Contains(item, " ") {
+		return "[]" + item, nil
 	}
-	if known, ok := w.names[fields]; ok {
+	if known, ok := w.names[text]; ok {
 		return known, nil
 	}
-	unique := name
+	unique := field
 	for n := 2; w.taken[unique]; n++ {
-		unique = fmt.Sprintf("%s%d", name, n)
+		unique = fmt.Sprintf("%s%d", field, n)
 	}
-	w.names[fields], w.taken[unique] = unique, true
-	fmt.Fprintf(&w.out, "%s%s\n", unique, fields)
+	w.names[text], w.taken[unique] = unique, true
+	fmt.Fprintln(&w.out, unique, text)
 	return unique, nil
 }
 
-// fields returns " name[@version][:object]" for each field. The version is that of the API if only one
-// of both has the field.
-func (w *writer) fields(now, old *apiextensionsv1.JSONSchemaProps) (string, error) {
-	now, old = element(now), element(old)
-	for _, s := range []*apiextensionsv1.JSONSchemaProps{now, old} {
-		if s.AdditionalProperties != nil && s.AdditionalProperties.Schema != nil && len(s.AdditionalProperties.Schema.Properties) > 0 {
-			return "", errors.New("a map has values with fields, which the table cannot express")
-		}
+// describe returns a line without its name.
+func (w *writer) describe(field string, s schema) (string, error) {
+	if err := expressible(s); err != nil {
+		return "", err
 	}
-	names := map[string]apiextensionsv1.JSONSchemaProps{}
-	maps.Copy(names, now.Properties)
-	maps.Copy(names, old.Properties)
-	var b strings.Builder
-	for _, name := range slices.Sorted(maps.Keys(names)) {
-		inNew, isNew := now.Properties[name]
-		inOld, isOld := old.Properties[name]
-		only := ""
-		switch {
-		case !isNew:
-			inNew, only = inOld, "@v1beta2"
-		case !isOld:
-			inOld, only = inNew, "@v1"
-		}
-		value, err := w.object(name, &inNew, &inOld)
+	parts := append([]string{typeOf(s)}, limits(s)...)
+	if inside := element(s); inside != nil {
+		name, err := w.shape(field, *inside)
 		if err != nil {
-			return "", fmt.Errorf("%s: %w", name, err)
+			return "", err
 		}
-		if value != "" {
-			value = ":" + value
-		}
-		fmt.Fprintf(&b, " %s%s%s", name, only, value)
+		parts = append(parts, "of="+name)
 	}
-	return b.String(), nil
+	for _, name := range slices.Sorted(maps.Keys(s.Properties)) {
+		value, err := w.shape(name, s.Properties[name])
+		if err != nil {
+			return "", err
+		}
+		if slices.Contains(s.Required, name) {
+			name += "!"
+		}
+		parts = append(parts, name+":"+value)
+	}
+	if slices.ContainsFunc(parts, func(p string) bool { return strings.Contains(p, " ") }) {
+		return "", errors.New("the table cannot express a space")
+	}
+	return strings.Join(parts, " "), nil
 }
 
-// element returns the schema of the items of a list.
-func element(s *apiextensionsv1.JSONSchemaProps) *apiextensionsv1.JSONSchemaProps {
-	for s.Items != nil && s.Items.Schema != nil {
-		s = s.Items.Schema
+func typeOf(s schema) string {
+	switch {
+	case s.XIntOrString:
+		return "intOrString"
+	case s.Type == "":
+		return "any"
 	}
-	return s
+	return s.Type
+}
+
+// element returns the schema of the items of a list, or of the values of a map.
+func element(s schema) *schema {
+	switch {
+	case s.Items != nil:
+		return s.Items.Schema
+	case s.AdditionalProperties != nil:
+		return s.AdditionalProperties.Schema
+	}
+	return nil
+}
+
+// limits returns what a schema requires besides a type and fields.
+func limits(s schema) []string {
+	var all, values, choices []string
+	add := func(set bool, key string, value func() any) {
+		if set {
+			all = append(all, fmt.Sprint(key, "=", value()))
+		}
+	}
+	for _, v := range s.Enum {
+		values = append(values, strings.Trim(string(v.Raw), `"`))
+	}
+	for _, one := range s.OneOf {
+		choices = append(choices, one.Required...)
+	}
+	add(values != nil, "enum", func() any { return strings.Join(values, ",") })
+	add(choices != nil, "oneOf", func() any { return strings.Join(choices, ",") })
+	add(s.Pattern != "", "pattern", func() any { return s.Pattern })
+	add(s.Minimum != nil, "minimum", func() any { return *s.Minimum })
+	add(s.Maximum != nil, "maximum", func() any { return *s.Maximum })
+	add(s.MinItems != nil, "minItems", func() any { return *s.MinItems })
+	for _, v := range s.XValidations {
+		all = append(all, fmt.Sprintf("rule=%08x", crc32.ChecksumIEEE([]byte(v.Rule))))
+	}
+	return all
+}
+
+// expressible returns an error if a schema requires something that the table would leave out.
+func expressible(s schema) error {
+	if inside := element(s); s.AdditionalProperties != nil && inside != nil && len(inside.Properties) > 0 {
+		return errors.New("the table cannot express a map whose values have fields")
+	}
+	if len(s.Properties) > 0 && s.XPreserveUnknownFields != nil {
+		return errors.New("the table cannot express an object with both known and other fields")
+	}
+	if !oneFieldEach(s.OneOf) {
+		return errors.New("the table cannot express this oneOf")
+	}
+	if s.XIntOrString {
+		s.AnyOf = nil // it repeats the two types
+	}
+	if s.Type == "string" {
+		s.Enum = nil
+	}
+	s.Description, s.Example, s.Type, s.XIntOrString, s.XPreserveUnknownFields = "", nil, "", false, nil
+	s.Properties, s.Required, s.Items, s.AdditionalProperties = nil, nil, nil, nil
+	s.OneOf, s.Pattern, s.Minimum, s.Maximum, s.MinItems, s.XValidations = nil, "", nil, nil, nil, nil
+	if !reflect.DeepEqual(s, schema{}) {
+		rest, _ := json.Marshal(s) // it was read from JSON
+		return fmt.Errorf("the table cannot express %s", rest)
+	}
+	return nil
+}
+
+// oneFieldEach reports whether each choice requires one field. An only choice may require none, and so allow everything.
+func oneFieldEach(choices []schema) bool {
+	return !slices.ContainsFunc(choices, func(c schema) bool {
+		return len(c.Required) > 1 || len(c.Required) == 0 && len(choices) > 1
+	})
 }

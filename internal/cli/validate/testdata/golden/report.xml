@@ -2,7 +2,7 @@
 <testsuites name="sluice validate" tests="12" failures="9">
   <testsuite name="broken.yaml" tests="3" failures="3">
     <testcase name="KafkaTopic Under_Score" classname="broken.yaml" file="broken.yaml" line="6">
-      <failure message="KafkaTopic/Under_Score: metadata.annotations[strimzi.io/managed]: Invalid value: &#34;false&#34;: must be a string, and is a boolean: put it in quotes [manifest-wrong-type]" type="manifest-wrong-type">broken.yaml:11: error: KafkaTopic/Under_Score: metadata.annotations[strimzi.io/managed]: Invalid value: &#34;false&#34;: must be a string, and is a boolean: put it in quotes [manifest-wrong-type]&#xA;</failure>
+      <failure message="KafkaTopic/Under_Score: spec: Required value: add this field, even if it is only {} [field-required]" type="field-required">broken.yaml:6: error: KafkaTopic/Under_Score: spec: Required value: add this field, even if it is only {} [field-required]&#xA;broken.yaml:11: error: KafkaTopic/Under_Score: metadata.annotations[strimzi.io/managed]: Invalid value: &#34;false&#34;: must be a string, and is a boolean: put it in quotes [manifest-wrong-type]&#xA;</failure>
     </testcase>
     <testcase name="KafkaTopic Under_Score" classname="broken.yaml" file="broken.yaml" line="13">
       <failure message="KafkaTopic/Under_Score: metadata.name: Invalid value: &#34;Under_Score&#34;: must be at most 253 lowercase letters, digits, &#39;-&#39; and &#39;.&#39;, and begin and end with a letter or digit: change it and, to keep the name in Kafka, set spec.topicName: &#34;Under_Score&#34; [manifest-metadata]" type="manifest-metadata">broken.yaml:16: error: KafkaTopic/Under_Score: metadata.name: Invalid value: &#34;Under_Score&#34;: must be at most 253 lowercase letters, digits, &#39;-&#39; and &#39;.&#39;, and begin and end with a letter or digit: change it and, to keep the name in Kafka, set spec.topicName: &#34;Under_Score&#34; [manifest-metadata]&#xA;broken.yaml:21: error: KafkaTopic/Under_Score: spec.partitions: Invalid value: &#34;0&#34;: must be 1 or more; leave it out to use the broker&#39;s num.partitions [topic-partitions-range]&#xA;</failure>
@@ -15,7 +15,7 @@
   <testsuite name="list.json" tests="2" failures="1">
     <testcase name="KafkaTopic shop/a" classname="list.json" file="list.json" line="5"></testcase>
     <testcase name="KafkaTopic shop/b" classname="list.json" file="list.json" line="13">
-      <failure message="KafkaTopic/b: spec.replicas: Invalid value: &#34;3&#34;: must be a whole number, and is a string: remove the quotes [manifest-wrong-type]" type="manifest-wrong-type">list.json:19: error: KafkaTopic/b: spec.replicas: Invalid value: &#34;3&#34;: must be a whole number, and is a string: remove the quotes [manifest-wrong-type]&#xA;</failure>
+      <failure message="KafkaTopic/b: spec.partitions: Invalid value: &#34;0&#34;: must be 1 or more [field-value]" type="field-value">list.json:18: error: KafkaTopic/b: spec.partitions: Invalid value: &#34;0&#34;: must be 1 or more [field-value]&#xA;list.json:19: error: KafkaTopic/b: spec.replicas: Invalid value: &#34;3&#34;: must be a whole number, and is a string: remove the quotes [manifest-wrong-type]&#xA;</failure>
     </testcase>
   </testsuite>
   <testsuite name="old-api.yaml" tests="1" failures="1">

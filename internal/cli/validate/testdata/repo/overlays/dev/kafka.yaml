@@ -17,3 +17,4 @@ spec:
       kafkaContainer:
         volumeMounts:
           - {name: creds, mountPath: /mnt/creds}
+    listeners: [{name: plain, port: 9092, type: internal, tls: false}]

@@ -1,0 +1,11 @@
+# refused
+kind: KafkaUser
+spec:
+  authentication:
+    type: scram-sha-256
+---
+# fixed
+kind: KafkaUser
+spec:
+  authentication:
+    type: scram-sha-512

@@ -1,0 +1,119 @@
+package fields
+
+import (
+	"fmt"
+	"strconv"
+	"strings"
+
+	"github.com/sluice-kafka/sluice/internal/kafka/configdef"
+	"github.com/sluice-kafka/sluice/internal/words"
+)
+
+// typeNames are the types in messages.
+var typeNames = map[string]string{
+	typeAny: "empty", typeArray: "a list", typeBoolean: "a boolean", typeInteger: "a number", typeNumber: "a number",
+	typeObject: "an object", typeString: "a string",
+}
+
+// WrongType explains a value that does not have a type, which is named as in OpenAPI.
+func WrongType(want string, value any) string {
+	is := typeOf(value)
+	must, fix := typeNames[want], ""
+	switch want {
+	case typeObject:
+		fix = "indent its fields under it, or leave it out"
+	case typeArray:
+		fix = "write each item on its own line, after a dash"
+	case typeBoolean:
+		return "must be true or false without quotes, and is " + typeNames[is]
+	case typeInteger:
+		must, fix = "a whole number", asNumber(value, func(s string) error { _, err := strconv.ParseInt(s, 10, 64); return err })
+	case typeNumber:
+		fix = asNumber(value, func(s string) error { _, err := strconv.ParseFloat(s, 64); return err })
+	case typeIntOrString:
+		must, fix = "a string or a whole number", asText(is)
+	default:
+		fix = asText(is)
+	}
+	return fmt.Sprintf("must be %s, and is %s: %s", must, typeNames[is], fix)
+}
+
+func asNumber(value any, parse func(string) error) string {
+	if s, ok := value.(string); ok && parse(strings.TrimSpace(s)) == nil {
+		return "remove the quotes"
+	}
+	return "write digits only"
+}
+
+func asText(is string) string {
+	if is == typeBoolean || is == typeInteger || is == typeNumber {
+		return "put it in quotes"
+	}
+	return "write a single value"
+}
+
+// hint says what a missing field should be, as the rest of a sentence.
+func (s *shape) hint() string {
+	switch {
+	case s.enum != nil:
+		return ", with the value " + words.OneOf(s.enum)
+	case s.is == typeBoolean:
+		return ", with the value true or false"
+	case s.minItems > 0:
+		return ", with at least one item"
+	case s.is == typeObject && s.required == nil:
+		return ", even if it is only {}"
+	case s.is == typeObject:
+		return ", with " + words.Named("the field", s.required, words.All)
+	}
+	return ", with " + typeNames[s.is]
+}
+
+// notListed explains a value that is not one of the allowed ones.
+func notListed(text string, allowed []string, by string) string {
+	all := fmt.Sprintf("%s allows only %s", by, words.OneOf(allowed))
+	if near, ok := configdef.Nearest(text, allowed); ok && len(allowed) > 1 {
+		return fmt.Sprintf("%s: did you mean %q?", all, near)
+	}
+	return all
+}
+
+const (
+	formAmount  = "an amount such as 500m, 2 or 4Gi"
+	formSize    = "a size such as 500Mi or 4Gi"
+	formHeap    = "a whole number with the unit m or g, such as 512m or 2g"
+	formNetwork = "a rate such as 10000KiB/s or 100MB/s"
+)
+
+// forms say in words what the patterns of fields allow, by the end of their paths.
+var forms = map[string]string{
+	"limits": formAmount, "requests": formAmount,
+	"sizeLimit": formSize, "tmpDirSizeLimit": formSize, "disk": formSize,
+	"-Xms": formHeap, "-Xmx": formHeap,
+	"inboundNetwork": formNetwork, "outboundNetwork": formNetwork,
+	"cpu":            "a number of cores such as 2, 0.5 or 500m",
+	"url":            "a URL that begins with http://, https:// or ftp://, without spaces or brackets",
+	"alias":          "1 to 100 letters, digits, '.', '_' and '-'",
+	"listeners.name": "1 to 11 lowercase letters and digits",
+	"plugins.name":   "at least 2 lowercase letters, digits, '-' and '_', and begin and end with a letter or digit",
+}
+
+// wrongForm explains a string that does not match the pattern.
+func (p position) wrongForm() string {
+	for end, form := range forms {
+		if strings.HasSuffix(p.place, "."+end) {
+			return "must be " + form
+		}
+	}
+	return "must match " + p.pattern.String()
+}
+
+func (s *shape) outOfRange() string {
+	switch {
+	case s.maximum == nil:
+		return fmt.Sprintf("must be %v or more", *s.minimum)
+	case s.minimum == nil:
+		return fmt.Sprintf("must be %v or less", *s.maximum)
+	}
+	return fmt.Sprintf("must be %v to %v", *s.minimum, *s.maximum)
+}

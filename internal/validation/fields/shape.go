@@ -1,0 +1,168 @@
+package fields
+
+import (
+	"math"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+)
+
+// Types of values, as OpenAPI names them.
+const (
+	typeAny         = ""
+	typeArray       = "array"
+	typeBoolean     = "boolean"
+	typeInteger     = "integer"
+	typeIntOrString = "intOrString"
+	typeNumber      = "number"
+	typeObject      = "object"
+	typeString      = "string"
+)
+
+// shape is what a CRD requires of a value, in one version of the API.
+type shape struct {
+	is string
+	// fields is nil if the value can have any.
+	fields map[string]member
+	// of is the shape of the items of a list, or of the values of a map.
+	of *shape
+
+	// All of required must be given, and exactly one of oneOf.
+	required, oneOf         []string
+	requiredBits, oneOfBits uint64
+	// rules are keys of celRules.
+	rules []string
+
+	enum             []string
+	pattern          *regexp.Regexp
+	minimum, maximum *float64
+	minItems         int
+}
+
+// member is a field of an object.
+type member struct {
+	*shape
+	// bit stands for the field in requiredBits and oneOfBits.
+	bit uint64
+}
+
+// item returns the shape of the items of a list, or that of another value itself.
+func (s *shape) item() *shape {
+	for s.is == typeArray {
+		s = s.of
+	}
+	return s
+}
+
+func (s *shape) inRange(n float64) bool {
+	return (s.minimum == nil || n >= *s.minimum) && (s.maximum == nil || n <= *s.maximum)
+}
+
+// hasType reports whether a value has the type of the shape.
+func (s *shape) hasType(value any) bool {
+	is := typeOf(value)
+	switch s.is {
+	case typeAny:
+		return true
+	case typeNumber:
+		return is == typeNumber || is == typeInteger
+	case typeIntOrString:
+		return is == typeString || is == typeInteger
+	}
+	return is == s.is
+}
+
+// typeOf returns the type of a decoded value, or typeAny for a null.
+func typeOf(value any) string {
+	switch v := value.(type) {
+	case string:
+		return typeString
+	case bool:
+		return typeBoolean
+	case int64:
+		return typeInteger
+	case float64:
+		if v == math.Trunc(v) && math.Abs(v) < math.MaxInt64 {
+			return typeInteger
+		}
+		return typeNumber
+	case []any:
+		return typeArray
+	case map[string]any:
+		return typeObject
+	}
+	return typeAny
+}
+
+// shapes are those of the table, by name.
+type shapes map[string]*shape
+
+// readShapes reads the lines of the table. Each refers only to those before it.
+func readShapes(lines string) shapes {
+	all := shapes{"any": {}}
+	for _, is := range []string{typeBoolean, typeInteger, typeIntOrString, typeNumber, typeObject, typeString} {
+		all[is] = &shape{is: is}
+	}
+	for line := range strings.Lines(lines) {
+		parts := strings.Fields(line)
+		s := &shape{is: parts[1]}
+		for _, part := range parts[2:] {
+			at := strings.IndexAny(part, "=:")
+			if key, value := part[:at], part[at+1:]; part[at] == ':' {
+				s.addField(key, all.named(value))
+			} else if key == "of" {
+				s.of = all.named(value)
+			} else {
+				s.addLimit(key, value)
+			}
+		}
+		all[parts[0]] = s
+	}
+	return all
+}
+
+func (all shapes) named(name string) *shape {
+	if item, ok := strings.CutPrefix(name, "[]"); ok && all[name] == nil {
+		all[name] = &shape{is: typeArray, of: all.named(item)}
+	}
+	return all[name]
+}
+
+// addField must be called after addLimit.
+func (s *shape) addField(name string, value *shape) {
+	name, required := strings.CutSuffix(name, "!")
+	f, next := member{shape: value}, (s.requiredBits|s.oneOfBits)+1
+	if required {
+		f.bit, s.required = next, append(s.required, name)
+		s.requiredBits |= next
+	}
+	if slices.Contains(s.oneOf, name) {
+		f.bit = next
+		s.oneOfBits |= next
+	}
+	if s.fields == nil {
+		s.fields = map[string]member{}
+	}
+	s.fields[name] = f
+}
+
+func (s *shape) addLimit(key, value string) {
+	number, _ := strconv.ParseFloat(value, 64) // only used for the keys that have one
+	switch key {
+	case "enum":
+		s.enum = strings.Split(value, ",")
+	case "oneOf":
+		s.oneOf = strings.Split(value, ",")
+	case "pattern":
+		s.pattern = regexp.MustCompile(value)
+	case "minimum":
+		s.minimum = &number
+	case "maximum":
+		s.maximum = &number
+	case "minItems":
+		s.minItems = int(number)
+	case "rule":
+		s.rules = append(s.rules, value)
+	}
+}

@@ -1,0 +1,34 @@
+package fields
+
+import (
+	"slices"
+	"strings"
+
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
+	"github.com/sluice-kafka/sluice/internal/validation/rule"
+)
+
+// neededBySluice are the required fields without which Sluice creates no pod.
+var neededBySluice = []string{"spec.storage", "spec.storage.type", "spec.storage.volumes.type"}
+
+// doesNotWork reports whether a violation of Strimzi's CRD is a fault in a cluster that Sluice runs, too. Sluice has
+// a default for everything else, ignores it, or has another rule for it.
+func doesNotWork(place string, f rule.Finding) bool {
+	return f.Rule == ruleRequired && slices.Contains(neededBySluice, place)
+}
+
+// isOwnValue reports whether Sluice supports a value that Strimzi does not.
+func isOwnValue(place string, f rule.Finding) bool {
+	switch {
+	case f.Rule != ruleValue:
+		return false
+	case place == "spec.cruiseControl.autoRebalance.mode":
+		return f.Value == apiv1.ModeImbalance
+	}
+	return strings.HasSuffix(place, ".emptyDir.medium") && (f.Value == Written("") || strings.HasPrefix(f.Value, "HugePages"))
+}
+
+// isKubernetesSource reports whether a variable gets its value from a source that only Kubernetes has.
+func isKubernetesSource(place string, given map[string]any) bool {
+	return strings.HasSuffix(place, ".env.valueFrom") && (given["fieldRef"] != nil || given["resourceFieldRef"] != nil || given["fileKeyRef"] != nil)
+}
