@@ -16,6 +16,9 @@ var tolerated = []string{
 	"join-replication-factor",        // topics cannot be created with such a factor
 	"pool-metadata-volume-duplicate", // the first of the volumes has the metadata log
 	"pool-jbod-volumes",              // without volumes, only the nodes of this pool cannot be created
+	"pool-volume-id-missing",         // the disk is left out
+	"jvm-heap",                       // only the nodes with this heap do not start
+	"resources-amount",               // only the pods of this pool cannot be created
 	"kafka-listener-authentication",  // the listener is not opened
 	"kafka-super-user",               // this user is none
 	"kafka-encryption",               // the annotation is ignored

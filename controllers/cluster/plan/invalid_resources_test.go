@@ -1,6 +1,7 @@
 package plan
 
 import (
+	"encoding/json"
 	"strings"
 	"testing"
 
@@ -26,6 +27,24 @@ func TestOldSecuritySettingsDoNotStopACluster(t *testing.T) {
 		t.Errorf("admission refuses %v", refused)
 	}
 	if faults, _ := validate(&State{Kafka: kafka}); len(faults) > 0 {
+		t.Errorf("the cluster stands still:\n%s", strings.Join(faults, "\n"))
+	}
+}
+
+// Older versions accepted these settings, and ran the other pools and disks.
+func TestOldSettingsOfAPoolDoNotStopACluster(t *testing.T) {
+	t.Parallel()
+	kafka := &apiv1.Kafka{ObjectMeta: metav1.ObjectMeta{Name: "orders", Annotations: map[string]string{apiv1.AnnotationSluiceManaged: "true"}}}
+	pool := &apiv1.KafkaNodePool{ObjectMeta: metav1.ObjectMeta{Name: "nodes", Labels: map[string]string{apiv1.LabelCluster: "orders"}}}
+	if err := json.Unmarshal([]byte(`{"replicas": 1, "roles": ["broker", "controller"], "jvmOptions": {"-Xmx": "2Gi"},
+		"resources": {"requests": {"cpu": 2}, "limits": {"cpu": 1}},
+		"storage": {"type": "jbod", "volumes": [{"id": 0, "type": "ephemeral"}, {"type": "ephemeral"}]}}`), &pool.Spec); err != nil {
+		t.Fatal(err)
+	}
+	if refused := validation.Validate(pool, nil, rule.Related{Kafka: kafka}, rule.Options{}).Errors(); len(refused) != 3 {
+		t.Errorf("admission refuses %v", refused)
+	}
+	if faults, _ := validate(&State{Kafka: kafka, Pools: []*apiv1.KafkaNodePool{pool}}); len(faults) > 0 {
 		t.Errorf("the cluster stands still:\n%s", strings.Join(faults, "\n"))
 	}
 }
