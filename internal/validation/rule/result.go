@@ -35,38 +35,62 @@ func NewResult(found []Finding) Result {
 }
 
 // WithUnknownFields adds findings about fields that do not exist, which are Forbidden, and about what else the schema
-// does not allow. If another rule has a finding for such a field, that explains it better; but a warning does not
-// replace the refusal of a value. A value is also explained by the refusal of an object around it.
+// does not allow, unless another rule explains them better.
 func (r Result) WithUnknownFields(found []Finding) Result {
 	if len(found) == 0 {
 		return r
 	}
 	all := slices.Concat(r.Refusals, r.Warnings)
-	said, refused := map[string]bool{}, map[string]bool{}
+	e := explanations{said: map[string]bool{}, refused: map[string]bool{}, incomplete: map[string]bool{}}
 	for _, f := range all {
-		said[f.Path.String()] = true
-	}
-	for _, f := range r.Refusals {
-		refused[f.Path.String()] = true
+		e.add(f)
 	}
 	for _, f := range found {
-		path := f.Path.String()
-		explained := said[path] && (f.Forbidden || f.Severity == Warn) || !f.Forbidden && isWithin(path, refused)
-		if !explained {
+		if !e.explain(f) {
 			all = append(all, f)
 		}
 	}
 	return NewResult(all)
 }
 
-// isWithin reports whether a path is one of some paths, or below one.
-func isWithin(path string, paths map[string]bool) bool {
-	for end := len(path); end > 0; end = strings.LastIndexAny(path[:end], ".[") {
-		if paths[path[:end]] {
-			return true
+// explanations are the paths of findings. incomplete has those of the objects in which a refusal misses something.
+type explanations struct{ said, refused, incomplete map[string]bool }
+
+func (e explanations) add(f Finding) {
+	path := f.Path.String()
+	e.said[path] = true
+	if f.Severity != Refuse {
+		return
+	}
+	e.refused[path] = true
+	if f.Value == "" && !f.Forbidden {
+		for _, outer := range around(path) {
+			e.incomplete[outer] = true
 		}
 	}
-	return false
+}
+
+// explain reports whether a finding of the schema adds nothing.
+func (e explanations) explain(f Finding) bool {
+	path := f.Path.String()
+	switch {
+	case f.Forbidden:
+		return e.said[path]
+	case f.Severity == Warn && e.said[path], f.Value == "" && e.incomplete[path]:
+		return true
+	}
+	return slices.ContainsFunc(around(path), func(outer string) bool { return e.refused[outer] })
+}
+
+// around returns a path, and those of the objects and lists that it is in.
+func around(path string) []string {
+	all := []string{path}
+	for end, c := range path[:min(len(path), maxField)] { // only a key makes a path longer
+		if c == '.' || c == '[' {
+			all = append(all, path[:end])
+		}
+	}
+	return all
 }
 
 func compareFindings(a, b Finding) int {

@@ -196,6 +196,7 @@ func TestAValueIsExplainedOnlyOnce(t *testing.T) {
 		"only the schema refuses":   {Finding{Path: value}, Refuse, "schema"},
 		"its object is refused":     {Finding{Severity: Refuse, Path: list.Index(1)}, Refuse, "other"},
 		"its object has a warning":  {Finding{Path: list.Index(1)}, Warn, "other schema"},
+		"a part of it is missing":   {Finding{Severity: Refuse, Path: value.Child("part")}, Refuse, "other"},
 		"another object is refused": {Finding{Severity: Refuse, Path: list.Index(0)}, Refuse, "other schema"},
 	} {
 		tc.other.Rule = "other"
