@@ -43,7 +43,7 @@ func newPlaces(manifests []*manifest, pathOf func(*manifest) string) places {
 	first := map[key]*place{}
 	for _, m := range manifests {
 		here := ps.file(pathOf(m))
-		if m.object == nil || m.name == "" {
+		if m.gaps.patch || m.name == "" {
 			continue // a patch is applied together with the object of its name
 		}
 		if other, ok := first[m.key]; !ok {

@@ -62,6 +62,7 @@ func TestEnvironmentsDoNotMix(t *testing.T) {
 	type files = map[string]string
 	small, large, one, three := shopKafka(1), shopKafka(3), shopPool("nodes", 1), shopPool("nodes", 3)
 	a, b := shopOrders("a"), shopOrders("b")
+	vague := strings.Replace(small, "config: {default.replication.factor: 1}", "config: ${CONFIG}", 1)
 	tests := map[string]struct {
 		files files
 		want  []string
@@ -106,6 +107,9 @@ func TestEnvironmentsDoNotMix(t *testing.T) {
 		"one topic in two stages":             {files{"dev/a.yaml": a, "prod-eu/b.yaml": b}, nil},
 		"one topic in two overlays":           {files{"overlays/eu/a.yaml": a, "overlays/us/b.yaml": b}, nil},
 		"one topic beside each of two Kafkas": {files{"eu/kafka.yaml": small, "eu/a.yaml": a, "us/kafka.yaml": small, "us/b.yaml": b}, nil},
+		"even if these have placeholders": {
+			files{"eu/kafka.yaml": vague, "eu/a.yaml": a, "us/kafka.yaml": vague, "us/b.yaml": b}, []string{" note"},
+		},
 		"two teams claim one topic": {
 			files{"prod/sales/a.yaml": a, "prod/test-team/b.yaml": b}, []string{"prod/sales/a.yaml error", "prod/test-team/b.yaml error"},
 		},
