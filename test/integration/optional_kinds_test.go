@@ -29,7 +29,7 @@ metadata: {name: %[2]s.kafka.strimzi.io}
 spec:
   group: kafka.strimzi.io
   scope: Namespaced
-  names: {kind: %[1]s, plural: %[2]s}
+  names: {kind: %[1]s, listKind: %[1]sList, plural: %[2]s}
   versions:
     - {name: v1, served: true, storage: true, schema: {openAPIV3Schema: {type: object, x-kubernetes-preserve-unknown-fields: true}}}
 `
