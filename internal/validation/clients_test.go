@@ -147,10 +147,10 @@ func TestConnectsThatStrimziRejects(t *testing.T) {
 			spec: `{template: {connectContainer: {env: [{name: KAFKA_HEAP_OPTS, value: -Xmx1g}]}}, resources: {limits: {memory: 2Gi}}}`,
 		},
 		"a variable without a value": {
-			spec: `{template: {connectContainer: {env: [{name: A, value: ""}, {name: B}]}}}`,
+			spec: `{template: {connectContainer: {env: [{name: A, value: ""}, {name: B, valueFrom: {}}]}}}`,
 			want: "warn client-variable-ignored spec.template.connectContainer.env[1].name",
 		},
-		"connectors are to be used with yes": {
+		"yes in place of true": {
 			metadata: `{annotations: {strimzi.io/use-connector-resources: "yes"}}`, spec: `{}`,
 			want: "warn connector-annotation metadata.annotations[strimzi.io/use-connector-resources]",
 		},
@@ -270,7 +270,7 @@ func TestMirrorMakersThatStrimziRejects(t *testing.T) {
 			want: "warn mirror-pattern spec.mirrors[0].topicsPattern",
 		},
 		"patterns that only Java reads": {
-			spec: `{mirrors: [{source: {alias: a, bootstrapServers: "a:9092"}, topicsPattern: "(?!__).*", groupsPattern: "[[a](]"}]}`,
+			spec: `{mirrors: [{source: {alias: a, bootstrapServers: "a:9092"}, topicsPattern: "(?!__).*", groupsPattern: "a*+"}]}`,
 		},
 		"aliases that exist": {
 			old: true, spec: `{connectCluster: b, clusters: [{alias: a, bootstrapServers: "a:9092"}, {alias: b, bootstrapServers: "b:9092", config: {group.id: g}}], mirrors: [{sourceCluster: a, targetCluster: b, sourceConnector: {}}]}`,

@@ -46,7 +46,7 @@ func TestUsersThatStrimziRejects(t *testing.T) {
 			want: "refuse user-acl spec.authorization.acls[0].operation",
 		},
 		"no operation": {
-			old: true, spec: `{authorization: {type: simple, acls: [{resource: {type: cluster}}]}}`,
+			spec: `{authorization: {type: simple, acls: [{resource: {type: cluster}}]}}`,
 			want: "refuse user-acl spec.authorization.acls[0].operations",
 		},
 		"a quota of zero": {spec: `{quotas: {consumerByteRate: 0}}`, want: "refuse user-quota spec.quotas.consumerByteRate"},
@@ -59,6 +59,10 @@ func TestUsersThatStrimziRejects(t *testing.T) {
 		"a reserved label of a user": {
 			metadata: `{labels: {strimzi.io/cluster: c, strimzi.io/team: a}}`, spec: `{}`,
 			want: "refuse label-reserved metadata.labels[strimzi.io/team]",
+		},
+		"a reserved annotation of its Secret": {
+			spec: `{authentication: {type: scram-sha-512}, template: {secret: {metadata: {annotations: {strimzi.io/a: b}}}}}`,
+			want: "warn label-reserved spec.template.secret.metadata.annotations[strimzi.io/a]",
 		},
 		"a user without a cluster": {metadata: `{labels: {}}`, spec: `{}`, want: "warn user-cluster-label-missing metadata.labels[strimzi.io/cluster]"},
 	})

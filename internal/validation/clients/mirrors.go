@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/sluice-kafka/sluice/internal/validation/component"
 	"github.com/sluice-kafka/sluice/internal/validation/rule"
 	"github.com/sluice-kafka/sluice/internal/validation/untyped"
 )
@@ -78,7 +79,7 @@ func checkRepeatedAliases(spec untyped.Value) []rule.Finding {
 // KafkaMirrorMaker2Connectors in 0.45 did not have.
 func checkReferences(in input) []rule.Finding {
 	spec := in.spec
-	if !in.old && !spec.Has("clusters") {
+	if !in.old && !spec.Has("clusters") && !spec.Has("connectCluster") {
 		return nil
 	}
 	var found []rule.Finding
@@ -129,19 +130,26 @@ var mirrorPattern = rule.Rule[input]{
 	Check:   checkPatterns,
 }
 
+// maxPatterns limits the bytes of all patterns that are parsed.
+const maxPatterns = 8 << 10
+
 // checkPatterns only warns: the workers start, and only a connector that uses the pattern fails. Kafka joins
 // the parts to one expression (MirrorUtils.compilePatternList).
 func checkPatterns(in input) []rule.Finding {
 	var found []rule.Finding
+	parsed := 0
 	for _, m := range mirrorsOf(in.spec) {
 		for _, name := range []string{"topicsPattern", "topicsExcludePattern", "groupsPattern", "groupsExcludePattern"} {
 			pattern := m.Get(name)
+			if parsed += len(pattern.Text()); parsed > maxPatterns {
+				return found
+			}
 			parts := strings.Split(pattern.Text(), ",")
 			for i := range parts {
 				parts[i] = strings.TrimSpace(parts[i])
 			}
-			if why := javaRejects(strings.Join(parts, "|")); why != "" {
-				found = append(found, pattern.Warn(why))
+			if why := component.ExpressionFault(strings.Join(parts, "|")); why != "" {
+				found = append(found, pattern.Warn("the connector fails with what is no regular expression ("+why+"): write one, such as .* for all"))
 			}
 		}
 	}

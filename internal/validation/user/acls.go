@@ -29,7 +29,7 @@ func checkACLs(in input) []rule.Finding {
 		switch one, many := acl.Has("operation"), acl.Has("operations"); {
 		case one && many:
 			found = append(found, acl.Get("operation").Refuse("Strimzi rejects it beside operations: move it to that list"))
-		case !one && !many && untyped.IsOld(in.user.TypeMeta): // the CRD of v1 requires it
+		case !one && !many:
 			found = append(found, acl.Get("operations").Refuse("Strimzi rejects an ACL without operations: list them, as in [Read, Describe]"))
 		}
 	}
