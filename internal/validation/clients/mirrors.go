@@ -79,7 +79,7 @@ func checkRepeatedAliases(spec untyped.Value) []rule.Finding {
 // KafkaMirrorMaker2Connectors in 0.45 did not have.
 func checkReferences(in input) []rule.Finding {
 	spec := in.spec
-	if !in.old && !spec.Has("clusters") && !spec.Has("connectCluster") {
+	if !in.old && !spec.Has("clusters") {
 		return nil
 	}
 	var found []rule.Finding
