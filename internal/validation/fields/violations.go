@@ -158,6 +158,11 @@ func (c *checker) object(at position, given map[string]any) {
 			c.value(at.child(name), given[name])
 		}
 	}
+	c.together(at, given)
+}
+
+// together checks which fields an object has.
+func (c *checker) together(at position, given map[string]any) {
 	for _, name := range at.required {
 		if given[name] == nil && (!at.isServed() || slices.Contains(at.served.Required, name)) {
 			c.missing(at, given, name, "")
