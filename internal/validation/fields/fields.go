@@ -59,6 +59,7 @@ func (s Schema) field(name string) (Schema, bool) {
 type place struct {
 	parent *place
 	name   string
+	at     *field.Path
 	known  object
 	given  map[string]any
 }
@@ -172,7 +173,7 @@ func (f *finder) value(path *field.Path, value any, in *place, served Schema) {
 		return
 	}
 	given, _ := value.(map[string]any)
-	here := &place{parent: in.parent, name: in.name, known: in.known, given: given}
+	here := &place{parent: in.parent, name: in.name, at: path, known: in.known, given: given}
 	for _, name := range slices.Sorted(maps.Keys(given)) {
 		known, ok := in.known[name]
 		inSchema, isServed := served.field(name)

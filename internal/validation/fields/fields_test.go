@@ -133,11 +133,15 @@ func TestMessages(t *testing.T) {
 		"one level too low, and set above": {
 			object: `{kind: Kafka, spec: {kafka: {listeners: [{configuration: {allocateLoadBalancerNodePorts: false, brokers: [{allocateLoadBalancerNodePorts: false}]}}]}}}`,
 			want: []string{`warn spec.kafka.listeners[0].configuration.brokers[0].allocateLoadBalancerNodePorts: unknown field "allocateLoadBalancerNodePorts": ` +
-				`it belongs at spec.kafka.listeners.configuration.allocateLoadBalancerNodePorts, where it is set already: write it only there`},
+				`it belongs at spec.kafka.listeners[0].configuration.allocateLoadBalancerNodePorts, where it is set already: write it only there`},
 		},
 		"one level too high, and set below": {
 			object: `{kind: KafkaNodePool, spec: {size: 1Gi, storage: {size: 1Gi}}}`,
 			want:   []string{`warn spec.size: unknown field "size": it belongs at spec.storage.size, where it is set already: write it only there`},
+		},
+		"a name that repeats that of its object": {
+			object: `{kind: KafkaNodePool, spec: {template: {pod: {volumes: [{name: a, secret: {name: b}}]}}}}`,
+			want:   []string{`warn spec.template.pod.volumes[0].secret.name: unknown field "name": did you mean "secretName"?`},
 		},
 		"no field is similar": {
 			object: `{kind: KafkaTopic, spec: {team: shop}}`,

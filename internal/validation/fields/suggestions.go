@@ -37,6 +37,7 @@ func (u unknown) explain() (rule.Severity, string) {
 	}{
 		{rule.Refuse, meant, func() []string { return words.Similar(u.name, u.candidates()) }},
 		{rule.Refuse, meant, u.inMap},
+		{rule.Warn, meant, u.qualified},
 		{ifMisplaced, meant, func() []string { return u.elsewhere(1) }},
 		{rule.Warn, "it belongs at %s, where it is set already: write it only there", u.setNearby},
 		{rule.Warn, meant, func() []string { return u.elsewhere(2) }},
@@ -89,7 +90,18 @@ func (u unknown) candidates() []string {
 func (u unknown) inMap() []string {
 	for _, name := range []string{"config", "labels"} {
 		if _, ok := u.known[name]; ok && strings.Contains(u.name, ".") {
-			return []string{fmt.Sprintf("%s.%s[%s]", u.place, name, u.name)}
+			return []string{u.at.Child(name).Key(u.name).String()}
+		}
+	}
+	return nil
+}
+
+// qualified returns the field whose name repeats that of its object, such as secretName for name in secret.
+func (u unknown) qualified() []string {
+	for _, c := range u.candidates() {
+		first, ok := strings.CutSuffix(strings.ToLower(c), strings.ToLower(u.name))
+		if ok && len(first) > 2 && strings.HasSuffix(strings.ToLower(u.place.name), first) {
+			return []string{strconv.Quote(c)}
 		}
 	}
 	return nil
@@ -185,13 +197,14 @@ func (p *place) below(version string, onlyGiven bool) []*place {
 		if f.value == nil || !f.in(version) || !isGiven && (onlyGiven || f.list) {
 			continue
 		}
+		at := p.at.Child(name)
 		if list, _ := value.([]any); len(list) > 0 {
-			value = list[len(list)-1]
+			value, at = list[len(list)-1], at.Index(len(list)-1)
 		}
 		given, _ := value.(map[string]any)
-		all = append(all, &place{parent: p, name: name, known: f.value, given: given})
+		all = append(all, &place{parent: p, name: name, at: at, known: f.value, given: given})
 	}
 	return all
 }
 
-func (p *place) pathOf(name string) string { return strings.TrimPrefix(p.String()+"."+name, ".") }
+func (p *place) pathOf(name string) string { return p.at.Child(name).String() }
