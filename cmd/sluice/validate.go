@@ -9,6 +9,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"runtime/debug"
 	"slices"
 	"strings"
 
@@ -83,7 +84,14 @@ func newValidateCommand() *cobra.Command {
 	return cmd
 }
 
+// validateGCPercent is how far the heap may grow between collections. Nearly all that a run keeps lives until its
+// end, so Go's default of 100 would double its memory.
+const validateGCPercent = 30
+
 func runValidate(cmd *cobra.Command, opts validateOptions) error {
+	if os.Getenv("GOGC") == "" {
+		debug.SetGCPercent(validateGCPercent)
+	}
 	req, err := opts.request(cmd.InOrStdin())
 	if err != nil {
 		return err

@@ -314,9 +314,8 @@ type manifest struct {
 	// object is nil where the manifest has values of a wrong type: it is there, and
 	// what it says is not known.
 	object metav1.Object
-	// raw is the whole object in JSON, where object is only a stub.
-	raw  []byte
-	gaps gaps
+	stub   stub
+	gaps   gaps
 	// faults for which the API server itself would refuse it, and what else there
 	// is to say of how it is written.
 	faults []rule.Finding
@@ -361,7 +360,7 @@ func (m *manifest) read(raw []byte, content map[string]any) {
 	}
 	object.SetNamespace(m.namespace)
 	m.faults, m.object = badMetadata(object), object
-	if m.kind == apiv1.KindKafkaTopic && m.file != "" {
-		m.raw = raw
+	if m.kind == apiv1.KindKafkaTopic && m.file != "" && (s.changed || !m.doc.simple) {
+		m.stub.raw = raw
 	}
 }

@@ -150,33 +150,29 @@ func forOthers(manifests []*manifest) []*manifest {
 // pairAlike pairs whole objects with whole ones, and patches with patches. If the old object is vague, so is
 // the change.
 func pairAlike(manifests []*manifest, olds []content, live liveContent, haveOld bool) {
-	fragment := func(m *manifest) bool { return m.gaps.patch || m.gaps.assertion }
-	var now, before [2][]*manifest
-	sortInto := func(to *[2][]*manifest, m *manifest) {
-		if fragment(m) {
-			to[1] = append(to[1], m)
-		} else {
-			to[0] = append(to[0], m)
-		}
+	var old []*manifest
+	for _, c := range olds {
+		old = append(old, c.manifests...)
+	}
+	for _, fragments := range []bool{false, true} {
+		other := func(m *manifest) bool { return (m.gaps.patch || m.gaps.assertion) != fragments }
+		pair(slices.DeleteFunc(slices.Clone(manifests), other), []content{{manifests: slices.DeleteFunc(slices.Clone(old), other)}}, live, haveOld)
 	}
 	vague := map[metav1.Object]bool{}
-	for _, c := range olds {
-		for _, m := range c.manifests {
-			sortInto(&before, m)
-			if m.object != nil && (m.partial() || m.gaps.vague || len(m.gaps.placeholders) > 0 && m.kind != apiv1.KindKafkaTopic) {
-				vague[m.object] = true
-			}
+	for _, m := range old {
+		if m.object != nil && m.hidesChanges() {
+			vague[m.object] = true
 		}
-	}
-	for _, m := range manifests {
-		sortInto(&now, m)
-	}
-	for i := range now {
-		pair(now[i], []content{{manifests: before[i]}}, live, haveOld)
 	}
 	for _, m := range manifests {
 		m.gaps.vague = m.gaps.vague || vague[m.old]
 	}
+}
+
+// hidesChanges reports whether a comparison with this old manifest may find changes that are none.
+func (m *manifest) hidesChanges() bool {
+	inSpec := func(p placeholder) bool { return within(p.at, "spec") || p.at == clusterLabel }
+	return m.partial() || m.gaps.vague || m.kind != apiv1.KindKafkaTopic && slices.ContainsFunc(m.gaps.placeholders, inSpec)
 }
 
 // What is checked only in part, as Report.Incomplete counts it.

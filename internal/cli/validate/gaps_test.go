@@ -173,3 +173,14 @@ func TestAssertionsAreNoWholeObjects(t *testing.T) {
 		t.Error("a numbered file outside of a test counts as partial")
 	}
 }
+
+func TestOldPlaceholderIsNoChange(t *testing.T) {
+	t.Parallel()
+	old := repository{"p.yaml": strings.Replace(wholePool, "size: 1Gi", `size: 1Gi, class: "${CLASS}"`, 1)}
+	now := repository{"p.yaml": strings.Replace(wholePool, "size: 1Gi", "size: 1Gi, class: fast", 1)}
+	report, err := validate.Run(t.Context(), validate.Request{Files: folder(t, texts(now)), Old: folder(t, texts(old))})
+	if err != nil {
+		t.Fatal(err)
+	}
+	wantProblems(t, report)
+}

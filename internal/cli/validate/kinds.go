@@ -135,6 +135,18 @@ func (h *header) what() string {
 	return h.APIVersion + " " + h.Kind
 }
 
+// noteRemovedKinds names the skipped kinds of Strimzi, which would vanish among those of other projects.
+func noteRemovedKinds(skipped map[string]int) []Message {
+	var messages []Message
+	for _, what := range slices.Sorted(maps.Keys(skipped)) {
+		if strings.HasPrefix(what, apiv1.Group+"/") {
+			messages = append(messages, Message{Severity: Note, Text: fmt.Sprintf(
+				"%s of %s not checked: Strimzi has removed this kind", words.Count(skipped[what], "object"), what)})
+		}
+	}
+	return messages
+}
+
 // noteOldVersions counts the manifests that new versions of Strimzi refuse.
 func noteOldVersions(manifests []*manifest) []Message {
 	count := map[string]int64{}

@@ -44,7 +44,8 @@ func TestLongListsGiveTheLinesOfTheFile(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			report := repository{"f.yaml": text}.check(t)
-			line := 1 + strings.Count(text[:strings.Index(text, "partitions")], "\n")
+			before, _, _ := strings.Cut(text, "partitions")
+			line := 1 + strings.Count(before, "\n")
 			wantProblems(t, report, fmt.Sprintf("f.yaml:%d error topic-partitions-range", line))
 			if len(report.Objects) != n+1 {
 				t.Errorf("checked %d objects", len(report.Objects))

@@ -7,15 +7,13 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-
-	"github.com/sluice-kafka/sluice/internal/volumes/templating"
 )
 
 // placeholderForms are what tools replace before a manifest is applied.
 var placeholderForms = regexp.MustCompile(strings.Join([]string{
 	`\$?\{\{[^{}\n]*\}\}`, `\{%[^%\n]*%\}`, `<%[^%\n]*%>`, // Helm, OpenShift, Jinja, ERB
 	`[$#]\{[^{}\n]+\}#?`, `\$\([^()\n]+\)`, // Flux, envsubst, Terraform, make, pipelines
-	`\$[A-Z_][A-Z0-9_]+\b`, `\B\$[A-Za-z_]\w*`, // shells; Outer$Inner is a class of Java
+	`\$[A-Z_][A-Z0-9_]+\b`, `\B\$[a-z_]\w*`, // shells; Outer$Inner is a class of Java, $ConnectionString a user of Event Hubs
 	`\{[A-Za-z_][\w.-]*\}`, `<[A-Za-z][\w .:/#|-]*>`, // format strings, manuals, Argo CD's plugins
 	`__[A-Z][A-Z0-9_]*__`, `%%?[A-Z][A-Z0-9_]+%%?`, `@@?[A-Za-z][\w.]+@@?`, // sed, Maven
 	`^\(.*\)$`, `^ENC\[`, // Chainsaw, SOPS
@@ -27,8 +25,7 @@ var configProvider = regexp.MustCompile(`^\$\{[a-z][\w.-]*:[^-=?+\d}]`)
 
 // isPlaceholder tells the matches of placeholderForms from values that reach the cluster as they are.
 func isPlaceholder(match string) bool {
-	return !configProvider.MatchString(match) &&
-		!strings.Contains(match, templating.PlaceholderNodeID) && !strings.Contains(match, templating.PlaceholderNodePodName)
+	return !configProvider.MatchString(match) && !strings.Contains(match, "{nodeId}") && !strings.Contains(match, "{nodePodName}")
 }
 
 func replacePlaceholders(text string, with func(string) string) string {
@@ -131,7 +128,7 @@ func (s *scan) value(value any, parent map[string]any, depth int) any {
 
 // inBraces returns {name} for the object that YAML makes of it.
 func (s *scan) inBraces(object map[string]any) string {
-	if len(object) != 1 || len(s.text) > maxForeign {
+	if len(object) != 1 || len(s.text) > longList {
 		return ""
 	}
 	for key, value := range object {

@@ -50,7 +50,8 @@ func Run(ctx context.Context, req Request) (*Report, error) {
 	if req.Progress != nil {
 		req.Progress.Start(2 * len(files))
 	}
-	contents, unread := readAll(ctx, files, req, true)
+	// The schema of a cluster is compared with whole objects.
+	contents, unread := readAll(ctx, files, req, req.Cluster == nil)
 	olds, oldUnread := readAll(ctx, distinct(req.Old), Request{Namespace: req.Namespace}, false)
 	if err := errors.Join(ctx.Err(), oldUnread); err != nil {
 		return nil, err
@@ -70,7 +71,7 @@ func Run(ctx context.Context, req Request) (*Report, error) {
 		}
 	}
 	incomplete, note := noteIncomplete(contents)
-	report.Incomplete, report.Messages = incomplete, slices.Concat(report.Messages, note, noteOldVersions(manifests))
+	report.Incomplete, report.Messages = incomplete, slices.Concat(report.Messages, note, noteOldVersions(manifests), noteRemovedKinds(report.Skipped))
 	live, err := readCluster(ctx, req.Cluster, manifests)
 	if err != nil {
 		return nil, err
@@ -198,6 +199,8 @@ func each(ctx context.Context, n int, do func(i int)) {
 // rules could not know.
 func validateOne(m *manifest, s *set, req Request) (messages []Message, left *lookup) {
 	l := &lookup{set: s, from: m, external: req.ExternalClusters}
+	object := m.whole()
+	defer m.release()
 	unknown := m.schemaFindings(l)
 	if m.object == nil {
 		unknown = slices.DeleteFunc(unknown, m.insideWrongType)
@@ -208,7 +211,6 @@ func validateOne(m *manifest, s *set, req Request) (messages []Message, left *lo
 			"pass the old one under the same file name"))
 	}
 	// Files that could not be read are reported already, so there is no error.
-	object := m.whole()
 	related, _ := validation.FindRelated(context.Background(), l, object, m.old)
 	result := validation.Validate(object, m.old, related, req.Rules).WithUnknownFields(unknown)
 	if m.file != "" {

@@ -23,6 +23,8 @@ type document struct {
 
 	// template reports that text is what remains of a template, and partial that fields were left out of it.
 	template, partial bool
+	// simple reports that simpleJSON converts the text.
+	simple bool
 
 	// tree is parsed only to find lines.
 	tree *parsed
@@ -104,6 +106,10 @@ func separates(line []byte) bool {
 func (d *document) toJSON() (asJSON []byte, doubled bool, err error) {
 	if json.Valid(d.text) {
 		return d.text, false, nil
+	}
+	if asJSON = simpleJSON(d.text); asJSON != nil {
+		d.simple = true
+		return asJSON, false, nil
 	}
 	if err = checkAliases(d.text); err != nil {
 		return nil, false, err

@@ -20,11 +20,11 @@ var closers = map[string]string{"{{": "}}", "${{": "}}", "{%": "%}", "{#": "#}",
 
 var (
 	opener = regexp.MustCompile(`\$?\{\{|\{%|\{#|<%|%\{|#@`)
-	word   = regexp.MustCompile(`[\w.]+`)
+	word   = regexp.MustCompile(`[\w.][\w.-]*`)
 	// noOutput matches comments and assignments.
 	noOutput   = regexp.MustCompile(`^(/\*|#|\$\w+\s*:?=|set\s)`)
 	manyFields = regexp.MustCompile(`indent\b|(?i:to_?(nice_)?yaml)|^(include|template|import)\s+["'][^"']*\.(ya?ml|j2)`)
-	onlyValues = regexp.MustCompile(`^\s*(\$\([\w.]*\)\s*)+$`)
+	onlyValues = regexp.MustCompile(`^\s*(\$\([\w.-]*\)\s*)+$`)
 	headerLine = regexp.MustCompile(`^(apiVersion|kind):`)
 )
 

@@ -2,27 +2,36 @@ package validate
 
 import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	utiljson "k8s.io/apimachinery/pkg/util/json"
 
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 )
 
+// stub is how a topic is restored of which only a stub is kept.
+type stub struct {
+	// raw is the whole object in JSON; nil if the document is simple, and so converted again quickly.
+	raw []byte
+	// kept reports that the object of the manifest is a stub, and faulty that it differs from the schema.
+	kept, faulty bool
+}
+
 // sharedLabels has one map of labels for all stubs of a cluster.
 type sharedLabels map[string]map[string]string
 
 // keepStub replaces a topic with what the checks of other objects read of it. Of no other kind are there
-// thousands, and JSON needs a fraction of the memory of maps.
+// thousands, and text needs a fraction of the memory of maps.
 func (m *manifest) keepStub(slim bool, labels sharedLabels) {
 	t, ok := m.object.(*apiv1.KafkaTopic)
 	if !ok || !slim {
-		m.raw = nil
+		m.stub.raw = nil
 		return
 	}
 	cluster := t.Labels[apiv1.LabelCluster]
 	if labels[cluster] == nil {
 		labels[cluster] = map[string]string{apiv1.LabelCluster: cluster}
 	}
-	stub := &apiv1.KafkaTopic{
+	small := &apiv1.KafkaTopic{
 		ObjectMeta: metav1.ObjectMeta{
 			Name: t.Name, Namespace: t.Namespace, Labels: labels[cluster], Generation: t.Generation,
 			CreationTimestamp: t.CreationTimestamp, DeletionTimestamp: t.DeletionTimestamp,
@@ -31,21 +40,37 @@ func (m *manifest) keepStub(slim bool, labels sharedLabels) {
 		Status: apiv1.KafkaTopicStatus{TopicName: t.Status.TopicName},
 	}
 	if !t.Managed() {
-		stub.Annotations = map[string]string{apiv1.AnnotationManaged: "false"}
+		small.Annotations = map[string]string{apiv1.AnnotationManaged: "false"}
 	}
-	m.object, m.kind = stub, apiv1.KindKafkaTopic
+	m.object, m.kind = small, apiv1.KindKafkaTopic
+	m.stub.kept, m.stub.faulty, m.unknown.object = true, m.unknown.object != nil, nil
 }
 
-// whole returns the object with all its fields.
+// whole returns the object with all its fields. Until release, the checks of the schema have them too.
 func (m *manifest) whole() metav1.Object {
-	if m.raw == nil {
+	if !m.stub.kept {
 		return m.object
 	}
+	raw := m.stub.raw
+	if raw == nil {
+		raw = simpleJSON(m.doc.text)
+	}
 	t := &apiv1.KafkaTopic{}
-	_ = utiljson.Unmarshal(m.raw, t) // as before the stub was made
+	_ = utiljson.Unmarshal(raw, t) // as before the stub was made
+	if m.stub.faulty {
+		m.unknown.object = &unstructured.Unstructured{}
+		_ = utiljson.Unmarshal(raw, &m.unknown.object.Object)
+	}
 	t.Namespace = m.namespace
 	if m.old != nil {
 		keepObserved(t, m.old)
 	}
 	return t
+}
+
+// release drops what whole has restored.
+func (m *manifest) release() {
+	if m.stub.kept {
+		m.unknown.object = nil
+	}
 }

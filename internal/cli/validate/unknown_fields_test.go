@@ -53,7 +53,7 @@ func TestKindsAndVersions(t *testing.T) {
 		"a misspelt kind without rules":         {apiVersion: "kafka.strimzi.io/v1", kind: "Kafkauser", want: `t.yaml:2: error: Kafkauser/x: kind: Invalid value: "Kafkauser": did you mean "KafkaUser"? [manifest-kind]`},
 		"a kind without a group":                {apiVersion: "v1", kind: "KafkaTopic", want: `t.yaml:1: error: KafkaTopic/x: apiVersion: Invalid value: "v1": write kafka.strimzi.io/v1 [manifest-kind]`},
 		"no apiVersion":                         {apiVersion: `""`, kind: "KafkaTopic", want: "t.yaml:1: error: KafkaTopic/x: apiVersion: Required value"},
-		"a kind that is only similar to others": {apiVersion: "kafka.strimzi.io/v1beta2", kind: "KafkaMirrorMaker"},
+		"a kind that is only similar to others": {apiVersion: "kafka.strimzi.io/v1beta2", kind: "KafkaMirrorMaker", want: "note: 1 object of kafka.strimzi.io/v1beta2 KafkaMirrorMaker not checked"},
 		"a kind that a newer Strimzi may have":  {apiVersion: "kafka.strimzi.io/v1", kind: "KafkaShareGroup", want: "t.yaml:2: warning: KafkaShareGroup/x: kind: not checked"},
 		"a kind of another operator":            {apiVersion: "kafka.example.com/v1", kind: "KafkaTopic"},
 	} {

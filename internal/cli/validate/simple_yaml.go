@@ -1,0 +1,122 @@
+package validate
+
+import (
+	"bytes"
+	"slices"
+)
+
+// Bounds of simple YAML, which keep the search for repeated keys short.
+const (
+	maxSimpleKeys = 100
+	maxSimpleKey  = 200
+)
+
+// simpleJSON converts YAML that has only nested mappings of words, whole numbers and strings in double quotes, as
+// most topics do. It needs a fraction of the time of the parser, which gets all other documents: for these it
+// returns nil.
+func simpleJSON(text []byte) []byte {
+	s := simpleYAML{json: make([]byte, 0, len(text)+len(text)/4), expectsValue: true}
+	for line := range bytes.Lines(text) {
+		line = bytes.TrimSuffix(bytes.TrimSuffix(line, []byte("\n")), []byte("\r"))
+		content := bytes.TrimLeft(line, " ")
+		if !printableASCII(content) || len(content) > 0 && content[0] != '#' && !s.field(len(line)-len(content), content) {
+			return nil
+		}
+	}
+	if len(s.open) == 0 {
+		return nil
+	}
+	s.closeAbove(-1)
+	return s.json
+}
+
+type simpleYAML struct {
+	json []byte
+	// open are the mappings around the next line, and keys those that they have so far.
+	open []simpleMapping
+	keys [][]byte
+	// expectsValue reports that the last key has no value on its line.
+	expectsValue bool
+}
+
+type simpleMapping struct{ indent, firstKey int }
+
+// field adds a line, and reports whether it is simple.
+func (s *simpleYAML) field(indent int, content []byte) bool {
+	key, value, ok := bytes.Cut(content, []byte(":"))
+	if !ok || len(key) > maxSimpleKey || !isWord(key) || len(value) > 0 && value[0] != ' ' || !s.beginKey(indent, key) {
+		return false
+	}
+	s.json = append(append(append(s.json, '"'), key...), '"', ':')
+	value = bytes.Trim(value, " ")
+	switch {
+	case len(value) == 0:
+		s.expectsValue = true
+	case isWord(value):
+		s.json = append(append(append(s.json, '"'), value...), '"')
+	default:
+		s.json = append(s.json, value...)
+		return sameInJSON(value)
+	}
+	return true
+}
+
+// beginKey opens or closes mappings for a key, and reports whether it fits there.
+func (s *simpleYAML) beginKey(indent int, key []byte) bool {
+	if s.expectsValue && (len(s.open) == 0 || indent > s.open[len(s.open)-1].indent) {
+		s.json, s.open, s.expectsValue = append(s.json, '{'), append(s.open, simpleMapping{indent, len(s.keys)}), false
+	} else {
+		s.closeAbove(indent)
+		s.json = append(s.json, ',')
+	}
+	if len(s.open) == 0 || len(s.keys) == maxSimpleKeys {
+		return false
+	}
+	in := s.open[len(s.open)-1]
+	twice := slices.ContainsFunc(s.keys[in.firstKey:], func(k []byte) bool { return bytes.Equal(k, key) })
+	s.keys = append(s.keys, key)
+	return in.indent == indent && !twice
+}
+
+func (s *simpleYAML) closeAbove(indent int) {
+	if s.expectsValue {
+		s.json, s.expectsValue = append(s.json, "null"...), false
+	}
+	for n := len(s.open) - 1; n >= 0 && s.open[n].indent > indent; n-- {
+		s.json, s.keys, s.open = append(s.json, '}'), s.keys[:s.open[n].firstKey], s.open[:n]
+	}
+}
+
+func printableASCII(text []byte) bool {
+	return !slices.ContainsFunc(text, func(c byte) bool { return c < ' ' || c > '~' })
+}
+
+func isLetter(c byte) bool { return c >= 'a' && c <= 'z' || c >= 'A' && c <= 'Z' }
+
+func isDigit(c byte) bool { return c >= '0' && c <= '9' }
+
+// noStrings are the words that YAML 1.1 reads as booleans or null.
+var noStrings = bytes.Fields([]byte("y n yes no on off true false null"))
+
+// isWord reports whether text is a string in YAML, without a character that YAML or JSON treats specially.
+func isWord(text []byte) bool {
+	special := func(c byte) bool {
+		return !isLetter(c) && !isDigit(c) && c != '.' && c != '-' && c != '_' && c != '/' && c != ','
+	}
+	return len(text) > 0 && isLetter(text[0]) && !slices.ContainsFunc(text, special) &&
+		!slices.ContainsFunc(noStrings, func(w []byte) bool { return len(w) == len(text) && bytes.EqualFold(w, text) })
+}
+
+// sameInJSON reports whether a value is a boolean, a string in quotes or a whole number that means the same in both.
+func sameInJSON(value []byte) bool {
+	const maxDigits = 18 // within int64
+	if value[0] == '"' {
+		return bytes.IndexAny(value[1:], `"\`) == len(value)-2 && len(value) > 1 && value[len(value)-1] == '"'
+	}
+	switch string(value) {
+	case "true", "false", "0":
+		return true
+	}
+	digits := bytes.TrimPrefix(value, []byte("-"))
+	return len(digits) > 0 && len(digits) <= maxDigits && digits[0] != '0' && len(bytes.TrimLeft(digits, "0123456789")) == 0
+}
