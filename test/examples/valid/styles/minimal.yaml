@@ -10,5 +10,5 @@ spec:
 apiVersion: kafka.strimzi.io/v1
 kind: KafkaNodePool
 metadata: {name: all, namespace: styles, labels: {strimzi.io/cluster: styles}}
-spec: {replicas: 1, roles: [broker, controller], storage: {type: ephemeral}}
+spec: {replicas: 3, roles: [broker, controller], storage: {type: ephemeral}}
 ---
