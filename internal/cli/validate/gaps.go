@@ -49,7 +49,9 @@ func affected(path []string) string {
 	switch at := strings.Join(path, "."); {
 	case at == "metadata.name" || at == clusterLabel:
 		return "metadata"
-	case len(path) > 2 && path[0] == "spec":
+	case at == "spec.kafka.version":
+		return "spec.kafka.metadataVersion"
+	case len(path) > 2 && path[0] == "spec" && (len(path) > 3 || path[1] != "kafka"):
 		return strings.Join(path[:len(path)-1], ".")
 	default:
 		return at
@@ -60,12 +62,12 @@ func affected(path []string) string {
 func decides(path []string) bool {
 	key := path[len(path)-1]
 	if path[0] == "spec" {
-		return slices.Contains([]string{"type", "mode", "roles", "version", "metadataVersion"}, key)
+		return slices.Contains([]string{"type", "mode", "roles"}, key)
 	}
 	return len(path) == 3 && path[1] == "annotations" && (strings.HasPrefix(key, "strimzi.io/") || strings.HasPrefix(key, "sluice.dev/"))
 }
 
-// standAlone are the rules that judge a value by itself, whatever else the object has.
+// standAlone are the rules whose findings hold whatever else the object has.
 var standAlone = []string{
 	ruleKind, ruleType, ruleMetadata, ruleDoubled,
 	"field-unknown", "field-required", "field-type", "field-value",
@@ -77,6 +79,20 @@ var standAlone = []string{
 	"rebalance-mode-unknown", "rebalance-action-unknown", "rebalance-setting-negative", "rebalance-share-illegal",
 	"volume-name-illegal", "templated-volume-placeholder", "jvm-heap", "resources-amount", "label-reserved",
 	"client-option-value", "client-name", "user-quota", "user-acl", "user-authentication", "mirror-pattern", "connect-plugin",
+	"kafka-cordoned-log-dirs", "kafka-option-owned", "kafka-listener-duplicate", "kafka-cruise-control-secret", "kafka-rebalance-value",
+	"kafka-auto-rebalance-mode", "kafka-auto-rebalance-annotation", "pool-volume-id-duplicate", "pool-metadata-volume-duplicate",
+	"volume-name-duplicate", "volume-placeholder-literal", "mount-path", "mount-path-duplicate",
+	"templated-volumes-misplaced", "templated-volume-items-collide",
+}
+
+// local are the rules that read only the part of an object that they report, such as one listener. They need a
+// whole object, but a placeholder elsewhere in it does not matter.
+var local = []string{
+	"kafka-listener-option", "kafka-listener-incomplete", "kafka-listener-authentication", "kafka-min-isr-above-factor",
+	"kafka-certificate-renewal", "logging-metrics-incomplete", "pool-role-missing", "pool-jbod-volumes", "pool-volume-id-missing",
+	"templated-volume-source", "templated-volumes-unreadable", "connector-class",
+	"topic-cluster-label-missing", "pool-cluster-label-missing", "rebalance-cluster-label-missing", "user-cluster-label-missing",
+	"connector-cluster-label-missing",
 }
 
 // partial reports whether the object will have fields that the manifest lacks.
@@ -88,7 +104,7 @@ func (m *manifest) partial() bool {
 func (m *manifest) certain(found []rule.Finding) []rule.Finding {
 	return slices.DeleteFunc(found, func(f rule.Finding) bool {
 		at, alone := dotted(f.Path.String()), slices.Contains(standAlone, f.Rule)
-		if !alone && (m.partial() || m.gaps.vague) || m.filledLater(f, at) {
+		if !alone && (m.partial() || m.gaps.vague && !slices.Contains(local, f.Rule)) || m.filledLater(f, at) {
 			return true
 		}
 		return slices.ContainsFunc(m.gaps.placeholders, func(p placeholder) bool { return p.explains(f, at, alone) })

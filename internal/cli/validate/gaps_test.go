@@ -184,3 +184,37 @@ func TestOldPlaceholderIsNoChange(t *testing.T) {
 	}
 	wantProblems(t, report)
 }
+
+func TestCordonsAndDuplicateVolumesAreFoundBesideGaps(t *testing.T) {
+	t.Parallel()
+	const mistakes = "      cordoned.log.dirs: '*'\n    template:\n      pod:\n        volumes:\n        - {name: aa, emptyDir: {}}\n        - {name: aa, emptyDir: {}}\n"
+	for name, text := range map[string]string{
+		"a version":  wholeKafka + mistakes + "    version: ${VERSION}\n",
+		"a port":     strings.Replace(wholeKafka, "9092", "${PORT}", 1) + mistakes,
+		"a template": wholeKafka + mistakes + "    {{- toYaml .Values.more | nindent 4 }}\n",
+		"a patch":    wholeKafka + mistakes + "$patch: merge\n",
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			wantProblems(t, repository{"k.yaml": text}.check(t), "k.yaml:14 error kafka-cordoned-log-dirs", "k.yaml:19 error volume-name-duplicate")
+		})
+	}
+	const branches = "    template:\n      pod:\n        volumes:\n{{ if .a }}\n        - {name: aa, emptyDir: {}}\n{{ else }}\n        - {name: aa, emptyDir: {}}\n{{ end }}\n"
+	wantProblems(t, repository{"k.yaml": wholeKafka + branches}.check(t))
+}
+
+func TestPlaceholderHidesOnlyWhatDependsOnIt(t *testing.T) {
+	t.Parallel()
+	route := strings.Replace(wholeKafka, "internal", "route", 1)
+	for name, text := range map[string]string{
+		"the version":      route + "    version: ${VERSION}\n    metadataVersion: 4.1-IV1\n",
+		"another listener": strings.Replace(route, "    config:", "    - {name: b, port: 9093, type: route, tls: '${TLS}'}\n    config:", 1),
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			wantProblems(t, repository{"k.yaml": text}.check(t), "k.yaml:11 error kafka-listener-incomplete")
+		})
+	}
+	topic := topicHead + "spec:\n  config: {retention.ms: 1000}\n"
+	wantProblems(t, repository{"k.yaml": wholeKafka + "    version: ${VERSION}\n", "p.yaml": wholePool, "t.yaml": topic}.check(t))
+}

@@ -2,6 +2,7 @@ package validate
 
 import (
 	"bytes"
+	"cmp"
 	"math"
 	"regexp"
 	"slices"
@@ -162,6 +163,9 @@ func (s *scan) note(value string, parent map[string]any, depth int) bool {
 	return true
 }
 
+// firstItem matches a path up to its first index, as that of a listener.
+var firstItem = regexp.MustCompile(`^.*?\.\d+\b`)
+
 // removeAt removes the field of a placeholder that stands where no string can, and reports whether there is one.
 func (s *scan) removeAt(path string) bool {
 	remove := s.remove[dotted(path)]
@@ -169,7 +173,7 @@ func (s *scan) removeAt(path string) bool {
 		return false
 	}
 	field := remove()
-	s.placeholders = append(s.placeholders, placeholder{at: field, affects: field})
+	s.placeholders = append(s.placeholders, placeholder{at: field, affects: cmp.Or(firstItem.FindString(field), field)})
 	s.changed, s.vague = true, s.vague || field != "spec.partitions" // on which nothing else depends
 	return true
 }

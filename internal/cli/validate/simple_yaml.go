@@ -11,7 +11,7 @@ const (
 	maxSimpleKey  = 200
 )
 
-// simpleJSON converts YAML that has only nested mappings of words, whole numbers and strings in double quotes, as
+// simpleJSON converts YAML that has only nested mappings of words, whole numbers and strings in quotes, as
 // most topics do. It needs a fraction of the time of the parser, which gets all other documents: for these it
 // returns nil.
 func simpleJSON(text []byte) []byte {
@@ -48,16 +48,42 @@ func (s *simpleYAML) field(indent int, content []byte) bool {
 		return false
 	}
 	s.json = append(append(append(s.json, '"'), key...), '"', ':')
-	value = bytes.Trim(value, " ")
+	if comment := bytes.Index(value, []byte(" #")); comment >= 0 {
+		value = value[:comment] // within quotes, this leaves one that is not closed
+	}
+	return s.value(indent, bytes.Trim(value, " "))
+}
+
+func (s *simpleYAML) value(indent int, value []byte) bool {
 	switch {
 	case len(value) == 0:
 		s.expectsValue = true
 	case isWord(value):
 		s.json = append(append(append(s.json, '"'), value...), '"')
+	case value[0] == '{':
+		return s.inBraces(indent, value[1:])
+	case value[0] == '\'' && !bytes.ContainsRune(value, '"'):
+		return s.value(indent, bytes.ReplaceAll(value, []byte("'"), []byte(`"`)))
 	default:
 		s.json = append(s.json, value...)
 		return sameInJSON(value)
 	}
+	return true
+}
+
+// inBraces adds the rest of a mapping such as {a: b, c: d} as if its fields were on lines of their own.
+func (s *simpleYAML) inBraces(indent int, rest []byte) bool {
+	fields, closed := bytes.CutSuffix(rest, []byte("}"))
+	if !closed || bytes.ContainsAny(fields, "{#") {
+		return false
+	}
+	s.expectsValue = true
+	for field := range bytes.SplitSeq(fields, []byte(",")) {
+		if !s.field(indent+1, bytes.TrimLeft(field, " ")) || s.expectsValue {
+			return false
+		}
+	}
+	s.closeAbove(indent)
 	return true
 }
 

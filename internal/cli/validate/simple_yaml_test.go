@@ -33,11 +33,13 @@ func TestSimpleYAMLMeansWhatTheParserReads(t *testing.T) {
 	for _, scalar := range []string{
 		"", "a", "Y", "No", "oFF", "NULL", "~", "True", "true", "0", "-0", "-", "010", "1_0", "1e3", "0x1f", "1.0", "2024-01-01", "NaN", "Inf", ".inf",
 		"999999999999999999", "9999999999999999999", `"`, `""`, `"a"b"`, `"a\"`, `"a\n"`, `"a: #b"`, "'a'", "a b", "a,b", "a,", "a #b", "a:b", "a\t", "a\rb", "é", "<<", "*a", "|",
+		"'", "''", "'a''b'", `'a"`, `"a'`, `'a\'`, "'a #b'", `"a" #b`, `"a"#b`, "#a", "{", "{}", "{a}", "{a:}", "{a: }", "{a:b}", "{a: b}", "{ a: 1,b: 'c' } # d",
+		"{a: b,}", "{a: b, a: c}", "{a: b,c}", `{a: "b, c: d"}`, `{a: "}"}`, "{a: b}}", "{a: {b: c}}", "{a: b #c}",
 	} {
 		agreesWithTheParser(t, "a: "+scalar+"\n")
 		agreesWithTheParser(t, scalar+": a\n")
 	}
-	lines := []string{"", "a:\n", "a: 1\n", "b:\n", " a:\n", " b: c\n", "  a: 1\n", "  b:\n", " # c\n", "a:1\n"}
+	lines := []string{"", "a:\n", "a: 1\n", "b:\n", " a:\n", " b: c\n", "  a: 1\n", "  b:\n", " # c\n", "a: {b: c}\n"}
 	for n := range len(lines) * len(lines) * len(lines) * len(lines) {
 		text := ""
 		for ; n > 0; n /= len(lines) {
