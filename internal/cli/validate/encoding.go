@@ -86,7 +86,7 @@ func invisible(r rune) bool {
 	return r != ' ' && r != '\n' && r != '\r' && unicode.In(r, unicode.Z, unicode.Cc, unicode.Cf)
 }
 
-// nameInvisible names the first invisible character of a text, and says what to do; it is empty if there is none.
+// nameInvisible names the first invisible character of a string, and says what to do; it is empty if there is none.
 func nameInvisible(text []byte) string {
 	i := bytes.IndexFunc(text, invisible)
 	if i < 0 {

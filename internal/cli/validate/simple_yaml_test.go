@@ -8,7 +8,7 @@ import (
 	sigsyaml "sigs.k8s.io/yaml"
 )
 
-// agreesWithTheParser reports whether a text is simple, and fails if the parser then reads it differently.
+// agreesWithTheParser reports whether a string is simple, and fails if the parser then reads it differently.
 func agreesWithTheParser(t *testing.T, text string) bool {
 	t.Helper()
 	simple := simpleJSON([]byte(text))

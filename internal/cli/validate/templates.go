@@ -103,7 +103,7 @@ func markOf(open, action string) string {
 	return asPlaceholder(action)
 }
 
-// asPlaceholder returns a placeholder that YAML allows everywhere, named after the longest word of a text.
+// asPlaceholder returns a placeholder that YAML allows everywhere, named after the longest word of a string.
 func asPlaceholder(text string) string {
 	longest := "_"
 	for _, w := range word.FindAllString(text, -1) {
