@@ -16,21 +16,24 @@ type Result struct {
 
 // NewResult sorts findings. A warning is dropped if its path is also refused.
 func NewResult(found []Finding) Result {
-	var r Result
+	all := make([]placed, len(found))
 	refused := map[string]bool{}
-	for _, f := range found {
-		if f.Severity == Refuse {
-			r.Refusals = append(r.Refusals, f)
-			refused[f.Path.String()] = true
+	for i := range found {
+		all[i] = placed{Finding: &found[i], path: found[i].Path.String()}
+		if found[i].Severity == Refuse {
+			refused[all[i].path] = true
 		}
 	}
-	for _, f := range found {
-		if f.Severity == Warn && !refused[f.Path.String()] {
-			r.Warnings = append(r.Warnings, f)
+	slices.SortStableFunc(all, compareFindings)
+	var r Result
+	for _, f := range all {
+		switch {
+		case f.Severity == Refuse:
+			r.Refusals = append(r.Refusals, *f.Finding)
+		case !refused[f.path]:
+			r.Warnings = append(r.Warnings, *f.Finding)
 		}
 	}
-	slices.SortStableFunc(r.Refusals, compareFindings)
-	slices.SortStableFunc(r.Warnings, compareFindings)
 	return r
 }
 
@@ -93,9 +96,15 @@ func around(path string) []string {
 	return all
 }
 
-func compareFindings(a, b Finding) int {
+// placed is a finding with the text of its path, which is too costly to build for each comparison.
+type placed struct {
+	*Finding
+	path string
+}
+
+func compareFindings(a, b placed) int {
 	return cmp.Or(
-		compareNatural(a.Path.String(), b.Path.String()),
+		compareNatural(a.path, b.path),
 		cmp.Compare(a.Rule, b.Rule),
 		cmp.Compare(a.Value, b.Value),
 	)
