@@ -25,7 +25,7 @@ func checkComponents(in input) []rule.Finding {
 	}
 	ofStrimzi := slices.Concat(
 		component.CheckLabels(k),
-		component.Check(component.Spec{Path: path, Logging: nodes.Logging, MetricsConfig: nodes.MetricsConfig, Template: component.JSON(nodes.Template)}),
+		component.Check(component.Spec{Path: path, Logging: nodes.Logging, MetricsConfig: nodes.MetricsConfig, Template: templateWithLabels(nodes.Template)}),
 		eachListener(checkListenerLabels)(in),
 		checkOtherComponents(k.Spec),
 	)
@@ -33,6 +33,19 @@ func checkComponents(in input) []rule.Finding {
 		rule.OnlyWarn(ofStrimzi)
 	}
 	return append(found, ofStrimzi...)
+}
+
+// templateWithLabels leaves out the containers and the volumes, which have no labels and can be most of a Kafka.
+func templateWithLabels(template *apiv1.KafkaTemplate) *apiextensionsv1.JSON {
+	if template == nil {
+		return nil
+	}
+	t := *template
+	t.KafkaContainer, t.InitContainer = nil, nil
+	if t.Pod != nil {
+		t.Pod = &apiv1.PodTemplate{Metadata: t.Pod.Metadata}
+	}
+	return component.JSON(&t)
 }
 
 // checkListenerLabels: Strimzi merges the labels and annotations of routes and ingresses, not those of Services.
