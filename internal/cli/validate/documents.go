@@ -95,7 +95,8 @@ func (c *content) documents(file File, text []byte, whole bool) []*document {
 		c.messages = append(c.messages, tooLarge(file, 0, text, fmt.Sprintf("the file is larger than the limit of %d MiB", maxFile>>20)))
 		return nil
 	}
-	if len(text) > maxForeign && !forStrimzi(text) {
+	// forStrimzi alone would judge all documents by the kind of the first.
+	if len(text) > maxForeign && !bytes.Contains(text, []byte("strimzi")) && !forStrimzi(text) {
 		c.skipped[largeText]++
 		return nil
 	}

@@ -158,3 +158,11 @@ func TestOptionWithoutAValueOnlyWarns(t *testing.T) {
 	wantProblems(t, repository{"f.yaml": topicHead + "spec:\n  config:\n    retention.ms:\n"}.check(t), "f.yaml:9 warning topic-config-shape")
 	wantProblems(t, repository{"f.yaml": topicHead + "spec:\n  config:\n    retention.ms: {a: b}\n"}.check(t), "f.yaml:9 error topic-config-shape")
 }
+
+func TestALargeListIsCheckedAfterADocumentOfAnotherKind(t *testing.T) {
+	t.Parallel()
+	item := "- " + strings.ReplaceAll(strings.TrimSpace(zeroPartitions), "\n", "\n  ") + "\n"
+	padding := strings.Repeat("# "+strings.Repeat("x", 1<<20)+"\n", 5)
+	text := "apiVersion: v1\nkind: Namespace\nmetadata: {name: shop}\n---\napiVersion: v1\nitems:\n" + item + padding + "kind: List\n"
+	wantProblems(t, repository{"all.yaml": text}.check(t), "all.yaml:14 error topic-partitions-range")
+}
