@@ -2,11 +2,13 @@ package validate
 
 import (
 	"bytes"
-	"encoding/binary"
 	"fmt"
 	"unicode"
-	"unicode/utf16"
 	"unicode/utf8"
+
+	"golang.org/x/text/encoding"
+	utf16 "golang.org/x/text/encoding/unicode"
+	"golang.org/x/text/encoding/unicode/utf32"
 )
 
 const byteOrderMark = "\ufeff"
@@ -14,8 +16,8 @@ const byteOrderMark = "\ufeff"
 // plainText returns the content of a file as UTF-8 without byte order marks. Like kubectl, it replaces what is
 // not valid, such as Latin-1 in a comment. Files that were joined have a mark at the beginning of each.
 func plainText(data []byte) []byte {
-	if width, order := encodingOf(data); width > 1 {
-		data = fromUnits(data, width, order)
+	if wide := wideEncodingOf(data); wide != nil {
+		data, _ = wide.NewDecoder().Bytes(data) // it replaces what is not valid
 	}
 	if !utf8.Valid(data) {
 		data = bytes.ToValidUTF8(data, []byte(string(utf8.RuneError)))
@@ -27,41 +29,22 @@ func plainText(data []byte) []byte {
 	return data
 }
 
-// encodingOf goes by the byte order mark, or else by the zeros of the first character (YAML 1.2, section 5.2).
-func encodingOf(data []byte) (width int, order binary.ByteOrder) {
-	if len(data) < 4 {
-		return 1, nil
-	}
-	for _, width := range []int{4, 2} {
-		for _, order := range []binary.ByteOrder{binary.LittleEndian, binary.BigEndian} {
-			if first := unit(data, width, order); first == 0xfeff || first > 0 && first < utf8.RuneSelf {
-				return width, order
-			}
-		}
-	}
-	return 1, nil
+// wideEncodings has UTF-32 first, because its beginning also looks like UTF-16.
+var wideEncodings = []encoding.Encoding{
+	utf32.UTF32(utf32.LittleEndian, utf32.IgnoreBOM), utf32.UTF32(utf32.BigEndian, utf32.IgnoreBOM),
+	utf16.UTF16(utf16.LittleEndian, utf16.IgnoreBOM), utf16.UTF16(utf16.BigEndian, utf16.IgnoreBOM),
 }
 
-func unit(data []byte, width int, order binary.ByteOrder) rune {
-	if width == 2 {
-		return rune(order.Uint16(data))
-	}
-	return rune(order.Uint32(data)) //nolint:gosec // what is out of range becomes the replacement character
-}
-
-// fromUnits converts UTF-16 or UTF-32.
-func fromUnits(data []byte, width int, order binary.ByteOrder) []byte {
-	text := make([]byte, 0, len(data)/width)
-	for ; len(data) >= width; data = data[width:] {
-		r := unit(data, width, order)
-		if width == 2 && utf16.IsSurrogate(r) && len(data) >= 4 {
-			if pair := utf16.DecodeRune(r, unit(data[2:], width, order)); pair != utf8.RuneError {
-				r, data = pair, data[2:]
-			}
+// wideEncodingOf returns the encoding in which the first character is a byte order mark or ASCII (YAML 1.2,
+// section 5.2); nil for UTF-8.
+func wideEncodingOf(data []byte) encoding.Encoding {
+	for _, e := range wideEncodings {
+		start, _ := e.NewDecoder().Bytes(data[:min(len(data), 4)])
+		if first, _ := utf8.DecodeRune(start); first == 0xfeff || first > 0 && first < utf8.RuneSelf {
+			return e
 		}
-		text = utf8.AppendRune(text, r)
 	}
-	return text
+	return nil
 }
 
 // replaceCR replaces, in place, each CR that ends a line by itself, and reports whether there was one.
