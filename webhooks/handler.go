@@ -127,7 +127,7 @@ func (h *handler) change(ctx context.Context, req admission.Request) admission.R
 	if err != nil {
 		return h.unavailable(req.Name, err)
 	}
-	result = result.WithUnknownFields(h.unknownFields(ctx, req))
+	result = result.WithSchemaFindings(h.unknownFields(ctx, req))
 	name := object.GetName()
 	if name == "" {
 		name = object.GetGenerateName()

@@ -27,7 +27,7 @@ func TestAdmissionCases(t *testing.T) {
 		seen[c.Name] = true
 		t.Run(c.Name, func(t *testing.T) {
 			t.Parallel()
-			r := validateCase(t, c).WithUnknownFields(fields.Check(content(t, c.Object), content(t, c.Before), fields.Schema{}))
+			r := validateCase(t, c).WithSchemaFindings(fields.Check(content(t, c.Object), content(t, c.Before), fields.Schema{}))
 			var refusals, warnings []cases.Said
 			for _, e := range r.Errors() {
 				refusals = append(refusals, cases.Said{Path: e.Field, Text: e.Error()})

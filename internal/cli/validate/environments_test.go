@@ -134,7 +134,7 @@ func TestUpdatesStayInTheirEnvironment(t *testing.T) {
 	shrunk := strings.Replace(big, "10Gi", "1Gi", 1)
 	// below lists a folder that was given by name.
 	below := func(name, file, text string) []validate.File {
-		files, err := validate.Folder(texts(map[string]string{file: text}), true, func(s string) string { return name + "/" + s })
+		files, err := validate.Folder(texts(map[string]string{file: text}), true, func(s string) string { return name + "/" + s }, nil)
 		if err != nil {
 			t.Fatal(err)
 		}

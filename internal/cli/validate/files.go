@@ -36,8 +36,8 @@ func OneFile(name string, open func() (io.ReadCloser, error)) File {
 
 // Folder lists the manifests of a folder, in order of name; of its subfolders
 // too where recursive. Shown turns a path in the folder into what is shown, and patterns apply to both.
-func Folder(folder fs.FS, recursive bool, shown func(string) string, exclude ...Exclude) ([]File, error) {
-	l := listing{folder: folder, recursive: recursive, shown: shown, exclude: slices.Concat(exclude...)}
+func Folder(folder fs.FS, recursive bool, shown func(string) string, exclude Exclude) ([]File, error) {
+	l := listing{folder: folder, recursive: recursive, shown: shown, exclude: exclude}
 	err := fs.WalkDir(folder, ".", l.visit)
 	switch {
 	case err != nil || len(l.files) > 0:

@@ -58,7 +58,7 @@ func manyTopics(tb testing.TB, n int) []validate.File {
 		}
 		list[fmt.Sprintf("topics/%05d.yaml", i)] = text
 	}
-	files, err := validate.Folder(texts(list), true, func(s string) string { return s })
+	files, err := validate.Folder(texts(list), true, func(s string) string { return s }, nil)
 	if err != nil {
 		tb.Fatal(err)
 	}

@@ -212,7 +212,7 @@ func validateOne(m *manifest, s *set, req Request) (messages []Message, left *lo
 	}
 	// Files that could not be read are reported already, so there is no error.
 	related, _ := validation.FindRelated(context.Background(), l, object, m.old)
-	result := validation.Validate(object, m.old, related, req.Rules).WithUnknownFields(unknown)
+	result := validation.Validate(object, m.old, related, req.Rules).WithSchemaFindings(unknown)
 	if m.file != "" {
 		result = allowEmptyOptions(result)
 	}

@@ -21,7 +21,7 @@ var update = flag.Bool("update", false, "update the golden files")
 
 func folder(t *testing.T, files fs.FS) []validate.File {
 	t.Helper()
-	list, err := validate.Folder(files, true, func(s string) string { return s })
+	list, err := validate.Folder(files, true, func(s string) string { return s }, nil)
 	if err != nil {
 		t.Fatal(err)
 	}

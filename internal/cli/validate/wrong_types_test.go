@@ -81,7 +81,7 @@ func TestFoldersAndLinks(t *testing.T) {
 	t.Parallel()
 	files := texts(map[string]string{"a.yaml": "", "b.yml": "", "c.json": "", "d.txt": "", "sub/e.yaml": "", "sub/sub/f.yaml": ""})
 	for recursive, want := range map[bool]int{false: 3, true: 5} {
-		list, err := validate.Folder(files, recursive, func(s string) string { return "x/" + s })
+		list, err := validate.Folder(files, recursive, func(s string) string { return "x/" + s }, nil)
 		if err != nil || len(list) != want || list[0].Name != "x/a.yaml" || list[0].Relative != "a.yaml" {
 			t.Errorf("recursive %t: %v, %v", recursive, list, err)
 		}

@@ -35,6 +35,23 @@ func DesiredReplicas(pool *apiv1.KafkaNodePool) (int64, bool) {
 	return max(*pool.Spec.Replicas, 0), true
 }
 
+// DesiredBrokers returns how many brokers pools ask for together. That is unknown if
+// there is no pool of brokers, or one without spec.replicas.
+func DesiredBrokers(pools []*apiv1.KafkaNodePool) (int64, bool) {
+	var count int64
+	for _, p := range pools {
+		if !IsBroker(p) {
+			continue
+		}
+		n, ok := DesiredReplicas(p)
+		if !ok {
+			return 0, false
+		}
+		count += min(n, MaxNodes)
+	}
+	return count, count > 0
+}
+
 // ValidIDs returns those of ids that can be node IDs.
 func ValidIDs(ids []int64) []int32 {
 	out := make([]int32, 0, len(ids))

@@ -8,6 +8,7 @@ import (
 
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/internal/validation/rule"
+	"github.com/sluice-kafka/sluice/internal/validation/untyped"
 )
 
 // RuleRoleMissing is the name of the rule that a cluster needs brokers and controllers.
@@ -27,7 +28,7 @@ func checkRoleMissing(in input) []rule.Finding {
 	if n.PoolsUnclear || !n.AllPools && len(n.Pools) == 0 {
 		return nil
 	}
-	if hasOldAPI(in.kafka) {
+	if untyped.IsOld(in.kafka.TypeMeta) {
 		return nil // before version v1 a cluster can have ZooKeeper instead of controllers
 	}
 	var found []rule.Finding

@@ -20,23 +20,12 @@ var poolsRejected = rule.Rule[input]{
 	Summary: "Strimzi rejects the Kafka with these node pools: a listener of type `ingress` or `tlsroute` has no host for a broker, " +
 		"Cruise Control has only one broker, or the metadata version is too old for several disks. A change of a pool gets only a warning.",
 	Clusters: rule.OfStrimzi,
-	Check:    ofStrimzi(func(in input) []rule.Finding { return CheckPools(in.kafka, in.pools()) }),
-}
-
-// pools returns the node pools that stay; none if they are unclear.
-func (in input) pools() []*apiv1.KafkaNodePool {
-	var pools []*apiv1.KafkaNodePool
-	for i := range in.related.Pools {
-		if p := &in.related.Pools[i]; p.DeletionTimestamp == nil && !in.related.PoolsUnclear {
-			pools = append(pools, p)
-		}
-	}
-	return pools
+	Check:    ofStrimzi(func(in input) []rule.Finding { return CheckPools(in.kafka, in.related.StayingPools()) }),
 }
 
 // CheckPools returns what Strimzi rejects in a Kafka that has these pools.
 func CheckPools(k *apiv1.Kafka, pools []*apiv1.KafkaNodePool) []rule.Finding {
-	brokers, ok := DesiredBrokers(pools)
+	brokers, ok := nodepool.DesiredBrokers(pools)
 	if !ok {
 		return nil
 	}

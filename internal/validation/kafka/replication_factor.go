@@ -55,23 +55,6 @@ func always(s rule.Severity) func(*apiv1.Kafka) rule.Severity {
 	return func(*apiv1.Kafka) rule.Severity { return s }
 }
 
-// DesiredBrokers returns how many brokers pools ask for together. That is unknown if
-// there is no pool of brokers, or one without spec.replicas.
-func DesiredBrokers(pools []*apiv1.KafkaNodePool) (int64, bool) {
-	var count int64
-	for _, p := range pools {
-		if !nodepool.IsBroker(p) {
-			continue
-		}
-		n, ok := nodepool.DesiredReplicas(p)
-		if !ok {
-			return 0, false
-		}
-		count += min(n, nodepool.MaxNodes)
-	}
-	return count, count > 0
-}
-
 var replicationFactor = rule.Rule[input]{
 	Name:    "join-replication-factor",
 	Summary: "A replication factor, or a minimum of in-sync replicas, is higher than the number of brokers.",
@@ -79,7 +62,7 @@ var replicationFactor = rule.Rule[input]{
 }
 
 func checkReplicationFactor(in input) []rule.Finding {
-	brokers, ok := DesiredBrokers(in.pools())
+	brokers, ok := nodepool.DesiredBrokers(in.related.StayingPools())
 	if !ok {
 		return nil
 	}

@@ -3,12 +3,13 @@ package kafka
 import (
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/internal/validation/rule"
+	"github.com/sluice-kafka/sluice/internal/validation/untyped"
 )
 
 // StrimziRejects returns the severity of what only Strimzi's operator rejects. It is a warning wherever that may work:
 // if the Kafka is unknown, if Sluice runs it, or if it is written for an API that older releases with fewer checks serve.
 func StrimziRejects(k *apiv1.Kafka) rule.Severity {
-	if k == nil || k.HandedOver() || hasOldAPI(k) {
+	if k == nil || k.HandedOver() || untyped.IsOld(k.TypeMeta) {
 		return rule.Warn
 	}
 	return rule.Refuse
@@ -26,8 +27,4 @@ func ofStrimzi(check func(input) []rule.Finding) func(input) []rule.Finding {
 		}
 		return found
 	}
-}
-
-func hasOldAPI(k *apiv1.Kafka) bool {
-	return k.APIVersion != "" && k.APIVersion != apiv1.GroupVersion.String()
 }

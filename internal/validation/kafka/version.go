@@ -9,6 +9,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/kafka/configdef"
 	"github.com/sluice-kafka/sluice/internal/validation/kafkaoption"
 	"github.com/sluice-kafka/sluice/internal/validation/rule"
+	"github.com/sluice-kafka/sluice/internal/validation/untyped"
 )
 
 var versionUnknown = rule.Rule[input]{
@@ -34,7 +35,7 @@ func checkVersionUnknown(in input) []rule.Finding {
 	case in.kafka.HandedOver():
 		f.Severity = rule.Refuse
 		f.Message = "Sluice does not support this version of Kafka: use one of " + strings.Join(configdef.Versions(), ", ") + " or another patch of these"
-	case hasOldAPI(in.kafka) || kafka4OrNewer.MatchString(version):
+	case untyped.IsOld(in.kafka.TypeMeta) || kafka4OrNewer.MatchString(version):
 		return nil // Strimzi may well support it
 	default:
 		f.Message = "Strimzi with the API v1 runs only Kafka 4 and newer: write a whole version that your release supports, or remove this field"

@@ -24,12 +24,12 @@ func checkReplicationFactor(in input) []rule.Finding {
 	if k == nil || in.related.PoolsUnclear {
 		return nil
 	}
-	brokers, ok := kafka.DesiredBrokers(in.related.PoolsWith(in.pool))
+	brokers, ok := nodepool.DesiredBrokers(in.related.PoolsWith(in.pool))
 	if !ok {
 		return nil
 	}
 	if in.old != nil {
-		before, ok := kafka.DesiredBrokers(in.related.PoolsWith(in.old))
+		before, ok := nodepool.DesiredBrokers(in.related.PoolsWith(in.old))
 		if !ok || before <= brokers {
 			return nil
 		}

@@ -73,6 +73,20 @@ func (r *Related) Brokers() map[int32]bool {
 	return ids
 }
 
+// StayingPools returns the pools that are not being deleted; none if they are unclear.
+func (r *Related) StayingPools() []*apiv1.KafkaNodePool {
+	if r.PoolsUnclear {
+		return nil
+	}
+	pools := make([]*apiv1.KafkaNodePool, 0, len(r.Pools))
+	for i := range r.Pools {
+		if p := &r.Pools[i]; p.DeletionTimestamp == nil {
+			pools = append(pools, p)
+		}
+	}
+	return pools
+}
+
 // PoolsWith returns the pools of the cluster with the validated one in place of its
 // stored version, without those that are being deleted.
 func (r *Related) PoolsWith(pool *apiv1.KafkaNodePool) []*apiv1.KafkaNodePool {

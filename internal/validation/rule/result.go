@@ -37,9 +37,9 @@ func NewResult(found []Finding) Result {
 	return r
 }
 
-// WithUnknownFields adds findings about fields that do not exist, which are Forbidden, and about what else the schema
+// WithSchemaFindings adds findings about fields that do not exist, which are Forbidden, and about what else the schema
 // does not allow, unless another rule explains them better.
-func (r Result) WithUnknownFields(found []Finding) Result {
+func (r Result) WithSchemaFindings(found []Finding) Result {
 	if len(found) == 0 {
 		return r
 	}

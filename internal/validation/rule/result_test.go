@@ -200,7 +200,7 @@ func TestAValueIsExplainedOnlyOnce(t *testing.T) {
 		"another object is refused": {Finding{Severity: Refuse, Path: list.Index(0)}, Refuse, "other schema"},
 	} {
 		tc.other.Rule = "other"
-		r := NewResult([]Finding{tc.other}).WithUnknownFields([]Finding{{Rule: "schema", Severity: tc.schema, Path: value}})
+		r := NewResult([]Finding{tc.other}).WithSchemaFindings([]Finding{{Rule: "schema", Severity: tc.schema, Path: value}})
 		var got []string
 		for _, f := range append(r.Refusals, r.Warnings...) {
 			got = append(got, f.Rule)

@@ -43,17 +43,8 @@ func checkReplicasAboveBrokers(in input) []rule.Finding {
 	if r == nil || !in.related.AllPools {
 		return nil
 	}
-	var brokers int64
-	for i := range in.related.Pools {
-		if p := &in.related.Pools[i]; nodepool.IsBroker(p) {
-			n, known := nodepool.DesiredReplicas(p)
-			if !known {
-				return nil
-			}
-			brokers += min(n, nodepool.MaxNodes)
-		}
-	}
-	if brokers == 0 || *r <= brokers {
+	brokers, known := nodepool.DesiredBrokers(in.related.StayingPools())
+	if !known || *r <= brokers {
 		return nil
 	}
 	return []rule.Finding{{
