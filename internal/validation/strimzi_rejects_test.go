@@ -63,8 +63,11 @@ func TestWhatOnlyStrimziRejectsIsRefusedOnlyThere(t *testing.T) {
 		"cruiseControl: {}, kafka: {config: {cruise.control.metrics.topic.min.insync.replicas: 2}}":                                {setting + "kafka.config[cruise.control.metrics.topic.min.insync.replicas]"},
 		"cruiseControl: {}, kafka: {config: {cruise.control.metrics.topic.min.insync.replicas: 2, default.replication.factor: 2}}": nil,
 
-		"kafkaExporter: {template: {pod: {volumes: [{name: A_b}, {name: ab}]}, container: {securityContext: {}, volumeMounts: [{mountPath: /mnt/a}, {mountPath: /opt}]}}}": {
+		"kafkaExporter: {template: {pod: {volumes: [{name: A_b}, {name: ab}]}, container: {securityContext: {}, volumeMounts: [{name: ab, mountPath: /mnt/a}, {name: ab, mountPath: /opt}]}}}": {
 			setting + "kafkaExporter.template.pod.volumes[0].name", setting + "kafkaExporter.template.container.volumeMounts[1].mountPath",
+		},
+		"entityOperator: {userOperator: {}, template: {pod: {volumes: [{name: ab}, {name: ab}]}}}": {
+			setting + "entityOperator.template.pod.volumes[1].name",
 		},
 		"entityOperator: {userOperator: {}, template: {topicOperatorContainer: {volumeMounts: [{mountPath: /opt}]}, pod: {metadata: {labels: {strimzi.io/a: b}}}}}": {
 			"warn label-reserved spec.entityOperator.template.pod.metadata.labels[strimzi.io/a]",

@@ -2,13 +2,10 @@ package clients
 
 import (
 	"slices"
-	"strings"
-
-	"k8s.io/apimachinery/pkg/api/validate/content"
 
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
+	"github.com/sluice-kafka/sluice/internal/validation/component"
 	"github.com/sluice-kafka/sluice/internal/validation/rule"
-	"github.com/sluice-kafka/sluice/internal/validation/untyped"
 )
 
 var variableIgnored = rule.Rule[input]{
@@ -73,52 +70,14 @@ func checkVolumes(in input) []rule.Finding {
 	template := in.spec.Get("template")
 	if in.kind == apiv1.KindKafkaBridge {
 		own := []string{"strimzi-tmp", "kafka-bridge-configurations"}
-		return checkPod(template.Get("pod"), template.Get("bridgeContainer"), own)
+		return component.CheckVolumes(template.Get("pod"), own, template.Get("bridgeContainer"))
 	}
 	if !in.spec.Has("build") {
 		return nil
 	}
-	found := checkPod(template.Get("buildPod"), template.Get("buildContainer"), []string{"dockerfile"})
+	found := component.CheckVolumes(template.Get("buildPod"), []string{"dockerfile"}, template.Get("buildContainer"))
 	rule.OnlyWarn(found) // OpenShift builds without this pod
 	return found
 }
 
 // checkPod has the checks of TemplateUtils, and those of Kubernetes. own are volumes that every such pod has.
-func checkPod(pod, container untyped.Value, own []string) []rule.Finding {
-	var found []rule.Finding
-	names := map[string]bool{}
-	for _, name := range own {
-		names[name] = true
-	}
-	for _, volume := range pod.Get("volumes").Items("") {
-		name := volume.Get("name")
-		switch text := name.Text(); {
-		case len(text) < 2 || len(content.IsDNS1123Label(text)) > 0:
-			found = append(found, name.Refuse("must be 2 to 63 lowercase letters, digits and '-', and begin and end with a letter or digit"))
-		case names[text]:
-			found = append(found, name.Refuse("the pod has a volume with this name already: use another one"))
-		}
-		names[name.Text()] = true
-	}
-	return append(found, checkMounts(container, names)...)
-}
-
-func checkMounts(container untyped.Value, volumes map[string]bool) []rule.Finding {
-	var found []rule.Finding
-	paths := map[string]bool{}
-	for _, mount := range container.Get("volumeMounts").Items("name") {
-		at := mount.Get("mountPath")
-		switch {
-		case !strings.HasPrefix(at.Text(), "/mnt"):
-			found = append(found, at.Refuse("Strimzi rejects a mount outside of /mnt: use a path below it"))
-		case paths[at.Text()]:
-			found = append(found, at.Refuse("another mount of this container has this path: use another one"))
-		}
-		paths[at.Text()] = true
-		// Some volumes of Strimzi depend on settings.
-		if name := mount.Get("name"); !volumes[name.Text()] {
-			found = append(found, name.Warn("the template of the pod has no volume with this name: add it, or correct the name"))
-		}
-	}
-	return found
-}

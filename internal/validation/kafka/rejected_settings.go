@@ -18,7 +18,7 @@ var settingRejected = rule.Rule[input]{
 	Name: "kafka-setting-rejected",
 	Summary: "Strimzi rejects this setting: a list as the value of an option, a config provider with one of Strimzi's names, " +
 		"two limits for free disk space, tiered storage without a manager, a wrong setting for Cruise Control, " +
-		"or a wrong name of a volume or path of a mount in the entity operator, Cruise Control or the exporter.",
+		"or a wrong or repeated name of a volume or path of a mount in the entity operator, Cruise Control or the exporter.",
 	Clusters: rule.OfStrimzi,
 	Check: ofStrimzi(func(in input) []rule.Finding {
 		k := in.kafka

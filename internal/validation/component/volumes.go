@@ -1,0 +1,54 @@
+package component
+
+import (
+	"strings"
+
+	"k8s.io/apimachinery/pkg/api/validate/content"
+
+	"github.com/sluice-kafka/sluice/internal/validation/rule"
+	"github.com/sluice-kafka/sluice/internal/validation/untyped"
+)
+
+// CheckVolumes checks the template of a pod without templated volumes, and the mounts of its containers. own are
+// the names of Strimzi's volumes.
+func CheckVolumes(pod untyped.Value, own []string, containers ...untyped.Value) []rule.Finding {
+	var found []rule.Finding
+	names := map[string]bool{}
+	for _, name := range own {
+		names[name] = true
+	}
+	for _, volume := range pod.Get("volumes").Items("") {
+		name := volume.Get("name")
+		switch text := name.Text(); {
+		case len(text) < 2 || len(content.IsDNS1123Label(text)) > 0:
+			found = append(found, name.Refuse("must be 2 to 63 lowercase letters, digits and '-', and begin and end with a letter or digit"))
+		case names[text]:
+			found = append(found, name.Refuse("the pod has a volume with this name already: use another one"))
+		}
+		names[name.Text()] = true
+	}
+	for _, container := range containers {
+		found = append(found, checkMounts(container, names)...)
+	}
+	return found
+}
+
+func checkMounts(container untyped.Value, volumes map[string]bool) []rule.Finding {
+	var found []rule.Finding
+	paths := map[string]bool{}
+	for _, mount := range container.Get("volumeMounts").Items("name") {
+		at := mount.Get("mountPath")
+		switch {
+		case !strings.HasPrefix(at.Text(), "/mnt"):
+			found = append(found, at.Refuse("Strimzi rejects a mount outside of /mnt: use a path below it"))
+		case paths[at.Text()]:
+			found = append(found, at.Refuse("another mount of this container has this path: use another one"))
+		}
+		paths[at.Text()] = true
+		// Some volumes of Strimzi depend on settings.
+		if name := mount.Get("name"); !volumes[name.Text()] {
+			found = append(found, name.Warn("the template of the pod has no volume with this name: add it, or correct the name"))
+		}
+	}
+	return found
+}
