@@ -166,3 +166,9 @@ func TestALargeListIsCheckedAfterADocumentOfAnotherKind(t *testing.T) {
 	text := "apiVersion: v1\nkind: Namespace\nmetadata: {name: shop}\n---\napiVersion: v1\nitems:\n" + item + padding + "kind: List\n"
 	wantProblems(t, repository{"all.yaml": text}.check(t), "all.yaml:14 error topic-partitions-range")
 }
+
+func TestATopicWithoutSpecFailsOnlyInAClusterOfStrimzi(t *testing.T) {
+	t.Parallel()
+	wantProblems(t, repository{"topic.yaml": topicHead}.check(t), "topic.yaml:1 warning field-required")
+	wantProblems(t, repository{"topic.yaml": topicHead, "kafka.yaml": wholeKafka + "---\n" + wholePool}.check(t), "topic.yaml:1 error field-required")
+}

@@ -45,7 +45,7 @@ func (u unknownFields) findings(ofSluice bool) []rule.Finding {
 	return found
 }
 
-// ofSluice reports whether a manifest is known to be for a cluster that Strimzi does not run.
+// ofSluice reports whether a manifest is judged as one for Sluice's CRDs.
 func (m *manifest) ofSluice(l *lookup) bool {
 	cluster := m.unknown.object.GetLabels()[apiv1.LabelCluster]
 	switch m.kind {
@@ -57,7 +57,9 @@ func (m *manifest) ofSluice(l *lookup) bool {
 		// A lookup of its own causes no note, and files that could not be read are reported already.
 		kafka, _ := (&lookup{set: l.set, from: m}).Kafka(context.Background(), m.namespace, cluster)
 		if m.kind == apiv1.KindKafkaTopic {
-			return kafka.TopicsHandedOver() || slices.Contains(l.external, cluster)
+			// Topics are often kept apart from their Kafka, and an external cluster has none. Their own rules refuse
+			// what does not work with Sluice either, if they can be read.
+			return kafka == nil && m.object != nil || kafka.TopicsHandedOver() || slices.Contains(l.external, cluster)
 		}
 		return kafka.HandedOver()
 	}
