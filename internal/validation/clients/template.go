@@ -79,5 +79,3 @@ func checkVolumes(in input) []rule.Finding {
 	rule.OnlyWarn(found) // OpenShift builds without this pod
 	return found
 }
-
-// checkPod has the checks of TemplateUtils, and those of Kubernetes. own are volumes that every such pod has.
