@@ -35,6 +35,12 @@ const (
 	// ChangeReplicas gives topics other replication factors. Strimzi has no such mode: it
 	// is what a KafkaTopic asks for.
 	ChangeReplicas Mode = "change-replicas"
+	// Leaders balances the cluster by the order of replicas alone, which copies nothing.
+	Leaders Mode = "leaders"
+	// DemoteBrokers hands all leadership of the brokers of the operation to other replicas, and
+	// PromoteBrokers gives them their share of it again. Neither copies anything.
+	DemoteBrokers  Mode = "demote-brokers"
+	PromoteBrokers Mode = "promote-brokers"
 	// Assigned is never planned: a file in Kafka's format has the lists of replicas.
 	Assigned Mode = "assignment"
 )
@@ -42,7 +48,7 @@ const (
 // Operation is what to do.
 type Operation struct {
 	Mode Mode `json:"mode"`
-	// Brokers that are added or removed.
+	// Brokers that are added, removed, demoted or promoted.
 	Brokers []int32 `json:"brokers,omitempty"`
 	// Disks are the log directories to empty, by broker.
 	Disks map[int32][]string `json:"disks,omitempty"`
@@ -87,6 +93,10 @@ type Broker struct {
 	// Why it is Cordoned or Excluded, or its Capacity is not known, such as "cordoned by
 	// annotation", and the Remedy, such as "remove the annotation". Both may be empty.
 	Why, Remedy string
+	// Demoted brokers keep their replicas, but become no preferred leaders.
+	Demoted bool `json:",omitempty"`
+	// Unplanned is its traffic of partitions that are not planned.
+	Unplanned Traffic `json:",omitzero"`
 }
 
 // LogDir is one of several log directories of a broker.
@@ -110,6 +120,8 @@ type Partition struct {
 	Replicas []int32
 	// Bytes of one replica.
 	Bytes int64
+	// BytesIn from producers and BytesOut to consumers, in bytes a second; zero if they were not measured.
+	BytesIn, BytesOut float64 `json:",omitempty"`
 	// LogDirs are the paths where the replicas are, in the order of Replicas: empty where
 	// that is not known, and nil if none of the brokers has several.
 	LogDirs []string `json:",omitempty"`
@@ -152,6 +164,8 @@ type Plan struct {
 	// Unmet are brokers whose disks stay above the limit, and added ones that can get no
 	// replicas, sorted by ID.
 	Unmet []Unmet
+	// Hot are the partitions that are too busy for any broker, the busiest first.
+	Hot []Hot
 }
 
 // Make plans an operation. It only fails if the input is inconsistent.

@@ -1,0 +1,37 @@
+package placement
+
+// TrafficAim is how many times the mean traffic a plan leaves on the busiest broker, where that is possible.
+const TrafficAim = 1.05
+
+// Traffic of a broker in bytes a second.
+type Traffic struct {
+	// In is what all its replicas receive, from producers or from leaders. Only copying changes it.
+	In float64 `json:"in"`
+	// LeaderIn is what producers send to it.
+	LeaderIn float64 `json:"leaderIn"`
+	// Out is what it sends to consumers and followers.
+	Out float64 `json:"out"`
+}
+
+// ReplicaTraffic is what one of the replicas of a partition adds to its broker.
+func ReplicaTraffic(bytesIn, bytesOut float64, replicas int, leads bool) Traffic {
+	if !leads {
+		return Traffic{In: bytesIn}
+	}
+	return Traffic{In: bytesIn, LeaderIn: bytesIn, Out: bytesOut + bytesIn*float64(replicas-1)}
+}
+
+// Add adds other traffic, or subtracts it with times -1.
+func (t *Traffic) Add(other Traffic, times float64) {
+	t.In += times * other.In
+	t.LeaderIn += times * other.LeaderIn
+	t.Out += times * other.Out
+}
+
+// Hot is a partition that alone has more traffic than a broker should have.
+type Hot struct {
+	Topic     string `json:"topic"`
+	Partition int32  `json:"partition"`
+	// Times is how many times the mean of the brokers it puts on its leader.
+	Times float64 `json:"times"`
+}

@@ -1,0 +1,39 @@
+// Package traffic measures the bytes into and out of each partition with Kafka's protocol alone.
+package traffic
+
+import (
+	"time"
+
+	"github.com/sluice-kafka/sluice/internal/kafka/observed"
+)
+
+// Rate is the traffic of one partition in bytes a second.
+type Rate struct {
+	// In is what producers write. Out is what all consumer groups read, without the followers.
+	In, Out float64
+}
+
+// Window is the time that a figure is the mean of.
+type Window struct {
+	From time.Time `json:"from"`
+	To   time.Time `json:"to"`
+}
+
+// Length of the window.
+func (w Window) Length() time.Duration { return w.To.Sub(w.From) }
+
+// BlindSpot is traffic that a measurement misses, or may have wrong.
+type BlindSpot struct {
+	// Reason is a fixed name for programs, such as LaggingGroups.
+	Reason string `json:"reason"`
+	// Message says what is not seen, and what to do about it. Its length is bounded.
+	Message string `json:"message"`
+}
+
+// Measurement is the traffic of a cluster. It is not changed once it is made.
+type Measurement struct {
+	Window Window
+	// Rates have every partition that was measured, also the idle ones. One that is missing is not known.
+	Rates      map[observed.TopicPartition]Rate
+	BlindSpots []BlindSpot
+}
