@@ -3,7 +3,7 @@ package v1
 // Annotations of a Kafka with AnnotationSluiceRebalance. Sluice only reads them, and answers in the
 // ConfigMap <kafka>-sluice-rebalance.
 const (
-	// AnnotationRebalanceRequest asks for a proposal: "full", "relieve", or "relieve:70%". Any text
+	// AnnotationRebalanceRequest asks for a proposal: "full", "leaders", "relieve", or "relieve:70%". Any text
 	// may follow after an "@", and each new value is a new request.
 	AnnotationRebalanceRequest = "sluice.dev/rebalance-request"
 	// AnnotationRebalanceApprove is the ID of the proposal that may start.

@@ -31,6 +31,9 @@ type Options struct {
 	Metrics *metrics.Rebalance
 	// Clock; the real one if nil.
 	Clock clock.Clock
+
+	// measurements are shared by the reconcilers.
+	measurements *measurements
 }
 
 // Kafka has the calls that the controller makes to a Kafka cluster. Every call has its own timeout.
@@ -67,6 +70,9 @@ func (o Options) complete() Options {
 	}
 	if o.Clock == nil {
 		o.Clock = clock.RealClock{}
+	}
+	if o.measurements == nil {
+		o.measurements = newMeasurements(o.Clock)
 	}
 	return o
 }

@@ -28,7 +28,7 @@ func TestAnnotationsThatDirectRebalancesBesideStrimzi(t *testing.T) {
 	}{
 		"valid values":   {kafka: kafka(moves, with(request, "relieve:70%@2"), with(approve, "p-0123456789abcdef"), with(throttle, "50MB"), with(pause, "False"))},
 		"empty values":   {kafka: kafka(with(request, ""), with(pause, ""))},
-		"a bad request":  {kafka: kafka(moves, with(request, "all")), want: at(invalid, request), text: "write full, relieve or"},
+		"a bad request":  {kafka: kafka(moves, with(request, "all")), want: at(invalid, request), text: "write full, leaders, relieve or"},
 		"a bad approval": {kafka: kafka(moves, with(approve, "true")), want: at(invalid, approve), text: "proposalId"},
 		"a bad throttle": {kafka: kafka(moves, with(throttle, "fast")), want: at(invalid, throttle)},
 		"a bad pause":    {kafka: kafka(moves, with(pause, "yes")), want: at(invalid, pause)},

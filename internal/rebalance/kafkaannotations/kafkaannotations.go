@@ -1,5 +1,5 @@
 // Package kafkaannotations reads the annotations with which users direct the moves of replicas in a cluster
-// that Strimzi runs. Admission and the controller share it.
+// that Strimzi runs, and the demoted brokers of any cluster. Admission and the controller share it.
 package kafkaannotations
 
 import (
@@ -87,6 +87,8 @@ func parseRequest(text string) (none placement.Operation, err error) {
 	switch mode, limit, limited := strings.Cut(what, ":"); {
 	case what == "full":
 		return placement.Operation{Mode: placement.Full}, nil
+	case what == "leaders":
+		return placement.Operation{Mode: placement.Leaders}, nil
 	case what == "relieve":
 		return placement.Operation{Mode: placement.Relieve}, nil
 	case mode == "relieve" && limited:
@@ -96,5 +98,5 @@ func parseRequest(text string) (none placement.Operation, err error) {
 		}
 		return placement.Operation{Mode: placement.Relieve, DiskLimit: share}, nil
 	}
-	return none, fmt.Errorf("%.30q is not a request: write full, relieve or relieve:70%%; to ask again, add any text after an @, as in full@2", text)
+	return none, fmt.Errorf("%.30q is not a request: write full, leaders, relieve or relieve:70%%; to ask again, add any text after an @, as in full@2", text)
 }

@@ -25,7 +25,7 @@ func TestEachValueIsReadOrNamedAsAProblem(t *testing.T) {
 		{request, "relieve", Values{Request: "relieve", Operation: placement.Operation{Mode: placement.Relieve}}, ""},
 		{request, "relieve:70%@2", Values{Request: "relieve:70%@2", Operation: relief}, ""},
 		{request, "relieve:70", Values{Request: "relieve:70"}, "not a percentage"},
-		{request, "full:70%", Values{Request: "full:70%"}, "write full, relieve or relieve:70%"},
+		{request, "full:70%", Values{Request: "full:70%"}, "write full, leaders, relieve or relieve:70%"},
 		{request, "true", Values{Request: "true"}, "not a request"},
 		{approve, "p-0123456789abcdef", Values{Approved: "p-0123456789abcdef"}, ""},
 		{approve, "true", Values{}, "copy proposalId"},
