@@ -26,7 +26,7 @@ var (
 	// ErrTopicDeletionDisabled is TOPIC_DELETION_DISABLED: the brokers run
 	// with delete.topic.enable=false.
 	ErrTopicDeletionDisabled = errors.New("the brokers do not delete topics")
-	// ErrAuthorization is TOPIC_AUTHORIZATION_FAILED or
+	// ErrAuthorization is TOPIC_AUTHORIZATION_FAILED, GROUP_AUTHORIZATION_FAILED or
 	// CLUSTER_AUTHORIZATION_FAILED.
 	ErrAuthorization = observed.ErrAuthorization
 	// ErrAuthentication means that the login failed: SASL_AUTHENTICATION_FAILED,
@@ -106,6 +106,7 @@ var classes = map[int16]class{
 	kerr.TopicAlreadyExists.Code:         {is: ErrTopicExists},
 	kerr.TopicDeletionDisabled.Code:      {is: ErrTopicDeletionDisabled},
 	kerr.TopicAuthorizationFailed.Code:   {is: ErrAuthorization},
+	kerr.GroupAuthorizationFailed.Code:   {is: ErrAuthorization},
 	kerr.ClusterAuthorizationFailed.Code: {is: ErrAuthorization},
 	kerr.SaslAuthenticationFailed.Code:   {is: ErrAuthentication, retriable: true},
 	kerr.UnsupportedSaslMechanism.Code:   {is: ErrAuthentication, retriable: true},

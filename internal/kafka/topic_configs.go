@@ -7,8 +7,11 @@ import (
 	"maps"
 	"slices"
 	"strconv"
+	"strings"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/sluice-kafka/sluice/internal/kafka/observed"
 )
 
 // TopicConfig is the configuration of one topic.
@@ -166,6 +169,26 @@ func (c *Client) MinInSyncReplicas(ctx context.Context, topics []string) (map[st
 	}
 	if failed > 0 {
 		return out, fmt.Errorf("read %s: %d of %d topics failed, the first with: %w", minInSync, failed, len(topics), first)
+	}
+	return out, nil
+}
+
+// Storage reads whether topics are compacted or compressed by the brokers, with one DescribeConfigs request.
+// Topics that could not be read are left out, such as those without DESCRIBE_CONFIGS.
+func (c *Client) Storage(ctx context.Context, topics []string) (map[string]observed.Storage, error) {
+	const policy, compression = "cleanup.policy", "compression.type"
+	configs, err := c.topicConfigs(ctx, topics, []string{policy, compression}, nil)
+	if err != nil {
+		return nil, fmt.Errorf("read %s of %d topics: %w", policy, len(topics), err)
+	}
+	out := make(map[string]observed.Storage, len(configs))
+	for topic, config := range configs {
+		if config.Err == nil {
+			codec := config.Entries[compression].Value
+			out[topic] = observed.Storage{
+				Compacted: strings.Contains(config.Entries[policy].Value, "compact"), Recompressed: codec != "" && codec != "producer",
+			}
+		}
 	}
 	return out, nil
 }

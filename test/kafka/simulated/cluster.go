@@ -1,7 +1,7 @@
 // Package simulated is a Kafka cluster on an injected clock. It moves replicas as a real
 // one does: copies come from the partition's leader over a network of limited bandwidth,
 // throttles hold them back, disks fill up, brokers die and come back. It implements what
-// the packages proposal and executor ask of Kafka.
+// the packages proposal, executor and traffic ask of Kafka.
 //
 // Facts about Kafka are from the sources of 4.3.2: ReplicationControlManager,
 // PartitionChangeBuilder and PartitionReassignmentReplicas for the controller,
@@ -71,6 +71,7 @@ type Cluster struct {
 	created   uint64
 	// hidden are the names of topics on which the user has no permission.
 	hidden map[string]bool
+	groups map[string]*group
 	// active partitions may change by themselves; moving ones are being reassigned.
 	active, moving []*partition
 	// copied are the bytes that went from broker to broker.
@@ -101,7 +102,7 @@ func New(clock *testingclock.FakeClock, opts Options) *Cluster {
 	}
 	c := &Cluster{clock: clock, opts: opts, at: clock.Now(), topics: map[string]*topic{}, hidden: map[string]bool{}}
 	c.began, c.views = c.at, []*view{newView(opts.Behind)}
-	c.counts = map[string]int{}
+	c.counts, c.groups = map[string]int{}, map[string]*group{}
 	for _, b := range opts.Brokers {
 		c.add(b)
 	}

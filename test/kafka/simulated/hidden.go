@@ -65,6 +65,9 @@ func Denied(permission string) error {
 	if strings.HasSuffix(permission, "topic") {
 		code = kerr.TopicAuthorizationFailed
 	}
+	if strings.Contains(permission, "group") {
+		code = kerr.GroupAuthorizationFailed
+	}
 	return fmt.Errorf("%w (the operator's principal needs %s)", kafkaError(code, "Authorization failed"), permission)
 }
 

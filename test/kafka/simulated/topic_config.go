@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+
+	"github.com/sluice-kafka/sluice/internal/kafka/observed"
 )
 
 // TopicConfig has the options of a topic, and the size of its records.
@@ -17,6 +19,8 @@ type TopicConfig struct {
 	RecordBytes int64
 	// UncleanElection is unclean.leader.election.enable.
 	UncleanElection bool
+	// Storage is only reported: no log is compacted or compressed.
+	Storage observed.Storage
 }
 
 // Configure replaces all options of a topic, which begins with Options.Topics.
@@ -53,5 +57,18 @@ func (c *Cluster) MinInSyncReplicas(ctx context.Context, topics []string) (map[s
 			}
 		}
 		return out, first
+	})
+}
+
+// Storage reads how topics are stored, if they exist and are not hidden.
+func (c *Cluster) Storage(ctx context.Context, topics []string) (map[string]observed.Storage, error) {
+	return answer(ctx, c, "Storage", func() (map[string]observed.Storage, error) {
+		out := make(map[string]observed.Storage, len(topics))
+		for _, name := range topics {
+			if t := c.topics[name]; t != nil && !c.hidden[name] {
+				out[name] = t.config.Storage
+			}
+		}
+		return out, nil
 	})
 }

@@ -1,0 +1,155 @@
+package kafka
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/sluice-kafka/sluice/internal/kafka/observed"
+)
+
+// groupsAtOnce bounds the size of an answer, which has all members or commits of so many groups.
+const groupsAtOnce = 250
+
+var describeGroup = operation{verb: "describe", noun: "group", needs: "DESCRIBE on the group and its topics"}
+
+// groupQuestion is a request about groups, and the groups that it is for.
+type groupQuestion struct {
+	about func(kmsg.ListGroupsResponseGroup) bool
+	// ask answers by name.
+	ask func(context.Context, sender, []string) (map[string]observed.Group, error)
+}
+
+// Groups of other types, such as those of Kafka Streams (KIP-1071), are known by their commits alone.
+var groupQuestions = []groupQuestion{
+	{func(g kmsg.ListGroupsResponseGroup) bool { return groupType(g) != "share" }, commits},
+	{withMembers("classic"), classicAssignments},
+	{withMembers("consumer"), consumerAssignments},
+	{withMembers("share"), shareAssignments},
+}
+
+// groupType is not listed before Kafka 3.8.
+func groupType(g kmsg.ListGroupsResponseGroup) string {
+	return cmp.Or(strings.ToLower(g.GroupType), "classic")
+}
+
+func withMembers(ofType string) func(kmsg.ListGroupsResponseGroup) bool {
+	return func(g kmsg.ListGroupsResponseGroup) bool { return groupType(g) == ofType && g.GroupState != "Empty" }
+}
+
+// Groups asks a broker for the groups of consumers that it coordinates, sorted by name. Each succeeds or fails
+// alone. With DESCRIBE on the cluster Kafka also lists those that the user may not describe
+// (KafkaApis.handleListGroupsRequest); they have ErrAuthorization.
+func (c *Client) Groups(ctx context.Context, broker int32) ([]observed.Group, error) {
+	ctx, cancel := c.bound(ctx)
+	defer cancel()
+	var listed []kmsg.ListGroupsResponseGroup
+	err := c.askOne(ctx, broker, func(ctx context.Context, to sender) (err error) {
+		listed, err = listGroups(ctx, to)
+		return err
+	})
+	if err != nil {
+		return nil, fmt.Errorf("list the groups of broker %d: %w", broker, err)
+	}
+	groups := make([]observed.Group, len(listed))
+	for i := range listed {
+		groups[i].Name = listed[i].Group
+	}
+	for _, q := range groupQuestions {
+		var asked []*observed.Group
+		for i := range listed {
+			if groups[i].Err == nil && q.about(listed[i]) {
+				asked = append(asked, &groups[i])
+			}
+		}
+		for part := range slices.Chunk(asked, groupsAtOnce) {
+			c.askAboutGroups(ctx, broker, q, part)
+		}
+	}
+	return groups, nil
+}
+
+func listGroups(ctx context.Context, to sender) ([]kmsg.ListGroupsResponseGroup, error) {
+	resp, err := kmsg.NewPtrListGroupsRequest().RequestWith(ctx, to)
+	if err != nil {
+		return nil, err
+	}
+	if resp.ErrorCode != 0 {
+		return nil, kafkaError(answer{code: resp.ErrorCode})
+	}
+	slices.SortFunc(resp.Groups, func(a, b kmsg.ListGroupsResponseGroup) int { return cmp.Compare(a.Group, b.Group) })
+	// Workers of Kafka Connect and others form groups with protocols of their own, to share other things than
+	// partitions. A group that only commits has no protocol.
+	return slices.DeleteFunc(resp.Groups, func(g kmsg.ListGroupsResponseGroup) bool {
+		return groupType(g) == "classic" && g.ProtocolType != "consumer" && g.ProtocolType != ""
+	}), nil
+}
+
+// askAboutGroups adds the answers to one request to the groups.
+func (c *Client) askAboutGroups(ctx context.Context, broker int32, q groupQuestion, groups []*observed.Group) {
+	names := make([]string, len(groups))
+	for i, g := range groups {
+		names[i] = g.Name
+	}
+	var answers map[string]observed.Group
+	err := c.askOne(ctx, broker, func(ctx context.Context, to sender) (err error) {
+		answers, err = q.ask(ctx, to, names)
+		return err
+	})
+	for _, g := range groups {
+		a, answered := answers[g.Name]
+		if !answered {
+			a.Err = fmt.Errorf("describe %s: %w", describeGroup.item(g.Name), cmp.Or(err, ErrNotAnswered))
+		}
+		slices.SortFunc(a.Assigned, observed.Compare)
+		slices.SortFunc(a.Commits, func(a, b observed.Commit) int { return observed.Compare(a.TopicPartition, b.TopicPartition) })
+		g.Assigned, g.Commits, g.Err = append(g.Assigned, slices.Compact(a.Assigned)...), append(g.Commits, a.Commits...), a.Err
+	}
+}
+
+// groupError is nil for a group that was deleted since it was listed: it reads nothing.
+func groupError(name string, code int16) error {
+	if code == kerr.GroupIDNotFound.Code {
+		return nil
+	}
+	return describeGroup.topicError(name, answer{code: code})
+}
+
+// commitsRequest is answered with the names of topics, which version 10 replaces with their IDs.
+type commitsRequest struct{ *kmsg.OffsetFetchRequest }
+
+// MaxVersion implements kmsg.Request.
+func (commitsRequest) MaxVersion() int16 { return 9 }
+
+// commits asks for several groups at once, which Kafka allows since 3.0 (KIP-709).
+func commits(ctx context.Context, to sender, names []string) (map[string]observed.Group, error) {
+	req := kmsg.NewPtrOffsetFetchRequest()
+	for _, name := range names {
+		g := kmsg.NewOffsetFetchRequestGroup()
+		g.Group, g.Topics = name, nil // all
+		req.Groups = append(req.Groups, g)
+	}
+	resp, err := to.Request(ctx, commitsRequest{req})
+	if err != nil {
+		return nil, err
+	}
+	out := make(map[string]observed.Group, len(names))
+	for _, g := range resp.(*kmsg.OffsetFetchResponse).Groups {
+		group := observed.Group{Err: groupError(g.Group, g.ErrorCode)}
+		for _, t := range g.Topics {
+			for _, p := range t.Partitions {
+				if p.ErrorCode == 0 && p.Offset >= 0 {
+					of := observed.TopicPartition{Topic: t.Topic, Partition: p.Partition}
+					group.Commits = append(group.Commits, observed.Commit{TopicPartition: of, Offset: p.Offset})
+				}
+			}
+		}
+		out[g.Group] = group
+	}
+	return out, nil
+}
