@@ -61,6 +61,7 @@ func (p *planner) settle() bool {
 	changed := false
 	for i := range p.parts {
 		part := &p.parts[i]
+		part.first, part.ousted = part.now[0], false
 		if !slices.Equal(part.now, part.home) || !slices.Equal(part.dirs(), part.homeDirs()) {
 			copy(part.home, part.now)
 			copy(part.homeDirs(), part.dirs())

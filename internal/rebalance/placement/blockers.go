@@ -13,6 +13,9 @@ func (p *planner) blocker(part *partition) string {
 	if p.op.Mode == ChangeReplicas {
 		return p.blocked[part]
 	}
+	if p.op.Mode == DemoteBrokers {
+		return p.demotionBlocker(part)
+	}
 	if _, spread := p.spreadOver(part); spread && len(part.dirs()) == 0 {
 		return "" // most partitions end here
 	}
@@ -48,12 +51,20 @@ func (p *planner) blockers(part *partition, replica int) string {
 		if b.leaving || b.unknown || slices.Contains(part.now, int32(i)) || p.others(part, replica, b.rack) > fewest {
 			continue
 		}
-		reasons[cmp.Or(b.closed(), "too full")]++
+		reasons[p.refusal(part, b)]++
 	}
 	if len(reasons) == 0 {
 		return "all brokers that stay hold a replica already; add a broker"
 	}
 	return "brokers in suitable racks: " + counted(reasons)
+}
+
+// refusal is why a broker in a suitable rack takes no replica of a partition.
+func (p *planner) refusal(part *partition, b *broker) string {
+	if b.Demoted && !p.ledByOthers(part) {
+		return cmp.Or(b.closed(), "demoted, and would have to lead it")
+	}
+	return cmp.Or(b.closed(), "too full")
 }
 
 // dirBlocker is why a replica is in a log directory that must become empty; empty if it is
@@ -86,7 +97,7 @@ func (p *planner) dirBlocker(part *partition, replica int) string {
 // unmet are the brokers for which the plan does not do what it should.
 func (p *planner) unmet() []Unmet {
 	switch p.op.Mode {
-	case RemoveBrokers, MoveTopics, ChangeReplicas:
+	case RemoveBrokers, MoveTopics, ChangeReplicas, Leaders, DemoteBrokers, PromoteBrokers:
 		return nil // what cannot be moved is reported by partition
 	case RemoveDisks:
 		return p.unmetDisks()

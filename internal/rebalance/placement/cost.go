@@ -4,7 +4,7 @@ import "slices"
 
 // A cluster costs the more the less even it is:
 //
-//	Σ (fill/mean − 1)² + evenReplicas · Σ (replicas/mean − 1)² + crowding of topics
+//	evenFill · Σ (fill/mean − 1)² + evenReplicas · Σ (replicas/mean − 1)² + crowding of topics
 //
 // over its brokers. A move pays if it lowers this by more than its fee: a price for its
 // bytes, and feePerMove ÷ mean replicas for the move itself.
@@ -25,8 +25,8 @@ type entry struct {
 
 func (p *planner) setEntry(i int32) {
 	b, e := &p.brokers[i], &p.entries[i]
-	e.square = b.share * b.share
-	e.slope = 2 * b.share * (float64(b.bytes)*b.share - p.level)
+	e.square = p.evenFill * b.share * b.share
+	e.slope = p.evenFill * 2 * b.share * (float64(b.bytes)*b.share - p.level)
 	e.base = p.evenReplicas * (2*(float64(b.replicas)/p.meanReplicas-1) + 1/p.meanReplicas) / p.meanReplicas
 }
 
@@ -39,7 +39,7 @@ func (p *planner) evenGain(part *partition, from int32) float64 {
 // fits reports whether a broker can hold one more replica of the partition.
 func (p *planner) fits(part *partition, to int32) bool {
 	b := &p.brokers[to]
-	if b.bytes+part.bytes > b.limit || slices.Contains(part.now, to) {
+	if b.bytes+part.bytes > b.limit || slices.Contains(part.now, to) || b.Demoted && !p.ledByOthers(part) {
 		return false
 	}
 	if b.dirs == nil {

@@ -49,8 +49,8 @@ type topic struct {
 	pinned bool
 }
 
-// setBands finds what each of so many brokers should hold of each topic.
-func (p *planner) setBands(brokers float64) {
+// setBands finds what each of so many brokers should hold of each topic, and each leading one should lead.
+func (p *planner) setBands(brokers, leading float64) {
 	for i := range p.topics {
 		t := &p.topics[i]
 		t.mean = float64(t.replicas) / brokers
@@ -64,7 +64,7 @@ func (p *planner) setBands(brokers float64) {
 		if (t.movable || p.op.Mode == ChangeReplicas) && (t.mean >= 1 || len(t.parts) > int(t.allowed)) {
 			t.on = make([]int32, len(p.brokers))
 		}
-		t.mostLed = int32(math.Ceil(float64(len(t.parts))/brokers)) + spareLeaders
+		t.mostLed = int32(math.Ceil(float64(len(t.parts))/leading)) + spareLeaders
 		if len(t.parts) > fewPartitions {
 			t.leads = make([]int32, len(p.brokers))
 		}

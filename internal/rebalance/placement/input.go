@@ -3,6 +3,7 @@ package placement
 import (
 	"cmp"
 	"fmt"
+	"math"
 	"slices"
 )
 
@@ -10,7 +11,7 @@ func newPlanner(brokers []Broker, partitions []Partition, op Operation) (*planne
 	if err := op.check(); err != nil {
 		return nil, err
 	}
-	p := &planner{op: op, evenReplicas: 0.1, noRack: -1}
+	p := &planner{op: op, evenFill: 1, evenReplicas: 0.1, noRack: -1}
 	// Where the bytes to copy are given, or nearly so, even numbers of replicas cost none.
 	switch op.Mode {
 	case RemoveBrokers:
@@ -82,8 +83,18 @@ func (p *planner) addBroker(b broker) {
 	if p.op.Mode == MoveTopics {
 		b.leaving, b.added = b.barred, !b.barred
 	}
-	b.target = b.closed() == "" && (named || p.op.Mode != AddBrokers)
+	b.target = b.closed() == "" && (named || p.op.Mode != AddBrokers) && !p.op.Mode.OnlyReorders()
+	b.named = named
+	b.setLeadership(p.op.Mode)
+	p.demoted = p.demoted || b.Demoted
 	p.brokers = append(p.brokers, b)
+}
+
+func (b *broker) setLeadership(mode Mode) {
+	if b.named && mode.OnlyReorders() {
+		b.Demoted = mode == DemoteBrokers
+	}
+	b.passedOver = b.Fenced || b.barred || b.Demoted || mode == PromoteBrokers && !b.named
 }
 
 // sortByRack puts the targets of each rack first.
@@ -143,6 +154,7 @@ func compareBools(a, b bool) int {
 type numbered struct {
 	bytes        int64
 	index, topic int32
+	lagging      bool
 	// first and end are where its replicas are.
 	first, end int32
 }
@@ -154,6 +166,7 @@ func (p *planner) addPartitions(partitions []Partition, index map[int32]int32) e
 	for i := range partitions {
 		byName[i] = &partitions[i]
 		p.replicas += len(partitions[i].Replicas)
+		p.measured = p.measured || partitions[i].BytesIn+partitions[i].BytesOut > 0
 	}
 	slices.SortFunc(byName, func(a, b *Partition) int {
 		return cmp.Or(cmp.Compare(a.Topic, b.Topic), cmp.Compare(a.ID, b.ID))
@@ -176,7 +189,7 @@ func (p *planner) addPartitions(partitions []Partition, index map[int32]int32) e
 		if replicas, err = appendBrokers(replicas, in, index); err != nil {
 			return err
 		}
-		order[i] = numbered{in.Bytes, int32(i), int32(len(p.topics) - 1), int32(first), int32(len(replicas))}
+		order[i] = numbered{in.Bytes, int32(i), int32(len(p.topics) - 1), in.lags(), int32(first), int32(len(replicas))}
 	}
 	order = fromLargeToSmall(order)
 	// One list for all: the sweeps read it from end to end.
@@ -189,11 +202,17 @@ func (p *planner) addPartitions(partitions []Partition, index map[int32]int32) e
 	for i, n := range order {
 		part := &p.parts[i]
 		t := &p.topics[n.topic]
-		*part = partition{in: byName[n.index], topic: n.topic, excluded: t.excluded, frozen: t.pinned, bytes: n.bytes}
+		*part = partition{in: byName[n.index], topic: n.topic, excluded: t.excluded, frozen: t.pinned, lagging: n.lagging, bytes: n.bytes}
 		ofTopics[n.index] = part
 		lists = p.addReplicas(part, lists, replicas[n.first:n.end])
 	}
+	p.allLists = lists
 	return nil
+}
+
+// lags reports whether a replica is known not to be in sync.
+func (in *Partition) lags() bool {
+	return in.Leader < 0 || len(in.InSync) > 0 && len(in.InSync) < len(in.Replicas)
 }
 
 // fromLargeToSmall sorts by size, and keeps the order of equals. It counts digits from the
@@ -234,6 +253,8 @@ func appendBrokers(replicas []int32, in *Partition, index map[int32]int32) ([]in
 		return nil, fmt.Errorf("partition %s-%d has no replicas", in.Topic, in.ID)
 	case in.Bytes < 0:
 		return nil, fmt.Errorf("partition %s-%d has a negative size", in.Topic, in.ID)
+	case !isRate(in.BytesIn) || !isRate(in.BytesOut):
+		return nil, fmt.Errorf("partition %s-%d has traffic that is negative or no number of bytes", in.Topic, in.ID)
 	case len(in.LogDirs) != 0 && len(in.LogDirs) != n:
 		return nil, fmt.Errorf("partition %s-%d has %d replicas in %d log directories", in.Topic, in.ID, n, len(in.LogDirs))
 	}
@@ -246,6 +267,8 @@ func appendBrokers(replicas []int32, in *Partition, index map[int32]int32) ([]in
 	}
 	return replicas, nil
 }
+
+func isRate(bytes float64) bool { return bytes >= 0 && bytes <= math.MaxInt64 }
 
 func (p *planner) addReplicas(part *partition, lists, replicas []int32) []int32 {
 	start, n := len(lists), len(replicas)
@@ -261,6 +284,7 @@ func (p *planner) addReplicas(part *partition, lists, replicas []int32) []int32 
 	end := len(lists)
 	lists = append(lists, lists[start:]...)
 	part.now, part.home = lists[start:start+n:end], lists[end:end+n:len(lists)]
+	part.first = replicas[0]
 	for i := range part.now {
 		if p.mayMove(part, i) || p.op.Mode == MoveTopics && !part.frozen {
 			p.movable = append(p.movable, part)

@@ -13,6 +13,7 @@ const evenLeaders = 0.03
 // lead. It reports whether it changed anything, and whether replicas had to move for that.
 func (p *planner) chooseLeaders() (changed, moved bool) {
 	leads, moves := p.leaderChanges, p.moves
+	p.oust()
 	p.replaceLeaders()
 	p.shareLeaders()
 	skewed := p.topicsToSpread()
@@ -52,7 +53,7 @@ func (p *planner) replaceLeaders() {
 // returned reports whether the first replica is back on a broker that had one, and may stay the first there.
 func (p *planner) returned(part *partition) bool {
 	b := part.now[0]
-	return p.stayed(part, b) && (!p.brokers[b].barred || p.mayLead(part, b))
+	return p.stayed(part, b) && (!p.brokers[b].barred && !p.demoted || p.mayLead(part, b))
 }
 
 // leastLeading is the replica on the broker that leads the fewest partitions of the topic, and then of
@@ -76,29 +77,38 @@ func (p *planner) leastLeading(part *partition, stayed bool) int {
 // brokers above the mean to those below, as each change interrupts clients for a moment, and of
 // these first those that make their topic more even. None makes it less even.
 func (p *planner) balanceLeaders() (changed bool) {
-	fewest := int(math.Floor(p.meanLeaders * (1 - evenLeaders)))
-	most := int(math.Ceil(p.meanLeaders * (1 + evenLeaders)))
+	fewest, most := p.leaderBand()
 	mean := int(p.meanLeaders)
 	direct := func(from, to int) bool { return from > most && to < mean || from > mean && to < fewest }
 	indirect := func(from, to int) bool { return from > most || to < fewest }
-	uneven := func() bool {
-		for i := range p.brokers {
-			if b := &p.brokers[i]; b.stays() && indirect(b.leaders, b.leaders) {
-				return true
-			}
-		}
-		return false
-	}
 	before := p.leaderChanges
 	for _, pass := range []struct {
 		pays   func(from, to int) bool
 		ahead  int32
 		sweeps int
 	}{{direct, 2, 1}, {direct, 1, 1}, {indirect, 1, maxSweeps}} {
-		for i := 0; i < pass.sweeps && uneven() && p.handOver(pass.pays, pass.ahead); i++ {
+		for i := 0; i < pass.sweeps && p.anyLeadsOutside(fewest, most) && p.handOver(pass.pays, pass.ahead); i++ {
 		}
 	}
 	return p.leaderChanges > before
+}
+
+// leaderBand is how many partitions a broker should lead. A promoted one gets its whole share.
+func (p *planner) leaderBand() (fewest, most int) {
+	off := evenLeaders
+	if p.op.Mode == PromoteBrokers {
+		off = 0
+	}
+	return int(math.Floor(p.meanLeaders * (1 - off))), int(math.Ceil(p.meanLeaders * (1 + off)))
+}
+
+func (p *planner) anyLeadsOutside(fewest, most int) bool {
+	for i := range p.brokers {
+		if b := &p.brokers[i]; b.stays() && !b.Demoted && (b.leaders < fewest || b.leaders > most) {
+			return true
+		}
+	}
+	return false
 }
 
 // handOver changes leaders where that pays, by how many partitions the present and the
@@ -110,7 +120,7 @@ func (p *planner) handOver(pays func(from, to int) bool, ahead int32) (changed b
 		// A difference of two or more shrinks with each change, so this settles.
 		to, least := -1, from-1
 		for j, b := range part.now[1:] {
-			if next := p.brokers[b].leaders; next < least && pays(from, next) && p.brokers[b].takesLeaders() &&
+			if next := p.brokers[b].leaders; next < least && pays(from, next) && p.brokers[b].takesLeaders() && p.mayLead(part, b) &&
 				p.led(part, part.now[0])-p.led(part, b) >= ahead {
 				to, least = j+1, next
 			}
@@ -129,11 +139,15 @@ func (p *planner) mayReorder(part *partition) bool {
 	return !part.frozen && !p.orphaned(part) && (!part.excluded || part.away)
 }
 
-func (b *broker) takesLeaders() bool { return !b.Fenced && !b.barred }
+func (b *broker) takesLeaders() bool { return !b.passedOver }
 
-// mayLead keeps brokers that are down or barred from becoming preferred leaders.
+// mayLead keeps brokers that are down, barred or demoted from becoming preferred leaders. Where the leader is
+// to change at once, so it does with replicas that are behind.
 func (p *planner) mayLead(part *partition, b int32) bool {
-	return p.brokers[b].takesLeaders() || p.brokers[b].ID == part.in.Replicas[0]
+	if !part.ousted && !p.brokers[b].Demoted && p.brokers[b].ID == part.in.Replicas[0] {
+		return true
+	}
+	return p.brokers[b].takesLeaders() && (!part.ousted && !p.op.Mode.OnlyReorders() || !p.behind(part, b))
 }
 
 // stayed reports whether a broker had the partition before.
@@ -141,20 +155,25 @@ func (p *planner) stayed(part *partition, b int32) bool {
 	return slices.Contains(part.in.Replicas, p.brokers[b].ID)
 }
 
-// lead makes a replica the first. Its home changes places with it, so that it is still known which one moved.
+// lead makes a replica the first.
 func (p *planner) lead(part *partition, replica int) {
 	if replica <= 0 {
 		return
 	}
 	p.countLeader(part, -1)
+	part.swap(0, replica)
+	p.leaderChanges++
+	p.countLeader(part, 1)
+}
+
+// swap has two replicas change places. So do their homes, so that it is still known which one moved.
+func (part *partition) swap(i, j int) {
 	for _, list := range [][]int32{part.now, part.home, part.dirs(), part.homeDirs()} {
 		if len(list) > 0 {
-			list[0], list[replica] = list[replica], list[0]
+			list[i], list[j] = list[j], list[i]
 		}
 	}
 	part.touched = true
-	p.leaderChanges++
-	p.countLeader(part, 1)
 }
 
 // countLeader adds a partition to those that its first replica leads, or removes it with times -1.

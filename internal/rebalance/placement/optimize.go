@@ -27,6 +27,10 @@ type bounds struct {
 	least []float64
 }
 
+func (p *planner) newBounds() bounds {
+	return bounds{racks: make([]bound, len(p.racks)), least: make([]float64, len(p.racks))}
+}
+
 func (b *bounds) reset(p *planner, small, large int64) {
 	b.small, b.large, b.lowest = float64(small), float64(large), infinite
 	p.steps += len(p.brokers)
@@ -76,7 +80,7 @@ func (b *bounds) size(bytes float64) {
 func (p *planner) sweep(price float64) int {
 	moved, perMove := 0, feePerMove/p.meanReplicas
 	p.setLowest()
-	b := bounds{racks: make([]bound, len(p.racks)), least: make([]float64, len(p.racks))}
+	b := p.newBounds()
 	for block := range slices.Chunk(p.movable, blockSize) {
 		b.reset(p, block[len(block)-1].bytes, block[0].bytes)
 		for _, part := range block {

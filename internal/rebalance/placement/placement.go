@@ -45,6 +45,9 @@ const (
 	Assigned Mode = "assignment"
 )
 
+// OnlyReorders reports whether the mode changes leaders alone, and so copies nothing.
+func (m Mode) OnlyReorders() bool { return m == Leaders || m == DemoteBrokers || m == PromoteBrokers }
+
 // Operation is what to do.
 type Operation struct {
 	Mode Mode `json:"mode"`
@@ -125,8 +128,8 @@ type Partition struct {
 	// LogDirs are the paths where the replicas are, in the order of Replicas: empty where
 	// that is not known, and nil if none of the brokers has several.
 	LogDirs []string `json:",omitempty"`
-	// Leader and InSync replicas decide which ones a lower replication factor removes. Only
-	// ChangeReplicas needs them. Leader is -1 without one.
+	// Leader and InSync replicas decide which ones a lower replication factor removes, and which can
+	// take over as leaders. Leader is -1 without one.
 	Leader int32
 	InSync []int32 `json:",omitempty"`
 }
@@ -196,11 +199,11 @@ func (op *Operation) check() error {
 
 func (op *Operation) checkMode() error {
 	switch op.Mode {
-	case Full, Relieve, MoveTopics:
+	case Full, Relieve, MoveTopics, Leaders:
 		if len(op.Brokers) > 0 {
 			return fmt.Errorf("mode %s is for all brokers; name none", op.Mode)
 		}
-	case AddBrokers, RemoveBrokers:
+	case AddBrokers, RemoveBrokers, DemoteBrokers, PromoteBrokers:
 		if len(op.Brokers) == 0 {
 			return fmt.Errorf("mode %s needs brokers; name at least one", op.Mode)
 		}
@@ -219,6 +222,17 @@ func (op *Operation) checkMode() error {
 }
 
 func (p *planner) run() {
+	if p.weighsTraffic() {
+		p.balanceTraffic()
+	} else {
+		p.planBySize()
+	}
+	if p.op.Mode.OnlyReorders() || p.demoted && p.op.Mode != ChangeReplicas {
+		p.orderFollowers()
+	}
+}
+
+func (p *planner) planBySize() {
 	switch p.op.Mode {
 	case RemoveDisks:
 		p.emptyDisks()
@@ -228,6 +242,15 @@ func (p *planner) run() {
 		p.placeWith(p.drain)
 	case Relieve:
 		p.placeWith(p.relieveWithLeast)
+	case DemoteBrokers:
+		p.oust()
+		p.replaceLeaders()
+	case Leaders, PromoteBrokers:
+		for range maxRounds {
+			if changed, _ := p.chooseLeaders(); !changed {
+				break
+			}
+		}
 	default:
 		p.balance()
 	}
@@ -271,7 +294,7 @@ func (p *planner) result() Plan {
 			})
 		}
 	}
-	out.Unmet = p.unmet()
+	out.Unmet, out.Hot = p.unmet(), p.hot()
 	return out
 }
 

@@ -16,6 +16,10 @@ type planner struct {
 	// parts are sorted from large to small; movable are those that may get other brokers.
 	parts   []partition
 	movable []*partition
+	// allLists is the array behind the partitions' lists.
+	allLists []int32
+	// measured reports that a partition has traffic, and demoted that a broker is demoted.
+	measured, demoted bool
 	// replicas and bytes of all partitions.
 	replicas int
 	bytes    float64
@@ -31,8 +35,8 @@ type planner struct {
 	stayingRacks int
 	// moves and leaderChanges count what was done so far, also what was undone.
 	moves, leaderChanges int
-	// evenReplicas is what an uneven number of replicas costs beside an uneven fill.
-	evenReplicas float64
+	// evenFill and evenReplicas are what an uneven fill and an uneven number of replicas cost.
+	evenFill, evenReplicas float64
 	// crowdingCost is that of one crowded replica; baseStep is by how much the base of a
 	// broker's entry grows with each replica.
 	crowdingCost, baseStep float64
@@ -58,6 +62,8 @@ type broker struct {
 	// target brokers can get replicas; added ones are named by the operation, and fresh ones are
 	// to get their share of each topic.
 	target, added, fresh bool
+	// named brokers are those of the operation. Those that are passedOver get no more leaders.
+	named, passedOver bool
 	// bytes of its partitions; limit is how many the disks may hold beside Other.
 	bytes int64
 	limit int64
@@ -119,7 +125,11 @@ type partition struct {
 	touched, away bool
 	// unled partitions had their first replica moved; leaderless ones wait for the choice of another.
 	unled, leaderless bool
-	bytes             int64
+	// ousted partitions are taken from a demoted leader; lagging ones have a replica that is not in sync.
+	ousted, lagging bool
+	// first is the preferred leader of home.
+	first int32
+	bytes int64
 	// now are the replicas as planned, home as they are in Kafka.
 	// The same arrays go on with the log directories: see dirs.
 	now, home []int32

@@ -62,6 +62,7 @@ func (p *planner) orphaned(part *partition) bool {
 // placeAll moves all replicas of a partition that are on leaving brokers, or none: Kafka
 // refuses a list that still names one of these, as they are cordoned.
 func (p *planner) placeAll(part *partition) bool {
+	moves := p.moves
 	for i := range part.now {
 		if !p.brokers[part.now[i]].leaving {
 			continue
@@ -73,6 +74,7 @@ func (p *planner) placeAll(part *partition) bool {
 					p.move(part, j, part.home[j])
 				}
 			}
+			p.moves = moves // or trying again would look like progress
 			return false
 		}
 		p.move(part, i, to)

@@ -126,7 +126,7 @@ func (p *planner) narrow(brokers []Broker, partitions []Partition) ([]Broker, []
 	brokers = slices.Clone(brokers)
 	for i := range brokers {
 		b := &brokers[i]
-		b.Other, b.LogDirs = b.Other+onBroker[b.ID], slices.Clone(b.LogDirs)
+		b.Other, b.LogDirs, b.Unplanned = b.Other+onBroker[b.ID], slices.Clone(b.LogDirs), Traffic{}
 		for j := range b.LogDirs {
 			b.LogDirs[j].Other += inDir[place{b.ID, b.LogDirs[j].Path}]
 		}

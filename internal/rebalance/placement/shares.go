@@ -9,10 +9,12 @@ const (
 
 // setShares finds what each broker would hold if all were even.
 func (p *planner) setShares() {
-	var capacity, disks, bytes, staying float64
+	var capacity, disks, bytes, staying, leading float64
 	for i := range p.brokers {
 		if b := &p.brokers[i]; b.stays() {
-			staying++
+			if staying++; !b.Demoted {
+				leading++
+			}
 			bytes += float64(b.Reassigned)
 			if b.Capacity > 0 {
 				capacity, disks = capacity+float64(b.Capacity), disks+1
@@ -34,7 +36,7 @@ func (p *planner) setShares() {
 	p.meanBytes = max(bytes/n, ignored/DefaultDeviation)
 	p.level = bytes / n / p.meanBytes
 	p.desired = max(p.op.Deviation, ignored/p.meanBytes)
-	p.meanReplicas, p.meanLeaders = float64(max(1, p.replicas))/n, float64(len(p.parts))/n
+	p.meanReplicas, p.meanLeaders = float64(max(1, p.replicas))/n, float64(len(p.parts))/max(1, leading)
 	p.crowdingCost, p.baseStep = crowding/p.meanReplicas, 2*p.evenReplicas/(p.meanReplicas*p.meanReplicas)
 	for i := range p.brokers {
 		b := &p.brokers[i]
@@ -48,7 +50,7 @@ func (p *planner) setShares() {
 		// The replicas that are on their way to it are not counted, but their bytes are known.
 		b.least *= max(0, 1-float64(b.Reassigned)*b.share)
 	}
-	p.setBands(n)
+	p.setBands(n, max(1, leading))
 }
 
 // ofRack is how many replicas each broker of a rack has to hold and may hold, where so many partitions of

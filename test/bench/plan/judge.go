@@ -13,6 +13,9 @@ type figures struct {
 	moved, fullest, fill, replicas, leaders, crowded float64
 	// skewed are the partitions of a topic that one broker leads beyond the topic's mean, rounded up, + 1.
 	skewed float64
+	// newLeaders counts the partitions whose first replica changes.
+	newLeaders float64
+	peaks      peaks
 	// broken counts breaches of the rules that hold for every plan.
 	broken int
 }
@@ -44,8 +47,14 @@ func (m *model) tally(lists [][]int32) tally {
 func (m *model) judge(made placement.Plan) figures {
 	before, after := make([][]int32, len(m.Partitions)), make([][]int32, len(m.Partitions))
 	var f figures
-	for i, p := range m.apply(made) {
-		before[i], after[i] = m.Partitions[i].Replicas, p.Replicas
+	result := m.apply(made)
+	if m.hasTraffic() {
+		f.peaks = m.peaks(result)
+	}
+	for i, p := range result {
+		if before[i], after[i] = m.Partitions[i].Replicas, p.Replicas; before[i][0] != after[i][0] {
+			f.newLeaders++
+		}
 		for _, b := range after[i] {
 			if !slices.Contains(before[i], b) {
 				f.moved += float64(p.Bytes)
@@ -112,12 +121,7 @@ func (m *model) skewed(lists [][]int32) float64 {
 		partitions[m.Partitions[i].Topic]++
 		leads[led{m.Partitions[i].Topic, lists[i][0]}]++
 	}
-	staying, sum := 0.0, 0.0
-	for _, b := range m.Brokers {
-		if !m.leaves(b.ID) {
-			staying++
-		}
-	}
+	staying, sum := float64(len(m.staying())), 0.0
 	for of, n := range leads {
 		if !slices.Contains(m.Exclude.Topics, of.topic) {
 			sum += max(0, n-math.Ceil(partitions[of.topic]/staying)-1)

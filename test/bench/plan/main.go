@@ -38,6 +38,7 @@ func run(folder string) error {
 	fmt.Printf("%s; load %s\n\n", machine.Describe(), machine.Load())
 	printHeader()
 	var sum summary
+	var traffic trafficSummary
 	for _, path := range paths {
 		m, err := readModel(path)
 		if err != nil {
@@ -48,13 +49,18 @@ func run(folder string) error {
 		if err != nil {
 			return fmt.Errorf("planning %s: %w", path, err)
 		}
-		sum.add(m.Name, r, ref)
+		if m.hasTraffic() {
+			traffic.add(m, r, ref)
+		} else {
+			sum.add(m.Name, r, ref)
+		}
 	}
 	peak, err := peakMiB()
 	if err != nil {
 		return err
 	}
 	sum.print(peak)
+	traffic.print()
 	return drains(paths)
 }
 

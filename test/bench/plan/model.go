@@ -31,21 +31,29 @@ type model struct {
 type reference struct {
 	CruiseControl struct {
 		Plan struct {
-			BytesMoved float64 `json:"bytes_moved"`
+			BytesMoved    float64 `json:"bytes_moved"`
+			LeaderChanges float64 `json:"leader_changes"`
 		}
 		After struct {
 			Fill              struct{ Max, Mean, Stddev float64 }
 			Replicas, Leaders struct{ Stddev float64 }
 			Crowded           float64
+			In, Out           peak
+			LeaderIn          peak `json:"leader_in"`
 		}
 		Seconds struct{ Processor float64 }
 	} `json:"cruise_control"`
 }
 
+type peak struct {
+	Times float64 `json:"max_over_mean"`
+}
+
 func (r *reference) figures() figures {
 	after := &r.CruiseControl.After
 	return figures{moved: r.CruiseControl.Plan.BytesMoved, fullest: after.Fill.Max, fill: after.Fill.Stddev,
-		replicas: after.Replicas.Stddev, leaders: after.Leaders.Stddev, crowded: after.Crowded}
+		replicas: after.Replicas.Stddev, leaders: after.Leaders.Stddev, crowded: after.Crowded,
+		newLeaders: r.CruiseControl.Plan.LeaderChanges, peaks: peaks{after.In.Times, after.LeaderIn.Times, after.Out.Times}}
 }
 
 // readModel reads a model that can be planned and judged.
@@ -53,6 +61,18 @@ func readModel(path string) (*model, error) {
 	var m model
 	if err := read(path, &m); err != nil {
 		return nil, err
+	}
+	var traffic struct {
+		Partitions []struct {
+			In  float64 `json:"bytes_in"`
+			Out float64 `json:"bytes_out"`
+		}
+	}
+	if err := read(path, &traffic); err != nil {
+		return nil, err
+	}
+	for i, p := range traffic.Partitions {
+		m.Partitions[i].BytesIn, m.Partitions[i].BytesOut = p.In, p.Out
 	}
 	if err := m.check(); err != nil {
 		return nil, fmt.Errorf("%s is no model of a cluster: %w", path, err)
@@ -105,7 +125,8 @@ func files(folder string) ([]string, error) {
 		if err == nil {
 			sizes[path] = info.Size()
 		}
-		return err != nil || strings.HasPrefix(filepath.Base(path), "results.") || strings.HasPrefix(filepath.Base(path), "specs.")
+		name, isJSON := strings.CutSuffix(strings.TrimSuffix(filepath.Base(path), ".gz"), ".json")
+		return err != nil || !isJSON || name == "results" || name == "specs"
 	})
 	if len(all) == 0 {
 		return nil, fmt.Errorf("no models in %s: give a folder with files named NAME.json or NAME.json.gz", folder)

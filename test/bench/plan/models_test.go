@@ -21,8 +21,8 @@ func TestPlansAreNoWorseThanThoseOfCruiseControl(t *testing.T) {
 	}
 	compared := 0
 	for _, path := range paths {
-		var m model
-		if err := read(path, &m); err != nil {
+		m, err := readModel(path)
+		if err != nil {
 			t.Fatal(err)
 		}
 		ref := references[m.Name]
@@ -35,11 +35,16 @@ func TestPlansAreNoWorseThanThoseOfCruiseControl(t *testing.T) {
 				t.Fatal(err)
 			}
 			ours := m.judge(made)
-			if ours.broken > 0 || ours.skewed > 0 || len(made.LeftOut)+len(made.Unmet) > 0 {
+			if ours.broken > 0 || ours.skewed > 0 && !m.hasTraffic() || len(made.LeftOut)+len(made.Unmet) > 0 {
 				t.Errorf("%d broken rules, %g skewed leaders, left out %v, unmet %v", ours.broken, ours.skewed, made.LeftOut, made.Unmet)
 			}
+			for _, c := range m.cells(ours, ref) {
+				if m.hasTraffic() && c.missed {
+					t.Errorf("%s: %g, and Cruise Control has %g", c.name, c.ours, c.theirs)
+				}
+			}
 			for _, c := range columns {
-				if ref != nil && c.worse(ours, ref.figures()) {
+				if ref != nil && !m.hasTraffic() && c.worse(ours, ref.figures()) {
 					t.Errorf("%s: %g, and Cruise Control has %g", c.name, c.of(ours)*c.unit, c.of(ref.figures())*c.unit)
 				}
 			}
