@@ -66,7 +66,7 @@ type KafkaSpec struct {
 	// ClientsCA configures the CA that issues the certificates of the users.
 	// +optional
 	ClientsCA *apiextensionsv1.JSON `json:"clientsCa,omitempty"`
-	// MaintenanceTimeWindows are when certificates may be renewed.
+	// MaintenanceTimeWindows are when the auto-rebalance mode imbalance may start.
 	// +optional
 	MaintenanceTimeWindows *apiextensionsv1.JSON `json:"maintenanceTimeWindows,omitempty"`
 }

@@ -1162,7 +1162,8 @@ spec:
                 type: object
                 x-kubernetes-preserve-unknown-fields: true
               maintenanceTimeWindows:
-                description: MaintenanceTimeWindows are when certificates may be renewed.
+                description: MaintenanceTimeWindows are when the auto-rebalance mode
+                  imbalance may start.
                 x-kubernetes-preserve-unknown-fields: true
             type: object
             x-kubernetes-preserve-unknown-fields: true

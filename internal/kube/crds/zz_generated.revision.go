@@ -3,4 +3,4 @@
 package crds
 
 // revision numbers the CRDs: the higher, the newer.
-const revision = 11 // a77baaaedaab1d38
+const revision = 12 // 32a5d3cd725ab441

@@ -75,7 +75,7 @@ func (m *machine) begin() {
 	case m.next.Mode == "":
 		m.Memory.succeed()
 		if m.balanceDue() && m.uneven() {
-			m.create(Operation{Mode: apiv1.ModeImbalance})
+			m.balanceInWindow()
 		}
 	case m.next.Waits != "":
 		m.reportWait()

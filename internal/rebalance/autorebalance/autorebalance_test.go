@@ -1,10 +1,12 @@
 package autorebalance_test
 
 import (
+	"fmt"
 	"strings"
 	"testing"
 	"time"
 
+	apiextensionsv1 "k8s.io/apiextensions-apiserver/pkg/apis/apiextensions/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
@@ -346,6 +348,16 @@ func TestImbalance(t *testing.T) {
 	}
 	full := func(r *apiv1.KafkaRebalance) { r.Spec.Mode = apiv1.ModeFull }
 	uneven := used(50, 50, 50, 50, 90)
+	window := func(hour int) change {
+		return func(in *autorebalance.Input) {
+			in.Kafka.Spec.MaintenanceTimeWindows = &apiextensionsv1.JSON{Raw: fmt.Appendf(nil, `["* * %d * * ?"]`, hour)}
+		}
+	}
+	opens := start.UTC().Truncate(time.Hour).Add(3 * time.Hour)
+	open, closed := window(start.UTC().Hour()), window(opens.Hour())
+	if d := autorebalance.Decide(input(on, uneven, closed)); d.RequeueAfter != opens.Sub(start) || !strings.HasSuffix(d.Moving, opens.Format(time.RFC3339)) {
+		t.Errorf("the window opens at %s, but it waits for %s and says %q", opens, d.RequeueAfter, d.Moving)
+	}
 	for name, tc := range map[string]struct {
 		in   []change
 		want string
@@ -373,6 +385,12 @@ func TestImbalance(t *testing.T) {
 		"a scale-down stops it":            {in: []change{on, going(3), rebalance(balance, "Rebalancing", nil, full)}, want: "delete imbalance; Idle; remove-brokers[3]"},
 		"a scale-down, and it was stopped": {in: []change{on, going(3), rebalance(balance, "Stopped", nil, full)}, want: "delete imbalance; Idle; remove-brokers[3]"},
 		"the annotation lists it, too":     {in: []change{annotated("imbalance"), uneven}, want: "create imbalance[]; Idle"},
+		"inside a window":                  {in: []change{on, uneven, open}, want: "create imbalance[]; Idle"},
+		"outside of it":                    {in: []change{on, uneven, closed}, want: "Idle"},
+		"the window is unreadable":         {in: []change{on, uneven, window(24)}, want: "Idle; warns NoMaintenanceWindow"},
+		"it closes during the moves":       {in: []change{on, closed, rebalance(balance, "Rebalancing", nil, full)}, want: "Idle"},
+		"it closes before them":            {in: []change{on, closed, rebalance(balance, "PendingProposal", nil, full)}, want: "delete imbalance; Idle"},
+		"scaling needs no window":          {in: []change{on, closed, queued(4)}, want: "create add-brokers[4]; RebalanceOnScaleUp; add-brokers[4]"},
 		"none switches it off":             {in: []change{on, annotated("none"), uneven}, want: "Idle"},
 		"there is one broker":              {in: []change{on, used(50), gone(1, 2, 3, 4)}, want: "Idle"},
 		"nothing is known of the disks":    {in: []change{on, func(in *autorebalance.Input) { in.Observed.LogDirs = nil }}, want: "Idle"},

@@ -124,8 +124,10 @@ func (m *machine) applyTemplate(r *apiv1.KafkaRebalance, mode string, brokers []
 		return false
 	}
 	r.Spec = *template.Spec.DeepCopy()
-	if balance, set := template.Annotations[apiv1.AnnotationBalance]; set {
-		r.Annotations[apiv1.AnnotationBalance] = balance
+	for _, annotation := range []string{apiv1.AnnotationBalance, apiv1.AnnotationTraffic} {
+		if value, set := template.Annotations[annotation]; set {
+			r.Annotations[annotation] = value
+		}
 	}
 	return true
 }

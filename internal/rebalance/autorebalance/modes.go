@@ -236,6 +236,8 @@ func (m *machine) balance(r *apiv1.KafkaRebalance) {
 		m.delete(r, Finished, "")
 	case stateOf(r) == apiv1.RebalanceNotReady:
 		m.delete(r, Failed, "KafkaRebalance "+r.Name+" could not balance the brokers: "+cmp.Or(message(r), "it gives no reason"))
+	case m.missedWindow(r):
+		m.delete(r, Stopped, "the maintenance window has closed before it could start")
 	default:
 		m.reportProgress(r)
 	}
