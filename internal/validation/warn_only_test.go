@@ -25,13 +25,13 @@ const (
 		connector-class field-combination field-required field-type field-value join-mount-of-no-volume join-pools-rejected
 		join-replication-factor join-role-missing join-templated-volume-expansion jvm-heap kafka-auto-rebalance-annotation
 		kafka-auto-rebalance-mode kafka-certificate-renewal kafka-cordon-unreadable kafka-cordoned-log-dirs
-		kafka-cruise-control-conflict kafka-cruise-control-secret kafka-cruise-control-url kafka-disk-limit kafka-field-unreadable
+		kafka-cruise-control-conflict kafka-cruise-control-secret kafka-cruise-control-url kafka-demote-unreadable kafka-disk-limit kafka-field-unreadable
 		kafka-issuer kafka-listener-authentication kafka-listener-duplicate kafka-listener-incomplete kafka-listener-name
 		kafka-listener-option kafka-listener-port kafka-listener-tls kafka-listener-type-unknown kafka-metadata-version
 		kafka-option-value kafka-rebalance-value kafka-setting-rejected kafka-version-downgrade kafka-version-unknown label-reserved
 		logging-metrics-incomplete mount-of-no-volume mount-path-duplicate mount-placeholder node-dns node-memory pool-field-unreadable
 		pool-scale-down-never-ends pool-storage-shrinks pool-storage-size pool-volume-id-missing rebalance-brokers-missing
-		rebalance-disk-with-goals rebalance-mode-unknown rebalance-relieve-engine rebalance-relieve-mode rebalance-removes-too-many
+		rebalance-disk-with-goals rebalance-leaders-only rebalance-mode-unknown rebalance-relieve-engine rebalance-relieve-mode rebalance-removes-too-many
 		rebalance-setting-negative rebalance-share-illegal rebalance-volumes-missing resources-amount templated-volume-expansion
 		templated-volume-items-collide templated-volume-placeholder templated-volume-removed templated-volume-source
 		templated-volumes-misplaced templated-volumes-unreadable topic-config-shape topic-metric-collision topic-name-illegal

@@ -28,7 +28,7 @@ func ParseDemoted(text string) (map[int32]bool, error) {
 	demoted := map[int32]bool{}
 	for id := range ids.All() {
 		if len(demoted) == maxDemoted {
-			return nil, fmt.Errorf("it lists more than %d brokers; list only those to demote", maxDemoted)
+			return nil, fmt.Errorf("it lists more than %d brokers", maxDemoted)
 		}
 		demoted[id] = true
 	}

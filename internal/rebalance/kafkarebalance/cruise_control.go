@@ -65,6 +65,9 @@ func Request(r *apiv1.KafkaRebalance) (request cruisecontrol.Request, err error)
 		Goals: r.Spec.Goals, SkipHardGoalCheck: r.Spec.SkipHardGoalCheck, Strategies: r.Spec.ReplicaMovementStrategies, ExcludedTopics: r.Spec.ExcludedTopics,
 		Throttle: s.Throttle, MovesPerBroker: s.MovesPerBroker, MovesWithinBroker: s.MovesWithinBroker, LeaderMoves: s.LeaderMoves,
 	}
+	if _, err := LeadersOnly(r, true); err != nil {
+		return request, fmt.Errorf("annotation %s: %w", apiv1.AnnotationLeadersOnly, err)
+	}
 	switch mode(r) {
 	case apiv1.ModeFull:
 		request.Endpoint, request.RebalanceDisk = cruisecontrol.Rebalance, r.Spec.RebalanceDisk

@@ -17,8 +17,29 @@ import (
 // Operation returns the requested operation. The error says what is wrong with the specification, or that ctx
 // has ended: matching a regular expression may take long.
 func Operation(ctx context.Context, r *apiv1.KafkaRebalance, snapshot *proposal.Snapshot) (placement.Operation, error) {
-	op := placement.Operation{Mode: placement.Mode(mode(r))}
-	var err error
+	op, err := modeOperation(r)
+	if err != nil {
+		return op, err
+	}
+	leaders, err := LeadersOnly(r, false)
+	if err != nil {
+		return op, fmt.Errorf("annotation %s: %w", apiv1.AnnotationLeadersOnly, err)
+	}
+	if leaders {
+		op.Mode = placement.Leaders
+	}
+	if text, there := r.Annotations[apiv1.AnnotationBalance]; there {
+		if op.Deviation, err = placement.ParseShare(text); err != nil {
+			return op, fmt.Errorf("annotation %s: %w", apiv1.AnnotationBalance, err)
+		}
+	}
+	op.ExcludedTopics, err = excluded(ctx, r.Spec.ExcludedTopics, snapshot)
+	return op, err
+}
+
+// modeOperation returns the part of the operation that depends on spec.mode.
+func modeOperation(r *apiv1.KafkaRebalance) (op placement.Operation, err error) {
+	op.Mode = placement.Mode(mode(r))
 	switch op.Mode {
 	case placement.Full:
 		if r.Spec.RebalanceDisk {
@@ -38,15 +59,6 @@ func Operation(ctx context.Context, r *apiv1.KafkaRebalance, snapshot *proposal.
 	default:
 		err = unknownMode(r)
 	}
-	if err != nil {
-		return op, err
-	}
-	if text, there := r.Annotations[apiv1.AnnotationBalance]; there {
-		if op.Deviation, err = placement.ParseShare(text); err != nil {
-			return op, fmt.Errorf("annotation %s: %w", apiv1.AnnotationBalance, err)
-		}
-	}
-	op.ExcludedTopics, err = excluded(ctx, r.Spec.ExcludedTopics, snapshot)
 	return op, err
 }
 
@@ -195,6 +207,7 @@ func ignored(r *apiv1.KafkaRebalance, s Session) map[string]string {
 		{"spec.replicationThrottle", r.Spec.ReplicationThrottle > 0, disks},
 		{"spec.concurrentIntraBrokerPartitionMovements", r.Spec.ConcurrentIntraBrokerPartitionMovements > 0, disks},
 		{"annotation " + apiv1.AnnotationBalance, r.Annotations[apiv1.AnnotationBalance] != "", !builtin},
+		{"annotation " + apiv1.AnnotationTraffic, r.Annotations[apiv1.AnnotationTraffic] != "", !builtin},
 	} {
 		if f.set && f.ignored {
 			names = append(names, f.name)

@@ -272,7 +272,14 @@ func Digest(r *apiv1.KafkaRebalance, at cruisecontrol.Location) string {
 	if at.URL != "" {
 		spec.Goals, spec.SkipHardGoalCheck = r.Spec.Goals, r.Spec.SkipHardGoalCheck
 	}
-	text, err := json.Marshal([]any{r.Labels[apiv1.LabelCluster], spec, r.Annotations[apiv1.AnnotationRelieve], r.Annotations[apiv1.AnnotationBalance]})
+	parts := []any{r.Labels[apiv1.LabelCluster], spec, r.Annotations[apiv1.AnnotationRelieve], r.Annotations[apiv1.AnnotationBalance]}
+	// These count only if they are set: the digests that releases have stored must stay the same.
+	for _, name := range []string{apiv1.AnnotationTraffic, apiv1.AnnotationLeadersOnly} {
+		if value, there := r.Annotations[name]; there {
+			parts = append(parts, name, value)
+		}
+	}
+	text, err := json.Marshal(parts)
 	if err != nil {
 		panic(err) // numbers and strings can be written
 	}

@@ -10,6 +10,7 @@ import (
 
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/internal/cluster/brokerconfig"
+	"github.com/sluice-kafka/sluice/internal/rebalance/autorebalance"
 	"github.com/sluice-kafka/sluice/internal/validation/component"
 	"github.com/sluice-kafka/sluice/internal/validation/rule"
 )
@@ -54,7 +55,9 @@ var ofKafka = func() []unsupported[*apiv1.Kafka] {
 		}, "brokers get the rack that topologyKey specifies, or none"},
 		{field.NewPath("spec", "entityOperator", "topicOperator", "watchedNamespace"), watchesOtherNamespace,
 			"Sluice manages only the KafkaTopics in the namespace of the Kafka; move them there"},
-		spec("maintenanceTimeWindows", func(s apiv1.KafkaSpec) bool { return isSet(s.MaintenanceTimeWindows) }, "certificates are renewed at any time"),
+		{field.NewPath("spec", "maintenanceTimeWindows"), func(k *apiv1.Kafka) bool {
+			return isSet(k.Spec.MaintenanceTimeWindows) && !autorebalance.Enabled(k, apiv1.ModeImbalance)
+		}, "certificates are renewed at any time; keep this field only for the auto-rebalance mode imbalance, which heeds it"},
 		{field.NewPath("spec", "clientsCa", "type"), func(k *apiv1.Kafka) bool { return authorityOf(k.Spec.ClientsCA).Type == "cert-manager.io" },
 			"brokers accept only certificates from the cluster's own clients CA"},
 		spec("kafkaExporter", func(s apiv1.KafkaSpec) bool { return s.KafkaExporter != nil }, "the exporter is not started"),

@@ -31,6 +31,8 @@ var rules = []rule.Rule[input]{
 	relieveMode,
 	relieveEngine,
 	balanceIgnored,
+	leadersOnly,
+	trafficIgnored,
 	actionUnknown,
 	withoutCruiseControl,
 }

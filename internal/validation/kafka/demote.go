@@ -1,0 +1,53 @@
+package kafka
+
+import (
+	"fmt"
+
+	"k8s.io/apimachinery/pkg/util/sets"
+
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
+	"github.com/sluice-kafka/sluice/internal/rebalance/kafkaannotations"
+	"github.com/sluice-kafka/sluice/internal/validation/rule"
+	"github.com/sluice-kafka/sluice/internal/words"
+)
+
+func (in input) demoteFinding(severity rule.Severity, message string) []rule.Finding {
+	return []rule.Finding{{Severity: severity, Path: rule.AnnotationPath(apiv1.AnnotationDemote), Value: in.kafka.Annotations[apiv1.AnnotationDemote], Message: message}}
+}
+
+var demoteUnreadable = rule.Rule[input]{
+	Name:    "kafka-demote-unreadable",
+	Summary: "`sluice.dev/demote` must be a list of broker IDs.",
+	Check:   checkDemoteUnreadable,
+}
+
+func checkDemoteUnreadable(in input) []rule.Finding {
+	if _, err := kafkaannotations.ParseDemoted(in.kafka.Annotations[apiv1.AnnotationDemote]); err != nil {
+		return in.demoteFinding(rule.Refuse, err.Error()+"; list the brokers as 3,4 or [3, 4-6]")
+	}
+	return nil
+}
+
+var demoteBrokers = rule.Rule[input]{
+	Name:    "kafka-demote-brokers",
+	Summary: "`sluice.dev/demote` lists every broker, or one that does not exist.",
+	Needs:   rule.NeedsState,
+	Check:   checkDemoteBrokers,
+}
+
+// checkDemoteBrokers only warns: more brokers may come with the same apply.
+func checkDemoteBrokers(in input) []rule.Finding {
+	ids, _ := kafkaannotations.Demoted(in.kafka)
+	if len(ids) == 0 {
+		return nil
+	}
+	demoted, known := sets.KeySet(ids), sets.KeySet(in.related.Brokers())
+	switch {
+	case len(known) == 0:
+	case demoted.IsSuperset(known):
+		return in.demoteFinding(rule.Warn, "these are all brokers, so none can take over their leadership: leave some out")
+	case !known.IsSuperset(demoted):
+		return in.demoteFinding(rule.Warn, fmt.Sprintf("there is no %s: correct the list", words.Brokers(sets.List(demoted.Difference(known)), words.Few)))
+	}
+	return nil
+}

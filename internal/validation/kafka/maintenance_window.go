@@ -1,0 +1,30 @@
+package kafka
+
+import (
+	"k8s.io/apimachinery/pkg/util/validation/field"
+
+	"github.com/sluice-kafka/sluice/internal/rebalance/maintenance"
+	"github.com/sluice-kafka/sluice/internal/validation/rule"
+)
+
+var maintenanceWindow = rule.Rule[input]{
+	Name:     "kafka-maintenance-window",
+	Summary:  "A [maintenance window](../scaling.md#maintenance-windows) is no cron expression of Quartz, so it never opens.",
+	Clusters: rule.OfSluice,
+	Check:    checkMaintenanceWindow,
+}
+
+// checkMaintenanceWindow only warns, because releases have accepted any text. It leaves Strimzi's clusters alone: Quartz
+// itself overlooks some mistakes.
+func checkMaintenanceWindow(in input) []rule.Finding {
+	if !in.kafka.HandedOver() {
+		return nil
+	}
+	var found []rule.Finding
+	for _, problem := range maintenance.Of(in.kafka).Problems {
+		found = append(found, rule.Finding{
+			Path: field.NewPath("spec", "maintenanceTimeWindows"), Element: problem, Value: "given", Message: "never opens, because " + problem,
+		})
+	}
+	return found
+}

@@ -1,0 +1,53 @@
+package kafka
+
+import (
+	"fmt"
+
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
+	"github.com/sluice-kafka/sluice/internal/validation/rule"
+)
+
+var leadersUnchanged = rule.Rule[input]{
+	Name:    "kafka-leaders-unchanged",
+	Summary: "`sluice.dev/keep-balanced` and `sluice.dev/demote` change leaders only where Sluice itself moves the replicas.",
+	Check:   checkLeadersUnchanged,
+}
+
+func checkLeadersUnchanged(in input) []rule.Finding {
+	var why string
+	switch k := in.kafka; {
+	case in.cruiseControlURL() != "":
+		why = "Cruise Control would change them back: remove it, or " + apiv1.AnnotationCruiseControlURL
+	case k.HandedOver():
+		return nil
+	case k.Spec.CruiseControl != nil:
+		why = "Cruise Control would change them back: remove it, or spec.cruiseControl"
+	case k.Annotations[apiv1.AnnotationSluiceRebalance] != "true":
+		why = `Sluice does not move the replicas of this Kafka: remove it, or add ` + apiv1.AnnotationSluiceRebalance + `: "true"`
+	default:
+		return nil
+	}
+	var found []rule.Finding
+	for _, name := range []string{apiv1.AnnotationKeepBalanced, apiv1.AnnotationDemote} {
+		if value := in.kafka.Annotations[name]; value != "" && value != "false" {
+			found = append(found, rule.Finding{Path: rule.AnnotationPath(name), Element: name, Value: value, Message: "changes no leaders, because " + why})
+		}
+	}
+	return found
+}
+
+var trafficImplied = rule.Rule[input]{
+	Name:    "kafka-traffic-implied",
+	Summary: "With `sluice.dev/keep-balanced`, traffic is measured whatever `sluice.dev/traffic` says.",
+	Check:   checkTrafficImplied,
+}
+
+func checkTrafficImplied(in input) []rule.Finding {
+	if !in.kafka.KeepsBalanced() || in.kafka.Annotations[apiv1.AnnotationTraffic] != "false" {
+		return nil
+	}
+	return []rule.Finding{{
+		Path: rule.AnnotationPath(apiv1.AnnotationTraffic), Value: "false",
+		Message: fmt.Sprintf("has no effect, because %s needs the traffic: remove one of the two", apiv1.AnnotationKeepBalanced),
+	}}
+}

@@ -1,0 +1,53 @@
+package rebalance
+
+import (
+	"cmp"
+
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
+	"github.com/sluice-kafka/sluice/internal/rebalance/kafkarebalance"
+	"github.com/sluice-kafka/sluice/internal/validation/rule"
+)
+
+var leadersOnly = rule.Rule[input]{
+	Name:    "rebalance-leaders-only",
+	Summary: "`sluice.dev/leaders-only` must be `true` or `false`. It works only in mode `full`, and neither with `sluice.dev/relieve` nor with Cruise Control.",
+	Check:   checkLeadersOnly,
+}
+
+// checkLeadersOnly refuses what would copy data for a user who has asked not to.
+func checkLeadersOnly(in input) []rule.Finding {
+	if _, err := kafkarebalance.LeadersOnly(in.rebalance, in.plannedByCruiseControl()); err != nil {
+		return []rule.Finding{{
+			Severity: rule.Refuse, Path: rule.AnnotationPath(apiv1.AnnotationLeadersOnly), Element: err.Error(),
+			Value: cmp.Or(in.rebalance.Annotations[apiv1.AnnotationLeadersOnly], `""`), Message: err.Error(),
+		}}
+	}
+	return nil
+}
+
+// plannedByCruiseControl reports whether Sluice or Strimzi is known to send the rebalance to Cruise Control.
+func (in input) plannedByCruiseControl() bool {
+	k := in.related.Kafka
+	return in.usesCruiseControl() || k != nil && !k.HandedOver() && k.Spec.CruiseControl != nil
+}
+
+var trafficIgnored = rule.Rule[input]{
+	Name:    "rebalance-traffic-ignored",
+	Summary: "`sluice.dev/traffic` must be `true` or `false`. It has no effect in mode `remove-disks`, with `sluice.dev/relieve`, or with Cruise Control.",
+	Check:   checkTrafficIgnored,
+}
+
+var trafficChoice = []rule.Choice{{Annotation: apiv1.AnnotationTraffic, Values: rule.TrueOrFalse, Otherwise: "the annotations of the Kafka apply"}}
+
+func checkTrafficIgnored(in input) []rule.Finding {
+	value, why := in.rebalance.Annotations[apiv1.AnnotationTraffic], ""
+	switch {
+	case value != "" && in.plannedByCruiseControl():
+		why = "Cruise Control plans with its own metrics and goals"
+	case value == "true" && kafkarebalance.TrafficUseOf(in.rebalance, nil) == kafkarebalance.IgnoresTraffic:
+		why = "disks are emptied and relieved by sizes alone"
+	default:
+		return rule.CheckChoices(in.rebalance.Annotations, trafficChoice, func(a, b string) bool { return a == b })
+	}
+	return []rule.Finding{{Path: rule.AnnotationPath(apiv1.AnnotationTraffic), Value: value, Message: "has no effect, because " + why + ": remove it"}}
+}
