@@ -1,7 +1,7 @@
 version: "2"
 run:
   timeout: 15m
-  build-tags: [strimzi, kubernetes, kafka3]
+  build-tags: [strimzi, kubernetes, kafka3, traffic]
 linters:
   default: none
   enable:

@@ -269,6 +269,10 @@ test-kubernetes: image ## Install the image on a real node, or with CONTEXT= and
 test-kafka3: $(GOTESTSUM) build ## Move replicas and raise a factor on real Kafka 3.9 with KRaft and 3.6 with ZooKeeper
 	$(ON_REAL_PARTS) -tags kafka3 ./test/kafka3
 
+.PHONY: test-traffic
+test-traffic: $(GOTESTSUM) build ## Compare measured and balanced traffic with the counters of real brokers; SCENES= selects tests
+	$(TESTSUM) --format standard-verbose -- $(LIMIT) -count=1 -tags traffic -run '$(SCENES)' ./test/traffic
+
 # Only all tests together use every permission. make test-all includes this check.
 .PHONY: test-permissions
 PERMISSIONS_OF ?= test-integration test-e2e
@@ -362,5 +366,5 @@ bench-memory: ## Measure what large objects with Sluice's labels cost the operat
 .PHONY: test-all
 test-all: PERMISSIONS_OF = test test-long test-e2e
 test-all: export SLUICE_PREBUILT = false
-test-all: test-permissions test-race test-release test-kubernetes test-kafka3 fuzz $(GOTESTSUM) ## Run everything on the newest Kubernetes: also the race detector, fuzzing, other Kafka versions
+test-all: test-permissions test-race test-release test-kubernetes test-kafka3 test-traffic fuzz $(GOTESTSUM) ## Run everything on the newest Kubernetes: also the race detector, fuzzing, other Kafka versions
 	SLUICE_KAFKA_VERSIONS=all $(GOTESTSUM) --format testname -- -p 1 -parallel 2 -timeout 180m ./test/integration

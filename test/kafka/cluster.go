@@ -49,6 +49,8 @@ type Options struct {
 	// Authorize has the brokers ask for ACLs. Whoever comes by the plain listener may
 	// do everything; the users may do what ACLs allow them.
 	Authorize bool
+	// Counters makes Cluster.Counters work. It needs a Java compiler.
+	Counters bool
 	// Debug names loggers of Kafka that write at this level.
 	Debug []string
 	// Heap of each node, 256m if empty; ten thousand topics need 1g.
@@ -154,6 +156,11 @@ func (c *Cluster) prepare(ctx context.Context) error {
 	if err := c.render(); err != nil {
 		return err
 	}
+	if c.options.Counters {
+		if err := c.compileCounters(ctx); err != nil {
+			return err
+		}
+	}
 	return c.format(ctx, c.nodes...)
 }
 
@@ -212,6 +219,11 @@ func (c *Cluster) add(at int, id int32, broker, controller bool) (n *node, err e
 				return nil, err
 			}
 			n.secured = append(n.secured, p)
+		}
+	}
+	if broker && c.options.Counters {
+		if n.counters, err = port.Reserve(); err != nil {
+			return nil, err
 		}
 	}
 	if controller {

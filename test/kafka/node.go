@@ -56,6 +56,8 @@ type node struct {
 	// broker and controller are the node's roles and the ports of each; zero
 	// where it lacks the role.
 	broker, controller port.Port
+	// counters is zero without Options.Counters.
+	counters port.Port
 	// secured are the ports of the further listeners, in their order.
 	secured []port.Port
 	dir     string
@@ -78,6 +80,9 @@ func (n *node) release() {
 	}
 	if n.isController() {
 		n.controller.Release()
+	}
+	if n.counters.Number != 0 {
+		n.counters.Release()
 	}
 	for _, p := range n.secured {
 		p.Release()
@@ -241,7 +246,10 @@ func (c *Cluster) start(n *node) error {
 	if c.options.release.zooKeeper && !n.isBroker() {
 		class = zooKeeperClass
 	}
-	cmd := exec.Command(c.java, c.jvm(c.options.Heap, c.classOption(), logging+n.logging(),
+	if n.counters.Number != 0 {
+		class = countersClass
+	}
+	cmd := exec.Command(c.java, c.jvm(c.options.Heap, c.classOption(), logging+n.logging(), fmt.Sprint("-Dcounters.port=", n.counters.Number),
 		// Kafka reads keys of tokens from nowhere else (BrokerJwtValidator).
 		"-Dorg.apache.kafka.sasl.oauthbearer.allowed.urls=file://"+keysPath(n.dir),
 		"-Dorg.apache.kafka.sasl.oauthbearer.allowed.files="+keysPath(n.dir), class, n.properties())...)
