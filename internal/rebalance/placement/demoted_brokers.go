@@ -33,9 +33,14 @@ func (p *planner) demotedLeader(part *partition) *broker {
 	return nil
 }
 
+// promotedLeadsNothing is a reason to plan, although among many brokers the others are hardly busier for it.
+func (p *planner) promotedLeadsNothing() bool {
+	return p.op.Mode == PromoteBrokers && slices.ContainsFunc(p.brokers, func(b broker) bool { return b.named && b.leaders == 0 })
+}
+
 // behind reports whether a broker has a replica that Kafka would not elect.
 func (p *planner) behind(part *partition, b int32) bool {
-	return part.lagging && p.stayed(part, b) && !p.inSync(part, b)
+	return part.lagging && slices.Contains(part.home, b) && p.stayed(part, b) && !p.inSync(part, b)
 }
 
 // ledByOthers reports whether a partition can do without a demoted broker as its leader, whichever replica moves there.

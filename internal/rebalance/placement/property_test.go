@@ -111,6 +111,8 @@ func (w world) apply(p placement.Plan) world {
 		}
 		if w.op.Mode == placement.ChangeReplicas {
 			p.InSync = a.Replicas
+		} else if before.InSync != nil {
+			p.InSync = slices.DeleteFunc(slices.Clone(a.Replicas), func(id int32) bool { return isBehind(&before, id) })
 		}
 	}
 	return w
@@ -147,8 +149,8 @@ func (w world) bytes(id int32) int64 {
 	return sum
 }
 
-// The worlds from the seed firstScoped on have a scope.
-const firstScoped, seeds = 3000, 3500
+// The worlds from the seed firstScoped on have a scope, and those from firstBusy on traffic or demoted brokers.
+const firstScoped, firstBusy, seeds = 3000, 3500, 3900
 
 func forRandomWorlds(t *testing.T, check func(t *testing.T, w world, made placement.Plan)) {
 	forWorldsFrom(t, 0, check)
@@ -158,8 +160,12 @@ func forWorldsFrom(t *testing.T, first uint64, check func(t *testing.T, w world,
 	for seed := first; seed < seeds; seed++ {
 		r := rand.New(rand.NewPCG(seed, 1))
 		w := randomWorld(r)
-		if seed >= firstScoped {
+		if seed >= firstScoped && (seed < firstBusy || r.IntN(4) == 0) {
 			w.addScope(r)
+		}
+		if seed >= firstBusy {
+			w.addTraffic(r)
+			w.addDemotions(r)
 		}
 		made, err := placement.Make(w.brokers, w.partitions, w.op)
 		if err != nil {

@@ -74,7 +74,7 @@ func (p *planner) placeAll(part *partition) bool {
 					p.move(part, j, part.home[j])
 				}
 			}
-			p.moves = moves // or trying again would look like progress
+			p.moves, part.unled = moves, false // nothing has happened
 			return false
 		}
 		p.move(part, i, to)

@@ -14,7 +14,7 @@ const (
 	countDeviation, roughCounts = 0.05, 3
 	// A hundredth less traffic on the busiest broker, or a hundredth less deviation of the disks or of a count, is worth
 	// copying so many hundredths of the cluster. These choose among plans that miss an aim.
-	trafficWorth, diskWorth, countWorth = 3, 3, 0.5
+	trafficWorth, diskWorth, countWorth = 2, 3, 0.5
 )
 
 // assessment is how far a placement is from the aims. Each figure is a multiple of its aim, and 1 where that is met.
@@ -43,9 +43,10 @@ func (s *search) assess() assessment {
 			a.traffic[k][b] = max(1, s.loads[b].has[k]/s.loads[b].limit[k])
 		}
 		slices.Sort(a.traffic[k])
-		// The second busiest counts half, and so on: one that cannot be helped must not hide the others.
+		// The busiest counts most, but all count: one that cannot be helped must not hide the others.
 		for i, times := range a.traffic[k] {
-			a.shortfall += trafficWorth * (times - 1) / float64(len(s.loads)-i)
+			rank := float64(len(s.loads) - i)
+			a.shortfall += trafficWorth * (times - 1) * (1/(rank*rank) + 1/float64(len(s.loads)))
 		}
 	}
 	return a

@@ -100,10 +100,9 @@ func (s *search) setTrafficLimits() {
 	for b := range s.loads {
 		s.loads[b].unplanned = shares(s.brokers[b].Unplanned.flows())
 	}
-	var common flows
-	most := s.mostPossible()
+	common, most := s.besideHot(shares(sum)), s.mostPossible()
 	for k := range common {
-		common[k] = max(TrafficAim, (1+aboveLeast)*waterLevel(most, k, sum[k]/mean[k]))
+		common[k] = max(TrafficAim, common[k], (1+aboveLeast)*waterLevel(most, k, sum[k]/mean[k]))
 		// A partition that is too hot counts as nearly filling its broker: so it raises the limit of no other.
 		for i := range s.items {
 			f := &s.items[i].flows[k]
@@ -115,6 +114,24 @@ func (s *search) setTrafficLimits() {
 			s.loads[b].limit[k] = max(common[k], (1+aboveLeast)*least[k])
 		}
 	}
+}
+
+// besideHot is the limit of the leaders that share what is left, once each hot partition has a broker of its own. A
+// partition that is read much leaves its broker no room for what producers send, and the others have to take that.
+func (s *search) besideHot(rest flows) (limit flows) {
+	var hottest flows
+	brokers := max(rest[produced], rest[sent]) // each has one share
+	for i := range s.items {
+		if f := &s.items[i].flows; max(f[produced], f[sent]) > TrafficAim-margin {
+			rest.add(f, -1)
+			hottest, brokers = flows{0, max(hottest[produced], f[produced]), max(hottest[sent], f[sent])}, brokers-1
+		}
+	}
+	for k := produced; k <= sent; k++ {
+		mean := rest[k] / max(1, brokers)
+		limit[k] = max((1+aboveLeast/2)*mean, min(TrafficAim*mean, hottest[k]))
+	}
+	return limit
 }
 
 // mostPossible is what each broker would have with all that it can get.
@@ -139,7 +156,21 @@ func (s *search) mostPossible() []flows {
 			most[i][received] = infinite
 		}
 	}
+	s.limitToRacks(most)
 	return most
+}
+
+// limitToRacks has the brokers of a rack share what the spread of replicas lets into it.
+func (s *search) limitToRacks(most []flows) {
+	inRack := 0.0
+	for i := range s.items {
+		inRack += s.items[i].flows[received] * float64(max(1, len(s.items[i].now)-s.stayingRacks+1))
+	}
+	for _, r := range s.racks {
+		for b := r.first; b < r.end && int(r.end-r.first) == r.staying; b++ {
+			most[b][received] = inRack/float64(r.staying) + s.loads[b].unplanned[received]
+		}
+	}
 }
 
 // waterLevel is what the busiest broker has at least, if all share a sum and none can have more than its most.

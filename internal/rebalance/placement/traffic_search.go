@@ -1,6 +1,9 @@
 package placement
 
-import "slices"
+import (
+	"cmp"
+	"slices"
+)
 
 // weight is how much a part of the cost counts. It begins low, so that what gains most for its fee goes first, and rises
 // after each sweep that leaves its aim unmet. The highest bounds what is paid for a small gain.
@@ -31,6 +34,9 @@ type search struct {
 	// items and loads are in the order of the partitions and the brokers.
 	items []item
 	loads []load
+	// byTraffic are the busy items that may change, the busiest first.
+	byTraffic []*item
+	trial     trial
 	// evenLeaders is the weight of the numbers of leaders, and leaderStep what each adds to the cost of the next.
 	evenLeaders, leaderStep float64
 	perCopy, perLeader      float64
@@ -50,7 +56,7 @@ func (p *planner) balanceTraffic() {
 		if !begun && (p.op.Mode == RemoveBrokers || p.op.Mode == DemoteBrokers) {
 			return
 		}
-		improved := p.newSearch().run(begun)
+		improved := p.newSearch().run(begun || p.promotedLeadsNothing())
 		p.arrange()
 		p.orderFollowers()
 		if p.op.Mode == RemoveBrokers {
@@ -92,8 +98,17 @@ func (p *planner) newSearch() *search {
 	}
 	s.setTrafficLimits()
 	s.recarry()
+	for i := range s.items {
+		if it := &s.items[i]; it.reorderable && it.busy() > 1/p.meanLeaders/4 {
+			s.byTraffic = append(s.byTraffic, it)
+		}
+	}
+	slices.SortStableFunc(s.byTraffic, func(a, b *item) int { return cmp.Compare(b.busy(), a.busy()) })
+	s.byTraffic = s.byTraffic[:min(len(s.byTraffic), heaviest*len(s.loads)/2)]
 	return s
 }
+
+func (it *item) busy() float64 { return it.flows[produced] + it.flows[sent] }
 
 func (s *search) recarry() {
 	for b := range s.loads {
@@ -131,14 +146,13 @@ func (s *search) run(begun bool) (changed bool) {
 
 // descend sweeps with rising weights until all aims are met, and returns the best state so far.
 func (s *search) descend(best *state, copying bool) *state {
-	for b := range s.loads {
-		s.loads[b].weight = flows{trafficWeight.first, trafficWeight.first, trafficWeight.first}
-	}
+	s.weighTraffic(trafficWeight.first, margin)
 	if s.weigh(fillWeight.first, replicaWeight.first, leaderWeight.first); s.op.Mode == RemoveBrokers {
 		s.weigh(fillWeight.first, fillWeight.first, leaderWeight.first) // as without traffic
 	}
 	for range searchSweeps {
 		s.sweep(copying)
+		s.exchange(copying)
 		now := s.assess()
 		if now.better(&best.assessment) {
 			best = s.keep(now)
@@ -147,7 +161,38 @@ func (s *search) descend(best *state, copying bool) *state {
 			break
 		}
 	}
+	return s.spare(best, copying)
+}
+
+// spare takes back the changes without which the limits hold, too. The margin has pushed brokers lower than they need to be.
+func (s *search) spare(best *state, copying bool) *state {
+	if !best.met() {
+		return best
+	}
+	const wall = 1e6
+	s.returnTo(best)
+	s.weighTraffic(wall, margin/20)
+	for b := range s.loads {
+		l := &s.loads[b]
+		for k := range l.free {
+			l.free[k] = max(l.free[k], l.has[k])
+		}
+	}
+	s.sweep(copying)
+	if now := s.assess(); now.better(&best.assessment) {
+		return s.keep(now)
+	}
 	return best
+}
+
+// weighTraffic gives all brokers the same weight for what they have above their limit, less a margin.
+func (s *search) weighTraffic(weight, margin float64) {
+	for b := range s.loads {
+		l := &s.loads[b]
+		for k := range l.limit {
+			l.weight[k], l.free[k] = weight, l.limit[k]-margin
+		}
+	}
 }
 
 // raiseWeights reports whether an aim is unmet for which more may be paid. Each broker has its own weights for traffic:

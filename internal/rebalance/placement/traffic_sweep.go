@@ -16,11 +16,15 @@ const (
 // load is the traffic of a broker, in shares of the mean.
 type load struct {
 	has, unplanned, limit, weight flows
+	// free is how much it has before more costs anything.
+	free flows
+	// heaviest are its busiest partitions that may change.
+	heaviest []*item
 }
 
 // adding is what it costs that a broker which has so much of a kind gets more.
 func (l *load) adding(kind int, has, more float64) float64 {
-	before := has - l.limit[kind] + margin
+	before := has - l.free[kind]
 	switch after := before + more; {
 	case after <= 0:
 		return 0
@@ -56,7 +60,7 @@ func (s *search) mayTake(it *item, b int32) bool {
 }
 
 // forbidden is more than any other cost, and leaves room to add to it.
-const forbidden = 1e9
+const forbidden = 1e12
 
 // leading is what it costs that a broker leads a partition, but for the spread of its topic.
 func (s *search) leading(it *item, b int32) float64 {
@@ -92,25 +96,41 @@ func (s *search) skewing(it *item, b int32) float64 {
 	return skewFee * s.perLeader * float64(max(0, excess))
 }
 
-// sweep gives each partition its cheapest leader, and if copying, each replica its cheapest broker.
+// sweep improves all partitions. The leaders of the busiest come first: one of them does the work of many others.
 func (s *search) sweep(copying bool) {
+	for _, it := range s.byTraffic {
+		s.chooseLeader(it)
+	}
 	s.setLowest()
 	for block := range slices.Chunk(s.items, blockSize) {
-		if copying {
-			s.bounds.reset(s.planner, block[len(block)-1].bytes, block[0].bytes)
-			s.findFewestLeaders()
-		}
+		s.resetBounds(block[len(block)-1].bytes, block[0].bytes)
 		for i := range block {
-			if it := &block[i]; it.reorderable {
-				if second := s.chooseLeader(it); copying {
-					s.chooseBrokers(it, second)
-				}
+			if block[i].reorderable {
+				s.improve(&block[i], copying)
 			}
 		}
 	}
 }
 
-func (s *search) findFewestLeaders() {
+// improve gives a partition its cheapest leader. If copying, it then makes the move that pays most, with the best
+// leader after it, as long as one pays.
+func (s *search) improve(it *item, copying bool) {
+	costs := s.chooseLeader(it)
+	for moves := 0; copying && moves < len(it.now); moves++ {
+		best := offer{to: -1, change: -tiny}
+		for i := range it.now {
+			s.offerMoves(it, i, costs, &best)
+		}
+		if best.to < 0 {
+			return
+		}
+		s.accept(it, best)
+		costs = s.chooseLeader(it)
+	}
+}
+
+func (s *search) resetBounds(small, large int64) {
+	s.bounds.reset(s.planner, small, large)
 	s.fewestLeaders = len(s.items)
 	for i := range s.brokers {
 		if b := &s.brokers[i]; b.target && b.takesLeaders() {
@@ -125,7 +145,8 @@ type leaderCosts struct{ present, next float64 }
 // chooseLeader makes the replica the first that costs least.
 func (s *search) chooseLeader(it *item) leaderCosts {
 	s.steps += len(it.now)
-	best, costs := 0, leaderCosts{s.leading(it, it.now[0]) + s.skewing(it, it.now[0]), forbidden}
+	before := s.leading(it, it.now[0]) + s.skewing(it, it.now[0])
+	best, costs := 0, leaderCosts{before, forbidden}
 	for i, b := range it.now[1:] {
 		cost := s.leading(it, b) + s.skewing(it, b)
 		if cost < costs.present-tiny && cost < forbidden/2 {
@@ -136,11 +157,16 @@ func (s *search) chooseLeader(it *item) leaderCosts {
 		}
 	}
 	if best > 0 {
-		s.carry(it, -1)
-		s.lead(it.partition, best)
-		s.carry(it, 1)
+		s.setLeader(it, best, costs.present-before)
 	}
 	return costs
+}
+
+func (s *search) setLeader(it *item, replica int, change float64) {
+	s.trial.note(it, change)
+	s.carry(it, -1)
+	s.lead(it.partition, replica)
+	s.carry(it, 1)
 }
 
 // offer is the best move of one replica of a partition so far.
@@ -149,6 +175,8 @@ type offer struct {
 	to      int32
 	// change of the cost; below zero if the move pays.
 	change float64
+	// leads reports that the moved replica is to lead.
+	leads bool
 }
 
 // leaving is a replica that is taken off its broker.
@@ -158,38 +186,37 @@ type leaving struct {
 	saved, otherLeader float64
 }
 
-// chooseBrokers makes the move of a partition that pays most, with the best leader after it, as long as one pays.
-func (s *search) chooseBrokers(it *item, costs leaderCosts) {
-	fee := float64(it.bytes)/s.meanBytes + s.perCopy
-	for range it.now {
-		if costs.present > forbidden/2 {
-			return // no replica can lead, and a copy is no remedy for that
-		}
-		best := offer{to: -1, change: -tiny}
-		for i, from := range it.now {
-			if !s.mayCopy(it, i) {
-				continue
-			}
-			l, in := &s.loads[from], it.flows[received]
-			saved, _ := s.gain(it.partition, from, fee, 0)
-			gone := leaving{i, saved + l.adding(received, l.has[received]-in, in) + costs.present, costs.present}
-			if i == 0 {
-				gone.otherLeader = costs.next
-			}
-			s.offerTargets(it, &gone, &best)
-			s.offerHomes(it, &gone, fee, &best)
-		}
-		if best.to < 0 {
-			return
-		}
-		from := it.now[best.replica]
-		s.carry(it, -1)
-		s.move(it.partition, best.replica, best.to)
-		s.carry(it, 1)
-		if s.brokers[from].target {
-			s.bounds.include(&s.entries[from])
-		}
-		costs = s.chooseLeader(it)
+// offerMoves looks for a better move of a replica than the best one.
+func (s *search) offerMoves(it *item, replica int, costs leaderCosts, best *offer) {
+	if !s.mayCopy(it, replica) || costs.present > forbidden/2 {
+		return
+	}
+	from, fee := it.now[replica], float64(it.bytes)/s.meanBytes+s.perCopy
+	l, in := &s.loads[from], it.flows[received]
+	saved, _ := s.gain(it.partition, from, fee, 0)
+	gone := leaving{replica, saved + l.adding(received, l.has[received]-in, in) + costs.present, costs.present}
+	if replica == 0 {
+		gone.otherLeader = costs.next
+	}
+	s.offerTargets(it, &gone, best)
+	s.offerHomes(it, &gone, fee, best)
+}
+
+// accept makes a move, with the leader that it was offered with.
+func (s *search) accept(it *item, o offer) {
+	from := it.now[o.replica]
+	s.trial.note(it, o.change)
+	s.carry(it, -1)
+	s.move(it.partition, o.replica, o.to)
+	s.carry(it, 1)
+	if s.brokers[from].target {
+		s.bounds.include(&s.entries[from])
+	}
+	if change := s.trial.change; o.leads {
+		s.setLeader(it, o.replica, 0)
+	} else {
+		s.chooseLeader(it)
+		s.trial.change = change // the offer had that in it
 	}
 }
 
@@ -237,6 +264,6 @@ func (s *search) try(it *item, gone *leaving, to int32, cost float64, best *offe
 		leader += s.skewing(it, to)
 	}
 	if cost += min(leader, gone.otherLeader); cost < best.change && s.fits(it.partition, to) {
-		*best = offer{gone.replica, to, cost}
+		*best = offer{gone.replica, to, cost, leader < gone.otherLeader}
 	}
 }
