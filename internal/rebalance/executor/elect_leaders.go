@@ -1,6 +1,11 @@
 package executor
 
-import "time"
+import (
+	"slices"
+	"time"
+
+	"github.com/sluice-kafka/sluice/internal/rebalance/placement"
+)
 
 // electLeaders has preferred leaders elected where the replicas are where they belong:
 // a new order alone elects nobody.
@@ -39,4 +44,13 @@ func (d *decision) mayReload() bool {
 	}
 	d.coordinators++
 	return true
+}
+
+const wasDemoted = "broker %d, which would lead it, was demoted after the proposal was made"
+
+// demotedSince reports a demotion that the proposal neither knows of nor ends.
+func (d *decision) demotedSince(id int32) bool {
+	op := d.proposal.Operation
+	return d.settings.Demoted[id] && !slices.Contains(d.proposal.Demoted(), id) &&
+		(op.Mode != placement.PromoteBrokers || !slices.Contains(op.Brokers, id))
 }

@@ -190,6 +190,8 @@ func (d *decision) classifyMoved(s *step) {
 	preferred := s.To[0]
 	switch {
 	case len(s.LogDirs) > 0 && d.misplaced(s):
+	case s.current.Leader != preferred && d.demotedSince(preferred):
+		s.skip(wasDemoted, preferred)
 	// Where the preferred leader is down or out of sync, Kafka elects it when it is back
 	// (auto.leader.rebalance.enable).
 	case s.current.Leader >= 0 && s.current.Leader != preferred && d.up(preferred) && slices.Contains(s.current.InSync, preferred) &&
@@ -222,6 +224,9 @@ func (d *decision) classifyUnmoved(s *step) {
 
 // outdated is why the brokers of a step no longer allow it; empty if they do.
 func (d *decision) outdated(s *step) string {
+	if slices.Index(s.held, s.To[0]) != 0 && d.demotedSince(s.To[0]) {
+		return fmt.Sprintf(wasDemoted, s.To[0])
+	}
 	for _, id := range s.To {
 		switch b := d.brokers[id]; {
 		case b == nil:

@@ -21,11 +21,13 @@ type Goal struct {
 	Unmet []placement.Unmet
 	// Cordons are brokers that get no replicas, besides those that report a cordon.
 	Cordons map[int32]bool
+	// Demoted brokers cannot take over from others.
+	Demoted []int32
 }
 
 // Of returns the goal of a proposal.
 func Of(p *proposal.Proposal) Goal {
-	return Goal{Operation: p.Operation, Steps: p.Steps, Unmet: p.Unmet}
+	return Goal{Operation: p.Operation, Steps: p.Steps, Unmet: p.Unmet, Demoted: p.Demoted()}
 }
 
 // Check asks Kafka afresh whether a goal is met. What cannot be read makes the answer Unknown.
@@ -37,6 +39,9 @@ func Of(p *proposal.Proposal) Goal {
 //   - Topics have their replication factor if each partition has that many replicas, the newest in sync, and
 //     none is moving.
 //   - Topics are moved if the approved steps show, and none of their partitions names another broker.
+//   - Brokers are demoted if they lead nothing, are preferred for nothing, and hold no hidden topic.
+//   - Leaders are balanced if the approved steps show, with their leaders. Promoted brokers also have to be
+//     in sync, and to lead.
 //   - Other goals are met if the approved steps show. Imbalance and hidden topics are warnings.
 func Check(ctx context.Context, kafka Kafka, g Goal) Verdict {
 	c, err := observe(ctx, kafka, g)
@@ -54,26 +59,32 @@ func Check(ctx context.Context, kafka Kafka, g Goal) Verdict {
 		c.brokersFilled(&f, g)
 		c.warnOfHidden(&f)
 	case placement.MoveTopics:
-		c.stepsShow(&f, g.Steps)
+		c.stepsShow(&f, g)
 		c.topicsMoved(&f, g.Operation.Scope)
 	case placement.ChangeReplicas:
 		c.factorsReached(&f, g.Operation.Factors)
 	case placement.Relieve:
-		c.stepsShow(&f, g.Steps)
-		for _, u := range g.Unmet {
-			f.left(lasts, "broker %d: %s", u.Broker, u.Why)
-		}
+		c.stepsShow(&f, g)
+		staysAboveLimit(&f, g.Unmet)
 		c.warnOfHidden(&f)
+	case placement.Leaders, placement.DemoteBrokers, placement.PromoteBrokers:
+		c.leadership(&f, g)
 	case placement.Assigned:
-		c.stepsShow(&f, g.Steps)
+		c.stepsShow(&f, g)
 	case placement.Full:
-		c.stepsShow(&f, g.Steps)
+		c.stepsShow(&f, g)
 		c.warnOfImbalance(&f, g)
 		c.warnOfHidden(&f)
 	default:
 		f.unknown(lasts, "mode %q has no goal that can be checked", g.Operation.Mode)
 	}
 	return f.verdict()
+}
+
+func staysAboveLimit(f *findings, unmet []placement.Unmet) {
+	for _, u := range unmet {
+		f.left(lasts, "broker %d: %s", u.Broker, u.Why)
+	}
 }
 
 // some counts partitions or topics, and keeps the first as an example.

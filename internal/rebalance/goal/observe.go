@@ -34,7 +34,7 @@ type cluster struct {
 	// hidden, or were just deleted or created.
 	unlisted []string
 	hidden   observed.Value[[]string]
-	// hiddenPattern is only asked for if a broker that has to be empty is down.
+	// hiddenPattern is only asked for if a broker that has to be empty or demoted is down.
 	hiddenPattern observed.Value[string]
 	// includes reports whether a topic is in the scope of the operation.
 	includes func(topic string) bool
@@ -57,14 +57,22 @@ func observe(ctx context.Context, kafka Kafka, g Goal) (*cluster, error) {
 	if c.findUnlisted(g); len(c.unlisted) > 0 {
 		c.hidden = observed.From(kafka.HiddenTopics(ctx, c.unlisted))
 	}
-	emptied := slices.Collect(maps.Keys(g.Operation.Disks))
-	if g.Operation.Mode == placement.RemoveBrokers {
-		emptied = g.Operation.Brokers
-	}
-	if slices.ContainsFunc(emptied, func(id int32) bool { return !c.runs(id) }) {
+	if c.lacksLogs(g.Operation) {
 		c.hiddenPattern = observed.From(kafka.HiddenPattern(ctx))
 	}
 	return c, ctx.Err()
+}
+
+// lacksLogs reports whether only the metadata can speak for a broker that has to hold or to lead nothing.
+func (c *cluster) lacksLogs(op placement.Operation) bool {
+	if op.Mode == placement.DemoteBrokers {
+		return slices.ContainsFunc(op.Brokers, func(id int32) bool { return !c.dirs[id].Known() })
+	}
+	emptied := slices.Collect(maps.Keys(op.Disks))
+	if op.Mode == placement.RemoveBrokers {
+		emptied = op.Brokers
+	}
+	return slices.ContainsFunc(emptied, func(id int32) bool { return !c.runs(id) })
 }
 
 func (c *cluster) askBrokers(ctx context.Context, kafka Kafka) {

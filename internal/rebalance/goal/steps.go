@@ -8,10 +8,10 @@ import (
 )
 
 // stepsShow finds the approved steps that Kafka does not show. Those of deleted topics do not count.
-func (c *cluster) stepsShow(f *findings, steps []proposal.Step) {
+func (c *cluster) stepsShow(f *findings, g Goal) {
 	var hidden, moving, other, unread, unled some
-	for i := range steps {
-		s := &steps[i]
+	for i := range g.Steps {
+		s := &g.Steps[i]
 		p := observed.FindPartition(c.partitions, observed.TopicPartition{Topic: s.Topic, Partition: s.Partition})
 		switch {
 		case p != nil && p.Reassigning():
@@ -27,10 +27,11 @@ func (c *cluster) stepsShow(f *findings, steps []proposal.Step) {
 			unled.add(s.Topic, s.Partition)
 		}
 	}
-	reportSteps(f, hidden, moving, other, unread, unled)
+	reportSteps(f, hidden, moving, other, unread)
+	reportUnled(f, unled, g)
 }
 
-func reportSteps(f *findings, hidden, moving, other, unread, unled some) {
+func reportSteps(f *findings, hidden, moving, other, unread some) {
 	if moving.n > 0 {
 		f.left(lasts, "a reassignment is still in flight for %s", moving.of("partition"))
 	}
@@ -43,7 +44,14 @@ func reportSteps(f *findings, hidden, moving, other, unread, unled some) {
 	if unread.n > 0 {
 		f.unknown(settles, "the log directories of %s are not known, because a broker does not answer", unread.of("partition"))
 	}
-	if unled.n > 0 {
+}
+
+func reportUnled(f *findings, unled some, g Goal) {
+	switch {
+	case unled.n == 0:
+	case proposal.OnlyReorders(g.Operation.Mode):
+		f.left(settles, "the planned leader does not lead %s; it has to run and be in sync", unled.of("partition"))
+	default:
 		f.warn("the preferred leader does not lead %s yet; Kafka elects it once it is in sync, if auto.leader.rebalance.enable is on", unled.of("partition"))
 	}
 }

@@ -3,21 +3,26 @@ package proposal
 import (
 	"cmp"
 	"slices"
+
+	"github.com/sluice-kafka/sluice/internal/rebalance/placement"
 )
 
 // loads are what the brokers hold before and after, and what they have to copy, by ID.
 type loads map[int32]*Broker
 
+// notRegistered is why a broker that only partitions name gets no replicas.
+const notRegistered = "it is not registered"
+
 // loadsOf a cluster before any step. Brokers that are not registered any more, but are
 // named by partitions, are among them.
-func loadsOf(s *Snapshot, disks *disks) loads {
+func loadsOf(s *Snapshot, disks *disks, op placement.Operation) loads {
 	all := partitionLoads(s)
 	for _, b := range all {
-		b.Closed = "it is not registered"
+		b.Closed = notRegistered
 	}
 	for i := range s.Brokers {
 		b := all.of(s.Brokers[i].ID)
-		b.Rack, b.Closed = s.Brokers[i].Rack, s.Brokers[i].closed()
+		b.Rack, b.Closed, b.Demoted = s.Brokers[i].Rack, s.Brokers[i].closed(), s.Brokers[i].demotedAfter(op)
 		// How full a shared disk is says nothing of a broker, and hardly changes.
 		if total, used, known := s.Brokers[i].Capacity(); known && !disks.shared(&s.Brokers[i]) {
 			b.Capacity, b.Before.Bytes = total, used
@@ -37,7 +42,7 @@ func partitionLoads(s *Snapshot) loads {
 	for i := range s.Partitions {
 		p := &s.Partitions[i]
 		for _, id := range p.Replicas {
-			all.of(id).Before.add(1, max(0, p.Bytes), id == p.Leader)
+			all.of(id).Before.add(1, p, len(p.Replicas), id == p.Leader)
 		}
 	}
 	return all
@@ -64,11 +69,11 @@ func (l loads) apply(step *Step, p *PartitionSnapshot) {
 		next = leader // Kafka elects only a replica that is in sync
 	}
 	for _, id := range step.From {
-		l.of(id).After.add(-1, -step.Bytes, id == leader)
+		l.of(id).After.add(-1, p, len(step.From), id == leader)
 	}
 	for _, id := range step.To {
 		b := l.of(id)
-		b.After.add(1, step.Bytes, id == next)
+		b.After.add(1, p, len(step.To), id == next)
 		if slices.Contains(step.From, id) {
 			continue
 		}
@@ -90,11 +95,12 @@ func (l loads) sorted() []Broker {
 	return out
 }
 
-// add counts replicas of the same size, or subtracts them.
-func (l *Load) add(replicas, bytes int64, leads bool) {
-	l.Replicas += replicas
-	l.Bytes += bytes
+// add counts one of the replicas of a partition, or subtracts it with times -1.
+func (l *Load) add(times int64, p *PartitionSnapshot, replicas int, leads bool) {
+	l.Replicas += times
+	l.Bytes += times * max(0, p.Bytes)
+	l.Traffic.Add(p.traffic(replicas, leads), float64(times))
 	if leads {
-		l.Leaders += replicas
+		l.Leaders += times
 	}
 }

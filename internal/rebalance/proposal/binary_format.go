@@ -101,13 +101,23 @@ func (c *codec) optional(n **int64) {
 	}
 }
 
-func (c *codec) share(f *float64) {
+func (c *codec) float(f *float64) {
 	bits := c.count(math.Float64bits(*f))
 	if c.w != nil {
 		return
 	}
 	if *f = math.Float64frombits(bits); math.IsNaN(*f) || math.IsInf(*f, 0) {
-		c.fail(errors.New("a share is not a number"))
+		c.fail(errors.New("a share or a rate is not a number"))
+	}
+}
+
+func (c *codec) flag(b *bool) {
+	var n uint64
+	if *b {
+		n = 1
+	}
+	if n = c.count(n); c.r != nil {
+		*b = n > 0
 	}
 }
 

@@ -3,6 +3,7 @@ package proposal
 import (
 	"slices"
 
+	"github.com/sluice-kafka/sluice/internal/kafka/brokerids"
 	"github.com/sluice-kafka/sluice/internal/rebalance/placement"
 )
 
@@ -78,23 +79,13 @@ func (d *disks) of(p *PartitionSnapshot) []string {
 
 // planBrokers are the brokers as the planner takes them.
 func planBrokers(s *Snapshot, disks *disks, op placement.Operation) []placement.Broker {
-	reassigned := map[place]int64{}
-	for i := range s.Partitions {
-		p := &s.Partitions[i]
-		if p.fixed(op) == "" {
-			continue
-		}
-		for j, id := range p.Replicas {
-			if !slices.Contains(p.Removing, id) {
-				disks.add(reassigned, p, j)
-			}
-		}
-	}
+	reassigned, traffic := unplanned(s, disks, op)
 	out := make([]placement.Broker, len(s.Brokers))
 	for i := range s.Brokers {
 		b := &s.Brokers[i]
 		out[i] = placement.Broker{
 			ID: b.ID, Rack: b.Rack, Cordoned: b.Cordoned, Excluded: b.Excluded, Fenced: b.Fenced, Why: b.Why, Remedy: b.Remedy,
+			Demoted: b.Demoted, Unplanned: traffic[b.ID],
 		}
 		if b.Why == "" && b.Unread != "" {
 			out[i].Why = "of unknown disk size: " + b.Unread
@@ -115,4 +106,25 @@ func planBrokers(s *Snapshot, disks *disks, op placement.Operation) []placement.
 		}
 	}
 	return out
+}
+
+// unplanned are the bytes and the traffic of the partitions that cannot be planned, where they will be when
+// their reassignments have ended.
+func unplanned(s *Snapshot, disks *disks, op placement.Operation) (map[place]int64, map[int32]placement.Traffic) {
+	bytes, traffic := map[place]int64{}, map[int32]placement.Traffic{}
+	for i := range s.Partitions {
+		p := &s.Partitions[i]
+		if p.fixed(op) == "" {
+			continue
+		}
+		staying := brokerids.Without(p.Replicas, p.Removing)
+		leader := max(0, slices.Index(staying, p.Leader))
+		for j, id := range staying {
+			disks.add(bytes, p, slices.Index(p.Replicas, id))
+			sum := traffic[id]
+			sum.Add(p.traffic(len(staying), j == leader), 1)
+			traffic[id] = sum
+		}
+	}
+	return bytes, traffic
 }

@@ -19,10 +19,11 @@ import (
 
 // Bounds of a given plan. Its proposal has to stay within those of Decode.
 const (
-	maxGivenBytes = 128 << 20
-	maxEntries    = 200_000
-	maxEntryBytes = 32 << 10
-	maxReplicas   = 100
+	maxGivenBytes   = 128 << 20
+	maxEntries      = 200_000
+	maxEntryBytes   = 32 << 10
+	maxTrafficBytes = 512 << 10
+	maxReplicas     = 100
 )
 
 // Given is a plan from a file: one that Sluice printed as JSON, or an assignment in Kafka's format.
@@ -211,16 +212,18 @@ func (g *Given) readReviewed(text []byte) error {
 		Unmet     json.RawMessage `json:"unmet"`
 		Brokers   json.RawMessage `json:"brokers"`
 		Throttles json.RawMessage `json:"throttles"`
+		Traffic   json.RawMessage `json:"traffic"`
 	}
 	if err := decodeStrictly(text, &file); err != nil {
 		return err
 	}
 	p := file.Proposal
-	var errs [4]error
+	var errs [5]error
 	p.Steps, errs[0] = decodeSteps(file.Steps)
 	p.LeftOut, errs[1] = decodeList[placement.LeftOut]("leftOut", file.LeftOut)
 	p.Unmet, errs[2] = decodeList[placement.Unmet]("unmet", file.Unmet)
 	p.Brokers, errs[3] = decodeList[Broker]("brokers", file.Brokers)
+	p.Traffic, errs[4] = decodeTraffic(file.Traffic, p.Brokers)
 	if err := errors.Join(errors.Join(errs[:]...), checkOperation(p.Operation)); err != nil {
 		return err
 	}
@@ -232,6 +235,25 @@ func (g *Given) readReviewed(text []byte) error {
 	}
 	g.Reviewed, g.Targets = &p, p.Targets()
 	return g.checkTargets()
+}
+
+// decodeTraffic returns nil for a plan without traffic.
+func decodeTraffic(text json.RawMessage, brokers []Broker) (t *Traffic, err error) {
+	if text == nil {
+		return nil, nil
+	}
+	if len(text) > maxTrafficBytes {
+		return nil, fmt.Errorf(`"traffic" is larger than the limit of %d KiB`, maxTrafficBytes>>10)
+	}
+	for i := range brokers {
+		for _, kind := range trafficKinds {
+			if max(*kind.of(&brokers[i].Before.Traffic), *kind.of(&brokers[i].After.Traffic)) > maxEntries*maxRate {
+				return nil, fmt.Errorf(`entry %d of "brokers": no broker has that much "traffic"%s`, i+1, planAgain)
+			}
+		}
+	}
+	err = decodeStrictly(text, &t)
+	return t, err
 }
 
 // decodeSteps refuses a replica that is null, which would mean broker 0.
@@ -257,12 +279,14 @@ func decodeSteps(list json.RawMessage) ([]Step, error) {
 func checkOperation(op placement.Operation) error {
 	var whole bool
 	switch op.Mode {
-	case placement.AddBrokers, placement.RemoveBrokers:
+	case placement.AddBrokers, placement.RemoveBrokers, placement.DemoteBrokers, placement.PromoteBrokers:
 		whole = len(op.Brokers) > 0
 	case placement.RemoveDisks:
 		whole = len(op.Disks) > 0
 	case placement.MoveTopics:
 		whole = len(op.Scope.Topics) > 0 && len(op.Scope.Brokers) > 0
+	case placement.Leaders:
+		whole = len(op.Brokers) == 0
 	case placement.Full, placement.Relieve, placement.Assigned:
 		whole = true
 	default:

@@ -37,7 +37,7 @@ func (g *Given) Propose(s *Snapshot, limits Limits) (*Proposal, error) {
 		out.Operation.DiskLimit = cmp.Or(limits.Disk, out.Operation.DiskLimit)
 	}
 	var found problems
-	loads := loadsOf(s, f.disks)
+	loads := loadsOf(s, f.disks, out.Operation)
 	for i := range g.Targets {
 		switch step, p, why := f.step(i); {
 		case why != "":
@@ -57,8 +57,10 @@ func (g *Given) Propose(s *Snapshot, limits Limits) (*Proposal, error) {
 	})
 	out.Brokers = loads.sorted()
 	out.closeBarred()
+	out.setTraffic(s.measured(), nil)
 	if g.Reviewed != nil {
 		out.LeftOut, out.Unmet = f.leftOut(includes), f.unmet(len(out.Steps))
+		out.keepTraffic(g.Reviewed)
 	}
 	return out, nil
 }
@@ -156,12 +158,12 @@ func (f *fitting) step(i int) (step *Step, p *PartitionSnapshot, why string) {
 		if why := changedSince(then, p); why != "" {
 			return nil, nil, why + planAgain
 		}
-		dirs, elects = dirsLeft(then, p), then.OnlyElects() && p.Leader != t.Replicas[0]
+		dirs, elects = dirsLeft(then, p), (then.OnlyElects() || OnlyReorders(f.Operation().Mode)) && p.Leader != t.Replicas[0]
 	}
 	if why := f.place(step, p, dirs); why != "" || step.OnlyElects() && !elects {
 		return nil, nil, why
 	}
-	return step, p, cmp.Or(f.checkBrokers(step), f.checkReplicas(step, p))
+	return step, p, cmp.Or(f.checkBrokers(step), f.checkLeader(step), f.checkReplicas(step, p))
 }
 
 const planAgain = "; create the plan again"
@@ -282,6 +284,16 @@ func (f *fitting) checkBrokers(step *Step) string {
 		}
 	}
 	return ""
+}
+
+// checkLeader refuses a reviewed step that would undo a later demotion. An assignment only gets a warning: it may
+// be the rollback of that demotion.
+func (f *fitting) checkLeader(step *Step) string {
+	b := f.brokers[step.To[0]]
+	if f.Reviewed == nil || b == nil || !b.demotedAfter(f.Operation()) || !step.Elects() || slices.Contains(f.Reviewed.Demoted(), b.ID) {
+		return ""
+	}
+	return fmt.Sprintf("broker %d would lead it, and was demoted since the plan was made%s", b.ID, planAgain)
 }
 
 // checkReplicas says why a step would never end, or would endanger the partition:

@@ -38,6 +38,8 @@ type ObserveOptions struct {
 	Clock clock.PassiveClock
 	// Cordons are brokers that get no new replicas, besides those that report a cordon.
 	Cordons map[int32]bool
+	// Demoted are brokers that get no leadership, besides those that are marked in Kafka.
+	Demoted map[int32]bool
 }
 
 // Observe reads everything that a rebalance is planned from. The number of calls does not depend on the
@@ -86,7 +88,7 @@ func Observe(ctx context.Context, kafka Kafka, opts ObserveOptions) (*Snapshot, 
 		if asked.rates != (observed.ThrottleRates{}) {
 			s.Throttles.Rates[b.ID] = asked.rates
 		}
-		s.Brokers = append(s.Brokers, brokerSnapshot(cluster, b, asked.err, opts.Cordons[b.ID]))
+		s.Brokers = append(s.Brokers, brokerSnapshot(cluster, b, asked.err, opts))
 	}
 	s.Partitions = places.snapshots()
 	return s, nil
@@ -142,8 +144,8 @@ func throttledReplicas(ctx context.Context, kafka Kafka, topics []string) (map[s
 	return out, nil
 }
 
-func brokerSnapshot(cluster observed.Cluster, b observed.Broker, unread error, excluded bool) BrokerSnapshot {
-	out := BrokerSnapshot{ID: b.ID, Rack: b.Rack, Fenced: b.Fenced, Excluded: excluded}
+func brokerSnapshot(cluster observed.Cluster, b observed.Broker, unread error, opts ObserveOptions) BrokerSnapshot {
+	out := BrokerSnapshot{ID: b.ID, Rack: b.Rack, Fenced: b.Fenced, Excluded: opts.Cordons[b.ID], Demoted: opts.Demoted[b.ID]}
 	dirs, _ := cluster.LogDirs[b.ID].Get()
 	for _, d := range dirs {
 		out.LogDirs = append(out.LogDirs, LogDir{Path: d.Path, Total: d.Total, Usable: d.Usable, Cordoned: d.Cordoned, Offline: d.Offline})

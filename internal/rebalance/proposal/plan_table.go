@@ -44,6 +44,7 @@ func (p *Proposal) Write(w io.Writer, rate int64) error {
 	out.WriteString("\n")
 	p.writeBrokers(&out)
 	out.WriteString("\n")
+	p.writeTraffic(&out)
 	switch copied := p.Bytes(); {
 	case len(p.Steps) == 0:
 		paragraph(&out, "", "Nothing moves.")
@@ -59,6 +60,7 @@ func (p *Proposal) Write(w io.Writer, rate int64) error {
 		paragraph(&out, "", fmt.Sprintf("Replicas of %s share a rack, and are spread over more racks.", words.Count(repaired, "partition")))
 	}
 	p.writeClosed(&out)
+	p.writeDemoted(&out)
 	if len(p.LeftOut) > 0 {
 		fmt.Fprintf(&out, "\n%s cannot be changed as requested:\n", words.Count(len(p.LeftOut), "partition"))
 		out.WriteString(Reasons(p.LeftOut))
@@ -112,11 +114,13 @@ func purpose(op placement.Operation) string {
 	case placement.ChangeReplicas:
 		return "change the replication factors of " + words.Count(len(op.Factors), "topic")
 	case placement.RemoveDisks:
-		var dirs []string
-		for _, id := range slices.Sorted(maps.Keys(op.Disks)) {
-			dirs = append(dirs, fmt.Sprintf("%s of broker %d", strings.Join(op.Disks[id], ", "), id))
-		}
-		return "move all replicas out of " + strings.Join(dirs, ", ")
+		return "move all replicas out of " + logDirs(op.Disks)
+	case placement.Leaders:
+		return "balance the leaders"
+	case placement.DemoteBrokers:
+		return "move all leadership off " + words.Brokers(op.Brokers, words.All)
+	case placement.PromoteBrokers:
+		return "give leadership back to " + words.Brokers(op.Brokers, words.All)
 	case placement.Assigned:
 		return "move replicas as a file assigns them"
 	case placement.Relieve:
@@ -124,6 +128,14 @@ func purpose(op placement.Operation) string {
 	default:
 		return "balance all brokers"
 	}
+}
+
+func logDirs(disks map[int32][]string) string {
+	var dirs []string
+	for _, id := range slices.Sorted(maps.Keys(disks)) {
+		dirs = append(dirs, fmt.Sprintf("%s of broker %d", strings.Join(disks[id], ", "), id))
+	}
+	return strings.Join(dirs, ", ")
 }
 
 // Within are the bytes that move between log directories of the same broker.

@@ -33,6 +33,8 @@ type Proposal struct {
 	Brokers []Broker `json:"brokers"`
 	// Throttles as they were set before the rebalance, which restores them.
 	Throttles Throttles `json:"throttles"`
+	// Traffic is nil for a plan without it.
+	Traffic *Traffic `json:"traffic,omitempty"`
 }
 
 // Step changes the replicas of one partition, or the log directories that they are in.
@@ -67,6 +69,8 @@ type Broker struct {
 	Outgoing int64 `json:"outgoing"`
 	// Closed is why it gets no replicas; empty if it can.
 	Closed string `json:"closed,omitempty"`
+	// Demoted reports that it is demoted afterwards.
+	Demoted bool `json:"demoted,omitempty"`
 }
 
 // Load of a broker.
@@ -77,6 +81,8 @@ type Load struct {
 	Replicas int64 `json:"replicas"`
 	// Leaders are the partitions that the broker leads.
 	Leaders int64 `json:"leaders"`
+	// Traffic is zero in a plan without it.
+	Traffic placement.Traffic `json:"traffic,omitzero"`
 }
 
 // Throttles that were set by somebody else.
@@ -142,6 +148,7 @@ func Make(s *Snapshot, op placement.Operation) (*Proposal, error) {
 		}
 		partitions = append(partitions, placement.Partition{
 			Topic: p.Topic, ID: p.ID, Replicas: p.Replicas, Bytes: max(0, p.Bytes), Leader: p.Leader, InSync: p.inSync(), LogDirs: disks.of(p),
+			BytesIn: p.BytesIn, BytesOut: p.BytesOut,
 		})
 	}
 	made, err := placement.Make(planBrokers(s, disks, op), partitions, op)
@@ -153,10 +160,11 @@ func Make(s *Snapshot, op placement.Operation) (*Proposal, error) {
 		return cmp.Or(strings.Compare(a.Topic, b.Topic), cmp.Compare(a.Partition, b.Partition))
 	})
 	out.Unmet = made.Unmet
-	loads := loadsOf(s, disks)
+	loads := loadsOf(s, disks, op)
 	out.Steps = steps(s, op, includes, made.Assignments, loads)
 	out.Brokers = loads.sorted()
 	out.closeBarred()
+	out.setTraffic(s.measured(), made.Hot)
 	return out, nil
 }
 
@@ -173,9 +181,10 @@ func (p *Proposal) closeBarred() {
 
 // steps are the planned changes and elections, which it also applies to the loads.
 func steps(s *Snapshot, op placement.Operation, includes func(string) bool, planned []placement.Assignment, loads loads) []Step {
-	out, up := make([]Step, 0, len(planned)), map[int32]bool{}
+	out, mayLead := make([]Step, 0, len(planned)), map[int32]bool{}
 	for i := range s.Brokers {
-		up[s.Brokers[i].ID] = !s.Brokers[i].Fenced && !op.Scope.Bars(s.Brokers[i].ID)
+		b := &s.Brokers[i]
+		mayLead[b.ID] = !b.Fenced && !op.Scope.Bars(b.ID) && !b.demotedAfter(op)
 	}
 	for i := range s.Partitions {
 		p := &s.Partitions[i]
@@ -184,20 +193,13 @@ func steps(s *Snapshot, op placement.Operation, includes func(string) bool, plan
 		// Both are sorted.
 		case len(planned) > 0 && planned[0].Topic == p.Topic && planned[0].Partition == p.ID:
 			step.To, step.LogDirs, planned = planned[0].Replicas, planned[0].LogDirs, planned[1:]
-		case !p.needsElection(op, includes, up):
+		case !p.needsElection(op, includes, mayLead):
 			continue
 		}
 		loads.apply(&step, p)
 		out = append(out, step)
 	}
 	return out
-}
-
-// needsElection reports whether a balance has the preferred leader elected. The planner evens out the
-// preferred leaders, and without auto.leader.rebalance.enable others may lead for ever.
-func (p *PartitionSnapshot) needsElection(op placement.Operation, includes func(string) bool, up map[int32]bool) bool {
-	return op.Mode == placement.Full && slices.Index(p.Replicas, p.Leader) > 0 && up[p.Replicas[0]] &&
-		!slices.Contains(p.OutOfSync, p.Replicas[0]) && p.concerns(op, includes) && p.fixed(op) == ""
 }
 
 // throttlesBefore are the throttles to restore. What is set for a new broker was left by one
@@ -220,7 +222,7 @@ func throttlesBefore(s *Snapshot, op placement.Operation) Throttles {
 // concerns reports whether an operation asks for a change of the partition.
 func (p *PartitionSnapshot) concerns(op placement.Operation, includes func(topic string) bool) bool {
 	switch op.Mode {
-	case placement.RemoveBrokers:
+	case placement.RemoveBrokers, placement.DemoteBrokers:
 		return slices.ContainsFunc(p.Replicas, func(id int32) bool { return slices.Contains(op.Brokers, id) })
 	case placement.RemoveDisks:
 		return slices.ContainsFunc(p.Replicas, func(id int32) bool { return len(op.Disks[id]) > 0 })
@@ -249,7 +251,7 @@ func (p *PartitionSnapshot) fixed(op placement.Operation) string {
 		return "it is being reassigned already: " + p.reassignment() + "; wait until that is done, then plan again"
 	// A replication factor can be lowered whatever the size, and what is raised is read from
 	// a leader that has to run for it.
-	case p.Bytes < 0 && op.Mode != placement.ChangeReplicas:
+	case p.Bytes < 0 && op.Mode != placement.ChangeReplicas && !OnlyReorders(op.Mode):
 		return fmt.Sprintf("its size is not known: none of its replicas could be read on %s; start one of them", words.Brokers(p.Replicas, words.All))
 	}
 	return ""

@@ -29,6 +29,8 @@ type Snapshot struct {
 	Partitions []PartitionSnapshot `json:"partitions,omitempty"`
 	// Throttles that are set.
 	Throttles Throttles `json:"throttles"`
+	// Traffic is nil if nothing was measured. Rates of partitions count without it, too.
+	Traffic *Measured `json:"traffic,omitempty"`
 }
 
 // BrokerSnapshot is a registered broker.
@@ -44,6 +46,8 @@ type BrokerSnapshot struct {
 	// Why it is one of these, and the Remedy; they may be empty.
 	Why    string `json:"why,omitempty"`
 	Remedy string `json:"remedy,omitempty"`
+	// Demoted brokers keep their replicas, and get no leadership.
+	Demoted bool `json:"demoted,omitempty"`
 	// Unread is why the broker could not be asked about its disks; it gets no replicas.
 	Unread string `json:"unread,omitempty"`
 	// LogDirs are sorted by path; none where Unread.
@@ -75,6 +79,9 @@ type PartitionSnapshot struct {
 	// Bytes of the leader's replica, or of the largest one where the leader did not
 	// answer; -1 where no broker answered that has one.
 	Bytes int64 `json:"bytes"`
+	// BytesIn from producers and BytesOut to consumers, in bytes a second.
+	BytesIn  float64 `json:"bytesIn,omitempty"`
+	BytesOut float64 `json:"bytesOut,omitempty"`
 	// Adding and Removing are replicas that a reassignment in flight adds and removes.
 	Adding   []int32 `json:"adding,omitempty"`
 	Removing []int32 `json:"removing,omitempty"`
@@ -185,6 +192,11 @@ func ReadSnapshot(r io.Reader) (*Snapshot, error) {
 		s.Partitions = append(s.Partitions, p)
 	}
 	// Somebody may have changed it by hand.
+	for i := range s.Partitions {
+		if err := s.Partitions[i].checkRates(); err != nil {
+			return nil, err
+		}
+	}
 	slices.SortFunc(s.Partitions, func(a, b PartitionSnapshot) int {
 		return cmp.Or(strings.Compare(a.Topic, b.Topic), cmp.Compare(a.ID, b.ID))
 	})

@@ -12,6 +12,7 @@ import (
 
 	"github.com/sluice-kafka/sluice/internal/kafka/observed"
 	"github.com/sluice-kafka/sluice/internal/rebalance/placement"
+	"github.com/sluice-kafka/sluice/internal/rebalance/traffic"
 )
 
 // ErrInvalid is why Decode refuses what is not a proposal.
@@ -32,15 +33,26 @@ const (
 	// scopedFormat ends with the scope. Only a proposal that has one needs it: a version that would ignore the
 	// scope refuses that, and reads all others.
 	scopedFormat = 2
+	// trafficFormat adds demoted brokers and traffic. The modes that only change leaders need it too: earlier
+	// versions have no goal for them.
+	trafficFormat = 3
 )
+
+// format is the earliest one that holds the proposal.
+func (p *Proposal) format() byte {
+	switch {
+	case p.Traffic != nil, len(p.Demoted()) > 0, OnlyReorders(p.Operation.Mode):
+		return trafficFormat
+	case !p.Operation.Scope.IsZero():
+		return scopedFormat
+	}
+	return plainFormat
+}
 
 // Encode compresses a proposal. Equal proposals yield equal bytes.
 func Encode(p *Proposal) ([]byte, error) {
 	var out bytes.Buffer
-	format := byte(plainFormat)
-	if !p.Operation.Scope.IsZero() {
-		format = scopedFormat
-	}
+	format := p.format()
 	out.WriteByte(format)
 	compressed := gzip.NewWriter(&out)
 	c := newEncoder(compressed)
@@ -70,8 +82,8 @@ func decode(data []byte) (*Proposal, error) {
 		return nil, errors.New("it is empty")
 	case len(data) > maxEncoded:
 		return nil, fmt.Errorf("it has %d bytes, and %d are the most", len(data), maxEncoded)
-	case data[0] != plainFormat && data[0] != scopedFormat:
-		return nil, fmt.Errorf("it has format %d, but this version of Sluice supports up to %d; create it again", data[0], scopedFormat)
+	case data[0] < plainFormat || data[0] > trafficFormat:
+		return nil, fmt.Errorf("it has format %d, but this version of Sluice supports up to %d; create it again", data[0], trafficFormat)
 	}
 	compressed, err := gzip.NewReader(bytes.NewReader(data[1:]))
 	if err != nil {
@@ -117,6 +129,45 @@ func (c *codec) proposal(p *Proposal, format byte) {
 	if format >= scopedFormat {
 		c.scope(&p.Operation.Scope)
 	}
+	if format >= trafficFormat {
+		for i := range p.Brokers {
+			c.flag(&p.Brokers[i].Demoted)
+		}
+		c.traffic(p)
+	}
+}
+
+func (c *codec) traffic(p *Proposal) {
+	measured := p.Traffic != nil
+	if c.flag(&measured); !measured {
+		return
+	}
+	if c.r != nil {
+		p.Traffic = &Traffic{}
+	}
+	c.time(&p.Traffic.Window.From)
+	c.time(&p.Traffic.Window.To)
+	slice(c, &p.Traffic.BlindSpots, func(s *traffic.BlindSpot) {
+		c.text(&s.Reason)
+		c.text(&s.Message)
+	})
+	slice(c, &p.Traffic.Hot, func(h *placement.Hot) {
+		c.text(&h.Topic)
+		number(c, &h.Partition)
+		c.float(&h.Times)
+	})
+	c.rates(&p.Traffic.Before, &p.Traffic.After)
+	for i := range p.Brokers {
+		c.rates(&p.Brokers[i].Before.Traffic, &p.Brokers[i].After.Traffic)
+	}
+}
+
+func (c *codec) rates(all ...*placement.Traffic) {
+	for _, t := range all {
+		c.float(&t.In)
+		c.float(&t.LeaderIn)
+		c.float(&t.Out)
+	}
 }
 
 func (c *codec) scope(s *placement.Scope) {
@@ -135,8 +186,8 @@ func (c *codec) operation(op *placement.Operation) {
 	dictionary(c, &op.Disks, func(id *int32) { number(c, id) }, func(paths *[]string) { slice(c, paths, c.text) })
 	dictionary(c, &op.Factors, c.text, func(factor *int16) { number(c, factor) })
 	slice(c, &op.ExcludedTopics, c.text)
-	c.share(&op.DiskLimit)
-	c.share(&op.Deviation)
+	c.float(&op.DiskLimit)
+	c.float(&op.Deviation)
 }
 
 func (c *codec) step(s *Step) {

@@ -18,6 +18,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/kafka/observed"
 	"github.com/sluice-kafka/sluice/internal/rebalance/placement"
 	"github.com/sluice-kafka/sluice/internal/rebalance/proposal"
+	"github.com/sluice-kafka/sluice/internal/rebalance/traffic"
 )
 
 var update = flag.Bool("update", false, "update the golden files")
@@ -51,8 +52,23 @@ func scopedExample() *proposal.Proposal {
 	return p
 }
 
+func trafficExample() *proposal.Proposal {
+	p := scopedExample()
+	b := &p.Brokers[0]
+	b.Demoted, b.Before.Traffic, b.After.Traffic = true, placement.Traffic{In: 1, LeaderIn: 2, Out: 3}, placement.Traffic{In: 4, LeaderIn: 5, Out: 6}
+	p.Traffic = &proposal.Traffic{
+		Measured: proposal.Measured{
+			Window:     traffic.Window{From: p.MadeAt.Add(-time.Minute), To: p.MadeAt},
+			BlindSpots: []traffic.BlindSpot{{Reason: "LaggingGroups", Message: "group g lags"}},
+		},
+		Hot:    []placement.Hot{{Topic: "a", Partition: 2, Times: 1.3}},
+		Before: placement.Traffic{In: 2.1, LeaderIn: 2.2, Out: 2.3}, After: placement.Traffic{In: 1.1, LeaderIn: 1.2, Out: 1.3},
+	}
+	return p
+}
+
 func TestDecodeReturnsWhatWasEncoded(t *testing.T) {
-	for name, want := range map[string]*proposal.Proposal{"full": example(), "scoped": scopedExample(), "empty": {}} {
+	for name, want := range map[string]*proposal.Proposal{"full": example(), "scoped": scopedExample(), "traffic": trafficExample(), "unknown window": {Traffic: &proposal.Traffic{}}, "empty": {}} {
 		t.Run(name, func(t *testing.T) {
 			data, err := proposal.Encode(want)
 			if err != nil {
@@ -78,6 +94,7 @@ func TestDecodeReturnsWhatWasEncoded(t *testing.T) {
 func TestDecodeReadsEachFormat(t *testing.T) {
 	readsFormat(t, "testdata/format-1", example())
 	readsFormat(t, "testdata/format-2", scopedExample())
+	readsFormat(t, "testdata/format-3", trafficExample())
 }
 
 func readsFormat(t *testing.T, file string, want *proposal.Proposal) {
@@ -166,6 +183,10 @@ func TestDecodeRefusesNonsense(t *testing.T) {
 func FuzzDecode(f *testing.F) {
 	valid, err := proposal.Encode(example())
 	if err != nil {
+		f.Fatal(err)
+	}
+	f.Add(valid)
+	if valid, err = proposal.Encode(trafficExample()); err != nil {
 		f.Fatal(err)
 	}
 	f.Add(valid)

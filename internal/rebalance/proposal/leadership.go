@@ -1,0 +1,71 @@
+package proposal
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/sluice-kafka/sluice/internal/rebalance/placement"
+	"github.com/sluice-kafka/sluice/internal/words"
+)
+
+// OnlyReorders reports whether a mode changes leaders and copies nothing.
+func OnlyReorders(mode placement.Mode) bool {
+	return mode == placement.Leaders || mode == placement.DemoteBrokers || mode == placement.PromoteBrokers
+}
+
+// demotedAfter reports whether a broker is demoted once an operation is done.
+func (b *BrokerSnapshot) demotedAfter(op placement.Operation) bool {
+	if OnlyReorders(op.Mode) && slices.Contains(op.Brokers, b.ID) {
+		return op.Mode == placement.DemoteBrokers
+	}
+	return b.Demoted
+}
+
+// Demoted are the brokers that are demoted once the proposal is done.
+func (p *Proposal) Demoted() (ids []int32) {
+	for i := range p.Brokers {
+		if p.Brokers[i].Demoted {
+			ids = append(ids, p.Brokers[i].ID)
+		}
+	}
+	return ids
+}
+
+// needsElection reports whether an operation has the preferred leader elected. The planner chooses the
+// preferred leaders, and without auto.leader.rebalance.enable others may lead for ever.
+func (p *PartitionSnapshot) needsElection(op placement.Operation, includes func(string) bool, mayLead map[int32]bool) bool {
+	return slices.Index(p.Replicas, p.Leader) > 0 && p.electionServes(op) && mayLead[p.Replicas[0]] &&
+		!slices.Contains(p.OutOfSync, p.Replicas[0]) && p.concerns(op, includes) && p.fixed(op) == ""
+}
+
+func (p *PartitionSnapshot) electionServes(op placement.Operation) bool {
+	switch op.Mode {
+	case placement.DemoteBrokers:
+		return slices.Contains(op.Brokers, p.Leader)
+	case placement.PromoteBrokers:
+		return slices.Contains(op.Brokers, p.Replicas[0])
+	default:
+		return op.Mode == placement.Full || op.Mode == placement.Leaders
+	}
+}
+
+// Elects reports whether a step is meant to give the partition another leader.
+func (s *Step) Elects() bool { return s.From[0] != s.To[0] || s.OnlyElects() }
+
+// demotedLeaders warns of an assignment that overrules a demotion, as its rollback does.
+func (p *Proposal) demotedLeaders() string {
+	leading := slices.DeleteFunc(p.Demoted(), func(id int32) bool {
+		return !slices.ContainsFunc(p.Steps, func(s Step) bool { return s.To[0] == id && s.Elects() })
+	})
+	if len(leading) == 0 {
+		return ""
+	}
+	return fmt.Sprintf("This plan gives leadership to demoted %s. That does not end the demotion.", words.Brokers(leading, words.All))
+}
+
+func (p *Proposal) writeDemoted(out *strings.Builder) {
+	if ids := p.Demoted(); len(ids) > 0 {
+		paragraph(out, "", fmt.Sprintf("Demoted: %s. To undo that, use --promote-brokers=%s.", words.Brokers(ids, words.All), words.Join(ids, ",")))
+	}
+}

@@ -1,0 +1,176 @@
+package proposal
+
+import (
+	"fmt"
+	"math"
+	"slices"
+
+	"github.com/sluice-kafka/sluice/internal/kafka/observed"
+	"github.com/sluice-kafka/sluice/internal/rebalance/placement"
+	"github.com/sluice-kafka/sluice/internal/rebalance/traffic"
+	"github.com/sluice-kafka/sluice/internal/words"
+)
+
+// Measured says how the rates of partitions came about.
+type Measured struct {
+	// Window is zero for rates that somebody added to a snapshot.
+	Window     traffic.Window      `json:"window,omitzero"`
+	BlindSpots []traffic.BlindSpot `json:"blindSpots,omitempty"`
+}
+
+// Traffic is what a proposal knows of the traffic, besides the loads of its brokers.
+type Traffic struct {
+	Measured
+	// Hot partitions are too busy for any broker, the busiest first.
+	Hot []placement.Hot `json:"hot,omitempty"`
+	// Before and After are how many times the mean the busiest broker has; zero without such traffic.
+	Before placement.Traffic `json:"busiestToMeanBefore"`
+	After  placement.Traffic `json:"busiestToMeanAfter"`
+}
+
+// SetTraffic gives the partitions their measured rates. A nil measurement changes nothing.
+func (s *Snapshot) SetTraffic(m *traffic.Measurement) {
+	if m == nil {
+		return
+	}
+	s.Traffic = &Measured{Window: m.Window, BlindSpots: slices.Clone(m.BlindSpots)}
+	missing := 0
+	for i := range s.Partitions {
+		p := &s.Partitions[i]
+		rate, known := m.Rates[observed.TopicPartition{Topic: p.Topic, Partition: p.ID}]
+		if p.BytesIn, p.BytesOut = math.Round(rate.In), math.Round(rate.Out); !known {
+			missing++
+		}
+	}
+	if missing > 0 {
+		s.Traffic.BlindSpots = append(s.Traffic.BlindSpots, traffic.BlindSpot{
+			Reason: "PartitionsWithoutRates", Message: fmt.Sprintf("no rate is known for %s, which the plan takes for idle", words.Count(missing, "partition")),
+		})
+	}
+}
+
+// measured is nil for a snapshot without traffic.
+func (s *Snapshot) measured() *Measured {
+	if s.Traffic == nil && slices.ContainsFunc(s.Partitions, func(p PartitionSnapshot) bool { return p.BytesIn+p.BytesOut > 0 }) {
+		return &Measured{}
+	}
+	return s.Traffic
+}
+
+// maxRate is a terabyte a second, which no partition has.
+const maxRate = 1e12
+
+func (p *PartitionSnapshot) checkRates() error {
+	field, rate := "bytesIn", p.BytesIn
+	if rate >= 0 && rate <= maxRate {
+		field, rate = "bytesOut", p.BytesOut
+	}
+	if rate >= 0 && rate <= maxRate {
+		return nil
+	}
+	return fmt.Errorf("partition %s: %q is %g; write bytes per second, from 0 to %g", partitionName(p.Topic, p.ID), field, rate, maxRate)
+}
+
+func partitionName(topic string, id int32) string {
+	return fmt.Sprintf("%s-%d", words.Printable(words.CutMiddle(topic, 250)), id)
+}
+
+// traffic of one of a number of replicas.
+func (p *PartitionSnapshot) traffic(replicas int, leads bool) placement.Traffic {
+	return placement.ReplicaTraffic(p.BytesIn, p.BytesOut, replicas, leads)
+}
+
+// trafficKind is one of the three figures of a broker.
+type trafficKind struct {
+	heading, name string
+	of            func(*placement.Traffic) *float64
+	// ofLeaders reports that followers have none.
+	ofLeaders bool
+}
+
+var trafficKinds = []trafficKind{
+	{"IN", "in", func(t *placement.Traffic) *float64 { return &t.In }, false},
+	{"FROM PRODUCERS", "from producers", func(t *placement.Traffic) *float64 { return &t.LeaderIn }, true},
+	{"OUT", "out", func(t *placement.Traffic) *float64 { return &t.Out }, true},
+}
+
+// setTraffic completes a proposal whose brokers have their loads.
+func (p *Proposal) setTraffic(m *Measured, hot []placement.Hot) {
+	if m == nil {
+		return
+	}
+	p.Traffic = &Traffic{Measured: *m, Hot: hot}
+	for _, kind := range trafficKinds {
+		for i := range p.Brokers {
+			// Fractions that were added and subtracted leave a rest.
+			before, after := kind.of(&p.Brokers[i].Before.Traffic), kind.of(&p.Brokers[i].After.Traffic)
+			*before, *after = max(0, math.Round(*before)), max(0, math.Round(*after))
+		}
+		*kind.of(&p.Traffic.Before), *kind.of(&p.Traffic.After) = p.spread(kind, false).times(), p.spread(kind, true).times()
+	}
+}
+
+// spread of one kind of traffic over the brokers that should share it.
+type spread struct {
+	busiest    int32
+	most, mean float64
+}
+
+func (s spread) times() float64 {
+	if s.mean <= 0 {
+		return 0
+	}
+	return math.Round(1000*s.most/s.mean) / 1000
+}
+
+func (p *Proposal) spread(kind trafficKind, after bool) (s spread) {
+	var sum, brokers float64
+	for i := range p.Brokers {
+		b := &p.Brokers[i]
+		if !p.shares(b, kind, after) {
+			continue
+		}
+		rate := *kind.of(&b.Before.Traffic)
+		if after {
+			rate = *kind.of(&b.After.Traffic)
+		}
+		if sum, brokers = sum+rate, brokers+1; rate > s.most {
+			s.busiest, s.most = b.ID, rate
+		}
+	}
+	s.mean = sum / max(1, brokers)
+	return s
+}
+
+// shares reports whether a broker counts for the mean. One that the plan removes or demotes counts before it.
+func (p *Proposal) shares(b *Broker, kind trafficKind, after bool) bool {
+	switch {
+	case b.Closed == isDown, b.Closed == notRegistered, b.Closed != "" && b.Before.Replicas == 0:
+		return false
+	case p.removes(b.ID), b.Demoted && kind.ofLeaders:
+		return !after && b.Before.Leaders > 0
+	}
+	return true
+}
+
+// keepTraffic takes over the figures of a reviewed plan: nothing is measured to run it.
+// They only hold for all of its steps, and rates of a snapshot come first.
+func (p *Proposal) keepTraffic(reviewed *Proposal) {
+	switch {
+	case reviewed.Traffic == nil, len(p.Steps) != len(reviewed.Steps):
+		return
+	case p.Traffic != nil:
+		p.Traffic.Hot = reviewed.Traffic.Hot
+		return
+	}
+	then := make(map[int32]*Broker, len(reviewed.Brokers))
+	for i := range reviewed.Brokers {
+		then[reviewed.Brokers[i].ID] = &reviewed.Brokers[i]
+	}
+	for i := range p.Brokers {
+		if b := &p.Brokers[i]; then[b.ID] != nil {
+			b.Before.Traffic, b.After.Traffic = then[b.ID].Before.Traffic, then[b.ID].After.Traffic
+		}
+	}
+	p.setTraffic(&reviewed.Traffic.Measured, reviewed.Traffic.Hot)
+}

@@ -1,0 +1,119 @@
+package proposal
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"text/tabwriter"
+	"time"
+
+	"k8s.io/apimachinery/pkg/util/duration"
+
+	"github.com/sluice-kafka/sluice/internal/rebalance/placement"
+	"github.com/sluice-kafka/sluice/internal/words"
+)
+
+const (
+	// evenTraffic is how many times the mean the busiest broker may have without a warning.
+	evenTraffic = 1.1
+	// leastTraffic is the mean in bytes a second below which nothing is balanced.
+	leastTraffic = 10 << 10
+	// maxBlindSpot bounds a message, which may come from a file.
+	maxBlindSpot = 1000
+)
+
+func (p *Proposal) writeTraffic(out *strings.Builder) {
+	if p.Traffic == nil {
+		return
+	}
+	paragraph(out, "", "Traffic per second, "+p.Traffic.Period()+":")
+	table := tabwriter.NewWriter(out, 0, 0, 2, ' ', 0)
+	row := func(first string, cell func(trafficKind) string) {
+		for _, kind := range trafficKinds {
+			first += "\t" + cell(kind)
+		}
+		fmt.Fprintln(table, first)
+	}
+	row("BROKER", func(k trafficKind) string { return k.heading })
+	for i := range p.Brokers {
+		b := &p.Brokers[i]
+		row(fmt.Sprint(b.ID), func(k trafficKind) string {
+			return change(shortSize(*k.of(&b.Before.Traffic)), shortSize(*k.of(&b.After.Traffic)))
+		})
+	}
+	row("busiest ÷ mean", func(k trafficKind) string {
+		return change(ratio(*k.of(&p.Traffic.Before)), ratio(*k.of(&p.Traffic.After)))
+	})
+	_ = table.Flush() // a strings.Builder takes all
+	if !slices.ContainsFunc(trafficKinds, func(k trafficKind) bool { return p.spread(k, true).mean >= leastTraffic }) {
+		paragraph(out, "", "That is too little traffic to balance.")
+	}
+	for _, spot := range p.Traffic.BlindSpots {
+		paragraph(out, "", "Blind spot: "+words.Printable(words.CutEnd(spot.Message, maxBlindSpot)))
+	}
+	out.WriteString("\n")
+}
+
+// Period says when the traffic was measured, as in "measured for 2m until 2026-05-04T03:02:01Z".
+func (m *Measured) Period() string {
+	if m.Window.From.IsZero() || m.Window.Length() <= 0 {
+		return "over an unknown window"
+	}
+	return fmt.Sprintf("measured for %s until %s", duration.HumanDuration(m.Window.Length().Round(time.Second)), m.Window.To.UTC().Format(time.RFC3339))
+}
+
+func shortSize(bytes float64) string {
+	return strings.Replace(words.Size(int64(bytes)), "bytes", "B", 1)
+}
+
+func ratio(times float64) string {
+	if times == 0 {
+		return "-"
+	}
+	return fmt.Sprintf("%.2f", times)
+}
+
+func (p *Proposal) hotPartitions() string {
+	if p.Traffic == nil || len(p.Traffic.Hot) == 0 {
+		return ""
+	}
+	var names []string
+	for _, hot := range p.Traffic.Hot {
+		names = append(names, fmt.Sprintf("%s (%.2f times the mean of the brokers)", partitionName(hot.Topic, hot.Partition), hot.Times))
+	}
+	return fmt.Sprintf("Too busy for any one broker: %s. No plan can split a partition: add partitions to the topic, or spread its keys more evenly.", words.List(names, maxExamples))
+}
+
+// unevenTraffic names the kind of traffic that the plan leaves most uneven.
+func (p *Proposal) unevenTraffic() string {
+	if p.Traffic == nil {
+		return ""
+	}
+	var worst spread
+	var kind trafficKind
+	for _, k := range trafficKinds {
+		if s := p.spread(k, true); s.mean >= leastTraffic && s.times() > worst.times() {
+			worst, kind = s, k
+		}
+	}
+	if worst.times() <= evenTraffic {
+		return ""
+	}
+	return fmt.Sprintf("Traffic stays uneven: broker %d has %.2f times the mean of the bytes %s. %s", worst.busiest, worst.times(), kind.name, p.whyUneven(worst))
+}
+
+func (p *Proposal) whyUneven(s spread) string {
+	switch op := p.Operation; {
+	case len(p.Traffic.Hot) > 0 && s.times() <= evenTraffic*p.Traffic.Hot[0].Times:
+		return "The busiest partition allows little better."
+	case !op.Scope.IsZero() || len(op.ExcludedTopics) > 0:
+		return "A full rebalance with traffic, of all topics and brokers, may do better."
+	case len(p.LeftOut) > 0:
+		return "Some partitions cannot be changed at the moment."
+	case op.Mode == placement.Leaders:
+		return "Other leaders do not even that out: only copying replicas would help, in a full rebalance with traffic."
+	case op.Mode == placement.Full:
+		return "No move was found that gains enough: racks, disks, cordons or too few busy partitions can be the reason."
+	}
+	return "A full rebalance with traffic may do better."
+}
