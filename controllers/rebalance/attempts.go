@@ -25,6 +25,7 @@ type attempts struct {
 	watch goal.Watch
 	// answers bounds how long a proposal waits for brokers that do not answer.
 	answers goal.Watch
+	traffic trafficWait
 	// runs have ended for the request without meeting its goal, and unmet are the steps of the last one.
 	runs  int
 	unmet []proposal.Step
@@ -38,6 +39,6 @@ func (a *attempts) decided(d kafkarebalance.Decision) {
 		a.verb, a.watch, a.dryRun, a.failing = d.Verb, goal.Watch{}, "", time.Time{}
 	}
 	if d.Next == apiv1.RebalancePendingProposal { // by a new request: the end of a run needs no decision for it
-		a.runs, a.unmet = 0, nil
+		a.runs, a.unmet, a.traffic = 0, nil, trafficWait{}
 	}
 }

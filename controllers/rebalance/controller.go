@@ -73,9 +73,12 @@ func (c *Controller) Start(ctx context.Context) error {
 	defer reconciler.runner.endAll()
 	scaler := newStrimziScaler(c.opts, c.dialStrimzi, from, c.writer, c.recorder)
 	defer scaler.runner.endAll()
+	samples := newSampler(c.opts, from, reconciler.runner, scaler.runner, c.recorder)
+	defer samples.endAll()
 	group, ctx := errgroup.WithContext(ctx)
 	group.Go(func() error { return c.work(ctx, "rebalance", reconciler, c.sources()) })
 	group.Go(func() error { return c.work(ctx, "strimzi-scaling", scaler, c.scalingSources()) })
+	group.Go(func() error { return c.work(ctx, "traffic", samples, c.samplingSources()) })
 	return group.Wait()
 }
 

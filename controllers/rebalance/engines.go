@@ -38,7 +38,16 @@ const matchLimit = 10 * time.Second
 type builtin struct{ *reconciliation }
 
 func (b builtin) offer(ctx context.Context, cordons map[int32]bool) (kafkarebalance.Offer, error) {
-	p, err := b.runner.propose(ctx, b.target(), holder(b.Rebalance), cordons, &b.attempts.answers, func(snapshot *proposal.Snapshot) (placement.Operation, error) {
+	asked := kafkarebalance.WantsTraffic(b.Rebalance, b.kafka)
+	on, err := b.opts.measurements.basisOf(b.kafka, b.target(), kafkarebalance.PlannedMode(b.Rebalance), asked, &b.attempts.traffic)
+	if err != nil {
+		if _, mistake := kafkarebalance.Operation(ctx, b.Rebalance, &proposal.Snapshot{}); mistake != nil {
+			err = invalid(mistake) // no need to wait for that
+		}
+		return kafkarebalance.Offer{}, err
+	}
+	on.cordons = cordons
+	p, err := b.runner.propose(ctx, b.target(), holder(b.Rebalance), on, &b.attempts.answers, func(snapshot *proposal.Snapshot) (placement.Operation, error) {
 		ctx, cancel := context.WithTimeout(ctx, matchLimit)
 		defer cancel()
 		op, err := kafkarebalance.Operation(ctx, b.Rebalance, snapshot)
@@ -50,13 +59,17 @@ func (b builtin) offer(ctx context.Context, cordons map[int32]bool) (kafkarebala
 	if err != nil {
 		return kafkarebalance.Offer{}, err
 	}
-	return kafkarebalance.BuiltinOffer(b.Rebalance, p)
+	offer, err := kafkarebalance.BuiltinOffer(b.Rebalance, p)
+	if asked && on.traffic == nil {
+		offer.Report.Warn(kafkarebalance.ReasonTrafficNotMeasured, kafkarebalance.WithoutTraffic)
+	}
+	return offer, err
 }
 
 func (b builtin) execute(ctx context.Context, cordons map[int32]bool, stop bool) (executor.Progress, error) {
 	settings := kafkarebalance.Settings(b.Rebalance)
 	settings.Cordons, settings.Stop = cordons, stop
-	return b.runner.turn(ctx, b.target(), holder(b.Rebalance), b.load(ctx), settings)
+	return b.runner.turnUnlessDemoted(ctx, b.kafka, b.target(), holder(b.Rebalance), b.load(ctx), settings)
 }
 
 type cruiseControl struct {
@@ -82,7 +95,7 @@ func (c cruiseControl) offer(ctx context.Context, cordons map[int32]bool) (none 
 	if err := kafkarebalance.CheckCluster(c.kafka, result); err != nil {
 		return none, invalid(err)
 	}
-	snapshot, err := c.runner.observe(ctx, kafka, c.target(), cordons)
+	snapshot, err := c.runner.observe(ctx, kafka, c.target(), basis{cordons: cordons})
 	if err != nil {
 		return none, err
 	}

@@ -29,9 +29,10 @@ const (
 	reasonRebalanceFailed reason = autorebalance.ReasonFailed
 	reasonCannotConnect   reason = "CannotConnect"
 	// These are of conditions, too.
-	reasonRecordUnreadable  reason = kafkarebalance.ReasonRecordUnreadable
-	reasonCleanupIncomplete reason = "CleanupIncomplete"
-	reasonNotCordoned       reason = "NotCordoned"
+	reasonRecordUnreadable   reason = kafkarebalance.ReasonRecordUnreadable
+	reasonCleanupIncomplete  reason = "CleanupIncomplete"
+	reasonNotCordoned        reason = "NotCordoned"
+	reasonTrafficNotMeasured reason = kafkarebalance.ReasonTrafficNotMeasured
 
 	// reasonNameTaken is of a condition.
 	reasonNameTaken = "NameTaken"

@@ -25,9 +25,9 @@ func (r *reconciliation) propose(ctx context.Context) (time.Duration, error) {
 	}
 	offer, err := r.plan(ctx, session)
 	switch {
-	case errors.Is(err, errInvalid):
+	case errors.Is(err, errInvalid), errors.Is(err, errUnmeasured):
 		return 0, r.refuse(ctx, session, err)
-	case errors.Is(err, errSettling), errors.Is(err, errUnanswered):
+	case errors.Is(err, errSettling), errors.Is(err, errUnanswered), errors.Is(err, errSampling):
 		return busyRetry, r.report(ctx, kafkarebalance.Report{State: apiv1.RebalancePendingProposal, Message: err.Error()})
 	case err != nil:
 		return r.wait(ctx, err)
@@ -52,8 +52,13 @@ func (r *reconciliation) propose(ctx context.Context) (time.Duration, error) {
 // refuse reports a request that cannot be planned.
 func (r *reconciliation) refuse(ctx context.Context, session kafkarebalance.Session, why error) error {
 	session.Plan.Count, session.Plan.Hash = 0, ""
-	r.eventOnce(reasonInvalidResource, "%v", why)
 	report := kafkarebalance.Report{State: apiv1.RebalanceNotReady, Reason: apiv1.ReasonInvalidResourceException, Message: why.Error(), Session: &session}
+	cause := reasonInvalidResource
+	if errors.Is(why, errUnmeasured) {
+		cause, report.Reason = reasonTrafficNotMeasured, kafkarebalance.ReasonTrafficNotMeasured
+		report.Message += fmt.Sprintf("; then refresh this KafkaRebalance, or plan without traffic by annotating it with %s=false", apiv1.AnnotationTraffic)
+	}
+	r.eventOnce(cause, "%s", report.Message)
 	if r.Rebalance.Status.OptimizationResult != nil { // the progress is that of another request
 		if err := r.describe(ctx, &report, kafkarebalance.NoProgress()); err != nil {
 			return err

@@ -126,17 +126,20 @@ func (r *runner) open(ctx context.Context, t target, holder string) (kafka Kafka
 	return kafka, func() { kafka.Close(); r.end(holder) }, nil
 }
 
-func (r *runner) observe(ctx context.Context, kafka Kafka, t target, cordons map[int32]bool) (*proposal.Snapshot, error) {
-	snapshot, err := proposal.Observe(ctx, kafka, proposal.ObserveOptions{Clock: r.clock, Cordons: cordons})
+func (r *runner) observe(ctx context.Context, kafka Kafka, t target, on basis) (*proposal.Snapshot, error) {
+	snapshot, err := proposal.Observe(ctx, kafka, proposal.ObserveOptions{Clock: r.clock, Cordons: on.cordons, Demoted: on.demoted})
 	if err == nil {
 		err = t.is(snapshot.ClusterID)
+	}
+	if err == nil {
+		snapshot.SetTraffic(on.traffic)
 	}
 	return snapshot, err
 }
 
 // propose observes a cluster and plans the requested operation. An error may be errUnanswered, for as long as
 // patience allows: a plan would take a broker that is only slow for one that is down.
-func (r *runner) propose(ctx context.Context, t target, holder string, cordons map[int32]bool, patience *goal.Watch,
+func (r *runner) propose(ctx context.Context, t target, holder string, on basis, patience *goal.Watch,
 	request func(*proposal.Snapshot) (placement.Operation, error),
 ) (*proposal.Proposal, error) {
 	kafka, release, err := r.open(ctx, t, holder)
@@ -144,7 +147,7 @@ func (r *runner) propose(ctx context.Context, t target, holder string, cordons m
 		return nil, err
 	}
 	defer release()
-	snapshot, err := r.observe(ctx, kafka, t, cordons)
+	snapshot, err := r.observe(ctx, kafka, t, on)
 	if err != nil {
 		return nil, err
 	}

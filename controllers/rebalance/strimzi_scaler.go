@@ -54,6 +54,7 @@ type scalingAttempts struct {
 	access   access
 	// answers bounds how long a proposal waits for brokers that do not answer.
 	answers goal.Watch
+	traffic trafficWait
 	// runs have ended for the request without meeting its goal, and unmet are the steps of the last one.
 	runs  int
 	unmet []proposal.Step

@@ -37,15 +37,15 @@ type accessSettings struct {
 	listener, credentials string
 }
 
-func (s *scaling) accessSettings() accessSettings {
-	return accessSettings{s.kafka.Generation, s.kafka.Annotations[apiv1.AnnotationTopicsListener], s.kafka.Annotations[apiv1.AnnotationTopicsCredentials]}
+func accessSettingsOf(k *apiv1.Kafka) accessSettings {
+	return accessSettings{k.Generation, k.Annotations[apiv1.AnnotationTopicsListener], k.Annotations[apiv1.AnnotationTopicsCredentials]}
 }
 
 // accessIsDue reports whether to check the access although no broker has to be emptied or filled. Users should
 // learn what is missing before they scale the cluster.
 func (s *scaling) accessIsDue() bool {
 	a := s.attempts.access
-	return a.err != nil || a.settings != s.accessSettings() || s.opts.Clock.Since(a.at) >= accessInterval || s.request.State == apiv1.RebalancePendingProposal
+	return a.err != nil || a.settings != accessSettingsOf(s.kafka) || s.opts.Clock.Since(a.at) >= accessInterval || s.request.State == apiv1.RebalancePendingProposal
 }
 
 func (s *scaling) noteAccess(err error) {
@@ -53,7 +53,7 @@ func (s *scaling) noteAccess(err error) {
 	if a.err == nil {
 		a.since = now
 	}
-	a.err, a.at, a.settings = err, now, s.accessSettings()
+	a.err, a.at, a.settings = err, now, accessSettingsOf(s.kafka)
 	if err == nil {
 		s.attempts.reported.End(reasonCannotConnect)
 	}

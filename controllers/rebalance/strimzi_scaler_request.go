@@ -58,7 +58,10 @@ func (s *scaling) offer(ctx context.Context) (time.Duration, error) {
 	case errors.Is(err, errInvalid):
 		s.request = s.request.Refused(err.Error())
 		return scalingInterval, s.announce(ctx, reasonInvalidResource)
-	case errors.Is(err, errBusy), errors.Is(err, errUnanswered):
+	case errors.Is(err, errUnmeasured):
+		s.request = s.request.Refused(err.Error())
+		return scalingInterval, s.announce(ctx, reasonRebalanceIncomplete)
+	case errors.Is(err, errBusy), errors.Is(err, errUnanswered), errors.Is(err, errSampling):
 		return busyRetry, s.rest(ctx, kafkarebalance.ScalingWaiting, s.request.String()+": "+err.Error())
 	case err != nil:
 		return scalingInterval, s.warn(ctx, s.request.String()+": "+s.explain(err))

@@ -22,7 +22,7 @@ import (
 func (s *scaling) propose(ctx context.Context, op autorebalance.Operation) (time.Duration, error) {
 	p, err := s.plan(ctx, placement.Operation{Mode: placement.Mode(op.Mode), Brokers: op.Brokers})
 	switch {
-	case errors.Is(err, errBusy), errors.Is(err, errUnanswered):
+	case errors.Is(err, errBusy), errors.Is(err, errUnanswered), errors.Is(err, errSampling):
 		return busyRetry, s.rest(ctx, kafkarebalance.ScalingWaiting, op.String()+": "+err.Error())
 	case err != nil:
 		return s.fail(ctx, op, s.explain(err))
@@ -36,7 +36,7 @@ func (s *scaling) propose(ctx context.Context, op autorebalance.Operation) (time
 	if next.Plan, err = s.store.save(ctx, recordOf(s.kafka), s.kept.Plan, p); err != nil {
 		return 0, err
 	}
-	next.Message = strings.Join(append(p.Warnings(), kafkarebalance.Copies(p)), " ")
+	next.Message = kafkarebalance.Announcement(p, s.kafka.MeasuresTraffic())
 	if err := s.write(ctx, next, nil); err != nil {
 		return 0, err
 	}
@@ -47,7 +47,13 @@ func (s *scaling) propose(ctx context.Context, op autorebalance.Operation) (time
 
 // plan uses the disk limit of the Kafka, unless the operation has its own.
 func (s *scaling) plan(ctx context.Context, op placement.Operation) (*proposal.Proposal, error) {
-	return s.runner.propose(ctx, s.target(), s.holder(), s.cordons(), &s.attempts.answers, func(*proposal.Snapshot) (_ placement.Operation, err error) {
+	asked := s.kafka.MeasuresTraffic() && kafkarebalance.BalancesTraffic(op.Mode)
+	on, err := s.opts.measurements.basisOf(s.kafka, s.target(), op.Mode, asked, &s.attempts.traffic)
+	if err != nil {
+		return nil, err
+	}
+	on.cordons = s.cordons()
+	return s.runner.propose(ctx, s.target(), s.holder(), on, &s.attempts.answers, func(*proposal.Snapshot) (_ placement.Operation, err error) {
 		if op.DiskLimit == 0 {
 			op.DiskLimit, err = kafkarebalance.DiskLimit(s.kafka)
 		}

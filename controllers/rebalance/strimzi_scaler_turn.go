@@ -15,7 +15,7 @@ import (
 // to. ended is called once it has.
 func (s *scaling) turn(ctx context.Context, stop string, ended func(executor.Progress) (time.Duration, error)) (time.Duration, error) {
 	settings := executor.Settings{Stop: stop != "", Cordons: s.cordons(), Throttle: s.asked.Throttle}
-	progress, err := s.runner.turn(ctx, s.target(), s.holder(), s.load(ctx), settings)
+	progress, err := s.runner.turnUnlessDemoted(ctx, s.kafka, s.target(), s.holder(), s.load(ctx), settings)
 	if err != nil {
 		return s.failedTurn(ctx, err)
 	}

@@ -62,6 +62,7 @@ var (
 		{path: "docs/topic-deletion.md", before: `
 			ID=$(kubectl get kafkatopic orders -n kafka -o jsonpath='{.status.topicId}')`, after: `
 			kafka-topics.sh --bootstrap-server "$BOOTSTRAP" --describe --topic orders | grep -F "TopicId: ${ID:?}"`},
+		{path: "docs/traffic-operator.md"},
 		{path: "docs/scaling.md"},
 		{path: "docs/rebalancing.md", before: `
 			kubectl annotate kafka my-cluster -n kafka sluice.dev/auto-rebalance=none

@@ -61,11 +61,13 @@ func TestMonitoring(t *testing.T) {
 	m.must(err)
 	m.second = m.startReplica(fmt.Sprintf("--webhook-port=%d", port))
 	create(t, m.client, kafkaTopicOf("orders", 4))
+	m.annotate(map[string]any{apiv1.AnnotationTraffic: "true"})
 	m.startPrometheus()
 
 	m.step("all is well", (*monitoring).allIsWell)
 	m.step("the owner of a pod cannot be read", (*monitoring).unreadableOwner)
 	m.step("cert-manager is gone", (*monitoring).overdueCertificate)
+	m.step("only the leader measures traffic", (*monitoring).trafficMeasured)
 	m.step("a rebalance needs a broker that is down", (*monitoring).brokerDown)
 	m.step("every query of the dashboard has data", (*monitoring).dashboard)
 	m.step("a claim is deleted", (*monitoring).deletedClaim)
@@ -150,6 +152,10 @@ func (m *monitoring) overdueCertificate() {
 	m.shorten(brokerpod.NodeCertificate(podOf("brokers", 0)), until)
 	m.fires("SluiceClusterCertificateNotRenewed", ofCluster)
 	m.await(time.Minute, m.hasData(fmt.Sprintf(`sluice_cluster_certificate_expiration_timestamp_seconds{%s} == %d`, ofCluster, until.Unix())))
+}
+
+func (m *monitoring) trafficMeasured() {
+	m.await(5*time.Minute, m.hasData(`count(sluice_traffic_broker_bytes_per_second{`+ofCluster+`}) == 2 * 3`))
 }
 
 func (m *monitoring) brokerDown() {

@@ -12,6 +12,7 @@ import (
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/internal/cluster/facts"
 	"github.com/sluice-kafka/sluice/internal/cluster/nodepool"
+	"github.com/sluice-kafka/sluice/internal/rebalance/kafkaannotations"
 	"github.com/sluice-kafka/sluice/internal/rebalance/kafkarebalance"
 	"github.com/sluice-kafka/sluice/internal/rebalance/replicationfactor"
 )
@@ -32,6 +33,9 @@ func MoveLimits(live client.Reader, kafka types.NamespacedName) func(context.Con
 			return limits, err
 		}
 		if limits.CruiseControl, err = kafkarebalance.CruiseControlOf(k); err != nil {
+			return limits, err
+		}
+		if limits.Demoted, err = kafkaannotations.Demoted(k); err != nil {
 			return limits, err
 		}
 		if k.TopicsEngine() == "" { // the connection has not been replaced yet

@@ -55,16 +55,28 @@ func summary(p *proposal.Proposal, throttle int64) Report {
 	}
 	report.Warn(reasonDrawbacks, drawbacks...)
 	switch {
+	case len(p.Steps) > 0 && p.Operation.Mode == placement.Leaders:
+		report.Message = fmt.Sprintf("the leadership of %s will change, and nothing will be copied", words.Count(len(p.Steps), "partition"))
 	case len(p.Steps) > 0:
-		report.Message = fmt.Sprintf("%s, which takes about %s at %s/s for each broker", Copies(p), takes(p, throttle), words.Size(rate(throttle)))
+		report.Message = fmt.Sprintf("%s, which takes about %s at %s/s for each broker", copies(p), takes(p, throttle), words.Size(rate(throttle)))
 	case len(unreached) > 0:
 		report.Message = "nothing can be moved"
 	}
+	report.Message += trafficSummary(p)
 	return report
 }
 
-// Copies says how much a proposal copies.
-func Copies(p *proposal.Proposal) string {
+// Announcement describes a proposal that starts without an approval.
+func Announcement(p *proposal.Proposal, wantsTraffic bool) string {
+	sentences := p.Warnings()
+	if wantsTraffic && p.Traffic == nil {
+		sentences = append(sentences, WithoutTraffic)
+	}
+	return strings.Join(append(sentences, copies(p)), " ") + trafficSummary(p)
+}
+
+// copies says how much a proposal copies.
+func copies(p *proposal.Proposal) string {
 	return fmt.Sprintf("%s of %s will be copied", words.Size(p.Bytes()), words.Count(len(p.Steps), "partition"))
 }
 
@@ -184,7 +196,7 @@ func result(r *apiv1.KafkaRebalance, p *proposal.Proposal) (*apiextensionsv1.JSO
 	if err := p.Write(&text, rate(r.Spec.ReplicationThrottle)); err != nil {
 		return nil, err
 	}
-	raw, err := json.Marshal(map[string]any{
+	fields := map[string]any{
 		"engine":                         apiv1.EngineBuiltin,
 		"numReplicaMovements":            moves,
 		"numLeaderMovements":             leaders,
@@ -193,7 +205,11 @@ func result(r *apiv1.KafkaRebalance, p *proposal.Proposal) (*apiextensionsv1.JSO
 		"intraBrokerDataToMoveMB":        megabytes(bytesWithin),
 		"afterBeforeLoadConfigMap":       r.Name,
 		"proposal":                       strings.Split(strings.TrimRight(text.String(), "\n"), "\n"),
-	})
+	}
+	if p.Traffic != nil {
+		fields["traffic"] = p.Traffic
+	}
+	raw, err := json.Marshal(fields)
 	return &apiextensionsv1.JSON{Raw: raw}, err
 }
 
@@ -211,6 +227,12 @@ func brokerLoad(p *proposal.Proposal) (map[string]string, error) {
 		}
 		if b.Capacity > 0 {
 			load["diskUsedPercentage"] = changed(100*float64(b.Before.Bytes)/float64(b.Capacity), 100*float64(b.After.Bytes)/float64(b.Capacity))
+		}
+		if before, after := b.Before.Traffic, b.After.Traffic; p.Traffic != nil {
+			const kib = 1 << 10
+			load["leaderNetworkInRateKB"] = changed(before.LeaderIn/kib, after.LeaderIn/kib)
+			load["followerNetworkInRateKB"] = changed((before.In-before.LeaderIn)/kib, (after.In-after.LeaderIn)/kib)
+			load["networkOutRateKB"] = changed(before.Out/kib, after.Out/kib)
 		}
 		brokers[strconv.Itoa(int(b.ID))] = load
 	}

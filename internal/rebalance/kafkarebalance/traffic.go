@@ -3,48 +3,46 @@ package kafkarebalance
 import (
 	"errors"
 	"fmt"
+	"strings"
 
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/internal/rebalance/placement"
+	"github.com/sluice-kafka/sluice/internal/rebalance/proposal"
 )
 
-// TrafficUse is what a plan does about traffic.
-type TrafficUse int
+// ReasonTrafficNotMeasured says that traffic was asked for, and is not known.
+const ReasonTrafficNotMeasured = "TrafficNotMeasured"
 
-// Values of TrafficUse.
-const (
-	// IgnoresTraffic plans by sizes and counts, even if there is a measurement.
-	IgnoresTraffic TrafficUse = iota
-	// TrafficAtHand uses a measurement if there is one, and never waits.
-	TrafficAtHand
-	// AwaitsTraffic waits for a measurement, for a limited time.
-	AwaitsTraffic
-)
+// WithoutTraffic warns of a plan that had to do without the traffic.
+const WithoutTraffic = "The traffic was not measured in time, so this plan balances only sizes and counts. A full rebalance can balance it afterwards."
 
-// TrafficUseIn returns what a mode does if traffic was asked for, or not.
-func TrafficUseIn(mode placement.Mode, asked bool) TrafficUse {
-	switch {
-	case !asked, mode == placement.Relieve, mode == placement.RemoveDisks:
-		return IgnoresTraffic
-	case mode == placement.RemoveBrokers: // a scale-down waits for it
-		return TrafficAtHand
+// PlannedMode returns the mode in which the builtin engine plans a valid KafkaRebalance.
+func PlannedMode(r *apiv1.KafkaRebalance) placement.Mode {
+	if _, there := r.Annotations[apiv1.AnnotationRelieve]; there && mode(r) == apiv1.ModeFull {
+		return placement.Relieve
 	}
-	return AwaitsTraffic
+	if leaders, _ := LeadersOnly(r, false); leaders {
+		return placement.Leaders
+	}
+	return placement.Mode(mode(r))
 }
 
-// TrafficUseOf returns what the builtin engine does for a KafkaRebalance. Its annotation overrides those of its Kafka.
-func TrafficUseOf(r *apiv1.KafkaRebalance, k *apiv1.Kafka) TrafficUse {
-	planned, own := placement.Mode(mode(r)), r.Annotations[apiv1.AnnotationTraffic]
-	if _, there := r.Annotations[apiv1.AnnotationRelieve]; there && planned == placement.Full {
-		planned = placement.Relieve
-	}
-	return TrafficUseIn(planned, own == "true" || own != "false" && k.MeasuresTraffic())
+// BalancesTraffic reports whether a mode of the operator can use traffic.
+func BalancesTraffic(mode placement.Mode) bool {
+	return mode == placement.Full || mode == placement.Leaders || mode == placement.AddBrokers || mode == placement.RemoveBrokers
+}
+
+// WantsTraffic reports whether a KafkaRebalance is to be planned with traffic. Its annotation overrides those of its
+// Kafka, which may be nil.
+func WantsTraffic(r *apiv1.KafkaRebalance, k *apiv1.Kafka) bool {
+	own := r.Annotations[apiv1.AnnotationTraffic]
+	return BalancesTraffic(PlannedMode(r)) && (own == "true" || own != "false" && k.MeasuresTraffic())
 }
 
 // AsksForSamples reports whether a KafkaRebalance has its cluster sampled. It does until it has ended: it may be
 // refreshed, or need a proposal for the rest.
 func AsksForSamples(r *apiv1.KafkaRebalance) bool {
-	return TrafficUseOf(r, nil) != IgnoresTraffic && !ended(r) && !r.IsTemplate() && !apiv1.Paused(r) && r.DeletionTimestamp == nil
+	return WantsTraffic(r, nil) && !ended(r) && !r.IsTemplate() && !apiv1.Paused(r) && r.DeletionTimestamp == nil
 }
 
 // LeadersOnly reports whether a KafkaRebalance may only change leaders. The error says what is wrong with that
@@ -65,4 +63,24 @@ func LeadersOnly(r *apiv1.KafkaRebalance, cruiseControl bool) (bool, error) {
 		return false, errors.New("the Kafka uses Cruise Control, which would copy data; remove this annotation")
 	}
 	return true, nil
+}
+
+// trafficSummary continues the message of a proposal with traffic. Its table has all figures.
+func trafficSummary(p *proposal.Proposal) string {
+	t := p.Traffic
+	if t == nil {
+		return ""
+	}
+	text := "; traffic was " + t.Period()
+	var reasons []string
+	for _, spot := range t.BlindSpots {
+		reasons = append(reasons, spot.Reason)
+	}
+	if len(reasons) > 0 {
+		text += " (blind spots: " + strings.Join(reasons, ", ") + ")"
+	}
+	if t.Before.Out > 0 && len(p.Steps) > 0 {
+		text += fmt.Sprintf(", and the bytes out of the busiest broker go from %.2f to %.2f times the mean", t.Before.Out, t.After.Out)
+	}
+	return text
 }

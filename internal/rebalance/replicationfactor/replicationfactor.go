@@ -102,6 +102,8 @@ type Limits struct {
 	Namespace, Name string
 	// Cordons are the brokers that take no new replicas.
 	Cordons map[int32]Cordon
+	// Demoted brokers become no preferred leaders.
+	Demoted map[int32]bool
 	// DiskLimit is the share of a disk that may be used; the planner's default if zero.
 	DiskLimit float64
 	// CruiseControl, if set, executes the next run. With RackAware a factor needs as many racks.
@@ -157,7 +159,7 @@ func (e *Engine) observe(ctx context.Context, kafka proposal.Kafka) (view, error
 	if err != nil {
 		return view{}, err
 	}
-	s, err := proposal.Observe(ctx, kafka, proposal.ObserveOptions{Clock: e.opts.Clock})
+	s, err := proposal.Observe(ctx, kafka, proposal.ObserveOptions{Clock: e.opts.Clock, Demoted: limits.Demoted})
 	if err != nil {
 		return view{}, err
 	}

@@ -44,7 +44,7 @@ func checkTrafficIgnored(in input) []rule.Finding {
 	switch {
 	case value != "" && in.plannedByCruiseControl():
 		why = "Cruise Control plans with its own metrics and goals"
-	case value == "true" && kafkarebalance.TrafficUseOf(in.rebalance, nil) == kafkarebalance.IgnoresTraffic:
+	case value == "true" && !kafkarebalance.WantsTraffic(in.rebalance, nil):
 		why = "disks are emptied and relieved by sizes alone"
 	default:
 		return rule.CheckChoices(in.rebalance.Annotations, trafficChoice, func(a, b string) bool { return a == b })
