@@ -98,8 +98,9 @@ func (p *planner) newSearch() *search {
 	}
 	s.setTrafficLimits()
 	s.recarry()
+	quiet := 0.25 / p.meanLeaders // an eighth of the mean partition
 	for i := range s.items {
-		if it := &s.items[i]; it.reorderable && it.busy() > 1/p.meanLeaders/4 {
+		if it := &s.items[i]; it.reorderable && it.busy() > quiet {
 			s.byTraffic = append(s.byTraffic, it)
 		}
 	}
@@ -127,21 +128,31 @@ func (s *search) run(begun bool) (changed bool) {
 		return false
 	}
 	defer s.weigh(s.evenFill, s.evenReplicas, 0)
-	best := start
-	if s.op.Mode.OnlyReorders() || s.op.Mode != RemoveBrokers && !start.needsCopies() {
-		best = s.descend(best, false)
-	}
-	if !s.op.Mode.OnlyReorders() && (best == start || !best.met()) {
-		s.returnTo(start)
-		if copied := s.descend(best, true); best == start || copied.met() || copied.clearlyBetter(&best.assessment) {
-			best = copied
-		}
-	}
+	best := s.leadersFirst(start)
 	if !begun && !best.clearlyBetter(&start.assessment) {
 		best = start
 	}
 	s.returnTo(best)
 	return best != start
+}
+
+// leadersFirst copies only where other leaders are not enough. A removal copies the same bytes in any case.
+func (s *search) leadersFirst(start *state) *state {
+	if s.op.Mode.OnlyReorders() {
+		return s.descend(start, false)
+	}
+	if s.op.Mode == RemoveBrokers || start.needsCopies() {
+		return s.descend(start, true)
+	}
+	led := s.descend(start, false)
+	if led.met() {
+		return led
+	}
+	s.returnTo(start)
+	if copied := s.descend(led, true); copied.met() || copied.clearlyBetter(&led.assessment) {
+		return copied
+	}
+	return led
 }
 
 // descend sweeps with rising weights until all aims are met, and returns the best state so far.
