@@ -36,8 +36,8 @@ func (m *Measurement) Incomplete() *BlindSpot {
 	return nil
 }
 
-// namedInMessage and longestCause bound the length of a message.
-const namedInMessage, longestCause = 3, 300
+// These bound the length of a message. A name fits into a line.
+const namedInMessage, longestName, longestCause = 3, 70, 300
 
 var messages = []struct{ reason, noun, text string }{
 	{UnmeasuredPartitions, "partition", "The traffic of %s is not known: no leader answered for most of the window."},
@@ -84,7 +84,18 @@ func (f findings) addGroup(name string, err error) {
 // blindSpots has each reason at most once, the gravest first.
 func (s *Sampler) blindSpots(found findings) (spots []BlindSpot) {
 	silent := maps.Clone(s.failed)
-	maps.Copy(silent, s.withoutGroups)
+	denied := false
+	for broker, err := range s.withoutGroups {
+		if errors.Is(err, observed.ErrAuthorization) {
+			denied = true
+		} else {
+			silent[broker] = err
+		}
+	}
+	// Apache Kafka never refuses the list, but a service may.
+	if denied {
+		found.add(HiddenGroups, "*")
+	}
 	if brokers := slices.Sorted(maps.Keys(silent)); len(brokers) > 0 {
 		spots = append(spots, BlindSpot{UnmeasuredBrokers, fmt.Sprintf("Partitions or groups of %s may be missing: %s.",
 			words.Brokers(brokers, namedInMessage), words.Printable(words.CutMiddle(silent[brokers[0]].Error(), longestCause)))})
@@ -98,7 +109,7 @@ func (s *Sampler) blindSpots(found findings) (spots []BlindSpot) {
 			continue
 		}
 		for i := range names {
-			names[i] = words.Quote(names[i])
+			names[i] = words.CutMiddle(words.Quote(names[i]), longestName)
 		}
 		spots = append(spots, BlindSpot{m.reason, fmt.Sprintf(m.text, words.Named(m.noun, names, namedInMessage))})
 	}

@@ -25,8 +25,10 @@ type meter struct {
 	clean [7]amount
 	// written is by period, the newest first. Its offsets are those that its bytes lack: no step had shown their size.
 	written [periods + 1]amount
-	// shrank reports that the log has lost bytes but kept its start, as by compaction.
+	// shrank reports that the log has lost bytes since its start last moved, as by compaction.
 	shrank bool
+	// cut reports that its start moved in the last step, but no bytes are gone yet.
+	cut bool
 }
 
 // add takes the step to the next reading.
@@ -40,19 +42,41 @@ func (m *meter) add(now reading, compacted bool) {
 	s := amount{float32(now.bytes - before.bytes), float32(now.end - before.end), float32(now.at.Sub(before.at).Seconds())}
 	// Replicas have the same offsets, but each deletes and compacts by itself.
 	clean := now.broker == before.broker && now.start == before.start && m.learn(s)
-	sum := &m.written[0]
-	sum.seconds += s.seconds
+	size, _ := m.perOffset(s.offsets, false)
+	m.cut = now.start != before.start && s.bytes >= tooSmall*size*s.offsets
+	m.shrank = m.shrank && now.start == before.start
+	m.count(s, clean, compacted)
+}
+
+// count adds a step, and turns offsets into bytes as soon as their size is known.
+func (m *meter) count(s amount, clean, compacted bool) {
+	m.written[0].seconds += s.seconds
 	if clean && !compacted {
-		sum.bytes += s.bytes
-	} else if size, known := m.perOffset(s.offsets, compacted); known {
-		sum.bytes += s.offsets * size
+		m.written[0].bytes += s.bytes
 	} else {
-		sum.offsets += s.offsets
+		m.written[0].offsets += s.offsets
+	}
+	// A median of few steps is unsure, so the first offsets wait for a later one.
+	if compacted && m.clean[len(m.clean)-1].offsets == 0 {
+		return
+	}
+	for i := range m.written {
+		sum := &m.written[i]
+		if size, known := m.perOffset(sum.offsets, compacted); known {
+			sum.bytes, sum.offsets = sum.bytes+sum.offsets*size, 0
+		}
 	}
 }
 
+// tooSmall is the share of the expected growth below which a step is suspected of having lost bytes.
+const tooSmall = 0.8
+
 // learn looks at a step in which the log kept its start, and reports whether it is clean.
 func (m *meter) learn(s amount) bool {
+	// Kafka moves the start first, so the size may drop a step later.
+	if size, _ := m.perOffset(s.offsets, false); m.cut && s.bytes < tooSmall*size*s.offsets {
+		return false
+	}
 	if s.bytes > 0 && s.offsets > 0 {
 		push(m.clean[:], s)
 	}
@@ -70,7 +94,7 @@ func (m *meter) perOffset(offsets float32, compacted bool) (float32, bool) {
 		return 0, offsets == 0
 	}
 	if compacted {
-		return m.median(), true
+		return m.typical(), true
 	}
 	var sum amount
 	for i := 0; i < len(m.clean) && sum.offsets < offsets/2; i++ {
@@ -80,20 +104,26 @@ func (m *meter) perOffset(offsets float32, compacted bool) (float32, bool) {
 	return sum.perOffset(), sum.offsets >= leastEvidence*offsets
 }
 
-// median leaves out the steps that look clean because compaction removed less than was written. Busy steps count more.
-func (m *meter) median() float32 {
+// typical leaves out the steps that are well below the median: they look clean because compaction removed less than was
+// written. Busy steps count more for the median, and long ones less.
+func (m *meter) typical() float32 {
 	all := m.clean
 	steps := slices.DeleteFunc(all[:], func(s amount) bool { return s.offsets == 0 })
 	slices.SortFunc(steps, func(a, b amount) int { return cmp.Compare(b.perOffset(), a.perOffset()) })
-	var half float32
+	weight := func(s amount) float32 { return s.offsets / s.seconds / s.seconds }
+	var half, median, sum, weights float32
 	for _, s := range steps {
-		half += s.offsets / s.seconds / 2
+		half += weight(s) / 2
 	}
-	for len(steps) > 1 && half > steps[0].offsets/steps[0].seconds {
-		half -= steps[0].offsets / steps[0].seconds
-		steps = steps[1:]
+	for _, s := range steps {
+		if weights < half {
+			median = s.perOffset()
+		}
+		if s.perOffset() >= tooSmall*median {
+			sum, weights = sum+weight(s)*s.perOffset(), weights+weight(s)
+		}
 	}
-	return steps[0].perOffset()
+	return sum / weights
 }
 
 // total returns what was written in the latest periods, and the time that readings cover of them. It is rough if
