@@ -337,8 +337,8 @@ fuzz: ## Run every fuzz target for FUZZTIME (60s), and WALKS (300) random walks 
 	done
 
 # No test depends on the results. Run benchmarks on an otherwise idle machine.
-.PHONY: bench bench-admission bench-topics bench-plan bench-encryption bench-memory
-bench: bench-admission bench-topics bench-plan bench-encryption bench-memory ## Run all benchmarks, and print the results with the machine
+.PHONY: bench bench-admission bench-topics bench-plan bench-encryption bench-memory bench-traffic
+bench: bench-admission bench-topics bench-plan bench-encryption bench-memory bench-traffic ## Run all benchmarks, and print the results with the machine
 
 BENCHFLAGS ?=
 bench-admission: ## Measure admission alone and through a real API server; BENCHFLAGS=-h explains
@@ -362,6 +362,10 @@ bench-encryption: ## Compare clusters with and without TLS; BENCH_ENCRYPTION_FLA
 BENCH_MEMORY_FLAGS ?=
 bench-memory: ## Measure what large objects with Sluice's labels cost the operator; BENCH_MEMORY_FLAGS=-h explains
 	go run ./test/bench/memory $(BENCH_MEMORY_FLAGS)
+
+BENCH_TRAFFIC_FLAGS ?=
+bench-traffic: ## Measure what the sampling of traffic costs a broker and Sluice; BENCH_TRAFFIC_FLAGS=-h explains
+	go run ./test/bench/traffic $(BENCH_TRAFFIC_FLAGS)
 
 .PHONY: test-all
 test-all: PERMISSIONS_OF = test test-long test-e2e

@@ -14,6 +14,13 @@ import (
 	"github.com/sluice-kafka/sluice/test/kafka/kafkatest"
 )
 
+func TestTrafficContract(t *testing.T) {
+	onBoth(t, kafka.Options{}, func(t *testing.T, c *cluster, _ bool) {
+		kafkatest.PrepareTraffic(t, c.nodes.Bootstrap())
+		kafkatest.TrafficContract(t, c)
+	})
+}
+
 // TestContract holds real Kafka 3 to what the simulated one promises.
 func TestContract(t *testing.T) {
 	onBoth(t, kafka.Options{Brokers: 3, LogDirs: 3}, func(t *testing.T, c *cluster, zooKeeper bool) {

@@ -1,0 +1,27 @@
+package simulated_test
+
+import (
+	"testing"
+	"time"
+
+	testingclock "k8s.io/utils/clock/testing"
+
+	"github.com/sluice-kafka/sluice/internal/kafka/observed"
+	"github.com/sluice-kafka/sluice/test/kafka/kafkatest"
+	"github.com/sluice-kafka/sluice/test/kafka/simulated"
+)
+
+func TestTrafficContract(t *testing.T) {
+	c := simulated.New(testingclock.NewFakeClock(time.Unix(0, 0)), simulated.Options{Brokers: []simulated.Broker{{ID: 0}}})
+	c.Create("busy", [][]int32{{0}})
+	c.Create("packed", [][]int32{{0}})
+	c.Configure("packed", simulated.TopicConfig{Storage: observed.Storage{Compacted: true, Recompressed: true}})
+	c.Write("busy", 0, 10_000)
+	busy := []string{"busy"}
+	c.Consume("reading", simulated.Group{Topics: busy})
+	c.Consume("stopped", simulated.Group{Topics: busy, WithoutMembers: true, Behind: 1})
+	c.Step(time.Second)
+	kafkatest.TrafficContract(t, c)
+	c.Consume("reading", simulated.Group{Topics: busy, Denied: true})
+	kafkatest.DeniedGroupContract(t, c)
+}
