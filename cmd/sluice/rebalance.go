@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -27,6 +28,8 @@ type rebalanceOptions struct {
 	bootstrapServers []string
 	commandConfig    string
 	remove, add      []int32
+	demote, promote  []int32
+	leadersOnly      bool
 	removeDisks      []string
 	relieve, balance string
 	diskLimit        string
@@ -42,18 +45,19 @@ func newRebalanceCommand() *cobra.Command {
 		Use:   rebalanceName + " --bootstrap-server HOST:PORT",
 		Short: "Move replicas between the brokers of any Kafka cluster",
 		Long: "Plans which replicas to move, shows the plan, asks for confirmation, and moves them. It needs only Kafka 3.4 or\n" +
-			"newer. Without --remove-brokers, --add-brokers, --remove-disks or --relieve it balances the whole cluster.\n\n" +
+			"newer. Unless a flag names another goal, it balances the whole cluster: by sizes, and with --traffic by traffic too.\n\n" +
 			"Ctrl-C stops cleanly: copies in progress are cancelled, and throttles are restored. Run the same command\n" +
 			"again to continue. Exits with 0 if Kafka shows that the goal is met, with 1 if something is left or that is\n" +
 			"not known, and with 2 if it could not run.",
 		Example: "  sluice rebalance --bootstrap-server kafka:9092 --remove-brokers 3,4 --dry-run\n" +
 			"  sluice rebalance --bootstrap-server kafka:9092 --add-brokers 5 --throttle 50MB\n" +
 			"  sluice rebalance --bootstrap-server kafka:9092 --command-config client.properties --relieve 85%\n" +
+			"  sluice rebalance --bootstrap-server kafka:9092 --traffic --leaders-only\n" +
 			"  sluice rebalance --bootstrap-server kafka:9092 --execute plan.json\n" +
 			"  sluice rebalance --from-snapshot cluster.json --remove-brokers 3",
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			if err := errors.Join(refuseEmpty(cmd.Flags()), refusePlanning(cmd.Flags()), opts.parse()); err != nil {
+			if err := errors.Join(refuseEmpty(cmd.Flags()), refusePlanning(cmd.Flags()), cmp.Or(refuseSenseless(cmd.Flags(), &opts), opts.parse())); err != nil {
 				return err
 			}
 			if err := runRebalance(cmd, opts); err != nil {
@@ -69,6 +73,7 @@ func newRebalanceCommand() *cobra.Command {
 	f.Int32SliceVar(&opts.add, "add-brokers", nil, "move replicas only to these brokers, until they hold their share")
 	f.StringArrayVar(&opts.removeDisks, "remove-disks", nil, "move all replicas from a log directory to others of the same broker, as BROKER:PATH; can be repeated")
 	f.StringVar(&opts.relieve, "relieve", "", "move just enough to bring every disk below this limit, such as 85%")
+	addTrafficFlags(f, &opts)
 	addScopeFlags(f, &opts.scope)
 	f.StringVar(&opts.balance, "balance", "", "how much disks may differ from the mean; a lower value moves more data (default 4.2%)")
 	f.StringVar(&opts.diskLimit, "disk-limit", "", "move replicas to a disk only until it is this full (default 80%)")
@@ -81,7 +86,7 @@ func newRebalanceCommand() *cobra.Command {
 	f.StringVar(&opts.Snapshot, "snapshot", "", "write the brokers and partitions of the cluster to this file")
 	f.StringVar(&opts.fromSnapshot, "from-snapshot", "", "plan with a file that --snapshot has written, without a cluster")
 	f.StringVarP(&opts.Output, "output", "o", rebalance.FormatTable, "format of the output: "+strings.Join(rebalance.Formats, ", "))
-	cmd.MarkFlagsMutuallyExclusive("remove-brokers", "add-brokers", "remove-disks", "relieve")
+	cmd.MarkFlagsMutuallyExclusive("remove-brokers", "add-brokers", "remove-disks", "relieve", "leaders-only", "demote-brokers", "promote-brokers")
 	cmd.MarkFlagsMutuallyExclusive("relieve", "disk-limit")
 	cmd.MarkFlagsMutuallyExclusive("dry-run", "yes", "stop")
 	cmd.MarkFlagsMutuallyExclusive("bootstrap-server", "from-snapshot")
@@ -195,7 +200,7 @@ func (o *rebalanceOptions) parse() error {
 	return err
 }
 
-func (o *rebalanceOptions) parseOperation() error {
+func (o *rebalanceOptions) setMode() {
 	o.Operation.Mode = placement.Full
 	switch {
 	case len(o.remove) > 0:
@@ -206,7 +211,17 @@ func (o *rebalanceOptions) parseOperation() error {
 		o.Operation.Mode, o.Operation.Disks = placement.RemoveDisks, map[int32][]string{}
 	case o.relieve != "":
 		o.Operation.Mode = placement.Relieve
+	case o.leadersOnly:
+		o.Operation.Mode = placement.Leaders
+	case len(o.demote) > 0:
+		o.Operation.Mode, o.Operation.Brokers = placement.DemoteBrokers, o.demote
+	case len(o.promote) > 0:
+		o.Operation.Mode, o.Operation.Brokers = placement.PromoteBrokers, o.promote
 	}
+}
+
+func (o *rebalanceOptions) parseOperation() error {
+	o.setMode()
 	for _, disk := range o.removeDisks {
 		broker, path, _ := strings.Cut(disk, ":")
 		id, err := strconv.ParseInt(broker, 10, 32)

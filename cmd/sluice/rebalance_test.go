@@ -47,6 +47,17 @@ func TestRebalanceOffline(t *testing.T) {
 		"an unknown broker":                {args: []string{"--remove-brokers", "3"}, code: 2, want: "sluice: there is no broker 3: the cluster has 0 1\n"},
 		"two operations":                   {args: []string{"--remove-brokers", "0", "--add-brokers", "1"}, code: 2, want: "[add-brokers remove-brokers]"},
 		"a cluster and a snapshot":         {args: []string{"--bootstrap-server", "x:1"}, code: 2, want: "from-snapshot"},
+		"leaders alone":                    {args: []string{"--leaders-only"}, want: "balance the leaders"},
+		"a demotion of the only replica":   {args: []string{"--demote-brokers", "0"}, code: 1, want: "1 partition cannot be changed"},
+		"a demotion of all":                {args: []string{"--demote-brokers", "0,1"}, code: 2, want: "leaves no running broker"},
+		"a demotion of one topic":          {args: []string{"--demote-brokers", "0", "--topics", "t"}, code: 2, want: "is for all topics"},
+		"a promotion":                      {args: []string{"--promote-brokers", "1"}, want: "give leadership back to broker 1"},
+		"promoted and excluded":            {args: []string{"--promote-brokers", "1", "--exclude-brokers", "1"}, code: 2, want: "both name broker 1"},
+		"demoted and promoted":             {args: []string{"--promote-brokers", "1", "--demote-brokers", "0"}, code: 2, want: "[demote-brokers promote-brokers]"},
+		"a throttle for leaders":           {args: []string{"--leaders-only", "--throttle", "5MB"}, code: 2, want: "copies nothing"},
+		"traffic for disks":                {args: []string{"--traffic", "--relieve", "85%"}, code: 2, want: "only goes by sizes"},
+		"traffic without rates":            {args: []string{"--traffic"}, code: 2, want: "has no bytesIn"},
+		"a window of a snapshot":           {args: []string{"--traffic", "--window", "1m"}, code: 2, want: "uses the rates in its file"},
 		"an unknown format":                {args: []string{"-o", "xml"}, code: 2, want: "--output=xml: "},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -60,6 +71,15 @@ func TestRebalanceOffline(t *testing.T) {
 	var p proposal.Proposal
 	if err := json.Unmarshal([]byte(out), &p); err != nil || len(p.Steps) != 1 {
 		t.Errorf("%v in\n%s", err, out)
+	}
+}
+
+func TestRebalanceRefusesAWindowBeforeItConnects(t *testing.T) {
+	for args, want := range map[string]string{"--window 1m": "add --traffic", "--traffic --window 0s": "--window=0s is out of range"} {
+		_, errOut, code := run(t, "", strings.Fields("rebalance --bootstrap-server unused --command-config missing "+args)...)
+		if code != 2 || !strings.Contains(errOut, want) {
+			t.Errorf("%s: exit code %d\n%s", args, code, errOut)
+		}
 	}
 }
 

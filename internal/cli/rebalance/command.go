@@ -11,6 +11,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/rebalance/executor"
 	"github.com/sluice-kafka/sluice/internal/rebalance/goal"
 	"github.com/sluice-kafka/sluice/internal/rebalance/proposal"
+	"github.com/sluice-kafka/sluice/internal/rebalance/traffic"
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
@@ -30,6 +31,10 @@ type Command struct {
 	// latest is the last observation; nil for a plan that is only continued.
 	latest   *proposal.Snapshot
 	rollback rollbackFile
+	// measured is nil until traffic has been measured.
+	measured *traffic.Measurement
+	// unmarked is why Kafka does not show the mark of a demotion, or its removal.
+	unmarked error
 }
 
 // Run plans, asks for confirmation and moves replicas. It only succeeds if Kafka shows the goal; ErrIncomplete
@@ -89,7 +94,7 @@ const maxRounds = 10
 
 // begin makes a plan and, after confirmation, executes it.
 func (c *Command) begin(ctx context.Context, file planFile) error {
-	s, err := c.observeAlone(ctx)
+	s, err := c.observeForPlan(ctx)
 	if err != nil {
 		return err
 	}
@@ -105,7 +110,7 @@ func (c *Command) begin(ctx context.Context, file planFile) error {
 		c.Console.Stream.noteSuccess(outcomePlanned)
 		return errors.Join(c.nameObstacles(ctx, p), complete(p))
 	}
-	if len(p.Steps) > 0 {
+	if len(p.Steps) > 0 || changesMarks(s, p.Operation) {
 		_ = c.nameObstacles(ctx, p) // what can be moved is moved all the same
 		if err := c.confirm(ctx, s, p); err != nil {
 			return err
@@ -118,6 +123,7 @@ func (c *Command) begin(ctx context.Context, file planFile) error {
 // may have got new replicas meanwhile: these are moved, too, unless the plan was given. A fresh proposal has not
 // been begun before.
 func (c *Command) carryOut(ctx context.Context, file planFile, p *proposal.Proposal, fresh bool) error {
+	c.unmarked = c.mark(ctx, p.Operation) // leaders are handed over even where Kafka refuses the mark
 	for range maxRounds {
 		if len(p.Steps) > 0 || !fresh {
 			if err := c.executeSaved(ctx, file, p, fresh); err != nil || c.Options.Stop {
@@ -169,6 +175,9 @@ type Kafka interface {
 	proposal.Kafka
 	executor.Kafka
 	goal.Kafka
+	traffic.Kafka
+	// MarkDemoted sets or removes the marks of brokers.
+	MarkDemoted(ctx context.Context, brokers []int32, demoted bool) error
 	// MinInSyncReplicas reads the min.insync.replicas in effect of topics.
 	MinInSyncReplicas(ctx context.Context, topics []string) (map[string]int, error)
 }

@@ -3,6 +3,7 @@ package rebalance
 import (
 	"context"
 	"errors"
+	"strings"
 
 	"github.com/sluice-kafka/sluice/internal/rebalance/goal"
 	"github.com/sluice-kafka/sluice/internal/rebalance/placement"
@@ -57,6 +58,9 @@ func (c *Command) check(ctx context.Context, p *proposal.Proposal) goal.Verdict 
 // report is the only source of a success.
 func (c *Command) report(v goal.Verdict, p *proposal.Proposal) error {
 	c.warn(v.Warnings)
+	if c.unmarked != nil {
+		v.Answer, v.Why = goal.NotMet, strings.TrimPrefix(v.Why+"; later plans will not know of this change of leadership: "+c.unmarked.Error(), "; ")
+	}
 	switch v.Answer {
 	case goal.NotMet:
 		c.sayResult("Not complete: %s.", v.Why)
@@ -65,7 +69,16 @@ func (c *Command) report(v goal.Verdict, p *proposal.Proposal) error {
 		c.sayResult("Not known to be complete: %s.", v.Why)
 		return ErrIncomplete
 	}
+	c.saySuccess(p)
+	return nil
+}
+
+func (c *Command) saySuccess(p *proposal.Proposal) {
 	switch p.Operation.Mode {
+	case placement.DemoteBrokers:
+		c.sayResult("The demoted brokers lead no partition, and are the preferred leaders of none.")
+	case placement.PromoteBrokers:
+		c.sayResult("The brokers are no longer demoted, and Kafka shows the planned leaders.")
 	case placement.RemoveBrokers:
 		c.sayResult("No replica is left on the removed brokers.")
 	case placement.RemoveDisks:
@@ -82,13 +95,12 @@ func (c *Command) report(v goal.Verdict, p *proposal.Proposal) error {
 			c.sayResult("Kafka shows every step of the plan.")
 		}
 	}
-	return nil
 }
 
-// nameObstacles says beforehand what keeps a removal from its goal whatever is moved, and returns
+// nameObstacles says beforehand what keeps a removal or a demotion from its goal whatever is moved, and returns
 // ErrIncomplete if there is something.
 func (c *Command) nameObstacles(ctx context.Context, p *proposal.Proposal) error {
-	if !empties(p.Operation) {
+	if !empties(p.Operation) && p.Operation.Mode != placement.DemoteBrokers {
 		return nil
 	}
 	obstacles := goal.Check(ctx, c.Kafka, goal.Of(p)).Obstacles

@@ -67,11 +67,17 @@ func (c *Command) confirm(ctx context.Context, before *proposal.Snapshot, p *pro
 	return err
 }
 
+var errCannotAsk = errors.New("cannot ask for confirmation, because the input is not a terminal: add --yes to move replicas, or --dry-run to only see the plan")
+
 func (c *Command) ask(ctx context.Context, p *proposal.Proposal) error {
 	if !c.Console.Answers {
-		return errors.New("cannot ask for confirmation, because the input is not a terminal: add --yes to move replicas, or --dry-run to only see the plan")
+		return errCannotAsk
 	}
-	fmt.Fprintf(c.Console.Err, "\nMove %s now? [y/N] ", words.Size(p.Bytes()+p.Within()))
+	what := "Move " + words.Size(p.Bytes()+p.Within())
+	if p.Operation.Mode.OnlyReorders() {
+		what = "Change the leadership"
+	}
+	fmt.Fprintf(c.Console.Err, "\n%s now? [y/N] ", what)
 	answer := make(chan string, 1)
 	go func() {
 		// No answer means no.

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"slices"
+	"time"
 
 	"github.com/sluice-kafka/sluice/internal/rebalance/executor"
 	"github.com/sluice-kafka/sluice/internal/rebalance/placement"
@@ -16,6 +17,9 @@ type Options struct {
 	Operation placement.Operation
 	// Execute is the file of a plan that runs as it is; of the Operation only the DiskLimit counts then.
 	Execute string
+	// Traffic is measured before the plan, for the Window; traffic.DefaultWindow if that is zero.
+	Traffic bool
+	Window  time.Duration
 	// Throttle in bytes a second for each broker; zero adapts it.
 	Throttle int64
 	// DryRun shows the plan, and moves nothing.
@@ -79,8 +83,11 @@ func show(p *proposal.Proposal, opts Options, console Console) error {
 }
 
 func export(p *proposal.Proposal, console Console) error {
-	if slices.ContainsFunc(p.Steps, func(s proposal.Step) bool { return s.From[0] != s.To[0] || s.OnlyElects() }) {
+	if slices.ContainsFunc(p.Steps, func(s proposal.Step) bool { return s.Elects() }) {
 		console.say("Kafka's format has no elections: if another tool runs this plan, elect the preferred leaders afterwards.")
+	}
+	if brokers, _ := marked(p.Operation); len(brokers) > 0 {
+		console.say("Kafka's format does not say which brokers are demoted: later plans only learn that if you run this command, or its -o json.")
 	}
 	data, err := proposal.KafkaJSON(p.Targets())
 	if err == nil {

@@ -84,14 +84,21 @@ func (c *Command) continues(saved *proposal.Proposal) bool {
 	if c.given != nil {
 		return c.given.Covers(saved)
 	}
-	return reflect.DeepEqual(saved.Operation, c.Options.Operation)
+	// A balance by sizes is no answer to --traffic. The rest of a removal may have been planned without it.
+	return reflect.DeepEqual(saved.Operation, c.Options.Operation) && (c.Options.Traffic == (saved.Traffic != nil) || empties(saved.Operation))
 }
 
 // resume continues a saved plan, if it is for the same operation or from the same file.
 func (c *Command) resume(ctx context.Context, file planFile, saved *proposal.Proposal) error {
 	if !c.Options.Stop && !c.continues(saved) {
+		title := proposal.Title(saved.Operation)
+		if saved.Traffic != nil {
+			title += ", with --traffic"
+		} else if c.Options.Traffic {
+			title += ", without --traffic"
+		}
 		return fmt.Errorf("another rebalance was interrupted, and its plan is in %s: %s; "+
-			"continue it with the same command as before, or end it with --stop", file.path, proposal.Title(saved.Operation))
+			"continue it with the same command as before, or end it with --stop", file.path, title)
 	}
 	verb := "Continuing"
 	if c.Options.Stop {

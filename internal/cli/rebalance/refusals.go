@@ -1,6 +1,7 @@
 package rebalance
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -29,5 +30,5 @@ func checkBrokers(s *proposal.Snapshot, op placement.Operation) error {
 			return fmt.Errorf("there is no broker %d: the cluster has %s", id, words.Join(known, " "))
 		}
 	}
-	return checkScope(s, op)
+	return cmp.Or(checkScope(s, op), checkDemotion(s, op))
 }

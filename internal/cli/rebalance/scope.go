@@ -80,6 +80,9 @@ func refuseContradictions(op *placement.Operation) error {
 	if both := brokerids.Both(scope.Brokers, scope.ExcludedBrokers); len(both) > 0 {
 		return fmt.Errorf("--to-brokers and --exclude-brokers both name broker %d: remove it from one", both[0])
 	}
+	if both := brokerids.Both(op.Brokers, scope.ExcludedBrokers); op.Mode == placement.PromoteBrokers && len(both) > 0 {
+		return fmt.Errorf("--promote-brokers and --exclude-brokers both name broker %d: remove it from one", both[0])
+	}
 	flag, receivers := "--remove-disks", slices.Sorted(maps.Keys(op.Disks))
 	if op.Mode == placement.AddBrokers {
 		flag, receivers = "--add-brokers", op.Brokers

@@ -12,6 +12,9 @@ import (
 
 // PlanOffline shows the plan for a saved snapshot of a cluster.
 func PlanOffline(s *proposal.Snapshot, opts Options, console Console) error {
+	if opts.Traffic && !s.HasTraffic() {
+		return errors.New("--traffic: the snapshot has no bytesIn or bytesOut; write one with --traffic --snapshot, or remove the flag")
+	}
 	given, err := readGiven(opts, console)
 	if err != nil {
 		return err
@@ -29,6 +32,9 @@ func PlanOffline(s *proposal.Snapshot, opts Options, console Console) error {
 
 func (c *Command) observe(ctx context.Context) (*proposal.Snapshot, error) {
 	s, err := proposal.Observe(ctx, c.Kafka, proposal.ObserveOptions{Clock: c.Clock})
+	if err == nil {
+		s.SetTraffic(c.measured)
+	}
 	if c.latest = s; err == nil && c.Options.Snapshot != "" {
 		err = writeSnapshot(s, c.Options.Snapshot)
 	}

@@ -257,6 +257,8 @@ type Kafka interface {
 	// ElectLeaders has the preferred leaders elected and answers for each; one that leads
 	// already is no error.
 	ElectLeaders(ctx context.Context, partitions []observed.TopicPartition) (map[observed.TopicPartition]error, error)
+	// DefaultConfig reads what is set for all brokers, which includes the marks of demotions.
+	DefaultConfig(ctx context.Context) (observed.Config, error)
 
 	// Replicas asks a broker for its log directories with each replica in them.
 	Replicas(ctx context.Context, broker int32) ([]observed.LogDir, error)

@@ -27,6 +27,8 @@ type observation struct {
 	lag *lag
 	// others are the replicas that somebody else has throttled.
 	others []throttledByOthers
+	// marks say which brokers are demoted.
+	marks observed.Config
 
 	brokerObservations
 }
@@ -56,11 +58,8 @@ func (e *Executor) observe(ctx context.Context, s Settings) (*observation, error
 		return nil, err
 	}
 	v.registration = v.registration.WithStopped(v.partitions, v.asked...)
-	topics := e.history.topicsToAsk()
-	if len(topics) > 0 {
-		if v.lists, err = e.kafka.ThrottledReplicas(ctx, topics); err != nil {
-			return nil, err
-		}
+	if err := e.askOptions(ctx, v, s); err != nil {
+		return nil, err
 	}
 	v.others = v.findThrottledByOthers(e.history.ownership)
 	if s.Stop || v.outdated(e.history.askAfter) {
@@ -75,6 +74,22 @@ func (e *Executor) observe(ctx context.Context, s Settings) (*observation, error
 		return nil, fmt.Errorf("observe the cluster: %w", err)
 	}
 	return v, nil
+}
+
+// askOptions reads the lists of topics, and the marks of demotions. A stop elects nobody, and needs no marks. The
+// permission for them is that for throttles, so its lack is reported where these are needed.
+func (e *Executor) askOptions(ctx context.Context, v *observation, s Settings) (err error) {
+	if !s.Stop {
+		if v.marks, err = e.kafka.DefaultConfig(ctx); err != nil && !errors.Is(err, observed.ErrAuthorization) {
+			return err
+		}
+	}
+	topics := e.history.topicsToAsk()
+	if len(topics) == 0 {
+		return nil
+	}
+	v.lists, err = e.kafka.ThrottledReplicas(ctx, topics)
+	return err
 }
 
 // outdated reports whether brokers must be asked again: after some time, and when a broker is up again. Its

@@ -192,10 +192,7 @@ func (d *decision) classifyMoved(s *step) {
 	case len(s.LogDirs) > 0 && d.misplaced(s):
 	case s.current.Leader != preferred && d.demotedSince(preferred):
 		s.skip(wasDemoted, preferred)
-	// Where the preferred leader is down or out of sync, Kafka elects it when it is back
-	// (auto.leader.rebalance.enable).
-	case s.current.Leader >= 0 && s.current.Leader != preferred && d.up(preferred) && slices.Contains(s.current.InSync, preferred) &&
-		d.history.elections[s.key()] < maxElections:
+	case s.current.Leader >= 0 && s.current.Leader != preferred && d.mayElect(s):
 		s.phase = electing
 	default:
 		s.phase = finished

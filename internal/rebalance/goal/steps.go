@@ -49,7 +49,7 @@ func reportSteps(f *findings, hidden, moving, other, unread some) {
 func reportUnled(f *findings, unled some, g Goal) {
 	switch {
 	case unled.n == 0:
-	case proposal.OnlyReorders(g.Operation.Mode):
+	case g.Operation.Mode.OnlyReorders():
 		f.left(settles, "the planned leader does not lead %s; it has to run and be in sync", unled.of("partition"))
 	default:
 		f.warn("the preferred leader does not lead %s yet; Kafka elects it once it is in sync, if auto.leader.rebalance.enable is on", unled.of("partition"))

@@ -158,7 +158,7 @@ func (f *fitting) step(i int) (step *Step, p *PartitionSnapshot, why string) {
 		if why := changedSince(then, p); why != "" {
 			return nil, nil, why + planAgain
 		}
-		dirs, elects = dirsLeft(then, p), (then.OnlyElects() || OnlyReorders(f.Operation().Mode)) && p.Leader != t.Replicas[0]
+		dirs, elects = dirsLeft(then, p), (then.OnlyElects() || f.Operation().Mode.OnlyReorders()) && p.Leader != t.Replicas[0]
 	}
 	if why := f.place(step, p, dirs); why != "" || step.OnlyElects() && !elects {
 		return nil, nil, why

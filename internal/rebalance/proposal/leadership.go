@@ -9,14 +9,9 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
-// OnlyReorders reports whether a mode changes leaders and copies nothing.
-func OnlyReorders(mode placement.Mode) bool {
-	return mode == placement.Leaders || mode == placement.DemoteBrokers || mode == placement.PromoteBrokers
-}
-
 // demotedAfter reports whether a broker is demoted once an operation is done.
 func (b *BrokerSnapshot) demotedAfter(op placement.Operation) bool {
-	if OnlyReorders(op.Mode) && slices.Contains(op.Brokers, b.ID) {
+	if op.Mode.OnlyReorders() && slices.Contains(op.Brokers, b.ID) {
 		return op.Mode == placement.DemoteBrokers
 	}
 	return b.Demoted

@@ -88,10 +88,18 @@ func Observe(ctx context.Context, kafka Kafka, opts ObserveOptions) (*Snapshot, 
 		if asked.rates != (observed.ThrottleRates{}) {
 			s.Throttles.Rates[b.ID] = asked.rates
 		}
-		s.Brokers = append(s.Brokers, brokerSnapshot(cluster, b, asked.err, opts))
+		s.Brokers = append(s.Brokers, brokerSnapshot(cluster, b, asked.err, opts.Cordons[b.ID]))
 	}
+	s.setDemoted(cluster, opts.Demoted)
 	s.Partitions = places.snapshots()
 	return s, nil
+}
+
+func (s *Snapshot) setDemoted(cluster observed.Cluster, others map[int32]bool) {
+	for i := range s.Brokers {
+		b := &s.Brokers[i]
+		b.Demoted = others[b.ID] || cluster.Demoted(b.ID)
+	}
 }
 
 // brokerAnswers is what a broker reports about itself.
@@ -144,8 +152,8 @@ func throttledReplicas(ctx context.Context, kafka Kafka, topics []string) (map[s
 	return out, nil
 }
 
-func brokerSnapshot(cluster observed.Cluster, b observed.Broker, unread error, opts ObserveOptions) BrokerSnapshot {
-	out := BrokerSnapshot{ID: b.ID, Rack: b.Rack, Fenced: b.Fenced, Excluded: opts.Cordons[b.ID], Demoted: opts.Demoted[b.ID]}
+func brokerSnapshot(cluster observed.Cluster, b observed.Broker, unread error, excluded bool) BrokerSnapshot {
+	out := BrokerSnapshot{ID: b.ID, Rack: b.Rack, Fenced: b.Fenced, Excluded: excluded}
 	dirs, _ := cluster.LogDirs[b.ID].Get()
 	for _, d := range dirs {
 		out.LogDirs = append(out.LogDirs, LogDir{Path: d.Path, Total: d.Total, Usable: d.Usable, Cordoned: d.Cordoned, Offline: d.Offline})

@@ -251,7 +251,7 @@ func (p *PartitionSnapshot) fixed(op placement.Operation) string {
 		return "it is being reassigned already: " + p.reassignment() + "; wait until that is done, then plan again"
 	// A replication factor can be lowered whatever the size, and what is raised is read from
 	// a leader that has to run for it.
-	case p.Bytes < 0 && op.Mode != placement.ChangeReplicas && !OnlyReorders(op.Mode):
+	case p.Bytes < 0 && op.Mode != placement.ChangeReplicas && !op.Mode.OnlyReorders():
 		return fmt.Sprintf("its size is not known: none of its replicas could be read on %s; start one of them", words.Brokers(p.Replicas, words.All))
 	}
 	return ""

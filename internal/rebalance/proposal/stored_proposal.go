@@ -41,7 +41,7 @@ const (
 // format is the earliest one that holds the proposal.
 func (p *Proposal) format() byte {
 	switch {
-	case p.Traffic != nil, len(p.Demoted()) > 0, OnlyReorders(p.Operation.Mode):
+	case p.Traffic != nil, len(p.Demoted()) > 0, p.Operation.Mode.OnlyReorders():
 		return trafficFormat
 	case !p.Operation.Scope.IsZero():
 		return scopedFormat

@@ -44,10 +44,13 @@ func (s *Snapshot) SetTraffic(m *traffic.Measurement) {
 	}
 	if missing > 0 {
 		s.Traffic.BlindSpots = append(s.Traffic.BlindSpots, traffic.BlindSpot{
-			Reason: "PartitionsWithoutRates", Message: fmt.Sprintf("no rate is known for %s, which the plan takes for idle", words.Count(missing, "partition")),
+			Reason: "PartitionsWithoutRates", Message: fmt.Sprintf("The plan counts %s without a measured rate as idle.", words.Count(missing, "partition")),
 		})
 	}
 }
+
+// HasTraffic reports whether plans from the snapshot use traffic.
+func (s *Snapshot) HasTraffic() bool { return s.measured() != nil }
 
 // measured is nil for a snapshot without traffic.
 func (s *Snapshot) measured() *Measured {
@@ -90,7 +93,7 @@ type trafficKind struct {
 
 var trafficKinds = []trafficKind{
 	{"IN", "in", func(t *placement.Traffic) *float64 { return &t.In }, false},
-	{"FROM PRODUCERS", "from producers", func(t *placement.Traffic) *float64 { return &t.LeaderIn }, true},
+	{"LEADER IN", "from producers", func(t *placement.Traffic) *float64 { return &t.LeaderIn }, true},
 	{"OUT", "out", func(t *placement.Traffic) *float64 { return &t.Out }, true},
 }
 
@@ -153,8 +156,8 @@ func (p *Proposal) shares(b *Broker, kind trafficKind, after bool) bool {
 	return true
 }
 
-// keepTraffic takes over the figures of a reviewed plan: nothing is measured to run it.
-// They only hold for all of its steps, and rates of a snapshot come first.
+// keepTraffic takes over the figures of a reviewed plan: nothing is measured to run it. They only hold for
+// all of its steps, and rates of a snapshot come first.
 func (p *Proposal) keepTraffic(reviewed *Proposal) {
 	switch {
 	case reviewed.Traffic == nil, len(p.Steps) != len(reviewed.Steps):

@@ -48,6 +48,9 @@ func (p *Proposal) writeTraffic(out *strings.Builder) {
 	if !slices.ContainsFunc(trafficKinds, func(k trafficKind) bool { return p.spread(k, true).mean >= leastTraffic }) {
 		paragraph(out, "", "That is too little traffic to balance.")
 	}
+	if length := p.Traffic.Window.Length(); p.Bytes() > 0 && length > 0 && length < time.Hour {
+		paragraph(out, "", "A short window may not be typical: measure for hours before you copy much.")
+	}
 	for _, spot := range p.Traffic.BlindSpots {
 		paragraph(out, "", "Blind spot: "+words.Printable(words.CutEnd(spot.Message, maxBlindSpot)))
 	}

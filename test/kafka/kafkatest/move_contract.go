@@ -30,6 +30,9 @@ type Mover interface {
 	RemoveThrottledReplicas(ctx context.Context, replicas map[string]observed.ThrottledReplicas) (map[string]error, error)
 	ThrottleRates(ctx context.Context, broker int32) (observed.ThrottleRates, error)
 	SetThrottleRates(ctx context.Context, broker int32, rates observed.ThrottleRates) error
+	MarkDemoted(ctx context.Context, brokers []int32, demoted bool) error
+	DefaultConfig(ctx context.Context) (observed.Config, error)
+	BrokerConfig(ctx context.Context, broker int32) (observed.Config, error)
 }
 
 // Movable is a cluster for MoveContract, of the brokers 0, 1 and 2 with three log directories
@@ -65,6 +68,7 @@ func (m *moveContract) withAllBrokers(t *testing.T) {
 	t.Run("a list has as many entries as Kafka accepts", m.fullList)
 	t.Run("the throttle of a broker is set and deleted", m.rates)
 	t.Run("a new order elects nobody, an election does", m.election)
+	t.Run("other brokers show the mark of a demotion", m.marks)
 	t.Run("a follower reports how far it is", m.endOffsets)
 }
 

@@ -30,7 +30,7 @@ type Fault struct {
 
 var writes = map[string]bool{
 	"Reassign": true, "CancelReassignments": true, "ElectLeaders": true, "AlterReplicaLogDirs": true,
-	"AddThrottledReplicas": true, "RemoveThrottledReplicas": true, "SetThrottleRates": true,
+	"AddThrottledReplicas": true, "RemoveThrottledReplicas": true, "SetThrottleRates": true, "MarkDemoted": true,
 }
 
 type calls struct {

@@ -72,6 +72,8 @@ type Cluster struct {
 	// hidden are the names of topics on which the user has no permission.
 	hidden map[string]bool
 	groups map[string]*group
+	// demoted brokers have a mark.
+	demoted []int32
 	// active partitions may change by themselves; moving ones are being reassigned.
 	active, moving []*partition
 	// copied are the bytes that went from broker to broker.

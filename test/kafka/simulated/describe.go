@@ -167,7 +167,7 @@ func (c *Cluster) Quorum(ctx context.Context) (observed.Quorum, error) {
 	})
 }
 
-// BrokerConfig has the option for cordons alone.
+// BrokerConfig has the option for cordons, and the marks of demotions.
 func (c *Cluster) BrokerConfig(ctx context.Context, id int32) (observed.Config, error) {
 	return answer(ctx, c, "BrokerConfig", func() (observed.Config, error) {
 		b, err := c.running(id)
@@ -181,9 +181,9 @@ func (c *Cluster) BrokerConfig(ctx context.Context, id int32) (observed.Config, 
 			}
 		}
 		value := strings.Join(cordoned, ",")
-		return observed.Config{observed.CordonedLogDirs: {Value: value, Synonyms: []observed.ConfigSynonym{
+		return c.withMarks(observed.Config{observed.CordonedLogDirs: {Value: value, Synonyms: []observed.ConfigSynonym{
 			{Name: observed.CordonedLogDirs, Value: value, Source: observed.SourceBroker},
-		}}}, nil
+		}}}), nil
 	})
 }
 

@@ -1,0 +1,57 @@
+package rebalance
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"time"
+
+	"github.com/sluice-kafka/sluice/internal/rebalance/proposal"
+	"github.com/sluice-kafka/sluice/internal/rebalance/traffic"
+	"github.com/sluice-kafka/sluice/internal/words"
+)
+
+// observeForPlan measures traffic if that is asked for, once for all plans of the command. What would be refused
+// after the wait is refused before it.
+func (c *Command) observeForPlan(ctx context.Context) (*proposal.Snapshot, error) {
+	s, err := c.observeAlone(ctx)
+	if err != nil || !c.Options.Traffic || c.measured != nil {
+		return s, err
+	}
+	if err := checkBrokers(s, c.Options.Operation); err != nil {
+		return nil, err
+	}
+	if !c.Options.DryRun && !c.Options.Yes && !c.Console.Answers {
+		return nil, errCannotAsk
+	}
+	if c.measured, err = c.measure(ctx); err != nil {
+		return nil, err
+	}
+	return c.observeAlone(ctx)
+}
+
+func (c *Command) measure(ctx context.Context) (*traffic.Measurement, error) {
+	window := cmp.Or(c.Options.Window, traffic.DefaultWindow)
+	c.say("Measuring traffic for %s; --window sets that time.", window)
+	said, failing := window, false
+	m, err := traffic.Measure(ctx, c.Kafka, traffic.Options{Window: window, Clock: c.Clock, Progress: func(left time.Duration, err error) {
+		if err != nil && !failing {
+			c.say("Waiting for Kafka: %s.", words.Printable(err.Error()))
+		}
+		if failing = err != nil; said-left >= max(lineEvery, window/20) {
+			said = left
+			c.say("%s left.", left.Round(time.Second))
+		}
+	}})
+	switch {
+	case ctx.Err() != nil:
+		c.sayResult("Nothing was moved.")
+		return nil, errStopped
+	case err != nil:
+		return nil, err
+	case c.Options.Yes && m.Incomplete() != nil:
+		// A broker that was too busy to answer would look idle, and get more.
+		return nil, fmt.Errorf("the measurement is incomplete, so nothing was moved. %s Try again, or review the plan without --yes", m.Incomplete().Message)
+	}
+	return m, nil
+}
