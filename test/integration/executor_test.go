@@ -29,6 +29,8 @@ func TestDrains(t *testing.T) {
 	t.Run("by the executor", r.executorDrains)
 	r.deleteAllTopics(t)
 	t.Run("by the command", r.commandDrains)
+	r.deleteAllTopics(t)
+	t.Run("of its leadership", r.commandDemotes)
 }
 
 // deleteAllTopics makes way for the next test.

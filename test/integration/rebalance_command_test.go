@@ -72,6 +72,8 @@ type commandLine struct {
 	binary, dir string
 	// connection has the flags that say where Kafka is, and who the user is.
 	connection []string
+	// limits allow for the disk of this machine, which may be rather full.
+	limits []string
 }
 
 func (r *moved) commandLine(t *testing.T) *commandLine {
@@ -80,12 +82,11 @@ func (r *moved) commandLine(t *testing.T) *commandLine {
 	if err != nil {
 		t.Fatal(err)
 	}
-	return &commandLine{moved: r, binary: binary, dir: t.TempDir(), connection: []string{"--bootstrap-server", strings.Join(r.cluster.Bootstrap(), ",")}}
+	return &commandLine{moved: r, binary: binary, dir: t.TempDir(), limits: []string{"--disk-limit", "99%"}, connection: []string{"--bootstrap-server", strings.Join(r.cluster.Bootstrap(), ",")}}
 }
 
 func (c *commandLine) command(ctx context.Context, args ...string) *exec.Cmd {
-	// The brokers are on the disk of this machine, which may be rather full.
-	cmd := exec.CommandContext(ctx, c.binary, slices.Concat([]string{"rebalance", "--disk-limit", "99%"}, c.connection, args)...)
+	cmd := exec.CommandContext(ctx, c.binary, slices.Concat([]string{"rebalance"}, c.limits, c.connection, args)...)
 	cmd.Dir = c.dir
 	return cmd
 }

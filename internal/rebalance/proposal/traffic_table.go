@@ -2,7 +2,6 @@ package proposal
 
 import (
 	"fmt"
-	"slices"
 	"strings"
 	"text/tabwriter"
 	"time"
@@ -16,8 +15,6 @@ import (
 const (
 	// evenTraffic is how many times the mean the busiest broker may have without a warning.
 	evenTraffic = 1.1
-	// leastTraffic is the mean in bytes a second below which nothing is balanced.
-	leastTraffic = 10 << 10
 	// maxBlindSpot bounds a message, which may come from a file.
 	maxBlindSpot = 1000
 )
@@ -45,7 +42,7 @@ func (p *Proposal) writeTraffic(out *strings.Builder) {
 		return change(ratio(*k.of(&p.Traffic.Before)), ratio(*k.of(&p.Traffic.After)))
 	})
 	_ = table.Flush() // a strings.Builder takes all
-	if !slices.ContainsFunc(trafficKinds, func(k trafficKind) bool { return p.spread(k, true).mean >= leastTraffic }) {
+	if p.negligibleTraffic() {
 		paragraph(out, "", "That is too little traffic to balance.")
 	}
 	if length := p.Traffic.Window.Length(); p.Bytes() > 0 && length > 0 && length < time.Hour {
@@ -55,6 +52,11 @@ func (p *Proposal) writeTraffic(out *strings.Builder) {
 		paragraph(out, "", "Blind spot: "+words.Printable(words.CutEnd(spot.Message, maxBlindSpot)))
 	}
 	out.WriteString("\n")
+}
+
+func (p *Proposal) negligibleTraffic() bool {
+	in, out := trafficKinds[0], trafficKinds[2]
+	return p.spread(in, true).mean+p.spread(out, true).mean < placement.NegligibleTraffic
 }
 
 // Period says when the traffic was measured, as in "measured for 2m until 2026-05-04T03:02:01Z".
@@ -95,11 +97,11 @@ func (p *Proposal) unevenTraffic() string {
 	var worst spread
 	var kind trafficKind
 	for _, k := range trafficKinds {
-		if s := p.spread(k, true); s.mean >= leastTraffic && s.times() > worst.times() {
+		if s := p.spread(k, true); s.times() > worst.times() {
 			worst, kind = s, k
 		}
 	}
-	if worst.times() <= evenTraffic {
+	if worst.times() <= evenTraffic || p.negligibleTraffic() {
 		return ""
 	}
 	return fmt.Sprintf("Traffic stays uneven: broker %d has %.2f times the mean of the bytes %s. %s", worst.busiest, worst.times(), kind.name, p.whyUneven(worst))
