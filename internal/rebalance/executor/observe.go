@@ -79,10 +79,8 @@ func (e *Executor) observe(ctx context.Context, s Settings) (*observation, error
 // askOptions reads the lists of topics, and the marks of demotions. A stop elects nobody, and needs no marks. The
 // permission for them is that for throttles, so its lack is reported where these are needed.
 func (e *Executor) askOptions(ctx context.Context, v *observation, s Settings) (err error) {
-	if !s.Stop {
-		if v.marks, err = e.kafka.DefaultConfig(ctx); err != nil && !errors.Is(err, observed.ErrAuthorization) {
-			return err
-		}
+	if v.marks, err = e.kafka.DefaultConfig(ctx); err != nil && !s.Stop && !errors.Is(err, observed.ErrAuthorization) {
+		return err
 	}
 	topics := e.history.topicsToAsk()
 	if len(topics) == 0 {

@@ -1,0 +1,59 @@
+package proposal_test
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+
+	"github.com/sluice-kafka/sluice/internal/rebalance/placement"
+	"github.com/sluice-kafka/sluice/internal/rebalance/proposal"
+)
+
+// withRates is an old snapshot of two brokers without sizes, and a partition for each of the added fields.
+func withRates(fields ...string) (*proposal.Snapshot, error) {
+	var text strings.Builder
+	text.WriteString(`{"brokers":[{"id":0},{"id":1}]}`)
+	for id, added := range fields {
+		fmt.Fprintf(&text, `{"topic":"t","id":%d,"replicas":[0,1],"leader":0,"bytes":-1,%s}`, id, added)
+	}
+	return proposal.ReadSnapshot(strings.NewReader(text.String()))
+}
+
+func TestRatesThatCannotBeAreRefused(t *testing.T) {
+	for field, want := range map[string]string{
+		`"bytesIn":-1`: `t-0: "bytesIn" is -1`, `"bytesOut":1e300`: `t-0: "bytesOut" is 1e+300`, `"bytesIn":"5MB"`: "bytesIn", `"bytesOut":1e999`: "bytesOut",
+	} {
+		if _, err := withRates(field); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("%s: got %v, want %q", field, err, want)
+		}
+	}
+}
+
+func TestPlansShowRatesThatWereAddedToASnapshot(t *testing.T) {
+	for want, fields := range map[string][]string{
+		"over an unknown window":                     {`"bytesIn":100000`},
+		"0 247 MB 247 MB -> 123 MB 249 MB -> 124 MB": {`"bytesIn":123400000.5,"bytesOut":1e6`, `"bytesIn":123400000,"bytesOut":1e6`},
+		"t-0 (1.80 times the mean of the brokers). No plan can split a partition: add partitions": {`"bytesIn":9e6`, `"bytesIn":1e6`},
+		"too little traffic to balance": {`"bytesIn":0.5`},
+		// Broker 0 keeps the partition that is being reassigned, so broker 1 gets both others.
+		"busiest ÷ mean 1.33 2.00 -> 1.00": {`"bytesIn":2e6,"bytesOut":2e6,"replicas":[0,7],"removing":[7]`, `"bytesIn":1e6`, `"bytesIn":1e6`},
+	} {
+		s, err := withRates(fields...)
+		if err != nil {
+			t.Fatal(err)
+		}
+		p, err := proposal.Make(s, placement.Operation{Mode: placement.Leaders})
+		if err != nil {
+			t.Fatal(err)
+		}
+		var out strings.Builder
+		if err := p.Write(&out, 1); err != nil || !strings.Contains(strings.Join(strings.Fields(out.String()), " "), want) {
+			t.Errorf("%v, want %q in\n%s", err, want, &out)
+		}
+		for line := range strings.SplitSeq(out.String(), "\n") {
+			if len([]rune(line)) > proposal.Width {
+				t.Errorf("too wide: %s", line)
+			}
+		}
+	}
+}
