@@ -72,6 +72,7 @@ var (
 			kubectl wait pod/my-cluster-brokers-103 kafka/my-cluster -n kafka --for=condition=Ready --timeout=10m`},
 		// It rolls back what it moves.
 		{path: "docs/rebalance-plans.md"},
+		{path: "docs/demoting.md"},
 		{path: "docs/rebalance-command.md"},
 		{path: "docs/recovery.md", prepare: loseControllerDisks, before: `
 			kubectl wait pod -n kafka -l strimzi.io/controller-role=true --timeout=5m \
