@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/google/go-cmp/cmp"
 
@@ -262,4 +263,33 @@ func TestOneDeadBrokerKeepsNoOtherFromBeingCordoned(t *testing.T) {
 	e.until("brokers 3 and 4 are forgotten", func() bool { return len(e.kafka.Registered()) == 3 })
 	e.turns(2)
 	e.gone(3, 4)
+}
+
+func TestACordonWaitsForTheDemotionOfItsBroker(t *testing.T) {
+	t.Parallel()
+	for name, end := range map[string]func(*env){
+		"until it is demoted": func(e *env) { e.kafka.Place("data", 4, 0, 4) },
+		"for two minutes":     func(e *env) { e.clock.Step(2 * time.Minute) },
+		"unless it leaves":    func(e *env) { e.scale("brokers", 4) },
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			e := running(t, 5)
+			e.spread(5)
+			e.annotate("c", apiv1.AnnotationCordon, "4")
+			e.annotate("c", apiv1.AnnotationDemote, "4")
+			e.turns(3)
+			if _, says := e.condition(apiv1.ConditionWarning, plan.ReasonCordonAwaitsDemotion); !says || e.kafka.Cordoned(4) {
+				t.Fatalf("the cordon does not wait:\n%s", e.describe())
+			}
+			e.kafka.TakeCalls()
+			end(e)
+			e.turns(2)
+			e.kafka.Place("data", 4, 4, 0) // that lifts no cordon
+			e.turns(3)
+			if diff := cmp.Diff([]string{"AlterBrokerConfig 4 (SET cordoned.log.dirs=*)"}, e.kafka.TakeWrites()); diff != "" {
+				t.Errorf("calls: -want +got:\n%s", diff)
+			}
+		})
+	}
 }

@@ -51,6 +51,9 @@ type Plan struct {
 	Removed []nodepool.Node
 	// Cordoned are all brokers that must take no new replicas.
 	Cordoned map[int32]bool
+	// AwaitDemotion are brokers whose cordon has been put off since demotingSince.
+	AwaitDemotion []int32
+	demotingSince time.Time
 	// commitments are the statuses that commit the nodes and their roles, by the pool's name.
 	commitments map[string]commitment
 	// operatorNamespace is the namespace whose operator pods may connect to all nodes.
@@ -114,6 +117,8 @@ type Evidence struct {
 	guard scaledown.Evidence
 	// rebalance has what failed.
 	rebalance autorebalance.Attempts
+	// demotingSince bounds how long cordons wait for a demotion.
+	demotingSince time.Time
 	// RefusedOptions are the values that Kafka refused at run time, by the option; empty if it refused to
 	// unset the option.
 	RefusedOptions map[string]string
@@ -121,7 +126,7 @@ type Evidence struct {
 
 // UpdateEvidence stores what the plan has found out.
 func (p *Plan) UpdateEvidence(e *Evidence) {
-	e.guard, e.rebalance = p.ScaleDown.Memory, p.Rebalance.Memory
+	e.guard, e.rebalance, e.demotingSince = p.ScaleDown.Memory, p.Rebalance.Memory, p.demotingSince
 }
 
 // Decide returns the plan of a cluster for its observed state. It has no side effects.
@@ -155,6 +160,7 @@ func Decide(s *State, observation observed.Cluster, evidence Evidence, opts Opti
 		NoRebalancer: opts.NobodyMoves, Memory: evidence.rebalance,
 	})
 	p.decideNodes(s)
+	p.awaitDemotion(s.Kafka, observation, evidence.demotingSince)
 	p.releaseLastBrokers(s)
 	p.findEphemeralMetadata()
 	if p.encryption = p.decideEncryption(s); p.encryption.refusal != "" {

@@ -71,6 +71,7 @@ const (
 	reasonEncryptingNodes             = "EncryptingNodes"
 	reasonAuthorizationNotInEffect    = "AuthorizationNotInEffect"
 	ReasonCordonAwaitsMetadataVersion = "CordonAwaitsMetadataVersion"
+	ReasonCordonAwaitsDemotion        = "CordonAwaitsDemotion"
 	ReasonCordonRefused               = "CordonRefused"
 	ReasonCordonUnsupported           = "CordonUnsupported"
 	ReasonInvalidConfig               = apiv1.ReasonInvalidConfig

@@ -1,0 +1,45 @@
+package plan
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
+	"github.com/sluice-kafka/sluice/internal/kafka/observed"
+	"github.com/sluice-kafka/sluice/internal/rebalance/kafkaannotations"
+)
+
+// demotionTime is how long a cordon waits for the demotion of its broker.
+const demotionTime = 2 * time.Minute
+
+// awaitDemotion puts off the cordon of brokers that are being demoted: from 4.3.2 on, Kafka refuses to reorder a list
+// of replicas that names a cordoned broker. It neither lifts a cordon, nor delays that of a broker that is being removed.
+func (p *Plan) awaitDemotion(kafka *apiv1.Kafka, observation observed.Cluster, since time.Time) {
+	demoted, _ := kafkaannotations.Demoted(kafka) // the rebalance controller reports an invalid list
+	var waiting []int32
+	for id := range demoted {
+		config, known := observation.Configs[id].Get()
+		if p.Cordoned[id] && known && config[observed.CordonedLogDirs].Value == "" && !slices.Contains(p.ScaleDown.Cordon, id) {
+			waiting = append(waiting, id)
+		}
+	}
+	partitions, _ := observation.Partitions.Get()
+	if len(waiting) == 0 || !slices.ContainsFunc(partitions, func(p observed.Partition) bool { return prefersDemoted(p, demoted) }) {
+		return
+	}
+	if p.demotingSince = cmp.Or(since, observation.At); observation.At.Sub(p.demotingSince) >= demotionTime {
+		return
+	}
+	slices.Sort(waiting)
+	p.AwaitDemotion = waiting
+	for _, id := range waiting {
+		delete(p.Cordoned, id)
+	}
+}
+
+// prefersDemoted reports whether a demoted replica comes before one that could lead in its place.
+func prefersDemoted(p observed.Partition, demoted map[int32]bool) bool {
+	first := slices.IndexFunc(p.Replicas, func(id int32) bool { return demoted[id] })
+	return first >= 0 && slices.ContainsFunc(p.Replicas[first:], func(id int32) bool { return !demoted[id] && slices.Contains(p.InSync, id) })
+}
