@@ -191,7 +191,7 @@ func addCluster(mgr ctrl.Manager, opts options.Operator, _ *executor.Locks) erro
 	}, dial)
 }
 
-func addRebalance(mgr ctrl.Manager, _ options.Operator, locks *executor.Locks) error {
+func addRebalance(mgr ctrl.Manager, opts options.Operator, locks *executor.Locks) error {
 	rebalanceMetrics := metrics.NewRebalance(ctrlmetrics.Registry)
 	dial := func(_ context.Context, of types.NamespacedName, brokers, controllers []string) (rebalancer.Kafka, error) {
 		return kafka.New(kafka.Config{
@@ -217,7 +217,7 @@ func addRebalance(mgr ctrl.Manager, _ options.Operator, locks *executor.Locks) e
 	cruiseControl := func(of types.NamespacedName, at cruisecontrol.Location) ccexecutor.CruiseControl {
 		return brokerhosts.CruiseControl(mgr.GetAPIReader(), of, at)
 	}
-	return rebalancer.Add(mgr, rebalancer.Options{CruiseControl: cruiseControl, Locks: locks, Metrics: rebalanceMetrics}, dial, dialStrimzi)
+	return rebalancer.Add(mgr, rebalancer.Options{CruiseControl: cruiseControl, Locks: locks, Metrics: rebalanceMetrics, ImbalanceFor: opts.Clusters.ImbalanceFor}, dial, dialStrimzi)
 }
 
 func addVolumes(mgr ctrl.Manager, _ options.Operator, _ *executor.Locks) error {

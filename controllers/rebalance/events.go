@@ -25,6 +25,10 @@ const (
 	reasonCruiseControlFailed reason = "CruiseControlFailed"
 	reasonRebalanceIncomplete reason = "RebalanceIncomplete"
 	reasonRebalanceIgnored    reason = "RebalanceIgnored"
+	// These three are on a Kafka whose leaders are kept.
+	reasonLeadersChanged    reason = "LeadersChanged"
+	reasonLeadersNotChanged reason = "LeadersNotChanged"
+	reasonTrafficUneven     reason = "TrafficUneven"
 	// These two are only on a Kafka that Strimzi runs.
 	reasonRebalanceFailed reason = autorebalance.ReasonFailed
 	reasonCannotConnect   reason = "CannotConnect"
@@ -40,7 +44,7 @@ const (
 
 func (why reason) eventType() string {
 	switch why {
-	case reasonProposalReady, reasonRebalanceStarted, reasonRebalanceFinished, reasonRebalanceStopped, reasonProposalOutOfDate:
+	case reasonProposalReady, reasonRebalanceStarted, reasonRebalanceFinished, reasonRebalanceStopped, reasonProposalOutOfDate, reasonLeadersChanged:
 		return corev1.EventTypeNormal
 	}
 	return corev1.EventTypeWarning

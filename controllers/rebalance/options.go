@@ -6,6 +6,7 @@ package rebalance
 
 import (
 	"context"
+	"time"
 
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/utils/clock"
@@ -29,6 +30,8 @@ type Options struct {
 	Locks *executor.Locks
 	// Metrics to record in; none if nil.
 	Metrics *metrics.Rebalance
+	// ImbalanceFor is how long traffic must be uneven before leaders change; half an hour if zero.
+	ImbalanceFor time.Duration
 	// Clock; the real one if nil.
 	Clock clock.Clock
 

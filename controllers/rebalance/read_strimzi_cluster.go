@@ -96,7 +96,7 @@ func (s *scaling) readRecord(ctx context.Context) error {
 		s.unusable = hold{reason: reasonRecordUnreadable, message: fmt.Sprintf("ConfigMap %s cannot be read: %v. It is kept, and no more replicas are moved: "+
 			"correct the value, or go back to the version of Sluice that wrote it. If you delete it, throttles may stay and new brokers are not filled", record.key, err)}
 	}
-	return nil
+	return s.readOffer(ctx)
 }
 
 // observe reads what the next step depends on: who is registered, and whether new brokers take replicas. It

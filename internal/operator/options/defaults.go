@@ -5,6 +5,7 @@ import (
 
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/internal/cluster/scaledown"
+	"github.com/sluice-kafka/sluice/internal/rebalance/leadership"
 	"github.com/sluice-kafka/sluice/internal/topic/topicplan"
 )
 
@@ -48,6 +49,7 @@ func Default() Operator {
 			ResyncInterval:     2 * time.Minute,
 			EmptyFor:           scaledown.DefaultInterval,
 			EmptyForUncordoned: scaledown.DefaultUncordonedInterval,
+			ImbalanceFor:       leadership.DefaultLasts,
 			Workers:            4,
 			Certificates:       true,
 			// CoreDNS and the JVM each keep an address for up to 30 s.

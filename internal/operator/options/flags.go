@@ -94,6 +94,8 @@ func (o *Operator) addClusterFlags(fs *pflag.FlagSet) {
 	fs.DurationVar(&c.EmptyFor, "empty-for", c.EmptyFor, "how long a cordoned broker has to be without replicas before it is removed")
 	fs.DurationVar(&c.EmptyForUncordoned, "empty-for-uncordoned", c.EmptyForUncordoned,
 		"how long a broker that cannot be cordoned (it is down, or Kafka is older than 4.3) has to be without replicas before it is removed")
+	fs.DurationVar(&c.ImbalanceFor, "imbalance-for", c.ImbalanceFor,
+		"how long traffic has to be uneven before the leaders of a Kafka with "+apiv1.AnnotationKeepBalanced+" change, and how long the pause after that is")
 	fs.DurationVar(&c.SettleTime, "settle-time", c.SettleTime,
 		"how long a Kafka pod must have had its address before another one is restarted or evicted, so that clients can find it")
 	fs.IntVar(&c.Workers, "cluster-workers", c.Workers, "number of Kafka clusters that are reconciled at the same time")

@@ -142,6 +142,8 @@ type Clusters struct {
 	// EmptyFor is how long a broker must be empty before it is removed, and EmptyForUncordoned
 	// the same for a broker that cannot be cordoned.
 	EmptyFor, EmptyForUncordoned time.Duration
+	// ImbalanceFor is how long traffic must be uneven before leaders change, also in clusters that Strimzi runs.
+	ImbalanceFor time.Duration
 	// SettleTime is how long a pod must have had its address before another is restarted or evicted.
 	SettleTime time.Duration
 	// Workers is the number of clusters that are worked on at once.

@@ -182,6 +182,7 @@ func (o *Operator) checkClusters() error {
 		least, most time.Duration
 	}{
 		{"cluster-resync-interval", c.ResyncInterval, 5 * time.Second, time.Hour},
+		{"imbalance-for", c.ImbalanceFor, time.Minute, 24 * time.Hour},
 		{"settle-time", c.SettleTime, 0, time.Hour},
 		// A broker tells of its cordon in a heartbeat, every 2 s
 		// (broker.heartbeat.interval.ms).
