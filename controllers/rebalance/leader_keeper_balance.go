@@ -14,6 +14,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/rebalance/leadership"
 	"github.com/sluice-kafka/sluice/internal/rebalance/placement"
 	"github.com/sluice-kafka/sluice/internal/rebalance/proposal"
+	"github.com/sluice-kafka/sluice/internal/words"
 )
 
 // adviceTime is how long advice and its offer outlast their imbalance. One that returns every day is reported once.
@@ -36,7 +37,8 @@ func (l *leaders) balance(ctx context.Context, s *proposal.Snapshot) error {
 		return err
 	}
 	if remedy.Proposal == nil {
-		return l.advise(ctx, remedy)
+		l.advise(ctx, remedy)
+		return nil
 	}
 	if err := l.withdraw(ctx); err != nil { // other leaders outdate the offer
 		return err
@@ -64,35 +66,30 @@ func (l *leaders) remedy(ctx context.Context, s *proposal.Snapshot, lasting *lea
 }
 
 // advise says once what would help where leaders do not.
-func (l *leaders) advise(ctx context.Context, r leadership.Remedy) error {
-	l.kept.Balance, l.attempts.advice = r.Status, r.Status
-	var isNew bool
-	switch r.State {
-	case leadership.NeedsCopying:
-		r.Message += ": " + l.whereOffered()
-		if isNew = l.kept.OfferedAt.IsZero(); isNew {
-			if err := l.createOffer(ctx); err != nil {
-				return err
-			}
-			l.kept.OfferedAt = l.opts.Clock.Now()
+func (l *leaders) advise(ctx context.Context, r leadership.Remedy) {
+	m, offered := l.attempts, false
+	if r.State == leadership.NeedsCopying {
+		offered = !l.kept.OfferedAt.IsZero()
+		if err := l.createOffer(ctx); err != nil {
+			r.Message += ": " + words.CutBytes(err.Error(), maxCause)
+		} else {
+			r.Message += ": " + l.whereOffered()
 		}
-	case leadership.PartitionTooHot, leadership.NoRemedy:
-		isNew = l.attempts.reported.IsNew(reasonTrafficUneven, r.Message)
-	default:
-		return nil
 	}
-	if isNew {
+	l.kept.Balance, m.advice = r.Status, r.Status
+	if r.Why == "" {
+		return
+	}
+	if m.advisedAt = l.opts.Clock.Now(); !offered && m.reported.IsNew(reasonTrafficUneven, r.Message) {
 		l.event(reasonTrafficUneven, r.Why+"; "+r.Message)
 	}
-	l.kept.Balance, l.attempts.advice, l.attempts.advisedAt = r.Status, r.Status, l.opts.Clock.Now()
-	return nil
 }
 
 func offerName(kafka *apiv1.Kafka) string { return kafka.Name + "-uneven-traffic" }
 
 func (l *leaders) whereOffered() string {
 	switch own := l.kafka.HandedOver(); {
-	case own && l.offer == nil && !l.kept.OfferedAt.IsZero(): // the user has deleted it
+	case own && l.offer == nil: // the user has deleted it
 		return "create a KafkaRebalance to get a proposal"
 	case own:
 		return "read the proposal of KafkaRebalance " + offerName(l.kafka) + ", and approve or refresh it"
@@ -102,9 +99,10 @@ func (l *leaders) whereOffered() string {
 	return "read the proposal in ConfigMap " + recordOf(l.kafka).Name + ", and approve it or request a new one"
 }
 
-// createOffer has nothing to do beside Strimzi: see readOffer.
+// createOffer only records the offer beside Strimzi: see readOffer.
 func (l *leaders) createOffer(ctx context.Context) error {
-	if !l.kafka.HandedOver() || l.offer != nil {
+	if !l.kafka.HandedOver() || l.offer != nil || !l.kept.OfferedAt.IsZero() {
+		l.kept.OfferedAt = cmp.Or(l.kept.OfferedAt, l.opts.Clock.Now())
 		return nil
 	}
 	r := &apiv1.KafkaRebalance{Spec: apiv1.KafkaRebalanceSpec{Mode: apiv1.ModeFull}, ObjectMeta: metav1.ObjectMeta{
@@ -112,8 +110,9 @@ func (l *leaders) createOffer(ctx context.Context) error {
 		Labels: map[string]string{apiv1.LabelCluster: l.kafka.Name}, Annotations: map[string]string{apiv1.AnnotationTraffic: "true"},
 	}}
 	if err := l.store.writer.Create(ctx, r, client.FieldOwner(apiv1.FieldManager)); err != nil {
-		return fmt.Errorf("only copying replicas would even out the traffic, but %s cannot be created: %w", holder(r), err)
+		return fmt.Errorf("%s cannot be created: %w", holder(r), err)
 	}
+	l.offer, l.kept.OfferedAt = r, l.opts.Clock.Now()
 	return nil
 }
 
@@ -137,7 +136,6 @@ func (l *leaders) expireAdvice(ctx context.Context) error {
 	if l.accepted || l.kafka.KeepsBalanced() && l.opts.Clock.Since(m.advisedAt) < adviceTime+l.opts.ImbalanceFor {
 		return nil
 	}
-	m.reported.End(reasonTrafficUneven)
 	return l.withdraw(ctx)
 }
 
@@ -149,5 +147,6 @@ func (l *leaders) withdraw(ctx context.Context) error {
 		}
 	}
 	l.offer, l.kept.OfferedAt = nil, time.Time{}
+	l.attempts.reported.End(reasonTrafficUneven)
 	return nil
 }

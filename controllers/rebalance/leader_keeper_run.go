@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"maps"
+	"slices"
 	"time"
 
 	"github.com/sluice-kafka/sluice/internal/rebalance/executor"
@@ -35,7 +36,11 @@ func (l *leaders) lock(ctx context.Context) (*proposal.Snapshot, error) {
 	if err := l.runner.acquire(l.target(), leadersHolder(l.key())); err != nil {
 		return nil, err
 	}
-	return l.observe(ctx)
+	s, err := l.observe(ctx)
+	if err == nil && slices.ContainsFunc(s.Partitions, func(p proposal.PartitionSnapshot) bool { return p.Reassigning() }) {
+		return nil, fmt.Errorf("%w another program; wait for its reassignments, or cancel them", errBusy)
+	}
+	return s, err
 }
 
 // begin writes nothing to Kafka: the first turn comes after the ConfigMap is written.

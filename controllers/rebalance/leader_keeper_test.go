@@ -257,6 +257,39 @@ func TestKeeperGivesWayToOtherMoves(t *testing.T) {
 	e.leads(1, 0, 0)
 }
 
+func TestKeeperLeavesTheMovesAndThrottlesOfOthersAlone(t *testing.T) {
+	e := newKeeperEnv(newEnv(t), nil)
+	e.kafka.Create("theirs", [][]int32{{1, 0}}, 1<<35)
+	e.kafka.SetLists("theirs", "*", "*")
+	rate := int64(1 << 20)
+	e.must(e.kafka.SetThrottleRates(t.Context(), 2, observed.ThrottleRates{Follower: &rate}))
+	_, err := e.kafka.Reassign(t.Context(), map[string]map[int32][]int32{"theirs": {0: {1, 2}}})
+	e.must(err)
+	e.set(apiv1.AnnotationDemote, "1")
+	e.pass(time.Minute)
+	e.says("demotion", "Waiting: ", "another program")
+	_, err = e.kafka.CancelReassignments(t.Context(), []observed.TopicPartition{{Topic: "theirs"}})
+	e.must(err)
+	e.pass(2 * time.Minute)
+	e.leads(1, 0, 0)
+	if calls := e.kafka.Calls(); calls["SetThrottleRates"] != 1 || calls["AddThrottledReplicas"]+calls["RemoveThrottledReplicas"] > 0 {
+		t.Errorf("throttles were changed: %v", calls)
+	}
+}
+
+func TestKeeperSaysWhyItsOfferIsRefused(t *testing.T) {
+	e := newKeeperEnv(newEnv(t, newRebalance(offered)), nil)
+	e.createTopic("single", 1)
+	e.overload("single")
+	e.pass(3 * lasts)
+	e.says("balance", "NeedsCopying: ", "already exists")
+	e.told("TrafficUneven")
+	e.set(apiv1.AnnotationKeepBalanced, "false")
+	if e.pass(time.Minute); e.get(offered) == nil {
+		t.Error("a user's KafkaRebalance was deleted")
+	}
+}
+
 func TestKeeperBalancesWhatLastsAndThenPauses(t *testing.T) {
 	withEitherOperator(t, func(t *testing.T, e *keeperEnv) {
 		e.overload("events")

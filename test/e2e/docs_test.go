@@ -73,6 +73,7 @@ var (
 		// It rolls back what it moves.
 		{path: "docs/rebalance-plans.md"},
 		{path: "docs/demoting.md"},
+		{path: "docs/keeping-balanced.md"},
 		{path: "docs/rebalance-command.md"},
 		{path: "docs/recovery.md", prepare: loseControllerDisks, before: `
 			kubectl wait pod -n kafka -l strimzi.io/controller-role=true --timeout=5m \

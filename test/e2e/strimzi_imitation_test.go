@@ -24,9 +24,16 @@ var previousOperator = flag.Bool("previous", false, "have TestBesideImitation ru
 
 // TestBesideImitation plays the scenes beside the imitation of Strimzi. Sluice has only the controller for rebalances, and its roles.
 func TestBesideImitation(t *testing.T) {
+	c, s := startImitation(t)
+	besideStrimzi(c, s, besideScene{"Cruise Control", (*beside).leavesReplicasToCruiseControl})
+}
+
+// startImitation starts the imitation, and the operator with more arguments.
+func startImitation(t *testing.T, args ...string) (*cluster, imitation) {
+	t.Helper()
 	kafkatest.Require(t)
 	plane := startPlane(t, harness.ControlPlaneOptions{})
-	c := &cluster{t: t, plane: plane, client: plane.Client}
+	c := &cluster{t: t, plane: plane, client: plane.Client, args: args}
 	crds, err := strimzi.AllCRDs()
 	if err != nil {
 		t.Fatal(err)
@@ -57,7 +64,7 @@ func TestBesideImitation(t *testing.T) {
 		},
 	})}
 	t.Cleanup(s.Stop)
-	besideStrimzi(c, s, besideScene{"Cruise Control", (*beside).leavesReplicasToCruiseControl})
+	return c, s
 }
 
 type imitation struct{ *strimzi.Imitation }
