@@ -65,7 +65,7 @@ func Measure(ctx context.Context, kafka Kafka, opts Options) (*Measurement, erro
 		return nil, err
 	}
 	for end := s.first.Add(s.window); ; err = s.Sample(ctx) {
-		if m := s.Measurement(); m != nil {
+		if m := s.Measurement(); m != nil && ctx.Err() == nil {
 			return m, nil
 		}
 		now := s.clock.Now()

@@ -116,9 +116,9 @@ func TestRecording(t *testing.T) {
 	}{
 		"all samples": {true, 2, map[string]float64{resized: 25}},
 		// Compaction removes less than is written, so nothing shows it.
-		"without the options of topics": {false, 2, map[string]float64{resized: 25, "compact-wide": 25}},
+		"without the options of topics": {false, 2, map[string]float64{resized: 25, "compact-wide": 15}},
 		// The worst case for spells: these logs are cleaned in each pause, so four short steps must tell the size of records.
-		"in spells": {true, 6, map[string]float64{resized: 80, "retention": 20, "compact": 15, "compact-replay": 15, "compact-wide": 25}},
+		"in spells": {true, 6, map[string]float64{resized: 80, "retention": 20, "compact": 15, "compact-replay": 15, "compact-wide": 15}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			samples, worst, lagging := readRecording(t), map[string]float64{}, map[string]int{}

@@ -91,6 +91,9 @@ func (s *Sampler) sample(ctx context.Context, now time.Time) error {
 	if err != nil {
 		return err
 	}
+	if s.first.IsZero() {
+		at = s.clock.Now() // however slow the answers are, they cover the first window
+	}
 	s.advance(at)
 	s.addLogs(samples)
 	if survey {

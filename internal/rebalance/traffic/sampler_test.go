@@ -192,23 +192,24 @@ func TestMeasureFailsAtOnce(t *testing.T) {
 	}
 }
 
-// slow takes longer for each answer of broker 0.
+// slow delays the answers of broker 0, each by more or less than the one before.
 type slow struct {
 	*simulated.Cluster
-	delay time.Duration
+	delay, more time.Duration
 }
 
 func (s *slow) EndOffsets(ctx context.Context, broker int32, of []observed.TopicPartition) (map[observed.TopicPartition]int64, error) {
 	if broker == 0 {
 		s.Step(s.delay)
-		s.delay += time.Second
+		s.delay = max(0, s.delay+s.more)
 	}
 	return s.Cluster.EndOffsets(ctx, broker, of)
 }
 
 func TestSlowAnswersKeepTheirOwnTime(t *testing.T) {
 	w := newWorld(nil)
-	expect(t, w.measure(t, &slow{Cluster: w.kafka}, 30*time.Second), 1, 1)
+	expect(t, w.measure(t, &slow{Cluster: w.kafka, more: time.Second}, 30*time.Second), 1, 1)
+	expect(t, w.measure(t, &slow{w.kafka, 4 * time.Second, -time.Minute}, traffic.MinWindow), 1, 1)
 }
 
 func TestSpellsMissNoBurst(t *testing.T) {

@@ -20,7 +20,7 @@ import (
 
 // measureGrowth serves fake clusters. Another process samples each, so that its time and memory are its own.
 func measureGrowth(ctx context.Context) error {
-	fmt.Println("\nSluice, for a window of ten minutes on a fake with three brokers and three replicas:")
+	fmt.Println("\nSluice, on a fake with three brokers and three replicas:")
 	fmt.Println("partitions   processor ms for a sample  µs for a partition  % of a core  MiB kept  MiB at most")
 	for _, partitions := range []int{10_000, 30_000, 100_000} {
 		if err := serveFake(ctx, partitions/topicPartitions); err != nil {
@@ -70,7 +70,7 @@ func (h hurried) After(d time.Duration) <-chan time.Time {
 }
 
 // sampleFake first does the same for each size: a sample a minute, which also reads partitions and groups. Then it keeps
-// to the sampler's own times.
+// to the sampler's own times for the default window.
 func sampleFake(ctx context.Context, address string) error {
 	const window, samples = 10 * time.Minute, 11
 	var kept runtime.MemStats
@@ -87,12 +87,12 @@ func sampleFake(ctx context.Context, address string) error {
 		return err
 	}
 	first := processorSeconds()
-	if _, err := measure(ctx, address, traffic.Options{Window: window, Clock: hurried{testingclock.NewFakeClock(time.Now()), 0}}); err != nil {
+	if _, err := measure(ctx, address, traffic.Options{Clock: hurried{testingclock.NewFakeClock(time.Now()), 0}}); err != nil {
 		return err
 	}
 	peak, err := machine.PeakRSS(os.Getpid())
 	fmt.Printf("%10d %27.0f %19.1f %12.2f %9d %12d\n", len(m.Rates), first/samples*1e3, first/samples*1e6/float64(len(m.Rates)),
-		100*(processorSeconds()-first)/window.Seconds(), kept.HeapAlloc>>20, peak>>20)
+		100*(processorSeconds()-first)/traffic.DefaultWindow.Seconds(), kept.HeapAlloc>>20, peak>>20)
 	return err
 }
 
