@@ -38,13 +38,13 @@ type leaderKeeper struct {
 	allAttempts  perobject.Store[leaderAttempts]
 }
 
-// leaderAttempts are what is remembered of a Kafka. If they are lost, an imbalance has to last anew.
+// leaderAttempts are what is remembered of a Kafka. If they are lost, an imbalance is timed from the start.
 type leaderAttempts struct {
 	imbalances leadership.Watch
 	// change is nil unless leaders are changing.
 	change *leaderChange
 	watch  goal.Watch
-	// advice is from when leaders last could not help. Before that, advisedAt is when this process first saw the Kafka.
+	// advice is from when leaders last could not help. Before that, advisedAt is when this process first read the Kafka.
 	advice    leadership.Status
 	advisedAt time.Time
 	reported  events.Once[reason]

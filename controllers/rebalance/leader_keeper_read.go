@@ -39,7 +39,7 @@ type leaders struct {
 func (l *leaders) key() key       { return client.ObjectKeyFromObject(l.kafka) }
 func (l *leaders) target() target { return target{name: l.key(), id: l.kafka.Status.ClusterID} }
 
-// demotes reports whether brokers are to be demoted or promoted.
+// demotes reports whether brokers have to be demoted or promoted.
 func (l *leaders) demotes() bool {
 	return l.kafka.Annotations[apiv1.AnnotationDemote] != "" || len(l.kept.Demoted) > 0
 }

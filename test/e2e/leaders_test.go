@@ -32,8 +32,8 @@ func TestLeaders(t *testing.T) {
 
 	c.operator.Kill()
 	<-c.operator.Ended()
-	c.annotate(map[string]any{apiv1.AnnotationDemote: nil, apiv1.AnnotationCordon: nil})
 	c.startOperator()
+	c.annotate(map[string]any{apiv1.AnnotationDemote: nil, apiv1.AnnotationCordon: nil})
 	c.await(3*time.Minute, c.hasEvent("LeadersChanged", "Giving leaders back to broker 1"))
 	c.await(time.Minute, c.leadsBetween(1, "orders", 4, 4))
 

@@ -21,7 +21,7 @@ const (
 
 // Remedy is what helps against an Imbalance.
 type Remedy struct {
-	// Status has no figures, so it stays the same for the same imbalance. Why has them, and is empty if nothing is to be done.
+	// Status has no figures, so it stays the same for the same imbalance. Why has them, and is empty if nobody has to act.
 	Status
 	Why string
 	// Proposal is only set in the state ChangingLeaders.

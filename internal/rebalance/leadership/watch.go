@@ -41,7 +41,7 @@ type Watch struct {
 	daily     daily
 }
 
-// Reset has an imbalance begin anew.
+// Reset has an imbalance begin again.
 func (w *Watch) Reset() { *w = Watch{daily: w.daily} }
 
 // Imbalance is a time in which some broker was always too busy.
