@@ -1,0 +1,155 @@
+package main
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"os"
+	"os/exec"
+	"slices"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/sluice-kafka/sluice/internal/cli/top"
+	"github.com/sluice-kafka/sluice/test/harness"
+	"github.com/sluice-kafka/sluice/test/kafka"
+)
+
+const (
+	hotTopic      = "clicks"
+	hotPartitions = 12
+)
+
+// relieve finds a hot broker and spreads its traffic. The windows are far shorter than is good for real
+// traffic, and the checks leave room for that.
+func (d *runningDemo) relieve(ctx context.Context) error {
+	d.chapter("A hot broker is found and relieved, with nothing installed in Kafka")
+	writing, stop := context.WithTimeout(ctx, patience)
+	err := d.findAndRelieve(writing)
+	if stop(); err != nil {
+		return err
+	}
+	// Its four replicas would keep the reader from scaling down.
+	return deleteHotTopic(ctx)
+}
+
+func deleteHotTopic(ctx context.Context) error {
+	admin, err := kadm.NewOptClient(kgo.SeedBrokers(bootstrap))
+	if err != nil {
+		return err
+	}
+	defer admin.Close()
+	_, err = admin.DeleteTopics(ctx, hotTopic)
+	return err
+}
+
+func (d *runningDemo) findAndRelieve(ctx context.Context) error {
+	start := time.Now()
+	flows, err := d.heat(ctx)
+	if err != nil {
+		return err
+	}
+	d.say("Broker 0 leads all partitions of the new, busy topic %s.", hotTopic)
+	busiest, times, err := d.top(ctx, flows)
+	if err != nil {
+		return err
+	}
+	if err := d.check(busiest == 0 && times > 2, "producers send broker %d %.2f times the mean", busiest, times); err != nil {
+		return err
+	}
+	if err := d.showSluice(ctx, "rebalance --traffic --window 10s --leaders-only --yes"); err != nil {
+		return err
+	}
+	if _, times, err = d.top(ctx, flows); err != nil {
+		return err
+	}
+	return d.check(times < 1.5, "the busiest broker now gets %.2f times the mean; this chapter took %s", times, time.Since(start).Round(time.Second))
+}
+
+// heat writes the same bytes to each partition until the context ends. flows waits until all of them take records.
+func (d *runningDemo) heat(ctx context.Context) (flows func() error, err error) {
+	if err := kafka.CreateAssigned(ctx, []string{bootstrap}, hotTopic, slices.Repeat([][]int32{{0, 1, 2, 3}}, hotPartitions)); err != nil {
+		return nil, err
+	}
+	producer, err := kgo.NewClient(kgo.SeedBrokers(bootstrap), kgo.RecordPartitioner(kgo.ManualPartitioner()),
+		kgo.ProducerBatchCompression(kgo.NoCompression()), kgo.MetadataMinAge(checkInterval))
+	if err != nil {
+		return nil, err
+	}
+	var rounds atomic.Int64
+	go func() {
+		defer producer.Close()
+		for tick := time.Tick(checkInterval); ctx.Err() == nil; <-tick {
+			var records []*kgo.Record
+			for id := range int32(hotPartitions) {
+				records = append(records, &kgo.Record{Topic: hotTopic, Partition: id, Value: make([]byte, 30_000)})
+			}
+			if producer.ProduceSync(ctx, records...).FirstErr() == nil {
+				rounds.Add(1)
+			}
+		}
+	}()
+	return func() error {
+		before := rounds.Load()
+		return d.await(ctx, func(context.Context) error {
+			if rounds.Load() < before+3 {
+				return errors.New("not all partitions of the busy topic take records yet")
+			}
+			return nil
+		})
+	}, nil
+}
+
+// top shows the table, and reads the JSON of the same time. It returns the busiest broker, and how many times the
+// mean producers send to any one.
+func (d *runningDemo) top(ctx context.Context, flows func() error) (busiest int32, times float64, err error) {
+	const args = "top --window 8s --limit 3"
+	if err := flows(); err != nil {
+		return 0, 0, err
+	}
+	var shown sync.WaitGroup
+	var errShown error
+	shown.Go(func() { errShown = d.showSluice(ctx, args) })
+	out, err := sluice(ctx, args+" -o json", (*exec.Cmd).Output)
+	shown.Wait()
+	var report top.Report
+	if err := errors.Join(errShown, err, json.Unmarshal(out, &report)); err != nil {
+		return 0, 0, err
+	}
+	for _, b := range report.Brokers {
+		times = max(times, b.LeaderIn*float64(len(report.Brokers))/report.Total.BytesIn)
+	}
+	return report.Brokers[0].ID, times, nil
+}
+
+func (d *runningDemo) showSluice(ctx context.Context, args string) error {
+	d.command(`sluice %s --bootstrap-server "$BOOTSTRAP"`, args)
+	out, err := sluice(ctx, args, (*exec.Cmd).CombinedOutput)
+	for line := range strings.Lines(string(out)) {
+		d.say("  %s", strings.TrimSuffix(line, "\n"))
+	}
+	return err
+}
+
+// sluice runs the command in a folder of its own, because it leaves a file for a rollback.
+func sluice(ctx context.Context, args string, run func(*exec.Cmd) ([]byte, error)) ([]byte, error) {
+	binary, err := harness.Binary(ctx)
+	if err != nil {
+		return nil, err
+	}
+	cmd := exec.CommandContext(ctx, binary, append(strings.Fields(args), "--bootstrap-server", bootstrap)...)
+	if cmd.Dir, err = os.MkdirTemp("", "sluice-demo-"); err != nil {
+		return nil, err
+	}
+	out, err := run(cmd)
+	if err = errors.Join(err, os.RemoveAll(cmd.Dir)); err != nil {
+		return out, fmt.Errorf("sluice %s: %w", args, err)
+	}
+	return out, nil
+}
