@@ -82,7 +82,7 @@ func (d *decision) setRates() {
 		present, known := d.now.rates[id].Get()
 		switch {
 		case known:
-			if want := d.ratesOf(b, present, across[id], within[id]); !sameRates(want, present) || d.wroteOther(id, want) {
+			if want := d.ratesOf(b, present, across[id], within[id]); !sameRates(want, present) || d.wroteOther(id, want, across[id] && !b.Fenced) {
 				d.rates[id] = want
 			}
 		case !b.Fenced:
@@ -96,11 +96,15 @@ func (d *decision) setRates() {
 	}
 }
 
-// wroteOther reports whether the run may have set other rates last, whatever the broker shows so far.
-func (d *decision) wroteOther(id int32, want observed.ThrottleRates) bool {
+// wroteOther reports whether the run may have set other rates last, whatever the broker shows so far. A process before
+// this one may just have removed them, so each process sets them itself before it begins a copy.
+func (d *decision) wroteOther(id int32, want observed.ThrottleRates, copies bool) bool {
 	written, tried := d.history.written[id]
+	if !tried {
+		return copies && len(d.reassign) > 0
+	}
 	rates, known := written.Get()
-	return tried && (!known || !sameRates(rates, want))
+	return !known || !sameRates(rates, want)
 }
 
 func (d *decision) ratesOf(b *broker, present observed.ThrottleRates, across, within bool) observed.ThrottleRates {

@@ -231,3 +231,21 @@ func TestRunEndsOnlyWhenBrokersShowTheirRatesOfBefore(t *testing.T) {
 		t.Errorf("the next plan would leave broker %d with a rate of %d", id, *rates.Leader)
 	}
 }
+
+func TestACopyDoesNotRelyOnARateThatABrokerStillShows(t *testing.T) {
+	t.Parallel()
+	w, to := drained(t)
+	p, rate := w.propose(to), 50*mb
+	w.Delay(0, 5*time.Second)
+	// As a process does that is stopped.
+	for _, rates := range []observed.ThrottleRates{{Leader: &rate, Follower: &rate}, {}} {
+		w.Step(10 * time.Second)
+		if err := w.SetThrottleRates(t.Context(), 0, rates); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if got := w.turns(w.executor(p), settings{Throttle: rate}, 1); got.InFlight == 0 {
+		t.Fatalf("%+v", got)
+	}
+	w.wantInForce()
+}
