@@ -36,7 +36,7 @@ func (l *leaders) demote(ctx context.Context, s *proposal.Snapshot) error {
 	if len(unmet) == 0 {
 		state = leadership.Waiting
 	}
-	if all := append(unmet, d.Waits[:min(len(d.Waits), words.Few)]...); len(all) > 0 {
+	if all := slices.Concat(unmet, d.Waits[:min(len(d.Waits), words.Few)]); len(all) > 0 {
 		l.kept.Demotion = leadership.Status{State: state, Message: strings.TrimPrefix(l.kept.Demotion.Message+"; "+strings.Join(all, "; "), "; ")}
 	}
 	return nil

@@ -194,8 +194,8 @@ func TestKeeperDemotesUntilTheAnnotationIsRemoved(t *testing.T) {
 
 func TestKeeperNamesWhatCannotBeHandedOver(t *testing.T) {
 	for want, prepare := range map[string]func(*keeperEnv){
-		"single-1: ": func(e *keeperEnv) { e.createTopic("single", 1) },
-		"cordon":     func(e *keeperEnv) { e.kafka.Cordon(1, "*") },
+		"single-1:": func(e *keeperEnv) { e.createTopic("single", 1) },
+		"cordon":    func(e *keeperEnv) { e.kafka.Cordon(1, "*") },
 	} {
 		e := newKeeperEnv(newEnv(t), nil)
 		prepare(e)
