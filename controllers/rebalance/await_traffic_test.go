@@ -145,6 +145,7 @@ func TestTrafficBesideStrimzi(t *testing.T) {
 	e.until("NotReady: the traffic could not be measured")
 	s.run(2 * time.Minute)
 	e.set(apiv1.AnnotationRebalanceApprove, e.request("leaders@2"))
+	e.wantSaid("nothing will be copied")
 	e.untilReady()
 	if led := e.busyLeaders(); e.held(2) > 0 || max(led[0], led[1]) > 8 {
 		t.Errorf("%d replicas copied, the brokers lead %v", e.held(2), led)

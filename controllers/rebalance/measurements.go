@@ -44,7 +44,7 @@ func (m *measurements) mean(t target) *traffic.Measurement {
 	return m.of[t].Mean()
 }
 
-// put makes a measurement the latest one. After a stale one the mean begins anew.
+// put makes a measurement the latest one. After a stale one the mean begins again.
 func (m *measurements) put(t target, measured *traffic.Measurement) {
 	m.mu.Lock()
 	defer m.mu.Unlock()

@@ -121,7 +121,7 @@ func (r *sampler) asks(ctx context.Context, kafka *apiv1.Kafka) (bool, error) {
 	return slices.ContainsFunc(list.Items, func(one apiv1.KafkaRebalance) bool { return kafkarebalance.AsksForSamples(&one) }), nil
 }
 
-// samplingOf begins anew for a Kafka that has another cluster now.
+// samplingOf begins again for a Kafka that has another cluster now.
 func (r *sampler) samplingOf(t target) *sampling {
 	r.mu.Lock()
 	s := r.clusters[t.name]

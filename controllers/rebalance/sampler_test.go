@@ -109,6 +109,12 @@ func TestTrafficIsExportedWhileOthersMoveReplicas(t *testing.T) {
 	if len(got) != 3*3+20+2+1 || len(e.writes)+len(e.events)+e.kafka.Writes() > 0 {
 		t.Errorf("%d series, writes %v, Events %v, %d writes to Kafka", len(got), e.writes, e.events, e.kafka.Writes())
 	}
+	e.kafka.Kill(1)
+	s.run(time.Minute)
+	got = s.series()
+	if _, there := got["broker 1 in"]; there || math.Abs(got["broker 0 out"]-2e6) > 2e4 {
+		t.Errorf("a follower that is down still counts: %v", got)
+	}
 }
 
 func TestSamplingEnds(t *testing.T) {

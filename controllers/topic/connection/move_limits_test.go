@@ -36,7 +36,7 @@ func TestMoveLimits(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			e := newEnv(t)
 			if !test.absent {
-				e.CreateObject(fake.Kafka("k", fake.Annotated(apiv1.AnnotationCordon, test.cordon)))
+				e.CreateObject(fake.Kafka("k", fake.Annotated(apiv1.AnnotationCordon, test.cordon), fake.Annotated(apiv1.AnnotationDemote, "5")))
 			}
 			if test.published != nil {
 				cm, err := facts.Encode("ns", "k", *published)
@@ -51,6 +51,9 @@ func TestMoveLimits(t *testing.T) {
 			limits, err := MoveLimits(e.Client, types.NamespacedName{Namespace: "ns", Name: "k"})(e.ctx)
 			if (err != nil) != (test.wantErr != "") || err != nil && !strings.Contains(err.Error(), test.wantErr) {
 				t.Fatalf("error %v, want one on %q", err, test.wantErr)
+			}
+			if err == nil && !limits.Demoted[5] {
+				t.Errorf("demoted %v, want broker 5", limits.Demoted)
 			}
 			if err == nil && !maps.Equal(limits.Cordons, test.want) {
 				t.Errorf("cordons %v, want %v", limits.Cordons, test.want)

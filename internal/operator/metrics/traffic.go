@@ -77,8 +77,9 @@ func (m *Rebalance) Traffic(namespace, cluster string, measured *traffic.Measure
 	for _, spot := range measured.BlindSpots {
 		add(trafficBlindSpot, 1, spot.Reason)
 	}
-	for id, t := range runningBrokers(measured, registration, partitions) {
-		broker := strconv.Itoa(int(id))
+	brokers := runningBrokers(measured, registration, partitions)
+	for _, id := range slices.Sorted(maps.Keys(brokers))[:min(len(brokers), maxBrokers)] {
+		broker, t := strconv.Itoa(int(id)), brokers[id]
 		add(brokerTraffic, t.In, broker, "in")
 		add(brokerTraffic, t.LeaderIn, broker, "leader_in")
 		add(brokerTraffic, t.Out, broker, "out")
@@ -102,17 +103,17 @@ func (m *Rebalance) ForgetTraffic(namespace, cluster string) {
 func runningBrokers(measured *traffic.Measurement, registration observed.Registration, partitions []observed.Partition) map[int32]*placement.Traffic {
 	brokers := map[int32]*placement.Traffic{}
 	for _, b := range registration.Brokers {
-		if !b.Fenced && len(brokers) < maxBrokers {
+		if !b.Fenced {
 			brokers[b.ID] = &placement.Traffic{}
 		}
 	}
 	for i := range partitions {
 		p := &partitions[i]
 		rate := measured.Rates[p.Key()]
-		for _, id := range p.Replicas {
-			if sum := brokers[id]; sum != nil {
-				sum.Add(placement.ReplicaTraffic(rate.In, rate.Out, len(p.Replicas), id == p.Leader), 1)
-			}
+		// A follower that is down fetches nothing.
+		replicas := slices.DeleteFunc(slices.Clone(p.Replicas), func(id int32) bool { return brokers[id] == nil })
+		for _, id := range replicas {
+			brokers[id].Add(placement.ReplicaTraffic(rate.In, rate.Out, len(replicas), id == p.Leader), 1)
 		}
 	}
 	return brokers

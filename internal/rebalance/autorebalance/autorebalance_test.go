@@ -163,7 +163,7 @@ func TestCreatedRebalance(t *testing.T) {
 	t.Parallel()
 	gentle := rebalance("gentle", "", nil, func(r *apiv1.KafkaRebalance) {
 		r.Labels = nil
-		r.Annotations = map[string]string{apiv1.AnnotationRebalanceTemplate: "true", apiv1.AnnotationBalance: "8%"}
+		r.Annotations = map[string]string{apiv1.AnnotationRebalanceTemplate: "true", apiv1.AnnotationBalance: "8%", apiv1.AnnotationTraffic: "false"}
 		r.Spec = apiv1.KafkaRebalanceSpec{ReplicationThrottle: 50_000_000}
 	})
 	d := autorebalance.Decide(input(going(3, 4), gentle, configured(apiv1.AutoRebalance{Mode: "remove-brokers", Template: template("gentle")})))
@@ -172,7 +172,7 @@ func TestCreatedRebalance(t *testing.T) {
 		t.Fatal(summary(d))
 	}
 	if r.Name != removal || r.Namespace != "kafka" || r.Labels[apiv1.LabelCluster] != "c" || r.Finalizers[0] != "strimzi.io/auto-rebalancing" ||
-		r.Annotations["strimzi.io/rebalance-auto-approval"] != "true" || r.IsTemplate() || r.Annotations[apiv1.AnnotationBalance] != "8%" {
+		r.Annotations["strimzi.io/rebalance-auto-approval"] != "true" || r.IsTemplate() || r.Annotations[apiv1.AnnotationBalance] != "8%" || r.Annotations[apiv1.AnnotationTraffic] != "false" {
 		t.Errorf("metadata: %+v", r.ObjectMeta)
 	}
 	if r.Spec.Mode != apiv1.ModeRemoveBrokers || r.Spec.ReplicationThrottle != 50_000_000 {

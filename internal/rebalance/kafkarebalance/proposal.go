@@ -11,6 +11,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/duration"
 
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
+	"github.com/sluice-kafka/sluice/internal/kafka/brokerids"
 	"github.com/sluice-kafka/sluice/internal/rebalance/executor"
 	"github.com/sluice-kafka/sluice/internal/rebalance/goal"
 	"github.com/sluice-kafka/sluice/internal/rebalance/placement"
@@ -55,7 +56,7 @@ func summary(p *proposal.Proposal, throttle int64) Report {
 	}
 	report.Warn(reasonDrawbacks, drawbacks...)
 	switch {
-	case len(p.Steps) > 0 && p.Operation.Mode == placement.Leaders:
+	case len(p.Steps) > 0 && !slices.ContainsFunc(p.Steps, movesReplicas):
 		report.Message = fmt.Sprintf("the leadership of %s will change, and nothing will be copied", words.Count(len(p.Steps), "partition"))
 	case len(p.Steps) > 0:
 		report.Message = fmt.Sprintf("%s, which takes about %s at %s/s for each broker", copies(p), takes(p, throttle), words.Size(rate(throttle)))
@@ -64,6 +65,10 @@ func summary(p *proposal.Proposal, throttle int64) Report {
 	}
 	report.Message += trafficSummary(p)
 	return report
+}
+
+func movesReplicas(s proposal.Step) bool {
+	return len(s.LogDirs) > 0 || len(brokerids.Without(s.From, s.To))+len(brokerids.Without(s.To, s.From)) > 0
 }
 
 // Announcement describes a proposal that starts without an approval.

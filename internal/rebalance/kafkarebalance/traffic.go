@@ -32,7 +32,7 @@ func BalancesTraffic(mode placement.Mode) bool {
 	return mode == placement.Full || mode == placement.Leaders || mode == placement.AddBrokers || mode == placement.RemoveBrokers
 }
 
-// WantsTraffic reports whether a KafkaRebalance is to be planned with traffic. Its annotation overrides those of its
+// WantsTraffic reports whether a KafkaRebalance asks for a plan with traffic. Its annotation overrides those of its
 // Kafka, which may be nil.
 func WantsTraffic(r *apiv1.KafkaRebalance, k *apiv1.Kafka) bool {
 	own := r.Annotations[apiv1.AnnotationTraffic]

@@ -55,17 +55,9 @@ func parse(text string) (e expression, err error) {
 	if len(parts) != 7 {
 		return e, errors.New(`needs six or seven fields; begin with the seconds, as in "* * 0-1 ? * SUN"`)
 	}
-	read := func(f field, text string, special func(string) test) (alternatives []test) {
-		for item := range strings.SplitSeq(text, ",") {
-			passes := f.span(item)
-			if passes == nil && special != nil {
-				passes = special(item)
-			}
-			if passes == nil && err == nil {
-				err = fmt.Errorf("has %.12q as the %s; write values from %d to %d", item, f.name, f.low, f.high)
-			}
-			alternatives = append(alternatives, passes)
-		}
+	read := func(f field, text string, special func(string) test) []test {
+		alternatives, problem := f.list(text, special)
+		err = cmp.Or(err, problem)
 		return alternatives
 	}
 	read(second, parts[0], nil)
@@ -100,6 +92,21 @@ var (
 	weekday  = field{"day of the week", 1, 7, strings.Fields("SUN MON TUE WED THU FRI SAT"), func(t time.Time) int { return int(t.Weekday()) + 1 }}
 	year     = field{"year", 1970, 2199, nil, time.Time.Year}
 )
+
+// list reads spans that commas separate. special, if set, reads the other items.
+func (f field) list(text string, special func(string) test) (alternatives []test, err error) {
+	for item := range strings.SplitSeq(text, ",") {
+		passes := f.span(item)
+		if passes == nil && special != nil {
+			passes = special(item)
+		}
+		if passes == nil {
+			return nil, fmt.Errorf("has %.12q as the %s; write values from %d to %d", item, f.name, f.low, f.high)
+		}
+		alternatives = append(alternatives, passes)
+	}
+	return alternatives, nil
+}
 
 func (f field) value(text string) (int, bool) {
 	if i := slices.Index(f.names, text); i >= 0 {

@@ -13,7 +13,7 @@ const halfHistory = 3 * time.Hour
 // The zero value is empty.
 type History struct {
 	latest *Measurement
-	// from is when the newer and the older half began, and sums are what each has seen.
+	// from is when the newer and the older half began, and sums are what each has counted.
 	from [2]time.Time
 	sums map[observed.TopicPartition][2]bytesInTime
 }

@@ -37,3 +37,15 @@ func TestHistoryHasTheMeanOfHours(t *testing.T) {
 		}
 	}
 }
+
+// The bytes that it allocates are those that the operator keeps for a cluster of 100,000 partitions.
+func BenchmarkHistory(b *testing.B) {
+	m := &traffic.Measurement{Window: traffic.Window{From: time.Unix(0, 0), To: time.Unix(120, 0)}, Rates: map[observed.TopicPartition]traffic.Rate{}}
+	for p := range int32(100_000) {
+		m.Rates[observed.TopicPartition{Topic: "orders", Partition: p}] = traffic.Rate{In: 1}
+	}
+	b.ReportAllocs()
+	for b.Loop() {
+		new(traffic.History).Add(m)
+	}
+}
