@@ -60,5 +60,5 @@ func (d *decision) demotedSince(id int32) bool {
 func (d *decision) mayElect(s *step) bool {
 	preferred := s.To[0]
 	return d.up(preferred) && slices.Contains(s.current.InSync, preferred) && d.history.elections[s.key()] < maxElections &&
-		(d.proposal.Operation.Mode == placement.Assigned || !slices.Contains(d.proposal.Demoted(), preferred))
+		!d.demotedSince(preferred) && (d.proposal.Operation.Mode == placement.Assigned || !slices.Contains(d.proposal.Demoted(), preferred))
 }

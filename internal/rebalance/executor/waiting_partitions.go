@@ -190,7 +190,7 @@ func (d *decision) classifyMoved(s *step) {
 	preferred := s.To[0]
 	switch {
 	case len(s.LogDirs) > 0 && d.misplaced(s):
-	case s.current.Leader != preferred && d.demotedSince(preferred):
+	case s.current.Leader != preferred && s.Elects() && d.demotedSince(preferred):
 		s.skip(wasDemoted, preferred)
 	case s.current.Leader >= 0 && s.current.Leader != preferred && d.mayElect(s):
 		s.phase = electing

@@ -32,7 +32,7 @@ func (c *cluster) leadsNothing(f *findings, id int32, demoted []int32) {
 	cordoned := c.cordoned()
 	for i := range c.partitions {
 		switch p := &c.partitions[i]; {
-		case p.Leader != id && slices.Index(p.Replicas, id) != 0:
+		case !leadsOrPreferred(p, id):
 		case len(brokerids.Without(p.Replicas, demoted)) == 0:
 			alone.add(p.Topic, p.ID)
 		case len(brokerids.Without(p.InSync, demoted)) == 0:
@@ -55,6 +55,10 @@ func (c *cluster) leadsNothing(f *findings, id int32, demoted []int32) {
 	if other.n > 0 {
 		f.left(settles, "broker %d is still the leader or the preferred leader of %s", id, other.of("partition"))
 	}
+}
+
+func leadsOrPreferred(p *observed.Partition, id int32) bool {
+	return p.Leader == id || slices.Index(p.Replicas, id) == 0
 }
 
 func (c *cluster) cordoned() (ids []int32) {
@@ -93,9 +97,8 @@ func (c *cluster) leadsAgain(f *findings, id int32) {
 	var behind some
 	for i := range c.partitions {
 		if p := &c.partitions[i]; c.includes(p.Topic) && slices.Contains(p.Replicas, id) {
-			due, leads = due+1/float64(len(p.Replicas)), leads || p.Leader == id && len(p.Replicas) > 1
-			if len(p.Replicas) == 1 {
-				due-- // it never gave that one up
+			if len(p.Replicas) > 1 { // it never gave the others up
+				due, leads = due+1/float64(len(p.Replicas)), leads || p.Leader == id
 			}
 			if !slices.Contains(p.InSync, id) {
 				behind.add(p.Topic, p.ID)

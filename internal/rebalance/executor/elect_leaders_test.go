@@ -1,0 +1,22 @@
+package executor_test
+
+import (
+	"testing"
+
+	"github.com/sluice-kafka/sluice/internal/rebalance/executor"
+	"github.com/sluice-kafka/sluice/test/kafka/simulated"
+)
+
+func TestABrokerThatWasDemotedSinceIsNotElected(t *testing.T) {
+	w := newWorld(t, simulated.Options{Brokers: brokers(3, 100*gb)})
+	w.Create("orders", [][]int32{{0, 1}, {0, 1}}, 1000)
+	// Broker 1 is preferred for partition 1 already, and does not lead it.
+	if _, err := w.Reassign(t.Context(), map[string]lists{"orders": {1: {1, 0}}}); err != nil {
+		t.Fatal(err)
+	}
+	p := w.propose(map[string]lists{"orders": {0: {1, 0}, 1: {1, 0, 2}}})
+	got := w.turns(w.executor(p), settings{Demoted: map[int32]bool{1: true}}, 50)
+	if got.State != executor.Done || got.Skipped != 1 || got.Finished != 1 || w.Calls()["ElectLeaders"] > 0 {
+		t.Errorf("%+v, %v", got, w.Calls())
+	}
+}
