@@ -5,15 +5,17 @@ package traffic_test
 
 import (
 	"context"
-	"errors"
 	"fmt"
+	"maps"
 	"math"
 	"math/rand/v2"
 	"slices"
 	"testing"
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
 
 	kafkaclient "github.com/sluice-kafka/sluice/internal/kafka"
 	"github.com/sluice-kafka/sluice/internal/kafka/observed"
@@ -123,11 +125,30 @@ func TestEstimatesAgainstCounters(t *testing.T) {
 	}
 }
 
+// create places the leaders in turn from a broker on, so that each run has the same shares of each kind of topic.
+func (a accuracy) create(name string, first int32) {
+	c, err := kgo.NewClient(kgo.SeedBrokers(a.cluster.Bootstrap()...))
+	a.check(err)
+	defer c.Close()
+	topic := kmsg.CreateTopicsRequestTopic{Topic: name, NumPartitions: -1, ReplicationFactor: -1}
+	for p := range int32(3) {
+		replicas := []int32{(first + p) % 3, (first + p + 1) % 3, (first + p + 2) % 3}
+		topic.ReplicaAssignment = append(topic.ReplicaAssignment, kmsg.CreateTopicsRequestTopicReplicaAssignment{Partition: p, Replicas: replicas})
+	}
+	for option, value := range measuredTopics[name] {
+		topic.Configs = append(topic.Configs, kmsg.CreateTopicsRequestTopicConfig{Name: option, Value: &value})
+	}
+	req := kmsg.NewPtrCreateTopicsRequest()
+	req.Topics = append(req.Topics, topic)
+	resp, err := req.RequestWith(a.Context(), c)
+	a.check(err)
+	a.check(kerr.ErrorForCode(resp.Topics[0].ErrorCode))
+}
+
 // load returns when all groups read.
 func (a accuracy) load() {
-	for name, config := range measuredTopics {
-		created, err := a.client.CreateTopics(a.Context(), []kafkaclient.NewTopic{{Name: name, Partitions: 3, ReplicationFactor: 3, Config: config}})
-		a.check(errors.Join(err, created[name].Err))
+	for i, name := range slices.Sorted(maps.Keys(measuredTopics)) {
+		a.create(name, int32(i))
 		keys, codec := 50, kgo.NoCompression()
 		switch name {
 		case "many-keys":

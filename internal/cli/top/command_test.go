@@ -67,7 +67,7 @@ clicks-0            0    500 kB/s       0 B/s  ██
 Bars show IN + OUT. For brokers, both include replication.
 
 Blind spots:
-- Consumers that neither join a group nor commit are not seen.
+- Consumers that neither join a group nor commit are not measured.
 `
 	w := newWorld()
 	if err := w.run(t.Context(), 10, top.FormatTable); err != nil || w.out.String() != want {
@@ -85,7 +85,7 @@ func TestJSON(t *testing.T) {
 		`{"id":0,"in":1500000,"leaderIn":500000,"out":500000}],` +
 		`"topics":[{"topic":"orders","partitions":2,"bytesIn":5000000,"bytesOut":5000000}],` +
 		`"partitions":[{"topic":"orders","partition":1,"leader":1,"bytesIn":4000000,"bytesOut":4000000}],` +
-		`"blindSpots":[{"reason":"ConsumersWithoutGroup","message":"Consumers that neither join a group nor commit are not seen."}]}`
+		`"blindSpots":[{"reason":"ConsumersWithoutGroup","message":"Consumers that neither join a group nor commit are not measured."}]}`
 	w := newWorld()
 	if err := w.run(t.Context(), 1, top.FormatJSON); err != nil {
 		t.Fatal(err)

@@ -42,7 +42,7 @@ const namedInMessage, longestName, longestCause = 3, 70, 300
 var messages = []struct{ reason, noun, text string }{
 	{UnmeasuredPartitions, "partition", "The traffic of %s is not known: no leader answered for most of the window."},
 	{UnmeasuredGroups, "group", "Bytes out may lack %s: the coordinator did not answer."},
-	{HiddenTopics, "topic", "The traffic of %s is not seen: grant DESCRIBE on all topics."},
+	{HiddenTopics, "topic", "The traffic of %s is not measured: grant DESCRIBE on all topics."},
 	{HiddenGroups, "group", "Bytes out lack %s: grant DESCRIBE on all groups and their topics."},
 	{NewPartitions, "topic", "Partitions of %s are too new to be measured."},
 	{LaggingGroups, "group", "Consumers lag in %s: bytes out are what they need to keep up, not what they read."},
@@ -113,5 +113,5 @@ func (s *Sampler) blindSpots(found findings) (spots []BlindSpot) {
 		}
 		spots = append(spots, BlindSpot{m.reason, fmt.Sprintf(m.text, words.Named(m.noun, names, namedInMessage))})
 	}
-	return append(spots, BlindSpot{ConsumersWithoutGroup, "Consumers that neither join a group nor commit are not seen."})
+	return append(spots, BlindSpot{ConsumersWithoutGroup, "Consumers that neither join a group nor commit are not measured."})
 }

@@ -26,7 +26,7 @@ func (w Window) Length() time.Duration { return w.To.Sub(w.From) }
 type BlindSpot struct {
 	// Reason is a fixed name for programs, such as LaggingGroups.
 	Reason string `json:"reason"`
-	// Message says what is not seen, and what to do about it. Its length is bounded.
+	// Message says what is not measured, and what to do about it. Its length is bounded.
 	Message string `json:"message"`
 }
 

@@ -71,7 +71,7 @@ func (m *meter) count(s amount, clean, compacted bool) {
 // tooSmall is the share of the expected growth below which a step is suspected of having lost bytes.
 const tooSmall = 0.8
 
-// learn looks at a step in which the log kept its start, and reports whether it is clean.
+// learn takes a step in which the log kept its start, and reports whether it is clean.
 func (m *meter) learn(s amount) bool {
 	// Kafka moves the start first, so the size may drop a step later.
 	if size, _ := m.perOffset(s.offsets, false); m.cut && s.bytes < tooSmall*size*s.offsets {
