@@ -113,7 +113,7 @@ func (c *cluster) overloadBrokerZero(replicas ...int32) (stop func()) {
 	return func() { cancel(); writer.Wait(); producer.Close() }
 }
 
-// leadersSay waits for a text about the "balance" or the "demotion", and logs those on the way.
+// leadersSay waits for a message about the "balance" or the "demotion", and logs those on the way.
 func (c *cluster) leadersSay(subject, want string) func(context.Context) error {
 	var last string
 	return func(ctx context.Context) error {
