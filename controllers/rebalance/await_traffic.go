@@ -3,6 +3,7 @@ package rebalance
 import (
 	"errors"
 	"fmt"
+	"strings"
 	"time"
 
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
@@ -42,6 +43,11 @@ func (m *measurements) basisOf(kafka *apiv1.Kafka, t target, mode placement.Mode
 	} else {
 		b.traffic = m.mean(t)
 	}
+	cause := fmt.Sprintf("the Event %s of Kafka %s has the cause", kafkarebalance.ReasonTrafficNotMeasured, kafka.Name)
+	// A broker that was too busy to answer would look idle, and get more.
+	if b.traffic != nil && b.traffic.Incomplete() != nil {
+		cause, b.traffic = strings.TrimSuffix(b.traffic.Incomplete().Message, "."), nil
+	}
 	if b.traffic != nil || mode == placement.RemoveBrokers { // a scale-down never waits
 		*wait = trafficWait{}
 		return b, nil
@@ -59,5 +65,5 @@ func (m *measurements) basisOf(kafka *apiv1.Kafka, t target, mode placement.Mode
 	}
 	// Balancing by sizes and counts could undo an earlier balance of the traffic.
 	*wait = trafficWait{}
-	return b, fmt.Errorf("%w in %.0f minutes; the Event %s of Kafka %s has the cause", errUnmeasured, trafficLimit.Minutes(), kafkarebalance.ReasonTrafficNotMeasured, kafka.Name)
+	return b, fmt.Errorf("%w in %.0f minutes: %s", errUnmeasured, trafficLimit.Minutes(), cause)
 }

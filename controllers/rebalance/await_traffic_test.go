@@ -2,6 +2,7 @@ package rebalance
 
 import (
 	"encoding/json"
+	"errors"
 	"math"
 	"strings"
 	"testing"
@@ -9,6 +10,7 @@ import (
 
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/internal/rebalance/kafkarebalance"
+	"github.com/sluice-kafka/sluice/internal/rebalance/placement"
 	"github.com/sluice-kafka/sluice/internal/rebalance/traffic"
 	"github.com/sluice-kafka/sluice/test/kafka/simulated"
 )
@@ -93,6 +95,30 @@ func TestWhoWaitsForTrafficThatIsNeverMeasured(t *testing.T) {
 				t.Errorf("after %s: %s", waited, e.describe("r"))
 			}
 		})
+	}
+}
+
+func TestNoPlanRestsOnAMeasurementThatLacksABroker(t *testing.T) {
+	e := newEnv(t)
+	m, wait := e.opts.measurements, &trafficWait{}
+	plan := func(mode placement.Mode) (basis, error) {
+		m.put(target{}, &traffic.Measurement{
+			Window:     traffic.Window{From: e.clock.Now().Add(-traffic.DefaultWindow), To: e.clock.Now()},
+			BlindSpots: []traffic.BlindSpot{{Reason: traffic.UnmeasuredBrokers, Message: "Broker 1 timed out."}},
+		})
+		return m.basisOf(&apiv1.Kafka{}, target{}, mode, true, wait)
+	}
+	if b, err := plan(placement.RemoveBrokers); b.traffic != nil || err != nil {
+		t.Errorf("a removal is planned with %+v: %v", b.traffic, err)
+	}
+	for range trafficLimit / busyRetry {
+		if _, err := plan(placement.Full); !errors.Is(err, errSampling) {
+			t.Fatalf("got %v, want it to wait", err)
+		}
+		e.clock.Step(busyRetry)
+	}
+	if _, err := plan(placement.Full); !errors.Is(err, errUnmeasured) || !strings.Contains(err.Error(), "Broker 1 timed out") {
+		t.Errorf("got %v", err)
 	}
 }
 
