@@ -27,7 +27,7 @@ func checkRebalanceValue(in input) []rule.Finding {
 
 var rebalanceUnused = rule.Rule[input]{
 	Name:    "kafka-rebalance-unused",
-	Summary: "These annotations work only on a Kafka of Strimzi with `sluice.dev/rebalance`: the request of a rebalance, its approval, the throttle and the pause.",
+	Summary: "These annotations work only on a Kafka of Strimzi with `sluice.dev/rebalance`: the request of a rebalance, its approval, the throttle and the pause. On a Kafka that Sluice runs, the pause holds only `sluice.dev/keep-balanced` and `sluice.dev/demote`.",
 	Check:   checkRebalanceUnused,
 }
 
@@ -41,9 +41,10 @@ func checkRebalanceUnused(in input) []rule.Finding {
 	default:
 		return nil
 	}
+	pausesLeaders := in.kafka.HandedOver() && (in.kafka.KeepsBalanced() || in.kafka.Annotations[apiv1.AnnotationDemote] != "")
 	var found []rule.Finding
 	for _, name := range kafkaannotations.Names {
-		if value := in.kafka.Annotations[name]; value != "" {
+		if value := in.kafka.Annotations[name]; value != "" && (name != apiv1.AnnotationPauseRebalance || !pausesLeaders) {
 			found = append(found, rule.Finding{Path: rule.AnnotationPath(name), Element: name, Value: value, Message: message})
 		}
 	}
