@@ -51,7 +51,7 @@ const wasDemoted = "broker %d, which would lead it, was demoted after the propos
 // demotedSince reports a demotion that the proposal neither knows of nor ends.
 func (d *decision) demotedSince(id int32) bool {
 	op := d.proposal.Operation
-	return (d.settings.Demoted[id] || d.now.marks.Demotes(id)) && !slices.Contains(d.proposal.Demoted(), id) &&
+	return d.now.marks.Demotes(id) && !slices.Contains(d.proposal.Demoted(), id) &&
 		(op.Mode != placement.PromoteBrokers || !slices.Contains(op.Brokers, id))
 }
 

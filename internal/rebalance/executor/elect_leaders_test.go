@@ -15,7 +15,10 @@ func TestABrokerThatWasDemotedSinceIsNotElected(t *testing.T) {
 		t.Fatal(err)
 	}
 	p := w.propose(map[string]lists{"orders": {0: {1, 0}, 1: {1, 0, 2}}})
-	got := w.turns(w.executor(p), settings{Demoted: map[int32]bool{1: true}}, 50)
+	if err := w.MarkDemoted(t.Context(), []int32{1}, true); err != nil {
+		t.Fatal(err)
+	}
+	got := w.turns(w.executor(p), settings{}, 50)
 	if got.State != executor.Done || got.Skipped != 1 || got.Finished != 1 || w.Calls()["ElectLeaders"] > 0 {
 		t.Errorf("%+v, %v", got, w.Calls())
 	}

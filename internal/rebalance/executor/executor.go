@@ -165,9 +165,6 @@ type Settings struct {
 	// Cordons are brokers that get no replicas, besides those that report a cordon: steps that
 	// would give them one are skipped.
 	Cordons map[int32]bool
-	// Demoted are brokers that get no leadership, besides those that are marked in Kafka: steps that were
-	// planned before the demotion and would undo it are skipped.
-	Demoted map[int32]bool
 	// Stop ends the run within minutes: copies in flight are cancelled if that is safe, else they
 	// are left to Kafka; throttles are restored.
 	Stop bool
