@@ -28,6 +28,9 @@ type Traffic struct {
 	After  placement.Traffic `json:"busiestToMeanAfter"`
 }
 
+// withoutRates is the blind spot of a plan for partitions that its measurement lacks.
+const withoutRates = "PartitionsWithoutRates"
+
 // SetTraffic gives the partitions their measured rates. A nil measurement changes nothing.
 func (s *Snapshot) SetTraffic(m *traffic.Measurement) {
 	if m == nil {
@@ -44,7 +47,7 @@ func (s *Snapshot) SetTraffic(m *traffic.Measurement) {
 	}
 	if missing > 0 {
 		s.Traffic.BlindSpots = append(s.Traffic.BlindSpots, traffic.BlindSpot{
-			Reason: "PartitionsWithoutRates", Message: fmt.Sprintf("The plan counts %s without a measured rate as idle.", words.Count(missing, "partition")),
+			Reason: withoutRates, Message: fmt.Sprintf("The plan counts %s without a measured rate as idle.", words.Count(missing, "partition")),
 		})
 	}
 }
