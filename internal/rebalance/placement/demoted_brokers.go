@@ -47,7 +47,7 @@ func (p *planner) behind(part *partition, b int32) bool {
 func (p *planner) ledByOthers(part *partition) bool {
 	able := 0
 	for _, b := range part.now {
-		if p.brokers[b].takesLeaders() && !p.brokers[b].leaving && !p.behind(part, b) {
+		if p.mayLead(part, b) && !p.brokers[b].leaving && !p.behind(part, b) {
 			able++
 		}
 	}

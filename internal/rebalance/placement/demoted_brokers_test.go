@@ -137,3 +137,15 @@ func TestADemotionSaysWhatCannotBeHandedOver(t *testing.T) {
 		}
 	}
 }
+
+func TestADemotedBrokerGetsOnlyReplicasThatAnotherLeads(t *testing.T) {
+	w := world{
+		brokers:    brokers(3, func(b []placement.Broker) { b[2].Demoted = true }),
+		partitions: []placement.Partition{partition(0, 1, 0, 1), partition(1, 1, 1)},
+		op:         placement.Operation{Mode: placement.RemoveBrokers, Brokers: []int32{1}, Scope: placement.Scope{Brokers: []int32{2}}},
+	}
+	made, _ := w.planned(t)
+	if diff := cmp.Diff([]placement.Assignment{assigned(0, 0, 2)}, made.Assignments); diff != "" || len(made.LeftOut) != 1 || !strings.Contains(made.LeftOut[0].Why, "would have to lead") {
+		t.Errorf("left out %v; (-want +got):\n%s", made.LeftOut, diff)
+	}
+}

@@ -68,23 +68,31 @@ func (s *search) fees() (sum float64) {
 }
 
 func (s *search) unevenReplicas() float64 {
-	return s.unevenCounts(s.meanReplicas, func(b *broker) (float64, bool) {
+	return s.unevenCounts(s.meanReplicas, func(b *broker, _ *load) (float64, bool) {
 		held := float64(b.replicas)
 		return max(0, b.least*s.meanReplicas-held, held-b.most*s.meanReplicas), b.closed() == ""
 	})
 }
 
+// unevenLeaders leaves out the brokers with a hot partition.
 func (s *search) unevenLeaders() float64 {
-	return s.unevenCounts(s.meanLeaders, func(b *broker) (float64, bool) {
-		return float64(b.leaders) - min(s.meanLeaders, float64(b.replicas)), b.stays() && b.takesLeaders()
+	rest, others := float64(len(s.parts)), float64(len(s.parts))/s.meanLeaders
+	for b := range s.loads {
+		if s.loads[b].hot > 0 {
+			rest, others = rest-float64(s.brokers[b].leaders), others-1
+		}
+	}
+	mean := rest / max(1, others)
+	return s.unevenCounts(mean, func(b *broker, l *load) (float64, bool) {
+		return float64(b.leaders) - min(mean, float64(b.replicas)), b.stays() && b.takesLeaders() && l.hot == 0
 	})
 }
 
 // unevenCounts is the deviation of the brokers that count, as a multiple of the desired one. To be off by one is even.
-func (s *search) unevenCounts(mean float64, offBy func(*broker) (off float64, counts bool)) float64 {
+func (s *search) unevenCounts(mean float64, offBy func(*broker, *load) (off float64, counts bool)) float64 {
 	var n, squares float64
 	for i := range s.brokers {
-		if off, counts := offBy(&s.brokers[i]); counts {
+		if off, counts := offBy(&s.brokers[i], &s.loads[i]); counts {
 			n, squares = n+1, squares+off*off
 		}
 	}
@@ -97,11 +105,8 @@ func (a *assessment) busiest() float64 {
 	return max(a.worst(received), a.worst(produced), a.worst(sent))
 }
 
-// needsCopies reports whether an aim is unmet that other leaders cannot meet.
-func (a *assessment) needsCopies() bool { return a.worst(received) > 1 || a.disks > 1 || a.lopsided }
-
 // met leaves out the deviation of the counts, which gives way to traffic and disks.
-func (a *assessment) met() bool { return !a.needsCopies() && a.busiest() <= 1 }
+func (a *assessment) met() bool { return a.busiest() <= 1 && a.disks <= 1 && !a.lopsided }
 
 // tolerable placements are left alone.
 func (a *assessment) tolerable() bool {

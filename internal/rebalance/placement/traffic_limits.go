@@ -124,6 +124,7 @@ func (s *search) besideHot(rest flows) (limit flows) {
 	for i := range s.items {
 		if f := &s.items[i].flows; max(f[produced], f[sent]) > TrafficAim-margin {
 			rest.add(f, -1)
+			s.items[i].hot = true
 			hottest, brokers = flows{0, max(hottest[produced], f[produced]), max(hottest[sent], f[sent])}, brokers-1
 		}
 	}

@@ -113,7 +113,7 @@ func (it *item) busy() float64 { return it.flows[produced] + it.flows[sent] }
 
 func (s *search) recarry() {
 	for b := range s.loads {
-		s.loads[b].has = s.loads[b].unplanned
+		s.loads[b].has, s.loads[b].hot = s.loads[b].unplanned, 0
 	}
 	for i := range s.items {
 		s.carry(&s.items[i], 1)
@@ -136,12 +136,15 @@ func (s *search) run(begun bool) (changed bool) {
 	return best != start
 }
 
+// smallCopy is the share of a cluster that is copied for a gain that may as well be noise.
+const smallCopy = 0.02
+
 // leadersFirst copies only where other leaders are not enough. A removal copies the same bytes in any case.
 func (s *search) leadersFirst(start *state) *state {
 	if s.op.Mode.OnlyReorders() {
 		return s.descend(start, false)
 	}
-	if s.op.Mode == RemoveBrokers || start.needsCopies() {
+	if s.op.Mode == RemoveBrokers || start.worst(received) > 1+noise {
 		return s.descend(start, true)
 	}
 	led := s.descend(start, false)
@@ -149,7 +152,7 @@ func (s *search) leadersFirst(start *state) *state {
 		return led
 	}
 	s.returnTo(start)
-	if copied := s.descend(led, true); copied.met() || copied.clearlyBetter(&led.assessment) {
+	if copied := s.descend(led, true); copied.clearlyBetter(&led.assessment) || copied.fees-led.fees < smallCopy {
 		return copied
 	}
 	return led

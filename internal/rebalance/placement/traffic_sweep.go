@@ -20,6 +20,8 @@ type load struct {
 	free flows
 	// heaviest are its busiest partitions that may change.
 	heaviest []*item
+	// hot counts the hot partitions that it leads.
+	hot int
 }
 
 // adding is what it costs that a broker which has so much of a kind gets more.
@@ -40,11 +42,16 @@ type item struct {
 	*partition
 	flows       flows
 	reorderable bool
+	// hot partitions nearly fill their leader alone.
+	hot bool
 }
 
 // carry adds the traffic of a partition to its brokers, or removes it with times -1.
 func (s *search) carry(it *item, times float64) {
 	s.loads[it.now[0]].has.add(&it.flows, times)
+	if it.hot {
+		s.loads[it.now[0]].hot += int(times)
+	}
 	for _, b := range it.now[1:] {
 		s.loads[b].has[received] += times * it.flows[received]
 	}
@@ -68,6 +75,10 @@ func (s *search) leading(it *item, b int32) float64 {
 	in, out := l.has[produced], l.has[sent]
 	if b == it.now[0] {
 		in, out, leaders = in-it.flows[produced], out-it.flows[sent], leaders-1
+	}
+	// Idle partitions, such as those of coordinators, must not gather on the busiest broker to fill its count.
+	if l.hot > 0 && !it.hot && b != it.first {
+		leaders = max(leaders, int(2*s.meanLeaders)+1)
 	}
 	cost := s.oneMoreLeader(leaders) + l.adding(produced, in, it.flows[produced]) + l.adding(sent, out, it.flows[sent])
 	if b != it.first {
