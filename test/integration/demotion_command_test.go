@@ -28,7 +28,7 @@ func (r *moved) commandDemotes(t *testing.T) {
 
 	c.ends(t, 0, "The demoted brokers lead no partition", "--demote-brokers", "2")
 	r.settled(t, "led", func(p observed.Partition) bool { return p.Leader != 2 && slices.Index(p.Replicas, 2) == 2 })
-	c.ends(t, 0, "Demoted: broker 2.", "--disk-limit", "99%")
+	c.ends(t, 0, "Demoted after this plan: broker 2.", "--disk-limit", "99%")
 	c.leads(t, 0)
 
 	c.ends(t, 0, "no longer demoted", "--promote-brokers", "2")

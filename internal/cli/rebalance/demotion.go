@@ -50,6 +50,8 @@ func (c *Command) mark(ctx context.Context, op placement.Operation) error {
 	}
 	if demoted {
 		c.say("Later plans give no leadership to %s until you run --promote-brokers=%s, even if this run is stopped or rolled back.", words.Brokers(brokers, words.All), words.Join(brokers, ","))
+	} else {
+		c.say("The demotion of %s has ended: later plans may put leaders there, whatever comes of this run.", words.Brokers(brokers, words.All))
 	}
 	for began := c.Clock.Now(); !c.marksShow(ctx, brokers, demoted); {
 		if c.Clock.Since(began) > goal.Patience || !c.pause(ctx, goal.Again) {

@@ -102,7 +102,7 @@ func TestABrokerThatIsDownIsDemotedButNotPromoted(t *testing.T) {
 	w.kafka.Kill(1)
 	w.kafka.Step(time.Minute)
 	w.ends(inMode(placement.DemoteBrokers, 1), nil)
-	w.ends(inMode(placement.PromoteBrokers, 1), rebalance.ErrIncomplete, "broker 1 is down")
+	w.ends(inMode(placement.PromoteBrokers, 1), rebalance.ErrIncomplete, "broker 1 is down", "The demotion of broker 1 has ended")
 	w.leads(1, 0)
 }
 

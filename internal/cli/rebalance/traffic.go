@@ -51,7 +51,7 @@ func (c *Command) measure(ctx context.Context) (*traffic.Measurement, error) {
 		return nil, err
 	case c.Options.Yes && m.Incomplete() != nil:
 		// A broker that was too busy to answer would look idle, and get more.
-		return nil, fmt.Errorf("the measurement is incomplete, so nothing was moved. %s Try again, or review the plan without --yes", m.Incomplete().Message)
+		return nil, fmt.Errorf("the measurement is incomplete, so nothing was moved. %s Try again, leave out --traffic, or review the plan without --yes", m.Incomplete().Message)
 	}
 	return m, nil
 }

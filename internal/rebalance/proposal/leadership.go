@@ -61,6 +61,6 @@ func (p *Proposal) demotedLeaders() string {
 
 func (p *Proposal) writeDemoted(out *strings.Builder) {
 	if ids := p.Demoted(); len(ids) > 0 {
-		paragraph(out, "", fmt.Sprintf("Demoted: %s. To undo that, use --promote-brokers=%s.", words.Brokers(ids, words.All), words.Join(ids, ",")))
+		paragraph(out, "", fmt.Sprintf("Demoted after this plan: %s. To undo that, use --promote-brokers=%s.", words.Brokers(ids, words.All), words.Join(ids, ",")))
 	}
 }

@@ -1,7 +1,9 @@
 package proposal
 
 import (
+	"cmp"
 	"fmt"
+	"math"
 	"strings"
 	"text/tabwriter"
 	"time"
@@ -47,6 +49,11 @@ func (p *Proposal) writeTraffic(out *strings.Builder) {
 	}
 	if length := p.Traffic.Window.Length(); p.Bytes() > 0 && length > 0 && length < time.Hour {
 		paragraph(out, "", "A short window may not be typical: measure for hours before you copy much.")
+	}
+	for i := range p.Brokers {
+		if b := &p.Brokers[i]; b.Closed == isDown && b.Before.Replicas > 0 {
+			paragraph(out, "", fmt.Sprintf("Broker %d is down: its replicas count with the traffic that they need to follow.", b.ID))
+		}
 	}
 	for _, spot := range p.Traffic.BlindSpots {
 		paragraph(out, "", "Blind spot: "+words.Printable(words.CutEnd(spot.Message, maxBlindSpot)))
@@ -121,4 +128,34 @@ func (p *Proposal) whyUneven(s spread) string {
 		return "No move was found that gains enough: racks, disks, cordons or too few busy partitions can be the reason."
 	}
 	return "A full rebalance with traffic may do better."
+}
+
+// unevenDisks warns of a balance with traffic that leaves the disks twice as uneven as was asked for.
+func (p *Proposal) unevenDisks() string {
+	if p.Traffic == nil || p.Operation.Mode != placement.Full || p.negligibleTraffic() {
+		return ""
+	}
+	before, after := p.diskDeviation(func(b *Broker) int64 { return b.Before.Bytes }), p.diskDeviation(func(b *Broker) int64 { return b.After.Bytes })
+	if after <= 2*cmp.Or(p.Operation.Deviation, placement.DefaultDeviation) {
+		return ""
+	}
+	return fmt.Sprintf("Disks end up uneven: their deviation is %.0f%% of the mean, and was %.0f%%. Where traffic and disks cannot both be even, the plan trades one for the other, within the disk limit.", 100*after, 100*before)
+}
+
+// diskDeviation is that of the brokers that take replicas, as a share of their mean. It is zero where only some of them
+// share a disk, as these cannot be compared.
+func (p *Proposal) diskDeviation(bytes func(*Broker) int64) float64 {
+	var n, shared, sum, squares float64
+	for i := range p.Brokers {
+		if b := &p.Brokers[i]; b.Closed == "" {
+			fill := float64(bytes(b)) / float64(max(1, b.Capacity))
+			if n, sum, squares = n+1, sum+fill, squares+fill*fill; b.Capacity == 0 {
+				shared++
+			}
+		}
+	}
+	if sum == 0 || shared > 0 && shared < n {
+		return 0
+	}
+	return math.Sqrt(max(0, n*squares/(sum*sum)-1))
 }

@@ -2,6 +2,7 @@ package proposal_test
 
 import (
 	"fmt"
+	"os"
 	"strings"
 	"testing"
 
@@ -54,6 +55,43 @@ func TestPlansShowRatesThatWereAddedToASnapshot(t *testing.T) {
 			if len([]rune(line)) > proposal.Width {
 				t.Errorf("too wide: %s", line)
 			}
+		}
+	}
+}
+
+// The snapshots are of four real brokers with 34 partitions.
+func TestFullPlansOfRealTraffic(t *testing.T) {
+	for name, holds := range map[string]func(p *proposal.Proposal, text string) bool{
+		// Bytes in are at 1.06, and the last hundredth would cost a tenth of the cluster.
+		"leaders-suffice": func(p *proposal.Proposal, _ string) bool {
+			return p.Bytes() == 0 && p.Traffic.After.Out <= placement.TrafficAim
+		},
+		// Broker 2 leads it, and gets no idle partitions to make up its number.
+		"hot-partition": func(p *proposal.Proposal, _ string) bool {
+			return len(p.Traffic.Hot) > 0 && p.Brokers[1].After.Leaders <= p.Brokers[1].Before.Leaders
+		},
+		"large-idle-partition": func(_ *proposal.Proposal, text string) bool {
+			return strings.Contains(text, "Warning: Disks end up uneven")
+		},
+		"broker-down": func(_ *proposal.Proposal, text string) bool {
+			return strings.Contains(text, "Broker 2 is down: its replicas count")
+		},
+	} {
+		data, err := os.ReadFile("testdata/traffic-" + name + ".jsonl")
+		if err != nil {
+			t.Fatal(err)
+		}
+		s, err := proposal.ReadSnapshot(strings.NewReader(string(data)))
+		if err != nil {
+			t.Fatal(err)
+		}
+		p, err := proposal.Make(s, placement.Operation{Mode: placement.Full})
+		if err != nil {
+			t.Fatal(err)
+		}
+		var out strings.Builder
+		if err := p.Write(&out, 1); err != nil || !holds(p, out.String()) {
+			t.Errorf("%s: %v\n%s", name, err, &out)
 		}
 	}
 }
