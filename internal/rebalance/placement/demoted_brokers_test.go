@@ -149,3 +149,16 @@ func TestADemotedBrokerGetsOnlyReplicasThatAnotherLeads(t *testing.T) {
 		t.Errorf("left out %v; (-want +got):\n%s", made.LeftOut, diff)
 	}
 }
+
+func TestALowerFactorDoesNotLeaveAPartitionToADemotedBroker(t *testing.T) {
+	w := world{
+		brokers: brokers(3, func(b []placement.Broker) { b[0].Excluded, b[1].Reassigned, b[2].Demoted = true, 100, true }),
+		// By the disks alone, the fuller broker 1 would lose its replica, too.
+		partitions: []placement.Partition{{Topic: "t", Bytes: 10, Replicas: []int32{0, 1, 2}, InSync: []int32{0, 1, 2}}},
+		op:         placement.Operation{Mode: placement.ChangeReplicas, Factors: map[string]int16{"t": 1}},
+	}
+	made, _ := w.planned(t)
+	if diff := cmp.Diff([]placement.Assignment{assigned(0, 1)}, made.Assignments); diff != "" {
+		t.Errorf("(-want +got):\n%s", diff)
+	}
+}

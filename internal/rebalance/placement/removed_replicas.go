@@ -13,7 +13,7 @@ func (p *planner) leastNeeded(part *partition) int {
 	least, lowest := -1, need{}
 	for i, id := range part.now {
 		b := &p.brokers[id]
-		n := need{standing: b.standing(lost(part, b, i)), inSync: p.inSync(part, id), leader: b.ID == part.in.Leader}
+		n := need{standing: b.standing(lost(part, b, i)), inSync: p.inSync(part, id), leader: b.ID == part.in.Leader, demoted: b.Demoted}
 		if n.inSync && inSync == 1 {
 			continue
 		}
@@ -32,8 +32,8 @@ func (p *planner) leastNeeded(part *partition) int {
 type need struct {
 	standing int
 	// inRack is the number of replicas in its rack, itself included.
-	inRack         int
-	inSync, leader bool
+	inRack                  int
+	inSync, demoted, leader bool
 	// gain is how much more even the brokers are without it.
 	gain float64
 }
@@ -44,6 +44,7 @@ func (n need) compare(other need) int {
 		cmp.Compare(n.standing, other.standing),
 		cmp.Compare(other.inRack, n.inRack),
 		compareBools(n.inSync, other.inSync),
+		compareBools(other.demoted, n.demoted),
 		compareBools(n.leader, other.leader),
 		cmp.Compare(other.gain, n.gain),
 	)
