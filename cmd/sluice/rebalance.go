@@ -17,7 +17,6 @@ import (
 	"golang.org/x/term"
 
 	"github.com/sluice-kafka/sluice/internal/cli/rebalance"
-	"github.com/sluice-kafka/sluice/internal/kafka"
 	"github.com/sluice-kafka/sluice/internal/rebalance/placement"
 	"github.com/sluice-kafka/sluice/internal/rebalance/proposal"
 )
@@ -25,8 +24,7 @@ import (
 const rebalanceName = "rebalance"
 
 type rebalanceOptions struct {
-	bootstrapServers []string
-	commandConfig    string
+	connection       connectionFlags
 	remove, add      []int32
 	demote, promote  []int32
 	leadersOnly      bool
@@ -67,8 +65,7 @@ func newRebalanceCommand() *cobra.Command {
 		},
 	}
 	f := cmd.Flags()
-	f.StringSliceVar(&opts.bootstrapServers, "bootstrap-server", nil, "brokers to connect to, as HOST:PORT, separated by commas")
-	f.StringVar(&opts.commandConfig, "command-config", "", "properties file with connection settings, as for Kafka's own tools")
+	opts.connection.addTo(f)
 	f.Int32SliceVar(&opts.remove, "remove-brokers", nil, "move all replicas away from these brokers, so that you can remove them")
 	f.Int32SliceVar(&opts.add, "add-brokers", nil, "move replicas only to these brokers, until they hold their share")
 	f.StringArrayVar(&opts.removeDisks, "remove-disks", nil, "move all replicas from a log directory to others of the same broker, as BROKER:PATH; can be repeated")
@@ -118,13 +115,7 @@ func runRebalance(cmd *cobra.Command, opts rebalanceOptions) (err error) {
 		}
 		return rebalance.PlanOffline(snapshot, opts.Options, console)
 	}
-	cfg := kafka.Config{BootstrapServers: opts.bootstrapServers, ClientID: "sluice-rebalance", AllowKafka3: true}
-	if opts.commandConfig != "" {
-		if cfg.Security, err = readCommandConfig(opts.commandConfig, cmd.ErrOrStderr()); err != nil {
-			return err
-		}
-	}
-	client, err := kafka.New(cfg)
+	client, err := opts.connection.newClient("sluice-rebalance", cmd.ErrOrStderr())
 	if err != nil {
 		return err
 	}

@@ -7,15 +7,13 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/sluice-kafka/sluice/internal/cli/top"
-	"github.com/sluice-kafka/sluice/internal/kafka"
 )
 
 // topWindow is shorter than that of a plan: somebody waits for it, and nothing is moved because of it.
 const topWindow = 30 * time.Second
 
 type topOptions struct {
-	bootstrapServers []string
-	commandConfig    string
+	connection connectionFlags
 	top.Options
 }
 
@@ -42,8 +40,7 @@ func newTopCommand() *cobra.Command {
 		},
 	}
 	f := cmd.Flags()
-	f.StringSliceVar(&opts.bootstrapServers, "bootstrap-server", nil, "brokers to connect to, as HOST:PORT, separated by commas")
-	f.StringVar(&opts.commandConfig, "command-config", "", "properties file with connection settings, as for Kafka's own tools")
+	opts.connection.addTo(f)
 	f.DurationVar(&opts.Window, "window", topWindow, "how long to measure, from 5s to 24h")
 	f.IntVar(&opts.Limit, "limit", 10, "how many topics and partitions to list; 0 lists all")
 	f.StringVarP(&opts.Output, "output", "o", top.FormatTable, "format of the output: "+top.FormatTable+", "+top.FormatJSON)
@@ -51,14 +48,8 @@ func newTopCommand() *cobra.Command {
 	return cmd
 }
 
-func runTop(cmd *cobra.Command, opts topOptions) (err error) {
-	cfg := kafka.Config{BootstrapServers: opts.bootstrapServers, ClientID: "sluice-top", AllowKafka3: true}
-	if opts.commandConfig != "" {
-		if cfg.Security, err = readCommandConfig(opts.commandConfig, cmd.ErrOrStderr()); err != nil {
-			return err
-		}
-	}
-	client, err := kafka.New(cfg)
+func runTop(cmd *cobra.Command, opts topOptions) error {
+	client, err := opts.connection.newClient("sluice-top", cmd.ErrOrStderr())
 	if err != nil {
 		return err
 	}

@@ -4,11 +4,9 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"time"
 
 	"github.com/sluice-kafka/sluice/internal/rebalance/proposal"
 	"github.com/sluice-kafka/sluice/internal/rebalance/traffic"
-	"github.com/sluice-kafka/sluice/internal/words"
 )
 
 // observeForPlan measures traffic if that is asked for, once for all plans of the command. What would be refused
@@ -33,16 +31,7 @@ func (c *Command) observeForPlan(ctx context.Context) (*proposal.Snapshot, error
 func (c *Command) measure(ctx context.Context) (*traffic.Measurement, error) {
 	window := cmp.Or(c.Options.Window, traffic.DefaultWindow)
 	c.say("Measuring traffic for %s; --window sets that time.", window)
-	said, failing := window, false
-	m, err := traffic.Measure(ctx, c.Kafka, traffic.Options{Window: window, Clock: c.Clock, Progress: func(left time.Duration, err error) {
-		if err != nil && !failing {
-			c.say("Waiting for Kafka: %s.", words.Printable(err.Error()))
-		}
-		if failing = err != nil; said-left >= max(lineEvery, window/20) {
-			said = left
-			c.say("%s left.", left.Round(time.Second))
-		}
-	}})
+	m, err := traffic.Measure(ctx, c.Kafka, traffic.Options{Window: window, Clock: c.Clock, Progress: traffic.SayProgress(window, c.say)})
 	switch {
 	case ctx.Err() != nil:
 		c.sayResult("Nothing was moved.")

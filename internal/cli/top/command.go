@@ -13,7 +13,6 @@ import (
 
 	"github.com/sluice-kafka/sluice/internal/rebalance/proposal"
 	"github.com/sluice-kafka/sluice/internal/rebalance/traffic"
-	"github.com/sluice-kafka/sluice/internal/words"
 )
 
 // Formats of the output.
@@ -75,7 +74,7 @@ func (c Command) Run(ctx context.Context) error {
 }
 
 func (c Command) measure(ctx context.Context) (*Report, error) {
-	m, err := traffic.Measure(ctx, c.Kafka, traffic.Options{Window: c.Options.Window, Clock: c.Clock, Progress: c.progress()})
+	m, err := traffic.Measure(ctx, c.Kafka, traffic.Options{Window: c.Options.Window, Clock: c.Clock, Progress: traffic.SayProgress(c.Options.Window, c.say)})
 	if err != nil {
 		return nil, err
 	}
@@ -88,20 +87,6 @@ func (c Command) measure(ctx context.Context) (*Report, error) {
 		return nil, err
 	}
 	return newReport(registration.WithStopped(partitions), partitions, m, c.Options.Limit), nil
-}
-
-// progress says now and then what is left, and once for each outage that samples fail.
-func (c Command) progress() func(time.Duration, error) {
-	said, every, failing := c.Options.Window, max(30*time.Second, c.Options.Window/20), false
-	return func(left time.Duration, err error) {
-		if err != nil && !failing {
-			c.say("Waiting for Kafka: %s.", words.Printable(err.Error()))
-		}
-		if failing = err != nil; said-left >= every {
-			said = left
-			c.say("%s left.", left.Round(time.Second))
-		}
-	}
 }
 
 func (c Command) say(format string, args ...any) {

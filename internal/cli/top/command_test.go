@@ -79,7 +79,7 @@ Blind spots:
 }
 
 func TestJSON(t *testing.T) {
-	const want = `{"clusterId":"simulated-cluster-1234","window":{"from":"2026-05-04T03:02:01Z","to":"2026-05-04T03:03:01Z"},` +
+	const want = `{"clusterID":"simulated-cluster-1234","window":{"from":"2026-05-04T03:02:01Z","to":"2026-05-04T03:03:01Z"},` +
 		`"total":{"topics":3,"partitions":4,"bytesIn":5500000,"bytesOut":5000000},` +
 		`"brokers":[{"id":1,"in":4500000,"leaderIn":4000000,"out":8000000},{"id":2,"in":5000000,"leaderIn":1000000,"out":2000000},` +
 		`{"id":0,"in":1500000,"leaderIn":500000,"out":500000}],` +

@@ -12,7 +12,7 @@ import (
 
 // Report is the output. Its figures are bytes a second, as means of the window. The lists have the busiest first.
 type Report struct {
-	ClusterID string         `json:"clusterId"`
+	ClusterID string         `json:"clusterID"`
 	Window    traffic.Window `json:"window"`
 	// Total is that of all measured partitions, also of those that are not listed.
 	Total      Total               `json:"total"`
@@ -71,10 +71,10 @@ func newReport(registration observed.Registration, partitions []observed.Partiti
 		ClusterID: registration.ClusterID, Window: m.Window, BlindSpots: m.BlindSpots,
 		Brokers: make([]Broker, len(registration.Brokers)), Topics: []Topic{}, Partitions: []Partition{},
 	}
-	running := map[int32]*Broker{}
+	running := m.ByBroker(registration, partitions)
 	for i, b := range registration.Brokers {
 		if r.Brokers[i] = (Broker{ID: b.ID, Down: b.Fenced}); !b.Fenced {
-			running[b.ID] = &r.Brokers[i]
+			r.Brokers[i].Traffic = *running[b.ID]
 		}
 	}
 	for _, p := range partitions {
@@ -91,10 +91,6 @@ func newReport(registration observed.Registration, partitions []observed.Partiti
 		topic.Partitions++
 		topic.add(rate)
 		r.Total.add(rate)
-		replicas := slices.DeleteFunc(slices.Clone(p.Replicas), func(id int32) bool { return running[id] == nil })
-		for _, id := range replicas {
-			running[id].Add(placement.ReplicaTraffic(rate.BytesIn, rate.BytesOut, len(replicas), id == p.Leader), 1)
-		}
 	}
 	r.Total.Topics, r.Total.Partitions = len(r.Topics), len(r.Partitions)
 	r.Brokers, r.Topics, r.Partitions = busiest(r.Brokers, 0), busiest(r.Topics, limit), busiest(r.Partitions, limit)

@@ -10,7 +10,6 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/sluice-kafka/sluice/internal/kafka/observed"
-	"github.com/sluice-kafka/sluice/internal/rebalance/placement"
 	"github.com/sluice-kafka/sluice/internal/rebalance/traffic"
 )
 
@@ -77,7 +76,7 @@ func (m *Rebalance) Traffic(namespace, cluster string, measured *traffic.Measure
 	for _, spot := range measured.BlindSpots {
 		add(trafficBlindSpot, 1, spot.Reason)
 	}
-	brokers := runningBrokers(measured, registration, partitions)
+	brokers := measured.ByBroker(registration, partitions)
 	for _, id := range slices.Sorted(maps.Keys(brokers))[:min(len(brokers), maxBrokers)] {
 		broker, t := strconv.Itoa(int(id)), brokers[id]
 		add(brokerTraffic, t.In, broker, "in")
@@ -98,25 +97,6 @@ func (m *Rebalance) ForgetTraffic(namespace, cluster string) {
 	m.traffic.mu.Lock()
 	defer m.traffic.mu.Unlock()
 	delete(m.traffic.of, [2]string{namespace, cluster})
-}
-
-func runningBrokers(measured *traffic.Measurement, registration observed.Registration, partitions []observed.Partition) map[int32]*placement.Traffic {
-	brokers := map[int32]*placement.Traffic{}
-	for _, b := range registration.Brokers {
-		if !b.Fenced {
-			brokers[b.ID] = &placement.Traffic{}
-		}
-	}
-	for i := range partitions {
-		p := &partitions[i]
-		rate := measured.Rates[p.Key()]
-		// A follower that is down fetches nothing.
-		replicas := slices.DeleteFunc(slices.Clone(p.Replicas), func(id int32) bool { return brokers[id] == nil })
-		for _, id := range replicas {
-			brokers[id].Add(placement.ReplicaTraffic(rate.In, rate.Out, len(replicas), id == p.Leader), 1)
-		}
-	}
-	return brokers
 }
 
 type partitionRate struct {

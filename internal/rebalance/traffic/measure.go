@@ -10,6 +10,7 @@ import (
 	"k8s.io/utils/clock"
 
 	"github.com/sluice-kafka/sluice/internal/kafka/observed"
+	"github.com/sluice-kafka/sluice/internal/words"
 )
 
 // Kafka is what measuring asks of a cluster. All of it only reads.
@@ -51,6 +52,20 @@ type Options struct {
 	// Progress, if set, is called by Measure before each wait, with what is left of the window and the error of the
 	// last sample.
 	Progress func(left time.Duration, err error)
+}
+
+// SayProgress returns a Progress that says now and then what is left, and once for each outage that samples fail.
+func SayProgress(window time.Duration, say func(format string, args ...any)) func(time.Duration, error) {
+	said, every, failing := window, max(30*time.Second, window/20), false
+	return func(left time.Duration, err error) {
+		if err != nil && !failing {
+			say("Waiting for Kafka: %s.", words.Printable(err.Error()))
+		}
+		if failing = err != nil; said-left >= every {
+			said = left
+			say("%s left.", left.Round(time.Second))
+		}
+	}
 }
 
 // Measure samples a cluster for one window. It fails at once if the first sample does. Later ones may fail, if one

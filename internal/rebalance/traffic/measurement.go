@@ -2,9 +2,12 @@
 package traffic
 
 import (
+	"math"
+	"slices"
 	"time"
 
 	"github.com/sluice-kafka/sluice/internal/kafka/observed"
+	"github.com/sluice-kafka/sluice/internal/rebalance/placement"
 )
 
 // Rate is the traffic of one partition in bytes a second.
@@ -36,4 +39,24 @@ type Measurement struct {
 	// Rates have every partition that was measured, also the idle ones. One that is missing is not known.
 	Rates      map[observed.TopicPartition]Rate
 	BlindSpots []BlindSpot
+}
+
+// ByBroker is the traffic of the running brokers, in whole bytes. A partition counts for those that have it now.
+func (m *Measurement) ByBroker(registration observed.Registration, partitions []observed.Partition) map[int32]*placement.Traffic {
+	brokers := map[int32]*placement.Traffic{}
+	for _, b := range registration.Brokers {
+		if !b.Fenced {
+			brokers[b.ID] = &placement.Traffic{}
+		}
+	}
+	for i := range partitions {
+		p := &partitions[i]
+		rate := m.Rates[p.Key()]
+		// A follower that is down fetches nothing.
+		replicas := slices.DeleteFunc(slices.Clone(p.Replicas), func(id int32) bool { return brokers[id] == nil })
+		for _, id := range replicas {
+			brokers[id].Add(placement.ReplicaTraffic(math.Round(rate.In), math.Round(rate.Out), len(replicas), id == p.Leader), 1)
+		}
+	}
+	return brokers
 }
