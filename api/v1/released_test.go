@@ -17,6 +17,10 @@ func TestReleasedResourcesAndTheirStatusesOpenWhole(t *testing.T) {
 	}
 	wantWhole[apiv1.KafkaRebalance](t, stored.Second, "rebalance-builtin.jsonl")
 	wantWhole[apiv1.KafkaRebalance](t, stored.Second, "rebalance-cruise-control.jsonl")
+	for _, file := range []string{"leaders-offer.jsonl", "rebalance-leaders-only.jsonl", "rebalance-cruise-control.jsonl", "scale-down.jsonl"} {
+		wantWhole[apiv1.KafkaRebalance](t, stored.Third, file)
+	}
+	wantWhole[apiv1.KafkaTopic](t, stored.Third, "kept-config.jsonl")
 }
 
 func wantWhole[T any](t *testing.T, release stored.Release, file string) {

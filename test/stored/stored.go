@@ -22,6 +22,7 @@ type Release string
 const (
 	First  Release = "9f52076c"
 	Second Release = "db6c007b"
+	Third  Release = "e3a5ccdb" // 0.2.0
 )
 
 //go:embed testdata

@@ -1,0 +1,88 @@
+package rebalance_test
+
+import (
+	"maps"
+	"os"
+	"path/filepath"
+	"testing"
+
+	"github.com/sluice-kafka/sluice/internal/cli/rebalance"
+	"github.com/sluice-kafka/sluice/internal/rebalance/placement"
+	"github.com/sluice-kafka/sluice/test/kafka/simulated"
+	"github.com/sluice-kafka/sluice/test/stored"
+)
+
+// releasedRollback is the name that the release gave to the rollback file of interrupted.plan.
+const releasedRollback = "sluice-rollback-simulated-cluster-1234-20260504T030401.000Z.json"
+
+// releasedWorld is the cluster for which release 0.2.0 made its plans. Broker 0 leads the two busy partitions.
+func releasedWorld(t *testing.T) *world {
+	w := newWorld(t)
+	w.kafka.Delete("orders")
+	w.create("orders", 3)
+	w.create("clicks", 6)
+	w.kafka.Write("clicks", 0, 1_000_000)
+	w.kafka.Write("clicks", 3, 100_000)
+	w.kafka.Consume("shop", simulated.Group{Topics: []string{"clicks"}})
+	return w
+}
+
+// releasedTraffic is the command of traffic-plan.json and of interrupted.plan.
+func releasedTraffic() rebalance.Options {
+	opts := withTraffic(placement.Full)
+	opts.Operation.Scope = placement.Scope{
+		Topics: []string{"cl.*", "or.*"}, ExcludedTopics: []string{"orders"}, Brokers: []int32{0, 1, 3}, ExcludedBrokers: []int32{2},
+	}
+	return opts
+}
+
+func (w *world) givenByRelease(file string) rebalance.Options {
+	w.Helper()
+	return w.given(string(stored.Third.File(w, file)))
+}
+
+func TestAReleasedPlanWithTrafficRunsWithoutAMeasurement(t *testing.T) {
+	w := releasedWorld(t)
+	opts := w.givenByRelease("traffic-plan.json")
+	if w.ends(opts, nil); w.said(measuring) {
+		t.Error("it has measured again")
+	}
+	w.prints("measured for 2m")
+	w.shows(opts)
+}
+
+func TestAReleasedPlanOfADemotionDemotesTheBroker(t *testing.T) {
+	w := releasedWorld(t)
+	w.ends(w.givenByRelease("demotion-plan.json"), nil)
+	w.leads(1, 0)
+	if config, err := w.kafka.DefaultConfig(t.Context()); err != nil || !config.Demotes(1) {
+		t.Errorf("broker 1 is not marked as demoted: %v, %v", config, err)
+	}
+}
+
+func TestARunThatAReleaseBeganIsFinishedAndRolledBack(t *testing.T) {
+	w := releasedWorld(t)
+	before, rollback := w.layout(), filepath.Join(filepath.Dir(w.file), releasedRollback)
+	for path, file := range map[string]string{w.file: "interrupted.plan", rollback: releasedRollback} {
+		if err := os.WriteFile(path, stored.Third.File(t, file), 0o600); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if w.ends(releasedTraffic(), nil, "Continuing"); w.said(measuring) || maps.Equal(before, w.layout()) {
+		t.Error("it has measured again, or moved nothing")
+	}
+	if w.rollback() != rollback {
+		t.Errorf("the rollback file is %s, want %s", w.rollback(), rollback)
+	}
+	w.ends(w.givenByRelease(releasedRollback), nil, stepsShow)
+	w.hasLayout(before)
+}
+
+func TestAReleasedRollbackRestoresLogDirectories(t *testing.T) {
+	w := newWorld(t)
+	w.addTwoDisks()
+	before := w.layout()
+	w.ends(diskRemoval("/a"), nil)
+	w.ends(w.givenByRelease("rollback-log-dirs.json"), nil, stepsShow)
+	w.hasLayout(before)
+}
