@@ -239,8 +239,8 @@ test-assets: $(GOTESTSUM) build
 test-integration: test-assets ## Run all tests on a real API server and a real Kafka
 	$(ON_REAL_PARTS) ./test/integration $(TEST_SUPPORT)
 
-# The chart and the operator that TestHelmUpgrade starts from: the last release. The one before it is 9f52076c.
-UPGRADE_FROM ?= db6c007b
+# The chart and the operator that TestHelmUpgrade starts from: the last release, 0.2.0. Those before it are db6c007b and 9f52076c.
+UPGRADE_FROM ?= e3a5ccdb
 .PHONY: previous
 previous:
 	@rm -rf out/previous && mkdir -p out/previous/source

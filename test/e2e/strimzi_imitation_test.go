@@ -20,7 +20,7 @@ import (
 	"github.com/sluice-kafka/sluice/test/strimzi"
 )
 
-var previousOperator = flag.Bool("previous", false, "have TestBesideImitation run the operator that `make previous` has built, to see whether it finds the faults of that release")
+var previousOperator = flag.Bool("previous", false, "have TestBesideImitation run the operator that `make previous` has built, to see whether it finds the faults of db6c007b; build it with UPGRADE_FROM=db6c007b")
 
 // TestBesideImitation plays the scenes beside the imitation of Strimzi. Sluice has only the controller for rebalances, and its roles.
 func TestBesideImitation(t *testing.T) {
