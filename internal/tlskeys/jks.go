@@ -4,11 +4,15 @@ import (
 	"bytes"
 	"crypto/sha1"
 	"encoding/asn1"
+	"errors"
 	"slices"
+	"strings"
+	"unicode"
 
 	"github.com/pavlo-v-chernykh/keystore-go/v4"
 	"golang.org/x/crypto/cryptobyte"
 	"golang.org/x/text/encoding/charmap"
+	utf16 "golang.org/x/text/encoding/unicode"
 )
 
 // The first bytes of a file in Java's own format, and what its digest has between password and contents
@@ -17,6 +21,10 @@ var (
 	jksMagic = []byte{0xfe, 0xed, 0xfe, 0xed}
 	jksSalt  = []byte("Mighty Aphrodite")
 )
+
+// ErrJKSPassword is the error for a password that Java can use for a JKS file, and the library cannot.
+var ErrJKSPassword = errors.New("is a JKS file, and Sluice cannot open those with a password that has characters outside of ISO 8859-1: " +
+	"convert it to PKCS #12 with keytool -importkeystore -srckeystore OLD -destkeystore NEW -deststoretype PKCS12, and choose an ASCII password")
 
 func openJKS(raw []byte, password string) (Store, error) {
 	end, whole := jksEntriesEnd(raw)
@@ -30,6 +38,9 @@ func openJKS(raw []byte, password string) (Store, error) {
 	}
 	file := keystore.New(keystore.WithOrderedAliases(), keystore.WithCaseExactAliases())
 	if err := file.Load(bytes.NewReader(raw), jksPassword(password)); err != nil {
+		if !isLatin1(password) && jksDigestMatches(raw, end, password) {
+			return Store{}, ErrJKSPassword
+		}
 		return Store{}, ErrPassword
 	}
 	var store Store
@@ -46,6 +57,9 @@ func openJKS(raw []byte, password string) (Store, error) {
 func jksKey(file keystore.KeyStore, alias string) Key {
 	key := Key{decrypt: func(password string) ([]byte, error) {
 		entry, err := file.GetPrivateKeyEntry(alias, jksPassword(password))
+		if err != nil && !isLatin1(password) {
+			return nil, ErrJKSPassword
+		}
 		if err != nil {
 			return nil, ErrPassword
 		}
@@ -64,6 +78,17 @@ func jksPassword(password string) []byte {
 		return encoded
 	}
 	return []byte(password)
+}
+
+func isLatin1(password string) bool {
+	return !strings.ContainsFunc(password, func(r rune) bool { return r > unicode.MaxLatin1 })
+}
+
+// jksDigestMatches reports whether Java accepts the password for a file whose digest begins at end.
+func jksDigestMatches(raw []byte, end int, password string) bool {
+	encoded, err := utf16.UTF16(utf16.BigEndian, utf16.IgnoreBOM).NewEncoder().Bytes([]byte(password))
+	digest := sha1.Sum(slices.Concat(encoded, jksSalt, raw[:end]))
+	return err == nil && bytes.HasPrefix(raw[end:], digest[:])
 }
 
 // jksEntriesEnd returns where the digest begins, and reports whether all lengths and counts fit the file. The library

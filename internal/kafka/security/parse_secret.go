@@ -79,7 +79,7 @@ func (r *reader) fault(key, format string, args ...any) {
 func (r *reader) err() error {
 	var errs []error
 	for _, key := range slices.Sorted(maps.Keys(r.wrong)) {
-		errs = append(errs, fmt.Errorf("key %q %s", key, r.wrong[key]))
+		errs = append(errs, fmt.Errorf("key %s %s", shownKey(key), r.wrong[key]))
 	}
 	return errors.Join(errs...)
 }

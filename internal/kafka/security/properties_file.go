@@ -43,13 +43,15 @@ func ParseFile(path string) (File, error) {
 }
 
 func parseText(text string) (File, error) {
-	values, err := parseProperties(text)
+	entries, err := parseEntries(text)
 	if err != nil {
 		return File{}, fmt.Errorf("the file %w", err)
 	}
+	values := valuesOf(entries)
 	f := &clientFile{
-		reader: reader{wrong: map[string]string{}},
-		values: values, used: map[string]bool{}, usedOptions: map[string]bool{},
+		reader:  reader{wrong: map[string]string{}},
+		entries: aboutSecurity(entries), values: values,
+		used: map[string]bool{}, usedOptions: map[string]bool{}, suspects: map[string][]string{},
 	}
 	if len(values) == 0 {
 		f.warn("the file has no keys, so connections are not encrypted, and there is no login")
@@ -65,7 +67,9 @@ func parseText(text string) (File, error) {
 	var config Config
 	if protocol.encrypted {
 		config.TLS = f.clientTLS()
+		f.explainMissing(tlsKeys)
 	} else {
+		f.warnOfMissingTLS(name)
 		f.ignore(fmt.Sprintf("connections are not encrypted, because %s is %s", KeySecurityProtocol, name), "ssl.")
 	}
 	if protocol.login {
@@ -73,6 +77,9 @@ func parseText(text string) (File, error) {
 	} else {
 		f.ignore(fmt.Sprintf("there is no SASL login, because %s is %s", KeySecurityProtocol, name), "sasl.", "oauth.")
 	}
+	f.explainMissing(saslKeys)
+	f.explainLibrdkafka()
+	f.explainValues()
 	f.ignore("Sluice does not use every key", families...)
 	if err := f.err(); err != nil {
 		return File{}, err
@@ -84,7 +91,13 @@ func parseText(text string) (File, error) {
 type clientFile struct {
 	// reader collects errors, and has sasl.jaas.config.
 	reader
-	values map[string]string
+	// entries are those that may be about security, in the order of the file.
+	entries []entry
+	values  map[string]string
+	// read are the keys of the file whose values were asked for.
+	read []string
+	// suspects are the keys of the passwords that may have caused the error of a store, by the key of that store.
+	suspects map[string][]string
 	// used are keys, and usedOptions options in sasl.jaas.config.
 	used, usedOptions map[string]bool
 	warnings          []string
@@ -103,9 +116,12 @@ func (f *clientFile) given(key string) bool {
 
 // value returns the value of a key as Kafka's clients get it: with variables replaced, and trimmed (ConfigDef.parseType).
 func (f *clientFile) value(key string) string {
+	if f.given(key) && !f.used[key] {
+		f.read = append(f.read, key)
+	}
 	f.used[key] = true
-	if isMisreadUTF8(f.values[key]) {
-		f.warn(`key %s seems to be in UTF-8, but is read as ISO 8859-1, as Kafka's tools do: write other characters than those of ASCII as \uXXXX`, words.Quote(key))
+	if asTyped(f.values[key]) != f.values[key] {
+		f.warn(`key %s seems to be in UTF-8, but is read as ISO 8859-1, as Kafka's tools do: write other characters than those of ASCII as \uXXXX`, shownKey(key))
 	}
 	if f.values[key] != "" && trimLikeJava(f.values[key]) == "" && key != KeyHostNameCheck {
 		f.fault(key, "has only escaped blanks: remove them")
@@ -122,9 +138,20 @@ func splitList(value string) []string {
 	return strings.FieldsFunc(value, func(r rune) bool { return r == ',' || r <= ' ' })
 }
 
-func isMisreadUTF8(value string) bool {
-	raw, err := propertiesEncoding.NewEncoder().String(value)
-	return err == nil && raw != value && utf8.ValidString(raw)
+// asTyped returns what an editor shows for text that was saved as UTF-8 and read as ISO 8859-1. Other text stays as it is.
+func asTyped(text string) string {
+	if !strings.ContainsFunc(text, func(r rune) bool { return r >= utf8.RuneSelf }) {
+		return text
+	}
+	if raw, err := propertiesEncoding.NewEncoder().String(text); err == nil && utf8.ValidString(raw) {
+		return raw
+	}
+	return text
+}
+
+func inFamily(key string, prefixes []string) bool {
+	key = strings.ToLower(key)
+	return slices.ContainsFunc(prefixes, func(prefix string) bool { return strings.HasPrefix(key, prefix) })
 }
 
 // javaOnly matches keys that change neither who logs in nor how safely, so that ignoring them needs no warning.
@@ -136,9 +163,8 @@ var javaOnly = regexp.MustCompile(`^(ssl\.((key|trust)store\.type|(key|trust)man
 func (f *clientFile) ignore(why string, prefixes ...string) {
 	var ignored []string
 	for _, key := range slices.Sorted(maps.Keys(f.values)) {
-		begins := func(prefix string) bool { return strings.HasPrefix(strings.ToLower(key), prefix) }
-		if !f.used[key] && !javaOnly.MatchString(key) && slices.ContainsFunc(prefixes, begins) {
-			f.used[key], ignored = true, append(ignored, words.Quote(key))
+		if !f.used[key] && !javaOnly.MatchString(key) && inFamily(key, prefixes) {
+			f.used[key], ignored = true, append(ignored, shownKey(key))
 		}
 	}
 	if len(ignored) > 0 {

@@ -70,18 +70,45 @@ var (
 	blanksAfterBackslash = regexp.MustCompile(`\\[ \t]+([\r\n])`)
 )
 
-// parseProperties reads text like java.util.Properties.load. The libraries for Go differ from it in continuation
-// lines and in escapes. Errors do not quote the text.
+// entry is a property, with the number of the line in which it begins.
+type entry struct {
+	key, value string
+	line       int
+}
+
+// parseProperties returns the values of the entries of a text.
 func parseProperties(text string) (map[string]string, error) {
+	entries, err := parseEntries(text)
+	if err != nil {
+		return nil, err
+	}
+	return valuesOf(entries), nil
+}
+
+// valuesOf takes the last value of a key that is repeated, as Java does.
+func valuesOf(entries []entry) map[string]string {
 	values := map[string]string{}
+	for _, e := range entries {
+		values[e.key] = e.value
+	}
+	return values
+}
+
+// parseEntries reads text like java.util.Properties.load. The libraries for Go differ from it in continuation
+// lines and in escapes. Errors do not quote the text.
+func parseEntries(text string) ([]entry, error) {
+	var entries []entry
 	var joined []byte
-	number := 0
+	number, first := 0, 0
 	// The empty line ends a last one that continues.
 	for line := range strings.SplitSeq(lineEnds.Replace(text)+"\n", "\n") {
 		number++
 		line = strings.TrimLeft(line, blanks)
 		if len(joined) == 0 && (line == "" || line[0] == '#' || line[0] == '!') {
 			continue
+		}
+		if len(joined) == 0 {
+			first = number
 		}
 		joined = append(joined, line...)
 		if backslashes := len(line) - len(strings.TrimRight(line, `\`)); backslashes%2 == 1 {
@@ -94,9 +121,9 @@ func parseProperties(text string) (map[string]string, error) {
 		if !keyOK || !valueOK {
 			return nil, fmt.Errorf(`has \u without four hexadecimal digits in the property that ends in line %d: write a backslash as \\`, number)
 		}
-		values[key], joined = value, joined[:0]
+		entries, joined = append(entries, entry{key, value, first}), joined[:0]
 	}
-	return values, nil
+	return entries, nil
 }
 
 // unescapeProperty works in UTF-16, in which two escapes can be one character.

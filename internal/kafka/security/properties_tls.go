@@ -57,12 +57,20 @@ func (f *clientFile) trusted(get, where func(key string) string) []byte {
 		bundle, unreadable, err = trustedOf(raw, Secret(get(trustStorePassword)))
 	}
 	if err != nil {
-		f.fault(from.key, "%s", from.explain(withPasswordKey(err, trustStorePassword)))
+		f.faultStore(from, withPasswordKey(err, trustStorePassword), trustStorePassword)
 	}
 	if unreadable > 0 {
 		f.warn("key %q: Sluice does not trust %s that it cannot read", from.key, words.Count(unreadable, "certificate"))
 	}
 	return bundle
+}
+
+// faultStore records the error of a store that has its passwords in these keys.
+func (f *clientFile) faultStore(from storeSource, err error, passwords ...string) {
+	f.fault(from.key, "%s", from.explain(err))
+	if errors.Is(err, tlskeys.ErrPassword) {
+		f.suspects[from.key] = passwords
+	}
 }
 
 // storeSource is a key with the path of a store, or with its contents in PEM form.
@@ -79,7 +87,7 @@ func (s storeSource) read() ([]byte, error) {
 func (s storeSource) explain(err error) string {
 	switch {
 	case s.path != "":
-		return fmt.Sprintf("names a store, but %s %s", words.Printable(s.path), err)
+		return fmt.Sprintf("names a store, but %s %s", shownPath(s.path), err)
 	case errors.Is(err, tlskeys.ErrFormat):
 		return "must be in PEM form, from BEGIN to END: end each line but the last with a backslash"
 	case errors.Is(err, errNoKey):
@@ -112,7 +120,7 @@ func (f *clientFile) clientKeys() []ClientKey {
 	case errors.Is(err, errNoKey) && from.path != "": // such as a trust store that is named for both
 		f.warn("key %q %s, so Sluice connects without a client certificate", from.key, from.explain(err))
 	case err != nil:
-		f.fault(from.key, "%s", from.explain(err))
+		f.faultStore(from, err, keyStorePassword, keyPassword)
 	case len(keys) > 1:
 		f.warn("key %q names a store with %d keys: Sluice uses the first whose CA the broker accepts, and Kafka's tools may choose another", from.key, len(keys))
 	}
@@ -150,9 +158,11 @@ func (f *clientFile) openKeys(raw []byte) ([]ClientKey, error) {
 
 func openKey(entry tlskeys.Key, ofKeys, ofStore string) (ClientKey, error) {
 	certificates, key, err := entry.PEM(cmp.Or(ofKeys, ofStore))
-	if errors.Is(err, tlskeys.ErrPassword) && ofKeys != "" && ofStore != "" {
+	if (errors.Is(err, tlskeys.ErrPassword) || errors.Is(err, tlskeys.ErrJKSPassword)) && ofKeys != "" && ofStore != "" {
 		// keytool ignores the password of a key if it writes PKCS #12.
-		certificates, key, err = entry.PEM(ofStore)
+		if chain, opened, again := entry.PEM(ofStore); again == nil {
+			certificates, key, err = chain, opened, nil
+		}
 	}
 	if errors.Is(err, tlskeys.ErrPassword) {
 		err = withPasswordKey(fmt.Errorf("has a key that %w", err), keyPassword)

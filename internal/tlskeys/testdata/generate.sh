@@ -34,6 +34,8 @@ trust trust.jks -storetype JKS
 trust trust.jceks -storetype JCEKS
 copy openssl.p12 both.jks -deststoretype JKS -srcalias client -destkeypass of-the-key
 trust both.jks
+LC_ALL=C.UTF-8 tool -importcert -alias ca -file ca.pem -storepass 'pass€word' -keystore trust-euro.jks -storetype JKS
+LC_ALL=C.UTF-8 copy openssl.p12 key-euro.jks -deststoretype JKS -srcalias client -destkeypass 'pass€word'
 copy openssl.p12 both.p12
 trust both.p12
 copy both.p12 two-keys.p12 -J-Dkeystore.pkcs12.legacy

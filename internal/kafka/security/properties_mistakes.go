@@ -1,0 +1,283 @@
+package security
+
+import (
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+	"unicode"
+
+	"golang.org/x/text/unicode/norm"
+
+	"github.com/sluice-kafka/sluice/internal/words"
+)
+
+// Java reads any text as properties, so a line in the spelling of another tool is just an unknown key. The checks in this
+// file change nothing of that reading: they only say what seems to have been meant. They name lines and never quote
+// values, which may be secrets.
+
+// These patterns match the result of plainText.
+var (
+	// setsProtocol matches any spelling of the key before a protocol with TLS, such as "protocol: SSL" in nested YAML.
+	setsProtocol = regexp.MustCompile(`(?:secur|prot)[\w.-]*["']?[ =:]+["']?(sasl[_-])?(?:ssl|tls)(?:$|[^\w:.])`)
+	// mentionsTLS matches how other clients enable TLS: with a switch, with a store, or in the address of a broker.
+	mentionsTLS = regexp.MustCompile(`^\W*(?:export=|set=)?[\w.-]*(?:ssl|tls)(?:[._-]?enabled?)?["']?[ =:]+["']?(?:true|yes|on|1)\b|` +
+		`^\W*(?:export=|set=)?(?:[\w.-]*[._-])?(?:ssl|tls)[._-](?:trust|key|ca|cert)|` +
+		`^[^=]*(?:bootstrap|broker).*ssl://`)
+	// beginsJAAS matches the first line of a JAAS file, or of its login module.
+	beginsJAAS = regexp.MustCompile(`^kafka(?:client|server) ?(?:\{|=\{|=$)|^[\w.]*loginmodule=required`)
+	// assigned is the name in a line of a shell script, a Dockerfile, a YAML list or a command line.
+	assigned = regexp.MustCompile(`^(?:(?:export|set|env|-|-x|-e)=)?([^=: ]*)`)
+)
+
+// plainText is the entry as key=value in lowercase ASCII. A wide character or a no-break space becomes the ordinary one,
+// and other characters are dropped.
+func (e entry) plainText() string {
+	return strings.Map(func(r rune) rune {
+		if r < ' ' || r > '~' {
+			return -1
+		}
+		return unicode.ToLower(r)
+	}, strings.TrimSpace(norm.NFKC.String(asTyped(e.key+"="+e.value))))
+}
+
+// aboutSecurity leaves out the entries that none of the checks can match, so that a large file is read quickly.
+func aboutSecurity(entries []entry) []entry {
+	signs := []string{"ssl", "tls", "sasl", "secur", "prot", "kafka", "loginmodule", "-----begin"}
+	return slices.DeleteFunc(entries, func(e entry) bool {
+		text := e.plainText()
+		return !slices.ContainsFunc(signs, func(sign string) bool { return strings.Contains(text, sign) })
+	})
+}
+
+// letters drops what differs between spellings, as in ssl.truststore.location and ssl.trust-store-location.
+func letters(name string) string {
+	return strings.Map(func(r rune) rune {
+		if r < 'a' || r > 'z' {
+			return -1
+		}
+		return r
+	}, name)
+}
+
+// resembles returns the one of the keys that an entry has in another spelling, or after a prefix.
+func (e entry) resembles(keys ...string) (key string, found bool) {
+	name := letters(assigned.FindStringSubmatch(e.plainText())[1])
+	i := slices.IndexFunc(keys, func(key string) bool { return strings.HasSuffix(name, letters(key)) })
+	if i < 0 || e.key == keys[i] {
+		return "", false
+	}
+	return keys[i], true
+}
+
+// isForRegistry reports whether an entry is for the schema registry, whose settings often share the file.
+func (e entry) isForRegistry() bool { return strings.Contains(strings.ToLower(e.key), "registry") }
+
+// respelling says how to write an entry so that Kafka reads it.
+func (e entry) respelling(property string) string {
+	for _, r := range asTyped(e.key) {
+		if r <= ' ' || r > '~' {
+			return fmt.Sprintf("its key has the character %U, so type it again as %s", r, property)
+		}
+	}
+	return fmt.Sprintf("write it as %s on a line of its own, without a prefix or quotes", property)
+}
+
+// warnOfMissingTLS is for a file whose protocol, which has this name, is not encrypted.
+func (f *clientFile) warnOfMissingTLS(name string) {
+	because := fmt.Sprintf("connections are not encrypted, because %s is %s", KeySecurityProtocol, name)
+	if !f.given(KeySecurityProtocol) {
+		because = fmt.Sprintf("connections are not encrypted, because %s is not set", KeySecurityProtocol)
+	}
+	if hint := f.misplacedProtocol(); hint != "" {
+		f.warn("%s, although %s", because, hint)
+		return
+	}
+	if hint := f.otherKindOfFile(); hint != "" {
+		f.warn("%s: %s", because, hint)
+		return
+	}
+	for _, e := range f.entries {
+		// The keys of Kafka's own families get a warning as ignored keys.
+		if !inFamily(e.key, families) && !e.isForRegistry() && mentionsTLS.MatchString(e.plainText()) {
+			f.warn("%s, although line %d seems to ask for TLS: set %s to %s or %s", because, e.line, KeySecurityProtocol, ProtocolTLS, ProtocolSASLTLS)
+			return
+		}
+	}
+}
+
+// misplacedProtocol describes the first entry that was meant to set the protocol, and does not.
+func (f *clientFile) misplacedProtocol() string {
+	var effective entry
+	for _, e := range f.entries {
+		if e.key == KeySecurityProtocol {
+			effective = e
+		}
+	}
+	for _, e := range f.entries {
+		meant := e.meantProtocol(f.given(KeySecurityProtocol))
+		if meant == "" || e == effective {
+			continue
+		}
+		if e.key == KeySecurityProtocol {
+			return fmt.Sprintf("line %d sets it to %s: the last value counts, so remove line %d", e.line, meant, effective.line)
+		}
+		hint := fmt.Sprintf("line %d seems to set it: %s", e.line, e.respelling(KeySecurityProtocol+"="+meant))
+		if !f.used[e.key] && inFamily(e.key, []string{"security."}) {
+			f.used[e.key], hint = true, hint+"; ignored: "+shownKey(e.key)
+		}
+		return hint
+	}
+	return ""
+}
+
+// meantProtocol returns the protocol that an entry seems to ask for; nothing if that is no more than the file has anyway.
+func (e entry) meantProtocol(given bool) string {
+	if strings.HasPrefix(e.key, "ssl.") && !strings.Contains(e.value, KeySecurityProtocol) || e.isForRegistry() {
+		return "" // such as ssl.protocol=TLS
+	}
+	text := e.plainText()
+	if match := setsProtocol.FindStringSubmatch(text); match != nil {
+		if match[1] != "" {
+			return ProtocolSASLTLS
+		}
+		return ProtocolTLS
+	}
+	if _, similar := e.resembles(KeySecurityProtocol); given || !similar {
+		return ""
+	}
+	switch {
+	case strings.Contains(text, "sasl_plaintext"):
+		return ProtocolSASLPlain
+	case strings.Contains(text, "plaintext"):
+		return ""
+	}
+	return "PROTOCOL"
+}
+
+// otherKindOfFile describes a file that belongs beside client.properties, and was given in its place.
+func (f *clientFile) otherKindOfFile() string {
+	switch {
+	case f.given(KeySecurityProtocol):
+		return ""
+	case !f.given(KeyJAAS) && slices.ContainsFunc(f.entries, func(e entry) bool { return beginsJAAS.MatchString(e.plainText()) }):
+		return "this seems to be a JAAS file; give a properties file with that key, and with the entry KafkaClient in " + KeyJAAS
+	case slices.ContainsFunc(f.entries, func(e entry) bool { return e.key == "-----BEGIN" }):
+		return fmt.Sprintf("this seems to be a PEM file; give a properties file with that key, and name this file in %s or %s", trustStoreFile, keyStoreFile)
+	}
+	return ""
+}
+
+// The keys that decide whom a connection trusts, and who it authenticates as.
+var (
+	tlsKeys  = []string{trustStoreFile, trustStorePassword, trustStorePEM, keyStoreFile, keyStorePassword, keyStorePEM, keyStoreKey, keyPassword, KeyHostNameCheck}
+	saslKeys = []string{KeySASLMechanism, KeyJAAS}
+)
+
+// explainMissing points to the entries that were meant to set one of the keys, if the file lacks that key.
+func (f *clientFile) explainMissing(keys []string) {
+	keys = slices.DeleteFunc(slices.Clone(keys), f.given)
+	for _, e := range f.entries {
+		key, similar := e.resembles(keys...)
+		if !similar || e.isForRegistry() {
+			continue
+		}
+		keys = slices.DeleteFunc(keys, func(other string) bool { return other == key })
+		hint := fmt.Sprintf("line %d seems to set %s, but has no effect: %s", e.line, key, e.respelling(key+"=VALUE"))
+		if !f.addToError(key, hint) && !inFamily(e.key, families) {
+			f.warn("%s", hint)
+		}
+	}
+}
+
+// explainLibrdkafka adds to an error about missing credentials that they are there in the form of kcat.
+func (f *clientFile) explainLibrdkafka() {
+	if f.given(KeyJAAS) || !f.given("sasl.username") && !f.given("sasl.mechanisms") {
+		return
+	}
+	const hint = "sasl.mechanisms, sasl.username and sasl.password are keys of librdkafka and kcat: write " + KeySASLMechanism + " and " + KeyJAAS + " in their place"
+	if !f.addToError(KeySASLMechanism, hint) {
+		f.addToError(KeyJAAS, hint)
+	}
+}
+
+// addToError adds a hint to the errors of a key, and to those that say to check it. It reports whether there are any.
+func (f *clientFile) addToError(key, hint string) (added bool) {
+	for failed, message := range f.wrong {
+		if failed == key || slices.Contains(f.suspects[failed], key) {
+			f.wrong[failed], added = message+"; "+hint, true
+		}
+	}
+	return added
+}
+
+var (
+	quotedValue = regexp.MustCompile("(?s)^[\"'`“”„‘’].*[\"'`“”‘’][,;]?(?:\\s+(?:#|//).*)?$")
+	// trailingComment also matches a value that is only a comment.
+	trailingComment  = regexp.MustCompile(`(?:^|\s)#|\s(?:!|//)`)
+	commentAfterJAAS = regexp.MustCompile(`;\s*#[^;]*$`)
+)
+
+// provenKeys need no warning about their values: a value that can be used is right, whatever it looks like.
+var provenKeys = []string{KeyJAAS, trustStoreFile, trustStorePassword, trustStorePEM, keyStoreFile, keyStorePassword, keyStorePEM, keyStoreKey, keyPassword}
+
+// explainValues names what belongs to the values that were read, although it was probably not meant to.
+func (f *clientFile) explainValues() {
+	for _, key := range f.read {
+		hint := strayText(key, trimLikeJava(f.values[key]))
+		if hint != "" && !f.addToError(key, hint) && !slices.Contains(provenKeys, key) {
+			f.warn("%s", hint)
+		}
+	}
+}
+
+// strayText does not say which characters a value has, because it may be a secret.
+func strayText(key, value string) string {
+	typed, comment := asTyped(value), trailingComment
+	if key == KeyJAAS {
+		comment = commentAfterJAAS
+	}
+	of := "the value of " + shownKey(key)
+	switch {
+	case quotedValue.MatchString(typed):
+		return "quotes are part of " + of + ": remove them"
+	case comment.MatchString(typed):
+		return "a comment on the same line is part of " + of + ": move it to a line of its own"
+	case strings.ContainsFunc(typed, isInvisible):
+		return of + ` has an invisible character, such as a no-break space: type it again, and write a backslash as \\`
+	case typed != value && strings.HasSuffix(key, ".password"):
+		return of + ` seems to be in UTF-8, but is read as ISO 8859-1: write other characters than those of ASCII as \uXXXX`
+	case (key == KeySecurityProtocol || key == KeySASLMechanism) && strings.TrimRight(typed, ",;") != typed:
+		return "the comma or semicolon at the end is part of " + of + ": remove it"
+	}
+	return ""
+}
+
+func isInvisible(r rune) bool { return !unicode.IsPrint(r) && !strings.ContainsRune("\t\r\n", r) }
+
+// keyName ends with the first character that no key has. If that was meant as the separator, the value follows it.
+var keyName = regexp.MustCompile(`(?s)^\W*[\w.-]*.?`)
+
+// shownKey quotes a key for a message.
+func shownKey(key string) string {
+	typed := asTyped(key)
+	name := keyName.FindString(typed)
+	if name != typed {
+		name += "…"
+	}
+	return words.Quote(name)
+}
+
+// afterPath matches a comment, and the property of a line that was continued by mistake. Both may have a password.
+var afterPath = regexp.MustCompile(`(?s)(\s[#!]|\s//|=|-----BEGIN).+`)
+
+// longestShownPath is shorter than a store in Base64, which may stand in place of its path.
+const longestShownPath = 255
+
+// shownPath prepares the path of a store for a message.
+func shownPath(path string) string {
+	if path = afterPath.ReplaceAllString(asTyped(path), "$1…"); len(path) > longestShownPath {
+		return "the path of more than " + words.Count(longestShownPath, "character")
+	}
+	return words.Printable(path)
+}
