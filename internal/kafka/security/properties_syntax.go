@@ -76,7 +76,7 @@ type entry struct {
 	line       int
 }
 
-// parseProperties returns the values of the entries of a text.
+// parseProperties returns the value of each key.
 func parseProperties(text string) (map[string]string, error) {
 	entries, err := parseEntries(text)
 	if err != nil {
