@@ -10,7 +10,7 @@ import (
 
 // The CRDs are generated from these types, so the API server keeps what they keep.
 func TestReleasedResourcesAndTheirStatusesOpenWhole(t *testing.T) {
-	for _, release := range []stored.Release{stored.First, stored.Second} {
+	for _, release := range []stored.Release{stored.First, stored.Second, stored.Third} {
 		wantWhole[apiv1.Kafka](t, release, "cluster.jsonl")
 		wantWhole[apiv1.KafkaNodePool](t, release, "cluster.jsonl")
 		wantWhole[apiv1.KafkaTopic](t, release, "cluster.jsonl")

@@ -111,6 +111,22 @@ func TestReleasedClustersGoOnUnchanged(t *testing.T) {
 	}
 }
 
+// Release 0.2.0 stores a hash of what it applied. If the hash were computed differently, every object would be written again.
+func TestAReleasedClusterWithHashesNeedsNoWrite(t *testing.T) {
+	t.Parallel()
+	s := readReleased(t, stored.Third, "cluster.jsonl")
+	p, changes := decideReleased(t, s)
+	if p.NeedsRestart(s) {
+		t.Errorf("nodes restart: %+v", p.NodesToRoll(s, time.Time{}))
+	}
+	for _, c := range slices.Concat(append(slices.Collect(maps.Values(changes.Nodes)), changes.Cluster, changes.Certificates, changes.Kept)...) {
+		t.Errorf("%s %T %s: %s", c.Verb, c.Object, c.Object.GetName(), c.Reason)
+	}
+	if c := p.Certificates; len(c.Reissue)+len(c.Warnings) > 0 {
+		t.Errorf("%d certificates are reissued: %v", len(c.Reissue), c.Warnings)
+	}
+}
+
 // isOnlyKeptFromPruning reports whether a change adds the annotations for Argo CD to a claim, and nothing else.
 func isOnlyKeptFromPruning(c plan.Change) bool {
 	live, ok := c.Live.(*corev1.PersistentVolumeClaim)
