@@ -7,26 +7,7 @@ import (
 	"math"
 	"strconv"
 	"strings"
-	"unicode"
 )
-
-// Printable escapes what the header of a warning cannot have: Kubernetes drops headers with
-// control characters or invalid UTF-8 (k8s.io/apimachinery pkg/util/net, NewWarningHeader).
-func Printable(s string) string {
-	clean := func(r rune) bool { return unicode.IsPrint(r) && r != unicode.ReplacementChar }
-	if strings.IndexFunc(s, func(r rune) bool { return !clean(r) }) < 0 {
-		return s
-	}
-	var b strings.Builder
-	for _, r := range s {
-		if clean(r) {
-			b.WriteRune(r)
-			continue
-		}
-		b.WriteString(strings.Trim(strconv.QuoteRuneToASCII(r), "'"))
-	}
-	return b.String()
-}
 
 // ellipsis stands for what was cut off.
 const ellipsis = "…"

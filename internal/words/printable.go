@@ -1,0 +1,53 @@
+package words
+
+import (
+	"bytes"
+	"fmt"
+	"strconv"
+	"strings"
+	"unicode"
+	"unicode/utf16"
+	"unicode/utf8"
+)
+
+// Printable escapes control characters, invisible characters and invalid UTF-8, so that a string from a user, a
+// file or a broker is one line of plain text. A terminal would obey them, and Kubernetes drops a warning that has
+// them (k8s.io/apimachinery pkg/util/net, NewWarningHeader).
+func Printable(s string) string {
+	if !strings.ContainsFunc(s, isUnprintable) {
+		return s
+	}
+	var b strings.Builder
+	for _, r := range s {
+		if isUnprintable(r) {
+			b.WriteString(strings.Trim(strconv.QuoteRuneToASCII(r), "'"))
+		} else {
+			b.WriteRune(r)
+		}
+	}
+	return b.String()
+}
+
+func isUnprintable(r rune) bool { return !unicode.IsPrint(r) || r == unicode.ReplacementChar }
+
+// EscapeJSON escapes the unprintable characters that encoding/json writes as they are, such as DEL, U+009B and
+// U+202E. It also escapes "##[", which GitHub Actions takes for a command anywhere in a
+// line. Both can only be inside strings, so the JSON decodes to the same values.
+func EscapeJSON(encoded []byte) []byte {
+	encoded = bytes.ReplaceAll(encoded, []byte("##["), []byte(`#\u0023[`))
+	needsEscape := func(r rune) bool { return r > '~' && isUnprintable(r) }
+	if !bytes.ContainsFunc(encoded, needsEscape) {
+		return encoded
+	}
+	out := make([]byte, 0, len(encoded))
+	for _, r := range string(encoded) {
+		if !needsEscape(r) {
+			out = utf8.AppendRune(out, r)
+			continue
+		}
+		for _, unit := range utf16.AppendRune(nil, r) {
+			out = fmt.Appendf(out, `\u%04x`, unit)
+		}
+	}
+	return out
+}
