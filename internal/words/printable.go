@@ -2,7 +2,10 @@ package words
 
 import (
 	"bytes"
+	"encoding/json"
 	"fmt"
+	"io"
+	"io/fs"
 	"strconv"
 	"strings"
 	"unicode"
@@ -29,6 +32,37 @@ func Printable(s string) string {
 }
 
 func isUnprintable(r rune) bool { return !unicode.IsPrint(r) || r == unicode.ReplacementChar }
+
+// Line makes a string safe as a line of output. It is Printable, and the runner of GitHub Actions finds no command
+// in it: that is "::" at the start, also after spaces, or "##[" anywhere (ActionCommand.cs in actions/runner).
+func Line(s string) string {
+	s = strings.ReplaceAll(Printable(s), "##[", `#\x23[`)
+	if strings.HasPrefix(strings.TrimLeft(s, " "), "::") {
+		return strings.Replace(s, "::", `\x3a:`, 1)
+	}
+	return s
+}
+
+// FileError puts the path of a file before an error, and drops the system call that Go adds. The prefix is its flag,
+// as in "--execute=".
+func FileError(prefix, path string, err error) error {
+	if system, ok := err.(*fs.PathError); ok { //nolint:errorlint // what wraps it says more, and stays
+		err = system.Err
+	}
+	return fmt.Errorf("%s%s: %w", prefix, Printable(path), err)
+}
+
+// WriteJSON writes a value and a line break, with EscapeJSON. Without an indent that is one line.
+func WriteJSON(w io.Writer, value any, indent string) error {
+	var encoded bytes.Buffer
+	encoder := json.NewEncoder(&encoded)
+	encoder.SetIndent("", indent)
+	if err := encoder.Encode(value); err != nil {
+		return err
+	}
+	_, err := w.Write(EscapeJSON(encoded.Bytes()))
+	return err
+}
 
 // EscapeJSON escapes the unprintable characters that encoding/json writes as they are, such as DEL, U+009B and
 // U+202E. It also escapes "##[", which GitHub Actions takes for a command anywhere in a

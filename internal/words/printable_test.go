@@ -25,3 +25,17 @@ func TestEscapedJSONIsPrintableAndDecodesToTheSameString(t *testing.T) {
 		}
 	}
 }
+
+func TestALineControlsNeitherATerminalNorAWorkflow(t *testing.T) {
+	for line, want := range map[string]string{
+		"[::1]:9092 é":   "[::1]:9092 é",
+		"a\x1b[2J\nb":    `a\x1b[2J\nb`,
+		"  ::error::x":   `  \x3a:error::x`,
+		":::error::x":    `\x3a::error::x`,
+		"a ###[error] b": `a ##\x23[error] b`,
+	} {
+		if got := Line(line); got != want {
+			t.Errorf("%q becomes %s, want %s", line, got, want)
+		}
+	}
+}
