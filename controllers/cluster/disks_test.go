@@ -97,7 +97,7 @@ func TestListOfNodesToRemoveThatIsStillSetIsReported(t *testing.T) {
 	}
 	e.scale("brokers", 4)
 	e.turns(4)
-	if message := warning(); !strings.Contains(message, "removes these nodes first: 1.") || !strings.Contains(message, "kubectl annotate kafkanodepool brokers strimzi.io/remove-node-ids-") {
+	if message := warning(); !strings.Contains(message, "removes these nodes first: 1.") || !strings.Contains(message, "kubectl annotate kafkanodepool brokers -n kafka strimzi.io/remove-node-ids-") {
 		t.Errorf("condition %q\n%s", message, e.describe())
 	}
 }

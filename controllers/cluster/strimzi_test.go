@@ -164,7 +164,7 @@ func TestChangesWaitWhileStrimziWantsTheCluster(t *testing.T) {
 	if w := e.kafka.TakeWrites(); len(w) > 0 {
 		t.Errorf("changed in Kafka: %v", w)
 	}
-	e.wantWarning(plan.ReasonStrimziPodSetExists, "STRIMZI_CUSTOM_RESOURCE_SELECTOR", "watched namespaces", "then kubectl delete strimzipodsets -n kafka c-brokers")
+	e.wantWarning(plan.ReasonStrimziPodSetExists, "STRIMZI_CUSTOM_RESOURCE_SELECTOR", "watched namespaces", "then kubectl delete strimzipodsets c-brokers -n kafka")
 	if reasons := e.eventReasons(); !slices.Equal(reasons, []string{"StrimziPodSetExists"}) {
 		t.Errorf("Events %v", reasons)
 	}
@@ -279,7 +279,7 @@ func TestClusterIsTakenOverWhenAllPodsOfStrimziAreGone(t *testing.T) {
 	e, set, pods := givenToStrimzi(t)
 	e.addVolume() // while Strimzi ran it
 	entityOperator := e.strimzisPod("c-entity-operator-abc", "entity-operator")
-	const deleteIt = "kubectl delete deployment -n kafka c-entity-operator"
+	const deleteIt = "kubectl delete deployment c-entity-operator -n kafka"
 	e.turns(1)
 	e.wantWarning(plan.ReasonStrimziPodSetExists, deleteIt)
 

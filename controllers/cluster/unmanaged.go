@@ -9,6 +9,7 @@ import (
 
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/internal/kube/podsets"
+	"github.com/sluice-kafka/sluice/internal/words"
 )
 
 // adviceDelay is how long a new Kafka may be without an operator before an Event says what to do.
@@ -32,8 +33,9 @@ func (r *reconciler) adviseUnmanaged(ctx context.Context, k key, kafka *apiv1.Ka
 		return ctrl.Result{}, err
 	}
 	if r.unmanaged.IsNew(k, string(kafka.UID)) {
-		reasonNoOperator.record(r.recorder, kafka, nil, "No operator manages this Kafka. For Sluice to run it, annotate it: kubectl annotate kafka %s %s=true. "+
-			"For Strimzi to run it, check that its cluster operator is running and watches this namespace", kafka.Name, apiv1.AnnotationSluiceManaged)
+		reasonNoOperator.record(r.recorder, kafka, nil, "No operator manages this Kafka. "+
+			"For Strimzi to run it, check that its cluster operator is running and watches this namespace. For Sluice to run it, annotate it: %s",
+			words.Kubectl("annotate", "kafka", []string{kafka.Name}, kafka.Namespace, apiv1.AnnotationSluiceManaged+"=true", "--overwrite"))
 	}
 	return ctrl.Result{}, nil
 }

@@ -58,7 +58,7 @@ func proposalIsShownApprovedAndCarriedOut(t *testing.T, engine string) {
 	e := newEnvWith(t, engine, newRebalance("even"))
 	r := e.settle("even")
 	text, _ := message(r, "ProposalReady", "")
-	if r.State() != apiv1.RebalanceProposalReady || !strings.Contains(text, "kubectl annotate kafkarebalance even strimzi.io/rebalance=approve") {
+	if r.State() != apiv1.RebalanceProposalReady || !strings.Contains(text, "kubectl annotate kafkarebalance even -n kafka strimzi.io/rebalance=approve") {
 		t.Fatalf("not proposed: %s", e.describe("even"))
 	}
 	if len(r.Finalizers) > 0 || e.kafka.Writes() > 0 {

@@ -11,6 +11,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/rebalance/goal"
 	"github.com/sluice-kafka/sluice/internal/rebalance/kafkarebalance"
 	"github.com/sluice-kafka/sluice/internal/rebalance/proposal"
+	"github.com/sluice-kafka/sluice/internal/words"
 )
 
 // serveRequest makes the next step for a requested rebalance, while the brokers are settled and nothing moves.
@@ -87,8 +88,8 @@ func (s *scaling) publish(ctx context.Context, p *proposal.Proposal, verdict goa
 			return err
 		}
 		s.request.ID, s.request.Among = s.kept.Plan.ID(), s.pools.Staying
-		s.request.Message += fmt.Sprintf("; to start: kubectl annotate --overwrite kafka %s -n %s %s=%s",
-			s.kafka.Name, s.kafka.Namespace, apiv1.AnnotationRebalanceApprove, s.request.ID)
+		s.request.Message += "; to start: " +
+			words.Kubectl("annotate", "kafka", []string{s.kafka.Name}, s.kafka.Namespace, apiv1.AnnotationRebalanceApprove+"="+s.request.ID, "--overwrite")
 	}
 	return s.announce(ctx, reasonOfEntering(s.request.State))
 }

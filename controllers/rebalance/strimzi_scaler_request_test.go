@@ -58,7 +58,7 @@ func (e *strimziEnv) wantRest() {
 func TestRequestRunsOnceAfterItsApproval(t *testing.T) {
 	e := newStrimziEnv(t)
 	id := e.request("full")
-	e.wantSaid("to start: kubectl annotate --overwrite kafka my-cluster -n kafka sluice.dev/rebalance-approve=" + id)
+	e.wantSaid("to start: kubectl annotate kafka my-cluster -n kafka sluice.dev/rebalance-approve=" + id + " --overwrite")
 	if table := e.configMap(ownConfigMap).Data["proposal"]; !strings.Contains(table, "19 partitions to change") {
 		t.Errorf("the proposal is shown as:\n%s", table)
 	}

@@ -134,7 +134,7 @@ func (s *State) recordedID() (string, error) {
 }
 
 func (s *State) deleteClaims() string {
-	return fmt.Sprintf("kubectl delete pvc -n %s -l %s=%s", s.Kafka.Namespace, apiv1.LabelCluster, s.Kafka.Name)
+	return words.Kubectl("delete", "pvc", nil, s.Kafka.Namespace, "-l", apiv1.LabelCluster+"="+s.Kafka.Name)
 }
 
 // checkMetadata checks that the controllers have the cluster's metadata: brokers set aside the replicas

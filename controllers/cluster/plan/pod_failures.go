@@ -143,7 +143,7 @@ func remedyFor(m Node, pod *corev1.Pod, log string) string {
 	case strings.Contains(log, "UnknownHostException"):
 		return "check the DNS of its pod"
 	case log != "" && lastError(log) == "":
-		return "see kubectl logs --previous"
+		return "see " + words.Command("kubectl", "logs", pod.Name, "-n", pod.Namespace, "--previous")
 	}
 	return ""
 }

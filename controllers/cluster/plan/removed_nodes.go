@@ -275,8 +275,9 @@ func (n poolNodes) chosenForRemoval() string {
 	if len(ids) == 0 {
 		return ""
 	}
-	return fmt.Sprintf("the annotation %[1]s is still set: the next scale-down removes these nodes first: %[2]s. If it was for an earlier scale-down, remove it: "+
-		"kubectl annotate kafkanodepool %[3]s %[1]s-", apiv1.AnnotationRemoveNodeIDs, words.List(ids, words.Few), n.pool.Name)
+	return fmt.Sprintf("the annotation %s is still set: the next scale-down removes these nodes first: %s. If it was for an earlier scale-down, remove it: %s",
+		apiv1.AnnotationRemoveNodeIDs, words.List(ids, words.Few),
+		words.Kubectl("annotate", "kafkanodepool", []string{n.pool.Name}, n.pool.Namespace, apiv1.AnnotationRemoveNodeIDs+"-"))
 }
 
 // removalWaits says which rebalance the removal of empty brokers waits for; empty if it waits for none.

@@ -82,11 +82,11 @@ func (p *Plan) Contest(s *State, failed error) Warning {
 }
 
 func (s *State) deletePodSets() string {
-	return fmt.Sprintf("kubectl delete strimzipodsets -n %s %s", s.Kafka.Namespace, strings.Join(s.PodSets, " "))
+	return words.Kubectl("delete", "strimzipodsets", s.PodSets, s.Kafka.Namespace)
 }
 
 func (s *State) deleteEntityOperator() string {
-	return fmt.Sprintf("kubectl delete deployment -n %s %s-entity-operator", s.Kafka.Namespace, s.Kafka.Name)
+	return words.Kubectl("delete", "deployment", []string{s.Kafka.Name + "-entity-operator"}, s.Kafka.Namespace)
 }
 
 // remainingPods names the pods of Strimzi in a cluster that Sluice runs; empty if there is none.
@@ -102,6 +102,6 @@ func (s *State) RemainingEntityOperator() string {
 	if !s.HasEntityOperator {
 		return ""
 	}
-	return "Strimzi's entity operator still runs. The nodes refuse it, so no KafkaUser is applied, and it marks healthy KafkaTopics as not ready: " +
-		s.deleteEntityOperator() + ". For KafkaUsers, run Strimzi's standalone user operator"
+	return "Strimzi's entity operator still runs. The nodes refuse it, so no KafkaUser is applied, and it marks healthy KafkaTopics as not ready. " +
+		"For KafkaUsers, run Strimzi's standalone user operator. To remove the entity operator: " + s.deleteEntityOperator()
 }

@@ -65,7 +65,7 @@ func (c *cluster) issuerProblem() string {
 
 func (c *cluster) certificateMissing(a *affected) string {
 	message := "there is no valid certificate in %s: no node that needs it can start or be restarted. Check that cert-manager runs and that " +
-		a.issuer + " is ready: kubectl describe certificaterequest -n " + c.Kafka.Namespace
+		a.issuer + " is ready: " + words.Kubectl("describe", "certificaterequest", nil, c.Kafka.Namespace)
 	if c.CanStartPlain {
 		message += ". To start without encryption, annotate this Kafka with " + apiv1.AnnotationEncryption + "=false"
 	}

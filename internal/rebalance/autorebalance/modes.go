@@ -13,6 +13,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/kafka/brokerids"
 	"github.com/sluice-kafka/sluice/internal/kafka/observed"
 	"github.com/sluice-kafka/sluice/internal/rebalance/placement"
+	"github.com/sluice-kafka/sluice/internal/words"
 )
 
 // Enabled reports whether a mode of auto-rebalance is on.
@@ -296,6 +297,7 @@ func (m *machine) withoutMover(rebalances ...*apiv1.KafkaRebalance) {
 		return
 	}
 	m.Warning = Warning{ReasonNobodyMoves, fmt.Sprintf("%s cannot be %s: Sluice runs without the controller rebalance, which moves replicas. "+
-		"Add it to controllers in the chart's values, or move the replicas yourself, for example with: sluice rebalance --bootstrap-server HOST:PORT --%s %s. "+
-		"If you always do that, annotate the Kafka with %s: none", list(brokers), pastTense(mode), mode, JoinIDs(brokers), apiv1.AnnotationAutoRebalance)}
+		"Add it to controllers in the chart's values. If you always move replicas yourself, annotate the Kafka with %s: none. To move them now, run: %s",
+		list(brokers), pastTense(mode), apiv1.AnnotationAutoRebalance,
+		words.Command("sluice", "rebalance", "--bootstrap-server", "HOST:PORT", "--"+string(mode), JoinIDs(brokers)))}
 }

@@ -172,7 +172,12 @@ func thenRefresh(r *apiv1.KafkaRebalance) string {
 	if automatic(r) {
 		return ""
 	}
-	return fmt.Sprintf("; to try again: kubectl annotate kafkarebalance %s %s=%s", r.Name, apiv1.AnnotationRebalance, apiv1.RebalanceRefresh)
+	return "; to try again: " + annotateCommand(r, apiv1.RebalanceRefresh)
+}
+
+// annotateCommand is the command with which users approve or refresh a rebalance.
+func annotateCommand(r *apiv1.KafkaRebalance, action string) string {
+	return words.Kubectl("annotate", "kafkarebalance", []string{r.Name}, r.Namespace, apiv1.AnnotationRebalance+"="+action, "--overwrite")
 }
 
 // Ended returns the report and the ConfigMap's data for a run that has ended. The state may be Ready only if the

@@ -142,7 +142,7 @@ func whyNot(p *proposal.Proposal, v goal.Verdict) string {
 func awaitApproval(r *apiv1.KafkaRebalance, report Report, takes string) Report {
 	report.State, report.Progress = apiv1.RebalanceProposalReady, &apiv1.RebalanceProgress{Moved: "0%", TimeLeft: takes}
 	if r.Annotations[apiv1.AnnotationRebalanceAutoApproval] != "true" {
-		report.Message += fmt.Sprintf("; to start: kubectl annotate kafkarebalance %s %s=%s", r.Name, apiv1.AnnotationRebalance, apiv1.RebalanceApprove)
+		report.Message += "; to start: " + annotateCommand(r, apiv1.RebalanceApprove)
 		report.Progress.WaitingFor = "approval"
 	}
 	return report
