@@ -213,7 +213,7 @@ func TestBarFitsATerminal(t *testing.T) {
 		frames := strings.FieldsFunc(w.err.String(), func(r rune) bool { return r == '\r' || r == '\n' })
 		for _, frame := range frames {
 			// A path stays on one line, so that it can be copied.
-			if n := len([]rune(frame)); n > most && !strings.HasPrefix(frame, "  --execute ") {
+			if n := len([]rune(frame)); n > most && !strings.Contains(frame, " --execute ") {
 				t.Errorf("%d columns: %q", n, frame)
 			}
 		}

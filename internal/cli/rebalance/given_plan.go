@@ -3,10 +3,12 @@ package rebalance
 import (
 	"context"
 	"fmt"
+	"io"
 	"os"
 
 	"github.com/sluice-kafka/sluice/internal/rebalance/goal"
 	"github.com/sluice-kafka/sluice/internal/rebalance/proposal"
+	"github.com/sluice-kafka/sluice/internal/words"
 )
 
 // readGiven reads the file of --execute; nil without one. It is only ever read.
@@ -14,17 +16,22 @@ func readGiven(opts Options, console Console) (*proposal.Given, error) {
 	if opts.Execute == "" {
 		return nil, nil
 	}
-	file, err := os.Open(opts.Execute)
+	given, err := readFile(opts.Execute, proposal.ReadGiven)
 	if err != nil {
-		return nil, fmt.Errorf("--execute: %w", err)
-	}
-	defer func() { _ = file.Close() }() // opened for reading
-	given, err := proposal.ReadGiven(file)
-	if err != nil {
-		return nil, fmt.Errorf("--execute=%s: %w", opts.Execute, err)
+		return nil, words.FileError("--execute=", opts.Execute, err)
 	}
 	console.say("Using %s in %s.", given.Origin(), opts.Execute)
 	return given, nil
+}
+
+// readFile opens a file for one of the readers of the package proposal, which check it and bound its size.
+func readFile[T any](path string, read func(io.Reader) (T, error)) (content T, err error) {
+	file, err := os.Open(path)
+	if err != nil {
+		return content, err
+	}
+	defer func() { _ = file.Close() }() // opened for reading
+	return read(file)
 }
 
 func sameFile(a, b string) bool {
@@ -43,7 +50,7 @@ func propose(s *proposal.Snapshot, opts Options, given *proposal.Given, minInSyn
 	}
 	p, err := given.Propose(s, proposal.Limits{Disk: opts.Operation.DiskLimit, MinInSync: minInSync})
 	if err != nil {
-		return nil, fmt.Errorf("%s cannot run as it is, so nothing was moved: %w", opts.Execute, err)
+		return nil, fmt.Errorf("%s cannot run as it is, so nothing was moved: %w", words.Printable(opts.Execute), err)
 	}
 	return p, nil
 }

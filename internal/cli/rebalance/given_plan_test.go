@@ -322,7 +322,7 @@ func TestAnAssignmentThatDoesNotFitTheClusterIsRefused(t *testing.T) {
 		`entry 2 (\x1b[2J-1): there is no such topic`:                           `{"topic":"\u001b[2J","partition":1,"replicas":[0]}`,
 		"entry 2 (orders-30): the topic has no partition 30":                    entry("orders", 30, "0,1"),
 		"entry 2 (orders-1): there is no broker 7":                              entry("orders", 1, "1,7"),
-		"entry 2 (orders-1): there is no broker -1":                             entry("orders", 1, "1,-1"),
+		`entry 2 (orders-1): "replicas" has -1`:                                 entry("orders", 1, "1,-1"),
 		`entry 2 (payments-0): broker 9 has no log directory "/c"; it has /a`:   entry("payments", 0, "9,0", "/c", "any"),
 		`entry 2 (orders-1): broker 1 has no log directory "/b"`:                entry("orders", 1, "1,2", "/b", "any"),
 		"entry 2 (payments-0): log directory /b of broker 9 is cordoned":        entry("payments", 0, "9,0", "/b", "any"),
@@ -372,6 +372,6 @@ func TestOtherFlagsDoNotTouchTheUsersFile(t *testing.T) {
 	})
 	w.file = given.Execute
 	for _, opts := range []rebalance.Options{removal(1), given, {Stop: true}} {
-		w.writesNothing(func() { w.fails(opts, "write --execute "+given.Execute+" in place of --plan") })
+		w.writesNothing(func() { w.fails(opts, "replace --plan by --execute "+given.Execute) })
 	}
 }

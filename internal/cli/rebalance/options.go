@@ -2,7 +2,6 @@ package rebalance
 
 import (
 	"cmp"
-	"encoding/json"
 	"fmt"
 	"slices"
 	"time"
@@ -10,6 +9,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/rebalance/executor"
 	"github.com/sluice-kafka/sluice/internal/rebalance/placement"
 	"github.com/sluice-kafka/sluice/internal/rebalance/proposal"
+	"github.com/sluice-kafka/sluice/internal/words"
 )
 
 // Options of a rebalance.
@@ -35,6 +35,8 @@ type Options struct {
 	PlanFile string
 	// Snapshot is the file to write the observed state of the cluster to; none if empty.
 	Snapshot string
+	// Invocation is the command with the flags that connect to the cluster. Printed commands begin with it.
+	Invocation []string
 }
 
 // ParseRate reads the value of --throttle; zero if it is empty.
@@ -44,7 +46,7 @@ func ParseRate(text string) (int64, error) {
 	}
 	rate, err := executor.ParseRate(text)
 	if err != nil {
-		return 0, fmt.Errorf("--throttle=%s: %w", text, err)
+		return 0, fmt.Errorf("--throttle=%s: %w", words.Command(text), err)
 	}
 	return rate, nil
 }
@@ -75,9 +77,7 @@ func show(p *proposal.Proposal, opts Options, console Console) error {
 		_ = p.Write(console.Err, rate(opts))
 		return export(p, console)
 	case FormatJSON:
-		out := json.NewEncoder(console.Out)
-		out.SetIndent("", "  ")
-		return out.Encode(p)
+		return words.WriteJSON(console.Out, p, "  ")
 	}
 	return p.Write(console.Out, rate(opts))
 }

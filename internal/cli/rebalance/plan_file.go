@@ -8,9 +8,12 @@ import (
 	"io/fs"
 	"os"
 	"reflect"
+	"strings"
 	"time"
+	"unicode"
 
 	"github.com/sluice-kafka/sluice/internal/rebalance/proposal"
+	"github.com/sluice-kafka/sluice/internal/words"
 )
 
 // planFile stores a plan during the rebalance: it is written before the first change in Kafka, and deleted
@@ -22,28 +25,41 @@ type planFile struct {
 
 // newPlanFile returns the file at a path, or by default one in the current directory.
 func newPlanFile(path, clusterID string) planFile {
-	return planFile{path: cmp.Or(path, "sluice-rebalance-"+clusterID+".plan")}
+	return planFile{path: cmp.Or(path, "sluice-rebalance-"+fileNamePart(clusterID)+".plan")}
+}
+
+// fileNamePart keeps the ID of a cluster, which a broker reports, from leading into another folder.
+func fileNamePart(clusterID string) string {
+	return strings.Map(func(r rune) rune {
+		if r == '/' || r == '\\' || !unicode.IsPrint(r) {
+			return '_'
+		}
+		return r
+	}, clusterID)
 }
 
 // read returns nil if there is no plan.
 func (f *planFile) read(clusterID string) (*proposal.Proposal, error) {
-	data, err := os.ReadFile(f.path)
+	data, err := readFile(f.path, proposal.ReadEncoded)
 	if errors.Is(err, fs.ErrNotExist) || err == nil && len(data) == 0 {
 		return nil, nil
 	}
 	if err != nil {
-		return nil, fmt.Errorf("read the plan of an interrupted rebalance: %w", err)
+		return nil, words.FileError("--plan=", f.path, err)
 	}
 	p, err := proposal.Decode(data)
-	if err != nil && proposal.LooksGiven(data) {
-		return nil, fmt.Errorf("--plan names the file in which a rebalance is stored while it runs; to run the plan in %s, "+
-			"write --execute %s in place of --plan, without the flags that say what to plan", f.path, shellWord(f.path))
-	}
-	if err != nil {
-		return nil, fmt.Errorf("%s: %w; remove the file if it is not the plan of an interrupted rebalance", f.path, err)
+	switch kind := proposal.KindOf(data); {
+	case err == nil:
+	case kind == proposal.PlanFile:
+		return nil, fmt.Errorf("--plan names the file in which a rebalance is stored while it runs; to run the plan in this file, "+
+			"remove the flags that say what to plan, and replace --plan by %s", words.Command("--execute", f.path))
+	case kind == proposal.StoredPlanFile:
+		return nil, words.FileError("--plan=", f.path, fmt.Errorf("%w; remove the file if it is not the plan of an interrupted rebalance", err))
+	default:
+		return nil, words.FileError("--plan=", f.path, fmt.Errorf("%s; --plan names the file in which a rebalance is stored while it runs", kind.Advice()))
 	}
 	if p.ClusterID != clusterID {
-		return nil, fmt.Errorf("%s is the plan of another cluster, %s; give another file with --plan", f.path, p.ClusterID)
+		return nil, fmt.Errorf("%s is the plan of another cluster, %s; give another file with --plan", words.Printable(f.path), words.Printable(p.ClusterID))
 	}
 	return p, nil
 }

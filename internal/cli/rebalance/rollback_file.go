@@ -1,17 +1,17 @@
 package rebalance
 
 import (
-	"bytes"
 	"errors"
 	"fmt"
 	"io/fs"
 	"os"
 	"path/filepath"
-	"regexp"
-	"strings"
+	"reflect"
+	"slices"
 	"time"
 
 	"github.com/sluice-kafka/sluice/internal/rebalance/proposal"
+	"github.com/sluice-kafka/sluice/internal/words"
 )
 
 // rollbackFile has the replicas from before a run, in Kafka's format. It is beside the plan's file, and named
@@ -26,23 +26,22 @@ type rollbackFile struct {
 }
 
 func (f *rollbackFile) path() string {
-	return filepath.Join(f.folder, "sluice-rollback-"+f.clusterID+"-"+f.began.UTC().Format("20060102T150405.000Z")+".json")
+	return filepath.Join(f.folder, "sluice-rollback-"+fileNamePart(f.clusterID)+"-"+f.began.UTC().Format("20060102T150405.000Z")+".json")
 }
 
 // add writes what takes a proposal back, and reports whether this created the file.
 func (f *rollbackFile) add(p *proposal.Proposal, s *proposal.Snapshot) (created bool, err error) {
 	first := f.began.IsZero()
 	var earlier []proposal.Target
-	var before []byte
 	if first {
 		f.began = p.MadeAt
-	} else if before, earlier, err = f.read(); err != nil {
+	} else if earlier, err = f.read(); err != nil {
 		return false, err
 	}
 	targets := p.Rollback(s, earlier)
 	data, err := proposal.KafkaJSON(targets)
 	switch {
-	case err != nil, len(targets) == 0, bytes.Equal(data, before):
+	case err != nil, len(targets) == 0, reflect.DeepEqual(targets, earlier):
 		return false, err
 	case first:
 		err = f.create(data)
@@ -55,19 +54,16 @@ func (f *rollbackFile) add(p *proposal.Proposal, s *proposal.Snapshot) (created 
 	return first, nil
 }
 
-func (f *rollbackFile) read() ([]byte, []proposal.Target, error) {
-	data, err := os.ReadFile(f.path())
+// read returns the targets that the file has so far.
+func (f *rollbackFile) read() ([]proposal.Target, error) {
+	given, err := readFile(f.path(), proposal.ReadGiven)
 	if errors.Is(err, fs.ErrNotExist) {
-		return nil, nil, nil
-	}
-	var given *proposal.Given
-	if err == nil {
-		given, err = proposal.ReadGiven(bytes.NewReader(data))
+		return nil, nil
 	}
 	if err != nil {
-		return nil, nil, fmt.Errorf("%s rolls this rebalance back, but cannot be read: %w; repair or rename it, then run the same command again", f.path(), err)
+		return nil, fmt.Errorf("%s rolls this rebalance back, but cannot be read: %w; repair or rename it, then run the same command again", words.Printable(f.path()), err)
 	}
-	return data, given.Targets, nil
+	return given.Targets, nil
 }
 
 // create takes a later time if another run has a file with this one.
@@ -124,19 +120,9 @@ func (c *Command) save(file *planFile, p *proposal.Proposal) (err error) {
 	if _, err := os.Stat(c.rollback.path()); err == nil && !c.rollback.named {
 		c.rollback.named = true
 		c.Console.Stream.noteRollback(c.rollback.path())
-		c.say("To roll back afterwards, run `sluice rebalance` on this cluster with")
+		c.say("To roll back afterwards, run:")
 		// Not wrapped, so that it can be copied.
-		fmt.Fprintf(c.Console.Err, "  --execute %s\n", shellWord(c.rollback.path()))
+		fmt.Fprintf(c.Console.Err, "  %s\n", words.Command(slices.Concat(c.Options.Invocation, []string{"--execute", c.rollback.path()})...))
 	}
 	return nil
-}
-
-var plainWord = regexp.MustCompile(`^[\w./:\\-]+$`)
-
-// shellWord quotes a path that a shell would split or expand.
-func shellWord(path string) string {
-	if plainWord.MatchString(path) {
-		return path
-	}
-	return "'" + strings.ReplaceAll(path, "'", `'\''`) + "'"
 }

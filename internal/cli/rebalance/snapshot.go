@@ -2,16 +2,28 @@ package rebalance
 
 import (
 	"bufio"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"os"
 
 	"github.com/sluice-kafka/sluice/internal/rebalance/proposal"
+	"github.com/sluice-kafka/sluice/internal/words"
 )
 
-// PlanOffline shows the plan for a saved snapshot of a cluster.
-func PlanOffline(s *proposal.Snapshot, opts Options, console Console) error {
+// PlanOffline shows the plan for the snapshot in a file.
+func PlanOffline(path string, opts Options, console Console) error {
+	s, err := readFile(path, proposal.ReadSnapshot)
+	if err != nil {
+		return words.FileError("--from-snapshot=", path, err)
+	}
+	if !s.Counted {
+		note := fmt.Sprintf(`%s has no "partitionCount", like the snapshots of Sluice 0.2.0 and older, so Sluice cannot tell whether it was cut short. It has %s`,
+			path, words.Count(len(s.Partitions), "partition"))
+		console.Stream.noteWarning(note)
+		console.say("Note: %s.", note)
+	}
 	if opts.Traffic && !s.HasTraffic() {
 		return errors.New("--traffic: the snapshot has no bytesIn or bytesOut; write one with --traffic --snapshot, or remove the flag")
 	}
@@ -41,12 +53,14 @@ func (c *Command) observe(ctx context.Context) (*proposal.Snapshot, error) {
 	return s, err
 }
 
-func writeSnapshot(s *proposal.Snapshot, path string) (err error) {
+func writeSnapshot(s *proposal.Snapshot, path string) error {
 	out, err := os.Create(path)
 	if err != nil {
-		return fmt.Errorf("write the snapshot: %w", err)
+		return words.FileError("--snapshot=", path, err)
 	}
-	defer func() { err = errors.Join(err, out.Close()) }()
 	buffered := bufio.NewWriter(out)
-	return errors.Join(s.Write(buffered), buffered.Flush())
+	if err := cmp.Or(s.Write(buffered), buffered.Flush(), out.Close()); err != nil {
+		return words.FileError("--snapshot=", path, err)
+	}
+	return nil
 }

@@ -2,7 +2,6 @@ package rebalance
 
 import (
 	"cmp"
-	"encoding/json"
 	"errors"
 	"io"
 	"slices"
@@ -10,17 +9,18 @@ import (
 	"github.com/sluice-kafka/sluice/internal/rebalance/executor"
 	"github.com/sluice-kafka/sluice/internal/rebalance/placement"
 	"github.com/sluice-kafka/sluice/internal/rebalance/proposal"
+	"github.com/sluice-kafka/sluice/internal/words"
 )
 
 // Stream writes the lines of -o jsonl. A nil Stream writes nothing.
 type Stream struct {
-	out *json.Encoder
+	out io.Writer
 	// result is collected until End.
 	result resultLine
 }
 
 // NewStream returns a Stream that has to be ended with End.
-func NewStream(out io.Writer) *Stream { return &Stream{out: json.NewEncoder(out)} }
+func NewStream(out io.Writer) *Stream { return &Stream{out: out} }
 
 type planLine struct {
 	Type string `json:"type"`
@@ -69,11 +69,13 @@ const (
 	outcomeFailed     = "failed"
 )
 
+func (s *Stream) write(line any) error { return words.WriteJSON(s.out, line, "") }
+
 func (s *Stream) plan(p *proposal.Proposal, resumed bool) error {
 	if s == nil {
 		return nil
 	}
-	return s.out.Encode(planLine{Type: "plan", Resumed: resumed, Warnings: p.Warnings(), Plan: p})
+	return s.write(planLine{Type: "plan", Resumed: resumed, Warnings: p.Warnings(), Plan: p})
 }
 
 func (s *Stream) progress(p executor.Progress) {
@@ -87,7 +89,7 @@ func (s *Stream) progress(p executor.Progress) {
 	for _, w := range p.Waits {
 		line.Waits = append(line.Waits, waitItem{Reason: w.Reason, Message: w.Message, Partitions: w.Partitions})
 	}
-	_ = s.out.Encode(line) // a reader that is gone does not stop the rebalance
+	_ = s.write(line) // a reader that is gone does not stop the rebalance
 	if p.State != executor.Running {
 		s.result.Skipped = append(s.result.Skipped, p.SkippedSteps...)
 	}
@@ -138,5 +140,5 @@ func (s *Stream) End(err error) {
 	default:
 		r.Outcome, r.ExitCode, r.Message = outcomeFailed, 2, err.Error()
 	}
-	_ = s.out.Encode(r) // the exit code says it, too
+	_ = s.write(r) // the exit code says it, too
 }

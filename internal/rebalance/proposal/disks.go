@@ -58,7 +58,7 @@ func (d *disks) add(to map[place]int64, p *PartitionSnapshot, replica int) {
 // at is the index of the log directory of a replica; -1 where it is not known.
 func (d *disks) at(p *PartitionSnapshot, replica int) int {
 	if replica >= len(p.LogDirs) || int(p.LogDirs[replica]) >= len(d.dirs[p.Replicas[replica]]) {
-		return -1 // also where somebody changed a snapshot by hand
+		return -1 // also for a broker with only one
 	}
 	return int(p.LogDirs[replica])
 }

@@ -8,7 +8,6 @@ import (
 	"strings"
 
 	"github.com/sluice-kafka/sluice/internal/kafka/brokerids"
-	"github.com/sluice-kafka/sluice/internal/kafka/observed"
 	"github.com/sluice-kafka/sluice/internal/rebalance/placement"
 	"github.com/sluice-kafka/sluice/internal/words"
 )
@@ -25,7 +24,7 @@ type Limits struct {
 // It is pure, and chooses nothing: if a step cannot be done as it is given, the error says why.
 func (g *Given) Propose(s *Snapshot, limits Limits) (*Proposal, error) {
 	if g.Reviewed != nil && g.Reviewed.ClusterID != s.ClusterID {
-		return nil, fmt.Errorf("it is the plan of cluster %s, and this is cluster %s", words.Quote(g.Reviewed.ClusterID), s.ClusterID)
+		return nil, fmt.Errorf("it is the plan of cluster %s, and this is cluster %s", words.Quote(g.Reviewed.ClusterID), words.Printable(s.ClusterID))
 	}
 	includes, err := g.Operation().Scope.TopicFilter()
 	if err != nil {
@@ -59,7 +58,7 @@ func (g *Given) Propose(s *Snapshot, limits Limits) (*Proposal, error) {
 	out.closeBarred()
 	out.setTraffic(s.measured(), nil)
 	if g.Reviewed != nil {
-		out.LeftOut, out.Unmet = f.leftOut(includes), f.unmet(len(out.Steps))
+		out.LeftOut, out.Unmet = f.leftOut(out.Steps, includes), append(f.unmet(len(out.Steps)), f.shortOfShare(loads)...)
 		out.keepTraffic(g.Reviewed)
 	}
 	return out, nil
@@ -187,7 +186,7 @@ func changedSince(then *Step, p *PartitionSnapshot) string {
 	case slices.Equal(now, then.From), slices.Equal(now, then.To), onTheWay(then, now):
 		return ""
 	default:
-		return fmt.Sprintf("its replicas have changed from %v to %v since the plan was made", then.From[:min(len(then.From), maxReplicas)], now)
+		return fmt.Sprintf("its replicas have changed from %v to %v since the plan was made", then.From, now)
 	}
 }
 
@@ -313,40 +312,4 @@ func (f *fitting) checkReplicas(step *Step, p *PartitionSnapshot) string {
 		return fmt.Sprintf("it would lose a replica that is in sync, and the one on broker %d is not; wait until it is, or remove that one", behind[0])
 	}
 	return ""
-}
-
-// leftOut are the partitions that the reviewed plan leaves out and that still matter, and those that have
-// come to what it empties since.
-func (f *fitting) leftOut(includes func(topic string) bool) (out []placement.LeftOut) {
-	op := f.Operation()
-	if !slices.Contains([]placement.Mode{placement.RemoveBrokers, placement.RemoveDisks, placement.MoveTopics}, op.Mode) {
-		return f.Reviewed.LeftOut
-	}
-	reasons, planned := map[observed.TopicPartition]string{}, map[observed.TopicPartition]bool{}
-	for _, l := range f.Reviewed.LeftOut {
-		reasons[observed.TopicPartition{Topic: l.Topic, Partition: l.Partition}] = l.Why
-	}
-	for _, t := range f.Targets {
-		planned[observed.TopicPartition{Topic: t.Topic, Partition: t.Partition}] = true
-	}
-	for i := range f.cluster.Partitions {
-		p := &f.cluster.Partitions[i]
-		key := observed.TopicPartition{Topic: p.Topic, Partition: p.ID}
-		if f.inEmptied(p, op, includes) && (reasons[key] != "" || !planned[key]) {
-			out = append(out, placement.LeftOut{Topic: p.Topic, Partition: p.ID, Why: cmp.Or(reasons[key], "it is not in the reviewed plan; create another plan afterwards")})
-		}
-	}
-	return out
-}
-
-func (f *fitting) inEmptied(p *PartitionSnapshot, op placement.Operation, includes func(string) bool) bool {
-	if op.Mode != placement.RemoveDisks {
-		return p.concerns(op, includes)
-	}
-	for i, path := range f.disks.of(p) {
-		if slices.Contains(op.Disks[p.Replicas[i]], path) {
-			return true
-		}
-	}
-	return false
 }

@@ -4,16 +4,15 @@ import (
 	"bytes"
 	"cmp"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"slices"
 	"strings"
+
+	"github.com/sluice-kafka/sluice/internal/words"
 )
 
 // anyDir stands for a log directory that the broker chooses, or in which a replica stays.
 const anyDir = "any"
-
-var errNullReplica = errors.New("a replica is null; write the ID of a broker")
 
 // Target is where the replicas of a partition belong.
 type Target struct {
@@ -42,12 +41,11 @@ func (p *Proposal) Targets() []Target {
 // OnlyElects reports whether a step changes neither replicas nor log directories.
 func (s *Step) OnlyElects() bool { return slices.Equal(s.From, s.To) && len(s.LogDirs) == 0 }
 
-// kafkaEntry is a partition in the JSON of kafka-reassign-partitions. Without the pointers, a number that is
-// missing or null would mean partition 0 or broker 0.
+// kafkaEntry is a partition in the JSON of kafka-reassign-partitions.
 type kafkaEntry struct {
 	Topic     string   `json:"topic"`
-	Partition *int32   `json:"partition"`
-	Replicas  []*int32 `json:"replicas"`
+	Partition int32    `json:"partition"`
+	Replicas  []int32  `json:"replicas"`
 	LogDirs   []string `json:"log_dirs"`
 }
 
@@ -55,9 +53,9 @@ type kafkaEntry struct {
 func KafkaJSON(targets []Target) ([]byte, error) {
 	out := bytes.NewBufferString(`{"version":1,"partitions":[`)
 	for i, t := range targets {
-		entry := kafkaEntry{Topic: t.Topic, Partition: &t.Partition}
+		entry := kafkaEntry{Topic: t.Topic, Partition: t.Partition, Replicas: t.Replicas}
 		for _, id := range t.Replicas {
-			entry.Replicas, entry.LogDirs = append(entry.Replicas, &id), append(entry.LogDirs, cmp.Or(t.LogDirs[id], anyDir))
+			entry.LogDirs = append(entry.LogDirs, cmp.Or(t.LogDirs[id], anyDir))
 		}
 		line, err := json.Marshal(entry)
 		if err != nil {
@@ -67,7 +65,7 @@ func KafkaJSON(targets []Target) ([]byte, error) {
 			out.WriteByte(',')
 		}
 		out.WriteByte('\n')
-		out.Write(line)
+		out.Write(words.EscapeJSON(line))
 	}
 	out.WriteString("\n]}\n")
 	return out.Bytes(), nil
@@ -75,21 +73,13 @@ func KafkaJSON(targets []Target) ([]byte, error) {
 
 // target returns what the entry says, also with an error.
 func (e *kafkaEntry) target() (Target, error) {
-	t := Target{Topic: e.Topic, Partition: -1}
-	if e.Partition == nil {
-		return t, errors.New(`"partition" is missing; add its number`)
-	}
-	t.Partition = *e.Partition
+	t := Target{Topic: e.Topic, Partition: e.Partition, Replicas: e.Replicas}
 	if e.LogDirs != nil && len(e.LogDirs) != len(e.Replicas) {
 		return t, fmt.Errorf(`"replicas" has %d items and "log_dirs" has %d; give each replica a path or "any"`, len(e.Replicas), len(e.LogDirs))
 	}
 	for i, id := range e.Replicas {
-		if id == nil {
-			return t, errNullReplica
-		}
-		t.Replicas = append(t.Replicas, *id)
 		if e.LogDirs != nil && e.LogDirs[i] != anyDir {
-			t.setDir(*id, e.LogDirs[i])
+			t.setDir(id, e.LogDirs[i])
 		}
 	}
 	return t, nil

@@ -93,7 +93,7 @@ func TestLook(t *testing.T) {
 			{Topic: "a", TopicID: "A", ID: 0, Leader: 1, Replicas: []int32{0, 1}, InSync: []int32{1, 0}},
 			{Topic: "a", TopicID: "A", ID: 1, Leader: 2, Replicas: []int32{0, 1, 2}, InSync: []int32{1, 2}, Adding: []int32{0}},
 			{Topic: "b", TopicID: "B", ID: 0, Leader: -1, Replicas: []int32{3}, InSync: []int32{3}},
-			{Topic: "b", TopicID: "B", ID: 5, Leader: 3, Replicas: []int32{3, 0, 1}, InSync: []int32{0, 1, 3}},
+			{Topic: "b", TopicID: "B", ID: 5, Leader: 3, Replicas: []int32{3, 0, 1}, InSync: []int32{0, 1, 3}, Removing: []int32{0}},
 		},
 		dirs: map[int32][]observed.LogDir{
 			0: {
@@ -126,7 +126,7 @@ func TestLook(t *testing.T) {
 			{Topic: "a", TopicID: "A", ID: 0, Leader: 1, Replicas: []int32{0, 1}, Bytes: 60, LogDirs: []int32{0, -1}},
 			{Topic: "a", TopicID: "A", ID: 1, Leader: 2, Replicas: []int32{0, 1, 2}, Bytes: 9, Adding: []int32{0}, OutOfSync: []int32{0}, LogDirs: []int32{1, -1, -1}},
 			{Topic: "b", TopicID: "B", ID: 0, Leader: -1, Replicas: []int32{3}, Bytes: -1},
-			{Topic: "b", TopicID: "B", ID: 5, Leader: 3, Replicas: []int32{3, 0, 1}, Bytes: 31, LogDirs: []int32{-1, 1, -1}},
+			{Topic: "b", TopicID: "B", ID: 5, Leader: 3, Replicas: []int32{3, 0, 1}, Bytes: 31, Removing: []int32{0}, LogDirs: []int32{-1, 1, -1}},
 		},
 		Throttles: proposal.Throttles{
 			Rates:    map[int32]observed.ThrottleRates{1: {Leader: &rate}},
@@ -144,6 +144,7 @@ func TestLook(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+	got.Counted = true
 	if diff := cmp.Diff(got, read); diff != "" {
 		t.Errorf("read from a file (-want +got):\n%s", diff)
 	}

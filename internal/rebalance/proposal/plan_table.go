@@ -166,7 +166,7 @@ func (p *Proposal) writeBrokers(out io.Writer) {
 		} else if b.Closed == barred {
 			incoming = "excluded"
 		}
-		fmt.Fprintf(table, "%d\t%s\t%s\t%s\t%s\t%s\n", b.ID, short(cmp.Or(b.Rack, "-")), used,
+		fmt.Fprintf(table, "%d\t%s\t%s\t%s\t%s\t%s\n", b.ID, words.Line(short(cmp.Or(b.Rack, "-"))), used,
 			change(number64(b.Before.Replicas), number64(b.After.Replicas)), change(number64(b.Before.Leaders), number64(b.After.Leaders)), incoming)
 	}
 	_ = table.Flush() // a strings.Builder takes all
@@ -201,7 +201,8 @@ func Reasons(left []placement.LeftOut) string {
 	return out.String()
 }
 
-// Wrap breaks a string into lines that fit into a width, and ends it with a line break.
+// Wrap breaks a string into lines that fit into a width, and ends it with a line break. It escapes control
+// characters, so the string may have text from files and brokers.
 func Wrap(text string, width int) string {
 	var out strings.Builder
 	wrap(&out, "", text, width)
@@ -214,6 +215,7 @@ func paragraph(out *strings.Builder, indent, text string) { wrap(out, indent, te
 func wrap(out *strings.Builder, indent, text string, width int) {
 	line := indent
 	for i, word := range strings.Fields(text) {
+		word = words.Line(word) // any of them may begin a line
 		if i > 0 && len([]rune(line))+1+len([]rune(word)) > width {
 			out.WriteString(line + "\n")
 			line = indent + "  " + word

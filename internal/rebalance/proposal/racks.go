@@ -13,7 +13,7 @@ import (
 // is complete sentences. They follow from the steps and the brokers, so a stored proposal has them too.
 func (p *Proposal) Warnings() []string {
 	var out []string
-	for _, warning := range []string{p.lostRacks(), p.unknownRacks(), p.missingRacks(), p.demotedLeaders(), p.hotPartitions(), p.unevenTraffic(), p.unevenDisks()} {
+	for _, warning := range []string{p.lostReplicas(), p.lostRacks(), p.unknownRacks(), p.missingRacks(), p.demotedLeaders(), p.hotPartitions(), p.unevenTraffic(), p.unevenDisks()} {
 		if warning != "" {
 			out = append(out, warning)
 		}

@@ -1,12 +1,7 @@
 package proposal
 
 import (
-	"bytes"
 	"cmp"
-	"encoding/json"
-	"errors"
-	"fmt"
-	"io"
 	"slices"
 	"strings"
 	"time"
@@ -31,6 +26,8 @@ type Snapshot struct {
 	Throttles Throttles `json:"throttles"`
 	// Traffic is nil if nothing was measured. Rates of partitions count without it, too.
 	Traffic *Measured `json:"traffic,omitempty"`
+	// Counted reports that it comes from a file that states its number of partitions, so that none can be missing.
+	Counted bool `json:"-"`
 }
 
 // BrokerSnapshot is a registered broker.
@@ -146,59 +143,4 @@ func (b *BrokerSnapshot) closed() string {
 		return "it does not report the size of its disks"
 	}
 	return ""
-}
-
-// Write writes the snapshot as lines of JSON: one with all but the partitions, then one
-// for each partition, so that it can be compared line by line.
-func (s *Snapshot) Write(w io.Writer) error {
-	head := *s
-	head.Partitions = nil
-	out := json.NewEncoder(w)
-	if err := out.Encode(&head); err != nil {
-		return err
-	}
-	for i := range s.Partitions {
-		if err := out.Encode(&s.Partitions[i]); err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
-// maxSnapshotBytes is enough for a million partitions in UTF-16.
-const maxSnapshotBytes = 512 << 20
-
-// ReadSnapshot reads what Write wrote, also after Windows or an editor has saved it.
-func ReadSnapshot(r io.Reader) (*Snapshot, error) {
-	text, err := readText(r, maxSnapshotBytes)
-	if err != nil {
-		return nil, err
-	}
-	in := json.NewDecoder(bytes.NewReader(text))
-	in.DisallowUnknownFields()
-	var s Snapshot
-	if err := in.Decode(&s); err != nil {
-		return nil, fmt.Errorf("not a snapshot of a cluster: %w", err)
-	}
-	for {
-		var p PartitionSnapshot
-		err := in.Decode(&p)
-		if errors.Is(err, io.EOF) {
-			break
-		}
-		if err != nil {
-			return nil, fmt.Errorf("partition %d of the snapshot: %w", len(s.Partitions)+1, err)
-		}
-		s.Partitions = append(s.Partitions, p)
-	}
-	// Somebody may have changed it by hand.
-	for i := range s.Partitions {
-		if err := s.Partitions[i].checkRates(); err != nil {
-			return nil, err
-		}
-	}
-	slices.SortFunc(s.Partitions, func(a, b PartitionSnapshot) int {
-		return cmp.Or(strings.Compare(a.Topic, b.Topic), cmp.Compare(a.ID, b.ID))
-	})
-	return &s, nil
 }

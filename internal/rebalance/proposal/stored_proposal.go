@@ -63,6 +63,9 @@ func Encode(p *Proposal) ([]byte, error) {
 	return out.Bytes(), nil
 }
 
+// ReadEncoded reads a file for Decode, and refuses one that is too large for it.
+func ReadEncoded(r io.Reader) ([]byte, error) { return readUpTo(r, maxEncoded) }
+
 // Decode reads what Encode wrote. Whatever it is given, it is bounded in time and memory,
 // and returns ErrInvalid for what is not a proposal.
 func Decode(data []byte) (*Proposal, error) {

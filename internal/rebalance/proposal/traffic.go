@@ -66,15 +66,15 @@ func (s *Snapshot) measured() *Measured {
 // maxRate is a terabyte a second, which no partition has.
 const maxRate = 1e12
 
-func (p *PartitionSnapshot) checkRates() error {
+func (p *PartitionSnapshot) ratesMistake() string {
 	field, rate := "bytesIn", p.BytesIn
 	if rate >= 0 && rate <= maxRate {
 		field, rate = "bytesOut", p.BytesOut
 	}
 	if rate >= 0 && rate <= maxRate {
-		return nil
+		return ""
 	}
-	return fmt.Errorf("partition %s: %q is %g; write bytes per second, from 0 to %g", partitionName(p.Topic, p.ID), field, rate, maxRate)
+	return fmt.Sprintf("%q is %g; write bytes per second, from 0 to %g", field, rate, maxRate)
 }
 
 func partitionName(topic string, id int32) string {

@@ -56,7 +56,7 @@ func (p *Proposal) writeTraffic(out *strings.Builder) {
 		}
 	}
 	for _, spot := range p.Traffic.BlindSpots {
-		paragraph(out, "", "Blind spot: "+words.Printable(words.CutEnd(spot.Message, maxBlindSpot)))
+		paragraph(out, "", "Blind spot: "+words.CutEnd(spot.Message, maxBlindSpot))
 	}
 	out.WriteString("\n")
 }

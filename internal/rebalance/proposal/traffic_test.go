@@ -13,9 +13,12 @@ import (
 // withRates is an old snapshot of two brokers without sizes, and a partition for each of the added fields.
 func withRates(fields ...string) (*proposal.Snapshot, error) {
 	var text strings.Builder
-	text.WriteString(`{"brokers":[{"id":0},{"id":1}]}`)
+	text.WriteString(`{"clusterID":"c","brokers":[{"id":0},{"id":1}]}`)
 	for id, added := range fields {
-		fmt.Fprintf(&text, `{"topic":"t","id":%d,"replicas":[0,1],"leader":0,"bytes":-1,%s}`, id, added)
+		if !strings.Contains(added, `"replicas"`) {
+			added += `,"replicas":[0,1]`
+		}
+		fmt.Fprintf(&text, `{"topic":"t","id":%d,"leader":0,"bytes":-1,%s}`, id, added)
 	}
 	return proposal.ReadSnapshot(strings.NewReader(text.String()))
 }

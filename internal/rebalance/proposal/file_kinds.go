@@ -1,0 +1,86 @@
+package proposal
+
+import (
+	"bytes"
+	"slices"
+	"strings"
+
+	"github.com/go-json-experiment/json/jsontext"
+
+	"github.com/sluice-kafka/sluice/internal/words/textfile"
+)
+
+// FileKind is what a file seems to be, even if it has mistakes. It explains a file that was given to the wrong flag.
+type FileKind int
+
+// Kinds of files.
+const (
+	UnknownFile FileKind = iota
+	SnapshotFile
+	// PlanFile is for ReadGiven: the output of -o json, or a reassignment in Kafka's format.
+	PlanFile
+	// StoredPlanFile is what Encode writes.
+	StoredPlanFile
+	// StreamFile is the output of -o jsonl.
+	StreamFile
+)
+
+// Advice says what a file is, and which flag reads it.
+func (k FileKind) Advice() string {
+	switch k {
+	case SnapshotFile:
+		return "it is a snapshot; give it with --from-snapshot"
+	case PlanFile:
+		return "it is a plan to review; give it with --execute"
+	case StoredPlanFile:
+		return "it is the plan of an interrupted rebalance; give it with --plan"
+	case StreamFile:
+		return "it is the output of -o jsonl; save a plan with -o json instead"
+	default:
+		return "it is not a plan that Sluice wrote; remove it, or name another file"
+	}
+}
+
+// KindOf returns the kind of a file in any encoding.
+func KindOf(data []byte) FileKind {
+	// The format is followed by the first byte of gzip.
+	if len(data) > 1 && data[0] < '\t' && data[1] == 0x1f {
+		return StoredPlanFile
+	}
+	text := textfile.Plain(data)
+	keys := topKeys(text)
+	has := func(names ...string) bool {
+		return slices.ContainsFunc(keys, func(key string) bool { return slices.Contains(names, key) })
+	}
+	switch {
+	case has("steps", "madeat", "operation"):
+		return PlanFile
+	case has("brokers") && has("clusterid"):
+		return SnapshotFile
+	case has("partitions"), len(keys) == 0 && bytes.Contains(text, []byte(proposedHeading)):
+		return PlanFile
+	case has("type") && has("plan", "outcome"):
+		return StreamFile
+	}
+	return UnknownFile
+}
+
+// topKeys returns the first keys of the first object in lower case, as far as they can be read.
+func topKeys(text []byte) (keys []string) {
+	const enough = 20
+	in := jsontext.NewDecoder(bytes.NewBuffer(text), jsontext.AllowDuplicateNames(true))
+	if first, err := in.ReadToken(); err != nil || first.Kind() != '{' {
+		return nil
+	}
+	for len(keys) < enough && in.PeekKind() == '"' {
+		key, err := in.ReadToken()
+		if err != nil {
+			break
+		}
+		keys = append(keys, strings.ToLower(key.String()))
+		if in.SkipValue() != nil {
+			break
+		}
+	}
+	return keys
+}

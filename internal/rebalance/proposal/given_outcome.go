@@ -1,0 +1,119 @@
+package proposal
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+
+	"github.com/sluice-kafka/sluice/internal/kafka/observed"
+	"github.com/sluice-kafka/sluice/internal/rebalance/placement"
+	"github.com/sluice-kafka/sluice/internal/words"
+)
+
+// leftOut judges a reviewed plan by the assignment that it ends with: its file may have been edited, and the cluster
+// may have new partitions. A balance has no goal beyond its steps, so there the reviewed list holds.
+func (f *fitting) leftOut(steps []Step, includes func(topic string) bool) (out []placement.LeftOut) {
+	op := f.Operation()
+	if !slices.Contains([]placement.Mode{placement.RemoveBrokers, placement.RemoveDisks, placement.MoveTopics, placement.DemoteBrokers}, op.Mode) {
+		return f.Reviewed.LeftOut
+	}
+	planned := map[observed.TopicPartition]bool{}
+	for _, t := range f.Targets {
+		planned[observed.TopicPartition{Topic: t.Topic, Partition: t.Partition}] = true
+	}
+	reviewed := map[observed.TopicPartition]string{}
+	for _, l := range f.Reviewed.LeftOut {
+		reviewed[observed.TopicPartition{Topic: l.Topic, Partition: l.Partition}] = l.Why
+	}
+	for i := range f.cluster.Partitions {
+		p := &f.cluster.Partitions[i]
+		var step *Step
+		// Both are sorted.
+		if len(steps) > 0 && steps[0].Topic == p.Topic && steps[0].Partition == p.ID {
+			step, steps = &steps[0], steps[1:]
+		}
+		remains := f.remainsAfter(p, step, includes)
+		if remains == "" {
+			continue
+		}
+		key := observed.TopicPartition{Topic: p.Topic, Partition: p.ID}
+		why := "it is not in the reviewed plan; create another plan afterwards"
+		if planned[key] {
+			why = "the plan leaves " + remains + "; correct its step, or create the plan again"
+		}
+		out = append(out, placement.LeftOut{Topic: p.Topic, Partition: p.ID, Why: cmp.Or(reviewed[key], why)})
+	}
+	return out
+}
+
+// remainsAfter says what of a partition is still where the operation forbids it; empty if nothing is. The step is nil
+// if the partition stays as it is.
+func (f *fitting) remainsAfter(p *PartitionSnapshot, step *Step, includes func(string) bool) string {
+	op := f.Operation()
+	replicas, leader := p.Replicas, p.Leader
+	if step != nil {
+		replicas, leader = step.To, step.To[0]
+	}
+	for i, id := range replicas {
+		switch named := slices.Contains(op.Brokers, id); {
+		case op.Mode == placement.RemoveBrokers && named, op.Mode == placement.MoveTopics && includes(p.Topic) && op.Scope.Bars(id):
+			return fmt.Sprintf("a replica on broker %d", id)
+		case op.Mode == placement.DemoteBrokers && named && (i == 0 || id == leader):
+			return fmt.Sprintf("broker %d as its leader or preferred leader", id)
+		case op.Mode == placement.RemoveDisks && f.mayEndIn(op.Disks[id], p, step, id):
+			return fmt.Sprintf("its replica on broker %d without another log directory", id)
+		}
+	}
+	return ""
+}
+
+// mayEndIn reports whether the replica on a broker may end in one of some log directories.
+func (f *fitting) mayEndIn(paths []string, p *PartitionSnapshot, step *Step, broker int32) bool {
+	if step != nil && step.LogDirs[broker] != "" {
+		return slices.Contains(paths, step.LogDirs[broker])
+	}
+	i := slices.Index(p.Replicas, broker)
+	if i < 0 {
+		return len(paths) > 0 // the broker chooses for a new replica
+	}
+	at := f.disks.at(p, i)
+	return at >= 0 && slices.Contains(paths, f.disks.dirs[broker][at].Path)
+}
+
+// shortOfShare names the added or promoted brokers that end with less than half of what the table of the reviewed
+// plan shows for them. Half of a share is also what the goal of a finished rebalance asks for.
+func (f *fitting) shortOfShare(after loads) (out []placement.Unmet) {
+	op := f.Operation()
+	for _, then := range f.Reviewed.Brokers {
+		now := after[then.ID]
+		if now == nil || !slices.Contains(op.Brokers, then.ID) {
+			continue
+		}
+		const why = "it ends with %d of the %d %s that the plan shows for it; create the plan again"
+		switch {
+		case op.Mode == placement.AddBrokers && 2*now.After.Replicas < then.After.Replicas:
+			out = append(out, placement.Unmet{Broker: then.ID, Why: fmt.Sprintf(why, now.After.Replicas, then.After.Replicas, "replicas")})
+		case op.Mode == placement.PromoteBrokers && 2*now.After.Leaders < then.After.Leaders:
+			out = append(out, placement.Unmet{Broker: then.ID, Why: fmt.Sprintf(why, now.After.Leaders, then.After.Leaders, "leaders")})
+		}
+	}
+	return out
+}
+
+// lostReplicas warns of steps that lower the replication factor in a plan that is not for that. The planner makes
+// none, so the file was edited, or has lost a line.
+func (p *Proposal) lostReplicas() string {
+	if p.Operation.Mode == placement.Assigned || p.Operation.Mode == placement.ChangeReplicas {
+		return ""
+	}
+	var names []string
+	for i := range p.Steps {
+		if s := &p.Steps[i]; len(s.To) < len(s.From) {
+			names = append(names, partitionName(s.Topic, s.Partition))
+		}
+	}
+	if len(names) == 0 {
+		return ""
+	}
+	return fmt.Sprintf("This plan lowers the replication factor of %s. If that is not intended, create the plan again.", words.Named("partition", names, maxExamples))
+}

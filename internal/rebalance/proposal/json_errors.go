@@ -1,0 +1,149 @@
+package proposal
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"reflect"
+	"strconv"
+	"strings"
+	"time"
+	"unicode/utf8"
+
+	"github.com/go-json-experiment/json"
+	"github.com/go-json-experiment/json/jsontext"
+
+	"github.com/sluice-kafka/sluice/internal/words"
+)
+
+// explain says what is wrong in the terms of the file, not in those of Go. The offsets of the error count from base.
+func (o *jsonObject) explain(err error, base int) error {
+	if syntax, ok := errors.AsType[*jsontext.SyntacticError](err); ok {
+		offset := base + int(syntax.ByteOffset)
+		if errors.Is(err, jsontext.ErrDuplicateName) {
+			return o.errorAt(offset, syntax.JSONPointer, words.Quote(syntax.JSONPointer.LastToken())+
+				` is there twice; remove one, or put back the "},{" between two entries`)
+		}
+		return o.file.syntaxError(offset, errors.Is(err, io.ErrUnexpectedEOF))
+	}
+	if value, ok := errors.AsType[*json.SemanticError](err); ok {
+		offset := base + int(value.ByteOffset)
+		if errors.Is(err, json.ErrUnknownName) {
+			return o.errorAt(offset, value.JSONPointer, "unknown field "+words.Quote(value.JSONPointer.LastToken())+"; correct its name, or remove it")
+		}
+		return o.errorAt(offset, value.JSONPointer, fmt.Sprintf("%s has %s where %s belongs", lastKey(value.JSONPointer), foundValue(value), expectedValue(value.GoType)))
+	}
+	return err
+}
+
+func (f *jsonFile) syntaxError(offset int, cutShort bool) error {
+	if cutShort || offset >= len(f.text) {
+		return fmt.Errorf("line %d: the file ends in the middle of its JSON; it was cut short, or a bracket is missing", f.line(len(f.text)-1))
+	}
+	rest := string(f.text[offset:min(offset+20, len(f.text))])
+	r, _ := utf8.DecodeRuneInString(rest)
+	cause := "unexpected " + strconv.QuoteRune(r)
+	switch {
+	case strings.ContainsRune("“”„‘’'", r):
+		cause += `; write a straight double quote (")`
+	case r >= utf8.RuneSelf:
+		cause = fmt.Sprintf("unexpected character %#U; remove it", r)
+	case strings.HasPrefix(rest, "<<<<<<<"):
+		cause = "it is the marker of a merge conflict; resolve the conflict"
+	case r == '#' || r == '/':
+		cause += "; JSON has no comments"
+	default:
+		cause += "; check the commas, quotes and brackets there"
+	}
+	return fmt.Errorf("line %d is not valid JSON: %s", f.line(offset), cause)
+}
+
+func foundValue(e *json.SemanticError) string {
+	if len(e.JSONValue) > 0 {
+		return words.Printable(words.CutEnd(string(e.JSONValue), 40))
+	}
+	switch e.JSONKind {
+	case '"':
+		return "a string"
+	case '0':
+		return "a number"
+	case '[':
+		return "a list"
+	case '{':
+		return "an object"
+	case 't', 'f':
+		return e.JSONKind.String()
+	default:
+		return "something else"
+	}
+}
+
+func expectedValue(t reflect.Type) string {
+	if t == nil {
+		return "another value"
+	}
+	switch t.Kind() {
+	case reflect.Int, reflect.Int16, reflect.Int32, reflect.Int64:
+		return fmt.Sprintf("a whole number of up to %d bits", t.Bits())
+	case reflect.Float64:
+		return "a number"
+	case reflect.String:
+		return "a string"
+	case reflect.Bool:
+		return "true or false"
+	case reflect.Slice:
+		return "a list"
+	default:
+		if t == reflect.TypeFor[time.Time]() {
+			return "a time such as 2026-05-04T03:02:01Z"
+		}
+		return "an object"
+	}
+}
+
+// lastKey returns the last token of a pointer that is no index, in quotes.
+func lastKey(pointer jsontext.Pointer) string {
+	key := ""
+	for token := range pointer.Tokens() {
+		if _, isIndex := indexOf(token); !isIndex {
+			key = token
+		}
+	}
+	return words.Quote(key)
+}
+
+func indexOf(token string) (index int, ok bool) {
+	index, err := strconv.Atoi(token)
+	return index, err == nil
+}
+
+// problems keeps the first reasons to refuse a file, and counts the others.
+type problems struct {
+	named []string
+	more  int
+}
+
+// maxProblems bounds those that are named.
+const maxProblems = 10
+
+func (p *problems) add(format string, args ...any) {
+	if len(p.named) == maxProblems {
+		p.more++
+		return
+	}
+	p.named = append(p.named, words.Printable(fmt.Sprintf(format, args...)))
+}
+
+func (p *problems) err() error {
+	switch {
+	case len(p.named) == 0:
+		return nil
+	case len(p.named) == 1:
+		return errors.New(p.named[0])
+	}
+	text := fmt.Sprintf("%d problems:\n  %s", len(p.named)+p.more, strings.Join(p.named, "\n  "))
+	if p.more > 0 {
+		text += fmt.Sprintf("\n  and %d more", p.more)
+	}
+	return errors.New(text)
+}

@@ -1,0 +1,265 @@
+package proposal
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"slices"
+	"strings"
+
+	"github.com/go-json-experiment/json"
+	"github.com/go-json-experiment/json/jsontext"
+	jsonv1 "github.com/go-json-experiment/json/v1"
+
+	"github.com/sluice-kafka/sluice/internal/words"
+	"github.com/sluice-kafka/sluice/internal/words/textfile"
+)
+
+// readText reads a file in any encoding, up to a limit.
+func readText(r io.Reader, limit int64) ([]byte, error) {
+	data, err := readUpTo(r, limit)
+	return textfile.Plain(data), err
+}
+
+// readUpTo refuses a file by its size where that is known, without reading it.
+func readUpTo(r io.Reader, limit int64) ([]byte, error) {
+	tooLarge := fmt.Errorf("it is larger than the limit of %d MiB", limit>>20)
+	if file, ok := r.(fs.File); ok {
+		if info, err := file.Stat(); err == nil && info.Size() > limit {
+			return nil, tooLarge
+		}
+	}
+	// Chunks are only joined if they fit, so an endless input takes no more memory than the limit.
+	var chunks [][]byte
+	for size := int64(0); size <= limit; {
+		chunk, err := io.ReadAll(io.LimitReader(r, 1<<20))
+		if err != nil || len(chunk) == 0 {
+			return bytes.Join(chunks, nil), err
+		}
+		chunks = append(chunks, chunk)
+		size += int64(len(chunk))
+	}
+	return nil, tooLarge
+}
+
+// jsonRules say what decoding would otherwise accept in silence: it reads a missing or null number as zero, which
+// is a real broker or partition. A path has the keys in lower case, each after a dot, and brackets for the entries
+// of a list: ".brokers[].logdirs".
+type jsonRules struct {
+	// required are the keys that the objects at a path must have.
+	required map[string][]string
+	// nullable are the paths at and below which null means that nothing is set.
+	nullable []string
+	// maxEntries bounds each list, and so the memory that it is decoded into.
+	maxEntries int
+}
+
+// jsonFile reads the objects of a plan or a snapshot. Every error has the line and the cause.
+type jsonFile struct {
+	text []byte
+	in   *jsontext.Decoder
+}
+
+func newJSONFile(text []byte) *jsonFile {
+	return &jsonFile{text: text, in: jsontext.NewDecoder(bytes.NewBuffer(text))}
+}
+
+// jsonObject is an object at the top level of a file.
+type jsonObject struct {
+	file       *jsonFile
+	start, end int
+	// keys are in lower case.
+	keys []string
+	// entries are the offsets of the entries of its lists, by the paths of these.
+	entries map[string][]int
+}
+
+// more reports whether anything but white space is left.
+func (f *jsonFile) more() bool { return f.nextOffset(jsonSpace) < len(f.text) }
+
+const jsonSpace = " \t\r\n"
+
+// nextOffset is that of the first unread byte which is not among those to skip.
+func (f *jsonFile) nextOffset(skip string) int {
+	at := int(f.in.InputOffset())
+	for at < len(f.text) && strings.IndexByte(skip, f.text[at]) >= 0 {
+		at++
+	}
+	return at
+}
+
+// line reads the file up to an offset, so it is only for errors.
+func (f *jsonFile) line(offset int) int {
+	return 1 + bytes.Count(f.text[:min(offset, len(f.text))], []byte("\n"))
+}
+
+// next reads an object, and checks its syntax and the rules.
+func (f *jsonFile) next(rules *jsonRules) (*jsonObject, error) {
+	o := &jsonObject{file: f, start: f.nextOffset(jsonSpace)}
+	if kind := f.in.PeekKind(); kind != '{' {
+		if _, err := f.in.ReadToken(); err != nil {
+			return nil, o.explain(err, 0)
+		}
+		return nil, fmt.Errorf("line %d is not a JSON object", f.line(o.start))
+	}
+	if err := o.checkObject(rules, ""); err != nil {
+		return nil, o.explain(err, 0)
+	}
+	o.end = int(f.in.InputOffset())
+	return o, nil
+}
+
+// maxNesting is more than any field has, and bounds the length of paths.
+const maxNesting = 32
+
+func (o *jsonObject) checkValue(rules *jsonRules, parent, key string) error {
+	in := o.file.in
+	kind := in.PeekKind()
+	if kind == '{' || kind == '[' {
+		if in.StackDepth() == maxNesting {
+			return o.ruleError("lists and objects are nested more than %d deep", maxNesting)
+		}
+		if kind == '{' {
+			return o.checkObject(rules, parent+key)
+		}
+		return o.checkList(rules, parent+key)
+	}
+	if _, err := in.ReadValue(); err != nil || kind != 'n' {
+		return err
+	}
+	if slices.ContainsFunc(rules.nullable, func(path string) bool { return strings.HasPrefix(parent+key+".", path+".") }) {
+		return nil
+	}
+	if key == "" {
+		return o.ruleError("%s contains null; write a value there, or remove it", lastKey(in.StackPointer()))
+	}
+	return o.ruleError("%s is null; write a value", lastKey(in.StackPointer()))
+}
+
+// maxKeyBytes is more than the name of a topic has, which is the longest key.
+const maxKeyBytes = 1000
+
+func (o *jsonObject) checkObject(rules *jsonRules, path string) error {
+	in, start := o.file.in, o.file.nextOffset(jsonSpace+",:")
+	if _, err := in.ReadToken(); err != nil {
+		return err
+	}
+	var keys []string
+	for in.PeekKind() != '}' {
+		name, err := in.ReadToken()
+		if err != nil {
+			return err
+		}
+		key := strings.ToLower(name.String())
+		if len(keys) == rules.maxEntries || len(key) > maxKeyBytes {
+			return o.ruleError("an object has more than %d keys, or a key of more than %d bytes", rules.maxEntries, maxKeyBytes)
+		}
+		keys = append(keys, key)
+		if err := o.checkValue(rules, path, "."+key); err != nil {
+			return err
+		}
+	}
+	if _, err := in.ReadToken(); err != nil {
+		return err
+	}
+	if path == "" {
+		o.keys = keys
+	}
+	for _, key := range rules.required[path] {
+		if !slices.ContainsFunc(keys, func(k string) bool { return strings.EqualFold(k, key) }) {
+			return o.errorAt(start, in.StackPointer(), fmt.Sprintf("%q is missing", key))
+		}
+	}
+	return nil
+}
+
+func (o *jsonObject) checkList(rules *jsonRules, path string) error {
+	in := o.file.in
+	if _, err := in.ReadToken(); err != nil {
+		return err
+	}
+	for n := 0; in.PeekKind() != ']'; n++ {
+		if n == rules.maxEntries {
+			return o.ruleError("%s has more than %d entries, which is the limit", lastKey(in.StackPointer()), rules.maxEntries)
+		}
+		if err := o.checkEntry(rules, path); err != nil {
+			return err
+		}
+	}
+	_, err := in.ReadToken()
+	return err
+}
+
+// maxEntryBytes bounds a step, a partition or a broker.
+const maxEntryBytes = 32 << 10
+
+func (o *jsonObject) checkEntry(rules *jsonRules, path string) error {
+	in := o.file.in
+	if in.StackDepth() > 2 || in.PeekKind() != '{' {
+		return o.checkValue(rules, path+"[]", "")
+	}
+	start := o.file.nextOffset(jsonSpace + ",")
+	if o.entries == nil {
+		o.entries = map[string][]int{}
+	}
+	o.entries[path] = append(o.entries[path], start)
+	if err := o.checkObject(rules, path+"[]"); err != nil {
+		return err
+	}
+	if int(in.InputOffset())-start > maxEntryBytes {
+		return o.errorAt(start, in.StackPointer(), fmt.Sprintf("it is larger than the limit of %d KiB", maxEntryBytes>>10))
+	}
+	return nil
+}
+
+func (o *jsonObject) has(key string) bool { return slices.Contains(o.keys, strings.ToLower(key)) }
+
+// require is for keys that depend on what kind of file it is.
+func (o *jsonObject) require(keys ...string) error {
+	for _, key := range keys {
+		if !o.has(key) {
+			return o.errorAt(o.start, "", fmt.Sprintf("%q is missing", key))
+		}
+	}
+	return nil
+}
+
+// strictly refuses unknown keys, because a mistyped one would silently change a plan. Keys match in any case, and
+// "Replicas" beside "replicas" is a duplicate.
+var strictly = json.JoinOptions(json.RejectUnknownMembers(true), json.MatchCaseInsensitiveNames(true), jsonv1.MatchCaseSensitiveDelimiter(true))
+
+func (o *jsonObject) decode(into any) error {
+	if err := json.Unmarshal(o.file.text[o.start:o.end], into, strictly); err != nil {
+		return o.explain(err, o.start)
+	}
+	return nil
+}
+
+// entryLines returns the line of each entry of a list.
+func (o *jsonObject) entryLines(path string) []int {
+	lines := make([]int, len(o.entries[path]))
+	line, counted := 1, 0
+	for i, offset := range o.entries[path] {
+		line += bytes.Count(o.file.text[counted:offset], []byte("\n"))
+		lines[i], counted = line, offset
+	}
+	return lines
+}
+
+// ruleError is about what was read last.
+func (o *jsonObject) ruleError(format string, args ...any) error {
+	return o.errorAt(int(o.file.in.InputOffset()), o.file.in.StackPointer(), fmt.Sprintf(format, args...))
+}
+
+// errorAt adds the line, and the entry if the pointer leads into one: a whole plan can be on one line.
+func (o *jsonObject) errorAt(offset int, pointer jsontext.Pointer, cause string) error {
+	where := fmt.Sprintf("line %d", o.file.line(offset))
+	if tokens := slices.Collect(pointer.Tokens()); len(tokens) > 1 && o.entries["."+strings.ToLower(tokens[0])] != nil {
+		if index, isIndex := indexOf(tokens[1]); isIndex {
+			where += fmt.Sprintf(", entry %d of %s", index+1, words.Quote(tokens[0]))
+		}
+	}
+	return errors.New(where + ": " + cause)
+}

@@ -1,0 +1,274 @@
+package proposal
+
+import (
+	"bytes"
+	"cmp"
+	"errors"
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+
+	"github.com/sluice-kafka/sluice/internal/kafka/brokerids"
+	"github.com/sluice-kafka/sluice/internal/words"
+)
+
+// snapshotHead is the first line of a snapshot file.
+type snapshotHead struct {
+	Snapshot
+	// PartitionCount reveals lines that were lost. Sluice 0.2.0 and older did not write it.
+	PartitionCount *int `json:"partitionCount"`
+}
+
+// Write writes the snapshot as lines of JSON: one with all but the partitions, then one
+// for each partition, so that it can be compared line by line.
+func (s *Snapshot) Write(w io.Writer) error {
+	head := snapshotHead{Snapshot: *s, PartitionCount: new(len(s.Partitions))}
+	head.Partitions = nil
+	if err := words.WriteJSON(w, &head, ""); err != nil {
+		return err
+	}
+	for i := range s.Partitions {
+		if err := words.WriteJSON(w, &s.Partitions[i], ""); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// Bounds of a snapshot file.
+const (
+	// maxSnapshotBytes is enough for a million partitions in UTF-16.
+	maxSnapshotBytes      = 512 << 20
+	maxSnapshotPartitions = 2_000_000
+	maxSnapshotBrokers    = 10_000
+	// maxPartitionBytes is a petabyte, which no partition has.
+	maxPartitionBytes = 1e15
+)
+
+var (
+	partitionKeys = []string{"topic", "id", "replicas", "leader", "bytes"}
+
+	partitionRules = &jsonRules{required: map[string][]string{"": partitionKeys}, maxEntries: 2 * maxReplicas}
+	headRules      = &jsonRules{
+		required:   map[string][]string{".brokers[]": {"id"}, ".brokers[].logdirs[]": {"path", "total", "usable"}, ".partitions[]": partitionKeys},
+		nullable:   []string{".throttles"},
+		maxEntries: maxSnapshotPartitions,
+	}
+)
+
+// ReadSnapshot reads what Write wrote, also after Windows or an editor has saved it. Users may edit the file, so
+// it refuses everything that no cluster could show, and those who use the snapshot need not check it again.
+func ReadSnapshot(r io.Reader) (*Snapshot, error) {
+	text, err := readText(r, maxSnapshotBytes)
+	if err != nil {
+		return nil, err
+	}
+	f := &snapshotReader{jsonFile: newJSONFile(text)}
+	if err := f.readHead(); err != nil {
+		return nil, err
+	}
+	if err := f.readPartitions(); err != nil {
+		return nil, err
+	}
+	f.checkBrokers()
+	f.checkPartitions()
+	if err := f.found.err(); err != nil {
+		return nil, err
+	}
+	s := &f.head.Snapshot
+	s.Counted = f.head.PartitionCount != nil
+	slices.SortFunc(s.Brokers, func(a, b BrokerSnapshot) int { return cmp.Compare(a.ID, b.ID) })
+	slices.SortFunc(s.Partitions, func(a, b PartitionSnapshot) int { return comparePartitions(&a, &b) })
+	return s, nil
+}
+
+func comparePartitions(a, b *PartitionSnapshot) int {
+	return cmp.Or(strings.Compare(a.Topic, b.Topic), cmp.Compare(a.ID, b.ID))
+}
+
+// snapshotReader has a snapshot in the order of its file.
+type snapshotReader struct {
+	*jsonFile
+	head                        snapshotHead
+	brokerLines, partitionLines []int
+	brokers                     map[int32]*BrokerSnapshot
+	found                       problems
+}
+
+func (f *snapshotReader) readHead() error {
+	if !f.more() {
+		return errors.New("it is empty; write a snapshot with --snapshot")
+	}
+	if kind := KindOf(f.text); kind != SnapshotFile && kind != UnknownFile {
+		return errors.New(kind.Advice())
+	}
+	o, err := f.next(headRules)
+	if err != nil {
+		return err
+	}
+	if err := o.require("clusterID", "brokers"); err != nil {
+		return fmt.Errorf("%w; a snapshot begins with a line about the cluster", err)
+	}
+	if n := len(o.entries[".brokers"]); n > maxSnapshotBrokers {
+		return fmt.Errorf("line %d has %d brokers, and the limit is %d", f.line(o.start), n, maxSnapshotBrokers)
+	}
+	if err := o.decode(&f.head); err != nil {
+		return err
+	}
+	f.brokerLines, f.partitionLines = o.entryLines(".brokers"), o.entryLines(".partitions")
+	if why := f.head.mistake(); why != "" {
+		return fmt.Errorf("line %d: %s", f.line(o.start), why)
+	}
+	return nil
+}
+
+func (h *snapshotHead) mistake() string {
+	switch {
+	case h.ClusterID == "":
+		return `"clusterID" is empty; write the ID of the cluster`
+	case len(h.Brokers) == 0:
+		return `"brokers" is empty; a cluster has at least one`
+	case h.Traffic != nil && h.Traffic.Window.Length() < 0:
+		return `the "window" of the traffic ends before it begins`
+	}
+	return ""
+}
+
+func (f *snapshotReader) readPartitions() error {
+	line, counted := 1, 0
+	for f.more() {
+		o, err := f.next(partitionRules)
+		if err != nil {
+			return err
+		}
+		line += bytes.Count(f.text[counted:o.start], []byte("\n"))
+		counted = o.start
+		if len(f.head.Partitions) >= maxSnapshotPartitions {
+			return fmt.Errorf("line %d: it has more than %d partitions, which is the limit", line, maxSnapshotPartitions)
+		}
+		var p PartitionSnapshot
+		if err := o.decode(&p); err != nil {
+			return err
+		}
+		f.head.Partitions, f.partitionLines = append(f.head.Partitions, p), append(f.partitionLines, line)
+	}
+	if want, got := f.head.PartitionCount, len(f.head.Partitions); want != nil && got != *want {
+		cause := "it was cut short, or lines were lost"
+		if got > *want {
+			cause = "lines were added"
+		}
+		f.found.add(`it ends at line %d with %s, and "partitionCount" in its first line is %d: %s; write the snapshot again, or correct the count if that was intended`,
+			f.line(len(bytes.TrimRight(f.text, jsonSpace))), words.Count(got, "partition"), *want, cause)
+	}
+	return nil
+}
+
+func (f *snapshotReader) checkBrokers() {
+	f.brokers = map[int32]*BrokerSnapshot{}
+	for i := range f.head.Brokers {
+		b := &f.head.Brokers[i]
+		why := b.mistake()
+		if f.brokers[b.ID] != nil {
+			why = "it is there twice; remove one of them"
+		}
+		if why != "" {
+			f.found.add("line %d: broker %d: %s", f.brokerLines[i], b.ID, why)
+		}
+		f.brokers[b.ID] = b
+	}
+}
+
+func (b *BrokerSnapshot) mistake() string {
+	if b.ID < 0 {
+		return `"id" is negative`
+	}
+	for i, d := range b.LogDirs {
+		switch {
+		case d.Path == "":
+			return `a log directory has an empty "path"`
+		case b.dirIndex(d.Path) != i:
+			return fmt.Sprintf("log directory %s is there twice; remove one of them", words.Quote(d.Path))
+		case d.Total < -1 || d.Usable < -1:
+			return fmt.Sprintf("log directory %s has a negative size; write bytes, or -1 if they are not known", words.Quote(d.Path))
+		case d.Total >= 0 && d.Usable > d.Total:
+			return fmt.Sprintf(`log directory %s has more "usable" bytes (%d) than its "total" (%d)`, words.Quote(d.Path), d.Usable, d.Total)
+		}
+	}
+	return ""
+}
+
+func (f *snapshotReader) checkPartitions() {
+	all := f.head.Partitions
+	sorted := make([]int, len(all))
+	for i := range sorted {
+		sorted[i] = i
+	}
+	slices.SortFunc(sorted, func(a, b int) int { return cmp.Or(comparePartitions(&all[a], &all[b]), a-b) })
+	previous := -1
+	for _, i := range sorted {
+		p := &all[i]
+		if previous >= 0 && all[previous].Topic != p.Topic {
+			previous = -1
+		}
+		if why := cmp.Or(p.mistake(), f.logDirsMistake(p), f.sequenceMistake(p, previous)); why != "" {
+			f.found.add("line %d: partition %s: %s", f.partitionLines[i], partitionName(p.Topic, p.ID), why)
+		}
+		previous = i
+	}
+}
+
+func (p *PartitionSnapshot) mistake() string {
+	switch {
+	case p.Topic == "":
+		return `"topic" is empty; write its name`
+	case p.ID < 0:
+		return `"id" is negative`
+	case p.Bytes < -1 || p.Bytes > maxPartitionBytes:
+		return fmt.Sprintf(`"bytes" is %d; write a size from 0 to %g, or -1 if it is not known`, p.Bytes, maxPartitionBytes)
+	// The leader and the reassignments come from two requests, so the leader may just have been removed.
+	case p.Leader < -1 || p.Leader >= 0 && !slices.Contains(p.Replicas, p.Leader) && !p.Reassigning():
+		return fmt.Sprintf(`"leader" is %d, which is not among its replicas; write one of them, or -1 if it has no leader`, p.Leader)
+	}
+	for _, list := range []struct {
+		key string
+		ids []int32
+	}{{"adding", p.Adding}, {"removing", p.Removing}, {"outOfSync", p.OutOfSync}} {
+		if others := brokerids.Without(list.ids, p.Replicas); len(others) > 0 {
+			return fmt.Sprintf("%q has broker %d, which is not among its replicas", list.key, others[0])
+		}
+	}
+	return cmp.Or(replicasMistake("replicas", p.Replicas), p.ratesMistake())
+}
+
+func (f *snapshotReader) logDirsMistake(p *PartitionSnapshot) string {
+	if len(p.LogDirs) > 0 && len(p.LogDirs) != len(p.Replicas) {
+		return fmt.Sprintf(`"replicas" has %d items and "logDirs" has %d; give each replica an index, or -1`, len(p.Replicas), len(p.LogDirs))
+	}
+	for i, index := range p.LogDirs {
+		// A broker may have listed its replicas, and then failed to answer another request.
+		b := f.brokers[p.Replicas[i]]
+		if index < -1 || index >= 0 && (b == nil || b.Unread == "" && int(index) >= len(b.LogDirs)) {
+			return fmt.Sprintf(`"logDirs" has the index %d, and broker %d has no such log directory; count from 0, or write -1 if it is not known`, index, p.Replicas[i])
+		}
+	}
+	return ""
+}
+
+// sequenceMistake compares a partition with the previous one of its topic, whose index is -1 if there is none.
+func (f *snapshotReader) sequenceMistake(p *PartitionSnapshot, previous int) string {
+	before := &PartitionSnapshot{ID: -1}
+	if previous >= 0 {
+		before = &f.head.Partitions[previous]
+	}
+	switch {
+	case p.ID == before.ID && previous >= 0:
+		return fmt.Sprintf("line %d has the same partition; remove one of them", f.partitionLines[previous])
+	// Kafka also lists the reassignments of a topic that the user may not describe, but not its other partitions.
+	case p.ID > before.ID+1 && !p.Reassigning():
+		return fmt.Sprintf("partition %d of its topic is missing, so a line was lost; write the snapshot again", p.ID-1)
+	case p.TopicID != "" && before.TopicID != "" && p.TopicID != before.TopicID:
+		return fmt.Sprintf(`line %d has another "topicID" for the same topic`, f.partitionLines[previous])
+	}
+	return ""
+}
