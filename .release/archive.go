@@ -25,6 +25,7 @@ func (r release) writeArchive(dir, platform string) error {
 	archive, err := r.pack([]file{
 		{name: "sluice", mode: 0o755, data: b.executable},
 		{name: "kubectl-sluice", mode: 0o777, link: "sluice"},
+		{name: "kubectl_complete-sluice", mode: 0o777, link: "sluice"},
 		{name: "LICENSES.txt", mode: 0o644, data: b.licenses},
 	})
 	if err != nil {

@@ -5,6 +5,7 @@ import (
 	"io"
 
 	"github.com/sluice-kafka/sluice/internal/kafka/security"
+	"github.com/sluice-kafka/sluice/internal/words"
 )
 
 // readCommandConfig reads the file of --command-config, and writes its warnings.
@@ -14,7 +15,7 @@ func readCommandConfig(path string, warnings io.Writer) (security.Config, error)
 		return security.Config{}, fmt.Errorf("--command-config: %w", err)
 	}
 	for _, warning := range file.Warnings {
-		fmt.Fprintf(warnings, "Warning: --command-config: %s.\n", warning)
+		fmt.Fprintln(warnings, words.Line("Warning: --command-config: "+warning+"."))
 	}
 	return file.Config, nil
 }

@@ -1,11 +1,19 @@
 package main
 
 import (
+	"errors"
+	"fmt"
 	"io"
+	"net"
+	"regexp"
+	"strconv"
+	"strings"
 
 	"github.com/spf13/pflag"
 
 	"github.com/sluice-kafka/sluice/internal/kafka"
+	"github.com/sluice-kafka/sluice/internal/kafka/security"
+	"github.com/sluice-kafka/sluice/internal/words"
 )
 
 // connectionFlags are those of the commands that work on any Kafka.
@@ -15,16 +23,83 @@ type connectionFlags struct {
 }
 
 func (c *connectionFlags) addTo(f *pflag.FlagSet) {
-	f.StringSliceVar(&c.bootstrapServers, "bootstrap-server", nil, "brokers to connect to, as HOST:PORT, separated by commas")
-	f.StringVar(&c.commandConfig, "command-config", "", "properties file with connection settings, as for Kafka's own tools")
+	f.StringSliceVar(&c.bootstrapServers, "bootstrap-server", nil, "brokers to connect to, as `HOST:PORT`, separated by commas")
+	f.StringVar(&c.commandConfig, "command-config", "", "properties `FILE` with TLS and SASL settings, as for Kafka's own tools")
+}
+
+// arguments are the flags for a command that connects in the same way.
+func (c *connectionFlags) arguments() []string {
+	args := []string{"--bootstrap-server", strings.Join(c.bootstrapServers, ",")}
+	if c.commandConfig != "" {
+		args = append(args, "--command-config", c.commandConfig)
+	}
+	return args
 }
 
 func (c *connectionFlags) newClient(clientID string, warnings io.Writer) (_ *kafka.Client, err error) {
-	cfg := kafka.Config{BootstrapServers: c.bootstrapServers, ClientID: clientID, AllowKafka3: true}
+	cfg := kafka.Config{ClientID: clientID, AllowKafka3: true}
 	if c.commandConfig != "" {
 		if cfg.Security, err = readCommandConfig(c.commandConfig, warnings); err != nil {
 			return nil, err
 		}
 	}
+	if len(c.bootstrapServers) == 0 {
+		return nil, errors.New("--bootstrap-server is empty: name a broker, as in kafka:9092")
+	}
+	for _, server := range c.bootstrapServers {
+		if strings.Contains(server, "@") { // not quoted, because that may be a password
+			return nil, errors.New("--bootstrap-server takes no credentials: write HOST:PORT, and put them into the file of --command-config")
+		}
+		address, err := brokerAddress(server, cfg.Security)
+		if err != nil {
+			return nil, fmt.Errorf("--bootstrap-server=%s: %w", words.Command(server), err)
+		}
+		cfg.BootstrapServers = append(cfg.BootstrapServers, address)
+	}
 	return kafka.New(cfg)
+}
+
+// brokerAddress returns HOST:PORT. Like Kafka's clients, it takes an address as in advertised.listeners.
+func brokerAddress(server string, settings security.Config) (string, error) {
+	address := strings.TrimSuffix(strings.TrimSpace(server), "/")
+	if listener, rest, found := strings.Cut(address, "://"); found {
+		if err := checkListener(strings.ToUpper(listener), settings); err != nil {
+			return "", err
+		}
+		address = rest
+	}
+	host, port, err := net.SplitHostPort(address)
+	number, errPort := strconv.ParseUint(port, 10, 16)
+	switch {
+	case hostName.MatchString(address) && strings.Trim(address, "0123456789") != "":
+		return "", fmt.Errorf("the port is missing: write HOST:PORT, such as %s:9092", address)
+	case err != nil:
+		return "", errors.New("write HOST:PORT, with commas between several, and an IPv6 address in brackets")
+	case errPort != nil || number == 0:
+		return "", errors.New("the port must be a number from 1 to 65535")
+	}
+	return net.JoinHostPort(host, port), nil
+}
+
+var hostName = regexp.MustCompile(`^[\w.-]+$`)
+
+// checkListener refuses a protocol that the settings contradict. Kafka's clients ignore it, but who writes SSL://
+// expects encryption. Other names of listeners say nothing about their protocol.
+func checkListener(name string, settings security.Config) error {
+	wantsTLS := strings.Contains(name, "SSL") || strings.Contains(name, "TLS")
+	wantsSASL := strings.Contains(name, "SASL")
+	const remedy = "%s:// asks for %s, which the address alone does not turn on: add --command-config with a file that sets security.protocol=%s"
+	switch {
+	case name == "HTTP" || name == "HTTPS":
+		return errors.New("brokers do not speak HTTP: write HOST:PORT of a broker")
+	case wantsSASL && wantsTLS && (settings.SASL == nil || settings.TLS == nil):
+		return fmt.Errorf(remedy, name, "TLS and SASL", security.ProtocolSASLTLS+" and the credentials")
+	case wantsSASL && settings.SASL == nil:
+		return fmt.Errorf(remedy, name, "SASL", security.ProtocolSASLPlain+" and the credentials")
+	case wantsTLS && settings.TLS == nil:
+		return fmt.Errorf(remedy, name, "TLS", security.ProtocolTLS)
+	case strings.HasSuffix(name, security.ProtocolPlain) && settings.TLS != nil:
+		return errors.New("the address asks for no encryption, and --command-config for TLS: correct one of them")
+	}
+	return nil
 }

@@ -19,12 +19,13 @@ import (
 
 func newCRDsCommand() *cobra.Command {
 	return &cobra.Command{
-		Use:   "crds",
-		Short: "Print the CRDs, to apply them yourself",
+		Use:     "crds",
+		Short:   "Print the CRDs, to apply them yourself",
+		GroupID: groupOperator,
 		Long: "Prints the custom resource definitions of Sluice's kinds:\n\n" +
 			"  sluice crds | kubectl apply --server-side -f -\n\n" +
-			"This is needed only if the operator may not create missing CRDs. Strimzi's CRDs work as well.",
-		Args: cobra.NoArgs,
+			"This is needed only if the operator may not create missing CRDs.\nStrimzi's CRDs work as well.",
+		Args: onlyFlags,
 		RunE: func(cmd *cobra.Command, _ []string) error { return crds.Print(cmd.OutOrStdout()) },
 	}
 }

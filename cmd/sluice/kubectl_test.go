@@ -25,3 +25,13 @@ func TestHelpNamesTheCommandAsTyped(t *testing.T) {
 		}
 	}
 }
+
+func TestKubectlCompletesThePlugin(t *testing.T) {
+	typed := []string{"top", "-o", ""}
+	if out, _, code := run(t, "", argumentsOf("/usr/local/bin/kubectl_complete-sluice", typed)...); code != 0 || !strings.HasPrefix(out, "table\njson\n:") {
+		t.Errorf("exit code %d\n%s", code, out)
+	}
+	if got := argumentsOf("/usr/local/bin/kubectl-sluice", typed); len(got) != len(typed) {
+		t.Errorf("the plugin gets %q", got)
+	}
+}

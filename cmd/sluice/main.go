@@ -15,7 +15,7 @@ import (
 )
 
 func main() {
-	os.Exit(execute(ctrl.SetupSignalHandler(), os.Args[1:], os.Stdin, os.Stdout, os.Stderr))
+	os.Exit(execute(ctrl.SetupSignalHandler(), argumentsOf(os.Args[0], os.Args[1:]), os.Stdin, os.Stdout, os.Stderr))
 }
 
 // execute runs the command line and returns the exit code.
@@ -33,12 +33,15 @@ func execute(ctx context.Context, args []string, stdin io.Reader, stdout, stderr
 	case errors.Is(err, errRefused), errors.Is(err, rebalance.ErrIncomplete):
 		return 1 // the output has the reason
 	}
-	fmt.Fprintf(stderr, "sluice: %v\n", err)
-	if !errors.As(err, new(runError)) {
+	if isUsageError(err) {
+		err = explainUsage(cmd, args, err)
+		printError(stderr, err)
 		fmt.Fprintf(stderr, "See '%s --help'.\n", cmd.CommandPath())
 		if cmd.Name() == rebalanceName {
 			endStream(args, stdout, err)
 		}
+	} else {
+		printError(stderr, err)
 	}
 	if cmd.Name() == validateName || cmd.Name() == rebalanceName {
 		return 2
@@ -46,22 +49,31 @@ func execute(ctx context.Context, args []string, stdin io.Reader, stdout, stderr
 	return 1
 }
 
-// runError is an error that is not about the command line.
-type runError struct{ error }
-
-func (e runError) Unwrap() error { return e.error }
-
 func newRoot() *cobra.Command {
 	root := &cobra.Command{
 		Use:   "sluice",
 		Short: "Makes it safe to change Apache Kafka on Kubernetes",
-		Long: "Sluice validates Strimzi's resources when they are applied to Kubernetes. It refuses mistakes\n" +
-			"with the reason and how to fix them, and runs controllers that apply the resources to Kafka.",
+		Long: `Sluice makes it safe to change Apache Kafka. It finds mistakes in Strimzi's
+resources before they are applied, shows which brokers are busy, and moves
+replicas to drain, fill or balance brokers. In Kubernetes, its operator does
+this at kubectl apply and when a cluster is scaled.`,
+		Example: `  sluice validate -R manifests/
+  sluice top --bootstrap-server kafka:9092
+  sluice rebalance --bootstrap-server kafka:9092 --remove-brokers 3 --dry-run`,
 		Version: currentVersion(),
-		// execute prints errors, without the usage.
-		SilenceErrors: true,
-		SilenceUsage:  true,
+		// execute prints errors and suggestions, without the usage.
+		SilenceErrors:              true,
+		SilenceUsage:               true,
+		DisableSuggestions:         true,
+		SuggestionsMinimumDistance: 2,
 	}
+	root.AddGroup(commandGroups...)
+	root.SetHelpCommandGroupID(groupOther)
+	root.SetCompletionCommandGroupID(groupOther)
+	root.SetUsageFunc(printUsage)
 	root.AddCommand(newOperatorCommand(), newTopicOnlyCommand(), newValidateCommand(), newRebalanceCommand(), newTopCommand(), newCRDsCommand(), newRemoveFinalizersCommand(), newVersionCommand())
+	for _, cmd := range root.Commands() {
+		completeOnlyPaths(cmd)
+	}
 	return root
 }

@@ -15,6 +15,7 @@ import (
 	ctrl "sigs.k8s.io/controller-runtime"
 	ctrlmetrics "sigs.k8s.io/controller-runtime/pkg/metrics"
 
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/certs"
 	"github.com/sluice-kafka/sluice/controllers"
 	"github.com/sluice-kafka/sluice/internal/operator/logging"
@@ -27,12 +28,15 @@ import (
 func newOperatorCommand() *cobra.Command {
 	opts := options.Default()
 	cmd := &cobra.Command{
-		Use:   "operator",
-		Short: "Run the admission webhooks and the controllers",
-		Long: "Runs the admission webhooks and the controllers. All replicas serve webhooks, and the leader runs\n" +
-			"the controllers. Each flag has an environment variable, named in brackets. The flag overrides it.\n" +
-			"Lists are separated by commas. Stops on SIGTERM or Ctrl-C.",
-		Args: cobra.NoArgs,
+		Use:     "operator",
+		Short:   "Run the admission webhooks and the controllers",
+		GroupID: groupOperator,
+		Long: `Runs the admission webhooks and the controllers. All replicas serve webhooks,
+and the leader runs the controllers. Stops on SIGTERM or Ctrl-C.
+
+Each flag has an environment variable, named in brackets. The flag overrides it.
+Lists are separated by commas.`,
+		Args: onlyFlags,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if err := options.BindEnv(cmd.Flags(), os.LookupEnv); err != nil {
 				return err
@@ -48,6 +52,11 @@ func newOperatorCommand() *cobra.Command {
 		},
 	}
 	opts.AddFlags(cmd.Flags())
+	offer(cmd, "controllers", opts.Controllers...)
+	offer(cmd, "cert-mode", options.CertModeSelfSigned, options.CertModeCertManager)
+	offer(cmd, "on-unreachable", apiv1.OnUnreachableWait, apiv1.OnUnreachableOrphan)
+	offer(cmd, "log-level", "debug", "info", "error")
+	offer(cmd, "log-format", options.LogFormatJSON, options.LogFormatConsole)
 	return cmd
 }
 

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"io"
 	"slices"
+	"strings"
 
 	"github.com/spf13/pflag"
 
@@ -34,7 +35,7 @@ func endStream(args []string, stdout io.Writer, refusal error) {
 	flags.ParseErrorsAllowlist.UnknownFlags = true
 	output := flags.StringP("output", "o", "", "")
 	_ = flags.Parse(args) // the refusal has the mistake
-	if *output == rebalance.FormatJSONL {
+	if strings.EqualFold(*output, rebalance.FormatJSONL) {
 		rebalance.NewStream(stdout).End(refusal)
 	}
 }

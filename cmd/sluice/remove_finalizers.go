@@ -27,12 +27,15 @@ type removeFinalizersFlags struct {
 func newRemoveFinalizersCommand() *cobra.Command {
 	var f removeFinalizersFlags
 	cmd := &cobra.Command{
-		Use:   "remove-finalizers --namespace NAMESPACE",
-		Short: "Remove the finalizers of an operator that was uninstalled",
-		Long: "Removes Sluice's finalizers from KafkaTopics, KafkaNodePools and KafkaRebalances, so that they can be\n" +
-			"deleted without the operator. Topics, pods and disks stay. helm uninstall runs this command for you.\n" +
-			"The flags describe the installation that was removed.",
-		Args: cobra.NoArgs,
+		Use:     "remove-finalizers --namespace NAMESPACE",
+		Short:   "Remove the finalizers of an operator that was uninstalled",
+		GroupID: groupOperator,
+		Long: `Removes Sluice's finalizers from KafkaTopics, KafkaNodePools and
+KafkaRebalances, so that they can be deleted without the operator. Topics, pods
+and disks stay. helm uninstall runs this command for you.
+
+The flags describe the installation that was removed.`,
+		Args: onlyFlags,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if err := f.complete(); err != nil {
 				return err
@@ -54,12 +57,13 @@ func newRemoveFinalizersCommand() *cobra.Command {
 		},
 	}
 	fs := cmd.Flags()
-	fs.StringVar(&f.kubeconfig, "kubeconfig", "", "kubeconfig file; the default is $KUBECONFIG, or else the ServiceAccount of the pod")
+	fs.StringVar(&f.kubeconfig, "kubeconfig", "", "kubeconfig `FILE`; the default is $KUBECONFIG, or else the ServiceAccount of the pod")
 	fs.StringVar(&f.Namespace, "namespace", "", "namespace in which the operator was installed; it does not select resources")
 	fs.StringSliceVar(&f.WatchNamespaces, "watch-namespaces", nil, "namespaces of the resources; empty for all")
 	fs.StringSliceVar(&f.Controllers, "controllers", options.Default().Controllers, "controllers whose finalizers are removed")
 	fs.StringVar(&f.selector, "topic-selector", "", "label selector for the KafkaTopics that it managed")
 	fs.StringSliceVar(&f.external, "external-cluster", nil, "NAMESPACE/NAME of an external cluster, once for each of its namespaces")
+	offer(cmd, "controllers", options.Default().Controllers...)
 	return cmd
 }
 

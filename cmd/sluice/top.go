@@ -1,16 +1,22 @@
 package main
 
 import (
-	"errors"
+	"cmp"
+	"fmt"
 	"time"
 
 	"github.com/spf13/cobra"
 
 	"github.com/sluice-kafka/sluice/internal/cli/top"
+	"github.com/sluice-kafka/sluice/internal/kafka"
+	"github.com/sluice-kafka/sluice/internal/words"
 )
 
 // topWindow is shorter than that of a plan: somebody waits for it, and nothing is moved because of it.
 const topWindow = 30 * time.Second
+
+// windows are offered for --window.
+var windows = []string{"10s", "30s", "2m", "10m", "1h"}
 
 type topOptions struct {
 	connection connectionFlags
@@ -20,17 +26,24 @@ type topOptions struct {
 func newTopCommand() *cobra.Command {
 	var opts topOptions
 	cmd := &cobra.Command{
-		Use:   "top --bootstrap-server HOST:PORT",
-		Short: "List the busiest brokers, topics and partitions of any Kafka cluster",
-		Long: "Measures the bytes into and out of each partition from offsets, sizes and consumer groups, and lists the busiest\n" +
-			"brokers, topics and partitions. It changes nothing and reads no records. It needs only Kafka 3.4 or newer, and\n" +
-			"DESCRIBE on the cluster, the topics and the groups. The output ends with what it could not see.",
+		Use:     "top --bootstrap-server HOST:PORT",
+		Short:   "List the busiest brokers, topics and partitions",
+		GroupID: groupKafka,
+		Long: `Measures the bytes into and out of each partition from offsets, sizes and
+consumer groups, and lists the busiest brokers, topics and partitions. The
+output ends with what it could not see.
+
+It changes nothing and reads no records. It needs only Kafka 3.4 or newer, or
+3.3 with KRaft, and DESCRIBE on the cluster, the topics and the groups.`,
 		Example: "  sluice top --bootstrap-server kafka:9092\n" +
-			"  sluice top --bootstrap-server kafka:9092 --command-config client.properties --window 5m\n" +
-			"  sluice top --bootstrap-server kafka:9092 --limit 0 -o json",
-		Args: cobra.NoArgs,
+			"  sluice top --bootstrap-server kafka:9092 --command-config client.properties\n" +
+			"  sluice top --bootstrap-server kafka:9092 --window 5m --limit 0 -o json",
+		Args: onlyFlags,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			if err := errors.Join(refuseEmpty(cmd.Flags()), opts.Validate()); err != nil {
+			if !cmd.Flags().Changed("bootstrap-server") {
+				return fmt.Errorf("--bootstrap-server is missing: name a broker, as in %s --bootstrap-server kafka:9092", cmd.CommandPath())
+			}
+			if err := cmp.Or(refuseEmpty(cmd.Flags()), parseFormat(&opts.Output, top.Formats), opts.Validate()); err != nil {
 				return err
 			}
 			if err := runTop(cmd, opts); err != nil {
@@ -41,10 +54,11 @@ func newTopCommand() *cobra.Command {
 	}
 	f := cmd.Flags()
 	opts.connection.addTo(f)
-	f.DurationVar(&opts.Window, "window", topWindow, "how long to measure, from 5s to 24h")
-	f.IntVar(&opts.Limit, "limit", 10, "how many topics and partitions to list; 0 lists all")
-	f.StringVarP(&opts.Output, "output", "o", top.FormatTable, "format of the output: "+top.FormatTable+", "+top.FormatJSON)
-	_ = cmd.MarkFlagRequired("bootstrap-server") // it exists
+	f.DurationVar(&opts.Window, "window", topWindow, "`TIME` for which to measure, from 5s to 24h")
+	f.IntVar(&opts.Limit, "limit", 10, "`NUMBER` of topics and partitions to list; 0 lists all")
+	f.StringVarP(&opts.Output, "output", "o", top.FormatTable, "`FORMAT` of the output: "+words.OneOf(top.Formats))
+	offer(cmd, "output", top.Formats...)
+	offer(cmd, "window", windows...)
 	return cmd
 }
 
@@ -54,5 +68,6 @@ func runTop(cmd *cobra.Command, opts topOptions) error {
 		return err
 	}
 	defer client.Close()
-	return top.Command{Kafka: client, Options: opts.Options, Out: cmd.OutOrStdout(), Err: cmd.ErrOrStderr()}.Run(cmd.Context())
+	run := top.Command{Kafka: client, Options: opts.Options, Out: cmd.OutOrStdout(), Err: cmd.ErrOrStderr()}
+	return kafka.Explain(run.Run(cmd.Context()))
 }

@@ -8,8 +8,8 @@ import (
 func TestTopRefusesBadFlagsBeforeItConnects(t *testing.T) {
 	const server = "--bootstrap-server=no-port "
 	for args, want := range map[string]string{
-		"":                                  `"bootstrap-server" not set`,
-		server:                              `"no-port" is not host:port`,
+		"":                                  "--bootstrap-server is missing",
+		server:                              "the port is missing",
 		server + "--window=0":               "--window=0s is out of range: give a time from 5s to 24h",
 		server + "--window=25h":             "--window=25h0m0s is out of range",
 		server + "--limit=-1":               "--limit=-1 is negative",

@@ -22,8 +22,9 @@ import (
 func newTopicOnlyCommand() *cobra.Command {
 	opts := options.DefaultTopicOnly()
 	cmd := &cobra.Command{
-		Use:   options.TopicOnlyScript,
-		Short: "Run only the topic controller, to replace Strimzi's topic operator",
+		Use:     options.TopicOnlyScript,
+		Short:   "Run only the topic controller, to replace Strimzi's topic operator",
+		GroupID: groupOperator,
 		Long: "Runs only the topic controller, for the KafkaTopics in one namespace. In the Deployment of Strimzi's\n" +
 			"standalone topic operator, replace only the image. The STRIMZI_* variables configure it, and those\n" +
 			"without effect are named in the log. A flag overrides its own variable, which is named in brackets,\n" +
@@ -31,7 +32,7 @@ func newTopicOnlyCommand() *cobra.Command {
 			"Stops on SIGTERM or Ctrl-C.",
 		// Strimzi's Deployment runs it by this path; nobody types it.
 		Hidden: true,
-		Args:   cobra.NoArgs,
+		Args:   onlyFlags,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if err := opts.Read(cmd.Flags(), os.Environ()); err != nil {
 				return err

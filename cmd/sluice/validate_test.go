@@ -20,7 +20,7 @@ func run(t *testing.T, stdin string, args ...string) (out, errOut string, code i
 	return stdout.String(), stderr.String(), code
 }
 
-func write(t *testing.T, dir, name, text string) string {
+func write(t testing.TB, dir, name, text string) string {
 	t.Helper()
 	path := filepath.Join(dir, name)
 	if err := os.MkdirAll(filepath.Dir(path), 0o755); err != nil {
@@ -165,14 +165,14 @@ func TestValidateExitCodes(t *testing.T) {
 		"a warning with --strict-config":        {args: []string{"-f", "strict", "--strict-config"}, code: 1, want: []string{"strict.yaml:8: error: KafkaTopic/strict: "}},
 		"an error that existed before":          {args: []string{"-f", "good/sub", "--old", "good/sub"}, code: 0, want: []string{"0 errors"}},
 		"the same file twice":                   {args: []string{"-f", "strict", "-f", "strict/strict.yaml"}, code: 0, want: []string{"1 object checked in 1 file"}},
-		"a missing file":                        {args: []string{"-f", "nothing.yaml"}, code: 2, want: []string{"--filename", "nothing.yaml"}},
+		"a missing file":                        {args: []string{"-f", "nothing.yaml"}, code: 2, want: []string{"nothing.yaml: no such file"}},
 		"a folder without manifests":            {args: []string{"-f", "empty"}, code: 2, want: []string{"empty: no file ends with .yaml"}},
 		"a folder with only subfolders":         {args: []string{"-f", "deep"}, code: 2, want: []string{"-R also reads subfolders"}},
 		"all namespaces without a context":      {args: []string{"-A"}, code: 2, want: []string{"--kube-context is missing"}},
 		"all namespaces and files":              {args: []string{"-A", "-f", "good"}, code: 2, want: []string{"--all-namespaces"}},
 		"all namespaces and one":                {args: []string{"-A", "-n", "shop"}, code: 2, want: []string{"--all-namespaces"}},
 		"a refusal with --warn-only":            {args: []string{"-f", "strict", "--strict-config", "--warn-only"}, want: []string{"strict.yaml:8: warning: ", "would be refused: "}},
-		"no files":                              {code: 2, want: []string{"--filename is missing"}},
+		"no files":                              {code: 2, want: []string{"nothing to check"}},
 		"an unknown format":                     {args: []string{"-f", "good", "-o", "xml"}, code: 2, want: []string{"--output=xml", "junit"}},
 		"an unknown version":                    {args: []string{"-f", "good", "--kafka-version", "2.8.0"}, code: 2, want: []string{"--kafka-version=2.8.0", "4.3"}},
 		"an option of a newer version":          {args: []string{"-f", "new", "--kafka-version", "4.0.0"}, code: 1, want: []string{"new.yaml:7: error: KafkaTopic/good: spec.config[remote.copy.lag.ms]"}},

@@ -62,7 +62,7 @@ func (s sender) Request(ctx context.Context, req kmsg.Request) (kmsg.Response, e
 			break
 		}
 	}
-	return nil, fmt.Errorf("kafka request %s to %s: %w", api, s.target, last)
+	return nil, &requestError{api: api, target: s.target, cause: last}
 }
 
 // refresh renews what may have caused a request to fail.

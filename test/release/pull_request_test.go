@@ -50,7 +50,7 @@ func TestAction(t *testing.T) {
 		"an invalid topic":   {with: inputs{"paths": "good\r\n\n bad\n"}, wantCode: 1, want: "::error file=bad/team/topic.yaml,line=5,"},
 		"an old mistake":     {with: inputs{"paths": "bad", "old": "bad"}, want: " 0 errors"},
 		"an excluded folder": {with: inputs{"paths": ".", "exclude": "bad/\n" + hostile}, want: " 0 errors"},
-		"no paths":           {with: inputs{"paths": ""}, wantCode: 2, want: "--filename is missing"},
+		"no paths":           {with: inputs{"paths": ""}, wantCode: 2, want: "nothing to check"},
 		"pinned checksums":   {with: inputs{"checksums-sha256": pin}, want: "1 object checked"},
 		"an unknown version": {with: inputs{"version": "0.0.0"}, wantCode: 2, want: "version 0.0.0 is released"},
 		"the default version": {with: inputs{"version": ""}, wantCode: 2,

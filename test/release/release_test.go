@@ -87,6 +87,7 @@ func TestKubectlPlugin(t *testing.T) {
 	run(t, "tar", "-xzf", filepath.Join(out, "release", archive), "-C", dir)
 	t.Setenv("PATH", dir)
 	wantContains(t, run(t, kubectl, "sluice", "version"), "sluice v"+version+" ")
+	wantContains(t, run(t, kubectl, "__complete", "sluice", "top", "-o", ""), "table\njson\n")
 	wantContains(t, run(t, kubectl, "sluice", "--help"), "Usage:\n  kubectl sluice [command]")
 }
 

@@ -3,7 +3,6 @@ package top
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
@@ -13,6 +12,7 @@ import (
 
 	"github.com/sluice-kafka/sluice/internal/rebalance/proposal"
 	"github.com/sluice-kafka/sluice/internal/rebalance/traffic"
+	"github.com/sluice-kafka/sluice/internal/words"
 )
 
 // Formats of the output.
@@ -20,6 +20,9 @@ const (
 	FormatTable = "table"
 	FormatJSON  = "json"
 )
+
+// Formats are all of them.
+var Formats = []string{FormatTable, FormatJSON}
 
 // Options are the flags.
 type Options struct {
@@ -36,8 +39,6 @@ func (o Options) Validate() error {
 		return fmt.Errorf("--window=%w", err)
 	case o.Limit < 0:
 		return fmt.Errorf("--limit=%d is negative: give a number of rows, or 0 for all", o.Limit)
-	case o.Output != FormatTable && o.Output != FormatJSON:
-		return fmt.Errorf("--output=%s: the formats are %s, %s", o.Output, FormatTable, FormatJSON)
 	}
 	return nil
 }
@@ -65,9 +66,7 @@ func (c Command) Run(ctx context.Context) error {
 	case err != nil:
 		return err
 	case c.Options.Output == FormatJSON:
-		encoder := json.NewEncoder(c.Out)
-		encoder.SetIndent("", "  ")
-		return encoder.Encode(r)
+		return words.WriteJSON(c.Out, r, "  ")
 	}
 	_, err = io.WriteString(c.Out, r.table())
 	return err

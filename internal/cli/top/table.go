@@ -25,7 +25,7 @@ func (r *Report) table() string {
 	paragraph := func(format string, args ...any) {
 		out.WriteString(proposal.Wrap(fmt.Sprintf(format, args...), proposal.Width))
 	}
-	paragraph("Cluster %s: mean of %s, up to %s", words.Printable(r.ClusterID),
+	paragraph("Cluster %s: mean of %s, up to %s", r.ClusterID,
 		r.Window.Length().Round(time.Second), r.Window.To.Format("2006-01-02 15:04:05 MST"))
 	paragraph("%s in and %s out, in %s of %s", perSecond(r.Total.BytesIn), perSecond(r.Total.BytesOut),
 		words.Count(r.Total.Partitions, "partition"), words.Count(r.Total.Topics, "topic"))
@@ -74,7 +74,7 @@ func (r *Report) partitionRows() []row {
 }
 
 func (r Rate) row(name, first string, most Rate) row {
-	return row{words.CutMiddle(words.Printable(name), longestName), [3]string{first, perSecond(r.BytesIn), perSecond(r.BytesOut)}, r.both() / most.both()}
+	return row{words.CutMiddle(words.Line(name), longestName), [3]string{first, perSecond(r.BytesIn), perSecond(r.BytesOut)}, r.both() / most.both()}
 }
 
 // writeTables aligns the tables with each other, and leaves out those that have only a heading.

@@ -21,7 +21,7 @@ func envName(flag string) string {
 // AddFlags adds the options to fs, with their current values as defaults. The usage of each flag
 // names its environment variable.
 func (o *Operator) AddFlags(fs *pflag.FlagSet) {
-	fs.StringVar(&o.Kubeconfig, "kubeconfig", o.Kubeconfig, "kubeconfig file; the default is $KUBECONFIG, or else the ServiceAccount of the pod")
+	fs.StringVar(&o.Kubeconfig, "kubeconfig", o.Kubeconfig, "kubeconfig `FILE`; the default is $KUBECONFIG, or else the ServiceAccount of the pod")
 	fs.StringVar(&o.Namespace, "namespace", o.Namespace, "namespace of the operator, of its Lease and of its Secret")
 	fs.StringSliceVar(&o.ClusterNamespaces, "cluster-namespaces", o.ClusterNamespaces, "run Kafka clusters only in these namespaces, and need the permissions for that only there; empty for all that are watched")
 	fs.StringSliceVar(&o.WatchNamespaces, "watch-namespaces", o.WatchNamespaces, "work only in these namespaces, without cluster-wide permissions; empty for all namespaces")
@@ -68,7 +68,7 @@ func (o *Operator) addCertificateFlags(fs *pflag.FlagSet) {
 func (o *Operator) addTopicFlags(fs *pflag.FlagSet) {
 	t := &o.Topics
 	fs.StringVar(&t.ExternalClustersFile, "external-clusters", t.ExternalClustersFile,
-		"YAML file with a list of Kafka clusters whose topics Sluice manages, each with name, namespaces, bootstrapServers and optionally tls, credentials, replicasEngine (docs/external-kafka.md); a Kafka resource needs only an annotation instead")
+		"YAML `FILE` with a list of Kafka clusters whose topics Sluice manages, each with name, namespaces, bootstrapServers and optionally tls, credentials, replicasEngine (docs/external-kafka.md); a Kafka resource needs only an annotation instead")
 	fs.StringVar(&t.Selector, "topic-selector", t.Selector,
 		"label selector for the KafkaTopics that Sluice manages; empty for all. If a KafkaTopic no longer matches, its topic stays in Kafka")
 	fs.IntVar(&t.MaxBatchSize, "max-batch-size", t.MaxBatchSize, "maximum number of topics that are reconciled together")
@@ -129,9 +129,26 @@ func BindEnv(fs *pflag.FlagSet, lookup func(string) (string, bool)) error {
 		if !ok || value == "" || overridesVariable(fs, f, lookup) {
 			return
 		}
-		if err := fs.Set(f.Name, value); err != nil {
-			failures = append(failures, fmt.Errorf("environment variable %s=%q: %w", envName(f.Name), value, err))
+		if invalid, ok := errors.AsType[*pflag.InvalidValueError](fs.Set(f.Name, value)); ok {
+			failures = append(failures, fmt.Errorf("environment variable %s=%q: %s", envName(f.Name), value, ExpectedValue(invalid)))
 		}
 	})
 	return errors.Join(failures...)
+}
+
+// ExpectedValue says what a flag takes, in place of the error of Go's parser for its type.
+func ExpectedValue(invalid *pflag.InvalidValueError) string {
+	switch invalid.GetFlag().Value.Type() {
+	case "bool":
+		return "write true or false"
+	case "int":
+		return "write a whole number"
+	case "float32":
+		return "write a number"
+	case "duration":
+		return "write a time with the unit ms, s, m or h, such as 30s or 5m"
+	case "stringSlice":
+		return "write values that are separated by commas, without quotes in them"
+	}
+	return invalid.Unwrap().Error()
 }

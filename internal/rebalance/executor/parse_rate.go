@@ -2,29 +2,59 @@ package executor
 
 import (
 	"errors"
+	"fmt"
 	"regexp"
+	"strconv"
 	"strings"
 
 	"k8s.io/apimachinery/pkg/api/resource"
+
+	"github.com/sluice-kafka/sluice/internal/words"
 )
 
-// rateForm bounds the digits: reading a quantity with a large exponent takes very long.
-var rateForm = regexp.MustCompile(`^\+?[0-9.]{1,30}([a-zA-Z]{1,2}|[eE]\+?[0-9]{1,2})?$`)
+// rateForm has the number, its prefix and its unit. It bounds the digits and the exponent, because ParseQuantity
+// takes long for huge ones.
+var rateForm = regexp.MustCompile(`^(\+?[0-9.]{1,30}(?:[eE]\+?[0-9]{1,2})?) ?((?i:[kmgtpe]i?)?)((?i:b|bits?)?)((?i:/s|/sec|ps)?)$`)
 
-// ParseRate reads 50MB, 50MB/s, 50MiB and 50000000 as bytes per second.
+var errRate = errors.New("the value is in bytes per second: use 1MB or more, such as 50MB")
+
+// ParseRate reads 50MB, 50mb/s, 50MiB and 50000000 as bytes per second. It refuses what may be bits.
 func ParseRate(text string) (int64, error) {
 	const least, most = 1e6, 1e15
-	number := strings.TrimSuffix(strings.TrimSuffix(text, "/s"), "B")
-	if strings.HasSuffix(number, "K") {
-		number = strings.TrimSuffix(number, "K") + "k"
+	match := rateForm.FindStringSubmatch(strings.TrimSpace(text))
+	if match == nil {
+		return 0, errRate
 	}
-	if rateForm.MatchString(number) {
-		if quantity, err := resource.ParseQuantity(number); err == nil && quantity.CmpInt64(least) >= 0 {
-			if quantity.CmpInt64(most) > 0 {
-				return most, nil
-			}
-			return quantity.Value(), nil
-		}
+	number, prefix, unit, perSecond := match[1], match[2], match[3], match[4]
+	quantity, err := resource.ParseQuantity(number + quantityPrefix(prefix))
+	switch {
+	case err != nil:
+		return 0, errRate
+	case quantity.CmpInt64(most) > 0:
+		quantity.Set(most)
 	}
-	return 0, errors.New("the value is in bytes per second: use 1MB or more, such as 50MB")
+	// A small b among small letters is careless writing. Beside a capital or in "bps", it usually means bits.
+	if len(unit) > 1 || unit == "b" && (prefix != strings.ToLower(prefix) || strings.EqualFold(perSecond, "ps")) {
+		return 0, fmt.Errorf("that reads as bits, and the value is in bytes per second: write %s if you mean bits, or %s if you mean bytes",
+			rateText(quantity.Value()/8), rateText(quantity.Value()))
+	}
+	if quantity.CmpInt64(least) < 0 {
+		return 0, errRate
+	}
+	return quantity.Value(), nil
+}
+
+// quantityPrefix spells a prefix as Kubernetes does, where "m" would be a thousandth.
+func quantityPrefix(prefix string) string {
+	if strings.EqualFold(prefix, "k") {
+		return "k"
+	}
+	return strings.Replace(strings.ToUpper(prefix), "I", "i", 1)
+}
+
+func rateText(bytes int64) string {
+	if bytes < 1000 {
+		return strconv.FormatInt(bytes, 10)
+	}
+	return strings.Replace(words.Size(bytes), " ", "", 1)
 }

@@ -1,0 +1,72 @@
+package main
+
+import (
+	"errors"
+	"fmt"
+	"regexp"
+	"strconv"
+	"strings"
+	"unicode"
+
+	"github.com/sluice-kafka/sluice/internal/words"
+)
+
+// brokerIDs is the value of a flag that names brokers: 3,4,5 or 3-5. The flag can be repeated.
+type brokerIDs []int32
+
+// maxBrokerIDs keeps a mistyped range from filling the memory.
+const maxBrokerIDs = 10_000
+
+var (
+	idOrRange     = regexp.MustCompile(`^\+?(\d+)(?:-(\d+))?$`)
+	spacedHyphen  = regexp.MustCompile(`\s*[-–]\s*`)
+	errNoBrokerID = errors.New("write the IDs of brokers, such as 3,4 or 3-5")
+)
+
+// Set implements pflag.Value. It also takes the brackets of Strimzi's annotations, as in "[3, 4]".
+func (ids *brokerIDs) Set(text string) error {
+	text = strings.TrimSuffix(strings.TrimPrefix(strings.TrimSpace(text), "["), "]")
+	// An empty entry may be an unset variable of a script, so it is not skipped.
+	for entry := range strings.SplitSeq(spacedHyphen.ReplaceAllString(text, "-"), ",") {
+		items := strings.FieldsFunc(entry, unicode.IsSpace)
+		if len(items) == 0 {
+			return fmt.Errorf("an entry is empty: %w, without spaces", errNoBrokerID)
+		}
+		for _, item := range items {
+			if err := ids.add(item); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+func (ids *brokerIDs) add(item string) error {
+	match := idOrRange.FindStringSubmatch(item)
+	if match == nil {
+		return errNoBrokerID
+	}
+	if match[2] == "" {
+		match[2] = match[1]
+	}
+	first, errFirst := strconv.ParseInt(match[1], 10, 32)
+	last, errLast := strconv.ParseInt(match[2], 10, 32)
+	switch {
+	case errFirst != nil || errLast != nil:
+		return errors.New("that number is too large for the ID of a broker")
+	case first > last:
+		return fmt.Errorf("a range begins with its lowest ID: write %d-%d", last, first)
+	case int64(len(*ids))+last-first >= maxBrokerIDs:
+		return fmt.Errorf("that is more than %d brokers: check the range", maxBrokerIDs)
+	}
+	for id := first; id <= last; id++ {
+		*ids = append(*ids, int32(id))
+	}
+	return nil
+}
+
+// String implements pflag.Value.
+func (ids *brokerIDs) String() string { return "[" + words.Join(*ids, ",") + "]" }
+
+// Type implements pflag.Value.
+func (*brokerIDs) Type() string { return "brokerIDs" }

@@ -1,0 +1,44 @@
+package main
+
+import (
+	"maps"
+	"slices"
+
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+	"k8s.io/client-go/tools/clientcmd"
+)
+
+// offer makes the shell complete a flag with fixed values.
+func offer(cmd *cobra.Command, flag string, values ...string) {
+	offerFrom(cmd, flag, cobra.FixedCompletions(values, cobra.ShellCompDirectiveNoFileComp|cobra.ShellCompDirectiveKeepOrder))
+}
+
+func offerFrom(cmd *cobra.Command, flag string, values cobra.CompletionFunc) {
+	_ = cmd.RegisterFlagCompletionFunc(flag, values) // a test completes each of these flags
+}
+
+// completeOnlyPaths keeps the shell from offering files, except where a path belongs. It never asks a cluster, so
+// that the key always answers at once.
+func completeOnlyPaths(cmd *cobra.Command) {
+	if cmd.ValidArgsFunction == nil {
+		cmd.ValidArgsFunction = cobra.NoFileCompletions
+	}
+	cmd.Flags().VisitAll(func(f *pflag.Flag) {
+		placeholder, _ := pflag.UnquoteUsage(f)
+		if _, offered := cmd.GetFlagCompletionFunc(f.Name); !offered && !slices.Contains([]string{"FILE", "PATH", "PATTERN"}, placeholder) {
+			offerFrom(cmd, f.Name, cobra.NoFileCompletions)
+		}
+	})
+}
+
+// kubeContexts offers the contexts of the kubeconfig.
+func kubeContexts(cmd *cobra.Command, _ []string, _ string) ([]cobra.Completion, cobra.ShellCompDirective) {
+	rules := clientcmd.NewDefaultClientConfigLoadingRules()
+	rules.ExplicitPath = cmd.Flag("kubeconfig").Value.String()
+	config, err := rules.Load()
+	if err != nil {
+		return nil, cobra.ShellCompDirectiveNoFileComp
+	}
+	return slices.Sorted(maps.Keys(config.Contexts)), cobra.ShellCompDirectiveNoFileComp
+}

@@ -1,0 +1,232 @@
+package main
+
+import (
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/agnivade/levenshtein"
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+
+	"github.com/sluice-kafka/sluice/internal/operator/options"
+	"github.com/sluice-kafka/sluice/internal/words"
+)
+
+// explainUsage replaces the errors of the flag parser by what is wrong with the arguments, and what to write instead.
+func explainUsage(cmd *cobra.Command, args []string, err error) error {
+	if dashes := wrongDashes(cmd, args); dashes != nil {
+		return dashes
+	}
+	if unknown, ok := errors.AsType[*pflag.NotExistError](err); ok {
+		return unknownFlag(cmd, unknown)
+	}
+	if invalid, ok := errors.AsType[*pflag.InvalidValueError](err); ok {
+		return fmt.Errorf("--%s=%s: %s", invalid.GetFlag().Name, words.Command(words.CutMiddle(invalid.GetValue(), 80)), options.ExpectedValue(invalid))
+	}
+	if missing, ok := errors.AsType[*pflag.ValueRequiredError](err); ok {
+		return missingValue(missing.GetFlag())
+	}
+	if stray, ok := errors.AsType[strayArgumentError](err); ok {
+		return stray.explain(cmd, args)
+	}
+	if !cmd.HasParent() {
+		return unknownCommand(cmd, args, err)
+	}
+	return err
+}
+
+func missingValue(f *pflag.Flag) error {
+	placeholder, _ := pflag.UnquoteUsage(f)
+	return fmt.Errorf("--%[1]s needs a value: write --%[1]s %[2]s", f.Name, strings.ToUpper(placeholder))
+}
+
+// wrongDashes finds a flag with one dash, which the parser takes for several short ones, and one with the long dash
+// that word processors make of two.
+func wrongDashes(cmd *cobra.Command, args []string) error {
+	for _, arg := range args {
+		written, _, _ := strings.Cut(arg, "=")
+		name := strings.TrimLeft(written, "-‐‑‒–—−")
+		if dashes := strings.TrimSuffix(written, name); dashes != "" && dashes != "--" && cmd.Flags().Lookup(name) != nil {
+			return fmt.Errorf("%s: write --%s, with two hyphens", written, name)
+		}
+	}
+	return nil
+}
+
+// otherNames are what Kafka's tools, kubectl and similar commands call a flag. They are only suggested, because
+// their meaning or their values may differ.
+var otherNames = map[string][]string{
+	"bootstrap-server": {"broker-list", "brokers", "broker", "server", "servers", "zookeeper", "b"},
+	"command-config":   {"config", "consumer.config", "producer.config", "admin.config", "client-config", "properties"},
+	"execute":          {"reassignment-json-file", "apply", "rollback", "undo"},
+	"to-brokers":       {"broker-list"},
+	"remove-brokers":   {"drain", "decommission"},
+	"yes":              {"force", "auto-approve", "skip-confirm"},
+	"dry-run":          {"generate"},
+	"stop":             {"cancel", "abort"},
+	"output":           {"format", "json"},
+	"filename":         {"files", "path", "dir"},
+	"kube-context":     {"context"},
+	"throttle":         {"rate"},
+	"window":           {"duration", "interval"},
+}
+
+func unknownFlag(cmd *cobra.Command, unknown *pflag.NotExistError) error {
+	name, written := unknown.GetSpecifiedName(), "--"+unknown.GetSpecifiedName()
+	if unknown.GetSpecifiedShortnames() != "" {
+		written = "-" + name
+	}
+	problem := "unknown flag " + words.Printable(words.CutEnd(written, 80))
+	if nearest := nearestFlags(cmd.Flags(), name); len(nearest) > 0 {
+		return fmt.Errorf("%s: did you mean %s?", problem, words.OneOf(nearest))
+	}
+	var owners []string
+	for _, other := range cmd.Root().Commands() {
+		if other.Flags().Lookup(name) != nil || len(name) == 1 && other.Flags().ShorthandLookup(name) != nil {
+			owners = append(owners, other.CommandPath())
+		}
+	}
+	if len(owners) > 0 {
+		return fmt.Errorf("%s: it belongs to %s", problem, words.OneOf(owners))
+	}
+	return errors.New(problem)
+}
+
+// nearestFlags returns the flags that are equally close to what was written.
+func nearestFlags(flags *pflag.FlagSet, written string) (nearest []string) {
+	written = strings.ToLower(words.CutEnd(written, 80))
+	distances := map[string]int{}
+	flags.VisitAll(func(f *pflag.Flag) {
+		if d, near := flagDistance(f, written); near && !f.Hidden {
+			distances["--"+f.Name] = d
+		}
+	})
+	for _, name := range slices.Sorted(maps.Keys(distances)) {
+		if distances[name] == slices.Min(slices.Collect(maps.Values(distances))) {
+			nearest = append(nearest, name)
+		}
+	}
+	return nearest
+}
+
+func flagDistance(f *pflag.Flag, written string) (distance int, near bool) {
+	const maxEdits = 2
+	if slices.Contains(otherNames[f.Name], written) || written != "" && strings.EqualFold(f.Shorthand, written) {
+		return 0, true
+	}
+	if d := levenshtein.ComputeDistance(written, f.Name); d <= min(maxEdits, len(written)/3) {
+		return d, true
+	}
+	isPart := len(written) > 2 && (strings.HasPrefix(f.Name, written) || strings.HasSuffix(f.Name, "-"+written) || strings.HasPrefix(written, f.Name))
+	return maxEdits + 1, isPart
+}
+
+func unknownCommand(root *cobra.Command, args []string, err error) error {
+	if len(args) == 0 || strings.HasPrefix(args[0], "-") {
+		return err
+	}
+	if similar := root.SuggestionsFor(args[0]); len(similar) > 0 {
+		return fmt.Errorf("unknown command %s: did you mean %s?", words.Quote(args[0]), words.OneOf(similar))
+	}
+	var names []string
+	for _, cmd := range root.Commands() {
+		if cmd.GroupID == groupKafka || cmd.GroupID == groupManifests {
+			names = append(names, cmd.Name())
+		}
+	}
+	return fmt.Errorf("unknown command %s: begin with a command, such as %s", words.Quote(args[0]), words.OneOf(names))
+}
+
+// strayArgumentError is an argument of a command that takes only flags.
+type strayArgumentError string
+
+func (e strayArgumentError) Error() string {
+	return "unexpected argument " + words.Quote(string(e))
+}
+
+// onlyFlags refuses all arguments.
+func onlyFlags(_ *cobra.Command, args []string) error {
+	if len(args) > 0 {
+		return strayArgumentError(args[0])
+	}
+	return nil
+}
+
+// explain goes by the flag that comes before the argument.
+func (e strayArgumentError) explain(cmd *cobra.Command, args []string) error {
+	stray := string(e)
+	f, value := flagBefore(cmd.Flags(), args, stray)
+	switch {
+	case f != nil && f.NoOptDefVal == "" && strings.HasPrefix(value, "-"):
+		return missingValue(f) // it took the next flag for its value
+	case f != nil && f.Value.Type() == "bool" && slices.Contains([]string{"true", "false"}, stray):
+		return fmt.Errorf("%w: write --%s=%s", e, f.Name, stray)
+	case strings.Contains(stray, ":") && cmd.Flags().Lookup("bootstrap-server") != nil && !cmd.Flags().Changed("bootstrap-server"):
+		return fmt.Errorf("%w: write %s", e, words.Command("--bootstrap-server", stray))
+	case f == nil || f.Value.Type() == "bool":
+		return fmt.Errorf("%w: %s takes only flags", e, cmd.CommandPath())
+	}
+	return fmt.Errorf("%w: %s", e, secondValueAdvice(f, value, stray))
+}
+
+func secondValueAdvice(f *pflag.Flag, first, second string) string {
+	placeholder, _ := pflag.UnquoteUsage(f)
+	switch {
+	case f.Name == "remove-disks":
+		return "repeat --remove-disks for each log directory"
+	case f.DefValue == "[]":
+		return "separate the values with commas and no spaces, as in " + words.Command("--"+f.Name, strings.TrimSuffix(first, ",")+","+strings.Trim(second, ","))
+	case placeholder == "FILE":
+		return fmt.Sprintf("--%s takes one file: name only one, also where the shell expands a pattern", f.Name)
+	}
+	return fmt.Sprintf("--%s takes one value, without spaces", f.Name)
+}
+
+// flagBefore returns the flag whose value, or which itself, directly precedes a stray argument; nil if there is none.
+func flagBefore(flags *pflag.FlagSet, args []string, stray string) (f *pflag.Flag, value string) {
+	for i := 0; i < len(args); i++ {
+		if args[i] == stray {
+			return f, value
+		}
+		written, inline, hasValue := strings.Cut(args[i], "=")
+		f, value = lookup(flags, written), inline
+		if f != nil && !hasValue && f.NoOptDefVal == "" && i+1 < len(args) {
+			i++
+			value = args[i]
+		}
+	}
+	return nil, ""
+}
+
+func lookup(flags *pflag.FlagSet, written string) *pflag.Flag {
+	if name, isLong := strings.CutPrefix(written, "--"); isLong {
+		return flags.Lookup(name)
+	}
+	if len(written) == 2 && written[0] == '-' {
+		return flags.ShorthandLookup(written[1:])
+	}
+	return nil
+}
+
+// refuseEmpty refuses flags with an empty value, for example from an unset variable in a script.
+// An empty --relieve would otherwise balance the whole cluster.
+func refuseEmpty(flags *pflag.FlagSet) (err error) {
+	flags.Visit(func(f *pflag.Flag) {
+		if f.Value.String() == "" {
+			err = fmt.Errorf("--%s is empty: set a value, or remove the flag", f.Name)
+		}
+	})
+	return err
+}
+
+// parseFormat takes the value of --output in any case.
+func parseFormat(format *string, known []string) error {
+	if !slices.Contains(known, strings.ToLower(*format)) {
+		return fmt.Errorf("--output=%s: the formats are %s", words.Command(*format), strings.Join(known, ", "))
+	}
+	*format = strings.ToLower(*format)
+	return nil
+}

@@ -1,0 +1,126 @@
+package main
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"strings"
+
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+
+	"github.com/sluice-kafka/sluice/internal/cli/validate"
+	"github.com/sluice-kafka/sluice/internal/kafka/configdef"
+	"github.com/sluice-kafka/sluice/internal/validation/rule"
+	"github.com/sluice-kafka/sluice/internal/words"
+)
+
+type validateOptions struct {
+	files, old    []string
+	exclude       []string
+	external      []string
+	recursive     bool
+	allNamespaces bool
+	warnOnly      bool
+	namespace     string
+	kubeconfig    string
+	kubeContext   string
+	output        string
+	rules         rule.Options
+}
+
+func (o *validateOptions) addFlags(cmd *cobra.Command) {
+	f := cmd.Flags()
+	f.SetNormalizeFunc(func(_ *pflag.FlagSet, name string) pflag.NormalizedName {
+		if name == "context" { // as in kubectl
+			return "kube-context"
+		}
+		return pflag.NormalizedName(name)
+	})
+	f.StringArrayVarP(&o.files, "filename", "f", nil, "`PATH` of a file or folder to check, or - for the standard input; can be repeated")
+	f.BoolVarP(&o.recursive, "recursive", "R", false, "also read subfolders")
+	f.StringArrayVar(&o.exclude, "exclude", nil, "skip the files and subfolders that match this `PATTERN`, written as in .gitignore; can be repeated")
+	f.StringArrayVar(&o.old, "old", nil, "`PATH` of a file or folder with the old objects: check those with the same name as updates; can be repeated")
+	groupFlags(cmd, "Choose files", "filename", "recursive", "exclude", "old")
+
+	f.StringVar(&o.kubeContext, "kube-context", "",
+		"also read the objects in the cluster of the context with this `NAME`, and check updates of them unless --old is set; --context means the same")
+	f.StringVar(&o.kubeconfig, "kubeconfig", "", "kubeconfig `FILE` for --kube-context (default: $KUBECONFIG, else ~/.kube/config)")
+	f.StringVarP(&o.namespace, "namespace", "n", "",
+		"`NAME` of the namespace for objects without one (default: that of --kube-context); without files, check the resources stored in it")
+	f.BoolVarP(&o.allNamespaces, "all-namespaces", "A", false, "check the resources stored in all namespaces of --kube-context, instead of files")
+	groupFlags(cmd, "Read a Kubernetes cluster", "kube-context", "kubeconfig", "namespace", "all-namespaces")
+
+	f.StringVar(&o.rules.KafkaVersion, "kafka-version", "", "`VERSION` of Kafka whose configs are valid, if there is no Kafka resource: "+
+		words.OneOf(configdef.Versions())+" (default: any of these)")
+	f.StringSliceVar(&o.external, "external-cluster", nil,
+		"`NAME` of an entry of the operator's externalClusters, whose topics may have configs and values that Apache Kafka lacks; can be repeated")
+	f.BoolVar(&o.rules.StrictConfig, "strict-config", false, "refuse configs that are ignored or make writes fail, instead of warning about them")
+	f.BoolVar(&o.warnOnly, "warn-only", false, "warn instead of refusing, except where a rule protects data or other tenants")
+	f.BoolVar(&o.rules.AllowPrivilegedPods, "allow-privileged-pods", false,
+		"allow pods that do not meet the restricted Pod Security Standard in clusters that Sluice runs")
+	groupFlags(cmd, "Match the settings of your operator", "kafka-version", "external-cluster", "strict-config", "warn-only", "allow-privileged-pods")
+
+	f.StringVarP(&o.output, "output", "o", validate.FormatText, "`FORMAT` of the report: "+words.OneOf(validate.Formats))
+
+	offer(cmd, "output", validate.Formats...)
+	offer(cmd, "kafka-version", configdef.Versions()...)
+	offerFrom(cmd, "kube-context", kubeContexts)
+}
+
+// complete adds the paths that were given as arguments, or returns why the flags are invalid.
+func (o *validateOptions) complete(paths []string) error {
+	if err := o.addPaths(paths); err != nil {
+		return err
+	}
+	if o.kubeconfig != "" && o.kubeContext == "" {
+		return errors.New("--kubeconfig is given without --kube-context: name the context to use")
+	}
+	return cmp.Or(parseFormat(&o.output, validate.Formats), o.checkSource(), parseKafkaVersion(&o.rules.KafkaVersion))
+}
+
+// addPaths refuses paths beside flags whose pattern the shell may have expanded: all matches but the first would be
+// checked as new files.
+func (o *validateOptions) addPaths(paths []string) error {
+	switch {
+	case len(paths) == 0:
+	case len(o.exclude) > 0:
+		return fmt.Errorf("%s may be a file to check, or a match of the pattern of --exclude that the shell has expanded: "+
+			"put the pattern in quotes, and name what to check with -f", words.Quote(paths[0]))
+	case len(o.old) > 0:
+		return fmt.Errorf("%s may be a new file, or an old one from a pattern that the shell has expanded: "+
+			"name each new file or folder with -f, and each old one with --old", words.Quote(paths[0]))
+	}
+	o.files = append(o.files, paths...)
+	return nil
+}
+
+// parseKafkaVersion takes 4.3 for the newest known patch of 4.3.
+func parseKafkaVersion(version *string) error {
+	written := strings.TrimPrefix(*version, "v")
+	for _, known := range configdef.Versions() {
+		if strings.Count(written, ".") == 1 && strings.HasPrefix(known, written+".") {
+			written = known
+		}
+	}
+	if _, _, ok := configdef.ReleaseOf(written); !ok && *version != "" {
+		return fmt.Errorf("--kafka-version=%s: the known versions are %s", words.Command(*version), strings.Join(configdef.Versions(), ", "))
+	}
+	*version = written
+	return nil
+}
+
+// checkSource returns an error unless the flags select either files or stored resources.
+func (o *validateOptions) checkSource() error {
+	switch {
+	case o.allNamespaces && (len(o.files) > 0 || o.namespace != ""):
+		return errors.New("--all-namespaces checks all stored resources: remove it, or remove the files and --namespace")
+	case len(o.files) > 0:
+		return nil
+	case !o.allNamespaces && o.namespace == "", len(o.old) > 0, len(o.exclude) > 0, o.recursive:
+		return errors.New("there is nothing to check: name a file or folder, or - for the standard input; to check stored resources, use only --kube-context with -A or -n")
+	case o.kubeContext == "":
+		return errors.New("--kube-context is missing: name the cluster whose resources to check, or name a file or folder")
+	}
+	return nil
+}

@@ -1,0 +1,66 @@
+package kafka
+
+import (
+	"errors"
+	"fmt"
+	"net"
+	"os"
+	"strings"
+)
+
+// requestError is a request that got no answer.
+type requestError struct {
+	api, target string
+	cause       error
+}
+
+func (e *requestError) Error() string {
+	return fmt.Sprintf("kafka request %s to %s: %v", e.api, e.target, e.cause)
+}
+
+func (e *requestError) Unwrap() error { return e.cause }
+
+// explainedError has a message of its own.
+type explainedError struct {
+	message string
+	cause   error
+}
+
+func (e explainedError) Error() string { return e.message }
+
+func (e explainedError) Unwrap() error { return e.cause }
+
+// Explain shortens the error of a failed connection for a person: which call and which request needed the connection
+// does not help to repair it. Other errors, and nil, are returned as they are.
+func Explain(err error) error {
+	request, ok := errors.AsType[*requestError](err)
+	if !ok || !NotConnected(request) && !errors.Is(request, ErrTimeout) {
+		return err
+	}
+	// What a caller has added after the cause, such as the next step, stays.
+	_, rest, _ := strings.Cut(err.Error(), request.Error())
+	return explainedError{message: request.explain() + rest, cause: err}
+}
+
+func (e *requestError) explain() string {
+	if dns, ok := errors.AsType[*net.DNSError](e.cause); ok {
+		return fmt.Sprintf("cannot connect to %s: the host %s cannot be resolved%s", e.target, dns.Name, e.advice(dns.Name, "check its spelling"))
+	}
+	if op, ok := errors.AsType[*net.OpError](e.cause); ok && op.Op == "dial" && op.Addr != nil {
+		cause := "it does not answer"
+		if system, ok := errors.AsType[*os.SyscallError](op); ok {
+			cause = system.Err.Error()
+		}
+		_, port, _ := net.SplitHostPort(op.Addr.String())
+		return fmt.Sprintf("cannot connect to %s: %s%s", op.Addr, cause, e.advice(":"+port, "check the address, and that the broker runs"))
+	}
+	return fmt.Sprintf("cannot connect to %s: %s", e.target, strings.TrimPrefix(e.cause.Error(), ErrUnreachable.Error()+": "))
+}
+
+// advice blames advertised.listeners for a host or port that is not among the bootstrap servers.
+func (e *requestError) advice(addressPart, forBootstrapServer string) string {
+	if strings.Contains(e.target, addressPart) {
+		return "; " + forBootstrapServer
+	}
+	return "; the cluster advertises this address, so check that the broker runs, and that its advertised.listeners can be reached from here"
+}
