@@ -42,6 +42,8 @@ func Explain(err error) error {
 	return explainedError{message: request.explain() + rest, cause: err}
 }
 
+const closedEarly = "the broker closed the connection"
+
 func (e *requestError) explain() string {
 	if dns, ok := errors.AsType[*net.DNSError](e.cause); ok {
 		return fmt.Sprintf("cannot connect to %s: the host %s cannot be resolved%s", e.target, dns.Name, e.advice(dns.Name, "check its spelling"))
@@ -54,7 +56,9 @@ func (e *requestError) explain() string {
 		_, port, _ := net.SplitHostPort(op.Addr.String())
 		return fmt.Sprintf("cannot connect to %s: %s%s", op.Addr, cause, e.advice(":"+port, "check the address, and that the broker runs"))
 	}
-	return fmt.Sprintf("cannot connect to %s: %s", e.target, strings.TrimPrefix(e.cause.Error(), ErrUnreachable.Error()+": "))
+	cause := strings.TrimPrefix(e.cause.Error(), ErrUnreachable.Error()+": ")
+	cause = strings.NewReplacer(" (EOF)", "", "unexpected EOF", closedEarly, "EOF", closedEarly).Replace(cause)
+	return fmt.Sprintf("cannot connect to %s: %s", e.target, cause)
 }
 
 // advice blames advertised.listeners for a host or port that is not among the bootstrap servers.

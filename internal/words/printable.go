@@ -43,8 +43,8 @@ func Line(s string) string {
 	return s
 }
 
-// FileError puts the path of a file before an error, and drops the system call that Go adds. The prefix is its flag,
-// as in "--execute=".
+// FileError puts the path of a file before an error, and drops the system call that Go adds. The prefix comes before
+// the path, as "--execute=" does.
 func FileError(prefix, path string, err error) error {
 	if system, ok := err.(*fs.PathError); ok { //nolint:errorlint // what wraps it says more, and stays
 		err = system.Err

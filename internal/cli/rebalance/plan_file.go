@@ -56,7 +56,7 @@ func (f *planFile) read(clusterID string) (*proposal.Proposal, error) {
 	case kind == proposal.StoredPlanFile:
 		return nil, words.FileError("--plan=", f.path, fmt.Errorf("%w; remove the file if it is not the plan of an interrupted rebalance", err))
 	default:
-		return nil, words.FileError("--plan=", f.path, fmt.Errorf("%s; --plan names the file in which a rebalance is stored while it runs", kind.Advice()))
+		return nil, words.FileError("--plan=", f.path, errors.New(kind.Advice()))
 	}
 	if p.ClusterID != clusterID {
 		return nil, fmt.Errorf("%s is the plan of another cluster, %s; give another file with --plan", words.Printable(f.path), words.Printable(p.ClusterID))
@@ -72,18 +72,24 @@ func (f *planFile) hold(p *proposal.Proposal) error {
 	}
 	f.held, err = os.OpenFile(f.path, os.O_RDWR|os.O_CREATE, 0o600)
 	if err != nil {
-		return fmt.Errorf("save the plan (give another file with --plan): %w", err)
+		return f.notSaved(err)
 	}
 	if err := lock(f.held); err != nil {
-		return errors.Join(fmt.Errorf("another `sluice rebalance` is using %s: %w", f.path, err), f.held.Close())
+		return errors.Join(fmt.Errorf("another `sluice rebalance` is using %s: %w", words.Printable(f.path), err), f.held.Close())
 	}
 	if _, err = f.held.WriteAt(data, 0); err == nil { // else a full disk leaves an empty file
 		err = errors.Join(f.held.Truncate(int64(len(data))), f.held.Sync())
 	}
 	if err != nil {
-		return errors.Join(fmt.Errorf("save the plan: %w", err), f.held.Close())
+		return errors.Join(f.notSaved(err), f.held.Close())
 	}
 	return nil
+}
+
+const chooseFolder = "give --plan a file in a folder that you can write to"
+
+func (f *planFile) notSaved(err error) error {
+	return fmt.Errorf("%w; %s", words.FileError("cannot write the plan to ", f.path, err), chooseFolder)
 }
 
 // release unlocks the plan, and removes it if it has ended.

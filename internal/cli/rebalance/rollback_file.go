@@ -49,7 +49,7 @@ func (f *rollbackFile) add(p *proposal.Proposal, s *proposal.Snapshot) (created 
 		err = f.replace(data)
 	}
 	if err != nil {
-		return false, fmt.Errorf("save the file that rolls the rebalance back (give a file in a folder that you can write to with --plan): %w", err)
+		return false, fmt.Errorf("%w; %s", words.FileError("cannot write the rollback file ", f.path(), err), chooseFolder)
 	}
 	return first, nil
 }

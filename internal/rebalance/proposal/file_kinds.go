@@ -37,7 +37,7 @@ func (k FileKind) Advice() string {
 	case StreamFile:
 		return "it is the output of -o jsonl; save a plan with -o json instead"
 	default:
-		return "it is not a plan that Sluice wrote; remove it, or name another file"
+		return "it is not the plan of an interrupted rebalance; remove it, or name another file"
 	}
 }
 
