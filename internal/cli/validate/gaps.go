@@ -142,7 +142,8 @@ func (g *gaps) hasPlaceholderAt(path string) bool {
 }
 
 // forOthers returns the manifests as the checks of other objects may use them. Of one with gaps that matter
-// to these, only its existence is known.
+// to these, only its existence is known. An object in a test is left out: it would compete with the whole
+// object that it describes.
 func forOthers(manifests []*manifest) []*manifest {
 	others := make([]*manifest, 0, len(manifests))
 	for _, m := range manifests {

@@ -191,13 +191,18 @@ type set struct {
 	templates map[string][]*manifest
 }
 
-func newSet(files []*manifest, live liveContent) *set {
+// newSet returns the set in which the validated manifests find those that are visible to others. The search
+// starts at the place of the validated manifest, so each has a place, even if no other object can find it.
+func newSet(validated, visible []*manifest, live liveContent) *set {
 	s := &set{
-		byKey: map[key][]*manifest{}, places: newPlaces(files, func(m *manifest) string { return m.file }), facts: live.facts, complete: live.complete,
+		byKey: map[key][]*manifest{}, places: newPlaces(visible, func(m *manifest) string { return m.file }), facts: live.facts, complete: live.complete,
 		kafkas: map[string][]key{}, topics: map[string][]*manifest{}, poolsByCluster: map[string][]key{}, poolsByPods: map[string][]key{},
 		unreadablePools: map[string][]*manifest{}, templates: map[string][]*manifest{},
 	}
-	for _, m := range files {
+	for _, m := range validated {
+		s.places.file(m.file)
+	}
+	for _, m := range visible {
 		s.add(m)
 	}
 	for _, m := range live.manifests {

@@ -87,7 +87,7 @@ func Run(ctx context.Context, req Request) (*Report, error) {
 	if err := addCertManager(&req.Rules, req.Cluster, manifests); err != nil {
 		return nil, err
 	}
-	s := newSet(forOthers(manifests), live)
+	s := newSet(manifests, forOthers(manifests), live)
 	report.Messages = append(report.Messages, validateAll(ctx, contents, s, req)...)
 	if err := ctx.Err(); err != nil {
 		return nil, err

@@ -40,7 +40,7 @@ func RunStored(ctx context.Context, store Store, req Request) (*Report, error) {
 	if err := addCertManager(&req.Rules, req.Cluster, c.manifests); err != nil {
 		return nil, err
 	}
-	s := newSet(c.manifests, liveContent{facts: c.facts, complete: len(denied) == 0})
+	s := newSet(c.manifests, c.manifests, liveContent{facts: c.facts, complete: len(denied) == 0})
 	s.stored = true
 	report := &Report{Skipped: map[string]int{}, Messages: slices.Concat(c.messages, notes), stored: true}
 	for _, m := range c.manifests {
