@@ -20,7 +20,7 @@ func (r *Report) writeGitHub(w io.Writer) error {
 	for _, m := range r.Messages {
 		var properties []string
 		if m.File != "" && m.File != Stdin {
-			properties = append(properties, "file="+gitHubProperty.Replace(m.File))
+			properties = append(properties, "file="+gitHubProperty.Replace(plainPath(m.File)))
 			if m.Line > 0 {
 				properties = append(properties, fmt.Sprintf("line=%d", m.Line))
 			}

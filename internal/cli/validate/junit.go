@@ -92,7 +92,7 @@ func (b *junitBuilder) caseOf(o object) *junitCase {
 	}
 	s := b.suites[o.file]
 	if s == nil {
-		s = &junitSuite{Name: cmp.Or(o.file, b.suiteName)}
+		s = &junitSuite{Name: cmp.Or(plainPath(o.file), b.suiteName)}
 		b.suites[o.file] = s
 		b.root.Suites = append(b.root.Suites, s)
 	}
@@ -103,7 +103,7 @@ func (b *junitBuilder) caseOf(o object) *junitCase {
 	case o.namespace == "":
 		name = fmt.Sprintf("%s %s", o.kind, o.name)
 	}
-	c := &junitCase{Name: name, Class: s.Name, File: o.file, Line: o.line}
+	c := &junitCase{Name: plainText(name), Class: s.Name, File: plainPath(o.file), Line: o.line}
 	b.cases[o] = c
 	s.Cases = append(s.Cases, c)
 	s.Tests++

@@ -64,19 +64,23 @@ func (m Message) said() string {
 		fmt.Fprintf(&b, "%s: ", words.CutMiddle(m.Path, longestPath))
 	}
 	b.WriteString(m.Text)
-	return words.Printable(b.String())
+	return plainText(b.String())
 }
 
 // String is the line of the text format.
 func (m Message) String() string {
-	place := m.File
+	if m.File == "" {
+		return fmt.Sprintf("%s: %s", m.Severity, m.said())
+	}
+	return fmt.Sprintf("%s: %s: %s", m.place(), m.Severity, m.said())
+}
+
+// place returns the file and, if it is known, the line.
+func (m Message) place() string {
 	if m.Line > 0 {
-		place = fmt.Sprintf("%s:%d", m.File, m.Line)
+		return fmt.Sprintf("%s:%d", pathAtLineStart(m.File), m.Line)
 	}
-	if place != "" {
-		place += ": "
-	}
-	return fmt.Sprintf("%s%s: %s", words.Printable(place), m.Severity, m.said())
+	return pathAtLineStart(m.File)
 }
 
 // maxMessages bounds what is said of one object, since finding the line of each

@@ -1,10 +1,13 @@
 package validate
 
 import (
+	"bytes"
 	"encoding/json"
 	"fmt"
 	"io"
 	"strings"
+
+	"github.com/sluice-kafka/sluice/internal/words"
 )
 
 // Formats of a report.
@@ -42,10 +45,11 @@ func (r *Report) writeText(w io.Writer) error {
 }
 
 func (r *Report) writeJSON(w io.Writer) error {
-	encoder := json.NewEncoder(w)
+	var encoded bytes.Buffer
+	encoder := json.NewEncoder(&encoded)
 	encoder.SetIndent("", "  ")
 	encoder.SetEscapeHTML(false)
-	return encoder.Encode(struct {
+	err := encoder.Encode(struct {
 		Files      int            `json:"files"`
 		Objects    int            `json:"objects"`
 		Errors     int            `json:"errors"`
@@ -54,4 +58,8 @@ func (r *Report) writeJSON(w io.Writer) error {
 		Incomplete map[string]int `json:"incomplete,omitempty"`
 		Messages   []Message      `json:"messages"`
 	}{r.Files, len(r.Objects), r.Count(Error), r.Count(Warning), r.Skipped, r.Incomplete, append([]Message{}, r.Messages...)})
+	if err == nil {
+		_, err = w.Write(words.EscapeJSON(encoded.Bytes()))
+	}
+	return err
 }

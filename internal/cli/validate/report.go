@@ -88,7 +88,7 @@ func (r *Report) Summary() string {
 		s += ", " + words.Count(n, "note")
 	}
 	if skipped > 0 {
-		s += fmt.Sprintf("; %s of other kinds skipped (%s)", words.Count(skipped, "document"), words.Printable(strings.Join(what, ", ")))
+		s += fmt.Sprintf("; %s of other kinds skipped (%s)", words.Count(skipped, "document"), plainText(strings.Join(what, ", ")))
 	}
 	return s
 }
