@@ -1,6 +1,7 @@
 package validate_test
 
 import (
+	"fmt"
 	"maps"
 	"strings"
 	"testing"
@@ -105,6 +106,36 @@ spec:
 			wantIncomplete(t, report, "template", 1)
 		})
 	}
+}
+
+func TestSectionsAreConditionsOfATemplate(t *testing.T) {
+	t.Parallel()
+	for name, section := range map[string]string{
+		"if and else":           "  {#if large}\n  partitions: 0\n  {#else if small}\n  partitions: -1\n  {#else}\n  partitions: none\n  {/if}\n",
+		"a loop":                "  config:\n  {#for c in configs}\n    {c.key}: {c.value}\n  {/for}\n",
+		"an end without a name": "  {#each sizes}\n  partitions: 0\n  {/}\n",
+		"cases":                 "  {#when size}\n  {#is 'large'}\n  partitions: 0\n  {#is 'small'}\n  partitions: 0\n  {/when}\n",
+		"within a line":         "  partitions: {#if large}12{#else}3{/if}\n",
+		"an included file":      "  {#include sizes /}\n",
+		"a default":             "  {#let n=3 /}\n  partitions: {n ?: 3}\n",
+		"a comment":             "  {@java.lang.Integer n}\n  {! one\n  two: !}\n  partitions: {n.or(3)}\n",
+		"Handlebars":            "  {{#if large}}\n  partitions: 0\n  {{else}}\n  partitions: 0\n  {{/if}}\n",
+		"Mustache":              "  {{^large}}\n  partitions: 0\n  {{/large}}\n",
+		"a comment of Jinja":    "  {#if it grows, add more#}\n",
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			report := repository{"f.yaml": topicHead + "spec:\n" + section + "  replicas: 0\n"}.check(t)
+			wantProblems(t, report, fmt.Sprintf("f.yaml:%d error topic-replicas-range", 8+strings.Count(section, "\n")))
+			wantIncomplete(t, report, "template", 1)
+		})
+	}
+	t.Run("within a string", func(t *testing.T) {
+		t.Parallel()
+		report := repository{"f.yaml": topicHead + "spec:\n  topicName: orders{#if test}-test{/if}\n"}.check(t)
+		wantProblems(t, report)
+		wantIncomplete(t, report, "placeholder", 1)
+	})
 }
 
 func TestTemplatesThatCannotBeReadAreCounted(t *testing.T) {

@@ -13,6 +13,7 @@ import (
 // placeholderForms are what tools replace before a manifest is applied.
 var placeholderForms = regexp.MustCompile(strings.Join([]string{
 	`\$?\{\{[^{}\n]*\}\}`, `\{%[^%\n]*%\}`, `<%[^%\n]*%>`, // Helm, OpenShift, Jinja, ERB
+	`\{#[a-z][^{}\n]*\}`,                   // Qute
 	`[$#]\{[^{}\n]+\}#?`, `\$\([^()\n]+\)`, // Flux, envsubst, Terraform, make, pipelines
 	`\$[A-Z_][A-Z0-9_]+\b`, `\B\$[a-z_]\w*`, // shells; Outer$Inner is a class of Java, $ConnectionString a user of Event Hubs
 	`\{[A-Za-z_][\w.-]*\}`, `<[A-Za-z][\w .:/#|-]*>`, // format strings, manuals, Argo CD's plugins
@@ -44,7 +45,7 @@ func placeholderIn(value string, ownBraces bool) string {
 		return ""
 	}
 	for _, match := range placeholderForms.FindAllString(value, -1) {
-		if braces := match[0] == '{' && match[1] != '{' && match[1] != '%'; isPlaceholder(match) && (!braces || !ownBraces) {
+		if braces := match[0] == '{' && !strings.ContainsAny(match[1:2], "{%#"); isPlaceholder(match) && (!braces || !ownBraces) {
 			return match
 		}
 	}

@@ -43,7 +43,7 @@ func templateInComments(text []byte) bool {
 // is no template. An action that gives a value becomes a placeholder. What depends on a condition or a loop
 // inside the object is left out, and the result is then partial.
 func (d *document) withoutTemplate() *document {
-	text := replacePlaceholders(markActions(string(d.text)), asPlaceholder)
+	text := replacePlaceholders(markActions(markSections(string(d.text))), asPlaceholder)
 	if text == string(d.text) {
 		return nil
 	}
