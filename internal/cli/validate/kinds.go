@@ -63,6 +63,8 @@ func (h *header) wrongKind(content map[string]any) []rule.Finding {
 		return nil
 	case newerVersion.MatchString(gv.Version):
 		f.Severity, f.Message = rule.Warn, fmt.Sprintf("not checked, because this version of Sluice does not know %s", h.APIVersion)
+	case slices.Contains(oldVersions, gv.Version) && h.Kind != apiv1.KindKafkaNodePool: // pools are newer than these versions
+		f.Message = "Strimzi has removed this version, and has changed fields since: convert the fields too, and write " + apiv1.GroupVersion.String()
 	default:
 		f.Message = "write " + apiv1.GroupVersion.String()
 	}

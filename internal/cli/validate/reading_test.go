@@ -95,6 +95,14 @@ func TestBrokenManifestsFailAndNameTheCause(t *testing.T) {
 		"no-break spaces":            {topicHead + "spec:\n\u00a0\u00a0partitions: 3\n", 8, "no-break space"},
 		"a no-break space after key": {topicHead + "spec:\n  partitions:\u00a03\n  replicas: 3\n", 8, "no-break space"},
 		"the end of a file of DOS":   {topicHead + "spec: {}\n\x1a", 8, "U+001A"},
+		"a fence of Markdown":        {"```yaml\n" + zeroPartitions + "```\n", 1, "remove the fences"},
+		"a fence with tildes":        {"~~~yaml\n" + zeroPartitions + "~~~\n", 1, "remove the fences"},
+		"only the closing fence":     {zeroPartitions + "```\n", 9, "remove the fences"},
+		"a fence after a sentence":   {"Apply this:\n\n```\n" + zeroPartitions + "```\n", 3, "remove the fences"},
+		"a fence in a string":        {topicHead + "  annotations:\n    a: |\n      ```\nspec: a: b\n", 10, "mapping values"},
+		"null as a key":              {topicHead + "spec: {~: 1}\n", 1, "YAML: keys must be strings;"},
+		"an alias of a map as a key": {topicHead + "spec: &a {b: c}\n*a : 1\n", 1, "YAML: keys must be strings;"},
+		"infinity":                   {topicHead + "spec: {partitions: .inf}\n", 1, "YAML: .inf and .nan are"},
 		"text after the dashes":      {topicHead + "spec: {}\n--- {a: b}\n", 8, "only a comment can follow"},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -143,19 +143,51 @@ func (d *document) fault(err error) (line int, why string) {
 		return d.firstLine(), err.Error()
 	}
 	root := d.node()
-	line, why = d.line, strings.TrimSpace(err.Error())
+	line, why = d.line, conversionProblem(err)
 	var load *yaml.LoadError
 	if errors.As(d.tree.err, &load) && load.Mark.Line > 0 {
 		line, why = d.line+load.Mark.Line-1, load.Message
 	} else if k := mapAsKey(root, maxDepth); k != nil {
-		line, why = d.line+k.Line-1, "keys must be strings"
+		line, why = d.line+k.Line-1, keysAreStrings
 	}
 	// What is missing at the end is missed behind it.
 	line = min(line, d.line+bytes.Count(bytes.TrimSpace(d.text), []byte("\n")))
+	if at := d.markdownFence(line); at > 0 {
+		return at, "not valid YAML: this line is a code fence of Markdown: remove the fences before and after the manifest"
+	}
 	if at, name := d.invisibleCharacter(true); at > 0 {
 		return at, "not valid YAML: this line has " + name
 	}
 	return line, fmt.Sprintf("not valid YAML: %s; correct it, or skip the file with --exclude", why)
+}
+
+const keysAreStrings = "keys must be strings"
+
+// conversionProblem says why YAML could not be converted to JSON, without the Go values that the libraries print.
+func conversionProblem(err error) string {
+	switch text := err.Error(); {
+	case errors.As(err, new(*json.UnsupportedValueError)):
+		return ".inf and .nan are numbers that Kubernetes does not accept"
+	case strings.Contains(text, "map key"): // neither library has a type for this error
+		return keysAreStrings
+	default:
+		return strings.TrimPrefix(strings.TrimSpace(text), "yaml: ")
+	}
+}
+
+var fence = regexp.MustCompile("^ *(```|~~~)")
+
+// markdownFence returns the first line with a code fence of Markdown; 0 if there is none. An indented fence may be
+// part of a string, so it counts only at the beginning, or where the parser has failed.
+func (d *document) markdownFence(failedAt int) int {
+	line, first := d.line, d.firstLine()
+	for text := range bytes.Lines(d.text) {
+		if (text[0] != ' ' || line == first || line == failedAt) && fence.Match(text) {
+			return line
+		}
+		line++
+	}
+	return 0
 }
 
 // layout matches the indentation of a line, and control characters, which it allows nowhere.
