@@ -1,0 +1,44 @@
+package validate
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/sluice-kafka/sluice/internal/words"
+)
+
+// ruleEphemeral warns of what tests and examples do on purpose, and so may be a large part of a repository's warnings.
+const ruleEphemeral = "pool-storage-ephemeral"
+
+// withoutRepetitions returns the messages for people to read: the first warning of ruleEphemeral stands for all.
+func withoutRepetitions(messages []Message) []Message {
+	repeats := func(m Message) bool { return m.Rule == ruleEphemeral && m.Severity == Warning }
+	first := slices.IndexFunc(messages, repeats)
+	if first < 0 {
+		return messages
+	}
+	kept := slices.Clone(messages[:first+1])
+	var others []string
+	for _, m := range messages[first+1:] {
+		switch {
+		case !repeats(m):
+			kept = append(kept, m)
+		case m.File == "": // a stored object
+			others = append(others, m.Namespace+"/"+m.Name)
+		default:
+			others = append(others, m.place())
+		}
+	}
+	if len(others) == 0 {
+		return messages
+	}
+	where := words.List(others, words.Few)
+	if len(others) > words.Few {
+		where += "; -o json lists all"
+	}
+	const name = " [" + ruleEphemeral + "]"
+	kept[first].Text = fmt.Sprintf("%s; this also applies to %s (%s)%s",
+		strings.TrimSuffix(kept[first].Text, name), words.Count(len(others), "other pool"), where, name)
+	return kept
+}
