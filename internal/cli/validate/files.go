@@ -42,9 +42,9 @@ func Folder(folder fs.FS, recursive bool, shown func(string) string, exclude Exc
 	switch {
 	case err != nil || len(l.files) > 0:
 	case l.excluded:
-		err = fmt.Errorf("%s: %w, apart from what --exclude matches", shown("."), ErrNoFiles)
+		err = fmt.Errorf("%s: %w, apart from what --exclude matches", plainText(shown(".")), ErrNoFiles)
 	default:
-		err = fmt.Errorf("%s: %w", shown("."), ErrNoFiles)
+		err = fmt.Errorf("%s: %w", plainText(shown(".")), ErrNoFiles)
 	}
 	return l.files, err
 }
@@ -63,11 +63,11 @@ type listing struct {
 func (l *listing) visit(name string, entry fs.DirEntry, err error) error {
 	switch {
 	case name == "." && err != nil:
-		return fmt.Errorf("listing %s: %w", l.shown(name), err)
+		return Unreadable(l.shown(name), err)
 	case name == ".":
 	case err != nil:
 		// Git stores no such folder. It is usually the data of a container.
-		l.skip(name, Warning, fmt.Errorf("the folder cannot be listed (%w)", err), "make it readable, or skip it with --exclude")
+		l.skip(name, Warning, fmt.Errorf("the folder cannot be listed (%w)", causeOf(err)), "make it readable, or skip it with --exclude")
 	case !entry.IsDir():
 		l.add(name, entry)
 	case !l.recursive || entry.Name() == ".git" || l.excludes(name, true):
@@ -90,7 +90,7 @@ func (l *listing) add(name string, entry fs.DirEntry) {
 		l.addLinkedFolder(name)
 	case !isManifest(name) || l.excludes(name, false):
 	case err != nil:
-		l.skip(name, Note, fmt.Errorf("the link leads to no file (%w)", err), "repair it, or skip it with --exclude")
+		l.skip(name, Note, fmt.Errorf("the link leads to no file (%w)", causeOf(err)), "repair it, or skip it with --exclude")
 	case !mode.IsRegular():
 		l.skip(name, Note, errors.New("it is not a regular file"), "name it with --filename, or skip it with --exclude")
 	default:

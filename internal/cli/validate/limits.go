@@ -2,7 +2,6 @@ package validate
 
 import (
 	"bytes"
-	"fmt"
 	"io"
 	"io/fs"
 )
@@ -27,7 +26,7 @@ const ruleSize = "manifest-too-large"
 func (f File) load(limit int64) (data []byte, whole bool, err error) {
 	r, err := f.Open()
 	if err != nil {
-		return nil, false, fmt.Errorf("opening %s: %w; make it readable, or skip it with --exclude", f.Name, err)
+		return nil, false, Unreadable(f.Name, err)
 	}
 	defer func() { _ = r.Close() }()
 	switch size := sizeOf(r); {
@@ -41,7 +40,7 @@ func (f File) load(limit int64) (data []byte, whole bool, err error) {
 		data, whole, err = readStream(r, limit)
 	}
 	if err != nil {
-		return nil, false, fmt.Errorf("reading %s: %w", f.Name, err)
+		return nil, false, Unreadable(f.Name, err)
 	}
 	return data, whole, nil
 }

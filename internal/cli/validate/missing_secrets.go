@@ -56,7 +56,7 @@ func (r *references) check(ctx context.Context, m *manifest, objects []volumes.O
 				r.messages = append(r.messages, m.note(fmt.Sprintf("cannot check whether %s %s exists: %v", ref.kind, ref.name, err)))
 				there = true
 			case err != nil:
-				return fmt.Errorf("looking for %s %s/%s: %w", ref.kind, ref.namespace, ref.name, err)
+				return err
 			}
 			r.seen[ref] = there
 		}

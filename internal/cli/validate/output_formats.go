@@ -30,7 +30,7 @@ func (r *Report) Write(w io.Writer, format string) error {
 		return fmt.Errorf("format %q is not one of %s", format, strings.Join(Formats, ", "))
 	}
 	if err := write(w); err != nil {
-		return fmt.Errorf("writing the report as %s: %w", format, err)
+		return fmt.Errorf("the report cannot be written: %w", causeOf(err))
 	}
 	return nil
 }

@@ -1,6 +1,7 @@
 package validate
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"maps"
@@ -53,7 +54,7 @@ func Run(ctx context.Context, req Request) (*Report, error) {
 	// The schema of a cluster is compared with whole objects.
 	contents, unread := readAll(ctx, files, req, req.Cluster == nil)
 	olds, oldUnread := readAll(ctx, distinct(req.Old), Request{Namespace: req.Namespace}, false)
-	if err := errors.Join(ctx.Err(), oldUnread); err != nil {
+	if err := cmp.Or(interrupted(ctx), oldUnread); err != nil {
 		return nil, err
 	}
 	var manifests []*manifest
@@ -89,7 +90,7 @@ func Run(ctx context.Context, req Request) (*Report, error) {
 	}
 	s := newSet(manifests, forOthers(manifests), live)
 	report.Messages = append(report.Messages, validateAll(ctx, contents, s, req)...)
-	if err := ctx.Err(); err != nil {
+	if err := interrupted(ctx); err != nil {
 		return nil, err
 	}
 	missing, err := missingReferences(ctx, req.Cluster, manifests, s)
@@ -100,6 +101,21 @@ func Run(ctx context.Context, req Request) (*Report, error) {
 	}
 	report.sort(files)
 	return report, errors.Join(unread, err)
+}
+
+// ErrInterrupted means that the run was stopped, as by Ctrl-C.
+var ErrInterrupted error = interruption{}
+
+type interruption struct{}
+
+func (interruption) Error() string { return "interrupted before all manifests were checked" }
+func (interruption) Unwrap() error { return context.Canceled }
+
+func interrupted(ctx context.Context) error {
+	if errors.Is(ctx.Err(), context.Canceled) {
+		return ErrInterrupted
+	}
+	return ctx.Err()
 }
 
 // distinct leaves out what was given twice.

@@ -44,7 +44,7 @@ func RunStored(ctx context.Context, store Store, req Request) (*Report, error) {
 	s.stored = true
 	report := &Report{Skipped: map[string]int{}, Messages: slices.Concat(c.messages, notes), stored: true}
 	for _, m := range c.manifests {
-		if err := ctx.Err(); err != nil {
+		if err := interrupted(ctx); err != nil {
 			return nil, err
 		}
 		messages, _ := validateOne(m, s, req)

@@ -2,6 +2,7 @@ package validate
 
 import (
 	"encoding/json"
+	"errors"
 	"fmt"
 	"maps"
 	"math"
@@ -179,10 +180,16 @@ func (c *typeCheck) integer(at *field.Path, v any, want reflect.Type) {
 
 // unreadable is the last resort, where the types are right and the value is not.
 func unreadable(err error) rule.Finding {
-	return rule.Finding{
+	f := rule.Finding{
 		Rule: ruleType, Severity: rule.Refuse, Path: field.NewPath("spec"), Value: "unreadable",
-		Message: fmt.Sprintf("the object cannot be read: %v; compare it with kubectl explain", err),
+		Message: "a value does not fit its field: compare the object with kubectl explain",
 	}
+	if wrong, ok := errors.AsType[*json.UnmarshalTypeError](err); ok {
+		if number, ok := strings.CutPrefix(wrong.Value, "number "); ok {
+			f.Value, f.Message = number, "the object has this number in a field for which it is too large: correct it"
+		}
+	}
+	return f
 }
 
 // badMetadata applies Kubernetes' own rules for names, labels, annotations and
@@ -204,8 +211,12 @@ func badMetadata(object metav1.Object) []rule.Finding {
 		f := rule.Finding{
 			Rule: ruleMetadata, Severity: rule.Refuse, Path: field.NewPath(e.Field), Message: e.Detail,
 		}
-		if e.BadValue != nil {
-			f.Value = fmt.Sprint(e.BadValue)
+		if e.BadValue != nil && e.BadValue != "" {
+			f.Value = fields.Written(e.BadValue)
+		}
+		// For an owner of the wrong kind, the detail prints a Go struct.
+		if owner, ok := e.BadValue.(metav1.OwnerReference); ok {
+			f.Message = fmt.Sprintf("an object of kind %s cannot be an owner: remove this reference", owner.Kind)
 		}
 		if topic && e.Field == "metadata.name" && f.Value != "" {
 			f.Message = "must be at most 253 lowercase letters, digits, '-' and '.', and begin and end with a letter or digit: " +

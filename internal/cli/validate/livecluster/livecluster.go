@@ -6,6 +6,7 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"net/url"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
@@ -31,6 +32,8 @@ import (
 type Cluster struct {
 	reader    client.Client
 	discovery *discovery.DiscoveryClient
+	// context and server are for messages.
+	context, server string
 	// schemas are read once, when they are needed.
 	schemas    *served.Document
 	schemasErr error
@@ -49,13 +52,16 @@ const requestTimeout = time.Minute
 func Open(kubeconfig, context string) (cluster *Cluster, namespace string, err error) {
 	rules := clientcmd.NewDefaultClientConfigLoadingRules()
 	rules.ExplicitPath = kubeconfig
+	if err := checkContext(rules, context); err != nil {
+		return nil, "", err
+	}
 	loaded := clientcmd.NewNonInteractiveDeferredLoadingClientConfig(rules, &clientcmd.ConfigOverrides{CurrentContext: context})
 	config, err := loaded.ClientConfig()
 	if err != nil {
-		return nil, "", fmt.Errorf("reading context %q of the kubeconfig: %w", context, err)
+		return nil, "", unusable(context, err)
 	}
 	if namespace, _, err = loaded.Namespace(); err != nil {
-		return nil, "", fmt.Errorf("reading the namespace of context %q: %w", context, err)
+		return nil, "", unusable(context, err)
 	}
 	// The API server itself is fair between its clients.
 	config.QPS = -1
@@ -68,13 +74,20 @@ func Open(kubeconfig, context string) (cluster *Cluster, namespace string, err e
 	}
 	c, err := client.New(config, client.Options{Scheme: scheme})
 	if err != nil {
-		return nil, "", fmt.Errorf("reaching the API server of context %q: %w", context, err)
+		return nil, "", unusable(context, err)
 	}
 	d, err := discovery.NewDiscoveryClientForConfig(config)
 	if err != nil {
-		return nil, "", fmt.Errorf("reaching the API server of context %q: %w", context, err)
+		return nil, "", unusable(context, err)
 	}
-	return &Cluster{reader: c, discovery: d}, namespace, nil
+	return &Cluster{reader: c, discovery: d, context: context, server: withoutPassword(config.Host)}, namespace, nil
+}
+
+func withoutPassword(server string) string {
+	if u, err := url.Parse(server); err == nil {
+		return u.Redacted()
+	}
+	return server
 }
 
 // newList returns an empty list for a kind; nil if it has no Go type.
@@ -100,7 +113,7 @@ func newList(kind string) client.ObjectList {
 // Objects implements validate.Cluster.
 func (c *Cluster) Objects(ctx context.Context, kind, namespace string) ([]metav1.Object, error) {
 	if validation.NewObject(kind) == nil {
-		return nil, fmt.Errorf("%w: kind %s is not one of Sluice's", validate.ErrNotKnown, kind)
+		return nil, notKnown(nil, "kind %s is not one of Sluice's", kind)
 	}
 	if err := askable(namespace); err != nil {
 		return nil, err
@@ -167,15 +180,15 @@ func (c *Cluster) pages(ctx context.Context, kind string, list client.ObjectList
 			options = append(options, labels)
 		}
 		if err := c.reader.List(ctx, list, options...); err != nil {
-			return unknown(fmt.Errorf("listing %s: %w", what, err))
+			return c.failed(what, err)
 		}
 		items, err := meta.ExtractList(list)
 		if err != nil {
-			return fmt.Errorf("reading %s: %w", what, err)
+			return c.failed(what, err)
 		}
 		for _, item := range items {
 			if err := do(item); err != nil {
-				return err
+				return c.failed(what, err)
 			}
 		}
 		if token = list.GetContinue(); token == "" {
@@ -195,13 +208,13 @@ func (c *Cluster) Exists(ctx context.Context, kind, namespace, name string) (boo
 	if apierrors.IsNotFound(err) {
 		return false, nil
 	}
-	return err == nil, unknown(err)
+	return err == nil, c.failed(fmt.Sprintf("%s %s/%s", kind, namespace, name), err)
 }
 
 // HasCertManager implements validate.Cluster.
 func (c *Cluster) HasCertManager() (bool, error) {
 	installed, err := served.Serves(c.reader.RESTMapper(), served.CertManager)
-	return installed, unknown(err)
+	return installed, c.failed("the kinds of cert-manager", err)
 }
 
 // askable returns an error for names that no object can have: the client's own one for them
@@ -209,20 +222,11 @@ func (c *Cluster) HasCertManager() (bool, error) {
 func askable(names ...string) error {
 	for _, name := range names {
 		if name == "" {
-			return fmt.Errorf("%w: the name is empty", validate.ErrNotKnown)
+			return notKnown(nil, "the name is empty")
 		}
 		if why := content.IsPathSegmentName(name); len(why) > 0 {
-			return fmt.Errorf("%w: the name %q %s", validate.ErrNotKnown, name, why[0])
+			return notKnown(nil, "the name %q %s", name, why[0])
 		}
 	}
 	return nil
-}
-
-// unknown marks what this user may not read, or what the cluster does not have: everything
-// else is validated nevertheless.
-func unknown(err error) error {
-	if apierrors.IsForbidden(err) || apierrors.IsNotFound(err) || meta.IsNoMatchError(err) {
-		return fmt.Errorf("%w: %w", validate.ErrNotKnown, err)
-	}
-	return err
 }

@@ -8,7 +8,6 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
-	"github.com/sluice-kafka/sluice/internal/cli/validate"
 	"github.com/sluice-kafka/sluice/internal/kube/served"
 	"github.com/sluice-kafka/sluice/internal/validation/fields"
 )
@@ -21,7 +20,7 @@ func (c *Cluster) Object(ctx context.Context, kind, namespace, name string) (*un
 	o := &unstructured.Unstructured{}
 	o.SetGroupVersionKind(apiv1.GroupVersion.WithKind(kind))
 	if err := c.reader.Get(ctx, types.NamespacedName{Namespace: namespace, Name: name}, o); err != nil {
-		return nil, unknown(fmt.Errorf("reading %s %s/%s: %w", kind, namespace, name, err))
+		return nil, c.failed(fmt.Sprintf("%s %s/%s", kind, namespace, name), err)
 	}
 	return o, nil
 }
@@ -37,7 +36,7 @@ func (c *Cluster) Schema(ctx context.Context, kind string) (fields.Schema, error
 		err = c.schemas.Decode(kind, &schema)
 	}
 	if err != nil {
-		return fields.Schema{}, fmt.Errorf("%w: %w", validate.ErrNotKnown, err)
+		return fields.Schema{}, notKnown(err, "%v", c.failed("its OpenAPI document", err))
 	}
 	return schema, nil
 }

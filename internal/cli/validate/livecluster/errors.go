@@ -1,0 +1,132 @@
+package livecluster
+
+import (
+	"context"
+	"crypto/tls"
+	"errors"
+	"fmt"
+	"io/fs"
+	"maps"
+	"net"
+	"net/http"
+	"net/url"
+	"slices"
+	"strings"
+
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"k8s.io/apimachinery/pkg/api/meta"
+	utilerrors "k8s.io/apimachinery/pkg/util/errors"
+	"k8s.io/client-go/tools/clientcmd"
+
+	"github.com/sluice-kafka/sluice/internal/cli/validate"
+	"github.com/sluice-kafka/sluice/internal/words"
+)
+
+// explained is an error whose text is for the user. Its causes are only for errors.Is and errors.As.
+type explained struct {
+	text   string
+	causes []error
+}
+
+func (e explained) Error() string   { return e.text }
+func (e explained) Unwrap() []error { return e.causes }
+
+func explain(cause error, format string, args ...any) error {
+	return explained{words.Printable(fmt.Sprintf(format, args...)), []error{cause}}
+}
+
+// notKnown is validate.ErrNotKnown with a reason.
+func notKnown(cause error, format string, args ...any) error {
+	return explain(errors.Join(validate.ErrNotKnown, cause), format, args...)
+}
+
+// checkContext returns an error unless the kubeconfig can be read and has the context.
+func checkContext(rules *clientcmd.ClientConfigLoadingRules, name string) error {
+	files := strings.Join(rules.GetLoadingPrecedence(), ", ")
+	config, err := rules.Load()
+	if err != nil {
+		if pathErr, ok := errors.AsType[*fs.PathError](first(err)); ok {
+			return validate.Unreadable("the kubeconfig "+pathErr.Path, pathErr)
+		}
+		return explain(err, "%s cannot be read as a kubeconfig: check it with kubectl config view, or name another file with --kubeconfig", files)
+	}
+	names := slices.Sorted(maps.Keys(config.Contexts))
+	switch similar := words.Similar(name, names); {
+	case config.Contexts[name] != nil:
+		return nil
+	case len(names) == 0:
+		return explain(nil, "there is no context in %s: name the kubeconfig with --kubeconfig or $KUBECONFIG", files)
+	case len(similar) > 0:
+		return explain(nil, "the kubeconfig has no context %q: did you mean %s?", name, words.OneOf(similar))
+	}
+	return explain(nil, "the kubeconfig has no context %q: it has %s", name, words.List(names, words.Few))
+}
+
+// first returns the first error of a list of Kubernetes, which errors.As does not enter.
+func first(err error) error {
+	if list, ok := errors.AsType[utilerrors.Aggregate](err); ok && len(list.Errors()) > 0 {
+		return list.Errors()[0]
+	}
+	return err
+}
+
+// unusable returns the error for a context that exists, and of which no client can be made.
+func unusable(name string, err error) error {
+	if pathErr, ok := errors.AsType[*fs.PathError](first(err)); ok {
+		return explain(err, "context %q needs the file %s, which cannot be read (%v): correct the kubeconfig", name, pathErr.Path, pathErr.Err)
+	}
+	if clientcmd.IsEmptyConfig(err) {
+		return explain(err, "context %q names no cluster with a server: correct the kubeconfig", name)
+	}
+	return explain(err, "context %q cannot be used (%s): correct the kubeconfig", name, lastCause(first(err)))
+}
+
+// failed explains why a request has failed, and returns nil for nil. What this user may not read, or what the cluster
+// does not have, is validate.ErrNotKnown: everything else is validated nevertheless.
+func (c *Cluster) failed(what string, err error) error {
+	status, answered := errors.AsType[*apierrors.StatusError](err)
+	switch {
+	case err == nil:
+		return nil
+	case errors.Is(err, context.Canceled):
+		return validate.ErrInterrupted
+	case meta.IsNoMatchError(err):
+		return notKnown(err, "the cluster does not have this kind")
+	case answered && (apierrors.IsForbidden(err) || apierrors.IsNotFound(err)):
+		return notKnown(err, "%s", answerOf(status))
+	case apierrors.IsUnauthorized(err):
+		return explain(err, "the API server %s does not accept the credentials of context %q: renew them", c.server, c.context)
+	case answered:
+		return explain(err, "the API server %s answered the request for %s with an error: %s", c.server, what, answerOf(status))
+	case errors.As(err, new(*url.Error)):
+		return c.unreachable(err)
+	}
+	return explain(err, "the answer of %s to the request for %s cannot be read: check the server and its objects with kubectl", c.server, what)
+}
+
+// answerOf returns the words of the API server. The client drops them during discovery, and says only "unknown".
+func answerOf(status *apierrors.StatusError) string {
+	if code := int(status.Status().Code); apierrors.IsUnexpectedServerError(status) {
+		return fmt.Sprintf("HTTP status %d (%s)", code, http.StatusText(code))
+	}
+	return status.Error()
+}
+
+// unreachable explains a request that got no answer.
+func (c *Cluster) unreachable(err error) error {
+	why, fix := lastCause(err), "check the connection and the kubeconfig"
+	if timeout, ok := errors.AsType[net.Error](err); ok && timeout.Timeout() {
+		why = "it does not answer in time"
+	}
+	if errors.As(err, new(*tls.CertificateVerificationError)) {
+		fix = "check the certificate authority in the kubeconfig"
+	}
+	return explain(err, "the API server %s of context %q cannot be reached (%s): %s", c.server, c.context, why, fix)
+}
+
+// lastCause returns the end of a chain of errors. Kubernetes' client joins many of them only as text.
+func lastCause(err error) string {
+	line, _, _ := strings.Cut(err.Error(), "\n")
+	parts := strings.Split(line, ": ")
+	return parts[len(parts)-1]
+}
