@@ -10,6 +10,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"unicode/utf8"
 
 	corev1 "k8s.io/api/core/v1"
@@ -38,10 +39,12 @@ type content struct {
 	kustomization *kustomization
 	// testStep reports that the file belongs to a test of kuttl or Chainsaw.
 	testStep bool
+	// objectCount is shared by the parts of a file. The items of lists that were not cut are added as they are parsed.
+	objectCount *atomic.Int64
 }
 
 func newContent() content {
-	return content{skipped: map[string]int{}, facts: map[key]facts.Cluster{}}
+	return content{skipped: map[string]int{}, facts: map[key]facts.Cluster{}, objectCount: new(atomic.Int64)}
 }
 
 // add appends what a later part of the file holds.
@@ -70,11 +73,18 @@ func read(ctx context.Context, file File, namespace string, slim bool) (content,
 	if err != nil {
 		return c, err
 	}
-	batches := slices.Collect(slices.Chunk(c.documents(file, textfile.Plain(data), whole), batch))
+	text := textfile.Plain(data)
+	docs := c.documents(file, text, whole)
+	c.objectCount.Store(int64(len(docs)))
+	batches := slices.Collect(slices.Chunk(docs, batch))
 	parts := make([]content, len(batches))
 	each(ctx, len(batches), func(i int) {
 		part, labels := newContent(), sharedLabels{}
+		part.objectCount = c.objectCount
 		for _, doc := range batches[i] {
+			if c.objectCount.Load() > maxDocuments || ctx.Err() != nil {
+				return
+			}
 			before := len(part.manifests)
 			part.document(file, doc, namespace)
 			doc.tree = nil
@@ -84,6 +94,10 @@ func read(ctx context.Context, file File, namespace string, slim bool) (content,
 		}
 		parts[i] = part
 	})
+	if c.objectCount.Load() > maxDocuments {
+		c.messages = []Message{tooManyObjects(file, text)}
+		return c, nil
+	}
 	for _, part := range parts {
 		c.add(part)
 	}
@@ -106,7 +120,7 @@ func (c *content) documents(file File, text []byte, whole bool) []*document {
 	cut := split(text)
 	for _, doc := range cut {
 		if docs = append(docs, cutList(doc)...); len(docs) > maxDocuments {
-			c.messages = append(c.messages, tooLarge(file, 0, text, fmt.Sprintf("the file has more than the limit of %d objects", maxDocuments)))
+			c.messages = append(c.messages, tooManyObjects(file, text))
 			return nil
 		}
 	}
@@ -119,12 +133,12 @@ func (c *content) documents(file File, text []byte, whole bool) []*document {
 
 // document adds the objects of one document.
 func (c *content) document(file File, doc *document, namespace string) {
-	switch {
-	case len(doc.text) > maxForeign && !forStrimzi(doc.text):
+	if len(doc.text) > maxForeign && !forStrimzi(doc.text) {
 		c.skipped[largeText]++
 		return
-	case len(doc.text) > maxDocument:
-		c.messages = append(c.messages, tooLarge(file, doc.line, doc.text, fmt.Sprintf("the document is larger than the limit of %d MiB", maxDocument>>20)))
+	}
+	if problem := aboveDocumentLimit(doc.text); problem != "" {
+		c.messages = append(c.messages, tooLarge(file, doc.line, doc.text, problem))
 		return
 	}
 	raw, doubled, err := doc.toJSON()
@@ -231,6 +245,10 @@ func (c *content) list(file File, doc *document, h header, raw []byte, prefix, n
 	if !bytes.HasPrefix(bytes.TrimSpace(list), []byte("[")) || name == "" && !forStrimzi(list) ||
 		strings.Count(prefix, "[") >= maxLists || json.Unmarshal(list, &items) != nil {
 		return false
+	}
+	// The list itself is counted already. Nothing is subtracted for an empty one, so that the count only grows.
+	if c.objectCount.Add(int64(max(len(items)-1, 0))) > maxDocuments {
+		return true
 	}
 	before := len(c.manifests)
 	for i, item := range items {

@@ -24,13 +24,7 @@ var (
 
 // forStrimzi reports whether text that cannot be parsed is meant as a manifest of Strimzi.
 func forStrimzi(text []byte) bool {
-	var top, nested bool
-	eachBefore(text, "strimzi", func(before []byte) bool {
-		if apiVersionKey.Match(before) {
-			top, nested = before[0] == 'a', true
-		}
-		return top
-	})
+	top, nested := apiVersionsOfStrimzi(text)
 	if top {
 		return true
 	}
@@ -40,7 +34,20 @@ func forStrimzi(text []byte) bool {
 	}
 	// Other operators have kinds of the same names.
 	ours := bytes.Contains(text, []byte("strimzi")) || !bytes.Contains(text, []byte("apiVersion"))
-	return ours && eachBefore(text, "Kafka", kindKey.Match)
+	return ours && eachBefore(text, "Kafka", func(before []byte) bool { return bytes.Contains(before, []byte("kind")) && kindKey.Match(before) })
+}
+
+// apiVersionsOfStrimzi reports whether text has such an apiVersion at the beginning of a line, and whether it has any.
+func apiVersionsOfStrimzi(text []byte) (top, nested bool) {
+	eachBefore(text, "strimzi", func(before []byte) bool {
+		// A large file has the word millions of times, and the expression is slow.
+		mayBeTop := len(before) > 0 && before[0] == 'a'
+		if (mayBeTop || !nested) && bytes.Contains(bytes.ToLower(before), []byte("apiversion")) && apiVersionKey.Match(before) {
+			top, nested = mayBeTop, true
+		}
+		return top
+	})
+	return top, nested
 }
 
 // eachBefore calls match with what is before a word on its line, wherever the word is, until it returns true.

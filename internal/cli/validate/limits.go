@@ -2,6 +2,7 @@ package validate
 
 import (
 	"bytes"
+	"fmt"
 	"io"
 	"io/fs"
 )
@@ -14,6 +15,8 @@ const (
 	// maxDocument is for one object, or a list that cannot be cut into its items. The parser needs
 	// many times as much.
 	maxDocument = 32 << 20
+	// maxValues is for the same, because the parser needs hundreds of bytes for a value that is written in two.
+	maxValues = 2_000_000
 	// maxForeign is the size up to which text that is not for Strimzi is parsed to count its kinds.
 	maxForeign = 4 << 20
 	// sample is how much is read of a file above maxFile, to find out whether it is for Strimzi.
@@ -69,6 +72,44 @@ func readStream(r io.Reader, limit int64) (data []byte, whole bool, err error) {
 		}
 	}
 	return pieces[0], false, nil
+}
+
+// aboveDocumentLimit says which limit keeps a document from being parsed, or nothing.
+func aboveDocumentLimit(text []byte) string {
+	if len(text) > maxDocument {
+		return fmt.Sprintf("the document is larger than the limit of %d MiB", maxDocument>>20)
+	}
+	if len(text) <= maxValues {
+		return ""
+	}
+	// One of these stands before each field and item.
+	values := 0
+	for _, mark := range []string{"\n", ",", "[", "{", "- "} {
+		values += bytes.Count(text, []byte(mark))
+	}
+	if values > maxValues {
+		return fmt.Sprintf("the document has more than the limit of %d lines and values", maxValues)
+	}
+	return ""
+}
+
+func tooManyObjects(file File, text []byte) Message {
+	return tooLarge(file, 0, text, fmt.Sprintf("the file has more than the limit of %d objects", maxDocuments))
+}
+
+// noteOldTooLarge names the old files and documents that are above a limit. Their other faults are of no interest,
+// but this one hides every change.
+func noteOldTooLarge(olds []content) []Message {
+	var notes []Message
+	for _, c := range olds {
+		for _, m := range c.messages {
+			if m.Rule == ruleSize && m.Severity == Error {
+				notes = append(notes, Message{Severity: Note, Text: fmt.Sprintf(
+					"the old objects in %s are above a limit and were not read, so their updates were checked as new objects: split the file", m.place())})
+			}
+		}
+	}
+	return notes
 }
 
 // tooLarge says that a file, or its document at a line, is above a limit. It is an error only

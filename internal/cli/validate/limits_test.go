@@ -64,3 +64,34 @@ func TestOnlyAStubOfATopicIsKept(t *testing.T) {
 		t.Errorf("kept %+v", m)
 	}
 }
+
+func fileWith(name, text string) []File {
+	return []File{OneFile(name, func() (io.ReadCloser, error) { return io.NopCloser(strings.NewReader(text)), nil })}
+}
+
+func TestListsThatAreNotCutAreLimitedToo(t *testing.T) {
+	t.Parallel()
+	const topic = `{"apiVersion":"kafka.strimzi.io/v1","kind":"KafkaTopic"}`
+	for name, tc := range map[string]struct{ text, limit string }{
+		"an array":           {"[" + topic + strings.Repeat(",1", maxDocuments) + "]", "500000 objects"},
+		"a list in brackets": {"apiVersion: v1\nkind: List\nitems: [" + topic + strings.Repeat(",1", maxValues) + "]\n", "2000000 lines and values"},
+		"the rest of a list": {"apiVersion: v1\nkind: List\nitems:\n- " + topic + "\na: [" + strings.Repeat("1,", maxValues) + "]\n", "2000000 lines and values"},
+	} {
+		report, err := Run(t.Context(), Request{Files: fileWith("f", tc.text)})
+		if err != nil || len(report.Messages) != 1 || len(report.Objects) != 0 {
+			t.Fatalf("%s: %.300v, %v", name, report, err)
+		}
+		if m := report.Messages[0]; m.Severity != Error || m.Rule != ruleSize || !strings.Contains(m.Text, tc.limit) {
+			t.Errorf("%s: %s", name, m)
+		}
+	}
+}
+
+func TestOldFileAboveALimitIsNamed(t *testing.T) {
+	t.Parallel()
+	old := "apiVersion: kafka.strimzi.io/v1\n" + strings.Repeat("\n", maxValues)
+	report, err := Run(t.Context(), Request{Files: fileWith("new.yaml", ""), Old: fileWith("old.yaml", old)})
+	if err != nil || len(report.Messages) != 1 || !strings.HasPrefix(report.Messages[0].String(), "note: the old objects in old.yaml:1 are above a limit") {
+		t.Errorf("got %v, %v", report, err)
+	}
+}

@@ -31,7 +31,7 @@ func cutList(doc *document) []*document {
 		return []*document{doc}
 	}
 	cut := cutYAMLList
-	if json.Valid(doc.text) {
+	if bytes.HasPrefix(bytes.TrimSpace(doc.text), []byte("{")) {
 		cut = cutJSONList
 	}
 	if items := cut(doc); len(items) > 0 {
@@ -72,11 +72,10 @@ func cutYAMLList(doc *document) []*document {
 		return nil
 	}
 	starts, indent, end := itemStarts(doc.text, begin)
-	raw, _, err := (&document{text: slices.Concat(doc.text[:begin], doc.text[end:])}).toJSON()
-	var h header
-	if err != nil || json.Unmarshal(raw, &h) != nil || h.itemsField() != "items" {
+	if !isListAround(doc.text[:begin], doc.text[end:]) {
 		return nil
 	}
+	starts = starts[:min(len(starts), maxDocuments+1)] // enough to refuse the file
 	items := make([]*document, len(starts))
 	line, counted := doc.line, 0
 	for i, start := range starts {
@@ -89,6 +88,16 @@ func cutYAMLList(doc *document) []*document {
 		items[i] = &document{line: line, text: doc.text[start:next]}
 	}
 	return items
+}
+
+// isListAround reports whether the text before and after the items is that of a list.
+func isListAround(before, after []byte) bool {
+	if aboveDocumentLimit(before) != "" || aboveDocumentLimit(after) != "" {
+		return false
+	}
+	raw, _, err := (&document{text: slices.Concat(before, after)}).toJSON()
+	var h header
+	return err == nil && json.Unmarshal(raw, &h) == nil && h.itemsField() == "items"
 }
 
 // itemStarts returns where the items begin that follow the line at begin, how far their dashes are indented, and where

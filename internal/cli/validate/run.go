@@ -72,7 +72,7 @@ func Run(ctx context.Context, req Request) (*Report, error) {
 		}
 	}
 	incomplete, note := noteIncomplete(contents)
-	report.Incomplete, report.Messages = incomplete, slices.Concat(report.Messages, note, noteOldVersions(manifests), noteRemovedKinds(report.Skipped))
+	report.Incomplete, report.Messages = incomplete, slices.Concat(report.Messages, note, noteOldVersions(manifests), noteRemovedKinds(report.Skipped), noteOldTooLarge(olds))
 	live, err := readCluster(ctx, req.Cluster, manifests)
 	if err != nil {
 		return nil, err

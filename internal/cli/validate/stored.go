@@ -8,7 +8,6 @@ import (
 	"strings"
 
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
-	"github.com/sluice-kafka/sluice/internal/cluster/facts"
 	"github.com/sluice-kafka/sluice/internal/topic/topicplan"
 )
 
@@ -59,7 +58,7 @@ func RunStored(ctx context.Context, store Store, req Request) (*Report, error) {
 
 // readStored returns the objects by namespace, and the kinds that the user may not list.
 func readStored(ctx context.Context, store Store, namespace string) (c content, denied []string, err error) {
-	c = content{skipped: map[string]int{}, facts: map[key]facts.Cluster{}}
+	c = newContent()
 	// Stored objects have no file and no lines.
 	add := func(raw []byte) { c.objects(File{}, &document{}, raw, "", namespace) }
 	say := func(severity Severity, format string, args ...any) {
