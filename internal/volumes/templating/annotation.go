@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"reflect"
 	"strings"
 
 	"go.yaml.in/yaml/v4"
@@ -36,7 +37,7 @@ func List(field []apiv1.TemplatedVolume, annotation string) (list []apiv1.Templa
 	list, err = parse(annotation)
 	if err != nil {
 		return nil, true, fmt.Errorf("%w: %w; write it as YAML or JSON, like [{name: creds, secret: {secretName: \"creds-%s\"}}]",
-			ErrAnnotation, err, PlaceholderNodeID)
+			ErrAnnotation, withoutGoTypes(err), PlaceholderNodeID)
 	}
 	return list, true, nil
 }
@@ -65,6 +66,27 @@ func parse(annotation string) ([]apiv1.TemplatedVolume, error) {
 		return nil, err
 	}
 	return list, nil
+}
+
+// withoutGoTypes says what an error of the libraries for YAML and JSON means for the annotation.
+func withoutGoTypes(err error) error {
+	if syntax, ok := errors.AsType[*yaml.LoadError](err); ok {
+		return fmt.Errorf("line %d: %s", max(syntax.Mark.Line, 1), syntax.Message)
+	}
+	if errors.As(err, new(*json.UnsupportedValueError)) {
+		return errors.New(".inf and .nan are not allowed")
+	}
+	wrong, ok := errors.AsType[*json.UnmarshalTypeError](err)
+	switch {
+	case !ok:
+		return err
+	case wrong.Field != "":
+		// The path may have the names of embedded structs, so only its end is surely a field.
+		return fmt.Errorf("the field %s has a value of the wrong type", wrong.Field[strings.LastIndexByte(wrong.Field, '.')+1:])
+	case wrong.Type.Kind() == reflect.Slice:
+		return errors.New("it is a single value")
+	}
+	return errors.New("an item has no fields")
 }
 
 // valueOf converts a part of a document to the types of encoding/json. The library's own conversion needs

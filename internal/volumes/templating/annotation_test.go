@@ -174,3 +174,18 @@ func FuzzList(f *testing.F) {
 		}
 	})
 }
+
+func TestUnreadableAnnotationIsExplainedWithoutGoTypes(t *testing.T) {
+	for annotation, want := range map[string]string{
+		"{name: a}":     "it is a single value",
+		"[a]":           "an item has no fields",
+		"[{name: [a]}]": "the field name has a value of the wrong type",
+		"[{name: a, secret: {secretName: true}}]": "the field secretName has a value of the wrong type",
+		"[{name: .inf}]":       ".inf and .nan are not allowed",
+		"- name: a\n  b: c: d": "line 2: mapping values are not allowed in this context",
+	} {
+		if _, _, err := List(nil, annotation); err == nil || !strings.Contains(err.Error(), "volumes: "+want+"; write it") {
+			t.Errorf("%q: got %v, want %s", annotation, err, want)
+		}
+	}
+}
