@@ -4,24 +4,33 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"unicode/utf8"
 )
+
+var errNameNotUTF8 = errors.New("its name is not UTF-8")
 
 // Unreadable returns the error for a file or folder that cannot be opened or read. It names the file and the cause once.
 func Unreadable(name string, err error) error {
-	fix := ""
+	cause, fix := causeOf(err), ""
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
 		fix = "; check the path and, if it is a link, its target"
+	case errors.Is(cause, errNameNotUTF8):
+		fix = "; rename it, or skip it with --exclude"
 	case errors.Is(err, fs.ErrPermission):
 		fix = "; make it readable, or leave it out"
 	}
-	return fmt.Errorf("reading %s: %w%s", plainText(name), causeOf(err), fix)
+	return fmt.Errorf("reading %s: %w%s", plainText(name), cause, fix)
 }
 
 // causeOf returns an error of the file system without the system call and the path, which is relative in a folder.
 func causeOf(err error) error {
-	if pathErr, ok := errors.AsType[*fs.PathError](err); ok {
-		return pathErr.Err
+	pathErr, ok := errors.AsType[*fs.PathError](err)
+	switch {
+	case !ok:
+		return err
+	case errors.Is(err, fs.ErrInvalid) && !utf8.ValidString(pathErr.Path): // see fs.ValidPath
+		return errNameNotUTF8
 	}
-	return err
+	return pathErr.Err
 }

@@ -70,3 +70,12 @@ func TestValuesAreShownAsWrittenAndNotAsGoPrintsThem(t *testing.T) {
 		wantSaid(t, repository{"f.yaml": text}.check(t), want)
 	}
 }
+
+func TestNameThatIsNotUTF8IsExplained(t *testing.T) {
+	t.Parallel()
+	const latin1, want = "caf\xe9.yaml", `reading caf\ufffd.yaml: its name is not UTF-8; rename it, or skip it with --exclude`
+	_, err := os.DirFS(t.TempDir()).Open(latin1)
+	if got := validate.Unreadable(latin1, err).Error(); got != want {
+		t.Errorf("got %s, want %s", got, want)
+	}
+}
