@@ -7,13 +7,10 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
-// Files and their names may come from anyone's pull request, and reports go to terminals and to the logs of CI. The
-// runner of GitHub Actions obeys a line that begins with "::" after any spaces, and one that has "##[" anywhere
-// (actions/runner, src/Runner.Common/ActionCommand.cs).
-
-// plainText returns a string that neither a terminal nor the runner obeys, unless it begins a line.
+// plainText is words.Line for a string that does not begin its line, so that "::" at its start stays as it is. Files and
+// their names may come from anyone's pull request, and reports go to terminals and to the logs of CI.
 func plainText(s string) string {
-	return strings.ReplaceAll(words.Printable(s), "##[", `#\x23[`)
+	return words.Line("." + s)[1:]
 }
 
 // plainPath is plainText for a path by which a program finds the file. It keeps spaces such as U+3000, which are
