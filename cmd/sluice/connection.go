@@ -86,18 +86,19 @@ var hostName = regexp.MustCompile(`^[\w.-]+$`)
 // checkListener refuses a protocol that the settings contradict. Kafka's clients ignore it, but who writes SSL://
 // expects encryption. Other names of listeners say nothing about their protocol.
 func checkListener(name string, settings security.Config) error {
-	wantsTLS := strings.Contains(name, "SSL") || strings.Contains(name, "TLS")
-	wantsSASL := strings.Contains(name, "SASL")
+	usesTLS := strings.Contains(name, "SSL") || strings.Contains(name, "TLS")
+	protocol := security.ProtocolSASLPlain
+	if usesTLS {
+		protocol = security.ProtocolSASLTLS
+	}
 	const remedy = "%s:// asks for %s, which the address alone does not turn on: add --command-config with a file that sets security.protocol=%s"
 	switch {
 	case name == "HTTP" || name == "HTTPS":
 		return errors.New("brokers do not speak HTTP: write HOST:PORT of a broker")
-	case wantsSASL && wantsTLS && (settings.SASL == nil || settings.TLS == nil):
-		return fmt.Errorf(remedy, name, "TLS and SASL", security.ProtocolSASLTLS+" and the credentials")
-	case wantsSASL && settings.SASL == nil:
-		return fmt.Errorf(remedy, name, "SASL", security.ProtocolSASLPlain+" and the credentials")
-	case wantsTLS && settings.TLS == nil:
-		return fmt.Errorf(remedy, name, "TLS", security.ProtocolTLS)
+	case strings.Contains(name, "SASL") && settings.SASL == nil:
+		return fmt.Errorf(remedy+" and the credentials", name, "authentication", protocol)
+	case usesTLS && settings.TLS == nil:
+		return fmt.Errorf(remedy+" or %s", name, "TLS", security.ProtocolTLS, security.ProtocolSASLTLS)
 	case strings.HasSuffix(name, security.ProtocolPlain) && settings.TLS != nil:
 		return errors.New("the address asks for no encryption, and --command-config for TLS: correct one of them")
 	}

@@ -2,6 +2,7 @@ package main
 
 import (
 	"encoding/json"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -49,6 +50,28 @@ func withHostileText(file string, texts ...string) (files []string) {
 	return files
 }
 
+var (
+	jsonValue = regexp.MustCompile(`([:,\[] ?)(-?\d[\d.e+]*|true|false)|(: ?)("[^"]*")`)
+	oddValues = []string{
+		"0", "1", "2", "3", "4", "5", "9", "-1", "-2", "100000", "2147483647", "999999999999999", "9223372036854775807", "1e12", "0.5",
+		"true", "false", "null", "[]", "{}", `""`, `"t"`, `"u"`, `"a"`, `"/a"`, `"/b"`, `"any"`, `"full"`, `"remove-disks"`, `"` + hostileText + `"`,
+	}
+)
+
+// withEdits replaces one value of a JSON file for every three bytes: two choose the value, and one its replacement.
+// Random changes of the text itself rarely get past the syntax.
+func withEdits(text string, edits []byte) string {
+	for ; len(edits) >= 3 && len(edits) < 100; edits = edits[3:] {
+		values := jsonValue.FindAllStringSubmatchIndex(text, -1)
+		if len(values) == 0 {
+			break
+		}
+		match := values[(int(edits[0])<<8|int(edits[1]))%len(values)]
+		text = text[:max(match[3], match[7])] + oddValues[int(edits[2])%len(oddValues)] + text[match[1]:]
+	}
+	return text
+}
+
 // wantPlainText fails if a terminal or a workflow of GitHub would obey the output.
 func wantPlainText(t *testing.T, output string) {
 	t.Helper()
@@ -88,20 +111,21 @@ func planOffline(t *testing.T, input string, format int, args ...string) (out st
 func FuzzSnapshot(f *testing.F) {
 	for goal := range len(fuzzedGoals) + 1 {
 		for format := range rebalance.Formats {
-			f.Add(fuzzedCluster, uint8(goal), uint8(format))
+			f.Add(fuzzedCluster, uint8(goal), uint8(format), []byte{})
 		}
 	}
 	for i, file := range withHostileText(fuzzedCluster, "abc", "a", "/a", "/b", "down", "old", "wait", "m", "t", "u", "v", "x", "bytes") {
 		for format := range rebalance.Formats {
-			f.Add(file, uint8(i), uint8(format))
-			f.Add(file, uint8(1), uint8(format))
+			f.Add(file, uint8(i), uint8(format), []byte{})
+			f.Add(file, uint8(1), uint8(format), []byte{})
 		}
 	}
-	f.Add(snapshot, uint8(1), uint8(0))
-	f.Add(strings.Replace(fuzzedCluster, `"replicas":[0,2],`, "", 1), uint8(len(fuzzedGoals)), uint8(3))
-	f.Add(strings.ReplaceAll(fuzzedCluster, `"total":9`, `"total":9223372036854775`), uint8(0), uint8(1))
+	f.Add(snapshot, uint8(1), uint8(0), []byte{0, 30, 1})
+	f.Add(strings.Replace(fuzzedCluster, `"replicas":[0,2],`, "", 1), uint8(len(fuzzedGoals)), uint8(3), []byte{})
+	f.Add(strings.ReplaceAll(fuzzedCluster, `"total":9`, `"total":9223372036854775`), uint8(0), uint8(1), []byte{})
 	dir := f.TempDir()
-	f.Fuzz(func(t *testing.T, text string, goal, format uint8) {
+	f.Fuzz(func(t *testing.T, text string, goal, format uint8, edits []byte) {
+		text = withEdits(text, edits)
 		args := []string{write(t, dir, "cluster.json", text)}
 		if i := int(goal) % (len(fuzzedGoals) + 1); i < len(fuzzedGoals) {
 			args = append(args, strings.Fields(fuzzedGoals[i])...)
@@ -116,11 +140,12 @@ func FuzzSnapshot(f *testing.F) {
 func fuzzExecute(f *testing.F, seeds []string) {
 	for _, seed := range seeds {
 		for format := range rebalance.Formats {
-			f.Add(seed, uint8(format))
+			f.Add(seed, uint8(format), []byte{})
 		}
 	}
 	dir := f.TempDir()
-	f.Fuzz(func(t *testing.T, text string, format uint8) {
+	f.Fuzz(func(t *testing.T, text string, format uint8, edits []byte) {
+		text = withEdits(text, edits)
 		cluster := write(t, dir, "cluster.json", fuzzedCluster)
 		out, code := planOffline(t, text, int(format), cluster, "--execute", write(t, dir, "plan.json", text))
 		if code == 2 || rebalance.Formats[int(format)%len(rebalance.Formats)] != rebalance.FormatJSON {

@@ -80,11 +80,14 @@ func runValidate(cmd *cobra.Command, opts validateOptions) error {
 	}
 	report, runErr := opts.run(cmd.Context(), req)
 	bar.finish()
+	if runErr != nil {
+		runErr = runError{runErr}
+	}
 	if report == nil {
 		return runErr
 	}
 	if err := report.Write(cmd.OutOrStdout(), opts.output); err != nil {
-		return errors.Join(runErr, err)
+		return runError{errors.Join(runErr, err)}
 	}
 	fmt.Fprintln(cmd.ErrOrStderr(), report.Summary())
 	if runErr == nil && report.Count(validate.Error) > 0 {

@@ -123,7 +123,7 @@ func folderCheck(t *testing.T, input string, args []string) {
 
 // folderGoWords matches what Go prints of its types and of failed conversions. The one group that matches has the
 // part that the input must have for a message to show it: messages add punctuation, as in the path map[key].
-var folderGoWords = regexp.MustCompile(`(strconv|[uU]nmarshal|Go struct|Go value|%!|0xc0|\bu?int(?:32|64)\b|\bfloat64\b)|` +
+var folderGoWords = regexp.MustCompile(`(strconv|parsing regexp|[uU]nmarshal|Go struct|Go value|%!|0xc0|\bu?int(?:32|64)\b|\bfloat64\b)|` +
 	`(interface) ?\{\}|<(nil)>|\b(map)\[|\[\](string)|\b(?:v1|json|yaml|resource|intstr)\.([A-Z][a-z]+)|[ "](json|yaml): `)
 
 // folderWantPlain checks that neither a terminal nor GitHub's runner would obey the output, and that it has no words of Go.

@@ -19,7 +19,7 @@ func TestConfigurationPageHasEveryFlag(t *testing.T) {
 	opts, flags := options.Default(), pflag.NewFlagSet("operator", pflag.ContinueOnError)
 	opts.AddFlags(flags)
 	flags.VisitAll(func(f *pflag.Flag) {
-		meaning, _, _ := strings.Cut(f.Usage, " [SLUICE_")
+		meaning, _, _ := strings.Cut(strings.ReplaceAll(f.Usage, "`FILE`", "file"), " [SLUICE_")
 		if f.Deprecated != "" {
 			meaning = "**deprecated**: " + f.Deprecated
 		}

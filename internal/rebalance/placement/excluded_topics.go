@@ -14,6 +14,9 @@ func ParseTopics(text string) (matches func(topic string) bool, err error) {
 		return nil, fmt.Errorf("a regular expression of %d characters is too long; write one of %d at most", len(text), maxExpression)
 	}
 	parsed, err := syntax.Parse(text, syntax.Perl)
+	if invalid, ok := errors.AsType[*syntax.Error](err); ok {
+		err = fmt.Errorf("%s: `%s`", invalid.Code, invalid.Expr)
+	}
 	if err != nil {
 		return nil, fmt.Errorf("not a regular expression that Sluice supports (%w); write one without lookaheads and backreferences, such as audit-.*|orders", err)
 	}
