@@ -182,7 +182,8 @@ func (o *jsonObject) checkList(rules *jsonRules, path string) error {
 	}
 	for n := 0; in.PeekKind() != ']'; n++ {
 		if n == rules.maxEntries {
-			return o.ruleError("%s has more than %d entries, which is the limit", lastKey(in.StackPointer()), rules.maxEntries)
+			return o.errorAt(int(in.InputOffset()), in.StackPointer().Parent(),
+				fmt.Sprintf("%s has more than %d entries, which is the limit", lastKey(in.StackPointer()), rules.maxEntries))
 		}
 		if err := o.checkEntry(rules, path); err != nil {
 			return err

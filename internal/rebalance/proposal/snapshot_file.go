@@ -136,6 +136,12 @@ func (h *snapshotHead) mistake() string {
 }
 
 func (f *snapshotReader) readPartitions() error {
+	// A partition has one opening brace, so too many are refused before they take any memory.
+	most := bytes.Count(f.text[f.nextOffset(jsonSpace):], []byte("{"))
+	if len(f.head.Partitions)+most > maxSnapshotPartitions {
+		return fmt.Errorf("it has more than %d partitions, which is the limit", maxSnapshotPartitions)
+	}
+	f.head.Partitions = slices.Grow(f.head.Partitions, most)
 	line, counted := 1, 0
 	for f.more() {
 		o, err := f.next(partitionRules)
@@ -144,9 +150,6 @@ func (f *snapshotReader) readPartitions() error {
 		}
 		line += bytes.Count(f.text[counted:o.start], []byte("\n"))
 		counted = o.start
-		if len(f.head.Partitions) >= maxSnapshotPartitions {
-			return fmt.Errorf("line %d: it has more than %d partitions, which is the limit", line, maxSnapshotPartitions)
-		}
 		var p PartitionSnapshot
 		if err := o.decode(&p); err != nil {
 			return err

@@ -34,6 +34,7 @@ func TestADamagedSnapshotIsRefusedWithTheLineAndTheCause(t *testing.T) {
 		{lines[2], lines[2] + lines[2], "line 4: partition t-1: line 3 has the same partition"},
 		{lines[2], "null\n", "line 3 is not a JSON object"},
 		{lines[3], lines[3] + uncounted, `line 5: "topic" is missing`},
+		{lines[3], strings.Repeat("{}", 2_000_000), "more than 2000000 partitions"},
 		{":30}\n", ":3", "line 4: the file ends in the middle"},
 		{`"clusterID":"c"`, `"clusterID":""`, `line 1: "clusterID" is empty`},
 		{`"at":"2026-05-04T03:02:01Z"`, `"at":"today"`, `line 1: "at" has a string where a time such as`},
@@ -72,7 +73,7 @@ func TestADamagedSnapshotIsRefusedWithTheLineAndTheCause(t *testing.T) {
 	} {
 		damaged := strings.Replace(uncounted, c.old, c.changed, 1)
 		if _, err := proposal.ReadSnapshot(strings.NewReader(damaged)); err == nil || !strings.Contains(err.Error(), c.want) {
-			t.Errorf("%q in place of %.40q: got %v, want %q", c.changed, c.old, err, c.want)
+			t.Errorf("%.80q in place of %.40q: got %v, want %q", c.changed, c.old, err, c.want)
 		}
 	}
 }
