@@ -82,7 +82,7 @@ func TestTheRollbackOfAnotherRunStays(t *testing.T) {
 func TestNothingMovesWithoutARollback(t *testing.T) {
 	w := newWorld(t)
 	w.file = filepath.Join(w.file, "missing", "plan")
-	w.writesNothing(func() { w.fails(removal(1), "with --plan") })
+	w.writesNothing(func() { w.fails(removal(1), "give --plan a file") })
 
 	w = newWorld(t)
 	w.stopWhen(removal(1), func() bool { return true })
