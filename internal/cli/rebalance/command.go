@@ -106,6 +106,7 @@ func (c *Command) begin(ctx context.Context, file planFile) error {
 		return err
 	}
 	c.nameLeftovers(s)
+	c.warnOfMetadataLogs(ctx, p.Operation)
 	if c.Options.DryRun {
 		c.Console.Stream.noteSuccess(outcomePlanned)
 		return errors.Join(c.nameObstacles(ctx, p), complete(p))

@@ -58,6 +58,9 @@ func (c *Command) check(ctx context.Context, p *proposal.Proposal) goal.Verdict 
 // report is the only source of a success.
 func (c *Command) report(v goal.Verdict, p *proposal.Proposal) error {
 	c.warn(v.Warnings)
+	if len(p.Steps) > 0 { // otherwise the warnings of the plan are still in view
+		c.warnOfMetadataLogs(c.Abandon, p.Operation)
+	}
 	if c.unmarked != nil {
 		v.Answer, v.Why = goal.NotMet, strings.TrimPrefix(v.Why+"; later plans will not know of this change of leadership: "+c.unmarked.Error(), "; ")
 	}
