@@ -90,8 +90,10 @@ func decide(p *proposal.Proposal, now *observation, s Settings, h *history) *dec
 		d.leaveInFlight()
 	}
 	d.findStalls()
-	d.setLists()
-	d.setRates()
+	if !h.withoutThrottles {
+		d.setLists()
+		d.setRates()
+	}
 	d.report()
 	return d
 }

@@ -37,6 +37,9 @@ type history struct {
 	elections  map[observed.TopicPartition]int
 	reloadedAt time.Time
 
+	// withoutThrottles is set for a change of leaders. It neither reads nor writes throttles, so it cannot undo those
+	// of somebody else, and does not wait for a broker that is too slow to show its rates.
+	withoutThrottles bool
 	// topics may have throttled replicas; with allTopics set all that the proposal names
 	// are asked.
 	topics    map[string]bool
@@ -130,7 +133,7 @@ func newHistory(p *proposal.Proposal) history {
 		original[id] = observed.Unknown[observed.ThrottleRates](errDown)
 	}
 	return history{
-		original:   original,
+		withoutThrottles: p.OnlyChangesLeaders(), original: original,
 		unrestored: map[int32]int{}, ownership: ownership, reached: map[observed.TopicPartition]*reached{},
 		listed: map[listed]bool{}, written: map[int32]observed.Value[observed.ThrottleRates]{}, throttled: map[int32]bool{},
 		refusedCancels: map[observed.TopicPartition]refusal{}, refusedRemovals: map[string]refusal{},
@@ -142,6 +145,9 @@ func newHistory(p *proposal.Proposal) history {
 }
 
 func (h *history) topicsToAsk() []string {
+	if h.withoutThrottles {
+		return nil
+	}
 	if h.allTopics {
 		return h.every
 	}

@@ -115,7 +115,11 @@ func (e *Executor) askBrokers(ctx context.Context, v *observation) brokerObserva
 			// Only the broker itself tells its throttle. While it is down that stays as it was last observed or set.
 			return answer{v.rates[b.ID], observed.Unknown[[]observed.LogDir](errDown)}
 		}
-		return answer{observed.From(e.kafka.ThrottleRates(ctx, b.ID)), observed.From(e.kafka.Replicas(ctx, b.ID))}
+		var rates observed.Value[observed.ThrottleRates]
+		if !e.history.withoutThrottles {
+			rates = observed.From(e.kafka.ThrottleRates(ctx, b.ID))
+		}
+		return answer{rates, observed.From(e.kafka.Replicas(ctx, b.ID))}
 	})
 	for b, a := range answers {
 		out.rates[b.ID], out.dirs[b.ID] = a.rates, a.dirs

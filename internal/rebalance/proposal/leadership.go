@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/sluice-kafka/sluice/internal/kafka/brokerids"
 	"github.com/sluice-kafka/sluice/internal/rebalance/placement"
 	"github.com/sluice-kafka/sluice/internal/words"
 )
@@ -47,6 +48,13 @@ func (p *PartitionSnapshot) electionServes(op placement.Operation) bool {
 
 // Elects reports whether a step is meant to give the partition another leader.
 func (s *Step) Elects() bool { return s.From[0] != s.To[0] || s.OnlyElects() }
+
+// OnlyChangesLeaders reports whether a plan for leaders has no step that moves a replica, as an edited one could.
+func (p *Proposal) OnlyChangesLeaders() bool {
+	return p.Operation.Mode.OnlyReorders() && !slices.ContainsFunc(p.Steps, func(s Step) bool {
+		return len(s.LogDirs) > 0 || len(s.From) != len(s.To) || len(brokerids.Without(s.To, s.From)) > 0
+	})
+}
 
 // demotedLeaders warns of an assignment that overrules a demotion, as its rollback does.
 func (p *Proposal) demotedLeaders() string {
