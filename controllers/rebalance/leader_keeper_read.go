@@ -145,10 +145,6 @@ func (l *leaders) readPools(pools []*apiv1.KafkaNodePool, known []int32) {
 	if !scaling.Settled() || len(scaling.Unconfirmed) > 0 {
 		l.unsettled = "brokers are being added, changed or removed"
 	}
-	l.cordons = map[int32]bool{}
-	for _, id := range scaling.Leaving {
-		l.cordons[id] = true
-	}
 }
 
 // readRebalances is for a cluster that Sluice runs. A run goes first even if this process has not continued it yet.
@@ -194,6 +190,7 @@ func (l *leaders) readScaling(ctx context.Context, pools []*apiv1.KafkaNodePool)
 		return fmt.Errorf("ConfigMap %s does not say whether replicas are being moved: %w", recordOf(l.kafka).key, err)
 	}
 	l.readPools(pools, kept.Known)
+	l.cordons = closedByStrimzi(l.kafka, pools)
 	approved := kept.Request.Starts(kept.Plan, l.kafka.Annotations[apiv1.AnnotationRebalanceApprove])
 	if approved || kept.Running() {
 		l.held = cmp.Or(l.held, scalingHolder(l.key())+" is moving replicas")

@@ -15,11 +15,10 @@ import (
 
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/internal/cluster/facts"
-	"github.com/sluice-kafka/sluice/internal/cluster/nodepool"
 	"github.com/sluice-kafka/sluice/internal/kube/brokerhosts"
 	"github.com/sluice-kafka/sluice/internal/kube/podsets"
 	"github.com/sluice-kafka/sluice/internal/rebalance/kafkarebalance"
-	"github.com/sluice-kafka/sluice/internal/rebalance/replicationfactor"
+	"github.com/sluice-kafka/sluice/internal/rebalance/moves"
 )
 
 // state is what is known of a KafkaRebalance and its cluster.
@@ -102,26 +101,22 @@ func get[T any, P interface {
 	return o, nil
 }
 
-// cordons returns the brokers that should get no new replicas: those that an administrator cordoned, and those
-// that are being emptied. From version 4.3 on Kafka itself reports them, too.
+// cordons returns the brokers that get no new replicas in a cluster that Sluice runs.
 func (g gatherer) cordons(ctx context.Context, kafka *apiv1.Kafka) (map[int32]bool, error) {
-	byHand, err := nodepool.ParseCordon(kafka.Annotations[apiv1.AnnotationCordon])
-	if err != nil {
-		return nil, fmt.Errorf("reading the annotation %s of Kafka %s: %w", apiv1.AnnotationCordon, kafka.Name, err)
-	}
 	cm, err := get[corev1.ConfigMap](ctx, g.live, key{Namespace: kafka.Namespace, Name: facts.Name(kafka.Name)})
-	if cm == nil || err != nil {
-		return nil, err
-	}
-	published, err := facts.Decode(cm)
 	if err != nil {
 		return nil, err
 	}
-	out := map[int32]bool{}
-	for id := range replicationfactor.CordonsOf(published, byHand) {
-		out[id] = true
+	var published *facts.Cluster
+	if cm != nil {
+		decoded, err := facts.Decode(cm)
+		if err != nil {
+			return nil, err
+		}
+		published = &decoded
 	}
-	return out, nil
+	closed, err := moves.ClosedBrokers(kafka, nil, published)
+	return moves.WithoutReasons(closed), err
 }
 
 // servers returns the addresses of a Kafka's nodes.

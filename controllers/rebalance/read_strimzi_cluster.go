@@ -14,6 +14,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/rebalance/autorebalance"
 	"github.com/sluice-kafka/sluice/internal/rebalance/kafkaannotations"
 	"github.com/sluice-kafka/sluice/internal/rebalance/kafkarebalance"
+	"github.com/sluice-kafka/sluice/internal/rebalance/moves"
 )
 
 // scaling is a Kafka that Strimzi runs with what is known of its brokers.
@@ -25,6 +26,8 @@ type scaling struct {
 	kept kafkarebalance.Scaling
 	// pools has the brokers that are being removed, and the new ones.
 	pools autorebalance.Scaling
+	// cordons are the brokers that get no new replicas.
+	cordons map[int32]bool
 	// asked are the annotations, and problems the invalid ones.
 	asked    kafkaannotations.Values
 	problems []kafkaannotations.Problem
@@ -70,11 +73,18 @@ func (r *strimziScaler) gather(ctx context.Context, k key) (*scaling, error) {
 	s.hold = s.findHold(len(podSets) > 0)
 	pools, err := r.pools(ctx, kafka)
 	s.pools = autorebalance.ScalingOf(pools, s.kept.Known)
+	s.cordons = closedByStrimzi(kafka, pools)
 	if s.enabled() {
 		s.request = s.kept.Request.Update(s.asked.Request, s.pools)
 	}
 	s.attempts = r.allAttempts.Of(kafka)
 	return s, err
+}
+
+// closedByStrimzi returns the brokers that get no new replicas in a cluster that Strimzi runs.
+func closedByStrimzi(kafka *apiv1.Kafka, pools []*apiv1.KafkaNodePool) map[int32]bool {
+	closed, _ := moves.ClosedBrokers(kafka, pools, nil) // only a Kafka that Sluice runs can be invalid
+	return moves.WithoutReasons(closed)
 }
 
 func (s *scaling) enabled() bool {

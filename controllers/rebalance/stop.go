@@ -10,11 +10,18 @@ import (
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/internal/rebalance/executor"
 	"github.com/sluice-kafka/sluice/internal/rebalance/kafkarebalance"
+	"github.com/sluice-kafka/sluice/internal/rebalance/moves"
 )
 
-// unreachableLimit is how long a stop waits for a Kafka or a Cruise Control that does not answer. The engines
-// bound a stop that gets answers.
-const unreachableLimit = 5 * time.Minute
+// leftInFlight says what to do after a stop of the builtin engine that was given up.
+const leftInFlight = "reassignments in flight will complete; then remove their throttles with `sluice rebalance --stop`"
+
+// abandonedStop is the end of a run whose stop was given up.
+func abandonedStop(left string, cause error) executor.Progress {
+	return executor.Progress{
+		State: executor.Stopped, Note: "the moves could not be stopped", Warnings: []string{fmt.Sprintf("%s, because the stop failed: %v", left, cause)},
+	}
+}
 
 // stop makes a turn of a run that has to end.
 func (r *reconciliation) stop(ctx context.Context) (time.Duration, error) {
@@ -39,7 +46,7 @@ func (r *reconciliation) failedStop(ctx context.Context, err error) (time.Durati
 	if r.attempts.failing.IsZero() {
 		r.attempts.failing = r.opts.Clock.Now()
 	}
-	if !lost(err) && !errors.Is(err, errUnreadable) && r.opts.Clock.Since(r.attempts.failing) <= unreachableLimit {
+	if !lost(err) && !errors.Is(err, errUnreadable) && r.opts.Clock.Since(r.attempts.failing) <= moves.UnansweredStopLimit {
 		if r.decision.Next == "" {
 			return busyRetry, nil
 		}
@@ -48,11 +55,11 @@ func (r *reconciliation) failedStop(ctx context.Context, err error) (time.Durati
 			State: apiv1.RebalanceRebalancing, Reason: kafkarebalance.WaitReason(err), Message: why, Progress: kafkarebalance.Waiting(r.Rebalance, err.Error()),
 		})
 	}
-	left := "reassignments in flight will complete; then remove their throttles with `sluice rebalance --stop`"
+	left := leftInFlight
 	if r.session().CruiseControl.URL != "" {
 		left = "Cruise Control may still be moving replicas"
 	}
-	p := executor.Progress{Note: "the moves could not be stopped", Warnings: []string{fmt.Sprintf("%s, because the stop failed: %v", left, err)}}
+	p := abandonedStop(left, err)
 	report, _ := r.decision.Halted(p)
 	report.Progress = kafkarebalance.Waiting(r.Rebalance, report.Progress.WaitingFor) // how far it came is not known
 	return r.stopped(ctx, report, nil, p.Warnings)

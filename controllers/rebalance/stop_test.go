@@ -9,6 +9,7 @@ import (
 	"time"
 
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
+	"github.com/sluice-kafka/sluice/internal/rebalance/moves"
 	"github.com/sluice-kafka/sluice/test/kafka/simulated"
 )
 
@@ -163,7 +164,7 @@ func stopEndsWithoutKafka(t *testing.T, engine string) {
 		e.pass("it", time.Minute)
 		e.wantCondition("it", apiv1.RebalanceRebalancing, "", "stopping, because")
 		began := e.clock.Now()
-		if e.until("it", want); e.clock.Since(began) > unreachableLimit {
+		if e.until("it", want); e.clock.Since(began) > moves.UnansweredStopLimit {
 			t.Errorf("%s takes %s", action, e.clock.Since(began))
 		}
 		e.wantWarning("it", "CleanupIncomplete", "unreachable")

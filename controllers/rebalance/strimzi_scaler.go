@@ -52,6 +52,8 @@ type scalingAttempts struct {
 	failure  string
 	retryAt  time.Time
 	access   access
+	// stopFailing is since when a stop has got no answer; zero while it gets one, or there is no stop.
+	stopFailing time.Time
 	// answers bounds how long a proposal waits for brokers that do not answer.
 	answers goal.Watch
 	traffic trafficWait

@@ -52,7 +52,7 @@ func (s *scaling) plan(ctx context.Context, op placement.Operation) (*proposal.P
 	if err != nil {
 		return nil, err
 	}
-	on.cordons = s.cordons()
+	on.cordons = s.cordons
 	return s.runner.propose(ctx, s.target(), s.holder(), on, &s.attempts.answers, func(*proposal.Snapshot) (_ placement.Operation, err error) {
 		if op.DiskLimit == 0 {
 			op.DiskLimit, err = kafkarebalance.DiskLimit(s.kafka)
@@ -65,15 +65,6 @@ func (s *scaling) plan(ctx context.Context, op placement.Operation) (*proposal.P
 func fillsClosed(p *proposal.Proposal) bool {
 	return p.Operation.Mode == placement.AddBrokers &&
 		slices.ContainsFunc(p.Brokers, func(b proposal.Broker) bool { return b.Closed != "" && slices.Contains(p.Operation.Brokers, b.ID) })
-}
-
-// cordons are the leaving brokers, which Strimzi cannot cordon before Kafka 4.3.
-func (s *scaling) cordons() map[int32]bool {
-	cordons := map[int32]bool{}
-	for _, id := range s.pools.Leaving {
-		cordons[id] = true
-	}
-	return cordons
 }
 
 // move continues the current operation, or stops it.
@@ -103,7 +94,7 @@ func (s *scaling) finish(ctx context.Context, progress executor.Progress, stop s
 }
 
 func (s *scaling) check(ctx context.Context, op autorebalance.Operation) goal.Verdict {
-	return s.runner.check(ctx, s.target(), goal.Goal{Operation: placement.Operation{Mode: placement.Mode(op.Mode), Brokers: op.Brokers}, Cordons: s.cordons()})
+	return s.runner.check(ctx, s.target(), goal.Goal{Operation: placement.Operation{Mode: placement.Mode(op.Mode), Brokers: op.Brokers}, Cordons: s.cordons})
 }
 
 // conclude asks Kafka for the result of an operation that has nothing left to move.

@@ -8,14 +8,18 @@ import (
 
 	"github.com/sluice-kafka/sluice/internal/rebalance/executor"
 	"github.com/sluice-kafka/sluice/internal/rebalance/kafkarebalance"
+	"github.com/sluice-kafka/sluice/internal/rebalance/moves"
 	"github.com/sluice-kafka/sluice/internal/rebalance/proposal"
 )
 
 // turn continues the stored proposal, be it of a scaling or of a request. stop says why it has to end, if it has
 // to. ended is called once it has.
 func (s *scaling) turn(ctx context.Context, stop string, ended func(executor.Progress) (time.Duration, error)) (time.Duration, error) {
-	settings := executor.Settings{Stop: stop != "", Cordons: s.cordons(), Throttle: s.asked.Throttle}
+	settings := executor.Settings{Stop: stop != "", Cordons: s.cordons, Throttle: s.asked.Throttle}
 	progress, err := s.runner.turnUnlessDemoted(ctx, s.kafka, s.target(), s.holder(), s.load(ctx), settings)
+	if s.givesUpStop(settings.Stop, err) {
+		return ended(abandonedStop(leftInFlight, err))
+	}
 	if err != nil {
 		return s.failedTurn(ctx, err)
 	}
@@ -33,6 +37,21 @@ func (s *scaling) turn(ctx context.Context, stop string, ended func(executor.Pro
 		report.Message = "stopping: " + stop + "; " + report.Message
 	}
 	return progress.Again, s.say(ctx, report.Message, data)
+}
+
+// givesUpStop reports whether a stop has failed for too long. One whose proposal cannot be read keeps its record.
+func (s *scaling) givesUpStop(stops bool, err error) bool {
+	now := s.opts.Clock.Now()
+	switch {
+	case !stops || err == nil || lost(err) || errors.Is(err, errUnreadable) || errors.Is(err, errBusy):
+		s.attempts.stopFailing = time.Time{}
+	case s.attempts.stopFailing.IsZero():
+		s.attempts.stopFailing = now
+	case now.Sub(s.attempts.stopFailing) > moves.UnansweredStopLimit:
+		s.attempts.stopFailing = time.Time{}
+		return true
+	}
+	return false
 }
 
 func (s *scaling) load(ctx context.Context) func() (*proposal.Proposal, error) {

@@ -7,7 +7,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/sluice-kafka/sluice/controllers/topic/connection"
-	"github.com/sluice-kafka/sluice/internal/rebalance/replicationfactor"
+	"github.com/sluice-kafka/sluice/internal/rebalance/moves"
 )
 
 // Admin is what the controller asks of a Kafka cluster.
@@ -49,8 +49,8 @@ const NoEngineTopicOnly = connection.NoEngineTopicOnly
 // it fails if no replicas can be moved in that Kafka.
 //
 // Deprecated: use [connection.MoveLimits].
-func Cordons(live client.Reader, kafka types.NamespacedName) func(context.Context) (map[int32]replicationfactor.Cordon, error) {
-	return func(ctx context.Context) (map[int32]replicationfactor.Cordon, error) {
+func Cordons(live client.Reader, kafka types.NamespacedName) func(context.Context) (map[int32]moves.Closure, error) {
+	return func(ctx context.Context) (map[int32]moves.Closure, error) {
 		limits, err := connection.MoveLimits(live, kafka)(ctx)
 		return limits.Cordons, err
 	}

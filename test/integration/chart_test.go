@@ -129,6 +129,7 @@ func TestChartGrantsOnlyTheRightsThatAreNeeded(t *testing.T) {
 		secret     = "/secrets: create"
 		kafkas     = "kafka.strimzi.io/kafkas: get list watch"
 		toGo       = "/configmaps: get"
+		leaving    = "kafka.strimzi.io/kafkanodepools: list"
 		podSets    = "core.strimzi.io/strimzipodsets: list"
 		brokers    = "/pods: list"
 		service    = "/services: get"
@@ -194,11 +195,11 @@ func TestChartGrantsOnlyTheRightsThatAreNeeded(t *testing.T) {
 			[]string{lease, ownLease, said},
 		},
 		"with credentials": {
-			[]string{topics + " get patch", status, spaceOf, kafkas, podSets, brokers, service, toGo, events, tokens, access},
+			[]string{topics + " get patch", status, spaceOf, kafkas, podSets, brokers, service, toGo, leaving, events, tokens, access},
 			[]string{lease, ownLease, said, copying, "/secrets[both,my-ca]: get"},
 		},
 		"with any credentials": {
-			[]string{topics + " get patch", status, spaceOf, kafkas, podSets, brokers, service, "/secrets: get", toGo, events, tokens, access},
+			[]string{topics + " get patch", status, spaceOf, kafkas, podSets, brokers, service, "/secrets: get", toGo, leaving, events, tokens, access},
 			[]string{lease, ownLease, said, copying},
 		},
 		withoutCRDRights: {

@@ -75,6 +75,12 @@ not have also belongs in installer-role.yaml.
     resources: [configmaps]
     verbs: [get]
   {{- end }}
+  {{- if and $topic (not (or $webhook $cluster $limited $rebalance)) }}
+  # The brokers that Strimzi is removing get no replicas when a replication factor is raised.
+  - apiGroups: [kafka.strimzi.io]
+    resources: [kafkanodepools]
+    verbs: [list]
+  {{- end }}
   {{- if or $topic $cluster $limited $rebalance $volumes }}
   - apiGroups: [events.k8s.io]
     resources: [events]

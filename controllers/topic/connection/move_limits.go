@@ -11,9 +11,9 @@ import (
 
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/internal/cluster/facts"
-	"github.com/sluice-kafka/sluice/internal/cluster/nodepool"
 	"github.com/sluice-kafka/sluice/internal/rebalance/kafkaannotations"
 	"github.com/sluice-kafka/sluice/internal/rebalance/kafkarebalance"
+	"github.com/sluice-kafka/sluice/internal/rebalance/moves"
 	"github.com/sluice-kafka/sluice/internal/rebalance/replicationfactor"
 )
 
@@ -43,19 +43,29 @@ func MoveLimits(live client.Reader, kafka types.NamespacedName) func(context.Con
 		}
 		limits.Namespace, limits.Name = k.Namespace, k.Name
 		limits.RackAware = k.Spec.Kafka.Rack != nil
-		byHand, err := nodepool.ParseCordon(k.Annotations[apiv1.AnnotationCordon])
-		if err != nil {
-			return limits, fmt.Errorf("reading the annotation %s of Kafka %s: %w", apiv1.AnnotationCordon, kafka, err)
-		}
-		published, found, err := PublishedFacts(ctx, live, kafka)
-		if err != nil {
-			return limits, fmt.Errorf("reading which brokers of Kafka %s are being emptied: %w", kafka, err)
-		}
-		if found { // else Sluice does not run this cluster
-			limits.Cordons = replicationfactor.CordonsOf(published, byHand)
-		}
-		return limits, nil
+		limits.Cordons, err = closedBrokers(ctx, live, k)
+		return limits, err
 	}
+}
+
+func closedBrokers(ctx context.Context, live client.Reader, kafka *apiv1.Kafka) (moves.Closed, error) {
+	name := client.ObjectKeyFromObject(kafka)
+	var list apiv1.KafkaNodePoolList
+	published, found, err := PublishedFacts(ctx, live, name)
+	if err == nil && !kafka.HandedOver() {
+		err = live.List(ctx, &list, client.InNamespace(kafka.Namespace), client.MatchingLabels{apiv1.LabelCluster: kafka.Name})
+	}
+	if err != nil {
+		return nil, fmt.Errorf("reading which brokers of Kafka %s are being emptied: %w", name, err)
+	}
+	pools := make([]*apiv1.KafkaNodePool, len(list.Items))
+	for i := range list.Items {
+		pools[i] = &list.Items[i]
+	}
+	if !found {
+		return moves.ClosedBrokers(kafka, pools, nil)
+	}
+	return moves.ClosedBrokers(kafka, pools, &published)
 }
 
 // PublishedFacts reads the facts that the cluster controller published about a Kafka, if there are

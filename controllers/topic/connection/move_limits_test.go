@@ -6,12 +6,13 @@ import (
 	"testing"
 	"time"
 
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/controllers/topic/fake"
 	"github.com/sluice-kafka/sluice/internal/cluster/facts"
-	"github.com/sluice-kafka/sluice/internal/rebalance/replicationfactor"
+	"github.com/sluice-kafka/sluice/internal/rebalance/moves"
 )
 
 func TestMoveLimits(t *testing.T) {
@@ -20,17 +21,17 @@ func TestMoveLimits(t *testing.T) {
 		cordon    string
 		published *facts.Cluster
 		absent    bool
-		want      map[int32]replicationfactor.Cordon
+		want      moves.Closed
 		wantErr   string
 	}{
 		"none of a Kafka that Sluice does not run": {cordon: "1"},
-		"those cordoned by hand": {cordon: "1,4", published: published, want: map[int32]replicationfactor.Cordon{
-			1: replicationfactor.CordonedByHand, 2: replicationfactor.Draining, 3: replicationfactor.Draining,
+		"those cordoned by hand": {cordon: "1,4", published: published, want: moves.Closed{
+			1: moves.CordonedByAnnotation, 2: moves.Draining, 3: moves.Draining,
 		}},
-		"those that are removed":                         {published: published, want: map[int32]replicationfactor.Cordon{2: replicationfactor.Draining, 3: replicationfactor.Draining}},
-		"both, where removal takes precedence":           {cordon: "2", published: published, want: map[int32]replicationfactor.Cordon{2: replicationfactor.Draining, 3: replicationfactor.Draining}},
+		"those that are removed":                         {published: published, want: moves.Closed{2: moves.Draining, 3: moves.Draining}},
+		"both, where removal takes precedence":           {cordon: "2", published: published, want: moves.Closed{2: moves.Draining, 3: moves.Draining}},
 		"nothing is known of a missing Kafka":            {absent: true, wantErr: "ns/k"},
-		"nothing is known where the annotation is wrong": {cordon: "many", wantErr: apiv1.AnnotationCordon},
+		"nothing is known where the annotation is wrong": {cordon: "many", published: published, wantErr: apiv1.AnnotationCordon},
 		"nothing is known where facts cannot be read":    {published: &facts.Cluster{}, wantErr: "being emptied"},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -59,5 +60,21 @@ func TestMoveLimits(t *testing.T) {
 				t.Errorf("cordons %v, want %v", limits.Cordons, test.want)
 			}
 		})
+	}
+}
+
+func TestABrokerThatStrimziIsRemovingGetsNoReplicas(t *testing.T) {
+	e := newEnv(t)
+	e.CreateObject(fake.Kafka("k"))
+	for cluster, ids := range map[string][]int64{"k": {0, 1, 2, 3}, "other": {4, 5, 6, 7}} {
+		e.CreateObject(&apiv1.KafkaNodePool{
+			ObjectMeta: metav1.ObjectMeta{Namespace: "ns", Name: cluster, Labels: map[string]string{apiv1.LabelCluster: cluster}},
+			Spec:       apiv1.KafkaNodePoolSpec{Replicas: new(int64(3)), Roles: []string{apiv1.RoleBroker}},
+			Status:     apiv1.KafkaNodePoolStatus{NodeIDs: ids, Roles: []string{apiv1.RoleBroker}},
+		})
+	}
+	limits, err := MoveLimits(e.Client, types.NamespacedName{Namespace: "ns", Name: "k"})(e.ctx)
+	if want := (moves.Closed{3: moves.Draining}); err != nil || !maps.Equal(limits.Cordons, want) {
+		t.Errorf("closed brokers %v, want %v; error %v", limits.Cordons, want, err)
 	}
 }

@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"github.com/sluice-kafka/sluice/internal/rebalance/executor"
+	"github.com/sluice-kafka/sluice/internal/rebalance/moves"
 	"github.com/sluice-kafka/sluice/internal/rebalance/proposal"
 )
 
@@ -11,8 +12,6 @@ const (
 	// firstRetry and lastRetry are the waits after errors.
 	firstRetry = time.Second
 	lastRetry  = 30 * time.Second
-	// stopBound is how long to try to stop while Kafka does not answer.
-	stopBound = 5 * time.Minute
 )
 
 // execute runs the executor until everything is done or, after stop is closed, until nothing is in flight.
@@ -74,7 +73,7 @@ func (r *run) turn() (wait time.Duration, ended bool, err error) {
 	switch {
 	case r.Abandon.Err() != nil:
 		return 0, true, r.leftBehind()
-	case err != nil && r.settings.Stop && now.Sub(r.answered) > stopBound:
+	case err != nil && r.settings.Stop && now.Sub(r.answered) > moves.UnansweredStopLimit:
 		r.view.say("%v", err)
 		return 0, true, r.leftBehind()
 	case err != nil:

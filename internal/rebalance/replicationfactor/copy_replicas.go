@@ -12,6 +12,7 @@ import (
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/internal/kafka/observed"
 	"github.com/sluice-kafka/sluice/internal/rebalance/executor"
+	"github.com/sluice-kafka/sluice/internal/rebalance/moves"
 	"github.com/sluice-kafka/sluice/internal/rebalance/proposal"
 )
 
@@ -192,10 +193,7 @@ func (e *Engine) cordons(ctx context.Context) map[int32]bool {
 	}
 	r.cordonsAt = e.opts.Clock.Now()
 	if limits, err := e.opts.Limits(ctx); err == nil {
-		r.cordons = map[int32]bool{}
-		for id, c := range limits.Cordons {
-			r.cordons[id] = c != NotCordoned
-		}
+		r.cordons = moves.WithoutReasons(limits.Cordons)
 	}
 	return r.cordons
 }

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/sluice-kafka/sluice/internal/kafka/observed"
+	"github.com/sluice-kafka/sluice/internal/rebalance/moves"
 	"github.com/sluice-kafka/sluice/internal/rebalance/proposal"
 	"github.com/sluice-kafka/sluice/internal/rebalance/replicationfactor"
 	"github.com/sluice-kafka/sluice/test/kafka/simulated"
@@ -362,7 +363,7 @@ func TestASmallTopicDoesNotWaitForALargeOne(t *testing.T) {
 func TestWhatIsLeftOutIsSaid(t *testing.T) {
 	e := newEngine(t, 4)
 	e.topic("t", gb, []int32{0}, []int32{3}, []int32{3})
-	e.limits.Cordons = map[int32]replicationfactor.Cordon{3: replicationfactor.CordonedByHand}
+	e.limits.Cordons = moves.Closed{3: moves.CordonedByAnnotation}
 	started := e.change("t", 2)
 	for _, part := range []string{"partitions 1, 2: broker 3", "cordoned by annotation", "remove it from the annotation sluice.dev/cordon"} {
 		if started.Session == "" || !strings.Contains(started.Message, part) {
@@ -387,7 +388,7 @@ func TestBrokersThatTakeNoReplicas(t *testing.T) {
 		want string
 	}{
 		"all of its directories are cordoned": {set: func(e *engine) { e.kafka.Cordon(1, "*") }, want: "broker 1 (cordoned)"},
-		"it is being removed":                 {set: func(e *engine) { e.limits.Cordons = map[int32]replicationfactor.Cordon{1: replicationfactor.Draining} }, want: "broker 1 (being removed: a scale-down is in progress)"},
+		"it is being removed":                 {set: func(e *engine) { e.limits.Cordons = moves.Closed{1: moves.Draining} }, want: "broker 1 (being removed: a scale-down is in progress)"},
 		"it is fenced":                        {set: func(e *engine) { e.kafka.Kill(1); e.kafka.Step(time.Minute) }, want: "broker 1 (fenced"},
 		"it does not answer":                  {set: func(e *engine) { e.kafka.unasked[1] = errors.New("not authorized, needs DESCRIBE") }, want: "broker 1 (of unknown disk size: not authorized, needs DESCRIBE)"},
 		"it is not registered":                {set: func(e *engine) { e.kafka.Kill(1); e.kafka.Unregister(1) }, want: "only 1 hold a replica or can take one [0]"},
@@ -533,7 +534,7 @@ func TestABrokerThatIsCordonedDuringARunGetsNoMoreReplicas(t *testing.T) {
 	e.topic("t", 10*gb, slices.Repeat([][]int32{{0}}, 20)...)
 	e.begin("t", 2)
 	e.turns(2)
-	e.limits.Cordons = map[int32]replicationfactor.Cordon{1: replicationfactor.Draining}
+	e.limits.Cordons = moves.Closed{1: moves.Draining}
 	e.turns(0)
 	if !slices.ContainsFunc(e.partitionsOf("t"), func(p observed.Partition) bool { return len(p.Replicas) == 1 }) {
 		t.Error("it got all replicas")

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/sluice-kafka/sluice/internal/cruisecontrol"
+	"github.com/sluice-kafka/sluice/internal/rebalance/moves"
 	"github.com/sluice-kafka/sluice/internal/rebalance/replicationfactor"
 	"github.com/sluice-kafka/sluice/test/cruisecontrol/stub"
 )
@@ -109,7 +110,7 @@ func TestCruiseControlAddsNoReplicasDuringACordon(t *testing.T) {
 	e.topic("higher", gb, []int32{0})
 	e.topic("lower", gb, []int32{0, 1})
 	e.begin("higher", 2)
-	e.limits.Cordons = map[int32]replicationfactor.Cordon{3: replicationfactor.Draining}
+	e.limits.Cordons = moves.Closed{3: moves.Draining}
 	e.begin("lower", 1)
 	e.turns(0)
 	e.wantFactor("higher", 1)
@@ -126,7 +127,7 @@ func TestANewCordonStopsCruiseControl(t *testing.T) {
 	e.begin("t", 2)
 	e.turns(2)
 	e.wantReplicas("t", []int32{0, 1})
-	e.limits.Cordons = map[int32]replicationfactor.Cordon{1: replicationfactor.CordonedByHand}
+	e.limits.Cordons = moves.Closed{1: moves.CordonedByAnnotation}
 	e.turns(0)
 	e.wantFactor("t", 1)
 }

@@ -20,6 +20,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/kafka/observed"
 	"github.com/sluice-kafka/sluice/internal/rebalance/ccexecutor"
 	"github.com/sluice-kafka/sluice/internal/rebalance/executor"
+	"github.com/sluice-kafka/sluice/internal/rebalance/moves"
 	"github.com/sluice-kafka/sluice/internal/rebalance/proposal"
 )
 
@@ -101,7 +102,7 @@ type Limits struct {
 	// Namespace and Name of the Kafka resource; empty without one.
 	Namespace, Name string
 	// Cordons are the brokers that take no new replicas.
-	Cordons map[int32]Cordon
+	Cordons moves.Closed
 	// Demoted brokers become no preferred leaders.
 	Demoted map[int32]bool
 	// DiskLimit is the share of a disk that may be used; the planner's default if zero.

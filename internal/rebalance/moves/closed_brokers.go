@@ -1,0 +1,86 @@
+// Package moves has the rules that hold for everything that moves replicas of a cluster: rebalances, scalings,
+// changes of leaders and changes of replication factors.
+package moves
+
+import (
+	"fmt"
+
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
+	"github.com/sluice-kafka/sluice/internal/cluster/facts"
+	"github.com/sluice-kafka/sluice/internal/cluster/nodepool"
+	"github.com/sluice-kafka/sluice/internal/rebalance/autorebalance"
+)
+
+// Closure is why a broker gets no new replicas.
+type Closure int
+
+// Values of Closure, the more specific last.
+const (
+	// Open brokers can get new replicas.
+	Open Closure = iota
+	// Cordoned brokers are cordoned (KIP-1066) for an unknown reason.
+	Cordoned
+	// CordonedByAnnotation brokers are named in the annotation sluice.dev/cordon.
+	CordonedByAnnotation
+	// Draining brokers are being removed by a scale-down.
+	Draining
+)
+
+// Describe says what closes a broker, and how that ends. Both are empty if no more is known than that it is cordoned.
+func (c Closure) Describe() (what, remedy string) {
+	switch c {
+	case Draining:
+		return "being removed: a scale-down is in progress", "this continues when its replicas have been moved, or when the scale-down is reverted"
+	case CordonedByAnnotation:
+		return "cordoned by annotation", "remove it from the annotation sluice.dev/cordon of the Kafka"
+	default:
+		return "", ""
+	}
+}
+
+// Closed are the brokers that get no new replicas, by ID.
+type Closed = map[int32]Closure
+
+// WithoutReasons returns which brokers are closed.
+func WithoutReasons(closed Closed) map[int32]bool {
+	set := make(map[int32]bool, len(closed))
+	for id, closure := range closed {
+		set[id] = closure != Open
+	}
+	return set
+}
+
+// ClosedBrokers returns the brokers that Kubernetes closes for new replicas. Kafka itself reports cordons only from
+// version 4.3 on, and only some time after a scale-down has begun.
+//
+// The pools decide for a cluster that Strimzi runs. For one that Sluice runs, the facts that the cluster controller
+// has published decide, together with the annotation sluice.dev/cordon. published is nil if there are none.
+func ClosedBrokers(kafka *apiv1.Kafka, pools []*apiv1.KafkaNodePool, published *facts.Cluster) (Closed, error) {
+	closed := Closed{}
+	if !kafka.HandedOver() {
+		for _, id := range autorebalance.ScalingOf(pools, nil).Leaving {
+			closed[id] = Draining
+		}
+		if published == nil {
+			return closed, nil
+		}
+	}
+	annotated, err := nodepool.ParseCordon(kafka.Annotations[apiv1.AnnotationCordon])
+	if err != nil {
+		return nil, fmt.Errorf("reading the annotation %s of Kafka %s: %w", apiv1.AnnotationCordon, kafka.Name, err)
+	}
+	if published == nil {
+		return closed, nil
+	}
+	for _, b := range published.Brokers {
+		switch {
+		case b.Draining:
+			closed[b.ID] = Draining
+		case annotated.Contains(b.ID):
+			closed[b.ID] = max(closed[b.ID], CordonedByAnnotation)
+		case b.Cordoned != nil && *b.Cordoned:
+			closed[b.ID] = max(closed[b.ID], Cordoned)
+		}
+	}
+	return closed, nil
+}
