@@ -299,5 +299,5 @@ func (m *machine) withoutMover(rebalances ...*apiv1.KafkaRebalance) {
 	m.Warning = Warning{ReasonNobodyMoves, fmt.Sprintf("%s cannot be %s: Sluice runs without the controller rebalance, which moves replicas. "+
 		"Add it to controllers in the chart's values. If you always move replicas yourself, annotate the Kafka with %s: none. To move them now, run: %s",
 		list(brokers), pastTense(mode), apiv1.AnnotationAutoRebalance,
-		words.Command("sluice", "rebalance", "--bootstrap-server", "HOST:PORT", "--"+string(mode), JoinIDs(brokers)))}
+		words.Command("sluice", "rebalance", "--bootstrap-server", "HOST:PORT", "--"+mode, JoinIDs(brokers)))}
 }
