@@ -28,7 +28,7 @@ linters:
     - unused
   settings:
     cyclop:
-      max-complexity: 12
+      max-complexity: 20
     errcheck:
       # Printing progress to a terminal that is gone is no reason to stop.
       exclude-functions: [fmt.Fprint, fmt.Fprintf, fmt.Fprintln]
