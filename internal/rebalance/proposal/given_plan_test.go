@@ -55,6 +55,7 @@ func TestAFileWithAMistakeIsRefused(t *testing.T) {
 		{"{\n\"partitions\":[\n" + goodEntry + ",]}", "line 3 is not valid JSON"},
 		{goodFile[:40], "line 1: the file ends in the middle"},
 		{goodFile + "\n" + goodFile, "line 2: more follows"},
+		{strings.TrimSuffix(generated, "\n"+goodFile+"\n"), "line 4: the file ends before its JSON begins"},
 		{generated + generated, "without exactly one proposed assignment"},
 		{"Current partition replica assignment\n\n" + goodFile + "\n\nSave this", "without exactly one proposed assignment"},
 		{second(goodEntry), "entry 2 (a-0): entry 1 has the same partition"},

@@ -26,6 +26,9 @@ func (o *jsonObject) explain(err error, base int) error {
 		}
 		return o.file.syntaxError(offset, errors.Is(err, io.ErrUnexpectedEOF))
 	}
+	if errors.Is(err, io.EOF) {
+		return fmt.Errorf("line %d: the file ends before its JSON begins; it was cut short", o.file.line(len(o.file.text)))
+	}
 	if value, ok := errors.AsType[*json.SemanticError](err); ok {
 		offset := base + int(value.ByteOffset)
 		if errors.Is(err, json.ErrUnknownName) {
