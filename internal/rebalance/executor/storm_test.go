@@ -223,6 +223,10 @@ func (s *storm) plan() {
 	for _, id := range s.made.Unread() {
 		s.setRates(id, observed.ThrottleRates{})
 	}
+	// A run restores the rate that a broker shows, so the removal has to show first.
+	if len(s.made.Unread()) > 0 {
+		s.Step(10 * time.Second)
+	}
 	s.standing = s.Throttled()
 }
 
