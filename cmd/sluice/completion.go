@@ -32,6 +32,16 @@ func completeOnlyPaths(cmd *cobra.Command) {
 	})
 }
 
+// describeForCompletion removes the backquotes that mark the placeholder of a flag, which shells would show.
+func describeForCompletion(root *cobra.Command, args []string) {
+	if len(args) == 0 || args[0] != cobra.ShellCompRequestCmd {
+		return
+	}
+	for _, cmd := range root.Commands() {
+		cmd.Flags().VisitAll(func(f *pflag.Flag) { _, f.Usage = pflag.UnquoteUsage(f) })
+	}
+}
+
 // kubeContexts offers the contexts of the kubeconfig.
 func kubeContexts(cmd *cobra.Command, _ []string, _ string) ([]cobra.Completion, cobra.ShellCompDirective) {
 	rules := clientcmd.NewDefaultClientConfigLoadingRules()

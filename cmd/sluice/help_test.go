@@ -78,3 +78,9 @@ func TestTheShellIsOfferedTheValuesOfFlags(t *testing.T) {
 		}
 	}
 }
+
+func TestTheShellGetsPlainDescriptionsOfFlags(t *testing.T) {
+	if out, _, _ := run(t, "", "__complete", "rebalance", "--dem"); !strings.HasPrefix(out, "--demote-brokers\t") || strings.Contains(out, "`") {
+		t.Errorf("got %s", out)
+	}
+}

@@ -34,6 +34,6 @@ func nameAsPlugin(root *cobra.Command, program string) {
 	root.CompletionOptions.DisableDefaultCmd = true
 	for _, cmd := range root.Commands() {
 		rename := strings.NewReplacer(" sluice "+cmd.Name(), " "+cmd.CommandPath())
-		cmd.Long, cmd.Example = rename.Replace(cmd.Long), rename.Replace(cmd.Example)
+		cmd.Long, cmd.Example, root.Example = rename.Replace(cmd.Long), rename.Replace(cmd.Example), rename.Replace(root.Example)
 	}
 }

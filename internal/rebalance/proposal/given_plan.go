@@ -114,7 +114,7 @@ func findJSON(text []byte) (plan []byte, generated bool, err error) {
 	case bytes.Contains(text, []byte(currentHeading)):
 		return nil, false, errors.New("it is the output of kafka-reassign-partitions, without exactly one proposed assignment; keep only the JSON that you want to run")
 	}
-	return nil, false, errors.New("it is not a JSON object; " + theFormats)
+	return nil, false, fmt.Errorf("it is not a JSON object, but begins with %s; %s", words.Quote(words.CutAfter(string(start[:min(len(start), 100)]), 10)), theFormats)
 }
 
 func (g *Given) readAssignment(o *jsonObject) error {

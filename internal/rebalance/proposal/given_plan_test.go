@@ -46,6 +46,7 @@ func TestAFileWithAMistakeIsRefused(t *testing.T) {
 	for _, c := range [][2]string{
 		{" \n", "it is empty"},
 		{"[]", "not a JSON object"},
+		{"// reviewed\n" + goodFile, `not a JSON object, but begins with "// reviewe…"`},
 		{"\x01\x1f\x8b\x08", "give it with --plan"},
 		{`{"topics":[{"topic":"a"}]}`, `neither "steps" nor "partitions"`},
 		{`{"version":2,"partitions":[]}`, `"version" is 2`},
