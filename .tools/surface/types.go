@@ -10,8 +10,6 @@ import (
 )
 
 // typ returns the source of a type, and notes the types of the module in it as reached.
-//
-//nolint:cyclop // one case for each kind of type
 func (r *renderer) typ(t types.Type) string {
 	switch t := t.(type) {
 	case *types.Alias:
