@@ -266,7 +266,7 @@ func TestClusterThatStrimziRunsIsLeftAlone(t *testing.T) {
 			if len(e.kafka.Calls()) > 0 {
 				t.Errorf("called %v", e.kafka.Calls())
 			}
-			e.wantWarning(plan.ReasonStrimziPodSetExists, "Strimzi runs this cluster", "STRIMZI_CUSTOM_RESOURCE_SELECTOR", "c-brokers --cascade=orphan", "outage")
+			e.wantWarning(plan.ReasonStrimziPodSetExists, "Strimzi runs this cluster", "STRIMZI_CUSTOM_RESOURCE_SELECTOR", "c-brokers -n kafka --cascade=orphan", "outage")
 			if reasons := e.eventReasons(); !slices.Equal(reasons, []string{"StrimziPodSetExists"}) {
 				t.Errorf("Events %v", reasons)
 			}

@@ -103,7 +103,13 @@ func newEnv(t *testing.T, objects ...client.Object) *env {
 
 func newEnvWith(t *testing.T, engine string, objects ...client.Object) *env {
 	t.Helper()
-	e := &env{t: t, engine: engine, clock: clocktesting.NewFakeClock(time.Now().Truncate(time.Second))}
+	return newEnvAt(t, time.Now().Truncate(time.Second), engine, objects...)
+}
+
+// newEnvAt starts the clock at a time. It cannot be set back later: the simulated Kafka would stand still.
+func newEnvAt(t *testing.T, start time.Time, engine string, objects ...client.Object) *env {
+	t.Helper()
+	e := &env{t: t, engine: engine, clock: clocktesting.NewFakeClock(start)}
 	e.kafka = simulated.New(e.clock, simulated.Options{Brokers: []simulated.Broker{{ID: 0}, {ID: 1}, {ID: 2}}})
 	lists := make([][]int32, 30)
 	for i := range lists {

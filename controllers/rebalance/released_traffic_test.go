@@ -16,6 +16,9 @@ import (
 	"github.com/sluice-kafka/sluice/test/stored"
 )
 
+// afterRelease is a minute after release 0.2.0 wrote the times in its ConfigMaps of leaders.
+var afterRelease = time.Date(2026, 12, 27, 10, 46, 50, 0, time.UTC)
+
 // restoreConfigMaps creates the ConfigMaps that release 0.2.0 left in a file.
 func (e *env) restoreConfigMaps(file string) {
 	e.t.Helper()
@@ -28,7 +31,7 @@ func (e *env) restoreConfigMaps(file string) {
 // withReleasedRebalance has the KafkaRebalance and the ConfigMaps that release 0.2.0 left in a file.
 func withReleasedRebalance(t *testing.T, engine, file string) *env {
 	t.Helper()
-	e := newEnvWith(t, engine, stored.Objects[apiv1.KafkaRebalance](t, stored.Third, file)[0])
+	e := newEnvAt(t, afterRelease, engine, stored.Objects[apiv1.KafkaRebalance](t, stored.Third, file)[0])
 	e.restoreConfigMaps(file)
 	return e
 }
@@ -127,10 +130,9 @@ func TestABrokerThatAReleaseDemotedGetsItsLeadersBack(t *testing.T) {
 }
 
 func TestThePauseAfterAReleasedChangeOfLeadersContinues(t *testing.T) {
-	e := newKeeperEnv(newEnv(t), nil)
+	e := newKeeperEnv(newEnvAt(t, afterRelease, apiv1.EngineBuiltin), nil)
 	e.restoreConfigMaps("leaders-changed.jsonl")
 	changed := e.releasedRecord().ChangedAt
-	e.clock.SetTime(changed.Add(time.Minute))
 	e.overload("events")
 	e.pass(time.Minute)
 	e.says("balance", "pausing until "+changed.Add(lasts).Format(time.RFC3339))
@@ -138,7 +140,9 @@ func TestThePauseAfterAReleasedChangeOfLeadersContinues(t *testing.T) {
 
 func TestAReleasedOfferToCopyIsNotRepeatedAndCanBeApproved(t *testing.T) {
 	e := newKeeperEnv(withReleasedRebalance(t, apiv1.EngineBuiltin, "leaders-offer.jsonl"), nil)
-	e.clock.SetTime(e.releasedRecord().OfferedAt.Add(time.Minute))
+	if offered := e.releasedRecord().OfferedAt; afterRelease.Sub(offered) != time.Minute {
+		t.Fatalf("the time of the offer is read as %s", offered)
+	}
 	e.createTopic("single", 1)
 	e.overload("single")
 	e.pass(2 * lasts)
