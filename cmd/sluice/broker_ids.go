@@ -42,6 +42,10 @@ func (ids *brokerIDs) Set(text string) error {
 }
 
 func (ids *brokerIDs) add(item string) error {
+	// Scripts for 0.2.0 may write an ID in hexadecimal.
+	if id, err := strconv.ParseInt(item, 0, 32); err == nil && strings.HasPrefix(strings.ToLower(item), "0x") {
+		item = strconv.FormatInt(id, 10)
+	}
 	match := idOrRange.FindStringSubmatch(item)
 	if match == nil {
 		return errNoBrokerID

@@ -46,6 +46,7 @@ func TestSlipsAreUnderstoodOrExplained(t *testing.T) {
 		{"validate a.yaml --kafka-version v4.3.1", 1, "a.yaml:1: error"},
 		{"validate a.yaml --context prod --kubeconfig a.missing", 2, "a.missing"},
 		{"PLAN --remove-brokers 0-1", 1, "off brokers 0, 1"},
+		{"PLAN --remove-brokers 0x0,0x1", 1, "off brokers 0, 1"},
 		{"PLAN --remove-brokers 0,~1", 1, "off brokers 0, 1"},
 		{"PLAN --remove-brokers [0~1]", 1, "off brokers 0, 1"},
 		{"PLAN --remove-brokers 0 --remove-brokers 1", 1, "off brokers 0, 1"},

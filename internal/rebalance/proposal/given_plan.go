@@ -63,6 +63,7 @@ var planRules = &jsonRules{
 		".brokers[]":    {"id"},
 	},
 	nullable:   []string{".throttles", ".partitions[].log_dirs"},
+	read:       []string{"version", "partitions", "madeat", "clusterid", "operation", "steps", "leftout", "unmet", "brokers", "traffic"},
 	maxEntries: maxEntries,
 }
 

@@ -30,7 +30,7 @@ func TestFormsOfAnAssignment(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, text := range []string{goodFile, generated, string(written), `{"comment":"no version","partitions":[` + goodEntry + `]}`} {
+	for _, text := range []string{goodFile, generated, string(written), `{"comment":"no version","author":null,"tool":{"flags":[null]},"partitions":[` + goodEntry + `]}`} {
 		got, err := proposal.ReadGiven(strings.NewReader(text))
 		if err != nil || !cmp.Equal(got.Targets, want) || got.Generated != (text == generated) {
 			t.Errorf("%s: %+v, %v", text, got, err)

@@ -52,8 +52,16 @@ type jsonRules struct {
 	required map[string][]string
 	// nullable are the paths at and below which null means that nothing is set.
 	nullable []string
+	// read are the keys at the top level that mean something, if a file may have others. Those may contain null.
+	read []string
 	// maxEntries bounds each list, and so the memory that it is decoded into.
 	maxEntries int
+}
+
+func (r *jsonRules) allowNull(path string) bool {
+	within := func(outer string) bool { return strings.HasPrefix(path+".", outer+".") }
+	isRead := func(key string) bool { return within("."+key) || within("."+key+"[]") }
+	return slices.ContainsFunc(r.nullable, within) || r.read != nil && !slices.ContainsFunc(r.read, isRead)
 }
 
 // jsonFile reads the objects of a plan or a snapshot. Every error has the line and the cause.
@@ -129,7 +137,7 @@ func (o *jsonObject) checkValue(rules *jsonRules, parent, key string) error {
 	if _, err := in.ReadValue(); err != nil || kind != 'n' {
 		return err
 	}
-	if slices.ContainsFunc(rules.nullable, func(path string) bool { return strings.HasPrefix(parent+key+".", path+".") }) {
+	if rules.allowNull(parent + key) {
 		return nil
 	}
 	if key == "" {
