@@ -30,13 +30,13 @@ import (
 	"github.com/sluice-kafka/sluice/internal/operator/metrics"
 	"github.com/sluice-kafka/sluice/internal/operator/options"
 	"github.com/sluice-kafka/sluice/internal/rebalance/ccexecutor"
-	"github.com/sluice-kafka/sluice/internal/rebalance/executor"
+	"github.com/sluice-kafka/sluice/internal/rebalance/moves"
 	"github.com/sluice-kafka/sluice/internal/rebalance/replicationfactor"
 	"github.com/sluice-kafka/sluice/internal/topic/topicplan"
 )
 
 // registrations by the name that --controllers has.
-var registrations = map[string]func(ctrl.Manager, options.Operator, *executor.Locks) error{
+var registrations = map[string]func(ctrl.Manager, options.Operator, *moves.Locks) error{
 	options.ControllerTopic:     addTopic,
 	options.ControllerCluster:   addCluster,
 	options.ControllerRebalance: addRebalance,
@@ -46,7 +46,7 @@ var registrations = map[string]func(ctrl.Manager, options.Operator, *executor.Lo
 // Add registers the controllers that opts name.
 func Add(mgr ctrl.Manager, opts options.Operator) error {
 	// Only one controller moves the replicas of a Kafka cluster at a time.
-	locks := &executor.Locks{}
+	locks := &moves.Locks{}
 	for _, name := range opts.Controllers {
 		register, ok := registrations[name]
 		if !ok {
@@ -77,7 +77,7 @@ func Watched(opts options.Operator) map[string]cache.Config {
 	return watched
 }
 
-func addTopic(mgr ctrl.Manager, opts options.Operator, locks *executor.Locks) error {
+func addTopic(mgr ctrl.Manager, opts options.Operator, locks *moves.Locks) error {
 	topics, err := topicOptions(opts.Topics)
 	if err != nil {
 		return err
@@ -163,7 +163,7 @@ func dialTopics(mgr ctrl.Manager, topicMetrics *metrics.Topic, clientID string, 
 // that hangs should not delay it for long.
 const brokerTimeout = 10 * time.Second
 
-func addCluster(mgr ctrl.Manager, opts options.Operator, _ *executor.Locks) error {
+func addCluster(mgr ctrl.Manager, opts options.Operator, _ *moves.Locks) error {
 	clusterMetrics := metrics.NewCluster(ctrlmetrics.Registry)
 	dial := func(e clusterconnection.Endpoints) (clusterconnection.Admin, error) {
 		return kafka.New(kafka.Config{
@@ -191,7 +191,7 @@ func addCluster(mgr ctrl.Manager, opts options.Operator, _ *executor.Locks) erro
 	}, dial)
 }
 
-func addRebalance(mgr ctrl.Manager, opts options.Operator, locks *executor.Locks) error {
+func addRebalance(mgr ctrl.Manager, opts options.Operator, locks *moves.Locks) error {
 	rebalanceMetrics := metrics.NewRebalance(ctrlmetrics.Registry)
 	dial := func(_ context.Context, of types.NamespacedName, brokers, controllers []string) (rebalancer.Kafka, error) {
 		return kafka.New(kafka.Config{
@@ -220,7 +220,7 @@ func addRebalance(mgr ctrl.Manager, opts options.Operator, locks *executor.Locks
 	return rebalancer.Add(mgr, rebalancer.Options{CruiseControl: cruiseControl, Locks: locks, Metrics: rebalanceMetrics, ImbalanceFor: opts.Clusters.ImbalanceFor}, dial, dialStrimzi)
 }
 
-func addVolumes(mgr ctrl.Manager, _ options.Operator, _ *executor.Locks) error {
+func addVolumes(mgr ctrl.Manager, _ options.Operator, _ *moves.Locks) error {
 	return volumes.Add(mgr)
 }
 

@@ -11,6 +11,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/rebalance/executor"
 	"github.com/sluice-kafka/sluice/internal/rebalance/goal"
 	"github.com/sluice-kafka/sluice/internal/rebalance/kafkarebalance"
+	"github.com/sluice-kafka/sluice/internal/rebalance/moves"
 	"github.com/sluice-kafka/sluice/internal/rebalance/placement"
 	"github.com/sluice-kafka/sluice/internal/rebalance/proposal"
 )
@@ -52,7 +53,7 @@ func (b builtin) offer(ctx context.Context, cordons map[int32]bool) (kafkarebala
 		defer cancel()
 		op, err := kafkarebalance.Operation(ctx, b.Rebalance, snapshot)
 		if err == nil && op.DiskLimit == 0 {
-			op.DiskLimit, err = kafkarebalance.DiskLimit(b.kafka)
+			op.DiskLimit, err = moves.PolicyOf(b.kafka).DiskLimit()
 		}
 		return op, err
 	})

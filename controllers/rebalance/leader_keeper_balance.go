@@ -10,8 +10,8 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
-	"github.com/sluice-kafka/sluice/internal/rebalance/kafkarebalance"
 	"github.com/sluice-kafka/sluice/internal/rebalance/leadership"
+	"github.com/sluice-kafka/sluice/internal/rebalance/moves"
 	"github.com/sluice-kafka/sluice/internal/rebalance/placement"
 	"github.com/sluice-kafka/sluice/internal/rebalance/proposal"
 	"github.com/sluice-kafka/sluice/internal/words"
@@ -51,7 +51,7 @@ func (l *leaders) balance(ctx context.Context, s *proposal.Snapshot) error {
 
 // remedy locks the cluster only if leaders will change.
 func (l *leaders) remedy(ctx context.Context, s *proposal.Snapshot, lasting *leadership.Imbalance) (none leadership.Remedy, err error) {
-	limit, err := kafkarebalance.DiskLimit(l.kafka)
+	limit, err := moves.PolicyOf(l.kafka).DiskLimit()
 	if err != nil {
 		return none, err
 	}

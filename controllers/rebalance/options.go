@@ -16,6 +16,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/rebalance/ccexecutor"
 	"github.com/sluice-kafka/sluice/internal/rebalance/executor"
 	"github.com/sluice-kafka/sluice/internal/rebalance/goal"
+	"github.com/sluice-kafka/sluice/internal/rebalance/moves"
 	"github.com/sluice-kafka/sluice/internal/rebalance/proposal"
 )
 
@@ -27,7 +28,7 @@ type Options struct {
 	// CruiseControl returns the client of a Kafka's Cruise Control.
 	CruiseControl func(kafka types.NamespacedName, at cruisecontrol.Location) ccexecutor.CruiseControl
 	// Locks are shared with everything else in this process that moves replicas; its own if nil.
-	Locks *executor.Locks
+	Locks *moves.Locks
 	// Metrics to record in; none if nil.
 	Metrics *metrics.Rebalance
 	// ImbalanceFor is how long traffic must be uneven before leaders change; half an hour if zero.
@@ -66,7 +67,7 @@ type servers func(ctx context.Context, kafka key) (brokers, controllers []string
 
 func (o Options) complete() Options {
 	if o.Locks == nil {
-		o.Locks = &executor.Locks{}
+		o.Locks = &moves.Locks{}
 	}
 	if o.Metrics == nil {
 		o.Metrics = metrics.NewRebalance(nil)

@@ -78,7 +78,7 @@ func (g gatherer) gather(ctx context.Context, k key) (*state, error) {
 		return s, err
 	}
 	s.ClusterPaused = apiv1.Paused(s.kafka)
-	s.CruiseControl, s.noEngine = kafkarebalance.CruiseControlOf(s.kafka)
+	s.CruiseControl, s.noEngine = moves.PolicyOf(s.kafka).CruiseControl()
 	s.podSets, err = podsets.Of(ctx, g.mapper, g.live, client.ObjectKeyFromObject(s.kafka))
 	if len(s.podSets) > 0 {
 		s.Cluster = kafkarebalance.Foreign
@@ -107,15 +107,7 @@ func (g gatherer) cordons(ctx context.Context, kafka *apiv1.Kafka) (map[int32]bo
 	if err != nil {
 		return nil, err
 	}
-	var published *facts.Cluster
-	if cm != nil {
-		decoded, err := facts.Decode(cm)
-		if err != nil {
-			return nil, err
-		}
-		published = &decoded
-	}
-	closed, err := moves.ClosedBrokers(kafka, nil, published)
+	closed, err := moves.Policy{Kafka: kafka, Facts: cm}.Closed()
 	return moves.WithoutReasons(closed), err
 }
 

@@ -83,7 +83,7 @@ func (r *strimziScaler) gather(ctx context.Context, k key) (*scaling, error) {
 
 // closedByStrimzi returns the brokers that get no new replicas in a cluster that Strimzi runs.
 func closedByStrimzi(kafka *apiv1.Kafka, pools []*apiv1.KafkaNodePool) map[int32]bool {
-	closed, _ := moves.ClosedBrokers(kafka, pools, nil) // only a Kafka that Sluice runs can be invalid
+	closed, _ := moves.Policy{Kafka: kafka, Pools: pools}.Closed() // only a Kafka that Sluice runs can be invalid
 	return moves.WithoutReasons(closed)
 }
 

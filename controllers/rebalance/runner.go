@@ -13,6 +13,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/rebalance/ccexecutor"
 	"github.com/sluice-kafka/sluice/internal/rebalance/executor"
 	"github.com/sluice-kafka/sluice/internal/rebalance/goal"
+	"github.com/sluice-kafka/sluice/internal/rebalance/moves"
 	"github.com/sluice-kafka/sluice/internal/rebalance/placement"
 	"github.com/sluice-kafka/sluice/internal/rebalance/proposal"
 	"github.com/sluice-kafka/sluice/internal/words"
@@ -55,7 +56,7 @@ func (t target) is(id string) error {
 type runner struct {
 	dial    Dial
 	servers servers
-	locks   *executor.Locks
+	locks   *moves.Locks
 	clock   clock.Clock
 
 	mu   sync.Mutex
@@ -78,7 +79,7 @@ type run struct {
 	outOfDate bool
 }
 
-func newRunner(dial Dial, at servers, locks *executor.Locks, c clock.Clock) *runner {
+func newRunner(dial Dial, at servers, locks *moves.Locks, c clock.Clock) *runner {
 	return &runner{dial: dial, servers: at, locks: locks, clock: c, runs: map[string]*run{}, locked: map[string]string{}}
 }
 

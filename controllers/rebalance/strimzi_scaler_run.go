@@ -14,6 +14,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/rebalance/executor"
 	"github.com/sluice-kafka/sluice/internal/rebalance/goal"
 	"github.com/sluice-kafka/sluice/internal/rebalance/kafkarebalance"
+	"github.com/sluice-kafka/sluice/internal/rebalance/moves"
 	"github.com/sluice-kafka/sluice/internal/rebalance/placement"
 	"github.com/sluice-kafka/sluice/internal/rebalance/proposal"
 )
@@ -55,7 +56,7 @@ func (s *scaling) plan(ctx context.Context, op placement.Operation) (*proposal.P
 	on.cordons = s.cordons
 	return s.runner.propose(ctx, s.target(), s.holder(), on, &s.attempts.answers, func(*proposal.Snapshot) (_ placement.Operation, err error) {
 		if op.DiskLimit == 0 {
-			op.DiskLimit, err = kafkarebalance.DiskLimit(s.kafka)
+			op.DiskLimit, err = moves.PolicyOf(s.kafka).DiskLimit()
 		}
 		return op, err
 	})

@@ -7,7 +7,7 @@ import (
 
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/internal/kafka/observed"
-	"github.com/sluice-kafka/sluice/internal/rebalance/kafkaannotations"
+	"github.com/sluice-kafka/sluice/internal/rebalance/moves"
 )
 
 // demotionTime is how long a cordon waits for the demotion of its broker.
@@ -16,7 +16,7 @@ const demotionTime = 2 * time.Minute
 // awaitDemotion puts off the cordon of brokers that are being demoted: from 4.3.2 on, Kafka refuses to reorder a list
 // of replicas that names a cordoned broker. It neither lifts a cordon, nor delays that of a broker that is being removed.
 func (p *Plan) awaitDemotion(kafka *apiv1.Kafka, observation observed.Cluster, since time.Time) {
-	demoted, _ := kafkaannotations.Demoted(kafka) // the rebalance controller reports an invalid list
+	demoted, _ := moves.PolicyOf(kafka).Demoted() // the rebalance controller reports an invalid list
 	var waiting []int32
 	for id := range demoted {
 		config, known := observation.Configs[id].Get()

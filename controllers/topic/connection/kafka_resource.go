@@ -9,6 +9,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/cluster/adminlistener"
 	"github.com/sluice-kafka/sluice/internal/kafka"
 	"github.com/sluice-kafka/sluice/internal/kube/brokerhosts"
+	"github.com/sluice-kafka/sluice/internal/rebalance/moves"
 )
 
 // ClusterOf returns how to connect to the cluster of a Kafka resource, and what prevents it. If the
@@ -16,8 +17,8 @@ import (
 func ClusterOf(k *apiv1.Kafka) (Cluster, *BlockedError) {
 	name := client.ObjectKeyFromObject(k)
 	cluster := Cluster{Name: k.Name, Namespaces: []string{k.Namespace}, Kafka: &name, UID: k.UID}
-	if k.TopicsEngine() == "" {
-		cluster.NoEngine = noEngineCruiseControl
+	if blocker := moves.PolicyOf(k).Blocker(moves.ReplicationFactor); blocker.Cause == moves.OtherEngine {
+		cluster.NoEngine = blocker.Message
 	}
 	if secret := k.Annotations[apiv1.AnnotationTopicsCredentials]; secret != "" {
 		cluster.Credentials = &client.ObjectKey{Namespace: k.Namespace, Name: secret}

@@ -2,6 +2,7 @@ package connection
 
 import (
 	"maps"
+	"strconv"
 	"strings"
 	"testing"
 	"time"
@@ -37,7 +38,8 @@ func TestMoveLimits(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			e := newEnv(t)
 			if !test.absent {
-				e.CreateObject(fake.Kafka("k", fake.Annotated(apiv1.AnnotationCordon, test.cordon), fake.Annotated(apiv1.AnnotationDemote, "5")))
+				e.CreateObject(fake.Kafka("k", fake.Annotated(apiv1.AnnotationSluiceManaged, strconv.FormatBool(test.published != nil)),
+					fake.Annotated(apiv1.AnnotationCordon, test.cordon), fake.Annotated(apiv1.AnnotationDemote, "5")))
 			}
 			if test.published != nil {
 				cm, err := facts.Encode("ns", "k", *published)

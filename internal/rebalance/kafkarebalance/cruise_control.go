@@ -10,7 +10,6 @@ import (
 	"strconv"
 
 	apiextensionsv1 "k8s.io/apiextensions-apiserver/pkg/apis/apiextensions/v1"
-	"k8s.io/apimachinery/pkg/util/validation"
 
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/internal/cruisecontrol"
@@ -38,24 +37,6 @@ func WaitReason(err error) string {
 		return ReasonCruiseControlBusy
 	}
 	return ReasonCruiseControlUnavailable
-}
-
-// CruiseControlOf returns the Cruise Control that a Kafka selects; the zero value for the builtin engine.
-// After an error neither engine may be used.
-func CruiseControlOf(k *apiv1.Kafka) (cruisecontrol.Location, error) {
-	at := cruisecontrol.Location{URL: k.Annotations[apiv1.AnnotationCruiseControlURL], Secret: k.Annotations[apiv1.AnnotationCruiseControlCredentials]}
-	if at.URL == "" {
-		return cruisecontrol.Location{}, nil
-	}
-	annotation := apiv1.AnnotationCruiseControlURL
-	_, err := apiv1.ParseCruiseControlURL(at.URL, k.Namespace)
-	if at.Secret != "" && len(validation.IsDNS1123Subdomain(at.Secret)) > 0 {
-		annotation, err = apiv1.AnnotationCruiseControlCredentials, errors.New("must be the name of a Secret")
-	}
-	if err != nil {
-		return at, fmt.Errorf("%w: the annotation %s of Kafka %s %w", cruisecontrol.ErrUnavailable, annotation, k.Name, err)
-	}
-	return at, nil
 }
 
 // Request returns the request for Cruise Control. The error says what is wrong with the specification.

@@ -92,19 +92,6 @@ func mode(r *apiv1.KafkaRebalance) string {
 	return r.Spec.Mode
 }
 
-// DiskLimit is how full the disks of a Kafka may get; zero if that is not set.
-func DiskLimit(k *apiv1.Kafka) (float64, error) {
-	text, there := k.Annotations[apiv1.AnnotationDiskLimit]
-	if !there {
-		return 0, nil
-	}
-	limit, err := placement.ParseShare(text)
-	if err != nil {
-		return 0, fmt.Errorf("annotation %s of Kafka %s: %w", apiv1.AnnotationDiskLimit, k.Name, err)
-	}
-	return limit, nil
-}
-
 // maxListed limits the brokers and volumes of one KafkaRebalance: the proposal describes each, and has to fit
 // into the status.
 const maxListed = 1000

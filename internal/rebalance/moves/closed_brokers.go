@@ -1,5 +1,3 @@
-// Package moves has the rules that hold for everything that moves replicas of a cluster: rebalances, scalings,
-// changes of leaders and changes of replication factors.
 package moves
 
 import (
@@ -14,7 +12,7 @@ import (
 // Closure is why a broker gets no new replicas.
 type Closure int
 
-// Values of Closure, the more specific last.
+// Values of Closure.
 const (
 	// Open brokers can get new replicas.
 	Open Closure = iota
@@ -50,36 +48,38 @@ func WithoutReasons(closed Closed) map[int32]bool {
 	return set
 }
 
-// ClosedBrokers returns the brokers that Kubernetes closes for new replicas. Kafka itself reports cordons only from
+// Closed returns the brokers that Kubernetes closes for new replicas. Kafka itself reports cordons only from
 // version 4.3 on, and only some time after a scale-down has begun.
 //
 // The pools decide for a cluster that Strimzi runs. For one that Sluice runs, the facts that the cluster controller
-// has published decide, together with the annotation sluice.dev/cordon. published is nil if there are none.
-func ClosedBrokers(kafka *apiv1.Kafka, pools []*apiv1.KafkaNodePool, published *facts.Cluster) (Closed, error) {
+// has published decide, together with the annotation sluice.dev/cordon.
+func (p Policy) Closed() (Closed, error) {
 	closed := Closed{}
-	if !kafka.HandedOver() {
-		for _, id := range autorebalance.ScalingOf(pools, nil).Leaving {
+	if p.Owner() != SluiceAlone {
+		for _, id := range autorebalance.ScalingOf(p.Pools, nil).Leaving {
 			closed[id] = Draining
 		}
-		if published == nil {
-			return closed, nil
-		}
-	}
-	annotated, err := nodepool.ParseCordon(kafka.Annotations[apiv1.AnnotationCordon])
-	if err != nil {
-		return nil, fmt.Errorf("reading the annotation %s of Kafka %s: %w", apiv1.AnnotationCordon, kafka.Name, err)
-	}
-	if published == nil {
 		return closed, nil
+	}
+	annotated, err := nodepool.ParseCordon(p.Kafka.Annotations[apiv1.AnnotationCordon])
+	if err != nil {
+		return nil, fmt.Errorf("reading the annotation %s of Kafka %s: %w", apiv1.AnnotationCordon, p.Kafka.Name, err)
+	}
+	if p.Facts == nil {
+		return closed, nil
+	}
+	published, err := facts.Decode(p.Facts)
+	if err != nil {
+		return nil, fmt.Errorf("reading which brokers of Kafka %s are being emptied: %w", p.Kafka.Name, err)
 	}
 	for _, b := range published.Brokers {
 		switch {
 		case b.Draining:
 			closed[b.ID] = Draining
 		case annotated.Contains(b.ID):
-			closed[b.ID] = max(closed[b.ID], CordonedByAnnotation)
+			closed[b.ID] = CordonedByAnnotation
 		case b.Cordoned != nil && *b.Cordoned:
-			closed[b.ID] = max(closed[b.ID], Cordoned)
+			closed[b.ID] = Cordoned
 		}
 	}
 	return closed, nil

@@ -73,7 +73,7 @@ func New(kafka Kafka, opts Options) *Engine {
 		opts.Store = noStore{}
 	}
 	if opts.Locks == nil {
-		opts.Locks = &executor.Locks{}
+		opts.Locks = &moves.Locks{}
 	}
 	if opts.Clock == nil {
 		opts.Clock = clock.RealClock{}
@@ -97,21 +97,6 @@ type Store interface {
 	Save(ctx context.Context, data []byte) error
 }
 
-// Limits are the limits that the Kubernetes resources of a cluster set.
-type Limits struct {
-	// Namespace and Name of the Kafka resource; empty without one.
-	Namespace, Name string
-	// Cordons are the brokers that take no new replicas.
-	Cordons moves.Closed
-	// Demoted brokers become no preferred leaders.
-	Demoted map[int32]bool
-	// DiskLimit is the share of a disk that may be used; the planner's default if zero.
-	DiskLimit float64
-	// CruiseControl, if set, executes the next run. With RackAware a factor needs as many racks.
-	CruiseControl cruisecontrol.Location
-	RackAware     bool
-}
-
 // Options of Engine; all are optional.
 type Options struct {
 	// Name of the cluster, for the messages of rebalances that wait for this one.
@@ -123,7 +108,7 @@ type Options struct {
 	// Store of the cluster. Without one, throttles stay set if the process crashes.
 	Store Store
 	// Locks that are shared with the rebalances of this process; its own if nil.
-	Locks *executor.Locks
+	Locks *moves.Locks
 	// Stalled, if set, is called after each turn with the number of copies that gain nothing.
 	Stalled func(copies int)
 	// Clock is the system's if nil.

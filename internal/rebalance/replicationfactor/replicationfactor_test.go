@@ -16,7 +16,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/cruisecontrol"
 	"github.com/sluice-kafka/sluice/internal/kafka/observed"
 	"github.com/sluice-kafka/sluice/internal/rebalance/ccexecutor"
-	"github.com/sluice-kafka/sluice/internal/rebalance/executor"
+	"github.com/sluice-kafka/sluice/internal/rebalance/moves"
 	"github.com/sluice-kafka/sluice/internal/rebalance/replicationfactor"
 	"github.com/sluice-kafka/sluice/test/kafka/simulated"
 )
@@ -49,7 +49,7 @@ type engine struct {
 	t     testing.TB
 	kafka *kafka
 	clock *testingclock.FakeClock
-	locks *executor.Locks
+	locks *moves.Locks
 	store *store
 	// limits are known beside Kafka.
 	limits    replicationfactor.Limits
@@ -148,7 +148,7 @@ func newEngineOn(t testing.TB, opts simulated.Options) *engine {
 
 // restart leaves nothing of what the process remembers.
 func (e *engine) restart() {
-	e.locks = &executor.Locks{}
+	e.locks = &moves.Locks{}
 	e.Engine = replicationfactor.New(e.kafka, replicationfactor.Options{
 		Name: "a test", Clock: e.clock, Store: e.store, Locks: e.locks, Stalled: func(copies int) { e.stalled = copies },
 		CruiseControl: func(at cruisecontrol.Location) ccexecutor.CruiseControl { return &cruisecontrol.Client{URL: at.URL} },

@@ -7,6 +7,7 @@ import (
 
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/internal/rebalance/kafkaannotations"
+	"github.com/sluice-kafka/sluice/internal/rebalance/moves"
 	"github.com/sluice-kafka/sluice/internal/validation/rule"
 	"github.com/sluice-kafka/sluice/internal/words"
 )
@@ -37,7 +38,7 @@ var demoteBrokers = rule.Rule[input]{
 
 // checkDemoteBrokers only warns: more brokers may come with the same apply.
 func checkDemoteBrokers(in input) []rule.Finding {
-	ids, _ := kafkaannotations.Demoted(in.kafka)
+	ids, _ := moves.PolicyOf(in.kafka).Demoted()
 	if len(ids) == 0 {
 		return nil
 	}

@@ -5,6 +5,7 @@ import (
 
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/internal/rebalance/kafkaannotations"
+	"github.com/sluice-kafka/sluice/internal/rebalance/moves"
 	"github.com/sluice-kafka/sluice/internal/validation/rule"
 )
 
@@ -33,15 +34,16 @@ var rebalanceUnused = rule.Rule[input]{
 
 func checkRebalanceUnused(in input) []rule.Finding {
 	var message string
-	switch {
-	case in.kafka.HandedOver():
+	owner := moves.PolicyOf(in.kafka).Owner()
+	switch owner {
+	case moves.SluiceAlone:
 		message = "has no effect, because Sluice runs this Kafka: remove it, and use a KafkaRebalance (see docs/rebalancing.md)"
-	case in.kafka.Annotations[apiv1.AnnotationSluiceRebalance] != "true":
+	case moves.Strimzi:
 		message = fmt.Sprintf(`has no effect, because Sluice does not move the replicas of this Kafka: remove it, or add %s: "true"`, apiv1.AnnotationSluiceRebalance)
 	default:
 		return nil
 	}
-	pausesLeaders := in.kafka.HandedOver() && (in.kafka.KeepsBalanced() || in.kafka.Annotations[apiv1.AnnotationDemote] != "")
+	pausesLeaders := owner == moves.SluiceAlone && (in.kafka.KeepsBalanced() || in.kafka.Annotations[apiv1.AnnotationDemote] != "")
 	var found []rule.Finding
 	for _, name := range kafkaannotations.Names {
 		if value := in.kafka.Annotations[name]; value != "" && (name != apiv1.AnnotationPauseRebalance || !pausesLeaders) {
@@ -59,7 +61,7 @@ var rebalanceBesideCruiseControl = rule.Rule[input]{
 }
 
 func checkRebalanceBesideCruiseControl(in input) []rule.Finding {
-	if in.kafka.HandedOver() || in.kafka.Annotations[apiv1.AnnotationSluiceRebalance] != "true" || in.kafka.Spec.CruiseControl == nil {
+	if policy := moves.PolicyOf(in.kafka); policy.Owner() != moves.SluiceBesideStrimzi || !policy.StrimziRunsCruiseControl() {
 		return nil
 	}
 	return []rule.Finding{{

@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
+	"github.com/sluice-kafka/sluice/internal/rebalance/moves"
 	"github.com/sluice-kafka/sluice/internal/validation/rule"
 )
 
@@ -15,14 +16,11 @@ var leadersUnchanged = rule.Rule[input]{
 
 func checkLeadersUnchanged(in input) []rule.Finding {
 	var why string
-	switch k := in.kafka; {
-	case in.cruiseControlURL() != "":
-		why = "Cruise Control would change them back: remove it, or " + apiv1.AnnotationCruiseControlURL
-	case k.HandedOver():
-		return nil
-	case k.Spec.CruiseControl != nil:
-		why = "Cruise Control would change them back: remove it, or spec.cruiseControl"
-	case k.Annotations[apiv1.AnnotationSluiceRebalance] != "true":
+	policy := moves.PolicyOf(in.kafka)
+	switch policy.Blocker(moves.Demotion).Cause {
+	case moves.OtherEngine:
+		why = "Cruise Control would change them back: remove it, or " + policy.CruiseControlSetting()
+	case moves.NotEnabled:
 		why = `Sluice does not move the replicas of this Kafka: remove it, or add ` + apiv1.AnnotationSluiceRebalance + `: "true"`
 	default:
 		return nil

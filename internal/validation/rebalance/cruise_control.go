@@ -4,13 +4,14 @@ import (
 	"fmt"
 
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
+	"github.com/sluice-kafka/sluice/internal/rebalance/moves"
 	"github.com/sluice-kafka/sluice/internal/validation/rule"
 )
 
 // usesCruiseControl reports whether Sluice is known to send the rebalance to Cruise Control.
 func (in input) usesCruiseControl() bool {
-	k := in.related.Kafka
-	return k.HandedOver() && k.Annotations[apiv1.AnnotationCruiseControlURL] != ""
+	policy := moves.PolicyOf(in.related.Kafka)
+	return policy.Kafka != nil && policy.Owner() == moves.SluiceAlone && policy.UsesCruiseControl()
 }
 
 var relieveEngine = rule.Rule[input]{
@@ -59,14 +60,15 @@ var withoutCruiseControl = rule.Rule[input]{
 // checkWithoutCruiseControl: Strimzi marks such a resource NotReady (KafkaRebalanceAssemblyOperator).
 func checkWithoutCruiseControl(in input) []rule.Finding {
 	k := in.related.Kafka
-	if k == nil || k.HandedOver() || k.Spec.CruiseControl != nil {
+	policy := moves.PolicyOf(k)
+	if k == nil || policy.Owner() == moves.SluiceAlone || policy.StrimziRunsCruiseControl() {
 		return nil
 	}
 	instead := "annotate it with " + apiv1.AnnotationRebalanceRequest + "=full"
 	switch {
 	case in.mode() != apiv1.ModeFull:
 		instead = "use the command sluice rebalance"
-	case k.Annotations[apiv1.AnnotationSluiceRebalance] != "true":
+	case policy.Owner() == moves.Strimzi:
 		instead = fmt.Sprintf("annotate it with %s=true and %s=full", apiv1.AnnotationSluiceRebalance, apiv1.AnnotationRebalanceRequest)
 	}
 	return []rule.Finding{{

@@ -5,6 +5,7 @@ import (
 
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/internal/rebalance/kafkarebalance"
+	"github.com/sluice-kafka/sluice/internal/rebalance/moves"
 	"github.com/sluice-kafka/sluice/internal/validation/rule"
 )
 
@@ -28,7 +29,7 @@ func checkLeadersOnly(in input) []rule.Finding {
 // plannedByCruiseControl reports whether Sluice or Strimzi is known to send the rebalance to Cruise Control.
 func (in input) plannedByCruiseControl() bool {
 	k := in.related.Kafka
-	return in.usesCruiseControl() || k != nil && !k.HandedOver() && k.Spec.CruiseControl != nil
+	return in.usesCruiseControl() || k != nil && moves.PolicyOf(k).StrimziRunsCruiseControl()
 }
 
 var trafficIgnored = rule.Rule[input]{

@@ -9,6 +9,7 @@ import (
 
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/internal/cluster/nodepool"
+	"github.com/sluice-kafka/sluice/internal/rebalance/moves"
 	"github.com/sluice-kafka/sluice/internal/validation/rule"
 	"github.com/sluice-kafka/sluice/internal/words"
 )
@@ -99,7 +100,7 @@ func (in input) missingEngine() (why, fix string) {
 		if hasTopicOperator(k) && k.Spec.CruiseControl == nil {
 			return fmt.Sprintf("Kafka %s has no Cruise Control to move replicas", k.Name), "set spec.cruiseControl there"
 		}
-	case k.TopicsEngine() == "" && (k.HandedOver() || !hasTopicOperator(k)):
+	case moves.PolicyOf(k).Blocker(moves.ReplicationFactor).Cause == moves.OtherEngine && (k.HandedOver() || !hasTopicOperator(k)):
 		return fmt.Sprintf("Sluice has no URL for the Cruise Control of Kafka %s", k.Name),
 			"annotate the Kafka with " + apiv1.AnnotationCruiseControlURL
 	}

@@ -1,0 +1,80 @@
+package moves_test
+
+import (
+	"context"
+	"errors"
+	"testing"
+	"time"
+
+	"github.com/sluice-kafka/sluice/internal/rebalance/moves"
+)
+
+func TestLocksKnowWhoWaits(t *testing.T) {
+	var l moves.Locks
+	want := func(cluster, waiting string) {
+		t.Helper()
+		if got := l.Waiting(cluster); got != waiting {
+			t.Errorf("%q waits for cluster %s, not %q", got, cluster, waiting)
+		}
+	}
+	want("a", "")
+	for _, holder := range []string{"one", "one"} {
+		if current, ok := l.Acquire("a", holder); !ok || current != "one" {
+			t.Errorf("held by %q, %t", current, ok)
+		}
+	}
+	want("a", "")
+	if current, ok := l.Acquire("a", "two"); ok || current != "one" {
+		t.Errorf("held by %q, %t", current, ok)
+	}
+	l.Acquire("b", "three")
+	want("a", "two")
+	want("b", "")
+	l.Release("a", "two") // which does not have it
+	want("a", "two")
+	l.Release("a", "one")
+	want("a", "")
+	if current, ok := l.Acquire("a", "two"); !ok {
+		t.Errorf("held by %q", current)
+	}
+}
+
+func TestLocksFollowThePriorities(t *testing.T) {
+	for running := range moves.Command {
+		for starting := range moves.Command {
+			want, reverse := starting.PriorityOver(running), running.PriorityOver(starting)
+			if (want == moves.RunsBeside) != (reverse == moves.RunsBeside) || want == moves.Interrupts && reverse == moves.Interrupts {
+				t.Errorf("the priorities of movers %d and %d contradict each other", starting, running)
+			}
+			if want == moves.RunsBeside && !starting.OnlyChangesLeaders() && !running.OnlyChangesLeaders() {
+				t.Errorf("movers %d and %d would overwrite each other's throttles", starting, running)
+			}
+			var l moves.Locks
+			l.Lock("a", moves.Holder{Mover: running, Name: "first"})
+			_, admitted := l.Lock("a", moves.Holder{Mover: starting, Name: "second"})
+			_, keepsLock := l.Lock("a", moves.Holder{Mover: running, Name: "first"})
+			_, interrupted := l.InterruptedBy("a", "first")
+			if !keepsLock || admitted != (want == moves.RunsBeside) || interrupted != (want == moves.Interrupts) {
+				t.Errorf("mover %d finds %d: admitted %t, interrupts %t, the first keeps its lock %t", starting, running, admitted, interrupted, keepsLock)
+			}
+		}
+	}
+}
+
+func TestHoldersOfOneClusterTakeTurns(t *testing.T) {
+	var l moves.Locks
+	l.Acquire("a", "one")
+	endTurn, err := l.BeginTurn(t.Context(), "a")
+	if err != nil {
+		t.Fatal(err)
+	}
+	impatient, cancel := context.WithTimeout(t.Context(), time.Millisecond)
+	defer cancel()
+	if _, err := l.BeginTurn(impatient, "a"); !errors.Is(err, context.DeadlineExceeded) {
+		t.Errorf("during another turn: %v", err)
+	}
+	endTurn()
+	if _, err := l.BeginTurn(t.Context(), "a"); err != nil {
+		t.Errorf("after it: %v", err)
+	}
+}

@@ -1,0 +1,275 @@
+package moves
+
+import (
+	"errors"
+	"fmt"
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/util/validation"
+
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
+	"github.com/sluice-kafka/sluice/internal/cruisecontrol"
+	"github.com/sluice-kafka/sluice/internal/rebalance/kafkaannotations"
+	"github.com/sluice-kafka/sluice/internal/rebalance/placement"
+)
+
+// Policy says what the Kubernetes resources of a cluster allow. Every answer is a pure function of its fields. An
+// invalid annotation spoils only the answers that depend on it, so that a run can always be stopped.
+//
+// Only Kafka is required. Admission has nothing else, and gets the answers that the manifest asks for.
+type Policy struct {
+	Kafka *apiv1.Kafka
+	// Pools and Facts say which brokers are closed. Facts is the ConfigMap of the cluster controller; nil without one.
+	Pools []*apiv1.KafkaNodePool
+	Facts *corev1.ConfigMap
+	// PodSets are the names of the cluster's StrimziPodSets, which show that Strimzi really runs it.
+	PodSets []string
+	// ObservedAt is when PodSets and the status of the Kafka were read; zero if they were not.
+	ObservedAt time.Time
+}
+
+// PolicyOf returns the Policy of a Kafka's manifest alone.
+func PolicyOf(kafka *apiv1.Kafka) Policy { return Policy{Kafka: kafka} }
+
+// Owner is who is in charge of a cluster's rebalances.
+type Owner int
+
+// Values of Owner.
+const (
+	// Strimzi is in charge: the Kafka does not ask Sluice to move replicas.
+	Strimzi Owner = iota
+	// SluiceBesideStrimzi moves the replicas of a cluster that Strimzi runs.
+	SluiceBesideStrimzi
+	// SluiceAlone runs the cluster.
+	SluiceAlone
+)
+
+// Owner returns whom the annotations put in charge. Blocker says whether that takes effect.
+func (p Policy) Owner() Owner {
+	switch {
+	case p.Kafka.HandedOver():
+		return SluiceAlone
+	case p.asksBesideStrimzi():
+		return SluiceBesideStrimzi
+	}
+	return Strimzi
+}
+
+func (p Policy) asksBesideStrimzi() bool {
+	return p.Kafka.Annotations[apiv1.AnnotationSluiceRebalance] == "true"
+}
+
+// UsesCruiseControl reports whether a Cruise Control rebalances the cluster, on behalf of Sluice or of Strimzi.
+func (p Policy) UsesCruiseControl() bool { return p.CruiseControlSetting() != "" }
+
+// CruiseControlSetting names the annotation or field that selects Cruise Control; empty if none does.
+func (p Policy) CruiseControlSetting() string {
+	switch {
+	case p.Kafka.Annotations[apiv1.AnnotationCruiseControlURL] != "":
+		return apiv1.AnnotationCruiseControlURL
+	case p.StrimziRunsCruiseControl():
+		return "spec.cruiseControl"
+	}
+	return ""
+}
+
+// StrimziRunsCruiseControl reports whether Strimzi deploys a Cruise Control. Sluice never deploys one.
+func (p Policy) StrimziRunsCruiseControl() bool {
+	return p.Owner() != SluiceAlone && p.Kafka.Spec.CruiseControl != nil
+}
+
+// CruiseControl returns the Cruise Control that Sluice uses as its engine; the zero value for the builtin engine.
+// After an error neither engine may be used.
+func (p Policy) CruiseControl() (cruisecontrol.Location, error) {
+	k := p.Kafka
+	at := cruisecontrol.Location{URL: k.Annotations[apiv1.AnnotationCruiseControlURL], Secret: k.Annotations[apiv1.AnnotationCruiseControlCredentials]}
+	if at.URL == "" {
+		return cruisecontrol.Location{}, nil
+	}
+	annotation := apiv1.AnnotationCruiseControlURL
+	_, err := apiv1.ParseCruiseControlURL(at.URL, k.Namespace)
+	if at.Secret != "" && len(validation.IsDNS1123Subdomain(at.Secret)) > 0 {
+		annotation = apiv1.AnnotationCruiseControlCredentials
+		err = errors.New("must be the name of a Secret")
+	}
+	if err != nil {
+		return at, fmt.Errorf("%w: the annotation %s of Kafka %s %w", cruisecontrol.ErrUnavailable, annotation, k.Name, err)
+	}
+	return at, nil
+}
+
+// Demoted returns the brokers that the annotation demotes. Those that the command has demoted are marked in Kafka.
+func (p Policy) Demoted() (map[int32]bool, error) { return kafkaannotations.Demoted(p.Kafka) }
+
+// DiskLimit returns the share of a disk that moves may fill; zero for the planner's default.
+func (p Policy) DiskLimit() (float64, error) {
+	text, isSet := p.Kafka.Annotations[apiv1.AnnotationDiskLimit]
+	if !isSet {
+		return 0, nil
+	}
+	limit, err := placement.ParseShare(text)
+	if err != nil {
+		return 0, fmt.Errorf("annotation %s of Kafka %s: %w", apiv1.AnnotationDiskLimit, p.Kafka.Name, err)
+	}
+	return limit, nil
+}
+
+// Blocker is what keeps a mover from running. The zero value means that nothing does.
+type Blocker struct {
+	Cause Cause
+	// Message gives the cause and the remedy.
+	Message string
+}
+
+// Cause is the kind of a Blocker.
+type Cause int
+
+// Values of Cause.
+const (
+	// NotBlocked means that the mover may run.
+	NotBlocked Cause = iota
+	// NotEnabled means that the Kafka does not ask Sluice for these moves.
+	NotEnabled
+	// OtherOperator means that another operator runs the cluster than the annotations assume.
+	OtherOperator
+	// OtherEngine means that Cruise Control and the builtin engine would undo each other's moves.
+	OtherEngine
+	// InvalidAnnotation means that Sluice cannot tell what the user wants.
+	InvalidAnnotation
+	// ReconciliationPaused is for strimzi.io/pause-reconciliation on the Kafka.
+	ReconciliationPaused
+	// MovesPaused is for sluice.dev/pause-rebalance.
+	MovesPaused
+	// NotStarted means that the cluster has no ID yet.
+	NotStarted
+)
+
+// Blocks reports whether the mover has to stop, or must not start.
+func (b Blocker) Blocks() bool { return b.Cause != NotBlocked }
+
+func blockedIf(condition bool, cause Cause, format string, args ...any) Blocker {
+	if !condition {
+		return Blocker{}
+	}
+	return Blocker{Cause: cause, Message: fmt.Sprintf(format, args...)}
+}
+
+// Blocker returns the first thing that keeps a mover from running.
+func (p Policy) Blocker(m Mover) Blocker {
+	var checks []func() Blocker
+	switch {
+	case m == ReplicationFactor:
+		// KafkaTopics have their own strimzi.io/pause-reconciliation.
+		checks = append(checks, p.needsTopicsEngine)
+		if p.Owner() == SluiceBesideStrimzi {
+			checks = append(checks, p.needsMovesUnpaused)
+		}
+	case m == KeepBalanced, m == Demotion:
+		checks = append(checks, p.needsBuiltinEngine, p.needsSluice, p.needsValidDemotion, p.needsMovesUnpaused, p.needsReconciliation, p.needsClusterID)
+	case m == KafkaRebalance, m == LeaderRebalance && p.Owner() == SluiceAlone:
+		// A KafkaRebalance has its own throttle and pause.
+		checks = append(checks, p.needsSluiceAlone, p.needsReconciliation)
+	default:
+		checks = append(checks, p.needsSluiceBesideStrimzi, p.needsBuiltinEngine, p.needsReconciliation, p.needsPodSets,
+			p.needsValidThrottle, p.needsMovesUnpaused, p.needsClusterID)
+	}
+	for _, check := range checks {
+		if b := check(); b.Blocks() {
+			return b
+		}
+	}
+	return Blocker{}
+}
+
+func (p Policy) needsSluice() Blocker {
+	if p.Owner() == SluiceAlone {
+		return p.needsSluiceAlone()
+	}
+	return p.needsSluiceBesideStrimzi()
+}
+
+func (p Policy) needsSluiceAlone() Blocker {
+	if p.Owner() != SluiceAlone {
+		return Blocker{NotEnabled, fmt.Sprintf(`no operator runs Kafka %s; for Sluice to run it, annotate it with %s: "true"`, p.Kafka.Name, apiv1.AnnotationSluiceManaged)}
+	}
+	return blockedIf(len(p.PodSets) > 0, OtherOperator,
+		"Strimzi runs this Kafka: replace the annotation %s with %s", apiv1.AnnotationSluiceManaged, apiv1.AnnotationSluiceRebalance)
+}
+
+func (p Policy) needsSluiceBesideStrimzi() Blocker {
+	if !p.asksBesideStrimzi() {
+		return Blocker{NotEnabled, fmt.Sprintf(`the Kafka lacks the annotation %s: "true"`, apiv1.AnnotationSluiceRebalance)}
+	}
+	return blockedIf(p.Owner() == SluiceAlone, OtherOperator,
+		"%s is for clusters that Strimzi runs, and %s asks Sluice to run this one: remove one of the two annotations",
+		apiv1.AnnotationSluiceRebalance, apiv1.AnnotationSluiceManaged)
+}
+
+// podSetCreationTime is how long Strimzi may take to create the StrimziPodSets of a new Kafka.
+const podSetCreationTime = 5 * time.Minute
+
+func (p Policy) needsPodSets() Blocker {
+	isNew := p.Kafka.Status.ClusterID == "" && p.ObservedAt.Sub(p.Kafka.CreationTimestamp.Time) < podSetCreationTime
+	return blockedIf(!p.ObservedAt.IsZero() && len(p.PodSets) == 0 && !isNew, OtherOperator,
+		"Strimzi does not run this Kafka, which has no StrimziPodSet: for Sluice to run it, use the annotation %s instead of %s",
+		apiv1.AnnotationSluiceManaged, apiv1.AnnotationSluiceRebalance)
+}
+
+func (p Policy) needsClusterID() Blocker {
+	return blockedIf(!p.ObservedAt.IsZero() && p.Kafka.Status.ClusterID == "", NotStarted, "the cluster has not started: the Kafka has no status.clusterId yet")
+}
+
+func (p Policy) needsBuiltinEngine() Blocker {
+	return blockedIf(p.UsesCruiseControl(), OtherEngine,
+		"%s is set, and Cruise Control would undo what Sluice changes: remove it to have Sluice balance this cluster", p.CruiseControlSetting())
+}
+
+func (p Policy) needsTopicsEngine() Blocker {
+	return blockedIf(p.Kafka.TopicsEngine() == "", OtherEngine,
+		"Sluice does not know the URL of the cluster's Cruise Control (annotate the Kafka with sluice.dev/cruise-control-url, "+
+			"or with sluice.dev/rebalance-engine: builtin to let Sluice move the replicas itself)")
+}
+
+func (p Policy) needsReconciliation() Blocker {
+	return blockedIf(apiv1.Paused(p.Kafka), ReconciliationPaused, "the Kafka is paused: remove the annotation %s to continue", apiv1.AnnotationPauseReconciliation)
+}
+
+func (p Policy) needsMovesUnpaused() Blocker {
+	values, invalid := p.parse(apiv1.AnnotationPauseRebalance)
+	if invalid.Blocks() {
+		return invalid
+	}
+	return blockedIf(values.Paused, MovesPaused, "moves are paused: remove the annotation %s from the Kafka to continue", apiv1.AnnotationPauseRebalance)
+}
+
+// needsValidThrottle keeps copies from taking more bandwidth than the user wants to give them.
+func (p Policy) needsValidThrottle() Blocker {
+	_, invalid := p.parse(apiv1.AnnotationReplicationThrottle)
+	return invalid
+}
+
+// needsValidDemotion keeps an unreadable list from being taken for an empty one, which would promote its brokers.
+func (p Policy) needsValidDemotion() Blocker {
+	_, err := p.Demoted()
+	return blockedIf(err != nil, InvalidAnnotation, "%v", err)
+}
+
+func (p Policy) parse(annotation string) (kafkaannotations.Values, Blocker) {
+	values, problems := kafkaannotations.Parse(map[string]string{annotation: p.Kafka.Annotations[annotation]})
+	if len(problems) > 0 {
+		return values, Blocker{InvalidAnnotation, problems[0].String()}
+	}
+	return values, Blocker{}
+}
+
+// Explain returns the message of a Blocker with its effect, such as "no replica is moved"; empty if nothing blocks.
+func (b Blocker) Explain(effect string) string {
+	switch b.Cause {
+	case NotBlocked:
+		return ""
+	case InvalidAnnotation:
+		return b.Message + "; " + effect + " until it is corrected"
+	}
+	return effect + ", because " + b.Message
+}
