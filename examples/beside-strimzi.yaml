@@ -94,3 +94,6 @@ spec:
       # Alter and AlterConfigs are needed only to move replicas.
       - resource: {type: cluster}
         operations: [Describe, DescribeConfigs, Alter, AlterConfigs]
+      # Needed only to measure the traffic of consumers.
+      - resource: {type: group, name: "*"}
+        operations: [Describe]

@@ -1,6 +1,7 @@
 package e2e
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"os"
@@ -151,6 +152,7 @@ func (b *beside) createCluster() {
 	b.await(6*time.Minute, b.isReady)
 	b.mustKubectl("wait", "--for=condition=Ready", "--timeout=10m", "kafkauser/admin", "kafkauser/sluice", "kafkatopic/orders")
 	b.connectAsAdmin()
+	b.await(time.Minute, b.sluiceMayDescribeGroups)
 	// Strimzi's topic operator does not know this topic, so its copies stay throttled.
 	b.createTopic("bulk", besidePartitions, 3)
 	b.fill("bulk", besidePartitions, 1_000_000)
@@ -169,6 +171,16 @@ func (b *beside) userOfTheExample() *unstructured.Unstructured {
 		b.t.Fatalf("the example has no KafkaUser: %v", err)
 	}
 	return objects[i]
+}
+
+// sluiceMayDescribeGroups checks that Kafka has the ACL without which Sluice cannot measure the traffic of consumers.
+func (b *beside) sluiceMayDescribeGroups(ctx context.Context) error {
+	filter := kadm.NewACLs().Allow("User:sluice").AllowHosts().Groups("*").Operations(kadm.OpDescribe).ResourcePatternType(kadm.ACLPatternLiteral)
+	results, err := b.kadm.DescribeACLs(ctx, filter)
+	if err == nil && (len(results) != 1 || len(results[0].Described) == 0) {
+		err = fmt.Errorf("the user of the example may not describe all groups: %+v", results)
+	}
+	return err
 }
 
 // apply creates resources of the cluster.

@@ -22,7 +22,7 @@ type user struct {
 	Authorization  struct{ ACLs []acl }
 }
 
-// acl allows operations on the cluster, or on topics with a literal name.
+// acl allows operations on the cluster, or on topics or groups with a literal name.
 type acl struct {
 	Resource   struct{ Type, Name string }
 	Operations []kmsg.ACLOperation
@@ -86,6 +86,8 @@ func (s *Imitation) allow(ctx context.Context, name string, a acl) error {
 		acls.Clusters()
 	case "topic":
 		acls.Topics(a.Resource.Name)
+	case "group":
+		acls.Groups(a.Resource.Name)
 	default:
 		return fmt.Errorf("ACLs of the type %s are not imitated", a.Resource.Type)
 	}
