@@ -64,6 +64,10 @@ func (c *Controller) Start(ctx context.Context) error {
 	if err != nil {
 		return fmt.Errorf("setting up the cache of the clusters' objects: %w", err)
 	}
+	writers, err := newWriters(c.manager)
+	if err != nil {
+		return err
+	}
 	admins := connection.NewClients(c.dial)
 	defer admins.CloseAll()
 	resources, live, mapper := c.manager.GetCache(), c.manager.GetAPIReader(), c.manager.GetRESTMapper()
@@ -72,7 +76,7 @@ func (c *Controller) Start(ctx context.Context) error {
 		opts:    c.opts,
 		cached:  objects.Reader{Resources: resources, Objects: labelled.NewReader(owned, live), Live: live, Mapper: mapper, Certificates: c.opts.Certificates, Namespaced: namespaced},
 		live:    objects.Reader{Resources: live, Objects: live, Live: live, Mapper: mapper, Certificates: c.opts.Certificates, Namespaced: namespaced},
-		writers: objects.NewWriters(c.manager.GetClient(), live), recorder: events.For(c.manager, "sluice-cluster"), admins: admins,
+		writers: writers, recorder: events.For(c.manager, "sluice-cluster"), admins: admins,
 	}
 	defer clusters.guard.start(ctx)()
 	work, err := controller.NewTypedUnmanaged("cluster", controller.TypedOptions[key]{

@@ -1,0 +1,43 @@
+package cluster
+
+import (
+	"cmp"
+	"fmt"
+	"net/http"
+	"path"
+
+	ctrl "sigs.k8s.io/controller-runtime"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/sluice-kafka/sluice/controllers/cluster/objects"
+)
+
+// newWriters returns writers that send each eviction and deletion only once.
+//
+// These requests follow a safety check, whose result is soon out of date. If the API server answers with Retry-After,
+// client-go waits and repeats a request up to ten times (checkWait in its rest/with_retry.go). The API server does so
+// when it is overloaded, and for an eviction while a change of the PodDisruptionBudget is still being processed. Another
+// broker may have left the ISR by then, so the next attempt is left to the next reconciliation, which checks again.
+func newWriters(mgr ctrl.Manager) (*objects.Writers, error) {
+	httpClient := *mgr.GetHTTPClient()
+	httpClient.Transport = noDeletionRetries{next: cmp.Or(httpClient.Transport, http.DefaultTransport)}
+	writer, err := client.New(mgr.GetConfig(), client.Options{HTTPClient: &httpClient, Scheme: mgr.GetScheme(), Mapper: mgr.GetRESTMapper()})
+	if err != nil {
+		return nil, fmt.Errorf("creating the Kubernetes client of the cluster controller: %w", err)
+	}
+	return objects.NewWriters(writer, mgr.GetAPIReader()), nil
+}
+
+// noDeletionRetries removes Retry-After from the responses to evictions and deletions. The client of controller-runtime
+// has no setting for the number of retries.
+type noDeletionRetries struct{ next http.RoundTripper }
+
+// RoundTrip implements http.RoundTripper.
+func (t noDeletionRetries) RoundTrip(request *http.Request) (*http.Response, error) {
+	response, err := t.next.RoundTrip(request)
+	isEviction := request.Method == http.MethodPost && path.Base(request.URL.Path) == "eviction"
+	if err == nil && (isEviction || request.Method == http.MethodDelete) {
+		response.Header.Del("Retry-After")
+	}
+	return response, err
+}
