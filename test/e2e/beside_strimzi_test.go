@@ -71,6 +71,7 @@ func besideStrimzi(c *cluster, operator strimziOperator, more ...besideScene) {
 		{"second pool", (*beside).secondPool},
 		{"pool deletion", (*beside).poolDeletion},
 		{"no credentials", (*beside).noCredentials},
+		{"demotion during a scaling", (*beside).demotionDuringScaling},
 	}, more...) {
 		b.play(scene.name, func(b *beside) {
 			scene.play(b)
