@@ -71,6 +71,16 @@ func skipCheck(k *apiv1.Kafka) {
 	k.Annotations = map[string]string{apiv1.AnnotationSkipScaleDownCheck: "true"}
 }
 
+func sluiceMovesReplicas(k *apiv1.Kafka) {
+	metav1.SetMetaDataAnnotation(&k.ObjectMeta, apiv1.AnnotationSluiceRebalance, "true")
+}
+
+func movesPaused(k *apiv1.Kafka) {
+	metav1.SetMetaDataAnnotation(&k.ObjectMeta, apiv1.AnnotationPauseRebalance, "true")
+}
+
+func strimziRunsCruiseControl(k *apiv1.Kafka) { k.Spec.CruiseControl = &apiv1.CruiseControlSpec{} }
+
 // observe returns a cluster of these brokers, each with ten replicas on each of two
 // volumes, and a topic of the factor.
 func observe(factor int64, brokers ...int32) *facts.Cluster {
@@ -234,6 +244,26 @@ func TestPoolScalesDown(t *testing.T) {
 		},
 		"nor are IDs made up": {
 			old: pool("a", 5), pool: pool("a", 3), seen: observe(3, 0, 1, 2, 3, 4), want: []string{scaleDown}, text: []string{"2 brokers would be removed; it is not known which, and what they hold"},
+		},
+		"beside Strimzi, Sluice empties the broker": {
+			old: five, pool: pool("a", 4), kafka: kafka(sluiceMovesReplicas), want: []string{scaleDown},
+			text: []string{"broker 4 would leave the cluster; Sluice empties it first"},
+		},
+		"beside Strimzi, Sluice empties several brokers": {
+			old: five, pool: pool("a", 3), kafka: kafka(sluiceMovesReplicas), want: []string{scaleDown},
+			text: []string{"Sluice empties them first"},
+		},
+		"beside Strimzi, a pause keeps Sluice from emptying the broker": {
+			old: five, pool: pool("a", 4), kafka: kafka(sluiceMovesReplicas, movesPaused), want: []string{scaleDown},
+			text: []string{"Sluice cannot empty it", "sluice.dev/pause-rebalance"},
+		},
+		"Strimzi does not wait for Sluice if its check is off": {
+			old: five, pool: pool("a", 4), kafka: kafka(skipCheck, sluiceMovesReplicas), want: []string{scaleDown},
+			text: []string{"replicas can be lost"},
+		},
+		"Sluice promises nothing beside Cruise Control": {
+			old: five, pool: pool("a", 4), kafka: kafka(sluiceMovesReplicas, strimziRunsCruiseControl), want: []string{scaleDown},
+			text: []string{"it is not known how many replicas it holds"},
 		},
 		"nodes that never came do not leave": {old: pool("a", 5, nodeIDs(0, 1, 2)), pool: pool("a", 3), seen: observe(3, 0, 1, 2)},
 		"one that goes back up": {

@@ -12,6 +12,7 @@ import (
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/internal/cluster/facts"
 	"github.com/sluice-kafka/sluice/internal/cluster/nodepool"
+	"github.com/sluice-kafka/sluice/internal/rebalance/moves"
 	"github.com/sluice-kafka/sluice/internal/validation/rule"
 	"github.com/sluice-kafka/sluice/internal/words"
 )
@@ -75,6 +76,9 @@ func (in input) leave(ids []int32, what string) string {
 	if len(ids) == 1 {
 		hold, once = "it holds", "it does so once it is known to hold no replicas"
 	}
+	if outcome := outcomeBesideStrimzi(in.related.Kafka, len(ids)); outcome != "" {
+		return text + outcome
+	}
 	observed := in.related.Observed
 	switch {
 	case observed == nil:
@@ -110,6 +114,29 @@ func (in input) leave(ids []int32, what string) string {
 		return text + ", which are lost: " + apiv1.AnnotationSkipScaleDownCheck + " on the Kafka switches the check off"
 	}
 	return text + ", which have to move to other brokers first"
+}
+
+// outcomeBesideStrimzi says whether Sluice empties the leaving brokers of a cluster that Strimzi runs. It returns an empty
+// string if the Kafka does not ask Sluice for that, or leaves the moves to Cruise Control.
+func outcomeBesideStrimzi(k *apiv1.Kafka, brokers int) string {
+	policy := moves.PolicyOf(k)
+	if k == nil || policy.Owner() != moves.SluiceBesideStrimzi {
+		return ""
+	}
+	them := "them"
+	if brokers == 1 {
+		them = "it"
+	}
+	blocker := policy.Blocker(moves.Scaling)
+	switch {
+	case blocker.Cause == moves.OtherEngine:
+		return ""
+	case skipsCheck(k):
+		return fmt.Sprintf("Strimzi does not wait for Sluice to empty %s, so replicas can be lost: remove %s from the Kafka", them, apiv1.AnnotationSkipScaleDownCheck)
+	case blocker.Blocks():
+		return blocker.Explain("Sluice cannot empty " + them)
+	}
+	return "Sluice empties " + them + " first"
 }
 
 // unanswered says since when what was observed of a cluster may be outdated.
