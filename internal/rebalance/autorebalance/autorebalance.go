@@ -1,10 +1,9 @@
-// Package autorebalance decides how replicas are moved when a cluster is scaled. Scaling.Next says
-// which brokers to empty or fill, and when, whether Sluice or Strimzi runs the cluster. For a cluster
-// of Sluice, Decide turns that into a KafkaRebalance that is created, refreshed or deleted, and into
-// the status of the Kafka.
+// Package autorebalance decides how replicas are moved when a cluster is scaled. Scaling.Next says which brokers to
+// empty or fill, and when, regardless of whether Sluice or Strimzi runs the cluster. For a cluster that Sluice runs,
+// Decide turns that step into a KafkaRebalance to create, refresh or delete, and into the status of the Kafka.
 //
-// The state follows from the existing KafkaRebalances, not from the status, so that one which
-// was deleted, or created just before the operator stopped, needs no special care.
+// The state is derived from the existing KafkaRebalances, not from the status. A KafkaRebalance that was deleted, or
+// that was created just before the operator stopped, therefore needs no special handling.
 package autorebalance
 
 import (
@@ -15,38 +14,42 @@ import (
 	"github.com/sluice-kafka/sluice/internal/kafka/observed"
 )
 
-// Decide is called once with each observation of Kafka.
+// Decide returns the next action on the cluster's automatic KafkaRebalances. Call it once for each observation of
+// Kafka.
 func Decide(in Input) Decision {
 	m := &machine{in: in, Decision: Decision{Memory: in.Memory}, state: storedState(in.Kafka.Status.AutoRebalance), scaling: scalingOf(in)}
 	m.next, m.Memory.waiting = m.scaling.Next(in.Observed, in.Memory.waiting)
-	removal, addition, balance := m.own(apiv1.ModeRemoveBrokers), m.own(apiv1.ModeAddBrokers), m.own(apiv1.ModeImbalance)
+	removal := m.rebalanceFor(apiv1.ModeRemoveBrokers)
+	addition := m.rebalanceFor(apiv1.ModeAddBrokers)
+	balance := m.rebalanceFor(apiv1.ModeImbalance)
 	switch {
 	case !in.ScaleDown.Observed:
 	case in.NoRebalancer:
-		m.withoutMover(removal, addition, balance)
+		m.handleMissingController(removal, addition, balance)
 	default:
-		m.step(removal, addition, balance)
+		m.continueOrStart(removal, addition, balance)
 		if m.Warning.Reason == "" {
 			m.warnOfFailure()
 		}
 	}
-	m.RemovalWaits = m.removalWaits(removal, addition, balance)
+	m.RemovalWaits = m.whyRemovalWaits(removal, addition, balance)
 	m.Status = m.status()
 	return m.Decision
 }
 
-// machine makes one decision.
+// machine has the input and the intermediate results of one call of Decide.
 type machine struct {
 	in Input
 	Decision
-	// state and scaling are for the status.
+	// state and scaling are written to status.autoRebalance.
 	state   string
 	scaling Scaling
 	next    Step
 }
 
-// step continues with the existing rebalances: only one at a time moves replicas.
-func (m *machine) step(removal, addition, balance *apiv1.KafkaRebalance) {
+// continueOrStart continues an existing KafkaRebalance, or starts the next one if none exists. Only one KafkaRebalance
+// moves replicas at a time.
+func (m *machine) continueOrStart(removal, addition, balance *apiv1.KafkaRebalance) {
 	for _, r := range []*apiv1.KafkaRebalance{removal, addition, balance} {
 		if r != nil && r.DeletionTimestamp != nil {
 			m.awaitDeletion(r)
@@ -55,31 +58,31 @@ func (m *machine) step(removal, addition, balance *apiv1.KafkaRebalance) {
 	}
 	switch {
 	case balance != nil:
-		m.balance(balance)
+		m.continueBalancing(balance)
 	case removal != nil && addition != nil && !stoppedByUser(addition):
 		m.delete(addition, Stopped, "brokers must be removed first")
 		m.state = apiv1.AutoRebalanceOnScaleDown
 	case removal != nil:
-		m.scale(removal, apiv1.ModeRemoveBrokers)
+		m.continueScaling(removal, apiv1.ModeRemoveBrokers)
 	case addition != nil:
-		m.scale(addition, apiv1.ModeAddBrokers)
+		m.continueScaling(addition, apiv1.ModeAddBrokers)
 	default:
-		m.begin()
+		m.startNext()
 	}
 }
 
-// begin creates the next rebalance if there is none.
-func (m *machine) begin() {
+// startNext creates the next KafkaRebalance if one is needed and the cluster is ready for it.
+func (m *machine) startNext() {
 	m.state = apiv1.AutoRebalanceIdle
 	switch {
 	case m.next.Mode == "":
-		m.Memory.succeed()
-		if m.balanceDue() && m.uneven() {
+		m.Memory.resetFailures()
+		if m.balanceDue() && m.isDiskUsageUneven() {
 			m.balanceInWindow()
 		}
 	case m.next.Waits != "":
 		m.reportWait()
-	case m.due():
+	case m.checkBackoff():
 		m.create(m.next.Operation)
 	}
 }
@@ -87,29 +90,28 @@ func (m *machine) begin() {
 // Input is what a decision is made from.
 type Input struct {
 	Kafka *apiv1.Kafka
-	// Rebalances in the namespace of the Kafka, templates included.
+	// Rebalances are all KafkaRebalances in the namespace of the Kafka, including templates.
 	Rebalances []*apiv1.KafkaRebalance
 	// ScaleDown is the decision about the brokers that are being removed.
 	ScaleDown scaledown.Decision
-	// Staying are all other brokers, and Gained those of them that are new.
+	// Staying are the brokers that are not being removed. Gained are the new brokers among them.
 	Staying, Gained []int32
-	// Observed is the state of the cluster that the guard decided on.
+	// Observed is the state of Kafka on which ScaleDown is based.
 	Observed observed.Cluster
 	// NoRebalancer reports that no controller executes KafkaRebalances.
 	NoRebalancer bool
-	// Memory of the last decision; the zero value after a start.
+	// Memory comes from the previous decision. It is the zero value after the operator starts.
 	Memory Attempts
 }
 
 // Decision is what to do about the replicas.
 type Decision struct {
-	// Status of the Kafka afterwards.
+	// Status is the new status.autoRebalance of the Kafka.
 	Status *apiv1.AutoRebalanceStatus
 	// Action is the one thing to do.
 	Action Action
-	// Moving is the message of the condition about a rebalance in progress: which brokers are
-	// emptied or filled, and how far that is; empty if there is none. MovingFor is the
-	// condition's reason.
+	// Moving is the message of the Rebalancing condition, and MovingFor is its reason. The message names the brokers that
+	// are being emptied or filled, and the progress. Both are empty if no rebalance is in progress.
 	Moving, MovingFor string
 	// Warning is why replicas are not moved though they should be.
 	Warning Warning
@@ -117,7 +119,7 @@ type Decision struct {
 	RemovalWaits string
 	// Memory is for the next decision.
 	Memory Attempts
-	// RequeueAfter is when to check again; zero where nothing is awaited here.
+	// RequeueAfter is when to decide again, or zero if this decision waits for nothing.
 	RequeueAfter time.Duration
 }
 
@@ -133,19 +135,19 @@ const (
 	ReasonAwaitsBrokers   = "RebalanceAwaitsBrokers"
 )
 
-// Verb of an Action.
+// Verb says what an Action does to a KafkaRebalance.
 type Verb string
 
 // Verbs.
 const (
 	Create Verb = "create"
-	// Refresh writes new brokers, and has the rebalance planned again.
+	// Refresh updates the list of brokers and requests a new proposal.
 	Refresh Verb = "refresh"
 	// Delete also removes the finalizer. That stops the rebalance if it is running.
 	Delete Verb = "delete"
 )
 
-// Event that an action is reported as.
+// Event is the reason of the Kubernetes Event that reports an action.
 type Event string
 
 // Events.
@@ -156,27 +158,27 @@ const (
 	Failed   Event = "RebalanceFailed"
 )
 
-// Action on a KafkaRebalance.
+// Action is a change to a KafkaRebalance.
 type Action struct {
 	// Verb is empty where there is nothing to do.
 	Verb Verb
-	// Rebalance as it should be; for Delete as it is.
+	// Rebalance is the desired KafkaRebalance or, for Delete, the existing one.
 	Rebalance *apiv1.KafkaRebalance
 	// Event and Note report the action; they may be empty.
 	Event Event
 	Note  string
 }
 
-// Attempts are the failures and waits that a decision keeps for the next one. If they are lost, what has
-// failed is retried at once.
+// Attempts are the failures and waits that one decision passes to the next. They are kept only in memory, so a failed
+// operation is retried at once after a restart.
 type Attempts struct {
-	// failures in a row at an operation, and the cause of the last one.
-	failures int
-	failedAt Operation
-	failure  string
-	// retryAt is when to try again, retriedAt when that was done.
+	// failures counts the consecutive failures of failedOperation. failureMessage explains the latest failure.
+	failures        int
+	failedOperation Operation
+	failureMessage  string
+	// retryAt is when the next attempt is due. retriedAt is when that attempt started, or zero if it has not.
 	retryAt, retriedAt time.Time
 	waiting            Waiting
-	// endingSince is when waiting for the end of a rebalance began.
-	endingSince time.Time
+	// removalDelayedSince is when the removal of brokers began to wait for a rebalance to stop.
+	removalDelayedSince time.Time
 }

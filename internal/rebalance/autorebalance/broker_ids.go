@@ -8,8 +8,8 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
-// list names brokers; none are all.
-func list(brokers []int32) string {
+// describeBrokers names brokers in a message. An empty list stands for all brokers.
+func describeBrokers(brokers []int32) string {
 	if len(brokers) == 0 {
 		return "the brokers"
 	}
@@ -33,7 +33,8 @@ func JoinIDs(ids []int32) string { return words.Join(ids, ",") }
 // maxIDs limits how many broker IDs are read.
 const maxIDs = 5000
 
-// ParseIDs reads what JoinIDs wrote. Users may have changed it: an invalid list is nil.
+// ParseIDs reads a list that JoinIDs wrote. It returns nil if the list is invalid, which can happen if a user edited
+// it.
 func ParseIDs(text string) []int32 {
 	var ids []int32
 	for word := range strings.SplitSeq(text, ",") {

@@ -21,11 +21,10 @@ const (
 	addition = "c-auto-rebalancing-add-brokers"
 )
 
-// change makes one thing of an input other than it is by default.
+// change modifies one aspect of the default input.
 type change func(*autorebalance.Input)
 
-// input is of five brokers, 0 to 4, all of which hold replicas and stay. Nothing needs to be
-// done.
+// input returns a cluster that needs no moves: the brokers 0 to 4 all have replicas, and none is leaving.
 func input(changes ...change) autorebalance.Input {
 	in := autorebalance.Input{
 		Kafka: &apiv1.Kafka{

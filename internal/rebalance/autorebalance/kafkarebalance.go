@@ -12,7 +12,7 @@ import (
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 )
 
-// Name of the KafkaRebalance that empties or fills brokers of a cluster, as Strimzi has it.
+// Name returns the name of a cluster's automatic KafkaRebalance for a mode. Strimzi uses the same names.
 func Name(cluster, mode string) string { return cluster + "-auto-rebalancing-" + mode }
 
 func (m *machine) create(op Operation) {
@@ -26,33 +26,36 @@ func (m *machine) create(op Operation) {
 		}},
 	}}
 	if m.applyTemplate(r, op.Mode, op.Brokers) {
-		m.work(Create, r, op, "has been created")
+		m.setPlanAction(Create, r, op, "has been created")
 	}
 }
 
 func (m *machine) refresh(r *apiv1.KafkaRebalance, op Operation) {
 	changed := r.DeepCopy()
 	changed.Annotations[apiv1.AnnotationRebalance] = apiv1.RebalanceRefresh
-	m.work(Refresh, changed, op, "is planned again")
+	m.setPlanAction(Refresh, changed, op, "is planned again")
 }
 
-func (m *machine) work(do Verb, r *apiv1.KafkaRebalance, op Operation, done string) {
-	r.Spec.Mode, r.Spec.Brokers = specMode(op.Mode), int64s(op.Brokers)
+// setPlanAction sets the action that creates or refreshes a KafkaRebalance for an operation.
+func (m *machine) setPlanAction(action Verb, r *apiv1.KafkaRebalance, op Operation, done string) {
+	r.Spec.Mode = specMode(op.Mode)
+	r.Spec.Brokers = int64s(op.Brokers)
 	if op.Mode == apiv1.ModeRemoveBrokers {
 		r.Annotations[apiv1.AnnotationPlannedFor] = JoinIDs(op.Among)
 	}
-	m.Action = Action{Verb: do, Rebalance: r, Event: Started, Note: fmt.Sprintf("KafkaRebalance %s %s to %s %s", r.Name, done, verb(op.Mode), list(op.Brokers))}
-	m.state, m.Memory.retriedAt = stateDuring(op.Mode), m.in.Observed.At
+	m.Action = Action{Verb: action, Rebalance: r, Event: Started, Note: fmt.Sprintf("KafkaRebalance %s %s to %s %s", r.Name, done, verb(op.Mode), describeBrokers(op.Brokers))}
+	m.state = stateDuring(op.Mode)
+	m.Memory.retriedAt = m.in.Observed.At
 	m.reportProgress(r)
 }
 
-// delete ends a rebalance for a reason; with an empty event nothing is reported.
+// delete sets the action that deletes a KafkaRebalance. If event is empty, the deletion is not reported.
 func (m *machine) delete(r *apiv1.KafkaRebalance, event Event, why string) {
 	m.state = apiv1.AutoRebalanceIdle
 	m.Action = Action{Verb: Delete, Rebalance: r, Event: event}
 	switch event {
 	case Finished:
-		m.Action.Note = fmt.Sprintf("KafkaRebalance %s has %s %s", r.Name, pastTense(r.Spec.Mode), list(brokerIDs(r.Spec.Brokers)))
+		m.Action.Note = fmt.Sprintf("KafkaRebalance %s has %s %s", r.Name, pastTense(r.Spec.Mode), describeBrokers(brokerIDs(r.Spec.Brokers)))
 	case Stopped:
 		m.Action.Note = fmt.Sprintf("KafkaRebalance %s is stopped and deleted: %s", r.Name, why)
 	case Failed:
@@ -60,13 +63,15 @@ func (m *machine) delete(r *apiv1.KafkaRebalance, event Event, why string) {
 	}
 }
 
-// moving are the states in which replicas are being moved, or will be soon.
-var moving = []apiv1.RebalanceState{apiv1.RebalancePendingProposal, apiv1.RebalanceProposalReady, apiv1.RebalanceRebalancing}
+// activeStates are the states in which replicas are being moved, or will be soon.
+var activeStates = []apiv1.RebalanceState{apiv1.RebalancePendingProposal, apiv1.RebalanceProposalReady, apiv1.RebalanceRebalancing}
 
-// own returns the cluster's KafkaRebalance of a mode; nil where there is none.
-func (m *machine) own(mode string) *apiv1.KafkaRebalance { return m.named(Name(m.in.Kafka.Name, mode)) }
+// rebalanceFor returns the cluster's automatic KafkaRebalance for a mode, or nil if there is none.
+func (m *machine) rebalanceFor(mode string) *apiv1.KafkaRebalance {
+	return m.rebalanceNamed(Name(m.in.Kafka.Name, mode))
+}
 
-func (m *machine) named(name string) *apiv1.KafkaRebalance {
+func (m *machine) rebalanceNamed(name string) *apiv1.KafkaRebalance {
 	i := slices.IndexFunc(m.in.Rebalances, func(r *apiv1.KafkaRebalance) bool { return r.Name == name })
 	if i < 0 {
 		return nil
@@ -78,22 +83,23 @@ func (m *machine) isOfCluster(r *apiv1.KafkaRebalance) bool {
 	return r.Labels[apiv1.LabelCluster] == m.in.Kafka.Name && !r.IsTemplate()
 }
 
-// pending reports whether the latest request was not processed yet.
-func pending(r *apiv1.KafkaRebalance) bool {
+// hasUnprocessedChange reports whether the rebalance controller has yet to process an annotation or a change of the
+// spec.
+func hasUnprocessedChange(r *apiv1.KafkaRebalance) bool {
 	return r.Annotations[apiv1.AnnotationRebalance] != "" || r.Status.ObservedGeneration < r.Generation
 }
 
-// stateOf is the state of the latest request.
+// stateOf returns the state of a KafkaRebalance, or New if its status is older than its latest change.
 func stateOf(r *apiv1.KafkaRebalance) apiv1.RebalanceState {
-	if pending(r) {
+	if hasUnprocessedChange(r) {
 		return apiv1.RebalanceNew
 	}
 	return r.State()
 }
 
-// invalid says why a rebalance cannot be used; empty if it can. It may have been edited, or
-// created by somebody else.
-func (m *machine) invalid(r *apiv1.KafkaRebalance, mode string) string {
+// whyUnusable says why a KafkaRebalance cannot be used, for example because somebody else edited or created it. It
+// returns an empty string if the KafkaRebalance can be used.
+func (m *machine) whyUnusable(r *apiv1.KafkaRebalance, mode string) string {
 	switch {
 	case !Enabled(m.in.Kafka, mode):
 		return "auto-rebalancing is disabled"
@@ -103,7 +109,7 @@ func (m *machine) invalid(r *apiv1.KafkaRebalance, mode string) string {
 	return ""
 }
 
-// specMode is the mode of the KafkaRebalance that does what a mode of auto-rebalance is for.
+// specMode returns the spec.mode of the KafkaRebalance for an auto-rebalance mode.
 func specMode(mode string) string {
 	if mode == apiv1.ModeImbalance {
 		return apiv1.ModeFull
@@ -111,16 +117,18 @@ func specMode(mode string) string {
 	return mode
 }
 
-// applyTemplate copies the template of a mode, if it has one. It returns false if that does not exist.
+// applyTemplate copies the template that the Kafka names for a mode, if any, into r. It returns false if the named
+// template does not exist.
 func (m *machine) applyTemplate(r *apiv1.KafkaRebalance, mode string, brokers []int32) bool {
 	name := templateOf(m.in.Kafka, mode)
 	if name == "" {
 		return true
 	}
-	template := m.named(name)
+	template := m.rebalanceNamed(name)
 	if template == nil || !template.IsTemplate() {
 		m.Warning = Warning{ReasonTemplateMissing, fmt.Sprintf("cannot %s %s: there is no KafkaRebalance %s with the annotation %s: \"true\", "+
-			"which spec.cruiseControl.autoRebalance names as the template; create it, or remove the template's name", verb(specMode(mode)), list(brokers), name, apiv1.AnnotationRebalanceTemplate)}
+			"which spec.cruiseControl.autoRebalance names as the template; create it, or remove the template's name",
+			verb(specMode(mode)), describeBrokers(brokers), name, apiv1.AnnotationRebalanceTemplate)}
 		return false
 	}
 	r.Spec = *template.Spec.DeepCopy()
@@ -132,9 +140,9 @@ func (m *machine) applyTemplate(r *apiv1.KafkaRebalance, mode string, brokers []
 	return true
 }
 
-// templateOf is the name of the template of a mode; empty without one.
+// templateOf returns the name of the template for a mode, or an empty string if the Kafka names none.
 func templateOf(k *apiv1.Kafka, mode string) string {
-	for _, a := range configured(k) {
+	for _, a := range configuredModes(k) {
 		if a.Mode == mode && a.Template != nil {
 			return a.Template.Name
 		}
@@ -142,19 +150,20 @@ func templateOf(k *apiv1.Kafka, mode string) string {
 	return ""
 }
 
-// leaveStopped warns that a user stopped a rebalance, and says how to continue it. One that fills brokers
-// is not in the way of a removal.
-func (m *machine) leaveStopped(r *apiv1.KafkaRebalance) {
+// handleStoppedByUser warns that a user stopped a rebalance, and says how to continue it. A stopped add-brokers
+// rebalance does not keep a remove-brokers rebalance from starting.
+func (m *machine) handleStoppedByUser(r *apiv1.KafkaRebalance) {
 	if r.Spec.Mode == apiv1.ModeAddBrokers && m.next.Mode == apiv1.ModeRemoveBrokers {
-		m.begin()
+		m.startNext()
 		return
 	}
 	m.Warning = Warning{ReasonStopped, fmt.Sprintf("KafkaRebalance %s, which should %s %s, was stopped or paused: "+
-		"to continue, annotate it with %s=%s, or delete it", r.Name, verb(r.Spec.Mode), list(brokerIDs(r.Spec.Brokers)), apiv1.AnnotationRebalance, apiv1.RebalanceRefresh)}
+		"to continue, annotate it with %s=%s, or delete it",
+		r.Name, verb(r.Spec.Mode), describeBrokers(brokerIDs(r.Spec.Brokers)), apiv1.AnnotationRebalance, apiv1.RebalanceRefresh)}
 }
 
-// stoppedByUser reports whether a user stopped or paused it. Sluice itself deletes what it
-// stops.
+// stoppedByUser reports whether a user stopped or paused a KafkaRebalance. Sluice stops its own KafkaRebalances by
+// deleting them, so every other stop comes from a user.
 func stoppedByUser(r *apiv1.KafkaRebalance) bool {
 	action := r.Annotations[apiv1.AnnotationRebalance]
 	stopped := r.State() == apiv1.RebalanceStopped && action != apiv1.RebalanceRefresh
@@ -165,88 +174,97 @@ func stoppedByUser(r *apiv1.KafkaRebalance) bool {
 // begins before it is gone, because its moves must stop first.
 func (m *machine) awaitDeletion(r *apiv1.KafkaRebalance) {
 	if m.next.Mode == apiv1.ModeRemoveBrokers {
-		m.MovingFor, m.Moving = reasonRemoving, fmt.Sprintf("Removing %s: waiting until KafkaRebalance %s has stopped", list(m.next.Brokers), r.Name)
+		m.MovingFor = reasonRemoving
+		m.Moving = fmt.Sprintf("Removing %s: waiting until KafkaRebalance %s has stopped", describeBrokers(m.next.Brokers), r.Name)
 	}
 	if slices.Contains(r.Finalizers, apiv1.FinalizerAutoRebalance) {
 		m.Action = Action{Verb: Delete, Rebalance: r}
-	} else if m.in.Observed.At.Sub(r.DeletionTimestamp.Time) > endingTime {
+	} else if m.in.Observed.At.Sub(r.DeletionTimestamp.Time) > rebalanceStopTimeout {
 		m.Warning = Warning{ReasonStopped, fmt.Sprintf("KafkaRebalance %s is being deleted and has not stopped yet: its finalizers are %v", r.Name, r.Finalizers)}
 	}
 }
 
 const (
-	// firstPause is how long to wait after a rebalance that did not reach its goal; it
-	// doubles each time, up to lastPause. Kafka's metadata may be seconds old, so the
-	// first observation after the end of a rebalance proves nothing.
-	firstPause = 5 * time.Second
-	lastPause  = 5 * time.Minute
-	// provingTime is how long another attempt has to move replicas until the last failure is not shown any more.
-	provingTime = 2 * time.Minute
+	// initialBackoff is how long to wait after a rebalance that did not reach its goal. The wait doubles with each failure,
+	// up to maxBackoff. Kafka's metadata may be seconds old, so the first observation after a rebalance may not show its
+	// result yet.
+	initialBackoff = 5 * time.Second
+	maxBackoff     = 5 * time.Minute
+	// failureWarningPeriod is how long the warning about a failure stays after the next attempt has started.
+	failureWarningPeriod = 2 * time.Minute
 )
 
-// Pause returns how long to wait after so many failures in a row.
+// Pause returns the backoff after the given number of consecutive failures.
 func Pause(failures int) time.Duration {
-	return min(firstPause<<min(max(failures-1, 0), 10), lastPause)
+	return min(initialBackoff<<min(max(failures-1, 0), 10), maxBackoff)
 }
 
-// fail gives up a failed rebalance; a new one is tried after a pause. Whether brokers without
-// replicas can be removed is for the package scaledown to say.
-func (m *machine) fail(r *apiv1.KafkaRebalance, begun Operation) {
-	if !m.needs(begun.Mode) {
+// fail deletes a failed KafkaRebalance, so that a new one is created after a backoff. If its brokers need no more
+// moves, no failure is reported; package scaledown decides whether empty brokers can be removed.
+func (m *machine) fail(r *apiv1.KafkaRebalance, running Operation) {
+	if !m.hasBrokersLeft(running.Mode) {
 		m.delete(r, "", "")
 		return
 	}
-	m.postpone(fmt.Sprintf("KafkaRebalance %s could not %s %s: %s", r.Name, verb(begun.Mode), list(begun.Brokers), cmp.Or(message(r), "no reason given")))
+	m.recordFailure(fmt.Sprintf("KafkaRebalance %s could not %s %s: %s",
+		r.Name, verb(running.Mode), describeBrokers(running.Brokers), cmp.Or(stateMessage(r), "no reason given")))
 	m.warnOfFailure()
 	m.delete(r, Failed, m.Warning.Message)
 }
 
-// retry reports whether to empty brokers again now, which hold replicas although their rebalance is Ready.
-func (m *machine) retry(r *apiv1.KafkaRebalance) bool {
-	if !m.failed() || !m.Memory.retriedAt.IsZero() {
+// scheduleRetry handles leaving brokers that have replicas although their KafkaRebalance is Ready. It starts a backoff
+// unless one is running, and reports whether the backoff is over.
+func (m *machine) scheduleRetry(r *apiv1.KafkaRebalance) bool {
+	if !m.lastAttemptFailed() || !m.Memory.retriedAt.IsZero() {
 		failure := ""
-		if m.failed() {
-			failure = fmt.Sprintf("KafkaRebalance %s has emptied %s, but replicas keep arriving: stop creating topics and partitions for a while", r.Name, list(m.next.Brokers))
+		if m.lastAttemptFailed() {
+			failure = fmt.Sprintf("KafkaRebalance %s has emptied %s, but replicas keep arriving: stop creating topics and partitions for a while",
+				r.Name, describeBrokers(m.next.Brokers))
 		}
-		m.postpone(failure)
+		m.recordFailure(failure)
 	}
-	return m.due()
+	return m.checkBackoff()
 }
 
-// failed reports whether the last attempt at the next step has failed.
-func (m *machine) failed() bool {
-	return m.Memory.failures > 0 && m.Memory.failedAt.Mode == m.next.Mode && slices.Equal(m.Memory.failedAt.Brokers, m.next.Brokers)
+// lastAttemptFailed reports whether the last attempt at the next step has failed.
+func (m *machine) lastAttemptFailed() bool {
+	return m.Memory.failures > 0 && m.Memory.failedOperation.Mode == m.next.Mode && slices.Equal(m.Memory.failedOperation.Brokers, m.next.Brokers)
 }
 
-// due reports whether the pause after a failure is over.
-func (m *machine) due() bool {
+// checkBackoff reports whether the next attempt may start. If not, it sets RequeueAfter to the rest of the backoff.
+func (m *machine) checkBackoff() bool {
 	wait := m.Memory.retryAt.Sub(m.in.Observed.At)
-	if wait <= 0 || !m.failed() {
+	if wait <= 0 || !m.lastAttemptFailed() {
 		return true
 	}
 	m.RequeueAfter = wait
 	return false
 }
 
-func (m *machine) postpone(failure string) {
-	if !m.failed() {
+// recordFailure counts a failure of the next step, and starts the backoff.
+func (m *machine) recordFailure(failure string) {
+	if !m.lastAttemptFailed() {
 		m.Memory.failures = 0
 	}
 	a := &m.Memory
 	a.failures++
-	a.failedAt, a.failure, a.retryAt, a.retriedAt = m.next.Operation, failure, m.in.Observed.At.Add(Pause(a.failures)), time.Time{}
+	a.failedOperation = m.next.Operation
+	a.failureMessage = failure
+	a.retryAt = m.in.Observed.At.Add(Pause(a.failures))
+	a.retriedAt = time.Time{}
 }
 
-// warnOfFailure shows why the last attempt has failed. The next one may fail within seconds for the same
-// cause, so the warning stays while that begins.
+// warnOfFailure reports why the last attempt failed. The next attempt may fail within seconds for the same reason, so
+// the warning stays for failureWarningPeriod after that attempt has started.
 func (m *machine) warnOfFailure() {
-	switch a := &m.Memory; {
-	case !m.failed() || a.failure == "":
+	a := &m.Memory
+	switch {
+	case !m.lastAttemptFailed() || a.failureMessage == "":
 	case a.retriedAt.IsZero():
-		m.Warning = Warning{ReasonFailed, a.failure + "; trying again at " + a.retryAt.UTC().Format(time.RFC3339)}
-	case m.in.Observed.At.Sub(a.retriedAt) < provingTime:
-		m.Warning = Warning{ReasonFailed, a.failure + "; trying again"}
+		m.Warning = Warning{ReasonFailed, a.failureMessage + "; trying again at " + a.retryAt.UTC().Format(time.RFC3339)}
+	case m.in.Observed.At.Sub(a.retriedAt) < failureWarningPeriod:
+		m.Warning = Warning{ReasonFailed, a.failureMessage + "; trying again"}
 	}
 }
 
-func (a *Attempts) succeed() { a.failures = 0 }
+func (a *Attempts) resetFailures() { a.failures = 0 }

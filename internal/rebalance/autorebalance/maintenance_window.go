@@ -8,15 +8,17 @@ import (
 )
 
 const (
-	// reasonAwaitsWindow is of the condition Rebalancing, and reasonNoWindow of a warning.
+	// reasonAwaitsWindow is a reason of the Rebalancing condition, and reasonNoWindow is a reason of a warning.
 	reasonAwaitsWindow = "AwaitsMaintenanceWindow"
 	reasonNoWindow     = "NoMaintenanceWindow"
 )
 
 // balanceInWindow starts to balance an uneven cluster, or says when it will.
 func (m *machine) balanceInWindow() {
-	windows, now := maintenance.Of(m.in.Kafka), m.in.Observed.At
-	switch next, found := windows.Next(now); {
+	windows := maintenance.Of(m.in.Kafka)
+	now := m.in.Observed.At
+	next, found := windows.Next(now)
+	switch {
 	case !found:
 		why := "none of them opens in the coming years; correct their dates"
 		if len(windows.Problems) > 0 {
@@ -24,15 +26,17 @@ func (m *machine) balanceInWindow() {
 		}
 		m.Warning = Warning{reasonNoWindow, "spec.maintenanceTimeWindows: the uneven disks are not balanced, because " + why}
 	case next.After(now):
-		m.MovingFor, m.RequeueAfter = reasonAwaitsWindow, next.Sub(now)
+		m.MovingFor = reasonAwaitsWindow
+		m.RequeueAfter = next.Sub(now)
 		m.Moving = "The disks are uneven: waiting for the next of spec.maintenanceTimeWindows, at " + next.UTC().Format(time.RFC3339)
 	default:
 		m.create(Operation{Mode: apiv1.ModeImbalance})
 	}
 }
 
-// missedWindow reports whether a rebalance would begin to move replicas outside of a window, as after a wait for
-// samples or for another one. One that moves already goes on.
+// missedWindow reports whether a rebalance would start to move replicas outside a maintenance window. That can happen
+// after it has waited for traffic samples or for another rebalance. A rebalance that is already moving replicas
+// continues.
 func (m *machine) missedWindow(r *apiv1.KafkaRebalance) bool {
 	return r.State() != apiv1.RebalanceRebalancing && !maintenance.Of(m.in.Kafka).Open(m.in.Observed.At)
 }

@@ -14,8 +14,8 @@ import (
 	"github.com/sluice-kafka/sluice/internal/rebalance/autorebalance"
 )
 
-// world has what a cluster controller, a rebalance controller and a user make of one
-// another: brokers 0 to 4 of which some leave, and the KafkaRebalances.
+// world simulates the cluster controller, the rebalance controller and a user. It has the KafkaRebalances, and the
+// brokers 0 to 4, some of which are leaving.
 type world struct {
 	random     *rand.Rand
 	at         time.Time
@@ -27,8 +27,8 @@ type world struct {
 	log        []string
 }
 
-// look is one of the cluster controller's; it returns whether the removal may go on.
-func (w *world) look() bool {
+// reconcileCluster is one reconciliation of the cluster controller. It reports whether the removal may continue.
+func (w *world) reconcileCluster() bool {
 	in := input(leaving(w.going...))
 	in.Kafka.Status.AutoRebalance = w.status
 	if slices.ContainsFunc(w.going, func(id int32) bool { return w.holds[id] }) {
@@ -73,8 +73,8 @@ func (w *world) delete(r *apiv1.KafkaRebalance) {
 	}
 }
 
-// work is a step of the rebalance controller.
-func (w *world) work(r *apiv1.KafkaRebalance) {
+// reconcileRebalances is one step of the rebalance controller.
+func (w *world) reconcileRebalances(r *apiv1.KafkaRebalance) {
 	if r.DeletionTimestamp != nil {
 		r.Finalizers = slices.DeleteFunc(r.Finalizers, func(f string) bool { return f == apiv1.FinalizerRebalance })
 		w.delete(r)
@@ -153,10 +153,10 @@ func TestNoSequenceOfStatesBlocksAScaleDown(t *testing.T) {
 		w := &world{random: rand.New(rand.NewPCG(seed, 0)), at: start, rebalances: map[string]*apiv1.KafkaRebalance{}, holds: map[int32]bool{}}
 		for range w.random.IntN(40) {
 			w.disturb()
-			w.look()
+			w.reconcileCluster()
 			for _, r := range []string{addition, removal} {
 				if r := w.rebalances[r]; r != nil && w.random.IntN(2) == 0 {
-					w.work(r)
+					w.reconcileRebalances(r)
 				}
 			}
 		}
@@ -164,7 +164,8 @@ func TestNoSequenceOfStatesBlocksAScaleDown(t *testing.T) {
 		w.log = append(w.log, "3 and 4 leave")
 		ended := false
 		for range 100 { // pauses after failures included
-			if ended = w.look(); ended {
+			ended = w.reconcileCluster()
+			if ended {
 				break
 			}
 			for _, name := range []string{addition, removal} {
@@ -175,7 +176,7 @@ func TestNoSequenceOfStatesBlocksAScaleDown(t *testing.T) {
 				if name == removal && (r.State() == apiv1.RebalanceStopped || r.State() == apiv1.RebalancePaused) {
 					r.Annotations[apiv1.AnnotationRebalance] = apiv1.RebalanceRefresh // as the warning says
 				}
-				w.work(r)
+				w.reconcileRebalances(r)
 			}
 		}
 		if !ended {

@@ -8,8 +8,8 @@ import (
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 )
 
-// stateDuring is the state while a KafkaRebalance of a mode exists. Strimzi's CRD refuses the whole status
-// for any other than these three, so a cluster that is being balanced is Idle.
+// stateDuring returns the state to report while a KafkaRebalance of a mode exists. Strimzi's CRD allows only these
+// three states, so a cluster that is being balanced is reported as Idle.
 func stateDuring(mode string) string {
 	switch mode {
 	case apiv1.ModeRemoveBrokers:
@@ -20,7 +20,7 @@ func stateDuring(mode string) string {
 	return apiv1.AutoRebalanceIdle
 }
 
-// storedState is the state in a status, if it may be written again.
+// storedState returns the state in a status, or Idle if Strimzi's CRD does not allow that state.
 func storedState(s *apiv1.AutoRebalanceStatus) string {
 	if s != nil && (s.State == apiv1.AutoRebalanceOnScaleDown || s.State == apiv1.AutoRebalanceOnScaleUp) {
 		return s.State
@@ -28,13 +28,13 @@ func storedState(s *apiv1.AutoRebalanceStatus) string {
 	return apiv1.AutoRebalanceIdle
 }
 
-// status of the Kafka after this decision.
+// status returns the status.autoRebalance of the Kafka after this decision.
 func (m *machine) status() *apiv1.AutoRebalanceStatus {
 	before := m.in.Kafka.Status.AutoRebalance
 	now := &apiv1.AutoRebalanceStatus{State: m.state, LastTransitionTime: m.in.Observed.At.UTC().Format(time.RFC3339)}
 	if before != nil && before.State == m.state && m.Action.Verb == "" {
 		now.LastTransitionTime = before.LastTransitionTime
-		if since := m.restingSince(); !since.IsZero() {
+		if since := m.idleSince(); !since.IsZero() {
 			now.LastTransitionTime = since.UTC().Format(time.RFC3339)
 		}
 	}
@@ -57,12 +57,12 @@ const (
 	reasonBalancing = "BalancingBrokers"
 )
 
-// reportProgress says how far a rebalance is.
+// reportProgress puts the progress of a KafkaRebalance into the Rebalancing condition.
 func (m *machine) reportProgress(r *apiv1.KafkaRebalance) {
 	what, reason := activity(r.Spec.Mode)
 	m.RequeueAfter = cmp.Or(m.RequeueAfter, progressInterval)
 	m.MovingFor = reason
-	m.Moving = fmt.Sprintf("%s %s: %s (KafkaRebalance %s)", what, list(brokerIDs(r.Spec.Brokers)), progress(r), r.Name)
+	m.Moving = fmt.Sprintf("%s %s: %s (KafkaRebalance %s)", what, describeBrokers(brokerIDs(r.Spec.Brokers)), progressMessage(r), r.Name)
 }
 
 func activity(mode string) (what, reason string) {
@@ -75,19 +75,21 @@ func activity(mode string) (what, reason string) {
 	return "Balancing", reasonBalancing
 }
 
-// progress is the message of a rebalance, unless it has numbers: only the message says why it does not go on.
-func progress(r *apiv1.KafkaRebalance) string {
-	switch state := stateOf(r); {
+// progressMessage describes the progress of a KafkaRebalance in figures. It returns the message of the KafkaRebalance
+// instead if there are no figures, or if the condition has a reason, because only the message explains a delay.
+func progressMessage(r *apiv1.KafkaRebalance) string {
+	state := stateOf(r)
+	switch {
 	case state == apiv1.RebalanceNew:
 		return "waiting for a plan"
 	case state == apiv1.RebalanceReady:
 		return "all replicas of the plan have been moved"
 	case state != apiv1.RebalanceRebalancing || stateCondition(r).Reason != "":
-		return cmp.Or(message(r), "planning")
+		return cmp.Or(stateMessage(r), "planning")
 	}
 	p := r.Status.Progress
 	if p == nil || p.Moved == "" {
-		return cmp.Or(message(r), "moving replicas")
+		return cmp.Or(stateMessage(r), "moving replicas")
 	}
 	text := p.Moved + " moved"
 	if p.Rate != "" {
@@ -102,7 +104,7 @@ func progress(r *apiv1.KafkaRebalance) string {
 	return text
 }
 
-// stateCondition is the condition that has the state.
+// stateCondition returns the condition whose type is the current state.
 func stateCondition(r *apiv1.KafkaRebalance) apiv1.Condition {
 	for _, c := range r.Status.Conditions {
 		if c.Type == string(r.State()) {
@@ -112,7 +114,7 @@ func stateCondition(r *apiv1.KafkaRebalance) apiv1.Condition {
 	return apiv1.Condition{}
 }
 
-func message(r *apiv1.KafkaRebalance) string { return stateCondition(r).Message }
+func stateMessage(r *apiv1.KafkaRebalance) string { return stateCondition(r).Message }
 
 // verb is what a mode does to brokers.
 func verb(mode string) string {

@@ -10,15 +10,17 @@ import (
 	"github.com/sluice-kafka/sluice/internal/kafka/brokerids"
 )
 
-// ScalingOf finds out from the node pools of a cluster how Strimzi is scaling it. known are the brokers that
-// have their share; if nil, all have. Whether the leaving ones are drained is for Kafka to say.
+// ScalingOf derives from the node pools of a cluster how Strimzi is scaling it. known lists the brokers that have their
+// share of the replicas, and nil means all brokers. The caller has to ask Kafka in order to set Drained.
 func ScalingOf(pools []*apiv1.KafkaNodePool, known []int32) Scaling {
 	var s Scaling
 	var all []nodepool.Pool
 	for _, p := range pools {
-		pool, brokers := strimziPool(p), 0
+		pool := strimziPool(p)
+		brokers := 0
 		if pool.WasBroker {
-			all, brokers = append(all, pool), len(pool.Current)
+			all = append(all, pool)
+			brokers = len(pool.Current)
 			s.Staying = append(s.Staying, pool.Current...)
 		}
 		if isAheadOfStrimzi(p) {
@@ -37,14 +39,14 @@ func ScalingOf(pools []*apiv1.KafkaNodePool, known []int32) Scaling {
 	return s
 }
 
-// isAheadOfStrimzi reports whether Strimzi may still be acting on an earlier specification of a pool. It reconciles
-// a Kafka once at a time, and writes observedGeneration after it has removed brokers and before it changes cordons
-// (reconcile in its KafkaReconciler.java).
+// isAheadOfStrimzi reports whether Strimzi may still be acting on an earlier spec of a node pool. Strimzi runs one
+// reconciliation of a Kafka at a time. It writes observedGeneration after it has removed brokers and before it changes
+// cordons (reconcile in its KafkaReconciler.java).
 func isAheadOfStrimzi(p *apiv1.KafkaNodePool) bool {
 	return p.Status.ObservedGeneration > 0 && p.Status.ObservedGeneration < p.Generation
 }
 
-// strimziPool ignores nodes that do not exist yet: they have no ID.
+// strimziPool converts a node pool for nodepool.Assign. It leaves out nodes to which Strimzi has not given an ID yet.
 func strimziPool(p *apiv1.KafkaNodePool) nodepool.Pool {
 	current := brokerIDs(p.Status.NodeIDs)
 	// Strimzi ignores an invalid list, too.
