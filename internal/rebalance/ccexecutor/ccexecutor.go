@@ -1,7 +1,7 @@
-// Package ccexecutor has Cruise Control execute one request, and follows it to its end.
+// Package ccexecutor submits one request to Cruise Control, and monitors the resulting task until it ends.
 //
-// Each request carries a reason that identifies the execution. So its task is found again after a restart
-// of the operator or a lost answer, and nothing is sent twice while Cruise Control knows it.
+// The reason parameter of each request identifies the execution. The task can therefore be found again after a restart
+// of the operator or a lost response, and no request is executed twice while Cruise Control remembers its task.
 package ccexecutor
 
 import (
@@ -18,15 +18,15 @@ import (
 	"github.com/sluice-kafka/sluice/internal/rebalance/executor"
 )
 
-// Interval between turns. By default Cruise Control accepts five requests within five seconds, from all
-// clients together; a turn makes two or three.
+// Interval is the time between two calls of Turn. By default, Cruise Control accepts five requests within five seconds
+// from all clients together, and a turn makes two or three.
 const Interval = 10 * time.Second
 
 const (
-	// stopLimit is how long a stop waits for the task, and for reassignments that may be left from it.
-	stopLimit = 10 * time.Minute
-	// retention is how long after its start Cruise Control remembers a task that has ended, by default.
-	retention = 24 * time.Hour
+	// stopTimeout is how long a stop waits for the task, and for reassignments that may be left from it.
+	stopTimeout = 10 * time.Minute
+	// taskRetention is how long Cruise Control remembers a finished task by default, counted from the start of the task.
+	taskRetention = 24 * time.Hour
 )
 
 // CruiseControl has the calls of a cruisecontrol.Client.
@@ -48,36 +48,37 @@ type Kafka interface {
 	EndOffsets(ctx context.Context, broker int32, partitions []observed.TopicPartition) (map[observed.TopicPartition]int64, error)
 }
 
-// Execution is not safe for concurrent use.
+// Execution carries out one Order, which may take several tasks of Cruise Control. It is not safe for concurrent use.
 type Execution struct {
 	CruiseControl CruiseControl
 	Kafka         Kafka
 	Clock         clock.PassiveClock
 	// ID is unique to this execution, and the same after a restart.
 	ID string
-	// Rates are the throttles from before, of those brokers for which they are known.
+	// Rates are the replication throttle rates from before the execution, for the brokers whose rates are known.
 	Rates map[int32]observed.ThrottleRates
 	// Begun reports that Cruise Control may have moved replicas. Set it to continue after a restart.
 	Begun bool
 
-	// sent is the last request of this process.
-	sent *cruisecontrol.Request
-	// dismissed is a task whose end does not end the execution.
-	dismissed string
-	// stopped is when that task was first asked to stop.
-	stopped time.Time
-	// followed is the last task that was observed in execution.
-	followed cruisecontrol.Task
-	// stopping is since when the order has been to stop.
-	stopping time.Time
-	// restored reports that the throttles need no more attention, and that nothing was started since.
-	restored bool
-	// unrestored is since when they could not be restored, and leftovers says which were given up.
-	unrestored time.Time
-	leftovers  []string
-	meter      meter
-	moves      moves
-	copies     copies
+	// lastRequest is the request with which this process last tried to start a task.
+	lastRequest *cruisecontrol.Request
+	// ignoredTask is the ID of a task whose result does not count, because Sluice stopped it or it could not start.
+	ignoredTask string
+	// taskStopRequestedAt is when Sluice first tried to stop ignoredTask.
+	taskStopRequestedAt time.Time
+	// lastExecutingTask is the last task that was observed in execution.
+	lastExecutingTask cruisecontrol.Task
+	// stopOrderedAt is when Order.Stop became true.
+	stopOrderedAt time.Time
+	// throttlesRestored reports that the throttles were restored or given up on, and that no task has started since.
+	throttlesRestored bool
+	// restoreStartedAt is the time of the first attempt to restore the throttles, or zero if no attempt is pending.
+	restoreStartedAt time.Time
+	// throttleWarnings name the throttles that could not be restored within restoreTimeout.
+	throttleWarnings []string
+	progress         progressTracker
+	moves            taskMoves
+	copies           copyTracker
 }
 
 // Turn continues the execution, like executor.Executor.Turn. After an error, call it again later.
@@ -86,37 +87,38 @@ type Execution struct {
 // moves between log directories Kafka has refused (ExecutorAdminUtils.executeIntraBrokerReplicaMovements).
 func (e *Execution) Turn(ctx context.Context, o Order) (executor.Progress, error) {
 	if !o.Stop {
-		e.stopping = time.Time{}
-	} else if e.stopping.IsZero() {
-		e.stopping = e.Clock.Now()
+		e.stopOrderedAt = time.Time{}
+	} else if e.stopOrderedAt.IsZero() {
+		e.stopOrderedAt = e.Clock.Now()
 	}
 	p, err := e.turn(ctx, o)
-	if err == nil && p.State == executor.Running && o.Stop && e.Clock.Since(e.stopping) > stopLimit {
-		p = e.abandon(p)
+	if err == nil && p.State == executor.Running && o.Stop && e.Clock.Since(e.stopOrderedAt) > stopTimeout {
+		p = e.giveUpStop(p)
 	}
 	if err == nil && p.State != executor.Running {
-		p.Warnings = append(p.Warnings, e.leftovers...)
+		p.Warnings = append(p.Warnings, e.throttleWarnings...)
 	}
 	return p, err
 }
 
-// abandon ends a stop that takes too long: Cruise Control may hang, and reassignments may be somebody else's,
-// or need a broker that is gone.
-func (e *Execution) abandon(last executor.Progress) executor.Progress {
+// giveUpStop ends a stop that has exceeded stopTimeout. Cruise Control may hang, and the remaining reassignments may
+// belong to somebody else or need a broker that is gone.
+func (e *Execution) giveUpStop(last executor.Progress) executor.Progress {
 	left := last.Note + ", and may still move replicas; if its log shows no progress, restart it"
 	if len(last.Waits) > 0 {
 		left = last.Waits[0].Message + "; they go on, and the next rebalance removes their throttles"
 	}
-	p := e.meter.ended(executor.Stopped, fmt.Sprintf("the stop was not complete after %.0f minutes", stopLimit.Minutes()))
+	p := e.progress.ended(executor.Stopped, fmt.Sprintf("the stop was not complete after %.0f minutes", stopTimeout.Minutes()))
 	p.Warnings = []string{left}
 	return p
 }
 
 func (e *Execution) turn(ctx context.Context, o Order) (executor.Progress, error) {
 	if !e.Begun && (o.Stop || o.Withdrawn) {
-		return e.meter.ended(executor.Stopped, "Cruise Control had not started"), nil
+		return e.progress.ended(executor.Stopped, "Cruise Control had not started"), nil
 	}
-	// In this order: a task can show as completed between its calculation and its execution.
+	// The tasks are read before the executor's state, because a task can appear completed between the calculation
+	// of its proposal and its execution.
 	tasks, err := e.CruiseControl.Tasks(ctx)
 	if err != nil {
 		return executor.Progress{}, err
@@ -126,61 +128,64 @@ func (e *Execution) turn(ctx context.Context, o Order) (executor.Progress, error
 		return executor.Progress{}, err
 	}
 	task := ownTask(tasks, current, e.ID)
-	if runs(task, current) {
-		return e.follow(ctx, o, task, current)
+	if isRunning(task, current) {
+		return e.turnWithTask(ctx, o, task, current)
 	}
-	return e.proceed(ctx, o, task, current)
+	return e.turnWithoutTask(ctx, o, task, current)
 }
 
-// proceed makes a turn while no task of the execution runs. task is its last one, if Cruise Control knows any.
-func (e *Execution) proceed(ctx context.Context, o Order, task cruisecontrol.Task, current cruisecontrol.Executor) (executor.Progress, error) {
+// turnWithoutTask is a turn during which no task of the execution is running. task is the latest task of the execution,
+// or the zero value if Cruise Control knows of none.
+func (e *Execution) turnWithoutTask(ctx context.Context, o Order, task cruisecontrol.Task, current cruisecontrol.Executor) (executor.Progress, error) {
 	cluster, err := Observe(ctx, e.Kafka)
 	if err != nil {
 		return executor.Progress{}, err
 	}
 	if task.ID == "" {
-		task = e.expired()
+		task = e.expiredTask()
 	}
-	if task.ID == e.dismissed {
+	if task.ID == e.ignoredTask {
 		task = cruisecontrol.Task{}
 	}
 	if task.Status == cruisecontrol.Completed && !o.Stop {
-		if err := e.learnMoves(ctx, o, task); err != nil {
+		if err := e.fetchMoves(ctx, o, task); err != nil {
 			return executor.Progress{}, err
 		}
 	}
 	return e.apply(ctx, o, cluster, decide(o, o.reason(e.ID), task, current.Busy, cluster))
 }
 
-// expired returns the end of a task that ran for so long that Cruise Control forgot it at once. That is no
-// sign of a restart, and no reason to start again.
-func (e *Execution) expired() cruisecontrol.Task {
-	task := e.followed
-	if task.ID == "" || e.Clock.Since(time.UnixMilli(task.Started)) < retention {
+// expiredTask reconstructs the result of a task that ran for longer than taskRetention, which Cruise Control forgets as
+// soon as it ends. Such a missing task does not mean that Cruise Control restarted, and must not be started again.
+func (e *Execution) expiredTask() cruisecontrol.Task {
+	task := e.lastExecutingTask
+	if task.ID == "" || e.Clock.Since(time.UnixMilli(task.Started)) < taskRetention {
 		return cruisecontrol.Task{}
 	}
-	task.Status = unknownEnd
-	if last := e.meter.last; last.Finished+last.InFlight == last.Partitions {
+	task.Status = statusUnknown
+	if last := e.progress.last; last.Finished+last.InFlight == last.Partitions {
 		task.Status = cruisecontrol.Completed
 	}
 	return task
 }
 
-// follow reports the progress of a task. It is stopped if the order has changed: Cruise Control cannot change
-// the throttle or the destinations of an execution.
-func (e *Execution) follow(ctx context.Context, o Order, task cruisecontrol.Task, current cruisecontrol.Executor) (executor.Progress, error) {
+// turnWithTask reports the progress of a running task. It stops the task if the Order has changed, because Cruise
+// Control cannot change the throttle or the destination brokers of a running task.
+func (e *Execution) turnWithTask(ctx context.Context, o Order, task cruisecontrol.Task, current cruisecontrol.Executor) (executor.Progress, error) {
 	if current.Task != task.ID {
 		var err error
 		if o.Stop { // a calculation cannot be stopped, and the executor may belong to somebody else
 			err = e.checkStopping(ctx, o, task.ID)
 		}
-		return e.meter.running("Cruise Control is preparing task " + task.ID), err
+		return e.progress.running("Cruise Control is preparing task " + task.ID), err
 	}
-	e.Begun, e.restored, e.followed = true, false, task
-	e.meter.measure(current, o.Throttle, e.Clock.Now())
+	e.Begun = true
+	e.throttlesRestored = false
+	e.lastExecutingTask = task
+	e.progress.measure(current, o.Throttle, e.Clock.Now())
 	if !o.Stop && task.Reason == o.reason(e.ID) {
-		_ = e.learnMoves(ctx, o, task) // it is asked again, at the latest when the task has ended
-		p := e.meter.running("Cruise Control is executing task " + task.ID)
+		_ = e.fetchMoves(ctx, o, task) // a later turn tries again, at the latest when the task has ended
+		p := e.progress.running("Cruise Control is executing task " + task.ID)
 		p.Stalled, p.Waits = e.copies.stalled(ctx, e.Kafka, e.Clock.Now())
 		return p, nil
 	}
@@ -188,73 +193,78 @@ func (e *Execution) follow(ctx context.Context, o Order, task cruisecontrol.Task
 	if !o.Stop {
 		note += ", to continue with other limits or cordons"
 	}
-	return e.meter.running(note), cmp.Or(e.CruiseControl.Stop(ctx), e.checkStopping(ctx, o, task.ID))
+	return e.progress.running(note), cmp.Or(e.CruiseControl.Stop(ctx), e.checkStopping(ctx, o, task.ID))
 }
 
-// checkStopping fails if the task cannot be expected to end.
+// checkStopping records that a task is being stopped, and returns an error if the task cannot be expected to end.
 func (e *Execution) checkStopping(ctx context.Context, o Order, task string) error {
-	if e.dismissed != task || e.stopped.IsZero() {
-		e.dismissed, e.stopped = task, e.Clock.Now()
+	if e.ignoredTask != task || e.taskStopRequestedAt.IsZero() {
+		e.ignoredTask = task
+		e.taskStopRequestedAt = e.Clock.Now()
 	}
-	if !o.Stop && e.Clock.Since(e.stopped) > stopLimit {
-		return fmt.Errorf("%w: it has not stopped task %s within %s; if its log shows no progress, restart it", cruisecontrol.ErrUnavailable, task, stopLimit)
+	if !o.Stop && e.Clock.Since(e.taskStopRequestedAt) > stopTimeout {
+		return fmt.Errorf("%w: it has not stopped task %s within %s; if its log shows no progress, restart it", cruisecontrol.ErrUnavailable, task, stopTimeout)
 	}
-	_, err := e.Kafka.DescribeCluster(ctx) // it needs Kafka to cancel its reassignments
+	_, err := e.Kafka.DescribeCluster(ctx) // Cruise Control needs Kafka to cancel its reassignments
 	return err
 }
 
 func (e *Execution) apply(ctx context.Context, o Order, cluster Cluster, d decision) (executor.Progress, error) {
-	if d.restore && !e.restored {
-		if err := e.restore(ctx, o, cluster); err != nil {
-			return e.meter.waiting(executor.Refused, err.Error()), nil
+	if d.restoreThrottles && !e.throttlesRestored {
+		if err := e.tryRestoreThrottles(ctx, o, cluster); err != nil {
+			return e.progress.waiting(executor.Refused, err.Error()), nil
 		}
 	}
-	switch d.verb {
-	case await:
-		return e.meter.waiting(executor.OtherReassignment, d.why), nil
-	case start:
-		return e.start(ctx, d.request, cluster)
-	case explain:
-		return e.explain(ctx, d, cluster)
+	switch d.action {
+	case actionWait:
+		return e.progress.waiting(executor.OtherReassignment, d.message), nil
+	case actionStart:
+		return e.startTask(ctx, d.request, cluster)
+	case actionDiagnose:
+		return e.diagnoseFailure(ctx, d, cluster)
 	}
-	return e.meter.ended(d.state, d.why), nil
+	return e.progress.ended(d.state, d.message), nil
 }
 
-func (e *Execution) start(ctx context.Context, request cruisecontrol.Request, cluster Cluster) (executor.Progress, error) {
-	e.sent = &request
+func (e *Execution) startTask(ctx context.Context, request cruisecontrol.Request, cluster Cluster) (executor.Progress, error) {
+	e.lastRequest = &request
 	result, err := e.CruiseControl.Submit(ctx, request, "")
 	accepted := err == nil || errors.Is(err, cruisecontrol.ErrPending)
 	if accepted || errors.Is(err, cruisecontrol.ErrUnavailable) {
-		e.Begun, e.restored = true, false
+		e.Begun = true
+		e.throttlesRestored = false
 	} else if result.Task != "" {
-		e.dismissed = result.Task
+		e.ignoredTask = result.Task
 	}
 	switch {
 	case accepted:
-		e.meter, e.copies, e.moves = meter{}, copies{}, moves{}
+		e.progress = progressTracker{}
+		e.copies = copyTracker{}
+		e.moves = taskMoves{}
 		if err == nil {
 			e.moves.record(result.Task, result.Moves)
 		}
-		return e.meter.running("Cruise Control is preparing task " + result.Task), nil
+		return e.progress.running("Cruise Control is preparing task " + result.Task), nil
 	case cluster.Final(request, err):
-		return e.meter.ended(executor.Failed, err.Error()), nil
+		return e.progress.ended(executor.Failed, err.Error()), nil
 	}
 	return executor.Progress{}, err
 }
 
-// explain finds out why a task has ended with an error: only its result shows whether it ever began.
-func (e *Execution) explain(ctx context.Context, d decision, cluster Cluster) (executor.Progress, error) {
-	if e.sent != nil {
-		d.request = *e.sent
+// diagnoseFailure finds out why a task ended with an error. Only the result of the task shows whether its execution
+// ever began.
+func (e *Execution) diagnoseFailure(ctx context.Context, d decision, cluster Cluster) (executor.Progress, error) {
+	if e.lastRequest != nil {
+		d.request = *e.lastRequest
 	}
 	result, err := e.CruiseControl.Submit(ctx, d.request, d.task)
 	switch {
 	case err == nil:
-		return e.meter.ended(executor.Failed, fmt.Sprintf("task %s of Cruise Control failed, or somebody stopped it there; its log says why", d.task)), nil
+		return e.progress.ended(executor.Failed, fmt.Sprintf("task %s of Cruise Control failed, or somebody stopped it there; its log says why", d.task)), nil
 	case cluster.Final(d.request, err):
-		return e.meter.ended(executor.Failed, err.Error()), nil
+		return e.progress.ended(executor.Failed, err.Error()), nil
 	case result.Task == d.task || errors.Is(err, cruisecontrol.ErrForgotten):
-		e.dismissed = d.task
+		e.ignoredTask = d.task
 	}
 	return executor.Progress{}, err
 }

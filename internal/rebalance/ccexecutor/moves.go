@@ -11,23 +11,23 @@ import (
 	"github.com/sluice-kafka/sluice/internal/rebalance/proposal"
 )
 
-// maxAsked is how often Cruise Control is asked in vain for the moves of a task.
-const maxAsked = 6
+// maxFetchAttempts limits how often Cruise Control is asked for the moves of one task.
+const maxFetchAttempts = 6
 
-// moves are those that Cruise Control has reported for a task.
-type moves struct {
+// taskMoves are the reassignments that Cruise Control has reported for a task.
+type taskMoves struct {
 	task string
-	// steps are nil if it does not report them.
-	steps []proposal.Step
-	asked int
+	// steps is nil if Cruise Control has not reported the reassignments.
+	steps         []proposal.Step
+	fetchAttempts int
 }
 
-// Steps returns the moves of the last task of a Rebalance, sorted, and whether they are known. Cruise Control
-// plans again when it starts, so they are not those of a dry run.
+// Steps returns the sorted moves of the latest task of a Rebalance request, and whether they are known. Cruise Control
+// plans again when it starts a task, so the moves can differ from those of a dry run.
 func (e *Execution) Steps() ([]proposal.Step, bool) { return e.moves.steps, e.moves.steps != nil }
 
-func (m *moves) record(task string, reported []cruisecontrol.Move) {
-	*m = moves{task: task}
+func (m *taskMoves) record(task string, reported []cruisecontrol.Move) {
+	*m = taskMoves{task: task}
 	if reported == nil {
 		return
 	}
@@ -40,23 +40,24 @@ func (m *moves) record(task string, reported []cruisecontrol.Move) {
 	})
 }
 
-// learnMoves asks for the moves of a task whose answer this process has not received. Cruise Control repeats an
-// answer for the same parameters only (UserTaskManager.getUserTaskByUserTaskId).
-func (e *Execution) learnMoves(ctx context.Context, o Order, task cruisecontrol.Task) error {
+// fetchMoves asks for the moves of a task whose response this process has not received. Cruise Control repeats a
+// response only for a request with the same parameters (UserTaskManager.getUserTaskByUserTaskId).
+func (e *Execution) fetchMoves(ctx context.Context, o Order, task cruisecontrol.Task) error {
 	if !task.Verbose || e.moves.task == task.ID {
 		return nil
 	}
-	request := e.sent
+	request := e.lastRequest
 	if request == nil {
 		cluster, err := Observe(ctx, e.Kafka)
 		if err != nil {
 			return err
 		}
-		same, _, _ := cluster.execution(o, task.Reason, task)
-		request = &same
+		original, _, _ := cluster.taskRequest(o, task.Reason, task)
+		request = &original
 	}
 	result, err := e.CruiseControl.Submit(ctx, *request, task.ID)
-	if e.moves.asked++; err != nil && !errors.Is(err, cruisecontrol.ErrForgotten) && e.moves.asked < maxAsked {
+	e.moves.fetchAttempts++
+	if err != nil && !errors.Is(err, cruisecontrol.ErrForgotten) && e.moves.fetchAttempts < maxFetchAttempts {
 		return err
 	}
 	e.moves.record(task.ID, result.Moves)

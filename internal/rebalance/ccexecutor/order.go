@@ -23,13 +23,14 @@ type Order struct {
 
 func reasonPrefix(id string) string { return fmt.Sprintf("sluice-%.8x-", sha256.Sum256([]byte(id))) }
 
-// reason identifies the execution, and everything that its task has to be restarted for.
+// reason returns the reason parameter of the request. It has a hash of the execution's ID, and a hash of all settings
+// that cannot change without a restart of the task.
 func (o Order) reason(id string) string {
-	return fmt.Sprintf("%s%.4x", reasonPrefix(id), sha256.Sum256(fmt.Append(nil, o.Query().Encode(), o.avoided())))
+	return fmt.Sprintf("%s%.4x", reasonPrefix(id), sha256.Sum256(fmt.Append(nil, o.Query().Encode(), o.cordonedDestinations())))
 }
 
-// avoided returns the cordoned brokers that Cruise Control would move replicas to.
-func (o Order) avoided() []int32 {
+// cordonedDestinations returns the cordoned brokers that Cruise Control would move replicas to.
+func (o Order) cordonedDestinations() []int32 {
 	return slices.DeleteFunc(slices.Sorted(maps.Keys(o.Cordons)), func(id int32) bool {
 		switch o.Endpoint {
 		case cruisecontrol.Rebalance:
@@ -47,9 +48,9 @@ func (o Order) avoided() []int32 {
 type Cluster struct {
 	brokers []observed.Broker
 	topics  []string
-	// used are the brokers with replicas.
-	used     map[int32]bool
-	inFlight []observed.Partition
+	// hasReplicas is true for each broker that has at least one replica.
+	hasReplicas map[int32]bool
+	reassigning []observed.Partition
 }
 
 // Observe reads the state of Kafka.
@@ -59,26 +60,27 @@ func Observe(ctx context.Context, kafka Kafka) (Cluster, error) {
 		return Cluster{}, err
 	}
 	partitions, err := kafka.Partitions(ctx)
-	c := Cluster{brokers: registration.WithStopped(partitions).Brokers, used: map[int32]bool{}}
+	c := Cluster{brokers: registration.WithStopped(partitions).Brokers, hasReplicas: map[int32]bool{}}
 	for i := range partitions {
 		p := &partitions[i]
 		if i == 0 || p.Topic != partitions[i-1].Topic {
 			c.topics = append(c.topics, p.Topic)
 		}
 		for _, id := range p.Replicas {
-			c.used[id] = true
+			c.hasReplicas[id] = true
 		}
 		if p.Reassigning() {
-			c.inFlight = append(c.inFlight, *p)
+			c.reassigning = append(c.reassigning, *p)
 		}
 	}
 	return c, err
 }
 
-// Request returns the request for an order, with the cordons, which Cruise Control knows nothing about. No
-// request is needed to remove empty brokers: Cruise Control would move other replicas instead.
+// Request returns the request for an Order, adjusted for the cordons, which Cruise Control does not know about. needed
+// is false if the brokers to remove are already empty, because Cruise Control would then move unrelated replicas.
 func (c Cluster) Request(o Order) (r cruisecontrol.Request, needed bool, err error) {
-	r, avoided := o.Request, o.avoided()
+	r = o.Request
+	avoided := o.cordonedDestinations()
 	switch r.Endpoint {
 	case cruisecontrol.AddBroker:
 		r.Brokers = slices.DeleteFunc(slices.Clone(r.Brokers), func(id int32) bool { return o.Cordons[id] })
@@ -87,7 +89,7 @@ func (c Cluster) Request(o Order) (r cruisecontrol.Request, needed bool, err err
 		}
 		return r, true, c.checkCordons(o)
 	case cruisecontrol.RemoveBroker:
-		r.Brokers = slices.DeleteFunc(slices.Clone(r.Brokers), func(id int32) bool { return !c.used[id] })
+		r.Brokers = slices.DeleteFunc(slices.Clone(r.Brokers), func(id int32) bool { return !c.hasReplicas[id] })
 		if len(r.Brokers) == 0 {
 			return r, false, nil
 		}
@@ -99,32 +101,37 @@ func (c Cluster) Request(o Order) (r cruisecontrol.Request, needed bool, err err
 	if len(avoided) == 0 && len(r.Brokers) == len(o.Brokers) {
 		return r, true, nil
 	}
-	if r.Destinations = c.destinations(slices.Concat(avoided, o.Brokers)); len(r.Destinations) == 0 {
+	r.Destinations = c.destinations(slices.Concat(avoided, o.Brokers))
+	if len(r.Destinations) == 0 {
 		err = errors.New("no broker can take replicas: all are cordoned, being removed or down")
 	}
 	return r, true, err
 }
 
-// checkCordons refuses moves between brokers while a cordoned one keeps replicas. Kafka refuses every list of
-// replicas that names it (ReplicationControlManager.validateManualPartitionAssignment), and Cruise Control then
-// stops the whole task (Executor.handleDeadInterBrokerReplicaTasks). Where Kafka has no cordons, Cruise Control
-// could give it replicas: destinations do not apply when it swaps two.
+// checkCordons refuses moves between brokers while a cordoned broker keeps replicas. Kafka refuses every target
+// assignment that includes a cordoned broker (ReplicationControlManager.validateManualPartitionAssignment), and Cruise
+// Control then stops the whole task (Executor.handleDeadInterBrokerReplicaTasks). With a version of Kafka that has no
+// cordons, Cruise Control could move replicas to that broker, because it ignores the destination brokers when it swaps
+// two replicas.
 func (c Cluster) checkCordons(o Order) error {
 	if o.RebalanceDisk && o.Endpoint == cruisecontrol.Rebalance || o.Endpoint == cruisecontrol.RemoveDisks || o.Endpoint == cruisecontrol.TopicConfiguration {
 		return nil
 	}
 	for _, id := range slices.Sorted(maps.Keys(o.Cordons)) {
-		if removed := o.Endpoint == cruisecontrol.RemoveBroker && slices.Contains(o.Brokers, id); c.used[id] && !removed {
+		removed := o.Endpoint == cruisecontrol.RemoveBroker && slices.Contains(o.Brokers, id)
+		if c.hasReplicas[id] && !removed {
 			return fmt.Errorf("broker %d is cordoned or being removed, and Cruise Control cannot leave out the partitions that it holds; empty it, or remove the cordon", id)
 		}
 	}
 	return nil
 }
 
-// execution returns the request that starts a task, or with which a known task was started.
-func (c Cluster) execution(o Order, reason string, task cruisecontrol.Task) (r cruisecontrol.Request, needed bool, err error) {
+// taskRequest returns the request that starts a task, or with which a known task was started.
+func (c Cluster) taskRequest(o Order, reason string, task cruisecontrol.Task) (r cruisecontrol.Request, needed bool, err error) {
 	r, needed, err = c.Request(o)
-	r.Execute, r.Reason, r.Verbose = true, reason, o.Endpoint == cruisecontrol.Rebalance
+	r.Execute = true
+	r.Reason = reason
+	r.Verbose = o.Endpoint == cruisecontrol.Rebalance
 	if task.Reason == reason {
 		r.Verbose = task.Verbose
 	}
@@ -141,8 +148,8 @@ func (c Cluster) destinations(closed []int32) []int32 {
 	return open
 }
 
-// Final reports whether the error of a request will not pass by itself. Cruise Control learns of a new broker
-// minutes after Kafka.
+// Final reports whether the error of a request is permanent. An unknown broker is a temporary error if Kafka knows the
+// broker, because Cruise Control learns of new brokers minutes later.
 func (c Cluster) Final(r cruisecontrol.Request, err error) bool {
 	if !errors.Is(err, cruisecontrol.ErrUnknownBroker) {
 		return errors.Is(err, cruisecontrol.ErrRefused)

@@ -7,44 +7,51 @@ import (
 	"github.com/sluice-kafka/sluice/internal/rebalance/executor"
 )
 
-// meter has the last known progress of a task.
-type meter struct {
+// progressTracker has the last known progress of a task.
+type progressTracker struct {
 	last executor.Progress
-	// since is when the task was first observed, and copied what it had copied by then.
-	since  time.Time
-	copied int64
+	// firstObservedAt is when the task was first observed, and initiallyCopied is how many bytes it had copied by then.
+	firstObservedAt time.Time
+	initiallyCopied int64
 }
 
-// measure takes the rate over the whole task: Cruise Control counts a replica only when it is complete.
-func (m *meter) measure(current cruisecontrol.Executor, throttle int64, now time.Time) {
+// measure updates the progress. The rate is averaged over the whole task, because Cruise Control counts the bytes of a
+// replica only when its copy is complete.
+func (m *progressTracker) measure(current cruisecontrol.Executor, throttle int64, now time.Time) {
 	if current.Movements == 0 {
 		return
 	}
-	if m.since.IsZero() {
-		m.since, m.copied = now, current.Copied
+	if m.firstObservedAt.IsZero() {
+		m.firstObservedAt = now
+		m.initiallyCopied = current.Copied
 	}
 	m.last = executor.Progress{
 		Partitions: current.Movements, Finished: current.Finished, InFlight: current.InProgress, Bytes: current.Bytes, Copied: current.Copied, Throttle: throttle,
 	}
-	if took := now.Sub(m.since); took > 0 && current.Copied > m.copied {
-		rate := float64(current.Copied-m.copied) / took.Seconds()
-		m.last.Rate, m.last.Left = int64(rate), time.Duration(float64(current.Bytes-current.Copied)/rate)*time.Second
+	if took := now.Sub(m.firstObservedAt); took > 0 && current.Copied > m.initiallyCopied {
+		rate := float64(current.Copied-m.initiallyCopied) / took.Seconds()
+		m.last.Rate = int64(rate)
+		m.last.Left = time.Duration(float64(current.Bytes-current.Copied)/rate) * time.Second
 	}
 }
 
-func (m *meter) running(note string) executor.Progress {
+func (m *progressTracker) running(note string) executor.Progress {
 	p := m.last
-	p.State, p.Again, p.Note = executor.Running, Interval, note
+	p.State = executor.Running
+	p.Again = Interval
+	p.Note = note
 	return p
 }
 
-func (m *meter) waiting(reason executor.Reason, why string) executor.Progress {
+func (m *progressTracker) waiting(reason executor.Reason, why string) executor.Progress {
 	p := m.running("Cruise Control is not executing it now")
-	p.InFlight, p.Rate, p.Left = 0, 0, 0
+	p.InFlight = 0
+	p.Rate = 0
+	p.Left = 0
 	p.Waits = []executor.Wait{{Reason: reason, Message: why, Partitions: max(1, p.Partitions-p.Finished)}}
 	return p
 }
 
-func (m *meter) ended(state executor.State, note string) executor.Progress {
+func (m *progressTracker) ended(state executor.State, note string) executor.Progress {
 	return executor.Progress{State: state, Note: note, Partitions: m.last.Partitions, Finished: m.last.Finished, Bytes: m.last.Bytes, Copied: m.last.Copied}
 }

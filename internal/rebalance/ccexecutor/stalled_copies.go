@@ -10,20 +10,20 @@ import (
 	"github.com/sluice-kafka/sluice/internal/rebalance/executor"
 )
 
-// lagInterval is how often the copies are measured, which reads all partitions.
+// lagInterval is how often the lag of new replicas is measured. Each measurement reads the metadata of all partitions.
 const lagInterval = 30 * time.Second
 
-// copies follows the replicas that are being copied between brokers. Cruise Control's own figures cannot tell a
-// large copy from one that stands still: it counts a replica only when it is complete.
-type copies struct {
-	measured time.Time
-	all      []replicaCopy
+// copyTracker monitors the lag of the replicas that reassignments are adding. Cruise Control counts a replica only when
+// its copy is complete, so its figures do not distinguish a large copy from a stalled one.
+type copyTracker struct {
+	measuredAt time.Time
+	replicas   []replicaCopy
 }
 
 type replicaCopy struct {
 	replica
 	leader int32
-	// lag is how many records it is behind its leader.
+	// lag is how many offsets the replica is behind its leader.
 	lag  observed.Value[int64]
 	gain executor.Gain
 }
@@ -33,17 +33,17 @@ type replica struct {
 	broker int32
 }
 
-// stalled returns the number of copies that gain nothing, and a wait for each cause.
-func (c *copies) stalled(ctx context.Context, kafka Kafka, now time.Time) (n int, waits []executor.Wait) {
-	if now.Sub(c.measured) >= lagInterval {
+// stalled returns the number of new replicas that are not catching up, and one Wait for each cause.
+func (c *copyTracker) stalled(ctx context.Context, kafka Kafka, now time.Time) (n int, waits []executor.Wait) {
+	if now.Sub(c.measuredAt) >= lagInterval {
 		c.measure(ctx, kafka, now)
 	}
-	for _, one := range c.all {
-		if !one.gain.Stalled(c.measured) {
+	for _, adding := range c.replicas {
+		if !adding.gain.Stalled(c.measuredAt) {
 			continue
 		}
 		n++
-		wait := one.wait()
+		wait := adding.wait()
 		if i := slices.IndexFunc(waits, func(w executor.Wait) bool { return w.Reason == wait.Reason }); i >= 0 {
 			waits[i].Partitions++
 		} else {
@@ -54,44 +54,50 @@ func (c *copies) stalled(ctx context.Context, kafka Kafka, now time.Time) (n int
 }
 
 func (c replicaCopy) wait() executor.Wait {
-	reason, why := executor.Stalled, "the partition may be written faster than it is copied; raise the throttle, or move fewer partitions at a time"
+	reason := executor.Stalled
+	why := "the partition may be written faster than it is copied; raise the throttle, or move fewer partitions at a time"
 	switch {
 	case c.leader < 0:
-		reason, why = executor.NoLeader, "the partition has no leader; start its brokers"
+		reason = executor.NoLeader
+		why = "the partition has no leader; start its brokers"
 	case !c.lag.Known():
-		reason, why = executor.BrokerDown, c.lag.Err().Error()+"; check that broker and its disks"
+		reason = executor.BrokerDown
+		why = c.lag.Err().Error() + "; check that broker and its disks"
 	}
 	return executor.Wait{Reason: reason, Partitions: 1, Message: fmt.Sprintf("%s-%d: the copy to broker %d does not gain: %s", c.Topic, c.Partition, c.broker, why)}
 }
 
-// measure keeps what is known if Kafka does not answer: Cruise Control goes on without Sluice.
-func (c *copies) measure(ctx context.Context, kafka Kafka, now time.Time) {
+// measure updates the lag of the new replicas. If Kafka does not answer, it keeps the previous values and reports no
+// error, because the task continues regardless.
+func (c *copyTracker) measure(ctx context.Context, kafka Kafka, now time.Time) {
 	cluster, err := Observe(ctx, kafka)
 	if err != nil {
 		return
 	}
-	before := make(map[replica]replicaCopy, len(c.all))
-	for _, one := range c.all {
-		before[one.replica] = one
+	before := make(map[replica]replicaCopy, len(c.replicas))
+	for _, adding := range c.replicas {
+		before[adding.replica] = adding
 	}
-	c.measured, c.all = now, cluster.copies()
-	ends := cluster.endOffsets(ctx, kafka, c.all)
-	for i := range c.all {
-		one := &c.all[i]
-		one.lag, one.gain = ends.lag(one), executor.NewGain(now)
-		if last, seen := before[one.replica]; seen {
-			one.gain = last.gain
+	c.measuredAt = now
+	c.replicas = cluster.addingReplicas()
+	ends := cluster.endOffsets(ctx, kafka, c.replicas)
+	for i := range c.replicas {
+		adding := &c.replicas[i]
+		adding.lag = ends.lag(adding)
+		adding.gain = executor.NewGain(now)
+		if last, seen := before[adding.replica]; seen {
+			adding.gain = last.gain
 		}
-		if lag, known := one.lag.Get(); known {
-			one.gain = one.gain.After(now, lag, ends[one.broker][one.TopicPartition])
+		if lag, known := adding.lag.Get(); known {
+			adding.gain = adding.gain.After(now, lag, ends[adding.broker][adding.TopicPartition])
 		}
 	}
 }
 
-// copies are the added replicas that are not in sync yet.
-func (c Cluster) copies() (all []replicaCopy) {
-	for i := range c.inFlight {
-		p := &c.inFlight[i]
+// addingReplicas returns the replicas that reassignments are adding and that are not in the ISR yet.
+func (c Cluster) addingReplicas() (all []replicaCopy) {
+	for i := range c.reassigning {
+		p := &c.reassigning[i]
 		for _, id := range p.Adding {
 			if !slices.Contains(p.InSync, id) {
 				all = append(all, replicaCopy{replica: replica{p.Key(), id}, leader: p.Leader})
@@ -101,21 +107,21 @@ func (c Cluster) copies() (all []replicaCopy) {
 	return all
 }
 
-// endOffsets are those that the brokers have reported.
+// endOffsets are the log end offsets of replicas, by broker.
 type endOffsets map[int32]map[observed.TopicPartition]int64
 
-func (c Cluster) endOffsets(ctx context.Context, kafka Kafka, of []replicaCopy) endOffsets {
-	asked := map[int32][]observed.TopicPartition{}
-	for _, one := range of {
-		asked[one.broker] = append(asked[one.broker], one.TopicPartition)
-		if !slices.Contains(asked[one.leader], one.TopicPartition) {
-			asked[one.leader] = append(asked[one.leader], one.TopicPartition)
+func (c Cluster) endOffsets(ctx context.Context, kafka Kafka, replicas []replicaCopy) endOffsets {
+	byBroker := map[int32][]observed.TopicPartition{}
+	for _, adding := range replicas {
+		byBroker[adding.broker] = append(byBroker[adding.broker], adding.TopicPartition)
+		if !slices.Contains(byBroker[adding.leader], adding.TopicPartition) {
+			byBroker[adding.leader] = append(byBroker[adding.leader], adding.TopicPartition)
 		}
 	}
 	ends := endOffsets{}
 	for _, b := range c.brokers {
-		if !b.Fenced && len(asked[b.ID]) > 0 {
-			ends[b.ID], _ = kafka.EndOffsets(ctx, b.ID, asked[b.ID]) // lag names a broker that reports nothing
+		if !b.Fenced && len(byBroker[b.ID]) > 0 {
+			ends[b.ID], _ = kafka.EndOffsets(ctx, b.ID, byBroker[b.ID]) // lag names a broker that reports nothing
 		}
 	}
 	return ends

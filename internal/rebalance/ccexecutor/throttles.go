@@ -18,61 +18,66 @@ import (
 	"github.com/sluice-kafka/sluice/internal/rebalance/proposal"
 )
 
-// RatesBefore returns the throttles to restore after an execution. Those of brokers that are listed
-// for a copy are left from an earlier one.
+// RatesBefore returns the throttle rates to restore after an execution. It leaves out brokers with replicas that are
+// throttled for a reassignment, because their rates are left over from an earlier execution.
 func RatesBefore(s *proposal.Snapshot) map[int32]observed.ThrottleRates {
-	listed := listedBrokers(s.Throttles.Replicas)
+	throttled := throttledBrokers(s.Throttles.Replicas)
 	rates := map[int32]observed.ThrottleRates{}
 	maps.Copy(rates, s.Throttles.Rates)
-	maps.DeleteFunc(rates, func(id int32, _ observed.ThrottleRates) bool { return listed[id] })
+	maps.DeleteFunc(rates, func(id int32, _ observed.ThrottleRates) bool { return throttled[id] })
 	return rates
 }
 
-// restoreLimit is how long it is tried to restore throttles: a permission may be missing, or a policy forbid it.
-const restoreLimit = 2 * time.Minute
+// restoreTimeout limits the attempts to restore throttles, which never succeed if an ACL is missing or a policy forbids
+// the change.
+const restoreTimeout = 2 * time.Minute
 
-// restore returns an error while it is worth trying again. After that the execution goes on with a warning.
-func (e *Execution) restore(ctx context.Context, o Order, c Cluster) error {
-	if e.unrestored.IsZero() {
-		e.unrestored = e.Clock.Now()
+// tryRestoreThrottles returns an error as long as another attempt should follow. After restoreTimeout it records a
+// warning instead, and the execution continues.
+func (e *Execution) tryRestoreThrottles(ctx context.Context, o Order, c Cluster) error {
+	if e.restoreStartedAt.IsZero() {
+		e.restoreStartedAt = e.Clock.Now()
 	}
-	last := e.Clock.Since(e.unrestored) >= restoreLimit
-	err := e.restoreThrottles(ctx, o, c, last)
-	if err != nil && !last {
+	isLastAttempt := e.Clock.Since(e.restoreStartedAt) >= restoreTimeout
+	err := e.restoreThrottles(ctx, o, c, isLastAttempt)
+	if err != nil && !isLastAttempt {
 		return fmt.Errorf("a throttle cannot be restored: %w", err)
 	}
-	e.restored, e.unrestored, e.leftovers = true, time.Time{}, nil
+	e.throttlesRestored = true
+	e.restoreStartedAt = time.Time{}
+	e.throttleWarnings = nil
 	if err != nil {
-		e.leftovers = []string{fmt.Sprintf("a throttle could not be restored: %v; correct it with kafka-configs.sh", err)}
+		e.throttleWarnings = []string{fmt.Sprintf("a throttle could not be restored: %v; correct it with kafka-configs.sh", err)}
 	}
 	return nil
 }
 
-// restoreThrottles undoes Cruise Control's throttles while no reassignment is in flight. If it is killed it
-// leaves them behind; otherwise it deletes the rates that were set before, too. It restores what it can, and
-// returns the first error.
-func (e *Execution) restoreThrottles(ctx context.Context, o Order, c Cluster, last bool) error {
+// restoreThrottles undoes Cruise Control's changes to the replication throttles. No reassignment may be in progress.
+// Cruise Control leaves its throttles behind if it is killed, and otherwise also deletes rates that were set before its
+// task. restoreThrottles restores as much as it can, and returns the first error.
+func (e *Execution) restoreThrottles(ctx context.Context, o Order, c Cluster, isLastAttempt bool) error {
 	topics := c.topics
 	if o.Endpoint == cruisecontrol.TopicConfiguration {
 		topics = slices.Sorted(maps.Keys(o.Factors))
 	}
-	lists, unread := e.leftLists(ctx, topics)
-	// Rates come first: after a crash, the lists show which of them are left.
-	unset := e.restoreRates(ctx, o, c, listedBrokers(lists))
-	if unset != nil && !last || len(lists) == 0 {
-		return cmp.Or(unread, unset)
+	replicas, readErr := e.leftoverThrottledReplicas(ctx, topics)
+	// The rates are restored first: after a crash, only the throttled replicas show which brokers still have a rate.
+	ratesErr := e.restoreRates(ctx, o, c, throttledBrokers(replicas))
+	if ratesErr != nil && !isLastAttempt || len(replicas) == 0 {
+		return cmp.Or(readErr, ratesErr)
 	}
-	answers, err := e.Kafka.RemoveThrottledReplicas(ctx, lists)
+	answers, err := e.Kafka.RemoveThrottledReplicas(ctx, replicas)
 	for _, topic := range slices.Sorted(maps.Keys(answers)) {
 		if err == nil && answers[topic] != nil {
 			err = fmt.Errorf("topic %s: %w", topic, answers[topic])
 		}
 	}
-	return cmp.Or(unread, unset, err)
+	return cmp.Or(readErr, ratesErr, err)
 }
 
-// leftLists returns the entries of copies, as far as they can be read.
-func (e *Execution) leftLists(ctx context.Context, topics []string) (map[string]observed.ThrottledReplicas, error) {
+// leftoverThrottledReplicas returns the replicas that are still throttled for a reassignment, for all topics whose
+// configs can be read.
+func (e *Execution) leftoverThrottledReplicas(ctx context.Context, topics []string) (map[string]observed.ThrottledReplicas, error) {
 	if len(topics) == 0 {
 		return nil, nil
 	}
@@ -83,56 +88,58 @@ func (e *Execution) leftLists(ctx context.Context, topics []string) (map[string]
 		if !known && err == nil {
 			err = fmt.Errorf("topic %s: %w", topic, answers[topic].Err())
 		}
-		if list = executor.OfCopies(list); len(list.Followers) > 0 {
+		list = executor.OfCopies(list)
+		if len(list.Followers) > 0 {
 			left[topic] = list
 		}
 	}
 	return left, err
 }
 
-// listedBrokers returns the brokers in the entries of copies.
-func listedBrokers(lists map[string]observed.ThrottledReplicas) map[int32]bool {
-	listed := map[int32]bool{}
-	for _, list := range lists {
+// throttledBrokers returns the brokers with a replica that is throttled for a reassignment.
+func throttledBrokers(replicas map[string]observed.ThrottledReplicas) map[int32]bool {
+	throttled := map[int32]bool{}
+	for _, list := range replicas {
 		list = executor.OfCopies(list)
 		for _, entry := range slices.Concat(list.Leaders, list.Followers) {
 			_, broker, _ := strings.Cut(entry, ":")
 			if id, err := strconv.ParseInt(broker, 10, 32); err == nil {
-				listed[int32(id)] = true
+				throttled[int32(id)] = true
 			}
 		}
 	}
-	return listed
+	return throttled
 }
 
-func (e *Execution) restoreRates(ctx context.Context, o Order, c Cluster, listed map[int32]bool) (first error) {
+func (e *Execution) restoreRates(ctx context.Context, o Order, c Cluster, throttled map[int32]bool) (firstErr error) {
 	for _, b := range c.brokers {
-		before, had := e.Rates[b.ID]
+		before, wasRecorded := e.Rates[b.ID]
 		switch {
-		case b.Fenced && listed[b.ID]:
-			// This works only where the controllers are known. Without the lists a rate limits nothing.
+		case b.Fenced && throttled[b.ID]:
+			// For a fenced broker, this works only if the addresses of the controllers are known. A failure is
+			// harmless, because a rate limits nothing without throttled replicas.
 			_ = e.Kafka.SetThrottleRates(ctx, b.ID, before)
 		case b.Fenced:
-		case listed[b.ID] || e.Begun && (had || o.Throttle > 0):
-			if err := e.restoreRate(ctx, b.ID, o.Throttle, listed[b.ID]); err != nil {
-				first = cmp.Or(first, fmt.Errorf("broker %d: %w", b.ID, err))
+		case throttled[b.ID] || e.Begun && (wasRecorded || o.Throttle > 0):
+			if err := e.restoreRate(ctx, b.ID, o.Throttle, throttled[b.ID]); err != nil {
+				firstErr = cmp.Or(firstErr, fmt.Errorf("broker %d: %w", b.ID, err))
 			}
 		}
 	}
-	return first
+	return firstErr
 }
 
-// restoreRate keeps a rate that somebody else has set meanwhile.
-func (e *Execution) restoreRate(ctx context.Context, broker int32, throttle int64, listed bool) error {
-	present, err := e.Kafka.ThrottleRates(ctx, broker)
+// restoreRate restores the throttle rates of one broker, unless somebody else has changed them in the meantime.
+func (e *Execution) restoreRate(ctx context.Context, broker int32, throttle int64, throttled bool) error {
+	current, err := e.Kafka.ThrottleRates(ctx, broker)
 	if err != nil {
 		return err
 	}
 	before := e.Rates[broker]
-	others := !listed && (ptr.Deref(present.Leader, throttle) != throttle || ptr.Deref(present.Follower, throttle) != throttle)
-	if others || ptr.Equal(present.Leader, before.Leader) && ptr.Equal(present.Follower, before.Follower) {
+	setByOthers := !throttled && (ptr.Deref(current.Leader, throttle) != throttle || ptr.Deref(current.Follower, throttle) != throttle)
+	if setByOthers || ptr.Equal(current.Leader, before.Leader) && ptr.Equal(current.Follower, before.Follower) {
 		return nil
 	}
-	before.WithinBroker = present.WithinBroker
+	before.WithinBroker = current.WithinBroker
 	return e.Kafka.SetThrottleRates(ctx, broker, before)
 }
