@@ -14,28 +14,29 @@ import (
 // expression is a cron expression of Quartz. The library go-quartz is not used, because it refuses ranges that
 // wrap around, such as 22-2 and SAT-SUN, which are usual for maintenance.
 type expression struct {
-	// Each part has alternatives, of which one has to match.
-	minute, hour, day, month, year []test
+	// Each field is a list of alternatives, one of which has to match.
+	minute, hour, day, month, year []matcher
 }
 
-type test func(time.Time) bool
+// matcher reports whether a time matches one item of a cron field.
+type matcher func(time.Time) bool
 
-func matches(alternatives []test, t time.Time) bool {
-	return slices.ContainsFunc(alternatives, func(passes test) bool { return passes(t) })
+func matchesAny(alternatives []matcher, t time.Time) bool {
+	return slices.ContainsFunc(alternatives, func(match matcher) bool { return match(t) })
 }
 
-// first returns the first minute that matches, from one in UTC until before another.
-func (e expression) first(t, until time.Time) (time.Time, bool) {
+// firstMatch returns the first matching minute at or after t and before until. t must be a whole minute in UTC.
+func (e expression) firstMatch(t, until time.Time) (time.Time, bool) {
 	const day = 24 * time.Hour
 	for t.Before(until) {
 		switch {
-		case !matches(e.year, t) || !matches(e.month, t):
+		case !matchesAny(e.year, t) || !matchesAny(e.month, t):
 			t = time.Date(t.Year(), t.Month()+1, 1, 0, 0, 0, 0, time.UTC)
-		case !matches(e.day, t):
+		case !matchesAny(e.day, t):
 			t = t.Truncate(day).Add(day)
-		case !matches(e.hour, t):
+		case !matchesAny(e.hour, t):
 			t = t.Truncate(time.Hour).Add(time.Hour)
-		case !matches(e.minute, t):
+		case !matchesAny(e.minute, t):
 			t = t.Add(time.Minute)
 		default:
 			return t, true
@@ -55,8 +56,8 @@ func parse(text string) (e expression, err error) {
 	if len(parts) != 7 {
 		return e, errors.New(`needs six or seven fields; begin with the seconds, as in "* * 0-1 ? * SUN"`)
 	}
-	read := func(f field, text string, special func(string) test) []test {
-		alternatives, problem := f.list(text, special)
+	read := func(f field, text string, special func(string) matcher) []matcher {
+		alternatives, problem := f.parseList(text, special)
 		err = cmp.Or(err, problem)
 		return alternatives
 	}
@@ -66,21 +67,22 @@ func parse(text string) (e expression, err error) {
 	case (parts[3] == "?") == (parts[5] == "?"):
 		return e, errors.New("needs one ?; write it for either the day of the month or the day of the week")
 	case parts[5] == "?":
-		e.day = read(monthDay, parts[3], specialMonthDay)
+		e.day = read(monthDay, parts[3], parseSpecialMonthDay)
 	case strings.Contains(parts[5], ","):
 		e.day = read(weekday, parts[5], nil)
 	default:
-		e.day = read(weekday, parts[5], specialWeekday)
+		e.day = read(weekday, parts[5], parseSpecialWeekday)
 	}
 	return e, err
 }
 
+// field describes one field of a cron expression.
 type field struct {
 	name      string
 	low, high int
-	// names of the values, from the lowest on.
-	names []string
-	of    func(time.Time) int
+	// names are the names of the values, such as JAN, in ascending order.
+	names   []string
+	valueAt func(time.Time) int
 }
 
 var (
@@ -93,22 +95,22 @@ var (
 	year     = field{"year", 1970, 2199, nil, time.Time.Year}
 )
 
-// list reads spans that commas separate. special, if set, reads the other items.
-func (f field) list(text string, special func(string) test) (alternatives []test, err error) {
+// parseList parses comma-separated ranges. If special is set, it parses the items that are not ranges.
+func (f field) parseList(text string, special func(string) matcher) (alternatives []matcher, err error) {
 	for item := range strings.SplitSeq(text, ",") {
-		passes := f.span(item)
-		if passes == nil && special != nil {
-			passes = special(item)
+		match := f.parseRange(item)
+		if match == nil && special != nil {
+			match = special(item)
 		}
-		if passes == nil {
+		if match == nil {
 			return nil, fmt.Errorf("has %.12q as the %s; write values from %d to %d", item, f.name, f.low, f.high)
 		}
-		alternatives = append(alternatives, passes)
+		alternatives = append(alternatives, match)
 	}
 	return alternatives, nil
 }
 
-func (f field) value(text string) (int, bool) {
+func (f field) parseValue(text string) (int, bool) {
 	if i := slices.Index(f.names, text); i >= 0 {
 		return f.low + i, true
 	}
@@ -116,47 +118,48 @@ func (f field) value(text string) (int, bool) {
 	return n, err == nil && n >= f.low && n <= f.high
 }
 
-// spanForm has no step after names: Quartz ignores one there, which its author cannot have meant.
-var spanForm = regexp.MustCompile(`^((\*|\d+(-\d+)?)(/\d+)?|/\d+|[A-Z]{3}(-[A-Z]{3})?)$`)
+// rangePattern allows no step after names, as in MON-FRI/2. Quartz ignores such a step, which the user cannot have
+// intended.
+var rangePattern = regexp.MustCompile(`^((\*|\d+(-\d+)?)(/\d+)?|/\d+|[A-Z]{3}(-[A-Z]{3})?)$`)
 
-// span reads *, a value or a range, with an optional step; nil if it is none of them.
-func (f field) span(item string) test {
-	if !spanForm.MatchString(item) {
+// parseRange parses *, a value or a range, each with an optional step. It returns nil for anything else.
+func (f field) parseRange(item string) matcher {
+	if !rangePattern.MatchString(item) {
 		return nil
 	}
-	values, every, stepped := strings.Cut(item, "/")
-	from, to, valid := f.bounds(values, stepped)
-	step, err := strconv.Atoi(cmp.Or(every, "1"))
+	values, stepText, hasStep := strings.Cut(item, "/")
+	from, to, valid := f.parseBounds(values, hasStep)
+	step, err := strconv.Atoi(cmp.Or(stepText, "1"))
 	if !valid || err != nil || step < 1 || step > f.high {
 		return nil
 	}
 	size := f.high - f.low + 1
 	return func(t time.Time) bool {
-		distance := (f.of(t) - from + size) % size
+		distance := (f.valueAt(t) - from + size) % size
 		return distance <= (to-from+size)%size && distance%step == 0
 	}
 }
 
-// bounds may be in descending order, and then wrap around. Years do not.
-func (f field) bounds(values string, stepped bool) (from, to int, valid bool) {
+// parseBounds returns the first and last value of a range. A descending range wraps around, but is invalid for years.
+func (f field) parseBounds(values string, hasStep bool) (from, to int, valid bool) {
 	if values == "*" || values == "" {
 		return f.low, f.high, true
 	}
 	first, last, _ := strings.Cut(values, "-")
-	from, valid = f.value(first)
-	if last == "" && stepped {
+	from, valid = f.parseValue(first)
+	if last == "" && hasStep {
 		return from, f.high, valid
 	}
-	to, ends := f.value(cmp.Or(last, first))
-	return from, to, valid && ends && (from <= to || f.name != year.name)
+	to, validEnd := f.parseValue(cmp.Or(last, first))
+	return from, to, valid && validEnd && (from <= to || f.name != year.name)
 }
 
-var monthDayForm = regexp.MustCompile(`^(?:L(?:-([12]?\d|30))?|(0?[1-9]|[12]\d|3[01]))(W?)$`)
+var monthDayPattern = regexp.MustCompile(`^(?:L(?:-([12]?\d|30))?|(0?[1-9]|[12]\d|3[01]))(W?)$`)
 
-// specialMonthDay reads L for the last day, L-2 for the one two days earlier, and W after a day for the nearest one from
-// Monday to Friday; nil if it is none of them.
-func specialMonthDay(item string) test {
-	m := monthDayForm.FindStringSubmatch(item)
+// parseSpecialMonthDay parses L (the last day of the month), L-2 (two days before the last), and a day followed by W
+// (the nearest day from Monday to Friday). It returns nil for anything else.
+func parseSpecialMonthDay(item string) matcher {
+	m := monthDayPattern.FindStringSubmatch(item)
 	if m == nil {
 		return nil
 	}
@@ -171,16 +174,18 @@ func specialMonthDay(item string) test {
 	}
 }
 
-// nearestWorkday stays within the month.
+// nearestWorkday returns the day from Monday to Friday that is nearest to t within the same month.
 func nearestWorkday(t time.Time) int {
-	switch day, is := t.Day(), t.Weekday(); {
-	case is == time.Saturday && day == 1:
+	day := t.Day()
+	dayOfWeek := t.Weekday()
+	switch {
+	case dayOfWeek == time.Saturday && day == 1:
 		return day + 2
-	case is == time.Saturday:
+	case dayOfWeek == time.Saturday:
 		return day - 1
-	case is == time.Sunday && day == lastDay(t):
+	case dayOfWeek == time.Sunday && day == lastDay(t):
 		return day - 2
-	case is == time.Sunday:
+	case dayOfWeek == time.Sunday:
 		return day + 1
 	}
 	return t.Day()
@@ -188,24 +193,25 @@ func nearestWorkday(t time.Time) int {
 
 func lastDay(t time.Time) int { return time.Date(t.Year(), t.Month()+1, 0, 0, 0, 0, 0, time.UTC).Day() }
 
-var weekdayForm = regexp.MustCompile(`^(\d|[A-Z]{3})(?:L|#([1-5]))$`)
+var weekdayPattern = regexp.MustCompile(`^(\d|[A-Z]{3})(?:L|#([1-5]))$`)
 
-// specialWeekday reads L for Saturday, FRIL for the last Friday of a month, and FRI#2 for the second; nil if it is none of them.
-func specialWeekday(item string) test {
+// parseSpecialWeekday parses L (Saturday), FRIL (the last Friday of the month) and FRI#2 (the second Friday). It
+// returns nil for anything else.
+func parseSpecialWeekday(item string) matcher {
 	if item == "L" {
-		return weekday.span("SAT")
+		return weekday.parseRange("SAT")
 	}
-	m := weekdayForm.FindStringSubmatch(item)
+	m := weekdayPattern.FindStringSubmatch(item)
 	if m == nil {
 		return nil
 	}
-	day, valid := weekday.value(m[1])
+	day, valid := weekday.parseValue(m[1])
 	if !valid {
 		return nil
 	}
 	const week = 7
 	if nth, err := strconv.Atoi(m[2]); err == nil {
-		return func(t time.Time) bool { return weekday.of(t) == day && (t.Day()-1)/week+1 == nth }
+		return func(t time.Time) bool { return weekday.valueAt(t) == day && (t.Day()-1)/week+1 == nth }
 	}
-	return func(t time.Time) bool { return weekday.of(t) == day && t.Day()+week > lastDay(t) }
+	return func(t time.Time) bool { return weekday.valueAt(t) == day && t.Day()+week > lastDay(t) }
 }

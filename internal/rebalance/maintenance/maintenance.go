@@ -1,6 +1,6 @@
-// Package maintenance reads spec.maintenanceTimeWindows of a Kafka. As for Strimzi
-// (isMaintenanceTimeWindowsSatisfied in its Util.java), a time is inside a window if it matches one of the cron
-// expressions in UTC, and every time is if there are none.
+// Package maintenance reads spec.maintenanceTimeWindows of a Kafka. As in Strimzi (isMaintenanceTimeWindowsSatisfied in
+// its Util.java), a time is inside a window if it matches one of the cron expressions in UTC. Without any expression,
+// maintenance is always allowed.
 package maintenance
 
 import (
@@ -13,7 +13,7 @@ import (
 )
 
 const (
-	// maxWindows and maxLength bound the work that a Kafka can cause.
+	// maxWindows and maxLength limit the CPU time that one Kafka resource can cost.
 	maxWindows = 100
 	maxLength  = 300
 	// horizonYears is how far Next looks: far enough for February 29.
@@ -22,8 +22,8 @@ const (
 
 // Windows are the times at which maintenance may start.
 type Windows struct {
-	readable []expression
-	// Problems say what cannot be read, and how to fix it. Such a window never opens.
+	expressions []expression
+	// Problems describe the invalid windows, and how to fix them. An invalid window never opens.
 	Problems []string
 }
 
@@ -40,7 +40,7 @@ func Of(k *apiv1.Kafka) (w Windows) {
 		if e, err := parse(text); err != nil {
 			w.Problems = append(w.Problems, fmt.Sprintf("%s %v", words.Quote(text), err))
 		} else {
-			w.readable = append(w.readable, e)
+			w.expressions = append(w.expressions, e)
 		}
 	}
 	return w
@@ -52,16 +52,17 @@ func (w Windows) Open(now time.Time) bool {
 	return found && !next.After(now)
 }
 
-// Next returns now inside a window, and else when the next one opens, if any does. A minute counts as a whole if one
-// of its seconds matches: no reconciliation would meet a window of one second.
+// Next returns when the next window opens, or now if a window is open. A whole minute counts as open if one of its
+// seconds matches, because reconciliations would miss a window of one second.
 func (w Windows) Next(now time.Time) (next time.Time, found bool) {
-	if len(w.readable)+len(w.Problems) == 0 {
+	if len(w.expressions)+len(w.Problems) == 0 {
 		return now, true
 	}
 	next = now.AddDate(horizonYears, 0, 0)
-	for _, e := range w.readable {
-		if at, matches := e.first(now.UTC().Truncate(time.Minute), next); matches {
-			next, found = at, true
+	for _, e := range w.expressions {
+		if at, matches := e.firstMatch(now.UTC().Truncate(time.Minute), next); matches {
+			next = at
+			found = true
 		}
 	}
 	if next.Before(now) {
