@@ -10,7 +10,8 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
-// Reasons of blind spots. The first three come from faults; see Incomplete. The last is in every measurement.
+// These are the reasons of blind spots. Those that begin with Unmeasured are caused by failures (see Incomplete). Every
+// measurement has ConsumersWithoutGroup.
 const (
 	UnmeasuredBrokers     = "UnmeasuredBrokers"
 	UnmeasuredPartitions  = "UnmeasuredPartitions"
@@ -25,8 +26,9 @@ const (
 	ConsumersWithoutGroup = "ConsumersWithoutGroup"
 )
 
-// Incomplete returns the first blind spot that comes from a fault, so that a later measurement may show other traffic
-// though none has changed; nil without one. Missing permissions are no fault: they hide the same each time.
+// Incomplete returns the first blind spot that was caused by a failure, or nil if there is none. After a failure, a
+// later measurement may differ although the traffic has not changed. A missing ACL does not count, because it hides the
+// same traffic each time.
 func (m *Measurement) Incomplete() *BlindSpot {
 	for _, spot := range m.BlindSpots {
 		if spot.Reason == UnmeasuredBrokers || spot.Reason == UnmeasuredPartitions || spot.Reason == UnmeasuredGroups {
@@ -36,10 +38,10 @@ func (m *Measurement) Incomplete() *BlindSpot {
 	return nil
 }
 
-// These bound the length of a message. A name fits into a line.
-const namedInMessage, longestName, longestCause = 3, 70, 300
+// These limit the length of a message, and make each name fit on one line.
+const maxNamesInMessage, maxNameLength, maxCauseLength = 3, 70, 300
 
-var messages = []struct{ reason, noun, text string }{
+var blindSpotMessages = []struct{ reason, noun, text string }{
 	{UnmeasuredPartitions, "partition", "The traffic of %s is not known: no leader answered for most of the window."},
 	{UnmeasuredGroups, "group", "Bytes out may lack %s: the coordinator did not answer."},
 	{HiddenTopics, "topic", "The traffic of %s is not measured: grant DESCRIBE on all topics."},
@@ -51,19 +53,20 @@ var messages = []struct{ reason, noun, text string }{
 	{UnknownTopicOptions, "topic", "The options of %s could not be read, so compaction or compression may hide traffic: grant DESCRIBE_CONFIGS on topics."},
 }
 
-// findings are the names that each reason applies to.
-type findings map[string]map[string]bool
+// blindSpotNames maps the reason of a blind spot to the affected topics, partitions or groups.
+type blindSpotNames map[string]map[string]bool
 
-func (f findings) add(reason, name string) {
+func (f blindSpotNames) add(reason, name string) {
 	if f[reason] == nil {
 		f[reason] = map[string]bool{}
 	}
 	f[reason][name] = true
 }
 
-func (f findings) addPartition(p *partition, busy, rough bool) {
-	switch storage, known := p.topic.storage.Get(); {
-	case rough:
+func (f blindSpotNames) addPartition(p *partition, busy, sizeUnknown bool) {
+	storage, known := p.topic.storage.Get()
+	switch {
+	case sizeUnknown:
 		f.add(UnknownRecordSize, p.name.Topic)
 	case !busy || p.name.Topic == "__transaction_state": // Kafka sets its compression.type, and writes it itself
 	case !known:
@@ -73,7 +76,7 @@ func (f findings) addPartition(p *partition, busy, rough bool) {
 	}
 }
 
-func (f findings) addGroup(name string, err error) {
+func (f blindSpotNames) addGroup(name string, err error) {
 	if errors.Is(err, observed.ErrAuthorization) {
 		f.add(HiddenGroups, name)
 	} else if err != nil {
@@ -81,37 +84,37 @@ func (f findings) addGroup(name string, err error) {
 	}
 }
 
-// blindSpots has each reason at most once, the gravest first.
-func (s *Sampler) blindSpots(found findings) (spots []BlindSpot) {
-	silent := maps.Clone(s.failed)
+// blindSpots returns at most one blind spot for each reason, the most serious first.
+func (s *Sampler) blindSpots(found blindSpotNames) (spots []BlindSpot) {
+	brokerErrors := maps.Clone(s.logErrors)
 	denied := false
-	for broker, err := range s.withoutGroups {
+	for broker, err := range s.groupErrors {
 		if errors.Is(err, observed.ErrAuthorization) {
 			denied = true
 		} else {
-			silent[broker] = err
+			brokerErrors[broker] = err
 		}
 	}
-	// Apache Kafka never refuses the list, but a service may.
+	// Apache Kafka never refuses ListGroups, but a hosted service may.
 	if denied {
 		found.add(HiddenGroups, "*")
 	}
-	if brokers := slices.Sorted(maps.Keys(silent)); len(brokers) > 0 {
+	if brokers := slices.Sorted(maps.Keys(brokerErrors)); len(brokers) > 0 {
 		spots = append(spots, BlindSpot{UnmeasuredBrokers, fmt.Sprintf("Partitions or groups of %s may be missing: %s.",
-			words.Brokers(brokers, namedInMessage), words.Printable(words.CutMiddle(silent[brokers[0]].Error(), longestCause)))})
+			words.Brokers(brokers, maxNamesInMessage), words.Printable(words.CutMiddle(brokerErrors[brokers[0]].Error(), maxCauseLength)))})
 	}
-	for _, name := range s.hidden {
+	for _, name := range s.hiddenTopics {
 		found.add(HiddenTopics, name)
 	}
-	for _, m := range messages {
+	for _, m := range blindSpotMessages {
 		names := slices.Sorted(maps.Keys(found[m.reason]))
 		if len(names) == 0 {
 			continue
 		}
 		for i := range names {
-			names[i] = words.CutMiddle(words.Quote(names[i]), longestName)
+			names[i] = words.CutMiddle(words.Quote(names[i]), maxNameLength)
 		}
-		spots = append(spots, BlindSpot{m.reason, fmt.Sprintf(m.text, words.Named(m.noun, names, namedInMessage))})
+		spots = append(spots, BlindSpot{m.reason, fmt.Sprintf(m.text, words.Named(m.noun, names, maxNamesInMessage))})
 	}
 	return append(spots, BlindSpot{ConsumersWithoutGroup, "Consumers that neither join a group nor commit are not measured."})
 }

@@ -9,47 +9,51 @@ import (
 // halfHistory is how often a History drops its older half.
 const halfHistory = 3 * time.Hour
 
-// History has the mean of the measurements of the last three to six hours, in memory that does not grow with them.
-// The zero value is empty.
+// History keeps the mean traffic of the last three to six hours. Its size does not depend on the number of
+// measurements. The zero value is an empty History.
 type History struct {
 	latest *Measurement
-	// from is when the newer and the older half began, and sums are what each has counted.
+	// from has the start times of the two halves, and sums has their totals. Index 0 is the newer half.
 	from [2]time.Time
-	sums map[observed.TopicPartition][2]bytesInTime
+	sums map[observed.TopicPartition][2]trafficSum
 }
 
-type bytesInTime struct{ in, out, seconds float32 }
+type trafficSum struct{ in, out, seconds float32 }
 
-// Add counts a measurement for the time since the last one: their windows may overlap.
+// Add adds a measurement. Windows may overlap, so the measurement counts only for the time since the previous one.
 func (h *History) Add(m *Measurement) {
 	length := m.Window.Length()
 	if h.latest == nil {
-		h.from, h.sums = [2]time.Time{m.Window.From, m.Window.From}, make(map[observed.TopicPartition][2]bytesInTime, len(m.Rates))
+		h.from = [2]time.Time{m.Window.From, m.Window.From}
+		h.sums = make(map[observed.TopicPartition][2]trafficSum, len(m.Rates))
 	} else {
 		length = min(length, m.Window.To.Sub(h.latest.Window.To))
-		h.drop(m)
+		h.expire(m)
 	}
 	h.latest = m
 	if seconds := length.Seconds(); seconds > 0 {
 		for p, rate := range m.Rates {
 			s := h.sums[p]
-			s[0] = bytesInTime{s[0].in + float32(rate.In*seconds), s[0].out + float32(rate.Out*seconds), s[0].seconds + float32(seconds)}
+			s[0] = trafficSum{s[0].in + float32(rate.In*seconds), s[0].out + float32(rate.Out*seconds), s[0].seconds + float32(seconds)}
 			h.sums[p] = s
 		}
 	}
 }
 
-// drop removes the older half when it is time, and the partitions that a complete measurement lacks: they were deleted.
-func (h *History) drop(next *Measurement) {
-	due, complete := h.latest.Window.To.Sub(h.from[0]) >= halfHistory, next.Incomplete() == nil
+// expire drops the older half once the newer half is full. It also drops partitions that are missing from a complete
+// measurement, because they were deleted.
+func (h *History) expire(next *Measurement) {
+	due := h.latest.Window.To.Sub(h.from[0]) >= halfHistory
+	complete := next.Incomplete() == nil
 	if due {
 		h.from = [2]time.Time{h.latest.Window.To, h.from[0]}
 	}
 	for p, s := range h.sums {
-		if _, there := next.Rates[p]; complete && !there || due && s[0].seconds == 0 {
+		_, found := next.Rates[p]
+		if complete && !found || due && s[0].seconds == 0 {
 			delete(h.sums, p)
 		} else if due {
-			h.sums[p] = [2]bytesInTime{1: s[0]}
+			h.sums[p] = [2]trafficSum{1: s[0]}
 		}
 	}
 }
@@ -57,7 +61,8 @@ func (h *History) drop(next *Measurement) {
 // Latest returns the measurement that was added last.
 func (h *History) Latest() *Measurement { return h.latest }
 
-// Mean needs a measurement. Each partition counts for the time in which it was measured. The blind spots are the latest.
+// Mean returns the mean rate of each partition over the time in which it was measured, with the blind spots of the
+// latest measurement. The History must not be empty.
 func (h *History) Mean() *Measurement {
 	m := &Measurement{Window: Window{From: h.from[1], To: h.latest.Window.To}, Rates: make(map[observed.TopicPartition]Rate, len(h.sums)), BlindSpots: h.latest.BlindSpots}
 	for p, s := range h.sums {

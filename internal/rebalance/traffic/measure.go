@@ -13,7 +13,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
-// Kafka is what measuring asks of a cluster. All of it only reads.
+// Kafka has the requests that a measurement needs. All of them are read-only.
 type Kafka interface {
 	DescribeCluster(ctx context.Context) (observed.Registration, error)
 	Partitions(ctx context.Context) ([]observed.Partition, error)
@@ -32,8 +32,8 @@ const (
 	MaxWindow     = 24 * time.Hour
 )
 
-// patience is how long after the end of a window a sample may still complete it.
-const patience = 2 * time.Minute
+// sampleGracePeriod is how long after the end of a window a sample may still complete it.
+const sampleGracePeriod = 2 * time.Minute
 
 // CheckWindow refuses a length that cannot be measured. The caller adds the name of its flag or field.
 func CheckWindow(window time.Duration) error {
@@ -43,33 +43,37 @@ func CheckWindow(window time.Duration) error {
 	return nil
 }
 
-// Options of Measure and of a Sampler.
+// Options configure Measure and a Sampler.
 type Options struct {
 	// Window is DefaultWindow if zero.
 	Window time.Duration
-	// Clock is the system's if nil. Measure waits with its After.
+	// Clock is used to read the time and to wait. The default is the system clock.
 	Clock clock.Clock
 	// Progress, if set, is called by Measure before each wait, with what is left of the window and the error of the
 	// last sample.
 	Progress func(left time.Duration, err error)
 }
 
-// SayProgress returns a Progress that says now and then what is left, and once for each outage that samples fail.
-func SayProgress(window time.Duration, say func(format string, args ...any)) func(time.Duration, error) {
-	said, every, failing := window, max(30*time.Second, window/20), false
+// SayProgress returns a function for Options.Progress that periodically prints the remaining time, and prints one error
+// for each outage.
+func SayProgress(window time.Duration, printf func(format string, args ...any)) func(time.Duration, error) {
+	lastReported := window
+	interval := max(30*time.Second, window/20)
+	failing := false
 	return func(left time.Duration, err error) {
 		if err != nil && !failing {
-			say("Waiting for Kafka: %s.", words.Printable(err.Error()))
+			printf("Waiting for Kafka: %s.", words.Printable(err.Error()))
 		}
-		if failing = err != nil; said-left >= every {
-			said = left
-			say("%s left.", left.Round(time.Second))
+		failing = err != nil
+		if lastReported-left >= interval {
+			lastReported = left
+			printf("%s left.", left.Round(time.Second))
 		}
 	}
 }
 
-// Measure samples a cluster for one window. It fails at once if the first sample does. Later ones may fail, if one
-// succeeds within two minutes after the window.
+// Measure samples a cluster for one window. It fails at once if the first sample fails. Later samples may fail, as long
+// as one succeeds within two minutes after the end of the window.
 func Measure(ctx context.Context, kafka Kafka, opts Options) (*Measurement, error) {
 	if err := CheckWindow(cmp.Or(opts.Window, DefaultWindow)); err != nil {
 		return nil, fmt.Errorf("measure traffic: the window %w", err)
@@ -79,7 +83,7 @@ func Measure(ctx context.Context, kafka Kafka, opts Options) (*Measurement, erro
 	if err != nil {
 		return nil, err
 	}
-	for end := s.first.Add(s.window); ; err = s.Sample(ctx) {
+	for end := s.firstSampleAt.Add(s.window); ; err = s.Sample(ctx) {
 		if m := s.Measurement(); m != nil && ctx.Err() == nil {
 			return m, nil
 		}
@@ -87,7 +91,7 @@ func Measure(ctx context.Context, kafka Kafka, opts Options) (*Measurement, erro
 		switch {
 		case ctx.Err() != nil:
 			return nil, fmt.Errorf("measure traffic: %w", ctx.Err())
-		case now.Sub(end) > patience:
+		case now.Sub(end) > sampleGracePeriod:
 			return nil, cmp.Or(err, errors.New("measure traffic: no sample was taken for longer than the window: try again"))
 		case opts.Progress != nil:
 			opts.Progress(max(0, end.Sub(now)), err)

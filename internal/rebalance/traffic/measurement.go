@@ -1,4 +1,9 @@
-// Package traffic measures the bytes into and out of each partition with Kafka's protocol alone.
+// Package traffic measures the bytes in and bytes out of each partition, using only the Kafka protocol.
+//
+// A sample reads the log start offset, log end offset and size of each partition from its leader. Bytes in are the
+// growth of the log between samples. Where retention or compaction also removed data, they are estimated from the
+// number of new offsets (meter.go). Bytes out are the bytes in, counted once for each consumer group that consumes the
+// partition (consumer_groups.go). Traffic that this method misses is reported as a BlindSpot.
 package traffic
 
 import (
@@ -16,13 +21,13 @@ type Rate struct {
 	In, Out float64
 }
 
-// Window is the time that a figure is the mean of.
+// Window is the time span over which rates are averaged.
 type Window struct {
 	From time.Time `json:"from"`
 	To   time.Time `json:"to"`
 }
 
-// Length of the window.
+// Length returns the duration of the window.
 func (w Window) Length() time.Duration { return w.To.Sub(w.From) }
 
 // BlindSpot is traffic that a measurement misses, or may have wrong.
@@ -36,12 +41,13 @@ type BlindSpot struct {
 // Measurement is the traffic of a cluster. It is not changed once it is made.
 type Measurement struct {
 	Window Window
-	// Rates have every partition that was measured, also the idle ones. One that is missing is not known.
+	// Rates has every partition that was measured, including idle ones. The traffic of a missing partition is unknown.
 	Rates      map[observed.TopicPartition]Rate
 	BlindSpots []BlindSpot
 }
 
-// ByBroker is the traffic of the running brokers, in whole bytes. A partition counts for those that have it now.
+// ByBroker returns the traffic of each unfenced broker in whole bytes per second, for the current assignment and leader
+// of each partition.
 func (m *Measurement) ByBroker(registration observed.Registration, partitions []observed.Partition) map[int32]*placement.Traffic {
 	brokers := map[int32]*placement.Traffic{}
 	for _, b := range registration.Brokers {

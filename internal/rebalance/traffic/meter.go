@@ -6,137 +6,149 @@ import (
 	"time"
 )
 
-// reading is what a broker showed of a log. The start is that on its disk, as the size is.
-type reading struct {
-	at                time.Time
-	broker            int32
-	start, end, bytes int64
+// logState is the state of a partition's log on one broker at one time. The start offset and the size both refer to the
+// local log, without tiered storage.
+type logState struct {
+	at                            time.Time
+	broker                        int32
+	startOffset, endOffset, bytes int64
 }
 
-// amount is what was written in a time.
-type amount struct{ bytes, offsets, seconds float32 }
+// logGrowth is how much a log grew in an interval between samples, or in several intervals together.
+type logGrowth struct{ bytes, offsets, seconds float32 }
 
-func (a amount) perOffset() float32 { return a.bytes / a.offsets }
+func (a logGrowth) bytesPerOffset() float32 { return a.bytes / a.offsets }
 
-// meter estimates the bytes into one partition from readings of its log. Its size is fixed.
+// meter estimates the bytes in of one partition from successive states of its log. It uses a fixed amount of memory.
 type meter struct {
-	last reading
-	// clean are the latest steps in which the log only grew, the newest first.
-	clean [7]amount
-	// written is by period, the newest first. Its offsets are those that its bytes lack: no step had shown their size.
-	written [periods + 1]amount
-	// shrank reports that the log has lost bytes since its start last moved, as by compaction.
+	last logState
+	// appendOnly has the latest intervals in which the log only grew, newest first. They show the size of the records.
+	appendOnly [7]logGrowth
+	// written has the growth in each period, newest first. Its offsets count only the records that are not included in its
+	// bytes yet, because their size is still unknown.
+	written [periods + 1]logGrowth
+	// shrank reports that the log has become smaller since its start offset last changed, which suggests compaction.
 	shrank bool
-	// cut reports that its start moved in the last step, but no bytes are gone yet.
-	cut bool
+	// deletionPending reports that the start offset advanced in the last interval, but the size has not dropped yet.
+	deletionPending bool
 }
 
-// add takes the step to the next reading.
-func (m *meter) add(now reading, compacted bool) {
+// add records the growth of the log since the previous sample.
+func (m *meter) add(now logState, compacted bool) {
 	before := m.last
 	m.last = now
-	// A log that ends earlier was truncated, and does not show what was written.
-	if before.at.IsZero() || now.end < before.end || !now.at.After(before.at) {
+	// If the end offset went back, the log was truncated, and the difference does not show what was written.
+	if before.at.IsZero() || now.endOffset < before.endOffset || !now.at.After(before.at) {
 		return
 	}
-	s := amount{float32(now.bytes - before.bytes), float32(now.end - before.end), float32(now.at.Sub(before.at).Seconds())}
+	growth := logGrowth{float32(now.bytes - before.bytes), float32(now.endOffset - before.endOffset), float32(now.at.Sub(before.at).Seconds())}
 	// Replicas have the same offsets, but each deletes and compacts by itself.
-	clean := now.broker == before.broker && now.start == before.start && m.learn(s)
-	size, _ := m.perOffset(s.offsets, false)
-	m.cut = now.start != before.start && s.bytes >= tooSmall*size*s.offsets
-	m.shrank = m.shrank && now.start == before.start
-	m.count(s, clean, compacted)
+	appendOnly := now.broker == before.broker && now.startOffset == before.startOffset && m.learnRecordSize(growth)
+	size, _ := m.estimateBytesPerOffset(growth.offsets, false)
+	m.deletionPending = now.startOffset != before.startOffset && growth.bytes >= minGrowthRatio*size*growth.offsets
+	m.shrank = m.shrank && now.startOffset == before.startOffset
+	m.addGrowth(growth, appendOnly, compacted)
 }
 
-// count adds a step, and turns offsets into bytes as soon as their size is known.
-func (m *meter) count(s amount, clean, compacted bool) {
-	m.written[0].seconds += s.seconds
-	if clean && !compacted {
-		m.written[0].bytes += s.bytes
+// addGrowth adds an interval to the current period, and converts offsets to bytes as soon as the record size is known.
+func (m *meter) addGrowth(growth logGrowth, appendOnly, compacted bool) {
+	m.written[0].seconds += growth.seconds
+	if appendOnly && !compacted {
+		m.written[0].bytes += growth.bytes
 	} else {
-		m.written[0].offsets += s.offsets
+		m.written[0].offsets += growth.offsets
 	}
-	// A median of few steps is unsure, so the first offsets wait for a later one.
-	if compacted && m.clean[len(m.clean)-1].offsets == 0 {
+	// The median of a few intervals is unreliable, so offsets are not converted until appendOnly is full.
+	if compacted && m.appendOnly[len(m.appendOnly)-1].offsets == 0 {
 		return
 	}
 	for i := range m.written {
 		sum := &m.written[i]
-		if size, known := m.perOffset(sum.offsets, compacted); known {
-			sum.bytes, sum.offsets = sum.bytes+sum.offsets*size, 0
+		if size, known := m.estimateBytesPerOffset(sum.offsets, compacted); known {
+			sum.bytes += sum.offsets * size
+			sum.offsets = 0
 		}
 	}
 }
 
-// tooSmall is the share of the expected growth below which a step is suspected of having lost bytes.
-const tooSmall = 0.8
+// minGrowthRatio is the fraction of the expected growth below which data was probably removed during an interval.
+const minGrowthRatio = 0.8
 
-// learn takes a step in which the log kept its start, and reports whether it is clean.
-func (m *meter) learn(s amount) bool {
-	// Kafka moves the start first, so the size may drop a step later.
-	if size, _ := m.perOffset(s.offsets, false); m.cut && s.bytes < tooSmall*size*s.offsets {
+// learnRecordSize takes an interval in which the log start offset did not change, and reports whether the log was only
+// appended to. If so, the interval is kept as a sample of the record size.
+func (m *meter) learnRecordSize(growth logGrowth) bool {
+	// Kafka advances the log start offset before it deletes segments, so the size may drop one interval later.
+	size, _ := m.estimateBytesPerOffset(growth.offsets, false)
+	if m.deletionPending && growth.bytes < minGrowthRatio*size*growth.offsets {
 		return false
 	}
-	if s.bytes > 0 && s.offsets > 0 {
-		push(m.clean[:], s)
+	if growth.bytes > 0 && growth.offsets > 0 {
+		pushFront(m.appendOnly[:], growth)
 	}
-	m.shrank = m.shrank || s.bytes < 0
-	return s.bytes >= 0
+	m.shrank = m.shrank || growth.bytes < 0
+	return growth.bytes >= 0
 }
 
-// leastEvidence is the share of some offsets that clean steps must have to tell their size. The few records
-// between two bursts are batched and compressed in another way.
-const leastEvidence = 0.01
+// minSampledShare is the least number of sampled offsets, as a fraction of the offsets whose size is estimated from
+// them. The few records between two bursts are not representative, because they are batched and compressed differently.
+const minSampledShare = 0.01
 
-// perOffset returns the bytes for each of so many offsets, if clean steps have shown that.
-func (m *meter) perOffset(offsets float32, compacted bool) (float32, bool) {
-	if offsets == 0 || m.clean[0].offsets == 0 {
+// estimateBytesPerOffset estimates the mean record size for a number of offsets, and reports whether the append-only
+// intervals are enough for that estimate.
+func (m *meter) estimateBytesPerOffset(offsets float32, compacted bool) (float32, bool) {
+	if offsets == 0 || m.appendOnly[0].offsets == 0 {
 		return 0, offsets == 0
 	}
 	if compacted {
-		return m.typical(), true
+		return m.compactedBytesPerOffset(), true
 	}
-	var sum amount
-	for i := 0; i < len(m.clean) && sum.offsets < offsets/2; i++ {
-		sum.bytes += m.clean[i].bytes
-		sum.offsets += m.clean[i].offsets
+	var sum logGrowth
+	for i := 0; i < len(m.appendOnly) && sum.offsets < offsets/2; i++ {
+		sum.bytes += m.appendOnly[i].bytes
+		sum.offsets += m.appendOnly[i].offsets
 	}
-	return sum.perOffset(), sum.offsets >= leastEvidence*offsets
+	return sum.bytesPerOffset(), sum.offsets >= minSampledShare*offsets
 }
 
-// typical leaves out the steps that are well below the median: they look clean because compaction removed less than was
-// written. Busy steps count more for the median, and long ones less.
-func (m *meter) typical() float32 {
-	all := m.clean
-	steps := slices.DeleteFunc(all[:], func(s amount) bool { return s.offsets == 0 })
-	slices.SortFunc(steps, func(a, b amount) int { return cmp.Compare(b.perOffset(), a.perOffset()) })
-	weight := func(s amount) float32 { return s.offsets / s.seconds / s.seconds }
+// compactedBytesPerOffset estimates the mean record size of a compacted log. It ignores intervals that are well below
+// the weighted median, which only look append-only because compaction removed less than was written. Busy intervals
+// have more weight, and long intervals less.
+func (m *meter) compactedBytesPerOffset() float32 {
+	all := m.appendOnly
+	intervals := slices.DeleteFunc(all[:], func(growth logGrowth) bool { return growth.offsets == 0 })
+	slices.SortFunc(intervals, func(a, b logGrowth) int { return cmp.Compare(b.bytesPerOffset(), a.bytesPerOffset()) })
+	weight := func(growth logGrowth) float32 { return growth.offsets / growth.seconds / growth.seconds }
 	var half, median, sum, weights float32
-	for _, s := range steps {
-		half += weight(s) / 2
+	for _, growth := range intervals {
+		half += weight(growth) / 2
 	}
-	for _, s := range steps {
+	for _, growth := range intervals {
 		if weights < half {
-			median = s.perOffset()
+			median = growth.bytesPerOffset()
 		}
-		if s.perOffset() >= tooSmall*median {
-			sum, weights = sum+weight(s)*s.perOffset(), weights+weight(s)
+		if growth.bytesPerOffset() >= minGrowthRatio*median {
+			sum += weight(growth) * growth.bytesPerOffset()
+			weights += weight(growth)
 		}
 	}
 	return sum / weights
 }
 
-// total returns what was written in the latest periods, and the time that readings cover of them. It is rough if
-// nothing shows the size of the records.
-func (m *meter) total(latest int, compacted bool) (bytes, seconds float64, rough bool) {
+// total returns the bytes written in the given number of latest periods, and how many seconds of these periods the
+// samples cover. If sizeUnknown is true, the record size could not be determined, and bytes may be too low.
+func (m *meter) total(latest int, compacted bool) (bytes, seconds float64, sizeUnknown bool) {
 	var offsets float32
 	for _, a := range m.written[:latest] {
-		bytes, seconds, offsets = bytes+float64(a.bytes), seconds+float64(a.seconds), offsets+a.offsets
+		bytes += float64(a.bytes)
+		seconds += float64(a.seconds)
+		offsets += a.offsets
 	}
-	size, known := m.perOffset(offsets, compacted)
-	if held := m.last.end - m.last.start; !known && held > 0 {
+	size, known := m.estimateBytesPerOffset(offsets, compacted)
+	retained := m.last.endOffset - m.last.startOffset
+	if !known && retained > 0 {
 		// A compacted log has fewer records than offsets.
-		size, known = float32(m.last.bytes)/float32(held), !compacted
+		size = float32(m.last.bytes) / float32(retained)
+		known = !compacted
 	}
 	return bytes + float64(offsets)*float64(size), seconds, !known
 }

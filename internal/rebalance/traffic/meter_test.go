@@ -25,7 +25,7 @@ func TestMeter(t *testing.T) {
 	} {
 		var m meter
 		for i, r := range c.readings {
-			m.add(reading{time.Unix(int64(i), 0), int32(r[0]), r[1], r[2], r[3]}, c.compacted)
+			m.add(logState{time.Unix(int64(i), 0), int32(r[0]), r[1], r[2], r[3]}, c.compacted)
 		}
 		if bytes, seconds, rough := m.total(1, c.compacted); bytes/seconds != c.rate || rough != c.rough {
 			t.Errorf("%s: %v bytes in %v s, rough: %v", name, bytes, seconds, rough)

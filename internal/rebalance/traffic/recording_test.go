@@ -110,21 +110,21 @@ func TestRecording(t *testing.T) {
 	const resized = "resize-retention"
 	for name, c := range map[string]struct {
 		options bool
-		// spell is after how many samples two are taken.
-		spell  int
+		// cycle is the number of recorded samples from the start of one pair to the next.
+		cycle  int
 		limits map[string]float64
 	}{
 		"all samples": {true, 2, map[string]float64{resized: 25}},
 		// Compaction removes less than is written, so nothing shows it.
 		"without the options of topics": {false, 2, map[string]float64{resized: 25, "compact-wide": 15}},
-		// The worst case for spells: these logs are cleaned in each pause, so four short steps must tell the size of records.
+		// The worst case for pairs: these logs are cleaned in each pause, so four short intervals must tell the size of records.
 		"in spells": {true, 6, map[string]float64{resized: 80, "retention": 20, "compact": 15, "compact-replay": 15, "compact-wide": 15}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			samples, worst, lagging := readRecording(t), map[string]float64{}, map[string]int{}
 			for ; len(samples) > 24; samples = samples[1:] {
 				first, last := samples[0], samples[24]
-				m := measureRecording(t, &replay{options: c.options}, samples[:25], c.spell)
+				m := measureRecording(t, &replay{options: c.options}, samples[:25], c.cycle)
 				in, out := map[string]float64{}, map[string]float64{}
 				for p, rate := range m.Rates {
 					in[p.Topic] += rate.In * (last.Seconds - first.Seconds)
@@ -166,12 +166,12 @@ func TestRecording(t *testing.T) {
 	}
 }
 
-func measureRecording(t *testing.T, r *replay, samples []recorded, spell int) *traffic.Measurement {
+func measureRecording(t *testing.T, r *replay, samples []recorded, cycle int) *traffic.Measurement {
 	clock := testingclock.NewFakeClock(began)
 	at := func(i int) time.Duration { return time.Duration(samples[i].Seconds * float64(time.Second)) }
 	s := traffic.NewSampler(r, traffic.Options{Window: at(len(samples)-1) - at(0), Clock: clock})
 	for i := range samples {
-		if i%spell > 1 {
+		if i%cycle > 1 {
 			continue
 		}
 		r.now = samples[i]

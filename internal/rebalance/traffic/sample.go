@@ -11,16 +11,18 @@ import (
 
 // brokerSample is what one broker answered.
 type brokerSample struct {
-	// readings are in the order of the partitions that it leads. One that is missing has no time.
-	readings []reading
-	// unlisted are topics that it has logs of, but that are not among the partitions.
-	unlisted []string
-	err      error
+	// logs has one entry for each partition in Sampler.byLeader, in the same order. The time of an entry is zero if the
+	// broker did not report that log.
+	logs []logState
+	// unlistedTopics are topics that are in the broker's log directories, but not in the metadata.
+	unlistedTopics []string
+	err            error
 }
 
-// readLogs asks a broker for the logs that it leads. It changes nothing, as brokers are asked side by side.
+// readLogs reads the offsets and sizes of the partitions that a broker leads. It must not modify the Sampler, because
+// it runs concurrently for all brokers.
 func (s *Sampler) readLogs(ctx context.Context, broker int32) brokerSample {
-	led := s.led[broker]
+	led := s.byLeader[broker]
 	names := make([]observed.TopicPartition, len(led))
 	for i, p := range led {
 		names[i] = p.name
@@ -34,7 +36,7 @@ func (s *Sampler) readLogs(ctx context.Context, broker int32) brokerSample {
 	if err != nil {
 		return brokerSample{err: err}
 	}
-	readings := make([]reading, len(led))
+	logs := make([]logState, len(led))
 	var changed []observed.TopicPartition
 	for i, p := range led {
 		end, answered := ends[p.name]
@@ -42,8 +44,8 @@ func (s *Sampler) readLogs(ctx context.Context, broker int32) brokerSample {
 		if !answered || dir < 0 {
 			continue
 		}
-		readings[i] = reading{at: at, broker: broker, start: p.last.start, end: end, bytes: log.Bytes}
-		if end != p.last.end || log.Bytes != p.last.bytes {
+		logs[i] = logState{at: at, broker: broker, startOffset: p.last.startOffset, endOffset: end, bytes: log.Bytes}
+		if end != p.last.endOffset || log.Bytes != p.last.bytes {
 			changed = append(changed, p.name)
 		}
 	}
@@ -53,13 +55,13 @@ func (s *Sampler) readLogs(ctx context.Context, broker int32) brokerSample {
 	}
 	for i, p := range led {
 		if start, answered := starts[p.name]; answered {
-			readings[i].start = start
+			logs[i].startOffset = start
 		}
 	}
-	return brokerSample{readings: readings, unlisted: s.unlisted(dirs)}
+	return brokerSample{logs: logs, unlistedTopics: s.unlistedTopics(dirs)}
 }
 
-func (s *Sampler) unlisted(dirs []observed.LogDir) (topics []string) {
+func (s *Sampler) unlistedTopics(dirs []observed.LogDir) (topics []string) {
 	for _, dir := range dirs {
 		for i, r := range dir.Held {
 			if (i == 0 || dir.Held[i-1].Topic != r.Topic) && s.topics[r.Topic] == nil {
@@ -72,7 +74,7 @@ func (s *Sampler) unlisted(dirs []observed.LogDir) (topics []string) {
 
 // sampleLogs asks all brokers, and fails if none answers.
 func (s *Sampler) sampleLogs(ctx context.Context) (map[int32]brokerSample, error) {
-	brokers := slices.Sorted(maps.Keys(s.led))
+	brokers := slices.Sorted(maps.Keys(s.byLeader))
 	samples := observed.AskEach(brokers, func(broker int32) brokerSample { return s.readLogs(ctx, broker) })
 	var first error
 	for _, broker := range brokers {

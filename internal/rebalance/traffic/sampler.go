@@ -11,32 +11,34 @@ import (
 	"github.com/sluice-kafka/sluice/internal/kafka/observed"
 )
 
-// Sampler measures the traffic of one cluster over a window that slides. It never waits by itself: call Sample whenever
-// Next has come. Its methods must not be called concurrently.
+// Sampler measures the traffic of one cluster over a sliding window. It has no timer, so call Sample at the time that
+// Next returns. It is not safe for concurrent use.
 type Sampler struct {
 	kafka  Kafka
 	clock  clock.Clock
 	window time.Duration
 
-	made, next time.Time
-	// first and last are samples that succeeded, and surveyed the last that also read partitions and groups.
-	first, last, surveyed time.Time
-	periods               timeline
-	pause                 time.Duration
-	// inSpell reports that the next sample ends a spell, and missed that the last one lacked a log.
-	inSpell, missed bool
+	createdAt, nextSampleAt time.Time
+	// firstSampleAt and lastSampleAt are the times of successful samples. metadataReadAt is the time of the last sample
+	// that also refreshed the partitions and groups.
+	firstSampleAt, lastSampleAt, metadataReadAt time.Time
+	periods                                     timeline
+	pause                                       time.Duration
+	// pairStarted reports that the next sample is the second of a pair (see pauseBetweenPairs). lastSampleIncomplete
+	// reports that the last sample failed or lacked a partition.
+	pairStarted, lastSampleIncomplete bool
 
 	topics     map[string]*topic
 	partitions map[observed.TopicPartition]*partition
-	// led has all running brokers, with the partitions that they lead.
-	led    map[int32][]*partition
-	groups map[string]*group
-	hidden []string
-	// failed brokers did not show their logs when they were last asked, and those withoutGroups their groups.
-	failed, withoutGroups map[int32]error
+	// byLeader has all running brokers, with the partitions that they lead.
+	byLeader     map[int32][]*partition
+	groups       map[string]*group
+	hiddenTopics []string
+	// logErrors and groupErrors have the brokers whose last request for logs or for groups failed.
+	logErrors, groupErrors map[int32]error
 }
 
-// NewSampler makes no request. A window that CheckWindow refuses becomes the nearest that it accepts.
+// NewSampler returns a Sampler without sending any request. The window is clamped to MinWindow and MaxWindow.
 func NewSampler(kafka Kafka, opts Options) *Sampler {
 	if opts.Clock == nil {
 		opts.Clock = clock.RealClock{}
@@ -44,45 +46,48 @@ func NewSampler(kafka Kafka, opts Options) *Sampler {
 	now := opts.Clock.Now()
 	return &Sampler{
 		kafka: kafka, clock: opts.Clock, window: min(max(cmp.Or(opts.Window, DefaultWindow), MinWindow), MaxWindow),
-		made: now, next: now, groups: map[string]*group{},
+		createdAt: now, nextSampleAt: now, groups: map[string]*group{},
 	}
 }
 
 // SetKafka replaces the client with another for the same cluster, and keeps the samples.
 func (s *Sampler) SetKafka(kafka Kafka) { s.kafka = kafka }
 
-// Next is when the next sample is due, also after one that failed.
-func (s *Sampler) Next() time.Time { return s.next }
+// Next returns when the next sample is due, even if the last sample failed.
+func (s *Sampler) Next() time.Time { return s.nextSampleAt }
 
-// Sample takes a sample. It fails only if the cluster as a whole does not answer, and a later one makes up for that.
-// What single brokers, topics or groups do not show becomes a blind spot.
+// Sample takes a sample. It fails only if the cluster as a whole does not answer, and a later sample then covers the
+// gap. Failures of individual brokers, topics or groups become blind spots.
 func (s *Sampler) Sample(ctx context.Context) error {
 	if s.outdated() {
 		*s = *NewSampler(s.kafka, Options{Window: s.window, Clock: s.clock})
 	}
 	began := s.clock.Now()
 	if err := s.sample(ctx, began); err != nil {
-		s.missed, s.next = true, s.clock.Now().Add(min(s.pause+step(s.window), slowestSurvey))
+		s.lastSampleIncomplete = true
+		s.nextSampleAt = s.clock.Now().Add(min(s.pause+pairInterval(s.window), maxRefreshInterval))
 		return fmt.Errorf("measure traffic: %w", err)
 	}
 	wait := s.pause
-	if s.inSpell = !s.inSpell; s.inSpell {
-		wait = step(s.window)
+	s.pairStarted = !s.pairStarted
+	if s.pairStarted {
+		wait = pairInterval(s.window)
 	}
-	// A slow cluster rests for as long as it has worked.
-	s.next = began.Add(max(wait, 2*s.clock.Since(began)))
-	if end := s.first.Add(s.window); s.last.Before(end) && end.Sub(s.next) < step(s.window)/2 {
-		s.next = end
+	// To limit the load on a slow cluster, wait at least as long as the sample took.
+	s.nextSampleAt = began.Add(max(wait, 2*s.clock.Since(began)))
+	end := s.firstSampleAt.Add(s.window)
+	if s.lastSampleAt.Before(end) && end.Sub(s.nextSampleAt) < pairInterval(s.window)/2 {
+		s.nextSampleAt = end
 	}
 	return nil
 }
 
 func (s *Sampler) sample(ctx context.Context, now time.Time) error {
-	end := s.first.Add(s.window)
-	completes := s.last.Before(end) && !now.Before(end)
-	survey := s.missed || completes || now.Sub(s.surveyed) >= min(s.window/periods, slowestSurvey)-step(s.window)/2
-	if survey {
-		if err := s.surveyPartitions(ctx); err != nil {
+	end := s.firstSampleAt.Add(s.window)
+	completesWindow := s.lastSampleAt.Before(end) && !now.Before(end)
+	refresh := s.lastSampleIncomplete || completesWindow || now.Sub(s.metadataReadAt) >= min(s.window/periods, maxRefreshInterval)-pairInterval(s.window)/2
+	if refresh {
+		if err := s.refreshPartitions(ctx); err != nil {
 			return err
 		}
 	}
@@ -91,34 +96,38 @@ func (s *Sampler) sample(ctx context.Context, now time.Time) error {
 	if err != nil {
 		return err
 	}
-	if s.first.IsZero() {
-		at = s.clock.Now() // however slow the answers are, they cover the first window
+	if s.firstSampleAt.IsZero() {
+		at = s.clock.Now() // start the first window after the responses, so that slow ones still cover it
 	}
 	s.advance(at)
 	s.addLogs(samples)
-	if survey {
-		s.surveyHidden(ctx, samples)
-		s.surveyGroups(ctx)
-		s.surveyed = at
+	if refresh {
+		s.refreshHiddenTopics(ctx, samples)
+		s.refreshGroups(ctx)
+		s.metadataReadAt = at
 	}
 	return nil
 }
 
-// advance makes room for the step that ends with a sample.
+// advance moves the window to the time of a new sample. It starts a new period if the current one is complete, and
+// discards log states that are too old to compare with.
 func (s *Sampler) advance(at time.Time) {
-	if s.first.IsZero() {
-		s.first, s.last, s.periods[0] = at, at, at
+	if s.firstSampleAt.IsZero() {
+		s.firstSampleAt = at
+		s.lastSampleAt = at
+		s.periods[0] = at
 	}
-	full := s.last.Sub(s.periods[0]) >= s.window/periods
-	if full {
-		push(s.periods[:], s.last)
+	periodComplete := s.lastSampleAt.Sub(s.periods[0]) >= s.window/periods
+	if periodComplete {
+		pushFront(s.periods[:], s.lastSampleAt)
 	}
-	s.last = at
-	now, tooOld := s.moment(at), at.Add(-s.window-patience)
+	s.lastSampleAt = at
+	now := s.timestamp(at)
+	tooOld := at.Add(-s.window - sampleGracePeriod)
 	for _, p := range s.partitions {
-		p.since = cmp.Or(p.since, now)
-		if full {
-			push(p.written[:], amount{})
+		p.firstSampledAt = cmp.Or(p.firstSampledAt, now)
+		if periodComplete {
+			pushFront(p.written[:], logGrowth{})
 		}
 		if p.last.at.Before(tooOld) {
 			p.last.at = time.Time{}
@@ -127,66 +136,72 @@ func (s *Sampler) advance(at time.Time) {
 }
 
 func (s *Sampler) addLogs(samples map[int32]brokerSample) {
-	s.missed, s.failed = false, map[int32]error{}
+	s.lastSampleIncomplete = false
+	s.logErrors = map[int32]error{}
 	for broker, sample := range samples {
 		if sample.err != nil {
-			s.missed, s.failed[broker] = true, sample.err
+			s.lastSampleIncomplete = true
+			s.logErrors[broker] = sample.err
 		}
-		for i, r := range sample.readings {
+		for i, r := range sample.logs {
 			if r.at.IsZero() {
-				s.missed = true
+				s.lastSampleIncomplete = true
 				continue
 			}
-			p := s.led[broker][i]
+			p := s.byLeader[broker][i]
 			p.add(r, p.compacted())
 		}
 	}
 }
 
 func (s *Sampler) outdated() bool {
-	return !s.last.IsZero() && s.clock.Since(s.last) > s.window+patience
+	return !s.lastSampleAt.IsZero() && s.clock.Since(s.lastSampleAt) > s.window+sampleGracePeriod
 }
 
-func (s *Sampler) moment(t time.Time) moment { return moment(t.Sub(s.made).Milliseconds()) + 1 }
+func (s *Sampler) timestamp(t time.Time) timestamp {
+	return timestamp(t.Sub(s.createdAt).Milliseconds()) + 1
+}
 
-// Measurement returns the traffic of the window that ends with the last sample. It slides in parts, so it can be
-// somewhat longer than was asked for. The result is nil until samples cover a window, and when none has succeeded for
-// two minutes more than one. Each call computes it again.
+// Measurement computes the traffic of the window that ends with the last sample. The window slides by whole periods, so
+// it can be somewhat longer than requested. The result is nil until the samples cover a window, and when the last
+// successful sample is older than one window plus two minutes.
 func (s *Sampler) Measurement() *Measurement {
-	latest := s.periods.covering(s.window, s.last)
+	latest := s.periods.covering(s.window, s.lastSampleAt)
 	if latest == 0 || s.outdated() {
 		return nil
 	}
-	m := &Measurement{Window: Window{From: s.periods[latest-1], To: s.last}, Rates: make(map[observed.TopicPartition]Rate, len(s.partitions))}
-	from, to := s.moment(m.Window.From), s.moment(s.last)
-	found := findings{}
+	m := &Measurement{Window: Window{From: s.periods[latest-1], To: s.lastSampleAt}, Rates: make(map[observed.TopicPartition]Rate, len(s.partitions))}
+	from := s.timestamp(m.Window.From)
+	to := s.timestamp(s.lastSampleAt)
+	found := blindSpotNames{}
 	for name, p := range s.partitions {
-		bytes, seconds, rough := p.total(latest, p.compacted())
+		bytes, seconds, sizeUnknown := p.total(latest, p.compacted())
 		switch {
-		case p.since == to:
+		case p.firstSampledAt == to:
 			found.add(NewPartitions, name.Topic)
-		case seconds < to.since(max(from, p.since)).Seconds()/2:
+		case seconds < to.since(max(from, p.firstSampledAt)).Seconds()/2:
 			found.add(UnmeasuredPartitions, fmt.Sprintf("%s-%d", name.Topic, name.Partition))
 		default:
 			m.Rates[name] = Rate{In: bytes / seconds}
-			found.addPartition(p, bytes > 0, rough)
+			found.addPartition(p, bytes > 0, sizeUnknown)
 		}
 	}
-	s.addReaders(m.Rates, from, found)
+	s.addBytesOut(m.Rates, from, found)
 	m.BlindSpots = s.blindSpots(found)
 	return m
 }
 
-func (s *Sampler) addReaders(rates map[observed.TopicPartition]Rate, from moment, found findings) {
+// addBytesOut adds the bytes in of each partition to its bytes out, once for each group that consumes the partition.
+func (s *Sampler) addBytesOut(rates map[observed.TopicPartition]Rate, from timestamp, found blindSpotNames) {
 	for name, g := range s.groups {
 		found.addGroup(name, g.err)
-		for p, r := range g.readers {
+		for p, r := range g.partitions {
 			rate, measured := rates[p.name]
-			if !measured || s.partitions[p.name] != p || !g.reads(r, from) {
+			if !measured || s.partitions[p.name] != p || !g.isConsuming(r, from) {
 				continue
 			}
 			rates[p.name] = Rate{In: rate.In, Out: rate.Out + rate.In}
-			if r.lagged >= from {
+			if r.laggedAt >= from {
 				found.add(LaggingGroups, name)
 			}
 		}

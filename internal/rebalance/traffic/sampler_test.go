@@ -213,7 +213,7 @@ func TestSlowAnswersKeepTheirOwnTime(t *testing.T) {
 }
 
 func TestSpellsMissNoBurst(t *testing.T) {
-	// With so many replicas a spell begins every 30 s, as each burst does.
+	// With so many replicas a pair of samples begins every 30 s, as each burst does.
 	for phase := 1; phase < 27; phase += 5 {
 		e := events{0: retaining}
 		for at := phase; at < 120; at += 30 {

@@ -3,37 +3,40 @@ package traffic
 import "time"
 
 const (
-	// stepsInWindow gives the time between two samples, within these bounds.
-	stepsInWindow          = 24
-	shortestStep, longStep = time.Second, 5 * time.Second
-	// Up to so many partitions, and replicas on a broker, are sampled without a pause. With more the pauses grow, so
-	// that the cost stays the same.
-	smallCluster, smallBroker = 10_000, 2_000
-	// slowestSurvey is how often a small cluster is sampled and surveyed in a long window.
-	slowestSurvey = time.Minute
+	// samplesPerWindow determines the time between the samples of a pair, within the following bounds.
+	samplesPerWindow = 24
+	minPairInterval  = time.Second
+	maxPairInterval  = 5 * time.Second
+	// smallClusterPartitions and smallBrokerReplicas are the sizes up to which a cluster is sampled at the full rate. Above
+	// them, the pauses grow in proportion, so that the load on Kafka stays the same.
+	smallClusterPartitions = 10_000
+	smallBrokerReplicas    = 2_000
+	// maxRefreshInterval is how often a small cluster is sampled, and its metadata refreshed, if the window is long.
+	maxRefreshInterval = time.Minute
 )
 
-// step is the time between the two samples of a spell.
-func step(window time.Duration) time.Duration {
-	return min(max(window/stepsInWindow, shortestStep), longStep)
+// pairInterval returns the time between the two samples of a pair.
+func pairInterval(window time.Duration) time.Duration {
+	return min(max(window/samplesPerWindow, minPairInterval), maxPairInterval)
 }
 
-// pause is the time between two spells. Nothing that is written in it is missed, because offsets count on. The short
-// step of a spell is there to find the size of records where retention or compaction hide it in a long one.
-func pause(window time.Duration, partitions, mostReplicas int) time.Duration {
-	scale := max(1, float64(partitions)/smallCluster, float64(mostReplicas)/smallBroker)
-	spell := time.Duration(scale * float64(2*step(window)))
-	spell = max(spell, min(2*window/stepsInWindow, slowestSurvey))
-	return min(spell, window/2) - step(window)
+// pauseBetweenPairs returns the time between two pairs of samples. No writes are missed during the pause, because the
+// end offsets count them. The short interval within a pair shows the record size, which retention or compaction can
+// hide in a long interval.
+func pauseBetweenPairs(window time.Duration, partitions, mostReplicas int) time.Duration {
+	scale := max(1, float64(partitions)/smallClusterPartitions, float64(mostReplicas)/smallBrokerReplicas)
+	cycle := time.Duration(scale * float64(2*pairInterval(window)))
+	cycle = max(cycle, min(2*window/samplesPerWindow, maxRefreshInterval))
+	return min(cycle, window/2) - pairInterval(window)
 }
 
-// periods is into how many parts a window is cut at most. It slides by one of them at a time.
+// periods is the maximum number of parts into which a window is divided. The window slides by one period at a time.
 const periods = 8
 
-// timeline has the times at which the latest periods began, the newest first. That one is not complete.
+// timeline has the start times of the latest periods, newest first. The newest period is still in progress.
 type timeline [periods + 1]time.Time
 
-// covering returns how many periods it takes to cover a window; 0 if there are too few.
+// covering returns how many of the latest periods are needed to cover a window, or 0 if there are too few.
 func (t *timeline) covering(window time.Duration, to time.Time) int {
 	for i, from := range t {
 		if !from.IsZero() && to.Sub(from) >= window {
@@ -43,8 +46,8 @@ func (t *timeline) covering(window time.Duration, to time.Time) int {
 	return 0
 }
 
-// push puts a value first, and drops the last.
-func push[T any](list []T, value T) {
+// pushFront inserts a value at the front of a list, and drops the last value.
+func pushFront[T any](list []T, value T) {
 	copy(list[1:], list)
 	list[0] = value
 }
