@@ -23,11 +23,20 @@ type Goal struct {
 	Cordons map[int32]bool
 	// Demoted brokers cannot take over from others.
 	Demoted []int32
+	// WithTrafficShare are the brokers that the steps give their share of the traffic. A promotion does not ask them
+	// for a number of leaders as well.
+	WithTrafficShare []int32
+	// PossiblyCordoned are brokers whose partitions the plan may have been unable to reorder. Their log directories
+	// do not always show a cordon that is set in the broker's config file.
+	PossiblyCordoned []int32
 }
 
 // Of returns the goal of a proposal.
 func Of(p *proposal.Proposal) Goal {
-	return Goal{Operation: p.Operation, Steps: p.Steps, Unmet: p.Unmet, Demoted: p.Demoted()}
+	return Goal{
+		Operation: p.Operation, Steps: p.Steps, Unmet: p.Unmet,
+		Demoted: p.Demoted(), WithTrafficShare: p.WithTrafficShare(), PossiblyCordoned: p.PossiblyCordoned(),
+	}
 }
 
 // Check asks Kafka afresh whether a goal is met. What cannot be read makes the answer Unknown.
@@ -41,7 +50,7 @@ func Of(p *proposal.Proposal) Goal {
 //   - Topics are moved if the approved steps show, and none of their partitions names another broker.
 //   - Brokers are demoted if they lead nothing, are preferred for nothing, and hold no hidden topic.
 //   - Leaders are balanced if the approved steps show, with their leaders. Promoted brokers also have to be
-//     in sync, and to lead.
+//     in sync, and to lead their share of the partitions (see proposal.LeaderShare) or of the traffic.
 //   - Other goals are met if the approved steps show. Imbalance and hidden topics are warnings.
 func Check(ctx context.Context, kafka Kafka, g Goal) Verdict {
 	c, err := observe(ctx, kafka, g)

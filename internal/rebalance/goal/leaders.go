@@ -20,19 +20,23 @@ func (c *cluster) leadership(f *findings, g Goal) {
 		return
 	}
 	c.stepsShow(f, g)
-	for _, id := range brokers {
-		c.leadsAgain(f, id)
+	if g.Operation.Mode == placement.PromoteBrokers {
+		c.checkPromoted(f, g)
 	}
 	c.warnOfHidden(f)
 }
 
 // leadsNothing finds the partitions that a broker leads, or that Kafka would give back to it.
 func (c *cluster) leadsNothing(f *findings, id int32, demoted []int32) {
-	var alone, behind, frozen, other some
+	var ledInFlight, preferredInFlight, alone, behind, frozen, other some
 	cordoned := c.cordoned()
 	for i := range c.partitions {
 		switch p := &c.partitions[i]; {
 		case !leadsOrPreferred(p, id):
+		case p.Reassigning() && p.Leader == id:
+			ledInFlight.add(p.Topic, p.ID)
+		case p.Reassigning():
+			preferredInFlight.add(p.Topic, p.ID)
 		case len(brokerids.Without(p.Replicas, demoted)) == 0:
 			alone.add(p.Topic, p.ID)
 		case len(brokerids.Without(p.InSync, demoted)) == 0:
@@ -42,6 +46,12 @@ func (c *cluster) leadsNothing(f *findings, id int32, demoted []int32) {
 		default:
 			other.add(p.Topic, p.ID)
 		}
+	}
+	if ledInFlight.n > 0 {
+		f.left(lasts, "broker %d still leads %s with a reassignment in flight; demote it again when that is done", id, ledInFlight.of("partition"))
+	}
+	if preferredInFlight.n > 0 {
+		f.left(lasts, "broker %d is the preferred leader of %s with a reassignment in flight; demote it again when that is done", id, preferredInFlight.of("partition"))
 	}
 	if alone.n > 0 {
 		f.left(blocks, "broker %d keeps %s with replicas only on demoted brokers; add or move a replica", id, alone.of("partition"))
@@ -86,37 +96,5 @@ func (c *cluster) hidesNothing(f *findings, id int32) {
 	}
 	if hidden.n > 0 {
 		f.unknown(mayBlock, "broker %d may lead %s that Kafka does not show; %s", id, hidden.of("partition"), grantDescribe)
-	}
-}
-
-// leadsAgain wants a promoted broker to lead, if it holds enough replicas for that. How many is up to the
-// plan: one busy partition can be a whole share.
-func (c *cluster) leadsAgain(f *findings, id int32) {
-	var due float64
-	var leads bool
-	var behind some
-	for i := range c.partitions {
-		if p := &c.partitions[i]; c.includes(p.Topic) && slices.Contains(p.Replicas, id) {
-			if len(p.Replicas) > 1 { // it never gave the others up
-				due, leads = due+1/float64(len(p.Replicas)), leads || p.Leader == id
-			}
-			if !slices.Contains(p.InSync, id) {
-				behind.add(p.Topic, p.ID)
-			}
-		}
-	}
-	c.reportPromoted(f, id, behind, leads || enough*due < 1)
-}
-
-func (c *cluster) reportPromoted(f *findings, id int32, behind some, leadsEnough bool) {
-	switch {
-	case !c.runs(id):
-		f.left(blocks, "broker %d is down; start it", id)
-	case behind.n > 0:
-		f.left(blocks, "broker %d is not in sync for %s; promote it again when it is", id, behind.of("partition"))
-	case !leadsEnough && len(c.cordoned()) > 0:
-		f.left(blocks, "broker %d has got no leadership back; uncordon %s first", id, words.Brokers(c.cordoned(), maxNamed))
-	case !leadsEnough:
-		f.left(settles, "broker %d has got no leadership back", id)
 	}
 }

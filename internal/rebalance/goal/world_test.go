@@ -46,8 +46,13 @@ func (w world) fence(id int32) {
 // reassign begins to move partition 0 of a topic.
 func (w world) reassign(topic string, to ...int32) {
 	w.t.Helper()
-	refused, err := w.Reassign(w.t.Context(), map[string]map[int32][]int32{topic: {0: to}})
-	if err != nil || refused[topic][0] != nil {
+	w.reassignPartition(topic, 0, to)
+}
+
+func (w world) reassignPartition(topic string, id int32, to []int32) {
+	w.t.Helper()
+	refused, err := w.Reassign(w.t.Context(), map[string]map[int32][]int32{topic: {id: to}})
+	if err != nil || refused[topic][id] != nil {
 		w.t.Fatal(err, refused)
 	}
 }

@@ -48,7 +48,7 @@ func unfit(s *proposal.Snapshot, b *proposal.BrokerSnapshot) string {
 		return "it runs and answers"
 	case b.Cordoned || b.Excluded:
 		return "it is no longer cordoned"
-	case slices.ContainsFunc(s.Partitions, func(p proposal.PartitionSnapshot) bool { return slices.Contains(p.OutOfSync, b.ID) }):
+	case slices.ContainsFunc(s.Partitions, func(p proposal.PartitionSnapshot) bool { return p.Lags(b.ID) }):
 		return "its replicas are in sync"
 	}
 	return ""

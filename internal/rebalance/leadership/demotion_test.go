@@ -28,3 +28,15 @@ func TestWhoIsDemotedAndPromoted(t *testing.T) {
 		}
 	}
 }
+
+func TestAReplicaThatIsBeingAddedDoesNotDelayAPromotion(t *testing.T) {
+	s := newCluster(1, 3)
+	p := &s.Partitions[0]
+	p.Replicas = []int32{0, 1, 2, 5}
+	p.Adding = []int32{5}
+	p.OutOfSync = []int32{5}
+	want := Demotion{Promote: []int32{5}, Record: []int32{5}}
+	if diff := cmp.Diff(want, DecideDemotion(s, nil, []int32{5})); diff != "" {
+		t.Errorf("-want +got:\n%s", diff)
+	}
+}

@@ -81,7 +81,7 @@ func (f *fitting) mayEndIn(paths []string, p *PartitionSnapshot, step *Step, bro
 }
 
 // shortOfShare names the added or promoted brokers that end with less than half of what the table of the reviewed
-// plan shows for them. Half of a share is also what the goal of a finished rebalance asks for.
+// plan shows for them. Such a plan would not meet its goal.
 func (f *fitting) shortOfShare(after loads) (out []placement.Unmet) {
 	op := f.Operation()
 	for _, then := range f.Reviewed.Brokers {

@@ -18,6 +18,16 @@ func (b *BrokerSnapshot) demotedAfter(op placement.Operation) bool {
 	return b.Demoted
 }
 
+// eligibleLeaders says for each registered broker whether an operation may make it a leader.
+func eligibleLeaders(s *Snapshot, op placement.Operation) map[int32]bool {
+	mayLead := make(map[int32]bool, len(s.Brokers))
+	for i := range s.Brokers {
+		b := &s.Brokers[i]
+		mayLead[b.ID] = !b.Fenced && !op.Scope.Bars(b.ID) && !b.demotedAfter(op)
+	}
+	return mayLead
+}
+
 // Demoted are the brokers that are demoted once the proposal is done.
 func (p *Proposal) Demoted() (ids []int32) {
 	for i := range p.Brokers {

@@ -141,7 +141,7 @@ func Make(s *Snapshot, op placement.Operation) (*Proposal, error) {
 	for i := range s.Partitions {
 		p := &s.Partitions[i]
 		if why := p.fixed(op); why != "" {
-			if p.concerns(op, includes) {
+			if p.isMissedBy(op, includes) {
 				out.LeftOut = append(out.LeftOut, placement.LeftOut{Topic: p.Topic, Partition: p.ID, Why: why})
 			}
 			continue
@@ -154,6 +154,9 @@ func Make(s *Snapshot, op placement.Operation) (*Proposal, error) {
 	made, err := placement.Make(planBrokers(s, disks, op), partitions, op)
 	if err != nil {
 		return nil, err
+	}
+	if op.Mode == placement.PromoteBrokers {
+		made.Assignments, out.LeftOut = completePromotion(s, op, includes, made.Assignments, loadsOf(s, disks, op))
 	}
 	out.LeftOut = append(out.LeftOut, made.LeftOut...)
 	slices.SortStableFunc(out.LeftOut, func(a, b placement.LeftOut) int {
@@ -181,11 +184,8 @@ func (p *Proposal) closeBarred() {
 
 // steps are the planned changes and elections, which it also applies to the loads.
 func steps(s *Snapshot, op placement.Operation, includes func(string) bool, planned []placement.Assignment, loads loads) []Step {
-	out, mayLead := make([]Step, 0, len(planned)), map[int32]bool{}
-	for i := range s.Brokers {
-		b := &s.Brokers[i]
-		mayLead[b.ID] = !b.Fenced && !op.Scope.Bars(b.ID) && !b.demotedAfter(op)
-	}
+	out := make([]Step, 0, len(planned))
+	mayLead := eligibleLeaders(s, op)
 	for i := range s.Partitions {
 		p := &s.Partitions[i]
 		step := Step{Topic: p.Topic, TopicID: p.TopicID, Partition: p.ID, From: p.Replicas, To: p.Replicas, Bytes: max(0, p.Bytes)}
@@ -217,6 +217,18 @@ func throttlesBefore(s *Snapshot, op placement.Operation) Throttles {
 		}
 	}
 	return out
+}
+
+// isMissedBy reports whether an operation is incomplete without a partition that cannot be planned.
+func (p *PartitionSnapshot) isMissedBy(op placement.Operation, includes func(topic string) bool) bool {
+	switch op.Mode {
+	case placement.DemoteBrokers:
+		return slices.ContainsFunc(op.Brokers, func(id int32) bool { return p.Leader == id || slices.Index(p.Replicas, id) == 0 })
+	case placement.PromoteBrokers:
+		return false // That depends on the other partitions, so completePromotion decides it.
+	default:
+		return p.concerns(op, includes)
+	}
 }
 
 // concerns reports whether an operation asks for a change of the partition.

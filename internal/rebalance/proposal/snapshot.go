@@ -113,6 +113,12 @@ func (s *Snapshot) partition(topic string, id int32) *PartitionSnapshot {
 // Reassigning reports whether a reassignment is in flight.
 func (p *PartitionSnapshot) Reassigning() bool { return len(p.Adding)+len(p.Removing) > 0 }
 
+// Lags reports whether a broker's replica is missing from the ISR. A replica that a reassignment adds or removes
+// is not expected to be in it.
+func (p *PartitionSnapshot) Lags(broker int32) bool {
+	return slices.Contains(p.OutOfSync, broker) && !slices.Contains(p.Adding, broker) && !slices.Contains(p.Removing, broker)
+}
+
 // Capacity returns the size of all disks of the broker that are online, and the bytes on
 // them; known is false where a size is missing.
 func (b *BrokerSnapshot) Capacity() (total, used int64, known bool) {

@@ -1,0 +1,81 @@
+package goal
+
+import (
+	"slices"
+
+	"github.com/sluice-kafka/sluice/internal/kafka/brokerids"
+	"github.com/sluice-kafka/sluice/internal/rebalance/proposal"
+	"github.com/sluice-kafka/sluice/internal/words"
+)
+
+// checkPromoted checks that each promoted broker runs, is in sync, and leads its share.
+func (c *cluster) checkPromoted(f *findings, g Goal) {
+	cordoned := brokerids.Union(c.cordoned(), g.PossiblyCordoned)
+	s := c.leaderSnapshot(cordoned, g.Demoted)
+	shares := proposal.LeaderShares(s, g.Operation, c.includes)
+	for _, id := range brokerids.Union(g.Operation.Brokers) {
+		replicas := c.promotedReplicas(s, g, id)
+		share := shares[id]
+		leads := words.Count(replicas.leading, "partition")
+		switch {
+		case !c.runs(id):
+			f.left(blocks, "broker %d is down; start it", id)
+		case replicas.lagging.n > 0:
+			f.left(blocks, "broker %d is not in sync for %s; promote it again when it is", id, replicas.lagging.of("partition"))
+		case replicas.notElected.n > 0:
+			f.left(settles, "broker %d has got no leadership back for %s whose preferred leader it is", id, replicas.notElected.of("partition"))
+		case slices.Contains(g.WithTrafficShare, id):
+			// A few busy partitions are its share.
+		case share.FallsShortOf(share.Reachable):
+			f.left(settles, "broker %d leads %s, and its share is %d", id, leads, share.Reachable)
+		case share.FallsShortOf(share.AfterReassignments):
+			f.left(lasts, "broker %d leads %s, and its share of %d includes partitions that are being reassigned; promote it again when that is done", id, leads, share.AfterReassignments)
+		case !replicas.leadsReplicated && share.WithoutCordons > share.Current+1 && len(cordoned) > 0:
+			f.left(blocks, "broker %d has got no leadership back; uncordon %s first", id, words.Brokers(cordoned, maxNamed))
+		case share.FallsShortOf(share.WithoutCordons):
+			f.warn("broker %d leads %s instead of %d, because partitions with a replica on a cordoned or unregistered broker cannot change", id, leads, share.WithoutCordons)
+		}
+	}
+}
+
+// promotedReplicas describes the replicas in scope on a promoted broker.
+type promotedReplicas struct {
+	lagging, notElected some
+	leading             int
+	// leadsReplicated reports that the broker leads a partition with several replicas. It never gave up the others.
+	leadsReplicated bool
+}
+
+func (c *cluster) promotedReplicas(s *proposal.Snapshot, g Goal, id int32) (r promotedReplicas) {
+	for i := range s.Partitions {
+		switch p := &s.Partitions[i]; {
+		case !slices.Contains(p.Replicas, id) || !c.includes(p.Topic) || slices.Contains(g.Operation.ExcludedTopics, p.Topic):
+		case p.Lags(id):
+			r.lagging.add(p.Topic, p.ID)
+		case p.Leader == id:
+			r.leading++
+			r.leadsReplicated = r.leadsReplicated || len(p.Replicas) > 1
+		case p.Replicas[0] == id && !p.Reassigning() && !g.Operation.Scope.Bars(id):
+			r.notElected.add(p.Topic, p.ID)
+		}
+	}
+	return r
+}
+
+// leaderSnapshot returns the part of a snapshot that decides which broker can lead which partition.
+func (c *cluster) leaderSnapshot(cordoned, demoted []int32) *proposal.Snapshot {
+	s := &proposal.Snapshot{Partitions: make([]proposal.PartitionSnapshot, len(c.partitions))}
+	for _, b := range c.registration.Brokers {
+		s.Brokers = append(s.Brokers, proposal.BrokerSnapshot{
+			ID: b.ID, Fenced: b.Fenced, Cordoned: slices.Contains(cordoned, b.ID), Demoted: slices.Contains(demoted, b.ID),
+		})
+	}
+	for i := range c.partitions {
+		p := &c.partitions[i]
+		s.Partitions[i] = proposal.PartitionSnapshot{
+			Topic: p.Topic, ID: p.ID, Replicas: p.Replicas, Leader: p.Leader,
+			Adding: p.Adding, Removing: p.Removing, OutOfSync: brokerids.Without(p.Replicas, p.InSync),
+		}
+	}
+	return s
+}
