@@ -103,7 +103,8 @@ type some struct {
 }
 
 func (s *some) add(topic string, partition int32) {
-	if s.n++; s.n == 1 {
+	s.n++
+	if s.n == 1 {
 		s.first = fmt.Sprintf("%s-%d", topic, partition)
 	}
 }

@@ -113,7 +113,8 @@ func (c *cluster) shares(g Goal) map[int32]share {
 
 // loads are what each broker holds, and one replica of each partition by replication factor.
 func (c *cluster) loads(g Goal) (held map[int32]load, byFactor []load, largest float64) {
-	sizes, excluded := c.sizes(), map[string]bool{}
+	sizes := c.sizes()
+	excluded := map[string]bool{}
 	for _, topic := range g.Operation.ExcludedTopics {
 		excluded[topic] = true
 	}
@@ -123,7 +124,8 @@ func (c *cluster) loads(g Goal) (held map[int32]load, byFactor []load, largest f
 		if excluded[p.Topic] || !c.includes(p.Topic) {
 			continue
 		}
-		bytes, factor := sizes[p.Key()], len(p.Replicas)-len(p.Adding)
+		bytes := sizes[p.Key()]
+		factor := len(p.Replicas) - len(p.Adding)
 		for _, id := range p.Replicas {
 			if !slices.Contains(p.Adding, id) {
 				held[id] = load{held[id].replicas + 1, held[id].bytes + bytes}

@@ -107,7 +107,8 @@ func (f *findings) verdict() Verdict {
 		return v
 	}
 	others := slices.DeleteFunc(slices.Concat(f.leftOver, f.notKnown), func(why string) bool { return slices.Contains(f.obstacles, why) })
-	v.Why, v.Settling = strings.Join(named(slices.Concat(f.obstacles, others)), "; "), !f.lasting
+	v.Why = strings.Join(named(slices.Concat(f.obstacles, others)), "; ")
+	v.Settling = !f.lasting
 	return v
 }
 

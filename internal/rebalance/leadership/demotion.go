@@ -26,7 +26,8 @@ func DecideDemotion(s *proposal.Snapshot, asked, recorded []int32) (d Demotion) 
 		case i < 0 && listed:
 			d.Waits = append(d.Waits, fmt.Sprintf("there is no broker %d: correct the annotation", id))
 		case listed:
-			d.Demote, d.Record = append(d.Demote, id), append(d.Record, id)
+			d.Demote = append(d.Demote, id)
+			d.Record = append(d.Record, id)
 		case i < 0: // it was removed
 		case s.Brokers[i].Demoted: // by the command, which also has to promote it
 		default:

@@ -31,9 +31,13 @@ func loadsOf(s *proposal.Snapshot, m *traffic.Measurement, steps []proposal.Step
 	sums := make(map[int32]placement.Traffic, len(s.Brokers))
 	for i := range s.Partitions {
 		p := &s.Partitions[i]
-		rate, replicas, leader := m.Rates[keyOf(p)], p.Replicas, p.Leader
+		rate := m.Rates[keyOf(p)]
+		replicas := p.Replicas
+		leader := p.Leader
 		if len(steps) > 0 && steps[0].Topic == p.Topic && steps[0].Partition == p.ID {
-			replicas, leader, steps = steps[0].To, steps[0].To[0], steps[1:]
+			replicas = steps[0].To
+			leader = steps[0].To[0]
+			steps = steps[1:]
 		}
 		for _, id := range replicas {
 			sum := sums[id]
@@ -49,7 +53,8 @@ func loadsOf(s *proposal.Snapshot, m *traffic.Measurement, steps []proposal.Step
 		}
 		l[in][b.ID] = sums[b.ID].In
 		if !b.Demoted {
-			l[leaderIn][b.ID], l[out][b.ID] = sums[b.ID].LeaderIn, sums[b.ID].Out
+			l[leaderIn][b.ID] = sums[b.ID].LeaderIn
+			l[out][b.ID] = sums[b.ID].Out
 		}
 	}
 	return l

@@ -82,7 +82,8 @@ func (r Record) Data(before map[string]string) map[string]string {
 		keyBalance: string(r.Balance.State), keyBalanceMessage: r.Balance.Message, keyDemotion: string(r.Demotion.State), keyDemotionMessage: r.Demotion.Message,
 		keyDemoted: autorebalance.JoinIDs(r.Demoted), keyChangedAt: stamp(r.ChangedAt), keyOfferedAt: stamp(r.OfferedAt),
 	} {
-		if data[key] = value; value == "" {
+		data[key] = value
+		if value == "" {
 			delete(data, key)
 		}
 	}

@@ -79,7 +79,8 @@ func (w *Watch) Add(s *proposal.Snapshot, m *traffic.Measurement, lasts time.Dur
 		w.imbalance = &Imbalance{window: m.Window, since: m.Window.To, sums: map[observed.TopicPartition]rateSum{}}
 	}
 	w.daily.add(m, min(m.Window.To.Sub(w.last), m.Window.Length()))
-	w.last, w.imbalance.daily = m.Window.To, w.daily
+	w.last = m.Window.To
+	w.imbalance.daily = w.daily
 	lasting := w.advance(s, m, lasts)
 	return w.status, lasting
 }
@@ -89,13 +90,16 @@ func (w *Watch) advance(s *proposal.Snapshot, m *traffic.Measurement, lasts time
 	i.addLoads(loadsOf(s, m, nil))
 	w.status = Status{Watching, fmt.Sprintf("no broker stays above %.1f times the mean traffic", trigger)}
 	if len(i.overloads()) == 0 {
-		w.imbalance, w.repeats = nil, false
+		w.imbalance = nil
+		w.repeats = false
 		return nil
 	}
 	i.addRates(m)
 	switch age := m.Window.To.Sub(i.since); {
 	case age >= lasts && len(i.means[0]) >= minWindows:
-		w.status, w.imbalance, w.repeats = Status{}, nil, true
+		w.status = Status{}
+		w.imbalance = nil
+		w.repeats = true
 		return i
 	case w.repeats:
 		w.status = Status{}

@@ -77,7 +77,8 @@ func play(t *testing.T, s *proposal.Snapshot, length time.Duration, rate rates) 
 			if remedy.State == Watching {
 				continue
 			}
-			if actions = append(actions, action{remedy, at}); remedy.Proposal != nil {
+			actions = append(actions, action{remedy, at})
+			if remedy.Proposal != nil {
 				execute(s, remedy.Proposal)
 			}
 		}
@@ -180,7 +181,8 @@ func TestWhatComesOfTraffic(t *testing.T) {
 			actions := play(t, newCluster(5, tc.replicas), 3*time.Hour, tc.rate)
 			var last action
 			for i, a := range actions {
-				if last = a; i > 0 && a.Proposal != nil {
+				last = a
+				if i > 0 && a.Proposal != nil {
 					t.Errorf("leaders change again: %v", actions)
 				}
 			}

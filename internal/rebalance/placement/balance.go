@@ -46,7 +46,8 @@ func (p *planner) balance() {
 		p.relieve()
 		reordered, _ := p.chooseLeaders()
 		p.arrange()
-		if !p.settle() && !reordered {
+		moved := p.settle()
+		if !moved && !reordered {
 			return
 		}
 		if p.findIdle() {
@@ -61,11 +62,13 @@ func (p *planner) settle() bool {
 	changed := false
 	for i := range p.parts {
 		part := &p.parts[i]
-		part.first, part.ousted = part.now[0], false
+		part.first = part.now[0]
+		part.ousted = false
 		if !slices.Equal(part.now, part.home) || !slices.Equal(part.dirs(), part.homeDirs()) {
 			copy(part.home, part.now)
 			copy(part.homeDirs(), part.dirs())
-			part.away, changed = false, true
+			part.away = false
+			changed = true
 		}
 	}
 	return changed
@@ -73,8 +76,12 @@ func (p *planner) settle() bool {
 
 // evenOut evens out the disks and the numbers of replicas. Where it cannot have both, the disks come first.
 func (p *planner) evenOut() {
-	before, wereEven := p.lists(), p.disksAreEven()
-	if p.lowerPrice(p.isEven) || p.disksAreEven() || !wereEven && p.replicasAreEven() {
+	before := p.lists()
+	wereEven := p.disksAreEven()
+	if p.lowerPrice(p.isEven) {
+		return
+	}
+	if p.disksAreEven() || !wereEven && p.replicasAreEven() {
 		return
 	}
 	compromise := p.lists()
@@ -87,10 +94,12 @@ func (p *planner) evenOut() {
 // lowerPrice sweeps with a falling price until the brokers are even. If they never are, it
 // stays with what pays at the usual price.
 func (p *planner) lowerPrice(even func() bool) (reached bool) {
-	usual, lowest := usualPrice*p.desired, lowestPrice*p.desired
+	usual := usualPrice * p.desired
+	lowest := lowestPrice * p.desired
 	_, smallest, largest := p.deviation()
 	for price := 1.5 * (largest - smallest); price > usual; price *= priceFall {
-		if p.sweep(price); even() {
+		p.sweep(price)
+		if even() {
 			p.raisePrice(price, even)
 			return true
 		}
@@ -107,7 +116,8 @@ func (p *planner) lowerPrice(even func() bool) (reached bool) {
 	}
 	atUsual := p.lists()
 	for price := usual * priceFall; price >= lowest; price *= priceFall {
-		if p.sweep(price); even() {
+		p.sweep(price)
+		if even() {
 			p.raisePrice(price, even)
 			return true
 		}
@@ -119,7 +129,8 @@ func (p *planner) lowerPrice(even func() bool) (reached bool) {
 // raisePrice looks for the highest price at which the brokers still are even, as that
 // moves the fewest bytes.
 func (p *planner) raisePrice(price float64, even func() bool) {
-	best, bytes := p.lists(), p.movedBytes()
+	best := p.lists()
+	bytes := p.movedBytes()
 	for i := 0; i < corrections; i++ {
 		ratio := p.unevenness()
 		if ratio <= 1 && ratio > closeEnough {
@@ -138,7 +149,8 @@ func (p *planner) raisePrice(price float64, even func() bool) {
 		}
 		// Of two plans with the same bytes the later one spreads empty topics better.
 		if moved := p.movedBytes(); moved <= bytes && even() {
-			best, bytes = p.lists(), moved
+			best = p.lists()
+			bytes = moved
 		}
 	}
 	p.restore(best)
@@ -150,7 +162,8 @@ func (p *planner) isEven() bool { return p.replicasAreEven() && p.disksAreEven()
 func (p *planner) replicasAreEven() bool {
 	for i := range p.brokers {
 		b := &p.brokers[i]
-		held, most := float64(b.replicas), b.most*p.meanReplicas
+		held := float64(b.replicas)
+		most := b.most * p.meanReplicas
 		if b.target && (p.lackedReplicas(b) > 0 || held > max(manyReplicas*most, most+2)) {
 			return false
 		}
@@ -160,7 +173,9 @@ func (p *planner) replicasAreEven() bool {
 
 // lackedReplicas is how many a broker is short of its share, if it has too few.
 func (p *planner) lackedReplicas(b *broker) float64 {
-	held, share, enough := float64(b.replicas), b.least*p.meanReplicas, fewReplicas
+	held := float64(b.replicas)
+	share := b.least * p.meanReplicas
+	enough := fewReplicas
 	if b.added {
 		enough = filled
 	}
@@ -206,8 +221,11 @@ func (p *planner) deviation() (standard, smallest, largest float64) {
 	for i := range p.brokers {
 		if b := &p.brokers[i]; b.closed() == "" {
 			fill := float64(b.bytes) * b.share
-			n, sum, squares = n+1, sum+fill, squares+(fill-1)*(fill-1)
-			smallest, largest = min(smallest, fill), max(largest, fill)
+			n = n + 1
+			sum = sum + fill
+			squares = squares + (fill-1)*(fill-1)
+			smallest = min(smallest, fill)
+			largest = max(largest, fill)
 		}
 	}
 	if n == 0 {

@@ -105,7 +105,8 @@ func (p *planner) unmet() []Unmet {
 	var out []Unmet
 	above := p.aboveLimit()
 	for _, full := range above {
-		b, what := &p.brokers[full.broker], "it"
+		b := &p.brokers[full.broker]
+		what := "it"
 		if full.dir != noDir {
 			what = "its log directory " + b.dirs[full.dir].Path
 		} else if slices.ContainsFunc(above, func(other fullDisk) bool { return other.broker == full.broker && other.dir != noDir }) {
@@ -142,7 +143,8 @@ func (p *planner) unfilled(added *broker) string {
 	if added.rack == p.noRack && added.replicas == 0 && p.replicas > 0 {
 		return "it gets no replicas, as it has no rack, and partitions would lose one; set its broker.rack"
 	}
-	replicas, bytes := p.lackedReplicas(added), p.lackedBytes(added)
+	replicas := p.lackedReplicas(added)
+	bytes := p.lackedBytes(added)
 	if replicas+bytes == 0 {
 		return ""
 	}

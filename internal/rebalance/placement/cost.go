@@ -24,7 +24,8 @@ type entry struct {
 }
 
 func (p *planner) setEntry(i int32) {
-	b, e := &p.brokers[i], &p.entries[i]
+	b := &p.brokers[i]
+	e := &p.entries[i]
 	e.square = p.evenFill * b.share * b.share
 	e.slope = p.evenFill * 2 * b.share * (float64(b.bytes)*b.share - p.level)
 	e.base = p.evenReplicas * (2*(float64(b.replicas)/p.meanReplicas-1) + 1/p.meanReplicas) / p.meanReplicas
@@ -32,7 +33,8 @@ func (p *planner) setEntry(i int32) {
 
 // evenGain is how much more even the brokers are once a replica has left one.
 func (p *planner) evenGain(part *partition, from int32) float64 {
-	e, bytes := &p.entries[from], float64(part.bytes)
+	e := &p.entries[from]
+	bytes := float64(part.bytes)
 	return bytes*(e.slope-e.square*bytes) + e.base - p.baseStep
 }
 
@@ -56,12 +58,16 @@ func (p *planner) cheapest(part *partition, r int, best float64) (to int32, cost
 
 // cheapestFor leaves out the targets where a certain replica skews the leaders of its topic.
 func (p *planner) cheapestFor(part *partition, replica, r int, best float64) (to int32, cost float64) {
-	to, cost = -1, best
-	bytes, lowest := float64(part.bytes), p.topics[part.topic].lowest
+	to = -1
+	cost = best
+	bytes := float64(part.bytes)
+	lowest := p.topics[part.topic].lowest
 	for i := p.racks[r].first; i < p.racks[r].end; i++ {
 		if c := p.entries[i].at(bytes); c+lowest < cost {
-			if c += p.crowds(part, i); c < cost && p.fits(part, i) && !p.skews(part, replica, i) {
-				to, cost = i, c
+			c += p.crowds(part, i)
+			if c < cost && p.fits(part, i) && !p.skews(part, replica, i) {
+				to = i
+				cost = c
 			}
 		}
 	}

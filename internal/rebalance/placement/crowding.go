@@ -81,7 +81,9 @@ func (p *planner) findFresh() {
 	}
 	for i := range p.topics {
 		t := &p.topics[i]
-		if t.enough, t.lowest = 0, 0; found && t.on != nil {
+		t.enough = 0
+		t.lowest = 0
+		if found && t.on != nil {
 			t.enough = int32(t.mean)
 		}
 	}
@@ -90,7 +92,8 @@ func (p *planner) findFresh() {
 
 // crowding is what it costs that a broker which holds so many replicas of a topic gets one more.
 func (p *planner) crowding(t *topic, on, held int32, slope float64) float64 {
-	b, next := &p.brokers[on], float64(held+1)
+	b := &p.brokers[on]
+	next := float64(held + 1)
 	switch {
 	case held >= t.allowed:
 		return p.crowdingCost + slope*max(0, next-(t.mean*b.most*mostOfTopic+spareOfTopic))
@@ -131,7 +134,8 @@ func (p *planner) countOfTopic(t *topic, b, replicas int32) {
 	if t.on == nil {
 		return
 	}
-	if t.on[b] += replicas; replicas < 0 && p.brokers[b].fresh {
+	t.on[b] += replicas
+	if replicas < 0 && p.brokers[b].fresh {
 		t.lowest = min(t.lowest, p.crowding(t, b, t.on[b], 0))
 	}
 }

@@ -16,7 +16,8 @@ func (p *planner) oust() {
 		part := &p.parts[i]
 		if p.demotedLeader(part) != nil && p.mayReorder(part) &&
 			slices.ContainsFunc(part.now, func(b int32) bool { return p.brokers[b].takesLeaders() && !p.behind(part, b) }) {
-			part.ousted, part.unled = true, true
+			part.ousted = true
+			part.unled = true
 		}
 	}
 }

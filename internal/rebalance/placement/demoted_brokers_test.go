@@ -18,13 +18,15 @@ func (w *world) addDemotions(r *rand.Rand) {
 	}
 	for i := range w.partitions {
 		p := &w.partitions[i]
-		if p.Leader, p.InSync = p.Replicas[0], p.Replicas; r.IntN(10) == 0 {
+		p.Leader, p.InSync = p.Replicas[0], p.Replicas
+		if r.IntN(10) == 0 {
 			p.InSync = p.Replicas[:1+r.IntN(len(p.Replicas))]
 		}
 	}
 	if w.op.Mode == placement.RemoveDisks || w.op.Mode == placement.ChangeReplicas {
 		w.op.Disks, w.op.Factors = nil, nil
-		if w.op.Mode = []placement.Mode{placement.Leaders, placement.DemoteBrokers, placement.PromoteBrokers}[r.IntN(3)]; w.op.Mode != placement.Leaders {
+		w.op.Mode = []placement.Mode{placement.Leaders, placement.DemoteBrokers, placement.PromoteBrokers}[r.IntN(3)]
+		if w.op.Mode != placement.Leaders {
 			w.op.Brokers = []int32{r.Int32N(int32(len(w.brokers)))}
 		}
 	}
@@ -84,7 +86,8 @@ func TestADemotionIsRespectedAndUndone(t *testing.T) {
 			_, w = w.planned(t)
 			var leads [3]int
 			for _, p := range w.partitions {
-				if leads[p.Replicas[0]]++; want[1] == 0 && p.Replicas[2] != 1 {
+				leads[p.Replicas[0]]++
+				if want[1] == 0 && p.Replicas[2] != 1 {
 					t.Errorf("after %s, the demoted broker is not the last of %v", mode, p.Replicas)
 				}
 			}

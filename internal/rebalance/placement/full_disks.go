@@ -144,7 +144,8 @@ type destination func(h *held, move bool) (fits bool)
 
 // otherDir is another log directory of the same broker: nothing is copied between brokers.
 func (p *planner) otherDir(h *held, move bool) bool {
-	b, dirs := &p.brokers[h.part.now[h.replica]], h.part.dirs()
+	b := &p.brokers[h.part.now[h.replica]]
+	dirs := h.part.dirs()
 	if !b.target {
 		return false
 	}
@@ -180,14 +181,16 @@ func firstThatFits(replicas []held, from, end, step int, to destination) int {
 
 // elsewhere is the cheapest target for a replica that is no worse for the racks.
 func (p *planner) elsewhere(part *partition, replica int) int32 {
-	to, best := int32(-1), infinite
+	to := int32(-1)
+	best := infinite
 	own := p.others(part, replica, p.brokers[part.now[replica]].rack)
 	for r := range p.racks {
 		if p.others(part, replica, int32(r)) > own {
 			continue
 		}
 		if b, cost := p.cheapest(part, r, best); b >= 0 {
-			to, best = b, cost
+			to = b
+			best = cost
 		}
 	}
 	return to

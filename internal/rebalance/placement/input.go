@@ -67,7 +67,8 @@ func (p *planner) addBrokers(brokers []Broker, partitions []Partition) (map[int3
 	p.sortByRack()
 	p.entries = make([]entry, len(p.brokers))
 	for i := range p.brokers {
-		p.entries[i].rack, p.entries[i].leaving = p.brokers[i].rack, p.brokers[i].leaving
+		p.entries[i].rack = p.brokers[i].rack
+		p.entries[i].leaving = p.brokers[i].leaving
 		index[p.brokers[i].ID] = int32(i)
 	}
 	return index, nil
@@ -81,7 +82,8 @@ func (p *planner) addBroker(b broker) {
 	b.leaving = named && p.op.Mode == RemoveBrokers
 	b.added = named && p.op.Mode == AddBrokers
 	if p.op.Mode == MoveTopics {
-		b.leaving, b.added = b.barred, !b.barred
+		b.leaving = b.barred
+		b.added = !b.barred
 	}
 	b.target = b.closed() == "" && (named || p.op.Mode != AddBrokers) && !p.op.Mode.OnlyReorders()
 	b.named = named
@@ -122,11 +124,13 @@ func (p *planner) sortByRack() {
 func (p *planner) countStaying() {
 	p.stayingRacks = 0
 	for r := range p.racks {
-		p.racks[r].staying, p.racks[r].barred = 0, 0
+		p.racks[r].staying = 0
+		p.racks[r].barred = 0
 	}
 	for i := range p.brokers {
 		if b := &p.brokers[i]; b.stays() {
-			if p.racks[b.rack].staying++; b.barred {
+			p.racks[b.rack].staying++
+			if b.barred {
 				p.racks[b.rack].barred++
 			}
 		}
@@ -171,7 +175,8 @@ func (p *planner) addPartitions(partitions []Partition, index map[int32]int32) e
 	slices.SortFunc(byName, func(a, b *Partition) int {
 		return cmp.Or(cmp.Compare(a.Topic, b.Topic), cmp.Compare(a.ID, b.ID))
 	})
-	order, replicas := make([]numbered, len(byName)), make([]int32, 0, p.replicas)
+	order := make([]numbered, len(byName))
+	replicas := make([]int32, 0, p.replicas)
 	ofTopics := make([]*partition, len(byName))
 	for i, in := range byName {
 		if i == 0 || in.Topic != byName[i-1].Topic {
@@ -247,7 +252,8 @@ func fromLargeToSmall(list []numbered) []numbered {
 
 // appendBrokers adds the brokers of a partition as indexes, and checks the partition.
 func appendBrokers(replicas []int32, in *Partition, index map[int32]int32) ([]int32, error) {
-	start, n := len(replicas), len(in.Replicas)
+	start := len(replicas)
+	n := len(in.Replicas)
 	switch {
 	case n == 0:
 		return nil, fmt.Errorf("partition %s-%d has no replicas", in.Topic, in.ID)
@@ -271,7 +277,8 @@ func appendBrokers(replicas []int32, in *Partition, index map[int32]int32) ([]in
 func isRate(bytes float64) bool { return bytes >= 0 && bytes <= math.MaxInt64 }
 
 func (p *planner) addReplicas(part *partition, lists, replicas []int32) []int32 {
-	start, n := len(lists), len(replicas)
+	start := len(lists)
+	n := len(replicas)
 	lists = append(lists, replicas...)
 	for _, b := range replicas {
 		part.frozen = part.frozen || p.brokers[b].freezes()
@@ -283,7 +290,8 @@ func (p *planner) addReplicas(part *partition, lists, replicas []int32) []int32 
 	}
 	end := len(lists)
 	lists = append(lists, lists[start:]...)
-	part.now, part.home = lists[start:start+n:end], lists[end:end+n:len(lists)]
+	part.now = lists[start : start+n : end]
+	part.home = lists[end : end+n : len(lists)]
 	part.first = replicas[0]
 	for i := range part.now {
 		if p.mayMove(part, i) || p.op.Mode == MoveTopics && !part.frozen {

@@ -12,7 +12,8 @@ const evenLeaders = 0.03
 // chooseLeaders spreads the leaders of each topic, and then evens out how many partitions the brokers
 // lead. It reports whether it changed anything, and whether replicas had to move for that.
 func (p *planner) chooseLeaders() (changed, moved bool) {
-	leads, moves := p.leaderChanges, p.moves
+	leads := p.leaderChanges
+	moves := p.moves
 	p.oust()
 	p.replaceLeaders()
 	p.shareLeaders()
@@ -33,7 +34,8 @@ func (p *planner) replaceLeaders() {
 	var unled []*partition
 	for i := range p.parts {
 		part := &p.parts[i]
-		if part.unled = part.unled && !p.returned(part); part.unled {
+		part.unled = part.unled && !p.returned(part)
+		if part.unled {
 			p.countLeader(part, -1)
 			part.leaderless = true
 			unled = append(unled, part)
@@ -44,7 +46,8 @@ func (p *planner) replaceLeaders() {
 		if to < 0 {
 			to = p.leastLeading(part, false)
 		}
-		part.unled, part.leaderless = false, false
+		part.unled = false
+		part.leaderless = false
 		p.countLeader(part, 1)
 		p.lead(part, to)
 	}
@@ -59,14 +62,16 @@ func (p *planner) returned(part *partition) bool {
 // leastLeading is the replica on the broker that leads the fewest partitions of the topic, and then of
 // all; -1 if none can lead.
 func (p *planner) leastLeading(part *partition, stayed bool) int {
-	least, fewest := -1, int32(0)
+	least := -1
+	fewest := int32(0)
 	for i, b := range part.now {
 		if !p.mayLead(part, b) || stayed && !p.stayed(part, b) {
 			continue
 		}
 		led := p.led(part, b)
 		if least < 0 || led < fewest || led == fewest && p.brokers[b].leaders < p.brokers[part.now[least]].leaders {
-			least, fewest = i, led
+			least = i
+			fewest = led
 		}
 	}
 	return least
@@ -87,7 +92,10 @@ func (p *planner) balanceLeaders() (changed bool) {
 		ahead  int32
 		sweeps int
 	}{{direct, 2, 1}, {direct, 1, 1}, {indirect, 1, maxSweeps}} {
-		for i := 0; i < pass.sweeps && p.anyLeadsOutside(fewest, most) && p.handOver(pass.pays, pass.ahead); i++ {
+		for i := 0; i < pass.sweeps && p.anyLeadsOutside(fewest, most); i++ {
+			if !p.handOver(pass.pays, pass.ahead) {
+				break
+			}
 		}
 	}
 	return p.leaderChanges > before
@@ -118,11 +126,13 @@ func (p *planner) handOver(pays func(from, to int) bool, ahead int32) (changed b
 		part := &p.parts[i]
 		from := p.brokers[part.now[0]].leaders
 		// A difference of two or more shrinks with each change, so this settles.
-		to, least := -1, from-1
+		to := -1
+		least := from - 1
 		for j, b := range part.now[1:] {
 			if next := p.brokers[b].leaders; next < least && pays(from, next) && p.brokers[b].takesLeaders() && p.mayLead(part, b) &&
 				p.led(part, part.now[0])-p.led(part, b) >= ahead {
-				to, least = j+1, next
+				to = j + 1
+				least = next
 			}
 		}
 		if to > 0 && !part.excluded && p.mayReorder(part) {

@@ -101,16 +101,20 @@ func (p *planner) dirFor(part *partition, to int32) (dir int32, fits bool) {
 // bestDir is the one that stays the most even with the others, by bytes and, for what it
 // counts between brokers, by replicas.
 func (p *planner) bestDir(dirs []logDir, bytes int64) int32 {
-	best, least := int32(noDir), infinite
-	size, usual := float64(bytes), p.meanBytes/p.meanReplicas
+	best := int32(noDir)
+	least := infinite
+	size := float64(bytes)
+	usual := p.meanBytes / p.meanReplicas
 	for i := range dirs {
 		d := &dirs[i]
 		if d.closed() != "" || d.bytes+bytes > d.limit {
 			continue
 		}
-		got, count := float64(d.bytes-d.start.bytes), float64(d.replicas-d.start.replicas)
+		got := float64(d.bytes - d.start.bytes)
+		count := float64(d.replicas - d.start.replicas)
 		if cost := (size*(2*got+size) + p.evenReplicas*usual*usual*(2*count+1)) / d.room; cost < least {
-			best, least = int32(i), cost
+			best = int32(i)
+			least = cost
 		}
 	}
 	return best
@@ -124,7 +128,8 @@ func (p *planner) moveDir(part *partition, replica int, to int32) {
 		p.brokers[part.now[replica]].dirs[d].add(-part.bytes, -1)
 	}
 	d, _ := p.dirFor(part, to)
-	if dirs[replica] = d; d != noDir {
+	dirs[replica] = d
+	if d != noDir {
 		p.brokers[to].dirs[d].add(part.bytes, 1)
 	}
 }
@@ -154,8 +159,10 @@ func (p *planner) arrange() (changed bool) {
 // rearrange moves a replica to the best log directory of its broker: the one where it is
 // in Kafka, if it is.
 func (p *planner) rearrange(part *partition, replica int) bool {
-	b, old := part.now[replica], part.dirs()[replica]
-	dirs, best := p.brokers[b].dirs, old
+	b := part.now[replica]
+	old := part.dirs()[replica]
+	dirs := p.brokers[b].dirs
+	best := old
 	dirs[old].add(-part.bytes, -1)
 	if d, was := p.formerDir(part, b); !was {
 		best = p.bestDir(dirs, part.bytes)

@@ -10,14 +10,18 @@ import (
 // next is the target for one more replica: the cheapest in the racks that hold the fewest
 // of the partition; -1 if there is none.
 func (p *planner) next(part *partition) int32 {
-	to, fewest, least := int32(-1), len(part.now)+1, infinite
+	to := int32(-1)
+	fewest := len(part.now) + 1
+	least := infinite
 	for r := range p.racks {
 		n := p.others(part, -1, int32(r))
 		if n > fewest {
 			continue
 		}
 		if b, cost := p.cheapest(part, r, infinite); b >= 0 && (n < fewest || cost < least) {
-			to, fewest, least = b, n, cost
+			to = b
+			fewest = n
+			least = cost
 		}
 	}
 	return to

@@ -32,7 +32,9 @@ func (p *planner) newBounds() bounds {
 }
 
 func (b *bounds) reset(p *planner, small, large int64) {
-	b.small, b.large, b.lowest = float64(small), float64(large), infinite
+	b.small = float64(small)
+	b.large = float64(large)
+	b.lowest = infinite
 	p.steps += len(p.brokers)
 	for r := range p.racks {
 		b.racks[r] = bound{infinite, infinite, infinite, infinite}
@@ -78,7 +80,8 @@ func (b *bounds) size(bytes float64) {
 // sweep gives each replica, from large to small, the cheapest broker if that pays at
 // this price, and returns how many it moved.
 func (p *planner) sweep(price float64) int {
-	moved, perMove := 0, feePerMove/p.meanReplicas
+	moved := 0
+	perMove := feePerMove / p.meanReplicas
 	p.setLowest()
 	b := p.newBounds()
 	for block := range slices.Chunk(p.movable, blockSize) {
@@ -127,7 +130,8 @@ func (p *planner) improve(part *partition, fee float64, b *bounds) (moved int) {
 // spread over racks, it may also stay in its own.
 func (p *planner) lowestElsewhere(part *partition, fee float64, b *bounds) (lowest float64, spread bool) {
 	racks, spread := p.spreadOver(part)
-	if lowest = b.lowest; spread {
+	lowest = b.lowest
+	if spread {
 		lowest = b.outside(racks)
 	}
 	return min(lowest+p.topics[part.topic].lowest, p.wayBack(part, fee)), spread
@@ -161,12 +165,15 @@ func (p *planner) gain(part *partition, from int32, fee, lowest float64) (gain f
 // if there is none. The fee is due once: a replica that has left its home goes on for
 // nothing, and gets the fee back if it returns.
 func (p *planner) better(part *partition, replica int, gain, fee float64, b *bounds) int32 {
-	from, best := part.now[replica], gain
-	to, own := int32(-1), p.others(part, replica, p.entries[from].rack)
+	from := part.now[replica]
+	best := gain
+	to := int32(-1)
+	own := p.others(part, replica, p.entries[from].rack)
 	for r := range p.racks {
 		if b.least[r]+p.topics[part.topic].lowest < best && p.others(part, replica, int32(r)) <= own {
 			if t, cost := p.cheapestFor(part, replica, r, best); t >= 0 {
-				to, best = t, cost
+				to = t
+				best = cost
 			}
 		}
 	}
@@ -188,7 +195,8 @@ func (p *planner) betterHome(part *partition, replica, own int, best, fee float6
 			continue
 		}
 		if cost := home.at(float64(part.bytes)) + p.crowds(part, h) - fee; cost < best && !p.skews(part, replica, h) {
-			to, best = h, cost
+			to = h
+			best = cost
 		}
 	}
 	return to

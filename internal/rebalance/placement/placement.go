@@ -294,7 +294,8 @@ func (p *planner) result() Plan {
 			})
 		}
 	}
-	out.Unmet, out.Hot = p.unmet(), p.hot()
+	out.Unmet = p.unmet()
+	out.Hot = p.hot()
 	return out
 }
 

@@ -145,9 +145,12 @@ func (part *partition) homeDirs() []int32 { return part.home[len(part.home):cap(
 func (p *planner) recount() {
 	for i := range p.brokers {
 		b := &p.brokers[i]
-		b.bytes, b.replicas, b.leaders = b.Reassigned, 0, 0
+		b.bytes = b.Reassigned
+		b.replicas = 0
+		b.leaders = 0
 		for j := range b.dirs {
-			b.dirs[j].bytes, b.dirs[j].replicas = b.dirs[j].Reassigned, 0
+			b.dirs[j].bytes = b.dirs[j].Reassigned
+			b.dirs[j].replicas = 0
 		}
 	}
 	for i := range p.topics {
@@ -193,8 +196,10 @@ func (p *planner) move(part *partition, replica int, to int32) {
 	p.countLeader(part, 1)
 	part.unled = part.unled || replica == 0
 	p.moves++
-	part.touched, part.away = true, !slices.Equal(part.now, part.home)
-	a, b := &p.brokers[from], &p.brokers[to]
+	part.touched = true
+	part.away = !slices.Equal(part.now, part.home)
+	a := &p.brokers[from]
+	b := &p.brokers[to]
 	a.bytes -= part.bytes
 	b.bytes += part.bytes
 	a.replicas--

@@ -171,7 +171,8 @@ func forWorldsFrom(t *testing.T, first uint64, check func(t *testing.T, w world,
 		if err != nil {
 			t.Fatalf("seed %d: %v", seed, err)
 		}
-		if check(t, w, made); t.Failed() {
+		check(t, w, made)
+		if t.Failed() {
 			t.Fatalf("seed %d: %+v\nbrokers %+v", seed, w.op, w.brokers)
 		}
 	}

@@ -58,11 +58,13 @@ func (p *planner) misplaced(part *partition, replica int) bool {
 // -1 if there is none.
 func (p *planner) spread(part *partition, replica int) (to int32, cost float64) {
 	fewest := p.fewest(part, replica)
-	to, cost = -1, infinite
+	to = -1
+	cost = infinite
 	for r := range p.racks {
 		if p.others(part, replica, int32(r)) <= fewest {
 			if b, c := p.cheapest(part, r, cost); b >= 0 {
-				to, cost = b, c
+				to = b
+				cost = c
 			}
 		}
 	}
@@ -82,14 +84,19 @@ func (p *planner) fixRack(part *partition) bool {
 	if _, spread := p.spreadOver(part); spread {
 		return false
 	}
-	replica, best, least := -1, int32(-1), infinite
+	replica := -1
+	best := int32(-1)
+	least := infinite
 	for i, from := range part.now {
 		if !p.mayMove(part, i) || !p.misplaced(part, i) {
 			continue
 		}
 		to, cost := p.spread(part, i)
-		if cost -= p.evenGain(part, from) + p.crowdGain(part, from); to >= 0 && cost < least {
-			replica, best, least = i, to, cost
+		cost -= p.evenGain(part, from) + p.crowdGain(part, from)
+		if to >= 0 && cost < least {
+			replica = i
+			best = to
+			least = cost
 		}
 	}
 	if replica >= 0 {

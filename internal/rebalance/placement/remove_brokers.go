@@ -74,7 +74,8 @@ func (p *planner) placeAll(part *partition) bool {
 					p.move(part, j, part.home[j])
 				}
 			}
-			p.moves, part.unled = moves, false // nothing has happened
+			p.moves = moves
+			part.unled = false // nothing has happened
 			return false
 		}
 		p.move(part, i, to)

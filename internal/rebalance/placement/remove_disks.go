@@ -6,7 +6,8 @@ func (p *planner) emptyDisks() {
 	for i := range p.brokers {
 		for j := range p.brokers[i].dirs {
 			d := &p.brokers[i].dirs[j]
-			d.start.bytes, d.start.replicas = d.bytes, d.replicas
+			d.start.bytes = d.bytes
+			d.start.replicas = d.replicas
 			d.room = float64(max(1, d.limit-d.bytes))
 		}
 	}

@@ -10,7 +10,8 @@ func (p *planner) leastNeeded(part *partition) int {
 			inSync++
 		}
 	}
-	least, lowest := -1, need{}
+	least := -1
+	lowest := need{}
 	for i, id := range part.now {
 		b := &p.brokers[id]
 		n := need{standing: b.standing(lost(part, b, i)), inSync: p.inSync(part, id), leader: b.ID == part.in.Leader, demoted: b.Demoted}
@@ -18,11 +19,13 @@ func (p *planner) leastNeeded(part *partition) int {
 			continue
 		}
 		if !b.unknown {
-			n.inRack, n.gain = p.inRack(part, b.rack), p.evenGain(part, id)+p.crowdGain(part, id)
+			n.inRack = p.inRack(part, b.rack)
+			n.gain = p.evenGain(part, id) + p.crowdGain(part, id)
 		}
 		// Of equals the later one goes: the first is the preferred leader.
 		if least < 0 || n.compare(lowest) <= 0 {
-			least, lowest = i, n
+			least = i
+			lowest = n
 		}
 	}
 	return least

@@ -73,14 +73,16 @@ const maxEffort = 3e9
 // checkFactors refuses plans that would take minutes: a plan cannot be interrupted, and users choose the
 // replication factors.
 func (p *planner) checkFactors() error {
-	effort, count := 0.0, 0
+	effort := 0.0
+	count := 0
 	for i := range p.parts {
 		part := &p.parts[i]
 		factor, asked := p.op.Factors[part.in.Topic]
 		if !asked || len(part.now) == int(factor) {
 			continue
 		}
-		held, desired := float64(len(part.now)), float64(factor)
+		held := float64(len(part.now))
+		desired := float64(factor)
 		effort += max(held-desired, 0)*held*held + max(desired-held, 1)*desired*float64(len(p.brokers))
 		count++
 	}
@@ -109,7 +111,8 @@ func (p *planner) refused(part *partition) string {
 
 // add puts one more replica of a partition on a broker, the last in its list.
 func (p *planner) add(part *partition, to int32) {
-	replicas, dirs := append(slices.Clone(part.now), to), part.dirs()
+	replicas := append(slices.Clone(part.now), to)
+	dirs := part.dirs()
 	if p.severalDirs {
 		d := int32(noDir)
 		if b := &p.brokers[to]; b.dirs != nil {
@@ -135,7 +138,8 @@ func (p *planner) setReplicas(part *partition, replicas, dirs []int32) {
 		p.setEntry(b)
 	}
 	list := make([]int32, len(replicas)+len(dirs))
-	copy(list[copy(list, replicas):], dirs)
+	copy(list, replicas)
+	copy(list[len(replicas):], dirs)
 	part.now = list[:len(replicas)]
 	part.touched = true
 	p.count(part, 1)

@@ -110,7 +110,8 @@ func (p *planner) narrow(brokers []Broker, partitions []Partition) ([]Broker, []
 		dir    string
 	}
 	var chosen []Partition
-	onBroker, inDir := map[int32]int64{}, map[place]int64{}
+	onBroker := map[int32]int64{}
+	inDir := map[place]int64{}
 	for i := range partitions {
 		in := &partitions[i]
 		if p.includes(in.Topic) {
@@ -118,7 +119,8 @@ func (p *planner) narrow(brokers []Broker, partitions []Partition) ([]Broker, []
 			continue
 		}
 		for j, id := range in.Replicas {
-			if onBroker[id] += in.Bytes; j < len(in.LogDirs) {
+			onBroker[id] += in.Bytes
+			if j < len(in.LogDirs) {
 				inDir[place{id, in.LogDirs[j]}] += in.Bytes
 			}
 		}
@@ -126,7 +128,9 @@ func (p *planner) narrow(brokers []Broker, partitions []Partition) ([]Broker, []
 	brokers = slices.Clone(brokers)
 	for i := range brokers {
 		b := &brokers[i]
-		b.Other, b.LogDirs, b.Unplanned = b.Other+onBroker[b.ID], slices.Clone(b.LogDirs), Traffic{}
+		b.Other = b.Other + onBroker[b.ID]
+		b.LogDirs = slices.Clone(b.LogDirs)
+		b.Unplanned = Traffic{}
 		for j := range b.LogDirs {
 			b.LogDirs[j].Other += inDir[place{b.ID, b.LogDirs[j].Path}]
 		}
@@ -136,7 +140,8 @@ func (p *planner) narrow(brokers []Broker, partitions []Partition) ([]Broker, []
 
 // bar closes a broker that is out of scope.
 func (b *broker) bar() {
-	b.barred, b.Excluded = true, true
+	b.barred = true
+	b.Excluded = true
 	if !b.Cordoned {
 		b.Why = ""
 	}
@@ -155,7 +160,8 @@ func (p *planner) findIdle() (found bool) {
 	}
 	for i := range p.brokers {
 		if b := &p.brokers[i]; b.barred && b.stays() && !holds[i] {
-			b.idle, found = true, true
+			b.idle = true
+			found = true
 		}
 	}
 	p.countStaying()

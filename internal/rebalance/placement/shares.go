@@ -12,12 +12,14 @@ func (p *planner) setShares() {
 	var capacity, disks, bytes, staying, leading float64
 	for i := range p.brokers {
 		if b := &p.brokers[i]; b.stays() {
-			if staying++; !b.Demoted {
+			staying++
+			if !b.Demoted {
 				leading++
 			}
 			bytes += float64(b.Reassigned)
 			if b.Capacity > 0 {
-				capacity, disks = capacity+float64(b.Capacity), disks+1
+				capacity = capacity + float64(b.Capacity)
+				disks = disks + 1
 			}
 		}
 	}
@@ -30,14 +32,17 @@ func (p *planner) setShares() {
 		bytes += float64(len(p.parts[i].now)) * float64(p.parts[i].bytes)
 	}
 	p.bytes = bytes
-	n, meanDisk := max(1, staying), max(1, capacity)/max(1, disks)
+	n := max(1, staying)
+	meanDisk := max(1, capacity) / max(1, disks)
 	// Nearly empty brokers are measured as if they held more: else a few kilobytes would be all that counts.
 	ignored := min(negligible, negligibleShare*meanDisk)
 	p.meanBytes = max(bytes/n, ignored/DefaultDeviation)
 	p.level = bytes / n / p.meanBytes
 	p.desired = max(p.op.Deviation, ignored/p.meanBytes)
-	p.meanReplicas, p.meanLeaders = float64(max(1, p.replicas))/n, float64(len(p.parts))/max(1, leading)
-	p.crowdingCost, p.baseStep = crowding/p.meanReplicas, 2*p.evenReplicas/(p.meanReplicas*p.meanReplicas)
+	p.meanReplicas = float64(max(1, p.replicas)) / n
+	p.meanLeaders = float64(len(p.parts)) / max(1, leading)
+	p.crowdingCost = crowding / p.meanReplicas
+	p.baseStep = 2 * p.evenReplicas / (p.meanReplicas * p.meanReplicas)
 	for i := range p.brokers {
 		b := &p.brokers[i]
 		size := 1.0
@@ -46,7 +51,8 @@ func (p *planner) setShares() {
 			size = float64(b.Capacity) / meanDisk
 		}
 		fewest, most := p.ofRack(b.rack, factors)
-		b.least, b.most = min(1, size, most/p.meanReplicas), max(1, size, fewest/p.meanReplicas)
+		b.least = min(1, size, most/p.meanReplicas)
+		b.most = max(1, size, fewest/p.meanReplicas)
 		// The replicas that are on their way to it are not counted, but their bytes are known.
 		b.least *= max(0, 1-float64(b.Reassigned)*b.share)
 	}
@@ -56,7 +62,8 @@ func (p *planner) setShares() {
 // ofRack is how many replicas each broker of a rack has to hold and may hold, where so many partitions of
 // each replication factor are spread over the racks.
 func (p *planner) ofRack(r int32, factors map[int]float64) (fewest, most float64) {
-	racks, brokers := max(1, p.stayingRacks), max(1, p.racks[r].staying)
+	racks := max(1, p.stayingRacks)
+	brokers := max(1, p.racks[r].staying)
 	for factor, partitions := range factors {
 		if r == p.noRack {
 			most += partitions * float64(max(0, factor-racks))

@@ -108,7 +108,8 @@ func (p *planner) handOverExcess(t *topic, parts []*partition, most int32) (chan
 	mean := t.mostLed - spareLeaders
 	for _, toMean := range []bool{true, false} {
 		for _, part := range excess {
-			from, to := p.led(part, part.now[0]), -1
+			from := p.led(part, part.now[0])
+			to := -1
 			if from > t.mostLed || toMean && from > mean {
 				to = p.leastLeading(part, false)
 			}
@@ -148,13 +149,15 @@ func (p *planner) newChains(t *topic, parts []*partition, copying bool) *chains 
 		b := part.now[0]
 		c.untried[b] = append(c.untried[b], part)
 		if c.depth[b] == 0 && c.room(b) < 0 {
-			c.depth[b], c.first = 1, append(c.first, b)
+			c.depth[b] = 1
+			c.first = append(c.first, b)
 		}
 	}
 	for queue := slices.Clone(c.first); len(queue) > 0; queue = queue[1:] {
 		for _, part := range c.untried[queue[0]] {
 			for _, b := range c.successors(part, 0) {
-				if c.depth[b] = c.depth[queue[0]] + 1; c.room(b) <= 0 {
+				c.depth[b] = c.depth[queue[0]] + 1
+				if c.room(b) <= 0 {
 					queue = append(queue, b)
 				}
 			}
@@ -223,7 +226,8 @@ func (c *chains) handOn(from int32) bool {
 
 // best is the broker with room that needs no copy, or else where a copy costs least; -1 if none has room.
 func (c *chains) best(part *partition, brokers []int32) int32 {
-	best, least := int32(-1), infinite
+	best := int32(-1)
+	least := infinite
 	for _, b := range brokers {
 		if c.room(b) <= 0 {
 			continue
@@ -232,7 +236,8 @@ func (c *chains) best(part *partition, brokers []int32) int32 {
 			return b
 		}
 		if cost := c.entries[b].at(float64(part.bytes)) + c.crowds(part, b); cost < least {
-			best, least = b, cost
+			best = b
+			least = cost
 		}
 	}
 	return best
@@ -244,7 +249,9 @@ func (p *planner) replaced(part *partition, to int32) int {
 	if b := &p.brokers[to]; !b.target && (b.leaving || !p.stayed(part, to)) || !p.fits(part, to) {
 		return -1
 	}
-	best, most, copied := -1, 0.0, false
+	best := -1
+	most := 0.0
+	copied := false
 	for i, from := range part.now {
 		isCopy := !p.stayed(part, from)
 		if !p.mayMove(part, i) || p.op.Mode == Relieve && !isCopy || p.others(part, i, p.brokers[to].rack) > p.others(part, i, p.brokers[from].rack) {
@@ -252,7 +259,9 @@ func (p *planner) replaced(part *partition, to int32) int {
 		}
 		gain := p.evenGain(part, from) + p.crowdGain(part, from)
 		if best < 0 || cmp.Or(compareBools(isCopy, copied), cmp.Compare(gain, most)) > 0 {
-			best, most, copied = i, gain, isCopy
+			best = i
+			most = gain
+			copied = isCopy
 		}
 	}
 	return best

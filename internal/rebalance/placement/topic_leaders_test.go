@@ -189,7 +189,8 @@ func (w world) couldGet(b placement.Broker, p placement.Partition, planned []int
 			continue
 		}
 		other := slices.Clone(planned)
-		if other[i] = b.ID; w.racks(other) >= w.racks(planned) {
+		other[i] = b.ID
+		if w.racks(other) >= w.racks(planned) {
 			return true
 		}
 	}
@@ -205,7 +206,8 @@ func unmatched(candidates [][]int32, most int) (n int) {
 			if seen[id] {
 				continue
 			}
-			if seen[id] = true; len(leads[id]) < most {
+			seen[id] = true
+			if len(leads[id]) < most {
 				leads[id] = append(leads[id], p)
 				return true
 			}

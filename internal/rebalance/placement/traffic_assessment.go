@@ -31,7 +31,9 @@ type assessment struct {
 func (s *search) assess() assessment {
 	a := assessment{disks: 1, replicas: 1, leaders: s.unevenLeaders(), fees: s.fees()}
 	if s.op.balances() {
-		a.disks, a.replicas, a.lopsided = max(1, s.unevenness()), s.unevenReplicas(), !s.replicasAreEven()
+		a.disks = max(1, s.unevenness())
+		a.replicas = s.unevenReplicas()
+		a.lopsided = !s.replicasAreEven()
 	}
 	if a.lopsided {
 		a.replicas++
@@ -76,10 +78,12 @@ func (s *search) unevenReplicas() float64 {
 
 // unevenLeaders leaves out the brokers with a hot partition.
 func (s *search) unevenLeaders() float64 {
-	rest, others := float64(len(s.parts)), float64(len(s.parts))/s.meanLeaders
+	rest := float64(len(s.parts))
+	others := float64(len(s.parts)) / s.meanLeaders
 	for b := range s.loads {
 		if s.loads[b].hot > 0 {
-			rest, others = rest-float64(s.brokers[b].leaders), others-1
+			rest = rest - float64(s.brokers[b].leaders)
+			others = others - 1
 		}
 	}
 	mean := rest / max(1, others)
@@ -93,7 +97,8 @@ func (s *search) unevenCounts(mean float64, offBy func(*broker, *load) (off floa
 	var n, squares float64
 	for i := range s.brokers {
 		if off, counts := offBy(&s.brokers[i], &s.loads[i]); counts {
-			n, squares = n+1, squares+off*off
+			n = n + 1
+			squares = squares + off*off
 		}
 	}
 	return max(1, math.Sqrt(squares/max(1, n))/max(1, countDeviation*mean))

@@ -48,7 +48,14 @@ func (s *search) shed(from int32, kind int, copying bool) {
 		if replica < 0 || replica > 0 && kind != received || it.flows[kind] < lightest {
 			continue
 		}
-		if tried++; tried > offered || kind != received && s.exchangeLeader(it) || copying && s.exchangeReplica(it, replica) {
+		tried++
+		if tried > offered {
+			return
+		}
+		if kind != received && s.exchangeLeader(it) {
+			return
+		}
+		if copying && s.exchangeReplica(it, replica) {
 			return
 		}
 	}
@@ -70,7 +77,8 @@ func (s *search) exchangeLeader(it *item) bool {
 
 // exchangeReplica has a leader's copy lead, as exchangeLeader has tried the other replicas.
 func (s *search) exchangeReplica(it *item, replica int) bool {
-	from, best := it.now[replica], offer{to: -1, change: forbidden / 2}
+	from := it.now[replica]
+	best := offer{to: -1, change: forbidden / 2}
 	s.resetBounds(s.parts[len(s.parts)-1].bytes, s.parts[0].bytes)
 	s.offerMoves(it, replica, leaderCosts{s.leading(it, it.now[0]) + s.skewing(it, it.now[0]), forbidden}, &best)
 	if best.to < 0 {
@@ -98,7 +106,8 @@ func (s *search) begin() {
 // note is called before a partition changes.
 func (t *trial) note(it *item, change float64) {
 	if t.open {
-		t.change, t.items = t.change+change, append(t.items, it)
+		t.change = t.change + change
+		t.items = append(t.items, it)
 		t.lists = append(append(t.lists, it.now[:cap(it.now)]...), it.home[:cap(it.home)]...)
 	}
 }
@@ -112,7 +121,8 @@ func (s *search) conclude(handed *item, to, from int32, copying bool) bool {
 			}
 		}
 	}
-	if s.trial.open = false; s.trial.change < -s.perCopy {
+	s.trial.open = false
+	if s.trial.change < -s.perCopy {
 		return true
 	}
 	lists := s.trial.lists
@@ -121,7 +131,8 @@ func (s *search) conclude(handed *item, to, from int32, copying bool) bool {
 		s.recountItem(it, -1)
 		copy(it.now[:n], lists[len(lists)-2*n:])
 		copy(it.home[:n], lists[len(lists)-n:])
-		lists, it.away = lists[:len(lists)-2*n], !slices.Equal(it.now, it.home)
+		lists = lists[:len(lists)-2*n]
+		it.away = !slices.Equal(it.now, it.home)
 		s.recountItem(it, 1)
 	}
 	return false

@@ -53,7 +53,8 @@ func (p *planner) trafficOfAll() (sum, mean flows) {
 		if b := &p.brokers[i]; b.stays() {
 			unplanned := b.Unplanned.flows()
 			sum.add(&unplanned, 1)
-			if brokers[received]++; !b.Demoted {
+			brokers[received]++
+			if !b.Demoted {
 				brokers[produced]++
 				brokers[sent]++
 			}
@@ -100,7 +101,8 @@ func (s *search) setTrafficLimits() {
 	for b := range s.loads {
 		s.loads[b].unplanned = shares(s.brokers[b].Unplanned.flows())
 	}
-	common, most := s.besideHot(shares(sum)), s.mostPossible()
+	common := s.besideHot(shares(sum))
+	most := s.mostPossible()
 	for k := range common {
 		common[k] = max(TrafficAim, common[k], (1+aboveLeast)*waterLevel(most, k, sum[k]/mean[k]))
 		// A partition that is too hot counts as nearly filling its broker: so it raises the limit of no other.
@@ -125,7 +127,8 @@ func (s *search) besideHot(rest flows) (limit flows) {
 		if f := &s.items[i].flows; max(f[produced], f[sent]) > TrafficAim-margin {
 			rest.add(f, -1)
 			s.items[i].hot = true
-			hottest, brokers = flows{0, max(hottest[produced], f[produced]), max(hottest[sent], f[sent])}, brokers-1
+			hottest = flows{0, max(hottest[produced], f[produced]), max(hottest[sent], f[sent])}
+			brokers = brokers - 1
 		}
 	}
 	for k := produced; k <= sent; k++ {
@@ -178,7 +181,8 @@ func (s *search) limitToRacks(most []flows) {
 func waterLevel(most []flows, kind int, sum float64) (level float64) {
 	sorted := slices.SortedFunc(slices.Values(most), func(a, b flows) int { return cmp.Compare(a[kind], b[kind]) })
 	for i := range sorted {
-		if level = sum / float64(len(sorted)-i); sorted[i][kind] >= level {
+		level = sum / float64(len(sorted)-i)
+		if sorted[i][kind] >= level {
 			break
 		}
 		sum -= sorted[i][kind]
@@ -188,7 +192,8 @@ func waterLevel(most []flows, kind int, sum float64) (level float64) {
 
 // leastPossible is what cannot leave each broker, or its part of what cannot leave its rack.
 func (s *search) leastPossible() []flows {
-	least, inEachRack := make([]flows, len(s.brokers)), 0.0
+	least := make([]flows, len(s.brokers))
+	inEachRack := 0.0
 	for i := range s.items {
 		it := &s.items[i]
 		for j, b := range it.now {

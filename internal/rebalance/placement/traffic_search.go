@@ -62,7 +62,8 @@ func (p *planner) balanceTraffic() {
 		if p.op.Mode == RemoveBrokers {
 			continue
 		}
-		if !p.settle() && !begun && !improved {
+		moved := p.settle()
+		if !moved && !begun && !improved {
 			return
 		}
 		if p.findIdle() {
@@ -113,7 +114,8 @@ func (it *item) busy() float64 { return it.flows[produced] + it.flows[sent] }
 
 func (s *search) recarry() {
 	for b := range s.loads {
-		s.loads[b].has, s.loads[b].hot = s.loads[b].unplanned, 0
+		s.loads[b].has = s.loads[b].unplanned
+		s.loads[b].hot = 0
 	}
 	for i := range s.items {
 		s.carry(&s.items[i], 1)
@@ -161,7 +163,8 @@ func (s *search) leadersFirst(start *state) *state {
 // descend sweeps with rising weights until all aims are met, and returns the best state so far.
 func (s *search) descend(best *state, copying bool) *state {
 	s.weighTraffic(trafficWeight.first, margin)
-	if s.weigh(fillWeight.first, replicaWeight.first, leaderWeight.first); s.op.Mode == RemoveBrokers {
+	s.weigh(fillWeight.first, replicaWeight.first, leaderWeight.first)
+	if s.op.Mode == RemoveBrokers {
 		s.weigh(fillWeight.first, fillWeight.first, leaderWeight.first) // as without traffic
 	}
 	for range searchSweeps {
@@ -204,7 +207,8 @@ func (s *search) weighTraffic(weight, margin float64) {
 	for b := range s.loads {
 		l := &s.loads[b]
 		for k := range l.limit {
-			l.weight[k], l.free[k] = weight, l.limit[k]-margin
+			l.weight[k] = weight
+			l.free[k] = l.limit[k] - margin
 		}
 	}
 }
@@ -216,13 +220,17 @@ func (s *search) raiseWeights(now *assessment, copying bool) (raised bool) {
 		l := &s.loads[b]
 		for k := range l.has {
 			if l.has[k] > l.limit[k] && l.weight[k] < trafficWeight.highest {
-				l.weight[k], raised = l.weight[k]*trafficWeight.rise, true
+				l.weight[k] = l.weight[k] * trafficWeight.rise
+				raised = true
 			}
 		}
 	}
-	fill, replicas, leaders := s.evenFill, s.evenReplicas, leaderWeight.raised(s.evenLeaders, now.leaders)
+	fill := s.evenFill
+	replicas := s.evenReplicas
+	leaders := leaderWeight.raised(s.evenLeaders, now.leaders)
 	if copying {
-		fill, replicas = fillWeight.raised(fill, now.disks), replicaWeight.raised(replicas, now.replicas)
+		fill = fillWeight.raised(fill, now.disks)
+		replicas = replicaWeight.raised(replicas, now.replicas)
 	}
 	raised = raised || fill > s.evenFill || replicas > s.evenReplicas || leaders > s.evenLeaders
 	s.weigh(fill, replicas, leaders)
@@ -230,8 +238,11 @@ func (s *search) raiseWeights(now *assessment, copying bool) (raised bool) {
 }
 
 func (s *search) weigh(fill, replicas, leaders float64) {
-	s.evenFill, s.evenReplicas, s.evenLeaders = fill, replicas, leaders
-	s.baseStep, s.leaderStep = 2*replicas/(s.meanReplicas*s.meanReplicas), 2*leaders/(s.meanLeaders*s.meanLeaders)
+	s.evenFill = fill
+	s.evenReplicas = replicas
+	s.evenLeaders = leaders
+	s.baseStep = 2 * replicas / (s.meanReplicas * s.meanReplicas)
+	s.leaderStep = 2 * leaders / (s.meanLeaders * s.meanLeaders)
 	for b := range s.brokers {
 		s.setEntry(int32(b))
 	}
@@ -249,7 +260,8 @@ func (s *search) returnTo(kept *state) {
 	copy(s.allLists, kept.lists)
 	for i := range s.parts {
 		part := &s.parts[i]
-		part.away, part.unled = !slices.Equal(part.now, part.home), false
+		part.away = !slices.Equal(part.now, part.home)
+		part.unled = false
 	}
 	s.recount()
 	s.recarry()

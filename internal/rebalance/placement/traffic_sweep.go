@@ -71,10 +71,14 @@ const forbidden = 1e12
 
 // leading is what it costs that a broker leads a partition, but for the spread of its topic.
 func (s *search) leading(it *item, b int32) float64 {
-	l, leaders := &s.loads[b], s.brokers[b].leaders
-	in, out := l.has[produced], l.has[sent]
+	l := &s.loads[b]
+	leaders := s.brokers[b].leaders
+	in := l.has[produced]
+	out := l.has[sent]
 	if b == it.now[0] {
-		in, out, leaders = in-it.flows[produced], out-it.flows[sent], leaders-1
+		in = in - it.flows[produced]
+		out = out - it.flows[sent]
+		leaders = leaders - 1
 	}
 	// Idle partitions, such as those of coordinators, must not gather on the busiest broker to fill its count.
 	if l.hot > 0 && !it.hot && b != it.first {
@@ -157,11 +161,13 @@ type leaderCosts struct{ present, next float64 }
 func (s *search) chooseLeader(it *item) leaderCosts {
 	s.steps += len(it.now)
 	before := s.leading(it, it.now[0]) + s.skewing(it, it.now[0])
-	best, costs := 0, leaderCosts{before, forbidden}
+	best := 0
+	costs := leaderCosts{before, forbidden}
 	for i, b := range it.now[1:] {
 		cost := s.leading(it, b) + s.skewing(it, b)
 		if cost < costs.present-tiny && cost < forbidden/2 {
-			best, costs.present, cost = i+1, cost, costs.present
+			best = i + 1
+			costs.present, cost = cost, costs.present
 		}
 		if cost < costs.next {
 			costs.next = cost
@@ -202,8 +208,10 @@ func (s *search) offerMoves(it *item, replica int, costs leaderCosts, best *offe
 	if !s.mayCopy(it, replica) || costs.present > forbidden/2 {
 		return
 	}
-	from, fee := it.now[replica], float64(it.bytes)/s.meanBytes+s.perCopy
-	l, in := &s.loads[from], it.flows[received]
+	from := it.now[replica]
+	fee := float64(it.bytes)/s.meanBytes + s.perCopy
+	l := &s.loads[from]
+	in := it.flows[received]
 	saved, _ := s.gain(it.partition, from, fee, 0)
 	gone := leaving{replica, saved + l.adding(received, l.has[received]-in, in) + costs.present, costs.present}
 	if replica == 0 {
@@ -238,7 +246,8 @@ func (s *search) offerTargets(it *item, gone *leaving, best *offer) {
 	if s.bounds.lowest+least >= best.change {
 		return // most replicas end here
 	}
-	bytes, own := float64(it.bytes), s.others(it.partition, gone.replica, s.entries[it.now[gone.replica]].rack)
+	bytes := float64(it.bytes)
+	own := s.others(it.partition, gone.replica, s.entries[it.now[gone.replica]].rack)
 	s.bounds.size(bytes)
 	for r, rack := range s.racks {
 		if s.bounds.least[r]+least >= best.change || s.others(it.partition, gone.replica, int32(r)) > own {
@@ -274,7 +283,8 @@ func (s *search) try(it *item, gone *leaving, to int32, cost float64, best *offe
 	if leader < gone.otherLeader {
 		leader += s.skewing(it, to)
 	}
-	if cost += min(leader, gone.otherLeader); cost < best.change && s.fits(it.partition, to) {
+	cost += min(leader, gone.otherLeader)
+	if cost < best.change && s.fits(it.partition, to) {
 		*best = offer{gone.replica, to, cost, leader < gone.otherLeader}
 	}
 }

@@ -34,7 +34,8 @@ func busyWorld(count, factor, each int, mode placement.Mode) world {
 		for j := range factor {
 			p.Replicas = append(p.Replicas, int32((i+j)%count))
 		}
-		if p.Leader = p.Replicas[0]; p.Leader == 0 {
+		p.Leader = p.Replicas[0]
+		if p.Leader == 0 {
 			p.BytesIn, p.BytesOut = mb, mb
 		}
 		w.partitions = append(w.partitions, p)
@@ -124,7 +125,8 @@ func TestAHotPartitionIsNamedAndExcusesNoOtherBroker(t *testing.T) {
 	}
 	after := w.apply(made)
 	with := after.busiest().LeaderIn
-	if after.partitions[1].BytesIn = 0; with != 12 || after.busiest().LeaderIn > 6 {
+	after.partitions[1].BytesIn = 0
+	if with != 12 || after.busiest().LeaderIn > 6 {
 		t.Errorf("its leader has %g MB/s, and the next %g; the mean is 6", with, after.busiest().LeaderIn)
 	}
 }

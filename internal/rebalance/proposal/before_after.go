@@ -22,10 +22,13 @@ func loadsOf(s *Snapshot, disks *disks, op placement.Operation) loads {
 	}
 	for i := range s.Brokers {
 		b := all.of(s.Brokers[i].ID)
-		b.Rack, b.Closed, b.Demoted = s.Brokers[i].Rack, s.Brokers[i].closed(), s.Brokers[i].demotedAfter(op)
+		b.Rack = s.Brokers[i].Rack
+		b.Closed = s.Brokers[i].closed()
+		b.Demoted = s.Brokers[i].demotedAfter(op)
 		// How full a shared disk is says nothing of a broker, and hardly changes.
 		if total, used, known := s.Brokers[i].Capacity(); known && !disks.shared(&s.Brokers[i]) {
-			b.Capacity, b.Before.Bytes = total, used
+			b.Capacity = total
+			b.Before.Bytes = used
 		}
 	}
 	for _, b := range all {
@@ -64,7 +67,8 @@ func (l loads) of(id int32) *Broker {
 
 // apply moves the replicas of a partition, which are copied from its leader.
 func (l loads) apply(step *Step, p *PartitionSnapshot) {
-	leader, next := p.Leader, step.To[0]
+	leader := p.Leader
+	next := step.To[0]
 	if slices.Contains(p.OutOfSync, next) && slices.Contains(step.To, leader) {
 		next = leader // Kafka elects only a replica that is in sync
 	}

@@ -79,7 +79,8 @@ func number[T int16 | int32 | int64](c *codec, n *T) {
 		return // a proposal that is written may be read elsewhere
 	}
 	v := int64(u>>1) ^ -int64(u&1)
-	if *n = T(v); int64(*n) != v {
+	*n = T(v)
+	if int64(*n) != v {
 		c.fail(fmt.Errorf("the number %d is out of range", v))
 	}
 }
@@ -106,7 +107,8 @@ func (c *codec) float(f *float64) {
 	if c.w != nil {
 		return
 	}
-	if *f = math.Float64frombits(bits); math.IsNaN(*f) || math.IsInf(*f, 0) {
+	*f = math.Float64frombits(bits)
+	if math.IsNaN(*f) || math.IsInf(*f, 0) {
 		c.fail(errors.New("a share or a rate is not a number"))
 	}
 }
@@ -116,7 +118,8 @@ func (c *codec) flag(b *bool) {
 	if *b {
 		n = 1
 	}
-	if n = c.count(n); c.r != nil {
+	n = c.count(n)
+	if c.r != nil {
 		*b = n > 0
 	}
 }
@@ -124,7 +127,8 @@ func (c *codec) flag(b *bool) {
 // time has a precision of milliseconds.
 func (c *codec) time(t *time.Time) {
 	at := t.UnixMilli()
-	if number(c, &at); c.r != nil {
+	number(c, &at)
+	if c.r != nil {
 		*t = time.UnixMilli(at).UTC()
 	}
 }
@@ -133,7 +137,8 @@ func (c *codec) time(t *time.Time) {
 func (c *codec) text(s *string) {
 	if c.w != nil {
 		known := c.index[*s]
-		if c.count(known); known == 0 {
+		c.count(known)
+		if known == 0 {
 			c.index[*s] = uint64(len(c.index) + 1)
 			c.count(uint64(len(*s)))
 			if _, err := c.w.WriteString(*s); err != nil {
@@ -175,7 +180,8 @@ func slice[T any](c *codec, items *[]T, item func(*T)) {
 	}
 	read := make([]T, n)
 	for i := range read {
-		if item(&read[i]); c.err != nil {
+		item(&read[i])
+		if c.err != nil {
 			return
 		}
 	}
@@ -203,7 +209,8 @@ func dictionary[K cmp.Ordered, V any](c *codec, entries *map[K]V, key func(*K), 
 		var k K
 		var v V
 		key(&k)
-		if value(&v); c.err != nil {
+		value(&v)
+		if c.err != nil {
 			return
 		}
 		read[k] = v

@@ -96,11 +96,17 @@ func planBrokers(s *Snapshot, disks *disks, op placement.Operation) []placement.
 			continue
 		}
 		all := place{b.ID, wholeBroker}
-		out[i].Capacity, out[i].Reassigned, out[i].Other, out[i].Sharing = total, reassigned[all], max(0, used-disks.held[all]), disks.sharing[all]
+		out[i].Capacity = total
+		out[i].Reassigned = reassigned[all]
+		out[i].Other = max(0, used-disks.held[all])
+		out[i].Sharing = disks.sharing[all]
 		for j, d := range disks.dirs[b.ID] {
 			dir := placement.LogDir{Path: d.Path, Cordoned: d.Cordoned, Offline: d.Offline}
 			if at := (place{b.ID, j}); !d.Offline {
-				dir.Capacity, dir.Reassigned, dir.Other, dir.Sharing = d.Total, reassigned[at], max(0, d.Total-d.Usable-disks.held[at]), disks.sharing[at]
+				dir.Capacity = d.Total
+				dir.Reassigned = reassigned[at]
+				dir.Other = max(0, d.Total-d.Usable-disks.held[at])
+				dir.Sharing = disks.sharing[at]
 			}
 			out[i].LogDirs = append(out[i].LogDirs, dir)
 		}
@@ -111,7 +117,8 @@ func planBrokers(s *Snapshot, disks *disks, op placement.Operation) []placement.
 // unplanned are the bytes and the traffic of the partitions that cannot be planned, where they will be when
 // their reassignments have ended.
 func unplanned(s *Snapshot, disks *disks, op placement.Operation) (map[place]int64, map[int32]placement.Traffic) {
-	bytes, traffic := map[place]int64{}, map[int32]placement.Traffic{}
+	bytes := map[place]int64{}
+	traffic := map[int32]placement.Traffic{}
 	for i := range s.Partitions {
 		p := &s.Partitions[i]
 		if p.fixed(op) == "" {

@@ -30,7 +30,8 @@ func (f *fitting) leftOut(steps []Step, includes func(topic string) bool) (out [
 		var step *Step
 		// Both are sorted.
 		if len(steps) > 0 && steps[0].Topic == p.Topic && steps[0].Partition == p.ID {
-			step, steps = &steps[0], steps[1:]
+			step = &steps[0]
+			steps = steps[1:]
 		}
 		remains := f.remainsAfter(p, step, includes)
 		if remains == "" {
@@ -50,9 +51,11 @@ func (f *fitting) leftOut(steps []Step, includes func(topic string) bool) (out [
 // if the partition stays as it is.
 func (f *fitting) remainsAfter(p *PartitionSnapshot, step *Step, includes func(string) bool) string {
 	op := f.Operation()
-	replicas, leader := p.Replicas, p.Leader
+	replicas := p.Replicas
+	leader := p.Leader
 	if step != nil {
-		replicas, leader = step.To, step.To[0]
+		replicas = step.To
+		leader = step.To[0]
 	}
 	for i, id := range replicas {
 		switch named := slices.Contains(op.Brokers, id); {

@@ -154,7 +154,9 @@ func (g *Given) readReviewed(o *jsonObject) error {
 	}
 	// These were set on the day of the review.
 	p.Throttles = Throttles{}
-	g.Reviewed, g.Targets, g.Lines = p, p.Targets(), o.entryLines(".steps")
+	g.Reviewed = p
+	g.Targets = p.Targets()
+	g.Lines = o.entryLines(".steps")
 	return g.checkTargets()
 }
 
@@ -168,7 +170,8 @@ func (p *Proposal) checkTraffic() error {
 	}
 	for i := range p.Brokers {
 		for _, kind := range trafficKinds {
-			before, after := *kind.of(&p.Brokers[i].Before.Traffic), *kind.of(&p.Brokers[i].After.Traffic)
+			before := *kind.of(&p.Brokers[i].Before.Traffic)
+			after := *kind.of(&p.Brokers[i].After.Traffic)
 			if min(before, after) < 0 || max(before, after) > maxEntries*maxRate {
 				return fmt.Errorf(`entry %d of "brokers": no broker has such "traffic"%s`, i+1, planAgain)
 			}

@@ -58,7 +58,8 @@ func (g *Given) Propose(s *Snapshot, limits Limits) (*Proposal, error) {
 	out.closeBarred()
 	out.setTraffic(s.measured(), nil)
 	if g.Reviewed != nil {
-		out.LeftOut, out.Unmet = f.leftOut(out.Steps, includes), append(f.unmet(len(out.Steps)), f.shortOfShare(loads)...)
+		out.LeftOut = f.leftOut(out.Steps, includes)
+		out.Unmet = append(f.unmet(len(out.Steps)), f.shortOfShare(loads)...)
 		out.keepTraffic(g.Reviewed)
 	}
 	return out, nil
@@ -144,20 +145,23 @@ func newFitting(g *Given, s *Snapshot, limits Limits) *fitting {
 // step returns what is left to do for a target, or why that cannot be done. It is nil if nothing is.
 func (f *fitting) step(i int) (step *Step, p *PartitionSnapshot, why string) {
 	t := &f.Targets[i]
-	if p = f.cluster.partition(t.Topic, t.Partition); p == nil {
+	p = f.cluster.partition(t.Topic, t.Partition)
+	if p == nil {
 		return nil, nil, f.missing(t)
 	}
 	if p.Reassigning() {
 		return nil, nil, "it is being reassigned already: " + p.reassignment() + "; wait until that is done"
 	}
 	step = &Step{Topic: p.Topic, TopicID: p.TopicID, Partition: p.ID, From: p.Replicas, To: t.Replicas, Bytes: max(0, p.Bytes)}
-	dirs, elects := t.LogDirs, false
+	dirs := t.LogDirs
+	elects := false
 	if f.Reviewed != nil {
 		then := &f.Reviewed.Steps[i]
 		if why := changedSince(then, p); why != "" {
 			return nil, nil, why + planAgain
 		}
-		dirs, elects = dirsLeft(then, p), (then.OnlyElects() || f.Operation().Mode.OnlyReorders()) && p.Leader != t.Replicas[0]
+		dirs = dirsLeft(then, p)
+		elects = (then.OnlyElects() || f.Operation().Mode.OnlyReorders()) && p.Leader != t.Replicas[0]
 	}
 	if why := f.place(step, p, dirs); why != "" || step.OnlyElects() && !elects {
 		return nil, nil, why
@@ -192,7 +196,8 @@ func changedSince(then *Step, p *PartitionSnapshot) string {
 
 // onTheWay reports whether replicas have some of those that a step adds, and otherwise only the old ones.
 func onTheWay(s *Step, replicas []int32) bool {
-	arrived, added := brokerids.Without(replicas, s.From), brokerids.Without(s.To, s.From)
+	arrived := brokerids.Without(replicas, s.From)
+	added := brokerids.Without(s.To, s.From)
 	return len(arrived) > 0 && len(arrived) < len(added) && len(brokerids.Without(arrived, added)) == 0 &&
 		len(brokerids.Without(brokerids.Both(s.From, s.To), replicas)) == 0 &&
 		len(replicas) >= len(s.From) && len(replicas) <= max(len(s.From), len(s.To))
@@ -233,7 +238,8 @@ func (f *fitting) needsDir(p *PartitionSnapshot, id int32, path string) (needed 
 	case len(b.LogDirs) == 0:
 		return false, fmt.Sprintf("the log directories of broker %d are not known, because %s; start it", id, b.closed())
 	}
-	to, replica := b.dirIndex(path), slices.Index(p.Replicas, id)
+	to := b.dirIndex(path)
+	replica := slices.Index(p.Replicas, id)
 	switch {
 	case to < 0:
 		var paths []string
@@ -301,7 +307,8 @@ func (f *fitting) checkLeader(step *Step) string {
 //   - It leaves fewer replicas than min.insync.replicas.
 //   - It only deletes replicas, and keeps one that is out of sync instead of one that is in sync.
 func (f *fitting) checkReplicas(step *Step, p *PartitionSnapshot) string {
-	added, leaving := brokerids.Without(step.To, step.From), brokerids.Without(step.From, step.To)
+	added := brokerids.Without(step.To, step.From)
+	leaving := brokerids.Without(step.From, step.To)
 	behind := brokerids.Both(step.To, p.OutOfSync)
 	switch least := f.limits.MinInSync[p.Topic]; {
 	case len(added) > 0 && p.Bytes < 0:

@@ -150,7 +150,8 @@ func (o *jsonObject) checkValue(rules *jsonRules, parent, key string) error {
 const maxKeyBytes = 1000
 
 func (o *jsonObject) checkObject(rules *jsonRules, path string) error {
-	in, start := o.file.in, o.file.nextOffset(jsonSpace+",:")
+	in := o.file.in
+	start := o.file.nextOffset(jsonSpace + ",:")
 	if _, err := in.ReadToken(); err != nil {
 		return err
 	}
@@ -249,10 +250,12 @@ func (o *jsonObject) decode(into any) error {
 // entryLines returns the line of each entry of a list.
 func (o *jsonObject) entryLines(path string) []int {
 	lines := make([]int, len(o.entries[path]))
-	line, counted := 1, 0
+	line := 1
+	counted := 0
 	for i, offset := range o.entries[path] {
 		line += bytes.Count(o.file.text[counted:offset], []byte("\n"))
-		lines[i], counted = line, offset
+		lines[i] = line
+		counted = offset
 	}
 	return lines
 }

@@ -77,7 +77,8 @@ func (p *Proposal) Write(w io.Writer, rate int64) error {
 
 // Title says what an operation does.
 func Title(op placement.Operation) string {
-	title, scope := purpose(op), op.Scope
+	title := purpose(op)
+	scope := op.Scope
 	if len(scope.Topics) > 0 && op.Mode != placement.MoveTopics {
 		title += "; only " + topics(scope.Topics)
 	}

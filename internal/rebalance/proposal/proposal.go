@@ -192,7 +192,9 @@ func steps(s *Snapshot, op placement.Operation, includes func(string) bool, plan
 		switch {
 		// Both are sorted.
 		case len(planned) > 0 && planned[0].Topic == p.Topic && planned[0].Partition == p.ID:
-			step.To, step.LogDirs, planned = planned[0].Replicas, planned[0].LogDirs, planned[1:]
+			step.To = planned[0].Replicas
+			step.LogDirs = planned[0].LogDirs
+			planned = planned[1:]
 		case !p.needsElection(op, includes, mayLead):
 			continue
 		}

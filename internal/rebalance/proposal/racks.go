@@ -52,7 +52,8 @@ func (r racks) gained(s *Step) int {
 }
 
 func (p *Proposal) lostRacks() string {
-	racks, lost := p.racks(), map[string]bool{}
+	racks := p.racks()
+	lost := map[string]bool{}
 	var first *Step
 	count := 0
 	for i := range p.Steps {
@@ -60,7 +61,8 @@ func (p *Proposal) lostRacks() string {
 		if racks.gained(s) >= 0 {
 			continue
 		}
-		if count++; first == nil {
+		count++
+		if first == nil {
 			first = s
 		}
 		kept := racks.of(s.To)
@@ -102,7 +104,8 @@ func (p *Proposal) missingRacks() string {
 
 // repairedRacks counts the partitions whose replicas shared a rack, and get another one.
 func (p *Proposal) repairedRacks() int {
-	racks, count := p.racks(), 0
+	racks := p.racks()
+	count := 0
 	for i := range p.Steps {
 		if s := &p.Steps[i]; len(s.To) == len(s.From) && racks.gained(s) > 0 && len(racks.of(s.From)) < racks.known(s.From) {
 			count++

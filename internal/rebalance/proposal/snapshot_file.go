@@ -116,7 +116,8 @@ func (f *snapshotReader) readHead() error {
 	if err := o.decode(&f.head); err != nil {
 		return err
 	}
-	f.brokerLines, f.partitionLines = o.entryLines(".brokers"), o.entryLines(".partitions")
+	f.brokerLines = o.entryLines(".brokers")
+	f.partitionLines = o.entryLines(".partitions")
 	if why := f.head.mistake(); why != "" {
 		return fmt.Errorf("line %d: %s", f.line(o.start), why)
 	}
@@ -142,7 +143,8 @@ func (f *snapshotReader) readPartitions() error {
 		return fmt.Errorf("it has more than %d partitions, which is the limit", maxSnapshotPartitions)
 	}
 	f.head.Partitions = slices.Grow(f.head.Partitions, most)
-	line, counted := 1, 0
+	line := 1
+	counted := 0
 	for f.more() {
 		o, err := f.next(partitionRules)
 		if err != nil {
@@ -154,7 +156,8 @@ func (f *snapshotReader) readPartitions() error {
 		if err := o.decode(&p); err != nil {
 			return err
 		}
-		f.head.Partitions, f.partitionLines = append(f.head.Partitions, p), append(f.partitionLines, line)
+		f.head.Partitions = append(f.head.Partitions, p)
+		f.partitionLines = append(f.partitionLines, line)
 	}
 	if want, got := f.head.PartitionCount, len(f.head.Partitions); want != nil && got != *want {
 		cause := "it was cut short, or lines were lost"

@@ -94,7 +94,8 @@ func decode(data []byte) (*Proposal, error) {
 	}
 	p := &Proposal{}
 	c := newDecoder(compressed, maxMemory)
-	if c.proposal(p, data[0]); c.err != nil {
+	c.proposal(p, data[0])
+	if c.err != nil {
 		return nil, c.err
 	}
 	// The checksum comes with the end.
@@ -142,7 +143,8 @@ func (c *codec) proposal(p *Proposal, format byte) {
 
 func (c *codec) traffic(p *Proposal) {
 	measured := p.Traffic != nil
-	if c.flag(&measured); !measured {
+	c.flag(&measured)
+	if !measured {
 		return
 	}
 	if c.r != nil {
@@ -182,7 +184,8 @@ func (c *codec) scope(s *placement.Scope) {
 
 func (c *codec) operation(op *placement.Operation) {
 	mode := string(op.Mode)
-	if c.text(&mode); c.r != nil {
+	c.text(&mode)
+	if c.r != nil {
 		op.Mode = placement.Mode(mode)
 	}
 	c.ids(&op.Brokers)

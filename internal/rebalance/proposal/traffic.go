@@ -41,7 +41,9 @@ func (s *Snapshot) SetTraffic(m *traffic.Measurement) {
 	for i := range s.Partitions {
 		p := &s.Partitions[i]
 		rate, known := m.Rates[observed.TopicPartition{Topic: p.Topic, Partition: p.ID}]
-		if p.BytesIn, p.BytesOut = math.Round(rate.In), math.Round(rate.Out); !known {
+		p.BytesIn = math.Round(rate.In)
+		p.BytesOut = math.Round(rate.Out)
+		if !known {
 			missing++
 		}
 	}
@@ -67,9 +69,11 @@ func (s *Snapshot) measured() *Measured {
 const maxRate = 1e12
 
 func (p *PartitionSnapshot) ratesMistake() string {
-	field, rate := "bytesIn", p.BytesIn
+	field := "bytesIn"
+	rate := p.BytesIn
 	if rate >= 0 && rate <= maxRate {
-		field, rate = "bytesOut", p.BytesOut
+		field = "bytesOut"
+		rate = p.BytesOut
 	}
 	if rate >= 0 && rate <= maxRate {
 		return ""
@@ -109,10 +113,13 @@ func (p *Proposal) setTraffic(m *Measured, hot []placement.Hot) {
 	for _, kind := range trafficKinds {
 		for i := range p.Brokers {
 			// Fractions that were added and subtracted leave a rest.
-			before, after := kind.of(&p.Brokers[i].Before.Traffic), kind.of(&p.Brokers[i].After.Traffic)
-			*before, *after = max(0, math.Round(*before)), max(0, math.Round(*after))
+			before := kind.of(&p.Brokers[i].Before.Traffic)
+			after := kind.of(&p.Brokers[i].After.Traffic)
+			*before = max(0, math.Round(*before))
+			*after = max(0, math.Round(*after))
 		}
-		*kind.of(&p.Traffic.Before), *kind.of(&p.Traffic.After) = p.spread(kind, false).times(), p.spread(kind, true).times()
+		*kind.of(&p.Traffic.Before) = p.spread(kind, false).times()
+		*kind.of(&p.Traffic.After) = p.spread(kind, true).times()
 	}
 }
 
@@ -140,8 +147,11 @@ func (p *Proposal) spread(kind trafficKind, after bool) (s spread) {
 		if after {
 			rate = *kind.of(&b.After.Traffic)
 		}
-		if sum, brokers = sum+rate, brokers+1; rate > s.most {
-			s.busiest, s.most = b.ID, rate
+		sum = sum + rate
+		brokers = brokers + 1
+		if rate > s.most {
+			s.busiest = b.ID
+			s.most = rate
 		}
 	}
 	s.mean = sum / max(1, brokers)
@@ -175,7 +185,8 @@ func (p *Proposal) keepTraffic(reviewed *Proposal) {
 	}
 	for i := range p.Brokers {
 		if b := &p.Brokers[i]; then[b.ID] != nil {
-			b.Before.Traffic, b.After.Traffic = then[b.ID].Before.Traffic, then[b.ID].After.Traffic
+			b.Before.Traffic = then[b.ID].Before.Traffic
+			b.After.Traffic = then[b.ID].After.Traffic
 		}
 	}
 	p.setTraffic(&reviewed.Traffic.Measured, reviewed.Traffic.Hot)

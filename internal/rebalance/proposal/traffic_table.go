@@ -62,7 +62,8 @@ func (p *Proposal) writeTraffic(out *strings.Builder) {
 }
 
 func (p *Proposal) negligibleTraffic() bool {
-	in, out := trafficKinds[0], trafficKinds[2]
+	in := trafficKinds[0]
+	out := trafficKinds[2]
 	return p.spread(in, true).mean+p.spread(out, true).mean < placement.NegligibleTraffic
 }
 
@@ -105,7 +106,8 @@ func (p *Proposal) unevenTraffic() string {
 	var kind trafficKind
 	for _, k := range trafficKinds {
 		if s := p.spread(k, true); s.times() > worst.times() {
-			worst, kind = s, k
+			worst = s
+			kind = k
 		}
 	}
 	if worst.times() <= evenTraffic || p.negligibleTraffic() {
@@ -135,7 +137,8 @@ func (p *Proposal) unevenDisks() string {
 	if p.Traffic == nil || p.Operation.Mode != placement.Full || p.negligibleTraffic() {
 		return ""
 	}
-	before, after := p.diskDeviation(func(b *Broker) int64 { return b.Before.Bytes }), p.diskDeviation(func(b *Broker) int64 { return b.After.Bytes })
+	before := p.diskDeviation(func(b *Broker) int64 { return b.Before.Bytes })
+	after := p.diskDeviation(func(b *Broker) int64 { return b.After.Bytes })
 	if after <= 2*cmp.Or(p.Operation.Deviation, placement.DefaultDeviation) {
 		return ""
 	}
@@ -149,7 +152,10 @@ func (p *Proposal) diskDeviation(bytes func(*Broker) int64) float64 {
 	for i := range p.Brokers {
 		if b := &p.Brokers[i]; b.Closed == "" {
 			fill := float64(bytes(b)) / float64(max(1, b.Capacity))
-			if n, sum, squares = n+1, sum+fill, squares+fill*fill; b.Capacity == 0 {
+			n = n + 1
+			sum = sum + fill
+			squares = squares + fill*fill
+			if b.Capacity == 0 {
 				shared++
 			}
 		}
