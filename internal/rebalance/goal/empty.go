@@ -13,29 +13,29 @@ import (
 // (KafkaApis.handleTopicMetadataRequest), but lists their logs (handleDescribeLogDirsRequest).
 const grantDescribe = "grant this user DESCRIBE on all topics"
 
-func (c *cluster) brokersEmpty(f *findings, brokers []int32) {
+func (c *cluster) checkBrokersEmpty(f *findings, brokers []int32) {
 	for _, id := range slices.Compact(slices.Sorted(slices.Values(brokers))) {
-		dirs, asked := c.logDirs(f, id)
-		if !asked {
+		dirs, answered := c.logDirs(f, id)
+		if !answered {
 			continue
 		}
-		shown := c.noLogs(f, id, fmt.Sprintf("broker %d", id), dirs)
+		noReplicaFindings := c.checkNoLogs(f, id, fmt.Sprintf("broker %d", id), dirs)
 		// A broker creates a log a moment after the controller has given it the replica.
-		if named := c.naming(id); named.n > 0 && shown {
-			f.left(settles, "broker %d is still a replica of %s", id, named.of("partition"))
+		if assigned := c.assignedTo(id); assigned.count > 0 && noReplicaFindings {
+			f.notMet(transient, "broker %d is still a replica of %s", id, assigned.describe("partition"))
 		}
 	}
 }
 
-func (c *cluster) disksEmpty(f *findings, disks map[int32][]string) {
+func (c *cluster) checkDisksEmpty(f *findings, disks map[int32][]string) {
 	for _, id := range slices.Sorted(maps.Keys(disks)) {
 		// The metadata does not say in which directory a replica is.
-		if !c.runs(id) && c.naming(id).n > 0 {
-			f.unknown(blocks, "broker %d is down, so it is not known which of its log directories hold its replicas; start the broker", id)
+		if !c.runs(id) && c.assignedTo(id).count > 0 {
+			f.unknown(needsUser, "broker %d is down, so it is not known which of its log directories hold its replicas; start the broker", id)
 			continue
 		}
-		dirs, asked := c.logDirs(f, id)
-		if !asked {
+		dirs, answered := c.logDirs(f, id)
+		if !answered {
 			continue
 		}
 		var paths []string
@@ -44,29 +44,31 @@ func (c *cluster) disksEmpty(f *findings, disks map[int32][]string) {
 		}
 		for _, path := range slices.Compact(slices.Sorted(slices.Values(disks[id]))) {
 			if i := slices.Index(paths, path); i >= 0 {
-				c.noLogs(f, id, fmt.Sprintf("log directory %s of broker %d", path, id), dirs[i:i+1])
+				c.checkNoLogs(f, id, fmt.Sprintf("log directory %s of broker %d", path, id), dirs[i:i+1])
 			} else {
-				f.left(lasts, "broker %d has no log directory %s, but %s", id, path, strings.Join(paths, ", "))
+				f.notMet(needsMoves, "broker %d has no log directory %s, but %s", id, path, strings.Join(paths, ", "))
 			}
 		}
 	}
 }
 
-// logDirs returns what a broker shows. If it shows nothing, it is judged by what the others know.
+// logDirs returns the log directories that a broker reports. If the broker is down or does not answer, it records
+// the findings about that and returns false.
 func (c *cluster) logDirs(f *findings, id int32) ([]observed.LogDir, bool) {
 	if !c.runs(id) {
-		c.downAndEmpty(f, id)
+		c.checkStoppedBrokerEmpty(f, id)
 		return nil, false
 	}
 	dirs, known := c.dirs[id].Get()
 	if !known {
-		f.unknown(mayBlock, "broker %d does not say which logs it has: %v", id, c.dirs[id].Err())
+		f.unknown(mayNeedUser, "broker %d does not say which logs it has: %v", id, c.dirs[id].Err())
 	}
 	return dirs, known
 }
 
-// downAndEmpty judges a broker that cannot be asked. The metadata only speaks for it if it is complete.
-func (c *cluster) downAndEmpty(f *findings, id int32) {
+// checkStoppedBrokerEmpty checks a broker that cannot be asked for its logs. The metadata proves that the broker
+// is empty only if no topic can be hidden from the user.
+func (c *cluster) checkStoppedBrokerEmpty(f *findings, id int32) {
 	down := "is down"
 	if _, registered := c.registration.Broker(id); !registered {
 		down = "is not registered"
@@ -76,67 +78,67 @@ func (c *cluster) downAndEmpty(f *findings, id int32) {
 	if len(hidden) > 0 {
 		pattern = hidden[0]
 	}
-	keepsExcluded(f, fmt.Sprintf("broker %d", id), c.excludedOn(id))
-	named := c.naming(id)
-	if named.n > 0 {
-		f.left(lasts, "broker %d %s, and is a replica of %s", id, down, named.of("partition"))
+	reportExcluded(f, fmt.Sprintf("broker %d", id), c.excludedOn(id))
+	assigned := c.assignedTo(id)
+	if assigned.count > 0 {
+		f.notMet(needsMoves, "broker %d %s, and is a replica of %s", id, down, assigned.describe("partition"))
 	}
 	switch {
 	case pattern != "":
-		f.unknown(blocks, "broker %d %s, and may hold topics that this user may not describe (%s); %s, or start the broker", id, down, pattern, grantDescribe)
+		f.unknown(needsUser, "broker %d %s, and may hold topics that this user may not describe (%s); %s, or start the broker", id, down, pattern, grantDescribe)
 	case !known:
-		f.unknown(mayBlock, "broker %d %s, and it is not known whether it holds topics that are hidden from this user: %v; start the broker", id, down, c.hiddenPattern.Err())
+		f.unknown(mayNeedUser, "broker %d %s, and it is not known whether it holds topics that are hidden from this user: %v; start the broker", id, down, c.hiddenPattern.Err())
 	case len(c.unlisted) > 0:
-		f.unknown(mayBlock, "broker %d %s, and may hold topic %s, which other brokers have and Kafka does not show; %s, or start the broker", id, down, c.unlisted[0], grantDescribe)
-	case named.n == 0:
+		f.unknown(mayNeedUser, "broker %d %s, and may hold topic %s, which other brokers have and Kafka does not show; %s, or start the broker", id, down, c.unlisted[0], grantDescribe)
+	case assigned.count == 0:
 		f.warn("broker %d %s, so its disks were not read; no partition names it", id, down)
 	}
 }
 
-// naming are the partitions that have a replica on a broker.
-func (c *cluster) naming(id int32) (named some) {
+// assignedTo counts the partitions that have a replica on a broker.
+func (c *cluster) assignedTo(id int32) (assigned tally) {
 	for i := range c.partitions {
 		if p := &c.partitions[i]; slices.Contains(p.Replicas, id) {
-			named.add(p.Topic, p.ID)
+			assigned.add(p.Topic, p.ID)
 		}
 	}
-	return named
+	return assigned
 }
 
-// noLogs finds everything that keeps log directories from being empty. It reports whether that leaves the
-// broker's replicas unmentioned.
-func (c *cluster) noLogs(f *findings, id int32, place string, dirs []observed.LogDir) (noReplicas bool) {
-	var l logs
+// checkNoLogs records everything that keeps log directories from being empty. It returns true if none of these
+// findings is about an assigned replica.
+func (c *cluster) checkNoLogs(f *findings, id int32, location string, dirs []observed.LogDir) (noReplicas bool) {
+	var l logsByKind
 	for i := range dirs {
 		if dirs[i].Offline {
 			// ReplicaManager.describeLogDirs lists nothing for it.
-			f.unknown(blocks, "log directory %s of broker %d is offline, so what it holds is not known; repair the disk and restart the broker%s",
-				dirs[i].Path, id, orStop(len(dirs) > 1))
+			f.unknown(needsUser, "log directory %s of broker %d is offline, so what it holds is not known; repair the disk and restart the broker%s",
+				dirs[i].Path, id, stopBrokerAdvice(len(dirs) > 1))
 		}
 		for _, log := range dirs[i].Held {
-			c.kindOf(&l, id, log).add(log.Topic, log.Partition)
+			c.tallyFor(&l, id, log).add(log.Topic, log.Partition)
 		}
 	}
-	keepsExcluded(f, place, l.excluded)
-	if l.hidden.n > 0 {
-		f.left(blocks, "%s holds %s of topics that this user may not describe; %s", place, l.hidden.of("replica"), grantDescribe)
+	reportExcluded(f, location, l.excluded)
+	if l.hidden.count > 0 {
+		f.notMet(needsUser, "%s holds %s of topics that this user may not describe; %s", location, l.hidden.describe("replica"), grantDescribe)
 	}
-	if l.future.n > 0 {
-		f.left(lasts, "%s is receiving %s from another log directory; wait until that is done", place, l.future.of("replica"))
+	if l.future.count > 0 {
+		f.notMet(needsMoves, "%s is receiving %s from another log directory; wait until that is done", location, l.future.describe("replica"))
 	}
-	if l.stray.n > 0 {
-		f.left(mayBlock, "%s still has %s for which Kafka shows no replica there; wait until it is deleted, or %s%s", place, l.stray.of("log"), grantDescribe, observed.StrayLogs(c.registration.OnlyRunning))
+	if l.stray.count > 0 {
+		f.notMet(mayNeedUser, "%s still has %s for which Kafka shows no replica there; wait until it is deleted, or %s%s", location, l.stray.describe("log"), grantDescribe, observed.StrayLogs(c.registration.OnlyRunning))
 	}
-	if l.replicas.n > 0 {
-		f.left(lasts, "%s still holds %s", place, l.replicas.of("replica"))
+	if l.replicas.count > 0 {
+		f.notMet(needsMoves, "%s still holds %s", location, l.replicas.describe("replica"))
 	}
-	return l.replicas.n+l.excluded.n == 0
+	return l.replicas.count+l.excluded.count == 0
 }
 
-// logs are those of a broker, by why they are there.
-type logs struct{ replicas, hidden, future, stray, excluded some }
+// logsByKind groups the logs of a broker by the reason why they exist.
+type logsByKind struct{ replicas, hidden, future, stray, excluded tally }
 
-func (c *cluster) kindOf(l *logs, broker int32, log observed.Replica) *some {
+func (c *cluster) tallyFor(l *logsByKind, broker int32, log observed.Replica) *tally {
 	switch {
 	case c.isHidden(log.Topic):
 		return &l.hidden
@@ -150,9 +152,10 @@ func (c *cluster) kindOf(l *logs, broker int32, log observed.Replica) *some {
 	return &l.replicas
 }
 
-// orStop is the other remedy for an offline directory, if the whole broker is removed.
-func orStop(whole bool) string {
-	if whole {
+// stopBrokerAdvice returns the second remedy for an offline log directory, which applies if the whole broker is
+// removed.
+func stopBrokerAdvice(wholeBroker bool) string {
+	if wholeBroker {
 		return ", or stop the broker and check again"
 	}
 	return ""
@@ -160,7 +163,7 @@ func orStop(whole bool) string {
 
 func (c *cluster) warnOfHidden(f *findings) {
 	if hidden, _ := c.hidden.Get(); len(hidden) > 0 {
-		topics := some{n: len(hidden), first: hidden[0]}
-		f.warn("this user may not describe %s, which the rebalance left out; %s", topics.of("topic"), grantDescribe)
+		topics := tally{count: len(hidden), example: hidden[0]}
+		f.warn("this user may not describe %s, which the rebalance left out; %s", topics.describe("topic"), grantDescribe)
 	}
 }

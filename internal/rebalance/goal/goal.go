@@ -11,13 +11,13 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
-// Goal is what a rebalance is for.
+// Goal describes the state that a rebalance should reach.
 type Goal struct {
 	Operation placement.Operation
-	// Steps that were approved. They are the goal of the modes Full and Relieve. One without a
-	// TopicID is for any topic of its name.
+	// Steps are the approved steps. They are the goal of the modes Full and Relieve. A step without a TopicID applies
+	// to any topic with its name.
 	Steps []proposal.Step
-	// Unmet are the disks that the plan leaves above the limit, which Relieve must not.
+	// Unmet are the disks that the plan leaves above the limit. They make the mode Relieve fail.
 	Unmet []placement.Unmet
 	// Cordons are brokers that get no replicas, besides those that report a cordon.
 	Cordons map[int32]bool
@@ -56,28 +56,28 @@ func Check(ctx context.Context, kafka Kafka, g Goal) Verdict {
 	c, err := observe(ctx, kafka, g)
 	var f findings
 	if err != nil {
-		f.unknown(settles, "Kafka could not be asked: %v", err)
+		f.unknown(transient, "Kafka could not be asked: %v", err)
 		return f.verdict()
 	}
 	switch g.Operation.Mode {
 	case placement.RemoveBrokers:
-		c.brokersEmpty(&f, g.Operation.Brokers)
+		c.checkBrokersEmpty(&f, g.Operation.Brokers)
 	case placement.RemoveDisks:
-		c.disksEmpty(&f, g.Operation.Disks)
+		c.checkDisksEmpty(&f, g.Operation.Disks)
 	case placement.AddBrokers:
-		c.brokersFilled(&f, g)
+		c.checkBrokersFilled(&f, g)
 		c.warnOfHidden(&f)
 	case placement.MoveTopics:
 		c.stepsShow(&f, g)
-		c.topicsMoved(&f, g.Operation.Scope)
+		c.checkTopicsMoved(&f, g.Operation.Scope)
 	case placement.ChangeReplicas:
-		c.factorsReached(&f, g.Operation.Factors)
+		c.checkFactors(&f, g.Operation.Factors)
 	case placement.Relieve:
 		c.stepsShow(&f, g)
-		staysAboveLimit(&f, g.Unmet)
+		reportFullDisks(&f, g.Unmet)
 		c.warnOfHidden(&f)
 	case placement.Leaders, placement.DemoteBrokers, placement.PromoteBrokers:
-		c.leadership(&f, g)
+		c.checkLeaders(&f, g)
 	case placement.Assigned:
 		c.stepsShow(&f, g)
 	case placement.Full:
@@ -85,34 +85,34 @@ func Check(ctx context.Context, kafka Kafka, g Goal) Verdict {
 		c.warnOfImbalance(&f, g)
 		c.warnOfHidden(&f)
 	default:
-		f.unknown(lasts, "mode %q has no goal that can be checked", g.Operation.Mode)
+		f.unknown(needsMoves, "mode %q has no goal that can be checked", g.Operation.Mode)
 	}
 	return f.verdict()
 }
 
-func staysAboveLimit(f *findings, unmet []placement.Unmet) {
+func reportFullDisks(f *findings, unmet []placement.Unmet) {
 	for _, u := range unmet {
-		f.left(lasts, "broker %d: %s", u.Broker, u.Why)
+		f.notMet(needsMoves, "broker %d: %s", u.Broker, u.Why)
 	}
 }
 
-// some counts partitions or topics, and keeps the first as an example.
-type some struct {
-	n     int
-	first string
+// tally counts partitions or topics, and keeps the first as an example.
+type tally struct {
+	count   int
+	example string
 }
 
-func (s *some) add(topic string, partition int32) {
-	s.n++
-	if s.n == 1 {
-		s.first = fmt.Sprintf("%s-%d", topic, partition)
+func (s *tally) add(topic string, partition int32) {
+	s.count++
+	if s.count == 1 {
+		s.example = fmt.Sprintf("%s-%d", topic, partition)
 	}
 }
 
-// of is the number with its noun and the example.
-func (s *some) of(noun string) string {
-	if s.n == 1 {
-		return fmt.Sprintf("1 %s (%s)", noun, s.first)
+// describe returns the count with its noun and the example.
+func (s *tally) describe(noun string) string {
+	if s.count == 1 {
+		return fmt.Sprintf("1 %s (%s)", noun, s.example)
 	}
-	return fmt.Sprintf("%s (such as %s)", words.Count(s.n, noun), s.first)
+	return fmt.Sprintf("%s (such as %s)", words.Count(s.count, noun), s.example)
 }

@@ -10,7 +10,7 @@ import (
 
 // checkPromoted checks that each promoted broker runs, is in sync, and leads its share.
 func (c *cluster) checkPromoted(f *findings, g Goal) {
-	cordoned := brokerids.Union(c.cordoned(), g.PossiblyCordoned)
+	cordoned := brokerids.Union(c.cordonedBrokers(), g.PossiblyCordoned)
 	s := c.leaderSnapshot(cordoned, g.Demoted)
 	shares := proposal.LeaderShares(s, g.Operation, c.includes)
 	for _, id := range brokerids.Union(g.Operation.Brokers) {
@@ -19,19 +19,19 @@ func (c *cluster) checkPromoted(f *findings, g Goal) {
 		leads := words.Count(replicas.leading, "partition")
 		switch {
 		case !c.runs(id):
-			f.left(blocks, "broker %d is down; start it", id)
-		case replicas.lagging.n > 0:
-			f.left(blocks, "broker %d is not in sync for %s; promote it again when it is", id, replicas.lagging.of("partition"))
-		case replicas.notElected.n > 0:
-			f.left(settles, "broker %d has got no leadership back for %s whose preferred leader it is", id, replicas.notElected.of("partition"))
+			f.notMet(needsUser, "broker %d is down; start it", id)
+		case replicas.lagging.count > 0:
+			f.notMet(needsUser, "broker %d is not in sync for %s; promote it again when it is", id, replicas.lagging.describe("partition"))
+		case replicas.notElected.count > 0:
+			f.notMet(transient, "broker %d has got no leadership back for %s whose preferred leader it is", id, replicas.notElected.describe("partition"))
 		case slices.Contains(g.WithTrafficShare, id):
 			// A few busy partitions are its share.
 		case share.FallsShortOf(share.Reachable):
-			f.left(settles, "broker %d leads %s, and its share is %d", id, leads, share.Reachable)
+			f.notMet(transient, "broker %d leads %s, and its share is %d", id, leads, share.Reachable)
 		case share.FallsShortOf(share.AfterReassignments):
-			f.left(lasts, "broker %d leads %s, and its share of %d includes partitions that are being reassigned; promote it again when that is done", id, leads, share.AfterReassignments)
+			f.notMet(needsMoves, "broker %d leads %s, and its share of %d includes partitions that are being reassigned; promote it again when that is done", id, leads, share.AfterReassignments)
 		case !replicas.leadsReplicated && share.WithoutCordons > share.Current+1 && len(cordoned) > 0:
-			f.left(blocks, "broker %d has got no leadership back; uncordon %s first", id, words.Brokers(cordoned, maxNamed))
+			f.notMet(needsUser, "broker %d has got no leadership back; uncordon %s first", id, words.Brokers(cordoned, maxNamed))
 		case share.FallsShortOf(share.WithoutCordons):
 			f.warn("broker %d leads %s instead of %d, because partitions with a replica on a cordoned or unregistered broker cannot change", id, leads, share.WithoutCordons)
 		}
@@ -40,7 +40,7 @@ func (c *cluster) checkPromoted(f *findings, g Goal) {
 
 // promotedReplicas describes the replicas in scope on a promoted broker.
 type promotedReplicas struct {
-	lagging, notElected some
+	lagging, notElected tally
 	leading             int
 	// leadsReplicated reports that the broker leads a partition with several replicas. It never gave up the others.
 	leadsReplicated bool

@@ -9,28 +9,28 @@ import (
 )
 
 const (
-	// enough of its share is what a broker has to hold. Plans give it far more where they can: this
-	// tells a broker that was filled, by whichever engine, from one that only got some new topics.
-	enough = 0.5
-	// negligible is the share of a disk below which bytes say nothing.
-	negligible = 0.01
+	// minShareRatio is the fraction of its share that a filled broker has to hold. Plans give it far more if they can.
+	// The threshold distinguishes a broker that any engine has filled from a broker that only got some new topics.
+	minShareRatio = 0.5
+	// negligibleDiskFraction is the fraction of a disk below which differences in bytes are ignored.
+	negligibleDiskFraction = 0.01
 )
 
-func (c *cluster) brokersFilled(f *findings, g Goal) {
+func (c *cluster) checkBrokersFilled(f *findings, g Goal) {
 	shares := c.shares(g)
 	for _, id := range slices.Compact(slices.Sorted(slices.Values(g.Operation.Brokers))) {
 		_, registered := c.registration.Broker(id)
 		switch {
 		case !registered:
-			f.left(lasts, "broker %d is not registered; start it", id)
+			f.notMet(needsMoves, "broker %d is not registered; start it", id)
 		case !c.runs(id):
-			f.left(lasts, "broker %d is down; start it", id)
+			f.notMet(needsMoves, "broker %d is down; start it", id)
 		case !c.dirs[id].Known():
-			f.unknown(mayBlock, "broker %d does not say which logs it has: %v", id, c.dirs[id].Err())
-		case !c.open(id, g):
-			f.left(lasts, "broker %d takes no replicas: it is cordoned or being removed, or its disks are offline", id)
-		case shares[id].lack() != "":
-			f.left(lasts, "broker %d holds %s", id, shares[id].lack())
+			f.unknown(mayNeedUser, "broker %d does not say which logs it has: %v", id, c.dirs[id].Err())
+		case !c.acceptsReplicas(id, g):
+			f.notMet(needsMoves, "broker %d takes no replicas: it is cordoned or being removed, or its disks are offline", id)
+		case shares[id].describeDeficit() != "":
+			f.notMet(needsMoves, "broker %d holds %s", id, shares[id].describeDeficit())
 		}
 	}
 }
@@ -38,14 +38,14 @@ func (c *cluster) brokersFilled(f *findings, g Goal) {
 func (c *cluster) warnOfImbalance(f *findings, g Goal) {
 	shares := c.shares(g)
 	for _, b := range c.registration.Brokers {
-		if c.open(b.ID, g) && shares[b.ID].lack() != "" {
-			f.warn("broker %d holds %s", b.ID, shares[b.ID].lack())
+		if c.acceptsReplicas(b.ID, g) && shares[b.ID].describeDeficit() != "" {
+			f.warn("broker %d holds %s", b.ID, shares[b.ID].describeDeficit())
 		}
 	}
 }
 
-// open reports whether a broker is known to take replicas.
-func (c *cluster) open(id int32, g Goal) bool {
+// acceptsReplicas reports whether a broker is known to take replicas.
+func (c *cluster) acceptsReplicas(id int32, g Goal) bool {
 	cordoned, known := observed.Cluster{LogDirs: c.dirs}.Cordoned(id)
 	return known && !cordoned && !g.Cordons[id] && !g.Operation.Scope.Bars(id)
 }
@@ -53,48 +53,49 @@ func (c *cluster) open(id int32, g Goal) bool {
 // load counts replicas of topics that may move.
 type load struct{ replicas, bytes float64 }
 
-// share is what a broker holds, and what is due to it.
-type share struct {
-	held, due load
-	// capacity of its disks; zero where it is not known. largest is the largest of all partitions.
+// replicaShare compares what a broker holds with what it would hold in a balanced cluster.
+type replicaShare struct {
+	held, expected load
+	// capacity is the size of its disks, or zero if that is unknown. largest is the size of the largest partition in
+	// the cluster.
 	capacity, largest float64
-	// even is how many replicas would be due to it with disks of the usual size.
-	even float64
+	// unweightedReplicas is the number of replicas that it should hold if its disks had the mean size.
+	unweightedReplicas float64
 }
 
-// lack says what a broker holds of its share; empty if that is enough.
-func (s share) lack() string {
-	noise := negligible * s.capacity
+// describeDeficit compares what a broker holds with its share. It returns "" if the broker holds enough.
+func (s replicaShare) describeDeficit() string {
+	noise := negligibleDiskFraction * s.capacity
 	// A few large partitions can be a whole share.
-	fullByBytes := s.due.bytes > noise && s.held.bytes >= 0.9*s.due.bytes
+	fullByBytes := s.expected.bytes > noise && s.held.bytes >= 0.9*s.expected.bytes
 	switch {
-	case s.held.replicas+1 <= enough*s.due.replicas && !fullByBytes:
-		return fmt.Sprintf("%s, and its share is about %.0f", words.Count(int(s.held.replicas), "replica"), s.due.replicas)
-	case s.held.replicas == 0 && 1 <= enough*s.even:
+	case s.held.replicas+1 <= minShareRatio*s.expected.replicas && !fullByBytes:
+		return fmt.Sprintf("%s, and its share is about %.0f", words.Count(int(s.held.replicas), "replica"), s.expected.replicas)
+	case s.held.replicas == 0 && 1 <= minShareRatio*s.unweightedReplicas:
 		return "0 replicas, and its disks are far smaller than those of the others"
-	case s.held.bytes+s.largest+noise < enough*s.due.bytes:
-		return fmt.Sprintf("%s, and its share is about %s", words.Size(int64(s.held.bytes)), words.Size(int64(s.due.bytes)))
+	case s.held.bytes+s.largest+noise < minShareRatio*s.expected.bytes:
+		return fmt.Sprintf("%s, and its share is about %s", words.Size(int64(s.held.bytes)), words.Size(int64(s.expected.bytes)))
 	}
 	return ""
 }
 
-// shares divides the replicas among the brokers that take or hold some. A broker is due less than the mean
-// if its disks are smaller, or if its rack has more brokers than others: each rack gets an equal part of
-// every partition.
-func (c *cluster) shares(g Goal) map[int32]share {
+// shares divides the replicas among the brokers that accept or hold replicas. A broker's share is below the mean
+// if its disks are smaller, or if its rack has more brokers than other racks, because each rack gets an equal part
+// of every partition.
+func (c *cluster) shares(g Goal) map[int32]replicaShare {
 	held, byFactor, largest := c.loads(g)
 	var brokers []observed.Broker
 	inRack := map[string]float64{}
 	for _, b := range c.registration.Brokers {
-		if c.open(b.ID, g) || held[b.ID].replicas > 0 {
+		if c.acceptsReplicas(b.ID, g) || held[b.ID].replicas > 0 {
 			brokers = append(brokers, b)
 			inRack[b.Rack]++
 		}
 	}
 	capacities, mean := c.capacities(brokers)
-	out := map[int32]share{}
+	out := map[int32]replicaShare{}
 	for _, b := range brokers {
-		s := share{held: held[b.ID], capacity: capacities[b.ID], largest: largest}
+		s := replicaShare{held: held[b.ID], capacity: capacities[b.ID], largest: largest}
 		size := 1.0
 		if s.capacity > 0 {
 			size = min(1, s.capacity/mean)
@@ -102,16 +103,17 @@ func (c *cluster) shares(g Goal) map[int32]share {
 		for factor, partitions := range byFactor {
 			perRack := float64((factor + len(inRack) - 1) / len(inRack))
 			part := min(1, float64(factor)/float64(len(brokers)), perRack/inRack[b.Rack])
-			s.even += part * partitions.replicas
-			s.due.replicas += size * part * partitions.replicas
-			s.due.bytes += size * part * partitions.bytes
+			s.unweightedReplicas += part * partitions.replicas
+			s.expected.replicas += size * part * partitions.replicas
+			s.expected.bytes += size * part * partitions.bytes
 		}
 		out[b.ID] = s
 	}
 	return out
 }
 
-// loads are what each broker holds, and one replica of each partition by replication factor.
+// loads returns what each broker holds, the number and size of the partitions for each replication factor, and the
+// size of the largest partition.
 func (c *cluster) loads(g Goal) (held map[int32]load, byFactor []load, largest float64) {
 	sizes := c.sizes()
 	excluded := map[string]bool{}
@@ -140,7 +142,7 @@ func (c *cluster) loads(g Goal) (held map[int32]load, byFactor []load, largest f
 	return held, byFactor, largest
 }
 
-// sizes are those of the largest log of each partition.
+// sizes returns the size of the largest log of each partition.
 func (c *cluster) sizes() map[observed.TopicPartition]float64 {
 	out := make(map[observed.TopicPartition]float64, len(c.partitions))
 	for _, answer := range c.dirs {
@@ -154,7 +156,7 @@ func (c *cluster) sizes() map[observed.TopicPartition]float64 {
 	return out
 }
 
-// capacities are those that are known, with their mean.
+// capacities returns the known disk sizes by broker, and their mean.
 func (c *cluster) capacities(brokers []observed.Broker) (of map[int32]float64, mean float64) {
 	of = map[int32]float64{}
 	for _, b := range brokers {

@@ -9,7 +9,7 @@ import (
 
 // stepsShow finds the approved steps that Kafka does not show. Those of deleted topics do not count.
 func (c *cluster) stepsShow(f *findings, g Goal) {
-	var hidden, moving, other, unread, unled some
+	var hidden, moving, other, unread, unled tally
 	for i := range g.Steps {
 		s := &g.Steps[i]
 		p := observed.FindPartition(c.partitions, observed.TopicPartition{Topic: s.Topic, Partition: s.Partition})
@@ -31,28 +31,28 @@ func (c *cluster) stepsShow(f *findings, g Goal) {
 	reportUnled(f, unled, g)
 }
 
-func reportSteps(f *findings, hidden, moving, other, unread some) {
-	if moving.n > 0 {
-		f.left(lasts, "a reassignment is still in flight for %s", moving.of("partition"))
+func reportSteps(f *findings, hidden, moving, other, unread tally) {
+	if moving.count > 0 {
+		f.notMet(needsMoves, "a reassignment is still in flight for %s", moving.describe("partition"))
 	}
-	if other.n > 0 {
-		f.left(settles, "the plan does not show for %s", other.of("partition"))
+	if other.count > 0 {
+		f.notMet(transient, "the plan does not show for %s", other.describe("partition"))
 	}
-	if hidden.n > 0 {
-		f.unknown(mayBlock, "Kafka does not show %s of the plan; %s", hidden.of("partition"), grantDescribe)
+	if hidden.count > 0 {
+		f.unknown(mayNeedUser, "Kafka does not show %s of the plan; %s", hidden.describe("partition"), grantDescribe)
 	}
-	if unread.n > 0 {
-		f.unknown(settles, "the log directories of %s are not known, because a broker does not answer", unread.of("partition"))
+	if unread.count > 0 {
+		f.unknown(transient, "the log directories of %s are not known, because a broker does not answer", unread.describe("partition"))
 	}
 }
 
-func reportUnled(f *findings, unled some, g Goal) {
+func reportUnled(f *findings, unled tally, g Goal) {
 	switch {
-	case unled.n == 0:
+	case unled.count == 0:
 	case g.Operation.Mode.OnlyReorders():
-		f.left(settles, "the planned leader does not lead %s; it has to run and be in sync", unled.of("partition"))
+		f.notMet(transient, "the planned leader does not lead %s; it has to run and be in sync", unled.describe("partition"))
 	default:
-		f.warn("the preferred leader does not lead %s yet; Kafka elects it once it is in sync, if auto.leader.rebalance.enable is on", unled.of("partition"))
+		f.warn("the preferred leader does not lead %s yet; Kafka elects it once it is in sync, if auto.leader.rebalance.enable is on", unled.describe("partition"))
 	}
 }
 

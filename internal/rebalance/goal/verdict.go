@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-// Answer to the question whether a goal is met. Only Met is a success.
+// Answer says whether a goal is met. Only Met is a success.
 type Answer string
 
 // Answers.
@@ -20,7 +20,8 @@ const (
 // Verdict is an Answer with its reasons.
 type Verdict struct {
 	Answer Answer
-	// Why says what is left or not known, and the remedy where a plan is none; empty if the goal is met.
+	// Why says what is unmet or unknown, with the remedy if another plan would not help. It is empty if the goal is
+	// met.
 	Why string
 	// Obstacles are the parts of Why that no plan can change, such as a hidden topic.
 	Obstacles []string
@@ -32,7 +33,7 @@ type Verdict struct {
 }
 
 const (
-	// Patience is how long a settling verdict is asked for again.
+	// Patience is how long a check is repeated while its verdict is Settling.
 	Patience = time.Minute
 	// Again is the pause between two of these checks.
 	Again = 2 * time.Second
@@ -53,37 +54,37 @@ func (w *Watch) Final(v Verdict, now time.Time) bool {
 	return true
 }
 
-// duration says what ends a finding.
-type duration int
+// persistence says what it takes for a finding to go away.
+type persistence int
 
 const (
-	// settles by itself if it only comes from a broker that is behind.
-	settles duration = iota
-	// lasts until replicas are moved.
-	lasts
-	// blocks until somebody does something else.
-	blocks
-	// mayBlock is one that settles, or else blocks.
-	mayBlock
+	// transient findings go away within seconds if their only cause is a broker with stale metadata.
+	transient persistence = iota
+	// needsMoves findings stay until a reassignment ends or another plan is executed.
+	needsMoves
+	// needsUser findings stay until somebody fixes their cause. No plan can do that.
+	needsUser
+	// mayNeedUser findings may be transient. If they stay, somebody has to fix their cause.
+	mayNeedUser
 )
 
-// findings are what stands against a goal.
+// findings collects the reasons why a goal is not met, or cannot be verified.
 type findings struct {
-	leftOver, notKnown, obstacles, warnings []string
-	lasting                                 bool
+	unmet, unverified, obstacles, warnings []string
+	final                                  bool
 }
 
-func (f *findings) left(d duration, format string, args ...any) {
-	f.leftOver = append(f.leftOver, f.note(d, fmt.Sprintf(format, args...)))
+func (f *findings) notMet(d persistence, format string, args ...any) {
+	f.unmet = append(f.unmet, f.classify(d, fmt.Sprintf(format, args...)))
 }
 
-func (f *findings) unknown(d duration, format string, args ...any) {
-	f.notKnown = append(f.notKnown, f.note(d, fmt.Sprintf(format, args...)))
+func (f *findings) unknown(d persistence, format string, args ...any) {
+	f.unverified = append(f.unverified, f.classify(d, fmt.Sprintf(format, args...)))
 }
 
-func (f *findings) note(d duration, text string) string {
-	f.lasting = f.lasting || d == lasts || d == blocks
-	if d == blocks || d == mayBlock {
+func (f *findings) classify(d persistence, text string) string {
+	f.final = f.final || d == needsMoves || d == needsUser
+	if d == needsUser || d == mayNeedUser {
 		f.obstacles = append(f.obstacles, text)
 	}
 	return text
@@ -93,26 +94,26 @@ func (f *findings) warn(format string, args ...any) {
 	f.warnings = append(f.warnings, fmt.Sprintf(format, args...))
 }
 
-// maxNamed bounds the reasons of a verdict: they have to fit into a condition.
+// maxNamed limits the reasons in a verdict, which has to fit into a condition.
 const maxNamed = 5
 
 func (f *findings) verdict() Verdict {
-	v := Verdict{Answer: Met, Obstacles: named(f.obstacles), Warnings: named(f.warnings)}
+	v := Verdict{Answer: Met, Obstacles: truncateReasons(f.obstacles), Warnings: truncateReasons(f.warnings)}
 	switch {
-	case len(f.leftOver) > 0:
+	case len(f.unmet) > 0:
 		v.Answer = NotMet
-	case len(f.notKnown) > 0:
+	case len(f.unverified) > 0:
 		v.Answer = Unknown
 	default:
 		return v
 	}
-	others := slices.DeleteFunc(slices.Concat(f.leftOver, f.notKnown), func(why string) bool { return slices.Contains(f.obstacles, why) })
-	v.Why = strings.Join(named(slices.Concat(f.obstacles, others)), "; ")
-	v.Settling = !f.lasting
+	others := slices.DeleteFunc(slices.Concat(f.unmet, f.unverified), func(why string) bool { return slices.Contains(f.obstacles, why) })
+	v.Why = strings.Join(truncateReasons(slices.Concat(f.obstacles, others)), "; ")
+	v.Settling = !f.final
 	return v
 }
 
-func named(all []string) []string {
+func truncateReasons(all []string) []string {
 	if len(all) <= maxNamed {
 		return all
 	}

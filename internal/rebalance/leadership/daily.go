@@ -9,18 +9,19 @@ import (
 
 const (
 	day = 24 * time.Hour
-	// maxWave is how far a topic may be from its daily mean. More is taken for a change that will stay.
-	maxWave = 2.0
+	// maxDailySwing is the factor by which a topic's traffic may differ from its daily mean. A larger difference
+	// counts as a permanent change.
+	maxDailySwing = 2.0
 )
 
-// daily has the mean bytes into each topic over about the last day. A plan for the present alone would take the topics
-// that peak now off a broker, and leave it those that peak at night.
-type daily struct {
+// dailyMeans holds the mean bytes in of each topic over about the last day. A plan for the present traffic alone
+// would move the topics that peak now off a broker, and leave it with those that peak at night.
+type dailyMeans struct {
 	covered time.Duration
 	topics  map[string]float64
 }
 
-func byTopic(m *traffic.Measurement) map[string]float64 {
+func bytesInByTopic(m *traffic.Measurement) map[string]float64 {
 	topics := map[string]float64{}
 	for p, rate := range m.Rates {
 		topics[p.Topic] += rate.In
@@ -28,10 +29,10 @@ func byTopic(m *traffic.Measurement) map[string]float64 {
 	return topics
 }
 
-// add takes a measurement that stands for some time, and forgets deleted topics.
-func (d *daily) add(m *traffic.Measurement, length time.Duration) {
+// add includes a measurement that covers the given length of time, and forgets deleted topics.
+func (d *dailyMeans) add(m *traffic.Measurement, length time.Duration) {
 	d.covered = min(d.covered+length, day)
-	topics := byTopic(m)
+	topics := bytesInByTopic(m)
 	for topic, now := range topics {
 		if before, known := d.topics[topic]; known {
 			topics[topic] = before + (now-before)*length.Seconds()/d.covered.Seconds()
@@ -40,13 +41,13 @@ func (d *daily) add(m *traffic.Measurement, length time.Duration) {
 	d.topics = topics
 }
 
-// level scales each topic towards its daily mean. Its partitions keep their shares.
-func (d *daily) level(m *traffic.Measurement) *traffic.Measurement {
-	topics := byTopic(m)
-	levelled := &traffic.Measurement{Window: m.Window, Rates: make(map[observed.TopicPartition]traffic.Rate, len(m.Rates))}
+// smooth scales the traffic of each topic toward its daily mean, and keeps the proportions between its partitions.
+func (d *dailyMeans) smooth(m *traffic.Measurement) *traffic.Measurement {
+	topics := bytesInByTopic(m)
+	smoothed := &traffic.Measurement{Window: m.Window, Rates: make(map[observed.TopicPartition]traffic.Rate, len(m.Rates))}
 	for p, rate := range m.Rates {
-		factor := min(max(d.topics[p.Topic]/max(topics[p.Topic], 1), 1/maxWave), maxWave)
-		levelled.Rates[p] = traffic.Rate{In: rate.In * factor, Out: rate.Out * factor}
+		factor := min(max(d.topics[p.Topic]/max(topics[p.Topic], 1), 1/maxDailySwing), maxDailySwing)
+		smoothed.Rates[p] = traffic.Rate{In: rate.In * factor, Out: rate.Out * factor}
 	}
-	return levelled
+	return smoothed
 }

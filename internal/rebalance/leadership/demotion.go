@@ -8,31 +8,31 @@ import (
 	"github.com/sluice-kafka/sluice/internal/rebalance/proposal"
 )
 
-// Demotion is what the annotation asks of the brokers now.
+// Demotion lists the brokers that have to be demoted or promoted to match the annotation.
 type Demotion struct {
-	// Demote must lead nothing, and Promote get their share back.
+	// Demote lists the brokers that must lead nothing, and Promote the brokers that get their share of leaders back.
 	Demote, Promote []int32
-	// Record are the brokers that are owed their share when the annotation no longer lists them.
+	// Record lists the brokers to remember, so that they are promoted when the annotation no longer names them.
 	Record []int32
-	// Waits say what keeps other brokers from being demoted or promoted.
+	// Waits explains why other brokers cannot be demoted or promoted yet.
 	Waits []string
 }
 
 // DecideDemotion compares the brokers in the annotation with those in the record.
-func DecideDemotion(s *proposal.Snapshot, asked, recorded []int32) (d Demotion) {
-	for _, id := range brokerids.Union(asked, recorded) {
+func DecideDemotion(s *proposal.Snapshot, requested, recorded []int32) (d Demotion) {
+	for _, id := range brokerids.Union(requested, recorded) {
 		i := slices.IndexFunc(s.Brokers, func(b proposal.BrokerSnapshot) bool { return b.ID == id })
-		switch listed := slices.Contains(asked, id); {
+		switch listed := slices.Contains(requested, id); {
 		case i < 0 && listed:
 			d.Waits = append(d.Waits, fmt.Sprintf("there is no broker %d: correct the annotation", id))
 		case listed:
 			d.Demote = append(d.Demote, id)
 			d.Record = append(d.Record, id)
-		case i < 0: // it was removed
-		case s.Brokers[i].Demoted: // by the command, which also has to promote it
+		case i < 0: // The broker was removed.
+		case s.Brokers[i].Demoted: // The command has demoted the broker, and also has to promote it.
 		default:
 			d.Record = append(d.Record, id)
-			if why := unfit(s, &s.Brokers[i]); why != "" {
+			if why := promotionPrecondition(s, &s.Brokers[i]); why != "" {
 				d.Waits = append(d.Waits, fmt.Sprintf("broker %d gets its leaders back when %s", id, why))
 			} else {
 				d.Promote = append(d.Promote, id)
@@ -42,8 +42,9 @@ func DecideDemotion(s *proposal.Snapshot, asked, recorded []int32) (d Demotion) 
 	return d
 }
 
-// unfit says what a broker lacks to take its whole share.
-func unfit(s *proposal.Snapshot, b *proposal.BrokerSnapshot) string {
+// promotionPrecondition returns the condition that a broker still has to meet before it can lead its share, or ""
+// if it is ready.
+func promotionPrecondition(s *proposal.Snapshot, b *proposal.BrokerSnapshot) string {
 	switch {
 	case b.Fenced || b.Unread != "":
 		return "it runs and answers"

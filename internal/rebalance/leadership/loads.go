@@ -7,27 +7,28 @@ import (
 	"github.com/sluice-kafka/sluice/internal/rebalance/traffic"
 )
 
-// kind is a field of placement.Traffic.
-type kind int
+// trafficKind is a field of placement.Traffic.
+type trafficKind int
 
 const (
-	leaderIn kind = iota
-	out
-	in
-	kinds
+	leaderBytesIn trafficKind = iota
+	bytesOut
+	bytesIn
+	trafficKinds
 )
 
-var kindNames = [kinds]string{leaderIn: "bytes from producers", out: "bytes out", in: "bytes in"}
+var kindNames = [trafficKinds]string{leaderBytesIn: "bytes from producers", bytesOut: "bytes out", bytesIn: "bytes in"}
 
-// loads have each kind of traffic by broker, for the brokers that should have a share of it.
-type loads [kinds]map[int32]float64
+// brokerLoads holds each kind of traffic by broker, for the brokers that should have a share of it.
+type brokerLoads [trafficKinds]map[int32]float64
 
 func keyOf(p *proposal.PartitionSnapshot) observed.TopicPartition {
 	return observed.TopicPartition{Topic: p.Topic, Partition: p.ID}
 }
 
-// loadsOf a cluster after some steps, which are sorted like its partitions.
-func loadsOf(s *proposal.Snapshot, m *traffic.Measurement, steps []proposal.Step) loads {
+// loadsOf returns the traffic of the brokers after the given steps, which are sorted like the snapshot's
+// partitions.
+func loadsOf(s *proposal.Snapshot, m *traffic.Measurement, steps []proposal.Step) brokerLoads {
 	sums := make(map[int32]placement.Traffic, len(s.Brokers))
 	for i := range s.Partitions {
 		p := &s.Partitions[i]
@@ -45,32 +46,34 @@ func loadsOf(s *proposal.Snapshot, m *traffic.Measurement, steps []proposal.Step
 			sums[id] = sum
 		}
 	}
-	l := loads{{}, {}, {}}
+	l := brokerLoads{{}, {}, {}}
 	for i := range s.Brokers {
 		b := &s.Brokers[i]
 		if b.Cordoned || b.Excluded {
 			continue
 		}
-		l[in][b.ID] = sums[b.ID].In
+		l[bytesIn][b.ID] = sums[b.ID].In
 		if !b.Demoted {
-			l[leaderIn][b.ID] = sums[b.ID].LeaderIn
-			l[out][b.ID] = sums[b.ID].Out
+			l[leaderBytesIn][b.ID] = sums[b.ID].LeaderIn
+			l[bytesOut][b.ID] = sums[b.ID].Out
 		}
 	}
 	return l
 }
 
-func (l loads) mean(k kind) (mean float64) {
+func (l brokerLoads) mean(k trafficKind) (mean float64) {
 	for _, load := range l[k] {
 		mean += load / float64(len(l[k]))
 	}
 	return mean
 }
 
-// times is how many times the mean a broker carries.
-func (l loads) times(o overload) float64 { return l[o.kind][o.broker] / max(l.mean(o.kind), 1) }
+// ratioToMean returns the traffic of an overloaded broker as a multiple of the mean.
+func (l brokerLoads) ratioToMean(o overload) float64 {
+	return l[o.kind][o.broker] / max(l.mean(o.kind), 1)
+}
 
-func (l loads) busiest(k kind) (times float64) {
+func (l brokerLoads) peakToMean(k trafficKind) (times float64) {
 	mean := max(l.mean(k), 1)
 	for _, load := range l[k] {
 		times = max(times, load/mean)
@@ -78,8 +81,8 @@ func (l loads) busiest(k kind) (times float64) {
 	return times
 }
 
-// excess is what all brokers carry above the aim, as a share of the mean.
-func (l loads) excess(k kind) (sum float64) {
+// excess returns the total traffic above placement.TrafficAim, as a multiple of the mean.
+func (l brokerLoads) excess(k trafficKind) (sum float64) {
 	mean := max(l.mean(k), 1)
 	for _, load := range l[k] {
 		sum += max(0, load/mean-placement.TrafficAim)

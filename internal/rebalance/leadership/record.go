@@ -8,10 +8,11 @@ import (
 	"github.com/sluice-kafka/sluice/internal/rebalance/autorebalance"
 )
 
-// State of the balance or of the demotion.
+// State is the state of automatic leader balancing or of a demotion.
 type State string
 
-// States. Waiting, ChangingLeaders and Incomplete are of both, and Demoted is only of the demotion.
+// Waiting, ChangingLeaders and Incomplete apply to both balancing and demotion. Demoted applies only to a demotion,
+// and the other states only to balancing.
 const (
 	Waiting         State = "Waiting"
 	ChangingLeaders State = "ChangingLeaders"
@@ -30,7 +31,7 @@ type Status struct {
 	Message string
 }
 
-// Record is what users see, and what must outlast the process.
+// Record is the content of the ConfigMap: the status that users read, and the state that has to survive a restart.
 type Record struct {
 	Balance, Demotion Status
 	// Demoted are the brokers that the annotation has demoted, until they have their share again.
@@ -51,27 +52,29 @@ const (
 	keyOfferedAt       = "offeredAt"
 )
 
-func stamp(t time.Time) string {
+func formatTime(t time.Time) string {
 	if t.IsZero() {
 		return ""
 	}
 	return t.UTC().Format(time.RFC3339)
 }
 
-// Pause says until when nothing is watched after a change of leaders; empty if that has passed.
-func (r Record) Pause(now time.Time, lasts time.Duration) string {
-	if end := r.ChangedAt.Add(lasts); now.Before(end) {
-		return "pausing until " + stamp(end) + " after a change of leaders"
+// Pause returns a message that says until when balancing pauses after a change of leaders, or "" if the pause is
+// over.
+func (r Record) Pause(now time.Time, minDuration time.Duration) string {
+	if end := r.ChangedAt.Add(minDuration); now.Before(end) {
+		return "pausing until " + formatTime(end) + " after a change of leaders"
 	}
 	return ""
 }
 
-// Request is the offer as a request beside Strimzi; empty without one.
+// Request returns the rebalance request that stands for the offered proposal beside Strimzi, or "" if nothing is
+// offered.
 func (r Record) Request() string {
 	if r.OfferedAt.IsZero() {
 		return ""
 	}
-	return "full@uneven-traffic-" + stamp(r.OfferedAt)
+	return "full@uneven-traffic-" + formatTime(r.OfferedAt)
 }
 
 // Data returns the ConfigMap's data. Keys that it does not know stay as before.
@@ -80,7 +83,7 @@ func (r Record) Data(before map[string]string) map[string]string {
 	maps.Copy(data, before)
 	for key, value := range map[string]string{
 		keyBalance: string(r.Balance.State), keyBalanceMessage: r.Balance.Message, keyDemotion: string(r.Demotion.State), keyDemotionMessage: r.Demotion.Message,
-		keyDemoted: autorebalance.JoinIDs(r.Demoted), keyChangedAt: stamp(r.ChangedAt), keyOfferedAt: stamp(r.OfferedAt),
+		keyDemoted: autorebalance.JoinIDs(r.Demoted), keyChangedAt: formatTime(r.ChangedAt), keyOfferedAt: formatTime(r.OfferedAt),
 	} {
 		data[key] = value
 		if value == "" {

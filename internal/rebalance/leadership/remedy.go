@@ -13,10 +13,10 @@ import (
 )
 
 const (
-	// minGain is the share of the mean that a plan must take off a broker.
+	// minGain is how much traffic a plan must take off a broker, as a fraction of the mean.
 	minGain = 0.1
-	// severe is how many times the mean is too much even at the peak of a daily wave.
-	severe = 1.5
+	// severeRatio is the multiple of the mean traffic that is too much even during a daily peak.
+	severeRatio = 1.5
 )
 
 // Remedy is what helps against an Imbalance.
@@ -28,37 +28,37 @@ type Remedy struct {
 	Proposal *proposal.Proposal
 }
 
-// Remedy plans with the mean traffic of the imbalance, which it writes into the snapshot. hours is the traffic that
-// a proposal to copy replicas would be made from; nil if that is the same.
-func (i *Imbalance) Remedy(s *proposal.Snapshot, hours *traffic.Measurement, diskLimit float64) (Remedy, error) {
-	if why := cmp.Or(disturbance(s), lagging(s)); why != "" {
+// Remedy plans with the mean traffic during the imbalance, which it writes into the snapshot. longTerm is the
+// measurement that a proposal to copy replicas would use, or nil if it would use the same traffic.
+func (i *Imbalance) Remedy(s *proposal.Snapshot, longTerm *traffic.Measurement, diskLimit float64) (Remedy, error) {
+	if why := cmp.Or(unstableReason(s), underReplicatedReason(s)); why != "" {
 		return Remedy{Status: Status{Waiting, why}}, nil
 	}
 	mean := i.mean()
 	before := loadsOf(s, mean, nil)
-	overloads := i.confirmed(before, loadsOf(s, i.daily.level(mean), nil))
+	overloads := i.confirmedOverloads(before, loadsOf(s, i.daily.smooth(mean), nil))
 	if len(overloads) == 0 {
 		return Remedy{Status: Status{Watching, "a broker is busier than the others, but only between their bursts or at this time of day"}}, nil
 	}
 	describe := func(o overload) string {
-		return fmt.Sprintf("broker %d had %.2f times the mean of %s from %s to %s", o.broker, before.times(o), kindNames[o.kind], stamp(i.window.From), stamp(i.window.To))
+		return fmt.Sprintf("broker %d had %.2f times the mean of %s from %s to %s", o.broker, before.ratioToMean(o), kindNames[o.kind], formatTime(i.window.From), formatTime(i.window.To))
 	}
 	leaders, err := i.planLeaders(s, mean, overloads)
 	if err != nil {
 		return Remedy{}, err
 	}
 	after := loadsOf(s, mean, leaders.Steps)
-	if o, helps := relieved(overloads, before, after); helps {
-		why := fmt.Sprintf("%s; changing %s brings it to %.2f", describe(o), words.Count(len(leaders.Steps), "leader"), after.times(o))
+	if o, helps := firstRelieved(overloads, before, after); helps {
+		why := fmt.Sprintf("%s; changing %s brings it to %.2f", describe(o), words.Count(len(leaders.Steps), "leader"), after.ratioToMean(o))
 		return Remedy{Status{ChangingLeaders, why}, why, leaders}, nil
 	}
 	full, err := proposal.Make(s, placement.Operation{Mode: placement.Full, DiskLimit: diskLimit})
 	if err != nil {
 		return Remedy{}, err
 	}
-	status := withoutRemedy(s, leaders, overloads[0].broker)
-	if o, helps := relieved(overloads, before, loadsOf(s, mean, full.Steps)); helps && status.State != PartitionTooHot {
-		if loadsOf(s, cmp.Or(hours, mean), nil).times(o) <= trigger-minGain {
+	status := statusWithoutRemedy(s, leaders, overloads[0].broker)
+	if o, helps := firstRelieved(overloads, before, loadsOf(s, mean, full.Steps)); helps && status.State != PartitionTooHot {
+		if loadsOf(s, cmp.Or(longTerm, mean), nil).ratioToMean(o) <= triggerRatio-minGain {
 			return Remedy{Status: Status{Uneven, "only copying replicas would even out the traffic; that is proposed when the mean of the last hours is uneven, too"}}, nil
 		}
 		return Remedy{Status: Status{NeedsCopying, "other leaders would not even out the traffic, but copying replicas would"}, Why: describe(o)}, nil
@@ -66,14 +66,15 @@ func (i *Imbalance) Remedy(s *proposal.Snapshot, hours *traffic.Measurement, dis
 	return Remedy{Status: status, Why: describe(overloads[0])}, nil
 }
 
-// confirmed returns the overloads that also show in the mean, the worst first: plans even out the mean, which leaves
-// brokers without bursts busier in between. What the daily waves of topics explain has to be severe.
-func (i *Imbalance) confirmed(mean, levelled loads) []overload {
+// confirmedOverloads returns the overloads that also show in the mean over time, the worst first. Plans balance
+// that mean, so a broker without bursts is expected to be busier between the bursts of others. An overload that
+// the daily cycle of topics explains counts only above severeRatio.
+func (i *Imbalance) confirmedOverloads(mean, smoothed brokerLoads) []overload {
 	overloads := slices.DeleteFunc(i.overloads(), func(o overload) bool {
-		return mean.times(o) <= trigger || mean.times(o) <= severe && levelled.times(o) <= trigger
+		return mean.ratioToMean(o) <= triggerRatio || mean.ratioToMean(o) <= severeRatio && smoothed.ratioToMean(o) <= triggerRatio
 	})
 	slices.SortFunc(overloads, func(a, b overload) int {
-		return cmp.Or(cmp.Compare(float32(mean.times(b)), float32(mean.times(a))), cmp.Compare(a.kind, b.kind), cmp.Compare(a.broker, b.broker))
+		return cmp.Or(cmp.Compare(float32(mean.ratioToMean(b)), float32(mean.ratioToMean(a))), cmp.Compare(a.kind, b.kind), cmp.Compare(a.broker, b.broker))
 	})
 	return overloads
 }
@@ -81,37 +82,38 @@ func (i *Imbalance) confirmed(mean, levelled loads) []overload {
 // planLeaders prefers a plan for the whole day, if that also ends the present imbalance.
 func (i *Imbalance) planLeaders(s *proposal.Snapshot, mean *traffic.Measurement, overloads []overload) (*proposal.Proposal, error) {
 	op := placement.Operation{Mode: placement.Leaders}
-	s.SetTraffic(i.daily.level(mean))
+	s.SetTraffic(i.daily.smooth(mean))
 	p, err := Reorder(s, op)
 	if err != nil {
 		return nil, err
 	}
 	s.SetTraffic(mean)
 	after := loadsOf(s, mean, p.Steps)
-	if _, helps := relieved(overloads, loadsOf(s, mean, nil), after); helps && max(after.busiest(leaderIn), after.busiest(out)) <= trigger-minGain/2 {
+	if _, helps := firstRelieved(overloads, loadsOf(s, mean, nil), after); helps && max(after.peakToMean(leaderBytesIn), after.peakToMean(bytesOut)) <= triggerRatio-minGain/2 {
 		return p, nil
 	}
 	return Reorder(s, op)
 }
 
-// relieved returns the first overload that a plan lessens, other than by passing it on to another broker.
-func relieved(overloads []overload, before, after loads) (overload, bool) {
+// firstRelieved returns the first overload that a plan reduces without passing it on to another broker.
+func firstRelieved(overloads []overload, before, after brokerLoads) (overload, bool) {
 	for _, o := range overloads {
-		if before.times(o)-after.times(o) >= minGain && before.excess(o.kind)-after.excess(o.kind) >= minGain {
+		if before.ratioToMean(o)-after.ratioToMean(o) >= minGain && before.excess(o.kind)-after.excess(o.kind) >= minGain {
 			return o, true
 		}
 	}
 	return overload{}, false
 }
 
-// withoutRemedy names the partition that alone keeps a broker above the trigger, if there is one.
-func withoutRemedy(s *proposal.Snapshot, p *proposal.Proposal, broker int32) Status {
+// statusWithoutRemedy explains an overload that no plan fixes. It names the partition that alone overloads the
+// broker, if there is one.
+func statusWithoutRemedy(s *proposal.Snapshot, p *proposal.Proposal, broker int32) Status {
 	var hot []placement.Hot
 	if p.Traffic != nil {
 		hot = p.Traffic.Hot
 	}
 	for _, h := range hot {
-		if h.Times > trigger-minGain && slices.ContainsFunc(s.Partitions, func(p proposal.PartitionSnapshot) bool {
+		if h.Times > triggerRatio-minGain && slices.ContainsFunc(s.Partitions, func(p proposal.PartitionSnapshot) bool {
 			return p.Leader == broker && p.ID == h.Partition && p.Topic == h.Topic
 		}) {
 			return Status{PartitionTooHot, fmt.Sprintf("partition %s-%d is too busy for any broker: add partitions to its topic, or spread its keys", words.Printable(h.Topic), h.Partition)}

@@ -15,15 +15,17 @@ import (
 const (
 	// DefaultLasts is how long an imbalance must last, and how long the pause after a change of leaders is.
 	DefaultLasts = 30 * time.Minute
-	// trigger is how many times the mean a broker must carry. It is far enough above placement.TrafficAim that
-	// errors of measurement do not lead from one change to the next.
-	trigger = 1.3
-	// negligible is the traffic in bytes a second that is no burden for a broker, however little the others have.
-	negligible = 100 << 10
-	// minWindows are needed, however long they are apart. After maxGap without one, the earlier ones do not count.
+	// triggerRatio is the multiple of the mean traffic above which a broker is overloaded. It is far enough above
+	// placement.TrafficAim that measurement errors do not cause one change after another.
+	triggerRatio = 1.3
+	// negligibleRate is the traffic in bytes per second that never overloads a broker, however little the others have.
+	negligibleRate = 100 << 10
+	// minWindows is the least number of measurement windows that make an imbalance. After a gap of more than maxGap,
+	// the earlier windows no longer count.
 	minWindows = 3
 	maxGap     = 15 * time.Minute
-	// maxUnmeasured is the share of partitions that a window may lack: some clusters always have new ones.
+	// maxUnmeasured is the fraction of partitions that a measurement may lack, because some clusters always have new
+	// partitions.
 	maxUnmeasured = 0.01
 )
 
@@ -32,91 +34,93 @@ const (
 //
 // A broker is judged by its quietest window, so a burst of any size counts only if no window is without it.
 type Watch struct {
-	// last is the end of the last window, and status what came of it.
-	last   time.Time
-	status Status
-	// repeats reports that the present imbalance has been returned before.
-	repeats   bool
-	imbalance *Imbalance
-	daily     daily
+	// lastWindowEnd is the end of the last measurement window, and status is the result for that window.
+	lastWindowEnd time.Time
+	status        Status
+	// alreadyReported reports that the present imbalance has been returned before.
+	alreadyReported bool
+	imbalance       *Imbalance
+	daily           dailyMeans
 }
 
-// Reset has an imbalance begin again.
+// Reset forgets the present imbalance, but keeps the daily means.
 func (w *Watch) Reset() { *w = Watch{daily: w.daily} }
 
-// Imbalance is a time in which some broker was always too busy.
+// Imbalance is a period during which some broker was overloaded in every measurement window.
 type Imbalance struct {
 	window traffic.Window
 	// since is the end of the first window: the imbalance may have begun only just before.
 	since time.Time
-	// least is the traffic of the brokers in their quietest windows, and means has their mean in each window.
-	least loads
-	means [kinds][]float64
-	sums  map[observed.TopicPartition]rateSum
-	daily daily
+	// quietest holds each broker's traffic in its quietest window, and means holds the mean of all brokers in each
+	// window.
+	quietest brokerLoads
+	means    [trafficKinds][]float64
+	sums     map[observed.TopicPartition]rateSum
+	daily    dailyMeans
 }
 
 type rateSum struct{ in, out, windows float32 }
 
-// Add takes the latest measurement, which may be nil or the same as before. It returns an Imbalance once that has
-// lasted, and again each time that it has lasted as long. In between, the Status is zero: nothing is new.
-func (w *Watch) Add(s *proposal.Snapshot, m *traffic.Measurement, lasts time.Duration) (Status, *Imbalance) {
-	if why := disturbance(s); why != "" {
+// Add takes the latest measurement, which may be nil or the same as before. It returns an Imbalance each time one
+// has lasted for minDuration. Between two such reports, the Status is zero because nothing has changed.
+func (w *Watch) Add(s *proposal.Snapshot, m *traffic.Measurement, minDuration time.Duration) (Status, *Imbalance) {
+	if why := unstableReason(s); why != "" {
 		w.Reset()
 		return Status{Waiting, why}, nil
 	}
-	// These only skip a window: the followers of a busy broker may well fall behind now and then.
-	if why := lagging(s); why != "" {
+	// These cases skip a window without a reset, because the followers of a busy broker can drop out of the ISR
+	// briefly.
+	if why := underReplicatedReason(s); why != "" {
 		return Status{Waiting, why}, nil
 	}
-	if why := incomplete(s, m); why != "" {
+	if why := unmeasuredReason(s, m); why != "" {
 		return Status{Waiting, why}, nil
 	}
-	if !m.Window.To.After(w.last) {
+	if !m.Window.To.After(w.lastWindowEnd) {
 		return w.status, nil
 	}
-	if w.imbalance == nil || m.Window.From.Sub(w.last) > maxGap {
+	if w.imbalance == nil || m.Window.From.Sub(w.lastWindowEnd) > maxGap {
 		w.imbalance = &Imbalance{window: m.Window, since: m.Window.To, sums: map[observed.TopicPartition]rateSum{}}
 	}
-	w.daily.add(m, min(m.Window.To.Sub(w.last), m.Window.Length()))
-	w.last = m.Window.To
+	w.daily.add(m, min(m.Window.To.Sub(w.lastWindowEnd), m.Window.Length()))
+	w.lastWindowEnd = m.Window.To
 	w.imbalance.daily = w.daily
-	lasting := w.advance(s, m, lasts)
+	lasting := w.advance(s, m, minDuration)
 	return w.status, lasting
 }
 
-func (w *Watch) advance(s *proposal.Snapshot, m *traffic.Measurement, lasts time.Duration) (lasting *Imbalance) {
+func (w *Watch) advance(s *proposal.Snapshot, m *traffic.Measurement, minDuration time.Duration) (lasting *Imbalance) {
 	i := w.imbalance
 	i.addLoads(loadsOf(s, m, nil))
-	w.status = Status{Watching, fmt.Sprintf("no broker stays above %.1f times the mean traffic", trigger)}
+	w.status = Status{Watching, fmt.Sprintf("no broker stays above %.1f times the mean traffic", triggerRatio)}
 	if len(i.overloads()) == 0 {
 		w.imbalance = nil
-		w.repeats = false
+		w.alreadyReported = false
 		return nil
 	}
 	i.addRates(m)
 	switch age := m.Window.To.Sub(i.since); {
-	case age >= lasts && len(i.means[0]) >= minWindows:
+	case age >= minDuration && len(i.means[0]) >= minWindows:
 		w.status = Status{}
 		w.imbalance = nil
-		w.repeats = true
+		w.alreadyReported = true
 		return i
-	case w.repeats:
+	case w.alreadyReported:
 		w.status = Status{}
-	case age >= lasts/2: // not earlier, or each burst would be written down
-		w.status = Status{Uneven, fmt.Sprintf("traffic has been uneven since %s; Sluice acts if that lasts until %s", stamp(i.since), stamp(i.since.Add(lasts)))}
+	case age >= minDuration/2: // Reporting it earlier would write a status for each burst.
+		w.status = Status{Uneven, fmt.Sprintf("traffic has been uneven since %s; Sluice acts if that lasts until %s", formatTime(i.since), formatTime(i.since.Add(minDuration)))}
 	}
 	return nil
 }
 
-func (i *Imbalance) addLoads(now loads) {
-	for k := range kinds {
+func (i *Imbalance) addLoads(now brokerLoads) {
+	for k := range trafficKinds {
 		i.means[k] = append(i.means[k], now.mean(k))
-		if i.least[k] == nil {
-			i.least[k] = now[k]
+		if i.quietest[k] == nil {
+			i.quietest[k] = now[k]
 		}
-		for id, least := range i.least[k] {
-			i.least[k][id] = min(least, now[k][id])
+		for id, least := range i.quietest[k] {
+			i.quietest[k][id] = min(least, now[k][id])
 		}
 	}
 }
@@ -124,7 +128,7 @@ func (i *Imbalance) addLoads(now loads) {
 func (i *Imbalance) addRates(m *traffic.Measurement) {
 	i.window.To = m.Window.To
 	for p := range i.sums {
-		if _, there := m.Rates[p]; !there {
+		if _, measured := m.Rates[p]; !measured {
 			delete(i.sums, p)
 		}
 	}
@@ -137,15 +141,16 @@ func (i *Imbalance) addRates(m *traffic.Measurement) {
 // overload is a kind of traffic of which a broker has too much.
 type overload struct {
 	broker int32
-	kind   kind
+	kind   trafficKind
 }
 
-// overloads compares with the lower quartile of the means, so that bursts on other brokers hide nothing.
+// overloads returns the brokers that were overloaded in every window. It compares them with the lower quartile of
+// the windows' means, so that bursts on other brokers hide nothing.
 func (i *Imbalance) overloads() (all []overload) {
-	for k := range kinds {
+	for k := range trafficKinds {
 		usual := slices.Sorted(slices.Values(i.means[k]))[len(i.means[k])/4]
-		for id, least := range i.least[k] {
-			if least > max(trigger*usual, negligible) {
+		for id, least := range i.quietest[k] {
+			if least > max(triggerRatio*usual, negligibleRate) {
 				all = append(all, overload{id, k})
 			}
 		}
@@ -153,7 +158,7 @@ func (i *Imbalance) overloads() (all []overload) {
 	return all
 }
 
-// mean is the traffic of the whole time.
+// mean returns the mean traffic of each partition during the imbalance.
 func (i *Imbalance) mean() *traffic.Measurement {
 	m := &traffic.Measurement{Window: i.window, Rates: make(map[observed.TopicPartition]traffic.Rate, len(i.sums))}
 	for p, sum := range i.sums {
@@ -162,8 +167,9 @@ func (i *Imbalance) mean() *traffic.Measurement {
 	return m
 }
 
-// disturbance says why traffic is not where it will be; empty if it is.
-func disturbance(s *proposal.Snapshot) string {
+// unstableReason explains why the present distribution of traffic is temporary. It returns "" for a stable
+// cluster.
+func unstableReason(s *proposal.Snapshot) string {
 	for i := range s.Brokers {
 		if b := &s.Brokers[i]; b.Fenced || b.Unread != "" {
 			return fmt.Sprintf("broker %d is down or does not answer", b.ID)
@@ -177,7 +183,7 @@ func disturbance(s *proposal.Snapshot) string {
 	return ""
 }
 
-func lagging(s *proposal.Snapshot) string {
+func underReplicatedReason(s *proposal.Snapshot) string {
 	for i := range s.Partitions {
 		if p := &s.Partitions[i]; len(p.OutOfSync) > 0 {
 			return fmt.Sprintf("broker %d has replicas that are not in sync", p.OutOfSync[0])
@@ -186,7 +192,7 @@ func lagging(s *proposal.Snapshot) string {
 	return ""
 }
 
-func incomplete(s *proposal.Snapshot, m *traffic.Measurement) string {
+func unmeasuredReason(s *proposal.Snapshot, m *traffic.Measurement) string {
 	if m == nil {
 		return "there is no recent measurement of the traffic"
 	}
@@ -195,7 +201,7 @@ func incomplete(s *proposal.Snapshot, m *traffic.Measurement) string {
 	}
 	missing := 0
 	for i := range s.Partitions {
-		if _, there := m.Rates[keyOf(&s.Partitions[i])]; !there {
+		if _, measured := m.Rates[keyOf(&s.Partitions[i])]; !measured {
 			missing++
 		}
 	}

@@ -142,7 +142,7 @@ func TestInAWeekItActsOnTheShiftAlone(t *testing.T) {
 				}
 				return mean
 			})
-			if times := loadsOf(s, lastDay, nil).busiest(out); times > 1.2 {
+			if times := loadsOf(s, lastDay, nil).peakToMean(bytesOut); times > 1.2 {
 				t.Errorf("over a day, the busiest broker has %.2f times the mean", times)
 			}
 		})

@@ -5,179 +5,180 @@ import (
 	"slices"
 )
 
-// DefaultDeviation is how far a broker's disk usage may be from the mean, if an Operation does not
-// say it.
+// DefaultDeviation is the default of Operation.Deviation.
 const DefaultDeviation = 0.042
 
 const (
 	infinite = math.MaxFloat64
-	// priceFall is by how much the price of a move falls from sweep to sweep.
-	priceFall = 0.75
-	// usualPrice and lowestPrice, in desired deviations. Below the usual one much is moved
-	// for little, which is right only if it makes the brokers as even as desired: the racks
-	// may not allow that.
+	// priceDecay is the factor by which the price of copying falls after each sweep.
+	priceDecay = 0.75
+	// usualPrice and lowestPrice are multiples of the desired deviation. Below the usual price, much data moves for a
+	// small gain. Such a plan is kept only if it reaches the desired balance, which the racks may prevent.
 	usualPrice, lowestPrice = 2, 0.5
-	// corrections is how many sweeps look for a cheaper plan which is even enough.
-	corrections = 8
-	// They aim a little below the desired deviation, and end closeEnough to it.
-	aim, closeEnough = 0.985, 0.97
-	// fewReplicas and manyReplicas are the parts of its share that a broker should have at least and at most.
-	fewReplicas, manyReplicas = 2.0 / 3, 4.0 / 3
-	// filled is the part of its share of replicas and of bytes that an added broker should have at least.
-	// The deviation does not ensure that: among hundreds of brokers an empty one hardly changes it.
-	filled = 0.875
-	// maxSweeps and maxRounds are far more than needed: each lowers the cost.
+	// priceCorrections is the number of sweeps that search for a cheaper plan that is still balanced.
+	priceCorrections = 8
+	// These sweeps aim at correctionAim times the desired deviation, and stop between closeEnough and 1 times that
+	// deviation.
+	correctionAim, closeEnough = 0.985, 0.97
+	// A broker should hold between minReplicaRatio and maxReplicaRatio times its share of the replicas.
+	minReplicaRatio, maxReplicaRatio = 2.0 / 3, 4.0 / 3
+	// minAddedRatio is the fraction of its share of replicas and bytes that an added broker should reach. The standard
+	// deviation does not ensure that, because one empty broker among hundreds hardly changes it.
+	minAddedRatio = 0.875
+	// maxSweeps and maxRounds are safety limits. Each iteration lowers the cost, so the loops end much earlier.
 	maxSweeps = 100
 	maxRounds = 100
 )
 
-// balance fixes the racks and evens out the brokers, until a plan on the result would
-// be empty.
+// balance restores rack awareness and balances the brokers. It repeats until planning again on the result would
+// change nothing.
 func (p *planner) balance() {
 	for range maxRounds {
-		p.findFresh()
+		p.markBrokersToFill()
 		if p.op.Mode == MoveTopics {
-			p.placeOrphans()
+			p.evacuateAll()
 		}
 		p.fixRacks()
-		if !p.isEven() {
-			p.evenOut()
+		if !p.isBalanced() {
+			p.balanceReplicas()
 		}
-		p.relieve()
+		p.relieveFullDisks()
 		reordered, _ := p.chooseLeaders()
-		p.arrange()
-		moved := p.settle()
+		p.reviseLogDirs()
+		moved := p.commitRound()
 		if !moved && !reordered {
 			return
 		}
-		if p.findIdle() {
+		if p.markIgnoredBrokers() {
 			p.setShares()
 			p.recount()
 		}
 	}
 }
 
-// settle takes the planned replicas as given, and reports whether any had changed.
-func (p *planner) settle() bool {
+// commitRound makes the target assignments the baseline of the next round, and reports whether any replica had
+// moved.
+func (p *planner) commitRound() bool {
 	changed := false
-	for i := range p.parts {
-		part := &p.parts[i]
-		part.first = part.now[0]
-		part.ousted = false
-		if !slices.Equal(part.now, part.home) || !slices.Equal(part.dirs(), part.homeDirs()) {
-			copy(part.home, part.now)
-			copy(part.homeDirs(), part.dirs())
-			part.away = false
+	for i := range p.partitions {
+		part := &p.partitions[i]
+		part.baselineLeader = part.target[0]
+		part.leaderDemoted = false
+		if !slices.Equal(part.target, part.baseline) || !slices.Equal(part.targetDirs(), part.baselineDirs()) {
+			copy(part.baseline, part.target)
+			copy(part.baselineDirs(), part.targetDirs())
+			part.moved = false
 			changed = true
 		}
 	}
 	return changed
 }
 
-// evenOut evens out the disks and the numbers of replicas. Where it cannot have both, the disks come first.
-func (p *planner) evenOut() {
-	before := p.lists()
-	wereEven := p.disksAreEven()
-	if p.lowerPrice(p.isEven) {
+// balanceReplicas balances disk usage and replica counts. If it cannot achieve both, disk usage takes priority.
+func (p *planner) balanceReplicas() {
+	before := p.saveTargets()
+	wereBalanced := p.disksAreBalanced()
+	if p.lowerPrice(p.isBalanced) {
 		return
 	}
-	if p.disksAreEven() || !wereEven && p.replicasAreEven() {
+	if p.disksAreBalanced() || !wereBalanced && p.replicasAreBalanced() {
 		return
 	}
-	compromise := p.lists()
-	p.restore(before)
-	if !p.disksAreEven() && !p.lowerPrice(p.disksAreEven) {
-		p.restore(compromise)
+	compromise := p.saveTargets()
+	p.restoreTargets(before)
+	if !p.disksAreBalanced() && !p.lowerPrice(p.disksAreBalanced) {
+		p.restoreTargets(compromise)
 	}
 }
 
-// lowerPrice sweeps with a falling price until the brokers are even. If they never are, it
-// stays with what pays at the usual price.
-func (p *planner) lowerPrice(even func() bool) (reached bool) {
-	usual := usualPrice * p.desired
-	lowest := lowestPrice * p.desired
-	_, smallest, largest := p.deviation()
-	for price := 1.5 * (largest - smallest); price > usual; price *= priceFall {
+// lowerPrice sweeps with a falling price until the brokers are balanced. If they never are, it keeps the moves
+// that are worthwhile at the usual price.
+func (p *planner) lowerPrice(balanced func() bool) (reached bool) {
+	usual := usualPrice * p.desiredDeviation
+	lowest := lowestPrice * p.desiredDeviation
+	_, smallest, largest := p.diskDeviation()
+	for price := 1.5 * (largest - smallest); price > usual; price *= priceDecay {
 		p.sweep(price)
-		if even() {
-			p.raisePrice(price, even)
+		if balanced() {
+			p.raisePrice(price, balanced)
 			return true
 		}
 	}
 	for range maxSweeps {
 		moved := p.sweep(usual)
-		if even() {
-			p.raisePrice(usual, even)
+		if balanced() {
+			p.raisePrice(usual, balanced)
 			return true
 		}
 		if moved == 0 {
 			break
 		}
 	}
-	atUsual := p.lists()
-	for price := usual * priceFall; price >= lowest; price *= priceFall {
+	atUsual := p.saveTargets()
+	for price := usual * priceDecay; price >= lowest; price *= priceDecay {
 		p.sweep(price)
-		if even() {
-			p.raisePrice(price, even)
+		if balanced() {
+			p.raisePrice(price, balanced)
 			return true
 		}
 	}
-	p.restore(atUsual)
+	p.restoreTargets(atUsual)
 	return false
 }
 
-// raisePrice looks for the highest price at which the brokers still are even, as that
-// moves the fewest bytes.
-func (p *planner) raisePrice(price float64, even func() bool) {
-	best := p.lists()
+// raisePrice searches for the highest price at which the brokers are still balanced, because that moves the fewest
+// bytes.
+func (p *planner) raisePrice(price float64, balanced func() bool) {
+	best := p.saveTargets()
 	bytes := p.movedBytes()
-	for i := 0; i < corrections; i++ {
-		ratio := p.unevenness()
+	for i := 0; i < priceCorrections; i++ {
+		ratio := p.diskImbalance()
 		if ratio <= 1 && ratio > closeEnough {
 			break
 		}
-		change := aim / max(ratio, 0.25)
-		if change < aim { // not even any more: the deviation follows the price slowly
+		change := correctionAim / max(ratio, 0.25)
+		if change < correctionAim { // The balance is lost, and the deviation follows the price only slowly.
 			change *= math.Sqrt(change)
 		}
 		price *= change
 		if p.sweep(price) == 0 {
-			// The next step would be the same, and likely as idle: two are taken at once.
+			// The next correction would be the same and would probably move nothing either, so apply both at once.
 			price *= change
 			i++
 			continue
 		}
-		// Of two plans with the same bytes the later one spreads empty topics better.
-		if moved := p.movedBytes(); moved <= bytes && even() {
-			best = p.lists()
+		// If two plans move the same bytes, the later plan spreads empty topics better.
+		if moved := p.movedBytes(); moved <= bytes && balanced() {
+			best = p.saveTargets()
 			bytes = moved
 		}
 	}
-	p.restore(best)
+	p.restoreTargets(best)
 }
 
-func (p *planner) isEven() bool { return p.replicasAreEven() && p.disksAreEven() }
+func (p *planner) isBalanced() bool { return p.replicasAreBalanced() && p.disksAreBalanced() }
 
-// replicasAreEven reports whether no broker has very few or very many: where topics are idle, the disks say nothing.
-func (p *planner) replicasAreEven() bool {
+// replicasAreBalanced reports whether no broker has far too few or too many replicas. Disk usage does not show
+// that for empty topics.
+func (p *planner) replicasAreBalanced() bool {
 	for i := range p.brokers {
 		b := &p.brokers[i]
 		held := float64(b.replicas)
-		most := b.most * p.meanReplicas
-		if b.target && (p.lackedReplicas(b) > 0 || held > max(manyReplicas*most, most+2)) {
+		most := b.maxShare * p.meanReplicas
+		if b.isDestination && (p.replicaDeficit(b) > 0 || held > max(maxReplicaRatio*most, most+2)) {
 			return false
 		}
 	}
 	return true
 }
 
-// lackedReplicas is how many a broker is short of its share, if it has too few.
-func (p *planner) lackedReplicas(b *broker) float64 {
+// replicaDeficit returns how many replicas a broker lacks for its share, or 0 if it has enough.
+func (p *planner) replicaDeficit(b *broker) float64 {
 	held := float64(b.replicas)
-	share := b.least * p.meanReplicas
-	enough := fewReplicas
+	share := b.minShare * p.meanReplicas
+	enough := minReplicaRatio
 	if b.added {
-		enough = filled
+		enough = minAddedRatio
 	}
 	if held >= enough*share || held > share-1 {
 		return 0
@@ -185,42 +186,46 @@ func (p *planner) lackedReplicas(b *broker) float64 {
 	return share - held
 }
 
-func (p *planner) disksAreEven() bool { return p.unevenness() <= 1 }
+func (p *planner) disksAreBalanced() bool { return p.diskImbalance() <= 1 }
 
-// unevenness is at most 1 where the disks are as even as desired, and those of added brokers are filled.
-func (p *planner) unevenness() float64 {
-	reached, _, _ := p.deviation()
-	ratio := reached / p.desired
+// diskImbalance is at most 1 if disk usage is within the desired deviation and all added brokers are filled.
+func (p *planner) diskImbalance() float64 {
+	reached, _, _ := p.diskDeviation()
+	ratio := reached / p.desiredDeviation
 	for i := range p.brokers {
-		if b := &p.brokers[i]; b.added && b.target {
-			ratio = max(ratio, p.shortOf(b)/p.tolerated())
+		if b := &p.brokers[i]; b.added && b.isDestination {
+			ratio = max(ratio, p.usageDeficit(b)/p.toleratedDeficit())
 		}
 	}
 	return ratio
 }
 
-// shortOf is the part of its share of bytes that a broker lacks.
-func (p *planner) shortOf(b *broker) float64 { return p.level - float64(b.bytes)*b.share }
-
-// tolerated is the part that a filled broker may lack: more where the disks may be less even.
-func (p *planner) tolerated() float64 { return (1 - filled) * max(1, p.desired/DefaultDeviation) }
-
-// lackedBytes is how many a broker is short of its share, if it is not filled.
-func (p *planner) lackedBytes(b *broker) float64 {
-	if p.shortOf(b) <= p.tolerated() {
-		return 0
-	}
-	return p.shortOf(b) / b.share
+// usageDeficit returns the fraction of its share of bytes that a broker lacks.
+func (p *planner) usageDeficit(b *broker) float64 {
+	return p.meanUsage - float64(b.bytes)*b.usagePerByte
 }
 
-// deviation is the standard deviation of how full the disks are, the smallest and the
-// largest, all as shares of the mean.
-func (p *planner) deviation() (standard, smallest, largest float64) {
+// toleratedDeficit returns the usageDeficit up to which a broker counts as filled. It grows with the desired
+// deviation.
+func (p *planner) toleratedDeficit() float64 {
+	return (1 - minAddedRatio) * max(1, p.desiredDeviation/DefaultDeviation)
+}
+
+// byteDeficit returns how many bytes a broker lacks for its share, or 0 if it counts as filled.
+func (p *planner) byteDeficit(b *broker) float64 {
+	if p.usageDeficit(b) <= p.toleratedDeficit() {
+		return 0
+	}
+	return p.usageDeficit(b) / b.usagePerByte
+}
+
+// diskDeviation returns the standard deviation, the minimum and the maximum of disk usage, relative to the mean.
+func (p *planner) diskDeviation() (standard, smallest, largest float64) {
 	var n, sum, squares float64
 	smallest = infinite
 	for i := range p.brokers {
-		if b := &p.brokers[i]; b.closed() == "" {
-			fill := float64(b.bytes) * b.share
+		if b := &p.brokers[i]; b.closedReason() == "" {
+			fill := float64(b.bytes) * b.usagePerByte
 			n = n + 1
 			sum = sum + fill
 			squares = squares + (fill-1)*(fill-1)
@@ -235,13 +240,13 @@ func (p *planner) deviation() (standard, smallest, largest float64) {
 	return math.Sqrt(max(0, squares/n-off*off)), smallest, largest
 }
 
-// movedBytes is what leaves its home.
+// movedBytes returns the size of the replicas that this round moves to other brokers.
 func (p *planner) movedBytes() int64 {
 	var sum int64
-	for i := range p.parts {
-		part := &p.parts[i]
-		for j, b := range part.now {
-			if b != part.home[j] && !slices.Contains(part.home, b) {
+	for i := range p.partitions {
+		part := &p.partitions[i]
+		for j, b := range part.target {
+			if b != part.baseline[j] && !slices.Contains(part.baseline, b) {
 				sum += part.bytes
 			}
 		}
@@ -249,21 +254,21 @@ func (p *planner) movedBytes() int64 {
 	return sum
 }
 
-// lists are all replicas as planned with their log directories, for restore.
-func (p *planner) lists() []int32 {
+// saveTargets returns a copy of all target assignments and their log directories, for restoreTargets.
+func (p *planner) saveTargets() []int32 {
 	all := make([]int32, 0, p.replicas)
-	for i := range p.parts {
-		all = append(append(all, p.parts[i].now...), p.parts[i].dirs()...)
+	for i := range p.partitions {
+		all = append(append(all, p.partitions[i].target...), p.partitions[i].targetDirs()...)
 	}
 	return all
 }
 
-func (p *planner) restore(lists []int32) {
-	for i := range p.parts {
-		part := &p.parts[i]
-		lists = lists[copy(part.now, lists):]
-		lists = lists[copy(part.dirs(), lists):]
-		part.away = part.touched && !slices.Equal(part.now, part.home)
+func (p *planner) restoreTargets(assignments []int32) {
+	for i := range p.partitions {
+		part := &p.partitions[i]
+		assignments = assignments[copy(part.target, assignments):]
+		assignments = assignments[copy(part.targetDirs(), assignments):]
+		part.moved = part.modified && !slices.Equal(part.target, part.baseline)
 	}
 	p.recount()
 }

@@ -8,121 +8,121 @@ import (
 	"strings"
 )
 
-// blocker is why a partition has a replica where none should be; empty if it has not.
-func (p *planner) blocker(part *partition) string {
+// leftOutReason explains why a partition cannot be changed as requested. It returns "" if it can.
+func (p *planner) leftOutReason(part *partition) string {
 	if p.op.Mode == ChangeReplicas {
-		return p.blocked[part]
+		return p.factorBlockers[part]
 	}
 	if p.op.Mode == DemoteBrokers {
 		return p.demotionBlocker(part)
 	}
-	if _, spread := p.spreadOver(part); spread && len(part.dirs()) == 0 {
-		return "" // most partitions end here
+	if _, spread := p.distinctRacks(part); spread && len(part.targetDirs()) == 0 {
+		return "" // This is the fast path for most partitions.
 	}
-	for i, b := range part.now {
+	for i, b := range part.target {
 		if why := p.dirBlocker(part, i); why != "" {
 			return why
 		}
 		from := &p.brokers[b]
 		switch {
 		case from.leaving:
-			return fmt.Sprintf("its replica on broker %d cannot move: %s", from.ID, p.blockers(part, i))
-		case p.op.Mode == Full && !part.excluded && p.misplaced(part, i):
-			return fmt.Sprintf("its replica on broker %d shares rack %q with another and cannot move: %s", from.ID, from.Rack, p.blockers(part, i))
+			return fmt.Sprintf("its replica on broker %d cannot move: %s", from.ID, p.moveBlockers(part, i))
+		case p.op.Mode == Full && !part.excluded && p.violatesRackAwareness(part, i):
+			return fmt.Sprintf("its replica on broker %d shares rack %q with another and cannot move: %s", from.ID, from.Rack, p.moveBlockers(part, i))
 		}
 	}
 	return ""
 }
 
-// blockers are what keeps a replica off the brokers where it should go.
-func (p *planner) blockers(part *partition, replica int) string {
-	if p.topics[part.topic].pinned {
-		return outOfScope
+// moveBlockers explains what keeps a replica from moving to a suitable broker.
+func (p *planner) moveBlockers(part *partition, replica int) string {
+	if p.topics[part.topic].outOfScope {
+		return topicOutOfScope
 	}
-	for _, i := range part.now {
-		if b := &p.brokers[i]; b.freezes() {
-			return fmt.Sprintf("Kafka refuses any change while the partition has a replica on broker %d, which is %s; fix that or remove this broker too", b.ID, b.closed())
+	for _, i := range part.target {
+		if b := &p.brokers[i]; b.blocksReassignments() {
+			return fmt.Sprintf("Kafka refuses any change while the partition has a replica on broker %d, which is %s; fix that or remove this broker too", b.ID, b.closedReason())
 		}
 	}
-	fewest := p.fewest(part, replica)
+	fewest := p.minRackPeers(part, replica)
 	reasons := map[string]int{}
 	for i := range p.brokers {
 		b := &p.brokers[i]
-		if b.leaving || b.unknown || slices.Contains(part.now, int32(i)) || p.others(part, replica, b.rack) > fewest {
+		if b.leaving || b.unregistered || slices.Contains(part.target, int32(i)) || p.rackPeers(part, replica, b.rack) > fewest {
 			continue
 		}
-		reasons[p.refusal(part, b)]++
+		reasons[p.refusalReason(part, b)]++
 	}
 	if len(reasons) == 0 {
 		return "all brokers that stay hold a replica already; add a broker"
 	}
-	return "brokers in suitable racks: " + counted(reasons)
+	return "brokers in suitable racks: " + formatReasonCounts(reasons)
 }
 
-// refusal is why a broker in a suitable rack takes no replica of a partition.
-func (p *planner) refusal(part *partition, b *broker) string {
-	if b.Demoted && !p.ledByOthers(part) {
-		return cmp.Or(b.closed(), "demoted, and would have to lead it")
+// refusalReason explains why a broker in a suitable rack cannot take a replica of a partition.
+func (p *planner) refusalReason(part *partition, b *broker) string {
+	if b.Demoted && !p.hasOtherEligibleLeader(part) {
+		return cmp.Or(b.closedReason(), "demoted, and would have to lead it")
 	}
-	return cmp.Or(b.closed(), "too full")
+	return cmp.Or(b.closedReason(), "too full")
 }
 
-// dirBlocker is why a replica is in a log directory that must become empty; empty if it is
-// not.
+// dirBlocker explains why a replica stays in a log directory that is being emptied. It returns "" for all other
+// replicas.
 func (p *planner) dirBlocker(part *partition, replica int) string {
-	dirs := part.dirs()
+	dirs := part.targetDirs()
 	if len(dirs) == 0 || dirs[replica] == noDir {
 		return ""
 	}
-	b := &p.brokers[part.now[replica]]
-	own := &b.dirs[dirs[replica]]
-	if !own.leaving {
+	b := &p.brokers[part.target[replica]]
+	ownRackPeers := &b.dirs[dirs[replica]]
+	if !ownRackPeers.leaving {
 		return ""
 	}
-	why := "the broker is " + b.closed()
-	if p.topics[part.topic].pinned {
-		why = outOfScope
-	} else if b.closed() == "" {
+	why := "the broker is " + b.closedReason()
+	if p.topics[part.topic].outOfScope {
+		why = topicOutOfScope
+	} else if b.closedReason() == "" {
 		reasons := map[string]int{}
 		for i := range b.dirs {
-			if d := &b.dirs[i]; d != own {
-				reasons[cmp.Or(d.closed(), "too full")]++
+			if d := &b.dirs[i]; d != ownRackPeers {
+				reasons[cmp.Or(d.closedReason(), "too full")]++
 			}
 		}
-		why = "other log directories: " + counted(reasons)
+		why = "other log directories: " + formatReasonCounts(reasons)
 	}
-	return fmt.Sprintf("its replica on broker %d cannot leave log directory %s: %s", b.ID, own.Path, why)
+	return fmt.Sprintf("its replica on broker %d cannot leave log directory %s: %s", b.ID, ownRackPeers.Path, why)
 }
 
-// unmet are the brokers for which the plan does not do what it should.
+// unmet returns the brokers for which the plan misses the goal of the operation.
 func (p *planner) unmet() []Unmet {
 	switch p.op.Mode {
 	case RemoveBrokers, MoveTopics, ChangeReplicas, Leaders, DemoteBrokers, PromoteBrokers:
-		return nil // what cannot be moved is reported by partition
+		return nil // These modes report their problems by partition.
 	case RemoveDisks:
 		return p.unmetDisks()
 	}
 	var out []Unmet
-	above := p.aboveLimit()
+	above := p.fullDisks()
 	for _, full := range above {
 		b := &p.brokers[full.broker]
 		what := "it"
 		if full.dir != noDir {
 			what = "its log directory " + b.dirs[full.dir].Path
 		} else if slices.ContainsFunc(above, func(other fullDisk) bool { return other.broker == full.broker && other.dir != noDir }) {
-			continue // that says more
+			continue // The entry for the log directory is more specific.
 		}
 		out = append(out, Unmet{Broker: b.ID, Why: fmt.Sprintf(
 			"%s stays %.0f %% full, above the limit of %.0f %%: none of its replicas that may move fits on another broker in a suitable rack; %s",
-			what, 100*full.used, 100*p.op.DiskLimit, p.moreRoom())})
+			what, 100*full.used, 100*p.op.DiskLimit, p.fullDiskRemedy())})
 	}
 	for _, id := range p.op.Brokers {
 		i := slices.IndexFunc(p.brokers, func(b broker) bool { return b.ID == id })
 		if i < 0 {
 			out = append(out, Unmet{Broker: id, Why: "it gets no replicas, as it is not registered"})
-		} else if why := p.brokers[i].closed(); why != "" {
+		} else if why := p.brokers[i].closedReason(); why != "" {
 			out = append(out, Unmet{Broker: id, Why: "it gets no replicas, as it is " + why})
-		} else if why := p.unfilled(&p.brokers[i]); why != "" {
+		} else if why := p.fillBlocker(&p.brokers[i]); why != "" {
 			out = append(out, Unmet{Broker: id, Why: why})
 		}
 	}
@@ -130,74 +130,75 @@ func (p *planner) unmet() []Unmet {
 	return slices.Compact(out)
 }
 
-// moreRoom is what to do about a disk that stays too full.
-func (p *planner) moreRoom() string {
+// fullDiskRemedy says what to do about a disk that stays too full.
+func (p *planner) fullDiskRemedy() string {
 	if p.op.Scope.IsZero() {
 		return "add disk space or brokers"
 	}
 	return "include more topics or brokers, or add disk space"
 }
 
-// unfilled is what keeps an added broker from its share; empty if nothing does that could be changed.
-func (p *planner) unfilled(added *broker) string {
+// fillBlocker explains what keeps an added broker from its share. It returns "" if there is no cause that the user
+// could fix.
+func (p *planner) fillBlocker(added *broker) string {
 	if added.rack == p.noRack && added.replicas == 0 && p.replicas > 0 {
 		return "it gets no replicas, as it has no rack, and partitions would lose one; set its broker.rack"
 	}
-	replicas := p.lackedReplicas(added)
-	bytes := p.lackedBytes(added)
+	replicas := p.replicaDeficit(added)
+	bytes := p.byteDeficit(added)
 	if replicas+bytes == 0 {
 		return ""
 	}
-	// Frozen partitions are the cause if its share of them is at least half of what it lacks.
-	f := p.frozen()
-	ofReplicas := replicas > 0 && f.replicas/float64(p.replicas)*added.least*p.meanReplicas >= replicas/2
-	ofBytes := bytes > 0 && f.bytes/p.bytes*p.level/added.share >= bytes/2
-	if f.by == nil || !ofReplicas && !ofBytes {
+	// Pinned partitions are the cause if the broker's share of them is at least half of its deficit.
+	f := p.sumPinned()
+	ofReplicas := replicas > 0 && f.replicas/float64(p.replicas)*added.minShare*p.meanReplicas >= replicas/2
+	ofBytes := bytes > 0 && f.bytes/p.bytes*p.meanUsage/added.usagePerByte >= bytes/2
+	if f.blocker == nil || !ofReplicas && !ofBytes {
 		return ""
 	}
 	return fmt.Sprintf("it does not get its share: Kafka refuses any change of %d of the partitions, such as those with a replica on broker %d, which is %s; %s",
-		f.partitions, f.by.ID, f.by.closed(), f.by.thaw())
+		f.partitions, f.blocker.ID, f.blocker.closedReason(), f.blocker.unblockRemedy())
 }
 
-// frozen is what would be free to move, if Kafka took changes of it.
-type frozen struct {
+// pinnedTotals sums up the partitions that could move if Kafka accepted reassignments of them.
+type pinnedTotals struct {
 	partitions      int
 	replicas, bytes float64
-	// by is the broker with the lowest ID that freezes some of it.
-	by *broker
+	// blocker is the broker with the lowest ID that blocks some of these partitions.
+	blocker *broker
 }
 
-func (p *planner) frozen() (f frozen) {
-	for i := range p.parts {
-		part := &p.parts[i]
-		if !part.frozen || part.excluded {
+func (p *planner) sumPinned() (f pinnedTotals) {
+	for i := range p.partitions {
+		part := &p.partitions[i]
+		if !part.pinned || part.excluded {
 			continue
 		}
 		f.partitions++
-		f.replicas += float64(len(part.now))
-		f.bytes += float64(len(part.now)) * float64(part.bytes)
-		for _, id := range part.now {
-			if b := &p.brokers[id]; b.freezes() && (f.by == nil || b.ID < f.by.ID) {
-				f.by = b
+		f.replicas += float64(len(part.target))
+		f.bytes += float64(len(part.target)) * float64(part.bytes)
+		for _, id := range part.target {
+			if b := &p.brokers[id]; b.blocksReassignments() && (f.blocker == nil || b.ID < f.blocker.ID) {
+				f.blocker = b
 			}
 		}
 	}
 	return f
 }
 
-// thaw is what to do about a broker that freezes its partitions.
-func (b *broker) thaw() string {
-	if b.unknown {
+// unblockRemedy says what to do about a broker that blocks reassignments.
+func (b *broker) unblockRemedy() string {
+	if b.unregistered {
 		return "start that broker, or remove it first"
 	}
 	return cmp.Or(b.Remedy, "end the cordon, or remove that broker first")
 }
 
-// unmetDisks are log directories that nothing can be moved off, whatever is in them.
+// unmetDisks returns the log directories of the operation that cannot be emptied, whatever they hold.
 func (p *planner) unmetDisks() []Unmet {
 	var out []Unmet
 	for _, id := range slices.Sorted(maps.Keys(p.op.Disks)) {
-		i := slices.IndexFunc(p.brokers, func(b broker) bool { return b.ID == id && !b.unknown })
+		i := slices.IndexFunc(p.brokers, func(b broker) bool { return b.ID == id && !b.unregistered })
 		for _, path := range slices.Compact(slices.Sorted(slices.Values(p.op.Disks[id]))) {
 			switch {
 			case i < 0:
@@ -216,8 +217,8 @@ func (p *planner) unmetDisks() []Unmet {
 	return out
 }
 
-// counted lists reasons with how often each applies.
-func counted(reasons map[string]int) string {
+// formatReasonCounts lists reasons with how often each applies.
+func formatReasonCounts(reasons map[string]int) string {
 	var list []string
 	for _, why := range slices.Sorted(maps.Keys(reasons)) {
 		list = append(list, fmt.Sprintf("%d %s", reasons[why], why))

@@ -2,46 +2,43 @@ package placement
 
 import "slices"
 
-// A cluster costs the more the less even it is:
-//
-//	evenFill · Σ (fill/mean − 1)² + evenReplicas · Σ (replicas/mean − 1)² + crowding of topics
-//
-// over its brokers. A move pays if it lowers this by more than its fee: a price for its
-// bytes, and feePerMove ÷ mean replicas for the move itself.
+// feePerMove, divided by the mean number of replicas per broker, is the part of a move's fee that does not depend
+// on its bytes. The package comment explains the cost model.
 const feePerMove = 0.006
 
-// line is what it costs that a replica enters a broker, by its bytes:
-// (square·bytes + slope)·bytes + base.
-type line struct{ square, slope, base float64 }
+// costCurve is the cost of adding a replica to a broker, as a function of the replica's size: (square·bytes +
+// slope)·bytes + base.
+type costCurve struct{ square, slope, base float64 }
 
-func (l *line) at(bytes float64) float64 { return (l.square*bytes+l.slope)*bytes + l.base }
+func (l *costCurve) at(bytes float64) float64 { return (l.square*bytes+l.slope)*bytes + l.base }
 
-// entry is what it costs that a replica enters a broker.
-type entry struct {
-	line
+// brokerCost holds what a sweep needs to know about a broker.
+type brokerCost struct {
+	costCurve
 	rack    int32
 	leaving bool
 }
 
-func (p *planner) setEntry(i int32) {
+func (p *planner) updateCost(i int32) {
 	b := &p.brokers[i]
-	e := &p.entries[i]
-	e.square = p.evenFill * b.share * b.share
-	e.slope = p.evenFill * 2 * b.share * (float64(b.bytes)*b.share - p.level)
-	e.base = p.evenReplicas * (2*(float64(b.replicas)/p.meanReplicas-1) + 1/p.meanReplicas) / p.meanReplicas
+	e := &p.costs[i]
+	e.square = p.diskWeight * b.usagePerByte * b.usagePerByte
+	e.slope = p.diskWeight * 2 * b.usagePerByte * (float64(b.bytes)*b.usagePerByte - p.meanUsage)
+	e.base = p.replicaWeight * (2*(float64(b.replicas)/p.meanReplicas-1) + 1/p.meanReplicas) / p.meanReplicas
 }
 
-// evenGain is how much more even the brokers are once a replica has left one.
-func (p *planner) evenGain(part *partition, from int32) float64 {
-	e := &p.entries[from]
+// balanceGain returns how much the cost of uneven disk usage and replica counts falls if a replica leaves a
+// broker.
+func (p *planner) balanceGain(part *partition, from int32) float64 {
+	e := &p.costs[from]
 	bytes := float64(part.bytes)
-	return bytes*(e.slope-e.square*bytes) + e.base - p.baseStep
+	return bytes*(e.slope-e.square*bytes) + e.base - p.replicaCostStep
 }
 
 // fits reports whether a broker can hold one more replica of the partition.
 func (p *planner) fits(part *partition, to int32) bool {
 	b := &p.brokers[to]
-	if b.bytes+part.bytes > b.limit || slices.Contains(part.now, to) || b.Demoted && !p.ledByOthers(part) {
+	if b.bytes+part.bytes > b.limit || slices.Contains(part.target, to) || b.Demoted && !p.hasOtherEligibleLeader(part) {
 		return false
 	}
 	if b.dirs == nil {
@@ -51,26 +48,28 @@ func (p *planner) fits(part *partition, to int32) bool {
 	return fits
 }
 
-// cheapest is the target in a rack where a replica costs least, if that is below best.
-func (p *planner) cheapest(part *partition, r int, best float64) (to int32, cost float64) {
-	return p.cheapestFor(part, -1, r, best)
+// cheapestInRack returns the destination in a rack where a new replica costs least, or -1 if none costs less than
+// best.
+func (p *planner) cheapestInRack(part *partition, r int, best float64) (to int32, cost float64) {
+	return p.cheapestWithoutSkew(part, -1, r, best)
 }
 
-// cheapestFor leaves out the targets where a certain replica skews the leaders of its topic.
-func (p *planner) cheapestFor(part *partition, replica, r int, best float64) (to int32, cost float64) {
+// cheapestWithoutSkew is like cheapestInRack, but skips the destinations where the given replica would add leader
+// skew to its topic.
+func (p *planner) cheapestWithoutSkew(part *partition, replica, r int, best float64) (to int32, cost float64) {
 	to = -1
 	cost = best
 	bytes := float64(part.bytes)
-	lowest := p.topics[part.topic].lowest
+	lowest := p.topics[part.topic].minCrowding
 	for i := p.racks[r].first; i < p.racks[r].end; i++ {
-		if c := p.entries[i].at(bytes); c+lowest < cost {
-			c += p.crowds(part, i)
-			if c < cost && p.fits(part, i) && !p.skews(part, replica, i) {
+		if c := p.costs[i].at(bytes); c+lowest < cost {
+			c += p.addedCrowding(part, i)
+			if c < cost && p.fits(part, i) && !p.addsLeaderSkew(part, replica, i) {
 				to = i
 				cost = c
 			}
 		}
 	}
-	p.steps += int(p.racks[r].end - p.racks[r].first)
+	p.evaluations += int(p.racks[r].end - p.racks[r].first)
 	return to, cost
 }

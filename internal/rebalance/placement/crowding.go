@@ -5,152 +5,159 @@ import (
 	"slices"
 )
 
-// What the spread of a topic's replicas costs, in the units of cost.go. Within a band around
-// a broker's share it costs nothing, so that disks decide there. Outside it each replica costs
-// more than the one before. A copy also costs more the larger the topic's replicas are: else the
-// bytes of a large topic would outweigh it, and an empty broker would be filled with that one topic.
-// A replica that is at home does not, as only copying much would save that.
+// Crowding is the cost of spreading a topic's replicas unevenly. It is zero within a range around a broker's share,
+// so disk usage decides there. Outside the range, each replica costs more than the previous one. For a new replica,
+// the cost also grows with the size of the topic's partitions. Otherwise their bytes would outweigh it, and an
+// empty broker would be filled with one large topic. Existing replicas do not have this surcharge, because avoiding
+// it would take large copies.
 const (
-	// crowding is for each replica beyond the mean and spareOfTopic.
-	crowding     = 0.02
-	spareOfTopic = 2
-	// mostOfTopic is where the band ends, as a part of a broker's share. It has a beginning only for fresh
-	// brokers: their share.
-	mostOfTopic = 1.1
-	// leastOfTopic is the part of that share up to which size counts. The disks choose the remaining copies, and
-	// so take them from the fullest brokers.
-	leastOfTopic = 0.85
-	// perReplica, in evenReplicas, and perSize are what a replica costs that is a whole share outside the band.
-	perReplica, perSize = 3, 4
-	// nearlyEmpty is the part of its share of replicas below which a broker is fresh without being named.
-	nearlyEmpty = 0.1
+	// baseCrowdingCost is charged for each replica of a topic above the mean per broker plus topicReplicaSlack.
+	baseCrowdingCost  = 0.02
+	topicReplicaSlack = 2
+	// maxTopicRatio is the upper end of the range, as a multiple of a broker's share. Only brokers that are being
+	// filled have a lower end, which is their share.
+	maxTopicRatio = 1.1
+	// sizedTopicRatio is the fraction of that share up to which the size of replicas counts. Disk usage decides the
+	// remaining copies, which therefore come from the fullest brokers.
+	sizedTopicRatio = 0.85
+	// A replica that is a whole share outside the range costs crowdingPerReplica times the replica weight, plus
+	// crowdingPerSize times its relative size.
+	crowdingPerReplica, crowdingPerSize = 3, 4
+	// nearlyEmptyRatio is the fraction of its share of replicas below which a broker is filled even if the operation
+	// does not name it.
+	nearlyEmptyRatio = 0.1
 )
 
 type topic struct {
-	// on counts the replicas on each broker; nil where the topic cannot move, or is too small to leave the band.
-	on []int32
-	// No replica costs anything on a broker that has from enough to fewer than allowed.
-	enough, allowed int32
-	// lowest is below what the topic's next replica costs on any target, and not above zero.
-	lowest float64
-	// mean replicas of a broker. Each outside the band costs more by slope, and a copy by steep.
-	mean, slope, steep float64
-	// mostLed is how many of its partitions one broker should lead at most.
-	mostLed int32
-	// leads counts those that each broker leads; nil where counting them again is as fast.
-	leads []int32
-	// parts are sorted by ID.
-	parts    []*partition
-	replicas int
-	bytes    float64
-	// movable topics have a partition that may get other brokers.
+	// replicasOn counts the replicas on each broker. It is nil if the topic cannot move, or is too small to crowd a
+	// broker.
+	replicasOn []int32
+	// A broker with minPerBroker to maxPerBroker replicas of the topic has no crowding cost.
+	minPerBroker, maxPerBroker int32
+	// minCrowding is a lower bound for the crowding cost of the next replica on any destination. It is never positive.
+	minCrowding float64
+	// mean is the number of replicas per broker. Each further replica outside the range raises the cost by slope, or
+	// by copySlope if it has to be copied.
+	mean, slope, copySlope float64
+	// maxLeaders is how many of its partitions one broker should lead at most.
+	maxLeaders int32
+	// leadersOn counts the partitions that each broker leads. It is nil for small topics.
+	leadersOn []int32
+	// partitions are sorted by ID.
+	partitions []*partition
+	replicas   int
+	bytes      float64
+	// excluded reports that only replicas on leaving brokers may move, and movable that some replica may move.
 	excluded, movable bool
-	// pinned topics are out of scope: they are excluded, and stay even on leaving brokers and disks.
-	pinned bool
+	// outOfScope reports that the scope excludes the topic. Its replicas stay even on leaving brokers and disks.
+	outOfScope bool
 }
 
-// setBands finds what each of so many brokers should hold of each topic, and each leading one should lead.
-func (p *planner) setBands(brokers, leading float64) {
+// setTopicLimits computes how many replicas and leaders of each topic a broker should have, from the number of
+// brokers and the number of those that may lead.
+func (p *planner) setTopicLimits(brokers, leading float64) {
 	for i := range p.topics {
 		t := &p.topics[i]
 		t.mean = float64(t.replicas) / brokers
-		if factor, asked := p.op.Factors[t.parts[0].in.Topic]; asked && factor > 0 {
-			t.mean = float64(len(t.parts)) * float64(factor) / brokers
+		if factor, requested := p.op.Factors[t.partitions[0].current.Topic]; requested && factor > 0 {
+			t.mean = float64(len(t.partitions)) * float64(factor) / brokers
 		}
-		t.allowed = int32(math.Ceil(t.mean)) + spareOfTopic
-		size := t.bytes / float64(len(t.parts)) / p.meanBytes
-		t.slope = perReplica * p.evenReplicas / p.meanReplicas / (t.mean + spareOfTopic)
-		t.steep = t.slope + perSize*size/(t.mean+spareOfTopic)
-		if (t.movable || p.op.Mode == ChangeReplicas) && (t.mean >= 1 || len(t.parts) > int(t.allowed)) {
-			t.on = make([]int32, len(p.brokers))
+		t.maxPerBroker = int32(math.Ceil(t.mean)) + topicReplicaSlack
+		size := t.bytes / float64(len(t.partitions)) / p.meanBytes
+		t.slope = crowdingPerReplica * p.replicaWeight / p.meanReplicas / (t.mean + topicReplicaSlack)
+		t.copySlope = t.slope + crowdingPerSize*size/(t.mean+topicReplicaSlack)
+		if (t.movable || p.op.Mode == ChangeReplicas) && (t.mean >= 1 || len(t.partitions) > int(t.maxPerBroker)) {
+			t.replicasOn = make([]int32, len(p.brokers))
 		}
-		t.mostLed = int32(math.Ceil(float64(len(t.parts))/leading)) + spareLeaders
-		if len(t.parts) > fewPartitions {
-			t.leads = make([]int32, len(p.brokers))
+		t.maxLeaders = int32(math.Ceil(float64(len(t.partitions))/leading)) + topicLeaderSlack
+		if len(t.partitions) > smallTopicPartitions {
+			t.leadersOn = make([]int32, len(p.brokers))
 		}
 	}
 }
 
-// findFresh marks the brokers that are to get their share of each topic.
-func (p *planner) findFresh() {
+// markBrokersToFill marks the added and the nearly empty brokers, which should get their share of each topic.
+func (p *planner) markBrokersToFill() {
 	found := false
 	for i := range p.brokers {
 		b := &p.brokers[i]
-		b.fresh = b.target && (b.added || float64(b.replicas) < nearlyEmpty*b.least*p.meanReplicas)
-		found = found || b.fresh
+		b.needsFilling = b.isDestination && (b.added || float64(b.replicas) < nearlyEmptyRatio*b.minShare*p.meanReplicas)
+		found = found || b.needsFilling
 	}
 	for i := range p.topics {
 		t := &p.topics[i]
-		t.enough = 0
-		t.lowest = 0
-		if found && t.on != nil {
-			t.enough = int32(t.mean)
+		t.minPerBroker = 0
+		t.minCrowding = 0
+		if found && t.replicasOn != nil {
+			t.minPerBroker = int32(t.mean)
 		}
 	}
-	p.setLowest()
+	p.updateMinCrowding()
 }
 
-// crowding is what it costs that a broker which holds so many replicas of a topic gets one more.
-func (p *planner) crowding(t *topic, on, held int32, slope float64) float64 {
+// topicCrowding returns the cost of one more replica of a topic on a broker that already has held replicas of it.
+func (p *planner) topicCrowding(t *topic, on, held int32, slope float64) float64 {
 	b := &p.brokers[on]
 	next := float64(held + 1)
 	switch {
-	case held >= t.allowed:
-		return p.crowdingCost + slope*max(0, next-(t.mean*b.most*mostOfTopic+spareOfTopic))
-	case b.fresh && next <= t.mean*b.least:
-		share := t.mean * b.least
-		return -t.slope*(share-next+1) - (t.steep-t.slope)*max(0, leastOfTopic*share-next)
+	case held >= t.maxPerBroker:
+		return p.crowdingCost + slope*max(0, next-(t.mean*b.maxShare*maxTopicRatio+topicReplicaSlack))
+	case b.needsFilling && next <= t.mean*b.minShare:
+		share := t.mean * b.minShare
+		return -t.slope*(share-next+1) - (t.copySlope-t.slope)*max(0, sizedTopicRatio*share-next)
 	}
 	return 0
 }
 
-// outside is the crowding of a replica of a partition beside so many others of its topic.
-func (p *planner) outside(part *partition, on, held int32) float64 {
+// replicaCrowding returns topicCrowding for a replica of a partition. The slope depends on whether the replica has
+// to be copied.
+func (p *planner) replicaCrowding(part *partition, on, held int32) float64 {
 	t := &p.topics[part.topic]
-	if slices.Contains(part.home, on) {
-		return p.crowding(t, on, held, t.slope)
+	if slices.Contains(part.baseline, on) {
+		return p.topicCrowding(t, on, held, t.slope)
 	}
-	return p.crowding(t, on, held, t.steep)
+	return p.topicCrowding(t, on, held, t.copySlope)
 }
 
-// crowdGain is what it saves that a topic loses a replica on a broker.
-func (p *planner) crowdGain(part *partition, from int32) float64 {
-	if t := &p.topics[part.topic]; t.on != nil && (t.on[from] <= t.enough || t.on[from] > t.allowed) {
-		return p.outside(part, from, t.on[from]-1)
-	}
-	return 0
-}
-
-// crowds is what it costs that a topic gets one more replica on a broker.
-func (p *planner) crowds(part *partition, to int32) float64 {
-	if t := &p.topics[part.topic]; t.on != nil && (t.on[to] < t.enough || t.on[to] >= t.allowed) {
-		return p.outside(part, to, t.on[to])
+// crowdingGain returns how much crowding cost is saved if a replica leaves a broker.
+func (p *planner) crowdingGain(part *partition, from int32) float64 {
+	if t := &p.topics[part.topic]; t.replicasOn != nil && (t.replicasOn[from] <= t.minPerBroker || t.replicasOn[from] > t.maxPerBroker) {
+		return p.replicaCrowding(part, from, t.replicasOn[from]-1)
 	}
 	return 0
 }
 
-// countOfTopic adds replicas to those that a broker holds of a topic, or removes them.
-func (p *planner) countOfTopic(t *topic, b, replicas int32) {
-	if t.on == nil {
+// addedCrowding returns the crowding cost of adding a replica to a broker.
+func (p *planner) addedCrowding(part *partition, to int32) float64 {
+	if t := &p.topics[part.topic]; t.replicasOn != nil && (t.replicasOn[to] < t.minPerBroker || t.replicasOn[to] >= t.maxPerBroker) {
+		return p.replicaCrowding(part, to, t.replicasOn[to])
+	}
+	return 0
+}
+
+// countTopicReplicas changes the number of a topic's replicas on a broker by the given amount.
+func (p *planner) countTopicReplicas(t *topic, b, replicas int32) {
+	if t.replicasOn == nil {
 		return
 	}
-	t.on[b] += replicas
-	if replicas < 0 && p.brokers[b].fresh {
-		t.lowest = min(t.lowest, p.crowding(t, b, t.on[b], 0))
+	t.replicasOn[b] += replicas
+	if replicas < 0 && p.brokers[b].needsFilling {
+		t.minCrowding = min(t.minCrowding, p.topicCrowding(t, b, t.replicasOn[b], 0))
 	}
 }
 
-// setLowest raises the topics' lowest costs to what they are: moves only ever lower them.
-func (p *planner) setLowest() {
+// updateMinCrowding recomputes minCrowding for each topic. Moves only lower that bound, so it gets less tight over
+// time.
+func (p *planner) updateMinCrowding() {
 	for i := range p.topics {
 		t := &p.topics[i]
-		if t.enough == 0 {
+		if t.minPerBroker == 0 {
 			continue
 		}
-		t.lowest = 0
+		t.minCrowding = 0
 		for _, r := range p.racks {
 			for b := r.first; b < r.end; b++ {
-				t.lowest = min(t.lowest, p.crowding(t, b, t.on[b], 0))
+				t.minCrowding = min(t.minCrowding, p.topicCrowding(t, b, t.replicasOn[b], 0))
 			}
 		}
 	}

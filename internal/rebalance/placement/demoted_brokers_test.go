@@ -39,7 +39,7 @@ func (w world) demoted(id int32) bool {
 	return w.broker(id).Demoted
 }
 
-func isBehind(p *placement.Partition, id int32) bool {
+func isOutOfSync(p *placement.Partition, id int32) bool {
 	return slices.Contains(p.Replicas, id) && !slices.Contains(p.InSync, id)
 }
 
@@ -67,7 +67,7 @@ func TestModesForLeadersCopyNothingAndChooseReplicasInSync(t *testing.T) {
 			if w.op.Mode == placement.DemoteBrokers && named != (to == w.op.Brokers[0]) {
 				t.Errorf("%s-%d is led by %d; left out: %v", p.Topic, p.ID, to, named)
 			}
-			if from != to && (isBehind(&p, to) || w.broker(to).Fenced ||
+			if from != to && (isOutOfSync(&p, to) || w.broker(to).Fenced ||
 				w.op.Mode == placement.DemoteBrokers && from != w.op.Brokers[0] || w.op.Mode == placement.PromoteBrokers && to != w.op.Brokers[0]) {
 				t.Errorf("%s-%d went from %d to %d", p.Topic, p.ID, from, to)
 			}

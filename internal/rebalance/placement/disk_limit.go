@@ -2,19 +2,19 @@ package placement
 
 import "math"
 
-// DefaultDiskLimit is the share of a disk up to which replicas are moved to it.
+// DefaultDiskLimit is the fraction of a disk up to which a plan fills it by default.
 const DefaultDiskLimit = 0.8
 
-// setLimits finds how many bytes of partitions the disks may hold.
-func (p *planner) setLimits() {
+// setDiskLimits computes how many bytes of replicas each broker and log directory may hold.
+func (p *planner) setDiskLimits() {
 	limit := func(capacity, other, bytes int64, sharing int) int64 {
 		free := int64(float64(capacity)*p.op.DiskLimit) - other - bytes
 		return bytes + int64(math.Floor(float64(free)/float64(max(1, sharing))))
 	}
 	for i := range p.brokers {
 		b := &p.brokers[i]
-		b.room = limit(b.Capacity, b.Other, b.bytes, b.Sharing)
-		b.limit = b.room
+		b.hardLimit = limit(b.Capacity, b.Other, b.bytes, b.Sharing)
+		b.limit = b.hardLimit
 		for j := range b.dirs {
 			d := &b.dirs[j]
 			d.limit = limit(d.Capacity, d.Other, d.bytes, d.Sharing)

@@ -6,49 +6,49 @@ import (
 	"sort"
 )
 
-// overshoot is how many more bytes than necessary may leave a disk if that spares moves,
-// as a share of what is above its limit.
-const overshoot = 0.05
+// maxOvershoot is how many more bytes than necessary may leave a disk if that saves moves, as a fraction of the
+// bytes above its limit.
+const maxOvershoot = 0.05
 
-// held is a replica on the broker at hand.
-type held struct {
+// diskReplica is a replica on the disk that is being relieved.
+type diskReplica struct {
 	part    *partition
 	replica int
-	// stuck replicas fit nowhere, which does not change while others move.
-	stuck bool
+	// fitsNowhere caches that the replica has no destination. Moving other replicas does not change that.
+	fitsNowhere bool
 }
 
-// fullDisk is a broker above its limit, or one of several log directories that is.
+// fullDisk is a broker, or one of its log directories, that exceeds the disk limit.
 type fullDisk struct {
 	broker, dir int32
 	used        float64
 }
 
-// relieve moves replicas off disks above the limit, the fullest first, until all are
+// relieveFullDisks moves replicas off disks above the limit, the fullest first, until all are
 // below it or nothing more can move. Each move lowers the bytes above the limits, so
 // this ends.
-func (p *planner) relieve() {
+func (p *planner) relieveFullDisks() {
 	for moved := true; moved; {
 		moved = false
-		for _, full := range p.aboveLimit() {
+		for _, full := range p.fullDisks() {
 			if full.dir != noDir {
-				moved = p.relieveDisk(full, p.otherDir) || moved
+				moved = p.relieveDisk(full, p.toOtherDir) || moved
 			}
-			moved = p.relieveDisk(full, p.otherBroker) || moved
+			moved = p.relieveDisk(full, p.toOtherBroker) || moved
 		}
 	}
 }
 
-// relieveWithLeast relieves full disks, and then has replicas return whose disk has room for
-// them after all: a later, larger one was enough.
-func (p *planner) relieveWithLeast() {
+// relieveWithFewestBytes relieves full disks, and then undoes the moves that a later, larger move has made
+// unnecessary.
+func (p *planner) relieveWithFewestBytes() {
 	for again := true; again; {
-		p.relieve()
-		again = p.arrange()
+		p.relieveFullDisks()
+		again = p.reviseLogDirs()
 		for _, part := range p.movable {
-			for i, home := range part.home {
-				if now := part.now[i]; now != home && p.fits(part, home) && p.others(part, i, p.brokers[home].rack) <= p.others(part, i, p.brokers[now].rack) {
-					p.move(part, i, home)
+			for i, origin := range part.baseline {
+				if now := part.target[i]; now != origin && p.fits(part, origin) && p.rackPeers(part, i, p.brokers[origin].rack) <= p.rackPeers(part, i, p.brokers[now].rack) {
+					p.moveReplica(part, i, origin)
 					again = true
 				}
 			}
@@ -56,8 +56,8 @@ func (p *planner) relieveWithLeast() {
 	}
 }
 
-// aboveLimit are the disks above their limit, the fullest first.
-func (p *planner) aboveLimit() []fullDisk {
+// fullDisks returns the disks above their limit, the fullest first.
+func (p *planner) fullDisks() []fullDisk {
 	var full []fullDisk
 	for i := range p.brokers {
 		b := &p.brokers[i]
@@ -65,11 +65,11 @@ func (p *planner) aboveLimit() []fullDisk {
 			continue
 		}
 		if b.bytes > b.limit {
-			full = append(full, fullDisk{int32(i), noDir, b.used()})
+			full = append(full, fullDisk{int32(i), noDir, b.diskUsage()})
 		}
 		for j := range b.dirs {
 			if d := &b.dirs[j]; d.Capacity > 0 && !d.Offline && d.bytes > d.limit {
-				full = append(full, fullDisk{int32(i), int32(j), d.used()})
+				full = append(full, fullDisk{int32(i), int32(j), d.diskUsage()})
 			}
 		}
 	}
@@ -77,8 +77,8 @@ func (p *planner) aboveLimit() []fullDisk {
 	return full
 }
 
-// excess is how many bytes of a disk are above its limit.
-func (p *planner) excess(of fullDisk) int64 {
+// excessBytes returns by how many bytes a disk exceeds its limit.
+func (p *planner) excessBytes(of fullDisk) int64 {
 	b := &p.brokers[of.broker]
 	if of.dir != noDir {
 		return b.dirs[of.dir].bytes - b.dirs[of.dir].limit
@@ -86,27 +86,27 @@ func (p *planner) excess(of fullDisk) int64 {
 	return b.bytes - b.limit
 }
 
-// on are the replicas on a disk that may move, from large to small.
-func (p *planner) on(disk fullDisk) []held {
-	var replicas []held
+// movableReplicasOn returns the replicas on a disk that may move, by descending size.
+func (p *planner) movableReplicasOn(disk fullDisk) []diskReplica {
+	var replicas []diskReplica
 	for _, part := range p.movable {
-		i := slices.Index(part.now, disk.broker)
-		if i >= 0 && part.bytes > 0 && p.mayMove(part, i) && (disk.dir == noDir || part.dirs()[i] == disk.dir) {
-			replicas = append(replicas, held{part: part, replica: i})
+		i := slices.Index(part.target, disk.broker)
+		if i >= 0 && part.bytes > 0 && p.mayMove(part, i) && (disk.dir == noDir || part.targetDirs()[i] == disk.dir) {
+			replicas = append(replicas, diskReplica{part: part, replica: i})
 		}
 	}
 	return replicas
 }
 
-// relieveDisk moves the largest replicas that are not more than necessary, and last the
-// smallest that is enough.
-func (p *planner) relieveDisk(full fullDisk, to destination) (moved bool) {
-	replicas := p.on(full)
-	spare := int64(overshoot * float64(p.excess(full)))
-	for excess := p.excess(full); excess > 0; excess = p.excess(full) {
-		last := firstThatFits(replicas, smallest(replicas, excess), -1, -1, to)
-		next := firstThatFits(replicas, smallest(replicas, excess)+1, len(replicas), 1, to)
-		if next < 0 || last >= 0 && replicas[last].part.bytes <= max(excess+spare, withNext(replicas, next, excess)) {
+// relieveDisk moves the largest replicas that are smaller than the remaining excess, and finally the smallest
+// replica that covers the rest.
+func (p *planner) relieveDisk(full fullDisk, to relocateFunc) (moved bool) {
+	replicas := p.movableReplicasOn(full)
+	spare := int64(maxOvershoot * float64(p.excessBytes(full)))
+	for excess := p.excessBytes(full); excess > 0; excess = p.excessBytes(full) {
+		last := firstThatFits(replicas, smallestAtLeast(replicas, excess), -1, -1, to)
+		next := firstThatFits(replicas, smallestAtLeast(replicas, excess)+1, len(replicas), 1, to)
+		if next < 0 || last >= 0 && replicas[last].part.bytes <= max(excess+spare, bytesMovedWith(replicas, next, excess)) {
 			next = last
 		}
 		if next < 0 {
@@ -119,17 +119,17 @@ func (p *planner) relieveDisk(full fullDisk, to destination) (moved bool) {
 	return moved
 }
 
-// smallest is the index of the last replica with at least so many bytes; -1 if there is
-// none.
-func smallest(replicas []held, bytes int64) int {
+// smallestAtLeast returns the index of the smallest replica with at least the given size, or -1. The replicas are
+// sorted by descending size.
+func smallestAtLeast(replicas []diskReplica, bytes int64) int {
 	return sort.Search(len(replicas), func(i int) bool { return replicas[i].part.bytes < bytes }) - 1
 }
 
-// withNext is how many bytes leave the disk if the next replica does, and then the
-// smallest that is enough.
-func withNext(replicas []held, next int, excess int64) int64 {
+// bytesMovedWith returns how many bytes leave the disk if the replica at index next moves, followed by the
+// smallest replica that covers the rest of the excess.
+func bytesMovedWith(replicas []diskReplica, next int, excess int64) int64 {
 	bytes := replicas[next].part.bytes
-	last := smallest(replicas, excess-bytes)
+	last := smallestAtLeast(replicas, excess-bytes)
 	if last == next {
 		last--
 	}
@@ -139,14 +139,15 @@ func withNext(replicas []held, next int, excess int64) int64 {
 	return bytes + replicas[last].part.bytes
 }
 
-// destination reports whether a replica fits somewhere else, and moves it there if it is to.
-type destination func(h *held, move bool) (fits bool)
+// relocateFunc reports whether a replica fits somewhere else. If move is true, it also moves the replica there.
+type relocateFunc func(h *diskReplica, move bool) (fits bool)
 
-// otherDir is another log directory of the same broker: nothing is copied between brokers.
-func (p *planner) otherDir(h *held, move bool) bool {
-	b := &p.brokers[h.part.now[h.replica]]
-	dirs := h.part.dirs()
-	if !b.target {
+// toOtherDir is the relocateFunc for another log directory of the same broker, which needs no copy between
+// brokers.
+func (p *planner) toOtherDir(h *diskReplica, move bool) bool {
+	b := &p.brokers[h.part.target[h.replica]]
+	dirs := h.part.targetDirs()
+	if !b.isDestination {
 		return false
 	}
 	to := p.bestDir(b.dirs, h.part.bytes)
@@ -158,37 +159,37 @@ func (p *planner) otherDir(h *held, move bool) bool {
 	return to != noDir
 }
 
-func (p *planner) otherBroker(h *held, move bool) bool {
-	to := p.elsewhere(h.part, h.replica)
+func (p *planner) toOtherBroker(h *diskReplica, move bool) bool {
+	to := p.cheapestDestination(h.part, h.replica)
 	if to >= 0 && move {
-		p.move(h.part, h.replica, to)
+		p.moveReplica(h.part, h.replica, to)
 	}
 	return to >= 0
 }
 
-// firstThatFits is the first replica that can move to the destination; -1 if there is none.
-func firstThatFits(replicas []held, from, end, step int, to destination) int {
+// firstThatFits returns the index of the first replica that can be relocated, or -1.
+func firstThatFits(replicas []diskReplica, from, end, step int, to relocateFunc) int {
 	for i := from; i != end; i += step {
-		if h := &replicas[i]; !h.stuck {
+		if h := &replicas[i]; !h.fitsNowhere {
 			if to(h, false) {
 				return i
 			}
-			h.stuck = true
+			h.fitsNowhere = true
 		}
 	}
 	return -1
 }
 
-// elsewhere is the cheapest target for a replica that is no worse for the racks.
-func (p *planner) elsewhere(part *partition, replica int) int32 {
+// cheapestDestination returns the cheapest broker for a replica that does not reduce rack awareness, or -1.
+func (p *planner) cheapestDestination(part *partition, replica int) int32 {
 	to := int32(-1)
 	best := infinite
-	own := p.others(part, replica, p.brokers[part.now[replica]].rack)
+	ownRackPeers := p.rackPeers(part, replica, p.brokers[part.target[replica]].rack)
 	for r := range p.racks {
-		if p.others(part, replica, int32(r)) > own {
+		if p.rackPeers(part, replica, int32(r)) > ownRackPeers {
 			continue
 		}
-		if b, cost := p.cheapest(part, r, best); b >= 0 {
+		if b, cost := p.cheapestInRack(part, r, best); b >= 0 {
 			to = b
 			best = cost
 		}

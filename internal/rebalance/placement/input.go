@@ -8,23 +8,23 @@ import (
 )
 
 func newPlanner(brokers []Broker, partitions []Partition, op Operation) (*planner, error) {
-	if err := op.check(); err != nil {
+	if err := op.validateAndDefault(); err != nil {
 		return nil, err
 	}
-	p := &planner{op: op, evenFill: 1, evenReplicas: 0.1, noRack: -1}
-	// Where the bytes to copy are given, or nearly so, even numbers of replicas cost none.
+	p := &planner{op: op, diskWeight: 1, replicaWeight: 0.1, noRack: -1}
+	// These modes copy about the same bytes in any case, so balanced replica counts are nearly free.
 	switch op.Mode {
 	case RemoveBrokers:
-		p.evenReplicas = 1
+		p.replicaWeight = 1
 	case AddBrokers:
-		p.evenReplicas = 0.2
+		p.replicaWeight = 0.2
 	default:
 	}
 	var err error
-	if p.includes, err = op.Scope.TopicFilter(); err != nil {
+	if p.topicInScope, err = op.Scope.TopicFilter(); err != nil {
 		return nil, err
 	}
-	brokers, partitions = p.narrow(brokers, partitions)
+	brokers, partitions = p.narrowToScope(brokers, partitions)
 	index, err := p.addBrokers(brokers, partitions)
 	if err != nil {
 		return nil, err
@@ -32,17 +32,17 @@ func newPlanner(brokers []Broker, partitions []Partition, op Operation) (*planne
 	if err := p.addPartitions(partitions, index); err != nil {
 		return nil, err
 	}
-	p.findIdle()
+	p.markIgnoredBrokers()
 	p.setShares()
 	p.recount()
-	p.setLimits()
+	p.setDiskLimits()
 	if op.Mode == ChangeReplicas {
 		return p, p.checkFactors()
 	}
 	return p, nil
 }
 
-// addBrokers adds those that are given, and those that only partitions name, and returns
+// addBrokers adds the registered brokers, and the unregistered brokers that appear in assignments. It returns
 // their indexes by ID.
 func (p *planner) addBrokers(brokers []Broker, partitions []Partition) (map[int32]int32, error) {
 	index := make(map[int32]int32, len(brokers))
@@ -60,15 +60,15 @@ func (p *planner) addBrokers(brokers []Broker, partitions []Partition) (map[int3
 		for _, id := range partitions[i].Replicas {
 			if _, known := index[id]; !known {
 				index[id] = 0
-				p.addBroker(broker{Broker: Broker{ID: id}, unknown: true})
+				p.addBroker(broker{Broker: Broker{ID: id}, unregistered: true})
 			}
 		}
 	}
 	p.sortByRack()
-	p.entries = make([]entry, len(p.brokers))
+	p.costs = make([]brokerCost, len(p.brokers))
 	for i := range p.brokers {
-		p.entries[i].rack = p.brokers[i].rack
-		p.entries[i].leaving = p.brokers[i].leaving
+		p.costs[i].rack = p.brokers[i].rack
+		p.costs[i].leaving = p.brokers[i].leaving
 		index[p.brokers[i].ID] = int32(i)
 	}
 	return index, nil
@@ -77,32 +77,32 @@ func (p *planner) addBrokers(brokers []Broker, partitions []Partition) (map[int3
 func (p *planner) addBroker(b broker) {
 	named := slices.Contains(p.op.Brokers, b.ID)
 	if p.op.Scope.Bars(b.ID) {
-		b.bar()
+		b.markOutOfScope()
 	}
 	b.leaving = named && p.op.Mode == RemoveBrokers
 	b.added = named && p.op.Mode == AddBrokers
 	if p.op.Mode == MoveTopics {
-		b.leaving = b.barred
-		b.added = !b.barred
+		b.leaving = b.outOfScope
+		b.added = !b.outOfScope
 	}
-	b.target = b.closed() == "" && (named || p.op.Mode != AddBrokers) && !p.op.Mode.OnlyReorders()
-	b.named = named
+	b.isDestination = b.closedReason() == "" && (named || p.op.Mode != AddBrokers) && !p.op.Mode.OnlyReorders()
+	b.inOperation = named
 	b.setLeadership(p.op.Mode)
-	p.demoted = p.demoted || b.Demoted
+	p.hasDemoted = p.hasDemoted || b.Demoted
 	p.brokers = append(p.brokers, b)
 }
 
 func (b *broker) setLeadership(mode Mode) {
-	if b.named && mode.OnlyReorders() {
+	if b.inOperation && mode.OnlyReorders() {
 		b.Demoted = mode == DemoteBrokers
 	}
-	b.passedOver = b.Fenced || b.barred || b.Demoted || mode == PromoteBrokers && !b.named
+	b.noNewLeaders = b.Fenced || b.outOfScope || b.Demoted || mode == PromoteBrokers && !b.inOperation
 }
 
-// sortByRack puts the targets of each rack first.
+// sortByRack groups the brokers by rack, with the destinations first in each rack.
 func (p *planner) sortByRack() {
 	slices.SortFunc(p.brokers, func(a, b broker) int {
-		return cmp.Or(cmp.Compare(a.Rack, b.Rack), compareBools(b.target, a.target), cmp.Compare(a.ID, b.ID))
+		return cmp.Or(cmp.Compare(a.Rack, b.Rack), compareBools(b.isDestination, a.isDestination), cmp.Compare(a.ID, b.ID))
 	})
 	for i := range p.brokers {
 		b := &p.brokers[i]
@@ -111,33 +111,33 @@ func (p *planner) sortByRack() {
 		}
 		r := &p.racks[len(p.racks)-1]
 		b.rack = int32(len(p.racks) - 1)
-		if b.target {
+		if b.isDestination {
 			r.end++
 		}
 	}
 	if len(p.racks) > 1 && p.brokers[0].Rack == "" {
 		p.noRack = 0
 	}
-	p.countStaying()
+	p.countRemaining()
 }
 
-func (p *planner) countStaying() {
-	p.stayingRacks = 0
+func (p *planner) countRemaining() {
+	p.remainingRacks = 0
 	for r := range p.racks {
-		p.racks[r].staying = 0
-		p.racks[r].barred = 0
+		p.racks[r].remaining = 0
+		p.racks[r].outOfScope = 0
 	}
 	for i := range p.brokers {
-		if b := &p.brokers[i]; b.stays() {
-			p.racks[b.rack].staying++
-			if b.barred {
-				p.racks[b.rack].barred++
+		if b := &p.brokers[i]; b.remains() {
+			p.racks[b.rack].remaining++
+			if b.outOfScope {
+				p.racks[b.rack].outOfScope++
 			}
 		}
 	}
 	for r := range p.racks {
-		if p.racks[r].staying > 0 && int32(r) != p.noRack {
-			p.stayingRacks++
+		if p.racks[r].remaining > 0 && int32(r) != p.noRack {
+			p.remainingRacks++
 		}
 	}
 }
@@ -153,13 +153,13 @@ func compareBools(a, b bool) int {
 	}
 }
 
-// numbered is a partition with what its topic and brokers are in the planner, beside its
-// size: sorting and reading these takes much less time than the partitions themselves.
-type numbered struct {
-	bytes        int64
-	index, topic int32
-	lagging      bool
-	// first and end are where its replicas are.
+// indexedPartition is a compact form of a partition, with indexes for its topic and brokers. It is much faster to
+// sort and read than a Partition.
+type indexedPartition struct {
+	bytes           int64
+	index, topic    int32
+	underReplicated bool
+	// first and end delimit its brokers in the slice of all replicas.
 	first, end int32
 }
 
@@ -170,23 +170,23 @@ func (p *planner) addPartitions(partitions []Partition, index map[int32]int32) e
 	for i := range partitions {
 		byName[i] = &partitions[i]
 		p.replicas += len(partitions[i].Replicas)
-		p.measured = p.measured || partitions[i].BytesIn+partitions[i].BytesOut > 0
+		p.hasTraffic = p.hasTraffic || partitions[i].BytesIn+partitions[i].BytesOut > 0
 	}
 	slices.SortFunc(byName, func(a, b *Partition) int {
 		return cmp.Or(cmp.Compare(a.Topic, b.Topic), cmp.Compare(a.ID, b.ID))
 	})
-	order := make([]numbered, len(byName))
+	order := make([]indexedPartition, len(byName))
 	replicas := make([]int32, 0, p.replicas)
 	ofTopics := make([]*partition, len(byName))
 	for i, in := range byName {
 		if i == 0 || in.Topic != byName[i-1].Topic {
-			pinned := !p.includes(in.Topic)
-			p.topics = append(p.topics, topic{excluded: pinned || slices.Contains(p.op.ExcludedTopics, in.Topic), pinned: pinned})
+			outOfScope := !p.topicInScope(in.Topic)
+			p.topics = append(p.topics, topic{excluded: outOfScope || slices.Contains(p.op.ExcludedTopics, in.Topic), outOfScope: outOfScope})
 		} else if in.ID == byName[i-1].ID {
 			return fmt.Errorf("partition %s-%d is given twice", in.Topic, in.ID)
 		}
 		t := &p.topics[len(p.topics)-1]
-		t.parts = ofTopics[i-len(t.parts) : i+1]
+		t.partitions = ofTopics[i-len(t.partitions) : i+1]
 		t.bytes += float64(in.Bytes)
 		t.replicas += len(in.Replicas)
 		first := len(replicas)
@@ -194,44 +194,43 @@ func (p *planner) addPartitions(partitions []Partition, index map[int32]int32) e
 		if replicas, err = appendBrokers(replicas, in, index); err != nil {
 			return err
 		}
-		order[i] = numbered{in.Bytes, int32(i), int32(len(p.topics) - 1), in.lags(), int32(first), int32(len(replicas))}
+		order[i] = indexedPartition{in.Bytes, int32(i), int32(len(p.topics) - 1), in.isUnderReplicated(), int32(first), int32(len(replicas))}
 	}
-	order = fromLargeToSmall(order)
-	// One list for all: the sweeps read it from end to end.
+	order = sortBySizeDescending(order)
+	// All assignments share one array, which the sweeps read sequentially.
 	size := 2 * p.replicas
-	if p.severalDirs {
+	if p.hasJBOD {
 		size *= 2
 	}
-	lists := make([]int32, 0, size)
-	p.parts = make([]partition, len(order))
+	assignments := make([]int32, 0, size)
+	p.partitions = make([]partition, len(order))
 	for i, n := range order {
-		part := &p.parts[i]
+		part := &p.partitions[i]
 		t := &p.topics[n.topic]
-		*part = partition{in: byName[n.index], topic: n.topic, excluded: t.excluded, frozen: t.pinned, lagging: n.lagging, bytes: n.bytes}
+		*part = partition{current: byName[n.index], topic: n.topic, excluded: t.excluded, pinned: t.outOfScope, underReplicated: n.underReplicated, bytes: n.bytes}
 		ofTopics[n.index] = part
-		lists = p.addReplicas(part, lists, replicas[n.first:n.end])
+		assignments = p.initAssignments(part, assignments, replicas[n.first:n.end])
 	}
-	p.allLists = lists
+	p.assignmentBuffer = assignments
 	return nil
 }
 
-// lags reports whether a replica is known not to be in sync.
-func (in *Partition) lags() bool {
+// isUnderReplicated reports whether the partition is offline, or a replica is known to be missing from the ISR.
+func (in *Partition) isUnderReplicated() bool {
 	return in.Leader < 0 || len(in.InSync) > 0 && len(in.InSync) < len(in.Replicas)
 }
 
-// fromLargeToSmall sorts by size, and keeps the order of equals. It counts digits from the
-// lowest to the highest, which takes a tenth of the time of comparing.
-func fromLargeToSmall(list []numbered) []numbered {
+// sortBySizeDescending is a stable radix sort, which takes a tenth of the time of a comparison sort.
+func sortBySizeDescending(list []indexedPartition) []indexedPartition {
 	largest := int64(0)
 	for i := range list {
 		largest = max(largest, list[i].bytes)
 	}
 	const digit = 11
-	sorted := make([]numbered, len(list))
+	sorted := make([]indexedPartition, len(list))
 	for shift := 0; largest>>shift > 0; shift += digit {
 		var starts [1 << digit]int
-		place := func(n *numbered) *int { return &starts[(largest-n.bytes)>>shift&(1<<digit-1)] }
+		place := func(n *indexedPartition) *int { return &starts[(largest-n.bytes)>>shift&(1<<digit-1)] }
 		for i := range list {
 			*place(&list[i])++
 		}
@@ -250,7 +249,7 @@ func fromLargeToSmall(list []numbered) []numbered {
 	return list
 }
 
-// appendBrokers adds the brokers of a partition as indexes, and checks the partition.
+// appendBrokers validates a partition and appends the indexes of its brokers to replicas.
 func appendBrokers(replicas []int32, in *Partition, index map[int32]int32) ([]int32, error) {
 	start := len(replicas)
 	n := len(in.Replicas)
@@ -276,29 +275,29 @@ func appendBrokers(replicas []int32, in *Partition, index map[int32]int32) ([]in
 
 func isRate(bytes float64) bool { return bytes >= 0 && bytes <= math.MaxInt64 }
 
-func (p *planner) addReplicas(part *partition, lists, replicas []int32) []int32 {
-	start := len(lists)
+func (p *planner) initAssignments(part *partition, assignments, replicas []int32) []int32 {
+	start := len(assignments)
 	n := len(replicas)
-	lists = append(lists, replicas...)
+	assignments = append(assignments, replicas...)
 	for _, b := range replicas {
-		part.frozen = part.frozen || p.brokers[b].freezes()
+		part.pinned = part.pinned || p.brokers[b].blocksReassignments()
 	}
-	if p.severalDirs {
+	if p.hasJBOD {
 		for i, b := range replicas {
-			lists = append(lists, p.dirOf(part.in, i, b))
+			assignments = append(assignments, p.dirOf(part.current, i, b))
 		}
 	}
-	end := len(lists)
-	lists = append(lists, lists[start:]...)
-	part.now = lists[start : start+n : end]
-	part.home = lists[end : end+n : len(lists)]
-	part.first = replicas[0]
-	for i := range part.now {
-		if p.mayMove(part, i) || p.op.Mode == MoveTopics && !part.frozen {
+	end := len(assignments)
+	assignments = append(assignments, assignments[start:]...)
+	part.target = assignments[start : start+n : end]
+	part.baseline = assignments[end : end+n : len(assignments)]
+	part.baselineLeader = replicas[0]
+	for i := range part.target {
+		if p.mayMove(part, i) || p.op.Mode == MoveTopics && !part.pinned {
 			p.movable = append(p.movable, part)
 			p.topics[part.topic].movable = true
 			break
 		}
 	}
-	return lists
+	return assignments
 }

@@ -5,22 +5,21 @@ import (
 	"slices"
 )
 
-// evenLeaders is how far from the mean the number of a broker's leaders may be, as a
-// share of it.
-const evenLeaders = 0.03
+// leaderTolerance is the fraction by which the number of leaders on a broker may differ from the mean.
+const leaderTolerance = 0.03
 
 // chooseLeaders spreads the leaders of each topic, and then evens out how many partitions the brokers
 // lead. It reports whether it changed anything, and whether replicas had to move for that.
 func (p *planner) chooseLeaders() (changed, moved bool) {
 	leads := p.leaderChanges
 	moves := p.moves
-	p.oust()
+	p.markDemotedLeaders()
 	p.replaceLeaders()
-	p.shareLeaders()
+	p.shareLeadersWithNewBrokers()
 	skewed := p.topicsToSpread()
 	for range maxRounds {
 		skewed = slices.DeleteFunc(skewed, p.spreadLeaders)
-		// That may clear the way for a topic that is still skewed.
+		// Balancing the counts may make it possible to fix a topic that is still skewed.
 		if p.op.Mode == Relieve || !p.balanceLeaders() || len(skewed) == 0 {
 			break
 		}
@@ -28,48 +27,49 @@ func (p *planner) chooseLeaders() (changed, moved bool) {
 	return p.leaderChanges > leads, p.moves > moves
 }
 
-// replaceLeaders chooses new leaders for the partitions whose leader moves: a replica that stays, if
-// there is one, as that can lead at once.
+// replaceLeaders chooses a preferred leader for each partition that needs one. It prefers an existing replica,
+// which can lead without waiting for a copy.
 func (p *planner) replaceLeaders() {
-	var unled []*partition
-	for i := range p.parts {
-		part := &p.parts[i]
-		part.unled = part.unled && !p.returned(part)
-		if part.unled {
+	var pending []*partition
+	for i := range p.partitions {
+		part := &p.partitions[i]
+		part.needsLeader = part.needsLeader && !p.canKeepLeader(part)
+		if part.needsLeader {
 			p.countLeader(part, -1)
-			part.leaderless = true
-			unled = append(unled, part)
+			part.leaderUncounted = true
+			pending = append(pending, part)
 		}
 	}
-	for _, part := range unled {
-		to := p.leastLeading(part, true)
+	for _, part := range pending {
+		to := p.replicaWithFewestLeaders(part, true)
 		if to < 0 {
-			to = p.leastLeading(part, false)
+			to = p.replicaWithFewestLeaders(part, false)
 		}
-		part.unled = false
-		part.leaderless = false
+		part.needsLeader = false
+		part.leaderUncounted = false
 		p.countLeader(part, 1)
-		p.lead(part, to)
+		p.setPreferredLeader(part, to)
 	}
 }
 
-// returned reports whether the first replica is back on a broker that had one, and may stay the first there.
-func (p *planner) returned(part *partition) bool {
-	b := part.now[0]
-	return p.stayed(part, b) && (!p.brokers[b].barred && !p.demoted || p.mayLead(part, b))
+// canKeepLeader reports whether the first replica is on a broker of the current assignment that may be the
+// preferred leader.
+func (p *planner) canKeepLeader(part *partition) bool {
+	b := part.target[0]
+	return p.isCurrentReplica(part, b) && (!p.brokers[b].outOfScope && !p.hasDemoted || p.mayLead(part, b))
 }
 
-// leastLeading is the replica on the broker that leads the fewest partitions of the topic, and then of
-// all; -1 if none can lead.
-func (p *planner) leastLeading(part *partition, stayed bool) int {
+// replicaWithFewestLeaders returns the replica whose broker leads the fewest partitions of the topic, with ties
+// broken by the broker's total. It returns -1 if no replica may lead.
+func (p *planner) replicaWithFewestLeaders(part *partition, existingOnly bool) int {
 	least := -1
 	fewest := int32(0)
-	for i, b := range part.now {
-		if !p.mayLead(part, b) || stayed && !p.stayed(part, b) {
+	for i, b := range part.target {
+		if !p.mayLead(part, b) || existingOnly && !p.isCurrentReplica(part, b) {
 			continue
 		}
-		led := p.led(part, b)
-		if least < 0 || led < fewest || led == fewest && p.brokers[b].leaders < p.brokers[part.now[least]].leaders {
+		led := p.topicLeaders(part, b)
+		if least < 0 || led < fewest || led == fewest && p.brokers[b].leaders < p.brokers[part.target[least]].leaders {
 			least = i
 			fewest = led
 		}
@@ -77,23 +77,22 @@ func (p *planner) leastLeading(part *partition, stayed bool) int {
 	return least
 }
 
-// balanceLeaders changes the order of replicas, which moves no bytes, until no broker
-// leads far more or fewer partitions than the mean. It first hands leaders directly from
-// brokers above the mean to those below, as each change interrupts clients for a moment, and of
-// these first those that make their topic more even. None makes it less even.
+// balanceLeaders reorders replicas until each broker leads about the mean number of partitions. Each change
+// briefly interrupts clients, so it first moves leaders directly from brokers above the mean to brokers below it,
+// starting with the changes that also reduce the leader skew of a topic. No change increases that skew.
 func (p *planner) balanceLeaders() (changed bool) {
-	fewest, most := p.leaderBand()
+	fewest, most := p.leaderRange()
 	mean := int(p.meanLeaders)
 	direct := func(from, to int) bool { return from > most && to < mean || from > mean && to < fewest }
 	indirect := func(from, to int) bool { return from > most || to < fewest }
 	before := p.leaderChanges
 	for _, pass := range []struct {
-		pays   func(from, to int) bool
-		ahead  int32
-		sweeps int
+		worthwhile  func(from, to int) bool
+		minTopicGap int32
+		sweeps      int
 	}{{direct, 2, 1}, {direct, 1, 1}, {indirect, 1, maxSweeps}} {
-		for i := 0; i < pass.sweeps && p.anyLeadsOutside(fewest, most); i++ {
-			if !p.handOver(pass.pays, pass.ahead) {
+		for i := 0; i < pass.sweeps && p.anyLeaderCountOutside(fewest, most); i++ {
+			if !p.transferLeaders(pass.worthwhile, pass.minTopicGap) {
 				break
 			}
 		}
@@ -101,72 +100,72 @@ func (p *planner) balanceLeaders() (changed bool) {
 	return p.leaderChanges > before
 }
 
-// leaderBand is how many partitions a broker should lead. A promoted one gets its whole share.
-func (p *planner) leaderBand() (fewest, most int) {
-	off := evenLeaders
+// leaderRange returns how many partitions a broker should lead. A promotion allows no tolerance.
+func (p *planner) leaderRange() (fewest, most int) {
+	off := leaderTolerance
 	if p.op.Mode == PromoteBrokers {
 		off = 0
 	}
 	return int(math.Floor(p.meanLeaders * (1 - off))), int(math.Ceil(p.meanLeaders * (1 + off)))
 }
 
-func (p *planner) anyLeadsOutside(fewest, most int) bool {
+func (p *planner) anyLeaderCountOutside(fewest, most int) bool {
 	for i := range p.brokers {
-		if b := &p.brokers[i]; b.stays() && !b.Demoted && (b.leaders < fewest || b.leaders > most) {
+		if b := &p.brokers[i]; b.remains() && !b.Demoted && (b.leaders < fewest || b.leaders > most) {
 			return true
 		}
 	}
 	return false
 }
 
-// handOver changes leaders where that pays, by how many partitions the present and the
-// next one lead, and where the present one is so far ahead in the topic.
-func (p *planner) handOver(pays func(from, to int) bool, ahead int32) (changed bool) {
-	for i := range p.parts {
-		part := &p.parts[i]
-		from := p.brokers[part.now[0]].leaders
-		// A difference of two or more shrinks with each change, so this settles.
+// transferLeaders changes a preferred leader if worthwhile accepts the leader counts of the old and the new
+// broker, and the old broker leads at least minTopicGap more partitions of the topic.
+func (p *planner) transferLeaders(worthwhile func(from, to int) bool, minTopicGap int32) (changed bool) {
+	for i := range p.partitions {
+		part := &p.partitions[i]
+		from := p.brokers[part.target[0]].leaders
+		// Each change reduces a difference of at least two, so repeated passes terminate.
 		to := -1
 		least := from - 1
-		for j, b := range part.now[1:] {
-			if next := p.brokers[b].leaders; next < least && pays(from, next) && p.brokers[b].takesLeaders() && p.mayLead(part, b) &&
-				p.led(part, part.now[0])-p.led(part, b) >= ahead {
+		for j, b := range part.target[1:] {
+			if next := p.brokers[b].leaders; next < least && worthwhile(from, next) && p.brokers[b].acceptsLeaders() && p.mayLead(part, b) &&
+				p.topicLeaders(part, part.target[0])-p.topicLeaders(part, b) >= minTopicGap {
 				to = j + 1
 				least = next
 			}
 		}
 		if to > 0 && !part.excluded && p.mayReorder(part) {
-			p.lead(part, to)
+			p.setPreferredLeader(part, to)
 			changed = true
 		}
 	}
 	return changed
 }
 
-// mayReorder reports whether a partition may get another leader. One of an excluded topic may
-// only if it has to change anyway.
+// mayReorder reports whether a partition may get another preferred leader. A partition of an excluded topic may
+// only if it is reassigned anyway.
 func (p *planner) mayReorder(part *partition) bool {
-	return !part.frozen && !p.orphaned(part) && (!part.excluded || part.away)
+	return !part.pinned && !p.hasLeavingReplica(part) && (!part.excluded || part.moved)
 }
 
-func (b *broker) takesLeaders() bool { return !b.passedOver }
+func (b *broker) acceptsLeaders() bool { return !b.noNewLeaders }
 
-// mayLead keeps brokers that are down, barred or demoted from becoming preferred leaders. Where the leader is
-// to change at once, so it does with replicas that are behind.
+// mayLead reports whether a broker may be the preferred leader of a partition. Brokers that are fenced, out of
+// scope or demoted may not become one. If the leader has to change at once, the replica also has to be in the ISR.
 func (p *planner) mayLead(part *partition, b int32) bool {
-	if !part.ousted && !p.brokers[b].Demoted && p.brokers[b].ID == part.in.Replicas[0] {
+	if !part.leaderDemoted && !p.brokers[b].Demoted && p.brokers[b].ID == part.current.Replicas[0] {
 		return true
 	}
-	return p.brokers[b].takesLeaders() && (!part.ousted && !p.op.Mode.OnlyReorders() || !p.behind(part, b))
+	return p.brokers[b].acceptsLeaders() && (!part.leaderDemoted && !p.op.Mode.OnlyReorders() || !p.isOutOfSync(part, b))
 }
 
-// stayed reports whether a broker had the partition before.
-func (p *planner) stayed(part *partition, b int32) bool {
-	return slices.Contains(part.in.Replicas, p.brokers[b].ID)
+// isCurrentReplica reports whether a broker is in the partition's current assignment in Kafka.
+func (p *planner) isCurrentReplica(part *partition, b int32) bool {
+	return slices.Contains(part.current.Replicas, p.brokers[b].ID)
 }
 
-// lead makes a replica the first.
-func (p *planner) lead(part *partition, replica int) {
+// setPreferredLeader moves a replica to the front of the target assignment.
+func (p *planner) setPreferredLeader(part *partition, replica int) {
 	if replica <= 0 {
 		return
 	}
@@ -176,20 +175,20 @@ func (p *planner) lead(part *partition, replica int) {
 	p.countLeader(part, 1)
 }
 
-// swap has two replicas change places. So do their homes, so that it is still known which one moved.
+// swap exchanges two positions in both target and baseline, so that they still show which replica has moved.
 func (part *partition) swap(i, j int) {
-	for _, list := range [][]int32{part.now, part.home, part.dirs(), part.homeDirs()} {
+	for _, list := range [][]int32{part.target, part.baseline, part.targetDirs(), part.baselineDirs()} {
 		if len(list) > 0 {
 			list[i], list[j] = list[j], list[i]
 		}
 	}
-	part.touched = true
+	part.modified = true
 }
 
-// countLeader adds a partition to those that its first replica leads, or removes it with times -1.
-func (p *planner) countLeader(part *partition, times int) {
-	p.brokers[part.now[0]].leaders += times
-	if leads := p.topics[part.topic].leads; leads != nil {
-		leads[part.now[0]] += int32(times)
+// countLeader adds a partition to the counts of its preferred leader, or subtracts it if sign is -1.
+func (p *planner) countLeader(part *partition, sign int) {
+	p.brokers[part.target[0]].leaders += sign
+	if leads := p.topics[part.topic].leadersOn; leads != nil {
+		leads[part.target[0]] += int32(sign)
 	}
 }

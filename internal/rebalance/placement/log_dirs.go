@@ -9,20 +9,20 @@ import (
 // where it is not known.
 const noDir = -1
 
-// logDir is one of several log directories of a broker, as it will be.
+// logDir is the planned state of a log directory on a broker that has several.
 type logDir struct {
 	LogDir
 	limit, bytes int64
 	replicas     int64
 	// leaving directories are being emptied.
 	leaving bool
-	// What replicas get is shared out by room, and counts from here on.
-	room  float64
-	start struct{ bytes, replicas int64 }
+	// New replicas are distributed in proportion to weight. Only what a directory gains over start counts.
+	weight float64
+	start  struct{ bytes, replicas int64 }
 }
 
-// closed is why a log directory can get no replicas; empty if it can.
-func (d *logDir) closed() string {
+// closedReason explains why a log directory cannot get replicas. It returns "" if it can.
+func (d *logDir) closedReason() string {
 	switch {
 	case d.leaving:
 		return "being emptied too"
@@ -36,34 +36,34 @@ func (d *logDir) closed() string {
 	return ""
 }
 
-// used is how full the disk is of all that is on it.
-func (d *logDir) used() float64 { return float64(d.bytes+d.Other) / float64(d.Capacity) }
+// diskUsage returns the fraction of the disk that is used, including data other than replicas.
+func (d *logDir) diskUsage() float64 { return float64(d.bytes+d.Other) / float64(d.Capacity) }
 
 func (d *logDir) add(bytes, replicas int64) {
 	d.bytes += bytes
 	d.replicas += replicas
 }
 
-// addLogDirs takes over those of a broker that has several.
+// addLogDirs sets up the log directories of a broker that has several.
 func (p *planner) addLogDirs(b *broker) error {
 	if len(b.LogDirs) < 2 {
 		return nil
 	}
-	p.severalDirs = true
+	p.hasJBOD = true
 	b.dirs = make([]logDir, len(b.LogDirs))
 	for i, d := range b.LogDirs {
 		if slices.ContainsFunc(b.LogDirs[:i], func(other LogDir) bool { return other.Path == d.Path }) {
 			return fmt.Errorf("log directory %s of broker %d is given twice", d.Path, b.ID)
 		}
 		b.dirs[i] = logDir{
-			LogDir: d, room: float64(d.Capacity),
+			LogDir: d, weight: float64(d.Capacity),
 			leaving: slices.Contains(p.op.Disks[b.ID], d.Path),
 		}
 	}
 	return nil
 }
 
-// dirOf is the log directory of a replica as it is in Kafka.
+// dirOf returns the index of the log directory that a replica currently has in Kafka.
 func (p *planner) dirOf(in *Partition, replica int, b int32) int32 {
 	if len(in.LogDirs) == 0 {
 		return noDir
@@ -72,34 +72,35 @@ func (p *planner) dirOf(in *Partition, replica int, b int32) int32 {
 	return int32(slices.IndexFunc(p.brokers[b].dirs, func(d logDir) bool { return d.Path == path }))
 }
 
-// formerDir is where a broker has its replica of the partition in Kafka, if it has one.
-func (p *planner) formerDir(part *partition, b int32) (dir int32, was bool) {
-	i := slices.Index(part.in.Replicas, p.brokers[b].ID)
+// currentDir returns the log directory in which a broker currently has the partition, and whether the broker is a
+// current replica.
+func (p *planner) currentDir(part *partition, b int32) (dir int32, was bool) {
+	i := slices.Index(part.current.Replicas, p.brokers[b].ID)
 	if i < 0 {
 		return noDir, false
 	}
-	return p.dirOf(part.in, i, b), true
+	return p.dirOf(part.current, i, b), true
 }
 
-// dirFor is the log directory that a replica gets on a broker, which has room for it: one
-// that returns goes where it was, if it can.
+// dirFor chooses the log directory for a replica on a broker, and reports whether the replica fits. A replica
+// whose move is undone returns to its previous directory if possible.
 func (p *planner) dirFor(part *partition, to int32) (dir int32, fits bool) {
 	b := &p.brokers[to]
-	if i := slices.Index(part.home, to); i >= 0 {
-		d := part.homeDirs()[i]
-		if fits := d == noDir || b.dirs[d].bytes+part.bytes <= b.dirs[d].limit; fits || !b.target {
+	if i := slices.Index(part.baseline, to); i >= 0 {
+		d := part.baselineDirs()[i]
+		if fits := d == noDir || b.dirs[d].bytes+part.bytes <= b.dirs[d].limit; fits || !b.isDestination {
 			return d, fits
 		}
 	}
-	if d, was := p.formerDir(part, to); was && (d == noDir || !b.target) {
+	if d, was := p.currentDir(part, to); was && (d == noDir || !b.isDestination) {
 		return d, d == noDir || b.dirs[d].bytes+part.bytes <= b.dirs[d].limit
 	}
 	d := p.bestDir(b.dirs, part.bytes)
 	return d, d != noDir
 }
 
-// bestDir is the one that stays the most even with the others, by bytes and, for what it
-// counts between brokers, by replicas.
+// bestDir returns the log directory in which a new replica keeps the directories most balanced, or noDir if it
+// fits in none. Bytes and replica counts are weighted as they are between brokers.
 func (p *planner) bestDir(dirs []logDir, bytes int64) int32 {
 	best := int32(noDir)
 	least := infinite
@@ -107,12 +108,12 @@ func (p *planner) bestDir(dirs []logDir, bytes int64) int32 {
 	usual := p.meanBytes / p.meanReplicas
 	for i := range dirs {
 		d := &dirs[i]
-		if d.closed() != "" || d.bytes+bytes > d.limit {
+		if d.closedReason() != "" || d.bytes+bytes > d.limit {
 			continue
 		}
 		got := float64(d.bytes - d.start.bytes)
 		count := float64(d.replicas - d.start.replicas)
-		if cost := (size*(2*got+size) + p.evenReplicas*usual*usual*(2*count+1)) / d.room; cost < least {
+		if cost := (size*(2*got+size) + p.replicaWeight*usual*usual*(2*count+1)) / d.weight; cost < least {
 			best = int32(i)
 			least = cost
 		}
@@ -123,9 +124,9 @@ func (p *planner) bestDir(dirs []logDir, bytes int64) int32 {
 // moveDir takes a replica out of its log directory, and puts it into one of the broker
 // that it goes to.
 func (p *planner) moveDir(part *partition, replica int, to int32) {
-	dirs := part.dirs()
+	dirs := part.targetDirs()
 	if d := dirs[replica]; d != noDir {
-		p.brokers[part.now[replica]].dirs[d].add(-part.bytes, -1)
+		p.brokers[part.target[replica]].dirs[d].add(-part.bytes, -1)
 	}
 	d, _ := p.dirFor(part, to)
 	dirs[replica] = d
@@ -134,18 +135,18 @@ func (p *planner) moveDir(part *partition, replica int, to int32) {
 	}
 }
 
-// arrange chooses the log directories of added replicas once more, now that all of them
+// reviseLogDirs chooses the log directories of added replicas once more, now that all of them
 // are known.
-func (p *planner) arrange() (changed bool) {
-	if !p.severalDirs {
+func (p *planner) reviseLogDirs() (changed bool) {
+	if !p.hasJBOD {
 		return false
 	}
 	for range maxSweeps {
 		again := false
-		for i := range p.parts {
-			part := &p.parts[i]
-			for j, d := range part.dirs() {
-				again = d != noDir && p.rearrange(part, j) || again
+		for i := range p.partitions {
+			part := &p.partitions[i]
+			for j, d := range part.targetDirs() {
+				again = d != noDir && p.reviseLogDir(part, j) || again
 			}
 		}
 		if !again {
@@ -156,15 +157,15 @@ func (p *planner) arrange() (changed bool) {
 	return changed
 }
 
-// rearrange moves a replica to the best log directory of its broker: the one where it is
-// in Kafka, if it is.
-func (p *planner) rearrange(part *partition, replica int) bool {
-	b := part.now[replica]
-	old := part.dirs()[replica]
+// reviseLogDir chooses the log directory of one replica again, and reports whether it changed. An existing replica
+// returns to its current directory if it fits there.
+func (p *planner) reviseLogDir(part *partition, replica int) bool {
+	b := part.target[replica]
+	old := part.targetDirs()[replica]
 	dirs := p.brokers[b].dirs
 	best := old
 	dirs[old].add(-part.bytes, -1)
-	if d, was := p.formerDir(part, b); !was {
+	if d, was := p.currentDir(part, b); !was {
 		best = p.bestDir(dirs, part.bytes)
 	} else if d != noDir && dirs[d].bytes+part.bytes <= dirs[d].limit {
 		best = d
@@ -173,19 +174,19 @@ func (p *planner) rearrange(part *partition, replica int) bool {
 		best = old
 	}
 	dirs[best].add(part.bytes, 1)
-	part.dirs()[replica] = best
+	part.targetDirs()[replica] = best
 	return best != old
 }
 
-// newDirs are the log directories to which replicas of a partition will move, by broker.
-func (p *planner) newDirs(part *partition) map[int32]string {
+// changedDirs returns the log directories that replicas of a partition move to, by broker ID.
+func (p *planner) changedDirs(part *partition) map[int32]string {
 	var out map[int32]string
-	for i, d := range part.dirs() {
-		b := &p.brokers[part.now[i]]
+	for i, d := range part.targetDirs() {
+		b := &p.brokers[part.target[i]]
 		if d == noDir {
 			continue
 		}
-		if at, was := p.formerDir(part, part.now[i]); was && at == d {
+		if at, was := p.currentDir(part, part.target[i]); was && at == d {
 			continue
 		}
 		if out == nil {

@@ -7,18 +7,18 @@ import (
 	"strings"
 )
 
-// next is the target for one more replica: the cheapest in the racks that hold the fewest
-// of the partition; -1 if there is none.
-func (p *planner) next(part *partition) int32 {
+// brokerForNewReplica returns the cheapest destination in the racks with the fewest replicas of the partition, or
+// -1.
+func (p *planner) brokerForNewReplica(part *partition) int32 {
 	to := int32(-1)
-	fewest := len(part.now) + 1
+	fewest := len(part.target) + 1
 	least := infinite
 	for r := range p.racks {
-		n := p.others(part, -1, int32(r))
+		n := p.rackPeers(part, -1, int32(r))
 		if n > fewest {
 			continue
 		}
-		if b, cost := p.cheapest(part, r, infinite); b >= 0 && (n < fewest || cost < least) {
+		if b, cost := p.cheapestInRack(part, r, infinite); b >= 0 && (n < fewest || cost < least) {
 			to = b
 			fewest = n
 			least = cost
@@ -30,10 +30,10 @@ func (p *planner) next(part *partition) int32 {
 // maxNamed bounds how many brokers a reason names.
 const maxNamed = 8
 
-// shortage says which brokers could not take one more replica.
-func (p *planner) shortage(part *partition, factor int) string {
+// describeBrokerShortage says which brokers could not take one more replica.
+func (p *planner) describeBrokerShortage(part *partition, factor int) string {
 	var held []int32
-	for _, b := range part.now {
+	for _, b := range part.target {
 		held = append(held, p.brokers[b].ID)
 	}
 	slices.Sort(held)
@@ -41,8 +41,8 @@ func (p *planner) shortage(part *partition, factor int) string {
 	closed := map[int32]string{}
 	var ids []int32
 	for i := range p.brokers {
-		if b := &p.brokers[i]; !b.unknown && !slices.Contains(held, b.ID) {
-			closed[b.ID] = fmt.Sprintf("broker %d (%s)", b.ID, cmp.Or(b.closed(), "too full"))
+		if b := &p.brokers[i]; !b.unregistered && !slices.Contains(held, b.ID) {
+			closed[b.ID] = fmt.Sprintf("broker %d (%s)", b.ID, cmp.Or(b.closedReason(), "too full"))
 			ids = append(ids, b.ID)
 		}
 	}

@@ -3,49 +3,50 @@ package placement
 import "slices"
 
 const (
-	// blockSize is how many partitions share the bounds of their racks.
+	// blockSize is the number of partitions of similar size for which a sweep computes the cost bounds once.
 	blockSize = 128
-	// tiny is more than the rounding errors of a cost.
-	tiny = 1e-11
+	// epsilon exceeds the rounding error of a cost.
+	epsilon = 1e-11
 )
 
-// bound is what a replica at least costs in a rack, for sizes between two. A broker's
-// cost is a line, but for its square term, and the least of lines is concave: between
-// two sizes it is nowhere below the straight line that joins its values there.
-type bound struct {
+// rackBound is a lower bound for the cost of adding a replica to a rack, for a range of sizes. Apart from its
+// square term, a broker's cost is linear in the size, and the minimum of linear functions is concave. It is
+// therefore never below the straight line between its values at both ends of the range.
+type rackBound struct {
 	atSmall, atLarge, square float64
-	// lowest is below the cost for all the sizes.
+	// lowest is a lower bound for all sizes in the range.
 	lowest float64
 }
 
-type bounds struct {
+// costBounds lets a sweep skip the racks in which no broker can be cheap enough.
+type costBounds struct {
 	small, large float64
-	racks        []bound
-	// lowest is below the cost in any rack.
+	racks        []rackBound
+	// lowest is a lower bound for all racks.
 	lowest float64
-	// least are the bounds of the racks for one size.
-	least []float64
+	// forSize holds the bound of each rack for the size that was last passed to setSize.
+	forSize []float64
 }
 
-func (p *planner) newBounds() bounds {
-	return bounds{racks: make([]bound, len(p.racks)), least: make([]float64, len(p.racks))}
+func (p *planner) newBounds() costBounds {
+	return costBounds{racks: make([]rackBound, len(p.racks)), forSize: make([]float64, len(p.racks))}
 }
 
-func (b *bounds) reset(p *planner, small, large int64) {
+func (b *costBounds) reset(p *planner, small, large int64) {
 	b.small = float64(small)
 	b.large = float64(large)
 	b.lowest = infinite
-	p.steps += len(p.brokers)
+	p.evaluations += len(p.brokers)
 	for r := range p.racks {
-		b.racks[r] = bound{infinite, infinite, infinite, infinite}
+		b.racks[r] = rackBound{infinite, infinite, infinite, infinite}
 		for i := p.racks[r].first; i < p.racks[r].end; i++ {
-			b.include(&p.entries[i])
+			b.include(&p.costs[i])
 		}
 	}
 }
 
-// include lowers the bound of a broker's rack to what it costs now.
-func (b *bounds) include(e *entry) {
+// include lowers the bound of a broker's rack to the broker's present cost.
+func (b *costBounds) include(e *brokerCost) {
 	r := &b.racks[e.rack]
 	r.atSmall = min(r.atSmall, e.slope*b.small+e.base)
 	r.atLarge = min(r.atLarge, e.slope*b.large+e.base)
@@ -54,8 +55,8 @@ func (b *bounds) include(e *entry) {
 	b.lowest = min(b.lowest, r.lowest)
 }
 
-// outside is below the cost in any rack that is not in a set.
-func (b *bounds) outside(racks uint64) float64 {
+// lowestOutside returns a lower bound for the racks that are not in the given bit set.
+func (b *costBounds) lowestOutside(racks uint64) float64 {
 	lowest := infinite
 	for r := range b.racks {
 		if racks>>r&1 == 0 {
@@ -65,24 +66,24 @@ func (b *bounds) outside(racks uint64) float64 {
 	return lowest
 }
 
-// size finds the bounds for replicas of a size.
-func (b *bounds) size(bytes float64) {
+// setSize computes forSize for replicas of the given size.
+func (b *costBounds) setSize(bytes float64) {
 	part := 0.0
 	if b.large > b.small {
 		part = (bytes - b.small) / (b.large - b.small)
 	}
 	for r := range b.racks {
 		low := &b.racks[r]
-		b.least[r] = low.atSmall + (low.atLarge-low.atSmall)*part + low.square*bytes*bytes
+		b.forSize[r] = low.atSmall + (low.atLarge-low.atSmall)*part + low.square*bytes*bytes
 	}
 }
 
-// sweep gives each replica, from large to small, the cheapest broker if that pays at
-// this price, and returns how many it moved.
+// sweep visits the replicas by descending size, and moves each to its cheapest broker if the gain exceeds the fee
+// at this price. It returns the number of moves.
 func (p *planner) sweep(price float64) int {
 	moved := 0
 	perMove := feePerMove / p.meanReplicas
-	p.setLowest()
+	p.updateMinCrowding()
 	b := p.newBounds()
 	for block := range slices.Chunk(p.movable, blockSize) {
 		b.reset(p, block[len(block)-1].bytes, block[0].bytes)
@@ -93,31 +94,31 @@ func (p *planner) sweep(price float64) int {
 	return moved
 }
 
-// improve moves the replicas of a partition for which that pays, with the fee for one.
-func (p *planner) improve(part *partition, fee float64, b *bounds) (moved int) {
-	p.steps += len(part.now)
+// improve moves each replica of a partition whose gain exceeds the fee.
+func (p *planner) improve(part *partition, fee float64, b *costBounds) (moved int) {
+	p.evaluations += len(part.target)
 	var elsewhere float64
 	var spread, sized bool
-	for i, from := range part.now {
+	for i, from := range part.target {
 		if i == 0 || !sized && moved > 0 {
-			elsewhere, spread = p.lowestElsewhere(part, fee, b)
+			elsewhere, spread = p.minCostElsewhere(part, fee, b)
 		}
 		lowest := elsewhere
 		if spread {
-			lowest = min(lowest, b.racks[p.entries[from].rack].lowest+p.topics[part.topic].lowest)
+			lowest = min(lowest, b.racks[p.costs[from].rack].lowest+p.topics[part.topic].minCrowding)
 		}
-		gain, pays := p.gain(part, from, fee, lowest)
-		if !pays || !p.mayMove(part, i) || p.entries[from].leaving {
-			continue // most replicas end here
+		gain, worthwhile := p.removalGain(part, from, fee, lowest)
+		if !worthwhile || !p.mayMove(part, i) || p.costs[from].leaving {
+			continue // This is the fast path for most replicas.
 		}
 		if !sized {
-			b.size(float64(part.bytes))
+			b.setSize(float64(part.bytes))
 			sized = true
 		}
-		if to := p.better(part, i, gain, fee, b); to >= 0 {
-			p.move(part, i, to)
-			if p.brokers[from].target {
-				b.include(&p.entries[from])
+		if to := p.betterBroker(part, i, gain, fee, b); to >= 0 {
+			p.moveReplica(part, i, to)
+			if p.brokers[from].isDestination {
+				b.include(&p.costs[from])
 			}
 			sized = false
 			moved++
@@ -126,75 +127,74 @@ func (p *planner) improve(part *partition, fee float64, b *bounds) (moved int) {
 	return moved
 }
 
-// lowestElsewhere is below what a replica of a partition costs where it may go. If that is
-// spread over racks, it may also stay in its own.
-func (p *planner) lowestElsewhere(part *partition, fee float64, b *bounds) (lowest float64, spread bool) {
-	racks, spread := p.spreadOver(part)
+// minCostElsewhere returns a lower bound for the cost of a replica on another broker. If spread is true, each
+// replica has a rack of its own, and the bound does not cover moves within these racks.
+func (p *planner) minCostElsewhere(part *partition, fee float64, b *costBounds) (lowest float64, spread bool) {
+	racks, spread := p.distinctRacks(part)
 	lowest = b.lowest
 	if spread {
-		lowest = b.outside(racks)
+		lowest = b.lowestOutside(racks)
 	}
-	return min(lowest+p.topics[part.topic].lowest, p.wayBack(part, fee)), spread
+	return min(lowest+p.topics[part.topic].minCrowding, p.minUndoCost(part, fee)), spread
 }
 
-// wayBack is what a replica at least costs that returns home, and gets its fee back.
-func (p *planner) wayBack(part *partition, fee float64) float64 {
+// minUndoCost returns the lowest cost of moving a replica back to a broker of the baseline, which refunds the fee.
+func (p *planner) minUndoCost(part *partition, fee float64) float64 {
 	least := infinite
-	if part.away {
-		for i, h := range part.home {
-			if e := &p.entries[h]; part.now[i] != h && !e.leaving {
-				least = min(least, e.at(float64(part.bytes))+p.crowds(part, h)-fee)
+	if part.moved {
+		for i, h := range part.baseline {
+			if e := &p.costs[h]; part.target[i] != h && !e.leaving {
+				least = min(least, e.at(float64(part.bytes))+p.addedCrowding(part, h)-fee)
 			}
 		}
 	}
 	return least
 }
 
-// gain is what it saves that a replica leaves a broker, less the fee if that is due. It
-// pays if that is more than the lowest cost elsewhere.
-func (p *planner) gain(part *partition, from int32, fee, lowest float64) (gain float64, pays bool) {
-	gain = p.evenGain(part, from) - tiny
-	if !part.away || slices.Contains(part.home, from) {
+// removalGain returns the cost that is saved if a replica leaves a broker, less the fee unless that is already
+// paid. A move can be worthwhile only if the gain exceeds lowest, the least cost elsewhere.
+func (p *planner) removalGain(part *partition, from int32, fee, lowest float64) (gain float64, worthwhile bool) {
+	gain = p.balanceGain(part, from) - epsilon
+	if !part.moved || slices.Contains(part.baseline, from) {
 		gain -= fee
 	}
-	gain += p.crowdGain(part, from)
+	gain += p.crowdingGain(part, from)
 	return gain, gain > lowest
 }
 
-// better is the broker where a replica costs less than it gains by leaving its own; -1
-// if there is none. The fee is due once: a replica that has left its home goes on for
-// nothing, and gets the fee back if it returns.
-func (p *planner) better(part *partition, replica int, gain, fee float64, b *bounds) int32 {
-	from := part.now[replica]
+// betterBroker returns the cheapest broker on which a replica costs less than gain, or -1. The fee is charged
+// once: a replica that has already moved moves again for free, and gets a refund if it returns.
+func (p *planner) betterBroker(part *partition, replica int, gain, fee float64, b *costBounds) int32 {
+	from := part.target[replica]
 	best := gain
 	to := int32(-1)
-	own := p.others(part, replica, p.entries[from].rack)
+	ownRackPeers := p.rackPeers(part, replica, p.costs[from].rack)
 	for r := range p.racks {
-		if b.least[r]+p.topics[part.topic].lowest < best && p.others(part, replica, int32(r)) <= own {
-			if t, cost := p.cheapestFor(part, replica, r, best); t >= 0 {
+		if b.forSize[r]+p.topics[part.topic].minCrowding < best && p.rackPeers(part, replica, int32(r)) <= ownRackPeers {
+			if t, cost := p.cheapestWithoutSkew(part, replica, r, best); t >= 0 {
 				to = t
 				best = cost
 			}
 		}
 	}
-	if part.away {
-		if home := p.betterHome(part, replica, own, best, fee); home >= 0 {
-			return home
+	if part.moved {
+		if origin := p.betterBaselineBroker(part, replica, ownRackPeers, best, fee); origin >= 0 {
+			return origin
 		}
 	}
 	return to
 }
 
-// betterHome is the broker that the partition has left where a replica costs least, if that is below best, and
-// its rack holds no more others than own; -1 if there is none.
-func (p *planner) betterHome(part *partition, replica, own int, best, fee float64) int32 {
+// betterBaselineBroker returns the cheapest broker of the baseline to which a replica can return for less than
+// best, or -1. That broker's rack must not hold more than ownRackPeers other replicas.
+func (p *planner) betterBaselineBroker(part *partition, replica, ownRackPeers int, best, fee float64) int32 {
 	to := int32(-1)
-	for i, h := range part.home {
-		home := &p.entries[h]
-		if part.now[i] == h || home.leaving || !p.fits(part, h) || p.others(part, replica, home.rack) > own {
+	for i, h := range part.baseline {
+		origin := &p.costs[h]
+		if part.target[i] == h || origin.leaving || !p.fits(part, h) || p.rackPeers(part, replica, origin.rack) > ownRackPeers {
 			continue
 		}
-		if cost := home.at(float64(part.bytes)) + p.crowds(part, h) - fee; cost < best && !p.skews(part, replica, h) {
+		if cost := origin.at(float64(part.bytes)) + p.addedCrowding(part, h) - fee; cost < best && !p.addsLeaderSkew(part, replica, h) {
 			to = h
 			best = cost
 		}

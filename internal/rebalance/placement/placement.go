@@ -1,5 +1,3 @@
-// Package placement decides which replicas move to which brokers. It is pure and
-// deterministic: the same input yields the same plan.
 package placement
 
 import (
@@ -11,7 +9,7 @@ import (
 	"strings"
 )
 
-// Mode is what a plan is for.
+// Mode selects the kind of operation that is planned.
 type Mode string
 
 // Modes, named as in Strimzi's KafkaRebalance.
@@ -32,8 +30,7 @@ const (
 	// MoveTopics moves all replicas of the topics of the Scope to its brokers, and spreads them there.
 	// Strimzi has no such mode.
 	MoveTopics Mode = "move-topics"
-	// ChangeReplicas gives topics other replication factors. Strimzi has no such mode: it
-	// is what a KafkaTopic asks for.
+	// ChangeReplicas changes the replication factors of topics, as a KafkaTopic requests. Strimzi has no such mode.
 	ChangeReplicas Mode = "change-replicas"
 	// Leaders balances the cluster by the order of replicas alone, which copies nothing.
 	Leaders Mode = "leaders"
@@ -41,17 +38,17 @@ const (
 	// PromoteBrokers gives them their share of it again. Neither copies anything.
 	DemoteBrokers  Mode = "demote-brokers"
 	PromoteBrokers Mode = "promote-brokers"
-	// Assigned is never planned: a file in Kafka's format has the lists of replicas.
+	// Assigned is never planned: the target assignments come from a file in Kafka's format.
 	Assigned Mode = "assignment"
 )
 
 // OnlyReorders reports whether the mode changes leaders alone, and so copies nothing.
 func (m Mode) OnlyReorders() bool { return m == Leaders || m == DemoteBrokers || m == PromoteBrokers }
 
-// Operation is what to do.
+// Operation describes what a plan should achieve, and within which limits.
 type Operation struct {
 	Mode Mode `json:"mode"`
-	// Brokers that are added, removed, demoted or promoted.
+	// Brokers are the brokers to add, remove, demote or promote.
 	Brokers []int32 `json:"brokers,omitempty"`
 	// Disks are the log directories to empty, by broker.
 	Disks map[int32][]string `json:"disks,omitempty"`
@@ -59,10 +56,10 @@ type Operation struct {
 	Factors map[string]int16 `json:"factors,omitempty"`
 	// ExcludedTopics keep their replicas, except those on a removed broker.
 	ExcludedTopics []string `json:"excludedTopics,omitempty"`
-	// DiskLimit is the share of a disk that may be used; DefaultDiskLimit if zero.
+	// DiskLimit is the fraction of a disk that may be used. Zero means DefaultDiskLimit.
 	DiskLimit float64 `json:"diskLimit,omitempty"`
-	// Deviation is the desired standard deviation of how full the disks are, as a share
-	// of the mean; DefaultDeviation if zero. A smaller one moves more bytes.
+	// Deviation is the desired standard deviation of disk usage, as a fraction of the mean. Zero means
+	// DefaultDeviation. A smaller value moves more bytes.
 	Deviation float64 `json:"deviation,omitempty"`
 	// Scope limits the topics that change, and the brokers that get replicas.
 	Scope Scope `json:"scope,omitzero"`
@@ -72,40 +69,38 @@ type Operation struct {
 type Broker struct {
 	ID   int32
 	Rack string
-	// Capacity of its disks in bytes. Without it the broker gets no replicas.
+	// Capacity is the size of its disks in bytes. If it is unknown, the broker gets no replicas.
 	Capacity int64
-	// Reassigned are the bytes on its disks of partitions that are not planned, as they are
-	// being reassigned.
+	// Reassigned is the size of its replicas of the partitions that are left out of the plan because they are being
+	// reassigned.
 	Reassigned int64
-	// Other are the bytes on its disks that are not of its partitions: the metadata log,
-	// indexes, deleted files, and whatever else shares the disks, other brokers included.
-	// They only count for the limit: a broker does not get fewer replicas because of them.
+	// Other is the size of everything else on its disks: the metadata log, indexes, deleted files, and the data of
+	// other programs or brokers. It counts for the disk limit, but does not reduce the broker's share of replicas.
 	Other int64
-	// Sharing is how many log directories, including those of other brokers, are on its disk:
-	// each gets an equal part of the free space, or frees an equal part of the excess.
+	// Sharing is the number of log directories on its disk, including those of other brokers. Each gets an equal part
+	// of the free space, or frees an equal part of the excess.
 	Sharing int `json:",omitempty"`
-	// LogDirs of a broker that has several; its own numbers of bytes are their sums.
+	// LogDirs is set for a broker with several log directories. The broker's sizes are then the sums over them.
 	LogDirs []LogDir `json:",omitempty"`
-	// Cordoned and Fenced brokers get no replicas. From Kafka 4.3.2 on a list of replicas
-	// that names a cordoned broker is refused, so partitions with a replica on one stay
-	// as they are, unless that broker is being removed.
+	// Cordoned and Fenced brokers get no replicas. Since 4.3.2, Kafka refuses an assignment that includes a cordoned
+	// broker, so the partitions on such a broker stay unchanged unless the broker is being removed.
 	Cordoned, Fenced bool
 	// Excluded brokers get no replicas either, but Kafka does not know that: their partitions
 	// may change.
 	Excluded bool
-	// Why it is Cordoned or Excluded, or its Capacity is not known, such as "cordoned by
-	// annotation", and the Remedy, such as "remove the annotation". Both may be empty.
+	// Why explains a cordon, an exclusion or an unknown capacity, such as "cordoned by annotation". Remedy says what to
+	// do, such as "remove the annotation". Both may be empty.
 	Why, Remedy string
-	// Demoted brokers keep their replicas, but become no preferred leaders.
+	// Demoted brokers keep their replicas, but do not become preferred leaders.
 	Demoted bool `json:",omitempty"`
-	// Unplanned is its traffic of partitions that are not planned.
+	// Unplanned is its traffic from the partitions that are left out of the plan.
 	Unplanned Traffic `json:",omitzero"`
 }
 
 // LogDir is one of several log directories of a broker.
 type LogDir struct {
 	Path string
-	// Capacity of its disk in bytes. Without it the directory gets no replicas.
+	// Capacity is the size of its disk in bytes. If it is unknown, the directory gets no replicas.
 	Capacity int64
 	// Reassigned and Other are the bytes on its disk, as for a Broker.
 	Reassigned, Other int64
@@ -115,33 +110,33 @@ type LogDir struct {
 	Cordoned, Offline bool
 }
 
-// Partition of a topic. Those with a reassignment in flight are best left out.
+// Partition is a partition with its current assignment. Callers should leave out partitions that are being
+// reassigned, and count them in Broker.Reassigned and Broker.Unplanned.
 type Partition struct {
 	Topic string
 	ID    int32
-	// Replicas in order: the first one is the preferred leader.
+	// Replicas is the assignment, with the preferred leader first.
 	Replicas []int32
-	// Bytes of one replica.
+	// Bytes is the size of one replica.
 	Bytes int64
 	// BytesIn from producers and BytesOut to consumers, in bytes a second; zero if they were not measured.
 	BytesIn, BytesOut float64 `json:",omitempty"`
 	// LogDirs are the paths where the replicas are, in the order of Replicas: empty where
 	// that is not known, and nil if none of the brokers has several.
 	LogDirs []string `json:",omitempty"`
-	// Leader and InSync replicas decide which ones a lower replication factor removes, and which can
-	// take over as leaders. Leader is -1 without one.
+	// Leader is the current leader, or -1, and InSync is the ISR. They decide which replicas a lower replication factor
+	// removes, and which can take over as leader.
 	Leader int32
 	InSync []int32 `json:",omitempty"`
 }
 
-// Assignment is the new list of replicas of a partition, the preferred leader first.
+// Assignment is the target assignment of a partition, with the preferred leader first.
 type Assignment struct {
 	Topic     string
 	Partition int32
 	Replicas  []int32
-	// LogDirs are where replicas go, by broker, if the broker has several log directories:
-	// those that are added, and those that move within their broker. Replicas are as they
-	// were if only log directories change.
+	// LogDirs holds the target log directory of each replica that is added or that moves within its broker, by broker
+	// ID. It covers only brokers with several log directories.
 	LogDirs map[int32]string
 }
 
@@ -158,9 +153,8 @@ type Unmet struct {
 	Why    string `json:"why"`
 }
 
-// Plan has the partitions that change and those that cannot change as they should, both
-// sorted by topic and partition. One that moves, but cannot be spread over more racks,
-// is in both.
+// Plan lists the partitions that change and the partitions that cannot change as requested, both sorted by topic
+// and partition. A partition that moves but cannot be spread over more racks is in both lists.
 type Plan struct {
 	Assignments []Assignment
 	LeftOut     []LeftOut
@@ -181,8 +175,8 @@ func Make(brokers []Broker, partitions []Partition, op Operation) (Plan, error) 
 	return p.result(), nil
 }
 
-// check also fills in the defaults.
-func (op *Operation) check() error {
+// validateAndDefault rejects an inconsistent operation and fills in the defaults.
+func (op *Operation) validateAndDefault() error {
 	if err := cmp.Or(op.checkMode(), op.checkScope()); err != nil {
 		return err
 	}
@@ -222,28 +216,28 @@ func (op *Operation) checkMode() error {
 }
 
 func (p *planner) run() {
-	if p.weighsTraffic() {
+	if p.balancesTraffic() {
 		p.balanceTraffic()
 	} else {
-		p.planBySize()
+		p.planWithoutTraffic()
 	}
-	if p.op.Mode.OnlyReorders() || p.demoted && p.op.Mode != ChangeReplicas {
+	if p.op.Mode.OnlyReorders() || p.hasDemoted && p.op.Mode != ChangeReplicas {
 		p.orderFollowers()
 	}
 }
 
-func (p *planner) planBySize() {
+func (p *planner) planWithoutTraffic() {
 	switch p.op.Mode {
 	case RemoveDisks:
 		p.emptyDisks()
 	case ChangeReplicas:
 		p.changeReplicas()
 	case RemoveBrokers:
-		p.placeWith(p.drain)
+		p.placeAndChooseLeaders(p.drain)
 	case Relieve:
-		p.placeWith(p.relieveWithLeast)
+		p.placeAndChooseLeaders(p.relieveWithFewestBytes)
 	case DemoteBrokers:
-		p.oust()
+		p.markDemotedLeaders()
 		p.replaceLeaders()
 	case Leaders, PromoteBrokers:
 		for range maxRounds {
@@ -256,69 +250,69 @@ func (p *planner) planBySize() {
 	}
 }
 
-// placeWith places replicas and chooses leaders. Where replicas move for the leaders' sake, that
-// may make room for others.
-func (p *planner) placeWith(place func()) {
+// placeAndChooseLeaders alternates between placing replicas and choosing leaders. A replica that moves to reduce
+// leader skew can make room for other replicas.
+func (p *planner) placeAndChooseLeaders(place func()) {
 	for range maxRounds {
 		place()
 		if _, moved := p.chooseLeaders(); !moved {
 			return
 		}
-		p.arrange()
+		p.reviseLogDirs()
 	}
 }
 
-// result compares the lists with those of the input.
+// result builds the plan from the differences between the current and the target assignments.
 func (p *planner) result() Plan {
 	var changed []*partition
 	var out Plan
-	for i := range p.parts {
-		if part := &p.parts[i]; p.changed(part) || p.blocker(part) != "" {
+	for i := range p.partitions {
+		if part := &p.partitions[i]; p.isChanged(part) || p.leftOutReason(part) != "" {
 			changed = append(changed, part)
 		}
 	}
 	slices.SortFunc(changed, func(a, b *partition) int {
-		return cmp.Or(int(a.topic-b.topic), cmp.Compare(a.in.ID, b.in.ID))
+		return cmp.Or(int(a.topic-b.topic), cmp.Compare(a.current.ID, b.current.ID))
 	})
 	for _, part := range changed {
-		if why := p.blocker(part); why != "" {
-			out.LeftOut = append(out.LeftOut, LeftOut{Topic: part.in.Topic, Partition: part.in.ID, Why: why})
+		if why := p.leftOutReason(part); why != "" {
+			out.LeftOut = append(out.LeftOut, LeftOut{Topic: part.current.Topic, Partition: part.current.ID, Why: why})
 		}
-		if p.changed(part) {
-			replicas := make([]int32, len(part.now))
-			for i, b := range part.now {
+		if p.isChanged(part) {
+			replicas := make([]int32, len(part.target))
+			for i, b := range part.target {
 				replicas[i] = p.brokers[b].ID
 			}
 			out.Assignments = append(out.Assignments, Assignment{
-				Topic: part.in.Topic, Partition: part.in.ID, Replicas: replicas, LogDirs: p.newDirs(part),
+				Topic: part.current.Topic, Partition: part.current.ID, Replicas: replicas, LogDirs: p.changedDirs(part),
 			})
 		}
 	}
 	out.Unmet = p.unmet()
-	out.Hot = p.hot()
+	out.Hot = p.hotPartitions()
 	return out
 }
 
-func (p *planner) changed(part *partition) bool {
-	if !part.touched {
-		return p.newDirs(part) != nil
+func (p *planner) isChanged(part *partition) bool {
+	if !part.modified {
+		return p.changedDirs(part) != nil
 	}
-	if len(part.now) != len(part.in.Replicas) {
+	if len(part.target) != len(part.current.Replicas) {
 		return true
 	}
-	for i, b := range part.now {
-		if p.brokers[b].ID != part.in.Replicas[i] {
+	for i, b := range part.target {
+		if p.brokers[b].ID != part.current.Replicas[i] {
 			return true
 		}
 	}
-	return p.newDirs(part) != nil
+	return p.changedDirs(part) != nil
 }
 
 // ParseShare parses a percentage, such as "85%", for an Operation.
 func ParseShare(text string) (float64, error) {
 	number, isPercent := strings.CutSuffix(strings.TrimSpace(text), "%")
 	percent, err := strconv.ParseFloat(number, 64)
-	if err != nil || !isPercent || !(percent > 0 && percent <= 100) { // not a number is neither
+	if err != nil || !isPercent || !(percent > 0 && percent <= 100) { // The negation also rejects NaN.
 		return 0, fmt.Errorf("%.20q is not a percentage: use one from 0%% to 100%%, such as 85%%", text)
 	}
 	return percent / 100, nil

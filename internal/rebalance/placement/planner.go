@@ -5,90 +5,99 @@ import (
 	"slices"
 )
 
-// planner has the planned state of the cluster. Brokers and racks are indexes here.
+// planner holds the state of the cluster as planned so far. It refers to brokers, racks and topics by their index
+// in its slices, not by ID or name.
 type planner struct {
 	op      Operation
 	brokers []broker
-	// entries are separate from the brokers, because sweeps mostly read only them.
-	entries []entry
-	racks   []rack
-	topics  []topic
-	// parts are sorted from large to small; movable are those that may get other brokers.
-	parts   []partition
-	movable []*partition
-	// allLists is the array behind the partitions' lists.
-	allLists []int32
-	// measured reports that a partition has traffic, and demoted that a broker is demoted.
-	measured, demoted bool
-	// replicas and bytes of all partitions.
+	// costs is parallel to brokers. It is a separate slice because sweeps read little else.
+	costs  []brokerCost
+	racks  []rack
+	topics []topic
+	// partitions is sorted by descending size. movable holds the partitions whose replicas may move to other brokers.
+	partitions []partition
+	movable    []*partition
+	// assignmentBuffer is the array that backs the target and baseline assignments of all partitions.
+	assignmentBuffer []int32
+	// hasTraffic reports that some partition has traffic, and hasDemoted that some broker is demoted.
+	hasTraffic, hasDemoted bool
+	// replicas and bytes are the totals of all partitions.
 	replicas int
 	bytes    float64
-	// Means over the brokers that stay.
+	// These are the means of the brokers that remain in the cluster.
 	meanBytes, meanReplicas, meanLeaders float64
-	// level is the part of meanBytes that they hold: 1, unless they are nearly empty.
-	level float64
-	// desired is the deviation of the disks that is even enough.
-	desired float64
-	// noRack stands for the brokers without a rack where others have one; else it is -1.
-	// stayingRacks counts the real ones that keep a broker.
-	noRack       int32
-	stayingRacks int
-	// moves and leaderChanges count what was done so far, also what was undone.
+	// meanUsage is the real mean of the brokers' bytes divided by meanBytes. It is 1 unless the cluster is nearly
+	// empty.
+	meanUsage float64
+	// desiredDeviation is the standard deviation of disk usage that counts as balanced.
+	desiredDeviation float64
+	// noRack is the index of the pseudo rack of the brokers without a rack, or -1 unless other brokers have one.
+	// remainingRacks counts the real racks that keep a broker.
+	noRack         int32
+	remainingRacks int
+	// moves and leaderChanges count all changes so far, including those that were undone.
 	moves, leaderChanges int
-	// evenFill and evenReplicas are what an uneven fill and an uneven number of replicas cost.
-	evenFill, evenReplicas float64
-	// crowdingCost is that of one crowded replica; baseStep is by how much the base of a
-	// broker's entry grows with each replica.
-	crowdingCost, baseStep float64
-	// steps counts the replicas and brokers that were considered, for tests of how the
-	// effort grows.
-	steps int
-	// severalDirs reports that some broker has several log directories.
-	severalDirs bool
-	// blocked are partitions that cannot have the desired replication factor, and why.
-	blocked map[*partition]string
-	// includes reports whether a topic is in scope.
-	includes func(topic string) bool
+	// diskWeight and replicaWeight are the weights of uneven disk usage and of uneven replica counts in the cost.
+	diskWeight, replicaWeight float64
+	// crowdingCost is the cost of one replica too many of a topic on a broker. replicaCostStep is how much the base of
+	// a broker's cost curve grows with each replica.
+	crowdingCost, replicaCostStep float64
+	// evaluations counts the replicas and brokers that were considered. Tests use it to check how the effort grows.
+	evaluations int
+	// hasJBOD reports that some broker has several log directories.
+	hasJBOD bool
+	// factorBlockers says for each partition why it cannot get the desired replication factor.
+	factorBlockers map[*partition]string
+	// topicInScope reports whether a topic is in scope.
+	topicInScope func(topic string) bool
 }
 
 type broker struct {
 	Broker
 	rack int32
-	// leaving brokers are being removed; unknown ones are not registered.
-	leaving, unknown bool
-	// barred brokers are out of scope: they are Excluded, and become no preferred leaders either. Those that
-	// are idle hold nothing, and so have no share.
-	barred, idle bool
-	// target brokers can get replicas; added ones are named by the operation, and fresh ones are
-	// to get their share of each topic.
-	target, added, fresh bool
-	// named brokers are those of the operation. Those that are passedOver get no more leaders.
-	named, passedOver bool
-	// bytes of its partitions; limit is how many the disks may hold beside Other.
+	// leaving reports that the operation moves all replicas off the broker.
+	leaving bool
+	// unregistered reports that the broker appears only in assignments.
+	unregistered bool
+	// outOfScope reports that the scope keeps the broker from getting replicas and leadership.
+	outOfScope bool
+	// ignored reports that the broker is out of scope and empty, so it does not count for the means.
+	ignored bool
+	// isDestination reports that the broker can get replicas in this operation.
+	isDestination bool
+	// added reports that the operation asks for the broker to be filled.
+	added bool
+	// needsFilling reports that the broker is added or nearly empty, and should get its share of each topic.
+	needsFilling bool
+	// inOperation reports that the broker is in Operation.Brokers.
+	inOperation bool
+	// noNewLeaders reports that the broker must not become the preferred leader of more partitions.
+	noNewLeaders bool
+	// bytes is the size of its replicas, and limit is the size that they may reach in the current phase.
 	bytes int64
 	limit int64
-	// room is the limit that no mode exceeds.
-	room     int64
-	replicas int
-	leaders  int
-	// share is one over the bytes that the broker would hold at the mean fill.
-	share float64
-	// least and most are its share of replicas, as parts of the mean: 1, unless its disk or
-	// its rack calls for fewer or more.
-	least, most float64
+	// hardLimit is the size that the disk limit allows. No phase exceeds it.
+	hardLimit int64
+	replicas  int
+	leaders   int
+	// usagePerByte converts bytes to disk usage relative to the mean. It is 1 divided by the broker's share of bytes.
+	usagePerByte float64
+	// minShare and maxShare bound its share of the replicas, as multiples of the mean. Both are 1 unless its disk size
+	// or its rack calls for fewer or more.
+	minShare, maxShare float64
 	// dirs are its log directories if it has several.
 	dirs []logDir
 }
 
-func (b *broker) stays() bool { return !b.leaving && !b.unknown && !b.idle }
+func (b *broker) remains() bool { return !b.leaving && !b.unregistered && !b.ignored }
 
-// used is how full the disks are of all that is on them.
-func (b *broker) used() float64 { return float64(b.bytes+b.Other) / float64(b.Capacity) }
+// diskUsage returns the fraction of the disks that is used, including data other than replicas.
+func (b *broker) diskUsage() float64 { return float64(b.bytes+b.Other) / float64(b.Capacity) }
 
-// closed says why a broker can get no replicas; empty if it can.
-func (b *broker) closed() string {
+// closedReason explains why a broker cannot get replicas. It returns "" if it can.
+func (b *broker) closedReason() string {
 	switch {
-	case b.unknown:
+	case b.unregistered:
 		return "not registered"
 	case b.leaving:
 		return "being removed"
@@ -104,44 +113,57 @@ func (b *broker) closed() string {
 	return ""
 }
 
-// freezes reports whether Kafka refuses lists of replicas that name the broker, which
-// keeps its partitions as they are.
-func (b *broker) freezes() bool { return !b.leaving && (b.Cordoned || b.unknown) }
+// blocksReassignments reports whether Kafka refuses assignments that include the broker, so that its partitions
+// cannot change.
+func (b *broker) blocksReassignments() bool { return !b.leaving && (b.Cordoned || b.unregistered) }
 
-// rack has its targets in brokers[first:end].
+// rack groups the brokers with the same broker.rack. Its destinations are brokers[first:end].
 type rack struct {
 	first, end int32
-	// staying counts the brokers that are not being removed, and barred those of them that are out of scope.
-	staying, barred int
+	// remaining counts the brokers that are not being removed, and outOfScope those among them that the scope
+	// excludes.
+	remaining, outOfScope int
 }
 
 type partition struct {
-	in    *Partition
-	topic int32
-	// excluded partitions only move replicas off leaving brokers; frozen ones none.
-	excluded, frozen bool
-	// touched partitions may differ from what they are in Kafka, and those that are away
-	// from their home: the others need not be compared.
-	touched, away bool
-	// unled partitions had their first replica moved; leaderless ones wait for the choice of another.
-	unled, leaderless bool
-	// ousted partitions are taken from a demoted leader; lagging ones have a replica that is not in sync.
-	ousted, lagging bool
-	// first is the preferred leader of home.
-	first int32
-	bytes int64
-	// now are the replicas as planned, home as they are in Kafka.
-	// The same arrays go on with the log directories: see dirs.
-	now, home []int32
+	// current is the partition as Kafka shows it, with broker IDs. It never changes.
+	current *Partition
+	topic   int32
+	// excluded reports that only replicas on leaving brokers may move.
+	excluded bool
+	// pinned reports that the assignment cannot change: the topic is out of scope, or a broker blocks reassignments.
+	pinned bool
+	// modified reports that target was written to, so it may differ from the current assignment.
+	modified bool
+	// moved reports that target differs from baseline.
+	moved bool
+	// needsLeader reports that the preferred leader was moved or demoted, so replaceLeaders has to choose one.
+	needsLeader bool
+	// leaderUncounted reports that replaceLeaders has taken the partition out of the leader counts while it chooses.
+	leaderUncounted bool
+	// leaderDemoted reports that the leadership is being taken from a demoted broker.
+	leaderDemoted bool
+	// underReplicated reports that a replica is missing from the ISR.
+	underReplicated bool
+	// baselineLeader is the preferred leader at the start of the round.
+	baselineLeader int32
+	bytes          int64
+	// target is the target assignment as planned so far. Its spare capacity holds the log directories; see targetDirs.
+	target []int32
+	// baseline is the assignment at the start of the round, which in the first round is the current assignment. It is
+	// reordered together with target, so baseline[i] is the broker that target[i] replaces.
+	baseline []int32
 }
 
-// dirs are the log directories of the planned replicas, as indexes of their brokers' dirs
-// or noDir. It is empty if no broker has several.
-func (part *partition) dirs() []int32 { return part.now[len(part.now):cap(part.now)] }
+// targetDirs returns the log directory of each target replica, as an index into its broker's dirs or noDir. It is
+// empty if no broker has several log directories.
+func (part *partition) targetDirs() []int32 { return part.target[len(part.target):cap(part.target)] }
 
-func (part *partition) homeDirs() []int32 { return part.home[len(part.home):cap(part.home)] }
+func (part *partition) baselineDirs() []int32 {
+	return part.baseline[len(part.baseline):cap(part.baseline)]
+}
 
-// recount finds what the brokers hold from the lists of replicas.
+// recount recomputes the totals of all brokers and topics from the target assignments.
 func (p *planner) recount() {
 	for i := range p.brokers {
 		b := &p.brokers[i]
@@ -154,69 +176,69 @@ func (p *planner) recount() {
 		}
 	}
 	for i := range p.topics {
-		clear(p.topics[i].on)
-		clear(p.topics[i].leads)
+		clear(p.topics[i].replicasOn)
+		clear(p.topics[i].leadersOn)
 	}
-	for i := range p.parts {
-		p.count(&p.parts[i], 1)
+	for i := range p.partitions {
+		p.countReplicas(&p.partitions[i], 1)
 	}
 	for i := range p.brokers {
-		p.setEntry(int32(i))
+		p.updateCost(int32(i))
 	}
-	p.setLowest()
+	p.updateMinCrowding()
 }
 
-// count adds the replicas of a partition to what their brokers hold, or removes them
-// with times -1. It leaves the brokers' entries as they are.
-func (p *planner) count(part *partition, times int) {
-	if len(part.now) > 0 { // it has none for a moment where all are replaced
-		p.countLeader(part, times)
+// countReplicas adds a partition to the totals of its brokers, or subtracts it if sign is -1. It does not update
+// the brokers' cost curves.
+func (p *planner) countReplicas(part *partition, sign int) {
+	if len(part.target) > 0 { // The target is briefly empty while all replicas are replaced.
+		p.countLeader(part, sign)
 	}
 	t := &p.topics[part.topic]
-	for _, b := range part.now {
-		p.brokers[b].bytes += int64(times) * part.bytes
-		p.brokers[b].replicas += times
-		p.countOfTopic(t, b, int32(times))
+	for _, b := range part.target {
+		p.brokers[b].bytes += int64(sign) * part.bytes
+		p.brokers[b].replicas += sign
+		p.countTopicReplicas(t, b, int32(sign))
 	}
-	for j, d := range part.dirs() {
+	for j, d := range part.targetDirs() {
 		if d != noDir {
-			p.brokers[part.now[j]].dirs[d].add(int64(times)*part.bytes, int64(times))
+			p.brokers[part.target[j]].dirs[d].add(int64(sign)*part.bytes, int64(sign))
 		}
 	}
 }
 
-// move puts a replica on another broker.
-func (p *planner) move(part *partition, replica int, to int32) {
-	if p.severalDirs {
+// moveReplica puts a replica on another broker.
+func (p *planner) moveReplica(part *partition, replica int, to int32) {
+	if p.hasJBOD {
 		p.moveDir(part, replica, to)
 	}
-	from := part.now[replica]
+	from := part.target[replica]
 	p.countLeader(part, -1)
-	part.now[replica] = to
+	part.target[replica] = to
 	p.countLeader(part, 1)
-	part.unled = part.unled || replica == 0
+	part.needsLeader = part.needsLeader || replica == 0
 	p.moves++
-	part.touched = true
-	part.away = !slices.Equal(part.now, part.home)
+	part.modified = true
+	part.moved = !slices.Equal(part.target, part.baseline)
 	a := &p.brokers[from]
 	b := &p.brokers[to]
 	a.bytes -= part.bytes
 	b.bytes += part.bytes
 	a.replicas--
 	b.replicas++
-	p.countOfTopic(&p.topics[part.topic], from, -1)
-	p.countOfTopic(&p.topics[part.topic], to, 1)
-	p.setEntry(from)
-	p.setEntry(to)
+	p.countTopicReplicas(&p.topics[part.topic], from, -1)
+	p.countTopicReplicas(&p.topics[part.topic], to, 1)
+	p.updateCost(from)
+	p.updateCost(to)
 }
 
 // mayMove reports whether a replica may go to another broker.
 func (p *planner) mayMove(part *partition, replica int) bool {
-	if p.op.Mode == MoveTopics && p.orphaned(part) {
-		return false // only placeAll moves its replicas
+	if p.op.Mode == MoveTopics && p.hasLeavingReplica(part) {
+		return false // Only evacuate moves its replicas.
 	}
 	if p.op.Mode == RemoveBrokers || part.excluded {
-		return !part.frozen && p.brokers[part.home[replica]].leaving
+		return !part.pinned && p.brokers[part.baseline[replica]].leaving
 	}
-	return !part.frozen
+	return !part.pinned
 }

@@ -112,7 +112,7 @@ func (w world) apply(p placement.Plan) world {
 		if w.op.Mode == placement.ChangeReplicas {
 			p.InSync = a.Replicas
 		} else if before.InSync != nil {
-			p.InSync = slices.DeleteFunc(slices.Clone(a.Replicas), func(id int32) bool { return isBehind(&before, id) })
+			p.InSync = slices.DeleteFunc(slices.Clone(a.Replicas), func(id int32) bool { return isOutOfSync(&before, id) })
 		}
 	}
 	return w
@@ -186,7 +186,7 @@ func TestPlanKeepsTheRules(t *testing.T) {
 			if slices.Equal(before, p.Replicas) || w.op.Mode == placement.ChangeReplicas {
 				continue
 			}
-			w.checkList(t, before, p)
+			w.checkAssignment(t, before, p)
 			if possible := min(len(before), w.possibleRacks()); w.racks(p.Replicas) < min(w.racks(before), possible) {
 				t.Errorf("%s-%d went from %v to %v, on fewer racks", p.Topic, p.ID, before, p.Replicas)
 			}
@@ -199,8 +199,8 @@ func TestPlanKeepsTheRules(t *testing.T) {
 	})
 }
 
-// checkList checks a changed list of replicas.
-func (w world) checkList(t *testing.T, before []int32, p placement.Partition) {
+// checkAssignment checks a changed assignment.
+func (w world) checkAssignment(t *testing.T, before []int32, p placement.Partition) {
 	if len(p.Replicas) != len(before) {
 		t.Errorf("%s-%d went from %v to %v, another replication factor", p.Topic, p.ID, before, p.Replicas)
 	}

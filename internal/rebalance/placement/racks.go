@@ -1,11 +1,11 @@
 package placement
 
-// others counts the other replicas of a partition in a rack that stay there. A broker without a rack
-// may be in that of any of them: it is never better than a rack that holds one already.
-func (p *planner) others(part *partition, replica int, r int32) int {
+// rackPeers counts the other replicas of a partition that remain in a rack. A broker without a rack could be in
+// the rack of any replica, so it never ranks better than a rack that already holds one.
+func (p *planner) rackPeers(part *partition, replica int, r int32) int {
 	n := 0
-	for i, b := range part.now {
-		e := &p.entries[b]
+	for i, b := range part.target {
+		e := &p.costs[b]
 		switch {
 		case i == replica:
 		case r == p.noRack:
@@ -19,12 +19,12 @@ func (p *planner) others(part *partition, replica int, r int32) int {
 	return n
 }
 
-// spreadOver are the racks of a partition as a set of bits, if each of its replicas has one
-// of its own: a replica can then only move within its rack, and to one that is not in the set.
-func (p *planner) spreadOver(part *partition) (racks uint64, spread bool) {
-	for _, b := range part.now {
-		e := &p.entries[b]
-		bit := uint64(1) << e.rack // none from the 65th rack on
+// distinctRacks returns the racks of a partition as a bit set if each replica has a rack of its own. A replica can
+// then move only within its rack, or to a rack outside the set.
+func (p *planner) distinctRacks(part *partition) (racks uint64, spread bool) {
+	for _, b := range part.target {
+		e := &p.costs[b]
+		bit := uint64(1) << e.rack // This is zero from the 65th rack on.
 		if e.leaving || e.rack == p.noRack || bit == 0 || racks&bit != 0 {
 			return 0, false
 		}
@@ -33,36 +33,35 @@ func (p *planner) spreadOver(part *partition) (racks uint64, spread bool) {
 	return racks, true
 }
 
-// fewest is the least number of other replicas that a replica can share a rack with.
-// Racks count by the brokers that stay, also where none of them can take a replica just
-// now: a broker that is down for an hour is no reason to place replicas side by side. Those that are
-// barred do not count, as if they were being removed.
-func (p *planner) fewest(part *partition, replica int) int {
-	least := len(part.now)
+// minRackPeers returns the least number of other replicas with which a replica has to share a rack. A rack counts
+// even if none of its brokers can take a replica right now, because a broker that is down for an hour is no reason
+// to give up rack awareness. Brokers that are being removed or are out of scope do not count.
+func (p *planner) minRackPeers(part *partition, replica int) int {
+	least := len(part.target)
 	for r := range p.racks {
-		if n := p.others(part, replica, int32(r)); n < p.racks[r].staying-p.barredWithout(part, replica, r) && int32(r) != p.noRack {
+		if n := p.rackPeers(part, replica, int32(r)); n < p.racks[r].remaining-p.unusableInRack(part, replica, r) && int32(r) != p.noRack {
 			least = min(least, n)
 		}
 	}
 	return least
 }
 
-// misplaced reports whether a replica shares its rack with more others than it has to.
-func (p *planner) misplaced(part *partition, replica int) bool {
-	r := p.brokers[part.now[replica]].rack
-	own := p.others(part, replica, r)
-	return own > 0 && r != p.noRack && own > p.fewest(part, replica)
+// violatesRackAwareness reports whether a replica shares its rack with more replicas than necessary.
+func (p *planner) violatesRackAwareness(part *partition, replica int) bool {
+	r := p.brokers[part.target[replica]].rack
+	ownRackPeers := p.rackPeers(part, replica, r)
+	return ownRackPeers > 0 && r != p.noRack && ownRackPeers > p.minRackPeers(part, replica)
 }
 
-// spread finds the cheapest target in the racks that hold the fewest of the partition;
-// -1 if there is none.
-func (p *planner) spread(part *partition, replica int) (to int32, cost float64) {
-	fewest := p.fewest(part, replica)
+// rackAwareDestination returns the cheapest destination in the racks with the fewest replicas of the partition, or
+// -1.
+func (p *planner) rackAwareDestination(part *partition, replica int) (to int32, cost float64) {
+	fewest := p.minRackPeers(part, replica)
 	to = -1
 	cost = infinite
 	for r := range p.racks {
-		if p.others(part, replica, int32(r)) <= fewest {
-			if b, c := p.cheapest(part, r, cost); b >= 0 {
+		if p.rackPeers(part, replica, int32(r)) <= fewest {
+			if b, c := p.cheapestInRack(part, r, cost); b >= 0 {
 				to = b
 				cost = c
 			}
@@ -71,7 +70,7 @@ func (p *planner) spread(part *partition, replica int) (to int32, cost float64) 
 	return to, cost
 }
 
-// fixRacks moves replicas that share a rack without need.
+// fixRacks moves the replicas that share a rack unnecessarily.
 func (p *planner) fixRacks() {
 	for _, part := range p.movable {
 		for p.fixRack(part) {
@@ -79,20 +78,21 @@ func (p *planner) fixRacks() {
 	}
 }
 
-// fixRack moves that misplaced replica of a partition for which it costs least.
+// fixRack makes the cheapest move that improves the rack awareness of a partition, and reports whether there was
+// one.
 func (p *planner) fixRack(part *partition) bool {
-	if _, spread := p.spreadOver(part); spread {
+	if _, spread := p.distinctRacks(part); spread {
 		return false
 	}
 	replica := -1
 	best := int32(-1)
 	least := infinite
-	for i, from := range part.now {
-		if !p.mayMove(part, i) || !p.misplaced(part, i) {
+	for i, from := range part.target {
+		if !p.mayMove(part, i) || !p.violatesRackAwareness(part, i) {
 			continue
 		}
-		to, cost := p.spread(part, i)
-		cost -= p.evenGain(part, from) + p.crowdGain(part, from)
+		to, cost := p.rackAwareDestination(part, i)
+		cost -= p.balanceGain(part, from) + p.crowdingGain(part, from)
 		if to >= 0 && cost < least {
 			replica = i
 			best = to
@@ -100,7 +100,7 @@ func (p *planner) fixRack(part *partition) bool {
 		}
 	}
 	if replica >= 0 {
-		p.move(part, replica, best)
+		p.moveReplica(part, replica, best)
 	}
 	return replica >= 0
 }

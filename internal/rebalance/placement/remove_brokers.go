@@ -1,33 +1,33 @@
 package placement
 
-// headroom is how much fuller of partitions than the fullest disk a removal may make another, as a
-// share of the disk, where that is possible.
-const headroom = 0.003
+// drainHeadroom is the fraction of a disk by which a removal may fill a broker beyond the fullest remaining
+// broker, as long as the replicas fit that way.
+const drainHeadroom = 0.003
 
-// drainSweeps are enough: later ones gain next to nothing.
+// drainSweeps limits the sweeps of a removal. Further sweeps gain almost nothing.
 const drainSweeps = 6
 
-// drain moves all replicas off the leaving brokers: first so that none gets fuller than the
-// fullest that stays, then below the limit. What was placed early is then placed again, now that all
-// the others are known.
+// drain moves all replicas off the leaving brokers. The first pass fills no broker beyond the fullest remaining
+// one, and the second pass goes up to the disk limit. Sweeps then revise the early choices, once all moves are
+// known.
 func (p *planner) drain() {
-	for _, fill := range []float64{p.fullest() + headroom, 1} {
+	for _, fill := range []float64{p.highestDiskUsage() + drainHeadroom, 1} {
 		for i := range p.brokers {
 			b := &p.brokers[i]
-			b.limit = min(b.room, int64(float64(b.Capacity)*fill))
+			b.limit = min(b.hardLimit, int64(float64(b.Capacity)*fill))
 		}
-		for p.placeOrphans() > 0 {
+		for p.evacuateAll() > 0 {
 			for range drainSweeps {
 				if p.sweep(0) == 0 {
 					break
 				}
 			}
-			p.arrange()
+			p.reviseLogDirs()
 		}
 	}
 }
 
-func (p *planner) fullest() float64 {
+func (p *planner) highestDiskUsage() float64 {
 	most := 0.0
 	for i := range p.brokers {
 		if b := &p.brokers[i]; !b.leaving && b.Capacity > 0 {
@@ -37,21 +37,20 @@ func (p *planner) fullest() float64 {
 	return most
 }
 
-// placeOrphans moves replicas off leaving brokers and returns how many partitions it
-// cleared of them.
-func (p *planner) placeOrphans() int {
+// evacuateAll moves replicas off the leaving brokers, and returns for how many partitions it succeeded.
+func (p *planner) evacuateAll() int {
 	cleared := 0
 	for _, part := range p.movable {
-		if p.orphaned(part) && p.placeAll(part) {
+		if p.hasLeavingReplica(part) && p.evacuate(part) {
 			cleared++
 		}
 	}
 	return cleared
 }
 
-// orphaned reports whether a partition has a replica on a leaving broker.
-func (p *planner) orphaned(part *partition) bool {
-	for _, b := range part.now {
+// hasLeavingReplica reports whether a partition has a replica on a leaving broker.
+func (p *planner) hasLeavingReplica(part *partition) bool {
+	for _, b := range part.target {
 		if p.brokers[b].leaving {
 			return true
 		}
@@ -59,26 +58,26 @@ func (p *planner) orphaned(part *partition) bool {
 	return false
 }
 
-// placeAll moves all replicas of a partition that are on leaving brokers, or none: Kafka
-// refuses a list that still names one of these, as they are cordoned.
-func (p *planner) placeAll(part *partition) bool {
+// evacuate moves all replicas of a partition off the leaving brokers, or none. These brokers are cordoned, so
+// Kafka refuses an assignment that still includes one.
+func (p *planner) evacuate(part *partition) bool {
 	moves := p.moves
-	for i := range part.now {
-		if !p.brokers[part.now[i]].leaving {
+	for i := range part.target {
+		if !p.brokers[part.target[i]].leaving {
 			continue
 		}
-		to, _ := p.spread(part, i)
+		to, _ := p.rackAwareDestination(part, i)
 		if to < 0 {
 			for j := range i {
-				if part.now[j] != part.home[j] {
-					p.move(part, j, part.home[j])
+				if part.target[j] != part.baseline[j] {
+					p.moveReplica(part, j, part.baseline[j])
 				}
 			}
 			p.moves = moves
-			part.unled = false // nothing has happened
+			part.needsLeader = false // All moves were undone.
 			return false
 		}
-		p.move(part, i, to)
+		p.moveReplica(part, i, to)
 	}
 	return true
 }

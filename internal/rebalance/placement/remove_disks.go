@@ -8,18 +8,18 @@ func (p *planner) emptyDisks() {
 			d := &p.brokers[i].dirs[j]
 			d.start.bytes = d.bytes
 			d.start.replicas = d.replicas
-			d.room = float64(max(1, d.limit-d.bytes))
+			d.weight = float64(max(1, d.limit-d.bytes))
 		}
 	}
-	for i := range p.parts {
-		part := &p.parts[i]
-		if p.topics[part.topic].pinned {
+	for i := range p.partitions {
+		part := &p.partitions[i]
+		if p.topics[part.topic].outOfScope {
 			continue
 		}
-		dirs := part.dirs()
+		dirs := part.targetDirs()
 		for j, d := range dirs {
-			b := &p.brokers[part.now[j]]
-			if d == noDir || !b.dirs[d].leaving || b.closed() != "" {
+			b := &p.brokers[part.target[j]]
+			if d == noDir || !b.dirs[d].leaving || b.closedReason() != "" {
 				continue
 			}
 			if to := p.bestDir(b.dirs, part.bytes); to != noDir {

@@ -2,27 +2,28 @@ package placement
 
 import "cmp"
 
-// leastNeeded is the replica that goes first. The last one in sync stays.
-func (p *planner) leastNeeded(part *partition) int {
+// replicaToRemove returns the replica that a lower replication factor removes first. It never returns the last
+// replica in the ISR.
+func (p *planner) replicaToRemove(part *partition) int {
 	inSync := 0
-	for _, b := range part.now {
-		if p.inSync(part, b) {
+	for _, b := range part.target {
+		if p.inISR(part, b) {
 			inSync++
 		}
 	}
 	least := -1
-	lowest := need{}
-	for i, id := range part.now {
+	lowest := keepPriority{}
+	for i, id := range part.target {
 		b := &p.brokers[id]
-		n := need{standing: b.standing(lost(part, b, i)), inSync: p.inSync(part, id), leader: b.ID == part.in.Leader, demoted: b.Demoted}
+		n := keepPriority{healthRank: b.healthRank(isLogMissing(part, b, i)), inSync: p.inISR(part, id), leader: b.ID == part.current.Leader, demoted: b.Demoted}
 		if n.inSync && inSync == 1 {
 			continue
 		}
-		if !b.unknown {
-			n.inRack = p.inRack(part, b.rack)
-			n.gain = p.evenGain(part, id) + p.crowdGain(part, id)
+		if !b.unregistered {
+			n.inRack = p.replicasInRack(part, b.rack)
+			n.gain = p.balanceGain(part, id) + p.crowdingGain(part, id)
 		}
-		// Of equals the later one goes: the first is the preferred leader.
+		// On a tie, the later replica is removed, because the first is the preferred leader.
 		if least < 0 || n.compare(lowest) <= 0 {
 			least = i
 			lowest = n
@@ -31,20 +32,20 @@ func (p *planner) leastNeeded(part *partition) int {
 	return least
 }
 
-// need is how much a partition needs a replica.
-type need struct {
-	standing int
+// keepPriority ranks the replicas of a partition when its replication factor is lowered.
+type keepPriority struct {
+	healthRank int
 	// inRack is the number of replicas in its rack, itself included.
 	inRack                  int
 	inSync, demoted, leader bool
-	// gain is how much more even the brokers are without it.
+	// gain is the cost that removing the replica saves.
 	gain float64
 }
 
-// compare is below zero if n is needed less.
-func (n need) compare(other need) int {
+// compare returns a negative number if n should be removed before other.
+func (n keepPriority) compare(other keepPriority) int {
 	return cmp.Or(
-		cmp.Compare(n.standing, other.standing),
+		cmp.Compare(n.healthRank, other.healthRank),
 		cmp.Compare(other.inRack, n.inRack),
 		compareBools(n.inSync, other.inSync),
 		compareBools(other.demoted, n.demoted),
@@ -53,36 +54,36 @@ func (n need) compare(other need) int {
 	)
 }
 
-// lost reports whether a broker has several log directories, and shows a replica in none of them.
-func lost(part *partition, b *broker, replica int) bool {
-	return b.dirs != nil && len(part.in.LogDirs) > 0 && part.dirs()[replica] == noDir
+// isLogMissing reports whether a broker has several log directories, and shows a replica in none of them.
+func isLogMissing(part *partition, b *broker, replica int) bool {
+	return b.dirs != nil && len(part.current.LogDirs) > 0 && part.targetDirs()[replica] == noDir
 }
 
-// standing ranks brokers by who loses replicas first: those that are not registered, then those that get
-// none, then those that are down or do not show the replica. One that has just died is not fenced yet, but
-// did not report its disks.
-func (b *broker) standing(lost bool) int {
+// healthRank orders brokers by which loses its replica first: unregistered brokers, then cordoned or excluded
+// brokers, then brokers that are down or lack the log. A broker that has just died is not fenced yet, but has not
+// reported its disks.
+func (b *broker) healthRank(logMissing bool) int {
 	switch {
-	case b.unknown:
+	case b.unregistered:
 		return 0
 	case b.Cordoned || b.Excluded:
 		return 1
-	case b.Fenced || b.Capacity <= 0 || lost:
+	case b.Fenced || b.Capacity <= 0 || logMissing:
 		return 2
 	default:
 		return 3
 	}
 }
 
-// inRack counts the replicas in a rack on brokers that are registered. A broker without a rack, beside others
+// replicasInRack counts the replicas in a rack on brokers that are registered. A broker without a rack, beside others
 // that have one, may be in any of them.
-func (p *planner) inRack(part *partition, r int32) int {
+func (p *planner) replicasInRack(part *partition, r int32) int {
 	if r == p.noRack {
-		return len(part.now)
+		return len(part.target)
 	}
 	n := 0
-	for _, b := range part.now {
-		if p.brokers[b].rack == r && !p.brokers[b].unknown {
+	for _, b := range part.target {
+		if p.brokers[b].rack == r && !p.brokers[b].unregistered {
 			n++
 		}
 	}

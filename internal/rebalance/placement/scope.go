@@ -19,12 +19,12 @@ type Scope struct {
 	ExcludedBrokers []int32 `json:"excludedBrokers,omitempty"`
 }
 
-// IsZero reports whether the scope is no limit.
+// IsZero reports whether the scope includes all topics and brokers.
 func (s Scope) IsZero() bool {
 	return len(s.Topics)+len(s.ExcludedTopics)+len(s.Brokers)+len(s.ExcludedBrokers) == 0
 }
 
-// Bars reports whether a broker is no destination.
+// Bars reports whether the scope keeps a broker from getting replicas and leadership.
 func (s Scope) Bars(broker int32) bool {
 	return slices.Contains(s.ExcludedBrokers, broker) || len(s.Brokers) > 0 && !slices.Contains(s.Brokers, broker)
 }
@@ -41,8 +41,8 @@ func (s Scope) TopicFilter() (includes func(topic string) bool, err error) {
 	}
 	known := map[string]bool{}
 	return func(topic string) bool {
-		included, asked := known[topic]
-		if !asked {
+		included, requested := known[topic]
+		if !requested {
 			included = (len(s.Topics) == 0 || chosen(topic)) && !excluded(topic)
 			known[topic] = included
 		}
@@ -50,14 +50,14 @@ func (s Scope) TopicFilter() (includes func(topic string) bool, err error) {
 	}, nil
 }
 
-// topicName has the characters that Kafka allows in one (Topic.containsValidPattern).
+// topicName matches the names that Kafka allows for topics (Topic.containsValidPattern).
 var topicName = regexp.MustCompile(`^[a-zA-Z0-9._-]+$`)
 
 // IsTopicName reports whether an entry of a Scope stands only for the topic of that name. Its dots are
 // no wildcards.
 func IsTopicName(entry string) bool { return topicName.MatchString(entry) }
 
-// maxExpressions bounds the time that matching a topic takes. Names take none.
+// maxExpressions limits the time that it takes to match a topic. Plain names need no limit.
 const maxExpressions = 100
 
 // MatchAny returns a function that reports whether a topic has one of the names, or matches one of the
@@ -94,15 +94,15 @@ func (op *Operation) checkScope() error {
 	return nil
 }
 
-// balances reports whether replicas may move only to make the brokers even.
-func (op *Operation) balances() bool {
+// balancesReplicas reports whether the mode moves replicas for the sake of balance alone.
+func (op *Operation) balancesReplicas() bool {
 	return op.Mode == Full || op.Mode == AddBrokers || op.Mode == MoveTopics
 }
 
-// narrow turns the topics that are not chosen into other data on the disks, so that the chosen ones are
-// spread as if they were alone. Otherwise they would pile up on the emptiest broker, to make up for the rest.
-func (p *planner) narrow(brokers []Broker, partitions []Partition) ([]Broker, []Partition) {
-	if len(p.op.Scope.Topics) == 0 || !p.op.balances() {
+// narrowToScope treats the topics outside the scope as other data on the disks, so that the topics in scope are
+// spread as if they were alone. Otherwise they would pile up on the emptiest broker to compensate for the rest.
+func (p *planner) narrowToScope(brokers []Broker, partitions []Partition) ([]Broker, []Partition) {
+	if len(p.op.Scope.Topics) == 0 || !p.op.balancesReplicas() {
 		return brokers, partitions
 	}
 	type place struct {
@@ -114,7 +114,7 @@ func (p *planner) narrow(brokers []Broker, partitions []Partition) ([]Broker, []
 	inDir := map[place]int64{}
 	for i := range partitions {
 		in := &partitions[i]
-		if p.includes(in.Topic) {
+		if p.topicInScope(in.Topic) {
 			chosen = append(chosen, *in)
 			continue
 		}
@@ -138,47 +138,48 @@ func (p *planner) narrow(brokers []Broker, partitions []Partition) ([]Broker, []
 	return brokers, chosen
 }
 
-// bar closes a broker that is out of scope.
-func (b *broker) bar() {
-	b.barred = true
+// markOutOfScope keeps a broker from getting replicas and leadership.
+func (b *broker) markOutOfScope() {
+	b.outOfScope = true
 	b.Excluded = true
 	if !b.Cordoned {
 		b.Why = ""
 	}
 }
 
-// findIdle marks the barred brokers that hold nothing, and reports whether it found a new one.
-func (p *planner) findIdle() (found bool) {
+// markIgnoredBrokers marks the brokers outside the scope that hold no replicas, and reports whether it found a new
+// one.
+func (p *planner) markIgnoredBrokers() (found bool) {
 	if len(p.op.Scope.Brokers)+len(p.op.Scope.ExcludedBrokers) == 0 {
 		return false
 	}
-	holds := make([]bool, len(p.brokers))
-	for i := range p.parts {
-		for _, b := range p.parts[i].now {
-			holds[b] = true
+	hasReplicas := make([]bool, len(p.brokers))
+	for i := range p.partitions {
+		for _, b := range p.partitions[i].target {
+			hasReplicas[b] = true
 		}
 	}
 	for i := range p.brokers {
-		if b := &p.brokers[i]; b.barred && b.stays() && !holds[i] {
-			b.idle = true
+		if b := &p.brokers[i]; b.outOfScope && b.remains() && !hasReplicas[i] {
+			b.ignored = true
 			found = true
 		}
 	}
-	p.countStaying()
+	p.countRemaining()
 	return found
 }
 
-// barredWithout counts the barred brokers of a rack that hold no other replica of a partition: they are no
-// place for this one.
-func (p *planner) barredWithout(part *partition, replica, r int) int {
-	n := p.racks[r].barred
-	for i := 0; n > 0 && i < len(part.now); i++ {
-		if b := &p.brokers[part.now[i]]; i != replica && int(b.rack) == r && b.barred && b.stays() {
+// unusableInRack counts the brokers of a rack that cannot take a replica because they are out of scope. It skips
+// those that hold another replica of the partition.
+func (p *planner) unusableInRack(part *partition, replica, r int) int {
+	n := p.racks[r].outOfScope
+	for i := 0; n > 0 && i < len(part.target); i++ {
+		if b := &p.brokers[part.target[i]]; i != replica && int(b.rack) == r && b.outOfScope && b.remains() {
 			n--
 		}
 	}
 	return n
 }
 
-// outOfScope is why a replica of a pinned topic stays.
-const outOfScope = "its topic is excluded from this rebalance"
+// topicOutOfScope is the reason given for a partition whose topic the scope excludes.
+const topicOutOfScope = "its topic is excluded from this rebalance"

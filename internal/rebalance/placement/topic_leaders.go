@@ -6,115 +6,115 @@ import (
 )
 
 const (
-	// spareLeaders is how many partitions of a topic a broker may lead above the mean, rounded up.
-	// Clients send to leaders, and the partitions of a topic are about equally busy: so this
-	// spreads traffic without measuring it.
-	spareLeaders = 1
-	// fewPartitions are counted faster than they are looked up.
-	fewPartitions = 8
+	// topicLeaderSlack is how many partitions of a topic a broker may lead above the mean, rounded up. The partitions
+	// of a topic are usually about equally busy, so this limit spreads traffic without measuring it.
+	topicLeaderSlack = 1
+	// smallTopicPartitions is the size up to which counting a topic's leaders is faster than keeping a table of them.
+	smallTopicPartitions = 8
 )
 
-// led is how many partitions of a partition's topic a broker leads.
-func (p *planner) led(of *partition, b int32) int32 {
+// topicLeaders returns how many partitions of the given partition's topic a broker leads.
+func (p *planner) topicLeaders(of *partition, b int32) int32 {
 	t := &p.topics[of.topic]
-	if t.leads != nil {
-		return t.leads[b]
+	if t.leadersOn != nil {
+		return t.leadersOn[b]
 	}
 	n := int32(0)
-	for _, part := range t.parts {
-		if part.now[0] == b && !part.leaderless {
+	for _, part := range t.partitions {
+		if part.target[0] == b && !part.leaderUncounted {
 			n++
 		}
 	}
 	return n
 }
 
-// skews reports whether a move has a broker lead too much of a topic, and more than the one that it
-// leaves. Evening out the disks must not do that, or it would undo what spreadLeaders copied.
-func (p *planner) skews(part *partition, replica int, to int32) bool {
+// addsLeaderSkew reports whether a move makes the destination lead too much of a topic, and more than the source.
+// Balancing the disks must avoid such moves, or it would undo the work of spreadLeaders.
+func (p *planner) addsLeaderSkew(part *partition, replica int, to int32) bool {
 	t := &p.topics[part.topic]
-	if replica != 0 || len(t.parts) <= int(t.mostLed) || t.on != nil && t.on[to] < t.mostLed {
+	if replica != 0 || len(t.partitions) <= int(t.maxLeaders) || t.replicasOn != nil && t.replicasOn[to] < t.maxLeaders {
 		return false
 	}
-	led := p.led(part, to)
-	return led >= t.mostLed && led >= p.led(part, part.now[0])
+	led := p.topicLeaders(part, to)
+	return led >= t.maxLeaders && led >= p.topicLeaders(part, part.target[0])
 }
 
-// topicsToSpread are those of which a broker leads too much. A relief only looks after the topics that it moves.
+// topicsToSpread returns the topics with leader skew. The mode Relieve considers only the topics that it moves.
 func (p *planner) topicsToSpread() []*topic {
 	var out []*topic
 	for i := range p.topics {
 		t := &p.topics[i]
-		if p.skewed(t) && (p.op.Mode != Relieve || t.moves()) {
+		if p.hasLeaderSkew(t) && (p.op.Mode != Relieve || t.hasMoves()) {
 			out = append(out, t)
 		}
 	}
 	return out
 }
 
-func (p *planner) skewed(t *topic) bool {
-	if t.leads != nil {
-		return slices.Max(t.leads) > t.mostLed
+func (p *planner) hasLeaderSkew(t *topic) bool {
+	if t.leadersOn != nil {
+		return slices.Max(t.leadersOn) > t.maxLeaders
 	}
-	return len(t.parts) > int(t.mostLed) && slices.ContainsFunc(t.parts, func(part *partition) bool { return p.led(part, part.now[0]) > t.mostLed })
+	return len(t.partitions) > int(t.maxLeaders) && slices.ContainsFunc(t.partitions, func(part *partition) bool { return p.topicLeaders(part, part.target[0]) > t.maxLeaders })
 }
 
-// spreadLeaders has no broker lead too much of a topic, and reports whether that is possible. It tries
-// what disturbs least first: other leaders for the partitions of such a broker, then for further ones to
-// make room, and only then other brokers for replicas.
+// spreadLeaders removes the leader skew of a topic, and reports whether it succeeded. It tries the least
+// disruptive changes first: new leaders for the partitions of the overloaded brokers, then chains of leader
+// changes, and only then replica moves.
 func (p *planner) spreadLeaders(t *topic) (spread bool) {
-	parts := p.reorderable(t)
-	p.handOverExcess(t, parts, t.mostLed)
-	for _, copying := range []bool{false, true} {
-		for p.skewed(t) && p.newChains(t, parts, copying).handOver() {
+	parts := p.reorderablePartitions(t)
+	p.transferExcessLeaders(t, parts, t.maxLeaders)
+	for _, allowCopies := range []bool{false, true} {
+		for p.hasLeaderSkew(t) && p.newChains(t, parts, allowCopies).applyAll() {
 		}
 	}
-	if !p.skewed(t) {
+	if !p.hasLeaderSkew(t) {
 		return true
 	}
-	for p.handOverExcess(t, parts, t.mostLed) {
+	for p.transferExcessLeaders(t, parts, t.maxLeaders) {
 	}
 	return false
 }
 
-// shareLeaders brings brokers down to the mean of the topics that fresh brokers get a share of: those are
-// often added to take traffic off the busiest one.
-func (p *planner) shareLeaders() {
+// shareLeadersWithNewBrokers lowers each broker to the mean number of leaders in the topics that new brokers get
+// replicas of. Brokers are often added to take traffic off the busiest one.
+func (p *planner) shareLeadersWithNewBrokers() {
 	for i := range p.topics {
-		if t := &p.topics[i]; t.enough > 0 && t.mostLed > 1+spareLeaders && t.moves() {
-			p.handOverExcess(t, p.reorderable(t), t.mostLed-spareLeaders)
+		if t := &p.topics[i]; t.minPerBroker > 0 && t.maxLeaders > 1+topicLeaderSlack && t.hasMoves() {
+			p.transferExcessLeaders(t, p.reorderablePartitions(t), t.maxLeaders-topicLeaderSlack)
 		}
 	}
 }
 
-func (t *topic) moves() bool {
-	return slices.ContainsFunc(t.parts, func(part *partition) bool { return part.away })
+func (t *topic) hasMoves() bool {
+	return slices.ContainsFunc(t.partitions, func(part *partition) bool { return part.moved })
 }
 
-func (p *planner) reorderable(t *topic) []*partition {
-	return slices.DeleteFunc(slices.Clone(t.parts), func(part *partition) bool { return !p.mayReorder(part) })
+func (p *planner) reorderablePartitions(t *topic) []*partition {
+	return slices.DeleteFunc(slices.Clone(t.partitions), func(part *partition) bool { return !p.mayReorder(part) })
 }
 
-// handOverExcess gives partitions of brokers that lead more than most to replicas that lead fewer. Such a
-// broker goes on down to the mean: a topic that is repaired ends up even, not barely within the limit.
-func (p *planner) handOverExcess(t *topic, parts []*partition, most int32) (changed bool) {
+// transferExcessLeaders moves leaders from brokers that lead more than most partitions of a topic to replicas that
+// lead fewer. It continues down to the mean, so that the topic ends up balanced instead of barely within the
+// limit.
+func (p *planner) transferExcessLeaders(t *topic, parts []*partition, most int32) (changed bool) {
 	var excess []*partition
 	for _, part := range parts {
-		if p.led(part, part.now[0]) > most {
+		if p.topicLeaders(part, part.target[0]) > most {
 			excess = append(excess, part)
 		}
 	}
 	// Receivers are filled up to the mean first, as a later partition may have no other.
-	mean := t.mostLed - spareLeaders
+	mean := t.maxLeaders - topicLeaderSlack
 	for _, toMean := range []bool{true, false} {
 		for _, part := range excess {
-			from := p.led(part, part.now[0])
+			from := p.topicLeaders(part, part.target[0])
 			to := -1
-			if from > t.mostLed || toMean && from > mean {
-				to = p.leastLeading(part, false)
+			if from > t.maxLeaders || toMean && from > mean {
+				to = p.replicaWithFewestLeaders(part, false)
 			}
-			if to > 0 && p.led(part, part.now[to]) < from-1 && (!toMean || p.led(part, part.now[to]) < mean) {
-				p.lead(part, to)
+			if to > 0 && p.topicLeaders(part, part.target[to]) < from-1 && (!toMean || p.topicLeaders(part, part.target[to]) < mean) {
+				p.setPreferredLeader(part, to)
 				changed = true
 			}
 		}
@@ -122,42 +122,42 @@ func (p *planner) handOverExcess(t *topic, parts []*partition, most int32) (chan
 	return changed
 }
 
-// chains lead from brokers that lead too much of a topic to those with room: each broker on the way hands one
-// partition to the next. This is a phase of Dinic's algorithm for the largest flow, so where no chain is left,
-// no order of replicas and no choice of brokers does better.
-type chains struct {
+// handoverChains finds paths from brokers that lead too much of a topic to brokers that can lead more. Each broker
+// on a path hands one partition to the next. This is one phase of Dinic's maximum flow algorithm, so when no path
+// is left, no other choice of leaders does better.
+type handoverChains struct {
 	*planner
 	topic *topic
-	// copying lets a partition go to a broker that has no replica of it yet.
-	copying bool
-	// untried are the partitions that each broker leads, and may still hand on.
+	// allowCopies lets a partition go to a broker that has no replica of it yet.
+	allowCopies bool
+	// untried holds, for each broker, the partitions that it leads and has not yet tried to hand over.
 	untried map[int32][]*partition
 	// depth is the length of the shortest chain to each broker, from 1; zero if there is none.
-	depth []int32
-	first []int32
+	depth   []int32
+	sources []int32
 }
 
-func (p *planner) newChains(t *topic, parts []*partition, copying bool) *chains {
-	c := &chains{planner: p, topic: t, copying: copying, untried: map[int32][]*partition{}, depth: make([]int32, len(p.brokers))}
-	if copying {
-		// What is copied anyway costs nothing, and then the smallest least.
+func (p *planner) newChains(t *topic, parts []*partition, allowCopies bool) *handoverChains {
+	c := &handoverChains{planner: p, topic: t, allowCopies: allowCopies, untried: map[int32][]*partition{}, depth: make([]int32, len(p.brokers))}
+	if allowCopies {
+		// Prefer partitions that are copied anyway, and then the smallest.
 		slices.SortStableFunc(parts, func(a, b *partition) int {
-			return cmp.Or(compareBools(b.away, a.away), cmp.Compare(a.bytes, b.bytes))
+			return cmp.Or(compareBools(b.moved, a.moved), cmp.Compare(a.bytes, b.bytes))
 		})
 	}
 	for _, part := range parts {
-		b := part.now[0]
+		b := part.target[0]
 		c.untried[b] = append(c.untried[b], part)
-		if c.depth[b] == 0 && c.room(b) < 0 {
+		if c.depth[b] == 0 && c.spareLeaders(b) < 0 {
 			c.depth[b] = 1
-			c.first = append(c.first, b)
+			c.sources = append(c.sources, b)
 		}
 	}
-	for queue := slices.Clone(c.first); len(queue) > 0; queue = queue[1:] {
+	for queue := slices.Clone(c.sources); len(queue) > 0; queue = queue[1:] {
 		for _, part := range c.untried[queue[0]] {
 			for _, b := range c.successors(part, 0) {
 				c.depth[b] = c.depth[queue[0]] + 1
-				if c.room(b) <= 0 {
+				if c.spareLeaders(b) <= 0 {
 					queue = append(queue, b)
 				}
 			}
@@ -166,76 +166,79 @@ func (p *planner) newChains(t *topic, parts []*partition, copying bool) *chains 
 	return c
 }
 
-// room is how many more partitions of the topic a broker may lead.
-func (c *chains) room(b int32) int32 { return c.topic.mostLed - c.led(c.topic.parts[0], b) }
+// spareLeaders returns how many more partitions of the topic a broker may lead.
+func (c *handoverChains) spareLeaders(b int32) int32 {
+	return c.topic.maxLeaders - c.topicLeaders(c.topic.partitions[0], b)
+}
 
-// successors are the brokers of a depth that could lead a partition, those with a replica first.
-func (c *chains) successors(part *partition, depth int32) []int32 {
+// successors returns the brokers at the given depth that could lead a partition, starting with its replicas.
+func (c *handoverChains) successors(part *partition, depth int32) []int32 {
 	var out []int32
-	for _, b := range part.now {
+	for _, b := range part.target {
 		if c.depth[b] == depth && c.mayLead(part, b) {
 			out = append(out, b)
 		}
 	}
-	if !c.copying || !c.op.balances() && !part.away {
+	if !c.allowCopies || !c.op.balancesReplicas() && !part.moved {
 		return out
 	}
-	c.steps += len(c.brokers)
+	c.evaluations += len(c.brokers)
 	for b := range int32(len(c.brokers)) {
-		if c.depth[b] == depth && c.mayLead(part, b) && c.replaced(part, b) >= 0 {
+		if c.depth[b] == depth && c.mayLead(part, b) && c.replicaToReplace(part, b) >= 0 {
 			out = append(out, b)
 		}
 	}
 	return out
 }
 
-// handOver uses all shortest chains, and reports whether there was one.
-func (c *chains) handOver() (changed bool) {
-	for _, b := range c.first {
-		for c.room(b) < 0 && c.handOn(b) {
+// applyAll moves leaders along all shortest chains, and reports whether there was one.
+func (c *handoverChains) applyAll() (changed bool) {
+	for _, b := range c.sources {
+		for c.spareLeaders(b) < 0 && c.handOverOne(b) {
 			changed = true
 		}
 	}
 	return changed
 }
 
-// handOn has a broker lead one partition fewer, and reports whether it could.
-func (c *chains) handOn(from int32) bool {
+// handOverOne moves one leader off a broker, and reports whether it could.
+func (c *handoverChains) handOverOne(from int32) bool {
 	for len(c.untried[from]) > 0 {
 		part := c.untried[from][0]
 		c.untried[from] = c.untried[from][1:]
 		next := c.successors(part, c.depth[from]+1)
-		to := c.best(part, next)
+		to := c.bestSuccessor(part, next)
 		for i := 0; to < 0 && i < len(next); i++ {
-			if c.room(next[i]) == 0 && c.handOn(next[i]) {
+			if c.spareLeaders(next[i]) == 0 && c.handOverOne(next[i]) {
 				to = next[i]
 			}
 		}
 		if to < 0 {
 			continue
 		}
-		if !slices.Contains(part.now, to) {
-			c.move(part, c.replaced(part, to), to)
-			part.unled = false
+		if !slices.Contains(part.target, to) {
+			c.moveReplica(part, c.replicaToReplace(part, to), to)
+			part.needsLeader = false
 		}
-		c.lead(part, slices.Index(part.now, to))
+		c.setPreferredLeader(part, slices.Index(part.target, to))
 		return true
 	}
 	return false
 }
 
-// best is the broker with room that needs no copy, or else where a copy costs least; -1 if none has room.
-func (c *chains) best(part *partition, brokers []int32) int32 {
+// bestSuccessor returns a broker that may lead more of the topic, or -1. It prefers a replica, and otherwise the
+// broker where a copy costs least.
+func (c *handoverChains) bestSuccessor(part *partition, brokers []int32) int32 {
 	best := int32(-1)
 	least := infinite
 	for _, b := range brokers {
-		if c.room(b) <= 0 {
+		if c.spareLeaders(b) <= 0 {
 			continue
 		}
-		if slices.Contains(part.now, b) {
+		if slices.Contains(part.target, b) {
 			return b
 		}
-		if cost := c.entries[b].at(float64(part.bytes)) + c.crowds(part, b); cost < least {
+		if cost := c.costs[b].at(float64(part.bytes)) + c.addedCrowding(part, b); cost < least {
 			best = b
 			least = cost
 		}
@@ -243,21 +246,21 @@ func (c *chains) best(part *partition, brokers []int32) int32 {
 	return best
 }
 
-// replaced is the replica that best makes way for one on another broker; -1 if the operation, the racks or
-// the disk allow none to.
-func (p *planner) replaced(part *partition, to int32) int {
-	if b := &p.brokers[to]; !b.target && (b.leaving || !p.stayed(part, to)) || !p.fits(part, to) {
+// replicaToReplace returns the replica that is best moved to the given broker, or -1 if the operation, the racks
+// or the disk limit allow none.
+func (p *planner) replicaToReplace(part *partition, to int32) int {
+	if b := &p.brokers[to]; !b.isDestination && (b.leaving || !p.isCurrentReplica(part, to)) || !p.fits(part, to) {
 		return -1
 	}
 	best := -1
 	most := 0.0
 	copied := false
-	for i, from := range part.now {
-		isCopy := !p.stayed(part, from)
-		if !p.mayMove(part, i) || p.op.Mode == Relieve && !isCopy || p.others(part, i, p.brokers[to].rack) > p.others(part, i, p.brokers[from].rack) {
+	for i, from := range part.target {
+		isCopy := !p.isCurrentReplica(part, from)
+		if !p.mayMove(part, i) || p.op.Mode == Relieve && !isCopy || p.rackPeers(part, i, p.brokers[to].rack) > p.rackPeers(part, i, p.brokers[from].rack) {
 			continue
 		}
-		gain := p.evenGain(part, from) + p.crowdGain(part, from)
+		gain := p.balanceGain(part, from) + p.crowdingGain(part, from)
 		if best < 0 || cmp.Or(compareBools(isCopy, copied), cmp.Compare(gain, most)) > 0 {
 			best = i
 			most = gain

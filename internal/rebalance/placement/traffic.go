@@ -3,7 +3,7 @@ package placement
 // TrafficAim is how many times the mean traffic a plan leaves on the busiest broker, where that is possible.
 const TrafficAim = 1.05
 
-// Traffic of a broker in bytes a second.
+// Traffic is the traffic of a broker in bytes per second.
 type Traffic struct {
 	// In is what all its replicas receive, from producers or from leaders. Only copying changes it.
 	In float64 `json:"in"`
@@ -21,17 +21,17 @@ func ReplicaTraffic(bytesIn, bytesOut float64, replicas int, leads bool) Traffic
 	return Traffic{In: bytesIn, LeaderIn: bytesIn, Out: bytesOut + bytesIn*float64(replicas-1)}
 }
 
-// Add adds other traffic, or subtracts it with times -1.
-func (t *Traffic) Add(other Traffic, times float64) {
-	t.In += times * other.In
-	t.LeaderIn += times * other.LeaderIn
-	t.Out += times * other.Out
+// Add adds other traffic, or subtracts it if sign is -1.
+func (t *Traffic) Add(other Traffic, sign float64) {
+	t.In += sign * other.In
+	t.LeaderIn += sign * other.LeaderIn
+	t.Out += sign * other.Out
 }
 
 // Hot is a partition that alone has more traffic than a broker should have.
 type Hot struct {
 	Topic     string `json:"topic"`
 	Partition int32  `json:"partition"`
-	// Times is how many times the mean of the brokers it puts on its leader.
+	// Times is the traffic that the partition puts on its leader, as a multiple of the mean of the brokers.
 	Times float64 `json:"times"`
 }

@@ -6,97 +6,99 @@ import (
 )
 
 const (
-	// noise is by how much a broker's traffic may differ from one measurement to the next, as a share. With
-	// TrafficAim it leaves brokers alone up to 1.1 times the mean.
-	noise = 0.045
-	// countDeviation is the desired deviation of the numbers of replicas and leaders, as a share of the mean. Up to
-	// roughCounts times as much is no reason for a plan.
-	countDeviation, roughCounts = 0.05, 3
-	// A hundredth less traffic on the busiest broker, or a hundredth less deviation of the disks or of a count, is worth
-	// copying so many hundredths of the cluster. These choose among plans that miss an aim.
+	// measurementNoise is the fraction by which a broker's traffic may differ between two measurements. Together with
+	// TrafficAim, it leaves brokers alone up to 1.1 times the mean.
+	measurementNoise = 0.045
+	// countDeviation is the desired standard deviation of the numbers of replicas and leaders, as a fraction of the
+	// mean. A deviation of up to countTolerance times as much does not justify a plan.
+	countDeviation, countTolerance = 0.05, 3
+	// These factors rank plans that miss an aim. They say how many percent of the cluster are worth copying for one
+	// percent less traffic on the busiest broker, or one percent less deviation of disk usage or of a count.
 	trafficWorth, diskWorth, countWorth = 2, 3, 0.5
 )
 
 // assessment is how far a placement is from the aims. Each figure is a multiple of its aim, and 1 where that is met.
 type assessment struct {
 	// traffic has a figure for each broker, in rising order.
-	traffic                  [kinds][]float64
+	traffic                  [trafficKinds][]float64
 	disks, replicas, leaders float64
-	// lopsided reports that a broker has very few or very many replicas.
-	lopsided bool
-	// shortfall is what it would be worth to meet all aims, and fees what has been paid, as shares of the cluster.
+	// replicaSkew reports that a broker has very few or very many replicas.
+	replicaSkew bool
+	// shortfall is the value of meeting all aims, and fees is the price of the changes so far. Both are fractions of
+	// the cluster's data.
 	shortfall, fees float64
 }
 
-func (s *search) assess() assessment {
-	a := assessment{disks: 1, replicas: 1, leaders: s.unevenLeaders(), fees: s.fees()}
-	if s.op.balances() {
-		a.disks = max(1, s.unevenness())
-		a.replicas = s.unevenReplicas()
-		a.lopsided = !s.replicasAreEven()
+func (s *trafficSearch) assess() assessment {
+	a := assessment{disks: 1, replicas: 1, leaders: s.leaderImbalance(), fees: s.fees()}
+	if s.op.balancesReplicas() {
+		a.disks = max(1, s.diskImbalance())
+		a.replicas = s.replicaImbalance()
+		a.replicaSkew = !s.replicasAreBalanced()
 	}
-	if a.lopsided {
+	if a.replicaSkew {
 		a.replicas++
 	}
-	a.shortfall = diskWorth*s.desired*(a.disks-1) + countWorth*countDeviation*(a.replicas+a.leaders-2)
+	a.shortfall = diskWorth*s.desiredDeviation*(a.disks-1) + countWorth*countDeviation*(a.replicas+a.leaders-2)
 	for k := range a.traffic {
-		a.traffic[k] = make([]float64, len(s.loads))
-		for b := range s.loads {
-			a.traffic[k][b] = max(1, s.loads[b].has[k]/s.loads[b].limit[k])
+		a.traffic[k] = make([]float64, len(s.brokerLoads))
+		for b := range s.brokerLoads {
+			a.traffic[k][b] = max(1, s.brokerLoads[b].traffic[k]/s.brokerLoads[b].limit[k])
 		}
 		slices.Sort(a.traffic[k])
-		// The busiest counts most, but all count: one that cannot be helped must not hide the others.
+		// The busiest broker weighs most, but all brokers count, so one that cannot be relieved does not hide the others.
 		for i, times := range a.traffic[k] {
-			rank := float64(len(s.loads) - i)
-			a.shortfall += trafficWorth * (times - 1) * (1/(rank*rank) + 1/float64(len(s.loads)))
+			rank := float64(len(s.brokerLoads) - i)
+			a.shortfall += trafficWorth * (times - 1) * (1/(rank*rank) + 1/float64(len(s.brokerLoads)))
 		}
 	}
 	return a
 }
 
-func (s *search) fees() (sum float64) {
-	for i := range s.parts {
-		part := &s.parts[i]
-		if part.now[0] != part.first {
-			sum += s.perLeader
+func (s *trafficSearch) fees() (sum float64) {
+	for i := range s.partitions {
+		part := &s.partitions[i]
+		if part.target[0] != part.baselineLeader {
+			sum += s.feePerLeaderChange
 		}
-		for j := 0; part.away && j < len(part.now); j++ {
-			if !slices.Contains(part.home, part.now[j]) {
-				sum += float64(part.bytes)/s.meanBytes + s.perCopy
+		for j := 0; part.moved && j < len(part.target); j++ {
+			if !slices.Contains(part.baseline, part.target[j]) {
+				sum += float64(part.bytes)/s.meanBytes + s.feePerCopy
 			}
 		}
 	}
 	return sum / float64(len(s.brokers))
 }
 
-func (s *search) unevenReplicas() float64 {
-	return s.unevenCounts(s.meanReplicas, func(b *broker, _ *load) (float64, bool) {
+func (s *trafficSearch) replicaImbalance() float64 {
+	return s.countImbalance(s.meanReplicas, func(b *broker, _ *brokerLoad) (float64, bool) {
 		held := float64(b.replicas)
-		return max(0, b.least*s.meanReplicas-held, held-b.most*s.meanReplicas), b.closed() == ""
+		return max(0, b.minShare*s.meanReplicas-held, held-b.maxShare*s.meanReplicas), b.closedReason() == ""
 	})
 }
 
-// unevenLeaders leaves out the brokers with a hot partition.
-func (s *search) unevenLeaders() float64 {
-	rest := float64(len(s.parts))
-	others := float64(len(s.parts)) / s.meanLeaders
-	for b := range s.loads {
-		if s.loads[b].hot > 0 {
+// leaderImbalance measures the leader counts of the brokers that lead no hot partition.
+func (s *trafficSearch) leaderImbalance() float64 {
+	rest := float64(len(s.partitions))
+	others := float64(len(s.partitions)) / s.meanLeaders
+	for b := range s.brokerLoads {
+		if s.brokerLoads[b].hotLeaders > 0 {
 			rest = rest - float64(s.brokers[b].leaders)
 			others = others - 1
 		}
 	}
 	mean := rest / max(1, others)
-	return s.unevenCounts(mean, func(b *broker, l *load) (float64, bool) {
-		return float64(b.leaders) - min(mean, float64(b.replicas)), b.stays() && b.takesLeaders() && l.hot == 0
+	return s.countImbalance(mean, func(b *broker, l *brokerLoad) (float64, bool) {
+		return float64(b.leaders) - min(mean, float64(b.replicas)), b.remains() && b.acceptsLeaders() && l.hotLeaders == 0
 	})
 }
 
-// unevenCounts is the deviation of the brokers that count, as a multiple of the desired one. To be off by one is even.
-func (s *search) unevenCounts(mean float64, offBy func(*broker, *load) (off float64, counts bool)) float64 {
+// countImbalance returns the deviation of a count as a multiple of the desired deviation. A difference of one
+// counts as balanced.
+func (s *trafficSearch) countImbalance(mean float64, offBy func(*broker, *brokerLoad) (off float64, counts bool)) float64 {
 	var n, squares float64
 	for i := range s.brokers {
-		if off, counts := offBy(&s.brokers[i], &s.loads[i]); counts {
+		if off, counts := offBy(&s.brokers[i], &s.brokerLoads[i]); counts {
 			n = n + 1
 			squares = squares + off*off
 		}
@@ -107,34 +109,34 @@ func (s *search) unevenCounts(mean float64, offBy func(*broker, *load) (off floa
 func (a *assessment) worst(kind int) float64 { return a.traffic[kind][len(a.traffic[kind])-1] }
 
 func (a *assessment) busiest() float64 {
-	return max(a.worst(received), a.worst(produced), a.worst(sent))
+	return max(a.worst(bytesIn), a.worst(leaderBytesIn), a.worst(bytesOut))
 }
 
-// met leaves out the deviation of the counts, which gives way to traffic and disks.
-func (a *assessment) met() bool { return a.busiest() <= 1 && a.disks <= 1 && !a.lopsided }
+// meetsAims ignores the deviation of the counts, because traffic and disk usage take priority.
+func (a *assessment) meetsAims() bool { return a.busiest() <= 1 && a.disks <= 1 && !a.replicaSkew }
 
-// tolerable placements are left alone.
-func (a *assessment) tolerable() bool {
-	return a.busiest() <= 1+noise && a.disks <= 1 && !a.lopsided && a.leaders <= roughCounts
+// isTolerable reports whether a placement is good enough to be left alone.
+func (a *assessment) isTolerable() bool {
+	return a.busiest() <= 1+measurementNoise && a.disks <= 1 && !a.replicaSkew && a.leaders <= countTolerance
 }
 
-func (a *assessment) better(other *assessment) bool {
-	if a.met() != other.met() {
-		return a.met()
+func (a *assessment) isBetterThan(other *assessment) bool {
+	if a.meetsAims() != other.meetsAims() {
+		return a.meetsAims()
 	}
-	return a.shortfall+a.fees < other.shortfall+other.fees-tiny
+	return a.shortfall+a.fees < other.shortfall+other.fees-epsilon
 }
 
-// clearlyBetter reports whether the gain over a worse placement is more than other samples could bring about.
-func (a *assessment) clearlyBetter(worse *assessment) bool {
+// isClearlyBetterThan reports whether the gain over a worse placement exceeds the measurement noise.
+func (a *assessment) isClearlyBetterThan(worse *assessment) bool {
 	for k := range a.traffic {
 		for i, times := range a.traffic[k] {
-			if times*(1+noise) < worse.traffic[k][i] {
+			if times*(1+measurementNoise) < worse.traffic[k][i] {
 				return true
 			}
 		}
 	}
 	const disksGain = 1.25
-	return a.met() && (worse.disks > 1 || worse.lopsided) || a.disks*disksGain < worse.disks ||
-		a.replicas+roughCounts-1 < worse.replicas || a.leaders+roughCounts-1 < worse.leaders
+	return a.meetsAims() && (worse.disks > 1 || worse.replicaSkew) || a.disks*disksGain < worse.disks ||
+		a.replicas+countTolerance-1 < worse.replicas || a.leaders+countTolerance-1 < worse.leaders
 }

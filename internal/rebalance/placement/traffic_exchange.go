@@ -2,72 +2,74 @@ package placement
 
 import "slices"
 
-// A sweep changes one partition at a time. So a heavy partition stays where no other broker has room for it, and its
-// broker sheds dozens of light ones instead, or cannot. An exchange hands it on although that does not pay, lets the
-// partitions of both brokers answer, and takes it all back unless the whole pays.
+// A sweep changes one partition at a time, so a busy partition stays if no other broker has room for its traffic.
+// Its broker then gives up dozens of quiet partitions instead, or stays overloaded. An exchange moves the busy
+// partition although that raises the cost, and then improves the other partitions of both brokers. It is rolled
+// back unless the total cost has fallen.
 const (
-	// heaviest is how many partitions of a broker take part, and offered how many of them it tries to hand on.
-	heaviest, offered = 24, 4
-	// lightest is the share of a mean broker's traffic below which sweeps do as well.
-	lightest = 2 * margin
-	// stuckWeight is the weight from which on a broker also tries exchanges that copy.
-	stuckWeight = 10
+	// exchangePartitions is how many of a broker's busiest partitions take part in exchanges. The broker tries to give
+	// away exchangeAttempts of them.
+	exchangePartitions, exchangeAttempts = 24, 4
+	// minExchangeTraffic is the fraction of the mean broker's traffic below which a partition is left to the sweeps.
+	minExchangeTraffic = 2 * limitMargin
+	// copyExchangeWeight is the traffic weight above which a broker also tries exchanges that copy replicas.
+	copyExchangeWeight = 10
 )
 
-// exchange tries them for the brokers that are above a limit.
-func (s *search) exchange(copying bool) {
-	s.findHeaviest()
-	for b := range s.loads {
-		l := &s.loads[b]
-		for k := range l.has {
-			if l.has[k] > l.limit[k] && l.weight[k] < trafficWeight.highest {
-				s.shed(int32(b), k, copying && l.weight[k] > stuckWeight)
+// tryExchanges tries exchanges for each broker that exceeds a traffic limit.
+func (s *trafficSearch) tryExchanges(allowCopies bool) {
+	s.findBusiest()
+	for b := range s.brokerLoads {
+		l := &s.brokerLoads[b]
+		for k := range l.traffic {
+			if l.traffic[k] > l.limit[k] && l.weight[k] < trafficWeightSchedule.maximum {
+				s.reduceTraffic(int32(b), k, allowCopies && l.weight[k] > copyExchangeWeight)
 			}
 		}
 	}
 }
 
-func (s *search) findHeaviest() {
-	for b := range s.loads {
-		s.loads[b].heaviest = s.loads[b].heaviest[:0]
+func (s *trafficSearch) findBusiest() {
+	for b := range s.brokerLoads {
+		s.brokerLoads[b].busiest = s.brokerLoads[b].busiest[:0]
 	}
-	for _, it := range s.byTraffic {
-		for _, b := range it.now {
-			if l := &s.loads[b]; len(l.heaviest) < heaviest {
-				l.heaviest = append(l.heaviest, it)
+	for _, part := range s.byTraffic {
+		for _, b := range part.target {
+			if l := &s.brokerLoads[b]; len(l.busiest) < exchangePartitions {
+				l.busiest = append(l.busiest, part)
 			}
 		}
 	}
 }
 
-// shed makes the first exchange that pays, and takes a kind of traffic off a broker.
-func (s *search) shed(from int32, kind int, copying bool) {
+// reduceTraffic makes the first worthwhile exchange that takes one kind of traffic off a broker.
+func (s *trafficSearch) reduceTraffic(from int32, kind int, allowCopies bool) {
 	tried := 0
-	for _, it := range s.loads[from].heaviest {
-		replica := slices.Index(it.now, from)
-		if replica < 0 || replica > 0 && kind != received || it.flows[kind] < lightest {
+	for _, part := range s.brokerLoads[from].busiest {
+		replica := slices.Index(part.target, from)
+		if replica < 0 || replica > 0 && kind != bytesIn || part.rates[kind] < minExchangeTraffic {
 			continue
 		}
 		tried++
-		if tried > offered {
+		if tried > exchangeAttempts {
 			return
 		}
-		if kind != received && s.exchangeLeader(it) {
+		if kind != bytesIn && s.exchangeLeader(part) {
 			return
 		}
-		if copying && s.exchangeReplica(it, replica) {
+		if allowCopies && s.exchangeReplica(part, replica) {
 			return
 		}
 	}
 }
 
-func (s *search) exchangeLeader(it *item) bool {
-	from := it.now[0]
-	for i := 1; i < len(it.now); i++ {
-		if to := it.now[i]; s.mayTake(it, to) {
-			s.begin()
-			s.setLeader(it, i, s.leading(it, to)+s.skewing(it, to)-s.leading(it, from)-s.skewing(it, from))
-			if s.conclude(it, to, from, false) {
+func (s *trafficSearch) exchangeLeader(part *partitionLoad) bool {
+	from := part.target[0]
+	for i := 1; i < len(part.target); i++ {
+		if to := part.target[i]; s.isEligibleLeader(part, to) {
+			s.beginExchange()
+			s.setLeader(part, i, s.leaderCost(part, to)+s.skewCost(part, to)-s.leaderCost(part, from)-s.skewCost(part, from))
+			if s.finishExchange(part, to, from, false) {
 				return true
 			}
 		}
@@ -75,73 +77,75 @@ func (s *search) exchangeLeader(it *item) bool {
 	return false
 }
 
-// exchangeReplica has a leader's copy lead, as exchangeLeader has tried the other replicas.
-func (s *search) exchangeReplica(it *item, replica int) bool {
-	from := it.now[replica]
-	best := offer{to: -1, change: forbidden / 2}
-	s.resetBounds(s.parts[len(s.parts)-1].bytes, s.parts[0].bytes)
-	s.offerMoves(it, replica, leaderCosts{s.leading(it, it.now[0]) + s.skewing(it, it.now[0]), forbidden}, &best)
+// exchangeReplica starts an exchange by moving a replica. A moved leader stays the leader, because exchangeLeader
+// has already tried the other replicas.
+func (s *trafficSearch) exchangeReplica(part *partitionLoad, replica int) bool {
+	from := part.target[replica]
+	best := candidateMove{to: -1, costChange: forbiddenCost / 2}
+	s.resetBounds(s.partitions[len(s.partitions)-1].bytes, s.partitions[0].bytes)
+	s.findBestMove(part, replica, leaderCosts{s.leaderCost(part, part.target[0]) + s.skewCost(part, part.target[0]), forbiddenCost}, &best)
 	if best.to < 0 {
 		return false
 	}
-	s.begin()
-	s.accept(it, best)
-	return s.conclude(it, best.to, from, true)
+	s.beginExchange()
+	s.applyMove(part, best)
+	return s.finishExchange(part, best.to, from, true)
 }
 
-// trial has the changes of an exchange.
-type trial struct {
-	open bool
-	// change of the cost so far.
-	change float64
-	// lists are those that the items had before each change.
-	items []*item
-	lists []int32
+// undoLog records the changes of an exchange, so that they can be rolled back.
+type undoLog struct {
+	active bool
+	// costChange is the sum of all changes so far.
+	costChange float64
+	// partitions has an entry for each change, and assignments has the target and baseline from before that change.
+	partitions  []*partitionLoad
+	assignments []int32
 }
 
-func (s *search) begin() {
-	s.trial = trial{open: true, items: s.trial.items[:0], lists: s.trial.lists[:0]}
+func (s *trafficSearch) beginExchange() {
+	s.undo = undoLog{active: true, partitions: s.undo.partitions[:0], assignments: s.undo.assignments[:0]}
 }
 
-// note is called before a partition changes.
-func (t *trial) note(it *item, change float64) {
-	if t.open {
-		t.change = t.change + change
-		t.items = append(t.items, it)
-		t.lists = append(append(t.lists, it.now[:cap(it.now)]...), it.home[:cap(it.home)]...)
+// record must be called before a partition changes.
+func (t *undoLog) record(part *partitionLoad, change float64) {
+	if t.active {
+		t.costChange = t.costChange + change
+		t.partitions = append(t.partitions, part)
+		t.assignments = append(append(t.assignments, part.target[:cap(part.target)]...), part.baseline[:cap(part.baseline)]...)
 	}
 }
 
-// conclude lets the other partitions of two brokers answer, and reports whether the exchange stays.
-func (s *search) conclude(handed *item, to, from int32, copying bool) bool {
+// finishExchange improves the other busy partitions of both brokers. It keeps the exchange if the total cost has
+// fallen, rolls it back otherwise, and reports whether it was kept.
+func (s *trafficSearch) finishExchange(exchanged *partitionLoad, to, from int32, allowCopies bool) bool {
 	for _, b := range []int32{to, from} {
-		for _, it := range s.loads[b].heaviest {
-			if it != handed {
-				s.improve(it, copying)
+		for _, part := range s.brokerLoads[b].busiest {
+			if part != exchanged {
+				s.improve(part, allowCopies)
 			}
 		}
 	}
-	s.trial.open = false
-	if s.trial.change < -s.perCopy {
+	s.undo.active = false
+	if s.undo.costChange < -s.feePerCopy {
 		return true
 	}
-	lists := s.trial.lists
-	for _, it := range slices.Backward(s.trial.items) {
-		n := cap(it.now)
-		s.recountItem(it, -1)
-		copy(it.now[:n], lists[len(lists)-2*n:])
-		copy(it.home[:n], lists[len(lists)-n:])
-		lists = lists[:len(lists)-2*n]
-		it.away = !slices.Equal(it.now, it.home)
-		s.recountItem(it, 1)
+	assignments := s.undo.assignments
+	for _, part := range slices.Backward(s.undo.partitions) {
+		n := cap(part.target)
+		s.countPartition(part, -1)
+		copy(part.target[:n], assignments[len(assignments)-2*n:])
+		copy(part.baseline[:n], assignments[len(assignments)-n:])
+		assignments = assignments[:len(assignments)-2*n]
+		part.moved = !slices.Equal(part.target, part.baseline)
+		s.countPartition(part, 1)
 	}
 	return false
 }
 
-func (s *search) recountItem(it *item, times int) {
-	s.carry(it, float64(times))
-	s.count(it.partition, times)
-	for _, b := range it.now {
-		s.setEntry(b)
+func (s *trafficSearch) countPartition(part *partitionLoad, sign int) {
+	s.countTraffic(part, float64(sign))
+	s.countReplicas(part.partition, sign)
+	for _, b := range part.target {
+		s.updateCost(b)
 	}
 }

@@ -9,60 +9,60 @@ const (
 	// NegligibleTraffic is what the mean broker has to receive and send, in bytes a second, for traffic to count.
 	// The offsets of idle consumers are no reason to move anything.
 	NegligibleTraffic = 10 << 10
-	// aboveLeast is what a broker may have beyond the least that is possible for it, as a share of that.
-	aboveLeast = 0.02
+	// unavoidableSlack is the fraction by which a broker may exceed the traffic that it cannot avoid.
+	unavoidableSlack = 0.02
 )
 
 // Kinds of traffic, as in Traffic.
 const (
-	received = iota
-	produced
-	sent
-	kinds
+	bytesIn = iota
+	leaderBytesIn
+	bytesOut
+	trafficKinds
 )
 
-// flows has a number for each kind of traffic.
-type flows [kinds]float64
+// rates holds one number for each kind of traffic.
+type rates [trafficKinds]float64
 
-func (t Traffic) flows() flows { return flows{t.In, t.LeaderIn, t.Out} }
+func (t Traffic) flows() rates { return rates{t.In, t.LeaderIn, t.Out} }
 
-func (f *flows) add(other *flows, times float64) {
+func (f *rates) add(other *rates, sign float64) {
 	for k := range f {
-		f[k] += times * other[k]
+		f[k] += sign * other[k]
 	}
 }
 
-// flows are those of the partition's leader. A follower has only the first kind.
-func (part *partition) flows() flows {
-	return ReplicaTraffic(part.in.BytesIn, part.in.BytesOut, len(part.now), true).flows()
+// leaderRates returns the traffic of the partition's leader. A follower has only bytesIn.
+func (part *partition) leaderRates() rates {
+	return ReplicaTraffic(part.current.BytesIn, part.current.BytesOut, len(part.target), true).flows()
 }
 
-// weighsTraffic reports whether the plan balances traffic.
-func (p *planner) weighsTraffic() bool {
-	if !p.measured || !p.op.balances() && !p.op.Mode.OnlyReorders() && p.op.Mode != RemoveBrokers {
+// balancesTraffic reports whether the plan balances traffic.
+func (p *planner) balancesTraffic() bool {
+	if !p.hasTraffic || !p.op.balancesReplicas() && !p.op.Mode.OnlyReorders() && p.op.Mode != RemoveBrokers {
 		return false
 	}
-	_, mean := p.trafficOfAll()
-	return mean[received]+mean[sent] >= NegligibleTraffic
+	_, mean := p.clusterTraffic()
+	return mean[bytesIn]+mean[bytesOut] >= NegligibleTraffic
 }
 
-// trafficOfAll is the sum in bytes a second, and the mean of the brokers that are to share it.
-func (p *planner) trafficOfAll() (sum, mean flows) {
-	var brokers flows
+// clusterTraffic returns the total traffic in bytes per second, and the mean of the brokers that share it.
+func (p *planner) clusterTraffic() (sum, mean rates) {
+	var brokers rates
 	for i := range p.brokers {
-		if b := &p.brokers[i]; b.stays() {
+		if b := &p.brokers[i]; b.remains() {
 			unplanned := b.Unplanned.flows()
 			sum.add(&unplanned, 1)
-			brokers[received]++
+			brokers[bytesIn]++
 			if !b.Demoted {
-				brokers[produced]++
-				brokers[sent]++
+				brokers[leaderBytesIn]++
+				brokers[bytesOut]++
 			}
 		}
 	}
-	for i := range p.parts {
-		f := p.parts[i].flows()
-		f[received] *= float64(len(p.parts[i].now))
+	for i := range p.partitions {
+		f := p.partitions[i].leaderRates()
+		f[bytesIn] *= float64(len(p.partitions[i].target))
 		sum.add(&f, 1)
 	}
 	for k := range mean {
@@ -71,17 +71,17 @@ func (p *planner) trafficOfAll() (sum, mean flows) {
 	return sum, mean
 }
 
-// hot are the partitions that put any leader above the aim.
-func (p *planner) hot() (out []Hot) {
-	if !p.weighsTraffic() {
+// hotPartitions returns the partitions whose traffic alone puts their leader above TrafficAim.
+func (p *planner) hotPartitions() (out []Hot) {
+	if !p.balancesTraffic() {
 		return nil
 	}
-	_, mean := p.trafficOfAll()
-	for i := range p.parts {
-		part := &p.parts[i]
-		f := part.flows()
-		if times := max(f[produced]/mean[produced], f[sent]/mean[sent]); times > TrafficAim {
-			out = append(out, Hot{Topic: part.in.Topic, Partition: part.in.ID, Times: times})
+	_, mean := p.clusterTraffic()
+	for i := range p.partitions {
+		part := &p.partitions[i]
+		f := part.leaderRates()
+		if times := max(f[leaderBytesIn]/mean[leaderBytesIn], f[bytesOut]/mean[bytesOut]); times > TrafficAim {
+			out = append(out, Hot{Topic: part.current.Topic, Partition: part.current.ID, Times: times})
 		}
 	}
 	slices.SortFunc(out, func(a, b Hot) int {
@@ -90,96 +90,99 @@ func (p *planner) hot() (out []Hot) {
 	return out
 }
 
-// setTrafficLimits turns all traffic into shares of the mean, and finds what each broker may have: the aim, unless
-// that is plainly out of reach. Chasing such a limit would copy much for nothing.
-func (s *search) setTrafficLimits() {
-	sum, mean := s.trafficOfAll()
-	shares := func(f flows) flows { return flows{f[0] / mean[0], f[1] / mean[1], f[2] / mean[2]} }
-	for i := range s.items {
-		s.items[i].flows = shares(s.items[i].partition.flows())
+// setTrafficLimits converts all traffic to multiples of the mean, and sets the limit of each broker. The limit is
+// TrafficAim unless that is clearly unreachable, because chasing it would copy much data for nothing.
+func (s *trafficSearch) setTrafficLimits() {
+	sum, mean := s.clusterTraffic()
+	shares := func(f rates) rates { return rates{f[0] / mean[0], f[1] / mean[1], f[2] / mean[2]} }
+	for i := range s.partitionLoads {
+		s.partitionLoads[i].rates = shares(s.partitionLoads[i].partition.leaderRates())
 	}
-	for b := range s.loads {
-		s.loads[b].unplanned = shares(s.brokers[b].Unplanned.flows())
+	for b := range s.brokerLoads {
+		s.brokerLoads[b].unplanned = shares(s.brokers[b].Unplanned.flows())
 	}
-	common := s.besideHot(shares(sum))
-	most := s.mostPossible()
+	common := s.limitBesideHotPartitions(shares(sum))
+	most := s.maxPossibleTraffic()
 	for k := range common {
-		common[k] = max(TrafficAim, common[k], (1+aboveLeast)*waterLevel(most, k, sum[k]/mean[k]))
-		// A partition that is too hot counts as nearly filling its broker: so it raises the limit of no other.
-		for i := range s.items {
-			f := &s.items[i].flows[k]
-			*f = min(*f, common[k]-aboveLeast*min(*f, 2*common[k]))
+		common[k] = max(TrafficAim, common[k], (1+unavoidableSlack)*lowestPossiblePeak(most, k, sum[k]/mean[k]))
+		// A hot partition is capped just below the limit, so that it does not raise the limits of other brokers.
+		for i := range s.partitionLoads {
+			f := &s.partitionLoads[i].rates[k]
+			*f = min(*f, common[k]-unavoidableSlack*min(*f, 2*common[k]))
 		}
 	}
-	for b, least := range s.leastPossible() {
+	for b, least := range s.unavoidableTraffic() {
 		for k := range least {
-			s.loads[b].limit[k] = max(common[k], (1+aboveLeast)*least[k])
+			s.brokerLoads[b].limit[k] = max(common[k], (1+unavoidableSlack)*least[k])
 		}
 	}
 }
 
-// besideHot is the limit of the leaders that share what is left, once each hot partition has a broker of its own. A
-// partition that is read much leaves its broker no room for what producers send, and the others have to take that.
-func (s *search) besideHot(rest flows) (limit flows) {
-	var hottest flows
-	brokers := max(rest[produced], rest[sent]) // each has one share
-	for i := range s.items {
-		if f := &s.items[i].flows; max(f[produced], f[sent]) > TrafficAim-margin {
+// limitBesideHotPartitions marks the hot partitions, and returns the limit for the brokers that share the
+// remaining traffic once each hot partition has its own leader. A partition with many consumers leaves its leader
+// no room for producer traffic, which the other brokers have to take.
+func (s *trafficSearch) limitBesideHotPartitions(rest rates) (limit rates) {
+	var hottest rates
+	brokers := max(rest[leaderBytesIn], rest[bytesOut]) // The sum of multiples of the mean is the number of brokers.
+	for i := range s.partitionLoads {
+		if f := &s.partitionLoads[i].rates; max(f[leaderBytesIn], f[bytesOut]) > TrafficAim-limitMargin {
 			rest.add(f, -1)
-			s.items[i].hot = true
-			hottest = flows{0, max(hottest[produced], f[produced]), max(hottest[sent], f[sent])}
+			s.partitionLoads[i].hot = true
+			hottest = rates{0, max(hottest[leaderBytesIn], f[leaderBytesIn]), max(hottest[bytesOut], f[bytesOut])}
 			brokers = brokers - 1
 		}
 	}
-	for k := produced; k <= sent; k++ {
+	for k := leaderBytesIn; k <= bytesOut; k++ {
 		mean := rest[k] / max(1, brokers)
-		limit[k] = max((1+aboveLeast/2)*mean, min(TrafficAim*mean, hottest[k]))
+		limit[k] = max((1+unavoidableSlack/2)*mean, min(TrafficAim*mean, hottest[k]))
 	}
 	return limit
 }
 
-// mostPossible is what each broker would have with all that it can get.
-func (s *search) mostPossible() []flows {
-	most := make([]flows, len(s.brokers))
-	for i := range s.items {
-		it := &s.items[i]
-		for _, b := range it.now {
-			if b == it.now[0] || s.mayTake(it, b) {
-				most[b].add(&it.flows, 1)
+// maxPossibleTraffic returns the traffic that each broker would have if it got every replica and leader that it
+// may get.
+func (s *trafficSearch) maxPossibleTraffic() []rates {
+	most := make([]rates, len(s.brokers))
+	for i := range s.partitionLoads {
+		part := &s.partitionLoads[i]
+		for _, b := range part.target {
+			if b == part.target[0] || s.isEligibleLeader(part, b) {
+				most[b].add(&part.rates, 1)
 			} else {
-				most[b][received] += it.flows[received]
+				most[b][bytesIn] += part.rates[bytesIn]
 			}
 		}
 	}
 	for i := range most {
-		most[i].add(&s.loads[i].unplanned, 1)
+		most[i].add(&s.brokerLoads[i].unplanned, 1)
 		switch b := &s.brokers[i]; {
-		case b.target && b.takesLeaders():
-			most[i] = flows{infinite, infinite, infinite}
-		case b.target:
-			most[i][received] = infinite
+		case b.isDestination && b.acceptsLeaders():
+			most[i] = rates{infinite, infinite, infinite}
+		case b.isDestination:
+			most[i][bytesIn] = infinite
 		}
 	}
 	s.limitToRacks(most)
 	return most
 }
 
-// limitToRacks has the brokers of a rack share what the spread of replicas lets into it.
-func (s *search) limitToRacks(most []flows) {
+// limitToRacks caps the bytes in of each broker at its part of what rack awareness allows into its rack.
+func (s *trafficSearch) limitToRacks(most []rates) {
 	inRack := 0.0
-	for i := range s.items {
-		inRack += s.items[i].flows[received] * float64(max(1, len(s.items[i].now)-s.stayingRacks+1))
+	for i := range s.partitionLoads {
+		inRack += s.partitionLoads[i].rates[bytesIn] * float64(max(1, len(s.partitionLoads[i].target)-s.remainingRacks+1))
 	}
 	for _, r := range s.racks {
-		for b := r.first; b < r.end && int(r.end-r.first) == r.staying; b++ {
-			most[b][received] = inRack/float64(r.staying) + s.loads[b].unplanned[received]
+		for b := r.first; b < r.end && int(r.end-r.first) == r.remaining; b++ {
+			most[b][bytesIn] = inRack/float64(r.remaining) + s.brokerLoads[b].unplanned[bytesIn]
 		}
 	}
 }
 
-// waterLevel is what the busiest broker has at least, if all share a sum and none can have more than its most.
-func waterLevel(most []flows, kind int, sum float64) (level float64) {
-	sorted := slices.SortedFunc(slices.Values(most), func(a, b flows) int { return cmp.Compare(a[kind], b[kind]) })
+// lowestPossiblePeak returns the least traffic that the busiest broker can have if all brokers share a sum and
+// none exceeds its entry in most.
+func lowestPossiblePeak(most []rates, kind int, sum float64) (level float64) {
+	sorted := slices.SortedFunc(slices.Values(most), func(a, b rates) int { return cmp.Compare(a[kind], b[kind]) })
 	for i := range sorted {
 		level = sum / float64(len(sorted)-i)
 		if sorted[i][kind] >= level {
@@ -190,29 +193,30 @@ func waterLevel(most []flows, kind int, sum float64) (level float64) {
 	return level
 }
 
-// leastPossible is what cannot leave each broker, or its part of what cannot leave its rack.
-func (s *search) leastPossible() []flows {
-	least := make([]flows, len(s.brokers))
+// unavoidableTraffic returns the traffic that cannot leave each broker, or the broker's part of the traffic that
+// cannot leave its rack.
+func (s *trafficSearch) unavoidableTraffic() []rates {
+	least := make([]rates, len(s.brokers))
 	inEachRack := 0.0
-	for i := range s.items {
-		it := &s.items[i]
-		for j, b := range it.now {
+	for i := range s.partitionLoads {
+		part := &s.partitionLoads[i]
+		for j, b := range part.target {
 			switch {
-			case s.mayCopy(it, j):
-			case j == 0 && (!it.reorderable || len(it.now) == 1):
-				least[b].add(&it.flows, 1)
+			case s.mayCopy(part, j):
+			case j == 0 && (!part.reorderable || len(part.target) == 1):
+				least[b].add(&part.rates, 1)
 			default:
-				least[b][received] += it.flows[received]
+				least[b][bytesIn] += part.rates[bytesIn]
 			}
 		}
-		if len(it.now) >= s.stayingRacks {
-			inEachRack += it.flows[received]
+		if len(part.target) >= s.remainingRacks {
+			inEachRack += part.rates[bytesIn]
 		}
 	}
 	for b := range least {
-		least[b].add(&s.loads[b].unplanned, 1)
+		least[b].add(&s.brokerLoads[b].unplanned, 1)
 		if r := s.brokers[b].rack; r != s.noRack {
-			least[b][received] = max(least[b][received], inEachRack/float64(max(1, s.racks[r].staying)))
+			least[b][bytesIn] = max(least[b][bytesIn], inEachRack/float64(max(1, s.racks[r].remaining)))
 		}
 	}
 	return least

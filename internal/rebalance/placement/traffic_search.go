@@ -5,43 +5,47 @@ import (
 	"slices"
 )
 
-// weight is how much a part of the cost counts. It begins low, so that what gains most for its fee goes first, and rises
-// after each sweep that leaves its aim unmet. The highest bounds what is paid for a small gain.
-type weight struct{ first, rise, highest float64 }
+// weightSchedule controls the weight of one term of the cost. The weight starts low, so that the changes that gain
+// most for their fee come first. It grows after each sweep that misses the term's aim. Its maximum limits what is
+// paid for a small gain.
+type weightSchedule struct{ initial, growth, maximum float64 }
 
 var (
-	trafficWeight = weight{0.02, 1.6, 5000}
-	fillWeight    = weight{0.5, 1.3, 50}
-	replicaWeight = weight{0.05, 1.3, 5}
-	leaderWeight  = weight{0.02, 1.3, 2}
+	trafficWeightSchedule = weightSchedule{0.02, 1.6, 5000}
+	diskWeightSchedule    = weightSchedule{0.5, 1.3, 50}
+	replicaWeightSchedule = weightSchedule{0.05, 1.3, 5}
+	leaderWeightSchedule  = weightSchedule{0.02, 1.3, 2}
 )
 
-// raised is the weight after a sweep that ends at so many times the aim. It rises slowly near the aim, so as not to
-// move more than that needs.
-func (w weight) raised(now, times float64) float64 {
+// next returns the weight after a sweep that ended at the given multiple of the aim. The weight grows slowly near
+// the aim, so that the plan moves no more than necessary.
+func (w weightSchedule) next(now, times float64) float64 {
 	if times <= 1 {
 		return now
 	}
-	return min(w.highest, now*min(w.rise, times+0.03))
+	return min(w.maximum, now*min(w.growth, times+0.03))
 }
 
-// searchSweeps bound a search whose aims cannot all be met.
-const searchSweeps = 80
+// maxSearchSweeps ends a search that cannot meet all its aims.
+const maxSearchSweeps = 80
 
-// search evens out traffic together with disks and counts.
-type search struct {
+// trafficSearch balances traffic together with disk usage and the numbers of replicas and leaders.
+type trafficSearch struct {
 	*planner
-	// items and loads are in the order of the partitions and the brokers.
-	items []item
-	loads []load
-	// byTraffic are the busy items that may change, the busiest first.
-	byTraffic []*item
-	trial     trial
-	// evenLeaders is the weight of the numbers of leaders, and leaderStep what each adds to the cost of the next.
-	evenLeaders, leaderStep float64
-	perCopy, perLeader      float64
-	// bounds and fewestLeaders, of any target, spare most replicas the look at other brokers.
-	bounds        bounds
+	// partitionLoads and loads are in the order of the partitions and the brokers.
+	partitionLoads []partitionLoad
+	// partitionLoads and brokerLoads are parallel to the planner's partitions and brokers.
+	brokerLoads []brokerLoad
+	// byTraffic holds the busy partitions that may change, the busiest first.
+	byTraffic []*partitionLoad
+	undo      undoLog
+	// leaderWeight is the weight of uneven leader counts. Each leader on a broker makes the next one cost
+	// leaderCostStep more.
+	leaderWeight, leaderCostStep   float64
+	feePerCopy, feePerLeaderChange float64
+	// bounds and fewestLeaders, the lowest leader count of any destination, rule out most moves without checking each
+	// broker.
+	bounds        costBounds
 	fewestLeaders int
 }
 
@@ -50,219 +54,229 @@ type search struct {
 func (p *planner) balanceTraffic() {
 	for range maxRounds {
 		before := p.moves + p.leaderChanges
-		p.doRequired()
-		begun := p.moves+p.leaderChanges > before
-		// These are not for balancing: they only choose well where their own changes go.
-		if !begun && (p.op.Mode == RemoveBrokers || p.op.Mode == DemoteBrokers) {
+		p.makeRequiredChanges()
+		alreadyChanged := p.moves+p.leaderChanges > before
+		// These modes do not balance the cluster. They use traffic only to place their required changes.
+		if !alreadyChanged && (p.op.Mode == RemoveBrokers || p.op.Mode == DemoteBrokers) {
 			return
 		}
-		improved := p.newSearch().run(begun || p.promotedLeadsNothing())
-		p.arrange()
+		improved := p.newSearch().run(alreadyChanged || p.promotedLeadsNothing())
+		p.reviseLogDirs()
 		p.orderFollowers()
 		if p.op.Mode == RemoveBrokers {
 			continue
 		}
-		moved := p.settle()
-		if !moved && !begun && !improved {
+		moved := p.commitRound()
+		if !moved && !alreadyChanged && !improved {
 			return
 		}
-		if p.findIdle() {
+		if p.markIgnoredBrokers() {
 			p.setShares()
 			p.recount()
 		}
 	}
 }
 
-// doRequired makes the changes that are due whatever the traffic. The search may still send them elsewhere.
-func (p *planner) doRequired() {
+// makeRequiredChanges makes the changes that the operation needs regardless of traffic. The search may still
+// choose other destinations for them.
+func (p *planner) makeRequiredChanges() {
 	switch {
 	case p.op.Mode == RemoveBrokers:
 		p.drain()
-	case p.op.balances():
-		p.findFresh()
-		p.placeOrphans()
+	case p.op.balancesReplicas():
+		p.markBrokersToFill()
+		p.evacuateAll()
 		p.fixRacks()
-		p.relieve()
+		p.relieveFullDisks()
 	}
-	p.oust()
+	p.markDemotedLeaders()
 	p.replaceLeaders()
 }
 
-func (p *planner) newSearch() *search {
-	s := &search{
-		planner: p, items: make([]item, len(p.parts)), loads: make([]load, len(p.brokers)),
-		perCopy: copyFee / p.meanReplicas, perLeader: leaderFee / p.meanLeaders, bounds: p.newBounds(),
+func (p *planner) newSearch() *trafficSearch {
+	s := &trafficSearch{
+		planner: p, partitionLoads: make([]partitionLoad, len(p.partitions)), brokerLoads: make([]brokerLoad, len(p.brokers)),
+		feePerCopy: copyFee / p.meanReplicas, feePerLeaderChange: leaderFee / p.meanLeaders, bounds: p.newBounds(),
 	}
-	for i := range p.parts {
-		part := &p.parts[i]
-		s.items[i] = item{partition: part, reorderable: p.mayReorder(part) && (p.op.Mode != DemoteBrokers || part.ousted)}
+	for i := range p.partitions {
+		part := &p.partitions[i]
+		s.partitionLoads[i] = partitionLoad{partition: part, reorderable: p.mayReorder(part) && (p.op.Mode != DemoteBrokers || part.leaderDemoted)}
 	}
 	s.setTrafficLimits()
-	s.recarry()
-	quiet := 0.25 / p.meanLeaders // an eighth of the mean partition
-	for i := range s.items {
-		if it := &s.items[i]; it.reorderable && it.busy() > quiet {
-			s.byTraffic = append(s.byTraffic, it)
+	s.recountTraffic()
+	quiet := 0.25 / p.meanLeaders // This is an eighth of the mean partition's traffic.
+	for i := range s.partitionLoads {
+		if part := &s.partitionLoads[i]; part.reorderable && part.leaderTraffic() > quiet {
+			s.byTraffic = append(s.byTraffic, part)
 		}
 	}
-	slices.SortStableFunc(s.byTraffic, func(a, b *item) int { return cmp.Compare(b.busy(), a.busy()) })
-	s.byTraffic = s.byTraffic[:min(len(s.byTraffic), heaviest*len(s.loads)/2)]
+	slices.SortStableFunc(s.byTraffic, func(a, b *partitionLoad) int { return cmp.Compare(b.leaderTraffic(), a.leaderTraffic()) })
+	s.byTraffic = s.byTraffic[:min(len(s.byTraffic), exchangePartitions*len(s.brokerLoads)/2)]
 	return s
 }
 
-func (it *item) busy() float64 { return it.flows[produced] + it.flows[sent] }
+func (part *partitionLoad) leaderTraffic() float64 {
+	return part.rates[leaderBytesIn] + part.rates[bytesOut]
+}
 
-func (s *search) recarry() {
-	for b := range s.loads {
-		s.loads[b].has = s.loads[b].unplanned
-		s.loads[b].hot = 0
+func (s *trafficSearch) recountTraffic() {
+	for b := range s.brokerLoads {
+		s.brokerLoads[b].traffic = s.brokerLoads[b].unplanned
+		s.brokerLoads[b].hotLeaders = 0
 	}
-	for i := range s.items {
-		s.carry(&s.items[i], 1)
+	for i := range s.partitionLoads {
+		s.countTraffic(&s.partitionLoads[i], 1)
 	}
 }
 
-// run reports whether it has changed anything. Unless the plan has begun to change the cluster, it does so only for a
-// clear gain: rates are never measured the same twice, and a second plan must not chase the difference.
-func (s *search) run(begun bool) (changed bool) {
-	start := s.keep(s.assess())
-	if !begun && start.tolerable() {
+// run searches for a better placement, and reports whether it changed anything. Unless the plan already changes
+// the cluster, it accepts only a clear gain: no two measurements are equal, and a second plan must not chase the
+// difference.
+func (s *trafficSearch) run(alreadyChanged bool) (changed bool) {
+	start := s.saveCheckpoint(s.assess())
+	if !alreadyChanged && start.isTolerable() {
 		return false
 	}
-	defer s.weigh(s.evenFill, s.evenReplicas, 0)
-	best := s.leadersFirst(start)
-	if !begun && !best.clearlyBetter(&start.assessment) {
+	defer s.setWeights(s.diskWeight, s.replicaWeight, 0)
+	best := s.optimizeLeadersFirst(start)
+	if !alreadyChanged && !best.isClearlyBetterThan(&start.assessment) {
 		best = start
 	}
-	s.returnTo(best)
+	s.restoreCheckpoint(best)
 	return best != start
 }
 
-// smallCopy is the share of a cluster that is copied for a gain that may as well be noise.
-const smallCopy = 0.02
+// smallCopyFraction is the fraction of the cluster that may be copied even for a gain within the measurement
+// noise.
+const smallCopyFraction = 0.02
 
-// leadersFirst copies only where other leaders are not enough. A removal copies the same bytes in any case.
-func (s *search) leadersFirst(start *state) *state {
+// optimizeLeadersFirst copies replicas only if leader changes are not enough. A removal copies the same bytes in
+// any case.
+func (s *trafficSearch) optimizeLeadersFirst(start *checkpoint) *checkpoint {
 	if s.op.Mode.OnlyReorders() {
-		return s.descend(start, false)
+		return s.optimize(start, false)
 	}
-	if s.op.Mode == RemoveBrokers || start.worst(received) > 1+noise {
-		return s.descend(start, true)
+	if s.op.Mode == RemoveBrokers || start.worst(bytesIn) > 1+measurementNoise {
+		return s.optimize(start, true)
 	}
-	led := s.descend(start, false)
-	if led.met() {
+	led := s.optimize(start, false)
+	if led.meetsAims() {
 		return led
 	}
-	s.returnTo(start)
-	if copied := s.descend(led, true); copied.clearlyBetter(&led.assessment) || copied.fees-led.fees < smallCopy {
+	s.restoreCheckpoint(start)
+	if copied := s.optimize(led, true); copied.isClearlyBetterThan(&led.assessment) || copied.fees-led.fees < smallCopyFraction {
 		return copied
 	}
 	return led
 }
 
-// descend sweeps with rising weights until all aims are met, and returns the best state so far.
-func (s *search) descend(best *state, copying bool) *state {
-	s.weighTraffic(trafficWeight.first, margin)
-	s.weigh(fillWeight.first, replicaWeight.first, leaderWeight.first)
+// optimize sweeps with growing weights until all aims are met, and returns the best checkpoint so far.
+func (s *trafficSearch) optimize(best *checkpoint, allowCopies bool) *checkpoint {
+	s.setTrafficWeights(trafficWeightSchedule.initial, limitMargin)
+	s.setWeights(diskWeightSchedule.initial, replicaWeightSchedule.initial, leaderWeightSchedule.initial)
 	if s.op.Mode == RemoveBrokers {
-		s.weigh(fillWeight.first, fillWeight.first, leaderWeight.first) // as without traffic
+		s.setWeights(diskWeightSchedule.initial, diskWeightSchedule.initial, leaderWeightSchedule.initial) // Replica counts weigh as much as disks, as they do without traffic.
 	}
-	for range searchSweeps {
-		s.sweep(copying)
-		s.exchange(copying)
+	for range maxSearchSweeps {
+		s.sweep(allowCopies)
+		s.tryExchanges(allowCopies)
 		now := s.assess()
-		if now.better(&best.assessment) {
-			best = s.keep(now)
+		if now.isBetterThan(&best.assessment) {
+			best = s.saveCheckpoint(now)
 		}
-		if !s.raiseWeights(&now, copying) {
+		if !s.raiseWeights(&now, allowCopies) {
 			break
 		}
 	}
-	return s.spare(best, copying)
+	return s.undoNeedlessChanges(best, allowCopies)
 }
 
-// spare takes back the changes without which the limits hold, too. The margin has pushed brokers lower than they need to be.
-func (s *search) spare(best *state, copying bool) *state {
-	if !best.met() {
+// undoNeedlessChanges reverts the changes that the limits do not require. They exist because limitMargin pushes
+// brokers lower than necessary.
+func (s *trafficSearch) undoNeedlessChanges(best *checkpoint, allowCopies bool) *checkpoint {
+	if !best.meetsAims() {
 		return best
 	}
 	const wall = 1e6
-	s.returnTo(best)
-	s.weighTraffic(wall, margin/20)
-	for b := range s.loads {
-		l := &s.loads[b]
-		for k := range l.free {
-			l.free[k] = max(l.free[k], l.has[k])
+	s.restoreCheckpoint(best)
+	s.setTrafficWeights(wall, limitMargin/20)
+	for b := range s.brokerLoads {
+		l := &s.brokerLoads[b]
+		for k := range l.threshold {
+			l.threshold[k] = max(l.threshold[k], l.traffic[k])
 		}
 	}
-	s.sweep(copying)
-	if now := s.assess(); now.better(&best.assessment) {
-		return s.keep(now)
+	s.sweep(allowCopies)
+	if now := s.assess(); now.isBetterThan(&best.assessment) {
+		return s.saveCheckpoint(now)
 	}
 	return best
 }
 
-// weighTraffic gives all brokers the same weight for what they have above their limit, less a margin.
-func (s *search) weighTraffic(weight, margin float64) {
-	for b := range s.loads {
-		l := &s.loads[b]
+// setTrafficWeights gives all brokers the same weight for the traffic above their limit minus a margin.
+func (s *trafficSearch) setTrafficWeights(weight, margin float64) {
+	for b := range s.brokerLoads {
+		l := &s.brokerLoads[b]
 		for k := range l.limit {
 			l.weight[k] = weight
-			l.free[k] = l.limit[k] - margin
+			l.threshold[k] = l.limit[k] - margin
 		}
 	}
 }
 
-// raiseWeights reports whether an aim is unmet for which more may be paid. Each broker has its own weights for traffic:
-// one that stays above its limit comes to push a partition on to another, which then sheds a lighter one.
-func (s *search) raiseWeights(now *assessment, copying bool) (raised bool) {
-	for b := range s.loads {
-		l := &s.loads[b]
-		for k := range l.has {
-			if l.has[k] > l.limit[k] && l.weight[k] < trafficWeight.highest {
-				l.weight[k] = l.weight[k] * trafficWeight.rise
+// raiseWeights raises the weights of the aims that are missed, and reports whether any could still grow. Each
+// broker has its own traffic weights, so a broker that stays above its limit eventually pushes a partition to
+// another broker, which then gives up a quieter one.
+func (s *trafficSearch) raiseWeights(now *assessment, allowCopies bool) (raised bool) {
+	for b := range s.brokerLoads {
+		l := &s.brokerLoads[b]
+		for k := range l.traffic {
+			if l.traffic[k] > l.limit[k] && l.weight[k] < trafficWeightSchedule.maximum {
+				l.weight[k] = l.weight[k] * trafficWeightSchedule.growth
 				raised = true
 			}
 		}
 	}
-	fill := s.evenFill
-	replicas := s.evenReplicas
-	leaders := leaderWeight.raised(s.evenLeaders, now.leaders)
-	if copying {
-		fill = fillWeight.raised(fill, now.disks)
-		replicas = replicaWeight.raised(replicas, now.replicas)
+	fill := s.diskWeight
+	replicas := s.replicaWeight
+	leaders := leaderWeightSchedule.next(s.leaderWeight, now.leaders)
+	if allowCopies {
+		fill = diskWeightSchedule.next(fill, now.disks)
+		replicas = replicaWeightSchedule.next(replicas, now.replicas)
 	}
-	raised = raised || fill > s.evenFill || replicas > s.evenReplicas || leaders > s.evenLeaders
-	s.weigh(fill, replicas, leaders)
+	raised = raised || fill > s.diskWeight || replicas > s.replicaWeight || leaders > s.leaderWeight
+	s.setWeights(fill, replicas, leaders)
 	return raised
 }
 
-func (s *search) weigh(fill, replicas, leaders float64) {
-	s.evenFill = fill
-	s.evenReplicas = replicas
-	s.evenLeaders = leaders
-	s.baseStep = 2 * replicas / (s.meanReplicas * s.meanReplicas)
-	s.leaderStep = 2 * leaders / (s.meanLeaders * s.meanLeaders)
+func (s *trafficSearch) setWeights(fill, replicas, leaders float64) {
+	s.diskWeight = fill
+	s.replicaWeight = replicas
+	s.leaderWeight = leaders
+	s.replicaCostStep = 2 * replicas / (s.meanReplicas * s.meanReplicas)
+	s.leaderCostStep = 2 * leaders / (s.meanLeaders * s.meanLeaders)
 	for b := range s.brokers {
-		s.setEntry(int32(b))
+		s.updateCost(int32(b))
 	}
 }
 
-// state is a placement that the search can return to.
-type state struct {
+// checkpoint is a placement that the search can return to.
+type checkpoint struct {
 	assessment
-	lists []int32
+	assignments []int32
 }
 
-func (s *search) keep(a assessment) *state { return &state{a, slices.Clone(s.allLists)} }
+func (s *trafficSearch) saveCheckpoint(a assessment) *checkpoint {
+	return &checkpoint{a, slices.Clone(s.assignmentBuffer)}
+}
 
-func (s *search) returnTo(kept *state) {
-	copy(s.allLists, kept.lists)
-	for i := range s.parts {
-		part := &s.parts[i]
-		part.away = !slices.Equal(part.now, part.home)
-		part.unled = false
+func (s *trafficSearch) restoreCheckpoint(kept *checkpoint) {
+	copy(s.assignmentBuffer, kept.assignments)
+	for i := range s.partitions {
+		part := &s.partitions[i]
+		part.moved = !slices.Equal(part.target, part.baseline)
+		part.needsLeader = false
 	}
 	s.recount()
-	s.recarry()
+	s.recountTraffic()
 }

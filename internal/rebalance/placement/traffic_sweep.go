@@ -2,31 +2,32 @@ package placement
 
 import "slices"
 
-// With traffic, the cost of cost.go has two more parts: the square of how far each broker's number of leaders is from
-// the mean, and for each kind of traffic the square of what a broker has above its limit, less a margin. Each part has
-// a weight, and the fees are fixed: a copy costs its share of a broker's bytes and copyFee ÷ mean replicas, another
-// leader leaderFee ÷ mean leaders. So leaders go first, and then replicas that are small and busy.
+// These constants belong to the cost model with traffic, which the package comment explains. The fee for a copy is
+// its size relative to the mean broker, plus copyFee divided by the mean replica count. The fee for a leader change
+// is leaderFee divided by the mean leader count.
 const (
 	copyFee, leaderFee = 0.07, 0.05
-	margin             = 0.02
-	// skewFee, in leader fees, is for each partition of a topic that a broker leads too many.
+	// limitMargin is how far below its limit the traffic of a broker starts to cost something.
+	limitMargin = 0.02
+	// skewFee is charged for each partition of a topic that a broker leads above the topic's limit. It is a multiple
+	// of the fee for a leader change.
 	skewFee = 0.2
 )
 
-// load is the traffic of a broker, in shares of the mean.
-type load struct {
-	has, unplanned, limit, weight flows
-	// free is how much it has before more costs anything.
-	free flows
-	// heaviest are its busiest partitions that may change.
-	heaviest []*item
-	// hot counts the hot partitions that it leads.
-	hot int
+// brokerLoad is the traffic of a broker, as multiples of the mean of all brokers.
+type brokerLoad struct {
+	traffic, unplanned, limit, weight rates
+	// threshold is the traffic above which more traffic has a cost.
+	threshold rates
+	// busiest are its busiest partitions that may change.
+	busiest []*partitionLoad
+	// hotLeaders counts the hot partitions that it leads.
+	hotLeaders int
 }
 
-// adding is what it costs that a broker which has so much of a kind gets more.
-func (l *load) adding(kind int, has, more float64) float64 {
-	before := has - l.free[kind]
+// costOfAdding returns the cost of more traffic of one kind, on top of the existing traffic.
+func (l *brokerLoad) costOfAdding(kind int, existing, more float64) float64 {
+	before := existing - l.threshold[kind]
 	switch after := before + more; {
 	case after <= 0:
 		return 0
@@ -37,254 +38,259 @@ func (l *load) adding(kind int, has, more float64) float64 {
 	}
 }
 
-// item is a partition with its traffic, in shares of the mean.
-type item struct {
+// partitionLoad is a partition with its traffic, as multiples of the mean of all brokers.
+type partitionLoad struct {
 	*partition
-	flows       flows
+	rates       rates
 	reorderable bool
-	// hot partitions nearly fill their leader alone.
+	// hot reports that the partition alone takes its leader close to the limit.
 	hot bool
 }
 
-// carry adds the traffic of a partition to its brokers, or removes it with times -1.
-func (s *search) carry(it *item, times float64) {
-	s.loads[it.now[0]].has.add(&it.flows, times)
-	if it.hot {
-		s.loads[it.now[0]].hot += int(times)
+// countTraffic adds the traffic of a partition to its brokers, or subtracts it if sign is -1.
+func (s *trafficSearch) countTraffic(part *partitionLoad, sign float64) {
+	s.brokerLoads[part.target[0]].traffic.add(&part.rates, sign)
+	if part.hot {
+		s.brokerLoads[part.target[0]].hotLeaders += int(sign)
 	}
-	for _, b := range it.now[1:] {
-		s.loads[b].has[received] += times * it.flows[received]
+	for _, b := range part.target[1:] {
+		s.brokerLoads[b].traffic[bytesIn] += sign * part.rates[bytesIn]
 	}
 }
 
-func (s *search) mayCopy(it *item, replica int) bool {
-	return !s.op.Mode.OnlyReorders() && it.reorderable && s.mayMove(it.partition, replica)
+func (s *trafficSearch) mayCopy(part *partitionLoad, replica int) bool {
+	return !s.op.Mode.OnlyReorders() && part.reorderable && s.mayMove(part.partition, replica)
 }
 
-// mayTake reports whether a broker may lead a partition in the end.
-func (s *search) mayTake(it *item, b int32) bool {
-	return s.brokers[b].takesLeaders() && !s.behind(it.partition, b) || b == it.first && !it.ousted
+// isEligibleLeader reports whether a broker may be the preferred leader in the target assignment.
+func (s *trafficSearch) isEligibleLeader(part *partitionLoad, b int32) bool {
+	return s.brokers[b].acceptsLeaders() && !s.isOutOfSync(part.partition, b) || b == part.baselineLeader && !part.leaderDemoted
 }
 
-// forbidden is more than any other cost, and leaves room to add to it.
-const forbidden = 1e12
+// forbiddenCost exceeds every real cost, but other costs can still be added to it.
+const forbiddenCost = 1e12
 
-// leading is what it costs that a broker leads a partition, but for the spread of its topic.
-func (s *search) leading(it *item, b int32) float64 {
-	l := &s.loads[b]
+// leaderCost returns the cost of a broker leading a partition, without the leader skew of its topic.
+func (s *trafficSearch) leaderCost(part *partitionLoad, b int32) float64 {
+	l := &s.brokerLoads[b]
 	leaders := s.brokers[b].leaders
-	in := l.has[produced]
-	out := l.has[sent]
-	if b == it.now[0] {
-		in = in - it.flows[produced]
-		out = out - it.flows[sent]
+	in := l.traffic[leaderBytesIn]
+	out := l.traffic[bytesOut]
+	if b == part.target[0] {
+		in = in - part.rates[leaderBytesIn]
+		out = out - part.rates[bytesOut]
 		leaders = leaders - 1
 	}
 	// Idle partitions, such as those of coordinators, must not gather on the busiest broker to fill its count.
-	if l.hot > 0 && !it.hot && b != it.first {
+	if l.hotLeaders > 0 && !part.hot && b != part.baselineLeader {
 		leaders = max(leaders, int(2*s.meanLeaders)+1)
 	}
-	cost := s.oneMoreLeader(leaders) + l.adding(produced, in, it.flows[produced]) + l.adding(sent, out, it.flows[sent])
-	if b != it.first {
-		cost += s.perLeader
+	cost := s.nextLeaderCost(leaders) + l.costOfAdding(leaderBytesIn, in, part.rates[leaderBytesIn]) + l.costOfAdding(bytesOut, out, part.rates[bytesOut])
+	if b != part.baselineLeader {
+		cost += s.feePerLeaderChange
 	}
 	return cost
 }
 
-func (s *search) oneMoreLeader(leaders int) float64 {
-	return s.leaderStep * (float64(leaders) - s.meanLeaders + 0.5)
+func (s *trafficSearch) nextLeaderCost(leaders int) float64 {
+	return s.leaderCostStep * (float64(leaders) - s.meanLeaders + 0.5)
 }
 
-// skewing is the rest of what leading costs. It is never negative.
-func (s *search) skewing(it *item, b int32) float64 {
-	if !s.mayTake(it, b) {
-		return forbidden
+// skewCost returns the cost of the leader skew if a broker leads a partition, or forbiddenCost if it is not
+// eligible. It is never negative.
+func (s *trafficSearch) skewCost(part *partitionLoad, b int32) float64 {
+	if !s.isEligibleLeader(part, b) {
+		return forbiddenCost
 	}
-	t := &s.topics[it.topic]
-	if t.leads == nil {
+	t := &s.topics[part.topic]
+	if t.leadersOn == nil {
 		return 0
 	}
-	excess := t.leads[b] - t.mostLed
-	if b != it.now[0] {
+	excess := t.leadersOn[b] - t.maxLeaders
+	if b != part.target[0] {
 		excess++
 	}
-	return skewFee * s.perLeader * float64(max(0, excess))
+	return skewFee * s.feePerLeaderChange * float64(max(0, excess))
 }
 
-// sweep improves all partitions. The leaders of the busiest come first: one of them does the work of many others.
-func (s *search) sweep(copying bool) {
-	for _, it := range s.byTraffic {
-		s.chooseLeader(it)
+// sweep tries to improve each partition. It starts with the leaders of the busiest partitions, where one change
+// achieves as much as many others.
+func (s *trafficSearch) sweep(allowCopies bool) {
+	for _, part := range s.byTraffic {
+		s.chooseLeader(part)
 	}
-	s.setLowest()
-	for block := range slices.Chunk(s.items, blockSize) {
+	s.updateMinCrowding()
+	for block := range slices.Chunk(s.partitionLoads, blockSize) {
 		s.resetBounds(block[len(block)-1].bytes, block[0].bytes)
 		for i := range block {
 			if block[i].reorderable {
-				s.improve(&block[i], copying)
+				s.improve(&block[i], allowCopies)
 			}
 		}
 	}
 }
 
-// improve gives a partition its cheapest leader. If copying, it then makes the move that pays most, with the best
-// leader after it, as long as one pays.
-func (s *search) improve(it *item, copying bool) {
-	costs := s.chooseLeader(it)
-	for moves := 0; copying && moves < len(it.now); moves++ {
-		best := offer{to: -1, change: -tiny}
-		for i := range it.now {
-			s.offerMoves(it, i, costs, &best)
+// improve gives a partition its cheapest leader. If copies are allowed, it then repeats the most profitable
+// replica move, each with the best leader, while one lowers the cost.
+func (s *trafficSearch) improve(part *partitionLoad, allowCopies bool) {
+	costs := s.chooseLeader(part)
+	for moves := 0; allowCopies && moves < len(part.target); moves++ {
+		best := candidateMove{to: -1, costChange: -epsilon}
+		for i := range part.target {
+			s.findBestMove(part, i, costs, &best)
 		}
 		if best.to < 0 {
 			return
 		}
-		s.accept(it, best)
-		costs = s.chooseLeader(it)
+		s.applyMove(part, best)
+		costs = s.chooseLeader(part)
 	}
 }
 
-func (s *search) resetBounds(small, large int64) {
+func (s *trafficSearch) resetBounds(small, large int64) {
 	s.bounds.reset(s.planner, small, large)
-	s.fewestLeaders = len(s.items)
+	s.fewestLeaders = len(s.partitionLoads)
 	for i := range s.brokers {
-		if b := &s.brokers[i]; b.target && b.takesLeaders() {
+		if b := &s.brokers[i]; b.isDestination && b.acceptsLeaders() {
 			s.fewestLeaders = min(s.fewestLeaders, b.leaders)
 		}
 	}
 }
 
-// leaderCosts are those of a partition's leader, and of the best of its other replicas.
-type leaderCosts struct{ present, next float64 }
+// leaderCosts holds the cost of a partition's planned leader, and the cost of the best alternative among its
+// replicas.
+type leaderCosts struct{ leader, runnerUp float64 }
 
-// chooseLeader makes the replica the first that costs least.
-func (s *search) chooseLeader(it *item) leaderCosts {
-	s.steps += len(it.now)
-	before := s.leading(it, it.now[0]) + s.skewing(it, it.now[0])
+// chooseLeader makes the cheapest replica the preferred leader.
+func (s *trafficSearch) chooseLeader(part *partitionLoad) leaderCosts {
+	s.evaluations += len(part.target)
+	before := s.leaderCost(part, part.target[0]) + s.skewCost(part, part.target[0])
 	best := 0
-	costs := leaderCosts{before, forbidden}
-	for i, b := range it.now[1:] {
-		cost := s.leading(it, b) + s.skewing(it, b)
-		if cost < costs.present-tiny && cost < forbidden/2 {
+	costs := leaderCosts{before, forbiddenCost}
+	for i, b := range part.target[1:] {
+		cost := s.leaderCost(part, b) + s.skewCost(part, b)
+		if cost < costs.leader-epsilon && cost < forbiddenCost/2 {
 			best = i + 1
-			costs.present, cost = cost, costs.present
+			costs.leader, cost = cost, costs.leader
 		}
-		if cost < costs.next {
-			costs.next = cost
+		if cost < costs.runnerUp {
+			costs.runnerUp = cost
 		}
 	}
 	if best > 0 {
-		s.setLeader(it, best, costs.present-before)
+		s.setLeader(part, best, costs.leader-before)
 	}
 	return costs
 }
 
-func (s *search) setLeader(it *item, replica int, change float64) {
-	s.trial.note(it, change)
-	s.carry(it, -1)
-	s.lead(it.partition, replica)
-	s.carry(it, 1)
+func (s *trafficSearch) setLeader(part *partitionLoad, replica int, change float64) {
+	s.undo.record(part, change)
+	s.countTraffic(part, -1)
+	s.setPreferredLeader(part.partition, replica)
+	s.countTraffic(part, 1)
 }
 
-// offer is the best move of one replica of a partition so far.
-type offer struct {
+// candidateMove is the best move that has been found so far for a partition.
+type candidateMove struct {
 	replica int
 	to      int32
-	// change of the cost; below zero if the move pays.
-	change float64
-	// leads reports that the moved replica is to lead.
+	// costChange is negative if the move is worthwhile.
+	costChange float64
+	// leads reports that the moved replica becomes the preferred leader.
 	leads bool
 }
 
-// leaving is a replica that is taken off its broker.
-type leaving struct {
+// removal describes the effect of taking a replica off its broker.
+type removal struct {
 	replica int
-	// saved is what that saves, leadership included; otherLeader is the cost of the best replica that stays.
+	// saved is the cost that the removal saves, including leadership. otherLeader is the cost of the best leader among
+	// the remaining replicas.
 	saved, otherLeader float64
 }
 
-// offerMoves looks for a better move of a replica than the best one.
-func (s *search) offerMoves(it *item, replica int, costs leaderCosts, best *offer) {
-	if !s.mayCopy(it, replica) || costs.present > forbidden/2 {
+// findBestMove updates best if it finds a better move for a replica.
+func (s *trafficSearch) findBestMove(part *partitionLoad, replica int, costs leaderCosts, best *candidateMove) {
+	if !s.mayCopy(part, replica) || costs.leader > forbiddenCost/2 {
 		return
 	}
-	from := it.now[replica]
-	fee := float64(it.bytes)/s.meanBytes + s.perCopy
-	l := &s.loads[from]
-	in := it.flows[received]
-	saved, _ := s.gain(it.partition, from, fee, 0)
-	gone := leaving{replica, saved + l.adding(received, l.has[received]-in, in) + costs.present, costs.present}
+	from := part.target[replica]
+	fee := float64(part.bytes)/s.meanBytes + s.feePerCopy
+	l := &s.brokerLoads[from]
+	in := part.rates[bytesIn]
+	saved, _ := s.removalGain(part.partition, from, fee, 0)
+	removed := removal{replica, saved + l.costOfAdding(bytesIn, l.traffic[bytesIn]-in, in) + costs.leader, costs.leader}
 	if replica == 0 {
-		gone.otherLeader = costs.next
+		removed.otherLeader = costs.runnerUp
 	}
-	s.offerTargets(it, &gone, best)
-	s.offerHomes(it, &gone, fee, best)
+	s.tryDestinations(part, &removed, best)
+	s.tryBaselineBrokers(part, &removed, fee, best)
 }
 
-// accept makes a move, with the leader that it was offered with.
-func (s *search) accept(it *item, o offer) {
-	from := it.now[o.replica]
-	s.trial.note(it, o.change)
-	s.carry(it, -1)
-	s.move(it.partition, o.replica, o.to)
-	s.carry(it, 1)
-	if s.brokers[from].target {
-		s.bounds.include(&s.entries[from])
+// applyMove moves a replica, and sets the leader that the move was evaluated with.
+func (s *trafficSearch) applyMove(part *partitionLoad, o candidateMove) {
+	from := part.target[o.replica]
+	s.undo.record(part, o.costChange)
+	s.countTraffic(part, -1)
+	s.moveReplica(part.partition, o.replica, o.to)
+	s.countTraffic(part, 1)
+	if s.brokers[from].isDestination {
+		s.bounds.include(&s.costs[from])
 	}
-	if change := s.trial.change; o.leads {
-		s.setLeader(it, o.replica, 0)
+	if change := s.undo.costChange; o.leads {
+		s.setLeader(part, o.replica, 0)
 	} else {
-		s.chooseLeader(it)
-		s.trial.change = change // the offer had that in it
+		s.chooseLeader(part)
+		s.undo.costChange = change // The move's cost change already includes the new leader.
 	}
 }
 
-// offerTargets tries the brokers where a replica may pay. Traffic only ever adds to what entering costs, so the bounds
-// for sizes hold.
-func (s *search) offerTargets(it *item, gone *leaving, best *offer) {
-	least := min(gone.otherLeader, s.oneMoreLeader(s.fewestLeaders)+s.perLeader) + s.topics[it.topic].lowest - gone.saved
-	if s.bounds.lowest+least >= best.change {
-		return // most replicas end here
+// tryDestinations evaluates the brokers to which a move may be worthwhile. Traffic only adds to the cost of a new
+// replica, so the bounds that are based on size still hold.
+func (s *trafficSearch) tryDestinations(part *partitionLoad, removed *removal, best *candidateMove) {
+	least := min(removed.otherLeader, s.nextLeaderCost(s.fewestLeaders)+s.feePerLeaderChange) + s.topics[part.topic].minCrowding - removed.saved
+	if s.bounds.lowest+least >= best.costChange {
+		return // This is the fast path for most replicas.
 	}
-	bytes := float64(it.bytes)
-	own := s.others(it.partition, gone.replica, s.entries[it.now[gone.replica]].rack)
-	s.bounds.size(bytes)
+	bytes := float64(part.bytes)
+	ownRackPeers := s.rackPeers(part.partition, removed.replica, s.costs[part.target[removed.replica]].rack)
+	s.bounds.setSize(bytes)
 	for r, rack := range s.racks {
-		if s.bounds.least[r]+least >= best.change || s.others(it.partition, gone.replica, int32(r)) > own {
+		if s.bounds.forSize[r]+least >= best.costChange || s.rackPeers(part.partition, removed.replica, int32(r)) > ownRackPeers {
 			continue
 		}
-		s.steps += int(rack.end - rack.first)
+		s.evaluations += int(rack.end - rack.first)
 		for to := rack.first; to < rack.end; to++ {
-			if cost := s.entries[to].at(bytes); cost+least < best.change {
-				s.try(it, gone, to, cost, best)
+			if cost := s.costs[to].at(bytes); cost+least < best.costChange {
+				s.tryBroker(part, removed, to, cost, best)
 			}
 		}
 	}
 }
 
-// offerHomes tries the brokers that a partition has left: a replica that returns gets its fee back.
-func (s *search) offerHomes(it *item, gone *leaving, fee float64, best *offer) {
-	if !it.away {
+// tryBaselineBrokers evaluates the brokers that the partition has left. Moving a replica back refunds its fee.
+func (s *trafficSearch) tryBaselineBrokers(part *partitionLoad, removed *removal, fee float64, best *candidateMove) {
+	if !part.moved {
 		return
 	}
-	own := s.others(it.partition, gone.replica, s.entries[it.now[gone.replica]].rack)
-	for i, to := range it.home {
-		if e := &s.entries[to]; to != it.now[i] && !e.leaving && s.others(it.partition, gone.replica, e.rack) <= own {
-			s.try(it, gone, to, e.at(float64(it.bytes))-fee, best)
+	ownRackPeers := s.rackPeers(part.partition, removed.replica, s.costs[part.target[removed.replica]].rack)
+	for i, to := range part.baseline {
+		if e := &s.costs[to]; to != part.target[i] && !e.leaving && s.rackPeers(part.partition, removed.replica, e.rack) <= ownRackPeers {
+			s.tryBroker(part, removed, to, e.at(float64(part.bytes))-fee, best)
 		}
 	}
 }
 
-// try adds the other costs of a broker to that of its disk, and keeps it if it is the best.
-func (s *search) try(it *item, gone *leaving, to int32, cost float64, best *offer) {
-	l := &s.loads[to]
-	cost += l.adding(received, l.has[received], it.flows[received]) + s.crowds(it.partition, to) - gone.saved
-	leader := s.leading(it, to)
-	if leader < gone.otherLeader {
-		leader += s.skewing(it, to)
+// tryBroker adds the costs of traffic, crowding and leadership to the given disk cost, and updates best if the
+// move is better.
+func (s *trafficSearch) tryBroker(part *partitionLoad, removed *removal, to int32, cost float64, best *candidateMove) {
+	l := &s.brokerLoads[to]
+	cost += l.costOfAdding(bytesIn, l.traffic[bytesIn], part.rates[bytesIn]) + s.addedCrowding(part.partition, to) - removed.saved
+	leader := s.leaderCost(part, to)
+	if leader < removed.otherLeader {
+		leader += s.skewCost(part, to)
 	}
-	cost += min(leader, gone.otherLeader)
-	if cost < best.change && s.fits(it.partition, to) {
-		*best = offer{gone.replica, to, cost, leader < gone.otherLeader}
+	cost += min(leader, removed.otherLeader)
+	if cost < best.costChange && s.fits(part.partition, to) {
+		*best = candidateMove{removed.replica, to, cost, leader < removed.otherLeader}
 	}
 }

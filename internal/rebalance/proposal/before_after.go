@@ -7,26 +7,26 @@ import (
 	"github.com/sluice-kafka/sluice/internal/rebalance/placement"
 )
 
-// loads are what the brokers hold before and after, and what they have to copy, by ID.
-type loads map[int32]*Broker
+// brokerLoads holds, by ID, what each broker has before and after the steps, and what it has to copy.
+type brokerLoads map[int32]*Broker
 
-// notRegistered is why a broker that only partitions name gets no replicas.
-const notRegistered = "it is not registered"
+// closedUnregistered is the value of Broker.Closed for a broker that appears only in assignments.
+const closedUnregistered = "it is not registered"
 
-// loadsOf a cluster before any step. Brokers that are not registered any more, but are
-// named by partitions, are among them.
-func loadsOf(s *Snapshot, disks *disks, op placement.Operation) loads {
+// initialLoads returns the loads before any step. It includes unregistered brokers that still appear in
+// assignments.
+func initialLoads(s *Snapshot, disks *diskUsage, op placement.Operation) brokerLoads {
 	all := partitionLoads(s)
 	for _, b := range all {
-		b.Closed = notRegistered
+		b.Closed = closedUnregistered
 	}
 	for i := range s.Brokers {
-		b := all.of(s.Brokers[i].ID)
+		b := all.broker(s.Brokers[i].ID)
 		b.Rack = s.Brokers[i].Rack
-		b.Closed = s.Brokers[i].closed()
+		b.Closed = s.Brokers[i].closedReason()
 		b.Demoted = s.Brokers[i].demotedAfter(op)
 		// How full a shared disk is says nothing of a broker, and hardly changes.
-		if total, used, known := s.Brokers[i].Capacity(); known && !disks.shared(&s.Brokers[i]) {
+		if total, used, known := s.Brokers[i].Capacity(); known && !disks.isShared(&s.Brokers[i]) {
 			b.Capacity = total
 			b.Before.Bytes = used
 		}
@@ -37,15 +37,15 @@ func loadsOf(s *Snapshot, disks *disks, op placement.Operation) loads {
 	return all
 }
 
-func partitionLoads(s *Snapshot) loads {
-	all := make(loads, len(s.Brokers))
+func partitionLoads(s *Snapshot) brokerLoads {
+	all := make(brokerLoads, len(s.Brokers))
 	for i := range s.Brokers {
-		all.of(s.Brokers[i].ID)
+		all.broker(s.Brokers[i].ID)
 	}
 	for i := range s.Partitions {
 		p := &s.Partitions[i]
 		for _, id := range p.Replicas {
-			all.of(id).Before.add(1, p, len(p.Replicas), id == p.Leader)
+			all.broker(id).Before.add(1, p, len(p.Replicas), id == p.Leader)
 		}
 	}
 	return all
@@ -56,7 +56,7 @@ func Empty(s *Snapshot) *Proposal {
 	return &Proposal{MadeAt: s.At, ClusterID: s.ClusterID, Brokers: partitionLoads(s).sorted()}
 }
 
-func (l loads) of(id int32) *Broker {
+func (l brokerLoads) broker(id int32) *Broker {
 	b := l[id]
 	if b == nil {
 		b = &Broker{ID: id}
@@ -65,30 +65,30 @@ func (l loads) of(id int32) *Broker {
 	return b
 }
 
-// apply moves the replicas of a partition, which are copied from its leader.
-func (l loads) apply(step *Step, p *PartitionSnapshot) {
+// apply updates the loads for a step. New replicas are copied from the partition's current leader.
+func (l brokerLoads) apply(step *Step, p *PartitionSnapshot) {
 	leader := p.Leader
 	next := step.To[0]
 	if slices.Contains(p.OutOfSync, next) && slices.Contains(step.To, leader) {
 		next = leader // Kafka elects only a replica that is in sync
 	}
 	for _, id := range step.From {
-		l.of(id).After.add(-1, p, len(step.From), id == leader)
+		l.broker(id).After.add(-1, p, len(step.From), id == leader)
 	}
 	for _, id := range step.To {
-		b := l.of(id)
+		b := l.broker(id)
 		b.After.add(1, p, len(step.To), id == next)
 		if slices.Contains(step.From, id) {
 			continue
 		}
 		b.Incoming += step.Bytes
 		if leader >= 0 {
-			l.of(leader).Outgoing += step.Bytes
+			l.broker(leader).Outgoing += step.Bytes
 		}
 	}
 }
 
-func (l loads) sorted() []Broker {
+func (l brokerLoads) sorted() []Broker {
 	out := make([]Broker, 0, len(l))
 	for _, b := range l {
 		// Replicas differ a little in size.
@@ -99,12 +99,12 @@ func (l loads) sorted() []Broker {
 	return out
 }
 
-// add counts one of the replicas of a partition, or subtracts it with times -1.
-func (l *Load) add(times int64, p *PartitionSnapshot, replicas int, leads bool) {
-	l.Replicas += times
-	l.Bytes += times * max(0, p.Bytes)
-	l.Traffic.Add(p.traffic(replicas, leads), float64(times))
+// add counts one replica of a partition, or subtracts it if sign is -1.
+func (l *Load) add(sign int64, p *PartitionSnapshot, replicas int, leads bool) {
+	l.Replicas += sign
+	l.Bytes += sign * max(0, p.Bytes)
+	l.Traffic.Add(p.replicaTraffic(replicas, leads), float64(sign))
 	if leads {
-		l.Leaders += times
+		l.Leaders += sign
 	}
 }

@@ -14,13 +14,13 @@ import (
 	"time"
 )
 
-// codec writes values or reads them: one list of fields serves both ways.
+// codec either encodes or decodes values, so that one list of fields defines the format for both directions.
 type codec struct {
 	w *bufio.Writer
 	r *bufio.Reader
-	// memory that decoded values may still take, in bytes.
-	memory int64
-	// index and texts have the strings that were written or read: each is there once.
+	// memoryLeft is how many bytes decoded values may still allocate.
+	memoryLeft int64
+	// index and texts are the string tables of the encoder and the decoder. Each string is stored once.
 	index map[string]uint64
 	texts []string
 	err   error
@@ -31,7 +31,7 @@ func newEncoder(w io.Writer) *codec {
 }
 
 func newDecoder(r io.Reader, memory int64) *codec {
-	return &codec{r: bufio.NewReader(r), memory: memory}
+	return &codec{r: bufio.NewReader(r), memoryLeft: memory}
 }
 
 func (c *codec) flush() error { return cmp.Or(c.err, c.w.Flush()) }
@@ -43,19 +43,19 @@ func (c *codec) fail(err error) {
 	c.err = cmp.Or(c.err, err)
 }
 
-// take accounts for memory before it is allocated.
-func (c *codec) take(count uint64, size uintptr) bool {
-	if c.err == nil && count > uint64(c.memory)/uint64(size) {
+// reserve accounts for memory before it is allocated.
+func (c *codec) reserve(count uint64, size uintptr) bool {
+	if c.err == nil && count > uint64(c.memoryLeft)/uint64(size) {
 		c.fail(fmt.Errorf("it takes more than %d MiB of memory", maxMemory>>20))
 	}
 	if c.err != nil {
 		return false
 	}
-	c.memory -= int64(count) * int64(size)
+	c.memoryLeft -= int64(count) * int64(size)
 	return true
 }
 
-func (c *codec) count(n uint64) uint64 {
+func (c *codec) uvarint(n uint64) uint64 {
 	if c.err != nil {
 		return 0
 	}
@@ -74,9 +74,9 @@ func (c *codec) count(n uint64) uint64 {
 
 func number[T int16 | int32 | int64](c *codec, n *T) {
 	// Zigzag, so that -1 is short too.
-	u := c.count(uint64(int64(*n)<<1 ^ int64(*n)>>63))
+	u := c.uvarint(uint64(int64(*n)<<1 ^ int64(*n)>>63))
 	if c.w != nil {
-		return // a proposal that is written may be read elsewhere
+		return // Encoding must not write to the proposal, which others may be reading.
 	}
 	v := int64(u>>1) ^ -int64(u&1)
 	*n = T(v)
@@ -85,25 +85,25 @@ func number[T int16 | int32 | int64](c *codec, n *T) {
 	}
 }
 
-// optional numbers may be missing.
+// optional encodes or decodes a number that may be nil.
 func (c *codec) optional(n **int64) {
 	if c.w != nil {
 		if *n == nil {
-			c.count(0)
+			c.uvarint(0)
 			return
 		}
-		c.count(1)
+		c.uvarint(1)
 		number(c, *n)
 		return
 	}
-	if c.count(0) > 0 && c.take(1, reflect.TypeFor[int64]().Size()) {
+	if c.uvarint(0) > 0 && c.reserve(1, reflect.TypeFor[int64]().Size()) {
 		*n = new(int64)
 		number(c, *n)
 	}
 }
 
 func (c *codec) float(f *float64) {
-	bits := c.count(math.Float64bits(*f))
+	bits := c.uvarint(math.Float64bits(*f))
 	if c.w != nil {
 		return
 	}
@@ -118,13 +118,13 @@ func (c *codec) flag(b *bool) {
 	if *b {
 		n = 1
 	}
-	n = c.count(n)
+	n = c.uvarint(n)
 	if c.r != nil {
 		*b = n > 0
 	}
 }
 
-// time has a precision of milliseconds.
+// time encodes or decodes a time with millisecond precision.
 func (c *codec) time(t *time.Time) {
 	at := t.UnixMilli()
 	number(c, &at)
@@ -133,21 +133,22 @@ func (c *codec) time(t *time.Time) {
 	}
 }
 
-// text is a string: its number, and at its first time the string itself.
+// text encodes or decodes a string as its index in the string table. The first occurrence has index 0, followed by
+// the string itself.
 func (c *codec) text(s *string) {
 	if c.w != nil {
 		known := c.index[*s]
-		c.count(known)
+		c.uvarint(known)
 		if known == 0 {
 			c.index[*s] = uint64(len(c.index) + 1)
-			c.count(uint64(len(*s)))
+			c.uvarint(uint64(len(*s)))
 			if _, err := c.w.WriteString(*s); err != nil {
 				c.fail(err)
 			}
 		}
 		return
 	}
-	known := c.count(0)
+	known := c.uvarint(0)
 	switch {
 	case c.err != nil:
 	case known > uint64(len(c.texts)):
@@ -155,7 +156,7 @@ func (c *codec) text(s *string) {
 	case known > 0:
 		*s = c.texts[known-1]
 	default:
-		if length := c.count(0); c.take(length, 1) && c.take(1, reflect.TypeFor[string]().Size()) {
+		if length := c.uvarint(0); c.reserve(length, 1) && c.reserve(1, reflect.TypeFor[string]().Size()) {
 			read := make([]byte, length)
 			if _, err := io.ReadFull(c.r, read); err != nil {
 				c.fail(err)
@@ -168,14 +169,14 @@ func (c *codec) text(s *string) {
 }
 
 func slice[T any](c *codec, items *[]T, item func(*T)) {
-	n := c.count(uint64(len(*items)))
+	n := c.uvarint(uint64(len(*items)))
 	if c.w != nil {
 		for i := range *items {
 			item(&(*items)[i])
 		}
 		return
 	}
-	if !c.take(n, reflect.TypeFor[T]().Size()) || n == 0 {
+	if !c.reserve(n, reflect.TypeFor[T]().Size()) || n == 0 {
 		return
 	}
 	read := make([]T, n)
@@ -192,7 +193,7 @@ func slice[T any](c *codec, items *[]T, item func(*T)) {
 const entryOverhead = 16
 
 func dictionary[K cmp.Ordered, V any](c *codec, entries *map[K]V, key func(*K), value func(*V)) {
-	n := c.count(uint64(len(*entries)))
+	n := c.uvarint(uint64(len(*entries)))
 	if c.w != nil {
 		for _, k := range slices.Sorted(maps.Keys(*entries)) {
 			v := (*entries)[k]
@@ -201,7 +202,7 @@ func dictionary[K cmp.Ordered, V any](c *codec, entries *map[K]V, key func(*K), 
 		}
 		return
 	}
-	if !c.take(n, reflect.TypeFor[K]().Size()+reflect.TypeFor[V]().Size()+entryOverhead) || n == 0 {
+	if !c.reserve(n, reflect.TypeFor[K]().Size()+reflect.TypeFor[V]().Size()+entryOverhead) || n == 0 {
 		return
 	}
 	read := map[K]V{}

@@ -7,27 +7,26 @@ import (
 	"github.com/sluice-kafka/sluice/internal/rebalance/placement"
 )
 
-// disks are what is known of the disks of all brokers.
-type disks struct {
-	// dirs are the log directories by broker, of those that have several.
+// diskUsage describes the disks of all brokers.
+type diskUsage struct {
+	// dirs holds the log directories of each broker that has several.
 	dirs map[int32][]LogDir
-	// held are the bytes of replicas that are there, and stay.
-	held map[place]int64
-	// sharing is how many log directories are on the same disk, where these are of several
-	// brokers.
-	sharing map[place]int
+	// replicaBytes is the size of the replicas that no reassignment is adding or removing.
+	replicaBytes map[diskID]int64
+	// sharing is the number of log directories on a disk that several brokers share.
+	sharing map[diskID]int
 }
 
-// place is a broker, or one of its log directories where it has several.
-type place struct {
+// diskID identifies a whole broker, or one log directory of a broker that has several.
+type diskID struct {
 	broker int32
 	dir    int
 }
 
 const wholeBroker = -1
 
-func newDisks(s *Snapshot) *disks {
-	d := &disks{dirs: map[int32][]LogDir{}, held: map[place]int64{}}
+func newDiskUsage(s *Snapshot) *diskUsage {
+	d := &diskUsage{dirs: map[int32][]LogDir{}, replicaBytes: map[diskID]int64{}}
 	for i := range s.Brokers {
 		if b := &s.Brokers[i]; len(b.LogDirs) > 1 {
 			d.dirs[b.ID] = b.LogDirs
@@ -36,10 +35,10 @@ func newDisks(s *Snapshot) *disks {
 	for i := range s.Partitions {
 		p := &s.Partitions[i]
 		for j, id := range p.Replicas {
-			// How much of a reassignment in flight has arrived is not known: none of it is
-			// assumed to be there. What it removes is not the broker's for long.
+			// The progress of a reassignment is unknown, so adding replicas count as empty. Removing replicas do not count
+			// either, because they are deleted soon.
 			if !slices.Contains(p.Adding, id) && !slices.Contains(p.Removing, id) {
-				d.add(d.held, p, j)
+				d.add(d.replicaBytes, p, j)
 			}
 		}
 	}
@@ -48,38 +47,38 @@ func newDisks(s *Snapshot) *disks {
 }
 
 // add counts the bytes of a replica for its broker and its log directory.
-func (d *disks) add(to map[place]int64, p *PartitionSnapshot, replica int) {
-	to[place{p.Replicas[replica], wholeBroker}] += max(0, p.Bytes)
-	if at := d.at(p, replica); at >= 0 {
-		to[place{p.Replicas[replica], at}] += max(0, p.Bytes)
+func (d *diskUsage) add(to map[diskID]int64, p *PartitionSnapshot, replica int) {
+	to[diskID{p.Replicas[replica], wholeBroker}] += max(0, p.Bytes)
+	if at := d.dirIndex(p, replica); at >= 0 {
+		to[diskID{p.Replicas[replica], at}] += max(0, p.Bytes)
 	}
 }
 
-// at is the index of the log directory of a replica; -1 where it is not known.
-func (d *disks) at(p *PartitionSnapshot, replica int) int {
+// dirIndex returns the index of a replica's log directory, or -1 if it is unknown.
+func (d *diskUsage) dirIndex(p *PartitionSnapshot, replica int) int {
 	if replica >= len(p.LogDirs) || int(p.LogDirs[replica]) >= len(d.dirs[p.Replicas[replica]]) {
-		return -1 // also for a broker with only one
+		return -1 // This includes brokers with a single log directory.
 	}
 	return int(p.LogDirs[replica])
 }
 
-// of are the paths for the planner; nil where no broker has several log directories.
-func (d *disks) of(p *PartitionSnapshot) []string {
+// dirPaths returns the log directory of each replica, or nil if no broker has several.
+func (d *diskUsage) dirPaths(p *PartitionSnapshot) []string {
 	if len(d.dirs) == 0 {
 		return nil
 	}
 	out := make([]string, len(p.Replicas))
 	for i, id := range p.Replicas {
-		if at := d.at(p, i); at >= 0 {
+		if at := d.dirIndex(p, i); at >= 0 {
 			out[i] = d.dirs[id][at].Path
 		}
 	}
 	return out
 }
 
-// planBrokers are the brokers as the planner takes them.
-func planBrokers(s *Snapshot, disks *disks, op placement.Operation) []placement.Broker {
-	reassigned, traffic := unplanned(s, disks, op)
+// plannerBrokers converts the brokers of a snapshot to the planner's input.
+func plannerBrokers(s *Snapshot, disks *diskUsage, op placement.Operation) []placement.Broker {
+	reassigned, traffic := unplannedLoad(s, disks, op)
 	out := make([]placement.Broker, len(s.Brokers))
 	for i := range s.Brokers {
 		b := &s.Brokers[i]
@@ -90,22 +89,22 @@ func planBrokers(s *Snapshot, disks *disks, op placement.Operation) []placement.
 		if b.Why == "" && b.Unread != "" {
 			out[i].Why = "of unknown disk size: " + b.Unread
 		}
-		// One that could not be asked gets nothing, as its capacity is not known.
+		// A broker that did not answer gets no replicas, because its capacity is unknown.
 		total, used, known := b.Capacity()
 		if !known || b.Unread != "" {
 			continue
 		}
-		all := place{b.ID, wholeBroker}
+		all := diskID{b.ID, wholeBroker}
 		out[i].Capacity = total
 		out[i].Reassigned = reassigned[all]
-		out[i].Other = max(0, used-disks.held[all])
+		out[i].Other = max(0, used-disks.replicaBytes[all])
 		out[i].Sharing = disks.sharing[all]
 		for j, d := range disks.dirs[b.ID] {
 			dir := placement.LogDir{Path: d.Path, Cordoned: d.Cordoned, Offline: d.Offline}
-			if at := (place{b.ID, j}); !d.Offline {
+			if at := (diskID{b.ID, j}); !d.Offline {
 				dir.Capacity = d.Total
 				dir.Reassigned = reassigned[at]
-				dir.Other = max(0, d.Total-d.Usable-disks.held[at])
+				dir.Other = max(0, d.Total-d.Usable-disks.replicaBytes[at])
 				dir.Sharing = disks.sharing[at]
 			}
 			out[i].LogDirs = append(out[i].LogDirs, dir)
@@ -114,14 +113,14 @@ func planBrokers(s *Snapshot, disks *disks, op placement.Operation) []placement.
 	return out
 }
 
-// unplanned are the bytes and the traffic of the partitions that cannot be planned, where they will be when
-// their reassignments have ended.
-func unplanned(s *Snapshot, disks *disks, op placement.Operation) (map[place]int64, map[int32]placement.Traffic) {
-	bytes := map[place]int64{}
+// unplannedLoad returns the bytes and the traffic of the partitions that cannot be planned. It counts them for the
+// brokers of their target assignments.
+func unplannedLoad(s *Snapshot, disks *diskUsage, op placement.Operation) (map[diskID]int64, map[int32]placement.Traffic) {
+	bytes := map[diskID]int64{}
 	traffic := map[int32]placement.Traffic{}
 	for i := range s.Partitions {
 		p := &s.Partitions[i]
-		if p.fixed(op) == "" {
+		if p.unplannableReason(op) == "" {
 			continue
 		}
 		staying := brokerids.Without(p.Replicas, p.Removing)
@@ -129,7 +128,7 @@ func unplanned(s *Snapshot, disks *disks, op placement.Operation) (map[place]int
 		for j, id := range staying {
 			disks.add(bytes, p, slices.Index(p.Replicas, id))
 			sum := traffic[id]
-			sum.Add(p.traffic(len(staying), j == leader), 1)
+			sum.Add(p.replicaTraffic(len(staying), j == leader), 1)
 			traffic[id] = sum
 		}
 	}

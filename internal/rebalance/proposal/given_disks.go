@@ -8,24 +8,24 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
-// count adds a step to the gains of brokers and log directories. A new replica without a log directory only
-// counts for its broker: the executor watches the disk that Kafka chooses.
-func (f *fitting) count(step *Step, p *PartitionSnapshot) {
+// countBytes adds a step to addedBytes. A new replica without a log directory counts only for its broker, and the
+// executor watches the disk that Kafka chooses.
+func (f *planCheck) countBytes(step *Step, p *PartitionSnapshot) {
 	for i, id := range p.Replicas {
 		leaves := !slices.Contains(step.To, id)
 		if leaves {
-			f.gains[place{id, wholeBroker}] -= step.Bytes
+			f.addedBytes[diskID{id, wholeBroker}] -= step.Bytes
 		}
-		if at := f.disks.at(p, i); at >= 0 && (leaves || step.LogDirs[id] != "") {
-			f.gains[place{id, at}] -= step.Bytes
+		if at := f.disks.dirIndex(p, i); at >= 0 && (leaves || step.LogDirs[id] != "") {
+			f.addedBytes[diskID{id, at}] -= step.Bytes
 		}
 	}
 	for _, id := range step.To {
 		if !slices.Contains(step.From, id) {
-			f.gains[place{id, wholeBroker}] += step.Bytes
+			f.addedBytes[diskID{id, wholeBroker}] += step.Bytes
 		}
 		if path := step.LogDirs[id]; path != "" {
-			f.gains[place{id, f.brokers[id].dirIndex(path)}] += step.Bytes
+			f.addedBytes[diskID{id, f.brokers[id].dirIndex(path)}] += step.Bytes
 		}
 	}
 }
@@ -35,28 +35,28 @@ type fullDisk struct {
 	broker       int32
 	name         string
 	after, limit float64
-	gain         int64
+	addedBytes   int64
 }
 
 func (d fullDisk) String() string {
 	return fmt.Sprintf("%s would be %.1f%% full, and the limit is %.3g%%", d.name, 100*d.after, 100*d.limit)
 }
 
-// checkDisks only refuses what the steps add to.
-func (f *fitting) checkDisks(found *problems) {
+// checkDisks rejects a disk above the limit only if the steps add data to it.
+func (f *planCheck) checkDisks(found *problems) {
 	for _, over := range f.overLimit() {
-		if over.gain > 0 {
-			found.add("%s; move less than %s there, or raise --disk-limit", over, words.Size(over.gain))
+		if over.addedBytes > 0 {
+			found.add("%s; move less than %s there, or raise --disk-limit", over, words.Size(over.addedBytes))
 		}
 	}
 }
 
-func (f *fitting) overLimit() (out []fullDisk) {
-	check := func(at place, name string, total, used int64) {
-		// As in a plan, those on one disk get equal parts of its free space.
-		gain := f.gains[at]
+func (f *planCheck) overLimit() (out []fullDisk) {
+	check := func(at diskID, name string, total, used int64) {
+		// As in the planner, log directories on one disk get equal parts of its free space.
+		gain := f.addedBytes[at]
 		if after := float64(used+gain*int64(max(1, f.disks.sharing[at]))) / float64(total); after > f.limits.Disk {
-			out = append(out, fullDisk{broker: at.broker, name: name, after: after, limit: f.limits.Disk, gain: gain})
+			out = append(out, fullDisk{broker: at.broker, name: name, after: after, limit: f.limits.Disk, addedBytes: gain})
 		}
 	}
 	for i := range f.cluster.Brokers {
@@ -65,19 +65,20 @@ func (f *fitting) overLimit() (out []fullDisk) {
 		if !known {
 			continue
 		}
-		check(place{b.ID, wholeBroker}, fmt.Sprintf("broker %d", b.ID), total, used)
+		check(diskID{b.ID, wholeBroker}, fmt.Sprintf("broker %d", b.ID), total, used)
 		for j, d := range f.disks.dirs[b.ID] {
 			if !d.Offline {
-				check(place{b.ID, j}, fmt.Sprintf("log directory %s of broker %d", d.Path, b.ID), d.Total, d.Total-d.Usable)
+				check(diskID{b.ID, j}, fmt.Sprintf("log directory %s of broker %d", d.Path, b.ID), d.Total, d.Total-d.Usable)
 			}
 		}
 	}
 	return out
 }
 
-// unmet is that of the reviewed plan. One that relieves disks is judged by today's sizes too, unless all its
-// steps are done: the disks count the old copies for another minute (file.delete.delay.ms).
-func (f *fitting) unmet(stepsLeft int) []placement.Unmet {
+// unmet returns the unmet goals of the reviewed plan. A plan that relieves disks is also checked against the
+// current sizes, unless all its steps are done: deleted replicas occupy the disks for another minute
+// (file.delete.delay.ms).
+func (f *planCheck) unmet(stepsLeft int) []placement.Unmet {
 	out := slices.Clone(f.Reviewed.Unmet)
 	if f.Operation().Mode != placement.Relieve || stepsLeft == 0 && len(f.Targets) > 0 {
 		return out

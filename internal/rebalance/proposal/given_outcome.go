@@ -10,9 +10,10 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
-// leftOut judges a reviewed plan by the assignment that it ends with: its file may have been edited, and the cluster
-// may have new partitions. A balance has no goal beyond its steps, so there the reviewed list holds.
-func (f *fitting) leftOut(steps []Step, includes func(topic string) bool) (out []placement.LeftOut) {
+// leftOut returns the partitions for which a reviewed plan misses its goal. It checks the final assignments,
+// because the file may have been edited and the cluster may have new partitions. A balancing plan has no goal
+// beyond its steps, so it keeps the reviewed list.
+func (f *planCheck) leftOut(steps []Step, includes func(topic string) bool) (out []placement.LeftOut) {
 	op := f.Operation()
 	if !slices.Contains([]placement.Mode{placement.RemoveBrokers, placement.RemoveDisks, placement.MoveTopics, placement.DemoteBrokers}, op.Mode) {
 		return f.Reviewed.LeftOut
@@ -28,7 +29,7 @@ func (f *fitting) leftOut(steps []Step, includes func(topic string) bool) (out [
 	for i := range f.cluster.Partitions {
 		p := &f.cluster.Partitions[i]
 		var step *Step
-		// Both are sorted.
+		// Both slices are sorted by topic and partition.
 		if len(steps) > 0 && steps[0].Topic == p.Topic && steps[0].Partition == p.ID {
 			step = &steps[0]
 			steps = steps[1:]
@@ -47,9 +48,9 @@ func (f *fitting) leftOut(steps []Step, includes func(topic string) bool) (out [
 	return out
 }
 
-// remainsAfter says what of a partition is still where the operation forbids it; empty if nothing is. The step is nil
-// if the partition stays as it is.
-func (f *fitting) remainsAfter(p *PartitionSnapshot, step *Step, includes func(string) bool) string {
+// remainsAfter describes the replica or the leadership that stays where the operation forbids it, or returns "".
+// The step is nil if the partition does not change.
+func (f *planCheck) remainsAfter(p *PartitionSnapshot, step *Step, includes func(string) bool) string {
 	op := f.Operation()
 	replicas := p.Replicas
 	leader := p.Leader
@@ -71,7 +72,7 @@ func (f *fitting) remainsAfter(p *PartitionSnapshot, step *Step, includes func(s
 }
 
 // mayEndIn reports whether the replica on a broker may end in one of some log directories.
-func (f *fitting) mayEndIn(paths []string, p *PartitionSnapshot, step *Step, broker int32) bool {
+func (f *planCheck) mayEndIn(paths []string, p *PartitionSnapshot, step *Step, broker int32) bool {
 	if step != nil && step.LogDirs[broker] != "" {
 		return slices.Contains(paths, step.LogDirs[broker])
 	}
@@ -79,33 +80,33 @@ func (f *fitting) mayEndIn(paths []string, p *PartitionSnapshot, step *Step, bro
 	if i < 0 {
 		return len(paths) > 0 // the broker chooses for a new replica
 	}
-	at := f.disks.at(p, i)
+	at := f.disks.dirIndex(p, i)
 	return at >= 0 && slices.Contains(paths, f.disks.dirs[broker][at].Path)
 }
 
 // shortOfShare names the added or promoted brokers that end with less than half of what the table of the reviewed
 // plan shows for them. Such a plan would not meet its goal.
-func (f *fitting) shortOfShare(after loads) (out []placement.Unmet) {
+func (f *planCheck) shortOfShare(after brokerLoads) (out []placement.Unmet) {
 	op := f.Operation()
-	for _, then := range f.Reviewed.Brokers {
-		now := after[then.ID]
-		if now == nil || !slices.Contains(op.Brokers, then.ID) {
+	for _, planned := range f.Reviewed.Brokers {
+		current := after[planned.ID]
+		if current == nil || !slices.Contains(op.Brokers, planned.ID) {
 			continue
 		}
 		const why = "it ends with %d of the %d %s that the plan shows for it; create the plan again"
 		switch {
-		case op.Mode == placement.AddBrokers && 2*now.After.Replicas < then.After.Replicas:
-			out = append(out, placement.Unmet{Broker: then.ID, Why: fmt.Sprintf(why, now.After.Replicas, then.After.Replicas, "replicas")})
-		case op.Mode == placement.PromoteBrokers && 2*now.After.Leaders < then.After.Leaders:
-			out = append(out, placement.Unmet{Broker: then.ID, Why: fmt.Sprintf(why, now.After.Leaders, then.After.Leaders, "leaders")})
+		case op.Mode == placement.AddBrokers && 2*current.After.Replicas < planned.After.Replicas:
+			out = append(out, placement.Unmet{Broker: planned.ID, Why: fmt.Sprintf(why, current.After.Replicas, planned.After.Replicas, "replicas")})
+		case op.Mode == placement.PromoteBrokers && 2*current.After.Leaders < planned.After.Leaders:
+			out = append(out, placement.Unmet{Broker: planned.ID, Why: fmt.Sprintf(why, current.After.Leaders, planned.After.Leaders, "leaders")})
 		}
 	}
 	return out
 }
 
-// lostReplicas warns of steps that lower the replication factor in a plan that is not for that. The planner makes
+// lostReplicasWarning warns of steps that lower the replication factor in a plan that is not for that. The planner makes
 // none, so the file was edited, or has lost a line.
-func (p *Proposal) lostReplicas() string {
+func (p *Proposal) lostReplicasWarning() string {
 	if p.Operation.Mode == placement.Assigned || p.Operation.Mode == placement.ChangeReplicas {
 		return ""
 	}

@@ -28,7 +28,7 @@ const (
 
 // Given is a plan from a file: one that Sluice printed as JSON, or an assignment in Kafka's format.
 type Given struct {
-	// Targets in the order of the file.
+	// Targets are the target assignments in the order of the file.
 	Targets []Target
 	// Reviewed is the plan that Sluice printed, with a step for each target; nil for Kafka's format.
 	Reviewed *Proposal
@@ -39,7 +39,7 @@ type Given struct {
 	Lines []int
 }
 
-// Operation is what the plan is for.
+// Operation returns the operation of a reviewed plan, or the mode Assigned for a file in Kafka's format.
 func (g *Given) Operation() placement.Operation {
 	if g.Reviewed != nil {
 		return g.Reviewed.Operation
@@ -63,7 +63,7 @@ var planRules = &jsonRules{
 		".brokers[]":    {"id"},
 	},
 	nullable:   []string{".throttles", ".partitions[].log_dirs"},
-	read:       []string{"version", "partitions", "madeat", "clusterid", "operation", "steps", "leftout", "unmet", "brokers", "traffic"},
+	usedKeys:   []string{"version", "partitions", "madeat", "clusterid", "operation", "steps", "leftout", "unmet", "brokers", "traffic"},
 	maxEntries: maxEntries,
 }
 
@@ -91,7 +91,7 @@ func ReadGiven(r io.Reader) (*Given, error) {
 	case o.has("partitions"):
 		err = g.readAssignment(o)
 	default:
-		err = errors.New(`it has neither "steps" nor "partitions"; ` + theFormats)
+		err = errors.New(`it has neither "steps" nor "partitions"; ` + formatAdvice)
 	}
 	if err != nil {
 		return nil, err
@@ -99,7 +99,7 @@ func ReadGiven(r io.Reader) (*Given, error) {
 	return g, nil
 }
 
-const theFormats = "give the output of --dry-run -o json, or the JSON of a reassignment in Kafka's format"
+const formatAdvice = "give the output of --dry-run -o json, or the JSON of a reassignment in Kafka's format"
 
 // findJSON returns the part of a file that has the plan. Lines keep their numbers.
 func findJSON(text []byte) (plan []byte, generated bool, err error) {
@@ -107,7 +107,7 @@ func findJSON(text []byte) (plan []byte, generated bool, err error) {
 	before, after, generated := bytes.Cut(text, []byte(proposedHeading))
 	switch {
 	case len(start) == 0:
-		return nil, false, errors.New("it is empty; " + theFormats)
+		return nil, false, errors.New("it is empty; " + formatAdvice)
 	case generated && !bytes.Contains(after, []byte(proposedHeading)):
 		return append(bytes.Repeat([]byte("\n"), bytes.Count(before, []byte("\n"))), after...), true, nil
 	case start[0] == '{':
@@ -115,7 +115,7 @@ func findJSON(text []byte) (plan []byte, generated bool, err error) {
 	case bytes.Contains(text, []byte(currentHeading)):
 		return nil, false, errors.New("it is the output of kafka-reassign-partitions, without exactly one proposed assignment; keep only the JSON that you want to run")
 	}
-	return nil, false, fmt.Errorf("it is not a JSON object, but begins with %s; %s", words.Quote(words.CutAfter(string(start[:min(len(start), 100)]), 10)), theFormats)
+	return nil, false, fmt.Errorf("it is not a JSON object, but begins with %s; %s", words.Quote(words.CutAfter(string(start[:min(len(start), 100)]), 10)), formatAdvice)
 }
 
 func (g *Given) readAssignment(o *jsonObject) error {
@@ -138,7 +138,7 @@ func (g *Given) readAssignment(o *jsonObject) error {
 		t, err := file.Partitions[i].target()
 		g.Targets = append(g.Targets, t)
 		if err != nil {
-			return fmt.Errorf("%s: %w", g.entry(i), err)
+			return fmt.Errorf("%s: %w", g.describeEntry(i), err)
 		}
 	}
 	return g.checkTargets()
@@ -152,7 +152,7 @@ func (g *Given) readReviewed(o *jsonObject) error {
 	if err := cmp.Or(checkOperation(p.Operation), p.checkTraffic()); err != nil {
 		return err
 	}
-	// These were set on the day of the review.
+	// The throttles in the file date from the review, and may have changed since.
 	p.Throttles = Throttles{}
 	g.Reviewed = p
 	g.Targets = p.Targets()
@@ -170,33 +170,34 @@ func (p *Proposal) checkTraffic() error {
 	}
 	for i := range p.Brokers {
 		for _, kind := range trafficKinds {
-			before := *kind.of(&p.Brokers[i].Before.Traffic)
-			after := *kind.of(&p.Brokers[i].After.Traffic)
+			before := *kind.field(&p.Brokers[i].Before.Traffic)
+			after := *kind.field(&p.Brokers[i].After.Traffic)
 			if min(before, after) < 0 || max(before, after) > maxEntries*maxRate {
-				return fmt.Errorf(`entry %d of "brokers": no broker has such "traffic"%s`, i+1, planAgain)
+				return fmt.Errorf(`entry %d of "brokers": no broker has such "traffic"%s`, i+1, planAgainAdvice)
 			}
 		}
 	}
 	return nil
 }
 
-// checkOperation refuses what the command does not print. A removal of nothing would always be complete.
+// checkOperation rejects operations that the command never prints. For example, a removal without brokers would
+// always count as complete.
 func checkOperation(op placement.Operation) error {
-	var whole bool
+	var complete bool
 	switch op.Mode {
 	case placement.AddBrokers, placement.RemoveBrokers, placement.DemoteBrokers, placement.PromoteBrokers:
-		whole = len(op.Brokers) > 0
+		complete = len(op.Brokers) > 0
 	case placement.RemoveDisks:
-		whole = len(op.Disks) > 0
+		complete = len(op.Disks) > 0
 	case placement.MoveTopics:
-		whole = len(op.Scope.Topics) > 0 && len(op.Scope.Brokers) > 0
+		complete = len(op.Scope.Topics) > 0 && len(op.Scope.Brokers) > 0
 	case placement.Leaders:
-		whole = len(op.Brokers) == 0
+		complete = len(op.Brokers) == 0
 	case placement.Full, placement.Relieve, placement.Assigned:
-		whole = true
+		complete = true
 	default:
 	}
-	if title := Title(op); !whole || op.DiskLimit < 0 || op.DiskLimit > 1 || words.Printable(title) != title {
+	if title := Title(op); !complete || op.DiskLimit < 0 || op.DiskLimit > 1 || words.Printable(title) != title {
 		return errors.New(`"operation" is not one that this version of Sluice prints; create the plan again`)
 	}
 	return nil
@@ -209,24 +210,24 @@ func (g *Given) checkTargets() error {
 		t := &g.Targets[i]
 		key := observed.TopicPartition{Topic: t.Topic, Partition: t.Partition}
 		if earlier, twice := first[key]; twice {
-			found.add("%s: entry %d has the same partition; remove one of them", g.entry(i), earlier+1)
+			found.add("%s: entry %d has the same partition; remove one of them", g.describeEntry(i), earlier+1)
 			continue
 		}
 		first[key] = i
-		why := t.mistake()
+		why := t.problem()
 		if g.Reviewed != nil {
 			step := &g.Reviewed.Steps[i]
-			why = cmp.Or(replicasMistake("from", step.From), replicasMistake("to", step.To), why)
+			why = cmp.Or(replicasProblem("from", step.From), replicasProblem("to", step.To), why)
 		}
 		if why != "" {
-			found.add("%s: %s", g.entry(i), why)
+			found.add("%s: %s", g.describeEntry(i), why)
 		}
 	}
 	return found.err()
 }
 
-// replicasMistake says why a list of brokers cannot be the replicas of a partition; empty if it can.
-func replicasMistake(key string, replicas []int32) string {
+// replicasProblem explains why a list of brokers is not a valid assignment. It returns "" if it is valid.
+func replicasProblem(key string, replicas []int32) string {
 	switch {
 	case len(replicas) == 0:
 		return fmt.Sprintf("%q is empty; name at least one broker", key)
@@ -244,8 +245,8 @@ func replicasMistake(key string, replicas []int32) string {
 	return ""
 }
 
-func (t *Target) mistake() string {
-	switch why := replicasMistake("replicas", t.Replicas); {
+func (t *Target) problem() string {
+	switch why := replicasProblem("replicas", t.Replicas); {
 	case t.Topic == "":
 		return `"topic" is empty; write its name`
 	case t.Partition < 0:
@@ -261,8 +262,8 @@ func (t *Target) mistake() string {
 	return ""
 }
 
-// entry names a target as the user finds it in the file.
-func (g *Given) entry(i int) string {
+// describeEntry names a target as the user finds it in the file.
+func (g *Given) describeEntry(i int) string {
 	t := &g.Targets[i]
 	return fmt.Sprintf("line %d, entry %d (%s)", g.Lines[i], i+1, partitionName(t.Topic, t.Partition))
 }

@@ -12,7 +12,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
-// Limits that a given plan has to keep.
+// Limits are the limits that a plan from a file has to respect.
 type Limits struct {
 	// Disk is the share of a disk that may be used; that of the plan if zero.
 	Disk float64
@@ -30,20 +30,20 @@ func (g *Given) Propose(s *Snapshot, limits Limits) (*Proposal, error) {
 	if err != nil {
 		return nil, err
 	}
-	f := newFitting(g, s, limits)
+	f := newPlanCheck(g, s, limits)
 	out := &Proposal{MadeAt: s.At, ClusterID: s.ClusterID, Operation: g.Operation(), Steps: []Step{}, Throttles: s.Throttles}
 	if out.Operation.Mode == placement.Assigned {
 		out.Operation.DiskLimit = cmp.Or(limits.Disk, out.Operation.DiskLimit)
 	}
 	var found problems
-	loads := loadsOf(s, f.disks, out.Operation)
+	loads := initialLoads(s, f.disks, out.Operation)
 	for i := range g.Targets {
-		switch step, p, why := f.step(i); {
+		switch step, p, why := f.remainingStep(i); {
 		case why != "":
-			found.add("%s: %s", g.entry(i), why)
+			found.add("%s: %s", g.describeEntry(i), why)
 		case step != nil:
 			loads.apply(step, p)
-			f.count(step, p)
+			f.countBytes(step, p)
 			out.Steps = append(out.Steps, *step)
 		}
 	}
@@ -55,12 +55,12 @@ func (g *Given) Propose(s *Snapshot, limits Limits) (*Proposal, error) {
 		return cmp.Or(strings.Compare(a.Topic, b.Topic), cmp.Compare(a.Partition, b.Partition))
 	})
 	out.Brokers = loads.sorted()
-	out.closeBarred()
-	out.setTraffic(s.measured(), nil)
+	out.closeOutOfScopeBrokers()
+	out.setTraffic(s.measurement(), nil)
 	if g.Reviewed != nil {
 		out.LeftOut = f.leftOut(out.Steps, includes)
 		out.Unmet = append(f.unmet(len(out.Steps)), f.shortOfShare(loads)...)
-		out.keepTraffic(g.Reviewed)
+		out.copyReviewedTraffic(g.Reviewed)
 	}
 	return out, nil
 }
@@ -76,7 +76,7 @@ func (g *Given) Shrinks(s *Snapshot) []string {
 	return slices.Sorted(maps.Keys(topics))
 }
 
-// Steps are what Kafka shows when all of the plan is done, whoever did it.
+// Steps returns the steps that Kafka has to show when the whole plan is done, regardless of who executed them.
 func (g *Given) Steps() []Step {
 	if g.Reviewed != nil {
 		return g.Reviewed.Steps
@@ -104,98 +104,100 @@ func (g *Given) Covers(p *Proposal) bool {
 	})
 }
 
-// fitting compares a given plan with a cluster.
-type fitting struct {
+// planCheck checks a plan from a file against the current state of a cluster.
+type planCheck struct {
 	*Given
 	cluster *Snapshot
 	limits  Limits
-	disks   *disks
+	disks   *diskUsage
 	brokers map[int32]*BrokerSnapshot
-	// racksThen are those of the reviewed plan.
-	racksThen map[int32]string
-	// partitions are counted by topic.
-	partitions map[string]int
-	// gains are the bytes that the steps add, less those that they remove.
-	gains map[place]int64
+	// reviewedRacks holds the racks of the brokers when the plan was made.
+	reviewedRacks map[int32]string
+	// partitionCounts holds the number of partitions of each topic.
+	partitionCounts map[string]int
+	// addedBytes holds the net number of bytes that the steps add to each disk.
+	addedBytes map[diskID]int64
 }
 
-func newFitting(g *Given, s *Snapshot, limits Limits) *fitting {
+func newPlanCheck(g *Given, s *Snapshot, limits Limits) *planCheck {
 	limits.Disk = cmp.Or(limits.Disk, g.Operation().DiskLimit, placement.DefaultDiskLimit)
-	f := &fitting{
-		Given: g, cluster: s, limits: limits, disks: newDisks(s), brokers: map[int32]*BrokerSnapshot{},
-		racksThen: map[int32]string{}, partitions: map[string]int{}, gains: map[place]int64{},
+	f := &planCheck{
+		Given: g, cluster: s, limits: limits, disks: newDiskUsage(s), brokers: map[int32]*BrokerSnapshot{},
+		reviewedRacks: map[int32]string{}, partitionCounts: map[string]int{}, addedBytes: map[diskID]int64{},
 	}
 	for i := range s.Brokers {
 		f.brokers[s.Brokers[i].ID] = &s.Brokers[i]
 	}
 	for i := range s.Partitions {
-		f.partitions[s.Partitions[i].Topic]++
+		f.partitionCounts[s.Partitions[i].Topic]++
 	}
 	if g.Reviewed != nil {
 		for _, b := range g.Reviewed.Brokers {
 			// Before 4.0, Kafka does not report the rack of a broker that is down.
-			if b.Rack != "" || b.Closed != isDown {
-				f.racksThen[b.ID] = b.Rack
+			if b.Rack != "" || b.Closed != closedDown {
+				f.reviewedRacks[b.ID] = b.Rack
 			}
 		}
 	}
 	return f
 }
 
-// step returns what is left to do for a target, or why that cannot be done. It is nil if nothing is.
-func (f *fitting) step(i int) (step *Step, p *PartitionSnapshot, why string) {
+// remainingStep returns what is left to do for a target assignment, or why that cannot be done. The step is nil if
+// nothing is left.
+func (f *planCheck) remainingStep(i int) (step *Step, p *PartitionSnapshot, why string) {
 	t := &f.Targets[i]
 	p = f.cluster.partition(t.Topic, t.Partition)
 	if p == nil {
-		return nil, nil, f.missing(t)
+		return nil, nil, f.missingPartitionReason(t)
 	}
 	if p.Reassigning() {
-		return nil, nil, "it is being reassigned already: " + p.reassignment() + "; wait until that is done"
+		return nil, nil, "it is being reassigned already: " + p.describeReassignment() + "; wait until that is done"
 	}
 	step = &Step{Topic: p.Topic, TopicID: p.TopicID, Partition: p.ID, From: p.Replicas, To: t.Replicas, Bytes: max(0, p.Bytes)}
 	dirs := t.LogDirs
 	elects := false
 	if f.Reviewed != nil {
-		then := &f.Reviewed.Steps[i]
-		if why := changedSince(then, p); why != "" {
-			return nil, nil, why + planAgain
+		planned := &f.Reviewed.Steps[i]
+		if why := changedSince(planned, p); why != "" {
+			return nil, nil, why + planAgainAdvice
 		}
-		dirs = dirsLeft(then, p)
-		elects = (then.OnlyElects() || f.Operation().Mode.OnlyReorders()) && p.Leader != t.Replicas[0]
+		dirs = remainingLogDirs(planned, p)
+		elects = (planned.OnlyElects() || f.Operation().Mode.OnlyReorders()) && p.Leader != t.Replicas[0]
 	}
-	if why := f.place(step, p, dirs); why != "" || step.OnlyElects() && !elects {
+	if why := f.setLogDirs(step, p, dirs); why != "" || step.OnlyElects() && !elects {
 		return nil, nil, why
 	}
 	return step, p, cmp.Or(f.checkBrokers(step), f.checkLeader(step), f.checkReplicas(step, p))
 }
 
-const planAgain = "; create the plan again"
+const planAgainAdvice = "; create the plan again"
 
-func (f *fitting) missing(t *Target) string {
-	if n := f.partitions[t.Topic]; n > 0 {
+func (f *planCheck) missingPartitionReason(t *Target) string {
+	if n := f.partitionCounts[t.Topic]; n > 0 {
 		return fmt.Sprintf("the topic has no partition %d; its last one is %d", t.Partition, n-1)
 	}
 	if f.Reviewed != nil {
-		return "the topic was deleted since the plan was made, or this user may not describe it" + planAgain
+		return "the topic was deleted since the plan was made, or this user may not describe it" + planAgainAdvice
 	}
 	return "there is no such topic, or this user may not describe it; correct the name, or remove the entry"
 }
 
 // changedSince says how a partition differs from what its step expects. A step that is done, or was stopped
 // between two of its copies, is no change.
-func changedSince(then *Step, p *PartitionSnapshot) string {
-	switch now := p.Replicas; {
-	case then.TopicID != p.TopicID:
+func changedSince(planned *Step, p *PartitionSnapshot) string {
+	switch current := p.Replicas; {
+	case planned.TopicID != p.TopicID:
 		return "the topic was deleted and created again since the plan was made"
-	case slices.Equal(now, then.From), slices.Equal(now, then.To), onTheWay(then, now):
+	case slices.Equal(current, planned.From), slices.Equal(current, planned.To), isIntermediateAssignment(planned, current):
 		return ""
 	default:
-		return fmt.Sprintf("its replicas have changed from %v to %v since the plan was made", then.From, now)
+		return fmt.Sprintf("its replicas have changed from %v to %v since the plan was made", planned.From, current)
 	}
 }
 
-// onTheWay reports whether replicas have some of those that a step adds, and otherwise only the old ones.
-func onTheWay(s *Step, replicas []int32) bool {
+// isIntermediateAssignment reports whether an assignment has some, but not all, of the replicas that a step adds,
+// and otherwise only replicas from before the step.
+func isIntermediateAssignment(s *Step, replicas []int32) bool {
 	arrived := brokerids.Without(replicas, s.From)
 	added := brokerids.Without(s.To, s.From)
 	return len(arrived) > 0 && len(arrived) < len(added) && len(brokerids.Without(arrived, added)) == 0 &&
@@ -203,18 +205,18 @@ func onTheWay(s *Step, replicas []int32) bool {
 		len(replicas) >= len(s.From) && len(replicas) <= max(len(s.From), len(s.To))
 }
 
-// dirsLeft are the log directories of a reviewed step, without those of new replicas that have arrived: moving
-// them once more is not what was reviewed.
-func dirsLeft(then *Step, p *PartitionSnapshot) map[int32]string {
-	dirs := maps.Clone(then.LogDirs)
-	for _, id := range brokerids.Without(p.Replicas, then.From) {
+// remainingLogDirs returns the log directories of a reviewed step, except for new replicas that already exist.
+// Moving those again would go beyond what was reviewed.
+func remainingLogDirs(planned *Step, p *PartitionSnapshot) map[int32]string {
+	dirs := maps.Clone(planned.LogDirs)
+	for _, id := range brokerids.Without(p.Replicas, planned.From) {
 		delete(dirs, id)
 	}
 	return dirs
 }
 
-// place gives a step the log directories that make a difference.
-func (f *fitting) place(step *Step, p *PartitionSnapshot, dirs map[int32]string) (why string) {
+// setLogDirs adds the requested log directories to a step, except for those that would change nothing.
+func (f *planCheck) setLogDirs(step *Step, p *PartitionSnapshot, dirs map[int32]string) (why string) {
 	for _, id := range slices.Sorted(maps.Keys(dirs)) {
 		needed, why := f.needsDir(p, id, dirs[id])
 		if why != "" {
@@ -230,13 +232,13 @@ func (f *fitting) place(step *Step, p *PartitionSnapshot, dirs map[int32]string)
 	return ""
 }
 
-func (f *fitting) needsDir(p *PartitionSnapshot, id int32, path string) (needed bool, why string) {
+func (f *planCheck) needsDir(p *PartitionSnapshot, id int32, path string) (needed bool, why string) {
 	b := f.brokers[id]
 	switch {
 	case b == nil:
-		return false, f.unknownBroker(id)
+		return false, f.unknownBrokerReason(id)
 	case len(b.LogDirs) == 0:
-		return false, fmt.Sprintf("the log directories of broker %d are not known, because %s; start it", id, b.closed())
+		return false, fmt.Sprintf("the log directories of broker %d are not known, because %s; start it", id, b.closedReason())
 	}
 	to := b.dirIndex(path)
 	replica := slices.Index(p.Replicas, id)
@@ -247,7 +249,7 @@ func (f *fitting) needsDir(p *PartitionSnapshot, id int32, path string) (needed 
 			paths = append(paths, d.Path)
 		}
 		return false, fmt.Sprintf("broker %d has no log directory %s; it has %s", id, words.Quote(path), words.List(paths, maxProblems))
-	case len(b.LogDirs) == 1, replica >= 0 && f.disks.at(p, replica) == to:
+	case len(b.LogDirs) == 1, replica >= 0 && f.disks.dirIndex(p, replica) == to:
 		return false, ""
 	case b.LogDirs[to].Offline:
 		return false, fmt.Sprintf("log directory %s of broker %d is offline; choose another one", path, id)
@@ -261,7 +263,7 @@ func (b *BrokerSnapshot) dirIndex(path string) int {
 	return slices.IndexFunc(b.LogDirs, func(d LogDir) bool { return d.Path == path })
 }
 
-func (f *fitting) unknownBroker(id int32) string {
+func (f *planCheck) unknownBrokerReason(id int32) string {
 	known := words.List(slices.Sorted(maps.Keys(f.brokers)), 2*maxProblems)
 	if f.cluster.OnlyRunning {
 		return fmt.Sprintf("there is no broker %d, or it does not run; the others are %s", id, known)
@@ -270,22 +272,22 @@ func (f *fitting) unknownBroker(id int32) string {
 }
 
 // checkBrokers says why the brokers do not allow a step.
-func (f *fitting) checkBrokers(step *Step) string {
+func (f *planCheck) checkBrokers(step *Step) string {
 	if slices.Equal(step.From, step.To) {
-		return "" // Kafka gets no list
+		return "" // The step needs no reassignment.
 	}
 	for _, id := range step.To {
 		b := f.brokers[id]
-		switch then, known := f.racksThen[id]; {
+		switch planned, known := f.reviewedRacks[id]; {
 		case b == nil:
-			return f.unknownBroker(id)
-		case !slices.Contains(step.From, id) && b.closed() != "":
-			return fmt.Sprintf("broker %d gets no replicas: %s", id, b.closed())
+			return f.unknownBrokerReason(id)
+		case !slices.Contains(step.From, id) && b.closedReason() != "":
+			return fmt.Sprintf("broker %d gets no replicas: %s", id, b.closedReason())
 		case b.Cordoned:
-			// From Kafka 4.3.2 on a list that names one is refused.
+			// Since 4.3.2, Kafka refuses an assignment that includes a cordoned broker.
 			return fmt.Sprintf("broker %d keeps its replica, but is cordoned; uncordon it, or move that replica too", id)
-		case known && !b.Fenced && then != b.Rack:
-			return fmt.Sprintf("the rack of broker %d has changed from %s to %s since the plan was made%s", id, words.Quote(then), words.Quote(b.Rack), planAgain)
+		case known && !b.Fenced && planned != b.Rack:
+			return fmt.Sprintf("the rack of broker %d has changed from %s to %s since the plan was made%s", id, words.Quote(planned), words.Quote(b.Rack), planAgainAdvice)
 		}
 	}
 	return ""
@@ -293,12 +295,12 @@ func (f *fitting) checkBrokers(step *Step) string {
 
 // checkLeader refuses a reviewed step that would undo a later demotion. An assignment only gets a warning: it may
 // be the rollback of that demotion.
-func (f *fitting) checkLeader(step *Step) string {
+func (f *planCheck) checkLeader(step *Step) string {
 	b := f.brokers[step.To[0]]
 	if f.Reviewed == nil || b == nil || !b.demotedAfter(f.Operation()) || !step.Elects() || slices.Contains(f.Reviewed.Demoted(), b.ID) {
 		return ""
 	}
-	return fmt.Sprintf("broker %d would lead it, and was demoted since the plan was made%s", b.ID, planAgain)
+	return fmt.Sprintf("broker %d would lead it, and was demoted since the plan was made%s", b.ID, planAgainAdvice)
 }
 
 // checkReplicas says why a step would never end, or would endanger the partition:
@@ -306,17 +308,17 @@ func (f *fitting) checkLeader(step *Step) string {
 //   - It has nothing to copy from.
 //   - It leaves fewer replicas than min.insync.replicas.
 //   - It only deletes replicas, and keeps one that is out of sync instead of one that is in sync.
-func (f *fitting) checkReplicas(step *Step, p *PartitionSnapshot) string {
+func (f *planCheck) checkReplicas(step *Step, p *PartitionSnapshot) string {
 	added := brokerids.Without(step.To, step.From)
 	leaving := brokerids.Without(step.From, step.To)
-	behind := brokerids.Both(step.To, p.OutOfSync)
+	outOfSync := brokerids.Both(step.To, p.OutOfSync)
 	switch least := f.limits.MinInSync[p.Topic]; {
 	case len(added) > 0 && p.Bytes < 0:
 		return fmt.Sprintf("none of its replicas could be read on %s; start one of them", words.Brokers(p.Replicas, words.All))
 	case len(step.To) < len(step.From) && len(step.To) < least:
 		return fmt.Sprintf("it would have %s, and min.insync.replicas is %d; keep more replicas, or lower that option of the topic first", words.Count(len(step.To), "replica"), least)
-	case len(added) == 0 && len(behind) > 0 && len(brokerids.Without(leaving, p.OutOfSync)) > 0:
-		return fmt.Sprintf("it would lose a replica that is in sync, and the one on broker %d is not; wait until it is, or remove that one", behind[0])
+	case len(added) == 0 && len(outOfSync) > 0 && len(brokerids.Without(leaving, p.OutOfSync)) > 0:
+		return fmt.Sprintf("it would lose a replica that is in sync, and the one on broker %d is not; wait until it is, or remove that one", outOfSync[0])
 	}
 	return ""
 }

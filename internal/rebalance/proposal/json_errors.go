@@ -126,7 +126,7 @@ type problems struct {
 	more  int
 }
 
-// maxProblems bounds those that are named.
+// maxProblems is the number of problems that an error lists.
 const maxProblems = 10
 
 func (p *problems) add(format string, args ...any) {

@@ -44,16 +44,16 @@ func readUpTo(r io.Reader, limit int64) ([]byte, error) {
 	return nil, tooLarge
 }
 
-// jsonRules say what decoding would otherwise accept in silence: it reads a missing or null number as zero, which
-// is a real broker or partition. A path has the keys in lower case, each after a dot, and brackets for the entries
-// of a list: ".brokers[].logdirs".
+// jsonRules reject input that decoding would silently accept. Decoding reads a missing or null number as zero,
+// which is a valid broker or partition ID. A path consists of lowercase keys, each after a dot, with brackets for
+// the entries of a list: ".brokers[].logdirs".
 type jsonRules struct {
 	// required are the keys that the objects at a path must have.
 	required map[string][]string
 	// nullable are the paths at and below which null means that nothing is set.
 	nullable []string
-	// read are the keys at the top level that mean something, if a file may have others. Those may contain null.
-	read []string
+	// usedKeys are the top-level keys that are decoded, if a file may also have others. The others may contain null.
+	usedKeys []string
 	// maxEntries bounds each list, and so the memory that it is decoded into.
 	maxEntries int
 }
@@ -61,7 +61,7 @@ type jsonRules struct {
 func (r *jsonRules) allowNull(path string) bool {
 	within := func(outer string) bool { return strings.HasPrefix(path+".", outer+".") }
 	isRead := func(key string) bool { return within("."+key) || within("."+key+"[]") }
-	return slices.ContainsFunc(r.nullable, within) || r.read != nil && !slices.ContainsFunc(r.read, isRead)
+	return slices.ContainsFunc(r.nullable, within) || r.usedKeys != nil && !slices.ContainsFunc(r.usedKeys, isRead)
 }
 
 // jsonFile reads the objects of a plan or a snapshot. Every error has the line and the cause.
@@ -80,7 +80,7 @@ type jsonObject struct {
 	start, end int
 	// keys are in lower case.
 	keys []string
-	// entries are the offsets of the entries of its lists, by the paths of these.
+	// entries holds the offsets of the entries of each list, by the path of the list.
 	entries map[string][]int
 }
 
@@ -89,7 +89,7 @@ func (f *jsonFile) more() bool { return f.nextOffset(jsonSpace) < len(f.text) }
 
 const jsonSpace = " \t\r\n"
 
-// nextOffset is that of the first unread byte which is not among those to skip.
+// nextOffset returns the offset of the first unread byte that is not in skip.
 func (f *jsonFile) nextOffset(skip string) int {
 	at := int(f.in.InputOffset())
 	for at < len(f.text) && strings.IndexByte(skip, f.text[at]) >= 0 {
@@ -98,7 +98,7 @@ func (f *jsonFile) nextOffset(skip string) int {
 	return at
 }
 
-// line reads the file up to an offset, so it is only for errors.
+// line returns the line number of an offset. It scans the file, so use it only for errors.
 func (f *jsonFile) line(offset int) int {
 	return 1 + bytes.Count(f.text[:min(offset, len(f.text))], []byte("\n"))
 }
@@ -119,7 +119,7 @@ func (f *jsonFile) next(rules *jsonRules) (*jsonObject, error) {
 	return o, nil
 }
 
-// maxNesting is more than any field has, and bounds the length of paths.
+// maxNesting is deeper than any valid file, and limits the length of paths.
 const maxNesting = 32
 
 func (o *jsonObject) checkValue(rules *jsonRules, parent, key string) error {
@@ -146,7 +146,7 @@ func (o *jsonObject) checkValue(rules *jsonRules, parent, key string) error {
 	return o.ruleError("%s is null; write a value", lastKey(in.StackPointer()))
 }
 
-// maxKeyBytes is more than the name of a topic has, which is the longest key.
+// maxKeyBytes exceeds the longest valid key, which is a topic name.
 const maxKeyBytes = 1000
 
 func (o *jsonObject) checkObject(rules *jsonRules, path string) error {
@@ -226,7 +226,7 @@ func (o *jsonObject) checkEntry(rules *jsonRules, path string) error {
 
 func (o *jsonObject) has(key string) bool { return slices.Contains(o.keys, strings.ToLower(key)) }
 
-// require is for keys that depend on what kind of file it is.
+// require checks for keys that only some kinds of files need.
 func (o *jsonObject) require(keys ...string) error {
 	for _, key := range keys {
 		if !o.has(key) {
@@ -236,12 +236,12 @@ func (o *jsonObject) require(keys ...string) error {
 	return nil
 }
 
-// strictly refuses unknown keys, because a mistyped one would silently change a plan. Keys match in any case, and
+// strictOptions refuses unknown keys, because a mistyped one would silently change a plan. Keys match in any case, and
 // "Replicas" beside "replicas" is a duplicate.
-var strictly = json.JoinOptions(json.RejectUnknownMembers(true), json.MatchCaseInsensitiveNames(true), jsonv1.MatchCaseSensitiveDelimiter(true))
+var strictOptions = json.JoinOptions(json.RejectUnknownMembers(true), json.MatchCaseInsensitiveNames(true), jsonv1.MatchCaseSensitiveDelimiter(true))
 
 func (o *jsonObject) decode(into any) error {
-	if err := json.Unmarshal(o.file.text[o.start:o.end], into, strictly); err != nil {
+	if err := json.Unmarshal(o.file.text[o.start:o.end], into, strictOptions); err != nil {
 		return o.explain(err, o.start)
 	}
 	return nil
@@ -260,7 +260,7 @@ func (o *jsonObject) entryLines(path string) []int {
 	return lines
 }
 
-// ruleError is about what was read last.
+// ruleError returns an error at the position of the last value that was read.
 func (o *jsonObject) ruleError(format string, args ...any) error {
 	return o.errorAt(int(o.file.in.InputOffset()), o.file.in.StackPointer(), fmt.Sprintf(format, args...))
 }

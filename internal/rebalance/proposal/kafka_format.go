@@ -14,11 +14,11 @@ import (
 // anyDir stands for a log directory that the broker chooses, or in which a replica stays.
 const anyDir = "any"
 
-// Target is where the replicas of a partition belong.
+// Target is the target assignment of a partition.
 type Target struct {
 	Topic     string
 	Partition int32
-	// Replicas in order: the first one is the preferred leader.
+	// Replicas is the assignment, with the preferred leader first.
 	Replicas []int32
 	// LogDirs by broker, of the replicas for which one is named.
 	LogDirs map[int32]string
@@ -28,7 +28,7 @@ func compareTargets(a, b Target) int {
 	return cmp.Or(strings.Compare(a.Topic, b.Topic), cmp.Compare(a.Partition, b.Partition))
 }
 
-// Targets are where the steps lead.
+// Targets returns the target assignments of the steps.
 func (p *Proposal) Targets() []Target {
 	out := make([]Target, len(p.Steps))
 	for i := range p.Steps {
@@ -71,7 +71,7 @@ func KafkaJSON(targets []Target) ([]byte, error) {
 	return out.Bytes(), nil
 }
 
-// target returns what the entry says, also with an error.
+// target converts the entry. The result names the partition even if there is an error.
 func (e *kafkaEntry) target() (Target, error) {
 	t := Target{Topic: e.Topic, Partition: e.Partition, Replicas: e.Replicas}
 	if e.LogDirs != nil && len(e.LogDirs) != len(e.Replicas) {

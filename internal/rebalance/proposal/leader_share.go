@@ -82,7 +82,7 @@ func countLeaders(s *Snapshot, op placement.Operation, includes func(string) boo
 			target = planned[0].Replicas
 			planned = planned[1:]
 		}
-		if len(target) == 0 || !p.concerns(op, includes) {
+		if len(target) == 0 || !p.isAffectedBy(op, includes) {
 			continue
 		}
 		p.countsFor = target[0]

@@ -28,7 +28,7 @@ func eligibleLeaders(s *Snapshot, op placement.Operation) map[int32]bool {
 	return mayLead
 }
 
-// Demoted are the brokers that are demoted once the proposal is done.
+// Demoted returns the brokers that are demoted once the proposal is done.
 func (p *Proposal) Demoted() (ids []int32) {
 	for i := range p.Brokers {
 		if p.Brokers[i].Demoted {
@@ -38,14 +38,14 @@ func (p *Proposal) Demoted() (ids []int32) {
 	return ids
 }
 
-// needsElection reports whether an operation has the preferred leader elected. The planner chooses the
-// preferred leaders, and without auto.leader.rebalance.enable others may lead for ever.
+// needsElection reports whether the operation should elect the partition's preferred leader. The planner only
+// chooses preferred leaders, and without auto.leader.rebalance.enable Kafka may never elect them.
 func (p *PartitionSnapshot) needsElection(op placement.Operation, includes func(string) bool, mayLead map[int32]bool) bool {
-	return slices.Index(p.Replicas, p.Leader) > 0 && p.electionServes(op) && mayLead[p.Replicas[0]] &&
-		!slices.Contains(p.OutOfSync, p.Replicas[0]) && p.concerns(op, includes) && p.fixed(op) == ""
+	return slices.Index(p.Replicas, p.Leader) > 0 && p.electionIsPartOf(op) && mayLead[p.Replicas[0]] &&
+		!slices.Contains(p.OutOfSync, p.Replicas[0]) && p.isAffectedBy(op, includes) && p.unplannableReason(op) == ""
 }
 
-func (p *PartitionSnapshot) electionServes(op placement.Operation) bool {
+func (p *PartitionSnapshot) electionIsPartOf(op placement.Operation) bool {
 	switch op.Mode {
 	case placement.DemoteBrokers:
 		return slices.Contains(op.Brokers, p.Leader)
@@ -66,8 +66,8 @@ func (p *Proposal) OnlyChangesLeaders() bool {
 	})
 }
 
-// demotedLeaders warns of an assignment that overrules a demotion, as its rollback does.
-func (p *Proposal) demotedLeaders() string {
+// demotedLeadersWarning warns of steps that make a demoted broker a leader, as the rollback of a demotion does.
+func (p *Proposal) demotedLeadersWarning() string {
 	leading := slices.DeleteFunc(p.Demoted(), func(id int32) bool {
 		return !slices.ContainsFunc(p.Steps, func(s Step) bool { return s.To[0] == id && s.Elects() })
 	})

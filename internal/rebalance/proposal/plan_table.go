@@ -17,13 +17,13 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
-// Width of a printed proposal.
+// Width is the number of columns of a printed proposal.
 const Width = 80
 
 // maxExamples bounds the partitions that are named for one reason.
 const maxExamples = 3
 
-// Duration is how long the copying takes at least, at bytes a second for each broker.
+// Duration returns the minimum time for the copies if each broker transfers rate bytes per second.
 func (p *Proposal) Duration(rate int64) time.Duration {
 	took := time.Duration(float64(p.Busiest()) / float64(max(1, rate)) * float64(time.Second))
 	if p.Busiest() > 0 {
@@ -56,7 +56,7 @@ func (p *Proposal) Write(w io.Writer, rate int64) error {
 		paragraph(&out, "", fmt.Sprintf("%s to change, %s to copy: about %s at %s/s for each broker.",
 			words.Count(len(p.Steps), "partition"), words.Size(copied), duration.HumanDuration(p.Duration(rate)), words.Size(rate)))
 	}
-	if repaired := p.repairedRacks(); repaired > 0 {
+	if repaired := p.countRackRepairs(); repaired > 0 {
 		paragraph(&out, "", fmt.Sprintf("Replicas of %s share a rack, and are spread over more racks.", words.Count(repaired, "partition")))
 	}
 	p.writeClosed(&out)
@@ -77,13 +77,13 @@ func (p *Proposal) Write(w io.Writer, rate int64) error {
 
 // Title says what an operation does.
 func Title(op placement.Operation) string {
-	title := purpose(op)
+	title := describeMode(op)
 	scope := op.Scope
 	if len(scope.Topics) > 0 && op.Mode != placement.MoveTopics {
-		title += "; only " + topics(scope.Topics)
+		title += "; only " + describeTopics(scope.Topics)
 	}
 	if len(scope.ExcludedTopics) > 0 {
-		title += "; not " + topics(scope.ExcludedTopics)
+		title += "; not " + describeTopics(scope.ExcludedTopics)
 	}
 	if len(scope.Brokers) > 0 && op.Mode != placement.MoveTopics {
 		title += "; only to " + words.Brokers(scope.Brokers, words.All)
@@ -97,17 +97,17 @@ func Title(op placement.Operation) string {
 // maxTopics bounds the names and patterns in a title.
 const maxTopics = 20
 
-func topics(entries []string) string {
+func describeTopics(entries []string) string {
 	if len(entries) == 1 && !placement.IsTopicName(entries[0]) {
 		return "topics " + words.Printable(entries[0])
 	}
 	return words.Printable(words.Named("topic", entries, maxTopics))
 }
 
-func purpose(op placement.Operation) string {
+func describeMode(op placement.Operation) string {
 	switch op.Mode {
 	case placement.MoveTopics:
-		return "move " + topics(op.Scope.Topics) + " to " + words.Brokers(op.Scope.Brokers, words.All)
+		return "move " + describeTopics(op.Scope.Topics) + " to " + words.Brokers(op.Scope.Brokers, words.All)
 	case placement.RemoveBrokers:
 		return "move all replicas off " + words.Brokers(op.Brokers, words.All)
 	case placement.AddBrokers:
@@ -115,7 +115,7 @@ func purpose(op placement.Operation) string {
 	case placement.ChangeReplicas:
 		return "change the replication factors of " + words.Count(len(op.Factors), "topic")
 	case placement.RemoveDisks:
-		return "move all replicas out of " + logDirs(op.Disks)
+		return "move all replicas out of " + describeLogDirs(op.Disks)
 	case placement.Leaders:
 		return "balance the leaders"
 	case placement.DemoteBrokers:
@@ -131,7 +131,7 @@ func purpose(op placement.Operation) string {
 	}
 }
 
-func logDirs(disks map[int32][]string) string {
+func describeLogDirs(disks map[int32][]string) string {
 	var dirs []string
 	for _, id := range slices.Sorted(maps.Keys(disks)) {
 		dirs = append(dirs, fmt.Sprintf("%s of broker %d", strings.Join(disks[id], ", "), id))
@@ -139,7 +139,7 @@ func logDirs(disks map[int32][]string) string {
 	return strings.Join(dirs, ", ")
 }
 
-// Within are the bytes that move between log directories of the same broker.
+// Within returns how many bytes move between log directories of the same broker.
 func (p *Proposal) Within() int64 {
 	var sum int64
 	for i := range p.Steps {
@@ -157,20 +157,20 @@ func (p *Proposal) writeBrokers(out io.Writer) {
 	fmt.Fprintln(table, "BROKER\tRACK\tDISK USED\tREPLICAS\tLEADERS\tRECEIVES")
 	for i := range p.Brokers {
 		b := &p.Brokers[i]
-		used := change(words.Size(b.Before.Bytes), words.Size(b.After.Bytes))
+		used := formatChange(words.Size(b.Before.Bytes), words.Size(b.After.Bytes))
 		if b.Capacity > 0 {
-			used = change(percent(b.Before.Bytes, b.Capacity), percent(b.After.Bytes, b.Capacity))
+			used = formatChange(formatPercent(b.Before.Bytes, b.Capacity), formatPercent(b.After.Bytes, b.Capacity))
 		}
 		incoming := "-"
 		if b.Incoming > 0 {
 			incoming = words.Size(b.Incoming)
-		} else if b.Closed == barred {
+		} else if b.Closed == closedOutOfScope {
 			incoming = "excluded"
 		}
-		fmt.Fprintf(table, "%d\t%s\t%s\t%s\t%s\t%s\n", b.ID, words.Line(short(cmp.Or(b.Rack, "-"))), used,
-			change(number64(b.Before.Replicas), number64(b.After.Replicas)), change(number64(b.Before.Leaders), number64(b.After.Leaders)), incoming)
+		fmt.Fprintf(table, "%d\t%s\t%s\t%s\t%s\t%s\n", b.ID, words.Line(shortenRack(cmp.Or(b.Rack, "-"))), used,
+			formatChange(formatInt(b.Before.Replicas), formatInt(b.After.Replicas)), formatChange(formatInt(b.Before.Leaders), formatInt(b.After.Leaders)), incoming)
 	}
-	_ = table.Flush() // a strings.Builder takes all
+	_ = table.Flush() // Writing to a strings.Builder cannot fail.
 }
 
 // writeClosed lists the brokers that get no replicas, except for those that are being removed, and those
@@ -178,7 +178,7 @@ func (p *Proposal) writeBrokers(out io.Writer) {
 func (p *Proposal) writeClosed(out *strings.Builder) {
 	for i := range p.Brokers {
 		b := &p.Brokers[i]
-		if b.Closed != "" && b.Closed != barred && !p.removes(b.ID) {
+		if b.Closed != "" && b.Closed != closedOutOfScope && !p.removes(b.ID) {
 			paragraph(out, "", fmt.Sprintf("Broker %d gets no replicas: %s", b.ID, b.Closed))
 		}
 	}
@@ -212,7 +212,7 @@ func Wrap(text string, width int) string {
 
 func paragraph(out *strings.Builder, indent, text string) { wrap(out, indent, text, Width) }
 
-// wrap indents all lines but the first by two more.
+// wrap breaks text into lines, and indents the continuation lines by two more spaces.
 func wrap(out *strings.Builder, indent, text string, width int) {
 	line := indent
 	for i, word := range strings.Fields(text) {
@@ -233,22 +233,22 @@ func wrap(out *strings.Builder, indent, text string, width int) {
 // maxRack keeps the table narrow.
 const maxRack = 12
 
-func short(rack string) string {
+func shortenRack(rack string) string {
 	if runes := []rune(rack); len(runes) > maxRack {
 		return "…" + string(runes[len(runes)-maxRack+1:])
 	}
 	return rack
 }
 
-func change(before, after string) string {
+func formatChange(before, after string) string {
 	if before == after {
 		return after
 	}
 	return before + " -> " + after
 }
 
-func percent(part, of int64) string {
+func formatPercent(part, of int64) string {
 	return fmt.Sprintf("%.0f%%", 100*float64(part)/float64(of))
 }
 
-func number64(n int64) string { return strconv.FormatInt(n, 10) }
+func formatInt(n int64) string { return strconv.FormatInt(n, 10) }

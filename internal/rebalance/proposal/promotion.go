@@ -30,18 +30,18 @@ type promotion struct {
 	// targets are the target assignments of the partitions that have a step.
 	targets map[*PartitionSnapshot][]int32
 	// loads follow the targets, and mean is the traffic of the mean leader.
-	loads loads
+	loads brokerLoads
 	mean  placement.Traffic
 }
 
 // completePromotion returns the assignments of a promotion, and the partitions in flight that a promoted broker
 // needs for its share.
-func completePromotion(s *Snapshot, op placement.Operation, includes func(string) bool, planned []placement.Assignment, loads loads) ([]placement.Assignment, []placement.LeftOut) {
+func completePromotion(s *Snapshot, op placement.Operation, includes func(string) bool, planned []placement.Assignment, loads brokerLoads) ([]placement.Assignment, []placement.LeftOut) {
 	pr := &promotion{
 		leaderCounts: countLeaders(s, op, includes, planned), brokers: brokerids.Union(op.Brokers),
 		targets: map[*PartitionSnapshot][]int32{}, loads: loads,
 	}
-	for _, step := range steps(s, op, includes, planned, loads) {
+	for _, step := range buildSteps(s, op, includes, planned, loads) {
 		pr.targets[s.partition(step.Topic, step.Partition)] = step.To
 	}
 	draft := Proposal{Brokers: loads.sorted()}
@@ -104,14 +104,14 @@ func (pr *promotion) candidates(id int32) []*countedPartition {
 
 // relativeTraffic is the traffic of a partition as a multiple of that of the mean partition, but at least idleTraffic.
 func (pr *promotion) relativeTraffic(p *countedPartition) float64 {
-	return max(idleTraffic, timesMean(p.traffic(len(p.Replicas), true), pr.mean)*float64(pr.evenShare))
+	return max(idleTraffic, timesMean(p.replicaTraffic(len(p.Replicas), true), pr.mean)*float64(pr.evenShare))
 }
 
 // trafficAllows reports whether a broker can take the traffic of one more partition. As a last resort, it goes above
 // the planner's aim if it would otherwise have neither its share of the leaders nor its share of the traffic.
 func (pr *promotion) trafficAllows(p *countedPartition, id int32, lastResort bool) bool {
-	after := pr.loads.of(id).After.Traffic
-	after.Add(p.traffic(len(p.Replicas), true), 1)
+	after := pr.loads.broker(id).After.Traffic
+	after.Add(p.replicaTraffic(len(p.Replicas), true), 1)
 	if pr.relativeTraffic(p) <= idleTraffic || timesMean(after, pr.mean) <= placement.TrafficAim {
 		return true
 	}
@@ -119,7 +119,7 @@ func (pr *promotion) trafficAllows(p *countedPartition, id int32, lastResort boo
 }
 
 func (pr *promotion) hasTraffic(id int32, times float64) bool {
-	return timesMean(pr.loads.of(id).After.Traffic, pr.mean) >= times
+	return timesMean(pr.loads.broker(id).After.Traffic, pr.mean) >= times
 }
 
 // setLeader makes a broker the preferred leader. Demoted brokers go last, as in the planner's assignments.
@@ -163,7 +163,7 @@ func (pr *promotion) neededInFlight(op placement.Operation) (out []placement.Lef
 	for i := range pr.partitions {
 		p := &pr.partitions[i]
 		if p.Reassigning() && slices.ContainsFunc(waiting, func(id int32) bool { return pr.couldTakeOver(p, id) }) {
-			out = append(out, placement.LeftOut{Topic: p.Topic, Partition: p.ID, Why: p.fixed(op)})
+			out = append(out, placement.LeftOut{Topic: p.Topic, Partition: p.ID, Why: p.unplannableReason(op)})
 		}
 	}
 	return out
@@ -210,7 +210,7 @@ func (p *Proposal) WithTrafficShare() (ids []int32) {
 // A stored proposal does not say which of them Kafka itself had cordoned.
 func (p *Proposal) PossiblyCordoned() (ids []int32) {
 	for i := range p.Brokers {
-		if b := &p.Brokers[i]; b.Closed != "" && b.Closed != isDown && b.Closed != barred {
+		if b := &p.Brokers[i]; b.Closed != "" && b.Closed != closedDown && b.Closed != closedOutOfScope {
 			ids = append(ids, b.ID)
 		}
 	}

@@ -1,5 +1,5 @@
-// Package proposal has the proposal of a rebalance: it is shown, approved, stored and then executed
-// unchanged.
+// Package proposal turns a snapshot of a cluster into a proposal: a plan that is shown, approved, stored and then
+// executed unchanged. It also reads plans and snapshots from files.
 package proposal
 
 import (
@@ -22,18 +22,18 @@ type Proposal struct {
 	MadeAt time.Time `json:"madeAt"`
 	// ClusterID is Kafka's own ID of the cluster.
 	ClusterID string `json:"clusterID"`
-	// Operation that was planned.
+	// Operation is the operation that was planned.
 	Operation placement.Operation `json:"operation"`
-	// Steps, sorted by topic and partition: at most one for each partition.
+	// Steps has at most one step for each partition, sorted by topic and partition.
 	Steps []Step `json:"steps"`
 	// LeftOut and Unmet say what the plan does not reach, and why.
 	LeftOut []placement.LeftOut `json:"leftOut,omitempty"`
 	Unmet   []placement.Unmet   `json:"unmet,omitempty"`
-	// Brokers before and after, sorted by ID.
+	// Brokers has the load of each broker before and after the steps, sorted by ID.
 	Brokers []Broker `json:"brokers"`
-	// Throttles as they were set before the rebalance, which restores them.
+	// Throttles are the replication throttles from before the rebalance, which restores them at its end.
 	Throttles Throttles `json:"throttles"`
-	// Traffic is nil for a plan without it.
+	// Traffic is nil if the plan was made without a measurement.
 	Traffic *Traffic `json:"traffic,omitempty"`
 }
 
@@ -43,14 +43,14 @@ type Step struct {
 	// TopicID keeps the step from being applied to another topic of the same name.
 	TopicID   string `json:"topicID"`
 	Partition int32  `json:"partition"`
-	// From are the observed replicas in order, To the planned ones. They are equal if only log
-	// directories change, or only the preferred leader is elected.
+	// From is the current assignment, and To is the target assignment. They are equal if the step only changes log
+	// directories or elects the preferred leader.
 	From []int32 `json:"from"`
 	To   []int32 `json:"to"`
-	// Bytes of one replica.
+	// Bytes is the size of one replica.
 	Bytes int64 `json:"bytes"`
-	// LogDirs are where replicas go, by broker, where the broker has several: those that
-	// are added, and those that move within their broker.
+	// LogDirs holds the target log directory of each replica that is added or that moves within its broker, by broker
+	// ID. It covers only brokers with several log directories.
 	LogDirs map[int32]string `json:"logDirs,omitempty"`
 }
 
@@ -58,8 +58,7 @@ type Step struct {
 type Broker struct {
 	ID   int32  `json:"id"`
 	Rack string `json:"rack,omitempty"`
-	// Capacity of its disks in bytes; zero where it is not known, or other brokers are on the
-	// same disk.
+	// Capacity is the size of its disks in bytes. It is zero if that is unknown, or if other brokers share a disk.
 	Capacity int64 `json:"capacity,omitempty"`
 	Before   Load  `json:"before"`
 	After    Load  `json:"after"`
@@ -73,10 +72,9 @@ type Broker struct {
 	Demoted bool `json:"demoted,omitempty"`
 }
 
-// Load of a broker.
+// Load is what a broker holds and leads at one point in time.
 type Load struct {
-	// Bytes on its disks, those that are not of partitions included; without a Capacity only
-	// those of its partitions.
+	// Bytes is the used space of its disks. If the Capacity is unknown, it is only the size of its replicas.
 	Bytes    int64 `json:"bytes"`
 	Replicas int64 `json:"replicas"`
 	// Leaders are the partitions that the broker leads.
@@ -85,16 +83,16 @@ type Load struct {
 	Traffic placement.Traffic `json:"traffic,omitzero"`
 }
 
-// Throttles that were set by somebody else.
+// Throttles are the replication throttles that were set before the rebalance.
 type Throttles struct {
-	// Rates by broker.
+	// Rates holds the throttle rates by broker.
 	Rates map[int32]observed.ThrottleRates `json:"rates,omitempty"`
-	// Replicas by topic.
+	// Replicas holds the throttled replicas by topic.
 	Replicas map[string]observed.ThrottledReplicas `json:"replicas,omitempty"`
 }
 
-// Unread are the brokers that did not answer when the cluster was observed. Their throttles are not known:
-// only the brokers themselves report them.
+// Unread returns the brokers that did not answer when the cluster was observed. Their replication throttles are
+// unknown, because only the brokers themselves report them.
 func (p *Proposal) Unread() []int32 {
 	var out []int32
 	for i := range p.Brokers {
@@ -105,7 +103,7 @@ func (p *Proposal) Unread() []int32 {
 	return out
 }
 
-// Bytes that are copied between brokers.
+// Bytes returns how many bytes are copied between brokers.
 func (p *Proposal) Bytes() int64 {
 	var sum int64
 	for i := range p.Brokers {
@@ -114,8 +112,8 @@ func (p *Proposal) Bytes() int64 {
 	return sum
 }
 
-// Busiest is how many bytes the busiest broker copies: the rebalance takes at least the time for these bytes
-// at a broker's bandwidth.
+// Busiest returns how many bytes the busiest broker sends or receives. That determines the minimum duration of the
+// rebalance.
 func (p *Proposal) Busiest() int64 {
 	var most int64
 	for i := range p.Brokers {
@@ -137,60 +135,61 @@ func Make(s *Snapshot, op placement.Operation) (*Proposal, error) {
 	}
 	out := &Proposal{MadeAt: s.At, ClusterID: s.ClusterID, Operation: op, Throttles: throttlesBefore(s, op)}
 	partitions := make([]placement.Partition, 0, len(s.Partitions))
-	disks := newDisks(s)
+	disks := newDiskUsage(s)
 	for i := range s.Partitions {
 		p := &s.Partitions[i]
-		if why := p.fixed(op); why != "" {
-			if p.isMissedBy(op, includes) {
+		if why := p.unplannableReason(op); why != "" {
+			if p.isRequiredBy(op, includes) {
 				out.LeftOut = append(out.LeftOut, placement.LeftOut{Topic: p.Topic, Partition: p.ID, Why: why})
 			}
 			continue
 		}
 		partitions = append(partitions, placement.Partition{
-			Topic: p.Topic, ID: p.ID, Replicas: p.Replicas, Bytes: max(0, p.Bytes), Leader: p.Leader, InSync: p.inSync(), LogDirs: disks.of(p),
+			Topic: p.Topic, ID: p.ID, Replicas: p.Replicas, Bytes: max(0, p.Bytes), Leader: p.Leader, InSync: p.isr(), LogDirs: disks.dirPaths(p),
 			BytesIn: p.BytesIn, BytesOut: p.BytesOut,
 		})
 	}
-	made, err := placement.Make(planBrokers(s, disks, op), partitions, op)
+	made, err := placement.Make(plannerBrokers(s, disks, op), partitions, op)
 	if err != nil {
 		return nil, err
 	}
 	if op.Mode == placement.PromoteBrokers {
-		made.Assignments, out.LeftOut = completePromotion(s, op, includes, made.Assignments, loadsOf(s, disks, op))
+		made.Assignments, out.LeftOut = completePromotion(s, op, includes, made.Assignments, initialLoads(s, disks, op))
 	}
 	out.LeftOut = append(out.LeftOut, made.LeftOut...)
 	slices.SortStableFunc(out.LeftOut, func(a, b placement.LeftOut) int {
 		return cmp.Or(strings.Compare(a.Topic, b.Topic), cmp.Compare(a.Partition, b.Partition))
 	})
 	out.Unmet = made.Unmet
-	loads := loadsOf(s, disks, op)
-	out.Steps = steps(s, op, includes, made.Assignments, loads)
+	loads := initialLoads(s, disks, op)
+	out.Steps = buildSteps(s, op, includes, made.Assignments, loads)
 	out.Brokers = loads.sorted()
-	out.closeBarred()
-	out.setTraffic(s.measured(), made.Hot)
+	out.closeOutOfScopeBrokers()
+	out.setTraffic(s.measurement(), made.Hot)
 	return out, nil
 }
 
-// barred is why a broker that is out of scope gets no replicas.
-const barred = "it is excluded"
+// closedOutOfScope is the value of Broker.Closed for a broker that is out of scope.
+const closedOutOfScope = "it is excluded"
 
-func (p *Proposal) closeBarred() {
+func (p *Proposal) closeOutOfScopeBrokers() {
 	for i := range p.Brokers {
 		if b := &p.Brokers[i]; p.Operation.Scope.Bars(b.ID) && !p.removes(b.ID) {
-			b.Closed = cmp.Or(b.Closed, barred)
+			b.Closed = cmp.Or(b.Closed, closedOutOfScope)
 		}
 	}
 }
 
-// steps are the planned changes and elections, which it also applies to the loads.
-func steps(s *Snapshot, op placement.Operation, includes func(string) bool, planned []placement.Assignment, loads loads) []Step {
+// buildSteps returns a step for each target assignment and for each necessary leader election, and applies the
+// steps to the loads.
+func buildSteps(s *Snapshot, op placement.Operation, includes func(string) bool, planned []placement.Assignment, loads brokerLoads) []Step {
 	out := make([]Step, 0, len(planned))
 	mayLead := eligibleLeaders(s, op)
 	for i := range s.Partitions {
 		p := &s.Partitions[i]
 		step := Step{Topic: p.Topic, TopicID: p.TopicID, Partition: p.ID, From: p.Replicas, To: p.Replicas, Bytes: max(0, p.Bytes)}
 		switch {
-		// Both are sorted.
+		// Both slices are sorted by topic and partition.
 		case len(planned) > 0 && planned[0].Topic == p.Topic && planned[0].Partition == p.ID:
 			step.To = planned[0].Replicas
 			step.LogDirs = planned[0].LogDirs
@@ -204,9 +203,9 @@ func steps(s *Snapshot, op placement.Operation, includes func(string) bool, plan
 	return out
 }
 
-// throttlesBefore are the throttles to restore. What is set for a new broker was left by one
-// that had its ID: Kafka keeps the options of brokers that were removed, and one that is
-// stopped as soon as it is empty still has the throttle of its own removal.
+// throttlesBefore returns the replication throttles to restore afterwards. It drops the rates of added brokers,
+// which were left by earlier brokers with the same IDs: Kafka keeps the configs of removed brokers, and a broker
+// that is stopped as soon as it is empty still has the throttle of its own removal.
 func throttlesBefore(s *Snapshot, op placement.Operation) Throttles {
 	if op.Mode != placement.AddBrokers {
 		return s.Throttles
@@ -221,20 +220,20 @@ func throttlesBefore(s *Snapshot, op placement.Operation) Throttles {
 	return out
 }
 
-// isMissedBy reports whether an operation is incomplete without a partition that cannot be planned.
-func (p *PartitionSnapshot) isMissedBy(op placement.Operation, includes func(topic string) bool) bool {
+// isRequiredBy reports whether an operation is incomplete without a partition that cannot be planned.
+func (p *PartitionSnapshot) isRequiredBy(op placement.Operation, includes func(topic string) bool) bool {
 	switch op.Mode {
 	case placement.DemoteBrokers:
 		return slices.ContainsFunc(op.Brokers, func(id int32) bool { return p.Leader == id || slices.Index(p.Replicas, id) == 0 })
 	case placement.PromoteBrokers:
 		return false // That depends on the other partitions, so completePromotion decides it.
 	default:
-		return p.concerns(op, includes)
+		return p.isAffectedBy(op, includes)
 	}
 }
 
-// concerns reports whether an operation asks for a change of the partition.
-func (p *PartitionSnapshot) concerns(op placement.Operation, includes func(topic string) bool) bool {
+// isAffectedBy reports whether an operation asks for a change of the partition.
+func (p *PartitionSnapshot) isAffectedBy(op placement.Operation, includes func(topic string) bool) bool {
 	switch op.Mode {
 	case placement.RemoveBrokers, placement.DemoteBrokers:
 		return slices.ContainsFunc(p.Replicas, func(id int32) bool { return slices.Contains(op.Brokers, id) })
@@ -244,34 +243,34 @@ func (p *PartitionSnapshot) concerns(op placement.Operation, includes func(topic
 		return includes(p.Topic) && slices.ContainsFunc(p.Replicas, op.Scope.Bars)
 	case placement.ChangeReplicas:
 		// A reassignment in flight may lead to the factor already.
-		factor, asked := op.Factors[p.Topic]
-		return asked && len(p.Replicas)-len(p.Removing) != int(factor)
+		factor, requested := op.Factors[p.Topic]
+		return requested && len(p.Replicas)-len(p.Removing) != int(factor)
 	default:
 		return includes(p.Topic) && !slices.Contains(op.ExcludedTopics, p.Topic)
 	}
 }
 
-func (p *PartitionSnapshot) inSync() []int32 {
+func (p *PartitionSnapshot) isr() []int32 {
 	if len(p.OutOfSync) == 0 {
 		return p.Replicas
 	}
 	return brokerids.Without(p.Replicas, p.OutOfSync)
 }
 
-// fixed is why a partition cannot be planned; empty where it can.
-func (p *PartitionSnapshot) fixed(op placement.Operation) string {
+// unplannableReason explains why a partition has to be left out of a plan. It returns "" if it can be planned.
+func (p *PartitionSnapshot) unplannableReason(op placement.Operation) string {
 	switch {
 	case p.Reassigning():
-		return "it is being reassigned already: " + p.reassignment() + "; wait until that is done, then plan again"
-	// A replication factor can be lowered whatever the size, and what is raised is read from
-	// a leader that has to run for it.
+		return "it is being reassigned already: " + p.describeReassignment() + "; wait until that is done, then plan again"
+	// A change of the replication factor needs no size: lowering it copies nothing, and raising it needs a running
+	// leader anyway.
 	case p.Bytes < 0 && op.Mode != placement.ChangeReplicas && !op.Mode.OnlyReorders():
 		return fmt.Sprintf("its size is not known: none of its replicas could be read on %s; start one of them", words.Brokers(p.Replicas, words.All))
 	}
 	return ""
 }
 
-func (p *PartitionSnapshot) reassignment() string {
+func (p *PartitionSnapshot) describeReassignment() string {
 	var changes []string
 	if len(p.Adding) > 0 {
 		changes = append(changes, "to "+words.Brokers(p.Adding, words.All))

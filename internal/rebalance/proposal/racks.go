@@ -9,11 +9,11 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
-// Warnings are what somebody has to know before approving the proposal, the gravest first. Each
-// is complete sentences. They follow from the steps and the brokers, so a stored proposal has them too.
+// Warnings returns what a user should know before approving the proposal, in complete sentences and with the most
+// serious warning first. They are derived from the steps and the brokers, so a stored proposal has them too.
 func (p *Proposal) Warnings() []string {
 	var out []string
-	for _, warning := range []string{p.lostReplicas(), p.lostRacks(), p.unknownRacks(), p.missingRacks(), p.demotedLeaders(), p.hotPartitions(), p.unevenTraffic(), p.unevenDisks()} {
+	for _, warning := range []string{p.lostReplicasWarning(), p.lostRacksWarning(), p.unknownRacksWarning(), p.missingRacksWarning(), p.demotedLeadersWarning(), p.hotPartitionsWarning(), p.unevenTrafficWarning(), p.unevenDisksWarning()} {
 		if warning != "" {
 			out = append(out, warning)
 		}
@@ -21,11 +21,11 @@ func (p *Proposal) Warnings() []string {
 	return out
 }
 
-// racks are those of the brokers that have one, by ID.
-type racks map[int32]string
+// brokerRacks maps broker IDs to racks. Brokers without a rack are absent.
+type brokerRacks map[int32]string
 
-func (p *Proposal) racks() racks {
-	out := racks{}
+func (p *Proposal) racks() brokerRacks {
+	out := brokerRacks{}
 	for i := range p.Brokers {
 		if b := &p.Brokers[i]; b.Rack != "" {
 			out[b.ID] = b.Rack
@@ -34,8 +34,8 @@ func (p *Proposal) racks() racks {
 	return out
 }
 
-// of are the racks that replicas are in. A broker without one may be in any of them, and adds none.
-func (r racks) of(replicas []int32) []string {
+// of returns the distinct racks of the replicas. A broker without a rack could be in any of them, so it adds none.
+func (r brokerRacks) of(replicas []int32) []string {
 	var out []string
 	for _, id := range replicas {
 		if rack := r[id]; rack != "" && !slices.Contains(out, rack) {
@@ -45,13 +45,13 @@ func (r racks) of(replicas []int32) []string {
 	return out
 }
 
-// gained is by how many racks a step spreads its partition further. Fewer replicas that each keep a
-// rack of their own lose none: that is what was asked for.
-func (r racks) gained(s *Step) int {
+// gained returns how many racks a partition gains by a step. A lower replication factor does not count as a loss
+// if each remaining replica has its own rack.
+func (r brokerRacks) gained(s *Step) int {
 	return max(1, len(r.of(s.To))) - max(1, min(len(r.of(s.From)), len(s.To)))
 }
 
-func (p *Proposal) lostRacks() string {
+func (p *Proposal) lostRacksWarning() string {
 	racks := p.racks()
 	lost := map[string]bool{}
 	var first *Step
@@ -81,15 +81,15 @@ func (p *Proposal) lostRacks() string {
 	}
 	where += strings.Join(slices.Sorted(maps.Keys(lost)), ", ")
 	remedy := "first add"
-	if slices.ContainsFunc(p.Brokers, func(b Broker) bool { return b.Closed == barred && lost[b.Rack] }) {
+	if slices.ContainsFunc(p.Brokers, func(b Broker) bool { return b.Closed == closedOutOfScope && lost[b.Rack] }) {
 		remedy = "include"
 	}
 	return fmt.Sprintf("This plan leaves %s in fewer racks: %s-%d goes from %d to %d. The failure of one rack then takes more of their replicas. To prevent that, %s a broker in %s.",
 		words.Count(count, "partition"), first.Topic, first.Partition, len(racks.of(first.From)), len(racks.of(first.To)), remedy, where)
 }
 
-// missingRacks names the brokers that can get replicas and have no rack, where others have one.
-func (p *Proposal) missingRacks() string {
+// missingRacksWarning names the brokers that can get replicas and have no rack, where others have one.
+func (p *Proposal) missingRacksWarning() string {
 	var without []int32
 	for i := range p.Brokers {
 		if b := &p.Brokers[i]; b.Rack == "" && b.Closed == "" && !p.removes(b.ID) {
@@ -102,20 +102,20 @@ func (p *Proposal) missingRacks() string {
 	return fmt.Sprintf("Other brokers have a rack, but not %s. A replica there does not count as one in another rack. Set broker.rack on all brokers.", words.Brokers(without, words.All))
 }
 
-// repairedRacks counts the partitions whose replicas shared a rack, and get another one.
-func (p *Proposal) repairedRacks() int {
+// countRackRepairs counts the partitions whose replicas shared a rack, and get another one.
+func (p *Proposal) countRackRepairs() int {
 	racks := p.racks()
 	count := 0
 	for i := range p.Steps {
-		if s := &p.Steps[i]; len(s.To) == len(s.From) && racks.gained(s) > 0 && len(racks.of(s.From)) < racks.known(s.From) {
+		if s := &p.Steps[i]; len(s.To) == len(s.From) && racks.gained(s) > 0 && len(racks.of(s.From)) < racks.countKnown(s.From) {
 			count++
 		}
 	}
 	return count
 }
 
-// known counts the replicas whose rack is known.
-func (r racks) known(replicas []int32) int {
+// countKnown counts the replicas whose rack is known.
+func (r brokerRacks) countKnown(replicas []int32) int {
 	count := 0
 	for _, id := range replicas {
 		if r[id] != "" {

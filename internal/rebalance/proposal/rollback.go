@@ -5,14 +5,14 @@ import (
 	"slices"
 )
 
-// Rollback returns the targets that take back the steps, together with those that take back earlier steps of
-// the same run. Where both have a partition, the earlier state counts. The snapshot that the proposal was made
-// from has the log directories; without it they are left to Kafka.
+// Rollback returns the target assignments that undo the steps, merged with those that undo earlier steps of the
+// same run. If a partition is in both, the earlier assignment wins. The log directories come from the snapshot
+// that the proposal was made from. Without a snapshot, Kafka chooses them.
 func (p *Proposal) Rollback(s *Snapshot, earlier []Target) []Target {
 	if s == nil {
 		s = &Snapshot{}
 	}
-	disks := newDisks(s)
+	disks := newDiskUsage(s)
 	earlier = slices.SortedFunc(slices.Values(earlier), compareTargets)
 	var added []Target
 	for i := range p.Steps {
@@ -20,26 +20,26 @@ func (p *Proposal) Rollback(s *Snapshot, earlier []Target) []Target {
 		if step.OnlyElects() {
 			continue
 		}
-		back := Target{Topic: step.Topic, Partition: step.Partition, Replicas: step.From}
-		at, known := slices.BinarySearchFunc(earlier, back, compareTargets)
+		undo := Target{Topic: step.Topic, Partition: step.Partition, Replicas: step.From}
+		at, known := slices.BinarySearchFunc(earlier, undo, compareTargets)
 		if known {
-			back = earlier[at]
-			back.LogDirs = maps.Clone(back.LogDirs)
+			undo = earlier[at]
+			undo.LogDirs = maps.Clone(undo.LogDirs)
 		}
-		if now := s.partition(step.Topic, step.Partition); now != nil {
-			back.noteDirs(step, now, disks.of(now))
+		if current := s.partition(step.Topic, step.Partition); current != nil {
+			undo.recordSourceDirs(step, current, disks.dirPaths(current))
 		}
 		if known {
-			earlier[at] = back
+			earlier[at] = undo
 		} else {
-			added = append(added, back)
+			added = append(added, undo)
 		}
 	}
 	return slices.SortedFunc(slices.Values(append(earlier, added...)), compareTargets)
 }
 
-// noteDirs names the log directories that a step takes replicas out of.
-func (t *Target) noteDirs(step *Step, p *PartitionSnapshot, paths []string) {
+// recordSourceDirs records the log directories that a step moves replicas out of.
+func (t *Target) recordSourceDirs(step *Step, p *PartitionSnapshot, paths []string) {
 	for i, path := range paths {
 		id := p.Replicas[i]
 		leaves := step.LogDirs[id] != "" || !slices.Contains(step.To, id)

@@ -13,16 +13,16 @@ type Snapshot struct {
 	At time.Time `json:"at"`
 	// ClusterID is Kafka's own ID of the cluster.
 	ClusterID string `json:"clusterID"`
-	// MetadataVersion that is finalized, such as "4.3-IV0"; empty with ZooKeeper.
+	// MetadataVersion is the finalized metadata.version, such as "4.3-IV0". It is empty with ZooKeeper.
 	MetadataVersion string `json:"metadataVersion"`
 	// OnlyRunning reports that Kafka lists no stopped brokers, as before 4.0. Those with replicas are
 	// among Brokers all the same, without their racks.
 	OnlyRunning bool `json:"onlyRunning,omitempty"`
-	// Brokers that are registered, sorted by ID.
+	// Brokers are the registered brokers, sorted by ID.
 	Brokers []BrokerSnapshot `json:"brokers"`
-	// Partitions of all topics, sorted by topic and ID.
+	// Partitions are the partitions of all topics, sorted by topic and ID.
 	Partitions []PartitionSnapshot `json:"partitions,omitempty"`
-	// Throttles that are set.
+	// Throttles are the replication throttles that are set.
 	Throttles Throttles `json:"throttles"`
 	// Traffic is nil if nothing was measured. Rates of partitions count without it, too.
 	Traffic *Measured `json:"traffic,omitempty"`
@@ -40,7 +40,7 @@ type BrokerSnapshot struct {
 	// ObserveOptions.Cordons.
 	Cordoned bool `json:"cordoned,omitempty"`
 	Excluded bool `json:"excluded,omitempty"`
-	// Why it is one of these, and the Remedy; they may be empty.
+	// Why explains the cordon or the exclusion, and Remedy says how to end it. Both may be empty.
 	Why    string `json:"why,omitempty"`
 	Remedy string `json:"remedy,omitempty"`
 	// Demoted brokers keep their replicas, and get no leadership.
@@ -68,13 +68,13 @@ type PartitionSnapshot struct {
 	Topic   string `json:"topic"`
 	TopicID string `json:"topicID,omitempty"`
 	ID      int32  `json:"id"`
-	// Replicas in order: the first one is the preferred leader. Those that a reassignment
-	// in flight adds or removes are among them.
+	// Replicas is the current assignment, with the preferred leader first. During a reassignment, it includes the
+	// replicas that are being added and removed.
 	Replicas []int32 `json:"replicas"`
 	// Leader is the leading broker; -1 without one.
 	Leader int32 `json:"leader"`
-	// Bytes of the leader's replica, or of the largest one where the leader did not
-	// answer; -1 where no broker answered that has one.
+	// Bytes is the size of the leader's log, or of the largest log if the leader did not answer. It is -1 if no replica
+	// answered.
 	Bytes int64 `json:"bytes"`
 	// BytesIn from producers and BytesOut to consumers, in bytes a second.
 	BytesIn  float64 `json:"bytesIn,omitempty"`
@@ -82,14 +82,14 @@ type PartitionSnapshot struct {
 	// Adding and Removing are replicas that a reassignment in flight adds and removes.
 	Adding   []int32 `json:"adding,omitempty"`
 	Removing []int32 `json:"removing,omitempty"`
-	// OutOfSync are replicas that lack records.
+	// OutOfSync are the replicas that are not in the ISR.
 	OutOfSync []int32 `json:"outOfSync,omitempty"`
 	// LogDirs are where the replicas are: for each an index into the LogDirs of its broker,
 	// or -1 where that is not known. Empty where no broker has several.
 	LogDirs []int32 `json:"logDirs,omitempty"`
 }
 
-// Unanswered are the running brokers that could not be asked about their disks.
+// Unanswered returns the running brokers that could not be asked about their log directories.
 func (s *Snapshot) Unanswered() (ids []int32) {
 	for i := range s.Brokers {
 		if b := &s.Brokers[i]; !b.Fenced && b.Unread != "" {
@@ -99,7 +99,7 @@ func (s *Snapshot) Unanswered() (ids []int32) {
 	return ids
 }
 
-// partition returns nil if there is none.
+// partition finds a partition. It returns nil if the snapshot does not have it.
 func (s *Snapshot) partition(topic string, id int32) *PartitionSnapshot {
 	i, found := slices.BinarySearchFunc(s.Partitions, id, func(p PartitionSnapshot, id int32) int {
 		return cmp.Or(strings.Compare(p.Topic, topic), cmp.Compare(p.ID, id))
@@ -135,12 +135,12 @@ func (b *BrokerSnapshot) Capacity() (total, used int64, known bool) {
 	return total, used, total > 0
 }
 
-// closed is why a broker gets no replicas; empty if it can.
-func (b *BrokerSnapshot) closed() string {
+// closedReason explains why a broker cannot get replicas. It returns "" if it can.
+func (b *BrokerSnapshot) closedReason() string {
 	_, _, known := b.Capacity()
 	switch {
 	case b.Fenced:
-		return isDown
+		return closedDown
 	case b.Unread != "":
 		return "it could not be asked about its disks: " + b.Unread
 	case b.Cordoned || b.Excluded:

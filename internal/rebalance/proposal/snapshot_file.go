@@ -73,7 +73,7 @@ func ReadSnapshot(r io.Reader) (*Snapshot, error) {
 	}
 	f.checkBrokers()
 	f.checkPartitions()
-	if err := f.found.err(); err != nil {
+	if err := f.problems.err(); err != nil {
 		return nil, err
 	}
 	s := &f.head.Snapshot
@@ -87,13 +87,13 @@ func comparePartitions(a, b *PartitionSnapshot) int {
 	return cmp.Or(strings.Compare(a.Topic, b.Topic), cmp.Compare(a.ID, b.ID))
 }
 
-// snapshotReader has a snapshot in the order of its file.
+// snapshotReader reads and validates a snapshot. It keeps the order of the file, so that errors can name lines.
 type snapshotReader struct {
 	*jsonFile
 	head                        snapshotHead
 	brokerLines, partitionLines []int
 	brokers                     map[int32]*BrokerSnapshot
-	found                       problems
+	problems                    problems
 }
 
 func (f *snapshotReader) readHead() error {
@@ -118,13 +118,13 @@ func (f *snapshotReader) readHead() error {
 	}
 	f.brokerLines = o.entryLines(".brokers")
 	f.partitionLines = o.entryLines(".partitions")
-	if why := f.head.mistake(); why != "" {
+	if why := f.head.problem(); why != "" {
 		return fmt.Errorf("line %d: %s", f.line(o.start), why)
 	}
 	return nil
 }
 
-func (h *snapshotHead) mistake() string {
+func (h *snapshotHead) problem() string {
 	switch {
 	case h.ClusterID == "":
 		return `"clusterID" is empty; write the ID of the cluster`
@@ -164,7 +164,7 @@ func (f *snapshotReader) readPartitions() error {
 		if got > *want {
 			cause = "lines were added"
 		}
-		f.found.add(`it ends at line %d with %s, and "partitionCount" in its first line is %d: %s; write the snapshot again, or correct the count if that was intended`,
+		f.problems.add(`it ends at line %d with %s, and "partitionCount" in its first line is %d: %s; write the snapshot again, or correct the count if that was intended`,
 			f.line(len(bytes.TrimRight(f.text, jsonSpace))), words.Count(got, "partition"), *want, cause)
 	}
 	return nil
@@ -174,18 +174,18 @@ func (f *snapshotReader) checkBrokers() {
 	f.brokers = map[int32]*BrokerSnapshot{}
 	for i := range f.head.Brokers {
 		b := &f.head.Brokers[i]
-		why := b.mistake()
+		why := b.problem()
 		if f.brokers[b.ID] != nil {
 			why = "it is there twice; remove one of them"
 		}
 		if why != "" {
-			f.found.add("line %d: broker %d: %s", f.brokerLines[i], b.ID, why)
+			f.problems.add("line %d: broker %d: %s", f.brokerLines[i], b.ID, why)
 		}
 		f.brokers[b.ID] = b
 	}
 }
 
-func (b *BrokerSnapshot) mistake() string {
+func (b *BrokerSnapshot) problem() string {
 	if b.ID < 0 {
 		return `"id" is negative`
 	}
@@ -217,14 +217,14 @@ func (f *snapshotReader) checkPartitions() {
 		if previous >= 0 && all[previous].Topic != p.Topic {
 			previous = -1
 		}
-		if why := cmp.Or(p.mistake(), f.logDirsMistake(p), f.sequenceMistake(p, previous)); why != "" {
-			f.found.add("line %d: partition %s: %s", f.partitionLines[i], partitionName(p.Topic, p.ID), why)
+		if why := cmp.Or(p.problem(), f.logDirsProblem(p), f.sequenceProblem(p, previous)); why != "" {
+			f.problems.add("line %d: partition %s: %s", f.partitionLines[i], partitionName(p.Topic, p.ID), why)
 		}
 		previous = i
 	}
 }
 
-func (p *PartitionSnapshot) mistake() string {
+func (p *PartitionSnapshot) problem() string {
 	switch {
 	case p.Topic == "":
 		return `"topic" is empty; write its name`
@@ -244,10 +244,10 @@ func (p *PartitionSnapshot) mistake() string {
 			return fmt.Sprintf("%q has broker %d, which is not among its replicas", list.key, others[0])
 		}
 	}
-	return cmp.Or(replicasMistake("replicas", p.Replicas), p.ratesMistake())
+	return cmp.Or(replicasProblem("replicas", p.Replicas), p.ratesProblem())
 }
 
-func (f *snapshotReader) logDirsMistake(p *PartitionSnapshot) string {
+func (f *snapshotReader) logDirsProblem(p *PartitionSnapshot) string {
 	if len(p.LogDirs) > 0 && len(p.LogDirs) != len(p.Replicas) {
 		return fmt.Sprintf(`"replicas" has %d items and "logDirs" has %d; give each replica an index, or -1`, len(p.Replicas), len(p.LogDirs))
 	}
@@ -261,8 +261,8 @@ func (f *snapshotReader) logDirsMistake(p *PartitionSnapshot) string {
 	return ""
 }
 
-// sequenceMistake compares a partition with the previous one of its topic, whose index is -1 if there is none.
-func (f *snapshotReader) sequenceMistake(p *PartitionSnapshot, previous int) string {
+// sequenceProblem compares a partition with the previous one of its topic, whose index is -1 if there is none.
+func (f *snapshotReader) sequenceProblem(p *PartitionSnapshot, previous int) string {
 	before := &PartitionSnapshot{ID: -1}
 	if previous >= 0 {
 		before = &f.head.Partitions[previous]

@@ -15,7 +15,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/rebalance/traffic"
 )
 
-// ErrInvalid is why Decode refuses what is not a proposal.
+// ErrInvalid is returned by Decode for data that is not a valid proposal.
 var ErrInvalid = errors.New("the stored proposal cannot be read")
 
 // Bounds of what Decode takes. A plan for 200,000 partitions stays well below them.
@@ -30,15 +30,15 @@ const (
 // of earlier formats stay readable: an operator is upgraded while it moves replicas.
 const (
 	plainFormat = 1
-	// scopedFormat ends with the scope. Only a proposal that has one needs it: a version that would ignore the
-	// scope refuses that, and reads all others.
+	// scopedFormat appends the scope. It is used only for proposals with a scope, so that an older version refuses
+	// these instead of ignoring the scope, and still reads all others.
 	scopedFormat = 2
 	// trafficFormat adds demoted brokers and traffic. The modes that only change leaders need it too: earlier
 	// versions have no goal for them.
 	trafficFormat = 3
 )
 
-// format is the earliest one that holds the proposal.
+// format returns the oldest format that can represent the proposal.
 func (p *Proposal) format() byte {
 	switch {
 	case p.Traffic != nil, len(p.Demoted()) > 0, p.Operation.Mode.OnlyReorders():
@@ -98,7 +98,7 @@ func decode(data []byte) (*Proposal, error) {
 	if c.err != nil {
 		return nil, c.err
 	}
-	// The checksum comes with the end.
+	// gzip verifies its checksum only at the end of the stream.
 	if _, err := c.r.ReadByte(); !errors.Is(err, io.EOF) {
 		return nil, cmp.Or(err, errors.New("something follows the proposal"))
 	}
@@ -229,15 +229,15 @@ func (p *Proposal) check() error {
 		if i > 0 && cmp.Or(strings.Compare(p.Steps[i-1].Topic, s.Topic), cmp.Compare(p.Steps[i-1].Partition, s.Partition)) >= 0 {
 			return fmt.Errorf("partition %s-%d is out of order", s.Topic, s.Partition)
 		}
-		if s.Topic == "" || s.Partition < 0 || s.Bytes < 0 || !distinct(s.From) || !distinct(s.To) {
+		if s.Topic == "" || s.Partition < 0 || s.Bytes < 0 || !isValidAssignment(s.From) || !isValidAssignment(s.To) {
 			return fmt.Errorf("the step of partition %s-%d contradicts itself", s.Topic, s.Partition)
 		}
 	}
 	return nil
 }
 
-// distinct reports whether a list of replicas can be one.
-func distinct(brokers []int32) bool {
+// isValidAssignment reports whether an assignment is not empty and has no negative or duplicate broker IDs.
+func isValidAssignment(brokers []int32) bool {
 	for i, id := range brokers {
 		if id < 0 || slices.Contains(brokers[:i], id) {
 			return false

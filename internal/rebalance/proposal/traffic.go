@@ -11,7 +11,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
-// Measured says how the rates of partitions came about.
+// Measured describes the measurement that the rates of the partitions come from.
 type Measured struct {
 	// Window is zero for rates that somebody added to a snapshot.
 	Window     traffic.Window      `json:"window,omitzero"`
@@ -28,8 +28,8 @@ type Traffic struct {
 	After  placement.Traffic `json:"busiestToMeanAfter"`
 }
 
-// withoutRates is the blind spot of a plan for partitions that its measurement lacks.
-const withoutRates = "PartitionsWithoutRates"
+// reasonWithoutRates is the reason of the blind spot for partitions that the measurement lacks.
+const reasonWithoutRates = "PartitionsWithoutRates"
 
 // SetTraffic gives the partitions their measured rates. A nil measurement changes nothing.
 func (s *Snapshot) SetTraffic(m *traffic.Measurement) {
@@ -49,16 +49,16 @@ func (s *Snapshot) SetTraffic(m *traffic.Measurement) {
 	}
 	if missing > 0 {
 		s.Traffic.BlindSpots = append(s.Traffic.BlindSpots, traffic.BlindSpot{
-			Reason: withoutRates, Message: fmt.Sprintf("The plan counts %s without a measured rate as idle.", words.Count(missing, "partition")),
+			Reason: reasonWithoutRates, Message: fmt.Sprintf("The plan counts %s without a measured rate as idle.", words.Count(missing, "partition")),
 		})
 	}
 }
 
 // HasTraffic reports whether plans from the snapshot use traffic.
-func (s *Snapshot) HasTraffic() bool { return s.measured() != nil }
+func (s *Snapshot) HasTraffic() bool { return s.measurement() != nil }
 
-// measured is nil for a snapshot without traffic.
-func (s *Snapshot) measured() *Measured {
+// measurement returns nil for a snapshot without traffic.
+func (s *Snapshot) measurement() *Measured {
 	if s.Traffic == nil && slices.ContainsFunc(s.Partitions, func(p PartitionSnapshot) bool { return p.BytesIn+p.BytesOut > 0 }) {
 		return &Measured{}
 	}
@@ -68,7 +68,7 @@ func (s *Snapshot) measured() *Measured {
 // maxRate is a terabyte a second, which no partition has.
 const maxRate = 1e12
 
-func (p *PartitionSnapshot) ratesMistake() string {
+func (p *PartitionSnapshot) ratesProblem() string {
 	field := "bytesIn"
 	rate := p.BytesIn
 	if rate >= 0 && rate <= maxRate {
@@ -85,17 +85,17 @@ func partitionName(topic string, id int32) string {
 	return fmt.Sprintf("%s-%d", words.Printable(words.CutMiddle(topic, 250)), id)
 }
 
-// traffic of one of a number of replicas.
-func (p *PartitionSnapshot) traffic(replicas int, leads bool) placement.Traffic {
+// replicaTraffic returns the traffic of one replica if the partition has the given number of replicas.
+func (p *PartitionSnapshot) replicaTraffic(replicas int, leads bool) placement.Traffic {
 	return placement.ReplicaTraffic(p.BytesIn, p.BytesOut, replicas, leads)
 }
 
 // trafficKind is one of the three figures of a broker.
 type trafficKind struct {
 	heading, name string
-	of            func(*placement.Traffic) *float64
-	// ofLeaders reports that followers have none.
-	ofLeaders bool
+	field         func(*placement.Traffic) *float64
+	// leadersOnly reports that followers have no traffic of this kind.
+	leadersOnly bool
 }
 
 var trafficKinds = []trafficKind{
@@ -112,66 +112,66 @@ func (p *Proposal) setTraffic(m *Measured, hot []placement.Hot) {
 	p.Traffic = &Traffic{Measured: *m, Hot: hot}
 	for _, kind := range trafficKinds {
 		for i := range p.Brokers {
-			// Fractions that were added and subtracted leave a rest.
-			before := kind.of(&p.Brokers[i].Before.Traffic)
-			after := kind.of(&p.Brokers[i].After.Traffic)
+			// Adding and subtracting floating-point numbers leaves rounding errors.
+			before := kind.field(&p.Brokers[i].Before.Traffic)
+			after := kind.field(&p.Brokers[i].After.Traffic)
 			*before = max(0, math.Round(*before))
 			*after = max(0, math.Round(*after))
 		}
-		*kind.of(&p.Traffic.Before) = p.spread(kind, false).times()
-		*kind.of(&p.Traffic.After) = p.spread(kind, true).times()
+		*kind.field(&p.Traffic.Before) = p.spreadOf(kind, false).peakToMean()
+		*kind.field(&p.Traffic.After) = p.spreadOf(kind, true).peakToMean()
 	}
 }
 
-// spread of one kind of traffic over the brokers that should share it.
-type spread struct {
+// trafficSpread describes how one kind of traffic is distributed over the brokers that should share it.
+type trafficSpread struct {
 	busiest    int32
-	most, mean float64
+	peak, mean float64
 }
 
-func (s spread) times() float64 {
+func (s trafficSpread) peakToMean() float64 {
 	if s.mean <= 0 {
 		return 0
 	}
-	return math.Round(1000*s.most/s.mean) / 1000
+	return math.Round(1000*s.peak/s.mean) / 1000
 }
 
-func (p *Proposal) spread(kind trafficKind, after bool) (s spread) {
+func (p *Proposal) spreadOf(kind trafficKind, after bool) (s trafficSpread) {
 	var sum, brokers float64
 	for i := range p.Brokers {
 		b := &p.Brokers[i]
-		if !p.shares(b, kind, after) {
+		if !p.countsForMean(b, kind, after) {
 			continue
 		}
-		rate := *kind.of(&b.Before.Traffic)
+		rate := *kind.field(&b.Before.Traffic)
 		if after {
-			rate = *kind.of(&b.After.Traffic)
+			rate = *kind.field(&b.After.Traffic)
 		}
 		sum = sum + rate
 		brokers = brokers + 1
-		if rate > s.most {
+		if rate > s.peak {
 			s.busiest = b.ID
-			s.most = rate
+			s.peak = rate
 		}
 	}
 	s.mean = sum / max(1, brokers)
 	return s
 }
 
-// shares reports whether a broker counts for the mean. One that the plan removes or demotes counts before it.
-func (p *Proposal) shares(b *Broker, kind trafficKind, after bool) bool {
+// countsForMean reports whether a broker counts for the mean. One that the plan removes or demotes counts before it.
+func (p *Proposal) countsForMean(b *Broker, kind trafficKind, after bool) bool {
 	switch {
-	case b.Closed == isDown, b.Closed == notRegistered, b.Closed != "" && b.Before.Replicas == 0:
+	case b.Closed == closedDown, b.Closed == closedUnregistered, b.Closed != "" && b.Before.Replicas == 0:
 		return false
-	case p.removes(b.ID), b.Demoted && kind.ofLeaders:
+	case p.removes(b.ID), b.Demoted && kind.leadersOnly:
 		return !after && b.Before.Leaders > 0
 	}
 	return true
 }
 
-// keepTraffic takes over the figures of a reviewed plan: nothing is measured to run it. They only hold for
-// all of its steps, and rates of a snapshot come first.
-func (p *Proposal) keepTraffic(reviewed *Proposal) {
+// copyReviewedTraffic copies the traffic figures of a reviewed plan, because executing a plan measures nothing.
+// The figures are valid only if all its steps remain, and rates in the snapshot take priority.
+func (p *Proposal) copyReviewedTraffic(reviewed *Proposal) {
 	switch {
 	case reviewed.Traffic == nil, len(p.Steps) != len(reviewed.Steps):
 		return
@@ -179,14 +179,14 @@ func (p *Proposal) keepTraffic(reviewed *Proposal) {
 		p.Traffic.Hot = reviewed.Traffic.Hot
 		return
 	}
-	then := make(map[int32]*Broker, len(reviewed.Brokers))
+	planned := make(map[int32]*Broker, len(reviewed.Brokers))
 	for i := range reviewed.Brokers {
-		then[reviewed.Brokers[i].ID] = &reviewed.Brokers[i]
+		planned[reviewed.Brokers[i].ID] = &reviewed.Brokers[i]
 	}
 	for i := range p.Brokers {
-		if b := &p.Brokers[i]; then[b.ID] != nil {
-			b.Before.Traffic = then[b.ID].Before.Traffic
-			b.After.Traffic = then[b.ID].After.Traffic
+		if b := &p.Brokers[i]; planned[b.ID] != nil {
+			b.Before.Traffic = planned[b.ID].Before.Traffic
+			b.After.Traffic = planned[b.ID].After.Traffic
 		}
 	}
 	p.setTraffic(&reviewed.Traffic.Measured, reviewed.Traffic.Hot)

@@ -15,8 +15,8 @@ import (
 )
 
 const (
-	// evenTraffic is how many times the mean the busiest broker may have without a warning.
-	evenTraffic = 1.1
+	// maxTrafficRatio is how many times the mean the busiest broker may have without a warning.
+	maxTrafficRatio = 1.1
 	// maxBlindSpot bounds a message, which may come from a file.
 	maxBlindSpot = 1000
 )
@@ -37,21 +37,21 @@ func (p *Proposal) writeTraffic(out *strings.Builder) {
 	for i := range p.Brokers {
 		b := &p.Brokers[i]
 		row(fmt.Sprint(b.ID), func(k trafficKind) string {
-			return change(shortSize(*k.of(&b.Before.Traffic)), shortSize(*k.of(&b.After.Traffic)))
+			return formatChange(shortSize(*k.field(&b.Before.Traffic)), shortSize(*k.field(&b.After.Traffic)))
 		})
 	}
 	row("busiest ÷ mean", func(k trafficKind) string {
-		return change(ratio(*k.of(&p.Traffic.Before)), ratio(*k.of(&p.Traffic.After)))
+		return formatChange(formatRatio(*k.field(&p.Traffic.Before)), formatRatio(*k.field(&p.Traffic.After)))
 	})
-	_ = table.Flush() // a strings.Builder takes all
-	if p.negligibleTraffic() {
+	_ = table.Flush() // Writing to a strings.Builder cannot fail.
+	if p.hasNegligibleTraffic() {
 		paragraph(out, "", "That is too little traffic to balance.")
 	}
 	if length := p.Traffic.Window.Length(); p.Bytes() > 0 && length > 0 && length < time.Hour {
 		paragraph(out, "", "A short window may not be typical: measure for hours before you copy much.")
 	}
 	for i := range p.Brokers {
-		if b := &p.Brokers[i]; b.Closed == isDown && b.Before.Replicas > 0 {
+		if b := &p.Brokers[i]; b.Closed == closedDown && b.Before.Replicas > 0 {
 			paragraph(out, "", fmt.Sprintf("Broker %d is down: its replicas count with the traffic that they need to follow.", b.ID))
 		}
 	}
@@ -61,10 +61,10 @@ func (p *Proposal) writeTraffic(out *strings.Builder) {
 	out.WriteString("\n")
 }
 
-func (p *Proposal) negligibleTraffic() bool {
+func (p *Proposal) hasNegligibleTraffic() bool {
 	in := trafficKinds[0]
 	out := trafficKinds[2]
-	return p.spread(in, true).mean+p.spread(out, true).mean < placement.NegligibleTraffic
+	return p.spreadOf(in, true).mean+p.spreadOf(out, true).mean < placement.NegligibleTraffic
 }
 
 // Period says when the traffic was measured, as in "measured for 2m until 2026-05-04T03:02:01Z".
@@ -79,14 +79,14 @@ func shortSize(bytes float64) string {
 	return strings.Replace(words.Size(int64(bytes)), "bytes", "B", 1)
 }
 
-func ratio(times float64) string {
+func formatRatio(times float64) string {
 	if times == 0 {
 		return "-"
 	}
 	return fmt.Sprintf("%.2f", times)
 }
 
-func (p *Proposal) hotPartitions() string {
+func (p *Proposal) hotPartitionsWarning() string {
 	if p.Traffic == nil || len(p.Traffic.Hot) == 0 {
 		return ""
 	}
@@ -97,28 +97,28 @@ func (p *Proposal) hotPartitions() string {
 	return fmt.Sprintf("Too busy for any one broker: %s. No plan can split a partition: add partitions to the topic, or spread its keys more evenly.", words.List(names, maxExamples))
 }
 
-// unevenTraffic names the kind of traffic that the plan leaves most uneven.
-func (p *Proposal) unevenTraffic() string {
+// unevenTrafficWarning names the kind of traffic that the plan leaves most uneven.
+func (p *Proposal) unevenTrafficWarning() string {
 	if p.Traffic == nil {
 		return ""
 	}
-	var worst spread
+	var worst trafficSpread
 	var kind trafficKind
 	for _, k := range trafficKinds {
-		if s := p.spread(k, true); s.times() > worst.times() {
+		if s := p.spreadOf(k, true); s.peakToMean() > worst.peakToMean() {
 			worst = s
 			kind = k
 		}
 	}
-	if worst.times() <= evenTraffic || p.negligibleTraffic() {
+	if worst.peakToMean() <= maxTrafficRatio || p.hasNegligibleTraffic() {
 		return ""
 	}
-	return fmt.Sprintf("Traffic stays uneven: broker %d has %.2f times the mean of the bytes %s. %s", worst.busiest, worst.times(), kind.name, p.whyUneven(worst))
+	return fmt.Sprintf("Traffic stays uneven: broker %d has %.2f times the mean of the bytes %s. %s", worst.busiest, worst.peakToMean(), kind.name, p.whyUneven(worst))
 }
 
-func (p *Proposal) whyUneven(s spread) string {
+func (p *Proposal) whyUneven(s trafficSpread) string {
 	switch op := p.Operation; {
-	case len(p.Traffic.Hot) > 0 && s.times() <= evenTraffic*p.Traffic.Hot[0].Times:
+	case len(p.Traffic.Hot) > 0 && s.peakToMean() <= maxTrafficRatio*p.Traffic.Hot[0].Times:
 		return "The busiest partition allows little better."
 	case !op.Scope.IsZero() || len(op.ExcludedTopics) > 0:
 		return "A full rebalance with traffic, of all topics and brokers, may do better."
@@ -132,9 +132,9 @@ func (p *Proposal) whyUneven(s spread) string {
 	return "A full rebalance with traffic may do better."
 }
 
-// unevenDisks warns of a balance with traffic that leaves the disks twice as uneven as was asked for.
-func (p *Proposal) unevenDisks() string {
-	if p.Traffic == nil || p.Operation.Mode != placement.Full || p.negligibleTraffic() {
+// unevenDisksWarning warns of a balance with traffic that leaves the disks twice as uneven as was asked for.
+func (p *Proposal) unevenDisksWarning() string {
+	if p.Traffic == nil || p.Operation.Mode != placement.Full || p.hasNegligibleTraffic() {
 		return ""
 	}
 	before := p.diskDeviation(func(b *Broker) int64 { return b.Before.Bytes })
@@ -145,8 +145,8 @@ func (p *Proposal) unevenDisks() string {
 	return fmt.Sprintf("Disks end up uneven: their deviation is %.0f%% of the mean, and was %.0f%%. Where traffic and disks cannot both be even, the plan trades one for the other, within the disk limit.", 100*after, 100*before)
 }
 
-// diskDeviation is that of the brokers that take replicas, as a share of their mean. It is zero where only some of them
-// share a disk, as these cannot be compared.
+// diskDeviation returns the standard deviation of disk usage on the brokers that accept replicas, as a fraction of
+// the mean. It is zero if only some of them share a disk, because they cannot be compared then.
 func (p *Proposal) diskDeviation(bytes func(*Broker) int64) float64 {
 	var n, shared, sum, squares float64
 	for i := range p.Brokers {

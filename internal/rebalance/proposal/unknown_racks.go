@@ -7,16 +7,16 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
-// isDown is why a fenced broker gets no replicas.
-const isDown = "it is down"
+// closedDown is the value of Broker.Closed for a fenced broker.
+const closedDown = "it is down"
 
-// unknownRacks names the brokers that are down and hold replicas of partitions that change, where only the
-// racks of others are known.
-func (p *Proposal) unknownRacks() string {
+// unknownRacksWarning names the stopped brokers whose rack is unknown and whose partitions change, if other
+// brokers have a rack.
+func (p *Proposal) unknownRacksWarning() string {
 	var unknown []int32
 	for i := range p.Brokers {
 		b := &p.Brokers[i]
-		if b.Rack == "" && b.Closed == isDown && slices.ContainsFunc(p.Steps, func(s Step) bool { return slices.Contains(s.From, b.ID) }) {
+		if b.Rack == "" && b.Closed == closedDown && slices.ContainsFunc(p.Steps, func(s Step) bool { return slices.Contains(s.From, b.ID) }) {
 			unknown = append(unknown, b.ID)
 		}
 	}

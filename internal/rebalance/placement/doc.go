@@ -1,0 +1,57 @@
+// Package placement computes target assignments: which replicas move to which brokers and log directories, and which
+// replica becomes the preferred leader. It is pure and deterministic, so the same input yields the same plan.
+//
+// # Constraints
+//
+// Some rules are never traded for balance. A replica moves only to a broker that runs, is not cordoned, is in scope,
+// and stays below the disk limit. A move for balance never reduces rack awareness. A partition does not change if
+// Kafka would refuse its target assignment. Plan.LeftOut and Plan.Unmet report what these rules prevent.
+//
+// # Cost model
+//
+// Within these rules, the planner lowers a cost that measures imbalance. The sums run over the brokers (cost.go):
+//
+//	  diskWeight    · Σ (disk usage / mean − 1)²
+//	+ replicaWeight · Σ (replicas / mean − 1)²
+//	+ crowding
+//
+// The squares make one large deviation cost more than several small ones. Crowding is the cost of a broker that holds
+// too many replicas of one topic, or of a new broker that holds too few (crowding.go).
+//
+// Each move has a fee, which is a price times the replica's size, plus a small fixed amount. A sweep visits the
+// replicas from the largest to the smallest, and moves each to its cheapest broker if the cost falls by more than the
+// fee (optimize.go). The price starts high and falls until the cluster is balanced, so the moves that gain most per
+// byte come first. The price then rises again as far as the balance allows, which undoes needless moves (balance.go).
+//
+// # Phases
+//
+// The modes Full, AddBrokers and MoveTopics run these phases in order:
+//
+//  1. Move replicas off the brokers that must lose them, and restore rack awareness. These moves are needed at any
+//     price, so they come first and the later phases build on them.
+//  2. Balance disk usage and replica counts with sweeps.
+//  3. Relieve the disks that still exceed the limit. Balancing usually has relieved most of them.
+//  4. Choose preferred leaders, now that the replicas are known: replace leaders that moved or are demoted, remove
+//     the leader skew of each topic, and then balance the leader counts without adding skew (leaders.go).
+//  5. Revise the log directories of the new replicas, now that all of them are known (log_dirs.go).
+//
+// One pass through the phases is a round, and its result is the baseline from which the next round charges fees.
+// Rounds repeat until one changes nothing, so planning again on the result yields an empty plan. Finally, demoted
+// brokers go to the end of the changed assignments.
+//
+// The other modes use parts of this sequence. RemoveBrokers and Relieve move only the replicas that have to move, and
+// then choose leaders. Leaders, DemoteBrokers and PromoteBrokers only choose leaders. RemoveDisks and ChangeReplicas
+// place one replica at a time, without sweeps.
+//
+// # Traffic
+//
+// If the partitions have measured traffic, one search replaces phase 2 and the balancing in phase 4, and runs after
+// the required changes (traffic_search.go). Relieve, RemoveDisks and ChangeReplicas ignore traffic. The search adds
+// these terms to the cost, the second for each of the three kinds of Traffic:
+//
+//	  leaderWeight · Σ (leaders / mean − 1)²
+//	+ Σ weight of the broker · (traffic above its limit / mean)²
+//
+// Here the fees are fixed, and the weight of each term grows until its aim is met. A leader change has a lower fee
+// than a copy, so the search changes leaders first, and then moves replicas that are small and busy.
+package placement
