@@ -242,3 +242,20 @@ func TestOnePlanMeetsTheGoalOfAPromotion(t *testing.T) {
 		}
 	}
 }
+
+// A cordon in a broker's config file can be missing from its log directories, which are all that the check reads.
+func TestAPromotionRespectsACordonThatOnlyThePlanKnows(t *testing.T) {
+	w := newWorld(t)
+	w.create("orders", 12, gb, 0, 2, 1)
+	w.create("payments", 1, gb, 1, 0)
+	s, err := proposal.Observe(t.Context(), w, proposal.ObserveOptions{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	s.Brokers[2].Cordoned = true
+	p, err := proposal.Make(s, promote(1))
+	if err != nil {
+		t.Fatal(err)
+	}
+	w.check(goal.Of(p), want{answer: goal.Met, warning: "1 partition instead of 4"})
+}
