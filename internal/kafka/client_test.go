@@ -123,6 +123,10 @@ var clusterCalls = map[string]func(context.Context, *kafka.Client) error{
 		_, err := c.TopicPartitions(ctx, []string{"t"})
 		return err
 	},
+	"Reorder": func(ctx context.Context, c *kafka.Client) error {
+		_, err := c.Reorder(ctx, map[string]map[int32][]int32{"t": {0: {0}}})
+		return err
+	},
 	"Reassign": func(ctx context.Context, c *kafka.Client) error {
 		_, err := c.Reassign(ctx, map[string]map[int32][]int32{"t": {0: {0}}})
 		return err

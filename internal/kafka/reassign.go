@@ -26,6 +26,17 @@ type assignment struct {
 // ErrInvalidReplicaAssignment if its list is invalid. Kafka refuses an empty list, which
 // never cancels.
 func (c *Client) Reassign(ctx context.Context, replicas map[string]map[int32][]int32) (map[string]map[int32]error, error) {
+	return c.reassignAll(ctx, replicas, true)
+}
+
+// Reorder is Reassign for assignments that only change the order of the replicas. From Kafka 4.1 on, the controller
+// refuses one with another number of replicas (KIP-860), which can only come from stale metadata, with
+// ErrInvalidReplicationFactor. Older versions do not get that flag, and accept it.
+func (c *Client) Reorder(ctx context.Context, replicas map[string]map[int32][]int32) (map[string]map[int32]error, error) {
+	return c.reassignAll(ctx, replicas, false)
+}
+
+func (c *Client) reassignAll(ctx context.Context, replicas map[string]map[int32][]int32, allowFactorChange bool) (map[string]map[int32]error, error) {
 	op := operation{verb: "reassign", noun: "partition", needs: "ALTER on the cluster"}
 	var items []assignment
 	for topic, lists := range replicas {
@@ -34,7 +45,7 @@ func (c *Client) Reassign(ctx context.Context, replicas map[string]map[int32][]i
 			items = append(items, assignment{observed.TopicPartition{Topic: topic, Partition: partition}, append([]int32{}, list...)})
 		}
 	}
-	answers, err := c.assign(ctx, op, items)
+	answers, err := c.assign(ctx, op, items, allowFactorChange)
 	if err != nil {
 		return nil, fmt.Errorf("reassign %d partitions: %w", len(items), err)
 	}
@@ -64,26 +75,27 @@ func (c *Client) CancelReassignments(ctx context.Context, partitions []observed.
 	for i, p := range partitions {
 		items[i].TopicPartition = p
 	}
-	answers, err := c.assign(ctx, op, items)
+	answers, err := c.assign(ctx, op, items, true)
 	if err != nil {
 		return nil, fmt.Errorf("cancel the reassignments of %d partitions: %w", len(items), err)
 	}
 	return answers, nil
 }
 
-func (c *Client) assign(ctx context.Context, op operation, items []assignment) (map[observed.TopicPartition]error, error) {
+func (c *Client) assign(ctx context.Context, op operation, items []assignment, allowFactorChange bool) (map[observed.TopicPartition]error, error) {
 	return partitionBatch[assignment]{
 		op: op,
 		of: func(a assignment) observed.TopicPartition { return a.TopicPartition },
 		send: func(ctx context.Context, items []assignment) (map[string]error, error) {
-			return c.reassign(ctx, op, items)
+			return c.reassign(ctx, op, items, allowFactorChange)
 		},
 	}.run(ctx, c, items)
 }
 
-func (c *Client) reassign(ctx context.Context, op operation, items []assignment) (map[string]error, error) {
+func (c *Client) reassign(ctx context.Context, op operation, items []assignment, allowFactorChange bool) (map[string]error, error) {
 	req := kmsg.NewPtrAlterPartitionAssignmentsRequest()
 	req.TimeoutMillis = c.requestMillis()
+	req.AllowReplicationFactorChange = allowFactorChange
 	for _, item := range items {
 		if n := len(req.Topics); n == 0 || req.Topics[n-1].Topic != item.Topic {
 			topic := kmsg.NewAlterPartitionAssignmentsRequestTopic()

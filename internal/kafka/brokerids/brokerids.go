@@ -17,3 +17,8 @@ func Both(ids, others []int32) []int32 {
 func Without(ids, gone []int32) []int32 {
 	return slices.DeleteFunc(slices.Clone(ids), func(id int32) bool { return slices.Contains(gone, id) })
 }
+
+// Same reports whether two assignments have the same brokers, in any order.
+func Same(a, b []int32) bool {
+	return len(a) == len(b) && !slices.ContainsFunc(a, func(id int32) bool { return !slices.Contains(b, id) })
+}

@@ -69,6 +69,13 @@ type Features struct {
 	EligibleLeaderReplicas bool
 }
 
+// GuardsReplicationFactor reports whether every node surely knows the flag that keeps a reassignment from changing the
+// number of replicas (KIP-860). It came with Kafka 4.1, and no older node can join a cluster at this metadata version.
+func (f Features) GuardsReplicationFactor() bool {
+	const firstLevelOfKafka41 = 26
+	return f.MetadataLevel >= firstLevelOfKafka41
+}
+
 // Topic is one topic, with the reassignments in flight.
 type Topic struct {
 	// ID of the topic in the form that Kafka's own tools print.

@@ -15,7 +15,7 @@ var errNotAnswered = errors.New("kafka did not answer for it")
 // apply carries out a decision. It may fail after any of its writes: the next turn continues from the
 // observed state.
 func (e *Executor) apply(ctx context.Context, d *decision) error {
-	for _, write := range []func(context.Context, *decision) error{e.cancel, e.list, e.setRates, e.assignDirs, e.reassign, e.elect, e.unlist} {
+	for _, write := range []func(context.Context, *decision) error{e.cancel, e.list, e.setRates, e.assignDirs, e.dropChangedPartitions, e.reassign, e.elect, e.unlist} {
 		if err := write(ctx, d); err != nil {
 			return err
 		}
@@ -173,7 +173,11 @@ func (e *Executor) reassign(ctx context.Context, d *decision) error {
 	if len(d.reassign) == 0 {
 		return nil
 	}
-	answers, err := e.kafka.Reassign(ctx, d.reassign)
+	send := e.kafka.Reassign
+	if e.history.onlyLeaders {
+		send = e.kafka.Reorder
+	}
+	answers, err := send(ctx, d.reassign)
 	if err != nil {
 		return err
 	}

@@ -48,17 +48,10 @@ func (d *decision) mayReload() bool {
 
 const wasDemoted = "broker %d, which would lead it, was demoted after the proposal was made"
 
-// demotedSince reports a demotion that the proposal neither knows of nor ends.
-func (d *decision) demotedSince(id int32) bool {
-	op := d.proposal.Operation
-	return d.now.marks.Demotes(id) && !slices.Contains(d.proposal.Demoted(), id) &&
-		(op.Mode != placement.PromoteBrokers || !slices.Contains(op.Brokers, id))
-}
-
 // mayElect reports whether the preferred leader of a step is asked for. One that is down or out of sync is
 // elected by Kafka when it is back (auto.leader.rebalance.enable). A demoted one only leads by an assignment.
 func (d *decision) mayElect(s *step) bool {
 	preferred := s.To[0]
 	return d.up(preferred) && slices.Contains(s.current.InSync, preferred) && d.history.elections[s.key()] < maxElections &&
-		!d.demotedSince(preferred) && (d.proposal.Operation.Mode == placement.Assigned || !slices.Contains(d.proposal.Demoted(), preferred))
+		!d.isNewlyDemoted(preferred) && (d.proposal.Operation.Mode == placement.Assigned || !slices.Contains(d.proposal.Demoted(), preferred))
 }

@@ -1,6 +1,7 @@
 package executor_test
 
 import (
+	"reflect"
 	"testing"
 
 	"github.com/sluice-kafka/sluice/internal/rebalance/executor"
@@ -19,7 +20,7 @@ func TestABrokerThatWasDemotedSinceIsNotElected(t *testing.T) {
 		t.Fatal(err)
 	}
 	got := w.turns(w.executor(p), settings{}, 50)
-	if got.State != executor.Done || got.Skipped != 1 || got.Finished != 1 || w.Calls()["ElectLeaders"] > 0 {
+	if got.State != executor.Done || got.Finished != 2 || !reflect.DeepEqual(w.replicas("orders"), lists{0: {0, 1}, 1: {0, 2, 1}}) || w.Calls()["ElectLeaders"] > 0 {
 		t.Errorf("%+v, %v", got, w.Calls())
 	}
 }

@@ -68,6 +68,7 @@ func decide(p *proposal.Proposal, now *observation, s Settings, h *history) *dec
 		},
 	}
 	d.setBrokers()
+	d.findDemotions()
 	d.setRate()
 	d.classify()
 	d.addFlows()
@@ -90,7 +91,7 @@ func decide(p *proposal.Proposal, now *observation, s Settings, h *history) *dec
 		d.leaveInFlight()
 	}
 	d.findStalls()
-	if !h.withoutThrottles {
+	if !h.onlyLeaders {
 		d.setLists()
 		d.setRates()
 	}
@@ -107,6 +108,8 @@ type decision struct {
 
 	steps   []step
 	brokers map[int32]*broker
+	// demoted are the brokers that must not lead now, and newlyDemoted those of them that the proposal does not know of.
+	demoted, newlyDemoted []int32
 	// rate that each broker copies at, in and out.
 	rate int64
 	// coordinators and reorders count what is in flight of these kinds.
@@ -167,6 +170,8 @@ type Settings struct {
 	// Cordons are brokers that get no replicas, besides those that report a cordon: steps that
 	// would give them one are skipped.
 	Cordons map[int32]bool
+	// Demoted are brokers that must not lead, besides those that are marked in Kafka.
+	Demoted map[int32]bool
 	// Stop ends the run within minutes: copies in flight are cancelled if that is safe, else they
 	// are left to Kafka; throttles are restored.
 	Stop bool
@@ -250,6 +255,9 @@ type Kafka interface {
 	Partitions(ctx context.Context) ([]observed.Partition, error)
 	// Reassign begins to give partitions other replicas and answers for each.
 	Reassign(ctx context.Context, replicas map[string]map[int32][]int32) (map[string]map[int32]error, error)
+	// Reorder is Reassign, but forbids another replication factor if Features says that Kafka can.
+	Reorder(ctx context.Context, replicas map[string]map[int32][]int32) (map[string]map[int32]error, error)
+	Features(ctx context.Context) (observed.Features, error)
 	// CancelReassignments takes reassignments in flight back and answers for each; one
 	// that is not in flight any more is no error.
 	CancelReassignments(ctx context.Context, partitions []observed.TopicPartition) (map[observed.TopicPartition]error, error)

@@ -14,6 +14,8 @@ var errDown = errors.New("the broker is down")
 
 // history is what an Executor has observed and written in earlier turns. All of it can be lost.
 type history struct {
+	// steps has an entry for each step of the proposal.
+	steps []stepHistory
 	// sent are the reassignments that Kafka took, until brokers show them.
 	sent map[observed.TopicPartition]sent
 	// reached is how far partitions have come.
@@ -37,9 +39,9 @@ type history struct {
 	elections  map[observed.TopicPartition]int
 	reloadedAt time.Time
 
-	// withoutThrottles is set for a change of leaders. It neither reads nor writes throttles, so it cannot undo those
+	// onlyLeaders is set for a change of leaders. It neither reads nor writes throttles, so it cannot undo those
 	// of somebody else, and does not wait for a broker that is too slow to show its rates.
-	withoutThrottles bool
+	onlyLeaders bool
 	// topics may have throttled replicas; with allTopics set all that the proposal names
 	// are asked.
 	topics    map[string]bool
@@ -77,6 +79,19 @@ type history struct {
 	freed []freed
 	// samples of what was copied, the oldest first.
 	samples []sample
+}
+
+// stepHistory is what the last turn has found for a step.
+type stepHistory struct {
+	// isUntouched reports that this process has observed the partition, and has seen no sign of a reassignment.
+	isUntouched bool
+	// isObserved is false before the first turn that has shown the partition.
+	isObserved bool
+	// hasForeignLeader stays set for all later reassignments of the step.
+	hasForeignLeader bool
+	// isFinished and copiedBytes are its reported progress.
+	isFinished  bool
+	copiedBytes int64
 }
 
 // sent is a list of replicas that Kafka took: when that was, and when it was last observed in
@@ -119,6 +134,12 @@ func newHistory(p *proposal.Proposal) history {
 	for topic := range p.Throttles.Replicas {
 		topics[topic] = true
 	}
+	onlyLeaders := p.OnlyChangesLeaders()
+	if onlyLeaders { // any broker may have just got a replica: see mayHaveJustMoved
+		for i := range p.Brokers {
+			brokers[p.Brokers[i].ID] = true
+		}
+	}
 	ownership := newOwnership(p)
 	if ownership.inherits {
 		for id := range p.Throttles.Rates {
@@ -133,7 +154,7 @@ func newHistory(p *proposal.Proposal) history {
 		original[id] = observed.Unknown[observed.ThrottleRates](errDown)
 	}
 	return history{
-		withoutThrottles: p.OnlyChangesLeaders(), original: original,
+		onlyLeaders: onlyLeaders, original: original, steps: make([]stepHistory, len(p.Steps)),
 		unrestored: map[int32]int{}, ownership: ownership, reached: map[observed.TopicPartition]*reached{},
 		listed: map[listed]bool{}, written: map[int32]observed.Value[observed.ThrottleRates]{}, throttled: map[int32]bool{},
 		refusedCancels: map[observed.TopicPartition]refusal{}, refusedRemovals: map[string]refusal{},
@@ -145,9 +166,6 @@ func newHistory(p *proposal.Proposal) history {
 }
 
 func (h *history) topicsToAsk() []string {
-	if h.withoutThrottles {
-		return nil
-	}
 	if h.allTopics {
 		return h.every
 	}
@@ -224,6 +242,7 @@ func (h *history) remember(d *decision) {
 	}
 	h.maybeStale = maybeStale
 	h.freed = slices.DeleteFunc(append(h.freed, d.freed...), func(f freed) bool { return !d.now.dirsAt.Before(f.at.Add(deletion)) })
+	h.rememberSteps(d)
 	h.rememberSent(d)
 	h.rememberArrivals(d)
 	h.rememberReached(d)
@@ -232,6 +251,21 @@ func (h *history) remember(d *decision) {
 	h.progress, h.gains, h.slowedBy = d.progress, d.gains, d.slowedBy
 	h.allTopics, h.copying, h.askAfter = d.atRest, d.progress.InFlight > 0, d.askAfter()
 	h.rate, h.lag = min(d.rate, MaxRate), d.now.lag
+}
+
+func (h *history) rememberSteps(d *decision) {
+	for i := range d.steps {
+		s := &d.steps[i]
+		if s.current == nil {
+			continue
+		}
+		isAtRest := !s.inFlight() && !s.current.Reassigning() && len(s.current.Replicas) == len(s.From) && (s.hasForeignLeader || !s.mayBeCancelled())
+		h.steps[i] = stepHistory{
+			isObserved: true, isUntouched: isAtRest && (s.previous.isUntouched || !s.previous.isObserved),
+			hasForeignLeader: s.hasForeignLeader || s.previous.hasForeignLeader,
+			isFinished:       s.countsAsFinished(), copiedBytes: s.copiedBytes,
+		}
+	}
 }
 
 func (h *history) rememberSent(d *decision) {

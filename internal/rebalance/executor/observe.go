@@ -29,6 +29,8 @@ type observation struct {
 	others []throttledByOthers
 	// marks say which brokers are demoted.
 	marks observed.Config
+	// features are only read for a change of leaders.
+	features observed.Features
 
 	brokerObservations
 }
@@ -82,6 +84,10 @@ func (e *Executor) askOptions(ctx context.Context, v *observation, s Settings) (
 	if v.marks, err = e.kafka.DefaultConfig(ctx); err != nil && !s.Stop && !errors.Is(err, observed.ErrAuthorization) {
 		return err
 	}
+	if e.history.onlyLeaders {
+		v.features, _ = e.kafka.Features(ctx) // without them the run is more careful
+		return nil
+	}
 	topics := e.history.topicsToAsk()
 	if len(topics) == 0 {
 		return nil
@@ -116,7 +122,7 @@ func (e *Executor) askBrokers(ctx context.Context, v *observation) brokerObserva
 			return answer{v.rates[b.ID], observed.Unknown[[]observed.LogDir](errDown)}
 		}
 		var rates observed.Value[observed.ThrottleRates]
-		if !e.history.withoutThrottles {
+		if !e.history.onlyLeaders {
 			rates = observed.From(e.kafka.ThrottleRates(ctx, b.ID))
 		}
 		return answer{rates, observed.From(e.kafka.Replicas(ctx, b.ID))}

@@ -30,7 +30,8 @@ func (d *decision) report() {
 			d.stepsEnded = false
 		}
 	}
-	p.OutOfDate = isOutOfDate(p.Skipped, p.Partitions)
+	// A change of leaders copies nothing, so its other steps are worth doing however many are skipped.
+	p.OutOfDate = !d.history.onlyLeaders && isOutOfDate(p.Skipped, p.Partitions)
 	p.Waits, p.TopicWaits = d.waits(), d.topicWaits()
 	p.Rate = d.history.measure(d.now.dirsAt, p.Copied)
 	p.Left = d.left()
@@ -42,9 +43,11 @@ func (d *decision) report() {
 // count adds a step to its kind, and reports whether the run has to wait for it.
 func (d *decision) count(s *step) bool {
 	p := &d.progress
+	if s.countsAsFinished() {
+		p.Finished++
+	}
 	switch {
 	case s.phase == finished:
-		p.Finished++
 		return false
 	case s.phase == skipped:
 		p.skip(s)
@@ -61,6 +64,17 @@ func (d *decision) count(s *step) bool {
 		// One whose topic is not shown may still be in flight.
 		return !d.settings.Stop || s.unsettled || s.current != nil && s.current.Reassigning() && ours(s.Step, s.current)
 	}
+}
+
+// keepsProgress reports whether a step has lost nothing, whatever Kafka shows of it. A broker that restarts shows no logs
+// for a while, and has to be elected again. A copy that is cancelled, in contrast, begins again.
+func (s *step) keepsProgress() bool {
+	onlyReorders := s.phase == ready && len(s.adding) == 0
+	return s.phase == copying || s.phase == electing || onlyReorders || s.reason == NotShown || s.reason == DiskUnknown
+}
+
+func (s *step) countsAsFinished() bool {
+	return s.phase == finished || s.previous.isFinished && s.keepsProgress()
 }
 
 // skip counts a step that no longer applies, and reports the first ones with their reasons.
@@ -86,7 +100,7 @@ func (d *decision) addBytes(s *step) {
 		if !slices.Contains(s.From, id) {
 			n++
 			if s.phase == finished || s.phase == electing || s.phase == placing || slices.Contains(s.held, id) {
-				d.progress.Copied += s.Bytes
+				s.copiedBytes += s.Bytes
 			}
 		}
 	}
@@ -95,8 +109,12 @@ func (d *decision) addBytes(s *step) {
 	}
 	d.progress.Bytes += n * s.Bytes
 	for _, c := range s.copies {
-		d.progress.Copied += min(c.bytes, s.Bytes)
+		s.copiedBytes += min(c.bytes, s.Bytes)
 	}
+	if s.keepsProgress() {
+		s.copiedBytes = max(s.copiedBytes, s.previous.copiedBytes)
+	}
+	d.progress.Copied += s.copiedBytes
 }
 
 // addPlaces counts what is copied of replicas that move within their brokers, and returns
@@ -108,10 +126,10 @@ func (d *decision) addPlaces(s *step) (n int64) {
 		}
 	}
 	if s.phase == finished || s.phase == placing {
-		d.progress.Copied += (n - int64(len(s.places))) * s.Bytes
+		s.copiedBytes += (n - int64(len(s.places))) * s.Bytes
 	}
 	for _, p := range s.places {
-		d.progress.Copied += min(max(0, p.arrived), s.Bytes)
+		s.copiedBytes += min(max(0, p.arrived), s.Bytes)
 	}
 	return n
 }

@@ -70,10 +70,16 @@ func (d *decision) keepPaused(p *place) {
 func (d *decision) restoreOrder() {
 	for i := range d.steps {
 		s := &d.steps[i]
-		if s.phase == finished || s.phase == failed || s.phase == copying || s.started || !s.cancelledBefore() || d.backsOff(s.key()) || d.mayBeFurther(s) {
+		if s.phase == finished || s.phase == failed || s.phase == copying || s.started || s.previous.isUntouched || s.hasForeignLeader || !s.cancelledBefore() || d.backsOff(s.key()) || d.mayBeFurther(s) {
 			continue
 		}
 		before := inOrder(s.Step, s.current.Replicas)
+		if containsAny(before, d.newlyDemoted) {
+			before = d.demotedLast(before)
+			if !d.isNewlyDemoted(s.current.Replicas[0]) || slices.Equal(before, s.current.Replicas) {
+				continue // the demotion may have chosen this order
+			}
+		}
 		if !slices.ContainsFunc(before, func(id int32) bool { return !d.brokers[id].open() }) { // else Kafka refuses it
 			s.next, s.adding = before, nil
 			d.start(s)

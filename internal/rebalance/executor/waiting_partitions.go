@@ -17,6 +17,7 @@ func (d *decision) classify() {
 	for i := range d.steps {
 		s := &d.steps[i]
 		s.Step = &d.proposal.Steps[i]
+		s.previous = d.history.steps[i]
 		for next < len(d.now.partitions) && observed.Compare(d.now.partitions[next].Key(), s.key()) < 0 {
 			next++
 		}
@@ -38,10 +39,16 @@ func (d *decision) classifyStep(s *step) {
 		}
 	case s.current.TopicID != s.TopicID:
 		s.skip("the topic was deleted and created again after the proposal was made")
+	case d.history.onlyLeaders && skipIfMoved(s):
 	case s.current.Reassigning():
 		d.classifyInFlight(s)
 	default:
-		s.current = d.newest(s)
+		planned := s.Step
+		d.adaptOrder(s, planned)
+		if newest := d.newest(s); newest != s.current {
+			s.current = newest
+			d.adaptOrder(s, planned)
+		}
 		d.classifyAtRest(s)
 	}
 }
@@ -73,8 +80,13 @@ const (
 // step of the proposal with what is known of its partition.
 type step struct {
 	*proposal.Step
-	current *observed.Partition
-	phase   phase
+	current  *observed.Partition
+	phase    phase
+	previous stepHistory
+	// hasForeignLeader reports that To was adapted to a preferred leader that somebody else has chosen.
+	hasForeignLeader bool
+	// copiedBytes is its share of Progress.Copied.
+	copiedBytes int64
 	// held are the replicas without those that are being added.
 	held []int32
 	// adding are the replicas that are being copied, or that next would add.
@@ -141,11 +153,13 @@ func (d *decision) classifyInFlight(s *step) {
 		// number shrinks.
 		for _, id := range s.To {
 			if !slices.Contains(s.current.InSync, id) && slices.Contains(s.held, id) {
-				s.reason, s.why = OutOfSync, fmt.Sprintf("the reassignment ends when the replica on broker %d is in sync; start the broker if it is down", id)
+				s.reason, s.why = OutOfSync, fmt.Sprintf("the reassignment ends when the replica on broker %d is in sync, for which that broker has to run", id)
 			}
 		}
 	}
 }
+
+const replicasChanged = "its replicas are %v now: they were changed after the proposal was made"
 
 const noLeader = "the partition has no leader to copy from; start a broker that has a replica in sync"
 
@@ -168,7 +182,7 @@ func (d *decision) classifyAtRest(s *step) {
 	case between(s.Step, replicas):
 		d.classifyUnmoved(s)
 	default:
-		s.skip("its replicas are %v now: they were changed after the proposal was made", replicas)
+		s.skip(replicasChanged, replicas)
 	}
 }
 
@@ -190,7 +204,7 @@ func (d *decision) classifyMoved(s *step) {
 	preferred := s.To[0]
 	switch {
 	case len(s.LogDirs) > 0 && d.misplaced(s):
-	case s.current.Leader != preferred && s.Elects() && d.demotedSince(preferred):
+	case s.current.Leader != preferred && s.Elects() && d.isNewlyDemoted(preferred):
 		s.skip(wasDemoted, preferred)
 	case s.current.Leader >= 0 && s.current.Leader != preferred && d.mayElect(s):
 		s.phase = electing
@@ -212,6 +226,8 @@ func (d *decision) classifyUnmoved(s *step) {
 	}
 	s.next, s.adding = d.next(s)
 	switch leaving := brokerids.Without(s.held, s.next); {
+	case d.history.onlyLeaders && d.mayHaveJustMoved(s) && d.unsure(s):
+		s.wait(NotShown, "it may just have been reassigned; its leader changes when Kafka has shown the same replicas for %s", settle)
 	case len(s.adding) > 0:
 		d.classifyCopy(s)
 	case len(leaving) > 0 && !d.settings.Stop && !d.mayDelete(s, s.next, leaving):
@@ -221,7 +237,7 @@ func (d *decision) classifyUnmoved(s *step) {
 
 // outdated is why the brokers of a step no longer allow it; empty if they do.
 func (d *decision) outdated(s *step) string {
-	if slices.Index(s.held, s.To[0]) != 0 && d.demotedSince(s.To[0]) {
+	if slices.Index(s.held, s.To[0]) != 0 && d.isNewlyDemoted(s.To[0]) {
 		return fmt.Sprintf(wasDemoted, s.To[0])
 	}
 	for _, id := range s.To {
@@ -249,7 +265,7 @@ func (d *decision) classifyCopy(s *step) {
 	}
 	for _, id := range s.adding {
 		if !d.up(id) {
-			s.wait(BrokerDown, "broker %d, which gets a replica, is down; start it", id)
+			s.wait(BrokerDown, "broker %d, which gets a replica, is down; the copy begins when it runs again", id)
 			return
 		}
 	}

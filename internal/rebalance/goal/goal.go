@@ -23,6 +23,8 @@ type Goal struct {
 	Cordons map[int32]bool
 	// Demoted brokers cannot take over from others.
 	Demoted []int32
+	// DemotedNow are the brokers that the annotation demotes at the time of the check, which the plan may not know of.
+	DemotedNow map[int32]bool
 	// WithTrafficShare are the brokers that the steps give their share of the traffic. A promotion does not ask them
 	// for a number of leaders as well.
 	WithTrafficShare []int32

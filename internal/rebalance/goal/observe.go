@@ -18,6 +18,8 @@ type Kafka interface {
 	Partitions(ctx context.Context) ([]observed.Partition, error)
 	// Replicas asks a broker for its log directories with each log in them, of hidden topics too.
 	Replicas(ctx context.Context, broker int32) ([]observed.LogDir, error)
+	// DefaultConfig reads what is set for all brokers, which includes the marks of demotions.
+	DefaultConfig(ctx context.Context) (observed.Config, error)
 	// HiddenTopics returns those of the names that the user may not describe, sorted.
 	HiddenTopics(ctx context.Context, names []string) ([]string, error)
 	// HiddenPattern names topics that would be hidden from the user; empty if none would.
@@ -36,6 +38,8 @@ type cluster struct {
 	hidden   observed.Value[[]string]
 	// hiddenPattern is only asked for if a broker that has to be empty or demoted is down.
 	hiddenPattern observed.Value[string]
+	// marks say which brokers the command has demoted.
+	marks observed.Config
 	// includes reports whether a topic is in the scope of the operation.
 	includes func(topic string) bool
 }
@@ -54,6 +58,9 @@ func observe(ctx context.Context, kafka Kafka, g Goal) (*cluster, error) {
 	}
 	c.registration = c.registration.WithStopped(c.partitions, slices.AppendSeq(slices.Clone(g.Operation.Brokers), maps.Keys(g.Operation.Disks))...)
 	c.askBrokers(ctx, kafka)
+	if len(g.Steps) > 0 {
+		c.marks, _ = kafka.DefaultConfig(ctx) // without them the check is stricter
+	}
 	if c.findUnlisted(g); len(c.unlisted) > 0 {
 		c.hidden = observed.From(kafka.HiddenTopics(ctx, c.unlisted))
 	}

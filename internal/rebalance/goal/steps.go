@@ -3,17 +3,21 @@ package goal
 import (
 	"slices"
 
+	"github.com/sluice-kafka/sluice/internal/kafka/brokerids"
 	"github.com/sluice-kafka/sluice/internal/kafka/observed"
+	"github.com/sluice-kafka/sluice/internal/rebalance/placement"
 	"github.com/sluice-kafka/sluice/internal/rebalance/proposal"
 )
 
 // stepsShow finds the approved steps that Kafka does not show. Those of deleted topics do not count.
 func (c *cluster) stepsShow(f *findings, g Goal) {
-	var hidden, moving, other, unread, unled tally
+	var hidden, moving, other, unread, unled, reassigned, reordered tally
 	for i := range g.Steps {
 		s := &g.Steps[i]
 		p := observed.FindPartition(c.partitions, observed.TopicPartition{Topic: s.Topic, Partition: s.Partition})
 		switch {
+		case p != nil && g.Operation.Mode.OnlyReorders() && brokerids.Same(s.From, s.To) && (p.Reassigning() || !brokerids.Same(p.Replicas, s.To)):
+			reassigned.add(s.Topic, s.Partition)
 		case p != nil && p.Reassigning():
 			moving.add(s.Topic, s.Partition)
 		case p == nil && c.mayBeHidden(s.Topic):
@@ -21,6 +25,8 @@ func (c *cluster) stepsShow(f *findings, g Goal) {
 		case p == nil || s.TopicID != "" && p.TopicID != s.TopicID:
 		case !c.placesKnown(s):
 			unread.add(s.Topic, s.Partition)
+		case c.wasReordered(s, p, g) && c.inPlannedDirs(s):
+			reordered.add(s.Topic, s.Partition)
 		case !c.shows(s, p):
 			other.add(s.Topic, s.Partition)
 		case p.Leader != s.To[0]:
@@ -29,6 +35,30 @@ func (c *cluster) stepsShow(f *findings, g Goal) {
 	}
 	reportSteps(f, hidden, moving, other, unread)
 	reportUnled(f, unled, g)
+	if reassigned.count > 0 {
+		f.warn("the plan no longer applies to %s that somebody else has reassigned meanwhile", reassigned.describe("partition"))
+	}
+	if reordered.count > 0 {
+		f.warn("a later change of leaders has replaced the planned order of the replicas of %s", reordered.describe("partition"))
+	}
+}
+
+// wasReordered reports whether a partition has its planned replicas in the order of a later change of leaders, which the
+// executor keeps. The order from before the plan only counts if the planned one contradicts a later demotion.
+func (c *cluster) wasReordered(s *proposal.Step, p *observed.Partition, g Goal) bool {
+	if !brokerids.Same(p.Replicas, s.To) || slices.Equal(p.Replicas, s.To) {
+		return false
+	}
+	op := g.Operation
+	if op.Mode != placement.Assigned && !slices.Equal(p.Replicas, s.From) {
+		return true
+	}
+	isDemoted := func(id int32) bool {
+		isPromoted := op.Mode == placement.PromoteBrokers && slices.Contains(op.Brokers, id)
+		return (c.marks.Demotes(id) || g.DemotedNow[id]) && !isPromoted
+	}
+	eligible := slices.DeleteFunc(slices.Clone(s.To), isDemoted)
+	return slices.ContainsFunc(brokerids.Without(s.To, g.Demoted), isDemoted) && len(eligible) > 0 && p.Replicas[0] == eligible[0]
 }
 
 func reportSteps(f *findings, hidden, moving, other, unread tally) {
@@ -74,6 +104,10 @@ func (c *cluster) shows(s *proposal.Step, p *observed.Partition) bool {
 	if slices.Equal(s.From, s.To) && len(s.LogDirs) == 0 {
 		return p.Leader == s.To[0]
 	}
+	return c.inPlannedDirs(s)
+}
+
+func (c *cluster) inPlannedDirs(s *proposal.Step) bool {
 	return !slices.ContainsFunc(s.To, func(id int32) bool {
 		dirs, _ := c.dirs[id].Get()
 		_, at := observed.FindReplica(dirs, observed.TopicPartition{Topic: s.Topic, Partition: s.Partition}, false)

@@ -40,6 +40,8 @@ type ObserveOptions struct {
 	Cordons map[int32]bool
 	// Demoted are brokers that get no leadership, besides those that are marked in Kafka.
 	Demoted map[int32]bool
+	// WithoutThrottles reads none, for a plan that only changes leaders.
+	WithoutThrottles bool
 }
 
 // Observe reads everything that a rebalance is planned from. The number of calls does not depend on the
@@ -65,15 +67,18 @@ func Observe(ctx context.Context, kafka Kafka, opts ObserveOptions) (*Snapshot, 
 	registration = registration.WithStopped(partitions)
 	s := &Snapshot{At: at, ClusterID: registration.ClusterID, MetadataVersion: features.MetadataVersion, OnlyRunning: registration.OnlyRunning}
 	places := newPlaces(partitions)
-	if s.Throttles.Replicas, err = throttledReplicas(ctx, kafka, places.topics()); err != nil {
-		return nil, err
+	s.Throttles.Replicas = map[string]observed.ThrottledReplicas{}
+	if !opts.WithoutThrottles {
+		if s.Throttles.Replicas, err = throttledReplicas(ctx, kafka, places.topics()); err != nil {
+			return nil, err
+		}
 	}
 	cluster := observed.Cluster{
 		Registration: observed.Known(registration), Features: observed.Known(features),
 		LogDirs: map[int32]observed.Value[[]observed.LogDir]{}, Configs: map[int32]observed.Value[observed.Config]{},
 	}
 	s.Throttles.Rates = map[int32]observed.ThrottleRates{}
-	answers := observed.AskEach(registration.Brokers, func(b observed.Broker) brokerAnswers { return askBroker(ctx, kafka, b) })
+	answers := observed.AskEach(registration.Brokers, func(b observed.Broker) brokerAnswers { return askBroker(ctx, kafka, b, opts) })
 	if err := ctx.Err(); err != nil {
 		return nil, fmt.Errorf("read the disks of %d brokers: %w", len(registration.Brokers), err)
 	}
@@ -110,11 +115,16 @@ type brokerAnswers struct {
 	err    error
 }
 
-func askBroker(ctx context.Context, kafka Kafka, b observed.Broker) (a brokerAnswers) {
+func askBroker(ctx context.Context, kafka Kafka, b observed.Broker, opts ObserveOptions) (a brokerAnswers) {
 	if b.Fenced {
 		return a // it would not answer
 	}
 	if a.dirs, a.err = kafka.Replicas(ctx, b.ID); a.err != nil {
+		return a
+	}
+	if opts.WithoutThrottles {
+		a.config = observed.From(kafka.BrokerConfig(ctx, b.ID))
+		a.err = a.config.Err() // it has the marks of demotions, without which no leader may be chosen
 		return a
 	}
 	if a.rates, a.err = kafka.ThrottleRates(ctx, b.ID); a.err != nil {

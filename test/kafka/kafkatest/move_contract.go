@@ -18,6 +18,8 @@ import (
 // checks.
 type Mover interface {
 	Reassigner
+	Reorder(ctx context.Context, replicas map[string]map[int32][]int32) (map[string]map[int32]error, error)
+	Features(ctx context.Context) (observed.Features, error)
 	Partitions(ctx context.Context) ([]observed.Partition, error)
 	Replicas(ctx context.Context, broker int32) ([]observed.LogDir, error)
 	AlterReplicaLogDirs(ctx context.Context, broker int32, dirs map[observed.TopicPartition]string) (map[observed.TopicPartition]error, error)
@@ -68,6 +70,7 @@ func (m *moveContract) withAllBrokers(t *testing.T) {
 	t.Run("a list has as many entries as Kafka accepts", m.fullList)
 	t.Run("the throttle of a broker is set and deleted", m.rates)
 	t.Run("a new order elects nobody, an election does", m.election)
+	t.Run("a new order cannot add a replica from Kafka 4.1 on", m.reorder)
 	t.Run("other brokers show the mark of a demotion", m.marks)
 	t.Run("a follower reports how far it is", m.endOffsets)
 }

@@ -13,6 +13,20 @@ import (
 
 // Reassign begins to give partitions other replicas.
 func (c *Cluster) Reassign(ctx context.Context, replicas map[string]map[int32][]int32) (map[string]map[int32]error, error) {
+	return c.reassignAll(ctx, replicas, c.reassign)
+}
+
+// Reorder is the same request, with the flag that forbids another replication factor. Kafka 3 does not know that flag.
+func (c *Cluster) Reorder(ctx context.Context, replicas map[string]map[int32][]int32) (map[string]map[int32]error, error) {
+	return c.reassignAll(ctx, replicas, func(topic string, id int32, list []int32) error {
+		if p, err := c.partition(topic, id); err == nil && c.opts.Release == Kafka4 && len(list) != len(p.replicas)-len(p.removing) {
+			return kafkaError(kerr.InvalidReplicationFactor, "the replication factor is changed")
+		}
+		return c.reassign(topic, id, list)
+	})
+}
+
+func (c *Cluster) reassignAll(ctx context.Context, replicas map[string]map[int32][]int32, one func(string, int32, []int32) error) (map[string]map[int32]error, error) {
 	if len(replicas) == 0 {
 		return map[string]map[int32]error{}, nil
 	}
@@ -21,7 +35,7 @@ func (c *Cluster) Reassign(ctx context.Context, replicas map[string]map[int32][]
 		for _, topic := range slices.Sorted(maps.Keys(replicas)) {
 			out[topic] = make(map[int32]error, len(replicas[topic]))
 			for _, id := range slices.Sorted(maps.Keys(replicas[topic])) {
-				out[topic][id] = c.reassign(topic, id, replicas[topic][id])
+				out[topic][id] = one(topic, id, replicas[topic][id])
 			}
 		}
 		return out, nil
