@@ -71,6 +71,7 @@ linters:
         pure:
           files:
             - "**/internal/**/*.go"
+            - "!**/controllers/**"
             - "!**/internal/kafka/*.go"
             - "!**/internal/kafka/security/**"
             - "!**/internal/kafka/transport/**"

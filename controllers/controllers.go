@@ -8,6 +8,7 @@ import (
 	"slices"
 	"time"
 
+	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/labels"
 	"k8s.io/apimachinery/pkg/types"
 	ctrl "sigs.k8s.io/controller-runtime"
@@ -26,6 +27,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/cruisecontrol"
 	"github.com/sluice-kafka/sluice/internal/kafka"
 	"github.com/sluice-kafka/sluice/internal/kube/brokerhosts"
+	"github.com/sluice-kafka/sluice/internal/kube/events"
 	"github.com/sluice-kafka/sluice/internal/kube/labelled"
 	"github.com/sluice-kafka/sluice/internal/operator/metrics"
 	"github.com/sluice-kafka/sluice/internal/operator/options"
@@ -92,6 +94,7 @@ func addTopic(mgr ctrl.Manager, opts options.Operator, locks *moves.Locks) error
 	engine := func(c connection.Cluster) replicationfactor.Options {
 		options := replicationfactor.Options{Name: "Kafka cluster " + c.ID(), Locks: locks, Store: connection.MoveRecord(mgr.GetAPIReader(), mgr.GetClient(), opts.Namespace, c)}
 		if c.Kafka != nil {
+			options.LeftBehind = warnOfLeftovers(mgr, *c.Kafka)
 			options.Limits = connection.MoveLimits(mgr.GetAPIReader(), *c.Kafka)
 			options.CruiseControl = func(at cruisecontrol.Location) ccexecutor.CruiseControl {
 				client := brokerhosts.CruiseControl(mgr.GetAPIReader(), *c.Kafka, at)
@@ -102,6 +105,16 @@ func addTopic(mgr ctrl.Manager, opts options.Operator, locks *moves.Locks) error
 		return options
 	}
 	return topic.Add(mgr, topics, dialTopics(mgr, topics.Metrics, "", engine))
+}
+
+// warnOfLeftovers records what a change of replication factors has left behind as an Event of the Kafka.
+func warnOfLeftovers(mgr ctrl.Manager, name types.NamespacedName) func(context.Context, string) {
+	return func(ctx context.Context, message string) {
+		resource := &apiv1.Kafka{}
+		if mgr.GetAPIReader().Get(ctx, name, resource) == nil { // the log has the message in any case
+			events.For(mgr, "sluice-topic").Eventf(resource, nil, corev1.EventTypeWarning, "CleanupIncomplete", "Rebalance", "Changing replication factors: %s", message)
+		}
+	}
 }
 
 // topicOptions returns the options that do not depend on the clusters.

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
+	"github.com/sluice-kafka/sluice/controllers/rebalance/internal/driver"
 	"github.com/sluice-kafka/sluice/internal/kafka/observed"
 	"github.com/sluice-kafka/sluice/internal/rebalance/kafkarebalance"
 	"github.com/sluice-kafka/sluice/test/kafka/simulated"
@@ -59,7 +60,7 @@ func TestDiskIsEmptiedOnceItIsCordoned(t *testing.T) {
 		t.Errorf("it began %s after the cordon", waited)
 	}
 	e.emptied()
-	if got := e.reasons(); strings.Contains(got, string(reasonNotCordoned)) {
+	if got := e.reasons(); strings.Contains(got, string(driver.ReasonNotCordoned)) {
 		t.Errorf("events %s", got)
 	}
 }
@@ -71,7 +72,7 @@ func TestDiskThatIsNotCordonedIsEmptiedWithAWarning(t *testing.T) {
 		within   time.Duration
 	}{
 		"older metadata version": {observed.Features{MetadataVersion: "4.2-IV1", MetadataLevel: 29}, "4.2-IV1", 10 * time.Second},
-		"nobody cordons it":      {observed.Features{}, fullDir, cordonLimit + 10*time.Second},
+		"nobody cordons it":      {observed.Features{}, fullDir, 2*time.Minute + 10*time.Second},
 	} {
 		t.Run(name, func(t *testing.T) {
 			e := emptying(t, 1)
@@ -84,14 +85,14 @@ func TestDiskThatIsNotCordonedIsEmptiedWithAWarning(t *testing.T) {
 			if waited := e.clock.Since(began); waited > tc.within {
 				t.Errorf("it began after %s", waited)
 			}
-			e.clock.Step(writeInterval)
+			e.clock.Step(driver.ProgressInterval)
 			_, err := e.reconcile("disk")
 			e.must(err)
-			if text, ok := message(e.get("disk"), apiv1.ConditionWarning, string(reasonNotCordoned)); !ok || !strings.Contains(text, tc.says) {
+			if text, ok := message(e.get("disk"), apiv1.ConditionWarning, string(driver.ReasonNotCordoned)); !ok || !strings.Contains(text, tc.says) {
 				t.Errorf("not said: %s", e.describe("disk"))
 			}
 			e.emptied()
-			if got := e.reasons(); strings.Count(got, string(reasonNotCordoned)) != 1 {
+			if got := e.reasons(); strings.Count(got, string(driver.ReasonNotCordoned)) != 1 {
 				t.Errorf("events %s", got)
 			}
 		})

@@ -2,15 +2,14 @@ package rebalance
 
 import (
 	"encoding/json"
-	"errors"
 	"math"
 	"strings"
 	"testing"
 	"time"
 
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
+	"github.com/sluice-kafka/sluice/controllers/rebalance/internal/sampler"
 	"github.com/sluice-kafka/sluice/internal/rebalance/kafkarebalance"
-	"github.com/sluice-kafka/sluice/internal/rebalance/placement"
 	"github.com/sluice-kafka/sluice/internal/rebalance/traffic"
 	"github.com/sluice-kafka/sluice/test/kafka/simulated"
 )
@@ -43,9 +42,10 @@ func TestRebalanceHasItsClusterSampledUntilItEnds(t *testing.T) {
 		_, err := e.reconcile("r")
 		e.must(err)
 	}
-	if text, _ := message(e.get("r"), "PendingProposal", ""); !strings.Contains(text, "waiting for samples") || len(e.writes)+len(e.runner.locked) > 0 {
-		t.Fatalf("it writes %v and locks %v: %s", e.writes, e.runner.locked, e.describe("r"))
+	if text, _ := message(e.get("r"), "PendingProposal", ""); !strings.Contains(text, "waiting for samples") || len(e.writes) > 0 {
+		t.Fatalf("it writes %v: %s", e.writes, e.describe("r"))
 	}
+	e.wantUnlocked()
 	s.run(2 * time.Minute)
 	if text, _ := message(e.settle("r"), "ProposalReady", ""); !strings.Contains(text, "from 3.00 to 1.00 times the mean") {
 		t.Errorf("the proposal says: %s", text)
@@ -91,34 +91,10 @@ func TestWhoWaitsForTrafficThatIsNeverMeasured(t *testing.T) {
 			r = e.settle("r")
 			_, said := message(r, tc.says, kafkarebalance.ReasonTrafficNotMeasured)
 			waited := e.clock.Since(began).Truncate(time.Second)
-			if r.State() != tc.want || said != (tc.says != "") || waited != map[bool]time.Duration{true: trafficLimit}[tc.waits] {
+			if r.State() != tc.want || said != (tc.says != "") || waited != map[bool]time.Duration{true: sampler.WaitLimit}[tc.waits] {
 				t.Errorf("after %s: %s", waited, e.describe("r"))
 			}
 		})
-	}
-}
-
-func TestNoPlanRestsOnAMeasurementThatLacksABroker(t *testing.T) {
-	e := newEnv(t)
-	m, wait := e.opts.measurements, &trafficWait{}
-	plan := func(mode placement.Mode) (basis, error) {
-		m.put(target{}, &traffic.Measurement{
-			Window:     traffic.Window{From: e.clock.Now().Add(-traffic.DefaultWindow), To: e.clock.Now()},
-			BlindSpots: []traffic.BlindSpot{{Reason: traffic.UnmeasuredBrokers, Message: "Broker 1 timed out."}},
-		})
-		return m.basisOf(&apiv1.Kafka{}, target{}, mode, true, wait)
-	}
-	if b, err := plan(placement.RemoveBrokers); b.traffic != nil || err != nil {
-		t.Errorf("a removal is planned with %+v: %v", b.traffic, err)
-	}
-	for range trafficLimit / busyRetry {
-		if _, err := plan(placement.Full); !errors.Is(err, errSampling) {
-			t.Fatalf("got %v, want it to wait", err)
-		}
-		e.clock.Step(busyRetry)
-	}
-	if _, err := plan(placement.Full); !errors.Is(err, errUnmeasured) || !strings.Contains(err.Error(), "Broker 1 timed out") {
-		t.Errorf("got %v", err)
 	}
 }
 
@@ -177,7 +153,7 @@ func TestTrafficBesideStrimzi(t *testing.T) {
 		t.Errorf("%d replicas copied, the brokers lead %v", e.held(2), led)
 	}
 
-	s.endAll()
+	s.Close()
 	e.kafka.Add(simulated.Broker{ID: 3})
 	e.editPool(func(p *apiv1.KafkaNodePool) { p.Spec.Replicas, p.Status.NodeIDs = new(int64(4)), []int64{0, 1, 2, 3} })
 	e.until("waiting for samples")

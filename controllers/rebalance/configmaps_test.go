@@ -2,7 +2,6 @@ package rebalance
 
 import (
 	"crypto/sha256"
-	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -10,14 +9,7 @@ import (
 	"testing"
 	"time"
 
-	corev1 "k8s.io/api/core/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"sigs.k8s.io/controller-runtime/pkg/client"
-	ctrlfake "sigs.k8s.io/controller-runtime/pkg/client/fake"
-
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
-	"github.com/sluice-kafka/sluice/internal/rebalance/kafkarebalance"
-	"github.com/sluice-kafka/sluice/internal/rebalance/proposal"
 )
 
 // inLaterFormat changes the format of a stored proposal, and returns its hashes before and after.
@@ -105,40 +97,4 @@ func TestRunWhoseRecordIsDeletedLeavesNoThrottle(t *testing.T) {
 	e.must(e.store.Delete(e.user(), e.configMap(ownConfigMap)))
 	e.until("ProposalReady: ")
 	e.settled("before the next approval")
-}
-
-func TestRestoredConfigMapsGetTheirOwnerAndOthersDoNot(t *testing.T) {
-	r := record{key: key{Namespace: "kafka", Name: "it"}, cluster: "c", owner: metav1.OwnerReference{Name: "it", UID: "restored", Controller: new(true)}}
-	for name, tc := range map[string]struct {
-		manager, label, value string
-		adopted               bool
-	}{
-		"restored":           {apiv1.FieldManager, "velero.io/restore-name", "r", true},
-		"a user's":           {"kubectl", "a", "b", false},
-		"of another cluster": {apiv1.FieldManager, apiv1.LabelCluster, "other", false},
-		"of a node":          {apiv1.FieldManager, apiv1.LabelManagedBy, apiv1.FieldManager, false},
-		"the facts":          {apiv1.FieldManager, apiv1.LabelFacts, "true", false},
-	} {
-		c := ctrlfake.NewClientBuilder().WithReturnManagedFields().Build()
-		s, cm := store{live: c, writer: c}, r.configMap(r.key)
-		cm.OwnerReferences, cm.Labels[tc.label] = nil, tc.value
-		if err := c.Create(t.Context(), cm, client.FieldOwner(tc.manager)); err != nil {
-			t.Fatal(err)
-		}
-		err := s.describe(t.Context(), r, maps.Clone)
-		if cm, _ = s.get(t.Context(), r.key); errors.Is(err, errNameTaken) == tc.adopted || (len(cm.OwnerReferences) == 1) != tc.adopted {
-			t.Errorf("%s: %v, with the owners %v", name, err, cm.OwnerReferences)
-		}
-	}
-
-	c := ctrlfake.NewClientBuilder().WithReturnManagedFields().Build()
-	s, part := store{live: c, writer: c}, &corev1.ConfigMap{}
-	at, err := s.save(t.Context(), r, kafkarebalance.Plan{}, &proposal.Proposal{})
-	err = errors.Join(err, c.Get(t.Context(), r.configMapKey(0), part))
-	part.OwnerReferences = nil
-	err = errors.Join(err, c.Update(t.Context(), part))
-	_, loadErr := s.load(t.Context(), r, at)
-	if err = errors.Join(err, loadErr, c.Get(t.Context(), r.configMapKey(0), part)); err != nil || len(part.OwnerReferences) != 1 {
-		t.Errorf("a stored proposal: %v, with the owners %v", err, part.OwnerReferences)
-	}
 }

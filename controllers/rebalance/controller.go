@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"golang.org/x/sync/errgroup"
-	"k8s.io/apimachinery/pkg/api/meta"
 	"k8s.io/client-go/util/workqueue"
 	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/cache"
@@ -19,6 +18,11 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/source"
 
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
+	"github.com/sluice-kafka/sluice/controllers/rebalance/internal/driver"
+	"github.com/sluice-kafka/sluice/controllers/rebalance/internal/leaders"
+	"github.com/sluice-kafka/sluice/controllers/rebalance/internal/rebalances"
+	"github.com/sluice-kafka/sluice/controllers/rebalance/internal/sampler"
+	"github.com/sluice-kafka/sluice/controllers/rebalance/internal/strimzi"
 	"github.com/sluice-kafka/sluice/internal/kube/events"
 	"github.com/sluice-kafka/sluice/internal/kube/served"
 	"github.com/sluice-kafka/sluice/internal/rebalance/kafkarebalance"
@@ -27,33 +31,25 @@ import (
 const (
 	// reconciliationTimeout bounds one reconciliation, which may make several calls to Kafka.
 	reconciliationTimeout = 5 * time.Minute
-	// workers is how many KafkaRebalances are reconciled at the same time.
-	workers = 4
-	// firstRetry and lastRetry are the shortest and the longest pause after a failure.
+	// firstRetry is the shortest pause after a failure.
 	firstRetry = time.Second
-	lastRetry  = time.Minute
 )
 
 // Controller executes KafkaRebalances while this replica is the leader.
 type Controller struct {
-	opts Options
-	dial Dial
-	// dialStrimzi makes the clients of clusters that Strimzi runs.
-	dialStrimzi Dial
-	mapper      meta.RESTMapper
-	cached      cache.Cache
-	live        client.Reader
-	writer      client.Client
-	recorder    events.Recorder
+	env          driver.Env
+	cached       cache.Cache
+	imbalanceFor time.Duration
 }
 
 // Add adds the rebalance controller to a manager. dial makes the clients of clusters that
 // Sluice runs, dialStrimzi those of clusters that Strimzi runs.
 func Add(mgr ctrl.Manager, opts Options, dial, dialStrimzi Dial) error {
-	return mgr.Add(&Controller{
-		opts: opts.complete(), dial: dial, dialStrimzi: dialStrimzi, mapper: mgr.GetRESTMapper(), cached: mgr.GetCache(),
-		live: mgr.GetAPIReader(), writer: mgr.GetClient(), recorder: events.For(mgr, "sluice-rebalance"),
-	})
+	opts = opts.complete()
+	return mgr.Add(&Controller{cached: mgr.GetCache(), imbalanceFor: opts.ImbalanceFor, env: driver.Env{
+		Live: mgr.GetAPIReader(), Cached: mgr.GetCache(), Writer: mgr.GetClient(), Mapper: mgr.GetRESTMapper(), Recorder: events.For(mgr, "sluice-rebalance"),
+		Dial: dial, DialStrimzi: dialStrimzi, CruiseControl: opts.CruiseControl, Locks: opts.Locks, Metrics: opts.Metrics, Clock: opts.Clock,
+	}})
 }
 
 // NeedLeaderElection implements manager.LeaderElectionRunnable: only one process may move replicas.
@@ -63,34 +59,37 @@ func (c *Controller) NeedLeaderElection() bool { return true }
 // returns after all of its work has ended.
 func (c *Controller) Start(ctx context.Context) error {
 	needed := func() error {
-		return served.Find(c.mapper, apiv1.Group, apiv1.KindKafka, apiv1.KindKafkaNodePool, apiv1.KindKafkaRebalance)
+		return served.Find(c.env.Mapper, apiv1.Group, apiv1.KindKafka, apiv1.KindKafkaNodePool, apiv1.KindKafkaRebalance)
 	}
-	if !served.Wait(ctx, ctrl.LoggerFrom(ctx), c.opts.Clock, needed) {
+	if !served.Wait(ctx, ctrl.LoggerFrom(ctx), c.env.Clock, needed) {
 		return nil // stopped before it began
 	}
-	from := gatherer{live: c.live, cached: c.cached, mapper: c.mapper}
-	reconciler := newReconciler(c.opts, c.dial, from, c.writer, c.recorder)
-	defer reconciler.runner.endAll()
-	scaler := newStrimziScaler(c.opts, c.dialStrimzi, from, c.writer, c.recorder)
-	defer scaler.runner.endAll()
-	samples := newSampler(c.opts, from, reconciler.runner, scaler.runner, c.recorder)
-	defer samples.endAll()
+	measurements := sampler.NewMeasurements(c.env.Clock)
 	group, ctx := errgroup.WithContext(ctx)
-	keeper := newLeaderKeeper(c.opts, c.dial, c.dialStrimzi, from, c.writer, c.recorder)
-	defer keeper.endAll()
-	group.Go(func() error { return c.work(ctx, "leaders", keeper, c.scalingSources()) })
-	group.Go(func() error { return c.work(ctx, "rebalance", reconciler, c.sources()) })
-	group.Go(func() error { return c.work(ctx, "strimzi-scaling", scaler, c.scalingSources()) })
-	group.Go(func() error { return c.work(ctx, "traffic", samples, c.samplingSources()) })
+	group.Go(func() error {
+		return c.work(ctx, "leaders", leaders.New(&c.env, measurements, c.imbalanceFor), c.scalingSources())
+	})
+	group.Go(func() error { return c.work(ctx, "rebalance", rebalances.New(&c.env, measurements), c.sources()) })
+	group.Go(func() error {
+		return c.work(ctx, "strimzi-scaling", strimzi.New(&c.env, measurements), c.scalingSources())
+	})
+	group.Go(func() error { return c.work(ctx, "traffic", sampler.New(&c.env, measurements), c.samplingSources()) })
 	return group.Wait()
 }
 
+type reconciler interface {
+	reconcile.TypedReconciler[key]
+	// Close is called after the last reconciliation.
+	Close()
+}
+
 // work runs a reconciler with the given sources until ctx ends.
-func (c *Controller) work(ctx context.Context, name string, reconciler reconcile.TypedReconciler[key], sources []source.TypedSource[key]) error {
+func (c *Controller) work(ctx context.Context, name string, r reconciler, sources []source.TypedSource[key]) error {
+	defer r.Close()
 	work, err := controller.NewTypedUnmanaged(name, controller.TypedOptions[key]{
-		Reconciler:              reconciler,
-		MaxConcurrentReconciles: workers,
-		RateLimiter:             workqueue.NewTypedItemExponentialFailureRateLimiter[key](firstRetry, lastRetry),
+		Reconciler:              r,
+		MaxConcurrentReconciles: driver.Workers,
+		RateLimiter:             workqueue.NewTypedItemExponentialFailureRateLimiter[key](firstRetry, driver.MaxBackoff),
 		ReconciliationTimeout:   reconciliationTimeout,
 		Logger:                  ctrl.LoggerFrom(ctx),
 	})
@@ -103,13 +102,6 @@ func (c *Controller) work(ctx context.Context, name string, reconciler reconcile
 		}
 	}
 	return work.Start(ctx)
-}
-
-func newReconciler(opts Options, dial Dial, from gatherer, writer client.Client, recorder events.Recorder) *reconciler {
-	return &reconciler{
-		opts: opts, gatherer: from, store: store{live: from.live, writer: writer}, writer: writer, recorder: recorder,
-		runner: newRunner(dial, from.servers, opts.Locks, opts.Clock),
-	}
 }
 
 // sources returns the changes by users; status changes come from this controller itself. The KafkaRebalances of
@@ -156,16 +148,29 @@ func userChanges[T client.Object]() predicate.TypedPredicate[T] {
 }
 
 func (c *Controller) rebalancesOf(ctx context.Context, kafka *apiv1.Kafka) []key {
-	var list apiv1.KafkaRebalanceList
-	if err := c.cached.List(ctx, &list, client.InNamespace(kafka.Namespace)); err != nil {
+	all, err := c.env.RebalancesOf(ctx, kafka)
+	if err != nil {
 		ctrl.LoggerFrom(ctx).Error(err, "Failed to list the rebalances of a Kafka", "kafka", kafka.Namespace+"/"+kafka.Name)
 		return nil
 	}
 	var keys []key
-	for i := range list.Items {
-		if r := &list.Items[i]; kafkarebalance.KafkaOf(r) == kafka.Name {
-			keys = append(keys, client.ObjectKeyFromObject(r))
-		}
+	for _, r := range all {
+		keys = append(keys, client.ObjectKeyFromObject(r))
 	}
 	return keys
+}
+
+// samplingSources include the status of KafkaRebalances: one that has ended asks for no samples.
+func (c *Controller) samplingSources() []source.TypedSource[key] {
+	return []source.TypedSource[key]{
+		source.TypedKind(c.cached, &apiv1.Kafka{}, handler.TypedEnqueueRequestsFromMapFunc(func(_ context.Context, k *apiv1.Kafka) []key {
+			return []key{client.ObjectKeyFromObject(k)}
+		}), predicate.Or(userChanges[*apiv1.Kafka](), clusterStarts())),
+		source.TypedKind(c.cached, &apiv1.KafkaRebalance{}, handler.TypedEnqueueRequestsFromMapFunc(func(_ context.Context, r *apiv1.KafkaRebalance) []key {
+			if name := kafkarebalance.KafkaOf(r); name != "" && kafkarebalance.AsksForSamples(r) {
+				return []key{{Namespace: r.Namespace, Name: name}}
+			}
+			return nil
+		})),
+	}
 }

@@ -242,11 +242,11 @@ func TestSlowCruiseControlsLeaveWorkersForOthers(t *testing.T) {
 		for engine, want := range map[string]apiv1.RebalanceState{apiv1.EngineBuiltin: apiv1.RebalanceProposalReady, apiv1.EngineCruiseControl: apiv1.RebalancePendingProposal} {
 			e := newEnvWith(t, engine, newRebalance("it"))
 			for _, name := range busy {
-				e.remoteSlots.begin(name)
+				e.rebalances.CruiseControlSlots.TryAcquire(name)
 			}
 			e.pass("it", time.Minute)
 			e.wantCondition("it", want, "", "")
-			e.remoteSlots.end(busy[0])
+			e.rebalances.CruiseControlSlots.Release(busy[0])
 			e.until("it", apiv1.RebalanceProposalReady)
 		}
 	}
@@ -423,7 +423,7 @@ func TestCruiseControlsStalledCopiesAreNamed(t *testing.T) {
 		e.kafka.Delete("orders")
 		e.kafka.Create("large", [][]int32{{0, 1}}, 100e9)
 		measured := prometheus.NewRegistry()
-		e.opts.Metrics = metrics.NewRebalance(measured)
+		e.shared.Metrics = metrics.NewRebalance(measured)
 		e.untilInFlight("it")
 		cause(e.kafka)
 		e.pass("it", 4*time.Minute)

@@ -25,25 +25,43 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client/interceptor"
 
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
+	"github.com/sluice-kafka/sluice/controllers/rebalance/internal/driver"
+	"github.com/sluice-kafka/sluice/controllers/rebalance/internal/leaders"
+	"github.com/sluice-kafka/sluice/controllers/rebalance/internal/rebalances"
+	"github.com/sluice-kafka/sluice/controllers/rebalance/internal/sampler"
+	"github.com/sluice-kafka/sluice/controllers/rebalance/internal/strimzi"
 	"github.com/sluice-kafka/sluice/internal/cruisecontrol"
 	"github.com/sluice-kafka/sluice/internal/kafka"
 	"github.com/sluice-kafka/sluice/internal/kafka/observed"
 	"github.com/sluice-kafka/sluice/internal/kube/events"
+	"github.com/sluice-kafka/sluice/internal/operator/metrics"
 	"github.com/sluice-kafka/sluice/internal/rebalance/ccexecutor"
+	"github.com/sluice-kafka/sluice/internal/rebalance/moves"
 	"github.com/sluice-kafka/sluice/test/cruisecontrol/stub"
 	"github.com/sluice-kafka/sluice/test/kafka/simulated"
 )
 
 const namespace = "kafka"
 
-// env is a reconciler with an API server that is a fake, and a simulated Kafka cluster.
+// partKey of a ConfigMap has a part of a stored plan.
+const partKey = "proposal"
+
+var kafkaKey = key{Namespace: namespace, Name: "my-cluster"}
+
+// env has the reconcilers of one operator, with an API server that is a fake, and a simulated Kafka cluster.
 type env struct {
-	t *testing.T
-	*reconciler
-	store client.WithWatch
-	kafka *simulated.Cluster
-	clock *clocktesting.FakeClock
-	kinds *meta.DefaultRESTMapper
+	t            *testing.T
+	shared       *driver.Env
+	measurements *sampler.Measurements
+	rebalances   *rebalances.Reconciler
+	scaler       *strimzi.Reconciler
+	keeper       *leaders.Reconciler
+	// undialled is the error of making a client, if any.
+	undialled error
+	store     client.WithWatch
+	kafka     *simulated.Cluster
+	clock     *clocktesting.FakeClock
+	kinds     *meta.DefaultRESTMapper
 	// writes to the API server, and Events, since the last take.
 	writes, events []string
 	// beforeWrite may fail one.
@@ -54,6 +72,8 @@ type env struct {
 	features observed.Features
 	// fixedTopic is one whose throttled replicas the operator may not remove.
 	fixedTopic string
+	// ignoresElections has Kafka confirm elections that have no effect.
+	ignoresElections bool
 	// engine is the only one that may move replicas.
 	engine string
 	// balancer is the Cruise Control of the cluster, and remote a client of it.
@@ -82,6 +102,17 @@ func (c connection) Reassign(ctx context.Context, replicas map[string]map[int32]
 		c.env.t.Error("the builtin engine moves replicas in place of Cruise Control")
 	}
 	return c.Cluster.Reassign(ctx, replicas)
+}
+
+func (c connection) ElectLeaders(ctx context.Context, partitions []observed.TopicPartition) (map[observed.TopicPartition]error, error) {
+	if c.env.ignoresElections {
+		answers := map[observed.TopicPartition]error{}
+		for _, p := range partitions {
+			answers[p] = nil
+		}
+		return answers, nil
+	}
+	return c.Cluster.ElectLeaders(ctx, partitions)
 }
 
 func (c connection) RemoveThrottledReplicas(ctx context.Context, lists map[string]observed.ThrottledReplicas) (map[string]error, error) {
@@ -135,7 +166,7 @@ func newEnvAt(t *testing.T, start time.Time, engine string, objects ...client.Ob
 		WithObjects(e.newKafka(), newPod()).WithObjects(objects...).WithInterceptorFuncs(e.interceptor()).Build()
 	e.restart()
 	t.Cleanup(func() {
-		e.runner.endAll()
+		e.close()
 		if e.clients != 0 {
 			t.Errorf("%d clients are left open", e.clients)
 		}
@@ -145,10 +176,13 @@ func newEnvAt(t *testing.T, start time.Time, engine string, objects ...client.Ob
 
 // restart replaces the operator by one that remembers nothing.
 func (e *env) restart() {
-	if e.reconciler != nil {
-		e.runner.endAll()
+	if e.shared != nil {
+		e.close()
 	}
 	dial := func(context.Context, key, []string, []string) (Kafka, error) {
+		if e.undialled != nil {
+			return nil, e.undialled
+		}
 		e.clients++
 		return connection{e.kafka, e}, nil
 	}
@@ -158,7 +192,27 @@ func (e *env) restart() {
 		}
 		return e.remote
 	}
-	e.reconciler = newReconciler(Options{Clock: e.clock, CruiseControl: remote}.complete(), dial, gatherer{live: e.store, cached: e.store, mapper: e.kinds}, e.store, events.Wrap(e, e.store.Scheme()))
+	e.shared = &driver.Env{
+		Live: e.store, Cached: e.store, Writer: e.store, Mapper: e.kinds, Recorder: events.Wrap(e, e.store.Scheme()),
+		Dial: dial, DialStrimzi: dial, CruiseControl: remote, Locks: &moves.Locks{}, Metrics: metrics.NewRebalance(nil), Clock: e.clock,
+	}
+	e.measurements = sampler.NewMeasurements(e.clock)
+	e.rebalances = rebalances.New(e.shared, e.measurements)
+	e.scaler = strimzi.New(e.shared, e.measurements)
+	e.keeper = leaders.New(e.shared, e.measurements, lasts)
+}
+
+func (e *env) close() {
+	e.rebalances.Close()
+	e.scaler.Close()
+	e.keeper.Close()
+}
+
+// cluster is that of the Kafka as it is now.
+func (e *env) cluster() driver.Cluster {
+	k, err := driver.Get[apiv1.Kafka](e.t.Context(), e.store, kafkaKey)
+	e.must(err)
+	return driver.ClusterOf(k)
 }
 
 func newKafka() *apiv1.Kafka {
@@ -264,8 +318,8 @@ func (e *env) must(err error) {
 
 // reconcile reconciles once, and lets the time pass until the next reconciliation is due.
 func (e *env) reconcile(name string) (ctrl.Result, error) {
-	result, err := e.Reconcile(ctrl.LoggerInto(e.t.Context(), logr.Discard()), key{Namespace: namespace, Name: name})
-	e.kafka.Step(max(result.RequeueAfter, immediately))
+	result, err := e.rebalances.Reconcile(ctrl.LoggerInto(e.t.Context(), logr.Discard()), key{Namespace: namespace, Name: name})
+	e.kafka.Step(max(result.RequeueAfter, driver.Immediately))
 	return result, err
 }
 
@@ -303,7 +357,7 @@ func (e *env) describe(name string) string {
 // get returns nil for one that is gone.
 func (e *env) get(name string) *apiv1.KafkaRebalance {
 	e.t.Helper()
-	r, err := get[apiv1.KafkaRebalance](e.t.Context(), e.store, key{Namespace: namespace, Name: name})
+	r, err := driver.Get[apiv1.KafkaRebalance](e.t.Context(), e.store, key{Namespace: namespace, Name: name})
 	e.must(err)
 	return r
 }
@@ -331,7 +385,7 @@ func (e *env) annotate(name, action string) {
 
 func (e *env) editKafka(change func(*apiv1.Kafka)) {
 	e.t.Helper()
-	k, err := get[apiv1.Kafka](e.t.Context(), e.store, key{Namespace: namespace, Name: "my-cluster"})
+	k, err := driver.Get[apiv1.Kafka](e.t.Context(), e.store, key{Namespace: namespace, Name: "my-cluster"})
 	e.must(err)
 	change(k)
 	status := k.Status
@@ -342,7 +396,7 @@ func (e *env) editKafka(change func(*apiv1.Kafka)) {
 
 func (e *env) configMap(name string) *corev1.ConfigMap {
 	e.t.Helper()
-	cm, err := get[corev1.ConfigMap](e.t.Context(), e.store, key{Namespace: namespace, Name: name})
+	cm, err := driver.Get[corev1.ConfigMap](e.t.Context(), e.store, key{Namespace: namespace, Name: name})
 	e.must(err)
 	return cm
 }

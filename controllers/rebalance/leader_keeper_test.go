@@ -3,6 +3,7 @@ package rebalance
 import (
 	"context"
 	"errors"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -10,7 +11,9 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
+	"github.com/sluice-kafka/sluice/controllers/rebalance/internal/leaders"
 	"github.com/sluice-kafka/sluice/internal/conditions"
+	"github.com/sluice-kafka/sluice/internal/kafka"
 	"github.com/sluice-kafka/sluice/internal/kafka/observed"
 	"github.com/sluice-kafka/sluice/internal/rebalance/traffic"
 )
@@ -25,11 +28,11 @@ const (
 // keeperEnv has three brokers, of which each leads 10 of the 30 partitions of a topic and holds all.
 type keeperEnv struct {
 	*env
-	keeper *leaderKeeper
 	// strimzi is nil if Sluice runs the cluster.
 	strimzi *strimziEnv
 	// busy partitions get a MiB a second. Without it nothing is measured.
-	busy func(observed.Partition) bool
+	busy       func(observed.Partition) bool
+	blindSpots []traffic.BlindSpot
 }
 
 // withEitherOperator runs a test on a cluster that Sluice runs, and beside Strimzi.
@@ -37,7 +40,6 @@ func withEitherOperator(t *testing.T, test func(*testing.T, *keeperEnv)) {
 	t.Run("Sluice", func(t *testing.T) { test(t, newKeeperEnv(newEnv(t), nil)) })
 	t.Run("Strimzi", func(t *testing.T) {
 		s := newStrimziEnv(t)
-		s.scaler.opts.measurements = s.opts.measurements
 		test(t, newKeeperEnv(s.env, s))
 	})
 }
@@ -49,8 +51,6 @@ func newKeeperEnv(base *env, strimzi *strimziEnv) *keeperEnv {
 	e.editKafka(func(k *apiv1.Kafka) {
 		k.Status.Conditions = []apiv1.Condition{conditions.True(apiv1.ConditionReady, "", "")}
 	})
-	e.restart()
-	e.t.Cleanup(func() { e.keeper.endAll() })
 	return e
 }
 
@@ -60,19 +60,6 @@ func (e *keeperEnv) createTopic(name string, replicas int) {
 		lists = append(lists, []int32{i % 3, (i + 1) % 3, (i + 2) % 3}[:replicas])
 	}
 	e.kafka.Create(name, lists, 1<<30)
-}
-
-func (e *keeperEnv) restart() {
-	if e.keeper != nil {
-		e.keeper.endAll()
-	}
-	dial := func(context.Context, key, []string, []string) (Kafka, error) {
-		e.clients++
-		return connection{e.kafka, e.env}, nil
-	}
-	opts := e.opts
-	opts.ImbalanceFor = lasts
-	e.keeper = newLeaderKeeper(opts, dial, dial, e.gatherer, e.store, e)
 }
 
 func (e *keeperEnv) set(annotation, value string) {
@@ -85,21 +72,22 @@ func (e *keeperEnv) overload(topic string) {
 	e.busy = func(p observed.Partition) bool { return p.Topic == topic && p.ID%3 == 0 }
 }
 
-func (e *keeperEnv) cluster() target {
-	return target{name: key{Namespace: namespace, Name: "my-cluster"}, id: newKafka().Status.ClusterID}
-}
-
-func (e *keeperEnv) once() (time.Duration, error) {
+// measure publishes the traffic of the last two minutes.
+func (e *keeperEnv) measure() {
 	if now := e.clock.Now(); e.busy != nil {
-		m := &traffic.Measurement{Window: traffic.Window{From: now.Add(-2 * time.Minute), To: now}, Rates: map[observed.TopicPartition]traffic.Rate{}}
+		m := &traffic.Measurement{Window: traffic.Window{From: now.Add(-2 * time.Minute), To: now}, Rates: map[observed.TopicPartition]traffic.Rate{}, BlindSpots: e.blindSpots}
 		for _, p := range e.kafka.Assigned() {
 			if m.Rates[p.Key()] = (traffic.Rate{}); e.busy(p) {
 				m.Rates[p.Key()] = traffic.Rate{In: 1 << 20}
 			}
 		}
-		e.opts.measurements.put(e.cluster(), m)
+		e.measurements.Put(e.cluster(), m)
 	}
-	result, err := e.keeper.Reconcile(e.t.Context(), e.cluster().name)
+}
+
+func (e *keeperEnv) once() (time.Duration, error) {
+	e.measure()
+	result, err := e.keeper.Reconcile(e.t.Context(), kafkaKey)
 	return result.RequeueAfter, err
 }
 
@@ -236,25 +224,45 @@ func TestKeeperDemotesNobodyWithoutARecord(t *testing.T) {
 			t.Fatalf("error %v, %d writes to Kafka", err, e.kafka.Writes())
 		}
 	}
-	if holder, free := e.opts.Locks.Acquire(e.cluster().id, "a scale-down"); !free {
+	if holder, free := e.shared.Locks.Acquire(e.cluster().ID, "a scale-down"); !free {
 		t.Errorf("%s has the lock", holder)
 	}
 }
 
-func TestKeeperGivesWayToOtherMoves(t *testing.T) {
+func TestKeeperSaysThatItCannotSeeConsumers(t *testing.T) {
 	e := newKeeperEnv(newEnv(t), nil)
-	e.set(apiv1.AnnotationDemote, "1")
-	e.pass(2 * time.Second)
-	for _, want := range []bool{false, true} {
-		if _, got := e.opts.Locks.Acquire(e.cluster().id, "a scale-down"); got != want {
-			t.Fatalf("the other one has the lock: %t", got)
-		}
-		e.pass(time.Second)
-	}
-	e.says("demotion", "Waiting: ", "a scale-down")
-	e.opts.Locks.Release(e.cluster().id, "a scale-down")
+	e.blindSpots = []traffic.BlindSpot{{Reason: traffic.HiddenGroups}}
+	e.overload("events")
 	e.pass(time.Minute)
-	e.leads(1, 0, 0)
+	e.says("balance", "Watching: ", traffic.HiddenGroups)
+	e.pass(lasts)
+	if len(e.events) != 1 || !strings.Contains(e.events[0], traffic.HiddenGroups) {
+		t.Errorf("Events %q", e.events)
+	}
+}
+
+// The controller has ended another tool's reassignment, but for three more seconds the brokers show the old and the
+// new replica together.
+func TestKeeperCopiesNothingAfterTheMoveOfAnotherTool(t *testing.T) {
+	e := newKeeperEnv(newEnv(t), nil)
+	e.kafka.Create("theirs", [][]int32{{1, 0}}, 1<<33)
+	for id := range int32(3) {
+		e.kafka.Delay(id, 3*time.Second)
+	}
+	_, err := e.kafka.Reassign(t.Context(), map[string]map[int32][]int32{"theirs": {0: {1, 2}}})
+	e.must(err)
+	replicas := func() []int32 {
+		return observed.FindPartition(e.kafka.Assigned(), observed.TopicPartition{Topic: "theirs"}).Replicas
+	}
+	e.set(apiv1.AnnotationDemote, "1")
+	for len(replicas()) > 2 {
+		e.kafka.Step(time.Second / 4)
+	}
+	copied := e.kafka.Copied()
+	e.pass(15 * time.Minute)
+	if !slices.Equal(replicas(), []int32{2, 1}) || e.kafka.Copied() > copied {
+		t.Errorf("replicas %v, %d bytes copied; Events %q", replicas(), e.kafka.Copied()-copied, e.events)
+	}
 }
 
 func TestKeeperLeavesTheMovesAndThrottlesOfOthersAlone(t *testing.T) {
@@ -267,12 +275,14 @@ func TestKeeperLeavesTheMovesAndThrottlesOfOthersAlone(t *testing.T) {
 	e.must(err)
 	e.set(apiv1.AnnotationDemote, "1")
 	e.pass(time.Minute)
-	e.says("demotion", "Waiting: ", "another program")
+	e.says("demotion", "Waiting: ", "theirs-0")
+	e.leads(1, 1, 1)
+	e.told("")
 	_, err = e.kafka.CancelReassignments(t.Context(), []observed.TopicPartition{{Topic: "theirs"}})
 	e.must(err)
 	e.pass(2 * time.Minute)
 	e.leads(1, 0, 0)
-	if calls := e.kafka.Calls(); calls["SetThrottleRates"] != 1 || calls["AddThrottledReplicas"]+calls["RemoveThrottledReplicas"] > 0 {
+	if calls := e.kafka.Calls(); calls["SetThrottleRates"] != 1 || calls["ThrottleRates"]+calls["ThrottledReplicas"]+calls["AddThrottledReplicas"]+calls["RemoveThrottledReplicas"] > 0 {
 		t.Errorf("throttles were changed: %v", calls)
 	}
 }
@@ -394,7 +404,7 @@ func TestKeeperWithdrawsItsOffer(t *testing.T) {
 		"when leaders help":      func(e *keeperEnv) { e.overload("events") },
 		"after an even day": func(e *keeperEnv) {
 			e.busy = func(observed.Partition) bool { return true }
-			e.clock.Step(adviceTime)
+			e.clock.Step(leaders.AdviceLifetime)
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -409,4 +419,56 @@ func TestKeeperWithdrawsItsOffer(t *testing.T) {
 			})
 		})
 	}
+}
+
+func TestAChangeOfLeadersKeepsARateThatSomebodyChangesMeanwhile(t *testing.T) {
+	rate := int64(1 << 20)
+	set := observed.ThrottleRates{Leader: &rate, Follower: &rate}
+	for name, c := range map[string]struct{ before, after observed.ThrottleRates }{"set": {after: set}, "removed": {before: set}} {
+		t.Run(name, func(t *testing.T) {
+			e := newKeeperEnv(newEnv(t), nil)
+			e.must(e.kafka.SetThrottleRates(t.Context(), 2, c.before))
+			e.set(apiv1.AnnotationDemote, "1")
+			e.pass(2 * time.Second)
+			e.says("demotion", "ChangingLeaders")
+			e.must(e.kafka.SetThrottleRates(t.Context(), 2, c.after))
+			e.pass(2 * time.Minute)
+			e.says("demotion", "Demoted")
+			got, err := e.kafka.ThrottleRates(t.Context(), 2)
+			e.must(err)
+			if (got.Follower == nil) != (c.after.Follower == nil) {
+				t.Errorf("the change was undone; Events %q", e.events)
+			}
+		})
+	}
+}
+
+// slowBroker has broker 1 answer too late, although it is not fenced.
+type slowBroker struct{ connection }
+
+func (s slowBroker) Replicas(ctx context.Context, broker int32) ([]observed.LogDir, error) {
+	if broker == 1 {
+		return nil, kafka.ErrUnreachable
+	}
+	return s.connection.Replicas(ctx, broker)
+}
+
+func (s slowBroker) ThrottleRates(ctx context.Context, broker int32) (observed.ThrottleRates, error) {
+	if broker == 1 {
+		return observed.ThrottleRates{}, kafka.ErrUnreachable
+	}
+	return s.connection.ThrottleRates(ctx, broker)
+}
+
+func TestADemotionDoesNotWaitForTheThrottleOfASlowBroker(t *testing.T) {
+	e := newKeeperEnv(newEnv(t), nil)
+	dial := func(context.Context, key, []string, []string) (Kafka, error) {
+		e.clients++
+		return slowBroker{connection{e.kafka, e.env}}, nil
+	}
+	e.shared.Dial = dial
+	e.set(apiv1.AnnotationDemote, "1")
+	e.pass(2 * time.Minute)
+	e.leads(1, 0, 0)
+	e.says("demotion", "Demoted: ")
 }

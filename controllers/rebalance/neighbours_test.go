@@ -25,7 +25,7 @@ func foreignConfigMapsAreLeftAlone(t *testing.T, engine string) {
 	bundle := &corev1.ConfigMap{ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: "kube-root-ca.crt"}, Data: map[string]string{"ca.crt": "PEM"}}
 	e := newEnvWith(t, engine, newRebalance("kube-root-ca.crt"), bundle)
 	r := e.settle("kube-root-ca.crt")
-	if _, warned := message(r, apiv1.ConditionWarning, reasonNameTaken); !warned || r.State() != apiv1.RebalanceProposalReady {
+	if _, warned := message(r, apiv1.ConditionWarning, "NameTaken"); !warned || r.State() != apiv1.RebalanceProposalReady {
 		t.Errorf("no warning: %s", e.describe("kube-root-ca.crt"))
 	}
 	if cm := e.configMap("kube-root-ca.crt"); len(cm.Data) != 1 || len(cm.OwnerReferences) > 0 {
@@ -70,7 +70,7 @@ func takenBackWhileKafkaDoesNotAnswer(t *testing.T, engine string) {
 func nothingIsMeasuredWhileTheKafkaIsGone(t *testing.T, engine string) {
 	e := newEnvWith(t, engine, newRebalance("even", approved, "true"))
 	measured := prometheus.NewRegistry()
-	e.opts.Metrics = metrics.NewRebalance(measured)
+	e.shared.Metrics = metrics.NewRebalance(measured)
 	e.until("even", apiv1.RebalanceRebalancing)
 	for _, want := range []bool{true, false} {
 		_, err := e.reconcile("even")

@@ -1,23 +1,22 @@
-// Package rebalance executes KafkaRebalances on the clusters that Sluice runs. It gathers the state of the
-// resource and its cluster, internal/rebalance/kafkarebalance decides what to do next, and a runner, which knows
-// nothing about KafkaRebalances, plans and executes the moves of replicas. For clusters that Strimzi runs, a
-// second reconciler uses such a runner for scalings and for requests in annotations of the Kafka.
+// Package rebalance is the rebalance controller. It runs four reconcilers, each in its own package below internal:
+//
+//   - rebalances executes KafkaRebalances on the clusters that Sluice runs.
+//   - strimzi empties and fills brokers, and executes requested rebalances, on the clusters that Strimzi runs.
+//   - leaders demotes brokers and keeps leaders balanced.
+//   - sampler measures the traffic that the others plan with.
 package rebalance
 
 import (
-	"context"
 	"time"
 
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/utils/clock"
 
+	"github.com/sluice-kafka/sluice/controllers/rebalance/internal/driver"
 	"github.com/sluice-kafka/sluice/internal/cruisecontrol"
 	"github.com/sluice-kafka/sluice/internal/operator/metrics"
 	"github.com/sluice-kafka/sluice/internal/rebalance/ccexecutor"
-	"github.com/sluice-kafka/sluice/internal/rebalance/executor"
-	"github.com/sluice-kafka/sluice/internal/rebalance/goal"
 	"github.com/sluice-kafka/sluice/internal/rebalance/moves"
-	"github.com/sluice-kafka/sluice/internal/rebalance/proposal"
 )
 
 // key names a KafkaRebalance or a Kafka.
@@ -35,35 +34,18 @@ type Options struct {
 	ImbalanceFor time.Duration
 	// Clock; the real one if nil.
 	Clock clock.Clock
-
-	// measurements are shared by the reconcilers.
-	measurements *measurements
 }
 
 // Kafka has the calls that the controller makes to a Kafka cluster. Every call has its own timeout.
-type Kafka interface {
-	proposal.Kafka
-	executor.Kafka
-	goal.Kafka
-	// SetServers replaces the addresses of the nodes.
-	SetServers(brokers, controllers []string) error
-	// Close ends all calls.
-	Close()
-}
+type Kafka = driver.Kafka
 
 // Dial makes the client of a Kafka's cluster; it should not connect. The addresses are
 // host:port pairs of the listeners between nodes; there are none for a cluster that Strimzi
 // runs.
-type Dial func(ctx context.Context, kafka types.NamespacedName, brokers, controllers []string) (Kafka, error)
+type Dial = driver.Dial
 
 // SettingsError is an error of Dial that lasts until a user changes something. It says what.
-type SettingsError struct{ Err error }
-
-// Error implements error.
-func (e SettingsError) Error() string { return e.Err.Error() }
-
-// servers returns the addresses of a Kafka's nodes.
-type servers func(ctx context.Context, kafka key) (brokers, controllers []string, err error)
+type SettingsError = driver.SettingsError
 
 func (o Options) complete() Options {
 	if o.Locks == nil {
@@ -74,9 +56,6 @@ func (o Options) complete() Options {
 	}
 	if o.Clock == nil {
 		o.Clock = clock.RealClock{}
-	}
-	if o.measurements == nil {
-		o.measurements = newMeasurements(o.Clock)
 	}
 	return o
 }

@@ -8,6 +8,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
+	"github.com/sluice-kafka/sluice/controllers/rebalance/internal/records"
 	"github.com/sluice-kafka/sluice/internal/rebalance/kafkarebalance"
 )
 
@@ -111,7 +112,7 @@ func TestKafkaSaysHowFullDisksMayGet(t *testing.T) {
 			if want == apiv1.RebalanceNotReady {
 				return
 			}
-			p, err := e.reconciler.store.load(t.Context(), record{key: key{Namespace: namespace, Name: "even"}}, kafkarebalance.ParseSession(r.Status.SessionID).Plan)
+			p, err := records.Store{Live: e.store}.LoadPlan(t.Context(), records.OfRebalance(r), kafkarebalance.ParseSession(r.Status.SessionID).Plan)
 			if err != nil || p.Operation.DiskLimit != 0.99 {
 				t.Errorf("limit %v, %v", p, err)
 			}

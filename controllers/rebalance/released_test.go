@@ -12,6 +12,7 @@ import (
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/internal/kafka/observed"
 	"github.com/sluice-kafka/sluice/internal/rebalance/kafkarebalance"
+	"github.com/sluice-kafka/sluice/internal/rebalance/strimziscaling"
 	"github.com/sluice-kafka/sluice/test/stored"
 )
 
@@ -79,7 +80,7 @@ func TestAReleasedScalingOfStrimziIsFinished(t *testing.T) {
 		e.must(e.store.Create(e.user(), cm))
 	}
 	data := e.configMap("my-cluster-sluice-rebalance").Data
-	s, err := kafkarebalance.ParseScaling(data)
+	s, err := strimziscaling.ParseRecord(data)
 	e.must(err)
 	if !s.Running() || s.Operation.Mode != apiv1.ModeRemoveBrokers || s.Message == "" ||
 		!slices.Equal(s.Operation.Brokers, []int32{1}) || !slices.Equal(s.Known, []int32{0, 2}) {

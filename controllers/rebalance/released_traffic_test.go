@@ -11,8 +11,8 @@ import (
 
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/internal/kafka/observed"
-	"github.com/sluice-kafka/sluice/internal/rebalance/kafkarebalance"
 	"github.com/sluice-kafka/sluice/internal/rebalance/leadership"
+	"github.com/sluice-kafka/sluice/internal/rebalance/strimziscaling"
 	"github.com/sluice-kafka/sluice/test/stored"
 )
 
@@ -47,10 +47,10 @@ func (e *env) approveReleased(name string) {
 }
 
 // releasedScaling fails the test unless every key of the ConfigMap is read.
-func (e *strimziEnv) releasedScaling() kafkarebalance.Scaling {
+func (e *strimziEnv) releasedScaling() strimziscaling.Record {
 	e.t.Helper()
 	data := e.configMap(ownConfigMap).Data
-	s, err := kafkarebalance.ParseScaling(data)
+	s, err := strimziscaling.ParseRecord(data)
 	e.must(err)
 	stored.WantKept(e.t, e.asJSON(data), s.Data(nil, data))
 	return s

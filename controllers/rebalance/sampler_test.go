@@ -12,33 +12,33 @@ import (
 	ctrl "sigs.k8s.io/controller-runtime"
 
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
+	"github.com/sluice-kafka/sluice/controllers/rebalance/internal/driver"
+	"github.com/sluice-kafka/sluice/controllers/rebalance/internal/sampler"
 	"github.com/sluice-kafka/sluice/internal/operator/metrics"
 	"github.com/sluice-kafka/sluice/test/kafka/simulated"
 )
 
 // sampled is a sampler beside a reconciler. Each of the 15 partitions that broker 0 leads gets 100 kB/s, which one group reads.
 type sampled struct {
-	*sampler
+	*sampler.Reconciler
 	e        *env
 	registry *prometheus.Registry
 }
 
-var sampledTarget = target{name: key{Namespace: namespace, Name: "my-cluster"}, id: simulated.ClusterID}
+var sampledTarget = driver.Cluster{Name: kafkaKey, ID: simulated.ClusterID}
 
-func newSampled(e *env, opts Options, own, strimzi *runner) sampled {
+func (e *env) sampled() sampled {
 	for p := range int32(15) {
 		e.kafka.Write("orders", 2*p, 100_000)
 	}
 	e.kafka.Consume("billing", simulated.Group{Topics: []string{"orders"}})
 	registry := prometheus.NewPedanticRegistry()
-	opts.Metrics = metrics.NewRebalance(registry)
-	s := sampled{newSampler(opts, e.gatherer, own, strimzi, e), e, registry}
-	e.t.Cleanup(s.endAll)
+	shared := *e.shared
+	shared.Metrics = metrics.NewRebalance(registry)
+	s := sampled{sampler.New(&shared, e.measurements), e, registry}
+	e.t.Cleanup(s.Close)
 	return s
 }
-
-func (e *env) sampled() sampled        { return newSampled(e, e.opts, e.runner, nil) }
-func (e *strimziEnv) sampled() sampled { return newSampled(e.env, e.scaler.opts, nil, e.scaler.runner) }
 
 func (e *env) askForTraffic() {
 	e.editKafka(func(k *apiv1.Kafka) { k.Annotations[apiv1.AnnotationTraffic] = "true" })
@@ -48,7 +48,7 @@ func (e *env) askForTraffic() {
 func (s sampled) run(d time.Duration) {
 	s.e.t.Helper()
 	for end := s.e.clock.Now().Add(d); !s.e.clock.Now().After(end); {
-		result, err := s.Reconcile(ctrl.LoggerInto(s.e.t.Context(), logr.Discard()), sampledTarget.name)
+		result, err := s.Reconcile(ctrl.LoggerInto(s.e.t.Context(), logr.Discard()), kafkaKey)
 		if s.e.must(err); result.RequeueAfter == 0 {
 			return
 		}
@@ -77,8 +77,8 @@ func (s sampled) series() map[string]float64 {
 
 func (s sampled) wantNothingKept() {
 	s.e.t.Helper()
-	if series := s.series(); len(series)+len(s.opts.measurements.of)+s.e.clients > 0 {
-		s.e.t.Errorf("%d measurements, %d clients and these series are kept: %v", len(s.opts.measurements.of), s.e.clients, series)
+	if series := s.series(); len(series)+s.e.measurements.Len()+s.e.clients > 0 {
+		s.e.t.Errorf("%d measurements, %d clients and these series are kept: %v", s.e.measurements.Len(), s.e.clients, series)
 	}
 }
 
@@ -95,7 +95,7 @@ func TestTrafficIsExportedWhileOthersMoveReplicas(t *testing.T) {
 	s := e.sampled()
 	e.kafka.Write("orders", 28, 600_000)
 	e.askForTraffic()
-	e.must(e.runner.acquire(sampledTarget, "another"))
+	e.shared.Locks.Acquire(simulated.ClusterID, "another")
 	s.run(2 * time.Minute)
 	got := s.series()
 	for name, want := range map[string]float64{
@@ -143,14 +143,14 @@ func TestStaleMeasurementIsNone(t *testing.T) {
 	e.askForTraffic()
 	s.run(10 * time.Minute)
 	e.kafka.Fail(func(simulated.Call) simulated.Fault { return simulated.Fault{Err: errors.New("connection refused")} })
-	s.run(staleAfter + time.Minute)
+	s.run(sampler.StaleAfter + time.Minute)
 	s.wantNothingKept()
 	if len(e.events) != 1 || !strings.Contains(e.events[0], "connection refused") {
 		t.Errorf("the Events are %q", e.events)
 	}
 	e.kafka.Fail(nil)
 	s.run(2 * time.Minute)
-	if m := s.opts.measurements.mean(sampledTarget); m == nil || m.Window.Length() != 2*time.Minute {
+	if m := e.measurements.Mean(sampledTarget); m == nil || m.Window.Length() != 2*time.Minute {
 		t.Errorf("after the outage the mean is %v", m)
 	}
 }

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
+	"github.com/sluice-kafka/sluice/controllers/rebalance/internal/driver"
 	"github.com/sluice-kafka/sluice/internal/rebalance/moves"
 	"github.com/sluice-kafka/sluice/test/kafka/simulated"
 )
@@ -126,7 +127,7 @@ func progressIsWrittenRarely(t *testing.T, engine string) {
 	e.writes = nil
 	e.settle("even")
 	took := e.clock.Since(began)
-	if bound := 4 + 2*int(took/writeInterval); took < time.Minute || len(e.writes) > bound {
+	if bound := 4 + 2*int(took/driver.ProgressInterval); took < time.Minute || len(e.writes) > bound {
 		t.Errorf("%d writes in %s, want %d at most", len(e.writes), took, bound)
 	}
 }

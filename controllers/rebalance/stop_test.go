@@ -9,7 +9,10 @@ import (
 	"time"
 
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
+	"github.com/sluice-kafka/sluice/controllers/rebalance/internal/driver"
+	"github.com/sluice-kafka/sluice/internal/kafka"
 	"github.com/sluice-kafka/sluice/internal/rebalance/moves"
+	"github.com/sluice-kafka/sluice/internal/rebalance/strimziscaling"
 	"github.com/sluice-kafka/sluice/test/kafka/simulated"
 )
 
@@ -20,10 +23,10 @@ func (e *env) pauseKafka(value string) {
 // wantUnlocked expects that something else may move replicas.
 func (e *env) wantUnlocked() {
 	e.t.Helper()
-	if holder, free := e.opts.Locks.Acquire(simulated.ClusterID, "another"); !free {
+	if holder, free := e.shared.Locks.Acquire(simulated.ClusterID, "another"); !free {
 		e.t.Fatalf("%s still has the lock", holder)
 	}
-	e.opts.Locks.Release(simulated.ClusterID, "another")
+	e.shared.Locks.Release(simulated.ClusterID, "another")
 }
 
 func TestEndedRebalanceStaysEnded(t *testing.T) {
@@ -190,5 +193,39 @@ func stopEndsBesideAnOfflinePartition(t *testing.T, engine string) {
 			t.Errorf("%s: Events %q: %s", name, e.events, e.describe("it"))
 		}
 		e.wantUnlocked()
+	}
+}
+
+// untilState reconciles until the ConfigMap has a state.
+func (e *strimziEnv) untilState(state string) {
+	e.t.Helper()
+	for range 1000 {
+		if _ = e.reconcile(); strings.HasPrefix(e.message(), state+": ") {
+			return
+		}
+		e.kafka.Step(time.Second)
+	}
+	e.t.Fatalf("want the state %s, got %s", state, e.message())
+}
+
+func TestAStopBesideStrimziIsGivenUpIfKafkaDoesNotAnswer(t *testing.T) {
+	e := newEvenEnv(t)
+	e.resize(3)
+	e.untilState(strimziscaling.StateOf(apiv1.ModeRemoveBrokers))
+	e.must(e.reconcile())
+	e.kafka.Fail(func(simulated.Call) simulated.Fault { return simulated.Fault{Err: kafka.ErrUnreachable} })
+	e.set(apiv1.AnnotationSluiceRebalance, "")
+	for began := e.clock.Now(); e.clock.Since(began) <= moves.UnansweredStopLimit; e.kafka.Step(time.Minute) {
+		_ = e.reconcile()
+		if _, free := e.shared.Locks.Acquire(simulated.ClusterID, "another"); free {
+			t.Fatalf("it gives up after %s", e.clock.Since(began))
+		}
+	}
+	e.untilState(strimziscaling.Idle)
+	if holder, free := e.shared.Locks.Acquire(simulated.ClusterID, "another"); !free {
+		t.Errorf("%s has the lock", holder)
+	}
+	if !strings.Contains(strings.Join(e.events, "\n"), string(driver.ReasonRebalanceAbandoned)) {
+		t.Errorf("no Event names what is left behind: %q", e.events)
 	}
 }

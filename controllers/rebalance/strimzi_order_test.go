@@ -250,7 +250,7 @@ func TestNewKafkaIsAwaitedWithoutAWarning(t *testing.T) {
 	e := newStrimziEnv(t)
 	e.editKafka(func(k *apiv1.Kafka) { k.Status.ClusterID = "" })
 	e.reconcileFor(time.Minute)
-	e.wantSaid("Waiting: waiting for Strimzi to start the cluster")
+	e.wantSaid("Waiting: no replica is moved, because the cluster has not started")
 	e.editKafka(func(k *apiv1.Kafka) { k.Status.ClusterID = simulated.ClusterID })
 	e.until("Idle")
 	if len(e.events) > 0 {

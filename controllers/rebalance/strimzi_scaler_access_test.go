@@ -86,7 +86,7 @@ func TestSlowBrokersAreAwaitedForAMinuteBeforeAPlanFails(t *testing.T) {
 func TestShortOutageIsNoWarning(t *testing.T) {
 	e := newStrimziEnv(t)
 	e.failCalls(kafka.ErrUnreachable, "")
-	e.reconcileBlindly(accessPatience / 2)
+	e.reconcileBlindly(15 * time.Second)
 	e.failCalls(nil, "")
 	if e.until("Idle: "); len(e.events) > 0 {
 		t.Errorf("events %q", e.events)

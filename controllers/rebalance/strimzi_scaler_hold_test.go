@@ -28,7 +28,7 @@ func TestThrottleAppliesToARunningScaling(t *testing.T) {
 
 func TestHeldScalingLeavesNoThrottleAndGoesOnAfterwards(t *testing.T) {
 	for name, test := range map[string]struct{ annotation, value, says, warning string }{
-		"a pause":             {apiv1.AnnotationPauseRebalance, "true", "until you remove the annotation sluice.dev/pause-rebalance", ""},
+		"a pause":             {apiv1.AnnotationPauseRebalance, "true", "the Kafka has the annotation sluice.dev/pause-rebalance", ""},
 		"an invalid pause":    {apiv1.AnnotationPauseRebalance, "yes", `annotation sluice.dev/pause-rebalance: "yes" is neither`, "InvalidResource "},
 		"an invalid throttle": {apiv1.AnnotationReplicationThrottle, "50", "use 1MB or more", "InvalidResource "},
 	} {

@@ -157,7 +157,7 @@ func TestWithdrawnRequestStopsAndLeavesNoThrottle(t *testing.T) {
 	for name, test := range map[string]struct{ annotation, value, ends string }{
 		"it is removed":             {apiv1.AnnotationRebalanceRequest, "", "Idle: no broker"},
 		"it is changed":             {apiv1.AnnotationRebalanceRequest, "full@2", "ProposalReady: "},
-		"Sluice is to move nothing": {apiv1.AnnotationSluiceRebalance, "", "Idle: no replica is moved without"},
+		"Sluice is to move nothing": {apiv1.AnnotationSluiceRebalance, "", "Idle: no replica is moved, because the Kafka lacks"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			e, _ := newRunningRequest(t)

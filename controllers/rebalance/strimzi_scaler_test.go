@@ -1,7 +1,6 @@
 package rebalance
 
 import (
-	"context"
 	"crypto/sha256"
 	"encoding/hex"
 	"errors"
@@ -19,7 +18,7 @@ import (
 	ctrl "sigs.k8s.io/controller-runtime"
 
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
-	"github.com/sluice-kafka/sluice/internal/kube/events"
+	"github.com/sluice-kafka/sluice/controllers/rebalance/internal/driver"
 	"github.com/sluice-kafka/sluice/internal/operator/metrics"
 	"github.com/sluice-kafka/sluice/internal/rebalance/kafkarebalance"
 	"github.com/sluice-kafka/sluice/internal/rebalance/proposal"
@@ -32,9 +31,6 @@ const ownConfigMap = "my-cluster-sluice-rebalance"
 type strimziEnv struct {
 	*env
 	journeys
-	scaler *strimziScaler
-	// undialled is the error of making a client, if any.
-	undialled error
 	// removed are the brokers that Strimzi has removed.
 	removed map[int32]bool
 }
@@ -58,23 +54,7 @@ func newStrimziEnv(t *testing.T) *strimziEnv {
 	e.kinds.Add(podSetKind, meta.RESTScopeNamespace)
 	e.must(e.store.Create(e.user(), set))
 	e.editKafka(func(k *apiv1.Kafka) { k.Annotations = map[string]string{apiv1.AnnotationSluiceRebalance: "true"} })
-	e.restart()
-	t.Cleanup(func() { e.scaler.runner.endAll() })
 	return e
-}
-
-func (e *strimziEnv) restart() {
-	if e.scaler != nil {
-		e.scaler.runner.endAll()
-	}
-	dial := func(context.Context, key, []string, []string) (Kafka, error) {
-		if e.undialled != nil {
-			return nil, e.undialled
-		}
-		e.clients++
-		return connection{e.kafka, e.env}, nil
-	}
-	e.scaler = newStrimziScaler(Options{Clock: e.clock}.complete(), dial, e.gatherer, e.store, e)
 }
 
 func (e *strimziEnv) scale(replicas int64) {
@@ -84,7 +64,7 @@ func (e *strimziEnv) scale(replicas int64) {
 
 func (e *strimziEnv) editPool(change func(*apiv1.KafkaNodePool)) {
 	e.t.Helper()
-	p, err := get[apiv1.KafkaNodePool](e.t.Context(), e.store, key{Namespace: namespace, Name: "brokers"})
+	p, err := driver.Get[apiv1.KafkaNodePool](e.t.Context(), e.store, key{Namespace: namespace, Name: "brokers"})
 	e.must(err)
 	change(p)
 	e.must(e.store.Update(e.user(), p))
@@ -93,7 +73,7 @@ func (e *strimziEnv) editPool(change func(*apiv1.KafkaNodePool)) {
 // reconcile reconciles once, and lets the time pass until the next reconciliation is due.
 func (e *strimziEnv) reconcile() error {
 	result, err := e.scaler.Reconcile(ctrl.LoggerInto(e.t.Context(), logr.Discard()), key{Namespace: namespace, Name: "my-cluster"})
-	e.kafka.Step(max(result.RequeueAfter, immediately))
+	e.kafka.Step(max(result.RequeueAfter, driver.Immediately))
 	return err
 }
 
@@ -419,10 +399,10 @@ func TestForgedProposalRemovesNoReplica(t *testing.T) {
 func TestRequestMetricsLastAsLongAsTheirKafka(t *testing.T) {
 	e := newStrimziEnv(t)
 	registry := prometheus.NewRegistry()
-	e.scaler.opts.Metrics = metrics.NewRebalance(registry)
+	e.shared.Metrics = metrics.NewRebalance(registry)
 	var kafka *apiv1.Kafka
 	e.editKafka(func(k *apiv1.Kafka) { kafka, k.Annotations = k, nil })
-	e.scaler.opts.Metrics.AdminObserver(kafka.Namespace, kafka.Name)("Metadata", time.Second, nil)
+	e.shared.Metrics.AdminObserver(kafka.Namespace, kafka.Name)("Metadata", time.Second, nil)
 	series := func() int {
 		e.must(e.reconcile())
 		return testutil.CollectAndCount(registry, "sluice_rebalance_admin_call_duration_seconds")
@@ -438,8 +418,7 @@ func TestRequestMetricsLastAsLongAsTheirKafka(t *testing.T) {
 
 func TestLongMessagesOfAScalingFitIntoAnEvent(t *testing.T) {
 	e := newStrimziEnv(t)
-	s := &scaling{strimziScaler: &strimziScaler{recorder: events.Wrap(e, nil)}, attempts: &scalingAttempts{}}
-	s.eventOnce(reasonRebalanceFailed, strings.Repeat("ü", 2000))
+	e.shared.Event(newKafka(), driver.ReasonRebalanceFailed, strings.Repeat("ü", 2000))
 	if _, note, _ := strings.Cut(e.events[len(e.events)-1], ": "); len(note) > 1024 || !strings.HasSuffix(note, "ü…") {
 		t.Errorf("%d bytes: %s", len(note), note)
 	}

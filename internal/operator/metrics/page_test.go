@@ -187,8 +187,8 @@ func allReasons(t *testing.T) reasons {
 func (r reasons) visit(node ast.Node) bool {
 	switch n := node.(type) {
 	case *ast.ValueSpec:
-		// The type reason is that of Events, and Reason that of what a rebalance waits for.
-		if kind, _ := n.Type.(*ast.Ident); kind != nil && kind.Name == "reason" {
+		// The types reason and EventReason are those of Events, and Reason that of what a rebalance waits for.
+		if kind, _ := n.Type.(*ast.Ident); kind != nil && (kind.Name == "reason" || kind.Name == "EventReason") {
 			collect(r.events, n.Values...)
 		} else if nameOf(n.Type) == "reason" || strings.HasPrefix(nameOf(n.Names[0]), "reason") {
 			collect(r.others, n.Values...)

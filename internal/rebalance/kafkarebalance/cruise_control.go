@@ -52,7 +52,7 @@ func Request(r *apiv1.KafkaRebalance) (request cruisecontrol.Request, err error)
 	switch mode(r) {
 	case apiv1.ModeFull:
 		request.Endpoint, request.RebalanceDisk = cruisecontrol.Rebalance, r.Spec.RebalanceDisk
-		if _, there := r.Annotations[apiv1.AnnotationRelieve]; there {
+		if _, isSet := r.Annotations[apiv1.AnnotationRelieve]; isSet {
 			err = fmt.Errorf("annotation %s: Cruise Control cannot relieve only the fullest disks; remove it to balance all brokers", apiv1.AnnotationRelieve)
 		}
 	case apiv1.ModeAddBrokers:
@@ -80,7 +80,7 @@ func CruiseControlOperation(r *apiv1.KafkaRebalance, request cruisecontrol.Reque
 
 // ExcludedByCruiseControl returns the topics that match spec.excludedTopics; none if only Java knows its syntax.
 func ExcludedByCruiseControl(ctx context.Context, r *apiv1.KafkaRebalance, snapshot *proposal.Snapshot) []string {
-	topics, _ := excluded(ctx, r.Spec.ExcludedTopics, snapshot)
+	topics, _ := excludedTopics(ctx, r.Spec.ExcludedTopics, snapshot)
 	return topics
 }
 
@@ -116,7 +116,7 @@ func CruiseControlOffer(r *apiv1.KafkaRebalance, p *proposal.Proposal, result cr
 	}
 	report := awaitApproval(r, Report{Message: message, Result: &apiextensionsv1.JSON{Raw: raw}}, "")
 	load, err := json.Marshal(expectedLoad(p, result.Brokers))
-	return Offer{Proposal: p, Report: report, Data: map[string]string{keyLoad: string(load), keyPercent: "0"}, Empty: empty}, err
+	return Offer{Proposal: p, Report: report, Data: map[string]string{keyLoad: string(load), KeyPercent: "0"}, Empty: empty}, err
 }
 
 // expectedLoad has Strimzi's keys. Cruise Control reports the load before only together with every single

@@ -3,6 +3,7 @@ package kafkarebalance
 import (
 	"cmp"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"maps"
 	"math"
@@ -16,15 +17,16 @@ import (
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/internal/rebalance/executor"
 	"github.com/sluice-kafka/sluice/internal/rebalance/goal"
+	"github.com/sluice-kafka/sluice/internal/rebalance/moves"
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
 // Keys of the ConfigMap with the details of a KafkaRebalance, as in Strimzi.
 const (
 	keyLoad    = "brokerLoad.json"
-	keyMinutes = "estimatedTimeToCompletionInMinutes"
-	keyPercent = "completedByteMovementPercentage"
-	keyState   = "executorState.json"
+	KeyMinutes = "estimatedTimeToCompletionInMinutes"
+	KeyPercent = "completedByteMovementPercentage"
+	KeyState   = "executorState.json"
 )
 
 // Moving returns the report and the ConfigMap's data for a run in progress.
@@ -41,18 +43,18 @@ func Moving(p executor.Progress) (Report, map[string]string) {
 		shown.Rate = words.Size(p.Rate) + "/s"
 		message += ", " + shown.Rate
 	}
-	data := map[string]string{keyPercent: strconv.Itoa(Percent(p)), keyState: executorState(p)}
+	data := map[string]string{KeyPercent: strconv.Itoa(Percent(p)), KeyState: executorState(p)}
 	if p.Left > 0 {
 		shown.TimeLeft = duration.HumanDuration(p.Left)
 		message += ", about " + shown.TimeLeft + " left"
-		data[keyMinutes] = strconv.Itoa(int(p.Left.Round(time.Minute).Minutes()))
+		data[KeyMinutes] = strconv.Itoa(int(p.Left.Round(time.Minute).Minutes()))
 	}
 	if len(p.Waits) > 0 {
 		shown.WaitingFor = stalledFirst(p.Waits)[0].Message
 		message += "; waiting: " + Waits(p)
 	}
-	report := Report{State: apiv1.RebalanceRebalancing, Message: message + skipped(p), Progress: shown}
-	report.Warn(reasonLeftovers, p.Warnings...)
+	report := Report{State: apiv1.RebalanceRebalancing, Message: message + describeSkipped(p), Progress: shown}
+	report.Warn(reasonCleanupIncomplete, p.Warnings...)
 	if p.Stalled > 0 {
 		report.Warn(reasonStalled, fmt.Sprintf("the copying of %s has gained nothing for two minutes: %s", words.Count(p.Stalled, "replica"), Waits(p)))
 	}
@@ -79,8 +81,8 @@ func Waits(p executor.Progress) string {
 	return strings.Join(texts, "; ")
 }
 
-// skipped says what is left out of a run.
-func skipped(p executor.Progress) string {
+// describeSkipped says what is left out of a run.
+func describeSkipped(p executor.Progress) string {
 	if p.Skipped == 0 {
 		return ""
 	}
@@ -118,58 +120,56 @@ const (
 	ReasonExecutionFailed = "ExecutionFailed"
 )
 
-// maxRuns bounds the proposals that are executed for one request: Kafka may create replicas on a broker as fast
-// as it is emptied, or refuse the same move each time.
-const maxRuns = 4
+// ErrVerifying means that the goal is not met, but may be in some seconds.
+var ErrVerifying = errors.New("waiting for Kafka to show the result")
+
+// VerifyingMessage says what a run waits for after its moves.
+func VerifyingMessage(v goal.Verdict) string { return fmt.Sprintf("%v (%s)", ErrVerifying, v.Why) }
 
 // complete is the progress of a KafkaRebalance that is Ready, and of no other.
 const complete = "100%"
 
-// PlansAgain reports whether the rest of a run that was out of date is planned, whatever Kafka shows. runs is how
-// many there were for the request, this one included.
-func PlansAgain(p executor.Progress, runs int) bool { return p.OutOfDate && runs < maxRuns }
-
-// Outcome returns the report and the ConfigMap's data for a run that has done what it could.
-func Outcome(r *apiv1.KafkaRebalance, p executor.Progress, v goal.Verdict, runs int) (Report, map[string]string) {
-	return outcome(p, v, runs, thenRefresh(r))
-}
-
-// outcome ends the message of a failure with retry, which says how to try again.
-func outcome(p executor.Progress, v goal.Verdict, runs int, retry string) (report Report, data map[string]string) {
-	switch {
-	case PlansAgain(p, runs):
-		report, data = Ended(p, apiv1.RebalancePendingProposal)
-		report.Reason, report.Message = ReasonOutOfDate, "a new proposal is being made, because too much of the last one no longer applies: "+report.Message
-	case v.Answer == goal.Met:
-		report, data = Ended(p, apiv1.RebalanceReady)
-	case v.Answer == goal.NotMet && runs < maxRuns:
-		report, data = Ended(p, apiv1.RebalancePendingProposal)
-		report.Reason, report.Message = ReasonGoalNotMet, "a new proposal is being made for what is left: "+v.Why+skipped(p)
-	case v.Answer == goal.NotMet:
-		report, data = Ended(p, apiv1.RebalanceNotReady)
-		report.Reason = ReasonGoalNotMet
-		report.Message = fmt.Sprintf("after %d proposals, %s%s; check whether Kafka refuses the moves, or something else places replicas%s", runs, v.Why, skipped(p), retry)
-	default:
-		report, data = Ended(p, apiv1.RebalanceNotReady)
-		report.Reason, report.Message = ReasonGoalUnknown, "the moves have ended, but their result is not known: "+v.Why+retry
-	}
-	report.Warn(reasonReservations, v.Warnings...)
-	return report, data
-}
-
-// Failed returns the report and the ConfigMap's data for a run that its engine could not complete.
-func Failed(r *apiv1.KafkaRebalance, p executor.Progress) (Report, map[string]string) {
-	report, data := Ended(p, apiv1.RebalanceNotReady)
-	report.Reason, report.Message = ReasonExecutionFailed, report.Message+thenRefresh(r)
-	if ParseSession(r.Status.SessionID).CruiseControl.URL != "" {
+// Outcome returns the report and the ConfigMap's data for a plan of a KafkaRebalance that has ended without being stopped.
+func Outcome(r *apiv1.KafkaRebalance, result moves.Result) (Report, map[string]string) {
+	report, data := ReportOf(result, refreshHint(r))
+	if result.State == moves.Failed && ParseSession(r.Status.SessionID).CruiseControl.URL != "" {
 		report.Reason = ReasonCruiseControlFailed
 	}
 	return report, data
 }
 
-// thenRefresh is the last part of a remedy. An automatic rebalance is repeated without it.
-func thenRefresh(r *apiv1.KafkaRebalance) string {
-	if automatic(r) {
+// ReportOf translates the end of a plan into a state of a KafkaRebalance. The message of a failure ends with retry, which
+// says how to try again.
+func ReportOf(result moves.Result, retry string) (report Report, data map[string]string) {
+	p, v := result.Progress, result.Verdict
+	switch {
+	case result.State == moves.Failed:
+		report, data = Ended(p, apiv1.RebalanceNotReady)
+		report.Reason = ReasonExecutionFailed
+		report.Message += retry
+	case result.State == moves.Replanning && p.OutOfDate:
+		report, data = Ended(p, apiv1.RebalancePendingProposal)
+		report.Reason, report.Message = ReasonOutOfDate, "a new proposal is being made, because too much of the last one no longer applies: "+report.Message
+	case result.State == moves.Succeeded:
+		report, data = Ended(p, apiv1.RebalanceReady)
+	case result.State == moves.Replanning:
+		report, data = Ended(p, apiv1.RebalancePendingProposal)
+		report.Reason, report.Message = ReasonGoalNotMet, "a new proposal is being made for what is left: "+v.Why+describeSkipped(p)
+	case v.Answer == goal.NotMet:
+		report, data = Ended(p, apiv1.RebalanceNotReady)
+		report.Reason = ReasonGoalNotMet
+		report.Message = fmt.Sprintf("after %d proposals, %s%s; check whether Kafka refuses the moves, or something else places replicas%s", result.Plans, v.Why, describeSkipped(p), retry)
+	default:
+		report, data = Ended(p, apiv1.RebalanceNotReady)
+		report.Reason, report.Message = ReasonGoalUnknown, "the moves have ended, but their result is not known: "+v.Why+retry
+	}
+	report.Warn(reasonResultIncomplete, v.Warnings...)
+	return report, data
+}
+
+// refreshHint is the last part of a remedy. An automatic rebalance is repeated without it.
+func refreshHint(r *apiv1.KafkaRebalance) string {
+	if isAutomatic(r) {
 		return ""
 	}
 	return "; to try again: " + annotateCommand(r, apiv1.RebalanceRefresh)
@@ -184,19 +184,25 @@ func annotateCommand(r *apiv1.KafkaRebalance, action string) string {
 // goal is met.
 func Ended(p executor.Progress, state apiv1.RebalanceState) (Report, map[string]string) {
 	message := cmp.Or(p.Note, fmt.Sprintf("%d of %s moved as proposed", p.Finished, words.Count(p.Partitions, "partition")))
-	report := Report{State: state, Message: message + skipped(p), Progress: &apiv1.RebalanceProgress{Moved: fmt.Sprintf("%d%%", Percent(p))}}
-	report.Warn(reasonLeftovers, p.Warnings...)
+	report := Report{State: state, Message: message + describeSkipped(p), Progress: &apiv1.RebalanceProgress{Moved: fmt.Sprintf("%d%%", Percent(p))}}
+	report.Warn(reasonCleanupIncomplete, p.Warnings...)
 	if state != apiv1.RebalanceReady {
-		return report, map[string]string{keyPercent: strconv.Itoa(Percent(p)), keyState: executorState(p)}
+		return report, map[string]string{KeyPercent: strconv.Itoa(Percent(p)), KeyState: executorState(p)}
 	}
 	report.Progress.Moved = complete
-	return report, map[string]string{keyPercent: "100", keyMinutes: "0"}
+	return report, map[string]string{KeyPercent: "100", KeyMinutes: "0"}
 }
 
 // Halted returns the report and the ConfigMap's data for a run that was stopped as decided.
-func (d Decision) Halted(p executor.Progress) (Report, map[string]string) {
-	report, data := Ended(p, d.Next)
+func (d Decision) Halted(r *apiv1.KafkaRebalance, result moves.Result) (Report, map[string]string) {
+	report, data := Ended(result.Progress, d.Next)
+	if result.State == moves.Abandoned { // how far it came is not known
+		report.Progress = Waiting(r, "")
+		data = nil
+	}
 	switch d.Next {
+	case "":
+		report.Message = cmp.Or(result.Progress.Note, "No reassignment is in flight any more, and the throttles are restored")
 	case apiv1.RebalancePendingProposal:
 		report.Message = "a new proposal is being made, because " + d.Why
 	case apiv1.RebalanceRebalancing:
@@ -216,7 +222,7 @@ func Percent(p executor.Progress) int {
 }
 
 // NoProgress is the ConfigMap's data while there is no proposal.
-func NoProgress() map[string]string { return map[string]string{keyPercent: "0"} }
+func NoProgress() map[string]string { return map[string]string{KeyPercent: "0"} }
 
 // executorState has the names of Cruise Control's executor.
 func executorState(p executor.Progress) string {
@@ -241,7 +247,7 @@ func executorState(p executor.Progress) string {
 // Data is the ConfigMap's new data, which keeps the brokers' load.
 func Data(before, now map[string]string) map[string]string {
 	next := maps.Clone(now)
-	if load, there := before[keyLoad]; there && next[keyLoad] == "" {
+	if load, isSet := before[keyLoad]; isSet && next[keyLoad] == "" {
 		next[keyLoad] = load
 	}
 	return next

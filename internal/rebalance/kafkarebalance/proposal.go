@@ -29,24 +29,21 @@ type Offer struct {
 	Empty bool
 }
 
-const (
-	nothingToMove = "nothing needs to be moved"
-	notReachedYet = "the last proposal has not reached the goal; "
-)
+const nothingToMove = "nothing needs to be moved"
 
 // BuiltinOffer describes a proposal of the builtin engine.
 func BuiltinOffer(r *apiv1.KafkaRebalance, p *proposal.Proposal) (Offer, error) {
-	report := summary(p, r.Spec.ReplicationThrottle)
+	report := Summary(p, r.Spec.ReplicationThrottle)
 	var err error
 	if report.Result, err = result(r, p); err != nil {
 		return Offer{}, err
 	}
 	data, err := brokerLoad(p)
-	return Offer{Proposal: p, Report: awaitApproval(r, report, takes(p, r.Spec.ReplicationThrottle)), Data: data, Empty: len(p.Steps) == 0}, err
+	return Offer{Proposal: p, Report: awaitApproval(r, report, estimatedDuration(p, r.Spec.ReplicationThrottle)), Data: data, Empty: len(p.Steps) == 0}, err
 }
 
-// summary says what a proposal of the builtin engine copies, and warns of what it does not reach.
-func summary(p *proposal.Proposal, throttle int64) Report {
+// Summary says what a proposal of the builtin engine copies, and warns of what it does not reach.
+func Summary(p *proposal.Proposal, throttle int64) Report {
 	report := Report{Message: nothingToMove}
 	unreached := Obstacles(p)
 	report.Warn(reasonIncomplete, unreached...)
@@ -59,7 +56,7 @@ func summary(p *proposal.Proposal, throttle int64) Report {
 	case len(p.Steps) > 0 && !slices.ContainsFunc(p.Steps, movesReplicas):
 		report.Message = fmt.Sprintf("the leadership of %s will change, and nothing will be copied", words.Count(len(p.Steps), "partition"))
 	case len(p.Steps) > 0:
-		report.Message = fmt.Sprintf("%s, which takes about %s at %s/s for each broker", copies(p), takes(p, throttle), words.Size(rate(throttle)))
+		report.Message = fmt.Sprintf("%s, which takes about %s at %s/s for each broker", describeCopies(p), estimatedDuration(p, throttle), words.Size(EffectiveRate(throttle)))
 	case len(unreached) > 0:
 		report.Message = "nothing can be moved"
 	}
@@ -77,58 +74,58 @@ func Announcement(p *proposal.Proposal, wantsTraffic bool) string {
 	if wantsTraffic && p.Traffic == nil {
 		sentences = append(sentences, WithoutTraffic)
 	}
-	return strings.Join(append(sentences, copies(p)), " ") + trafficSummary(p)
+	return strings.Join(append(sentences, describeCopies(p)), " ") + trafficSummary(p)
 }
 
-// copies says how much a proposal copies.
-func copies(p *proposal.Proposal) string {
+// describeCopies says how much a proposal copies.
+func describeCopies(p *proposal.Proposal) string {
 	return fmt.Sprintf("%s of %s will be copied", words.Size(p.Bytes()), words.Count(len(p.Steps), "partition"))
 }
 
 // Obstacles say why a proposal does not move more.
-func Obstacles(p *proposal.Proposal) []string { return append(leftOut(p), unmet(p)...) }
+func Obstacles(p *proposal.Proposal) []string { return append(describeLeftOut(p), describeUnmet(p)...) }
 
-func takes(p *proposal.Proposal, throttle int64) string {
-	return duration.HumanDuration(p.Duration(rate(throttle)))
+func estimatedDuration(p *proposal.Proposal, throttle int64) string {
+	return duration.HumanDuration(p.Duration(EffectiveRate(throttle)))
 }
 
-// OfTheRest returns an offer for what an approved one has left.
-func (o Offer) OfTheRest() Offer {
-	o.Report.Message = notReachedYet + o.Report.Message
-	return o
+// Replanned returns the report of a proposal for what an earlier one has left.
+func (r Report) Replanned() Report {
+	r.Message = "the last proposal has not reached the goal; " + r.Message
+	return r
 }
 
 // WithVerdict returns an Empty offer with the verdict on its goal. Only one whose goal is met can be approved, and
 // the rest of an approved request needs no approval.
-func (o Offer) WithVerdict(r *apiv1.KafkaRebalance, v goal.Verdict, rest bool) Offer {
-	if o.Report = withVerdict(o.Report, o.Proposal, v, rest, thenRefresh(r)); o.Report.State == apiv1.RebalanceReady {
-		o.Data[keyPercent], o.Data[keyMinutes] = "100", "0"
+func (o Offer) WithVerdict(r *apiv1.KafkaRebalance, v goal.Verdict, isReplanning bool) Offer {
+	if o.Report = EmptyProposalReport(o.Report, o.Proposal, v, isReplanning, refreshHint(r)); o.Report.State == apiv1.RebalanceReady {
+		o.Data[KeyPercent], o.Data[KeyMinutes] = "100", "0"
 	}
 	return o
 }
 
-// withVerdict is for a proposal that moves nothing. retry says how to try again.
-func withVerdict(report Report, p *proposal.Proposal, v goal.Verdict, rest bool, retry string) Report {
+// EmptyProposalReport adds the verdict to the report of a proposal that moves nothing. retry says how to try again.
+func EmptyProposalReport(report Report, p *proposal.Proposal, v goal.Verdict, isReplanning bool, retry string) Report {
 	switch {
 	case v.Answer != goal.Met:
 		report.State, report.Progress = apiv1.RebalanceNotReady, &apiv1.RebalanceProgress{}
-		report.Reason, report.Message = ReasonGoalNotMet, whyNot(p, v)+retry
+		report.Reason, report.Message = ReasonGoalNotMet, explainUnmetGoal(p, v)+retry
 		if v.Answer == goal.Unknown {
 			report.Reason = ReasonGoalUnknown
 		}
-	case rest:
+	case isReplanning:
 		report.State, report.Progress = apiv1.RebalanceReady, &apiv1.RebalanceProgress{Moved: complete}
 		report.Message = "the goal is met without another proposal"
 	}
-	report.Warn(reasonReservations, v.Warnings...)
+	report.Warn(reasonResultIncomplete, v.Warnings...)
 	return report
 }
 
-// whyNot says what is left, and what keeps a proposal from moving it.
-func whyNot(p *proposal.Proposal, v goal.Verdict) string {
-	causes := leftOut(p)
+// explainUnmetGoal says what is left, and what keeps a proposal from moving it.
+func explainUnmetGoal(p *proposal.Proposal, v goal.Verdict) string {
+	causes := describeLeftOut(p)
 	if p.Operation.Mode != placement.Relieve { // its verdict has these
-		causes = append(causes, unmet(p)...)
+		causes = append(causes, describeUnmet(p)...)
 	}
 	switch {
 	case len(p.LeftOut) > 0:
@@ -139,8 +136,8 @@ func whyNot(p *proposal.Proposal, v goal.Verdict) string {
 	return strings.Join(slices.Insert(causes, 0, v.Why), "; ")
 }
 
-func awaitApproval(r *apiv1.KafkaRebalance, report Report, takes string) Report {
-	report.State, report.Progress = apiv1.RebalanceProposalReady, &apiv1.RebalanceProgress{Moved: "0%", TimeLeft: takes}
+func awaitApproval(r *apiv1.KafkaRebalance, report Report, timeLeft string) Report {
+	report.State, report.Progress = apiv1.RebalanceProposalReady, &apiv1.RebalanceProgress{Moved: "0%", TimeLeft: timeLeft}
 	if r.Annotations[apiv1.AnnotationRebalanceAutoApproval] != "true" {
 		report.Message += "; to start: " + annotateCommand(r, apiv1.RebalanceApprove)
 		report.Progress.WaitingFor = "approval"
@@ -148,7 +145,8 @@ func awaitApproval(r *apiv1.KafkaRebalance, report Report, takes string) Report 
 	return report
 }
 
-func rate(throttle int64) int64 {
+// EffectiveRate is the rate that estimates of time assume for a throttle, which is zero if the user has set none.
+func EffectiveRate(throttle int64) int64 {
 	if throttle > 0 {
 		return throttle
 	}
@@ -158,8 +156,8 @@ func rate(throttle int64) int64 {
 // reasonIncomplete warns that the proposal does not reach everything that was requested.
 const reasonIncomplete = "ProposalIncomplete"
 
-// leftOut says which partitions a proposal cannot change, with an example.
-func leftOut(p *proposal.Proposal) []string {
+// describeLeftOut says which partitions a proposal cannot change, with an example.
+func describeLeftOut(p *proposal.Proposal) []string {
 	if len(p.LeftOut) == 0 {
 		return nil
 	}
@@ -167,8 +165,8 @@ func leftOut(p *proposal.Proposal) []string {
 	return []string{fmt.Sprintf("%s cannot be changed as requested, such as %s-%d: %s", words.Count(len(p.LeftOut), "partition"), l.Topic, l.Partition, l.Why)}
 }
 
-// unmet says for which brokers a proposal does not reach its goal, with an example.
-func unmet(p *proposal.Proposal) (texts []string) {
+// describeUnmet says for which brokers a proposal does not reach its goal, with an example.
+func describeUnmet(p *proposal.Proposal) (texts []string) {
 	if n := len(p.Unmet); n > 0 {
 		texts = append(texts, fmt.Sprintf("broker %d: %s", p.Unmet[0].Broker, p.Unmet[0].Why))
 		if n > 1 {
@@ -198,7 +196,7 @@ func result(r *apiv1.KafkaRebalance, p *proposal.Proposal) (*apiextensionsv1.JSO
 		}
 	}
 	var text strings.Builder
-	if err := p.Write(&text, rate(r.Spec.ReplicationThrottle)); err != nil {
+	if err := p.Write(&text, EffectiveRate(r.Spec.ReplicationThrottle)); err != nil {
 		return nil, err
 	}
 	fields := map[string]any{
@@ -245,7 +243,7 @@ func brokerLoad(p *proposal.Proposal) (map[string]string, error) {
 	if err != nil {
 		return nil, err
 	}
-	return map[string]string{keyLoad: string(text), keyPercent: "0"}, nil
+	return map[string]string{keyLoad: string(text), KeyPercent: "0"}, nil
 }
 
 // change of a number, as Strimzi writes it.

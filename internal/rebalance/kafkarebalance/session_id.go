@@ -1,6 +1,7 @@
 package kafkarebalance
 
 import (
+	"crypto/sha256"
 	"fmt"
 	"regexp"
 	"strconv"
@@ -45,7 +46,7 @@ func ParseSession(text string) Session {
 // KafkaOf is the name of the Kafka that a KafkaRebalance applies to: that in its label, unless it is still
 // moving replicas of another one.
 func KafkaOf(r *apiv1.KafkaRebalance) string {
-	if s := ParseSession(r.Status.SessionID); s.Kafka != "" && holds(r) {
+	if s := ParseSession(r.Status.SessionID); s.Kafka != "" && hasFinalizer(r) {
 		return s.Kafka
 	}
 	return r.Labels[apiv1.LabelCluster]
@@ -79,3 +80,16 @@ func planOf(m []string) Plan {
 	count, _ := strconv.Atoi(m[1])
 	return Plan{First: first, Count: count, Hash: m[2]}
 }
+
+// Next returns the location for the next proposal, without a Count.
+func (p Plan) Next() Plan { return Plan{First: p.First + p.Count} }
+
+// ID is what users approve. It covers the stored bytes, which include when the cluster was observed, so no
+// approval applies to another proposal.
+func (p Plan) ID() string {
+	sum := sha256.Sum256([]byte(p.String()))
+	return fmt.Sprintf("p-%x", sum[:8])
+}
+
+// IsPlan reports whether ParsePlan can read a text.
+func IsPlan(text string) bool { return wholePlan.MatchString(text) }

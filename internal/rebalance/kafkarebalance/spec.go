@@ -28,12 +28,12 @@ func Operation(ctx context.Context, r *apiv1.KafkaRebalance, snapshot *proposal.
 	if leaders {
 		op.Mode = placement.Leaders
 	}
-	if text, there := r.Annotations[apiv1.AnnotationBalance]; there {
+	if text, isSet := r.Annotations[apiv1.AnnotationBalance]; isSet {
 		if op.Deviation, err = placement.ParseShare(text); err != nil {
 			return op, fmt.Errorf("annotation %s: %w", apiv1.AnnotationBalance, err)
 		}
 	}
-	op.ExcludedTopics, err = excluded(ctx, r.Spec.ExcludedTopics, snapshot)
+	op.ExcludedTopics, err = excludedTopics(ctx, r.Spec.ExcludedTopics, snapshot)
 	return op, err
 }
 
@@ -46,7 +46,7 @@ func modeOperation(r *apiv1.KafkaRebalance) (op placement.Operation, err error) 
 			return op, errors.New("spec.rebalanceDisk: Sluice does not even out the disks within brokers; " +
 				"remove it, or empty a disk with spec.mode: remove-disks")
 		}
-		if text, there := r.Annotations[apiv1.AnnotationRelieve]; there {
+		if text, isSet := r.Annotations[apiv1.AnnotationRelieve]; isSet {
 			op.Mode = placement.Relieve
 			if op.DiskLimit, err = placement.ParseShare(text); err != nil {
 				return op, fmt.Errorf("annotation %s: %w", apiv1.AnnotationRelieve, err)
@@ -65,7 +65,7 @@ func modeOperation(r *apiv1.KafkaRebalance) (op placement.Operation, err error) 
 // CheckBrokers refuses the removal of a broker that Kafka knows nothing of. It would count as empty, and its ID is
 // probably mistyped. The brokers of an automatic rebalance are those of the pools, which may never have started.
 func CheckBrokers(r *apiv1.KafkaRebalance, p *proposal.Proposal) error {
-	if p.Operation.Mode != placement.RemoveBrokers || automatic(r) {
+	if p.Operation.Mode != placement.RemoveBrokers || isAutomatic(r) {
 		return nil
 	}
 	for _, id := range p.Operation.Brokers {
@@ -76,7 +76,7 @@ func CheckBrokers(r *apiv1.KafkaRebalance, p *proposal.Proposal) error {
 	return nil
 }
 
-func automatic(r *apiv1.KafkaRebalance) bool {
+func isAutomatic(r *apiv1.KafkaRebalance) bool {
 	return slices.Contains(r.Finalizers, apiv1.FinalizerAutoRebalance)
 }
 
@@ -114,7 +114,7 @@ func brokerIDs(ids []int64) ([]int32, error) {
 	return slices.Compact(out), nil
 }
 
-func excluded(ctx context.Context, text string, snapshot *proposal.Snapshot) ([]string, error) {
+func excludedTopics(ctx context.Context, text string, snapshot *proposal.Snapshot) ([]string, error) {
 	if text == "" {
 		return nil, nil
 	}
@@ -178,8 +178,8 @@ func EmptiedDirs(r *apiv1.KafkaRebalance) map[int32][]string {
 
 const reasonIgnored = "IgnoredFields"
 
-// ignored warns of fields that the engine of a proposal does not support.
-func ignored(r *apiv1.KafkaRebalance, s Session) map[string]string {
+// ignoredFieldWarnings warns of fields that the engine of a proposal does not support.
+func ignoredFieldWarnings(r *apiv1.KafkaRebalance, s Session) map[string]string {
 	builtin := s.CruiseControl.URL == ""
 	disks := !builtin && mode(r) == apiv1.ModeRemoveDisks
 	noGoals := builtin || disks

@@ -17,17 +17,17 @@ func Decide(in Input) Decision {
 	r := in.Rebalance
 	switch {
 	case in.Cluster != Ours:
-		return withoutCluster(in)
-	case r.State() == apiv1.RebalanceRebalancing && (holds(r) || r.DeletionTimestamp == nil):
-		return unlessClusterPaused(in, underWay(r))
-	case holds(r):
+		return decideWithoutCluster(in)
+	case r.State() == apiv1.RebalanceRebalancing && (hasFinalizer(r) || r.DeletionTimestamp == nil):
+		return unlessClusterPaused(in, decideWhileMoving(r))
+	case hasFinalizer(r):
 		return Decision{Verb: Release, Next: r.State()}
 	case r.DeletionTimestamp != nil || r.IsTemplate():
 		return Decision{Verb: Leave, Why: "it is a template or being deleted"}
 	case apiv1.Paused(r):
-		return pause(r)
+		return decideWhilePaused(r)
 	}
-	return unlessClusterPaused(in, waiting(in))
+	return unlessClusterPaused(in, decideWhileIdle(in))
 }
 
 // Decision is what to do next.
@@ -35,12 +35,12 @@ type Decision struct {
 	Verb Verb
 	// Next is the state to enter afterwards; empty if the resource is released.
 	Next apiv1.RebalanceState
-	// Acted reports that the annotation strimzi.io/rebalance has been processed then.
-	Acted bool
+	// RemovesAction reports that the annotation strimzi.io/rebalance has been processed, and is removed.
+	RemovesAction bool
 	// Rejected says why the annotation has no effect.
 	Rejected string
-	// Held says why an approved proposal does not start.
-	Held string
+	// PausedBy says why an approved proposal does not start.
+	PausedBy string
 	// Reason for the state, in CamelCase; it may be empty.
 	Reason string
 	// Why explains the decision, for the status and the log.
@@ -106,15 +106,15 @@ const (
 	ReasonRecordUnreadable = "RecordUnreadable"
 )
 
-func withoutCluster(in Input) Decision {
+func decideWithoutCluster(in Input) Decision {
 	r := in.Rebalance
 	switch {
 	case in.Cluster == TakenBack && r.State() == apiv1.RebalanceRebalancing:
 		return Decision{Verb: Halt, Why: "Sluice no longer runs its cluster"}
-	case in.Cluster == Missing && holds(r) && r.State() == apiv1.RebalanceRebalancing && underWay(r).Verb == Move:
+	case in.Cluster == Missing && hasFinalizer(r) && r.State() == apiv1.RebalanceRebalancing && decideWhileMoving(r).Verb == Move:
 		// If the Kafka is recreated from its disks, its copies are still in flight and throttled.
 		return Decision{Verb: Enter, Next: apiv1.RebalanceRebalancing, Why: in.Missing}
-	case holds(r):
+	case hasFinalizer(r):
 		return Decision{Verb: Release, Why: "Sluice no longer runs its cluster"}
 	case in.Cluster == Foreign || r.DeletionTimestamp != nil || r.IsTemplate() || staysEnded(r):
 		return Decision{Verb: Leave, Why: "Sluice does not run its cluster"}
@@ -122,8 +122,8 @@ func withoutCluster(in Input) Decision {
 	return Decision{Verb: Enter, Next: apiv1.RebalanceNotReady, Reason: ReasonClusterMissing, Why: in.Missing}
 }
 
-// underWay decides for a KafkaRebalance that may have replicas in flight.
-func underWay(r *apiv1.KafkaRebalance) Decision {
+// decideWhileMoving decides for a KafkaRebalance that may have replicas in flight.
+func decideWhileMoving(r *apiv1.KafkaRebalance) Decision {
 	action := r.Annotations[apiv1.AnnotationRebalance]
 	switch {
 	case r.DeletionTimestamp != nil:
@@ -131,49 +131,49 @@ func underWay(r *apiv1.KafkaRebalance) Decision {
 	case r.IsTemplate():
 		return Decision{Verb: Halt, Next: apiv1.RebalanceStopped, Why: "it has become a template"}
 	case action == apiv1.RebalanceStop:
-		return Decision{Verb: Halt, Next: apiv1.RebalanceStopped, Acted: true, Why: "it was stopped"}
+		return Decision{Verb: Halt, Next: apiv1.RebalanceStopped, RemovesAction: true, Why: "it was stopped"}
 	case apiv1.Paused(r):
 		return Decision{Verb: Halt, Next: apiv1.RebalancePaused, Why: "it is paused"}
 	case action == apiv1.RebalanceRefresh:
-		return Decision{Verb: Halt, Next: apiv1.RebalancePendingProposal, Acted: true, Why: "a new proposal was requested"}
+		return Decision{Verb: Halt, Next: apiv1.RebalancePendingProposal, RemovesAction: true, Why: "a new proposal was requested"}
 	case ParseSession(r.Status.SessionID).Plan.Count == 0:
 		return Decision{Verb: Release, Next: apiv1.RebalancePendingProposal, Reason: ReasonProposalLost, Why: "it was run by another operator"}
-	case asksForOther(r):
+	case specChanged(r):
 		return Decision{Verb: Halt, Next: apiv1.RebalancePendingProposal, Why: "its specification has changed"}
 	}
 	d := Decision{Verb: Move, Next: apiv1.RebalanceReady}
-	return d.answer(r, apiv1.RebalanceRebalancing, apiv1.RebalanceApprove)
+	return d.discardAction(r, apiv1.RebalanceRebalancing, apiv1.RebalanceApprove)
 }
 
-// waiting decides for a KafkaRebalance that moves nothing.
-func waiting(in Input) Decision {
+// decideWhileIdle decides for a KafkaRebalance that moves nothing.
+func decideWhileIdle(in Input) Decision {
 	r := in.Rebalance
 	state := r.State()
 	if state == apiv1.RebalancePendingProposal {
 		if r.Annotations[apiv1.AnnotationRebalance] == apiv1.RebalanceStop {
-			return Decision{Verb: Enter, Next: apiv1.RebalanceStopped, Acted: true, Why: "it was stopped before it had a proposal"}
+			return Decision{Verb: Enter, Next: apiv1.RebalanceStopped, RemovesAction: true, Why: "it was stopped before it had a proposal"}
 		}
 		d := Decision{Verb: Propose, Next: apiv1.RebalanceProposalReady}
-		return d.answer(r, state, apiv1.RebalanceRefresh)
+		return d.discardAction(r, state, apiv1.RebalanceRefresh)
 	}
 	if needsProposal(r) || engineChanged(in) {
 		acted := r.Annotations[apiv1.AnnotationRebalance] == apiv1.RebalanceRefresh
-		return Decision{Verb: Enter, Next: apiv1.RebalancePendingProposal, Acted: acted, Why: "a proposal is being made"}
+		return Decision{Verb: Enter, Next: apiv1.RebalancePendingProposal, RemovesAction: acted, Why: "a proposal is being made"}
 	}
 	approved := r.Annotations[apiv1.AnnotationRebalance] == apiv1.RebalanceApprove
 	if state == apiv1.RebalanceProposalReady && (approved || r.Annotations[apiv1.AnnotationRebalanceAutoApproval] == "true") {
-		return Decision{Verb: Move, Next: apiv1.RebalanceReady, Acted: approved, Why: "it was approved"}
+		return Decision{Verb: Move, Next: apiv1.RebalanceReady, RemovesAction: approved, Why: "it was approved"}
 	}
 	done := ""
 	if state == apiv1.RebalanceStopped {
 		done = apiv1.RebalanceStop
 	}
-	return enter(state, "").answer(r, state, done)
+	return enter(state, "").discardAction(r, state, done)
 }
 
 // needsProposal reports whether there is no proposal, or another one was requested.
 func needsProposal(r *apiv1.KafkaRebalance) bool {
-	if r.Annotations[apiv1.AnnotationRebalance] == apiv1.RebalanceRefresh || asksForOther(r) {
+	if r.Annotations[apiv1.AnnotationRebalance] == apiv1.RebalanceRefresh || specChanged(r) {
 		return true
 	}
 	switch r.State() {
@@ -187,21 +187,21 @@ func needsProposal(r *apiv1.KafkaRebalance) bool {
 	return false
 }
 
-// ended reports whether only a refresh or an edit may start a KafkaRebalance again. Its state must not be
+// hasEnded reports whether only a refresh or an edit may start a KafkaRebalance again. Its state must not be
 // replaced by one that passes: the brokers that it emptied may be in use by then.
-func ended(r *apiv1.KafkaRebalance) bool {
+func hasEnded(r *apiv1.KafkaRebalance) bool {
 	state := r.State()
 	return state == apiv1.RebalanceReady || state == apiv1.RebalanceStopped || state == apiv1.RebalanceNotReady && reasonOf(r) != ReasonClusterMissing
 }
 
-func staysEnded(r *apiv1.KafkaRebalance) bool { return ended(r) && !needsProposal(r) }
+func staysEnded(r *apiv1.KafkaRebalance) bool { return hasEnded(r) && !needsProposal(r) }
 
 func enter(state apiv1.RebalanceState, why string) Decision {
 	return Decision{Verb: Enter, Next: state, Why: why}
 }
 
-// holds reports whether a KafkaRebalance may have replicas in flight.
-func holds(r *apiv1.KafkaRebalance) bool {
+// hasFinalizer reports whether a KafkaRebalance may have replicas in flight.
+func hasFinalizer(r *apiv1.KafkaRebalance) bool {
 	return slices.Contains(r.Finalizers, apiv1.FinalizerRebalance)
 }
 
@@ -215,24 +215,24 @@ func reasonOf(r *apiv1.KafkaRebalance) string {
 	return ""
 }
 
-// accepted are the actions that Strimzi accepts in a state.
-var accepted = map[apiv1.RebalanceState][]string{
+// acceptedActions are the actions that Strimzi accepts in a state.
+var acceptedActions = map[apiv1.RebalanceState][]string{
 	apiv1.RebalancePendingProposal: {apiv1.RebalanceRefresh, apiv1.RebalanceStop},
 	apiv1.RebalanceProposalReady:   {apiv1.RebalanceApprove, apiv1.RebalanceRefresh},
 	apiv1.RebalanceRebalancing:     {apiv1.RebalanceRefresh, apiv1.RebalanceStop},
 }
 
-// answer handles an action without effect: one that was already processed, as after a crash, or one that is
+// discardAction handles an action without effect: one that was already processed, as after a crash, or one that is
 // not accepted. Both are removed: otherwise an approval would apply to the next proposal, which nobody has
 // read.
-func (d Decision) answer(r *apiv1.KafkaRebalance, state apiv1.RebalanceState, done string) Decision {
-	action, there := r.Annotations[apiv1.AnnotationRebalance]
-	if !there {
+func (d Decision) discardAction(r *apiv1.KafkaRebalance, state apiv1.RebalanceState, done string) Decision {
+	action, isSet := r.Annotations[apiv1.AnnotationRebalance]
+	if !isSet {
 		return d
 	}
-	d.Acted = true
+	d.RemovesAction = true
 	if action != done {
-		actions := accepted[state]
+		actions := acceptedActions[state]
 		if actions == nil {
 			actions = []string{apiv1.RebalanceRefresh}
 		}
@@ -244,9 +244,9 @@ func (d Decision) answer(r *apiv1.KafkaRebalance, state apiv1.RebalanceState, do
 // ReasonInvalidAnnotation is Strimzi's reason for an action that is not accepted in a state.
 const ReasonInvalidAnnotation = "InvalidAnnotation"
 
-// asksForOther reports whether the specification has changed since the proposal. Throttles and limits do not
+// specChanged reports whether the specification has changed since the proposal. Throttles and limits do not
 // count: they apply to a run at once.
-func asksForOther(r *apiv1.KafkaRebalance) bool {
+func specChanged(r *apiv1.KafkaRebalance) bool {
 	s := ParseSession(r.Status.SessionID)
 	if s.Request == "" { // Sluice has made none: every edit counts, as in Strimzi
 		return r.Status.ObservedGeneration > 0 && r.Generation > r.Status.ObservedGeneration
@@ -275,7 +275,7 @@ func Digest(r *apiv1.KafkaRebalance, at cruisecontrol.Location) string {
 	parts := []any{r.Labels[apiv1.LabelCluster], spec, r.Annotations[apiv1.AnnotationRelieve], r.Annotations[apiv1.AnnotationBalance]}
 	// These count only if they are set: the digests that releases have stored must stay the same.
 	for _, name := range []string{apiv1.AnnotationTraffic, apiv1.AnnotationLeadersOnly} {
-		if value, there := r.Annotations[name]; there {
+		if value, isSet := r.Annotations[name]; isSet {
 			parts = append(parts, name, value)
 		}
 	}
@@ -290,9 +290,9 @@ func Digest(r *apiv1.KafkaRebalance, at cruisecontrol.Location) string {
 // ReasonClusterPaused says that an approved proposal waits until its Kafka is reconciled again.
 const ReasonClusterPaused = "ClusterPaused"
 
-// pause decides for a paused KafkaRebalance that moves nothing.
-func pause(r *apiv1.KafkaRebalance) Decision {
-	if ended(r) {
+// decideWhilePaused decides for a paused KafkaRebalance that moves nothing.
+func decideWhilePaused(r *apiv1.KafkaRebalance) Decision {
+	if hasEnded(r) {
 		return Decision{Verb: Leave, Why: "it is paused, and has ended"}
 	}
 	return enter(apiv1.RebalancePaused, "")
@@ -307,10 +307,10 @@ func unlessClusterPaused(in Input, d Decision) Decision {
 	}
 	why := fmt.Sprintf("Kafka %s is paused; the rebalance goes on when you remove its annotation %s", KafkaOf(r), apiv1.AnnotationPauseReconciliation)
 	if r.State() != apiv1.RebalanceRebalancing {
-		return Decision{Verb: Enter, Next: r.State(), Held: why}
+		return Decision{Verb: Enter, Next: r.State(), PausedBy: why}
 	}
 	d.Verb, d.Next, d.Reason, d.Why = Enter, apiv1.RebalanceRebalancing, ReasonClusterPaused, why
-	if holds(r) {
+	if hasFinalizer(r) {
 		d.Verb = Halt
 	}
 	return d

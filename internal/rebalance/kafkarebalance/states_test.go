@@ -143,7 +143,7 @@ func TestDecide(t *testing.T) {
 	for name, tc := range tests {
 		t.Run(name, func(t *testing.T) {
 			got := Decide(Input{Rebalance: tc.r, Cluster: tc.cluster, Missing: "there is none"})
-			if got.Verb != tc.do || got.Next != tc.next || got.Acted != tc.acted {
+			if got.Verb != tc.do || got.Next != tc.next || got.RemovesAction != tc.acted {
 				t.Errorf("got %+v, want %s, then %q; acted %v", got, tc.do, tc.next, tc.acted)
 			}
 			if tc.rejected == "" && got.Rejected != "" || !strings.Contains(got.Rejected, tc.rejected) {

@@ -8,6 +8,7 @@ import (
 
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/internal/rebalance/executor"
+	"github.com/sluice-kafka/sluice/internal/rebalance/moves"
 	"github.com/sluice-kafka/sluice/internal/rebalance/placement"
 )
 
@@ -90,7 +91,7 @@ func TestStalledCopiesComeFirst(t *testing.T) {
 // The operator may die between the status and the removal of the finalizer.
 func TestReleaseKeepsWhyItHasEnded(t *testing.T) {
 	r := newRebalance(apiv1.RebalanceRebalancing)
-	report, _ := Failed(r, executor.Progress{State: executor.Failed, Note: "a permission is missing"})
+	report, _ := Outcome(r, moves.Result{State: moves.Failed, Progress: executor.Progress{State: executor.Failed, Note: "a permission is missing"}})
 	r.Status = Status(r, report, now)
 	d := Decide(Input{Rebalance: r})
 	got := Status(r, Report{State: d.Next, Reason: d.Reason, Message: d.Why}, now).Conditions[0]

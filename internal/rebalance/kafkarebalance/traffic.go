@@ -18,7 +18,7 @@ const WithoutTraffic = "The traffic was not measured in time, so this plan balan
 
 // PlannedMode returns the mode in which the builtin engine plans a valid KafkaRebalance.
 func PlannedMode(r *apiv1.KafkaRebalance) placement.Mode {
-	if _, there := r.Annotations[apiv1.AnnotationRelieve]; there && mode(r) == apiv1.ModeFull {
+	if _, isSet := r.Annotations[apiv1.AnnotationRelieve]; isSet && mode(r) == apiv1.ModeFull {
 		return placement.Relieve
 	}
 	if leaders, _ := LeadersOnly(r, false); leaders {
@@ -42,16 +42,16 @@ func WantsTraffic(r *apiv1.KafkaRebalance, k *apiv1.Kafka) bool {
 // AsksForSamples reports whether a KafkaRebalance has its cluster sampled. It does until it has ended: it may be
 // refreshed, or need a proposal for the rest.
 func AsksForSamples(r *apiv1.KafkaRebalance) bool {
-	return WantsTraffic(r, nil) && !ended(r) && !r.IsTemplate() && !apiv1.Paused(r) && r.DeletionTimestamp == nil
+	return WantsTraffic(r, nil) && !hasEnded(r) && !r.IsTemplate() && !apiv1.Paused(r) && r.DeletionTimestamp == nil
 }
 
 // LeadersOnly reports whether a KafkaRebalance may only change leaders. The error says what is wrong with that
 // annotation; nothing may be copied then.
 func LeadersOnly(r *apiv1.KafkaRebalance, cruiseControl bool) (bool, error) {
-	text, there := r.Annotations[apiv1.AnnotationLeadersOnly]
+	text, isSet := r.Annotations[apiv1.AnnotationLeadersOnly]
 	_, relieves := r.Annotations[apiv1.AnnotationRelieve]
 	switch {
-	case !there || text == "false":
+	case !isSet || text == "false":
 		return false, nil
 	case text != "true":
 		return false, errors.New(`must be "true" or "false"`)

@@ -11,10 +11,10 @@ import (
 const (
 	// reasonDrawbacks: the proposal makes something worse, such as the spread over racks.
 	reasonDrawbacks = "ProposalHasDrawbacks"
-	// reasonReservations: the goal is met, but imbalance remains or something could not be checked.
-	reasonReservations = "ResultIncomplete"
-	// reasonLeftovers: a run has left a reassignment or a throttle behind.
-	reasonLeftovers = "CleanupIncomplete"
+	// reasonResultIncomplete: the goal is met, but imbalance remains or something could not be checked.
+	reasonResultIncomplete = "ResultIncomplete"
+	// reasonCleanupIncomplete: a run has left a reassignment or a throttle behind.
+	reasonCleanupIncomplete = "CleanupIncomplete"
 	// reasonStalled: copies gain nothing.
 	reasonStalled = "CopiesStalled"
 )
@@ -31,7 +31,7 @@ func (r *Report) Warn(reason string, texts ...string) {
 // warningsOf returns the warnings after a report. They last as long as their proposal, unless they are about
 // the present.
 func warningsOf(r *apiv1.KafkaRebalance, report Report, next Session) map[string]string {
-	warnings := ignored(r, next)
+	warnings := ignoredFieldWarnings(r, next)
 	sameProposal := next.Plan.Hash != "" && next.Plan.Hash == ParseSession(r.Status.SessionID).Plan.Hash
 	for _, c := range r.Status.Conditions {
 		lasts := sameProposal

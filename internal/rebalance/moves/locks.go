@@ -7,6 +7,8 @@ import (
 	"fmt"
 	"slices"
 	"sync"
+
+	"github.com/sluice-kafka/sluice/internal/rebalance/placement"
 )
 
 // ErrBusy means that a mover has to wait for another one.
@@ -16,6 +18,14 @@ var ErrBusy = errors.New("waiting")
 type Holder struct {
 	Mover Mover
 	Name  string
+}
+
+// InMode returns the holder of a plan in some mode: a rebalance that only changes leaders has other priorities.
+func (h Holder) InMode(mode placement.Mode) Holder {
+	if mode.OnlyReorders() && !h.Mover.OnlyChangesLeaders() {
+		h.Mover = LeaderRebalance
+	}
+	return h
 }
 
 // Busy returns the ErrBusy of a mover that waits for this one.

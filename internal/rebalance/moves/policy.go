@@ -10,6 +10,7 @@ import (
 
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/internal/cruisecontrol"
+	"github.com/sluice-kafka/sluice/internal/rebalance/executor"
 	"github.com/sluice-kafka/sluice/internal/rebalance/kafkaannotations"
 	"github.com/sluice-kafka/sluice/internal/rebalance/placement"
 )
@@ -101,6 +102,17 @@ func (p Policy) CruiseControl() (cruisecontrol.Location, error) {
 
 // Demoted returns the brokers that the annotation demotes. Those that the command has demoted are marked in Kafka.
 func (p Policy) Demoted() (map[int32]bool, error) { return kafkaannotations.Demoted(p.Kafka) }
+
+// Restrict adds the brokers that are closed and demoted now to the settings of a turn. It never fails for a stop.
+func (p Policy) Restrict(settings executor.Settings) (executor.Settings, error) {
+	closed, err := p.Closed()
+	if err != nil && !settings.Stop {
+		return settings, err
+	}
+	settings.Cordons = WithoutReasons(closed)
+	settings.Demoted, _ = p.Demoted() // an invalid list holds up the next plan, but a plan that has begun must be able to end
+	return settings, nil
+}
 
 // DiskLimit returns the share of a disk that moves may fill; zero for the planner's default.
 func (p Policy) DiskLimit() (float64, error) {
@@ -240,7 +252,7 @@ func (p Policy) needsMovesUnpaused() Blocker {
 	if invalid.Blocks() {
 		return invalid
 	}
-	return blockedIf(values.Paused, MovesPaused, "moves are paused: remove the annotation %s from the Kafka to continue", apiv1.AnnotationPauseRebalance)
+	return blockedIf(values.Paused, MovesPaused, "the Kafka has the annotation %s: remove it to continue", apiv1.AnnotationPauseRebalance)
 }
 
 // needsValidThrottle keeps copies from taking more bandwidth than the user wants to give them.

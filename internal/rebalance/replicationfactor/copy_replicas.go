@@ -19,18 +19,13 @@ import (
 const (
 	// replanInterval is the minimum time between plans: with each plan the executor forgets how fast it may copy.
 	replanInterval = time.Minute
-	// failurePause is how long the topics of a run that has failed wait: somebody has to remove the cause.
-	failurePause = 10 * time.Minute
-	// cordonsInterval is how often a run reads the cordons that Kubernetes knows of.
-	cordonsInterval = 10 * time.Second
 )
 
 // Turn continues the changes, and returns how long to wait before the next turn; zero if nothing is left to
 // do. With stop it ends them: reassignments in flight are cancelled if that is safe, and throttles are
 // restored.
 //
-// A rebalance of the same cluster has priority: the copies stop, and start again when it is done. Otherwise
-// one large topic could delay the removal of a broker for hours.
+// The copies also stop for a mover that interrupts them and during a pause, and start again afterwards.
 func (e *Engine) Turn(ctx context.Context, stop bool) (time.Duration, error) {
 	defer e.reportStalled()
 	if err := e.resume(ctx); err != nil {
@@ -47,10 +42,15 @@ func (e *Engine) Turn(ctx context.Context, stop bool) (time.Duration, error) {
 	if pause = max(pause, e.yieldsUntil.Sub(now)); pause > 0 {
 		return pause, nil
 	}
-	if other, ok := e.lock(cluster, now); !ok {
-		return e.awaitRebalance(other), nil
+	if other, ok := e.opts.Locks.Lock(cluster, e.holder()); !ok {
+		e.wait(other.Busy().Error())
+		return busyRetry, nil
 	}
+	e.stopAbandoned = false
 	after, err := e.advance(ctx, cluster, stop)
+	if e.idle() {
+		e.lifecycle.EndPlan()
+	}
 	e.unlock(cluster)
 	if err != nil {
 		e.wait(willBeRepeated(err))
@@ -77,9 +77,6 @@ type run struct {
 	planned  time.Time
 	// stuck reports that nothing was in flight after the last turn although steps were left.
 	stuck bool
-	// cordons are as they were read at cordonsAt.
-	cordons   map[int32]bool
-	cordonsAt time.Time
 }
 
 // has reports whether a run, which may be nil, has a step for a partition.
@@ -127,9 +124,16 @@ func (e *Engine) wait(why string) {
 
 // advance makes a turn while holding the lock.
 func (e *Engine) advance(ctx context.Context, cluster string, stop bool) (time.Duration, error) {
-	other := e.opts.Locks.Waiting(cluster)
-	stop = stop || other != ""
+	e.refreshLimits(ctx)
+	endTurn, err := e.opts.Locks.BeginTurn(ctx, cluster)
+	if err != nil {
+		return 0, err
+	}
+	defer endTurn()
+	_, isInterrupted := e.opts.Locks.InterruptedBy(cluster, e.holder().Name)
+	stop = stop || isInterrupted || e.limits.Paused != ""
 	if e.idle() && stop {
+		e.wait(e.limits.Paused)
 		return busyRetry, nil
 	}
 	if !stop && !e.delegates() {
@@ -140,9 +144,9 @@ func (e *Engine) advance(ctx context.Context, cluster string, stop bool) (time.D
 	switch {
 	case e.run != nil:
 		// It has to end before Cruise Control takes over.
-		return e.advanceRun(ctx, stop || e.delegates(), other)
+		return e.advanceRun(ctx, stop || e.delegates())
 	case e.delegates():
-		return e.advanceDelegation(ctx, stop, other)
+		return e.advanceDelegation(ctx, stop)
 	}
 	if _, pause, open := e.pending(e.opts.Clock.Now()); open {
 		return max(pause, time.Second), nil
@@ -164,38 +168,26 @@ func (e *Engine) prepare(ctx context.Context) error {
 
 func (e *Engine) delegates() bool { return e.engineOr("") == apiv1.EngineCruiseControl }
 
-// advanceRun is the turn of the builtin engine. other is a rebalance that waits for it.
-func (e *Engine) advanceRun(ctx context.Context, stop bool, other string) (time.Duration, error) {
-	p, err := e.run.executor.Turn(ctx, executor.Settings{Stop: stop, Cordons: e.cordons(ctx)})
-	if err != nil {
-		return 0, err
+// advanceRun is the turn of the builtin engine.
+func (e *Engine) advanceRun(ctx context.Context, stop bool) (time.Duration, error) {
+	result := e.move(ctx, stop, moves.Engine{Turn: func(ctx context.Context, settings executor.Settings) (executor.Progress, error) {
+		p, err := e.run.executor.Turn(ctx, settings)
+		// Such a plan is amended instead: a stop would cancel the copies of all topics because one of them was deleted.
+		p.OutOfDate = false
+		if err != nil || p.State == executor.Running {
+			return p, err
+		}
+		if err := e.opts.Store.Save(ctx, nil); err != nil {
+			return p, fmt.Errorf("delete the finished plan: %w", err)
+		}
+		e.end(p)
+		return p, nil
+	}})
+	if result.Err != nil || e.idle() {
+		return time.Second, result.Err
 	}
-	if p.State == executor.Running {
-		e.report(p)
-		return p.Again, nil
-	}
-	if err := e.opts.Store.Save(ctx, nil); err != nil {
-		return 0, fmt.Errorf("delete the finished plan: %w", err)
-	}
-	e.end(p)
-	e.warn(ctx, p)
-	if other != "" {
-		return e.yieldTo(other), nil
-	}
-	return time.Second, nil
-}
-
-// cordons returns the brokers that must get no replicas. After an error the last ones stay in effect.
-func (e *Engine) cordons(ctx context.Context) map[int32]bool {
-	r := e.run
-	if e.opts.Clock.Since(r.cordonsAt) < cordonsInterval {
-		return r.cordons
-	}
-	r.cordonsAt = e.opts.Clock.Now()
-	if limits, err := e.opts.Limits(ctx); err == nil {
-		r.cordons = moves.WithoutReasons(limits.Cordons)
-	}
-	return r.cordons
+	e.report(result.Progress)
+	return result.Again, nil
 }
 
 // outdated reports whether the requests need a new plan.
@@ -234,7 +226,10 @@ func (e *Engine) end(p executor.Progress) {
 	defer e.mu.Unlock()
 	now := e.opts.Clock.Now()
 	e.waits, e.steps, e.run = "", nil, nil
-	retryAt := now.Add(failurePause)
+	retryAt := now
+	if p.State == executor.Failed {
+		retryAt = now.Add(e.lifecycle.Postpone())
+	}
 	failure := strings.Join(slices.Concat([]string{p.Note}, p.Warnings, []string{"the next attempt is at " + retryAt.UTC().Format(time.RFC3339)}), "; ")
 	for _, r := range e.requests {
 		switch {
@@ -248,11 +243,18 @@ func (e *Engine) end(p executor.Progress) {
 	}
 }
 
-// warn logs what a run leaves behind, such as a throttle: its topics may have no status that could say it.
-func (e *Engine) warn(ctx context.Context, p executor.Progress) {
-	for _, warning := range p.Warnings {
-		logr.FromContextOrDiscard(ctx).Info("A change of replication factors has left something behind", "cluster", e.opts.Name, "warning", warning)
+// move makes a turn of either engine. No Verify follows: each topic has its own goal, which PollReplicas checks.
+func (e *Engine) move(ctx context.Context, stop bool, engine moves.Engine) moves.Result {
+	result := e.lifecycle.Move(ctx, engine, executor.Settings{Stop: stop, Cordons: moves.WithoutReasons(e.limits.Cordons), Demoted: e.limits.Demoted})
+	e.stopAbandoned = result.State == moves.Abandoned
+	if left := result.LeftBehind(); left != "" && (e.idle() || e.stopAbandoned && !e.abandonmentReported) {
+		logr.FromContextOrDiscard(ctx).Info("A change of replication factors has left something behind", "cluster", e.opts.Name, "warning", left)
+		if e.opts.LeftBehind != nil {
+			e.opts.LeftBehind(ctx, left)
+		}
 	}
+	e.abandonmentReported = e.stopAbandoned
+	return result
 }
 
 func (e *Engine) newRun(p *proposal.Proposal) *run {

@@ -17,14 +17,13 @@ import (
 	"github.com/sluice-kafka/sluice/internal/kafka/observed"
 	"github.com/sluice-kafka/sluice/internal/rebalance/ccexecutor"
 	"github.com/sluice-kafka/sluice/internal/rebalance/executor"
+	"github.com/sluice-kafka/sluice/internal/rebalance/moves"
 	"github.com/sluice-kafka/sluice/internal/rebalance/proposal"
 )
 
 const (
 	// maxDelegated limits the topics of one request to Cruise Control.
 	maxDelegated = 1000
-	// unavailableLimit is how long to wait for a Cruise Control that is no longer selected.
-	unavailableLimit = 5 * time.Minute
 )
 
 // delegation is a run that Cruise Control executes. Its exported fields are stored.
@@ -216,7 +215,7 @@ func (e *Engine) delegate(ctx context.Context) error {
 		}
 		d.sameCluster = last.sameCluster
 	}
-	d.ID = fmt.Sprint(e.holder(), e.opts.Clock.Now().UnixNano())
+	d.ID = fmt.Sprint(e.holder().Name, e.opts.Clock.Now().UnixNano())
 	data, err := json.Marshal(d)
 	if err == nil {
 		err = e.opts.Store.Save(ctx, data)
@@ -272,7 +271,7 @@ func (e *Engine) refuseAll(d *delegation, why string) {
 
 // advanceDelegation is the turn of Cruise Control. A task that it forgot is not sent again as it was: users
 // may have changed their topics since.
-func (e *Engine) advanceDelegation(ctx context.Context, stop bool, other string) (time.Duration, error) {
+func (e *Engine) advanceDelegation(ctx context.Context, stop bool) (time.Duration, error) {
 	if !stop && (e.delegation == nil || !e.delegation.execution.Begun) {
 		if err := e.prepareDelegation(ctx); err != nil {
 			return e.delegationFailed(ctx, err)
@@ -282,24 +281,27 @@ func (e *Engine) advanceDelegation(ctx context.Context, stop bool, other string)
 	if d == nil {
 		return ccexecutor.Interval, nil
 	}
-	p, err := d.execution.Turn(ctx, ccexecutor.Order{
-		Request: d.request(),
-		Stop:    stop || e.harmful(ctx, d), Withdrawn: d.execution.Begun,
-	})
-	if err != nil {
-		return e.delegationFailed(ctx, err)
+	turn := func(ctx context.Context, settings executor.Settings) (executor.Progress, error) {
+		p, err := d.execution.Turn(ctx, ccexecutor.Order{Request: d.request(), Stop: settings.Stop, Withdrawn: d.execution.Begun})
+		if err != nil {
+			return p, err
+		}
+		d.answered = e.opts.Clock.Now()
+		if p.State != executor.Running {
+			err = e.endDelegation(ctx, p)
+		}
+		return p, err
 	}
-	d.answered = e.opts.Clock.Now()
-	if p.State == executor.Running {
-		e.stalled = p.Stalled
-		e.wait(noteOf(p))
-		return p.Again, nil
+	result := e.move(ctx, stop || e.harmful(ctx, d), moves.Engine{Turn: turn, IsCruiseControl: true})
+	switch {
+	case result.Err != nil:
+		return e.delegationFailed(ctx, result.Err)
+	case e.idle():
+		return ccexecutor.Interval, nil
 	}
-	e.warn(ctx, p)
-	if err := e.endDelegation(ctx, p); err != nil || other == "" {
-		return ccexecutor.Interval, err
-	}
-	return e.yieldTo(other), nil
+	e.stalled = result.Progress.Stalled
+	e.wait(noteOf(result.Progress))
+	return result.Again, nil
 }
 
 // harmful reports whether a run would remove replicas that are desired again, or could add some to a broker
@@ -327,7 +329,7 @@ func (e *Engine) delegationFailed(ctx context.Context, err error) (time.Duration
 		return 0, err
 	}
 	e.wait(err.Error())
-	if e.opts.Clock.Since(e.delegation.answered) <= unavailableLimit {
+	if e.opts.Clock.Since(e.delegation.answered) <= moves.UnansweredStopLimit {
 		return ccexecutor.Interval, nil
 	}
 	limits, err := e.opts.Limits(ctx)

@@ -60,8 +60,12 @@ type Engine struct {
 	yieldsUntil time.Time
 	// stalled are the copies that gained nothing in the last turn.
 	stalled int
-	// awaitedSince is since when a rebalance has waited for the lock; zero if none does.
-	awaitedSince time.Time
+	// lifecycle bounds the stops of both engines. stopAbandoned reports that it has given up in this turn.
+	lifecycle                          *moves.Run
+	stopAbandoned, abandonmentReported bool
+	// limits are those that Turn has read last.
+	limits       Limits
+	limitsReadAt time.Time
 }
 
 // New returns the engine of a cluster.
@@ -78,7 +82,7 @@ func New(kafka Kafka, opts Options) *Engine {
 	if opts.Clock == nil {
 		opts.Clock = clock.RealClock{}
 	}
-	return &Engine{kafka: kafka, opts: opts, requests: requests{}}
+	return &Engine{kafka: kafka, opts: opts, requests: requests{}, lifecycle: moves.NewRun(moves.ReplicationFactor, opts.Clock)}
 }
 
 // Kafka has the calls that Engine makes.
@@ -111,6 +115,9 @@ type Options struct {
 	Locks *moves.Locks
 	// Stalled, if set, is called after each turn with the number of copies that gain nothing.
 	Stalled func(copies int)
+	// LeftBehind, if set, is told which throttles or reassignments remain after a run: its topics may have no status that
+	// could say it.
+	LeftBehind func(ctx context.Context, message string)
 	// Clock is the system's if nil.
 	Clock clock.PassiveClock
 }

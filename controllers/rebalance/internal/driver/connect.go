@@ -1,0 +1,162 @@
+package driver
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	corev1 "k8s.io/api/core/v1"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
+	"github.com/sluice-kafka/sluice/internal/kube/brokerhosts"
+	"github.com/sluice-kafka/sluice/internal/rebalance/executor"
+	"github.com/sluice-kafka/sluice/internal/rebalance/goal"
+	"github.com/sluice-kafka/sluice/internal/rebalance/moves"
+	"github.com/sluice-kafka/sluice/internal/rebalance/placement"
+	"github.com/sluice-kafka/sluice/internal/rebalance/proposal"
+)
+
+// Kafka has the calls that the controller makes to a Kafka cluster. Every call has its own timeout.
+type Kafka interface {
+	proposal.Kafka
+	executor.Kafka
+	goal.Kafka
+	// SetServers replaces the addresses of the nodes.
+	SetServers(brokers, controllers []string) error
+	// Close ends all calls.
+	Close()
+}
+
+// Dial makes the client of a Kafka's cluster.
+type Dial func(ctx context.Context, kafka Key, brokers, controllers []string) (Kafka, error)
+
+// SettingsError is an error of Dial that lasts until a user changes something. It says what.
+type SettingsError struct{ Err error }
+
+// Error implements error.
+func (e SettingsError) Error() string { return e.Err.Error() }
+
+// ErrNotRunning means that there is no broker to ask.
+var ErrNotRunning = errors.New("no broker of the cluster runs")
+
+// Cluster identifies the brokers of a Kafka resource.
+type Cluster struct {
+	Name Key
+	// ID is Kafka's own ID of the cluster.
+	ID string
+	// RunByStrimzi selects how to connect.
+	RunByStrimzi bool
+}
+
+// ClusterOf returns the current cluster of a Kafka.
+func ClusterOf(kafka *apiv1.Kafka) Cluster {
+	return Cluster{Name: client.ObjectKeyFromObject(kafka), ID: kafka.Status.ClusterID, RunByStrimzi: moves.PolicyOf(kafka).Owner() != moves.SluiceAlone}
+}
+
+// CheckID returns an error if the brokers that report an ID belong to another cluster.
+func (c Cluster) CheckID(id string) error {
+	if id != c.ID {
+		return fmt.Errorf("the brokers belong to cluster %s, and Kafka %s has %s", id, c.Name, c.ID)
+	}
+	return nil
+}
+
+// ConnectionSettings change with everything in a Kafka that the connection depends on.
+type ConnectionSettings struct {
+	generation            int64
+	listener, credentials string
+}
+
+// ConnectionSettingsOf returns the current settings of a Kafka.
+func ConnectionSettingsOf(k *apiv1.Kafka) ConnectionSettings {
+	return ConnectionSettings{k.Generation, k.Annotations[apiv1.AnnotationTopicsListener], k.Annotations[apiv1.AnnotationTopicsCredentials]}
+}
+
+// Connect returns a new client, which the caller closes.
+func (e *Env) Connect(ctx context.Context, c Cluster) (Kafka, error) {
+	if c.RunByStrimzi {
+		return e.DialStrimzi(ctx, c.Name, nil, nil)
+	}
+	brokers, controllers, err := e.servers(ctx, c.Name)
+	if err != nil {
+		return nil, err
+	}
+	return e.Dial(ctx, c.Name, brokers, controllers)
+}
+
+// servers returns the addresses of the nodes of a cluster that Sluice runs.
+func (e *Env) servers(ctx context.Context, kafka Key) (brokers, controllers []string, err error) {
+	var pods corev1.PodList
+	err = e.Live.List(ctx, &pods, client.InNamespace(kafka.Namespace),
+		client.MatchingLabels{apiv1.LabelCluster: kafka.Name, apiv1.LabelComponentType: apiv1.ComponentKafka})
+	if err != nil {
+		return nil, nil, fmt.Errorf("listing the pods of Kafka %s: %w", kafka, err)
+	}
+	brokers, controllers = brokerhosts.Servers(kafka, func(yield func(*corev1.Pod) bool) {
+		for i := range pods.Items {
+			if !yield(&pods.Items[i]) {
+				return
+			}
+		}
+	})
+	if len(brokers) == 0 {
+		return nil, nil, fmt.Errorf("%w: Kafka %s", ErrNotRunning, kafka)
+	}
+	return brokers, controllers, nil
+}
+
+// Observe takes the snapshot for a plan in some mode, with the brokers that the policy closes and demotes.
+func (e *Env) Observe(ctx context.Context, policy moves.Policy, mode placement.Mode) (*proposal.Snapshot, error) {
+	closed, err := policy.Closed()
+	if err != nil {
+		return nil, err
+	}
+	demoted, err := policy.Demoted()
+	if err != nil && !policy.UsesCruiseControl() { // which ignores demotions
+		return nil, err
+	}
+	cluster := ClusterOf(policy.Kafka)
+	kafka, err := e.Connect(ctx, cluster)
+	if err != nil {
+		return nil, err
+	}
+	defer kafka.Close()
+	snapshot, err := proposal.Observe(ctx, kafka, proposal.ObserveOptions{
+		Clock: e.Clock, Cordons: moves.WithoutReasons(closed), Demoted: demoted, WithoutThrottles: mode.OnlyReorders(),
+	})
+	if err != nil {
+		return nil, err
+	}
+	return snapshot, cluster.CheckID(snapshot.ClusterID)
+}
+
+// Checker returns the check of goals in a cluster, with the brokers that the policy closes and demotes now. It only reads,
+// and needs no lock.
+func (e *Env) Checker(policy moves.Policy) moves.Checker {
+	unknown := func(err error) goal.Verdict {
+		return goal.Verdict{Answer: goal.Unknown, Why: "Kafka could not be asked: " + err.Error(), Settling: true}
+	}
+	return func(ctx context.Context, g goal.Goal) goal.Verdict {
+		settings, err := policy.Restrict(executor.Settings{})
+		if err != nil {
+			return unknown(err)
+		}
+		g.Cordons = settings.Cordons
+		_ = settings.Demoted
+		cluster := ClusterOf(policy.Kafka)
+		kafka, err := e.Connect(ctx, cluster)
+		if err != nil {
+			return unknown(err)
+		}
+		defer kafka.Close()
+		registration, err := kafka.DescribeCluster(ctx)
+		if err == nil {
+			err = cluster.CheckID(registration.ClusterID)
+		}
+		if err != nil {
+			return unknown(err)
+		}
+		return goal.Check(ctx, kafka, g)
+	}
+}

@@ -1,0 +1,126 @@
+// Package driver has what the reconcilers of the rebalance controller need to drive a moves.Run: the policy of a
+// cluster, connections to its brokers, the lock, and Events.
+package driver
+
+import (
+	"context"
+	"fmt"
+	"reflect"
+	"slices"
+	"strings"
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"k8s.io/apimachinery/pkg/api/meta"
+	"k8s.io/apimachinery/pkg/types"
+	"k8s.io/utils/clock"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
+	"github.com/sluice-kafka/sluice/internal/cluster/facts"
+	"github.com/sluice-kafka/sluice/internal/cruisecontrol"
+	"github.com/sluice-kafka/sluice/internal/kube/events"
+	"github.com/sluice-kafka/sluice/internal/kube/podsets"
+	"github.com/sluice-kafka/sluice/internal/operator/metrics"
+	"github.com/sluice-kafka/sluice/internal/rebalance/ccexecutor"
+	"github.com/sluice-kafka/sluice/internal/rebalance/kafkarebalance"
+	"github.com/sluice-kafka/sluice/internal/rebalance/moves"
+)
+
+// Key names a KafkaRebalance or a Kafka.
+type Key = types.NamespacedName
+
+// Workers is how many objects each reconciler works on at the same time.
+const Workers = 4
+
+// Pauses between reconciliations.
+const (
+	// Immediately is for a next step that waits for nothing.
+	Immediately = time.Millisecond
+	// ShortPause lets a write reach the caches, as after a conflict.
+	ShortPause = time.Second
+	// VerifyInterval is the pause between two checks of a goal. Each time the engine makes a turn, too, and Cruise
+	// Control accepts few requests.
+	VerifyInterval = 5 * time.Second
+	// BusyRetry is how often to try again while waiting for another mover or for a broker.
+	BusyRetry = 10 * time.Second
+	// ProgressInterval bounds how often the progress of a run is written.
+	ProgressInterval = 10 * time.Second
+	// MaxBackoff is the longest pause after a failure.
+	MaxBackoff = time.Minute
+	// RecheckInterval is for what changes without a watch noticing it, such as StrimziPodSets.
+	RecheckInterval = 2 * time.Minute
+)
+
+// Env is what the reconcilers of one process share.
+type Env struct {
+	// Live reads from the API server. With an outdated cache, replicas could be moved for a request that was stopped.
+	Live     client.Reader
+	Cached   client.Reader
+	Writer   client.Client
+	Mapper   meta.RESTMapper
+	Recorder events.Recorder
+	// Dial makes the clients of clusters that Sluice runs, and DialStrimzi those of clusters that Strimzi runs.
+	Dial, DialStrimzi Dial
+	// CruiseControl returns the client of a Kafka's Cruise Control.
+	CruiseControl func(kafka Key, at cruisecontrol.Location) ccexecutor.CruiseControl
+	Locks         *moves.Locks
+	Metrics       *metrics.Rebalance
+	Clock         clock.Clock
+}
+
+// Get returns nil for an object that does not exist.
+func Get[T any, P interface {
+	*T
+	client.Object
+}](ctx context.Context, from client.Reader, k Key) (P, error) {
+	o := P(new(T))
+	err := from.Get(ctx, k, o)
+	if apierrors.IsNotFound(err) {
+		return nil, nil
+	}
+	if err != nil {
+		return nil, fmt.Errorf("reading %s %s: %w", reflect.TypeFor[T]().Name(), k, err)
+	}
+	return o, nil
+}
+
+// ReadPolicy reads everything that the policy of a Kafka depends on.
+func (e *Env) ReadPolicy(ctx context.Context, kafka *apiv1.Kafka) (policy moves.Policy, err error) {
+	policy = moves.Policy{Kafka: kafka, ObservedAt: e.Clock.Now()}
+	if policy.PodSets, err = podsets.Of(ctx, e.Mapper, e.Live, client.ObjectKeyFromObject(kafka)); err != nil {
+		return policy, err
+	}
+	poolReader := e.Live
+	if policy.Owner() == moves.SluiceAlone {
+		poolReader = e.Cached // here the facts say which brokers are closed
+		if policy.Facts, err = Get[corev1.ConfigMap](ctx, e.Live, Key{Namespace: kafka.Namespace, Name: facts.Name(kafka.Name)}); err != nil {
+			return policy, err
+		}
+	}
+	var pools apiv1.KafkaNodePoolList
+	if err := poolReader.List(ctx, &pools, client.InNamespace(kafka.Namespace), client.MatchingLabels{apiv1.LabelCluster: kafka.Name}); err != nil {
+		return policy, fmt.Errorf("listing the KafkaNodePools of Kafka %s: %w", kafka.Name, err)
+	}
+	for i := range pools.Items {
+		policy.Pools = append(policy.Pools, &pools.Items[i])
+	}
+	return policy, nil
+}
+
+// RebalancesOf returns the KafkaRebalances of a Kafka from the cache, sorted by name.
+func (e *Env) RebalancesOf(ctx context.Context, kafka *apiv1.Kafka) ([]*apiv1.KafkaRebalance, error) {
+	var list apiv1.KafkaRebalanceList
+	if err := e.Cached.List(ctx, &list, client.InNamespace(kafka.Namespace)); err != nil {
+		return nil, fmt.Errorf("listing the KafkaRebalances of Kafka %s: %w", kafka.Name, err)
+	}
+	var found []*apiv1.KafkaRebalance
+	for i := range list.Items {
+		if r := &list.Items[i]; kafkarebalance.KafkaOf(r) == kafka.Name {
+			found = append(found, r)
+		}
+	}
+	slices.SortFunc(found, func(a, b *apiv1.KafkaRebalance) int { return strings.Compare(a.Name, b.Name) })
+	return found, nil
+}

@@ -1,0 +1,72 @@
+package driver
+
+import (
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/runtime"
+
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
+	"github.com/sluice-kafka/sluice/internal/rebalance/autorebalance"
+	"github.com/sluice-kafka/sluice/internal/rebalance/kafkarebalance"
+	"github.com/sluice-kafka/sluice/internal/words"
+)
+
+// EventReason is the reason of an Event.
+type EventReason string
+
+// The reasons of all Events of the rebalance controller.
+const (
+	ReasonProposalReady       EventReason = "ProposalReady"
+	ReasonRebalanceStarted    EventReason = "RebalanceStarted"
+	ReasonRebalanceFinished   EventReason = "RebalanceFinished"
+	ReasonRebalanceStopped    EventReason = "RebalanceStopped"
+	ReasonProposalOutOfDate   EventReason = "ProposalOutOfDate"
+	ReasonInvalidResource     EventReason = "InvalidResource"
+	ReasonRebalanceAbandoned  EventReason = "RebalanceAbandoned"
+	ReasonCruiseControlFailed EventReason = "CruiseControlFailed"
+	ReasonRebalanceIncomplete EventReason = "RebalanceIncomplete"
+	ReasonRebalanceIgnored    EventReason = "RebalanceIgnored"
+	// These three are on a Kafka with sluice.dev/demote or sluice.dev/keep-balanced.
+	ReasonLeadersChanged    EventReason = "LeadersChanged"
+	ReasonLeadersNotChanged EventReason = "LeadersNotChanged"
+	ReasonTrafficUneven     EventReason = "TrafficUneven"
+	// These two are only on a Kafka that Strimzi runs.
+	ReasonRebalanceFailed EventReason = autorebalance.ReasonFailed
+	ReasonCannotConnect   EventReason = "CannotConnect"
+	// These are reasons of conditions, too.
+	ReasonRecordUnreadable   EventReason = kafkarebalance.ReasonRecordUnreadable
+	ReasonCleanupIncomplete  EventReason = "CleanupIncomplete"
+	ReasonNotCordoned        EventReason = "NotCordoned"
+	ReasonTrafficNotMeasured EventReason = kafkarebalance.ReasonTrafficNotMeasured
+)
+
+// Type returns Normal or Warning.
+func (why EventReason) Type() string {
+	switch why {
+	case ReasonProposalReady, ReasonRebalanceStarted, ReasonRebalanceFinished, ReasonRebalanceStopped, ReasonProposalOutOfDate, ReasonLeadersChanged:
+		return corev1.EventTypeNormal
+	}
+	return corev1.EventTypeWarning
+}
+
+// ReasonOfEntering is the reason of the Event about a state that was entered.
+func ReasonOfEntering(state apiv1.RebalanceState) EventReason {
+	switch state {
+	case apiv1.RebalanceProposalReady:
+		return ReasonProposalReady
+	case apiv1.RebalanceReady:
+		return ReasonRebalanceFinished
+	case apiv1.RebalancePendingProposal:
+		return ReasonProposalOutOfDate
+	case apiv1.RebalanceNotReady:
+		return ReasonRebalanceIncomplete
+	}
+	return ReasonRebalanceStopped
+}
+
+// Event records an Event.
+func (e *Env) Event(about runtime.Object, why EventReason, text string) {
+	e.Recorder.Eventf(about, nil, why.Type(), string(why), "Rebalance", "%s", text)
+}
+
+// Cause shortens the text of an error, so that an Event has room for the remedy.
+func Cause(err error) string { return words.CutBytes(err.Error(), 750) }

@@ -1,0 +1,201 @@
+package driver
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"sync"
+
+	"github.com/sluice-kafka/sluice/internal/rebalance/ccexecutor"
+	"github.com/sluice-kafka/sluice/internal/rebalance/executor"
+	"github.com/sluice-kafka/sluice/internal/rebalance/moves"
+	"github.com/sluice-kafka/sluice/internal/rebalance/placement"
+	"github.com/sluice-kafka/sluice/internal/rebalance/proposal"
+	"github.com/sluice-kafka/sluice/internal/rebalance/traffic"
+)
+
+// Executions has the locks, clients and engines of the plans that one reconciler is executing, by the name of their holder.
+type Executions struct {
+	env *Env
+
+	mu   sync.Mutex
+	open map[string]*Execution
+	// locked has the ID of the cluster that each holder has locked.
+	locked map[string]string
+}
+
+// Execution is a plan that is being executed. It is used by one worker at a time.
+type Execution struct {
+	Client Kafka
+	Plan   *proposal.Proposal
+	// CruiseControl follows the task, if Cruise Control is the engine.
+	CruiseControl *ccexecutor.Execution
+	// LastCallFailed has the addresses of the nodes read again before the next turn.
+	LastCallFailed bool
+
+	cluster  Cluster
+	executor *executor.Executor
+}
+
+// Job says which plan to execute in which cluster.
+type Job struct {
+	Cluster Cluster
+	Holder  moves.Holder
+	// Load returns the stored plan. It is called until this process has begun to execute it.
+	Load func(context.Context) (*proposal.Proposal, error)
+}
+
+// NewExecutions returns the Executions of a reconciler.
+func NewExecutions(env *Env) *Executions {
+	return &Executions{env: env, open: map[string]*Execution{}, locked: map[string]string{}}
+}
+
+// Lock locks a cluster until End is called. An error may be moves.ErrBusy.
+func (x *Executions) Lock(c Cluster, holder moves.Holder) error {
+	if c.ID == "" {
+		return fmt.Errorf("the status of Kafka %s has no clusterId yet", c.Name)
+	}
+	if blocker, ok := x.env.Locks.Lock(c.ID, holder); !ok {
+		return blocker.Busy()
+	}
+	x.mu.Lock()
+	defer x.mu.Unlock()
+	if previous, isLocked := x.locked[holder.Name]; isLocked && previous != c.ID {
+		x.env.Locks.Release(previous, holder.Name)
+	}
+	x.locked[holder.Name] = c.ID
+	return nil
+}
+
+// PlanRequest is what a driver wants from the builtin engine.
+type PlanRequest struct {
+	Policy moves.Policy
+	Holder moves.Holder
+	Mode   placement.Mode
+	// Operation returns the operation in that mode. Without a disk limit it gets the one of the policy.
+	Operation func(*proposal.Snapshot) (placement.Operation, error)
+	// Traffic is nil for a plan by sizes and counts.
+	Traffic *traffic.Measurement
+}
+
+// Plan observes the cluster, and makes the next plan of a run. It holds the lock meanwhile: the throttles of another
+// mover would be taken for the user's own, and be restored at the end.
+func (x *Executions) Plan(ctx context.Context, run *moves.Run, request PlanRequest) (*proposal.Proposal, error) {
+	if err := x.Lock(ClusterOf(request.Policy.Kafka), request.Holder.InMode(request.Mode)); err != nil {
+		return nil, err
+	}
+	defer x.End(request.Holder.Name)
+	snapshot, err := x.env.Observe(ctx, request.Policy, request.Mode)
+	if err != nil {
+		return nil, err
+	}
+	snapshot.SetTraffic(request.Traffic)
+	op, err := request.Operation(snapshot)
+	if err == nil && op.DiskLimit == 0 {
+		op.DiskLimit, err = request.Policy.DiskLimit()
+	}
+	if err != nil {
+		return nil, moves.Invalid(err)
+	}
+	return run.Plan(snapshot, op)
+}
+
+// Builtin returns the builtin engine for a job. The cluster stays locked from its first turn until End is called.
+func (x *Executions) Builtin(job Job, policy moves.Policy) moves.Engine {
+	return moves.Engine{Turn: func(ctx context.Context, settings executor.Settings) (none executor.Progress, err error) {
+		e, err := x.Open(ctx, job)
+		if err != nil {
+			return none, err
+		}
+		if settings, err = policy.Restrict(settings); err != nil {
+			return none, err
+		}
+		if e.executor == nil {
+			e.executor = executor.New(e.Client, e.Plan, x.env.Clock)
+		}
+		endTurn, err := x.env.Locks.BeginTurn(ctx, job.Cluster.ID)
+		if err != nil {
+			return none, err
+		}
+		defer endTurn()
+		progress, err := e.executor.Turn(ctx, settings)
+		e.LastCallFailed = err != nil
+		return progress, err
+	}}
+}
+
+// Open locks the cluster, and returns the execution of a job.
+func (x *Executions) Open(ctx context.Context, job Job) (*Execution, error) {
+	previous := x.Of(job.Holder.Name)
+	if previous != nil && previous.cluster == job.Cluster {
+		return previous, x.refreshServers(ctx, previous)
+	}
+	// The plan decides the priority, because the request may have been edited since. A plan that cannot be loaded locks
+	// the cluster, too: its copies may be in flight.
+	plan, loadErr := job.Load(ctx)
+	if loadErr == nil {
+		job.Holder = job.Holder.InMode(plan.Operation.Mode)
+	}
+	if err := cmp.Or(x.Lock(job.Cluster, job.Holder), loadErr); err != nil {
+		return nil, err
+	}
+	if plan.ClusterID != job.Cluster.ID {
+		return nil, moves.ErrOtherCluster
+	}
+	kafka, err := x.env.Connect(ctx, job.Cluster)
+	if err != nil {
+		return nil, err
+	}
+	if previous != nil {
+		previous.Client.Close()
+	}
+	e := &Execution{cluster: job.Cluster, Client: kafka, Plan: plan}
+	x.mu.Lock()
+	defer x.mu.Unlock()
+	x.open[job.Holder.Name] = e
+	return e, nil
+}
+
+// Of returns the execution of a holder; nil if this process has not begun one.
+func (x *Executions) Of(holder string) *Execution {
+	x.mu.Lock()
+	defer x.mu.Unlock()
+	return x.open[holder]
+}
+
+func (x *Executions) refreshServers(ctx context.Context, e *Execution) error {
+	if !e.LastCallFailed || e.cluster.RunByStrimzi {
+		return nil
+	}
+	brokers, controllers, err := x.env.servers(ctx, e.cluster.Name)
+	if err != nil {
+		return err
+	}
+	return e.Client.SetServers(brokers, controllers)
+}
+
+// End closes the client of a holder, and unlocks its cluster.
+func (x *Executions) End(holder string) {
+	x.mu.Lock()
+	defer x.mu.Unlock()
+	if e := x.open[holder]; e != nil {
+		e.Client.Close()
+		delete(x.open, holder)
+	}
+	if cluster, isLocked := x.locked[holder]; isLocked {
+		x.env.Locks.Release(cluster, holder)
+		delete(x.locked, holder)
+	}
+}
+
+// EndAll is for a process that stops. The next leader continues the stored plans.
+func (x *Executions) EndAll() {
+	x.mu.Lock()
+	holders := slices.Collect(maps.Keys(x.locked))
+	x.mu.Unlock()
+	for _, holder := range holders {
+		x.End(holder)
+	}
+}

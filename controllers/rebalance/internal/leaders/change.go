@@ -1,0 +1,100 @@
+package leaders
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"time"
+
+	"github.com/sluice-kafka/sluice/controllers/rebalance/internal/driver"
+	"github.com/sluice-kafka/sluice/internal/rebalance/executor"
+	"github.com/sluice-kafka/sluice/internal/rebalance/goal"
+	"github.com/sluice-kafka/sluice/internal/rebalance/leadership"
+	"github.com/sluice-kafka/sluice/internal/rebalance/moves"
+	"github.com/sluice-kafka/sluice/internal/rebalance/proposal"
+	"github.com/sluice-kafka/sluice/internal/words"
+)
+
+// change is a plan that is being executed.
+type change struct {
+	mover moves.Mover
+	plan  *proposal.Proposal
+	run   *moves.Run
+	// title begins its messages, and caveat ends the message of its success.
+	title, caveat string
+	// demoted are the brokers that the annotation had when the plan was made.
+	demoted map[int32]bool
+	// waitsForReassignments reports that partitions in flight may keep the plan from its goal.
+	waitsForReassignments bool
+}
+
+func (l *reconciliation) holder(m moves.Mover) moves.Holder {
+	return moves.Holder{Mover: m, Name: holderName(l.cluster().Name)}
+}
+
+// begin writes nothing to Kafka: the first turn comes after the record is written.
+func (l *reconciliation) begin(c *change) {
+	c.run = moves.NewRun(c.mover, l.env.Clock)
+	c.demoted = l.demoted
+	l.attempts.change = c
+	l.setStatus(c, leadership.ChangingLeaders, c.title)
+}
+
+func (l *reconciliation) setStatus(c *change, state leadership.State, message string) {
+	status := leadership.Status{State: state, Message: message}
+	if c.mover == moves.KeepBalanced {
+		l.record.Balance = status
+	} else {
+		l.record.Demotion = status
+	}
+}
+
+// turn continues the current change. Nothing is in flight between two turns, so a stop simply drops it.
+func (l *reconciliation) turn(ctx context.Context) (time.Duration, error) {
+	c := l.attempts.change
+	job := driver.Job{Cluster: l.cluster(), Holder: l.holder(c.mover), Load: func(context.Context) (*proposal.Proposal, error) { return c.plan, nil }}
+	other, _ := l.env.Locks.InterruptedBy(job.Cluster.ID, job.Holder.Name)
+	if why := l.whyChangeStops(c, other.Name); why != "" {
+		l.attempts.change = nil
+		l.setStatus(c, leadership.Waiting, why)
+		l.event(driver.ReasonRebalanceStopped, c.title+": stopped: "+why)
+		return driver.ShortPause, nil
+	}
+	result := c.run.Move(ctx, l.executions.Builtin(job, l.policy), executor.Settings{})
+	if result.State == moves.Moved {
+		result = c.run.Verify(ctx, l.env.Checker(l.policy), goal.Of(c.plan))
+	}
+	switch result.State {
+	case moves.Blocked, moves.Lost:
+		return 0, result.Err
+	case moves.Moving, moves.Stopping, moves.Verifying:
+		if waits := result.Progress.Waits; len(waits) > 0 {
+			l.setStatus(c, leadership.ChangingLeaders, c.title+": "+waits[0].Message)
+		}
+		return result.Again, nil
+	}
+	l.attempts.change = nil
+	return l.reportResult(c, result), nil
+}
+
+// reportResult reports the end of a change, and returns when to look again.
+func (l *reconciliation) reportResult(c *change, result moves.Result) time.Duration {
+	if result.State == moves.Succeeded {
+		l.attempts.reported.End(driver.ReasonLeadersNotChanged)
+		l.event(driver.ReasonLeadersChanged, words.Join(append([]string{c.title + ": done" + c.caveat}, result.Verdict.Warnings...), "; "))
+		l.recordGoalMet(c.plan.Operation)
+		return driver.ShortPause
+	}
+	cause := cmp.Or(result.Progress.Note, result.Verdict.Why, "partitions have changed since the plan was made")
+	message := c.title + ": " + cause + describeLeftOut(slices.Concat(c.plan.LeftOut, result.Progress.SkippedSteps))
+	if result.State != moves.Failed && c.mover == moves.Demotion && (c.waitsForReassignments || result.Progress.Skipped > 0) {
+		l.setStatus(c, leadership.Waiting, message) // the next plan has these partitions
+		return interval
+	}
+	l.setStatus(c, leadership.Incomplete, message)
+	l.eventOnce(driver.ReasonLeadersNotChanged, message)
+	if result.State == moves.Failed {
+		return c.run.Postpone()
+	}
+	return interval
+}

@@ -1,0 +1,160 @@
+package leaders
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
+	"github.com/sluice-kafka/sluice/controllers/rebalance/internal/driver"
+	"github.com/sluice-kafka/sluice/controllers/rebalance/internal/records"
+	"github.com/sluice-kafka/sluice/internal/conditions"
+	"github.com/sluice-kafka/sluice/internal/kafka/observed"
+	"github.com/sluice-kafka/sluice/internal/rebalance/autorebalance"
+	"github.com/sluice-kafka/sluice/internal/rebalance/kafkarebalance"
+	"github.com/sluice-kafka/sluice/internal/rebalance/leadership"
+	"github.com/sluice-kafka/sluice/internal/rebalance/moves"
+	"github.com/sluice-kafka/sluice/internal/rebalance/placement"
+	"github.com/sluice-kafka/sluice/internal/rebalance/proposal"
+	"github.com/sluice-kafka/sluice/internal/rebalance/strimziscaling"
+	"github.com/sluice-kafka/sluice/internal/rebalance/traffic"
+	"github.com/sluice-kafka/sluice/internal/words"
+)
+
+// situation is what Kubernetes says about the leaders of a Kafka. Everything in this file is pure.
+type situation struct {
+	kafka  *apiv1.Kafka
+	policy moves.Policy
+	// record is the state in the ConfigMap.
+	record leadership.Record
+	// demoted are the brokers in the annotation.
+	demoted map[int32]bool
+
+	// rebalances are those of a cluster that Sluice runs. offer is the one that this reconciler has created, if any.
+	rebalances []*apiv1.KafkaRebalance
+	offer      *apiv1.KafkaRebalance
+	// scaling is the record of a cluster that Strimzi runs, unless scalingErr says why it is not known.
+	scaling    strimziscaling.Record
+	scalingErr error
+}
+
+// hasDemotions reports whether brokers have to be demoted or promoted.
+func (s *situation) hasDemotions() bool {
+	return s.kafka.Annotations[apiv1.AnnotationDemote] != "" || len(s.record.Demoted) > 0
+}
+
+// whyNothingChanges is empty if the policy allows changes of leaders.
+func (s *situation) whyNothingChanges() string {
+	return s.policy.Blocker(moves.Demotion).Explain("no leader is changed")
+}
+
+// misconfiguration is whyNothingChanges, if the user has to correct something.
+func (s *situation) misconfiguration() string {
+	switch s.policy.Blocker(moves.Demotion).Cause {
+	case moves.MovesPaused, moves.ReconciliationPaused, moves.NotStarted:
+		return ""
+	}
+	return s.whyNothingChanges()
+}
+
+// whyBalanceWaits is empty if the cluster is at rest, so that its traffic says something about the future. It goes by what
+// the other movers have stored: after a restart, they may not have taken the lock yet.
+func (s *situation) whyBalanceWaits() string {
+	pools := autorebalance.ScalingOf(s.policy.Pools, s.scaling.Known)
+	switch moving := slices.IndexFunc(s.rebalances, isMoving); {
+	case s.scalingErr != nil:
+		return fmt.Sprintf("ConfigMap %s does not say whether replicas are being moved: %s", records.OfScaling(s.kafka).Key, driver.Cause(s.scalingErr))
+	case moving >= 0:
+		return kafkarebalance.Holder(s.rebalances[moving]).Name + " is running"
+	case s.scaling.Running() || s.requestIsApproved():
+		return strimziscaling.HolderName(driver.ClusterOf(s.kafka).Name) + " is running"
+	case !pools.Settled() || len(pools.Unconfirmed) > 0:
+		return "brokers are being added, changed or removed"
+	case !conditions.Ready(s.kafka.Status.Conditions) || s.kafka.Status.ObservedGeneration < s.kafka.Generation:
+		return "the Kafka is not ready, or a change of it is being rolled out"
+	case s.scaling.Request.Text != s.record.Request() && awaitsApproval(s.scaling.Request.State) && s.kafka.Annotations[apiv1.AnnotationRebalanceRequest] != "":
+		return "other leaders would outdate the requested proposal: approve it, or remove the annotation " + apiv1.AnnotationRebalanceRequest
+	}
+	for _, r := range s.rebalances {
+		if r != s.offer && awaitsApproval(r.State()) {
+			return "other leaders would outdate the proposal of " + kafkarebalance.Holder(r).Name + ": approve or delete it"
+		}
+	}
+	return ""
+}
+
+// offerMayBeRunning reports whether the offered rebalance must not be withdrawn, because it was approved and has not ended.
+func (s *situation) offerMayBeRunning() bool {
+	return s.scalingErr != nil || s.offer != nil && isMoving(s.offer) || s.scaling.Request.Text == s.record.Request() && s.requestIsApproved()
+}
+
+func (s *situation) requestIsApproved() bool {
+	return s.scaling.Request.Starts(s.scaling.Plan, s.kafka.Annotations[apiv1.AnnotationRebalanceApprove])
+}
+
+func isMoving(r *apiv1.KafkaRebalance) bool {
+	verb := kafkarebalance.Decide(kafkarebalance.Input{Rebalance: r}).Verb
+	return verb == kafkarebalance.Move || verb == kafkarebalance.Halt
+}
+
+func awaitsApproval(state apiv1.RebalanceState) bool {
+	return state == apiv1.RebalancePendingProposal || state == apiv1.RebalanceProposalReady
+}
+
+// whyChangeStops is empty if a change can continue. interruptedBy is the mover that has asked for the lock, if any.
+func (s *situation) whyChangeStops(c *change, interruptedBy string) string {
+	balances := c.mover == moves.KeepBalanced
+	switch {
+	case interruptedBy != "":
+		return interruptedBy + " goes first"
+	case !maps.Equal(c.demoted, s.demoted), balances && !s.kafka.KeepsBalanced():
+		return "the annotations have changed"
+	case balances:
+		return cmp.Or(s.whyNothingChanges(), s.whyBalanceWaits())
+	}
+	return s.whyNothingChanges()
+}
+
+// waitsForReassignments reports whether a plan that misses its goal needs no warning: partitions are being reassigned, and
+// the plan leaves out no others. It is made again until they have arrived.
+func waitsForReassignments(p *proposal.Proposal, s *proposal.Snapshot) bool {
+	inFlight := map[observed.TopicPartition]bool{}
+	for i := range s.Partitions {
+		if partition := &s.Partitions[i]; partition.Reassigning() {
+			inFlight[observed.TopicPartition{Topic: partition.Topic, Partition: partition.ID}] = true
+		}
+	}
+	return len(inFlight) > 0 && !slices.ContainsFunc(p.LeftOut, func(l placement.LeftOut) bool {
+		return !inFlight[observed.TopicPartition{Topic: l.Topic, Partition: l.Partition}]
+	})
+}
+
+// describeLeftOut continues a message with the first partitions that a change has left out.
+func describeLeftOut(all []placement.LeftOut) (text string) {
+	const named = 3
+	for _, left := range all[:min(len(all), named)] {
+		text += fmt.Sprintf("; %s-%d: %s", words.Printable(left.Topic), left.Partition, left.Why)
+	}
+	if more := len(all) - named; more > 0 {
+		text += fmt.Sprintf("; and %d more", more)
+	}
+	return text
+}
+
+// describeHiddenTraffic continues a message with the blind spots that missing permissions cause, with which a busy broker
+// looks quiet. It names no groups, so that the record does not change with them.
+func describeHiddenTraffic(m *traffic.Measurement) (text string) {
+	if m == nil {
+		return ""
+	}
+	for _, spot := range m.BlindSpots {
+		switch spot.Reason {
+		case traffic.HiddenGroups:
+			text += "; bytes out lack some consumer groups (" + spot.Reason + "): grant DESCRIBE on all groups"
+		case traffic.HiddenTopics:
+			text += "; some topics are not measured (" + spot.Reason + "): grant DESCRIBE on all topics"
+		}
+	}
+	return text
+}

@@ -1,0 +1,73 @@
+package leaders
+
+import (
+	"context"
+	"errors"
+	"slices"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
+	"github.com/sluice-kafka/sluice/controllers/rebalance/internal/driver"
+	"github.com/sluice-kafka/sluice/controllers/rebalance/internal/records"
+	"github.com/sluice-kafka/sluice/internal/rebalance/leadership"
+	"github.com/sluice-kafka/sluice/internal/rebalance/moves"
+	"github.com/sluice-kafka/sluice/internal/rebalance/strimziscaling"
+)
+
+// reconciliation is what the steps for one Kafka share.
+type reconciliation struct {
+	*Reconciler
+	situation
+	attempts *attempts
+	// recordErr is why the ConfigMap must not be written.
+	recordErr error
+}
+
+func (l *reconciliation) cluster() driver.Cluster { return driver.ClusterOf(l.kafka) }
+
+// gather returns nil where there is nothing to do.
+func (r *Reconciler) gather(ctx context.Context, k driver.Key) (*reconciliation, error) {
+	kafka, err := driver.Get[apiv1.Kafka](ctx, r.env.Live, k)
+	if kafka == nil || kafka.DeletionTimestamp != nil {
+		return nil, err
+	}
+	l := &reconciliation{Reconciler: r, situation: situation{kafka: kafka}, attempts: r.allAttempts.Of(kafka)}
+	data, hasRecord, err := r.store.Read(ctx, records.OfLeaders(kafka))
+	switch {
+	case errors.Is(err, records.ErrNameTaken):
+		l.recordErr = err
+	case err != nil:
+		return nil, err
+	default:
+		l.record, l.recordErr = leadership.ParseRecord(data)
+	}
+	if !hasRecord && !l.hasDemotions() && !kafka.KeepsBalanced() {
+		return nil, nil
+	}
+	return l, nil
+}
+
+// readSituation reads the policy, and what the other movers have stored.
+func (l *reconciliation) readSituation(ctx context.Context) (err error) {
+	if l.policy, err = l.env.ReadPolicy(ctx, l.kafka); err != nil {
+		return err
+	}
+	l.demoted, _ = l.policy.Demoted() // the policy blocks all changes then
+	if l.policy.Owner() != moves.SluiceAlone {
+		var data map[string]string
+		data, _, l.scalingErr = l.store.Read(ctx, records.OfScaling(l.kafka))
+		if l.scalingErr == nil {
+			l.scaling, l.scalingErr = strimziscaling.ParseRecord(data)
+		}
+		return nil
+	}
+	l.rebalances, err = l.env.RebalancesOf(ctx, l.kafka)
+	l.rebalances = slices.DeleteFunc(l.rebalances, (*apiv1.KafkaRebalance).IsTemplate)
+	for _, r := range l.rebalances {
+		if r.Name == offerName(l.kafka) && metav1.IsControlledBy(r, l.kafka) {
+			l.offer = r
+		}
+	}
+	return err
+}

@@ -1,0 +1,178 @@
+// Package leaders changes the leaders of Kafkas with the annotations sluice.dev/demote and sluice.dev/keep-balanced, whoever
+// runs them. The package leadership and decide.go make the decisions. The state is in the ConfigMap <kafka>-sluice-leaders.
+//
+// These plans copy nothing and set no throttles, so they are not stored: a plan may be dropped at any time, and is made again.
+package leaders
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	ctrl "sigs.k8s.io/controller-runtime"
+
+	"github.com/sluice-kafka/sluice/controllers/rebalance/internal/driver"
+	"github.com/sluice-kafka/sluice/controllers/rebalance/internal/records"
+	"github.com/sluice-kafka/sluice/controllers/rebalance/internal/sampler"
+	"github.com/sluice-kafka/sluice/internal/kube/events"
+	"github.com/sluice-kafka/sluice/internal/kube/perobject"
+	"github.com/sluice-kafka/sluice/internal/rebalance/leadership"
+	"github.com/sluice-kafka/sluice/internal/rebalance/placement"
+)
+
+// A cluster is observed every interval, plus intervalPerPartition for each of its partitions.
+const (
+	interval             = 20 * time.Second
+	intervalPerPartition = time.Millisecond
+)
+
+// Reconciler reconciles the leaders of Kafkas.
+type Reconciler struct {
+	env          *driver.Env
+	measurements *sampler.Measurements
+	imbalanceFor time.Duration
+	store        records.Store
+	executions   *driver.Executions
+	allAttempts  perobject.Store[attempts]
+}
+
+// attempts are what is remembered of a Kafka between reconciliations. If they are lost, an imbalance is timed from the start.
+type attempts struct {
+	imbalances leadership.Watch
+	// change is nil unless leaders are changing.
+	change *change
+	// advice is the status from the last imbalance that other leaders could not relieve, and advisedAt is its time. Before
+	// the first advice, advisedAt is when this process first read the Kafka.
+	advice    leadership.Status
+	advisedAt time.Time
+	reported  events.Once[driver.EventReason]
+}
+
+// New returns a Reconciler. imbalanceFor is how long traffic must be uneven before leaders change; half an hour if zero.
+func New(env *driver.Env, measurements *sampler.Measurements, imbalanceFor time.Duration) *Reconciler {
+	return &Reconciler{
+		env: env, measurements: measurements, imbalanceFor: cmp.Or(imbalanceFor, leadership.DefaultLasts),
+		store: records.Store{Live: env.Live, Writer: env.Writer}, executions: driver.NewExecutions(env),
+	}
+}
+
+// Close releases all clients and locks, after the workers have stopped.
+func (r *Reconciler) Close() { r.executions.EndAll() }
+
+func holderName(k driver.Key) string {
+	return "the automatic leader balancing of Kafka " + k.String()
+}
+
+// Reconcile makes the next step for the leaders of a Kafka.
+func (r *Reconciler) Reconcile(ctx context.Context, k driver.Key) (ctrl.Result, error) {
+	l, err := r.gather(ctx, k)
+	if l == nil {
+		r.executions.End(holderName(k))
+		if err == nil {
+			r.allAttempts.Forget(k)
+		}
+		return ctrl.Result{}, err
+	}
+	after, err := l.advance(ctx)
+	if err != nil {
+		l.attempts.change = nil
+	}
+	if l.attempts.change == nil {
+		r.executions.End(holderName(k))
+	}
+	if apierrors.IsConflict(err) {
+		return ctrl.Result{RequeueAfter: driver.ShortPause}, nil
+	}
+	if err != nil {
+		return ctrl.Result{}, err
+	}
+	return ctrl.Result{RequeueAfter: after}, nil
+}
+
+func (l *reconciliation) advance(ctx context.Context) (time.Duration, error) {
+	if l.recordErr != nil {
+		l.attempts.change = nil
+		l.reportUnusableRecord()
+		return driver.RecheckInterval, nil
+	}
+	after, err := l.step(ctx)
+	if err != nil && !apierrors.IsConflict(err) {
+		l.waitFor(driver.Cause(err))
+	}
+	if errors.Is(err, driver.ErrNotRunning) {
+		return interval, l.writeRecord(ctx)
+	}
+	return after, errors.Join(err, l.writeRecord(ctx))
+}
+
+// step demotes before it balances: somebody is waiting for that.
+func (l *reconciliation) step(ctx context.Context) (time.Duration, error) {
+	if err := l.readSituation(ctx); err != nil {
+		return 0, err
+	}
+	if l.attempts.change != nil {
+		return l.turn(ctx)
+	}
+	if err := l.expireAdvice(ctx); err != nil {
+		return 0, err
+	}
+	l.eventOnce(driver.ReasonRebalanceIgnored, l.misconfiguration())
+	if why := l.whyNothingChanges(); why != "" || !l.hasDemotions() && !l.kafka.KeepsBalanced() {
+		l.waitFor(why)
+		return interval, nil
+	}
+	snapshot, err := l.env.Observe(ctx, l.policy, placement.Leaders)
+	if err != nil {
+		return 0, err
+	}
+	err = l.demote(ctx, snapshot)
+	if err == nil && l.attempts.change == nil {
+		err = l.balance(ctx, snapshot)
+	}
+	if l.attempts.change != nil {
+		return driver.Immediately, err
+	}
+	return interval + time.Duration(len(snapshot.Partitions))*intervalPerPartition, err
+}
+
+// waitFor says what keeps all leaders from changing.
+func (l *reconciliation) waitFor(why string) {
+	l.attempts.change = nil
+	l.postponeBalance(why)
+	l.record.Demotion = l.record.Balance
+}
+
+// writeRecord deletes the ConfigMap when nothing is requested, and no broker has to be promoted any more.
+func (l *reconciliation) writeRecord(ctx context.Context) error {
+	if !l.kafka.KeepsBalanced() {
+		l.record.Balance = leadership.Status{}
+	}
+	if !l.hasDemotions() {
+		l.record.Demotion = leadership.Status{}
+	}
+	if l.kafka.KeepsBalanced() || l.hasDemotions() || !l.record.OfferedAt.IsZero() {
+		return l.store.Write(ctx, records.OfLeaders(l.kafka), l.record.Data)
+	}
+	return l.store.Delete(ctx, records.OfLeaders(l.kafka))
+}
+
+func (l *reconciliation) reportUnusableRecord() {
+	if errors.Is(l.recordErr, records.ErrNameTaken) {
+		l.eventOnce(driver.ReasonRebalanceIgnored, "no leader is changed, because "+l.recordErr.Error())
+		return
+	}
+	l.eventOnce(driver.ReasonRecordUnreadable, fmt.Sprintf("ConfigMap %s cannot be read: %v. It is kept, and no leader is changed: "+
+		"correct the value, or go back to the version of Sluice that wrote it", records.OfLeaders(l.kafka).Key, l.recordErr))
+}
+
+func (l *reconciliation) event(why driver.EventReason, text string) { l.env.Event(l.kafka, why, text) }
+
+// eventOnce reports something that lasts, until it changes. An empty text ends it.
+func (l *reconciliation) eventOnce(why driver.EventReason, text string) {
+	if l.attempts.reported.IsNew(why, text) {
+		l.event(why, text)
+	}
+}

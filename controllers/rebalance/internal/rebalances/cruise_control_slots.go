@@ -1,0 +1,46 @@
+package rebalances
+
+import (
+	"sync"
+
+	"github.com/sluice-kafka/sluice/controllers/rebalance/internal/driver"
+	"github.com/sluice-kafka/sluice/internal/rebalance/kafkarebalance"
+)
+
+// Slots limits the workers that wait for a Cruise Control, which its owner can make as slow as they
+// like: one for each namespace, and half of all.
+type Slots struct {
+	mu         sync.Mutex
+	namespaces map[string]bool
+}
+
+// TryAcquire reports whether a reconciliation may start now. It does not wait.
+func (r *Slots) TryAcquire(namespace string) bool {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if r.namespaces[namespace] || len(r.namespaces) >= driver.Workers/2 {
+		return false
+	}
+	if r.namespaces == nil {
+		r.namespaces = map[string]bool{}
+	}
+	r.namespaces[namespace] = true
+	return true
+}
+
+// Release frees the slot of a namespace.
+func (r *Slots) Release(namespace string) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	delete(r.namespaces, namespace)
+}
+
+func (r *reconciliation) callsCruiseControl() bool {
+	switch r.decision.Verb {
+	case kafkarebalance.Propose:
+		return r.CruiseControl.URL != ""
+	case kafkarebalance.Move, kafkarebalance.Halt:
+		return r.session().CruiseControl.URL != ""
+	}
+	return false
+}

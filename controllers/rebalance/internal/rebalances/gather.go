@@ -1,0 +1,70 @@
+package rebalances
+
+import (
+	"context"
+
+	"sigs.k8s.io/controller-runtime/pkg/controller/controllerutil"
+
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
+	"github.com/sluice-kafka/sluice/controllers/rebalance/internal/driver"
+	"github.com/sluice-kafka/sluice/controllers/rebalance/internal/records"
+	"github.com/sluice-kafka/sluice/internal/kube/podsets"
+	"github.com/sluice-kafka/sluice/internal/rebalance/kafkarebalance"
+	"github.com/sluice-kafka/sluice/internal/rebalance/moves"
+)
+
+// state is what is known of a KafkaRebalance and its cluster.
+type state struct {
+	kafkarebalance.Input
+	// policy has no Kafka where there is none.
+	policy moves.Policy
+	// hadFinalizer reports that the run may have moved replicas before this reconciliation.
+	hadFinalizer bool
+}
+
+func (s *state) session() kafkarebalance.Session {
+	return kafkarebalance.ParseSession(s.Rebalance.Status.SessionID)
+}
+
+func (s *state) holder() moves.Holder   { return kafkarebalance.Holder(s.Rebalance) }
+func (s *state) record() records.Record { return records.OfRebalance(s.Rebalance) }
+
+// cluster is also that of a Kafka that was taken back from Sluice, whose run has to be stopped.
+func (s *state) cluster() driver.Cluster {
+	c := driver.ClusterOf(s.policy.Kafka)
+	c.RunByStrimzi = false
+	return c
+}
+
+// gather returns nil for a KafkaRebalance that is gone.
+func (r *Reconciler) gather(ctx context.Context, k driver.Key) (*state, error) {
+	rebalance, err := driver.Get[apiv1.KafkaRebalance](ctx, r.env.Live, k)
+	if rebalance == nil {
+		return nil, err
+	}
+	s := &state{hadFinalizer: controllerutil.ContainsFinalizer(rebalance, apiv1.FinalizerRebalance)}
+	if name := kafkarebalance.KafkaOf(rebalance); name != "" {
+		kafka, err := driver.Get[apiv1.Kafka](ctx, r.env.Live, driver.Key{Namespace: k.Namespace, Name: name})
+		if kafka != nil && kafka.DeletionTimestamp == nil {
+			s.policy, err = r.env.ReadPolicy(ctx, kafka)
+		}
+		if err != nil {
+			return nil, err
+		}
+	}
+	strimziIsInstalled := false
+	if s.policy.Kafka == nil || s.policy.Owner() != moves.SluiceAlone { // otherwise it does not matter, and may cost a request
+		strimziIsInstalled, err = podsets.Served(r.env.Mapper)
+	}
+	s.Input = kafkarebalance.InputOf(rebalance, s.policy, strimziIsInstalled)
+	return s, err
+}
+
+// checkOtherRebalances returns moves.ErrBusy if this KafkaRebalance has to wait for another one.
+func (r *reconciliation) checkOtherRebalances(ctx context.Context) error {
+	all, err := r.env.RebalancesOf(ctx, r.policy.Kafka)
+	if err != nil {
+		return err
+	}
+	return kafkarebalance.CheckOthers(r.Rebalance, all)
+}

@@ -1,0 +1,143 @@
+package rebalances
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+	"time"
+
+	"sigs.k8s.io/controller-runtime/pkg/controller/controllerutil"
+
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
+	"github.com/sluice-kafka/sluice/controllers/rebalance/internal/driver"
+	"github.com/sluice-kafka/sluice/internal/rebalance/executor"
+	"github.com/sluice-kafka/sluice/internal/rebalance/kafkarebalance"
+	"github.com/sluice-kafka/sluice/internal/rebalance/moves"
+	"github.com/sluice-kafka/sluice/internal/rebalance/proposal"
+)
+
+// move continues a run, or stops it.
+func (r *reconciliation) move(ctx context.Context) (time.Duration, error) {
+	stops := r.decision.Verb == kafkarebalance.Halt
+	if !stops && r.Rebalance.State() != apiv1.RebalanceRebalancing {
+		return r.begin(ctx)
+	}
+	// Without the finalizer a deletion would leave throttles behind. The annotation that asks for a
+	// stop is kept until the run has stopped.
+	err := r.editMetadata(ctx, !stops && r.decision.RemovesAction, func(changed *apiv1.KafkaRebalance) {
+		if changed.DeletionTimestamp == nil {
+			controllerutil.AddFinalizer(changed, apiv1.FinalizerRebalance)
+		}
+	})
+	if err != nil {
+		return 0, err
+	}
+	if stops {
+		return r.stop(ctx)
+	}
+	if waits, again, err := r.awaitCordon(ctx); waits {
+		return again, err
+	}
+	return r.execute(ctx)
+}
+
+// execute makes a turn of the run.
+func (r *reconciliation) execute(ctx context.Context) (time.Duration, error) {
+	result := r.turn(ctx, false)
+	switch result.State {
+	case moves.Blocked:
+		return r.reportBlocked(ctx, result.Err)
+	case moves.Lost:
+		message := strings.TrimSuffix(result.Err.Error()+"; "+result.LeftBehind(), "; ")
+		r.event(driver.ReasonProposalOutOfDate, "A new proposal is being made: %s", message)
+		return driver.Immediately, r.release(ctx, kafkarebalance.Report{State: apiv1.RebalancePendingProposal, Reason: kafkarebalance.ReasonProposalLost, Message: message})
+	case moves.Failed:
+		report, data := kafkarebalance.Outcome(r.Rebalance, result)
+		return 0, r.end(ctx, report, data, result)
+	case moves.Moved:
+		return r.verify(ctx)
+	}
+	return result.Again, r.reportProgress(ctx, result.Progress)
+}
+
+func (r *reconciliation) turn(ctx context.Context, stop bool) moves.Result {
+	settings := kafkarebalance.Settings(r.Rebalance)
+	settings.Stop = stop
+	result := r.engine(r.session()).move(ctx, settings)
+	if result.Err == nil {
+		r.env.Metrics.Progress(r.Rebalance.Namespace, r.Rebalance.Name, result.Progress)
+	}
+	return result
+}
+
+// begin enters the state Rebalancing before anything is written to Kafka.
+func (r *reconciliation) begin(ctx context.Context) (time.Duration, error) {
+	err := r.checkOtherRebalances(ctx)
+	if err == nil {
+		err = r.executions.Lock(r.cluster(), r.holder().InMode(kafkarebalance.PlannedMode(r.Rebalance)))
+	}
+	if err != nil {
+		return r.reportWait(ctx, err)
+	}
+	r.event(driver.ReasonRebalanceStarted, "Moving replicas of Kafka %s: %s", r.policy.Kafka.Name, r.decision.Why)
+	return driver.Immediately, r.writeStatus(ctx, kafkarebalance.Report{State: apiv1.RebalanceRebalancing, Message: "starting"})
+}
+
+func (r *reconciliation) job() driver.Job {
+	return driver.Job{Cluster: r.cluster(), Holder: r.holder(), Load: r.loadPlan}
+}
+
+func (r *reconciliation) loadPlan(ctx context.Context) (*proposal.Proposal, error) {
+	p, err := r.store.LoadPlan(ctx, r.record(), r.session().Plan)
+	// Cruise Control can be stopped without the proposal.
+	isUnavailable := errors.Is(err, moves.ErrPlanLost) || errors.Is(err, moves.ErrPlanUnreadable) && r.decision.Verb == kafkarebalance.Halt
+	if isUnavailable && r.session().CruiseControl.URL != "" {
+		r.eventOnce(driver.ReasonCleanupIncomplete, "Cruise Control goes on, but the throttles that were set before this rebalance "+
+			"cannot be restored, because %v. If there were any, set them again when it has ended", err)
+		return &proposal.Proposal{ClusterID: r.cluster().ID}, nil
+	}
+	return p, err
+}
+
+// reportBlocked reports why a run cannot continue.
+func (r *reconciliation) reportBlocked(ctx context.Context, err error) (time.Duration, error) {
+	if errors.Is(err, moves.ErrPlanUnreadable) {
+		r.eventOnce(driver.ReasonRecordUnreadable, "%v", err)
+		return driver.BusyRetry, r.writeStatus(ctx, kafkarebalance.Report{
+			State: apiv1.RebalanceRebalancing, Reason: kafkarebalance.ReasonRecordUnreadable, Message: err.Error(),
+			Progress: kafkarebalance.Waiting(r.Rebalance, "a version of Sluice that can read its proposal"),
+		})
+	}
+	return r.reportWait(ctx, err)
+}
+
+// reportProgress writes the progress of a run to the status, but not too often.
+func (r *reconciliation) reportProgress(ctx context.Context, p executor.Progress) error {
+	recent := r.env.Clock.Since(r.attempts.statusWrittenAt) < driver.ProgressInterval && r.decision.Rejected == ""
+	if recent || r.Rebalance.DeletionTimestamp != nil {
+		return nil
+	}
+	report, data := kafkarebalance.Moving(p)
+	if r.decision.Verb == kafkarebalance.Halt {
+		report.Message = fmt.Sprintf("stopping, because %s: %s", r.decision.Why, report.Message)
+	}
+	if err := r.writeProgressConfigMap(ctx, &report, data); err != nil {
+		return err
+	}
+	if text := r.attempts.cordon.warning; text != "" {
+		report.Warn(string(driver.ReasonNotCordoned), text)
+	}
+	return r.writeStatus(ctx, report)
+}
+
+// end writes the result of a run, and releases the resource.
+func (r *reconciliation) end(ctx context.Context, report kafkarebalance.Report, data map[string]string, result moves.Result) error {
+	if report.State != "" && data != nil {
+		if err := r.writeProgressConfigMap(ctx, &report, data); err != nil {
+			return err
+		}
+	}
+	r.recordStateEvent(report, result.LeftBehind())
+	return r.release(ctx, report)
+}

@@ -1,0 +1,131 @@
+package rebalances
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	ctrl "sigs.k8s.io/controller-runtime"
+
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
+	"github.com/sluice-kafka/sluice/controllers/rebalance/internal/driver"
+	"github.com/sluice-kafka/sluice/controllers/rebalance/internal/records"
+	"github.com/sluice-kafka/sluice/controllers/rebalance/internal/sampler"
+	"github.com/sluice-kafka/sluice/internal/rebalance/goal"
+	"github.com/sluice-kafka/sluice/internal/rebalance/kafkarebalance"
+	"github.com/sluice-kafka/sluice/internal/rebalance/moves"
+)
+
+// propose makes a proposal and stores it before the status names it.
+func (r *reconciliation) propose(ctx context.Context) (time.Duration, error) {
+	// An old approval must not apply to this proposal, which nobody has read.
+	if err := r.editMetadata(ctx, r.decision.RemovesAction, func(*apiv1.KafkaRebalance) {}); err != nil {
+		return 0, err
+	}
+	session := kafkarebalance.Session{
+		Kafka: r.policy.Kafka.Name, Request: kafkarebalance.Digest(r.Rebalance, r.CruiseControl), Plan: r.session().Plan, CruiseControl: r.CruiseControl,
+	}
+	offer, err := r.plan(ctx, session)
+	switch {
+	case errors.Is(err, moves.ErrInvalid), errors.Is(err, sampler.ErrUnmeasured):
+		return 0, r.refuse(ctx, session, err)
+	case errors.Is(err, kafkarebalance.ErrVerifying), errors.Is(err, moves.ErrUnanswered), errors.Is(err, sampler.ErrSampling):
+		return driver.BusyRetry, r.writeStatus(ctx, kafkarebalance.Report{State: apiv1.RebalancePendingProposal, Message: err.Error()})
+	case err != nil:
+		return r.reportWait(ctx, err)
+	}
+	if session.Plan, err = r.store.SavePlan(ctx, r.record(), session.Plan, offer.Proposal); err != nil {
+		return r.reportWait(ctx, err)
+	}
+	report := offer.Report
+	report.Session = &session
+	if err := r.writeProgressConfigMap(ctx, &report, offer.Data); err != nil {
+		return 0, err
+	}
+	if err := r.acknowledge(ctx, report); err != nil {
+		return 0, err
+	}
+	r.recordStateEvent(report, "")
+	r.prune(ctx)
+	return r.pauseAfter(report.State), nil
+}
+
+// refuse reports a request that cannot be planned.
+func (r *reconciliation) refuse(ctx context.Context, session kafkarebalance.Session, why error) error {
+	session.Plan.Count, session.Plan.Hash = 0, ""
+	report := kafkarebalance.Report{State: apiv1.RebalanceNotReady, Reason: apiv1.ReasonInvalidResourceException, Message: why.Error(), Session: &session}
+	cause := driver.ReasonInvalidResource
+	if errors.Is(why, sampler.ErrUnmeasured) {
+		cause, report.Reason = driver.ReasonTrafficNotMeasured, kafkarebalance.ReasonTrafficNotMeasured
+		report.Message += fmt.Sprintf("; then refresh this KafkaRebalance, or plan without traffic by annotating it with %s=false", apiv1.AnnotationTraffic)
+	}
+	r.eventOnce(cause, "%s", report.Message)
+	if r.Rebalance.Status.OptimizationResult != nil { // the progress is that of another request
+		if err := r.writeProgressConfigMap(ctx, &report, kafkarebalance.NoProgress()); err != nil {
+			return err
+		}
+	}
+	return r.acknowledge(ctx, report)
+}
+
+// prune deletes the proposals before the one in the status.
+func (r *reconciliation) prune(ctx context.Context) {
+	if err := r.store.PrunePlans(ctx, r.record(), r.session().Plan); err != nil {
+		ctrl.LoggerFrom(ctx).Info("Failed to delete an earlier proposal", "error", err.Error())
+	}
+}
+
+// pauseAfter is how long after entering a state a KafkaRebalance is checked again.
+func (r *reconciliation) pauseAfter(state apiv1.RebalanceState) time.Duration {
+	if state == apiv1.RebalanceProposalReady && r.Rebalance.Annotations[apiv1.AnnotationRebalanceAutoApproval] == "true" {
+		return driver.Immediately
+	}
+	return 0
+}
+
+// plan has the engine make a proposal. If that has no steps, it also asks Kafka whether the goal is met.
+func (r *reconciliation) plan(ctx context.Context, session kafkarebalance.Session) (kafkarebalance.Offer, error) {
+	_, engineErr := r.policy.CruiseControl()
+	if err := cmp.Or(engineErr, r.checkOtherRebalances(ctx)); err != nil {
+		return kafkarebalance.Offer{}, err
+	}
+	offer, err := r.engine(session).offer(ctx)
+	if err != nil {
+		return offer, err
+	}
+	run := r.attempts.run
+	if err := kafkarebalance.CheckBrokers(r.Rebalance, offer.Proposal); err != nil && !run.IsReplanning() {
+		return offer, moves.Invalid(err)
+	}
+	if !offer.Empty {
+		if run.IsReplanning() {
+			offer.Report = offer.Report.Replanned()
+		}
+		return offer, nil
+	}
+	result := run.Verify(ctx, r.env.Checker(r.policy), goal.Of(offer.Proposal))
+	if result.State == moves.Verifying {
+		return offer, fmt.Errorf("%w: %s", kafkarebalance.ErrVerifying, result.Verdict.Why)
+	}
+	return offer.WithVerdict(r.Rebalance, result.Verdict, run.IsReplanning()), nil
+}
+
+// reasonNameTaken is the reason of a warning condition.
+const reasonNameTaken = "NameTaken"
+
+// writeProgressConfigMap writes the ConfigMap with the brokers' load and the progress. If the name is taken, it adds a warning
+// to the report.
+func (r *reconciliation) writeProgressConfigMap(ctx context.Context, report *kafkarebalance.Report, data map[string]string) error {
+	err := r.store.Write(ctx, r.record(), func(before map[string]string) map[string]string { return kafkarebalance.Data(before, data) })
+	if errors.Is(err, records.ErrNameTaken) {
+		report.Warn(reasonNameTaken, "the progress is not published: "+err.Error())
+		return nil
+	}
+	report.Warn(reasonNameTaken)
+	if err == nil && report.Progress != nil {
+		report.Progress.RebalanceProgressConfigMap = r.Rebalance.Name
+	}
+	return err
+}

@@ -1,0 +1,204 @@
+// Package rebalances executes KafkaRebalances on the clusters that Sluice runs. The package kafkarebalance decides what to
+// do next and what the status says; this one gathers its input, and writes the result.
+package rebalances
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+	"time"
+
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	ctrl "sigs.k8s.io/controller-runtime"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+	"sigs.k8s.io/controller-runtime/pkg/controller/controllerutil"
+
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
+	"github.com/sluice-kafka/sluice/controllers/rebalance/internal/driver"
+	"github.com/sluice-kafka/sluice/controllers/rebalance/internal/records"
+	"github.com/sluice-kafka/sluice/controllers/rebalance/internal/sampler"
+	"github.com/sluice-kafka/sluice/internal/kube/perobject"
+	"github.com/sluice-kafka/sluice/internal/rebalance/kafkarebalance"
+	"github.com/sluice-kafka/sluice/internal/rebalance/moves"
+)
+
+// Reconciler reconciles KafkaRebalances, several of them concurrently.
+type Reconciler struct {
+	env                *driver.Env
+	measurements       *sampler.Measurements
+	store              records.Store
+	executions         *driver.Executions
+	allAttempts        perobject.Store[attempts]
+	// CruiseControlSlots are taken by the reconciliations that call a Cruise Control.
+CruiseControlSlots Slots
+}
+
+// New returns a Reconciler.
+func New(env *driver.Env, measurements *sampler.Measurements) *Reconciler {
+	return &Reconciler{env: env, measurements: measurements, store: records.Store{Live: env.Live, Writer: env.Writer}, executions: driver.NewExecutions(env)}
+}
+
+// Close releases all clients and locks, after the workers have stopped.
+func (r *Reconciler) Close() { r.executions.EndAll() }
+
+// Reconcile makes the next step for a KafkaRebalance.
+func (r *Reconciler) Reconcile(ctx context.Context, k driver.Key) (ctrl.Result, error) {
+	log := ctrl.LoggerFrom(ctx).WithValues("kafkarebalance", k.String())
+	s, err := r.gather(ctx, k)
+	if err != nil {
+		return ctrl.Result{}, err
+	}
+	if s == nil {
+		r.forget(k)
+		return ctrl.Result{}, nil
+	}
+	t := &reconciliation{Reconciler: r, state: s, attempts: r.allAttempts.Of(s.Rebalance), decision: kafkarebalance.Decide(s.Input)}
+	if t.attempts.run == nil {
+		t.attempts.run = moves.NewRun(moves.KafkaRebalance, r.env.Clock)
+	}
+	log.V(1).Info("Decided on a rebalance", "do", t.decision.Verb, "next", t.decision.Next, "why", t.decision.Why)
+	if t.callsCruiseControl() {
+		if !r.CruiseControlSlots.TryAcquire(k.Namespace) {
+			return ctrl.Result{RequeueAfter: 2 * driver.ShortPause}, nil
+		}
+		defer r.CruiseControlSlots.Release(k.Namespace)
+	}
+	after, err := t.apply(ctrl.LoggerInto(ctx, log))
+	if apierrors.IsConflict(err) || apierrors.IsNotFound(err) {
+		log.V(1).Info("Something changed meanwhile: trying again", "error", err.Error())
+		return ctrl.Result{RequeueAfter: driver.ShortPause}, nil
+	}
+	return ctrl.Result{RequeueAfter: after}, err
+}
+
+// forget a KafkaRebalance that is gone.
+func (r *Reconciler) forget(k driver.Key) {
+	gone := &apiv1.KafkaRebalance{}
+	gone.Namespace, gone.Name = k.Namespace, k.Name
+	r.executions.End(kafkarebalance.Holder(gone).Name)
+	r.allAttempts.Forget(k)
+	r.env.Metrics.Forget(k.Namespace, k.Name)
+}
+
+// reconciliation is what the steps for one KafkaRebalance share.
+type reconciliation struct {
+	*Reconciler
+	*state
+	attempts *attempts
+	decision kafkarebalance.Decision
+}
+
+// apply does what was decided, and returns when to check again; zero waits for an event.
+func (r *reconciliation) apply(ctx context.Context) (time.Duration, error) {
+	if r.decision.Verb != kafkarebalance.Move && r.decision.Verb != kafkarebalance.Halt {
+		r.endExecution() // it may have been about to begin
+	}
+	r.attempts.adjustTo(r.decision)
+	switch d := r.decision; d.Verb {
+	case kafkarebalance.Enter:
+		return r.enter(ctx)
+	case kafkarebalance.Propose:
+		return r.propose(ctx)
+	case kafkarebalance.Move, kafkarebalance.Halt:
+		return r.move(ctx)
+	case kafkarebalance.Release:
+		return driver.Immediately, r.release(ctx, kafkarebalance.Report{State: d.Next, Reason: d.Reason, Message: d.Why})
+	}
+	if r.policy.Kafka == nil || r.policy.Blocker(moves.KafkaRebalance).Cause != moves.OtherOperator {
+		return 0, nil
+	}
+	r.eventOnce(driver.ReasonRebalanceIgnored, "Kafka %s has the StrimziPodSets %s, so its replicas are left to Strimzi: Sluice ignores this KafkaRebalance. "+
+		"Remove the annotation %s from the Kafka, or stop Strimzi from running it", r.policy.Kafka.Name, strings.Join(r.policy.PodSets, ", "), apiv1.AnnotationSluiceManaged)
+	return driver.RecheckInterval, nil
+}
+
+func (r *reconciliation) enter(ctx context.Context) (time.Duration, error) {
+	d := r.decision
+	if err := r.acknowledge(ctx, kafkarebalance.Report{State: d.Next, Reason: d.Reason, Message: d.Why}); err != nil {
+		return 0, err
+	}
+	if d.Next == apiv1.RebalancePendingProposal {
+		return driver.Immediately, nil
+	}
+	return 0, nil
+}
+
+// acknowledge writes the status, and then removes the annotation that was processed: in this order nothing is lost if
+// the operator crashes in between.
+func (r *reconciliation) acknowledge(ctx context.Context, report kafkarebalance.Report) error {
+	if err := r.writeStatus(ctx, report); err != nil {
+		return err
+	}
+	return r.editMetadata(ctx, r.decision.RemovesAction, func(*apiv1.KafkaRebalance) {})
+}
+
+// endExecution unlocks the cluster, and drops what is remembered of the plan.
+func (r *reconciliation) endExecution() {
+	r.executions.End(r.holder().Name)
+	r.attempts.run.EndPlan()
+	r.env.Metrics.Forget(r.Rebalance.Namespace, r.Rebalance.Name)
+}
+
+// release writes the status, removes the finalizer and unlocks the cluster.
+func (r *reconciliation) release(ctx context.Context, report kafkarebalance.Report) error {
+	if report.State != "" && r.Rebalance.DeletionTimestamp == nil {
+		if err := r.writeStatus(ctx, report); err != nil {
+			return err
+		}
+	}
+	r.endExecution()
+	return r.editMetadata(ctx, r.decision.RemovesAction, func(changed *apiv1.KafkaRebalance) { controllerutil.RemoveFinalizer(changed, apiv1.FinalizerRebalance) })
+}
+
+// writeStatus writes the status if it has changed.
+func (r *reconciliation) writeStatus(ctx context.Context, report kafkarebalance.Report) error {
+	before := r.Rebalance
+	if r.decision.Rejected != "" {
+		report.Warn(kafkarebalance.ReasonInvalidAnnotation, r.decision.Rejected)
+	}
+	report.Warn(kafkarebalance.ReasonClusterPaused, r.decision.PausedBy)
+	now := r.env.Clock.Now()
+	next := kafkarebalance.Status(before, report, now)
+	if kafkarebalance.Same(before.Status, next) {
+		return nil
+	}
+	changed := before.DeepCopy()
+	changed.Status = next
+	err := r.env.Writer.Status().Patch(ctx, changed, client.MergeFromWithOptions(before, client.MergeFromWithOptimisticLock{}), client.FieldOwner(apiv1.FieldManager))
+	if err != nil {
+		return fmt.Errorf("writing the status of %s: %w", r.holder().Name, err)
+	}
+	r.Rebalance, r.attempts.statusWrittenAt = changed, now
+	return nil
+}
+
+// editMetadata changes finalizers, and removes the annotation if it was processed.
+func (r *reconciliation) editMetadata(ctx context.Context, removeAction bool, edit func(*apiv1.KafkaRebalance)) error {
+	before := r.Rebalance
+	changed := before.DeepCopy()
+	edit(changed)
+	if removeAction {
+		delete(changed.Annotations, apiv1.AnnotationRebalance)
+	}
+	if len(changed.Annotations) == len(before.Annotations) && len(changed.Finalizers) == len(before.Finalizers) {
+		return nil
+	}
+	err := r.env.Writer.Patch(ctx, changed, client.MergeFromWithOptions(before, client.MergeFromWithOptimisticLock{}), client.FieldOwner(apiv1.FieldManager))
+	if err != nil {
+		return fmt.Errorf("writing the annotations and finalizers of %s: %w", r.holder().Name, err)
+	}
+	r.Rebalance = changed
+	return nil
+}
+
+// reportWait reports what a KafkaRebalance waits for.
+func (r *reconciliation) reportWait(ctx context.Context, why error) (time.Duration, error) {
+	report := kafkarebalance.Report{State: r.Rebalance.State(), Message: why.Error(), Progress: kafkarebalance.Waiting(r.Rebalance, why.Error())}
+	report.Reason = kafkarebalance.WaitReason(why)
+	err := r.writeStatus(ctx, report)
+	if errors.Is(why, moves.ErrBusy) || report.Reason != "" {
+		return driver.BusyRetry, err
+	}
+	return 0, errors.Join(why, err)
+}

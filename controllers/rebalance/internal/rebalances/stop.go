@@ -1,0 +1,65 @@
+package rebalances
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
+	"github.com/sluice-kafka/sluice/controllers/rebalance/internal/driver"
+	"github.com/sluice-kafka/sluice/internal/rebalance/kafkarebalance"
+	"github.com/sluice-kafka/sluice/internal/rebalance/moves"
+)
+
+// stop makes a turn of a run that has to end.
+func (r *reconciliation) stop(ctx context.Context) (time.Duration, error) {
+	result := r.turn(ctx, true)
+	switch {
+	case result.State == moves.Stopping:
+		return result.Again, r.reportProgress(ctx, result.Progress)
+	case result.State == moves.Blocked && r.decision.Next == "":
+		return driver.BusyRetry, nil
+	case result.State == moves.Blocked:
+		return driver.BusyRetry, r.writeStatus(ctx, kafkarebalance.Report{
+			State: apiv1.RebalanceRebalancing, Reason: kafkarebalance.WaitReason(result.Err),
+			Message:  fmt.Sprintf("stopping, because %s: %v", r.decision.Why, result.Err),
+			Progress: kafkarebalance.Waiting(r.Rebalance, result.Err.Error()),
+		})
+	}
+	return r.enterAfterStop(ctx, result)
+}
+
+// enterAfterStop enters the state for which the run was stopped.
+func (r *reconciliation) enterAfterStop(ctx context.Context, result moves.Result) (time.Duration, error) {
+	report, data := r.decision.Halted(r.Rebalance, result)
+	if report.State == apiv1.RebalanceRebalancing && r.session().CruiseControl.URL != "" {
+		if err := r.renewSession(ctx, &report); err != nil {
+			return 0, err
+		}
+		defer r.prune(ctx)
+	}
+	if err := r.end(ctx, report, data, result); err != nil {
+		return 0, err
+	}
+	if report.State == "" || report.State == apiv1.RebalancePendingProposal {
+		return driver.Immediately, nil
+	}
+	return 0, nil
+}
+
+// renewSession stores the proposal under the next number, for a run that goes on later. The session identifies the
+// tasks of Cruise Control, and the stopped one would be taken for a failure.
+func (r *reconciliation) renewSession(ctx context.Context, report *kafkarebalance.Report) error {
+	if _, err := r.store.LoadPlan(ctx, r.record(), r.session().Plan); errors.Is(err, moves.ErrPlanUnreadable) {
+		return nil // it must not be replaced
+	}
+	p, err := r.loadPlan(ctx)
+	if err != nil {
+		return err
+	}
+	session := r.session()
+	session.Plan, err = r.store.SavePlan(ctx, r.record(), session.Plan, p)
+	report.Session = &session
+	return err
+}

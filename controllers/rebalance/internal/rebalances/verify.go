@@ -1,0 +1,50 @@
+package rebalances
+
+import (
+	"context"
+	"time"
+
+	"github.com/sluice-kafka/sluice/controllers/rebalance/internal/driver"
+	"github.com/sluice-kafka/sluice/internal/rebalance/goal"
+	"github.com/sluice-kafka/sluice/internal/rebalance/kafkarebalance"
+	"github.com/sluice-kafka/sluice/internal/rebalance/moves"
+	"github.com/sluice-kafka/sluice/internal/rebalance/placement"
+)
+
+// verify ends a plan whose moves are over, with what Kafka shows of its goal.
+func (r *reconciliation) verify(ctx context.Context) (time.Duration, error) {
+	result := r.engine(r.session()).verify(ctx, r.executions.Of(r.holder().Name))
+	if result.State == moves.Verifying {
+		result.Progress.Note = kafkarebalance.VerifyingMessage(result.Verdict)
+		return driver.VerifyInterval, r.reportProgress(ctx, result.Progress)
+	}
+	report, data := kafkarebalance.Outcome(r.Rebalance, result)
+	if err := r.end(ctx, report, data, result); err != nil || result.State != moves.Replanning {
+		return 0, err
+	}
+	return max(result.Again, driver.Immediately), nil
+}
+
+func (b builtin) verify(ctx context.Context, e *driver.Execution) moves.Result {
+	return b.attempts.run.Verify(ctx, b.env.Checker(b.policy), goal.Of(e.Plan))
+}
+
+// verify takes the goal from the specification, because the stored proposal may be missing. For mode full it is
+// what Cruise Control has planned for its task.
+func (c cruiseControl) verify(ctx context.Context, e *driver.Execution) moves.Result {
+	request, _ := kafkarebalance.Request(c.Rebalance) // it was valid for the proposal, and has not changed
+	op := kafkarebalance.CruiseControlOperation(c.Rebalance, request)
+	op.ExcludedTopics = e.Plan.Operation.ExcludedTopics
+	steps, stepsAreKnown := e.CruiseControl.Steps()
+	check := func(ctx context.Context, g goal.Goal) goal.Verdict {
+		if !stepsAreKnown && op.Mode == placement.Full {
+			return goal.Verdict{Answer: goal.Unknown, Why: "Cruise Control has completed its task, but does not list the moves: it has forgotten them, or they are too many"}
+		}
+		verdict := c.env.Checker(c.policy)(ctx, g)
+		if request.RebalanceDisk && len(steps) > 0 {
+			verdict.Warnings = append(verdict.Warnings, "Cruise Control does not say to which log directories it moves replicas, so these were not checked")
+		}
+		return verdict
+	}
+	return c.attempts.run.Verify(ctx, check, goal.Goal{Operation: op, Steps: steps})
+}

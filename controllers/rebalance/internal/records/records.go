@@ -1,0 +1,234 @@
+// Package records keeps the plans and the progress of moves in ConfigMaps.
+package records
+
+import (
+	"context"
+	"crypto/sha256"
+	"encoding/hex"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strconv"
+
+	corev1 "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
+	"github.com/sluice-kafka/sluice/controllers/rebalance/internal/driver"
+	"github.com/sluice-kafka/sluice/internal/rebalance/kafkarebalance"
+	"github.com/sluice-kafka/sluice/internal/rebalance/moves"
+	"github.com/sluice-kafka/sluice/internal/rebalance/proposal"
+	"github.com/sluice-kafka/sluice/internal/rebalance/strimziscaling"
+)
+
+const (
+	// partKey of a ConfigMap has a part of a proposal.
+	partKey = "proposal"
+	// partSize is the size of a part; a ConfigMap can have 1 MiB in total.
+	partSize = 900 << 10
+)
+
+// ErrNameTaken means that a ConfigMap belongs to somebody else.
+var ErrNameTaken = errors.New("is not Sluice's: rename or delete it")
+
+// Record names the ConfigMap with the progress of some moves. The ConfigMaps with their plan are named after it, and all
+// are deleted with their owner.
+type Record struct {
+	driver.Key
+	owner metav1.OwnerReference
+	// cluster is the name of the Kafka.
+	cluster string
+}
+
+// OfRebalance returns the record of a KafkaRebalance.
+func OfRebalance(r *apiv1.KafkaRebalance) Record {
+	return Record{Key: client.ObjectKeyFromObject(r), owner: OwnerReference(apiv1.KindKafkaRebalance, r), cluster: kafkarebalance.KafkaOf(r)}
+}
+
+// OfScaling returns the record of the scalings and requests of a Kafka that Strimzi runs.
+func OfScaling(kafka *apiv1.Kafka) Record {
+	return ofKafka(kafka, strimziscaling.ConfigMapName(kafka.Name))
+}
+
+// OfLeaders returns the record of the demotions and the leader balance of a Kafka.
+func OfLeaders(kafka *apiv1.Kafka) Record { return ofKafka(kafka, kafka.Name+"-sluice-leaders") }
+
+func ofKafka(kafka *apiv1.Kafka, name string) Record {
+	return Record{Key: driver.Key{Namespace: kafka.Namespace, Name: name}, owner: OwnerReference(apiv1.KindKafka, kafka), cluster: kafka.Name}
+}
+
+// OwnerReference does not set blockOwnerDeletion, which would need the permission to change finalizers.
+func OwnerReference(kind string, owner metav1.Object) metav1.OwnerReference {
+	return metav1.OwnerReference{APIVersion: apiv1.GroupVersion.String(), Kind: kind, Name: owner.GetName(), UID: owner.GetUID(), Controller: new(true)}
+}
+
+// Store saves proposals in ConfigMaps. Users who may write to the namespace can delete and change these: only
+// contents with the right hash are used.
+type Store struct {
+	Live   client.Reader
+	Writer client.Client
+}
+
+func (r Record) partName(n int) driver.Key {
+	return driver.Key{Namespace: r.Namespace, Name: r.Name + "-plan-" + strconv.Itoa(n)}
+}
+
+// configMap does not have the labels of a cluster's parts, because the cluster controller would cache it.
+func (r Record) configMap(k driver.Key) *corev1.ConfigMap {
+	return &corev1.ConfigMap{ObjectMeta: metav1.ObjectMeta{
+		Namespace: k.Namespace, Name: k.Name, Labels: map[string]string{apiv1.LabelCluster: r.cluster}, OwnerReferences: []metav1.OwnerReference{r.owner},
+	}}
+}
+
+func (r Record) owns(cm *corev1.ConfigMap) bool {
+	owner := metav1.GetControllerOf(cm)
+	return owner != nil && owner.UID == r.owner.UID || r.lostOwner(cm)
+}
+
+// lostOwner reports whether Sluice wrote a ConfigMap for a rebalance of this cluster, and a restore from a backup removed
+// its owner. The ConfigMaps of nodes and of facts have further labels.
+func (r Record) lostOwner(cm *corev1.ConfigMap) bool {
+	return len(cm.OwnerReferences) == 0 && cm.Labels[apiv1.LabelCluster] == r.cluster &&
+		cm.Labels[apiv1.LabelManagedBy] == "" && cm.Labels[apiv1.LabelFacts] == "" &&
+		slices.ContainsFunc(cm.ManagedFields, func(e metav1.ManagedFieldsEntry) bool { return e.Manager == apiv1.FieldManager })
+}
+
+// update writes the data of a ConfigMap, and its owner if that was lost.
+func (s Store) update(ctx context.Context, r Record, cm *corev1.ConfigMap, data map[string]string) error {
+	changed := cm.DeepCopy()
+	changed.Data = data
+	if r.lostOwner(cm) {
+		changed.OwnerReferences = []metav1.OwnerReference{r.owner}
+	} else if maps.Equal(data, cm.Data) {
+		return nil
+	}
+	return s.Writer.Patch(ctx, changed, client.MergeFromWithOptions(cm, client.MergeFromWithOptimisticLock{}), client.FieldOwner(apiv1.FieldManager))
+}
+
+// SavePlan stores a proposal under numbers above those of the last one, which stays until the
+// status no longer names it.
+func (s Store) SavePlan(ctx context.Context, r Record, last kafkarebalance.Plan, p *proposal.Proposal) (kafkarebalance.Plan, error) {
+	data, err := proposal.Encode(p)
+	if err != nil {
+		return kafkarebalance.Plan{}, err
+	}
+	sum := sha256.Sum256(data)
+	saved := kafkarebalance.Plan{First: last.First + last.Count, Hash: hex.EncodeToString(sum[:])}
+	for ; len(data) > 0; saved.Count++ {
+		cm := r.configMap(r.partName(saved.First + saved.Count))
+		part := data[:min(len(data), partSize)]
+		data = data[len(part):]
+		cm.BinaryData = map[string][]byte{partKey: part}
+		cm.Immutable = new(true)
+		if err := s.create(ctx, r, cm); err != nil {
+			return kafkarebalance.Plan{}, fmt.Errorf("store the proposal: %w", err)
+		}
+	}
+	return saved, nil
+}
+
+// create replaces a ConfigMap that a failed attempt left behind.
+func (s Store) create(ctx context.Context, r Record, cm *corev1.ConfigMap) error {
+	err := s.Writer.Create(ctx, cm, client.FieldOwner(apiv1.FieldManager))
+	if !apierrors.IsAlreadyExists(err) {
+		return err
+	}
+	if _, err := s.delete(ctx, r, client.ObjectKeyFromObject(cm)); err != nil {
+		return err
+	}
+	cm.ResourceVersion = ""
+	return s.Writer.Create(ctx, cm, client.FieldOwner(apiv1.FieldManager))
+}
+
+// delete reports whether there was such a ConfigMap.
+func (s Store) delete(ctx context.Context, r Record, k driver.Key) (bool, error) {
+	cm, err := driver.Get[corev1.ConfigMap](ctx, s.Live, k)
+	if cm == nil || err != nil {
+		return false, err
+	}
+	if !r.owns(cm) {
+		return true, fmt.Errorf("ConfigMap %s %w", k, ErrNameTaken)
+	}
+	return true, client.IgnoreNotFound(s.Writer.Delete(ctx, cm, client.Preconditions{UID: &cm.UID}))
+}
+
+// Read returns the data of the ConfigMap with the name of the record. An error may be ErrNameTaken.
+func (s Store) Read(ctx context.Context, r Record) (data map[string]string, exists bool, err error) {
+	cm, err := driver.Get[corev1.ConfigMap](ctx, s.Live, r.Key)
+	if cm == nil {
+		return nil, false, err
+	}
+	if !r.owns(cm) {
+		return nil, false, fmt.Errorf("ConfigMap %s %w", r.Key, ErrNameTaken)
+	}
+	return cm.Data, true, nil
+}
+
+// Delete deletes the ConfigMap with the name of the record, if it exists.
+func (s Store) Delete(ctx context.Context, r Record) error {
+	_, err := s.delete(ctx, r, r.Key)
+	return err
+}
+
+// LoadPlan reads a proposal. An error may be moves.ErrPlanLost or moves.ErrPlanUnreadable.
+func (s Store) LoadPlan(ctx context.Context, r Record, at kafkarebalance.Plan) (*proposal.Proposal, error) {
+	var data []byte
+	for n := range at.Count {
+		cm, err := driver.Get[corev1.ConfigMap](ctx, s.Live, r.partName(at.First+n))
+		if err != nil {
+			return nil, err
+		}
+		if cm == nil {
+			return nil, fmt.Errorf("%w: there is no ConfigMap %s", moves.ErrPlanLost, r.partName(at.First+n))
+		}
+		if err := s.update(ctx, r, cm, cm.Data); err != nil {
+			return nil, fmt.Errorf("giving ConfigMap %s/%s its owner: %w", cm.Namespace, cm.Name, err)
+		}
+		data = append(data, cm.BinaryData[partKey]...)
+	}
+	if sum := sha256.Sum256(data); hex.EncodeToString(sum[:]) != at.Hash {
+		return nil, fmt.Errorf("%w: ConfigMap %s does not have the proposal that was shown", moves.ErrPlanLost, r.partName(at.First))
+	}
+	p, err := proposal.Decode(data)
+	if err != nil {
+		return nil, fmt.Errorf("ConfigMap %s: %w: %w, or delete that ConfigMap to have it planned again", r.partName(at.First), err, moves.ErrPlanUnreadable)
+	}
+	// For clusters that Strimzi runs the hash is in a ConfigMap, too, and may have been changed.
+	for i := range p.Steps {
+		if s := &p.Steps[i]; len(s.From) != len(s.To) {
+			return nil, fmt.Errorf("%w: it changes the number of replicas of %s-%d", moves.ErrPlanLost, s.Topic, s.Partition)
+		}
+	}
+	return p, nil
+}
+
+// PrunePlans deletes all older proposals.
+func (s Store) PrunePlans(ctx context.Context, r Record, before kafkarebalance.Plan) error {
+	for n := before.First - 1; n >= 0; n-- {
+		if existed, err := s.delete(ctx, r, r.partName(n)); err != nil || !existed {
+			return err
+		}
+	}
+	return nil
+}
+
+// Write writes the ConfigMap with the name of the record; change gets its current data. If the ConfigMap
+// belongs to somebody else, it is not changed and the error is ErrNameTaken.
+func (s Store) Write(ctx context.Context, r Record, change func(before map[string]string) map[string]string) error {
+	cm, err := driver.Get[corev1.ConfigMap](ctx, s.Live, r.Key)
+	if err != nil {
+		return err
+	}
+	if cm == nil {
+		cm = r.configMap(r.Key)
+		cm.Data = change(nil)
+		return s.Writer.Create(ctx, cm, client.FieldOwner(apiv1.FieldManager))
+	}
+	if !r.owns(cm) {
+		return fmt.Errorf("ConfigMap %s %w", r.Key, ErrNameTaken)
+	}
+	return s.update(ctx, r, cm, change(cm.Data))
+}

@@ -1,0 +1,75 @@
+package sampler
+
+import (
+	"sync"
+	"time"
+
+	"k8s.io/utils/clock"
+
+	"github.com/sluice-kafka/sluice/controllers/rebalance/internal/driver"
+	"github.com/sluice-kafka/sluice/internal/rebalance/traffic"
+)
+
+// StaleAfter is how long after the end of its window a measurement counts.
+const StaleAfter = 3 * time.Minute
+
+// Measurements are the only source of the traffic of clusters in this process. Reading never waits for Kafka.
+type Measurements struct {
+	clock clock.Clock
+
+	mu        sync.Mutex
+	histories map[driver.Cluster]*traffic.History
+}
+
+// NewMeasurements returns empty Measurements.
+func NewMeasurements(c clock.Clock) *Measurements {
+	return &Measurements{clock: c, histories: map[driver.Cluster]*traffic.History{}}
+}
+
+// Latest returns the traffic of the last minutes; nil if it is not measured, not yet, or no longer.
+func (m *Measurements) Latest(c driver.Cluster) *traffic.Measurement {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if !m.isFresh(c) {
+		return nil
+	}
+	return m.histories[c].Latest()
+}
+
+// Mean is like Latest, but covers hours if the cluster has been sampled for so long. It is for plans that copy.
+func (m *Measurements) Mean(c driver.Cluster) *traffic.Measurement {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if !m.isFresh(c) {
+		return nil
+	}
+	return m.histories[c].Mean()
+}
+
+// Put makes a measurement the latest one. After a stale one the mean begins again.
+func (m *Measurements) Put(c driver.Cluster, measured *traffic.Measurement) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if !m.isFresh(c) {
+		m.histories[c] = &traffic.History{}
+	}
+	m.histories[c].Add(measured)
+}
+
+func (m *Measurements) forget(c driver.Cluster) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	delete(m.histories, c)
+}
+
+// isFresh is called with the mutex held.
+func (m *Measurements) isFresh(c driver.Cluster) bool {
+	return m.histories[c] != nil && m.clock.Since(m.histories[c].Latest().Window.To) <= StaleAfter
+}
+
+// Len counts the clusters whose traffic is kept in memory.
+func (m *Measurements) Len() int {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	return len(m.histories)
+}

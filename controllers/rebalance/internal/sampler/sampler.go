@@ -1,0 +1,232 @@
+// Package sampler measures the traffic of clusters for the other reconcilers of the rebalance controller.
+package sampler
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"sync"
+	"time"
+
+	ctrl "sigs.k8s.io/controller-runtime"
+
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
+	"github.com/sluice-kafka/sluice/controllers/rebalance/internal/driver"
+	"github.com/sluice-kafka/sluice/internal/kafka/observed"
+	"github.com/sluice-kafka/sluice/internal/rebalance/kafkarebalance"
+	"github.com/sluice-kafka/sluice/internal/rebalance/moves"
+	"github.com/sluice-kafka/sluice/internal/rebalance/traffic"
+)
+
+const (
+	// sampleTimeout bounds how long one cluster keeps a worker.
+	sampleTimeout = time.Minute
+	// sampleRetry is the pause after a sample that failed.
+	sampleRetry = 15 * time.Second
+	// failureGracePeriod is how long samples may fail without a warning: brokers restart.
+	failureGracePeriod = time.Minute
+	// clientLifetime is when a client is replaced at the latest, so that changed Secrets are read.
+	clientLifetime = 10 * time.Minute
+)
+
+// Reconciler measures the traffic of the clusters that ask for it. It has its own workers and clients, only reads, and
+// takes no lock, so nothing else waits for it.
+type Reconciler struct {
+	env          *driver.Env
+	measurements *Measurements
+
+	mu       sync.Mutex
+	clusters map[driver.Key]*sampling
+}
+
+// sampling is the state of the measurement of one cluster. It is used by one worker at a time.
+type sampling struct {
+	cluster driver.Cluster
+	samples *traffic.Sampler
+	due     time.Time
+	// client is nil after a failure. connectedAt and settings say when and how it was made.
+	client      driver.Kafka
+	connectedAt time.Time
+	settings    driver.ConnectionSettings
+	// succeededAt is when a sample last succeeded, or sampling began.
+	succeededAt time.Time
+	warned      bool
+}
+
+// New returns a Reconciler that publishes its results in measurements.
+func New(env *driver.Env, measurements *Measurements) *Reconciler {
+	return &Reconciler{env: env, measurements: measurements, clusters: map[driver.Key]*sampling{}}
+}
+
+// Reconcile takes a sample of a Kafka's cluster if one is due.
+func (r *Reconciler) Reconcile(ctx context.Context, k driver.Key) (ctrl.Result, error) {
+	kafka, err := driver.Get[apiv1.Kafka](ctx, r.env.Cached, k)
+	if err != nil {
+		return ctrl.Result{}, err
+	}
+	isRequested, err := r.isRequested(ctx, kafka)
+	if err != nil {
+		return ctrl.Result{}, err
+	}
+	if !isRequested {
+		r.end(k)
+		if kafka == nil {
+			r.env.Metrics.ForgetCluster(k.Namespace, k.Name) // a sample may have ended after the deletion
+		}
+		return ctrl.Result{}, nil
+	}
+	s := r.samplingOf(driver.ClusterOf(kafka))
+	if !r.env.Clock.Now().Before(s.due) {
+		r.scheduleNext(ctx, kafka, s, r.sample(ctx, kafka, s))
+	}
+	return ctrl.Result{RequeueAfter: max(s.due.Sub(r.env.Clock.Now()), driver.Immediately)}, nil
+}
+
+// isRequested reports whether a Kafka, which may be nil, or one of its KafkaRebalances asks for samples.
+func (r *Reconciler) isRequested(ctx context.Context, kafka *apiv1.Kafka) (bool, error) {
+	switch {
+	case kafka == nil || kafka.DeletionTimestamp != nil || kafka.Status.ClusterID == "":
+		return false, nil
+	case kafka.MeasuresTraffic():
+		return true, nil
+	case moves.PolicyOf(kafka).Owner() != moves.SluiceAlone || moves.PolicyOf(kafka).UsesCruiseControl():
+		return false, nil // Sluice does not plan its KafkaRebalances
+	}
+	rebalances, err := r.env.RebalancesOf(ctx, kafka)
+	return slices.ContainsFunc(rebalances, kafkarebalance.AsksForSamples), err
+}
+
+// samplingOf begins again for a Kafka that has another cluster now.
+func (r *Reconciler) samplingOf(c driver.Cluster) *sampling {
+	r.mu.Lock()
+	s := r.clusters[c.Name]
+	r.mu.Unlock()
+	if s != nil && s.cluster == c {
+		return s
+	}
+	r.end(c.Name)
+	s = &sampling{cluster: c, samples: traffic.NewSampler(nil, traffic.Options{Clock: r.env.Clock}), succeededAt: r.env.Clock.Now()}
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.clusters[c.Name] = s
+	return s
+}
+
+// sample publishes a measurement whenever the sample has shown where the partitions are.
+func (r *Reconciler) sample(ctx context.Context, kafka *apiv1.Kafka, s *sampling) error {
+	ctx, cancel := context.WithTimeout(ctx, sampleTimeout)
+	defer cancel()
+	if err := r.connect(ctx, kafka, s); err != nil {
+		return err
+	}
+	// The interface Kafka was released without these calls.
+	calls, can := s.client.(traffic.Kafka)
+	if !can {
+		return errors.New("the client of this program cannot read offsets and groups")
+	}
+	seen := &sampledCluster{Kafka: calls, cluster: s.cluster}
+	s.samples.SetKafka(seen)
+	defer s.samples.SetKafka(nil) // frees the partitions
+	if err := s.samples.Sample(ctx); err != nil || !seen.listed {
+		return err
+	}
+	if m := s.samples.Measurement(); m != nil {
+		r.measurements.Put(s.cluster, m)
+		r.env.Metrics.Traffic(s.cluster.Name.Namespace, s.cluster.Name.Name, m, seen.registration, seen.partitions)
+	}
+	return nil
+}
+
+func (r *Reconciler) connect(ctx context.Context, kafka *apiv1.Kafka, s *sampling) error {
+	if s.client != nil && s.settings == driver.ConnectionSettingsOf(kafka) && r.env.Clock.Since(s.connectedAt) < clientLifetime {
+		return nil
+	}
+	s.disconnect()
+	fresh, err := r.env.Connect(ctx, s.cluster)
+	if err == nil {
+		s.client, s.settings, s.connectedAt = fresh, driver.ConnectionSettingsOf(kafka), r.env.Clock.Now()
+	}
+	return err
+}
+
+func (s *sampling) disconnect() {
+	if s.client != nil {
+		s.client.Close()
+		s.client = nil
+	}
+}
+
+// scheduleNext schedules the next sample, and warns once of failures that last.
+func (r *Reconciler) scheduleNext(ctx context.Context, kafka *apiv1.Kafka, s *sampling, err error) {
+	if r.measurements.Latest(s.cluster) == nil {
+		r.forgetTraffic(s.cluster)
+	}
+	now := r.env.Clock.Now()
+	if err == nil {
+		s.due, s.succeededAt, s.warned = s.samples.Next(), now, false
+		return
+	}
+	s.disconnect() // the nodes may have other addresses now
+	s.due = now.Add(sampleRetry)
+	ctrl.LoggerFrom(ctx).V(1).Info("Failed to sample the traffic", "kafka", s.cluster.Name.String(), "error", err.Error())
+	if !s.warned && now.Sub(s.succeededAt) >= failureGracePeriod {
+		s.warned = true
+		fix := "Check that the brokers run"
+		if s.cluster.RunByStrimzi {
+			fix += fmt.Sprintf(", and that the annotations %s and %s name a listener and credentials with Describe on the cluster, its topics and its groups",
+				apiv1.AnnotationTopicsListener, apiv1.AnnotationTopicsCredentials)
+		}
+		r.env.Recorder.Eventf(kafka, nil, driver.ReasonTrafficNotMeasured.Type(), string(driver.ReasonTrafficNotMeasured), "Sample",
+			"Traffic is not measured: %s. %s", driver.Cause(err), fix)
+	}
+}
+
+func (r *Reconciler) forgetTraffic(c driver.Cluster) {
+	r.measurements.forget(c)
+	r.env.Metrics.ForgetTraffic(c.Name.Namespace, c.Name.Name)
+}
+
+// end drops all that is known of the traffic of a cluster.
+func (r *Reconciler) end(k driver.Key) {
+	r.mu.Lock()
+	s := r.clusters[k]
+	delete(r.clusters, k)
+	r.mu.Unlock()
+	if s != nil {
+		s.disconnect()
+		r.forgetTraffic(s.cluster)
+	}
+}
+
+// Close is for when the workers have stopped.
+func (r *Reconciler) Close() {
+	for _, k := range slices.Collect(maps.Keys(r.clusters)) {
+		r.end(k)
+	}
+}
+
+// sampledCluster keeps the brokers and partitions that a sample reads, so that the metrics need no requests of their own.
+type sampledCluster struct {
+	traffic.Kafka
+	cluster      driver.Cluster
+	registration observed.Registration
+	partitions   []observed.Partition
+	listed       bool
+}
+
+// DescribeCluster fails for the brokers of another cluster.
+func (c *sampledCluster) DescribeCluster(ctx context.Context) (_ observed.Registration, err error) {
+	if c.registration, err = c.Kafka.DescribeCluster(ctx); err == nil {
+		err = c.cluster.CheckID(c.registration.ClusterID)
+	}
+	return c.registration, err
+}
+
+// Partitions implements traffic.Kafka.
+func (c *sampledCluster) Partitions(ctx context.Context) (_ []observed.Partition, err error) {
+	c.partitions, err = c.Kafka.Partitions(ctx)
+	c.listed = err == nil
+	return c.partitions, err
+}

@@ -1,0 +1,50 @@
+package strimzi
+
+import (
+	"errors"
+	"fmt"
+
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
+	"github.com/sluice-kafka/sluice/controllers/rebalance/internal/driver"
+	"github.com/sluice-kafka/sluice/controllers/rebalance/internal/records"
+	"github.com/sluice-kafka/sluice/internal/rebalance/moves"
+)
+
+// event reports something that has happened.
+func (s *reconciliation) event(why driver.EventReason, text string) { s.env.Event(s.kafka, why, text) }
+
+// eventOnce reports something that lasts, until it changes. An empty text ends it.
+func (s *reconciliation) eventOnce(why driver.EventReason, text string) {
+	if s.attempts.reported.IsNew(why, text) {
+		s.event(why, text)
+	}
+}
+
+// overridesAnnotation reports whether Sluice is not in charge although sluice.dev/rebalance asks for that.
+func overridesAnnotation(b moves.Blocker) bool {
+	return b.Cause == moves.OtherOperator || b.Cause == moves.OtherEngine || b.Cause == moves.ReconciliationPaused
+}
+
+// reportBlocker warns once of a blocker that the user has probably not intended.
+func (s *reconciliation) reportBlocker() {
+	var ignored, invalid string
+	switch message := s.Blocker.Explain("no replica is moved"); {
+	case !s.isEnabled() && s.annotations.Request != "":
+		ignored = fmt.Sprintf("%s, so %s has no effect; for a cluster that Sluice runs, create a KafkaRebalance instead", message, apiv1.AnnotationRebalanceRequest)
+	case overridesAnnotation(s.Blocker):
+		ignored = message
+	case s.Blocker.Cause == moves.InvalidAnnotation:
+		invalid = message
+	}
+	s.eventOnce(driver.ReasonRebalanceIgnored, ignored)
+	s.eventOnce(driver.ReasonInvalidResource, invalid)
+}
+
+func (s *reconciliation) reportUnusableRecord() {
+	if errors.Is(s.recordErr, records.ErrNameTaken) {
+		s.eventOnce(driver.ReasonRebalanceIgnored, "no replica is moved, because "+s.recordErr.Error())
+		return
+	}
+	s.eventOnce(driver.ReasonRecordUnreadable, fmt.Sprintf("ConfigMap %s cannot be read: %v. It is kept, and no more replicas are moved: "+
+		"correct the value, or go back to the version of Sluice that wrote it. If you delete it, throttles may stay and new brokers are not filled", s.record().Key, s.recordErr))
+}

@@ -1,0 +1,162 @@
+// Package strimzi moves the replicas of clusters that Strimzi runs. The package strimziscaling decides what to do next;
+// this one gathers its input, drives the runs, and writes the record and the Events. Strimzi does the rest: it removes a
+// broker once that is empty.
+package strimzi
+
+import (
+	"context"
+	"time"
+
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	ctrl "sigs.k8s.io/controller-runtime"
+
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
+	"github.com/sluice-kafka/sluice/controllers/rebalance/internal/driver"
+	"github.com/sluice-kafka/sluice/controllers/rebalance/internal/records"
+	"github.com/sluice-kafka/sluice/controllers/rebalance/internal/sampler"
+	"github.com/sluice-kafka/sluice/internal/kube/events"
+	"github.com/sluice-kafka/sluice/internal/kube/perobject"
+	"github.com/sluice-kafka/sluice/internal/rebalance/autorebalance"
+	"github.com/sluice-kafka/sluice/internal/rebalance/moves"
+	"github.com/sluice-kafka/sluice/internal/rebalance/strimziscaling"
+)
+
+// interval is how often to check whether Strimzi scales a cluster.
+const interval = 30 * time.Second
+
+// Reconciler reconciles the Kafkas with the annotation sluice.dev/rebalance.
+type Reconciler struct {
+	env          *driver.Env
+	measurements *sampler.Measurements
+	store        records.Store
+	executions   *driver.Executions
+	allAttempts  perobject.Store[attempts]
+}
+
+// attempts are what is remembered of a Kafka between reconciliations. If they are lost, waits begin again, what has failed
+// is tried at once, and some Events are repeated.
+type attempts struct {
+	scalingRun, requestRun *moves.Run
+	// failedOperation is the last scaling that has failed, and failure says why.
+	failedOperation, failure string
+
+	// next is the step that was last derived from Kafka, for nextPools at nextAt.
+	next        autorebalance.Step
+	nextPools   autorebalance.Scaling
+	nextAt      time.Time
+	brokerWaits autorebalance.Waiting
+
+	access          access
+	traffic         sampler.Wait
+	recordWrittenAt time.Time
+	// reported has the message of the last Event, by reason.
+	reported events.Once[driver.EventReason]
+}
+
+// New returns a Reconciler.
+func New(env *driver.Env, measurements *sampler.Measurements) *Reconciler {
+	return &Reconciler{env: env, measurements: measurements, store: records.Store{Live: env.Live, Writer: env.Writer}, executions: driver.NewExecutions(env)}
+}
+
+// Close releases all clients and locks, after the workers have stopped.
+func (r *Reconciler) Close() { r.executions.EndAll() }
+
+// Reconcile makes the next step for a Kafka.
+func (r *Reconciler) Reconcile(ctx context.Context, k driver.Key) (ctrl.Result, error) {
+	s, err := r.gather(ctx, k)
+	if err != nil {
+		return ctrl.Result{}, err
+	}
+	if s == nil {
+		r.unlock(k)
+		r.allAttempts.Forget(k)
+		return ctrl.Result{}, nil
+	}
+	if s.recordErr != nil {
+		s.endExecution()
+		s.reportUnusableRecord()
+		return ctrl.Result{RequeueAfter: interval}, nil
+	}
+	s.reportBlocker()
+	s.observeBrokers(ctx)
+	s.forgetOutdatedAttempts()
+	after, err := s.apply(ctx, strimziscaling.Decide(s.Input))
+	if apierrors.IsConflict(err) || apierrors.IsNotFound(err) {
+		return ctrl.Result{RequeueAfter: driver.ShortPause}, nil
+	}
+	return ctrl.Result{RequeueAfter: after}, err
+}
+
+func (r *Reconciler) unlock(k driver.Key) {
+	r.executions.End(strimziscaling.HolderName(k))
+	r.env.Metrics.Forget(k.Namespace, metricsName(k))
+}
+
+// metricsName is the name in the metrics. A KafkaRebalance may have the name of its Kafka, but not this one.
+func metricsName(k driver.Key) string { return "Kafka/" + k.Name }
+
+func (s *reconciliation) forgetOutdatedAttempts() {
+	if !s.Pools.Settled() || s.Request.Text != s.Stored.Request.Text {
+		s.attempts.requestRun.Restart()
+	}
+	if s.IsFree() && s.CannotConnect == "" && s.Next.Mode == "" {
+		s.attempts.scalingRun.Restart()
+		if s.Request.State != apiv1.RebalancePendingProposal {
+			s.attempts.reported.End(driver.ReasonRebalanceFailed)
+		}
+	}
+}
+
+// apply does what was decided, and returns when to check again; zero waits for an event.
+func (s *reconciliation) apply(ctx context.Context, d strimziscaling.Decision) (time.Duration, error) {
+	if !s.Stored.Running() && !s.IsExecuting {
+		s.endExecution() // a plan that could not begin still has the lock
+	}
+	switch d.Action {
+	case strimziscaling.PlanScaling:
+		return s.planScaling(ctx, s.Next.Operation)
+	case strimziscaling.MoveScaling:
+		return s.moveScaling(ctx, d.Stop)
+	case strimziscaling.VerifyScaling:
+		return s.verifyScaling(ctx, s.Stored.Operation, nil)
+	case strimziscaling.ProposeRequest:
+		return s.proposeRequest(ctx)
+	case strimziscaling.StartRequest:
+		s.Request = s.Request.Started()
+		return driver.Immediately, s.writeRequest(ctx, driver.ReasonRebalanceStarted)
+	case strimziscaling.MoveRequest:
+		return s.moveRequest(ctx, d.Stop)
+	case strimziscaling.StopUnrecorded:
+		return s.stopUnrecorded(ctx)
+	case strimziscaling.StayBlocked:
+		return s.stayBlocked(ctx, d)
+	}
+	return s.wait(ctx, d)
+}
+
+func (s *reconciliation) wait(ctx context.Context, d strimziscaling.Decision) (time.Duration, error) {
+	after := interval
+	switch {
+	case d.State == strimziscaling.CannotConnect:
+		after = s.reportNoAccess()
+	case d.NeedsUser:
+		s.eventOnce(driver.ReasonRebalanceFailed, d.Message)
+	case s.Next.Waits != "":
+		after = driver.BusyRetry
+	case s.RecentFailure != "":
+		after = min(after, max(s.attempts.scalingRun.RetryIn(), driver.Immediately))
+	}
+	return after, s.writeIdle(ctx, d.State, d.Message)
+}
+
+// stayBlocked keeps the known brokers up to date, so that those added meanwhile are filled afterwards. It creates no
+// ConfigMap where Sluice is not in charge.
+func (s *reconciliation) stayBlocked(ctx context.Context, d strimziscaling.Decision) (after time.Duration, err error) {
+	if s.isEnabled() {
+		after = interval
+	}
+	if !s.hasRecord && (!s.isEnabled() || overridesAnnotation(s.Blocker)) {
+		return after, nil
+	}
+	return after, s.writeIdle(ctx, d.State, d.Message)
+}

@@ -1,0 +1,75 @@
+package strimzi
+
+import (
+	"context"
+	"errors"
+	"time"
+
+	ctrl "sigs.k8s.io/controller-runtime"
+
+	"github.com/sluice-kafka/sluice/controllers/rebalance/internal/driver"
+	"github.com/sluice-kafka/sluice/controllers/rebalance/internal/records"
+	"github.com/sluice-kafka/sluice/internal/kafka/brokerids"
+	"github.com/sluice-kafka/sluice/internal/rebalance/kafkarebalance"
+	"github.com/sluice-kafka/sluice/internal/rebalance/strimziscaling"
+)
+
+func (s *reconciliation) record() records.Record { return records.OfScaling(s.kafka) }
+
+func (s *reconciliation) write(ctx context.Context, next strimziscaling.Record, progress map[string]string) error {
+	err := s.store.Write(ctx, s.record(), func(before map[string]string) map[string]string { return next.Data(before, progress) })
+	s.attempts.recordWrittenAt = s.env.Clock.Now()
+	return err
+}
+
+// writeMessage changes only the message: until a plan has ended, the record has to describe what is in flight.
+func (s *reconciliation) writeMessage(ctx context.Context, message string, progress map[string]string) error {
+	next := s.Stored
+	next.Message = message
+	return s.write(ctx, next, progress)
+}
+
+// writeIdle writes a state in which no replica is moved. Only the proposal of the request is kept.
+func (s *reconciliation) writeIdle(ctx context.Context, state, message string) error {
+	next := strimziscaling.Record{State: state, Message: message, Known: s.knownBrokers(), Plan: s.Stored.Plan, Request: s.Request}
+	if !s.Request.HasPlan() {
+		next.Plan = next.Plan.Next()
+	}
+	if err := s.write(ctx, next, nil); err != nil {
+		return err
+	}
+	s.prunePlans(ctx, next.Plan)
+	return nil
+}
+
+// writeFailure says why no replica is moved, where a user has to act.
+func (s *reconciliation) writeFailure(ctx context.Context, message string) error {
+	s.eventOnce(driver.ReasonRebalanceFailed, message)
+	return s.writeIdle(ctx, strimziscaling.Waiting, message)
+}
+
+// writeStopped records that a plan has ended early. The next reconciliation decides what follows.
+func (s *reconciliation) writeStopped(ctx context.Context, subject, why string) (time.Duration, error) {
+	message := subject + ": stopped: " + why
+	if err := s.writeIdle(ctx, strimziscaling.Waiting, message); err != nil {
+		return 0, err
+	}
+	s.event(driver.ReasonRebalanceStopped, message)
+	return driver.ShortPause, nil
+}
+
+// knownBrokers returns the brokers that are neither new nor being removed. An emptied broker must be filled again if it
+// stays after all, or if a new broker gets its ID.
+func (s *reconciliation) knownBrokers() []int32 {
+	if s.Stored.Known == nil && (s.kafka.Status.ClusterID == "" || len(s.Pools.Staying)+len(s.Pools.Leaving) == 0) {
+		return nil // the pools of a new cluster get their IDs one after the other
+	}
+	return append([]int32{}, brokerids.Without(s.Pools.Staying, s.Pools.Gained)...)
+}
+
+// prunePlans deletes the plans before the current one. If that fails, the next state without moves tries again.
+func (s *reconciliation) prunePlans(ctx context.Context, current kafkarebalance.Plan) {
+	if err := s.store.PrunePlans(ctx, s.record(), current); err != nil && !errors.Is(err, records.ErrNameTaken) {
+		ctrl.LoggerFrom(ctx).Info("Failed to delete an earlier proposal", "error", err.Error())
+	}
+}

@@ -1,0 +1,100 @@
+package strimzi
+
+import (
+	"context"
+	"errors"
+	"time"
+
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
+	"github.com/sluice-kafka/sluice/controllers/rebalance/internal/driver"
+	"github.com/sluice-kafka/sluice/controllers/rebalance/internal/sampler"
+	"github.com/sluice-kafka/sluice/internal/rebalance/goal"
+	"github.com/sluice-kafka/sluice/internal/rebalance/kafkarebalance"
+	"github.com/sluice-kafka/sluice/internal/rebalance/moves"
+	"github.com/sluice-kafka/sluice/internal/rebalance/proposal"
+	"github.com/sluice-kafka/sluice/internal/rebalance/strimziscaling"
+	"github.com/sluice-kafka/sluice/internal/words"
+)
+
+// writeRequest writes a new state of the request, and records its Event.
+func (s *reconciliation) writeRequest(ctx context.Context, why driver.EventReason) error {
+	state, message := s.Request.Status(s.Approval)
+	if err := s.writeIdle(ctx, state, message); err != nil {
+		return err
+	}
+	s.event(why, s.Request.String()+": "+s.Request.Message)
+	return nil
+}
+
+// proposeRequest makes the proposal of the request.
+func (s *reconciliation) proposeRequest(ctx context.Context) (time.Duration, error) {
+	for _, problem := range s.problems {
+		if problem.Annotation == apiv1.AnnotationRebalanceRequest {
+			s.Request.State = apiv1.RebalanceNotReady
+			s.Request.Message = problem.String()
+			return interval, s.writeRequest(ctx, driver.ReasonInvalidResource)
+		}
+	}
+	p, err := s.plan(ctx, moves.Request, s.annotations.Operation)
+	switch {
+	case errors.Is(err, moves.ErrInvalid):
+		s.Request = s.Request.Refused(err.Error())
+		return interval, s.writeRequest(ctx, driver.ReasonInvalidResource)
+	case errors.Is(err, sampler.ErrUnmeasured):
+		s.Request = s.Request.Refused(err.Error())
+		return interval, s.writeRequest(ctx, driver.ReasonRebalanceIncomplete)
+	case isTemporary(err):
+		return driver.BusyRetry, s.writeIdle(ctx, strimziscaling.Waiting, s.Request.String()+": "+err.Error())
+	case err != nil:
+		return interval, s.writeFailure(ctx, s.Request.String()+": "+s.explain(err))
+	}
+	var result moves.Result
+	if len(p.Steps) == 0 {
+		result = s.attempts.requestRun.Verify(ctx, s.env.Checker(s.policy), goal.Of(p))
+	}
+	if result.State == moves.Verifying {
+		return driver.VerifyInterval, s.writeIdle(ctx, strimziscaling.Waiting, s.Request.String()+": "+kafkarebalance.VerifyingMessage(result.Verdict))
+	}
+	return interval, s.publishProposal(ctx, p, result.Verdict)
+}
+
+// publishProposal stores a proposal before the record names it.
+func (s *reconciliation) publishProposal(ctx context.Context, p *proposal.Proposal, verdict goal.Verdict) (err error) {
+	if s.Request, err = s.Request.Proposed(p, s.annotations.Throttle, verdict, s.attempts.requestRun.IsReplanning()); err != nil {
+		return err
+	}
+	if s.Request.HasPlan() {
+		if s.Stored.Plan, err = s.store.SavePlan(ctx, s.record(), s.Stored.Plan, p); err != nil {
+			return err
+		}
+		s.Request.ID = s.Stored.Plan.ID()
+		s.Request.Among = s.Pools.Staying
+		s.Request.Message += "; to start: " +
+			words.Kubectl("annotate", "kafka", []string{s.kafka.Name}, s.kafka.Namespace, apiv1.AnnotationRebalanceApprove+"="+s.Request.ID, "--overwrite")
+	}
+	return s.writeRequest(ctx, driver.ReasonOfEntering(s.Request.State))
+}
+
+// moveRequest continues the approved proposal, or stops it. After a pause it continues with the same proposal.
+func (s *reconciliation) moveRequest(ctx context.Context, stop string) (time.Duration, error) {
+	subject := s.Stored.Request.String()
+	return s.move(ctx, moves.Request, stop, func(result moves.Result) (time.Duration, error) {
+		if stop != "" {
+			s.endPlan(subject, result)
+			return s.writeStopped(ctx, subject, stop+"; "+howFar(result))
+		}
+		if result.State == moves.Moved {
+			plan := s.executions.Of(s.holder(moves.Request).Name).Plan
+			result = s.attempts.requestRun.Verify(ctx, s.env.Checker(s.policy), goal.Of(plan))
+		}
+		if result.State == moves.Verifying {
+			return driver.VerifyInterval, s.writeMessage(ctx, kafkarebalance.VerifyingMessage(result.Verdict), nil)
+		}
+		s.Request = s.Request.Ended(result)
+		if err := s.writeRequest(ctx, driver.ReasonOfEntering(s.Request.State)); err != nil {
+			return 0, err
+		}
+		s.endPlan(subject, result)
+		return max(result.Again, driver.ShortPause), nil
+	})
+}

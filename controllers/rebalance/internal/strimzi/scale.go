@@ -1,0 +1,141 @@
+package strimzi
+
+import (
+	"cmp"
+	"context"
+	"strings"
+	"time"
+
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
+	"github.com/sluice-kafka/sluice/controllers/rebalance/internal/driver"
+	"github.com/sluice-kafka/sluice/internal/kafka/brokerids"
+	"github.com/sluice-kafka/sluice/internal/rebalance/autorebalance"
+	"github.com/sluice-kafka/sluice/internal/rebalance/executor"
+	"github.com/sluice-kafka/sluice/internal/rebalance/goal"
+	"github.com/sluice-kafka/sluice/internal/rebalance/kafkarebalance"
+	"github.com/sluice-kafka/sluice/internal/rebalance/moves"
+	"github.com/sluice-kafka/sluice/internal/rebalance/placement"
+	"github.com/sluice-kafka/sluice/internal/rebalance/strimziscaling"
+)
+
+func goalOf(op autorebalance.Operation) goal.Goal {
+	return goal.Goal{Operation: placement.Operation{Mode: placement.Mode(op.Mode), Brokers: op.Brokers}}
+}
+
+// planScaling plans an operation, and stores the plan. The next reconciliation executes it.
+func (s *reconciliation) planScaling(ctx context.Context, op autorebalance.Operation) (time.Duration, error) {
+	p, err := s.plan(ctx, moves.Scaling, goalOf(op).Operation)
+	switch {
+	case isTemporary(err):
+		return driver.BusyRetry, s.writeIdle(ctx, strimziscaling.Waiting, op.String()+": "+err.Error())
+	case err != nil:
+		return s.failScaling(ctx, op, s.explain(err))
+	case len(p.Steps) == 0 && strimziscaling.FillsClosedBroker(p):
+		return s.failScaling(ctx, op, strings.Join(kafkarebalance.Obstacles(p), "; "))
+	case len(p.Steps) == 0:
+		return s.verifyScaling(ctx, op, kafkarebalance.Obstacles(p))
+	}
+	next := strimziscaling.Record{State: strimziscaling.StateOf(op.Mode), Operation: op, Known: s.knownBrokers(), Request: s.Request}
+	if next.Plan, err = s.store.SavePlan(ctx, s.record(), s.Stored.Plan, p); err != nil {
+		return 0, err
+	}
+	next.Message = kafkarebalance.Announcement(p, s.kafka.MeasuresTraffic())
+	if err := s.write(ctx, next, nil); err != nil {
+		return 0, err
+	}
+	s.event(driver.ReasonRebalanceStarted, op.String()+": "+next.Message)
+	s.prunePlans(ctx, next.Plan)
+	return driver.Immediately, nil
+}
+
+// moveScaling continues the stored operation, or stops it.
+func (s *reconciliation) moveScaling(ctx context.Context, stop string) (time.Duration, error) {
+	op := s.Stored.Operation
+	return s.move(ctx, moves.Scaling, stop, func(result moves.Result) (time.Duration, error) {
+		defer s.endPlan(op.String(), result)
+		switch {
+		case result.Progress.State == executor.Failed:
+			return s.failScaling(ctx, op, howFar(result))
+		case op.Mode == "": // somebody has edited the record
+		case result.State == moves.Moved:
+			return s.verifyScaling(ctx, op, nil)
+		case result.Progress.State == executor.Done && !result.Progress.OutOfDate:
+			// The stop came too late to matter, as when Strimzi removes a broker the moment that it is empty.
+			return driver.Immediately, s.writeVerifying(ctx)
+		}
+		return s.writeStopped(ctx, op.String(), cmp.Or(stop, needsNewPlan)+"; "+howFar(result))
+	})
+}
+
+const needsNewPlan = "it has to be planned again"
+
+// writeVerifying keeps the stored operation without its plan, so that its goal is checked next.
+func (s *reconciliation) writeVerifying(ctx context.Context) error {
+	if !s.Stored.Running() {
+		return nil
+	}
+	next := s.Stored
+	next.Message = next.Operation.String() + ": checking the result"
+	next.Plan = next.Plan.Next()
+	return s.write(ctx, next, nil)
+}
+
+// verifyScaling reports the result of an operation that has nothing left to move.
+func (s *reconciliation) verifyScaling(ctx context.Context, op autorebalance.Operation, obstacles []string) (time.Duration, error) {
+	if s.Pools.Cancels(op) {
+		s.attempts.scalingRun.Restart()
+		return s.writeStopped(ctx, op.String(), strimziscaling.PoolsChanged)
+	}
+	switch result := s.attempts.scalingRun.Verify(ctx, s.env.Checker(s.policy), goalOf(op)); {
+	case result.State == moves.Verifying:
+		return result.Again, s.writeVerifying(ctx)
+	case result.State == moves.Succeeded:
+		return driver.ShortPause, s.completeScaling(ctx, op, result.Verdict.Warnings)
+	case result.State == moves.Incomplete:
+		return s.failScaling(ctx, op, strings.Join(append([]string{result.Verdict.Why}, obstacles...), "; "))
+	case result.Again > 0: // none of the plan could be executed
+		return s.failScaling(ctx, op, howFar(result))
+	default:
+		return s.writeStopped(ctx, op.String(), needsNewPlan+"; "+howFar(result))
+	}
+}
+
+func (s *reconciliation) completeScaling(ctx context.Context, op autorebalance.Operation, warnings []string) error {
+	message := strimziscaling.SuccessMessage(op)
+	if op.Mode == apiv1.ModeAddBrokers {
+		s.Pools.Gained = brokerids.Without(s.Pools.Gained, op.Brokers)
+	} else {
+		s.Pools.Drained = len(brokerids.Without(s.Pools.Leaving, op.Brokers)) == 0
+		if removed := strimziscaling.RemovedMessage(op, s.Pools, s.observe(ctx)); removed != "" {
+			message = removed
+			warnings = nil // they say that the brokers are down
+		}
+	}
+	state := strimziscaling.Waiting
+	if s.Pools.Done() {
+		state = strimziscaling.Idle
+	}
+	if err := s.writeIdle(ctx, state, message); err != nil {
+		return err
+	}
+	s.event(driver.ReasonRebalanceFinished, strings.Join(append([]string{message}, warnings...), "; "))
+	return nil
+}
+
+// failScaling says why an operation has not reached its goal. It is planned again after a pause. It is no failure if
+// the cluster is no longer ready for it, as when Strimzi restarts or cordons a new broker.
+func (s *reconciliation) failScaling(ctx context.Context, op autorebalance.Operation, why string) (time.Duration, error) {
+	if step := s.nextStep(ctx); step.Mode == op.Mode && step.Waits != "" && !step.Overdue {
+		if s.Stored.Operation.Mode != "" {
+			return s.writeStopped(ctx, op.String(), step.Waits)
+		}
+		return driver.BusyRetry, s.writeIdle(ctx, strimziscaling.Waiting, step.String()+": "+step.Waits)
+	}
+	a := s.attempts
+	if a.failedOperation != op.String() {
+		a.failedOperation = op.String()
+		a.scalingRun.Restart()
+	}
+	a.failure = op.String() + ": " + why
+	return min(a.scalingRun.Postpone(), interval), s.writeFailure(ctx, a.failure)
+}

@@ -1,0 +1,342 @@
+package moves
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+	"time"
+
+	"k8s.io/utils/clock"
+
+	"github.com/sluice-kafka/sluice/internal/rebalance/autorebalance"
+	"github.com/sluice-kafka/sluice/internal/rebalance/executor"
+	"github.com/sluice-kafka/sluice/internal/rebalance/goal"
+	"github.com/sluice-kafka/sluice/internal/rebalance/placement"
+	"github.com/sluice-kafka/sluice/internal/rebalance/proposal"
+	"github.com/sluice-kafka/sluice/internal/words"
+)
+
+// Run takes one request, such as "empty broker 3", from planning to its verified end:
+//
+//	Plan ──> (the driver stores the plan, and waits for an approval) ──> Move ──> Verify
+//
+//	Move:    Moving, Blocked ──┬──> Moved ──> Verify:  Verifying ──┬──> Succeeded
+//	                           ├──> Failed                         ├──> Incomplete
+//	                           ├──> Lost ──> Plan                  └──> Replanning ──> Plan
+//	                           └──> Stopping ──> Stopped, or Abandoned
+//
+// A plan without steps goes straight to Verify: nothing left to do does not mean that the goal is met.
+//
+// No call sleeps. The driver calls again after Result.Again, and calls EndPlan once it has recorded how a plan has ended.
+// Until then it gets the same end again, so it can retry a write that has failed.
+//
+// A Run is not stored. After a restart, a new Run continues the stored plan, and its limits count from the start. It is
+// not safe for concurrent use.
+type Run struct {
+	limits limits
+	clock  clock.PassiveClock
+
+	// current is nil unless a plan is being executed.
+	current *execution
+	// executedPlans have ended without meeting the goal, and unmetSteps are the steps of the last one.
+	executedPlans int
+	unmetSteps    []proposal.Step
+	// brokerWait bounds the wait for brokers that do not answer, and goalWait that for brokers whose metadata is behind.
+	brokerWait, goalWait goal.Watch
+	// failures counts the failed attempts in a row, and retryAt is when the next attempt is due.
+	failures int
+	retryAt  time.Time
+}
+
+// execution is what a Run knows of the plan that it is executing.
+type execution struct {
+	startedAt time.Time
+	progress  executor.Progress
+	// outOfDate reports that the plan is being stopped, because too much of it no longer applies.
+	outOfDate bool
+	// stopFailingSince is zero unless the last attempt to stop has failed.
+	stopFailingSince time.Time
+	// missedGoal reports that Verify has asked for another plan, and steps are those that it has checked.
+	missedGoal bool
+	steps      []proposal.Step
+}
+
+// The time limits of all runs.
+const (
+	// UnansweredStopLimit is how long a stop waits for a Kafka or a Cruise Control that does not answer. The run then
+	// ends, and reports what it leaves behind, so that it does not block the cluster. The engines bound a stop that
+	// gets answers.
+	UnansweredStopLimit = 5 * time.Minute
+	// leaderChangeLimit is how long a change of leaders that nobody has approved may take.
+	leaderChangeLimit = 10 * time.Minute
+	// noProgressPause is the pause before a new plan, if none of the last one could be executed.
+	noProgressPause = time.Minute
+)
+
+// limits say how long a mover keeps trying.
+type limits struct {
+	// plans is the most that are executed for one request: Kafka may create replicas on a broker as fast as it is
+	// emptied, or refuse the same reassignment each time. It is zero for movers that keep a declared state. These never
+	// give up, but report each miss, and try again after retryPause.
+	plans      int
+	retryPause func(failures int) time.Duration
+	// duration, if set, bounds the execution of one plan. It is only for movers that leave nothing in flight.
+	duration time.Duration
+}
+
+func limitsOf(m Mover) limits {
+	always := func(pause time.Duration) func(int) time.Duration { return func(int) time.Duration { return pause } }
+	switch m {
+	case Scaling:
+		return limits{retryPause: autorebalance.Pause}
+	case ReplicationFactor:
+		return limits{retryPause: always(10 * time.Minute)}
+	case KeepBalanced, Demotion:
+		return limits{retryPause: always(2 * time.Minute), duration: leaderChangeLimit}
+	case Command:
+		return limits{plans: 10, retryPause: always(0)}
+	}
+	return limits{plans: 4, retryPause: always(0)}
+}
+
+// NewRun returns the Run of a new request.
+func NewRun(m Mover, clock clock.PassiveClock) *Run { return &Run{limits: limitsOf(m), clock: clock} }
+
+// State is where a Run stands after a call.
+type State string
+
+// States that Move returns.
+const (
+	// Moving means that steps of the plan are left.
+	Moving State = "Moving"
+	// Stopping means that reassignments are being cancelled, and throttles restored.
+	Stopping State = "Stopping"
+	// Blocked means that the turn has failed with Result.Err, and should be repeated.
+	Blocked State = "Blocked"
+	// Moved means that the engine has done what it could. That is no success yet: call Verify.
+	Moved State = "Moved"
+	// Stopped means that the stop that the driver asked for is complete.
+	Stopped State = "Stopped"
+	// Abandoned means that the stop was given up because of Result.Err.
+	Abandoned State = "Abandoned"
+	// Failed means that the engine met something that retrying cannot fix. Progress.Note says what.
+	Failed State = "Failed"
+	// Lost means that the stored plan can be neither continued nor stopped, so a new one is needed.
+	Lost State = "Lost"
+)
+
+// States that Verify returns.
+const (
+	// Verifying means that the goal is not met, but may be within seconds.
+	Verifying State = "Verifying"
+	// Succeeded means that Kafka shows the goal. No other state is a success.
+	Succeeded State = "Succeeded"
+	// Replanning means that what is left needs a new plan.
+	Replanning State = "Replanning"
+	// Incomplete means that the goal is not met or not known, and that no new plan follows at once.
+	Incomplete State = "Incomplete"
+)
+
+// Result is the outcome of a call.
+type Result struct {
+	State State
+	// Again is the pause before the next call while Moving, Stopping or Verifying, and before the next plan when Replanning.
+	Again    time.Duration
+	Progress executor.Progress
+	// Verdict is what Kafka showed of the goal. Kafka is not asked before Replanning a plan that is out of date.
+	Verdict goal.Verdict
+	// Plans counts those that were executed for the request, the current one included. Only Verify sets it.
+	Plans int
+	// Err is the cause of Blocked, Abandoned and Lost.
+	Err error
+}
+
+// LeftBehind says which reassignments and throttles may remain after a plan has ended, and what to do; empty if none do.
+func (r Result) LeftBehind() string { return strings.Join(r.Progress.Warnings, "; ") }
+
+// Errors of Plan.
+var (
+	// ErrInvalid means that the request cannot be planned.
+	ErrInvalid = errors.New("it cannot be planned")
+	// ErrUnanswered means that running brokers have not reported their disks yet.
+	ErrUnanswered = errors.New("waiting for the sizes of the replicas on")
+)
+
+// Errors with which an Engine says that it cannot load its plan.
+var (
+	// ErrPlanLost means that the stored plan is missing or was changed.
+	ErrPlanLost = errors.New("the stored proposal is missing or was changed")
+	// ErrOtherCluster means that the Kafka resource has another cluster ID than the plan.
+	ErrOtherCluster = errors.New("the proposal was made for a cluster that this Kafka had before")
+	// ErrPlanUnreadable means that the stored plan is unchanged, but cannot be read. It must be kept: it has the
+	// reassignments in flight and the throttles to restore, and the version that wrote it can continue it.
+	ErrPlanUnreadable = errors.New("it is kept, and no more replicas are moved; go back to the version of Sluice that wrote it")
+)
+
+// Invalid marks an error as ErrInvalid.
+func Invalid(err error) error { return fmt.Errorf("%w: %w", ErrInvalid, err) }
+
+// Plan plans an operation. For a limited time it returns ErrUnanswered instead of taking a broker that is only slow for
+// one that is down.
+func (r *Run) Plan(snapshot *proposal.Snapshot, op placement.Operation) (*proposal.Proposal, error) {
+	silent := snapshot.Unanswered()
+	if !r.brokerWait.Final(goal.Verdict{Settling: len(silent) > 0}, r.clock.Now()) {
+		return nil, fmt.Errorf("%w %s", ErrUnanswered, words.Brokers(silent, words.Few))
+	}
+	plan, err := proposal.Make(snapshot, op)
+	if err != nil {
+		return nil, Invalid(err)
+	}
+	return plan, nil
+}
+
+// Engine executes a plan.
+type Engine struct {
+	// Turn observes the cluster and makes the next changes, as executor.Executor.Turn does.
+	Turn func(context.Context, executor.Settings) (executor.Progress, error)
+	// IsCruiseControl reports that the engine keeps starting reassignments when Sluice no longer follows it.
+	IsCruiseControl bool
+}
+
+// Move has the engine make one turn. Settings.Stop asks it to end the plan early.
+func (r *Run) Move(ctx context.Context, engine Engine, settings executor.Settings) Result {
+	if r.current == nil {
+		r.current = &execution{startedAt: r.clock.Now()}
+		r.unmetSteps = nil
+		r.goalWait = goal.Watch{}
+	}
+	e := r.current
+	stopRequested := settings.Stop
+	settings.Stop = stopRequested || e.outOfDate
+	progress, err := engine.Turn(ctx, settings)
+	if err == nil || !stopRequested {
+		e.stopFailingSince = time.Time{}
+	}
+	if err != nil {
+		return r.failedTurn(engine, stopRequested, err)
+	}
+	e.outOfDate = e.outOfDate || progress.OutOfDate
+	progress.OutOfDate = e.outOfDate
+	e.progress = progress
+
+	isOverdue := r.limits.duration > 0 && r.clock.Since(e.startedAt) >= r.limits.duration
+	result := Result{Progress: progress, Again: progress.Again}
+	switch isRunning := progress.State == executor.Running && !isOverdue; {
+	case isRunning && (stopRequested || e.outOfDate):
+		result.State = Stopping
+	case isRunning:
+		result.State = Moving
+	case stopRequested:
+		result.State = Stopped
+	case progress.State == executor.Failed:
+		result.State = Failed
+	default:
+		result.State = Moved
+	}
+	return result
+}
+
+// failedTurn decides whether to keep trying. Only a stop is ever given up: somebody is waiting for it, whereas a run
+// that should continue loses nothing by waiting for Kafka.
+func (r *Run) failedTurn(engine Engine, stopRequested bool, err error) Result {
+	const removeThrottles = "remove their throttles with `sluice rebalance --stop`"
+	isLost := errors.Is(err, ErrPlanLost) || errors.Is(err, ErrOtherCluster)
+	switch {
+	case stopRequested:
+	case errors.Is(err, ErrPlanLost):
+		return Result{State: Lost, Err: err, Progress: executor.Progress{Warnings: []string{"if reassignments had begun, " + removeThrottles + " when they have ended"}}}
+	case isLost:
+		return Result{State: Lost, Err: err}
+	default:
+		return Result{State: Blocked, Err: err}
+	}
+
+	e := r.current
+	e.stopFailingSince = cmp.Or(e.stopFailingSince, r.clock.Now())
+	if !isLost && !errors.Is(err, ErrPlanUnreadable) && r.clock.Since(e.stopFailingSince) <= UnansweredStopLimit {
+		return Result{State: Blocked, Err: err}
+	}
+	left := "reassignments in flight will complete; then " + removeThrottles
+	if engine.IsCruiseControl {
+		left = "Cruise Control may still be moving replicas"
+	}
+	return Result{State: Abandoned, Err: err, Progress: executor.Progress{
+		State: executor.Stopped, Note: "the moves could not be stopped", Warnings: []string{fmt.Sprintf("%s, because the stop failed: %v", left, err)},
+	}}
+}
+
+// Checker asks Kafka whether a goal is met.
+type Checker func(context.Context, goal.Goal) goal.Verdict
+
+// Verify checks the goal after Moved or for a plan without steps, and decides whether to plan again.
+func (r *Run) Verify(ctx context.Context, check Checker, g goal.Goal) Result {
+	e := r.current
+	result := Result{Plans: r.executedPlans}
+	if e != nil {
+		result.Progress = e.progress
+		result.Plans++
+	} else if len(g.Steps) == 0 {
+		// The steps that were approved are still owed, even if the planner no longer finds a way to them.
+		g.Steps = r.unmetSteps
+	}
+	hasPlansLeft := e != nil && result.Plans < r.limits.plans
+	if result.Progress.OutOfDate && (hasPlansLeft || r.limits.plans == 0) {
+		if result.Progress.Finished == 0 {
+			result.Again = noProgressPause
+		}
+		return r.replan(result, g)
+	}
+
+	result.Verdict = check(ctx, g)
+	switch {
+	case !r.goalWait.Final(result.Verdict, r.clock.Now()):
+		result.State = Verifying
+		result.Again = goal.Again
+	case result.Verdict.Answer == goal.Met:
+		result.State = Succeeded
+		r.failures = 0
+	case result.Verdict.Answer == goal.NotMet && hasPlansLeft:
+		return r.replan(result, g)
+	default:
+		result.State = Incomplete
+	}
+	return result
+}
+
+func (r *Run) replan(result Result, g goal.Goal) Result {
+	r.current.missedGoal = true
+	r.current.steps = g.Steps
+	result.State = Replanning
+	return result
+}
+
+// EndPlan forgets the plan that was being executed, if any. The next call of Move starts another one.
+func (r *Run) EndPlan() {
+	if r.current == nil {
+		return
+	}
+	if r.current.missedGoal {
+		r.executedPlans++
+		r.unmetSteps = r.current.steps
+	}
+	r.current = nil
+	r.goalWait = goal.Watch{}
+}
+
+// IsReplanning reports whether the next plan is for what an earlier plan of the request has left.
+func (r *Run) IsReplanning() bool { return r.executedPlans > 0 }
+
+// Restart makes the next plan the first one of a new request. A plan that is being stopped keeps its time limit.
+func (r *Run) Restart() { *r = Run{limits: r.limits, clock: r.clock, current: r.current} }
+
+// Postpone counts a failed attempt, and returns the pause before the next one.
+func (r *Run) Postpone() time.Duration {
+	r.failures++
+	r.retryAt = r.clock.Now().Add(r.limits.retryPause(r.failures))
+	return r.RetryIn()
+}
+
+// RetryIn returns what is left of the pause after Postpone.
+func (r *Run) RetryIn() time.Duration { return max(0, r.retryAt.Sub(r.clock.Now())) }

@@ -1,0 +1,158 @@
+package strimziscaling
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+
+	"k8s.io/apimachinery/pkg/types"
+
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
+	"github.com/sluice-kafka/sluice/internal/kafka/brokerids"
+	"github.com/sluice-kafka/sluice/internal/rebalance/autorebalance"
+	"github.com/sluice-kafka/sluice/internal/rebalance/kafkarebalance"
+)
+
+// States of a Record. While there is no scaling, it has the state of its request, if any.
+const (
+	Idle          = "Idle"
+	Emptying      = "EmptyingBrokers"
+	Filling       = "FillingBrokers"
+	Waiting       = "Waiting"
+	Paused        = "Paused"
+	CannotConnect = "CannotConnect"
+)
+
+var scalingStates = []string{Idle, Emptying, Filling, Waiting, Paused, CannotConnect}
+
+// Keys of the ConfigMap that stores a Record.
+const (
+	keyState          = "state"
+	keyMessage        = "message"
+	keyBrokers        = "brokers"
+	keyKnown          = "knownBrokers"
+	keyAmong          = "plannedForBrokers"
+	keyPlan           = "plan"
+	keyRequest        = "request"
+	keyRequestState   = "requestState"
+	keyRequestMessage = "requestMessage"
+	keyRequestAmong   = "proposalBrokers"
+	keyRequestID      = "proposalId"
+	keyRequestTable   = "proposal"
+	// keyRequestPlan has the location of a proposal that must not run now. After a rollback, the release
+	// db6c007b would execute one that keyPlan names.
+	keyRequestPlan = "waitingPlan"
+)
+
+// Record is the progress of moving replicas in a cluster that Strimzi runs.
+type Record struct {
+	// State is one of the states above, and Message says more.
+	State, Message string
+	// Operation that is running, or whose result is being checked; none in the other states.
+	Operation autorebalance.Operation
+	// Known are the brokers that have been filled before; nil if that is not known.
+	Known []int32
+	// Plan is the location of the current proposal; without a Count there is none.
+	Plan kafkarebalance.Plan
+	// Request is the rebalance that a user has asked for.
+	Request Request
+}
+
+// ConfigMapName is the name of the ConfigMap with the Record of a Kafka.
+func ConfigMapName(kafka string) string { return kafka + "-sluice-rebalance" }
+
+// HolderName identifies the moves of a Kafka in the lock of its cluster.
+func HolderName(kafka types.NamespacedName) string {
+	return "the scaling or requested rebalance of Kafka " + kafka.String()
+}
+
+// StateOf is the state of a mode.
+func StateOf(mode string) string {
+	if mode == apiv1.ModeRemoveBrokers {
+		return Emptying
+	}
+	return Filling
+}
+
+// Running reports whether a proposal is being executed.
+func (s Record) Running() bool {
+	return s.Plan.Count > 0 && (!s.Request.HasPlan() || s.State == string(apiv1.RebalanceRebalancing))
+}
+
+// Data returns the ConfigMap's data, with the progress of the run. Keys that it does not know stay as before.
+func (s Record) Data(before, progress map[string]string) map[string]string {
+	data := map[string]string{}
+	maps.Copy(data, before)
+	r, plan, waiting := s.Request, s.Plan, ""
+	if plan.Count > 0 && !s.Running() {
+		plan, waiting = plan.Next(), plan.String()
+	}
+	for key, value := range map[string]string{
+		keyState: s.State, keyMessage: s.Message, keyPlan: plan.String(), keyRequestPlan: waiting, keyKnown: "",
+		keyBrokers: autorebalance.JoinIDs(s.Operation.Brokers), keyAmong: autorebalance.JoinIDs(s.Operation.Among),
+		keyRequest: r.Text, keyRequestState: string(r.State), keyRequestMessage: r.Message,
+		keyRequestID: r.ID, keyRequestTable: r.Table, keyRequestAmong: autorebalance.JoinIDs(r.Among),
+		kafkarebalance.KeyPercent: progress[kafkarebalance.KeyPercent], kafkarebalance.KeyMinutes: progress[kafkarebalance.KeyMinutes], kafkarebalance.KeyState: progress[kafkarebalance.KeyState],
+	} {
+		if data[key] = value; value == "" {
+			delete(data, key)
+		}
+	}
+	if s.Known != nil {
+		data[keyKnown] = autorebalance.JoinIDs(s.Known)
+	}
+	return data
+}
+
+// ParseRecord reads what Data wrote. The error names a value that it cannot read, which a user or a later
+// version may have written.
+func ParseRecord(data map[string]string) (Record, error) {
+	s := Record{State: data[keyState], Message: data[keyMessage], Plan: kafkarebalance.ParsePlan(cmp.Or(data[keyRequestPlan], data[keyPlan]))}
+	s.Request = Request{
+		Text: data[keyRequest], State: apiv1.RebalanceState(data[keyRequestState]), Message: data[keyRequestMessage],
+		ID: data[keyRequestID], Table: data[keyRequestTable], Among: autorebalance.ParseIDs(data[keyRequestAmong]),
+	}
+	s.Known = autorebalance.ParseIDs(data[keyKnown])
+	if text, isSet := data[keyKnown]; isSet && text == "" {
+		s.Known = []int32{} // all brokers are being replaced
+	}
+	s.Operation = s.parseOperation(data)
+	for _, v := range []struct {
+		key  string
+		read bool
+	}{
+		{keyState, slices.Contains(scalingStates, s.State) || slices.Contains(requestStates, apiv1.RebalanceState(s.State))},
+		{keyPlan, kafkarebalance.IsPlan(data[keyPlan])},
+		{keyRequestPlan, kafkarebalance.IsPlan(data[keyRequestPlan])},
+		{keyKnown, s.Known != nil},
+		{keyBrokers, autorebalance.ParseIDs(data[keyBrokers]) != nil},
+		{keyRequestState, slices.Contains(requestStates, s.Request.State)},
+	} {
+		if data[v.key] != "" && !v.read {
+			return Record{}, fmt.Errorf("data.%s has the unknown value %.80q", v.key, data[v.key])
+		}
+	}
+	if s.Request.State == "" || s.Request.HasPlan() && s.Plan.Count == 0 {
+		s.Request = Request{} // it is proposed again
+	}
+	return s, nil
+}
+
+func (s Record) parseOperation(data map[string]string) (none autorebalance.Operation) {
+	op := autorebalance.Operation{Brokers: autorebalance.ParseIDs(data[keyBrokers]), Among: autorebalance.ParseIDs(data[keyAmong])}
+	if op.Among == nil {
+		op.Among = s.Known
+	}
+	switch {
+	case len(op.Brokers) == 0:
+		return none
+	case s.State == Emptying:
+		op.Mode = apiv1.ModeRemoveBrokers
+	case s.State == Filling:
+		op.Mode, op.Among = apiv1.ModeAddBrokers, brokerids.Union(op.Among, op.Brokers)
+	default:
+		return none
+	}
+	return op
+}
