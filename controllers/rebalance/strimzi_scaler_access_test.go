@@ -38,7 +38,7 @@ func TestMissingAccessIsOneWarningWithTheFix(t *testing.T) {
 		"no answer":      {"", func(e *strimziEnv) { e.failCalls(kafka.ErrUnreachable, "") }, "create a KafkaUser"},
 		"a wrong login":  {"sluice", func(e *strimziEnv) { e.failCalls(kafka.ErrAuthentication, "") }, "sluice.dev/topics-listener names another"},
 		"no permissions": {"sluice", func(e *strimziEnv) { e.failCalls(kafka.ErrAuthorization, "DescribeCluster") }, "Alter on the cluster"},
-		"no listener":    {"", func(e *strimziEnv) { e.undialled = SettingsError{errors.New("add a listener")} }, "add a listener"},
+		"no listener":    {"", func(e *strimziEnv) { e.undialled = SettingsError{Err: errors.New("add a listener")} }, "add a listener"},
 	} {
 		for when, replicas := range map[string]int64{"at rest": 3, "in a scale-down": 2} {
 			t.Run(name+" "+when, func(t *testing.T) {
@@ -98,7 +98,7 @@ func TestLoginThatFailsDuringARunIsReportedAndTheRunGoesOn(t *testing.T) {
 	e.resize(3)
 	e.until("% of")
 	e.restart()
-	e.undialled = SettingsError{errors.New("the Secret is gone")}
+	e.undialled = SettingsError{Err: errors.New("the Secret is gone")}
 	if err := e.reconcile(); err == nil {
 		t.Error("it is not tried again")
 	}

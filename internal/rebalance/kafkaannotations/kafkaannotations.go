@@ -69,7 +69,8 @@ func (v *Values) set(name, text string) (err error) {
 			return fmt.Errorf("%.30q is not a throttle: %w", text, err)
 		}
 	case apiv1.AnnotationPauseRebalance:
-		if v.Paused = strings.EqualFold(text, "true"); !v.Paused && !strings.EqualFold(text, "false") {
+		v.Paused = strings.EqualFold(text, "true")
+		if !v.Paused && !strings.EqualFold(text, "false") {
 			return fmt.Errorf(`%.30q is neither "true" nor "false": write one of them`, text)
 		}
 	}

@@ -51,7 +51,8 @@ func Request(r *apiv1.KafkaRebalance) (request cruisecontrol.Request, err error)
 	}
 	switch mode(r) {
 	case apiv1.ModeFull:
-		request.Endpoint, request.RebalanceDisk = cruisecontrol.Rebalance, r.Spec.RebalanceDisk
+		request.Endpoint = cruisecontrol.Rebalance
+		request.RebalanceDisk = r.Spec.RebalanceDisk
 		if _, isSet := r.Annotations[apiv1.AnnotationRelieve]; isSet {
 			err = fmt.Errorf("annotation %s: Cruise Control cannot relieve only the fullest disks; remove it to balance all brokers", apiv1.AnnotationRelieve)
 		}
@@ -108,7 +109,8 @@ func CruiseControlOffer(r *apiv1.KafkaRebalance, p *proposal.Proposal, result cr
 	if err != nil {
 		return Offer{}, err
 	}
-	message, moves := nothingToMove, s.ReplicaMovements+s.IntraBrokerMovements
+	message := nothingToMove
+	moves := s.ReplicaMovements + s.IntraBrokerMovements
 	empty := moves+s.LeaderMovements == 0
 	if !empty {
 		message = fmt.Sprintf("Cruise Control proposes to move %s with %s, and %s; it plans again when it starts",

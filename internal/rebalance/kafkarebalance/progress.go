@@ -141,7 +141,8 @@ func Outcome(r *apiv1.KafkaRebalance, result moves.Result) (Report, map[string]s
 // ReportOf translates the end of a plan into a state of a KafkaRebalance. The message of a failure ends with retry, which
 // says how to try again.
 func ReportOf(result moves.Result, retry string) (report Report, data map[string]string) {
-	p, v := result.Progress, result.Verdict
+	p := result.Progress
+	v := result.Verdict
 	switch {
 	case result.State == moves.Failed:
 		report, data = Ended(p, apiv1.RebalanceNotReady)
@@ -149,19 +150,22 @@ func ReportOf(result moves.Result, retry string) (report Report, data map[string
 		report.Message += retry
 	case result.State == moves.Replanning && p.OutOfDate:
 		report, data = Ended(p, apiv1.RebalancePendingProposal)
-		report.Reason, report.Message = ReasonOutOfDate, "a new proposal is being made, because too much of the last one no longer applies: "+report.Message
+		report.Reason = ReasonOutOfDate
+		report.Message = "a new proposal is being made, because too much of the last one no longer applies: " + report.Message
 	case result.State == moves.Succeeded:
 		report, data = Ended(p, apiv1.RebalanceReady)
 	case result.State == moves.Replanning:
 		report, data = Ended(p, apiv1.RebalancePendingProposal)
-		report.Reason, report.Message = ReasonGoalNotMet, "a new proposal is being made for what is left: "+v.Why+describeSkipped(p)
+		report.Reason = ReasonGoalNotMet
+		report.Message = "a new proposal is being made for what is left: " + v.Why + describeSkipped(p)
 	case v.Answer == goal.NotMet:
 		report, data = Ended(p, apiv1.RebalanceNotReady)
 		report.Reason = ReasonGoalNotMet
 		report.Message = fmt.Sprintf("after %d proposals, %s%s; check whether Kafka refuses the moves, or something else places replicas%s", result.Plans, v.Why, describeSkipped(p), retry)
 	default:
 		report, data = Ended(p, apiv1.RebalanceNotReady)
-		report.Reason, report.Message = ReasonGoalUnknown, "the moves have ended, but their result is not known: "+v.Why+retry
+		report.Reason = ReasonGoalUnknown
+		report.Message = "the moves have ended, but their result is not known: " + v.Why + retry
 	}
 	report.Warn(reasonResultIncomplete, v.Warnings...)
 	return report, data
@@ -206,7 +210,9 @@ func (d Decision) Halted(r *apiv1.KafkaRebalance, result moves.Result) (Report, 
 	case apiv1.RebalancePendingProposal:
 		report.Message = "a new proposal is being made, because " + d.Why
 	case apiv1.RebalanceRebalancing:
-		report.Reason, report.Message, report.Progress.WaitingFor = d.Reason, d.Why, "the end of the pause"
+		report.Reason = d.Reason
+		report.Message = d.Why
+		report.Progress.WaitingFor = "the end of the pause"
 	}
 	return report, data
 }

@@ -98,8 +98,10 @@ func (r Report) Replanned() Report {
 // WithVerdict returns an Empty offer with the verdict on its goal. Only one whose goal is met can be approved, and
 // the rest of an approved request needs no approval.
 func (o Offer) WithVerdict(r *apiv1.KafkaRebalance, v goal.Verdict, isReplanning bool) Offer {
-	if o.Report = EmptyProposalReport(o.Report, o.Proposal, v, isReplanning, refreshHint(r)); o.Report.State == apiv1.RebalanceReady {
-		o.Data[KeyPercent], o.Data[KeyMinutes] = "100", "0"
+	o.Report = EmptyProposalReport(o.Report, o.Proposal, v, isReplanning, refreshHint(r))
+	if o.Report.State == apiv1.RebalanceReady {
+		o.Data[KeyPercent] = "100"
+		o.Data[KeyMinutes] = "0"
 	}
 	return o
 }
@@ -108,13 +110,16 @@ func (o Offer) WithVerdict(r *apiv1.KafkaRebalance, v goal.Verdict, isReplanning
 func EmptyProposalReport(report Report, p *proposal.Proposal, v goal.Verdict, isReplanning bool, retry string) Report {
 	switch {
 	case v.Answer != goal.Met:
-		report.State, report.Progress = apiv1.RebalanceNotReady, &apiv1.RebalanceProgress{}
-		report.Reason, report.Message = ReasonGoalNotMet, explainUnmetGoal(p, v)+retry
+		report.State = apiv1.RebalanceNotReady
+		report.Progress = &apiv1.RebalanceProgress{}
+		report.Reason = ReasonGoalNotMet
+		report.Message = explainUnmetGoal(p, v) + retry
 		if v.Answer == goal.Unknown {
 			report.Reason = ReasonGoalUnknown
 		}
 	case isReplanning:
-		report.State, report.Progress = apiv1.RebalanceReady, &apiv1.RebalanceProgress{Moved: complete}
+		report.State = apiv1.RebalanceReady
+		report.Progress = &apiv1.RebalanceProgress{Moved: complete}
 		report.Message = "the goal is met without another proposal"
 	}
 	report.Warn(reasonResultIncomplete, v.Warnings...)
@@ -137,7 +142,8 @@ func explainUnmetGoal(p *proposal.Proposal, v goal.Verdict) string {
 }
 
 func awaitApproval(r *apiv1.KafkaRebalance, report Report, timeLeft string) Report {
-	report.State, report.Progress = apiv1.RebalanceProposalReady, &apiv1.RebalanceProgress{Moved: "0%", TimeLeft: timeLeft}
+	report.State = apiv1.RebalanceProposalReady
+	report.Progress = &apiv1.RebalanceProgress{Moved: "0%", TimeLeft: timeLeft}
 	if r.Annotations[apiv1.AnnotationRebalanceAutoApproval] != "true" {
 		report.Message += "; to start: " + annotateCommand(r, apiv1.RebalanceApprove)
 		report.Progress.WaitingFor = "approval"

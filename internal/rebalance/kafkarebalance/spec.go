@@ -144,7 +144,8 @@ func disks(volumes []apiv1.BrokerVolumes) (map[int32][]string, error) {
 	out := map[int32][]string{}
 	listed := 0
 	for _, v := range volumes {
-		if listed += len(v.VolumeIDs); listed > maxListed {
+		listed += len(v.VolumeIDs)
+		if listed > maxListed {
 			return nil, fmt.Errorf("spec.moveReplicasOffVolumes: these are too many volumes; list %d at most", maxListed)
 		}
 		if v.BrokerID == nil || *v.BrokerID < 0 || *v.BrokerID > math.MaxInt32 || len(v.VolumeIDs) == 0 {

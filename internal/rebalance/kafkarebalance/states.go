@@ -270,7 +270,8 @@ func Digest(r *apiv1.KafkaRebalance, at cruisecontrol.Location) string {
 		ExcludedTopics: r.Spec.ExcludedTopics, MoveReplicasOffVolumes: r.Spec.MoveReplicasOffVolumes,
 	}
 	if at.URL != "" {
-		spec.Goals, spec.SkipHardGoalCheck = r.Spec.Goals, r.Spec.SkipHardGoalCheck
+		spec.Goals = r.Spec.Goals
+		spec.SkipHardGoalCheck = r.Spec.SkipHardGoalCheck
 	}
 	parts := []any{r.Labels[apiv1.LabelCluster], spec, r.Annotations[apiv1.AnnotationRelieve], r.Annotations[apiv1.AnnotationBalance]}
 	// These count only if they are set: the digests that releases have stored must stay the same.
@@ -309,7 +310,10 @@ func unlessClusterPaused(in Input, d Decision) Decision {
 	if r.State() != apiv1.RebalanceRebalancing {
 		return Decision{Verb: Enter, Next: r.State(), PausedBy: why}
 	}
-	d.Verb, d.Next, d.Reason, d.Why = Enter, apiv1.RebalanceRebalancing, ReasonClusterPaused, why
+	d.Verb = Enter
+	d.Next = apiv1.RebalanceRebalancing
+	d.Reason = ReasonClusterPaused
+	d.Why = why
 	if hasFinalizer(r) {
 		d.Verb = Halt
 	}

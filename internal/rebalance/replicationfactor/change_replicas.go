@@ -23,16 +23,16 @@ func (e *Engine) ChangeReplicas(ctx context.Context, factors map[string]int16) (
 	if err := e.resume(ctx); err != nil {
 		return nil, fmt.Errorf("change replication factors: %w", err)
 	}
-	c := change{factors: factors, topics: map[string]observed.Topic{}, begun: map[string]int{}, started: map[string]Started{}}
+	c := change{factors: factors, topics: map[string]observed.Topic{}, inProgress: map[string]int{}, started: map[string]Started{}}
 	for name := range factors {
 		if observation, exists := topics[name]; exists {
-			e.take(&c, name, observation)
+			e.addTopic(&c, name, observation)
 		} else {
 			c.fail(name, ErrNoTopic)
 		}
 	}
 	if len(c.partitions) > 0 {
-		if err := e.begin(ctx, &c); err != nil {
+		if err := e.acceptRequests(ctx, &c); err != nil {
 			return nil, fmt.Errorf("change replication factors: %w", err)
 		}
 	}
@@ -44,51 +44,52 @@ func (e *Engine) ChangeReplicas(ctx context.Context, factors map[string]int16) (
 	return c.started, nil
 }
 
-// take finds out whether something has to be planned for a topic.
-func (e *Engine) take(c *change, name string, observation observed.Value[observed.Topic]) {
+// addTopic finds out whether something has to be planned for a topic.
+func (e *Engine) addTopic(c *change, name string, observation observed.Value[observed.Topic]) {
 	topic, known := observation.Get()
 	if !known {
 		c.fail(name, observation.Err())
 		return
 	}
 	c.topics[name] = topic
-	if underway, why := e.underway(name, session{topic.ID, c.factors[name]}); why != "" {
+	if underway, why := e.isInProgress(name, session{topic.ID, c.factors[name]}); why != "" {
 		c.fail(name, fmt.Errorf("%w: %s", ErrLeftOut, why))
 	} else if !underway {
-		c.take(name, topic)
+		c.addPartitions(name, topic)
 	}
 }
 
-// begin remembers the changes that are possible.
-func (e *Engine) begin(ctx context.Context, c *change) error {
+// acceptRequests remembers the changes that are possible.
+func (e *Engine) acceptRequests(ctx context.Context, c *change) error {
 	observed.SortPartitions(c.partitions)
-	v, err := e.observe(ctx, someTopics{e.kafka, c.partitions})
+	v, err := e.observe(ctx, topicSubset{e.kafka, c.partitions})
 	if err != nil {
 		return err
 	}
-	if e.choose(v.ClusterID, v.limits) {
+	if e.selectEngine(v.ClusterID, v.limits) {
 		e.enqueue(c, v)
 		return nil
 	}
-	made := planFactors(ctx, v.Snapshot, c.differing(), v.limits.DiskLimit)
-	for _, l := range made.left {
-		c.leave(l.Topic, l.Partition, l.Why)
+	result := planFactors(ctx, v.Snapshot, c.factorsToPlan(), v.limits.DiskLimit)
+	for _, l := range result.leftOut {
+		c.leaveOut(l.Topic, l.Partition, l.Why)
 	}
-	for name, err := range made.failed {
+	for name, err := range result.failed {
 		c.fail(name, err)
 	}
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	now, requested := e.opts.Clock.Now(), requests{}
-	for _, s := range made.steps {
+	now := e.opts.Clock.Now()
+	requested := requests{}
+	for _, s := range result.steps {
 		r := requested[s.Topic]
 		if r == nil {
-			r = &request{session: session{c.topics[s.Topic].ID, c.factors[s.Topic]}, since: now, asked: now}
+			r = &request{session: session{c.topics[s.Topic].ID, c.factors[s.Topic]}, requestedAt: now, polledAt: now}
 			requested[s.Topic] = r
 		}
-		c.begun[s.Topic]++
+		c.inProgress[s.Topic]++
 		if !onlyRemoves(s) {
-			r.adds = true
+			r.addsReplicas = true
 		} else if r.removal == nil {
 			r.removal = newRemoval()
 		}
@@ -97,26 +98,26 @@ func (e *Engine) begin(ctx context.Context, c *change) error {
 	return nil
 }
 
-// someTopics shows only some topics to a planner, which leaves everything else in place. Throttles only
+// topicSubset shows only some topics to a planner, which leaves everything else in place. Throttles only
 // matter once replicas are copied.
-type someTopics struct {
+type topicSubset struct {
 	Kafka
 	partitions []observed.Partition
 }
 
-func (s someTopics) Partitions(context.Context) ([]observed.Partition, error) {
+func (s topicSubset) Partitions(context.Context) ([]observed.Partition, error) {
 	return s.partitions, nil
 }
 
-func (someTopics) ThrottleRates(context.Context, int32) (observed.ThrottleRates, error) {
+func (topicSubset) ThrottleRates(context.Context, int32) (observed.ThrottleRates, error) {
 	return observed.ThrottleRates{}, nil
 }
 
-func (someTopics) ThrottledReplicas(context.Context, []string) (map[string]observed.Value[observed.ThrottledReplicas], error) {
+func (topicSubset) ThrottledReplicas(context.Context, []string) (map[string]observed.Value[observed.ThrottledReplicas], error) {
 	return nil, nil
 }
 
-var _ proposal.Kafka = someTopics{}
+var _ proposal.Kafka = topicSubset{}
 
 // change is the state of one call of ChangeReplicas.
 type change struct {
@@ -125,23 +126,23 @@ type change struct {
 	topics map[string]observed.Topic
 	// partitions of the topics that need a plan.
 	partitions []observed.Partition
-	// begun counts the partitions, by topic, that are being changed.
-	begun map[string]int
-	// left has the reasons why partitions are not changed, by topic.
-	left map[string][]reason
+	// inProgress counts the partitions, by topic, that are being changed.
+	inProgress map[string]int
+	// leftOut has the reasons why partitions are not changed, by topic.
+	leftOut map[string][]reason
 
 	started map[string]Started
 }
 
-// take adds the partitions of a topic to the plan if one of them must change.
-func (c *change) take(name string, topic observed.Topic) {
+// addPartitions adds the partitions of a topic to the plan if one of them must change.
+func (c *change) addPartitions(name string, topic observed.Topic) {
 	differs := false
 	for i := range topic.Partitions {
 		p := &topic.Partitions[i]
-		if len(target(p)) != int(c.factors[name]) {
+		if len(targetAssignment(p)) != int(c.factors[name]) {
 			differs = true
 		} else if p.Reassigning() {
-			c.begun[name]++
+			c.inProgress[name]++
 		}
 	}
 	if !differs {
@@ -153,8 +154,8 @@ func (c *change) take(name string, topic observed.Topic) {
 	}
 }
 
-// differing returns the factors of the topics in the plan.
-func (c *change) differing() map[string]int16 {
+// factorsToPlan returns the factors of the topics in the plan.
+func (c *change) factorsToPlan() map[string]int16 {
 	out := map[string]int16{}
 	for i := range c.partitions {
 		out[c.partitions[i].Topic] = c.factors[c.partitions[i].Topic]

@@ -15,62 +15,64 @@ import (
 	"github.com/sluice-kafka/sluice/internal/rebalance/proposal"
 )
 
-// maxStored is what a Store can save: a ConfigMap can have 1 MiB.
-const maxStored = 900 << 10
+// maxRecordBytes is what a Store can save: a ConfigMap can have 1 MiB.
+const maxRecordBytes = 900 << 10
 
 // plan plans a run for all requests, and stores it. Steps of the current run are kept: Kafka may have begun
 // them without showing it yet, and a new plan might copy the replicas elsewhere.
 func (e *Engine) plan(ctx context.Context) error {
 	v, err := e.observe(ctx, e.kafka)
-	if err != nil || e.choose(v.ClusterID, v.limits) {
+	if err != nil || e.selectEngine(v.ClusterID, v.limits) {
 		return err
 	}
-	snapshot, limits := v.Snapshot, v.limits
+	snapshot := v.Snapshot
+	limits := v.limits
 	next := &proposal.Proposal{
 		MadeAt: snapshot.At, ClusterID: snapshot.ClusterID, Throttles: snapshot.Throttles,
 		Operation: placement.Operation{Mode: placement.ChangeReplicas, Factors: map[string]int16{}, DiskLimit: limits.DiskLimit},
 	}
-	fresh, planned := e.desiredFactors(snapshot)
+	unplanned, planned := e.desiredFactors(snapshot)
 	for topic, s := range planned {
 		next.Operation.Factors[topic] = s.factor
 	}
-	if e.run != nil {
-		next.Throttles = e.run.throttles()
-		next.Steps = e.run.kept(snapshot, planned)
+	if e.current != nil {
+		next.Throttles = e.current.originalThrottles()
+		next.Steps = e.current.remainingSteps(snapshot, planned)
 	}
-	made := planFactors(ctx, snapshot, fresh, limits.DiskLimit)
-	if err := e.confirmCopies(ctx, snapshot, &made); err != nil {
+	result := planFactors(ctx, snapshot, unplanned, limits.DiskLimit)
+	if err := e.confirmCopies(ctx, snapshot, &result); err != nil {
 		return err
 	}
-	maps.Copy(next.Operation.Factors, fresh)
-	data, err := encode(next, made.steps)
+	maps.Copy(next.Operation.Factors, unplanned)
+	data, err := encode(next, result.steps)
 	if err != nil {
 		return err
 	}
-	if len(next.Steps) > 0 || e.run != nil {
+	if len(next.Steps) > 0 || e.current != nil {
 		if err := e.opts.Store.Save(ctx, data); err != nil {
 			return fmt.Errorf("store the plan: %w", err)
 		}
-		e.run = e.newRun(next)
+		e.current = e.newRunningPlan(next)
 	}
-	e.notePlan(next, made)
+	e.recordPlan(next, result)
 	return nil
 }
 
-// confirmCopies keeps the steps that add replicas to a list that a second look confirms. Planned from an
-// old list, a higher factor would delete the replicas that were added since.
-func (e *Engine) confirmCopies(ctx context.Context, snapshot *proposal.Snapshot, made *factorsPlan) error {
-	if made.steps = slices.DeleteFunc(made.steps, onlyRemoves); len(made.steps) == 0 {
+// confirmCopies keeps the steps that add replicas to an assignment that a recheck confirms. Planned from a
+// stale assignment, a higher factor would delete the replicas that were added since.
+func (e *Engine) confirmCopies(ctx context.Context, snapshot *proposal.Snapshot, result *factorsPlan) error {
+	result.steps = slices.DeleteFunc(result.steps, onlyRemoves)
+	if len(result.steps) == 0 {
 		return ctx.Err()
 	}
-	look, err := e.lookAgain(ctx, snapshot)
+	check, err := e.recheck(ctx, snapshot)
 	if err != nil {
 		return err
 	}
-	made.steps = slices.DeleteFunc(made.steps, func(s proposal.Step) bool {
-		why := look.doubt(&s)
+	result.steps = slices.DeleteFunc(result.steps, func(s proposal.Step) bool {
+		why := check.whyStale(&s)
 		if why != "" {
-			made.left = append(made.left, placement.LeftOut{Topic: s.Topic, Partition: s.Partition, Why: why})
+			result.leftOut = append(result.leftOut, placement.LeftOut{Topic: s.Topic, Partition: s.Partition, Why: why})
 		}
 		return why != ""
 	})
@@ -79,58 +81,60 @@ func (e *Engine) confirmCopies(ctx context.Context, snapshot *proposal.Snapshot,
 
 // desiredFactors returns the factors of topics that need a plan, and the sessions of those whose steps are
 // kept.
-func (e *Engine) desiredFactors(snapshot *proposal.Snapshot) (fresh map[string]int16, planned map[string]session) {
+func (e *Engine) desiredFactors(snapshot *proposal.Snapshot) (unplanned map[string]int16, planned map[string]session) {
 	ids := map[string]string{}
 	for i := range snapshot.Partitions {
 		ids[snapshot.Partitions[i].Topic] = snapshot.Partitions[i].TopicID
 	}
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	fresh, planned = map[string]int16{}, map[string]session{}
+	unplanned = map[string]int16{}
+	planned = map[string]session{}
 	for topic, r := range e.requests {
 		switch {
 		case ids[topic] != r.topicID:
 			delete(e.requests, topic)
-		case !r.copies(e.opts.Clock.Now()):
-			r.planned = false
-		case r.planned && !e.run.stuck:
+		case !r.needsCopies(e.opts.Clock.Now()):
+			r.isPlanned = false
+		case r.isPlanned && !e.current.isStuck:
 			planned[topic] = r.session
 		default:
-			fresh[topic] = r.factor
+			unplanned[topic] = r.factor
 		}
 	}
-	return fresh, planned
+	return unplanned, planned
 }
 
-// notePlan marks the requests that are part of the run, and records why others are not.
-func (e *Engine) notePlan(p *proposal.Proposal, made factorsPlan) {
+// recordPlan marks the requests that are part of the run, and records why others are not.
+func (e *Engine) recordPlan(p *proposal.Proposal, result factorsPlan) {
 	has := map[string]bool{}
 	for i := range p.Steps {
 		has[p.Steps[i].Topic] = true
 	}
 	left := map[string][]reason{}
-	for _, l := range made.left {
+	for _, l := range result.leftOut {
 		left[l.Topic] = addReason(left[l.Topic], l.Partition, l.Why)
 	}
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	for topic, factor := range made.factors {
+	for topic, factor := range result.factors {
 		r := e.requests[topic]
 		switch {
 		case r == nil || r.factor != factor:
 		case has[topic]:
-			r.planned, r.left = true, sentence(left[topic])
-		case made.failed[topic] != nil:
-			r.end(made.failed[topic].Error(), e.opts.Clock.Now())
+			r.isPlanned = true
+			r.leftOutReason = describeReasons(left[topic])
+		case result.failed[topic] != nil:
+			r.end(result.failed[topic].Error(), e.opts.Clock.Now())
 		default:
-			r.endCopies(sentence(left[topic]), e.opts.Clock.Now())
+			r.endCopies(describeReasons(left[topic]), e.opts.Clock.Now())
 		}
 	}
 }
 
-// throttles returns the throttles from before the run, with all topics and brokers that it may have
+// originalThrottles returns the throttles from before the run, with all topics and brokers that it may have
 // throttled: a plan without their steps would not restore them.
-func (r *run) throttles() proposal.Throttles {
+func (r *runningPlan) originalThrottles() proposal.Throttles {
 	before := r.proposal.Throttles
 	out := proposal.Throttles{Rates: map[int32]observed.ThrottleRates{}, Replicas: map[string]observed.ThrottledReplicas{}}
 	for i := range r.proposal.Steps {
@@ -147,9 +151,9 @@ func (r *run) throttles() proposal.Throttles {
 	return out
 }
 
-// kept returns the steps that continue, and those parts of others that are in flight. It adds their new
+// remainingSteps returns the steps that continue, and those parts of others that are in flight. It adds their new
 // replicas to the snapshot.
-func (r *run) kept(snapshot *proposal.Snapshot, planned map[string]session) []proposal.Step {
+func (r *runningPlan) remainingSteps(snapshot *proposal.Snapshot, planned map[string]session) []proposal.Step {
 	var out []proposal.Step
 	for i := range r.proposal.Steps {
 		s := r.proposal.Steps[i]
@@ -160,17 +164,19 @@ func (r *run) kept(snapshot *proposal.Snapshot, planned map[string]session) []pr
 			continue
 		}
 		p := &snapshot.Partitions[at]
-		held := brokerids.Without(p.Replicas, p.Adding)
-		if _, goesOn := planned[s.Topic]; !goesOn {
+		existing := brokerids.Without(p.Replicas, p.Adding)
+		if _, continues := planned[s.Topic]; !continues {
 			ours := len(brokerids.Without(p.Adding, s.To)) == 0 && len(brokerids.Without(p.Removing, s.To)) == len(p.Removing)
 			if !p.Reassigning() || !ours {
 				continue
 			}
-			s.From, s.To = held, brokerids.Without(p.Replicas, p.Removing)
+			s.From = existing
+			s.To = brokerids.Without(p.Replicas, p.Removing)
 		}
 		out = append(out, s)
-		p.Adding = brokerids.Without(s.To, held)
-		p.Replicas, p.LogDirs = append(slices.Clone(held), p.Adding...), nil
+		p.Adding = brokerids.Without(s.To, existing)
+		p.Replicas = append(slices.Clone(existing), p.Adding...)
+		p.LogDirs = nil
 	}
 	return out
 }
@@ -184,7 +190,7 @@ func encode(p *proposal.Proposal, steps []proposal.Step) ([]byte, error) {
 			return cmp.Or(strings.Compare(a.Topic, b.Topic), cmp.Compare(a.Partition, b.Partition))
 		})
 		data, err := proposal.Encode(p)
-		if err != nil || len(data) <= maxStored {
+		if err != nil || len(data) <= maxRecordBytes {
 			return data, err
 		}
 		if len(steps) == 0 {
@@ -198,8 +204,8 @@ func encode(p *proposal.Proposal, steps []proposal.Step) ([]byte, error) {
 type factorsPlan struct {
 	factors map[string]int16
 	// steps are sorted by topic and partition.
-	steps []proposal.Step
-	left  []placement.LeftOut
+	steps   []proposal.Step
+	leftOut []placement.LeftOut
 	// failed topics cannot be planned at all.
 	failed map[string]error
 }
@@ -225,23 +231,24 @@ func (f *factorsPlan) add(ctx context.Context, snapshot *proposal.Snapshot, name
 	for _, name := range names {
 		op.Factors[name] = f.factors[name]
 	}
-	made, err := proposal.Make(snapshot, op)
+	result, err := proposal.Make(snapshot, op)
 	switch {
 	case err == nil:
-		f.steps, f.left = append(f.steps, made.Steps...), append(f.left, made.LeftOut...)
+		f.steps = append(f.steps, result.Steps...)
+		f.leftOut = append(f.leftOut, result.LeftOut...)
 	case len(names) == 1 || ctx.Err() != nil:
 		for _, name := range names {
 			f.failed[name] = err
 		}
 	default:
 		for _, half := range [][]string{names[:len(names)/2], names[len(names)/2:]} {
-			f.add(ctx, only(snapshot, half), half, diskLimit)
+			f.add(ctx, onlyTopics(snapshot, half), half, diskLimit)
 		}
 	}
 }
 
-// only returns the snapshot with only some topics, whose names are sorted.
-func only(snapshot *proposal.Snapshot, names []string) *proposal.Snapshot {
+// onlyTopics returns the snapshot with only some topics, whose names are sorted.
+func onlyTopics(snapshot *proposal.Snapshot, names []string) *proposal.Snapshot {
 	out := *snapshot
 	out.Partitions = nil
 	for i := range snapshot.Partitions {
@@ -252,5 +259,7 @@ func only(snapshot *proposal.Snapshot, names []string) *proposal.Snapshot {
 	return &out
 }
 
-// target returns the replicas that a partition has after its reassignment.
-func target(p *observed.Partition) []int32 { return brokerids.Without(p.Replicas, p.Removing) }
+// targetAssignment returns the replicas that a partition has after its reassignment.
+func targetAssignment(p *observed.Partition) []int32 {
+	return brokerids.Without(p.Replicas, p.Removing)
+}

@@ -32,55 +32,56 @@ func (e *Engine) Turn(ctx context.Context, stop bool) (time.Duration, error) {
 		return 0, fmt.Errorf("change replication factors: %w", err)
 	}
 	now := e.opts.Clock.Now()
-	cluster, pause, open := e.pending(now)
-	if e.idle() && (stop || !open) {
+	cluster, pause, open := e.nextDue(now)
+	if e.isIdle() && (stop || !open) {
 		return 0, nil
 	}
-	if !e.idle() {
+	if !e.isIdle() {
 		pause = 0
 	}
-	if pause = max(pause, e.yieldsUntil.Sub(now)); pause > 0 {
+	pause = max(pause, e.yieldsUntil.Sub(now))
+	if pause > 0 {
 		return pause, nil
 	}
 	if other, ok := e.opts.Locks.Lock(cluster, e.holder()); !ok {
-		e.wait(other.Busy().Error())
+		e.setWaitMessage(other.Busy().Error())
 		return busyRetry, nil
 	}
 	e.stopAbandoned = false
 	after, err := e.advance(ctx, cluster, stop)
-	if e.idle() {
-		e.lifecycle.EndPlan()
+	if e.isIdle() {
+		e.run.EndPlan()
 	}
 	e.unlock(cluster)
 	if err != nil {
-		e.wait(willBeRepeated(err))
+		e.setWaitMessage(retryMessage(err))
 		return 0, fmt.Errorf("change replication factors: %w", err)
 	}
 	return after, nil
 }
 
 func (e *Engine) reportStalled() {
-	if e.idle() {
-		e.stalled = 0
+	if e.isIdle() {
+		e.stalledCopies = 0
 	}
 	if e.opts.Stalled != nil {
-		e.opts.Stalled(e.stalled)
+		e.opts.Stalled(e.stalledCopies)
 	}
 }
 
-func (e *Engine) idle() bool { return e.run == nil && e.delegation == nil }
+func (e *Engine) isIdle() bool { return e.current == nil && e.delegation == nil }
 
-// run is the plan in progress.
-type run struct {
-	proposal *proposal.Proposal
-	executor *executor.Executor
-	planned  time.Time
-	// stuck reports that nothing was in flight after the last turn although steps were left.
-	stuck bool
+// runningPlan is the plan in progress.
+type runningPlan struct {
+	proposal  *proposal.Proposal
+	executor  *executor.Executor
+	plannedAt time.Time
+	// isStuck reports that nothing was in flight after the last turn although steps were left.
+	isStuck bool
 }
 
-// has reports whether a run, which may be nil, has a step for a partition.
-func (r *run) has(p *observed.Partition) bool {
+// hasStep reports whether a run, which may be nil, has a step for a partition.
+func (r *runningPlan) hasStep(p *observed.Partition) bool {
 	if r == nil {
 		return false
 	}
@@ -90,36 +91,37 @@ func (r *run) has(p *observed.Partition) bool {
 	return found
 }
 
-// pending returns the cluster's ID, whether something is left to do, and how long until the first of it is due.
-func (e *Engine) pending(now time.Time) (cluster string, pause time.Duration, open bool) {
+// nextDue returns the cluster's ID, whether something is left to do, and how long until the first of it is due.
+func (e *Engine) nextDue(now time.Time) (cluster string, pause time.Duration, open bool) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	e.requests.forget(now)
+	e.requests.dropExpired(now)
 	var due []time.Time
 	for _, r := range e.requests {
 		switch {
-		case !r.open(now):
-		case e.engine == apiv1.EngineCruiseControl:
+		case !r.isOpen(now):
+		case e.engineName == apiv1.EngineCruiseControl:
 			due = append(due, now)
 		case r.removal == nil:
 			due = append(due, r.retryAt)
 		default:
-			if due = append(due, r.removal.due); r.adds {
+			due = append(due, r.removal.dueAt)
+			if r.addsReplicas {
 				due = append(due, r.retryAt)
 			}
 		}
 	}
 	if len(due) == 0 {
-		return e.cluster, 0, false
+		return e.clusterID, 0, false
 	}
-	return e.cluster, max(0, slices.MinFunc(due, time.Time.Compare).Sub(now)), true
+	return e.clusterID, max(0, slices.MinFunc(due, time.Time.Compare).Sub(now)), true
 }
 
-// wait records why nothing is being copied.
-func (e *Engine) wait(why string) {
+// setWaitMessage records why nothing is being copied.
+func (e *Engine) setWaitMessage(why string) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	e.waits = why
+	e.waitMessage = why
 }
 
 // advance makes a turn while holding the lock.
@@ -132,47 +134,47 @@ func (e *Engine) advance(ctx context.Context, cluster string, stop bool) (time.D
 	defer endTurn()
 	_, isInterrupted := e.opts.Locks.InterruptedBy(cluster, e.holder().Name)
 	stop = stop || isInterrupted || e.limits.Paused != ""
-	if e.idle() && stop {
-		e.wait(e.limits.Paused)
+	if e.isIdle() && stop {
+		e.setWaitMessage(e.limits.Paused)
 		return busyRetry, nil
 	}
-	if !stop && !e.delegates() {
-		if err := e.prepare(ctx); err != nil {
+	if !stop && !e.usesCruiseControl() {
+		if err := e.removeAndPlan(ctx); err != nil {
 			return 0, err
 		}
 	}
 	switch {
-	case e.run != nil:
-		// It has to end before Cruise Control takes over.
-		return e.advanceRun(ctx, stop || e.delegates())
-	case e.delegates():
+	case e.current != nil:
+		// The builtin plan has to end before Cruise Control takes over.
+		return e.advanceBuiltin(ctx, stop || e.usesCruiseControl())
+	case e.usesCruiseControl():
 		return e.advanceDelegation(ctx, stop)
 	}
-	if _, pause, open := e.pending(e.opts.Clock.Now()); open {
+	if _, pause, open := e.nextDue(e.opts.Clock.Now()); open {
 		return max(pause, time.Second), nil
 	}
 	return 0, nil
 }
 
-// prepare removes replicas, which makes room, and then plans the copies.
-func (e *Engine) prepare(ctx context.Context) error {
-	if e.idle() {
-		e.wait("")
+// removeAndPlan removes replicas, which makes room, and then plans the copies.
+func (e *Engine) removeAndPlan(ctx context.Context) error {
+	if e.isIdle() {
+		e.setWaitMessage("")
 	}
 	e.removeReplicas(ctx)
-	if e.delegates() || !e.outdated(e.opts.Clock.Now()) {
+	if e.usesCruiseControl() || !e.needsNewPlan(e.opts.Clock.Now()) {
 		return ctx.Err()
 	}
 	return e.plan(ctx)
 }
 
-func (e *Engine) delegates() bool { return e.engineOr("") == apiv1.EngineCruiseControl }
+func (e *Engine) usesCruiseControl() bool { return e.engineOr("") == apiv1.EngineCruiseControl }
 
-// advanceRun is the turn of the builtin engine.
-func (e *Engine) advanceRun(ctx context.Context, stop bool) (time.Duration, error) {
+// advanceBuiltin is the turn of the builtin engine.
+func (e *Engine) advanceBuiltin(ctx context.Context, stop bool) (time.Duration, error) {
 	result := e.move(ctx, stop, moves.Engine{Turn: func(ctx context.Context, settings executor.Settings) (executor.Progress, error) {
-		p, err := e.run.executor.Turn(ctx, settings)
-		// Such a plan is amended instead: a stop would cancel the copies of all topics because one of them was deleted.
+		p, err := e.current.executor.Turn(ctx, settings)
+		// A plan that is out of date is amended: a stop would cancel the copies of all topics because one of them was deleted.
 		p.OutOfDate = false
 		if err != nil || p.State == executor.Running {
 			return p, err
@@ -180,74 +182,79 @@ func (e *Engine) advanceRun(ctx context.Context, stop bool) (time.Duration, erro
 		if err := e.opts.Store.Save(ctx, nil); err != nil {
 			return p, fmt.Errorf("delete the finished plan: %w", err)
 		}
-		e.end(p)
+		e.endPlan(p)
 		return p, nil
 	}})
-	if result.Err != nil || e.idle() {
+	if result.Err != nil || e.isIdle() {
 		return time.Second, result.Err
 	}
-	e.report(result.Progress)
+	e.recordProgress(result.Progress)
 	return result.Again, nil
 }
 
-// outdated reports whether the requests need a new plan.
-func (e *Engine) outdated(now time.Time) bool {
+// needsNewPlan reports whether the requests need a new plan.
+func (e *Engine) needsNewPlan(now time.Time) bool {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	for topic, r := range e.requests {
-		if e.run == nil && r.copies(now) || e.run != nil && e.run.outdatedBy(topic, r, now) {
+		if e.current == nil && r.needsCopies(now) || e.current != nil && e.current.isOutdatedBy(topic, r, now) {
 			return true
 		}
 	}
-	return e.run != nil && e.run.stuck && now.Sub(e.run.planned) >= replanInterval
+	return e.current != nil && e.current.isStuck && now.Sub(e.current.plannedAt) >= replanInterval
 }
 
-// outdatedBy reports whether a request needs a new plan. Steps that are no longer needed should not begin;
+// isOutdatedBy reports whether a request needs a new plan. Steps that are no longer needed should not begin;
 // new requests can wait a little.
-func (r *run) outdatedBy(topic string, request *request, now time.Time) bool {
-	if request.planned {
-		return request.ended.IsZero() && !request.open(now)
+func (r *runningPlan) isOutdatedBy(topic string, request *request, now time.Time) bool {
+	if request.isPlanned {
+		return request.endedAt.IsZero() && !request.isOpen(now)
 	}
 	_, known := r.proposal.Operation.Factors[topic]
-	return request.open(now) && (known || request.copies(now) && now.Sub(r.planned) >= replanInterval)
+	return request.isOpen(now) && (known || request.needsCopies(now) && now.Sub(r.plannedAt) >= replanInterval)
 }
 
-// report remembers, by topic, what the steps wait for.
-func (e *Engine) report(p executor.Progress) {
-	e.run.stuck, e.stalled = p.InFlight == 0 && len(p.Waits) > 0, p.Stalled
+// recordProgress remembers, by topic, what the steps wait for.
+func (e *Engine) recordProgress(p executor.Progress) {
+	e.current.isStuck = p.InFlight == 0 && len(p.Waits) > 0
+	e.stalledCopies = p.Stalled
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	e.waits, e.steps = "", p.TopicWaits
+	e.waitMessage = ""
+	e.topicWaits = p.TopicWaits
 }
 
-// end records the end of a run. Requests that were stopped or have failed stay open.
-func (e *Engine) end(p executor.Progress) {
+// endPlan records the end of a run. Requests that were stopped or have failed stay open.
+func (e *Engine) endPlan(p executor.Progress) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	now := e.opts.Clock.Now()
-	e.waits, e.steps, e.run = "", nil, nil
+	e.waitMessage = ""
+	e.topicWaits = nil
+	e.current = nil
 	retryAt := now
 	if p.State == executor.Failed {
-		retryAt = now.Add(e.lifecycle.Postpone())
+		retryAt = now.Add(e.run.Postpone())
 	}
 	failure := strings.Join(slices.Concat([]string{p.Note}, p.Warnings, []string{"the next attempt is at " + retryAt.UTC().Format(time.RFC3339)}), "; ")
 	for _, r := range e.requests {
 		switch {
-		case !r.planned || !r.ended.IsZero():
+		case !r.isPlanned || !r.endedAt.IsZero():
 		case p.State == executor.Done:
-			r.endCopies(r.left, now)
+			r.endCopies(r.leftOutReason, now)
 		case p.State == executor.Failed:
-			r.failure, r.retryAt = failure, retryAt
+			r.failure = failure
+			r.retryAt = retryAt
 		}
-		r.planned = false
+		r.isPlanned = false
 	}
 }
 
 // move makes a turn of either engine. No Verify follows: each topic has its own goal, which PollReplicas checks.
 func (e *Engine) move(ctx context.Context, stop bool, engine moves.Engine) moves.Result {
-	result := e.lifecycle.Move(ctx, engine, executor.Settings{Stop: stop, Cordons: moves.WithoutReasons(e.limits.Cordons), Demoted: e.limits.Demoted})
+	result := e.run.Move(ctx, engine, executor.Settings{Stop: stop, Cordons: moves.WithoutReasons(e.limits.Cordons), Demoted: e.limits.Demoted})
 	e.stopAbandoned = result.State == moves.Abandoned
-	if left := result.LeftBehind(); left != "" && (e.idle() || e.stopAbandoned && !e.abandonmentReported) {
+	if left := result.LeftBehind(); left != "" && (e.isIdle() || e.stopAbandoned && !e.abandonmentReported) {
 		logr.FromContextOrDiscard(ctx).Info("A change of replication factors has left something behind", "cluster", e.opts.Name, "warning", left)
 		if e.opts.LeftBehind != nil {
 			e.opts.LeftBehind(ctx, left)
@@ -257,6 +264,6 @@ func (e *Engine) move(ctx context.Context, stop bool, engine moves.Engine) moves
 	return result
 }
 
-func (e *Engine) newRun(p *proposal.Proposal) *run {
-	return &run{proposal: p, executor: executor.New(e.kafka, p, e.opts.Clock), planned: e.opts.Clock.Now()}
+func (e *Engine) newRunningPlan(p *proposal.Proposal) *runningPlan {
+	return &runningPlan{proposal: p, executor: executor.New(e.kafka, p, e.opts.Clock), plannedAt: e.opts.Clock.Now()}
 }

@@ -39,12 +39,12 @@ type delegation struct {
 	// reverted reports that a topic should no longer lose its replicas. The mutex guards it.
 	reverted  bool
 	execution *ccexecutor.Execution
-	// answered is the time of the last turn without an error.
-	answered time.Time
-	// sameCluster reports that a dry run showed the brokers of this cluster; dryRun is its task while it is
+	// answeredAt is the time of the last turn without an error.
+	answeredAt time.Time
+	// sameCluster reports that a dry run showed the brokers of this cluster; dryRunTask is its task while it is
 	// being calculated.
 	sameCluster bool
-	dryRun      string
+	dryRunTask  string
 }
 
 func (d *delegation) request() cruisecontrol.Request {
@@ -54,33 +54,35 @@ func (d *delegation) request() cruisecontrol.Request {
 // useDelegation makes a delegation the current run. The caller holds the mutex.
 func (e *Engine) useDelegation(d *delegation, begun bool) {
 	d.execution = &ccexecutor.Execution{CruiseControl: e.opts.CruiseControl(d.At), Kafka: e.kafka, Clock: e.opts.Clock, ID: d.ID, Begun: begun}
-	d.answered = e.opts.Clock.Now()
-	e.delegation, e.engine = d, apiv1.EngineCruiseControl
+	d.answeredAt = e.opts.Clock.Now()
+	e.delegation = d
+	e.engineName = apiv1.EngineCruiseControl
 }
 
-// enqueue is begin for Cruise Control, which removes replicas, too.
-func (e *Engine) enqueue(c *change, v view) {
+// enqueue is acceptRequests for Cruise Control, which removes replicas, too.
+func (e *Engine) enqueue(c *change, v planInput) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	now := e.opts.Clock.Now()
-	for name, factor := range c.differing() {
-		if why := v.obstacle(c.topics[name], factor); why != "" {
+	for name, factor := range c.factorsToPlan() {
+		if why := v.cruiseControlObstacle(c.topics[name], factor); why != "" {
 			delete(e.requests, name)
 			c.fail(name, fmt.Errorf("%w: %s", ErrLeftOut, why))
 			continue
 		}
 		// The removal is for the builtin engine, if that takes the request over.
-		e.requests[name] = &request{session: session{c.topics[name].ID, factor}, adds: grows(c.topics[name], factor), removal: newRemoval(), since: now, asked: now}
+		e.requests[name] = &request{session: session{c.topics[name].ID, factor}, addsReplicas: grows(c.topics[name], factor), removal: newRemoval(), requestedAt: now, polledAt: now}
 	}
 }
 
 func grows(topic observed.Topic, factor int16) bool {
-	return slices.ContainsFunc(topic.Partitions, func(p observed.Partition) bool { return len(target(&p)) < int(factor) })
+	return slices.ContainsFunc(topic.Partitions, func(p observed.Partition) bool { return len(targetAssignment(&p)) < int(factor) })
 }
 
-// obstacle says why Cruise Control must not be asked for a factor now; empty if it can be.
-func (v view) obstacle(topic observed.Topic, factor int16) string {
-	adds, running := grows(topic, factor), 0
+// cruiseControlObstacle says why Cruise Control must not be asked for a factor now; empty if it can be.
+func (v planInput) cruiseControlObstacle(topic observed.Topic, factor int16) string {
+	adds := grows(topic, factor)
+	running := 0
 	for _, b := range v.Brokers {
 		if adds && b.Cordoned {
 			return fmt.Sprintf("Cruise Control could put new replicas on broker %d, which is %s; %s", b.ID, cmp.Or(b.Why, "cordoned"), cmp.Or(b.Remedy, "remove the cordon"))
@@ -101,16 +103,16 @@ func (v view) obstacle(topic observed.Topic, factor int16) string {
 }
 
 // keepsCordoned names a cordoned broker on which Cruise Control would keep a replica: it keeps the leader and
-// then the first of the list (ClusterModel.createOrDeleteReplicas). It takes Kafka's refusal for a dead broker,
+// then the first replicas of the assignment (ClusterModel.createOrDeleteReplicas). It takes Kafka's refusal for a dead broker,
 // and stops the whole task (Executor.handleDeadInterBrokerReplicaTasks).
-func (v view) keepsCordoned(p *observed.Partition, factor int) string {
-	if len(target(p)) <= factor {
+func (v planInput) keepsCordoned(p *observed.Partition, factor int) string {
+	if len(targetAssignment(p)) <= factor {
 		return ""
 	}
 	leader := []int32{p.Leader}
-	kept := slices.Concat(leader, brokerids.Without(target(p), leader))[:factor]
+	kept := slices.Concat(leader, brokerids.Without(targetAssignment(p), leader))[:factor]
 	for _, b := range v.Brokers {
-		if v.refused[b.ID] && slices.Contains(kept, b.ID) {
+		if v.cordonedInKafka[b.ID] && slices.Contains(kept, b.ID) {
 			return fmt.Sprintf("Cruise Control would keep the replica of partition %d on broker %d, which is %s, and Kafka refuses that; %s",
 				p.ID, b.ID, cmp.Or(b.Why, "cordoned"), cmp.Or(b.Remedy, "remove the cordon"))
 		}
@@ -118,13 +120,13 @@ func (v view) keepsCordoned(p *observed.Partition, factor int) string {
 	return ""
 }
 
-// topicObjection says why Cruise Control must not get a topic now. It chooses the replicas that stay, so each
-// must be fit to.
-func (l *secondLook) topicObjection(name string, topic observed.Topic, factor int16) string {
+// whyUnsafeToDelegate says why Cruise Control must not get a topic now. It chooses the replicas that stay, so every
+// replica must be in the ISR.
+func (l *recheck) whyUnsafeToDelegate(name string, topic observed.Topic, factor int16) string {
 	var reasons []reason
 	for i := range topic.Partitions {
-		if p := &topic.Partitions[i]; len(target(p)) > int(factor) {
-			if why := l.objection(&proposal.Step{Topic: name, TopicID: topic.ID, Partition: p.ID, From: p.Replicas, To: p.Replicas}); why != "" {
+		if p := &topic.Partitions[i]; len(targetAssignment(p)) > int(factor) {
+			if why := l.whyUnsafeToRemove(&proposal.Step{Topic: name, TopicID: topic.ID, Partition: p.ID, From: p.Replicas, To: p.Replicas}); why != "" {
 				reasons = addReason(reasons, p.ID, why)
 			}
 		}
@@ -132,18 +134,18 @@ func (l *secondLook) topicObjection(name string, topic observed.Topic, factor in
 	if len(reasons) == 0 {
 		return ""
 	}
-	return "Cruise Control could keep any of the replicas; " + sentence(reasons)
+	return "Cruise Control could keep any of the replicas; " + describeReasons(reasons)
 }
 
-// delegable returns a run of the oldest requests that Cruise Control can execute now, and ends those that it
+// nextDelegation returns a run of the oldest requests that Cruise Control can execute now, and ends those that it
 // cannot: it refuses all topics of a request because of one.
-func (e *Engine) delegable(ctx context.Context) (*delegation, error) {
-	v, err := e.observe(ctx, someTopics{Kafka: e.kafka})
+func (e *Engine) nextDelegation(ctx context.Context) (*delegation, error) {
+	v, err := e.observe(ctx, topicSubset{Kafka: e.kafka})
 	if err != nil {
 		return nil, err
 	}
 	d := &delegation{ClusterID: v.ClusterID, At: v.limits.CruiseControl, RackAware: v.limits.RackAware, Factors: map[string]int16{}}
-	names := e.oldest()
+	names := e.nextTopics()
 	if d.At.URL == "" || len(names) == 0 {
 		return d, nil
 	}
@@ -151,14 +153,14 @@ func (e *Engine) delegable(ctx context.Context) (*delegation, error) {
 	if err != nil {
 		return nil, err
 	}
-	look, err := e.lookAgain(ctx, v.Snapshot)
+	check, err := e.recheck(ctx, v.Snapshot)
 	if err == nil {
-		e.addTopics(d, names, topics, v, look)
+		e.addTopics(d, names, topics, v, check)
 	}
 	return d, err
 }
 
-func (e *Engine) addTopics(d *delegation, names []string, topics map[string]observed.Value[observed.Topic], v view, look *secondLook) {
+func (e *Engine) addTopics(d *delegation, names []string, topics map[string]observed.Value[observed.Topic], v planInput, check *recheck) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	now := e.opts.Clock.Now()
@@ -166,47 +168,48 @@ func (e *Engine) addTopics(d *delegation, names []string, topics map[string]obse
 		r := e.requests[name]
 		topic, known := topics[name].Get()
 		switch {
-		case r == nil || !r.open(now):
+		case r == nil || !r.isOpen(now):
 		case !known || topic.ID != r.topicID:
 			delete(e.requests, name) // it is requested again if it still applies
-		case r.met(name, topic):
+		case r.goalIsMet(name, topic):
 			r.end("", now)
 		default:
-			if why := cmp.Or(v.obstacle(topic, r.factor), look.topicObjection(name, topic, r.factor)); why != "" {
+			if why := cmp.Or(v.cruiseControlObstacle(topic, r.factor), check.whyUnsafeToDelegate(name, topic, r.factor)); why != "" {
 				r.end(why, now)
 				continue
 			}
-			d.Factors[name], d.Adds = r.factor, d.Adds || grows(topic, r.factor)
+			d.Factors[name] = r.factor
+			d.Adds = d.Adds || grows(topic, r.factor)
 		}
 	}
 }
 
-// oldest returns the topics for the next request. Those of a request that failed are tried in halves, until
-// the cause is alone. Topics that lose replicas are not mixed with others, whose copies a revert would cancel.
-func (e *Engine) oldest() []string {
+// nextTopics returns the topics for the next request. Those of a request that failed are tried in halves, until
+// the topic that causes it is found. Topics that lose replicas are not mixed with others, whose copies a revert would cancel.
+func (e *Engine) nextTopics() []string {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	now := e.opts.Clock.Now()
-	names := slices.DeleteFunc(slices.Collect(maps.Keys(e.requests)), func(name string) bool { return !e.requests[name].open(now) })
+	names := slices.DeleteFunc(slices.Collect(maps.Keys(e.requests)), func(name string) bool { return !e.requests[name].isOpen(now) })
 	if len(names) == 0 {
 		return nil
 	}
 	slices.SortFunc(names, func(x, y string) int {
-		return cmp.Or(e.requests[x].since.Compare(e.requests[y].since), strings.Compare(x, y))
+		return cmp.Or(e.requests[x].requestedAt.Compare(e.requests[y].requestedAt), strings.Compare(x, y))
 	})
 	first := e.requests[names[0]]
-	names = slices.DeleteFunc(names, func(name string) bool { return e.requests[name].adds != first.adds })
+	names = slices.DeleteFunc(names, func(name string) bool { return e.requests[name].addsReplicas != first.addsReplicas })
 	return names[:min(len(names), cmp.Or(first.batchSize, maxDelegated))]
 }
 
 // delegate stores a new run, or replaces one that has not begun if other factors are requested now.
 func (e *Engine) delegate(ctx context.Context) error {
-	d, err := e.delegable(ctx)
+	d, err := e.nextDelegation(ctx)
 	if err != nil {
 		return err
 	}
 	if len(d.Factors) == 0 {
-		defer e.choose(d.ClusterID, Limits{CruiseControl: d.At})
+		defer e.selectEngine(d.ClusterID, Limits{CruiseControl: d.At})
 		return e.endDelegation(ctx, executor.Progress{State: executor.Stopped})
 	}
 	if last := e.delegation; last != nil && last.At == d.At {
@@ -286,27 +289,27 @@ func (e *Engine) advanceDelegation(ctx context.Context, stop bool) (time.Duratio
 		if err != nil {
 			return p, err
 		}
-		d.answered = e.opts.Clock.Now()
+		d.answeredAt = e.opts.Clock.Now()
 		if p.State != executor.Running {
 			err = e.endDelegation(ctx, p)
 		}
 		return p, err
 	}
-	result := e.move(ctx, stop || e.harmful(ctx, d), moves.Engine{Turn: turn, IsCruiseControl: true})
+	result := e.move(ctx, stop || e.mustStopDelegation(ctx, d), moves.Engine{Turn: turn, IsCruiseControl: true})
 	switch {
 	case result.Err != nil:
 		return e.delegationFailed(ctx, result.Err)
-	case e.idle():
+	case e.isIdle():
 		return ccexecutor.Interval, nil
 	}
-	e.stalled = result.Progress.Stalled
-	e.wait(noteOf(result.Progress))
+	e.stalledCopies = result.Progress.Stalled
+	e.setWaitMessage(noteOf(result.Progress))
 	return result.Again, nil
 }
 
-// harmful reports whether a run would remove replicas that are desired again, or could add some to a broker
+// mustStopDelegation reports whether a run would remove replicas that are desired again, or could add some to a broker
 // that was cordoned since it began.
-func (e *Engine) harmful(ctx context.Context, d *delegation) bool {
+func (e *Engine) mustStopDelegation(ctx context.Context, d *delegation) bool {
 	if d.Adds {
 		limits, _ := e.opts.Limits(ctx) // an error is no reason to cancel copies
 		return len(limits.Cordons) > 0
@@ -328,8 +331,8 @@ func (e *Engine) delegationFailed(ctx context.Context, err error) (time.Duration
 	if _, remote := errors.AsType[cruisecontrol.Error](err); !remote || e.delegation == nil {
 		return 0, err
 	}
-	e.wait(err.Error())
-	if e.opts.Clock.Since(e.delegation.answered) <= moves.UnansweredStopLimit {
+	e.setWaitMessage(err.Error())
+	if e.opts.Clock.Since(e.delegation.answeredAt) <= moves.UnansweredStopLimit {
 		return ccexecutor.Interval, nil
 	}
 	limits, err := e.opts.Limits(ctx)
@@ -350,10 +353,11 @@ func (e *Engine) endDelegation(ctx context.Context, p executor.Progress) error {
 	}
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	e.delegation, e.waits = nil, ""
+	e.delegation = nil
+	e.waitMessage = ""
 	for name, factor := range d.Factors {
 		switch r := e.requests[name]; {
-		case r == nil || r.factor != factor || !r.ended.IsZero() || p.State == executor.Stopped:
+		case r == nil || r.factor != factor || !r.endedAt.IsZero() || p.State == executor.Stopped:
 		case p.State == executor.Done:
 			r.end("", e.opts.Clock.Now())
 		case len(d.Factors) == 1:

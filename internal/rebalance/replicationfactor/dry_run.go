@@ -21,12 +21,13 @@ var errOtherCluster = errors.New("no replicas are changed, because Cruise Contro
 
 // dryRun finds out whether Cruise Control serves this cluster, before it executes anything.
 func (e *Engine) dryRun(ctx context.Context, d *delegation) error {
-	result, err := d.execution.CruiseControl.Submit(ctx, d.request(), d.dryRun)
+	result, err := d.execution.CruiseControl.Submit(ctx, d.request(), d.dryRunTask)
 	if errors.Is(err, cruisecontrol.ErrPending) {
-		d.dryRun = result.Task
+		d.dryRunTask = result.Task
 		return err
 	}
-	if d.dryRun = ""; err != nil {
+	d.dryRunTask = ""
+	if err != nil {
 		return err
 	}
 	limits, err := e.opts.Limits(ctx)

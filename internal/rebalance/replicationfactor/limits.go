@@ -55,7 +55,7 @@ const limitsInterval = 10 * time.Second
 // refreshLimits reads the limits for a turn. After an error the last ones stay in effect, but a pause still begins: an
 // invalid annotation must not keep a user from stopping the copies.
 func (e *Engine) refreshLimits(ctx context.Context) {
-	if !e.idle() && e.opts.Clock.Since(e.limitsReadAt) < limitsInterval {
+	if !e.isIdle() && e.opts.Clock.Since(e.limitsReadAt) < limitsInterval {
 		return
 	}
 	e.limitsReadAt = e.opts.Clock.Now()

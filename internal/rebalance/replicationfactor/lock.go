@@ -17,12 +17,12 @@ const (
 // unlock releases the lock after a turn, unless a plan still needs it. A plan whose stop was abandoned stays stored, and
 // continues after the other mover.
 func (e *Engine) unlock(cluster string) {
-	if !e.idle() && !e.stopAbandoned {
+	if !e.isIdle() && !e.stopAbandoned {
 		return
 	}
 	if other, isInterrupted := e.opts.Locks.InterruptedBy(cluster, e.holder().Name); isInterrupted {
 		e.yieldsUntil = e.opts.Clock.Now().Add(yieldTime)
-		e.wait(other.Busy().Error())
+		e.setWaitMessage(other.Busy().Error())
 	}
 	e.opts.Locks.Release(cluster, e.holder().Name)
 }
@@ -35,5 +35,5 @@ func (e *Engine) holder() moves.Holder {
 func (e *Engine) Release() {
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	e.opts.Locks.Release(e.cluster, e.holder().Name)
+	e.opts.Locks.Release(e.clusterID, e.holder().Name)
 }

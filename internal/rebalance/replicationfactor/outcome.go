@@ -9,8 +9,8 @@ import (
 
 // outcome is the result for an observed topic.
 func (c *change) outcome(name, engine string) Started {
-	message := sentence(c.left[name])
-	if message == "" || c.begun[name] > 0 {
+	message := describeReasons(c.leftOut[name])
+	if message == "" || c.inProgress[name] > 0 {
 		return Started{Session: session{topicID: c.topics[name].ID, factor: c.factors[name]}.id(engine), Message: message}
 	}
 	c.fail(name, fmt.Errorf("%w: %s", ErrLeftOut, message))
@@ -22,19 +22,19 @@ func (c *change) fail(topic string, err error) {
 	c.started[topic] = Started{Err: fmt.Errorf("change the replication factor of topic %q to %d: %w", topic, c.factors[topic], err)}
 }
 
-// leave records that a partition is not changed.
-func (c *change) leave(topic string, partition int32, why string) {
-	if c.left == nil {
-		c.left = map[string][]reason{}
+// leaveOut records that a partition is not changed.
+func (c *change) leaveOut(topic string, partition int32, why string) {
+	if c.leftOut == nil {
+		c.leftOut = map[string][]reason{}
 	}
-	c.left[topic] = addReason(c.left[topic], partition, why)
+	c.leftOut[topic] = addReason(c.leftOut[topic], partition, why)
 }
 
-func willBeRepeated(err error) string {
+func retryMessage(err error) string {
 	return "the last attempt failed and will be repeated: " + err.Error()
 }
 
-// reason of some partitions.
+// reason says why some partitions are not changed.
 type reason struct {
 	partitions []int32
 	why        string
@@ -53,7 +53,7 @@ func addReason(list []reason, partition int32, why string) []reason {
 // maxReasons limits the reasons in a message, and maxListed the partitions or brokers for each.
 const maxReasons, maxListed = 4, 10
 
-func sentence(reasons []reason) string {
+func describeReasons(reasons []reason) string {
 	var texts []string
 	for i, r := range reasons {
 		if i == maxReasons {

@@ -31,7 +31,7 @@ func (e *Engine) PollReplicas(ctx context.Context, sessions map[string]string) (
 		case !exists:
 			out[name] = Progress{State: Unknown, Message: ErrNoTopic.Error()}
 		case !observation.Known():
-			// Not observed is not over.
+			// A change that cannot be observed must not count as ended.
 			out[name] = Progress{State: Running, Message: fmt.Sprintf("its progress could not be read: %v", observation.Err())}
 		default:
 			topic, _ := observation.Get()
@@ -48,18 +48,18 @@ func (e *Engine) progress(name string, s session, topic observed.Topic) Progress
 	}
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	request := e.requests.of(name, s, e.opts.Clock.Now())
-	t := s.tally(topic)
+	request := e.requests.lookUp(name, s, e.opts.Clock.Now())
+	t := s.countPartitions(topic)
 	message := fmt.Sprintf("%d of %d partitions have %d replicas (%d %%)", t.done, t.total, s.factor, 100*t.done/max(t.total, 1))
 	switch {
-	case s.met(name, topic):
+	case s.goalIsMet(name, topic):
 		if request != nil {
 			request.end("", e.opts.Clock.Now())
 		}
 		return Progress{State: Done, Message: message}
 	case t.moving > 0:
 		message += fmt.Sprintf(", %d in flight", t.moving)
-		if ids := slices.Sorted(maps.Keys(t.behind)); len(ids) > 0 {
+		if ids := slices.Sorted(maps.Keys(t.outOfISR)); len(ids) > 0 {
 			message += " until the replicas on " + words.Brokers(ids, maxListed) + " are in sync"
 		}
 		if why := e.waitsFor(name, request); why != "" {
@@ -70,16 +70,16 @@ func (e *Engine) progress(name string, s session, topic observed.Topic) Progress
 		return Progress{State: Waiting, Message: message + ", but " + goal.Factor(topic.Partitions, name, s.factor).Why}
 	case request == nil:
 		return Progress{State: Unknown, Message: message + ", and no reassignment is in flight"}
-	case request.why != "":
-		return Progress{State: Unknown, Message: message + "; " + request.why}
-	case !request.ended.IsZero():
+	case request.endReason != "":
+		return Progress{State: Unknown, Message: message + "; " + request.endReason}
+	case !request.endedAt.IsZero():
 		return Progress{State: Running, Message: message + "; brokers may not show the rest yet"}
 	}
 	return Progress{State: Waiting, Message: message + "; " + cmp.Or(e.waitsFor(name, request), "the others wait for their turn")}
 }
 
-// met reports whether a topic, just read, has the factor. Nothing else ends a change with success.
-func (s session) met(name string, topic observed.Topic) bool {
+// goalIsMet reports whether a topic, just read, has the factor. Nothing else ends a change with success.
+func (s session) goalIsMet(name string, topic observed.Topic) bool {
 	return goal.Factor(topic.Partitions, name, s.factor).Answer == goal.Met
 }
 
@@ -87,30 +87,30 @@ func (s session) met(name string, topic observed.Topic) bool {
 func (e *Engine) waitsFor(name string, r *request) string {
 	var removal, failure string
 	if r != nil && r.removal != nil {
-		removal = r.removal.waits
+		removal = r.removal.waitMessage
 	}
 	if r != nil && e.opts.Clock.Now().Before(r.retryAt) {
 		failure = r.failure
 	}
-	return cmp.Or(failure, e.waits, e.steps[name].Message, removal)
+	return cmp.Or(failure, e.waitMessage, e.topicWaits[name].Message, removal)
 }
 
-// tally counts the partitions of a topic by their progress.
-type tally struct {
+// partitionCounts counts the partitions of a topic by their progress.
+type partitionCounts struct {
 	total, moving, done int
-	// behind are the brokers whose replicas a reassignment waits for.
-	behind map[int32]bool
+	// outOfISR are the brokers whose replicas a reassignment waits for.
+	outOfISR map[int32]bool
 }
 
-func (s session) tally(topic observed.Topic) tally {
-	t := tally{total: len(topic.Partitions), behind: map[int32]bool{}}
+func (s session) countPartitions(topic observed.Topic) partitionCounts {
+	t := partitionCounts{total: len(topic.Partitions), outOfISR: map[int32]bool{}}
 	for i := range topic.Partitions {
 		p := &topic.Partitions[i]
 		switch {
 		case p.Reassigning():
 			t.moving++
-			for _, id := range awaited(p) {
-				t.behind[id] = true
+			for _, id := range brokersAwaitedInISR(p) {
+				t.outOfISR[id] = true
 			}
 		case len(p.Replicas) == int(s.factor):
 			t.done++
@@ -119,14 +119,14 @@ func (s session) tally(topic observed.Topic) tally {
 	return t
 }
 
-// awaited returns the brokers whose replicas a reassignment in flight waits for. Every version
+// brokersAwaitedInISR returns the brokers whose replicas a reassignment in flight waits for. Every version
 // of Kafka waits for all replicas that are added. Up to 4.2 it waits for those that stay,
 // too, and from 4.3 on only if there will be fewer replicas than before
 // (maybeCompleteReassignment in Kafka's PartitionReassignmentReplicas). The version need not be known: if
 // all added replicas are in sync and the reassignment is not complete, it waits for the others.
-func awaited(p *observed.Partition) []int32 {
+func brokersAwaitedInISR(p *observed.Partition) []int32 {
 	if added := brokerids.Without(p.Adding, p.InSync); len(added) > 0 && len(p.Adding) >= len(p.Removing) {
 		return added
 	}
-	return brokerids.Without(target(p), p.InSync)
+	return brokerids.Without(targetAssignment(p), p.InSync)
 }

@@ -12,60 +12,62 @@ import (
 	"github.com/sluice-kafka/sluice/internal/rebalance/proposal"
 )
 
-// longestHold is the longest time between two checks of a removal that is held back.
-const longestHold = time.Minute
+// maxRemovalRetry is the longest time between two checks of a removal that is held back.
+const maxRemovalRetry = time.Minute
 
 // removal is the part of a request that only deletes replicas. It is neither stored nor given to the executor:
-// each list is chosen again and sent in the same turn, so none outlasts a revert or the death of a broker.
+// each target assignment is chosen again and sent in the same turn, so none outlasts a revert or the death of a broker.
 type removal struct {
-	// due is the time of the next check, and waits says what the last one found.
-	due   time.Time
-	waits string
+	// dueAt is the time of the next check, and waitMessage says what the last one found.
+	dueAt       time.Time
+	waitMessage string
 	// sent are the partitions that Kafka has changed. An older reading must not change them again.
 	sent map[int32]bool
-	// doubted are the partitions that look like the end of a move.
-	doubted map[int32]sighting
+	// suspectedMoveEnds are the partitions that look like the end of a move.
+	suspectedMoveEnds map[int32]stableAssignment
 }
 
-// sighting is since when all readings have shown the same replicas.
-type sighting struct {
+// stableAssignment is an assignment with the time since which Kafka has shown no other.
+type stableAssignment struct {
 	replicas []int32
 	since    time.Time
 }
 
-func newRemoval() *removal { return &removal{sent: map[int32]bool{}, doubted: map[int32]sighting{}} }
+func newRemoval() *removal {
+	return &removal{sent: map[int32]bool{}, suspectedMoveEnds: map[int32]stableAssignment{}}
+}
 
-// hold says why a step must not be sent now; empty if it can be.
-func (r *removal) hold(l *secondLook, s *proposal.Step, now time.Time) string {
-	seen := r.doubted[s.Partition]
-	delete(r.doubted, s.Partition)
-	if why := l.objection(s); why != "" || !l.mayBeMoveEnding(s) {
+// whyPostponed says why a step must not be sent now; empty if it can be.
+func (r *removal) whyPostponed(l *recheck, s *proposal.Step, now time.Time) string {
+	seen := r.suspectedMoveEnds[s.Partition]
+	delete(r.suspectedMoveEnds, s.Partition)
+	if why := l.whyUnsafeToRemove(s); why != "" || !l.mayBeMoveEnding(s) {
 		return why
 	}
 	if !slices.Equal(seen.replicas, s.From) {
-		seen = sighting{replicas: s.From, since: now}
+		seen = stableAssignment{replicas: s.From, since: now}
 	}
-	if now.Sub(seen.since) >= settle {
+	if now.Sub(seen.since) >= maxMetadataLag {
 		return ""
 	}
-	r.doubted[s.Partition] = seen
-	return fmt.Sprintf("a replica is out of sync, as when a reassignment has just ended; this continues when Kafka has shown the same replicas for %s", settle)
+	r.suspectedMoveEnds[s.Partition] = seen
+	return fmt.Sprintf("a replica is out of sync, as when a reassignment has just ended; this continues when Kafka has shown the same replicas for %s", maxMetadataLag)
 }
 
 func onlyRemoves(s proposal.Step) bool { return len(brokerids.Without(s.To, s.From)) == 0 }
 
-// round is one check of the removals that are due.
-type round struct {
-	requests map[string]*request
-	lists    map[string]map[int32][]int32
-	// held are the partitions that are checked again, and left those that the request gives up, by topic.
-	held, left map[string][]reason
+// removalBatch is one check of the removals that are due.
+type removalBatch struct {
+	requests    map[string]*request
+	assignments map[string]map[int32][]int32
+	// postponed are the partitions that are checked again, and leftOut those that the request gives up, by topic.
+	postponed, leftOut map[string][]reason
 }
 
-// removeReplicas makes a round of the removals that are due. The caller holds the lock. An error only
+// removeReplicas sends the removals that are due. The caller holds the lock. An error only
 // concerns their topics: copies have to go on.
 func (e *Engine) removeReplicas(ctx context.Context) {
-	o := &round{requests: e.dueRemovals(), lists: map[string]map[int32][]int32{}, held: map[string][]reason{}, left: map[string][]reason{}}
+	o := &removalBatch{requests: e.dueRemovals(), assignments: map[string]map[int32][]int32{}, postponed: map[string][]reason{}, leftOut: map[string][]reason{}}
 	if len(o.requests) == 0 {
 		return
 	}
@@ -77,16 +79,17 @@ func (e *Engine) removeReplicas(ctx context.Context) {
 	defer e.mu.Unlock()
 	now := e.opts.Clock.Now()
 	for name, r := range o.requests {
-		waits := sentence(o.held[name])
+		waits := describeReasons(o.postponed[name])
 		if err != nil {
-			waits = willBeRepeated(err)
+			waits = retryMessage(err)
 		}
 		switch {
 		case r.removal == nil:
 		case waits != "":
-			r.removal.waits, r.removal.due = waits, now.Add(min(max(now.Sub(r.since), time.Second), longestHold))
+			r.removal.waitMessage = waits
+			r.removal.dueAt = now.Add(min(max(now.Sub(r.requestedAt), time.Second), maxRemovalRetry))
 		default:
-			r.endRemoval(sentence(o.left[name]), now)
+			r.endRemoval(describeReasons(o.leftOut[name]), now)
 		}
 	}
 }
@@ -94,9 +97,10 @@ func (e *Engine) removeReplicas(ctx context.Context) {
 func (e *Engine) dueRemovals() map[string]*request {
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	now, due := e.opts.Clock.Now(), map[string]*request{}
+	now := e.opts.Clock.Now()
+	due := map[string]*request{}
 	for name, r := range e.requests {
-		if r.open(now) && r.removal != nil && !now.Before(r.removal.due) {
+		if r.isOpen(now) && r.removal != nil && !now.Before(r.removal.dueAt) {
 			due[name] = r
 		}
 	}
@@ -104,24 +108,24 @@ func (e *Engine) dueRemovals() map[string]*request {
 }
 
 // chooseRemovals plans, and checks again what would stay.
-func (e *Engine) chooseRemovals(ctx context.Context, o *round) error {
+func (e *Engine) chooseRemovals(ctx context.Context, o *removalBatch) error {
 	partitions, err := e.kafka.Partitions(ctx)
 	if err != nil {
 		return err
 	}
-	v, err := e.observe(ctx, someTopics{e.kafka, partitions})
+	v, err := e.observe(ctx, topicSubset{e.kafka, partitions})
 	if err != nil {
 		return err
 	}
-	if e.choose(v.ClusterID, v.limits) {
+	if e.selectEngine(v.ClusterID, v.limits) {
 		return errDelegated
 	}
 	factors := map[string]int16{}
 	for name, r := range o.requests {
 		factors[name] = r.factor
 	}
-	made := planFactors(ctx, only(v.Snapshot, slices.Sorted(maps.Keys(factors))), factors, v.limits.DiskLimit)
-	look, err := e.lookAgain(ctx, v.Snapshot)
+	result := planFactors(ctx, onlyTopics(v.Snapshot, slices.Sorted(maps.Keys(factors))), factors, v.limits.DiskLimit)
+	check, err := e.recheck(ctx, v.Snapshot)
 	if err != nil {
 		return err
 	}
@@ -129,54 +133,54 @@ func (e *Engine) chooseRemovals(ctx context.Context, o *round) error {
 	defer e.mu.Unlock()
 	// What was withdrawn, replaced or completed while Kafka was being asked is not sent.
 	maps.DeleteFunc(o.requests, func(name string, r *request) bool { return e.requests[name] != r || r.removal == nil })
-	o.decide(made, look, look.otherMover(e.run), e.opts.Clock.Now())
+	o.decide(result, check, check.foreignReassignment(e.current), e.opts.Clock.Now())
 	return nil
 }
 
-func (o *round) decide(made factorsPlan, look *secondLook, otherMover string, now time.Time) {
-	for _, l := range made.left {
-		o.left[l.Topic] = addReason(o.left[l.Topic], l.Partition, l.Why)
+func (o *removalBatch) decide(result factorsPlan, check *recheck, otherMover string, now time.Time) {
+	for _, l := range result.leftOut {
+		o.leftOut[l.Topic] = addReason(o.leftOut[l.Topic], l.Partition, l.Why)
 	}
-	for name, err := range made.failed {
+	for name, err := range result.failed {
 		if r := o.requests[name]; r != nil {
 			r.end(err.Error(), now)
 		}
 	}
-	for i := range made.steps {
-		s := &made.steps[i]
+	for i := range result.steps {
+		s := &result.steps[i]
 		r := o.requests[s.Topic]
 		if r == nil || r.topicID != s.TopicID || !onlyRemoves(*s) || r.removal.sent[s.Partition] {
 			continue
 		}
-		if why := cmp.Or(otherMover, r.removal.hold(look, s, now)); why != "" {
-			o.held[s.Topic] = addReason(o.held[s.Topic], s.Partition, why)
+		if why := cmp.Or(otherMover, r.removal.whyPostponed(check, s, now)); why != "" {
+			o.postponed[s.Topic] = addReason(o.postponed[s.Topic], s.Partition, why)
 			continue
 		}
-		if o.lists[s.Topic] == nil {
-			o.lists[s.Topic] = map[int32][]int32{}
+		if o.assignments[s.Topic] == nil {
+			o.assignments[s.Topic] = map[int32][]int32{}
 		}
-		o.lists[s.Topic][s.Partition] = s.To
+		o.assignments[s.Topic][s.Partition] = s.To
 	}
 }
 
-// sendRemovals sends all lists with one call.
-func (e *Engine) sendRemovals(ctx context.Context, o *round) error {
-	if len(o.lists) == 0 {
+// sendRemovals sends all target assignments with one call.
+func (e *Engine) sendRemovals(ctx context.Context, o *removalBatch) error {
+	if len(o.assignments) == 0 {
 		return nil
 	}
-	answers, err := e.kafka.Reassign(ctx, o.lists)
+	answers, err := e.kafka.Reassign(ctx, o.assignments)
 	if err != nil {
 		return err
 	}
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	for topic, lists := range o.lists {
+	for topic, lists := range o.assignments {
 		for _, id := range slices.Sorted(maps.Keys(lists)) {
 			switch err, answered := answers[topic][id]; {
 			case !answered:
-				o.left[topic] = addReason(o.left[topic], id, "Kafka did not answer for it")
+				o.leftOut[topic] = addReason(o.leftOut[topic], id, "Kafka did not answer for it")
 			case err != nil:
-				o.left[topic] = addReason(o.left[topic], id, err.Error())
+				o.leftOut[topic] = addReason(o.leftOut[topic], id, err.Error())
 			case o.requests[topic].removal != nil:
 				o.requests[topic].removal.sent[id] = true
 			}

@@ -40,28 +40,28 @@ type Engine struct {
 
 	mu       sync.Mutex
 	requests requests
-	// cluster is Kafka's cluster ID, once it is known.
-	cluster string
-	// engine is the name of the one that is in use; empty before the first change.
-	engine string
+	// clusterID is Kafka's cluster ID, once it is known.
+	clusterID string
+	// engineName is the name of the engine in use; empty before the first change.
+	engineName string
 	// delegation is the current run of Cruise Control; nil if there is none. Only Turn changes it.
 	delegation *delegation
-	// waits says why nothing is being copied; empty if something is.
-	waits string
-	// steps says, by topic, what its partitions wait for.
-	steps map[string]executor.Wait
+	// waitMessage says why nothing is being copied; empty if something is.
+	waitMessage string
+	// topicWaits says, by topic, what its partitions wait for.
+	topicWaits map[string]executor.Wait
 
 	// resuming is held while the store is read; resumed is set afterwards.
 	resuming sync.Mutex
 	resumed  bool
-	// run is the current run; nil if there is none. Only Turn changes it.
-	run *run
+	// current is the plan of the builtin engine; nil if there is none. Only Turn changes it.
+	current *runningPlan
 	// yieldsUntil is when copies may continue after they were stopped for a rebalance.
 	yieldsUntil time.Time
-	// stalled are the copies that gained nothing in the last turn.
-	stalled int
-	// lifecycle bounds the stops of both engines. stopAbandoned reports that it has given up in this turn.
-	lifecycle                          *moves.Run
+	// stalledCopies are the copies that made no progress in the last turn.
+	stalledCopies int
+	// run bounds the stops of both engines. stopAbandoned reports that it has given up in this turn.
+	run                                *moves.Run
 	stopAbandoned, abandonmentReported bool
 	// limits are those that Turn has read last.
 	limits       Limits
@@ -82,7 +82,7 @@ func New(kafka Kafka, opts Options) *Engine {
 	if opts.Clock == nil {
 		opts.Clock = clock.RealClock{}
 	}
-	return &Engine{kafka: kafka, opts: opts, requests: requests{}, lifecycle: moves.NewRun(moves.ReplicationFactor, opts.Clock)}
+	return &Engine{kafka: kafka, opts: opts, requests: requests{}, run: moves.NewRun(moves.ReplicationFactor, opts.Clock)}
 }
 
 // Kafka has the calls that Engine makes.
@@ -107,13 +107,13 @@ type Options struct {
 	Name string
 	// Limits, if set, is called before each plan. No change begins if it fails.
 	Limits func(context.Context) (Limits, error)
-	// CruiseControl returns the client of one that Limits selects.
+	// CruiseControl returns the client of the Cruise Control that Limits selects.
 	CruiseControl func(cruisecontrol.Location) ccexecutor.CruiseControl
 	// Store of the cluster. Without one, throttles stay set if the process crashes.
 	Store Store
 	// Locks that are shared with the rebalances of this process; its own if nil.
 	Locks *moves.Locks
-	// Stalled, if set, is called after each turn with the number of copies that gain nothing.
+	// Stalled, if set, is called after each turn with the number of copies that make no progress.
 	Stalled func(copies int)
 	// LeftBehind, if set, is told which throttles or reassignments remain after a run: its topics may have no status that
 	// could say it.
@@ -139,26 +139,26 @@ var (
 	errDelegated = errors.New("the cluster has changed its engine to Cruise Control")
 )
 
-// view is what a plan is made from.
-type view struct {
+// planInput is what a plan is made from.
+type planInput struct {
 	*proposal.Snapshot
 	limits Limits
-	// refused are the brokers whose cordon Kafka knows of. From 4.3.2 on it refuses each list that names one.
-	refused map[int32]bool
+	// cordonedInKafka are the brokers whose cordon Kafka knows of. From 4.3.2 on it refuses every assignment that names such a broker.
+	cordonedInKafka map[int32]bool
 }
 
-func (e *Engine) observe(ctx context.Context, kafka proposal.Kafka) (view, error) {
+func (e *Engine) observe(ctx context.Context, kafka proposal.Kafka) (planInput, error) {
 	limits, err := e.opts.Limits(ctx)
 	if err != nil {
-		return view{}, err
+		return planInput{}, err
 	}
 	s, err := proposal.Observe(ctx, kafka, proposal.ObserveOptions{Clock: e.opts.Clock, Demoted: limits.Demoted})
 	if err != nil {
-		return view{}, err
+		return planInput{}, err
 	}
-	v := view{Snapshot: s, limits: limits, refused: map[int32]bool{}}
+	v := planInput{Snapshot: s, limits: limits, cordonedInKafka: map[int32]bool{}}
 	for _, broker := range s.Brokers {
-		v.refused[broker.ID] = broker.Cordoned
+		v.cordonedInKafka[broker.ID] = broker.Cordoned
 	}
 	addCordons(s, limits.Cordons)
 	return v, nil
@@ -224,16 +224,17 @@ func parseSession(text string) (s session, engine string, ok bool) {
 func (e *Engine) engineOr(otherwise string) string {
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	return cmp.Or(e.engine, otherwise)
+	return cmp.Or(e.engineName, otherwise)
 }
 
-// choose records the engine for new changes, and reports whether it is Cruise Control.
-func (e *Engine) choose(cluster string, limits Limits) bool {
+// selectEngine records the engine for new changes, and reports whether it is Cruise Control.
+func (e *Engine) selectEngine(cluster string, limits Limits) bool {
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	e.cluster, e.engine = cluster, apiv1.EngineBuiltin
+	e.clusterID = cluster
+	e.engineName = apiv1.EngineBuiltin
 	if limits.CruiseControl.URL != "" || e.delegation != nil {
-		e.engine = apiv1.EngineCruiseControl
+		e.engineName = apiv1.EngineCruiseControl
 	}
-	return e.engine == apiv1.EngineCruiseControl
+	return e.engineName == apiv1.EngineCruiseControl
 }

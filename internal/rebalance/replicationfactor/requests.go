@@ -7,12 +7,12 @@ import (
 )
 
 const (
-	// settle is how long a broker's metadata may be behind the controller's. With 5,000 new
+	// maxMetadataLag is how long a broker's metadata may be behind the controller's. With 5,000 new
 	// topics it was more than half a second.
-	settle = 30 * time.Second
-	// abandoned is how long after the last question about a change it is dropped: its KafkaTopic
+	maxMetadataLag = 30 * time.Second
+	// requestLifetime is how long after the last poll of a change that change is dropped: its KafkaTopic
 	// was deleted, or has the old factor again.
-	abandoned = 5 * time.Minute
+	requestLifetime = 5 * time.Minute
 )
 
 // requests are the topics whose replication factor is being changed. They need not outlast the process: an
@@ -22,45 +22,51 @@ type requests map[string]*request
 // request is a requested change of one topic.
 type request struct {
 	session
-	// since is when it was first requested.
-	since time.Time
-	// adds reports that partitions have to get replicas.
-	adds bool
+	// requestedAt is when it was first requested.
+	requestedAt time.Time
+	// addsReplicas reports that partitions have to get replicas.
+	addsReplicas bool
 	// removal is set while partitions may have to lose replicas.
 	removal *removal
 	// batchSize, if set, limits how many topics are sent to Cruise Control with it.
 	batchSize int
-	// asked is when somebody last asked for the change or for its progress.
-	asked time.Time
-	// planned ones are part of the run; left is why some of their partitions are not.
-	planned bool
-	left    string
+	// polledAt is when somebody last asked for the change or for its progress.
+	polledAt time.Time
+	// isPlanned reports that it is part of the running plan, and leftOutReason says why some partitions are not.
+	isPlanned     bool
+	leftOutReason string
 	// failure says why its last run has failed; nothing is copied for it before retryAt.
 	failure string
 	retryAt time.Time
-	// ended is when everything possible was done; zero before. why, if set, says why the rest
+	// endedAt is when everything possible was done; zero before. endReason, if set, says why the rest
 	// could not be done.
-	ended time.Time
-	why   string
+	endedAt   time.Time
+	endReason string
 }
 
-// open reports whether the change is still requested and not complete.
-func (r *request) open(now time.Time) bool {
-	return r.ended.IsZero() && now.Sub(r.asked) < abandoned
+// isOpen reports whether the change is still requested and not complete.
+func (r *request) isOpen(now time.Time) bool {
+	return r.endedAt.IsZero() && now.Sub(r.polledAt) < requestLifetime
 }
 
-// copies reports whether replicas have to be copied for it now.
-func (r *request) copies(now time.Time) bool {
-	return r.adds && r.open(now) && !now.Before(r.retryAt)
+// needsCopies reports whether replicas have to be copied for it now.
+func (r *request) needsCopies(now time.Time) bool {
+	return r.addsReplicas && r.isOpen(now) && !now.Before(r.retryAt)
 }
 
 func (r *request) end(why string, now time.Time) {
-	r.ended, r.why, r.planned, r.left, r.removal = now, why, false, "", nil
+	r.endedAt = now
+	r.endReason = why
+	r.isPlanned = false
+	r.leftOutReason = ""
+	r.removal = nil
 }
 
-// endCopies and endRemoval each end one part of a request, and the request with the last.
+// endCopies and endRemoval each end one part of a request, and the whole request if the other part has ended.
 func (r *request) endCopies(why string, now time.Time) {
-	r.adds, r.planned, r.left = false, false, why
+	r.addsReplicas = false
+	r.isPlanned = false
+	r.leftOutReason = why
 	if r.removal == nil {
 		r.end(why, now)
 	}
@@ -68,25 +74,25 @@ func (r *request) endCopies(why string, now time.Time) {
 
 func (r *request) endRemoval(why string, now time.Time) {
 	r.removal = nil
-	if !r.adds {
-		r.end(cmp.Or(why, r.left), now)
+	if !r.addsReplicas {
+		r.end(cmp.Or(why, r.leftOutReason), now)
 	}
 }
 
-// of returns the request of a session, and records that somebody asked for it; nil if it is not known.
-func (r requests) of(topic string, s session, now time.Time) *request {
+// lookUp returns the request of a session, and records that somebody asked for it; nil if it is not known.
+func (r requests) lookUp(topic string, s session, now time.Time) *request {
 	request := r[topic]
-	if request == nil || request.session != s || !request.ended.IsZero() && now.Sub(request.ended) >= settle {
+	if request == nil || request.session != s || !request.endedAt.IsZero() && now.Sub(request.endedAt) >= maxMetadataLag {
 		return nil
 	}
-	request.asked = now
+	request.polledAt = now
 	return request
 }
 
-// forget removes old requests, except for those that are still part of the run.
-func (r requests) forget(now time.Time) {
+// dropExpired removes old requests, except for those that are still part of the run.
+func (r requests) dropExpired(now time.Time) {
 	maps.DeleteFunc(r, func(_ string, request *request) bool {
-		return !request.planned && !request.open(now) && (request.ended.IsZero() || now.Sub(request.ended) >= settle)
+		return !request.isPlanned && !request.isOpen(now) && (request.endedAt.IsZero() || now.Sub(request.endedAt) >= maxMetadataLag)
 	})
 }
 
@@ -98,21 +104,21 @@ func (e *Engine) Withdraw(topic string) {
 		d.reverted = true
 	}
 	switch r := e.requests[topic]; {
-	case r == nil || !r.ended.IsZero():
-	case r.planned:
+	case r == nil || !r.endedAt.IsZero():
+	case r.isPlanned:
 		r.removal = nil
 	default:
 		delete(e.requests, topic)
 	}
 }
 
-// underway reports whether a change is in progress, and why it cannot be now.
-func (e *Engine) underway(topic string, s session) (yes bool, why string) {
+// isInProgress reports whether a change is in progress, or else why its last attempt has just failed.
+func (e *Engine) isInProgress(topic string, s session) (yes bool, why string) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	r := e.requests.of(topic, s, e.opts.Clock.Now())
+	r := e.requests.lookUp(topic, s, e.opts.Clock.Now())
 	if r == nil {
 		return false, ""
 	}
-	return r.why == "", r.why
+	return r.endReason == "", r.endReason
 }

@@ -49,7 +49,8 @@ func (e *Engine) resume(ctx context.Context) error {
 	}
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	e.cluster, e.resumed = cluster, true
+	e.clusterID = cluster
+	e.resumed = true
 	resume()
 	return nil
 }
@@ -81,8 +82,8 @@ func (e *Engine) resumeProposal(p *proposal.Proposal) {
 	for i := range p.Steps {
 		s := &p.Steps[i]
 		if factor, asked := p.Operation.Factors[s.Topic]; asked && e.requests[s.Topic] == nil {
-			e.requests[s.Topic] = &request{session: session{s.TopicID, factor}, asked: now, adds: true, planned: true}
+			e.requests[s.Topic] = &request{session: session{s.TopicID, factor}, polledAt: now, addsReplicas: true, isPlanned: true}
 		}
 	}
-	e.run = e.newRun(p)
+	e.current = e.newRunningPlan(p)
 }

@@ -84,9 +84,12 @@ func (s Record) Running() bool {
 func (s Record) Data(before, progress map[string]string) map[string]string {
 	data := map[string]string{}
 	maps.Copy(data, before)
-	r, plan, waiting := s.Request, s.Plan, ""
+	r := s.Request
+	plan := s.Plan
+	waiting := ""
 	if plan.Count > 0 && !s.Running() {
-		plan, waiting = plan.Next(), plan.String()
+		waiting = plan.String()
+		plan = plan.Next()
 	}
 	for key, value := range map[string]string{
 		keyState: s.State, keyMessage: s.Message, keyPlan: plan.String(), keyRequestPlan: waiting, keyKnown: "",
@@ -95,7 +98,8 @@ func (s Record) Data(before, progress map[string]string) map[string]string {
 		keyRequestID: r.ID, keyRequestTable: r.Table, keyRequestAmong: autorebalance.JoinIDs(r.Among),
 		kafkarebalance.KeyPercent: progress[kafkarebalance.KeyPercent], kafkarebalance.KeyMinutes: progress[kafkarebalance.KeyMinutes], kafkarebalance.KeyState: progress[kafkarebalance.KeyState],
 	} {
-		if data[key] = value; value == "" {
+		data[key] = value
+		if value == "" {
 			delete(data, key)
 		}
 	}
@@ -150,7 +154,8 @@ func (s Record) parseOperation(data map[string]string) (none autorebalance.Opera
 	case s.State == Emptying:
 		op.Mode = apiv1.ModeRemoveBrokers
 	case s.State == Filling:
-		op.Mode, op.Among = apiv1.ModeAddBrokers, brokerids.Union(op.Among, op.Brokers)
+		op.Mode = apiv1.ModeAddBrokers
+		op.Among = brokerids.Union(op.Among, op.Brokers)
 	default:
 		return none
 	}

@@ -116,7 +116,8 @@ func (r Request) Status(approval string) (state, message string) {
 
 // withReport puts the warnings of a report into the message, because there are no conditions.
 func (r Request) withReport(report kafkarebalance.Report) Request {
-	r.State, r.Message = report.State, report.Message
+	r.State = report.State
+	r.Message = report.Message
 	for _, reason := range slices.Sorted(maps.Keys(report.Warnings)) {
 		if text := strings.TrimSuffix(report.Warnings[reason], "."); !strings.Contains(r.Message, text) {
 			r.Message += "; " + text

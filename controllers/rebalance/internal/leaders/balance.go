@@ -74,7 +74,8 @@ func (l *reconciliation) postponeBalance(why string) {
 
 // advise says once what would help where other leaders would not.
 func (l *reconciliation) advise(ctx context.Context, r leadership.Remedy) {
-	a, offered := l.attempts, false
+	a := l.attempts
+	offered := false
 	if r.State == leadership.NeedsCopying {
 		offered = !l.record.OfferedAt.IsZero()
 		if err := l.createOffer(ctx); err != nil {
@@ -83,11 +84,13 @@ func (l *reconciliation) advise(ctx context.Context, r leadership.Remedy) {
 			r.Message += ": " + l.whereOffered()
 		}
 	}
-	l.record.Balance, a.advice = r.Status, r.Status
+	l.record.Balance = r.Status
+	a.advice = r.Status
 	if r.Why == "" {
 		return
 	}
-	if a.advisedAt = l.env.Clock.Now(); !offered && a.reported.IsNew(driver.ReasonTrafficUneven, r.Message) {
+	a.advisedAt = l.env.Clock.Now()
+	if !offered && a.reported.IsNew(driver.ReasonTrafficUneven, r.Message) {
 		l.event(driver.ReasonTrafficUneven, r.Why+"; "+r.Message)
 	}
 }
@@ -120,7 +123,8 @@ func (l *reconciliation) createOffer(ctx context.Context) error {
 	if err := l.env.Writer.Create(ctx, r, client.FieldOwner(apiv1.FieldManager)); err != nil {
 		return fmt.Errorf("%s cannot be created: %w", kafkarebalance.Holder(r).Name, err)
 	}
-	l.offer, l.record.OfferedAt = r, l.env.Clock.Now()
+	l.offer = r
+	l.record.OfferedAt = l.env.Clock.Now()
 	return nil
 }
 
@@ -141,7 +145,8 @@ func (l *reconciliation) withdrawOffer(ctx context.Context) error {
 		}
 	}
 	l.rebalances = slices.DeleteFunc(l.rebalances, func(r *apiv1.KafkaRebalance) bool { return r == l.offer })
-	l.offer, l.record.OfferedAt = nil, time.Time{}
+	l.offer = nil
+	l.record.OfferedAt = time.Time{}
 	l.attempts.reported.End(driver.ReasonTrafficUneven)
 	return nil
 }

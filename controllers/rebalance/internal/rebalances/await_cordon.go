@@ -41,7 +41,8 @@ type cordonWait struct {
 // cordoned, and when to check again. The cluster controller does that once the status says
 // that the run has begun.
 func (r *reconciliation) awaitCordon(ctx context.Context) (waits bool, again time.Duration, err error) {
-	emptied, now := kafkarebalance.EmptiedDirs(r.Rebalance), r.env.Clock.Now()
+	emptied := kafkarebalance.EmptiedDirs(r.Rebalance)
+	now := r.env.Clock.Now()
 	wait := &r.attempts.cordon
 	if wait.session != r.Rebalance.Status.SessionID {
 		*wait = cordonWait{session: r.Rebalance.Status.SessionID, since: now}

@@ -54,11 +54,13 @@ func (r *reconciliation) propose(ctx context.Context) (time.Duration, error) {
 
 // refuse reports a request that cannot be planned.
 func (r *reconciliation) refuse(ctx context.Context, session kafkarebalance.Session, why error) error {
-	session.Plan.Count, session.Plan.Hash = 0, ""
+	session.Plan.Count = 0
+	session.Plan.Hash = ""
 	report := kafkarebalance.Report{State: apiv1.RebalanceNotReady, Reason: apiv1.ReasonInvalidResourceException, Message: why.Error(), Session: &session}
 	cause := driver.ReasonInvalidResource
 	if errors.Is(why, sampler.ErrUnmeasured) {
-		cause, report.Reason = driver.ReasonTrafficNotMeasured, kafkarebalance.ReasonTrafficNotMeasured
+		cause = driver.ReasonTrafficNotMeasured
+		report.Reason = kafkarebalance.ReasonTrafficNotMeasured
 		report.Message += fmt.Sprintf("; then refresh this KafkaRebalance, or plan without traffic by annotating it with %s=false", apiv1.AnnotationTraffic)
 	}
 	r.eventOnce(cause, "%s", report.Message)

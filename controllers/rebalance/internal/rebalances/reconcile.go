@@ -25,13 +25,13 @@ import (
 
 // Reconciler reconciles KafkaRebalances, several of them concurrently.
 type Reconciler struct {
-	env                *driver.Env
-	measurements       *sampler.Measurements
-	store              records.Store
-	executions         *driver.Executions
-	allAttempts        perobject.Store[attempts]
+	env          *driver.Env
+	measurements *sampler.Measurements
+	store        records.Store
+	executions   *driver.Executions
+	allAttempts  perobject.Store[attempts]
 	// CruiseControlSlots are taken by the reconciliations that call a Cruise Control.
-CruiseControlSlots Slots
+	CruiseControlSlots Slots
 }
 
 // New returns a Reconciler.
@@ -75,7 +75,8 @@ func (r *Reconciler) Reconcile(ctx context.Context, k driver.Key) (ctrl.Result, 
 // forget a KafkaRebalance that is gone.
 func (r *Reconciler) forget(k driver.Key) {
 	gone := &apiv1.KafkaRebalance{}
-	gone.Namespace, gone.Name = k.Namespace, k.Name
+	gone.Namespace = k.Namespace
+	gone.Name = k.Name
 	r.executions.End(kafkarebalance.Holder(gone).Name)
 	r.allAttempts.Forget(k)
 	r.env.Metrics.Forget(k.Namespace, k.Name)
@@ -169,7 +170,8 @@ func (r *reconciliation) writeStatus(ctx context.Context, report kafkarebalance.
 	if err != nil {
 		return fmt.Errorf("writing the status of %s: %w", r.holder().Name, err)
 	}
-	r.Rebalance, r.attempts.statusWrittenAt = changed, now
+	r.Rebalance = changed
+	r.attempts.statusWrittenAt = now
 	return nil
 }
 

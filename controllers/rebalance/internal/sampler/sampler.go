@@ -146,7 +146,9 @@ func (r *Reconciler) connect(ctx context.Context, kafka *apiv1.Kafka, s *samplin
 	s.disconnect()
 	fresh, err := r.env.Connect(ctx, s.cluster)
 	if err == nil {
-		s.client, s.settings, s.connectedAt = fresh, driver.ConnectionSettingsOf(kafka), r.env.Clock.Now()
+		s.client = fresh
+		s.settings = driver.ConnectionSettingsOf(kafka)
+		s.connectedAt = r.env.Clock.Now()
 	}
 	return err
 }
@@ -165,7 +167,9 @@ func (r *Reconciler) scheduleNext(ctx context.Context, kafka *apiv1.Kafka, s *sa
 	}
 	now := r.env.Clock.Now()
 	if err == nil {
-		s.due, s.succeededAt, s.warned = s.samples.Next(), now, false
+		s.due = s.samples.Next()
+		s.succeededAt = now
+		s.warned = false
 		return
 	}
 	s.disconnect() // the nodes may have other addresses now

@@ -38,11 +38,14 @@ func (s *reconciliation) accessCheckIsDue() bool {
 }
 
 func (s *reconciliation) recordAccess(err error) {
-	a, now := &s.attempts.access, s.env.Clock.Now()
+	a := &s.attempts.access
+	now := s.env.Clock.Now()
 	if a.err == nil {
 		a.failingSince = now
 	}
-	a.err, a.checkedAt, a.settings = err, now, driver.ConnectionSettingsOf(s.kafka)
+	a.err = err
+	a.checkedAt = now
+	a.settings = driver.ConnectionSettingsOf(s.kafka)
 	if err == nil {
 		s.attempts.reported.End(driver.ReasonCannotConnect)
 	}
@@ -79,7 +82,8 @@ func (s *reconciliation) explain(err error) string {
 
 func (s *reconciliation) remedy(err error) string {
 	const credentials, listener = apiv1.AnnotationTopicsCredentials, apiv1.AnnotationTopicsListener
-	denied, secret := errors.Is(err, kafka.ErrAuthorization), s.kafka.Annotations[credentials]
+	denied := errors.Is(err, kafka.ErrAuthorization)
+	secret := s.kafka.Annotations[credentials]
 	switch {
 	case errors.As(err, &driver.SettingsError{}):
 		return fmt.Sprintf("The annotations %s and %s of the Kafka say how Sluice connects", credentials, listener)

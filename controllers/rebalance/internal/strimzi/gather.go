@@ -187,7 +187,8 @@ func (s *reconciliation) observe(ctx context.Context) observed.Cluster {
 	seen.Features = observed.From(kafka.Features(ctx))
 	for _, id := range s.Pools.Gained {
 		if b, registered := registration.Broker(id); registered && !b.Fenced {
-			seen.LogDirs[id], seen.Configs[id] = observed.From(kafka.Replicas(ctx, id)), observed.From(kafka.BrokerConfig(ctx, id))
+			seen.LogDirs[id] = observed.From(kafka.Replicas(ctx, id))
+			seen.Configs[id] = observed.From(kafka.BrokerConfig(ctx, id))
 		}
 	}
 	return seen

@@ -12,31 +12,31 @@ import (
 	"github.com/sluice-kafka/sluice/internal/rebalance/proposal"
 )
 
-// justSeen limits the wait for brokers, so that one that hangs does not make the answers of the others old.
-const justSeen = 10 * time.Second
+// recheckTimeout limits the wait for brokers, so that one that hangs does not make the answers of the others old.
+const recheckTimeout = 10 * time.Second
 
-// secondLook is what Kafka shows immediately before a list of replicas is sent, by either engine. A list
-// deletes every replica that it does not name, and the reading that it was planned from may be old: each
+// recheck is what Kafka shows immediately before a target assignment is sent, by either engine. An assignment
+// deletes every replica that it does not name, and the metadata that it was planned from may be stale: each
 // broker answers from its own copy of the metadata (KRaftMetadataCache), and one that has died counts as
 // running and in sync until its session ends.
-type secondLook struct {
-	// first is the reading that was planned from.
-	first *proposal.Snapshot
+type recheck struct {
+	// snapshot is what the plan was made from.
+	snapshot *proposal.Snapshot
 	// partitions of all topics, sorted by topic and ID.
 	partitions []observed.Partition
-	// dirs are the answers of the brokers, of which answered are the sorted IDs.
+	// dirs are the log directories of the brokers that answered, and answered are their sorted IDs.
 	dirs     map[int32][]observed.LogDir
 	answered []int32
 }
 
-// lookAgain reads the metadata again, and then the disks of the brokers that answered the first time.
-func (e *Engine) lookAgain(ctx context.Context, first *proposal.Snapshot) (*secondLook, error) {
+// recheck reads the metadata again, and then the disks of the brokers that answered the first time.
+func (e *Engine) recheck(ctx context.Context, first *proposal.Snapshot) (*recheck, error) {
 	partitions, err := e.kafka.Partitions(ctx)
 	if err != nil {
 		return nil, err
 	}
-	l := &secondLook{first: first, partitions: partitions, dirs: map[int32][]observed.LogDir{}}
-	within, cancel := context.WithTimeout(ctx, justSeen)
+	l := &recheck{snapshot: first, partitions: partitions, dirs: map[int32][]observed.LogDir{}}
+	within, cancel := context.WithTimeout(ctx, recheckTimeout)
 	defer cancel()
 	var asked []int32
 	for _, b := range first.Brokers {
@@ -54,45 +54,45 @@ func (e *Engine) lookAgain(ctx context.Context, first *proposal.Snapshot) (*seco
 	return l, ctx.Err()
 }
 
-// partition returns nil for one that is not shown.
-func (l *secondLook) partition(s *proposal.Step) *observed.Partition {
+// partition returns nil if Kafka does not show the partition.
+func (l *recheck) partition(s *proposal.Step) *observed.Partition {
 	return observed.FindPartition(l.partitions, observed.TopicPartition{Topic: s.Topic, Partition: s.Partition})
 }
 
-// broker returns one that is fenced for one that is not registered.
-func (l *secondLook) broker(id int32) proposal.BrokerSnapshot {
-	if i := slices.IndexFunc(l.first.Brokers, func(b proposal.BrokerSnapshot) bool { return b.ID == id }); i >= 0 {
-		return l.first.Brokers[i]
+// broker treats an unregistered broker as fenced.
+func (l *recheck) broker(id int32) proposal.BrokerSnapshot {
+	if i := slices.IndexFunc(l.snapshot.Brokers, func(b proposal.BrokerSnapshot) bool { return b.ID == id }); i >= 0 {
+		return l.snapshot.Brokers[i]
 	}
 	return proposal.BrokerSnapshot{ID: id, Fenced: true}
 }
 
-// holds reports whether a broker has just shown a log of the partition. An offline directory shows none.
-func (l *secondLook) holds(broker int32, p *observed.Partition) bool {
+// hasLog reports whether a broker has just shown a log of the partition. An offline directory shows none.
+func (l *recheck) hasLog(broker int32, p *observed.Partition) bool {
 	_, dir := observed.FindReplica(l.dirs[broker], p.Key(), false)
 	return dir >= 0
 }
 
-// doubt says why the replicas that a step starts from may not be the present ones; empty if the second
+// whyStale says why a step may not start from the current assignment; empty if the second
 // reading and the disks confirm them.
-func (l *secondLook) doubt(s *proposal.Step) string {
+func (l *recheck) whyStale(s *proposal.Step) string {
 	p := l.partition(s)
 	if p == nil || p.TopicID != s.TopicID || p.Reassigning() || !slices.Equal(p.Replicas, s.From) {
 		return "two readings of its replicas differ; this continues when all brokers show the same"
 	}
 	for _, id := range l.answered {
-		if !slices.Contains(s.From, id) && l.holds(id, p) {
-			return fmt.Sprintf("broker %d has a replica that the metadata does not list; this continues when all brokers show the same%s", id, observed.StrayLogs(l.first.OnlyRunning))
+		if !slices.Contains(s.From, id) && l.hasLog(id, p) {
+			return fmt.Sprintf("broker %d has a replica that the metadata does not list; this continues when all brokers show the same%s", id, observed.StrayLogs(l.snapshot.OnlyRunning))
 		}
 	}
 	return ""
 }
 
-// objection says why a step must not delete replicas now; empty if all that stay are in sync, and their brokers
+// whyUnsafeToRemove says why a step must not delete replicas now; empty if all that stay are in the ISR, and their brokers
 // have just shown them. Fewer would not do: Kafka completes a removal only when all of them are in sync
-// (PartitionReassignmentReplicas.maybeCompleteReassignment), which would be at a time when nobody looks.
-func (l *secondLook) objection(s *proposal.Step) string {
-	if why := l.doubt(s); why != "" {
+// (PartitionReassignmentReplicas.maybeCompleteReassignment), which would be later, when Sluice no longer checks them.
+func (l *recheck) whyUnsafeToRemove(s *proposal.Step) string {
+	if why := l.whyStale(s); why != "" {
 		return why
 	}
 	p := l.partition(s)
@@ -101,7 +101,7 @@ func (l *secondLook) objection(s *proposal.Step) string {
 		switch {
 		case !answered:
 			return fmt.Sprintf("broker %d would keep a replica, but is down or does not answer; this continues when it runs and is in sync", id)
-		case !l.holds(id, p):
+		case !l.hasLog(id, p):
 			return fmt.Sprintf("broker %d would keep a replica, but does not show it in an online log directory; if this lasts, repair its disk", id)
 		case !slices.Contains(p.InSync, id):
 			return fmt.Sprintf("broker %d would keep a replica that is not in sync; this continues when it is", id)
@@ -113,17 +113,17 @@ func (l *secondLook) objection(s *proposal.Step) string {
 // mayBeMoveEnding reports whether a step deletes what may be the new replica of a move. When the controller
 // stops listing a reassignment, brokers can still show the old and the new replicas together, on their disks
 // too, and a new one as out of sync.
-func (l *secondLook) mayBeMoveEnding(s *proposal.Step) bool {
+func (l *recheck) mayBeMoveEnding(s *proposal.Step) bool {
 	p := l.partition(s)
 	return slices.ContainsFunc(brokerids.Without(s.From, s.To), func(id int32) bool { return !l.broker(id).Fenced && !slices.Contains(p.InSync, id) })
 }
 
-// otherMover names a reassignment of somebody else, whose next ones may be for any partition; empty if there
+// foreignReassignment names a reassignment of somebody else, whose next ones may be for any partition; empty if there
 // is none. One that waits for a broker that is down may stay for days, and is no sign of an active mover.
-func (l *secondLook) otherMover(own *run) string {
+func (l *recheck) foreignReassignment(own *runningPlan) string {
 	for i := range l.partitions {
 		p := &l.partitions[i]
-		if !p.Reassigning() || own.has(p) || p.Leader < 0 || slices.ContainsFunc(awaited(p), func(id int32) bool { return l.broker(id).Fenced }) {
+		if !p.Reassigning() || own.hasStep(p) || p.Leader < 0 || slices.ContainsFunc(brokersAwaitedInISR(p), func(id int32) bool { return l.broker(id).Fenced }) {
 			continue
 		}
 		return fmt.Sprintf("somebody else is reassigning partitions, such as %s-%d; replicas are removed when that has ended", p.Topic, p.ID)
