@@ -20,7 +20,6 @@ import (
 
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/controllers/rebalance/internal/driver"
-	topicconnection "github.com/sluice-kafka/sluice/controllers/topic/connection"
 	command "github.com/sluice-kafka/sluice/internal/cli/rebalance"
 	"github.com/sluice-kafka/sluice/internal/kafka"
 	"github.com/sluice-kafka/sluice/internal/kafka/observed"
@@ -44,7 +43,7 @@ type world struct {
 	// rebalanceNames are the KafkaRebalances that were created.
 	rebalanceNames []string
 
-	// factors is wired as in the package controllers. The world plays the topic controller, which asks for factor.
+	// factors changes replication factors. The world plays the topic controller, which asks for factor.
 	factors        *replicationfactor.Engine
 	factorRecord   memoryStore
 	factor         int16
@@ -96,9 +95,17 @@ func (w *world) crash() {
 	w.terminal.kill()
 	w.restart()
 	w.factors = replicationfactor.New(w.kafka, replicationfactor.Options{
-		Name: "the cluster", Clock: w.clock, Locks: w.shared.Locks, Store: &w.factorRecord, Limits: topicconnection.MoveLimits(w.store, kafkaKey),
+		Name: "the cluster", Clock: w.clock, Locks: w.shared.Locks, Store: &w.factorRecord, Limits: w.factorLimits,
 		LeftBehind: func(_ context.Context, message string) { w.events = append(w.events, "CleanupIncomplete: "+message) },
 	})
+}
+
+func (w *world) factorLimits(ctx context.Context) (replicationfactor.Limits, error) {
+	k, err := driver.Get[apiv1.Kafka](ctx, w.store, kafkaKey)
+	w.must(err)
+	policy, err := w.shared.ReadPolicy(ctx, k)
+	w.must(err)
+	return replicationfactor.LimitsOf(policy)
 }
 
 // tick does the work that is due, and lets the time pass until there is more.

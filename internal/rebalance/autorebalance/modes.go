@@ -221,7 +221,7 @@ func diskUsage(dirs []observed.LogDir) (share float64, known bool) {
 		if d.Offline || d.Total <= 0 || d.Usable < 0 {
 			return 0, false
 		}
-		total = total + d.Total
+		total += d.Total
 		used = used + d.Total - d.Usable
 	}
 	if total == 0 {

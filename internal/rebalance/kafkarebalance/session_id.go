@@ -91,5 +91,5 @@ func (p Plan) ID() string {
 	return fmt.Sprintf("p-%x", sum[:8])
 }
 
-// IsPlan reports whether ParsePlan can read a text.
+// IsPlan reports whether ParsePlan can read a string.
 func IsPlan(text string) bool { return wholePlan.MatchString(text) }

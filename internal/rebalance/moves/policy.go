@@ -147,7 +147,7 @@ const (
 	OtherOperator
 	// OtherEngine means that Cruise Control and the builtin engine would undo each other's moves.
 	OtherEngine
-	// InvalidAnnotation means that Sluice cannot tell what the user wants.
+	// InvalidAnnotation means that Sluice does not know what the user wants.
 	InvalidAnnotation
 	// ReconciliationPaused is for strimzi.io/pause-reconciliation on the Kafka.
 	ReconciliationPaused

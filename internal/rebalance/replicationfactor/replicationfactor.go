@@ -115,7 +115,7 @@ type Options struct {
 	Locks *moves.Locks
 	// Stalled, if set, is called after each turn with the number of copies that make no progress.
 	Stalled func(copies int)
-	// LeftBehind, if set, is told which throttles or reassignments remain after a run: its topics may have no status that
+	// LeftBehind, if set, is called with the throttles or reassignments that remain after a run: its topics may have no status that
 	// could say it.
 	LeftBehind func(ctx context.Context, message string)
 	// Clock is the system's if nil.

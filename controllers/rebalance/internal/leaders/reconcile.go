@@ -93,9 +93,9 @@ func (r *Reconciler) Reconcile(ctx context.Context, k driver.Key) (ctrl.Result, 
 }
 
 func (l *reconciliation) advance(ctx context.Context) (time.Duration, error) {
-	if l.recordErr != nil {
+	if err := l.recordErr; err != nil {
 		l.attempts.change = nil
-		l.reportUnusableRecord()
+		l.reportUnusableRecord(err)
 		return driver.RecheckInterval, nil
 	}
 	after, err := l.step(ctx)
@@ -159,13 +159,13 @@ func (l *reconciliation) writeRecord(ctx context.Context) error {
 	return l.store.Delete(ctx, records.OfLeaders(l.kafka))
 }
 
-func (l *reconciliation) reportUnusableRecord() {
-	if errors.Is(l.recordErr, records.ErrNameTaken) {
-		l.eventOnce(driver.ReasonRebalanceIgnored, "no leader is changed, because "+l.recordErr.Error())
+func (l *reconciliation) reportUnusableRecord(err error) {
+	if errors.Is(err, records.ErrNameTaken) {
+		l.eventOnce(driver.ReasonRebalanceIgnored, "no leader is changed, because "+err.Error())
 		return
 	}
 	l.eventOnce(driver.ReasonRecordUnreadable, fmt.Sprintf("ConfigMap %s cannot be read: %v. It is kept, and no leader is changed: "+
-		"correct the value, or go back to the version of Sluice that wrote it", records.OfLeaders(l.kafka).Key, l.recordErr))
+		"correct the value, or go back to the version of Sluice that wrote it", records.OfLeaders(l.kafka).Key, err))
 }
 
 func (l *reconciliation) event(why driver.EventReason, text string) { l.env.Event(l.kafka, why, text) }

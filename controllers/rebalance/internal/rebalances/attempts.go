@@ -32,7 +32,7 @@ func (a *attempts) adjustTo(d kafkarebalance.Decision) {
 		a.lastVerb = d.Verb
 		a.dryRunTask = ""
 	}
-	if d.Next == apiv1.RebalancePendingProposal { // the user asks anew: replanning enters this state without a decision
+	if d.Next == apiv1.RebalancePendingProposal { // the user asks again: replanning enters this state without a decision
 		a.run.Restart()
 		a.traffic = sampler.Wait{}
 	}

@@ -40,11 +40,11 @@ func (s *reconciliation) reportBlocker() {
 	s.eventOnce(driver.ReasonInvalidResource, invalid)
 }
 
-func (s *reconciliation) reportUnusableRecord() {
-	if errors.Is(s.recordErr, records.ErrNameTaken) {
-		s.eventOnce(driver.ReasonRebalanceIgnored, "no replica is moved, because "+s.recordErr.Error())
+func (s *reconciliation) reportUnusableRecord(err error) {
+	if errors.Is(err, records.ErrNameTaken) {
+		s.eventOnce(driver.ReasonRebalanceIgnored, "no replica is moved, because "+err.Error())
 		return
 	}
 	s.eventOnce(driver.ReasonRecordUnreadable, fmt.Sprintf("ConfigMap %s cannot be read: %v. It is kept, and no more replicas are moved: "+
-		"correct the value, or go back to the version of Sluice that wrote it. If you delete it, throttles may stay and new brokers are not filled", s.record().Key, s.recordErr))
+		"correct the value, or go back to the version of Sluice that wrote it. If you delete it, throttles may stay and new brokers are not filled", s.record().Key, err))
 }

@@ -72,9 +72,9 @@ func (r *Reconciler) Reconcile(ctx context.Context, k driver.Key) (ctrl.Result, 
 		r.allAttempts.Forget(k)
 		return ctrl.Result{}, nil
 	}
-	if s.recordErr != nil {
+	if err := s.recordErr; err != nil {
 		s.endExecution()
-		s.reportUnusableRecord()
+		s.reportUnusableRecord(err)
 		return ctrl.Result{RequeueAfter: interval}, nil
 	}
 	s.reportBlocker()
