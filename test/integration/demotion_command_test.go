@@ -4,9 +4,11 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"os"
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/sluice-kafka/sluice/internal/kafka/observed"
 	"github.com/sluice-kafka/sluice/test/kafka/kafkatest"
@@ -37,6 +39,35 @@ func (r *moved) commandDemotes(t *testing.T) {
 		t.Error("the demotion has not ended")
 	}
 	c.atRest(t, "led")
+}
+
+// commandDemotesBesideACopy runs two commands in one folder. The copy would take over a minute.
+func (r *moved) commandDemotesBesideACopy(t *testing.T) {
+	c := r.commandLine(t)
+	c.topic(t, "beside", slices.Repeat([][]int32{{0, 1, 2}, {1, 2, 0}, {2, 0, 1}}, 2)...)
+	c.topic(t, "copied", []int32{0})
+	c.moved.fill(t, "copied", 1, 96<<20)
+	c.leads(t, 2)
+	plan := c.save(t, "copy.json", `{"version":1,"partitions":[{"topic":"copied","partition":0,"replicas":[1]}]}`)
+	leaders := *c
+	leaders.limits = nil
+	c.run(t, func(copying *os.Process) error {
+		c.waitForCopies(t)
+		c.waitForThrottle(t, "copied", 0)
+		began := time.Now()
+		leaders.ends(t, 0, "", "--demote-brokers", "2")
+		t.Logf("the demotion took %s", time.Since(began))
+		c.leads(t, 0)
+		leaders.ends(t, 0, "", "--promote-brokers", "2")
+		c.leads(t, 2)
+		c.waitForThrottle(t, "copied", 0)
+		if n := c.inFlight(t); n != 1 {
+			t.Errorf("%d copies are in flight", n)
+		}
+		return copying.Kill()
+	}, "--execute", plan, "--throttle", "1MB", "--yes")
+	c.ends(t, 0, "Continuing the rebalance", "--execute", plan, "--throttle", "100MB")
+	c.atRest(t, "beside", "copied")
 }
 
 func (c *commandLine) ends(t *testing.T, want int, text string, args ...string) {

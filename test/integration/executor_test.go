@@ -31,6 +31,8 @@ func TestDrains(t *testing.T) {
 	t.Run("by the command", r.commandDrains)
 	r.deleteAllTopics(t)
 	t.Run("of its leadership", r.commandDemotes)
+	r.deleteAllTopics(t)
+	t.Run("of its leadership beside a copy", r.commandDemotesBesideACopy)
 }
 
 // deleteAllTopics makes way for the next test.

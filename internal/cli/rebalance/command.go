@@ -10,6 +10,7 @@ import (
 
 	"github.com/sluice-kafka/sluice/internal/rebalance/executor"
 	"github.com/sluice-kafka/sluice/internal/rebalance/goal"
+	"github.com/sluice-kafka/sluice/internal/rebalance/moves"
 	"github.com/sluice-kafka/sluice/internal/rebalance/proposal"
 	"github.com/sluice-kafka/sluice/internal/rebalance/traffic"
 	"github.com/sluice-kafka/sluice/internal/words"
@@ -26,6 +27,8 @@ type Command struct {
 	// Clock is the system's if nil.
 	Clock clock.Clock
 
+	// run limits how often the command plans again.
+	run *moves.Run
 	// given is the plan of Options.Execute; nil if the command plans by itself.
 	given *proposal.Given
 	// latest is the last observation; nil for a plan that is only continued.
@@ -43,6 +46,7 @@ func (c *Command) Run(ctx context.Context) error {
 	if c.Clock == nil {
 		c.Clock = clock.RealClock{}
 	}
+	c.run = moves.NewRun(moves.Command, c.Clock)
 	file, saved, err := c.open(ctx)
 	if err != nil {
 		return err
@@ -59,13 +63,11 @@ func (c *Command) Run(ctx context.Context) error {
 	case c.Options.Stop:
 		return c.removeLeftovers(ctx, file)
 	}
-	for range maxRounds {
+	for {
 		if err := c.begin(ctx, file); !errors.Is(err, errOutOfDate) {
 			return err
 		}
 	}
-	c.sayResult("The cluster changes too fast for a plan. Run the same command again when fewer topics are created and deleted.")
-	return ErrIncomplete
 }
 
 // open reads the files of the command, and returns the plan of an interrupted rebalance if there is one.
@@ -86,11 +88,12 @@ func (c *Command) open(ctx context.Context) (file planFile, saved *proposal.Prop
 	file = newPlanFile(c.Options.PlanFile, registration.ClusterID)
 	c.rollback = rollbackFile{folder: filepath.Dir(file.path), clusterID: registration.ClusterID}
 	saved, err = file.read(registration.ClusterID)
+	if saved != nil && c.onlyChangesLeaders() && !c.continues(saved) {
+		// The file belongs to another run. A change of leaders leaves nothing in flight, so it can do without one.
+		return planFile{}, nil, nil
+	}
 	return file, saved, err
 }
-
-// maxRounds bounds how often a plan is made again because the cluster has changed.
-const maxRounds = 10
 
 // begin makes a plan and, after confirmation, executes it.
 func (c *Command) begin(ctx context.Context, file planFile) error {
@@ -125,7 +128,7 @@ func (c *Command) begin(ctx context.Context, file planFile) error {
 // been begun before.
 func (c *Command) carryOut(ctx context.Context, file planFile, p *proposal.Proposal, fresh bool) error {
 	c.unmarked = c.mark(ctx, p.Operation) // leaders are handed over even where Kafka refuses the mark
-	for range maxRounds {
+	for {
 		if len(p.Steps) > 0 || !fresh {
 			if err := c.executeSaved(ctx, file, p, fresh); err != nil || c.Options.Stop {
 				return err
@@ -139,8 +142,6 @@ func (c *Command) carryOut(ctx context.Context, file planFile, p *proposal.Propo
 		_ = c.Console.Stream.plan(next, false) // a reader that is gone does not stop the rebalance
 		p, fresh = next, true
 	}
-	c.sayResult("New replicas keep being created there. Cordon it (cordoned.log.dirs, from Kafka 4.3 on), then run the same command again.")
-	return ErrIncomplete
 }
 
 // executeSaved keeps the plan in its file for as long as the same command can continue it.

@@ -5,7 +5,9 @@ import (
 	"errors"
 	"strings"
 
+	"github.com/sluice-kafka/sluice/internal/rebalance/executor"
 	"github.com/sluice-kafka/sluice/internal/rebalance/goal"
+	"github.com/sluice-kafka/sluice/internal/rebalance/moves"
 	"github.com/sluice-kafka/sluice/internal/rebalance/placement"
 	"github.com/sluice-kafka/sluice/internal/rebalance/proposal"
 )
@@ -13,8 +15,22 @@ import (
 // conclude asks Kafka for the goal of a proposal that has no step left, and says the result. For a removal
 // that another plan can bring on, it returns that plan instead.
 func (c *Command) conclude(ctx context.Context, p *proposal.Proposal) (*proposal.Proposal, error) {
-	v := c.check(ctx, p)
-	if v.Answer != goal.Met && c.plansAgain(p) && ctx.Err() == nil {
+	result := c.verify(ctx, p)
+	if result.State == moves.Replanning && result.Progress.OutOfDate {
+		if result.Progress.State != executor.Done {
+			return nil, errOutOfDate
+		}
+		// Nothing had to be stopped, so the goal may be met without another plan.
+		result.Verdict = c.verify(ctx, p).Verdict
+	}
+	v := result.Verdict
+	switch {
+	case v.Answer == goal.Met || ctx.Err() != nil:
+	case result.State == moves.Incomplete && result.Progress.OutOfDate:
+		v.Why += "; the cluster changes too fast for a plan: run the same command again when fewer topics are created and deleted"
+	case result.State == moves.Incomplete && v.Answer == goal.NotMet && c.plansAgain(p):
+		v.Why += "; new replicas keep being created there: cordon it (cordoned.log.dirs, from Kafka 4.3 on), then run the same command again"
+	case result.State == moves.Replanning && c.plansAgain(p):
 		s, err := c.observeAlone(ctx)
 		if err != nil {
 			return nil, err
@@ -27,7 +43,7 @@ func (c *Command) conclude(ctx context.Context, p *proposal.Proposal) (*proposal
 			return p, nil
 		}
 		// The first answer may have come from a broker that was behind.
-		if v = c.check(ctx, p); v.Answer != goal.Met && complete(p) != nil {
+		if v = c.verify(ctx, p).Verdict; v.Answer != goal.Met && complete(p) != nil {
 			return nil, errors.Join(p.Write(c.Console.Err, rate(c.Options)), c.report(v, p))
 		}
 	}
@@ -43,14 +59,16 @@ func empties(op placement.Operation) bool {
 	return op.Mode == placement.RemoveBrokers || op.Mode == placement.RemoveDisks || op.Mode == placement.MoveTopics
 }
 
-// check waits for a verdict that is final, or until the user stops the command.
-func (c *Command) check(ctx context.Context, p *proposal.Proposal) goal.Verdict {
-	var watch goal.Watch
+// verify ends a plan. It waits for a verdict that is final, or until the user stops the command.
+func (c *Command) verify(ctx context.Context, p *proposal.Proposal) moves.Result {
+	defer c.run.EndPlan()
+	// The user confirms each new plan, so its goal replaces that of the plan before it.
 	g := c.goalOf(p)
+	check := func(ctx context.Context, _ goal.Goal) goal.Verdict { return goal.Check(ctx, c.Kafka, g) }
 	for {
-		v := goal.Check(c.Abandon, c.Kafka, g)
-		if watch.Final(v, c.Clock.Now()) || !c.pause(ctx, goal.Again) {
-			return v
+		result := c.run.Verify(c.Abandon, check, g)
+		if result.State != moves.Verifying || !c.pause(ctx, result.Again) {
+			return result
 		}
 	}
 }
@@ -81,7 +99,7 @@ func (c *Command) saySuccess(p *proposal.Proposal) {
 	case placement.DemoteBrokers:
 		c.sayResult("The demoted brokers lead no partition, and are the preferred leaders of none.")
 	case placement.PromoteBrokers:
-		c.sayResult("The brokers are no longer demoted, and Kafka shows the planned leaders.")
+		c.sayResult("The brokers are no longer demoted, and lead their share of the partitions.")
 	case placement.RemoveBrokers:
 		c.sayResult("No replica is left on the removed brokers.")
 	case placement.RemoveDisks:

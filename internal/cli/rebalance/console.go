@@ -14,6 +14,7 @@ import (
 	"k8s.io/utils/clock"
 
 	"github.com/sluice-kafka/sluice/internal/rebalance/executor"
+	"github.com/sluice-kafka/sluice/internal/rebalance/moves"
 	"github.com/sluice-kafka/sluice/internal/rebalance/proposal"
 	"github.com/sluice-kafka/sluice/internal/words"
 )
@@ -53,7 +54,7 @@ func (c *Command) confirm(ctx context.Context, before *proposal.Snapshot, p *pro
 	if err != nil {
 		return err
 	}
-	if moved(before, now) {
+	if !c.onlyChangesLeaders() && moved(before, now) {
 		again := "made"
 		if c.given != nil {
 			again = "checked"
@@ -146,7 +147,10 @@ func (v *progressView) show(p executor.Progress) {
 	}
 	if v.written.IsZero() || now.Sub(v.written) >= lineEvery {
 		v.written = now
-		fmt.Fprintf(v.console.Err, "%s of %s copied, %s\n", words.Size(p.Copied), words.Size(p.Bytes), summary(p, proposal.Width))
+		if p.Bytes > 0 {
+			fmt.Fprintf(v.console.Err, "%s of %s copied, ", words.Size(p.Copied), words.Size(p.Bytes))
+		}
+		fmt.Fprintln(v.console.Err, summary(p, proposal.Width))
 	}
 }
 
@@ -184,7 +188,8 @@ func (v *progressView) finish() {
 }
 
 // end reports how a run ended. That all steps are done is no success yet: see conclude.
-func (r *run) end(p executor.Progress) error {
+func (r *execution) end(result moves.Result) error {
+	p := result.Progress
 	r.view.finish()
 	if p.Skipped > 0 {
 		r.say("%s left out, because the plan no longer applies to them:", words.Count(p.Skipped, "partition"))
@@ -192,6 +197,9 @@ func (r *run) end(p executor.Progress) error {
 	}
 	r.warn(p.Warnings)
 	done := summaryOfEnd(p)
+	if r.onlyChangesLeaders() {
+		done = fmt.Sprintf("%d of %s changed.", p.Finished, words.Count(p.Partitions, "partition"))
+	}
 	switch {
 	case p.State == executor.Failed:
 		r.say("Failed: %s", done)
@@ -209,12 +217,15 @@ func (r *run) end(p executor.Progress) error {
 	case p.State == executor.Done:
 		r.say("The moves have ended: %s", done)
 		return nil
-	case r.outOfDate && r.given != nil:
+	case result.State == moves.Moved && r.given != nil:
 		r.sayResult("Stopped, because too much of %s no longer applies: %s", r.Options.Execute, done)
 		return ErrIncomplete
-	case r.outOfDate:
+	case result.State == moves.Moved: // it was out of date
 		r.say("Stopped: %s", done)
-		return errOutOfDate
+		return nil
+	case r.file == "":
+		r.sayResult("Stopped: %s Run the same command again for the rest.", done)
+		return errStopped
 	default:
 		r.sayResult("Stopped: %s Run the same command again to continue; the plan is in %s.", done, r.file)
 		r.resumable = true
@@ -242,8 +253,12 @@ func (c *Command) warn(warnings []string) {
 }
 
 // leftBehind reports what remains after an immediate exit.
-func (r *run) leftBehind() error {
+func (r *execution) leftBehind() error {
 	r.view.finish()
+	if r.file == "" {
+		r.sayResult("Stopped at once. Run the same command again for the rest.")
+		return errStopped
+	}
 	r.resumable = true
 	r.sayResult("Stopped at once: replicas may still be copied, and throttles may be set.")
 	r.say("Run the same command again to continue, or with --stop to end the copies and to remove the throttles. The plan is in %s.", r.file)

@@ -78,3 +78,11 @@ func (c *Command) marksShow(ctx context.Context, brokers []int32, demoted bool) 
 	}
 	return answered
 }
+
+// onlyChangesLeaders reports whether the command copies nothing. It then runs beside other moves, and ignores throttles.
+func (c *Command) onlyChangesLeaders() bool {
+	if c.given != nil {
+		return c.given.Reviewed != nil && c.given.Reviewed.OnlyChangesLeaders()
+	}
+	return c.Options.Operation.Mode.OnlyReorders() && !c.Options.Stop
+}

@@ -151,7 +151,42 @@ func TestAnEarlierPlanDoesNotUndoADemotion(t *testing.T) {
 			t.Error(err)
 		}
 	}
-	w.ends(given, rebalance.ErrIncomplete, "was demoted after the proposal was made")
-	w.fails(given, "was demoted since the plan was made")
+	w.ends(given, nil, "hold their share")
 	w.leads(3, 0)
+}
+
+func TestAReviewedPlanDoesNotStartAfterItsLeaderWasDemoted(t *testing.T) {
+	w := newWorld(t)
+	given := w.review(inMode(placement.AddBrokers, 3), rebalance.FormatJSON)
+	w.ends(inMode(placement.DemoteBrokers, 3), nil)
+	w.fails(given, "was demoted since the plan was made")
+}
+
+func TestADemotionRunsBesideAnotherRunAndNamesWhatThatIsMoving(t *testing.T) {
+	for name, rest := range map[string]func(*world) rebalance.Options{
+		"removal":       func(*world) rebalance.Options { return removal(0) },
+		"full":          func(*world) rebalance.Options { return inMode(placement.Full) },
+		"reviewed plan": func(w *world) rebalance.Options { return w.review(inMode(placement.Full), rebalance.FormatJSON) },
+	} {
+		t.Run(name, func(t *testing.T) {
+			w := newWorld(t)
+			other := rest(w)
+			other.Throttle = 1_000_000
+			w.duringEveryWait = func() { w.abandon() }
+			w.ends(other, rebalance.ErrIncomplete)
+			w.duringEveryWait = nil
+			inFlight := slices.DeleteFunc(w.partitions(), func(p observed.Partition) bool { return !p.Reassigning() })
+			demoted := inFlight[0].Leader
+			before := w.kafka.Calls()
+			w.ends(inMode(placement.DemoteBrokers, demoted), rebalance.ErrIncomplete, "with a reassignment in flight")
+			for call, n := range w.kafka.Calls() {
+				if n > before[call] && (strings.Contains(call, "Throttle") || call == "CancelReassignments") {
+					t.Errorf("the demotion calls %s", call)
+				}
+			}
+			w.leads(demoted, len(slices.DeleteFunc(inFlight, func(p observed.Partition) bool { return p.Leader != demoted && p.Replicas[0] != demoted })))
+			w.ends(other, nil, "Continuing the rebalance")
+			w.leads(demoted, 0)
+		})
+	}
 }

@@ -15,20 +15,20 @@ const (
 )
 
 // execute runs the executor until everything is done or, after stop is closed, until nothing is in flight.
-// errStopped and errOutOfDate mean that steps are left. It reports whether the plan is still needed.
+// errStopped means that steps are left. It reports whether the plan is still needed.
 func (c *Command) execute(stop <-chan struct{}, file string, p *proposal.Proposal, fresh bool) (resumable bool, err error) {
-	r := &run{
-		Command: c, file: file, executor: executor.New(c.Kafka, p, c.Clock),
+	r := &execution{
+		Command: c, file: file, engine: moves.Engine{Turn: executor.New(c.Kafka, p, c.Clock).Turn},
 		settings: executor.Settings{Throttle: c.Options.Throttle, Stop: c.Options.Stop},
-		view:     newProgressView(c.Console, c.Clock), retry: firstRetry, answered: c.Clock.Now(),
+		view:     newProgressView(c.Console, c.Clock), retry: firstRetry,
 	}
 	defer r.view.finish()
-	if fresh {
+	if fresh && !c.onlyChangesLeaders() {
 		r.yieldsUntil = c.Clock.Now().Add(betweenMoves)
 	}
 	if r.settings.Stop {
 		stop = nil
-	} else if c.Console.Columns != nil {
+	} else if c.Console.Columns != nil && !c.onlyChangesLeaders() {
 		c.say("Moving replicas. Ctrl-C stops cleanly, and the same command continues from there.")
 	}
 	for {
@@ -40,60 +40,60 @@ func (c *Command) execute(stop <-chan struct{}, file string, p *proposal.Proposa
 		case <-c.Clock.After(wait):
 		case <-c.Abandon.Done():
 		case <-stop:
-			stop, r.settings.Stop, r.outOfDate = nil, true, false
+			stop = nil
+			r.settings.Stop = true
 			r.view.say("Stopping: copies in flight are cancelled, or left to Kafka after two minutes if that is not safe. Press Ctrl-C again to exit at once.")
 		}
 	}
 }
 
-// run is one execution of a plan.
-type run struct {
+// execution is that of one plan.
+type execution struct {
 	*Command
 	file     string
-	executor *executor.Executor
+	engine   moves.Engine
 	settings executor.Settings
 	view     *progressView
-	// outOfDate reports that it is stopped to plan again.
-	outOfDate bool
+	// saidOutOfDate reports that the user knows why the plan is being stopped.
+	saidOutOfDate bool
 	// yieldsUntil is how long another mover makes it stop: the two began at the same time, and neither found
 	// the other. yielded reports that this has happened.
 	yieldsUntil time.Time
 	yielded     bool
 	// resumable reports that it has ended with steps or throttles left for the same command.
 	resumable bool
-	// retry is the next wait after an error, answered when there was none.
-	retry    time.Duration
-	answered time.Time
+	// retry is the next wait after an error.
+	retry time.Duration
 }
 
-// turn returns how long to wait for the next one, or how the run ended.
-func (r *run) turn() (wait time.Duration, ended bool, err error) {
-	progress, err := r.executor.Turn(r.Abandon, r.settings)
-	now := r.Clock.Now()
+// turn returns how long to wait for the next one, or how the execution ended.
+func (r *execution) turn() (wait time.Duration, ended bool, err error) {
+	result := r.run.Move(r.Abandon, r.engine, r.settings)
 	switch {
 	case r.Abandon.Err() != nil:
 		return 0, true, r.leftBehind()
-	case err != nil && r.settings.Stop && now.Sub(r.answered) > moves.UnansweredStopLimit:
-		r.view.say("%v", err)
+	case result.State == moves.Abandoned:
+		r.view.say("%v", result.Err)
 		return 0, true, r.leftBehind()
-	case err != nil:
-		r.view.say("%v; trying again", err)
-		wait, r.retry = r.retry, min(2*r.retry, lastRetry)
+	case result.State == moves.Blocked:
+		r.view.say("%v; trying again", result.Err)
+		wait = r.retry
+		r.retry = min(2*r.retry, lastRetry)
 		return wait, false, nil
 	}
-	r.retry, r.answered = firstRetry, now
-	r.view.show(progress)
-	if progress.State != executor.Running {
-		return 0, true, r.end(progress)
-	}
+	r.retry = firstRetry
+	r.view.show(result.Progress)
 	switch {
-	case r.settings.Stop:
-	case progress.OthersMoving > 0 && now.Before(r.yieldsUntil):
-		r.settings.Stop, r.yielded = true, true
+	case result.State != moves.Moving && result.State != moves.Stopping:
+		return 0, true, r.end(result)
+	case r.settings.Stop, r.saidOutOfDate:
+	case result.Progress.OthersMoving > 0 && r.Clock.Now().Before(r.yieldsUntil):
+		r.settings.Stop = true
+		r.yielded = true
 		r.view.say("Somebody else has begun to move replicas at the same time: stopping.")
-	case progress.OutOfDate:
-		r.settings.Stop, r.outOfDate = true, true
+	case result.State == moves.Stopping:
+		r.saidOutOfDate = true
 		r.view.say("The cluster has changed, and too much of the plan no longer applies: stopping.")
 	}
-	return progress.Again, false, nil
+	return result.Again, false, nil
 }

@@ -20,7 +20,7 @@ const betweenMoves = 12 * time.Second
 // replicas. Throttles of copies that have ended are of a mover that has died, or is between two moves.
 func (c *Command) observeAlone(ctx context.Context) (*proposal.Snapshot, error) {
 	s, err := c.observe(ctx)
-	if err != nil || c.Options.DryRun {
+	if err != nil || c.Options.DryRun || c.onlyChangesLeaders() {
 		return s, err
 	}
 	if err := c.refuseOtherMoves(ctx, nil); err != nil {
@@ -48,6 +48,9 @@ func copies(p proposal.PartitionSnapshot) bool { return p.Reassigning() && p.Lea
 
 // refuseOtherMoves returns an error if anything but these steps is in flight, between brokers or within one.
 func (c *Command) refuseOtherMoves(ctx context.Context, ours []proposal.Step) error {
+	if c.onlyChangesLeaders() {
+		return nil
+	}
 	steps := make(map[observed.TopicPartition]*proposal.Step, len(ours))
 	for i := range ours {
 		steps[observed.TopicPartition{Topic: ours[i].Topic, Partition: ours[i].Partition}] = &ours[i]

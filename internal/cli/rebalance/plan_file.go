@@ -17,7 +17,7 @@ import (
 )
 
 // planFile stores a plan during the rebalance: it is written before the first change in Kafka, and deleted
-// after the last.
+// after the last. The zero value stores nothing.
 type planFile struct {
 	path string
 	held *os.File
@@ -66,6 +66,9 @@ func (f *planFile) read(clusterID string) (*proposal.Proposal, error) {
 
 // hold writes a plan and locks the file, so that no other process executes it at the same time.
 func (f *planFile) hold(p *proposal.Proposal) error {
+	if f.path == "" {
+		return nil
+	}
 	data, err := proposal.Encode(p)
 	if err != nil {
 		return err
@@ -94,6 +97,9 @@ func (f *planFile) notSaved(err error) error {
 
 // release unlocks the plan, and removes it if it has ended.
 func (f *planFile) release(ended bool) error {
+	if f.held == nil {
+		return nil
+	}
 	var err error
 	if ended {
 		err = os.Remove(f.path)

@@ -43,7 +43,7 @@ func PlanOffline(path string, opts Options, console Console) error {
 }
 
 func (c *Command) observe(ctx context.Context) (*proposal.Snapshot, error) {
-	s, err := proposal.Observe(ctx, c.Kafka, proposal.ObserveOptions{Clock: c.Clock})
+	s, err := proposal.Observe(ctx, c.Kafka, proposal.ObserveOptions{Clock: c.Clock, WithoutThrottles: c.onlyChangesLeaders() && c.Options.Snapshot == ""})
 	if err == nil {
 		s.SetTraffic(c.measured)
 	}
