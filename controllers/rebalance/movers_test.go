@@ -237,6 +237,20 @@ func TestADemotionDuringAScalingCoversNewTopicsAndLeavesThePlanValid(t *testing.
 	}
 }
 
+// Kafka refuses to reorder the partitions that still have a replica on the cordoned broker.
+func TestADemotionWaitsWithoutAWarningForPartitionsThatAScaleDownWillMove(t *testing.T) {
+	w := newWorld(t, true, apiv1.EngineBuiltin)
+	w.kafka.Create("queued", slices.Repeat([][]int32{{demotedBroker, leavingBroker}}, 8), 3e9)
+	w.kafka.Cordon(leavingBroker, "*")
+	w.begin(scaling())
+	demotion().start(w)
+	w.awaitState(demotion(), "Waiting")
+	w.awaitSuccess(demotion())
+	if w.hasEvent(driver.ReasonRebalanceStopped, driver.ReasonLeadersNotChanged) {
+		t.Errorf("Events %q", w.events)
+	}
+}
+
 // Before Kafka 4.3 no cordon protects the broker until Strimzi's next reconciliation.
 func TestAHigherFactorSparesABrokerThatStrimziRemoves(t *testing.T) {
 	w := newWorld(t, true, apiv1.EngineBuiltin)

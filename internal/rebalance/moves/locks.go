@@ -68,10 +68,14 @@ func (l *Locks) Lock(cluster string, h Holder) (blocker Holder, ok bool) {
 		c = &clusterLock{turn: make(chan struct{}, 1)}
 		l.clusters[cluster] = c
 	}
+	own := c.index(h.Name)
+	if own >= 0 && c.leases[own].Holder == h {
+		return Holder{}, true
+	}
 	for i := range c.leases {
 		other := &c.leases[i]
 		priority := h.Mover.PriorityOver(other.Mover)
-		if other.Name == h.Name || priority == RunsBeside {
+		if i == own || priority == RunsBeside {
 			continue
 		}
 		if priority == Interrupts {
@@ -83,8 +87,8 @@ func (l *Locks) Lock(cluster string, h Holder) (blocker Holder, ok bool) {
 		c.lastRefused = h.Name
 		return blocker, false
 	}
-	if i := c.index(h.Name); i >= 0 {
-		c.leases[i].Holder = h
+	if own >= 0 {
+		c.leases[own].Holder = h
 	} else {
 		c.leases = append(c.leases, lease{Holder: h})
 	}

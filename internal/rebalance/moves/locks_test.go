@@ -43,7 +43,7 @@ func TestLocksFollowThePriorities(t *testing.T) {
 	for running := range moves.Command {
 		for starting := range moves.Command {
 			want, reverse := starting.PriorityOver(running), running.PriorityOver(starting)
-			if (want == moves.RunsBeside) != (reverse == moves.RunsBeside) || want == moves.Interrupts && reverse == moves.Interrupts {
+			if want == moves.Interrupts && reverse != moves.Waits {
 				t.Errorf("the priorities of movers %d and %d contradict each other", starting, running)
 			}
 			if want == moves.RunsBeside && !starting.OnlyChangesLeaders() && !running.OnlyChangesLeaders() {

@@ -49,10 +49,12 @@ const (
 //   - Rebalances interrupt a change of replication factors, or one large topic could delay the removal of a broker for hours.
 //   - A scaling interrupts a request, also one for leaders: Strimzi is waiting, and the request was planned for other brokers.
 //   - A change of leaders needs no throttle and skips the partitions in flight, so it neither waits for a copy nor cancels one.
+//     A rebalance that comes later waits for a LeaderRebalance, which is short: both choose leaders, so each would spoil the
+//     result of the other.
 //   - KeepBalanced is the exception, and gives way to all: nobody is waiting for it, and other moves invalidate the traffic
 //     that it has measured.
 var priorities = map[Mover]map[Mover]Priority{
-	KafkaRebalance:    {ReplicationFactor: Interrupts, KeepBalanced: Interrupts, LeaderRebalance: RunsBeside, Demotion: RunsBeside},
+	KafkaRebalance:    {ReplicationFactor: Interrupts, KeepBalanced: Interrupts, Demotion: RunsBeside},
 	Scaling:           {Request: Interrupts, ReplicationFactor: Interrupts, LeaderRebalance: Interrupts, KeepBalanced: Interrupts, Demotion: RunsBeside},
 	Request:           {ReplicationFactor: Interrupts, KeepBalanced: Interrupts, Demotion: RunsBeside},
 	ReplicationFactor: {KeepBalanced: Interrupts, LeaderRebalance: RunsBeside, Demotion: RunsBeside},

@@ -143,7 +143,7 @@ func (e *Env) Checker(policy moves.Policy) moves.Checker {
 			return unknown(err)
 		}
 		g.Cordons = settings.Cordons
-		_ = settings.Demoted
+		g.DemotedNow = settings.Demoted
 		cluster := ClusterOf(policy.Kafka)
 		kafka, err := e.Connect(ctx, cluster)
 		if err != nil {

@@ -85,12 +85,12 @@ func (l *reconciliation) reportResult(c *change, result moves.Result) time.Durat
 		l.recordGoalMet(c.plan.Operation)
 		return driver.ShortPause
 	}
-	cause := cmp.Or(result.Progress.Note, result.Verdict.Why, "partitions have changed since the plan was made")
-	message := c.title + ": " + cause + describeLeftOut(slices.Concat(c.plan.LeftOut, result.Progress.SkippedSteps))
+	leftOut := slices.Concat(c.plan.LeftOut, result.Progress.SkippedSteps)
 	if result.State != moves.Failed && c.mover == moves.Demotion && (c.waitsForReassignments || result.Progress.Skipped > 0) {
-		l.setStatus(c, leadership.Waiting, message) // the next plan has these partitions
+		l.setStatus(c, leadership.Waiting, c.title+": "+describeWait(leftOut, result.Verdict)) // the next plan has these partitions
 		return interval
 	}
+	message := c.title + ": " + cmp.Or(result.Progress.Note, result.Verdict.Why) + describeLeftOut(leftOut)
 	l.setStatus(c, leadership.Incomplete, message)
 	l.eventOnce(driver.ReasonLeadersNotChanged, message)
 	if result.State == moves.Failed {

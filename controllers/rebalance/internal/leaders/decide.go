@@ -12,6 +12,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/conditions"
 	"github.com/sluice-kafka/sluice/internal/kafka/observed"
 	"github.com/sluice-kafka/sluice/internal/rebalance/autorebalance"
+	"github.com/sluice-kafka/sluice/internal/rebalance/goal"
 	"github.com/sluice-kafka/sluice/internal/rebalance/kafkarebalance"
 	"github.com/sluice-kafka/sluice/internal/rebalance/leadership"
 	"github.com/sluice-kafka/sluice/internal/rebalance/moves"
@@ -116,18 +117,32 @@ func (s *situation) whyChangeStops(c *change, interruptedBy string) string {
 	return s.whyNothingChanges()
 }
 
-// waitsForReassignments reports whether a plan that misses its goal needs no warning: partitions are being reassigned, and
-// the plan leaves out no others. It is made again until they have arrived.
-func waitsForReassignments(p *proposal.Proposal, s *proposal.Snapshot) bool {
-	inFlight := map[observed.TopicPartition]bool{}
+// waitsForReassignments reports whether a plan that misses its goal needs no warning, because it leaves out only
+// partitions that are being reassigned or that a scale-down will reassign. Kafka refuses to reorder the latter while they
+// have a replica on the cordoned broker. The plan is made again until all have arrived.
+func waitsForReassignments(p *proposal.Proposal, s *proposal.Snapshot, closed moves.Closed) bool {
+	isDraining := func(id int32) bool { return closed[id] == moves.Draining }
+	moving := map[observed.TopicPartition]bool{}
 	for i := range s.Partitions {
-		if partition := &s.Partitions[i]; partition.Reassigning() {
-			inFlight[observed.TopicPartition{Topic: partition.Topic, Partition: partition.ID}] = true
+		if partition := &s.Partitions[i]; partition.Reassigning() || slices.ContainsFunc(partition.Replicas, isDraining) {
+			moving[observed.TopicPartition{Topic: partition.Topic, Partition: partition.ID}] = true
 		}
 	}
-	return len(inFlight) > 0 && !slices.ContainsFunc(p.LeftOut, func(l placement.LeftOut) bool {
-		return !inFlight[observed.TopicPartition{Topic: l.Topic, Partition: l.Partition}]
+	return len(moving) > 0 && !slices.ContainsFunc(p.LeftOut, func(l placement.LeftOut) bool {
+		return !moving[observed.TopicPartition{Topic: l.Topic, Partition: l.Partition}]
 	})
+}
+
+// describeWait names the partitions that a change waits for. Unlike a verdict, it asks nothing of the user.
+func describeWait(leftOut []placement.LeftOut, verdict goal.Verdict) string {
+	if len(leftOut) == 0 {
+		return verdict.Why
+	}
+	var names []string
+	for _, l := range leftOut {
+		names = append(names, fmt.Sprintf("%s-%d", words.Printable(l.Topic), l.Partition))
+	}
+	return "the leadership of " + words.Named("partition", names, words.Few) + " changes after the reassignment that is running or queued"
 }
 
 // describeLeftOut continues a message with the first partitions that a change has left out.

@@ -36,13 +36,13 @@ func (l *reconciliation) demote(ctx context.Context, s *proposal.Snapshot) error
 		}
 		// This check is repeated with every reconciliation, so it does not wait for brokers that are behind.
 		verdict := l.env.Checker(l.policy)(ctx, goal.Of(c.plan))
-		switch message := c.title + ": " + verdict.Why + describeLeftOut(c.plan.LeftOut); {
+		switch {
 		case verdict.Answer == goal.Met:
 			l.recordGoalMet(op)
 		case c.waitsForReassignments:
-			waits = append(waits, message)
+			waits = append(waits, c.title+": "+describeWait(c.plan.LeftOut, verdict))
 		default:
-			failures = append(failures, message)
+			failures = append(failures, c.title+": "+verdict.Why+describeLeftOut(c.plan.LeftOut))
 		}
 	}
 	l.eventOnce(driver.ReasonLeadersNotChanged, strings.Join(failures, "; "))
@@ -66,11 +66,12 @@ func (l *reconciliation) planChange(s *proposal.Snapshot, op placement.Operation
 	if err != nil {
 		return nil, err
 	}
+	closed, _ := l.policy.Closed() // there would be no snapshot after an error
 	title := "Demoting "
 	if op.Mode == placement.PromoteBrokers {
 		title = "Giving leaders back to "
 	}
-	return &change{mover: moves.Demotion, plan: plan, title: title + words.Brokers(op.Brokers, words.Few), waitsForReassignments: waitsForReassignments(plan, s)}, nil
+	return &change{mover: moves.Demotion, plan: plan, title: title + words.Brokers(op.Brokers, words.Few), waitsForReassignments: waitsForReassignments(plan, s, closed)}, nil
 }
 
 func (l *reconciliation) recordGoalMet(op placement.Operation) {
