@@ -30,7 +30,7 @@ func changesMarks(s *proposal.Snapshot, op placement.Operation) bool {
 
 func checkDemotion(s *proposal.Snapshot, op placement.Operation) error {
 	mayLead := func(b proposal.BrokerSnapshot) bool {
-		return !b.Fenced && !b.Demoted && !slices.Contains(op.Brokers, b.ID) && !op.Scope.Bars(b.ID)
+		return !b.Fenced && !b.Demoted && !slices.Contains(op.Brokers, b.ID) && !op.Scope.ExcludesBroker(b.ID)
 	}
 	if op.Mode == placement.DemoteBrokers && !slices.ContainsFunc(s.Brokers, mayLead) {
 		return errors.New("--demote-brokers leaves no running broker that may lead: demote fewer, or first start or promote another one")
@@ -54,7 +54,7 @@ func (c *Command) mark(ctx context.Context, op placement.Operation) error {
 		c.say("The demotion of %s has ended: later plans may put leaders there, whatever comes of this run.", words.Brokers(brokers, words.All))
 	}
 	for began := c.Clock.Now(); !c.marksShow(ctx, brokers, demoted); {
-		if c.Clock.Since(began) > goal.Patience || !c.pause(ctx, goal.Again) {
+		if c.Clock.Since(began) > goal.SettleTimeout || !c.pause(ctx, goal.RecheckInterval) {
 			return fmt.Errorf("not all brokers show the change of the option %s; run the same command again", observed.DemotionMark(brokers[0]))
 		}
 	}

@@ -59,7 +59,7 @@ func (c *Command) removeLeftovers(ctx context.Context, file planFile) error {
 			c.Console.Stream.noteMessage("The throttles that were left behind are removed.")
 			return nil
 		}
-		if c.Clock.Since(began) >= goal.Patience || !c.pause(ctx, goal.Again) {
+		if c.Clock.Since(began) >= goal.SettleTimeout || !c.pause(ctx, goal.RecheckInterval) {
 			c.sayResult("Kafka still shows %s. Run the same command again, or remove them with kafka-configs.sh.", &left)
 			return ErrIncomplete
 		}

@@ -93,7 +93,7 @@ func refuseContradictions(op *placement.Operation) error {
 		if slices.Contains(scope.ExcludedBrokers, id) {
 			return fmt.Errorf("%s places replicas on broker %d: remove it from --exclude-brokers", flag, id)
 		}
-		if scope.Bars(id) {
+		if scope.ExcludesBroker(id) {
 			return fmt.Errorf("%s places replicas on broker %d: add it to --to-brokers, or remove that flag", flag, id)
 		}
 	}
@@ -155,7 +155,7 @@ func refuseEmptyScope(s *proposal.Snapshot, scope placement.Scope, topics []stri
 	if len(topics) > 0 && !slices.ContainsFunc(topics, includes) {
 		return errors.New("--exclude-topics leaves no topic to move: exclude fewer")
 	}
-	if !slices.ContainsFunc(s.Brokers, func(b proposal.BrokerSnapshot) bool { return !scope.Bars(b.ID) }) {
+	if !slices.ContainsFunc(s.Brokers, func(b proposal.BrokerSnapshot) bool { return !scope.ExcludesBroker(b.ID) }) {
 		return errors.New("--to-brokers or --exclude-brokers leaves no broker to move replicas to: allow more")
 	}
 	return nil

@@ -49,7 +49,7 @@ func Default() Operator {
 			ResyncInterval:     2 * time.Minute,
 			EmptyFor:           scaledown.DefaultInterval,
 			EmptyForUncordoned: scaledown.DefaultUncordonedInterval,
-			ImbalanceFor:       leadership.DefaultLasts,
+			ImbalanceFor:       leadership.DefaultImbalanceDuration,
 			Workers:            4,
 			Certificates:       true,
 			// CoreDNS and the JVM each keep an address for up to 30 s.

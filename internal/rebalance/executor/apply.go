@@ -15,7 +15,7 @@ var errNotAnswered = errors.New("kafka did not answer for it")
 // apply carries out a decision. It may fail after any of its writes: the next turn continues from the
 // observed state.
 func (e *Executor) apply(ctx context.Context, d *decision) error {
-	for _, write := range []func(context.Context, *decision) error{e.cancel, e.list, e.setRates, e.assignDirs, e.dropChangedPartitions, e.reassign, e.elect, e.unlist} {
+	for _, write := range []func(context.Context, *decision) error{e.cancel, e.addThrottledReplicas, e.setRates, e.assignDirs, e.dropChangedPartitions, e.reassign, e.elect, e.removeThrottledReplicas} {
 		if err := write(ctx, d); err != nil {
 			return err
 		}
@@ -31,27 +31,27 @@ func (e *Executor) cancel(ctx context.Context, d *decision) error {
 	if err != nil {
 		return err
 	}
-	for _, of := range d.cancels {
-		if err := answers[of]; err != nil {
-			e.history.refusedCancels[of] = e.history.refusedCancels[of].repeated(d.now.at, err)
+	for _, tp := range d.cancels {
+		if err := answers[tp]; err != nil {
+			e.history.refusedCancels[tp] = e.history.refusedCancels[tp].repeated(d.now.at, err)
 			continue
 		}
-		delete(e.history.refusedCancels, of)
-		e.history.sent[of] = sent{begun: d.now.at, at: d.now.at, replicas: d.step(of.Topic, of.Partition).held, cancelled: true}
+		delete(e.history.refusedCancels, tp)
+		e.history.accepted[tp] = acceptedAssignment{acceptedAt: d.now.at, lastSeenAt: d.now.at, replicas: d.step(tp.Topic, tp.Partition).existing, cancelled: true}
 	}
 	return nil
 }
 
-// list adds throttled replicas. Steps that cannot be throttled do not begin.
-func (e *Executor) list(ctx context.Context, d *decision) error {
+// addThrottledReplicas adds throttled replicas. Steps that cannot be throttled do not begin.
+func (e *Executor) addThrottledReplicas(ctx context.Context, d *decision) error {
 	if len(d.throttle) == 0 {
 		return nil
 	}
 	answers, err := e.kafka.AddThrottledReplicas(ctx, d.throttle)
 	for _, topic := range slices.Sorted(maps.Keys(d.throttle)) {
 		refused, answered := answers[topic]
-		if !hopeless(err) && !hopeless(refused) { // else it surely had no effect
-			e.history.list(topic, d.throttle[topic], true)
+		if !isPermanent(err) && !isPermanent(refused) { // else it surely had no effect
+			e.history.recordThrottleEntries(topic, d.throttle[topic], true)
 		}
 		if !answered {
 			refused = errNotAnswered
@@ -59,8 +59,8 @@ func (e *Executor) list(ctx context.Context, d *decision) error {
 		switch {
 		case err != nil:
 		case refused != nil:
-			e.history.refuse(topicKey(topic), d.now.at, fmt.Errorf("throttle topic %s: %w", topic, refused))
-			d.holdBack(func(s *step) bool { return s.Topic == topic })
+			e.history.recordRefusal(topicKey(topic), d.now.at, fmt.Errorf("throttle topic %s: %w", topic, refused))
+			d.postponeCopies(func(s *step) bool { return s.Topic == topic })
 		default:
 			delete(e.history.refusals, topicKey(topic))
 		}
@@ -68,7 +68,7 @@ func (e *Executor) list(ctx context.Context, d *decision) error {
 	return err
 }
 
-func (e *Executor) unlist(ctx context.Context, d *decision) error {
+func (e *Executor) removeThrottledReplicas(ctx context.Context, d *decision) error {
 	if len(d.unthrottle) == 0 {
 		return nil
 	}
@@ -77,59 +77,61 @@ func (e *Executor) unlist(ctx context.Context, d *decision) error {
 		return err
 	}
 	for topic, entries := range d.unthrottle {
-		err, before := answers[topic], e.history.refusedRemovals[topic]
-		if !hopeless(err) {
-			// Such as a timeout, after which the entries may be gone: the brokers will show it.
+		err := answers[topic]
+		before := e.history.refusedRemovals[topic]
+		if !isPermanent(err) {
+			// After an error such as a timeout the entries may be gone. The next observation shows whether they are.
 			before = refusal{}
-			e.history.list(topic, entries, false)
+			e.history.recordThrottleEntries(topic, entries, false)
 		}
-		if delete(e.history.refusedRemovals, topic); err != nil {
-			before.wait = min(before.wait, restoreBound/12) // several attempts have to fit
+		delete(e.history.refusedRemovals, topic)
+		if err != nil {
+			before.backoff = min(before.backoff, restoreTimeout/12) // several attempts have to fit
 			e.history.refusedRemovals[topic] = before.repeated(d.now.at, err)
 		}
 	}
 	return nil
 }
 
-// setRates sets those of brokers. Copies to, from or within one that cannot be throttled do not begin.
+// setRates sets the throttle rates of brokers. No copy starts to, from or within a broker that cannot be throttled.
 func (e *Executor) setRates(ctx context.Context, d *decision) error {
 	for _, id := range slices.Sorted(maps.Keys(d.rates)) {
 		err := e.kafka.SetThrottleRates(ctx, id, d.rates[id])
-		if !hopeless(err) { // else it surely had no effect
+		if !isPermanent(err) { // else it surely had no effect
 			e.history.brokers.rates[id] = observed.From(d.rates[id], err)
-			e.history.written[id] = e.history.brokers.rates[id]
-			e.history.throttled[id] = e.history.throttled[id] || !sameRates(d.rates[id], d.original(id))
+			e.history.writtenRates[id] = e.history.brokers.rates[id]
+			e.history.throttledBrokers[id] = e.history.throttledBrokers[id] || !sameRates(d.rates[id], d.originalRates(id))
 		}
 		if ctx.Err() != nil {
 			return ctx.Err()
 		}
 		if err != nil {
-			e.brokerNotThrottled(d, id, err)
+			e.postponeUnthrottledMoves(d, id, err)
 		}
 	}
 	return nil
 }
 
-func (e *Executor) brokerNotThrottled(d *decision, id int32, err error) {
-	if !d.up(id) {
-		e.history.unrestored[id]++
+func (e *Executor) postponeUnthrottledMoves(d *decision, id int32, err error) {
+	if !d.isUp(id) {
+		e.history.failedRestores[id]++
 	}
-	e.history.deny(d.now.at, err)
-	held := d.holdBack(func(s *step) bool { return slices.Contains(s.held, id) || slices.Contains(s.next, id) })
-	for of := range d.dirs[id] {
-		begins := func(p place) bool { return p.broker.ID == id && p.changed && p.arrived < 0 }
-		if slices.ContainsFunc(d.step(of.Topic, of.Partition).places, begins) {
-			delete(d.dirs[id], of)
-			held = append(held, of)
+	e.history.recordDenial(d.now.at, err)
+	held := d.postponeCopies(func(s *step) bool { return slices.Contains(s.existing, id) || slices.Contains(s.nextAssignment, id) })
+	for tp := range d.dirs[id] {
+		begins := func(p dirMove) bool { return p.broker.ID == id && p.isAltered && p.copiedBytes < 0 }
+		if slices.ContainsFunc(d.step(tp.Topic, tp.Partition).dirMoves, begins) {
+			delete(d.dirs[id], tp)
+			held = append(held, tp)
 		}
 	}
-	for _, of := range held {
-		e.history.refuse(of, d.now.at, err)
+	for _, tp := range held {
+		e.history.recordRefusal(tp, d.now.at, err)
 	}
 }
 
-// holdBack removes steps from the decision that would begin to copy replicas, and returns them.
-func (d *decision) holdBack(which func(*step) bool) (held []observed.TopicPartition) {
+// postponeCopies removes steps from the decision that would begin to copy replicas, and returns them.
+func (d *decision) postponeCopies(which func(*step) bool) (held []observed.TopicPartition) {
 	for topic, partitions := range d.reassign {
 		for id := range partitions {
 			if s := d.step(topic, id); len(s.adding) > 0 && which(s) {
@@ -150,19 +152,20 @@ func (e *Executor) assignDirs(ctx context.Context, d *decision) error {
 		if ctx.Err() != nil {
 			return ctx.Err()
 		}
-		for of, path := range d.dirs[id] {
-			refused, s := answers[of], d.step(of.Topic, of.Partition)
+		for tp, path := range d.dirs[id] {
+			refused := answers[tp]
+			s := d.step(tp.Topic, tp.Partition)
 			if err != nil {
 				refused = err
 			}
 			switch {
-			case refused == nil && s.phase == placing:
-				delete(e.history.refusals, of)
+			case refused == nil && s.phase == movingDirs:
+				delete(e.history.refusals, tp)
 			// The name of a future log would be too long (ReplicaManager.alterReplicaLogDirs). Kafka chooses
 			// the directory of such a new replica.
-			case refused == nil, s.phase != placing && errors.Is(refused, observed.ErrInvalidTopic):
-			case s.phase == placing || len(d.holdBack(func(other *step) bool { return other == s })) > 0:
-				e.history.refuse(of, d.now.at, fmt.Errorf("choose log directory %s of broker %d: %w", path, id, refused))
+			case refused == nil, s.phase != movingDirs && errors.Is(refused, observed.ErrInvalidTopic):
+			case s.phase == movingDirs || len(d.postponeCopies(func(other *step) bool { return other == s })) > 0:
+				e.history.recordRefusal(tp, d.now.at, fmt.Errorf("choose log directory %s of broker %d: %w", path, id, refused))
 			}
 		}
 	}
@@ -183,24 +186,24 @@ func (e *Executor) reassign(ctx context.Context, d *decision) error {
 	}
 	for topic, partitions := range d.reassign {
 		for id, replicas := range partitions {
-			of := observed.TopicPartition{Topic: topic, Partition: id}
+			tp := observed.TopicPartition{Topic: topic, Partition: id}
 			err, answered := answers[topic][id]
 			if !answered {
 				err = errNotAnswered
 			}
 			if err != nil {
-				e.history.refuse(of, d.now.at, err)
+				e.history.recordRefusal(tp, d.now.at, err)
 				continue
 			}
-			delete(e.history.refusals, of)
-			delete(e.history.refusedCancels, of)
-			e.history.sent[of] = sent{begun: d.now.at, at: d.now.at, replicas: replicas}
+			delete(e.history.refusals, tp)
+			delete(e.history.refusedCancels, tp)
+			e.history.accepted[tp] = acceptedAssignment{acceptedAt: d.now.at, lastSeenAt: d.now.at, replicas: replicas}
 			s := d.step(topic, id)
-			if d.reloads(s) {
-				e.history.reloadedAt = d.now.at
+			if d.movesCoordinator(s) {
+				e.history.coordinatorMovedAt = d.now.at
 			}
 			for _, broker := range s.adding {
-				e.history.arrivals[replica{of, broker}] = arriving{bytes: s.Bytes}
+				e.history.arrivals[replica{tp, broker}] = pendingArrival{bytes: s.Bytes}
 			}
 		}
 	}
@@ -215,11 +218,11 @@ func (e *Executor) elect(ctx context.Context, d *decision) error {
 	if err != nil {
 		return err
 	}
-	for _, of := range d.elect {
-		e.history.elections[of]++
-		e.history.deny(d.now.at, answers[of])
-		if coordinates(of.Topic) {
-			e.history.reloadedAt = d.now.at
+	for _, tp := range d.elect {
+		e.history.elections[tp]++
+		e.history.recordDenial(d.now.at, answers[tp])
+		if isCoordinatorTopic(tp.Topic) {
+			e.history.coordinatorMovedAt = d.now.at
 		}
 	}
 	return nil

@@ -11,12 +11,12 @@ type broker struct {
 	observed.Broker
 	// cordoned is false where that is not known.
 	cordoned, cordonKnown bool
-	// behind brokers have a replica out of sync that is not being moved.
-	behind bool
-	// dirs are its log directories; unread is why they are not known.
-	dirs   []dir
-	shown  []observed.LogDir
-	unread error
+	// hasReplicaOutOfISR does not count replicas that are being added.
+	hasReplicaOutOfISR bool
+	// dirs are its log directories, and dirsErr is why they are not known.
+	dirs         []dir
+	reportedDirs []observed.LogDir
+	dirsErr      error
 	// in are the copies to it, out those from partitions that it leads, within those between its log
 	// directories.
 	in, out, within flow
@@ -26,33 +26,33 @@ type broker struct {
 // cancelled copies, which Kafka deletes after a minute (file.delete.delay.ms).
 type dir struct {
 	observed.LogDir
-	coming, freeing int64
-	// late is the part of coming that belongs to cancelled copies.
-	late int64
+	incoming, pendingDeletion int64
+	// lateBytes is the part of incoming that belongs to cancelled copies.
+	lateBytes int64
 }
 
 // flow is what is copied in one direction.
 type flow struct {
-	// moves in flight and the bytes that they lack.
+	// moves counts the copies in flight, and bytes is what they still have to copy.
 	moves int
 	bytes int64
 	// total bytes that will be copied until the end of the run.
 	total int64
-	// written is what producers add a second to the partitions that are throttled.
-	written float64
-	// yields reports that a follower has to catch up which somebody else has throttled: the rate is
-	// no lower than before the run. paused reports that a disk would become too full.
-	yields, paused bool
+	// produceRate is the bytes per second that producers write to the throttled partitions.
+	produceRate float64
+	// hasForeignCatchUp reports that a follower which somebody else has throttled is outside the ISR, so the rate must not
+	// be lower than before the run. paused reports that a disk would become too full.
+	hasForeignCatchUp, paused bool
 }
 
-func (d *decision) setBrokers() {
+func (d *decision) indexBrokers() {
 	d.brokers = make(map[int32]*broker, len(d.now.registration.Brokers))
 	cluster := observed.Cluster{LogDirs: d.now.dirs}
 	for _, r := range d.now.registration.Brokers {
-		b := &broker{Broker: r, unread: d.now.dirs[r.ID].Err()}
+		b := &broker{Broker: r, dirsErr: d.now.dirs[r.ID].Err()}
 		b.cordoned, b.cordonKnown = cluster.Cordoned(r.ID)
-		b.shown, _ = d.now.dirs[r.ID].Get()
-		for _, in := range b.shown {
+		b.reportedDirs, _ = d.now.dirs[r.ID].Get()
+		for _, in := range b.reportedDirs {
 			b.dirs = append(b.dirs, d.history.withCancelled(r.ID, in, d.now.dirsAt))
 		}
 		d.brokers[r.ID] = b
@@ -64,22 +64,22 @@ func (d *decision) setBrokers() {
 		}
 		for _, id := range p.Replicas {
 			if b := d.brokers[id]; b != nil && !slices.Contains(p.InSync, id) && !slices.Contains(p.Adding, id) {
-				b.behind = true
+				b.hasReplicaOutOfISR = true
 			}
 		}
 	}
 }
 
-// up reports whether a broker is registered and not fenced.
-func (d *decision) up(id int32) bool { return d.brokers[id] != nil && !d.brokers[id].Fenced }
+// isUp reports whether a broker is registered and not fenced.
+func (d *decision) isUp(id int32) bool { return d.brokers[id] != nil && !d.brokers[id].Fenced }
 
-// open reports whether Kafka surely takes lists that name the broker.
-func (b *broker) open() bool { return b != nil && b.cordonKnown && !b.cordoned }
+// isAssignable reports whether Kafka is known to accept assignments that name the broker.
+func (b *broker) isAssignable() bool { return b != nil && b.cordonKnown && !b.cordoned }
 
-// held returns the replica of a partition on a broker, and the index of its log directory;
-// -1 without one. With future set it is the one that is to replace the present one.
-func (b *broker) held(of observed.TopicPartition, future bool) (observed.Replica, int) {
-	return observed.FindReplica(b.shown, of, future)
+// findLog returns the broker's log of a partition, and the index of its log directory, or -1 if it has none. With
+// future it looks for the future log of a move between log directories.
+func (b *broker) findLog(tp observed.TopicPartition, future bool) (observed.Replica, int) {
+	return observed.FindReplica(b.reportedDirs, tp, future)
 }
 
 // destination is the log directory that a new replica goes to: the planned one, else
@@ -120,7 +120,7 @@ func (d *decision) addFlows() {
 		}
 		leader := d.brokers[s.current.Leader]
 		for _, id := range s.To {
-			if slices.Contains(s.held, id) {
+			if slices.Contains(s.existing, id) {
 				continue
 			}
 			if b := d.brokers[id]; b != nil {
@@ -133,11 +133,11 @@ func (d *decision) addFlows() {
 	}
 }
 
-// addInFlight counts what a reassignment in flight still copies. One to a broker that is
-// down takes nothing from the leader, nor does one that is in sync and waits for other replicas.
+// addInFlight counts what a reassignment in flight still has to copy. A new replica costs the leader nothing while its
+// broker is down, or when it is in the ISR and only waits for other replicas.
 func (d *decision) addInFlight(s *step) {
-	size := d.size(s)
-	if coordinates(s.Topic) && slices.Contains(s.current.Removing, s.current.Leader) {
+	size := d.replicaSize(s)
+	if isCoordinatorTopic(s.Topic) && slices.Contains(s.current.Removing, s.current.Leader) {
 		d.coordinators++
 	}
 	for _, id := range s.adding {
@@ -145,40 +145,41 @@ func (d *decision) addInFlight(s *step) {
 		if b == nil {
 			continue
 		}
-		c := copied{step: s, broker: b}
-		replica, at := b.held(s.key(), false)
+		c := replicaCopy{step: s, broker: b}
+		replica, at := b.findLog(s.key(), false)
 		if at >= 0 {
 			c.dir = &b.dirs[at]
 		} else {
 			c.dir = b.destination(s.LogDirs[id])
 		}
-		c.bytes, c.left = replica.Bytes, max(0, size-replica.Bytes)
+		c.bytes = replica.Bytes
+		c.remainingBytes = max(0, size-replica.Bytes)
 		if c.dir != nil {
-			c.dir.coming += c.left
+			c.dir.incoming += c.remainingBytes
 		}
 		s.copies = append(s.copies, c)
 		if !b.Fenced && !slices.Contains(s.current.InSync, id) {
-			b.in.add(c.left)
+			b.in.add(c.remainingBytes)
 			if leader := d.brokers[s.current.Leader]; leader != nil {
-				leader.out.add(c.left)
+				leader.out.add(c.remainingBytes)
 			}
 		}
 	}
 }
 
-// copied is a replica that is in flight: how much has arrived, and what is left.
-type copied struct {
-	step        *step
-	broker      *broker
-	dir         *dir
-	bytes, left int64
+// replicaCopy is a replica that is in flight: how much has arrived, and what is left.
+type replicaCopy struct {
+	step                  *step
+	broker                *broker
+	dir                   *dir
+	bytes, remainingBytes int64
 }
 
-// size of a replica of the step's partition.
-func (d *decision) size(s *step) int64 {
+// replicaSize is the current size of the leader's log, or else the size in the proposal.
+func (d *decision) replicaSize(s *step) int64 {
 	if s.current != nil {
 		if b := d.brokers[s.current.Leader]; b != nil {
-			if replica, dir := b.held(s.key(), false); dir >= 0 {
+			if replica, dir := b.findLog(s.key(), false); dir >= 0 {
 				return replica.Bytes
 			}
 		}

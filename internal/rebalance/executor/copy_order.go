@@ -6,9 +6,9 @@ import (
 	"strings"
 )
 
-// begin starts what is ready, as far as limits allow. As each broker takes only a few moves at a
-// time, all of them are busy.
-func (d *decision) begin() {
+// startReadySteps starts as many ready steps as the limits allow. The limits are per broker, so the work is spread
+// over all brokers.
+func (d *decision) startReadySteps() {
 	var candidates []candidate
 	for i := range d.steps {
 		s := &d.steps[i]
@@ -20,7 +20,7 @@ func (d *decision) begin() {
 			continue
 		}
 		leader := d.brokers[s.current.Leader]
-		if !d.hasPlace(s, leader) {
+		if !d.hasCopySlots(s, leader) {
 			continue
 		}
 		candidates = append(candidates, d.candidate(s, leader))
@@ -31,8 +31,8 @@ func (d *decision) begin() {
 	}
 }
 
-// firstToStart compares two steps by which is started first. The brokers that have most to copy decide
-// how long it all takes, so theirs goes first, large partitions before small ones.
+// firstToStart orders the candidates. The brokers with the most to copy determine how long the run takes, so their
+// partitions go first, and large partitions go before small ones.
 func firstToStart(a, b candidate) int {
 	return cmp.Or(cmp.Compare(b.most, a.most), cmp.Compare(b.sum, a.sum), cmp.Compare(b.step.Bytes, a.step.Bytes),
 		strings.Compare(a.step.Topic, b.step.Topic), cmp.Compare(a.step.Partition, b.step.Partition))
@@ -49,41 +49,42 @@ func (d *decision) candidate(s *step, leader *broker) candidate {
 	c := candidate{step: s, most: leader.out.total, sum: leader.out.total}
 	for _, id := range s.adding {
 		in := d.brokers[id].in.total
-		c.most, c.sum = max(c.most, in), c.sum+in
+		c.most = max(c.most, in)
+		c.sum = c.sum + in
 	}
 	return c
 }
 
 // tryReorder starts a step that copies nothing.
 func (d *decision) tryReorder(s *step) {
-	if d.reorders >= d.leaderMoves() || d.reloads(s) && !d.mayReload() {
+	if d.reorders >= d.leaderMoves() || d.movesCoordinator(s) && !d.tryMoveCoordinator() {
 		return
 	}
 	d.reorders++
 	d.start(s)
 }
 
-// tryCopy starts a step that copies replicas, if its brokers have a place for it.
+// tryCopy starts a step that copies replicas, if its brokers have a free slot and enough disk space.
 func (d *decision) tryCopy(s *step) {
 	leader := d.brokers[s.current.Leader]
-	if !d.hasPlace(s, leader) || !d.throttleKnown(s) || !d.hasListRoom(s) {
+	if !d.hasCopySlots(s, leader) || !d.throttleKnown(s) || !d.hasListRoom(s) {
 		return
 	}
-	size := max(s.Bytes, d.size(s))
+	size := max(s.Bytes, d.replicaSize(s))
 	for _, id := range s.adding {
 		b := d.brokers[id]
-		if reason, why := b.room(b.destination(s.LogDirs[id]), size); reason != "" {
+		if reason, why := b.checkFreeSpace(b.destination(s.LogDirs[id]), size); reason != "" {
 			s.wait(reason, "%s", why)
 			return
 		}
 	}
-	if d.reloads(s) && !d.mayReload() {
+	if d.movesCoordinator(s) && !d.tryMoveCoordinator() {
 		return
 	}
 	for _, id := range s.adding {
 		b := d.brokers[id]
 		dir := b.destination(s.LogDirs[id])
-		dir.coming += size
+		dir.incoming += size
 		b.in.add(size)
 		leader.out.add(size)
 		if dir.Path == s.LogDirs[id] {
@@ -93,15 +94,15 @@ func (d *decision) tryCopy(s *step) {
 	d.start(s)
 }
 
-// reloads reports whether a coordinator changes with the next list, as its leader goes.
-func (d *decision) reloads(s *step) bool {
-	return coordinates(s.Topic) && !slices.Contains(s.next, s.current.Leader)
+// movesCoordinator reports whether the next assignment removes the leader of a coordinator's partition.
+func (d *decision) movesCoordinator(s *step) bool {
+	return isCoordinatorTopic(s.Topic) && !slices.Contains(s.nextAssignment, s.current.Leader)
 }
 
 func (d *decision) start(s *step) {
 	if d.reassign[s.Topic] == nil {
 		d.reassign[s.Topic] = map[int32][]int32{}
 	}
-	d.reassign[s.Topic][s.Partition] = s.next
+	d.reassign[s.Topic][s.Partition] = s.nextAssignment
 	s.started = true
 }

@@ -6,8 +6,8 @@ import (
 )
 
 // mayDelete reports whether replicas of a partition may be deleted at once, as a cancellation does with
-// those that are being added, and a shorter list with those that it omits. Kafka does that whatever
-// min.insync.replicas is (PartitionReassignmentRevert), and trusts the in-sync replicas, among which a dead
+// those that are being added, and a shorter assignment with those that it omits. Kafka does that whatever
+// min.insync.replicas is (PartitionReassignmentRevert), and trusts the ISR, in which a dead
 // broker stays until its session ends. So the brokers themselves have to show, in this turn:
 //
 //   - that at least one replica stays that is in sync and has every record of the reading before;
@@ -15,9 +15,9 @@ import (
 //
 // Otherwise the step says why it waits.
 func (d *decision) mayDelete(s *step, staying, deleted []int32) bool {
-	earlier, read := d.now.logs.earlier[s.key()]
+	earlier, read := d.now.logs.previousEnds[s.key()]
 	if !d.now.dirsAt.Equal(d.now.at) {
-		d.askAgain = true
+		d.needsFreshDisks = true
 		return false
 	}
 	complete := func(id int32) bool {
@@ -34,25 +34,25 @@ func (d *decision) mayDelete(s *step, staying, deleted []int32) bool {
 	if _, shown := d.now.logs.ends[replica{s.key(), lacking[0]}]; !shown {
 		state = "does not answer"
 	}
-	s.say(OutOfSync, "the replica on broker %d %s, so the one on broker %d is not deleted; start broker %d if it is down", lacking[0], state, deleted[0], lacking[0])
+	s.setReason(OutOfSync, "the replica on broker %d %s, so the one on broker %d is not deleted; start broker %d if it is down", lacking[0], state, deleted[0], lacking[0])
 	return false
 }
 
-// tryCancel takes a reassignment back if that is safe, and reports whether it does.
+// tryCancel cancels a reassignment if that is safe, and reports whether it does.
 func (d *decision) tryCancel(s *step) bool {
 	if s.cancelled || !s.current.Reassigning() {
 		return false
 	}
 	if r, refused := d.history.refusedCancels[s.key()]; refused {
-		s.say(Refused, "Kafka did not cancel its reassignment: %v", r.err)
-		if d.now.at.Before(r.until) {
+		s.setReason(Refused, "Kafka did not cancel its reassignment: %v", r.err)
+		if d.now.at.Before(r.retryAt) {
 			return false
 		}
 	}
-	// One that adds nothing only waits to remove replicas.
-	if len(s.adding) > 0 && !d.mayDelete(s, s.held, s.adding) {
+	// Cancelling a reassignment that only removes replicas deletes nothing.
+	if len(s.adding) > 0 && !d.mayDelete(s, s.existing, s.adding) {
 		if s.reason == OutOfSync {
-			s.why = fmt.Sprintf("it cannot be cancelled: %s", s.why)
+			s.message = fmt.Sprintf("it cannot be cancelled: %s", s.message)
 		}
 		return false
 	}

@@ -11,14 +11,14 @@ import (
 )
 
 const (
-	// stopBound is how long a stop waits for what it cannot cancel. Then that is left to Kafka.
-	stopBound = 2 * time.Minute
-	// restoreBound is how long a run tries to restore throttles when nothing else is left.
-	restoreBound = 3 * time.Minute
+	// cancelTimeout is how long a stop waits for what it cannot cancel. Then that is left to Kafka.
+	cancelTimeout = 2 * time.Minute
+	// restoreTimeout is how long a run tries to restore throttles when nothing else is left.
+	restoreTimeout = 3 * time.Minute
 )
 
-// stopwatch measures for how long something has been so. Time in which Kafka could not be observed does not
-// count: nothing was tried in it.
+// stopwatch measures how long a condition has been true. Time in which Kafka could not be observed does not count,
+// because nothing was tried in it.
 type stopwatch struct {
 	last time.Time
 	ran  time.Duration
@@ -30,7 +30,7 @@ func (w *stopwatch) tick(now time.Time, running bool) {
 		return
 	}
 	if !w.last.IsZero() {
-		w.ran += min(now.Sub(w.last), settle)
+		w.ran += min(now.Sub(w.last), maxMetadataLag)
 	}
 	w.last = now
 }
@@ -38,54 +38,60 @@ func (w *stopwatch) tick(now time.Time, running bool) {
 // end gives the run its final state, if nothing is left to do or the rest cannot be done.
 func (d *decision) end() {
 	p := &d.progress
-	bound := restoreBound
-	if d.history.denial.final {
-		bound = insists
+	bound := restoreTimeout
+	if d.history.denial.isFinal {
+		bound = refusalGracePeriod
 	}
 	switch {
-	case d.atRest && d.now.allTopics:
+	case d.isIdle && d.now.hasAllTopics:
 	case d.stepsEnded && d.history.restoring.ran >= bound:
 		d.leaveThrottles()
 	default:
 		return
 	}
 	d.warnOfBrokersDown()
-	p.State, p.Again, p.Throttle, p.Rate, p.Warnings = Done, 0, 0, 0, d.warnings
+	p.State = Done
+	p.Again = 0
+	p.Throttle = 0
+	p.Rate = 0
+	p.Warnings = d.warnings
 	refused := slices.IndexFunc(p.Waits, func(w Wait) bool { return w.Reason == Refused })
 	switch {
-	case d.history.denial.final:
-		p.State, p.Note = Failed, d.history.denial.err.Error()
+	case d.history.denial.isFinal:
+		p.State = Failed
+		p.Note = d.history.denial.err.Error()
 	case d.settings.Stop && p.Finished+p.Skipped < p.Partitions:
 		p.State = Stopped
 	case d.failures > 0 && refused >= 0:
-		p.State, p.Note = Failed, p.Waits[refused].Message
+		p.State = Failed
+		p.Note = p.Waits[refused].Message
 	}
 }
 
-const removeThrottles = "remove them with `sluice rebalance --stop` or kafka-configs.sh"
+const removeThrottlesHint = "remove them with `sluice rebalance --stop` or kafka-configs.sh"
 
 // leaveThrottles gives up on what could not be restored.
 func (d *decision) leaveThrottles() {
 	if brokers := slices.Sorted(maps.Keys(d.rates)); len(brokers) > 0 {
-		d.warn("the throttle rates of %s could not be restored; %s", words.Brokers(brokers, maxNamed), removeThrottles)
+		d.warn("the throttle rates of %s could not be restored; %s", words.Brokers(brokers, maxNamed), removeThrottlesHint)
 	}
 	if topics := slices.Sorted(maps.Keys(d.unthrottle)); len(topics) > 0 {
-		d.warn("the throttled replicas of %s may still be listed; %s", words.Named("topic", topics, maxNamed), removeThrottles)
+		d.warn("the throttled replicas of %s may still be listed; %s", words.Named("topic", topics, maxNamed), removeThrottlesHint)
 	}
-	for _, w := range d.unrestored[:min(len(d.unrestored), maxNamed)] {
-		d.warn("throttles may be left, because %s; %s", w.Message, removeThrottles)
+	for _, w := range d.throttleWaits[:min(len(d.throttleWaits), maxNamed)] {
+		d.warn("throttles may be left, because %s; %s", w.Message, removeThrottlesHint)
 	}
 	d.actions = actions{}
 }
 
-// warnOfBrokersDown names those that went down with the rate of this run. One that is being removed is
-// expected to.
+// warnOfBrokersDown names the brokers that stopped while they had this run's throttle rate. That is normal for a
+// broker that is being removed.
 func (d *decision) warnOfBrokersDown() {
 	var brokers []int32
-	for _, id := range slices.Sorted(maps.Keys(d.history.written)) {
-		rates, known := d.history.written[id].Get()
+	for _, id := range slices.Sorted(maps.Keys(d.history.writtenRates)) {
+		rates, known := d.history.writtenRates[id].Get()
 		removed := d.proposal.Operation.Mode == placement.RemoveBrokers && slices.Contains(d.proposal.Operation.Brokers, id)
-		if !d.up(id) && !removed && d.history.throttled[id] && (!known || !sameRates(rates, d.original(id))) {
+		if !d.isUp(id) && !removed && d.history.throttledBrokers[id] && (!known || !sameRates(rates, d.originalRates(id))) {
 			brokers = append(brokers, id)
 		}
 	}
@@ -98,10 +104,14 @@ func (d *decision) warn(format string, args ...any) {
 	d.warnings = append(d.warnings, fmt.Sprintf(format, args...))
 }
 
-// unobservable is the end of a run whose user may no longer read the cluster.
-func (h *history) unobservable() Progress {
+// deniedProgress is the end of a run whose user may no longer read the cluster.
+func (h *history) deniedProgress() Progress {
 	p := h.progress
-	p.State, p.Again, p.Note, p.Waits, p.TopicWaits = Failed, 0, h.denial.err.Error(), nil, nil
-	p.Warnings = []string{"reassignments may still be in flight, and throttles may be left; when they have ended, " + removeThrottles}
+	p.State = Failed
+	p.Again = 0
+	p.Note = h.denial.err.Error()
+	p.Waits = nil
+	p.TopicWaits = nil
+	p.Warnings = []string{"reassignments may still be in flight, and throttles may be left; when they have ended, " + removeThrottlesHint}
 	return p
 }

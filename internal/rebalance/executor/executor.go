@@ -38,11 +38,12 @@ func New(kafka Kafka, p *proposal.Proposal, clock clock.PassiveClock) *Executor 
 // Turn observes the cluster, continues the run, and reports its progress. Call it again after Progress.Again,
 // as long as the run is Running. After an error call it again with a backoff.
 func (e *Executor) Turn(ctx context.Context, s Settings) (Progress, error) {
-	s.Stop = s.Stop || e.history.denial.final
+	s.Stop = s.Stop || e.history.denial.isFinal
 	now, err := e.observe(ctx, s)
 	if err != nil {
-		if e.history.deny(e.clock.Now(), err); hopeless(err) && e.history.denial.final {
-			return e.history.unobservable(), nil
+		e.history.recordDenial(e.clock.Now(), err)
+		if isPermanent(err) && e.history.denial.isFinal {
+			return e.history.deniedProgress(), nil
 		}
 		return Progress{}, fmt.Errorf("rebalance: %w", err)
 	}
@@ -51,14 +52,26 @@ func (e *Executor) Turn(ctx context.Context, s Settings) (Progress, error) {
 	err = e.apply(ctx, d)
 	e.history.remember(d)
 	if err != nil {
-		e.history.deny(now.at, err)
+		e.history.recordDenial(now.at, err)
 		return Progress{}, fmt.Errorf("rebalance: %w", err)
 	}
 	return d.progress, nil
 }
 
-// decide is pure: the same proposal, observations, settings and history yield the same
-// decision.
+// decide is pure: the same proposal, observations, settings and history yield the same decision. Its steps
+// depend on each other in this order:
+//
+//  1. The brokers, the demotions and the rate come first, because the phase of each step and all limits depend on them.
+//  2. Everything in flight is counted before anything starts: bandwidth, produce rates, the throttles of others and disk
+//     space. Each start then uses up a part of what is left.
+//  3. Copies that would fill a disk are cancelled before new ones are chosen.
+//  4. Reassignments start before elections, which share the limit on coordinators with them, and before moves between log
+//     directories, which get the remaining disk space. The order of replicas is restored only where nothing else starts.
+//     A stop cancels instead, and after cancelTimeout leaves the rest to Kafka.
+//  5. Stalls are found after that, because they only explain copies for which no other reason is known.
+//  6. The throttles are derived from what will be in flight after this turn. They are written before the reassignments all
+//     the same: see actions.
+//  7. The report comes last, because a run has ended only when a turn has nothing to write.
 func decide(p *proposal.Proposal, now *observation, s Settings, h *history) *decision {
 	d := &decision{
 		proposal: p, now: now, settings: s, history: h, listBytes: map[string]int{},
@@ -67,33 +80,33 @@ func decide(p *proposal.Proposal, now *observation, s Settings, h *history) *dec
 			rates: map[int32]observed.ThrottleRates{}, dirs: map[int32]map[observed.TopicPartition]string{}, reassign: map[string]map[int32][]int32{},
 		},
 	}
-	d.setBrokers()
+	d.indexBrokers()
 	d.findDemotions()
-	d.setRate()
+	d.chooseRate()
 	d.classify()
 	d.addFlows()
-	d.addWritten()
+	d.addProduceRates()
 	d.addThrottledByOthers()
 	d.addArrivals()
 	switch {
 	case !s.Stop:
-		d.relieveDisks()
-		d.repeatDirs()
-		d.begin()
+		d.protectDisks()
+		d.resendLogDirs()
+		d.startReadySteps()
 		d.electLeaders()
 		d.restoreOrder()
-		d.movePlaces()
-	case h.stopping.ran < stopBound:
-		d.stop()
+		d.planDirMoves()
+	case h.stopping.ran < cancelTimeout:
+		d.cancelReassignments()
 		d.restoreOrder()
-		d.movePlaces()
+		d.planDirMoves()
 	default:
 		d.leaveInFlight()
 	}
 	d.findStalls()
 	if !h.onlyLeaders {
-		d.setLists()
-		d.setRates()
+		d.planThrottledReplicas()
+		d.planThrottleRates()
 	}
 	d.report()
 	return d
@@ -112,38 +125,38 @@ type decision struct {
 	demoted, newlyDemoted []int32
 	// rate that each broker copies at, in and out.
 	rate int64
-	// coordinators and reorders count what is in flight of these kinds.
+	// coordinators counts the coordinators that are moving, and reorders the assignments of this turn that copy nothing.
 	coordinators, reorders int
-	// listBytes is how long the lists of topics are with what begins.
+	// listBytes is the length of each topic's throttled replicas config, including the steps that start in this turn.
 	listBytes map[string]int
-	// maybeStale are partitions that may be shown out of date.
+	// maybeStale are the partitions whose metadata may be stale.
 	maybeStale []observed.TopicPartition
-	// askAgain reports that something has to wait for a new reading of the brokers.
-	askAgain bool
-	// freed are copies that this turn cancels.
-	freed []freed
-	// gains are those of the copies in flight, of which stalls gain nothing.
+	// needsFreshDisks reports that something has to wait for a new reading of the brokers.
+	needsFreshDisks bool
+	// cancelledCopies are copies that this turn cancels.
+	cancelledCopies []cancelledCopy
+	// gains has the progress of each copy in flight, and stalls counts the copies that make none.
 	gains  map[replica]Gain
 	stalls int
 	// slowedBy is what has last lowered the rate, while it is low.
 	slowedBy string
-	// unrestored are throttles that cannot be read or removed, which the run waits for.
-	unrestored []Wait
-	warnings   []string
+	// throttleWaits are throttles that cannot be read or removed, which the run waits for.
+	throttleWaits []Wait
+	warnings      []string
 	// failures are the steps that are given up.
 	failures int
 
-	// stepsEnded reports that only throttles may be left, and atRest that nothing is left to do. The
+	// stepsEnded reports that only throttles may be left, and isIdle that nothing is left to do. The
 	// run has ended once no topic of the proposal has a throttle, either.
-	stepsEnded, atRest bool
+	stepsEnded, isIdle bool
 
 	actions
 	progress Progress
 }
 
-// othersMoving counts the reassignments in flight that are not of this run. One without a leader copies
-// nothing.
-func (d *decision) othersMoving() (n int) {
+// countForeignReassignments counts the reassignments of others. Those of offline partitions copy nothing, and do not
+// count.
+func (d *decision) countForeignReassignments() (n int) {
 	for i := range d.now.partitions {
 		if p := &d.now.partitions[i]; p.Reassigning() && p.Leader >= 0 {
 			if s := d.step(p.Topic, p.ID); s == nil || s.reason == OtherReassignment {
@@ -253,16 +266,14 @@ type Kafka interface {
 	DescribeCluster(ctx context.Context) (observed.Registration, error)
 	// Partitions reads the partitions of all topics with the reassignments in flight.
 	Partitions(ctx context.Context) ([]observed.Partition, error)
-	// Reassign begins to give partitions other replicas and answers for each.
+	// Reassign starts reassignments, and returns a result for each partition.
 	Reassign(ctx context.Context, replicas map[string]map[int32][]int32) (map[string]map[int32]error, error)
 	// Reorder is Reassign, but forbids another replication factor if Features says that Kafka can.
 	Reorder(ctx context.Context, replicas map[string]map[int32][]int32) (map[string]map[int32]error, error)
 	Features(ctx context.Context) (observed.Features, error)
-	// CancelReassignments takes reassignments in flight back and answers for each; one
-	// that is not in flight any more is no error.
+	// CancelReassignments returns a result for each partition. A reassignment that has already ended is no error.
 	CancelReassignments(ctx context.Context, partitions []observed.TopicPartition) (map[observed.TopicPartition]error, error)
-	// ElectLeaders has the preferred leaders elected and answers for each; one that leads
-	// already is no error.
+	// ElectLeaders elects preferred leaders, and returns a result for each partition. It is no error if one already leads.
 	ElectLeaders(ctx context.Context, partitions []observed.TopicPartition) (map[observed.TopicPartition]error, error)
 	// DefaultConfig reads what is set for all brokers, which includes the marks of demotions.
 	DefaultConfig(ctx context.Context) (observed.Config, error)
@@ -273,8 +284,8 @@ type Kafka interface {
 	// that it does not hold yet, and answers for each.
 	AlterReplicaLogDirs(ctx context.Context, broker int32, dirs map[observed.TopicPartition]string) (map[observed.TopicPartition]error, error)
 
-	// ThrottledReplicas reads the lists of topics; one that does not exist is not in the
-	// answer.
+	// ThrottledReplicas reads the lists in leader.replication.throttled.replicas and
+	// follower.replication.throttled.replicas. A topic that does not exist is not in the answer.
 	ThrottledReplicas(ctx context.Context, topics []string) (map[string]observed.Value[observed.ThrottledReplicas], error)
 	// AddThrottledReplicas and RemoveThrottledReplicas change the lists of topics and
 	// answer for each. Where a list has no room for all entries those that fit are added,
@@ -298,20 +309,20 @@ type Kafka interface {
 // actions are what is written to Kafka, in this order.
 type actions struct {
 	cancels []observed.TopicPartition
-	// throttle has what lists lack, rates what brokers are set to. Both are in force before
-	// a reassignment begins: brokers learn of them from the same log, in order. With ZooKeeper
-	// they have their own way, and a copy may begin a moment before them.
+	// throttle has the throttled replicas to add, and rates the throttle rates to set. Both apply before a reassignment
+	// starts, because brokers read all three from the metadata log, in order. With ZooKeeper configs arrive separately, so
+	// a copy may start a moment before its throttle.
 	throttle map[string]observed.ThrottledReplicas
 	rates    map[int32]observed.ThrottleRates
 	dirs     map[int32]map[observed.TopicPartition]string
 	reassign map[string]map[int32][]int32
 	elect    []observed.TopicPartition
-	// unthrottle comes after rates: as long as a list is there, a rate that a crash left
-	// behind is known for what it is.
+	// unthrottle comes after rates: if the process crashes in between, the throttled replicas show that the rates are
+	// leftovers.
 	unthrottle map[string]observed.ThrottledReplicas
 }
 
-func (a *actions) none() bool {
+func (a *actions) isEmpty() bool {
 	return len(a.cancels)+len(a.throttle)+len(a.rates)+len(a.dirs)+len(a.reassign)+len(a.elect)+len(a.unthrottle) == 0
 }
 

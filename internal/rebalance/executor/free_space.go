@@ -10,69 +10,69 @@ import (
 	"github.com/sluice-kafka/sluice/internal/kafka/observed"
 )
 
-// Shares of a disk that stay free: a copy only begins if beginFree is left after it, and is cancelled
-// before less than keepFree is left. A full disk goes offline, and a broker stops with its last one.
+// A copy starts only if minFreeShareToStart of its disk is left afterwards, and is cancelled before less than
+// minFreeShare is left. A full log directory goes offline, and a broker stops when its last one does.
 const (
-	keepFree  = 0.05
-	beginFree = 0.06
+	minFreeShare        = 0.05
+	minFreeShareToStart = 0.06
 )
 
-// room reports why there is no room for so many bytes more; empty where there is.
-func (b *broker) room(d *dir, bytes int64) (reason, why string) {
+// checkFreeSpace says why a log directory cannot take more bytes; empty if it can.
+func (b *broker) checkFreeSpace(d *dir, bytes int64) (reason, why string) {
 	switch {
-	case b.unread != nil:
-		return DiskUnknown, fmt.Sprintf("the disks of broker %d cannot be read: %v; no replica is moved there", b.ID, b.unread)
+	case b.dirsErr != nil:
+		return DiskUnknown, fmt.Sprintf("the disks of broker %d cannot be read: %v; no replica is moved there", b.ID, b.dirsErr)
 	case d == nil:
 		return DiskOffline, fmt.Sprintf("broker %d has no log directory online; repair its disk", b.ID)
 	case d.Usable < 0 || d.Total <= 0:
 		return DiskUnknown, fmt.Sprintf("broker %d does not report how much of %s is free; no replica is moved there", b.ID, d.Path)
-	case float64(d.Usable-d.coming-bytes) < beginFree*float64(d.Total):
-		return DiskFull, fmt.Sprintf("%s of broker %d has too little space for it: %d %% must stay free; delete data, or add a disk or brokers", d.Path, b.ID, int(100*keepFree))
+	case float64(d.Usable-d.incoming-bytes) < minFreeShareToStart*float64(d.Total):
+		return DiskFull, fmt.Sprintf("%s of broker %d has too little space for it: %d %% must stay free; delete data, or add a disk or brokers", d.Path, b.ID, int(100*minFreeShare))
 	}
 	return "", ""
 }
 
-// tooFull reports whether less than keepFree would be left after all copies in flight, or
-// after what comes until the next observation but one.
+// tooFull reports whether less than minFreeShare would be left after all copies in flight, or within the next two
+// polls of the brokers.
 func (d *dir) tooFull(rate int64) bool {
-	if d == nil || d.Usable < 0 || d.Total <= 0 || d.coming == 0 {
+	if d == nil || d.Usable < 0 || d.Total <= 0 || d.incoming == 0 {
 		return false
 	}
-	soon := min(d.coming, rate*int64(2*brokersEvery/time.Second))
-	return float64(min(d.Usable+d.freeing-d.coming, d.Usable-soon)) < keepFree*float64(d.Total)
+	soon := min(d.incoming, rate*int64(2*brokerPollInterval/time.Second))
+	return float64(min(d.Usable+d.pendingDeletion-d.incoming, d.Usable-soon)) < minFreeShare*float64(d.Total)
 }
 
 // addArrivals counts replicas that have arrived since the brokers were asked for their
 // disks: the space that they take does not show yet.
 func (d *decision) addArrivals() {
 	for key, a := range d.history.arrivals {
-		s, b := d.step(key.of.Topic, key.of.Partition), d.brokers[key.broker]
+		s := d.step(key.partition.Topic, key.partition.Partition)
+		b := d.brokers[key.broker]
 		if b == nil || s.phase == copying {
 			continue
 		}
-		replica, at := b.held(key.of, false)
+		replica, at := b.findLog(key.partition, false)
 		switch {
 		case at < 0:
 			if dir := b.destination(s.LogDirs[key.broker]); dir != nil {
-				dir.coming += a.bytes
+				dir.incoming += a.bytes
 			}
 		case s.current != nil && slices.Contains(s.current.Replicas, key.broker):
-			// It was on its way then, and was not cancelled: the rest has come since.
-			b.dirs[at].coming += max(0, a.bytes-replica.Bytes)
+			// The copy was still running when the disks were read, and has completed since.
+			b.dirs[at].incoming += max(0, a.bytes-replica.Bytes)
 		}
 	}
 }
 
-// relieveDisks cancels copies to disks that would be too full with them, those first of
-// which the least has arrived.
-func (d *decision) relieveDisks() {
-	var copies []*copied
+// protectDisks cancels copies that would fill a disk, beginning with those that have copied the least.
+func (d *decision) protectDisks() {
+	var copies []*replicaCopy
 	for i := range d.steps {
 		for j := range d.steps[i].copies {
 			copies = append(copies, &d.steps[i].copies[j])
 		}
 	}
-	slices.SortFunc(copies, func(a, b *copied) int {
+	slices.SortFunc(copies, func(a, b *replicaCopy) int {
 		return cmp.Or(cmp.Compare(a.bytes, b.bytes), strings.Compare(b.step.Topic, a.step.Topic), cmp.Compare(b.step.Partition, a.step.Partition))
 	})
 	for _, c := range copies {
@@ -83,43 +83,43 @@ func (d *decision) relieveDisks() {
 			d.pause(c)
 			continue
 		}
-		c.step.reason, c.step.why = DiskFull, fmt.Sprintf("the copy to broker %d was cancelled, because %s would have become too full; delete data, or add a disk or brokers", c.broker.ID, c.dir.Path)
+		c.step.reason = DiskFull
+		c.step.message = fmt.Sprintf("the copy to broker %d was cancelled, because %s would have become too full; delete data, or add a disk or brokers", c.broker.ID, c.dir.Path)
 		for _, other := range c.step.copies {
 			if other.dir != nil {
-				d.free(other.broker, other.dir, other.bytes, other.left)
+				d.recordCancelledCopy(other.broker, other.dir, other.bytes, other.remainingBytes)
 			}
 		}
 	}
 }
 
 // pause holds back all copies to a broker, because one that cannot be cancelled, or not yet, would fill its disk.
-func (d *decision) pause(c *copied) {
+func (d *decision) pause(c *replicaCopy) {
 	if slices.Contains(c.step.current.InSync, c.broker.ID) {
 		return
 	}
 	c.broker.in.paused = true
-	c.step.say(DiskFull, "the copy to broker %d is paused, because %s would become too full, and it cannot be cancelled safely; delete data, or add a disk", c.broker.ID, c.dir.Path)
+	c.step.setReason(DiskFull, "the copy to broker %d is paused, because %s would become too full, and it cannot be cancelled safely; delete data, or add a disk", c.broker.ID, c.dir.Path)
 }
 
-// cancellation is how long a broker may go on fetching after its disks were read, until it has
+// cancellationDelay is how long a broker may go on fetching after its disks were read, until it has
 // learnt that a copy is cancelled.
-const cancellation = 5 * time.Second
+const cancellationDelay = 5 * time.Second
 
-// free counts a copy that is cancelled.
-func (d *decision) free(b *broker, in *dir, arrived, left int64) {
-	late := min(left, max(0, d.rate*int64(cancellation/time.Second)-in.late))
-	in.coming -= left - late
-	in.late += late
-	in.freeing += arrived
-	d.freed = append(d.freed, freed{broker: b.ID, path: in.Path, bytes: arrived, late: late, at: d.now.at})
+// recordCancelledCopy counts a copy that is cancelled.
+func (d *decision) recordCancelledCopy(b *broker, in *dir, arrived, left int64) {
+	late := min(left, max(0, d.rate*int64(cancellationDelay/time.Second)-in.lateBytes))
+	in.incoming -= left - late
+	in.lateBytes += late
+	in.pendingDeletion += arrived
+	d.cancelledCopies = append(d.cancelledCopies, cancelledCopy{broker: b.ID, path: in.Path, bytes: arrived, late: late, at: d.now.at})
 }
 
-// deletion is after what time the bytes of a cancelled copy are gone: a minute, and a
-// little more.
-const deletion = 70 * time.Second
+// logDeletionDelay is when the log of a cancelled copy is gone: file.delete.delay.ms, plus a margin.
+const logDeletionDelay = 70 * time.Second
 
-// freed are bytes of a cancelled copy that are on the disk until they are deleted.
-type freed struct {
+// cancelledCopy is a log that takes disk space until Kafka deletes it.
+type cancelledCopy struct {
 	broker int32
 	path   string
 	bytes  int64
@@ -132,17 +132,17 @@ type freed struct {
 // copies: the bytes that will be deleted, and those that have come since.
 func (h *history) withCancelled(broker int32, in observed.LogDir, at time.Time) dir {
 	d := dir{LogDir: in}
-	for _, f := range h.freed {
+	for _, f := range h.cancelledCopies {
 		if f.broker != broker || f.path != in.Path {
 			continue
 		}
-		if at.Before(f.at.Add(deletion)) {
-			d.freeing += f.bytes
+		if at.Before(f.at.Add(logDeletionDelay)) {
+			d.pendingDeletion += f.bytes
 		}
 		if !at.After(f.at) {
-			d.late += f.late
+			d.lateBytes += f.late
 		}
 	}
-	d.coming = d.late
+	d.incoming = d.lateBytes
 	return d
 }

@@ -14,71 +14,75 @@ var errDown = errors.New("the broker is down")
 
 // history is what an Executor has observed and written in earlier turns. All of it can be lost.
 type history struct {
+	// onlyLeaders is set for a change of leaders. It neither reads nor writes throttles, so it cannot undo those of
+	// somebody else, and does not wait for a broker that is too slow to show its rates.
+	onlyLeaders bool
+
+	// The assignments, as far as the metadata of the brokers may be behind.
+
 	// steps has an entry for each step of the proposal.
-	steps []stepHistory
-	// sent are the reassignments that Kafka took, until brokers show them.
-	sent map[observed.TopicPartition]sent
-	// reached is how far partitions have come.
-	reached map[observed.TopicPartition]*reached
-	// refusals are the steps that Kafka refused; the others are refusals to cancel one, and to remove
-	// the throttled replicas of a topic.
+	steps     []stepHistory
+	accepted  map[observed.TopicPartition]acceptedAssignment
+	confirmed map[observed.TopicPartition]*confirmedAssignment
+	// staleSince is since when the metadata of a partition has looked stale.
+	staleSince map[observed.TopicPartition]time.Time
+	// elections counts the requests to elect each preferred leader.
+	elections          map[observed.TopicPartition]int
+	coordinatorMovedAt time.Time
+
+	// What Kafka has refused.
+
+	// refusals are of reassignments, and refusedRemovals of removing the throttled replicas of a topic.
 	refusals, refusedCancels map[observed.TopicPartition]refusal
 	refusedRemovals          map[string]refusal
-	// denial concerns the whole run, and was last repeated at deniedAt.
+	// denial is a missing permission that concerns the whole run. Kafka last repeated it at deniedAt.
 	denial   refusal
 	deniedAt time.Time
-	// stopping is for how long the run has been asked to stop, restoring for how long only throttles
-	// have been left.
-	stopping, restoring stopwatch
-	// progress is that of the last turn.
-	progress Progress
-	// maybeStale is since when partitions have been shown in a way that may be out of date.
-	maybeStale map[observed.TopicPartition]time.Time
-	// elections counts how often a preferred leader was asked for, reloadedAt is when
-	// coordinators changed last.
-	elections  map[observed.TopicPartition]int
-	reloadedAt time.Time
 
-	// onlyLeaders is set for a change of leaders. It neither reads nor writes throttles, so it cannot undo those
-	// of somebody else, and does not wait for a broker that is too slow to show its rates.
-	onlyLeaders bool
-	// topics may have throttled replicas; with allTopics set all that the proposal names
-	// are asked.
-	topics    map[string]bool
-	allTopics bool
-	every     []string
-	brokers   brokerObservations
+	// The throttles: what the run has set, and what it has to restore.
+
 	ownership ownership
-	// listed are the entries that the run may have added and has not removed, and written the rates
-	// that it last set: brokers show a change late. throttled are those that it may have given its rate.
-	listed    map[listed]bool
-	written   map[int32]observed.Value[observed.ThrottleRates]
-	throttled map[int32]bool
-	// askAfter is how long it is enough to know what brokers said.
-	askAfter time.Duration
-	// original are the throttles that were set before this run.
-	original map[int32]observed.Value[observed.ThrottleRates]
-	// continues reports that the run was under way when it was first observed.
-	observed, continues bool
-	// unrestored counts how often the throttle of a broker that is down could not be
-	// restored.
-	unrestored map[int32]int
-	// rate that copies have at the moment; zero at first. lag is what it follows from.
-	rate int64
-	lag  *lag
-	// slowedBy is what has last lowered it.
+	// throttledTopics may have throttled replicas, and are read in each turn. With readsAllTopics, as in the first and the
+	// last turn, all proposalTopics are read.
+	throttledTopics map[string]bool
+	readsAllTopics  bool
+	proposalTopics  []string
+	// addedEntries and writtenRates are the last writes of the run, which the brokers show late.
+	addedEntries map[throttleEntry]bool
+	writtenRates map[int32]observed.Value[observed.ThrottleRates]
+	// throttledBrokers may have had this run's rate, and originalRates are those from before the run.
+	throttledBrokers map[int32]bool
+	originalRates    map[int32]observed.Value[observed.ThrottleRates]
+	// isResumed reports that an earlier process has begun the run. It is known once hasObserved is set.
+	hasObserved, isResumed bool
+	// failedRestores counts the attempts to restore the rates of each broker that is down.
+	failedRestores map[int32]int
+
+	// The adaptive throttle rate.
+
+	// rate is zero before the first turn. It follows from lag, and slowedBy says what has last lowered it.
+	rate     int64
+	lag      *lag
 	slowedBy string
-	// copying reports that something was in flight after the last turn.
-	copying bool
-	meters  map[replica]meter
-	gains   map[replica]Gain
-	// arrivals are copies that began, until they show whole in the log directories of their
-	// brokers.
-	arrivals map[replica]arriving
-	// freed are copies that were cancelled.
-	freed []freed
-	// samples of what was copied, the oldest first.
+	// wasCopying reports that something was in flight after the last turn.
+	wasCopying bool
+	meters     map[replica]meter
+
+	// The disks: their last reading, which is reused for brokerPollAfter, and what has changed since.
+
+	brokers         brokerObservations
+	brokerPollAfter time.Duration
+	arrivals        map[replica]pendingArrival
+	cancelledCopies []cancelledCopy
+
+	// The progress of the run.
+
+	progress Progress
+	gains    map[replica]Gain
+	// samples have the copied bytes of the last rateWindow, the oldest first.
 	samples []sample
+	// stopping runs since the run was asked to stop, and restoring since only throttles are left.
+	stopping, restoring stopwatch
 }
 
 // stepHistory is what the last turn has found for a step.
@@ -94,23 +98,24 @@ type stepHistory struct {
 	copiedBytes int64
 }
 
-// sent is a list of replicas that Kafka took: when that was, and when it was last observed in
-// flight.
-type sent struct {
-	begun, at time.Time
-	replicas  []int32
-	// cancelled ones are what the partition had before. It may seem to have them already,
-	// and then show the reassignment that was cancelled.
+// acceptedAssignment is an assignment that the controller has accepted. lastSeenAt is when its reassignment was last
+// seen in flight.
+type acceptedAssignment struct {
+	acceptedAt, lastSeenAt time.Time
+	replicas               []int32
+	// cancelled reports that replicas is the assignment that a cancellation restores. A broker whose metadata is behind
+	// may first show that assignment, and then the cancelled reassignment.
 	cancelled bool
-	// shown lists are what brokers show: from then on another one is news.
-	shown bool
+	// isVisible reports that brokers have shown this assignment. Any other assignment that they show afterwards is a real
+	// change.
+	isVisible bool
 }
 
-// arriving is a copy of so many bytes; ended is when it was first observed to be no longer in
-// flight.
-type arriving struct {
-	bytes int64
-	ended time.Time
+// pendingArrival is a copy that the last reading of the disks may not include. endedAt is when it was first seen to
+// have ended.
+type pendingArrival struct {
+	bytes   int64
+	endedAt time.Time
 }
 
 // sample is how much had been copied at a time.
@@ -120,7 +125,8 @@ type sample struct {
 }
 
 func newHistory(p *proposal.Proposal) history {
-	topics, brokers := map[string]bool{}, map[int32]bool{}
+	topics := map[string]bool{}
+	brokers := map[int32]bool{}
 	for i := range p.Steps {
 		s := &p.Steps[i]
 		topics[s.Topic] = true
@@ -154,28 +160,28 @@ func newHistory(p *proposal.Proposal) history {
 		original[id] = observed.Unknown[observed.ThrottleRates](errDown)
 	}
 	return history{
-		onlyLeaders: onlyLeaders, original: original, steps: make([]stepHistory, len(p.Steps)),
-		unrestored: map[int32]int{}, ownership: ownership, reached: map[observed.TopicPartition]*reached{},
-		listed: map[listed]bool{}, written: map[int32]observed.Value[observed.ThrottleRates]{}, throttled: map[int32]bool{},
+		onlyLeaders: onlyLeaders, originalRates: original, steps: make([]stepHistory, len(p.Steps)),
+		failedRestores: map[int32]int{}, ownership: ownership, confirmed: map[observed.TopicPartition]*confirmedAssignment{},
+		addedEntries: map[throttleEntry]bool{}, writtenRates: map[int32]observed.Value[observed.ThrottleRates]{}, throttledBrokers: map[int32]bool{},
 		refusedCancels: map[observed.TopicPartition]refusal{}, refusedRemovals: map[string]refusal{},
-		sent: map[observed.TopicPartition]sent{}, refusals: map[observed.TopicPartition]refusal{},
-		maybeStale: map[observed.TopicPartition]time.Time{}, elections: map[observed.TopicPartition]int{},
-		arrivals: map[replica]arriving{}, topics: map[string]bool{}, every: slices.Sorted(maps.Keys(topics)), allTopics: true,
-		brokers: brokerObservations{asked: slices.Sorted(maps.Keys(brokers))},
+		accepted: map[observed.TopicPartition]acceptedAssignment{}, refusals: map[observed.TopicPartition]refusal{},
+		staleSince: map[observed.TopicPartition]time.Time{}, elections: map[observed.TopicPartition]int{},
+		arrivals: map[replica]pendingArrival{}, throttledTopics: map[string]bool{}, proposalTopics: slices.Sorted(maps.Keys(topics)), readsAllTopics: true,
+		brokers: brokerObservations{brokerIDs: slices.Sorted(maps.Keys(brokers))},
 	}
 }
 
-func (h *history) topicsToAsk() []string {
-	if h.allTopics {
-		return h.every
+func (h *history) topicsToRead() []string {
+	if h.readsAllTopics {
+		return h.proposalTopics
 	}
-	return slices.Sorted(maps.Keys(h.topics))
+	return slices.Sorted(maps.Keys(h.throttledTopics))
 }
 
 // begunAfter reports whether the reassignment of a partition began after a time.
-func (h *history) begunAfter(of observed.TopicPartition, at time.Time) bool {
-	sent, known := h.sent[of]
-	return known && sent.begun.After(at)
+func (h *history) begunAfter(tp observed.TopicPartition, at time.Time) bool {
+	sent, known := h.accepted[tp]
+	return known && sent.acceptedAt.After(at)
 }
 
 // observe remembers what an observation showed.
@@ -186,45 +192,45 @@ func (h *history) observe(v *observation, s Settings) {
 		h.observeDenials(v)
 	}
 	h.brokers = v.brokerObservations
-	if v.allTopics {
-		h.topics = map[string]bool{}
+	if v.hasAllTopics {
+		h.throttledTopics = map[string]bool{}
 	}
-	for topic, list := range v.lists {
+	for topic, list := range v.throttledReplicas {
 		replicas, known := list.Get()
 		if !known || len(replicas.Leaders)+len(replicas.Followers) > 0 {
-			h.topics[topic] = true
+			h.throttledTopics[topic] = true
 		} else {
-			delete(h.topics, topic)
+			delete(h.throttledTopics, topic)
 		}
 	}
-	for l := range h.listed {
-		h.topics[l.topic] = true
+	for l := range h.addedEntries {
+		h.throttledTopics[l.topic] = true
 	}
 	h.observeRates(v, s)
 }
 
-// observeDenials counts what the user may not read like what the user may not change.
+// observeDenials treats a denied read like a denied write.
 func (h *history) observeDenials(v *observation) {
-	for _, id := range v.asked {
-		h.deny(v.at, v.rates[id].Err())
-		h.deny(v.at, v.dirs[id].Err())
+	for _, id := range v.brokerIDs {
+		h.recordDenial(v.at, v.rates[id].Err())
+		h.recordDenial(v.at, v.dirs[id].Err())
 	}
-	for topic, list := range v.lists {
-		if hopeless(list.Err()) {
-			h.refuse(topicKey(topic), v.at, list.Err())
+	for topic, list := range v.throttledReplicas {
+		if isPermanent(list.Err()) {
+			h.recordRefusal(topicKey(topic), v.at, list.Err())
 		}
 	}
 }
 
-// list notes that entries were added to the lists of a topic, or removed.
-func (h *history) list(topic string, lists observed.ThrottledReplicas, added bool) {
-	h.topics[topic] = true
+// recordThrottleEntries notes that entries were added to the lists of a topic, or removed.
+func (h *history) recordThrottleEntries(topic string, lists observed.ThrottledReplicas, added bool) {
+	h.throttledTopics[topic] = true
 	for _, side := range []side{leaders, followers} {
 		for _, entry := range side.of(lists) {
-			if l := (listed{topic, side, entry}); added && h.ownership.owns(l) {
-				h.listed[l] = true
+			if l := (throttleEntry{topic, side, entry}); added && h.ownership.owns(l) {
+				h.addedEntries[l] = true
 			} else {
-				delete(h.listed, l)
+				delete(h.addedEntries, l)
 			}
 		}
 	}
@@ -234,23 +240,28 @@ func (h *history) list(topic string, lists observed.ThrottledReplicas, added boo
 func (h *history) remember(d *decision) {
 	maybeStale := make(map[observed.TopicPartition]time.Time, len(d.maybeStale))
 	for _, key := range d.maybeStale {
-		since, known := h.maybeStale[key]
+		since, known := h.staleSince[key]
 		if !known {
 			since = d.now.at
 		}
 		maybeStale[key] = since
 	}
-	h.maybeStale = maybeStale
-	h.freed = slices.DeleteFunc(append(h.freed, d.freed...), func(f freed) bool { return !d.now.dirsAt.Before(f.at.Add(deletion)) })
+	h.staleSince = maybeStale
+	h.cancelledCopies = slices.DeleteFunc(append(h.cancelledCopies, d.cancelledCopies...), func(f cancelledCopy) bool { return !d.now.dirsAt.Before(f.at.Add(logDeletionDelay)) })
 	h.rememberSteps(d)
-	h.rememberSent(d)
+	h.rememberAccepted(d)
 	h.rememberArrivals(d)
-	h.rememberReached(d)
+	h.rememberConfirmed(d)
 	h.rememberCopied(d)
 	h.restoring.tick(d.now.at, d.stepsEnded && d.progress.State == Running)
-	h.progress, h.gains, h.slowedBy = d.progress, d.gains, d.slowedBy
-	h.allTopics, h.copying, h.askAfter = d.atRest, d.progress.InFlight > 0, d.askAfter()
-	h.rate, h.lag = min(d.rate, MaxRate), d.now.lag
+	h.progress = d.progress
+	h.gains = d.gains
+	h.slowedBy = d.slowedBy
+	h.readsAllTopics = d.isIdle
+	h.wasCopying = d.progress.InFlight > 0
+	h.brokerPollAfter = d.nextBrokerPoll()
+	h.rate = min(d.rate, MaxRate)
+	h.lag = d.now.lag
 }
 
 func (h *history) rememberSteps(d *decision) {
@@ -268,19 +279,19 @@ func (h *history) rememberSteps(d *decision) {
 	}
 }
 
-func (h *history) rememberSent(d *decision) {
-	for key, sent := range h.sent {
+func (h *history) rememberAccepted(d *decision) {
+	for key, sent := range h.accepted {
 		s := d.step(key.Topic, key.Partition)
 		switch {
-		case sent.begun.Equal(d.now.at):
+		case sent.acceptedAt.Equal(d.now.at):
 		case s.phase == copying && s.current.Reassigning():
-			sent.at = d.now.at
-			h.sent[key] = sent
+			sent.lastSeenAt = d.now.at
+			h.accepted[key] = sent
 		case s.phase == finished || s.phase == skipped:
-			delete(h.sent, key)
-		case d.now.at.Sub(sent.at) >= settle || !sent.cancelled && s.current != nil && slices.Equal(s.current.Replicas, sent.replicas):
-			sent.shown = true
-			h.sent[key] = sent
+			delete(h.accepted, key)
+		case d.now.at.Sub(sent.lastSeenAt) >= maxMetadataLag || !sent.cancelled && s.current != nil && slices.Equal(s.current.Replicas, sent.replicas):
+			sent.isVisible = true
+			h.accepted[key] = sent
 		}
 	}
 }
@@ -289,18 +300,18 @@ func (h *history) rememberArrivals(d *decision) {
 	// Another process may have begun them, and partitions grow.
 	for i := range d.steps {
 		for _, c := range d.steps[i].copies {
-			h.arrivals[replica{c.step.key(), c.broker.ID}] = arriving{bytes: c.bytes + c.left}
+			h.arrivals[replica{c.step.key(), c.broker.ID}] = pendingArrival{bytes: c.bytes + c.remainingBytes}
 		}
 	}
 	for key, a := range h.arrivals {
-		if d.step(key.of.Topic, key.of.Partition).phase == copying {
+		if d.step(key.partition.Topic, key.partition.Partition).phase == copying {
 			continue
 		}
-		if a.ended.IsZero() && !d.step(key.of.Topic, key.of.Partition).started {
-			a.ended = d.now.at
+		if a.endedAt.IsZero() && !d.step(key.partition.Topic, key.partition.Partition).started {
+			a.endedAt = d.now.at
 			h.arrivals[key] = a
 		}
-		if !a.ended.IsZero() && !d.now.dirsAt.Before(a.ended) {
+		if !a.endedAt.IsZero() && !d.now.dirsAt.Before(a.endedAt) {
 			delete(h.arrivals, key)
 		}
 	}
@@ -309,6 +320,6 @@ func (h *history) rememberArrivals(d *decision) {
 func (h *history) rememberCopied(d *decision) {
 	if len(h.samples) == 0 || d.now.dirsAt.After(h.samples[len(h.samples)-1].at) {
 		h.samples = append(h.samples, sample{d.now.dirsAt, d.progress.Copied})
-		h.samples = slices.DeleteFunc(h.samples, func(s sample) bool { return d.now.dirsAt.Sub(s.at) > measured })
+		h.samples = slices.DeleteFunc(h.samples, func(s sample) bool { return d.now.dirsAt.Sub(s.at) > rateWindow })
 	}
 }

@@ -17,7 +17,7 @@ import (
 func (d *decision) findDemotions() {
 	op := d.proposal.Operation
 	for _, b := range d.now.registration.Brokers {
-		isDemoted := d.now.marks.Demotes(b.ID) || d.settings.Demoted[b.ID]
+		isDemoted := d.now.demotionMarks.Demotes(b.ID) || d.settings.Demoted[b.ID]
 		if op.Mode.OnlyReorders() && slices.Contains(op.Brokers, b.ID) {
 			isDemoted = op.Mode == placement.DemoteBrokers
 		}
@@ -73,7 +73,7 @@ func (s *step) mayBeCancelled() bool {
 	if s.previous.isUntouched || len(current) == 0 || slices.Equal(current, s.From) {
 		return false
 	}
-	return s.cancelledBefore() || slices.Index(brokerids.Both(s.To, current), current[0]) == 0
+	return s.hasCancelledOrder() || slices.Index(brokerids.Both(s.To, current), current[0]) == 0
 }
 
 // skipIfMoved leaves a partition out of a change of leaders if somebody else has reassigned it, or is doing so.
@@ -95,8 +95,8 @@ func skipIfMoved(s *step) bool {
 //     and the new one like that. This does not matter where the controller refuses another replication factor.
 func (d *decision) mayHaveJustMoved(s *step) bool {
 	for id, b := range d.brokers {
-		isAssigned := slices.Contains(s.held, id)
-		if b.unread == nil && isAssigned == d.lacksLog(s, id) {
+		isAssigned := slices.Contains(s.existing, id)
+		if b.dirsErr == nil && isAssigned == d.lacksLog(s, id) {
 			return true
 		}
 		if isAssigned && !b.Fenced && !slices.Contains(s.current.InSync, id) && !d.now.features.GuardsReplicationFactor() {

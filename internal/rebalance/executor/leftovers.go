@@ -28,11 +28,11 @@ func OfCopies(lists observed.ThrottledReplicas) observed.ThrottledReplicas {
 			copied[partition] = true
 		}
 	}
-	return only(lists, func(partition int32) bool { return copied[partition] })
+	return entriesOf(lists, func(partition int32) bool { return copied[partition] })
 }
 
-// only returns the entries of some partitions.
-func only(lists observed.ThrottledReplicas, wanted func(partition int32) bool) observed.ThrottledReplicas {
+// entriesOf returns the entries of some partitions.
+func entriesOf(lists observed.ThrottledReplicas, wanted func(partition int32) bool) observed.ThrottledReplicas {
 	other := func(entry string) bool {
 		partition, _, ok := parseEntry(entry)
 		return !ok || !wanted(partition)
@@ -53,10 +53,11 @@ func FindLeftovers(s *proposal.Snapshot) Leftovers {
 	out := Leftovers{Replicas: map[string]observed.ThrottledReplicas{}, Rates: map[int32]observed.ThrottleRates{}}
 	named := map[int32]bool{}
 	for topic, lists := range s.Throttles.Replicas {
-		left := only(OfCopies(lists), func(id int32) bool { return !moving[observed.TopicPartition{Topic: topic, Partition: id}] })
+		left := entriesOf(OfCopies(lists), func(id int32) bool { return !moving[observed.TopicPartition{Topic: topic, Partition: id}] })
 		for _, entry := range slices.Concat(left.Leaders, left.Followers) {
 			_, broker, _ := parseEntry(entry)
-			out.Replicas[topic], named[broker] = left, true
+			out.Replicas[topic] = left
+			named[broker] = true
 		}
 	}
 	if len(moving) == 0 {
@@ -65,8 +66,8 @@ func FindLeftovers(s *proposal.Snapshot) Leftovers {
 	return out
 }
 
-// findRates takes the brokers that the entries name, and those that have one of their rates: a run sets both
-// directions, also on brokers whose turn has not come.
+// findRates collects the rates of the brokers that the entries name, and of other brokers with the same rates. A run
+// sets both directions, also on brokers whose copies have not started.
 func (l *Leftovers) findRates(rates map[int32]observed.ThrottleRates, named map[int32]bool) {
 	values := map[int64]bool{}
 	for id, r := range rates {
@@ -86,7 +87,8 @@ func (l *Leftovers) None() bool { return len(l.Replicas)+len(l.Rates) == 0 }
 
 // String names the topics and the brokers.
 func (l *Leftovers) String() string {
-	topics, brokers := slices.Sorted(maps.Keys(l.Replicas)), slices.Sorted(maps.Keys(l.Rates))
+	topics := slices.Sorted(maps.Keys(l.Replicas))
+	brokers := slices.Sorted(maps.Keys(l.Rates))
 	switch {
 	case len(brokers) == 0:
 		return "the throttled replicas of " + words.Named("topic", topics, maxNamed)
@@ -96,13 +98,14 @@ func (l *Leftovers) String() string {
 	return "the throttled replicas of " + words.Named("topic", topics, maxNamed) + ", and the rates of " + words.Brokers(brokers, maxNamed)
 }
 
-// Remove removes them; set are all rates of the brokers. The rates go first: without the entries they could
-// not be found again.
+// Remove removes the leftovers. set has all current rates of the brokers. The rates are removed first, because they
+// could not be found again without the entries.
 func (l *Leftovers) Remove(ctx context.Context, kafka Kafka, set map[int32]observed.ThrottleRates) error {
 	for _, id := range slices.Sorted(maps.Keys(l.Rates)) {
 		rest := set[id]
 		if l.Rates[id].Leader != nil {
-			rest.Leader, rest.Follower = nil, nil
+			rest.Leader = nil
+			rest.Follower = nil
 		}
 		if l.Rates[id].WithinBroker != nil {
 			rest.WithinBroker = nil

@@ -10,8 +10,8 @@ import (
 	"github.com/sluice-kafka/sluice/internal/kafka/observed"
 )
 
-// brokersEvery is how often brokers are asked one by one while copying between them.
-const brokersEvery = 10 * time.Second
+// brokerPollInterval is how often each broker is asked for its log directories, rates and offsets.
+const brokerPollInterval = 10 * time.Second
 
 // observation is the state of the cluster at one time.
 type observation struct {
@@ -19,36 +19,36 @@ type observation struct {
 	registration observed.Registration
 	// partitions are sorted by topic and ID.
 	partitions []observed.Partition
-	// lists are the throttled replicas of the topics that may have some; all says that
-	// every topic of the proposal was asked.
-	lists     map[string]observed.Value[observed.ThrottledReplicas]
-	allTopics bool
-	// lag is how far replicas are that are not being moved; nil where nobody asked.
+	// throttledReplicas are those of the topics that may have some. hasAllTopics reports that every topic of the proposal
+	// was read.
+	throttledReplicas map[string]observed.Value[observed.ThrottledReplicas]
+	hasAllTopics      bool
+	// lag shows whether normal replication keeps up; nil if it was not read.
 	lag *lag
-	// others are the replicas that somebody else has throttled.
-	others []throttledByOthers
-	// marks say which brokers are demoted.
-	marks observed.Config
+	// foreignThrottled are the replicas that somebody else has throttled.
+	foreignThrottled []throttledByOthers
+	// demotionMarks say which brokers are demoted.
+	demotionMarks observed.Config
 	// features are only read for a change of leaders.
 	features observed.Features
 
 	brokerObservations
 }
 
-// brokerObservations is what the brokers of the proposal said one by one.
+// brokerObservations has the answers that only each broker itself can give.
 type brokerObservations struct {
-	// asked are their IDs, sorted.
-	asked  []int32
-	dirsAt time.Time
-	dirs   map[int32]observed.Value[[]observed.LogDir]
-	rates  map[int32]observed.Value[observed.ThrottleRates]
-	logs   logs
+	// brokerIDs are their IDs, sorted.
+	brokerIDs []int32
+	dirsAt    time.Time
+	dirs      map[int32]observed.Value[[]observed.LogDir]
+	rates     map[int32]observed.Value[observed.ThrottleRates]
+	logs      logOffsets
 }
 
 // observe reads everything that a turn needs. The number of calls does not depend on the number of
 // partitions.
 func (e *Executor) observe(ctx context.Context, s Settings) (*observation, error) {
-	v := &observation{at: e.clock.Now(), brokerObservations: e.history.brokers, allTopics: e.history.allTopics, lag: e.history.lag}
+	v := &observation{at: e.clock.Now(), brokerObservations: e.history.brokers, hasAllTopics: e.history.readsAllTopics, lag: e.history.lag}
 	var err error
 	if v.registration, err = e.kafka.DescribeCluster(ctx); err != nil {
 		return nil, err
@@ -59,17 +59,17 @@ func (e *Executor) observe(ctx context.Context, s Settings) (*observation, error
 	if v.partitions, err = e.kafka.Partitions(ctx); err != nil {
 		return nil, err
 	}
-	v.registration = v.registration.WithStopped(v.partitions, v.asked...)
-	if err := e.askOptions(ctx, v, s); err != nil {
+	v.registration = v.registration.WithStopped(v.partitions, v.brokerIDs...)
+	if err := e.readConfigs(ctx, v, s); err != nil {
 		return nil, err
 	}
-	v.others = v.findThrottledByOthers(e.history.ownership)
-	if s.Stop || v.outdated(e.history.askAfter) {
-		now := e.askBrokers(ctx, v)
-		now.logs = e.askLogs(ctx, v, &now)
+	v.foreignThrottled = v.findThrottledByOthers(e.history.ownership)
+	if s.Stop || v.needsBrokerPoll(e.history.brokerPollAfter) {
+		now := e.readBrokers(ctx, v)
+		now.logs = e.readOffsets(ctx, v, &now)
 		v.brokerObservations = now
-		if e.history.copying && s.Throttle <= 0 && !s.Stop {
-			v.lag = e.askLag(ctx, v)
+		if e.history.wasCopying && s.Throttle <= 0 && !s.Stop {
+			v.lag = e.readLag(ctx, v)
 		}
 	}
 	if err := ctx.Err(); err != nil {
@@ -78,40 +78,40 @@ func (e *Executor) observe(ctx context.Context, s Settings) (*observation, error
 	return v, nil
 }
 
-// askOptions reads the lists of topics, and the marks of demotions. A stop elects nobody, and needs no marks. The
-// permission for them is that for throttles, so its lack is reported where these are needed.
-func (e *Executor) askOptions(ctx context.Context, v *observation, s Settings) (err error) {
-	if v.marks, err = e.kafka.DefaultConfig(ctx); err != nil && !s.Stop && !errors.Is(err, observed.ErrAuthorization) {
+// readConfigs reads the throttled replicas and the marks of demotions. A stop elects nobody, so it can do without the
+// marks. Throttles need the same permission, so a denial is reported when they are read.
+func (e *Executor) readConfigs(ctx context.Context, v *observation, s Settings) (err error) {
+	if v.demotionMarks, err = e.kafka.DefaultConfig(ctx); err != nil && !s.Stop && !errors.Is(err, observed.ErrAuthorization) {
 		return err
 	}
 	if e.history.onlyLeaders {
 		v.features, _ = e.kafka.Features(ctx) // without them the run is more careful
 		return nil
 	}
-	topics := e.history.topicsToAsk()
+	topics := e.history.topicsToRead()
 	if len(topics) == 0 {
 		return nil
 	}
-	v.lists, err = e.kafka.ThrottledReplicas(ctx, topics)
+	v.throttledReplicas, err = e.kafka.ThrottledReplicas(ctx, topics)
 	return err
 }
 
-// outdated reports whether brokers must be asked again: after some time, and when a broker is up again. Its
-// throttles must be read before the run changes them. And a run ends on what brokers show, not on what it has
-// written: the next plan would take a rate that one still shows for the user's own.
-func (v *observation) outdated(after time.Duration) bool {
-	return v.dirs == nil || v.allTopics || v.at.Sub(v.dirsAt) >= after || slices.ContainsFunc(v.registration.Brokers, func(b observed.Broker) bool {
+// needsBrokerPoll reports whether to ask each broker again. That is due after an interval; when a broker has returned,
+// because its rates must be read before the run changes them; and before the run ends, because the next plan would
+// take a rate that a broker still shows for the user's own.
+func (v *observation) needsBrokerPoll(after time.Duration) bool {
+	return v.dirs == nil || v.hasAllTopics || v.at.Sub(v.dirsAt) >= after || slices.ContainsFunc(v.registration.Brokers, func(b observed.Broker) bool {
 		return !b.Fenced && errors.Is(v.dirs[b.ID].Err(), errDown)
 	})
 }
 
-// askBrokers asks each broker of the proposal. One that does not answer is unknown.
-func (e *Executor) askBrokers(ctx context.Context, v *observation) brokerObservations {
+// readBrokers asks each broker of the proposal. One that does not answer is unknown.
+func (e *Executor) readBrokers(ctx context.Context, v *observation) brokerObservations {
 	out := brokerObservations{
-		asked: v.asked, dirsAt: v.at,
+		brokerIDs: v.brokerIDs, dirsAt: v.at,
 		dirs: map[int32]observed.Value[[]observed.LogDir]{}, rates: map[int32]observed.Value[observed.ThrottleRates]{},
 	}
-	brokers := slices.DeleteFunc(slices.Clone(v.registration.Brokers), func(b observed.Broker) bool { return !slices.Contains(v.asked, b.ID) })
+	brokers := slices.DeleteFunc(slices.Clone(v.registration.Brokers), func(b observed.Broker) bool { return !slices.Contains(v.brokerIDs, b.ID) })
 	type answer struct {
 		rates observed.Value[observed.ThrottleRates]
 		dirs  observed.Value[[]observed.LogDir]
@@ -128,29 +128,30 @@ func (e *Executor) askBrokers(ctx context.Context, v *observation) brokerObserva
 		return answer{rates, observed.From(e.kafka.Replicas(ctx, b.ID))}
 	})
 	for b, a := range answers {
-		out.rates[b.ID], out.dirs[b.ID] = a.rates, a.dirs
+		out.rates[b.ID] = a.rates
+		out.dirs[b.ID] = a.dirs
 	}
 	return out
 }
 
-// askLag asks brokers how far the replicas of a sample reach. What is not answered is
-// missing.
-func (e *Executor) askLag(ctx context.Context, v *observation) *lag {
-	out := &lag{at: v.at, chosen: v.at}
-	if old := e.history.lag; old != nil && v.at.Sub(old.chosen) < resample {
-		out.pairs, out.chosen = old.pairs, old.chosen
+// readLag reads the end offsets of the lag probes. Brokers that do not answer are left out.
+func (e *Executor) readLag(ctx context.Context, v *observation) *lag {
+	out := &lag{at: v.at, chosenAt: v.at}
+	if old := e.history.lag; old != nil && v.at.Sub(old.chosenAt) < lagResampleInterval {
+		out.probes = old.probes
+		out.chosenAt = old.chosenAt
 	} else {
-		out.pairs = choosePairs(v.partitions, v.dirs)
+		out.probes = chooseLagProbes(v.partitions, v.dirs)
 	}
 	asked := map[int32][]observed.TopicPartition{}
-	for _, p := range out.pairs {
+	for _, p := range out.probes {
 		for _, id := range []int32{p.leader, p.follower} {
 			if b, registered := v.registration.Broker(id); registered && !b.Fenced {
-				asked[id] = append(asked[id], p.of)
+				asked[id] = append(asked[id], p.partition)
 			}
 		}
 	}
-	out.ends = askOffsets(ctx, asked, e.kafka.EndOffsets)
+	out.ends = listOffsets(ctx, asked, e.kafka.EndOffsets)
 	out.quorum, _ = e.kafka.Quorum(ctx)
 	return out
 }

@@ -10,7 +10,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/rebalance/proposal"
 )
 
-// side is one of the two lists of throttled replicas.
+// side selects leader.replication.throttled.replicas or follower.replication.throttled.replicas.
 type side bool
 
 const (
@@ -25,14 +25,14 @@ func (s side) of(lists observed.ThrottledReplicas) []string {
 	return lists.Followers
 }
 
-// listed is an entry of a topic's list.
-type listed struct {
+// throttleEntry is a "partition:broker" in one of these configs of a topic.
+type throttleEntry struct {
 	topic string
 	side  side
 	entry string
 }
 
-// parseEntry is the reverse of entry.
+// parseEntry is the reverse of formatEntry.
 func parseEntry(entry string) (partition, broker int32, ok bool) {
 	first, second, _ := strings.Cut(entry, ":")
 	p, errP := strconv.ParseInt(first, 10, 32)
@@ -42,19 +42,19 @@ func parseEntry(entry string) (partition, broker int32, ok bool) {
 
 // ownership tells the entries that a run has added from those of others, which it leaves alone.
 type ownership struct {
-	before map[listed]bool
-	steps  map[observed.TopicPartition]*proposal.Step
+	preexisting map[throttleEntry]bool
+	steps       map[observed.TopicPartition]*proposal.Step
 	// inherits is set for a change of replication factors: its proposal is replaced while it runs, and
 	// names the topics and brokers of steps that it no longer has in its Throttles.
 	inherits bool
 }
 
 func newOwnership(p *proposal.Proposal) ownership {
-	o := ownership{before: map[listed]bool{}, steps: make(map[observed.TopicPartition]*proposal.Step, len(p.Steps)), inherits: p.Operation.Mode == placement.ChangeReplicas}
+	o := ownership{preexisting: map[throttleEntry]bool{}, steps: make(map[observed.TopicPartition]*proposal.Step, len(p.Steps)), inherits: p.Operation.Mode == placement.ChangeReplicas}
 	for topic, lists := range p.Throttles.Replicas {
 		for _, side := range []side{leaders, followers} {
 			for _, entry := range side.of(lists) {
-				o.before[listed{topic, side, entry}] = true
+				o.preexisting[throttleEntry{topic, side, entry}] = true
 			}
 		}
 	}
@@ -64,13 +64,13 @@ func newOwnership(p *proposal.Proposal) ownership {
 	return o
 }
 
-func (o ownership) owns(l listed) bool {
+func (o ownership) owns(l throttleEntry) bool {
 	partition, _, ok := parseEntry(l.entry)
-	return ok && !o.before[l] && (o.inherits || o.steps[observed.TopicPartition{Topic: l.topic, Partition: partition}] != nil)
+	return ok && !o.preexisting[l] && (o.inherits || o.steps[observed.TopicPartition{Topic: l.topic, Partition: partition}] != nil)
 }
 
-// throttledByOthers is a replica that somebody else has listed. A broker has one rate for each direction, so
-// that of the run applies to it, too.
+// throttledByOthers is a replica that somebody else has throttled. A broker has one rate for each direction, so this
+// run's rate applies to that replica, too.
 type throttledByOthers struct {
 	partition *observed.Partition
 	broker    int32
@@ -79,12 +79,12 @@ type throttledByOthers struct {
 // findThrottledByOthers returns the leaders that are listed as leaders, and the followers that are listed as
 // followers.
 func (v *observation) findThrottledByOthers(o ownership) (out []throttledByOthers) {
-	for topic, answer := range v.lists {
+	for topic, answer := range v.throttledReplicas {
 		lists, _ := answer.Get()
-		foreign := map[listed]bool{}
+		foreign := map[throttleEntry]bool{}
 		for _, side := range []side{leaders, followers} {
 			for _, entry := range side.of(lists) {
-				if l := (listed{topic, side, entry}); !o.owns(l) {
+				if l := (throttleEntry{topic, side, entry}); !o.owns(l) {
 					foreign[l] = true
 				}
 			}
@@ -93,7 +93,7 @@ func (v *observation) findThrottledByOthers(o ownership) (out []throttledByOther
 		for i := first; len(foreign) > 0 && i < len(v.partitions) && v.partitions[i].Topic == topic; i++ {
 			p := &v.partitions[i]
 			for _, id := range p.Replicas {
-				if side := side(id == p.Leader); foreign[listed{topic, side, all}] || foreign[listed{topic, side, entry(p.ID, id)}] {
+				if side := side(id == p.Leader); foreign[throttleEntry{topic, side, allReplicas}] || foreign[throttleEntry{topic, side, formatEntry(p.ID, id)}] {
 					out = append(out, throttledByOthers{p, id})
 				}
 			}
@@ -102,30 +102,31 @@ func (v *observation) findThrottledByOthers(o ownership) (out []throttledByOther
 	return out
 }
 
-// addThrottledByOthers makes room for these replicas. Those in sync use up the rate without being held back,
-// and one that is out of sync is held back by it (ReplicaManager.shouldLeaderThrottle).
+// addThrottledByOthers raises the rates for these replicas. A replica in the ISR uses up the rate without being slowed
+// down, and a replica outside it is slowed down (ReplicaManager.shouldLeaderThrottle).
 func (d *decision) addThrottledByOthers() {
-	for _, other := range d.now.others {
-		p, b := other.partition, d.brokers[other.broker]
+	for _, other := range d.now.foreignThrottled {
+		p := other.partition
+		b := d.brokers[other.broker]
 		if b == nil {
 			continue
 		}
 		catchesUp := func(id int32) bool {
-			return d.up(id) && !slices.Contains(p.InSync, id) && !slices.Contains(p.Adding, id)
+			return d.isUp(id) && !slices.Contains(p.InSync, id) && !slices.Contains(p.Adding, id)
 		}
-		rate := d.written(p, b.ID)
+		rate := d.produceRate(p, b.ID)
 		s := d.step(p.Topic, p.ID)
 		counted := s != nil && s.phase == copying
 		switch {
 		case b.ID == p.Leader:
-			b.out.yields = b.out.yields || slices.ContainsFunc(p.Replicas, catchesUp)
+			b.out.hasForeignCatchUp = b.out.hasForeignCatchUp || slices.ContainsFunc(p.Replicas, catchesUp)
 			if !counted {
-				b.out.written += rate * float64(len(p.InSync)-1)
+				b.out.produceRate += rate * float64(len(p.InSync)-1)
 			}
 		case catchesUp(b.ID):
-			b.in.yields = true
+			b.in.hasForeignCatchUp = true
 		case slices.Contains(p.InSync, b.ID):
-			b.in.written += rate
+			b.in.produceRate += rate
 		}
 	}
 }

@@ -25,7 +25,10 @@ func ParseRate(text string) (int64, error) {
 	if match == nil {
 		return 0, errRate
 	}
-	number, prefix, unit, perSecond := match[1], match[2], match[3], match[4]
+	number := match[1]
+	prefix := match[2]
+	unit := match[3]
+	perSecond := match[4]
 	quantity, err := resource.ParseQuantity(number + quantityPrefix(prefix))
 	switch {
 	case err != nil:

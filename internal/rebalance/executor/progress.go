@@ -8,40 +8,41 @@ import (
 )
 
 const (
-	soonest = time.Second
-	latest  = 10 * time.Second
-	// readEachSecond is how many partitions may be read for each second between turns.
-	readEachSecond = 10_000
+	minTurnInterval = time.Second
+	maxTurnInterval = 10 * time.Second
+	// partitionsReadPerSecond is how many partitions may be read for each second between turns.
+	partitionsReadPerSecond = 10_000
 	// maxNamed bounds how many waits and skipped steps are reported.
 	maxNamed = 10
-	// outOfDatePercent of the partitions have changed since the proposal when it is made again.
+	// outOfDatePercent is the share of skipped steps at which a proposal is out of date.
 	outOfDatePercent = 10
 )
 
 // report sums up how far the run is, with what this turn does.
 func (d *decision) report() {
-	d.progress = Progress{State: Running, Partitions: len(d.steps), Throttle: d.rate, Stalled: d.stalls, OthersMoving: d.othersMoving()}
+	d.progress = Progress{State: Running, Partitions: len(d.steps), Throttle: d.rate, Stalled: d.stalls, OthersMoving: d.countForeignReassignments()}
 	p := &d.progress
 	d.stepsEnded = true
 	for i := range d.steps {
 		s := &d.steps[i]
 		d.addBytes(s)
-		if d.count(s) {
+		if d.countStep(s) {
 			d.stepsEnded = false
 		}
 	}
 	// A change of leaders copies nothing, so its other steps are worth doing however many are skipped.
 	p.OutOfDate = !d.history.onlyLeaders && isOutOfDate(p.Skipped, p.Partitions)
-	p.Waits, p.TopicWaits = d.waits(), d.topicWaits()
-	p.Rate = d.history.measure(d.now.dirsAt, p.Copied)
-	p.Left = d.left()
-	d.atRest = d.stepsEnded && len(d.unrestored) == 0 && d.none()
-	p.Again = d.again()
+	p.Waits = d.waits()
+	p.TopicWaits = d.topicWaits()
+	p.Rate = d.history.copyRate(d.now.dirsAt, p.Copied)
+	p.Left = d.timeLeft()
+	d.isIdle = d.stepsEnded && len(d.throttleWaits) == 0 && d.isEmpty()
+	p.Again = d.nextTurn()
 	d.end()
 }
 
-// count adds a step to its kind, and reports whether the run has to wait for it.
-func (d *decision) count(s *step) bool {
+// countStep adds a step to its kind, and reports whether the run has to wait for it.
+func (d *decision) countStep(s *step) bool {
 	p := &d.progress
 	if s.countsAsFinished() {
 		p.Finished++
@@ -61,8 +62,8 @@ func (d *decision) count(s *step) bool {
 		p.InFlight++
 		return true
 	default:
-		// One whose topic is not shown may still be in flight.
-		return !d.settings.Stop || s.unsettled || s.current != nil && s.current.Reassigning() && ours(s.Step, s.current)
+		// A partition that is missing from the metadata may still be in flight.
+		return !d.settings.Stop || s.mayBeInFlight || s.current != nil && s.current.Reassigning() && isOwnReassignment(s.Step, s.current)
 	}
 }
 
@@ -81,13 +82,13 @@ func (s *step) countsAsFinished() bool {
 func (p *Progress) skip(s *step) {
 	p.Skipped++
 	if len(p.SkippedSteps) < maxNamed {
-		p.SkippedSteps = append(p.SkippedSteps, placement.LeftOut{Topic: s.Topic, Partition: s.Partition, Why: s.why})
+		p.SkippedSteps = append(p.SkippedSteps, placement.LeftOut{Topic: s.Topic, Partition: s.Partition, Why: s.message})
 	}
 }
 
 // inFlight reports whether something of the step is being copied after this turn.
 func (s *step) inFlight() bool {
-	return s.phase == copying || s.started || s.phase == placing && s.unsettled
+	return s.phase == copying || s.started || s.phase == movingDirs && s.mayBeInFlight
 }
 
 // addBytes counts how much of a step has to be copied, and how much is.
@@ -99,13 +100,13 @@ func (d *decision) addBytes(s *step) {
 	for _, id := range s.To {
 		if !slices.Contains(s.From, id) {
 			n++
-			if s.phase == finished || s.phase == electing || s.phase == placing || slices.Contains(s.held, id) {
+			if s.phase == finished || s.phase == electing || s.phase == movingDirs || slices.Contains(s.existing, id) {
 				s.copiedBytes += s.Bytes
 			}
 		}
 	}
 	if len(s.LogDirs) > 0 {
-		n += d.addPlaces(s)
+		n += d.addDirMoveBytes(s)
 	}
 	d.progress.Bytes += n * s.Bytes
 	for _, c := range s.copies {
@@ -117,26 +118,26 @@ func (d *decision) addBytes(s *step) {
 	d.progress.Copied += s.copiedBytes
 }
 
-// addPlaces counts what is copied of replicas that move within their brokers, and returns
+// addDirMoveBytes counts what is copied of replicas that move within their brokers, and returns
 // how many there are.
-func (d *decision) addPlaces(s *step) (n int64) {
+func (d *decision) addDirMoveBytes(s *step) (n int64) {
 	for id := range s.LogDirs {
 		if slices.Contains(s.From, id) && slices.Contains(s.To, id) {
 			n++
 		}
 	}
-	if s.phase == finished || s.phase == placing {
-		s.copiedBytes += (n - int64(len(s.places))) * s.Bytes
+	if s.phase == finished || s.phase == movingDirs {
+		s.copiedBytes += (n - int64(len(s.dirMoves))) * s.Bytes
 	}
-	for _, p := range s.places {
-		s.copiedBytes += min(max(0, p.arrived), s.Bytes)
+	for _, p := range s.dirMoves {
+		s.copiedBytes += min(max(0, p.copiedBytes), s.Bytes)
 	}
 	return n
 }
 
-// left is the time that the busiest broker needs for the rest, and no less than all takes
-// at the rate that was measured.
-func (d *decision) left() time.Duration {
+// timeLeft estimates the rest of the run by the busiest broker, or by the measured rate of all copies if that gives
+// more.
+func (d *decision) timeLeft() time.Duration {
 	var most int64
 	for _, b := range d.brokers {
 		most = max(most, b.in.total, b.out.total, b.within.total)
@@ -148,27 +149,27 @@ func (d *decision) left() time.Duration {
 	return time.Duration(seconds) * time.Second
 }
 
-// again is when the next turn has something to do: when the first copy may have ended.
-func (d *decision) again() time.Duration {
-	if d.atRest {
-		return soonest
+// nextTurn is when the next turn has something to do: when the first copy may have ended.
+func (d *decision) nextTurn() time.Duration {
+	if d.isIdle {
+		return minTurnInterval
 	}
-	pace := d.pace()
-	if !d.none() {
+	pace := d.turnInterval()
+	if !d.isEmpty() {
 		return pace
 	}
-	next := min(latest, d.askAfter()-d.now.at.Sub(d.now.dirsAt))
+	next := min(maxTurnInterval, d.nextBrokerPoll()-d.now.at.Sub(d.now.dirsAt))
 	for i := range d.steps {
 		s := &d.steps[i]
 		if s.phase == ready || s.phase == electing {
-			next = min(next, reload)
+			next = min(next, coordinatorReloadInterval)
 		}
 		if s.phase != copying {
 			continue
 		}
 		var left int64
 		for _, c := range s.copies {
-			left = max(left, c.left)
+			left = max(left, c.remainingBytes)
 		}
 		next = min(next, d.copyTime(left))
 	}
@@ -180,16 +181,16 @@ func (d *decision) copyTime(bytes int64) time.Duration {
 	return time.Duration(float64(bytes) / float64(d.rate) * float64(time.Second))
 }
 
-// pace is the least time between two turns, each of which reads all partitions.
-func (d *decision) pace() time.Duration {
-	return min(max(soonest, time.Duration(len(d.now.partitions)/readEachSecond)*time.Second), latest)
+// turnInterval is the least time between two turns, each of which reads all partitions.
+func (d *decision) turnInterval() time.Duration {
+	return min(max(minTurnInterval, time.Duration(len(d.now.partitions)/partitionsReadPerSecond)*time.Second), maxTurnInterval)
 }
 
-// measured is the time over which the rate is reported.
-const measured = time.Minute
+// rateWindow is the time over which the rate is reported.
+const rateWindow = time.Minute
 
-// measure is the rate at which bytes have been copied.
-func (h *history) measure(at time.Time, copied int64) int64 {
+// copyRate is the rate at which bytes have been copied.
+func (h *history) copyRate(at time.Time, copied int64) int64 {
 	if len(h.samples) == 0 || !at.After(h.samples[0].at) {
 		return 0
 	}

@@ -9,22 +9,23 @@ import (
 )
 
 const (
-	// stall is how long a copy may gain nothing before it is reported.
-	stall = 2 * time.Minute
-	// steadily is how many readings in a row have to show a smaller lag to make up for a burst of writes.
-	steadily = 6
+	// stallThreshold is how long the lag of a copy may fail to shrink before that is reported.
+	stallThreshold = 2 * time.Minute
+	// recoveryReadings is how many readings in a row have to show a smaller lag to make up for a burst of writes.
+	recoveryReadings = 6
 )
 
-// Gain follows by how many records a copy is behind, for either engine. The smallest lag so far counts: that of a
-// copy which is losing still falls between bursts of writes.
+// Gain tracks whether a copy catches up with its leader, for either engine. Only a new smallest lag counts as
+// progress, because even the lag of a copy that is too slow falls between bursts of writes.
 type Gain struct {
-	// at is when it last gained, or began.
+	// at is when the copy last made progress, or started.
 	at time.Time
-	// least and last are lags, if one is known. falling counts the readings in a row with a smaller one.
+	// least is the smallest lag so far, and last the latest one, if known is set. falling counts the readings in a row in
+	// which it shrank.
 	known       bool
 	least, last int64
 	falling     int
-	// end is how far the copy reached, and fetched when that last changed.
+	// end is the end offset of the copy, and fetched is when that last changed.
 	end     int64
 	fetched time.Time
 }
@@ -33,27 +34,30 @@ type Gain struct {
 func NewGain(at time.Time) Gain { return Gain{at: at, fetched: at} }
 
 // Stalled reports whether the copy has gained nothing for two minutes.
-func (g Gain) Stalled(now time.Time) bool { return now.Sub(g.at) >= stall }
+func (g Gain) Stalled(now time.Time) bool { return now.Sub(g.at) >= stallThreshold }
 
 // After takes a reading of the copy's lag and end offset.
 func (g Gain) After(at time.Time, lag, end int64) Gain {
 	if !g.known {
 		return Gain{at: g.at, known: true, least: lag, last: lag, end: end, fetched: g.at}
 	}
-	if g.falling++; lag >= g.last {
+	g.falling++
+	if lag >= g.last {
 		g.falling = 0
 	}
-	if lag < g.least || g.falling >= steadily {
-		g.at, g.least = at, lag
+	if lag < g.least || g.falling >= recoveryReadings {
+		g.at = at
+		g.least = lag
 	}
 	if end != g.end {
 		g.fetched = at
 	}
-	g.last, g.end = lag, end
+	g.last = lag
+	g.end = end
 	return g
 }
 
-// findStalls names the copies that gain nothing, unless something else has already said why.
+// findStalls reports the copies that make no progress, unless their steps already have a reason to wait.
 func (d *decision) findStalls() {
 	d.gains = map[replica]Gain{}
 	for i := range d.steps {
@@ -64,16 +68,16 @@ func (d *decision) findStalls() {
 			}
 			end, shown := d.now.logs.ends[replica{s.key(), c.broker.ID}]
 			source, led := d.now.logs.ends[replica{s.key(), s.current.Leader}]
-			if g := d.follow(s, c.broker.ID, shown && led, source-end, end); g.Stalled(d.now.at) {
-				d.stalled(s, d.whyStalled(s, c.broker.ID, g))
+			if g := d.trackCopy(s, c.broker.ID, shown && led, source-end, end); g.Stalled(d.now.at) {
+				d.markStalled(s, d.whyStalled(s, c.broker.ID, g))
 			}
 		}
 	}
 	d.findStallsWithin()
 }
 
-// follow takes a new reading of a copy, if this turn has one.
-func (d *decision) follow(s *step, broker int32, known bool, lag, end int64) Gain {
+// trackCopy takes a new reading of a copy, if this turn has one.
+func (d *decision) trackCopy(s *step, broker int32, known bool, lag, end int64) Gain {
 	key := replica{s.key(), broker}
 	g, followed := d.history.gains[key]
 	if !followed {
@@ -86,10 +90,10 @@ func (d *decision) follow(s *step, broker int32, known bool, lag, end int64) Gai
 	return g
 }
 
-func (d *decision) stalled(s *step, why string) {
+func (d *decision) markStalled(s *step, why string) {
 	d.stalls++
 	if s.reason == "" {
-		s.say(Stalled, "%s", why)
+		s.setReason(Stalled, "%s", why)
 	}
 }
 
@@ -101,35 +105,35 @@ func (d *decision) whyStalled(s *step, broker int32, g Gain) string {
 			return fmt.Sprintf("%s: broker %d does not report its replica; check its disks and its log", copies, id)
 		}
 	}
-	if d.now.at.Sub(g.fetched) >= stall/2 {
+	if d.now.at.Sub(g.fetched) >= stallThreshold/2 {
 		return fmt.Sprintf("%s: it fetches nothing from broker %d; look for errors in the log of broker %d and restart it, or raise the throttle if other topics are throttled, too",
 			copies, leader, broker)
 	}
 	return fmt.Sprintf("%s: producers write about %s/s to the partition, and it gets no more than that from broker %d; raise the throttle, move fewer partitions at a time, or check the network and the disks",
-		copies, words.Size(int64(d.written(s.current, leader))), leader)
+		copies, words.Size(int64(d.produceRate(s.current, leader))), leader)
 }
 
 // findStallsWithin judges the moves between the log directories of a broker together: Kafka copies one of
 // them at a time (LocalLeaderEndPoint.selectPartitionToFetch).
 func (d *decision) findStallsWithin() {
-	var moving []*place
+	var moving []*dirMove
 	last := map[int32]time.Time{}
 	for i := range d.steps {
-		for j := range d.steps[i].places {
-			p := &d.steps[i].places[j]
-			if p.arrived < 0 {
+		for j := range d.steps[i].dirMoves {
+			p := &d.steps[i].dirMoves[j]
+			if p.copiedBytes < 0 {
 				continue
 			}
 			moving = append(moving, p)
-			if g := d.follow(p.step, p.broker.ID, true, p.lag, p.arrived); g.at.After(last[p.broker.ID]) {
+			if g := d.trackCopy(p.step, p.broker.ID, true, p.lag, p.copiedBytes); g.at.After(last[p.broker.ID]) {
 				last[p.broker.ID] = g.at
 			}
 		}
 	}
 	for _, p := range moving {
-		if d.now.at.Sub(last[p.broker.ID]) >= stall {
-			d.stalled(p.step, fmt.Sprintf("the copy to log directory %s of broker %d has gained nothing for two minutes, while producers write about %s/s to the partitions that move there; "+
-				"Kafka deletes none of their old records meanwhile; raise the throttle, or check the disks", p.to.Path, p.broker.ID, words.Size(int64(p.broker.within.written))))
+		if d.now.at.Sub(last[p.broker.ID]) >= stallThreshold {
+			d.markStalled(p.step, fmt.Sprintf("the copy to log directory %s of broker %d has gained nothing for two minutes, while producers write about %s/s to the partitions that move there; "+
+				"Kafka deletes none of their old records meanwhile; raise the throttle, or check the disks", p.to.Path, p.broker.ID, words.Size(int64(p.broker.within.produceRate))))
 		}
 	}
 }

@@ -7,8 +7,8 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
-// stop cancels the reassignments in flight for which that is safe.
-func (d *decision) stop() {
+// cancelReassignments cancels the reassignments in flight for which that is safe.
+func (d *decision) cancelReassignments() {
 	for i := range d.steps {
 		if s := &d.steps[i]; s.phase == copying {
 			d.tryCancel(s)
@@ -29,14 +29,15 @@ func (d *decision) leaveInFlight() {
 			reassigned = append(reassigned, fmt.Sprintf("%s-%d", s.Topic, s.Partition))
 			d.warnOfFullDisks(s)
 		}
-		for j := range s.places {
-			if p := &s.places[j]; p.arrived >= 0 {
+		for j := range s.dirMoves {
+			if p := &s.dirMoves[j]; p.copiedBytes >= 0 {
 				moved = append(moved, fmt.Sprintf("%s-%d", s.Topic, s.Partition))
-				p.to.coming += p.left
+				p.to.incoming += p.remainingBytes
 				d.keepPaused(p)
 			}
 		}
-		s.phase, s.unsettled = abandoned, false
+		s.phase = abandoned
+		s.mayBeInFlight = false
 	}
 	if len(reassigned) > 0 {
 		d.warn("the reassignment of %s could not be cancelled safely, and is still in flight; Kafka completes it, without a throttle, when the brokers of its replicas run", words.Named("partition", reassigned, maxNamed))
@@ -46,8 +47,8 @@ func (d *decision) leaveInFlight() {
 	}
 }
 
-// warnOfFullDisks names those that a copy would fill. Its throttle cannot stay: it would hold back the next
-// rebalance, and the replica itself once it is complete.
+// warnOfFullDisks names the disks that an abandoned copy would fill. Its throttle cannot stay: that would slow down
+// the next rebalance, and the replica itself once it is complete.
 func (d *decision) warnOfFullDisks(s *step) {
 	for _, c := range s.copies {
 		if c.dir.tooFull(d.rate) && len(d.warnings) < maxNamed {
@@ -57,7 +58,7 @@ func (d *decision) warnOfFullDisks(s *step) {
 }
 
 // keepPaused leaves the one throttle without which a disk would fill up.
-func (d *decision) keepPaused(p *place) {
+func (d *decision) keepPaused(p *dirMove) {
 	if p.to.tooFull(d.rate) && !p.broker.within.paused {
 		p.broker.within.paused = true
 		d.warn("moves between the log directories of broker %d stay paused, because %s would become too full; make room there, then delete the broker's replica.alter.log.dirs.io.max.bytes.per.second", p.broker.ID, p.to.Path)
@@ -66,33 +67,34 @@ func (d *decision) keepPaused(p *place) {
 
 // restoreOrder gives partitions back the order of replicas that they had before a
 // reassignment was cancelled: Kafka leaves the replica that would have been removed
-// last in the list, and it is often the preferred leader.
+// last in the assignment, and it is often the preferred leader.
 func (d *decision) restoreOrder() {
 	for i := range d.steps {
 		s := &d.steps[i]
-		if s.phase == finished || s.phase == failed || s.phase == copying || s.started || s.previous.isUntouched || s.hasForeignLeader || !s.cancelledBefore() || d.backsOff(s.key()) || d.mayBeFurther(s) {
+		if s.phase == finished || s.phase == failed || s.phase == copying || s.started || s.previous.isUntouched || s.hasForeignLeader || !s.hasCancelledOrder() || d.isBackingOff(s.key()) || d.mayBeFurther(s) {
 			continue
 		}
-		before := inOrder(s.Step, s.current.Replicas)
+		before := originalOrder(s.Step, s.current.Replicas)
 		if containsAny(before, d.newlyDemoted) {
 			before = d.demotedLast(before)
 			if !d.isNewlyDemoted(s.current.Replicas[0]) || slices.Equal(before, s.current.Replicas) {
 				continue // the demotion may have chosen this order
 			}
 		}
-		if !slices.ContainsFunc(before, func(id int32) bool { return !d.brokers[id].open() }) { // else Kafka refuses it
-			s.next, s.adding = before, nil
+		if !slices.ContainsFunc(before, func(id int32) bool { return !d.brokers[id].isAssignable() }) { // else Kafka refuses it
+			s.nextAssignment = before
+			s.adding = nil
 			d.start(s)
 		}
 	}
 }
 
-// cancelledBefore reports whether the replicas are in an order that a cancelled
+// hasCancelledOrder reports whether the replicas are in an order that a cancelled
 // reassignment leaves.
-func (s *step) cancelledBefore() bool {
-	if s.current == nil || s.current.TopicID != s.TopicID || s.current.Reassigning() || len(s.current.Replicas) != len(s.From) || !between(s.Step, s.current.Replicas) {
+func (s *step) hasCancelledOrder() bool {
+	if s.current == nil || s.current.TopicID != s.TopicID || s.current.Reassigning() || len(s.current.Replicas) != len(s.From) || !isOnPath(s.Step, s.current.Replicas) {
 		return false
 	}
 	replicas := s.current.Replicas
-	return !slices.Contains(s.To, replicas[len(replicas)-1]) && !slices.Equal(inOrder(s.Step, replicas), replicas)
+	return !slices.Contains(s.To, replicas[len(replicas)-1]) && !slices.Equal(originalOrder(s.Step, replicas), replicas)
 }

@@ -18,36 +18,38 @@ const (
 )
 
 const (
-	// leastRate keeps copies from standing still.
-	leastRate = 1_000_000
+	// minRate keeps copies from standing still.
+	minRate = 1_000_000
 	// pausedRate is for copies that would fill a disk and cannot be cancelled. Kafka refuses zero.
 	pausedRate = 1
 )
 
-// setRate decides how fast brokers copy.
-func (d *decision) setRate() {
+// chooseRate decides how fast brokers copy.
+func (d *decision) chooseRate() {
 	if d.settings.Throttle > 0 {
-		d.rate = max(d.settings.Throttle, leastRate)
+		d.rate = max(d.settings.Throttle, minRate)
 		return
 	}
-	d.rate, d.slowedBy = max(min(cmp.Or(d.history.rate, d.rateInForce(), startRate), MaxRate), leastRate), d.history.slowedBy
+	d.rate = max(min(cmp.Or(d.history.rate, d.rateInForce(), startRate), MaxRate), minRate)
+	d.slowedBy = d.history.slowedBy
 	if d.now.lag == nil || d.history.lag == nil || d.now.lag == d.history.lag {
 		return
 	}
 	switch pressure, p := d.now.lag.pressureSince(d.history.lag, d.now); {
-	case pressure == suffering:
-		d.rate = max(d.rate/2, leastRate)
-		d.slowedBy = fmt.Sprintf("the replica of %s-%d on broker %d falls behind broker %d", p.of.Topic, p.of.Partition, p.follower, p.leader)
+	case pressure == fallingBehind:
+		d.rate = max(d.rate/2, minRate)
+		d.slowedBy = fmt.Sprintf("the replica of %s-%d on broker %d falls behind broker %d", p.partition.Topic, p.partition.Partition, p.follower, p.leader)
 	case pressure == recovering:
 	case d.now.lag.controllersLag(d.brokers):
-		d.rate, d.slowedBy = max(d.rate/2, leastRate), "a controller that shares its node with a broker falls behind"
+		d.rate = max(d.rate/2, minRate)
+		d.slowedBy = "a controller that shares its node with a broker falls behind"
 	default:
 		d.rate = min(d.rate+d.rate/4, MaxRate)
 	}
 }
 
-// slowed says why the rate is far below the one that a run begins with.
-func (d *decision) slowed() []Wait {
+// slowdownWaits says why the rate is far below the one that a run begins with.
+func (d *decision) slowdownWaits() []Wait {
 	if d.slowedBy == "" || d.rate > startRate/4 || d.progress.InFlight == 0 {
 		return nil
 	}
@@ -57,24 +59,24 @@ func (d *decision) slowed() []Wait {
 	}}
 }
 
-// rateInForce is the one that an Executor before this one had set; zero without one.
+// rateInForce returns the rate that an earlier process has set for this run; zero if there is none.
 func (d *decision) rateInForce() int64 {
 	least := int64(0)
-	for _, id := range d.now.asked {
+	for _, id := range d.now.brokerIDs {
 		rates, _ := d.now.rates[id].Get()
-		original, _ := d.history.original[id].Get()
-		if rates.Follower != nil && !equal(rates.Follower, original.Follower) && (least == 0 || *rates.Follower < least) {
+		original, _ := d.history.originalRates[id].Get()
+		if rates.Follower != nil && !sameRate(rates.Follower, original.Follower) && (least == 0 || *rates.Follower < least) {
 			least = *rates.Follower
 		}
 	}
 	return least
 }
 
-// setRates finds the brokers whose throttle has to change: those that take part in moves
+// planThrottleRates finds the brokers whose throttle has to change: those that take part in moves
 // in flight or to come have the rate of this run, all others what they had before it.
-func (d *decision) setRates() {
-	across, within := d.involved()
-	for _, id := range d.now.asked {
+func (d *decision) planThrottleRates() {
+	across, within := d.involvedBrokers()
+	for _, id := range d.now.brokerIDs {
 		b := d.brokers[id]
 		if b == nil {
 			continue // what is set for a broker that is gone can only be changed once it is back
@@ -82,24 +84,24 @@ func (d *decision) setRates() {
 		present, known := d.now.rates[id].Get()
 		switch {
 		case known:
-			if want := d.ratesOf(b, present, across[id], within[id]); !sameRates(want, present) || d.wroteOther(id, want, across[id] && !b.Fenced) {
+			if want := d.ratesOf(b, present, across[id], within[id]); !sameRates(want, present) || d.mustRewriteRates(id, want, across[id] && !b.Fenced) {
 				d.rates[id] = want
 			}
 		case !b.Fenced:
-			d.unrestored = append(d.unrestored, Wait{Reason: ThrottleUnknown, Message: fmt.Sprintf("the throttle of broker %d cannot be read or set: %v", id, d.now.rates[id].Err())})
+			d.throttleWaits = append(d.throttleWaits, Wait{Reason: ThrottleUnknown, Message: fmt.Sprintf("the throttle of broker %d cannot be read or set: %v", id, d.now.rates[id].Err())})
 		// It may still have the rate of this run, from a process before this one. Without
 		// the controllers' addresses that cannot be changed, and without throttled
 		// replicas it does no harm: the run does not wait for a broker that was removed.
 		case !across[id] && !within[id] && d.restorable(id):
-			d.rates[id] = d.original(id)
+			d.rates[id] = d.originalRates(id)
 		}
 	}
 }
 
-// wroteOther reports whether the run may have set other rates last, whatever the broker shows so far. A process before
+// mustRewriteRates reports whether the run may have set other rates last, whatever the broker shows so far. A process before
 // this one may just have removed them, so each process sets them itself before it begins a copy.
-func (d *decision) wroteOther(id int32, want observed.ThrottleRates, copies bool) bool {
-	written, tried := d.history.written[id]
+func (d *decision) mustRewriteRates(id int32, want observed.ThrottleRates, copies bool) bool {
+	written, tried := d.history.writtenRates[id]
 	if !tried {
 		return copies && len(d.reassign) > 0
 	}
@@ -108,7 +110,7 @@ func (d *decision) wroteOther(id int32, want observed.ThrottleRates, copies bool
 }
 
 func (d *decision) ratesOf(b *broker, present observed.ThrottleRates, across, within bool) observed.ThrottleRates {
-	want := d.original(b.ID)
+	want := d.originalRates(b.ID)
 	if across {
 		want.Leader = d.rateOf(b, &b.out, present.Leader, want.Leader)
 		want.Follower = d.rateOf(b, &b.in, present.Follower, want.Follower)
@@ -121,45 +123,46 @@ func (d *decision) ratesOf(b *broker, present observed.ThrottleRates, across, wi
 
 // rateOf is the rate of this run for one direction of a broker; nil for none.
 func (d *decision) rateOf(b *broker, f *flow, present, original *int64) *int64 {
-	rate := f.withWritten(d.rate)
+	rate := f.withProduceRate(d.rate)
 	switch {
 	case f.paused: // a full disk would take all its replicas out of sync
 		rate = pausedRate
-	case f.yields && original == nil:
+	case f.hasForeignCatchUp && original == nil:
 		return nil
-	case f.yields:
+	case f.hasForeignCatchUp:
 		rate = max(rate, *original)
 	case present == nil:
 	case d.settings.Stop:
 		return present
-	// It is never lowered for one that is down or has to catch up.
-	case b.Fenced || b.behind:
+	// The rate is never lowered for a broker that is down or has to catch up.
+	case b.Fenced || b.hasReplicaOutOfISR:
 		rate = max(rate, *present)
 	}
 	return &rate
 }
 
 func sameRates(a, b observed.ThrottleRates) bool {
-	return equal(a.Leader, b.Leader) && equal(a.Follower, b.Follower) && equal(a.WithinBroker, b.WithinBroker)
+	return sameRate(a.Leader, b.Leader) && sameRate(a.Follower, b.Follower) && sameRate(a.WithinBroker, b.WithinBroker)
 }
 
-func equal(a, b *int64) bool {
+func sameRate(a, b *int64) bool {
 	return a == nil && b == nil || a != nil && b != nil && *a == *b
 }
 
-// involved are the brokers that take part in moves between brokers, and within them.
-func (d *decision) involved() (across, within map[int32]bool) {
-	across, within = map[int32]bool{}, map[int32]bool{}
+// involvedBrokers are the brokers that take part in moves between brokers, and within them.
+func (d *decision) involvedBrokers() (across, within map[int32]bool) {
+	across = map[int32]bool{}
+	within = map[int32]bool{}
 	for i := range d.steps {
 		s := &d.steps[i]
 		switch {
-		case d.settings.Stop && !s.inFlight() && !s.unsettled:
-		case s.phase == placing || s.unsettled:
+		case d.settings.Stop && !s.inFlight() && !s.mayBeInFlight:
+		case s.phase == movingDirs || s.mayBeInFlight:
 			for id := range s.LogDirs {
 				within[id] = true
 			}
 		case (s.inFlight() || s.phase == ready) && len(s.adding) > 0:
-			for _, id := range slices.Concat(s.held, s.To) {
+			for _, id := range slices.Concat(s.existing, s.To) {
 				across[id] = true
 			}
 		}
@@ -167,18 +170,18 @@ func (d *decision) involved() (across, within map[int32]bool) {
 	return across, within
 }
 
-// maxRestores is how often it is tried to restore the throttle of a broker that is down.
+// maxRestores limits the attempts to restore the rates of a broker that is down.
 const maxRestores = 3
 
 // restorable reports whether the throttle of a broker that is down can be restored, as far as
 // is known.
 func (d *decision) restorable(id int32) bool {
-	return d.history.original[id].Known() && d.history.unrestored[id] < maxRestores
+	return d.history.originalRates[id].Known() && d.history.failedRestores[id] < maxRestores
 }
 
-// original returns the rates that a broker had before this run, and goes back to.
-func (d *decision) original(id int32) observed.ThrottleRates {
-	rates, _ := d.history.original[id].Get()
+// originalRates returns the rates that a broker had before this run, and goes back to.
+func (d *decision) originalRates(id int32) observed.ThrottleRates {
+	rates, _ := d.history.originalRates[id].Get()
 	return rates
 }
 
@@ -193,41 +196,43 @@ func (d *decision) original(id int32) observed.ThrottleRates {
 //
 // The last two are only likely.
 func (h *history) observeRates(v *observation, s Settings) {
-	if !h.observed {
-		h.observed, h.continues = true, h.underWay(v)
+	if !h.hasObserved {
+		h.hasObserved = true
+		h.isResumed = h.hasBegun(v)
 	}
 	rate := cmp.Or(s.Throttle, startRate)
 	for id, rates := range v.rates {
 		present, known := rates.Get()
-		if !known || h.original[id].Known() {
+		if !known || h.originalRates[id].Known() {
 			continue
 		}
 		bothSet := present.Leader != nil && present.Follower != nil
-		listsReplicas := h.throttles(v, id)
-		setWhileUnderWay := bothSet && h.continues
+		listsReplicas := h.hasEntryOn(v, id)
+		setWhileUnderWay := bothSet && h.isResumed
 		hasRateOfRun := bothSet && (*present.Leader == rate || *present.Follower == rate)
 		if listsReplicas || setWhileUnderWay || hasRateOfRun {
-			present.Leader, present.Follower = nil, nil
+			present.Leader = nil
+			present.Follower = nil
 		}
-		h.original[id] = observed.Known(present)
+		h.originalRates[id] = observed.Known(present)
 	}
 }
 
-// underWay reports whether a partition is no longer as it was in the proposal.
-func (h *history) underWay(v *observation) bool {
+// hasBegun reports whether a partition is no longer as it was in the proposal.
+func (h *history) hasBegun(v *observation) bool {
 	return slices.ContainsFunc(v.partitions, func(p observed.Partition) bool {
 		s := h.ownership.steps[p.Key()]
 		return s != nil && !slices.Equal(p.Replicas, s.From)
 	})
 }
 
-// throttles reports whether the run has listed a replica on a broker.
-func (h *history) throttles(v *observation, broker int32) bool {
-	for topic, list := range v.lists {
+// hasEntryOn reports whether the run has listed a replica on a broker.
+func (h *history) hasEntryOn(v *observation, broker int32) bool {
+	for topic, list := range v.throttledReplicas {
 		lists, _ := list.Get()
 		for _, side := range []side{leaders, followers} {
 			for _, entry := range side.of(lists) {
-				if _, id, _ := parseEntry(entry); id == broker && h.ownership.owns(listed{topic, side, entry}) {
+				if _, id, _ := parseEntry(entry); id == broker && h.ownership.owns(throttleEntry{topic, side, entry}) {
 					return true
 				}
 			}

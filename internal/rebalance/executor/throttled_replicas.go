@@ -10,45 +10,43 @@ import (
 )
 
 const (
-	// maxList bounds a list of throttled replicas: Kafka takes 32,767 characters of a
-	// topic's option.
-	maxList = 32_000
-	// all stands for all replicas in a list. Only people write it: it is left alone.
-	all = "*"
+	// maxThrottleListBytes bounds a list of throttled replicas: Kafka accepts 32,767 characters in a topic config.
+	maxThrottleListBytes = 32_000
+	// allReplicas stands for all replicas in a list. Only people write it: it is left alone.
+	allReplicas = "*"
 )
 
-// entry is how a list names a replica.
-func entry(partition, broker int32) string {
+// formatEntry is how a list names a replica.
+func formatEntry(partition, broker int32) string {
 	return strconv.Itoa(int(partition)) + ":" + strconv.Itoa(int(broker))
 }
 
-// entries are the throttled replicas of a step in flight: those that are added, and the
-// old ones as leaders of the copies. A leader holds back every follower of a listed
-// partition that is out of sync (ReplicaManager.shouldLeaderThrottle), so it is not
-// listed while an old replica has to catch up.
-func (s *step) entries() (t observed.ThrottledReplicas) {
+// throttleEntries are the throttled replicas of a step in flight: the added replicas as followers, and the existing
+// ones as leaders. A throttled leader slows down every follower outside the ISR (ReplicaManager.shouldLeaderThrottle),
+// so the leaders are left out while an existing replica has to catch up.
+func (s *step) throttleEntries() (t observed.ThrottledReplicas) {
 	for _, id := range s.adding {
-		t.Followers = append(t.Followers, entry(s.Partition, id))
+		t.Followers = append(t.Followers, formatEntry(s.Partition, id))
 	}
-	if len(s.adding) > 0 && containsAll(s.current.InSync, s.held) {
-		for _, id := range s.held {
-			t.Leaders = append(t.Leaders, entry(s.Partition, id))
+	if len(s.adding) > 0 && containsAll(s.current.InSync, s.existing) {
+		for _, id := range s.existing {
+			t.Leaders = append(t.Leaders, formatEntry(s.Partition, id))
 		}
 	}
 	return t
 }
 
-// throttleKnown reports whether all brokers of a step can be throttled. What was not read
-// could not be restored. One that is down copies nothing.
+// throttleKnown reports whether the throttles of a step's topic and running brokers were read. Otherwise they could
+// not be restored.
 func (d *decision) throttleKnown(s *step) bool {
-	for _, ids := range [][]int32{s.held, s.adding} {
+	for _, ids := range [][]int32{s.existing, s.adding} {
 		for _, id := range ids {
 			if b := d.brokers[id]; b != nil && !b.Fenced && !d.now.rates[id].Known() {
 				return false
 			}
 		}
 	}
-	list, asked := d.now.lists[s.Topic]
+	list, asked := d.now.throttledReplicas[s.Topic]
 	return !asked || list.Known()
 }
 
@@ -57,22 +55,22 @@ func (d *decision) throttleKnown(s *step) bool {
 func (d *decision) hasListRoom(s *step) bool {
 	used, counted := d.listBytes[s.Topic]
 	if !counted {
-		present, _ := d.now.lists[s.Topic].Get()
-		used = max(length(present.Leaders), length(present.Followers))
+		present, _ := d.now.throttledReplicas[s.Topic].Get()
+		used = max(listLength(present.Leaders), listLength(present.Followers))
 	}
-	e := s.entries()
-	more := max(length(e.Leaders), length(e.Followers))
-	if used+more <= maxList {
+	e := s.throttleEntries()
+	more := max(listLength(e.Leaders), listLength(e.Followers))
+	if used+more <= maxThrottleListBytes {
 		d.listBytes[s.Topic] = used + more
 		return true
 	}
-	if before := d.proposal.Throttles.Replicas[s.Topic]; max(length(before.Leaders), length(before.Followers))+more > maxList {
-		s.wait(Refused, "the topic's lists of throttled replicas are full of other entries; %s", removeThrottles)
+	if before := d.proposal.Throttles.Replicas[s.Topic]; max(listLength(before.Leaders), listLength(before.Followers))+more > maxThrottleListBytes {
+		s.wait(Refused, "the topic's lists of throttled replicas are full of other entries; %s", removeThrottlesHint)
 	}
 	return false
 }
 
-func length(list []string) int {
+func listLength(list []string) int {
 	n := 0
 	for _, e := range list {
 		n += len(e) + 1
@@ -80,63 +78,64 @@ func length(list []string) int {
 	return n
 }
 
-// setLists finds what has to be added to the lists of topics, and what has to go from them: the run's
+// planThrottledReplicas finds what has to be added to the lists of topics, and what has to go from them: the run's
 // entries of replicas that are not being copied any more.
-func (d *decision) setLists() {
-	shown, wanted := d.shownEntries(), map[listed]bool{}
+func (d *decision) planThrottledReplicas() {
+	shown := d.observedEntries()
+	wanted := map[throttleEntry]bool{}
 	for i := range d.steps {
 		s := &d.steps[i]
 		if s.phase != copying && !s.started || len(s.adding) == 0 {
 			continue
 		}
-		entries := s.entries()
+		entries := s.throttleEntries()
 		for _, side := range []side{leaders, followers} {
 			for _, entry := range side.of(entries) {
-				l := listed{s.Topic, side, entry}
+				l := throttleEntry{s.Topic, side, entry}
 				wanted[l] = true
-				if d.lacks(s, l, shown) {
+				if d.needsEntry(s, l, shown) {
 					l.addTo(d.throttle)
 				}
 			}
 		}
 	}
-	maps.Copy(shown, d.history.listed)
-	d.unlist(shown, wanted)
+	maps.Copy(shown, d.history.addedEntries)
+	d.planThrottleRemovals(shown, wanted)
 }
 
-// lacks reports whether an entry of a step has to be added. One of the run's that is shown may just have
-// been removed.
-func (d *decision) lacks(s *step, l listed, shown map[listed]bool) bool {
+// needsEntry reports whether an entry of a step has to be added. A step that starts adds its entries even if Kafka
+// shows them, because the run may just have removed them.
+func (d *decision) needsEntry(s *step, l throttleEntry, shown map[throttleEntry]bool) bool {
 	switch {
-	case shown[listed{l.topic, l.side, all}]:
+	case shown[throttleEntry{l.topic, l.side, allReplicas}]:
 		return false
 	case shown[l]:
 		return s.started && d.history.ownership.owns(l)
 	}
-	return s.started || !d.backsOff(topicKey(l.topic))
+	return s.started || !d.isBackingOff(topicKey(l.topic))
 }
 
-// shownEntries are those of all topics that were asked. The lists of the others were empty.
-func (d *decision) shownEntries() map[listed]bool {
-	out := map[listed]bool{}
-	for _, topic := range slices.Sorted(maps.Keys(d.now.lists)) {
-		lists, known := d.now.lists[topic].Get()
+// observedEntries returns the entries of all topics that were read. The other topics had none.
+func (d *decision) observedEntries() map[throttleEntry]bool {
+	out := map[throttleEntry]bool{}
+	for _, topic := range slices.Sorted(maps.Keys(d.now.throttledReplicas)) {
+		lists, known := d.now.throttledReplicas[topic].Get()
 		if !known {
-			d.unrestored = append(d.unrestored, Wait{Reason: ThrottleUnknown, Message: fmt.Sprintf("the throttled replicas of topic %s cannot be read: %v", topic, d.now.lists[topic].Err())})
+			d.throttleWaits = append(d.throttleWaits, Wait{Reason: ThrottleUnknown, Message: fmt.Sprintf("the throttled replicas of topic %s cannot be read: %v", topic, d.now.throttledReplicas[topic].Err())})
 		}
 		for _, side := range []side{leaders, followers} {
 			for _, entry := range side.of(lists) {
-				out[listed{topic, side, entry}] = true
+				out[throttleEntry{topic, side, entry}] = true
 			}
 		}
 	}
 	return out
 }
 
-func (d *decision) unlist(present, wanted map[listed]bool) {
+func (d *decision) planThrottleRemovals(present, wanted map[throttleEntry]bool) {
 	for l := range present {
 		// The lists of a deleted topic have gone with it.
-		if d.now.lists[l.topic].Known() && !wanted[l] && d.history.ownership.owns(l) && !d.othersMove(l) {
+		if d.now.throttledReplicas[l.topic].Known() && !wanted[l] && d.history.ownership.owns(l) && !d.isOfForeignReassignment(l) {
 			l.addTo(d.unthrottle)
 		}
 	}
@@ -145,15 +144,15 @@ func (d *decision) unlist(present, wanted map[listed]bool) {
 		slices.Sort(d.unthrottle[topic].Followers)
 		r, refused := d.history.refusedRemovals[topic]
 		if refused {
-			d.unrestored = append(d.unrestored, Wait{Reason: Refused, Message: fmt.Sprintf("the throttled replicas of topic %s cannot be removed: %v", topic, r.err)})
+			d.throttleWaits = append(d.throttleWaits, Wait{Reason: Refused, Message: fmt.Sprintf("the throttled replicas of topic %s cannot be removed: %v", topic, r.err)})
 		}
-		if d.now.at.Before(r.until) {
+		if d.now.at.Before(r.retryAt) {
 			delete(d.unthrottle, topic)
 		}
 	}
 }
 
-func (l listed) addTo(topics map[string]observed.ThrottledReplicas) {
+func (l throttleEntry) addTo(topics map[string]observed.ThrottledReplicas) {
 	lists := topics[l.topic]
 	if l.side == leaders {
 		lists.Leaders = append(lists.Leaders, l.entry)
@@ -163,10 +162,11 @@ func (l listed) addTo(topics map[string]observed.ThrottledReplicas) {
 	topics[l.topic] = lists
 }
 
-// othersMove reports whether an entry that the run has not added itself names a partition that somebody else
+// isOfForeignReassignment reports whether an entry that the run has not added itself names a partition that somebody else
 // reassigns.
-func (d *decision) othersMove(l listed) bool {
+func (d *decision) isOfForeignReassignment(l throttleEntry) bool {
 	id, _, _ := parseEntry(l.entry)
-	p, s := observed.FindPartition(d.now.partitions, observed.TopicPartition{Topic: l.topic, Partition: id}), d.step(l.topic, id)
-	return p != nil && p.Reassigning() && !d.history.listed[l] && (s == nil || !ours(s.Step, p))
+	p := observed.FindPartition(d.now.partitions, observed.TopicPartition{Topic: l.topic, Partition: id})
+	s := d.step(l.topic, id)
+	return p != nil && p.Reassigning() && !d.history.addedEntries[l] && (s == nil || !isOwnReassignment(s.Step, p))
 }

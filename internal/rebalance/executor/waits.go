@@ -30,7 +30,7 @@ const (
 
 // waits are those of the whole run.
 func (d *decision) waits() []Wait {
-	out := slices.Concat(waitsOf(d.steps), d.slowed(), d.unrestored)
+	out := slices.Concat(waitsOf(d.steps), d.slowdownWaits(), d.throttleWaits)
 	slices.SortStableFunc(out, mostFirst)
 	return out[:min(len(out), maxNamed)]
 }
@@ -58,10 +58,10 @@ func waitsOf(steps []step) []Wait {
 		if s.reason == "" {
 			continue
 		}
-		key := Wait{Reason: s.reason, Message: s.why}
+		key := Wait{Reason: s.reason, Message: s.message}
 		if _, known := at[key]; !known {
 			at[key] = len(out)
-			out = append(out, Wait{Reason: s.reason, Message: fmt.Sprintf("%s-%d: %s", s.Topic, s.Partition, s.why)})
+			out = append(out, Wait{Reason: s.reason, Message: fmt.Sprintf("%s-%d: %s", s.Topic, s.Partition, s.message)})
 		}
 		out[at[key]].Partitions++
 	}

@@ -30,7 +30,7 @@ func (c *cluster) checkBrokersEmpty(f *findings, brokers []int32) {
 func (c *cluster) checkDisksEmpty(f *findings, disks map[int32][]string) {
 	for _, id := range slices.Sorted(maps.Keys(disks)) {
 		// The metadata does not say in which directory a replica is.
-		if !c.runs(id) && c.assignedTo(id).count > 0 {
+		if !c.isRunning(id) && c.assignedTo(id).count > 0 {
 			f.unknown(needsUser, "broker %d is down, so it is not known which of its log directories hold its replicas; start the broker", id)
 			continue
 		}
@@ -55,7 +55,7 @@ func (c *cluster) checkDisksEmpty(f *findings, disks map[int32][]string) {
 // logDirs returns the log directories that a broker reports. If the broker is down or does not answer, it records
 // the findings about that and returns false.
 func (c *cluster) logDirs(f *findings, id int32) ([]observed.LogDir, bool) {
-	if !c.runs(id) {
+	if !c.isRunning(id) {
 		c.checkStoppedBrokerEmpty(f, id)
 		return nil, false
 	}
@@ -142,7 +142,7 @@ func (c *cluster) tallyFor(l *logsByKind, broker int32, log observed.Replica) *t
 	switch {
 	case c.isHidden(log.Topic):
 		return &l.hidden
-	case !c.assigned(log.TopicPartition, broker):
+	case !c.isAssigned(log.TopicPartition, broker):
 		return &l.stray
 	case log.Future:
 		return &l.future

@@ -70,20 +70,20 @@ func Check(ctx context.Context, kafka Kafka, g Goal) Verdict {
 		c.checkBrokersFilled(&f, g)
 		c.warnOfHidden(&f)
 	case placement.MoveTopics:
-		c.stepsShow(&f, g)
+		c.checkSteps(&f, g)
 		c.checkTopicsMoved(&f, g.Operation.Scope)
 	case placement.ChangeReplicas:
 		c.checkFactors(&f, g.Operation.Factors)
 	case placement.Relieve:
-		c.stepsShow(&f, g)
+		c.checkSteps(&f, g)
 		reportFullDisks(&f, g.Unmet)
 		c.warnOfHidden(&f)
 	case placement.Leaders, placement.DemoteBrokers, placement.PromoteBrokers:
 		c.checkLeaders(&f, g)
 	case placement.Assigned:
-		c.stepsShow(&f, g)
+		c.checkSteps(&f, g)
 	case placement.Full:
-		c.stepsShow(&f, g)
+		c.checkSteps(&f, g)
 		c.warnOfImbalance(&f, g)
 		c.warnOfHidden(&f)
 	default:

@@ -19,7 +19,7 @@ func (c *cluster) checkLeaders(f *findings, g Goal) {
 		}
 		return
 	}
-	c.stepsShow(f, g)
+	c.checkSteps(f, g)
 	if g.Operation.Mode == placement.PromoteBrokers {
 		c.checkPromoted(f, g)
 	}
@@ -89,7 +89,7 @@ func (c *cluster) checkNoHiddenLeaders(f *findings, id int32) {
 	var hidden tally
 	for i := range dirs {
 		for _, log := range dirs[i].Held {
-			if !c.assigned(log.TopicPartition, id) && c.mayBeHidden(log.Topic) {
+			if !c.isAssigned(log.TopicPartition, id) && c.mayBeHidden(log.Topic) {
 				hidden.add(log.Topic, log.Partition)
 			}
 		}

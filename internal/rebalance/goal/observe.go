@@ -61,17 +61,18 @@ func observe(ctx context.Context, kafka Kafka, g Goal) (*cluster, error) {
 	if len(g.Steps) > 0 {
 		c.marks, _ = kafka.DefaultConfig(ctx) // without them the check is stricter
 	}
-	if c.findUnlisted(g); len(c.unlisted) > 0 {
+	c.findUnlisted(g)
+	if len(c.unlisted) > 0 {
 		c.hidden = observed.From(kafka.HiddenTopics(ctx, c.unlisted))
 	}
-	if c.lacksLogs(g.Operation) {
+	if c.reliesOnMetadata(g.Operation) {
 		c.hiddenPattern = observed.From(kafka.HiddenPattern(ctx))
 	}
 	return c, ctx.Err()
 }
 
-// lacksLogs reports whether only the metadata can speak for a broker that has to hold or to lead nothing.
-func (c *cluster) lacksLogs(op placement.Operation) bool {
+// reliesOnMetadata reports whether only the metadata can speak for a broker that has to hold or to lead nothing.
+func (c *cluster) reliesOnMetadata(op placement.Operation) bool {
 	if op.Mode == placement.DemoteBrokers {
 		return slices.ContainsFunc(op.Brokers, func(id int32) bool { return !c.dirs[id].Known() })
 	}
@@ -79,7 +80,7 @@ func (c *cluster) lacksLogs(op placement.Operation) bool {
 	if op.Mode == placement.RemoveBrokers {
 		emptied = op.Brokers
 	}
-	return slices.ContainsFunc(emptied, func(id int32) bool { return !c.runs(id) })
+	return slices.ContainsFunc(emptied, func(id int32) bool { return !c.isRunning(id) })
 }
 
 func (c *cluster) askBrokers(ctx context.Context, kafka Kafka) {
@@ -114,8 +115,8 @@ func (c *cluster) findUnlisted(g Goal) {
 	c.unlisted = slices.Sorted(maps.Keys(topics))
 }
 
-// runs reports whether a broker is registered and not fenced.
-func (c *cluster) runs(id int32) bool {
+// isRunning reports whether a broker is registered and not fenced.
+func (c *cluster) isRunning(id int32) bool {
 	_, asked := c.dirs[id]
 	return asked
 }
@@ -128,8 +129,8 @@ func (c *cluster) isHidden(topic string) bool {
 
 func (c *cluster) mayBeHidden(topic string) bool { return !c.hidden.Known() || c.isHidden(topic) }
 
-// assigned reports whether Kafka shows a replica of a partition on a broker.
-func (c *cluster) assigned(of observed.TopicPartition, broker int32) bool {
+// isAssigned reports whether Kafka shows a replica of a partition on a broker.
+func (c *cluster) isAssigned(of observed.TopicPartition, broker int32) bool {
 	p := observed.FindPartition(c.partitions, of)
 	return p != nil && slices.Contains(p.Replicas, broker)
 }

@@ -18,7 +18,7 @@ func (c *cluster) checkPromoted(f *findings, g Goal) {
 		share := shares[id]
 		leads := words.Count(replicas.leading, "partition")
 		switch {
-		case !c.runs(id):
+		case !c.isRunning(id):
 			f.notMet(needsUser, "broker %d is down; start it", id)
 		case replicas.lagging.count > 0:
 			f.notMet(needsUser, "broker %d is not in sync for %s; promote it again when it is", id, replicas.lagging.describe("partition"))
@@ -55,7 +55,7 @@ func (c *cluster) promotedReplicas(s *proposal.Snapshot, g Goal, id int32) (r pr
 		case p.Leader == id:
 			r.leading++
 			r.leadsReplicated = r.leadsReplicated || len(p.Replicas) > 1
-		case p.Replicas[0] == id && !p.Reassigning() && !g.Operation.Scope.Bars(id):
+		case p.Replicas[0] == id && !p.Reassigning() && !g.Operation.Scope.ExcludesBroker(id):
 			r.notElected.add(p.Topic, p.ID)
 		}
 	}

@@ -10,7 +10,7 @@ import (
 func (c *cluster) checkTopicsMoved(f *findings, scope placement.Scope) {
 	var outside tally
 	for i := range c.partitions {
-		if p := &c.partitions[i]; c.includes(p.Topic) && slices.ContainsFunc(p.Replicas, scope.Bars) {
+		if p := &c.partitions[i]; c.includes(p.Topic) && slices.ContainsFunc(p.Replicas, scope.ExcludesBroker) {
 			outside.add(p.Topic, p.ID)
 		}
 	}

@@ -23,7 +23,7 @@ func (c *cluster) checkBrokersFilled(f *findings, g Goal) {
 		switch {
 		case !registered:
 			f.notMet(needsMoves, "broker %d is not registered; start it", id)
-		case !c.runs(id):
+		case !c.isRunning(id):
 			f.notMet(needsMoves, "broker %d is down; start it", id)
 		case !c.dirs[id].Known():
 			f.unknown(mayNeedUser, "broker %d does not say which logs it has: %v", id, c.dirs[id].Err())
@@ -47,7 +47,7 @@ func (c *cluster) warnOfImbalance(f *findings, g Goal) {
 // acceptsReplicas reports whether a broker is known to take replicas.
 func (c *cluster) acceptsReplicas(id int32, g Goal) bool {
 	cordoned, known := observed.Cluster{LogDirs: c.dirs}.Cordoned(id)
-	return known && !cordoned && !g.Cordons[id] && !g.Operation.Scope.Bars(id)
+	return known && !cordoned && !g.Cordons[id] && !g.Operation.Scope.ExcludesBroker(id)
 }
 
 // load counts replicas of topics that may move.

@@ -9,9 +9,9 @@ import (
 	"github.com/sluice-kafka/sluice/internal/rebalance/proposal"
 )
 
-// stepsShow finds the approved steps that Kafka does not show. Those of deleted topics do not count.
-func (c *cluster) stepsShow(f *findings, g Goal) {
-	var hidden, moving, other, unread, unled, reassigned, reordered tally
+// checkSteps finds the approved steps that Kafka does not show. Those of deleted topics do not count.
+func (c *cluster) checkSteps(f *findings, g Goal) {
+	var hidden, moving, other, unread, notElected, reassigned, reordered tally
 	for i := range g.Steps {
 		s := &g.Steps[i]
 		p := observed.FindPartition(c.partitions, observed.TopicPartition{Topic: s.Topic, Partition: s.Partition})
@@ -23,18 +23,18 @@ func (c *cluster) stepsShow(f *findings, g Goal) {
 		case p == nil && c.mayBeHidden(s.Topic):
 			hidden.add(s.Topic, s.Partition)
 		case p == nil || s.TopicID != "" && p.TopicID != s.TopicID:
-		case !c.placesKnown(s):
+		case !c.logDirsAreKnown(s):
 			unread.add(s.Topic, s.Partition)
 		case c.wasReordered(s, p, g) && c.inPlannedDirs(s):
 			reordered.add(s.Topic, s.Partition)
-		case !c.shows(s, p):
+		case !c.matchesStep(s, p):
 			other.add(s.Topic, s.Partition)
 		case p.Leader != s.To[0]:
-			unled.add(s.Topic, s.Partition)
+			notElected.add(s.Topic, s.Partition)
 		}
 	}
 	reportSteps(f, hidden, moving, other, unread)
-	reportUnled(f, unled, g)
+	reportNotElected(f, notElected, g)
 	if reassigned.count > 0 {
 		f.warn("the plan no longer applies to %s that somebody else has reassigned meanwhile", reassigned.describe("partition"))
 	}
@@ -76,28 +76,28 @@ func reportSteps(f *findings, hidden, moving, other, unread tally) {
 	}
 }
 
-func reportUnled(f *findings, unled tally, g Goal) {
+func reportNotElected(f *findings, notElected tally, g Goal) {
 	switch {
-	case unled.count == 0:
+	case notElected.count == 0:
 	case g.Operation.Mode.OnlyReorders():
-		f.notMet(transient, "the planned leader does not lead %s; it has to run and be in sync", unled.describe("partition"))
+		f.notMet(transient, "the planned leader does not lead %s; it has to run and be in sync", notElected.describe("partition"))
 	default:
-		f.warn("the preferred leader does not lead %s yet; Kafka elects it once it is in sync, if auto.leader.rebalance.enable is on", unled.describe("partition"))
+		f.warn("the preferred leader does not lead %s yet; Kafka elects it once it is in sync, if auto.leader.rebalance.enable is on", notElected.describe("partition"))
 	}
 }
 
-// within reports whether a step moves the replica of a broker to another of its log directories.
-func within(s *proposal.Step, broker int32) bool {
+// changesLogDir reports whether a step moves the replica of a broker to another of its log directories.
+func changesLogDir(s *proposal.Step, broker int32) bool {
 	return s.LogDirs[broker] != "" && slices.Contains(s.From, broker) && slices.Contains(s.To, broker)
 }
 
-func (c *cluster) placesKnown(s *proposal.Step) bool {
-	return !slices.ContainsFunc(s.To, func(id int32) bool { return within(s, id) && !c.dirs[id].Known() })
+func (c *cluster) logDirsAreKnown(s *proposal.Step) bool {
+	return !slices.ContainsFunc(s.To, func(id int32) bool { return changesLogDir(s, id) && !c.dirs[id].Known() })
 }
 
-// shows reports whether a partition is as its step says. A step that changes neither replicas nor log
+// matchesStep reports whether a partition is as its step says. A step that changes neither replicas nor log
 // directories is an election.
-func (c *cluster) shows(s *proposal.Step, p *observed.Partition) bool {
+func (c *cluster) matchesStep(s *proposal.Step, p *observed.Partition) bool {
 	if len(s.To) == 0 || !slices.Equal(p.Replicas, s.To) {
 		return false
 	}
@@ -111,6 +111,6 @@ func (c *cluster) inPlannedDirs(s *proposal.Step) bool {
 	return !slices.ContainsFunc(s.To, func(id int32) bool {
 		dirs, _ := c.dirs[id].Get()
 		_, at := observed.FindReplica(dirs, observed.TopicPartition{Topic: s.Topic, Partition: s.Partition}, false)
-		return within(s, id) && (at < 0 || dirs[at].Path != s.LogDirs[id])
+		return changesLogDir(s, id) && (at < 0 || dirs[at].Path != s.LogDirs[id])
 	})
 }

@@ -33,21 +33,21 @@ type Verdict struct {
 }
 
 const (
-	// Patience is how long a check is repeated while its verdict is Settling.
-	Patience = time.Minute
-	// Again is the pause between two of these checks.
-	Again = 2 * time.Second
+	// SettleTimeout is how long a check is repeated while its verdict is Settling.
+	SettleTimeout = time.Minute
+	// RecheckInterval is the pause between two of these checks.
+	RecheckInterval = 2 * time.Second
 )
 
 // Watch bounds how long a settling verdict is waited for. The zero value is ready for use.
 type Watch struct{ since time.Time }
 
-// Final reports whether a verdict has to be acted on. If not, check once more after Again.
+// Final reports whether a verdict has to be acted on. If not, check once more after RecheckInterval.
 func (w *Watch) Final(v Verdict, now time.Time) bool {
 	if w.since.IsZero() {
 		w.since = now
 	}
-	if v.Settling && now.Sub(w.since) < Patience {
+	if v.Settling && now.Sub(w.since) < SettleTimeout {
 		return false
 	}
 	w.since = time.Time{}

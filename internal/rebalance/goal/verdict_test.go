@@ -61,10 +61,10 @@ func TestSettlingVerdictIsWaitedForOnlySoLong(t *testing.T) {
 	}{
 		{"a lasting one", 0, lasting, true},
 		{"a settling one, much later", time.Hour, settling, false},
-		{"just in time", goal.Patience - time.Second, settling, false},
+		{"just in time", goal.SettleTimeout - time.Second, settling, false},
 		{"out of time", time.Second, settling, true},
 		{"the next wait has its own time", time.Second, settling, false},
-		{"it has settled", goal.Again, met, true},
+		{"it has settled", goal.RecheckInterval, met, true},
 		{"a wait after a success", time.Hour, settling, false},
 	} {
 		now = now.Add(c.after)

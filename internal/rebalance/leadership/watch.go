@@ -13,8 +13,8 @@ import (
 )
 
 const (
-	// DefaultLasts is how long an imbalance must last, and how long the pause after a change of leaders is.
-	DefaultLasts = 30 * time.Minute
+	// DefaultImbalanceDuration is how long an imbalance must last, and how long the pause after a change of leaders is.
+	DefaultImbalanceDuration = 30 * time.Minute
 	// triggerRatio is the multiple of the mean traffic above which a broker is overloaded. It is far enough above
 	// placement.TrafficAim that measurement errors do not cause one change after another.
 	triggerRatio = 1.3

@@ -69,7 +69,7 @@ func play(t *testing.T, s *proposal.Snapshot, length time.Duration, rate rates) 
 	t.Helper()
 	var w Watch
 	for at := window; at <= length; at += window {
-		if _, lasting := w.Add(s, measure(s, at, rate), DefaultLasts); lasting != nil {
+		if _, lasting := w.Add(s, measure(s, at, rate), DefaultImbalanceDuration); lasting != nil {
 			remedy, err := lasting.Remedy(s, nil, 0)
 			if err != nil {
 				t.Fatal(err)
@@ -133,7 +133,7 @@ func TestInAWeekItActsOnTheShiftAlone(t *testing.T) {
 			actions := play(t, s, 7*day, rate)
 			t.Logf("shift after %v: %v", shift.Round(time.Minute), actions)
 			// Bursts on the same broker just before the shift count towards its time.
-			if len(actions) != 1 || actions[0].State != ChangingLeaders || actions[0].at < shift+DefaultLasts-4*window || actions[0].at > shift+2*DefaultLasts {
+			if len(actions) != 1 || actions[0].State != ChangingLeaders || actions[0].at < shift+DefaultImbalanceDuration-4*window || actions[0].at > shift+2*DefaultImbalanceDuration {
 				t.Fatal("want one change of leaders, when the shift has lasted")
 			}
 			lastDay := measure(s, 7*day, func(i int, end time.Duration) (mean float64) {
@@ -212,7 +212,7 @@ func TestItHoldsStill(t *testing.T) {
 			if spoilt {
 				spoil(s, m)
 			}
-			if status, lasting := w.Add(s, m, DefaultLasts); lasting != nil || spoilt != strings.Contains(status.Message, want) {
+			if status, lasting := w.Add(s, m, DefaultImbalanceDuration); lasting != nil || spoilt != strings.Contains(status.Message, want) {
 				t.Fatalf("%s: after %v: %+v, lasting: %t", want, at, status, lasting != nil)
 			}
 		}
@@ -236,8 +236,8 @@ func TestCopyingIsNotProposedWhileTheLastHoursAreEven(t *testing.T) {
 	s := newCluster(5, 1)
 	var w Watch
 	var lasting *Imbalance
-	for at := window; at <= DefaultLasts+window; at += window {
-		_, lasting = w.Add(s, measure(s, at, shifted), DefaultLasts)
+	for at := window; at <= DefaultImbalanceDuration+window; at += window {
+		_, lasting = w.Add(s, measure(s, at, shifted), DefaultImbalanceDuration)
 	}
 	if remedy, err := lasting.Remedy(s, measure(s, 0, func(int, time.Duration) float64 { return mib }), 0); err != nil || remedy.State != Uneven {
 		t.Errorf("%+v, error %v", remedy, err)

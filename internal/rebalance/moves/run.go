@@ -293,7 +293,7 @@ func (r *Run) Verify(ctx context.Context, check Checker, g goal.Goal) Result {
 	switch {
 	case !r.goalWait.Final(result.Verdict, r.clock.Now()):
 		result.State = Verifying
-		result.Again = goal.Again
+		result.Again = goal.RecheckInterval
 	case result.Verdict.Answer == goal.Met:
 		result.State = Succeeded
 		r.failures = 0

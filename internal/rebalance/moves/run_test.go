@@ -98,6 +98,6 @@ func TestEveryWaitOfAChangeOfLeadersEnds(t *testing.T) {
 	wantState(t, run.Move(t.Context(), running, executor.Settings{}), Moved)
 	behind := showing(goal.Verdict{Answer: goal.Unknown, Settling: true})
 	wantState(t, run.Verify(t.Context(), behind, goal.Goal{}), Verifying)
-	clock.Step(goal.Patience)
+	clock.Step(goal.SettleTimeout)
 	wantState(t, run.Verify(t.Context(), behind, goal.Goal{}), Incomplete)
 }

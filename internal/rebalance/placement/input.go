@@ -76,7 +76,7 @@ func (p *planner) addBrokers(brokers []Broker, partitions []Partition) (map[int3
 
 func (p *planner) addBroker(b broker) {
 	named := slices.Contains(p.op.Brokers, b.ID)
-	if p.op.Scope.Bars(b.ID) {
+	if p.op.Scope.ExcludesBroker(b.ID) {
 		b.markOutOfScope()
 	}
 	b.leaving = named && p.op.Mode == RemoveBrokers

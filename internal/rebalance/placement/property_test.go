@@ -95,7 +95,7 @@ func (w world) broker(id int32) placement.Broker {
 }
 
 func (w world) leaves(id int32) bool {
-	return w.op.Mode == placement.RemoveBrokers && slices.Contains(w.op.Brokers, id) || w.op.Mode == placement.MoveTopics && w.op.Scope.Bars(id)
+	return w.op.Mode == placement.RemoveBrokers && slices.Contains(w.op.Brokers, id) || w.op.Mode == placement.MoveTopics && w.op.Scope.ExcludesBroker(id)
 }
 
 // apply returns the cluster as the plan leaves it.
@@ -132,7 +132,7 @@ func (w world) racks(replicas []int32) int {
 func (w world) possibleRacks() int {
 	var ids []int32
 	for _, b := range w.brokers {
-		if !w.leaves(b.ID) && !w.op.Scope.Bars(b.ID) {
+		if !w.leaves(b.ID) && !w.op.Scope.ExcludesBroker(b.ID) {
 			ids = append(ids, b.ID)
 		}
 	}

@@ -24,8 +24,8 @@ func (s Scope) IsZero() bool {
 	return len(s.Topics)+len(s.ExcludedTopics)+len(s.Brokers)+len(s.ExcludedBrokers) == 0
 }
 
-// Bars reports whether the scope keeps a broker from getting replicas and leadership.
-func (s Scope) Bars(broker int32) bool {
+// ExcludesBroker reports whether the scope keeps a broker from getting replicas and leadership.
+func (s Scope) ExcludesBroker(broker int32) bool {
 	return slices.Contains(s.ExcludedBrokers, broker) || len(s.Brokers) > 0 && !slices.Contains(s.Brokers, broker)
 }
 

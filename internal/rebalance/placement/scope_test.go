@@ -57,7 +57,7 @@ func TestPlanStaysInItsScope(t *testing.T) {
 		for i, p := range w.apply(made).partitions {
 			before := w.partitions[i].Replicas
 			for j, id := range p.Replicas {
-				if w.op.Scope.Bars(id) && (!slices.Contains(before, id) || j == 0 && before[0] != id) {
+				if w.op.Scope.ExcludesBroker(id) && (!slices.Contains(before, id) || j == 0 && before[0] != id) {
 					t.Errorf("%s-%d went from %v to %v", p.Topic, p.ID, before, p.Replicas)
 				}
 			}

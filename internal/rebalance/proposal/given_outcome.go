@@ -60,7 +60,7 @@ func (f *planCheck) remainsAfter(p *PartitionSnapshot, step *Step, includes func
 	}
 	for i, id := range replicas {
 		switch named := slices.Contains(op.Brokers, id); {
-		case op.Mode == placement.RemoveBrokers && named, op.Mode == placement.MoveTopics && includes(p.Topic) && op.Scope.Bars(id):
+		case op.Mode == placement.RemoveBrokers && named, op.Mode == placement.MoveTopics && includes(p.Topic) && op.Scope.ExcludesBroker(id):
 			return fmt.Sprintf("a replica on broker %d", id)
 		case op.Mode == placement.DemoteBrokers && named && (i == 0 || id == leader):
 			return fmt.Sprintf("broker %d as its leader or preferred leader", id)

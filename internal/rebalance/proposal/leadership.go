@@ -23,7 +23,7 @@ func eligibleLeaders(s *Snapshot, op placement.Operation) map[int32]bool {
 	mayLead := make(map[int32]bool, len(s.Brokers))
 	for i := range s.Brokers {
 		b := &s.Brokers[i]
-		mayLead[b.ID] = !b.Fenced && !op.Scope.Bars(b.ID) && !b.demotedAfter(op)
+		mayLead[b.ID] = !b.Fenced && !op.Scope.ExcludesBroker(b.ID) && !b.demotedAfter(op)
 	}
 	return mayLead
 }

@@ -66,10 +66,10 @@ func Observe(ctx context.Context, kafka Kafka, opts ObserveOptions) (*Snapshot, 
 	}
 	registration = registration.WithStopped(partitions)
 	s := &Snapshot{At: at, ClusterID: registration.ClusterID, MetadataVersion: features.MetadataVersion, OnlyRunning: registration.OnlyRunning}
-	places := newPlaces(partitions)
+	locations := newReplicaLocations(partitions)
 	s.Throttles.Replicas = map[string]observed.ThrottledReplicas{}
 	if !opts.WithoutThrottles {
-		if s.Throttles.Replicas, err = throttledReplicas(ctx, kafka, places.topics()); err != nil {
+		if s.Throttles.Replicas, err = throttledReplicas(ctx, kafka, locations.topics()); err != nil {
 			return nil, err
 		}
 	}
@@ -88,15 +88,16 @@ func Observe(ctx context.Context, kafka Kafka, opts ObserveOptions) (*Snapshot, 
 		if errors.Is(asked.err, observed.ErrAuthorization) {
 			return nil, asked.err
 		}
-		places.add(b.ID, asked.dirs)
-		cluster.LogDirs[b.ID], cluster.Configs[b.ID] = observed.From(asked.dirs, asked.err), asked.config
+		locations.add(b.ID, asked.dirs)
+		cluster.LogDirs[b.ID] = observed.From(asked.dirs, asked.err)
+		cluster.Configs[b.ID] = asked.config
 		if asked.rates != (observed.ThrottleRates{}) {
 			s.Throttles.Rates[b.ID] = asked.rates
 		}
 		s.Brokers = append(s.Brokers, brokerSnapshot(cluster, b, asked.err, opts.Cordons[b.ID]))
 	}
 	s.setDemoted(cluster, opts.Demoted)
-	s.Partitions = places.snapshots()
+	s.Partitions = locations.snapshots()
 	return s, nil
 }
 
@@ -179,8 +180,8 @@ func brokerSnapshot(cluster observed.Cluster, b observed.Broker, unread error, e
 	return out
 }
 
-// replicaPlaces collects the sizes and log directories of replicas from the brokers.
-type replicaPlaces struct {
+// replicaLocations collects the sizes and log directories of replicas from the brokers.
+type replicaLocations struct {
 	partitions []observed.Partition
 	// first is the index of a topic's first partition.
 	first map[string]int
@@ -193,8 +194,8 @@ type replicaPlaces struct {
 	dirs [][]int32
 }
 
-func newPlaces(partitions []observed.Partition) *replicaPlaces {
-	p := &replicaPlaces{partitions: partitions, first: map[string]int{}, sizes: make([]int64, len(partitions)), fromLeader: make([]bool, len(partitions))}
+func newReplicaLocations(partitions []observed.Partition) *replicaLocations {
+	p := &replicaLocations{partitions: partitions, first: map[string]int{}, sizes: make([]int64, len(partitions)), fromLeader: make([]bool, len(partitions))}
 	for i := range partitions {
 		p.sizes[i] = -1
 		if _, known := p.first[partitions[i].Topic]; !known {
@@ -204,7 +205,7 @@ func newPlaces(partitions []observed.Partition) *replicaPlaces {
 	return p
 }
 
-func (p *replicaPlaces) topics() []string {
+func (p *replicaLocations) topics() []string {
 	var out []string
 	for i := range p.partitions {
 		if i == 0 || p.partitions[i].Topic != p.partitions[i-1].Topic {
@@ -215,7 +216,7 @@ func (p *replicaPlaces) topics() []string {
 }
 
 // find returns the index of a partition. IDs mostly have no gaps.
-func (p *replicaPlaces) find(of observed.TopicPartition) (int, bool) {
+func (p *replicaLocations) find(of observed.TopicPartition) (int, bool) {
 	first, known := p.first[of.Topic]
 	if !known || of.Partition < 0 {
 		return 0, false
@@ -226,7 +227,7 @@ func (p *replicaPlaces) find(of observed.TopicPartition) (int, bool) {
 	return observed.SearchPartition(p.partitions, of)
 }
 
-func (p *replicaPlaces) add(broker int32, dirs []observed.LogDir) {
+func (p *replicaLocations) add(broker int32, dirs []observed.LogDir) {
 	for d := range dirs {
 		for _, replica := range dirs[d].Held {
 			i, known := p.find(replica.TopicPartition)
@@ -243,13 +244,13 @@ func (p *replicaPlaces) add(broker int32, dirs []observed.LogDir) {
 				}
 			}
 			if len(dirs) > 1 {
-				p.place(i, broker, int32(d))
+				p.setLogDir(i, broker, int32(d))
 			}
 		}
 	}
 }
 
-func (p *replicaPlaces) place(partition int, broker, dir int32) {
+func (p *replicaLocations) setLogDir(partition int, broker, dir int32) {
 	if p.dirs == nil {
 		p.dirs = make([][]int32, len(p.partitions))
 	}
@@ -262,7 +263,7 @@ func (p *replicaPlaces) place(partition int, broker, dir int32) {
 	}
 }
 
-func (p *replicaPlaces) snapshots() []PartitionSnapshot {
+func (p *replicaLocations) snapshots() []PartitionSnapshot {
 	out := make([]PartitionSnapshot, len(p.partitions))
 	for i := range p.partitions {
 		in := &p.partitions[i]

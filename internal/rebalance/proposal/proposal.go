@@ -174,7 +174,7 @@ const closedOutOfScope = "it is excluded"
 
 func (p *Proposal) closeOutOfScopeBrokers() {
 	for i := range p.Brokers {
-		if b := &p.Brokers[i]; p.Operation.Scope.Bars(b.ID) && !p.removes(b.ID) {
+		if b := &p.Brokers[i]; p.Operation.Scope.ExcludesBroker(b.ID) && !p.removes(b.ID) {
 			b.Closed = cmp.Or(b.Closed, closedOutOfScope)
 		}
 	}
@@ -240,7 +240,7 @@ func (p *PartitionSnapshot) isAffectedBy(op placement.Operation, includes func(t
 	case placement.RemoveDisks:
 		return slices.ContainsFunc(p.Replicas, func(id int32) bool { return len(op.Disks[id]) > 0 })
 	case placement.MoveTopics:
-		return includes(p.Topic) && slices.ContainsFunc(p.Replicas, op.Scope.Bars)
+		return includes(p.Topic) && slices.ContainsFunc(p.Replicas, op.Scope.ExcludesBroker)
 	case placement.ChangeReplicas:
 		// A reassignment in flight may lead to the factor already.
 		factor, requested := op.Factors[p.Topic]

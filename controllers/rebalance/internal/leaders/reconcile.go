@@ -54,7 +54,7 @@ type attempts struct {
 // New returns a Reconciler. imbalanceFor is how long traffic must be uneven before leaders change; half an hour if zero.
 func New(env *driver.Env, measurements *sampler.Measurements, imbalanceFor time.Duration) *Reconciler {
 	return &Reconciler{
-		env: env, measurements: measurements, imbalanceFor: cmp.Or(imbalanceFor, leadership.DefaultLasts),
+		env: env, measurements: measurements, imbalanceFor: cmp.Or(imbalanceFor, leadership.DefaultImbalanceDuration),
 		store: records.Store{Live: env.Live, Writer: env.Writer}, executions: driver.NewExecutions(env),
 	}
 }

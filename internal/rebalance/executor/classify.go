@@ -1,0 +1,281 @@
+package executor
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/sluice-kafka/sluice/internal/kafka/brokerids"
+	"github.com/sluice-kafka/sluice/internal/kafka/observed"
+	"github.com/sluice-kafka/sluice/internal/rebalance/proposal"
+)
+
+// classify finds the phase of each step. Steps and partitions are sorted alike.
+func (d *decision) classify() {
+	d.steps = make([]step, len(d.proposal.Steps))
+	next := 0
+	for i := range d.steps {
+		s := &d.steps[i]
+		s.Step = &d.proposal.Steps[i]
+		s.previous = d.history.steps[i]
+		for next < len(d.now.partitions) && observed.Compare(d.now.partitions[next].Key(), s.key()) < 0 {
+			next++
+		}
+		if next < len(d.now.partitions) && d.now.partitions[next].Key() == s.key() {
+			s.current = &d.now.partitions[next]
+		}
+		d.classifyStep(s)
+	}
+}
+
+func (d *decision) classifyStep(s *step) {
+	switch {
+	// A partition without a topic ID is missing from the metadata, and only listed as being reassigned.
+	case s.current == nil || s.current.TopicID == "":
+		if d.waitForMetadata(s) || s.current != nil {
+			s.wait(NotShown, "Kafka does not show the partition at the moment")
+		} else {
+			s.skip("Kafka no longer shows the partition: it was deleted, or the user may no longer describe the topic")
+		}
+	case s.current.TopicID != s.TopicID:
+		s.skip("the topic was deleted and created again after the proposal was made")
+	case d.history.onlyLeaders && skipIfMoved(s):
+	case s.current.Reassigning():
+		d.classifyInFlight(s)
+	default:
+		planned := s.Step
+		d.adaptOrder(s, planned)
+		if newest := d.furthestAssignment(s); newest != s.current {
+			s.current = newest
+			d.adaptOrder(s, planned)
+		}
+		d.classifyAtRest(s)
+	}
+}
+
+// phase is the progress of a step, as observed in Kafka.
+type phase int8
+
+const (
+	// finished steps have their target assignment.
+	finished phase = iota
+	// skipped steps no longer apply.
+	skipped
+	// waiting steps can go on once something else has happened.
+	waiting
+	// ready steps can begin, as far as limits allow.
+	ready
+	// copying steps have a reassignment in flight, or had one just now.
+	copying
+	// electing steps have their target assignment, but the preferred leader does not lead yet.
+	electing
+	// movingDirs steps have their target assignment, but a replica is in the wrong log directory.
+	movingDirs
+	// failed steps were refused in a way that retrying cannot change.
+	failed
+	// abandoned steps are those that a stop no longer waits for.
+	abandoned
+)
+
+// step of the proposal with what is known of its partition.
+type step struct {
+	*proposal.Step
+	current  *observed.Partition
+	phase    phase
+	previous stepHistory
+	// hasForeignLeader reports that To was adapted to a preferred leader that somebody else has chosen.
+	hasForeignLeader bool
+	// copiedBytes is its share of Progress.Copied.
+	copiedBytes int64
+	// existing are the replicas without those that are being added.
+	existing []int32
+	// adding are the replicas that are being copied, or that nextAssignment would add.
+	adding []int32
+	// nextAssignment is what a ready step sends to Kafka.
+	nextAssignment []int32
+	// reason and message say what a step waits for, or why it is skipped.
+	reason, message string
+	// copies are the replicas in flight.
+	copies []replicaCopy
+	// dirMoves are the replicas that have to move to another log directory of their broker.
+	dirMoves []dirMove
+	// started and cancelled steps change with this turn.
+	started, cancelled bool
+	// mayBeInFlight reports that a move between log directories is running, or may be running unobserved.
+	mayBeInFlight bool
+}
+
+// maxMetadataLag is how long a broker's metadata may be behind the controller's. With 5,000 new topics it was more
+// than half a second.
+const maxMetadataLag = 30 * time.Second
+
+func (s *step) key() observed.TopicPartition {
+	return observed.TopicPartition{Topic: s.Topic, Partition: s.Partition}
+}
+
+func (s *step) skip(format string, args ...any) {
+	s.phase = skipped
+	s.reason = ""
+	s.message = fmt.Sprintf(format, args...)
+}
+
+func (s *step) wait(reason Reason, format string, args ...any) {
+	s.phase = waiting
+	s.setReason(reason, format, args...)
+}
+
+// setReason gives a step a reason, whatever its phase.
+func (s *step) setReason(reason Reason, format string, args ...any) {
+	s.reason = reason
+	s.message = fmt.Sprintf(format, args...)
+}
+
+// waitForMetadata notes that the metadata of a partition may be stale, and returns true until that has lasted for
+// maxMetadataLag.
+func (d *decision) waitForMetadata(s *step) bool {
+	d.maybeStale = append(d.maybeStale, s.key())
+	since, known := d.history.staleSince[s.key()]
+	return !known || d.now.at.Sub(since) < maxMetadataLag
+}
+
+func (d *decision) classifyInFlight(s *step) {
+	if !isOwnReassignment(s.Step, s.current) {
+		s.wait(OtherReassignment, "another reassignment is in flight; it continues when that has ended or is cancelled")
+		return
+	}
+	s.phase = copying
+	s.existing = brokerids.Without(s.current.Replicas, s.current.Adding)
+	s.adding = s.current.Adding
+	for _, id := range s.adding {
+		if !d.isUp(id) {
+			s.reason = BrokerDown
+			s.message = fmt.Sprintf("broker %d is down, and a replica is being copied to it; the copy continues when it runs again", id)
+		}
+	}
+	switch {
+	case s.current.Leader < 0:
+		s.reason = NoLeader
+		s.message = noLeader
+	case s.reason == "" && containsAll(s.current.InSync, s.adding):
+		// Before Kafka 4.3 a reassignment completes only when all target replicas are in the ISR. Later versions still require
+		// that if the replication factor shrinks.
+		for _, id := range s.To {
+			if !slices.Contains(s.current.InSync, id) && slices.Contains(s.existing, id) {
+				s.reason = OutOfSync
+				s.message = fmt.Sprintf("the reassignment ends when the replica on broker %d is in sync, for which that broker has to run", id)
+			}
+		}
+	}
+}
+
+const replicasChanged = "its replicas are %v now: they were changed after the proposal was made"
+
+const noLeader = "the partition has no leader to copy from; start a broker that has a replica in sync"
+
+func (d *decision) classifyAtRest(s *step) {
+	replicas := s.current.Replicas
+	s.existing = replicas
+	sent, known := d.history.accepted[s.key()]
+	if known && d.awaitsMetadata(s, sent) {
+		s.phase = copying
+		s.adding = brokerids.Without(sent.replicas, replicas)
+		if d.now.at.Sub(sent.lastSeenAt) > 2*maxTurnInterval {
+			s.setReason(NotShown, "Kafka has taken its new replicas, but the broker that answers does not show them; look for a broker whose metadata is behind")
+		}
+		return
+	}
+	switch {
+	case slices.Equal(replicas, s.To):
+		d.classifyMoved(s)
+	case (mayBeStale(s.Step, replicas, known) || !isOnPath(s.Step, replicas)) && d.waitForMetadata(s):
+		s.wait(NotShown, "Kafka does not show yet how a reassignment ended")
+	case isOnPath(s.Step, replicas):
+		d.classifyUnmoved(s)
+	default:
+		s.skip(replicasChanged, replicas)
+	}
+}
+
+// awaitsMetadata reports whether the brokers may not yet show the result of an assignment that Kafka has accepted.
+func (d *decision) awaitsMetadata(s *step, sent acceptedAssignment) bool {
+	return !sent.isVisible && !slices.Equal(sent.replicas, s.current.Replicas) && isWithinStep(s.Step, s.current.Replicas) && d.now.at.Sub(sent.lastSeenAt) < maxMetadataLag
+}
+
+// mayBeStale reports whether an assignment may come from a broker that has not yet seen the end of a reassignment, and
+// shows the old and the new replicas together. No intermediate assignment has so many replicas, unless the replication
+// factor grows. In that case the assignment is trusted only if this process has sent one itself.
+func mayBeStale(s *proposal.Step, replicas []int32, known bool) bool {
+	return len(replicas) > min(len(s.From), len(s.To)) && isWithinStep(s, replicas) && (!isOnPath(s, replicas) || !known && len(replicas) > len(s.From))
+}
+
+// classifyMoved judges a partition that has all its new replicas.
+func (d *decision) classifyMoved(s *step) {
+	preferred := s.To[0]
+	switch {
+	case len(s.LogDirs) > 0 && d.needsDirMoves(s):
+	case s.current.Leader != preferred && s.Elects() && d.isNewlyDemoted(preferred):
+		s.skip(leaderWasDemoted, preferred)
+	case s.current.Leader >= 0 && s.current.Leader != preferred && d.mayElect(s):
+		s.phase = electing
+	default:
+		s.phase = finished
+	}
+}
+
+// classifyUnmoved judges a partition that lacks a replica, or whose replicas are in another
+// order.
+func (d *decision) classifyUnmoved(s *step) {
+	if why := d.whyObsolete(s); why != "" {
+		s.skip("%s", why)
+		return
+	}
+	s.phase = ready
+	if d.waitsAfterRefusal(s, s.key()) {
+		return
+	}
+	s.nextAssignment, s.adding = d.nextAssignment(s)
+	switch leaving := brokerids.Without(s.existing, s.nextAssignment); {
+	case d.history.onlyLeaders && d.mayHaveJustMoved(s) && d.waitForMetadata(s):
+		s.wait(NotShown, "it may just have been reassigned; its leader changes when Kafka has shown the same replicas for %s", maxMetadataLag)
+	case len(s.adding) > 0:
+		d.classifyCopy(s)
+	case len(leaving) > 0 && !d.settings.Stop && !d.mayDelete(s, s.nextAssignment, leaving):
+		s.phase = waiting
+	}
+}
+
+// whyObsolete is why the brokers of a step no longer allow it; empty if they do.
+func (d *decision) whyObsolete(s *step) string {
+	if slices.Index(s.existing, s.To[0]) != 0 && d.isNewlyDemoted(s.To[0]) {
+		return fmt.Sprintf(leaderWasDemoted, s.To[0])
+	}
+	for _, id := range s.To {
+		switch b := d.brokers[id]; {
+		case b == nil:
+			return fmt.Sprintf("broker %d, which would have a replica, is no longer registered", id)
+		case d.settings.Cordons[id] && !slices.Contains(s.existing, id):
+			return fmt.Sprintf("broker %d, which would get a replica, is being removed or cordoned", id)
+		case b.cordoned:
+			// From 4.3.2 on, Kafka refuses every assignment that names a cordoned broker.
+			return fmt.Sprintf("broker %d, which would have a replica, is cordoned", id)
+		}
+	}
+	return ""
+}
+
+// classifyCopy finds out whether a step whose next assignment adds replicas has to wait.
+func (d *decision) classifyCopy(s *step) {
+	if d.waitsAfterRefusal(s, topicKey(s.Topic)) {
+		return
+	}
+	if s.current.Leader < 0 {
+		s.wait(NoLeader, noLeader)
+		return
+	}
+	for _, id := range s.adding {
+		if !d.isUp(id) {
+			s.wait(BrokerDown, "broker %d, which gets a replica, is down; the copy begins when it runs again", id)
+			return
+		}
+	}
+}
