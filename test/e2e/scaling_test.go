@@ -105,8 +105,8 @@ func (c *cluster) raisedWhileDrained() {
 	c.await(3*time.Minute, c.registered(0, 1, 2, 3, 4))
 	c.isCordoned()
 	c.await(time.Minute, c.isReady)
-	c.createTopic("raised", 10, 3)
-	c.holdsSomeOf("raised", 0, 1, 2, 3, 4)
+	c.createTopic("regrown", 10, 3)
+	c.holdsSomeOf("regrown", 0, 1, 2, 3, 4)
 	c.notRestarted(before)
 	c.nothingMore(since, entries{set: 1, lifted: 1})
 }
