@@ -14,7 +14,6 @@ import (
 
 	"github.com/sluice-kafka/sluice/internal/cruisecontrol"
 	"github.com/sluice-kafka/sluice/internal/kafka/observed"
-	"github.com/sluice-kafka/sluice/internal/rebalance/executor"
 	"github.com/sluice-kafka/sluice/internal/rebalance/proposal"
 )
 
@@ -88,7 +87,7 @@ func (e *Execution) leftoverThrottledReplicas(ctx context.Context, topics []stri
 		if !known && err == nil {
 			err = fmt.Errorf("topic %s: %w", topic, answers[topic].Err())
 		}
-		list = executor.OfCopies(list)
+		list = list.OfCopies()
 		if len(list.Followers) > 0 {
 			left[topic] = list
 		}
@@ -100,7 +99,7 @@ func (e *Execution) leftoverThrottledReplicas(ctx context.Context, topics []stri
 func throttledBrokers(replicas map[string]observed.ThrottledReplicas) map[int32]bool {
 	throttled := map[int32]bool{}
 	for _, list := range replicas {
-		list = executor.OfCopies(list)
+		list = list.OfCopies()
 		for _, entry := range slices.Concat(list.Leaders, list.Followers) {
 			_, broker, _ := strings.Cut(entry, ":")
 			if id, err := strconv.ParseInt(broker, 10, 32); err == nil {

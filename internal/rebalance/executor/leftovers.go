@@ -19,29 +19,6 @@ type Leftovers struct {
 	Rates map[int32]observed.ThrottleRates
 }
 
-// OfCopies returns the entries of partitions that have a follower listed by its ID, as only a copy needs it.
-// Wildcards, and lists of leaders alone, are somebody's standing throttle.
-func OfCopies(lists observed.ThrottledReplicas) observed.ThrottledReplicas {
-	copied := map[int32]bool{}
-	for _, entry := range lists.Followers {
-		if partition, _, ok := parseEntry(entry); ok {
-			copied[partition] = true
-		}
-	}
-	return entriesOf(lists, func(partition int32) bool { return copied[partition] })
-}
-
-// entriesOf returns the entries of some partitions.
-func entriesOf(lists observed.ThrottledReplicas, wanted func(partition int32) bool) observed.ThrottledReplicas {
-	other := func(entry string) bool {
-		partition, _, ok := parseEntry(entry)
-		return !ok || !wanted(partition)
-	}
-	return observed.ThrottledReplicas{
-		Leaders: slices.DeleteFunc(slices.Clone(lists.Leaders), other), Followers: slices.DeleteFunc(slices.Clone(lists.Followers), other),
-	}
-}
-
 // FindLeftovers returns the entries of copies that are not in flight, and the rates that were set with them.
 func FindLeftovers(s *proposal.Snapshot) Leftovers {
 	moving := map[observed.TopicPartition]bool{}
@@ -53,9 +30,9 @@ func FindLeftovers(s *proposal.Snapshot) Leftovers {
 	out := Leftovers{Replicas: map[string]observed.ThrottledReplicas{}, Rates: map[int32]observed.ThrottleRates{}}
 	named := map[int32]bool{}
 	for topic, lists := range s.Throttles.Replicas {
-		left := entriesOf(OfCopies(lists), func(id int32) bool { return !moving[observed.TopicPartition{Topic: topic, Partition: id}] })
+		left := lists.OfCopies().OfPartitions(func(id int32) bool { return !moving[observed.TopicPartition{Topic: topic, Partition: id}] })
 		for _, entry := range slices.Concat(left.Leaders, left.Followers) {
-			_, broker, _ := parseEntry(entry)
+			_, broker, _ := observed.ParseThrottledReplica(entry)
 			out.Replicas[topic] = left
 			named[broker] = true
 		}

@@ -2,8 +2,6 @@ package executor
 
 import (
 	"slices"
-	"strconv"
-	"strings"
 
 	"github.com/sluice-kafka/sluice/internal/kafka/observed"
 	"github.com/sluice-kafka/sluice/internal/rebalance/placement"
@@ -32,14 +30,6 @@ type throttleEntry struct {
 	entry string
 }
 
-// parseEntry is the reverse of formatEntry.
-func parseEntry(entry string) (partition, broker int32, ok bool) {
-	first, second, _ := strings.Cut(entry, ":")
-	p, errP := strconv.ParseInt(first, 10, 32)
-	b, errB := strconv.ParseInt(second, 10, 32)
-	return int32(p), int32(b), errP == nil && errB == nil
-}
-
 // ownership tells the entries that a run has added from those of others, which it leaves alone.
 type ownership struct {
 	preexisting map[throttleEntry]bool
@@ -65,7 +55,7 @@ func newOwnership(p *proposal.Proposal) ownership {
 }
 
 func (o ownership) owns(l throttleEntry) bool {
-	partition, _, ok := parseEntry(l.entry)
+	partition, _, ok := observed.ParseThrottledReplica(l.entry)
 	return ok && !o.preexisting[l] && (o.inherits || o.steps[observed.TopicPartition{Topic: l.topic, Partition: partition}] != nil)
 }
 

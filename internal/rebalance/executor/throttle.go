@@ -232,7 +232,7 @@ func (h *history) hasEntryOn(v *observation, broker int32) bool {
 		lists, _ := list.Get()
 		for _, side := range []side{leaders, followers} {
 			for _, entry := range side.of(lists) {
-				if _, id, _ := parseEntry(entry); id == broker && h.ownership.owns(throttleEntry{topic, side, entry}) {
+				if _, id, _ := observed.ParseThrottledReplica(entry); id == broker && h.ownership.owns(throttleEntry{topic, side, entry}) {
 					return true
 				}
 			}

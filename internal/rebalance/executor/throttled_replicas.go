@@ -165,7 +165,7 @@ func (l throttleEntry) addTo(topics map[string]observed.ThrottledReplicas) {
 // isOfForeignReassignment reports whether an entry that the run has not added itself names a partition that somebody else
 // reassigns.
 func (d *decision) isOfForeignReassignment(l throttleEntry) bool {
-	id, _, _ := parseEntry(l.entry)
+	id, _, _ := observed.ParseThrottledReplica(l.entry)
 	p := observed.FindPartition(d.now.partitions, observed.TopicPartition{Topic: l.topic, Partition: id})
 	s := d.step(l.topic, id)
 	return p != nil && p.Reassigning() && !d.history.addedEntries[l] && (s == nil || !isOwnReassignment(s.Step, p))

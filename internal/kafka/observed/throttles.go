@@ -1,0 +1,38 @@
+package observed
+
+import (
+	"slices"
+	"strconv"
+	"strings"
+)
+
+// ParseThrottledReplica reads an entry of ThrottledReplicas. The wildcard names no replica.
+func ParseThrottledReplica(entry string) (partition, broker int32, ok bool) {
+	first, second, _ := strings.Cut(entry, ":")
+	p, errP := strconv.ParseInt(first, 10, 32)
+	b, errB := strconv.ParseInt(second, 10, 32)
+	return int32(p), int32(b), errP == nil && errB == nil
+}
+
+// OfCopies returns the entries of partitions that have a follower listed by its ID, as only a copy needs it.
+// Wildcards, and lists of leaders alone, are somebody's standing throttle.
+func (t ThrottledReplicas) OfCopies() ThrottledReplicas {
+	copied := map[int32]bool{}
+	for _, entry := range t.Followers {
+		if partition, _, ok := ParseThrottledReplica(entry); ok {
+			copied[partition] = true
+		}
+	}
+	return t.OfPartitions(func(partition int32) bool { return copied[partition] })
+}
+
+// OfPartitions returns the entries of some partitions.
+func (t ThrottledReplicas) OfPartitions(wanted func(partition int32) bool) ThrottledReplicas {
+	other := func(entry string) bool {
+		partition, _, ok := ParseThrottledReplica(entry)
+		return !ok || !wanted(partition)
+	}
+	return ThrottledReplicas{
+		Leaders: slices.DeleteFunc(slices.Clone(t.Leaders), other), Followers: slices.DeleteFunc(slices.Clone(t.Followers), other),
+	}
+}
