@@ -201,7 +201,7 @@ func (d *decision) awaitsMetadata(s *step, sent acceptedAssignment) bool {
 	return !sent.isVisible && !slices.Equal(sent.replicas, s.current.Replicas) && isWithinStep(s.Step, s.current.Replicas) && d.now.at.Sub(sent.lastSeenAt) < maxMetadataLag
 }
 
-// mayBeStale reports whether an assignment may come from a broker that has not yet seen the end of a reassignment, and
+// mayBeStale reports whether an assignment may come from a broker that has not yet learned of the end of a reassignment, and
 // shows the old and the new replicas together. No intermediate assignment has so many replicas, unless the replication
 // factor grows. In that case the assignment is trusted only if this process has sent one itself.
 func mayBeStale(s *proposal.Step, replicas []int32, known bool) bool {

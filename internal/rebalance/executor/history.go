@@ -87,7 +87,7 @@ type history struct {
 
 // stepHistory is what the last turn has found for a step.
 type stepHistory struct {
-	// isUntouched reports that this process has observed the partition, and has seen no sign of a reassignment.
+	// isUntouched reports that this process has observed the partition, and found no sign of a reassignment.
 	isUntouched bool
 	// isObserved is false before the first turn that has shown the partition.
 	isObserved bool
@@ -99,7 +99,7 @@ type stepHistory struct {
 }
 
 // acceptedAssignment is an assignment that the controller has accepted. lastSeenAt is when its reassignment was last
-// seen in flight.
+// observed in flight.
 type acceptedAssignment struct {
 	acceptedAt, lastSeenAt time.Time
 	replicas               []int32
@@ -111,7 +111,7 @@ type acceptedAssignment struct {
 	isVisible bool
 }
 
-// pendingArrival is a copy that the last reading of the disks may not include. endedAt is when it was first seen to
+// pendingArrival is a copy that the last reading of the disks may not include. endedAt is when it was first observed to
 // have ended.
 type pendingArrival struct {
 	bytes   int64

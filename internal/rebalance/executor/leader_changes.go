@@ -67,7 +67,7 @@ func (s *step) showsForeignLeader() bool {
 
 // mayBeCancelled reports whether the order of the replicas may come from a cancelled reassignment, which leaves the
 // staying replicas in their target order. A change of leaders can produce the same order, so this is false for a partition
-// that this process has watched and has never seen moving.
+// that this process has watched and has never observed moving.
 func (s *step) mayBeCancelled() bool {
 	current := s.current.Replicas
 	if s.previous.isUntouched || len(current) == 0 || slices.Equal(current, s.From) {

@@ -119,14 +119,14 @@ func TestLeadersChangeBesideReassignments(t *testing.T) {
 		inFlight, leftOut int
 		want              want
 	}{
-		"a demoted broker has no replica":   {demote, ids{0, 2}, ids{0, 3}, 2, 0, met},
-		"a demoted broker follows":          {demote, ids{0, 1}, ids{0, 1, 3}, 2, 0, met},
-		"a demoted broker leads":            {demote, ids{1, 0}, ids{0, 3}, 2, 2, want{answer: goal.NotMet, why: "still leads 2 partitions"}},
-		"a demoted broker will lead": {demote, ids{0, 2}, ids{1, 2}, 2, 2, want{answer: goal.NotMet, why: "preferred leader of 2 partitions"}},
-		"a promoted broker gets replicas":   {promote(1), ids{0, 2}, ids{0, 1}, 2, 0, met},
-		"a promoted broker has no replica":  {promote(1), ids{0, 2}, ids{0, 3}, 60, 0, met},
-		"a promoted broker needs them":      {promote(1), ids{0, 1}, ids{0, 1, 2}, 60, 60, want{answer: goal.NotMet, why: "leads 9 partitions"}},
-		"the other leaders are balanced":    {placement.Operation{Mode: placement.Leaders}, ids{0, 2}, ids{0, 3}, 2, 2, met},
+		"a demoted broker has no replica":  {demote, ids{0, 2}, ids{0, 3}, 2, 0, met},
+		"a demoted broker follows":         {demote, ids{0, 1}, ids{0, 1, 3}, 2, 0, met},
+		"a demoted broker leads":           {demote, ids{1, 0}, ids{0, 3}, 2, 2, want{answer: goal.NotMet, why: "still leads 2 partitions"}},
+		"a demoted broker will lead":       {demote, ids{0, 2}, ids{1, 2}, 2, 2, want{answer: goal.NotMet, why: "preferred leader of 2 partitions"}},
+		"a promoted broker gets replicas":  {promote(1), ids{0, 2}, ids{0, 1}, 2, 0, met},
+		"a promoted broker has no replica": {promote(1), ids{0, 2}, ids{0, 3}, 60, 0, met},
+		"a promoted broker needs them":     {promote(1), ids{0, 1}, ids{0, 1, 2}, 60, 60, want{answer: goal.NotMet, why: "leads 9 partitions"}},
+		"the other leaders are balanced":   {placement.Operation{Mode: placement.Leaders}, ids{0, 2}, ids{0, 3}, 2, 2, met},
 	} {
 		t.Run(name, func(t *testing.T) {
 			w := newWorld(t)
