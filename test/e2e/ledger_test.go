@@ -20,6 +20,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/cluster/brokerconfig"
 	"github.com/sluice-kafka/sluice/internal/cluster/nodepool"
 	"github.com/sluice-kafka/sluice/internal/kafka/observed"
+	"github.com/sluice-kafka/sluice/test/kafka/kafkatest"
 	"github.com/sluice-kafka/sluice/test/kafka/mover"
 )
 
@@ -303,16 +304,9 @@ func (c *cluster) putOn(topic string, replicas ...[]int32) {
 		return answer.Error()
 	})
 	c.await(time.Minute, func(ctx context.Context) error {
-		all, err := c.admin.Partitions(ctx)
-		if err != nil {
-			return err
-		}
-		for _, p := range all {
-			if p.Topic == topic && int(p.ID) < len(replicas) && !slices.Equal(p.Replicas, replicas[p.ID]) {
-				return fmt.Errorf("partition %s-%d is on %v, desired on %v", topic, p.ID, p.Replicas, replicas[p.ID])
-			}
-		}
-		return nil
+		return kafkatest.EveryBrokerShows(ctx, c.raw, func(p observed.Partition) bool {
+			return p.Topic != topic || int(p.ID) >= len(replicas) || slices.Equal(p.Replicas, replicas[p.ID])
+		})
 	})
 }
 
