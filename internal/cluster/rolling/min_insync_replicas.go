@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/sluice-kafka/sluice/internal/cluster/health"
 	"github.com/sluice-kafka/sluice/internal/kafka/observed"
 	"github.com/sluice-kafka/sluice/internal/words"
 )
@@ -115,34 +116,29 @@ func (in Input) impacts() map[int32]*impact {
 				continue
 			}
 			if !slices.Contains(p.InSync, id) {
-				// What a reassignment adds is behind for long, and no restart's fault.
-				if !slices.Contains(p.Adding, id) {
+				if health.Lags(&p, id) {
 					s.behind.add(p)
 				}
 				continue
 			}
 			s.leads = s.leads || p.Leader >= 0
-			s.countWithout(p, minimum, known)
+			s.countWithout(id, p, minimum, known)
 		}
 	}
 	return of
 }
 
-// countWithout counts a partition by its state without one member of its ISR. If it has
-// fewer replicas than its minimum, Kafka requires all of them (effectiveMinIsr in its
-// Partition). If it has exactly as many, any restart takes it below its minimum, now or
-// later: then the restart only waits until all replicas are in sync, so that the others keep
-// serving it.
-func (i *impact) countWithout(p observed.Partition, minimum int, known bool) {
-	if !known {
-		i.unknown.add(p)
-		return
-	}
-	factor, left := len(p.Replicas), len(p.InSync)-1
+// countWithout counts a partition by its state without one member of its ISR. If it needs all of its replicas for
+// min.insync.replicas, any restart blocks its writes, now or later. Then the restart only waits until all replicas are
+// in sync, so that the others keep serving reads.
+func (i *impact) countWithout(broker int32, p observed.Partition, minimum int, known bool) {
 	switch {
-	case left < min(minimum, factor-1):
+	case !known:
+		i.unknown.add(p)
+	case health.AvailabilityWithout(&p, minimum, broker) == health.Writable:
+	case !isWhole(p):
 		i.needed.add(p)
-	case left < min(minimum, factor):
+	default:
 		i.unhelped.add(p)
 	}
 }

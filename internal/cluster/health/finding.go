@@ -1,0 +1,171 @@
+package health
+
+import (
+	"fmt"
+	"strings"
+
+	"github.com/sluice-kafka/sluice/internal/kafka/observed"
+	"github.com/sluice-kafka/sluice/internal/words"
+)
+
+// Kind says what a Finding is about. The values are part of the output of `sluice check -o json`.
+type Kind string
+
+// What is broken now.
+const (
+	OfflinePartitions Kind = "OfflinePartitions"
+	UnderMinISR       Kind = "UnderMinISR"
+	UnderReplicated   Kind = "UnderReplicated"
+	BrokersDown       Kind = "BrokersDown"
+	DisksOffline      Kind = "DisksOffline"
+)
+
+// What is at risk.
+const (
+	SingleReplica     Kind = "SingleReplica"
+	NoSpareReplica    Kind = "NoSpareReplica"
+	TooFewRacks       Kind = "TooFewRacks"
+	DependsOnOneRack  Kind = "DependsOnOneRack"
+	DisksNearlyFull   Kind = "DisksNearlyFull"
+	LeftoverThrottles Kind = "LeftoverThrottles"
+)
+
+// What is unknown.
+const (
+	HiddenTopics        Kind = "HiddenTopics"
+	UnknownMinISR       Kind = "UnknownMinISR"
+	UncappedMinISR      Kind = "UncappedMinISR"
+	BrokersNotAnswering Kind = "BrokersNotAnswering"
+	UnknownRacks        Kind = "UnknownRacks"
+	UnknownDiskUsage    Kind = "UnknownDiskUsage"
+	UnknownThrottles    Kind = "UnknownThrottles"
+)
+
+// Finding is one problem with everything that has it.
+type Finding struct {
+	Kind Kind `json:"kind"`
+	// Message names only the first partitions, topics, brokers or disks. The other fields have all of them.
+	Message    string     `json:"message"`
+	Partitions Partitions `json:"partitions,omitempty"`
+	Topics     []string   `json:"topics,omitempty"`
+	Brokers    []int32    `json:"brokers,omitempty"`
+	Disks      []Disk     `json:"disks,omitempty"`
+}
+
+// maxNamed is how many items a message names.
+const maxNamed = 3
+
+// findings collects problems. Its methods skip a problem that nothing has, and put the affected items at the %s of a
+// sentence.
+type findings []Finding
+
+func (f *findings) addPartitions(kind Kind, sentence string, partitions Partitions) {
+	if len(partitions) > 0 {
+		*f = append(*f, Finding{Kind: kind, Message: fmt.Sprintf(sentence, partitions), Partitions: partitions})
+	}
+}
+
+func (f *findings) addTopics(kind Kind, sentence string, topics []string, cause error) {
+	if len(topics) > 0 {
+		message := fmt.Sprintf(sentence, words.Named("topic", topics, maxNamed))
+		*f = append(*f, Finding{Kind: kind, Message: withCause(message, cause), Topics: topics})
+	}
+}
+
+func (f *findings) addBrokers(kind Kind, sentence string, brokers []int32, cause error) {
+	if len(brokers) > 0 {
+		message := fmt.Sprintf(sentence, words.Brokers(brokers, maxNamed))
+		*f = append(*f, Finding{Kind: kind, Message: withCause(message, cause), Brokers: brokers})
+	}
+}
+
+func (f *findings) addDisks(kind Kind, sentence string, disks []Disk) {
+	if len(disks) > 0 {
+		*f = append(*f, Finding{Kind: kind, Message: fmt.Sprintf(sentence, words.List(disks, maxNamed)), Disks: disks})
+	}
+}
+
+func (f *findings) addError(kind Kind, message string, cause error) {
+	if cause != nil {
+		*f = append(*f, Finding{Kind: kind, Message: withCause(message, cause)})
+	}
+}
+
+func withCause(message string, cause error) string {
+	if cause == nil {
+		return message
+	}
+	return message + ": " + strings.TrimSuffix(cause.Error(), ".")
+}
+
+// Disk is a log directory of a broker.
+type Disk struct {
+	Broker int32  `json:"broker"`
+	Path   string `json:"path"`
+	// UsedPercent of its file system is only set for a disk that is nearly full.
+	UsedPercent int `json:"usedPercent,omitempty"`
+}
+
+// String names the disk in a message.
+func (d Disk) String() string {
+	name := fmt.Sprintf("%s on broker %d", d.Path, d.Broker)
+	if d.UsedPercent > 0 {
+		name += fmt.Sprintf(" (%d%% full)", d.UsedPercent)
+	}
+	return name
+}
+
+// Partitions are sorted by topic and ID.
+type Partitions []TopicPartitions
+
+// TopicPartitions are partitions of one topic.
+type TopicPartitions struct {
+	Topic string  `json:"topic"`
+	IDs   []int32 `json:"ids"`
+}
+
+// add expects partitions in their sorted order.
+func (s *Partitions) add(p *observed.Partition) {
+	if len(*s) == 0 || (*s)[len(*s)-1].Topic != p.Topic {
+		*s = append(*s, TopicPartitions{Topic: p.Topic})
+	}
+	last := &(*s)[len(*s)-1]
+	last.IDs = append(last.IDs, p.ID)
+}
+
+// Count returns the number of partitions.
+func (s Partitions) Count() (n int) {
+	for _, t := range s {
+		n += len(t.IDs)
+	}
+	return n
+}
+
+// Names returns the first names, such as orders-2.
+func (s Partitions) Names(limit int) (names []string) {
+	for _, t := range s {
+		for _, id := range t.IDs {
+			if len(names) == limit {
+				return names
+			}
+			names = append(names, fmt.Sprintf("%s-%d", t.Topic, id))
+		}
+	}
+	return names
+}
+
+// String counts the partitions, and names the first.
+func (s Partitions) String() string {
+	names := s.Names(maxNamed)
+	if s.Count() > maxNamed {
+		names = append(names, "…")
+	}
+	return words.Count(s.Count(), "partition") + " (" + strings.Join(names, ", ") + ")"
+}
+
+func (s Partitions) topics() (names []string) {
+	for _, t := range s {
+		names = append(names, t.Topic)
+	}
+	return names
+}

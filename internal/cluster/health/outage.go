@@ -1,0 +1,78 @@
+package health
+
+import (
+	"maps"
+	"slices"
+)
+
+// Outage is what happens to the partitions on some brokers if these stop at the same time. It includes partitions that
+// are broken already, because stopping one of their replicas can only delay their recovery.
+type Outage struct {
+	// Rack is set if all brokers of that rack are among Brokers.
+	Rack    string  `json:"rack,omitempty"`
+	Brokers []int32 `json:"brokers"`
+	// Offline partitions would have no in-sync replica.
+	Offline Partitions `json:"offline"`
+	// BelowMinISR partitions would have a leader, and refuse writes with acks=all.
+	BelowMinISR Partitions `json:"belowMinISR"`
+}
+
+// Harmless reports whether every partition on the brokers would still accept writes.
+func (o Outage) Harmless() bool { return len(o.Offline)+len(o.BelowMinISR) == 0 }
+
+// Without predicts the outage of the brokers of a rack, which may be "", together with further brokers.
+func (c *Cluster) Without(rack string, brokers ...int32) Outage {
+	all := slices.Concat(c.Racks()[rack], brokers)
+	slices.Sort(all)
+	return c.predict([]Outage{{Rack: rack, Brokers: slices.Compact(all)}})[0]
+}
+
+// WithoutEach predicts the outage of each running broker, and then of each rack if there are several.
+func (c *Cluster) WithoutEach() []Outage {
+	outages := []Outage{}
+	for _, b := range c.Registration.Brokers {
+		if !b.Fenced {
+			outages = append(outages, Outage{Brokers: []int32{b.ID}})
+		}
+	}
+	if racks := c.Racks(); len(racks) > 1 {
+		for _, rack := range slices.Sorted(maps.Keys(racks)) {
+			outages = append(outages, Outage{Rack: rack, Brokers: racks[rack]})
+		}
+	}
+	return c.predict(outages)
+}
+
+// predict fills in the partitions of all outages in one pass.
+func (c *Cluster) predict(outages []Outage) []Outage {
+	byBroker := map[int32][]*Outage{}
+	for i := range outages {
+		o := &outages[i]
+		o.Offline = Partitions{} // a list in JSON
+		o.BelowMinISR = Partitions{}
+		for _, id := range o.Brokers {
+			byBroker[id] = append(byBroker[id], o)
+		}
+	}
+	var affecting []*Outage
+	for i := range c.Partitions {
+		p := &c.Partitions[i]
+		affecting = affecting[:0]
+		for _, id := range p.Replicas {
+			affecting = append(affecting, byBroker[id]...)
+		}
+		for j, o := range affecting {
+			if slices.Contains(affecting[:j], o) {
+				continue
+			}
+			switch c.availability(p, o.Brokers...) {
+			case Offline:
+				o.Offline.add(p)
+			case BelowMinISR:
+				o.BelowMinISR.add(p)
+			case Writable:
+			}
+		}
+	}
+	return outages
+}

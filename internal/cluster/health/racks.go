@@ -1,0 +1,49 @@
+package health
+
+import "slices"
+
+// Racks returns the sorted brokers of each rack. Stopped brokers without replicas do not count.
+func (c *Cluster) Racks() map[string][]int32 {
+	down := c.brokersDown()
+	racks := map[string][]int32{}
+	for _, b := range c.Registration.Brokers {
+		if b.Rack != "" && (!b.Fenced || slices.Contains(down, b.ID)) {
+			racks[b.Rack] = append(racks[b.Rack], b.ID)
+		}
+	}
+	return racks
+}
+
+type rackIndex struct {
+	ofBroker map[int32]string
+	count    int
+}
+
+// racks is empty for a cluster in a single rack, which was not built to survive the loss of that rack.
+func (c *Cluster) racks() rackIndex {
+	racks := c.Racks()
+	if len(racks) < 2 {
+		return rackIndex{}
+	}
+	index := rackIndex{ofBroker: map[int32]string{}, count: len(racks)}
+	for rack, brokers := range racks {
+		for _, id := range brokers {
+			index.ofBroker[id] = rack
+		}
+	}
+	return index
+}
+
+// spread returns in how many racks some replicas are, and the most that share a rack.
+func (r rackIndex) spread(replicas []int32) (used, mostInOne int, known bool) {
+	inRack := map[string]int{}
+	for _, id := range replicas {
+		rack, hasRack := r.ofBroker[id]
+		if !hasRack {
+			return 0, 0, false
+		}
+		inRack[rack]++
+		mostInOne = max(mostInOne, inRack[rack])
+	}
+	return len(inRack), mostInOne, true
+}
