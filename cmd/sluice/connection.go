@@ -9,6 +9,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
 	"github.com/sluice-kafka/sluice/internal/kafka"
@@ -25,6 +26,13 @@ type connectionFlags struct {
 func (c *connectionFlags) addTo(f *pflag.FlagSet) {
 	f.StringSliceVar(&c.bootstrapServers, "bootstrap-server", nil, "brokers to connect to, as `HOST:PORT`, separated by commas")
 	f.StringVar(&c.commandConfig, "command-config", "", "properties `FILE` with TLS and SASL settings, as for Kafka's own tools")
+}
+
+func requireBootstrapServer(cmd *cobra.Command) error {
+	if !cmd.Flags().Changed("bootstrap-server") {
+		return fmt.Errorf("--bootstrap-server is missing: name a broker, as in %s --bootstrap-server kafka:9092", cmd.CommandPath())
+	}
+	return nil
 }
 
 // arguments are the flags for a command that connects in the same way.

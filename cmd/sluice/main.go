@@ -11,6 +11,7 @@ import (
 	"github.com/spf13/cobra"
 	ctrl "sigs.k8s.io/controller-runtime"
 
+	"github.com/sluice-kafka/sluice/internal/cli/check"
 	"github.com/sluice-kafka/sluice/internal/cli/rebalance"
 )
 
@@ -31,8 +32,10 @@ func execute(ctx context.Context, args []string, stdin io.Reader, stdout, stderr
 	switch {
 	case err == nil:
 		return 0
-	case errors.Is(err, errRefused), errors.Is(err, rebalance.ErrIncomplete):
+	case errors.Is(err, errRefused), errors.Is(err, rebalance.ErrIncomplete), errors.Is(err, check.ErrFailed):
 		return 1 // the output has the reason
+	case errors.Is(err, check.ErrUnknown):
+		return 3
 	}
 	if isUsageError(err) {
 		err = explainUsage(cmd, args, err)
@@ -44,7 +47,7 @@ func execute(ctx context.Context, args []string, stdin io.Reader, stdout, stderr
 	} else {
 		printError(stderr, err)
 	}
-	if cmd.Name() == validateName || cmd.Name() == rebalanceName {
+	if cmd.Name() == validateName || cmd.Name() == checkName || cmd.Name() == rebalanceName {
 		return 2
 	}
 	return 1
@@ -59,6 +62,7 @@ resources before they are applied, shows which brokers are busy, and moves
 replicas to drain, fill or balance brokers. In Kubernetes, its operator does
 this at kubectl apply and when a cluster is scaled.`,
 		Example: `  sluice validate -R manifests/
+  sluice check --bootstrap-server kafka:9092
   sluice top --bootstrap-server kafka:9092
   sluice rebalance --bootstrap-server kafka:9092 --remove-brokers 3 --dry-run`,
 		Version: currentVersion(),
@@ -72,7 +76,7 @@ this at kubectl apply and when a cluster is scaled.`,
 	root.SetHelpCommandGroupID(groupOther)
 	root.SetCompletionCommandGroupID(groupOther)
 	root.SetUsageFunc(printUsage)
-	root.AddCommand(newOperatorCommand(), newTopicOnlyCommand(), newValidateCommand(), newRebalanceCommand(), newTopCommand(), newCRDsCommand(), newRemoveFinalizersCommand(), newVersionCommand())
+	root.AddCommand(newOperatorCommand(), newTopicOnlyCommand(), newValidateCommand(), newRebalanceCommand(), newTopCommand(), newCheckCommand(), newCRDsCommand(), newRemoveFinalizersCommand(), newVersionCommand())
 	for _, cmd := range root.Commands() {
 		completeOnlyPaths(cmd)
 	}

@@ -97,6 +97,10 @@ func TestSlipsAreUnderstoodOrExplained(t *testing.T) {
 		{"top CLOSED", 1, "write --bootstrap-server " + closed},
 		{"rebalance", 2, "sluice rebalance --bootstrap-server kafka:9092 --dry-run"},
 		{"top", 1, "--bootstrap-server is missing"},
+		{"check", 2, "--bootstrap-server is missing"},
+		{"check --bootstrap-server 127.0.0.1:1 --without-rack=", 2, "--without-rack"},
+		{"check --bootstrap-server 127.0.0.1:1 --without-brokers=", 2, "--without-brokers"},
+		{"check --bootstrap-server 127.0.0.1:1 --without-rack a --without-rack b", 2, "takes one rack"},
 		{"validate", 2, "name a file or folder"},
 		{"PLAN --dry-run --yes", 2, "--dry-run does not go with --yes"},
 

@@ -2,7 +2,6 @@ package main
 
 import (
 	"cmp"
-	"fmt"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -40,10 +39,7 @@ It changes nothing and reads no records. It needs only Kafka 3.4 or newer, or
 			"  sluice top --bootstrap-server kafka:9092 --window 5m --limit 0 -o json",
 		Args: onlyFlags,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			if !cmd.Flags().Changed("bootstrap-server") {
-				return fmt.Errorf("--bootstrap-server is missing: name a broker, as in %s --bootstrap-server kafka:9092", cmd.CommandPath())
-			}
-			if err := cmp.Or(refuseEmpty(cmd.Flags()), parseFormat(&opts.Output, top.Formats), opts.Validate()); err != nil {
+			if err := cmp.Or(requireBootstrapServer(cmd), refuseEmpty(cmd.Flags()), parseFormat(&opts.Output, top.Formats), opts.Validate()); err != nil {
 				return err
 			}
 			if err := runTop(cmd, opts); err != nil {

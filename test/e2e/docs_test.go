@@ -70,6 +70,7 @@ var (
 			kubectl scale kafkanodepool brokers -n kafka --replicas=4
 			kubectl wait pod my-cluster-brokers-103 -n kafka --for=create --timeout=5m
 			kubectl wait pod/my-cluster-brokers-103 kafka/my-cluster -n kafka --for=condition=Ready --timeout=10m`},
+		{path: "docs/check.md", before: "BROKERS=100,101"},
 		{path: "docs/traffic.md"},
 		// It rolls back what it moves.
 		{path: "docs/rebalance-plans.md"},

@@ -1,0 +1,85 @@
+package main
+
+import (
+	"cmp"
+	"errors"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/sluice-kafka/sluice/internal/cli/check"
+	"github.com/sluice-kafka/sluice/internal/kafka"
+	"github.com/sluice-kafka/sluice/internal/words"
+)
+
+const checkName = "check"
+
+type checkOptions struct {
+	connection connectionFlags
+	// racks has every --without-rack. If only the last one counted, a gate could pass for too few brokers.
+	racks []string
+	check.Options
+}
+
+func newCheckCommand() *cobra.Command {
+	var opts checkOptions
+	cmd := &cobra.Command{
+		Use:     checkName + " --bootstrap-server HOST:PORT",
+		Short:   "Show what is broken, and what would break next",
+		GroupID: groupKafka,
+		Long: `Shows what is broken now, which partitions would go offline or refuse writes
+without each broker and each rack, and the risks with their fixes. With
+--without-brokers or --without-rack, it only checks whether these brokers can
+be stopped together. It does not check the controller quorum.
+
+It changes nothing. It needs DESCRIBE on the cluster, and DESCRIBE and
+DESCRIBE_CONFIGS on all topics.
+
+Exit codes: 0 if it checked everything and found no problem, 1 if it found a
+problem, 2 if it could not run, and 3 if it could not see everything.`,
+		Example: "  sluice check --bootstrap-server kafka:9092\n" +
+			"  sluice check --bootstrap-server kafka:9092 --without-brokers 3,4\n" +
+			"  sluice check --bootstrap-server kafka:9092 --without-rack b -o json",
+		Args: onlyFlags,
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			if err := cmp.Or(requireBootstrapServer(cmd), refuseEmpty(cmd.Flags()), parseFormat(&opts.Output, check.Formats), opts.parseRack()); err != nil {
+				return err
+			}
+			if err := runCheck(cmd, opts); err != nil {
+				return runError{err}
+			}
+			return nil
+		},
+	}
+	f := cmd.Flags()
+	opts.connection.addTo(f)
+	f.Var((*brokerIDs)(&opts.WithoutBrokers), "without-brokers", "only check what would break without the brokers with these `IDS`, such as 3,4 or 3-5")
+	f.StringArrayVar(&opts.racks, "without-rack", nil, "only check what would break without the brokers of this `RACK`")
+	f.StringVarP(&opts.Output, "output", "o", check.FormatTable, "`FORMAT` of the output: "+words.OneOf(check.Formats))
+	offer(cmd, "output", check.Formats...)
+	return cmd
+}
+
+func (o *checkOptions) parseRack() error {
+	switch {
+	case len(o.racks) == 0:
+		return nil
+	case len(o.racks) > 1:
+		return errors.New("--without-rack takes one rack: name the brokers of other racks with --without-brokers")
+	case o.racks[0] == "":
+		return errors.New("--without-rack is empty: name a rack")
+	}
+	o.WithoutRack = o.racks[0]
+	return nil
+}
+
+func runCheck(cmd *cobra.Command, opts checkOptions) error {
+	client, err := opts.connection.newClient("sluice-check", cmd.ErrOrStderr())
+	if err != nil {
+		return err
+	}
+	defer client.Close()
+	opts.Program = strings.Fields(cmd.Root().CommandPath())
+	opts.Connection = opts.connection.arguments()
+	return kafka.Explain(check.Run(cmd.Context(), client, opts.Options, cmd.OutOrStdout()))
+}

@@ -1,0 +1,174 @@
+package check
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"strings"
+	"testing"
+	"time"
+	"unicode/utf8"
+
+	testingclock "k8s.io/utils/clock/testing"
+
+	"github.com/sluice-kafka/sluice/test/kafka/simulated"
+)
+
+// newCluster puts the brokers into the racks in turn. Topics have a minimum of 2.
+func newCluster(brokers int, racks ...string) *simulated.Cluster {
+	opts := simulated.Options{Topics: simulated.TopicConfig{MinInSync: 2}}
+	for id := range brokers {
+		opts.Brokers = append(opts.Brokers, simulated.Broker{ID: int32(id), Rack: racks[id%len(racks)], LogDirs: []simulated.LogDir{{Path: "/data", Total: 100e9}}})
+	}
+	c := simulated.New(testingclock.NewFakeClock(time.Unix(1e9, 0)), opts)
+	c.Create("orders", [][]int32{{0, 1, 2}, {1, 2, 3}}, 0)
+	return c
+}
+
+func run(t *testing.T, c *simulated.Cluster, opts Options) (string, error) {
+	t.Helper()
+	opts.Program, opts.Connection = []string{"sluice"}, []string{"--bootstrap-server", "kafka:9092"}
+	var out strings.Builder
+	err := Run(t.Context(), c, opts, &out)
+	if c.Writes() > 0 {
+		t.Errorf("the check wrote to Kafka: %v", c.Calls())
+	}
+	return out.String(), err
+}
+
+func TestVerdicts(t *testing.T) {
+	failing := func(name string) func(*simulated.Cluster) {
+		return func(c *simulated.Cluster) {
+			c.Fail(func(call simulated.Call) (f simulated.Fault) {
+				if call.Name == name {
+					f.Err = errors.New("timeout")
+				}
+				return f
+			})
+		}
+	}
+	for _, test := range []struct {
+		name               string
+		change             func(*simulated.Cluster)
+		whole, withoutZero error
+	}{
+		{"healthy", func(*simulated.Cluster) {}, nil, nil},
+		{"a single replica elsewhere", func(c *simulated.Cluster) { c.Create("one", [][]int32{{3}}, 0) }, ErrFailed, nil},
+		{"a single replica on the broker", func(c *simulated.Cluster) { c.Create("one", [][]int32{{0}}, 0) }, ErrFailed, ErrFailed},
+		{"a leftover throttle", func(c *simulated.Cluster) { c.SetLists("orders", "0:0", "0:3") }, ErrFailed, nil},
+		{"a standing throttle", func(c *simulated.Cluster) { c.SetLists("orders", "*", "*") }, nil, nil},
+		{"another replica has just died", func(c *simulated.Cluster) { c.Kill(1) }, ErrUnknown, ErrUnknown},
+		{"another replica is down", func(c *simulated.Cluster) { c.Kill(1); c.Step(time.Minute) }, ErrFailed, ErrFailed},
+		{"a hidden topic", func(c *simulated.Cluster) { c.Hide("orders", true) }, ErrUnknown, ErrUnknown},
+		{"an ACL that hides no existing topic", func(c *simulated.Cluster) { c.Hide("other", true) }, nil, nil},
+		{"a hidden topic on a broker that is down", func(c *simulated.Cluster) {
+			c.Create("one", [][]int32{{4}}, 0)
+			c.Hide("one", true)
+			c.Kill(4)
+			c.Step(time.Minute)
+		}, ErrUnknown, ErrUnknown},
+		{"unreadable minimums", failing("MinInSyncReplicas"), ErrUnknown, ErrUnknown},
+		{"unreadable throttles", failing("ThrottledReplicas"), ErrUnknown, nil},
+	} {
+		t.Run(test.name, func(t *testing.T) {
+			c := newCluster(5, "a", "b", "c")
+			test.change(c)
+			if out, err := run(t, c, Options{}); !errors.Is(err, test.whole) {
+				t.Errorf("got %v, want %v\n%s", err, test.whole, out)
+			}
+			out, err := run(t, c, Options{WithoutBrokers: []int32{0}, Output: FormatJSON})
+			if !errors.Is(err, test.withoutZero) || !json.Valid([]byte(out)) || strings.Contains(out, "null") {
+				t.Errorf("without broker 0: got %v, want %v\n%s", err, test.withoutZero, out)
+			}
+		})
+	}
+}
+
+func TestAMistypedNameDoesNotPass(t *testing.T) {
+	for _, racks := range [][]string{{"a", "b", "c"}, {""}} {
+		for _, opts := range []Options{{WithoutBrokers: []int32{0, 7}}, {WithoutRack: "B"}} {
+			if out, err := run(t, newCluster(4, racks...), opts); out != "" || err == nil || !strings.HasPrefix(err.Error(), "--without-") {
+				t.Errorf("%+v: %v\n%s", opts, err, out)
+			}
+		}
+	}
+}
+
+func TestTheManualHasTheOutputAndEveryKind(t *testing.T) {
+	manual, err := os.ReadFile("../../../docs/check.md")
+	if err != nil {
+		t.Fatal(err)
+	}
+	c := newCluster(4, "a", "b", "c")
+	c.Create("clicks", [][]int32{{0, 1, 3}}, 0)
+	c.Create("scratch", [][]int32{{2}, {2}}, 0)
+	c.Fill(1, "/data", 91e9)
+	for _, opts := range []Options{{}, {WithoutRack: "a"}} {
+		out, _ := run(t, c, opts)
+		if _, out, _ = strings.Cut(out, ":"); out == "" || !strings.Contains(string(manual), out) {
+			t.Errorf("the page does not have:\n%s", out)
+		}
+	}
+	for kind := range remedies {
+		if !strings.Contains(string(manual), "| `"+string(kind)+"` |") {
+			t.Errorf("the page does not explain %s", kind)
+		}
+	}
+}
+
+func TestALargeClusterWithOddNamesFitsAScreen(t *testing.T) {
+	c := newCluster(60, "a\x1b[2J\n::error::x", strings.Repeat("b", 200), "c\t##[error]")
+	for id := range int32(60) {
+		c.Create(fmt.Sprint(strings.Repeat("long.", 12), id), [][]int32{{id}}, 0)
+	}
+	out, _ := run(t, c, Options{})
+	if lines := strings.Count(out, "\n"); lines < maxRows || lines > 40 {
+		t.Errorf("%d lines:\n%s", lines, out)
+	}
+	for line := range strings.SplitSeq(out, "\n") {
+		if utf8.RuneCountInString(line) > width || strings.ContainsAny(line, "\x1b\t") || strings.HasPrefix(line, "::") || strings.Contains(line, "##[") {
+			t.Errorf("%q", line)
+		}
+	}
+}
+
+func TestAMinimumOfOneIsNeverSuggested(t *testing.T) {
+	c := newCluster(4, "")
+	c.Create("both", [][]int32{{0, 1}}, 0)
+	if out, _ := run(t, c, Options{}); strings.Contains(out, "kafka-configs.sh") {
+		t.Error(out)
+	}
+	c.Configure("orders", simulated.TopicConfig{MinInSync: 3})
+	if out, _ := run(t, c, Options{}); !strings.Contains(out, "--topic=orders --add-config min.insync.replicas=2\n") {
+		t.Error(out)
+	}
+}
+
+// BenchmarkCheck includes the work of the simulator. A tenth of the topics needs all of its replicas.
+func BenchmarkCheck(b *testing.B) {
+	const brokers, perTopic = 200, 10
+	for _, partitions := range []int32{10_000, 100_000} {
+		b.Run(fmt.Sprint(partitions), func(b *testing.B) {
+			c := newCluster(brokers, "a", "b", "c")
+			for topic := range partitions / perTopic {
+				var replicas [][]int32
+				for i := topic * perTopic; i < (topic+1)*perTopic; i++ {
+					replicas = append(replicas, []int32{i % brokers, (i + 1) % brokers, (i + 2) % brokers})
+				}
+				name := fmt.Sprint("topic-", topic)
+				c.Create(name, replicas, 1000)
+				if topic%10 == 0 {
+					c.Configure(name, simulated.TopicConfig{MinInSync: 3})
+				}
+			}
+			b.ReportAllocs()
+			for b.Loop() {
+				if err := Run(b.Context(), c, Options{Output: FormatJSON}, io.Discard); !errors.Is(err, ErrFailed) {
+					b.Fatal(err)
+				}
+			}
+		})
+	}
+}

@@ -1,0 +1,121 @@
+package check
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+	"text/tabwriter"
+
+	"github.com/sluice-kafka/sluice/internal/cluster/health"
+	"github.com/sluice-kafka/sluice/internal/rebalance/proposal"
+	"github.com/sluice-kafka/sluice/internal/words"
+)
+
+const (
+	// width is that of all lines but commands, which stay whole so that they can be pasted.
+	width = 80
+	// maxRows limits the table of outages to the worst.
+	maxRows = 20
+)
+
+type page struct{ strings.Builder }
+
+func (r *Result) text(isGate bool) string {
+	var p page
+	p.paragraph("", fmt.Sprintf("Cluster %s: %s, %s", r.ClusterID, words.Count(r.BrokerCount, "broker"), words.Count(r.PartitionCount, "partition")))
+	p.problems("Broken now", r.Broken)
+	if isGate {
+		p.outage(r.Without[0])
+	} else {
+		p.outages(r.harmful(), len(r.Without))
+	}
+	p.problems("Risks", r.Risks)
+	p.problems("Unknown", r.Unknown)
+	p.WriteString("\n")
+	p.paragraph("", string(r.Verdict)+": "+r.summary(isGate)+".")
+	p.paragraph("", "The controller quorum was not checked.")
+	return p.String()
+}
+
+func (r *Result) summary(isGate bool) string {
+	switch {
+	case r.Verdict == Unknown:
+		return "no problem was found, but not everything could be checked"
+	case isGate && r.Verdict == Passed:
+		return "no partition depends on " + words.Brokers(r.Without[0].Brokers, maxRows)
+	case isGate:
+		return "do not stop " + words.Brokers(r.Without[0].Brokers, maxRows) + " now"
+	case len(r.Broken) > 0:
+		return "the cluster is not healthy"
+	case r.Verdict == Failed:
+		return "nothing was found broken, but the cluster is at risk"
+	case slices.ContainsFunc(r.Without, func(o health.Outage) bool { return o.Rack != "" }):
+		return "nothing is broken, and no partition depends on one broker or rack"
+	}
+	return "nothing is broken, and no partition depends on one broker"
+}
+
+// paragraph wraps and escapes a string. Further lines are indented as far as the prefix of the first.
+func (p *page) paragraph(prefix, text string) {
+	for line := range strings.Lines(proposal.Wrap(text, width-len(prefix))) {
+		p.WriteString(prefix + strings.TrimLeft(line, " "))
+		prefix = strings.Repeat(" ", len(prefix))
+	}
+}
+
+func (p *page) problems(heading string, problems []Problem) {
+	if len(problems) > 0 {
+		p.WriteString("\n" + heading + "\n")
+	}
+	for _, problem := range problems {
+		p.paragraph("  - ", problem.Message+".")
+		p.paragraph("    ", problem.Remedy)
+		if problem.Command != "" {
+			p.WriteString("      " + problem.Command + "\n")
+		}
+	}
+}
+
+func (p *page) outage(o health.Outage) {
+	if o.Harmless() {
+		return
+	}
+	p.WriteString("\n")
+	p.paragraph("", "Without "+words.Brokers(o.Brokers, maxRows))
+	if len(o.Offline) > 0 {
+		p.paragraph("  - ", o.Offline.String()+" would be offline.")
+	}
+	if len(o.BelowMinISR) > 0 {
+		p.paragraph("  - ", o.BelowMinISR.String()+" would refuse writes with acks=all.")
+	}
+}
+
+func (p *page) outages(harmful []health.Outage, judged int) {
+	if len(harmful) == 0 {
+		return
+	}
+	if len(harmful) > maxRows {
+		slices.SortStableFunc(harmful, func(a, b health.Outage) int {
+			return cmp.Or(cmp.Compare(b.Offline.Count(), a.Offline.Count()), cmp.Compare(b.BelowMinISR.Count(), a.BelowMinISR.Count()))
+		})
+	}
+	p.WriteString("\nPartitions that would be offline, or refuse writes with acks=all\n")
+	table := tabwriter.NewWriter(p, 0, 0, 2, ' ', 0)
+	fmt.Fprintln(table, "  WITHOUT\tOFFLINE\tNO WRITES\tFOR EXAMPLE")
+	for _, o := range harmful[:min(len(harmful), maxRows)] {
+		name := words.Brokers(o.Brokers, 1)
+		if o.Rack != "" {
+			name = "rack " + o.Rack
+		}
+		example := slices.Concat(o.Offline.Names(1), o.BelowMinISR.Names(1))[0]
+		fmt.Fprintf(table, "  %s\t%7d\t%9d\t%s\n", words.CutMiddle(words.Line(name), 24), o.Offline.Count(), o.BelowMinISR.Count(), words.CutMiddle(words.Line(example), 32))
+	}
+	_ = table.Flush() // it writes to memory
+	switch {
+	case len(harmful) > maxRows:
+		p.paragraph("  ", fmt.Sprintf("These are the worst %d of %d; -o json lists all.", maxRows, len(harmful)))
+	case len(harmful) < judged:
+		p.paragraph("  ", "No such partition was found for the other brokers and racks.")
+	}
+}
