@@ -50,7 +50,7 @@ func (d *decision) candidate(s *step, leader *broker) candidate {
 	for _, id := range s.adding {
 		in := d.brokers[id].in.total
 		c.most = max(c.most, in)
-		c.sum = c.sum + in
+		c.sum += in
 	}
 	return c
 }

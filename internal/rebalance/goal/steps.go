@@ -9,6 +9,11 @@ import (
 	"github.com/sluice-kafka/sluice/internal/rebalance/proposal"
 )
 
+// isReassignedByOthers reports whether a partition gets or has got other brokers, although its step only reorders them.
+func isReassignedByOthers(s *proposal.Step, p *observed.Partition) bool {
+	return brokerids.Same(s.From, s.To) && (p.Reassigning() || !brokerids.Same(p.Replicas, s.To))
+}
+
 // checkSteps finds the approved steps that Kafka does not show. Those of deleted topics do not count.
 func (c *cluster) checkSteps(f *findings, g Goal) {
 	var hidden, moving, other, unread, notElected, reassigned, reordered tally
@@ -16,7 +21,7 @@ func (c *cluster) checkSteps(f *findings, g Goal) {
 		s := &g.Steps[i]
 		p := observed.FindPartition(c.partitions, observed.TopicPartition{Topic: s.Topic, Partition: s.Partition})
 		switch {
-		case p != nil && g.Operation.Mode.OnlyReorders() && brokerids.Same(s.From, s.To) && (p.Reassigning() || !brokerids.Same(p.Replicas, s.To)):
+		case p != nil && g.Operation.Mode.OnlyReorders() && isReassignedByOthers(s, p):
 			reassigned.add(s.Topic, s.Partition)
 		case p != nil && p.Reassigning():
 			moving.add(s.Topic, s.Partition)

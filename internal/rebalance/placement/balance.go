@@ -226,9 +226,9 @@ func (p *planner) diskDeviation() (standard, smallest, largest float64) {
 	for i := range p.brokers {
 		if b := &p.brokers[i]; b.closedReason() == "" {
 			fill := float64(b.bytes) * b.usagePerByte
-			n = n + 1
-			sum = sum + fill
-			squares = squares + (fill-1)*(fill-1)
+			n++
+			sum += fill
+			squares += (fill - 1) * (fill - 1)
 			smallest = min(smallest, fill)
 			largest = max(largest, fill)
 		}

@@ -128,7 +128,7 @@ func (p *planner) narrowToScope(brokers []Broker, partitions []Partition) ([]Bro
 	brokers = slices.Clone(brokers)
 	for i := range brokers {
 		b := &brokers[i]
-		b.Other = b.Other + onBroker[b.ID]
+		b.Other += onBroker[b.ID]
 		b.LogDirs = slices.Clone(b.LogDirs)
 		b.Unplanned = Traffic{}
 		for j := range b.LogDirs {

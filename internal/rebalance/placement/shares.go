@@ -17,8 +17,8 @@ func (p *planner) setShares() {
 			}
 			bytes += float64(b.Reassigned)
 			if b.Capacity > 0 {
-				capacity = capacity + float64(b.Capacity)
-				disks = disks + 1
+				capacity += float64(b.Capacity)
+				disks++
 			}
 		}
 	}

@@ -83,8 +83,8 @@ func (s *trafficSearch) leaderImbalance() float64 {
 	others := float64(len(s.partitions)) / s.meanLeaders
 	for b := range s.brokerLoads {
 		if s.brokerLoads[b].hotLeaders > 0 {
-			rest = rest - float64(s.brokers[b].leaders)
-			others = others - 1
+			rest -= float64(s.brokers[b].leaders)
+			others--
 		}
 	}
 	mean := rest / max(1, others)
@@ -99,8 +99,8 @@ func (s *trafficSearch) countImbalance(mean float64, offBy func(*broker, *broker
 	var n, squares float64
 	for i := range s.brokers {
 		if off, counts := offBy(&s.brokers[i], &s.brokerLoads[i]); counts {
-			n = n + 1
-			squares = squares + off*off
+			n++
+			squares += off * off
 		}
 	}
 	return max(1, math.Sqrt(squares/max(1, n))/max(1, countDeviation*mean))

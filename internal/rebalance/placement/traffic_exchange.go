@@ -109,7 +109,7 @@ func (s *trafficSearch) beginExchange() {
 // record must be called before a partition changes.
 func (t *undoLog) record(part *partitionLoad, change float64) {
 	if t.active {
-		t.costChange = t.costChange + change
+		t.costChange += change
 		t.partitions = append(t.partitions, part)
 		t.assignments = append(append(t.assignments, part.target[:cap(part.target)]...), part.baseline[:cap(part.baseline)]...)
 	}

@@ -96,7 +96,7 @@ func (s *trafficSearch) setTrafficLimits() {
 	sum, mean := s.clusterTraffic()
 	shares := func(f rates) rates { return rates{f[0] / mean[0], f[1] / mean[1], f[2] / mean[2]} }
 	for i := range s.partitionLoads {
-		s.partitionLoads[i].rates = shares(s.partitionLoads[i].partition.leaderRates())
+		s.partitionLoads[i].rates = shares(s.partitionLoads[i].leaderRates())
 	}
 	for b := range s.brokerLoads {
 		s.brokerLoads[b].unplanned = shares(s.brokers[b].Unplanned.flows())
@@ -129,7 +129,7 @@ func (s *trafficSearch) limitBesideHotPartitions(rest rates) (limit rates) {
 			rest.add(f, -1)
 			s.partitionLoads[i].hot = true
 			hottest = rates{0, max(hottest[leaderBytesIn], f[leaderBytesIn]), max(hottest[bytesOut], f[bytesOut])}
-			brokers = brokers - 1
+			brokers--
 		}
 	}
 	for k := leaderBytesIn; k <= bytesOut; k++ {

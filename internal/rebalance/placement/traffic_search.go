@@ -232,7 +232,7 @@ func (s *trafficSearch) raiseWeights(now *assessment, allowCopies bool) (raised 
 		l := &s.brokerLoads[b]
 		for k := range l.traffic {
 			if l.traffic[k] > l.limit[k] && l.weight[k] < trafficWeightSchedule.maximum {
-				l.weight[k] = l.weight[k] * trafficWeightSchedule.growth
+				l.weight[k] *= trafficWeightSchedule.growth
 				raised = true
 			}
 		}

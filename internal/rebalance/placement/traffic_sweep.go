@@ -77,9 +77,9 @@ func (s *trafficSearch) leaderCost(part *partitionLoad, b int32) float64 {
 	in := l.traffic[leaderBytesIn]
 	out := l.traffic[bytesOut]
 	if b == part.target[0] {
-		in = in - part.rates[leaderBytesIn]
-		out = out - part.rates[bytesOut]
-		leaders = leaders - 1
+		in -= part.rates[leaderBytesIn]
+		out -= part.rates[bytesOut]
+		leaders--
 	}
 	// Idle partitions, such as those of coordinators, must not gather on the busiest broker to fill its count.
 	if l.hotLeaders > 0 && !part.hot && b != part.baselineLeader {

@@ -147,8 +147,8 @@ func (p *Proposal) spreadOf(kind trafficKind, after bool) (s trafficSpread) {
 		if after {
 			rate = *kind.field(&b.After.Traffic)
 		}
-		sum = sum + rate
-		brokers = brokers + 1
+		sum += rate
+		brokers++
 		if rate > s.peak {
 			s.busiest = b.ID
 			s.peak = rate

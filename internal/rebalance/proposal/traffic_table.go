@@ -152,9 +152,9 @@ func (p *Proposal) diskDeviation(bytes func(*Broker) int64) float64 {
 	for i := range p.Brokers {
 		if b := &p.Brokers[i]; b.Closed == "" {
 			fill := float64(bytes(b)) / float64(max(1, b.Capacity))
-			n = n + 1
-			sum = sum + fill
-			squares = squares + fill*fill
+			n++
+			sum += fill
+			squares += fill * fill
 			if b.Capacity == 0 {
 				shared++
 			}

@@ -10,7 +10,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/kafka/observed"
 )
 
-// EveryBrokerShows returns an error unless all partitions are as wanted in the metadata of each running broker. After a
+// EveryBrokerShows returns an error unless all partitions meet a condition in the metadata of each running broker. After a
 // test has asked only one broker, its next request may reach another that is still behind.
 func EveryBrokerShows(ctx context.Context, client *kgo.Client, wanted func(observed.Partition) bool) error {
 	listed, err := kmsg.NewPtrMetadataRequest().RequestWith(ctx, client)
