@@ -28,8 +28,8 @@ type Traffic struct {
 	After  placement.Traffic `json:"busiestToMeanAfter"`
 }
 
-// reasonWithoutRates is the reason of the blind spot for partitions that the measurement lacks.
-const reasonWithoutRates = "PartitionsWithoutRates"
+// blindSpotWithoutRates is about partitions that the measurement lacks.
+const blindSpotWithoutRates = "PartitionsWithoutRates"
 
 // SetTraffic gives the partitions their measured rates. A nil measurement changes nothing.
 func (s *Snapshot) SetTraffic(m *traffic.Measurement) {
@@ -49,7 +49,7 @@ func (s *Snapshot) SetTraffic(m *traffic.Measurement) {
 	}
 	if missing > 0 {
 		s.Traffic.BlindSpots = append(s.Traffic.BlindSpots, traffic.BlindSpot{
-			Reason: reasonWithoutRates, Message: fmt.Sprintf("The plan counts %s without a measured rate as idle.", words.Count(missing, "partition")),
+			Reason: blindSpotWithoutRates, Message: fmt.Sprintf("The plan counts %s without a measured rate as idle.", words.Count(missing, "partition")),
 		})
 	}
 }
