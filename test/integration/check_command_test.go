@@ -202,6 +202,9 @@ func (c *commandLine) writeOnce(ctx context.Context, p observed.Partition) error
 	}
 	req := kmsg.NewPtrProduceRequest()
 	req.Acks = -1
+	// A leader also waits for a follower outside the ISR that has just returned, for up to replica.lag.time.max.ms (30 s)
+	// after that follower was last caught up (shouldWaitForReplicaToJoinIsr in Kafka's Partition.scala).
+	req.TimeoutMillis = 60_000
 	req.Topics = []kmsg.ProduceRequestTopic{{
 		Topic: p.Topic, TopicID: [16]byte(id), Partitions: []kmsg.ProduceRequestTopicPartition{{Partition: p.ID, Records: batch.AppendTo(nil)}},
 	}}
