@@ -141,6 +141,11 @@ func (c *commandLine) keepBrokerOneBehind(t *testing.T) {
 		}
 		return p.Leader >= 0 && len(p.InSync) == len(p.Replicas)
 	})
+	// For replica.lag.time.max.ms after a follower was last caught up, the high watermark waits for it even outside the ISR
+	// (shouldWaitForReplicaToJoinIsr in Kafka's Partition.scala). Writes time out until one arrives after that time.
+	partitions := c.partitions(t)
+	lagging, _ := observed.SearchPartition(partitions, observed.TopicPartition{Topic: "lagging"})
+	kafkatest.Eventually(t, func(ctx context.Context) error { return c.writeOnce(ctx, partitions[lagging]) })
 	// The reassignment has lifted the cap on the minimum, before any broker stops.
 	result, _ := c.check(t)
 	_, refusing := c.writeToEveryPartition(t)
@@ -202,9 +207,6 @@ func (c *commandLine) writeOnce(ctx context.Context, p observed.Partition) error
 	}
 	req := kmsg.NewPtrProduceRequest()
 	req.Acks = -1
-	// A leader also waits for a follower outside the ISR that has just returned, for up to replica.lag.time.max.ms (30 s)
-	// after that follower was last caught up (shouldWaitForReplicaToJoinIsr in Kafka's Partition.scala).
-	req.TimeoutMillis = 60_000
 	req.Topics = []kmsg.ProduceRequestTopic{{
 		Topic: p.Topic, TopicID: [16]byte(id), Partitions: []kmsg.ProduceRequestTopicPartition{{Partition: p.ID, Records: batch.AppendTo(nil)}},
 	}}
