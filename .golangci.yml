@@ -78,7 +78,7 @@ linters:
             - "!**/internal/cruisecontrol/*.go"
             - "!**/internal/kube/crds/install.go"
             - "!**/internal/kube/crds/strimzi_check.go"
-            - "!**/internal/cli/validate/livecluster/**"
+            - "!**/internal/cli/livecluster/**"
             - "!**/internal/operator/options/**"
             - "!**/internal/operator/metrics/**"
             - "!**/internal/kube/events/**"
@@ -120,6 +120,7 @@ linters:
             - github.com/sluice-kafka/sluice/internal/rebalance
             - github.com/sluice-kafka/sluice/internal/cluster
             - github.com/sluice-kafka/sluice/internal/kafka
+            - github.com/sluice-kafka/sluice/internal/conditions
             - github.com/sluice-kafka/sluice/internal/words
         layer-operator:
           list-mode: lax

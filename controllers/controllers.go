@@ -49,7 +49,11 @@ var registrations = map[string]func(ctrl.Manager, options.Operator, *moves.Locks
 func Add(mgr ctrl.Manager, opts options.Operator) error {
 	// Only one controller moves the replicas of a Kafka cluster at a time.
 	locks := &moves.Locks{}
-	for _, name := range opts.Controllers {
+	names := opts.Controllers
+	if slices.Contains(names, options.ControllerCluster) && !slices.Contains(names, options.ControllerRebalance) {
+		names = append(slices.Clone(names), options.ControllerRebalance) // only to report the health of these clusters
+	}
+	for _, name := range names {
 		register, ok := registrations[name]
 		if !ok {
 			return fmt.Errorf("registering the controllers: %q is unknown", name)
@@ -230,7 +234,10 @@ func addRebalance(mgr ctrl.Manager, opts options.Operator, locks *moves.Locks) e
 	cruiseControl := func(of types.NamespacedName, at cruisecontrol.Location) ccexecutor.CruiseControl {
 		return brokerhosts.CruiseControl(mgr.GetAPIReader(), of, at)
 	}
-	return rebalancer.Add(mgr, rebalancer.Options{CruiseControl: cruiseControl, Locks: locks, Metrics: rebalanceMetrics, ImbalanceFor: opts.Clusters.ImbalanceFor}, dial, dialStrimzi)
+	return rebalancer.Add(mgr, rebalancer.Options{
+		CruiseControl: cruiseControl, Locks: locks, Metrics: rebalanceMetrics, ImbalanceFor: opts.Clusters.ImbalanceFor,
+		OnlyHealth: !slices.Contains(opts.Controllers, options.ControllerRebalance),
+	}, dial, dialStrimzi)
 }
 
 func addVolumes(mgr ctrl.Manager, _ options.Operator, _ *moves.Locks) error {

@@ -19,7 +19,7 @@ const (
 )
 
 var commandGroups = []*cobra.Group{
-	{ID: groupManifests, Title: "Check manifests before they are applied"},
+	{ID: groupManifests, Title: "Check manifests, and the clusters that run in Kubernetes"},
 	{ID: groupKafka, Title: "Work on any Kafka cluster, with or without Kubernetes"},
 	{ID: groupOperator, Title: "Run Sluice in Kubernetes (the Helm chart does this for you)"},
 	{ID: groupOther, Title: "Other commands"},

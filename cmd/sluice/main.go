@@ -62,6 +62,7 @@ resources before they are applied, shows which brokers are busy, and moves
 replicas to drain, fill or balance brokers. In Kubernetes, its operator does
 this at kubectl apply and when a cluster is scaled.`,
 		Example: `  sluice validate -R manifests/
+  sluice status -A
   sluice check --bootstrap-server kafka:9092
   sluice top --bootstrap-server kafka:9092
   sluice rebalance --bootstrap-server kafka:9092 --remove-brokers 3 --dry-run`,
@@ -76,7 +77,7 @@ this at kubectl apply and when a cluster is scaled.`,
 	root.SetHelpCommandGroupID(groupOther)
 	root.SetCompletionCommandGroupID(groupOther)
 	root.SetUsageFunc(printUsage)
-	root.AddCommand(newOperatorCommand(), newTopicOnlyCommand(), newValidateCommand(), newRebalanceCommand(), newTopCommand(), newCheckCommand(), newCRDsCommand(), newRemoveFinalizersCommand(), newVersionCommand())
+	root.AddCommand(newOperatorCommand(), newTopicOnlyCommand(), newValidateCommand(), newRebalanceCommand(), newTopCommand(), newCheckCommand(), newStatusCommand(), newCRDsCommand(), newRemoveFinalizersCommand(), newVersionCommand())
 	for _, cmd := range root.Commands() {
 		completeOnlyPaths(cmd)
 	}

@@ -32,9 +32,6 @@ import (
 	"github.com/sluice-kafka/sluice/webhooks"
 )
 
-// leaseName is the Lease of the leader election.
-const leaseName = "sluice-leader"
-
 func restConfig(opts options.Operator) (*rest.Config, error) {
 	var config *rest.Config
 	var err error
@@ -75,7 +72,7 @@ func managerOptions(opts options.Operator, source *certs.Source, log logr.Logger
 		}),
 		HealthProbeBindAddress: opts.Serving.HealthProbeBindAddress,
 		LeaderElection:         opts.LeaderElect,
-		LeaderElectionID:       leaseName,
+		LeaderElectionID:       apiv1.LeaderLease,
 		// This is safe, because the process exits when the manager has stopped.
 		LeaderElectionNamespace:       opts.Namespace,
 		LeaderElectionReleaseOnCancel: true,

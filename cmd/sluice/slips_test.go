@@ -111,7 +111,7 @@ func TestSlipsAreUnderstoodOrExplained(t *testing.T) {
 		{"rebalance --remove-broker 3", 2, "did you mean --remove-brokers?"},
 		{"rebalance --remove 3", 2, "did you mean --remove-brokers or --remove-disks?"},
 		{"rebalance --reassignment-json-file a.json", 2, "did you mean --execute?"},
-		{"rebalance --context prod", 2, "it belongs to sluice validate"},
+		{"rebalance --context prod", 2, "it belongs to sluice status or sluice validate"},
 		{"rebalance -bootstrap-server CLOSED", 2, "write --bootstrap-server, with two hyphens"},
 		{"PLAN —dry-run", 2, "write --dry-run, with two hyphens"},
 		{"validate -filename a.yaml", 2, "write --filename, with two hyphens"},

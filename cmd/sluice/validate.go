@@ -16,8 +16,8 @@ import (
 	"github.com/spf13/cobra"
 	"golang.org/x/term"
 
+	"github.com/sluice-kafka/sluice/internal/cli/livecluster"
 	"github.com/sluice-kafka/sluice/internal/cli/validate"
-	"github.com/sluice-kafka/sluice/internal/cli/validate/livecluster"
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 

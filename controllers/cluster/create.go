@@ -70,6 +70,7 @@ func (r *reconciliation) createNodes(ctx context.Context) error {
 		return errors.Join(resizeErr, createErr)
 	})
 	for i, index := range indexes {
+		r.reportEmptyDisks(&r.plan.Nodes[index], r.changes.Nodes[index])
 		if !complete[i] {
 			r.outcome.Incomplete = append(r.outcome.Incomplete, r.plan.Nodes[index].ID)
 		}

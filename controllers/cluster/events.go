@@ -41,6 +41,7 @@ const (
 	reasonMetadataVersionRaised reason = "MetadataVersionRaised"
 	reasonVersionRefused        reason = "VersionRefused"
 	reasonEmptyDiskFormatted    reason = "EmptyDiskFormatted"
+	reasonBrokerDiskEmpty       reason = "BrokerDiskEmpty"
 )
 
 // action is what the controller was doing, as the API of Events requires.
@@ -64,7 +65,7 @@ func (r reason) action() string {
 func (r reason) isWarning() bool {
 	switch r {
 	case reasonEmptyDiskFormatted, reasonClusterNotStarted, reasonStrimziPodSetExists, reasonNoOperator, reasonInvalidResource, reasonCordonRefused, reasonOptionRefused,
-		reasonVersionRefused, reasonRebalanceFailed, reasonNobodyMovesReplicas, reasonStrimziPodsRemain, reasonEntityOperatorRuns:
+		reasonVersionRefused, reasonRebalanceFailed, reasonNobodyMovesReplicas, reasonStrimziPodsRemain, reasonEntityOperatorRuns, reasonBrokerDiskEmpty:
 		return true
 	}
 	return false

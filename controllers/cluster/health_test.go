@@ -2,165 +2,64 @@ package cluster
 
 import (
 	"errors"
+	"slices"
+	"strings"
 	"testing"
-	"time"
-
-	corev1 "k8s.io/api/core/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/controllers/cluster/plan"
-	"github.com/sluice-kafka/sluice/test/gitops"
 )
 
-// wantHealth judges the Kafka as GitOps tools do, after it has checked the reason of its first condition.
-func (e *env) wantHealth(reason string, want gitops.Health) {
-	e.t.Helper()
-	k := e.kafkaResource()
-	if len(k.Status.Conditions) == 0 || k.Status.Conditions[0].Reason != reason {
-		e.t.Fatalf("want the reason %q:\n%s", reason, e.describe())
-	}
-	gitops.Want(e.t, reason, k, want)
-}
-
-// progressesUntilReady takes turns, in which the Kafka is never taken for a failure or a success too early.
-func (e *env) progressesUntilReady(during string) {
-	e.t.Helper()
-	e.turns(1)
-	if e.isReady() {
-		e.t.Fatalf("ready at once during %s", during)
-	}
-	e.until("the end of "+during, func() bool {
-		if !e.isReady() {
-			gitops.Want(e.t, during, e.kafkaResource(), gitops.Progressing)
-		}
-		return e.isReady()
-	})
-	e.wantHealth("", gitops.Healthy)
-	for _, pool := range e.poolResources() {
-		gitops.Want(e.t, "after "+during, &pool, gitops.Healthy)
-	}
-}
-
-func TestGitOpsWaitsForProgress(t *testing.T) {
+func TestPartitionsThatRefuseWritesAreNamedWithTheirPods(t *testing.T) {
 	t.Parallel()
-	e := newEnv(t, newKafka())
+	e := running(t, 3)
+	e.setOptions(map[string]string{"min.insync.replicas": "2"})
+	e.kafka.Place("scratch", 0, 1)
+	e.kafka.Place("pair", 0, 0, 1)
+	e.turns(3)
+	e.kill(1, "c-brokers-1")
 	e.turns(1)
-	e.wantHealth(apiv1.ReasonInvalidResourceException, gitops.Progressing)
-	controllers := newPool("controllers", 3, apiv1.RoleController)
-	controllers.CreationTimestamp = metav1.NewTime(e.clock.Now().Add(3 * time.Second))
-	e.addPool(controllers)
-	e.addPool(newPool("brokers", 3, apiv1.RoleBroker))
-	e.turns(1)
-	e.wantHealth(plan.ReasonClusterNotStarted, gitops.Progressing)
-	e.progressesUntilReady("the creation")
-	e.addVolume()
-	e.progressesUntilReady("a rolling restart")
-	e.scale("brokers", 4)
-	gitops.Want(t, "a change that is not observed yet", get[apiv1.KafkaNodePool](e, "brokers"), gitops.Progressing)
-	e.progressesUntilReady("a scale-up")
+	e.wantWarning(plan.ReasonOfflinePartitions, "scratch-0", "c-brokers-1")
+	e.wantWarning(plan.ReasonUnderMinISR, "pair-0", "c-brokers-1")
+}
+
+// emptyDiskEvents returns those of the next reconciliations.
+func (e *env) emptyDiskEvents() []string {
+	e.turns(5)
+	return slices.DeleteFunc(slices.Clone(e.events), func(text string) bool { return !strings.HasPrefix(text, string(reasonBrokerDiskEmpty)) })
+}
+
+func TestBrokerWithAnEmptyDiskNamesOnlyWhatIsLost(t *testing.T) {
+	t.Parallel()
+	e := running(t, 3)
+	e.kafka.Place("scratch", 0, 1)
+	e.kafka.Place("elsewhere", 0, 2)
+	e.kafka.Place("copied", 0, 1, 2)
+	e.loseDisks("c-brokers-1")
+	got := e.emptyDiskEvents()
+	if len(got) != 1 || !strings.Contains(got[0], "data-c-brokers-1") || !strings.HasSuffix(got[0], ": scratch-0") {
+		t.Errorf("recorded %q", got)
+	}
+}
+
+func TestEmptyDiskIsReportedWhileKafkaDoesNotAnswer(t *testing.T) {
+	t.Parallel()
+	e := running(t, 3)
+	e.kafka.Unreachable = errors.New("no broker answers")
+	e.loseDisks("c-brokers-1")
+	if got := e.emptyDiskEvents(); len(got) != 1 {
+		t.Errorf("recorded %q", got)
+	}
+}
+
+func TestNewPodsBrokersAndVolumesAreNoLostDisks(t *testing.T) {
+	t.Parallel()
+	e := withVolumes(t, 0)
+	e.spread(3)
 	e.lose("c-brokers-1")
-	e.progressesUntilReady("the loss of a pod")
-	k := e.kafkaResource()
-	k.Annotations[apiv1.AnnotationPauseReconciliation] = "true"
-	e.must(e.store.Update(e.byKubelet(), k))
-	e.turns(1)
-	e.wantHealth("", gitops.LeftAlone)
-	edit(e, "c", addDuplicateListener)
-	e.turns(1)
-	e.wantHealth("", gitops.Progressing)
-}
-
-func TestGitOpsFailsAtOnceForWhatAUserHasToCorrect(t *testing.T) {
-	t.Parallel()
-	for reason, change := range map[string]func(*apiv1.Kafka){
-		apiv1.ReasonInvalidResourceException: addDuplicateListener,
-		plan.ReasonUnsupportedVersion:        func(k *apiv1.Kafka) { k.Spec.Kafka.Version = "4.2.0" },
-	} {
-		e := brought(t, newKafka(), 1, 1)
-		edit(e, "c", change)
-		e.turns(1)
-		e.wantHealth(reason, gitops.Failed)
-		edit(e, "c", func(k *apiv1.Kafka) { k.Spec = newKafka().Spec })
-		e.turns(1)
-		e.wantHealth("", gitops.Healthy)
+	e.scale("brokers", 4)
+	edit(e, "brokers", func(p *apiv1.KafkaNodePool) { p.Spec.Storage = volumes(0, 1) })
+	if got := e.emptyDiskEvents(); len(got) > 0 {
+		t.Errorf("recorded %q", got)
 	}
-}
-
-func TestGitOpsFailsForAPodThatDoesNotStart(t *testing.T) {
-	t.Parallel()
-	waiting := func(reason string) corev1.PodStatus {
-		return corev1.PodStatus{ContainerStatuses: []corev1.ContainerStatus{{State: corev1.ContainerState{Waiting: &corev1.ContainerStateWaiting{Reason: reason}}}}}
-	}
-	for name, tc := range map[string]struct {
-		status           corev1.PodStatus
-		soon, afterHours gitops.Health
-	}{
-		"no image":  {waiting("ImagePullBackOff"), gitops.Failed, gitops.Failed},
-		"no volume": {waiting("ContainerCreating"), gitops.Progressing, gitops.Failed},
-		"no node": {corev1.PodStatus{Conditions: []corev1.PodCondition{
-			{Type: corev1.PodScheduled, Status: corev1.ConditionFalse, Reason: corev1.PodReasonUnschedulable},
-		}}, gitops.Progressing, gitops.Failed},
-		"it recovers its logs": {corev1.PodStatus{ContainerStatuses: []corev1.ContainerStatus{
-			{State: corev1.ContainerState{Running: &corev1.ContainerStateRunning{}}},
-		}}, gitops.Progressing, gitops.Progressing},
-	} {
-		t.Run(name, func(t *testing.T) {
-			e := brought(t, newKafka(), 1, 2)
-			pod := e.podOf("c-brokers-1")
-			pod.Status = tc.status
-			e.must(e.store.Status().Update(e.byKubelet(), pod))
-			after := func(d time.Duration, want gitops.Health) {
-				t.Helper()
-				e.clock.Step(d)
-				e.turns(1)
-				e.wantHealth(plan.ReasonPodsNotReady, want)
-			}
-			after(0, gitops.Progressing)
-			after(faultDelay, tc.soon)
-			after(time.Hour, tc.soon)
-			after(time.Hour, tc.afterHours)
-			e.restartOperator()
-			after(0, tc.afterHours)
-		})
-	}
-}
-
-func TestGitOpsWaitsForATakeoverAndFailsForAContest(t *testing.T) {
-	t.Parallel()
-	e := newEnv(t, newKafka(), newPool("both", 1, apiv1.RoleBroker, apiv1.RoleController))
-	e.servePodSets()
-	e.turns(1)
-	e.wantHealth(plan.ReasonAwaitsStrimzi, gitops.Progressing)
-	e.createPodSet()
-	e.turns(1)
-	e.wantHealth(plan.ReasonStrimziPodSetExists, gitops.Progressing)
-
-	e = brought(t, newKafka(), 1, 1)
-	e.servePodSets()
-	e.createPodSet()
-	e.turns(1)
-	e.wantHealth(plan.ReasonStrimziPodSetExists, gitops.Failed)
-}
-
-func TestGitOpsFailsOnlyForAnErrorThatLasts(t *testing.T) {
-	t.Parallel()
-	e := brought(t, newKafka(), 1, 1)
-	e.beforeWrite = func(write string) error {
-		if write == "apply Service c-kafka-bootstrap" {
-			return errors.New("a webhook does not answer")
-		}
-		return nil
-	}
-	e.must(e.store.Delete(e.byKubelet(), get[corev1.Service](e, "c-kafka-bootstrap")))
-	for _, want := range []gitops.Health{gitops.Progressing, gitops.Failed} {
-		if e.turn() == nil {
-			t.Fatal("no step failed")
-		}
-		e.wantHealth(plan.ReasonReconciliationFailed, want)
-		e.clock.Step(faultDelay)
-	}
-	e.beforeWrite = nil
-	e.turns(1)
-	e.wantHealth("", gitops.Healthy)
 }

@@ -143,6 +143,7 @@ func (r *reconciliation) runSteps(ctx context.Context) error {
 	for _, pool := range slices.Sorted(maps.Keys(r.poolErrors)) {
 		failures = append(failures, r.poolErrors[pool])
 	}
+	r.warnOfHealth(ctx)
 	r.report()
 	if err := r.writeStatuses(ctx, errors.Join(failures...)); err != nil {
 		failures = append(failures, fmt.Errorf("write statuses: %w", err))

@@ -3,6 +3,7 @@ package rebalance
 import (
 	"context"
 	"fmt"
+	"slices"
 	"time"
 
 	"golang.org/x/sync/errgroup"
@@ -20,6 +21,7 @@ import (
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/controllers/rebalance/internal/driver"
 	"github.com/sluice-kafka/sluice/controllers/rebalance/internal/leaders"
+	"github.com/sluice-kafka/sluice/controllers/rebalance/internal/monitor"
 	"github.com/sluice-kafka/sluice/controllers/rebalance/internal/rebalances"
 	"github.com/sluice-kafka/sluice/controllers/rebalance/internal/sampler"
 	"github.com/sluice-kafka/sluice/controllers/rebalance/internal/strimzi"
@@ -40,13 +42,14 @@ type Controller struct {
 	env          driver.Env
 	cached       cache.Cache
 	imbalanceFor time.Duration
+	onlyHealth   bool
 }
 
 // Add adds the rebalance controller to a manager. dial makes the clients of clusters that
 // Sluice runs, dialStrimzi those of clusters that Strimzi runs.
 func Add(mgr ctrl.Manager, opts Options, dial, dialStrimzi Dial) error {
 	opts = opts.complete()
-	return mgr.Add(&Controller{cached: mgr.GetCache(), imbalanceFor: opts.ImbalanceFor, env: driver.Env{
+	return mgr.Add(&Controller{cached: mgr.GetCache(), imbalanceFor: opts.ImbalanceFor, onlyHealth: opts.OnlyHealth, env: driver.Env{
 		Live: mgr.GetAPIReader(), Cached: mgr.GetCache(), Writer: mgr.GetClient(), Mapper: mgr.GetRESTMapper(), Recorder: events.For(mgr, "sluice-rebalance"),
 		Dial: dial, DialStrimzi: dialStrimzi, CruiseControl: opts.CruiseControl, Locks: opts.Locks, Metrics: opts.Metrics, Clock: opts.Clock,
 	}})
@@ -66,6 +69,10 @@ func (c *Controller) Start(ctx context.Context) error {
 	}
 	measurements := sampler.NewMeasurements(c.env.Clock)
 	group, ctx := errgroup.WithContext(ctx)
+	group.Go(func() error { return c.work(ctx, "health", monitor.New(&c.env, !c.onlyHealth), c.healthSources()) })
+	if c.onlyHealth {
+		return group.Wait()
+	}
 	group.Go(func() error {
 		return c.work(ctx, "leaders", leaders.New(&c.env, measurements, c.imbalanceFor), c.scalingSources())
 	})
@@ -118,11 +125,25 @@ func (c *Controller) sources() []source.TypedSource[key] {
 // scalingSources returns the changes of clusters that Strimzi scales.
 func (c *Controller) scalingSources() []source.TypedSource[key] {
 	return []source.TypedSource[key]{
-		source.TypedKind(c.cached, &apiv1.Kafka{}, handler.TypedEnqueueRequestsFromMapFunc(func(_ context.Context, k *apiv1.Kafka) []key {
-			return []key{client.ObjectKeyFromObject(k)}
-		}), predicate.Or(userChanges[*apiv1.Kafka](), clusterStarts())),
+		source.TypedKind(c.cached, &apiv1.Kafka{}, handler.TypedEnqueueRequestsFromMapFunc(kafkaItself), predicate.Or(userChanges[*apiv1.Kafka](), clusterStarts())),
 		source.TypedKind(c.cached, &apiv1.KafkaNodePool{}, handler.TypedEnqueueRequestsFromMapFunc(kafkaOfPool)),
 	}
+}
+
+// healthSources include a change of the conditions, with which the health has probably changed.
+func (c *Controller) healthSources() []source.TypedSource[key] {
+	conditionsChange := predicate.TypedFuncs[*apiv1.Kafka]{UpdateFunc: func(e event.TypedUpdateEvent[*apiv1.Kafka]) bool {
+		return !slices.EqualFunc(e.ObjectOld.Status.Conditions, e.ObjectNew.Status.Conditions, func(a, b apiv1.Condition) bool {
+			return a.Type == b.Type && a.Status == b.Status && a.Reason == b.Reason
+		})
+	}}
+	return []source.TypedSource[key]{
+		source.TypedKind(c.cached, &apiv1.Kafka{}, handler.TypedEnqueueRequestsFromMapFunc(kafkaItself), predicate.Or(userChanges[*apiv1.Kafka](), clusterStarts(), conditionsChange)),
+	}
+}
+
+func kafkaItself(_ context.Context, k *apiv1.Kafka) []key {
+	return []key{client.ObjectKeyFromObject(k)}
 }
 
 // clusterStarts lets the status pass with which Strimzi reports a new cluster.
@@ -163,9 +184,7 @@ func (c *Controller) rebalancesOf(ctx context.Context, kafka *apiv1.Kafka) []key
 // samplingSources include the status of KafkaRebalances: one that has ended asks for no samples.
 func (c *Controller) samplingSources() []source.TypedSource[key] {
 	return []source.TypedSource[key]{
-		source.TypedKind(c.cached, &apiv1.Kafka{}, handler.TypedEnqueueRequestsFromMapFunc(func(_ context.Context, k *apiv1.Kafka) []key {
-			return []key{client.ObjectKeyFromObject(k)}
-		}), predicate.Or(userChanges[*apiv1.Kafka](), clusterStarts())),
+		source.TypedKind(c.cached, &apiv1.Kafka{}, handler.TypedEnqueueRequestsFromMapFunc(kafkaItself), predicate.Or(userChanges[*apiv1.Kafka](), clusterStarts())),
 		source.TypedKind(c.cached, &apiv1.KafkaRebalance{}, handler.TypedEnqueueRequestsFromMapFunc(func(_ context.Context, r *apiv1.KafkaRebalance) []key {
 			if name := kafkarebalance.KafkaOf(r); name != "" && kafkarebalance.AsksForSamples(r) {
 				return []key{{Namespace: r.Namespace, Name: name}}

@@ -1,9 +1,10 @@
-// Package rebalance is the rebalance controller. It runs four reconcilers, each in its own package below internal:
+// Package rebalance is the rebalance controller. It runs five reconcilers, each in its own package below internal:
 //
 //   - rebalances executes KafkaRebalances on the clusters that Sluice runs.
 //   - strimzi empties and fills brokers, and executes requested rebalances, on the clusters that Strimzi runs.
 //   - leaders demotes brokers and keeps leaders balanced.
 //   - sampler measures the traffic that the others plan with.
+//   - monitor reports the health of the clusters.
 package rebalance
 
 import (
@@ -34,6 +35,8 @@ type Options struct {
 	ImbalanceFor time.Duration
 	// Clock; the real one if nil.
 	Clock clock.Clock
+	// OnlyHealth moves nothing, and only reports the health of the clusters that Sluice runs.
+	OnlyHealth bool
 }
 
 // Kafka has the calls that the controller makes to a Kafka cluster. Every call has its own timeout.

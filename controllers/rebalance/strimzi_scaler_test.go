@@ -20,8 +20,10 @@ import (
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/controllers/rebalance/internal/driver"
 	"github.com/sluice-kafka/sluice/internal/operator/metrics"
+	"github.com/sluice-kafka/sluice/internal/rebalance/autorebalance"
 	"github.com/sluice-kafka/sluice/internal/rebalance/kafkarebalance"
 	"github.com/sluice-kafka/sluice/internal/rebalance/proposal"
+	"github.com/sluice-kafka/sluice/internal/rebalance/strimziscaling"
 	"github.com/sluice-kafka/sluice/test/kafka/simulated"
 )
 
@@ -421,5 +423,41 @@ func TestLongMessagesOfAScalingFitIntoAnEvent(t *testing.T) {
 	e.shared.Event(newKafka(), driver.ReasonRebalanceFailed, strings.Repeat("ü", 2000))
 	if _, note, _ := strings.Cut(e.events[len(e.events)-1], ": "); len(note) > 1024 || !strings.HasSuffix(note, "ü…") {
 		t.Errorf("%d bytes: %s", len(note), note)
+	}
+}
+
+func TestFailedScalingKeepsItsReasonAndTimeAcrossRetries(t *testing.T) {
+	e := newStrimziEnv(t)
+	e.kafka.Create("wide", [][]int32{{0, 1, 2}}, 1000)
+	e.scale(2)
+	recordAfter := func(d time.Duration) strimziscaling.Record {
+		for end := e.clock.Now().Add(d); e.clock.Now().Before(end); {
+			e.must(e.reconcile())
+		}
+		record, err := strimziscaling.ParseRecord(e.configMap(ownConfigMap).Data)
+		e.must(err)
+		return record
+	}
+	first, later := recordAfter(time.Hour), recordAfter(time.Hour)
+	if later.Reason != autorebalance.ReasonFailed || first.Since.IsZero() || !later.Since.Equal(first.Since) {
+		t.Errorf("first %+v, later %+v", first, later)
+	}
+	e.kafka.Delete("wide")
+	if last := recordAfter(time.Hour); last.Reason != "" || !last.Since.After(first.Since) {
+		t.Errorf("after the fix: %+v", last)
+	}
+}
+
+func TestFirstFailureOfAScalingAlreadyHasItsCause(t *testing.T) {
+	e := newStrimziEnv(t)
+	e.kafka.Create("wide", [][]int32{{0, 1, 2}}, 1000)
+	e.scale(2)
+	e.until("Waiting")
+	first := e.message()
+	for range 20 { // by then a plan has found nothing to move, and has only obstacles
+		e.must(e.reconcile())
+	}
+	if later := e.message(); first != later {
+		t.Errorf("first %q, later %q", first, later)
 	}
 }

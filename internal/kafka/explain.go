@@ -42,6 +42,9 @@ func Explain(err error) error {
 	return explainedError{message: request.explain() + rest, cause: err}
 }
 
+// Explanation is Explain for packages that do not import this one.
+func (e *requestError) Explanation() error { return Explain(e) }
+
 const closedEarly = "the broker closed the connection"
 
 func (e *requestError) explain() string {

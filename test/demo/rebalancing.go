@@ -3,7 +3,10 @@ package main
 import (
 	"context"
 	"fmt"
+	"os"
+	"os/exec"
 	"slices"
+	"strings"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -13,6 +16,7 @@ import (
 
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/internal/rebalance/autorebalance"
+	"github.com/sluice-kafka/sluice/test/harness"
 )
 
 // slowly is a rate for each broker, in bytes a second, that is low enough to watch.
@@ -73,4 +77,19 @@ func (d *runningDemo) follow(ctx context.Context) error {
 		return fmt.Errorf("waiting for the end of the rebalance, last %q: %w", shown, err)
 	}
 	return nil
+}
+
+func (d *runningDemo) showStatus(ctx context.Context) error {
+	binary, err := harness.Binary(ctx)
+	if err != nil {
+		return err
+	}
+	d.command("sluice status -n %s", namespace)
+	cmd := exec.CommandContext(ctx, binary, "status", "-n", namespace)
+	cmd.Env = append(os.Environ(), "KUBECONFIG="+d.plane.Kubeconfig)
+	out, err := cmd.CombinedOutput()
+	for line := range strings.Lines(string(out)) {
+		d.say("  %s", strings.TrimSuffix(line, "\n"))
+	}
+	return err
 }

@@ -86,6 +86,9 @@ func (d *runningDemo) scaleDown(ctx context.Context) error {
 	if err := d.landed(ctx, "meanwhile", staying, "brokers 3 and 4 still run, and a topic that is created meanwhile lands on the others"); err != nil {
 		return err
 	}
+	if err := d.showStatus(ctx); err != nil {
+		return err
+	}
 	if err := d.follow(ctx); err != nil {
 		return err
 	}

@@ -199,14 +199,14 @@ func (b *beside) sluicesEvents(since time.Time) []eventsv1.Event {
 	})
 }
 
-// told returns the Events of the scene that are not about leaders: the reason of each, and its note up to the first colon.
+// told returns the Events of the scene that are not about leaders or the health: the reason of each, and its note up to the first colon.
 func (b *beside) told() []string { return b.toldSince(b.since) }
 
 func (b *beside) toldSince(since time.Time) (lines []string) {
 	b.t.Helper()
 	for _, e := range b.sluicesEvents(since) {
-		if e.Reason == "LeadersChanged" || e.Reason == "LeadersNotChanged" {
-			continue // leaders change beside the moves, in no fixed order
+		if e.Reason == "LeadersChanged" || e.Reason == "LeadersNotChanged" || e.Reason == "HealthChanged" {
+			continue // leaders and the health change beside the moves, in no fixed order
 		}
 		subject, _, _ := strings.Cut(e.Note, ":")
 		lines = append(lines, e.Reason+": "+subject)

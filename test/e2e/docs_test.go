@@ -57,6 +57,13 @@ var (
 	pagesWithBrokers = []page{
 		{path: "docs/clusters.md", prepare: (*terminal).install, essential: true},
 		{path: "docs/topics.md"},
+		// Here the operator runs in pods, so the suggested command can bring it back.
+		{path: "docs/status.md", after: `
+			shows() { timeout 300 sh -c 'until sluice status -n kafka -o json | grep -q "$0"; do sleep 1; done' "$1"; sluice status -n kafka; }
+			kubectl scale deployment sluice -n sluice --replicas=0
+			shows '"state":"Down".*"webhooks":{"state":"Down"'
+			sluice status -n kafka | grep 'kubectl scale' | sh
+			shows '"webhooks":{"state":"Running".*"state":"Healthy"'`},
 		{path: "docs/replication-factor.md", after: `
 			kubectl wait kafkatopic orders -n kafka --for=jsonpath='{.status.replicas}'=2 --timeout=5m`},
 		{path: "docs/topic-deletion.md", before: `
@@ -266,12 +273,15 @@ func repositoryRoot(t *testing.T) string {
 
 // mountEmptyDisk gives the claims their own disk. The pages use the default limit for disks, and
 // that of this machine may be fuller.
-func (c *cluster) mountEmptyDisk() {
+func (c *cluster) mountEmptyDisk() { c.mountDisk(4 << 30) }
+
+// mountDisk returns the folder of a disk that all claims share.
+func (c *cluster) mountDisk(bytes int64) string {
 	dir := filepath.Join(c.plane.Dir, "nodes", "claims")
 	if err := os.MkdirAll(dir, 0o755); err != nil {
 		c.t.Fatal(err)
 	}
-	unmount, err := harness.MountDisk(dir, 4<<30)
+	unmount, err := harness.MountDisk(dir, bytes)
 	if err != nil {
 		c.t.Fatal(err)
 	}
@@ -281,6 +291,7 @@ func (c *cluster) mountEmptyDisk() {
 			c.t.Error(err)
 		}
 	})
+	return dir
 }
 
 func startKafkaWithACLs(term *terminal) {

@@ -11,6 +11,8 @@ import (
 	"net/http/httptest"
 	"net/http/httputil"
 	"net/url"
+	"os"
+	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
@@ -51,9 +53,11 @@ func TestMonitoring(t *testing.T) {
 		t.Fatal(err)
 	}
 	// A rebalance needs two brokers. One of them is the controller.
+	var disk string
 	m := &monitoring{uncaused: sets.New[string](), cluster: startCluster(t, clusterOptions{
 		pools: twoBrokers(), kafka: oneReplica, encrypted: true, installed: func(c *cluster) {
 			c.failReadsOfConnect()
+			disk = c.mountDisk(1 << 30)
 			c.args = []string{"--metrics-secure=true", "--warn-only=true", "--resync-interval=10s", "--cluster-resync-interval=10s"}
 		},
 	})}
@@ -68,6 +72,7 @@ func TestMonitoring(t *testing.T) {
 	m.step("the owner of a pod cannot be read", (*monitoring).unreadableOwner)
 	m.step("cert-manager is gone", (*monitoring).overdueCertificate)
 	m.step("only the leader measures traffic", (*monitoring).trafficMeasured)
+	m.step("the disks fill up", func(m *monitoring) { m.fullDisk(disk) })
 	m.step("a rebalance needs a broker that is down", (*monitoring).brokerDown)
 	m.step("every query of the dashboard has data", (*monitoring).dashboard)
 	m.step("a claim is deleted", (*monitoring).deletedClaim)
@@ -94,6 +99,7 @@ func (m *monitoring) allIsWell() {
 		`sum(up{job="sluice/sluice"}) == 2`, `sum(up{job="verified"}) == 2`, `up{job="apiserver"} == 1`,
 		`sum(sluice_topic_resources{job="sluice/sluice", state="ready"}) == 1`,
 		`sum(sluice_cluster_nodes{`+ofCluster+`}) == 2`,
+		`sluice_health_state{state="Healthy", `+ofCluster+`}`,
 		`sluice_cluster_condition{type="Ready", `+ofCluster+`}`,
 	))
 	scraped := time.Now()
@@ -158,6 +164,25 @@ func (m *monitoring) trafficMeasured() {
 	m.await(5*time.Minute, m.hasData(`count(sluice_traffic_broker_bytes_per_second{`+ofCluster+`}) == 2 * 3`))
 }
 
+// fullDisk leaves 3% of the disk that both brokers share.
+func (m *monitoring) fullDisk(dir string) {
+	m.annotateKafka(apiv1.AnnotationDiskLimit, nil)
+	m.isInactive("SluiceDiskNearlyFull")
+	m.isInactive("SluiceDiskFull")
+	dirs, err := m.admin.LogDirs(m.t.Context(), 0)
+	m.must(err)
+	filler := filepath.Join(dir, "filler")
+	m.must(os.WriteFile(filler, make([]byte, dirs[0].Usable-dirs[0].Total*3/100), 0o600))
+	m.fires("SluiceDiskNearlyFull", `broker="0", `+ofCluster)
+	m.fires("SluiceDiskFull", `broker="0", `+ofCluster)
+	m.await(time.Minute, m.warns("DisksNearlyFull"))
+	m.await(time.Minute, m.hasEvent("HealthChanged", "Degraded"))
+	m.awaitStatus("DisksNearlyFull").says("data-0-" + podOf("brokers", 0))
+	m.must(os.Remove(filler))
+	m.isInactive("SluiceDiskFull")
+	m.await(time.Minute, m.doesNotWarn("DisksNearlyFull"))
+}
+
 func (m *monitoring) brokerDown() {
 	r := &apiv1.KafkaRebalance{
 		ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: name, Labels: map[string]string{apiv1.LabelCluster: name}},
@@ -166,8 +191,22 @@ func (m *monitoring) brokerDown() {
 	create(m.t, m.client, r)
 	m.await(time.Minute, m.rebalanceIs(r, apiv1.RebalanceProposalReady))
 	m.isInactive("SluiceClusterNotReady")
+	for topic, minISR := range map[string]string{"lenient": "1", "strict": "2"} {
+		_, err := m.kadm.CreateTopic(m.t.Context(), 1, 2, map[string]*string{"min.insync.replicas": &minISR}, topic)
+		m.must(err)
+	}
+	partitionAlerts := []string{"SluicePartitionsOffline", "SluicePartitionsUnderMinISR", "SluicePartitionsUnderReplicated"}
+	for _, alert := range partitionAlerts {
+		m.isInactive(alert)
+	}
 	m.must(m.nodes.Hold(m.t.Context(), brokerPod(0)))
 	m.fires("SluiceClusterNotReady", ofCluster)
+	for _, alert := range partitionAlerts {
+		m.fires(alert, `broker="0", `+ofCluster)
+	}
+	m.await(time.Minute, m.hasData(`sluice_health_partitions{problem="OfflinePartitions"} == 2`))
+	m.await(time.Minute, m.warns("UnderMinISR"))
+	m.awaitStatus("OfflinePartitions").paste("describe pod")
 	m.isInactive("SluiceRebalanceStuck")
 	m.annotateObject(r, apiv1.AnnotationRebalance, apiv1.RebalanceApprove)
 	m.fires("SluiceRebalanceStuck", `namespace="kafka", name="my-cluster"`)
@@ -206,8 +245,10 @@ func (m *monitoring) deletedClaim() {
 func (m *monitoring) kafkaDown() {
 	m.isInactive("SluiceClusterUnreachable")
 	m.isInactive("SluiceTopicsNotApplied")
+	m.isInactive("SluiceHealthUnknown")
 	m.must(m.nodes.Hold(m.t.Context(), client.ObjectKey{Namespace: namespace, Name: podOf("mixed", 1)}))
 	m.fires("SluiceClusterUnreachable", ofCluster)
+	m.fires("SluiceHealthUnknown", ofCluster)
 	m.fires("SluiceTopicsNotApplied", `cluster="kafka/my-cluster"`)
 }
 

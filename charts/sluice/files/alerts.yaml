@@ -59,6 +59,61 @@ groups:
           summary: A Kafka cluster may lose data.
           description: Before you delete any pod, read the warning {{ $labels.reason }} in kubectl describe kafka -n {{ $labels.namespace }} {{ $labels.cluster }}.
 
+      # The next three are timed for each broker, so that a long rolling restart does not add up to an alert.
+      - alert: SluicePartitionsOffline
+        expr: |
+          max by (job, namespace, cluster, broker) (sluice_health_problem{job="sluice/sluice", problem="OfflinePartitions"})
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: Partitions have no leader.
+          description: Clients cannot read or write partitions on broker {{ $labels.broker }}. Start that broker with its disks. Run sluice status -n {{ $labels.namespace }} {{ $labels.cluster }} for the details.
+
+      - alert: SluicePartitionsUnderMinISR
+        expr: |
+          max by (job, namespace, cluster, broker) (sluice_health_problem{job="sluice/sluice", problem="UnderMinISR"})
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: Partitions are below min.insync.replicas.
+          description: Writes with acks=all fail, because replicas on broker {{ $labels.broker }} are not in sync. Check its pod. Run sluice status -n {{ $labels.namespace }} {{ $labels.cluster }} for the details.
+
+      - alert: SluicePartitionsUnderReplicated
+        expr: |
+          max by (job, namespace, cluster, broker) (sluice_health_problem{job="sluice/sluice", problem="UnderReplicated"})
+        for: 30m
+        labels: {severity: warning}
+        annotations:
+          summary: Partitions are under-replicated.
+          description: Replicas on broker {{ $labels.broker }} are not in sync. Check its pod and its disks. Run sluice status -n {{ $labels.namespace }} {{ $labels.cluster }} for the details.
+
+      - alert: SluiceDiskNearlyFull
+        expr: |
+          max by (job, namespace, cluster, broker) (sluice_health_problem{job="sluice/sluice", problem="DisksNearlyFull"})
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: A disk of a broker is nearly full.
+          description: Enlarge the disk of broker {{ $labels.broker }}, or move replicas away from it. Run sluice status -n {{ $labels.namespace }} {{ $labels.cluster }} for the details.
+
+      - alert: SluiceDiskFull
+        expr: |
+          max by (job, namespace, cluster, broker) (sluice_health_disk_used_ratio{job="sluice/sluice"}) >= 0.95
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: A broker is running out of disk space.
+          description: A disk of broker {{ $labels.broker }} is {{ $value | humanizePercentage }} full. Enlarge it now, or move replicas while the broker still runs. Run sluice status -n {{ $labels.namespace }} {{ $labels.cluster }} for the details.
+
+      - alert: SluiceHealthUnknown
+        expr: |
+          max by (job, namespace, cluster) (sluice_health_state{job="sluice/sluice", state="Unknown"})
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: Sluice cannot judge the health of a Kafka cluster.
+          description: The alerts for its partitions and disks may not fire. Check the brokers, and Sluice's credentials. Run sluice status -n {{ $labels.namespace }} {{ $labels.cluster }} for the details.
+
       # A rolling update may take hours. It is fine as long as it reaches one node after the other.
       - alert: SluiceClusterNotReady
         expr: |

@@ -5,6 +5,8 @@ metadata:
   namespace: {{ .Release.Namespace | quote }}
   labels:
     {{- include "sluice.labels" . | nindent 4 }}
+  annotations:
+    sluice.dev/reports-health: "true"
 spec:
   replicas: {{ .Values.replicas }}
   selector:

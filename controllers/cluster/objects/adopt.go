@@ -37,10 +37,19 @@ func mayAdopt(claim client.Object, kafka *apiv1.Kafka, c plan.Change) bool {
 // createOrAdopt creates an object. It takes over a claim that Strimzi wrote for the cluster.
 func (w *Writer) createOrAdopt(ctx context.Context, c plan.Change) error {
 	err := w.Create(ctx, c.Object)
+	if err == nil {
+		w.created.Store(c.Object, true)
+	}
 	if claim, ok := c.Object.(*corev1.PersistentVolumeClaim); ok && apierrors.IsAlreadyExists(err) {
 		return w.adoptClaim(ctx, claim, c)
 	}
 	return err
+}
+
+// HasCreated reports whether the object of a change was created, rather than refused or taken over.
+func (w *Writer) HasCreated(o client.Object) bool {
+	_, created := w.created.Load(o)
+	return created
 }
 
 // adoptClaim takes over a claim. It no longer belongs to its pool, whose deletion would delete it without the checks

@@ -46,6 +46,8 @@ type Writer struct {
 	kafka *apiv1.Kafka
 	// conflicts are the objects of others that have the names of the cluster's own.
 	conflicts nameConflicts
+	// created has the objects of changes as keys. Nodes are created concurrently.
+	created sync.Map
 }
 
 // Patch writes the difference between an object as it was read, base, and as changed. It fails with a

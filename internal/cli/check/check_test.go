@@ -4,7 +4,6 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"io"
 	"os"
 	"strings"
 	"testing"
@@ -13,6 +12,7 @@ import (
 
 	testingclock "k8s.io/utils/clock/testing"
 
+	"github.com/sluice-kafka/sluice/internal/words"
 	"github.com/sluice-kafka/sluice/test/kafka/simulated"
 )
 
@@ -128,7 +128,7 @@ func TestALargeClusterWithOddNamesFitsAScreen(t *testing.T) {
 		t.Errorf("%d lines:\n%s", lines, out)
 	}
 	for line := range strings.SplitSeq(out, "\n") {
-		if utf8.RuneCountInString(line) > width || strings.ContainsAny(line, "\x1b\t") || strings.HasPrefix(line, "::") || strings.Contains(line, "##[") {
+		if utf8.RuneCountInString(line) > words.PageWidth || strings.ContainsAny(line, "\x1b\t") || strings.HasPrefix(line, "::") || strings.Contains(line, "##[") {
 			t.Errorf("%q", line)
 		}
 	}
@@ -146,29 +146,13 @@ func TestAMinimumOfOneIsNeverSuggested(t *testing.T) {
 	}
 }
 
-// BenchmarkCheck includes the work of the simulator. A tenth of the topics needs all of its replicas.
-func BenchmarkCheck(b *testing.B) {
-	const brokers, perTopic = 200, 10
-	for _, partitions := range []int32{10_000, 100_000} {
-		b.Run(fmt.Sprint(partitions), func(b *testing.B) {
-			c := newCluster(brokers, "a", "b", "c")
-			for topic := range partitions / perTopic {
-				var replicas [][]int32
-				for i := topic * perTopic; i < (topic+1)*perTopic; i++ {
-					replicas = append(replicas, []int32{i % brokers, (i + 1) % brokers, (i + 2) % brokers})
-				}
-				name := fmt.Sprint("topic-", topic)
-				c.Create(name, replicas, 1000)
-				if topic%10 == 0 {
-					c.Configure(name, simulated.TopicConfig{MinInSync: 3})
-				}
-			}
-			b.ReportAllocs()
-			for b.Loop() {
-				if err := Run(b.Context(), c, Options{Output: FormatJSON}, io.Discard); !errors.Is(err, ErrFailed) {
-					b.Fatal(err)
-				}
-			}
-		})
+func TestRemedyForStoppedBrokersKnowsWhetherTheirReplicasFit(t *testing.T) {
+	c := newCluster(4, "a")
+	for stopped, needsBrokers := range []bool{false, true} {
+		c.Wipe(int32(stopped))
+		c.Step(time.Minute)
+		if out, _ := run(t, c, Options{Output: FormatJSON}); strings.Contains(out, "add brokers") != needsBrokers {
+			t.Errorf("without %d brokers: %s", stopped+1, out)
+		}
 	}
 }

@@ -50,6 +50,9 @@ func (o Options) withRemedies(cluster *health.Cluster, found []health.Finding) [
 		switch f.Kind {
 		case health.BrokersDown:
 			p.Command = o.rebalance("--remove-brokers", words.Join(f.Brokers, ","))
+			if !hasEnoughRunningBrokers(cluster) {
+				p.Remedy = "Start these brokers. If they are gone for good, add brokers, because too few are left for the replication factors. Then move their replicas:"
+			}
 		case health.TooFewRacks:
 			p.Command = o.rebalance()
 		case health.DisksNearlyFull:
@@ -62,6 +65,11 @@ func (o Options) withRemedies(cluster *health.Cluster, found []health.Finding) [
 		problems[i] = p
 	}
 	return problems
+}
+
+func hasEnoughRunningBrokers(cluster *health.Cluster) bool {
+	running := slices.DeleteFunc(slices.Clone(cluster.Registration.Brokers), func(b observed.Broker) bool { return b.Fenced })
+	return !slices.ContainsFunc(cluster.Partitions, func(p observed.Partition) bool { return len(p.Replicas)-len(p.Removing) > len(running) })
 }
 
 func (o Options) rebalance(flags ...string) string {

@@ -4,26 +4,20 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
-	"strings"
 	"text/tabwriter"
 
 	"github.com/sluice-kafka/sluice/internal/cluster/health"
-	"github.com/sluice-kafka/sluice/internal/rebalance/proposal"
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
-const (
-	// width is that of all lines but commands, which stay whole so that they can be pasted.
-	width = 80
-	// maxRows limits the table of outages to the worst.
-	maxRows = 20
-)
+// maxRows limits the table of outages to the worst.
+const maxRows = 20
 
-type page struct{ strings.Builder }
+type page struct{ words.Page }
 
 func (r *Result) text(isGate bool) string {
 	var p page
-	p.paragraph("", fmt.Sprintf("Cluster %s: %s, %s", r.ClusterID, words.Count(r.BrokerCount, "broker"), words.Count(r.PartitionCount, "partition")))
+	p.Paragraph("", fmt.Sprintf("Cluster %s: %s, %s", r.ClusterID, words.Count(r.BrokerCount, "broker"), words.Count(r.PartitionCount, "partition")))
 	p.problems("Broken now", r.Broken)
 	if isGate {
 		p.outage(r.Without[0])
@@ -33,8 +27,8 @@ func (r *Result) text(isGate bool) string {
 	p.problems("Risks", r.Risks)
 	p.problems("Unknown", r.Unknown)
 	p.WriteString("\n")
-	p.paragraph("", string(r.Verdict)+": "+r.summary(isGate)+".")
-	p.paragraph("", "The controller quorum was not checked.")
+	p.Paragraph("", string(r.Verdict)+": "+r.summary(isGate)+".")
+	p.Paragraph("", "The controller quorum was not checked.")
 	return p.String()
 }
 
@@ -56,21 +50,13 @@ func (r *Result) summary(isGate bool) string {
 	return "nothing is broken, and no partition depends on one broker"
 }
 
-// paragraph wraps and escapes a string. Further lines are indented as far as the prefix of the first.
-func (p *page) paragraph(prefix, text string) {
-	for line := range strings.Lines(proposal.Wrap(text, width-len(prefix))) {
-		p.WriteString(prefix + strings.TrimLeft(line, " "))
-		prefix = strings.Repeat(" ", len(prefix))
-	}
-}
-
 func (p *page) problems(heading string, problems []Problem) {
 	if len(problems) > 0 {
 		p.WriteString("\n" + heading + "\n")
 	}
 	for _, problem := range problems {
-		p.paragraph("  - ", problem.Message+".")
-		p.paragraph("    ", problem.Remedy)
+		p.Paragraph("  - ", problem.Message+".")
+		p.Paragraph("    ", problem.Remedy)
 		if problem.Command != "" {
 			p.WriteString("      " + problem.Command + "\n")
 		}
@@ -82,12 +68,12 @@ func (p *page) outage(o health.Outage) {
 		return
 	}
 	p.WriteString("\n")
-	p.paragraph("", "Without "+words.Brokers(o.Brokers, maxRows))
+	p.Paragraph("", "Without "+words.Brokers(o.Brokers, maxRows))
 	if len(o.Offline) > 0 {
-		p.paragraph("  - ", o.Offline.String()+" would be offline.")
+		p.Paragraph("  - ", o.Offline.String()+" would be offline.")
 	}
 	if len(o.BelowMinISR) > 0 {
-		p.paragraph("  - ", o.BelowMinISR.String()+" would refuse writes with acks=all.")
+		p.Paragraph("  - ", o.BelowMinISR.String()+" would refuse writes with acks=all.")
 	}
 }
 
@@ -114,8 +100,8 @@ func (p *page) outages(harmful []health.Outage, judged int) {
 	_ = table.Flush() // it writes to memory
 	switch {
 	case len(harmful) > maxRows:
-		p.paragraph("  ", fmt.Sprintf("These are the worst %d of %d; -o json lists all.", maxRows, len(harmful)))
+		p.Paragraph("  ", fmt.Sprintf("These are the worst %d of %d; -o json lists all.", maxRows, len(harmful)))
 	case len(harmful) < judged:
-		p.paragraph("  ", "No such partition was found for the other brokers and racks.")
+		p.Paragraph("  ", "No such partition was found for the other brokers and racks.")
 	}
 }

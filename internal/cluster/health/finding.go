@@ -1,9 +1,11 @@
 package health
 
 import (
+	"errors"
 	"fmt"
 	"strings"
 
+	"github.com/sluice-kafka/sluice/internal/kafka/brokerids"
 	"github.com/sluice-kafka/sluice/internal/kafka/observed"
 	"github.com/sluice-kafka/sluice/internal/words"
 )
@@ -39,6 +41,8 @@ const (
 	UnknownRacks        Kind = "UnknownRacks"
 	UnknownDiskUsage    Kind = "UnknownDiskUsage"
 	UnknownThrottles    Kind = "UnknownThrottles"
+	// NotObserved is only in a Record: the operator could not list the brokers or the partitions.
+	NotObserved Kind = "NotObserved"
 )
 
 // Finding is one problem with everything that has it.
@@ -48,8 +52,9 @@ type Finding struct {
 	Message    string     `json:"message"`
 	Partitions Partitions `json:"partitions,omitempty"`
 	Topics     []string   `json:"topics,omitempty"`
-	Brokers    []int32    `json:"brokers,omitempty"`
-	Disks      []Disk     `json:"disks,omitempty"`
+	// Brokers of broken partitions are those whose replicas are missing.
+	Brokers []int32 `json:"brokers,omitempty"`
+	Disks   []Disk  `json:"disks,omitempty"`
 }
 
 // maxNamed is how many items a message names.
@@ -62,6 +67,12 @@ type findings []Finding
 func (f *findings) addPartitions(kind Kind, sentence string, partitions Partitions) {
 	if len(partitions) > 0 {
 		*f = append(*f, Finding{Kind: kind, Message: fmt.Sprintf(sentence, partitions), Partitions: partitions})
+	}
+}
+
+func (f *findings) addBroken(kind Kind, sentence string, broken brokenPartitions) {
+	if f.addPartitions(kind, sentence, broken.partitions); len(broken.partitions) > 0 {
+		(*f)[len(*f)-1].Brokers = brokerids.Union(broken.missing)
 	}
 }
 
@@ -80,8 +91,12 @@ func (f *findings) addBrokers(kind Kind, sentence string, brokers []int32, cause
 }
 
 func (f *findings) addDisks(kind Kind, sentence string, disks []Disk) {
+	var brokers []int32
+	for _, d := range disks {
+		brokers = append(brokers, d.Broker)
+	}
 	if len(disks) > 0 {
-		*f = append(*f, Finding{Kind: kind, Message: fmt.Sprintf(sentence, words.List(disks, maxNamed)), Disks: disks})
+		*f = append(*f, Finding{Kind: kind, Message: fmt.Sprintf(sentence, words.List(disks, maxNamed)), Brokers: brokerids.Union(brokers), Disks: disks})
 	}
 }
 
@@ -94,6 +109,10 @@ func (f *findings) addError(kind Kind, message string, cause error) {
 func withCause(message string, cause error) string {
 	if cause == nil {
 		return message
+	}
+	var request interface{ Explanation() error }
+	if errors.As(cause, &request) {
+		cause = request.Explanation() // in place of a chain of wrapped errors
 	}
 	return message + ": " + strings.TrimSuffix(cause.Error(), ".")
 }

@@ -2,6 +2,7 @@ package health
 
 import (
 	"cmp"
+	"math"
 	"slices"
 
 	"github.com/sluice-kafka/sluice/internal/kafka/observed"
@@ -34,9 +35,24 @@ func (c *Cluster) availability(p *observed.Partition, stopped ...int32) Availabi
 	return AvailabilityWithout(p, c.MinISR[p.Topic], stopped...)
 }
 
+// brokenPartitions have the same problem. missing has the broker of each replica that they lack.
+type brokenPartitions struct {
+	partitions Partitions
+	missing    []int32
+}
+
+func (b *brokenPartitions) add(p *observed.Partition) {
+	b.partitions.add(p)
+	for _, id := range p.Replicas {
+		if p.Leader < 0 || !slices.Contains(p.InSync, id) {
+			b.missing = append(b.missing, id)
+		}
+	}
+}
+
 // broken lists each partition once, with its worst problem.
 func (c *Cluster) broken() (found findings) {
-	var offline, belowMinISR, underReplicated Partitions
+	var offline, belowMinISR, underReplicated brokenPartitions
 	for i := range c.Partitions {
 		p := &c.Partitions[i]
 		switch availability := c.availability(p); {
@@ -48,9 +64,9 @@ func (c *Cluster) broken() (found findings) {
 			underReplicated.add(p)
 		}
 	}
-	found.addPartitions(OfflinePartitions, "Offline, without a leader: %s", offline)
-	found.addPartitions(UnderMinISR, "Below min.insync.replicas, so that writes with acks=all fail: %s", belowMinISR)
-	found.addPartitions(UnderReplicated, "Under-replicated: %s", underReplicated)
+	found.addBroken(OfflinePartitions, "Offline, without a leader: %s", offline)
+	found.addBroken(UnderMinISR, "Below min.insync.replicas, so that writes with acks=all fail: %s", belowMinISR)
+	found.addBroken(UnderReplicated, "Under-replicated: %s", underReplicated)
 	found.addBrokers(BrokersDown, "Down, with replicas assigned: %s", c.brokersDown(), nil)
 	found.addDisks(DisksOffline, "Offline log directory: %s", c.disks().offline)
 	return found
@@ -124,12 +140,12 @@ func (c *Cluster) disks() (found diskProblems) {
 			switch {
 			case d.Offline:
 				found.offline = append(found.offline, disk)
-			case d.Total <= 0 || d.Usable < 0:
+			case !hasSize(d):
 				found.unknownUsage = append(found.unknownUsage, disk)
 			default:
 				// Elastic file systems report sizes that would overflow an integer here.
 				disk.UsedPercent = int(100 * float64(d.Total-d.Usable) / float64(d.Total))
-				if disk.UsedPercent >= NearlyFullPercent {
+				if disk.UsedPercent >= max(NearlyFullPercent, int(math.Round(100*c.DiskLimit))) {
 					found.nearlyFull = append(found.nearlyFull, disk)
 				}
 			}
@@ -137,4 +153,18 @@ func (c *Cluster) disks() (found diskProblems) {
 	}
 	slices.SortStableFunc(found.nearlyFull, func(a, b Disk) int { return cmp.Compare(b.UsedPercent, a.UsedPercent) })
 	return found
+}
+
+func hasSize(d observed.LogDir) bool { return !d.Offline && d.Total > 0 && d.Usable >= 0 }
+
+// FullestDisk returns the used share of the fullest disk whose size a broker has reported.
+func (c *Cluster) FullestDisk(broker int32) (used float64, known bool) {
+	dirs, _ := c.LogDirs[broker].Get()
+	for _, d := range dirs {
+		if hasSize(d) {
+			used = max(used, float64(d.Total-d.Usable)/float64(d.Total))
+			known = true
+		}
+	}
+	return used, known
 }

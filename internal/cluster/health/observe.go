@@ -34,6 +34,8 @@ type Cluster struct {
 	ThrottledTopics observed.Value[[]string]
 	// HiddenTopics are names, or patterns of ACLs, that the user may not describe.
 	HiddenTopics observed.Value[[]string]
+	// DiskLimit is the share to which rebalances may fill a disk; zero for the default. A disk below it is no risk.
+	DiskLimit float64
 }
 
 // Observe reads a cluster. It fails only if the brokers or the partitions cannot be listed; other errors are part of

@@ -3,6 +3,8 @@ package health
 import (
 	"maps"
 	"slices"
+
+	"github.com/sluice-kafka/sluice/internal/kafka/observed"
 )
 
 // Outage is what happens to the partitions on some brokers if these stop at the same time. It includes partitions that
@@ -75,4 +77,19 @@ func (c *Cluster) predict(outages []Outage) []Outage {
 		}
 	}
 	return outages
+}
+
+// LostWith returns the partitions that have no other replica than that on a broker, and those whose other replicas
+// are all out of sync.
+func LostWith(broker int32, partitions []observed.Partition) (onlyCopy, othersBehind Partitions) {
+	for i := range partitions {
+		switch p := &partitions[i]; {
+		case !slices.Contains(p.Replicas, broker):
+		case len(p.Replicas) == 1:
+			onlyCopy.add(p)
+		case AvailabilityWithout(p, 1, broker) == Offline:
+			othersBehind.add(p)
+		}
+	}
+	return onlyCopy, othersBehind
 }

@@ -15,7 +15,7 @@ type Rebalance struct {
 	moved, bytes, copied, rate, throttle *prometheus.GaugeVec
 	partitions, waiting, stalled         *prometheus.GaugeVec
 	adminCalls                           *prometheus.HistogramVec
-	traffic                              *trafficSeries
+	traffic, health                      *clusterCollector
 }
 
 // NewRebalance makes the rebalance controller's metrics and registers them; a nil
@@ -39,7 +39,8 @@ func NewRebalance(reg prometheus.Registerer) *Rebalance {
 			Help:    "Durations of requests to Kafka, by API and result (successful, failed); their count is the number of requests.",
 			Buckets: prometheus.ExponentialBuckets(0.001, 2, 16),
 		}, []string{"namespace", "cluster", "api", "result"}),
-		traffic: newTrafficSeries(reg),
+		traffic: newClusterCollector(reg, brokerTraffic, partitionTraffic, trafficWindow, trafficWindowEnd, trafficBlindSpot),
+		health:  newClusterCollector(reg, healthState, healthProblem, healthPartitions, healthDiskUsed),
 	}
 }
 

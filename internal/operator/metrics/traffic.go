@@ -5,9 +5,6 @@ import (
 	"maps"
 	"slices"
 	"strconv"
-	"sync"
-
-	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/sluice-kafka/sluice/internal/kafka/observed"
 	"github.com/sluice-kafka/sluice/internal/rebalance/traffic"
@@ -19,84 +16,39 @@ const (
 	maxBrokers       = 500
 )
 
-func trafficDesc(name, help string, more ...string) *prometheus.Desc {
-	return prometheus.NewDesc(name, help, append([]string{"namespace", "cluster"}, more...), nil)
-}
-
 var (
-	brokerTraffic    = trafficDesc("sluice_traffic_broker_bytes_per_second", "Traffic of a broker, by direction (in, leader_in, out).", "broker", "direction")
-	partitionTraffic = trafficDesc("sluice_traffic_partition_bytes_per_second", "Traffic of the busiest partitions, by direction (in, out).", "topic", "partition", "direction")
-	trafficWindow    = trafficDesc("sluice_traffic_window_seconds", "Length of the time that the traffic is the mean of.")
-	trafficWindowEnd = trafficDesc("sluice_traffic_window_end_timestamp_seconds", "End of the time that the traffic is the mean of.")
-	trafficBlindSpot = trafficDesc("sluice_traffic_blind_spot", "1 for each reason why traffic may be missing or wrong.", "reason")
+	brokerTraffic    = clusterDesc("sluice_traffic_broker_bytes_per_second", "Traffic of a broker, by direction (in, leader_in, out).", "broker", "direction")
+	partitionTraffic = clusterDesc("sluice_traffic_partition_bytes_per_second", "Traffic of the busiest partitions, by direction (in, out).", "topic", "partition", "direction")
+	trafficWindow    = clusterDesc("sluice_traffic_window_seconds", "Length of the time that the traffic is the mean of.")
+	trafficWindowEnd = clusterDesc("sluice_traffic_window_end_timestamp_seconds", "End of the time that the traffic is the mean of.")
+	trafficBlindSpot = clusterDesc("sluice_traffic_blind_spot", "1 for each reason why traffic may be missing or wrong.", "reason")
 )
-
-// trafficSeries replaces all series of a cluster at once, so that a scrape sees one whole measurement.
-type trafficSeries struct {
-	mu sync.Mutex
-	of map[[2]string][]prometheus.Metric
-}
-
-func newTrafficSeries(reg prometheus.Registerer) *trafficSeries {
-	t := &trafficSeries{of: map[[2]string][]prometheus.Metric{}}
-	if reg != nil {
-		reg.MustRegister(t)
-	}
-	return t
-}
-
-// Describe implements prometheus.Collector.
-func (t *trafficSeries) Describe(to chan<- *prometheus.Desc) {
-	for _, d := range []*prometheus.Desc{brokerTraffic, partitionTraffic, trafficWindow, trafficWindowEnd, trafficBlindSpot} {
-		to <- d
-	}
-}
-
-// Collect implements prometheus.Collector.
-func (t *trafficSeries) Collect(to chan<- prometheus.Metric) {
-	t.mu.Lock()
-	clusters := slices.Collect(maps.Values(t.of))
-	t.mu.Unlock()
-	for _, series := range slices.Concat(clusters...) {
-		to <- series
-	}
-}
 
 // Traffic records a measurement. The traffic of a partition counts for the brokers that have it now.
 func (m *Rebalance) Traffic(namespace, cluster string, measured *traffic.Measurement, registration observed.Registration, partitions []observed.Partition) {
-	var series []prometheus.Metric
-	add := func(d *prometheus.Desc, value float64, labels ...string) {
-		// It only fails for the name of a topic that is not UTF-8, which Kafka does not allow.
-		if one, err := prometheus.NewConstMetric(d, prometheus.GaugeValue, value, append([]string{namespace, cluster}, labels...)...); err == nil {
-			series = append(series, one)
-		}
-	}
-	add(trafficWindow, measured.Window.Length().Seconds())
-	add(trafficWindowEnd, float64(measured.Window.To.Unix()))
+	series := clusterGauges{namespace: namespace, cluster: cluster}
+	series.add(trafficWindow, measured.Window.Length().Seconds())
+	series.add(trafficWindowEnd, float64(measured.Window.To.Unix()))
 	for _, spot := range measured.BlindSpots {
-		add(trafficBlindSpot, 1, spot.Reason)
+		series.add(trafficBlindSpot, 1, spot.Reason)
 	}
 	brokers := measured.ByBroker(registration, partitions)
 	for _, id := range slices.Sorted(maps.Keys(brokers))[:min(len(brokers), maxBrokers)] {
 		broker, t := strconv.Itoa(int(id)), brokers[id]
-		add(brokerTraffic, t.In, broker, "in")
-		add(brokerTraffic, t.LeaderIn, broker, "leader_in")
-		add(brokerTraffic, t.Out, broker, "out")
+		series.add(brokerTraffic, t.In, broker, "in")
+		series.add(brokerTraffic, t.LeaderIn, broker, "leader_in")
+		series.add(brokerTraffic, t.Out, broker, "out")
 	}
 	for _, p := range busiest(measured) {
-		add(partitionTraffic, p.In, p.Topic, strconv.Itoa(int(p.Partition)), "in")
-		add(partitionTraffic, p.Out, p.Topic, strconv.Itoa(int(p.Partition)), "out")
+		series.add(partitionTraffic, p.In, p.Topic, strconv.Itoa(int(p.Partition)), "in")
+		series.add(partitionTraffic, p.Out, p.Topic, strconv.Itoa(int(p.Partition)), "out")
 	}
-	m.traffic.mu.Lock()
-	defer m.traffic.mu.Unlock()
-	m.traffic.of[[2]string{namespace, cluster}] = series
+	m.traffic.replace(series)
 }
 
 // ForgetTraffic deletes the series of a cluster without a measurement.
 func (m *Rebalance) ForgetTraffic(namespace, cluster string) {
-	m.traffic.mu.Lock()
-	defer m.traffic.mu.Unlock()
-	delete(m.traffic.of, [2]string{namespace, cluster})
+	m.traffic.forget(namespace, cluster)
 }
 
 type partitionRate struct {

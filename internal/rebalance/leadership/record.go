@@ -39,7 +39,12 @@ type Record struct {
 	// ChangedAt is when leaders last began to change for the balance, and OfferedAt when the present proposal to copy
 	// replicas was asked for. Both may be zero.
 	ChangedAt, OfferedAt time.Time
+	// BalanceSince and DemotionSince are when the two states began; zero if a release before 0.3.0 entered them.
+	BalanceSince, DemotionSince time.Time
 }
+
+// ConfigMapName is the name of the ConfigMap with the Record of a Kafka.
+func ConfigMapName(kafka string) string { return kafka + "-sluice-leaders" }
 
 // Keys of the ConfigMap.
 const (
@@ -47,6 +52,8 @@ const (
 	keyBalanceMessage  = "balanceMessage"
 	keyDemotion        = "demotion"
 	keyDemotionMessage = "demotionMessage"
+	keyBalanceSince    = "balanceSince"
+	keyDemotionSince   = "demotionSince"
 	keyDemoted         = "demotedBrokers"
 	keyChangedAt       = "changedAt"
 	keyOfferedAt       = "offeredAt"
@@ -77,6 +84,16 @@ func (r Record) Request() string {
 	return "full@uneven-traffic-" + formatTime(r.OfferedAt)
 }
 
+// NoteChanges sets the time of each state that differs from the ConfigMap's data.
+func (r *Record) NoteChanges(before map[string]string, now time.Time) {
+	if string(r.Balance.State) != before[keyBalance] {
+		r.BalanceSince = now
+	}
+	if string(r.Demotion.State) != before[keyDemotion] {
+		r.DemotionSince = now
+	}
+}
+
 // Data returns the ConfigMap's data. Keys that it does not know stay as before.
 func (r Record) Data(before map[string]string) map[string]string {
 	data := map[string]string{}
@@ -84,6 +101,7 @@ func (r Record) Data(before map[string]string) map[string]string {
 	for key, value := range map[string]string{
 		keyBalance: string(r.Balance.State), keyBalanceMessage: r.Balance.Message, keyDemotion: string(r.Demotion.State), keyDemotionMessage: r.Demotion.Message,
 		keyDemoted: autorebalance.JoinIDs(r.Demoted), keyChangedAt: formatTime(r.ChangedAt), keyOfferedAt: formatTime(r.OfferedAt),
+		keyBalanceSince: formatTime(r.BalanceSince), keyDemotionSince: formatTime(r.DemotionSince),
 	} {
 		data[key] = value
 		if value == "" {
@@ -101,6 +119,8 @@ func ParseRecord(data map[string]string) (Record, error) {
 	}
 	r.ChangedAt, _ = time.Parse(time.RFC3339, data[keyChangedAt])
 	r.OfferedAt, _ = time.Parse(time.RFC3339, data[keyOfferedAt])
+	r.BalanceSince, _ = time.Parse(time.RFC3339, data[keyBalanceSince])
+	r.DemotionSince, _ = time.Parse(time.RFC3339, data[keyDemotionSince])
 	read := r.Data(nil)
 	for _, key := range []string{keyDemoted, keyChangedAt, keyOfferedAt} {
 		if data[key] != "" && read[key] == "" {

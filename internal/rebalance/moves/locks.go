@@ -160,3 +160,11 @@ func (l *Locks) Waiting(cluster string) string {
 	}
 	return ""
 }
+
+// IsLocked reports whether a mover of this process is working on a cluster.
+func (l *Locks) IsLocked(cluster string) bool {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	c := l.clusters[cluster]
+	return c != nil && len(c.leases) > 0
+}

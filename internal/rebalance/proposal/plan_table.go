@@ -205,29 +205,11 @@ func Reasons(left []placement.LeftOut) string {
 // Wrap breaks a string into lines that fit into a width, and ends it with a line break. It escapes control
 // characters, so the string may have text from files and brokers.
 func Wrap(text string, width int) string {
-	var out strings.Builder
-	wrap(&out, "", text, width)
-	return out.String()
+	return words.Wrap("", "  ", text, width)
 }
 
-func paragraph(out *strings.Builder, indent, text string) { wrap(out, indent, text, Width) }
-
-// wrap breaks text into lines, and indents the continuation lines by two more spaces.
-func wrap(out *strings.Builder, indent, text string, width int) {
-	line := indent
-	for i, word := range strings.Fields(text) {
-		word = words.Line(word) // any of them may begin a line
-		if i > 0 && len([]rune(line))+1+len([]rune(word)) > width {
-			out.WriteString(line + "\n")
-			line = indent + "  " + word
-			continue
-		}
-		if i > 0 {
-			line += " "
-		}
-		line += word
-	}
-	out.WriteString(line + "\n")
+func paragraph(out *strings.Builder, indent, text string) {
+	out.WriteString(words.Wrap(indent, indent+"  ", text, Width))
 }
 
 // maxRack keeps the table narrow.

@@ -110,7 +110,7 @@ func Decide(in Input) Decision {
 	case in.Next.Waits != "":
 		return Decision{State: Waiting, Message: in.Next.String() + ": " + in.Next.Waits, NeedsUser: in.Next.Overdue}
 	case in.RecentFailure != "":
-		return Decision{State: Waiting, Message: in.RecentFailure}
+		return Decision{State: Waiting, Message: in.RecentFailure, NeedsUser: true}
 	}
 	return Decision{Action: PlanScaling}
 }

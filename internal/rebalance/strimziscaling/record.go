@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"time"
 
 	"k8s.io/apimachinery/pkg/types"
 
@@ -30,6 +31,8 @@ var scalingStates = []string{Idle, Emptying, Filling, Waiting, Paused, CannotCon
 const (
 	keyState          = "state"
 	keyMessage        = "message"
+	keyReason         = "reason"
+	keySince          = "since"
 	keyBrokers        = "brokers"
 	keyKnown          = "knownBrokers"
 	keyAmong          = "plannedForBrokers"
@@ -49,6 +52,10 @@ const (
 type Record struct {
 	// State is one of the states above, and Message says more.
 	State, Message string
+	// Reason is autorebalance.ReasonFailed if the state Waiting is unlikely to end without the user.
+	Reason string
+	// Since is when the state began; zero if a release before 0.3.0 entered it.
+	Since time.Time
 	// Operation that is running, or whose result is being checked; none in the other states.
 	Operation autorebalance.Operation
 	// Known are the brokers that have been filled before; nil if that is not known.
@@ -92,7 +99,7 @@ func (s Record) Data(before, progress map[string]string) map[string]string {
 		plan = plan.Next()
 	}
 	for key, value := range map[string]string{
-		keyState: s.State, keyMessage: s.Message, keyPlan: plan.String(), keyRequestPlan: waiting, keyKnown: "",
+		keyState: s.State, keyMessage: s.Message, keyReason: s.Reason, keyPlan: plan.String(), keyRequestPlan: waiting, keyKnown: "",
 		keyBrokers: autorebalance.JoinIDs(s.Operation.Brokers), keyAmong: autorebalance.JoinIDs(s.Operation.Among),
 		keyRequest: r.Text, keyRequestState: string(r.State), keyRequestMessage: r.Message,
 		keyRequestID: r.ID, keyRequestTable: r.Table, keyRequestAmong: autorebalance.JoinIDs(r.Among),
@@ -102,6 +109,9 @@ func (s Record) Data(before, progress map[string]string) map[string]string {
 		if value == "" {
 			delete(data, key)
 		}
+	}
+	if !s.Since.IsZero() {
+		data[keySince] = s.Since.UTC().Format(time.RFC3339)
 	}
 	if s.Known != nil {
 		data[keyKnown] = autorebalance.JoinIDs(s.Known)
@@ -113,6 +123,8 @@ func (s Record) Data(before, progress map[string]string) map[string]string {
 // version may have written.
 func ParseRecord(data map[string]string) (Record, error) {
 	s := Record{State: data[keyState], Message: data[keyMessage], Plan: kafkarebalance.ParsePlan(cmp.Or(data[keyRequestPlan], data[keyPlan]))}
+	s.Reason = data[keyReason]
+	s.Since, _ = time.Parse(time.RFC3339, data[keySince]) // it is only shown to users
 	s.Request = Request{
 		Text: data[keyRequest], State: apiv1.RebalanceState(data[keyRequestState]), Message: data[keyRequestMessage],
 		ID: data[keyRequestID], Table: data[keyRequestTable], Among: autorebalance.ParseIDs(data[keyRequestAmong]),

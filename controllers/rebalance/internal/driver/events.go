@@ -29,6 +29,8 @@ const (
 	ReasonLeadersChanged    EventReason = "LeadersChanged"
 	ReasonLeadersNotChanged EventReason = "LeadersNotChanged"
 	ReasonTrafficUneven     EventReason = "TrafficUneven"
+	// ReasonHealthChanged is on any Kafka. Its type depends on the problems.
+	ReasonHealthChanged EventReason = "HealthChanged"
 	// These two are only on a Kafka that Strimzi runs.
 	ReasonRebalanceFailed EventReason = autorebalance.ReasonFailed
 	ReasonCannotConnect   EventReason = "CannotConnect"

@@ -154,7 +154,10 @@ func (l *reconciliation) writeRecord(ctx context.Context) error {
 		l.record.Demotion = leadership.Status{}
 	}
 	if l.kafka.KeepsBalanced() || l.hasDemotions() || !l.record.OfferedAt.IsZero() {
-		return l.store.Write(ctx, records.OfLeaders(l.kafka), l.record.Data)
+		return l.store.Write(ctx, records.OfLeaders(l.kafka), func(before map[string]string) map[string]string {
+			l.record.NoteChanges(before, l.env.Clock.Now())
+			return l.record.Data(before)
+		})
 	}
 	return l.store.Delete(ctx, records.OfLeaders(l.kafka))
 }

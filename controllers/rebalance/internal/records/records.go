@@ -1,4 +1,4 @@
-// Package records keeps the plans and the progress of moves in ConfigMaps.
+// Package records keeps the plans, the progress of moves and the health of clusters in ConfigMaps.
 package records
 
 import (
@@ -18,7 +18,9 @@ import (
 
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/controllers/rebalance/internal/driver"
+	"github.com/sluice-kafka/sluice/internal/cluster/health"
 	"github.com/sluice-kafka/sluice/internal/rebalance/kafkarebalance"
+	"github.com/sluice-kafka/sluice/internal/rebalance/leadership"
 	"github.com/sluice-kafka/sluice/internal/rebalance/moves"
 	"github.com/sluice-kafka/sluice/internal/rebalance/proposal"
 	"github.com/sluice-kafka/sluice/internal/rebalance/strimziscaling"
@@ -54,7 +56,12 @@ func OfScaling(kafka *apiv1.Kafka) Record {
 }
 
 // OfLeaders returns the record of the demotions and the leader balance of a Kafka.
-func OfLeaders(kafka *apiv1.Kafka) Record { return ofKafka(kafka, kafka.Name+"-sluice-leaders") }
+func OfLeaders(kafka *apiv1.Kafka) Record {
+	return ofKafka(kafka, leadership.ConfigMapName(kafka.Name))
+}
+
+// OfHealth returns the record of the health of a Kafka.
+func OfHealth(kafka *apiv1.Kafka) Record { return ofKafka(kafka, health.ConfigMapName(kafka.Name)) }
 
 func ofKafka(kafka *apiv1.Kafka, name string) Record {
 	return Record{Key: driver.Key{Namespace: kafka.Namespace, Name: name}, owner: OwnerReference(apiv1.KindKafka, kafka), cluster: kafka.Name}

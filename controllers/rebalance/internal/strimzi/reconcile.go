@@ -39,6 +39,8 @@ type attempts struct {
 	scalingRun, requestRun *moves.Run
 	// failedOperation is the last scaling that has failed, and failure says why.
 	failedOperation, failure string
+	// obstacles say why the last plan of a scaling does not reach its whole goal.
+	obstacles []string
 
 	// next is the step that was last derived from Kafka, for nextPools at nextAt.
 	next        autorebalance.Step
@@ -118,7 +120,7 @@ func (s *reconciliation) apply(ctx context.Context, d strimziscaling.Decision) (
 	case strimziscaling.MoveScaling:
 		return s.moveScaling(ctx, d.Stop)
 	case strimziscaling.VerifyScaling:
-		return s.verifyScaling(ctx, s.Stored.Operation, nil)
+		return s.verifyScaling(ctx, s.Stored.Operation)
 	case strimziscaling.ProposeRequest:
 		return s.proposeRequest(ctx)
 	case strimziscaling.StartRequest:
@@ -139,12 +141,13 @@ func (s *reconciliation) wait(ctx context.Context, d strimziscaling.Decision) (t
 	switch {
 	case d.State == strimziscaling.CannotConnect:
 		after = s.reportNoAccess()
-	case d.NeedsUser:
-		s.eventOnce(driver.ReasonRebalanceFailed, d.Message)
-	case s.Next.Waits != "":
+	case s.Next.Waits != "" && !s.Next.Overdue:
 		after = driver.BusyRetry
 	case s.RecentFailure != "":
 		after = min(after, max(s.attempts.scalingRun.RetryIn(), driver.Immediately))
+	}
+	if d.NeedsUser {
+		return after, s.writeFailure(ctx, d.Message)
 	}
 	return after, s.writeIdle(ctx, d.State, d.Message)
 }

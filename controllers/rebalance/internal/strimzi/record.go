@@ -10,6 +10,7 @@ import (
 	"github.com/sluice-kafka/sluice/controllers/rebalance/internal/driver"
 	"github.com/sluice-kafka/sluice/controllers/rebalance/internal/records"
 	"github.com/sluice-kafka/sluice/internal/kafka/brokerids"
+	"github.com/sluice-kafka/sluice/internal/rebalance/autorebalance"
 	"github.com/sluice-kafka/sluice/internal/rebalance/kafkarebalance"
 	"github.com/sluice-kafka/sluice/internal/rebalance/strimziscaling"
 )
@@ -17,6 +18,9 @@ import (
 func (s *reconciliation) record() records.Record { return records.OfScaling(s.kafka) }
 
 func (s *reconciliation) write(ctx context.Context, next strimziscaling.Record, progress map[string]string) error {
+	if next.State != s.Stored.State {
+		next.Since = s.env.Clock.Now()
+	}
 	err := s.store.Write(ctx, s.record(), func(before map[string]string) map[string]string { return next.Data(before, progress) })
 	s.attempts.recordWrittenAt = s.env.Clock.Now()
 	return err
@@ -31,7 +35,11 @@ func (s *reconciliation) writeMessage(ctx context.Context, message string, progr
 
 // writeIdle writes a state in which no replica is moved. Only the proposal of the request is kept.
 func (s *reconciliation) writeIdle(ctx context.Context, state, message string) error {
-	next := strimziscaling.Record{State: state, Message: message, Known: s.knownBrokers(), Plan: s.Stored.Plan, Request: s.Request}
+	return s.writeIdleWithReason(ctx, state, "", message)
+}
+
+func (s *reconciliation) writeIdleWithReason(ctx context.Context, state, reason, message string) error {
+	next := strimziscaling.Record{State: state, Reason: reason, Message: message, Known: s.knownBrokers(), Plan: s.Stored.Plan, Request: s.Request}
 	if !s.Request.HasPlan() {
 		next.Plan = next.Plan.Next()
 	}
@@ -45,7 +53,7 @@ func (s *reconciliation) writeIdle(ctx context.Context, state, message string) e
 // writeFailure says why no replica is moved, where a user has to act.
 func (s *reconciliation) writeFailure(ctx context.Context, message string) error {
 	s.eventOnce(driver.ReasonRebalanceFailed, message)
-	return s.writeIdle(ctx, strimziscaling.Waiting, message)
+	return s.writeIdleWithReason(ctx, strimziscaling.Waiting, autorebalance.ReasonFailed, message)
 }
 
 // writeStopped records that a plan has ended early. The next reconciliation decides what follows.

@@ -25,15 +25,18 @@ func goalOf(op autorebalance.Operation) goal.Goal {
 // planScaling plans an operation, and stores the plan. The next reconciliation executes it.
 func (s *reconciliation) planScaling(ctx context.Context, op autorebalance.Operation) (time.Duration, error) {
 	p, err := s.plan(ctx, moves.Scaling, goalOf(op).Operation)
+	if err == nil {
+		s.attempts.obstacles = kafkarebalance.Obstacles(p)
+	}
 	switch {
 	case isTemporary(err):
 		return driver.BusyRetry, s.writeIdle(ctx, strimziscaling.Waiting, op.String()+": "+err.Error())
 	case err != nil:
 		return s.failScaling(ctx, op, s.explain(err))
 	case len(p.Steps) == 0 && strimziscaling.FillsClosedBroker(p):
-		return s.failScaling(ctx, op, strings.Join(kafkarebalance.Obstacles(p), "; "))
+		return s.failScaling(ctx, op, strings.Join(s.attempts.obstacles, "; "))
 	case len(p.Steps) == 0:
-		return s.verifyScaling(ctx, op, kafkarebalance.Obstacles(p))
+		return s.verifyScaling(ctx, op)
 	}
 	next := strimziscaling.Record{State: strimziscaling.StateOf(op.Mode), Operation: op, Known: s.knownBrokers(), Request: s.Request}
 	if next.Plan, err = s.store.SavePlan(ctx, s.record(), s.Stored.Plan, p); err != nil {
@@ -58,7 +61,7 @@ func (s *reconciliation) moveScaling(ctx context.Context, stop string) (time.Dur
 			return s.failScaling(ctx, op, howFar(result))
 		case op.Mode == "": // somebody has edited the record
 		case result.State == moves.Moved:
-			return s.verifyScaling(ctx, op, nil)
+			return s.verifyScaling(ctx, op)
 		case result.Progress.State == executor.Done && !result.Progress.OutOfDate:
 			// The stop came too late to matter, as when Strimzi removes a broker the moment that it is empty.
 			return driver.Immediately, s.writeVerifying(ctx)
@@ -81,7 +84,7 @@ func (s *reconciliation) writeVerifying(ctx context.Context) error {
 }
 
 // verifyScaling reports the result of an operation that has nothing left to move.
-func (s *reconciliation) verifyScaling(ctx context.Context, op autorebalance.Operation, obstacles []string) (time.Duration, error) {
+func (s *reconciliation) verifyScaling(ctx context.Context, op autorebalance.Operation) (time.Duration, error) {
 	if s.Pools.Cancels(op) {
 		s.attempts.scalingRun.Restart()
 		return s.writeStopped(ctx, op.String(), strimziscaling.PoolsChanged)
@@ -92,7 +95,7 @@ func (s *reconciliation) verifyScaling(ctx context.Context, op autorebalance.Ope
 	case result.State == moves.Succeeded:
 		return driver.ShortPause, s.completeScaling(ctx, op, result.Verdict.Warnings)
 	case result.State == moves.Incomplete:
-		return s.failScaling(ctx, op, strings.Join(append([]string{result.Verdict.Why}, obstacles...), "; "))
+		return s.failScaling(ctx, op, strings.Join(append([]string{result.Verdict.Why}, s.attempts.obstacles...), "; "))
 	case result.Again > 0: // none of the plan could be executed
 		return s.failScaling(ctx, op, howFar(result))
 	default:

@@ -1,5 +1,5 @@
-// Package livecluster reads the existing objects for `sluice validate` from a Kubernetes API
-// server. It only reads, and of Secrets only whether they exist.
+// Package livecluster reads the existing objects for `sluice validate` and `sluice status` from a
+// Kubernetes API server. It only reads, and of Secrets only whether they exist.
 package livecluster
 
 import (
@@ -9,7 +9,11 @@ import (
 	"net/url"
 	"time"
 
+	admissionregistrationv1 "k8s.io/api/admissionregistration/v1"
+	appsv1 "k8s.io/api/apps/v1"
+	coordinationv1 "k8s.io/api/coordination/v1"
 	corev1 "k8s.io/api/core/v1"
+	discoveryv1 "k8s.io/api/discovery/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/api/meta"
 	"k8s.io/apimachinery/pkg/api/validate/content"
@@ -37,6 +41,7 @@ type Cluster struct {
 	// schemas are read once, when they are needed.
 	schemas    *served.Document
 	schemasErr error
+	clock      *serverClock
 }
 
 var _ validate.Cluster = (*Cluster)(nil)
@@ -48,11 +53,11 @@ const pageSize = 500
 const requestTimeout = time.Minute
 
 // Open uses a context of a kubeconfig: the given file, else $KUBECONFIG, else the one in the
-// home directory. It also returns the context's namespace.
+// home directory. An empty name is the current context. It also returns the context's namespace.
 func Open(kubeconfig, context string) (cluster *Cluster, namespace string, err error) {
 	rules := clientcmd.NewDefaultClientConfigLoadingRules()
 	rules.ExplicitPath = kubeconfig
-	if err := checkContext(rules, context); err != nil {
+	if context, err = findContext(rules, context); err != nil {
 		return nil, "", err
 	}
 	loaded := clientcmd.NewNonInteractiveDeferredLoadingClientConfig(rules, &clientcmd.ConfigOverrides{CurrentContext: context})
@@ -66,8 +71,12 @@ func Open(kubeconfig, context string) (cluster *Cluster, namespace string, err e
 	// The API server itself is fair between its clients.
 	config.QPS = -1
 	config.Timeout = requestTimeout
+	clock := &serverClock{}
+	config.Wrap(clock.readDates)
 	scheme := runtime.NewScheme()
-	for _, add := range []func(*runtime.Scheme) error{corev1.AddToScheme, apiv1.AddToScheme} {
+	for _, add := range []func(*runtime.Scheme) error{
+		corev1.AddToScheme, appsv1.AddToScheme, coordinationv1.AddToScheme, discoveryv1.AddToScheme, admissionregistrationv1.AddToScheme, apiv1.AddToScheme,
+	} {
 		if err := add(scheme); err != nil {
 			return nil, "", fmt.Errorf("registering the API types: %w", err)
 		}
@@ -80,7 +89,7 @@ func Open(kubeconfig, context string) (cluster *Cluster, namespace string, err e
 	if err != nil {
 		return nil, "", unusable(context, err)
 	}
-	return &Cluster{reader: c, discovery: d, context: context, server: withoutPassword(config.Host)}, namespace, nil
+	return &Cluster{reader: c, discovery: d, clock: clock, context: context, server: withoutPassword(config.Host)}, namespace, nil
 }
 
 func withoutPassword(server string) string {

@@ -1,6 +1,7 @@
 package livecluster
 
 import (
+	"cmp"
 	"context"
 	"crypto/tls"
 	"errors"
@@ -40,26 +41,29 @@ func notKnown(cause error, format string, args ...any) error {
 	return explain(errors.Join(validate.ErrNotKnown, cause), format, args...)
 }
 
-// checkContext returns an error unless the kubeconfig can be read and has the context.
-func checkContext(rules *clientcmd.ClientConfigLoadingRules, name string) error {
+// findContext returns the name of a context, or of the current one, if the kubeconfig can be read and has it.
+func findContext(rules *clientcmd.ClientConfigLoadingRules, name string) (string, error) {
 	files := strings.Join(rules.GetLoadingPrecedence(), ", ")
 	config, err := rules.Load()
 	if err != nil {
 		if pathErr, ok := errors.AsType[*fs.PathError](first(err)); ok {
-			return validate.Unreadable("the kubeconfig "+pathErr.Path, pathErr)
+			return "", validate.Unreadable("the kubeconfig "+pathErr.Path, pathErr)
 		}
-		return explain(err, "%s cannot be read as a kubeconfig: check it with kubectl config view, or name another file with --kubeconfig", files)
+		return "", explain(err, "%s cannot be read as a kubeconfig: check it with kubectl config view, or name another file with --kubeconfig", files)
 	}
+	name = cmp.Or(name, config.CurrentContext)
 	names := slices.Sorted(maps.Keys(config.Contexts))
 	switch similar := words.Similar(name, names); {
 	case config.Contexts[name] != nil:
-		return nil
+		return name, nil
 	case len(names) == 0:
-		return explain(nil, "there is no context in %s: name the kubeconfig with --kubeconfig or $KUBECONFIG", files)
+		return "", explain(nil, "there is no context in %s: name the kubeconfig with --kubeconfig or $KUBECONFIG", files)
+	case name == "":
+		return "", explain(nil, "the kubeconfig has no current context: choose one of %s with --context", words.List(names, words.Few))
 	case len(similar) > 0:
-		return explain(nil, "the kubeconfig has no context %q: did you mean %s?", name, words.OneOf(similar))
+		return "", explain(nil, "the kubeconfig has no context %q: did you mean %s?", name, words.OneOf(similar))
 	}
-	return explain(nil, "the kubeconfig has no context %q: it has %s", name, words.List(names, words.Few))
+	return "", explain(nil, "the kubeconfig has no context %q: it has %s", name, words.List(names, words.Few))
 }
 
 // first returns the first error of a list of Kubernetes, which errors.As does not enter.

@@ -1,0 +1,107 @@
+package main
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"os"
+
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+	"k8s.io/apimachinery/pkg/util/validation"
+	"k8s.io/utils/clock"
+
+	"github.com/sluice-kafka/sluice/internal/cli/livecluster"
+	"github.com/sluice-kafka/sluice/internal/cli/status"
+	"github.com/sluice-kafka/sluice/internal/words"
+)
+
+type statusOptions struct {
+	kubeconfig, context  string
+	allNamespaces, watch bool
+	status.Options
+}
+
+func newStatusCommand() *cobra.Command {
+	var opts statusOptions
+	cmd := &cobra.Command{
+		Use:     "status [NAME]",
+		Short:   "Show what is going on, and what to do next",
+		GroupID: groupManifests,
+		Long: `Shows the operator and each Kafka in a namespace, or only the Kafka NAME: its
+health, its topics, what is moving, what is waiting, and the next step.
+
+It only reads from Kubernetes, and needs no access to Kafka. If you lack a
+permission, it shows the rest and names what is missing.
+
+Exit codes: 0 if it printed a status, even a bad one, and 1 if it could not.`,
+		Example: "  sluice status -A\n" +
+			"  sluice status my-cluster -n kafka --watch\n" +
+			"  sluice status -n kafka --context prod -o json",
+		RunE: func(cmd *cobra.Command, args []string) error {
+			if err := cmp.Or(refuseEmpty(cmd.Flags()), parseFormat(&opts.Output, status.Formats), opts.parseNames(args)); err != nil {
+				return err
+			}
+			if err := runStatus(cmd, opts); err != nil {
+				return runError{err}
+			}
+			return nil
+		},
+	}
+	f := cmd.Flags()
+	f.SetNormalizeFunc(func(_ *pflag.FlagSet, name string) pflag.NormalizedName {
+		if name == "kube-context" { // as in sluice validate
+			return "context"
+		}
+		return pflag.NormalizedName(name)
+	})
+	f.StringVar(&opts.context, "context", "", "`NAME` of the context in the kubeconfig (default: the current one)")
+	f.StringVar(&opts.kubeconfig, "kubeconfig", "", "kubeconfig `FILE` (default: $KUBECONFIG, else ~/.kube/config)")
+	f.StringVarP(&opts.Namespace, "namespace", "n", "", "`NAME` of the namespace (default: that of the context)")
+	f.BoolVarP(&opts.allNamespaces, "all-namespaces", "A", false, "show the clusters in all namespaces")
+	f.StringVar(&opts.OperatorNamespace, "operator-namespace", "", "`NAME` of the operator's namespace, if you may not search all namespaces and it is not sluice")
+	f.BoolVarP(&opts.watch, "watch", "w", false, "keep showing the status as it changes")
+	f.StringVarP(&opts.Output, "output", "o", status.FormatTable, "`FORMAT` of the output: "+words.OneOf(status.Formats))
+	offer(cmd, "output", status.Formats...)
+	offerFrom(cmd, "context", kubeContexts)
+	return cmd
+}
+
+func (o *statusOptions) parseNames(args []string) error {
+	for _, namespace := range []string{o.Namespace, o.OperatorNamespace} {
+		if namespace != "" && len(validation.IsDNS1123Label(namespace)) > 0 {
+			return fmt.Errorf("%s cannot be the name of a namespace: use lowercase letters, digits and dashes", words.Quote(namespace))
+		}
+	}
+	switch {
+	case len(args) == 0:
+		return nil
+	case len(args) > 1:
+		return errors.New("name one Kafka, or none to show all of them")
+	case args[0] == "" || len(validation.IsValidLabelValue(args[0])) > 0:
+		return fmt.Errorf("%s cannot be the name of a Kafka: give only the name, and its namespace with -n", words.Quote(args[0]))
+	}
+	o.Name = args[0]
+	return nil
+}
+
+func runStatus(cmd *cobra.Command, opts statusOptions) error {
+	cluster, namespace, err := livecluster.Open(opts.kubeconfig, opts.context)
+	if err != nil {
+		return err
+	}
+	if opts.Namespace = cmp.Or(opts.Namespace, namespace); opts.allNamespaces {
+		opts.Namespace = ""
+	}
+	for _, name := range []string{"kubeconfig", "context"} {
+		if flag := cmd.Flag(name); flag.Changed {
+			opts.KubectlFlags = append(opts.KubectlFlags, "--"+name+"="+flag.Value.String())
+		}
+	}
+	out := cmd.OutOrStdout()
+	if !opts.watch {
+		return status.Run(cmd.Context(), cluster, opts.Options, out)
+	}
+	redraw := isTerminal(out) && os.Getenv("TERM") != "dumb" && opts.Output != status.FormatJSON
+	return status.Watch{Options: opts.Options, Out: out, Err: cmd.ErrOrStderr(), Redraw: redraw, Clock: clock.RealClock{}}.Run(cmd.Context(), cluster)
+}

@@ -1,0 +1,140 @@
+package plan
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	corev1 "k8s.io/api/core/v1"
+
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
+	"github.com/sluice-kafka/sluice/internal/cluster/brokerconfig"
+	"github.com/sluice-kafka/sluice/internal/cluster/health"
+	"github.com/sluice-kafka/sluice/internal/kafka/observed"
+	"github.com/sluice-kafka/sluice/internal/rebalance/moves"
+	"github.com/sluice-kafka/sluice/internal/words"
+)
+
+// Reasons of the warnings about the health of a cluster.
+const (
+	ReasonOfflinePartitions = "OfflinePartitions"
+	ReasonUnderMinISR       = "UnderMinISR"
+	ReasonDisksNearlyFull   = "DisksNearlyFull"
+)
+
+// TopicsLackingReplicas returns the topics whose min.insync.replicas HealthWarnings needs.
+func TopicsLackingReplicas(observation observed.Cluster) (topics []string) {
+	partitions, _ := observation.Partitions.Get()
+	for i := range partitions {
+		if p := &partitions[i]; p.Leader >= 0 && len(p.InSync) < len(p.Replicas) {
+			topics = append(topics, p.Topic)
+		}
+	}
+	return slices.Compact(topics)
+}
+
+// HealthWarnings name the partitions that clients cannot write to, and the disks that are nearly full.
+func (p *Plan) HealthWarnings(s *State, observation observed.Cluster, minISR map[string]int) (warnings []Warning) {
+	cluster := health.Cluster{MinISR: minISR, LogDirs: observation.LogDirs}
+	cluster.Registration, _ = observation.Registration.Get() // the warning KafkaUnreachable says that nothing is known
+	cluster.Partitions, _ = observation.Partitions.Get()
+	cluster.DiskLimit, _ = moves.PolicyOf(s.Kafka).DiskLimit()
+	for _, f := range cluster.Judge().Findings() {
+		switch f.Kind {
+		case health.OfflinePartitions:
+			warnings = append(warnings, Warning{ReasonOfflinePartitions, f.Message + p.describeMissing(f.Brokers)})
+		case health.UnderMinISR:
+			warnings = append(warnings, Warning{ReasonUnderMinISR, f.Message + p.describeMissing(f.Brokers)})
+		case health.DisksNearlyFull:
+			warnings = append(warnings, Warning{ReasonDisksNearlyFull, p.describeFullDisks(f.Disks)})
+		}
+	}
+	return warnings
+}
+
+// describeMissing continues a message with how to get the replicas of some brokers back.
+func (p *Plan) describeMissing(brokers []int32) (text string) {
+	var pods []string
+	var removed []int32
+	for _, id := range brokers {
+		if i := slices.IndexFunc(p.Nodes, func(m Node) bool { return m.ID == id && m.Broker }); i >= 0 {
+			pods = append(pods, p.Nodes[i].Pod)
+		} else {
+			removed = append(removed, id)
+		}
+	}
+	if len(pods) > 0 {
+		text = fmt.Sprintf(". The missing replicas are on %s: if this lasts, read the Events and the log there, and keep the disks", words.Named("pod", pods, words.Few))
+	}
+	if len(removed) > 0 {
+		text += fmt.Sprintf(". No node pool has %s any more: annotate a pool with %s: \"[%s]\" and scale it up. Without their old disks, partitions that have no other replica come back empty",
+			words.Brokers(removed, words.Few), apiv1.AnnotationNextNodeIDs, words.Join(removed, ","))
+	}
+	return text
+}
+
+func (p *Plan) describeFullDisks(disks []health.Disk) string {
+	var names []string
+	for _, d := range disks {
+		name := fmt.Sprintf("%d%% on broker %d", d.UsedPercent, d.Broker)
+		if i := slices.IndexFunc(p.Nodes, func(m Node) bool { return m.ID == d.Broker }); i >= 0 {
+			name += diskOf(p.Nodes[i], d.Path)
+		}
+		names = append(names, name)
+	}
+	return fmt.Sprintf("these disks are nearly full: %s. A broker stops when its last disk is full. Raise the size of the volume in the KafkaNodePool, "+
+		"or move replicas away with a KafkaRebalance that has the annotation %s: \"80%%\"", words.List(names, words.Few), apiv1.AnnotationRelieve)
+}
+
+// DescribeEmptyDisks says what a broker has lost if some of the objects that were just created for it replace a disk: a
+// PVC that it had before, or a pod with ephemeral storage. It is empty for a broker that had no replicas.
+func (n *Node) DescribeEmptyDisks(s *State, observation observed.Cluster, created []Change) string {
+	volumes := brokerconfig.Volumes(n.pool, n.Node)
+	var empty []string
+	for _, v := range volumes {
+		if slices.ContainsFunc(created, func(c Change) bool { return n.replacesDisk(s, v, c) }) {
+			empty = append(empty, cmp.Or(v.ClaimName, "ephemeral volume "+v.Name))
+		}
+	}
+	if !n.Broker || len(empty) == 0 {
+		return ""
+	}
+	text := fmt.Sprintf("Broker %d starts with an empty disk (%s). ", n.ID, words.List(empty, words.Few))
+	partitions, known := observation.Partitions.Get()
+	switch {
+	case !known && len(s.revisionsOf(n.Pod)) > 0:
+		return text + "Partitions that had their only replica there have lost their records. Kafka does not answer, so Sluice cannot name them"
+	case !slices.ContainsFunc(partitions, func(p observed.Partition) bool { return slices.Contains(p.Replicas, n.ID) }):
+		return ""
+	}
+	onlyCopy, othersBehind := health.LostWith(n.ID, partitions)
+	var losses []string
+	if len(onlyCopy) > 0 {
+		loss := "The records of these partitions are gone, because they had no other replica: "
+		if len(empty) < len(volumes) {
+			loss = "These partitions had no other replica, and their records are gone unless they are on another disk of this broker: "
+		}
+		losses = append(losses, loss+nameMany(onlyCopy))
+	}
+	if len(othersBehind) > 0 {
+		losses = append(losses, "These partitions may have lost records, because no other replica is in sync: "+nameMany(othersBehind))
+	}
+	return text + cmp.Or(strings.Join(losses, ". "), "No records are lost: it copies its replicas from the other brokers")
+}
+
+// replacesDisk includes a node that has no stored parts, because it may take the ID of a removed broker.
+func (n *Node) replacesDisk(s *State, v brokerconfig.Volume, created Change) bool {
+	switch o := created.Object.(type) {
+	case *corev1.PersistentVolumeClaim:
+		return o.Name == v.ClaimName && (created.WasMounted || s.Pods[n.Pod] == nil && len(s.revisionsOf(n.Pod)) == 0)
+	case *corev1.Pod:
+		return v.ClaimName == ""
+	}
+	return false
+}
+
+// nameMany names about as many partitions as an Event has room for.
+func nameMany(partitions health.Partitions) string {
+	return words.List(partitions.Names(partitions.Count()), 20)
+}

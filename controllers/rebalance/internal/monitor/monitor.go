@@ -1,0 +1,195 @@
+// Package monitor reports the health of the clusters that Sluice runs or moves replicas for: in the ConfigMap
+// <kafka>-sluice-health, which `sluice status` reads, in metrics, and in Events. The package health judges them.
+package monitor
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	ctrl "sigs.k8s.io/controller-runtime"
+
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
+	"github.com/sluice-kafka/sluice/controllers/rebalance/internal/driver"
+	"github.com/sluice-kafka/sluice/controllers/rebalance/internal/records"
+	"github.com/sluice-kafka/sluice/internal/cluster/health"
+	"github.com/sluice-kafka/sluice/internal/conditions"
+	"github.com/sluice-kafka/sluice/internal/kafka"
+	"github.com/sluice-kafka/sluice/internal/kube/events"
+	"github.com/sluice-kafka/sluice/internal/kube/perobject"
+	"github.com/sluice-kafka/sluice/internal/kube/podsets"
+	"github.com/sluice-kafka/sluice/internal/rebalance/moves"
+)
+
+const (
+	// A cluster is observed every interval, plus intervalPerPartition for each of its partitions.
+	interval             = 30 * time.Second
+	intervalPerPartition = time.Millisecond
+	// confirmationDelay is how long a change has to last. Brokers learn of a new topic or leader at different times.
+	confirmationDelay = 5 * time.Second
+	// observeTimeout bounds how long one cluster keeps a worker.
+	observeTimeout = time.Minute
+)
+
+// Reconciler has its own workers and clients, only reads from Kafka, and takes no lock.
+type Reconciler struct {
+	env *driver.Env
+	// besideStrimzi includes the clusters that Strimzi runs.
+	besideStrimzi bool
+	store         records.Store
+	histories     perobject.Store[history]
+}
+
+// history is what is remembered of a cluster. After a restart it begins with the stored record.
+type history struct {
+	published health.Record
+	// changedAt is since when the observations have had other kinds of problems than published; zero if the last had not.
+	changedAt time.Time
+	reported  events.Once[driver.EventReason]
+}
+
+// New returns a Reconciler.
+func New(env *driver.Env, besideStrimzi bool) *Reconciler {
+	return &Reconciler{env: env, besideStrimzi: besideStrimzi, store: records.Store{Live: env.Live, Writer: env.Writer}}
+}
+
+// Close has nothing to release: each observation has its own client, which reads the current addresses and Secrets.
+func (r *Reconciler) Close() {}
+
+// Reconcile observes the cluster of a Kafka, and publishes what has changed.
+func (r *Reconciler) Reconcile(ctx context.Context, k driver.Key) (ctrl.Result, error) {
+	resource, err := driver.Get[apiv1.Kafka](ctx, r.env.Cached, k)
+	if err != nil {
+		return ctrl.Result{}, err
+	}
+	if !r.isMonitored(resource) {
+		return ctrl.Result{}, r.forget(ctx, k, resource)
+	}
+	if !driver.ClusterOf(resource).RunByStrimzi {
+		// sluice.dev/managed has no effect while Strimzi runs the cluster.
+		switch podSets, err := podsets.Of(ctx, r.env.Mapper, r.env.Live, k); {
+		case err != nil:
+			return ctrl.Result{}, err
+		case len(podSets) > 0:
+			return ctrl.Result{RequeueAfter: driver.RecheckInterval}, r.forget(ctx, k, resource)
+		}
+	}
+	return r.report(ctx, k, resource)
+}
+
+func (r *Reconciler) report(ctx context.Context, k driver.Key, resource *apiv1.Kafka) (ctrl.Result, error) {
+	h := r.histories.Of(resource)
+	stored, isWritable, err := r.readRecord(ctx, resource, h)
+	if err != nil {
+		return ctrl.Result{}, err
+	}
+	if h.published.State == "" {
+		h.published = stored
+	}
+	cluster, found := r.judge(ctx, resource)
+	if ctx.Err() != nil {
+		return ctrl.Result{}, ctx.Err() // the operator is stopping, which says nothing about Kafka
+	}
+	next := h.published.Next(found, r.env.Clock.Now())
+	if wait := h.awaitConfirmation(next, r.env.Clock.Now()); wait > 0 {
+		return ctrl.Result{RequeueAfter: wait}, nil
+	}
+	r.env.Metrics.Health(k.Namespace, k.Name, next.State, found, cluster)
+	result := ctrl.Result{RequeueAfter: interval}
+	switch {
+	case cluster != nil:
+		result.RequeueAfter += time.Duration(len(cluster.Partitions)) * intervalPerPartition
+	case h.published.State == "" && !conditions.Ready(resource.Status.Conditions):
+		return result, nil // a new cluster is starting
+	}
+	if eventType, message := describeChange(h.published, next); message != "" {
+		r.env.Recorder.Eventf(resource, nil, eventType, string(driver.ReasonHealthChanged), "Observe", "%s", message)
+	}
+	h.published = next
+	if isWritable {
+		if err := r.store.Write(ctx, records.OfHealth(resource), next.Data); err != nil {
+			return ctrl.Result{}, fmt.Errorf("writing the health of Kafka %s: %w", k, err)
+		}
+	}
+	return result, nil
+}
+
+func (r *Reconciler) isMonitored(resource *apiv1.Kafka) bool {
+	if resource == nil || resource.DeletionTimestamp != nil || resource.Status.ClusterID == "" {
+		return false
+	}
+	owner := moves.PolicyOf(resource).Owner()
+	return owner == moves.SluiceAlone || owner == moves.SluiceBesideStrimzi && r.besideStrimzi
+}
+
+// forget deletes the report of a cluster that is no longer observed, because it would be taken for a current one.
+func (r *Reconciler) forget(ctx context.Context, k driver.Key, resource *apiv1.Kafka) error {
+	r.histories.Forget(k)
+	r.env.Metrics.ForgetHealth(k.Namespace, k.Name)
+	if resource == nil {
+		r.env.Metrics.ForgetCluster(k.Namespace, k.Name) // an observation may have ended after the deletion
+		return nil
+	}
+	// With clusters.namespaces, the operator may have no access to the ConfigMaps of other namespaces.
+	if err := r.store.Delete(ctx, records.OfHealth(resource)); !errors.Is(err, records.ErrNameTaken) && !apierrors.IsForbidden(err) {
+		return err
+	}
+	return nil
+}
+
+// readRecord reports a ConfigMap that must not be overwritten. Metrics and Events do not depend on it.
+func (r *Reconciler) readRecord(ctx context.Context, resource *apiv1.Kafka, h *history) (stored health.Record, isWritable bool, err error) {
+	record := records.OfHealth(resource)
+	data, exists, err := r.store.Read(ctx, record)
+	var problem string
+	switch {
+	case errors.Is(err, records.ErrNameTaken):
+		problem = "The health is not published, because " + err.Error()
+	case err != nil:
+		return stored, false, err
+	case exists:
+		if stored, err = health.ParseRecord(data); err != nil {
+			problem = fmt.Sprintf("ConfigMap %s cannot be read: %v. It is kept, and the health is not published: delete it to have it written again", record.Key, err)
+		}
+	}
+	if h.reported.IsNew(driver.ReasonRecordUnreadable, problem) {
+		r.env.Event(resource, driver.ReasonRecordUnreadable, problem)
+	}
+	return stored, problem == "", nil
+}
+
+// judge returns no cluster if Kafka could not be observed.
+func (r *Reconciler) judge(ctx context.Context, resource *apiv1.Kafka) (*health.Cluster, []health.Finding) {
+	wasMoving := r.env.Locks.IsLocked(resource.Status.ClusterID)
+	cluster, err := r.observe(ctx, driver.ClusterOf(resource))
+	if err != nil {
+		return nil, []health.Finding{{Kind: health.NotObserved, Message: "Sluice cannot read the cluster: " + driver.Cause(kafka.Explain(err))}}
+	}
+	cluster.DiskLimit, _ = moves.PolicyOf(resource).DiskLimit() // plans report an invalid limit
+	// A run keeps its throttles while it waits between two reassignments.
+	isMoving := wasMoving || r.env.Locks.IsLocked(resource.Status.ClusterID)
+	return cluster, slices.DeleteFunc(cluster.Judge().Findings(), func(f health.Finding) bool { return isMoving && f.Kind == health.LeftoverThrottles })
+}
+
+func (r *Reconciler) observe(ctx context.Context, c driver.Cluster) (*health.Cluster, error) {
+	ctx, cancel := context.WithTimeout(ctx, observeTimeout)
+	defer cancel()
+	admin, err := r.env.Connect(ctx, c)
+	if err != nil {
+		return nil, err
+	}
+	defer admin.Close()
+	// The interface Kafka was released without these calls.
+	calls, can := admin.(health.Kafka)
+	if !can {
+		return nil, errors.New("the client of this program cannot read topic configs")
+	}
+	cluster, err := health.Observe(ctx, calls)
+	if err != nil {
+		return nil, err
+	}
+	return cluster, c.CheckID(cluster.Registration.ClusterID)
+}

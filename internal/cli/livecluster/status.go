@@ -1,0 +1,68 @@
+package livecluster
+
+import (
+	"context"
+	"errors"
+	"net/http"
+	"sync/atomic"
+	"time"
+
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"k8s.io/apimachinery/pkg/api/meta"
+	"k8s.io/apimachinery/pkg/types"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/sluice-kafka/sluice/internal/cli/status"
+)
+
+var _ status.Kubernetes = (*Cluster)(nil)
+
+// Get implements status.Kubernetes.
+func (c *Cluster) Get(ctx context.Context, q status.Query, into status.Object) error {
+	return c.failedQuery(q, c.reader.Get(ctx, types.NamespacedName{Namespace: q.Namespace, Name: q.Name}, into))
+}
+
+// List implements status.Kubernetes. It asks for a single page, which the API server answers from its cache.
+func (c *Cluster) List(ctx context.Context, q status.Query, into status.ObjectList) error {
+	return c.failedQuery(q, c.reader.List(ctx, into, client.InNamespace(q.Namespace), client.MatchingLabels(q.Labels)))
+}
+
+func (c *Cluster) failedQuery(q status.Query, err error) error {
+	switch {
+	case meta.IsNoMatchError(err), apierrors.IsNotFound(err):
+		return status.ErrNotFound
+	case apierrors.IsForbidden(err):
+		return status.ErrForbidden
+	case errors.Is(err, context.Canceled):
+		return context.Canceled
+	}
+	return c.failed(q.Resource, err)
+}
+
+// Now implements status.Kubernetes.
+func (c *Cluster) Now() time.Time { return time.Now().Add(time.Duration(c.clock.offset.Load())) }
+
+// serverClock follows the Date of the API server's answers. A Lease lasts seconds, and a laptop's clock can be off by more.
+type serverClock struct{ offset atomic.Int64 }
+
+func (c *serverClock) readDates(next http.RoundTripper) http.RoundTripper { return dateReader{c, next} }
+
+type dateReader struct {
+	clock *serverClock
+	next  http.RoundTripper
+}
+
+// RoundTrip implements http.RoundTripper.
+func (r dateReader) RoundTrip(req *http.Request) (*http.Response, error) {
+	resp, err := r.next.RoundTrip(req)
+	if err != nil {
+		return nil, err
+	}
+	if date, err := http.ParseTime(resp.Header.Get("Date")); err == nil {
+		r.clock.offset.Store(int64(time.Until(date)))
+	}
+	return resp, nil
+}
+
+// WrappedRoundTripper lets Kubernetes' client cancel a request that has timed out.
+func (r dateReader) WrappedRoundTripper() http.RoundTripper { return r.next }

@@ -1,0 +1,110 @@
+package status
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
+	"github.com/sluice-kafka/sluice/internal/conditions"
+	"github.com/sluice-kafka/sluice/internal/rebalance/autorebalance"
+	"github.com/sluice-kafka/sluice/internal/rebalance/moves"
+	"github.com/sluice-kafka/sluice/internal/rebalance/strimziscaling"
+)
+
+// addScaling adds the scaling or the requested rebalance of a cluster that Strimzi runs.
+func (c *cluster) addScaling(r *Cluster) {
+	name := strimziscaling.ConfigMapName(c.name)
+	record, err := strimziscaling.ParseRecord(c.data(name))
+	item := Item{Reason: cmp.Or(record.Reason, record.State), Message: record.Message, Since: record.Since}
+	switch blocker := c.Blocker(moves.Scaling); {
+	case err != nil:
+		r.Waiting = append(r.Waiting, unreadable(name, err))
+	case record.Running() || record.Operation.Mode != "":
+		subject := record.Request.String()
+		if record.Operation.Mode != "" {
+			subject = record.Operation.String()
+		}
+		item.Message = subject + ": " + strings.TrimPrefix(item.Message, subject+": ")
+		r.Moving = append(r.Moving, withProgress(item, c.data(name)))
+	case blocker.Cause == moves.NotEnabled, blocker.Cause == moves.ReconciliationPaused, blocker.Cause == moves.NotStarted:
+		// The conditions of the Kafka say what there is to say.
+	case blocker.Blocks():
+		if record.State != strimziscaling.Paused {
+			item = Item{Reason: strimziscaling.Paused}
+		}
+		item.Message = c.describePending(record) + blocker.Explain("no replica is moved")
+		item.Next = c.resumeMoves(blocker)
+		r.Waiting = append(r.Waiting, item)
+	case record.State == "", record.State == string(apiv1.RebalanceReady), record.State == strimziscaling.Idle && c.describePending(record) == "":
+	default:
+		switch record.State {
+		case strimziscaling.CannotConnect:
+			item.Message = c.describePending(record) + item.Message
+		case string(apiv1.RebalanceProposalReady):
+			item.Message = record.Request.String() + ": " + awaitsApproval + record.Request.Message
+		case string(apiv1.RebalanceNotReady):
+			item.Message = record.Request.String() + " has failed: " + item.Message
+		}
+		c.suggest(&item, c.nextForScaling(record)...)
+		r.Waiting = append(r.Waiting, item)
+	}
+}
+
+// describePending begins a message with the operation that the pools ask for, if any.
+func (c *cluster) describePending(record strimziscaling.Record) string {
+	switch pools := autorebalance.ScalingOf(c.Pools, record.Known); {
+	case len(pools.Leaving) > 0:
+		return autorebalance.Operation{Mode: apiv1.ModeRemoveBrokers, Brokers: pools.Leaving}.String() + ": "
+	case len(pools.Gained) > 0:
+		return autorebalance.Operation{Mode: apiv1.ModeAddBrokers, Brokers: pools.Gained}.String() + ": "
+	}
+	return ""
+}
+
+func (c *cluster) nextForScaling(record strimziscaling.Record) []Step {
+	switch {
+	case record.State == strimziscaling.CannotConnect:
+		return []Step{c.repairConnection()}
+	case record.Reason == autorebalance.ReasonFailed:
+		return c.cancelScaleDown()
+	case record.State == string(apiv1.RebalanceProposalReady):
+		return []Step{
+			c.step("Read the proposal:", "get", "configmap", strimziscaling.ConfigMapName(c.name), "-o", "jsonpath={.data.proposal}"),
+			c.annotate("Approve it:", apiv1.AnnotationRebalanceApprove+"="+record.Request.ID, "--overwrite"),
+		}
+	case record.State == string(apiv1.RebalanceNotReady):
+		mode, _, _ := strings.Cut(record.Request.Text, "@")
+		return c.requestUnlessBusy("When the cause is fixed, ask for a new proposal:", mode)
+	}
+	return nil
+}
+
+// repairConnection only offers a KafkaUser that is named after Sluice: any other one is somebody else's identity.
+func (c *cluster) repairConnection() Step {
+	secret := c.Kafka.Annotations[apiv1.AnnotationTopicsCredentials]
+	own := slices.IndexFunc(c.users, func(name string) bool { return strings.Contains(name, "sluice") })
+	authenticates := slices.ContainsFunc(c.Kafka.Spec.Kafka.Listeners, func(l apiv1.KafkaListener) bool { return l.Authentication != nil })
+	ofCluster := apiv1.LabelCluster + "=" + c.name
+	switch {
+	case !authenticates || !conditions.Ready(c.Kafka.Status.Conditions):
+		return c.step("Check that the brokers run:", "get", "pods", "", "-l", ofCluster)
+	case slices.Contains(c.users, secret):
+		return c.step("Check the state and the ACLs of Sluice's user:", "describe", "kafkauser", secret)
+	case own >= 0:
+		return c.annotate("To connect as the KafkaUser "+c.users[own]+":", apiv1.AnnotationTopicsCredentials+"="+c.users[own], "--overwrite")
+	}
+	return c.step("Create a KafkaUser named sluice as in examples/beside-strimzi.yaml, unless one of these is meant for Sluice:", "get", "kafkausers", "", "-l", ofCluster)
+}
+
+// requestUnlessBusy returns no step while another request is open, because a new one would stop it.
+func (c *cluster) requestUnlessBusy(advice, mode string) []Step {
+	record, _ := strimziscaling.ParseRecord(c.data(strimziscaling.ConfigMapName(c.name)))
+	if record.Request.HasPlan() || record.Request.State == apiv1.RebalancePendingProposal {
+		return nil
+	}
+	if c.Kafka.Annotations[apiv1.AnnotationRebalanceRequest] == mode {
+		mode += "@again" // only a change of the annotation is a new request
+	}
+	return []Step{c.annotate(advice, apiv1.AnnotationRebalanceRequest+"="+mode, "--overwrite")}
+}

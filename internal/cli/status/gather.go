@@ -1,0 +1,235 @@
+package status
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+
+	admissionregistrationv1 "k8s.io/api/admissionregistration/v1"
+	appsv1 "k8s.io/api/apps/v1"
+	coordinationv1 "k8s.io/api/coordination/v1"
+	corev1 "k8s.io/api/core/v1"
+	discoveryv1 "k8s.io/api/discovery/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/types"
+
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
+	"github.com/sluice-kafka/sluice/internal/cluster/health"
+	"github.com/sluice-kafka/sluice/internal/kafka/observed"
+	"github.com/sluice-kafka/sluice/internal/rebalance/kafkarebalance"
+	"github.com/sluice-kafka/sluice/internal/rebalance/leadership"
+	"github.com/sluice-kafka/sluice/internal/rebalance/moves"
+	"github.com/sluice-kafka/sluice/internal/rebalance/strimziscaling"
+	"github.com/sluice-kafka/sluice/internal/words"
+)
+
+// input is everything that was read.
+type input struct {
+	Options
+	operators []*operator
+	clusters  []*cluster
+	unread    []Unread
+
+	foundAllOperators, kafkasWereRead bool
+}
+
+// cluster has the objects with one value of the label strimzi.io/cluster.
+type cluster struct {
+	kubectl
+	// Policy has no Kafka if there is none, or if it could not be read.
+	moves.Policy
+	name string
+	// operator is nil if none was found for the namespace. noOperator reports that there is none.
+	operator   *operator
+	noOperator bool
+
+	topics     []*apiv1.KafkaTopic
+	rebalances []*apiv1.KafkaRebalance
+	configMaps map[string]observed.Value[*corev1.ConfigMap]
+	// users are only read if Sluice cannot connect.
+	users           []string
+	namespaceObject *corev1.Namespace
+
+	kafkaWasRead, topicsWereRead bool
+}
+
+// gather fails if the API server cannot be asked at all, or if the named cluster does not exist.
+func gather(ctx context.Context, from Kubernetes, opts Options) (*input, error) {
+	r := &reader{from: from}
+	in := &input{Options: opts}
+	var kafkas apiv1.KafkaList
+	q := Query{Resource: "kafkas", Namespace: opts.Namespace}
+	err := from.List(ctx, q, &kafkas)
+	if in.kafkasWereRead = r.note("list", q, err); !in.kafkasWereRead && !errors.Is(err, ErrForbidden) {
+		return nil, err
+	}
+	in.readOperators(ctx, r)
+	in.readClusters(ctx, r, kafkas.Items)
+	if opts.Name != "" && len(in.clusters) == 0 && in.kafkasWereRead {
+		return nil, noSuchKafka(opts, kafkas.Items)
+	}
+	observed.AskEach(in.clusters, func(c *cluster) struct{} {
+		c.readDetails(ctx, r)
+		return struct{}{}
+	})
+	in.unread = r.failures()
+	return in, ctx.Err()
+}
+
+func noSuchKafka(opts Options, kafkas []apiv1.Kafka) error {
+	var names []string
+	for i := range kafkas {
+		names = append(names, kafkas[i].Name)
+	}
+	hint := ""
+	if len(names) > 0 {
+		hint = "; it has " + words.List(names, words.Few)
+	} else if opts.Namespace != "" {
+		hint = ": choose another namespace with -n, or all with -A"
+	}
+	return fmt.Errorf("there is no Kafka %s in %s%s", words.Quote(opts.Name), describeScope(opts.Namespace), hint)
+}
+
+func (in *input) readClusters(ctx context.Context, r *reader, kafkas []apiv1.Kafka) {
+	query := func(resource string) Query {
+		q := Query{Resource: resource, Namespace: in.Namespace}
+		if in.Name != "" {
+			q.Labels = map[string]string{apiv1.LabelCluster: in.Name}
+		}
+		return q
+	}
+	var topics apiv1.KafkaTopicList
+	var pools apiv1.KafkaNodePoolList
+	var rebalances apiv1.KafkaRebalanceList
+	topicsWereRead := r.list(ctx, query("kafkatopics"), &topics)
+	r.list(ctx, query("kafkanodepools"), &pools)
+	r.list(ctx, query("kafkarebalances"), &rebalances)
+
+	byName := map[types.NamespacedName]*cluster{}
+	of := func(namespace, name string) *cluster {
+		key := types.NamespacedName{Namespace: namespace, Name: name}
+		if byName[key] == nil {
+			c := &cluster{kubectl: kubectl{namespace, in.KubectlFlags}, name: name, kafkaWasRead: in.kafkasWereRead, topicsWereRead: topicsWereRead}
+			if i := slices.IndexFunc(in.operators, func(o *operator) bool { return o.watches(namespace) }); i >= 0 {
+				c.operator = in.operators[i]
+			}
+			c.noOperator = c.operator == nil && in.foundAllOperators
+			byName[key] = c
+		}
+		return byName[key]
+	}
+	for i := range kafkas {
+		if k := &kafkas[i]; in.Name == "" || k.Name == in.Name {
+			of(k.Namespace, k.Name).Kafka = k
+		}
+	}
+	for i := range topics.Items {
+		t := &topics.Items[i]
+		c := of(t.Namespace, t.Labels[apiv1.LabelCluster])
+		c.topics = append(c.topics, t)
+	}
+	for i := range pools.Items {
+		p := &pools.Items[i]
+		c := of(p.Namespace, p.Labels[apiv1.LabelCluster])
+		c.Pools = append(c.Pools, p)
+	}
+	for i := range rebalances.Items {
+		if one := &rebalances.Items[i]; !one.IsTemplate() {
+			c := of(one.Namespace, kafkarebalance.KafkaOf(one))
+			c.rebalances = append(c.rebalances, one)
+		}
+	}
+	in.clusters = slices.SortedFunc(maps.Values(byName), func(a, b *cluster) int {
+		return cmp.Or(cmp.Compare(a.namespace, b.namespace), cmp.Compare(a.name, b.name))
+	})
+}
+
+// readDetails gets ConfigMaps by name, because a list would include the stored plans.
+func (c *cluster) readDetails(ctx context.Context, r *reader) {
+	if c.Kafka == nil {
+		return
+	}
+	c.namespaceObject, _ = get[corev1.Namespace](ctx, r, Query{Resource: "namespaces", Name: c.namespace}).Get()
+	var wasRead bool
+	c.PodSets, wasRead = r.names(ctx, apiv1.GroupStrimziPodSet, apiv1.KindStrimziPodSet,
+		Query{Resource: "strimzipodsets", Namespace: c.namespace, Labels: map[string]string{apiv1.LabelCluster: c.name, apiv1.LabelKind: apiv1.KindKafka}})
+	if wasRead {
+		c.ObservedAt = r.from.Now()
+	}
+	names := []string{health.ConfigMapName(c.name), strimziscaling.ConfigMapName(c.name), leadership.ConfigMapName(c.name)}
+	for _, one := range c.rebalances {
+		if one.State() == apiv1.RebalanceRebalancing {
+			names = append(names, one.Name)
+		}
+	}
+	c.configMaps = observed.AskEach(names, func(name string) observed.Value[*corev1.ConfigMap] {
+		return get[corev1.ConfigMap](ctx, r, Query{Resource: "configmaps", Namespace: c.namespace, Name: name})
+	})
+	if record, _ := strimziscaling.ParseRecord(c.data(strimziscaling.ConfigMapName(c.name))); record.State == strimziscaling.CannotConnect {
+		c.users, _ = r.names(ctx, apiv1.Group, apiv1.KindKafkaUser,
+			Query{Resource: "kafkausers", Namespace: c.namespace, Labels: map[string]string{apiv1.LabelCluster: c.name}})
+	}
+}
+
+// data is nil for a ConfigMap that was not read, or that is left from an earlier Kafka of the same name.
+func (c *cluster) data(configMap string) map[string]string {
+	cm, _ := c.configMaps[configMap].Get()
+	if cm == nil {
+		return nil
+	}
+	if owner := metav1.GetControllerOf(cm); owner != nil && owner.Kind == apiv1.KindKafka && owner.UID != c.Kafka.UID {
+		return nil
+	}
+	return cm.Data
+}
+
+// defaultOperatorNamespace is the one in which the manual installs the chart.
+const defaultOperatorNamespace = "sluice"
+
+// readOperators tries the likely namespaces for a user who may not search all of them.
+func (in *input) readOperators(ctx context.Context, r *reader) {
+	namespaces := []string{in.OperatorNamespace}
+	if in.OperatorNamespace == "" {
+		namespaces = append(namespaces, defaultOperatorNamespace, in.Namespace)
+	}
+	failures := map[string]error{}
+	for _, namespace := range namespaces {
+		var list appsv1.DeploymentList
+		failures[namespace] = r.from.List(ctx, Query{Resource: "deployments", Namespace: namespace, Labels: map[string]string{"app.kubernetes.io/name": "sluice"}}, &list)
+		for i := range list.Items {
+			if o := newOperator(&list.Items[i], in.KubectlFlags); o != nil && (in.Namespace == "" || in.Namespace == o.namespace || o.watches(in.Namespace)) {
+				o.read(ctx, r)
+				in.operators = append(in.operators, o)
+			}
+		}
+		in.foundAllOperators = namespace == "" && failures[namespace] == nil
+		if in.foundAllOperators || len(in.operators) > 0 {
+			return
+		}
+	}
+	r.note("list", Query{Resource: "deployments", Namespace: in.OperatorNamespace}, failures[in.OperatorNamespace])
+}
+
+func (o *operator) read(ctx context.Context, r *reader) {
+	o.readAt = r.from.Now()
+	o.lease = get[coordinationv1.Lease](ctx, r, Query{Resource: "leases", Namespace: o.namespace, Name: apiv1.LeaderLease})
+	if o.isOn("webhooks", true) {
+		o.validating = get[admissionregistrationv1.ValidatingWebhookConfiguration](ctx, r,
+			Query{Resource: "validatingwebhookconfigurations", Name: cmp.Or(o.args["validating-webhook-configuration"], o.deployment.Name)})
+		o.mutating = get[admissionregistrationv1.MutatingWebhookConfiguration](ctx, r,
+			Query{Resource: "mutatingwebhookconfigurations", Name: cmp.Or(o.args["mutating-webhook-configuration"], o.deployment.Name)})
+	}
+	if hook := o.firstWebhook(); hook != nil && hook.ClientConfig.Service != nil {
+		var list discoveryv1.EndpointSliceList
+		service := hook.ClientConfig.Service
+		if r.list(ctx, Query{Resource: "endpointslices", Namespace: service.Namespace, Labels: map[string]string{discoveryv1.LabelServiceName: service.Name}}, &list) {
+			o.endpoints = observed.Known(list.Items)
+		}
+	}
+	if o.state() == Down || o.webhooks().State == Down {
+		r.list(ctx, Query{Resource: "pods", Namespace: o.namespace, Labels: o.deployment.Spec.Selector.MatchLabels}, &o.pods)
+	}
+}

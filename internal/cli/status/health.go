@@ -1,0 +1,118 @@
+package status
+
+import (
+	"fmt"
+	"slices"
+
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
+	"github.com/sluice-kafka/sluice/internal/cluster/health"
+	"github.com/sluice-kafka/sluice/internal/rebalance/moves"
+)
+
+// health trusts the ConfigMap only while an operator is known to keep it up to date.
+func (c *cluster) health() Health {
+	name := health.ConfigMapName(c.name)
+	record, err := health.ParseRecord(c.data(name))
+	unknown := Health{State: health.Unknown, Message: c.whyNotMonitored()}
+	switch {
+	case unknown.Message != "" && err == nil:
+		unknown.Message += ". The last report was " + string(record.State)
+	case unknown.Message != "":
+	case !c.configMaps[name].Known():
+		unknown.Message = "ConfigMap " + name + " could not be read"
+	case c.data(name) == nil:
+		unknown.Message = "the operator has not reported it yet"
+	case err != nil:
+		unknown.Message = fmt.Sprintf("ConfigMap %s cannot be read: %v", name, err)
+	default:
+		h := Health{State: record.State, Since: record.Since}
+		for _, p := range record.Problems {
+			h.Problems = append(h.Problems, Item{Reason: string(p.Kind), Message: p.Message, Since: p.Since, Next: c.remedy(p)})
+		}
+		return h
+	}
+	return unknown
+}
+
+// mergeWarning reports whether a warning of the Kafka belongs to a current health. Such a warning also names the pods or
+// PVCs, and can be some seconds ahead of the ConfigMap.
+func (h *Health) mergeWarning(warning Item) bool {
+	state := health.Kind(warning.Reason).State()
+	if h.Message != "" || !state.IsWorseThan(health.Unknown) {
+		return false
+	}
+	if state.IsWorseThan(h.State) {
+		h.State = state
+		h.Since = warning.Since
+	}
+	if i := slices.IndexFunc(h.Problems, func(p Item) bool { return p.Reason == warning.Reason }); i >= 0 {
+		h.Problems[i].Message = warning.Message
+	} else {
+		h.Problems = slices.Insert(h.Problems, 0, warning)
+	}
+	return true
+}
+
+func (c *cluster) whyNotMonitored() string {
+	switch {
+	case !c.kafkaWasRead:
+		return "the Kafka could not be read"
+	case c.name == "":
+		return "these resources lack the label " + apiv1.LabelCluster
+	case c.Kafka == nil:
+		return "this namespace has no Kafka of this name. For an external cluster, use sluice check"
+	case c.runBy() != runBySluice && c.Owner() != moves.SluiceBesideStrimzi:
+		return "Sluice only monitors clusters that it runs or moves replicas for (" + apiv1.AnnotationSluiceRebalance + "). For others, use sluice check"
+	case c.isOperatorDown():
+		return "the operator is not running"
+	case c.operator == nil || c.operator.state() != Running:
+		return "it is not known whether the operator is running"
+	case c.lacks(rebalanceController) && (c.runBy() != runBySluice || c.lacks(clusterController)):
+		return "the controller that reports it is disabled"
+	case c.operator.deployment.Annotations[apiv1.AnnotationReportsHealth] != "true":
+		return "this version of the operator does not report it"
+	}
+	return ""
+}
+
+func (c *cluster) remedy(p health.Problem) []Step {
+	pool, pod := c.findBroker(p.Brokers)
+	canRequest := c.Owner() == moves.SluiceBesideStrimzi && !c.UsesCruiseControl()
+	switch p.Kind {
+	case health.OfflinePartitions, health.UnderMinISR, health.UnderReplicated, health.BrokersDown, health.BrokersNotAnswering, health.DisksOffline:
+		if pod != "" {
+			return []Step{c.step("Unless the broker is just restarting, check its pod:", "describe", "pod", pod)}
+		}
+	case health.DisksNearlyFull:
+		if canRequest {
+			return c.requestUnlessBusy("Enlarge the disks, or ask for a proposal that makes room:", "relieve")
+		}
+		if pool != "" {
+			return []Step{c.step("To enlarge the disks, raise the size in spec.storage:", "edit", "kafkanodepool", pool)}
+		}
+	case health.TooFewRacks:
+		if canRequest {
+			return c.requestUnlessBusy("Ask for a proposal that spreads them over the racks:", "full")
+		}
+		return []Step{{Advice: "A KafkaRebalance spreads them over the racks."}}
+	case health.SingleReplica, health.NoSpareReplica:
+		return []Step{{Advice: "Raise spec.replicas in their KafkaTopics."}}
+	case health.LeftoverThrottles:
+		return []Step{{Advice: "Unless another tool is moving replicas, remove the throttles with sluice rebalance --stop."}}
+	case health.HiddenTopics, health.UnknownMinISR, health.UnknownThrottles:
+		return []Step{{Advice: "If this lasts, grant Sluice's Kafka user Describe and DescribeConfigs on all topics."}}
+	}
+	return nil
+}
+
+// findBroker returns the pool and the pod of the first of some brokers that a pool has.
+func (c *cluster) findBroker(brokers []int32) (pool, pod string) {
+	for _, id := range brokers {
+		for _, p := range c.Pools {
+			if slices.Contains(p.Status.NodeIDs, int64(id)) {
+				return p.Name, fmt.Sprintf("%s-%s-%d", c.name, p.Name, id)
+			}
+		}
+	}
+	return "", ""
+}

@@ -1,0 +1,224 @@
+package status
+
+import (
+	"cmp"
+	"fmt"
+	"path"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	admissionregistrationv1 "k8s.io/api/admissionregistration/v1"
+	appsv1 "k8s.io/api/apps/v1"
+	coordinationv1 "k8s.io/api/coordination/v1"
+	corev1 "k8s.io/api/core/v1"
+	discoveryv1 "k8s.io/api/discovery/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/labels"
+	"k8s.io/utils/ptr"
+
+	"github.com/sluice-kafka/sluice/internal/kafka/observed"
+	"github.com/sluice-kafka/sluice/internal/words"
+)
+
+// operator has the objects of an installation.
+type operator struct {
+	kubectl
+	deployment *appsv1.Deployment
+	image      string
+	// args are the flags of the container, without their dashes.
+	args   map[string]string
+	readAt time.Time
+
+	lease      observed.Value[*coordinationv1.Lease]
+	validating observed.Value[*admissionregistrationv1.ValidatingWebhookConfiguration]
+	mutating   observed.Value[*admissionregistrationv1.MutatingWebhookConfiguration]
+	endpoints  observed.Value[[]discoveryv1.EndpointSlice]
+	// pods are only read if something is down.
+	pods corev1.PodList
+}
+
+// newOperator returns nil for a Deployment that does not run `sluice operator`.
+func newOperator(d *appsv1.Deployment, kubectlFlags []string) *operator {
+	containers := d.Spec.Template.Spec.Containers
+	i := slices.IndexFunc(containers, func(c corev1.Container) bool { return len(c.Args) > 0 && c.Args[0] == "operator" })
+	if i < 0 {
+		return nil
+	}
+	o := &operator{kubectl: kubectl{d.Namespace, kubectlFlags}, deployment: d, image: containers[i].Image, args: map[string]string{}}
+	for _, arg := range containers[i].Args {
+		name, value, hasValue := strings.Cut(strings.TrimPrefix(arg, "--"), "=")
+		if !hasValue {
+			value = "true"
+		}
+		o.args[name] = value
+	}
+	return o
+}
+
+func (o *operator) isOn(flag string, byDefault bool) bool {
+	if on, err := strconv.ParseBool(o.args[flag]); err == nil {
+		return on
+	}
+	return byDefault
+}
+
+func (o *operator) values(flag string) []string {
+	return strings.FieldsFunc(o.args[flag], func(r rune) bool { return r == ',' })
+}
+
+// allows reports whether a flag with namespaces has one of them, or is not set.
+func (o *operator) allows(flag, namespace string) bool {
+	return o.args[flag] == "" || slices.Contains(o.values(flag), namespace)
+}
+
+func (o *operator) watches(namespace string) bool { return o.allows("watch-namespaces", namespace) }
+
+// state is that of the controllers, which run only in the replica that holds the Lease.
+func (o *operator) state() State {
+	lease, known := o.lease.Get()
+	switch {
+	case !o.isOn("leader-elect", true) && o.deployment.Status.ReadyReplicas > 0:
+		return Running
+	case !known:
+		return Unknown
+	case lease == nil || ptr.Deref(lease.Spec.HolderIdentity, "") == "" || lease.Spec.RenewTime == nil:
+		return Down
+	case o.readAt.Sub(lease.Spec.RenewTime.Time) > time.Duration(ptr.Deref(lease.Spec.LeaseDurationSeconds, 0))*time.Second:
+		return Down
+	}
+	return Running
+}
+
+// version prefers the tag of the image, which the value image.tag can set to another version than the chart's.
+func (o *operator) version() string {
+	image, _, _ := strings.Cut(path.Base(o.image), "@")
+	_, tag, _ := strings.Cut(image, ":")
+	return cmp.Or(tag, o.deployment.Labels["app.kubernetes.io/version"])
+}
+
+// firstWebhook stands for all of them: the chart gives them the same address and namespaces.
+func (o *operator) firstWebhook() *admissionregistrationv1.ValidatingWebhook {
+	if config, _ := o.validating.Get(); config != nil && len(config.Webhooks) > 0 {
+		return &config.Webhooks[0]
+	}
+	return nil
+}
+
+// admits reports whether the webhooks are known to check the changes in a namespace, which may be nil.
+func (o *operator) admits(namespace *corev1.Namespace) bool {
+	hook := o.firstWebhook()
+	if hook == nil || namespace == nil {
+		return false
+	}
+	selector, err := metav1.LabelSelectorAsSelector(hook.NamespaceSelector)
+	return err == nil && selector.Matches(labels.Set(namespace.Labels))
+}
+
+func (o *operator) webhooks() Webhooks {
+	w := Webhooks{State: Running, WarnOnly: o.isOn("warn-only", false), ReadyEndpoints: o.readyEndpoints()}
+	mutating, _ := o.mutating.Get()
+	switch hook := o.firstWebhook(); {
+	case !o.isOn("webhooks", true):
+		w.State = Disabled
+	case !o.validating.Known() || !o.mutating.Known():
+		w.State = Unknown
+	case hook == nil || mutating == nil || len(hook.ClientConfig.CABundle) == 0:
+		w.State = NotConfigured
+	case hook.ClientConfig.Service == nil:
+		w.State = External
+	case !o.endpoints.Known():
+		w.State = Unknown
+	case w.ReadyEndpoints == 0:
+		w.State = Down
+	}
+	return w
+}
+
+// readyEndpoints counts a pod with an IPv4 and an IPv6 address once.
+func (o *operator) readyEndpoints() (most int) {
+	all, _ := o.endpoints.Get()
+	ready := map[discoveryv1.AddressType]int{}
+	for i := range all {
+		for _, e := range all[i].Endpoints {
+			if ptr.Deref(e.Conditions.Ready, true) {
+				ready[all[i].AddressType]++
+			}
+		}
+		most = max(most, ready[all[i].AddressType])
+	}
+	return most
+}
+
+func (o *operator) report() Operator {
+	r := Operator{
+		Namespace: o.namespace, Name: o.deployment.Name, Version: o.version(), State: o.state(),
+		Controllers: o.values("controllers"), WatchNamespaces: o.values("watch-namespaces"), Webhooks: o.webhooks(),
+	}
+	if r.State == Down || r.Webhooks.State == Down {
+		item := Item{Reason: "OperatorDown"}
+		if lease, _ := o.lease.Get(); r.State == Down && lease != nil && lease.Spec.RenewTime != nil {
+			item.Since = lease.Spec.RenewTime.UTC().Truncate(time.Second)
+		}
+		var next Step
+		item.Message, next = o.whyDown()
+		o.suggest(&item, next)
+		r.Problems = append(r.Problems, item)
+	}
+	if r.Webhooks.State == NotConfigured {
+		r.Problems = append(r.Problems, o.whyNotConfigured())
+	}
+	return r
+}
+
+func (o *operator) whyDown() (string, Step) {
+	d := o.deployment
+	if ptr.Deref(d.Spec.Replicas, 1) == 0 {
+		return "The Deployment is scaled to 0", o.step("Start the operator:", "scale", "deployment", d.Name, "--replicas=1")
+	}
+	for i := range o.pods.Items {
+		pod := &o.pods.Items[i]
+		describe := o.step("Read the Events of the pod:", "describe", "pod", pod.Name)
+		for _, c := range pod.Status.ContainerStatuses {
+			switch ended := c.LastTerminationState.Terminated; {
+			case !c.Ready && ended != nil:
+				return fmt.Sprintf("Pod %s has exited with code %d (%s)", pod.Name, ended.ExitCode, ended.Reason),
+					o.step("Read its last log:", "logs", "", pod.Name, "-c", c.Name, "--previous", "--tail=20")
+			case c.State.Waiting != nil:
+				return fmt.Sprintf("Pod %s has not started: %s", pod.Name, cmp.Or(c.State.Waiting.Message, c.State.Waiting.Reason)), describe
+			}
+		}
+		for _, c := range pod.Status.Conditions {
+			if c.Type == corev1.PodScheduled && c.Status == corev1.ConditionFalse {
+				return fmt.Sprintf("Pod %s cannot be scheduled: %s", pod.Name, c.Message), describe
+			}
+		}
+	}
+	if d.Status.Replicas > 0 {
+		return fmt.Sprintf("The operator is not serving, with %d of %s ready", d.Status.ReadyReplicas, words.Count(d.Status.Replicas, "pod")), o.readLog()
+	}
+	message := "The Deployment has no pods"
+	for _, c := range d.Status.Conditions {
+		if c.Type == appsv1.DeploymentReplicaFailure {
+			message += ": " + c.Message
+		}
+	}
+	return message, o.step("Read the Events of the Deployment:", "describe", "deployment", d.Name)
+}
+
+func (o *operator) readLog() Step {
+	return o.step("Read the log of the operator:", "logs", "deployment/"+o.deployment.Name, "", "--tail=20")
+}
+
+func (o *operator) whyNotConfigured() Item {
+	if mutating, _ := o.mutating.Get(); mutating == nil || o.firstWebhook() == nil {
+		return Item{Reason: "WebhooksMissing", Message: "A webhook configuration does not exist",
+			Next: []Step{{Advice: "Restore it with helm upgrade, or sync the application that installs Sluice."}}}
+	}
+	next := o.readLog()
+	if o.args["cert-mode"] == "cert-manager" {
+		next = o.step("Check that cert-manager has issued the certificate:", "describe", "certificates", "")
+	}
+	return Item{Reason: "WebhookCAMissing", Message: "The webhooks have no CA bundle, so the API server cannot call them", Next: []Step{next}}
+}

@@ -1,0 +1,107 @@
+package status
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"slices"
+	"sync"
+	"time"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/runtime"
+
+	"github.com/sluice-kafka/sluice/internal/kafka/observed"
+)
+
+// Kubernetes reads from an API server. Its methods are called concurrently, and may return ErrNotFound and ErrForbidden.
+type Kubernetes interface {
+	Get(ctx context.Context, q Query, into Object) error
+	List(ctx context.Context, q Query, into ObjectList) error
+	// Now is the time of the API server.
+	Now() time.Time
+}
+
+// Object is a resource of Kubernetes.
+type Object interface {
+	runtime.Object
+	metav1.Object
+}
+
+// ObjectList is a list of resources.
+type ObjectList interface {
+	runtime.Object
+	metav1.ListInterface
+}
+
+// Query selects objects. Resource is their name in RBAC rules, for messages.
+type Query struct {
+	Resource, Namespace, Name string
+	Labels                    map[string]string
+}
+
+// Errors of Kubernetes. ErrNotFound is also for a kind that the API server does not have.
+var (
+	ErrNotFound  = errors.New("not found")
+	ErrForbidden = errors.New("forbidden")
+)
+
+// reader notes the requests that fail, so that the rest can still be shown.
+type reader struct {
+	from Kubernetes
+
+	mu     sync.Mutex
+	unread []Unread
+}
+
+// note reports whether a request has shown what exists.
+func (r *reader) note(verb string, q Query, err error) bool {
+	if err == nil || errors.Is(err, ErrNotFound) {
+		return true
+	}
+	u := Unread{Verb: verb, Resource: q.Resource, Namespace: q.Namespace}
+	if !errors.Is(err, ErrForbidden) {
+		u.Error = err.Error()
+	}
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.unread = append(r.unread, u)
+	return false
+}
+
+func (r *reader) list(ctx context.Context, q Query, into ObjectList) (wasRead bool) {
+	return r.note("list", q, r.from.List(ctx, q, into))
+}
+
+// get returns a known nil for an object that does not exist.
+func get[T any, P interface {
+	*T
+	Object
+}](ctx context.Context, r *reader, q Query) observed.Value[P] {
+	o := P(new(T))
+	switch err := r.from.Get(ctx, q, o); {
+	case err == nil:
+		return observed.Known(o)
+	case r.note("get", q, err):
+		return observed.Known[P](nil)
+	default:
+		return observed.Unknown[P](err)
+	}
+}
+
+// names lists the names of objects of a kind that has no Go type.
+func (r *reader) names(ctx context.Context, group, kind string, q Query) (names []string, wasRead bool) {
+	list := &metav1.PartialObjectMetadataList{TypeMeta: metav1.TypeMeta{APIVersion: group + "/v1", Kind: kind + "List"}}
+	wasRead = r.list(ctx, q, list)
+	for i := range list.Items {
+		names = append(names, list.Items[i].Name)
+	}
+	return names, wasRead
+}
+
+func (r *reader) failures() []Unread {
+	slices.SortFunc(r.unread, func(a, b Unread) int {
+		return cmp.Or(cmp.Compare(a.Namespace, b.Namespace), cmp.Compare(a.Resource, b.Resource), cmp.Compare(a.Verb, b.Verb), cmp.Compare(a.Error, b.Error))
+	})
+	return slices.Compact(r.unread)
+}

@@ -1,0 +1,202 @@
+package status
+
+import (
+	"context"
+	"errors"
+	"io"
+	"os"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"k8s.io/utils/clock"
+
+	"github.com/sluice-kafka/sluice/internal/cluster/health"
+)
+
+const (
+	scaledDown   = `{spec: {replicas: 3}}`
+	expiredLease = `{spec: {renewTime: "2026-01-01T11:50:00.000000Z"}}`
+	emptying     = `{data: {state: EmptyingBrokers, brokers: "3", completedByteMovementPercentage: "42", estimatedTimeToCompletionInMinutes: "39",
+		message: "42% of 380 GB copied, 210 of 512 partitions done, 95 MB/s, about 39m left"}}`
+	annotateKafka = "kubectl annotate kafka shop -n kafka "
+)
+
+func TestCauseAndNextStep(t *testing.T) {
+	rebalance := func(state string) string {
+		return `{kind: KafkaRebalance, metadata: {name: even}, status: {conditions: [{type: ` + state + `, status: "True"}]}}`
+	}
+	problem := func(kind health.Kind) string {
+		return `{data: {state: ` + string(kind.State()) + `, problems: '[{"kind": "` + string(kind) + `", "message": "text", "brokers": [2]}]'}}`
+	}
+	for name, test := range map[string]struct {
+		changes
+		want []string
+	}{
+		"nothing to do": {},
+		"no credentials, and a user for Sluice": {
+			changes{"scaling": `{data: {state: CannotConnect}}`, "user": `{kind: KafkaUser, metadata: {name: sluice}}`},
+			[]string{"CannotConnect", annotateKafka + "sluice.dev/topics-credentials=sluice --overwrite"}},
+		"the credentials of others are not offered": {
+			changes{"scaling": `{data: {state: CannotConnect}}`, "user": `{kind: KafkaUser, metadata: {name: admin}}`},
+			[]string{"CannotConnect", "kubectl get kafkausers -n kafka -l strimzi.io/cluster=shop"}},
+		"a scale-down that does not fit": {
+			changes{"pool": scaledDown, "scaling": `{data: {state: Waiting, reason: RebalanceFailed}}`},
+			[]string{"RebalanceFailed", "kubectl scale kafkanodepool brokers -n kafka --replicas=4"}},
+		"a scale-down that only waits":                   {changes{"pool": scaledDown, "scaling": `{data: {state: Waiting}}`}, []string{"Waiting"}},
+		"an empty broker that Strimzi has yet to remove": {changes{"pool": scaledDown}, []string{"Idle"}},
+		"paused moves": {
+			changes{"kafka": `{metadata: {annotations: {sluice.dev/pause-rebalance: "true"}}}`},
+			[]string{"Paused", annotateKafka + "sluice.dev/pause-rebalance-"}},
+		"a failed request needs another text": {
+			changes{"kafka": `{metadata: {annotations: {sluice.dev/rebalance-request: full}}}`, "scaling": `{data: {state: NotReady, request: full, requestState: NotReady}}`},
+			[]string{"NotReady", annotateKafka + "sluice.dev/rebalance-request=full@again --overwrite"}},
+		"a record of a later version": {changes{"scaling": `{data: {state: Hovering}}`}, []string{"RecordUnreadable"}},
+		"a proposal": {changes{"rebalance": rebalance("ProposalReady")}, []string{"ProposalReady",
+			"kubectl describe kafkarebalance even -n kafka", "kubectl annotate kafkarebalance even -n kafka strimzi.io/rebalance=approve --overwrite"}},
+		"a finished rebalance": {changes{"rebalance": rebalance("Ready")}, nil},
+		"a conflict is solved without a deletion": {
+			changes{"topic": `{status: {conditions: [{type: Ready, status: "False", reason: ResourceConflict}]}}`},
+			[]string{"ResourceConflict", "kubectl annotate kafkatopic orders -n kafka strimzi.io/managed=false --overwrite"}},
+		"a topic whose status is outdated": {
+			changes{"topic": `{metadata: {generation: 2}}`}, []string{"Pending", "kubectl get events -n kafka --field-selector involvedObject.name=shop"}},
+		"a topic of no Kafka":  {changes{"stray": `{kind: KafkaTopic, metadata: {name: stray, labels: {strimzi.io/cluster: shpo}}}`}, []string{"Pending"}},
+		"an offline partition": {changes{"health": problem(health.OfflinePartitions)}, []string{"OfflinePartitions", "kubectl describe pod shop-brokers-2 -n kafka"}},
+		"a full disk":          {changes{"health": problem(health.DisksNearlyFull)}, []string{"DisksNearlyFull", annotateKafka + "sluice.dev/rebalance-request=relieve --overwrite"}},
+		"an open request is not replaced": {
+			changes{"health": problem(health.DisksNearlyFull), "scaling": `{data: {state: Waiting, request: full, requestState: PendingProposal}}`},
+			[]string{"DisksNearlyFull", "Waiting"}},
+		"moves do not continue without the operator": {
+			changes{"lease": expiredLease, "deployment": `{spec: {replicas: 0}}`, "scaling": emptying},
+			[]string{"OperatorDown", "kubectl scale deployment sluice -n sluice --replicas=1", "OperatorDown"}},
+		"an operator that crashes": {
+			changes{"endpoints": "", "pod": `{apiVersion: v1, kind: Pod, metadata: {name: sluice-a, namespace: sluice},
+				status: {containerStatuses: [{name: sluice, lastState: {terminated: {exitCode: 137, reason: OOMKilled}}}]}}`},
+			[]string{"OperatorDown", "kubectl logs sluice-a -n sluice -c sluice --previous --tail=20"}},
+		"a deleted webhook configuration": {changes{"validating": ""}, []string{"WebhooksMissing"}},
+		"no operator":                     {changes{"deployment": ""}, []string{"NotInstalled"}},
+		"a controller that is disabled": {
+			changes{"podset": "", "kafka": `{metadata: {annotations: {sluice.dev/managed: "true", sluice.dev/rebalance: ""}}}`}, []string{"ControllerDisabled"}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			if got := outline(newKubernetes(t, test.changes).report(t)); !slices.Equal(got, test.want) {
+				t.Errorf("got %q, want %q", got, test.want)
+			}
+		})
+	}
+}
+
+func TestHealthIsUnknownUnlessAnOperatorKeepsItCurrent(t *testing.T) {
+	withArgs := func(args string) string {
+		return `{spec: {template: {spec: {containers: [{args: [operator, ` + args + `]}]}}}}`
+	}
+	for name, changed := range map[string]changes{
+		"no report":            {"health": ""},
+		"an unreadable report": {"health": `{data: {problems: "{"}}`},
+		"an earlier Kafka's":   {"health": `{metadata: {ownerReferences: [{kind: Kafka, name: shop, uid: earlier, controller: true}]}}`},
+		"an expired lease":     {"lease": expiredLease},
+		"a released lease":     {"lease": `{spec: {holderIdentity: ""}}`},
+		"no lease":             {"lease": ""},
+		"no operator":          {"deployment": ""},
+		"a rollback":           {"deployment": `{metadata: {annotations: null}}`},
+		"no such controller":   {"deployment": withArgs("--controllers=cluster")},
+		"another namespace":    {"deployment": withArgs("--controllers=rebalance, --watch-namespaces=other")},
+		"no annotation":        {"kafka": `{metadata: {annotations: null}}`},
+	} {
+		if h := newKubernetes(t, changed).report(t).Clusters[0].Health; h.State != health.Unknown || h.Message == "" {
+			t.Errorf("%s: %+v", name, h)
+		}
+	}
+}
+
+func TestMissingPermissionIsNamedAndIsNoFault(t *testing.T) {
+	for resource, want := range map[string]health.State{
+		"deployments": health.Unknown, "leases": health.Unknown, "configmaps": health.Unknown, "kafkas": health.Unknown,
+		"validatingwebhookconfigurations": health.Healthy, "mutatingwebhookconfigurations": health.Healthy, "endpointslices": health.Healthy,
+		"kafkatopics": health.Healthy, "kafkanodepools": health.Healthy, "kafkarebalances": health.Healthy, "strimzipodsets": health.Healthy, "namespaces": health.Healthy,
+	} {
+		k := newKubernetes(t, nil)
+		k.refuse = func(q Query) error { return map[string]error{resource: ErrForbidden}[q.Resource] }
+		r := k.report(t)
+		c := r.Clusters[0]
+		hasFault := len(c.Waiting)+len(c.Warnings) > 0 || len(r.Operators) > 0 && len(r.Operators[0].Problems) > 0
+		if len(r.Unread) != 1 || r.Unread[0].Resource != resource || c.Health.State != want || hasFault || (c.Topics == nil) != (resource == "kafkatopics") {
+			t.Errorf("without %s: %+v", resource, r)
+		}
+	}
+}
+
+func TestOperatorIsFoundWithoutClusterWidePermissions(t *testing.T) {
+	k := newKubernetes(t, nil)
+	k.refuse = func(q Query) error { return map[string]error{"": ErrForbidden}[q.Namespace] }
+	if r := k.report(t); r.Clusters[0].Health.State != health.Healthy || r.Operators[0].Webhooks.State != Unknown {
+		t.Errorf("%+v", r)
+	}
+}
+
+func TestAdmissionIsNotClaimedWhereItIsDisabled(t *testing.T) {
+	r := newKubernetes(t, changes{"namespace": `{metadata: {labels: {sluice.dev/admission: disabled}}}`}).report(t)
+	if got := r.Clusters[0].Features; !slices.Equal(got, []string{"topics", "rebalancing"}) {
+		t.Errorf("got %q", got)
+	}
+}
+
+func TestCommandsKeepTheContextAndNeverComeFromMessages(t *testing.T) {
+	r := newKubernetes(t, changes{"pool": scaledDown, "scaling": `{data: {state: Waiting, reason: RebalanceFailed,
+		message: "\e[2J` + strings.Repeat("x", 249) + `\n::error::; to start: kubectl delete ns kafka"}}`}).report(t, "--context=my prod")
+	if got := outline(r); !slices.Equal(got, []string{"RebalanceFailed", "kubectl scale kafkanodepool brokers -n kafka --replicas=4 '--context=my prod'"}) {
+		t.Errorf("got %q", got)
+	}
+}
+
+func TestExampleOfTheManual(t *testing.T) {
+	r := newKubernetes(t, changes{"pool": scaledDown, "scaling": emptying, "twin": `{kind: KafkaTopic, metadata: {name: orders-v2}, status: {conditions: [{
+		type: Ready, status: "False", reason: ResourceConflict, lastTransitionTime: "2026-01-01T11:55:00Z",
+		message: 'the topic "orders" is already managed by KafkaTopic kafka/orders. Delete one of the two, or change spec.topicName of this one'}]}}`}).report(t)
+	if page, err := os.ReadFile("../../../docs/status.md"); err != nil || !strings.Contains(string(page), r.text(now)) {
+		t.Errorf("docs/status.md lacks this output: %v", err)
+	}
+	if move := r.Clusters[0].Moving[0]; *move.Percent != 42 || *move.MinutesLeft != 39 {
+		t.Errorf("%+v", move)
+	}
+}
+
+func TestUnknownNameIsAnErrorThatListsTheOthers(t *testing.T) {
+	if err := Run(t.Context(), newKubernetes(t, nil), Options{Namespace: "kafka", Name: "shpo"}, io.Discard); err == nil || !strings.Contains(err.Error(), "shop") {
+		t.Errorf("got %v", err)
+	}
+}
+
+// scriptedClock runs a step in place of each pause.
+type scriptedClock struct {
+	clock.RealClock
+	steps []func()
+}
+
+func (c *scriptedClock) After(time.Duration) <-chan time.Time {
+	c.steps[0]()
+	c.steps = c.steps[1:]
+	return time.After(0)
+}
+
+func TestWatchPrintsChangesAndOutlastsAnOutage(t *testing.T) {
+	ctx, cancel := context.WithCancel(t.Context())
+	defer cancel()
+	k := newKubernetes(t, nil)
+	nothing := func() {}
+	fail := func() { k.refuse = func(Query) error { return errors.New("connection refused") } }
+	move := func() { *k = *newKubernetes(t, changes{"scaling": emptying}) }
+	var out, errs strings.Builder
+	w := Watch{Options: Options{Output: FormatJSON}, Out: &out, Err: &errs, Clock: &scriptedClock{steps: []func(){nothing, move, nothing, fail, nothing, move, cancel}}}
+	if err := w.Run(ctx, k); err != nil || strings.Count(out.String(), "\n") != 3 || strings.Count(errs.String(), "\n") != 1 {
+		t.Errorf("%v\n%s%s", err, &out, &errs)
+	}
+}
+
+func TestWarningThatIsAheadOfTheReportCountsForTheHealth(t *testing.T) {
+	c := newKubernetes(t, changes{"kafka": `{status: {conditions: [{type: Warning, status: "True", reason: OfflinePartitions}]}}`}).report(t).Clusters[0]
+	if c.Health.State != health.Unavailable || len(c.Health.Problems) != 1 || len(c.Warnings) > 0 {
+		t.Errorf("%+v", c)
+	}
+}

@@ -1,0 +1,179 @@
+package status
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"k8s.io/apimachinery/pkg/util/duration"
+
+	"github.com/sluice-kafka/sluice/internal/cluster/health"
+	"github.com/sluice-kafka/sluice/internal/rebalance/strimziscaling"
+	"github.com/sluice-kafka/sluice/internal/words"
+)
+
+// Limits that keep a cluster on one screen. The JSON output has everything.
+const (
+	maxTopics  = 3
+	maxItems   = 5
+	maxMessage = 800
+)
+
+type page struct {
+	words.Page
+	now time.Time
+	// suggested has the steps that were printed, because several problems can have one cause.
+	suggested map[string]bool
+}
+
+func (r *Report) text(now time.Time) string {
+	p := &page{now: now}
+	for i := range r.Operators {
+		p.operator(&r.Operators[i])
+	}
+	for _, note := range r.Notes {
+		p.heading(note.Message + ".")
+	}
+	for i := range r.Clusters {
+		p.cluster(&r.Clusters[i])
+	}
+	p.unread(r.Unread)
+	return p.String()
+}
+
+func (p *page) heading(text string) {
+	if p.Len() > 0 {
+		p.WriteString("\n")
+	}
+	p.Paragraph("", text)
+	p.suggested = map[string]bool{}
+}
+
+func margin(label string) string { return fmt.Sprintf("  %-13s", label) }
+
+func (p *page) row(label, text string) { p.Paragraph(margin(label), text) }
+
+func (p *page) age(since time.Time) string { return duration.HumanDuration(max(0, p.now.Sub(since))) }
+
+func (p *page) operator(o *Operator) {
+	p.heading(fmt.Sprintf("Operator %s/%s, version %s", o.Namespace, o.Name, o.Version))
+	state := map[State]string{Running: "running", Down: "NOT RUNNING", Unknown: "enabled, but not known to run"}[o.State]
+	p.row("Controllers", state+": "+cmp.Or(strings.Join(o.Controllers, ", "), "none"))
+	webhooks := map[State]string{
+		Running:       "configured, " + words.Count(o.Webhooks.ReadyEndpoints, "ready endpoint"),
+		Down:          "NO READY ENDPOINT, so changes to Kafka resources are refused",
+		External:      "configured with a URL, which has no endpoints to check",
+		NotConfigured: "NOT CONFIGURED",
+		Disabled:      "disabled",
+		Unknown:       "unknown",
+	}[o.Webhooks.State]
+	if o.Webhooks.WarnOnly {
+		webhooks += " (warn-only mode)"
+	}
+	p.row("Webhooks", webhooks)
+	if len(o.WatchNamespaces) > 0 {
+		p.row("Namespaces", words.List(o.WatchNamespaces, words.Few))
+	}
+	p.items("Problem", o.Problems, maxItems)
+}
+
+func (p *page) cluster(c *Cluster) {
+	title := "Kafka " + c.Namespace + "/" + cmp.Or(c.Name, "(none)")
+	if c.RunBy == runByStrimzi || c.RunBy == runBySluice {
+		title += ", run by " + c.RunBy + map[bool]string{true: ", ready", false: ", NOT READY"}[c.Ready]
+	}
+	p.heading(title)
+	if len(c.Features) > 0 {
+		p.row("Sluice does", strings.Join(c.Features, ", "))
+	}
+	p.health(c.Health, slices.ContainsFunc(c.Waiting, func(item Item) bool { return item.Reason == strimziscaling.CannotConnect }))
+	p.topics(c.Topics)
+	p.items("Moving", c.Moving, maxItems)
+	p.items("Waiting", c.Waiting, maxItems)
+	p.items("Warning", c.Warnings, maxItems)
+}
+
+func (p *page) health(h Health, connectionIsExplained bool) {
+	if h.Message != "" {
+		p.row("Health", fmt.Sprintf("%s: %s.", h.State, h.Message))
+	} else {
+		p.row("Health", fmt.Sprintf("%s for %s", h.State, p.age(h.Since)))
+	}
+	for _, problem := range h.Problems {
+		if connectionIsExplained && problem.Reason == string(health.NotObserved) {
+			problem.Message = "Sluice cannot read the cluster, for the reason below"
+		}
+		label := "Problem"
+		if health.Kind(problem.Reason).State() == health.Healthy {
+			label = "Risk"
+		}
+		if label == "Risk" || problem.Since.Equal(h.Since) {
+			problem.Since = time.Time{}
+		}
+		p.item(label, problem)
+	}
+}
+
+func (p *page) topics(t *Topics) {
+	if t == nil {
+		p.row("Topics", "unknown")
+		return
+	}
+	text := fmt.Sprintf("%d of %d ready", t.Ready, t.Total)
+	if t.Total == 0 {
+		text = "no KafkaTopics"
+	}
+	if t.Paused > 0 {
+		text += fmt.Sprintf(", %d paused", t.Paused)
+	}
+	if t.Unmanaged > 0 {
+		text += fmt.Sprintf(", %d unmanaged", t.Unmanaged)
+	}
+	p.row("Topics", text)
+	p.items("Not ready", t.NotReady, maxTopics)
+}
+
+func (p *page) items(label string, items []Item, limit int) {
+	for _, item := range items[:min(len(items), limit)] {
+		p.item(label, item)
+	}
+	if more := len(items) - limit; more > 0 {
+		p.row(label, fmt.Sprintf("%d more; -o json lists all.", more))
+	}
+}
+
+func (p *page) item(label string, item Item) {
+	text := words.CutMiddle(item.Message, maxMessage)
+	if item.Object != "" {
+		text = item.Object + ": " + text
+	}
+	if !item.Since.IsZero() {
+		text = "(for " + p.age(item.Since) + ") " + text
+	}
+	p.row(label, text)
+	for _, step := range item.Next {
+		if p.suggested[step.Advice+step.Command] {
+			continue
+		}
+		p.suggested[step.Advice+step.Command] = true
+		if p.row("  Next", step.Advice); len(step.args) > 0 {
+			p.Command(margin("")+"  ", step.args...)
+		}
+	}
+}
+
+func (p *page) unread(all []Unread) {
+	if len(all) > 0 {
+		p.heading("This status is incomplete")
+	}
+	for _, u := range all {
+		request := fmt.Sprintf("%s %s in %s", u.Verb, u.Resource, describeScope(u.Namespace))
+		if u.Error == "" {
+			p.row("Forbidden", request)
+		} else {
+			p.row("Failed", request+": "+u.Error)
+		}
+	}
+}

@@ -1,0 +1,85 @@
+package status
+
+import (
+	"fmt"
+	"slices"
+
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
+	"github.com/sluice-kafka/sluice/internal/topic/topicplan"
+)
+
+// addTopics lists the topics that have failed before those that only wait for their turn.
+func (c *cluster) addTopics(r *Cluster) {
+	if !c.topicsWereRead {
+		return
+	}
+	r.Topics = &Topics{Total: len(c.topics)}
+	var pending []Item
+	for _, t := range c.topics {
+		condition, hasFailed := unreadyCondition(t.Status.Conditions)
+		object := apiv1.KindKafkaTopic + "/" + t.Name
+		switch state := topicplan.StateOf(t); {
+		case state == topicplan.StateReady:
+			r.Topics.Ready++
+		case state == topicplan.StatePaused:
+			r.Topics.Paused++
+		case state == topicplan.StateUnmanaged:
+			r.Topics.Unmanaged++
+		case hasFailed && state != topicplan.StatePending:
+			item := itemOf(condition)
+			item.Object = object
+			item.Next = c.nextForTopic(t, item.Reason)
+			r.Topics.NotReady = append(r.Topics.NotReady, item)
+		case state == topicplan.StateDeleting:
+			pending = append(pending, Item{Reason: "Deleting", Object: object, Message: "it is being deleted", Since: t.DeletionTimestamp.UTC()})
+		default:
+			pending = append(pending, Item{Reason: "Pending", Object: object, Message: "its last change has not been applied yet"})
+		}
+		addReplicasChange(r, object, t.Status.ReplicasChange)
+	}
+	if len(pending) > 0 {
+		pending[0].Next = c.nextForPendingTopics()
+	}
+	r.Topics.NotReady = append(r.Topics.NotReady, pending...)
+}
+
+func addReplicasChange(r *Cluster, object string, change *apiv1.ReplicasChange) {
+	if change == nil {
+		return
+	}
+	item := Item{Reason: "ReplicasChanging", Object: object, Message: fmt.Sprint("changing the replication factor to ", change.TargetReplicas)}
+	if change.Message != "" {
+		item.Message += ": " + change.Message
+	}
+	if change.State == topicplan.ChangeOngoing {
+		r.Moving = append(r.Moving, item)
+	} else {
+		r.Waiting = append(r.Waiting, item)
+	}
+}
+
+func (c *cluster) nextForTopic(t *apiv1.KafkaTopic, reason string) []Step {
+	switch reason {
+	case apiv1.ReasonResourceConflict:
+		// A plain deletion would delete the topic if the other resource has gone since this status was written.
+		return []Step{c.step("To leave the topic to the other resource, so that this one can be deleted safely:",
+			"annotate", "kafkatopic", t.Name, apiv1.AnnotationManaged+"=false", "--overwrite")}
+	case apiv1.ReasonKafkaError:
+		return []Step{c.step("Compare its spec with Kafka's answer:", "describe", "kafkatopic", t.Name)}
+	case apiv1.ReasonNotSupported, apiv1.ReasonInvalidConfig, apiv1.ReasonInternalError, apiv1.ReasonKafkaNotFound:
+		return []Step{c.step("Correct its manifest, or the resource itself:", "edit", "kafkatopic", t.Name)}
+	}
+	return nil
+}
+
+func (c *cluster) nextForPendingTopics() []Step {
+	switch {
+	case c.Kafka == nil || c.isOperatorDown() || c.hasStrimziTopicOperator() || c.lacks(topicController):
+		return nil
+	case c.Kafka.TopicsHandedOver():
+		return []Step{c.step("If this lasts, read the Events of the Kafka:", "get", "events", "", "--field-selector", "involvedObject.name="+c.name)}
+	case slices.ContainsFunc(c.topics, func(t *apiv1.KafkaTopic) bool { return len(t.Status.Conditions) > 0 }):
+		return nil // a standalone topic operator is at work
+	}
+	return []Step{c.annotate("The Kafka has no topic operator. To have Sluice manage its topics:", apiv1.AnnotationSluiceTopics+"=true", "--overwrite")}
+}

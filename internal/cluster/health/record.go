@@ -1,0 +1,138 @@
+package health
+
+import (
+	"encoding/json"
+	"fmt"
+	"maps"
+	"slices"
+	"time"
+)
+
+// State sums up the health of a cluster.
+type State string
+
+// States, from the worst to the best.
+const (
+	// Unavailable clusters have partitions that are offline, or that refuse writes with acks=all.
+	Unavailable State = "Unavailable"
+	// Degraded clusters serve all partitions, but lack replicas, brokers, disks or disk space.
+	Degraded State = "Degraded"
+	// Unknown clusters have no known problem, but could not be observed completely.
+	Unknown State = "Unknown"
+	// Healthy clusters have nothing broken. They may have risks, such as topics with one replica.
+	Healthy State = "Healthy"
+)
+
+var states = []State{Unavailable, Degraded, Unknown, Healthy}
+
+// IsWorseThan compares two states.
+func (s State) IsWorseThan(other State) bool {
+	return slices.Index(states, s) < slices.Index(states, other)
+}
+
+// State returns the state of a cluster that has only this kind of problem.
+func (k Kind) State() State {
+	switch k {
+	case OfflinePartitions, UnderMinISR:
+		return Unavailable
+	case UnderReplicated, BrokersDown, DisksOffline, DisksNearlyFull:
+		return Degraded
+	case SingleReplica, NoSpareReplica, TooFewRacks, DependsOnOneRack, LeftoverThrottles:
+		return Healthy
+	}
+	return Unknown
+}
+
+// IsPartOfARestart reports whether every rolling restart causes this kind of problem.
+func (k Kind) IsPartOfARestart() bool {
+	return k == UnderReplicated || k == BrokersDown || k == BrokersNotAnswering
+}
+
+// Record is the health of a cluster as the operator publishes it in a ConfigMap. It has no time of observation, so that
+// it changes only when the health does.
+type Record struct {
+	State State
+	Since time.Time
+	// Problems have the most urgent first.
+	Problems []Problem
+}
+
+// Problem is a Finding without its lists of partitions and topics, which might not fit into a ConfigMap.
+type Problem struct {
+	Kind    Kind      `json:"kind"`
+	Message string    `json:"message"`
+	Brokers []int32   `json:"brokers,omitempty"`
+	Since   time.Time `json:"since"`
+}
+
+// ConfigMapName is the name of the ConfigMap with the Record of a Kafka.
+func ConfigMapName(kafka string) string { return kafka + "-sluice-health" }
+
+// Keys of the ConfigMap.
+const (
+	keyState    = "state"
+	keySince    = "since"
+	keyProblems = "problems"
+)
+
+// Findings returns all lists of the report as one.
+func (r Report) Findings() []Finding { return slices.Concat(r.Broken, r.Risks, r.Unknown) }
+
+// Next returns the record after an observation. A state or a problem that continues keeps its time.
+func (r Record) Next(found []Finding, now time.Time) Record {
+	now = now.UTC().Truncate(time.Second)
+	next := Record{State: Healthy, Since: now, Problems: []Problem{}}
+	for _, f := range found {
+		p := Problem{Kind: f.Kind, Message: f.Message, Brokers: f.Brokers, Since: now}
+		if i := slices.IndexFunc(r.Problems, func(before Problem) bool { return before.Kind == f.Kind }); i >= 0 {
+			p.Since = r.Problems[i].Since
+		}
+		next.Problems = append(next.Problems, p)
+	}
+	slices.SortStableFunc(next.Problems, func(a, b Problem) int {
+		return slices.Index(states, a.Kind.State()) - slices.Index(states, b.Kind.State())
+	})
+	if len(next.Problems) > 0 {
+		next.State = next.Problems[0].Kind.State()
+	}
+	if next.State == r.State {
+		next.Since = r.Since
+	}
+	return next
+}
+
+// Data returns the ConfigMap's data. Keys that it does not know stay as before.
+func (r Record) Data(before map[string]string) map[string]string {
+	problems, err := json.MarshalIndent(r.Problems, "", "  ")
+	if err != nil {
+		panic(err) // only for a year after 9999
+	}
+	data := map[string]string{}
+	maps.Copy(data, before)
+	data[keyState] = string(r.State)
+	data[keySince] = r.Since.Format(time.RFC3339)
+	data[keyProblems] = string(problems)
+	return data
+}
+
+// ParseRecord reads what Data wrote. The error names a value that it cannot read.
+func ParseRecord(data map[string]string) (r Record, err error) {
+	invalid := func(key string) (Record, error) {
+		return Record{}, fmt.Errorf("data.%s has the unknown value %.80q", key, data[key])
+	}
+	if r.State = State(data[keyState]); !slices.Contains(states, r.State) {
+		return invalid(keyState)
+	}
+	if r.Since, err = time.Parse(time.RFC3339, data[keySince]); err != nil {
+		return invalid(keySince)
+	}
+	if json.Unmarshal([]byte(data[keyProblems]), &r.Problems) != nil {
+		return invalid(keyProblems)
+	}
+	for i := range r.Problems {
+		if _, err := r.Problems[i].Since.MarshalJSON(); err != nil { // Go reads time zones that it cannot write
+			return invalid(keyProblems)
+		}
+	}
+	return r, nil
+}

@@ -1,0 +1,60 @@
+package words
+
+import (
+	"slices"
+	"strings"
+	"unicode/utf8"
+)
+
+// Wrap escapes a text, and breaks it into lines between words. The first line and the others each have a prefix.
+func Wrap(first, others, text string, width int) string {
+	fields := strings.Fields(text)
+	for i := range fields {
+		fields[i] = Line(fields[i]) // any of them may begin a line
+	}
+	return strings.Join(fill(first, others, fields, width), "\n") + "\n"
+}
+
+func fill(first, others string, fields []string, width int) (lines []string) {
+	line := first
+	for i, field := range fields {
+		switch {
+		case i == 0:
+			line += field
+		case utf8.RuneCountInString(line)+1+utf8.RuneCountInString(field) > width:
+			lines = append(lines, line)
+			line = others + field
+		default:
+			line += " " + field
+		}
+	}
+	return append(lines, line)
+}
+
+// PageWidth is the number of columns of a Page.
+const PageWidth = 80
+
+// Page is a report for a terminal.
+type Page struct{ strings.Builder }
+
+// Paragraph escapes and wraps a text, and splits words that are longer than a line. Further lines are indented as far as
+// the prefix of the first.
+func (p *Page) Paragraph(prefix, text string) {
+	var pieces []string
+	for word := range strings.FieldsSeq(text) {
+		for piece := range slices.Chunk([]rune(Line(word)), PageWidth-len(prefix)) {
+			pieces = append(pieces, string(piece))
+		}
+	}
+	p.WriteString(Wrap(prefix, strings.Repeat(" ", len(prefix)), strings.Join(pieces, " "), PageWidth))
+}
+
+// Command writes a Command, and continues it with backslashes. An argument that is longer than a line stays whole.
+func (p *Page) Command(indent string, args ...string) {
+	const continuation = ` \`
+	quoted := make([]string, len(args))
+	for i, arg := range args {
+		quoted[i] = quoteForShell(arg)
+	}
+	p.WriteString(strings.Join(fill(indent, indent+"  ", quoted, PageWidth-len(continuation)), continuation+"\n") + "\n")
+}
