@@ -50,7 +50,7 @@ $(VALE):
 build: ## Build bin/sluice
 	go build -o bin/sluice ./cmd/sluice
 
-# docs/releases.md describes these targets and variables.
+# docs/contributing/releases.md describes these targets and variables.
 VERSION   = $(shell sed -n 's/^appVersion: //p' charts/sluice/Chart.yaml | tr -d '"')
 PLATFORMS = linux/amd64 linux/arm64 darwin/amd64 darwin/arm64
 ARCHS     = amd64 arm64
@@ -90,7 +90,7 @@ generate: generate-chart $(CONTROLLER_GEN) ## Generate deep copies, the CRDs, th
 	@tmp=$$(mktemp -d); trap 'rm -rf "$$tmp"' EXIT; \
 	$(CONTROLLER_GEN) crd:headerFile=/dev/null paths=./api/v1 output:crd:dir=$$tmp && \
 	go run ./api/crdgen $$tmp internal/kube/crds
-	go run ./internal/rulesdoc docs
+	go run ./internal/rulesdoc docs/reference
 
 .PHONY: generate-chart
 generate-chart: $(HELM_DOCS)
@@ -130,7 +130,7 @@ verify: verify-releases ## Generate, format and tidy; fail if a file changed, a 
 	  git status --short; git diff --stat; exit 1; \
 	fi; echo "verify: nothing to change"
 
-# docs/releases.md describes these two targets. Only the second needs git.
+# docs/contributing/releases.md describes these two targets. Only the second needs git.
 SURFACE = go run -C .tools/surface .
 .PHONY: verify-releases record-release
 verify-releases: ## Fail if a flag, value, annotation, metric, reason, rule or Go name of a release is gone

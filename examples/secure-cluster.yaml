@@ -1,5 +1,5 @@
 # A cluster whose clients authenticate with certificates or passwords. It needs cert-manager;
-# docs/tls.md describes how to create users and connect.
+# docs/guides/tls.md describes how to create users and connect.
 apiVersion: kafka.strimzi.io/v1
 kind: Kafka
 metadata:

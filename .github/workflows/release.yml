@@ -1,4 +1,4 @@
-# Publishes and signs a release. Signatures contain the name of this file: see docs/releases.md.
+# Publishes and signs a release. Signatures contain the name of this file: see docs/contributing/releases.md.
 name: release
 on:
   push:

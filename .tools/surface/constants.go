@@ -29,9 +29,9 @@ var (
 // addConstants adds the annotations, metrics, variables, reasons and rules. They are the constant
 // strings that the product uses: a constant that is only declared does not count.
 func (n names) addConstants(source string, m module) error {
-	// Tests hold these pages equal to the code. Older releases have only the first, or neither.
+	// Tests hold these pages equal to the code. Releases up to 0.2.0 have them outside of reference, or lack them.
 	var pages string
-	for _, name := range []string{"monitoring.md", "conditions.md"} {
+	for _, name := range []string{"monitoring.md", "conditions.md", "reference/monitoring.md", "reference/conditions.md"} {
 		page, err := os.ReadFile(filepath.Join(source, "docs", name))
 		if err != nil && !errors.Is(err, fs.ErrNotExist) {
 			return err

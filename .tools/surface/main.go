@@ -1,5 +1,5 @@
 // Command surface records what a release offers, and checks that a source tree still offers it.
-// docs/releases.md describes the rules.
+// docs/contributing/releases.md describes the rules.
 //
 //	surface record SOURCE FOLDER
 //	surface check SOURCE FOLDER...
@@ -74,7 +74,7 @@ func check(source string, folders []string) error {
 	}
 	if len(problems) > 0 {
 		return fmt.Errorf("this breaks what a release offered:\n%s\n"+
-			"Keep the old form beside the new one: see \"What a release promises\" in docs/releases.md", strings.Join(problems, "\n"))
+			"Keep the old form beside the new one: see \"What a release promises\" in docs/contributing/releases.md", strings.Join(problems, "\n"))
 	}
 	fmt.Printf("surface: nothing is missing of %d releases\n", len(folders))
 	return nil

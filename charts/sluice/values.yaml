@@ -16,7 +16,7 @@ watchNamespaces: []
 rbac:
   # -- Built-in roles of Kubernetes that get permissions for Kafka resources: `view` reads them,
   # `edit` also writes KafkaTopics, and Kubernetes gives both to `admin`. Add `admin` to let it write
-  # all kinds, after reading docs/security.md. Not with `watchNamespaces`.
+  # all kinds, after reading docs/explanation/security.md. Not with `watchNamespaces`.
   aggregateTo: [view, edit]
 
 image:
@@ -48,14 +48,14 @@ externalClusters: []
 #     namespaces: [kafka]
 #     bootstrapServers: ["kafka-1.example.com:9092"]
 # The following is optional. The Secrets are in the namespace of the operator, which gets
-# permission to read them. docs/credentials.md lists the keys of credentials.
+# permission to read them. docs/guides/credentials.md lists the keys of credentials.
 #     tls: {enabled: true, ca: {secret: my-ca, key: ca.crt}}
 #     credentials: {secret: my-credentials}
 #     replicasEngine: builtin
 # As the values of the same name in topics, but only for this cluster:
 #     alterableConfig: retention.ms,cleanup.policy
 #     skipClusterConfigReview: true
-# Only if a different cluster has the same cluster ID; see docs/external-kafka.md:
+# Only if a different cluster has the same cluster ID; see docs/guides/external-kafka.md:
 #     distinctCluster: true
 
 topics:
@@ -89,7 +89,7 @@ topics:
     # -- Secrets that the operator may read for the annotations `sluice.dev/topics-credentials` and
     # `sluice.dev/cruise-control-credentials` of a Kafka, such as
     # `[{namespace: kafka, name: topic-operator}]`. Their namespaces have to
-    # exist. docs/credentials.md lists what they cannot contain. With `clusters.certificates`,
+    # exist. docs/guides/credentials.md lists what they cannot contain. With `clusters.certificates`,
     # the operator may read all Secrets anyway.
     secrets: []
     # -- Allow the operator to read all Secrets in the namespaces that it watches.
@@ -139,7 +139,7 @@ webhook:
   port: 9443
   # -- Refuse options that are ignored or make writes fail, instead of warning about them.
   strictConfig: false
-  # -- Warn instead of refusing, except where a rule protects data or other tenants. See docs/warn-only.md.
+  # -- Warn instead of refusing, except where a rule protects data or other tenants. See docs/guides/warn-only.md.
   warnOnly: false
   # -- Annotations of both webhook configurations.
   # @default -- `admissions.enforcer/disabled: "true"`, which keeps AKS from changing their selectors
@@ -198,10 +198,10 @@ metrics:
     labels: {}
     # -- How often to scrape, such as `30s`. The default is that of your Prometheus.
     interval: ""
-    # -- How Prometheus verifies the certificate. If this is empty, it does not: see docs/monitoring.md.
+    # -- How Prometheus verifies the certificate. If this is empty, it does not: see docs/reference/monitoring.md.
     tlsConfig: {}
   prometheusRule:
-    # -- Create a PrometheusRule with the alerts in docs/monitoring.md.
+    # -- Create a PrometheusRule with the alerts in docs/reference/monitoring.md.
     enabled: false
     # -- Labels by which your Prometheus selects it.
     labels: {}
@@ -256,7 +256,7 @@ serviceAccount:
   # -- Annotations of the operator's ServiceAccount, such as an IAM role.
   annotations: {}
 
-# -- Resources of the container; docs/install.md has measurements. `GOMEMLIMIT` is set to 90 %
+# -- Resources of the container; docs/guides/install.md has measurements. `GOMEMLIMIT` is set to 90 %
 # of the memory limit, unless it is in `extraEnv`.
 resources:
   requests:

@@ -55,7 +55,7 @@ func TestControllersThatLostTheirDisksWaitForTheMetadata(t *testing.T) {
 	e.turns(5)
 	e.staysEmpty("c-controllers-101", "c-controllers-102")
 	message, _ := e.condition(apiv1.ConditionWarning, plan.ReasonMetadataMissing)
-	for _, want := range []string{"c-controllers-101, c-controllers-102", "0 of 3 controllers", "docs/recovery.md"} {
+	for _, want := range []string{"c-controllers-101, c-controllers-102", "0 of 3 controllers", "docs/guides/recovery.md"} {
 		if !strings.Contains(message, want) {
 			t.Errorf("the condition %q lacks %q", message, want)
 		}

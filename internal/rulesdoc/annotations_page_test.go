@@ -12,7 +12,7 @@ import (
 )
 
 func TestAnnotationsPageHasEveryKey(t *testing.T) {
-	const page = "docs/annotations.md"
+	const page = "docs/reference/annotations.md"
 	onPage, bySection := sets.New[string](), sets.New[string]()
 	for section := range strings.SplitSeq(read(t, page), "\n## ") {
 		heading := strings.Fields(section)[0]

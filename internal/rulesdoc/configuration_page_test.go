@@ -12,7 +12,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/operator/options"
 )
 
-const configurationPage = "docs/configuration.md"
+const configurationPage = "docs/reference/configuration.md"
 
 func TestConfigurationPageHasEveryFlag(t *testing.T) {
 	inCode, onPage := sets.New[string](), sets.New[string]()

@@ -1,5 +1,5 @@
-// Command rulesdoc writes docs/rules.md and a page for each kind in docs/rules from the
-// descriptions of the rules, and docs/common-mistakes.md. The messages are what the rules say of
+// Command rulesdoc writes docs/reference/rules.md and a page for each kind in docs/rules from the
+// descriptions of the rules, and docs/reference/common-mistakes.md. The messages are what the rules say of
 // their examples, and of the mistakes. Its tests also compare the lists on other pages with the code.
 //
 // Usage: rulesdoc DIR

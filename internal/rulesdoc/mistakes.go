@@ -60,7 +60,7 @@ const mistakesIntroduction = `<!-- Written by make generate from internal/rulesd
 # Common mistakes
 
 What people wrote in Strimzi's resources, and what Sluice answers at ` + "`kubectl apply`" + ` and in
-[` + "`sluice validate`" + `](validate.md). [Rules of admission](rules.md) has all rules.
+[` + "`sluice validate`" + `](../guides/validate.md). [Rules of admission](rules.md) has all rules.
 
 Only ` + "`sluice validate`" + ` gives answers that end in ` + "`[manifest-…]`" + `; the API server refuses these itself. Rules that
 begin with ` + "`join-`" + ` only warn at apply until the Kafka is ready.

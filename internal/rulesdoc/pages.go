@@ -19,7 +19,7 @@ const generated = "<!-- Written by make generate from internal/validation; do no
 const overview = generated + `# Rules of admission
 
 Sluice checks resources when they are created or updated.
-[` + "`sluice validate`" + `](validate.md) checks files and stored resources by the same rules.
+[` + "`sluice validate`" + `](../guides/validate.md) checks files and stored resources by the same rules.
 Each page has an example of each rule, with its message and the fix.
 
 | page | rules | about |
@@ -34,11 +34,11 @@ Each message has the field, the problem, how to fix it and, in brackets, the nam
 A rule either **refuses** a request, and nothing is stored, or it **warns**: the request
 succeeds, and ` + "`kubectl`" + ` prints the warning.
 
-- Some rules work only in [clusters that Sluice runs](clusters.md), for example because only there it knows which replicas
+- Some rules work only in [clusters that Sluice runs](../guides/clusters.md), for example because only there it knows which replicas
   each broker holds. The column **clusters** says which, and each section also says what ` + "`sluice validate`" + ` needs.
 - An update is refused only for what it changes: existing faults never prevent other changes.
 - With ` + "`--strict-config`" + ` some warnings become refusals; the tables say which.
-- In [warn-only mode](warn-only.md) most refusals become warnings. The tables say **always refuses** for
+- In [warn-only mode](../guides/warn-only.md) most refusals become warnings. The tables say **always refuses** for
   [the others](rules/always-enforced.md).
 - Rules that begin with ` + "`join-`" + ` compare a Kafka with its node pools, which may be applied in any
   order. They only warn until the Kafka is ready. ` + "`sluice validate`" + ` refuses if the files have both.
@@ -152,7 +152,7 @@ func indexRow(b *bytes.Buffer, title, name string, entries []entry, in func(entr
 
 func alwaysEnforcedPage(entries []entry) []byte {
 	b := bytes.NewBufferString(generated + "# Rules that always refuse\n\n" +
-		"These rules protect data or other tenants, so they also refuse in [warn-only mode](../warn-only.md).\n\n" +
+		"These rules protect data or other tenants, so they also refuse in [warn-only mode](../../guides/warn-only.md).\n\n" +
 		"| rule | why |\n| --- | --- |\n")
 	for _, e := range entries {
 		if why := validation.AlwaysEnforced(e.Name); why != "" {
@@ -207,7 +207,7 @@ func (e entry) section(b *bytes.Buffer) {
 		fmt.Fprintf(b, "\nApplies to %s.\n", strings.Join(e.Kinds, ", "))
 	}
 	if why := validation.AlwaysEnforced(e.Name); why != "" {
-		fmt.Fprintf(b, "\nIt also refuses in [warn-only mode](../warn-only.md), because %s.\n", why)
+		fmt.Fprintf(b, "\nIt also refuses in [warn-only mode](../../guides/warn-only.md), because %s.\n", why)
 	}
 	block(b, "Existing", e.existing)
 	block(b, "Before the update", e.before)

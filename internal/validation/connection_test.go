@@ -30,7 +30,7 @@ func TestAnnotatingAKafkaSaysWhatSluiceNeedsToConnect(t *testing.T) {
 		"nothing without an annotation": {kafka: kafka(secure)},
 		"a login to move replicas": {
 			old: kafka(secure), kafka: kafka(secure, moves), want: warn("credentials", "rebalance"),
-			text: "create a KafkaUser of type scram-sha-512 (see docs/credentials.md), " + nextStep,
+			text: "create a KafkaUser of type scram-sha-512 (see docs/guides/credentials.md), " + nextStep,
 		},
 		"a login for topics":                {kafka: kafka(listeners(mutual), topics), want: warn("credentials", "topics"), text: "a KafkaUser of type tls"},
 		"once for both":                     {kafka: kafka(secure, moves, topics), want: warn("credentials", "rebalance")},

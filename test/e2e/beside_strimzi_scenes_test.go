@@ -118,7 +118,7 @@ func (b *beside) reusedID() {
 }
 
 // besidePage has the commands of the scene fullRebalance.
-const besidePage = "docs/beside-strimzi.md"
+const besidePage = "docs/guides/beside-strimzi.md"
 
 func (b *beside) fullRebalance() {
 	blocks := slices.DeleteFunc(readBlocks(b.t, besidePage), func(c block) bool { return c.mark != markBeside })

@@ -30,71 +30,71 @@ type page struct {
 var (
 	pagesWithoutBrokers = []page{
 		{path: "README.md"},
-		{path: "docs/beside-strimzi.md", before: `
+		{path: "docs/guides/beside-strimzi.md", before: `
 			kubectl create namespace kafka
 			grep -v sluice.dev/managed examples/kafka-cluster.yaml | kubectl apply -f -
 			kubectl patch kafka my-cluster -n kafka --type merge -p '{"spec":{"entityOperator":{"topicOperator":{}}}}'`},
-		{path: "docs/templated-volumes.md"},
-		{path: "docs/validate.md", before: `
+		{path: "docs/guides/templated-volumes.md"},
+		{path: "docs/guides/validate.md", before: `
 			mkdir -p topics chart/templates overlays/prod
 			sed 's/partitions: 12/partitions: 0/' examples/topics.yaml > topics/orders.yaml
 			tee chart/templates/topics.yaml < examples/topics.yaml > overlays/prod/topics.yaml
 			echo '{apiVersion: v2, name: shop, version: 1.0.0}' > chart/Chart.yaml
 			echo 'resources: [topics.yaml]' > overlays/prod/kustomization.yaml`},
-		{path: "docs/warn-only.md"},
-		{path: "docs/monitoring.md", before: prometheusCRDs},
-		{path: "docs/conditions.md"},
-		{path: "docs/gitops.md"},
-		{path: "docs/troubleshooting.md"},
-		{path: "docs/upgrade.md"},
-		{path: "docs/kafka-permissions.md", prepare: startKafkaWithACLs},
-		{path: "docs/webhook-certificate.md"},
-		{path: "docs/configuration.md"},
-		{path: "docs/annotations.md"},
-		{path: "docs/security.md"},
-		{path: "docs/install.md", before: "helm uninstall sluice -n sluice --wait" + strimziChart},
+		{path: "docs/guides/warn-only.md"},
+		{path: "docs/reference/monitoring.md", before: prometheusCRDs},
+		{path: "docs/reference/conditions.md"},
+		{path: "docs/guides/gitops.md"},
+		{path: "docs/guides/troubleshooting.md"},
+		{path: "docs/guides/upgrade.md"},
+		{path: "docs/guides/kafka-permissions.md", prepare: startKafkaWithACLs},
+		{path: "docs/guides/webhook-certificate.md"},
+		{path: "docs/reference/configuration.md"},
+		{path: "docs/reference/annotations.md"},
+		{path: "docs/explanation/security.md"},
+		{path: "docs/guides/install.md", before: "helm uninstall sluice -n sluice --wait" + strimziChart},
 	}
 	pagesWithBrokers = []page{
-		{path: "docs/clusters.md", prepare: (*terminal).install, essential: true},
-		{path: "docs/topics.md"},
+		{path: "docs/guides/clusters.md", prepare: (*terminal).install, essential: true},
+		{path: "docs/guides/topics.md"},
 		// Here the operator runs in pods, so the suggested command can bring it back.
-		{path: "docs/status.md", after: `
+		{path: "docs/guides/status.md", after: `
 			shows() { timeout 300 sh -c 'until sluice status -n kafka -o json | grep -q "$0"; do sleep 1; done' "$1"; sluice status -n kafka; }
 			kubectl scale deployment sluice -n sluice --replicas=0
 			shows '"state":"Down".*"webhooks":{"state":"Down"'
 			sluice status -n kafka | grep 'kubectl scale' | sh
 			shows '"webhooks":{"state":"Running".*"state":"Healthy"'`},
-		{path: "docs/replication-factor.md", after: `
+		{path: "docs/guides/replication-factor.md", after: `
 			kubectl wait kafkatopic orders -n kafka --for=jsonpath='{.status.replicas}'=2 --timeout=5m`},
-		{path: "docs/topic-deletion.md", before: `
+		{path: "docs/guides/topic-deletion.md", before: `
 			ID=$(kubectl get kafkatopic orders -n kafka -o jsonpath='{.status.topicId}')`, after: `
 			kafka-topics.sh --bootstrap-server "$BOOTSTRAP" --describe --topic orders | grep -F "TopicId: ${ID:?}"`},
-		{path: "docs/traffic-operator.md"},
-		{path: "docs/scaling.md"},
-		{path: "docs/rebalancing.md", before: `
+		{path: "docs/guides/traffic-operator.md"},
+		{path: "docs/guides/scaling.md"},
+		{path: "docs/guides/rebalancing.md", before: `
 			kubectl annotate kafka my-cluster -n kafka sluice.dev/auto-rebalance=none
 			kubectl wait kafka my-cluster -n kafka --for=condition=Ready --timeout=10m
 			kubectl scale kafkanodepool brokers -n kafka --replicas=4
 			kubectl wait pod my-cluster-brokers-103 -n kafka --for=create --timeout=5m
 			kubectl wait pod/my-cluster-brokers-103 kafka/my-cluster -n kafka --for=condition=Ready --timeout=10m`},
-		{path: "docs/check.md", before: "BROKERS=100,101"},
-		{path: "docs/traffic.md"},
+		{path: "docs/guides/check.md", before: "BROKERS=100,101"},
+		{path: "docs/guides/traffic.md"},
 		// It rolls back what it moves.
-		{path: "docs/rebalance-plans.md"},
-		{path: "docs/demoting.md"},
-		{path: "docs/keeping-balanced.md"},
-		{path: "docs/rebalance-command.md"},
-		{path: "docs/recovery.md", prepare: loseControllerDisks, before: `
+		{path: "docs/guides/rebalance-plans.md"},
+		{path: "docs/guides/demoting.md"},
+		{path: "docs/guides/keeping-balanced.md"},
+		{path: "docs/guides/rebalance-command.md"},
+		{path: "docs/guides/recovery.md", prepare: loseControllerDisks, before: `
 			kubectl wait pod -n kafka -l strimzi.io/controller-role=true --timeout=5m \
 				--for=jsonpath='{.status.initContainerStatuses[?(@.name=="await-metadata")].state.running.startedAt}'
 			kubectl wait kafka my-cluster -n kafka --for=condition=Ready=False --timeout=5m`},
-		{path: "docs/external-kafka.md"},
-		{path: "docs/uninstall.md"},
-		{path: "docs/topic-only.md", before: `kubectl apply -n kafka -f "$REPOSITORY/test/integration/testdata/topic-operator.yaml"`},
+		{path: "docs/guides/external-kafka.md"},
+		{path: "docs/guides/uninstall.md"},
+		{path: "docs/guides/topic-only.md", before: `kubectl apply -n kafka -f "$REPOSITORY/test/integration/testdata/topic-operator.yaml"`},
 	}
 	pagesWithCertManager = []page{
-		{path: "docs/tls.md"},
-		{path: "docs/takeover.md", before: strimziChart + leftByStrimzi, after: `
+		{path: "docs/guides/tls.md"},
+		{path: "docs/guides/takeover.md", before: strimziChart + leftByStrimzi, after: `
 			test "$(kubectl get pvc -n kafka -l app.kubernetes.io/managed-by=sluice -o jsonpath='{.items[*].metadata.uid}')" = "${CLAIMS:?}"
 			test -z "$(kubectl get pods,configmaps -n kafka -l app.kubernetes.io/managed-by=strimzi-cluster-operator -o name)"`},
 	}

@@ -21,7 +21,7 @@ import (
 
 // TestNodesThatLostTheirDisks empties the disks of two nodes of both roles while the third,
 // which has the last copy, is down. Nothing is formatted; with that copy on their disks, as
-// docs/recovery.md says, the nodes bring every record back.
+// docs/guides/recovery.md says, the nodes bring every record back.
 func TestNodesThatLostTheirDisks(t *testing.T) {
 	c := startCluster(t, clusterOptions{pools: []client.Object{newPool("mixed", 3, apiv1.RoleController, apiv1.RoleBroker)}})
 	c.createTopic("orders", 6, 3)
@@ -212,7 +212,7 @@ func (c *cluster) logDir(pod string) string {
 	return filepath.Join(c.plane.Dir, "nodes", "claims", claim.Spec.VolumeName, "kafka-log"+pod[strings.LastIndex(pod, "-")+1:])
 }
 
-// copyLogs copies a part of a node's log directory to that of another, as docs/recovery.md
+// copyLogs copies a part of a node's log directory to that of another, as docs/guides/recovery.md
 // does with kubectl.
 func (c *cluster) copyLogs(from, to, part string) {
 	c.t.Helper()

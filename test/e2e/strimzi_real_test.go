@@ -185,7 +185,7 @@ const keepStrimziAway = `
 	helm upgrade strimzi "$STRIMZI_CHART" -n strimzi --reuse-values --wait --timeout 15m \
 		-f - <<<'extraEnvs: [{name: STRIMZI_CUSTOM_RESOURCE_SELECTOR, value: operator=strimzi}]'`
 
-// handOver follows docs/takeover.md.
+// handOver follows docs/guides/takeover.md.
 func (s realStrimzi) handOver(c *cluster) {
 	c.t.Helper()
 	if err := c.plane.StartCertManager(c.t.Context(), os.Stderr); err != nil {

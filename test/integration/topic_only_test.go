@@ -248,7 +248,7 @@ func topicOnlyBySecrets(e *topicOnlyEnv, authority *testkafka.Authority) {
 	e.checkRequests(secrets+"ca", secrets+"mine")
 }
 
-// mayGetSecrets adds to Strimzi's Role what docs/topic-only.md says.
+// mayGetSecrets adds to Strimzi's Role what docs/guides/topic-only.md says.
 func (e *topicOnlyEnv) mayGetSecrets() {
 	e.Helper()
 	meta := metav1.ObjectMeta{Namespace: e.namespace, Name: "topic-operator-secrets"}

@@ -1,4 +1,4 @@
-# Prometheus rules for Sluice. docs/monitoring.md says what to do about each alert.
+# Prometheus rules for Sluice. docs/reference/monitoring.md says what to do about each alert.
 # The chart replaces the job sluice/sluice with the namespace and the name of its release.
 # No alert keeps the label of a pod, so that it goes on when another replica becomes the leader.
 groups:

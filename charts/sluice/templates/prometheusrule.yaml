@@ -11,7 +11,7 @@
   {{- end }}
 {{- end }}
 {{- with $unknown }}
-  {{- fail (printf "metrics.prometheusRule.disabled: there is no alert %s: docs/monitoring.md lists the names" (join ", " .)) }}
+  {{- fail (printf "metrics.prometheusRule.disabled: there is no alert %s: docs/reference/monitoring.md lists the names" (join ", " .)) }}
 {{- end }}
 apiVersion: monitoring.coreos.com/v1
 kind: PrometheusRule

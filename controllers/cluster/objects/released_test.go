@@ -75,7 +75,7 @@ func decideReleased(t *testing.T, s *plan.State) (*plan.Plan, plan.Changes) {
 	return p, changes
 }
 
-// withTodaysLogging makes the one change of a node's ConfigMap that docs/upgrade.md announces.
+// withTodaysLogging makes the one change of a node's ConfigMap that docs/guides/upgrade.md announces.
 func withTodaysLogging(s *plan.State) {
 	const logging = "log4j2.properties"
 	today := brokerpod.ConfigMap(brokerpod.Input{Kafka: s.Kafka, Pool: s.Pools[0]}, "", "", nil).Data[logging]
@@ -86,7 +86,7 @@ func withTodaysLogging(s *plan.State) {
 
 // The plan compares the revisions and hashes of pods, the ConfigMaps of nodes and of CAs, the annotations of
 // claims and Certificates, and the Secrets of CAs with its own. If a change has to restart the nodes, say so in
-// docs/upgrade.md.
+// docs/guides/upgrade.md.
 func TestReleasedClustersGoOnUnchanged(t *testing.T) {
 	t.Parallel()
 	for file, encrypted := range map[string]bool{"cluster.jsonl": true, "plain-cluster.jsonl": false} {
@@ -152,7 +152,7 @@ func isOnlyHashed(c plan.Change) bool {
 	return same && maps.Equal(annotations, c.Live.GetAnnotations()) && maps.Equal(c.Object.GetLabels(), c.Live.GetLabels())
 }
 
-// docs/upgrade.md announces this restart.
+// docs/guides/upgrade.md announces this restart.
 func TestTheClusterOfTheFirstReleaseRestartsOnItsDisks(t *testing.T) {
 	t.Parallel()
 	s := readReleased(t, stored.First, "cluster.jsonl")

@@ -188,5 +188,5 @@ func MetadataMissing(waiting []*corev1.Pod, why string) string {
 	}
 	return fmt.Sprintf("these controllers have no metadata log on their disks, and wait because the cluster could lose all of its topics if they started: %s. "+
 		"Controllers that have the log must run first (%s). If they cannot, restore the disks, or copy the log from another node: "+
-		"see docs/recovery.md under \"When controllers lost their disks\"", words.List(names, words.Few), why)
+		"see docs/guides/recovery.md under \"When controllers lost their disks\"", words.List(names, words.Few), why)
 }

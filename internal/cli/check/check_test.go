@@ -97,7 +97,7 @@ func TestAMistypedNameDoesNotPass(t *testing.T) {
 }
 
 func TestTheManualHasTheOutputAndEveryKind(t *testing.T) {
-	manual, err := os.ReadFile("../../../docs/check.md")
+	manual, err := os.ReadFile("../../../docs/guides/check.md")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -154,8 +154,8 @@ func TestExampleOfTheManual(t *testing.T) {
 	r := newKubernetes(t, changes{"pool": scaledDown, "scaling": emptying, "twin": `{kind: KafkaTopic, metadata: {name: orders-v2}, status: {conditions: [{
 		type: Ready, status: "False", reason: ResourceConflict, lastTransitionTime: "2026-01-01T11:55:00Z",
 		message: 'the topic "orders" is already managed by KafkaTopic kafka/orders. Delete one of the two, or change spec.topicName of this one'}]}}`}).report(t)
-	if page, err := os.ReadFile("../../../docs/status.md"); err != nil || !strings.Contains(string(page), r.text(now)) {
-		t.Errorf("docs/status.md lacks this output: %v", err)
+	if page, err := os.ReadFile("../../../docs/guides/status.md"); err != nil || !strings.Contains(string(page), r.text(now)) {
+		t.Errorf("docs/guides/status.md lacks this output: %v", err)
 	}
 	if move := r.Clusters[0].Moving[0]; *move.Percent != 42 || *move.MinutesLeft != 39 {
 		t.Errorf("%+v", move)

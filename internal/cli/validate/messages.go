@@ -34,7 +34,7 @@ type Message struct {
 	Kind      string `json:"kind,omitempty"`
 	Namespace string `json:"namespace,omitempty"`
 	Name      string `json:"name,omitempty"`
-	// Rule that says it; docs/rules.md describes it.
+	// Rule that says it; docs/reference/rules.md describes it.
 	Rule string `json:"rule,omitempty"`
 	// Path of the field in the object.
 	Path string `json:"path,omitempty"`

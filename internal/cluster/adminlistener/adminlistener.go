@@ -77,7 +77,7 @@ func (l Listeners) Check() *Problem {
 		return &Problem{NoListener, fmt.Sprintf("Sluice connects only to listeners of type internal, which %s is not: correct the annotation %s, or remove it",
 			fit[0].Name, apiv1.AnnotationTopicsListener)}
 	case l.secret == "" && l.deniesAnonymous && fit[0].authentication == "":
-		return &Problem{NoCredentials, fmt.Sprintf("without a login, authorization denies Sluice everything: create a KafkaUser (see docs/credentials.md), "+
+		return &Problem{NoCredentials, fmt.Sprintf("without a login, authorization denies Sluice everything: create a KafkaUser (see docs/guides/credentials.md), "+
 			"and name its Secret in the annotation %s", apiv1.AnnotationTopicsCredentials)}
 	}
 	return nil
@@ -138,7 +138,7 @@ func (l Listeners) names() string {
 func (l Listeners) noneAccepts(first Listener, login Login) *Problem {
 	switch {
 	case l.secret == "":
-		return &Problem{NoCredentials, fmt.Sprintf("Sluice needs a login for the listener %s: create %s (see docs/credentials.md), and name its Secret in the annotation %s",
+		return &Problem{NoCredentials, fmt.Sprintf("Sluice needs a login for the listener %s: create %s (see docs/guides/credentials.md), and name its Secret in the annotation %s",
 			first.Name, first.user(), apiv1.AnnotationTopicsCredentials)}
 	case l.named != "":
 		return &Problem{NoListener, fmt.Sprintf("the Secret %s has %s, but the listener %s needs %s: remove the annotation %s to let Sluice choose, or name the Secret of %s in %s",

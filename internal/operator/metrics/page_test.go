@@ -18,8 +18,8 @@ import (
 )
 
 const (
-	monitoringPage = "docs/monitoring.md"
-	conditionsPage = "docs/conditions.md"
+	monitoringPage = "docs/reference/monitoring.md"
+	conditionsPage = "docs/reference/conditions.md"
 	alertsFile     = "charts/sluice/files/alerts.yaml"
 	dashboardFile  = "charts/sluice/files/dashboard.json"
 )

@@ -68,7 +68,7 @@ func (o *Operator) addCertificateFlags(fs *pflag.FlagSet) {
 func (o *Operator) addTopicFlags(fs *pflag.FlagSet) {
 	t := &o.Topics
 	fs.StringVar(&t.ExternalClustersFile, "external-clusters", t.ExternalClustersFile,
-		"YAML `FILE` with a list of Kafka clusters whose topics Sluice manages, each with name, namespaces, bootstrapServers and optionally tls, credentials, replicasEngine (docs/external-kafka.md); a Kafka resource needs only an annotation instead")
+		"YAML `FILE` with a list of Kafka clusters whose topics Sluice manages, each with name, namespaces, bootstrapServers and optionally tls, credentials, replicasEngine (docs/guides/external-kafka.md); a Kafka resource needs only an annotation instead")
 	fs.StringVar(&t.Selector, "topic-selector", t.Selector,
 		"label selector for the KafkaTopics that Sluice manages; empty for all. If a KafkaTopic no longer matches, its topic stays in Kafka")
 	fs.IntVar(&t.MaxBatchSize, "max-batch-size", t.MaxBatchSize, "maximum number of topics that are reconciled together")

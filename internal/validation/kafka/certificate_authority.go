@@ -59,7 +59,7 @@ func checkCertificateRenewal(in input) []rule.Finding {
 
 var ownCA = rule.Rule[input]{
 	Name:     "kafka-own-ca",
-	Summary:  "With `generateCertificateAuthority: false`, you provide and renew [the CA](../tls.md#your-own-ca). It is not needed for cert-manager.",
+	Summary:  "With `generateCertificateAuthority: false`, you provide and renew [the CA](../../guides/tls.md#your-own-ca). It is not needed for cert-manager.",
 	Clusters: rule.OfSluice,
 	Check:    checkOwnCA,
 }

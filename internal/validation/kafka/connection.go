@@ -11,7 +11,7 @@ import (
 
 var topicsListener = rule.Rule[input]{
 	Name:    "kafka-topics-listener",
-	Summary: "The Kafka has no [listener that Sluice can use](../credentials.md#which-listener-is-used), or not the one in `sluice.dev/topics-listener`.",
+	Summary: "The Kafka has no [listener that Sluice can use](../../guides/credentials.md#which-listener-is-used), or not the one in `sluice.dev/topics-listener`.",
 	Check:   checkTopicsListener,
 }
 
@@ -31,7 +31,7 @@ func checkTopicsListener(in input) []rule.Finding {
 
 var topicsCredentials = rule.Rule[input]{
 	Name:     "kafka-topics-credentials",
-	Summary:  "Sluice is to move replicas or manage topics, but [has no login](../credentials.md#beside-strimzi) for the cluster.",
+	Summary:  "Sluice is to move replicas or manage topics, but [has no login](../../guides/credentials.md#beside-strimzi) for the cluster.",
 	Clusters: rule.OfStrimzi,
 	Check:    checkTopicsCredentials,
 }

@@ -11,7 +11,7 @@ import (
 
 var rebalanceValue = rule.Rule[input]{
 	Name:    "kafka-rebalance-value",
-	Summary: "An annotation that [requests, approves](../beside-strimzi.md#rebalancing-on-request), [throttles or pauses](../beside-strimzi.md#throttling-and-pausing) a rebalance has an invalid value.",
+	Summary: "An annotation that [requests, approves](../../guides/beside-strimzi.md#rebalancing-on-request), [throttles or pauses](../../guides/beside-strimzi.md#throttling-and-pausing) a rebalance has an invalid value.",
 	Check:   checkRebalanceValue,
 }
 
@@ -37,7 +37,7 @@ func checkRebalanceUnused(in input) []rule.Finding {
 	owner := moves.PolicyOf(in.kafka).Owner()
 	switch owner {
 	case moves.SluiceAlone:
-		message = "has no effect, because Sluice runs this Kafka: remove it, and use a KafkaRebalance (see docs/rebalancing.md)"
+		message = "has no effect, because Sluice runs this Kafka: remove it, and use a KafkaRebalance (see docs/guides/rebalancing.md)"
 	case moves.Strimzi:
 		message = fmt.Sprintf(`has no effect, because Sluice does not move the replicas of this Kafka: remove it, or add %s: "true"`, apiv1.AnnotationSluiceRebalance)
 	default:

@@ -95,7 +95,7 @@ func checkEncryption(in input) []rule.Finding {
 
 var userOperator = rule.Rule[input]{
 	Name:     "kafka-user-operator",
-	Summary:  "Sluice does not start Strimzi's user operator, but creates the Secrets for it: see [Users](../tls.md#users).",
+	Summary:  "Sluice does not start Strimzi's user operator, but creates the Secrets for it: see [Users](../../guides/tls.md#users).",
 	Clusters: rule.OfSluice,
 	Check:    checkUserOperator,
 }
@@ -106,6 +106,6 @@ func checkUserOperator(in input) []rule.Finding {
 	}
 	return []rule.Finding{{
 		Path: field.NewPath("spec", "entityOperator", "userOperator"), Value: "given",
-		Message: "Sluice does not start the user operator, but creates the Secrets for it: start it yourself, as docs/tls.md describes",
+		Message: "Sluice does not start the user operator, but creates the Secrets for it: start it yourself, as docs/guides/tls.md describes",
 	}}
 }

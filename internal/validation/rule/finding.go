@@ -71,7 +71,7 @@ func (f Finding) Text() string {
 }
 
 // ruleName is how every text ends that a rule says: with the rule's name in
-// docs/rules.md.
+// docs/reference/rules.md.
 func (f Finding) ruleName() string {
 	if f.Rule == "" {
 		return ""

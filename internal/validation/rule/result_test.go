@@ -90,7 +90,7 @@ func TestErrors(t *testing.T) {
 	}
 }
 
-// The name leads to the rule's part of docs/rules.md.
+// The name leads to the rule's part of docs/reference/rules.md.
 func TestRuleIsNamedAtTheEnd(t *testing.T) {
 	t.Parallel()
 	at := field.NewPath("spec", "x")

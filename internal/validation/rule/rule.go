@@ -37,7 +37,7 @@ const (
 // Rule is one check. In is what it reads: the object, its old version and its
 // related objects.
 type Rule[In any] struct {
-	// Name is stable: findings, metrics and docs/rules.md carry it.
+	// Name is stable: findings, metrics and docs/reference/rules.md carry it.
 	Name string
 	// Summary says in Markdown, on one line, what is wrong. It is empty if a rule
 	// with the same name, for another kind, has it.
