@@ -10,11 +10,10 @@ import (
 func (d *demo) refusals(ctx context.Context) error {
 	d.chapter("Mistakes are refused at kubectl apply, with the field and how to fix it")
 	for _, m := range []struct{ file, path string }{
+		{"bad/topic-retention.yaml", "spec.config[retention.ms]"},
 		{"bad/kafka-cordoned.yaml", "spec.kafka.config[cordoned.log.dirs]"},
 		{"bad/pool-duplicate-volume.yaml", "spec.template.pod.templatedVolumes[1].name"},
-		{"bad/pool-unknown-placeholder.yaml", "spec.template.pod.templatedVolumes[0].secret.secretName"},
 		{"bad/topic-name.yaml", "spec.topicName"},
-		{"bad/topic-type.yaml", "spec.partitions"},
 	} {
 		refusal, _, err := d.kubectl.apply(ctx, m.file)
 		if err != nil {
@@ -29,7 +28,7 @@ func (d *demo) refusals(ctx context.Context) error {
 
 // acceptances applies a good cluster and one that deserves a warning.
 func (d *demo) acceptances(ctx context.Context) error {
-	d.chapter("Good manifests pass, and what is legal but strange gets a warning")
+	d.chapter("Good manifests pass, and a probable mistake gets a warning")
 	for _, m := range []struct{ file, warning string }{
 		{"good/cluster.yaml", ""},
 		{"good/connect-unmounted.yaml", "spec.template.pod.templatedVolumes[0]"},

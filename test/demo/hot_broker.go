@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"os"
 	"os/exec"
-	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -23,7 +22,7 @@ import (
 
 const (
 	hotTopic      = "clicks"
-	hotPartitions = 12
+	hotPartitions = 15
 )
 
 // relieve finds a hot broker and spreads its traffic. The windows are far shorter than is good for real
@@ -35,7 +34,6 @@ func (d *runningDemo) relieve(ctx context.Context) error {
 	if stop(); err != nil {
 		return err
 	}
-	// Its four replicas would keep the reader from scaling down.
 	return deleteHotTopic(ctx)
 }
 
@@ -74,7 +72,11 @@ func (d *runningDemo) findAndRelieve(ctx context.Context) error {
 
 // heat writes the same bytes to each partition until the context ends. flows waits until all of them take records.
 func (d *runningDemo) heat(ctx context.Context) (flows func() error, err error) {
-	if err := kafka.CreateAssigned(ctx, []string{bootstrap}, hotTopic, slices.Repeat([][]int32{{0, 1, 2, 3}}, hotPartitions)); err != nil {
+	var assignment [][]int32
+	for i := range int32(hotPartitions) {
+		assignment = append(assignment, []int32{0, 1 + i%4, 1 + (i+1)%4})
+	}
+	if err := kafka.CreateAssigned(ctx, []string{bootstrap}, hotTopic, assignment); err != nil {
 		return nil, err
 	}
 	producer, err := kgo.NewClient(kgo.SeedBrokers(bootstrap), kgo.RecordPartitioner(kgo.ManualPartitioner()),
@@ -131,9 +133,7 @@ func (d *runningDemo) top(ctx context.Context, flows func() error) (busiest int3
 func (d *runningDemo) showSluice(ctx context.Context, args string) error {
 	d.command(`sluice %s --bootstrap-server "$BOOTSTRAP"`, args)
 	out, err := sluice(ctx, args, (*exec.Cmd).CombinedOutput)
-	for line := range strings.Lines(string(out)) {
-		d.say("  %s", strings.TrimSuffix(line, "\n"))
-	}
+	d.answer(string(out))
 	return err
 }
 

@@ -8,6 +8,7 @@ import (
 
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/internal/rebalance/autorebalance"
+	"github.com/sluice-kafka/sluice/test/harness"
 )
 
 // keep leaves the first part running where the second could not be shown, which leaves
@@ -36,10 +37,10 @@ func (d *demo) keep(ctx context.Context) error {
 
 // showTopics says what to try on the API server of the first part.
 func (s *story) showTopics(kubeconfig string) {
-	s.say("  export KUBECONFIG=%s", kubeconfig)
-	s.say("  kubectl get kafkatopics -n %s", namespace)
-	s.say("  kubectl describe kafkatopic %s -n %s", topicName(0), namespace)
-	s.say("  kubectl apply -f test/demo/manifests/bad/topic-name.yaml")
+	s.suggest("export KUBECONFIG=%s", kubeconfig)
+	s.suggest("kubectl get kafkatopics -n %s", namespace)
+	s.suggest("kubectl describe kafkatopic %s -n %s", topicName(0), namespace)
+	s.suggest("kubectl apply -f test/demo/manifests/bad/topic-name.yaml")
 }
 
 // keep leaves both parts running.
@@ -47,28 +48,32 @@ func (d *runningDemo) keep(ctx context.Context) error {
 	if os.Getenv("KEEP") == "" {
 		return nil
 	}
+	binary, err := harness.Binary(ctx)
+	if err != nil {
+		return err
+	}
 	removal := autorebalance.Name(cluster, apiv1.ModeRemoveBrokers)
 	d.chapter("Left running until Ctrl-C")
 	d.say("The Kafka cluster is in a network of its own. In another terminal, enter it:")
 	d.blank()
-	d.say("  %s", enterCommand())
-	d.say("  export KUBECONFIG=%s", d.plane.Kubeconfig)
+	d.suggest("%s", enterCommand())
+	d.suggest("export KUBECONFIG=%s", d.plane.Kubeconfig)
 	d.blank()
-	d.say("Take a broker away, slowly, and follow its replicas:")
+	d.say("Remove a broker slowly, and follow its replicas:")
 	d.blank()
-	d.say("  kubectl scale kafkanodepool brokers -n %s --replicas=3", namespace)
-	d.say("  %s", slowDownCommand(removal))
-	d.say("  kubectl get kafkarebalance -n %s -w", namespace)
+	d.suggest("kubectl scale kafkanodepool brokers -n %s --replicas=3", namespace)
+	d.suggest("%s", slowDownCommand(removal))
+	d.suggest("%s status -n %s --watch", binary, namespace)
 	d.blank()
 	d.say("Stop the moves, go on, or keep the broker after all:")
 	d.blank()
-	d.say("  kubectl annotate kafkarebalance %s -n %s %s=%s", removal, namespace, apiv1.AnnotationRebalance, apiv1.RebalanceStop)
-	d.say("  kubectl annotate kafkarebalance %s -n %s %s=%s", removal, namespace, apiv1.AnnotationRebalance, apiv1.RebalanceRefresh)
-	d.say("  kubectl scale kafkanodepool brokers -n %s --replicas=4", namespace)
+	d.suggest("kubectl annotate kafkarebalance %s -n %s %s=%s", removal, namespace, apiv1.AnnotationRebalance, apiv1.RebalanceStop)
+	d.suggest("kubectl annotate kafkarebalance %s -n %s %s=%s", removal, namespace, apiv1.AnnotationRebalance, apiv1.RebalanceRefresh)
+	d.suggest("kubectl scale kafkanodepool brokers -n %s --replicas=4", namespace)
 	d.blank()
 	d.say("The topics of the first chapters are on another API server. In a third terminal:")
 	d.blank()
-	d.showTopics(os.Args[3])
+	d.showTopics(os.Args[2])
 	d.blank()
 	d.say("Kafka:    %s, in the cluster's network", bootstrap)
 	d.say("Metrics:  %s, there too", d.operator.MetricsURL)

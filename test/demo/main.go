@@ -13,6 +13,7 @@ import (
 	"fmt"
 	"os"
 	"os/signal"
+	"slices"
 	"syscall"
 	"time"
 
@@ -23,11 +24,25 @@ import (
 // stopTimeout bounds how long the parts may take to stop.
 const stopTimeout = time.Minute
 
+const ending = `
+All checks passed in %s, and everything that the demo started is stopped.
+
+What to try next:
+  make demo KEEP=1
+      leaves the cluster running, so that you can scale it yourself
+  bin/sluice check --bootstrap-server HOST:9092
+      shows what would break in your own Kafka, and changes nothing
+  bin/sluice validate -R DIRECTORY
+      checks your Strimzi manifests
+  docs/getting-started/overview.md
+      helps you choose a mode, and leads to the tutorials
+`
+
 func main() {
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	start := time.Now()
 	part := run
-	if len(os.Args) == 4 && os.Args[1] == clusterPart {
+	if len(os.Args) == 3 && os.Args[1] == clusterPart {
 		part = runIsolated
 	}
 	err := part(ctx)
@@ -43,7 +58,7 @@ func main() {
 		report(os.Stderr, logFolder, err)
 		os.Exit(1)
 	case len(os.Args) == 1:
-		fmt.Printf("\nEvery step was as it should be. %s in all; everything that was started is stopped.\n", time.Since(start).Round(time.Second))
+		fmt.Printf(ending, time.Since(start).Round(time.Second))
 	}
 }
 
@@ -53,9 +68,13 @@ func run(ctx context.Context) (err error) {
 	}
 	d := &demo{story: &story{out: os.Stdout}}
 	defer func() { err = errors.Join(err, d.stop()) }()
-	for _, chapter := range []func(context.Context) error{
-		d.start, d.refusals, d.acceptances, d.pods, d.createTopics, d.changeTopics, d.quiet, d.runCluster, d.keep,
-	} {
+	chapters := []func(context.Context) error{d.start, d.refusals, d.createTopics, d.changeTopics, d.quiet, d.acceptances, d.pods}
+	if os.Getenv("KEEP") == "" {
+		chapters = slices.Insert(chapters, 2, d.runCluster)
+	} else {
+		chapters = append(chapters, d.runCluster, d.keep) // with KEEP, that part runs until Ctrl-C
+	}
+	for _, chapter := range chapters {
 		if err := chapter(ctx); err != nil {
 			if ctx.Err() != nil || errors.Is(err, errReported) {
 				return err
@@ -85,7 +104,7 @@ const (
 )
 
 func (d *demo) start(ctx context.Context) error {
-	d.chapter("Starting the parts, all on loopback")
+	d.chapter("Starting Kafka, Kubernetes and Sluice on this machine")
 	if _, err := harness.Programs(ctx, d.out, harness.Etcd, harness.KubeAPIServer, harness.HelmCommand); err != nil {
 		return err
 	}
@@ -93,14 +112,14 @@ func (d *demo) start(ctx context.Context) error {
 		return err
 	}
 	var err error
-	err = harness.Step(d.out, "  etcd and a Kubernetes API server", func() error {
+	err = harness.Step(d.out, "etcd and a Kubernetes API server", func() error {
 		d.plane, err = harness.StartControlPlane(ctx, harness.ControlPlaneOptions{Out: d.out})
 		return err
 	})
 	if err != nil {
 		return err
 	}
-	err = harness.Step(d.out, "  the chart's roles and webhooks, and the operator, which creates the CRDs", func() error {
+	err = harness.Step(d.out, "The Helm chart and the operator", func() error {
 		d.installed, err = d.plane.InstallChart(ctx, d.out, map[string]any{
 			"externalClusters": []any{map[string]any{
 				"name": cluster, "namespaces": []any{namespace}, "bootstrapServers": d.kafka.Bootstrap(),
@@ -139,7 +158,7 @@ func (d *demo) startKafka(ctx context.Context) error {
 		}
 		d.kafka = embedded
 	} else {
-		err := harness.Step(d.out, "  a real Kafka, fetched by Maven once into the cache", func() error {
+		err := harness.Step(d.out, "A real Kafka, fetched by Maven once into the cache", func() error {
 			real, err := kafka.Start(ctx, kafka.Options{Out: d.out})
 			if err != nil {
 				return err

@@ -14,7 +14,7 @@ import (
 // template, and without its volumes.
 func (d *demo) pods(ctx context.Context) error {
 	d.chapter("Each Kafka pod gets volumes of its own at admission")
-	d.say("The pool applied above asks for the Secret creds-{nodeId} and the claim audit-{nodeId}.")
+	d.say("The pool applied above asks for the Secret creds-{nodeId} and the PVC audit-{nodeId}.")
 	d.say("The demo creates its pods as Strimzi before 1.2 would: with the mounts, without volumes.")
 	for id := range 2 {
 		pod := kafkaPod(id)
@@ -35,7 +35,7 @@ func (d *demo) pods(ctx context.Context) error {
 			}
 		}
 		ok := secret == fmt.Sprintf("creds-%d", id) && claim == fmt.Sprintf("audit-%d", id)
-		if err := d.check(ok, "%s mounts a Secret and a claim of its own", pod.Name); err != nil {
+		if err := d.check(ok, "%s mounts a Secret and a PVC of its own", pod.Name); err != nil {
 			return err
 		}
 	}

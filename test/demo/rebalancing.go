@@ -53,7 +53,8 @@ func (d *runningDemo) rebalances(mode string) func(context.Context) error {
 // follow shows each change of the KafkaRebalances until they are gone: Sluice deletes its
 // own when their work is done.
 func (d *runningDemo) follow(ctx context.Context) error {
-	d.command("kubectl get kafkarebalance -n %s -w", namespace)
+	d.blank()
+	d.say("The progress, from the last columns of kubectl get kafkarebalance:")
 	var widths columns
 	var shown []string
 	err := wait.PollUntilContextTimeout(ctx, checkInterval, patience, true, func(ctx context.Context) (bool, error) {
@@ -61,13 +62,16 @@ func (d *runningDemo) follow(ctx context.Context) error {
 		if err != nil || len(table.Rows) == 0 {
 			return err == nil, err
 		}
+		for i := range slices.IndexFunc(table.ColumnDefinitions, func(c metav1.TableColumnDefinition) bool { return strings.EqualFold(c.Name, "status") }) {
+			table.ColumnDefinitions[i].Priority = 1 // hides the long names
+		}
 		lines := widths.lines(table)
 		if shown == nil {
-			d.say("  %s", lines[0])
+			d.answer(lines[0])
 		}
 		for _, line := range lines[1:] {
 			if !slices.Contains(shown, line) {
-				d.say("  %s", line)
+				d.answer(line)
 			}
 		}
 		shown = lines
@@ -88,8 +92,6 @@ func (d *runningDemo) showStatus(ctx context.Context) error {
 	cmd := exec.CommandContext(ctx, binary, "status", "-n", namespace)
 	cmd.Env = append(os.Environ(), "KUBECONFIG="+d.plane.Kubeconfig)
 	out, err := cmd.CombinedOutput()
-	for line := range strings.Lines(string(out)) {
-		d.say("  %s", strings.TrimSuffix(line, "\n"))
-	}
+	d.answer(string(out))
 	return err
 }

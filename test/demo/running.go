@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"os"
 	"os/exec"
-	"strconv"
 	"strings"
 	"syscall"
 	"time"
@@ -41,7 +40,7 @@ func (d *demo) runCluster(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	cmd := exec.CommandContext(ctx, self, clusterPart, strconv.Itoa(d.chapters), d.plane.Kubeconfig)
+	cmd := exec.CommandContext(ctx, self, clusterPart, d.plane.Kubeconfig)
 	cmd.Stdout, cmd.Stderr = d.out, os.Stderr
 	// Isolate forwards this signal; a terminal's Ctrl-C has reached the process already.
 	cmd.Cancel = func() error { return cmd.Process.Signal(syscall.SIGTERM) }
@@ -94,17 +93,13 @@ func runIsolated(ctx context.Context) error {
 	if err := harness.Isolate(func() error { return prepareCluster(ctx) }); err != nil {
 		return err
 	}
-	chapters, err := strconv.Atoi(os.Args[2])
-	if err != nil {
-		return fmt.Errorf("reading how many chapters there were: %w", err)
-	}
-	return runChapters(ctx, chapters)
+	return runChapters(ctx)
 }
 
-func runChapters(ctx context.Context, chapters int) (err error) {
-	d := &runningDemo{story: &story{out: os.Stdout, chapters: chapters}, shown: map[string]bool{}}
+func runChapters(ctx context.Context) (err error) {
+	d := &runningDemo{story: &story{out: os.Stdout}, shown: map[string]bool{}}
 	defer func() { err = errors.Join(err, d.stop()) }()
-	for _, chapter := range []func(context.Context) error{d.start, d.bringUp, d.fill, d.scaleDown, d.scaleUp, d.checkOutages, d.relieve, d.verify, d.keep} {
+	for _, chapter := range []func(context.Context) error{d.start, d.bringUp, d.relieve, d.fill, d.scaleDown, d.scaleUp, d.checkOutages, d.verify, d.keep} {
 		if err := chapter(ctx); err != nil {
 			if ctx.Err() != nil {
 				return err
@@ -116,12 +111,12 @@ func runChapters(ctx context.Context, chapters int) (err error) {
 }
 
 func (d *runningDemo) start(ctx context.Context) error {
-	d.chapter("A Kubernetes whose pods are processes")
+	d.chapter("Starting a second Kubernetes, which can run the pods of a Kafka cluster")
 	image, err := kafka.Image(ctx, kafka.DefaultVersion, d.out)
 	if err != nil {
 		return err
 	}
-	err = harness.Step(d.out, "  etcd, an API server, the controller manager and two nodes, in a network of their own", func() error {
+	err = harness.Step(d.out, "A control plane and two nodes, in an isolated network", func() error {
 		if d.plane, err = harness.StartControlPlane(ctx, harness.ControlPlaneOptions{ControllerManager: true, Out: d.out}); err != nil {
 			return err
 		}
@@ -138,11 +133,11 @@ func (d *runningDemo) start(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	err = harness.Step(d.out, "  cert-manager", func() error { return d.plane.StartCertManager(ctx, d.out) })
+	err = harness.Step(d.out, "cert-manager", func() error { return d.plane.StartCertManager(ctx, d.out) })
 	if err != nil {
 		return err
 	}
-	err = harness.Step(d.out, "  the chart, and the operator under its roles", func() error {
+	err = harness.Step(d.out, "The chart, and the operator under its roles", func() error {
 		installed, err := d.plane.InstallChart(ctx, d.out, nil)
 		if err != nil {
 			return err

@@ -25,7 +25,7 @@ const (
 var staying, going = []int32{0, 1, 2}, []int32{3, 4}
 
 func (d *runningDemo) fill(ctx context.Context) error {
-	d.chapter("Topics with data, and records that go on being written")
+	d.chapter("Filling topics, and starting a producer that keeps writing")
 	for topic, partitions := range map[string]int32{"orders": 12, "payments": 6} {
 		if err := d.createTopic(ctx, topic, partitions); err != nil {
 			return err

@@ -4,23 +4,19 @@ import (
 	"fmt"
 	"io"
 	"strings"
+	"unicode/utf8"
+
+	"github.com/sluice-kafka/sluice/internal/words"
 )
 
-// story prints what happens so that it reads from top to bottom.
-type story struct {
-	out      io.Writer
-	chapters int
-}
+// story prints what happens so that it reads from top to bottom, in 80 columns.
+type story struct{ out io.Writer }
 
 func (s *story) chapter(title string) {
-	s.chapters++
-	heading := fmt.Sprintf("%d. %s", s.chapters, title)
-	fmt.Fprintf(s.out, "\n%s\n%s\n", heading, strings.Repeat("-", len(heading)))
+	fmt.Fprintf(s.out, "\n%s\n%s\n", title, strings.Repeat("=", len(title)))
 }
 
-func (s *story) say(format string, args ...any) {
-	fmt.Fprintf(s.out, "  "+format+"\n", args...)
-}
+func (s *story) say(format string, args ...any) { s.answer(fmt.Sprintf(format, args...)) }
 
 func (s *story) blank() {
 	fmt.Fprintln(s.out)
@@ -28,14 +24,27 @@ func (s *story) blank() {
 
 // command shows what a reader would type.
 func (s *story) command(format string, args ...any) {
-	fmt.Fprintf(s.out, "\n  $ "+format+"\n", args...)
+	s.blank()
+	s.commandLine("$ ", fmt.Sprintf(format, args...))
 }
 
-// answer shows what came back, wrapped to the width of a terminal.
+// suggest shows a command for the reader to paste.
+func (s *story) suggest(format string, args ...any) {
+	s.commandLine("  ", fmt.Sprintf(format, args...))
+}
+
+func (s *story) commandLine(prompt, command string) {
+	lines := strings.TrimSuffix(words.Wrap(prompt, "    ", command, words.PageWidth-2), "\n")
+	fmt.Fprintln(s.out, strings.ReplaceAll(lines, "\n", " \\\n"))
+}
+
+// answer shows what came back. Lines that fit keep their spaces, so that tables stay aligned.
 func (s *story) answer(text string) {
-	for _, line := range strings.Split(strings.TrimRight(text, "\n"), "\n") {
-		for _, l := range wrap(line, 96) {
-			fmt.Fprintf(s.out, "    %s\n", l)
+	for line := range strings.SplitSeq(strings.TrimRight(text, "\n"), "\n") {
+		if utf8.RuneCountInString(line) <= words.PageWidth {
+			fmt.Fprintln(s.out, line)
+		} else {
+			fmt.Fprint(s.out, words.Wrap("", "  ", line, words.PageWidth))
 		}
 	}
 }
@@ -46,35 +55,14 @@ func (s *story) check(ok bool, format string, args ...any) error {
 	if !ok {
 		return fmt.Errorf("not as it should be: %s", text)
 	}
-	fmt.Fprintf(s.out, "  [ok] %s\n", text)
+	s.say("[ok] %s", text)
 	return nil
 }
 
 // counted puts a number before its noun.
 func counted(n int, noun string) string {
-	switch {
-	case n == 1:
-	case strings.HasSuffix(noun, "ch"):
-		noun += "es"
-	default:
-		noun += "s"
+	if n != 1 && strings.HasSuffix(noun, "ch") {
+		noun += "e"
 	}
-	return fmt.Sprintf("%d %s", n, noun)
-}
-
-func wrap(line string, width int) []string {
-	var lines []string
-	current := ""
-	for _, word := range strings.Split(line, " ") {
-		if current != "" && len(current)+1+len(word) > width {
-			lines = append(lines, current)
-			current = "  " + word
-			continue
-		}
-		if current != "" {
-			current += " "
-		}
-		current += word
-	}
-	return append(lines, current)
+	return words.Count(n, noun)
 }

@@ -28,7 +28,7 @@ func (k *kubectl) show(ctx context.Context, resources string) error {
 		}
 		var c columns
 		for _, line := range c.lines(table) {
-			k.say("  %s", line)
+			k.answer(line)
 		}
 	}
 	return nil

@@ -14,6 +14,7 @@ import (
 
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/internal/kafka"
+	"github.com/sluice-kafka/sluice/internal/words"
 )
 
 const (
@@ -35,7 +36,7 @@ func (d *runningDemo) await(ctx context.Context, check func(context.Context) err
 		if err == nil {
 			return nil
 		}
-		if text := err.Error(); text != said && time.Since(printed) >= progressInterval {
+		if text := words.CutEnd(err.Error(), words.PageWidth-len("... ")); text != said && time.Since(printed) >= progressInterval {
 			printed, said = time.Now(), text
 			d.say("... %s", text)
 		}

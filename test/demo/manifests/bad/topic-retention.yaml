@@ -1,10 +1,11 @@
-# A word instead of a number: the API server refuses it, because of the types in the CRD.
+# Strimzi's schema accepts a retention with a unit, but Kafka does not.
 apiVersion: kafka.strimzi.io/v1
 kind: KafkaTopic
 metadata:
-  name: my-topic
+  name: orders
   namespace: kafka
   labels:
     strimzi.io/cluster: my-cluster
 spec:
-  partitions: three
+  config:
+    retention.ms: 7d
