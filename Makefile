@@ -17,6 +17,7 @@ UNIT := ./api/... ./certs/... ./cmd/... ./controllers/... ./internal/... ./webho
 tool = $(CACHE)/bin/$(1)-$(shell cat .tools/$(1)/go.mod .tools/$(1)/go.sum | sha256sum | cut -c1-12)
 CONTROLLER_GEN := $(call tool,controller-gen)
 CRANE          := $(call tool,crane)
+FREEZE         := $(call tool,freeze)
 GOLANGCI_LINT  := $(call tool,golangci-lint)
 HELM           := $(call tool,helm)
 HELM_DOCS      := $(call tool,helm-docs)
@@ -32,6 +33,8 @@ $(CONTROLLER_GEN):
 	@.tools/build controller-gen sigs.k8s.io/controller-tools/cmd/controller-gen $@ "half a minute"
 $(CRANE):
 	@.tools/build crane github.com/google/go-containerregistry/cmd/crane $@ "less than a minute"
+$(FREEZE):
+	@.tools/build freeze github.com/charmbracelet/freeze $@ "about a minute"
 $(GOLANGCI_LINT):
 	@.tools/build golangci-lint github.com/golangci/golangci-lint/v2/cmd/golangci-lint $@ "3 to 7 minutes"
 $(HELM):
@@ -286,7 +289,7 @@ test-e2e: $(GOTESTSUM) build previous ## Run all tests of clusters that Sluice r
 
 # Part of make test-e2e, too.
 .PHONY: test-docs
-test-docs: build ## Run the commands of the README and of docs/; DOCS=operator, brokers or tls selects pages
+test-docs: build ## Run the commands of the README and of docs/; DOCS=operator, brokers, tutorials, strimzi or tls selects pages
 	go test ./test/e2e -v -timeout 90m -run '^(TestDocsAreRun|TestDocumentedCommands)$$/$(DOCS)'
 
 # make test-e2e runs the same test with examples of its own.
@@ -324,6 +327,10 @@ demo: build ## Show the main features on a real API server; KEEP=1 leaves it run
 .PHONY: demo-embedded
 demo-embedded: build
 	@export DEMO_KAFKA=embedded; $(RUN_DEMO)
+
+.PHONY: pictures
+pictures: $(FREEZE) ## Render the pictures in docs/images from the command's output on real brokers
+	go test ./test/integration -count=1 -run '^TestPictures$$' -render-with $(FREEZE)
 
 .PHONY: fuzz
 FUZZTIME ?= 60s
