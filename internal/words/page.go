@@ -6,7 +6,7 @@ import (
 	"unicode/utf8"
 )
 
-// Wrap escapes a text, and breaks it into lines between words. The first line and the others each have a prefix.
+// Wrap escapes text, and breaks it into lines between words. The first line and the others each have a prefix.
 func Wrap(first, others, text string, width int) string {
 	fields := strings.Fields(text)
 	for i := range fields {
@@ -37,7 +37,7 @@ const PageWidth = 80
 // Page is a report for a terminal.
 type Page struct{ strings.Builder }
 
-// Paragraph escapes and wraps a text, and splits words that are longer than a line. Further lines are indented as far as
+// Paragraph escapes and wraps text, and splits words that are longer than a line. Further lines are indented as far as
 // the prefix of the first.
 func (p *Page) Paragraph(prefix, text string) {
 	var pieces []string

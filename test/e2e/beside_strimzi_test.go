@@ -142,6 +142,11 @@ spec: {partitions: 20, replicas: 3}
 `
 
 func (b *beside) createCluster() {
+	b.createClusterWith(b.userOfTheExample())
+	b.await(time.Minute, b.sluiceMayDescribeGroups)
+}
+
+func (b *beside) createClusterWith(users ...*unstructured.Unstructured) {
 	defer b.explainFailure()
 	objects, err := harness.DecodeYAML(strings.NewReader(besideManifests))
 	if err != nil {
@@ -149,11 +154,10 @@ func (b *beside) createCluster() {
 	}
 	controllers := newPool("controllers", 1, apiv1.RoleController)
 	controllers.SetAnnotations(map[string]string{apiv1.AnnotationNextNodeIDs: "[1000]"})
-	b.apply(slices.Concat([]*unstructured.Unstructured{controllers, newPool("brokers", 3, apiv1.RoleBroker), b.userOfTheExample()}, objects)...)
+	b.apply(slices.Concat([]*unstructured.Unstructured{controllers, newPool("brokers", 3, apiv1.RoleBroker)}, users, objects)...)
 	b.await(6*time.Minute, b.isReady)
-	b.mustKubectl("wait", "--for=condition=Ready", "--timeout=10m", "kafkauser/admin", "kafkauser/sluice", "kafkatopic/orders")
+	b.mustKubectl("wait", "--for=condition=Ready", "--timeout=10m", "kafkausers,kafkatopics", "--all")
 	b.connectAsAdmin()
-	b.await(time.Minute, b.sluiceMayDescribeGroups)
 	// Strimzi's topic operator does not know this topic, so its copies stay throttled.
 	b.createTopic("bulk", besidePartitions, 3)
 	b.fill("bulk", besidePartitions, 1_000_000)

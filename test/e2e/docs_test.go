@@ -20,6 +20,8 @@ type page struct {
 	// prepare, then the script before, create what the page assumes.
 	prepare func(*terminal)
 	before  string
+	// afterInstall is called after a block with helm install.
+	afterInstall func(*terminal)
 	// after is a script that verifies what the page promises.
 	after string
 	// essential means that the following pages cannot work if this one fails.
@@ -91,6 +93,10 @@ var (
 		{path: "docs/guides/external-kafka.md"},
 		{path: "docs/guides/uninstall.md"},
 		{path: "docs/guides/topic-only.md", before: `kubectl apply -n kafka -f "$REPOSITORY/test/integration/testdata/topic-operator.yaml"`},
+	}
+	tutorials = []page{
+		{path: "docs/getting-started/command-line.md", prepare: startThreeBrokers},
+		{path: "docs/getting-started/own-cluster.md"},
 	}
 	pagesWithCertManager = []page{
 		{path: "docs/guides/tls.md"},
@@ -165,6 +171,12 @@ func TestDocumentedCommands(t *testing.T) {
 		c.mountEmptyDisk()
 		c.follow(pagesWithBrokers)
 	})
+	t.Run("tutorials", func(t *testing.T) {
+		c := startKubernetes(t, harness.ControlPlaneOptions{}, nil)
+		c.mountEmptyDisk()
+		c.follow(tutorials)
+	})
+	t.Run("strimzi", followTutorialBesideImitation)
 	t.Run("tls", func(t *testing.T) {
 		example := filepath.Join(repositoryRoot(t), "examples", "kafka-cluster.yaml")
 		startCluster(t, clusterOptions{encrypted: true, example: example}).follow(pagesWithCertManager)
@@ -183,7 +195,7 @@ func TestDocsAreRun(t *testing.T) {
 	}); err != nil {
 		t.Fatal(err)
 	}
-	listed := slices.Concat(pagesWithoutBrokers, pagesWithBrokers, pagesWithCertManager)
+	listed := slices.Concat(pagesWithoutBrokers, pagesWithBrokers, pagesWithCertManager, tutorials, []page{{path: strimziTutorial}})
 	run, notRun := 0, 0
 	for _, path := range paths {
 		for _, b := range readBlocks(t, path) {
@@ -224,6 +236,9 @@ func (c *cluster) follow(pages []page) {
 				}
 				if err := term.runBlock(b); err != nil {
 					t.Errorf("%s:%d: %v", p.path, b.line, err)
+				}
+				if p.afterInstall != nil && strings.Contains(b.script, "helm install") {
+					p.afterInstall(term)
 				}
 			}
 			term.mustRun(p.after)
@@ -296,6 +311,11 @@ func (c *cluster) mountDisk(bytes int64) string {
 
 func startKafkaWithACLs(term *terminal) {
 	started := kafkatest.Start(term.t, kafka.Options{Authorize: true})
+	term.mustRun("BOOTSTRAP=" + started.BootstrapServers[0])
+}
+
+func startThreeBrokers(term *terminal) {
+	started := kafkatest.Start(term.t, kafka.Options{Brokers: 3})
 	term.mustRun("BOOTSTRAP=" + started.BootstrapServers[0])
 }
 

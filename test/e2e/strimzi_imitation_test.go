@@ -31,21 +31,13 @@ func TestBesideImitation(t *testing.T) {
 // startImitation starts the imitation, and the operator with more arguments.
 func startImitation(t *testing.T, args ...string) (*cluster, imitation) {
 	t.Helper()
-	kafkatest.Require(t)
-	plane := startPlane(t, harness.ControlPlaneOptions{})
-	c := &cluster{t: t, plane: plane, client: plane.Client, args: args}
-	crds, err := strimzi.AllCRDs()
-	if err != nil {
-		t.Fatal(err)
-	}
-	if err := plane.Install(t.Context(), crds); err != nil {
-		t.Fatal(err)
-	}
-	create(t, c.client, &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: namespace}})
+	c := startPlaneForImitation(t)
+	c.args = args
+	var err error
 	// A Role for the one Secret would go with the namespace, perhaps before the Kafka.
 	var values map[string]any
 	fromYAML("{controllers: [rebalance], topics: {credentials: {anySecret: true}}}", &values)
-	if c.chart, err = plane.InstallChart(t.Context(), os.Stderr, values); err != nil {
+	if c.chart, err = c.plane.InstallChart(t.Context(), os.Stderr, values); err != nil {
 		t.Fatal(err)
 	}
 	if *previousOperator {
@@ -57,14 +49,35 @@ func startImitation(t *testing.T, args ...string) (*cluster, imitation) {
 			t.Error(err)
 		}
 	})
+	return c, c.imitateStrimzi(c.scalingIsReconciled)
+}
+
+func startPlaneForImitation(t *testing.T) *cluster {
+	t.Helper()
+	kafkatest.Require(t)
+	plane := startPlane(t, harness.ControlPlaneOptions{})
+	c := &cluster{t: t, plane: plane, client: plane.Client}
+	crds, err := strimzi.AllCRDs()
+	if err != nil {
+		t.Fatal(err)
+	}
+	if err := plane.Install(t.Context(), crds); err != nil {
+		t.Fatal(err)
+	}
+	create(t, c.client, &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: namespace}})
+	return c
+}
+
+func (c *cluster) imitateStrimzi(delay func(context.Context) error) imitation {
+	t := c.t
 	s := imitation{strimzi.Start(strimzi.Options{
-		Client: c.client, Kafka: types.NamespacedName{Namespace: namespace, Name: name}, Delay: c.scalingIsReconciled,
+		Client: c.client, Kafka: types.NamespacedName{Namespace: namespace, Name: name}, Delay: delay,
 		Logf: func(format string, args ...any) {
 			t.Logf("%s Strimzi: %s", time.Now().Format(time.TimeOnly), fmt.Sprintf(format, args...))
 		},
 	})}
 	t.Cleanup(s.Stop)
-	return c, s
+	return s
 }
 
 type imitation struct{ *strimzi.Imitation }

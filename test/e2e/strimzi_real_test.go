@@ -59,6 +59,14 @@ func TestRealStrimziBeforeSluice(t *testing.T) {
 	b.records.stopAndVerify()
 }
 
+// TestRealStrimziTutorial runs the commands of the tutorial as they are written.
+func TestRealStrimziTutorial(t *testing.T) {
+	c, strimzi := startKubernetesForStrimzi(t)
+	strimzi.install(t)
+	create(t, c.client, &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: namespace}})
+	(&beside{cluster: c, strimzi: strimzi}).followTutorial(page{path: strimziTutorial, after: "sluice status -n kafka"})
+}
+
 // TestRealStrimziIsReplaced has Sluice scale a small cluster of Strimzi and then take it over. Finally Strimzi
 // watches it again by mistake.
 func TestRealStrimziIsReplaced(t *testing.T) {

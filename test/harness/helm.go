@@ -50,3 +50,20 @@ func (in *Installation) helm(ctx context.Context, path string, stdin []byte, arg
 	}
 	return nil
 }
+
+// ReadRelease lets StartOperator run the operator of a release that somebody else has installed with Helm.
+func (in *Installation) ReadRelease(ctx context.Context, out io.Writer) error {
+	helm, _, err := Helm(ctx, out)
+	if err != nil {
+		return err
+	}
+	manifest, err := exec.CommandContext(ctx, helm, "get", "manifest", "sluice", "--namespace", Namespace, "--kubeconfig", in.Kubeconfig).Output()
+	if err != nil {
+		return fmt.Errorf("helm get manifest: %w", err)
+	}
+	objects, err := DecodeYAML(bytes.NewReader(manifest))
+	if err != nil {
+		return err
+	}
+	return in.remember(objects)
+}
