@@ -1,4 +1,4 @@
-# Prometheus rules for Sluice. docs/reference/monitoring.md says what to do about each alert.
+# Prometheus rules for Sluice. docs/guides/alerts.md says what to do about each alert.
 # The chart replaces the job sluice/sluice with the namespace and the name of its release.
 # No alert keeps the label of a pod, so that it goes on when another replica becomes the leader.
 groups:
@@ -9,8 +9,9 @@ groups:
         for: 5m
         labels: {severity: critical, job: "sluice/sluice"}
         annotations:
-          summary: No replica of Sluice answers.
-          description: Kafka's resources cannot be changed, and pods that need Sluice are not created. Check the pods of Sluice.
+          summary: Prometheus cannot reach any Sluice pod.
+          description: Kafka resources cannot be changed, and pods that need Sluice are not created. Check the Sluice pods.
+          runbook_url: https://github.com/sluice-kafka/sluice/blob/main/docs/guides/alerts.md#sluicedown
 
       # Only the API server knows about calls that never arrive.
       - alert: SluiceWebhookUnreachable
@@ -20,7 +21,8 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: The API server cannot call Sluice.
-          description: Requests for the webhook {{ $labels.name }} are refused. Check the pods of Sluice, and the network between them and the API server.
+          description: Requests for the webhook {{ $labels.name }} are refused. Check the Sluice pods, and the network between them and the API server.
+          runbook_url: https://github.com/sluice-kafka/sluice/blob/main/docs/guides/alerts.md#sluicewebhookunreachable
 
       - alert: SluiceAdmissionFailing
         expr: |
@@ -29,15 +31,17 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: Sluice refuses requests that it cannot check.
-          description: Requests for the kind {{ $labels.kind }} fail. The log of Sluice says why.
+          description: Requests for the kind {{ $labels.kind }} fail. Check the Sluice log for the cause.
+          runbook_url: https://github.com/sluice-kafka/sluice/blob/main/docs/guides/alerts.md#sluiceadmissionfailing
 
       - alert: SluiceNoLeader
         expr: max by (job) (leader_election_master_status{job="sluice/sluice"}) == 0
         for: 10m
         labels: {severity: critical}
         annotations:
-          summary: No replica of Sluice runs the controllers.
-          description: Topics are not applied, and missing pods of Kafka are not created. Check the log of Sluice and the Lease sluice-leader.
+          summary: No Sluice pod is running the controllers.
+          description: Topics are not applied, and missing Kafka pods are not created. Check the Sluice log and the Lease sluice-leader.
+          runbook_url: https://github.com/sluice-kafka/sluice/blob/main/docs/guides/alerts.md#sluicenoleader
 
       # A Kafka without node pools is only not ready.
       - alert: SluiceClusterUnreachable
@@ -47,8 +51,9 @@ groups:
         for: 10m
         labels: {severity: critical}
         annotations:
-          summary: A Kafka cluster does not answer.
+          summary: A Kafka cluster is not responding.
           description: Run kubectl describe kafka -n {{ $labels.namespace }} {{ $labels.cluster }} to find out which pods are down.
+          runbook_url: https://github.com/sluice-kafka/sluice/blob/main/docs/guides/alerts.md#sluiceclusterunreachable
 
       - alert: SluiceClusterDataAtRisk
         expr: |
@@ -58,6 +63,7 @@ groups:
         annotations:
           summary: A Kafka cluster may lose data.
           description: Before you delete any pod, read the warning {{ $labels.reason }} in kubectl describe kafka -n {{ $labels.namespace }} {{ $labels.cluster }}.
+          runbook_url: https://github.com/sluice-kafka/sluice/blob/main/docs/guides/alerts.md#sluiceclusterdataatrisk
 
       # The next three are timed for each broker, so that a long rolling restart does not add up to an alert.
       - alert: SluicePartitionsOffline
@@ -68,6 +74,7 @@ groups:
         annotations:
           summary: Partitions have no leader.
           description: Clients cannot read or write partitions on broker {{ $labels.broker }}. Start that broker with its disks. Run sluice status -n {{ $labels.namespace }} {{ $labels.cluster }} for the details.
+          runbook_url: https://github.com/sluice-kafka/sluice/blob/main/docs/guides/alerts.md#sluicepartitionsoffline
 
       - alert: SluicePartitionsUnderMinISR
         expr: |
@@ -77,6 +84,7 @@ groups:
         annotations:
           summary: Partitions are below min.insync.replicas.
           description: Writes with acks=all fail, because replicas on broker {{ $labels.broker }} are not in sync. Check its pod. Run sluice status -n {{ $labels.namespace }} {{ $labels.cluster }} for the details.
+          runbook_url: https://github.com/sluice-kafka/sluice/blob/main/docs/guides/alerts.md#sluicepartitionsunderminisr
 
       - alert: SluicePartitionsUnderReplicated
         expr: |
@@ -86,6 +94,7 @@ groups:
         annotations:
           summary: Partitions are under-replicated.
           description: Replicas on broker {{ $labels.broker }} are not in sync. Check its pod and its disks. Run sluice status -n {{ $labels.namespace }} {{ $labels.cluster }} for the details.
+          runbook_url: https://github.com/sluice-kafka/sluice/blob/main/docs/guides/alerts.md#sluicepartitionsunderreplicated
 
       - alert: SluiceDiskNearlyFull
         expr: |
@@ -93,8 +102,9 @@ groups:
         for: 15m
         labels: {severity: warning}
         annotations:
-          summary: A disk of a broker is nearly full.
+          summary: A broker disk is nearly full.
           description: Enlarge the disk of broker {{ $labels.broker }}, or move replicas away from it. Run sluice status -n {{ $labels.namespace }} {{ $labels.cluster }} for the details.
+          runbook_url: https://github.com/sluice-kafka/sluice/blob/main/docs/guides/alerts.md#sluicedisknearlyfull
 
       - alert: SluiceDiskFull
         expr: |
@@ -104,6 +114,7 @@ groups:
         annotations:
           summary: A broker is running out of disk space.
           description: A disk of broker {{ $labels.broker }} is {{ $value | humanizePercentage }} full. Enlarge it now, or move replicas while the broker still runs. Run sluice status -n {{ $labels.namespace }} {{ $labels.cluster }} for the details.
+          runbook_url: https://github.com/sluice-kafka/sluice/blob/main/docs/guides/alerts.md#sluicediskfull
 
       - alert: SluiceHealthUnknown
         expr: |
@@ -111,8 +122,9 @@ groups:
         for: 15m
         labels: {severity: warning}
         annotations:
-          summary: Sluice cannot judge the health of a Kafka cluster.
+          summary: Sluice cannot determine the health of a Kafka cluster.
           description: The alerts for its partitions and disks may not fire. Check the brokers, and Sluice's credentials. Run sluice status -n {{ $labels.namespace }} {{ $labels.cluster }} for the details.
+          runbook_url: https://github.com/sluice-kafka/sluice/blob/main/docs/guides/alerts.md#sluicehealthunknown
 
       # A rolling update may take hours. It is fine as long as it reaches one node after the other.
       - alert: SluiceClusterNotReady
@@ -124,6 +136,7 @@ groups:
         annotations:
           summary: A Kafka cluster is not ready.
           description: Run kubectl describe kafka -n {{ $labels.namespace }} {{ $labels.cluster }} to find out why.
+          runbook_url: https://github.com/sluice-kafka/sluice/blob/main/docs/guides/alerts.md#sluiceclusternotready
 
       - alert: SluiceClusterCertificateNotRenewed
         expr: |
@@ -131,16 +144,18 @@ groups:
         for: 15m
         labels: {severity: warning}
         annotations:
-          summary: A certificate of a Kafka cluster is not renewed.
+          summary: A Kafka cluster certificate has not been renewed.
           description: Check cert-manager, and read the warning {{ $labels.reason }} in kubectl describe kafka -n {{ $labels.namespace }} {{ $labels.cluster }}.
+          runbook_url: https://github.com/sluice-kafka/sluice/blob/main/docs/guides/alerts.md#sluiceclustercertificatenotrenewed
 
       - alert: SluiceServingCertificateNotRenewed
         expr: min by (job) (sluice_serving_certificate_renewal_timestamp_seconds{job="sluice/sluice"} > 0) < time()
         for: 15m
         labels: {severity: warning}
         annotations:
-          summary: The certificate of Sluice's webhooks is not renewed.
-          description: It was due at {{ $value | humanizeTimestamp }}, and admission fails when it expires. Check the log of Sluice, or cert-manager.
+          summary: Sluice's webhook certificate has not been renewed.
+          description: Renewal was due at {{ $value | humanizeTimestamp }}, and admission fails when the certificate expires. Check the Sluice log, or cert-manager.
+          runbook_url: https://github.com/sluice-kafka/sluice/blob/main/docs/guides/alerts.md#sluiceservingcertificatenotrenewed
 
       # Without topics nothing is missed, and Sluice makes no calls that would show a recovery.
       - alert: SluiceTopicsNotApplied
@@ -151,7 +166,8 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: Sluice cannot apply KafkaTopics.
-          description: It cannot connect to the Kafka cluster {{ $labels.cluster }}. The Events of the cluster say why.
+          description: Sluice cannot connect to the Kafka cluster {{ $labels.cluster }}. Check the cluster's Events for the cause.
+          runbook_url: https://github.com/sluice-kafka/sluice/blob/main/docs/guides/alerts.md#sluicetopicsnotapplied
 
       # Empty partitions finish without any copied bytes.
       - alert: SluiceRebalanceStuck
@@ -162,5 +178,6 @@ groups:
         for: 15m
         labels: {severity: warning}
         annotations:
-          summary: A rebalance makes no progress.
-          description: The rebalance {{ $labels.name }} in {{ $labels.namespace }} moves nothing. Its status says what it waits for.
+          summary: A rebalance is making no progress.
+          description: The rebalance {{ $labels.name }} in {{ $labels.namespace }} is not moving any data. Run sluice status -n {{ $labels.namespace }} to see what it is waiting for.
+          runbook_url: https://github.com/sluice-kafka/sluice/blob/main/docs/guides/alerts.md#sluicerebalancestuck

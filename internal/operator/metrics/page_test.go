@@ -20,6 +20,7 @@ import (
 const (
 	monitoringPage = "docs/reference/monitoring.md"
 	conditionsPage = "docs/reference/conditions.md"
+	runbookPage    = "docs/guides/alerts.md"
 	alertsFile     = "charts/sluice/files/alerts.yaml"
 	dashboardFile  = "charts/sluice/files/dashboard.json"
 )
@@ -37,26 +38,53 @@ func TestPageHasEveryMetricWithItsLabels(t *testing.T) {
 	agree(t, monitoringPage, inCode, onPage)
 }
 
-func TestPageHasEveryAlert(t *testing.T) {
+type alertRule struct {
+	Alert, For  string
+	Labels      struct{ Severity string }
+	Annotations map[string]string
+}
+
+func allAlerts(t *testing.T) []alertRule {
+	t.Helper()
 	var file struct {
-		Groups []struct {
-			Rules []struct {
-				Alert, For string
-				Labels     struct{ Severity string }
-			}
-		}
+		Groups []struct{ Rules []alertRule }
 	}
 	if err := yaml.Unmarshal([]byte(read(t, alertsFile)), &file); err != nil || len(file.Groups) != 1 {
 		t.Fatalf("%s has %d groups, and the chart uses one: %v", alertsFile, len(file.Groups), err)
 	}
+	return file.Groups[0].Rules
+}
+
+func TestPageHasEveryAlert(t *testing.T) {
 	inCode, onPage := sets.New[string](), sets.New[string]()
-	for _, r := range file.Groups[0].Rules {
+	for _, r := range allAlerts(t) {
 		inCode.Insert(r.Alert + ", " + r.Labels.Severity + " after " + r.For)
 	}
 	for name, cells := range rows(t, monitoringPage, "Alerts") {
 		onPage.Insert(name + ", " + cells[1] + " after " + cells[2])
 	}
 	agree(t, monitoringPage, inCode, onPage)
+}
+
+func TestEveryAlertLinksToItsRunbookSection(t *testing.T) {
+	const pageURL = "https://github.com/sluice-kafka/sluice/blob/main/" + runbookPage
+	inCode, onPage := sets.New[string](), sets.New[string]()
+	for _, r := range allAlerts(t) {
+		inCode.Insert(r.Alert)
+		url := r.Annotations["runbook_url"]
+		if want := pageURL + "#" + strings.ToLower(r.Alert); url != want {
+			t.Errorf("%s has the runbook_url %q, want %q", r.Alert, url, want)
+		}
+		if strings.Contains(url, "sluice/sluice") {
+			t.Errorf("the chart would replace sluice/sluice in %s with the job name", url)
+		}
+	}
+	for line := range strings.Lines(read(t, runbookPage)) {
+		if heading, ok := strings.CutPrefix(line, "## "); ok {
+			onPage.Insert(strings.TrimSpace(heading))
+		}
+	}
+	agree(t, runbookPage, inCode, onPage)
 }
 
 func TestPageHasEveryReason(t *testing.T) {
@@ -86,7 +114,7 @@ func TestQueriesNameWhatExists(t *testing.T) {
 func agree(t *testing.T, page string, inCode, onPage sets.Set[string]) {
 	t.Helper()
 	for _, name := range sets.List(inCode.Difference(onPage)) {
-		t.Errorf("%s lacks %s: add a row with its meaning and what to do", page, name)
+		t.Errorf("%s lacks %s: add its meaning and what to do", page, name)
 	}
 	for _, name := range sets.List(onPage.Difference(inCode)) {
 		t.Errorf("%s has %s, but the code does not: remove or correct it", page, name)
