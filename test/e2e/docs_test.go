@@ -9,6 +9,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/sluice-kafka/sluice/internal/words"
 	"github.com/sluice-kafka/sluice/test/harness"
 	"github.com/sluice-kafka/sluice/test/kafka"
 	"github.com/sluice-kafka/sluice/test/kafka/kafkatest"
@@ -44,9 +45,11 @@ var (
 			echo '{apiVersion: v2, name: shop, version: 1.0.0}' > chart/Chart.yaml
 			echo 'resources: [topics.yaml]' > overlays/prod/kustomization.yaml`},
 		{path: "docs/guides/warn-only.md"},
-		{path: "docs/reference/monitoring.md", before: prometheusCRDs},
+		{path: "docs/guides/prometheus.md", before: prometheusCRDs},
 		{path: "docs/reference/conditions.md"},
 		{path: "docs/guides/gitops.md"},
+		{path: "docs/guides/argo-cd.md", prepare: installGitOpsCRDs, before: "kubectl create namespace argocd"},
+		{path: "docs/guides/flux.md", before: "kubectl create namespace flux-system"},
 		{path: "docs/guides/troubleshooting.md"},
 		{path: "docs/guides/upgrade.md"},
 		{path: "docs/guides/kafka-permissions.md", prepare: startKafkaWithACLs},
@@ -83,6 +86,15 @@ var (
 		{path: "docs/guides/traffic.md"},
 		// It rolls back what it moves.
 		{path: "docs/guides/rebalance-plans.md"},
+		{path: "docs/guides/undo-rebalance.md", before: `
+			sluice rebalance --bootstrap-server "$BOOTSTRAP" --snapshot original.json --remove-brokers 103 --dry-run
+			sluice rebalance --bootstrap-server "$BOOTSTRAP" --remove-brokers 103 --yes`, after: `
+			sluice rebalance --bootstrap-server "$BOOTSTRAP" --remove-brokers 103 --yes
+			sluice rebalance --bootstrap-server "$BOOTSTRAP" --execute restore.json --yes
+			sluice rebalance --bootstrap-server "$BOOTSTRAP" --snapshot restored.json --dry-run
+			replicas() { jq -c 'select(.topic) | [.topic, .id, .replicas]' "$1"; }
+			test -n "$(replicas original.json)"
+			diff <(replicas original.json) <(replicas restored.json)`},
 		{path: "docs/guides/demoting.md"},
 		{path: "docs/guides/keeping-balanced.md"},
 		{path: "docs/guides/rebalance-command.md"},
@@ -312,6 +324,15 @@ func (c *cluster) mountDisk(bytes int64) string {
 func startKafkaWithACLs(term *terminal) {
 	started := kafkatest.Start(term.t, kafka.Options{Authorize: true})
 	term.mustRun("BOOTSTRAP=" + started.BootstrapServers[0])
+}
+
+// installGitOpsCRDs installs the real CRDs of Argo CD and Flux, without their controllers.
+func installGitOpsCRDs(term *terminal) {
+	paths, err := harness.GitOpsCRDs(term.t.Context())
+	if err != nil {
+		term.t.Fatal(err)
+	}
+	term.mustRun(words.Command("kubectl", "apply", "--server-side", "-f", strings.Join(paths, ",")) + "\nkubectl wait crd --all --for=condition=Established")
 }
 
 func startThreeBrokers(term *terminal) {

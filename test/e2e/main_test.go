@@ -5,9 +5,12 @@ package e2e
 import (
 	"context"
 	"errors"
+	"flag"
 	"fmt"
 	"os"
 	"os/exec"
+	"regexp"
+	"strings"
 	"testing"
 	"time"
 
@@ -35,6 +38,14 @@ func prepare() error {
 	errs := []error{harness.PrepareNodes(ctx, os.Stderr, harness.Kubectl)}
 	if _, err := harness.PrometheusBinary(ctx); err != nil {
 		fmt.Fprintln(os.Stderr, "e2e:", err) // only TestMonitoring fails without it
+	}
+	// The modules with these CRDs are large, and only the pages need them.
+	flag.Parse()
+	top, _, _ := strings.Cut(flag.Lookup("test.run").Value.String(), "/")
+	if runsPages, _ := regexp.MatchString(top, "TestDocumentedCommands"); runsPages {
+		if _, err := harness.GitOpsCRDs(ctx); err != nil {
+			fmt.Fprintln(os.Stderr, "e2e:", err) // only two pages fail without them
+		}
 	}
 	for _, v := range kafkaVersions() {
 		_, err := kafka.Image(ctx, v, os.Stderr)
