@@ -85,12 +85,13 @@ test-release: $(CRANE) ## Build a release twice; run its image, the GitHub Actio
 	SLUICE_CRANE=$(CRANE) go test -count=1 -v -timeout 60m ./test/release
 
 .PHONY: generate
-generate: generate-chart $(CONTROLLER_GEN) ## Generate deep copies, the CRDs, the pages of rules and the chart's README
+generate: generate-chart $(CONTROLLER_GEN) ## Generate deep copies, the CRDs, the rule and command pages, and the chart's README
 	$(CONTROLLER_GEN) object:headerFile=/dev/null paths=./api/v1
 	@tmp=$$(mktemp -d); trap 'rm -rf "$$tmp"' EXIT; \
 	$(CONTROLLER_GEN) crd:headerFile=/dev/null paths=./api/v1 output:crd:dir=$$tmp && \
 	go run ./api/crdgen $$tmp internal/kube/crds
-	go run ./internal/rulesdoc docs/reference
+	go run ./internal/rulesdoc/generate docs/reference
+	go test ./cmd/sluice -count=1 -run '^TestCommandsPageIsCurrent$$' -write-commands-page
 
 .PHONY: generate-chart
 generate-chart: $(HELM_DOCS)

@@ -27,9 +27,9 @@ func newCheckCommand() *cobra.Command {
 		Use:     checkName + " --bootstrap-server HOST:PORT",
 		Short:   "Show what is broken, and what would break next",
 		GroupID: groupKafka,
-		Long: `Shows what is broken now, which partitions would go offline or refuse writes
-without each broker and each rack, and the risks with their fixes. With
---without-brokers or --without-rack, it only checks whether these brokers can
+		Long: `Shows what is broken now, and which partitions would go offline or reject writes
+if a broker or rack failed. It also lists risks and how to fix them. With
+--without-brokers or --without-rack, it only checks whether those brokers can
 be stopped together. It does not check the controller quorum.
 
 It changes nothing. It needs DESCRIBE on the cluster, and DESCRIBE and

@@ -24,7 +24,7 @@ func newCRDsCommand() *cobra.Command {
 		GroupID: groupOperator,
 		Long: "Prints the custom resource definitions of Sluice's kinds:\n\n" +
 			"  sluice crds | kubectl apply --server-side -f -\n\n" +
-			"This is needed only if the operator may not create missing CRDs.\nStrimzi's CRDs work as well.",
+			"This is needed only if the operator is not allowed to create missing CRDs.\nStrimzi's CRDs work as well.",
 		Args: onlyFlags,
 		RunE: func(cmd *cobra.Command, _ []string) error { return crds.Print(cmd.OutOrStdout()) },
 	}

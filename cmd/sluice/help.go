@@ -76,47 +76,65 @@ func printCommands(out io.Writer, parent *cobra.Command) {
 }
 
 func printFlags(out io.Writer, cmd *cobra.Command) {
-	var listed []string
-	for line := range strings.Lines(cmd.Annotations[flagGroups]) {
-		title, names, _ := strings.Cut(line, "\t")
-		printFlagGroup(out, cmd.Flags(), title, strings.Fields(names))
-		listed = append(listed, strings.Fields(names)...)
-	}
-	var others []string
-	cmd.Flags().VisitAll(func(f *pflag.Flag) {
-		if !slices.Contains(listed, f.Name) {
-			others = append(others, f.Name)
+	for _, group := range visibleFlags(cmd) {
+		fmt.Fprintf(out, "\n%s:\n", group.title)
+		for _, f := range group.flags {
+			_, description := pflag.UnquoteUsage(f)
+			if value := flagDefault(f); value != "" {
+				description += " (default: " + value + ")"
+			}
+			printRow(out, flagSyntax(f), description, flagColumn)
 		}
-	})
-	title := "Flags"
-	if len(listed) > 0 {
-		title = "Other flags"
 	}
-	printFlagGroup(out, cmd.Flags(), title, others)
 }
 
-func printFlagGroup(out io.Writer, flags *pflag.FlagSet, title string, names []string) {
-	title = "\n" + title + ":\n"
-	for _, name := range names {
-		f := flags.Lookup(name)
-		if f.Hidden {
-			continue
+type flagGroup struct {
+	title string
+	flags []*pflag.Flag
+}
+
+// visibleFlags returns the groups of groupFlags, followed by a group with the remaining flags.
+func visibleFlags(cmd *cobra.Command) (groups []flagGroup) {
+	var listed []*pflag.Flag
+	others := flagGroup{title: "Flags"}
+	for line := range strings.Lines(cmd.Annotations[flagGroups]) {
+		title, names, _ := strings.Cut(line, "\t")
+		group := flagGroup{title: title}
+		for name := range strings.FieldsSeq(names) {
+			group.flags = append(group.flags, cmd.Flags().Lookup(name))
 		}
-		placeholder, description := pflag.UnquoteUsage(f)
-		written := "    --" + f.Name
-		if f.Shorthand != "" {
-			written = "-" + f.Shorthand + ", --" + f.Name
-		}
-		if f.NoOptDefVal == "" {
-			written += " " + strings.ToUpper(placeholder)
-		}
-		if !slices.Contains([]string{"", "[]", "false", "0", "0s"}, f.DefValue) {
-			description += " (default: " + strings.Trim(f.DefValue, "[]") + ")"
-		}
-		fmt.Fprint(out, title)
-		printRow(out, written, description, flagColumn)
-		title = ""
+		groups, listed = append(groups, group), append(listed, group.flags...)
+		others.title = "Other flags"
 	}
+	cmd.Flags().VisitAll(func(f *pflag.Flag) {
+		if !f.Hidden && !slices.Contains(listed, f) {
+			others.flags = append(others.flags, f)
+		}
+	})
+	if len(others.flags) > 0 {
+		groups = append(groups, others)
+	}
+	return groups
+}
+
+// flagSyntax is indented so that the long names of all flags line up.
+func flagSyntax(f *pflag.Flag) string {
+	written := "    --" + f.Name
+	if f.Shorthand != "" {
+		written = "-" + f.Shorthand + ", --" + f.Name
+	}
+	if placeholder, _ := pflag.UnquoteUsage(f); f.NoOptDefVal == "" {
+		written += " " + strings.ToUpper(placeholder)
+	}
+	return written
+}
+
+// flagDefault is empty if the default is a zero value.
+func flagDefault(f *pflag.Flag) string {
+	if slices.Contains([]string{"false", "0", "0s"}, f.DefValue) {
+		return ""
+	}
+	return strings.Trim(f.DefValue, "[]")
 }
 
 // printRow wraps a description in a column of its own. It begins on the next line if the name is too long.

@@ -77,7 +77,7 @@ this at kubectl apply and when a cluster is scaled.`,
 	root.SetHelpCommandGroupID(groupOther)
 	root.SetCompletionCommandGroupID(groupOther)
 	root.SetUsageFunc(printUsage)
-	root.AddCommand(newOperatorCommand(), newTopicOnlyCommand(), newValidateCommand(), newRebalanceCommand(), newTopCommand(), newCheckCommand(), newStatusCommand(), newCRDsCommand(), newRemoveFinalizersCommand(), newVersionCommand())
+	root.AddCommand(newOperatorCommand(), newTopicOnlyCommand(), newValidateCommand(), newExplainCommand(), newRebalanceCommand(), newTopCommand(), newCheckCommand(), newStatusCommand(), newCRDsCommand(), newRemoveFinalizersCommand(), newVersionCommand())
 	for _, cmd := range root.Commands() {
 		completeOnlyPaths(cmd)
 	}

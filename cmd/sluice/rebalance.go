@@ -25,17 +25,18 @@ func newRebalanceCommand() *cobra.Command {
 		GroupID:    groupKafka,
 		SuggestFor: []string{"reassign", "drain", "balance", "rollback"},
 		Long: `Plans which replicas to move, shows the plan, asks for confirmation, and moves
-them with a throttle. It needs only Kafka 3.4 or newer, or 3.3 with KRaft.
+them with a replication throttle. It requires Kafka 3.3 or newer with KRaft, or
+3.4 or newer with ZooKeeper.
 
-Ctrl-C stops cleanly: copies in progress are cancelled, and throttles are
-restored. Run the same command again to continue.
+Ctrl-C stops cleanly: running reassignments are canceled, and the previous
+throttles are restored. Run the same command again to continue.
 
 Before its first move, a run saves the current assignment in a file named
-sluice-rollback-CLUSTER-TIME.json. To roll back, give that file to --execute.
+sluice-rollback-CLUSTER-TIME.json. To roll back, pass that file to --execute.
 
-Exits with 0 if Kafka shows that the goal is met, with 1 if something is left or
-that is not known, and with 2 if it could not run.`,
-		Example: `  # See what it takes to empty two brokers, then do it
+Exits with 0 if Kafka shows that the goal is met, with 1 if work remains or the
+result is unknown, and with 2 if it could not run.`,
+		Example: `  # See what it takes to drain two brokers, then do it
   sluice rebalance --bootstrap-server kafka:9092 --remove-brokers 3,4 --dry-run
   sluice rebalance --bootstrap-server kafka:9092 --remove-brokers 3,4
 

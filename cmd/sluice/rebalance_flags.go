@@ -41,10 +41,10 @@ func (o *rebalanceOptions) addFlags(cmd *cobra.Command) {
 
 	f.Var(&o.remove, "remove-brokers", "move all replicas off the brokers with these `IDS`, such as 3,4 or 3-5, so that you can remove them")
 	f.Var(&o.add, "add-brokers", "move replicas only to the brokers with these `IDS`, until they hold their share")
-	f.StringArrayVar(&o.removeDisks, "remove-disks", nil, "move all replicas from the log directory `BROKER:PATH` to others of that broker; can be repeated")
+	f.StringArrayVar(&o.removeDisks, "remove-disks", nil, "move all replicas from the log directory `BROKER:PATH` to the broker's other log directories; can be repeated")
 	f.StringVar(&o.relieve, "relieve", "", "move just enough to bring every disk below this `PERCENT`, such as 85%")
-	f.BoolVar(&o.leadersOnly, "leaders-only", false, "only balance the leaders, which copies nothing: by their number, or with --traffic by their traffic")
-	f.Var(&o.demote, "demote-brokers", "move all leadership off the brokers with these `IDS`, also in later plans; they keep their replicas")
+	f.BoolVar(&o.leadersOnly, "leaders-only", false, "balance only leadership, which copies no data; uses leader counts, or throughput with --traffic")
+	f.Var(&o.demote, "demote-brokers", "move all leadership off the brokers with these `IDS`, and keep it off in later plans; they keep their replicas")
 	f.Var(&o.promote, "promote-brokers", "undo --demote-brokers: give the brokers with these `IDS` their share of leaders again")
 	groupFlags(cmd, "Choose a goal (without one, the whole cluster is balanced)", goalFlags...)
 
@@ -52,13 +52,13 @@ func (o *rebalanceOptions) addFlags(cmd *cobra.Command) {
 	f.StringArrayVar(&o.scope.Topics, "topics", nil, "move only these `TOPICS`: names or regular expressions, separated by commas")
 	f.StringArrayVar(&o.scope.ExcludedTopics, "exclude-topics", nil, "never move these `TOPICS`: names or regular expressions, separated by commas")
 	f.Var((*brokerIDs)(&o.scope.Brokers), "to-brokers", "move replicas only to the brokers with these `IDS`; with --topics alone, move all replicas of the topics there")
-	f.Var((*brokerIDs)(&o.scope.ExcludedBrokers), "exclude-brokers", "give no replicas and no leaders to the brokers with these `IDS`")
+	f.Var((*brokerIDs)(&o.scope.ExcludedBrokers), "exclude-brokers", "do not move replicas or leadership to the brokers with these `IDS`")
 	groupFlags(cmd, "Limit what moves, and where", "topics", "exclude-topics", "to-brokers", "exclude-brokers")
 
-	f.BoolVar(&o.Traffic, "traffic", false, "measure the traffic of partitions first, and balance it too")
-	f.DurationVar(&o.Window, "window", traffic.DefaultWindow, "`TIME` for which --traffic measures, from 5s to 24h")
-	f.StringVar(&o.balance, "balance", "", "`PERCENT` by which disks may differ from the mean; a lower value moves more data (default: 4.2%)")
-	f.StringVar(&o.diskLimit, "disk-limit", "", "fill no disk beyond this `PERCENT` (default: 80%)")
+	f.BoolVar(&o.Traffic, "traffic", false, "measure partition throughput first, and balance it as well")
+	f.DurationVar(&o.Window, "window", traffic.DefaultWindow, "sampling `TIME` for --traffic, from 5s to 24h")
+	f.StringVar(&o.balance, "balance", "", "`PERCENT` by which disk usage may differ from the mean; a lower value moves more data (default: 4.2%)")
+	f.StringVar(&o.diskLimit, "disk-limit", "", "do not fill any disk beyond this `PERCENT` (default: 80%)")
 	groupFlags(cmd, "Tune the plan", "traffic", "window", "balance", "disk-limit")
 
 	f.BoolVar(&o.DryRun, "dry-run", false, "only show the plan")
@@ -68,10 +68,10 @@ func (o *rebalanceOptions) addFlags(cmd *cobra.Command) {
 	groupFlags(cmd, "Review the plan", "dry-run", "output", "snapshot", "from-snapshot")
 
 	f.BoolVarP(&o.Yes, "yes", "y", false, "do not ask for confirmation")
-	f.StringVar(&o.throttle, "throttle", "", "`RATE` in bytes per second at which each broker may copy, such as 50MB (default: what the cluster can spare)")
+	f.StringVar(&o.throttle, "throttle", "", "replication throttle for each broker, as a `RATE` in bytes per second, such as 50MB (default: what the cluster can spare)")
 	f.StringVar(&o.Execute, "execute", "", "run the plan in this `FILE` as it is: the output of --dry-run -o json, a rollback file, or a reassignment in Kafka's JSON")
-	f.BoolVar(&o.Stop, "stop", false, "clean up after an interrupted rebalance, instead of continuing it; without its plan, remove the throttles that it left")
-	f.StringVar(&o.PlanFile, "plan", "", "`FILE` that stores the run until it ends (default: sluice-rebalance-CLUSTER.plan in this folder)")
+	f.BoolVar(&o.Stop, "stop", false, "clean up after an interrupted rebalance, instead of continuing it; if the plan file is lost, remove the leftover throttles")
+	f.StringVar(&o.PlanFile, "plan", "", "`FILE` that stores the plan while the rebalance runs (default: sluice-rebalance-CLUSTER.plan in the current folder)")
 	groupFlags(cmd, "Run, stop or roll back", "yes", "throttle", "execute", "stop", "plan")
 
 	offer(cmd, "output", rebalance.Formats...)

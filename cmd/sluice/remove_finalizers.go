@@ -32,7 +32,7 @@ func newRemoveFinalizersCommand() *cobra.Command {
 		GroupID: groupOperator,
 		Long: `Removes Sluice's finalizers from KafkaTopics, KafkaNodePools and
 KafkaRebalances, so that they can be deleted without the operator. Topics, pods
-and disks stay. helm uninstall runs this command for you.
+and PVCs are kept. helm uninstall runs this command for you.
 
 The flags describe the installation that was removed.`,
 		Args: onlyFlags,
@@ -61,8 +61,8 @@ The flags describe the installation that was removed.`,
 	fs.StringVar(&f.Namespace, "namespace", "", "namespace in which the operator was installed; it does not select resources")
 	fs.StringSliceVar(&f.WatchNamespaces, "watch-namespaces", nil, "namespaces of the resources; empty for all")
 	fs.StringSliceVar(&f.Controllers, "controllers", options.Default().Controllers, "controllers whose finalizers are removed")
-	fs.StringVar(&f.selector, "topic-selector", "", "label selector for the KafkaTopics that it managed")
-	fs.StringSliceVar(&f.external, "external-cluster", nil, "NAMESPACE/NAME of an external cluster, once for each of its namespaces")
+	fs.StringVar(&f.selector, "topic-selector", "", "label selector for the KafkaTopics that the operator managed")
+	fs.StringSliceVar(&f.external, "external-cluster", nil, "`NAMESPACE/NAME` of an external cluster; repeat the flag for each of its namespaces")
 	offer(cmd, "controllers", options.Default().Controllers...)
 	return cmd
 }

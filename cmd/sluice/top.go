@@ -28,12 +28,13 @@ func newTopCommand() *cobra.Command {
 		Use:     "top --bootstrap-server HOST:PORT",
 		Short:   "List the busiest brokers, topics and partitions",
 		GroupID: groupKafka,
-		Long: `Measures the bytes into and out of each partition from offsets, sizes and
+		Long: `Estimates each partition's produce and fetch traffic from offsets, log sizes and
 consumer groups, and lists the busiest brokers, topics and partitions. The
-output ends with what it could not see.
+output ends with a note about any traffic that could not be measured.
 
-It changes nothing and reads no records. It needs only Kafka 3.4 or newer, or
-3.3 with KRaft, and DESCRIBE on the cluster, the topics and the groups.`,
+The command changes nothing and reads no records. It requires Kafka 3.3 or newer
+with KRaft, or 3.4 or newer with ZooKeeper, and the DESCRIBE permission on the
+cluster, the topics and the consumer groups.`,
 		Example: "  sluice top --bootstrap-server kafka:9092\n" +
 			"  sluice top --bootstrap-server kafka:9092 --command-config client.properties\n" +
 			"  sluice top --bootstrap-server kafka:9092 --window 5m --limit 0 -o json",
@@ -50,7 +51,7 @@ It changes nothing and reads no records. It needs only Kafka 3.4 or newer, or
 	}
 	f := cmd.Flags()
 	opts.connection.addTo(f)
-	f.DurationVar(&opts.Window, "window", topWindow, "`TIME` for which to measure, from 5s to 24h")
+	f.DurationVar(&opts.Window, "window", topWindow, "sampling `TIME`, from 5s to 24h")
 	f.IntVar(&opts.Limit, "limit", 10, "`NUMBER` of topics and partitions to list; 0 lists all")
 	f.StringVarP(&opts.Output, "output", "o", top.FormatTable, "`FORMAT` of the output: "+words.OneOf(top.Formats))
 	offer(cmd, "output", top.Formats...)

@@ -33,9 +33,9 @@ func newValidateCommand() *cobra.Command {
 		Short:      "Find mistakes in Strimzi's resources, in files or a cluster",
 		GroupID:    groupManifests,
 		SuggestFor: []string{"lint", "verify"},
-		Long: `Checks manifests with the rules of the admission webhooks, and needs no cluster.
-All files are checked together, so it also finds topics with the same name, or
-pools that do not match their Kafka. Each finding is a line:
+		Long: `Checks manifests against the admission rules, without needing a cluster. All
+files are checked together, so the command also finds duplicate topics and node
+pools that do not match their Kafka. Each finding is printed on one line:
 
   FILE:LINE: error|warning: KIND/NAME: FIELD: the problem and how to fix it
 
@@ -90,6 +90,9 @@ func runValidate(cmd *cobra.Command, opts validateOptions) error {
 		return runError{errors.Join(runErr, err)}
 	}
 	fmt.Fprintln(cmd.ErrOrStderr(), report.Summary())
+	if opts.output == validate.FormatText {
+		suggestExplain(cmd, report)
+	}
 	if runErr == nil && report.Count(validate.Error) > 0 {
 		return errRefused
 	}

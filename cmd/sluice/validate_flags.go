@@ -40,21 +40,21 @@ func (o *validateOptions) addFlags(cmd *cobra.Command) {
 	f.StringArrayVarP(&o.files, "filename", "f", nil, "`PATH` of a file or folder to check, or - for the standard input; can be repeated")
 	f.BoolVarP(&o.recursive, "recursive", "R", false, "also read subfolders")
 	f.StringArrayVar(&o.exclude, "exclude", nil, "skip the files and subfolders that match this `PATTERN`, written as in .gitignore; can be repeated")
-	f.StringArrayVar(&o.old, "old", nil, "`PATH` of a file or folder with the old objects: check those with the same name as updates; can be repeated")
+	f.StringArrayVar(&o.old, "old", nil, "`PATH` of a file or folder with the previous manifests, so that changes are checked as updates; can be repeated")
 	groupFlags(cmd, "Choose files", "filename", "recursive", "exclude", "old")
 
 	f.StringVar(&o.kubeContext, "kube-context", "",
-		"also read the objects in the cluster of the context with this `NAME`, and check updates of them unless --old is set; --context means the same")
+		"`NAME` of the kubeconfig context to read stored resources from; unless --old is set, manifests are checked as updates to them (alias: --context)")
 	f.StringVar(&o.kubeconfig, "kubeconfig", "", "kubeconfig `FILE` for --kube-context (default: $KUBECONFIG, else ~/.kube/config)")
 	f.StringVarP(&o.namespace, "namespace", "n", "",
-		"`NAME` of the namespace for objects without one (default: that of --kube-context); without files, check the resources stored in it")
+		"`NAME` of the namespace for objects without one (default: the context's namespace); without files, check the resources stored in it")
 	f.BoolVarP(&o.allNamespaces, "all-namespaces", "A", false, "check the resources stored in all namespaces of --kube-context, instead of files")
 	groupFlags(cmd, "Read a Kubernetes cluster", "kube-context", "kubeconfig", "namespace", "all-namespaces")
 
-	f.StringVar(&o.rules.KafkaVersion, "kafka-version", "", "`VERSION` of Kafka whose configs are valid, if there is no Kafka resource: "+
+	f.StringVar(&o.rules.KafkaVersion, "kafka-version", "", "Kafka `VERSION` to check configs against if there is no Kafka resource: "+
 		words.OneOf(configdef.Versions())+" (default: any of these)")
 	f.StringSliceVar(&o.external, "external-cluster", nil,
-		"`NAME` of an entry of the operator's externalClusters, whose topics may have configs and values that Apache Kafka lacks; can be repeated")
+		"`NAME` of an entry in the operator's externalClusters, whose topics may have configs and values that Apache Kafka lacks; can be repeated")
 	f.BoolVar(&o.rules.StrictConfig, "strict-config", false, "refuse configs that are ignored or make writes fail, instead of warning about them")
 	f.BoolVar(&o.warnOnly, "warn-only", false, "warn instead of refusing, except where a rule protects data or other tenants")
 	f.BoolVar(&o.rules.AllowPrivilegedPods, "allow-privileged-pods", false,

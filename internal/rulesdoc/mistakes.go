@@ -1,4 +1,4 @@
-package main
+package rulesdoc
 
 import (
 	"bytes"
@@ -59,13 +59,13 @@ const mistakesIntroduction = `<!-- Written by make generate from internal/rulesd
 
 # Common mistakes
 
-What people wrote in Strimzi's resources, and what Sluice answers at ` + "`kubectl apply`" + ` and in
-[` + "`sluice validate`" + `](../guides/validate.md). [Rules of admission](rules.md) has all rules.
+This page lists mistakes that people have made in Strimzi resources, and the message that Sluice prints for each of them during
+` + "`kubectl apply`" + ` or [` + "`sluice validate`" + `](../guides/validate.md). For the complete list of checks, see [Admission rules](rules.md).
 
-Only ` + "`sluice validate`" + ` gives answers that end in ` + "`[manifest-…]`" + `; the API server refuses these itself. Rules that
-begin with ` + "`join-`" + ` only warn at apply until the Kafka is ready.
+Messages that end in ` + "`[manifest-…]`" + ` come only from ` + "`sluice validate`" + `, because the API server rejects those manifests itself.
+During an apply, rules whose names begin with ` + "`join-`" + ` only warn until the Kafka is ready.
 
-| resource | written | answer |
+| Resource | Mistake | Message |
 | --- | --- | --- |
 `
 

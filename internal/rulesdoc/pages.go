@@ -1,4 +1,4 @@
-package main
+package rulesdoc
 
 import (
 	"bytes"
@@ -16,39 +16,52 @@ import (
 
 const generated = "<!-- Written by make generate from internal/validation; do not edit. -->\n\n"
 
-const overview = generated + `# Rules of admission
+const overview = generated + `# Admission rules
 
-Sluice checks resources when they are created or updated.
-[` + "`sluice validate`" + `](../guides/validate.md) checks files and stored resources by the same rules.
-Each page has an example of each rule, with its message and the fix.
+Sluice checks your resources when you create or update them, and [` + "`sluice validate`" + `](../guides/validate.md) applies the same rules to files
+and stored resources. To look up a rule, use the [index](#index-of-rules) or run ` + "`sluice explain RULE`" + `.
 
-| page | rules | about |
+The following pages show an example for each rule, with the resulting message and the fix.
+
+| Page | Rules | What they check |
 | --- | --- | --- |
 %s
-Each message has the field, the problem, how to fix it and, in brackets, the name of the rule:
+## Refusals and warnings
+
+A message names the field, the problem and the fix, and ends with the rule name in brackets:
 
 ` + "```text" + `
 %s
 ` + "```" + `
 
-A rule either **refuses** a request, and nothing is stored, or it **warns**: the request
-succeeds, and ` + "`kubectl`" + ` prints the warning.
+When a rule **refuses** a request, nothing is stored. When a rule **warns**, the request succeeds and ` + "`kubectl`" + ` prints the warning.
+Long warnings omit the rule name, because Kubernetes limits a warning to 256 characters.
 
-- Some rules work only in [clusters that Sluice runs](../guides/clusters.md), for example because only there it knows which replicas
-  each broker holds. The column **clusters** says which, and each section also says what ` + "`sluice validate`" + ` needs.
-- An update is refused only for what it changes: existing faults never prevent other changes.
-- With ` + "`--strict-config`" + ` some warnings become refusals; the tables say which.
-- In [warn-only mode](../guides/warn-only.md) most refusals become warnings. The tables say **always refuses** for
-  [the others](rules/always-enforced.md).
-- Rules that begin with ` + "`join-`" + ` compare a Kafka with its node pools, which may be applied in any
-  order. They only warn until the Kafka is ready. ` + "`sluice validate`" + ` refuses if the files have both.
-- With Strimzi's CRDs, the API server removes unknown fields before Sluice sees them: ` + "`kubectl`" + ` refuses them
-  itself, other tools only warn. ` + "`sluice validate`" + ` finds them.
-- Long warnings end without the name of the rule: Kubernetes limits them to 256 characters.
+An update is refused only for what it changes, so an existing mistake never blocks an unrelated change.
 
-Examples leave out ` + "`apiVersion: kafka.strimzi.io/v1`" + `, and names and the label
-` + "`strimzi.io/cluster: my-cluster`" + ` where they do not matter.
-`
+Two settings change how strict the rules are. ` + "`--strict-config`" + ` turns some warnings into refusals, as the **Result** column of each page shows.
+[Warn-only mode](../guides/warn-only.md) turns refusals into warnings, except for the [rules that always refuse](rules/always-enforced.md).
+
+## Where the rules apply
+
+Most rules apply to all clusters. Some apply only to [clusters that Sluice runs](../guides/clusters.md), for example because they need to know
+which replicas each broker holds. The **Clusters** column shows where a rule applies, and the rule's section says what ` + "`sluice validate`" + ` needs
+to check it. A few more rules, such as the YAML syntax check, [exist only in the command](rules/validate.md).
+
+Rules whose names begin with ` + "`join-`" + ` compare a Kafka with its node pools. Because you can apply these resources in any order, the rules only
+warn until the Kafka is ready. ` + "`sluice validate`" + ` reports an error if the files contain both the Kafka and its node pools.
+
+With Strimzi's CRDs, the API server drops unknown fields before Sluice receives the resource. ` + "`kubectl`" + ` rejects such fields itself, but other
+tools only print a warning. Use ` + "`sluice validate`" + ` to find them.
+
+## Reading the examples
+
+The examples omit ` + "`apiVersion: kafka.strimzi.io/v1`" + `. They also omit the resource name and the ` + "`strimzi.io/cluster: my-cluster`" + ` label
+unless the rule depends on them.
+
+## Index of rules
+
+%s`
 
 // sample is the rule whose message the overview shows.
 const sample = "topic-partitions-shrink"
@@ -59,18 +72,22 @@ var kinds = []string{
 	apiv1.KindKafkaConnector, apiv1.KindKafkaBridge, apiv1.KindKafkaUser,
 }
 
-const volumesPage = "volumes"
+// Pages that are not about one kind.
+const (
+	volumesPage  = "volumes"
+	validatePage = "validate"
+)
 
 // about says what the rules of each page check.
 var about = map[string]string{
-	"kafka":             "broker options, versions, listeners, certificates, authorization, pod templates",
+	"kafka":             "broker configs, versions, listeners, certificates, authorization, pod templates",
 	"kafkanodepool":     "roles, storage, scaling down, deletion, pod templates",
-	"kafkatopic":        "names, duplicates, partitions, replicas, options",
+	"kafkatopic":        "names, duplicates, partitions, replicas, topic configs",
 	"kafkarebalance":    "modes, brokers, throttles",
-	"kafkaconnect":      "authentication, options, builds, plugins, resources, volumes",
-	"kafkamirrormaker2": "aliases, patterns, authentication, options, resources, volumes",
-	"kafkaconnector":    "class, options, annotations, whether its Connect runs it",
-	"kafkabridge":       "HTTP, authentication, options, resources, volumes",
+	"kafkaconnect":      "authentication, configs, builds, plugins, resources, volumes",
+	"kafkamirrormaker2": "aliases, patterns, authentication, configs, resources, volumes",
+	"kafkaconnector":    "class, configs, annotations, whether a KafkaConnect runs the connector",
+	"kafkabridge":       "HTTP, authentication, configs, resources, volumes",
 	"kafkauser":         "names, passwords, ACLs, quotas",
 	volumesPage:         "names, paths and placeholders, in all kinds that have pods",
 }
@@ -84,20 +101,18 @@ type entry struct {
 	messages []validate.Message
 	// strict reports that StrictConfig turns the warning into a refusal.
 	strict bool
+	// resources and observed are the two results of splitExisting.
+	resources, observed string
 }
 
-// render returns the pages by their names in the folder of the documentation.
-func render(ctx context.Context, rules []rule.Description) (map[string][]byte, error) {
-	aboutVolumes := volumes.Rules()
+// Pages returns the generated pages by their paths below docs/reference.
+func Pages(ctx context.Context) (map[string][]byte, error) {
 	var entries []entry
 	var shown string
-	for _, d := range rules {
+	for _, d := range validation.Rules() {
 		e, err := newEntry(ctx, d)
 		if err != nil {
 			return nil, err
-		}
-		if slices.ContainsFunc(aboutVolumes, func(v rule.Description) bool { return v.Name == d.Name }) {
-			e.page = volumesPage
 		}
 		if d.Name == sample && len(e.messages) > 0 {
 			shown = e.messages[0].Path + ": " + e.messages[0].Text
@@ -115,11 +130,47 @@ func render(ctx context.Context, rules []rule.Description) (map[string][]byte, e
 	ofVolumes := func(e entry) bool { return e.page == volumesPage }
 	indexRow(&index, "Volumes and mounts", volumesPage, entries, ofVolumes)
 	pages["rules/"+volumesPage+".md"] = page("Rules for volumes and mounts", volumesPage, entries, ofVolumes)
-	pages["rules.md"] = fmt.Appendf(nil, overview, &index, shown)
+	pages["rules.md"] = fmt.Appendf(nil, overview, &index, shown, indexByName())
+	pages["rules/"+validatePage+".md"] = validateOnlyPage()
 	pages["rules/always-enforced.md"] = alwaysEnforcedPage(entries)
 	mistakes, err := renderMistakes(ctx)
 	pages["common-mistakes.md"] = mistakes
 	return pages, err
+}
+
+// pageOf returns the name of the page that has a rule's section.
+func pageOf(d rule.Description) string {
+	switch {
+	case len(d.Kinds) == 0:
+		return validatePage
+	case slices.ContainsFunc(volumes.Rules(), func(v rule.Description) bool { return v.Name == d.Name }):
+		return volumesPage
+	}
+	return strings.ToLower(d.Kinds[0])
+}
+
+// addressOf returns the link to a rule's section, relative to docs/reference/rules.
+func addressOf(d rule.Description) string { return pageOf(d) + ".md#" + d.Name }
+
+func indexByName() string {
+	var b strings.Builder
+	for _, d := range allRules() {
+		fmt.Fprintf(&b, "- [`%s`](rules/%s)\n", d.Name, addressOf(d))
+	}
+	return b.String()
+}
+
+func validateOnlyPage() []byte {
+	b := bytes.NewBufferString("<!-- Written by make generate from internal/cli/validate; do not edit. -->\n\n" +
+		"# Rules for manifest files\n\n`sluice validate` checks these rules in addition to the [admission rules](../rules.md).\n")
+	for _, d := range validate.OwnRules() {
+		b.WriteString(validateSection(d))
+	}
+	return b.Bytes()
+}
+
+func validateSection(d rule.Description) string {
+	return fmt.Sprintf("\n## %s\n\n%s\n\nOnly [`sluice validate`](../../guides/validate.md) checks this rule.\n", d.Name, d.Summary)
 }
 
 func newEntry(ctx context.Context, d rule.Description) (entry, error) {
@@ -127,7 +178,10 @@ func newEntry(ctx context.Context, d rule.Description) (entry, error) {
 	if err != nil {
 		return entry{}, err
 	}
-	e := entry{Description: d, example: parsed, page: strings.ToLower(d.Kinds[0])}
+	e := entry{Description: d, example: parsed, page: pageOf(d)}
+	if e.resources, e.observed, err = e.splitExisting(); err != nil {
+		return e, err
+	}
 	said, err := e.validate(ctx, e.wrong, rule.Options{})
 	if err != nil {
 		return e, err
@@ -152,8 +206,8 @@ func indexRow(b *bytes.Buffer, title, name string, entries []entry, in func(entr
 
 func alwaysEnforcedPage(entries []entry) []byte {
 	b := bytes.NewBufferString(generated + "# Rules that always refuse\n\n" +
-		"These rules protect data or other tenants, so they also refuse in [warn-only mode](../../guides/warn-only.md).\n\n" +
-		"| rule | why |\n| --- | --- |\n")
+		"These rules protect data or other tenants, so they refuse requests even in [warn-only mode](../../guides/warn-only.md).\n\n" +
+		"| Rule | Reason |\n| --- | --- |\n")
 	for _, e := range entries {
 		if why := validation.AlwaysEnforced(e.Name); why != "" {
 			fmt.Fprintf(b, "| [`%[1]s`](%[2]s.md#%[1]s) | %[3]s |\n", e.Name, e.page, why)
@@ -166,8 +220,8 @@ func alwaysEnforcedPage(entries []entry) []byte {
 // another page.
 func page(title, name string, entries []entry, in func(entry) bool) []byte {
 	var b bytes.Buffer
-	fmt.Fprintf(&b, "%s# %s\n\n[Rules of admission](../rules.md) explains how to read this page.\n\n", generated, title)
-	b.WriteString("| rule | result | clusters | problem |\n| --- | --- | --- | --- |\n")
+	fmt.Fprintf(&b, "%s# %s\n\n[Admission rules](../rules.md) explains how to read this page.\n\n", generated, title)
+	b.WriteString("| Rule | Result | Clusters | Description |\n| --- | --- | --- | --- |\n")
 	for _, e := range entries {
 		if !in(e) {
 			continue
@@ -180,7 +234,7 @@ func page(title, name string, entries []entry, in func(entry) bool) []byte {
 	}
 	for _, e := range entries {
 		if e.page == name {
-			e.section(&b)
+			b.WriteString(e.section())
 		}
 	}
 	return b.Bytes()
@@ -201,30 +255,39 @@ func (e entry) result() string {
 	return "warns"
 }
 
-func (e entry) section(b *bytes.Buffer) {
+func (e entry) section() string {
+	b := &bytes.Buffer{}
 	fmt.Fprintf(b, "\n## %s\n\n%s\n\n%s\n", e.Name, e.Summary, scope(e.Description))
 	if len(e.Kinds) > 1 {
-		fmt.Fprintf(b, "\nApplies to %s.\n", strings.Join(e.Kinds, ", "))
+		fmt.Fprintf(b, "\nThe rule covers these kinds: %s.\n", strings.Join(e.Kinds, ", "))
+	}
+	if e.strict {
+		b.WriteString("\nWith `--strict-config`, the warning becomes a refusal.\n")
 	}
 	if why := validation.AlwaysEnforced(e.Name); why != "" {
-		fmt.Fprintf(b, "\nIt also refuses in [warn-only mode](../../guides/warn-only.md), because %s.\n", why)
+		fmt.Fprintf(b, "\nThe rule is enforced even in [warn-only mode](../../guides/warn-only.md), because %s.\n", why)
 	}
-	block(b, "Existing", e.existing)
+	if e.observed != "" {
+		fmt.Fprintf(b, "\n%s\n", e.observed)
+	}
+	block(b, "Existing resources", e.resources)
 	block(b, "Before the update", e.before)
 	switch {
 	case e.deletion:
-		block(b, "Refused if it is deleted", e.wrong)
+		block(b, "Sluice refuses to delete this resource", e.wrong)
 	case e.noCertManager:
-		block(b, "Refused without cert-manager", e.wrong)
+		block(b, "Without cert-manager, Sluice refuses this manifest", e.wrong)
 	case e.refused:
-		block(b, "Refused", e.wrong)
+		block(b, "Sluice refuses this manifest", e.wrong)
 	default:
-		block(b, "Gives a warning", e.wrong)
+		block(b, "Sluice warns about this manifest", e.wrong)
 	}
+	b.WriteString("\nIt reports:\n")
 	for _, m := range e.messages {
 		fmt.Fprintf(b, "\n```text\n%s: %s\n```\n", m.Path, m.Text)
 	}
-	block(b, "Fixed", e.fixed)
+	block(b, "After the fix", e.fixed)
+	return b.String()
 }
 
 func block(b *bytes.Buffer, title, text string) {

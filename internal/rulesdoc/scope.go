@@ -1,4 +1,4 @@
-package main
+package rulesdoc
 
 import "github.com/sluice-kafka/sluice/internal/validation/rule"
 
@@ -10,13 +10,13 @@ var clustersText = map[rule.Clusters]struct{ sentence, cell string }{
 }
 
 var offlineText = map[rule.Needs]string{
-	rule.NeedsManifests: "`sluice validate` finds it in files.",
-	rule.NeedsOldObject: "`sluice validate` needs the old object, from `--old` or `--kube-context`.",
-	rule.NeedsState:     "`sluice validate` needs the state of the cluster, from `--kube-context`.",
+	rule.NeedsManifests: "`sluice validate` needs only the manifests.",
+	rule.NeedsOldObject: "`sluice validate` needs the previous version of the resource from `--old` or `--kube-context`.",
+	rule.NeedsState:     "`sluice validate` needs the cluster state from `--kube-context`.",
 	rule.NeedsDeletion:  "`sluice validate` does not check deletions.",
 }
 
 // scope says where a rule works.
 func scope(d rule.Description) string {
-	return "Admission checks this " + clustersText[d.Clusters].sentence + ". " + offlineText[d.Needs]
+	return "The admission webhook checks this rule " + clustersText[d.Clusters].sentence + ". " + offlineText[d.Needs]
 }

@@ -22,11 +22,11 @@ func envName(flag string) string {
 // names its environment variable.
 func (o *Operator) AddFlags(fs *pflag.FlagSet) {
 	fs.StringVar(&o.Kubeconfig, "kubeconfig", o.Kubeconfig, "kubeconfig `FILE`; the default is $KUBECONFIG, or else the ServiceAccount of the pod")
-	fs.StringVar(&o.Namespace, "namespace", o.Namespace, "namespace of the operator, of its Lease and of its Secret")
-	fs.StringSliceVar(&o.ClusterNamespaces, "cluster-namespaces", o.ClusterNamespaces, "run Kafka clusters only in these namespaces, and need the permissions for that only there; empty for all that are watched")
+	fs.StringVar(&o.Namespace, "namespace", o.Namespace, "namespace that contains the operator, its Lease and its Secret")
+	fs.StringSliceVar(&o.ClusterNamespaces, "cluster-namespaces", o.ClusterNamespaces, "run Kafka clusters only in these namespaces, which limits where the operator needs the permissions to do so; empty for all watched namespaces")
 	fs.StringSliceVar(&o.WatchNamespaces, "watch-namespaces", o.WatchNamespaces, "work only in these namespaces, without cluster-wide permissions; empty for all namespaces")
-	fs.BoolVar(&o.InstallCRDs, "install-crds", o.InstallCRDs, "create missing CRDs at the start, and update those that Sluice created")
-	fs.StringSliceVar(&o.Controllers, "controllers", o.Controllers, "controllers to run, of: "+strings.Join(knownControllers, ", ")+"; empty for none")
+	fs.BoolVar(&o.InstallCRDs, "install-crds", o.InstallCRDs, "create missing CRDs at startup, and update those that Sluice created")
+	fs.StringSliceVar(&o.Controllers, "controllers", o.Controllers, "controllers to run, chosen from "+strings.Join(knownControllers, ", ")+"; empty for none")
 	fs.BoolVar(&o.LeaderElect, "leader-elect", o.LeaderElect, "run the controllers only on the leader; all replicas serve webhooks")
 	fs.Float32Var(&o.KubeAPIQPS, "kube-api-qps", o.KubeAPIQPS, "requests per second to the API server; 0 for no limit")
 	fs.IntVar(&o.KubeAPIBurst, "kube-api-burst", o.KubeAPIBurst, "requests to the API server that may exceed kube-api-qps for a short time")
@@ -42,26 +42,26 @@ func (o *Operator) AddFlags(fs *pflag.FlagSet) {
 func (o *Operator) addWebhookFlags(fs *pflag.FlagSet) {
 	w := &o.Webhooks
 	fs.BoolVar(&w.Enabled, "webhooks", w.Enabled, "serve the admission webhooks")
-	fs.StringVar(&w.BindAddress, "webhook-bind-address", w.BindAddress, "address of the webhooks; empty for all addresses")
-	fs.IntVar(&w.Port, "webhook-port", w.Port, "port of the webhooks")
+	fs.StringVar(&w.BindAddress, "webhook-bind-address", w.BindAddress, "address that the webhook server listens on; empty for all addresses")
+	fs.IntVar(&w.Port, "webhook-port", w.Port, "port that the webhook server listens on")
 	fs.DurationVar(&w.ShutdownDelay, "webhook-shutdown-delay", w.ShutdownDelay, "how long requests are still answered after SIGTERM, while API servers move to other replicas")
 	fs.StringVar(&w.ValidatingConfiguration, "validating-webhook-configuration", w.ValidatingConfiguration,
 		"ValidatingWebhookConfiguration whose caBundle the operator sets; empty for none")
 	fs.StringVar(&w.MutatingConfiguration, "mutating-webhook-configuration", w.MutatingConfiguration,
 		"MutatingWebhookConfiguration whose caBundle the operator sets; empty for none")
 	fs.BoolVar(&w.WarnOnly, "warn-only", w.WarnOnly, "warn instead of refusing, except where a rule protects data or other tenants")
-	fs.BoolVar(&w.StrictConfig, "strict-config", w.StrictConfig, "refuse options that are ignored or make writes fail, instead of warning about them")
+	fs.BoolVar(&w.StrictConfig, "strict-config", w.StrictConfig, "refuse configs that are ignored or make writes fail, instead of warning about them")
 }
 
 func (o *Operator) addCertificateFlags(fs *pflag.FlagSet) {
 	c := &o.Certificates
-	fs.StringVar(&c.Mode, "cert-mode", c.Mode, "who writes the Secret with the serving certificate: "+CertModeSelfSigned+" or "+CertModeCertManager)
-	fs.StringVar(&c.Secret, "cert-secret", c.Secret, "Secret with the serving certificate, in the namespace of the operator")
-	fs.StringVar(&c.Service, "webhook-service", c.Service, "Service of the webhooks, for which the certificate is valid")
+	fs.StringVar(&c.Mode, "cert-mode", c.Mode, "how the webhook certificate is issued: "+CertModeSelfSigned+" or "+CertModeCertManager)
+	fs.StringVar(&c.Secret, "cert-secret", c.Secret, "Secret with the webhook certificate, in the operator's namespace")
+	fs.StringVar(&c.Service, "webhook-service", c.Service, "name of the webhook Service that the certificate is issued for")
 	fs.StringSliceVar(&c.ExtraHosts, "webhook-cert-hosts", c.ExtraHosts, "additional DNS names and IP addresses of a self-signed certificate")
-	fs.DurationVar(&c.Validity, "cert-validity", c.Validity, "validity of a self-signed certificate, which is renewed after two thirds of it")
+	fs.DurationVar(&c.Validity, "cert-validity", c.Validity, "lifetime of a self-signed certificate, which is renewed after two thirds of this time")
 	fs.DurationVar(&c.PropagationDelay, "cert-propagation-delay", c.PropagationDelay,
-		"how long a new CA is in the webhook configurations before a certificate that it issued is served; API servers have to receive the CA within this time")
+		"how long to wait between adding a new CA to the webhook configurations and serving a certificate from that CA; API servers have to receive the CA within this time")
 	fs.DurationVar(&c.RetireAfter, "cert-retire-after", c.RetireAfter, "how long an old CA stays in the webhook configurations after a rotation")
 }
 
@@ -72,37 +72,37 @@ func (o *Operator) addTopicFlags(fs *pflag.FlagSet) {
 	fs.StringVar(&t.Selector, "topic-selector", t.Selector,
 		"label selector for the KafkaTopics that Sluice manages; empty for all. If a KafkaTopic no longer matches, its topic stays in Kafka")
 	fs.IntVar(&t.MaxBatchSize, "max-batch-size", t.MaxBatchSize, "maximum number of topics that are reconciled together")
-	fs.DurationVar(&t.MaxBatchLinger, "max-batch-linger", t.MaxBatchLinger, "how long a batch waits for more topics after its first")
-	fs.DurationVar(&t.ResyncInterval, "resync-interval", t.ResyncInterval, "how often every topic is compared with Kafka")
-	fs.DurationVar(&t.UnreachableAfter, "unreachable-after", t.UnreachableAfter, "if Kafka is unreachable for this long, the status of topics that are not Ready says so")
+	fs.DurationVar(&t.MaxBatchLinger, "max-batch-linger", t.MaxBatchLinger, "how long to wait for more topics before a batch starts")
+	fs.DurationVar(&t.ResyncInterval, "resync-interval", t.ResyncInterval, "how often every topic is checked for drift in Kafka")
+	fs.DurationVar(&t.UnreachableAfter, "unreachable-after", t.UnreachableAfter, "how long Kafka must be unreachable before topics that are not Ready report the outage in their status")
 	fs.IntVar(&t.Workers, "topic-workers", t.Workers, "number of batches that run at the same time in each Kafka cluster")
 	fs.StringVar(&t.AlterableConfig, "alterable-topic-config", t.AlterableConfig,
-		"options that Sluice changes on existing topics: ALL, NONE, or a comma-separated list")
+		"topic configs that Sluice changes on existing topics: ALL, NONE, or a comma-separated list")
 	fs.BoolVar(&t.UseFinalizers, "use-finalizers", t.UseFinalizers, "keep a deleted KafkaTopic until its topic is deleted from Kafka; "+
-		"otherwise, if it is deleted while no operator leads, its topic stays in Kafka")
+		"without finalizers, a KafkaTopic that is deleted while no operator is active leaves its topic in Kafka")
 	fs.StringVar(&t.OnUnreachable, "on-unreachable", t.OnUnreachable, "what happens to KafkaTopics that are deleted while Kafka is unreachable: "+
 		apiv1.OnUnreachableWait+" until it is reachable, or "+apiv1.OnUnreachableOrphan+" their topics after orphan-after; the annotation "+
-		apiv1.AnnotationOnUnreachable+" of a namespace overrides this")
+		apiv1.AnnotationOnUnreachable+" on a namespace overrides this")
 	fs.DurationVar(&t.OrphanAfter, "orphan-after", t.OrphanAfter, "how long Kafka has to be unreachable, without interruption, before topics are orphaned")
 	fs.BoolVar(&t.SkipClusterConfigReview, "skip-cluster-config-review", t.SkipClusterConfigReview,
-		"do not read the options of the brokers to warn about auto.create.topics.enable=true, which needs permission to DESCRIBE_CONFIGS on the cluster")
+		"skip the broker config check that warns about auto.create.topics.enable=true; the check needs the DESCRIBE_CONFIGS permission on the cluster")
 }
 
 func (o *Operator) addClusterFlags(fs *pflag.FlagSet) {
 	c := &o.Clusters
 	fs.DurationVar(&c.ResyncInterval, "cluster-resync-interval", c.ResyncInterval, "how often a Kafka cluster is reconciled when nothing changes in Kubernetes")
-	fs.DurationVar(&c.EmptyFor, "empty-for", c.EmptyFor, "how long a cordoned broker has to be without replicas before it is removed")
+	fs.DurationVar(&c.EmptyFor, "empty-for", c.EmptyFor, "how long a cordoned broker must stay empty before it is removed")
 	fs.DurationVar(&c.EmptyForUncordoned, "empty-for-uncordoned", c.EmptyForUncordoned,
-		"how long a broker that cannot be cordoned (it is down, or Kafka is older than 4.3) has to be without replicas before it is removed")
+		"how long a broker that cannot be cordoned (it is down, or Kafka is older than 4.3) must stay empty before it is removed")
 	fs.DurationVar(&c.ImbalanceFor, "imbalance-for", c.ImbalanceFor,
-		"how long traffic has to be uneven before the leaders of a Kafka with "+apiv1.AnnotationKeepBalanced+" change, and how long the pause after that is")
+		"how long traffic must be skewed before Sluice moves leaders in a Kafka with "+apiv1.AnnotationKeepBalanced+", and how long it pauses afterward")
 	fs.DurationVar(&c.SettleTime, "settle-time", c.SettleTime,
-		"how long a Kafka pod must have had its address before another one is restarted or evicted, so that clients can find it")
+		"how long a Kafka pod must have had its address before the next pod is restarted or evicted, so that clients can find it")
 	fs.IntVar(&c.Workers, "cluster-workers", c.Workers, "number of Kafka clusters that are reconciled at the same time")
 	fs.BoolVar(&c.Certificates, "cluster-certificates", c.Certificates,
 		"encrypt the clusters that Sluice runs, with certificates from cert-manager if it is installed; this needs permission to read and write Secrets in their namespaces")
 	fs.StringVar(&c.Domain, "cluster-domain", c.Domain,
-		"DNS domain of the Kubernetes cluster, for the names in the certificates of nodes; empty for the one in the DNS search list of the operator's pod")
+		"DNS domain of the Kubernetes cluster, used in node certificates; if empty, it is taken from the DNS search list of the operator's pod")
 	fs.BoolVar(&c.NetworkPolicy, "cluster-network-policy", c.NetworkPolicy,
 		"give each cluster that Sluice runs a NetworkPolicy; without one, every pod can reach the ports between its nodes, and networkPolicyPeers have no effect")
 	fs.BoolVar(&c.AllowPrivilegedPods, "allow-privileged-pods", c.AllowPrivilegedPods,
@@ -111,11 +111,11 @@ func (o *Operator) addClusterFlags(fs *pflag.FlagSet) {
 
 func (o *Operator) addServingFlags(fs *pflag.FlagSet) {
 	s, l := &o.Serving, &o.Log
-	fs.StringVar(&s.MetricsBindAddress, "metrics-bind-address", s.MetricsBindAddress, "address of the metrics, host:port; "+Disabled+" for none")
+	fs.StringVar(&s.MetricsBindAddress, "metrics-bind-address", s.MetricsBindAddress, "host:port of the metrics endpoint; "+Disabled+" for none")
 	fs.BoolVar(&s.MetricsSecure, "metrics-secure", s.MetricsSecure,
 		"serve metrics over TLS, and only to clients with permission to get /metrics")
 	fs.StringVar(&s.HealthProbeBindAddress, "health-probe-bind-address", s.HealthProbeBindAddress, "address of /healthz and /readyz, host:port; "+Disabled+" for none")
-	fs.BoolVar(&s.EnableDebug, "enable-debug", s.EnableDebug, "serve /debug/pprof and /debug/resync at the address of the metrics; needs --metrics-secure")
+	fs.BoolVar(&s.EnableDebug, "enable-debug", s.EnableDebug, "serve /debug/pprof and /debug/resync on the metrics endpoint; needs --metrics-secure")
 	fs.StringVar(&l.Level, "log-level", l.Level, "debug, info, error, or a number; higher numbers log more")
 	fs.StringVar(&l.Format, "log-format", l.Format, LogFormatJSON+" or "+LogFormatConsole)
 }

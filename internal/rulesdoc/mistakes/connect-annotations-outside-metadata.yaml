@@ -1,4 +1,4 @@
-# `annotations` beside `metadata`
+# `annotations` outside `metadata`
 # https://github.com/strimzi/strimzi-kafka-operator/issues/3006
 ---
 # written

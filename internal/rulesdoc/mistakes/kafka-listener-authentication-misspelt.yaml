@@ -1,4 +1,4 @@
-# `authentiation` in a listener, which would let in everybody
+# `authentiation` in a listener, which would leave the listener unauthenticated
 # https://github.com/strimzi/strimzi-kafka-operator/issues/3686
 ---
 # written

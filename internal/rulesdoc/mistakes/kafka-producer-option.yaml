@@ -1,4 +1,4 @@
-# `max.request.size: 7179317`, an option of producers
+# `max.request.size: 7179317`, which is a producer config
 # https://github.com/strimzi/strimzi-kafka-operator/issues/8302
 ---
 # written

@@ -1,4 +1,4 @@
-# `spec.kafka.replicas: 3`, which is now in node pools
+# `spec.kafka.replicas: 3`, which has moved to node pools
 # https://github.com/strimzi/strimzi-kafka-operator/issues/12317
 ---
 # written

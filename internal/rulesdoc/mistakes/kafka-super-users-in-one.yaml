@@ -1,4 +1,4 @@
-# `superUsers: ["User:Fred;User:Sam"]`, as in Kafka's own option
+# `superUsers: ["User:Fred;User:Sam"]`, as in Kafka's `super.users` config
 # https://github.com/strimzi/strimzi-kafka-operator/pull/1774
 ---
 # written

@@ -1,4 +1,4 @@
-# `max.message.bytes: 10485760`, an option of topics
+# `max.message.bytes: 10485760`, which is a topic config
 # https://github.com/strimzi/strimzi-kafka-operator/issues/5990
 ---
 # written

@@ -1,4 +1,4 @@
-# `retention.ms: 7200000`, an option of topics
+# `retention.ms: 7200000`, which is a topic config
 # https://github.com/strimzi/strimzi-kafka-operator/issues/11063
 ---
 # written

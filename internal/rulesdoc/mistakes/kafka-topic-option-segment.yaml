@@ -1,4 +1,4 @@
-# `segment.ms: 3600000`, an option of topics
+# `segment.ms: 3600000`, which is a topic config
 # https://github.com/strimzi/strimzi-kafka-operator/issues/11063
 ---
 # written

@@ -1,4 +1,4 @@
-# `roles: [controller]` for nodes that were brokers, too
+# `roles: [controller]` for nodes that were also brokers
 # https://github.com/strimzi/strimzi-kafka-operator/issues/9436
 ---
 # before

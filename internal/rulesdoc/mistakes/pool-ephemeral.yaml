@@ -1,4 +1,4 @@
-# `type: ephemeral`, thought to be in memory
+# `type: ephemeral`, mistaken for in-memory storage
 # https://github.com/strimzi/strimzi-kafka-operator/issues/2370
 ---
 # written

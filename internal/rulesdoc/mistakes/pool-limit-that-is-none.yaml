@@ -1,4 +1,4 @@
-# `deleteClaim: false` among the `limits`
+# `deleteClaim: false` under `limits`
 # https://github.com/strimzi/strimzi-kafka-operator/issues/8430
 ---
 # existing

@@ -1,4 +1,4 @@
-# `replicas: 3` for a pool of 4 brokers with replicas
+# `replicas: 3` for a pool of 4 brokers that all hold replicas
 # https://github.com/strimzi/strimzi-kafka-operator/issues/6736
 ---
 # existing

@@ -1,4 +1,4 @@
-# `size: 75Gi` for disks of 150Gi
+# `size: 75Gi` for existing 150Gi PVCs
 # https://github.com/strimzi/strimzi-kafka-operator/issues/3387
 ---
 # before

@@ -1,4 +1,4 @@
-# `class: ssd-xfs`, to move the disks to another class
+# `class: ssd-xfs`, to move PVCs to another storage class
 # https://github.com/strimzi/strimzi-kafka-operator/issues/317
 ---
 # before

@@ -1,4 +1,4 @@
-# `storage` twice, one in the other
+# `storage` nested inside `storage`
 # https://github.com/strimzi/strimzi-kafka-operator/issues/3768
 ---
 # written

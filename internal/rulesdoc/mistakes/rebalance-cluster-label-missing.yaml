@@ -1,4 +1,4 @@
-# no label `strimzi.io/cluster`
+# a missing `strimzi.io/cluster` label
 # https://github.com/strimzi/strimzi-kafka-operator/issues/3636
 ---
 # written

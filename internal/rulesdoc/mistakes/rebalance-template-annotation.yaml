@@ -1,4 +1,4 @@
-# `strimzi.io/rebalance: template`, from an old description
+# `strimzi.io/rebalance: template`, from outdated documentation
 # https://github.com/strimzi/strimzi-kafka-operator/pull/10698
 ---
 # written

@@ -1,4 +1,4 @@
-# `replicationThrottle: 10`, for 10 MB a second
+# `replicationThrottle: 10`, intended as 10 MB per second
 # https://github.com/strimzi/strimzi-kafka-operator/issues/10122
 ---
 # written

@@ -1,4 +1,4 @@
-# `partitions: 1` on a topic that has 3
+# `partitions: 1` on a topic that has 3 partitions
 # https://github.com/strimzi/strimzi-kafka-operator/issues/3650
 ---
 # before

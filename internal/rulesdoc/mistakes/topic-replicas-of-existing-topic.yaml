@@ -1,4 +1,4 @@
-# `replicas: 3` on a topic that has 1
+# `replicas: 3` on a topic that has 1 replica
 # https://github.com/strimzi/strimzi-kafka-operator/issues/2416
 ---
 # existing

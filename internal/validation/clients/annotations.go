@@ -19,7 +19,7 @@ const (
 
 var connectorAnnotation = rule.Rule[input]{
 	Name:    "connector-annotation",
-	Summary: "An annotation that should restart a connector or manage its offsets has a wrong value, or lacks what it needs.",
+	Summary: "An annotation that restarts a connector or manages its offsets has an invalid value, or a setting that it depends on is missing.",
 	Kinds:   slices.Concat(connector, connect, mirrorMaker),
 	Check:   func(in input) []rule.Finding { return append(checkForms(in), checkOffsets(in)...) },
 }

@@ -10,7 +10,7 @@ import (
 
 var authentication = rule.Rule[input]{
 	Name:    "client-authentication",
-	Summary: "Each type of `authentication` needs its credentials, and the type `tls` needs an encrypted connection.",
+	Summary: "Each `authentication` type requires its credentials, and the `tls` type also requires an encrypted connection.",
 	Kinds:   withPods,
 	Check:   checkAuthentication,
 }

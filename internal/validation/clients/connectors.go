@@ -50,7 +50,7 @@ var connectorClass = rule.Rule[input]{
 
 var connectorLabelMissing = rule.Rule[input]{
 	Name:    "connector-cluster-label-missing",
-	Summary: "Without the label `strimzi.io/cluster` the connector is not created.",
+	Summary: "Without the `strimzi.io/cluster` label, the connector is not created.",
 	Kinds:   connector,
 	Check: func(in input) []rule.Finding {
 		if in.meta.Labels[apiv1.LabelCluster] != "" {
@@ -62,7 +62,7 @@ var connectorLabelMissing = rule.Rule[input]{
 
 var connectorNotRun = rule.Rule[input]{
 	Name:    "connector-not-run",
-	Summary: "A connector only runs if its `KafkaConnect` has workers, and the annotation `strimzi.io/use-connector-resources`.",
+	Summary: "A connector runs only if its `KafkaConnect` has at least one worker and the `strimzi.io/use-connector-resources` annotation.",
 	Kinds:   connector,
 	Check:   checkConnectorNotRun,
 }

@@ -125,7 +125,7 @@ func checkTarget(alias, ofWorkers untyped.Value, aliases map[string]bool) []rule
 
 var mirrorPattern = rule.Rule[input]{
 	Name:    "mirror-pattern",
-	Summary: "The patterns of topics and groups are regular expressions, separated by commas. A lone `*` is none.",
+	Summary: "Topic and group patterns must be comma-separated regular expressions. A single `*` is not a valid regular expression.",
 	Kinds:   mirrorMaker,
 	Check:   checkPatterns,
 }

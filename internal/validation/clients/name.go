@@ -13,7 +13,7 @@ import (
 
 var nameIllegal = rule.Rule[input]{
 	Name:    "client-name",
-	Summary: "The name is part of the name of a Service, which can have 63 characters and no dots.",
+	Summary: "The resource name becomes part of a Service name, which is limited to 63 characters and cannot contain dots.",
 	Kinds:   withPods,
 	Check:   checkName,
 }

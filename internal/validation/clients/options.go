@@ -91,7 +91,7 @@ func configOfCluster(c connection) config {
 
 var optionValue = rule.Rule[input]{
 	Name:    "client-option-value",
-	Summary: "The value of an option must be a string, a number or a boolean. A null only warns, because `kubectl apply` can drop it.",
+	Summary: "A config value must be a string, a number or a boolean. A null value only causes a warning, because `kubectl apply` can drop it.",
 	Kinds:   allKinds,
 	Check:   checkOptionValues,
 }
@@ -119,7 +119,7 @@ func checkOptionValues(in input) []rule.Finding {
 
 var optionIgnored = rule.Rule[input]{
 	Name:    "client-option-ignored",
-	Summary: "Strimzi ignores options that it sets itself, such as those for TLS and SASL, or `tasks.max` of a connector.",
+	Summary: "Strimzi ignores configs that it manages itself, such as the TLS and SASL configs or a connector's `tasks.max`.",
 	Kinds:   allKinds,
 	Check:   checkOptionsIgnored,
 }

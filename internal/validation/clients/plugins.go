@@ -10,10 +10,11 @@ import (
 )
 
 var build = rule.Rule[input]{
-	Name:    "connect-build",
-	Summary: "A build needs plugins with different names, complete artifacts, options that Strimzi allows, and another image than `spec.image`.",
-	Kinds:   connect,
-	Check:   checkBuild,
+	Name: "connect-build",
+	Summary: "A build requires unique plugin names, complete artifacts, build options that Strimzi allows, and an output image that differs from " +
+		"`spec.image`.",
+	Kinds: connect,
+	Check: checkBuild,
 }
 
 var download = untyped.Variant{NeedsText: []string{"url"}, Ignores: []string{"group", "artifact", "version", "repository"}}
@@ -83,10 +84,11 @@ func (in input) checkBuildOptions(output untyped.Value) []rule.Finding {
 }
 
 var plugin = rule.Rule[input]{
-	Name:    "connect-plugin",
-	Summary: "Each artifact in `spec.plugins` becomes a volume, so the name of its plugin can have 47 characters and no `_`, and no image can be there twice.",
-	Kinds:   connect,
-	Check:   checkPlugins,
+	Name: "connect-plugin",
+	Summary: "Each artifact in `spec.plugins` becomes a volume, so a plugin name is limited to 47 characters and cannot contain `_`, and an image " +
+		"cannot be listed twice.",
+	Kinds: connect,
+	Check: checkPlugins,
 }
 
 // maxPluginName is what remains of the name of a volume (KafkaConnectCluster.getMountedPluginVolumes).

@@ -10,7 +10,7 @@ import (
 
 var variableIgnored = rule.Rule[input]{
 	Name:    "client-variable-ignored",
-	Summary: "Strimzi ignores an environment variable without a value, and one that it sets itself.",
+	Summary: "Strimzi ignores environment variables that have no value or that it sets itself.",
 	Kinds:   withPods,
 	Check:   checkVariables,
 }
@@ -59,10 +59,11 @@ func (in input) ownVariables() map[string]string {
 }
 
 var volumeRejected = rule.Rule[input]{
-	Name:    "client-volume",
-	Summary: "In the pods of a bridge and of a build, volumes need valid names of their own, and mounts a volume and a path of their own in `/mnt`.",
-	Kinds:   slices.Concat(bridge, connect),
-	Check:   checkVolumes,
+	Name: "client-volume",
+	Summary: "In bridge and build pods, each volume needs a valid, unique name, and each mount needs an existing volume and a unique path under " +
+		"`/mnt`.",
+	Kinds: slices.Concat(bridge, connect),
+	Check: checkVolumes,
 }
 
 // checkVolumes is for the pods without templated volumes; package volumes has the rules for the others.

@@ -9,7 +9,7 @@ import (
 
 var versionUnsupported = rule.Rule[input]{
 	Name:    "connect-version",
-	Summary: "Without `image`, `version` must be a release of Kafka with three numbers. With the API `v1` it must be 4.0.0 or newer.",
+	Summary: "Unless `image` is set, `version` must be a three-part Kafka version. The `v1` API requires 4.0.0 or newer.",
 	Kinds:   slices.Concat(connect, mirrorMaker),
 	Check:   checkVersion,
 }

@@ -19,8 +19,9 @@ const (
 
 var labelReserved = rule.Rule[Spec]{
 	Name: ruleLabelReserved,
-	Summary: "Strimzi rejects labels that begin with `strimzi.io/`, except `strimzi.io/cluster`, and in templates and listeners also such annotations. " +
-		"There this is a warning, because they may not be used.",
+	Summary: "Strimzi rejects labels that begin with `strimzi.io/`, except `strimzi.io/cluster`. In templates and listeners, it also rejects " +
+		"annotations with this prefix. Sluice only warns about templates and listeners, because their labels and annotations might never be " +
+		"used.",
 	Kinds:    []string{apiv1.KindKafka, apiv1.KindKafkaNodePool, apiv1.KindKafkaConnect, apiv1.KindKafkaMirrorMaker2, apiv1.KindKafkaBridge, apiv1.KindKafkaUser},
 	Clusters: rule.OfStrimzi,
 	Check:    checkTemplate,

@@ -12,7 +12,7 @@ import (
 
 var jvmHeap = rule.Rule[Container]{
 	Name:    "jvm-heap",
-	Summary: "Java does not start with this heap. It writes sizes as `512m` or `2g`, and `-Xms` must not be above `-Xmx`.",
+	Summary: "The JVM would not start with these heap settings. Write sizes such as `512m` or `2g`, and do not set `-Xms` higher than `-Xmx`.",
 	Check:   checkHeap,
 }
 

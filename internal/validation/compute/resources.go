@@ -14,8 +14,8 @@ import (
 
 var resourcesAmount = rule.Rule[Container]{
 	Name: "resources-amount",
-	Summary: "A request is above its limit, or an amount is negative: Kubernetes rejects such pods. " +
-		"Strimzi also rejects zero for `cpu` and `memory`.",
+	Summary: "Kubernetes rejects pods whose resource request exceeds its limit, or that have a negative quantity. Strimzi also rejects a quantity of " +
+		"zero for CPU and memory.",
 	Check: checkResources,
 }
 

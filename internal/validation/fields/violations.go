@@ -27,9 +27,9 @@ const forSluice = " In a cluster that Sluice runs, and with Sluice's CRDs, this 
 
 var violationRules = []rule.Rule[[]violation]{
 	violationRule(ruleRequired, "Strimzi's CRD requires the field."+forSluice+
-		", except for `storage` of a node pool and the `type` of its disks."),
+		", except for a node pool's `storage` and the `type` of its volumes."),
 	violationRule(ruleType, "Strimzi's CRD requires a value of another type."+forSluice+"."),
-	violationRule(ruleValue, "Strimzi's CRD does not allow the value: it is not one of the listed ones, has another form, or is out of range."+
+	violationRule(ruleValue, "Strimzi's CRD does not allow the value: it is not one of the allowed values, has the wrong format, or is out of range."+
 		forSluice+"."),
 	violationRule(ruleCombination, "Strimzi's CRD does not allow these fields together."+forSluice+"."),
 }

@@ -45,8 +45,8 @@ func checkAuthorization(in input) []rule.Finding {
 
 var superUser = rule.Rule[input]{
 	Name: "kafka-super-user",
-	Summary: "A name in `superUsers` matches no user. Users with a certificate have its whole subject as their name, such as `CN=my-user`, " +
-		"and users with a password only their user name. A `;` is refused.",
+	Summary: "A name in `superUsers` cannot match any user. A user with a certificate is identified by the full subject, such as `CN=my-user`, and a " +
+		"user with a password by the plain username. Names that contain `;` are refused.",
 	Check: checkSuperUser,
 }
 
@@ -92,7 +92,7 @@ func (in input) unlikelyUser(name string) string {
 
 var listenerAnonymous = rule.Rule[input]{
 	Name:    "kafka-listener-anonymous",
-	Summary: "Clients of a listener without authentication can do nothing, because the cluster has authorization.",
+	Summary: "The cluster uses authorization, so clients of a listener without authentication are denied all access.",
 	Check:   checkListenerAnonymous,
 }
 

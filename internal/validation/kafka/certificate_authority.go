@@ -35,7 +35,7 @@ func authorityOf(j *apiextensionsv1.JSON) certificateAuthority {
 
 var certificateRenewal = rule.Rule[input]{
 	Name:    "kafka-certificate-renewal",
-	Summary: "`renewalDays` must be less than `validityDays`: certificates would be renewed all the time.",
+	Summary: "`renewalDays` must be less than `validityDays`, or certificates would be renewed continuously.",
 	Check:   checkCertificateRenewal,
 }
 
@@ -58,8 +58,9 @@ func checkCertificateRenewal(in input) []rule.Finding {
 }
 
 var ownCA = rule.Rule[input]{
-	Name:     "kafka-own-ca",
-	Summary:  "With `generateCertificateAuthority: false`, you provide and renew [the CA](../../guides/tls.md#your-own-ca). It is not needed for cert-manager.",
+	Name: "kafka-own-ca",
+	Summary: "With `generateCertificateAuthority: false`, you must provide and renew [the CA](../../guides/tls.md#your-own-ca) yourself. You do not " +
+		"need this setting to use cert-manager.",
 	Clusters: rule.OfSluice,
 	Check:    checkOwnCA,
 }
@@ -85,7 +86,7 @@ func checkOwnCA(in input) []rule.Finding {
 
 var issuer = rule.Rule[input]{
 	Name:     "kafka-issuer",
-	Summary:  "The reference to an issuer of cert-manager is incomplete or unreadable.",
+	Summary:  "The cert-manager issuer reference is incomplete or malformed.",
 	Clusters: rule.OfSluice,
 	Check:    checkIssuer,
 }

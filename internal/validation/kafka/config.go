@@ -53,7 +53,7 @@ type userOption struct {
 
 var optionValue = rule.Rule[input]{
 	Name:    "kafka-option-value",
-	Summary: "The value is invalid for this option, and brokers would not start with it. Placeholders of config providers are not checked.",
+	Summary: "A broker config has an invalid value that would prevent the brokers from starting. Config provider placeholders are not checked.",
 	Check:   checkOptionValue,
 }
 
@@ -88,7 +88,7 @@ var remotePrefixes = map[string]string{
 
 var optionUnknown = rule.Rule[input]{
 	Name:    "kafka-option-unknown",
-	Summary: "Kafka has no broker option with this name.",
+	Summary: "Kafka has no broker config with this name.",
 	Check:   checkOptionUnknown,
 }
 

@@ -10,9 +10,10 @@ import (
 )
 
 var topicsListener = rule.Rule[input]{
-	Name:    "kafka-topics-listener",
-	Summary: "The Kafka has no [listener that Sluice can use](../../guides/credentials.md#which-listener-is-used), or not the one in `sluice.dev/topics-listener`.",
-	Check:   checkTopicsListener,
+	Name: "kafka-topics-listener",
+	Summary: "The Kafka has no [listener that Sluice can use](../../guides/credentials.md#which-listener-is-used), or lacks the listener that " +
+		"`sluice.dev/topics-listener` names.",
+	Check: checkTopicsListener,
 }
 
 func checkTopicsListener(in input) []rule.Finding {
@@ -30,8 +31,9 @@ func checkTopicsListener(in input) []rule.Finding {
 }
 
 var topicsCredentials = rule.Rule[input]{
-	Name:     "kafka-topics-credentials",
-	Summary:  "Sluice is to move replicas or manage topics, but [has no login](../../guides/credentials.md#beside-strimzi) for the cluster.",
+	Name: "kafka-topics-credentials",
+	Summary: "Sluice is configured to move replicas or manage topics, but [has no credentials](../../guides/credentials.md#beside-strimzi) for the " +
+		"cluster.",
 	Clusters: rule.OfStrimzi,
 	Check:    checkTopicsCredentials,
 }

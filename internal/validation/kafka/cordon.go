@@ -102,7 +102,7 @@ func checkCordonTooMany(in input) []rule.Finding {
 
 var cordonWithoutEffect = rule.Rule[input]{
 	Name:    "kafka-cordon-without-effect",
-	Summary: "Only Sluice cordons brokers, and only from Kafka 4.3 on.",
+	Summary: "Cordoning works only in clusters that Sluice runs, and requires Kafka 4.3 or newer.",
 	Check:   checkCordonWithoutEffect,
 }
 

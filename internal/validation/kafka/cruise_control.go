@@ -19,7 +19,7 @@ func (in input) cruiseControlURL() string {
 
 var cruiseControlURL = rule.Rule[input]{
 	Name:    "kafka-cruise-control-url",
-	Summary: "`sluice.dev/cruise-control-url` must be the URL of a Service in the namespace of the Kafka.",
+	Summary: "`sluice.dev/cruise-control-url` must be the URL of a Service in the Kafka's namespace.",
 	Check:   checkCruiseControlURL,
 }
 
@@ -56,7 +56,7 @@ func checkCruiseControlSecret(in input) []rule.Finding {
 
 var cruiseControlConflict = rule.Rule[input]{
 	Name:    "kafka-cruise-control-conflict",
-	Summary: "One annotation selects Cruise Control, and another one has Sluice move the replicas itself.",
+	Summary: "Two annotations conflict: one selects Cruise Control, and the other selects Sluice to move the replicas.",
 	Check:   checkCruiseControlConflict,
 }
 
@@ -81,7 +81,7 @@ func checkCruiseControlConflict(in input) []rule.Finding {
 
 var cruiseControlUnencrypted = rule.Rule[input]{
 	Name:    "kafka-cruise-control-unencrypted",
-	Summary: "There are credentials for Cruise Control, but its URL does not use TLS.",
+	Summary: "Cruise Control credentials are configured, but the Cruise Control URL does not use TLS.",
 	Check:   checkCruiseControlUnencrypted,
 }
 
@@ -96,9 +96,10 @@ func checkCruiseControlUnencrypted(in input) []rule.Finding {
 }
 
 var cruiseControlUnused = rule.Rule[input]{
-	Name:    "kafka-cruise-control-unused",
-	Summary: "Credentials for Cruise Control need its URL, and the URL needs a Kafka that Sluice runs or whose topics it manages.",
-	Check:   checkCruiseControlUnused,
+	Name: "kafka-cruise-control-unused",
+	Summary: "A Cruise Control annotation has no effect. The credentials require a URL, and the URL is used only if Sluice runs the cluster or " +
+		"manages its topics.",
+	Check: checkCruiseControlUnused,
 }
 
 func checkCruiseControlUnused(in input) []rule.Finding {

@@ -31,7 +31,7 @@ func checkDemoteUnreadable(in input) []rule.Finding {
 
 var demoteBrokers = rule.Rule[input]{
 	Name:    "kafka-demote-brokers",
-	Summary: "`sluice.dev/demote` lists every broker, or one that does not exist.",
+	Summary: "`sluice.dev/demote` lists all brokers, or a broker that does not exist.",
 	Needs:   rule.NeedsState,
 	Check:   checkDemoteBrokers,
 }

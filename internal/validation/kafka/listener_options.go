@@ -67,8 +67,8 @@ var (
 
 var listenerOption = rule.Rule[input]{
 	Name: "kafka-listener-option",
-	Summary: "Strimzi rejects this option of a listener: it belongs to another type of listener, it needs `tls: true`, " +
-		"or it is an `advertisedPortTemplate` that gives no number.",
+	Summary: "Strimzi rejects this listener setting. The setting belongs to another listener type, requires `tls: true`, or is an " +
+		"`advertisedPortTemplate` that does not evaluate to a number.",
 	Clusters: rule.OfStrimzi,
 	Check:    ofStrimzi(eachListener(checkListenerOptions)),
 }

@@ -27,8 +27,8 @@ var requiredOptions = []struct {
 
 var listenerIncomplete = rule.Rule[input]{
 	Name: "kafka-listener-incomplete",
-	Summary: "A listener lacks what its type needs: hosts for `ingress` and `tlsroute`, `parentRefs` for `tlsroute`, " +
-		"and `tls: true` for `ingress` and `route`. Or a part of its `brokerCertChainAndKey` is empty.",
+	Summary: "A listener lacks a required setting. The `ingress` and `tlsroute` types require hosts, `tlsroute` requires `parentRefs`, and `ingress` " +
+		"and `route` require `tls: true`. No field of `brokerCertChainAndKey` may be empty.",
 	Clusters: rule.OfStrimzi,
 	Check:    ofStrimzi(eachListener(checkListenerIncomplete)),
 }

@@ -128,7 +128,7 @@ func checkListenerDuplicate(in input) []rule.Finding {
 
 var listenerPort = rule.Rule[input]{
 	Name:    "kafka-listener-port",
-	Summary: "A listener's port must be 9092 or higher, and not one that the operator uses itself.",
+	Summary: "A listener port must be 9092 or higher, and must not be reserved by the operator.",
 	Check:   checkListenerPort,
 }
 
@@ -151,7 +151,7 @@ func checkListenerPort(in input) []rule.Finding {
 
 var listenerTypeUnknown = rule.Rule[input]{
 	Name:    "kafka-listener-type-unknown",
-	Summary: "The type of a listener is unknown.",
+	Summary: "The listener type is unknown.",
 	Check:   checkListenerTypeUnknown,
 }
 

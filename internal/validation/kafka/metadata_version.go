@@ -12,7 +12,7 @@ import (
 
 var metadataVersion = rule.Rule[input]{
 	Name:    "kafka-metadata-version",
-	Summary: "This version of Kafka does not support the metadata version.",
+	Summary: "This Kafka version does not support the metadata version.",
 	Check:   checkMetadataVersion,
 }
 

@@ -34,13 +34,13 @@ var nodeTemplateRules = []rule.Rule[NodeTemplate]{
 	},
 	{
 		Name:     "node-fs-group",
-		Summary:  "A new disk usually belongs to root, so a node with a user of your choice cannot write to it without `fsGroup`.",
+		Summary:  "A new volume usually belongs to root, so a node that runs as a custom user cannot write to it without `fsGroup`.",
 		Clusters: rule.OfSluice,
 		Check:    checkFSGroup,
 	},
 	{
 		Name:     "node-environment",
-		Summary:  "Sluice starts Java without Kafka's scripts, so their variables have no effect.",
+		Summary:  "Sluice starts the JVM without Kafka's startup scripts, so the environment variables for those scripts have no effect.",
 		Clusters: rule.OfSluice,
 		Check:    checkEnvironment,
 	},

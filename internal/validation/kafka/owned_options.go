@@ -36,7 +36,7 @@ func checkCordonedLogDirs(in input) []rule.Finding {
 
 var optionOwned = rule.Rule[input]{
 	Name:    "kafka-option-owned",
-	Summary: "The operator sets this option itself and ignores the value given here.",
+	Summary: "The operator manages this broker config and ignores your value.",
 	Check:   checkOptionOwned,
 }
 

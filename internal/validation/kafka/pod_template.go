@@ -32,7 +32,7 @@ func InvalidFields(faults []brokerpod.Fault) []rule.Finding {
 
 var podSecurity = rule.Rule[input]{
 	Name:     "kafka-pod-security",
-	Summary:  "The pods would violate the restricted Pod Security Standard. The chart's value `clusters.allowPrivilegedPods` allows them.",
+	Summary:  "The pods would violate the restricted Pod Security Standard. The Helm value `clusters.allowPrivilegedPods` allows them.",
 	Clusters: rule.OfSluice,
 	Check:    checkPodSecurity,
 }

@@ -17,8 +17,8 @@ const RulePoolsRejected = "join-pools-rejected"
 
 var poolsRejected = rule.Rule[input]{
 	Name: RulePoolsRejected,
-	Summary: "Strimzi rejects the Kafka with these node pools: a listener of type `ingress` or `tlsroute` has no host for a broker, " +
-		"Cruise Control has only one broker, or the metadata version is too old for several disks. A change of a pool gets only a warning.",
+	Summary: "Strimzi rejects this combination of a Kafka and its node pools. An `ingress` or `tlsroute` listener has no host for a broker, Cruise " +
+		"Control has only one broker, or the metadata version is too old for multiple disks. A change to a node pool only causes a warning.",
 	Clusters: rule.OfStrimzi,
 	Check:    ofStrimzi(func(in input) []rule.Finding { return CheckPools(in.kafka, in.related.StayingPools()) }),
 }

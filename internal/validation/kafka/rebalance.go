@@ -27,9 +27,10 @@ func checkRebalanceValue(in input) []rule.Finding {
 }
 
 var rebalanceUnused = rule.Rule[input]{
-	Name:    "kafka-rebalance-unused",
-	Summary: "These annotations work only on a Kafka of Strimzi with `sluice.dev/rebalance`: the request of a rebalance, its approval, the throttle and the pause. On a Kafka that Sluice runs, the pause holds only `sluice.dev/keep-balanced` and `sluice.dev/demote`.",
-	Check:   checkRebalanceUnused,
+	Name: "kafka-rebalance-unused",
+	Summary: "The annotations that request, approve, throttle or pause a rebalance work only on a Strimzi cluster with `sluice.dev/rebalance`. In a " +
+		"cluster that Sluice runs, pausing affects only `sluice.dev/keep-balanced` and `sluice.dev/demote`.",
+	Check: checkRebalanceUnused,
 }
 
 func checkRebalanceUnused(in input) []rule.Finding {

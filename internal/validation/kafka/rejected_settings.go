@@ -16,9 +16,9 @@ import (
 
 var settingRejected = rule.Rule[input]{
 	Name: "kafka-setting-rejected",
-	Summary: "Strimzi rejects this setting: a list as the value of an option, a config provider with one of Strimzi's names, " +
-		"two limits for free disk space, tiered storage without a manager, a wrong setting for Cruise Control, " +
-		"or a wrong or repeated name of a volume or path of a mount in the entity operator, Cruise Control or the exporter.",
+	Summary: "Strimzi rejects this setting. The rule finds a list used as a config value, a config provider with a reserved name, two limits for free " +
+		"disk space, tiered storage without a storage manager, and invalid Cruise Control settings. It also finds invalid or duplicate volume " +
+		"names and mount paths in the entity operator, Cruise Control and the exporter.",
 	Clusters: rule.OfStrimzi,
 	Check: ofStrimzi(func(in input) []rule.Finding {
 		k := in.kafka

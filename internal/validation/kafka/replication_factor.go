@@ -57,7 +57,7 @@ func always(s rule.Severity) func(*apiv1.Kafka) rule.Severity {
 
 var replicationFactor = rule.Rule[input]{
 	Name:    "join-replication-factor",
-	Summary: "A replication factor, or a minimum of in-sync replicas, is higher than the number of brokers.",
+	Summary: "A replication factor or minimum ISR size is higher than the number of brokers.",
 	Check:   checkReplicationFactor,
 }
 

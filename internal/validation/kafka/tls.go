@@ -49,7 +49,7 @@ func checkListenerTLS(in input) []rule.Finding {
 
 var listenerAuthentication = rule.Rule[input]{
 	Name:    "kafka-listener-authentication",
-	Summary: "A listener with the authentication `tls` needs `tls: true`, too.",
+	Summary: "A listener with `tls` authentication also requires `tls: true`.",
 	Check:   checkListenerAuthentication,
 }
 

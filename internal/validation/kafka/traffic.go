@@ -36,7 +36,7 @@ func checkLeadersUnchanged(in input) []rule.Finding {
 
 var trafficImplied = rule.Rule[input]{
 	Name:    "kafka-traffic-implied",
-	Summary: "With `sluice.dev/keep-balanced`, traffic is measured whatever `sluice.dev/traffic` says.",
+	Summary: "`sluice.dev/keep-balanced` turns on traffic measurement regardless of `sluice.dev/traffic`.",
 	Check:   checkTrafficImplied,
 }
 

@@ -149,7 +149,7 @@ func checkUnsupported[T any](table []unsupported[T], obj T, element string, base
 
 var fieldWithoutEffect = rule.Rule[input]{
 	Name:     "kafka-field-without-effect",
-	Summary:  "Sluice does not support this field of Strimzi's API on clusters that it runs.",
+	Summary:  "Sluice does not support this Strimzi field in clusters that it runs.",
 	Clusters: rule.OfSluice,
 	Check:    checkFieldWithoutEffect,
 }

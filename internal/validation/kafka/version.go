@@ -14,8 +14,8 @@ import (
 
 var versionUnknown = rule.Rule[input]{
 	Name: "kafka-version-unknown",
-	Summary: "Sluice does not support this version of Kafka. " +
-		"In clusters of Strimzi this is a warning, and only if no release with the API `v1` supports it.",
+	Summary: "Sluice does not support this Kafka version. In a Strimzi cluster, the rule only warns, and only if no Strimzi release with the `v1` API " +
+		"supports the version.",
 	Check: checkVersionUnknown,
 }
 
@@ -45,7 +45,7 @@ func checkVersionUnknown(in input) []rule.Finding {
 
 var versionDowngrade = rule.Rule[input]{
 	Name:     "kafka-version-downgrade",
-	Summary:  "This version of Kafka does not support the cluster's metadata version.",
+	Summary:  "This Kafka version does not support the cluster's metadata version.",
 	Clusters: rule.OfSluice,
 	Needs:    rule.NeedsState,
 	Check:    checkVersionDowngrade,

@@ -26,7 +26,7 @@ func checkClusterLabelMissing(in input) []rule.Finding {
 
 var clusterLabelUnknown = rule.Rule[input]{
 	Name:    rule.ClusterLabelUnknown,
-	Summary: "No Kafka has the name in the label `strimzi.io/cluster`, but one has a similar name.",
+	Summary: "The `strimzi.io/cluster` label matches no Kafka, but a Kafka with a similar name exists.",
 	Check:   func(in input) []rule.Finding { return rule.CheckClusterLabel(in.pool, in.related) },
 }
 

@@ -106,7 +106,7 @@ func (in input) keepControllers(now, was int64) string {
 
 var controllersEven = rule.Rule[input]{
 	Name:    "pool-controllers-even",
-	Summary: "An even number of controllers tolerates no more failures than one controller fewer.",
+	Summary: "An even number of controllers tolerates no more failures than the next lower odd number.",
 	Check:   checkControllersEven,
 }
 

@@ -30,7 +30,7 @@ func ValidateDeletion(pool *apiv1.KafkaNodePool, related rule.Related) rule.Resu
 
 var deletionControllers = rule.Rule[input]{
 	Name:    "pool-deletion-controllers",
-	Summary: "A running cluster needs its controllers.",
+	Summary: "A node pool that provides controllers to a running cluster cannot be deleted.",
 	Needs:   rule.NeedsDeletion,
 	Check:   checkDeletionControllers,
 }
@@ -53,8 +53,9 @@ func checkDeletionControllers(in input) []rule.Finding {
 
 var deletionReplicas = rule.Rule[input]{
 	Name: "pool-deletion-replicas",
-	Summary: "Deleting the node pool would delete the replicas on its brokers. In a cluster of Strimzi, Sluice does not know what they hold, " +
-		"and refuses while the pool has brokers. With `strimzi.io/skip-broker-scaledown-check` on the Kafka this is a warning.",
+	Summary: "Deleting the node pool would delete the replicas on its brokers. In a Strimzi cluster, Sluice does not know what the brokers hold, so " +
+		"it refuses the deletion as long as the pool has brokers. If the Kafka has the `strimzi.io/skip-broker-scaledown-check` annotation, the " +
+		"rule only warns.",
 	Needs: rule.NeedsDeletion,
 	Check: checkDeletionReplicas,
 }

@@ -8,9 +8,10 @@ import (
 )
 
 var storageEphemeral = rule.Rule[input]{
-	Name:    "pool-storage-ephemeral",
-	Summary: "`ephemeral` storage is deleted with its pod, and so at every restart. Only new pools get this warning.",
-	Check:   checkStorageEphemeral,
+	Name: "pool-storage-ephemeral",
+	Summary: "`ephemeral` storage is deleted with its pod, so a node loses its data whenever the pod is replaced. Only new node pools get this " +
+		"warning.",
+	Check: checkStorageEphemeral,
 }
 
 // checkStorageEphemeral returns one finding for all disks, so that another one in an update gives no

@@ -13,7 +13,7 @@ import (
 
 var fieldWithoutEffect = rule.Rule[input]{
 	Name:     "pool-field-without-effect",
-	Summary:  "Sluice does not support this field of Strimzi's API on clusters that it runs.",
+	Summary:  "Sluice does not support this Strimzi field in clusters that it runs.",
 	Clusters: rule.OfSluice,
 	Check:    checkFieldWithoutEffect,
 }
@@ -41,7 +41,7 @@ func checkFieldUnreadable(in input) []rule.Finding {
 
 var podSecurity = rule.Rule[input]{
 	Name:     "pool-pod-security",
-	Summary:  "The pool's pods would violate the restricted Pod Security Standard. The chart's value `clusters.allowPrivilegedPods` allows them.",
+	Summary:  "The pool's pods would violate the restricted Pod Security Standard. The Helm value `clusters.allowPrivilegedPods` allows them.",
 	Clusters: rule.OfSluice,
 	Check:    checkPodSecurity,
 }

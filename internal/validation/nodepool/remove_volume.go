@@ -48,10 +48,11 @@ func (in input) volumesUnknown() string {
 }
 
 var volumesReplaced = rule.Rule[input]{
-	Name:    "pool-volumes-replaced",
-	Summary: "No JBOD volume keeps its ID, so the nodes would start with empty disks. If Sluice has observed what the volumes hold, `pool-volume-holds-replicas` decides.",
-	Needs:   rule.NeedsOldObject,
-	Check:   checkVolumesReplaced,
+	Name: "pool-volumes-replaced",
+	Summary: "No JBOD volume keeps its ID, so the nodes would start with empty disks. If Sluice knows what the volumes hold, " +
+		"`pool-volume-holds-replicas` applies instead.",
+	Needs: rule.NeedsOldObject,
+	Check: checkVolumesReplaced,
 }
 
 // checkVolumesReplaced: the name of a claim has the ID of its volume, and Strimzi adds and removes volumes without
@@ -69,10 +70,11 @@ func checkVolumesReplaced(in input) []rule.Finding {
 }
 
 var volumeHoldsReplicas = rule.Rule[input]{
-	Name:    "pool-volume-holds-replicas",
-	Summary: "Removing a JBOD volume would delete the replicas on it. If Sluice does not know what it holds, as in a cluster of Strimzi, this is a warning.",
-	Needs:   rule.NeedsOldObject,
-	Check:   checkVolumeHoldsReplicas,
+	Name: "pool-volume-holds-replicas",
+	Summary: "Removing a JBOD volume would delete the replicas on it. If Sluice does not know what the volume holds, as in a Strimzi cluster, the " +
+		"rule only warns.",
+	Needs: rule.NeedsOldObject,
+	Check: checkVolumeHoldsReplicas,
 }
 
 // checkVolumeHoldsReplicas: a volume that goes takes its replicas with it.

@@ -28,7 +28,7 @@ func checkRoleMissing(in input) []rule.Finding {
 
 var roleUnknown = rule.Rule[input]{
 	Name:    "pool-role-unknown",
-	Summary: "The roles are `broker` and `controller`.",
+	Summary: "A role must be `broker` or `controller`.",
 	Check:   checkRoleUnknown,
 }
 
@@ -42,7 +42,7 @@ func checkRoleUnknown(in input) []rule.Finding {
 
 var brokerRoleRemoved = rule.Rule[input]{
 	Name:    "pool-broker-role-removed",
-	Summary: "The pool's nodes stop being brokers. The warning lists them, and how many replicas they hold.",
+	Summary: "The update removes the broker role from the pool's nodes. The warning lists the brokers and how many replicas they hold.",
 	Needs:   rule.NeedsOldObject,
 	Check:   checkBrokerRoleRemoved,
 }

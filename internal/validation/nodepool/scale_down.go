@@ -45,7 +45,7 @@ func (in input) losesRole() bool {
 
 var scaleDown = rule.Rule[input]{
 	Name:    "pool-scale-down",
-	Summary: "Brokers are removed. The warning lists them, and how many replicas they hold.",
+	Summary: "The update removes brokers. The warning lists the brokers and how many replicas they hold.",
 	Needs:   rule.NeedsOldObject,
 	Check:   checkScaleDown,
 }
@@ -156,7 +156,7 @@ func skipsCheck(k *apiv1.Kafka) bool {
 
 var scaleDownNeverEnds = rule.Rule[input]{
 	Name:     "pool-scale-down-never-ends",
-	Summary:  "Fewer brokers would remain than a topic has replicas, so the replicas cannot move and the scale-down cannot finish.",
+	Summary:  "A topic's replication factor exceeds the number of remaining brokers, so the scale-down could never finish.",
 	Clusters: rule.OfSluice,
 	Needs:    rule.NeedsState,
 	Check:    checkScaleDownNeverEnds,

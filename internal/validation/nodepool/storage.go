@@ -130,7 +130,7 @@ func checkVolumeIDDuplicate(in input) []rule.Finding {
 
 var storageTypeChanged = rule.Rule[input]{
 	Name:    "pool-storage-type-changed",
-	Summary: "The storage type cannot change or be removed, because the data would not move along.",
+	Summary: "The storage type cannot be changed or removed, because the data would not be migrated.",
 	Needs:   rule.NeedsOldObject,
 	Check:   checkStorageTypeChanged,
 }
@@ -171,7 +171,7 @@ func typeChanged(storage *field.Path, element, was, now string) rule.Finding {
 
 var storageShrinks = rule.Rule[input]{
 	Name:    "pool-storage-shrinks",
-	Summary: "The size of a persistent volume cannot be decreased.",
+	Summary: "The size of a PVC cannot be decreased.",
 	Needs:   rule.NeedsOldObject,
 	Check:   checkStorageShrinks,
 }
@@ -203,10 +203,11 @@ func checkStorageShrinks(in input) []rule.Finding {
 }
 
 var storageClassChanged = rule.Rule[input]{
-	Name:    "pool-storage-class-changed",
-	Summary: "Existing volumes keep their storage class. Strimzi ignores all storage changes of the pool while it differs. In clusters that Sluice runs, new nodes get the new class.",
-	Needs:   rule.NeedsOldObject,
-	Check:   checkStorageClassChanged,
+	Name: "pool-storage-class-changed",
+	Summary: "Existing PVCs keep their storage class. Strimzi ignores all storage changes to the node pool as long as the class differs. In clusters " +
+		"that Sluice runs, new nodes get the new class.",
+	Needs: rule.NeedsOldObject,
+	Check: checkStorageClassChanged,
 }
 
 // checkStorageClassChanged: the class of a claim cannot change

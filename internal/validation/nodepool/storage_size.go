@@ -9,7 +9,7 @@ import (
 
 var storageSize = rule.Rule[input]{
 	Name:     "pool-storage-size",
-	Summary:  "A persistent volume needs a size that Kubernetes can read, such as `100Gi`.",
+	Summary:  "The size of a PVC must be a valid Kubernetes quantity, such as `100Gi`.",
 	Clusters: rule.OfStrimzi,
 	Check:    checkStorageSize,
 }

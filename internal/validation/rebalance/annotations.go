@@ -11,7 +11,7 @@ import (
 
 var actionUnknown = rule.Rule[input]{
 	Name:    "rebalance-action-unknown",
-	Summary: "The actions are `approve`, `refresh` and `stop`.",
+	Summary: "The rebalance action must be `approve`, `refresh` or `stop`.",
 	Check:   checkActionUnknown,
 }
 

@@ -85,7 +85,7 @@ func checkBrokerUnknown(in input) []rule.Finding {
 
 var removesTooMany = rule.Rule[input]{
 	Name:     "rebalance-removes-too-many",
-	Summary:  "Fewer brokers would remain than a topic has replicas, so the replicas cannot move.",
+	Summary:  "A topic's replication factor exceeds the number of remaining brokers, so its replicas cannot be reassigned.",
 	Clusters: rule.OfSluice,
 	Needs:    rule.NeedsState,
 	Check:    checkRemovesTooMany,

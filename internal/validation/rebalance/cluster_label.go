@@ -12,7 +12,7 @@ var clusterLabelUnknown = rule.Rule[input]{
 
 var clusterLabelMissing = rule.Rule[input]{
 	Name:    "rebalance-cluster-label-missing",
-	Summary: "Without the label `strimzi.io/cluster` no replicas are moved.",
+	Summary: "Without the `strimzi.io/cluster` label, no replicas are moved.",
 	Check:   checkClusterLabelMissing,
 }
 

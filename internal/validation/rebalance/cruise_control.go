@@ -51,8 +51,8 @@ func checkBalanceIgnored(in input) []rule.Finding {
 
 var withoutCruiseControl = rule.Rule[input]{
 	Name: "rebalance-without-cruise-control",
-	Summary: "Strimzi runs a KafkaRebalance only with Cruise Control, and Sluice leaves those of Strimzi's clusters alone. " +
-		"[Request a rebalance](../../guides/beside-strimzi.md#rebalancing-on-request) on the Kafka instead.",
+	Summary: "Strimzi needs Cruise Control to run a KafkaRebalance, and Sluice ignores KafkaRebalances for Strimzi clusters. [Request a " +
+		"rebalance](../../guides/beside-strimzi.md#rebalancing-on-request) on the Kafka instead.",
 	Clusters: rule.OfStrimzi,
 	Check:    checkWithoutCruiseControl,
 }

@@ -10,7 +10,7 @@ import (
 
 var excludedTopics = rule.Rule[input]{
 	Name:    "rebalance-excluded-topics",
-	Summary: "Without Cruise Control, `excludedTopics` must be a regular expression that Go supports: without lookaheads and backreferences.",
+	Summary: "Without Cruise Control, `excludedTopics` must be a Go regular expression, which cannot contain lookaheads or backreferences.",
 	Check:   checkExcludedTopics,
 }
 

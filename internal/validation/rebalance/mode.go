@@ -9,7 +9,7 @@ import (
 
 var modeUnknown = rule.Rule[input]{
 	Name:    "rebalance-mode-unknown",
-	Summary: "The modes are `full`, `add-brokers`, `remove-brokers` and `remove-disks`.",
+	Summary: "The mode must be `full`, `add-brokers`, `remove-brokers` or `remove-disks`.",
 	Check:   checkModeUnknown,
 }
 

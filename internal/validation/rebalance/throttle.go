@@ -11,7 +11,7 @@ import (
 
 var settingNegative = rule.Rule[input]{
 	Name:    "rebalance-setting-negative",
-	Summary: "Throttles and numbers of concurrent movements cannot be negative.",
+	Summary: "Throttles and concurrency limits cannot be negative.",
 	Check:   checkSettingNegative,
 }
 
@@ -42,7 +42,7 @@ const lowestThrottle = 1_000_000
 
 var throttleLow = rule.Rule[input]{
 	Name:    "rebalance-throttle-low",
-	Summary: "The throttle is in bytes per second, and a very low one may keep the rebalance from finishing.",
+	Summary: "The replication throttle is in bytes per second, and a very low value may keep the rebalance from finishing.",
 	Check:   checkThrottleLow,
 }
 

@@ -10,9 +10,10 @@ import (
 )
 
 var leadersOnly = rule.Rule[input]{
-	Name:    "rebalance-leaders-only",
-	Summary: "`sluice.dev/leaders-only` must be `true` or `false`. It works only in mode `full`, and neither with `sluice.dev/relieve` nor with Cruise Control.",
-	Check:   checkLeadersOnly,
+	Name: "rebalance-leaders-only",
+	Summary: "`sluice.dev/leaders-only` must be `true` or `false`. It works only in `full` mode, and cannot be combined with `sluice.dev/relieve` or " +
+		"Cruise Control.",
+	Check: checkLeadersOnly,
 }
 
 // checkLeadersOnly refuses what would copy data for a user who has asked not to.

@@ -7,7 +7,7 @@ import (
 
 var clusterLabelMissing = rule.Rule[input]{
 	Name:    "topic-cluster-label-missing",
-	Summary: "Without the label `strimzi.io/cluster` no operator creates the topic.",
+	Summary: "Without the `strimzi.io/cluster` label, no operator creates the topic.",
 	Check:   checkClusterLabelMissing,
 }
 

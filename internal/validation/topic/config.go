@@ -21,7 +21,7 @@ func topicConfigPath(key string) *field.Path {
 
 var configShape = rule.Rule[input]{
 	Name:    "topic-config-shape",
-	Summary: "An option's value must be a string, a number, a boolean, or a list of these, of at most 32,767 bytes.",
+	Summary: "A topic config value must be a string, a number, a boolean, or a list of these, and is limited to 32,767 bytes.",
 	Check:   checkConfigShape,
 }
 
@@ -54,9 +54,10 @@ func checkConfigShape(in input) []rule.Finding {
 }
 
 var optionValue = rule.Rule[input]{
-	Name:    "topic-option-value",
-	Summary: "The value is invalid for this option in the cluster's version of Kafka, or in every supported version if that is unknown. For an external cluster this is only a warning, unless the option needs a number and the value is none.",
-	Check:   checkOptionValue,
+	Name: "topic-option-value",
+	Summary: "A topic config has a value that is invalid in the cluster's Kafka version. If the version is unknown, the value must be valid in at " +
+		"least one supported version. For an external cluster, the rule only warns, unless a numeric config has a non-numeric value.",
+	Check: checkOptionValue,
 }
 
 func checkOptionValue(in input) []rule.Finding {
@@ -84,9 +85,10 @@ func checkOptionValue(in input) []rule.Finding {
 }
 
 var optionUnknown = rule.Rule[input]{
-	Name:    "topic-option-unknown",
-	Summary: "Kafka has no topic option with this name, and rejects the topic. This is only a warning if the version of Kafka is unknown, or if no option has a similar name. An external cluster may have options of its own.",
-	Check:   checkOptionUnknown,
+	Name: "topic-option-unknown",
+	Summary: "Kafka has no topic config with this name, and would reject the topic. The rule only warns if the Kafka version is unknown or no config " +
+		"has a similar name. An external cluster may support additional configs.",
+	Check: checkOptionUnknown,
 }
 
 func checkOptionUnknown(in input) []rule.Finding {

@@ -16,7 +16,7 @@ import (
 
 var replicasRange = rule.Rule[input]{
 	Name:    "topic-replicas-range",
-	Summary: "The replication factor must be 1 to 32767.",
+	Summary: "The replication factor must be between 1 and 32767.",
 	Check:   checkReplicasRange,
 }
 
@@ -35,7 +35,7 @@ func checkReplicasRange(in input) []rule.Finding {
 
 var replicasAboveBrokers = rule.Rule[input]{
 	Name:    "topic-replicas-above-brokers",
-	Summary: "The topic has more replicas than the node pools have brokers. Kafka cannot place them until there are more.",
+	Summary: "The replication factor exceeds the number of brokers in the node pools. Kafka cannot assign the replicas until you add brokers.",
 	Check:   checkReplicasAboveBrokers,
 }
 

@@ -11,8 +11,8 @@ import (
 
 var optionReset = rule.Rule[input]{
 	Name: "topic-option-reset",
-	Summary: "An update removes an option from `sluice.dev/unmanaged-config` or `sluice.dev/kept-config`, and `spec.config` lacks it: " +
-		"the option is reset in Kafka, which can delete records.",
+	Summary: "An update removes a topic config from `sluice.dev/unmanaged-config` or `sluice.dev/kept-config` without adding it to `spec.config`. The " +
+		"config is then reset in Kafka, which can delete records.",
 	Needs: rule.NeedsOldObject,
 	Check: checkOptionReset,
 }

@@ -12,9 +12,11 @@ import (
 )
 
 var optionLeftAlone = rule.Rule[input]{
-	Name:    "topic-option-left-alone",
-	Summary: "The option is not applied: `sluice.dev/unmanaged-config` lists it, or the operator's `--alterable-topic-config` (or `alterableConfig` of an external cluster) does not. An unknown option in `sluice.dev/unmanaged-config` gives the same warning.",
-	Check:   checkOptionLeftAlone,
+	Name: "topic-option-left-alone",
+	Summary: "Sluice does not apply this topic config. Either the config is listed in `sluice.dev/unmanaged-config`, or it is missing from the " +
+		"operator's `--alterable-topic-config` (`alterableConfig` for an external cluster). The rule also warns about unknown configs in " +
+		"`sluice.dev/unmanaged-config`.",
+	Check: checkOptionLeftAlone,
 }
 
 // checkOptionLeftAlone reports options that are set and not applied, because the annotation

@@ -10,9 +10,10 @@ import (
 )
 
 var authentication = rule.Rule[input]{
-	Name:    "user-authentication",
-	Summary: "The name of a user with `tls` can have 64 characters. A `password` needs `scram-sha-512`, and the name and key of a Secret.",
-	Check:   checkAuthentication,
+	Name: "user-authentication",
+	Summary: "The name of a user with `tls` authentication is limited to 64 characters. A `password` requires `scram-sha-512` authentication and the " +
+		"name and key of a Secret.",
+	Check: checkAuthentication,
 }
 
 // maxCommonName is the limit of X.509 (ub-common-name in RFC 5280).

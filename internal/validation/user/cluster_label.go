@@ -12,7 +12,7 @@ var clusterLabelUnknown = rule.Rule[input]{
 
 var clusterLabelMissing = rule.Rule[input]{
 	Name:    "user-cluster-label-missing",
-	Summary: "Without the label `strimzi.io/cluster` only a standalone user operator with another selector creates the user.",
+	Summary: "Without the `strimzi.io/cluster` label, the user is not created, unless a standalone user operator selects it by other labels.",
 	Check:   checkClusterLabelMissing,
 }
 

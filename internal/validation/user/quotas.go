@@ -10,7 +10,7 @@ import (
 
 var quota = rule.Rule[input]{
 	Name:    "user-quota",
-	Summary: "A quota must be above 0. Rates of bytes and the percentage must be below 2³¹.",
+	Summary: "A quota must be greater than 0. Byte rates and the request percentage must be less than 2³¹.",
 	Check:   checkQuotas,
 }
 

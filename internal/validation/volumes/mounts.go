@@ -36,9 +36,10 @@ func (p pods) eachMount(do func(m mount)) {
 }
 
 var mountPlaceholder = rule.Rule[pods]{
-	Name:    "mount-placeholder",
-	Summary: "Placeholders are not replaced in mounts, which are the same on every node. In mounts of other than templated volumes this is a warning.",
-	Check:   checkMountPlaceholder,
+	Name: "mount-placeholder",
+	Summary: "Placeholders are not replaced in mounts, which are identical on every node. If the mounted volume is not templated, the rule only " +
+		"warns.",
+	Check: checkMountPlaceholder,
 }
 
 func checkMountPlaceholder(p pods) []rule.Finding {

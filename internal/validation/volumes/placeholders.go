@@ -89,7 +89,7 @@ const writePlaceholder = "use " + templating.PlaceholderNodeID + " or " + templa
 
 var templatedVolumePlaceholder = rule.Rule[pods]{
 	Name:    "templated-volume-placeholder",
-	Summary: "The placeholders are `{nodeId}` and `{nodePodName}`. Other braces in the path of an item are a warning.",
+	Summary: "The only valid placeholders are `{nodeId}` and `{nodePodName}`. Other braces in an item's path only cause a warning.",
 	Check:   checkTemplatedVolumePlaceholder,
 }
 

@@ -14,7 +14,7 @@ import (
 
 var templatedVolumeExpansion = rule.Rule[pods]{
 	Name:    "templated-volume-expansion",
-	Summary: "With its placeholders replaced, a name, key or path is invalid.",
+	Summary: "A name, key or path is invalid after its placeholders are replaced.",
 	Check:   checkTemplatedVolumeExpansion,
 }
 

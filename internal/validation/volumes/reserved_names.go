@@ -15,7 +15,7 @@ import (
 
 var volumeNameReserved = rule.Rule[pods]{
 	Name:    "volume-name-reserved",
-	Summary: "The operator uses this volume name itself. For names that it uses only in some configurations this is a warning.",
+	Summary: "The operator reserves this volume name. The rule only warns about names that the operator uses in just some configurations.",
 	Check:   checkVolumeNameReserved,
 }
 

@@ -10,7 +10,7 @@ import (
 
 var templatedVolumesMisplaced = rule.Rule[pods]{
 	Name:    "templated-volumes-misplaced",
-	Summary: "Templated volumes need pods with a node ID. Pods of builds, the entity operator, Cruise Control and the exporter have none.",
+	Summary: "Templated volumes work only in pods that have a node ID, which excludes builds, the entity operator, Cruise Control and the exporter.",
 	Kinds:   []string{apiv1.KindKafka, apiv1.KindKafkaConnect, apiv1.KindKafkaMirrorMaker2},
 	Check:   checkTemplatedVolumesMisplaced,
 }

@@ -1,8 +1,6 @@
-// Command rulesdoc writes docs/reference/rules.md and a page for each kind in docs/rules from the
-// descriptions of the rules, and docs/reference/common-mistakes.md. The messages are what the rules say of
-// their examples, and of the mistakes. Its tests also compare the lists on other pages with the code.
+// Command generate writes rules.md, the pages in rules/ and common-mistakes.md into a folder.
 //
-// Usage: rulesdoc DIR
+// Usage: generate DIR
 package main
 
 import (
@@ -11,12 +9,12 @@ import (
 	"os"
 	"path/filepath"
 
-	"github.com/sluice-kafka/sluice/internal/validation"
+	"github.com/sluice-kafka/sluice/internal/rulesdoc"
 )
 
 func main() {
 	if len(os.Args) != 2 {
-		fmt.Fprintln(os.Stderr, "usage: rulesdoc DIR")
+		fmt.Fprintln(os.Stderr, "usage: generate DIR")
 		os.Exit(2)
 	}
 	if err := run(context.Background(), os.Args[1]); err != nil {
@@ -28,7 +26,7 @@ func main() {
 // run writes the pages into a folder. It removes those of before, so that none is left of
 // a kind that has no rules any more.
 func run(ctx context.Context, docs string) error {
-	pages, err := render(ctx, validation.Rules())
+	pages, err := rulesdoc.Pages(ctx)
 	if err != nil {
 		return err
 	}

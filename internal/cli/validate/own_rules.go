@@ -1,0 +1,25 @@
+package validate
+
+import "github.com/sluice-kafka/sluice/internal/validation/rule"
+
+// OwnRules describes the rules that the admission webhooks do not have. They have no kinds and no examples.
+func OwnRules() []rule.Description {
+	return []rule.Description{
+		{Name: ruleDoubled, Summary: "A key appears twice in a YAML mapping, and only the last value is used. " +
+			"Remove one of the keys, or add the `---` that is missing between two objects. This is a warning."},
+		{Name: ruleKind, Summary: "`kind` or `apiVersion` is missing or misspelled, or Strimzi has removed the API version. " +
+			"For example, write `KafkaTopic` instead of `KafkaTopics`. A kind or version that may be newer than Sluice only causes a warning."},
+		{Name: ruleMetadata, Summary: "Kubernetes would reject the resource's name, a label or an annotation. For example, a name cannot " +
+			"contain `_` or uppercase letters. If a topic needs such a name, put it in `spec.topicName`."},
+		{Name: ruleObjectTwice, Summary: "A file defines an object twice, and only the last definition is used. " +
+			"Rename or remove one of the definitions. This is a warning."},
+		{Name: ruleSyntax, Summary: "The document cannot be read as YAML. Besides syntax errors, the causes include indentation with tabs or " +
+			"non-breaking spaces, a Markdown code fence, and aliases that expand to more than 3 MiB. Correct the file, or skip it with `--exclude`."},
+		{Name: ruleSize, Summary: "The file or document exceeds a size limit, so it was not checked. " +
+			"Split the file, or skip it with `--exclude` if it contains no Strimzi resources."},
+		{Name: ruleType, Summary: "A value has the wrong type. For example, `partitions` must be a number without quotes, " +
+			"whereas an annotation value such as `false` needs quotes to be a string."},
+		{Name: ruleMissing, Summary: "A templated volume refers to a Secret, ConfigMap or PVC that does not exist. The pod cannot start " +
+			"until you create the object or correct the name. This is a warning, and the check needs `--kube-context`."},
+	}
+}

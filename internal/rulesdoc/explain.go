@@ -1,0 +1,75 @@
+package rulesdoc
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/agnivade/levenshtein"
+
+	"github.com/sluice-kafka/sluice/internal/cli/validate"
+	"github.com/sluice-kafka/sluice/internal/validation"
+	"github.com/sluice-kafka/sluice/internal/validation/rule"
+	"github.com/sluice-kafka/sluice/internal/words"
+)
+
+// allRules returns the admission rules and those that only sluice validate has, sorted by name.
+func allRules() []rule.Description {
+	all := slices.Concat(validation.Rules(), validate.OwnRules())
+	slices.SortFunc(all, func(a, b rule.Description) int { return cmp.Compare(a.Name, b.Name) })
+	return all
+}
+
+// Names returns the names of all rules in alphabetical order.
+func Names() (names []string) {
+	for _, d := range allRules() {
+		names = append(names, d.Name)
+	}
+	return names
+}
+
+// List returns each rule's name and the first sentence of its summary, for a terminal.
+func List() string {
+	var page words.Page
+	for _, d := range allRules() {
+		page.Paragraph("", d.Name)
+		page.Paragraph("    ", plain(strings.SplitAfter(d.Summary, ". ")[0]))
+	}
+	return page.String()
+}
+
+// Explain returns a rule's section of the manual, for a terminal. The name may be in brackets, as messages print it.
+func Explain(ctx context.Context, name string) (string, error) {
+	name = strings.ToLower(strings.Trim(name, "[] "))
+	for _, d := range allRules() {
+		switch {
+		case d.Name != name:
+			continue
+		case pageOf(d) == validatePage:
+			return forTerminal(validateSection(d), addressOf(d)), nil
+		}
+		e, err := newEntry(ctx, d)
+		if err != nil {
+			return "", err
+		}
+		return forTerminal(e.section(), addressOf(d)), nil
+	}
+	if similar := similarNames(name); len(similar) > 0 {
+		return "", fmt.Errorf("unknown rule %s: did you mean %s?", words.Quote(name), words.OneOf(similar))
+	}
+	return "", fmt.Errorf("unknown rule %s: run this command without an argument to list the rules of this Sluice version", words.Quote(name))
+}
+
+// similarNames returns the closest names that are a few edits away from what was written, or that contain it.
+func similarNames(written string) []string {
+	const maxEdits, maxNames = 3, 5
+	written = words.CutEnd(written, words.PageWidth)
+	distance := func(name string) int { return levenshtein.ComputeDistance(written, name) }
+	names := slices.DeleteFunc(Names(), func(name string) bool {
+		return distance(name) > maxEdits && (len(written) < maxEdits || !strings.Contains(name, written))
+	})
+	slices.SortStableFunc(names, func(a, b string) int { return cmp.Compare(distance(a), distance(b)) })
+	return names[:min(len(names), maxNames)]
+}

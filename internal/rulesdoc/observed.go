@@ -1,0 +1,72 @@
+package rulesdoc
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	corev1 "k8s.io/api/core/v1"
+	"sigs.k8s.io/yaml"
+
+	"github.com/sluice-kafka/sluice/internal/cluster/facts"
+	"github.com/sluice-kafka/sluice/internal/words"
+)
+
+// splitExisting separates the resources that users write from the operator's ConfigMap with the observed state of
+// the cluster. That ConfigMap is internal, so it is described in words.
+func (e example) splitExisting() (resources, observed string, err error) {
+	for document := range strings.SplitSeq(e.existing, "---\n") {
+		if !strings.HasPrefix(document, "kind: ConfigMap\n") {
+			add(&resources, document)
+			continue
+		}
+		var cm corev1.ConfigMap
+		var cluster facts.Cluster
+		if err = yaml.Unmarshal([]byte(document), &cm); err == nil {
+			cluster, err = facts.Decode(&cm)
+		}
+		if err != nil {
+			return "", "", fmt.Errorf("reading the example of rule %s: %w", e.rule, err)
+		}
+		observed = describeCluster(cluster)
+	}
+	return resources, observed, nil
+}
+
+func describeCluster(c facts.Cluster) string {
+	text := "In this example, the cluster has " + describeBrokers(c.Brokers) + "."
+	for _, b := range c.Brokers {
+		var volumes []string
+		for _, v := range b.Volumes {
+			volumes = append(volumes, fmt.Sprintf("%s on volume %d", words.Count(v.Replicas, "replica"), v.ID))
+		}
+		if len(volumes) > 0 {
+			text += fmt.Sprintf(" Broker %d holds %s.", b.ID, strings.Join(volumes, " and "))
+		}
+	}
+	if f := c.HighestFactor; f != nil {
+		text += fmt.Sprintf(" The topic `%s` has a replication factor of %d.", f.Topic, f.Factor)
+	}
+	for _, pool := range slices.Sorted(maps.Keys(c.MetadataVolumes)) {
+		text += fmt.Sprintf(" The node pool `%s` keeps its metadata log on volume %s.", pool, words.Join(c.MetadataVolumes[pool], " or "))
+	}
+	return text
+}
+
+// describeBrokers groups the brokers that hold the same number of replicas.
+func describeBrokers(brokers []facts.Broker) string {
+	groups := map[string][]int32{}
+	for _, b := range brokers {
+		load := ""
+		if b.Replicas != nil {
+			load = " with " + words.Count(*b.Replicas, "replica") + " per broker"
+		}
+		groups[load] = append(groups[load], b.ID)
+	}
+	var parts []string
+	for _, load := range slices.Sorted(maps.Keys(groups)) {
+		parts = append(parts, words.Brokers(groups[load], len(brokers))+load)
+	}
+	return strings.Join(parts, ", and ")
+}
