@@ -2,6 +2,7 @@ package main
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"os"
 	"os/exec"
@@ -83,7 +84,20 @@ func (d *runningDemo) follow(ctx context.Context) error {
 	return nil
 }
 
+// hasMeasuredRate checks that the scale-down reports a rate, or is over already.
+func (d *runningDemo) hasMeasuredRate(ctx context.Context) error {
+	r := &apiv1.KafkaRebalance{}
+	err := d.kubectl.Get(ctx, client.ObjectKey{Namespace: namespace, Name: autorebalance.Name(cluster, apiv1.ModeRemoveBrokers)}, r)
+	if err == nil && (r.Status.Progress == nil || r.Status.Progress.Rate == "") {
+		return errors.New("the first replicas are being copied")
+	}
+	return client.IgnoreNotFound(err)
+}
+
 func (d *runningDemo) showStatus(ctx context.Context) error {
+	if err := d.await(ctx, d.hasMeasuredRate); err != nil {
+		return err
+	}
 	binary, err := harness.Binary(ctx)
 	if err != nil {
 		return err

@@ -83,7 +83,7 @@ func (c *columns) lines(t *metav1.Table) []string {
 			(*c)[shown] = max((*c)[shown], len(cell))
 		}
 		for n, cell := range cells {
-			lines[n] += fmt.Sprintf("%-*s   ", (*c)[shown], cell)
+			lines[n] += fmt.Sprintf("%-*s  ", (*c)[shown], cell)
 		}
 		shown++
 	}
