@@ -97,6 +97,8 @@ func (c *cluster) remedy(p health.Problem) []Step {
 		return []Step{{Advice: "A KafkaRebalance spreads them over the racks."}}
 	case health.SingleReplica, health.NoSpareReplica:
 		return []Step{{Advice: "Raise spec.replicas in their KafkaTopics."}}
+	case health.DependsOnOneRack:
+		return []Step{{Advice: "Add brokers in another rack, and then rebalance."}}
 	case health.LeftoverThrottles:
 		return []Step{{Advice: "Unless another tool is moving replicas, remove the throttles with sluice rebalance --stop."}}
 	case health.HiddenTopics, health.UnknownMinISR, health.UnknownThrottles:
