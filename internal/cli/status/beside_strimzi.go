@@ -7,6 +7,7 @@ import (
 
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/internal/conditions"
+	"github.com/sluice-kafka/sluice/internal/kafka/brokerids"
 	"github.com/sluice-kafka/sluice/internal/rebalance/autorebalance"
 	"github.com/sluice-kafka/sluice/internal/rebalance/moves"
 	"github.com/sluice-kafka/sluice/internal/rebalance/strimziscaling"
@@ -36,6 +37,8 @@ func (c *cluster) addScaling(r *Cluster) {
 		item.Message = c.describePending(record) + blocker.Explain("no replica is moved")
 		item.Next = c.resumeMoves(blocker)
 		r.Waiting = append(r.Waiting, item)
+	case c.isAheadOf(record):
+		r.Waiting = append(r.Waiting, Item{Reason: "Pending", Message: c.describePending(record) + "the operator has not started on this yet"})
 	case record.State == "", record.State == string(apiv1.RebalanceReady), record.State == strimziscaling.Idle && c.describePending(record) == "":
 	default:
 		switch record.State {
@@ -49,6 +52,14 @@ func (c *cluster) addScaling(r *Cluster) {
 		c.suggest(&item, c.nextForScaling(record)...)
 		r.Waiting = append(r.Waiting, item)
 	}
+}
+
+// isAheadOf reports whether the pools were scaled after the operator last found nothing to do. From then on, the record
+// would not list a leaving broker as known.
+func (c *cluster) isAheadOf(record strimziscaling.Record) bool {
+	pools := autorebalance.ScalingOf(c.Pools, record.Known)
+	isAtRest := record.State == strimziscaling.Idle || record.State == string(apiv1.RebalanceReady)
+	return isAtRest && len(pools.Gained)+len(brokerids.Both(pools.Leaving, record.Known)) > 0
 }
 
 // describePending begins a message with the operation that the pools ask for, if any.

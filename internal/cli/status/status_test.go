@@ -46,6 +46,7 @@ func TestCauseAndNextStep(t *testing.T) {
 			[]string{"RebalanceFailed", "kubectl scale kafkanodepool brokers -n kafka --replicas=4"}},
 		"a scale-down that only waits":                   {changes{"pool": scaledDown, "scaling": `{data: {state: Waiting}}`}, []string{"Waiting"}},
 		"an empty broker that Strimzi has yet to remove": {changes{"pool": scaledDown}, []string{"Idle"}},
+		"a scale-down that the operator has not noticed": {changes{"pool": scaledDown, "scaling": `{data: {knownBrokers: "0,1,2,3"}}`}, []string{"Pending"}},
 		"paused moves": {
 			changes{"kafka": `{metadata: {annotations: {sluice.dev/pause-rebalance: "true"}}}`},
 			[]string{"Paused", annotateKafka + "sluice.dev/pause-rebalance-"}},
