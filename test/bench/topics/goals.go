@@ -12,9 +12,10 @@ const (
 	largeSize = 100_000
 	// maxRestingMiB leaves room below the chart's limit of 512 MiB.
 	maxRestingMiB = 300
-	// maxResyncGrowth is how many times the processor time a resync may take with growthFactor times the topics.
+	// maxResyncGrowth is how many times the CPU time a resync may take with growthFactor times the topics.
+	// It allows for garbage collection, whose cost grows faster than the number of topics.
 	growthFactor    = 10
-	maxResyncGrowth = 11
+	maxResyncGrowth = 15
 )
 
 // checkGoals prints whether largeSize meets its goals, if it was measured, and fails if one is missed.

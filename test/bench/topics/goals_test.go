@@ -16,9 +16,9 @@ func TestARunFailsIfManyTopicsMissAGoal(t *testing.T) {
 		want, missed string
 	}{
 		"memory at its limit":         {measured: []size{small, of(100_000, 300, 11)}, want: "at rest: met with 300"},
-		"processor time at its limit": {measured: []size{small, of(100_000, 300, 11)}, want: "resync: met with 11"},
+		"processor time at its limit": {measured: []size{small, of(100_000, 300, 15)}, want: "resync: met with 15"},
 		"too much memory":             {measured: []size{small, of(100_000, 301, 11)}, missed: "at rest: missed with 301"},
-		"too much processor time":     {measured: []size{small, of(100_000, 300, 12)}, missed: "resync: missed with 12"},
+		"too much processor time":     {measured: []size{small, of(100_000, 300, 16)}, missed: "resync: missed with 16"},
 		"resyncs are not measured":    {measured: []size{small, of(100_000, 300, 0)}, only: []string{partMemory}, want: "resync: not checked"},
 		"memory is not measured":      {measured: []size{small, of(100_000, 0, 11)}, only: []string{partResync}, want: "at rest: not checked"},
 		"other sizes have no goals":   {measured: []size{small, of(50_000, 400, 20)}},
