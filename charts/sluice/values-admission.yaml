@@ -1,7 +1,7 @@
-# Admission alone: Sluice checks Kafka resources, and adds templated volumes to new pods.
-# The operator has no permission for pods or claims, and reads only its own Secret.
+# Admission only: Sluice validates Kafka resources and adds templated volumes to new pods.
+# The operator has no permissions for pods or PVCs, and reads only its own Secret.
 controllers: []
 
-# Users keep the permissions that they have.
+# Do not add permissions to the built-in view, edit and admin roles.
 rbac:
   aggregateTo: []

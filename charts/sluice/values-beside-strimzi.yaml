@@ -1,15 +1,15 @@
-# Beside Strimzi: admission, and topics and replica moves for each Kafka that asks for them.
-# The operator can write no pod or claim, and reads only its own Secret and those named below.
+# Beside Strimzi: Sluice validates resources, and manages topics and reassignments for each Kafka that opts in.
+# The operator cannot write pods or PVCs, and reads only its own Secret and the Secrets listed below.
 #
-# Add volumes to have pods restarted when their templated volumes change. The operator can then
+# Add the `volumes` controller to restart pods when their templated volumes change. The operator can then
 # change and delete pods and change StrimziPodSets, in all namespaces.
 controllers: [topic, rebalance]
 
-# Name each Secret that an annotation of a Kafka refers to:
+# List each Secret that an annotation on a Kafka refers to:
 # topics:
 #   credentials:
 #     secrets: [{namespace: kafka, name: sluice}]
 
-# Users keep the permissions that they have.
+# Do not add permissions to the built-in view, edit and admin roles.
 rbac:
   aggregateTo: []
