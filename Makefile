@@ -153,7 +153,7 @@ lint: lint-prose $(GOLANGCI_LINT) ## Check code, imports and words
 # PROSE=docs checks only these folders or files.
 PROSE ?= .
 .PHONY: lint-prose
-lint-prose: $(VALE) ## Find words that read oddly in pages, comments and messages
+lint-prose: $(VALE) ## Check that the pages and the chart use the preferred terms
 	@$(VALE) --no-global --output=line --glob='!out/**' $(PROSE)
 
 .PHONY: chart
