@@ -32,8 +32,8 @@ if a broker or rack failed. It also lists risks and how to fix them. With
 --without-brokers or --without-rack, it only checks whether those brokers can
 be stopped together. It does not check the controller quorum.
 
-It changes nothing. It needs DESCRIBE on the cluster, and DESCRIBE and
-DESCRIBE_CONFIGS on all topics.
+It changes nothing. It needs the DESCRIBE permission on the cluster.
+On all topics, it needs both DESCRIBE and DESCRIBE_CONFIGS.
 
 Exit codes: 0 if it checked everything and found no problem, 1 if it found a
 problem, 2 if it could not run, and 3 if it could not see everything.`,

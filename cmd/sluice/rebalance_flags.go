@@ -51,7 +51,7 @@ func (o *rebalanceOptions) addFlags(cmd *cobra.Command) {
 	// The lists of topics are split later, because a regular expression may have commas.
 	f.StringArrayVar(&o.scope.Topics, "topics", nil, "move only these `TOPICS`: names or regular expressions, separated by commas")
 	f.StringArrayVar(&o.scope.ExcludedTopics, "exclude-topics", nil, "never move these `TOPICS`: names or regular expressions, separated by commas")
-	f.Var((*brokerIDs)(&o.scope.Brokers), "to-brokers", "move replicas only to the brokers with these `IDS`; with --topics alone, move all replicas of the topics there")
+	f.Var((*brokerIDs)(&o.scope.Brokers), "to-brokers", "move replicas only to the brokers with these `IDS`; with --topics and no other goal, move all replicas of those topics to these brokers")
 	f.Var((*brokerIDs)(&o.scope.ExcludedBrokers), "exclude-brokers", "do not move replicas or leadership to the brokers with these `IDS`")
 	groupFlags(cmd, "Limit what moves, and where", "topics", "exclude-topics", "to-brokers", "exclude-brokers")
 

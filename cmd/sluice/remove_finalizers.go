@@ -62,7 +62,7 @@ The flags describe the installation that was removed.`,
 	fs.StringSliceVar(&f.WatchNamespaces, "watch-namespaces", nil, "namespaces of the resources; empty for all")
 	fs.StringSliceVar(&f.Controllers, "controllers", options.Default().Controllers, "controllers whose finalizers are removed")
 	fs.StringVar(&f.selector, "topic-selector", "", "label selector for the KafkaTopics that the operator managed")
-	fs.StringSliceVar(&f.external, "external-cluster", nil, "`NAMESPACE/NAME` of an external cluster; repeat the flag for each of its namespaces")
+	fs.StringSliceVar(&f.external, "external-cluster", nil, "`NAMESPACE/NAME` of an external cluster; repeat the flag for each namespace that contains its KafkaTopics")
 	offer(cmd, "controllers", options.Default().Controllers...)
 	return cmd
 }

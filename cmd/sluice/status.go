@@ -28,8 +28,9 @@ func newStatusCommand() *cobra.Command {
 		Use:     "status [NAME]",
 		Short:   "Show what is going on, and what to do next",
 		GroupID: groupManifests,
-		Long: `Shows the operator and each Kafka in a namespace, or only the Kafka NAME: its
-health, its topics, what is moving, what is waiting, and the next step.
+		Long: `Shows the operator and each Kafka in a namespace, or only the Kafka called NAME.
+For each Kafka, it shows the health, the topics, what is moving, what is
+waiting, and the next step.
 
 It only reads from Kubernetes, and needs no access to Kafka. If you lack a
 permission, it shows the rest and names what is missing.
@@ -59,7 +60,7 @@ Exit codes: 0 if it printed a status, even a bad one, and 1 if it could not.`,
 	f.StringVar(&opts.kubeconfig, "kubeconfig", "", "kubeconfig `FILE` (default: $KUBECONFIG, else ~/.kube/config)")
 	f.StringVarP(&opts.Namespace, "namespace", "n", "", "`NAME` of the namespace (default: the context's namespace)")
 	f.BoolVarP(&opts.allNamespaces, "all-namespaces", "A", false, "show the clusters in all namespaces")
-	f.StringVar(&opts.OperatorNamespace, "operator-namespace", "", "`NAME` of the operator's namespace, needed only if it is not sluice and you lack permission to search all namespaces")
+	f.StringVar(&opts.OperatorNamespace, "operator-namespace", "", "`NAME` of the operator's namespace, needed only if that namespace is not called sluice and you lack permission to search all namespaces")
 	f.BoolVarP(&opts.watch, "watch", "w", false, "keep showing the status as it changes")
 	f.StringVarP(&opts.Output, "output", "o", status.FormatTable, "`FORMAT` of the output: "+words.OneOf(status.Formats))
 	offer(cmd, "output", status.Formats...)

@@ -52,10 +52,10 @@ func (o *validateOptions) addFlags(cmd *cobra.Command) {
 	groupFlags(cmd, "Read a Kubernetes cluster", "kube-context", "kubeconfig", "namespace", "all-namespaces")
 
 	f.StringVar(&o.rules.KafkaVersion, "kafka-version", "", "Kafka `VERSION` to check configs against if there is no Kafka resource: "+
-		words.OneOf(configdef.Versions())+" (default: any of these)")
+		words.OneOf(configdef.Versions())+" (default: accept what is valid in any of these)")
 	f.StringSliceVar(&o.external, "external-cluster", nil,
 		"`NAME` of an entry in the operator's externalClusters, whose topics may have configs and values that Apache Kafka lacks; can be repeated")
-	f.BoolVar(&o.rules.StrictConfig, "strict-config", false, "refuse configs that are ignored or make writes fail, instead of warning about them")
+	f.BoolVar(&o.rules.StrictConfig, "strict-config", false, "refuse configs that would be ignored or would make writes fail, instead of warning about them")
 	f.BoolVar(&o.warnOnly, "warn-only", false, "warn instead of refusing, except where a rule protects data or other tenants")
 	f.BoolVar(&o.rules.AllowPrivilegedPods, "allow-privileged-pods", false,
 		"allow pods that do not meet the restricted Pod Security Standard in clusters that Sluice runs")

@@ -48,8 +48,7 @@ Most rules apply to all clusters. Some apply only to [clusters that Sluice runs]
 which replicas each broker holds. The **Clusters** column shows where a rule applies, and the rule's section says what ` + "`sluice validate`" + ` needs
 to check it. A few more rules, such as the YAML syntax check, [exist only in the command](rules/validate.md).
 
-Rules whose names begin with ` + "`join-`" + ` compare a Kafka with its node pools. Because you can apply these resources in any order, the rules only
-warn until the Kafka is ready. ` + "`sluice validate`" + ` reports an error if the files contain both the Kafka and its node pools.
+Rules whose names begin with ` + "`join-`" + ` compare a Kafka with its node pools. Because you can apply these resources in any order, the rules warn instead of refusing until the Kafka is ready. ` + "`sluice validate`" + ` reports an error if the files contain both the Kafka and its node pools.
 
 With Strimzi's CRDs, the API server drops unknown fields before Sluice receives the resource. ` + "`kubectl`" + ` rejects such fields itself, but other
 tools only print a warning. Use ` + "`sluice validate`" + ` to find them.

@@ -16,7 +16,7 @@ var alwaysEnforced = map[string]string{
 	"topic-duplicate":      "the resource would take over another tenant's topic",
 	"topic-renamed":        "the new name could belong to another tenant's topic",
 
-	"field-unknown":                  "a misspelled field counts as removed, and a topic without its `config` loses its retention",
+	"field-unknown":                  "a misspelled field counts as removed, and a topic without its `config` loses its retention settings",
 	"pool-cluster-changed":           "the nodes would leave their cluster with their data",
 	"pool-cluster-label-missing":     "removing the label removes the pool from its cluster",
 	"pool-controllers-changed":       "the cluster can lose its quorum and its metadata",

@@ -23,7 +23,7 @@ func envName(flag string) string {
 func (o *Operator) AddFlags(fs *pflag.FlagSet) {
 	fs.StringVar(&o.Kubeconfig, "kubeconfig", o.Kubeconfig, "kubeconfig `FILE`; the default is $KUBECONFIG, or else the ServiceAccount of the pod")
 	fs.StringVar(&o.Namespace, "namespace", o.Namespace, "namespace that contains the operator, its Lease and its Secret")
-	fs.StringSliceVar(&o.ClusterNamespaces, "cluster-namespaces", o.ClusterNamespaces, "run Kafka clusters only in these namespaces, which limits where the operator needs the permissions to do so; empty for all watched namespaces")
+	fs.StringSliceVar(&o.ClusterNamespaces, "cluster-namespaces", o.ClusterNamespaces, "run Kafka clusters only in these namespaces, so that the operator does not need permission to run clusters elsewhere; empty for all watched namespaces")
 	fs.StringSliceVar(&o.WatchNamespaces, "watch-namespaces", o.WatchNamespaces, "work only in these namespaces, without cluster-wide permissions; empty for all namespaces")
 	fs.BoolVar(&o.InstallCRDs, "install-crds", o.InstallCRDs, "create missing CRDs at startup, and update those that Sluice created")
 	fs.StringSliceVar(&o.Controllers, "controllers", o.Controllers, "controllers to run, chosen from "+strings.Join(knownControllers, ", ")+"; empty for none")
@@ -50,7 +50,7 @@ func (o *Operator) addWebhookFlags(fs *pflag.FlagSet) {
 	fs.StringVar(&w.MutatingConfiguration, "mutating-webhook-configuration", w.MutatingConfiguration,
 		"MutatingWebhookConfiguration whose caBundle the operator sets; empty for none")
 	fs.BoolVar(&w.WarnOnly, "warn-only", w.WarnOnly, "warn instead of refusing, except where a rule protects data or other tenants")
-	fs.BoolVar(&w.StrictConfig, "strict-config", w.StrictConfig, "refuse configs that are ignored or make writes fail, instead of warning about them")
+	fs.BoolVar(&w.StrictConfig, "strict-config", w.StrictConfig, "refuse configs that would be ignored or would make writes fail, instead of warning about them")
 }
 
 func (o *Operator) addCertificateFlags(fs *pflag.FlagSet) {
@@ -68,7 +68,7 @@ func (o *Operator) addCertificateFlags(fs *pflag.FlagSet) {
 func (o *Operator) addTopicFlags(fs *pflag.FlagSet) {
 	t := &o.Topics
 	fs.StringVar(&t.ExternalClustersFile, "external-clusters", t.ExternalClustersFile,
-		"YAML `FILE` with a list of Kafka clusters whose topics Sluice manages, each with name, namespaces, bootstrapServers and optionally tls, credentials, replicasEngine (docs/guides/external-kafka.md); a Kafka resource needs only an annotation instead")
+		"YAML `FILE` with a list of Kafka clusters whose topics Sluice manages, each with name, namespaces, bootstrapServers and optionally tls, credentials, replicasEngine (docs/guides/external-kafka.md); for a cluster that has a Kafka resource, annotate that resource instead")
 	fs.StringVar(&t.Selector, "topic-selector", t.Selector,
 		"label selector for the KafkaTopics that Sluice manages; empty for all. If a KafkaTopic no longer matches, its topic stays in Kafka")
 	fs.IntVar(&t.MaxBatchSize, "max-batch-size", t.MaxBatchSize, "maximum number of topics that are reconciled together")
@@ -100,13 +100,13 @@ func (o *Operator) addClusterFlags(fs *pflag.FlagSet) {
 		"how long a Kafka pod must have had its address before the next pod is restarted or evicted, so that clients can find it")
 	fs.IntVar(&c.Workers, "cluster-workers", c.Workers, "number of Kafka clusters that are reconciled at the same time")
 	fs.BoolVar(&c.Certificates, "cluster-certificates", c.Certificates,
-		"encrypt the clusters that Sluice runs, with certificates from cert-manager if it is installed; this needs permission to read and write Secrets in their namespaces")
+		"if cert-manager is installed, encrypt the clusters that Sluice runs; this needs permission to read and write Secrets in their namespaces")
 	fs.StringVar(&c.Domain, "cluster-domain", c.Domain,
 		"DNS domain of the Kubernetes cluster, used in node certificates; if empty, it is taken from the DNS search list of the operator's pod")
 	fs.BoolVar(&c.NetworkPolicy, "cluster-network-policy", c.NetworkPolicy,
-		"give each cluster that Sluice runs a NetworkPolicy; without one, every pod can reach the ports between its nodes, and networkPolicyPeers have no effect")
+		"give each cluster that Sluice runs a NetworkPolicy; without one, every pod can reach the ports that the Kafka nodes use to talk to each other, and networkPolicyPeers have no effect")
 	fs.BoolVar(&c.AllowPrivilegedPods, "allow-privileged-pods", c.AllowPrivilegedPods,
-		"allow pods that do not meet the restricted Pod Security Standard in clusters that Sluice runs; everybody who can write a Kafka can then run privileged containers")
+		"allow pods that do not meet the restricted Pod Security Standard in clusters that Sluice runs; anyone who can create or edit a Kafka resource can then run privileged containers")
 }
 
 func (o *Operator) addServingFlags(fs *pflag.FlagSet) {

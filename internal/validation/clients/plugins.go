@@ -85,7 +85,7 @@ func (in input) checkBuildOptions(output untyped.Value) []rule.Finding {
 
 var plugin = rule.Rule[input]{
 	Name: "connect-plugin",
-	Summary: "Each artifact in `spec.plugins` becomes a volume, so a plugin name is limited to 47 characters and cannot contain `_`, and an image " +
+	Summary: "Each artifact in `spec.plugins` becomes a volume, so a plugin name is limited to 47 characters and cannot contain `_`. For the same reason, an image " +
 		"cannot be listed twice.",
 	Kinds: connect,
 	Check: checkPlugins,

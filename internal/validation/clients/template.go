@@ -60,7 +60,7 @@ func (in input) ownVariables() map[string]string {
 
 var volumeRejected = rule.Rule[input]{
 	Name: "client-volume",
-	Summary: "In bridge and build pods, each volume needs a valid, unique name, and each mount needs an existing volume and a unique path under " +
+	Summary: "In KafkaBridge pods and KafkaConnect build pods, each volume needs a valid, unique name, and each mount needs an existing volume and a unique path under " +
 		"`/mnt`.",
 	Kinds: slices.Concat(bridge, connect),
 	Check: checkVolumes,

@@ -13,7 +13,7 @@ import (
 
 var loggingMetricsIncomplete = rule.Rule[Spec]{
 	Name: "logging-metrics-incomplete",
-	Summary: "`logging` of type `external` and `metricsConfig` of type `jmxPrometheusExporter` need the name and a key of a ConfigMap. " +
+	Summary: "You must specify a ConfigMap name and key if `logging` has the type `external`, or if `metricsConfig` has the type `jmxPrometheusExporter`. " +
 		"An `allowList` needs at least one regular expression.",
 	Clusters: rule.OfStrimzi,
 	Check:    checkLoggingAndMetrics,

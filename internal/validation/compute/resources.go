@@ -14,7 +14,7 @@ import (
 
 var resourcesAmount = rule.Rule[Container]{
 	Name: "resources-amount",
-	Summary: "Kubernetes rejects pods whose resource request exceeds its limit, or that have a negative quantity. Strimzi also rejects a quantity of " +
+	Summary: "Kubernetes rejects a pod if a resource request exceeds its limit, or if a quantity is negative. Strimzi also rejects a quantity of " +
 		"zero for CPU and memory.",
 	Check: checkResources,
 }

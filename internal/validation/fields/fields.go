@@ -83,9 +83,8 @@ type unknown struct {
 func (u unknown) String() string { return u.place.String() + "." + u.name }
 
 var rules = []rule.Rule[[]unknown]{{
-	Name: "field-unknown",
-	Summary: "The field does not exist. This is only a warning if no field has a similar name, because a newer " +
-		"version of Strimzi may have it.",
+	Name:    "field-unknown",
+	Summary: "The field does not exist. If no known field has a similar name, the rule only warns, because the field may exist in a newer version of Strimzi.",
 	Check: func(all []unknown) []rule.Finding {
 		found := make([]rule.Finding, 0, len(all))
 		for _, u := range all {

@@ -23,7 +23,7 @@ const (
 	ruleCombination = "field-combination"
 )
 
-const forSluice = " In a cluster that Sluice runs, and with Sluice's CRDs, this is only a warning"
+const forSluice = " If the resource uses Sluice's CRDs, as in a cluster that Sluice runs, this is only a warning"
 
 var violationRules = []rule.Rule[[]violation]{
 	violationRule(ruleRequired, "Strimzi's CRD requires the field."+forSluice+

@@ -45,7 +45,7 @@ func checkAuthorization(in input) []rule.Finding {
 
 var superUser = rule.Rule[input]{
 	Name: "kafka-super-user",
-	Summary: "A name in `superUsers` cannot match any user. A user with a certificate is identified by the full subject, such as `CN=my-user`, and a " +
+	Summary: "`superUsers` contains a name that would never match a user. A user with a certificate is identified by the full subject, such as `CN=my-user`, and a " +
 		"user with a password by the plain username. Names that contain `;` are refused.",
 	Check: checkSuperUser,
 }
@@ -92,7 +92,7 @@ func (in input) unlikelyUser(name string) string {
 
 var listenerAnonymous = rule.Rule[input]{
 	Name:    "kafka-listener-anonymous",
-	Summary: "The cluster uses authorization, so clients of a listener without authentication are denied all access.",
+	Summary: "The cluster uses authorization, but a listener has no authentication, so its clients are denied all access.",
 	Check:   checkListenerAnonymous,
 }
 

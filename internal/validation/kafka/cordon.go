@@ -71,7 +71,7 @@ func checkCordonUnknownBroker(in input) []rule.Finding {
 
 var cordonTooMany = rule.Rule[input]{
 	Name:     "kafka-cordon-too-many",
-	Summary:  "Too few brokers stay uncordoned to create topics with the replication factor that is in use.",
+	Summary:  "So many brokers would be cordoned that Kafka could not create topics with the replication factor that is in use.",
 	Clusters: rule.OfSluice,
 	Needs:    rule.NeedsState,
 	Check:    checkCordonTooMany,

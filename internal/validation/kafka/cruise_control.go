@@ -56,7 +56,7 @@ func checkCruiseControlSecret(in input) []rule.Finding {
 
 var cruiseControlConflict = rule.Rule[input]{
 	Name:    "kafka-cruise-control-conflict",
-	Summary: "Two annotations conflict: one selects Cruise Control, and the other selects Sluice to move the replicas.",
+	Summary: "Two annotations conflict: one says that Cruise Control moves the replicas, and the other says that Sluice does.",
 	Check:   checkCruiseControlConflict,
 }
 

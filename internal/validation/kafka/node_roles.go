@@ -17,7 +17,7 @@ const RuleRoleMissing = "join-role-missing"
 var roleMissing = rule.Rule[input]{
 	Name: RuleRoleMissing,
 	Summary: "A Kafka needs nodes with the role `controller` and nodes with the role `broker`. " +
-		"`kubectl apply` only shows a warning, and only if the node pools exist before the Kafka. Otherwise the status of the Kafka reports it.",
+		"If the node pools are created before the Kafka, `kubectl apply` succeeds with a warning. Otherwise, the missing role is reported in the Kafka's status.",
 	Check: checkRoleMissing,
 }
 

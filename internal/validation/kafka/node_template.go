@@ -28,7 +28,7 @@ type NodeTemplate struct {
 var nodeTemplateRules = []rule.Rule[NodeTemplate]{
 	{
 		Name:     "node-dns",
-		Summary:  "With `ndots` below 4, nodes that run Kafka's own image cannot find each other. Other images, and pods with `hostAliases`, get a warning.",
+		Summary:  "With `ndots` below 4, nodes that run Kafka's own image cannot find each other. If the pods use another image or have `hostAliases`, the rule only warns.",
 		Clusters: rule.OfSluice,
 		Check:    checkNdots,
 	},

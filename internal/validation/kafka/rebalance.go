@@ -27,10 +27,9 @@ func checkRebalanceValue(in input) []rule.Finding {
 }
 
 var rebalanceUnused = rule.Rule[input]{
-	Name: "kafka-rebalance-unused",
-	Summary: "The annotations that request, approve, throttle or pause a rebalance work only on a Strimzi cluster with `sluice.dev/rebalance`. In a " +
-		"cluster that Sluice runs, pausing affects only `sluice.dev/keep-balanced` and `sluice.dev/demote`.",
-	Check: checkRebalanceUnused,
+	Name:    "kafka-rebalance-unused",
+	Summary: "The annotations that request, approve, throttle or pause a rebalance work only on a Strimzi cluster with `sluice.dev/rebalance`. The exception is pausing: in a cluster that Sluice runs, it stops `sluice.dev/keep-balanced` and `sluice.dev/demote`.",
+	Check:   checkRebalanceUnused,
 }
 
 func checkRebalanceUnused(in input) []rule.Finding {

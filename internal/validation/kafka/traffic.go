@@ -10,7 +10,7 @@ import (
 
 var leadersUnchanged = rule.Rule[input]{
 	Name:    "kafka-leaders-unchanged",
-	Summary: "`sluice.dev/keep-balanced` and `sluice.dev/demote` change leaders only where Sluice itself moves the replicas.",
+	Summary: "`sluice.dev/keep-balanced` and `sluice.dev/demote` change leaders only in clusters in which Sluice itself moves the replicas.",
 	Check:   checkLeadersUnchanged,
 }
 

@@ -14,7 +14,7 @@ import (
 
 var versionUnknown = rule.Rule[input]{
 	Name: "kafka-version-unknown",
-	Summary: "Sluice does not support this Kafka version. In a Strimzi cluster, the rule only warns, and only if no Strimzi release with the `v1` API " +
+	Summary: "Sluice does not support this Kafka version. In a Strimzi cluster, the rule never refuses a version. It warns if no Strimzi release with the `v1` API " +
 		"supports the version.",
 	Check: checkVersionUnknown,
 }

@@ -62,7 +62,7 @@ func (in input) currentControllers() (int64, bool) {
 
 var controllersChanged = rule.Rule[input]{
 	Name:    "pool-controllers-changed",
-	Summary: "The controllers of a running cluster cannot change. On clusters that Sluice does not run this is a warning.",
+	Summary: "The controllers of a running cluster cannot change. If Sluice does not run the cluster, the rule only warns.",
 	Needs:   rule.NeedsState,
 	Check:   checkControllersChanged,
 }

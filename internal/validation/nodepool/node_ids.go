@@ -32,7 +32,7 @@ func checkNodeIDsUnreadable(in input) []rule.Finding {
 
 var removeNodeIDsUsed = rule.Rule[input]{
 	Name:    "pool-remove-node-ids-used",
-	Summary: "`strimzi.io/remove-node-ids` is still set after an earlier scale-down, and selects brokers again.",
+	Summary: "`strimzi.io/remove-node-ids` is still set after an earlier scale-down, and its IDs match brokers that the next scale-down would remove.",
 	Needs:   rule.NeedsState,
 	Check:   checkRemoveNodeIDsUsed,
 }

@@ -49,7 +49,7 @@ func (in input) volumesUnknown() string {
 
 var volumesReplaced = rule.Rule[input]{
 	Name: "pool-volumes-replaced",
-	Summary: "No JBOD volume keeps its ID, so the nodes would start with empty disks. If Sluice knows what the volumes hold, " +
+	Summary: "The update keeps none of the existing JBOD volume IDs, so the nodes would start with empty disks. If Sluice knows what the volumes hold, " +
 		"`pool-volume-holds-replicas` applies instead.",
 	Needs: rule.NeedsOldObject,
 	Check: checkVolumesReplaced,

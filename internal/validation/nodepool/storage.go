@@ -82,7 +82,7 @@ func checkStorageTypeUnknown(in input) []rule.Finding {
 
 var volumeIDMissing = rule.Rule[input]{
 	Name:    "pool-volume-id-missing",
-	Summary: "A JBOD volume needs an ID. Strimzi rejects the cluster without it, and Sluice leaves the disk out.",
+	Summary: "A JBOD volume needs an ID. If the ID is missing, Strimzi rejects the cluster, whereas Sluice omits the disk.",
 	Check:   checkVolumeIDMissing,
 }
 

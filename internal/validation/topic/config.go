@@ -85,10 +85,9 @@ func checkOptionValue(in input) []rule.Finding {
 }
 
 var optionUnknown = rule.Rule[input]{
-	Name: "topic-option-unknown",
-	Summary: "Kafka has no topic config with this name, and would reject the topic. The rule only warns if the Kafka version is unknown or no config " +
-		"has a similar name. An external cluster may support additional configs.",
-	Check: checkOptionUnknown,
+	Name:    "topic-option-unknown",
+	Summary: "Kafka has no topic config with this name, and would reject the topic. If the Kafka version is unknown or no config has a similar name, the rule warns instead of refusing. An external cluster may support additional configs.",
+	Check:   checkOptionUnknown,
 }
 
 func checkOptionUnknown(in input) []rule.Finding {

@@ -69,7 +69,7 @@ func changesReplicas(topic, old *apiv1.KafkaTopic) bool {
 
 var replicasWithoutEngine = rule.Rule[input]{
 	Name:    "topic-replicas-without-engine",
-	Summary: "The replication factor changes, and nothing is configured to move the replicas.",
+	Summary: "The update changes the replication factor, but nothing is configured to move the replicas.",
 	Needs:   rule.NeedsState,
 	Check:   checkReplicasWithoutEngine,
 }

@@ -73,7 +73,7 @@ func invalidText(role textRole, text string) string {
 
 var kafkaTemplatedVolumeExpansion = rule.Rule[kafkaJoin]{
 	Name:    "join-templated-volume-expansion",
-	Summary: "For a node of this pool, a placeholder in the Kafka's templated volumes gives an invalid name.",
+	Summary: "A name in the Kafka's templated volumes becomes invalid when its placeholder is replaced for one of this pool's nodes.",
 	Check:   checkKafkaTemplatedVolumeExpansion,
 }
 

@@ -15,7 +15,7 @@ import (
 
 var volumeNameReserved = rule.Rule[pods]{
 	Name:    "volume-name-reserved",
-	Summary: "The operator reserves this volume name. The rule only warns about names that the operator uses in just some configurations.",
+	Summary: "The operator reserves this volume name. If the operator uses the name only in some configurations, the rule warns instead of refusing.",
 	Check:   checkVolumeNameReserved,
 }
 

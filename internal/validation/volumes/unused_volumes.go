@@ -57,7 +57,7 @@ func checkKafkaTemplatedVolumesUnused(j kafkaJoin) []rule.Finding {
 
 var poolTemplatedVolumesDropped = rule.Rule[poolJoin]{
 	Name:    "join-templated-volumes-dropped",
-	Summary: "The pool's pod template replaces the Kafka's, so the Kafka's templated volumes are missing from its pods.",
+	Summary: "The pool's pod template replaces the Kafka's, so the Kafka's templated volumes are missing from the pool's pods.",
 	Check:   checkPoolTemplatedVolumesDropped,
 }
 
