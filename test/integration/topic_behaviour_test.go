@@ -72,7 +72,8 @@ func TestTopicBehaviour(t *testing.T) {
 	for _, version := range topicVersions() {
 		t.Run(version, func(t *testing.T) {
 			kafka := testkafka.Options{
-				Version: version, Heap: "512m", Authorize: true,
+				// The partitions of these tests fill a heap of 512m, and the broker then does little but collect garbage.
+				Version: version, Heap: "1g", Authorize: true,
 				Listeners: []testkafka.Listener{{Name: loginListener, Mechanisms: []string{"PLAIN"}}},
 				Users:     map[string]string{topicUser: topicPassword},
 			}
