@@ -72,7 +72,7 @@ func (o Option) faultOf(value string) fault {
 		}
 		return o.numberFault(n, trim(value))
 	case List:
-		return o.listFault(items(value))
+		return o.listFault(Items(value))
 	case Class:
 		// Only the broker knows which classes exist.
 		if trim(value) == "" {

@@ -45,6 +45,8 @@ type Option struct {
 	// Default as Kafka shows it; nil if there is none, and for a password. That of a topic option
 	// applies unless the broker has a setting.
 	Default *string `json:"default,omitempty"`
+	// Synonyms of a topic config are the broker configs that provide its default. The first that is set counts.
+	Synonyms []Synonym `json:"synonyms,omitempty"`
 	// Min and Max bound a number, both inclusive; empty if there is no bound.
 	Min string `json:"min,omitempty"`
 	Max string `json:"max,omitempty"`

@@ -25,8 +25,8 @@ var (
 		`0[xX](?:[0-9a-fA-F]+\.?|[0-9a-fA-F]*\.[0-9a-fA-F]+)[pP][+-]?[0-9]+[fFdD]?)$`)
 )
 
-// items splits a list; the order of its items counts.
-func items(list string) []string {
+// Items splits a list; the order of its items counts.
+func Items(list string) []string {
 	list = trim(list)
 	if list == "" {
 		return nil
@@ -93,7 +93,7 @@ func (t Type) Same(a, b string) bool {
 		// For Kafka -0.0 and 0.0 are different, and NaN equals itself.
 		return equal(a, b, parseDouble, math.Float64bits)
 	case List:
-		return slices.Equal(items(a), items(b))
+		return slices.Equal(Items(a), Items(b))
 	default:
 		return false
 	}

@@ -66,41 +66,17 @@ func versionsWith(set set, name string) []string {
 	})
 }
 
-// renamed are options of topics and what brokers call their defaults, where the names differ in
-// more than a prefix (org.apache.kafka.server.config.ServerTopicConfigSynonyms in Kafka). If there
-// are several names, the first is the best.
-var renamed = []struct{ topic, broker string }{
-	{"file.delete.delay.ms", "log.segment.delete.delay.ms"},
-	{"flush.messages", "log.flush.interval.messages"},
-	{"flush.ms", "log.flush.interval.ms"},
-	{"max.message.bytes", "message.max.bytes"},
-	{"min.cleanable.dirty.ratio", "log.cleaner.min.cleanable.ratio"},
-	{"retention.ms", "log.retention.ms"},
-	{"retention.ms", "log.retention.minutes"},
-	{"retention.ms", "log.retention.hours"},
-	{"segment.index.bytes", "log.index.size.max.bytes"},
-	{"segment.jitter.ms", "log.roll.jitter.ms"},
-	{"segment.jitter.ms", "log.roll.jitter.hours"},
-	{"segment.ms", "log.roll.ms"},
-	{"segment.ms", "log.roll.hours"},
-}
-
 // counterpart finds the option that a topic calls retention.ms and a broker log.retention.ms.
 func counterpart(set, other set, name string) string {
 	if len(versionsWith(other, name)) == 0 {
 		return ""
 	}
 	var candidates []string
-	for _, r := range renamed {
-		switch name {
-		case r.topic:
-			candidates = append(candidates, r.broker)
-		case r.broker:
-			candidates = append(candidates, r.topic)
-		}
+	if option, ok := configdef.NewestTopic(name); ok && len(option.Synonyms) > 0 {
+		candidates = append(candidates, option.Synonyms[0].Name)
 	}
-	for _, prefix := range []string{"log.cleaner.", "log."} {
-		candidates = append(candidates, prefix+name, strings.TrimPrefix(name, prefix))
+	if option, ok := configdef.TopicOfSynonym(name); ok {
+		candidates = append(candidates, option.Name)
 	}
 	for _, like := range candidates {
 		if like != name && len(versionsWith(set, like)) > 0 {

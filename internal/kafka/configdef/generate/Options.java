@@ -11,7 +11,9 @@ import org.apache.kafka.common.config.ConfigDef;
 import org.apache.kafka.common.config.ConfigException;
 import org.apache.kafka.server.common.MetadataVersion;
 import org.apache.kafka.server.config.AbstractKafkaConfig;
+import org.apache.kafka.server.config.ConfigSynonym;
 import org.apache.kafka.server.config.QuotaConfig;
+import org.apache.kafka.server.config.ServerTopicConfigSynonyms;
 import org.apache.kafka.storage.internals.log.LogConfig;
 
 /**
@@ -86,8 +88,15 @@ public class Options {
 
     static Collection<Map<String, Object>> topic() throws Exception {
         Map<String, Map<String, Object>> options = new TreeMap<>();
-        for (ConfigDef.ConfigKey key : LogConfig.configKeys().values())
-            options.put(key.name, option(key));
+        for (ConfigDef.ConfigKey key : LogConfig.configKeys().values()) {
+            List<Map<String, Object>> synonyms = new ArrayList<>();
+            for (ConfigSynonym s : ServerTopicConfigSynonyms.ALL_TOPIC_CONFIG_SYNONYMS.getOrDefault(key.name, List.of()))
+                synonyms.add(Map.of("name", s.name(), "factor", Long.parseLong(s.converter().apply("1"))));
+            Map<String, Object> option = option(key);
+            if (!synonyms.isEmpty())
+                option.put("synonyms", synonyms);
+            options.put(key.name, option);
+        }
         return options.values();
     }
 
