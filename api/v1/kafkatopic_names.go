@@ -25,3 +25,9 @@ func (t *KafkaTopic) ClaimedName() string {
 func (t *KafkaTopic) Managed() bool {
 	return !strings.EqualFold(t.Annotations[AnnotationManaged], "false")
 }
+
+// Protected reports whether the deletion policy is DeletionPolicyProtect; false for nil. The chart's webhook for
+// deletions has the same condition.
+func (t *KafkaTopic) Protected() bool {
+	return t != nil && strings.EqualFold(strings.TrimSpace(t.Annotations[AnnotationDeletionPolicy]), DeletionPolicyProtect)
+}

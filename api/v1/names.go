@@ -177,10 +177,11 @@ const (
 	// after some time, and their topics stay in Kafka. --on-unreachable has the same values.
 	OnUnreachableWait   = "wait"
 	OnUnreachableOrphan = "orphan"
-	// DeletionPolicyRetain and DeletionPolicyDelete, the default, are the values
-	// of AnnotationDeletionPolicy.
-	DeletionPolicyRetain = "retain"
-	DeletionPolicyDelete = "delete"
+	// The values of AnnotationDeletionPolicy. DeletionPolicyDelete is the default. With DeletionPolicyProtect,
+	// admission refuses to delete the resource, and refuses changes that delete records.
+	DeletionPolicyProtect = "protect"
+	DeletionPolicyRetain  = "retain"
+	DeletionPolicyDelete  = "delete"
 	// LabelAdmission with AdmissionDisabled on a namespace disables admission there.
 	LabelAdmission = "sluice.dev/admission"
 	// AdmissionDisabled is the value of LabelAdmission.

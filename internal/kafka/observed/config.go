@@ -49,3 +49,15 @@ const (
 	// SourceKafka is Kafka's own default.
 	SourceKafka ConfigSource = 5
 )
+
+// TopicConfigs are the configs of a topic, by name.
+type TopicConfigs map[string]TopicConfig
+
+// TopicConfig is the value in effect of one topic config.
+type TopicConfig struct {
+	// Value is empty if the config is Sensitive.
+	Value string
+	// Own reports that the value is set on the topic, and not inherited.
+	Own       bool
+	Sensitive bool
+}

@@ -13,3 +13,12 @@ var (
 	// directory, the name is too long.
 	ErrInvalidTopic = errors.New("invalid topic name")
 )
+
+// Reason says briefly why something could not be observed, without the calls that the error has passed through.
+func Reason(err error) string {
+	var explained interface{ Explanation() error }
+	if errors.As(err, &explained) {
+		err = explained.Explanation()
+	}
+	return err.Error()
+}

@@ -43,8 +43,13 @@ func deletedAction(s ActionInput) ActionPlan {
 	}
 }
 
-// retained reports whether the topic is kept when its resource is deleted. So it is with an
-// unknown policy: whoever wrote it did not want the default.
+// OutlivesResource reports whether Sluice always keeps the topic when its resource is deleted.
+func OutlivesResource(t *apiv1.KafkaTopic) bool {
+	return !t.Managed() || retained(t) || internal(t.ClaimedName())
+}
+
+// retained reports whether the deletion policy keeps the topic. That includes a protected topic, whose resource can be
+// deleted with its namespace, and an unknown policy: whoever wrote it did not want the default.
 func retained(t *apiv1.KafkaTopic) bool {
 	policy := strings.TrimSpace(t.Annotations[apiv1.AnnotationDeletionPolicy])
 	return policy != "" && !strings.EqualFold(policy, apiv1.DeletionPolicyDelete)

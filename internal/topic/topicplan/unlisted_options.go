@@ -19,3 +19,26 @@ func Unlisted(old, t *apiv1.KafkaTopic, annotation string, alterable Alterable) 
 		return set || !w.removes(name) || keepsTiered(name, "true")
 	})
 }
+
+// LeavesAlone reports whether Sluice neither sets nor resets a config of an existing topic.
+func LeavesAlone(t *apiv1.KafkaTopic, config string, alterable Alterable) bool {
+	s := scopeOf(t, alterable)
+	if _, set := t.Spec.Config[config]; set {
+		return s.unmanages(config) || !alterable.Allows(config)
+	}
+	return s.leaves(config) || internal(t.ClaimedName())
+}
+
+// KeepsOnUpdate reports whether Sluice does not reset a config that spec.config lacks after an update, although no
+// annotation lists it. It never disables tiered storage that way, and it restores an annotation that the update
+// removes as a whole. old may be nil.
+func KeepsOnUpdate(old, t *apiv1.KafkaTopic, config string) bool {
+	if tiered := keepsTiered(config, "true"); tiered || old == nil {
+		return tiered
+	}
+	_, wasSet := old.Spec.Config[config]
+	return !wasSet && slices.ContainsFunc([]string{apiv1.AnnotationUnmanagedConfig, apiv1.AnnotationKeptConfig}, func(annotation string) bool {
+		_, stays := t.Annotations[annotation]
+		return !stays && optionNames(old.Annotations[annotation])[config]
+	})
+}

@@ -1,0 +1,72 @@
+package effective
+
+import (
+	"cmp"
+
+	"k8s.io/utils/ptr"
+
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
+	"github.com/sluice-kafka/sluice/internal/kafka/configdef"
+)
+
+// BuiltIn returns Kafka's built-in default of a config, which is the same in all supported versions.
+func BuiltIn(config string) Value {
+	option, _ := configdef.NewestTopic(config)
+	return Value{Text: ptr.Deref(option.Default, ""), Known: option.Default != nil}
+}
+
+// UnknownDefaults are the defaults of a cluster whose broker configs are unknown. A config that brokers cannot set
+// still has its built-in default.
+func UnknownDefaults(config string) Value {
+	if option, _ := configdef.NewestTopic(config); len(option.Synonyms) > 0 {
+		return Value{}
+	}
+	return BuiltIn(config)
+}
+
+// DefaultsOf returns what the topics of a Kafka inherit. kafka may be nil.
+func DefaultsOf(kafka *apiv1.Kafka) Values {
+	if kafka == nil {
+		return UnknownDefaults
+	}
+	return DefaultsFrom(func(name string) (string, bool) {
+		raw, set := kafka.Spec.Kafka.Config[name]
+		if !set {
+			return "", false
+		}
+		text, err := configdef.RenderValue(raw.Raw)
+		return text, err == nil
+	})
+}
+
+// DefaultsFrom returns what topics inherit from a broker with these configs.
+func DefaultsFrom(brokerConfig func(name string) (value string, set bool)) Values {
+	return func(config string) Value {
+		option, _ := configdef.NewestTopic(config)
+		for _, synonym := range option.Synonyms {
+			text, set := brokerConfig(synonym.Name)
+			if !set {
+				continue
+			}
+			var v Value
+			if !configdef.HasPlaceholder(text) {
+				v = parse(config, synonym.Convert(text), Inherited)
+			}
+			v.BrokerConfig = synonym.Name
+			return v
+		}
+		return BuiltIn(config)
+	}
+}
+
+// DefaultsAfter returns what the topics of a running cluster inherit once a Kafka is applied. A default that neither
+// version of the Kafka sets stays as it is, because someone may have set it dynamically. old and kafka may be nil.
+func DefaultsAfter(running Values, old, kafka *apiv1.Kafka) Values {
+	return func(config string) Value {
+		v, now := DefaultsOf(kafka)(config), running(config)
+		if !now.Known || v.Known && cmp.Or(v.BrokerConfig, DefaultsOf(old)(config).BrokerConfig) != "" {
+			return v
+		}
+		return now
+	}
+}

@@ -1,0 +1,107 @@
+// Package effective finds the value that a topic config has in Kafka: the topic's own value, else the default of its
+// cluster, else Kafka's built-in default. A value that cannot be determined is reported as unknown.
+package effective
+
+import (
+	"cmp"
+	"errors"
+	"math"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/sluice-kafka/sluice/internal/kafka/configdef"
+	"github.com/sluice-kafka/sluice/internal/words"
+)
+
+// Source says who decides the value of a config.
+type Source int
+
+// Sources of a value.
+const (
+	// Inherited is the default of the cluster.
+	Inherited Source = iota
+	// Own is set on the topic.
+	Own
+	// Unmanaged is whatever the topic has in Kafka, because the operator leaves the config alone.
+	Unmanaged
+)
+
+// Value is the effective value of a topic config.
+type Value struct {
+	// Text is the value as Kafka reads it. It is empty unless the value is Known.
+	Text string
+	// Known is false for the default of an unknown cluster, for an unmanaged config, and for an invalid value.
+	Known  bool
+	Source Source
+	// BrokerConfig is the broker config that an inherited value comes from; empty for a built-in default.
+	BrokerConfig string
+}
+
+// Values returns the effective value of each config of a topic.
+type Values func(config string) Value
+
+// Topic configs that decide which records Kafka deletes.
+const (
+	CleanupPolicy  = "cleanup.policy"
+	RetentionMs    = "retention.ms"
+	RetentionBytes = "retention.bytes"
+	RemoteStorage  = "remote.storage.enable"
+)
+
+// Items of CleanupPolicy.
+const (
+	Delete  = "delete"
+	Compact = "compact"
+)
+
+// Unlimited is the Limit of a retention of -1.
+const Unlimited = math.MaxInt64
+
+// Limit reads a known retention, in which a negative number is the longest.
+func (v Value) Limit() int64 {
+	n, err := strconv.ParseInt(v.Text, 10, 64)
+	if err != nil || n < 0 {
+		return Unlimited
+	}
+	return n
+}
+
+// Has reports whether a list is known to contain an item.
+func (v Value) Has(item string) bool { return slices.Contains(configdef.Items(v.Text), item) }
+
+// True reports whether a boolean is known to be true.
+func (v Value) True() bool { return strings.EqualFold(v.Text, "true") }
+
+// parse returns an unknown value for text that Kafka cannot read, such as a placeholder. A number that is out of range
+// counts, because Kafka services have their own ranges.
+func parse(config, text string, source Source) Value {
+	if option, ok := configdef.NewestTopic(config); ok {
+		if err := option.Check(text); errors.Is(err, configdef.ErrType) || err != nil && option.Type == configdef.List {
+			return Value{Source: source}
+		}
+	}
+	return Value{Text: strings.TrimSpace(text), Known: true, Source: source}
+}
+
+// Describe returns a value in the units that people use: "7 days" for a retention.ms of 604800000.
+func Describe(config, text string) string {
+	n, err := strconv.ParseInt(text, 10, 64)
+	switch {
+	case err != nil:
+		return cmp.Or(text, `""`)
+	case n == Unlimited, n < 0 && NegativeIsUnlimited(config):
+		return "unlimited"
+	case n >= 0 && strings.HasSuffix(config, ".ms"):
+		return words.Milliseconds(n)
+	case n >= 0 && strings.HasSuffix(config, ".bytes"):
+		return words.ExactSize(n)
+	}
+	return text
+}
+
+// NegativeIsUnlimited reports whether -1 is the largest value of a config.
+func NegativeIsUnlimited(config string) bool {
+	config = strings.TrimPrefix(config, "local.")
+	return config == RetentionMs || config == RetentionBytes
+}
