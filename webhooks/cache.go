@@ -123,11 +123,11 @@ func (s cacheSource) Pools(ctx context.Context, kafka *apiv1.Kafka) (pools []api
 func (s cacheSource) Topics(ctx context.Context, t *apiv1.KafkaTopic) (rule.Related, error) {
 	var related rule.Related
 	cluster, namespaces := t.Labels[apiv1.LabelCluster], []string{t.Namespace}
-	for _, c := range s.clusters {
-		if c.Name == cluster && slices.Contains(c.Namespaces, t.Namespace) {
-			related.External, related.ReplicasEngine, related.Alterable, namespaces = true, c.ReplicasEngine, c.Alterable, c.Namespaces
-			break
-		}
+	if cluster == "" {
+		return related, nil
+	}
+	if c := s.external(t.Namespace, cluster); c != nil {
+		related.External, related.ReplicasEngine, related.Alterable, namespaces = true, c.ReplicasEngine, c.Alterable, c.Namespaces
 	}
 	for _, namespace := range namespaces {
 		others, err := topicsWithMetricName(ctx, s.reader, namespace, t)
@@ -137,6 +137,30 @@ func (s cacheSource) Topics(ctx context.Context, t *apiv1.KafkaTopic) (rule.Rela
 		related.Topics = append(related.Topics, others...)
 	}
 	return related, nil
+}
+
+// external returns the external cluster that topics in a namespace mean by a name; nil if there is none.
+func (s cacheSource) external(namespace, name string) *Cluster {
+	for i := range s.clusters {
+		if c := &s.clusters[i]; c.Name == name && slices.Contains(c.Namespaces, namespace) {
+			return c
+		}
+	}
+	return nil
+}
+
+// AllTopics implements validation.Source.
+func (s cacheSource) AllTopics(ctx context.Context, kafka *apiv1.Kafka) ([]apiv1.KafkaTopic, error) {
+	if s.external(kafka.Namespace, kafka.Name) != nil {
+		return nil, nil
+	}
+	var list apiv1.KafkaTopicList
+	// The cache has no index of topics by namespace.
+	err := s.reader.List(ctx, &list, client.MatchingLabels{apiv1.LabelCluster: kafka.Name}, shared)
+	if err != nil && !meta.IsNoMatchError(err) {
+		return nil, fmt.Errorf("looking up the topics in namespace %s: %w", kafka.Namespace, err)
+	}
+	return slices.DeleteFunc(list.Items, func(t apiv1.KafkaTopic) bool { return t.Namespace != kafka.Namespace }), nil
 }
 
 // PoolsWithPodNames implements validation.Source.

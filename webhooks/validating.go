@@ -148,12 +148,15 @@ func (h *handler) decode(raw []byte, into validation.Object) error {
 	return nil
 }
 
-// deletion allows to delete what cannot be decoded: keeping it would help nobody. Only
-// node pools have rules for their deletion.
+// deletion allows to delete what cannot be decoded: keeping it would help nobody. Only the
+// rules for node pools need related objects.
 func (h *handler) deletion(ctx context.Context, req admission.Request) admission.Response {
 	object := validation.NewObject(h.kind)
-	if h.kind != apiv1.KindKafkaNodePool || h.decode(req.OldObject.Raw, object) != nil {
+	if h.decode(req.OldObject.Raw, object) != nil {
 		return admission.Allowed("")
+	}
+	if h.kind != apiv1.KindKafkaNodePool {
+		return h.answer(object.GetName(), validation.ValidateDeletion(object, rule.Related{}))
 	}
 	result, err := h.validator.deletion(ctx, object)
 	if err != nil {

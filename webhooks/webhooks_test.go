@@ -212,7 +212,7 @@ func TestAMistypedClusterLabelIsWarnedOf(t *testing.T) {
 	external := pool.DeepCopy()
 	external.Labels[apiv1.LabelCluster] = "analytisc"
 	configured := topic("my-clutser")
-	configured.Spec.Config = apiv1.Config{"retention.ms": {Raw: []byte("1000")}}
+	configured.Spec.Config = apiv1.Config{"segment.ms": {Raw: []byte("1000")}}
 	s := cached(t, interceptor.Funcs{},
 		&apiv1.Kafka{ObjectMeta: metav1.ObjectMeta{Namespace: "kafka", Name: "my-cluster"}},
 		&apiv1.Kafka{ObjectMeta: metav1.ObjectMeta{Namespace: "elsewhere", Name: "payments"}})

@@ -15,6 +15,7 @@ import (
 	"github.com/schollz/progressbar/v3"
 	"github.com/spf13/cobra"
 	"golang.org/x/term"
+	"k8s.io/utils/clock"
 
 	"github.com/sluice-kafka/sluice/internal/cli/livecluster"
 	"github.com/sluice-kafka/sluice/internal/cli/validate"
@@ -39,6 +40,9 @@ pools that do not match their Kafka. Each finding is printed on one line:
 
   FILE:LINE: error|warning: KIND/NAME: FIELD: the problem and how to fix it
 
+With --old, it warns about changes that delete records or topics. With
+--bootstrap-server, it compares the topics with Kafka and counts what is lost.
+
 With --kube-context it also reads the objects in a cluster. With -A or -n
 instead of files, it checks the resources that are stored there.
 
@@ -47,6 +51,7 @@ with 2 if it could not run.`,
 		Example: "  sluice validate -R topics/\n" +
 			"  helm template my-release my-chart | sluice validate -\n" +
 			"  sluice validate -f new/ --old old/\n" +
+			"  sluice validate -f new/ --old old/ --bootstrap-server kafka:9092\n" +
 			"  sluice validate -R -f . --exclude tests/ --exclude '*.draft.yaml'\n" +
 			"  sluice validate -R -f . -o github\n" +
 			"  sluice validate --kube-context prod -A",
@@ -73,6 +78,14 @@ func runValidate(cmd *cobra.Command, opts validateOptions) error {
 	req, err := opts.request(cmd.InOrStdin())
 	if err != nil {
 		return err
+	}
+	if cmd.Flags().Changed("bootstrap-server") {
+		client, err := opts.connection.newClient("sluice-validate", cmd.ErrOrStderr())
+		if err != nil {
+			return err
+		}
+		defer client.Close()
+		req.Kafka = &validate.Kafka{Admin: client, Name: opts.cluster, Clock: clock.RealClock{}}
 	}
 	bar := &progress{out: cmd.ErrOrStderr()}
 	if isTerminal(cmd.ErrOrStderr()) {
@@ -106,30 +119,35 @@ func (o validateOptions) request(stdin io.Reader) (validate.Request, error) {
 	if err != nil {
 		return req, fmt.Errorf("--exclude: %w", err)
 	}
-	if req.Files, err = list("", o.files, o.recursive, exclude, stdin); err != nil {
-		return req, err
+	for _, path := range o.files {
+		files, err := list("", path, o.recursive, exclude, stdin)
+		// A change may remove the last manifest of a folder.
+		if emptied := len(o.old) > 0 && errors.Is(err, validate.ErrNoFiles) && !hasManifests(path); err != nil && !emptied {
+			return req, err
+		}
+		req.Files = append(req.Files, files...)
 	}
 	req.Files = withoutOld(req.Files, o.files, o.old)
-	req.Old, err = list("--old=", o.old, o.recursive, exclude, nil)
-	return req, err
+	scope := validate.Scope{Paths: o.files, OldPaths: o.old, Recursive: o.recursive, Exclude: exclude, Files: req.Files}
+	for _, path := range o.old {
+		files, err := list("--old=", path, o.recursive, exclude, nil)
+		if err != nil {
+			return req, err
+		}
+		scope.FindSuccessors(path, files)
+		req.Old = append(req.Old, files...)
+	}
+	return req, nil
 }
 
 // withoutOld removes the old files that lie within a folder of new ones, as with -f . --old .old.
 func withoutOld(files []validate.File, given, olds []string) []validate.File {
 	for _, old := range olds {
-		if !slices.ContainsFunc(given, func(name string) bool { return within(name, old) }) {
-			files = slices.DeleteFunc(files, func(f validate.File) bool { return f.Name != validate.Stdin && within(f.Name, old) })
+		if !slices.ContainsFunc(given, func(name string) bool { return validate.Within(name, old) }) {
+			files = slices.DeleteFunc(files, func(f validate.File) bool { return f.Name != validate.Stdin && validate.Within(f.Name, old) })
 		}
 	}
 	return files
-}
-
-// within reports whether a path is the folder, or below it.
-func within(path, folder string) bool {
-	path, pathErr := filepath.Abs(path)
-	folder, folderErr := filepath.Abs(folder)
-	below, err := filepath.Rel(folder, path)
-	return errors.Join(pathErr, folderErr, err) == nil && filepath.IsLocal(below)
 }
 
 // run checks the files or, if there are none, the stored resources.
@@ -149,32 +167,22 @@ func (o validateOptions) run(ctx context.Context, req validate.Request) (*valida
 	return validate.Run(ctx, req)
 }
 
-// list returns the files at paths. In errors, the prefix comes before a path.
-func list(prefix string, names []string, recursive bool, exclude validate.Exclude, stdin io.Reader) ([]validate.File, error) {
-	var files []validate.File
-	for _, name := range names {
-		if name == validate.Stdin {
-			if stdin == nil {
-				return nil, fmt.Errorf("%s-: the standard input is not supported: name a file or folder", prefix)
-			}
-			files = append(files, validate.OneFile(name, func() (io.ReadCloser, error) { return io.NopCloser(stdin), nil }))
-			continue
+// list returns the files at a path. In errors, the prefix comes before the path.
+func list(prefix, name string, recursive bool, exclude validate.Exclude, stdin io.Reader) ([]validate.File, error) {
+	if name == validate.Stdin {
+		if stdin == nil {
+			return nil, fmt.Errorf("%s-: the standard input is not supported: name a file or folder", prefix)
 		}
-		info, err := os.Stat(name)
-		if err != nil {
-			return nil, words.FileError(prefix, name, err)
-		}
-		if !info.IsDir() {
-			files = append(files, validate.OneFile(filepath.Clean(name), func() (io.ReadCloser, error) { return os.Open(name) }))
-			continue
-		}
-		found, err := folder(name, recursive, exclude)
-		if err != nil {
-			return nil, err
-		}
-		files = append(files, found...)
+		return []validate.File{validate.OneFile(name, func() (io.ReadCloser, error) { return io.NopCloser(stdin), nil })}, nil
 	}
-	return files, nil
+	info, err := os.Stat(name)
+	switch {
+	case err != nil:
+		return nil, words.FileError(prefix, name, err)
+	case info.IsDir():
+		return folder(name, recursive, exclude)
+	}
+	return []validate.File{validate.OneFile(filepath.Clean(name), func() (io.ReadCloser, error) { return os.Open(name) })}, nil
 }
 
 func folder(name string, recursive bool, exclude validate.Exclude) ([]validate.File, error) {
@@ -185,6 +193,11 @@ func folder(name string, recursive bool, exclude validate.Exclude) ([]validate.F
 		return nil, fmt.Errorf("%w; -R also reads subfolders", err)
 	}
 	return files, err
+}
+
+func hasManifests(name string) bool {
+	files, _ := folder(name, true, nil)
+	return len(files) > 0
 }
 
 func hasFolders(name string) bool {

@@ -26,6 +26,8 @@ type validateOptions struct {
 	kubeconfig    string
 	kubeContext   string
 	output        string
+	connection    connectionFlags
+	cluster       string
 	rules         rule.Options
 }
 
@@ -50,6 +52,10 @@ func (o *validateOptions) addFlags(cmd *cobra.Command) {
 		"`NAME` of the namespace for objects without one (default: the context's namespace); without files, check the resources stored in it")
 	f.BoolVarP(&o.allNamespaces, "all-namespaces", "A", false, "check the resources stored in all namespaces of --kube-context, instead of files")
 	groupFlags(cmd, "Read a Kubernetes cluster", "kube-context", "kubeconfig", "namespace", "all-namespaces")
+
+	o.connection.addTo(f)
+	f.StringVar(&o.cluster, "cluster", "", "`NAME` of the cluster at --bootstrap-server, as in the label strimzi.io/cluster; needed if the manifests belong to several")
+	groupFlags(cmd, "Compare with a Kafka cluster", "bootstrap-server", "command-config", "cluster")
 
 	f.StringVar(&o.rules.KafkaVersion, "kafka-version", "", "Kafka `VERSION` to check configs against if there is no Kafka resource: "+
 		words.OneOf(configdef.Versions())+" (default: accept what is valid in any of these)")
@@ -76,7 +82,7 @@ func (o *validateOptions) complete(paths []string) error {
 	if o.kubeconfig != "" && o.kubeContext == "" {
 		return errors.New("--kubeconfig is given without --kube-context: name the context to use")
 	}
-	return cmp.Or(parseFormat(&o.output, validate.Formats), o.checkSource(), parseKafkaVersion(&o.rules.KafkaVersion))
+	return cmp.Or(parseFormat(&o.output, validate.Formats), o.checkSource(), o.checkConnection(), parseKafkaVersion(&o.rules.KafkaVersion))
 }
 
 // addPaths refuses paths beside flags whose pattern the shell may have expanded: all matches but the first would be
@@ -121,6 +127,16 @@ func (o *validateOptions) checkSource() error {
 		return errors.New("there is nothing to check: name a file or folder, or - for the standard input; to check stored resources, use only --kube-context with -A or -n")
 	case o.kubeContext == "":
 		return errors.New("--kube-context is missing: name the cluster whose resources to check, or name a file or folder")
+	}
+	return nil
+}
+
+func (o *validateOptions) checkConnection() error {
+	switch connects := len(o.connection.bootstrapServers) > 0; {
+	case connects && len(o.files) == 0:
+		return errors.New("--bootstrap-server compares files with Kafka: name a file or folder")
+	case !connects && (o.cluster != "" || o.connection.commandConfig != ""):
+		return errors.New("--cluster and --command-config need --bootstrap-server: name a broker, as in kafka:9092")
 	}
 	return nil
 }

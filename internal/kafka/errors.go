@@ -210,7 +210,7 @@ func (o operation) errorOf(subject string, a answer) error {
 	}
 	err := kafkaError(a)
 	if errors.Is(err, ErrAuthorization) {
-		return fmt.Errorf("%s %s: %w (the operator's principal needs %s)", o.verb, subject, err, o.needs)
+		return fmt.Errorf("%s %s: %w (the principal needs %s)", o.verb, subject, err, o.needs)
 	}
 	return fmt.Errorf("%s %s: %w", o.verb, subject, err)
 }

@@ -13,10 +13,6 @@ import (
 	"github.com/sluice-kafka/sluice/internal/kafka/observed"
 )
 
-// latest asks ListOffsets for the end of a partition (LATEST_TIMESTAMP in Kafka's
-// ListOffsetsRequest).
-const latest = -1
-
 // earliestLocal asks for the first offset on the broker's disk, which with tiered storage is not the
 // partition's first (EARLIEST_LOCAL_TIMESTAMP).
 const earliestLocal = -4
@@ -49,13 +45,13 @@ func (c *Client) Written(ctx context.Context, topics map[string]int32) (map[stri
 
 func (c *Client) written(ctx context.Context, op operation, extents []extent) (map[string]observed.Value[bool], error) {
 	req := kmsg.NewPtrListOffsetsRequest()
-	req.ReplicaID = -1 // a client
+	req.ReplicaID = consumer
 	for _, e := range extents {
 		topic := kmsg.NewListOffsetsRequestTopic()
 		topic.Topic = e.name
 		for id := range e.partitions {
 			partition := kmsg.NewListOffsetsRequestTopicPartition()
-			partition.Partition, partition.Timestamp = id, latest
+			partition.Partition, partition.Timestamp = id, observed.EndOfLog
 			topic.Partitions = append(topic.Partitions, partition)
 		}
 		req.Topics = append(req.Topics, topic)
@@ -139,11 +135,14 @@ func hasOffset(t kmsg.ListOffsetsResponseTopic) bool {
 // leader for its high watermark (DEBUGGING_REPLICA_ID in Kafka's ListOffsetsRequest).
 const debugging = -2
 
+// consumer is the replica ID of an ordinary client.
+const consumer = -1
+
 // EndOffsets asks a broker for the log end offsets of its own replicas, leader or not,
 // with one ListOffsets request. A replica that the broker does not hold, or that has
 // failed, is not in the answer.
 func (c *Client) EndOffsets(ctx context.Context, broker int32, partitions []observed.TopicPartition) (map[observed.TopicPartition]int64, error) {
-	ends, err := c.replicaOffsets(ctx, broker, partitions, latest)
+	ends, err := c.replicaOffsets(ctx, broker, partitions, observed.EndOfLog)
 	if err != nil {
 		return nil, fmt.Errorf("read the end offsets of %d replicas on broker %d: %w", len(partitions), broker, err)
 	}
@@ -159,49 +158,74 @@ func (c *Client) StartOffsets(ctx context.Context, broker int32, partitions []ob
 	return starts, nil
 }
 
-func (c *Client) replicaOffsets(ctx context.Context, broker int32, partitions []observed.TopicPartition, which int64) (offsets map[observed.TopicPartition]int64, err error) {
+func (c *Client) replicaOffsets(ctx context.Context, broker int32, partitions []observed.TopicPartition, which int64) (map[observed.TopicPartition]int64, error) {
 	if len(partitions) == 0 {
 		return map[observed.TopicPartition]int64{}, nil
 	}
-	err = c.askOne(ctx, broker, func(ctx context.Context, to sender) error {
-		offsets, err = replicaOffsets(ctx, to, partitions, which)
-		return err
+	offsets := make(map[observed.TopicPartition]int64, len(partitions))
+	err := c.askOne(ctx, broker, func(ctx context.Context, to sender) error {
+		return listOffsets(ctx, to, debugging, partitions, func(string) int64 { return which }, func(p observed.TopicPartition, o observed.Offset) {
+			if o.Offset >= 0 {
+				offsets[p] = o.Offset
+			}
+		})
 	})
 	return offsets, err
 }
 
-func replicaOffsets(ctx context.Context, to sender, partitions []observed.TopicPartition, which int64) (map[observed.TopicPartition]int64, error) {
+// searchesAtOnce limits the partitions in one search by timestamp. The broker reads from its disk for each.
+const searchesAtOnce = 2000
+
+// SearchOffsets asks the leader of partitions for the first record at or after the timestamp of each topic, with one
+// ListOffsets request for every 2,000 partitions. A partition that the broker does not lead is not in the answer.
+// After an error, the answer has what was found before it.
+func (c *Client) SearchOffsets(ctx context.Context, leader int32, partitions []observed.TopicPartition, timestamp func(topic string) int64) (map[observed.TopicPartition]observed.Offset, error) {
+	found := make(map[observed.TopicPartition]observed.Offset, len(partitions))
+	for part := range slices.Chunk(partitions, searchesAtOnce) {
+		err := c.askOne(ctx, leader, func(ctx context.Context, to sender) error {
+			return listOffsets(ctx, to, consumer, part, timestamp, func(p observed.TopicPartition, o observed.Offset) { found[p] = o })
+		})
+		if err != nil {
+			return found, fmt.Errorf("read offsets on broker %d: %w", leader, err)
+		}
+	}
+	return found, nil
+}
+
+// listOffsets calls take for each partition that is answered without an error.
+func listOffsets(ctx context.Context, to sender, replicaID int32, partitions []observed.TopicPartition, timestamp func(topic string) int64,
+	take func(observed.TopicPartition, observed.Offset),
+) error {
 	op := operation{verb: "read the offsets of", needs: "DESCRIBE on the topic"}
 	req := kmsg.NewPtrListOffsetsRequest()
-	req.ReplicaID = debugging
+	req.ReplicaID = replicaID
 	sorted := slices.SortedFunc(slices.Values(partitions), observed.Compare)
 	for topic, ids := range byTopic(slices.Compact(sorted)) {
 		t := kmsg.NewListOffsetsRequestTopic()
 		t.Topic = topic
 		for _, id := range ids {
 			p := kmsg.NewListOffsetsRequestTopicPartition()
-			p.Partition, p.Timestamp = id, which
+			p.Partition, p.Timestamp = id, timestamp(topic)
 			t.Partitions = append(t.Partitions, p)
 		}
 		req.Topics = append(req.Topics, t)
 	}
 	resp, err := req.RequestWith(ctx, to)
 	if err != nil {
-		return nil, err
+		return err
 	}
-	offsets := make(map[observed.TopicPartition]int64, len(partitions))
 	for i := range resp.Topics {
 		t := &resp.Topics[i]
 		for j := range t.Partitions {
 			p := &t.Partitions[j]
 			err := op.topicError(t.Topic, answer{code: p.ErrorCode})
 			if errors.Is(err, ErrAuthorization) {
-				return nil, err
+				return err
 			}
-			if err == nil && p.Offset >= 0 {
-				offsets[observed.TopicPartition{Topic: t.Topic, Partition: p.Partition}] = p.Offset
+			if err == nil {
+				take(observed.TopicPartition{Topic: t.Topic, Partition: p.Partition}, observed.Offset{Offset: p.Offset, Timestamp: p.Timestamp})
 			}
 		}
 	}
-	return offsets, nil
+	return nil
 }

@@ -35,6 +35,13 @@ func (c *Client) Partitions(ctx context.Context) ([]observed.Partition, error) {
 	return merge(shown, moving), nil
 }
 
+// ListedPartitions is Partitions without the reassignments, so it needs no permission on the cluster.
+func (c *Client) ListedPartitions(ctx context.Context) ([]observed.Partition, error) {
+	ctx, cancel := c.bound(ctx)
+	defer cancel()
+	return c.allPartitions(ctx)
+}
+
 func (c *Client) allTopics(ctx context.Context) (*kmsg.MetadataResponse, error) {
 	req := kmsg.NewPtrMetadataRequest()
 	req.AllowAutoTopicCreation = false

@@ -95,6 +95,32 @@ func (c *Client) DescribeTopicConfigs(ctx context.Context, names []string, optio
 	return c.topicConfigs(ctx, names, nil, keepOptions(options))
 }
 
+// configsAtOnce limits the topics in one request of TopicConfigs. The answer has more than a kilobyte for each.
+const configsAtOnce = 2000
+
+// TopicConfigs is DescribeTopicConfigs for any number of topics, with one request for every 2,000. A topic that does not
+// exist is not in the answer.
+func (c *Client) TopicConfigs(ctx context.Context, names []string, options ...string) (map[string]observed.Value[observed.TopicConfigs], error) {
+	out := make(map[string]observed.Value[observed.TopicConfigs], len(names))
+	for part := range slices.Chunk(names, configsAtOnce) {
+		described, err := c.DescribeTopicConfigs(ctx, part, options...)
+		if err != nil {
+			return nil, err
+		}
+		for topic, config := range described {
+			if errors.Is(config.Err, ErrUnknownTopic) {
+				continue
+			}
+			configs := make(observed.TopicConfigs, len(config.Entries))
+			for name, entry := range config.Entries {
+				configs[name] = observed.TopicConfig{Value: entry.Value, Own: entry.Dynamic, Sensitive: entry.Sensitive}
+			}
+			out[topic] = observed.From(configs, config.Err)
+		}
+	}
+	return out, nil
+}
+
 func keepOptions(options []string) keptOptions {
 	keep := make(keptOptions, len(options))
 	for _, name := range options {

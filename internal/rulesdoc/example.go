@@ -34,6 +34,8 @@ import (
 type example struct {
 	rule             string
 	existing, before string
+	// kind is that of the deleted object.
+	kind string
 	// wrong is the object that is refused or warned of.
 	wrong, fixed      string
 	refused, deletion bool
@@ -55,6 +57,9 @@ func parse(d rule.Description) (example, error) {
 		case "# refused", "# refused deletion", "# refused without cert-manager", "# warned":
 			add(&e.wrong, text)
 			e.refused, e.deletion = comment != "# warned", comment == "# refused deletion"
+			if e.deletion {
+				e.kind = d.Kinds[0]
+			}
 			e.noCertManager = comment == "# refused without cert-manager"
 		case "# written":
 			add(&e.wrong, text)
@@ -177,19 +182,19 @@ func (e example) validate(ctx context.Context, object string, opts rule.Options)
 	return messages, nil
 }
 
-// validateDeletion validates the deletion of a node pool, which files cannot express.
+// validateDeletion validates a deletion as the webhook does.
 func (e example) validateDeletion(object string) ([]validate.Message, error) {
 	documents, err := e.documents(e.existing + "---\n" + object)
 	if err != nil {
 		return nil, err
 	}
-	var pool apiv1.KafkaNodePool
+	deleted := validation.NewObject(e.kind)
 	var n rule.Related
 	for i, raw := range documents {
 		var cm corev1.ConfigMap
 		switch {
 		case i == len(documents)-1:
-			err = yaml.Unmarshal(raw, &pool)
+			err = yaml.Unmarshal(raw, deleted)
 		case bytes.Contains(raw, []byte("kind: ConfigMap\n")):
 			if err = yaml.Unmarshal(raw, &cm); err == nil {
 				n.Observed = &facts.Cluster{}
@@ -204,9 +209,9 @@ func (e example) validateDeletion(object string) ([]validate.Message, error) {
 		}
 	}
 	var messages []validate.Message
-	for _, f := range validation.ValidateDeletion(&pool, n).Refusals {
+	for _, f := range validation.ValidateDeletion(deleted, n).Refusals {
 		messages = append(messages, validate.Message{
-			File: exampleFile, Severity: validate.Error, Kind: apiv1.KindKafkaNodePool, Rule: f.Rule, Path: f.Path.String(), Text: f.Text(),
+			File: exampleFile, Severity: validate.Error, Kind: e.kind, Rule: f.Rule, Path: f.Path.String(), Text: f.Text(),
 		})
 	}
 	return messages, nil

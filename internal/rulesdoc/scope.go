@@ -13,7 +13,7 @@ var offlineText = map[rule.Needs]string{
 	rule.NeedsManifests: "`sluice validate` needs only the manifests.",
 	rule.NeedsOldObject: "`sluice validate` needs the previous version of the resource from `--old` or `--kube-context`.",
 	rule.NeedsState:     "`sluice validate` needs the cluster state from `--kube-context`.",
-	rule.NeedsDeletion:  "`sluice validate` does not check deletions.",
+	rule.NeedsDeletion:  "`sluice validate` checks only the deletion of topics, and needs `--old` for that.",
 }
 
 // scope says where a rule works.

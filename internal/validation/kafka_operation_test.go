@@ -397,7 +397,7 @@ func TestReplicasOfATopicWithoutAnEngine(t *testing.T) {
 		"of an external cluster whose replicas may move": {two, three, rule.Related{External: true, ReplicasEngine: true}, ""},
 		"of a cluster that is not known":                 {two, three, rule.Related{}, ""},
 		"that never was":                                 {topic(replicas(2)), topic(replicas(3)), rule.Related{External: true}, ""},
-		"that keeps the number":                          {two, topic(created("orders", 1), replicas(2), partitions(3)), rule.Related{External: true}, ""},
+		"that keeps the number":                          {two, topic(created("orders", 1), replicas(2), partitions(1)), rule.Related{External: true}, ""},
 		"that gets the number for the first time":        {twoObserved, three, rule.Related{External: true}, "replicasEngine"},
 		"that gets the number that it has":               {twoObserved, two, rule.Related{External: true}, ""},
 	} {

@@ -7,6 +7,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
+	"github.com/sluice-kafka/sluice/internal/validation/kafka"
 	"github.com/sluice-kafka/sluice/internal/validation/rule"
 	"github.com/sluice-kafka/sluice/internal/validation/topic"
 	"github.com/sluice-kafka/sluice/internal/validation/untyped"
@@ -20,7 +21,7 @@ type Source interface {
 	Kafka(ctx context.Context, namespace, name string) (*apiv1.Kafka, error)
 	// Connect returns the KafkaConnect with that name; nil if it does not exist or is unknown.
 	Connect(ctx context.Context, namespace, name string) (*apiv1.KafkaConnect, error)
-	// Cluster returns the fields Pools, AllPools, SameSource and Observed for the Kafka
+	// Cluster returns the fields Pools, AllPools, SameSource, Observed and Live for the Kafka
 	// with that name. kafka is nil if it is unknown.
 	Cluster(ctx context.Context, namespace, name string, kafka *apiv1.Kafka) (rule.Related, error)
 	// Pools returns only Pools and AllPools, which takes less time.
@@ -28,8 +29,10 @@ type Source interface {
 	// Clusters returns the names of the clusters that an object can belong to; nil if a Kafka has the
 	// name in its label strimzi.io/cluster.
 	Clusters(ctx context.Context, object metav1.Object) ([]string, error)
-	// Topics returns the fields Topics, External, ReplicasEngine and Alterable.
+	// Topics returns the fields Topics, External, ReplicasEngine, Alterable, OldKafka and Live.
 	Topics(ctx context.Context, topic *apiv1.KafkaTopic) (rule.Related, error)
+	// AllTopics returns the topics of a Kafka.
+	AllTopics(ctx context.Context, kafka *apiv1.Kafka) ([]apiv1.KafkaTopic, error)
 	// PoolsWithPodNames returns the node pools whose pods have the names of this one's.
 	PoolsWithPodNames(ctx context.Context, pool *apiv1.KafkaNodePool) ([]apiv1.KafkaNodePool, error)
 	// HasTemplate reports whether a KafkaRebalance exists and is a template.
@@ -39,19 +42,21 @@ type Source interface {
 // FindRelated returns the related objects that the rules need to validate an object; old is
 // its version before an update, nil on creation.
 func FindRelated(ctx context.Context, s Source, object, old metav1.Object) (rule.Related, error) {
-	if k, ok := object.(*apiv1.Kafka); ok {
-		return ofKafka(ctx, s, k)
-	}
 	cluster := object.GetLabels()[apiv1.LabelCluster]
+	switch o := object.(type) {
+	case *apiv1.Kafka:
+		was, _ := old.(*apiv1.Kafka)
+		return ofKafka(ctx, s, o, was)
+	case *apiv1.KafkaTopic:
+		was, _ := old.(*apiv1.KafkaTopic)
+		return ofTopic(ctx, s, o, was, cluster)
+	}
 	if cluster == "" {
 		return rule.Related{}, nil
 	}
 	switch o := object.(type) {
 	case *apiv1.KafkaNodePool:
 		return ofPool(ctx, s, o, cluster)
-	case *apiv1.KafkaTopic:
-		was, _ := old.(*apiv1.KafkaTopic)
-		return ofTopic(ctx, s, o, was, cluster)
 	case *apiv1.KafkaRebalance:
 		return withKafka(ctx, s, o, cluster)
 	case *untyped.Object:
@@ -85,8 +90,11 @@ func ofCluster(ctx context.Context, s Source, namespace, name string, kafka *api
 	return n, err
 }
 
-func ofKafka(ctx context.Context, s Source, k *apiv1.Kafka) (rule.Related, error) {
+func ofKafka(ctx context.Context, s Source, k, old *apiv1.Kafka) (rule.Related, error) {
 	n, err := ofCluster(ctx, s, k.Namespace, k.Name, k)
+	if err == nil && kafka.ChangesTopicDefaults(k, old, n.Live) {
+		n.AllTopics, err = s.AllTopics(ctx, k)
+	}
 	if err != nil || k.Spec.CruiseControl == nil {
 		return n, err
 	}
@@ -134,10 +142,10 @@ func ofPool(ctx context.Context, s Source, p *apiv1.KafkaNodePool, cluster strin
 
 func ofTopic(ctx context.Context, s Source, t, old *apiv1.KafkaTopic, cluster string) (rule.Related, error) {
 	n, err := s.Topics(ctx, t)
-	if err != nil || n.External {
-		return n, err // a Kafka with the same name is another one
+	if err != nil || cluster == "" || n.External { // a Kafka with the name of an external cluster is another one
+		return n, err
 	}
-	if topic.NeedsKafka(t, old) {
+	if topic.NeedsKafka(t, old) || n.Live != nil {
 		n.Kafka, err = s.Kafka(ctx, t.Namespace, cluster)
 	}
 	switch {

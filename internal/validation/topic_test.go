@@ -57,6 +57,7 @@ func TestKafkaTopic(t *testing.T) {
 		},
 		"a rename refused before stands in nobody's way": {
 			old: topic(created("orders", 3), topicName("orders2")), topic: topic(created("orders", 3), topicName("orders2"), partitions(5)),
+			want: []string{"warn topic-partitions-added spec.partitions"},
 		},
 		"another wrong name is a new fault": {
 			old: topic(created("orders", 3), topicName("orders2")), topic: topic(created("orders", 3), topicName("orders3")),
@@ -130,6 +131,7 @@ func TestKafkaTopic(t *testing.T) {
 		},
 		"a topic that Kafka has already does not collide": {
 			old: topic(topicName("a_b"), created("a_b", 1)), topic: topic(topicName("a_b"), created("a_b", 1), partitions(2)),
+			want:   []string{"warn topic-partitions-added spec.partitions"},
 			others: []*apiv1.KafkaTopic{topic(resourceName("kafka", "x"), topicName("a.b"))},
 		},
 		"nor does one that becomes managed again": {

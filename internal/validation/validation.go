@@ -51,10 +51,13 @@ func Validate(object, old metav1.Object, related rule.Related, opts rule.Options
 }
 
 // ValidateDeletion returns what the rules find in the deletion of an object. Only node
-// pools have such rules.
+// pools and topics have such rules.
 func ValidateDeletion(object metav1.Object, related rule.Related) rule.Result {
-	if pool, ok := object.(*apiv1.KafkaNodePool); ok {
-		return nodepool.ValidateDeletion(pool, related)
+	switch o := object.(type) {
+	case *apiv1.KafkaNodePool:
+		return nodepool.ValidateDeletion(o, related)
+	case *apiv1.KafkaTopic:
+		return topic.ValidateDeletion(o)
 	}
 	return rule.Result{}
 }

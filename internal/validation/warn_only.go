@@ -17,6 +17,8 @@ var alwaysEnforced = map[string]string{
 	"topic-renamed":        "the new name could belong to another tenant's topic",
 
 	"field-unknown":                  "a misspelled field counts as removed, and a topic without its `config` loses its retention settings",
+	"topic-protected-change":         "deleted records cannot be restored",
+	"topic-protected-deletion":       "a deletion cannot be undone",
 	"pool-cluster-changed":           "the nodes would leave their cluster with their data",
 	"pool-cluster-label-missing":     "removing the label removes the pool from its cluster",
 	"pool-controllers-changed":       "the cluster can lose its quorum and its metadata",

@@ -74,6 +74,7 @@ var (
 		{path: "docs/guides/topic-deletion.md", before: `
 			ID=$(kubectl get kafkatopic orders -n kafka -o jsonpath='{.status.topicId}')`, after: `
 			kafka-topics.sh --bootstrap-server "$BOOTSTRAP" --describe --topic orders | grep -F "TopicId: ${ID:?}"`},
+		{path: "docs/guides/data-loss.md"},
 		{path: "docs/guides/traffic-operator.md"},
 		{path: "docs/guides/scaling.md"},
 		{path: "docs/guides/rebalancing.md", before: `

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"maps"
 	"os"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -102,6 +103,41 @@ func TestRealStrimziIsReplaced(t *testing.T) {
 		})
 	})
 	records.stopAndVerify()
+}
+
+// TestRealStrimziKeepsAProtectedTopic leaves the topics to Strimzi's topic operator.
+func TestRealStrimziKeepsAProtectedTopic(t *testing.T) {
+	c, strimzi := startKubernetesForStrimzi(t)
+	strimzi.install(t)
+	strimzi.runSmallCluster()
+	c.install()
+	c.awaitAdmission()
+	term := openTerminal(t, *c)
+	term.mustRun(`
+		topic() {
+			printf '%s\n' --- 'apiVersion: kafka.strimzi.io/v1' 'kind: KafkaTopic' 'spec: {partitions: 1}' \
+				"metadata: {name: $1, labels: {strimzi.io/cluster: my-cluster, app: shop}, annotations: {$2}}"
+		}
+		refused() { if "$@" 2>refusal; then return 1; fi; grep topic-protected refusal; }
+		{ topic ledger 'sluice.dev/deletion-policy: protect'; topic clicks ''; topic stays ''; } | kubectl apply -n kafka -f -
+		kubectl wait kafkatopic -l app=shop -n kafka --for=condition=Ready --timeout=5m
+		refused kubectl delete kafkatopic ledger -n kafka
+		refused kubectl patch kafkatopic ledger -n kafka --type=merge -p '{"spec":{"config":{"retention.ms":7000}}}'
+		topic stays '' | refused kubectl apply -n kafka -f - --prune -l app=shop --prune-allowlist kafka.strimzi.io/v1/KafkaTopic`)
+	inKafka := func(want ...string) func(context.Context) error {
+		return func(ctx context.Context) error {
+			topics, err := c.admin.TopicPartitions(ctx, []string{"clicks", "ledger", "stays"})
+			if got := slices.Sorted(maps.Keys(topics)); err == nil && !slices.Equal(got, want) {
+				return fmt.Errorf("the topics in Kafka are %v, want %v", got, want)
+			}
+			return err
+		}
+	}
+	c.await(slow, inKafka("ledger", "stays"))
+	term.mustRun(`
+		kubectl annotate kafkatopic ledger -n kafka sluice.dev/deletion-policy-
+		kubectl delete kafkatopic ledger -n kafka`)
+	c.await(slow, inKafka("stays"))
 }
 
 const smallClusterTopic = "orders"

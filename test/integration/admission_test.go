@@ -75,6 +75,7 @@ func TestAdmissionThroughTheAPIServer(t *testing.T) {
 	namespace(t, in.Client, "kafka", nil)
 	for name, test := range map[string]func(*testing.T, *harness.Installation){
 		"cases":                            admissionCases,
+		"changes that delete records":      changesGetTheirVerdicts,
 		"dry runs are judged alike":        dryRunsAreJudgedAlike,
 		"fields of the CRD exist":          fieldsOfTheCRDExist,
 		"fields beside spec":               fieldsBesideSpecAreRefused,
@@ -98,6 +99,7 @@ func TestAdmissionWhileNoOperatorRuns(t *testing.T) {
 	in := installation(t, harness.ControlPlaneOptions{}, nil)
 	t.Run("only pods that lack a volume wait", func(t *testing.T) { onlyPodsThatLackAVolumeWait(t, in) })
 	t.Run("irrelevant requests pass", func(t *testing.T) { irrelevantRequestsPass(t, in) })
+	t.Run("only deletions of protected topics wait", func(t *testing.T) { onlyProtectedDeletionsWait(t, in) })
 	t.Run("users, connectors and bridges never wait", func(t *testing.T) { optionalKindsNeverWait(t, in) })
 }
 

@@ -139,7 +139,7 @@ func (r rights) lacks(i int, acl string) error {
 		return fmt.Errorf("topic %d says nothing: %+v", i, kt)
 	}
 	c := kt.Status.Conditions[0]
-	for _, part := range []string{"AUTHORIZATION_FAILED", "the operator's principal needs " + acl} {
+	for _, part := range []string{"AUTHORIZATION_FAILED", "the principal needs " + acl} {
 		if c.Status != "False" || c.Reason != apiv1.ReasonKafkaError || !strings.Contains(c.Message, part) {
 			return fmt.Errorf("topic %d says %+v, which lacks %q", i, c, part)
 		}

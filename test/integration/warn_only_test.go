@@ -19,6 +19,7 @@ func TestWarnOnly(t *testing.T) {
 	a.publish(t, 3)
 	owner := faultyTopic("live", "owner")
 	owner.Spec = apiv1.KafkaTopicSpec{TopicName: new("orders")}
+	owner.Annotations = map[string]string{apiv1.AnnotationDeletionPolicy: apiv1.DeletionPolicyProtect}
 	if err := a.Create(ctx, owner); err != nil {
 		t.Fatal(err)
 	}
@@ -42,6 +43,9 @@ func TestWarnOnly(t *testing.T) {
 		},
 		"a privileged pod": {
 			request: patch(`{"spec": {"template": {"kafkaContainer": {"securityContext": {"privileged": true}}}}}`), refused: "pool-pod-security",
+		},
+		"deleting a protected topic": {
+			request: func() error { return a.Delete(ctx, owner, client.DryRunAll) }, refused: "topic-protected-deletion",
 		},
 		"other disks":          {request: patch(`{"spec": {"storage": {"type": "persistent-claim", "size": "1Gi"}}}`), refused: "pool-storage-type-changed"},
 		"a misspelt field":     {request: patch(`{"spec": {"resource": {}}}`), refused: "field-unknown"},

@@ -49,17 +49,17 @@ webhooks:
     sideEffects: None
     timeoutSeconds: {{ has $resource $optional | ternary 2 5 }}
   {{- end }}
-  # Deleting a pool deletes its nodes and their data. Deletions by the garbage collector and
-  # the namespace controller must not wait for Sluice: they were validated when the owner was
-  # deleted.
-  - name: deletions.kafkanodepools.sluice.dev
+  # Deleting a pool or a topic deletes data. Deletions by the garbage collector and the namespace
+  # controller must not wait for Sluice, or the owner or namespace would never go away.
+  {{- range $resource := list "kafkanodepools" "kafkatopics" }}
+  - name: deletions.{{ $resource }}.sluice.dev
     admissionReviewVersions: [v1]
     clientConfig:
-      {{- include "sluice.webhookClientConfig" (dict "root" $ "path" "/validate-kafkanodepools") | nindent 6 }}
+      {{- include "sluice.webhookClientConfig" (dict "root" $ "path" (printf "/validate-%s" $resource)) | nindent 6 }}
     rules:
       - apiGroups: [kafka.strimzi.io]
         apiVersions: [v1]
-        resources: [kafkanodepools]
+        resources: [{{ $resource }}]
         operations: [DELETE]
         scope: Namespaced
     namespaceSelector: {{ toJson $namespaces }}
@@ -72,10 +72,19 @@ webhooks:
           "system:kube-controller-manager"])
       - name: is-not-being-deleted
         expression: oldObject == null || !has(oldObject.metadata.deletionTimestamp)
+      {{- if eq $resource "kafkatopics" }}
+      # Other topics can be deleted while Sluice is down.
+      - name: is-protected
+        expression: >-
+          oldObject != null &&
+          oldObject.metadata.?annotations[?"sluice.dev/deletion-policy"].orValue("").trim().lowerAscii() == "protect" &&
+          oldObject.metadata.?annotations[?"strimzi.io/managed"].orValue("").lowerAscii() != "false"
+      {{- end }}
     failurePolicy: Fail
     matchPolicy: Equivalent
     sideEffects: None
     timeoutSeconds: 5
+  {{- end }}
   # `kubectl scale` and autoscalers send a Scale, which does not have the labels of the pool.
   - name: scale.kafkanodepools.sluice.dev
     admissionReviewVersions: [v1]

@@ -82,7 +82,7 @@ func TestWarningReturnsWithItsCause(t *testing.T) {
 
 func TestReviewWithoutPermissionNamesIt(t *testing.T) {
 	e := newConnectedEnv(t)
-	e.kafka.BrokerOptionsErr = fmt.Errorf("describe the configuration of broker 0: %w (the operator's principal needs DESCRIBE_CONFIGS on the cluster)", fake.ErrClusterNotAuthorized)
+	e.kafka.BrokerOptionsErr = fmt.Errorf("describe the configuration of broker 0: %w (the principal needs DESCRIBE_CONFIGS on the cluster)", fake.ErrClusterNotAuthorized)
 	again := e.reviewing()
 	again()
 	events := e.TakeEvents()

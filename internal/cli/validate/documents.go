@@ -37,6 +37,8 @@ type content struct {
 	// unread has the name of the file for each template of which nothing can be checked.
 	unread        []string
 	kustomization *kustomization
+	// failed reports that the file could not be opened or read.
+	failed bool
 	// testStep reports that the file belongs to a test of kuttl or Chainsaw.
 	testStep bool
 	// objectCount is shared by the parts of a file. The items of lists that were not cut are added as they are parsed.
@@ -66,11 +68,12 @@ const batch = 1000
 func read(ctx context.Context, file File, namespace string, slim bool) (content, error) {
 	c := newContent()
 	if file.Skipped != nil {
-		c.messages = []Message{*file.Skipped}
+		c.messages, c.failed = []Message{*file.Skipped}, true
 		return c, nil
 	}
 	data, whole, err := file.load(maxFile)
 	if err != nil {
+		c.failed = true
 		return c, err
 	}
 	text := textfile.Plain(data)

@@ -10,7 +10,7 @@ import (
 // stages maps the words by which people name environments to one word for each.
 var stages = map[string]string{
 	"dev": "dev", "develop": "dev", "development": "dev", "local": "local", "sandbox": "sandbox",
-	"test": "test", "testing": "test", "qa": "qa", "uat": "uat",
+	"test": "test", "testing": "test", "qa": "qa", "uat": "uat", "acceptance": "uat",
 	"stg": "staging", "stage": "staging", "staging": "staging", "preprod": "preprod", "nonprod": "nonprod",
 	"prd": "prod", "prod": "prod", "production": "prod",
 }

@@ -27,6 +27,11 @@ type File struct {
 	Open func() (io.ReadCloser, error)
 	// Skipped says why something that was found in a folder is not read; nil if it is read.
 	Skipped *Message
+
+	// Successor is the path that an old file would have among the new files; empty if that is unknown.
+	Successor string
+	// OutOfScope reports that the new version of an old file, if there is one, is not among the files to read.
+	OutOfScope bool
 }
 
 // OneFile is a file that was given by name, whatever its ending.

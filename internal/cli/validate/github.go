@@ -19,6 +19,9 @@ var (
 func (r *Report) writeGitHub(w io.Writer) error {
 	for _, m := range r.Messages {
 		var properties []string
+		if m.removedFrom != "" { // the old file is not part of the pull request
+			m.File, m.Line = m.removedFrom, 0
+		}
 		if m.File != "" && m.File != Stdin {
 			properties = append(properties, "file="+gitHubProperty.Replace(plainPath(m.File)))
 			if m.Line > 0 {

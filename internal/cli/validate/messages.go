@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/sluice-kafka/sluice/internal/topic/loss"
 	"github.com/sluice-kafka/sluice/internal/validation/rule"
 	"github.com/sluice-kafka/sluice/internal/words"
 )
@@ -40,10 +41,23 @@ type Message struct {
 	Path string `json:"path,omitempty"`
 	// Text says why and what to write instead.
 	Text string `json:"message"`
+	// Loss has the figures of the text, if it is about deleted records and Kafka was asked.
+	Loss *loss.Figures `json:"loss,omitempty"`
 
 	// objectLine is where the object begins, which tells alternatives of one file
 	// apart.
 	objectLine int
+	// losses are the changes whose deleted records can be counted, and cluster is where they happen.
+	losses  []loss.Change
+	cluster string
+	// removedFrom is the path that the File of a removed manifest has among the new files.
+	removedFrom string
+}
+
+// addClause continues the text, before the name of the rule.
+func (m *Message) addClause(clause string) {
+	name := " [" + m.Rule + "]"
+	m.Text = strings.TrimSuffix(m.Text, name) + "; " + clause + name
 }
 
 // longestPath limits the path of a field, whose name may be very long.
@@ -111,7 +125,7 @@ func (m *manifest) message(f rule.Finding) Message {
 	return Message{
 		File: m.file, Line: m.doc.lineOf(m.prefix, at), Severity: severity,
 		Kind: m.kind, Namespace: m.namespace, Name: m.name,
-		Rule: f.Rule, Path: at, Text: f.Text(), objectLine: m.line(),
+		Rule: f.Rule, Path: at, Text: f.Text(), objectLine: m.line(), losses: f.Losses, cluster: m.clusterName(),
 	}
 }
 

@@ -19,6 +19,10 @@ func OwnRules() []rule.Description {
 			"Split the file, or skip it with `--exclude` if it contains no Strimzi resources."},
 		{Name: ruleType, Summary: "A value has the wrong type. For example, `partitions` must be a number without quotes, " +
 			"whereas an annotation value such as `false` needs quotes to be a string."},
+		{Name: ruleRemoved, Summary: "The manifest of a topic is removed or renamed. When a tool such as Argo CD or Flux prunes the resource, the " +
+			"topic is deleted. To keep the topic, first apply the annotation `strimzi.io/managed: \"false\"`. This is a warning, and the check needs `--old`."},
+		{Name: ruleKafkaUnread, Summary: "The cluster at `--bootstrap-server` could not be reached, or the user lacks a permission. The manifests " +
+			"were still checked, but warnings and figures that depend on the cluster may be missing. This is a warning."},
 		{Name: ruleMissing, Summary: "A templated volume refers to a Secret, ConfigMap or PVC that does not exist. The pod cannot start " +
 			"until you create the object or correct the name. This is a warning, and the check needs `--kube-context`."},
 	}

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/labels"
 
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/internal/cluster/facts"
@@ -45,7 +46,12 @@ func (l *lookup) Topics(_ context.Context, t *apiv1.KafkaTopic) (rule.Related, e
 	cluster, name := t.Labels[apiv1.LabelCluster], t.ClaimedName()
 	// Whether the cluster has an engine is not known here, so a change of replicas is allowed.
 	external := slices.Contains(l.external, cluster)
-	related := rule.Related{External: external, ReplicasEngine: external}
+	related := rule.Related{External: external, ReplicasEngine: external, Live: l.set.kafka.stateFor(l.from)}
+	if !external && (l.from.old != nil || related.Live != nil) {
+		if kafka := (&lookup{set: l.set, from: l.from}).find(key{apiv1.KindKafka, l.from.namespace, cluster}); kafka != nil && kafka.object != nil {
+			related.OldKafka, _ = kafka.old.(*apiv1.Kafka)
+		}
+	}
 	for _, similar := range l.set.topics[scoped(l.from.namespace, cluster, topic.MetricName(name))] {
 		if m := l.find(similar.key); m != nil {
 			// Kafka has accepted the names of existing topics.
@@ -58,6 +64,29 @@ func (l *lookup) Topics(_ context.Context, t *apiv1.KafkaTopic) (rule.Related, e
 		related.Topics = withoutDuplicates(t, related.Topics)
 	}
 	return related, nil
+}
+
+// AllTopics implements validation.Source. A topic stays protected in the change that lifts its protection.
+func (l *lookup) AllTopics(context.Context, *apiv1.Kafka) ([]apiv1.KafkaTopic, error) {
+	var topics []apiv1.KafkaTopic
+	for k, alternatives := range l.set.byKey {
+		if k.kind != apiv1.KindKafkaTopic || k.namespace != l.from.namespace {
+			continue
+		}
+		for _, m := range alternatives {
+			if m.clusterName() != l.from.name || (&lookup{set: l.set, from: m}).find(l.from.key) != l.from {
+				continue
+			}
+			t := *m.wholeTopic()
+			if old, _ := m.old.(*apiv1.KafkaTopic); old.Protected() {
+				t.Annotations = labels.Merge(t.Annotations, labels.Set{apiv1.AnnotationDeletionPolicy: apiv1.DeletionPolicyProtect})
+			}
+			topics = append(topics, t)
+			break
+		}
+	}
+	slices.SortFunc(topics, func(a, b apiv1.KafkaTopic) int { return strings.Compare(a.Name, b.Name) })
+	return topics, nil
 }
 
 // HasTemplate implements validation.Source. Files alone do not prove that there is no
@@ -88,7 +117,9 @@ func (l *lookup) PoolsWithPodNames(_ context.Context, p *apiv1.KafkaNodePool) ([
 func (l *lookup) Cluster(_ context.Context, _, name string, _ *apiv1.Kafka) (rule.Related, error) {
 	at := key{apiv1.KindKafka, l.from.namespace, name}
 	if at == l.from.key {
-		return l.cluster(at, l.from), nil
+		n := l.cluster(at, l.from)
+		n.Live = l.set.kafka.stateFor(l.from)
+		return n, nil
 	}
 	kafka := l.find(at)
 	switch {
@@ -189,6 +220,8 @@ type set struct {
 	unreadablePools map[string][]*manifest
 	// templates for rebalances, by namespace.
 	templates map[string][]*manifest
+	// kafka is nil unless topics are compared with a running cluster.
+	kafka *liveKafka
 }
 
 // newSet returns the set in which the validated manifests find those that are visible to others. The search

@@ -3,7 +3,6 @@ package validate
 import (
 	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/sluice-kafka/sluice/internal/words"
 )
@@ -37,8 +36,6 @@ func withoutRepetitions(messages []Message) []Message {
 	if len(others) > words.Few {
 		where += "; -o json lists all"
 	}
-	const name = " [" + ruleEphemeral + "]"
-	kept[first].Text = fmt.Sprintf("%s; this also applies to %s (%s)%s",
-		strings.TrimSuffix(kept[first].Text, name), words.Count(len(others), "other pool"), where, name)
+	kept[first].addClause(fmt.Sprintf("this also applies to %s (%s)", words.Count(len(others), "other pool"), where))
 	return kept
 }

@@ -26,6 +26,8 @@ type Request struct {
 	Namespace string
 	// Cluster is the live one; nil where nothing is known of one.
 	Cluster Cluster
+	// Kafka is the running cluster to compare topics with; nil if there is none.
+	Kafka *Kafka
 	// Rules are the operator's choices.
 	Rules rule.Options
 	// ExternalClusters are the names of the clusters that have no Kafka resource.
@@ -47,13 +49,13 @@ type Progress interface {
 // read; the report then covers the rest, and is nil only where nothing could be
 // validated.
 func Run(ctx context.Context, req Request) (*Report, error) {
-	files := distinct(req.Files)
+	files, oldFiles := distinct(req.Files), distinct(req.Old)
 	if req.Progress != nil {
 		req.Progress.Start(2 * len(files))
 	}
 	// The schema of a cluster is compared with whole objects.
 	contents, unread := readAll(ctx, files, req, req.Cluster == nil)
-	olds, oldUnread := readAll(ctx, distinct(req.Old), Request{Namespace: req.Namespace}, false)
+	olds, oldUnread := readAll(ctx, oldFiles, Request{Namespace: req.Namespace}, false)
 	if err := cmp.Or(interrupted(ctx), oldUnread); err != nil {
 		return nil, err
 	}
@@ -89,7 +91,12 @@ func Run(ctx context.Context, req Request) (*Report, error) {
 		return nil, err
 	}
 	s := newSet(manifests, forOthers(manifests), live)
-	report.Messages = append(report.Messages, validateAll(ctx, contents, s, req)...)
+	removed := findRemovals(version{oldFiles, olds}, version{files, contents})
+	if s.kafka, notes, err = readKafka(ctx, req, slices.Concat(manifests, removed.manifests())); err != nil {
+		return nil, err
+	}
+	report.Messages = slices.Concat(report.Messages, notes, validateAll(ctx, contents, s, req), removed.messages(s, req))
+	s.kafka.addFigures(ctx, report.Messages)
 	if err := interrupted(ctx); err != nil {
 		return nil, err
 	}
@@ -99,7 +106,7 @@ func Run(ctx context.Context, req Request) (*Report, error) {
 	for _, m := range manifests {
 		report.Objects = append(report.Objects, m.asObject())
 	}
-	report.sort(files)
+	report.sort(slices.Concat(oldFiles, files))
 	return report, errors.Join(unread, err)
 }
 

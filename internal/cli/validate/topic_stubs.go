@@ -58,21 +58,32 @@ func (m *manifest) whole() metav1.Object {
 	if !m.stub.kept {
 		return m.object
 	}
-	raw := m.stub.raw
-	if raw == nil {
-		raw = simpleJSON(m.doc.text)
-	}
-	t := &apiv1.KafkaTopic{}
-	_ = decode.Object(raw, t) // as before the stub was made
 	if m.stub.faulty {
 		m.unknown.object = &unstructured.Unstructured{}
-		_ = utiljson.Unmarshal(raw, &m.unknown.object.Object)
+		_ = utiljson.Unmarshal(m.stubJSON(), &m.unknown.object.Object)
 	}
+	return m.wholeTopic()
+}
+
+// wholeTopic returns a topic with all its fields. It changes nothing, so the checks of other objects can call it.
+func (m *manifest) wholeTopic() *apiv1.KafkaTopic {
+	if !m.stub.kept {
+		return m.object.(*apiv1.KafkaTopic)
+	}
+	t := &apiv1.KafkaTopic{}
+	_ = decode.Object(m.stubJSON(), t) // as before the stub was made
 	t.Namespace = m.namespace
 	if m.old != nil {
 		keepObserved(t, m.old)
 	}
 	return t
+}
+
+func (m *manifest) stubJSON() []byte {
+	if m.stub.raw != nil {
+		return m.stub.raw
+	}
+	return simpleJSON(m.doc.text)
 }
 
 // release drops what whole has restored.

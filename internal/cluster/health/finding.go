@@ -1,7 +1,6 @@
 package health
 
 import (
-	"errors"
 	"fmt"
 	"strings"
 
@@ -110,11 +109,7 @@ func withCause(message string, cause error) string {
 	if cause == nil {
 		return message
 	}
-	var request interface{ Explanation() error }
-	if errors.As(cause, &request) {
-		cause = request.Explanation() // in place of a chain of wrapped errors
-	}
-	return message + ": " + strings.TrimSuffix(cause.Error(), ".")
+	return message + ": " + strings.TrimSuffix(observed.Reason(cause), ".")
 }
 
 // Disk is a log directory of a broker.

@@ -12,16 +12,16 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
-// Choice is an annotation with two possible values.
+// Choice is an annotation with a few possible values.
 type Choice struct {
 	Annotation string
-	Values     [2]string
+	Values     []string
 	// Otherwise says what happens with any other value.
 	Otherwise string
 }
 
 // TrueOrFalse are the values of boolean annotations.
-var TrueOrFalse = [2]string{"true", "false"}
+var TrueOrFalse = []string{"true", "false"}
 
 // CheckChoices warns of annotations with other than the possible values. equal
 // compares two values.
@@ -29,12 +29,16 @@ func CheckChoices(annotations map[string]string, choices []Choice, equal func(a,
 	var found []Finding
 	for _, c := range choices {
 		value, exists := annotations[c.Annotation]
-		if !exists || equal(value, c.Values[0]) || equal(value, c.Values[1]) {
+		if !exists || slices.ContainsFunc(c.Values, func(v string) bool { return equal(value, v) }) {
 			continue
+		}
+		quoted := make([]string, len(c.Values))
+		for i, v := range c.Values {
+			quoted[i] = words.Quote(v)
 		}
 		found = append(found, Finding{
 			Path: AnnotationPath(c.Annotation), Element: c.Annotation, Value: cmp.Or(value, `""`),
-			Message: fmt.Sprintf("must be %q or %q; with %s %s", c.Values[0], c.Values[1], words.Quote(value), c.Otherwise),
+			Message: fmt.Sprintf("must be %s; with %s %s", words.OneOf(quoted), words.Quote(value), c.Otherwise),
 		})
 	}
 	return found

@@ -3,6 +3,7 @@ package rule
 import (
 	"k8s.io/apimachinery/pkg/util/validation/field"
 
+	"github.com/sluice-kafka/sluice/internal/topic/loss"
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
@@ -38,6 +39,8 @@ type Finding struct {
 	// Joining marks a rule that needs another object, which may arrive later:
 	// the webhook warns unless that object is settled.
 	Joining bool
+	// Losses are the changes that the finding is about, so that the deleted records can be counted.
+	Losses []loss.Change
 }
 
 // OnlyWarn makes refusals warnings.

@@ -1,9 +1,13 @@
 package rule
 
 import (
+	"k8s.io/utils/ptr"
+
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/internal/cluster/facts"
 	"github.com/sluice-kafka/sluice/internal/cluster/nodepool"
+	"github.com/sluice-kafka/sluice/internal/kafka/observed"
+	"github.com/sluice-kafka/sluice/internal/topic/effective"
 	"github.com/sluice-kafka/sluice/internal/topic/topicplan"
 )
 
@@ -12,6 +16,10 @@ import (
 type Related struct {
 	// Kafka that a topic or a node pool belongs to; nil if it is unknown.
 	Kafka *apiv1.Kafka
+	// OldKafka is the version of Kafka before the change, if both are applied together with a topic.
+	OldKafka *apiv1.Kafka
+	// Live is the state of the topics in Kafka. Only `sluice validate --bootstrap-server` has it.
+	Live *Live
 	// Connect is the cluster that a connector belongs to; nil if it is unknown.
 	Connect *apiv1.KafkaConnect
 	// External reports that a topic belongs to a Kafka cluster outside of Kubernetes,
@@ -27,6 +35,8 @@ type Related struct {
 	// Topics of the same Kafka that have the name of the validated topic, or one that
 	// Kafka's metrics cannot distinguish from it. The validated one may be among them.
 	Topics []apiv1.KafkaTopic
+	// AllTopics are those of a validated Kafka, if it changes a default that decides which records are deleted.
+	AllTopics []apiv1.KafkaTopic
 
 	// Pools of the same Kafka, in any order. The validated pool may be among them, as it
 	// is stored.
@@ -48,6 +58,30 @@ type Related struct {
 	// Templates has, for the names of KafkaRebalances that a Kafka uses as templates,
 	// whether they exist. A name that is absent is unknown.
 	Templates map[string]bool
+}
+
+// Live is what a running Kafka reports about its topics.
+type Live struct {
+	// Defaults are what topics inherit.
+	Defaults effective.Values
+	// Configs and Partitions are by topic. They lack the topics that could not be read.
+	Configs    map[string]observed.TopicConfigs
+	Partitions map[string]int64
+	// KnowsOld reports that a resource without an old version is new.
+	KnowsOld bool
+}
+
+// TopicCluster returns what the effective configs of a topic depend on.
+func (r *Related) TopicCluster(opts Options) effective.Cluster {
+	c := effective.Cluster{Defaults: effective.DefaultsOf(r.Kafka), Operator: effective.OperatorOf(r.Kafka), Alterable: ptr.Deref(r.Alterable, opts.Alterable)}
+	switch {
+	case r.External:
+		c.Operator = effective.Sluice
+	case r.Kafka == nil && r.Live != nil:
+		// The running cluster stands in for the Kafka resource, which admission would have.
+		c.Defaults = r.Live.Defaults
+	}
+	return c
 }
 
 // Brokers returns the IDs of the brokers of the cluster; nil if they are unknown.

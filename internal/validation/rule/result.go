@@ -37,6 +37,14 @@ func NewResult(found []Finding) Result {
 	return r
 }
 
+// With adds findings.
+func (r Result) With(found []Finding) Result {
+	if len(found) == 0 {
+		return r
+	}
+	return NewResult(slices.Concat(r.Refusals, r.Warnings, found))
+}
+
 // WithSchemaFindings adds findings about fields that do not exist, which are Forbidden, and about what else the schema
 // does not allow, unless another rule explains them better.
 func (r Result) WithSchemaFindings(found []Finding) Result {

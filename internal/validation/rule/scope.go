@@ -26,6 +26,6 @@ const (
 	NeedsOldObject
 	// NeedsState is for a rule that reads a status, Related.Observed or Options.NoCertificates.
 	NeedsState
-	// NeedsDeletion is for a rule about a deletion, which files cannot express.
+	// NeedsDeletion is for a rule about a deletion.
 	NeedsDeletion
 )

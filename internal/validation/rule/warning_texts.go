@@ -1,7 +1,9 @@
 package rule
 
 import (
+	"cmp"
 	"fmt"
+	"slices"
 	"strings"
 	"unicode/utf8"
 
@@ -22,9 +24,13 @@ const (
 // says how many and at which paths.
 func (r Result) WarningTexts() []string {
 	var texts []string
-	for i, f := range r.Warnings {
-		if i == maxWarnings-1 && len(r.Warnings) > maxWarnings {
-			return append(texts, moreWarnings(r.Warnings[i:]))
+	warnings := r.Warnings
+	if len(warnings) > maxWarnings { // those about deleted records must be among the ten
+		warnings = slices.SortedStableFunc(slices.Values(warnings), func(a, b Finding) int { return cmp.Compare(len(b.Losses), len(a.Losses)) })
+	}
+	for i, f := range warnings {
+		if i == maxWarnings-1 && len(warnings) > maxWarnings {
+			return append(texts, moreWarnings(warnings[i:]))
 		}
 		texts = append(texts, f.warning())
 	}

@@ -12,7 +12,10 @@ import (
 var topicChoices = []rule.Choice{
 	{Annotation: apiv1.AnnotationManaged, Values: rule.TrueOrFalse, Otherwise: "the topic is managed, and deleted with this resource"},
 	pause.Choice,
-	{Annotation: apiv1.AnnotationDeletionPolicy, Values: [2]string{apiv1.DeletionPolicyRetain, apiv1.DeletionPolicyDelete}, Otherwise: "the topic is kept when this resource is deleted"},
+	{
+		Annotation: apiv1.AnnotationDeletionPolicy, Values: []string{apiv1.DeletionPolicyProtect, apiv1.DeletionPolicyRetain, apiv1.DeletionPolicyDelete},
+		Otherwise: "the topic is not protected, but Sluice keeps it when this resource is deleted",
+	},
 }
 
 var annotationValue = rule.Rule[input]{

@@ -5,6 +5,8 @@ import (
 	"slices"
 	"strings"
 
+	"k8s.io/utils/ptr"
+
 	"github.com/sluice-kafka/sluice/internal/validation/rule"
 	"github.com/sluice-kafka/sluice/internal/words"
 )
@@ -22,10 +24,17 @@ var nameIllegal = rule.Rule[input]{
 // checkNameIllegal follows Topic.validate in Kafka's clients
 // (org/apache/kafka/common/internals/Topic.java).
 func checkNameIllegal(in input) []rule.Finding {
-	name, why := in.topic.EffectiveName(), ""
-	if given := in.topic.Spec.TopicName; given != nil {
-		name = *given
+	name := ptr.Deref(in.topic.Spec.TopicName, in.topic.Name)
+	if why := nameFault(name); why != "" {
+		return []rule.Finding{{Severity: rule.Refuse, Path: in.namePath(), Value: name, Message: why}}
 	}
+	return nil
+}
+
+// LegalName reports whether a topic can have this name.
+func LegalName(name string) bool { return nameFault(name) == "" }
+
+func nameFault(name string) (why string) {
 	switch {
 	case name == "":
 		why = "must not be empty: set a name, or leave topicName out to use metadata.name"
@@ -36,11 +45,11 @@ func checkNameIllegal(in input) []rule.Finding {
 	default:
 		i := slices.IndexFunc([]byte(name), func(c byte) bool { return !legalInTopicName(c) })
 		if i < 0 {
-			return nil
+			return ""
 		}
 		why = fmt.Sprintf("must have only letters, digits, '.', '_' and '-': replace %q", firstRune(name[i:]))
 	}
-	return []rule.Finding{{Severity: rule.Refuse, Path: in.namePath(), Value: name, Message: why}}
+	return why
 }
 
 func legalInTopicName(c byte) bool {

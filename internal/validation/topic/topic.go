@@ -3,6 +3,7 @@ package topic
 
 import (
 	"embed"
+	"slices"
 
 	"k8s.io/apimachinery/pkg/util/validation/field"
 
@@ -55,7 +56,7 @@ var rules = []rule.Rule[input]{
 }
 
 // Validate returns the findings for a topic; old is nil on creation. If the topic is not
-// managed, all of them are warnings.
+// managed, only its protection refuses anything.
 func Validate(topic, old *apiv1.KafkaTopic, related rule.Related, opts rule.Options) rule.Result {
 	return rule.Changes(topic, old, old != nil, func(topic, old *apiv1.KafkaTopic) []rule.Finding {
 		found := rule.Run(rules, newInput(topic, old, related, opts))
@@ -63,19 +64,23 @@ func Validate(topic, old *apiv1.KafkaTopic, related rule.Related, opts rule.Opti
 			rule.OnlyWarn(found)
 		}
 		return found
-	})
+	}).With(checkIrreversible(input{topic: topic, old: old, related: related, opts: opts}))
 }
 
 //go:embed examples
 var examples embed.FS
 
 // Rules describes the rules of this package.
-func Rules() []rule.Description { return rule.Describe(rules, examples, apiv1.KindKafkaTopic) }
+func Rules() []rule.Description {
+	const kind = apiv1.KindKafkaTopic
+	return slices.Concat(rule.Describe(rules, examples, kind), rule.Describe(irreversibleRules, examples, kind), rule.Describe(deletionRules, examples, kind))
+}
 
 // NeedsKafka reports whether a topic is validated differently where its Kafka is
 // known, so that nobody looks it up in vain.
 func NeedsKafka(topic, old *apiv1.KafkaTopic) bool {
-	return len(topic.Spec.Config) > 0 || changesReplicas(topic, old) || NeedsPools(topic, old)
+	mayReset := old != nil && len(old.Spec.Config)+len(old.Annotations) > 0
+	return len(topic.Spec.Config) > 0 || mayReset || changesReplicas(topic, old) || NeedsPools(topic, old)
 }
 
 // NeedsPools reports the same for the node pools of its Kafka.

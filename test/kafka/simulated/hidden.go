@@ -68,7 +68,7 @@ func Denied(permission string) error {
 	if strings.Contains(permission, "group") {
 		code = kerr.GroupAuthorizationFailed
 	}
-	return fmt.Errorf("%w (the operator's principal needs %s)", kafkaError(code, "Authorization failed"), permission)
+	return fmt.Errorf("%w (the principal needs %s)", kafkaError(code, "Authorization failed"), permission)
 }
 
 // Forbidden is the error of the client for a change that a policy of the cluster refuses.

@@ -1,0 +1,162 @@
+package main
+
+import (
+	"encoding/json"
+	"errors"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/sluice-kafka/sluice/internal/cli/validate"
+	"github.com/sluice-kafka/sluice/test/cases"
+)
+
+// inFolder writes files into a new working directory.
+func inFolder(t *testing.T, files map[string]string) {
+	t.Helper()
+	t.Chdir(t.TempDir())
+	for name, text := range files {
+		if err := errors.Join(os.MkdirAll(filepath.Dir(name), 0o700), os.WriteFile(name, []byte(text), 0o600)); err != nil {
+			t.Fatal(err)
+		}
+	}
+}
+
+func validateJSON(t *testing.T, stdin, args string) (messages []validate.Message, code int) {
+	t.Helper()
+	out, errOut, code := run(t, stdin, strings.Fields("validate -o json "+args)...)
+	var report struct{ Messages []validate.Message }
+	if err := json.Unmarshal([]byte(out), &report); err != nil {
+		t.Fatalf("exit code %d: %s%s", code, out, errOut)
+	}
+	for _, m := range report.Messages {
+		t.Log(m)
+	}
+	return report.Messages, code
+}
+
+func TestChangesInFilesGetTheirVerdicts(t *testing.T) {
+	all, err := cases.Changes()
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, c := range all {
+		t.Run(c.Name, func(t *testing.T) {
+			before, after := c.Manifests()
+			inFolder(t, map[string]string{"old.yaml": strings.Join(before, "\n---\n"), "new.yaml": strings.Join(after, "\n---\n")})
+			messages, code := validateJSON(t, "", "-f new.yaml --old old.yaml --strict-config")
+			got := map[validate.Severity][]string{}
+			for _, m := range messages {
+				got[m.Severity] = append(got[m.Severity], m.Rule)
+			}
+			if !slices.Equal(got[validate.Error], c.Errors) || !slices.Equal(got[validate.Warning], c.Warnings) || code != min(len(c.Errors), 1) {
+				t.Errorf("got %v and exit code %d, want the errors %v and the warnings %v", got, code, c.Errors, c.Warnings)
+			}
+		})
+	}
+}
+
+func TestATopicAndItsKafkaChangeTogether(t *testing.T) {
+	const protect = "sluice.dev/deletion-policy: protect"
+	for name, tc := range map[string]struct{ oldKafka, kafka, oldTopic, topic, want string }{
+		"the topic is pinned below the old default": {"", "log.retention.hours: 1", "", "retention.ms: 86400000", "kafka-default-deletes-records topic-retention-shorter"},
+		"the topic's value becomes the default":     {"", "log.retention.hours: 720", "retention.ms: 2592000000", "", ""},
+		"protection is lifted in the same change":   {"", "log.retention.hours: 1", protect, "", "topic-protected-change"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			inFolder(t, map[string]string{
+				"old/k.yaml": cases.Short(tc.oldKafka).Kafka(), "old/t.yaml": cases.Short(tc.oldTopic).Topic("a"),
+				"new/k.yaml": cases.Short(tc.kafka).Kafka(), "new/t.yaml": cases.Short(tc.topic).Topic("a"),
+			})
+			messages, _ := validateJSON(t, "", "-f new --old old")
+			if !slices.EqualFunc(messages, strings.Fields(tc.want), func(m validate.Message, rule string) bool { return m.Rule == rule }) {
+				t.Errorf("want %q", tc.want)
+			}
+		})
+	}
+}
+
+func TestOnlyRemovedManifestsAreReportedAsRemoved(t *testing.T) {
+	type files = map[string]string
+	topic := func(name, fields string) string { return cases.Short(fields).Topic(name) }
+	a, b := topic("a", ""), topic("b", "")
+	in := func(namespace string) string {
+		return strings.Replace(b, `"name"`, `"namespace": "`+namespace+`", "name"`, 1)
+	}
+	const (
+		whole    = "-R -f topics --old .old/topics"
+		template = "{{- range .Values.topics }}\napiVersion: kafka.strimzi.io/v1\nkind: KafkaTopic\nmetadata:\n  name: {{ .name }}\n{{- end }}\n"
+	)
+	both, teams := files{"a.yaml": a, "b.yaml": b}, files{"x/a.yaml": a, "y/b.yaml": b}
+	strimzi, retained := cases.Short("entityOperator: {topicOperator: {}}").Kafka(), topic("b", "sluice.dev/deletion-policy: retain")
+	for name, tc := range map[string]struct {
+		old, now      files
+		args, removed string
+	}{
+		"a file":                            {both, files{"a.yaml": a}, whole, "b"},
+		"a document":                        {files{"all.yaml": a + "\n---\n" + b}, files{"all.yaml": a}, whole, "b"},
+		"commented out":                     {both, files{"a.yaml": a, "b.yaml": "# " + b}, whole, "b"},
+		"the last file":                     {files{"b.yaml": b}, files{"README.md": ""}, whole, "b"},
+		"a folder":                          {teams, files{"x/a.yaml": a}, whole, "b"},
+		"the whole repository is checked":   {teams, files{"x/a.yaml": a}, "-R -f . --old .old", "b"},
+		"more is checked than is old":       {teams, files{"x/a.yaml": a}, "-R -f . --old .old/topics", "b"},
+		"renamed":                           {files{"b.yaml": b}, files{"b.yaml": a}, whole, "b"},
+		"renamed with the same topic":       {files{"b.yaml": b}, files{"b.yaml": topic("c", "topicName: b")}, whole, "b"},
+		"a second claimant":                 {files{"a.yaml": a, "c.yaml": topic("c", "topicName: a")}, files{"a.yaml": a}, whole, ""},
+		"moved":                             {both, teams, whole, ""},
+		"moved to a renamed environment":    {files{"overlays/x/b.yaml": b}, files{"overlays/y/b.yaml": b}, whole, ""},
+		"from one of two environments":      {files{"dev/b.yaml": b, "prod/b.yaml": b}, files{"dev/b.yaml": b}, whole, "b"},
+		"one of two copies":                 {files{"x/b.yaml": b, "y/b.yaml": b}, files{"x/b.yaml": b}, whole, ""},
+		"a name that Kubernetes rejects":    {files{"b.yaml": topic("b_1", "")}, files{"b.yaml": b}, whole, ""},
+		"to another namespace":              {files{"b.yaml": in("x")}, files{"b.yaml": in("y")}, whole, "b"},
+		"the namespace is left open":        {files{"b.yaml": in("x")}, files{"b.yaml": b}, whole, ""},
+		"excluded by its new path":          {teams, teams, whole + " --exclude topics/y/", ""},
+		"excluded and deleted":              {teams, files{"x/a.yaml": a}, whole + " --exclude topics/y/", ""},
+		"outside of the named file":         {both, both, "-f topics/a.yaml --old .old/topics", ""},
+		"outside of the named folder":       {teams, files{"x/a.yaml": a}, "-R -f topics/x --old .old/topics", ""},
+		"outside of a new folder":           {both, files{"a.yaml": a, "b.yaml": b, "z/c.yaml": topic("c", "")}, "-R -f topics/z --old .old", ""},
+		"inside of the named folder":        {files{"x/a.yaml": a, "x/b.yaml": b, "c.yaml": topic("c", "")}, files{"x/a.yaml": a}, "-R -f topics/x --old .old/topics", "b"},
+		"in an old folder beside the named": {teams, teams, "-f topics/x --old .old/topics/x --old .old/topics/y", ""},
+		"a named old file that is gone":     {both, files{"a.yaml": a}, "-f topics/a.yaml --old .old/topics/a.yaml --old .old/topics/b.yaml", "b"},
+		"a named old file that stays":       {both, both, "-f topics/a.yaml --old .old/topics/a.yaml --old .old/topics/b.yaml", ""},
+		"from rendered manifests":           {files{"all.yaml": a + "\n---\n" + b}, nil, "-f - --old .old/topics/all.yaml", "b"},
+		"turned into a template":            {both, files{"a.yaml": a, "b.yaml": template}, whole, ""},
+		"moved into a new template":         {both, files{"a.yaml": a, "chart/all.yaml": template}, whole, ""},
+		"turned into a Jinja file":          {both, files{"a.yaml": a, "b.yaml.j2": b}, whole, ""},
+		"beside an old template":            {files{"b.yaml": b, "t.yaml": template}, files{"t.yaml": template}, whole, "b"},
+		"a template is deleted":             {files{"a.yaml": a, "t.yaml": template}, files{"a.yaml": a}, whole, ""},
+		"broken":                            {both, files{"a.yaml": a, "b.yaml": b[:len(b)-1]}, whole, ""},
+		"exempt from pruning":               {files{"b.yaml": topic("b", "argocd.argoproj.io/sync-options: Prune=false")}, files{"a.yaml": a}, whole, ""},
+		"retained, which Strimzi ignores":   {files{"k.yaml": strimzi, "b.yaml": retained}, files{"k.yaml": strimzi}, whole, "b"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			all := files{}
+			for folder, version := range map[string]files{".old/topics/": tc.old, "topics/": tc.now} {
+				for name, text := range version {
+					all[folder+name] = text
+				}
+			}
+			inFolder(t, all)
+			messages, _ := validateJSON(t, a, tc.args)
+			removed := ""
+			for _, m := range messages {
+				if m.Rule == "topic-removed" && m.Severity == validate.Warning {
+					removed += m.Name
+				}
+			}
+			if removed != tc.removed {
+				t.Errorf("reported as removed: %q, want %q", removed, tc.removed)
+			}
+		})
+	}
+}
+
+func TestGitHubAnnotatesTheRemovedFileOfThePullRequest(t *testing.T) {
+	inFolder(t, map[string]string{".old/topics/b.yaml": cases.Short("").Topic("b"), "topics/a.yaml": cases.Short("").Topic("a")})
+	out, _, code := run(t, "", strings.Fields("validate -o github -f topics --old .old/topics")...)
+	if code != 0 || !strings.HasPrefix(out, "::warning file=topics/b.yaml,title=") {
+		t.Errorf("exit code %d: %s", code, out)
+	}
+}

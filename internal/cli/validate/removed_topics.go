@@ -1,0 +1,233 @@
+package validate
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+
+	"k8s.io/apimachinery/pkg/util/validation/field"
+
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
+	"github.com/sluice-kafka/sluice/internal/topic/effective"
+	"github.com/sluice-kafka/sluice/internal/topic/loss"
+	"github.com/sluice-kafka/sluice/internal/topic/topicplan"
+	"github.com/sluice-kafka/sluice/internal/validation"
+	"github.com/sluice-kafka/sluice/internal/validation/rule"
+	"github.com/sluice-kafka/sluice/internal/words"
+)
+
+const ruleRemoved = "topic-removed"
+
+// version is the old or the new files, with what each holds.
+type version struct {
+	files    []File
+	contents []content
+}
+
+// removal is the manifest of a topic that only the old files have.
+type removal struct {
+	*manifest
+	topic *apiv1.KafkaTopic
+	// successor is the path of its file among the new ones, if that is known.
+	successor string
+}
+
+// removals compares the topics in the old files with those in the new ones. Paths are those among the new files.
+type removals struct {
+	places places
+	// byName and byTopic have the new manifests of topics, by the name of the resource and by the name in Kafka.
+	byName, byTopic map[string][]*manifest
+	// existed has the path and the name of each old manifest.
+	existed map[string]bool
+	// unclear are the files that may hold topics which could not be read; true for those that became so with this change.
+	unclear map[string]bool
+	// found are the removed manifests. unsure are the names of those that may only not have been read.
+	found  []removal
+	unsure []string
+}
+
+func findRemovals(old, current version) *removals {
+	r := &removals{byName: map[string][]*manifest{}, byTopic: map[string][]*manifest{}, existed: map[string]bool{}, unclear: map[string]bool{}}
+	if len(old.files) == 0 {
+		return r
+	}
+	paths := r.addCurrent(current)
+	pathOf := func(f File) string {
+		if f.Successor != "" {
+			return f.Successor
+		}
+		return cmp.Or(paths[f.Relative], f.Relative)
+	}
+	for i, c := range old.contents {
+		path := pathOf(old.files[i])
+		if r.unclear[path] && c.hidesTopics() {
+			r.unclear[path] = false
+		}
+		for _, m := range c.manifests {
+			r.existed[scoped(m.kind, m.name, path)] = true
+		}
+	}
+	for i, c := range old.contents {
+		path := pathOf(old.files[i])
+		for _, m := range c.manifests {
+			switch t, ok := m.object.(*apiv1.KafkaTopic); {
+			case !ok || !m.definesTopic() || r.remains(m, path):
+			case old.files[i].OutOfScope || r.mayHide(path) || r.hasCopy(m, path):
+				r.unsure = append(r.unsure, m.name)
+			default:
+				r.found = append(r.found, removal{m, t, path})
+			}
+		}
+	}
+	return r
+}
+
+// addCurrent indexes the new files, and returns their paths by their relative names.
+func (r *removals) addCurrent(current version) map[string]string {
+	paths := map[string]string{}
+	var all []*manifest
+	for i, c := range current.contents {
+		f := current.files[i]
+		if paths[f.Relative] = f.Name; c.hidesTopics() {
+			r.unclear[f.Name] = true
+		}
+		all = append(all, c.manifests...)
+	}
+	for _, m := range all {
+		if m.kind != apiv1.KindKafkaTopic || m.gaps.patch || m.gaps.assertion {
+			continue
+		}
+		r.byName[m.name] = append(r.byName[m.name], m)
+		if t, ok := m.object.(*apiv1.KafkaTopic); ok && t.Managed() {
+			r.byTopic[t.EffectiveName()] = append(r.byTopic[t.EffectiveName()], m)
+		}
+	}
+	r.places = newPlaces(all, func(m *manifest) string { return m.file })
+	return paths
+}
+
+// hidesTopics reports whether a file may define topics whose names are unknown.
+func (c content) hidesTopics() bool {
+	return c.failed || len(c.unread) > 0 ||
+		slices.ContainsFunc(c.messages, func(m Message) bool { return m.Severity == Error }) ||
+		slices.ContainsFunc(c.manifests, func(m *manifest) bool {
+			return validation.NewObject(m.kind) == nil || m.kind == apiv1.KindKafkaTopic && (m.name == "" || m.gaps.hasPlaceholderAt("metadata.name"))
+		})
+}
+
+// definesTopic reports whether applying a manifest surely creates a resource with its name and annotations.
+func (m *manifest) definesTopic() bool {
+	rejected := slices.ContainsFunc(m.faults, func(f rule.Finding) bool { return f.Rule == ruleMetadata && f.Path.String() == "metadata.name" })
+	return !rejected && !m.partial() && !m.doc.template && !slices.ContainsFunc(m.gaps.placeholders, func(p placeholder) bool {
+		return p.at == "metadata.name" || p.at == "spec.topicName" || m.gaps.vague && within(p.at, "metadata.annotations")
+	})
+}
+
+// remains reports whether the resource of an old manifest is still defined, in its file or in one that it has moved to.
+func (r *removals) remains(old *manifest, path string) bool {
+	return slices.ContainsFunc(r.byName[old.name], func(m *manifest) bool {
+		return sameNamespace(old, m) && (m.file == path || !r.existedBefore(m))
+	})
+}
+
+// hasCopy reports whether another file has always defined the resource too, and is not clearly for another environment.
+func (r *removals) hasCopy(old *manifest, path string) bool {
+	return slices.ContainsFunc(r.byName[old.name], func(m *manifest) bool { return sameNamespace(old, m) && r.together(path, m.file) })
+}
+
+func (r *removals) existedBefore(m *manifest) bool { return r.existed[scoped(m.kind, m.name, m.file)] }
+
+func (r *removals) together(a, b string) bool { return !r.places.file(a).apart(r.places.file(b)) }
+
+// sameNamespace assumes that a namespace which a manifest leaves open is that of the other.
+func sameNamespace(a, b *manifest) bool {
+	open := func(m *manifest) bool { return m.namespace == "" || m.gaps.hasPlaceholderAt("metadata.namespace") }
+	return a.namespace == b.namespace || open(a) || open(b)
+}
+
+// mayHide reports whether a manifest at a path may now be in a file that could not be read.
+func (r *removals) mayHide(path string) bool {
+	for file, isNew := range r.unclear {
+		if file == path || isNew && r.together(path, file) {
+			return true
+		}
+	}
+	return false
+}
+
+func (r *removals) manifests() []*manifest {
+	all := make([]*manifest, len(r.found))
+	for i, removed := range r.found {
+		all[i] = removed.manifest
+	}
+	return all
+}
+
+func (r *removals) messages(s *set, req Request) []Message {
+	var messages []Message
+	for _, removed := range r.found {
+		for _, m := range removed.messages(r.check(removed, s, req)) {
+			m.removedFrom = removed.successor
+			messages = append(messages, m)
+		}
+	}
+	if len(r.unsure) > 0 {
+		messages = append(messages, Message{Severity: Note, Text: fmt.Sprintf(
+			"cannot tell whether this change removes the %s: a definition may remain in a template, in a file that was not read, or in a second copy",
+			words.Named("KafkaTopic", r.unsure, words.Few))})
+	}
+	return messages
+}
+
+func (r *removals) check(removed removal, s *set, req Request) []rule.Finding {
+	t := removed.topic
+	if !t.Managed() || exemptFromPruning(t) {
+		return nil
+	}
+	if refusals := validation.ValidateDeletion(t, rule.Related{}).Refusals; len(refusals) > 0 {
+		refusals[0].Message = "the manifest is removed, but " + refusals[0].Message
+		return refusals
+	}
+	what, advice := "is removed", ""
+	for _, other := range r.byTopic[t.EffectiveName()] {
+		switch {
+		case other.clusterName() != removed.clusterName() || !sameNamespace(removed.manifest, other) || !r.together(removed.successor, other.file):
+		case r.existedBefore(other):
+			return nil // the other resource keeps the topic
+		default:
+			// Admission refuses the new resource for as long as the old one manages the topic.
+			what, advice = "is renamed to "+other.name, fmt.Sprintf(` (to hand the topic over, first apply %s: "false")`, apiv1.AnnotationManaged)
+		}
+	}
+	if topicplan.OutlivesResource(t) {
+		if removed.operator(s, req) != effective.Strimzi {
+			return nil
+		}
+		advice += ", because only Sluice would keep it, and Strimzi's topic operator manages it"
+	}
+	return []rule.Finding{{
+		Rule: ruleRemoved, Path: field.NewPath("metadata", "name"), Value: t.Name, Losses: []loss.Change{{Cause: loss.TopicDeleted, Topic: t.EffectiveName()}},
+		Message: fmt.Sprintf("the manifest %s: pruning the resource deletes the topic %s with all its records%s", what, t.EffectiveName(), advice),
+	}}
+}
+
+// operator looks for the Kafka among the new files.
+func (r removal) operator(s *set, req Request) effective.Operator {
+	if slices.Contains(req.ExternalClusters, r.clusterName()) {
+		return effective.Sluice
+	}
+	s.places.file(r.successor)
+	l := &lookup{set: s, from: &manifest{key: r.key, file: r.successor}}
+	kafka, _ := l.Kafka(context.Background(), r.namespace, r.clusterName())
+	return effective.OperatorOf(kafka)
+}
+
+// exemptFromPruning reports whether Argo CD, Flux or Helm is told to keep a resource whose manifest is removed.
+func exemptFromPruning(t *apiv1.KafkaTopic) bool {
+	const flux = "kustomize.toolkit.fluxcd.io/prune"
+	return strings.Contains(t.Annotations["argocd.argoproj.io/sync-options"], "Prune=false") ||
+		cmp.Or(t.Annotations[flux], t.Labels[flux]) == "disabled" ||
+		t.Annotations["helm.sh/resource-policy"] == "keep"
+}

@@ -1,0 +1,143 @@
+package validate
+
+import (
+	"errors"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"syscall"
+)
+
+// Scope is what the user has asked to check. It tells an old file that was removed from one that is only not read.
+type Scope struct {
+	// Paths and OldPaths are the files and folders as they were given.
+	Paths, OldPaths []string
+	Recursive       bool
+	Exclude         Exclude
+	// Files are the new files that were found there.
+	Files []File
+}
+
+// templateEndings turn a manifest into a template that is not read.
+var templateEndings = []string{"", ".j2", ".jinja", ".tpl", ".tmpl", ".gotmpl", ".template"}
+
+// FindSuccessors sets Successor and OutOfScope of the files that were found at one of OldPaths.
+func (s Scope) FindSuccessors(oldPath string, olds []File) {
+	single := !isFolder(oldPath)
+	if single {
+		oldPath = filepath.Dir(oldPath)
+	}
+	read := map[string]bool{}
+	for _, f := range s.Files {
+		read[absolute(f.Name)] = true
+	}
+	folder := s.counterpart(oldPath, olds)
+	for i := range olds {
+		f := &olds[i]
+		if folder != "" {
+			f.Successor = filepath.Join(folder, filepath.FromSlash(f.Relative))
+		}
+		switch {
+		case folder == "":
+			// All that is new comes from the standard input. That replaces a file, but maybe not a whole folder.
+			f.OutOfScope = !single
+		case read[absolute(f.Successor)]:
+		case slices.ContainsFunc(templateEndings, func(ending string) bool { return s.isNew(f.Successor + ending) }):
+			f.OutOfScope = true
+		case !single:
+			f.OutOfScope = !s.wouldRead(f.Successor)
+		case len(s.Files) == 1 && len(s.OldPaths) == 1:
+			f.Successor = s.Files[0].Name
+		}
+	}
+}
+
+// counterpart returns the folder that is the new version of an old one. It may be above, below or beside those of Paths,
+// as with -f topics/shop --old .old/topics. The best candidate has the same name, or else most of the same files.
+func (s Scope) counterpart(oldFolder string, olds []File) (best string) {
+	var bestRank []int
+	for _, candidate := range s.candidates(oldFolder) {
+		same := 0
+		for _, f := range olds {
+			if s.isNew(filepath.Join(candidate, filepath.FromSlash(f.Relative))) {
+				same++
+			}
+		}
+		named, inside := commonEnd(absolute(candidate), absolute(oldFolder)), 0
+		if named > 0 && slices.ContainsFunc(s.Paths, func(path string) bool { return Within(candidate, path) }) {
+			inside = 1
+		}
+		if rank := []int{named, inside, same}; slices.Compare(rank, bestRank) > 0 {
+			best, bestRank = candidate, rank
+		}
+	}
+	return best
+}
+
+// candidates returns the folders of Paths and those above them, each also with the last names of the old folder added.
+func (s Scope) candidates(oldFolder string) []string {
+	names := strings.Split(absolute(oldFolder), string(filepath.Separator))
+	var found []string
+	visited := map[string]bool{}
+	for _, folder := range s.Paths {
+		if folder == Stdin {
+			continue
+		}
+		if !isFolder(folder) {
+			folder = filepath.Dir(folder)
+		}
+		for ; !visited[absolute(folder)]; folder = filepath.Join(folder, "..") {
+			visited[absolute(folder)] = true
+			found = append(found, folder)
+			for i := range names {
+				if below := filepath.Join(folder, filepath.Join(names[i:]...)); isFolder(below) && !Within(below, oldFolder) && s.isNew(below) {
+					found = append(found, below)
+				}
+			}
+		}
+	}
+	return found
+}
+
+// isNew reports whether a path exists and is not one of the old ones.
+func (s Scope) isNew(path string) bool {
+	_, err := os.Lstat(path)
+	return !errors.Is(err, fs.ErrNotExist) && !errors.Is(err, syscall.ENOTDIR) &&
+		!slices.ContainsFunc(s.OldPaths, func(old string) bool { return Within(path, old) })
+}
+
+// wouldRead reports whether a file would be read if it existed.
+func (s Scope) wouldRead(file string) bool {
+	return slices.ContainsFunc(s.Paths, func(folder string) bool {
+		name, err := filepath.Rel(absolute(folder), absolute(file))
+		if err != nil || !filepath.IsLocal(name) || !s.Recursive && filepath.Dir(name) != "." {
+			return false
+		}
+		for at := name; at != "."; at = filepath.Dir(at) {
+			if s.Exclude.has(at != name, filepath.ToSlash(at), filepath.ToSlash(filepath.Join(folder, at))) {
+				return false
+			}
+		}
+		return true
+	})
+}
+
+// Within reports whether a path is the folder, or below it.
+func Within(path, folder string) bool {
+	below, err := filepath.Rel(absolute(folder), absolute(path))
+	return err == nil && filepath.IsLocal(below)
+}
+
+func absolute(path string) string {
+	if abs, err := filepath.Abs(path); err == nil {
+		return abs
+	}
+	return path
+}
+
+func isFolder(path string) bool {
+	info, err := os.Stat(path)
+	return err == nil && info.IsDir()
+}

@@ -1,0 +1,130 @@
+package loss
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"maps"
+	"slices"
+
+	"k8s.io/utils/clock"
+
+	"github.com/sluice-kafka/sluice/internal/kafka/configdef"
+	"github.com/sluice-kafka/sluice/internal/kafka/observed"
+	"github.com/sluice-kafka/sluice/internal/topic/effective"
+)
+
+// Admin is the part of the Kafka client that counting needs. All of it only reads.
+type Admin interface {
+	DescribeCluster(ctx context.Context) (observed.Registration, error)
+	ListedPartitions(ctx context.Context) ([]observed.Partition, error)
+	TopicConfigs(ctx context.Context, names []string, options ...string) (map[string]observed.Value[observed.TopicConfigs], error)
+	BrokerOptions(ctx context.Context, names []string) (map[string]string, error)
+	SearchOffsets(ctx context.Context, leader int32, partitions []observed.TopicPartition, timestamp func(topic string) int64) (map[observed.TopicPartition]observed.Offset, error)
+	Replicas(ctx context.Context, broker int32) ([]observed.LogDir, error)
+	Groups(ctx context.Context, broker int32) ([]observed.Group, error)
+}
+
+// Cluster has the topics of a running Kafka.
+type Cluster struct {
+	// Partitions are by topic. They lack the topics that the user may not describe.
+	Partitions map[string][]observed.Partition
+	// Configs are by topic, for the topics that were asked for and may exist.
+	Configs map[string]observed.Value[observed.TopicConfigs]
+	// Defaults are what topics inherit. DefaultsErr is why some of them may be unknown.
+	Defaults    effective.Values
+	DefaultsErr error
+
+	admin Admin
+}
+
+// Read reads the partitions of all topics, and the configs of the named ones. With all, it reads the configs of the
+// other topics too.
+func Read(ctx context.Context, admin Admin, topics []string, all bool) (*Cluster, error) {
+	partitions, err := admin.ListedPartitions(ctx)
+	if err != nil {
+		return nil, err
+	}
+	c := &Cluster{Partitions: map[string][]observed.Partition{}, admin: admin}
+	for _, p := range partitions {
+		c.Partitions[p.Topic] = append(c.Partitions[p.Topic], p)
+	}
+	topics = slices.Clone(topics)
+	if all {
+		topics = slices.AppendSeq(topics, maps.Keys(c.Partitions))
+	}
+	slices.Sort(topics)
+	if c.Configs, err = admin.TopicConfigs(ctx, slices.Compact(topics), Configs...); err != nil {
+		return nil, err
+	}
+	maps.DeleteFunc(c.Configs, func(_ string, v observed.Value[observed.TopicConfigs]) bool {
+		return errors.Is(v.Err(), observed.ErrInvalidTopic)
+	})
+	c.readDefaults(ctx)
+	return c, nil
+}
+
+// readDefaults asks a broker. The synonyms of a topic config would need no permission on the cluster, but Kafka omits
+// log.retention.hours from them (ConfigHelper.configSynonyms). Failing that, a topic that inherits a default shows it.
+func (c *Cluster) readDefaults(ctx context.Context) {
+	var names []string
+	for _, config := range Configs {
+		option, _ := configdef.NewestTopic(config)
+		for _, synonym := range option.Synonyms {
+			names = append(names, synonym.Name)
+		}
+	}
+	ofBroker, err := c.admin.BrokerOptions(ctx, names)
+	if err == nil && len(ofBroker) > 0 {
+		c.Defaults = effective.DefaultsFrom(func(name string) (string, bool) {
+			value, set := ofBroker[name]
+			return value, set
+		})
+		return
+	}
+	inherited := observed.TopicConfigs{}
+	for _, topic := range c.Configs {
+		configs, _ := topic.Get()
+		for name, config := range configs {
+			if !config.Own {
+				inherited[name] = config
+			}
+		}
+	}
+	c.Defaults = effective.Observed(inherited)
+	if slices.ContainsFunc(Configs, func(config string) bool { return !c.Defaults(config).Known }) {
+		c.DefaultsErr = cmp.Or(err, errors.New("the brokers do not show their configs"))
+	}
+}
+
+// Count returns the figures for each list of changes. The number of requests depends on the brokers and on batches of
+// partitions and groups.
+func (c *Cluster) Count(ctx context.Context, clk clock.Clock, lists [][]Change) []*Figures {
+	o := c.observe(ctx, clk, slices.Concat(lists...))
+	figures := make([]*Figures, len(lists))
+	for i, changes := range lists {
+		if reason := c.uncountable(changes); reason != "" {
+			figures[i] = NotCounted(reason)
+		} else {
+			figures[i] = o.count(changes)
+		}
+	}
+	return figures
+}
+
+// uncountable says why nothing is known about the records of these topics. Some of several may not exist yet.
+func (c *Cluster) uncountable(changes []Change) string {
+	reason := "this cluster has no such topic"
+	for _, change := range changes {
+		if _, _, err := change.retention(); err != nil {
+			return err.Error()
+		}
+		switch _, mayExist := c.Configs[change.Topic]; {
+		case len(c.Partitions[change.Topic]) > 0:
+			reason = ""
+		case mayExist:
+			return "the user lacks DESCRIBE on the topic " + change.Topic
+		}
+	}
+	return reason
+}

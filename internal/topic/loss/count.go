@@ -1,0 +1,198 @@
+package loss
+
+import (
+	"cmp"
+	"errors"
+	"math"
+	"slices"
+	"time"
+
+	"k8s.io/utils/ptr"
+
+	"github.com/sluice-kafka/sluice/internal/kafka/observed"
+	"github.com/sluice-kafka/sluice/internal/topic/effective"
+)
+
+// partitionLog is the log of a partition on its leader.
+type partitionLog struct {
+	observed.TopicPartition
+	// offsets are the results of searches, by timestamp.
+	offsets map[int64]observed.Value[observed.Offset]
+	bytes   observed.Value[int64]
+	// grew reports that the end moved while the log was observed.
+	grew bool
+}
+
+// reader is what one consumer group does with one topic.
+type reader struct {
+	group   string
+	active  bool
+	commits map[int32]int64
+}
+
+// observation is what is needed to count a loss.
+type observation struct {
+	now time.Time
+	// logs and readers are by topic.
+	logs    map[string][]*partitionLog
+	readers map[string][]*reader
+	// readersErr is why there may be more readers.
+	readersErr error
+}
+
+var (
+	errCompaction = errors.New("it depends on how often keys repeat")
+	errRemote     = errors.New("brokers do not report what is in remote storage")
+	errRetention  = errors.New("the new retention is unknown")
+)
+
+// retention returns the limits that the change tightens, or why its loss cannot be counted.
+func (c Change) retention() (ms, bytes int64, err error) {
+	ms, bytes, known := effective.Unlimited, effective.Unlimited, true
+	switch c.Cause {
+	case CompactionEnabled:
+		return ms, bytes, errCompaction
+	case RemoteStorageDeleted:
+		return ms, bytes, errRemote
+	case ShorterRetention:
+		ms, known = c.RetentionMs.Limit(), c.RetentionMs.Known
+	case SmallerRetention:
+		bytes, known = c.RetentionBytes.Limit(), c.RetentionBytes.Known
+	case DeletionEnabled:
+		ms, bytes, known = c.RetentionMs.Limit(), c.RetentionBytes.Limit(), c.RetentionMs.Known && c.RetentionBytes.Known
+	case TopicDeleted:
+	}
+	if !known {
+		err = errRetention
+	}
+	return ms, bytes, err
+}
+
+// oldestKept is the timestamp of the oldest record that a retention keeps.
+func oldestKept(now time.Time, retentionMs int64) int64 { return max(now.UnixMilli()-retentionMs, 0) }
+
+// partitionLoss is the start of a log that a change deletes: the offsets from first up to kept.
+type partitionLoss struct {
+	first, kept      int64
+	recordsEstimated bool
+	bytes            observed.Value[Amount]
+}
+
+// lossOf follows UnifiedLog.deleteOldSegments in Kafka, which deletes whole segments from the start of the log:
+//
+//   - By time, it stops at the first segment with a record that is new enough, even if older records follow. So the
+//     offset of the first such record bounds the records.
+//   - By size, it never leaves less than the limit. So the excess bounds the bytes.
+//
+// The other figure assumes records of equal size.
+func (o *observation) lossOf(c Change, log *partitionLog) (partitionLoss, error) {
+	ms, limit, err := c.retention()
+	search := func(timestamp int64) int64 {
+		found, _ := log.offsets[timestamp].Get()
+		err = cmp.Or(err, log.offsets[timestamp].Err())
+		return found.Offset
+	}
+	start := search(observed.StartOfLog)
+	end := max(search(observed.EndOfLog), start)
+	size, _ := log.bytes.Get()
+	lost, bytes := partitionLoss{first: start, kept: start}, Amount{}
+	switch {
+	case c.Cause == TopicDeleted:
+		lost.kept, bytes.Value = end, size
+	case ms != effective.Unlimited:
+		lost.kept = end
+		if found := search(oldestKept(o.now, ms)); found >= 0 {
+			lost.kept = min(max(found, start), end)
+		}
+		bytes = Amount{Value: scale(size, lost.kept-start, end-start), Estimate: true}
+	}
+	if limit != effective.Unlimited {
+		err = cmp.Or(err, log.bytes.Err())
+		if excess := size - limit; excess > 0 {
+			lost.kept, lost.recordsEstimated = max(lost.kept, start+scale(end-start, excess, size)), true
+			bytes.Value = max(bytes.Value, excess)
+		}
+	}
+	lost.bytes = observed.From(bytes, log.bytes.Err())
+	return lost, err
+}
+
+// scale returns n × part / whole, rounded up.
+func scale(n, part, whole int64) int64 {
+	if whole <= 0 {
+		return 0
+	}
+	return min(n, int64(math.Ceil(float64(n)*float64(part)/float64(whole))))
+}
+
+// count adds up the losses of changes. If one partition is unknown, so is the sum.
+func (o *observation) count(changes []Change) *Figures {
+	f, groups := &Figures{Records: &Amount{}, Bytes: &Amount{}}, map[string]*Group{}
+	var bytesErr, writesErr error
+	for _, c := range changes {
+		for _, log := range o.logs[c.Topic] {
+			lost, err := o.lossOf(c, log)
+			if err != nil {
+				return NotCounted(observed.Reason(err))
+			}
+			bytes, _ := lost.bytes.Get()
+			f.Records.add(Amount{lost.kept - lost.first, lost.recordsEstimated})
+			f.Bytes.add(bytes)
+			bytesErr = cmp.Or(bytesErr, lost.bytes.Err())
+			if c.Cause == TopicDeleted {
+				writesErr = cmp.Or(writesErr, f.addWrites(log))
+			}
+			for _, r := range o.readers[c.Topic] {
+				r.addTo(groups, log.Partition, lost, c.Cause == TopicDeleted)
+			}
+		}
+	}
+	if bytesErr != nil {
+		f.Bytes = nil
+	}
+	for _, g := range groups {
+		f.Groups = append(f.Groups, *g)
+	}
+	slices.SortFunc(f.Groups, func(a, b Group) int {
+		return cmp.Or(cmp.Compare(ptr.Deref(b.Unread, 0), ptr.Deref(a.Unread, 0)), cmp.Compare(a.Name, b.Name))
+	})
+	f.addUnknown(ByteFigure, bytesErr)
+	f.addUnknown(WriteFigure, writesErr)
+	f.addUnknown(GroupFigure, o.readersErr)
+	return f
+}
+
+func (a *Amount) add(other Amount) {
+	a.Value, a.Estimate = a.Value+other.Value, a.Estimate || other.Estimate
+}
+
+func (f *Figures) addUnknown(figure Figure, err error) {
+	if err != nil {
+		f.Unknown = append(f.Unknown, Unknown{figure, observed.Reason(err)})
+	}
+}
+
+func (f *Figures) addWrites(log *partitionLog) error {
+	f.BeingWritten = f.BeingWritten || log.grew
+	newest, known := log.offsets[observed.NewestRecord].Get()
+	if at := time.UnixMilli(min(newest.Timestamp, lastTimestamp)).UTC(); known && newest.Timestamp >= 0 && at.After(f.NewestRecord) {
+		f.NewestRecord = at
+	}
+	return log.offsets[observed.NewestRecord].Err()
+}
+
+// lastTimestamp is the end of the year 9999, after which a time has no JSON form. Producers do send microseconds.
+const lastTimestamp = 253_402_300_799_000
+
+// addTo adds what the reader misses of one partition. Without a commit there, it has read none of that partition.
+func (r *reader) addTo(groups map[string]*Group, partition int32, lost partitionLoss, topicDeleted bool) {
+	unread := max(lost.kept-max(r.commits[partition], lost.first), 0)
+	if affected := unread > 0 || topicDeleted && r.active; !affected {
+		return
+	}
+	g := cmp.Or(groups[r.group], &Group{Name: r.group})
+	groups[r.group], g.Active = g, g.Active || r.active
+	if len(r.commits) > 0 {
+		g.Unread = new(ptr.Deref(g.Unread, 0) + unread)
+	}
+}

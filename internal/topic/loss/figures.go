@@ -1,0 +1,125 @@
+package loss
+
+import (
+	"strings"
+	"time"
+
+	"github.com/sluice-kafka/sluice/internal/words"
+)
+
+// Figures say how much a change deletes. They are part of the JSON output of `sluice validate`.
+type Figures struct {
+	// Records and Bytes count one replica of each partition. They are nil if they are unknown.
+	Records *Amount `json:"records,omitempty"`
+	Bytes   *Amount `json:"bytes,omitempty"`
+	// Groups have not read some of these records, or are reading a topic that is deleted. The most affected is first.
+	Groups []Group `json:"groups,omitempty"`
+	// NewestRecord and BeingWritten are set only for a topic that is deleted.
+	NewestRecord time.Time `json:"newestRecord,omitzero"`
+	BeingWritten bool      `json:"beingWritten,omitempty"`
+	Unknown      []Unknown `json:"unknown,omitempty"`
+}
+
+// Amount is an upper bound, unless it is an Estimate.
+type Amount struct {
+	Value    int64 `json:"value"`
+	Estimate bool  `json:"estimate"`
+}
+
+// Group is a consumer group of the topic.
+type Group struct {
+	Name string `json:"name"`
+	// Unread is how many of the deleted records lie past its committed offsets; nil if it has committed none.
+	Unread *int64 `json:"unread,omitempty"`
+	// Active reports that a member is assigned a partition of the topic.
+	Active bool `json:"active"`
+}
+
+// Unknown is a figure that could not be determined.
+type Unknown struct {
+	Figure Figure `json:"figure"`
+	Reason string `json:"reason"`
+}
+
+// Figure names a part of Figures.
+type Figure string
+
+// Figures that can be unknown.
+const (
+	AllFigures  Figure = "all"
+	ByteFigure  Figure = "bytes"
+	GroupFigure Figure = "groups"
+	WriteFigure Figure = "writes"
+)
+
+var unknownTexts = map[Figure]string{
+	AllFigures: "the loss is unknown", ByteFigure: "the size is unknown",
+	GroupFigure: "consumer groups may be missing", WriteFigure: "the last write is unknown",
+}
+
+// NotCounted returns figures that are all unknown.
+func NotCounted(reason string) *Figures { return &Figures{Unknown: []Unknown{{AllFigures, reason}}} }
+
+// Describe returns the figures as the clauses of a message.
+func (f *Figures) Describe(now time.Time) string {
+	var clauses []string
+	if amounts := f.amounts(); amounts != "" {
+		clauses = append(clauses, "right now that is "+amounts)
+	}
+	switch {
+	case f.BeingWritten:
+		clauses = append(clauses, "the topic is being written to")
+	case f.NewestRecord.After(now):
+		clauses = append(clauses, "its newest record has a timestamp in the future")
+	case !f.NewestRecord.IsZero():
+		clauses = append(clauses, "its newest record is "+words.Age(now.Sub(f.NewestRecord))+" old")
+	}
+	for i, g := range f.Groups {
+		if i == words.Few {
+			clauses = append(clauses, "-o json lists "+words.Count(len(f.Groups)-i, "more group"))
+			break
+		}
+		clauses = append(clauses, g.describe(f.Records != nil && f.Records.Estimate))
+	}
+	for _, u := range f.Unknown {
+		clauses = append(clauses, unknownTexts[u.Figure]+" ("+u.Reason+")")
+	}
+	return strings.Join(clauses, "; ")
+}
+
+func (f *Figures) amounts() string {
+	var parts []string
+	switch r := f.Records; {
+	case r == nil:
+	case r.Value == 0:
+		return "no records"
+	case r.Estimate:
+		parts = append(parts, "an estimated "+words.LargeCount(r.Value, "record"))
+	default:
+		parts = append(parts, "up to "+words.LargeCount(r.Value, "record"))
+	}
+	switch b := f.Bytes; {
+	case b == nil:
+	case b.Estimate:
+		parts = append(parts, "an estimated "+words.Size(b.Value))
+	default:
+		parts = append(parts, "up to "+words.SizeRoundedUp(b.Value))
+	}
+	return strings.Join(parts, " and ")
+}
+
+func (g Group) describe(estimate bool) string {
+	name := "group " + words.Quote(g.Name)
+	switch {
+	case g.Unread == nil:
+		return name + " is reading the topic, and its position is unknown"
+	case *g.Unread == 0:
+		return name + " is reading the topic"
+	case g.Active:
+		name = "the active " + name
+	}
+	if estimate {
+		return name + " has not read an estimated " + words.Number(*g.Unread) + " of them"
+	}
+	return name + " has not read " + words.Number(*g.Unread) + " of them"
+}

@@ -1,0 +1,196 @@
+package loss
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"time"
+
+	"k8s.io/utils/clock"
+
+	"github.com/sluice-kafka/sluice/internal/kafka/observed"
+	"github.com/sluice-kafka/sluice/internal/topic/effective"
+)
+
+// writeWindow is how long a topic that is deleted is watched for writes. Timestamps alone cannot show writes, because
+// producers choose them.
+const writeWindow = 2 * time.Second
+
+// observe reads the logs and the readers of the topics that are changed.
+func (c *Cluster) observe(ctx context.Context, clk clock.Clock, changes []Change) *observation {
+	o := &observation{now: clk.Now(), logs: map[string][]*partitionLog{}, readers: map[string][]*reader{}}
+	searches, byLeader := searchesFor(o.now, changes), map[int32][]*partitionLog{}
+	for topic := range searches {
+		for _, p := range c.Partitions[topic] {
+			log := &partitionLog{TopicPartition: p.Key(), offsets: map[int64]observed.Value[observed.Offset]{}}
+			o.logs[topic], byLeader[p.Leader] = append(o.logs[topic], log), append(byLeader[p.Leader], log)
+		}
+	}
+	if len(byLeader) == 0 {
+		return o
+	}
+	sizeErrs := observed.AskEach(slices.Collect(maps.Keys(byLeader)), func(id int32) error {
+		l := &leader{Cluster: c, id: id, logs: byLeader[id], searches: searches}
+		if id < 0 {
+			l.failed = errors.New("a partition is offline")
+		}
+		l.readOffsets(ctx)
+		l.watchWrites(ctx, clk)
+		return l.readSizes(ctx)
+	})
+	o.readersErr = c.readGroups(ctx, o)
+	for _, err := range sizeErrs {
+		// Without this permission, Kafka silently lists only the groups that the user may describe.
+		if errors.Is(err, observed.ErrAuthorization) {
+			o.readersErr = cmp.Or(o.readersErr, errClusterPermission)
+		}
+	}
+	return o
+}
+
+var errClusterPermission = errors.New("the user lacks DESCRIBE on the cluster")
+
+// searchesFor returns the timestamps to search for in each topic.
+func searchesFor(now time.Time, changes []Change) map[string][]int64 {
+	searches := map[string][]int64{}
+	for _, c := range changes {
+		ms, _, err := c.retention()
+		wanted := []int64{observed.StartOfLog, observed.EndOfLog}
+		switch {
+		case err != nil:
+			continue
+		case c.Cause == TopicDeleted:
+			wanted = append(wanted, observed.NewestRecord)
+		case ms != effective.Unlimited:
+			wanted = append(wanted, oldestKept(now, ms))
+		}
+		for _, timestamp := range wanted {
+			if !slices.Contains(searches[c.Topic], timestamp) {
+				searches[c.Topic] = append(searches[c.Topic], timestamp)
+			}
+		}
+	}
+	return searches
+}
+
+// leader reads the logs that one broker leads.
+type leader struct {
+	*Cluster
+	id       int32
+	logs     []*partitionLog
+	searches map[string][]int64
+	// failed is the first error. The broker is not asked again after it, so that a frozen one costs one timeout.
+	failed error
+}
+
+// readOffsets needs a round for each search in a topic, because a request can name a partition only once.
+func (l *leader) readOffsets(ctx context.Context) {
+	for round, logs := 0, slices.Clone(l.logs); len(logs) > 0; round++ {
+		l.search(ctx, logs, func(topic string) int64 { return l.searches[topic][round] })
+		logs = slices.DeleteFunc(logs, func(log *partitionLog) bool { return len(l.searches[log.Topic]) == round+1 })
+	}
+}
+
+func (l *leader) search(ctx context.Context, logs []*partitionLog, timestamp func(topic string) int64) {
+	partitions := make([]observed.TopicPartition, len(logs))
+	for i, log := range logs {
+		partitions[i] = log.TopicPartition
+	}
+	var found map[observed.TopicPartition]observed.Offset
+	if l.failed == nil {
+		found, l.failed = l.admin.SearchOffsets(ctx, l.id, partitions, timestamp)
+	}
+	for _, log := range logs {
+		at := timestamp(log.Topic)
+		offset, ok := found[log.TopicPartition]
+		if !ok {
+			log.offsets[at] = observed.Unknown[observed.Offset](l.missing(log))
+			continue
+		}
+		earlier, repeated := log.offsets[at].Get()
+		log.offsets[at], log.grew = observed.Known(offset), repeated && offset.Offset > earlier.Offset
+	}
+}
+
+func (l *leader) missing(log *partitionLog) error {
+	return cmp.Or(l.failed, fmt.Errorf("broker %d did not report partition %s-%d", l.id, log.Topic, log.Partition))
+}
+
+// watchWrites reads the ends of the topics that are deleted a second time.
+func (l *leader) watchWrites(ctx context.Context, clk clock.Clock) {
+	deleted := slices.DeleteFunc(slices.Clone(l.logs), func(log *partitionLog) bool { return !slices.Contains(l.searches[log.Topic], observed.NewestRecord) })
+	if len(deleted) > 0 && l.failed == nil {
+		clk.Sleep(writeWindow)
+		l.search(ctx, deleted, func(string) int64 { return observed.EndOfLog })
+	}
+}
+
+func (l *leader) readSizes(ctx context.Context) error {
+	var dirs []observed.LogDir
+	if l.failed == nil {
+		dirs, l.failed = l.admin.Replicas(ctx, l.id)
+	}
+	for _, log := range l.logs {
+		configs, _ := l.Configs[log.Topic].Get()
+		replica, dir := observed.FindReplica(dirs, log.TopicPartition, false)
+		err := l.Configs[log.Topic].Err() // without its configs, a topic may use tiered storage
+		switch {
+		case errors.Is(l.failed, observed.ErrAuthorization):
+			err = errClusterPermission
+		case dir < 0:
+			err = l.missing(log)
+		case effective.Observed(configs)(effective.RemoteStorage).True():
+			err = errRemote
+		}
+		log.bytes = observed.From(replica.Bytes, err)
+	}
+	return l.failed
+}
+
+// readGroups returns why some groups may be missing.
+func (c *Cluster) readGroups(ctx context.Context, o *observation) error {
+	registration, err := c.admin.DescribeCluster(ctx)
+	var brokers []int32
+	for _, b := range registration.Brokers {
+		if !b.Fenced {
+			brokers = append(brokers, b.ID)
+		}
+	}
+	if slices.ContainsFunc(c.Partitions["__consumer_offsets"], func(p observed.Partition) bool { return p.Leader < 0 }) {
+		err = errors.New("a group coordinator is offline")
+	}
+	answers := observed.AskEach(brokers, func(id int32) observed.Value[[]observed.Group] { return observed.From(c.admin.Groups(ctx, id)) })
+	for _, id := range brokers {
+		groups, _ := answers[id].Get()
+		err = cmp.Or(err, answers[id].Err())
+		for _, g := range groups {
+			err = cmp.Or(err, g.Err)
+			o.addGroup(g)
+		}
+	}
+	return err
+}
+
+func (o *observation) addGroup(g observed.Group) {
+	byTopic := map[string]*reader{}
+	of := func(topic string) *reader {
+		if byTopic[topic] == nil {
+			byTopic[topic] = &reader{group: g.Name, commits: map[int32]int64{}}
+		}
+		return byTopic[topic]
+	}
+	for _, p := range g.Assigned {
+		of(p.Topic).active = true
+	}
+	for _, commit := range g.Commits {
+		of(commit.Topic).commits[commit.Partition] = commit.Offset
+	}
+	for topic, r := range byTopic {
+		if o.logs[topic] != nil {
+			o.readers[topic] = append(o.readers[topic], r)
+		}
+	}
+}

@@ -1,0 +1,166 @@
+package topic
+
+import (
+	"cmp"
+	"fmt"
+	"strconv"
+
+	"k8s.io/apimachinery/pkg/util/validation/field"
+	"k8s.io/utils/ptr"
+
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
+	"github.com/sluice-kafka/sluice/internal/kafka/observed"
+	"github.com/sluice-kafka/sluice/internal/topic/effective"
+	"github.com/sluice-kafka/sluice/internal/topic/loss"
+	"github.com/sluice-kafka/sluice/internal/validation/rule"
+)
+
+// irreversibleRules warn about valid changes that cannot be undone. Unlike other rules, they compare the new state with
+// the old one, which can be that in Kafka.
+var irreversibleRules = []rule.Rule[update]{
+	lossRule("topic-retention-shorter", "The effective `retention.ms` decreases, so Kafka deletes older records. Removing the config has the same "+
+		"effect if the cluster's default is shorter.", loss.ShorterRetention),
+	lossRule("topic-retention-smaller", "The effective `retention.bytes` decreases, so Kafka deletes the oldest records of each partition "+
+		"that exceeds the new size.", loss.SmallerRetention),
+	lossRule("topic-cleanup-deletes", "The effective `cleanup.policy` gains `delete`, so retention starts to apply, even to the latest record of "+
+		"each key.", loss.DeletionEnabled),
+	lossRule("topic-cleanup-compacts", "The effective `cleanup.policy` gains `compact`, so Kafka keeps only the latest record of each key, and "+
+		"rejects records without a key.", loss.CompactionEnabled),
+	lossRule("topic-remote-storage-deleted", "Tiered storage is disabled with `remote.log.delete.on.disable`, so Kafka deletes the topic's "+
+		"records in remote storage.", loss.RemoteStorageDeleted),
+	partitionsAdded,
+	protectedChange,
+}
+
+// update is the input of irreversibleRules.
+type update struct {
+	input
+	// inManifests are the losses between the two versions of the resource.
+	inManifests []loss.Change
+	// expected are the losses compared with Kafka, if its state is known, and otherwise inManifests.
+	expected []loss.Change
+}
+
+func checkIrreversible(in input) []rule.Finding {
+	if in.old == nil && in.related.Live == nil || in.topic.DeletionTimestamp != nil {
+		return nil
+	}
+	u := update{input: in, inManifests: in.lossesInManifests()}
+	switch configs, observed := in.liveConfigs(); {
+	case !in.topic.Managed():
+	case observed:
+		u.expected = in.lossesInKafka(effective.Observed(configs))
+	case in.sameTopic():
+		u.expected = u.inManifests
+	}
+	return rule.Run(irreversibleRules, u)
+}
+
+// sameTopic reports whether the old version of the resource stands for the same topic in the same cluster.
+func (in input) sameTopic() bool {
+	if in.old == nil || in.old.EffectiveName() != in.topic.EffectiveName() {
+		return false
+	}
+	was, is := in.old.Labels[apiv1.LabelCluster], in.topic.Labels[apiv1.LabelCluster]
+	return was == is || was == "" || is == ""
+}
+
+func (in input) liveConfigs() (configs observed.TopicConfigs, ok bool) {
+	if in.related.Live != nil {
+		configs, ok = in.related.Live.Configs[in.topic.EffectiveName()]
+	}
+	return configs, ok
+}
+
+func (in input) lossesInManifests() []loss.Change {
+	if in.old == nil {
+		return nil
+	}
+	cluster := in.related.TopicCluster(in.opts)
+	previous := cluster
+	if in.related.OldKafka != nil {
+		previous.Defaults = effective.DefaultsOf(in.related.OldKafka)
+	}
+	before := previous.Of(in.old)
+	return loss.Compare(in.topic.EffectiveName(), before, cluster.After(before, in.old, in.topic))
+}
+
+func (in input) lossesInKafka(before effective.Values) []loss.Change {
+	cluster := in.related.TopicCluster(in.opts)
+	cluster.Defaults = effective.DefaultsAfter(in.related.Live.Defaults, in.related.OldKafka, in.related.Kafka)
+	after := cluster.After(before, in.old, in.topic)
+	return loss.Compare(in.topic.EffectiveName(), before, func(config string) effective.Value {
+		if v := after(config); v.Source != effective.Inherited || in.fateOf(config) != kept {
+			return v
+		}
+		return before(config)
+	})
+}
+
+// fate is what happens to a config that is set on the topic in Kafka and missing from spec.config.
+type fate int
+
+const (
+	reset fate = iota
+	kept
+	resetUnlessTakenOver
+)
+
+// fateOf follows from how a topic is taken over. Sluice keeps the configs that it finds, and lists them in an annotation
+// that manifests do not have. Strimzi resets them.
+func (in input) fateOf(config string) fate {
+	cluster := in.related.TopicCluster(in.opts)
+	managedBefore := in.sameTopic() && in.old.Managed()
+	switch {
+	case cluster.Operator == effective.Strimzi, in.sameTopic() && cluster.Of(in.old)(config).Source != effective.Inherited:
+		return reset
+	case managedBefore, cluster.Operator == effective.Sluice && in.related.Live != nil && in.related.Live.KnowsOld:
+		return kept
+	}
+	return resetUnlessTakenOver
+}
+
+func lossRule(name, summary string, cause loss.Cause) rule.Rule[update] {
+	return rule.Rule[update]{Name: name, Summary: summary, Needs: rule.NeedsOldObject, Check: func(u update) []rule.Finding {
+		for _, c := range u.expected {
+			if c.Cause != cause || !c.Likely {
+				continue
+			}
+			condition := ""
+			if c.To.Source == effective.Inherited && u.fateOf(c.Config) == resetUnlessTakenOver {
+				condition = ", unless Sluice keeps the value because it takes the topic over"
+			}
+			return []rule.Finding{{
+				Path: topicConfigPath(c.Config), Element: c.Config, Value: c.To.Text, Losses: []loss.Change{c},
+				Message: c.Transition() + condition + ": " + c.Consequence(),
+			}}
+		}
+		return nil
+	}}
+}
+
+var partitionsAdded = rule.Rule[update]{
+	Name: "topic-partitions-added",
+	Summary: "The number of partitions increases. Producers then send many keys to a different partition, so consumers can read the records " +
+		"of a key out of order. Partitions cannot be removed again.",
+	Needs: rule.NeedsOldObject,
+	Check: checkPartitionsAdded,
+}
+
+func checkPartitionsAdded(u update) []rule.Finding {
+	want, have := ptr.Deref(u.topic.Spec.Partitions, 0), int64(0)
+	if u.sameTopic() && ptr.Deref(u.old.Spec.Partitions, 0) != want {
+		have = cmp.Or(u.old.Status.Partitions, ptr.Deref(u.old.Spec.Partitions, 0))
+	}
+	if live := u.related.Live; live != nil {
+		have = cmp.Or(live.Partitions[u.topic.EffectiveName()], have)
+	}
+	if have < 1 || want <= have || !u.topic.Managed() {
+		return nil
+	}
+	return []rule.Finding{{
+		Path: field.NewPath("spec", "partitions"), Value: strconv.FormatInt(want, 10),
+		Message: fmt.Sprintf("grows from %d to %d, which cannot be undone: keys will map to different partitions, "+
+			"so the records of a key can be read out of order", have, want),
+	}}
+}

@@ -1,0 +1,317 @@
+# Changes of a KafkaTopic, or of its Kafka if there is a newKafka. Without new and newKafka, the topic is deleted.
+# Admission and `sluice validate --old` must both find exactly these errors and warnings.
+- name: seven days to seven seconds
+  old: {retention.ms: 604800000}
+  new: {retention.ms: 7000}
+  warnings: [topic-retention-shorter]
+- name: longer retention
+  old: {retention.ms: 86400000}
+  new: {retention.ms: 604800000}
+- name: one millisecond less
+  old: {retention.ms: 604800000}
+  new: {retention.ms: 604799999}
+  warnings: [topic-retention-shorter]
+- name: unlimited to a month
+  old: {retention.ms: -1}
+  new: {retention.ms: 2592000000}
+  warnings: [topic-retention-shorter]
+- name: a day to unlimited
+  old: {retention.ms: 86400000}
+  new: {retention.ms: -1}
+- name: unlimited as a string
+  old: {retention.ms: "-1"}
+  new: {retention.ms: 86400000}
+  warnings: [topic-retention-shorter]
+- name: two ways to say unlimited
+  old: {retention.ms: -1}
+  new: {retention.ms: "9223372036854775807"}
+- name: a number becomes a string
+  old: {retention.ms: 86400000}
+  new: {retention.ms: "86400000"}
+- name: strings are compared as numbers
+  old: {retention.ms: "10000"}
+  new: {retention.ms: "9000"}
+  warnings: [topic-retention-shorter]
+- name: retention of zero
+  old: {retention.ms: 86400000}
+  new: {retention.ms: 0}
+  warnings: [topic-retention-shorter]
+- name: an invalid value is only refused
+  old: {retention.ms: 604800000}
+  new: {retention.ms: 1d}
+  errors: [topic-option-value]
+- name: removed, and the built-in default is shorter
+  kafka: {}
+  old: {retention.ms: 2592000000}
+  new: {}
+  warnings: [topic-retention-shorter]
+- name: removed, and the built-in default is longer
+  kafka: {}
+  old: {retention.ms: 86400000}
+  new: {}
+- name: removed, and the default in hours is shorter
+  kafka: {log.retention.hours: 12}
+  old: {retention.ms: 86400000}
+  new: {}
+  warnings: [topic-retention-shorter]
+- name: removed, and the default is unlimited
+  kafka: {log.retention.hours: -1}
+  old: {retention.ms: 2592000000}
+  new: {}
+- name: minutes win over hours
+  kafka: {log.retention.hours: 1000, log.retention.minutes: 5}
+  old: {retention.ms: 86400000}
+  new: {}
+  warnings: [topic-retention-shorter]
+- name: milliseconds win over minutes
+  kafka: {log.retention.ms: "-1", log.retention.minutes: 5}
+  old: {retention.ms: 2592000000}
+  new: {}
+- name: the inherited value is written down
+  kafka: {log.retention.hours: 24}
+  old: {}
+  new: {retention.ms: 86400000}
+- name: set below the default
+  kafka: {log.retention.hours: "8760"}
+  old: {}
+  new: {retention.ms: 2592000000}
+  warnings: [topic-retention-shorter]
+- name: set above the default
+  kafka: {log.retention.hours: 1}
+  old: {}
+  new: {retention.ms: 86400000}
+- name: set below the likely default of an unknown cluster
+  old: {}
+  new: {retention.ms: 86400000}
+  warnings: [topic-retention-shorter]
+- name: set above the likely default of an unknown cluster
+  old: {}
+  new: {retention.ms: 2592000000}
+- name: a size limit is added
+  kafka: {}
+  old: {}
+  new: {retention.bytes: 1073741824}
+  warnings: [topic-retention-smaller]
+- name: a smaller size
+  old: {retention.bytes: 2000000}
+  new: {retention.bytes: "1000000"}
+  warnings: [topic-retention-smaller]
+- name: a larger size
+  old: {retention.bytes: 1000000}
+  new: {retention.bytes: 2000000}
+- name: the size limit is lifted
+  old: {retention.bytes: 1000000}
+  new: {retention.bytes: -1}
+- name: the inherited size is smaller
+  kafka: {log.retention.bytes: 1000}
+  old: {retention.bytes: -1}
+  new: {}
+  warnings: [topic-retention-smaller]
+- name: time and size at once
+  old: {retention.ms: 604800000, retention.bytes: -1}
+  new: {retention.ms: 86400000, retention.bytes: 1000}
+  warnings: [topic-retention-smaller, topic-retention-shorter]
+- name: retention of a compacted topic
+  old: {cleanup.policy: compact, retention.ms: 604800000}
+  new: {cleanup.policy: compact, retention.ms: 86400000}
+- name: retention where compaction is inherited
+  kafka: {log.cleanup.policy: compact}
+  old: {retention.ms: 604800000}
+  new: {retention.ms: 86400000}
+- name: retention with both policies
+  old: {cleanup.policy: "compact, delete", retention.ms: 604800000}
+  new: {cleanup.policy: [delete, compact], retention.ms: 86400000}
+  warnings: [topic-retention-shorter]
+- name: local retention
+  old: {local.retention.ms: 86400000}
+  new: {local.retention.ms: 1000}
+- name: compact to delete
+  kafka: {}
+  old: {cleanup.policy: compact}
+  new: {cleanup.policy: delete}
+  warnings: [topic-cleanup-deletes]
+- name: the policy is removed
+  kafka: {}
+  old: {cleanup.policy: compact}
+  new: {}
+  warnings: [topic-cleanup-deletes]
+- name: delete with unlimited retention
+  kafka: {}
+  old: {cleanup.policy: compact, retention.ms: -1}
+  new: {cleanup.policy: delete, retention.ms: -1}
+- name: delete and a shorter retention are one warning
+  kafka: {}
+  old: {cleanup.policy: compact, retention.ms: 604800000}
+  new: {cleanup.policy: delete, retention.ms: 86400000}
+  warnings: [topic-cleanup-deletes]
+- name: compaction is added
+  kafka: {}
+  old: {}
+  new: {cleanup.policy: "delete,compact"}
+  warnings: [topic-cleanup-compacts]
+- name: deletion is dropped
+  old: {cleanup.policy: "compact,delete"}
+  new: {cleanup.policy: compact}
+- name: the default policy is written down
+  old: {}
+  new: {cleanup.policy: delete}
+- name: remote storage is deleted
+  old: {remote.storage.enable: true}
+  new: {remote.storage.enable: "false", remote.log.delete.on.disable: true}
+  warnings: [topic-remote-storage-deleted]
+- name: more partitions
+  old: {partitions: 3}
+  new: {partitions: 6}
+  warnings: [topic-partitions-added]
+- name: the partitions are written down
+  old: {}
+  new: {partitions: 6}
+- name: with a topic name
+  old: {topicName: Shop_Orders, retention.ms: 604800000}
+  new: {topicName: Shop_Orders, retention.ms: 86400000}
+  warnings: [topic-retention-shorter]
+- name: the topic name is written down
+  old: {retention.ms: 604800000}
+  new: {topicName: orders, retention.ms: 86400000}
+  warnings: [topic-retention-shorter]
+- name: another topic name
+  old: {topicName: a, retention.ms: 604800000}
+  new: {topicName: b, retention.ms: 86400000}
+- name: an unmanaged topic
+  old: {strimzi.io/managed: "false", retention.ms: 604800000, partitions: 1}
+  new: {strimzi.io/managed: "false", retention.ms: 86400000, partitions: 2}
+- name: a paused topic
+  old: {retention.ms: 604800000}
+  new: {strimzi.io/pause-reconciliation: "true", retention.ms: 86400000}
+  warnings: [topic-retention-shorter]
+- name: the config becomes unmanaged
+  kafka: {sluice.dev/topics: "true"}
+  old: {retention.ms: 2592000000}
+  new: {sluice.dev/unmanaged-config: retention.ms}
+- name: the config is kept
+  kafka: {sluice.dev/topics: "true"}
+  old: {retention.ms: 2592000000}
+  new: {sluice.dev/kept-config: retention.ms}
+- name: an unmanaged config is edited
+  kafka: {sluice.dev/topics: "true"}
+  old: {sluice.dev/unmanaged-config: retention.ms, retention.ms: 604800000}
+  new: {sluice.dev/unmanaged-config: retention.ms, retention.ms: 86400000}
+  warnings: [topic-option-left-alone]
+- name: Strimzi ignores the annotation
+  kafka: {entityOperator: {topicOperator: {}}}
+  old: {retention.ms: 2592000000}
+  new: {sluice.dev/unmanaged-config: retention.ms}
+  warnings: [topic-retention-shorter]
+- name: an unmanaged config is written down
+  kafka: {sluice.dev/topics: "true"}
+  old: {sluice.dev/unmanaged-config: retention.ms}
+  new: {sluice.dev/unmanaged-config: "", retention.ms: 86400000}
+- name: protected, shorter
+  old: {sluice.dev/deletion-policy: protect, retention.ms: 604800000}
+  new: {sluice.dev/deletion-policy: protect, retention.ms: 86400000}
+  errors: [topic-protected-change]
+- name: protected, longer
+  old: {sluice.dev/deletion-policy: protect, retention.ms: 86400000}
+  new: {sluice.dev/deletion-policy: protect, retention.ms: 604800000}
+- name: protected, compacted
+  kafka: {entityOperator: {topicOperator: {}}}
+  old: {sluice.dev/deletion-policy: protect}
+  new: {sluice.dev/deletion-policy: protect, cleanup.policy: compact}
+  errors: [topic-protected-change]
+- name: protected, more partitions
+  old: {sluice.dev/deletion-policy: protect, partitions: 1}
+  new: {sluice.dev/deletion-policy: protect, partitions: 2}
+  warnings: [topic-partitions-added]
+- name: protection is lifted alone
+  old: {sluice.dev/deletion-policy: protect, retention.ms: 604800000}
+  new: {retention.ms: 604800000}
+- name: protection is lifted with the change
+  old: {sluice.dev/deletion-policy: protect, retention.ms: 604800000}
+  new: {retention.ms: 86400000}
+  errors: [topic-protected-change]
+- name: protection is added with the change
+  old: {retention.ms: 604800000}
+  new: {sluice.dev/deletion-policy: protect, retention.ms: 86400000}
+  warnings: [topic-retention-shorter]
+- name: protected, from an unknown default
+  old: {sluice.dev/deletion-policy: protect}
+  new: {sluice.dev/deletion-policy: protect, retention.ms: 2592000000}
+  errors: [topic-protected-change]
+- name: protected, from a known default
+  kafka: {}
+  old: {sluice.dev/deletion-policy: protect}
+  new: {sluice.dev/deletion-policy: protect, retention.ms: 2592000000}
+- name: protected, from an unknown default to unlimited
+  old: {sluice.dev/deletion-policy: protect}
+  new: {sluice.dev/deletion-policy: protect, retention.ms: -1}
+- name: protected, an unmanaged config is reset
+  kafka: {sluice.dev/topics: "true"}
+  old: {sluice.dev/deletion-policy: protect, sluice.dev/unmanaged-config: retention.ms}
+  new: {sluice.dev/deletion-policy: protect, sluice.dev/unmanaged-config: ""}
+  errors: [topic-protected-change]
+  warnings: [topic-option-reset]
+- name: protected, the annotation that Sluice restores is dropped
+  kafka: {sluice.dev/topics: "true"}
+  old: {sluice.dev/deletion-policy: protect, sluice.dev/unmanaged-config: retention.ms}
+  new: {sluice.dev/deletion-policy: protect}
+- name: protected, edited while unmanaged
+  old: {sluice.dev/deletion-policy: protect, strimzi.io/managed: "false", retention.ms: 604800000}
+  new: {sluice.dev/deletion-policy: protect, strimzi.io/managed: "false", retention.ms: 86400000}
+  errors: [topic-protected-change]
+- name: protected, deleted
+  kafka: {entityOperator: {topicOperator: {}}}
+  old: {sluice.dev/deletion-policy: protect}
+  errors: [topic-protected-deletion]
+- name: protected in capitals, deleted
+  kafka: {}
+  old: {sluice.dev/deletion-policy: Protect}
+  errors: [topic-protected-deletion]
+- name: protected and unmanaged, deleted
+  kafka: {}
+  old: {sluice.dev/deletion-policy: protect, strimzi.io/managed: "false"}
+- name: retained, deleted
+  kafka: {sluice.dev/topics: "true"}
+  old: {sluice.dev/deletion-policy: retain}
+- name: a shorter default
+  kafka: {log.retention.hours: 168}
+  newKafka: {log.retention.hours: 24}
+  old: {}
+  warnings: [kafka-default-deletes-records]
+- name: the same default in another unit
+  kafka: {log.retention.hours: 24}
+  newKafka: {log.retention.ms: 86400000}
+  old: {}
+- name: a long default is removed
+  kafka: {log.retention.hours: 720}
+  newKafka: {}
+  old: {}
+  warnings: [kafka-default-deletes-records]
+- name: an overridden synonym
+  kafka: {log.retention.ms: -1, log.retention.hours: 24}
+  newKafka: {log.retention.ms: -1, log.retention.hours: 1}
+  old: {}
+- name: a default size
+  kafka: {}
+  newKafka: {log.retention.bytes: 1000000}
+  old: {}
+  warnings: [kafka-default-deletes-records]
+- name: compaction by default
+  kafka: {}
+  newKafka: {log.cleanup.policy: compact}
+  old: {}
+  warnings: [kafka-default-deletes-records]
+- name: a shorter default that only one topic uses
+  kafka: {log.cleanup.policy: compact}
+  newKafka: {log.cleanup.policy: compact, log.retention.hours: 1}
+  old: {cleanup.policy: delete}
+  warnings: [kafka-default-deletes-records]
+- name: a shorter default of a protected topic
+  kafka: {}
+  newKafka: {log.retention.hours: 24}
+  old: {sluice.dev/deletion-policy: protect}
+  errors: [topic-protected-change]
+- name: a shorter default that a protected topic overrides
+  kafka: {}
+  newKafka: {log.retention.hours: 24}
+  old: {sluice.dev/deletion-policy: protect, retention.ms: 604800000}
+  warnings: [kafka-default-deletes-records]
