@@ -34,16 +34,16 @@ func (d *runningDemo) relieve(ctx context.Context) error {
 	if stop(); err != nil {
 		return err
 	}
-	return deleteHotTopic(ctx)
+	return deleteTopic(ctx, hotTopic)
 }
 
-func deleteHotTopic(ctx context.Context) error {
+func deleteTopic(ctx context.Context, name string) error {
 	admin, err := kadm.NewOptClient(kgo.SeedBrokers(bootstrap))
 	if err != nil {
 		return err
 	}
 	defer admin.Close()
-	_, err = admin.DeleteTopics(ctx, hotTopic)
+	_, err = admin.DeleteTopics(ctx, name)
 	return err
 }
 

@@ -99,7 +99,7 @@ func runIsolated(ctx context.Context) error {
 func runChapters(ctx context.Context) (err error) {
 	d := &runningDemo{story: &story{out: os.Stdout}, shown: map[string]bool{}}
 	defer func() { err = errors.Join(err, d.stop()) }()
-	for _, chapter := range []func(context.Context) error{d.start, d.bringUp, d.relieve, d.fill, d.scaleDown, d.scaleUp, d.checkOutages, d.verify, d.keep} {
+	for _, chapter := range []func(context.Context) error{d.start, d.bringUp, d.relieve, d.predictLoss, d.fill, d.scaleDown, d.scaleUp, d.checkOutages, d.verify, d.keep} {
 		if err := chapter(ctx); err != nil {
 			if ctx.Err() != nil {
 				return err
