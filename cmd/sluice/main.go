@@ -7,11 +7,13 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"slices"
 
 	"github.com/spf13/cobra"
 	ctrl "sigs.k8s.io/controller-runtime"
 
 	"github.com/sluice-kafka/sluice/internal/cli/check"
+	"github.com/sluice-kafka/sluice/internal/cli/export"
 	"github.com/sluice-kafka/sluice/internal/cli/rebalance"
 )
 
@@ -34,7 +36,7 @@ func execute(ctx context.Context, args []string, stdin io.Reader, stdout, stderr
 		return 0
 	case errors.Is(err, errRefused), errors.Is(err, rebalance.ErrIncomplete), errors.Is(err, check.ErrFailed):
 		return 1 // the output has the reason
-	case errors.Is(err, check.ErrUnknown):
+	case errors.Is(err, check.ErrUnknown), errors.Is(err, export.ErrIncomplete):
 		return 3
 	}
 	if isUsageError(err) {
@@ -47,7 +49,7 @@ func execute(ctx context.Context, args []string, stdin io.Reader, stdout, stderr
 	} else {
 		printError(stderr, err)
 	}
-	if cmd.Name() == validateName || cmd.Name() == checkName || cmd.Name() == rebalanceName {
+	if slices.Contains([]string{validateName, checkName, rebalanceName, exportName}, cmd.Name()) {
 		return 2
 	}
 	return 1
@@ -77,7 +79,8 @@ this at kubectl apply and when a cluster is scaled.`,
 	root.SetHelpCommandGroupID(groupOther)
 	root.SetCompletionCommandGroupID(groupOther)
 	root.SetUsageFunc(printUsage)
-	root.AddCommand(newOperatorCommand(), newTopicOnlyCommand(), newValidateCommand(), newExplainCommand(), newRebalanceCommand(), newTopCommand(), newCheckCommand(), newStatusCommand(), newCRDsCommand(), newRemoveFinalizersCommand(), newVersionCommand())
+	root.AddCommand(newOperatorCommand(), newTopicOnlyCommand(), newValidateCommand(), newExplainCommand(), newRebalanceCommand(), newTopCommand(), newCheckCommand(),
+		newExportCommand(), newStatusCommand(), newCRDsCommand(), newRemoveFinalizersCommand(), newVersionCommand())
 	for _, cmd := range root.Commands() {
 		completeOnlyPaths(cmd)
 	}

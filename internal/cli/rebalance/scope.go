@@ -18,8 +18,8 @@ import (
 // SetScope gives an operation the values of --topics, --exclude-topics, --to-brokers and --exclude-brokers, or
 // returns why they cannot hold. The same choice in another order is the same operation.
 func SetScope(op *placement.Operation, flags placement.Scope) error {
-	topics, topicsErr := parseTopics("--topics", flags.Topics)
-	excluded, excludedErr := parseTopics("--exclude-topics", flags.ExcludedTopics)
+	topics, topicsErr := ParseTopics("--topics", flags.Topics)
+	excluded, excludedErr := ParseTopics("--exclude-topics", flags.ExcludedTopics)
 	if err := cmp.Or(topicsErr, excludedErr); err != nil {
 		return err
 	}
@@ -35,7 +35,8 @@ func SetScope(op *placement.Operation, flags placement.Scope) error {
 // shellPattern is one such as orders*, which as a regular expression would match other topics than were meant.
 var shellPattern = regexp.MustCompile(`^([\w.*-]*[\w-])?\*[\w.*-]*$`)
 
-func parseTopics(flag string, values []string) ([]string, error) {
+// ParseTopics reads the values of a flag that takes names of topics and regular expressions.
+func ParseTopics(flag string, values []string) ([]string, error) {
 	var entries []string
 	for _, value := range values {
 		entries = append(entries, splitList(value)...)

@@ -32,7 +32,7 @@ func deletedAction(s ActionInput) ActionPlan {
 		return ActionPlan{Action: Release, Reason: "it is deleted and its topic is retained"}
 	case !everManaged(s):
 		return ActionPlan{Action: Release, Reason: "it is deleted and never managed its topic"}
-	case internal(s.Topic.ClaimedName()):
+	case IsInternal(s.Topic.ClaimedName()):
 		return ActionPlan{Action: Release, Reason: "it is deleted and its topic is internal to Kafka", Keeps: true}
 	case len(s.Topic.ClaimedName()) > configdef.MaxStringBytes:
 		return ActionPlan{Action: Release, Reason: "it is deleted and no topic can have its name"}
@@ -45,7 +45,7 @@ func deletedAction(s ActionInput) ActionPlan {
 
 // OutlivesResource reports whether Sluice always keeps the topic when its resource is deleted.
 func OutlivesResource(t *apiv1.KafkaTopic) bool {
-	return !t.Managed() || retained(t) || internal(t.ClaimedName())
+	return !t.Managed() || retained(t) || IsInternal(t.ClaimedName())
 }
 
 // retained reports whether the deletion policy keeps the topic. That includes a protected topic, whose resource can be

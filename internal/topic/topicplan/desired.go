@@ -66,7 +66,7 @@ func DesiredOf(t *apiv1.KafkaTopic, alterable Alterable) (Desired, []Problem) {
 func DesiredIn(config map[string]string, t *apiv1.KafkaTopic, alterable Alterable) (Desired, []Problem) {
 	spec := t.Spec
 	w := Desired{
-		Partitions: BrokerDefault, Replicas: BrokerDefault, Internal: internal(t.ClaimedName()),
+		Partitions: BrokerDefault, Replicas: BrokerDefault, Internal: IsInternal(t.ClaimedName()),
 		Config: config, scope: scopeOf(t, alterable),
 		conditions: t.Status.Conditions, applied: ReadyNow(t) && !restoredStatus(t) && !warnsOf(t, apiv1.ReasonInvalidConfig),
 	}

@@ -20,12 +20,12 @@ var internalTopics = map[string]bool{
 	"_confluent-tier-state": true,
 }
 
-// internal reports whether a topic is internal to Kafka. Of such a topic only options
+// IsInternal reports whether a topic is internal to Kafka. Of such a topic only options
 // that a resource names are changed. It is not deleted; not created, since Kafka
 // gives it options, compaction above all, that it does not work without; and not
 // grown, since a group or transaction finds its partition by the number of them
 // (partitionFor in Kafka's GroupCoordinatorService and TransactionStateManager).
-func internal(name string) bool { return internalTopics[name] }
+func IsInternal(name string) bool { return internalTopics[name] }
 
 func internalAbsent() Problem {
 	return Problem{apiv1.ReasonNotSupported,

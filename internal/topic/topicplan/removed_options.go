@@ -20,7 +20,7 @@ func (d Desired) surplus(observed *Observed) []string {
 
 // removes reports whether an option that is set on the topic and not desired goes.
 func (d Desired) removes(option string) bool {
-	return !moverOwned(option) && !d.Internal && !d.scope.leaves(option)
+	return !IsThrottle(option) && !d.Internal && !d.scope.leaves(option)
 }
 
 // scope is which options of one topic are touched: set, changed or deleted.
@@ -63,8 +63,8 @@ func tieredWarning(option, value string) Problem {
 			"Add %s: %q to keep it, or another value to change it", option, option, value)}
 }
 
-// moverOwned reports whether an option belongs to those who move replicas.
-func moverOwned(name string) bool {
+// IsThrottle reports whether an option belongs to those who move replicas.
+func IsThrottle(name string) bool {
 	return name == optionLeaderThrottled || name == optionFollowerThrottled
 }
 

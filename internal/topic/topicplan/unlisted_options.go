@@ -13,7 +13,7 @@ func Unlisted(old, t *apiv1.KafkaTopic, annotation string, alterable Alterable) 
 	if _, stays := t.Annotations[annotation]; !stays {
 		return nil
 	}
-	w := Desired{scope: scopeOf(t, alterable), Internal: internal(t.ClaimedName())}
+	w := Desired{scope: scopeOf(t, alterable), Internal: IsInternal(t.ClaimedName())}
 	return slices.DeleteFunc(slices.Sorted(maps.Keys(optionNames(old.Annotations[annotation]))), func(name string) bool {
 		_, set := t.Spec.Config[name]
 		return set || !w.removes(name) || keepsTiered(name, "true")
@@ -26,7 +26,7 @@ func LeavesAlone(t *apiv1.KafkaTopic, config string, alterable Alterable) bool {
 	if _, set := t.Spec.Config[config]; set {
 		return s.unmanages(config) || !alterable.Allows(config)
 	}
-	return s.leaves(config) || internal(t.ClaimedName())
+	return s.leaves(config) || IsInternal(t.ClaimedName())
 }
 
 // KeepsOnUpdate reports whether Sluice does not reset a config that spec.config lacks after an update, although no

@@ -47,7 +47,7 @@ func (s scope) keeps(option string) bool { return s.kept[strings.ToLower(option)
 func listedWarnings(t *apiv1.KafkaTopic, w Desired, observed *Observed) []Problem {
 	var unmanaged, kept []string
 	for name, o := range observed.Options {
-		if _, set := t.Spec.Config[name]; set || !o.Dynamic || moverOwned(name) {
+		if _, set := t.Spec.Config[name]; set || !o.Dynamic || IsThrottle(name) {
 			continue
 		}
 		if w.scope.unmanages(name) {

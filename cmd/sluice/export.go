@@ -1,0 +1,84 @@
+package main
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+
+	"github.com/spf13/cobra"
+	"k8s.io/apimachinery/pkg/util/validation"
+
+	"github.com/sluice-kafka/sluice/internal/cli/export"
+	"github.com/sluice-kafka/sluice/internal/cli/rebalance"
+	"github.com/sluice-kafka/sluice/internal/kafka"
+	"github.com/sluice-kafka/sluice/internal/words"
+)
+
+const exportName = "export"
+
+type exportOptions struct {
+	connection connectionFlags
+	export.Options
+}
+
+func newExportCommand() *cobra.Command {
+	var opts exportOptions
+	cmd := &cobra.Command{
+		Use:     exportName + " --bootstrap-server HOST:PORT --cluster NAME",
+		Short:   "Print existing topics as KafkaTopic manifests",
+		GroupID: groupKafka,
+		Long: `Prints a protected KafkaTopic for each topic, with its partitions, its replicas
+and the configs that are set on it. Applying these manifests changes nothing in
+Kafka. Internal topics and replication throttles are left out.
+
+It only reads, and needs DESCRIBE and DESCRIBE_CONFIGS on the topics.
+
+Exit codes: 0 if it exported all topics that it could list, 2 if it could not
+run, and 3 if it left out topics whose configs it could not read.`,
+		Example: "  sluice export --bootstrap-server kafka:9092 --cluster my-cluster > topics.yaml\n" +
+			"  sluice export --bootstrap-server kafka:9092 --cluster my-cluster \\\n" +
+			"    --topics 'shop\\..*' -n shop --output-dir topics/",
+		Args: onlyFlags,
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			if err := cmp.Or(requireBootstrapServer(cmd), refuseEmpty(cmd.Flags()), opts.complete()); err != nil {
+				return err
+			}
+			if err := runExport(cmd, opts); err != nil {
+				return runError{err}
+			}
+			return nil
+		},
+	}
+	f := cmd.Flags()
+	opts.connection.addTo(f)
+	f.StringVar(&opts.Cluster, "cluster", "", "`NAME` of the Kafka resource or external cluster, for the label strimzi.io/cluster")
+	f.StringVarP(&opts.Namespace, "namespace", "n", "", "`NAME` of the namespace to write into the manifests")
+	f.StringArrayVar(&opts.Scope.Topics, "topics", nil, "export only these `TOPICS`: names or regular expressions, separated by commas")
+	f.StringArrayVar(&opts.Scope.ExcludedTopics, "exclude-topics", nil, "skip these `TOPICS`: names or regular expressions, separated by commas")
+	f.StringVar(&opts.Folder, "output-dir", "", "write one file for each topic into the folder at this `PATH`; existing files are kept")
+	return cmd
+}
+
+func (o *exportOptions) complete() error {
+	switch {
+	case o.Cluster == "":
+		return errors.New("--cluster is missing: name the Kafka resource or the external cluster that the topics belong to")
+	case len(validation.IsValidLabelValue(o.Cluster)) > 0:
+		return fmt.Errorf("--cluster=%s: use at most 63 letters, digits, '-', '_' and '.'", words.Command(o.Cluster))
+	case o.Namespace != "" && len(validation.IsDNS1123Label(o.Namespace)) > 0:
+		return fmt.Errorf("--namespace=%s: use at most 63 lowercase letters, digits and '-'", words.Command(o.Namespace))
+	}
+	topics, err := rebalance.ParseTopics("--topics", o.Scope.Topics)
+	excluded, excludedErr := rebalance.ParseTopics("--exclude-topics", o.Scope.ExcludedTopics)
+	o.Scope.Topics, o.Scope.ExcludedTopics = topics, excluded
+	return cmp.Or(err, excludedErr)
+}
+
+func runExport(cmd *cobra.Command, opts exportOptions) error {
+	client, err := opts.connection.newClient("sluice-export", cmd.ErrOrStderr())
+	if err != nil {
+		return err
+	}
+	defer client.Close()
+	return kafka.Explain(export.Run(cmd.Context(), client, opts.Options, cmd.OutOrStdout(), cmd.ErrOrStderr()))
+}

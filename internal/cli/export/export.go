@@ -1,0 +1,176 @@
+// Package export writes the topics of a Kafka cluster as KafkaTopic manifests.
+package export
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"go.yaml.in/yaml/v2"
+
+	"github.com/sluice-kafka/sluice/internal/kafka/observed"
+	"github.com/sluice-kafka/sluice/internal/rebalance/placement"
+	"github.com/sluice-kafka/sluice/internal/topic/effective"
+	"github.com/sluice-kafka/sluice/internal/topic/topicplan"
+	"github.com/sluice-kafka/sluice/internal/words"
+)
+
+// Admin is the part of the Kafka client that an export needs. All of it only reads.
+type Admin interface {
+	Partitions(ctx context.Context) ([]observed.Partition, error)
+	ListedPartitions(ctx context.Context) ([]observed.Partition, error)
+	TopicConfigs(ctx context.Context, names []string, options ...string) (map[string]observed.Value[observed.TopicConfigs], error)
+	HiddenPattern(ctx context.Context) (string, error)
+}
+
+// Options say what to export.
+type Options struct {
+	// Cluster is the value of the label strimzi.io/cluster. Namespace may be empty.
+	Cluster, Namespace string
+	// Scope selects topics.
+	Scope placement.Scope
+	// Folder gets a file for each topic. If it is empty, the manifests are printed.
+	Folder string
+}
+
+// ErrIncomplete means that some topics could not be read, and were left out.
+var ErrIncomplete = errors.New("some topics were not exported")
+
+// Run writes the manifests, sorted by topic. Everything else that there is to say goes to notes.
+func Run(ctx context.Context, admin Admin, opts Options, out, notes io.Writer) error {
+	e := exporter{Options: opts, admin: admin, notes: notes}
+	topics, err := e.listTopics(ctx)
+	if err != nil {
+		return err
+	}
+	names := slices.Sorted(maps.Keys(topics))
+	// Naming one config keeps the answer from holding all inherited ones.
+	configs, err := admin.TopicConfigs(ctx, names, effective.CleanupPolicy)
+	if err != nil {
+		return err
+	}
+	var manifests []manifest
+	var unread, uneven []string
+	for _, name := range names {
+		described, exists := configs[name]
+		switch own, known := described.Get(); {
+		case known:
+			m := e.manifestOf(name, topics[name], own)
+			if manifests = append(manifests, m); m.Spec.Replicas == 0 {
+				uneven = append(uneven, name)
+			}
+		case exists: // a manifest without its configs would reset them
+			unread = append(unread, name)
+		}
+	}
+	if len(uneven) > 0 {
+		e.notef("note: spec.replicas is left out for the %s, because the replication factor is uneven or may be changing", words.Named("topic", uneven, words.Few))
+	}
+	if err := e.write(manifests, out); err != nil {
+		return err
+	}
+	if len(unread) > 0 {
+		e.notef("error: left out the %s: %s", words.Named("topic", unread, words.Few), observed.Reason(configs[unread[0]].Err()))
+		return ErrIncomplete
+	}
+	return nil
+}
+
+type exporter struct {
+	Options
+	admin Admin
+	notes io.Writer
+	// reassignmentsHidden reports that the user may not list the reassignments in flight, or that the service cannot.
+	reassignmentsHidden bool
+}
+
+func (e *exporter) notef(format string, args ...any) {
+	fmt.Fprintln(e.notes, words.Line(fmt.Sprintf(format, args...)))
+}
+
+// listTopics returns the partitions of the selected topics.
+func (e *exporter) listTopics(ctx context.Context) (map[string][]observed.Partition, error) {
+	selected, err := e.Scope.TopicFilter()
+	if err != nil {
+		return nil, err
+	}
+	partitions, err := e.admin.ListedPartitions(ctx)
+	if err != nil {
+		return nil, err
+	}
+	withReassignments, err := e.admin.Partitions(ctx)
+	if e.reassignmentsHidden = err != nil; err == nil {
+		partitions = withReassignments
+	}
+	topics, internal := map[string][]observed.Partition{}, []string(nil)
+	for _, p := range partitions {
+		switch isInternal := topicplan.IsInternal(p.Topic) || strings.HasPrefix(p.Topic, "__"); {
+		case !selected(p.Topic):
+		case !isInternal || slices.Contains(e.Scope.Topics, p.Topic):
+			topics[p.Topic] = append(topics[p.Topic], p)
+		case p.ID == 0:
+			internal = append(internal, p.Topic)
+		}
+	}
+	if len(internal) > 0 {
+		e.notef("note: skipped the %s; to export one, name it with --topics", words.Named("internal topic", internal, words.Few))
+	}
+	if pattern, err := e.admin.HiddenPattern(ctx); err != nil || pattern != "" {
+		e.notef("note: there may be more topics, because Kafka lists only those that this user may describe")
+	}
+	for _, entry := range e.Scope.Topics {
+		matches, _ := placement.MatchAny([]string{entry}) // as in the filter
+		if !slices.ContainsFunc(partitions, func(p observed.Partition) bool { return matches(p.Topic) }) {
+			return nil, fmt.Errorf("--topics: no topic matches %s: check its spelling", words.Quote(entry))
+		}
+	}
+	return topics, nil
+}
+
+func (e *exporter) write(manifests []manifest, out io.Writer) error {
+	var existing []string
+	for _, m := range manifests {
+		text, err := yaml.Marshal(m)
+		switch file := m.Metadata.Name + ".yaml"; {
+		case err != nil:
+		case e.Folder == "":
+			_, err = fmt.Fprintf(out, "---\n%s", text)
+		default:
+			if err = createFile(filepath.Join(e.Folder, file), text); errors.Is(err, fs.ErrExist) {
+				existing, err = append(existing, file), nil
+			}
+		}
+		if err != nil {
+			return fmt.Errorf("the manifests cannot be written: %w", err)
+		}
+	}
+	if len(existing) > 0 {
+		e.notef("note: kept the %s; to export a topic again, delete its file", words.Named("existing file", existing, words.Few))
+	}
+	e.notef("%s exported", words.Count(len(manifests)-len(existing), "topic"))
+	return nil
+}
+
+// createFile never replaces a file, which someone may have edited. It leaves no partial file, which would be a valid
+// manifest without some configs.
+func createFile(path string, text []byte) error {
+	if err := os.MkdirAll(filepath.Dir(path), 0o755); err != nil {
+		return err
+	}
+	f, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o644)
+	if err != nil {
+		return err
+	}
+	_, err = f.Write(text)
+	if err = errors.Join(err, f.Close()); err != nil {
+		return errors.Join(err, os.Remove(path))
+	}
+	return nil
+}

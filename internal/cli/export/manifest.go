@@ -1,0 +1,86 @@
+package export
+
+import (
+	"cmp"
+	"crypto/sha256"
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+
+	"k8s.io/apimachinery/pkg/util/validation"
+
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
+	"github.com/sluice-kafka/sluice/internal/kafka/observed"
+	"github.com/sluice-kafka/sluice/internal/topic/topicplan"
+)
+
+// manifest is a KafkaTopic with its fields in the order in which people write them. It is written with the YAML library
+// that kubectl reads with, which knows that a name such as "on" or "1e3" needs quotes.
+type manifest struct {
+	APIVersion string `yaml:"apiVersion"`
+	Kind       string `yaml:"kind"`
+	Metadata   struct {
+		Name        string            `yaml:"name"`
+		Namespace   string            `yaml:"namespace,omitempty"`
+		Labels      map[string]string `yaml:"labels"`
+		Annotations map[string]string `yaml:"annotations"`
+	} `yaml:"metadata"`
+	Spec struct {
+		TopicName  string `yaml:"topicName,omitempty"`
+		Partitions int    `yaml:"partitions"`
+		Replicas   int    `yaml:"replicas,omitempty"`
+		// Config has only strings, because tools that read YAML through JSON round large numbers.
+		Config map[string]string `yaml:"config,omitempty"`
+	} `yaml:"spec"`
+}
+
+func (e *exporter) manifestOf(topic string, partitions []observed.Partition, configs observed.TopicConfigs) manifest {
+	m := manifest{APIVersion: apiv1.GroupVersion.String(), Kind: apiv1.KindKafkaTopic}
+	m.Metadata.Name, m.Metadata.Namespace = resourceName(topic), e.Namespace
+	m.Metadata.Labels = map[string]string{apiv1.LabelCluster: e.Cluster}
+	m.Metadata.Annotations = map[string]string{apiv1.AnnotationDeletionPolicy: apiv1.DeletionPolicyProtect}
+	if m.Metadata.Name != topic {
+		m.Spec.TopicName = topic
+	}
+	m.Spec.Partitions, m.Spec.Replicas, m.Spec.Config = len(partitions), e.replicationFactor(partitions), map[string]string{}
+	var secret []string
+	for name, config := range configs {
+		switch {
+		case !config.Own || topicplan.IsThrottle(name):
+		case config.Sensitive:
+			secret = append(secret, name)
+		default:
+			m.Spec.Config[name] = config.Value
+		}
+	}
+	if slices.Sort(secret); len(secret) > 0 {
+		m.Metadata.Annotations[apiv1.AnnotationUnmanagedConfig] = strings.Join(secret, ",")
+	}
+	return m
+}
+
+// replicationFactor returns 0 unless applying the number surely moves no replica. During a reassignment, Kafka lists both
+// the old replicas and the new ones, and the new ones are not in sync yet.
+func (e *exporter) replicationFactor(partitions []observed.Partition) int {
+	factor := len(partitions[0].Replicas) - len(partitions[0].Removing)
+	for _, p := range partitions {
+		if len(p.Replicas)-len(p.Removing) != factor || e.reassignmentsHidden && len(p.InSync) < len(p.Replicas) {
+			return 0
+		}
+	}
+	return factor
+}
+
+var notInName = regexp.MustCompile(`[^a-z0-9]+`)
+
+// resourceName is the topic's name if Kubernetes allows it. Otherwise it ends with a hash, so that Orders and ORDERS stay
+// apart, and each has the same name in every export.
+func resourceName(topic string) string {
+	if len(validation.IsDNS1123Subdomain(topic)) == 0 {
+		return topic
+	}
+	readable := notInName.ReplaceAllString(strings.ToLower(topic), "-")
+	hash := sha256.Sum256([]byte(topic))
+	return fmt.Sprintf("%s-%x", cmp.Or(strings.Trim(readable[:min(len(readable), 200)], "-"), "topic"), hash[:4])
+}
