@@ -106,6 +106,7 @@ linters:
             - github.com/sluice-kafka/sluice/internal/rulesdoc
             - github.com/sluice-kafka/sluice/internal/cli
             - github.com/sluice-kafka/sluice/internal/validation
+            - github.com/sluice-kafka/sluice/internal/topic
             - github.com/sluice-kafka/sluice/internal/cluster
             - github.com/sluice-kafka/sluice/internal/words
         layer-cli:

@@ -3,6 +3,7 @@ package webhooks
 import (
 	"fmt"
 	"net/http"
+	"slices"
 
 	admissionv1 "k8s.io/api/admission/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
@@ -11,6 +12,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/webhook/admission"
 
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
+	"github.com/sluice-kafka/sluice/internal/operator/metrics"
 	"github.com/sluice-kafka/sluice/internal/validation"
 	"github.com/sluice-kafka/sluice/internal/validation/rule"
 )
@@ -22,6 +24,8 @@ type answers struct {
 	refused func(kind, rule string)
 	// waived is set in warn-only mode. It is called for each refusal that becomes a warning.
 	waived func(kind, rule string)
+	// violated is called once for each policy that a request breaks.
+	violated func(policy, verdict string)
 }
 
 func (a answers) answer(name string, result rule.Result) admission.Response {
@@ -32,6 +36,8 @@ func (a answers) answer(name string, result rule.Result) admission.Response {
 			a.waived(a.kind, f.Rule)
 		}
 	}
+	a.countPolicies(result.Refusals, metrics.VerdictRefused)
+	a.countPolicies(result.Warnings, metrics.VerdictWarned)
 	resp := admission.Allowed("")
 	if errs := result.Errors(); len(errs) > 0 {
 		for _, f := range result.Refusals {
@@ -41,6 +47,16 @@ func (a answers) answer(name string, result rule.Result) admission.Response {
 		resp = denied(status)
 	}
 	return resp.WithWarnings(result.WarningTexts()...)
+}
+
+func (a answers) countPolicies(found []rule.Finding, verdict string) {
+	var counted []string
+	for _, f := range found {
+		if f.Policy != "" && !slices.Contains(counted, f.Policy) {
+			counted = append(counted, f.Policy)
+			a.violated(f.Policy, verdict)
+		}
+	}
 }
 
 // undecodable refuses what is not an object of the kind.

@@ -16,6 +16,7 @@ import (
 
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/internal/cluster/facts"
+	"github.com/sluice-kafka/sluice/internal/topic/policy"
 	"github.com/sluice-kafka/sluice/internal/validation"
 	"github.com/sluice-kafka/sluice/internal/validation/nodepool"
 	"github.com/sluice-kafka/sluice/internal/validation/rule"
@@ -63,6 +64,9 @@ func (r withConfigMaps) Get(ctx context.Context, key client.ObjectKey, obj clien
 type cacheSource struct {
 	reader   client.Reader
 	clusters []Cluster
+	policies policy.Set
+	// budgets is nil if no policy has one.
+	budgets *budgets
 }
 
 var _ validation.Source = cacheSource{}
@@ -121,7 +125,13 @@ func (s cacheSource) Pools(ctx context.Context, kafka *apiv1.Kafka) (pools []api
 // Topics implements validation.Source. An external cluster may have topics from several
 // namespaces.
 func (s cacheSource) Topics(ctx context.Context, t *apiv1.KafkaTopic) (rule.Related, error) {
-	var related rule.Related
+	related := rule.Related{Policies: s.policies}
+	if s.budgets != nil {
+		var err error
+		if related.BudgetUsed, err = s.budgets.usedIn(ctx, t.Namespace); err != nil {
+			return related, err
+		}
+	}
 	cluster, namespaces := t.Labels[apiv1.LabelCluster], []string{t.Namespace}
 	if cluster == "" {
 		return related, nil

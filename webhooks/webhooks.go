@@ -21,6 +21,7 @@ import (
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/internal/kube/labelled"
 	"github.com/sluice-kafka/sluice/internal/operator/metrics"
+	"github.com/sluice-kafka/sluice/internal/topic/policy"
 	"github.com/sluice-kafka/sluice/internal/topic/topicplan"
 	"github.com/sluice-kafka/sluice/internal/validation/rule"
 	"github.com/sluice-kafka/sluice/webhooks/pod"
@@ -57,6 +58,8 @@ type Options struct {
 	Alterable topicplan.Alterable
 	// Clusters are the external ones, whose topics may come from several namespaces.
 	Clusters []Cluster
+	// Policies are the organization's own rules for topics.
+	Policies policy.Set
 }
 
 // Cluster is a Kafka that serves the topics of several namespaces.
@@ -92,9 +95,14 @@ func Add(mgr ctrl.Manager, opts Options) error {
 			return fmt.Errorf("watching %T for admission: %w", obj, err)
 		}
 	}
+	totals, err := watchBudgets(context.Background(), mgr.GetCache(), opts.Policies)
+	if err != nil {
+		return fmt.Errorf("watching KafkaTopics for the budgets of policies: %w", err)
+	}
 	configMaps := labelled.NewReader(mgr.GetCache(), mgr.GetAPIReader())
 	v := validator{
-		source: cacheSource{reader: withConfigMaps{mgr.GetCache(), configMaps}, clusters: opts.Clusters}, live: mgr.GetAPIReader(), mapper: mgr.GetRESTMapper(),
+		source: cacheSource{reader: withConfigMaps{mgr.GetCache(), configMaps}, clusters: opts.Clusters, policies: opts.Policies, budgets: totals},
+		live:   mgr.GetAPIReader(), mapper: mgr.GetRESTMapper(),
 		opts: rule.Options{StrictConfig: opts.StrictConfig, Alterable: opts.Alterable, AllowPrivilegedPods: opts.AllowPrivilegedPods},
 	}
 	if !opts.ClusterCertificates {
@@ -106,6 +114,9 @@ func Add(mgr ctrl.Manager, opts Options) error {
 	}
 	served := newServedSchemas(documents.OpenAPIV3WithContext(context.Background()))
 	r := registrar{mgr: mgr, metrics: metrics.NewAdmission(ctrlmetrics.Registry), warnOnly: opts.WarnOnly}
+	for _, p := range opts.Policies {
+		r.metrics.AddPolicy(p.Name)
+	}
 
 	for path, kind := range map[string]string{
 		pathKafka: apiv1.KindKafka, pathNodePool: apiv1.KindKafkaNodePool, pathTopic: apiv1.KindKafkaTopic,
@@ -128,7 +139,7 @@ type registrar struct {
 }
 
 func (r registrar) answers(kind string) answers {
-	a := answers{kind: kind, refused: r.metrics.Refused}
+	a := answers{kind: kind, refused: r.metrics.Refused, violated: r.metrics.PolicyViolated}
 	if r.warnOnly {
 		a.waived = r.metrics.Waived
 	}

@@ -60,6 +60,10 @@ externalClusters: []
 # Set this only if a different cluster has the same cluster ID; see docs/guides/external-kafka.md:
 #     distinctCluster: true
 
+# -- Your own rules for KafkaTopics, such as limits on names, replicas and retention. See
+# docs/guides/policies.md. A Job checks them before Helm changes anything.
+policies: []
+
 topics:
   # -- Label selector for the KafkaTopics that Sluice manages, such as `team=payments`. An empty
   # selector matches all KafkaTopics. If a KafkaTopic stops matching, its topic stays in Kafka.
@@ -236,9 +240,9 @@ uninstall:
   # -- Run a Job after `helm uninstall` that removes Sluice's finalizers, so that resources and
   # namespaces can be deleted. Topics and PVCs are kept.
   removeFinalizers: true
-  # -- Additional labels for the Job's pod.
+  # -- Additional labels for the pod of this Job, and of the Job that checks `policies`.
   podLabels: {}
-  # -- Annotations for the Job's pod.
+  # -- Annotations for the pod of this Job, and of the Job that checks `policies`.
   podAnnotations: {}
 
 log:

@@ -19,6 +19,7 @@ import (
 
 	"github.com/sluice-kafka/sluice/internal/cli/livecluster"
 	"github.com/sluice-kafka/sluice/internal/cli/validate"
+	"github.com/sluice-kafka/sluice/internal/topic/policy"
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
@@ -53,6 +54,7 @@ with 2 if it could not run.`,
 			"  sluice validate -f new/ --old old/\n" +
 			"  sluice validate -f new/ --old old/ --bootstrap-server kafka:9092\n" +
 			"  sluice validate -R -f . --exclude tests/ --exclude '*.draft.yaml'\n" +
+			"  sluice validate -R -f topics/ --policies policies.yaml\n" +
 			"  sluice validate -R -f . -o github\n" +
 			"  sluice validate --kube-context prod -A",
 		ValidArgsFunction: cobra.FixedCompletions(nil, cobra.ShellCompDirectiveDefault),
@@ -78,6 +80,13 @@ func runValidate(cmd *cobra.Command, opts validateOptions) error {
 	req, err := opts.request(cmd.InOrStdin())
 	if err != nil {
 		return err
+	}
+	if req.Policies, err = policy.Load(opts.policies); err != nil {
+		return runError{err}
+	}
+	if opts.onlyPolicies() {
+		fmt.Fprintln(cmd.ErrOrStderr(), "The policies are valid. To check topics against them, also name files or a cluster.")
+		return nil
 	}
 	if cmd.Flags().Changed("bootstrap-server") {
 		client, err := opts.connection.newClient("sluice-validate", cmd.ErrOrStderr())

@@ -26,6 +26,7 @@ type validateOptions struct {
 	kubeconfig    string
 	kubeContext   string
 	output        string
+	policies      string
 	connection    connectionFlags
 	cluster       string
 	rules         rule.Options
@@ -57,6 +58,7 @@ func (o *validateOptions) addFlags(cmd *cobra.Command) {
 	f.StringVar(&o.cluster, "cluster", "", "`NAME` of the cluster at --bootstrap-server, as in the label strimzi.io/cluster; needed if the manifests belong to several")
 	groupFlags(cmd, "Compare with a Kafka cluster", "bootstrap-server", "command-config", "cluster")
 
+	f.Var(&singleFile{&o.policies}, "policies", "YAML `FILE` with your own policies for topics, under the key \"policies\" as in the chart's values; without manifests, only this file is checked")
 	f.StringVar(&o.rules.KafkaVersion, "kafka-version", "", "Kafka `VERSION` to check configs against if there is no Kafka resource: "+
 		words.OneOf(configdef.Versions())+" (default: accept what is valid in any of these)")
 	f.StringSliceVar(&o.external, "external-cluster", nil,
@@ -65,7 +67,7 @@ func (o *validateOptions) addFlags(cmd *cobra.Command) {
 	f.BoolVar(&o.warnOnly, "warn-only", false, "warn instead of refusing, except where a rule protects data or other tenants")
 	f.BoolVar(&o.rules.AllowPrivilegedPods, "allow-privileged-pods", false,
 		"allow pods that do not meet the restricted Pod Security Standard in clusters that Sluice runs")
-	groupFlags(cmd, "Match the settings of your operator", "kafka-version", "external-cluster", "strict-config", "warn-only", "allow-privileged-pods")
+	groupFlags(cmd, "Match the settings of your operator", "policies", "kafka-version", "external-cluster", "strict-config", "warn-only", "allow-privileged-pods")
 
 	f.StringVarP(&o.output, "output", "o", validate.FormatText, "`FORMAT` of the report: "+words.OneOf(validate.Formats))
 
@@ -121,7 +123,7 @@ func (o *validateOptions) checkSource() error {
 	switch {
 	case o.allNamespaces && (len(o.files) > 0 || o.namespace != ""):
 		return errors.New("--all-namespaces checks all stored resources: remove it, or remove the files and --namespace")
-	case len(o.files) > 0:
+	case len(o.files) > 0, o.onlyPolicies():
 		return nil
 	case !o.allNamespaces && o.namespace == "", len(o.old) > 0, len(o.exclude) > 0, o.recursive:
 		return errors.New("there is nothing to check: name a file or folder, or - for the standard input; to check stored resources, use only --kube-context with -A or -n")
@@ -138,5 +140,24 @@ func (o *validateOptions) checkConnection() error {
 	case !connects && (o.cluster != "" || o.connection.commandConfig != ""):
 		return errors.New("--cluster and --command-config need --bootstrap-server: name a broker, as in kafka:9092")
 	}
+	return nil
+}
+
+// onlyPolicies reports whether the policy file is all that there is to check.
+func (o *validateOptions) onlyPolicies() bool {
+	return o.policies != "" && len(o.files)+len(o.old)+len(o.exclude) == 0 && o.kubeContext+o.namespace == "" && !o.allNamespaces && !o.recursive
+}
+
+// singleFile is a flag that refuses an empty value and a second one. Either would silently turn checks off.
+type singleFile struct{ path *string }
+
+func (f *singleFile) String() string { return *f.path }
+func (*singleFile) Type() string     { return "string" }
+
+func (f *singleFile) Set(path string) error {
+	if path == "" || *f.path != "" {
+		return errors.New("name exactly one file")
+	}
+	*f.path = path
 	return nil
 }

@@ -2,6 +2,7 @@ package rulesdoc
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"fmt"
 	"io"
@@ -13,6 +14,7 @@ import (
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/internal/cli/validate"
 	"github.com/sluice-kafka/sluice/internal/cluster/facts"
+	"github.com/sluice-kafka/sluice/internal/topic/policy"
 	"github.com/sluice-kafka/sluice/internal/validation"
 	"github.com/sluice-kafka/sluice/internal/validation/rule"
 )
@@ -20,6 +22,7 @@ import (
 // example is the YAML file of a rule. Each of its documents begins with a comment that
 // says what it is. Several documents can have the same comment:
 //
+//	policies          the policies of the organization
 //	existing          another object, which exists already
 //	before            the object before the update
 //	refused           the object that the rule refuses
@@ -32,7 +35,7 @@ import (
 //
 // What does not matter is left out; see complete.
 type example struct {
-	rule             string
+	rule, policies   string
 	existing, before string
 	// kind is that of the deleted object.
 	kind string
@@ -50,6 +53,8 @@ func parse(d rule.Description) (example, error) {
 	for document := range strings.SplitSeq(d.Example, "---\n") {
 		comment, text, _ := strings.Cut(document, "\n")
 		switch comment {
+		case "# policies":
+			e.policies = text
 		case "# existing":
 			add(&e.existing, text)
 		case "# before":
@@ -149,7 +154,11 @@ func (e example) validate(ctx context.Context, object string, opts rule.Options)
 	if e.noCertManager {
 		opts.NoCertificates = rule.NoCertManager
 	}
-	req := validate.Request{Rules: opts}
+	policies, err := policy.Parse(e.rule, strings.NewReader(cmp.Or(e.policies, "policies: []")))
+	if err != nil {
+		return nil, err
+	}
+	req := validate.Request{Rules: opts, Policies: policies}
 	for _, part := range []struct {
 		to         *[]validate.File
 		name, text string

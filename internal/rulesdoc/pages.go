@@ -81,7 +81,7 @@ const (
 var about = map[string]string{
 	"kafka":             "broker configs, versions, listeners, certificates, authorization, pod templates",
 	"kafkanodepool":     "roles, storage, scaling down, deletion, pod templates",
-	"kafkatopic":        "names, duplicates, partitions, replicas, topic configs",
+	"kafkatopic":        "names, duplicates, partitions, replicas, topic configs, data loss, your own policies",
 	"kafkarebalance":    "modes, brokers, throttles",
 	"kafkaconnect":      "authentication, configs, builds, plugins, resources, volumes",
 	"kafkamirrormaker2": "aliases, patterns, authentication, configs, resources, volumes",
@@ -269,6 +269,7 @@ func (e entry) section() string {
 	if e.observed != "" {
 		fmt.Fprintf(b, "\n%s\n", e.observed)
 	}
+	block(b, "Policy", e.policies)
 	block(b, "Existing resources", e.resources)
 	block(b, "Before the update", e.before)
 	switch {

@@ -29,7 +29,7 @@ type Source interface {
 	// Clusters returns the names of the clusters that an object can belong to; nil if a Kafka has the
 	// name in its label strimzi.io/cluster.
 	Clusters(ctx context.Context, object metav1.Object) ([]string, error)
-	// Topics returns the fields Topics, External, ReplicasEngine, Alterable, OldKafka and Live.
+	// Topics returns the fields Topics, External, ReplicasEngine, Alterable, OldKafka, Live, Policies and BudgetUsed.
 	Topics(ctx context.Context, topic *apiv1.KafkaTopic) (rule.Related, error)
 	// AllTopics returns the topics of a Kafka.
 	AllTopics(ctx context.Context, kafka *apiv1.Kafka) ([]apiv1.KafkaTopic, error)
@@ -145,7 +145,7 @@ func ofTopic(ctx context.Context, s Source, t, old *apiv1.KafkaTopic, cluster st
 	if err != nil || cluster == "" || n.External { // a Kafka with the name of an external cluster is another one
 		return n, err
 	}
-	if topic.NeedsKafka(t, old) || n.Live != nil {
+	if topic.NeedsKafka(t, old) || n.Live != nil || len(n.Policies) > 0 {
 		n.Kafka, err = s.Kafka(ctx, t.Namespace, cluster)
 	}
 	switch {

@@ -26,8 +26,8 @@ type Change struct {
 	Warnings []string `json:"warnings"`
 }
 
-// ShortManifest has the fields of a manifest without their nesting. A key with a slash is an annotation, a key with a
-// dot is a config, and any other key is a field of the spec.
+// ShortManifest has the fields of a manifest without their nesting. A key that begins with label/ is a label, another
+// key with a slash is an annotation, a key with a dot is a config, and any other key is a field of the spec.
 type ShortManifest map[string]json.RawMessage
 
 // Changes returns the pairs of manifests.
@@ -55,23 +55,25 @@ func (c Change) Manifests() (before, after []string) {
 
 // Topic returns a KafkaTopic of the cluster my-cluster.
 func (m ShortManifest) Topic(name string) string {
-	annotations, config, spec := m.split()
+	labels, annotations, config, spec := m.split()
 	return fmt.Sprintf(`{"apiVersion": "kafka.strimzi.io/v1", "kind": "KafkaTopic", `+
-		`"metadata": {"name": %q, "labels": {"strimzi.io/cluster": "my-cluster"}, "annotations": {%s}}, "spec": {%s"config": {%s}}}`,
-		name, annotations, spec, config)
+		`"metadata": {"name": %q, "labels": {%s"strimzi.io/cluster": "my-cluster"}, "annotations": {%s}}, "spec": {%s"config": {%s}}}`,
+		name, labels, annotations, spec, config)
 }
 
 // Kafka returns the Kafka my-cluster.
 func (m ShortManifest) Kafka() string {
-	annotations, config, spec := m.split()
+	_, annotations, config, spec := m.split()
 	return fmt.Sprintf(`{"apiVersion": "kafka.strimzi.io/v1", "kind": "Kafka", "metadata": {"name": "my-cluster", "annotations": {%s}}, `+
 		`"spec": {%s"kafka": {"listeners": [{"name": "plain", "port": 9092, "type": "internal", "tls": false}], "config": {%s}}}}`,
 		annotations, spec, config)
 }
 
-func (m ShortManifest) split() (annotations, config, spec string) {
+func (m ShortManifest) split() (labels, annotations, config, spec string) {
 	for _, key := range slices.Sorted(maps.Keys(m)) {
 		switch field := fmt.Sprintf("%q: %s, ", key, m[key]); {
+		case strings.HasPrefix(key, "label/"):
+			labels += strings.Replace(field, "label/", "", 1)
 		case strings.Contains(key, "/"):
 			annotations += field
 		case strings.Contains(key, "."):
@@ -80,7 +82,7 @@ func (m ShortManifest) split() (annotations, config, spec string) {
 			spec += field
 		}
 	}
-	return strings.TrimSuffix(annotations, ", "), strings.TrimSuffix(config, ", "), spec
+	return labels, strings.TrimSuffix(annotations, ", "), strings.TrimSuffix(config, ", "), spec
 }
 
 // Short reads the fields of a ShortManifest, such as "partitions: 3, retention.ms: 1000". It panics if they are no YAML.

@@ -29,6 +29,29 @@ type page struct {
 	essential bool
 }
 
+// afterPolicies tries the ValidatingAdmissionPolicy, and a faulty upgrade with and without Helm's hooks.
+const afterPolicies = `
+	retains() {
+		echo "{apiVersion: kafka.strimzi.io/v1, kind: KafkaTopic, metadata: {name: team-a.t}, spec: {partitions: 1, replicas: 3, config: {retention.ms: $1}}}" |
+			sed '1i ---' | kubectl create --dry-run=server -n team-a -f - >answer 2>&1
+	}
+	for _ in $(seq 120); do retains 259200000 || break; sleep 1; done
+	grep tiered-storage answer
+	retains '259200000, remote.storage.enable: true'
+
+	sed -i s/30d/30days/ policies.yaml
+	generation() { kubectl get deployment sluice -n sluice -o jsonpath='{.metadata.generation}'; }
+	BEFORE=$(generation)
+	if helm upgrade sluice charts/sluice -n sluice --reset-then-reuse-values -f policies.yaml; then false; fi
+	test "$(generation)" = "$BEFORE"
+
+	OLD=$(kubectl get pods -n sluice -l app.kubernetes.io/name=sluice -o name)
+	helm upgrade sluice charts/sluice -n sluice --reset-then-reuse-values -f policies.yaml --no-hooks
+	kubectl delete -n sluice $OLD --ignore-not-found
+	for _ in $(seq 300); do retains 1 || true; grep -q policy-config answer && break; sleep 1; done
+	grep policy-config answer
+	helm upgrade sluice charts/sluice -n sluice --reset-then-reuse-values --wait --set-json 'policies=[]'`
+
 // The pages of a list share a Kubernetes cluster, and each continues where the previous one ended.
 var (
 	pagesWithoutBrokers = []page{
@@ -44,6 +67,7 @@ var (
 			tee chart/templates/topics.yaml < examples/topics.yaml > overlays/prod/topics.yaml
 			echo '{apiVersion: v2, name: shop, version: 1.0.0}' > chart/Chart.yaml
 			echo 'resources: [topics.yaml]' > overlays/prod/kustomization.yaml`},
+		{path: "docs/guides/policies.md", after: afterPolicies},
 		{path: "docs/guides/warn-only.md"},
 		{path: "docs/guides/prometheus.md", before: prometheusCRDs},
 		{path: "docs/reference/conditions.md"},
@@ -75,6 +99,7 @@ var (
 			ID=$(kubectl get kafkatopic orders -n kafka -o jsonpath='{.status.topicId}')`, after: `
 			kafka-topics.sh --bootstrap-server "$BOOTSTRAP" --describe --topic orders | grep -F "TopicId: ${ID:?}"`},
 		{path: "docs/guides/data-loss.md"},
+		{path: "docs/guides/export.md"},
 		{path: "docs/guides/traffic-operator.md"},
 		{path: "docs/guides/scaling.md"},
 		{path: "docs/guides/rebalancing.md", before: `

@@ -24,6 +24,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/util/wait"
 	"k8s.io/client-go/rest"
+	"k8s.io/utils/ptr"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/sluice-kafka/sluice/test/port"
@@ -268,8 +269,8 @@ func (o *Operator) run(ctx context.Context, cmd *exec.Cmd) (*Operator, error) {
 	return o, nil
 }
 
-// arguments are the container's, with the mount paths of ConfigMap volumes
-// replaced by folders that hold the ConfigMaps' content.
+// arguments are the container's, with the mount paths of volumes replaced by
+// folders that hold their files.
 func (in *Installation) arguments(dir string, c corev1.Container) ([]string, error) {
 	args := append([]string{}, c.Args...)
 	// No DNS server keeps old addresses here. The charts of earlier releases do not have the flag.
@@ -277,14 +278,15 @@ func (in *Installation) arguments(dir string, c corev1.Container) ([]string, err
 		args[i] = "--settle-time=0s"
 	}
 	for _, v := range in.deployment.Spec.Template.Spec.Volumes {
-		if v.ConfigMap == nil || in.configMaps[v.ConfigMap.Name] == nil {
+		files := in.filesOf(v)
+		if len(files) == 0 {
 			continue
 		}
 		folder := filepath.Join(dir, v.Name)
 		if err := os.MkdirAll(folder, 0o755); err != nil {
 			return nil, err
 		}
-		for name, text := range in.configMaps[v.ConfigMap.Name].Data {
+		for name, text := range files {
 			if err := os.WriteFile(filepath.Join(folder, name), []byte(text), 0o644); err != nil {
 				return nil, err
 			}
@@ -296,6 +298,22 @@ func (in *Installation) arguments(dir string, c corev1.Container) ([]string, err
 		}
 	}
 	return args, nil
+}
+
+// filesOf returns the files of a volume that has a ConfigMap, or annotations of the pod.
+func (in *Installation) filesOf(v corev1.Volume) map[string]string {
+	if v.ConfigMap != nil && in.configMaps[v.ConfigMap.Name] != nil {
+		return in.configMaps[v.ConfigMap.Name].Data
+	}
+	files := map[string]string{}
+	for _, item := range ptr.Deref(v.DownwardAPI, corev1.DownwardAPIVolumeSource{}).Items {
+		for key, value := range in.deployment.Spec.Template.Annotations {
+			if item.FieldRef != nil && item.FieldRef.FieldPath == "metadata.annotations['"+key+"']" {
+				files[item.Path] = value
+			}
+		}
+	}
+	return files
 }
 
 // WaitReady waits until the operator says that it is ready.

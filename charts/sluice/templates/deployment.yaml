@@ -36,6 +36,9 @@ spec:
       annotations:
         # The operator reads externalClusters when it starts: a change restarts the pods.
         checksum/external-clusters: {{ .Values.externalClusters | toJson | sha256sum }}
+        {{- if .Values.policies }}
+        {{- include "sluice.policiesAnnotation" . | nindent 8 }}
+        {{- end }}
         {{- with .Values.podAnnotations }}
         {{- toYaml . | nindent 8 }}
         {{- end }}
@@ -102,6 +105,9 @@ spec:
             - --strict-config={{ .Values.webhook.strictConfig }}
             {{- if .Values.webhook.warnOnly }}
             - --warn-only
+            {{- end }}
+            {{- if .Values.policies }}
+            - --policies=/etc/sluice/policies/policies.yaml
             {{- end }}
             - --cert-mode={{ if .Values.certManager.enabled }}cert-manager{{ else }}self-signed{{ end }}
             {{- with include "sluice.webhookHost" . }}
@@ -195,6 +201,9 @@ spec:
             - name: clusters
               mountPath: /etc/sluice/clusters
               readOnly: true
+            {{- if .Values.policies }}
+            {{- include "sluice.policiesMount" . | nindent 12 }}
+            {{- end }}
             {{- with .Values.extraVolumeMounts }}
             {{- toYaml . | nindent 12 }}
             {{- end }}
@@ -202,6 +211,9 @@ spec:
         - name: clusters
           configMap:
             name: {{ .Release.Name }}-external-clusters
+        {{- if .Values.policies }}
+        {{- include "sluice.policiesVolume" . | nindent 8 }}
+        {{- end }}
         {{- with .Values.extraVolumes }}
         {{- toYaml . | nindent 8 }}
         {{- end }}

@@ -8,12 +8,14 @@ import (
 	"slices"
 
 	corev1 "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
 
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/controllers/topic/index"
 	"github.com/sluice-kafka/sluice/internal/kafka"
 	"github.com/sluice-kafka/sluice/internal/operator/metrics"
 	"github.com/sluice-kafka/sluice/internal/topic/topicplan"
+	"github.com/sluice-kafka/sluice/internal/words"
 )
 
 // adoption is how a resource starts to manage a topic, or options of it, that it did not create.
@@ -22,6 +24,8 @@ type adoption struct {
 	listing topicplan.Listing
 	// done reports that the topic was adopted in this batch.
 	done bool
+	// refused reports that admission does not allow the listing.
+	refused bool
 }
 
 // decideOwners decides whether resources manage the observed topics. One that does not will try to
@@ -137,7 +141,7 @@ func (r *reconciliation) adopt(ctx context.Context) {
 	r.patchAll(ctx, written, metrics.WriteFinalizer, func(w *work) (map[string]any, bool) { return patches[w], false })
 	for _, w := range adopts {
 		switch listing := w.adoption.listing; {
-		case w.next.done:
+		case w.next.done, w.adoption.refused:
 		case w.managed:
 			r.log(ctx, w, "Listed options that are left alone", "annotation", listing.Annotation, "options", listing.Options)
 		default:
@@ -145,6 +149,24 @@ func (r *reconciliation) adopt(ctx context.Context) {
 			r.log(ctx, w, "Adopted an existing topic", "topicID", w.observed.ID, "optionsLeftAlone", listing.Options, "optionsChanged", w.plan.Ops)
 		}
 	}
+}
+
+// takeRefusedListing reports whether admission has refused to leave configs unmanaged, as a policy that limits them does.
+// Only the user can resolve that, so it belongs in the status.
+func (w *work) takeRefusedListing(err error) bool {
+	refusal, ok := errors.AsType[*apierrors.StatusError](err)
+	if !ok || !apierrors.IsInvalid(err) || len(w.adoption.listing.Options) == 0 || w.adoption.refused {
+		return false
+	}
+	var values []string
+	for _, name := range w.adoption.listing.Options {
+		values = append(values, name+"="+w.observed.Options[name].Value)
+	}
+	w.adoption.refused = true
+	w.faults.config = append(w.faults.config, topicplan.Problem{Reason: apiv1.ReasonInvalidConfig, Message: fmt.Sprintf(
+		"spec.config: the topic exists with configs that are missing here (%s). Add them, because admission refuses to leave them unmanaged. %s",
+		words.List(values, words.Few), refusal.Error())})
+	return true
 }
 
 // adoptionPatch returns nil if there is nothing to write.

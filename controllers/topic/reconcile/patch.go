@@ -38,6 +38,9 @@ func (r *reconciliation) patchAll(ctx context.Context, works []*work, kind strin
 			w.topic = answer
 			return
 		}
+		if !status && w.takeRefusedListing(err) {
+			return
+		}
 		w.retry(fmt.Sprintf("writing its %s: %v", kind, err), 0)
 		w.conflict = apierrors.IsConflict(err)
 		log := ctrl.LoggerFrom(ctx).WithValues("kafkaTopic", w.key().String(), "write", kind)

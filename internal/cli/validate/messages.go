@@ -41,6 +41,9 @@ type Message struct {
 	Path string `json:"path,omitempty"`
 	// Text says why and what to write instead.
 	Text string `json:"message"`
+	// Policy is the organization's policy that is violated, and Suggestion a value that it accepts.
+	Policy     string `json:"policy,omitempty"`
+	Suggestion string `json:"suggestion,omitempty"`
 	// Loss has the figures of the text, if it is about deleted records and Kafka was asked.
 	Loss *loss.Figures `json:"loss,omitempty"`
 
@@ -125,7 +128,8 @@ func (m *manifest) message(f rule.Finding) Message {
 	return Message{
 		File: m.file, Line: m.doc.lineOf(m.prefix, at), Severity: severity,
 		Kind: m.kind, Namespace: m.namespace, Name: m.name,
-		Rule: f.Rule, Path: at, Text: f.Text(), objectLine: m.line(), losses: f.Losses, cluster: m.clusterName(),
+		Rule: f.Rule, Path: at, Text: f.Text(), Policy: f.Policy, Suggestion: f.Suggestion,
+		objectLine: m.line(), losses: f.Losses, cluster: m.clusterName(),
 	}
 }
 

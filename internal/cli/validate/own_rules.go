@@ -23,6 +23,8 @@ func OwnRules() []rule.Description {
 			"topic is deleted. To keep the topic, first apply the annotation `strimzi.io/managed: \"false\"`. This is a warning, and the check needs `--old`."},
 		{Name: ruleKafkaUnread, Summary: "The cluster at `--bootstrap-server` could not be reached, or the user lacks a permission. The manifests " +
 			"were still checked, but warnings and figures that depend on the cluster may be missing. This is a warning."},
+		{Name: rulePolicySkipped, Summary: "A policy depends on the namespace or the cluster of a topic, and the manifest does not name it. " +
+			"Pass the namespace with `-n`, or check the rendered manifests. This is a warning."},
 		{Name: ruleMissing, Summary: "A templated volume refers to a Secret, ConfigMap or PVC that does not exist. The pod cannot start " +
 			"until you create the object or correct the name. This is a warning, and the check needs `--kube-context`."},
 	}

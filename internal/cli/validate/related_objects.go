@@ -47,6 +47,7 @@ func (l *lookup) Topics(_ context.Context, t *apiv1.KafkaTopic) (rule.Related, e
 	// Whether the cluster has an engine is not known here, so a change of replicas is allowed.
 	external := slices.Contains(l.external, cluster)
 	related := rule.Related{External: external, ReplicasEngine: external, Live: l.set.kafka.stateFor(l.from)}
+	related.Policies, related.BudgetUsed = l.set.policies.forTopic(l.from), l.budgetUsed
 	if !external && (l.from.old != nil || related.Live != nil) {
 		if kafka := (&lookup{set: l.set, from: l.from}).find(key{apiv1.KindKafka, l.from.namespace, cluster}); kafka != nil && kafka.object != nil {
 			related.OldKafka, _ = kafka.old.(*apiv1.Kafka)
@@ -221,7 +222,8 @@ type set struct {
 	// templates for rebalances, by namespace.
 	templates map[string][]*manifest
 	// kafka is nil unless topics are compared with a running cluster.
-	kafka *liveKafka
+	kafka    *liveKafka
+	policies policies
 }
 
 // newSet returns the set in which the validated manifests find those that are visible to others. The search

@@ -11,6 +11,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/sluice-kafka/sluice/internal/cluster/facts"
+	"github.com/sluice-kafka/sluice/internal/topic/policy"
 	"github.com/sluice-kafka/sluice/internal/validation"
 	"github.com/sluice-kafka/sluice/internal/validation/rule"
 )
@@ -30,6 +31,8 @@ type Request struct {
 	Kafka *Kafka
 	// Rules are the operator's choices.
 	Rules rule.Options
+	// Policies are the organization's own rules for topics.
+	Policies policy.Set
 	// ExternalClusters are the names of the clusters that have no Kafka resource.
 	ExternalClusters []string
 	// WarnOnly validates as the webhooks do in warn-only mode.
@@ -91,11 +94,12 @@ func Run(ctx context.Context, req Request) (*Report, error) {
 		return nil, err
 	}
 	s := newSet(manifests, forOthers(manifests), live)
+	s.policies.all = req.Policies
 	removed := findRemovals(version{oldFiles, olds}, version{files, contents})
 	if s.kafka, notes, err = readKafka(ctx, req, slices.Concat(manifests, removed.manifests())); err != nil {
 		return nil, err
 	}
-	report.Messages = slices.Concat(report.Messages, notes, validateAll(ctx, contents, s, req), removed.messages(s, req))
+	report.Messages = slices.Concat(report.Messages, notes, s.policies.warnSkipped(manifests), validateAll(ctx, contents, s, req), removed.messages(s, req))
 	s.kafka.addFigures(ctx, report.Messages)
 	if err := interrupted(ctx); err != nil {
 		return nil, err

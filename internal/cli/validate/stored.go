@@ -40,7 +40,7 @@ func RunStored(ctx context.Context, store Store, req Request) (*Report, error) {
 		return nil, err
 	}
 	s := newSet(c.manifests, c.manifests, liveContent{facts: c.facts, complete: len(denied) == 0})
-	s.stored = true
+	s.stored, s.policies.all = true, req.Policies
 	report := &Report{Skipped: map[string]int{}, Messages: slices.Concat(c.messages, notes), stored: true}
 	for _, m := range c.manifests {
 		if err := interrupted(ctx); err != nil {

@@ -40,6 +40,7 @@ type Admission struct {
 	requests *prometheus.CounterVec
 	refusals *prometheus.CounterVec
 	waived   *prometheus.CounterVec
+	policies *prometheus.CounterVec
 	seconds  *prometheus.HistogramVec
 }
 
@@ -60,6 +61,10 @@ func NewAdmission(reg prometheus.Registerer) *Admission {
 			Name: "sluice_admission_waived_refusals_total",
 			Help: "Faults that admission requests would have been refused for without warn-only mode, by kind and rule.",
 		}, []string{"kind", "rule"}),
+		policies: f.NewCounterVec(prometheus.CounterOpts{
+			Name: "sluice_admission_policy_violations_total",
+			Help: "Admission requests that broke a topic policy, by policy and verdict (refused, warned).",
+		}, []string{"policy", "verdict"}),
 		seconds: f.NewHistogramVec(prometheus.HistogramOpts{
 			Name:    "sluice_admission_request_duration_seconds",
 			Help:    "Time from an admission request to its answer, by kind and operation.",
@@ -82,4 +87,15 @@ func (m *Admission) Waived(kind, rule string) {
 // Refused records a rule that refused a request.
 func (m *Admission) Refused(kind, rule string) {
 	m.refusals.WithLabelValues(kind, rule).Inc()
+}
+
+// AddPolicy starts the counters of a policy at zero, so that its first violation shows as an increase.
+func (m *Admission) AddPolicy(policy string) {
+	m.policies.WithLabelValues(policy, VerdictRefused)
+	m.policies.WithLabelValues(policy, VerdictWarned)
+}
+
+// PolicyViolated records a request that broke a policy.
+func (m *Admission) PolicyViolated(policy, verdict string) {
+	m.policies.WithLabelValues(policy, verdict).Inc()
 }

@@ -49,6 +49,7 @@ func (o *Operator) addWebhookFlags(fs *pflag.FlagSet) {
 		"ValidatingWebhookConfiguration whose caBundle the operator sets; empty for none")
 	fs.StringVar(&w.MutatingConfiguration, "mutating-webhook-configuration", w.MutatingConfiguration,
 		"MutatingWebhookConfiguration whose caBundle the operator sets; empty for none")
+	fs.StringVar(&w.PoliciesFile, "policies", w.PoliciesFile, "YAML `FILE` with your own policies for topics, under the key \"policies\" as in the chart's values")
 	fs.BoolVar(&w.WarnOnly, "warn-only", w.WarnOnly, "warn instead of refusing, except where a rule protects data or other tenants")
 	fs.BoolVar(&w.StrictConfig, "strict-config", w.StrictConfig, "refuse configs that would be ignored or would make writes fail, instead of warning about them")
 }

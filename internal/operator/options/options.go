@@ -4,6 +4,8 @@ package options
 
 import (
 	"time"
+
+	"github.com/sluice-kafka/sluice/internal/topic/policy"
 )
 
 // Controllers that --controllers may name.
@@ -86,6 +88,9 @@ type Webhooks struct {
 	StrictConfig bool
 	// WarnOnly turns refusals into warnings, except those that protect data or other tenants.
 	WarnOnly bool
+	// PoliciesFile is the path of the policies for topics, and Policies are as read from it.
+	PoliciesFile string
+	Policies     policy.Set
 }
 
 // Certificates that webhooks and metrics are served with.

@@ -13,6 +13,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/validation"
 
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
+	"github.com/sluice-kafka/sluice/internal/topic/policy"
 	"github.com/sluice-kafka/sluice/internal/topic/topicplan"
 )
 
@@ -27,7 +28,7 @@ func (o *Operator) Complete() error {
 		o.Topics.ExternalClusters = clusters
 	}
 	for _, check := range []func() error{
-		o.checkControllers, o.checkKubernetes, o.checkWatchNamespaces, o.checkClusterNamespaces,
+		o.loadPolicies, o.checkControllers, o.checkKubernetes, o.checkWatchNamespaces, o.checkClusterNamespaces,
 		o.checkWebhooks, o.checkCertificates, o.checkTopics, o.checkClusters, o.checkDomain, o.checkServing, o.checkLog,
 	} {
 		failures = append(failures, check())
@@ -251,4 +252,12 @@ func ParseLevel(level string) (int, error) {
 		return 0, errors.New("must be debug, info, error, or a number from 0 to 127")
 	}
 	return int(n), nil
+}
+
+func (o *Operator) loadPolicies() (err error) {
+	if o.Webhooks.PoliciesFile != "" && !o.Webhooks.Enabled {
+		return refuse("policies", o.Webhooks.PoliciesFile, "only the webhooks enforce policies: remove --webhooks=false")
+	}
+	o.Webhooks.Policies, err = policy.Load(o.Webhooks.PoliciesFile)
+	return err
 }

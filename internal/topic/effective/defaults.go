@@ -2,6 +2,8 @@ package effective
 
 import (
 	"cmp"
+	"strconv"
+	"strings"
 
 	"k8s.io/utils/ptr"
 
@@ -37,6 +39,23 @@ func DefaultsOf(kafka *apiv1.Kafka) Values {
 		text, err := configdef.RenderValue(raw.Raw)
 		return text, err == nil
 	})
+}
+
+// DefaultCount returns num.partitions or default.replication.factor of a Kafka, which may be nil. Both default to 1.
+func DefaultCount(kafka *apiv1.Kafka, brokerConfig string) Value {
+	if kafka == nil {
+		return Value{}
+	}
+	raw, set := kafka.Spec.Kafka.Config[brokerConfig]
+	if !set {
+		return Value{Text: "1", Known: true}
+	}
+	text, _ := configdef.RenderValue(raw.Raw)
+	n, err := strconv.Atoi(strings.TrimSpace(text))
+	if err != nil {
+		return Value{BrokerConfig: brokerConfig}
+	}
+	return Value{Text: strconv.Itoa(n), Known: true, BrokerConfig: brokerConfig}
 }
 
 // DefaultsFrom returns what topics inherit from a broker with these configs.

@@ -41,6 +41,8 @@ type Finding struct {
 	Joining bool
 	// Losses are the changes that the finding is about, so that the deleted records can be counted.
 	Losses []loss.Change
+	// Policy names the organization's policy that is violated, and Suggestion is a value that it accepts.
+	Policy, Suggestion string
 }
 
 // OnlyWarn makes refusals warnings.

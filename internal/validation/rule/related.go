@@ -8,6 +8,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/cluster/nodepool"
 	"github.com/sluice-kafka/sluice/internal/kafka/observed"
 	"github.com/sluice-kafka/sluice/internal/topic/effective"
+	"github.com/sluice-kafka/sluice/internal/topic/policy"
 	"github.com/sluice-kafka/sluice/internal/topic/topicplan"
 )
 
@@ -37,6 +38,10 @@ type Related struct {
 	Topics []apiv1.KafkaTopic
 	// AllTopics are those of a validated Kafka, if it changes a default that decides which records are deleted.
 	AllTopics []apiv1.KafkaTopic
+	// Policies are the organization's own rules for topics. BudgetUsed returns how much of a policy's budget the
+	// namespace of the validated topic uses, counting the old version of that topic.
+	Policies   policy.Set
+	BudgetUsed func(*policy.Policy) int64
 
 	// Pools of the same Kafka, in any order. The validated pool may be among them, as it
 	// is stored.

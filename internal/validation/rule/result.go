@@ -14,13 +14,14 @@ type Result struct {
 	Warnings []Finding
 }
 
-// NewResult sorts findings. A warning is dropped if its path is also refused.
+// NewResult sorts findings. A warning is dropped if its path is also refused. A policy's refusal drops none,
+// because the value is valid, and is applied in warn-only mode.
 func NewResult(found []Finding) Result {
 	all := make([]placed, len(found))
 	refused := map[string]bool{}
 	for i := range found {
 		all[i] = placed{Finding: &found[i], path: found[i].Path.String()}
-		if found[i].Severity == Refuse {
+		if found[i].Severity == Refuse && found[i].Policy == "" {
 			refused[all[i].path] = true
 		}
 	}

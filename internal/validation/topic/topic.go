@@ -56,15 +56,16 @@ var rules = []rule.Rule[input]{
 }
 
 // Validate returns the findings for a topic; old is nil on creation. If the topic is not
-// managed, only its protection refuses anything.
+// managed, only its protection and policies refuse anything.
 func Validate(topic, old *apiv1.KafkaTopic, related rule.Related, opts rule.Options) rule.Result {
+	whole := input{topic: topic, old: old, related: related, opts: opts}
 	return rule.Changes(topic, old, old != nil, func(topic, old *apiv1.KafkaTopic) []rule.Finding {
 		found := rule.Run(rules, newInput(topic, old, related, opts))
 		if !topic.Managed() {
 			rule.OnlyWarn(found)
 		}
 		return found
-	}).With(checkIrreversible(input{topic: topic, old: old, related: related, opts: opts}))
+	}).With(append(checkIrreversible(whole), checkPolicies(whole)...))
 }
 
 //go:embed examples
@@ -73,7 +74,8 @@ var examples embed.FS
 // Rules describes the rules of this package.
 func Rules() []rule.Description {
 	const kind = apiv1.KindKafkaTopic
-	return slices.Concat(rule.Describe(rules, examples, kind), rule.Describe(irreversibleRules, examples, kind), rule.Describe(deletionRules, examples, kind))
+	return slices.Concat(rule.Describe(rules, examples, kind), rule.Describe(irreversibleRules, examples, kind),
+		rule.Describe(deletionRules, examples, kind), rule.Describe(policyRules, examples, kind))
 }
 
 // NeedsKafka reports whether a topic is validated differently where its Kafka is

@@ -31,12 +31,13 @@ const (
 // bench holds the running parts.
 type bench struct {
 	options
-	out      io.Writer
-	plane    *harness.ControlPlane
-	operator *harness.Operator
-	client   client.Client
-	load     load
-	bare     *bareWebhook
+	out       io.Writer
+	plane     *harness.ControlPlane
+	installed *harness.Installation
+	operator  *harness.Operator
+	client    client.Client
+	load      load
+	bare      *bareWebhook
 }
 
 func (b *bench) start(ctx context.Context) error {
@@ -49,7 +50,7 @@ func (b *bench) start(ctx context.Context) error {
 		return err
 	}
 	err = harness.Step(b.out, "Installing the chart and starting the operator under its roles", func() error {
-		installed, err := b.plane.InstallChart(ctx, b.out, nil)
+		b.installed, err = b.plane.InstallChart(ctx, b.out, nil)
 		if err != nil {
 			return err
 		}
@@ -57,7 +58,7 @@ func (b *bench) start(ctx context.Context) error {
 		if b.profiles != "" {
 			extra = append(extra, "--enable-debug=true")
 		}
-		b.operator, err = installed.StartOperator(ctx, extra...)
+		b.operator, err = b.installed.StartOperator(ctx, extra...)
 		return err
 	})
 	if err != nil {

@@ -65,20 +65,27 @@ func (b *bench) compareCalls(ctx context.Context) ([]comparison, error) {
 			return nil, err
 		}
 		c := comparison{name: r.name, goal: r.goal}
-		for n := range warmUpCalls + b.calls {
-			took, err := inTurns(ctx, n, ours.call, b.afterReads(bare, r.reads), r.body)
-			if err != nil {
-				return nil, fmt.Errorf("%s: %w", r.name, err)
-			}
-			if n >= warmUpCalls {
-				c.ours, c.bare = append(c.ours, took[0]), append(c.bare, took[1])
-			}
+		if err := c.measure(ctx, b.calls, ours.call, b.afterReads(bare, r.reads), r.body); err != nil {
+			return nil, err
 		}
-		slices.Sort(c.ours)
-		slices.Sort(c.bare)
 		all = append(all, c)
 	}
 	return all, nil
+}
+
+func (c *comparison) measure(ctx context.Context, calls int, ours, bare call, body []byte) error {
+	for n := range warmUpCalls + calls {
+		took, err := inTurns(ctx, n, ours, bare, body)
+		if err != nil {
+			return fmt.Errorf("%s: %w", c.name, err)
+		}
+		if n >= warmUpCalls {
+			c.ours, c.bare = append(c.ours, took[0]), append(c.bare, took[1])
+		}
+	}
+	slices.Sort(c.ours)
+	slices.Sort(c.bare)
+	return nil
 }
 
 // call sends a request to a webhook, and returns how long that took.

@@ -14,6 +14,7 @@ import (
 	"fmt"
 	"os"
 	"os/signal"
+	"slices"
 	"strings"
 	"syscall"
 	"time"
@@ -31,6 +32,8 @@ type options struct {
 	// profiles is a folder for profiles; none are taken where empty.
 	profiles string
 }
+
+func (o options) runs(phase string) bool { return len(o.only) == 0 || slices.Contains(o.only, phase) }
 
 // valid checks the options.
 func (o options) valid() error {
@@ -51,7 +54,7 @@ func main() {
 	flag.DurationVar(&opts.duration, "duration", 30*time.Second, "how long each phase lasts")
 	flag.IntVar(&opts.calls, "calls", 2000, "calls of each webhook that are compared with one that does nothing")
 	flag.StringVar(&opts.profiles, "profiles", "", "folder to write profiles of the API server's and the operator's processor time to, which costs some of it")
-	only := flag.String("only", "", "phases to run, with commas between: mixed, topic-create, topic-update, kafka-create, kafka-update, pod-create, each of these with bare- before it, and calls; all where empty")
+	only := flag.String("only", "", "phases to run, with commas between: mixed, topic-create, topic-update, kafka-create, kafka-update, pod-create, each of these with bare- before it, calls, policies and cel; all where empty")
 	flag.Parse()
 	if *serveBare {
 		if err := serveBareWebhook(); err != nil {
@@ -89,5 +92,11 @@ func run(ctx context.Context, opts options) (err error) {
 		return err
 	}
 	r.print(b.out)
-	return nil
+	if opts.runs(policiesPhase) {
+		err = b.compareWithoutPolicies(ctx)
+	}
+	if err == nil && opts.runs(celPhase) {
+		err = b.compareWithCEL(ctx)
+	}
+	return err
 }

@@ -3,7 +3,6 @@ package main
 import (
 	"context"
 	"fmt"
-	"slices"
 	"strings"
 	"time"
 
@@ -86,7 +85,7 @@ func (b *bench) measure(ctx context.Context) (results, error) {
 		}
 		r.phases = append(r.phases, m)
 	}
-	if len(b.only) == 0 || slices.Contains(b.only, callsPhase) {
+	if b.runs(callsPhase) {
 		err := harness.Step(b.out, "Calling each webhook in turns with one that does nothing", func() (err error) {
 			r.calls, err = b.compareCalls(ctx)
 			return err

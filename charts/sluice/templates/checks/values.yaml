@@ -17,6 +17,10 @@ messages come before the errors that such values would cause in other templates.
   {{- $problems = append $problems (print "debug.enabled: profiles contain the memory of the operator, and everybody who can reach the metrics port could read them: " $fix) }}
 {{- end }}
 
+{{- if and .Values.policies (not .Values.webhook.enabled) }}
+  {{- $problems = append $problems "policies: only the webhooks enforce them: set webhook.enabled to true, or remove the policies" }}
+{{- end }}
+
 {{- $ports := dict (toString .Values.health.port) "health" }}
 {{- range $name := list "webhook" "metrics" }}
   {{- $server := get $.Values $name }}

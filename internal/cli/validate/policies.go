@@ -1,0 +1,98 @@
+package validate
+
+import (
+	"fmt"
+	"slices"
+	"sync"
+
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
+	"github.com/sluice-kafka/sluice/internal/topic/policy"
+	"github.com/sluice-kafka/sluice/internal/words"
+)
+
+const rulePolicySkipped = "policy-not-checked"
+
+// policies are the organization's policies, with the totals that their budgets need.
+type policies struct {
+	all policy.Set
+
+	mu sync.Mutex
+	// charges has what each topic takes from the budget of each policy.
+	charges map[*manifest]map[*policy.Policy]int64
+	totals  map[budgetScope]map[*policy.Policy]int64
+}
+
+// budgetScope is the same for the topics that are applied together with the same others.
+type budgetScope struct {
+	namespace string
+	place     *place
+}
+
+// forTopic leaves out the policies that depend on what a manifest does not say.
+func (p *policies) forTopic(m *manifest) policy.Set {
+	noNamespace, noCluster := m.namespace == "" || m.gaps.hasPlaceholderAt("metadata.namespace"), m.clusterName() == "" && m.file != ""
+	if !noNamespace && !noCluster {
+		return p.all
+	}
+	return slices.DeleteFunc(slices.Clone(p.all), func(one *policy.Policy) bool {
+		namespace, cluster := one.DependsOn()
+		return namespace && noNamespace || cluster && noCluster
+	})
+}
+
+// warnSkipped keeps a check that was left out from looking like one that passed.
+func (p *policies) warnSkipped(manifests []*manifest) []Message {
+	var names []string
+	for _, m := range manifests {
+		if m.kind == apiv1.KindKafkaTopic && m.object != nil && !m.partial() && len(p.forTopic(m)) < len(p.all) {
+			names = append(names, m.name)
+		}
+	}
+	if len(names) == 0 {
+		return nil
+	}
+	return []Message{fileMessage(File{}, 0, Warning, rulePolicySkipped, fmt.Sprintf(
+		"some policies were not checked for the %s, whose namespace or cluster is not set: name the namespace with -n, or pass the rendered manifests",
+		words.Named("KafkaTopic", names, words.Few)))}
+}
+
+// budgetUsed is rule.Related.BudgetUsed. The other topics count as they are after the change.
+func (l *lookup) budgetUsed(of *policy.Policy) int64 {
+	p := &l.set.policies
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	scope := budgetScope{l.from.namespace, l.set.places[l.from.file]}
+	if file := scope.place; file.parent != nil && len(file.stages)+len(file.repeated) == 0 {
+		scope.place = file.parent // its name does not set the file apart from the others in its folder
+	}
+	if p.totals == nil {
+		p.totals, p.charges = map[budgetScope]map[*policy.Policy]int64{}, map[*manifest]map[*policy.Policy]int64{}
+	}
+	neighbor := &lookup{set: l.set, from: &manifest{file: l.from.file}}
+	if p.totals[scope] == nil {
+		p.totals[scope] = map[*policy.Policy]int64{}
+		for k := range l.set.byKey {
+			if k.kind == apiv1.KindKafkaTopic && k.namespace == scope.namespace {
+				for one, partitions := range p.chargesOf(neighbor.find(k)) {
+					p.totals[scope][one] += partitions
+				}
+			}
+		}
+	}
+	old, _ := l.from.old.(*apiv1.KafkaTopic)
+	return p.totals[scope][of] - p.chargesOf(neighbor.find(l.from.key))[of] + of.Charge(old)
+}
+
+func (p *policies) chargesOf(m *manifest) map[*policy.Policy]int64 {
+	if m == nil || m.object == nil || p.charges[m] != nil {
+		return p.charges[m]
+	}
+	t, charges := m.wholeTopic(), map[*policy.Policy]int64{}
+	for _, one := range p.all {
+		if partitions := one.Charge(t); partitions > 0 {
+			charges[one] = partitions
+		}
+	}
+	p.charges[m] = charges
+	return charges
+}

@@ -1,0 +1,166 @@
+package policy
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"math"
+	"math/big"
+	"path"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+
+	"k8s.io/apimachinery/pkg/util/sets"
+	"k8s.io/utils/ptr"
+
+	"github.com/sluice-kafka/sluice/internal/kafka/configdef"
+	"github.com/sluice-kafka/sluice/internal/topic/effective"
+	"github.com/sluice-kafka/sluice/internal/words"
+)
+
+// bound limits the value of a topic config, or the number of partitions or replicas. All values are as Kafka reads them.
+type bound struct {
+	configdef.Option
+	// min and max are empty if they are not set.
+	min, max      string
+	oneOf, noneOf []string
+	// required means that the value must be written in the resource.
+	required bool
+}
+
+func (b *bound) limitsValue() bool {
+	return b.min != "" || b.max != "" || len(b.oneOf)+len(b.noneOf) > 0
+}
+
+func (b *bound) numeric() bool {
+	return b.Type == configdef.Short || b.Type == configdef.Int || b.Type == configdef.Long || b.Type == configdef.Double
+}
+
+// number orders the values, with an unlimited retention as the highest. It is NaN for text that is no number.
+func (b *bound) number(value string) float64 {
+	n, err := strconv.ParseFloat(strings.TrimRight(value, "fFdD"), 64) // Java accepts these suffixes
+	switch {
+	case err != nil:
+		return math.NaN()
+	case n < 0 && effective.NegativeIsUnlimited(b.Name):
+		return effective.Unlimited
+	}
+	return n
+}
+
+func (b *bound) same(x, y string) bool {
+	switch {
+	case b.numeric():
+		return b.number(x) == b.number(y)
+	case b.Type == configdef.List:
+		return sets.New(configdef.Items(x)...).Equal(sets.New(configdef.Items(y)...))
+	}
+	return b.Type.Same(x, y)
+}
+
+// breach is how a value fails a bound. The zero value means that it passes.
+type breach struct {
+	// limit continues "the policy NAME".
+	limit string
+	// excess is the distance to a minimum or maximum.
+	excess float64
+	// value is set if any other wrong value is a new violation.
+	value string
+	// direction continues "set it to VALUE".
+	direction string
+}
+
+func (b *bound) check(value string) breach {
+	is := func(listed string) bool { return b.same(listed, value) }
+	switch {
+	case len(b.oneOf) > 0 && !slices.ContainsFunc(b.oneOf, is):
+		return breach{limit: "allows only " + b.describe(b.oneOf...), value: value}
+	case slices.ContainsFunc(b.noneOf, is):
+		return breach{limit: "does not allow that", value: value}
+	case b.min == "" && b.max == "":
+	case math.IsNaN(b.number(value)):
+		return breach{limit: "requires a number", value: value}
+	case b.min != "" && b.number(value) < b.number(b.min):
+		return breach{limit: "requires at least " + b.describe(b.min), excess: b.number(b.min) - b.number(value), direction: " or more"}
+	case b.max != "" && b.number(value) > b.number(b.max):
+		return breach{limit: "allows at most " + b.describe(b.max), excess: b.number(value) - b.number(b.max), direction: " or less"}
+	}
+	return breach{}
+}
+
+// suggest returns a value that passes, and prefers the one nearest to the present value, which may be empty.
+func (b *bound) suggest(present string) (string, bool) {
+	present = cmp.Or(present, ptr.Deref(b.Default, ""))
+	limits := []string{b.min, b.max}
+	if b.number(present) > b.number(b.max) {
+		slices.Reverse(limits)
+	}
+	candidates := slices.Concat([]string{present}, b.oneOf, limits, []string{ptr.Deref(b.Default, "")}, b.Values, []string{"true", "false"})
+	for _, excluded := range b.noneOf {
+		if n, err := strconv.ParseInt(excluded, 10, 64); err == nil && n >= 0 {
+			candidates = append(candidates, strconv.FormatInt(n+1, 10))
+		}
+	}
+	for _, candidate := range append(candidates, b.Min, "1073741824") {
+		if candidate != "" && b.Check(candidate) == nil && b.check(candidate) == (breach{}) {
+			return candidate, true
+		}
+	}
+	return "", false
+}
+
+func (b *bound) describe(values ...string) string {
+	described := make([]string, len(values))
+	for i, value := range values {
+		described[i] = effective.Describe(b.Name, value)
+	}
+	return words.OneOf(described)
+}
+
+// summary says what passes: "at least 1 hour and at most 30 days".
+func (b *bound) summary() string {
+	var parts []string
+	for _, part := range []struct {
+		words  string
+		values []string
+	}{{"", b.oneOf}, {"at least ", strings.Fields(b.min)}, {"at most ", strings.Fields(b.max)}, {"anything but ", b.noneOf}} {
+		if len(part.values) > 0 {
+			parts = append(parts, part.words+b.describe(part.values...))
+		}
+	}
+	return strings.Join(parts, " and ")
+}
+
+// units are by the ending of a config's name.
+var units = map[string]map[string]int64{
+	".ms": {"ms": 1, "s": 1000, "m": 60_000, "h": 3_600_000, "d": 86_400_000, "w": 604_800_000, "y": 365 * 86_400_000},
+	".bytes": {
+		"B": 1, "kB": 1e3, "KB": 1e3, "MB": 1e6, "GB": 1e9, "TB": 1e12,
+		"KiB": 1 << 10, "MiB": 1 << 20, "GiB": 1 << 30, "TiB": 1 << 40, "Ki": 1 << 10, "Mi": 1 << 20, "Gi": 1 << 30, "Ti": 1 << 40,
+	},
+}
+
+// amount also matches 2.592e+09, which is how Helm can write a large number.
+var amount = regexp.MustCompile(`^(\d{1,20}(?:\.\d{1,20})?(?:e\+?\d{1,2})?) ?([A-Za-z]*)$`)
+
+// read converts a value of a policy, such as 30d, to the form that Kafka reads.
+func (b *bound) read(written string) (string, error) {
+	if written == "unlimited" && effective.NegativeIsUnlimited(b.Name) {
+		return "-1", nil
+	}
+	known := units[path.Ext(b.Name)]
+	if parts := amount.FindStringSubmatch(written); parts != nil && b.numeric() && (known != nil || parts[2] == "") {
+		factor, ok := known[parts[2]]
+		if !ok && parts[2] != "" {
+			names := slices.SortedFunc(maps.Keys(known), func(x, y string) int { return cmp.Or(cmp.Compare(known[x], known[y]), cmp.Compare(x, y)) })
+			return "", fmt.Errorf("the unit %s is unknown: use %s", parts[2], words.OneOf(names))
+		}
+		n, _ := new(big.Rat).SetString(parts[1])
+		if n.Mul(n, big.NewRat(max(factor, 1), 1)).IsInt() {
+			written = n.RatString()
+		}
+	}
+	return written, b.Check(written)
+}

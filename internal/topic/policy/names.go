@@ -1,0 +1,99 @@
+package policy
+
+import (
+	"fmt"
+	"regexp"
+	"regexp/syntax"
+	"strings"
+
+	"k8s.io/utils/lru"
+)
+
+const namespaceVariable = "{namespace}"
+
+// namePattern is a regular expression that a whole topic name must match. It can be used concurrently.
+type namePattern struct {
+	text string
+	// compiled has a *regexp.Regexp for each expression that was used lately.
+	compiled *lru.Cache
+}
+
+// maxCompiled bounds the memory of a pattern where namespaces come and go.
+const maxCompiled = 256
+
+func newNamePattern(text string) (*namePattern, error) {
+	p := &namePattern{text: text, compiled: lru.New(maxCompiled)}
+	expression := p.in("namespace")
+	if unknown := variable.FindString(expression); unknown != "" {
+		return nil, fmt.Errorf("%s is unknown: the only variable is %s", unknown, namespaceVariable)
+	}
+	if _, err := regexp.Compile(expression); err != nil {
+		return nil, fmt.Errorf("must be a regular expression, such as '{namespace}\\..+': %w", err)
+	}
+	return p, nil
+}
+
+var variable = regexp.MustCompile(`\{[a-zA-Z]{2,}\}`)
+
+// in returns the expression for a namespace.
+func (p *namePattern) in(namespace string) string {
+	return strings.ReplaceAll(p.text, namespaceVariable, regexp.QuoteMeta(namespace))
+}
+
+func (p *namePattern) matches(namespace, name string) bool {
+	expression := p.in(namespace)
+	compiled, ok := p.compiled.Get(expression)
+	if !ok {
+		re, err := regexp.Compile("^(?:" + expression + ")$")
+		if err != nil { // a namespace within a character class can cause that
+			return false
+		}
+		p.compiled.Add(expression, re)
+		compiled = re
+	}
+	return compiled.(*regexp.Regexp).MatchString(name)
+}
+
+// example returns a matching name that contains the given one if it can. It is empty if none was found.
+func (p *namePattern) example(namespace, name string) string {
+	parsed, err := syntax.Parse(p.in(namespace), syntax.Perl)
+	if err != nil {
+		return ""
+	}
+	lastPart := name[strings.LastIndex(name, ".")+1:]
+	for _, filler := range []string{lastPart, strings.ToLower(lastPart), "example", ""} {
+		if example := sample(parsed, filler); legalName.MatchString(example) && p.matches(namespace, example) {
+			return example
+		}
+	}
+	return ""
+}
+
+var legalName = regexp.MustCompile(`^[\w.-]{1,249}$`)
+
+// sample returns the shortest text of an expression, with the filler in each open-ended part that accepts it.
+func sample(re *syntax.Regexp, filler string) string {
+	switch re.Op { //nolint:exhaustive // the others match empty text
+	case syntax.OpLiteral:
+		return string(re.Rune)
+	case syntax.OpAnyChar, syntax.OpAnyCharNotNL, syntax.OpCharClass:
+		return regexp.MustCompile(re.String()).FindString("abcdefghijklmnopqrstuvwxyz1234567890ABCDEFGHIJKLMNOPQRSTUVWXYZ._-")
+	case syntax.OpCapture, syntax.OpAlternate:
+		return sample(re.Sub[0], filler)
+	case syntax.OpConcat:
+		var b strings.Builder
+		for _, part := range re.Sub {
+			b.WriteString(sample(part, filler))
+		}
+		return b.String()
+	case syntax.OpStar, syntax.OpPlus, syntax.OpRepeat:
+		if fits, _ := regexp.MatchString("^(?:"+re.String()+")$", filler); fits {
+			return filler
+		}
+		if re.Op == syntax.OpPlus {
+			return sample(re.Sub[0], filler)
+		}
+		return strings.Repeat(sample(re.Sub[0], filler), re.Min)
+	}
+	return ""
+}

@@ -1,0 +1,74 @@
+// Package policy reads an organization's own rules for topics, and finds the violations of a KafkaTopic.
+// docs/reference/policies.md describes the format.
+package policy
+
+import (
+	"path"
+	"slices"
+	"strings"
+
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
+)
+
+// Set is a list of policies. All that match a topic apply to it.
+type Set []*Policy
+
+// Policy limits the topics that it matches.
+type Policy struct {
+	Name string
+	// Warn reports that a violation only causes a warning.
+	Warn bool
+	// Help is the author's advice, which ends each message.
+	Help string
+
+	match  selector
+	except []selector
+
+	topicName            *namePattern
+	labels               []labelBound
+	partitions, replicas *bound
+	configs              []*bound
+	// onlyListedConfigs refuses the configs that have no bound.
+	onlyListedConfigs bool
+	protected         bool
+	// budget is the most partitions that the matching topics of one namespace may have; nil without a limit.
+	budget *int64
+}
+
+// selector matches a topic if each of its lists is empty, or has a matching pattern.
+type selector struct {
+	clusters, namespaces, topics patterns
+	labels                       map[string]patterns
+}
+
+// patterns are names with the wildcards of path.Match.
+type patterns []string
+
+func (p patterns) match(name string) bool {
+	return len(p) == 0 || slices.ContainsFunc(p, func(pattern string) bool {
+		matches, _ := path.Match(pattern, name) // Parse has checked the pattern
+		return matches
+	})
+}
+
+func (s selector) matches(t *apiv1.KafkaTopic) bool {
+	for key, values := range s.labels {
+		if value, set := t.Labels[key]; !set || !values.match(value) {
+			return false
+		}
+	}
+	return s.namespaces.match(t.Namespace) && s.clusters.match(t.Labels[apiv1.LabelCluster]) && s.topics.match(t.EffectiveName())
+}
+
+func (p *Policy) appliesTo(t *apiv1.KafkaTopic) bool {
+	return p.match.matches(t) && !slices.ContainsFunc(p.except, func(s selector) bool { return s.matches(t) })
+}
+
+// DependsOn reports whether a verdict of the policy can depend on a topic's namespace, and on its cluster.
+// A manifest may leave these open.
+func (p *Policy) DependsOn() (namespace, cluster bool) {
+	for _, s := range append(slices.Clip(p.except), p.match) {
+		namespace, cluster = namespace || len(s.namespaces) > 0, cluster || len(s.clusters) > 0
+	}
+	return namespace || p.topicName != nil && strings.Contains(p.topicName.text, namespaceVariable), cluster
+}

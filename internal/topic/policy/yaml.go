@@ -1,0 +1,131 @@
+package policy
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"iter"
+	"maps"
+	"slices"
+
+	"go.yaml.in/yaml/v4"
+
+	"github.com/sluice-kafka/sluice/internal/kafka/configdef"
+	"github.com/sluice-kafka/sluice/internal/words"
+)
+
+// node is a part of a policy file. Reading it records mistakes instead of returning them, so that all are reported at once.
+type node struct {
+	*yaml.Node
+	path string
+	file *file
+}
+
+type file struct {
+	name     string
+	mistakes []error
+	// visited counts the nodes, of which aliases can make very many.
+	visited int
+}
+
+// Limits of a policy file.
+const (
+	maxFileSize = 1 << 20
+	maxNodes    = 500_000
+	maxMistakes = 20
+)
+
+func (n node) failf(format string, args ...any) {
+	if len(n.file.mistakes) < maxMistakes {
+		text := fmt.Sprintf("%s:%d: %s: %s", n.file.name, n.Line, n.path, fmt.Sprintf(format, args...))
+		n.file.mistakes = append(n.file.mistakes, errors.New(words.Printable(text)))
+	}
+}
+
+func (n node) child(of *yaml.Node, path string) node {
+	if n.file.visited++; n.file.visited > maxNodes {
+		n.failf("the policies have more than the limit of %d values", maxNodes)
+		of = &yaml.Node{}
+	}
+	return node{cmp.Or(of.Alias, of), n.path + path, n.file}
+}
+
+func (n node) isNull() bool { return n.Kind == yaml.ScalarNode && n.ShortTag() == "!!null" }
+
+func (n node) text() string {
+	if n.Kind != yaml.ScalarNode || n.isNull() {
+		n.failf("must be a single value; put it in quotes if it begins with {, [ or *")
+	}
+	return n.Value
+}
+
+func (n node) oneOf(values ...string) string {
+	if !slices.Contains(values, n.Value) {
+		n.failf("must be %s", words.OneOf(values))
+	}
+	return n.Value
+}
+
+func (n node) boolean() bool { return n.oneOf("true", "false") == "true" }
+
+// items takes a single value for a list of one.
+func (n node) items() []node {
+	if n.Kind != yaml.SequenceNode {
+		return []node{n}
+	}
+	items := make([]node, len(n.Content))
+	for i, item := range n.Content {
+		items[i] = n.child(item, fmt.Sprintf("[%d]", i))
+	}
+	return items
+}
+
+// choices are items of which there must be some. An empty list could mean all or nothing.
+func (n node) choices() []node {
+	items := n.items()
+	if len(items) == 0 {
+		n.failf("the list is empty: add a value, or remove the field")
+	}
+	return items
+}
+
+// entries returns the keys and values of a mapping.
+func (n node) entries() iter.Seq2[node, node] {
+	return func(yield func(key, value node) bool) {
+		if n.Kind != yaml.MappingNode {
+			n.failf("must have fields, as in {name: value}")
+			return
+		}
+		seen := map[string]bool{}
+		for pair := range slices.Chunk(n.Content, 2) {
+			path := "." + words.CutEnd(pair[0].Value, 100)
+			key := n.child(pair[0], path)
+			switch {
+			case key.Value == "<<":
+				key.failf("merge keys are not supported: all matching policies apply, so put the common part into a policy of its own")
+			case seen[key.Value]:
+				key.failf("is set twice: remove one")
+			case !yield(key, n.child(pair[1], path)):
+				return
+			}
+			seen[key.Value] = true
+		}
+	}
+}
+
+// fields has a reader for each field of a mapping.
+type fields map[string]func(node)
+
+func (n node) read(known fields) {
+	for key, value := range n.entries() {
+		if read, ok := known[key.Value]; ok {
+			read(value)
+			continue
+		}
+		names := slices.Sorted(maps.Keys(known))
+		if similar, ok := configdef.Nearest(key.Value, names); ok {
+			names = []string{similar}
+		}
+		key.failf("there is no such field: use %s", words.OneOf(names))
+	}
+}

@@ -1,0 +1,69 @@
+package topic
+
+import (
+	"k8s.io/apimachinery/pkg/util/validation/field"
+
+	"github.com/sluice-kafka/sluice/internal/topic/policy"
+	"github.com/sluice-kafka/sluice/internal/validation/rule"
+)
+
+// policyRules report the violations of the organization's own policies, with a rule for each aspect.
+var policyRules = []rule.Rule[violations]{
+	policyRule("policy-topic-name", policy.Name, "The topic's name in Kafka does not match the `topicName` of a policy."),
+	policyRule("policy-label", policy.Label, "A label that a policy requires is missing, or has a value that the policy does not list."),
+	policyRule("policy-partitions", policy.Partitions, "The number of partitions is outside the limits of a policy."),
+	policyRule("policy-replicas", policy.Replicas, "The replication factor is outside the limits of a policy."),
+	policyRule("policy-config", policy.Config, "The effective value of a topic config is outside the limits of a policy, or cannot be determined."),
+	policyRule("policy-protection", policy.Protection, "A policy requires the topic to be managed, and to have `sluice.dev/deletion-policy: protect`."),
+	policyRule("policy-budget", policy.Budget, "The topics of the namespace would have more partitions than the budget of a policy."),
+}
+
+// violations is the input of policyRules.
+type violations struct {
+	input
+	all []policy.Violation
+}
+
+func checkPolicies(in input) []rule.Finding {
+	if len(in.related.Policies) == 0 || in.topic.DeletionTimestamp != nil {
+		return nil
+	}
+	return rule.Run(policyRules, violations{in, in.related.Policies.Check(policy.Request{
+		Topic: in.topic, Old: in.old, Status: in.observed(), Cluster: in.related.TopicCluster(in.opts), Kafka: in.related.Kafka, Used: in.related.BudgetUsed,
+	})})
+}
+
+func policyRule(name string, aspect policy.Aspect, summary string) rule.Rule[violations] {
+	summary += " Your organization defines these [policies](../../guides/policies.md). With `action: warn`, the rule only warns."
+	return rule.Rule[violations]{Name: name, Summary: summary, Check: func(in violations) []rule.Finding {
+		var found []rule.Finding
+		for _, v := range in.all {
+			if v.Aspect != aspect {
+				continue
+			}
+			f := rule.Finding{Path: in.pathOf(v), Element: v.Key, Value: v.Value, Message: v.Message(), Policy: v.Policy.Name, Suggestion: v.Suggestion}
+			if !v.Policy.Warn {
+				f.Severity = rule.Refuse
+			}
+			found = append(found, f)
+		}
+		return found
+	}}
+}
+
+func (in violations) pathOf(v policy.Violation) *field.Path {
+	switch v.Aspect {
+	case policy.Name:
+		return in.namePath()
+	case policy.Label:
+		return field.NewPath("metadata", "labels").Key(v.Key)
+	case policy.Replicas:
+		return field.NewPath("spec", "replicas")
+	case policy.Config:
+		return topicConfigPath(v.Key)
+	case policy.Protection:
+		return rule.AnnotationPath(v.Key)
+	default:
+		return field.NewPath("spec", "partitions")
+	}
+}

@@ -1,0 +1,89 @@
+package webhooks
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"sync"
+
+	toolscache "k8s.io/client-go/tools/cache"
+	"sigs.k8s.io/controller-runtime/pkg/cache"
+
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
+	"github.com/sluice-kafka/sluice/internal/topic/policy"
+)
+
+// budgets keeps running totals of the partitions that count toward each policy's budget, so that no request has to
+// list the topics of a namespace. Like the cache, it lags behind the API server by a moment.
+type budgets struct {
+	policies policy.Set
+	// synced reports whether all stored topics were counted.
+	synced toolscache.InformerSynced
+
+	mu     sync.RWMutex
+	totals map[budgetKey]int64
+}
+
+type budgetKey struct {
+	policy    *policy.Policy
+	namespace string
+}
+
+var _ toolscache.ResourceEventHandler = (*budgets)(nil)
+
+// watchBudgets returns nil if there is nothing to count.
+func watchBudgets(ctx context.Context, informers cache.Informers, policies policy.Set) (*budgets, error) {
+	if !policies.HasBudget() {
+		return nil, nil
+	}
+	informer, err := informers.GetInformer(ctx, &apiv1.KafkaTopic{})
+	if err != nil {
+		return nil, err
+	}
+	b := &budgets{policies: policies, totals: map[budgetKey]int64{}}
+	registration, err := informer.AddEventHandler(b)
+	if err != nil {
+		return nil, err
+	}
+	b.synced = registration.HasSynced
+	return b, nil
+}
+
+// usedIn returns rule.Related.BudgetUsed for a namespace.
+func (b *budgets) usedIn(ctx context.Context, namespace string) (func(*policy.Policy) int64, error) {
+	if !b.synced() && !toolscache.WaitForCacheSync(ctx.Done(), b.synced) {
+		return nil, errors.New("the partitions of the stored topics have not been counted yet")
+	}
+	return func(p *policy.Policy) int64 {
+		b.mu.RLock()
+		defer b.mu.RUnlock()
+		return b.totals[budgetKey{p, namespace}]
+	}, nil
+}
+
+// OnAdd implements toolscache.ResourceEventHandler.
+func (b *budgets) OnAdd(added any, _ bool) { b.OnUpdate(nil, added) }
+
+// OnDelete implements toolscache.ResourceEventHandler.
+func (b *budgets) OnDelete(deleted any) {
+	if missed, ok := deleted.(toolscache.DeletedFinalStateUnknown); ok {
+		deleted = missed.Obj
+	}
+	b.OnUpdate(deleted, nil)
+}
+
+// OnUpdate implements toolscache.ResourceEventHandler.
+func (b *budgets) OnUpdate(before, after any) {
+	old, _ := before.(*apiv1.KafkaTopic)
+	topic, _ := after.(*apiv1.KafkaTopic)
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	for _, p := range b.policies {
+		if change := p.Charge(topic) - p.Charge(old); change != 0 {
+			key := budgetKey{p, cmp.Or(topic, old).Namespace}
+			if b.totals[key] += change; b.totals[key] == 0 {
+				delete(b.totals, key)
+			}
+		}
+	}
+}
