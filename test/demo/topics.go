@@ -85,6 +85,10 @@ func (d *demo) changeTopics(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	warned := len(d.kubectl.warnings.take())
+	if err := d.check(warned == changed+grown, "%d warnings about a shorter retention or more partitions", warned); err != nil {
+		return err
+	}
 	if err := d.waitTopics(ctx, "ready at their new generation", topics-deleted, isReady); err != nil {
 		return err
 	}
