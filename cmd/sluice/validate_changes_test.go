@@ -63,6 +63,8 @@ func TestATopicAndItsKafkaChangeTogether(t *testing.T) {
 	for name, tc := range map[string]struct{ oldKafka, kafka, oldTopic, topic, want string }{
 		"the topic is pinned below the old default": {"", "log.retention.hours: 1", "", "retention.ms: 86400000", "kafka-default-deletes-records topic-retention-shorter"},
 		"the topic's value becomes the default":     {"", "log.retention.hours: 720", "retention.ms: 2592000000", "", ""},
+		"a protected topic is pinned too late":      {"", "log.retention.hours: 1", protect, protect + ", retention.ms: -1", "topic-protected-change"},
+		"deletion begins with the new default":      {"log.retention.hours: -1", "", "cleanup.policy: compact", "", "kafka-default-deletes-records topic-cleanup-deletes"},
 		"protection is lifted in the same change":   {"", "log.retention.hours: 1", protect, "", "topic-protected-change"},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -110,6 +112,9 @@ func TestOnlyRemovedManifestsAreReportedAsRemoved(t *testing.T) {
 		"from one of two environments":      {files{"dev/b.yaml": b, "prod/b.yaml": b}, files{"dev/b.yaml": b}, whole, "b"},
 		"one of two copies":                 {files{"x/b.yaml": b, "y/b.yaml": b}, files{"x/b.yaml": b}, whole, ""},
 		"a name that Kubernetes rejects":    {files{"b.yaml": topic("b_1", "")}, files{"b.yaml": b}, whole, ""},
+		"moved from prod to dev":            {files{"prod/b.yaml": b}, files{"dev/b.yaml": b}, whole, "b"},
+		"while its namesake moves":          {files{"envs/x/b.yaml": b, "envs/y/b.yaml": b}, files{"envs/x/c.yaml": b}, whole, "b"},
+		"from one of two clusters":          {files{"x/b.yaml": b, "y/b.yaml": strings.Replace(b, "my-cluster", "y", 1)}, files{"x/b.yaml": b}, whole, "b"},
 		"to another namespace":              {files{"b.yaml": in("x")}, files{"b.yaml": in("y")}, whole, "b"},
 		"the namespace is left open":        {files{"b.yaml": in("x")}, files{"b.yaml": b}, whole, ""},
 		"excluded by its new path":          {teams, teams, whole + " --exclude topics/y/", ""},
@@ -158,5 +163,15 @@ func TestGitHubAnnotatesTheRemovedFileOfThePullRequest(t *testing.T) {
 	out, _, code := run(t, "", strings.Fields("validate -o github -f topics --old .old/topics")...)
 	if code != 0 || !strings.HasPrefix(out, "::warning file=topics/b.yaml,title=") {
 		t.Errorf("exit code %d: %s", code, out)
+	}
+}
+
+func TestAnUpdateIsNotTakenForANewTopicInSilence(t *testing.T) {
+	now := strings.Replace(cases.Short("retention.ms: 1").Topic("a"), `"name"`, `"namespace": "shop", "name"`, 1)
+	for old, want := range map[string]validate.Severity{"retention.ms: 2": validate.Warning, `retention.ms: 2, partitions: "3"`: validate.Note} {
+		inFolder(t, map[string]string{"old/a.yaml": cases.Short(old).Topic("a"), "new/a.yaml": now})
+		if messages, _ := validateJSON(t, "", "-f new --old old"); len(messages) != 1 || messages[0].Severity != want {
+			t.Errorf("%s: want a %s", old, want)
+		}
 	}
 }

@@ -59,6 +59,7 @@ func TestPoliciesRefuseOnlyWhatAnUpdateAdds(t *testing.T) {
 		"the cleanup is emptied":         {second, "retention.ms: 1000", `retention.ms: 1000, cleanup.policy: ""`, "config"},
 		"compaction has no effect":       {"config: {min.compaction.lag.ms: {min: 1h}}", "min.compaction.lag.ms: 3600000", "cleanup.policy: delete", ""},
 		"local retention follows":        {"config: {local.retention.ms: {max: 1d}}", "", "remote.storage.enable: true, local.retention.ms: -2, retention.ms: -1", "config"},
+		"a forbidden item in a list":     {"config: {cleanup.policy: {noneOf: [compact]}}", "cleanup.policy: delete", "cleanup.policy: [delete, compact]", "config"},
 		"an old name stays":              {names, "topicName: legacy", "topicName: legacy, partitions: 2", ""},
 		"another foreign name":           {names, "topicName: legacy", "topicName: bank.ledger", "topic-name"},
 		"a foreign name becomes managed": {names, "topicName: bank.ledger, " + unmanaged, "topicName: bank.ledger", "topic-name"},
@@ -109,5 +110,22 @@ func TestTheStarterPoliciesAreValid(t *testing.T) {
 	t.Parallel()
 	if _, errOut, code := run(t, "", "validate", "--policies", "../../examples/values/policies.yaml"); code != 0 {
 		t.Error(errOut)
+	}
+}
+
+func TestAWorseViolationIsAdvisedToKeepItsValue(t *testing.T) {
+	inFolder(t, map[string]string{"policies.yaml": "policies: [{name: p, partitions: {max: 12}}]", "old.yaml": cases.Short("partitions: 24").Topic("a")})
+	if messages, _ := validateJSON(t, cases.Short("partitions: 30").Topic("a"), "-f - --old old.yaml --policies policies.yaml"); messages[0].Suggestion != "24" {
+		t.Error("partitions cannot be removed, so only 24 would pass")
+	}
+}
+
+func TestANewDefaultDoesNotExcuseANewViolation(t *testing.T) {
+	both := func(kafka, topic string) string {
+		return cases.Short(kafka).Kafka() + "\n---\n" + cases.Short(topic).Topic("a")
+	}
+	inFolder(t, map[string]string{"policies.yaml": "policies: [{name: p, config: {retention.ms: {max: 7d}}}]", "old.yaml": both("", "")})
+	if got := violations(t, both("log.retention.ms: -1", "retention.ms: -1"), "-f - --old old.yaml"); got != "config" {
+		t.Errorf("got %q", got)
 	}
 }

@@ -159,6 +159,10 @@
   old: {remote.storage.enable: true}
   new: {remote.storage.enable: "false", remote.log.delete.on.disable: true}
   warnings: [topic-remote-storage-deleted]
+- name: an unknown operator may reset tiered storage
+  old: {remote.storage.enable: true}
+  new: {remote.log.delete.on.disable: true}
+  warnings: [topic-remote-storage-deleted]
 - name: more partitions
   old: {partitions: 3}
   new: {partitions: 6}

@@ -10,7 +10,7 @@ variables:
   - name: unmanaged
     expression: object.metadata.?annotations[?"sluice.dev/unmanaged-config"].orValue("").split(",")
   - name: factor
-    expression: int(object.spec.?replicas.orValue(variables.broker[?"default.replication.factor"].orValue(1)))
+    expression: int(object.spec.?replicas.orValue(variables.broker[?"default.replication.factor"].orValue(dyn(1))))
   - name: cleanup
     expression: |-
       [variables.own[?"cleanup.policy"].orValue(variables.broker[?"log.cleanup.policy"].orValue("delete"))]
@@ -20,7 +20,7 @@ variables:
       "retention.ms" in variables.own ? int(variables.own["retention.ms"]) :
       "log.retention.ms" in variables.broker ? int(variables.broker["log.retention.ms"]) :
       "log.retention.minutes" in variables.broker ? int(variables.broker["log.retention.minutes"]) * 60000 :
-      int(variables.broker[?"log.retention.hours"].orValue(168)) * 3600000
+      int(variables.broker[?"log.retention.hours"].orValue(dyn(168))) * 3600000
 rules:
   # michelin/ns4kafka
   - name: three-replicas
@@ -31,7 +31,7 @@ rules:
     bad: [{replicas: 2}, {replicas: 4}]
   - name: few-partitions
     policy: {partitions: {min: 3, max: 6}}
-    cel: int(object.spec.?partitions.orValue(variables.broker[?"num.partitions"].orValue(1))) in [3, 4, 5, 6]
+    cel: int(object.spec.?partitions.orValue(variables.broker[?"num.partitions"].orValue(dyn(1)))) in [3, 4, 5, 6]
     good: [{partitions: 3}, {partitions: 6}]
     bad: [{partitions: 7}, {}]
   - name: minute-to-week
@@ -77,7 +77,7 @@ rules:
     bad: [{cleanup.policy: "compact,delete"}, {cleanup.policy: [delete, compact]}]
   - name: small-messages
     policy: {config: {max.message.bytes: {max: 3MiB}}}
-    cel: int(variables.own[?"max.message.bytes"].orValue(variables.broker[?"message.max.bytes"].orValue(1048588))) <= 3145728
+    cel: int(variables.own[?"max.message.bytes"].orValue(variables.broker[?"message.max.bytes"].orValue(dyn(1048588)))) <= 3145728
     kafka: {message.max.bytes: 10000000}
     good: [{max.message.bytes: 3145728}]
     bad: [{max.message.bytes: "3145729"}, {}]
@@ -116,7 +116,7 @@ rules:
     policy: {replicas: {min: 3}, config: {min.insync.replicas: {min: 2}}}
     cel: |-
       variables.factor >= 3 &&
-      int(variables.own[?"min.insync.replicas"].orValue(variables.broker[?"min.insync.replicas"].orValue(1))) >= 2
+      int(variables.own[?"min.insync.replicas"].orValue(variables.broker[?"min.insync.replicas"].orValue(dyn(1)))) >= 2
     kafka: {min.insync.replicas: 2, default.replication.factor: 2}
     good: [{replicas: 3}, {replicas: 5, min.insync.replicas: "3"}]
     bad: [{replicas: 3, min.insync.replicas: 1}, {}]

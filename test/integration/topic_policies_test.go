@@ -177,7 +177,9 @@ func topicsUnderOwnPolicies(e *topicEnv) {
 	refusedBy(e.topic(1, spec(4)), "policy-budget")
 	e.delete(0)
 	refusedBy(e.topic(1, spec(10)))
-	e.waitMetric("sluice_admission_policy_violations_total", 3, "policy=teams", "verdict=refused")
+	if n := e.metrics().Sum("sluice_admission_policy_violations_total", "policy=teams", "verdict=refused"); n < 3 {
+		e.Errorf("%v refusals are counted", n)
+	}
 
 	// A takeover does not get around a bound with a config that only Kafka has, and does not reset that config either.
 	found := map[string]string{"remote.log.delete.on.disable": "true"}

@@ -348,8 +348,8 @@ type manifest struct {
 	unknown unknownFields
 
 	// old is the object that this one updates; nil where it is new.
-	old          metav1.Object
-	oldUnsettled bool
+	old                         metav1.Object
+	oldUnsettled, oldUnreadable bool
 }
 
 func newManifest(h header, namespace string) *manifest {

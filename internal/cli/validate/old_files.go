@@ -2,6 +2,7 @@ package validate
 
 import (
 	"path/filepath"
+	"slices"
 	"strings"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -12,10 +13,12 @@ import (
 // pair gives each manifest the object that it updates: one of the old files, or
 // a live one where no old files are given.
 func pair(manifests []*manifest, olds []content, live liveContent, haveOld bool) {
-	byKey := map[key][]*manifest{}
+	byKey, topics := map[key][]*manifest{}, map[string][]*manifest{}
 	for _, c := range olds {
 		for _, m := range c.manifests {
-			byKey[m.key] = append(byKey[m.key], m)
+			if byKey[m.key] = append(byKey[m.key], m); m.kind == apiv1.KindKafkaTopic {
+				topics[m.name] = append(topics[m.name], m)
+			}
 		}
 	}
 	if !haveOld {
@@ -29,7 +32,13 @@ func pair(manifests []*manifest, olds []content, live liveContent, haveOld bool)
 	}
 	for _, m := range manifests {
 		candidates := predecessors(m, byKey[m.key], ps)
+		if len(candidates) == 0 && m.kind == apiv1.KindKafkaTopic { // the change may only write the namespace down, or leave it out
+			candidates = predecessors(m, slices.DeleteFunc(slices.Clone(topics[m.name]), func(old *manifest) bool {
+				return old.relative != m.relative || !sameNamespace(old, m)
+			}), ps)
+		}
 		if len(candidates) == 1 {
+			m.oldUnreadable = candidates[0].object == nil && m.kind == apiv1.KindKafkaTopic
 			m.unknown.old = candidates[0].unknown.object
 		}
 		switch {

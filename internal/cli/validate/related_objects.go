@@ -6,7 +6,6 @@ import (
 	"strings"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/apimachinery/pkg/labels"
 
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/internal/cluster/facts"
@@ -67,7 +66,7 @@ func (l *lookup) Topics(_ context.Context, t *apiv1.KafkaTopic) (rule.Related, e
 	return related, nil
 }
 
-// AllTopics implements validation.Source. A topic stays protected in the change that lifts its protection.
+// AllTopics implements validation.Source. A protected topic counts as it was, because the Kafka may be applied first.
 func (l *lookup) AllTopics(context.Context, *apiv1.Kafka) ([]apiv1.KafkaTopic, error) {
 	var topics []apiv1.KafkaTopic
 	for k, alternatives := range l.set.byKey {
@@ -80,7 +79,7 @@ func (l *lookup) AllTopics(context.Context, *apiv1.Kafka) ([]apiv1.KafkaTopic, e
 			}
 			t := *m.wholeTopic()
 			if old, _ := m.old.(*apiv1.KafkaTopic); old.Protected() {
-				t.Annotations = labels.Merge(t.Annotations, labels.Set{apiv1.AnnotationDeletionPolicy: apiv1.DeletionPolicyProtect})
+				t = *old
 			}
 			topics = append(topics, t)
 			break

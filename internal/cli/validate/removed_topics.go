@@ -39,8 +39,8 @@ type removals struct {
 	places places
 	// byName and byTopic have the new manifests of topics, by the name of the resource and by the name in Kafka.
 	byName, byTopic map[string][]*manifest
-	// existed has the path and the name of each old manifest.
-	existed map[string]bool
+	// oldPaths has the paths of the old manifests of topics, by name.
+	oldPaths map[string][]string
 	// unclear are the files that may hold topics which could not be read; true for those that became so with this change.
 	unclear map[string]bool
 	// found are the removed manifests. unsure are the names of those that may only not have been read.
@@ -49,7 +49,7 @@ type removals struct {
 }
 
 func findRemovals(old, current version) *removals {
-	r := &removals{byName: map[string][]*manifest{}, byTopic: map[string][]*manifest{}, existed: map[string]bool{}, unclear: map[string]bool{}}
+	r := &removals{byName: map[string][]*manifest{}, byTopic: map[string][]*manifest{}, oldPaths: map[string][]string{}, unclear: map[string]bool{}}
 	if len(old.files) == 0 {
 		return r
 	}
@@ -66,15 +66,17 @@ func findRemovals(old, current version) *removals {
 			r.unclear[path] = false
 		}
 		for _, m := range c.manifests {
-			r.existed[scoped(m.kind, m.name, path)] = true
+			if m.kind == apiv1.KindKafkaTopic {
+				r.oldPaths[m.name] = append(r.oldPaths[m.name], path)
+			}
 		}
 	}
 	for i, c := range old.contents {
 		path := pathOf(old.files[i])
 		for _, m := range c.manifests {
 			switch t, ok := m.object.(*apiv1.KafkaTopic); {
-			case !ok || !m.definesTopic() || r.remains(m, path):
-			case old.files[i].OutOfScope || r.mayHide(path) || r.hasCopy(m, path):
+			case m.kind != apiv1.KindKafkaTopic || !m.definesTopic() || r.remains(m, path):
+			case !ok || old.files[i].OutOfScope || r.mayHide(path) || r.hasCopy(m, path):
 				r.unsure = append(r.unsure, m.name)
 			default:
 				r.found = append(r.found, removal{m, t, path})
@@ -128,16 +130,29 @@ func (m *manifest) definesTopic() bool {
 // remains reports whether the resource of an old manifest is still defined, in its file or in one that it has moved to.
 func (r *removals) remains(old *manifest, path string) bool {
 	return slices.ContainsFunc(r.byName[old.name], func(m *manifest) bool {
-		return sameNamespace(old, m) && (m.file == path || !r.existedBefore(m))
+		return sameNamespace(old, m) && (m.file == path || !r.existedBefore(m) && r.movedFrom(path, m))
 	})
+}
+
+// movedFrom reports whether a manifest in a new place may be the one from a path. Between environments, it is only if
+// the environment may have been renamed.
+func (r *removals) movedFrom(path string, m *manifest) bool {
+	from, to := r.places.file(path), r.places.file(m.file)
+	mine, theirs := fork(from, to)
+	hasOwnPredecessor := slices.ContainsFunc(r.oldPaths[m.name], func(other string) bool { return r.together(other, m.file) })
+	return !from.apart(to) || !hasOwnPredecessor && !disjoint(from.stagesUpTo(mine), to.stagesUpTo(theirs))
 }
 
 // hasCopy reports whether another file has always defined the resource too, and is not clearly for another environment.
 func (r *removals) hasCopy(old *manifest, path string) bool {
-	return slices.ContainsFunc(r.byName[old.name], func(m *manifest) bool { return sameNamespace(old, m) && r.together(path, m.file) })
+	return slices.ContainsFunc(r.byName[old.name], func(m *manifest) bool {
+		return sameNamespace(old, m) && m.clusterName() == old.clusterName() && r.together(path, m.file)
+	})
 }
 
-func (r *removals) existedBefore(m *manifest) bool { return r.existed[scoped(m.kind, m.name, m.file)] }
+func (r *removals) existedBefore(m *manifest) bool {
+	return slices.Contains(r.oldPaths[m.name], m.file)
+}
 
 func (r *removals) together(a, b string) bool { return !r.places.file(a).apart(r.places.file(b)) }
 

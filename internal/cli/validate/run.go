@@ -237,6 +237,9 @@ func validateOne(m *manifest, s *set, req Request) (messages []Message, left *lo
 		messages = append(messages, m.note("several objects have this name, so it is unclear which one this updates, and it was checked as a new one: "+
 			"pass the old one under the same file name"))
 	}
+	if m.oldUnreadable {
+		messages = append(messages, m.note("the old manifest is invalid, so it is unknown whether this change deletes records: compare it with Kafka by --bootstrap-server"))
+	}
 	// Files that could not be read are reported already, so there is no error.
 	related, _ := validation.FindRelated(context.Background(), l, object, m.old)
 	result := validation.Validate(object, m.old, related, req.Rules).WithSchemaFindings(unknown)

@@ -59,16 +59,23 @@ func (c Cluster) Of(t *apiv1.KafkaTopic) Values {
 	}
 }
 
-// After returns the values that a topic has after an update of its resource. A config that the update does not reach
-// keeps its value from before. That includes one that stays inherited: a new default is a change of the Kafka.
+// Update returns the values of a topic before and after an update of its resource. They are equal for a config that the
+// update does not reach. One that stays inherited has the new default in both, because that is a change of the Kafka.
 // old may be nil.
-func (c Cluster) After(before Values, old, t *apiv1.KafkaTopic) Values {
+func (c Cluster) Update(present Values, old, t *apiv1.KafkaTopic) (before, after Values) {
 	desired := c.Of(t)
-	return func(config string) Value {
+	before = func(config string) Value {
+		was := present(config)
+		if v := desired(config); was.Source == Inherited && v.Source == Inherited && v.Known {
+			return v
+		}
+		return was
+	}
+	return before, func(config string) Value {
 		was, v := before(config), desired(config)
 		invalid := v.Source == Own && !v.Known
-		notReset := v.Source == Inherited && (was.Source == Inherited || c.Operator != Strimzi && topicplan.KeepsOnUpdate(old, t, config))
-		if v.Source == Unmanaged || invalid || notReset {
+		kept := was.Source == Inherited || c.Operator == Sluice && topicplan.NeverReset(config) || c.Operator != Strimzi && topicplan.ListedAgain(old, t, config)
+		if v.Source == Unmanaged || invalid || v.Source == Inherited && kept {
 			return was
 		}
 		return v

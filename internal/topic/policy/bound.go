@@ -23,9 +23,10 @@ import (
 // bound limits the value of a topic config, or the number of partitions or replicas. All values are as Kafka reads them.
 type bound struct {
 	configdef.Option
-	// min and max are empty if they are not set.
-	min, max      string
-	oneOf, noneOf []string
+	// min and max are empty if they are not set. lowest and highest are their numbers.
+	min, max        string
+	lowest, highest float64
+	oneOf, noneOf   []string
 	// required means that the value must be written in the resource.
 	required bool
 }
@@ -40,7 +41,13 @@ func (b *bound) numeric() bool {
 
 // number orders the values, with an unlimited retention as the highest. It is NaN for text that is no number.
 func (b *bound) number(value string) float64 {
-	n, err := strconv.ParseFloat(strings.TrimRight(value, "fFdD"), 64) // Java accepts these suffixes
+	if n, err := strconv.Atoi(value); err == nil && n >= 0 { // far quicker than ParseFloat
+		return float64(n)
+	}
+	if b.Type == configdef.Double {
+		value = strings.TrimRight(value, "fFdD") // Java accepts these suffixes
+	}
+	n, err := strconv.ParseFloat(value, 64)
 	switch {
 	case err != nil:
 		return math.NaN()
@@ -52,8 +59,12 @@ func (b *bound) number(value string) float64 {
 
 func (b *bound) same(x, y string) bool {
 	switch {
+	case x == y:
+		return true
 	case b.numeric():
 		return b.number(x) == b.number(y)
+	case b.Type == configdef.List && !strings.Contains(x+y, ","):
+		return false
 	case b.Type == configdef.List:
 		return sets.New(configdef.Items(x)...).Equal(sets.New(configdef.Items(y)...))
 	}
@@ -68,24 +79,30 @@ type breach struct {
 	excess float64
 	// value is set if any other wrong value is a new violation.
 	value string
-	// direction continues "set it to VALUE".
+	// direction continues "set it to value".
 	direction string
 }
 
 func (b *bound) check(value string) breach {
 	is := func(listed string) bool { return b.same(listed, value) }
+	includes := func(listed string) bool {
+		return is(listed) || b.Type == configdef.List && listed != "" && sets.New(configdef.Items(value)...).HasAll(configdef.Items(listed)...)
+	}
 	switch {
 	case len(b.oneOf) > 0 && !slices.ContainsFunc(b.oneOf, is):
 		return breach{limit: "allows only " + b.describe(b.oneOf...), value: value}
-	case slices.ContainsFunc(b.noneOf, is):
+	case slices.ContainsFunc(b.noneOf, includes):
 		return breach{limit: "does not allow that", value: value}
 	case b.min == "" && b.max == "":
-	case math.IsNaN(b.number(value)):
+		return breach{}
+	}
+	switch n := b.number(value); {
+	case math.IsNaN(n):
 		return breach{limit: "requires a number", value: value}
-	case b.min != "" && b.number(value) < b.number(b.min):
-		return breach{limit: "requires at least " + b.describe(b.min), excess: b.number(b.min) - b.number(value), direction: " or more"}
-	case b.max != "" && b.number(value) > b.number(b.max):
-		return breach{limit: "allows at most " + b.describe(b.max), excess: b.number(value) - b.number(b.max), direction: " or less"}
+	case b.min != "" && n < b.lowest:
+		return breach{limit: "requires at least " + b.describe(b.min), excess: b.lowest - n, direction: " or more"}
+	case b.max != "" && n > b.highest:
+		return breach{limit: "allows at most " + b.describe(b.max), excess: n - b.highest, direction: " or less"}
 	}
 	return breach{}
 }
@@ -93,17 +110,18 @@ func (b *bound) check(value string) breach {
 // suggest returns a value that passes, and prefers the one nearest to the present value, which may be empty.
 func (b *bound) suggest(present string) (string, bool) {
 	present = cmp.Or(present, ptr.Deref(b.Default, ""))
-	limits := []string{b.min, b.max}
-	if b.number(present) > b.number(b.max) {
-		slices.Reverse(limits)
+	nearest := b.max
+	if b.number(present) < b.lowest {
+		nearest = b.min
 	}
-	candidates := slices.Concat([]string{present}, b.oneOf, limits, []string{ptr.Deref(b.Default, "")}, b.Values, []string{"true", "false"})
+	candidates := slices.Concat([]string{present}, b.oneOf, []string{nearest, ptr.Deref(b.Default, "")}, b.Values, []string{"true", "false"})
 	for _, excluded := range b.noneOf {
 		if n, err := strconv.ParseInt(excluded, 10, 64); err == nil && n >= 0 {
 			candidates = append(candidates, strconv.FormatInt(n+1, 10))
 		}
 	}
-	for _, candidate := range append(candidates, b.Min, "1073741824") {
+	const gibibyte = "1073741824" // for a size whose default is unlimited
+	for _, candidate := range append(candidates, gibibyte, b.min, b.max, b.Min) {
 		if candidate != "" && b.Check(candidate) == nil && b.check(candidate) == (breach{}) {
 			return candidate, true
 		}

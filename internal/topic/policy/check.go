@@ -58,8 +58,8 @@ type Request struct {
 	// Status has the partitions and replicas of the topic if it exists.
 	Status  apiv1.KafkaTopicStatus
 	Cluster effective.Cluster
-	// Kafka is nil if it is unknown.
-	Kafka *apiv1.Kafka
+	// Kafka is nil if it is unknown. OldKafka is set if the Kafka changes together with the topic.
+	Kafka, OldKafka *apiv1.Kafka
 	// Used returns how much of a policy's budget the namespace uses, with Old and without Topic.
 	Used func(*Policy) int64
 }
@@ -72,13 +72,28 @@ func (s Set) Check(r Request) []Violation {
 	if len(found) == 0 || r.Old == nil || claimsAnotherTopic(r.Old, r.Topic) {
 		return found
 	}
-	before := s.violations(r, r.Old)
-	return slices.DeleteFunc(found, func(v Violation) bool {
-		return slices.ContainsFunc(before, func(old Violation) bool {
-			return old.Policy == v.Policy && old.Aspect == v.Aspect && old.Key == v.Key &&
-				old.limit == v.limit && old.value == v.value && old.excess >= v.excess
-		})
-	})
+	if r.OldKafka != nil {
+		r.Kafka, r.Cluster.Defaults = r.OldKafka, effective.DefaultsOf(r.OldKafka)
+	}
+	old := *r.Old
+	old.Namespace = r.Topic.Namespace // which an old manifest may have left out
+	before := s.violations(r, &old)
+	var added []Violation
+	for _, v := range found {
+		switch i := slices.IndexFunc(before, v.sameLimit); {
+		case i < 0:
+		case before[i].excess >= v.excess:
+			continue
+		default: // reaching the limit would take fewer partitions, or delete records
+			v.Suggestion, v.fix = before[i].Value, "keep the previous value, "+before[i].Value
+		}
+		added = append(added, v)
+	}
+	return added
+}
+
+func (v Violation) sameLimit(other Violation) bool {
+	return v.Policy == other.Policy && v.Aspect == other.Aspect && v.Key == other.Key && v.limit == other.limit && v.value == other.value
 }
 
 // claimsAnotherTopic reports whether an update creates a topic or takes one over, as a new resource would.
@@ -171,10 +186,13 @@ func (c *checker) checkCount(aspect Aspect, b *bound, spec *int64, existing int6
 }
 
 func (c *checker) checkBound(aspect Aspect, b *bound, value effective.Value) {
-	v := Violation{Aspect: aspect, Key: b.Name, Value: value.Text}
+	var broken breach
 	if value.Known {
-		v.breach = b.check(value.Text)
+		if broken = b.check(value.Text); broken.limit == "" && !b.required {
+			return
+		}
 	}
+	v := Violation{Aspect: aspect, Key: b.Name, Value: value.Text, breach: broken}
 	switch {
 	case v.limit != "" && value.Source == effective.Inherited:
 		v.state = "the cluster's default is " + b.describe(value.Text)
@@ -191,8 +209,8 @@ func (c *checker) checkBound(aspect Aspect, b *bound, value effective.Value) {
 	}
 	v.Suggestion, _ = b.suggest(value.Text)
 	v.fix = "set it to " + v.Suggestion + cmp.Or(v.direction, ", for example")
-	if len(b.oneOf) == 1 || b.min != "" && b.min == b.max {
-		v.fix = "set it to " + v.Suggestion
+	if len(b.oneOf) == 1 || b.min != "" && b.min == b.max || v.Suggestion == "" {
+		v.fix = "set it to " + cmp.Or(v.Suggestion, "any value")
 	}
 	if value.Source == effective.Unmanaged && !value.Known {
 		v.state, v.value = "the value in Kafka is left unmanaged", "unmanaged"

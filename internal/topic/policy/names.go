@@ -1,6 +1,7 @@
 package policy
 
 import (
+	"errors"
 	"fmt"
 	"regexp"
 	"regexp/syntax"
@@ -13,8 +14,9 @@ const namespaceVariable = "{namespace}"
 
 // namePattern is a regular expression that a whole topic name must match. It can be used concurrently.
 type namePattern struct {
-	text string
-	// compiled has a *regexp.Regexp for each expression that was used lately.
+	text          string
+	usesNamespace bool
+	// compiled has a *regexp.Regexp for each namespace that was used lately.
 	compiled *lru.Cache
 }
 
@@ -22,13 +24,19 @@ type namePattern struct {
 const maxCompiled = 256
 
 func newNamePattern(text string) (*namePattern, error) {
-	p := &namePattern{text: text, compiled: lru.New(maxCompiled)}
+	p := &namePattern{text: text, usesNamespace: strings.Contains(text, namespaceVariable), compiled: lru.New(maxCompiled)}
 	expression := p.in("namespace")
 	if unknown := variable.FindString(expression); unknown != "" {
 		return nil, fmt.Errorf("%s is unknown: the only variable is %s", unknown, namespaceVariable)
 	}
 	if _, err := regexp.Compile(expression); err != nil {
 		return nil, fmt.Errorf("must be a regular expression, such as '{namespace}\\..+': %w", err)
+	}
+	switch {
+	case strings.HasSuffix(text, "-*"), strings.HasSuffix(text, "_*"):
+		return nil, errors.New("is a regular expression, in which any text is written as .* instead of *")
+	case strings.Contains(text, "$"+namespaceVariable):
+		return nil, errors.New("write " + namespaceVariable + " without the $")
 	}
 	return p, nil
 }
@@ -41,14 +49,16 @@ func (p *namePattern) in(namespace string) string {
 }
 
 func (p *namePattern) matches(namespace, name string) bool {
-	expression := p.in(namespace)
-	compiled, ok := p.compiled.Get(expression)
+	if !p.usesNamespace {
+		namespace = ""
+	}
+	compiled, ok := p.compiled.Get(namespace)
 	if !ok {
-		re, err := regexp.Compile("^(?:" + expression + ")$")
+		re, err := regexp.Compile("^(?:" + p.in(namespace) + ")$")
 		if err != nil { // a namespace within a character class can cause that
 			return false
 		}
-		p.compiled.Add(expression, re)
+		p.compiled.Add(namespace, re)
 		compiled = re
 	}
 	return compiled.(*regexp.Regexp).MatchString(name)

@@ -193,10 +193,13 @@ func readLabels(n node) []labelBound {
 				}
 			}
 		}
-		if value.Kind == yaml.MappingNode {
+		switch value.Kind { //nolint:exhaustive // the others are mistakes
+		case yaml.MappingNode:
 			value.read(fields{"oneOf": readValues, "required": func(n node) { l.required = n.boolean() }})
-		} else {
+		case yaml.SequenceNode:
 			readValues(value)
+		default:
+			value.failf("write {} to require the label, or a list of its allowed values")
 		}
 		all = append(all, l)
 	}
@@ -256,6 +259,7 @@ func readBound(n node, option configdef.Option) *bound {
 	} else {
 		values(&b.oneOf)(n)
 	}
+	b.lowest, b.highest = b.number(b.min), b.number(b.max)
 	if _, possible := b.suggest(""); !possible && b.limitsValue() && len(n.file.mistakes) == before {
 		n.failf("no value is %s: correct the limits", b.summary())
 	}

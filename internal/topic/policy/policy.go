@@ -46,6 +46,10 @@ type patterns []string
 
 func (p patterns) match(name string) bool {
 	return len(p) == 0 || slices.ContainsFunc(p, func(pattern string) bool {
+		// A name or a prefix, as nearly all patterns are, is compared faster without path.Match.
+		if prefix, open := strings.CutSuffix(pattern, "*"); !strings.Contains(prefix, "*") && !strings.Contains(prefix, "?") {
+			return name == prefix || open && strings.HasPrefix(name, prefix)
+		}
 		matches, _ := path.Match(pattern, name) // Parse has checked the pattern
 		return matches
 	})
@@ -70,5 +74,5 @@ func (p *Policy) DependsOn() (namespace, cluster bool) {
 	for _, s := range append(slices.Clip(p.except), p.match) {
 		namespace, cluster = namespace || len(s.namespaces) > 0, cluster || len(s.clusters) > 0
 	}
-	return namespace || p.topicName != nil && strings.Contains(p.topicName.text, namespaceVariable), cluster
+	return namespace || p.topicName != nil && p.topicName.usesNamespace, cluster
 }

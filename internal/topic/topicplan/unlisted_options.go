@@ -16,7 +16,7 @@ func Unlisted(old, t *apiv1.KafkaTopic, annotation string, alterable Alterable) 
 	w := Desired{scope: scopeOf(t, alterable), Internal: IsInternal(t.ClaimedName())}
 	return slices.DeleteFunc(slices.Sorted(maps.Keys(optionNames(old.Annotations[annotation]))), func(name string) bool {
 		_, set := t.Spec.Config[name]
-		return set || !w.removes(name) || keepsTiered(name, "true")
+		return set || !w.removes(name) || NeverReset(name)
 	})
 }
 
@@ -29,12 +29,14 @@ func LeavesAlone(t *apiv1.KafkaTopic, config string, alterable Alterable) bool {
 	return s.leaves(config) || IsInternal(t.ClaimedName())
 }
 
-// KeepsOnUpdate reports whether Sluice does not reset a config that spec.config lacks after an update, although no
-// annotation lists it. It never disables tiered storage that way, and it restores an annotation that the update
-// removes as a whole. old may be nil.
-func KeepsOnUpdate(old, t *apiv1.KafkaTopic, config string) bool {
-	if tiered := keepsTiered(config, "true"); tiered || old == nil {
-		return tiered
+// NeverReset reports whether Sluice keeps a config that is removed from spec.config, because it controls tiered storage.
+func NeverReset(config string) bool { return keepsTiered(config, "true") }
+
+// ListedAgain reports whether a config was listed in an annotation that an update removes as a whole. Sluice then
+// restores the annotation instead of resetting the config. old may be nil.
+func ListedAgain(old, t *apiv1.KafkaTopic, config string) bool {
+	if old == nil {
+		return false
 	}
 	_, wasSet := old.Spec.Config[config]
 	return !wasSet && slices.ContainsFunc([]string{apiv1.AnnotationUnmanagedConfig, apiv1.AnnotationKeptConfig}, func(annotation string) bool {

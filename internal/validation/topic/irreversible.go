@@ -81,14 +81,14 @@ func (in input) lossesInManifests() []loss.Change {
 	if in.related.OldKafka != nil {
 		previous.Defaults = effective.DefaultsOf(in.related.OldKafka)
 	}
-	before := previous.Of(in.old)
-	return loss.Compare(in.topic.EffectiveName(), before, cluster.After(before, in.old, in.topic))
+	before, after := cluster.Update(previous.Of(in.old), in.old, in.topic)
+	return loss.Compare(in.topic.EffectiveName(), before, after)
 }
 
-func (in input) lossesInKafka(before effective.Values) []loss.Change {
+func (in input) lossesInKafka(present effective.Values) []loss.Change {
 	cluster := in.related.TopicCluster(in.opts)
 	cluster.Defaults = effective.DefaultsAfter(in.related.Live.Defaults, in.related.OldKafka, in.related.Kafka)
-	after := cluster.After(before, in.old, in.topic)
+	before, after := cluster.Update(present, in.old, in.topic)
 	return loss.Compare(in.topic.EffectiveName(), before, func(config string) effective.Value {
 		if v := after(config); v.Source != effective.Inherited || in.fateOf(config) != kept {
 			return v

@@ -29,7 +29,8 @@ func checkPolicies(in input) []rule.Finding {
 		return nil
 	}
 	return rule.Run(policyRules, violations{in, in.related.Policies.Check(policy.Request{
-		Topic: in.topic, Old: in.old, Status: in.observed(), Cluster: in.related.TopicCluster(in.opts), Kafka: in.related.Kafka, Used: in.related.BudgetUsed,
+		Topic: in.topic, Old: in.old, Status: in.observed(), Cluster: in.related.TopicCluster(in.opts),
+		Kafka: in.related.Kafka, OldKafka: in.related.OldKafka, Used: in.related.BudgetUsed,
 	})})
 }
 

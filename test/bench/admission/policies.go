@@ -15,10 +15,10 @@ import (
 const (
 	policiesPhase = "policies"
 	policyCount   = 50
-	// matchingPolicy applies to every topic of the benchmark, which is the worst case.
-	matchingPolicy = `
+	// teamPolicy takes a number, and the topics that it applies to.
+	teamPolicy = `
   - name: policy-%d
-    match: {namespaces: ["*"], topics: ["team-*"]}
+    match: {namespaces: ["*"], topics: [%q]}
     except: [legacy]
     topicName: '({namespace}|team-\d+)\..+'
     partitions: {max: 48}
@@ -27,18 +27,19 @@ const (
     budget: {partitions: 1000000}`
 )
 
-// compareWithoutPolicies calls two more replicas of the operator in turns. Neither is the leader, and one has policies.
+// compareWithoutPolicies calls more replicas of the operator in turns, of which none is the leader. The topics of the
+// benchmark belong to 50 teams.
 func (b *bench) compareWithoutPolicies(ctx context.Context) error {
 	reviews, err := b.reviews(ctx)
 	if err != nil {
 		return err
 	}
-	policies := []byte("policies:")
+	oneEach, allForAll := []byte("policies:"), []byte("policies:")
 	for i := range policyCount {
-		policies = fmt.Appendf(policies, matchingPolicy, i)
+		oneEach, allForAll = fmt.Appendf(oneEach, teamPolicy, i, fmt.Sprintf("team-%d.*", i)), fmt.Appendf(allForAll, teamPolicy, i, "team-*")
 	}
 	var replicas []endpoint
-	for _, file := range [][]byte{policies, []byte("policies: []")} {
+	for _, file := range [][]byte{[]byte("policies: []"), oneEach, allForAll} {
 		port, portErr := harness.FreePort()
 		e, err := b.endpoint(ctx, "kafkatopics.sluice.dev")
 		if err := errors.Join(portErr, err); err != nil {
@@ -52,13 +53,15 @@ func (b *bench) compareWithoutPolicies(ctx context.Context) error {
 		e.url = strings.Replace(e.url, fmt.Sprint(":", b.installed.WebhookPort), fmt.Sprint(":", port), 1)
 		replicas = append(replicas, e)
 	}
-	fmt.Fprintf(b.out, "\nMedian latency with %d matching policies and without any, beside %d topics:\n", policyCount, b.topics)
+	fmt.Fprintf(b.out, "\nMedian latency with %d policies and without any, beside %d topics; the goal for the ratio is 1.2:\n", policyCount, b.topics)
 	for _, r := range slices.DeleteFunc(reviews, func(r review) bool { return r.webhook != "kafkatopics" }) {
-		c := comparison{name: r.name}
-		if err := c.measure(ctx, b.calls, replicas[0].call, replicas[1].call, r.body); err != nil {
-			return err
+		for i, matching := range []string{"one policy matches", "all policies match"} {
+			c := comparison{name: r.name + ", " + matching}
+			if err := c.measure(ctx, b.calls, replicas[i+1].call, replicas[0].call, r.body); err != nil {
+				return err
+			}
+			fmt.Fprintf(b.out, "%s: %s and %s, ratio %.2f\n", c.name, ms(quantile(c.ours, 0.5).Seconds()), ms(quantile(c.bare, 0.5).Seconds()), c.ratio(0.5))
 		}
-		fmt.Fprintf(b.out, "%s: %s and %s, ratio %.2f, goal 1.2\n", r.name, ms(quantile(c.ours, 0.5).Seconds()), ms(quantile(c.bare, 0.5).Seconds()), c.ratio(0.5))
 	}
 	return nil
 }

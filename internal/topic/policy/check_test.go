@@ -1,0 +1,29 @@
+package policy
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
+	"github.com/sluice-kafka/sluice/internal/topic/effective"
+)
+
+func BenchmarkFiftyMatchingPolicies(b *testing.B) {
+	text := "policies:\n"
+	for i := range 50 {
+		text += fmt.Sprintf(`- {name: p%d, match: {namespaces: ["*"], topics: ["team-*"]}, except: [legacy], topicName: '({namespace}|team-\d+)\..+', `+
+			"partitions: {max: 48}, replicas: {min: 3}, config: {retention.ms: {min: 1h, max: 30d}, cleanup.policy: [delete, compact]}, budget: {partitions: 100}}\n", i)
+	}
+	set, err := Parse("f", strings.NewReader(text))
+	topic := &apiv1.KafkaTopic{
+		ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "team-1.orders.10000"}, Spec: apiv1.KafkaTopicSpec{Partitions: new(int64(3)), Replicas: new(int64(3))},
+	}
+	for b.Loop() {
+		if found := set.Check(Request{Topic: topic, Cluster: effective.Cluster{Defaults: effective.BuiltIn}, Used: func(*Policy) int64 { return 1 }}); err != nil || found != nil {
+			b.Fatal(err, found)
+		}
+	}
+}
