@@ -16,6 +16,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/kafka"
 	"github.com/sluice-kafka/sluice/internal/kafka/observed"
 	"github.com/sluice-kafka/sluice/internal/rebalance/traffic"
+	"github.com/sluice-kafka/sluice/test/kafka/simulated"
 )
 
 const (
@@ -471,4 +472,30 @@ func TestADemotionDoesNotWaitForTheThrottleOfASlowBroker(t *testing.T) {
 	e.pass(2 * time.Minute)
 	e.leads(1, 0, 0)
 	e.says("demotion", "Demoted: ")
+}
+
+func TestKeeperBalancesAlthoughAnAnswerIsLateNowAndThen(t *testing.T) {
+	for _, request := range []string{"Replicas", "Partitions"} {
+		t.Run(request, func(t *testing.T) {
+			e := newKeeperEnv(newEnv(t), nil)
+			e.overload("events")
+			lastLate := e.clock.Now()
+			e.kafka.Fail(func(call simulated.Call) simulated.Fault {
+				if call.Name != request || e.clock.Since(lastLate) < lasts-time.Minute {
+					return simulated.Fault{}
+				}
+				lastLate = e.clock.Now()
+				return simulated.Fault{Err: kafka.ErrUnreachable}
+			})
+			for end := e.clock.Now().Add(3 * lasts); e.clock.Now().Before(end); {
+				after, err := e.once()
+				if !errors.Is(err, kafka.ErrUnreachable) {
+					e.must(err)
+				}
+				e.kafka.Step(max(after, time.Second))
+			}
+			e.kafka.Fail(nil)
+			e.leads(0, 3, 4)
+		})
+	}
 }

@@ -3,6 +3,7 @@
 package leadership
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"time"
@@ -68,12 +69,9 @@ func (w *Watch) Add(s *proposal.Snapshot, m *traffic.Measurement, minDuration ti
 		w.Reset()
 		return Status{Waiting, why}, nil
 	}
-	// These cases skip a window without a reset, because the followers of a busy broker can drop out of the ISR
-	// briefly.
-	if why := underReplicatedReason(s); why != "" {
-		return Status{Waiting, why}, nil
-	}
-	if why := unmeasuredReason(s, m); why != "" {
+	// These cases skip a window without a reset, because a busy broker can answer late, and its followers can drop
+	// out of the ISR briefly.
+	if why := cmp.Or(unansweredReason(s), underReplicatedReason(s), unmeasuredReason(s, m)); why != "" {
 		return Status{Waiting, why}, nil
 	}
 	if !m.Window.To.After(w.lastWindowEnd) {
@@ -171,13 +169,22 @@ func (i *Imbalance) mean() *traffic.Measurement {
 // cluster.
 func unstableReason(s *proposal.Snapshot) string {
 	for i := range s.Brokers {
-		if b := &s.Brokers[i]; b.Fenced || b.Unread != "" {
-			return fmt.Sprintf("broker %d is down or does not answer", b.ID)
+		if b := &s.Brokers[i]; b.Fenced {
+			return fmt.Sprintf("broker %d is down", b.ID)
 		}
 	}
 	for i := range s.Partitions {
 		if s.Partitions[i].Reassigning() {
 			return "partitions are being reassigned"
+		}
+	}
+	return ""
+}
+
+func unansweredReason(s *proposal.Snapshot) string {
+	for i := range s.Brokers {
+		if b := &s.Brokers[i]; b.Unread != "" {
+			return fmt.Sprintf("broker %d does not answer", b.ID)
 		}
 	}
 	return ""

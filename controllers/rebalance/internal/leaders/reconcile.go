@@ -121,6 +121,7 @@ func (l *reconciliation) step(ctx context.Context) (time.Duration, error) {
 	}
 	l.eventOnce(driver.ReasonRebalanceIgnored, l.misconfiguration())
 	if why := l.whyNothingChanges(); why != "" || !l.hasDemotions() && !l.kafka.KeepsBalanced() {
+		l.attempts.imbalances.Reset()
 		l.waitFor(why)
 		return interval, nil
 	}
@@ -138,10 +139,10 @@ func (l *reconciliation) step(ctx context.Context) (time.Duration, error) {
 	return interval + time.Duration(len(snapshot.Partitions))*intervalPerPartition, err
 }
 
-// waitFor says what keeps all leaders from changing.
+// waitFor says what keeps all leaders from changing. An imbalance outlasts a failed request.
 func (l *reconciliation) waitFor(why string) {
 	l.attempts.change = nil
-	l.postponeBalance(why)
+	l.record.Balance = leadership.Status{State: leadership.Waiting, Message: why}
 	l.record.Demotion = l.record.Balance
 }
 
