@@ -34,7 +34,7 @@ func TestTrafficIsBalancedOnceAndNotMeasuredToResume(t *testing.T) {
 	w := hotWorld(t)
 	w.afterPlan = func() { w.waits = 2 }
 	w.ends(withTraffic(placement.Full), rebalance.ErrIncomplete, measuring, "1m0s left")
-	w.prints("measured for 2m", "busiest ÷ mean 2.00 -> 1.00 4.00 -> 1.00 4.00 -> 1.00", "Blind spot: Consumers")
+	w.prints("measured for 2m", "busiest ÷ mean 4.00 -> 1.00 2.00 -> 1.00 4.00 -> 1.00", "Blind spot: Consumers")
 	w.fails(inMode(placement.Full), "balance all brokers, with --traffic")
 	if w.ends(withTraffic(placement.Full), nil, "Continuing"); w.said(measuring) {
 		t.Error("it has measured again")

@@ -99,8 +99,8 @@ type trafficKind struct {
 }
 
 var trafficKinds = []trafficKind{
-	{"IN", "in", func(t *placement.Traffic) *float64 { return &t.In }, false},
 	{"LEADER IN", "from producers", func(t *placement.Traffic) *float64 { return &t.LeaderIn }, true},
+	{"IN", "in", func(t *placement.Traffic) *float64 { return &t.In }, false},
 	{"OUT", "out", func(t *placement.Traffic) *float64 { return &t.Out }, true},
 }
 
@@ -158,13 +158,14 @@ func (p *Proposal) spreadOf(kind trafficKind, after bool) (s trafficSpread) {
 	return s
 }
 
-// countsForMean reports whether a broker counts for the mean. One that the plan removes or demotes counts before it.
+// countsForMean reports whether a broker counts for the mean. One that the plan removes or demotes counts before it,
+// and also after it if nothing changes.
 func (p *Proposal) countsForMean(b *Broker, kind trafficKind, after bool) bool {
 	switch {
 	case b.Closed == closedDown, b.Closed == closedUnregistered, b.Closed != "" && b.Before.Replicas == 0:
 		return false
 	case p.removes(b.ID), b.Demoted && kind.leadersOnly:
-		return !after && b.Before.Leaders > 0
+		return (!after || len(p.Steps) == 0) && b.Before.Leaders > 0
 	}
 	return true
 }

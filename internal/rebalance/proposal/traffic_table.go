@@ -62,7 +62,7 @@ func (p *Proposal) writeTraffic(out *strings.Builder) {
 }
 
 func (p *Proposal) hasNegligibleTraffic() bool {
-	in := trafficKinds[0]
+	in := trafficKinds[1]
 	out := trafficKinds[2]
 	return p.spreadOf(in, true).mean+p.spreadOf(out, true).mean < placement.NegligibleTraffic
 }
@@ -124,12 +124,23 @@ func (p *Proposal) whyUneven(s trafficSpread) string {
 		return "A full rebalance with traffic, of all topics and brokers, may do better."
 	case len(p.LeftOut) > 0:
 		return "Some partitions cannot be changed at the moment."
+	case p.everyBrokerHasAllTraffic():
+		return "Every broker has all busy partitions, so no copy can help: there are too few of them, or they are too unequal."
 	case op.Mode == placement.Leaders:
 		return "Other leaders do not even that out: only copying replicas would help, in a full rebalance with traffic."
 	case op.Mode == placement.Full:
 		return "No move was found that gains enough: racks, disks, cordons or too few busy partitions can be the reason."
 	}
 	return "A full rebalance with traffic may do better."
+}
+
+// everyBrokerHasAllTraffic reports whether each broker receives nearly all that producers write.
+func (p *Proposal) everyBrokerHasAllTraffic() bool {
+	written, least := 0.0, math.Inf(1)
+	for i := range p.Brokers {
+		written, least = written+p.Brokers[i].After.Traffic.LeaderIn, min(least, p.Brokers[i].After.Traffic.In)
+	}
+	return least >= 0.99*written
 }
 
 // unevenDisksWarning warns of a balance with traffic that leaves the disks twice as uneven as was asked for.

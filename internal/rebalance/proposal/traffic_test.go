@@ -36,11 +36,12 @@ func TestRatesThatCannotBeAreRefused(t *testing.T) {
 func TestPlansShowRatesThatWereAddedToASnapshot(t *testing.T) {
 	for want, fields := range map[string][]string{
 		"over an unknown window":                     {`"bytesIn":100000`},
-		"0 247 MB 247 MB -> 123 MB 249 MB -> 124 MB": {`"bytesIn":123400000.5,"bytesOut":1e6`, `"bytesIn":123400000,"bytesOut":1e6`},
+		"0 247 MB -> 123 MB 247 MB 249 MB -> 124 MB": {`"bytesIn":123400000.5,"bytesOut":1e6`, `"bytesIn":123400000,"bytesOut":1e6`},
 		"t-0 (1.80 times the mean of the brokers). No plan can split a partition: add partitions": {`"bytesIn":9e6`, `"bytesIn":1e6`},
+		"so no copy can help":           {`"bytesIn":1e6`, `"bytesIn":1e6`, `"bytesIn":1e6`},
 		"too little traffic to balance": {`"bytesIn":0.5`},
 		// Broker 0 keeps the partition that is being reassigned, so broker 1 gets both others.
-		"busiest ÷ mean 1.33 2.00 -> 1.00": {`"bytesIn":2e6,"bytesOut":2e6,"replicas":[0,7],"removing":[7]`, `"bytesIn":1e6`, `"bytesIn":1e6`},
+		"busiest ÷ mean 2.00 -> 1.00 1.33": {`"bytesIn":2e6,"bytesOut":2e6,"replicas":[0,7],"removing":[7]`, `"bytesIn":1e6`, `"bytesIn":1e6`},
 	} {
 		s, err := withRates(fields...)
 		if err != nil {
@@ -96,5 +97,16 @@ func TestFullPlansOfRealTraffic(t *testing.T) {
 		if err := p.Write(&out, 1); err != nil || !holds(p, out.String()) {
 			t.Errorf("%s: %v\n%s", name, err, &out)
 		}
+	}
+}
+
+func TestAPlanWithoutStepsPromisesNoGain(t *testing.T) {
+	s, err := withRates(`"bytesIn":1e6,"replicas":[0]`)
+	if err != nil {
+		t.Fatal(err)
+	}
+	p, err := proposal.Make(s, placement.Operation{Mode: placement.RemoveBrokers, Brokers: []int32{0}, Scope: placement.Scope{Topics: []string{"other"}}})
+	if err != nil || len(p.Steps) > 0 || p.Traffic.Before != p.Traffic.After {
+		t.Errorf("got %+v, %v", p, err)
 	}
 }
