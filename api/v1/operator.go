@@ -8,3 +8,6 @@ const (
 	// clusters up to date. After a rollback to a release without it, the stored reports are out of date.
 	AnnotationReportsHealth = "sluice.dev/reports-health"
 )
+
+// AnnotationPolicies has the chart value "policies" on the operator's pods, which mount it as a file.
+const AnnotationPolicies = "sluice.dev/policies"

@@ -44,6 +44,7 @@ const afterPolicies = `
 	BEFORE=$(generation)
 	if helm upgrade sluice charts/sluice -n sluice --reset-then-reuse-values -f policies.yaml; then false; fi
 	test "$(generation)" = "$BEFORE"
+	kubectl delete job sluice-policies -n sluice --cascade=foreground
 
 	OLD=$(kubectl get pods -n sluice -l app.kubernetes.io/name=sluice -o name)
 	helm upgrade sluice charts/sluice -n sluice --reset-then-reuse-values -f policies.yaml --no-hooks

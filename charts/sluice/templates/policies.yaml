@@ -36,6 +36,7 @@ metadata:
     helm.sh/hook-output-log-policy: hook-failed
 spec:
   backoffLimit: 0
+  ttlSecondsAfterFinished: 3600
   activeDeadlineSeconds: 600
   template:
     metadata:

@@ -83,7 +83,7 @@ func checkEncryption(in input) []rule.Finding {
 		Severity: rule.Refuse, Path: rule.AnnotationPath(apiv1.AnnotationEncryption), Element: apiv1.AnnotationEncryption, Value: cmp.Or(value, `""`),
 	}
 	switch {
-	case !slices.Contains(rule.TrueOrFalse[:], value):
+	case !slices.Contains(rule.TrueOrFalse, value):
 		f.Message = `must be "true" or "false"`
 	case value == "true" && in.withoutCertificates():
 		f.Message = fmt.Sprintf("needs certificates, but %s, or remove this annotation", in.opts.NoCertificates)
