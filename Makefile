@@ -330,8 +330,9 @@ demo-embedded: build
 	@export DEMO_KAFKA=embedded; $(RUN_DEMO)
 
 .PHONY: pictures
-pictures: $(FREEZE) ## Render the pictures in docs/images from the command's output on real brokers
+pictures: $(FREEZE) build ## Render the pictures in docs/images from the command's output on real brokers
 	go test ./test/integration -count=1 -run '^TestPictures$$' -render-with $(FREEZE)
+	go test ./test/traffic -tags traffic -count=1 -run '^TestLiveView$$' -render-with $(FREEZE)
 
 .PHONY: fuzz
 FUZZTIME ?= 60s
@@ -373,6 +374,7 @@ bench-memory: ## Measure what large objects with Sluice's labels cost the operat
 
 BENCH_TRAFFIC_FLAGS ?=
 bench-traffic: ## Measure what the sampling of traffic costs a broker and Sluice; BENCH_TRAFFIC_FLAGS=-h explains
+	go test -run '^$$' -bench Keys ./internal/cli/top
 	go run ./test/bench/traffic $(BENCH_TRAFFIC_FLAGS)
 
 .PHONY: test-all

@@ -2,6 +2,10 @@ package main
 
 import (
 	"cmp"
+	"errors"
+	"os"
+	"slices"
+	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -19,6 +23,9 @@ var windows = []string{"10s", "30s", "2m", "10m", "1h"}
 
 type topOptions struct {
 	connection connectionFlags
+	once       bool
+	brokers    []int32
+	topics     []string
 	top.Options
 }
 
@@ -26,21 +33,25 @@ func newTopCommand() *cobra.Command {
 	var opts topOptions
 	cmd := &cobra.Command{
 		Use:     "top --bootstrap-server HOST:PORT",
-		Short:   "List the busiest brokers, topics and partitions",
+		Short:   "Show the busiest brokers, topics and consumer groups",
 		GroupID: groupKafka,
-		Long: `Estimates each partition's produce and fetch traffic from offsets, log sizes and
-consumer groups, and lists the busiest brokers, topics and partitions. The
-output ends with a note about any traffic that could not be measured.
+		Long: `Estimates the traffic from offsets, log sizes and consumer groups, and shows the
+busiest brokers, topics, partitions and groups, with a verdict. A row whose
+figures are uncertain is marked with a question mark and the cause.
+
+On a terminal the view is live: Enter opens a row, and q quits. With --once,
+--window or --output, the command measures for one window and prints a report.
 
 The command changes nothing and reads no records. It requires Kafka 3.3 or newer
 with KRaft, or 3.4 or newer with ZooKeeper, and the DESCRIBE permission on the
 cluster, the topics and the consumer groups.`,
 		Example: "  sluice top --bootstrap-server kafka:9092\n" +
 			"  sluice top --bootstrap-server kafka:9092 --command-config client.properties\n" +
+			"  sluice top --bootstrap-server kafka:9092 --once --broker 3\n" +
 			"  sluice top --bootstrap-server kafka:9092 --window 5m --limit 0 -o json",
 		Args: onlyFlags,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			if err := cmp.Or(requireBootstrapServer(cmd), refuseEmpty(cmd.Flags()), parseFormat(&opts.Output, top.Formats), opts.Validate()); err != nil {
+			if err := cmp.Or(requireBootstrapServer(cmd), refuseEmpty(cmd.Flags()), parseFormat(&opts.Output, top.Formats), opts.parseFilters(), opts.Validate()); err != nil {
 				return err
 			}
 			if err := runTop(cmd, opts); err != nil {
@@ -52,11 +63,24 @@ cluster, the topics and the consumer groups.`,
 	f := cmd.Flags()
 	opts.connection.addTo(f)
 	f.DurationVar(&opts.Window, "window", topWindow, "sampling `TIME`, from 5s to 24h")
-	f.IntVar(&opts.Limit, "limit", 10, "`NUMBER` of topics and partitions to list; 0 lists all")
+	f.IntVar(&opts.Limit, "limit", 10, "`NUMBER` of topics, partitions and groups to list; 0 lists all")
 	f.StringVarP(&opts.Output, "output", "o", top.FormatTable, "`FORMAT` of the output: "+words.OneOf(top.Formats))
+	f.BoolVar(&opts.once, "once", false, "print one report instead of showing the live view")
+	f.Var((*brokerIDs)(&opts.brokers), "broker", "show only the traffic of the broker with this `ID`")
+	f.StringArrayVar(&opts.topics, "topic", nil, "show only the traffic of the topic with this `NAME`")
 	offer(cmd, "output", top.Formats...)
 	offer(cmd, "window", windows...)
 	return cmd
+}
+
+func (o *topOptions) parseFilters() error {
+	if len(o.brokers) > 1 || len(o.topics) > 1 || slices.Contains(o.topics, "") {
+		return errors.New("--broker and --topic each take one value: name one, or leave the flag out to show all")
+	}
+	if o.Topic = strings.Join(o.topics, ""); len(o.brokers) == 1 {
+		o.Broker = &o.brokers[0]
+	}
+	return nil
 }
 
 func runTop(cmd *cobra.Command, opts topOptions) error {
@@ -65,6 +89,11 @@ func runTop(cmd *cobra.Command, opts topOptions) error {
 		return err
 	}
 	defer client.Close()
-	run := top.Command{Kafka: client, Options: opts.Options, Out: cmd.OutOrStdout(), Err: cmd.ErrOrStderr()}
+	opts.Program, opts.Connection = strings.Fields(cmd.Root().CommandPath()), opts.connection.arguments()
+	run := top.Command{Kafka: top.Impatient(client), Options: opts.Options, Out: cmd.OutOrStdout(), Err: cmd.ErrOrStderr()}
+	printsReport := opts.once || cmd.Flags().Changed("window") || cmd.Flags().Changed("output")
+	if !printsReport && isTerminal(cmd.InOrStdin()) && isTerminal(cmd.OutOrStdout()) && os.Getenv("TERM") != "dumb" {
+		return kafka.Explain(run.Live(cmd.Context(), cmd.InOrStdin()))
+	}
 	return kafka.Explain(run.Run(cmd.Context()))
 }

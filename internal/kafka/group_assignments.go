@@ -1,13 +1,19 @@
 package kafka
 
 import (
+	"cmp"
 	"context"
+	"slices"
+	"strings"
 
 	"github.com/twmb/franz-go/pkg/kbin"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/sluice-kafka/sluice/internal/kafka/observed"
 )
+
+// firstSubscriptionWithRack came with Kafka 3.4 (KIP-881), long after clients could fetch from followers.
+const firstSubscriptionWithRack = 3
 
 func classicAssignments(ctx context.Context, to sender, names []string) (map[string]observed.Group, error) {
 	req := kmsg.NewPtrDescribeGroupsRequest()
@@ -20,7 +26,14 @@ func classicAssignments(ctx context.Context, to sender, names []string) (map[str
 	for _, g := range resp.Groups {
 		group := observed.Group{Err: groupError(g.Group, g.ErrorCode)}
 		for _, m := range g.Members {
-			group.Assigned = append(group.Assigned, classicAssignment(m.MemberAssignment)...)
+			var subscription kmsg.ConsumerMemberMetadata
+			if subscription.ReadFrom(m.ProtocolMetadata) != nil {
+				subscription = kmsg.ConsumerMemberMetadata{}
+			}
+			member := newMember(m.ClientID, m.ClientHost, subscription.Rack)
+			member.RackUnknown = subscription.Version < firstSubscriptionWithRack
+			member.Assigned = classicAssignment(m.MemberAssignment)
+			group.Members = append(group.Members, member)
 		}
 		out[g.Group] = group
 	}
@@ -56,9 +69,11 @@ func consumerAssignments(ctx context.Context, to sender, names []string) (map[st
 	for _, g := range resp.Groups {
 		group := observed.Group{Err: groupError(g.Group, g.ErrorCode)}
 		for _, m := range g.Members {
+			member := newMember(m.ClientID, m.ClientHost, m.RackID)
 			for _, t := range m.Assignment.TopicPartitions {
-				group.Assigned = appendPartitions(group.Assigned, t.Topic, t.Partitions)
+				member.Assigned = appendPartitions(member.Assigned, t.Topic, t.Partitions)
 			}
+			group.Members = append(group.Members, member)
 		}
 		out[g.Group] = group
 	}
@@ -77,13 +92,68 @@ func shareAssignments(ctx context.Context, to sender, names []string) (map[strin
 	for _, g := range resp.Groups {
 		group := observed.Group{Err: groupError(g.GroupID, g.ErrorCode)}
 		for _, m := range g.Members {
+			member := newMember(m.ClientID, m.ClientHost, nil) // it fetches from leaders, whatever its rack
 			for _, t := range m.Assignment.TopicPartitions {
-				group.Assigned = appendPartitions(group.Assigned, t.Topic, t.Partitions)
+				member.Assigned = appendPartitions(member.Assigned, t.Topic, t.Partitions)
 			}
+			group.Members = append(group.Members, member)
 		}
 		out[g.GroupID] = group
 	}
 	return out, nil
+}
+
+// streamsAssignments is for the groups of Kafka Streams (KIP-1071). An active task reads one partition of each source
+// topic of its subtopology, and a standby task one of each changelog.
+func streamsAssignments(ctx context.Context, to sender, names []string) (map[string]observed.Group, error) {
+	req := kmsg.NewPtrStreamsGroupDescribeRequest()
+	req.Groups = names
+	resp, err := req.RequestWith(ctx, to)
+	if err != nil {
+		return nil, err
+	}
+	out := make(map[string]observed.Group, len(names))
+	for _, g := range resp.Groups {
+		sources, changelogs := map[string][]string{}, map[string][]string{}
+		for _, s := range cmp.Or(g.Topology, &kmsg.StreamsGroupDescribeResponseGroupTopology{}).Subtopologies {
+			sources[s.SubtopologyID] = append(namesOf(s.RepartitionSourceTopics), s.SourceTopics...)
+			changelogs[s.SubtopologyID] = namesOf(s.StateChangelogTopics)
+		}
+		group := observed.Group{Err: groupError(g.Group, g.ErrorCode)}
+		for _, m := range g.Members {
+			member, tasks := newMember(m.ClientID, m.ClientHost, m.RackID), m.Assignment
+			member.Assigned = slices.Concat(inputsOf(tasks.ActiveTasks, sources), inputsOf(tasks.StandbyTasks, changelogs), inputsOf(tasks.WarmupTasks, changelogs))
+			group.Members = append(group.Members, member)
+		}
+		out[g.Group] = group
+	}
+	return out, nil
+}
+
+func namesOf(topics []kmsg.TopicInfo) (names []string) {
+	for _, t := range topics {
+		names = append(names, t.Topic)
+	}
+	return names
+}
+
+// maxTaskInputs bounds the product of topics and partitions, which can be far larger than the answer.
+const maxTaskInputs = 100_000
+
+func inputsOf(tasks []kmsg.TaskIDs, topics map[string][]string) (inputs []observed.TopicPartition) {
+	for _, t := range tasks {
+		for _, topic := range topics[t.SubtopologyID] {
+			if len(inputs) < maxTaskInputs {
+				inputs = appendPartitions(inputs, topic, t.Partitions)
+			}
+		}
+	}
+	return inputs
+}
+
+// newMember removes the slash with which Java writes an address.
+func newMember(clientID, host string, rack *string) observed.Member {
+	return observed.Member{ClientID: clientID, Host: strings.TrimPrefix(host, "/"), Rack: *cmp.Or(rack, new(""))}
 }
 
 func appendPartitions(to []observed.TopicPartition, topic string, ids []int32) []observed.TopicPartition {

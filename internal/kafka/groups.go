@@ -13,52 +13,47 @@ import (
 	"github.com/sluice-kafka/sluice/internal/kafka/observed"
 )
 
-// groupsAtOnce bounds the size of an answer, which has all members or commits of so many groups.
-const groupsAtOnce = 250
-
 var describeGroup = operation{verb: "describe", noun: "group", needs: "DESCRIBE on the group and its topics"}
 
 // groupQuestion is a request about groups, and the groups that it is for.
 type groupQuestion struct {
-	about func(kmsg.ListGroupsResponseGroup) bool
+	about func(observed.ListedGroup) bool
 	// ask answers by name.
 	ask func(context.Context, sender, []string) (map[string]observed.Group, error)
 }
 
-// Groups of other types, such as those of Kafka Streams (KIP-1071), are known by their commits alone.
+// Groups of other types are known by their commits alone.
 var groupQuestions = []groupQuestion{
-	{func(g kmsg.ListGroupsResponseGroup) bool { return groupType(g) != "share" }, commits},
+	{func(g observed.ListedGroup) bool { return g.Type != "share" }, commits},
 	{withMembers("classic"), classicAssignments},
 	{withMembers("consumer"), consumerAssignments},
 	{withMembers("share"), shareAssignments},
+	{withMembers("streams"), streamsAssignments},
 }
 
-// groupType is not listed before Kafka 3.8.
-func groupType(g kmsg.ListGroupsResponseGroup) string {
-	return cmp.Or(strings.ToLower(g.GroupType), "classic")
+func withMembers(ofType string) func(observed.ListedGroup) bool {
+	return func(g observed.ListedGroup) bool { return g.Type == ofType && g.HasMembers }
 }
 
-func withMembers(ofType string) func(kmsg.ListGroupsResponseGroup) bool {
-	return func(g kmsg.ListGroupsResponseGroup) bool { return groupType(g) == ofType && g.GroupState != "Empty" }
-}
-
-// Groups asks a broker for the groups of consumers that it coordinates, sorted by name. Each succeeds or fails
-// alone. With DESCRIBE on the cluster Kafka also lists those that the user may not describe
-// (KafkaApis.handleListGroupsRequest); they have ErrAuthorization.
-func (c *Client) Groups(ctx context.Context, broker int32) ([]observed.Group, error) {
-	ctx, cancel := c.bound(ctx)
-	defer cancel()
-	var listed []kmsg.ListGroupsResponseGroup
-	err := c.askOne(ctx, broker, func(ctx context.Context, to sender) (err error) {
+// ListGroups asks a broker for the groups of consumers that it coordinates, sorted by name. With DESCRIBE on the cluster,
+// Kafka also lists those that the user may not describe (KafkaApis.handleListGroupsRequest).
+func (c *Client) ListGroups(ctx context.Context, broker int32) (listed []observed.ListedGroup, err error) {
+	err = c.askOne(ctx, broker, func(ctx context.Context, to sender) error {
 		listed, err = listGroups(ctx, to)
 		return err
 	})
 	if err != nil {
 		return nil, fmt.Errorf("list the groups of broker %d: %w", broker, err)
 	}
+	return listed, nil
+}
+
+// DescribeGroups asks the coordinator of at most observed.GroupsAtOnce groups for their members and commits. Each group
+// succeeds or fails alone.
+func (c *Client) DescribeGroups(ctx context.Context, broker int32, listed []observed.ListedGroup) []observed.Group {
 	groups := make([]observed.Group, len(listed))
 	for i := range listed {
-		groups[i].Name = listed[i].Group
+		groups[i].Name = listed[i].Name
 	}
 	for _, q := range groupQuestions {
 		var asked []*observed.Group
@@ -67,14 +62,14 @@ func (c *Client) Groups(ctx context.Context, broker int32) ([]observed.Group, er
 				asked = append(asked, &groups[i])
 			}
 		}
-		for part := range slices.Chunk(asked, groupsAtOnce) {
-			c.askAboutGroups(ctx, broker, q, part)
+		if len(asked) > 0 {
+			c.askAboutGroups(ctx, broker, q, asked)
 		}
 	}
-	return groups, nil
+	return groups
 }
 
-func listGroups(ctx context.Context, to sender) ([]kmsg.ListGroupsResponseGroup, error) {
+func listGroups(ctx context.Context, to sender) ([]observed.ListedGroup, error) {
 	resp, err := kmsg.NewPtrListGroupsRequest().RequestWith(ctx, to)
 	if err != nil {
 		return nil, err
@@ -82,12 +77,17 @@ func listGroups(ctx context.Context, to sender) ([]kmsg.ListGroupsResponseGroup,
 	if resp.ErrorCode != 0 {
 		return nil, kafkaError(answer{code: resp.ErrorCode})
 	}
-	slices.SortFunc(resp.Groups, func(a, b kmsg.ListGroupsResponseGroup) int { return cmp.Compare(a.Group, b.Group) })
-	// Workers of Kafka Connect and others form groups with protocols of their own, to share other things than
-	// partitions. A group that only commits has no protocol.
-	return slices.DeleteFunc(resp.Groups, func(g kmsg.ListGroupsResponseGroup) bool {
-		return groupType(g) == "classic" && g.ProtocolType != "consumer" && g.ProtocolType != ""
-	}), nil
+	listed := make([]observed.ListedGroup, 0, len(resp.Groups))
+	for _, g := range resp.Groups {
+		groupType := cmp.Or(strings.ToLower(g.GroupType), "classic") // not listed before Kafka 3.8
+		// Workers of Kafka Connect and others form groups with protocols of their own, to share other things than
+		// partitions. A group that only commits has no protocol.
+		if groupType != "classic" || g.ProtocolType == "consumer" || g.ProtocolType == "" {
+			listed = append(listed, observed.ListedGroup{Name: g.Group, Type: groupType, HasMembers: g.GroupState != "Empty"})
+		}
+	}
+	slices.SortFunc(listed, func(a, b observed.ListedGroup) int { return cmp.Compare(a.Name, b.Name) })
+	return listed, nil
 }
 
 // askAboutGroups adds the answers to one request to the groups.
@@ -105,6 +105,9 @@ func (c *Client) askAboutGroups(ctx context.Context, broker int32, q groupQuesti
 		a, answered := answers[g.Name]
 		if !answered {
 			a.Err = fmt.Errorf("describe %s: %w", describeGroup.item(g.Name), cmp.Or(err, ErrNotAnswered))
+		}
+		for _, m := range a.Members {
+			g.Members, a.Assigned = append(g.Members, m), append(a.Assigned, m.Assigned...)
 		}
 		slices.SortFunc(a.Assigned, observed.Compare)
 		slices.SortFunc(a.Commits, func(a, b observed.Commit) int { return observed.Compare(a.TopicPartition, b.TopicPartition) })

@@ -9,7 +9,6 @@ import (
 	"testing"
 
 	"github.com/twmb/franz-go/pkg/kadm"
-	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
@@ -57,9 +56,10 @@ func TestTrafficContract(t *testing.T) {
 			t.Fatal(err)
 		}
 		rate := m.Rates[observed.TopicPartition{Topic: "busy"}]
-		// On a slow machine consumers may lag, and Kafka may create its own topics late.
+		// On a slow machine consumers may lag, and Kafka may create its own topics late. A window this short
+		// cannot tell whether the stopped group only commits seldom.
 		spots := slices.DeleteFunc(m.BlindSpots, func(s traffic.BlindSpot) bool {
-			return s.Reason == traffic.LaggingGroups || s.Reason == traffic.NewPartitions
+			return s.Reason == traffic.LaggingGroups || s.Reason == traffic.NewPartitions || s.Reason == traffic.RareCommits
 		})
 		if rate.In <= 0 || math.Round(rate.Out/rate.In) != readers ||
 			!slices.EqualFunc(spots, reasons, func(s traffic.BlindSpot, reason string) bool { return s.Reason == reason }) {
@@ -74,12 +74,12 @@ func TestTrafficContract(t *testing.T) {
 	kafkatest.DeniedGroupContract(t, user)
 	kafkatest.Consume(t, cluster.Bootstrap(), kgo.ConsumeTopics("busy"), kgo.ConsumerGroup("new"), kgo.ServerSideBalancer(), kgo.DisableAutoCommit())
 	kafkatest.Consume(t, cluster.Bootstrap(), kgo.ConsumeTopics("busy"), kgo.ShareGroup("shared"))
-	joinStreamsGroup(t, raw)
+	kafkatest.JoinStreamsGroup(t, cluster.Bootstrap(), "streaming", "busy")
 	expect(0, traffic.HiddenTopics, traffic.HiddenGroups, traffic.UnknownTopicOptions, traffic.ConsumersWithoutGroup)
 
 	grant(kadm.NewACLs().Topics("*").Groups("*"))
 	kafkatest.Eventually(t, func(ctx context.Context) error {
-		groups, err := user.Groups(ctx, 0)
+		groups, err := kafkatest.Groups(ctx, user, 0)
 		listed, err2 := kmsg.NewPtrListGroupsRequest().RequestWith(ctx, raw)
 		if err := errors.Join(err, err2); err != nil {
 			return err
@@ -92,27 +92,10 @@ func TestTrafficContract(t *testing.T) {
 		for _, g := range groups {
 			got, err = append(got, fmt.Sprint(types[g.Name], " ", len(g.Assigned))), errors.Join(err, g.Err)
 		}
-		if !slices.Equal(got, []string{"consumer 1", "classic 1", "share 1", "classic 0", "streams 0"}) {
+		if !slices.Equal(got, []string{"consumer 1", "classic 1", "share 1", "classic 0", "streams 1"}) {
 			return fmt.Errorf("the groups have these types and partitions: %q", got)
 		}
 		return err
 	})
-	expect(3, traffic.UnknownTopicOptions, traffic.ConsumersWithoutGroup)
-}
-
-// joinStreamsGroup sends the first heartbeat of an application of Kafka Streams (KIP-1071).
-func joinStreamsGroup(t *testing.T, c *kgo.Client) {
-	req := kmsg.NewPtrStreamsGroupHeartbeatRequest()
-	req.Group, req.MemberID, req.ProcessID, req.RebalanceTimeoutMillis = "streaming", "member", new("process"), 60_000
-	req.ActiveTasks, req.StandbyTasks, req.WarmupTasks = []kmsg.TaskIDs{}, []kmsg.TaskIDs{}, []kmsg.TaskIDs{}
-	req.Topology = &kmsg.StreamsGroupHeartbeatRequestTopology{
-		Subtopologies: []kmsg.StreamsGroupHeartbeatRequestTopologySubtopology{{SubtopologyID: "0", SourceTopics: []string{"busy"}}},
-	}
-	kafkatest.Eventually(t, func(ctx context.Context) error {
-		resp, err := req.RequestWith(ctx, c.SeedBrokers()[0])
-		if err != nil {
-			return err
-		}
-		return kerr.ErrorForCode(resp.ErrorCode)
-	})
+	expect(4, traffic.UnknownTopicOptions, traffic.ConsumersWithoutGroup)
 }

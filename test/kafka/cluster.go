@@ -11,6 +11,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"syscall"
 
 	"golang.org/x/sync/errgroup"
 
@@ -297,6 +298,18 @@ func (c *Cluster) KillNode(id int32) error {
 	}
 	n.process.kill()
 	return nil
+}
+
+// Freeze stops the process of a node without closing its connections, or lets it continue.
+func (c *Cluster) Freeze(id int32, frozen bool) error {
+	n, err := c.node(id)
+	if err != nil {
+		return err
+	}
+	if frozen {
+		return n.process.cmd.Process.Signal(syscall.SIGSTOP)
+	}
+	return n.process.cmd.Process.Signal(syscall.SIGCONT)
 }
 
 // StartNode starts a node that is down, on the same ports and with the same

@@ -180,7 +180,7 @@ func (a accuracy) load() {
 	kafkatest.Eventually(a.T, func(ctx context.Context) error {
 		commits := 0
 		for _, id := range a.cluster.Brokers() {
-			shown, err := a.client.Groups(ctx, id)
+			shown, err := kafkatest.Groups(ctx, a.client, id)
 			if err != nil {
 				return err
 			}

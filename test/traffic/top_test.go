@@ -35,7 +35,7 @@ sasl.jaas.config=org.apache.kafka.common.security.plain.PlainLoginModule require
 	}
 	out, err := top("10s").CombinedOutput()
 	t.Logf("%s", out)
-	if err != nil || !regexp.MustCompile(`(?m)^busy-0 +0 +[\d.]+ kB/s +[\d.]+ kB/s  █+$`).Match(out) {
+	if err != nil || !regexp.MustCompile(`(?m)^busy-0 +0 +[\d.]+ kB/s +[\d.]+ kB/s +\d+  █+`).Match(out) {
 		t.Errorf("the busy partition is not listed: %v", err)
 	}
 

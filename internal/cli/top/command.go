@@ -1,4 +1,5 @@
-// Package top is `sluice top`: it measures a cluster's traffic, and lists the busiest brokers, topics and partitions.
+// Package top is `sluice top`: it measures a cluster's traffic, and lists the busiest brokers, topics, partitions
+// and consumer groups, once or in a live view.
 package top
 
 import (
@@ -6,10 +7,12 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 	"time"
 
 	"k8s.io/utils/clock"
 
+	"github.com/sluice-kafka/sluice/internal/kafka/observed"
 	"github.com/sluice-kafka/sluice/internal/rebalance/proposal"
 	"github.com/sluice-kafka/sluice/internal/rebalance/traffic"
 	"github.com/sluice-kafka/sluice/internal/words"
@@ -27,9 +30,22 @@ var Formats = []string{FormatTable, FormatJSON}
 // Options are the flags.
 type Options struct {
 	Window time.Duration
-	// Limit is how many topics and partitions are listed; all if zero.
+	// Limit is how many topics, partitions and groups are listed; all if zero.
 	Limit  int
 	Output string
+	// Broker and Topic select a part of the traffic, if they are set.
+	Broker *int32
+	Topic  string
+	// Program and Connection begin and end the commands that a verdict suggests.
+	Program, Connection []string
+}
+
+func (o Options) scope() scope {
+	in := scope{topic: o.Topic}
+	if o.Broker != nil {
+		in.broker = idText(*o.Broker)
+	}
+	return in
 }
 
 // Validate returns why the flags are invalid.
@@ -59,33 +75,56 @@ type Command struct {
 // Run measures for one window, and prints the result.
 func (c Command) Run(ctx context.Context) error {
 	c.say("Measuring traffic for %s. Ctrl-C stops.", c.Options.Window)
-	r, err := c.measure(ctx)
+	a, err := c.measure(ctx)
 	switch {
 	case ctx.Err() != nil:
 		return ErrStopped
 	case err != nil:
 		return err
-	case c.Options.Output == FormatJSON:
-		return words.WriteJSON(c.Out, r, "  ")
 	}
-	_, err = io.WriteString(c.Out, r.table())
+	r := newReport(a, scope{})
+	verdict := c.Options.judge(a, r)
+	if in := c.Options.scope(); in != r.scope {
+		r = newReport(a, in)
+	}
+	if r.Verdict = verdict; c.Options.Output == FormatJSON {
+		return words.WriteJSON(c.Out, r.limited(c.Options.Limit), "  ")
+	}
+	_, err = io.WriteString(c.Out, r.table(c.Options.Limit))
 	return err
 }
 
-func (c Command) measure(ctx context.Context) (*Report, error) {
-	m, err := traffic.Measure(ctx, c.Kafka, traffic.Options{Window: c.Options.Window, Clock: c.Clock, Progress: traffic.SayProgress(c.Options.Window, c.say)})
+func (c Command) measure(ctx context.Context) (*traffic.Activity, error) {
+	if err := c.checkFilters(ctx); err != nil {
+		return nil, err
+	}
+	s, err := traffic.SampleWindow(ctx, c.Kafka, traffic.Options{Window: c.Options.Window, Clock: c.Clock, Progress: traffic.SayProgress(c.Options.Window, c.say)})
 	if err != nil {
 		return nil, err
 	}
-	registration, err := c.Kafka.DescribeCluster(ctx)
-	if err != nil {
-		return nil, err
+	return s.Activity(), nil
+}
+
+// checkFilters keeps a mistyped filter from looking like an idle cluster.
+func (c Command) checkFilters(ctx context.Context) error {
+	in := c.Options.scope()
+	if in == (scope{}) {
+		return nil
 	}
 	partitions, err := c.Kafka.Partitions(ctx)
 	if err != nil {
-		return nil, err
+		return err
 	}
-	return newReport(registration.WithStopped(partitions), partitions, m, c.Options.Limit), nil
+	registration, err := c.Kafka.DescribeCluster(ctx)
+	switch {
+	case err != nil:
+		return err
+	case !slices.ContainsFunc(registration.WithStopped(partitions).Brokers, func(b observed.Broker) bool { return in.hasBroker(b.ID) }):
+		return fmt.Errorf("--broker=%s: the cluster has no such broker: leave the flag out to list all", in.broker)
+	case in.topic != "" && observed.FindPartition(partitions, observed.TopicPartition{Topic: in.topic}) == nil:
+		return fmt.Errorf("--topic=%s: there is no such topic, or the user may not describe it: check its spelling", words.Command(in.topic))
+	}
+	return nil
 }
 
 func (c Command) say(format string, args ...any) {

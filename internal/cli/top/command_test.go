@@ -50,24 +50,30 @@ func TestTable(t *testing.T) {
 	const want = `Cluster simulated-cluster-1234: mean of 1m0s, up to 2026-05-04 03:03:01 UTC
 5.5 MB/s in and 5 MB/s out, in 4 partitions of 3 topics
 
-BROKER      LEADER IN          IN         OUT
-1              4 MB/s    4.5 MB/s      8 MB/s  █████████████████████████████████
-2              1 MB/s      5 MB/s      2 MB/s  ██████████████████
-0            500 kB/s    1.5 MB/s    500 kB/s  █████
+BROKER      LEADER IN         IN        OUT  REC/S
+1              4 MB/s   4.5 MB/s     8 MB/s     4M  ████████████████████████████
+2              1 MB/s     5 MB/s     2 MB/s     1M  ████████████████
+0            500 kB/s   1.5 MB/s   500 kB/s   500k  ████
 
-TOPIC      PARTITIONS          IN         OUT
-orders              2      5 MB/s      5 MB/s  █████████████████████████████████
-clicks              1    500 kB/s       0 B/s  ██
+TOPIC      PARTITIONS         IN        OUT  REC/S
+orders              2     5 MB/s     5 MB/s     5M  ████████████████████████████
+clicks              1   500 kB/s      0 B/s   500k  █
 
-PARTITION      LEADER          IN         OUT
-orders-1            1      4 MB/s      4 MB/s  █████████████████████████████████
-orders-0            2      1 MB/s      1 MB/s  ████████
-clicks-0            0    500 kB/s       0 B/s  ██
+PARTITION      LEADER         IN        OUT  REC/S
+orders-1            1     4 MB/s     4 MB/s     4M  ████████████████████████████
+orders-0            2     1 MB/s     1 MB/s     1M  ███████
+clicks-0            0   500 kB/s      0 B/s   500k  ██
+
+GROUP      PARTITIONS        LAG        OUT  REC/S
+billing             2          0     5 MB/s     5M  ████████████████████████████
 
 Bars show IN + OUT. For brokers, both include replication.
 
 Blind spots:
 - Consumers that neither join a group nor commit are not measured.
+
+Broker 1 has 1.7 times the mean because of orders-1. Add partitions, or spread
+the keys.
 `
 	w := newWorld()
 	if err := w.run(t.Context(), 10, top.FormatTable); err != nil || w.out.String() != want {
@@ -80,11 +86,14 @@ Blind spots:
 
 func TestJSON(t *testing.T) {
 	const want = `{"clusterID":"simulated-cluster-1234","window":{"from":"2026-05-04T03:02:01Z","to":"2026-05-04T03:03:01Z"},` +
-		`"total":{"topics":3,"partitions":4,"bytesIn":5500000,"bytesOut":5000000},` +
-		`"brokers":[{"id":1,"in":4500000,"leaderIn":4000000,"out":8000000},{"id":2,"in":5000000,"leaderIn":1000000,"out":2000000},` +
-		`{"id":0,"in":1500000,"leaderIn":500000,"out":500000}],` +
-		`"topics":[{"topic":"orders","partitions":2,"bytesIn":5000000,"bytesOut":5000000}],` +
-		`"partitions":[{"topic":"orders","partition":1,"leader":1,"bytesIn":4000000,"bytesOut":4000000}],` +
+		`"total":{"topics":3,"partitions":4,"bytesIn":5500000,"bytesOut":5000000,"recordsIn":5500000},` +
+		`"brokers":[{"id":1,"in":4500000,"leaderIn":4000000,"out":8000000,"recordsIn":4000000},{"id":2,"in":5000000,"leaderIn":1000000,"out":2000000,"recordsIn":1000000},` +
+		`{"id":0,"in":1500000,"leaderIn":500000,"out":500000,"recordsIn":500000}],` +
+		`"topics":[{"topic":"orders","partitions":2,"bytesIn":5000000,"bytesOut":5000000,"recordsIn":5000000,"lag":0}],` +
+		`"partitions":[{"topic":"orders","partition":1,"leader":1,"bytesIn":4000000,"bytesOut":4000000,"recordsIn":4000000,"lag":0}],` +
+		`"groups":[{"group":"billing","partitions":2,"bytesOut":5000000,"recordsOut":5000000,"lag":0,` +
+		`"members":[{"clientID":"billing-1","host":"127.0.0.1","partitions":2,"bytesOut":5000000,"recordsOut":5000000,"lag":0}]}],` +
+		`"verdict":{"reason":"HotPartition","message":"Broker 1 has 1.7 times the mean because of orders-1. Add partitions, or spread the keys."},` +
 		`"blindSpots":[{"reason":"ConsumersWithoutGroup","message":"Consumers that neither join a group nor commit are not measured."}]}`
 	w := newWorld()
 	if err := w.run(t.Context(), 1, top.FormatJSON); err != nil {

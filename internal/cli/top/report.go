@@ -5,32 +5,40 @@ import (
 	"math"
 	"slices"
 
-	"github.com/sluice-kafka/sluice/internal/kafka/observed"
+	"k8s.io/utils/ptr"
+
 	"github.com/sluice-kafka/sluice/internal/rebalance/placement"
 	"github.com/sluice-kafka/sluice/internal/rebalance/traffic"
 )
 
-// Report is the output. Its figures are bytes a second, as means of the window. The lists have the busiest first.
+// Report is the output. Its rates are per second, as means of the window. The lists have the busiest first.
 type Report struct {
 	ClusterID string         `json:"clusterID"`
 	Window    traffic.Window `json:"window"`
-	// Total is that of all measured partitions, also of those that are not listed.
+	// Total is that of all measured partitions that the filters select, also of those that are not listed.
 	Total      Total               `json:"total"`
 	Brokers    []Broker            `json:"brokers"`
 	Topics     []Topic             `json:"topics"`
 	Partitions []Partition         `json:"partitions"`
+	Groups     []Group             `json:"groups"`
+	Verdict    Verdict             `json:"verdict"`
 	BlindSpots []traffic.BlindSpot `json:"blindSpots"`
+
+	scope scope
 }
 
-// Rate is what producers write and consumers read.
+// Rate is what producers write and consumers read. In a report for one broker, it is what that broker receives and
+// sends, including replication.
 type Rate struct {
-	BytesIn  float64 `json:"bytesIn"`
-	BytesOut float64 `json:"bytesOut"`
+	BytesIn   float64 `json:"bytesIn"`
+	BytesOut  float64 `json:"bytesOut"`
+	RecordsIn float64 `json:"recordsIn"`
 }
 
 func (r *Rate) add(other Rate) {
 	r.BytesIn += other.BytesIn
 	r.BytesOut += other.BytesOut
+	r.RecordsIn += other.RecordsIn
 }
 
 // Total is what was measured.
@@ -40,11 +48,27 @@ type Total struct {
 	Rate
 }
 
+// Marks are the reasons of the blind spots that affect a row.
+type Marks []string
+
+func (m *Marks) add(reasons ...string) {
+	for _, reason := range reasons {
+		if reason != "" && !slices.Contains(*m, reason) {
+			*m = append(*m, reason)
+		}
+	}
+}
+
 // Broker has the traffic of the replicas and leaders that it has at the end of the window.
 type Broker struct {
 	ID   int32 `json:"id"`
 	Down bool  `json:"down,omitempty"`
 	placement.Traffic
+	RecordsIn float64 `json:"recordsIn"`
+	Marks     Marks   `json:"blindSpots,omitempty"`
+	// readMarks are the doubts about its consumers, and maxReadError is how many bytes they concern.
+	readMarks    Marks
+	maxReadError float64
 }
 
 // Topic is the sum of its measured partitions.
@@ -52,52 +76,63 @@ type Topic struct {
 	Topic      string `json:"topic"`
 	Partitions int    `json:"partitions"`
 	Rate
+	Lag   int64 `json:"lag"`
+	Marks Marks `json:"blindSpots,omitempty"`
 }
 
-// Partition has the leader -1 if there is none.
+// Partition has the leader -1 if there is none, and the lag of the group that is furthest behind.
 type Partition struct {
 	Topic     string `json:"topic"`
 	Partition int32  `json:"partition"`
 	Leader    int32  `json:"leader"`
 	Rate
+	Lag   int64 `json:"lag"`
+	Marks Marks `json:"blindSpots,omitempty"`
 }
 
-func (r Rate) both() float64   { return r.BytesIn + r.BytesOut }
-func (b Broker) both() float64 { return b.In + b.Out }
-
-// newReport gets sorted partitions.
-func newReport(registration observed.Registration, partitions []observed.Partition, m *traffic.Measurement, limit int) *Report {
-	r := &Report{
-		ClusterID: registration.ClusterID, Window: m.Window, BlindSpots: m.BlindSpots,
-		Brokers: make([]Broker, len(registration.Brokers)), Topics: []Topic{}, Partitions: []Partition{},
-	}
-	running := m.ByBroker(registration, partitions)
-	for i, b := range registration.Brokers {
-		if r.Brokers[i] = (Broker{ID: b.ID, Down: b.Fenced}); !b.Fenced {
-			r.Brokers[i].Traffic = *running[b.ID]
-		}
-	}
-	for _, p := range partitions {
-		measured, known := m.Rates[p.Key()]
-		if !known {
-			continue
-		}
-		rate := Rate{math.Round(measured.In), math.Round(measured.Out)}
-		r.Partitions = append(r.Partitions, Partition{p.Topic, p.ID, p.Leader, rate})
-		if len(r.Topics) == 0 || r.Topics[len(r.Topics)-1].Topic != p.Topic {
-			r.Topics = append(r.Topics, Topic{Topic: p.Topic})
-		}
-		topic := &r.Topics[len(r.Topics)-1]
-		topic.Partitions++
-		topic.add(rate)
-		r.Total.add(rate)
-	}
-	r.Total.Topics, r.Total.Partitions = len(r.Topics), len(r.Partitions)
-	r.Brokers, r.Topics, r.Partitions = busiest(r.Brokers, 0), busiest(r.Topics, limit), busiest(r.Partitions, limit)
-	return r
+// Consumption is what a group or one of its members reads.
+type Consumption struct {
+	Partitions int     `json:"partitions"`
+	BytesOut   float64 `json:"bytesOut"`
+	RecordsOut float64 `json:"recordsOut"`
+	// Lag is in records, and is nil without any committed offset.
+	Lag   *int64 `json:"lag,omitempty"`
+	Marks Marks  `json:"blindSpots,omitempty"`
 }
 
-func busiest[T interface{ both() float64 }](all []T, limit int) []T {
+func (c *Consumption) add(read traffic.Read) {
+	c.Partitions, c.BytesOut, c.RecordsOut = c.Partitions+1, c.BytesOut+math.Round(read.Bytes), c.RecordsOut+read.Records
+	if c.Marks.add(read.Doubt); read.Lag >= 0 {
+		c.Lag = new(ptr.Deref(c.Lag, 0) + read.Lag)
+	}
+}
+
+// Group is a consumer group.
+type Group struct {
+	Group string `json:"group"`
+	Consumption
+	Members []Member `json:"members"`
+}
+
+// Member is all consumers of a group with the same client ID and host.
+type Member struct {
+	ClientID string `json:"clientID"`
+	Host     string `json:"host"`
+	Consumption
+}
+
+func (r Rate) both() float64        { return r.BytesIn + r.BytesOut }
+func (b Broker) both() float64      { return b.In + b.Out }
+func (c Consumption) both() float64 { return c.BytesOut }
+
+func sortByTraffic[T interface{ both() float64 }](all []T) {
 	slices.SortStableFunc(all, func(a, b T) int { return cmp.Compare(b.both(), a.both()) })
-	return all[:min(len(all), cmp.Or(limit, len(all)))]
+}
+
+// limited returns the report with at most so many topics, partitions and groups; all of them for 0.
+func (r Report) limited(limit int) *Report {
+	if limit > 0 {
+		r.Topics, r.Partitions, r.Groups = r.Topics[:min(len(r.Topics), limit)], r.Partitions[:min(len(r.Partitions), limit)], r.Groups[:min(len(r.Groups), limit)]
+	}
+	return &r
 }

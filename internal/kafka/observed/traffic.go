@@ -1,10 +1,38 @@
 package observed
 
+import (
+	"context"
+	"errors"
+	"iter"
+	"slices"
+)
+
+// ListedGroup is a group of consumers in the list of its coordinator.
+type ListedGroup struct {
+	Name string
+	// Type is classic, consumer, share or streams.
+	Type       string
+	HasMembers bool
+}
+
+// GroupsAtOnce is how many groups to describe together. The answer has all their members and commits.
+const GroupsAtOnce = 250
+
+// Member is a consumer in a group.
+type Member struct {
+	ClientID, Host string
+	// Rack is its client.rack, if it reports one. RackUnknown is set if its protocol is too old for that.
+	Rack        string
+	RackUnknown bool
+	Assigned    []TopicPartition
+}
+
 // Group is a group of consumers, as its coordinator shows it.
 type Group struct {
 	Name string
 	// Assigned are the partitions that its members have, sorted.
 	Assigned []TopicPartition
+	Members  []Member
 	// Commits are sorted by partition. A share group has none.
 	Commits []Commit
 	// Err is why assignments or commits are missing.
@@ -23,4 +51,35 @@ type Storage struct {
 	Compacted bool
 	// Recompressed reports that compression.type is not "producer".
 	Recompressed bool
+}
+
+// GroupReader reads the groups that a broker coordinates.
+type GroupReader interface {
+	ListGroups(ctx context.Context, broker int32) ([]ListedGroup, error)
+	DescribeGroups(ctx context.Context, broker int32, listed []ListedGroup) []Group
+}
+
+// EachGroup describes groups part by part, so that their commits are never all in memory. Once the broker has failed for
+// a whole part, the other groups get that error instead of a timeout each.
+func EachGroup(ctx context.Context, r GroupReader, broker int32, listed []ListedGroup) iter.Seq[Group] {
+	return func(yield func(Group) bool) {
+		var failed error
+		for part := range slices.Chunk(listed, GroupsAtOnce) {
+			var groups []Group
+			if failed == nil {
+				groups = r.DescribeGroups(ctx, broker, part)
+			}
+			for _, l := range part[len(groups):] {
+				groups = append(groups, Group{Name: l.Name, Err: failed})
+			}
+			if !slices.ContainsFunc(groups, func(g Group) bool { return g.Err == nil || errors.Is(g.Err, ErrAuthorization) }) {
+				failed = groups[0].Err
+			}
+			for _, g := range groups {
+				if !yield(g) {
+					return
+				}
+			}
+		}
+	}
 }

@@ -1,98 +1,246 @@
 package traffic
 
 import (
+	"cmp"
+	"context"
+	"errors"
+	"maps"
+	"slices"
+	"sync"
 	"time"
 
 	"github.com/sluice-kafka/sluice/internal/kafka/observed"
+	"github.com/sluice-kafka/sluice/internal/words"
 )
 
+// Kafka keeps the commits of an abandoned group for a week, so there can be very many idle groups: those without members
+// whose commits stand still. These limits bound what they, and all groups, cost.
 const (
-	// A group lags if it has committed twice and still has not reached the log end offset of slowAfter ago.
-	slowAfter = 10 * time.Second
-	// A group also lags if it has not reached the log end offset of stuckAfter ago, however often it has committed. Kafka
-	// Connect commits only once a minute (offset.flush.interval.ms).
-	stuckAfter = 90 * time.Second
-	// maxTransactionMarkers is how far a committed offset may stay behind without counting as consumer lag. Transaction
-	// markers have offsets, too, but are not delivered to consumers.
-	maxTransactionMarkers = 16
+	// maxTracked is the most pairs of a group and a partition that are kept, and maxGroups the most groups.
+	// There is room for as many groups again if they have members.
+	maxTracked = 500_000
+	maxGroups  = 100_000
+	// maxIdleGroups and maxIdleTracked limit the idle groups whose commits are kept, in case they only commit seldom.
+	// Of the others, only a checksum is kept.
+	maxIdleGroups  = 250
+	maxIdleTracked = 20_000
+	// idleChecksPerSecond is how many of those others each broker is asked for, and idleRecheck is the
+	// longest time between two checks of the former.
+	idleChecksPerSecond = 250
+	idleRecheck         = time.Minute
 )
-
-// timestamp is the number of milliseconds since the Sampler was created, plus one, so that zero means never. It needs a
-// third of the memory of a time.Time.
-type timestamp int64
-
-func (m timestamp) since(earlier timestamp) time.Duration {
-	return time.Duration(m-earlier) * time.Millisecond
-}
-
-// consumption tracks how one consumer group consumes one partition.
-type consumption struct {
-	// committedOffset is the latest offset that the group committed. targetOffset was the log end offset at targetSetAt,
-	// and the time that the group takes to reach it shows whether the group lags.
-	committedOffset, targetOffset int64
-	targetSetAt                   timestamp
-	// advancedAt has the last two times at which the committed offset increased, newest first.
-	advancedAt                       [2]timestamp
-	observedAt, assignedAt, laggedAt timestamp
-}
-
-// recordCommit records the committed offset, and compares it with the log end offset to detect consumer lag.
-func (r *consumption) recordCommit(now timestamp, commit, end int64) {
-	if r.targetSetAt != 0 && commit > r.committedOffset {
-		pushFront(r.advancedAt[:], now)
-	}
-	r.committedOffset = commit
-	behind := now.since(r.targetSetAt)
-	switch {
-	case r.targetSetAt == 0 || commit+maxTransactionMarkers >= min(r.targetOffset, end):
-		r.targetOffset = end
-		r.targetSetAt = now
-	case behind >= stuckAfter, behind >= slowAfter && r.advancedAt[1] > r.targetSetAt:
-		r.laggedAt = now
-	}
-}
 
 // group is the known state of a consumer group.
 type group struct {
+	observed.ListedGroup
+	coordinator int32
+	// partitions is nil if only the checksum of the commits is kept.
 	partitions map[*partition]*consumption
-	// describedAt has the last two times at which the group was described, newest first. listedAt is when a broker last
-	// listed the group.
+	checksum   int64
+	// describedAt has the last two times at which the group was described, newest first. askedAt includes failures.
 	describedAt [2]timestamp
-	listedAt    timestamp
-	err         error
+	// activeAt is when it last had members or new commits.
+	firstListedAt, listedAt, askedAt, activeAt timestamp
+	// behind reports that its reads are measured by its commits, which takes frequent samples.
+	behind bool
+	// truncated reports that some of its partitions did not fit into maxTracked.
+	truncated bool
+	err       error
 }
 
-// add records the assignments and committed offsets that the group coordinator returned.
-func (g *group) add(now timestamp, described observed.Group, partitions map[observed.TopicPartition]*partition) {
-	g.listedAt = now
-	g.err = described.Err
-	consumptionOf := func(p *partition) *consumption {
-		r := g.partitions[p]
-		if r == nil {
-			r = &consumption{}
-			g.partitions[p] = r
+func (g *group) idle(now timestamp) bool {
+	return g.activeAt == 0 || now.since(g.activeAt) > longestCommitInterval
+}
+
+func (g *group) unchangedFor(now timestamp) time.Duration {
+	return now.since(max(g.activeAt, g.firstListedAt))
+}
+
+// due reports whether an idle group should be asked again. The longer it has been idle, the less often it is.
+func (g *group) due(now timestamp, window time.Duration) bool {
+	wait := min(g.unchangedFor(now)/periods, idleRecheck)
+	if g.partitions == nil {
+		wait = max(g.unchangedFor(now)/2, min(window/4, idleRecheck))
+	}
+	failed := g.err != nil && !errors.Is(g.err, observed.ErrAuthorization)
+	return g.askedAt == 0 || failed || now.since(g.askedAt) >= min(wait, longestCommitInterval)
+}
+
+// groupUpdate takes the answers of all coordinators in one sample.
+type groupUpdate struct {
+	*Sampler
+	now timestamp
+
+	mu                               sync.Mutex
+	tracked, idleGroups, idleTracked int
+}
+
+func (s *Sampler) newGroupUpdate() *groupUpdate {
+	u := &groupUpdate{Sampler: s, now: s.timestamp(s.lastSampleAt)}
+	for _, g := range s.groups {
+		if u.tracked += len(g.partitions); g.partitions != nil && g.idle(u.now) {
+			u.idleGroups, u.idleTracked = u.idleGroups+1, u.idleTracked+len(g.partitions)
 		}
-		r.observedAt = now
-		return r
 	}
-	if described.Err == nil {
-		pushFront(g.describedAt[:], now)
+	return u
+}
+
+// refreshGroups asks each broker for the groups that it coordinates.
+func (s *Sampler) refreshGroups(ctx context.Context) {
+	u := s.newGroupUpdate()
+	s.untrackedGroup = ""
+	s.groupErrors = observed.AskEach(slices.Sorted(maps.Keys(s.byLeader)), func(broker int32) error {
+		if err := s.logErrors[broker]; err != nil {
+			return err
+		}
+		listed, err := s.kafka.ListGroups(ctx, broker)
+		u.describe(ctx, broker, u.choose(broker, listed))
+		return err
+	})
+	maps.DeleteFunc(s.groupErrors, func(_ int32, err error) bool { return err == nil })
+	// A group may be missing once, while it moves to another coordinator.
+	before := s.timestamp(s.metadataReadAt)
+	for name, g := range s.groups {
+		tooMany := u.idleGroups > maxIdleGroups || u.idleTracked > maxIdleTracked
+		if tooMany && g.partitions != nil && g.unchangedFor(u.now) > max(s.window, longestCommitInterval) {
+			u.idleGroups, u.idleTracked = u.idleGroups-1, u.idleTracked-len(g.partitions)
+			g.partitions, g.behind, g.truncated = nil, false, false
+		}
+		maps.DeleteFunc(g.partitions, func(_ *partition, r *consumption) bool { return g.askedAt.since(r.observedAt) > s.window })
+		if g.listedAt < before && (len(s.groupErrors) == 0 || u.now.since(g.listedAt) > s.window) {
+			delete(s.groups, name)
+		}
 	}
+}
+
+// followGroupsBehind asks only for the groups whose commits have to be timed closely.
+func (s *Sampler) followGroupsBehind(ctx context.Context) {
+	u, behind := s.newGroupUpdate(), map[int32][]observed.ListedGroup{}
+	for _, g := range s.groups {
+		if _, running := s.byLeader[g.coordinator]; g.behind && running && !g.idle(u.now) && s.logErrors[g.coordinator] == nil {
+			behind[g.coordinator] = append(behind[g.coordinator], g.ListedGroup)
+		}
+	}
+	observed.AskEach(slices.Collect(maps.Keys(behind)), func(broker int32) struct{} {
+		u.describe(ctx, broker, behind[broker])
+		return struct{}{}
+	})
+}
+
+// choose records a broker's list, and returns the groups to describe.
+func (u *groupUpdate) choose(broker int32, listed []observed.ListedGroup) []observed.ListedGroup {
+	u.mu.Lock()
+	defer u.mu.Unlock()
+	var chosen, idle []observed.ListedGroup
+	for _, l := range listed {
+		g := u.groups[l.Name]
+		if g == nil && len(u.groups) >= maxGroups && (!l.HasMembers || len(u.groups) >= 2*maxGroups) {
+			u.untrackedGroup = l.Name
+			continue
+		}
+		if g == nil {
+			g = &group{firstListedAt: u.now}
+			u.groups[l.Name] = g
+		}
+		if g.ListedGroup, g.coordinator, g.listedAt = l, broker, u.now; l.HasMembers {
+			g.activeAt = u.now
+		}
+		switch {
+		case !g.idle(u.now), g.partitions != nil && g.due(u.now, u.window):
+			chosen = append(chosen, l)
+		case g.due(u.now, u.window):
+			idle = append(idle, l)
+		}
+	}
+	slices.SortStableFunc(idle, func(a, b observed.ListedGroup) int {
+		return cmp.Compare(u.groups[a.Name].askedAt, u.groups[b.Name].askedAt)
+	})
+	elapsed := u.lastSampleAt.Sub(cmp.Or(u.metadataReadAt, u.lastSampleAt))
+	return append(chosen, idle[:min(len(idle), int(idleChecksPerSecond*max(1, elapsed.Seconds())))]...)
+}
+
+func (u *groupUpdate) describe(ctx context.Context, broker int32, listed []observed.ListedGroup) {
+	for described := range observed.EachGroup(ctx, u.kafka, broker, listed) {
+		u.mu.Lock()
+		u.add(u.groups[described.Name], described)
+		u.mu.Unlock()
+	}
+}
+
+// add records the members and committed offsets that the group coordinator returned.
+func (u *groupUpdate) add(g *group, described observed.Group) {
+	if g.askedAt, g.err = u.now, described.Err; g.err == nil {
+		u.compareCommits(g, described.Commits)
+	}
+	if g.partitions == nil {
+		return
+	}
+	g.behind, g.truncated = false, false
 	for _, name := range described.Assigned {
-		if p := partitions[name]; p != nil {
-			consumptionOf(p).assignedAt = now
+		if r, _ := u.consumptionOf(g, name); r != nil {
+			r.recordAssignment(u.now, g.describedAt[1])
 		}
 	}
 	for _, c := range described.Commits {
-		if p := partitions[c.TopicPartition]; p != nil {
-			consumptionOf(p).recordCommit(now, c.Offset, p.last.endOffset)
+		if r, p := u.consumptionOf(g, c.TopicPartition); r != nil && !p.last.at.IsZero() {
+			if !g.HasMembers && r.assignedAt != 0 && r.assignedAt < g.describedAt[1] && c.Offset != r.committedOffset {
+				*r = consumption{observedAt: u.now} // the offsets were reset after the members had left
+			}
+			r.recordCommit(u.now, c.Offset, p.last)
+			g.behind = g.behind || r.needsTiming(u.now, u.window)
+		}
+	}
+	for _, m := range described.Members {
+		member := &observed.Member{ClientID: words.CutEnd(m.ClientID, maxCauseLength), Host: m.Host, Rack: m.Rack, RackUnknown: m.RackUnknown}
+		for _, name := range m.Assigned {
+			if r := g.partitions[u.partitions[name]]; r != nil {
+				r.member = member
+			}
 		}
 	}
 }
 
-// isConsuming reports whether the group has consumed a partition since a time. Either of the last two assignments
-// counts, because an assignment may be missing during a group rebalance. Without an assignment, the committed offset
-// must have increased twice, because a single increase may be an offset reset.
-func (g *group) isConsuming(r *consumption, from timestamp) bool {
-	return r.assignedAt >= max(g.describedAt[1], from) || r.advancedAt[1] > from
+// compareCommits finds out whether a group is idle, and decides whether its partitions are tracked.
+func (u *groupUpdate) compareCommits(g *group, commits []observed.Commit) {
+	checksum, first := int64(0), g.describedAt[0] == 0
+	for _, c := range commits {
+		checksum = 31*checksum + c.Offset
+	}
+	if !first && checksum != g.checksum {
+		g.activeAt = u.now
+	}
+	g.checksum = checksum
+	pushFront(g.describedAt[:], u.now)
+	switch {
+	case g.partitions != nil:
+	case !g.idle(u.now):
+		g.partitions = map[*partition]*consumption{}
+	case first && u.idleGroups < maxIdleGroups && u.idleTracked+len(commits) <= maxIdleTracked:
+		g.partitions = map[*partition]*consumption{}
+		u.idleGroups, u.idleTracked = u.idleGroups+1, u.idleTracked+len(commits)
+	}
+}
+
+// consumptionOf returns nil for an unknown partition, and for one that there is no room for.
+func (u *groupUpdate) consumptionOf(g *group, name observed.TopicPartition) (*consumption, *partition) {
+	p := u.partitions[name]
+	r := g.partitions[p]
+	switch {
+	case p == nil:
+		return nil, nil
+	case r == nil && u.tracked >= maxTracked:
+		g.truncated = true
+		return nil, nil
+	case r == nil:
+		r = &consumption{}
+		g.partitions[p] = r
+		u.tracked++
+	}
+	r.observedAt = u.now
+	return r, p
+}
+
+// unchecked reports whether a group may be reading although it is not tracked.
+func (g *group) unchecked(now timestamp) bool {
+	return g.truncated || g.partitions == nil && g.err == nil && (g.describedAt[1] == 0 || g.unchangedFor(now) < longestCommitInterval)
 }

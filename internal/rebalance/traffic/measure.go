@@ -22,7 +22,8 @@ type Kafka interface {
 	Replicas(ctx context.Context, broker int32) ([]observed.LogDir, error)
 	StartOffsets(ctx context.Context, broker int32, partitions []observed.TopicPartition) (map[observed.TopicPartition]int64, error)
 	EndOffsets(ctx context.Context, broker int32, partitions []observed.TopicPartition) (map[observed.TopicPartition]int64, error)
-	Groups(ctx context.Context, broker int32) ([]observed.Group, error)
+	BrokerOptions(ctx context.Context, names []string) (map[string]string, error)
+	observed.GroupReader
 }
 
 // The length of a window.
@@ -75,6 +76,15 @@ func SayProgress(window time.Duration, printf func(format string, args ...any)) 
 // Measure samples a cluster for one window. It fails at once if the first sample fails. Later samples may fail, as long
 // as one succeeds within two minutes after the end of the window.
 func Measure(ctx context.Context, kafka Kafka, opts Options) (*Measurement, error) {
+	s, err := SampleWindow(ctx, kafka, opts)
+	if err != nil {
+		return nil, err
+	}
+	return s.Measurement(), nil
+}
+
+// SampleWindow is Measure for a caller that wants the Sampler.
+func SampleWindow(ctx context.Context, kafka Kafka, opts Options) (*Sampler, error) {
 	if err := CheckWindow(cmp.Or(opts.Window, DefaultWindow)); err != nil {
 		return nil, fmt.Errorf("measure traffic: the window %w", err)
 	}
@@ -84,8 +94,8 @@ func Measure(ctx context.Context, kafka Kafka, opts Options) (*Measurement, erro
 		return nil, err
 	}
 	for end := s.firstSampleAt.Add(s.window); ; err = s.Sample(ctx) {
-		if m := s.Measurement(); m != nil && ctx.Err() == nil {
-			return m, nil
+		if s.coversWindow() && ctx.Err() == nil {
+			return s, nil
 		}
 		now := s.clock.Now()
 		switch {

@@ -2,8 +2,9 @@
 //
 // A sample reads the log start offset, log end offset and size of each partition from its leader. Bytes in are the
 // growth of the log between samples. Where retention or compaction also removed data, they are estimated from the
-// number of new offsets (meter.go). Bytes out are the bytes in, counted once for each consumer group that consumes the
-// partition (consumer_groups.go). Traffic that this method misses is reported as a BlindSpot.
+// number of new offsets (meter.go). A consumer group that keeps up reads the same bytes, and one that does not is measured
+// by its commits (reading.go). A Measurement has the steady part of this traffic, for plans, and an Activity has all
+// of it. Traffic that these methods miss is reported as a BlindSpot.
 package traffic
 
 import (
@@ -38,13 +39,73 @@ type BlindSpot struct {
 	Message string `json:"message"`
 }
 
-// Measurement is the traffic of a cluster. It is not changed once it is made.
+// Measurement is the steady traffic of a cluster, in which each regular reader reads what is written. It is not changed once it is made.
 type Measurement struct {
 	Window Window
 	// Rates has every partition that was measured, including idle ones. The traffic of a missing partition is unknown.
 	Rates      map[observed.TopicPartition]Rate
 	BlindSpots []BlindSpot
 }
+
+// Measurement computes the traffic of the window that ends with the last sample. The result is nil until the samples
+// cover a window, and when the last successful sample is older than one window plus two minutes.
+func (s *Sampler) Measurement() *Measurement {
+	if !s.coversWindow() {
+		return nil
+	}
+	window, w := s.currentWindow()
+	m, found := &Measurement{Window: window, Rates: make(map[observed.TopicPartition]Rate, len(s.partitions))}, blindSpotNames{}
+	for name, p := range s.partitions {
+		if written, doubt := p.writtenIn(w, found); isMeasured(doubt) {
+			m.Rates[name] = Rate{In: written.bytes}
+		}
+	}
+	for _, g := range s.groups {
+		s.addSteadyReads(m.Rates, g, w, found)
+	}
+	for r, c := range s.copies {
+		if in := m.Rates[r.partition.name].In; exceeds(c.rate(w, in), in) {
+			found.add(ReplicaCopies, r.partition.name.Topic)
+		}
+	}
+	m.BlindSpots = s.blindSpots(found, nil)
+	return m
+}
+
+// addSteadyReads adds the bytes in of each partition that a group consumes to its bytes out.
+func (s *Sampler) addSteadyReads(rates map[observed.TopicPartition]Rate, g *group, w span, found blindSpotNames) {
+	var actual, steady float64
+	for p, r := range g.partitions {
+		rate, measured := rates[p.name]
+		if !measured || s.partitions[p.name] != p {
+			continue
+		}
+		written, _ := p.writtenIn(w, found)
+		read := g.readingOf(r, p, w, written)
+		if read.steady && read.doubt == StalledGroups {
+			read.doubt = RareCommits
+		}
+		if actual += read.bytes; read.doubt == RareCommits || read.doubt == StalledGroups {
+			found.add(read.doubt, g.Name)
+		}
+		if !read.steady {
+			continue
+		}
+		rates[p.name], steady = Rate{In: rate.In, Out: rate.Out + rate.In}, steady+rate.In
+		if r.progress != nil && r.progress.laggedAt >= w.from {
+			found.add(LaggingGroups, g.Name)
+		}
+		if source, certain := s.sourceOf(p, r.member); rate.In > 0 && (source != p.leader || !certain) {
+			found.add(FollowerFetching, g.Name)
+		}
+	}
+	if exceeds(actual, steady) {
+		found.add(LaggingGroups, g.Name)
+	}
+}
+
+// exceeds reports whether the actual bytes per second are far enough above the steady ones to be mentioned.
+func exceeds(actual, steady float64) bool { return actual-steady > max(steady/4, 10_000) }
 
 // ByBroker returns the traffic of each unfenced broker in whole bytes per second, for the current assignment and leader
 // of each partition.

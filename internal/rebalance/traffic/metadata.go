@@ -25,6 +25,12 @@ type partition struct {
 	topic *topic
 	// firstSampledAt is the time of the first sample after the partition appeared in the metadata.
 	firstSampledAt timestamp
+
+	leader           int32
+	replicas, inSync []int32
+	// formerLeader led the partition until movedAt.
+	formerLeader int32
+	movedAt      timestamp
 }
 
 // compacted reports whether the topic is compacted. If its configs cannot be read, that is inferred from a shrinking
@@ -47,6 +53,7 @@ func (s *Sampler) refreshPartitions(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	s.registration = registration.WithStopped(described)
 	s.byLeader = map[int32][]*partition{}
 	for _, b := range registration.Brokers {
 		if !b.Fenced {
@@ -55,6 +62,7 @@ func (s *Sampler) refreshPartitions(ctx context.Context) error {
 	}
 	s.setPartitions(described)
 	s.refreshTopicConfigs(ctx)
+	s.refreshSelector(ctx)
 	return nil
 }
 
@@ -63,7 +71,7 @@ func (s *Sampler) refreshPartitions(ctx context.Context) error {
 func (s *Sampler) setPartitions(described []observed.Partition) {
 	topics := make(map[string]*topic, len(s.topics))
 	partitions := make(map[observed.TopicPartition]*partition, len(described))
-	replicas := map[int32]int{}
+	replicas, now := map[int32]int{}, s.timestamp(s.clock.Now())
 	for i := range described {
 		o := &described[i]
 		t := topics[o.Topic]
@@ -76,14 +84,25 @@ func (s *Sampler) setPartitions(described []observed.Partition) {
 		}
 		p := s.partitions[o.Key()]
 		if p == nil || p.topic != t {
-			p = &partition{name: o.Key(), topic: t}
+			p = &partition{name: o.Key(), topic: t, leader: o.Leader, replicas: o.Replicas}
 		}
+		if p.leader != o.Leader {
+			p.formerLeader, p.movedAt = p.leader, now
+		}
+		s.watchFollowers(p, o, now)
+		p.leader, p.replicas, p.inSync = o.Leader, o.Replicas, o.InSync
 		partitions[p.name] = p
 		if o.Leader >= 0 {
 			s.byLeader[o.Leader] = append(s.byLeader[o.Leader], p)
 		}
 		for _, broker := range o.Replicas {
 			replicas[broker]++
+		}
+	}
+	maps.DeleteFunc(s.deletedTopics, func(_ string, at timestamp) bool { return now.since(at) > s.window })
+	for name, p := range s.partitions {
+		if topics[name.Topic] != p.topic && slices.Max(p.records[:]) > 0 {
+			s.deletedTopics[name.Topic] = now
 		}
 	}
 	s.topics = topics
@@ -128,37 +147,5 @@ func (s *Sampler) refreshHiddenTopics(ctx context.Context, samples map[int32]bro
 	}
 	if hidden, err := s.kafka.HiddenTopics(ctx, unlisted); err == nil {
 		s.hiddenTopics = hidden
-	}
-}
-
-// refreshGroups asks each broker for the groups that it coordinates.
-func (s *Sampler) refreshGroups(ctx context.Context) {
-	answers := observed.AskEach(slices.Sorted(maps.Keys(s.byLeader)), func(broker int32) observed.Value[[]observed.Group] {
-		if err := s.logErrors[broker]; err != nil {
-			return observed.Unknown[[]observed.Group](err)
-		}
-		return observed.From(s.kafka.Groups(ctx, broker))
-	})
-	now := s.timestamp(s.lastSampleAt)
-	s.groupErrors = map[int32]error{}
-	for broker, answer := range answers {
-		groups, known := answer.Get()
-		if !known {
-			s.groupErrors[broker] = answer.Err()
-		}
-		for _, described := range groups {
-			if s.groups[described.Name] == nil {
-				s.groups[described.Name] = &group{partitions: map[*partition]*consumption{}}
-			}
-			s.groups[described.Name].add(now, described, s.partitions)
-		}
-	}
-	// A group may be missing once, while it moves to another coordinator.
-	before := s.timestamp(s.metadataReadAt)
-	for name, g := range s.groups {
-		maps.DeleteFunc(g.partitions, func(_ *partition, r *consumption) bool { return now.since(r.observedAt) > s.window })
-		if g.listedAt < before && (len(s.groupErrors) == 0 || len(g.partitions) == 0) {
-			delete(s.groups, name)
-		}
 	}
 }

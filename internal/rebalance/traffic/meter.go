@@ -27,6 +27,8 @@ type meter struct {
 	// written has the growth in each period, newest first. Its offsets count only the records that are not included in its
 	// bytes yet, because their size is still unknown.
 	written [periods + 1]logGrowth
+	// records has all new offsets in each period, newest first.
+	records [periods + 1]float32
 	// shrank reports that the log has become smaller since its start offset last changed, which suggests compaction.
 	shrank bool
 	// deletionPending reports that the start offset advanced in the last interval, but the size has not dropped yet.
@@ -53,6 +55,7 @@ func (m *meter) add(now logState, compacted bool) {
 // addGrowth adds an interval to the current period, and converts offsets to bytes as soon as the record size is known.
 func (m *meter) addGrowth(growth logGrowth, appendOnly, compacted bool) {
 	m.written[0].seconds += growth.seconds
+	m.records[0] += growth.offsets
 	if appendOnly && !compacted {
 		m.written[0].bytes += growth.bytes
 	} else {

@@ -1,6 +1,7 @@
 package traffic_test
 
 import (
+	"cmp"
 	"compress/gzip"
 	"context"
 	"encoding/json"
@@ -85,7 +86,18 @@ func (r *replay) EndOffsets(context.Context, int32, []observed.TopicPartition) (
 	return r.offsets(func(l recordedLog) int64 { return l.End })
 }
 
-func (r *replay) Groups(context.Context, int32) ([]observed.Group, error) { return r.now.Groups, nil }
+func (r *replay) ListGroups(context.Context, int32) (listed []observed.ListedGroup, _ error) {
+	for _, g := range r.now.Groups {
+		listed = append(listed, observed.ListedGroup{Name: g.Name, HasMembers: len(g.Assigned) > 0})
+	}
+	return listed, nil
+}
+
+func (r *replay) DescribeGroups(_ context.Context, _ int32, listed []observed.ListedGroup) []observed.Group {
+	return slices.DeleteFunc(slices.Clone(r.now.Groups), func(g observed.Group) bool {
+		return !slices.ContainsFunc(listed, func(l observed.ListedGroup) bool { return l.Name == g.Name })
+	})
+}
 
 func readRecording(t *testing.T) (samples []recorded) {
 	file, err := os.Open("testdata/recording.json.gz")
@@ -124,7 +136,7 @@ func TestRecording(t *testing.T) {
 			samples, worst, lagging := readRecording(t), map[string]float64{}, map[string]int{}
 			for ; len(samples) > 24; samples = samples[1:] {
 				first, last := samples[0], samples[24]
-				m := measureRecording(t, &replay{options: c.options}, samples[:25], c.cycle)
+				m := sampleRecording(t, &replay{options: c.options}, samples[:25], c.cycle).Measurement()
 				in, out := map[string]float64{}, map[string]float64{}
 				for p, rate := range m.Rates {
 					in[p.Topic] += rate.In * (last.Seconds - first.Seconds)
@@ -166,7 +178,7 @@ func TestRecording(t *testing.T) {
 	}
 }
 
-func measureRecording(t *testing.T, r *replay, samples []recorded, cycle int) *traffic.Measurement {
+func sampleRecording(t *testing.T, r *replay, samples []recorded, cycle int) *traffic.Sampler {
 	clock := testingclock.NewFakeClock(began)
 	at := func(i int) time.Duration { return time.Duration(samples[i].Seconds * float64(time.Second)) }
 	s := traffic.NewSampler(r, traffic.Options{Window: at(len(samples)-1) - at(0), Clock: clock})
@@ -180,5 +192,37 @@ func measureRecording(t *testing.T, r *replay, samples []recorded, cycle int) *t
 			t.Fatal(err)
 		}
 	}
-	return s.Measurement()
+	return s
+}
+
+// The topics whose groups lag or replay are included here.
+func TestRecordedReadsAreRightOrMarked(t *testing.T) {
+	// TestRecording explains the first. For the others, the broker counted about 20% more bytes than the committed
+	// records have, which no commit can show.
+	limits := map[string]float64{"resize-retention": 25, "lagging": 20, "lagging-resize": 25}
+	worst, marked := map[string]float64{}, map[string]int{}
+	for samples := readRecording(t); len(samples) > 24; samples = samples[1:] {
+		first, last := samples[0], samples[24]
+		out, doubt := map[string]float64{}, map[string]string{}
+		for _, p := range sampleRecording(t, &replay{options: true}, samples[:25], 2).Activity().Partitions {
+			for _, read := range p.Reads {
+				out[p.Topic] += read.Bytes * (last.Seconds - first.Seconds)
+				doubt[p.Topic] = cmp.Or(doubt[p.Topic], read.Doubt)
+			}
+		}
+		for topic := range last.BytesOut {
+			counted := last.BytesOut[topic] - first.BytesOut[topic]
+			if doubt[topic] != "" {
+				marked[topic+" "+doubt[topic]]++
+			} else {
+				worst[topic] = max(worst[topic], 100*math.Abs(out[topic]-counted)/max(1, counted))
+			}
+		}
+	}
+	t.Logf("marked windows: %v", marked)
+	for _, topic := range slices.Sorted(maps.Keys(worst)) {
+		if t.Logf("%-18s %5.1f %%", topic, worst[topic]); worst[topic] > max(10, limits[topic]) {
+			t.Errorf("%s is off, and not marked", topic)
+		}
+	}
 }

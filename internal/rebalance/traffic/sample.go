@@ -16,7 +16,9 @@ type brokerSample struct {
 	logs []logState
 	// unlistedTopics are topics that are in the broker's log directories, but not in the metadata.
 	unlistedTopics []string
-	err            error
+	// copySizes has the sizes of the broker's replicas among Sampler.copies.
+	copySizes map[*partition]int64
+	err       error
 }
 
 // readLogs reads the offsets and sizes of the partitions that a broker leads. It must not modify the Sampler, because
@@ -58,7 +60,7 @@ func (s *Sampler) readLogs(ctx context.Context, broker int32) brokerSample {
 			logs[i].startOffset = start
 		}
 	}
-	return brokerSample{logs: logs, unlistedTopics: s.unlistedTopics(dirs)}
+	return brokerSample{logs: logs, unlistedTopics: s.unlistedTopics(dirs), copySizes: s.copySizes(broker, dirs)}
 }
 
 func (s *Sampler) unlistedTopics(dirs []observed.LogDir) (topics []string) {

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"slices"
 	"time"
 
 	"k8s.io/utils/clock"
@@ -36,6 +37,17 @@ type Sampler struct {
 	hiddenTopics []string
 	// logErrors and groupErrors have the brokers whose last request for logs or for groups failed.
 	logErrors, groupErrors map[int32]error
+	// untrackedGroup is one that did not fit into maxGroups.
+	untrackedGroup string
+
+	registration observed.Registration
+	racks        map[int32]string
+	// selector is the replica.selector.class of the brokers.
+	selector       observed.Value[string]
+	selectorReadAt time.Time
+	copies         map[replica]*replicaCopy
+	// deletedTopics has the time at which each topic with recent traffic was found missing.
+	deletedTopics map[string]timestamp
 }
 
 // NewSampler returns a Sampler without sending any request. The window is clamped to MinWindow and MaxWindow.
@@ -46,7 +58,7 @@ func NewSampler(kafka Kafka, opts Options) *Sampler {
 	now := opts.Clock.Now()
 	return &Sampler{
 		kafka: kafka, clock: opts.Clock, window: min(max(cmp.Or(opts.Window, DefaultWindow), MinWindow), MaxWindow),
-		createdAt: now, nextSampleAt: now, groups: map[string]*group{},
+		createdAt: now, nextSampleAt: now, groups: map[string]*group{}, copies: map[replica]*replicaCopy{}, deletedTopics: map[string]timestamp{},
 	}
 }
 
@@ -73,8 +85,14 @@ func (s *Sampler) Sample(ctx context.Context) error {
 	if s.pairStarted {
 		wait = pairInterval(s.window)
 	}
-	// To limit the load on a slow cluster, wait at least as long as the sample took.
-	s.nextSampleAt = began.Add(max(wait, 2*s.clock.Since(began)))
+	// To limit the load on a slow cluster, wait at least as long as the sample took. The timeout of one broker says
+	// nothing about the others.
+	took := s.clock.Since(began)
+	rest := took
+	if len(s.logErrors) > 0 {
+		rest = min(took, pairInterval(s.window))
+	}
+	s.nextSampleAt = began.Add(max(wait, took+rest))
 	end := s.firstSampleAt.Add(s.window)
 	if s.lastSampleAt.Before(end) && end.Sub(s.nextSampleAt) < pairInterval(s.window)/2 {
 		s.nextSampleAt = end
@@ -101,10 +119,13 @@ func (s *Sampler) sample(ctx context.Context, now time.Time) error {
 	}
 	s.advance(at)
 	s.addLogs(samples)
+	s.addCopies(samples)
 	if refresh {
 		s.refreshHiddenTopics(ctx, samples)
 		s.refreshGroups(ctx)
 		s.metadataReadAt = at
+	} else {
+		s.followGroupsBehind(ctx)
 	}
 	return nil
 }
@@ -117,20 +138,35 @@ func (s *Sampler) advance(at time.Time) {
 		s.lastSampleAt = at
 		s.periods[0] = at
 	}
-	periodComplete := s.lastSampleAt.Sub(s.periods[0]) >= s.window/periods
-	if periodComplete {
-		pushFront(s.periods[:], s.lastSampleAt)
+	if s.lastSampleAt.Sub(s.periods[0]) >= s.window/periods {
+		s.startPeriod()
 	}
 	s.lastSampleAt = at
 	now := s.timestamp(at)
 	tooOld := at.Add(-s.window - sampleGracePeriod)
 	for _, p := range s.partitions {
 		p.firstSampledAt = cmp.Or(p.firstSampledAt, now)
-		if periodComplete {
-			pushFront(p.written[:], logGrowth{})
-		}
 		if p.last.at.Before(tooOld) {
 			p.last.at = time.Time{}
+		}
+	}
+}
+
+func (s *Sampler) startPeriod() {
+	pushFront(s.periods[:], s.lastSampleAt)
+	for _, p := range s.partitions {
+		pushFront(p.written[:], logGrowth{})
+		pushFront(p.records[:], 0)
+	}
+	for _, c := range s.copies {
+		pushFront(c.fetched[:], 0)
+	}
+	for _, g := range s.groups {
+		for _, r := range g.partitions {
+			if r.progress != nil {
+				pushFront(r.progress.offsets[:], 0)
+				pushFront(r.progress.seconds[:], 0)
+			}
 		}
 	}
 }
@@ -162,48 +198,36 @@ func (s *Sampler) timestamp(t time.Time) timestamp {
 	return timestamp(t.Sub(s.createdAt).Milliseconds()) + 1
 }
 
-// Measurement computes the traffic of the window that ends with the last sample. The window slides by whole periods, so
-// it can be somewhat longer than requested. The result is nil until the samples cover a window, and when the last
-// successful sample is older than one window plus two minutes.
-func (s *Sampler) Measurement() *Measurement {
-	latest := s.periods.covering(s.window, s.lastSampleAt)
-	if latest == 0 || s.outdated() {
-		return nil
-	}
-	m := &Measurement{Window: Window{From: s.periods[latest-1], To: s.lastSampleAt}, Rates: make(map[observed.TopicPartition]Rate, len(s.partitions))}
-	from := s.timestamp(m.Window.From)
-	to := s.timestamp(s.lastSampleAt)
-	found := blindSpotNames{}
-	for name, p := range s.partitions {
-		bytes, seconds, sizeUnknown := p.total(latest, p.compacted())
-		switch {
-		case p.firstSampledAt == to:
-			found.add(NewPartitions, name.Topic)
-		case seconds < to.since(max(from, p.firstSampledAt)).Seconds()/2:
-			found.add(UnmeasuredPartitions, fmt.Sprintf("%s-%d", name.Topic, name.Partition))
-		default:
-			m.Rates[name] = Rate{In: bytes / seconds}
-			found.addPartition(p, bytes > 0, sizeUnknown)
-		}
-	}
-	s.addBytesOut(m.Rates, from, found)
-	m.BlindSpots = s.blindSpots(found)
-	return m
+func (s *Sampler) coversWindow() bool {
+	return s.periods.covering(s.window, s.lastSampleAt) > 0 && !s.outdated()
 }
 
-// addBytesOut adds the bytes in of each partition to its bytes out, once for each group that consumes the partition.
-func (s *Sampler) addBytesOut(rates map[observed.TopicPartition]Rate, from timestamp, found blindSpotNames) {
-	for name, g := range s.groups {
-		found.addGroup(name, g.err)
-		for p, r := range g.partitions {
-			rate, measured := rates[p.name]
-			if !measured || s.partitions[p.name] != p || !g.isConsuming(r, from) {
-				continue
-			}
-			rates[p.name] = Rate{In: rate.In, Out: rate.Out + rate.In}
-			if r.laggedAt >= from {
-				found.add(LaggingGroups, name)
-			}
-		}
+// currentWindow ends with the last sample. It slides by whole periods, so it can be somewhat longer than requested. It
+// is shorter until the samples cover a window.
+func (s *Sampler) currentWindow() (Window, span) {
+	latest := s.periods.covering(s.window, s.lastSampleAt)
+	if latest == 0 {
+		latest = len(slices.DeleteFunc(slices.Clone(s.periods[:]), time.Time.IsZero))
 	}
+	w := Window{From: s.periods[latest-1], To: s.lastSampleAt}
+	return w, span{s.timestamp(w.From), s.timestamp(w.To), latest}
 }
+
+// writtenIn returns what producers wrote to the partition, and the reason of a blind spot if that is unknown or may be wrong.
+func (p *partition) writtenIn(w span, found blindSpotNames) (written flow, doubt string) {
+	bytes, seconds, sizeUnknown := p.total(w.periods, p.compacted())
+	switch {
+	case p.firstSampledAt == w.to:
+		found.add(NewPartitions, p.name.Topic)
+		return flow{}, NewPartitions
+	case seconds == 0 || seconds < w.to.since(max(w.from, p.firstSampledAt)).Seconds()/2:
+		found.add(UnmeasuredPartitions, fmt.Sprintf("%s-%d", p.name.Topic, p.name.Partition))
+		return flow{}, UnmeasuredPartitions
+	case sizeUnknown:
+		doubt = UnknownRecordSize
+	}
+	found.addPartition(p, bytes > 0, sizeUnknown)
+	return flow{bytes / seconds, sum(p.records[:w.periods]) / seconds}, doubt
+}
+
+func isMeasured(doubt string) bool { return doubt != NewPartitions && doubt != UnmeasuredPartitions }

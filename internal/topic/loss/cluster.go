@@ -22,7 +22,7 @@ type Admin interface {
 	BrokerOptions(ctx context.Context, names []string) (map[string]string, error)
 	SearchOffsets(ctx context.Context, leader int32, partitions []observed.TopicPartition, timestamp func(topic string) int64) (map[observed.TopicPartition]observed.Offset, error)
 	Replicas(ctx context.Context, broker int32) ([]observed.LogDir, error)
-	Groups(ctx context.Context, broker int32) ([]observed.Group, error)
+	observed.GroupReader
 }
 
 // Cluster has the topics of a running Kafka.

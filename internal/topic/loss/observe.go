@@ -162,11 +162,13 @@ func (c *Cluster) readGroups(ctx context.Context, o *observation) error {
 	if slices.ContainsFunc(c.Partitions["__consumer_offsets"], func(p observed.Partition) bool { return p.Leader < 0 }) {
 		err = errors.New("a group coordinator is offline")
 	}
-	answers := observed.AskEach(brokers, func(id int32) observed.Value[[]observed.Group] { return observed.From(c.admin.Groups(ctx, id)) })
+	answers := observed.AskEach(brokers, func(id int32) observed.Value[[]observed.ListedGroup] {
+		return observed.From(c.admin.ListGroups(ctx, id))
+	})
 	for _, id := range brokers {
 		groups, _ := answers[id].Get()
 		err = cmp.Or(err, answers[id].Err())
-		for _, g := range groups {
+		for g := range observed.EachGroup(ctx, c.admin, id, groups) {
 			err = cmp.Or(err, g.Err)
 			o.addGroup(g)
 		}

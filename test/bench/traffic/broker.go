@@ -15,6 +15,9 @@ import (
 	"github.com/sluice-kafka/sluice/test/kafka"
 )
 
+// topWindow is that of the live view, which samples like any measurement of that length.
+const topWindow = 30 * time.Second
+
 const brokerTopics = 2000 / topicPartitions
 
 // measureBroker compares the processor time of a broker that is sampled with that of the same broker left alone.
@@ -55,10 +58,12 @@ func measureBroker(ctx context.Context, rounds int) error {
 	for range rounds {
 		alone, err := percent(rest, time.Minute)
 		sampled, err2 := percent(sample, traffic.DefaultWindow)
-		if err := errors.Join(err, err2); err != nil {
+		live, err3 := percent(sample, topWindow)
+		if err := errors.Join(err, err2, err3); err != nil {
 			return err
 		}
 		fmt.Printf("left alone %.2f, sampled %.2f: sampling takes %.2f (the goal is under 2)\n", alone, sampled, sampled-alone)
+		fmt.Printf("at the pace of sluice top %.2f: that takes %.2f (the goal is under 5)\n", live, live-alone)
 	}
 	return nil
 }

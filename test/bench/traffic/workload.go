@@ -30,14 +30,21 @@ func commit(ctx context.Context, c *kgo.Client, topics int) error {
 		for p := range int32(topicPartitions) {
 			offsets.AddOffset(topicName(i/topicGroups), p, 0, -1)
 		}
-		var last error
-		err := wait.PollUntilContextTimeout(ctx, time.Second, patience, true, func(ctx context.Context) (bool, error) {
-			last = kadm.NewClient(c).CommitAllOffsets(ctx, groupName(i), offsets)
-			return last == nil, nil
-		})
-		if err != nil {
-			return fmt.Errorf("committing for %s: %w: %w", groupName(i), err, last)
+		if err := commitFor(ctx, kadm.NewClient(c), groupName(i), offsets); err != nil {
+			return err
 		}
+	}
+	return nil
+}
+
+func commitFor(ctx context.Context, admin *kadm.Client, group string, offsets kadm.Offsets) error {
+	var last error
+	err := wait.PollUntilContextTimeout(ctx, time.Second, patience, true, func(ctx context.Context) (bool, error) {
+		last = admin.CommitAllOffsets(ctx, group, offsets)
+		return last == nil, nil
+	})
+	if err != nil {
+		return fmt.Errorf("committing for %s: %w: %w", group, err, last)
 	}
 	return nil
 }

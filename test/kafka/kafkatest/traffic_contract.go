@@ -31,7 +31,7 @@ func PrepareTraffic(t *testing.T, bootstrap []string) {
 		t.Fatal(err)
 	}
 	Produce(t, bootstrap, func() []*kgo.Record { return []*kgo.Record{{Topic: "busy", Value: make([]byte, 1000)}} })
-	Consume(t, bootstrap, kgo.ConsumerGroup("reading"), kgo.ConsumeTopics("busy"), kgo.AutoCommitInterval(time.Second))
+	Consume(t, bootstrap, kgo.ConsumerGroup("reading"), kgo.ClientID("reading-1"), kgo.Rack("b"), kgo.ConsumeTopics("busy"), kgo.AutoCommitInterval(time.Second))
 	Consume(t, bootstrap, kgo.ConsumerGroup("workers"), kgo.ConsumeTopics("packed"), kgo.GroupProtocol("connect"))
 	Eventually(t, func(ctx context.Context) error {
 		if listed, err := admin.ListGroups(ctx); err != nil || listed["workers"].ProtocolType != "connect" {
@@ -42,24 +42,24 @@ func PrepareTraffic(t *testing.T, bootstrap []string) {
 }
 
 // TrafficContract is what measuring relies on. Broker 0 is the only one. Its topic "busy" is written to, and "packed" is
-// compacted and compressed. The group "reading" has a member, and "stopped" only a commit at the start of "busy".
+// compacted and compressed. The group "reading" has a member in rack b, and "stopped" only a commit at the start of "busy".
 func TrafficContract(t *testing.T, k traffic.Kafka) {
 	t.Helper()
 	busy := []observed.TopicPartition{{Topic: "busy"}}
 	Eventually(t, func(ctx context.Context) error {
-		groups, err := k.Groups(ctx, 0)
+		groups, err := Groups(ctx, k, 0)
 		starts, err2 := k.StartOffsets(ctx, 0, busy)
 		ends, err3 := k.EndOffsets(ctx, 0, busy)
 		var got []string
 		for _, g := range groups {
-			text := fmt.Sprintf("%s %v %v", g.Name, g.Err, g.Assigned)
+			text := fmt.Sprintf("%s %v %v", g.Name, g.Err, g.Members)
 			for _, c := range g.Commits {
 				start, known := starts[c.TopicPartition]
 				text += fmt.Sprintf(" %v has read: %v", c.TopicPartition, known && c.Offset > start && c.Offset <= ends[c.TopicPartition])
 			}
 			got = append(got, text)
 		}
-		if !slices.Equal(got, []string{"reading <nil> [{busy 0}] {busy 0} has read: true", "stopped <nil> [] {busy 0} has read: false"}) {
+		if !slices.Equal(got, []string{"reading <nil> [{reading-1 127.0.0.1 b [{busy 0}]}] {busy 0} has read: true", "stopped <nil> [] {busy 0} has read: false"}) {
 			return errors.Join(err, err2, err3, fmt.Errorf("the groups are %q", got))
 		}
 		return nil
@@ -68,7 +68,7 @@ func TrafficContract(t *testing.T, k traffic.Kafka) {
 	if err != nil || !maps.Equal(storage, map[string]observed.Storage{"busy": {}, "packed": {Compacted: true, Recompressed: true}}) {
 		t.Errorf("the topics are stored as %v: %v", storage, err)
 	}
-	if groups, err := k.Groups(t.Context(), 7); err == nil {
+	if groups, err := Groups(t.Context(), k, 7); err == nil {
 		t.Errorf("a broker that does not exist has the groups %v", groups)
 	}
 }
@@ -77,10 +77,16 @@ func TrafficContract(t *testing.T, k traffic.Kafka) {
 func DeniedGroupContract(t *testing.T, k traffic.Kafka) {
 	t.Helper()
 	Eventually(t, func(ctx context.Context) error {
-		g, err := k.Groups(ctx, 0)
+		g, err := Groups(ctx, k, 0)
 		if len(g) != 2 || !errors.Is(g[0].Err, observed.ErrAuthorization) || len(g[0].Assigned)+len(g[0].Commits) > 0 || len(g[1].Commits) != 1 {
 			return errors.Join(err, fmt.Errorf("the groups are %v", g))
 		}
 		return nil
 	})
+}
+
+// Groups describes all groups that a broker coordinates.
+func Groups(ctx context.Context, r observed.GroupReader, broker int32) ([]observed.Group, error) {
+	listed, err := r.ListGroups(ctx, broker)
+	return slices.Collect(observed.EachGroup(ctx, r, broker, listed)), err
 }

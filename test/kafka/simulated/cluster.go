@@ -56,6 +56,8 @@ type Options struct {
 	RetentionCheck time.Duration
 	// Topics are the options with which each topic begins.
 	Topics TopicConfig
+	// BrokerConfig is only shown, and has no effect.
+	BrokerConfig map[string]string
 }
 
 // Cluster is a simulated Kafka cluster. Time passes in it as the clock is stepped. It may

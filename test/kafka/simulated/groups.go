@@ -5,18 +5,26 @@ import (
 	"context"
 	"fmt"
 	"hash/crc32"
+	"maps"
 	"slices"
+	"time"
 
 	"github.com/sluice-kafka/sluice/internal/kafka/observed"
 )
 
-// Group is a group of consumers. It reads all partitions of its topics, and commits at once. It takes no bandwidth.
+// Group is a group of consumers. It reads all partitions of its topics. It takes no bandwidth.
 type Group struct {
 	Topics []string
 	// WithoutMembers only commits, as consumers do that choose their partitions themselves.
 	WithoutMembers bool
 	// Behind is the share of all records that it has not read; 0 if it keeps up.
 	Behind float64
+	// Replays is the records per second at which it reads each partition from the start, until it has caught up.
+	Replays float64
+	// CommitsEvery is the time between its commits; zero if it commits at once.
+	CommitsEvery time.Duration
+	// Rack is the client.rack of its one member.
+	Rack string
 	// Denied groups are listed, but the user may not describe them.
 	Denied bool
 }
@@ -24,7 +32,8 @@ type Group struct {
 type group struct {
 	Group
 	// hash chooses its coordinator.
-	hash uint32
+	hash  uint32
+	began time.Time
 }
 
 // Consume has a group read from now on, in place of the one with that name. Without topics it is deleted.
@@ -32,26 +41,51 @@ func (c *Cluster) Consume(name string, g Group) {
 	c.lock()
 	defer c.mu.Unlock()
 	g.Topics = slices.Sorted(slices.Values(g.Topics))
-	c.groups[name] = &group{g, crc32.ChecksumIEEE([]byte(name))}
+	c.groups[name] = &group{g, crc32.ChecksumIEEE([]byte(name)), c.clock.Now()}
 	if len(g.Topics) == 0 {
 		delete(c.groups, name)
 	}
 }
 
-// Groups asks a broker for the groups that it coordinates. They are spread over the brokers that are not fenced.
-func (c *Cluster) Groups(ctx context.Context, id int32) ([]observed.Group, error) {
-	return answer(ctx, c, "Groups", func() (out []observed.Group, _ error) {
+// ListGroups asks a broker for the groups that it coordinates. They are spread over the brokers that are not fenced.
+func (c *Cluster) ListGroups(ctx context.Context, id int32) ([]observed.ListedGroup, error) {
+	return answer(ctx, c, "Groups", func() (out []observed.ListedGroup, _ error) {
 		if _, err := c.running(id); err != nil {
 			return nil, err
 		}
 		coordinators := slices.DeleteFunc(slices.Clone(c.brokers), func(b *broker) bool { return b.fenced })
 		for name, g := range c.groups {
 			if n := uint32(len(coordinators)); n > 0 && coordinators[g.hash%n].id == id {
-				out = append(out, c.describeGroup(name, g))
+				out = append(out, observed.ListedGroup{Name: name, Type: "classic", HasMembers: !g.WithoutMembers})
 			}
 		}
-		slices.SortFunc(out, func(a, b observed.Group) int { return cmp.Compare(a.Name, b.Name) })
+		slices.SortFunc(out, func(a, b observed.ListedGroup) int { return cmp.Compare(a.Name, b.Name) })
 		return out, nil
+	})
+}
+
+// DescribeGroups asks a broker for the members and commits of groups. It counts as one call for each.
+func (c *Cluster) DescribeGroups(ctx context.Context, id int32, listed []observed.ListedGroup) []observed.Group {
+	out := make([]observed.Group, len(listed))
+	for i, l := range listed {
+		g, err := answer(ctx, c, "DescribeGroup", func() (observed.Group, error) {
+			if _, err := c.running(id); err != nil || c.groups[l.Name] == nil {
+				return observed.Group{}, err
+			}
+			return c.describeGroup(l.Name, c.groups[l.Name]), nil
+		})
+		g.Name, g.Err = l.Name, cmp.Or(err, g.Err)
+		out[i] = g
+	}
+	return out
+}
+
+// BrokerOptions returns those of Options.BrokerConfig that are asked for.
+func (c *Cluster) BrokerOptions(ctx context.Context, names []string) (map[string]string, error) {
+	return answer(ctx, c, "BrokerOptions", func() (map[string]string, error) {
+		configs := maps.Clone(c.opts.BrokerConfig)
+		maps.DeleteFunc(configs, func(name, _ string) bool { return !slices.Contains(names, name) })
+		return configs, nil
 	})
 }
 
@@ -61,13 +95,19 @@ func (c *Cluster) describeGroup(name string, g *group) observed.Group {
 		out.Err = fmt.Errorf("describe group %q: %w", name, Denied("DESCRIBE on the group and its topics"))
 		return out
 	}
+	running := c.clock.Since(g.began)
+	sinceCommit := running - running.Truncate(g.CommitsEvery)
 	for _, topic := range g.Topics {
 		t := c.topics[topic]
 		if t == nil {
 			continue
 		}
 		for _, p := range t.partitions {
-			of, end := observed.TopicPartition{Topic: topic, Partition: p.id}, t.offset(p.acknowledged)
+			of := observed.TopicPartition{Topic: topic, Partition: p.id}
+			end := max(0, t.offset(p.acknowledged-int64(float64(p.written)*sinceCommit.Seconds())))
+			if g.Replays > 0 {
+				end = min(end, int64(g.Replays*(running-sinceCommit).Seconds()))
+			}
 			if !g.WithoutMembers {
 				out.Assigned = append(out.Assigned, of)
 			}
@@ -75,6 +115,9 @@ func (c *Cluster) describeGroup(name string, g *group) observed.Group {
 				out.Commits = append(out.Commits, observed.Commit{TopicPartition: of, Offset: end - int64(g.Behind*float64(end))})
 			}
 		}
+	}
+	if !g.WithoutMembers {
+		out.Members = []observed.Member{{ClientID: name + "-1", Host: "127.0.0.1", Rack: g.Rack, Assigned: out.Assigned}}
 	}
 	return out
 }

@@ -18,10 +18,10 @@ func TestTrafficContract(t *testing.T) {
 	c.Configure("packed", simulated.TopicConfig{Storage: observed.Storage{Compacted: true, Recompressed: true}})
 	c.Write("busy", 0, 10_000)
 	busy := []string{"busy"}
-	c.Consume("reading", simulated.Group{Topics: busy})
+	c.Consume("reading", simulated.Group{Rack: "b", Topics: busy})
 	c.Consume("stopped", simulated.Group{Topics: busy, WithoutMembers: true, Behind: 1})
 	c.Step(time.Second)
 	kafkatest.TrafficContract(t, c)
-	c.Consume("reading", simulated.Group{Topics: busy, Denied: true})
+	c.Consume("reading", simulated.Group{Rack: "b", Topics: busy, Denied: true})
 	kafkatest.DeniedGroupContract(t, c)
 }

@@ -1,0 +1,87 @@
+package top
+
+import (
+	"context"
+	"fmt"
+	"io"
+
+	tea "charm.land/bubbletea/v2"
+	"k8s.io/utils/clock"
+
+	"github.com/sluice-kafka/sluice/internal/rebalance/traffic"
+)
+
+// Live shows the traffic on a terminal until the user quits, and then prints the last table.
+func (c Command) Live(ctx context.Context, keys io.Reader) error {
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	v := newView(c.Options)
+	program := tea.NewProgram(v, tea.WithInput(keys), tea.WithOutput(c.Out), tea.WithoutSignalHandler(), tea.WithFPS(framesPerSecond))
+	context.AfterFunc(ctx, program.Quit)
+	failed := make(chan error, 1)
+	go func() {
+		failed <- c.keepSampling(ctx, func(s sample) { program.Send(s) })
+		cancel()
+	}()
+	if _, err := program.Run(); err != nil {
+		return fmt.Errorf("the live view cannot be shown: %w; --once prints a table instead", err)
+	}
+	select {
+	case err := <-failed:
+		if err != nil {
+			return err
+		}
+	default: // a request that hangs does not keep the user waiting
+	}
+	if v.report == nil {
+		return nil
+	}
+	_, err := io.WriteString(c.Out, v.report.table(c.Options.Limit))
+	return err
+}
+
+const framesPerSecond = 20
+
+// sample is the result of asking Kafka once. Without an activity, the previous figures stay.
+type sample struct {
+	activity *traffic.Activity
+	// whole is the report without filters, with its verdict.
+	whole *Report
+	err   error
+}
+
+func (o Options) sampleOf(a *traffic.Activity) sample {
+	if a == nil {
+		return sample{}
+	}
+	whole := newReport(a, scope{})
+	whole.Verdict = o.judge(a, whole)
+	return sample{activity: a, whole: whole}
+}
+
+// keepSampling fails only if the first sample does. The view shows later errors.
+func (c Command) keepSampling(ctx context.Context, show func(sample)) error {
+	if c.Clock == nil {
+		c.Clock = clock.RealClock{}
+	}
+	s := traffic.NewSampler(c.Kafka, traffic.Options{Window: c.Options.Window, Clock: c.Clock})
+	err := c.checkFilters(ctx)
+	if err == nil {
+		err = s.Sample(ctx)
+	}
+	if err != nil && ctx.Err() == nil {
+		return err
+	}
+	for {
+		select {
+		case <-ctx.Done():
+			return nil
+		case <-c.Clock.After(s.Next().Sub(c.Clock.Now())):
+		}
+		if err := s.Sample(ctx); err != nil {
+			show(sample{err: err})
+		} else {
+			show(c.Options.sampleOf(s.Activity()))
+		}
+	}
+}

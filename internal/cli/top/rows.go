@@ -1,0 +1,149 @@
+package top
+
+import (
+	"cmp"
+	"math"
+	"slices"
+	"strconv"
+	"strings"
+
+	"k8s.io/utils/ptr"
+
+	"github.com/sluice-kafka/sluice/internal/rebalance/traffic"
+	"github.com/sluice-kafka/sluice/internal/words"
+)
+
+// list is one kind of row, in the printed table and in the live view.
+type list struct {
+	title   string
+	columns []column
+	rows    []row
+}
+
+type column struct {
+	heading string
+	format  func(float64) string
+}
+
+type row struct {
+	// opens is the part of the traffic that the row stands for.
+	opens   scope
+	name    string
+	figures [5]float64
+	// traffic is the bytes in and out.
+	traffic float64
+	marks   Marks
+}
+
+var (
+	bytesIn  = column{"IN", perSecond}
+	bytesOut = column{"OUT", perSecond}
+	records  = column{"REC/S", roughly}
+	lag      = column{"LAG", roughly}
+	count    = column{"PARTITIONS", exactly}
+)
+
+func (r *Report) brokerList() list {
+	l := list{title: "BROKER", columns: []column{{"LEADER IN", perSecond}, bytesIn, bytesOut, records}}
+	for _, b := range r.Brokers {
+		name := idText(b.ID)
+		if b.Down {
+			name += " (down)"
+		}
+		l.rows = append(l.rows, row{scope{broker: idText(b.ID)}, name, [5]float64{b.LeaderIn, b.In, b.Out, b.RecordsIn}, b.both(), b.Marks})
+	}
+	return l
+}
+
+func (r *Report) topicList() list {
+	l := list{title: "TOPIC", columns: []column{count, bytesIn, bytesOut, records, lag}}
+	for _, t := range r.Topics {
+		l.rows = append(l.rows, row{scope{topic: t.Topic}, t.Topic, t.figures(t.Partitions, t.Lag), t.both(), t.Marks})
+	}
+	return l
+}
+
+func (r *Report) partitionList() list {
+	l := list{title: "PARTITION", columns: []column{{"LEADER", exactly}, bytesIn, bytesOut, records, lag}, rows: make([]row, 0, len(r.Partitions))}
+	for _, p := range r.Partitions {
+		id := idText(p.Partition)
+		l.rows = append(l.rows, row{scope{topic: p.Topic, partition: id}, p.Topic + "-" + id, p.figures(int(p.Leader), p.Lag), p.both(), p.Marks})
+	}
+	return l
+}
+
+func (r Rate) figures(first int, lag int64) [5]float64 {
+	return [5]float64{float64(first), r.BytesIn, r.BytesOut, r.RecordsIn, float64(lag)}
+}
+
+func (r *Report) groupList() list {
+	l := list{title: "GROUP", columns: []column{count, lag, bytesOut, records}}
+	for _, g := range r.Groups {
+		l.rows = append(l.rows, g.row(g.Group, g.Group))
+	}
+	return l
+}
+
+func (r *Report) memberList() list {
+	l := list{title: "MEMBER", columns: []column{count, lag, bytesOut, records}}
+	for _, g := range r.Groups {
+		for _, m := range g.Members {
+			l.rows = append(l.rows, m.row(g.Group, m.ClientID+"@"+m.Host))
+		}
+	}
+	slices.SortStableFunc(l.rows, func(a, b row) int { return cmp.Compare(b.traffic, a.traffic) })
+	return l
+}
+
+func (c Consumption) row(group, name string) row {
+	return row{scope{group: group}, name, [5]float64{float64(c.Partitions), float64(ptr.Deref(c.Lag, -1)), c.BytesOut, c.RecordsOut}, c.BytesOut, c.Marks}
+}
+
+func (l list) withoutIdle() list {
+	l.rows = slices.DeleteFunc(l.rows, func(r row) bool { return r.traffic == 0 && len(r.marks) == 0 })
+	return l
+}
+
+// markLabels are the short forms of the reasons that can mark a row, the most serious first.
+var markLabels = []struct{ reason, label string }{
+	{traffic.UnmeasuredBrokers, "no answer"}, {traffic.UnmeasuredPartitions, "gaps"}, {traffic.StalledGroups, "stalled"},
+	{traffic.PartialCopies, "copying"}, {traffic.RareCommits, "commits"}, {traffic.GroupsWithoutCommits, "commits"},
+	{traffic.UnknownFetchSource, "rack"}, {traffic.HiddenTopics, "ACLs"}, {traffic.HiddenGroups, "ACLs"},
+	{traffic.UnmeasuredGroups, "groups"}, {traffic.TooManyGroups, "groups"}, {traffic.ChangedLeaders, "leaders"},
+	{traffic.UnknownRecordSize, "sizes"}, {traffic.VaryingRecordSize, "sizes"}, {traffic.BurstyGroups, "bursts"},
+	{traffic.NewTopics, "new"}, {traffic.NewPartitions, "new"}, {traffic.NewGroups, "new"}, {traffic.DeletedTopics, "deleted"},
+}
+
+// label names the most serious mark; it is empty without one.
+func (m Marks) label() string {
+	for _, l := range markLabels {
+		if slices.Contains(m, l.reason) {
+			return "? " + l.label
+		}
+	}
+	return ""
+}
+
+func perSecond(bytes float64) string {
+	return strings.Replace(words.Size(int64(bytes)), "bytes", "B", 1) + "/s"
+}
+
+// exactly and roughly write a negative number, which stands for none, in words.
+func exactly(n float64) string {
+	if n < 0 {
+		return "none"
+	}
+	return strconv.FormatFloat(n, 'f', 0, 64)
+}
+
+func roughly(n float64) string {
+	switch {
+	case n < 0:
+		return "unknown"
+	case n > 0 && n < 1:
+		return "<1"
+	}
+	return countUnits.Replace(words.Size(int64(math.Round(n))))
+}
+
+var countUnits = strings.NewReplacer(" bytes", "", " ", "", "B", "")

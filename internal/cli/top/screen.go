@@ -1,0 +1,126 @@
+package top
+
+import (
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+	"time"
+
+	tea "charm.land/bubbletea/v2"
+	"github.com/charmbracelet/x/ansi"
+
+	"github.com/sluice-kafka/sluice/internal/kafka/observed"
+	"github.com/sluice-kafka/sluice/internal/words"
+)
+
+var tabNames = [tabs]string{"1 All", "2 Brokers", "3 Topics", "4 Partitions", "5 Groups", "6 Members", "? Blind spots"}
+
+// Bubble Tea removes what a terminal cannot show, and the colors with NO_COLOR. No meaning depends on a style.
+var (
+	bold     = ansi.Style{}.Bold()
+	faint    = ansi.Style{}.Faint()
+	reversed = ansi.Style{}.Reverse(true)
+	alarming = ansi.Style{}.Bold().ForegroundColor(ansi.Yellow)
+	graphs   = ansi.Style{}.ForegroundColor(ansi.Cyan)
+)
+
+const shortestGraph = 6
+
+// staleAfter is the age from which the view says how old its figures are.
+const staleAfter = 5 * time.Second
+
+// View implements tea.Model.
+func (v *view) View() tea.View {
+	body := make([]string, v.bodyHeight())
+	copy(body, v.body())
+	lines := slices.Concat(v.header(), body, v.footer())
+	lines = lines[:min(len(lines), v.height)]
+	for i := range lines {
+		lines[i] = ansi.Truncate(lines[i], v.width, "…")
+	}
+	screen := tea.NewView(strings.Join(lines, "\n"))
+	screen.AltScreen = true
+	return screen
+}
+
+func (v *view) bodyHeight() int { return max(v.height-len(v.header())-len(v.footer()), 2) }
+
+func (v *view) header() []string {
+	status, summary := "Taking the first samples...", ""
+	if r := v.report; r != nil {
+		status, summary = fmt.Sprintf("mean of %s, up to %s", r.Window.Length().Round(time.Second), r.Window.To.Format(time.TimeOnly)), r.summary()
+		if age := v.now.Sub(r.Window.To); age >= staleAfter {
+			status += alarming.Styled(fmt.Sprintf(" (%s ago)", age.Round(time.Second)))
+		}
+		status = "Cluster " + words.Line(r.ClusterID) + ": " + status
+	}
+	var names strings.Builder
+	for t, name := range tabNames {
+		if tab(t) == v.tab {
+			name = reversed.Styled("[" + name + "]")
+		}
+		names.WriteString(name + "  ")
+	}
+	return []string{status, bold.Styled(summary), strings.TrimSpace(names.String()), ""}
+}
+
+// footer has the verdict below the lists, so that these do not jump when its length changes.
+func (v *view) footer() (lines []string) {
+	switch {
+	case v.latest.err != nil:
+		lines = []string{alarming.Styled("Waiting for Kafka: " + words.Line(observed.Reason(v.latest.err)))}
+	case v.report != nil:
+		lines = strings.Split(strings.TrimSpace(v.report.Verdict.text()), "\n")
+		if reason := v.report.Verdict.Reason; reason != Even && reason != Quiet {
+			lines[0] = alarming.Styled(lines[0])
+		}
+	}
+	keys := faint.Styled("↑↓ select  Enter open  Esc back  Tab view  s sort  / filter  q quit")
+	switch {
+	case v.typing:
+		keys = "Filter: " + words.Line(v.filter) + "_  " + faint.Styled("Enter apply  Esc clear")
+	case v.filter != "":
+		keys = "Filter: " + words.Line(v.filter) + "  " + keys
+	}
+	return append(lines, keys)
+}
+
+func (v *view) body() (lines []string) {
+	switch {
+	case v.report == nil:
+		return nil
+	case v.tab == blindSpots:
+		return strings.Split(v.report.blindSpotText(), "\n")[v.cursor:]
+	case v.rowCount() == 0:
+		return []string{"  Nothing to list here."}
+	}
+	// Only the page with the cursor is laid out, however many rows there are.
+	lists, at := slices.Clone(v.lists), 0
+	if page := v.bodyHeight() - 1; v.tab != overview {
+		at = v.cursor / page * page
+		lists[0].rows = lists[0].rows[at:min(at+page, len(lists[0].rows))]
+	}
+	l := newLayout(v.width-2, shortestGraph, lists)
+	graph := func(r row) string {
+		if label := r.marks.label(); label != "" {
+			return v.trends.graph(r, max(l.rest-len(label)-1, 0))
+		}
+		return v.trends.graph(r, l.rest)
+	}
+	for _, list := range lists {
+		lines = append(lines, "  "+bold.Styled(l.heading(list)))
+		for _, line := range l.lines(list, graph) {
+			if at == v.cursor {
+				line = reversed.Styled("> " + line)
+			} else {
+				line = "  " + graphRun.ReplaceAllStringFunc(line, graphs.Styled)
+			}
+			lines, at = append(lines, line), at+1
+		}
+		lines = append(lines, "")
+	}
+	return lines
+}
+
+var graphRun = regexp.MustCompile(`[▁-█]+`)

@@ -1,0 +1,174 @@
+package top
+
+import (
+	"cmp"
+	"math"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/sluice-kafka/sluice/internal/rebalance/traffic"
+)
+
+// scope selects a part of the traffic. The zero value selects all of it.
+type scope struct {
+	// broker and partition are numbers in text, so that they can be empty.
+	broker, topic, partition, group string
+}
+
+// with narrows a scope by another.
+func (s scope) with(other scope) scope {
+	return scope{cmp.Or(other.broker, s.broker), cmp.Or(other.topic, s.topic), cmp.Or(other.partition, s.partition), cmp.Or(other.group, s.group)}
+}
+
+func (s scope) String() string {
+	var parts []string
+	for _, part := range [][2]string{{"broker", s.broker}, {"topic", s.topic}, {"partition", s.partition}, {"group", s.group}} {
+		if part[1] != "" {
+			parts = append(parts, part[0]+" "+shortName(part[1]))
+		}
+	}
+	return strings.Join(parts, ", ")
+}
+
+func idText(id int32) string { return strconv.Itoa(int(id)) }
+
+func (s scope) hasBroker(id int32) bool { return s.broker == "" || s.broker == idText(id) }
+
+func (s scope) hasPartition(p *traffic.PartitionActivity) bool {
+	return (s.topic == "" || s.topic == p.Topic) && (s.partition == "" || s.partition == idText(p.Partition))
+}
+
+// totals adds up the traffic in a scope.
+type totals struct {
+	*Report
+	brokers map[int32]*Broker
+	// groups and members have indexes into the lists of the report.
+	groups  map[string]int
+	members map[[3]string]int
+	// unmeasured has the marks of the topics that lack a partition.
+	unmeasured map[string]string
+}
+
+// negligibleError is the share of a broker's bytes out that may be in doubt without a mark in its row.
+const negligibleError = 0.05
+
+// newReport returns a report without a verdict.
+func newReport(a *traffic.Activity, in scope) *Report {
+	r := &Report{
+		ClusterID: a.Registration.ClusterID, Window: a.Window, BlindSpots: a.BlindSpots, scope: in,
+		Brokers: []Broker{}, Topics: []Topic{}, Partitions: []Partition{}, Groups: []Group{},
+	}
+	t := totals{r, map[int32]*Broker{}, map[string]int{}, map[[3]string]int{}, map[string]string{}}
+	for i := range a.Partitions {
+		if p := &a.Partitions[i]; in.hasPartition(p) {
+			t.addPartition(p)
+		}
+	}
+	for _, registered := range a.Registration.Brokers {
+		b := t.broker(registered.ID)
+		if b.maxReadError > negligibleError*b.Out {
+			b.Marks.add(b.readMarks...)
+		}
+		if b.Marks.add(a.BrokerDoubts[b.ID]...); in.hasBroker(b.ID) {
+			b.Down = registered.Fenced
+			r.Brokers = append(r.Brokers, *b)
+		}
+	}
+	for i := range r.Topics {
+		r.Topics[i].Marks.add(t.unmeasured[r.Topics[i].Topic])
+	}
+	for _, g := range r.Groups {
+		sortByTraffic(g.Members)
+	}
+	r.Total.Topics, r.Total.Partitions = len(r.Topics), len(r.Partitions)
+	sortByTraffic(r.Brokers)
+	sortByTraffic(r.Topics)
+	sortByTraffic(r.Partitions)
+	sortByTraffic(r.Groups)
+	return r
+}
+
+func (t totals) broker(id int32) *Broker {
+	if t.brokers[id] == nil {
+		t.brokers[id] = &Broker{ID: id}
+	}
+	return t.brokers[id]
+}
+
+func (t totals) addPartition(p *traffic.PartitionActivity) {
+	row := Partition{Topic: p.Topic, Partition: p.Partition, Leader: p.Leader}
+	inScope := t.scope.group == "" && t.addWrites(p, &row)
+	for _, read := range p.Reads {
+		if t.scope.hasBroker(read.Broker) && (t.scope.group == "" || t.scope.group == read.Group) {
+			t.addRead(read, &row)
+			inScope = true
+		}
+	}
+	if !p.Measured {
+		t.unmeasured[p.Topic] = p.Doubt
+	}
+	if !inScope || !p.Measured {
+		return
+	}
+	t.Partitions = append(t.Partitions, row)
+	if len(t.Topics) == 0 || t.Topics[len(t.Topics)-1].Topic != p.Topic {
+		t.Topics = append(t.Topics, Topic{Topic: p.Topic})
+	}
+	topic := &t.Topics[len(t.Topics)-1]
+	topic.Partitions, topic.Lag = topic.Partitions+1, topic.Lag+row.Lag
+	topic.add(row.Rate)
+	topic.Marks.add(row.Marks...)
+	t.Total.add(row.Rate)
+}
+
+// addWrites adds what producers write and followers fetch, and reports whether a replica is in the scope.
+func (t totals) addWrites(p *traffic.PartitionActivity, row *Partition) bool {
+	written, leader, leads := math.Round(p.Bytes), t.broker(p.Leader), t.scope.hasBroker(p.Leader)
+	leader.In, leader.LeaderIn, leader.RecordsIn = leader.In+written, leader.LeaderIn+written, leader.RecordsIn+p.Records
+	leader.Marks.add(p.Doubt)
+	if row.Marks.add(p.Doubt); leads {
+		row.BytesIn, row.RecordsIn = written, p.Records
+	}
+	inScope := leads
+	for _, f := range p.Followers {
+		fetched, follower := math.Round(f.Bytes), t.broker(f.Broker)
+		follower.In, leader.Out = follower.In+fetched, leader.Out+fetched
+		follower.Marks.add(p.Doubt, f.Doubt)
+		leader.Marks.add(f.Doubt)
+		switch {
+		case t.scope.broker == "":
+		case leads:
+			row.BytesOut += fetched
+			row.Marks.add(f.Doubt)
+		case t.scope.hasBroker(f.Broker):
+			row.BytesIn, inScope = fetched, true
+			row.Marks.add(f.Doubt)
+		}
+		if slices.ContainsFunc(p.Reads, func(r traffic.Read) bool { return r.Doubt == traffic.UnknownFetchSource }) {
+			follower.Marks.add(traffic.UnknownFetchSource)
+			leader.Marks.add(traffic.UnknownFetchSource)
+		}
+	}
+	return inScope
+}
+
+func (t totals) addRead(read traffic.Read, row *Partition) {
+	source := t.broker(read.Broker)
+	source.Out, row.BytesOut, row.Lag = source.Out+math.Round(read.Bytes), row.BytesOut+math.Round(read.Bytes), max(row.Lag, read.Lag)
+	source.readMarks.add(read.Doubt)
+	source.maxReadError += read.MaxError
+	row.Marks.add(read.Doubt)
+	if _, listed := t.groups[read.Group]; !listed {
+		t.groups[read.Group], t.Groups = len(t.Groups), append(t.Groups, Group{Group: read.Group, Members: []Member{}})
+	}
+	g := &t.Groups[t.groups[read.Group]]
+	if g.add(read); read.Member == nil {
+		return
+	}
+	key := [3]string{read.Group, read.Member.ClientID, read.Member.Host}
+	if _, listed := t.members[key]; !listed {
+		t.members[key], g.Members = len(g.Members), append(g.Members, Member{ClientID: read.Member.ClientID, Host: read.Member.Host})
+	}
+	g.Members[t.members[key]].add(read)
+}
