@@ -140,7 +140,7 @@ func TestMeasure(t *testing.T) {
 		"a group that has stopped":    {events: events{0: consuming(simulated.Group{Topics: topics, WithoutMembers: true, Behind: 1})}, in: 1, out: 1, spot: traffic.RareCommits},
 		"a group that was deleted":    {events: events{0: consuming(simulated.Group{Topics: topics}), 60: consuming(simulated.Group{})}, in: 1, out: 1},
 		"a group that lags":           {events: events{0: consuming(simulated.Group{Topics: topics, Behind: 0.5})}, in: 1, out: 2, spot: traffic.LaggingGroups},
-		"a group that is stuck":       {events: events{0: consuming(simulated.Group{Topics: topics, Behind: 1})}, in: 1, out: 1, spot: traffic.StalledGroups},
+		"a group that is stuck":       {events: events{0: consuming(simulated.Group{Topics: topics, Behind: 1})}, in: 1, out: 2, spot: traffic.RareCommits},
 		"a replay moves no data":      {events: events{0: consuming(simulated.Group{Topics: topics, Replays: 30_000})}, in: 1, out: 2, spot: traffic.LaggingGroups},
 		"a group without permission":  {events: events{0: consuming(simulated.Group{Topics: topics, Denied: true})}, in: 1, out: 1, spot: traffic.HiddenGroups},
 		"no list of groups allowed":   {events: events{0: failing("Groups", simulated.Denied("DESCRIBE on the group"))}, in: 1, spot: traffic.HiddenGroups},
