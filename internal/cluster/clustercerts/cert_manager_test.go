@@ -12,6 +12,7 @@ import (
 	"encoding/pem"
 	"maps"
 	"math/big"
+	"net"
 	"slices"
 	"time"
 
@@ -139,6 +140,9 @@ func templateOf(c *certmanagerv1.Certificate, now time.Time) *x509.Certificate {
 	t := &x509.Certificate{
 		SerialNumber: serial, NotBefore: now, NotAfter: now.Add(duration), IsCA: c.Spec.IsCA, BasicConstraintsValid: true,
 		Subject: pkix.Name{CommonName: c.Spec.CommonName}, DNSNames: c.Spec.DNSNames, KeyUsage: x509.KeyUsageDigitalSignature,
+	}
+	for _, ip := range c.Spec.IPAddresses {
+		t.IPAddresses = append(t.IPAddresses, net.ParseIP(ip))
 	}
 	if s := c.Spec.Subject; s != nil {
 		t.Subject.Organization, t.Subject.OrganizationalUnit = s.Organizations, s.OrganizationalUnits

@@ -71,8 +71,9 @@ func (c *cluster) desiredCertificates() []*certificate {
 		node.Spec.DNSNames = slices.Concat(names, []string{"localhost"})
 		node.Spec.Usages = append(node.Spec.Usages, certmanagerv1.UsageClientAuth, certmanagerv1.UsageServerAuth)
 		all = append(all, c.observed(node, true))
-		if c.issuer != nil && n.Broker {
-			shown := c.request(brokerpod.NodeObject(c.Kafka, n, n.Pod+"-listeners"), brokerpod.ListenerCertificate(n.Pod), lifetime{})
+		shown := node
+		if c.usesIssuer(n) {
+			shown = c.request(brokerpod.NodeObject(c.Kafka, n, n.Pod+"-listeners"), brokerpod.ListenerCertificate(n.Pod), lifetime{})
 			shown.Spec.IssuerRef = cmmeta.IssuerReference{Name: c.issuer.Name, Kind: c.issuer.Kind, Group: c.issuer.Group}
 			shown.Spec.DNSNames = public
 			shown.Spec.CommonName = commonName(shown.Spec.DNSNames)
@@ -81,6 +82,7 @@ func (c *cluster) desiredCertificates() []*certificate {
 			shown.Spec.PrivateKey.Algorithm, shown.Spec.PrivateKey.Size = "", 0
 			all = append(all, c.observed(shown, true))
 		}
+		addHosts(shown, c.externalHosts(n))
 	}
 	return all
 }

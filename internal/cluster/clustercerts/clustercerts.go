@@ -23,6 +23,9 @@ type Input struct {
 	Nodes []nodepool.Node
 	// Domain is the DNS domain of the Kubernetes cluster; empty for the default.
 	Domain string
+	// ExternalHosts are further DNS names, wildcards and IP addresses by which clients connect, by node ID. They are
+	// added to the certificate that the node serves on the clients' listeners.
+	ExternalHosts map[int32][]string
 	// Certificates and Secrets of the cluster, by name. Secrets is nil if Secrets cannot be read.
 	Certificates map[string]*certmanagerv1.Certificate
 	Secrets      map[string]*corev1.Secret
@@ -65,6 +68,9 @@ type Decision struct {
 	ClientsTrust string
 	// Unverified are the names of the Secrets whose certificates clients would refuse with these CAs.
 	Unverified []string
+	// CoversExternalHosts says by node ID whether the certificate in the node's Secret has all its ExternalHosts, if it
+	// has any. It is nil if Secrets cannot be read.
+	CoversExternalHosts map[int32]bool
 	// Warnings say what is wrong, and until when the cluster can go on.
 	Warnings []Warning
 	// FirstExpiry is when the first of the certificates expires; zero if none was issued.
@@ -122,6 +128,7 @@ func Decide(in Input) Decision {
 		d.ClientsTrust = string(writeCertificates(trusted...))
 	}
 	d.Owned, d.Unused, d.Unverified = c.ownedSecrets(), c.unused(), c.unverified(trusted)
+	d.CoversExternalHosts = c.coversExternalHosts()
 	d.Warnings = c.warnings(d.Unverified, nodes, clients)
 	if !c.next.IsZero() {
 		d.RequeueAfter = max(c.next.Sub(in.Now), time.Second)

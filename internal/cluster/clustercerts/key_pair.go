@@ -5,7 +5,9 @@ import (
 	"crypto/sha256"
 	"crypto/x509"
 	"encoding/pem"
+	"hash/maphash"
 	"slices"
+	"strings"
 	"time"
 
 	certmanagerv1 "github.com/cert-manager/cert-manager/pkg/apis/certmanager/v1"
@@ -19,6 +21,7 @@ import (
 const (
 	longestBundle = 256 << 10
 	mostInBundle  = 20
+	mostHosts     = 256
 )
 
 // issued is what is needed of a certificate that has its private key. There is one for each node.
@@ -30,10 +33,29 @@ type issued struct {
 	chainEnd time.Time
 	// signers have signed it and those CAs: a client has to trust one of them.
 	signers []signer
+	// hosts are the hashes of its DNS names and IP addresses.
+	hosts []uint64
+}
+
+var hostSeed = maphash.MakeSeed()
+
+func (i *issued) hasHost(host string) bool {
+	return slices.Contains(i.hosts, maphash.String(hostSeed, host))
+}
+
+func hostsOf(c *x509.Certificate) []uint64 {
+	var hosts []uint64
+	for _, name := range c.DNSNames[:min(len(c.DNSNames), mostHosts)] {
+		hosts = append(hosts, maphash.String(hostSeed, strings.ToLower(name)))
+	}
+	for _, ip := range c.IPAddresses[:min(len(c.IPAddresses), mostHosts)] {
+		hosts = append(hosts, maphash.String(hostSeed, ip.String()))
+	}
+	return hosts
 }
 
 // alreadyRead has the results of readIssued by the hashes of its input, because it takes most of the time of a
-// decision. An entry has about 400 bytes, and less than 3 KB whatever users write.
+// decision. The size of an entry is limited, whatever users write.
 var alreadyRead = lru.New(4096)
 
 // readIssued reads a certificate and its private key in PEM form. It returns nil if they are missing,
@@ -50,6 +72,7 @@ func readIssued(certificate, key []byte) *issued {
 	if pair, err := tlskeys.Read(certificate, key); err == nil {
 		c := pair.Leaf
 		found = &issued{notBefore: c.NotBefore, notAfter: c.NotAfter, signer: sha256.Sum256(slices.Concat(c.RawIssuer, c.AuthorityKeyId))}
+		found.hosts = hostsOf(c)
 		sent := sentChain(chainAbove(c, cas(certificate)))
 		found.chainEnd, found.signers = endOf(sent), []signer{signerOf(c)}
 		for _, ca := range sent {

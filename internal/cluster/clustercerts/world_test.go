@@ -31,12 +31,13 @@ type world struct {
 	// log has what happened, for when a test fails.
 	log []string
 
-	kafka        *apiv1.Kafka
-	nodes        []nodepool.Node
-	certificates map[string]*certmanagerv1.Certificate
-	secrets      map[string]*corev1.Secret
-	issuerCA     *corev1.Secret
-	trust        *corev1.ConfigMap
+	kafka         *apiv1.Kafka
+	nodes         []nodepool.Node
+	externalHosts map[int32][]string
+	certificates  map[string]*certmanagerv1.Certificate
+	secrets       map[string]*corev1.Secret
+	issuerCA      *corev1.Secret
+	trust         *corev1.ConfigMap
 
 	certManager certManager
 	members     []*member
@@ -75,7 +76,8 @@ func (w *world) logf(format string, values ...any) {
 func (w *world) input() clustercerts.Input {
 	return clustercerts.Input{
 		Kafka: w.kafka, Nodes: w.nodes, Certificates: w.certificates, Secrets: w.secrets, IssuerCA: w.issuerCA, Trust: w.trust, Now: w.now,
-		NodesReady: !slices.ContainsFunc(w.members, func(m *member) bool { return (m.isDown() || m.isUnreachable()) && m.name != operator }),
+		ExternalHosts: w.externalHosts,
+		NodesReady:    !slices.ContainsFunc(w.members, func(m *member) bool { return (m.isDown() || m.isUnreachable()) && m.name != operator }),
 	}
 }
 
@@ -170,6 +172,9 @@ func (w *world) apply(o clustercerts.Object) {
 			live.CreationTimestamp.Time = w.now
 		}
 		w.certificates[o.Name] = merged(o, live)
+		if live.Name != "" && !slices.Equal(slices.Concat(o.Spec.DNSNames, o.Spec.IPAddresses), slices.Concat(live.Spec.DNSNames, live.Spec.IPAddresses)) {
+			w.renew(o.Name)
+		}
 	case *corev1.Secret:
 		w.secrets[o.Name] = o
 	case *corev1.ConfigMap:

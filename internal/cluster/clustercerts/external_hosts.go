@@ -1,0 +1,59 @@
+package clustercerts
+
+import (
+	"net"
+	"slices"
+	"strings"
+
+	certmanagerv1 "github.com/cert-manager/cert-manager/pkg/apis/certmanager/v1"
+
+	"github.com/sluice-kafka/sluice/internal/cluster/brokerpod"
+	"github.com/sluice-kafka/sluice/internal/cluster/nodepool"
+)
+
+// externalHosts are those of a node in one order and spelling, because every change of a Certificate has it issued again.
+func (c *cluster) externalHosts(n nodepool.Node) []string {
+	var hosts []string
+	for _, host := range c.ExternalHosts[n.ID] {
+		if ip := net.ParseIP(strings.Trim(host, "[]")); ip != nil {
+			host = ip.String()
+		}
+		if host != "" {
+			hosts = append(hosts, strings.ToLower(strings.TrimSuffix(host, ".")))
+		}
+	}
+	slices.Sort(hosts)
+	return slices.Compact(hosts)
+}
+
+// addHosts adds DNS names and IP addresses to a Certificate.
+func addHosts(to *certmanagerv1.Certificate, hosts []string) {
+	for _, host := range hosts {
+		switch {
+		case net.ParseIP(host) != nil:
+			to.Spec.IPAddresses = append(to.Spec.IPAddresses, host)
+		case !slices.Contains(to.Spec.DNSNames, host):
+			to.Spec.DNSNames = append(to.Spec.DNSNames, host)
+		}
+	}
+}
+
+// usesIssuer reports whether a node serves clients with a certificate of the user's own issuer.
+func (c *cluster) usesIssuer(n nodepool.Node) bool { return c.issuer != nil && n.Broker }
+
+// coversExternalHosts says by node ID whether the certificate for clients was issued for all external hosts.
+func (c *cluster) coversExternalHosts() map[int32]bool {
+	bySecret := map[string]*issued{}
+	for _, one := range c.certificates {
+		bySecret[one.desired.Spec.SecretName] = one.found
+	}
+	covers := map[int32]bool{}
+	for _, n := range c.Nodes {
+		found := bySecret[brokerpod.NodeCertificate(n.Pod)]
+		if c.usesIssuer(n) {
+			found = bySecret[brokerpod.ListenerCertificate(n.Pod)]
+		}
+		covers[n.ID] = !slices.ContainsFunc(c.externalHosts(n), func(host string) bool { return found == nil || !found.hasHost(host) })
+	}
+	return covers
+}
