@@ -67,16 +67,24 @@ func (r release) image(arch string) (v1.Image, error) {
 }
 
 func (r release) layer(arch string) (v1.Layer, error) {
+	exporter, err := r.exporter()
+	if err != nil {
+		return nil, err
+	}
 	b, err := r.build("linux", arch)
 	if err != nil {
 		return nil, err
 	}
+	if b.sbom, err = withExporter(b.sbom); err != nil {
+		return nil, fmt.Errorf("adding the exporter to the SBOM: %w", err)
+	}
 	packed, err := r.pack([]file{
-		{name: "LICENSES.txt", mode: 0o644, data: b.licenses},
+		{name: "LICENSES.txt", mode: 0o644, data: append(b.licenses, exporterNotice...)},
 		{name: "etc/", mode: 0o755},
 		{name: "etc/ssl/", mode: 0o755},
 		{name: "etc/ssl/certs/", mode: 0o755},
 		{name: "etc/ssl/certs/ca-certificates.crt", mode: 0o644, data: publicCAs()},
+		{name: exporterName + ".jar", mode: 0o644, data: exporter},
 		{name: "sbom.cdx.json", mode: 0o644, data: b.sbom},
 		{name: "sluice", mode: 0o755, data: b.executable},
 	})

@@ -195,6 +195,7 @@ func addCluster(mgr ctrl.Manager, opts options.Operator, _ *moves.Locks) error {
 		Namespaces:          opts.ClusterNamespaces,
 		AllowPrivilegedPods: opts.Clusters.AllowPrivilegedPods,
 		Domain:              opts.ClusterDomain(),
+		ExporterImage:       opts.Clusters.ExporterImage,
 		NoNetworkPolicy:     !opts.Clusters.NetworkPolicy,
 		Certificates:        opts.Clusters.Certificates,
 

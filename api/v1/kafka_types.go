@@ -5,8 +5,14 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 )
 
-// ListenerInternal is the type of a listener inside Kubernetes.
-const ListenerInternal = "internal"
+// Types of listeners that Sluice opens.
+const (
+	// ListenerInternal is for clients inside Kubernetes.
+	ListenerInternal = "internal"
+	// ListenerNodePort and ListenerLoadBalancer have a Service of that type for each broker.
+	ListenerNodePort     = "nodeport"
+	ListenerLoadBalancer = "loadbalancer"
+)
 
 // Sources of a node's rack.
 const (

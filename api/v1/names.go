@@ -104,6 +104,14 @@ const (
 	// connect to each other with TLS. By default those of new clusters do if cert-manager is
 	// installed.
 	AnnotationEncryption = "sluice.dev/encryption"
+	// AnnotationExternalAccess and AnnotationBrokerMetrics of a Kafka are "true" to apply the listener settings, or the
+	// metricsConfig, that Sluice 0.2.0 ignored. Sluice sets them on the headless Service once nothing is held back.
+	AnnotationExternalAccess = "sluice.dev/external-access"
+	AnnotationBrokerMetrics  = "sluice.dev/broker-metrics"
+	// AnnotationMetricsRulesHash of a pod identifies the rules of its metrics exporter.
+	AnnotationMetricsRulesHash = "sluice.dev/metrics-rules-hash"
+	// LabelListenerPrefix and a port are the label of a pod that says how that listener is secured.
+	LabelListenerPrefix = "sluice.dev/listener-"
 	// AnnotationClusterIssuer of a Kafka that Sluice runs names the cert-manager issuer of the
 	// certificates that clients see: NAME, KIND/NAME or KIND.GROUP/NAME. It has the meaning of
 	// spec.clusterCa.certManager.issuerRef, which the CRDs of some versions of Strimzi remove.

@@ -80,7 +80,7 @@ this at kubectl apply and when a cluster is scaled.`,
 	root.SetCompletionCommandGroupID(groupOther)
 	root.SetUsageFunc(printUsage)
 	root.AddCommand(newOperatorCommand(), newTopicOnlyCommand(), newValidateCommand(), newExplainCommand(), newRebalanceCommand(), newTopCommand(), newCheckCommand(),
-		newExportCommand(), newStatusCommand(), newCRDsCommand(), newRemoveFinalizersCommand(), newVersionCommand())
+		newExportCommand(), newStatusCommand(), newCRDsCommand(), newRemoveFinalizersCommand(), newCopyExporterCommand(), newVersionCommand())
 	for _, cmd := range root.Commands() {
 		completeOnlyPaths(cmd)
 	}

@@ -136,6 +136,8 @@ type Options struct {
 	Domain string
 	// NoNetworkPolicy leaves it to the user to restrict who connects to the nodes.
 	NoNetworkPolicy bool
+	// ExporterImage has the metrics exporter; empty if there is none.
+	ExporterImage string
 	// Certificates permits the operator to create certificates for the nodes with cert-manager, for which
 	// it reads and writes Secrets.
 	Certificates bool
@@ -186,5 +188,6 @@ func (o Options) decisions() plan.Options {
 	return plan.Options{
 		OperatorNamespace: o.Namespace, EmptyFor: o.EmptyFor, EmptyForUncordoned: o.EmptyForUncordoned, NobodyMoves: o.NobodyMoves,
 		AssignsUsers: o.assignsUsers, AllowPrivileged: o.AllowPrivilegedPods, Domain: o.Domain, NoNetworkPolicy: o.NoNetworkPolicy,
+		ExporterImage: o.ExporterImage,
 	}
 }

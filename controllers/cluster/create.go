@@ -47,9 +47,16 @@ func (r *reconciliation) reportPoolDelay(ctx context.Context) error {
 		"the cluster is created "+poolsArrive.String()+" after its last pool of controllers, in case more follow"))
 }
 
-// createServices creates the services, which give pods their names, and the network policy.
+// createServices creates the services, which give pods their names, the network policy, and then the external services.
 func (r *reconciliation) createServices(ctx context.Context) error {
-	return objects.IgnoreNameTaken(r.objects.ChangeAll(ctx, r.changes.Cluster))
+	if err := objects.IgnoreNameTaken(r.objects.ChangeAll(ctx, r.changes.Cluster)); err != nil {
+		return err
+	}
+	var failed []error
+	for _, change := range r.changes.External {
+		failed = append(failed, objects.IgnoreNameTaken(r.objects.Change(ctx, change)))
+	}
+	return errors.Join(failed...)
 }
 
 // createNodes creates the missing objects of all nodes, several nodes at a time. If one fails, the

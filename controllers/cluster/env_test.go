@@ -142,7 +142,7 @@ func (e *env) restartOperator() {
 		from.Mapper = e.served
 	}
 	e.reconciler = &reconciler{
-		opts: Options{Clock: e.clock, Namespace: "sluice"}.complete(), cached: from, live: from, writers: objects.NewWriters(e.store, e.store), recorder: events.Wrap(e, e.store.Scheme()),
+		opts: Options{Clock: e.clock, Namespace: "sluice", ExporterImage: "sluice:1"}.complete(), cached: from, live: from, writers: objects.NewWriters(e.store, e.store), recorder: events.Wrap(e, e.store.Scheme()),
 		admins: connection.NewClients(func(connection.Endpoints) (connection.Admin, error) { return e.kafka, nil }),
 	}
 }

@@ -8,6 +8,7 @@ import (
 	apiextensionsv1 "k8s.io/apiextensions-apiserver/pkg/apis/apiextensions/v1"
 
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
+	"github.com/sluice-kafka/sluice/controllers/cluster/plan"
 )
 
 func TestStatusListsOnlyListenersThatAreServed(t *testing.T) {
@@ -15,7 +16,7 @@ func TestStatusListsOnlyListenersThatAreServed(t *testing.T) {
 	kafka := newKafka()
 	kafka.Spec.Kafka.Listeners = []apiv1.KafkaListener{
 		{Name: "users", Port: 9094, Type: apiv1.ListenerInternal, Authentication: &apiextensionsv1.JSON{Raw: []byte(`{"type": "custom"}`)}},
-		{Name: "outside", Port: 9095, Type: "nodeport"},
+		{Name: "outside", Port: 9095, Type: "ingress"},
 		{Name: "plain", Port: 9092, Type: apiv1.ListenerInternal},
 	}
 	e := brought(t, kafka, 1, 1)
@@ -25,6 +26,9 @@ func TestStatusListsOnlyListenersThatAreServed(t *testing.T) {
 	}}
 	if diff := cmp.Diff(want, e.kafkaResource().Status.Listeners); diff != "" {
 		t.Errorf("-want +got:\n%s", diff)
+	}
+	if message, _ := e.condition(apiv1.ConditionWarning, plan.ReasonListenerNotOpened); !strings.Contains(message, "users") || !strings.Contains(message, "outside") {
+		t.Errorf("the warning does not name both listeners: %q", message)
 	}
 }
 

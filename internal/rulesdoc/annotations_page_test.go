@@ -18,7 +18,7 @@ func TestAnnotationsPageHasEveryKey(t *testing.T) {
 		heading := strings.Fields(section)[0]
 		for _, cells := range tableRows(section) {
 			for _, key := range quoted(cells[0]) {
-				key = strings.TrimSuffix(key, "FILE")
+				key = strings.TrimSuffix(strings.TrimSuffix(key, "FILE"), "PORT")
 				onPage.Insert(key)
 				bySection.Insert(heading + " " + key)
 			}

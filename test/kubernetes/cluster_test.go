@@ -13,9 +13,7 @@ import (
 // TestCluster has the last release create a cluster, upgrades Sluice, and then disrupts the brokers.
 func TestCluster(t *testing.T) {
 	useCluster(t)
-	run(t, `crane append --platform "linux/$(kubectl get nodes -o 'jsonpath={.items[0].status.nodeInfo.architecture}')" \
-			--base "$IMAGE:`+chartVersion(t)+`" --new_layer "$PREVIOUS/layer.tar" --new_tag "$IMAGE:previous"
-		helm install sluice "$PREVIOUS/chart" -n sluice --create-namespace --wait --set image.repository="$IMAGE" --set image.tag=previous`)
+	installPrevious(t)
 	startKafka(t)
 	for _, scene := range []struct {
 		name string
@@ -33,6 +31,13 @@ func TestCluster(t *testing.T) {
 			return // the next would begin with a disrupted cluster
 		}
 	}
+}
+
+func installPrevious(t *testing.T) {
+	t.Helper()
+	run(t, `crane append --platform "linux/$(kubectl get nodes -o 'jsonpath={.items[0].status.nodeInfo.architecture}')" \
+			--base "$IMAGE:`+chartVersion(t)+`" --new_layer "$PREVIOUS/layer.tar" --new_tag "$IMAGE:previous"
+		helm install sluice "$PREVIOUS/chart" -n sluice --create-namespace --wait --set image.repository="$IMAGE" --set image.tag=previous`)
 }
 
 // pods returns the UIDs of the pods of Kafka.

@@ -13,8 +13,9 @@ import (
 
 const (
 	kafkaVersion = "4.3.2"
-	// smallJava keeps several programs from starving each other on two cores.
-	smallJava = "java -Xmx128m -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -Dlog4j2.level=WARN -cp '/opt/kafka/libs/*' "
+	// smallJVM keeps several programs from starving each other on two cores.
+	smallJVM  = "-Xmx128m -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -Dlog4j2.level=WARN "
+	smallJava = "java " + smallJVM + "-cp '/opt/kafka/libs/*' "
 	bootstrap = " --bootstrap-server c-kafka-bootstrap:9092"
 )
 
@@ -43,7 +44,7 @@ spec:
     version: `+kafkaVersion+`
     listeners: [{name: plain, port: 9092, type: internal, tls: false}]
     # A throttled follower still fetches once in 11 seconds. With the default size it would catch up in a minute.
-    config: {default.replication.factor: 3, min.insync.replicas: 2, replica.fetch.max.bytes: 65536}
+    config: {default.replication.factor: 3, min.insync.replicas: 2, replica.fetch.max.bytes: 65536, offsets.topic.num.partitions: 3}
 `+pool("controller", 1, "[0]")+pool("broker", 3, "[100-102]")+"END")
 	awaitReady(t)
 	startPod(t, namespace, "tools", "", "exec sleep infinity")

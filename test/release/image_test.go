@@ -37,6 +37,7 @@ drwxr-xr-x 0/0 etc
 drwxr-xr-x 0/0 etc/ssl
 drwxr-xr-x 0/0 etc/ssl/certs
 -rw-r--r-- 0/0 etc/ssl/certs/ca-certificates.crt
+-rw-r--r-- 0/0 jmx_prometheus_javaagent.jar
 -rw-r--r-- 0/0 sbom.cdx.json
 -rwxr-xr-x 0/0 sluice
 `
@@ -116,7 +117,7 @@ func checkModules(t *testing.T, root string) {
 	if !json.Valid([]byte(sbom)) {
 		t.Error("the SBOM is not JSON")
 	}
-	wantContains(t, sbom, `"CycloneDX"`, info.GoVersion, fmt.Sprintf("%x", sha256.Sum256([]byte(read(t, root, "sluice")))))
+	wantContains(t, sbom, `"CycloneDX"`, "pkg:maven/io.prometheus.jmx/", info.GoVersion, fmt.Sprintf("%x", sha256.Sum256([]byte(read(t, root, "sluice")))))
 	info.Main.Version = "v" + version
 	for _, module := range append(info.Deps, &info.Main) {
 		wantContains(t, sbom, `"pkg:golang/`+module.Path+"@"+module.Version+`"`)

@@ -144,7 +144,7 @@ not have also belongs in installer-role.yaml.
     resources: [controllerrevisions]
     verbs: [list, watch, create, delete]
   {{- if $clusterWide }}
-  # The rack of a broker is a label of its Kubernetes node.
+  # The Kubernetes node of a broker has its rack, and its address for node ports.
   - apiGroups: [""]
     resources: [nodes]
     verbs: [get]

@@ -145,6 +145,9 @@ spec:
             - --cluster-network-policy=false
             {{- end }}
             - --allow-privileged-pods={{ .Values.clusters.allowPrivilegedPods }}
+            {{- if has "cluster" .Values.controllers }}
+            - --cluster-exporter-image={{ include "sluice.image" . }}
+            {{- end }}
             {{- with .Values.clusters.domain }}
             - --cluster-domain={{ . }}
             {{- end }}

@@ -3,6 +3,7 @@ package objects
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 
@@ -69,7 +70,7 @@ func (r Reader) Pools(ctx context.Context, k types.NamespacedName) ([]*apiv1.Kaf
 // be read: an object is missing only if a successful list does not have it.
 func (r Reader) Cluster(ctx context.Context, kafka *apiv1.Kafka) (*plan.State, error) {
 	k := client.ObjectKeyFromObject(kafka)
-	s := &plan.State{Kafka: kafka, Racks: map[string]string{}, RacksUnreadable: r.Namespaced}
+	s := &plan.State{Kafka: kafka, Racks: map[string]string{}, NodesUnreadable: r.Namespaced}
 	var err error
 	if s.Pools, err = r.Pools(ctx, k); err != nil {
 		return nil, err
@@ -94,7 +95,7 @@ func (r Reader) Cluster(ctx context.Context, kafka *apiv1.Kafka) (*plan.State, e
 	if err := r.readStrimzi(ctx, k, s); err != nil {
 		return nil, err
 	}
-	return s, r.readRacks(ctx, s)
+	return s, errors.Join(r.readRacks(ctx, s), r.readNodeAddresses(ctx, s), r.readMetricsRules(ctx, s), r.readListenerSecrets(ctx, s))
 }
 
 // readStrimzi reads what Strimzi has created for the cluster.
@@ -188,7 +189,7 @@ func byName[T any, P interface {
 // node without the label has an empty rack, or the container would wait forever.
 func (r Reader) readRacks(ctx context.Context, s *plan.State) error {
 	rackKey := brokerpod.RackKey(brokerpod.Input{Kafka: s.Kafka})
-	if rackKey == "" || s.RacksUnreadable {
+	if rackKey == "" || s.NodesUnreadable {
 		return nil
 	}
 	for _, pod := range s.Pods {

@@ -138,7 +138,7 @@ func missingField(desired, live any, path string) string {
 }
 
 // sharedLists are those in which an apply keeps the items of others.
-var sharedLists = []string{".metadata.ownerReferences", ".spec.ports"}
+var sharedLists = []string{".metadata.finalizers", ".metadata.ownerReferences", ".spec.ports"}
 
 func missingInList(desired []any, live any, path string) string {
 	l, ok := live.([]any)

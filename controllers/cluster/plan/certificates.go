@@ -18,13 +18,14 @@ import (
 
 // decideCertificates decides on the certificates of a cluster whose nodes need some.
 func (p *Plan) decideCertificates(s *State, now time.Time, domain string) {
-	if !brokerconfig.UsesCertificates(s.Kafka, max(p.encryption.stage, p.encryption.lowest, p.encryption.target)) {
+	if !brokerconfig.UsesCertificates(p.kafka, max(p.encryption.stage, p.encryption.lowest, p.encryption.target)) {
 		return
 	}
 	p.Certificates = clustercerts.Decide(clustercerts.Input{
-		Kafka: s.Kafka, Nodes: p.certifiedNodes(s), Domain: domain, Certificates: s.Certificates, Secrets: s.Secrets, IssuerCA: s.IssuerCA, Trust: s.Trust,
+		Kafka: p.kafka, Nodes: p.certifiedNodes(s), Domain: domain, Certificates: s.Certificates, Secrets: s.Secrets, IssuerCA: s.IssuerCA, Trust: s.Trust,
 		NoCertManager: s.NoCertManager, NodesReady: !slices.ContainsFunc(p.Nodes, func(m Node) bool { return !podIsReady(s.Pods[m.Pod]) }),
 		Mounted: s.mountedSecrets(), Now: now, CanStartPlain: s.hasNeverRun() && !kafkarules.NeedsCertificates(s.Kafka),
+		ExternalHosts: p.externalHosts(s, p.certifiedNodes(s)), ListenerCertificates: p.listenerCertificates(s),
 	})
 	for i := range p.Nodes {
 		m := &p.Nodes[i]

@@ -35,8 +35,8 @@ var tolerated = []string{
 //
 // missing are the roles that no pool has. They are faults, too, but expected in a new cluster whose pools are
 // applied after their Kafka.
-func validate(s *State) (faults, missing []string) {
-	kafka := s.Kafka.DeepCopy()
+func validate(s *State, kafka *apiv1.Kafka) (faults, missing []string) {
+	kafka = kafka.DeepCopy()
 	kafka.Status = apiv1.KafkaStatus{}
 	pools := make([]apiv1.KafkaNodePool, 0, len(s.Pools))
 	for _, p := range s.Pools {
@@ -59,9 +59,12 @@ func validate(s *State) (faults, missing []string) {
 	add("Kafka "+s.Kafka.Name, validation.Validate(kafka, nil, related, opts))
 	for _, p := range s.Pools {
 		add("KafkaNodePool "+p.Name, validation.Validate(p, nil, related, opts))
+		if _, err := brokerpod.ExternalServices(kafka, []brokerpod.Input{{Kafka: kafka, Pool: p}}); err != nil && len(faults) == 0 {
+			faults = append(faults, err.Error())
+		}
 	}
 	// A broker would be stopped, and its next pod would wait for its rack forever.
-	if s.RacksUnreadable && brokerpod.RackKey(brokerpod.Input{Kafka: kafka}) != "" {
+	if s.NodesUnreadable && brokerpod.RackKey(brokerpod.Input{Kafka: kafka}) != "" {
 		faults = append(faults, "Kafka "+kafka.Name+": spec.kafka.rack: a namespaced installation of Sluice cannot read the labels of "+
 			"Kubernetes nodes: remove the field, or install Sluice without watchNamespaces")
 	}

@@ -1,6 +1,7 @@
 package plan
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 
@@ -28,44 +29,58 @@ func (p *Plan) composeNodes(s *State, observation observed.Cluster, refused map[
 	files := make([]brokerconfig.File, len(p.Nodes))
 	for i := range p.Nodes {
 		m := &p.Nodes[i]
+		m.advertised, m.awaitsAddress = p.advertisedAddresses(s, m.Node, observation.At)
 		m.config = brokerconfig.Render(brokerconfig.Input{
-			Kafka: s.Kafka, Pool: m.pool, Node: m.Node, Controllers: controllers,
+			Kafka: p.kafka, Pool: m.pool, Node: m.Node, Controllers: controllers,
 			Version: p.versions.desired, Cordoned: p.Cordoned[m.ID], EmptiedDirs: emptied[m.ID], ListenerNames: listeners,
-			Encryption: p.encryption.stage,
+			Encryption: p.encryption.stage, Advertised: m.advertised,
 		})
+		m.awaitsAddress = cmp.Or(m.awaitsAddress, addressWait{reason: s.missingCertificate(m.Pod, brokerconfig.Endpoints(m.config.Options))})
 		files[i] = m.config
 	}
 	accepted := p.acceptedFiles(s, files, observation, refused)
 	p.pendingOptions = pendingOptions(files, accepted, refused)
+	rulesOf := p.metricsRules(s, opts.ExporterImage)
 	for i := range p.Nodes {
 		m := &p.Nodes[i]
 		m.input = brokerpod.Input{
-			Kafka: s.Kafka, Pool: m.pool, Node: m.Node, Version: p.versions.desired,
+			Kafka: p.kafka, Pool: m.pool, Node: m.Node, Version: p.versions.desired,
 			ClusterID: s.Kafka.Status.ClusterID, ConfigurationHash: accepted[i].Hash(),
 			AssignsUsers: opts.AssignsUsers, AllowPrivileged: opts.AllowPrivileged, Encryption: p.encryption.stage,
+			NeedsNodeAddress: brokerconfig.HasNodePlaceholder(m.config.Options[brokerconfig.AdvertisedListeners]),
+			MetricsRules:     rulesOf(m.Pod), ExporterImage: opts.ExporterImage,
 		}
-		if m.claims, m.Err = brokerpod.Claims(m.input); m.Err == nil {
-			m.Next.Pod, m.Err = brokerpod.Pod(m.input)
-		}
-		if m.Err == nil {
-			m.desired = brokerpod.Revision(m.Next.Pod)
-		}
-		m.returnedClaims = s.returnedClaims(m)
-		if len(p.Problems) > 0 || m.Err != nil || s.holdsDisks(m, observation) {
-			m.Next.Pod = nil
-			m.useParts(s, s.accepted(m.Pod))
-			continue
-		}
-		m.Next.Claims = m.claims
-		m.Next.ConfigMap = brokerpod.ConfigMap(m.input, accepted[i].Content(), p.versions.metadata, s.rackFor(m))
-		m.lacksCertificate = s.lacksCertificate(m, observation.At)
-		if s.usesNext(m) {
-			m.useNext()
-		} else if parts := s.accepted(m.Pod); parts.Pod != nil {
-			m.useParts(s, parts)
-		} else {
-			m.useNext()
-		}
+		p.chooseParts(s, m, accepted[i], observation)
+	}
+}
+
+// chooseParts renders the next parts of a node, and decides whether it gets them now.
+func (p *Plan) chooseParts(s *State, m *Node, file brokerconfig.File, observation observed.Cluster) {
+	if pod := s.Pods[m.Pod]; pod != nil {
+		m.mayAwaitCertificate = observation.At.Sub(pod.CreationTimestamp.Time) < certificateTime
+	}
+	m.Incomplete = m.awaitsAddress.reason != ""
+	if m.claims, m.Err = brokerpod.Claims(m.input); m.Err == nil {
+		m.Next.Pod, m.Err = brokerpod.Pod(m.input)
+	}
+	if m.Err == nil {
+		m.desired = brokerpod.Revision(m.Next.Pod)
+	}
+	m.returnedClaims = s.returnedClaims(m)
+	if len(p.Problems) > 0 || m.Err != nil || m.Incomplete || s.holdsDisks(m, observation) {
+		m.Next.Pod = nil
+		m.useParts(s, s.accepted(m.Pod))
+		return
+	}
+	m.Next.Claims = m.claims
+	m.Next.ConfigMap = brokerpod.ConfigMap(m.input, file.Content(), p.versions.metadata, s.rackFor(m))
+	m.lacksCertificate = s.lacksCertificate(m, observation.At)
+	if s.usesNext(m) {
+		m.useNext()
+	} else if parts := s.accepted(m.Pod); parts.Pod != nil {
+		m.useParts(s, parts)
+	} else {
+		m.useNext()
 	}
 }
 
@@ -160,7 +175,7 @@ func (s *State) WrittenRack(pod string) (string, bool) {
 // acceptedRack is the rack of a node's pod. If the invalid resources no longer name a label for it, or
 // the label cannot be read, that of the node's last pod is the best guess.
 func (s *State) acceptedRack(m *Node) *string {
-	if brokerpod.RackKey(m.input) != "" && !s.RacksUnreadable {
+	if brokerpod.RackKey(m.input) != "" && !s.NodesUnreadable {
 		return s.rackFor(m)
 	}
 	if rack, ok := s.WrittenRack(m.Pod); ok {

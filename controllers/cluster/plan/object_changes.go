@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/sluice-kafka/sluice/internal/cluster/brokerpod"
@@ -42,6 +43,8 @@ type Change struct {
 type Changes struct {
 	// Cluster are those of the services and the network policy. The budget changes after the pods.
 	Cluster, budget []Change
+	// External are those of the Services of external listeners, which do not depend on each other.
+	External []Change
 	// Certificates are those of issuers, certificates and trusted CAs.
 	Certificates []Change
 	// Kept mark the disks that outlive their removed nodes or volumes.
@@ -53,7 +56,7 @@ type Changes struct {
 
 // Any reports whether there are any changes.
 func (c Changes) Any() bool {
-	return len(c.Cluster)+len(c.Certificates)+len(c.budget)+len(c.Kept)+len(c.Nodes) > 0
+	return len(c.Cluster)+len(c.External)+len(c.Certificates)+len(c.budget)+len(c.Kept)+len(c.Nodes) > 0
 }
 
 // Changes compares the observed with the desired objects.
@@ -86,8 +89,14 @@ func (p *Plan) Changes(s *State) (Changes, error) {
 
 // clusterChanges are those of the objects that are not a node's.
 func (p *Plan) clusterChanges(s *State, out *Changes) error {
-	services, err := brokerpod.Services(s.Kafka, p.encryption.usesTemporaryPorts())
+	services, err := brokerpod.Services(p.kafka, p.encryption.usesTemporaryPorts())
 	if err != nil {
+		return err
+	}
+	for _, annotation := range p.optedIn {
+		metav1.SetMetaDataAnnotation(&services[0].ObjectMeta, annotation, "true")
+	}
+	if out.External, err = p.externalServiceChanges(s); err != nil {
 		return err
 	}
 	for _, desired := range services {
@@ -111,7 +120,7 @@ func (p *Plan) policyChanges(s *State, changes *[]Change) error {
 		}
 		return nil
 	}
-	policy, err := brokerpod.NetworkPolicy(s.Kafka, p.operatorNamespace, p.encryption.usesTemporaryPorts())
+	policy, err := brokerpod.NetworkPolicy(p.kafka, p.operatorNamespace, p.encryption.usesTemporaryPorts())
 	if err != nil {
 		return err
 	}
@@ -135,8 +144,8 @@ func (n *Node) changes(s *State) ([]Change, error) {
 		return nil, nil
 	}
 	changes := n.claimChanges(s)
-	if n.configMap != nil {
-		if err := appendApply(&changes, n.configMap, live(s.ConfigMaps, n.configMap.Name)); err != nil {
+	if cm, _ := n.withNodeAddress(s); cm != nil {
+		if err := appendApply(&changes, cm, live(s.ConfigMaps, cm.Name)); err != nil {
 			return nil, err
 		}
 	}

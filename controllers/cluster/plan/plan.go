@@ -21,6 +21,15 @@ import (
 
 // Plan is the decision what a cluster needs.
 type Plan struct {
+	// kafka is the resource without the settings that still need an opt-in. optedIn are the annotations of the others.
+	kafka   *apiv1.Kafka
+	optedIn []string
+	// bootstrap has the addresses of each listener by name, and addressWaits says who lacks one.
+	bootstrap      map[string][]apiv1.ListenerAddress
+	addressWaits   []string
+	addressOverdue bool
+	// ignored are warnings about settings that are not in effect.
+	ignored    []Warning
 	layout     layout
 	versions   versions
 	encryption encryption
@@ -88,6 +97,11 @@ type Node struct {
 	lacksCertificate bool
 	// awaitsIssuer is why a new node gets no pod yet.
 	awaitsIssuer issuerWait
+	// advertised are its addresses by the port of the listener, and awaitsAddress is why it has no next pod.
+	advertised    map[int64]apiv1.ListenerAddress
+	awaitsAddress addressWait
+	// mayAwaitCertificate reports that its pod is younger than certificateTime.
+	mayAwaitCertificate bool
 	// losesMetadata reports that the cluster's metadata is lost with the node's pod.
 	losesMetadata bool
 }
@@ -109,6 +123,8 @@ type Options struct {
 	Domain string
 	// NoNetworkPolicy leaves it to the user to restrict who connects to the nodes.
 	NoNetworkPolicy bool
+	// ExporterImage has the metrics exporter; empty if there is none.
+	ExporterImage string
 }
 
 // Evidence is what earlier plans of a cluster have found out. It may be lost: then it is gathered again.
@@ -133,6 +149,7 @@ func (p *Plan) UpdateEvidence(e *Evidence) {
 func Decide(s *State, observation observed.Cluster, evidence Evidence, opts Options) *Plan {
 	p := &Plan{versions: decideVersions(s.Kafka, observation.Features), commitments: map[string]commitment{}, operatorNamespace: opts.OperatorNamespace}
 	p.noNetworkPolicy = opts.NoNetworkPolicy
+	p.decideOptIns(s)
 	skip := s.Kafka.Annotations[apiv1.AnnotationSkipScaleDownCheck] == "true"
 	in := scaledown.Input{
 		Pods: s.guardedPods(), Observed: observation, VersionCordons: p.versions.cordons(), Skip: skip, Memory: evidence.guard,
@@ -148,7 +165,7 @@ func Decide(s *State, observation observed.Cluster, evidence Evidence, opts Opti
 	in.Removing, in.LosingRole = p.layout.goingBrokers(s)
 	p.ScaleDown = scaledown.Decide(in)
 	p.HeldMessage = heldMessageFor(s.Kafka, p.ScaleDown, opts.NobodyMoves)
-	faults, missing := validate(s)
+	faults, missing := validate(s, p.kafka)
 	p.Problems = slices.Concat(faults, missing)
 	if s.IsContested() {
 		p.Problems = append(p.Problems, "Strimzi overwrites the objects of this cluster")
@@ -167,7 +184,9 @@ func Decide(s *State, observation observed.Cluster, evidence Evidence, opts Opti
 		p.Problems = append(p.Problems, p.encryption.refusal)
 	}
 	p.composeNodes(s, observation, evidence.RefusedOptions, opts)
+	p.decideListeners(s, observation.At)
 	p.decideCertificates(s, observation.At, opts.Domain)
+	p.awaitBootstrapCertificates()
 	return p
 }
 
@@ -264,7 +283,8 @@ func (p *Plan) NeedsWrites(s *State) bool {
 		len(p.UncommittedPools(s)) > 0 || p.NeedsRestart(s)
 }
 
-// AwaitsKafka reports whether the plan waits for a change in Kafka.
+// AwaitsKafka reports whether the plan waits for a change in Kafka, or for an address.
 func (p *Plan) AwaitsKafka() bool {
-	return len(p.ScaleDown.Cordon) > 0 || len(p.layout.leaving) > 0 || len(p.layout.waiting) > 0 || len(p.Removed) > 0
+	return len(p.ScaleDown.Cordon) > 0 || len(p.layout.leaving) > 0 || len(p.layout.waiting) > 0 || len(p.Removed) > 0 ||
+		len(p.addressWaits) > 0 && !p.addressOverdue
 }

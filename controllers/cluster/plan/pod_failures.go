@@ -19,6 +19,8 @@ import (
 func notReadyReason(m Node, pod *corev1.Pod) string {
 	var reason string
 	switch {
+	case pod == nil && m.awaitsAddress.reason != "":
+		reason = "it waits for " + m.awaitsAddress.reason
 	case pod == nil:
 		reason = m.awaitsIssuer.String()
 	case pod.DeletionTimestamp != nil:
@@ -89,7 +91,9 @@ func containerFailure(m Node, pod *corev1.Pod, c corev1.ContainerStatus) string 
 	switch waiting := c.State.Waiting; {
 	case waiting != nil && slices.Contains([]string{"ImagePullBackOff", "ErrImagePull", "InvalidImageName", "ErrImageNeverPull"}, waiting.Reason):
 		return fmt.Sprintf("cannot pull image %s: %s", c.Image, truncate(waiting.Message))
-	case awaitsRack(c):
+	case awaitsKey(c, brokerpod.KeyAdvertised):
+		return "it waits for Sluice to write its address"
+	case awaitsKey(c, brokerpod.KeyRack):
 		return "it waits for Sluice to write its rack"
 	case ended != nil && ended.ExitCode != 0:
 		return terminationReason(m, pod, ended)
@@ -99,10 +103,10 @@ func containerFailure(m Node, pod *corev1.Pod, c corev1.ContainerStatus) string 
 	return ""
 }
 
-// awaitsRack reports whether the kubelet came before Sluice, which learns a pod's rack only when it is scheduled.
+// awaitsKey reports whether the kubelet came before Sluice, which learns a pod's rack and address only when it is scheduled.
 // The kubelet tries again by itself (makeEnvironmentVariables in its sources).
-func awaitsRack(c corev1.ContainerStatus) bool {
-	return c.State.Waiting != nil && strings.HasPrefix(c.State.Waiting.Message, "couldn't find key "+brokerpod.KeyRack+" in ConfigMap")
+func awaitsKey(c corev1.ContainerStatus, key string) bool {
+	return c.State.Waiting != nil && strings.HasPrefix(c.State.Waiting.Message, "couldn't find key "+key+" in ConfigMap")
 }
 
 // terminationReason says why a container ended. Its message is the end of its log, in which the message of

@@ -11,6 +11,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
+	"github.com/sluice-kafka/sluice/internal/cluster/brokerpod"
 	"github.com/sluice-kafka/sluice/internal/cluster/rolling"
 	"github.com/sluice-kafka/sluice/internal/conditions"
 	"github.com/sluice-kafka/sluice/internal/kafka/observed"
@@ -40,6 +41,9 @@ func (p *Plan) mainCondition(s *State, observation observed.Cluster, failed erro
 	if unready := p.unreadyPods(s); len(unready) > 0 {
 		return conditions.Unready(ReasonPodsNotReady, "these pods are not ready: "+strings.Join(unready, ", ")), p.hasStuckNode(s, observation.At)
 	}
+	if len(p.addressWaits) > 0 {
+		return conditions.Unready(ReasonAddressPending, words.List(p.addressWaits, words.Few)), p.addressOverdue
+	}
 	if outstanding := p.outstanding(s, observation); len(outstanding) > 0 {
 		return conditions.Unready(apiv1.ReasonRollingUpdate, strings.Join(outstanding, "; ")), false
 	}
@@ -53,6 +57,8 @@ func (p *Plan) hasStuckNode(s *State, now time.Time) bool {
 		switch state := podState(pod); {
 		case m.Err != nil:
 			return true
+		case state == rolling.Missing && m.awaitsAddress.reason != "":
+			return m.awaitsAddress.overdue
 		case state == rolling.Missing:
 			return m.awaitsIssuer != notIssued && (m.DesiredPod == nil || m.Incomplete)
 		case state == rolling.Terminating:
@@ -119,7 +125,8 @@ func isStarting(pod *corev1.Pod, now time.Time) bool {
 	for _, c := range containersOf(pod) {
 		if c.State.Waiting != nil {
 			running = false
-			if !slices.Contains([]string{"", "ContainerCreating", "PodInitializing", "CrashLoopBackOff"}, c.State.Waiting.Reason) && !awaitsRack(c) {
+			if !slices.Contains([]string{"", "ContainerCreating", "PodInitializing", "CrashLoopBackOff"}, c.State.Waiting.Reason) && !awaitsKey(c, brokerpod.KeyRack) &&
+				!awaitsKey(c, brokerpod.KeyAdvertised) {
 				return false
 			}
 		}

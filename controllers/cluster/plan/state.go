@@ -64,8 +64,14 @@ type State struct {
 	HasEntityOperator bool
 	// Racks of Kubernetes nodes, by name. Only those that are needed were read.
 	Racks map[string]string
-	// RacksUnreadable reports that the operator may not read Kubernetes nodes.
-	RacksUnreadable bool
+	// NodeAddresses are those of the Kubernetes nodes that brokers advertise, by name.
+	NodeAddresses map[string][]corev1.NodeAddress
+	// MetricsRules is the user's ConfigMap that metricsConfig names; nil if there is none.
+	MetricsRules *corev1.ConfigMap
+	// ListenerSecrets are the user's Secrets that brokerCertChainAndKey names, by name.
+	ListenerSecrets map[string]*corev1.Secret
+	// NodesUnreadable reports that the operator may not read Kubernetes nodes.
+	NodesUnreadable bool
 }
 
 // Pool returns a pool by name; nil if there is none.

@@ -6,10 +6,9 @@ import (
 	"strings"
 
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
-	"github.com/sluice-kafka/sluice/internal/cluster/brokerconfig"
-	"github.com/sluice-kafka/sluice/internal/cluster/brokerpod"
 	"github.com/sluice-kafka/sluice/internal/conditions"
 	"github.com/sluice-kafka/sluice/internal/kafka/observed"
+	"github.com/sluice-kafka/sluice/internal/words"
 )
 
 // FillStatus sets the status of the Kafka except for its conditions. Fields that were not observed stay as they
@@ -33,18 +32,7 @@ func (p *Plan) FillStatus(s *State, observation observed.Cluster, status *apiv1.
 			status.KafkaNodePools = append(status.KafkaNodePools, apiv1.UsedNodePool{Name: n.pool.Name})
 		}
 	}
-	status.Listeners = nil
-	host := brokerpod.BootstrapServiceName(s.Kafka.Name) + "." + s.Kafka.Namespace + ".svc"
-	for _, l := range brokerconfig.Listeners(s.Kafka) {
-		listener := apiv1.ListenerStatus{
-			Name: l.Name, BootstrapServers: fmt.Sprintf("%s:%d", host, l.Port),
-			Addresses: []apiv1.ListenerAddress{{Host: host, Port: l.Port}},
-		}
-		if l.TLS && p.Certificates.ClientsTrust != "" {
-			listener.Certificates = []string{p.Certificates.ClientsTrust}
-		}
-		status.Listeners = append(status.Listeners, listener)
-	}
+	status.Listeners = p.listenerStatuses()
 }
 
 // FillPoolStatus sets the status of a pool except for its conditions.
@@ -101,6 +89,10 @@ const (
 	ReasonControllersCannotChange     = "ControllersCannotChange"
 	ReasonMetadataMissing             = "MetadataMissing"
 	ReasonMetadataEphemeral           = "MetadataEphemeral"
+	ReasonOptInRequired               = "OptInRequired"
+	ReasonListenerNotOpened           = "ListenerNotOpened"
+	ReasonAddressPending              = "AddressPending"
+	ReasonMetricsConfigIgnored        = "MetricsConfigIgnored"
 )
 
 // Conditions are Ready, one warning for each reason, and those of a fault. found are the warnings of the
@@ -131,9 +123,13 @@ func Condition(kind, reason, message string) apiv1.Condition {
 	return conditions.True(kind, reason, message)
 }
 
+func (p *Plan) warn(reason, format string, args ...any) {
+	p.ignored = append(p.ignored, Warning{reason, fmt.Sprintf(format, args...)})
+}
+
 // warnings are those of the plan itself.
 func (p *Plan) warnings(s *State, observation observed.Cluster) []Warning {
-	var warnings []Warning
+	warnings := slices.Clone(p.ignored)
 	add := func(reason, message string) {
 		if message != "" {
 			warnings = append(warnings, Warning{reason, message})
@@ -161,6 +157,7 @@ func (p *Plan) warnings(s *State, observation observed.Cluster) []Warning {
 	add(ReasonRevisionUnreadable, s.unreadableRevisions())
 	add(ReasonStrimziPodsRemain, s.remainingPods())
 	add(ReasonStrimziEntityOperatorRuns, s.RemainingEntityOperator())
+	add(ReasonAddressPending, words.List(p.addressWaits, words.Few))
 	add(ReasonNewNodesWait, p.newNodesWait(observation))
 	return warnings
 }

@@ -50,6 +50,9 @@ func (in Input) userListener(l apiv1.KafkaListener) (listener, map[string]string
 		if issuer, _ := IssuerOf(in.Kafka); issuer != nil {
 			certificate = FileListeners
 		}
+		if ConfigurationOf(l).Certificate != nil {
+			certificate = FileOfListener(l)
+		}
 		if authentication == AuthenticationTLS {
 			clients = "required"
 		}

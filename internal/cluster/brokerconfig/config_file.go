@@ -30,6 +30,8 @@ type Input struct {
 	// ListenerNames are the names in Kafka of the listeners that the cluster's brokers have,
 	// by port; nil for a new cluster.
 	ListenerNames map[int64]string
+	// Advertised are the addresses of the node by the port of their listener. The default is the DNS name of its pod.
+	Advertised map[int64]apiv1.ListenerAddress
 	// EmptiedDirs are log directories of the node that get no new replicas, because theirs are
 	// being moved to the others.
 	EmptiedDirs []string

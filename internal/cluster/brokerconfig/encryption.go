@@ -1,6 +1,7 @@
 package brokerconfig
 
 import (
+	"fmt"
 	"slices"
 
 	corev1 "k8s.io/api/core/v1"
@@ -75,3 +76,6 @@ const (
 	// EngineFactory is the class that reads these files again when they change.
 	EngineFactory = "ReloadingSslEngineFactory"
 )
+
+// FileOfListener has the key and the certificate of a listener with brokerCertChainAndKey.
+func FileOfListener(l apiv1.KafkaListener) string { return fmt.Sprintf("listener-%d.pem", l.Port) }

@@ -15,16 +15,31 @@ import (
 const replicationListener = "REPLICATION-9091"
 
 // Listeners returns the user's listeners that brokers open, in the order of their declaration.
-// Listeners with an authentication that they do not support, and external ones, are left out: without
-// it they would admit clients that they should keep out.
 func Listeners(k *apiv1.Kafka) []apiv1.KafkaListener {
 	var open []apiv1.KafkaListener
 	for _, l := range k.Spec.Kafka.Listeners {
-		if l.Type == apiv1.ListenerInternal && canAuthenticate(l) {
+		if WhyClosed(l) == "" {
 			open = append(open, l)
 		}
 	}
 	return open
+}
+
+// WhyClosed says why brokers do not open a listener, and what to do; empty if they open it. Without its
+// authentication, a listener would admit clients that it should keep out.
+func WhyClosed(l apiv1.KafkaListener) string {
+	switch {
+	case l.Type != apiv1.ListenerInternal && !IsExternal(l):
+		return "Sluice does not support its type: use internal, nodeport or loadbalancer"
+	case !canAuthenticate(l):
+		return "Sluice does not support its authentication: use scram-sha-512, or tls together with tls: true"
+	}
+	return ""
+}
+
+// IsExternal reports whether a listener has Services for clients outside Kubernetes.
+func IsExternal(l apiv1.KafkaListener) bool {
+	return l.Type == apiv1.ListenerNodePort || l.Type == apiv1.ListenerLoadBalancer
 }
 
 // listenerName is the name in Kafka of a user's listener, unless a broker has another one for
@@ -105,8 +120,8 @@ func listeners(in Input) map[string]string {
 	}
 	maps.Copy(options, map[string]string{
 		"listeners": joined(own, func(l listener) string { return fmt.Sprintf("%s://0.0.0.0:%d", l.name, l.port) }),
-		"advertised.listeners": joined(own, func(l listener) string {
-			return fmt.Sprintf("%s://%s:%d", l.name, in.host(in.Node), l.port)
+		AdvertisedListeners: joined(own, func(l listener) string {
+			return l.name + "://" + HostPort(cmp.Or(in.Advertised[l.port], apiv1.ListenerAddress{Host: in.host(in.Node), Port: l.port}))
 		}),
 		"listener.security.protocol.map": joined(known, func(l listener) string { return l.name + ":" + l.protocol }),
 		"controller.listener.names":      joined(controllers, func(l listener) string { return l.name }),

@@ -2,6 +2,8 @@ package brokerpod
 
 import (
 	_ "embed"
+	"fmt"
+	"strings"
 
 	corev1 "k8s.io/api/core/v1"
 
@@ -15,6 +17,16 @@ func NodeCertificate(pod string) string { return pod + "-tls" }
 // ListenerCertificate is the name of the Secret with the certificate that a broker shows to clients, if
 // the user's own issuer signs it.
 func ListenerCertificate(pod string) string { return pod + "-listeners-tls" }
+
+// CopiedCertificate is the name of the Secret with a listener's brokerCertChainAndKey, in the form that Kafka reads.
+func CopiedCertificate(cluster string, port int64) string {
+	return fmt.Sprintf("%s-listener-%d-copy", cluster, port)
+}
+
+// IsCopiedCertificate reports whether a Secret has such a name.
+func IsCopiedCertificate(cluster, name string) bool {
+	return strings.HasPrefix(name, cluster+"-listener-") && strings.HasSuffix(name, "-copy")
+}
 
 // OperatorCertificate is the name of the Secret with the certificate with which the operator connects to
 // the nodes of a cluster.
@@ -68,6 +80,11 @@ func certificates(in Input) corev1.Volume {
 	}
 	if issuer, _ := brokerconfig.IssuerOf(in.Kafka); issuer != nil && in.Node.Broker {
 		sources = append(sources, secret(ListenerCertificate(in.Node.Pod), brokerconfig.FileListeners))
+	}
+	for _, l := range brokerconfig.Listeners(in.Kafka) {
+		if in.Node.Broker && brokerconfig.ConfigurationOf(l).Certificate != nil {
+			sources = append(sources, secret(CopiedCertificate(in.Kafka.Name, l.Port), brokerconfig.FileOfListener(l)))
+		}
 	}
 	return corev1.Volume{Name: volumeTLS, VolumeSource: corev1.VolumeSource{Projected: &corev1.ProjectedVolumeSource{Sources: sources}}}
 }

@@ -19,6 +19,11 @@ const (
 	// KeyRack holds a broker's rack, if the Kafka has spec.kafka.rack. The kubelet does not
 	// start the container before it exists.
 	KeyRack = "rack"
+	// KeyAdvertised holds the advertised listeners of a broker that needs the address of its Kubernetes node. The
+	// container waits for it, too.
+	KeyAdvertised = "advertised.listeners"
+	// KeyMetricsRules holds a copy of the rules for the metrics exporter.
+	KeyMetricsRules = "metrics.yaml"
 	// keyLogging holds the configuration of Kafka's logs.
 	keyLogging = "log4j2.properties"
 )
@@ -34,6 +39,9 @@ func ConfigMap(in Input, file, metadataVersion string, rack *string) *corev1.Con
 		KeyServerConfig:    file,
 		KeyMetadataVersion: metadataVersion + "\n",
 		keyLogging:         logging,
+	}
+	if in.MetricsRules != "" {
+		data[KeyMetricsRules] = in.MetricsRules
 	}
 	if rack != nil {
 		data[KeyRack] = *rack

@@ -16,8 +16,9 @@ import (
 
 // Environment of the container.
 const (
-	envClusterID = "KAFKA_CLUSTER_ID"
-	envRack      = "KAFKA_RACK"
+	envClusterID  = "KAFKA_CLUSTER_ID"
+	envRack       = "KAFKA_RACK"
+	envAdvertised = "KAFKA_NODE_LISTENERS"
 )
 
 // configDir is where the node's ConfigMap is mounted.
@@ -42,12 +43,16 @@ java -XX:+UseSerialGC -XX:TieredStopAtLevel=1 ` + loggingOption + ` -cp ` + libs
 exec java "$@" -cp ` + libs + ` kafka.Kafka "$file" ${` + envRack + `:+--override "broker.rack=$` + envRack + `"}
 `
 
-// startScript has the class brokerconfig.EngineFactory on the class path if the node's options name it.
+// startScript adds to the script only what a node needs, so that other nodes are not restarted for it.
 func startScript(in Input) string {
-	if !usesCertificates(in) {
-		return script
+	own := script
+	if usesCertificates(in) { // the class brokerconfig.EngineFactory is there
+		own = strings.ReplaceAll(own, libs, libs+":"+brokerconfig.TLSDir)
 	}
-	return strings.ReplaceAll(script, libs, libs+":"+brokerconfig.TLSDir)
+	if in.NeedsNodeAddress {
+		own = strings.TrimSuffix(own, "\n") + ` --override "` + brokerconfig.AdvertisedListeners + `=$` + envAdvertised + "\"\n"
+	}
+	return own
 }
 
 func container(in Input, f *faults) corev1.Container {
@@ -101,17 +106,22 @@ func literal(options []string) []string {
 func environment(in Input) []corev1.EnvVar {
 	env := []corev1.EnvVar{{Name: envClusterID, Value: in.ClusterID}}
 	if RackKey(in) != "" {
-		env = append(env, corev1.EnvVar{Name: envRack, ValueFrom: &corev1.EnvVarSource{
-			ConfigMapKeyRef: &corev1.ConfigMapKeySelector{
-				LocalObjectReference: corev1.LocalObjectReference{Name: in.Node.Pod},
-				Key:                  KeyRack,
-			},
-		}})
+		env = append(env, fromConfigMap(in, envRack, KeyRack))
+	}
+	if in.NeedsNodeAddress {
+		env = append(env, fromConfigMap(in, envAdvertised, KeyAdvertised))
 	}
 	if in.Encryption != brokerconfig.Plain {
 		env = append(env, corev1.EnvVar{Name: brokerconfig.EnvEncryption, Value: in.Encryption.String()})
 	}
 	return env
+}
+
+// fromConfigMap returns a variable without whose key the kubelet does not start the container.
+func fromConfigMap(in Input, name, key string) corev1.EnvVar {
+	return corev1.EnvVar{Name: name, ValueFrom: &corev1.EnvVarSource{
+		ConfigMapKeyRef: &corev1.ConfigMapKeySelector{LocalObjectReference: corev1.LocalObjectReference{Name: in.Node.Pod}, Key: key},
+	}}
 }
 
 // withEnvironment adds the variables of a template, which cannot replace the cluster ID, the rack and

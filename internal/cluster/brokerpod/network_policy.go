@@ -29,7 +29,7 @@ func NetworkPolicyName(cluster string) string { return cluster + "-network-polic
 
 // NetworkPolicy returns a policy that admits only the cluster's own pods and those of the operator,
 // which runs in the given namespace, to the ports between nodes: these may have no authentication. A
-// listener with networkPolicyPeers admits only these peers and the operator. Other listeners are
+// listener with networkPolicyPeers admits only these peers and the operator. Other listeners and the metrics are
 // open to everybody, and all other ports are closed. temporaryPorts are used while the cluster is
 // being encrypted. An error is ErrInvalid.
 func NetworkPolicy(kafka *apiv1.Kafka, operatorNamespace string, temporaryPorts bool) (*networkingv1.NetworkPolicy, error) {
@@ -67,6 +67,9 @@ func networkPolicy(kafka *apiv1.Kafka, operatorNamespace string, between []int32
 		}
 		// The operator uses a listener to manage topics.
 		rules = append(rules, networkingv1.NetworkPolicyIngressRule{Ports: tcp(int32(l.Port)), From: append(*peers, operator)})
+	}
+	if MetricsOf(kafka).Type == JMXExporter {
+		open = append(open, metricsPort)
 	}
 	if len(open) > 0 { // a rule without ports would open them all
 		rules = append(rules, networkingv1.NetworkPolicyIngressRule{Ports: tcp(open...)})

@@ -37,6 +37,9 @@ func Pod(in Input) (*corev1.Pod, error) {
 	if in.Node.Controller {
 		pod.Spec.InitContainers = []corev1.Container{awaiting(pod.Spec.Containers[0], mounts(in))}
 	}
+	if in.MetricsRules != "" {
+		pod.Spec.InitContainers = append(pod.Spec.InitContainers, copyingExporter(pod.Spec.Containers[0], in.ExporterImage))
+	}
 	if !in.Node.Broker {
 		outlastBrokers(&pod.Spec)
 	}
@@ -78,11 +81,14 @@ func assemble(in Input, f *faults) *corev1.Pod {
 	}
 	labels, annotations := applyTemplate(in, &pod.Spec, f)
 	delete(annotations, apiv1.AnnotationStart) // it applies to one pod only
-	pod.Labels = merge(labels, nodeLabels(in), roleLabels(in))
+	pod.Labels = merge(labels, nodeLabels(in), roleLabels(in), listenerLabels(in))
 	pod.Annotations = merge(annotations, map[string]string{
 		apiv1.AnnotationConfigurationHash: in.ConfigurationHash,
 		apiv1.AnnotationKafkaVersion:      in.Version,
 	})
+	if in.MetricsRules != "" {
+		addExporter(pod, in.MetricsRules)
+	}
 	return pod
 }
 
@@ -133,4 +139,8 @@ type Input struct {
 	AllowPrivileged bool
 	// Encryption of the connections between the nodes.
 	Encryption brokerconfig.Encryption
+	// NeedsNodeAddress reports that the node's file has a brokerconfig.NodePlaceholder.
+	NeedsNodeAddress bool
+	// MetricsRules are those of the exporter, which is in ExporterImage; empty for a node without metrics.
+	MetricsRules, ExporterImage string
 }

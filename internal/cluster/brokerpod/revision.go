@@ -64,6 +64,8 @@ func Change(was, is *corev1.Pod, option string) string {
 		return step
 	case option != "" && was.Annotations[apiv1.AnnotationConfigurationHash] != is.Annotations[apiv1.AnnotationConfigurationHash]:
 		return option
+	case was.Annotations[apiv1.AnnotationMetricsRulesHash] != is.Annotations[apiv1.AnnotationMetricsRulesHash]:
+		return "spec.kafka.metricsConfig or its rules changed"
 	case !equality.Semantic.DeepDerivative(now.Resources, before.Resources):
 		return "spec.resources" + pool + " changed"
 	case !slices.Equal(now.Args, before.Args):

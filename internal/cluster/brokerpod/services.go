@@ -72,7 +72,9 @@ func service(kafka *apiv1.Kafka, f *faults, name, part string, t *apiv1.Internal
 		},
 	}
 	for _, l := range brokerconfig.Listeners(kafka) {
-		s.Spec.Ports = append(s.Spec.Ports, servicePort(portName(l), int(l.Port)))
+		if !brokerconfig.IsExternal(l) {
+			s.Spec.Ports = append(s.Spec.Ports, servicePort(portName(l), int(l.Port)))
+		}
 	}
 	if t == nil {
 		return s

@@ -20,6 +20,8 @@ func CheckKafka(kafka *apiv1.Kafka) []Fault {
 	f := &faults{}
 	checkNode(specimen(kafka, pool), f)
 	services(kafka, f)
+	checkListeners(specimen(kafka, pool), f)
+	externalServices(kafka, []Input{specimen(kafka, pool)}, f)
 	disruptionBudget(kafka, 0, f)
 	networkPolicy(kafka, "", nil, f)
 	return f.only(apiv1.KindKafka)

@@ -35,6 +35,8 @@ type Input struct {
 	Trust *corev1.ConfigMap
 	// NoCertManager reports that cert-manager is not installed.
 	NoCertManager bool
+	// ListenerCertificates are those that the user provides.
+	ListenerCertificates []ListenerCertificate
 	// CanStartPlain reports that the cluster has never run, and that its Kafka asks for nothing that needs certificates.
 	CanStartPlain bool
 	// NodesReady reports that all pods are ready, so that their kubelets update their volumes.
@@ -71,6 +73,8 @@ type Decision struct {
 	// CoversExternalHosts says by node ID whether the certificate in the node's Secret has all its ExternalHosts, if it
 	// has any. It is nil if Secrets cannot be read.
 	CoversExternalHosts map[int32]bool
+	// ListenerChains replace ClientsTrust for the listeners, by name, whose certificates the user provides.
+	ListenerChains map[string]string
 	// Warnings say what is wrong, and until when the cluster can go on.
 	Warnings []Warning
 	// FirstExpiry is when the first of the certificates expires; zero if none was issued.
@@ -130,6 +134,7 @@ func Decide(in Input) Decision {
 	d.Owned, d.Unused, d.Unverified = c.ownedSecrets(), c.unused(), c.unverified(trusted)
 	d.CoversExternalHosts = c.coversExternalHosts()
 	d.Warnings = c.warnings(d.Unverified, nodes, clients)
+	c.copyListenerCertificates(&d)
 	if !c.next.IsZero() {
 		d.RequeueAfter = max(c.next.Sub(in.Now), time.Second)
 	}

@@ -1,11 +1,13 @@
 package clustercerts
 
 import (
+	"cmp"
 	"net"
 	"slices"
 	"strings"
 
 	certmanagerv1 "github.com/cert-manager/cert-manager/pkg/apis/certmanager/v1"
+	corev1 "k8s.io/api/core/v1"
 
 	"github.com/sluice-kafka/sluice/internal/cluster/brokerpod"
 	"github.com/sluice-kafka/sluice/internal/cluster/nodepool"
@@ -15,15 +17,26 @@ import (
 func (c *cluster) externalHosts(n nodepool.Node) []string {
 	var hosts []string
 	for _, host := range c.ExternalHosts[n.ID] {
-		if ip := net.ParseIP(strings.Trim(host, "[]")); ip != nil {
-			host = ip.String()
-		}
 		if host != "" {
-			hosts = append(hosts, strings.ToLower(strings.TrimSuffix(host, ".")))
+			hosts = append(hosts, canonicalHost(host))
 		}
 	}
 	slices.Sort(hosts)
 	return slices.Compact(hosts)
+}
+
+func canonicalHost(host string) string {
+	if ip := net.ParseIP(strings.Trim(host, "[]")); ip != nil {
+		return ip.String()
+	}
+	return strings.ToLower(strings.TrimSuffix(host, "."))
+}
+
+// Covers reports whether a node's Secret, which may be nil, has a certificate that was issued for a host.
+func Covers(s *corev1.Secret, host string) bool {
+	combined := cmp.Or(s, &corev1.Secret{}).Data[certmanagerv1.CertificateOutputFormatCombinedPEMKey]
+	found := readIssued(combined, combined)
+	return found != nil && found.hasHost(canonicalHost(host))
 }
 
 // addHosts adds DNS names and IP addresses to a Certificate.

@@ -104,6 +104,8 @@ func (o *Operator) addClusterFlags(fs *pflag.FlagSet) {
 		"if cert-manager is installed, encrypt the clusters that Sluice runs; this needs permission to read and write Secrets in their namespaces")
 	fs.StringVar(&c.Domain, "cluster-domain", c.Domain,
 		"DNS domain of the Kubernetes cluster, used in node certificates; if empty, it is taken from the DNS search list of the operator's pod")
+	fs.StringVar(&c.ExporterImage, "cluster-exporter-image", c.ExporterImage,
+		"image of Sluice from which Kafka pods copy the metrics exporter; if empty, clusters export no metrics")
 	fs.BoolVar(&c.NetworkPolicy, "cluster-network-policy", c.NetworkPolicy,
 		"give each cluster that Sluice runs a NetworkPolicy; without one, every pod can reach the ports that the Kafka nodes use to talk to each other, and networkPolicyPeers have no effect")
 	fs.BoolVar(&c.AllowPrivilegedPods, "allow-privileged-pods", c.AllowPrivilegedPods,

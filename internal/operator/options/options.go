@@ -161,6 +161,8 @@ type Clusters struct {
 	AllowPrivilegedPods bool
 	// Domain is the DNS domain of the Kubernetes cluster; see Operator.ClusterDomain.
 	Domain string
+	// ExporterImage is Sluice's own image, from which Kafka's pods copy the metrics exporter.
+	ExporterImage string
 	// NetworkPolicy gives each cluster one.
 	NetworkPolicy bool
 }

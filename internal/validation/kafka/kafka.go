@@ -18,9 +18,10 @@ import (
 
 // input is what the rules for a Kafka read.
 type input struct {
-	kafka   *apiv1.Kafka
-	related rule.Related
-	opts    rule.Options
+	// old is nil on creation.
+	kafka, old *apiv1.Kafka
+	related    rule.Related
+	opts       rule.Options
 	// versions of Kafka that read the options, and those of the options that they get.
 	versions  kafkaoption.Versions
 	options   []userOption
@@ -50,6 +51,7 @@ var rules = []rule.Rule[input]{
 	listenerTypeUnknown,
 	listenerOption,
 	listenerIncomplete,
+	listenerClosed,
 	listenerTLS,
 	listenerAuthentication,
 	listenerAnonymous,
@@ -100,6 +102,7 @@ func Validate(kafka, old *apiv1.Kafka, related rule.Related, opts rule.Options) 
 	settled := rule.Settled(old) || related.SameSource
 	return rule.Changes(kafka, old, old != nil, func(kafka, old *apiv1.Kafka) []rule.Finding {
 		in := newInput(kafka, related, opts)
+		in.old = old
 		found := append(rule.Run(rules, in), checkComponents(in)...)
 		found = append(found, checkNodeTemplate(in)...)
 		found = append(found, volumes.CheckKafka(kafka, old, related)...)

@@ -17,8 +17,8 @@ import (
 // Types of listeners that share options.
 var (
 	withHosts       = []string{listenerIngress, listenerRoute, listenerTLSRoute}
-	withNodePorts   = []string{listenerNodePort, listenerLoadBalancer}
-	withOwnServices = []string{listenerClusterIP, listenerNodePort, listenerLoadBalancer, listenerIngress, listenerRoute, listenerTLSRoute}
+	withNodePorts   = []string{apiv1.ListenerNodePort, apiv1.ListenerLoadBalancer}
+	withOwnServices = []string{listenerClusterIP, apiv1.ListenerNodePort, apiv1.ListenerLoadBalancer, listenerIngress, listenerRoute, listenerTLSRoute}
 )
 
 // typedOption is an option that only some types of listener have.
@@ -39,28 +39,28 @@ func isEmpty(value any) bool {
 // brokers (ListenersValidator in Strimzi).
 var (
 	listenerOptions = []typedOption{
-		{name: "allocateLoadBalancerNodePorts", types: []string{listenerLoadBalancer}},
-		{name: "class", types: []string{listenerIngress, listenerLoadBalancer}},
-		{name: "createBootstrapService", types: []string{listenerLoadBalancer}, harmless: func(value any) bool { return value != any(false) }},
+		{name: "allocateLoadBalancerNodePorts", types: []string{apiv1.ListenerLoadBalancer}},
+		{name: "class", types: []string{listenerIngress, apiv1.ListenerLoadBalancer}},
+		{name: "createBootstrapService", types: []string{apiv1.ListenerLoadBalancer}, harmless: func(value any) bool { return value != any(false) }},
 		{name: "externalTrafficPolicy", types: withNodePorts},
-		{name: "finalizers", types: []string{listenerLoadBalancer}, harmless: isEmpty},
+		{name: "finalizers", types: []string{apiv1.ListenerLoadBalancer}, harmless: isEmpty},
 		{name: "hostTemplate", types: withHosts},
 		{name: "ipFamilies", types: withOwnServices},
 		{name: "ipFamilyPolicy", types: withOwnServices},
-		{name: "loadBalancerSourceRanges", types: []string{listenerLoadBalancer}, harmless: isEmpty},
+		{name: "loadBalancerSourceRanges", types: []string{apiv1.ListenerLoadBalancer}, harmless: isEmpty},
 		{name: "parentRefs", types: []string{listenerTLSRoute}},
 		{name: "perBrokerAnnotationsTemplate", types: withOwnServices, harmless: isEmpty},
 		{name: "perBrokerLabelsTemplate", types: withOwnServices, harmless: isEmpty},
-		{name: "preferredNodePortAddressType", types: []string{listenerNodePort}},
+		{name: "preferredNodePortAddressType", types: []string{apiv1.ListenerNodePort}},
 		{name: "publishNotReadyAddresses", types: withOwnServices},
 		{name: "useServiceDnsDomain", types: []string{apiv1.ListenerInternal, listenerClusterIP}},
 	}
 	addressOptions = []typedOption{
 		{name: "annotations", types: withOwnServices, harmless: isEmpty},
-		{name: "externalIPs", types: []string{listenerNodePort}},
+		{name: "externalIPs", types: []string{apiv1.ListenerNodePort}},
 		{name: "host", types: withHosts},
 		{name: "labels", types: withOwnServices, harmless: isEmpty},
-		{name: "loadBalancerIP", types: []string{listenerLoadBalancer}},
+		{name: "loadBalancerIP", types: []string{apiv1.ListenerLoadBalancer}},
 		{name: "nodePort", types: withNodePorts},
 	}
 )
@@ -74,6 +74,10 @@ var listenerOption = rule.Rule[input]{
 }
 
 func checkListenerOptions(l listener) []rule.Finding {
+	return append(l.checkMisplacedOptions(), l.checkPortTemplate()...)
+}
+
+func (l listener) checkMisplacedOptions() []rule.Finding {
 	path := l.path.Child("configuration")
 	found := l.checkTypes(listenerOptions, l.configuration, path, "")
 	for _, a := range l.addresses() {
@@ -85,7 +89,7 @@ func checkListenerOptions(l listener) []rule.Finding {
 			Message: "a listener without TLS shows no certificate: set tls: true, or remove this option",
 		})
 	}
-	return append(found, l.checkPortTemplate()...)
+	return found
 }
 
 // address is the bootstrap or one of the brokers in the configuration of a listener.

@@ -15,12 +15,10 @@ import (
 
 // Types of listeners that only Strimzi opens.
 const (
-	listenerClusterIP    = "cluster-ip"
-	listenerNodePort     = "nodeport"
-	listenerLoadBalancer = "loadbalancer"
-	listenerIngress      = "ingress"
-	listenerRoute        = "route"
-	listenerTLSRoute     = "tlsroute"
+	listenerClusterIP = "cluster-ip"
+	listenerIngress   = "ingress"
+	listenerRoute     = "route"
+	listenerTLSRoute  = "tlsroute"
 )
 
 // Names and ports of listeners as Strimzi's operator accepts them
@@ -30,7 +28,7 @@ var (
 	// operatorPorts are in use in every pod: control plane, replication, metrics,
 	// JMX, health.
 	operatorPorts = []int64{9090, 9091, 9404, 9999, 8080}
-	listenerTypes = []string{apiv1.ListenerInternal, listenerClusterIP, listenerNodePort, listenerLoadBalancer, listenerIngress, listenerRoute, listenerTLSRoute}
+	listenerTypes = []string{apiv1.ListenerInternal, listenerClusterIP, apiv1.ListenerNodePort, apiv1.ListenerLoadBalancer, listenerIngress, listenerRoute, listenerTLSRoute}
 )
 
 const lowestListenerPort = 9092

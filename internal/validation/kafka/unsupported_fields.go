@@ -1,7 +1,6 @@
 package kafka
 
 import (
-	"encoding/json"
 	"slices"
 	"strings"
 
@@ -10,6 +9,7 @@ import (
 
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/internal/cluster/brokerconfig"
+	"github.com/sluice-kafka/sluice/internal/cluster/brokerpod"
 	"github.com/sluice-kafka/sluice/internal/rebalance/autorebalance"
 	"github.com/sluice-kafka/sluice/internal/validation/component"
 	"github.com/sluice-kafka/sluice/internal/validation/rule"
@@ -44,7 +44,9 @@ var ofKafka = func() []unsupported[*apiv1.Kafka] {
 		}, "clients are not restricted; use type: simple"},
 		kafka("brokerRackInitImage", func(s apiv1.KafkaClusterSpec) *apiextensionsv1.JSON { return s.BrokerRackInitImage }, "no container is needed to read the rack"),
 		kafka("jmxOptions", func(s apiv1.KafkaClusterSpec) *apiextensionsv1.JSON { return s.JMXOptions }, "no JMX port is opened"),
-		kafka("metricsConfig", func(s apiv1.KafkaClusterSpec) *apiextensionsv1.JSON { return s.MetricsConfig }, "the nodes export no metrics"),
+		{field.NewPath("spec", "kafka", "metricsConfig"), func(k *apiv1.Kafka) bool {
+			return isSet(k.Spec.Kafka.MetricsConfig) && brokerpod.MetricsOf(k).Type != brokerpod.JMXExporter
+		}, "the nodes export no metrics; use type: " + brokerpod.JMXExporter},
 		kafka("logging", func(s apiv1.KafkaClusterSpec) *apiextensionsv1.JSON { return s.Logging }, "the image's default logging is used"),
 		kafka("livenessProbe", func(s apiv1.KafkaClusterSpec) *apiextensionsv1.JSON { return s.LivenessProbe }, "Sluice uses its own probes"),
 		kafka("readinessProbe", func(s apiv1.KafkaClusterSpec) *apiextensionsv1.JSON { return s.ReadinessProbe }, "Sluice uses its own probes"),
@@ -73,23 +75,15 @@ func watchesOtherNamespace(k *apiv1.Kafka) bool {
 	return watched != "" && watched != k.Namespace
 }
 
-// hasOwnCertificate reports whether a listener has a certificate from the user.
-func hasOwnCertificate(l apiv1.KafkaListener) bool {
-	var configuration struct {
-		Certificate any `json:"brokerCertChainAndKey"`
-	}
-	return isSet(l.Configuration) && json.Unmarshal(l.Configuration.Raw, &configuration) == nil && configuration.Certificate != nil
-}
-
 // ofListener has paths below a listener.
 var ofListener = []unsupported[apiv1.KafkaListener]{
-	{field.NewPath("type"), func(l apiv1.KafkaListener) bool { return l.Type != apiv1.ListenerInternal }, "only internal listeners are opened"},
+	{field.NewPath("type"), func(l apiv1.KafkaListener) bool {
+		return l.Type != apiv1.ListenerInternal && !brokerconfig.IsExternal(l)
+	},
+		"the listener is not opened; use type internal, nodeport or loadbalancer"},
 	{field.NewPath("authentication", "type"), func(l apiv1.KafkaListener) bool {
 		return !slices.Contains([]string{"", brokerconfig.AuthenticationTLS, brokerconfig.AuthenticationScram}, brokerconfig.AuthenticationType(l))
 	}, "the listener is not opened, because it would be open to everyone; use type tls or scram-sha-512"},
-	{field.NewPath("configuration", "brokerCertChainAndKey"), hasOwnCertificate,
-		"clients see certificates from cert-manager; if another CA should sign them, name its issuer in " + apiv1.AnnotationClusterIssuer},
-	{field.NewPath("configuration"), func(l apiv1.KafkaListener) bool { return isSet(l.Configuration) && !hasOwnCertificate(l) }, "the listener uses the defaults"},
 }
 
 // ofAuthority has paths below spec.clusterCa and spec.clientsCa.
@@ -106,14 +100,12 @@ var ofTemplate = func() []unsupported[*apiv1.KafkaTemplate] {
 		}
 	}
 	return []unsupported[*apiv1.KafkaTemplate]{
-		{field.NewPath("initContainer"), func(t *apiv1.KafkaTemplate) bool { return t.InitContainer != nil }, "no init container is created"},
+		{field.NewPath("initContainer"), func(t *apiv1.KafkaTemplate) bool { return t.InitContainer != nil }, "init containers get the settings of the Kafka container"},
 		{field.NewPath("podDisruptionBudget", "maxUnavailable"), func(t *apiv1.KafkaTemplate) bool {
 			return t.PodDisruptionBudget != nil && isSet(t.PodDisruptionBudget.MaxUnavailable)
 		}, "at most one pod is unavailable at a time"},
 		part("serviceAccount", func(t *apiv1.KafkaTemplate) *apiextensionsv1.JSON { return t.ServiceAccount }),
 		part("podSet", func(t *apiv1.KafkaTemplate) *apiextensionsv1.JSON { return t.PodSet }),
-		part("externalBootstrapService", func(t *apiv1.KafkaTemplate) *apiextensionsv1.JSON { return t.ExternalBootstrapService }),
-		part("perPodService", func(t *apiv1.KafkaTemplate) *apiextensionsv1.JSON { return t.PerPodService }),
 		part("externalBootstrapRoute", func(t *apiv1.KafkaTemplate) *apiextensionsv1.JSON { return t.ExternalBootstrapRoute }),
 		part("perPodRoute", func(t *apiv1.KafkaTemplate) *apiextensionsv1.JSON { return t.PerPodRoute }),
 		part("externalBootstrapIngress", func(t *apiv1.KafkaTemplate) *apiextensionsv1.JSON { return t.ExternalBootstrapIngress }),
@@ -164,6 +156,7 @@ func checkFieldWithoutEffect(in input) []rule.Finding {
 	for i, l := range in.kafka.Spec.Kafka.Listeners {
 		found = append(found, checkUnsupported(ofListener, l, l.Name, listenersPath().Index(i))...)
 	}
+	found = append(found, eachListener(checkIgnoredListenerOptions)(in)...)
 	return append(found, CheckUnsupportedTemplate(in.kafka.Spec.Kafka.Template, field.NewPath("spec", "kafka", "template"))...)
 }
 

@@ -5,6 +5,7 @@ package main
 import (
 	"errors"
 	"os"
+	"strings"
 	"syscall"
 )
 
@@ -14,6 +15,8 @@ const (
 	pods     = "10.244.0.0/24"
 	services = "10.96.0.0/24"
 	registry = "localhost:5000"
+	// loadBalancers has the addresses that tests assign to Services. kube-proxy forwards them.
+	loadBalancers = "198.51.100.0/24"
 )
 
 // isolate gives the node its own view of everything that Kubernetes changes on a machine.
@@ -74,4 +77,24 @@ func (n *node) connect() {
 	for _, setting := range []string{"ipv4/ip_forward", "bridge/bridge-nf-call-iptables"} {
 		n.do(func() error { return os.WriteFile("/proc/sys/net/"+setting, []byte("1"), 0) })
 	}
+}
+
+// connectOutside makes the network of the command outside-java, which runs Kafka's classes. It reaches the node's address
+// and the load balancers, but no pod and no cluster IP.
+func (n *node) connectOutside() {
+	const gateway = "192.0.2.1"
+	for _, line := range []string{
+		"netns add outside",
+		"link add uplink up type veth peer eth0 netns outside",
+		"address add " + gateway + "/24 dev uplink",
+		"-netns outside link set lo up",
+		"-netns outside link set eth0 up",
+		"-netns outside address add 192.0.2.2/24 dev eth0",
+		"-netns outside route add " + nodeIP + " via " + gateway,
+		"-netns outside route add " + loadBalancers + " via " + gateway,
+	} {
+		n.run(strings.Fields("ip " + line)...)
+	}
+	n.write("bin/outside-java", "#!/bin/sh\nexport CLASSPATH=%q\nexec nsenter --net=/run/netns/outside %q \"$@\"\n",
+		n.path("jars-"+kafkaVersions[0]+"/opt/kafka/libs/*"), n.path("kafka/opt/java/bin/java"))
 }

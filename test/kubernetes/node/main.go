@@ -83,7 +83,7 @@ func outside(ctx context.Context) (err error) {
 func inside(ctx context.Context, state string, command []string) error {
 	n := &node{ctx: ctx, state: state}
 	err := harness.Step(os.Stderr, "Starting a Kubernetes node", func() error {
-		for _, step := range []func(){n.isolate, n.connect, n.startRuntime, n.startControlPlane, n.startKubelet, n.addVolumes} {
+		for _, step := range []func(){n.isolate, n.connect, n.connectOutside, n.startRuntime, n.startControlPlane, n.startKubelet, n.addVolumes} {
 			step()
 		}
 		return n.err

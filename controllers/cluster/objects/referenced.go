@@ -1,0 +1,62 @@
+package objects
+
+import (
+	"context"
+	"fmt"
+
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/util/validation"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/sluice-kafka/sluice/controllers/cluster/plan"
+	"github.com/sluice-kafka/sluice/internal/cluster/brokerconfig"
+	"github.com/sluice-kafka/sluice/internal/cluster/brokerpod"
+)
+
+// These objects belong to others, and are not watched. Their changes take effect with the next resync.
+
+func (r Reader) readNodeAddresses(ctx context.Context, s *plan.State) error {
+	s.NodeAddresses = map[string][]corev1.NodeAddress{}
+	for _, pod := range s.Pods {
+		name := pod.Spec.NodeName
+		if _, known := s.NodeAddresses[name]; known || name == "" || r.Namespaced || !s.NeedsNodeAddress(pod) {
+			continue
+		}
+		var node corev1.Node
+		if err := r.Live.Get(ctx, client.ObjectKey{Name: name}, &node); client.IgnoreNotFound(err) != nil {
+			return fmt.Errorf("reading the addresses of node %s for pod %s/%s: %w", name, pod.Namespace, pod.Name, err)
+		}
+		s.NodeAddresses[name] = node.Status.Addresses
+	}
+	return nil
+}
+
+func (r Reader) readMetricsRules(ctx context.Context, s *plan.State) error {
+	name := brokerpod.MetricsOf(s.Kafka).ValueFrom.Rules.Name
+	if !isObjectName(name) {
+		return nil
+	}
+	rules := &corev1.ConfigMap{}
+	if err := r.Live.Get(ctx, client.ObjectKey{Namespace: s.Kafka.Namespace, Name: name}, rules); err != nil {
+		return client.IgnoreNotFound(fmt.Errorf("reading the metrics rules in ConfigMap %s/%s: %w", s.Kafka.Namespace, name, err))
+	}
+	s.MetricsRules = rules
+	return nil
+}
+
+func (r Reader) readListenerSecrets(ctx context.Context, s *plan.State) (err error) {
+	s.ListenerSecrets = map[string]*corev1.Secret{}
+	for _, l := range brokerconfig.Listeners(s.Kafka) {
+		source := brokerconfig.ConfigurationOf(l).Certificate
+		if source == nil || !r.Certificates || !isObjectName(source.SecretName) {
+			continue
+		}
+		if s.ListenerSecrets[source.SecretName], err = r.secret(ctx, s.Kafka.Namespace, source.SecretName); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// isObjectName keeps a mistyped name, for which a request would fail, from stopping the whole reconciliation.
+func isObjectName(name string) bool { return len(validation.IsDNS1123Subdomain(name)) == 0 }

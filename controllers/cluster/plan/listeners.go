@@ -1,0 +1,188 @@
+package plan
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
+	"github.com/sluice-kafka/sluice/internal/cluster/brokerconfig"
+	"github.com/sluice-kafka/sluice/internal/cluster/brokerpod"
+	"github.com/sluice-kafka/sluice/internal/cluster/clustercerts"
+	"github.com/sluice-kafka/sluice/internal/cluster/nodepool"
+)
+
+// decideListeners finds the bootstrap addresses, and reports the listeners that cannot be used yet.
+func (p *Plan) decideListeners(s *State, now time.Time) {
+	for _, l := range s.Kafka.Spec.Kafka.Listeners {
+		if why := brokerconfig.WhyClosed(l); why != "" {
+			p.warn(ReasonListenerNotOpened, "listener %s is not opened, because %s", l.Name, why)
+		}
+	}
+	for _, m := range p.Nodes {
+		_, missing := m.withNodeAddress(s)
+		p.awaitAddress(fmt.Sprint("broker ", m.ID), cmp.Or(m.awaitsAddress, addressWait{reason: missing}))
+	}
+	p.bootstrap = map[string][]apiv1.ListenerAddress{}
+	for _, l := range brokerconfig.Listeners(p.kafka) {
+		all := p.bootstrapAddresses(s, l)
+		known := slices.DeleteFunc(slices.Clone(all), func(a apiv1.ListenerAddress) bool { return a.Host == "" || a.Port == 0 })
+		if name := brokerpod.ExternalBootstrapName(p.kafka.Name, l); len(known) == 0 && brokerpod.HasBootstrapService(l) {
+			p.awaitAddress("listener "+l.Name, addressWait{"the address of Service " + name, l.Type == apiv1.ListenerLoadBalancer && isOverdue(s.Services[name], now)})
+		}
+		// Otherwise each restart would take an address out of the status and the certificates, and put it back.
+		for _, before := range s.Kafka.Status.Listeners {
+			if before.Name == l.Name && len(known) < len(all) {
+				known = append(known, before.Addresses...)
+			}
+		}
+		slices.SortFunc(known, func(a, b apiv1.ListenerAddress) int {
+			return cmp.Or(cmp.Compare(a.Host, b.Host), cmp.Compare(a.Port, b.Port))
+		})
+		p.bootstrap[l.Name] = slices.Compact(known)
+	}
+}
+
+func (p *Plan) awaitAddress(who string, wait addressWait) {
+	if wait.reason != "" {
+		p.addressWaits = append(p.addressWaits, who+" waits for "+wait.reason)
+		p.addressOverdue = p.addressOverdue || wait.overdue
+	}
+}
+
+// bootstrapAddresses includes those that lack their host or their port.
+func (p *Plan) bootstrapAddresses(s *State, l apiv1.KafkaListener) (all []apiv1.ListenerAddress) {
+	if !brokerconfig.IsExternal(l) {
+		return []apiv1.ListenerAddress{{Host: brokerpod.BootstrapServiceName(p.kafka.Name) + "." + p.kafka.Namespace + ".svc", Port: l.Port}}
+	}
+	shared := serviceAddress(s.Services[brokerpod.ExternalBootstrapName(p.kafka.Name, l)], l)
+	if l.Type == apiv1.ListenerLoadBalancer && brokerpod.HasBootstrapService(l) {
+		return []apiv1.ListenerAddress{shared}
+	}
+	for _, m := range p.Nodes {
+		a := m.advertised[l.Port]
+		if l.Type == apiv1.ListenerNodePort {
+			a = apiv1.ListenerAddress{Host: s.resolveHost(m.Pod, a.Host), Port: shared.Port}
+		}
+		if m.Broker {
+			all = append(all, a)
+		}
+	}
+	return all
+}
+
+// hostsOn are the hosts by which clients may reach a broker on a listener. A bootstrap address leads to any broker.
+func (p *Plan) hostsOn(s *State, l apiv1.KafkaListener, pod string) []string {
+	hosts := brokerconfig.ConfigurationOf(l).Bootstrap.AlternativeNames
+	for _, a := range p.bootstrap[l.Name] {
+		hosts = append(hosts, a.Host)
+	}
+	for _, m := range p.Nodes {
+		if m.Pod == pod {
+			hosts = append(hosts, s.resolveHost(pod, m.advertised[l.Port].Host))
+		}
+	}
+	return slices.DeleteFunc(hosts, func(host string) bool { return !brokerconfig.IsCertificateName(host) })
+}
+
+// externalHosts are those that cert-manager has to certify, by node ID. They include what a broker advertises until its restart.
+func (p *Plan) externalHosts(s *State, nodes []nodepool.Node) map[int32][]string {
+	all := map[int32][]string{}
+	for _, n := range nodes {
+		var hosts []string
+		for _, l := range brokerconfig.Listeners(p.kafka) {
+			if n.Broker && l.TLS && brokerconfig.NeedsExternalAccess(l) && brokerconfig.ConfigurationOf(l).Certificate == nil {
+				hosts = append(hosts, p.hostsOn(s, l, n.Pod)...)
+			}
+		}
+		for _, e := range brokerconfig.Endpoints(s.optionsOf(n.Pod)) {
+			if host := s.resolveHost(n.Pod, e.Host); s.issuedSecret(n.Pod, e) != "" && brokerconfig.IsHost(host) {
+				hosts = append(hosts, host)
+			}
+		}
+		all[n.ID] = hosts
+	}
+	return all
+}
+
+// listenerCertificates are those that the user provides.
+func (p *Plan) listenerCertificates(s *State) (all []clustercerts.ListenerCertificate) {
+	for _, l := range brokerconfig.Listeners(p.kafka) {
+		source := brokerconfig.ConfigurationOf(l).Certificate
+		if source == nil {
+			continue
+		}
+		one := clustercerts.ListenerCertificate{Listener: l, Secret: s.ListenerSecrets[source.SecretName]}
+		for _, m := range p.Nodes {
+			if host := s.resolveHost(m.Pod, m.advertised[l.Port].Host); host != "" {
+				one.Hosts = append(one.Hosts, host)
+			}
+		}
+		all = append(all, one)
+	}
+	return all
+}
+
+// awaitBootstrapCertificates keeps the cluster from being ready while clients would refuse a bootstrap address.
+func (p *Plan) awaitBootstrapCertificates() {
+	for _, m := range p.Nodes {
+		if covers, known := p.Certificates.CoversExternalHosts[m.ID]; known && !covers && len(p.addressWaits) == 0 {
+			p.awaitAddress(fmt.Sprint("broker ", m.ID), addressWait{reason: "a certificate with the bootstrap addresses"})
+		}
+	}
+}
+
+// listenerStatuses leaves out the listeners that have no address yet.
+func (p *Plan) listenerStatuses() (all []apiv1.ListenerStatus) {
+	for _, l := range brokerconfig.Listeners(p.kafka) {
+		var servers []string
+		for _, a := range p.bootstrap[l.Name] {
+			servers = append(servers, brokerconfig.HostPort(a))
+		}
+		status := apiv1.ListenerStatus{Name: l.Name, Addresses: p.bootstrap[l.Name], BootstrapServers: strings.Join(servers, ",")}
+		if trusted := cmp.Or(p.Certificates.ListenerChains[l.Name], p.Certificates.ClientsTrust); l.TLS && trusted != "" {
+			status.Certificates = []string{trusted}
+		}
+		if len(servers) > 0 {
+			all = append(all, status)
+		}
+	}
+	return all
+}
+
+// externalServiceChanges begins with the deletions, which may free a node port. A broker that is being removed keeps
+// its Services for as long as its pod.
+func (p *Plan) externalServiceChanges(s *State) (changes []Change, _ error) {
+	var brokers []brokerpod.Input
+	leaving, unused := maps.Clone(s.Pods), maps.Clone(s.Services)
+	for _, m := range p.Nodes {
+		if m.Broker {
+			brokers = append(brokers, m.input)
+			delete(leaving, m.Pod)
+		}
+	}
+	services, err := brokerpod.ExternalServices(p.kafka, brokers)
+	if err != nil {
+		return nil, err
+	}
+	for _, desired := range services {
+		delete(unused, desired.Name)
+	}
+	for _, name := range slices.Sorted(maps.Keys(unused)) {
+		service := unused[name]
+		pod := leaving[service.Labels[apiv1.LabelPodName]]
+		inUse := pod != nil && brokerpod.HasListenerLabel(pod.Labels)
+		if brokerpod.HasListenerLabel(service.Spec.Selector) && service.DeletionTimestamp == nil && !inUse {
+			changes = append(changes, Change{Verb: Remove, Object: service, Reason: "its broker or its listener was removed"})
+		}
+	}
+	for _, desired := range services {
+		if err := appendApply(&changes, desired, live(s.Services, desired.Name)); err != nil {
+			return nil, err
+		}
+	}
+	return changes, nil
+}

@@ -1,0 +1,88 @@
+package plan
+
+import (
+	"errors"
+	"fmt"
+	"strings"
+
+	"sigs.k8s.io/yaml"
+
+	"github.com/sluice-kafka/sluice/internal/cluster/brokerpod"
+	"github.com/sluice-kafka/sluice/internal/validation/component"
+)
+
+// maxMetricsRules leaves room in the ConfigMap and the ControllerRevision of a node, which get a copy.
+const maxMetricsRules = 256 << 10
+
+// metricsRules returns the exporter's rules for each pod; empty for no metrics. While the user's rules are missing or
+// invalid, nodes keep those that they have, so that none is restarted.
+func (p *Plan) metricsRules(s *State, image string) func(pod string) string {
+	none := func(string) string { return "" }
+	switch {
+	case p.kafka.Spec.Kafka.MetricsConfig == nil:
+		return none
+	case brokerpod.MetricsOf(p.kafka).Type != brokerpod.JMXExporter:
+		p.warn(ReasonMetricsConfigIgnored, "the nodes export no metrics: set spec.kafka.metricsConfig.type to %s, the only type that Sluice supports", brokerpod.JMXExporter)
+		return none
+	case image == "":
+		p.warn(ReasonMetricsConfigIgnored, "the nodes export no metrics: start the operator with --cluster-exporter-image")
+		return none
+	}
+	rules, err := s.declaredRules()
+	if err == nil {
+		return func(string) string { return rules }
+	}
+	p.warn(ReasonMetricsConfigIgnored, "spec.kafka.metricsConfig: %s. Until that is corrected, nodes keep the rules that they have, or export no metrics", truncate(err.Error()))
+	return func(pod string) string {
+		if own := s.ConfigMaps[pod]; own != nil {
+			return own.Data[brokerpod.KeyMetricsRules]
+		}
+		return ""
+	}
+}
+
+func (s *State) declaredRules() (string, error) {
+	source := brokerpod.MetricsOf(s.Kafka).ValueFrom.Rules
+	if source.Name == "" || source.Key == "" {
+		return "", errors.New("valueFrom.configMapKeyRef needs a name and a key")
+	}
+	if s.MetricsRules == nil {
+		return "", fmt.Errorf("the ConfigMap %q does not exist", source.Name)
+	}
+	rules, ok := s.MetricsRules.Data[source.Key]
+	if !ok {
+		return "", fmt.Errorf("the ConfigMap %s has no key %q", source.Name, source.Key)
+	}
+	if err := checkRules(rules); err != nil {
+		return "", fmt.Errorf("%s in the ConfigMap %s is invalid: %w", source.Key, source.Name, err)
+	}
+	if strings.TrimSpace(rules) == "" {
+		return "{}", nil // which exports everything
+	}
+	return rules, nil
+}
+
+// checkRules finds common mistakes with which the exporter would keep a node from starting (JmxCollector.loadConfig).
+func checkRules(text string) error {
+	if len(text) > maxMetricsRules {
+		return fmt.Errorf("it has more than %d KiB", maxMetricsRules>>10)
+	}
+	var file struct {
+		Rules []struct {
+			Pattern string `json:"pattern"`
+			Name    string `json:"name"`
+		} `json:"rules"`
+	}
+	if err := yaml.Unmarshal([]byte(text), &file); err != nil {
+		return err
+	}
+	for i, rule := range file.Rules {
+		if rule.Name != "" && rule.Pattern == "" {
+			return fmt.Errorf("rules[%d] has a name, and so needs a pattern", i)
+		}
+		if fault := component.ExpressionFault(rule.Pattern); fault != "" {
+			return fmt.Errorf("rules[%d].pattern: %s", i, fault)
+		}
+	}
+	return nil
+}

@@ -1,0 +1,170 @@
+package brokerconfig
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"go/ast"
+	"go/parser"
+	"go/token"
+	"math"
+	"net"
+	"strconv"
+	"strings"
+
+	corev1 "k8s.io/api/core/v1"
+	utiljson "k8s.io/apimachinery/pkg/util/json"
+	"k8s.io/apimachinery/pkg/util/validation"
+
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
+	"github.com/sluice-kafka/sluice/internal/cluster/nodepool"
+)
+
+// ListenerConfiguration has the fields of a listener's configuration that Sluice supports.
+type ListenerConfiguration struct {
+	Bootstrap struct {
+		ServiceConfiguration
+		AlternativeNames []string `json:"alternativeNames"`
+	} `json:"bootstrap"`
+	Brokers                []BrokerConfiguration `json:"brokers"`
+	AdvertisedHostTemplate string                `json:"advertisedHostTemplate"`
+	AdvertisedPortTemplate string                `json:"advertisedPortTemplate"`
+	AnnotationsTemplate    map[string]string     `json:"perBrokerAnnotationsTemplate"`
+	LabelsTemplate         map[string]string     `json:"perBrokerLabelsTemplate"`
+	Certificate            *CertificateSource    `json:"brokerCertChainAndKey"`
+
+	PreferredAddressType     corev1.NodeAddressType              `json:"preferredNodePortAddressType"`
+	ExternalTrafficPolicy    corev1.ServiceExternalTrafficPolicy `json:"externalTrafficPolicy"`
+	IPFamilyPolicy           *corev1.IPFamilyPolicy              `json:"ipFamilyPolicy"`
+	IPFamilies               []corev1.IPFamily                   `json:"ipFamilies"`
+	PublishNotReadyAddresses *bool                               `json:"publishNotReadyAddresses"`
+
+	// These are only for load balancers.
+	Class                  *string  `json:"class"`
+	SourceRanges           []string `json:"loadBalancerSourceRanges"`
+	Finalizers             []string `json:"finalizers"`
+	CreateBootstrapService *bool    `json:"createBootstrapService"`
+	AllocateNodePorts      *bool    `json:"allocateLoadBalancerNodePorts"`
+}
+
+// ServiceConfiguration is what the bootstrap Service and that of each broker can set.
+type ServiceConfiguration struct {
+	NodePort       int32             `json:"nodePort"`
+	LoadBalancerIP string            `json:"loadBalancerIP"`
+	Annotations    map[string]string `json:"annotations"`
+	Labels         map[string]string `json:"labels"`
+}
+
+// BrokerConfiguration is that of one broker on a listener.
+type BrokerConfiguration struct {
+	ServiceConfiguration
+	Broker         *int32 `json:"broker"`
+	AdvertisedHost string `json:"advertisedHost"`
+	AdvertisedPort int64  `json:"advertisedPort"`
+}
+
+// CertificateSource names a Secret of the user, and its keys.
+type CertificateSource struct {
+	SecretName  string `json:"secretName"`
+	Certificate string `json:"certificate"`
+	Key         string `json:"key"`
+}
+
+// ConfigurationOf returns the readable part of a listener's configuration. brokerpod.CheckKafka reports the rest.
+func ConfigurationOf(l apiv1.KafkaListener) (c ListenerConfiguration) {
+	if l.Configuration != nil {
+		_ = utiljson.Unmarshal(l.Configuration.Raw, &c)
+	}
+	if !l.TLS {
+		c.Certificate = nil
+	}
+	return c
+}
+
+// NeedsExternalAccess reports whether a listener is external, or has an address or a certificate of the user's choice.
+func NeedsExternalAccess(l apiv1.KafkaListener) bool {
+	c := ConfigurationOf(l)
+	return IsExternal(l) || c.Certificate != nil || len(c.Brokers)+len(c.Bootstrap.AlternativeNames) > 0 || c.AdvertisedHostTemplate+c.AdvertisedPortTemplate != ""
+}
+
+// Of returns the entry of a broker, with the templates applied to the fields that it leaves out.
+func (c ListenerConfiguration) Of(n nodepool.Node) (b BrokerConfiguration, err error) {
+	for _, entry := range c.Brokers {
+		if entry.Broker != nil && *entry.Broker == n.ID {
+			b = entry
+			break
+		}
+	}
+	expand := strings.NewReplacer("{nodeId}", strconv.Itoa(int(n.ID)), "{nodePodName}", n.Pod).Replace
+	b.Annotations = orTemplate(b.Annotations, c.AnnotationsTemplate, expand)
+	b.Labels = orTemplate(b.Labels, c.LabelsTemplate, expand)
+	b.AdvertisedHost = cmp.Or(b.AdvertisedHost, expand(c.AdvertisedHostTemplate))
+	if b.AdvertisedHost != "" && !IsHost(b.AdvertisedHost) {
+		return b, fmt.Errorf("the advertised host %.300q is no DNS name or IP address: write it without a port, as in kafka-{nodeId}.example.com", b.AdvertisedHost)
+	}
+	if b.AdvertisedPort == 0 && c.AdvertisedPortTemplate != "" {
+		b.AdvertisedPort, err = evaluatePort(expand(c.AdvertisedPortTemplate))
+	}
+	return b, err
+}
+
+func orTemplate(own, template map[string]string, expand func(string) string) map[string]string {
+	if len(own) > 0 {
+		return own
+	}
+	expanded := map[string]string{}
+	for key, value := range template {
+		expanded[expand(key)] = expand(value)
+	}
+	return expanded
+}
+
+// IsHost reports whether a text is a DNS name or an IP address that clients can connect to.
+func IsHost(text string) bool {
+	if ip := net.ParseIP(text); ip != nil {
+		return !ip.IsUnspecified()
+	}
+	return len(validation.IsDNS1123Subdomain(strings.ToLower(text))) == 0
+}
+
+// IsCertificateName is IsHost, but allows a wildcard.
+func IsCertificateName(text string) bool { return IsHost(strings.TrimPrefix(text, "*.")) }
+
+// ErrPortRange means that a valid formula gives no port for one node. It may do so for others.
+var ErrPortRange = errors.New("is no port from 1 to 65535: correct advertisedPortTemplate")
+
+const maxFormulaLength = 200
+
+func evaluatePort(formula string) (int64, error) {
+	port := math.NaN()
+	if len(formula) <= maxFormulaLength {
+		if parsed, err := parser.ParseExpr(formula); err == nil {
+			port = evaluate(parsed)
+		}
+	}
+	switch {
+	case math.IsNaN(port):
+		return 0, errors.New("advertisedPortTemplate may have only numbers, {nodeId}, +, -, * and parentheses: write a short formula such as 9000 + {nodeId}")
+	case port < 1 || port > math.MaxUint16:
+		return 0, fmt.Errorf("%s %w", formula, ErrPortRange)
+	}
+	return int64(port), nil
+}
+
+// evaluate returns NaN for anything but sums, differences and products of numbers.
+func evaluate(e ast.Expr) float64 {
+	switch e := e.(type) {
+	case *ast.ParenExpr:
+		return evaluate(e.X)
+	case *ast.BasicLit:
+		if n, err := strconv.ParseFloat(e.Value, 64); err == nil {
+			return n
+		}
+	case *ast.BinaryExpr:
+		x, y := evaluate(e.X), evaluate(e.Y)
+		if result, ok := map[token.Token]float64{token.ADD: x + y, token.SUB: x - y, token.MUL: x * y}[e.Op]; ok {
+			return result
+		}
+	}
+	return math.NaN()
+}

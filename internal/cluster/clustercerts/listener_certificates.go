@@ -1,0 +1,95 @@
+package clustercerts
+
+import (
+	"crypto/x509"
+	"encoding/pem"
+	"fmt"
+	"maps"
+	"slices"
+	"time"
+
+	certmanagerv1 "github.com/cert-manager/cert-manager/pkg/apis/certmanager/v1"
+	corev1 "k8s.io/api/core/v1"
+
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
+	"github.com/sluice-kafka/sluice/internal/cluster/brokerconfig"
+	"github.com/sluice-kafka/sluice/internal/cluster/brokerpod"
+	"github.com/sluice-kafka/sluice/internal/tlskeys"
+	"github.com/sluice-kafka/sluice/internal/words"
+)
+
+// ListenerCertificate is a listener with brokerCertChainAndKey.
+type ListenerCertificate struct {
+	Listener apiv1.KafkaListener
+	// Secret is the user's; nil if it does not exist.
+	Secret *corev1.Secret
+	// Hosts are those that the brokers advertise.
+	Hosts []string
+}
+
+const reasonInvalidListenerCertificate = "InvalidListenerCertificate"
+
+// copyListenerCertificates gives brokers a copy of each of the user's certificates. Kafka reads only keys in PKCS #8, and
+// the last good copy keeps brokers able to start if the user's Secret is damaged or deleted.
+func (c *cluster) copyListenerCertificates(d *Decision) {
+	d.ListenerChains = map[string]string{}
+	unused := maps.Clone(c.Secrets)
+	for _, l := range c.ListenerCertificates {
+		name := brokerpod.CopiedCertificate(c.Kafka.Name, l.Listener.Port)
+		delete(unused, name)
+		combined, err := l.combined(c.Now)
+		if err != nil {
+			d.Warnings = append(d.Warnings, Warning{reasonInvalidListenerCertificate, fmt.Sprintf(
+				"brokerCertChainAndKey of listener %s: %s. Brokers keep the previous certificate, or wait", l.Listener.Name, words.CutEnd(err.Error(), longest))})
+			combined = c.data(name, certmanagerv1.CertificateOutputFormatCombinedPEMKey)
+		}
+		chain := readCertificates(combined)
+		if len(chain) == 0 {
+			continue
+		}
+		d.Objects = append(d.Objects, &corev1.Secret{
+			ObjectMeta: brokerpod.ClusterObject(c.Kafka, name), Data: map[string][]byte{certmanagerv1.CertificateOutputFormatCombinedPEMKey: combined},
+		})
+		d.ListenerChains[l.Listener.Name] = string(writeCertificates(chain...))
+		d.FirstExpiry = earlier(d.FirstExpiry, endOf(chain))
+		d.Warnings = append(d.Warnings, c.listenerWarnings(l, chain)...)
+	}
+	for _, name := range slices.Sorted(maps.Keys(unused)) {
+		if brokerpod.IsCopiedCertificate(c.Kafka.Name, name) && c.isOwn(unused[name]) && !c.Mounted[name] && c.NodesReady {
+			d.Unused = append(d.Unused, unused[name])
+		}
+	}
+}
+
+// combined returns the key and the chain as one file.
+func (l ListenerCertificate) combined(now time.Time) ([]byte, error) {
+	source := brokerconfig.ConfigurationOf(l.Listener).Certificate
+	if l.Secret == nil {
+		return nil, fmt.Errorf("create the Secret %q", source.SecretName)
+	}
+	pair, err := tlskeys.Read(l.Secret.Data[source.Certificate], l.Secret.Data[source.Key])
+	if err != nil {
+		return nil, fmt.Errorf("the Secret %s needs a certificate in %q, and its key without a password in %q: %w", source.SecretName, source.Certificate, source.Key, err)
+	}
+	if now.Before(pair.Leaf.NotBefore) || !now.Before(pair.Leaf.NotAfter) {
+		return nil, fmt.Errorf("the certificate in Secret %s is valid only from %s to %s", source.SecretName, format(pair.Leaf.NotBefore), format(pair.Leaf.NotAfter))
+	}
+	key, err := x509.MarshalPKCS8PrivateKey(pair.PrivateKey)
+	// Java refuses a chain that is out of order, or has other certificates in it.
+	above := slices.DeleteFunc(chainAbove(pair.Leaf, cas(l.Secret.Data[source.Certificate])), pair.Leaf.Equal)
+	return slices.Concat(pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: key}), writeCertificates(pair.Leaf), writeCertificates(above...)), err
+}
+
+func (c *cluster) listenerWarnings(l ListenerCertificate, chain []*x509.Certificate) (all []Warning) {
+	subject := "the certificate of listener " + l.Listener.Name
+	fix := "put a new one into the Secret " + brokerconfig.ConfigurationOf(l.Listener).Certificate.SecretName
+	if first := firstToExpire(chain); c.isDue(first) {
+		all = append(all, c.expiryWarning(subject, first.NotAfter, fix))
+	}
+	missing := slices.DeleteFunc(slices.Compact(slices.Sorted(slices.Values(l.Hosts))), func(host string) bool { return chain[0].VerifyHostname(host) == nil })
+	if len(missing) > 0 {
+		all = append(all, Warning{reasonInvalidListenerCertificate, fmt.Sprintf("%s is not valid for %s, so clients that verify host names refuse it: set advertisedHost, or %s",
+			subject, words.List(missing, words.Few), fix)})
+	}
+	return all
+}

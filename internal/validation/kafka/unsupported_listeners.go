@@ -1,0 +1,73 @@
+package kafka
+
+import (
+	"fmt"
+
+	"k8s.io/apimachinery/pkg/util/validation/field"
+
+	"github.com/sluice-kafka/sluice/internal/cluster/brokerconfig"
+	"github.com/sluice-kafka/sluice/internal/validation/rule"
+)
+
+// unsupportedOption is an option of a listener, or of one of its addresses.
+func unsupportedOption(name, effect string) unsupported[map[string]any] {
+	return unsupported[map[string]any]{field.NewPath(name), func(options map[string]any) bool { return options[name] != nil && options[name] != any(false) }, effect}
+}
+
+var (
+	ofListenerConfiguration = []unsupported[map[string]any]{
+		unsupportedOption("maxConnections", "connections are not limited; set listener.name.NAME-PORT.max.connections in spec.kafka.config"),
+		unsupportedOption("maxConnectionCreationRate", "the rate is not limited; set listener.name.NAME-PORT.max.connection.creation.rate in spec.kafka.config"),
+		unsupportedOption("useServiceDnsDomain", "brokers advertise names that end with .svc"),
+	}
+	// With external IPs, anyone who can edit a Kafka could intercept the traffic of other pods (CVE-2020-8554).
+	ofListenerAddress = []unsupported[map[string]any]{unsupportedOption("externalIPs", "the Service gets no external IPs")}
+)
+
+// checkIgnoredListenerOptions includes the options that Strimzi would reject, because they are for another type.
+func checkIgnoredListenerOptions(l listener) []rule.Finding {
+	if brokerconfig.WhyClosed(l.KafkaListener) != "" {
+		return nil
+	}
+	found := l.checkMisplacedOptions()
+	rule.OnlyWarn(found)
+	found = append(found, checkUnsupported(ofListenerConfiguration, l.configuration, l.Name, l.path.Child("configuration"))...)
+	for _, a := range l.addresses() {
+		found = append(found, checkUnsupported(ofListenerAddress, a.options, l.Name+" "+a.element, a.path)...)
+	}
+	return found
+}
+
+var listenerClosed = rule.Rule[input]{
+	Name:     "kafka-listener-closed",
+	Summary:  "An open listener cannot change to a type or an authentication that Sluice does not support, because its port would close. To close it, remove it.",
+	Clusters: rule.OfSluice,
+	Needs:    rule.NeedsOldObject,
+	Check:    checkListenerClosed,
+}
+
+func checkListenerClosed(in input) []rule.Finding {
+	if in.old == nil || !in.old.HandedOver() || !in.kafka.HandedOver() {
+		return nil
+	}
+	// An external listener that waits for its address or for an opt-in is not in the status. Files have no status.
+	published := map[string]bool{}
+	for _, l := range in.old.Status.Listeners {
+		published[l.Name] = true
+	}
+	names, ports := map[string]bool{}, map[int64]bool{}
+	for _, l := range brokerconfig.Listeners(in.old) {
+		open := !brokerconfig.IsExternal(l) || published[l.Name] || in.old.Status.ClusterID == ""
+		names[l.Name], ports[l.Port] = open, open
+	}
+	var found []rule.Finding
+	for _, l := range in.listeners {
+		if why := brokerconfig.WhyClosed(l.KafkaListener); why != "" && (names[l.Name] || ports[l.Port]) {
+			found = append(found, rule.Finding{
+				Severity: rule.Refuse, Path: l.path, Element: l.Name, Value: l.Name, Forbidden: true,
+				Message: fmt.Sprintf("the clients of listener %s would be cut off, because %s", l.Name, why),
+			})
+		}
+	}
+	return found
+}
