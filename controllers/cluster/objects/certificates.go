@@ -72,8 +72,12 @@ func (r Reader) readOtherSecrets(ctx context.Context, k types.NamespacedName, s 
 		if err != nil {
 			return err
 		}
-		if secret != nil && (isStrimzisCA(secret, s.Kafka) || isOwnedBy(secret, s.Kafka)) {
+		switch {
+		case secret == nil:
+		case isStrimzisCA(secret, s.Kafka) || isOwnedBy(secret, s.Kafka):
 			s.Secrets[name] = secret
+		default:
+			s.UnreadSecrets = append(s.UnreadSecrets, name)
 		}
 	}
 	issuer, _ := brokerconfig.IssuerOf(s.Kafka) // another condition reports the error

@@ -70,3 +70,19 @@ func TestSecretsOfOthersAreNotTheClusters(t *testing.T) {
 		})
 	}
 }
+
+func TestATakenNameNeverAdvisesDeletingACA(t *testing.T) {
+	t.Parallel()
+	kafka := &apiv1.Kafka{ObjectMeta: metav1.ObjectMeta{Name: "c", Namespace: "ns"}}
+	for secret, want := range map[string]string{
+		"c-cluster-ca":        "kubectl label secret c-cluster-ca -n ns strimzi.io/kind=Kafka strimzi.io/cluster=c",
+		"c-cluster-ca-issued": "other names",
+	} {
+		var conflicts nameConflicts
+		conflicts.add("ConfigMap", "c-brokers-0", "has no owner")
+		conflicts.add("Secret", secret, "has no owner")
+		if got := conflicts.message(kafka); !strings.HasSuffix(got, want) || strings.Contains(got, "delete") {
+			t.Errorf("%s: %s", secret, got)
+		}
+	}
+}

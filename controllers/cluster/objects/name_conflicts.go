@@ -17,6 +17,7 @@ import (
 
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/controllers/cluster/plan"
+	"github.com/sluice-kafka/sluice/internal/cluster/clustercerts"
 )
 
 // errNameTaken reports that an object that the cluster needs exists and belongs to somebody else.
@@ -143,16 +144,21 @@ func hasOtherOwner(o client.Object, kafka *apiv1.Kafka) bool {
 type nameConflicts struct {
 	mu      sync.Mutex
 	objects []string
+	// secrets are the names of those that are Secrets.
+	secrets []string
 }
 
 func (n *nameConflicts) add(kind, name, whose string) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	n.objects = append(n.objects, fmt.Sprintf("%s %s %s", kind, name, whose))
+	if kind == "Secret" {
+		n.secrets = append(n.secrets, name)
+	}
 }
 
 // message is empty if no name is taken.
-func (n *nameConflicts) message() string {
+func (n *nameConflicts) message(kafka *apiv1.Kafka) string {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	if len(n.objects) == 0 {
@@ -160,7 +166,19 @@ func (n *nameConflicts) message() string {
 	}
 	slices.Sort(n.objects)
 	return "objects with names that this cluster needs already exist: " + strings.Join(n.objects, ", ") +
-		". Sluice does not change them: rename this Kafka or its node pool, or delete the objects if nobody needs them"
+		". Sluice does not change them: rename this Kafka or its node pool" + n.alternative(kafka)
+}
+
+// alternative to renaming is never to delete a Secret, which may have the only copy of a CA's key.
+func (n *nameConflicts) alternative(kafka *apiv1.Kafka) string {
+	cas := slices.DeleteFunc(clustercerts.NamesOfCAs(kafka.Name), func(name string) bool { return !slices.Contains(n.secrets, name) })
+	switch {
+	case len(cas) > 0:
+		return ", or, to use these Secrets as your own CA, set generateCertificateAuthority: false and run " + clustercerts.LabelCommand(kafka, cas)
+	case len(n.secrets) > 0:
+		return ", or give the objects other names"
+	}
+	return ", or delete the objects if nobody needs them"
 }
 
 // IsOwn reports whether an existing object belongs to the cluster. If not, TakenNames names it.
@@ -173,4 +191,4 @@ func (w *Writer) IsOwn(kind string, o client.Object) bool {
 }
 
 // TakenNames says which names are taken; empty if none is.
-func (w *Writer) TakenNames() string { return w.conflicts.message() }
+func (w *Writer) TakenNames() string { return w.conflicts.message(w.kafka) }

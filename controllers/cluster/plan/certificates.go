@@ -22,6 +22,7 @@ func (p *Plan) decideCertificates(s *State, now time.Time, domain string) {
 		return
 	}
 	p.Certificates = clustercerts.Decide(clustercerts.Input{
+		Issuers: s.Issuers, UnreadSecrets: s.UnreadSecrets,
 		Kafka: s.Kafka, Nodes: p.certifiedNodes(s), Domain: domain, Certificates: s.Certificates, Secrets: s.Secrets, IssuerCA: s.IssuerCA, Trust: s.Trust,
 		NoCertManager: s.NoCertManager, NodesReady: !slices.ContainsFunc(p.Nodes, func(m Node) bool { return !podIsReady(s.Pods[m.Pod]) }),
 		Mounted: s.mountedSecrets(), Now: now, CanStartPlain: s.hasNeverRun() && !kafkarules.NeedsCertificates(s.Kafka),

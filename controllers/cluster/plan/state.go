@@ -38,6 +38,8 @@ type State struct {
 	Certificates map[string]*certmanagerv1.Certificate
 	Issuers      map[string]*certmanagerv1.Issuer
 	Secrets      map[string]*corev1.Secret
+	// UnreadSecrets have the name of one of the cluster's CAs, but lack its labels or belong to something else.
+	UnreadSecrets []string
 	// IssuerCA is the user's Secret with the CA of the user's own issuer; nil if there is none. It is only read.
 	IssuerCA *corev1.Secret
 	// Trust is the ConfigMap with the CAs that the nodes trust; nil if there is none.

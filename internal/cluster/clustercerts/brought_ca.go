@@ -3,7 +3,6 @@ package clustercerts
 import (
 	"crypto/x509"
 	"encoding/json"
-	"fmt"
 	"maps"
 	"slices"
 	"strings"
@@ -13,6 +12,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
+	"github.com/sluice-kafka/sluice/internal/cluster/brokerconfig"
 	"github.com/sluice-kafka/sluice/internal/cluster/brokerpod"
 )
 
@@ -37,11 +37,12 @@ func DeclaresCA(k *apiv1.Kafka, secret string) bool {
 //
 //   - It was before. It stays so while its Secrets are missing or are being edited.
 //   - The Kafka declares it, and one of the Secrets is not the operator's, whatever it contains.
+//   - The Kafka declares it, and the cluster has no generated CA. Secrets that are missing are waited for.
 //   - It is an intermediate CA, or the Kafka declares it and cert-manager did not create it. This also holds for
 //     Secrets that an older operator has written.
-func (c *cluster) isBrought(name string) bool {
+func (c *cluster) isBrought(name, file string) bool {
 	declared, published := DeclaresCA(c.Kafka, name), publishedCA(name)
-	if c.Secrets[signingCopy(name)] != nil || declared && (c.isOfOthers(name) || c.isOfOthers(published)) {
+	if c.Secrets[signingCopy(name)] != nil || declared && (c.isOfOthers(name) || c.isOfOthers(published) || !c.hasGeneratedCA(name, file)) {
 		return true
 	}
 	all := slices.Concat(readCertificates(c.data(published, keyCA)), readCertificates(c.data(name, corev1.TLSCertKey)))
@@ -49,8 +50,19 @@ func (c *cluster) isBrought(name string) bool {
 		if isRoot(ca) && (!declared || c.isGenerated(ca, name)) {
 			return false
 		}
-		return c.isOfOthers(published) || c.withKey(ca, name) != nil
+		needsNoKey := declared && file == brokerconfig.FileClientsCA
+		return c.isOfOthers(published) || needsNoKey || c.withKey(ca, name) != nil
 	})
+}
+
+// hasGeneratedCA reports whether the cluster publishes a generated CA or signs with one.
+func (c *cluster) hasGeneratedCA(name, file string) bool {
+	current := c.liveCAs(file) // the one that signs is the first
+	if len(current) == 0 {
+		current = readCertificates(c.data(name, corev1.TLSCertKey))
+	}
+	all := slices.Concat(current[:min(len(current), 1)], readCertificates(c.data(publishedCA(name), keyCA)))
+	return slices.ContainsFunc(all, func(ca *x509.Certificate) bool { return c.isGenerated(ca, name) })
 }
 
 // isOfOthers reports whether a Secret is meant for the cluster, and the operator has never written it.
@@ -88,8 +100,12 @@ func (c *cluster) broughtPair(name string) *keyPair {
 
 // observeBrought reads the key pairs of a brought CA.
 func (c *cluster) observeBrought(a *authority) {
-	if a.users = c.broughtPair(a.name); a.users != nil && a.users.ca.NotAfter.After(c.Now) {
-		a.issued = a.users
+	if a.users = c.broughtPair(a.name); a.users != nil {
+		a.usersChain = a.users.chain()
+		a.forbiddenHosts = c.forbiddenByNewCA(a)
+		if a.users.ca.NotAfter.After(c.Now) && len(a.forbiddenHosts) == 0 {
+			a.issued = a.users
+		}
 	}
 	if a.signing = c.pairIn(signingCopy(a.name)); a.signing == nil && len(a.live) == 0 {
 		a.signing = a.issued // no node has to learn of it first
@@ -97,32 +113,6 @@ func (c *cluster) observeBrought(a *authority) {
 	if a.signing == nil {
 		a.signing = c.pairIn(a.name) // it signed before the CA was a brought one
 	}
-}
-
-// broughtWarning says that the user has to repair or renew a brought CA; it has no message otherwise.
-func (c *cluster) broughtWarning(a *authority) Warning {
-	if !a.brought {
-		return Warning{}
-	}
-	published := publishedCA(a.name)
-	if a.users == nil {
-		message := fmt.Sprintf("your own CA cannot be read: Secret %s needs its private key in %s, and Secret %s its certificate in %s", a.name, keyCAKey, published, keyCA)
-		if a.next != nil {
-			message += ". A copy signs until " + format(a.next.ca.NotAfter)
-		}
-		return Warning{"CertificateMissing", message}
-	}
-	end := endOf(a.users.chain())
-	due := end.Add(-min(30*day, a.users.ca.NotAfter.Sub(a.users.ca.NotBefore)/3))
-	c.recheckAt(due)
-	c.recheckAt(end)
-	switch {
-	case !c.Now.Before(end):
-		return Warning{"CertificateExpired", fmt.Sprintf("your own CA or its chain expired at %s, and connections are refused: renew it in Secret %s", format(end), published)}
-	case !c.Now.Before(due):
-		return Warning{"CertificateNotRenewed", fmt.Sprintf("your own CA or its chain expires at %s, and Sluice does not replace it: renew it in Secret %s", format(end), published)}
-	}
-	return Warning{}
 }
 
 // released are the Secrets of brought CAs that the operator wrote earlier, without the Kafka as their owner. They

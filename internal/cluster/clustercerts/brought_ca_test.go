@@ -4,7 +4,9 @@ import (
 	"crypto/ecdsa"
 	"crypto/x509"
 	"crypto/x509/pkix"
+	"encoding/pem"
 	"fmt"
+	"maps"
 	"math/big"
 	"reflect"
 	"slices"
@@ -18,6 +20,7 @@ import (
 
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/internal/cluster/brokerconfig"
+	"github.com/sluice-kafka/sluice/internal/cluster/clustercerts"
 )
 
 // companyCA is a CA that a user manages.
@@ -29,10 +32,13 @@ type companyCA struct {
 }
 
 // below returns a CA that is valid from now on, which is a root if there is no parent.
-func (w *world) below(parent *companyCA, name string, key *ecdsa.PrivateKey, years int) *companyCA {
+func (w *world) below(parent *companyCA, name string, key *ecdsa.PrivateKey, years int, changes ...func(*x509.Certificate)) *companyCA {
 	template := &x509.Certificate{
 		SerialNumber: big.NewInt(w.now.Unix()), Subject: pkix.Name{CommonName: name}, NotBefore: w.now, NotAfter: w.now.AddDate(years, 0, 0),
 		IsCA: true, BasicConstraintsValid: true, KeyUsage: x509.KeyUsageCertSign,
+	}
+	for _, change := range changes {
+		change(template)
 	}
 	if parent == nil {
 		parent = &companyCA{Certificate: template, key: key}
@@ -58,9 +64,8 @@ func (w *world) bring(name string, key *ecdsa.PrivateKey, bundle []byte) (unchan
 	}
 }
 
-func (w *world) declareCAs() {
-	w.kafka.Spec.ClusterCA = &apiextensionsv1.JSON{Raw: []byte(`{"generateCertificateAuthority": false}`)}
-	w.kafka.Spec.ClientsCA = w.kafka.Spec.ClusterCA
+func declared() *apiextensionsv1.JSON {
+	return &apiextensionsv1.JSON{Raw: []byte(`{"generateCertificateAuthority": false}`)}
 }
 
 // wantServedFor checks that a client which has only one CA accepts all nodes at a time.
@@ -90,6 +95,17 @@ func (w *world) wantWarning(want string) {
 	w.t.Helper()
 	if got := fmt.Sprint(w.decision.Warnings); (want == "") != (got == "[]") || !strings.Contains(got, want) {
 		w.t.Errorf("warnings %s, want %q", got, want)
+	}
+}
+
+func (w *world) wantReasons(want ...string) {
+	w.t.Helper()
+	var got []string
+	for _, warning := range w.decision.Warnings {
+		got = append(got, warning.Reason)
+	}
+	if !slices.Equal(got, want) {
+		w.t.Errorf("warnings %v, want the reasons %v", w.decision.Warnings, want)
 	}
 }
 
@@ -144,18 +160,19 @@ func TestABroughtCAIsReplacedByItsOwner(t *testing.T) {
 	t.Parallel()
 	for name, first := range map[string]func(w *world){
 		"one that was brought": func(w *world) {
+			w.kafka.Spec.ClusterCA = declared()
 			old := w.below(nil, "old", newKey(), 5)
 			w.bring("shop-cluster-ca", old.key, old.chain)
 		},
-		"one of cert-manager, because none was brought": func(*world) {},
+		"one of cert-manager": func(*world) {},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			w := newWorld(t, 42)
-			w.declareCAs()
 			first(w)
 			w.pass(10 * time.Minute)
 			w.wantWarning("")
+			w.kafka.Spec.ClusterCA = declared()
 			next := w.below(nil, "next", newKey(), 5)
 			unchanged := w.bring("shop-cluster-ca", next.key, next.chain)
 			w.pass(2 * time.Minute)
@@ -212,7 +229,7 @@ func TestNoNodeStartsWithABroughtCAThatCannotSign(t *testing.T) {
 	t.Parallel()
 	for want, years := range map[string]int{"your own CA cannot be read": 1, "CertificateExpired your own CA": 0} {
 		w := newWorld(t, 44)
-		w.declareCAs()
+		w.kafka.Spec.ClusterCA = declared()
 		ca := w.below(nil, "company", newKey(), years)
 		if years > 0 {
 			ca.key = newKey()
@@ -225,4 +242,98 @@ func TestNoNodeStartsWithABroughtCAThatCannotSign(t *testing.T) {
 			t.Errorf("a node shows a certificate of %s", w.members[0].shown.Issuer)
 		}
 	}
+}
+
+func TestADeclaredCAIsWaitedFor(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t, 4)
+	w.kafka.Spec.ClusterCA = declared()
+	w.kafka.Spec.ClientsCA = declared()
+	w.pass(10 * time.Minute)
+	w.wantReasons("CertificateMissing", "CertificateMissing")
+	w.wantWarning("cannot find Secrets shop-cluster-ca, shop-cluster-ca-cert")
+	w.wantWarning("cannot find Secret shop-clients-ca-cert")
+	if len(w.secrets) > 0 || !w.members[0].isDown() {
+		t.Fatalf("the cluster began with the Secrets %v", slices.Sorted(maps.Keys(w.secrets)))
+	}
+
+	in := w.input()
+	in.UnreadSecrets = []string{"shop-cluster-ca", "shop-cluster-ca-cert"}
+	w.decision = clustercerts.Decide(in)
+	w.wantWarning("no other Kafka owns: run kubectl label secret shop-cluster-ca shop-cluster-ca-cert -n sales strimzi.io/kind=Kafka strimzi.io/cluster=shop")
+
+	ca := w.below(nil, "company", newKey(), 5)
+	users := w.below(nil, "users", newKey(), 5)
+	w.bring("shop-cluster-ca", ca.key, ca.chain)
+	w.bring("shop-clients-ca", users.key, users.chain)
+	w.changed = false // these Secrets are not watched
+	w.pass(2 * time.Minute)
+	w.wantServedFor(ca.Certificate, w.now)
+	w.wantReasons()
+}
+
+// Version 0.2.0 generated the CAs that were declared and missing.
+func TestARunningClusterKeepsItsGeneratedCAsThoughOthersAreDeclared(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t, 47)
+	w.pass(10 * time.Minute)
+	ca := parseAll(w.secrets["shop-cluster-ca"].Data[corev1.TLSCertKey])[0]
+	secrets := maps.Clone(w.secrets)
+	trust := w.trust
+	w.kafka.Spec.ClusterCA = declared()
+	w.kafka.Spec.ClientsCA = declared()
+	w.changed = true
+	w.pass(10 * time.Minute)
+	w.wantReasons("GeneratedCAInUse", "GeneratedCAInUse")
+	if !maps.Equal(secrets, w.secrets) || trust != w.trust {
+		t.Error("a Secret or the trusted CAs were written")
+	}
+	for _, name := range clustercerts.NamesOfCAs("shop") {
+		delete(w.secrets, name)
+	}
+	w.skip(100)
+	w.wantServedFor(ca, w.now)
+	w.wantReasons("GeneratedCAInUse", "GeneratedCAInUse")
+}
+
+func TestAnUnreadableCASaysWhy(t *testing.T) {
+	t.Parallel()
+	withKey := func(key []byte) func(*world) {
+		return func(w *world) { w.secrets["shop-cluster-ca"].Data["ca.key"] = key }
+	}
+	for want, spoil := range map[string]func(*world){
+		"is protected by a password":               withKey(pem.EncodeToMemory(&pem.Block{Type: "ENCRYPTED PRIVATE KEY", Bytes: []byte("secret")})),
+		"does not belong to any CA certificate":    withKey(encodeKey(newKey())),
+		"needs the private key in ca.key":          withKey([]byte("none")),
+		"the key is too large":                     withKey(endlessKey(t)),
+		"needs a CA certificate in ca.crt":         func(w *world) { w.secrets["shop-cluster-ca-cert"].Data = nil },
+		"is not valid before 2027-01-01T00:00:00Z": func(w *world) { w.now = w.now.Add(-2 * time.Hour) },
+	} {
+		t.Run(want, func(t *testing.T) {
+			t.Parallel()
+			w := newWorld(t, 5)
+			w.kafka.Spec.ClusterCA = declared()
+			ca := w.below(nil, "company", newKey(), 5)
+			w.bring("shop-cluster-ca", ca.key, ca.chain)
+			spoil(w)
+			w.pass(2 * time.Minute)
+			w.wantReasons("CertificateMissing")
+			w.wantWarning(want)
+		})
+	}
+}
+
+func TestARenewedCAIsNotEnoughWhileNodesSendThePreviousOne(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t, 48)
+	root := w.below(nil, "root", newKey(), 20)
+	ca := w.below(root, "kafka", newKey(), 1)
+	w.now = w.now.AddDate(0, 0, 355)
+	w.bring("shop-cluster-ca", ca.key, ca.chain)
+	w.pass(10 * time.Minute)
+	w.certManager.stops = w.now.Add(time.Hour)
+	w.bring("shop-cluster-ca", ca.key, w.below(root, "kafka", ca.key, 5).chain)
+	w.pass(10 * time.Minute)
+	w.wantWarning("CertificateNotRenewed the previous CA certificate")
+	w.wantFirstExpiry(ca.NotAfter)
 }

@@ -25,6 +25,8 @@ import (
 type certManager struct {
 	*world
 	stops time.Time
+	// backdates is how long before their issuance certificates are valid.
+	backdates time.Duration
 	// issuing are the certificates that are being issued, with when that is done.
 	issuing map[string]time.Time
 	// renewAt is when the certificate in a Secret that it has examined is renewed.
@@ -49,7 +51,7 @@ func (m *certManager) run() {
 
 func (m *certManager) isDue(c *certmanagerv1.Certificate) bool {
 	s := m.secrets[c.Spec.SecretName]
-	if s == nil || len(c.Status.Conditions) > 0 {
+	if s == nil || slices.ContainsFunc(c.Status.Conditions, isIssuing) {
 		return true
 	}
 	if at, examined := m.renewAt[s]; examined {
@@ -69,6 +71,10 @@ func (m *certManager) isDue(c *certmanagerv1.Certificate) bool {
 	}
 	m.renewAt[m.secrets[s.Name]] = pair.Leaf.NotAfter.Add(-before)
 	return m.now.After(pair.Leaf.NotAfter.Add(-before))
+}
+
+func isIssuing(c certmanagerv1.CertificateCondition) bool {
+	return c.Type == certmanagerv1.CertificateConditionIssuing
 }
 
 func combine(data map[string][]byte) string {
@@ -95,7 +101,7 @@ func (m *certManager) issue(c *certmanagerv1.Certificate) bool {
 			}
 		}
 	}
-	template := templateOf(c, m.now)
+	template := templateOf(c, m.now.Add(-m.backdates))
 	ca, signer := template, crypto.Signer(key)
 	var chain []*x509.Certificate
 	if !c.Spec.IsCA {
@@ -125,7 +131,7 @@ func (m *certManager) issue(c *certmanagerv1.Certificate) bool {
 		s.OwnerReferences = live.OwnerReferences
 	}
 	issued := c.DeepCopy()
-	issued.Status = certmanagerv1.CertificateStatus{}
+	issued.Status = certmanagerv1.CertificateStatus{Conditions: slices.DeleteFunc(issued.Status.Conditions, isIssuing)}
 	m.secrets[s.Name], m.certificates[c.Name], m.changed = s, issued, true
 	m.logf("cert-manager: issued %s", s.Name)
 	return true

@@ -1,6 +1,7 @@
 package clustercerts
 
 import (
+	"crypto/x509"
 	"slices"
 	"strings"
 
@@ -11,6 +12,7 @@ import (
 	"k8s.io/utils/ptr"
 
 	"github.com/sluice-kafka/sluice/internal/cluster/brokerpod"
+	"github.com/sluice-kafka/sluice/internal/cluster/nodepool"
 )
 
 // Names of the two CAs of a cluster. Each is the name of the CA's Certificate, of the Issuer that signs
@@ -36,14 +38,26 @@ type certificate struct {
 	found *issued
 	// ofNode is set if a node uses it, and ofClusterCA if the cluster's own CA signs it.
 	ofNode, ofClusterCA bool
+	// node uses it, if ofNode is set.
+	node nodepool.Node
+	// chain has the user's CAs with which a client verifies what was found.
+	chain []*x509.Certificate
+	// violatesConstraints is set if it has or needs a host that its CAs may not sign.
+	violatesConstraints bool
 }
 
-// issuers are the one that signs the CAs, and one for each CA.
-func (c *cluster) issuers() []*certmanagerv1.Issuer {
+// ofIssuer reports whether the user's own issuer signs a certificate.
+func (one *certificate) ofIssuer() bool { return one.ofNode && !one.ofClusterCA }
+
+// issuers are the one that signs the CAs, and one for each CA. A clients CA without a key has none.
+func (c *cluster) issuers(clients *authority) []*certmanagerv1.Issuer {
 	own := &certmanagerv1.Issuer{ObjectMeta: brokerpod.ClusterObject(c.Kafka, selfSigned(c.Kafka.Name))}
 	own.Spec.SelfSigned = &certmanagerv1.SelfSignedIssuer{}
 	issuers := []*certmanagerv1.Issuer{own}
 	for _, name := range []string{clusterCAName(c.Kafka.Name), clientsCAName(c.Kafka.Name)} {
+		if name == clients.name && clients.cannotSign() {
+			continue
+		}
 		i := &certmanagerv1.Issuer{ObjectMeta: brokerpod.ClusterObject(c.Kafka, name)}
 		i.Spec.CA = &certmanagerv1.CAIssuer{SecretName: c.signingName(name)}
 		issuers = append(issuers, i)
@@ -70,7 +84,7 @@ func (c *cluster) desiredCertificates() []*certificate {
 		c.identify(node, "node")
 		node.Spec.DNSNames = slices.Concat(names, []string{"localhost"})
 		node.Spec.Usages = append(node.Spec.Usages, certmanagerv1.UsageClientAuth, certmanagerv1.UsageServerAuth)
-		all = append(all, c.observed(node, true))
+		all = append(all, c.observedOfNode(node, n))
 		shown := node
 		if c.usesIssuer(n) {
 			shown = c.request(brokerpod.NodeObject(c.Kafka, n, n.Pod+"-listeners"), brokerpod.ListenerCertificate(n.Pod), lifetime{})
@@ -80,7 +94,7 @@ func (c *cluster) desiredCertificates() []*certificate {
 			shown.Spec.Usages = append(shown.Spec.Usages, certmanagerv1.UsageKeyEncipherment, certmanagerv1.UsageServerAuth)
 			// Some issuers sign only RSA keys, the default of cert-manager. Users can set others.
 			shown.Spec.PrivateKey.Algorithm, shown.Spec.PrivateKey.Size = "", 0
-			all = append(all, c.observed(shown, true))
+			all = append(all, c.observedOfNode(shown, n))
 		}
 		addHosts(shown, c.externalHosts(n))
 	}
@@ -142,6 +156,12 @@ func (c *cluster) observed(desired *certmanagerv1.Certificate, ofNode bool) *cer
 	}
 	found.found = readIssued(c.data(desired.Spec.SecretName, certificate), c.data(desired.Spec.SecretName, key))
 	return found
+}
+
+func (c *cluster) observedOfNode(desired *certmanagerv1.Certificate, n nodepool.Node) *certificate {
+	one := c.observed(desired, true)
+	one.node = n
+	return one
 }
 
 // commonName is one of the server names: some issuers require one, and X.509 limits it to 64 characters.

@@ -26,16 +26,35 @@ func isRoot(c *x509.Certificate) bool { return signerOf(c).is(c) }
 // chainAbove is the CA that signed a certificate, the one that signed this CA, and so on, as far as a bundle has them.
 // cert-manager does not sign with a chain that has anything else (ParseSingleCertificateChain).
 func chainAbove(c *x509.Certificate, bundle []*x509.Certificate) []*x509.Certificate {
-	var chain []*x509.Certificate
-	for left := latestFirst(bundle); !isRoot(c); {
-		i := slices.IndexFunc(left, signerOf(c).is)
-		if i < 0 {
-			break
-		}
-		c = left[i]
-		chain, left = append(chain, c), slices.Delete(left, i, i+1)
+	if isRoot(c) {
+		return nil
 	}
-	return chain
+	return chainFrom(signerOf(c), latestFirst(bundle))
+}
+
+// chainFrom is the chain that begins with a signer. Of several candidates for a CA, it takes the first.
+func chainFrom(next signer, candidates []*x509.Certificate) []*x509.Certificate {
+	var chain []*x509.Certificate
+	for left := slices.Clone(candidates); ; {
+		i := slices.IndexFunc(left, next.is)
+		if i < 0 {
+			return chain
+		}
+		chain = append(chain, left[i])
+		if isRoot(left[i]) {
+			return chain
+		}
+		next = signerOf(left[i])
+		left = slices.Delete(left, i, i+1)
+	}
+}
+
+// firstToExpire is nil if a chain is empty.
+func firstToExpire(chain []*x509.Certificate) *x509.Certificate {
+	if len(chain) == 0 {
+		return nil
+	}
+	return slices.MinFunc(chain, func(a, b *x509.Certificate) int { return a.NotAfter.Compare(b.NotAfter) })
 }
 
 // latestFirst returns a copy in which a renewed certificate comes before the one that it replaces.

@@ -4,6 +4,7 @@
 package clustercerts
 
 import (
+	"slices"
 	"time"
 
 	certmanagerv1 "github.com/cert-manager/cert-manager/pkg/apis/certmanager/v1"
@@ -26,9 +27,12 @@ type Input struct {
 	// ExternalHosts are further DNS names, wildcards and IP addresses by which clients connect, by node ID. They are
 	// added to the certificate that the node serves on the clients' listeners.
 	ExternalHosts map[int32][]string
-	// Certificates and Secrets of the cluster, by name. Secrets is nil if Secrets cannot be read.
+	// Certificates, Issuers and Secrets of the cluster, by name. Secrets is nil if Secrets cannot be read.
 	Certificates map[string]*certmanagerv1.Certificate
+	Issuers      map[string]*certmanagerv1.Issuer
 	Secrets      map[string]*corev1.Secret
+	// UnreadSecrets are those of NamesOfCAs that exist, but lack the cluster's labels or belong to something else.
+	UnreadSecrets []string
 	// IssuerCA is the user's Secret with the CA of the user's own issuer; nil if there is none.
 	IssuerCA *corev1.Secret
 	// Trust is the ConfigMap with the trusted CAs; nil if there is none.
@@ -60,9 +64,9 @@ type Decision struct {
 	Owned []*corev1.Secret
 	// Released are the Secrets of the user's own CAs that had the Kafka as their owner, without it.
 	Released []*corev1.Secret
-	// Reissue are the certificates that were issued by a CA that is being replaced.
+	// Reissue are the certificates that were issued by a CA that expires or is being replaced. See WithReissueRequest.
 	Reissue []*certmanagerv1.Certificate
-	// Unused are certificates and Secrets that no node needs any more.
+	// Unused are certificates, issuers and Secrets that no node needs any more.
 	Unused []Object
 	// ClientsTrust are the CA certificates, in PEM form, by which clients verify the brokers.
 	ClientsTrust string
@@ -73,7 +77,7 @@ type Decision struct {
 	CoversExternalHosts map[int32]bool
 	// Warnings say what is wrong, and until when the cluster can go on.
 	Warnings []Warning
-	// FirstExpiry is when the first of the certificates expires; zero if none was issued.
+	// FirstExpiry is when the first of the certificates or of their CAs expires; zero if none was issued.
 	FirstExpiry time.Time
 	// RequeueAfter is when the decision may change without any event; zero if it does not.
 	RequeueAfter time.Duration
@@ -95,25 +99,28 @@ func Decide(in Input) Decision {
 	c := &cluster{Input: in}
 	c.issuer, c.invalidIssuer = brokerconfig.IssuerOf(in.Kafka)
 	c.brought = map[string]bool{}
-	for _, name := range []string{clusterCAName(in.Kafka.Name), clientsCAName(in.Kafka.Name)} {
-		c.brought[name] = c.isBrought(name)
+	for name, file := range map[string]string{clusterCAName(in.Kafka.Name): brokerconfig.FileClusterCA, clientsCAName(in.Kafka.Name): brokerconfig.FileClientsCA} {
+		c.brought[name] = c.isBrought(name, file)
 	}
 	c.certificates = c.desiredCertificates()
 	nodes, clients := c.clusterCA(), c.clientsCA()
 	c.replace(nodes)
 	c.replace(clients)
+	c.observeChains(nodes)
+	forbiddenNames := c.applyNameConstraints(nodes)
+	trusted := c.clientsTrust(nodes)
+	expiring, issuerExpiry := c.issuerRenewal(trusted)
 
 	d := Decision{FirstExpiry: c.firstExpiry(nodes, clients), Released: c.released(nodes, clients)}
 	if !in.NoCertManager {
-		for _, i := range c.issuers() {
+		for _, i := range c.issuers(clients) {
 			d.Objects = append(d.Objects, i)
 		}
 		for _, one := range c.certificates {
 			d.Objects = append(d.Objects, one.desired)
 		}
-		d.Reissue = c.reissued(nodes)
+		d.Reissue = slices.Concat(c.reissued(nodes), expiring)
 	}
-	trusted := c.clientsTrust(nodes)
 	published := c.publishedClusterCA(nodes, trusted)
 	for _, s := range []*corev1.Secret{c.signingSecret(nodes), c.signingSecret(clients), published, c.publishedClientsCA(clients), c.userOperatorSecret()} {
 		if s != nil {
@@ -127,9 +134,10 @@ func Decide(in Input) Decision {
 	if len(trusted) > 0 {
 		d.ClientsTrust = string(writeCertificates(trusted...))
 	}
-	d.Owned, d.Unused, d.Unverified = c.ownedSecrets(), c.unused(), c.unverified(trusted)
+	d.Owned, d.Unused, d.Unverified = c.ownedSecrets(), c.unused(clients), c.refused(trusted)
 	d.CoversExternalHosts = c.coversExternalHosts()
-	d.Warnings = c.warnings(d.Unverified, nodes, clients)
+	d.Warnings = slices.Concat(c.warnings(c.unverified(trusted), nodes, clients), forbiddenNames, []Warning{issuerExpiry})
+	d.Warnings = slices.DeleteFunc(d.Warnings, func(w Warning) bool { return w.Message == "" })
 	if !c.next.IsZero() {
 		d.RequeueAfter = max(c.next.Sub(in.Now), time.Second)
 	}

@@ -52,10 +52,11 @@ func (c *cluster) byState() map[state]*affected {
 func (c *cluster) firstExpiry(authorities ...*authority) (first time.Time) {
 	for _, one := range c.certificates {
 		if one.found != nil {
-			first = earlier(first, one.found.notAfter)
+			first = earlier(first, one.end())
 		}
 	}
 	for _, a := range authorities {
+		first = earlier(first, endOf(a.usersChain))
 		if a.next != nil && a.brought {
 			first = earlier(first, endOf(a.next.chain()))
 		}

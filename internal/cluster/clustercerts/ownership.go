@@ -35,9 +35,12 @@ func (c *cluster) ownedSecrets() []*corev1.Secret {
 }
 
 // unused are the certificates that nothing needs any more: the node was removed, the user's own issuer, or the
-// user operator.
-func (c *cluster) unused() []Object {
+// user operator. The Issuer of a clients CA without a key would sign with a CA that brokers no longer trust.
+func (c *cluster) unused(clients *authority) []Object {
 	var unused []Object
+	if issuer := c.Issuers[clients.name]; issuer != nil && c.isOwn(issuer) && clients.cannotSign() {
+		unused = append(unused, issuer)
+	}
 	needed, written := c.neededSecrets(), map[string]bool{}
 	for _, name := range slices.Sorted(maps.Keys(c.Certificates)) {
 		certificate := c.Certificates[name]

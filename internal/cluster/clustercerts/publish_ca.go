@@ -6,10 +6,8 @@ import (
 	"crypto/sha256"
 	"crypto/x509"
 	"encoding/hex"
-	"maps"
 	"slices"
 	"strconv"
-	"strings"
 
 	corev1 "k8s.io/api/core/v1"
 	"software.sslmate.com/src/go-pkcs12"
@@ -164,31 +162,6 @@ func (c *cluster) countGeneration(s *corev1.Secret, annotation, key string) {
 	s.Annotations = map[string]string{annotation: strconv.Itoa(generation)}
 }
 
-// publishedCAs are the CAs that a published Secret has. If the Secret is damaged, those that the nodes trust
-// are added.
-func (c *cluster) publishedCAs(a *authority) []*x509.Certificate {
-	s := c.Secrets[publishedCA(a.name)]
-	if s == nil {
-		return nil
-	}
-	var found []*x509.Certificate
-	damaged := len(s.Data[keyCA]) == 0
-	for _, key := range slices.Sorted(maps.Keys(s.Data)) {
-		if !strings.HasSuffix(key, ".crt") || len(found) == mostInBundle {
-			continue
-		}
-		if cas := readCertificates(s.Data[key]); len(cas) > 0 && canSign(cas[0]) {
-			found = append(found, cas[0])
-		} else {
-			damaged = true
-		}
-	}
-	if damaged {
-		found = append(found, a.live...)
-	}
-	return found
-}
-
 // givenCAs are the CA certificates of the user's own issuer that the user gave.
 func (c *cluster) givenCAs() []*x509.Certificate {
 	if c.issuer == nil || c.IssuerCA == nil {
@@ -199,7 +172,7 @@ func (c *cluster) givenCAs() []*x509.Certificate {
 
 // hasIssued reports whether the user's own issuer has issued a certificate. Some issuers add no CA to it.
 func (c *cluster) hasIssued() bool {
-	return slices.ContainsFunc(c.certificates, func(one *certificate) bool { return one.ofNode && !one.ofClusterCA && one.found != nil })
+	return slices.ContainsFunc(c.certificates, func(one *certificate) bool { return one.ofIssuer() && one.found != nil })
 }
 
 // issuerCAs are the CA certificates of the user's own issuer: those that the user gave, or else those in the
@@ -232,18 +205,4 @@ func (c *cluster) issuerCAs() []*x509.Certificate {
 		}
 	}
 	return found
-}
-
-// unverified are the Secrets with certificates of the user's own issuer that none of the trusted CAs verifies.
-func (c *cluster) unverified(trusted []*x509.Certificate) []string {
-	var secrets []string
-	for _, one := range c.certificates {
-		if len(trusted) == 0 || !one.ofNode || one.ofClusterCA || one.found == nil {
-			continue
-		}
-		if !slices.ContainsFunc(one.found.signers, func(s signer) bool { return slices.ContainsFunc(trusted, s.is) }) {
-			secrets = append(secrets, one.desired.Spec.SecretName)
-		}
-	}
-	return secrets
 }

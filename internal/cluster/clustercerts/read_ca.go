@@ -49,8 +49,9 @@ func (c *cluster) issuingCAs() []*x509.Certificate {
 // CLUSTER-clients-ca-cert, in which the old CAs are kept: it is created again without them.
 func (c *cluster) clientsCA() *authority {
 	a := c.observedAuthority(clientsCAName(c.Kafka.Name), brokerconfig.FileClientsCA)
-	if a.known = c.publishedCAs(a); a.brought && a.users == nil {
-		a.known = slices.Clone(a.live) // it is not known which CA of the user's bundle signs
+	c.readClientsBundle(a)
+	if a.brought && a.users == nil {
+		c.observeWithoutKey(a)
 	}
 	for _, pair := range []*keyPair{a.users, a.signing} {
 		// The CAs above have signed for others than the users of this cluster.
@@ -61,8 +62,8 @@ func (c *cluster) clientsCA() *authority {
 		if !ca.NotAfter.After(c.Now) {
 			return false
 		}
-		if a.clientsUntil.IsZero() || ca.NotAfter.Before(a.clientsUntil) {
-			a.clientsUntil = ca.NotAfter
+		if !contains(a.usersChain, ca) {
+			a.clientsUntil = earlier(a.clientsUntil, ca.NotAfter)
 		}
 		return true
 	}
@@ -70,9 +71,8 @@ func (c *cluster) clientsCA() *authority {
 }
 
 func (c *cluster) observedAuthority(name, file string) *authority {
-	a := &authority{name: name, file: file, brought: c.brought[name]}
+	a := &authority{name: name, file: file, brought: c.brought[name], live: c.liveCAs(file)}
 	if c.Trust != nil {
-		a.live = readCertificates([]byte(c.Trust.Data[file]))
 		a.newTrusted, a.oldUnused = c.Trust.Annotations[annotationNewTrusted+file], c.Trust.Annotations[annotationOldUnused+file]
 	}
 	if a.brought {
@@ -86,6 +86,14 @@ func (c *cluster) observedAuthority(name, file string) *authority {
 		a.signing = nil
 	}
 	return a
+}
+
+// liveCAs are the CAs that the nodes trust.
+func (c *cluster) liveCAs(file string) []*x509.Certificate {
+	if c.Trust == nil {
+		return nil
+	}
+	return readCertificates([]byte(c.Trust.Data[file]))
 }
 
 // pairIn is the CA in a Secret of the form that cert-manager has; nil if it cannot sign.

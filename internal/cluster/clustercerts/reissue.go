@@ -2,8 +2,11 @@ package clustercerts
 
 import (
 	"slices"
+	"time"
 
 	certmanagerv1 "github.com/cert-manager/cert-manager/pkg/apis/certmanager/v1"
+	cmmeta "github.com/cert-manager/cert-manager/pkg/apis/meta/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 )
 
 // isOutdated reports whether a certificate has to be issued by the CA that signs now. One that cannot be
@@ -59,4 +62,39 @@ func (c *cluster) isBeingIssued(live *certmanagerv1.Certificate) bool {
 		return true
 	}
 	return issuingCondition(live) != nil
+}
+
+// conditionRequested records on a Certificate when the operator last had it issued again. The certificate itself does
+// not tell, because issuers backdate it, and cert-manager removes its own condition when it is done.
+const conditionRequested certmanagerv1.CertificateConditionType = "ReissueRequested"
+
+// WithReissueRequest returns a Certificate with the status that has cert-manager issue it again, as `cmctl renew` sets it.
+func WithReissueRequest(live *certmanagerv1.Certificate, now time.Time) *certmanagerv1.Certificate {
+	changed := live.DeepCopy()
+	for _, kind := range []certmanagerv1.CertificateConditionType{certmanagerv1.CertificateConditionIssuing, conditionRequested} {
+		// Issuing stays, with the status False, when cert-manager fails to issue a certificate.
+		changed.Status.Conditions = slices.DeleteFunc(changed.Status.Conditions, func(o certmanagerv1.CertificateCondition) bool { return o.Type == kind })
+		changed.Status.Conditions = append(changed.Status.Conditions, certmanagerv1.CertificateCondition{
+			Type: kind, Status: cmmeta.ConditionTrue, LastTransitionTime: &metav1.Time{Time: now}, ObservedGeneration: live.Generation,
+			Reason: "ReplacingCA", Message: "Sluice requested a new certificate because a CA was expiring or being replaced",
+		})
+	}
+	return changed
+}
+
+// lastRequest is when an issued certificate was last requested, by anybody.
+func (c *cluster) lastRequest(one *certificate) time.Time {
+	var last time.Time
+	if !one.found.notBefore.After(c.Now) {
+		last = one.found.notBefore
+	}
+	if one.live == nil {
+		return last
+	}
+	for _, condition := range one.live.Status.Conditions {
+		if at := condition.LastTransitionTime; condition.Type == conditionRequested && at != nil && at.After(last) {
+			last = at.Time
+		}
+	}
+	return last
 }

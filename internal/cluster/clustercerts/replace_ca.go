@@ -30,6 +30,12 @@ type authority struct {
 	// be read.
 	brought bool
 	users   *keyPair
+	// usersChain is the user's current CA with those above it. A clients CA has one even without a key.
+	usersChain []*x509.Certificate
+	// forbiddenHosts keep the user's key pair from signing: the nodes need them, and its name constraints forbid them.
+	forbiddenHosts []string
+	// ignored are the CAs in the user's bundle of which it is unclear whether they are meant to be trusted.
+	ignored []*x509.Certificate
 	// file has the trusted CAs in the ConfigMap.
 	file string
 	// issued is the key pair that cert-manager or the user wrote, and signing the one that signs; nil if it is
@@ -161,6 +167,20 @@ func (c *cluster) lasts(since *string, condition bool) bool {
 
 // signs reports whether the CA that signs is the one that goes on signing.
 func (a *authority) signs() bool { return a.signing != nil && isSame(a.next.ca, a.signing.ca) }
+
+// chains are the CAs that sign now or soon, with those above them.
+func (a *authority) chains() []*x509.Certificate {
+	var all []*x509.Certificate
+	for _, pair := range []*keyPair{a.signing, a.issued} {
+		if pair != nil {
+			all = append(all, pair.chain()...)
+		}
+	}
+	return all
+}
+
+// cannotSign reports whether a CA is the user's and has no key pair that signs.
+func (a *authority) cannotSign() bool { return a.brought && a.next == nil }
 
 func contains(all []*x509.Certificate, ca *x509.Certificate) bool {
 	return slices.ContainsFunc(all, func(one *x509.Certificate) bool { return isSame(one, ca) })

@@ -2,7 +2,6 @@ package clustercerts
 
 import (
 	"fmt"
-	"slices"
 	"time"
 
 	certmanagerv1 "github.com/cert-manager/cert-manager/pkg/apis/certmanager/v1"
@@ -17,8 +16,11 @@ var secretsUnreadable = Warning{"CertificatesUnknown",
 
 // warnings follow from the certificates in the Secrets: the status of a Certificate says nothing once
 // cert-manager has stopped.
-func (c *cluster) warnings(unverified []string, authorities ...*authority) []Warning {
+func (c *cluster) warnings(unverified []string, nodes, clients *authority) []Warning {
 	found := c.byState()
+	if nodes.cannotSign() && nodes.issued == nil {
+		found[missing] = &affected{} // the warning about the CA has the cause
+	}
 	all := []Warning{
 		{"CertManagerMissing", c.certManagerMissing(found)},
 		{"CertificateMissing", c.certificateMissing(found[missing])},
@@ -32,10 +34,24 @@ func (c *cluster) warnings(unverified []string, authorities ...*authority) []War
 		all = append(all, Warning{"CertificateNotRenewed", found[notRenewed].message("a certificate in %s was not renewed: check that cert-manager runs. The cluster works until " +
 			format(found[notRenewed].first))})
 	}
-	for _, a := range authorities {
-		all = append(all, Warning{"ReplacingCA", c.replacement(a)}, Warning{"ReplacingCA", a.retirement()}, c.broughtWarning(a))
+	for _, a := range []*authority{nodes, clients} {
+		all = append(all, Warning{"ReplacingCA", c.replacement(a)}, Warning{"ReplacingCA", a.retirement()})
+		all = append(all, c.broughtWarnings(a)...)
 	}
-	return slices.DeleteFunc(all, func(w Warning) bool { return w.Message == "" })
+	return append(all, c.staleChainWarning(nodes), c.ignoredAnnotation())
+}
+
+// ignoredAnnotation says that a Secret of a CA has an annotation on which only Strimzi acts.
+func (c *cluster) ignoredAnnotation() Warning {
+	for _, name := range NamesOfCAs(c.Kafka.Name) {
+		for _, annotation := range []string{"strimzi.io/force-renew", "strimzi.io/force-replace"} {
+			if s := c.Secrets[name]; s != nil && s.Annotations[annotation] == "true" {
+				return Warning{"CAAnnotationIgnored", fmt.Sprintf("Sluice does not act on the annotation %s of Secret %s: renew the CA or rotate its key as docs/guides/tls.md describes, and run %s",
+					annotation, name, words.Kubectl("annotate", "secret", []string{name}, c.Kafka.Namespace, annotation+"-"))}
+			}
+		}
+	}
+	return Warning{}
 }
 
 func (c *cluster) certManagerMissing(found map[state]*affected) string {
@@ -78,12 +94,15 @@ func (a *affected) message(format string) string {
 	if len(a.secrets) == 0 {
 		return ""
 	}
-	names := "Secret " + a.secrets[0]
-	if len(a.secrets) > 1 {
-		names = "Secrets " + words.List(a.secrets, words.Few)
-	}
-	text := fmt.Sprintf(format, names)
+	text := fmt.Sprintf(format, secretNames(a.secrets))
 	return text + words.CutEnd(a.reported, max(longest-len(text), a.quoted, longest/3))
+}
+
+func secretNames(names []string) string {
+	if len(names) == 1 {
+		return "Secret " + names[0]
+	}
+	return "Secrets " + words.List(names, words.Few)
 }
 
 func format(t time.Time) string { return t.UTC().Format(time.RFC3339) }

@@ -52,6 +52,11 @@ func TestWarnings(t *testing.T) {
 		}},
 		"Secrets that the operator may not read": {change: func(in *clustercerts.Input) { in.Secrets, in.NoCertManager = nil, true },
 			want: "CertificatesUnknown: the operator may not read Secrets, so it cannot connect to this cluster or restart its nodes: set the chart value clusters.certificates to true"},
+		"a renewal that is requested as with Strimzi": {change: func(in *clustercerts.Input) {
+			s := in.Secrets["shop-cluster-ca-cert"].DeepCopy()
+			s.Annotations["strimzi.io/force-renew"] = "true"
+			in.Secrets[s.Name] = s
+		}, want: "CAAnnotationIgnored: Sluice does not act on the annotation strimzi.io/force-renew of Secret shop-cluster-ca-cert"},
 		"an invalid issuer": {change: func(in *clustercerts.Input) {
 			in.Kafka = in.Kafka.DeepCopy()
 			in.Kafka.Annotations = map[string]string{apiv1.AnnotationClusterIssuer: "A/b/c" + strings.Repeat("x", 1000)}

@@ -33,6 +33,7 @@ type world struct {
 
 	kafka         *apiv1.Kafka
 	nodes         []nodepool.Node
+	mounted       map[string]bool
 	externalHosts map[int32][]string
 	certificates  map[string]*certmanagerv1.Certificate
 	secrets       map[string]*corev1.Secret
@@ -47,6 +48,8 @@ type world struct {
 	decideAt      time.Time
 	operatorStops time.Time
 	decision      clustercerts.Decision
+	// reissued has the name of a Certificate for each time that the operator requested it again.
+	reissued []string
 }
 
 // newWorld has a Kafka cluster that is being created.
@@ -76,8 +79,8 @@ func (w *world) logf(format string, values ...any) {
 func (w *world) input() clustercerts.Input {
 	return clustercerts.Input{
 		Kafka: w.kafka, Nodes: w.nodes, Certificates: w.certificates, Secrets: w.secrets, IssuerCA: w.issuerCA, Trust: w.trust, Now: w.now,
-		ExternalHosts: w.externalHosts,
-		NodesReady:    !slices.ContainsFunc(w.members, func(m *member) bool { return (m.isDown() || m.isUnreachable()) && m.name != operator }),
+		ExternalHosts: w.externalHosts, Mounted: w.mounted,
+		NodesReady: !slices.ContainsFunc(w.members, func(m *member) bool { return (m.isDown() || m.isUnreachable()) && m.name != operator }),
 	}
 }
 
@@ -141,7 +144,9 @@ func (w *world) operate() {
 	}
 	for _, c := range w.decision.Reissue {
 		w.logf("operator: issue %s again", c.Name)
-		w.renew(c.Name)
+		w.certificates[c.Name] = clustercerts.WithReissueRequest(w.certificates[c.Name], w.now)
+		w.changed = true
+		w.reissued = append(w.reissued, c.Name)
 	}
 	for _, o := range w.decision.Unused {
 		switch o.(type) {

@@ -68,16 +68,17 @@ var ownCA = rule.Rule[input]{
 func checkOwnCA(in input) []rule.Finding {
 	var found []rule.Finding
 	for _, of := range []struct {
-		name, secret, advice string
-		ca                   *apiextensionsv1.JSON
+		name, secrets, advice string
+		ca                    *apiextensionsv1.JSON
 	}{
-		{"clusterCa", "-cluster-ca", "; to use an issuer of cert-manager, remove this field and name it in " + apiv1.AnnotationClusterIssuer, in.kafka.Spec.ClusterCA},
-		{"clientsCa", "-clients-ca", "", in.kafka.Spec.ClientsCA},
+		{"clusterCa", "the Secrets %[1]s-cluster-ca and %[1]s-cluster-ca-cert", "; to use an issuer of cert-manager, remove this field and name it in " + apiv1.AnnotationClusterIssuer, in.kafka.Spec.ClusterCA},
+		{"clientsCa", "the Secret %s-clients-ca-cert", "", in.kafka.Spec.ClientsCA},
 	} {
 		if in.kafka.HandedOver() && isFalse(authorityOf(of.ca).GenerateCertificateAuthority) {
 			found = append(found, rule.Finding{
 				Path: field.NewPath("spec", of.name, "generateCertificateAuthority"), Element: of.name, Value: "false",
-				Message: fmt.Sprintf("create the Secrets %[1]s and %[1]s-cert with your CA first, or Sluice generates one%[2]s", in.kafka.Name+of.secret, of.advice),
+				Message: fmt.Sprintf("a new cluster waits until your CA is in %s, with the labels %s=%s and %s=%s%s",
+					fmt.Sprintf(of.secrets, in.kafka.Name), apiv1.LabelKind, apiv1.KindKafka, apiv1.LabelCluster, in.kafka.Name, of.advice),
 			})
 		}
 	}

@@ -1,0 +1,84 @@
+package clustercerts
+
+import (
+	"crypto/x509"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+)
+
+// readClientsBundle finds the CAs of users in the published Secret of the clients CA, those in ca.crt first. If the
+// Secret is damaged, the CAs that the nodes trust are added.
+func (c *cluster) readClientsBundle(a *authority) {
+	s := c.Secrets[publishedCA(a.name)]
+	if s == nil {
+		return
+	}
+	main := cas(s.Data[keyCA])
+	damaged := len(main) == 0
+	a.known, a.ignored = lowestCAs(main, nil)
+	for _, key := range slices.Sorted(maps.Keys(s.Data)) {
+		if key == keyCA || !strings.HasSuffix(key, ".crt") || len(a.known) >= mostInBundle {
+			continue
+		}
+		entry := cas(s.Data[key])
+		damaged = damaged || len(entry) == 0
+		lowest, ignored := lowestCAs(entry, main)
+		a.known = append(a.known, lowest...)
+		a.ignored = append(a.ignored, ignored...)
+	}
+	a.known = a.known[:min(len(a.known), mostInBundle)]
+	if damaged {
+		a.known = append(a.known, a.live...)
+	}
+}
+
+// lowestCAs are the CAs of an entry that are not above another one there or in the main entry: a parent signs for
+// others than the users of this cluster. A root beside an incomplete chain is ignored, because it may be the top of
+// that chain.
+func lowestCAs(entry, main []*x509.Certificate) (lowest, ignored []*x509.Certificate) {
+	all := slices.Concat(entry, main)
+	incomplete := slices.ContainsFunc(entry, func(ca *x509.Certificate) bool { return !slices.ContainsFunc(all, signerOf(ca).is) })
+	for _, ca := range latestFirst(entry) {
+		switch {
+		case slices.ContainsFunc(all, func(child *x509.Certificate) bool {
+			return !isSame(child, ca) && !isRoot(child) && signerOf(child).is(ca)
+		}):
+		case incomplete && isRoot(ca):
+			ignored = append(ignored, ca)
+		default:
+			lowest = append(lowest, ca)
+		}
+	}
+	return lowest, ignored
+}
+
+// observeWithoutKey completes a brought clients CA that has no usable key. Brokers need only its certificate.
+func (c *cluster) observeWithoutKey(a *authority) {
+	bundle := cas(c.data(publishedCA(a.name), keyCA))
+	lowest, _ := lowestCAs(bundle, nil)
+	if len(lowest) == 0 {
+		a.known = slices.Clone(a.live) // until the user has repaired the Secret
+		return
+	}
+	a.usersChain = slices.Concat(lowest[:1], chainAbove(lowest[0], bundle))
+	if a.signing != nil && c.isKeyOmitted(a) && !contains(slices.Concat(a.known, bundle), a.signing.ca) {
+		a.signing = nil // the user has withdrawn the CA of which this is a copy
+	}
+}
+
+// isKeyOmitted reports whether the user has given no key, as opposed to one that cannot be used.
+func (c *cluster) isKeyOmitted(a *authority) bool {
+	return !c.hasKey(a) && !slices.Contains(c.UnreadSecrets, a.name)
+}
+
+// ignoredWarning names a CA in the user's bundle whose users are refused.
+func (a *authority) ignoredWarning() Warning {
+	i := slices.IndexFunc(a.ignored, func(ca *x509.Certificate) bool { return !contains(a.trusted, ca) })
+	if i < 0 {
+		return Warning{}
+	}
+	return Warning{"ClientsCAIgnored", fmt.Sprintf("brokers do not trust the root CA %s in Secret %s, because it may be the top of an incomplete chain in the same entry: "+
+		"complete that chain, or, if the root signs users' certificates, move it to an entry of its own, such as ca-old.crt", subjectOf(a.ignored[i]), publishedCA(a.name))}
+}

@@ -1,0 +1,84 @@
+package clustercerts
+
+import (
+	"crypto/x509"
+	"slices"
+	"time"
+
+	certmanagerv1 "github.com/cert-manager/cert-manager/pkg/apis/certmanager/v1"
+
+	"github.com/sluice-kafka/sluice/internal/words"
+)
+
+// The CA behind the user's issuer may be in a vault or in another namespace, so only a new certificate shows whether
+// it was renewed. While that CA is due for renewal, one broker's certificate is requested again from time to time.
+// The other brokers follow when a certificate has come with a chain that lasts longer.
+
+// Limits of the time between two such requests.
+const (
+	shortestRetry       = time.Minute
+	longestRetry        = day
+	longestRetryExpired = 10 * time.Minute
+)
+
+// issuerRenewal returns the certificates to request again, and a warning, if a CA of the user's issuer is expiring.
+func (c *cluster) issuerRenewal(trusted []*x509.Certificate) ([]*certmanagerv1.Certificate, Warning) {
+	var expiring []*certificate
+	var longestLived *certificate
+	for _, one := range c.certificates {
+		if !one.ofIssuer() || one.found == nil {
+			continue
+		}
+		if c.isCutShort(one) {
+			expiring = append(expiring, one)
+		}
+		if longestLived == nil || endOf(one.chain).After(endOf(longestLived.chain)) {
+			longestLived = one
+		}
+	}
+	if len(expiring) == 0 {
+		return nil, Warning{}
+	}
+	first := slices.MinFunc(expiring, func(a, b *certificate) int { return a.end().Compare(b.end()) })
+	ca := firstToExpire(first.chain)
+	subject := "the CA " + subjectOf(ca) + " of " + c.issuer.Kind + " " + c.issuer.Name
+	if first.isVerifiedBy(trusted) && len(c.unverified(trusted)) > 0 {
+		return nil, c.expiryWarning(subject, ca.NotAfter, "Sluice requests new certificates once clients get the issuer's new CA, as the warning InvalidIssuer describes")
+	}
+
+	retry := nextRetry(ca, c.lastRequest(first))
+	c.recheckAt(retry)
+	var reissue []*certmanagerv1.Certificate
+	for _, one := range expiring {
+		isBehind := one.end().Before(endOf(longestLived.chain)) && c.lastRequest(one).Before(c.lastRequest(longestLived))
+		isRetried := one == first && !c.Now.Before(retry)
+		if (isBehind || isRetried) && one.live != nil && !c.isBeingIssued(one.live) {
+			reissue = append(reissue, one.live)
+		}
+	}
+	return reissue, c.expiryWarning(subject, ca.NotAfter, c.renewalAdvice(first, ca, retry))
+}
+
+func (c *cluster) renewalAdvice(first *certificate, ca *x509.Certificate, retry time.Time) string {
+	advice := "renew that CA"
+	if slices.ContainsFunc(c.givenCAs(), ca.Equal) {
+		advice += ", also in Secret " + c.issuer.CASecret
+	}
+	if first.live == nil || issuingCondition(first.live) != nil {
+		return advice + ". Sluice is waiting for cert-manager to issue Certificate " + first.desired.Name
+	}
+	return advice + ". Sluice checks for a renewed CA at " + format(retry) + "; to check now, run " +
+		words.Command("cmctl", "renew", first.desired.Name, "-n", c.Kafka.Namespace) + words.CutEnd(reportedBy(first.live), longest)
+}
+
+// nextRetry is soon after a CA has become due, which is when cert-manager renews one by default, and around its expiry.
+func nextRetry(ca *x509.Certificate, last time.Time) time.Time {
+	if last.Before(dueAt(ca)) {
+		return dueAt(ca)
+	}
+	wait := min(last.Sub(dueAt(ca)), ca.NotAfter.Sub(last)/4, longestRetry)
+	if last.After(ca.NotAfter) {
+		wait = min(last.Sub(ca.NotAfter)/4, longestRetryExpired)
+	}
+	return last.Add(max(wait, shortestRetry))
+}

@@ -1,0 +1,188 @@
+package clustercerts
+
+import (
+	"crypto/x509"
+	"net"
+	"slices"
+	"strings"
+
+	certmanagerv1 "github.com/cert-manager/cert-manager/pkg/apis/certmanager/v1"
+
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
+	"github.com/sluice-kafka/sluice/internal/cluster/brokerconfig"
+	"github.com/sluice-kafka/sluice/internal/cluster/brokerpod"
+	"github.com/sluice-kafka/sluice/internal/cluster/nodepool"
+	"github.com/sluice-kafka/sluice/internal/words"
+)
+
+// A client refuses a whole certificate if the name constraints of any CA in its chain forbid one of its names
+// (RFC 5280, section 4.2.1.10). cert-manager signs such names anyway, so they are not requested.
+
+const reasonNamesForbidden = "CertificateNamesForbidden"
+
+// applyNameConstraints removes the forbidden hosts from the desired certificates, and warns of those that are needed.
+func (c *cluster) applyNameConstraints(nodes *authority) []Warning {
+	var ofClusterCA, ofIssuer []*certificate
+	var issuerChains []*x509.Certificate
+	for _, one := range c.certificates {
+		if one.ofNode && one.ofClusterCA {
+			ofClusterCA = append(ofClusterCA, one)
+		}
+		if one.ofIssuer() {
+			ofIssuer = append(ofIssuer, one)
+			issuerChains = append(issuerChains, slices.DeleteFunc(slices.Clone(one.chain), func(ca *x509.Certificate) bool {
+				return slices.ContainsFunc(issuerChains, ca.Equal)
+			})...)
+		}
+	}
+	if !c.hasIssued() {
+		c.addNoHosts(ofIssuer)
+	}
+	return []Warning{c.constrain(ofClusterCA, nodes.chains(), "your own CA"), c.constrain(ofIssuer, issuerChains, "your issuer's CA")}
+}
+
+// addNoHosts keeps forbidden hosts out while running brokers have lost the Secrets from which the constraints are known.
+func (c *cluster) addNoHosts(group []*certificate) {
+	for _, one := range group {
+		if one.live != nil && c.Mounted[one.desired.Spec.SecretName] {
+			requested := hostsIn(one.live)
+			one.removeHosts(slices.DeleteFunc(hostsIn(one.desired), func(host string) bool { return slices.Contains(requested, host) }))
+		}
+	}
+}
+
+// constrain applies the constraints of a chain to the certificates that it signs.
+func (c *cluster) constrain(group []*certificate, chain []*x509.Certificate, whose string) Warning {
+	subject := "the name constraints of " + whose + " forbid "
+	if one := c.servedDespiteConstraints(group); one != nil {
+		return Warning{reasonNamesForbidden, subject + words.List(forbidden(one.chain, hostsIn(one.live)), words.Few) +
+			", so clients that check them refuse the nodes' certificates. When no client uses these names, have all nodes' certificates issued without them: " +
+			words.Kubectl("delete", "certificate", []string{one.live.Name}, c.Kafka.Namespace)}
+	}
+	var needed []string
+	for _, one := range group {
+		hosts := forbidden(chain, hostsIn(one.desired))
+		if len(hosts) == 0 {
+			continue
+		}
+		internal := forbidden(chain, c.neededInternalHosts(one))
+		one.violatesConstraints = len(internal) > 0 || one.found != nil && slices.ContainsFunc(hosts, one.found.hasHost)
+		for _, host := range hosts {
+			if slices.Contains(internal, host) || slices.Contains(c.externalHosts(one.node), host) {
+				needed = append(needed, host)
+			}
+		}
+		// Without these, even clients that ignore the constraints could not connect.
+		one.removeHosts(slices.DeleteFunc(hosts, func(host string) bool { return slices.Contains(internal, host) }))
+	}
+	if len(needed) == 0 {
+		return Warning{}
+	}
+	slices.Sort(needed)
+	return Warning{reasonNamesForbidden, subject + words.List(slices.Compact(needed), words.Few) +
+		", so clients cannot verify the nodes at these addresses: use a CA that permits them, or change the listener's addresses"}
+}
+
+// servedDespiteConstraints returns one of the certificates if all running nodes serve forbidden names already. These
+// stay until the user decides, because clients may depend on them: a client does not check the CAs above the one that
+// it trusts.
+func (c *cluster) servedDespiteConstraints(group []*certificate) *certificate {
+	var first *certificate
+	for _, one := range group {
+		if one.found == nil || !c.Mounted[one.desired.Spec.SecretName] {
+			continue
+		}
+		if one.live == nil {
+			return nil
+		}
+		needed := c.neededInternalHosts(one)
+		if !slices.ContainsFunc(forbidden(one.chain, hostsIn(one.live)), func(host string) bool { return !slices.Contains(needed, host) }) {
+			return nil
+		}
+		if first == nil {
+			first = one
+		}
+	}
+	return first
+}
+
+// forbiddenByNewCA are addresses of nodes that the user's cluster CA may not sign, unless it signs for them already.
+func (c *cluster) forbiddenByNewCA(a *authority) []string {
+	if a.file != brokerconfig.FileClusterCA || c.isInUse(a.users.ca) {
+		return nil
+	}
+	for _, n := range c.Nodes {
+		if hosts := forbidden(a.usersChain, c.internalHosts(n)); len(hosts) > 0 {
+			return hosts
+		}
+	}
+	return nil
+}
+
+// isInUse reports whether a CA has signed one of the cluster's certificates.
+func (c *cluster) isInUse(ca *x509.Certificate) bool {
+	return slices.ContainsFunc(c.certificates, func(one *certificate) bool {
+		return one.ofClusterCA && one.found != nil && one.found.signer == identityOf(ca)
+	})
+}
+
+// neededInternalHosts are the addresses within Kubernetes at which a certificate has to be valid.
+func (c *cluster) neededInternalHosts(one *certificate) []string {
+	hasInternalTLS := slices.ContainsFunc(brokerconfig.Listeners(c.Kafka), func(l apiv1.KafkaListener) bool { return l.TLS && l.Type == apiv1.ListenerInternal })
+	if one.ofIssuer() && !hasInternalTLS && len(c.externalHosts(one.node)) > 0 {
+		return nil
+	}
+	return c.internalHosts(one.node)
+}
+
+func (c *cluster) internalHosts(n nodepool.Node) []string {
+	hosts := []string{brokerconfig.PodHost(c.Kafka.Name, c.Kafka.Namespace, n.Pod)}
+	if n.Broker {
+		hosts = append(hosts, brokerpod.BootstrapServiceName(c.Kafka.Name)+"."+c.Kafka.Namespace+".svc")
+	}
+	return hosts
+}
+
+func hostsIn(c *certmanagerv1.Certificate) []string {
+	return slices.Concat(c.Spec.DNSNames, c.Spec.IPAddresses)
+}
+
+// removeHosts does nothing if no host would be left, because cert-manager refuses such a Certificate.
+func (one *certificate) removeHosts(hosts []string) {
+	if len(hosts) == len(hostsIn(one.desired)) {
+		return
+	}
+	isRemoved := func(host string) bool { return slices.Contains(hosts, host) }
+	spec := &one.desired.Spec
+	spec.DNSNames = slices.DeleteFunc(spec.DNSNames, isRemoved)
+	spec.IPAddresses = slices.DeleteFunc(spec.IPAddresses, isRemoved)
+	if one.ofIssuer() && isRemoved(spec.CommonName) {
+		spec.CommonName = commonName(spec.DNSNames)
+	}
+}
+
+// forbidden are the hosts that a CA of a chain may not sign.
+func forbidden(chain []*x509.Certificate, hosts []string) []string {
+	return slices.DeleteFunc(slices.Clone(hosts), func(host string) bool {
+		return !slices.ContainsFunc(chain, func(ca *x509.Certificate) bool { return !permits(ca, host) })
+	})
+}
+
+func permits(ca *x509.Certificate, host string) bool {
+	if ip := net.ParseIP(host); ip != nil {
+		covers := func(r *net.IPNet) bool { return r.Contains(ip) }
+		return (len(ca.PermittedIPRanges) == 0 || slices.ContainsFunc(ca.PermittedIPRanges, covers)) && !slices.ContainsFunc(ca.ExcludedIPRanges, covers)
+	}
+	covers := func(domain string) bool { return isInDomain(host, domain) }
+	overlaps := func(domain string) bool {
+		_, parent, _ := strings.Cut(domain, ".")
+		return covers(domain) || strings.EqualFold(host, "*."+parent)
+	}
+	return (len(ca.PermittedDNSDomains) == 0 || slices.ContainsFunc(ca.PermittedDNSDomains, covers)) && !slices.ContainsFunc(ca.ExcludedDNSDomains, overlaps)
+}
+
+// isInDomain reports whether a constraint covers a name. A constraint with a leading dot covers only subdomains.
+func isInDomain(name, domain string) bool {
+	domain = strings.ToLower(domain)
+	return domain == "" || name == domain || strings.HasSuffix(name, "."+strings.TrimPrefix(domain, "."))
+}
