@@ -26,7 +26,7 @@ const (
 		connector-class field-combination field-required field-type field-value join-mount-of-no-volume join-pools-rejected
 		join-replication-factor join-role-missing join-templated-volume-expansion jvm-heap kafka-auto-rebalance-annotation
 		kafka-auto-rebalance-mode kafka-certificate-renewal kafka-cordon-unreadable kafka-cordoned-log-dirs
-		kafka-cruise-control-conflict kafka-cruise-control-secret kafka-cruise-control-url kafka-demote-unreadable kafka-disk-limit kafka-field-unreadable
+		kafka-cruise-control-conflict kafka-cruise-control-secret kafka-cruise-control-url kafka-demote-unreadable kafka-disk-limit kafka-field-unreadable kafka-image-version
 		kafka-issuer kafka-listener-authentication kafka-listener-duplicate kafka-listener-incomplete kafka-listener-name
 		kafka-listener-option kafka-listener-port kafka-listener-tls kafka-listener-type-unknown kafka-metadata-version
 		kafka-option-value kafka-rebalance-value kafka-setting-rejected kafka-version-downgrade kafka-version-unknown label-reserved

@@ -20,6 +20,7 @@ var tolerated = []string{
 	"jvm-heap",                       // only the nodes with this heap do not start
 	"node-memory",                    // only the nodes of this pool do not start
 	"node-dns",                       // the image may have been replaced by a policy
+	"kafka-image-version",            // the image may contain another Kafka than its tag says
 	"resources-amount",               // only the pods of this pool cannot be created
 	"kafka-listener-authentication",  // the listener is not opened
 	"kafka-super-user",               // this user is none

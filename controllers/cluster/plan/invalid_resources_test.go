@@ -31,6 +31,18 @@ func TestOldSecuritySettingsDoNotStopACluster(t *testing.T) {
 	}
 }
 
+func TestAnImageWithAMisleadingTagDoesNotStopACluster(t *testing.T) {
+	t.Parallel()
+	kafka := &apiv1.Kafka{ObjectMeta: metav1.ObjectMeta{Name: "orders", Annotations: map[string]string{apiv1.AnnotationSluiceManaged: "true"}}}
+	kafka.Spec.Kafka.Version, kafka.Spec.Kafka.Image = "4.3.2", "example.com/kafka:4.1.0"
+	if refused := validation.Validate(kafka, nil, rule.Related{}, rule.Options{}).Errors(); len(refused) != 1 {
+		t.Errorf("admission refuses %v", refused)
+	}
+	if faults, _ := validate(&State{Kafka: kafka}); len(faults) > 0 {
+		t.Errorf("the cluster stands still:\n%s", strings.Join(faults, "\n"))
+	}
+}
+
 // Older versions accepted these settings, and ran the other pools and disks.
 func TestOldSettingsOfAPoolDoNotStopACluster(t *testing.T) {
 	t.Parallel()

@@ -43,6 +43,7 @@ var rules = []rule.Rule[input]{
 	minISRAboveFactor,
 	versionUnknown,
 	versionDowngrade,
+	imageVersion,
 	metadataVersion,
 	listenerName,
 	listenerDuplicate,

@@ -1,0 +1,99 @@
+package kafka
+
+import (
+	"cmp"
+	"fmt"
+	"path"
+	"regexp"
+	"strings"
+
+	"k8s.io/apimachinery/pkg/util/validation/field"
+
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
+	"github.com/sluice-kafka/sluice/internal/kafka/configdef"
+	"github.com/sluice-kafka/sluice/internal/validation/rule"
+)
+
+var imageVersion = rule.Rule[input]{
+	Name: "kafka-image-version",
+	Summary: "The image's tag names a different minor version of Kafka than `spec.kafka.version` or its default. The rule refuses an image that is too old " +
+		"for the metadata version, because the nodes would not start, and otherwise warns. It also only warns if the image has a digest, or if the tag is " +
+		"a plain version and the image is not named `kafka`. Tags with a vendor's own numbering, such as `7.9.0`, are not checked.",
+	Clusters: rule.OfSluice,
+	Check:    checkImageVersion,
+}
+
+func checkImageVersion(in input) []rule.Finding {
+	spec := in.kafka.Spec.Kafka
+	if !in.kafka.HandedOver() || spec.Image == "" {
+		return nil
+	}
+	version := cmp.Or(spec.Version, configdef.Latest())
+	release, _, supported := configdef.ReleaseOf(version)
+	tagged, certain := kafkaInImage(spec.Image)
+	if !supported || tagged == "" || tagged == minorOf(version) {
+		return nil
+	}
+	f := rule.Finding{Severity: rule.Warn, Path: field.NewPath("spec", "kafka", "image"), Element: minorOf(version), Value: spec.Image}
+	verb := "is"
+	if spec.Version == "" {
+		verb = "defaults to"
+	}
+	f.Message = fmt.Sprintf("the tag names Kafka %s, but spec.kafka.version %s %s", tagged, verb, version)
+	metadata := metadataVersionAtStart(in.kafka, release)
+	if needed, _, _ := strings.Cut(metadata, "-"); certain && configdef.CompareMetadataVersions(tagged, needed) < 0 {
+		f.Severity = rule.Refuse
+		f.Message += ", and the nodes would not start with metadata version " + metadata
+	}
+	f.Message += ": set the image and the version to the same Kafka release"
+	return []rule.Finding{f}
+}
+
+// metadataVersionAtStart is the metadata version that nodes pass to Kafka's storage tool at every start. The tool
+// fails on a version that it does not know, even if the disk is already formatted.
+func metadataVersionAtStart(kafka *apiv1.Kafka, release configdef.Release) string {
+	desired, finalized := kafka.Spec.Kafka.MetadataVersion, kafka.Status.KafkaMetadataVersion
+	if !configdef.MetadataVersionForm(desired) {
+		desired = release.LatestMetadataVersion()
+	}
+	if configdef.MetadataVersionForm(finalized) && configdef.CompareMetadataVersions(desired, finalized) < 0 {
+		return finalized
+	}
+	return desired
+}
+
+// versionInTag captures the minor version and the optional patch.
+const versionInTag = `v?(\d{1,2}\.\d{1,2})(\.\d+)?(?:$|[-_])`
+
+var (
+	// labeledVersion matches Strimzi's tags, such as 0.48.0-kafka-4.1.0.
+	labeledVersion = regexp.MustCompile(`(?:^|[-_])kafka-` + versionInTag)
+	// leadingVersion matches tags such as 4.3, 4.3.2 and 4.4.0-rc1.
+	leadingVersion = regexp.MustCompile(`^` + versionInTag)
+)
+
+// kafkaInImage returns the minor version of Kafka that an image's tag names; empty if the tag names none. The version
+// is not certain if the number could be the vendor's own, or if a digest overrides the tag.
+func kafkaInImage(image string) (minor string, certain bool) {
+	reference, _, hasDigest := strings.Cut(image, "@")
+	parent, last := path.Split(reference) // the registry's port also follows a colon
+	name, tag, _ := strings.Cut(last, ":")
+	publisher := path.Base(parent)
+
+	match := labeledVersion.FindStringSubmatch(tag)
+	labeled := match != nil
+	if !labeled {
+		match = leadingVersion.FindStringSubmatch(tag)
+	}
+	if match == nil {
+		return "", false
+	}
+	_, released, supported := configdef.ReleaseOf(match[1] + cmp.Or(match[2], ".0"))
+	switch {
+	case name == "kafka" && (publisher == "apache" || publisher == "strimzi" && labeled):
+		return match[1], !hasDigest
+	case supported:
+		return match[1], !hasDigest && (labeled || name == "kafka" && released)
+	}
+	return "", false
+}
