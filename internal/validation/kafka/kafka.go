@@ -44,6 +44,7 @@ var rules = []rule.Rule[input]{
 	minISRAboveFactor,
 	versionUnknown,
 	versionDowngrade,
+	imageVersion,
 	metadataVersion,
 	listenerName,
 	listenerDuplicate,
