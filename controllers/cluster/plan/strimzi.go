@@ -52,7 +52,7 @@ func (s *State) Takeover() Warning {
 	w := Warning{ReasonStrimziPodsRemain, fmt.Sprintf("%s of Strimzi still run without a StrimziPodSet, and nobody recreates them. "+
 		"Sluice starts its own when all are gone. Left to do: ", words.Named("pod", s.StrimziPods, words.Few))}
 	var steps []string
-	if faults, missing := validate(s); len(faults)+len(missing) > 0 {
+	if faults, missing := validate(s, s.Kafka); len(faults)+len(missing) > 0 {
 		steps = append(steps, "correct what Sluice cannot run ("+words.CutEnd(strings.Join(slices.Concat(faults, missing), "; "), 300)+")")
 	}
 	if len(s.PodSets) > 0 {
