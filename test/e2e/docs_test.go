@@ -137,6 +137,11 @@ var (
 		{path: "docs/getting-started/command-line.md", prepare: startThreeBrokers},
 		{path: "docs/getting-started/own-cluster.md"},
 	}
+	maintenancePages = []page{
+		{path: "docs/guides/upgrade-kafka.md", before: writeRecords + rollBack, after: "BROKERS='100 101 102'" + awaitInSync},
+		{path: "docs/guides/lost-disk.md", after: "BROKERS='100 101 102'" + awaitInSync},
+		{path: "docs/guides/lost-machine.md", prepare: loseMachine, after: "BROKERS='100 101 103'" + awaitInSync + readRecords},
+	}
 	pagesWithCertManager = []page{
 		{path: "docs/guides/tls.md"},
 		{path: "docs/guides/takeover.md", before: strimziChart + leftByStrimzi, after: `
@@ -215,6 +220,7 @@ func TestDocumentedCommands(t *testing.T) {
 		c.mountEmptyDisk()
 		c.follow(tutorials)
 	})
+	t.Run("maintenance", followMaintenancePages)
 	t.Run("strimzi", followTutorialBesideImitation)
 	t.Run("tls", func(t *testing.T) {
 		example := filepath.Join(repositoryRoot(t), "examples", "kafka-cluster.yaml")
@@ -234,7 +240,7 @@ func TestDocsAreRun(t *testing.T) {
 	}); err != nil {
 		t.Fatal(err)
 	}
-	listed := slices.Concat(pagesWithoutBrokers, pagesWithBrokers, pagesWithCertManager, tutorials, []page{{path: strimziTutorial}})
+	listed := slices.Concat(pagesWithoutBrokers, pagesWithBrokers, pagesWithCertManager, maintenancePages, tutorials, []page{{path: strimziTutorial}})
 	run, notRun := 0, 0
 	for _, path := range paths {
 		for _, b := range readBlocks(t, path) {

@@ -46,6 +46,8 @@ func prepare() error {
 		if _, err := harness.GitOpsCRDs(ctx); err != nil {
 			fmt.Fprintln(os.Stderr, "e2e:", err) // only two pages fail without them
 		}
+		_, err := kafka.Image(ctx, kafka.NextVersion, os.Stderr)
+		errs = append(errs, err)
 	}
 	for _, v := range kafkaVersions() {
 		_, err := kafka.Image(ctx, v, os.Stderr)

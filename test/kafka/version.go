@@ -11,6 +11,9 @@ import (
 // DefaultVersion is the Kafka that is used where none is named.
 const DefaultVersion = "4.3.2"
 
+// NextVersion is the version to which docs/guides/upgrade-kafka.md upgrades from DefaultVersion.
+const NextVersion = "4.4.0"
+
 // release is what has to be known of a version of Kafka to run it.
 type release struct {
 	// metadata is the version's own metadata version: the one that a new
