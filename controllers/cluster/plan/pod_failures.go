@@ -6,6 +6,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"time"
 
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/utils/ptr"
@@ -32,6 +33,20 @@ func notReadyReason(m Node, pod *corev1.Pod) string {
 		return ""
 	}
 	return " (" + reason + ")"
+}
+
+// isOverdue reports whether a kubelet should have removed a deleted pod by now.
+func isOverdue(pod *corev1.Pod, now time.Time) bool {
+	return pod.DeletionTimestamp != nil && now.Sub(pod.DeletionTimestamp.Time) > cleanupTime
+}
+
+// overdueReason says in parentheses what to do about a pod that its kubelet does not remove; empty for other pods.
+func overdueReason(pod *corev1.Pod, now time.Time) string {
+	if pod == nil || pod.Spec.NodeName == "" || !isOverdue(pod, now) {
+		return ""
+	}
+	return " (it is still terminating after its grace period: if the machine is gone for good, delete Node " + pod.Spec.NodeName +
+		" as described in docs/guides/lost-machine.md)"
 }
 
 // unschedulableReason says why a pod cannot be scheduled; empty if it can.

@@ -3,12 +3,14 @@ package plan
 import (
 	"strings"
 	"testing"
+	"time"
 
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/internal/cluster/brokerpod"
+	"github.com/sluice-kafka/sluice/internal/kafka/observed"
 )
 
 func TestReasonOfAPodNamesOnlyWhatKeepsItFromRunning(t *testing.T) {
@@ -37,6 +39,21 @@ func TestReasonOfAPodNamesOnlyWhatKeepsItFromRunning(t *testing.T) {
 	} {
 		if got := notReadyReason(Node{input: brokerpod.Input{Kafka: kafka}}, &pod); !strings.Contains(got, want) {
 			t.Errorf("the reason is %q, want %q", got, want)
+		}
+	}
+}
+
+func TestReadyNamesTheNodeOfAPodThatOutlivesItsGracePeriod(t *testing.T) {
+	deadline := metav1.Now()
+	p := &Plan{Nodes: make([]Node, 1)}
+	p.Nodes[0].Pod = "c-brokers-0"
+	s := &State{Pods: map[string]*corev1.Pod{
+		"c-brokers-0": {ObjectMeta: metav1.ObjectMeta{DeletionTimestamp: &deadline}, Spec: corev1.PodSpec{NodeName: "worker-7"}},
+	}}
+	for late, want := range map[time.Duration]bool{-time.Second: false, cleanupTime: false, cleanupTime + time.Second: true} {
+		ready, _ := p.mainCondition(s, observed.Cluster{At: deadline.Add(late)}, nil)
+		if ready.Reason != ReasonPodsNotReady || strings.Contains(ready.Message, "worker-7") != want {
+			t.Errorf("%s after the grace period: %+v", late, ready)
 		}
 	}
 }

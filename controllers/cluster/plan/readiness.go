@@ -37,7 +37,7 @@ func (p *Plan) mainCondition(s *State, observation observed.Cluster, failed erro
 	if failed != nil {
 		return conditions.Unready(ReasonReconciliationFailed, failed.Error()), true
 	}
-	if unready := p.unreadyPods(s); len(unready) > 0 {
+	if unready := p.unreadyPods(s, observation.At); len(unready) > 0 {
 		return conditions.Unready(ReasonPodsNotReady, "these pods are not ready: "+strings.Join(unready, ", ")), p.hasStuckNode(s, observation.At)
 	}
 	if outstanding := p.outstanding(s, observation); len(outstanding) > 0 {
@@ -71,11 +71,11 @@ func awaitsUser(w Warning) bool {
 }
 
 // unreadyPods names the pods that are not ready, with the reasons.
-func (p *Plan) unreadyPods(s *State) []string {
+func (p *Plan) unreadyPods(s *State, now time.Time) []string {
 	var unready []string
 	for _, m := range p.Nodes {
 		if pod := s.Pods[m.Pod]; !podIsReady(pod) || m.Err != nil {
-			unready = append(unready, m.Pod+notReadyReason(m, pod))
+			unready = append(unready, m.Pod+cmp.Or(overdueReason(pod, now), notReadyReason(m, pod)))
 		}
 	}
 	return unready
