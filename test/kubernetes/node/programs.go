@@ -38,17 +38,20 @@ func prepare(ctx context.Context, state string) ([]string, error) {
 	if err != nil {
 		return nil, err
 	}
-	jars, err := testkafka.Fetch(ctx, testkafka.DefaultVersion, os.Stderr)
-	if err != nil {
-		return nil, err
-	}
 	n := &node{ctx: ctx, state: state}
 	n.run("chmod", "755", state) // pods reach their volumes through it
 	n.mkdir("bin")
 	for name, path := range programs {
 		n.run("ln", "--symbolic", path, "bin/"+name)
 	}
-	n.layOutImages(tools.state, jars)
+	n.layOutImages(tools.state)
+	for _, version := range kafkaVersions {
+		jars, err := testkafka.Fetch(ctx, version, os.Stderr)
+		if err != nil {
+			return nil, err
+		}
+		n.layOutJars(version, jars)
+	}
 	path := []string{n.path("bin"), tools.path("bin"), tools.path("conda/bin"), tools.path("debian/usr/bin"), "/usr/sbin:/usr/bin:/sbin:/bin"}
 	return []string{
 		"PATH=" + strings.Join(path, ":"), "HOME=" + state, "KUBECONFIG=" + n.path(kubeconfig),
