@@ -153,10 +153,12 @@ spec:
 
 func (m *monitoring) overdueCertificate() {
 	m.isInactive("SluiceClusterCertificateNotRenewed")
+	m.isInactive("SluiceClusterCertificateExpiring")
 	m.plane.KillCertManager()
 	until := time.Now().Add(20 * time.Minute)
 	m.shorten(brokerpod.NodeCertificate(podOf("brokers", 0)), until)
 	m.fires("SluiceClusterCertificateNotRenewed", ofCluster)
+	m.fires("SluiceClusterCertificateExpiring", ofCluster)
 	m.await(time.Minute, m.hasData(fmt.Sprintf(`sluice_cluster_certificate_expiration_timestamp_seconds{%s} == %d`, ofCluster, until.Unix())))
 }
 

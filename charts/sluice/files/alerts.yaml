@@ -138,6 +138,18 @@ groups:
           description: Run kubectl describe kafka -n {{ $labels.namespace }} {{ $labels.cluster }} to find out why.
           runbook_url: https://github.com/sluice-kafka/sluice/blob/main/docs/guides/alerts.md#sluiceclusternotready
 
+      # The condition leaves out short-lived certificates that are renewed on time.
+      - alert: SluiceClusterCertificateExpiring
+        expr: |
+          min by (job, namespace, cluster) (sluice_cluster_certificate_expiration_timestamp_seconds{job="sluice/sluice"}) < time() + 86400
+          and on (job, namespace, cluster) sluice_cluster_condition{job="sluice/sluice", reason=~"CertificateNotRenewed|CertificateExpired|CertManagerMissing"}
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: A Kafka cluster certificate or its CA expires within a day, or has expired.
+          description: TLS connections fail from {{ $value | humanizeTimestamp }}. Read the warnings in kubectl describe kafka -n {{ $labels.namespace }} {{ $labels.cluster }}.
+          runbook_url: https://github.com/sluice-kafka/sluice/blob/main/docs/guides/alerts.md#sluiceclustercertificateexpiring
+
       - alert: SluiceClusterCertificateNotRenewed
         expr: |
           max by (job, namespace, cluster, reason) (sluice_cluster_condition{job="sluice/sluice", reason=~"CertificateNotRenewed|CertificateExpired|CertificateMissing|CertManagerMissing"})
@@ -145,7 +157,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: A Kafka cluster certificate has not been renewed.
-          description: Check cert-manager, and read the warning {{ $labels.reason }} in kubectl describe kafka -n {{ $labels.namespace }} {{ $labels.cluster }}.
+          description: Check cert-manager and your CAs, and read the warning {{ $labels.reason }} in kubectl describe kafka -n {{ $labels.namespace }} {{ $labels.cluster }}.
           runbook_url: https://github.com/sluice-kafka/sluice/blob/main/docs/guides/alerts.md#sluiceclustercertificatenotrenewed
 
       - alert: SluiceServingCertificateNotRenewed

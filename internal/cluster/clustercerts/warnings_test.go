@@ -56,7 +56,7 @@ func TestWarnings(t *testing.T) {
 			s := in.Secrets["shop-cluster-ca-cert"].DeepCopy()
 			s.Annotations["strimzi.io/force-renew"] = "true"
 			in.Secrets[s.Name] = s
-		}, want: "CAAnnotationIgnored: Sluice does not act on the annotation strimzi.io/force-renew of Secret shop-cluster-ca-cert"},
+		}, want: "IgnoredCAAnnotation: Sluice does not act on the annotation strimzi.io/force-renew of Secret shop-cluster-ca-cert"},
 		"an invalid issuer": {change: func(in *clustercerts.Input) {
 			in.Kafka = in.Kafka.DeepCopy()
 			in.Kafka.Annotations = map[string]string{apiv1.AnnotationClusterIssuer: "A/b/c" + strings.Repeat("x", 1000)}
