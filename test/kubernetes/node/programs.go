@@ -34,6 +34,9 @@ func prepare(ctx context.Context, state string) ([]string, error) {
 	if err != nil {
 		return nil, err
 	}
+	if programs["prometheus"], err = harness.PrometheusBinary(ctx); err != nil {
+		return nil, err
+	}
 	crds, err := harness.CertManagerCRDs(ctx)
 	if err != nil {
 		return nil, err
