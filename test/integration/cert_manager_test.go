@@ -227,6 +227,7 @@ func TestCertManagerIssuesFromACompanysCA(t *testing.T) {
 	t.Log("Rotated under another CA")
 	l.end(t, r)
 	t.Run("a cluster has a CA below it", func(t *testing.T) { signsWithABroughtCA(t, r.Installation) })
+	t.Run("a cluster follows the renewal of its issuer", func(t *testing.T) { followsACompanysCAs(t, r.Installation) })
 }
 
 // companyCA makes a ClusterIssuer company, whose CA is in the Secret company-ca.
