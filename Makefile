@@ -266,7 +266,7 @@ test-kubernetes: image ## Install the image on a real node, or with CONTEXT= and
 	cd out/previous && tar -cf layer.tar -C layer sluice && mv source/charts/sluice chart && rm -rf source layer
 	go test -c -tags kubernetes -o bin/kubernetes.test ./test/kubernetes
 	$(if $(CONTEXT),,go run ./test/kubernetes/node) bin/kubernetes.test -test.v -test.timeout 90m \
-	  -context '$(or $(CONTEXT),sluice-node)' -image '$(if $(CONTEXT),$(IMAGE),localhost:5000/sluice)' -built '$(OUT)/image' -test.run '$(SCENES)'
+	  -context '$(or $(CONTEXT),sluice-node)' -image '$(if $(CONTEXT),$(IMAGE),localhost:5000/sluice)' -built '$(OUT)/image' -test.run '$(SCENES)' -strimzi '$(STRIMZI)'
 
 # One cluster runs at a time.
 .PHONY: test-kafka3

@@ -244,6 +244,8 @@ const (
 const (
 	// ReasonInvalidResourceException: a resource is invalid.
 	ReasonInvalidResourceException = "InvalidResourceException"
+	// ReasonOptInRequired: settings stay off until the Kafka has the annotation that the message names.
+	ReasonOptInRequired = "OptInRequired"
 	// ReasonScaleDownPreventionCheck: brokers to be removed are still in use.
 	ReasonScaleDownPreventionCheck = "ScaleDownPreventionCheck"
 	// ReasonRollingUpdate: all pods are ready, but some changes are pending.

@@ -31,7 +31,7 @@ func TestOnlyValidNewMetricsRulesRestartNodes(t *testing.T) {
 	t.Parallel()
 	e := running(t, 1)
 	e.addMetrics()
-	if restarts := e.converge(); restarts != 2 || !e.opensMetricsPort() {
+	if restarts := e.converge(); restarts != len(e.podNames()) || !e.opensMetricsPort() {
 		t.Fatalf("%d restarts, and the port is open: %t", restarts, e.opensMetricsPort())
 	}
 	e.opts.ExporterImage = "sluice:2"
@@ -42,7 +42,7 @@ func TestOnlyValidNewMetricsRulesRestartNodes(t *testing.T) {
 		}
 	}
 	edit(e, "rules", func(cm *corev1.ConfigMap) { cm.Data["kafka.yml"] = "rules: []" })
-	if restarts := e.converge(); restarts != 2 || e.mustConfigMap("c-brokers-0")[brokerpod.KeyMetricsRules] != "rules: []" {
+	if restarts := e.converge(); restarts != len(e.podNames()) || e.mustConfigMap("c-brokers-0")[brokerpod.KeyMetricsRules] != "rules: []" {
 		t.Errorf("%d restarts for new rules", restarts)
 	}
 	if image := e.podOf("c-brokers-0").Spec.InitContainers[0].Image; image != "sluice:2" {

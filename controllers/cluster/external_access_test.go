@@ -137,11 +137,11 @@ func TestSettingsThatAnEarlierReleaseIgnoredNeedAnOptIn(t *testing.T) {
 	forget()
 	e.addListener(apiv1.ListenerLoadBalancer, `{"createBootstrapService": false, "advertisedHostTemplate": "{nodePodName}.example.com", "advertisedPortTemplate": "2 * (4000 + {nodeId}) - 1"}`)
 	e.addMetrics()
-	if restarts := e.converge(); restarts > 0 || get[corev1.Service](e, "c-brokers-out-0") != nil || e.opensMetricsPort() || !e.warnsOf(plan.ReasonOptInRequired)() {
+	if restarts := e.converge(); restarts > 0 || get[corev1.Service](e, "c-brokers-out-0") != nil || e.opensMetricsPort() || !e.warnsOf(apiv1.ReasonOptInRequired)() {
 		t.Fatalf("%d restarts without an opt-in:\n%s", restarts, e.describe())
 	}
 	edit(e, "c", func(k *apiv1.Kafka) { k.Annotations[apiv1.AnnotationBrokerMetrics] = "true" })
-	if restarts := e.converge(); restarts != 2 || get[corev1.Service](e, "c-brokers-out-0") != nil {
+	if restarts := e.converge(); restarts != len(e.podNames()) || get[corev1.Service](e, "c-brokers-out-0") != nil {
 		t.Fatalf("%d restarts for the metrics:\n%s", restarts, e.describe())
 	}
 	edit(e, "c", func(k *apiv1.Kafka) { k.Annotations[apiv1.AnnotationExternalAccess] = "true" })

@@ -249,17 +249,17 @@ func TestFieldsWithoutEffect(t *testing.T) {
 		k.Spec.EntityOperator = &apiv1.EntityOperatorSpec{TopicOperator: set, UserOperator: set}
 		k.Spec.Kafka.Authorization, k.Spec.Kafka.MetricsConfig = set, set
 		k.Spec.Kafka.Template = &apiv1.KafkaTemplate{
-			PerPodService: set, ServiceAccount: set, InitContainer: &apiv1.ContainerTemplate{},
+			PerPodRoute: set, ServiceAccount: set, InitContainer: &apiv1.ContainerTemplate{},
 			PodDisruptionBudget: &apiv1.PodDisruptionBudgetTemplate{MaxUnavailable: set},
 		}
 		external := listener("ext", 9094)
-		external.Type, external.TLS, external.Authentication = "loadbalancer", true, set
+		external.Type, external.TLS, external.Authentication = "route", true, set
 		k.Spec.Kafka.Listeners = []apiv1.KafkaListener{listener("plain", 9092), external}
 	}
 	const warned = "warn kafka-field-without-effect "
 	want := []string{
 		warned + "spec.kafkaExporter", "warn kafka-user-operator spec.entityOperator.userOperator",
-		warned + "spec.kafka.authorization.type", warned + "spec.kafka.metricsConfig", warned + "spec.kafka.template.perPodService",
+		warned + "spec.kafka.authorization.type", warned + "spec.kafka.metricsConfig", warned + "spec.kafka.template.perPodRoute",
 		warned + "spec.kafka.template.initContainer", warned + "spec.kafka.template.podDisruptionBudget.maxUnavailable", warned + "spec.kafka.template.serviceAccount",
 		warned + "spec.kafka.listeners[1].type", warned + "spec.kafka.listeners[1].authentication.type",
 	}
@@ -411,5 +411,26 @@ func TestReplicasOfATopicWithoutAnEngine(t *testing.T) {
 			wantSaid(t, r, want...)
 			wantText(t, r, tc.advice)
 		})
+	}
+}
+
+func TestAChangeCannotCloseAnOpenListener(t *testing.T) {
+	t.Parallel()
+	withTypes := func(first, second, optIn string) *apiv1.Kafka {
+		k := kafka(bySluice)
+		k.Annotations[apiv1.AnnotationExternalAccess] = optIn
+		k.Spec.Kafka.Listeners = []apiv1.KafkaListener{listener("plain", 9092), {Name: "open", Port: 9094, Type: first}, {Name: "ignored", Port: 9095, Type: second}}
+		k.Status.ClusterID = "id"
+		k.Status.Conditions = []apiv1.Condition{{Reason: apiv1.ReasonOptInRequired, Message: apiv1.AnnotationExternalAccess}}
+		return k
+	}
+	refused := []string{"refuse kafka-listener-closed spec.kafka.listeners[1]"}
+	for k, want := range map[*apiv1.Kafka][]string{
+		withTypes("route", "nodeport", ""):        refused,
+		withTypes("nodeport", "nodeport", ""):     refused,
+		withTypes("nodeport", "nodeport", "true"): nil,
+		withTypes("internal", "route", ""):        nil,
+	} {
+		wantSaid(t, rule.Result{Refusals: validation.Validate(k, withTypes("internal", "nodeport", ""), rule.Related{}, rule.Options{}).Refusals}, want...)
 	}
 }

@@ -136,7 +136,7 @@ func TestUnsupportedPartsOfSecurity(t *testing.T) {
 	const warned = "warn kafka-field-without-effect spec."
 	wantSaid(t, validation.Validate(k, nil, rule.Related{}, rule.Options{}),
 		warned+"kafka.authorization.type", warned+"kafka.listeners[0].authentication.type",
-		warned+"kafka.listeners[1].configuration.brokerCertChainAndKey", warned+"kafka.listeners[2].configuration",
+		warned+"kafka.listeners[2].configuration.maxConnections",
 		warned+"clusterCa.certificateExpirationPolicy", warned+"clientsCa.type", warned+"clientsCa.generateSecretOwnerReference",
 		"warn kafka-own-ca spec.clusterCa.generateCertificateAuthority", "warn kafka-own-ca spec.clientsCa.generateCertificateAuthority")
 	k.Annotations = nil

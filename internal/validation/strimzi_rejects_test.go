@@ -34,6 +34,12 @@ func TestWhatOnlyStrimziRejectsIsRefusedOnlyThere(t *testing.T) {
 		hosts      = "bootstrap: {host: h}, hostTemplate: 'h{nodeId}'"
 		reporter   = "kafka: {metricsConfig: {type: strimziMetricsReporter, values: {allowList: %s}}}"
 	)
+	const unreadable = "refuse kafka-field-unreadable spec.kafka.listeners[0].configuration"
+	alsoBySluice := map[string][]string{
+		configured("nodeport", "advertisedPortTemplate: '9000 + {nodeID}'"):                       {unreadable},
+		configured("nodeport", "advertisedPortTemplate: '1) + (2'"):                               {unreadable},
+		configured("internal", "brokerCertChainAndKey: {secretName: s, certificate: c, key: ''}"): {unreadable + ".brokerCertChainAndKey"},
+	}
 	for spec, want := range map[string][]string{
 		configured("internal", "bootstrap: {nodePort: 31094}, useServiceDnsDomain: true"):                               {option + "bootstrap.nodePort"},
 		configured("nodeport", "brokers: [{broker: 0, nodePort: 31094}, {broker: 1, host: h}]"):                         {option + "brokers[1].host"},
@@ -94,7 +100,7 @@ func TestWhatOnlyStrimziRejectsIsRefusedOnlyThere(t *testing.T) {
 			k := kafka(withSpec(t, spec))
 			wantSaid(t, validate(k, nil), want...)
 			wantSaid(t, validate(kafka(withSpec(t, spec), brokerOption("num.partitions", "3")), k))
-			wantSaid(t, rule.Result{Refusals: validate(kafka(withSpec(t, spec), bySluice), nil).Refusals})
+			wantSaid(t, rule.Result{Refusals: validate(kafka(withSpec(t, spec), bySluice), nil).Refusals}, alsoBySluice[spec]...)
 			var warnings []string
 			for _, w := range want {
 				warnings = append(warnings, strings.Replace(w, "refuse", "warn", 1))

@@ -142,6 +142,8 @@ var (
 		{path: "docs/guides/lost-disk.md", after: "BROKERS='100 101 102'" + awaitInSync},
 		{path: "docs/guides/lost-machine.md", prepare: loseMachine, after: "BROKERS='100 101 103'" + awaitInSync + readRecords},
 	}
+	// TestExternalAccess in test/kubernetes runs these, because they need kube-proxy and Sluice's image.
+	pagesOnARealNode     = []page{{path: "docs/guides/external-access.md"}, {path: "docs/guides/broker-metrics.md"}}
 	pagesWithCertManager = []page{
 		{path: "docs/guides/tls.md"},
 		{path: "docs/guides/takeover.md", before: strimziChart + leftByStrimzi, after: `
@@ -240,7 +242,7 @@ func TestDocsAreRun(t *testing.T) {
 	}); err != nil {
 		t.Fatal(err)
 	}
-	listed := slices.Concat(pagesWithoutBrokers, pagesWithBrokers, pagesWithCertManager, maintenancePages, tutorials, []page{{path: strimziTutorial}})
+	listed := slices.Concat(pagesWithoutBrokers, pagesWithBrokers, pagesWithCertManager, pagesOnARealNode, maintenancePages, tutorials, []page{{path: strimziTutorial}})
 	run, notRun := 0, 0
 	for _, path := range paths {
 		for _, b := range readBlocks(t, path) {

@@ -119,3 +119,19 @@ func startCertManager(t *testing.T) {
 		run(t, `kubectl delete -f "$CERT_MANAGER_CRDS"`)
 	})
 }
+
+// scriptsOf returns a guide's blocks of commands, with the names of the test's cluster.
+func scriptsOf(t *testing.T, guide string) (scripts []string) {
+	t.Helper()
+	page, err := os.ReadFile(guide)
+	if err != nil {
+		t.Fatal(err)
+	}
+	names := strings.NewReplacer("my-cluster", "c", "-n kafka", "-n "+namespace)
+	for _, block := range fenced.FindAllStringSubmatch(string(page), -1) {
+		if strings.HasPrefix(block[0], "```sh\n") {
+			scripts = append(scripts, names.Replace(block[1]))
+		}
+	}
+	return scripts
+}

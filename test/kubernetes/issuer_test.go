@@ -12,8 +12,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/prometheus/common/model"
-
 	"github.com/sluice-kafka/sluice/test/harness"
 )
 
@@ -125,18 +123,7 @@ func watchOperatorAlerts(t *testing.T) (hasSeries func(query string) bool) {
 	}
 	ip := run(t, "kubectl get pods -n sluice -l app.kubernetes.io/name=sluice --field-selector status.phase=Running -o 'jsonpath={.items[0].status.podIP}'")
 	job := map[string]any{"job_name": "sluice/sluice", "static_configs": []any{map[string]any{"targets": []string{net.JoinHostPort(ip, "8443")}}}}
-	prometheus, err := (&harness.ControlPlane{Dir: t.TempDir()}).StartPrometheus(t.Context(), []map[string]any{job}, rules)
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(prometheus.Stop)
-	hasSeries = func(query string) bool {
-		result, _, err := prometheus.Query(t.Context(), query, time.Now())
-		if err != nil {
-			t.Fatalf("%s: %v", query, err)
-		}
-		return len(result.(model.Vector)) > 0
-	}
+	hasSeries = startPrometheus(t, job, rules)
 	await(t, "Prometheus to scrape the operator", func() bool { return hasSeries("up == 1") })
 	return hasSeries
 }

@@ -3,7 +3,6 @@
 package kubernetes
 
 import (
-	"os"
 	"regexp"
 	"slices"
 	"strings"
@@ -24,7 +23,7 @@ func TestKafkaUpgrade(t *testing.T) {
 		{testkafka.NextVersion, "4.3-IV0", true},
 		{testkafka.NextVersion, "4.4-IV2", false},
 	}
-	scripts := upgradeScripts(t)
+	scripts := scriptsOf(t, upgradeGuide)
 	if len(scripts) != len(steps) {
 		t.Fatalf("%s has %d blocks of commands, want %d", upgradeGuide, len(scripts), len(steps))
 	}
@@ -47,22 +46,6 @@ func TestKafkaUpgrade(t *testing.T) {
 		}
 		await(t, "all replicas to be in sync", func() bool { return underReplicated(t) == 0 })
 	})
-}
-
-// upgradeScripts returns the guide's blocks of commands, with the names of the test's cluster.
-func upgradeScripts(t *testing.T) (scripts []string) {
-	t.Helper()
-	page, err := os.ReadFile(upgradeGuide)
-	if err != nil {
-		t.Fatal(err)
-	}
-	names := strings.NewReplacer("my-cluster", "c", "-n kafka", "-n "+namespace)
-	for _, block := range fenced.FindAllStringSubmatch(string(page), -1) {
-		if strings.HasPrefix(block[0], "```sh\n") {
-			scripts = append(scripts, names.Replace(block[1]))
-		}
-	}
-	return scripts
 }
 
 // startNextTools starts a pod with the new Kafka, because older tools do not know the name of its metadata version.

@@ -1,6 +1,7 @@
 package objects
 
 import (
+	"fmt"
 	"maps"
 	"reflect"
 	"slices"
@@ -112,15 +113,19 @@ func TestReleasedClustersGoOnUnchanged(t *testing.T) {
 }
 
 // Release 0.2.0 stores a hash of what it applied. If the hash were computed differently, every object would be written again.
-func TestAReleasedClusterWithHashesNeedsNoWrite(t *testing.T) {
+func TestAReleasedClusterWithHashesOnlyRecordsThatItNeedsNoOptIn(t *testing.T) {
 	t.Parallel()
 	s := readReleased(t, stored.Third, "cluster.jsonl")
 	p, changes := decideReleased(t, s)
 	if p.NeedsRestart(s) {
 		t.Errorf("nodes restart: %+v", p.NodesToRoll(s, time.Time{}))
 	}
-	for _, c := range slices.Concat(append(slices.Collect(maps.Values(changes.Nodes)), changes.Cluster, changes.Certificates, changes.Kept)...) {
-		t.Errorf("%s %T %s: %s", c.Verb, c.Object, c.Object.GetName(), c.Reason)
+	var written []string
+	for _, c := range slices.Concat(append(slices.Collect(maps.Values(changes.Nodes)), changes.Cluster, changes.External, changes.Certificates, changes.Kept)...) {
+		written = append(written, fmt.Sprintf("%s %T %s %s", c.Verb, c.Object, c.Object.GetName(), c.Object.GetAnnotations()[apiv1.AnnotationExternalAccess]))
+	}
+	if want := []string{"apply *v1.Service my-cluster-kafka-brokers true"}; !slices.Equal(written, want) {
+		t.Errorf("the changes are %q, want %q", written, want)
 	}
 	if c := p.Certificates; len(c.Reissue)+len(c.Warnings) > 0 {
 		t.Errorf("%d certificates are reissued: %v", len(c.Reissue), c.Warnings)

@@ -26,7 +26,7 @@ func TestOldSecuritySettingsDoNotStopACluster(t *testing.T) {
 	if refused := validation.Validate(kafka, nil, rule.Related{}, rule.Options{}).Errors(); len(refused) != 4 {
 		t.Errorf("admission refuses %v", refused)
 	}
-	if faults, _ := validate(&State{Kafka: kafka}); len(faults) > 0 {
+	if faults, _ := validate(&State{Kafka: kafka}, kafka); len(faults) > 0 {
 		t.Errorf("the cluster stands still:\n%s", strings.Join(faults, "\n"))
 	}
 }
@@ -38,7 +38,7 @@ func TestAnImageWithAMisleadingTagDoesNotStopACluster(t *testing.T) {
 	if refused := validation.Validate(kafka, nil, rule.Related{}, rule.Options{}).Errors(); len(refused) != 1 {
 		t.Errorf("admission refuses %v", refused)
 	}
-	if faults, _ := validate(&State{Kafka: kafka}); len(faults) > 0 {
+	if faults, _ := validate(&State{Kafka: kafka}, kafka); len(faults) > 0 {
 		t.Errorf("the cluster stands still:\n%s", strings.Join(faults, "\n"))
 	}
 }
@@ -56,7 +56,7 @@ func TestOldSettingsOfAPoolDoNotStopACluster(t *testing.T) {
 	if refused := validation.Validate(pool, nil, rule.Related{Kafka: kafka}, rule.Options{}).Errors(); len(refused) != 3 {
 		t.Errorf("admission refuses %v", refused)
 	}
-	if faults, _ := validate(&State{Kafka: kafka, Pools: []*apiv1.KafkaNodePool{pool}}); len(faults) > 0 {
+	if faults, _ := validate(&State{Kafka: kafka, Pools: []*apiv1.KafkaNodePool{pool}}, kafka); len(faults) > 0 {
 		t.Errorf("the cluster stands still:\n%s", strings.Join(faults, "\n"))
 	}
 }
@@ -68,7 +68,7 @@ func TestAuthorizationIsNotLostWithTheEncryption(t *testing.T) {
 		apiv1.AnnotationSluiceManaged: "true", apiv1.AnnotationEncryption: "false",
 	}}}
 	kafka.Spec.Kafka.Authorization = &apiextensionsv1.JSON{Raw: []byte(`{"type":"simple"}`)}
-	if faults, _ := validate(&State{Kafka: kafka}); len(faults) != 1 || !strings.Contains(faults[0], apiv1.AnnotationEncryption) {
+	if faults, _ := validate(&State{Kafka: kafka}, kafka); len(faults) != 1 || !strings.Contains(faults[0], apiv1.AnnotationEncryption) {
 		t.Errorf("faults: %v", faults)
 	}
 }

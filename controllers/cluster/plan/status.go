@@ -89,7 +89,6 @@ const (
 	ReasonControllersCannotChange     = "ControllersCannotChange"
 	ReasonMetadataMissing             = "MetadataMissing"
 	ReasonMetadataEphemeral           = "MetadataEphemeral"
-	ReasonOptInRequired               = "OptInRequired"
 	ReasonListenerNotOpened           = "ListenerNotOpened"
 	ReasonAddressPending              = "AddressPending"
 	ReasonMetricsConfigIgnored        = "MetricsConfigIgnored"

@@ -24,7 +24,7 @@ func TestListenersThatStayClosed(t *testing.T) {
 		return l
 	}
 	external := listener(false, "")
-	external.Type = "nodeport"
+	external.Type = "ingress"
 	for name, tc := range map[string]struct {
 		listener apiv1.KafkaListener
 		// authentication and protocol; no protocol if it is closed.
@@ -43,7 +43,7 @@ func TestListenersThatStayClosed(t *testing.T) {
 		"null":                        {listener: listener(true, `null`), authentication: "unknown"},
 		"no object":                   {listener: listener(true, `"tls"`), authentication: "unknown"},
 		"no JSON":                     {listener: listener(true, `{"type":"tls"`), authentication: "unknown"},
-		"external":                    {listener: external},
+		"an unsupported type":         {listener: external},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

@@ -39,7 +39,7 @@ func TestWhatChangesTheRevision(t *testing.T) {
 		"the generation and the labels":   {kafka: `{metadata: {generation: 7, labels: {a: b}, resourceVersion: "9"}}`, pool: `{metadata: {generation: 7, labels: {a: b}}}`, same: true},
 		"a label of claims and services":  {kafka: `{spec: {kafka: {template: {persistentVolumeClaim: {metadata: {labels: {a: b}}}, bootstrapService: {metadata: {labels: {a: b}}}}}}}`, same: true},
 		"a Kafka recreated by name":       {kafka: `{metadata: {uid: 22222222-2222-2222-2222-222222222222}}`, same: true},
-		"a listener that nobody opens":    {kafka: `{spec: {kafka: {listeners: [{name: plain, port: 9092, type: internal}, {name: out, port: 9094, type: loadbalancer}]}}}`, same: true},
+		"a listener that nobody opens":    {kafka: `{spec: {kafka: {listeners: [{name: plain, port: 9092, type: internal}, {name: out, port: 9094, type: ingress}]}}}`, same: true},
 		"the same memory in other words":  {pool: `{spec: {resources: {limits: {memory: 8192Mi}}}}`, same: true},
 		"the status of both":              {kafka: `{status: {kafkaVersion: 4.3.1, clusterId: x}}`, pool: `{status: {nodeIds: [4]}}`, same: true},
 		"a cordon and other annotations":  {kafka: `{metadata: {annotations: {sluice.dev/cordon: "4"}}}`, same: true},

@@ -2,9 +2,12 @@ package kafka
 
 import (
 	"fmt"
+	"slices"
+	"strings"
 
 	"k8s.io/apimachinery/pkg/util/validation/field"
 
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/internal/cluster/brokerconfig"
 	"github.com/sluice-kafka/sluice/internal/validation/rule"
 )
@@ -62,7 +65,7 @@ func checkListenerClosed(in input) []rule.Finding {
 	}
 	var found []rule.Finding
 	for _, l := range in.listeners {
-		if why := brokerconfig.WhyClosed(l.KafkaListener); why != "" && (names[l.Name] || ports[l.Port]) {
+		if why := in.whyClosed(l.KafkaListener); why != "" && (names[l.Name] || ports[l.Port]) {
 			found = append(found, rule.Finding{
 				Severity: rule.Refuse, Path: l.path, Element: l.Name, Value: l.Name, Forbidden: true,
 				Message: fmt.Sprintf("the clients of listener %s would be cut off, because %s", l.Name, why),
@@ -70,4 +73,14 @@ func checkListenerClosed(in input) []rule.Finding {
 		}
 	}
 	return found
+}
+
+func (in input) whyClosed(l apiv1.KafkaListener) string {
+	awaitsOptIn := in.kafka.Annotations[apiv1.AnnotationExternalAccess] != "true" && slices.ContainsFunc(in.old.Status.Conditions, func(c apiv1.Condition) bool {
+		return c.Reason == apiv1.ReasonOptInRequired && strings.Contains(c.Message, apiv1.AnnotationExternalAccess)
+	})
+	if awaitsOptIn && brokerconfig.IsExternal(l) {
+		return "external listeners are still off in this cluster: also set the annotation " + apiv1.AnnotationExternalAccess + `: "true"`
+	}
+	return brokerconfig.WhyClosed(l)
 }
