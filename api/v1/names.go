@@ -108,6 +108,8 @@ const (
 	// metricsConfig, that Sluice 0.2.0 ignored. Sluice sets them on the headless Service once nothing is held back.
 	AnnotationExternalAccess = "sluice.dev/external-access"
 	AnnotationBrokerMetrics  = "sluice.dev/broker-metrics"
+	// AnnotationPublishedHosts of the bootstrap Service of a node port has the hosts that the status has listed.
+	AnnotationPublishedHosts = "sluice.dev/published-hosts"
 	// AnnotationMetricsRulesHash of a pod identifies the rules of its metrics exporter.
 	AnnotationMetricsRulesHash = "sluice.dev/metrics-rules-hash"
 	// LabelListenerPrefix and a port are the label of a pod that says how that listener is secured.

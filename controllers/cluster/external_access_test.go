@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	corev1 "k8s.io/api/core/v1"
 	apiextensionsv1 "k8s.io/apiextensions-apiserver/pkg/apis/apiextensions/v1"
@@ -69,6 +70,15 @@ func TestABrokerWaitsForItsLoadBalancer(t *testing.T) {
 	if s := get[corev1.Service](e, "c-brokers-out-1"); s.Annotations["dns"] != "b1" || !slices.Equal(s.Spec.LoadBalancerSourceRanges, []string{"10.0.0.0/8"}) {
 		t.Errorf("the Service is %+v", s)
 	}
+	isFault := func() bool {
+		_, found := e.condition(apiv1.ConditionNotReady, plan.ReasonPodsNotReady)
+		return found
+	}
+	if isFault() {
+		t.Error("a short wait is a fault")
+	}
+	e.clock.Step(10 * time.Minute)
+	e.until("the wait is a fault", isFault)
 	e.provision("c-brokers-out-0", "c-brokers-out-1", "c-kafka-out-bootstrap")
 	e.converge()
 	if got := e.advertisedBy("c-brokers-1"); !strings.HasSuffix(got, "OUT-9095://c-brokers-out-1.example.com:9095") {
@@ -106,6 +116,13 @@ func TestABrokerAdvertisesItsKubernetesNode(t *testing.T) {
 	e.until("the next pod would wait for its own address", func() bool { return e.mustConfigMap("c-brokers-0")[brokerpod.KeyAdvertised] == "" })
 	if got := e.kafkaResource().Status.Listeners[1].BootstrapServers; got != "[2001:db8::1]:32100" {
 		t.Errorf("during a restart, the status has %s", got)
+	}
+	edit(e, "c", func(k *apiv1.Kafka) {
+		k.Spec.Kafka.Listeners[1].Configuration = rawJSON(`{"bootstrap": {"nodePort": 32100}, "brokers": [{"broker": 0, "nodePort": 32000}]}`)
+	})
+	e.converge()
+	if got := get[corev1.Service](e, "c-kafka-out-bootstrap").Annotations[apiv1.AnnotationPublishedHosts]; got != "192.0.2.1 2001:db8::1" {
+		t.Errorf("the hosts that clients may know are %q", got)
 	}
 }
 

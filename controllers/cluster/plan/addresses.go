@@ -19,16 +19,9 @@ import (
 // A broker's advertised addresses are in its file, so it is neither created nor restarted until its Services have them,
 // and its certificate does, too. Only the address of its Kubernetes node comes later, while its container waits.
 
-// addressWait says what a broker waits for. overdue reports that waiting is unlikely to help.
-type addressWait struct {
-	reason  string
-	overdue bool
-}
-
 // advertisedAddresses are those of a node that are known, by the port of the listener.
-func (p *Plan) advertisedAddresses(s *State, n nodepool.Node, now time.Time) (map[int64]apiv1.ListenerAddress, addressWait) {
+func (p *Plan) advertisedAddresses(s *State, n nodepool.Node) (_ map[int64]apiv1.ListenerAddress, missing string) {
 	all := map[int64]apiv1.ListenerAddress{}
-	var wait addressWait
 	for _, l := range brokerconfig.Listeners(p.kafka) {
 		if !n.Broker || !brokerconfig.NeedsExternalAccess(l) {
 			continue
@@ -42,25 +35,29 @@ func (p *Plan) advertisedAddresses(s *State, n nodepool.Node, now time.Time) (ma
 		a.Host, a.Port = cmp.Or(own.AdvertisedHost, a.Host), cmp.Or(own.AdvertisedPort, a.Port)
 		switch {
 		case err != nil:
-			wait = addressWait{fmt.Sprintf("a valid address on listener %s: %v", l.Name, err), true}
+			missing = fmt.Sprintf("a valid address on listener %s: %v", l.Name, err)
 		case a.Host == "" || a.Port == 0:
-			wait = addressWait{"the address of Service " + name, isOverdue(service, now)}
+			missing = "the address of Service " + name
 		default:
 			all[l.Port] = a
 		}
 	}
-	return all, wait
+	return all, missing
 }
 
 func (s *State) podHost(pod string) string {
 	return brokerconfig.PodHost(s.Kafka.Name, s.Kafka.Namespace, pod)
 }
 
-// provisioningTime is how long a cloud may take to create a load balancer.
+// provisioningTime is how long a cloud may take to create a load balancer, and an issuer to certify it. A longer wait is a fault.
 const provisioningTime = 10 * time.Minute
 
-func isOverdue(service *corev1.Service, now time.Time) bool {
-	return service != nil && now.Sub(service.CreationTimestamp.Time) >= provisioningTime
+// hasAwaitedAddressesFor measures by the warning, which outlasts a restart of the operator.
+func (s *State) hasAwaitedAddressesFor(d time.Duration, now time.Time) bool {
+	return slices.ContainsFunc(s.Kafka.Status.Conditions, func(c apiv1.Condition) bool {
+		since, err := time.Parse(time.RFC3339, c.LastTransitionTime)
+		return c.Type == apiv1.ConditionWarning && c.Reason == ReasonAddressPending && err == nil && now.Sub(since) >= d
+	})
 }
 
 // serviceAddress leaves out the parts that a Service, which may be nil, does not have yet.
@@ -120,6 +117,15 @@ func (s *State) missingCertificate(pod string, endpoints []brokerconfig.Endpoint
 // certificateTime is how long a new pod waits for a certificate with the address of its Kubernetes node. Then it starts
 // without one, for the sake of its replicas and its other listeners.
 const certificateTime = 2 * time.Minute
+
+func scheduledAt(pod *corev1.Pod) time.Time {
+	for _, c := range pod.Status.Conditions {
+		if c.Type == corev1.PodScheduled && c.Status == corev1.ConditionTrue {
+			return c.LastTransitionTime.Time
+		}
+	}
+	return pod.CreationTimestamp.Time
+}
 
 // withNodeAddress returns the node's ConfigMap with brokerpod.KeyAdvertised if its pod needs that and may start, and
 // says what is missing.

@@ -3,7 +3,6 @@ package plan
 import (
 	"cmp"
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -24,14 +23,15 @@ func (p *Plan) decideListeners(s *State, now time.Time) {
 	}
 	for _, m := range p.Nodes {
 		_, missing := m.withNodeAddress(s)
-		p.awaitAddress(fmt.Sprint("broker ", m.ID), cmp.Or(m.awaitsAddress, addressWait{reason: missing}))
+		p.awaitAddress(fmt.Sprint("broker ", m.ID), cmp.Or(m.awaitsAddress, missing))
 	}
+	p.addressOverdue = s.hasAwaitedAddressesFor(provisioningTime, now)
 	p.bootstrap = map[string][]apiv1.ListenerAddress{}
 	for _, l := range brokerconfig.Listeners(p.kafka) {
 		all := p.bootstrapAddresses(s, l)
 		known := slices.DeleteFunc(slices.Clone(all), func(a apiv1.ListenerAddress) bool { return a.Host == "" || a.Port == 0 })
 		if name := brokerpod.ExternalBootstrapName(p.kafka.Name, l); len(known) == 0 && brokerpod.HasBootstrapService(l) {
-			p.awaitAddress("listener "+l.Name, addressWait{"the address of Service " + name, l.Type == apiv1.ListenerLoadBalancer && isOverdue(s.Services[name], now)})
+			p.awaitAddress("listener "+l.Name, "the address of Service "+name)
 		}
 		// Otherwise each restart would take an address out of the status and the certificates, and put it back.
 		for _, before := range s.Kafka.Status.Listeners {
@@ -46,10 +46,9 @@ func (p *Plan) decideListeners(s *State, now time.Time) {
 	}
 }
 
-func (p *Plan) awaitAddress(who string, wait addressWait) {
-	if wait.reason != "" {
-		p.addressWaits = append(p.addressWaits, who+" waits for "+wait.reason)
-		p.addressOverdue = p.addressOverdue || wait.overdue
+func (p *Plan) awaitAddress(who, missing string) {
+	if missing != "" {
+		p.addressWaits = append(p.addressWaits, who+" waits for "+missing)
 	}
 }
 
@@ -76,7 +75,7 @@ func (p *Plan) bootstrapAddresses(s *State, l apiv1.KafkaListener) (all []apiv1.
 
 // hostsOn are the hosts by which clients may reach a broker on a listener. A bootstrap address leads to any broker.
 func (p *Plan) hostsOn(s *State, l apiv1.KafkaListener, pod string) []string {
-	hosts := brokerconfig.ConfigurationOf(l).Bootstrap.AlternativeNames
+	hosts := slices.Concat(brokerconfig.ConfigurationOf(l).Bootstrap.AlternativeNames, s.publishedHosts(l))
 	for _, a := range p.bootstrap[l.Name] {
 		hosts = append(hosts, a.Host)
 	}
@@ -130,7 +129,7 @@ func (p *Plan) listenerCertificates(s *State) (all []clustercerts.ListenerCertif
 func (p *Plan) awaitBootstrapCertificates() {
 	for _, m := range p.Nodes {
 		if covers, known := p.Certificates.CoversExternalHosts[m.ID]; known && !covers && len(p.addressWaits) == 0 {
-			p.awaitAddress(fmt.Sprint("broker ", m.ID), addressWait{reason: "a certificate with the bootstrap addresses"})
+			p.awaitAddress(fmt.Sprint("broker ", m.ID), "a certificate with the bootstrap addresses")
 		}
 	}
 }
@@ -151,38 +150,4 @@ func (p *Plan) listenerStatuses() (all []apiv1.ListenerStatus) {
 		}
 	}
 	return all
-}
-
-// externalServiceChanges begins with the deletions, which may free a node port. A broker that is being removed keeps
-// its Services for as long as its pod.
-func (p *Plan) externalServiceChanges(s *State) (changes []Change, _ error) {
-	var brokers []brokerpod.Input
-	leaving, unused := maps.Clone(s.Pods), maps.Clone(s.Services)
-	for _, m := range p.Nodes {
-		if m.Broker {
-			brokers = append(brokers, m.input)
-			delete(leaving, m.Pod)
-		}
-	}
-	services, err := brokerpod.ExternalServices(p.kafka, brokers)
-	if err != nil {
-		return nil, err
-	}
-	for _, desired := range services {
-		delete(unused, desired.Name)
-	}
-	for _, name := range slices.Sorted(maps.Keys(unused)) {
-		service := unused[name]
-		pod := leaving[service.Labels[apiv1.LabelPodName]]
-		inUse := pod != nil && brokerpod.HasListenerLabel(pod.Labels)
-		if brokerpod.HasListenerLabel(service.Spec.Selector) && service.DeletionTimestamp == nil && !inUse {
-			changes = append(changes, Change{Verb: Remove, Object: service, Reason: "its broker or its listener was removed"})
-		}
-	}
-	for _, desired := range services {
-		if err := appendApply(&changes, desired, live(s.Services, desired.Name)); err != nil {
-			return nil, err
-		}
-	}
-	return changes, nil
 }

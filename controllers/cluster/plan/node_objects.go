@@ -29,13 +29,13 @@ func (p *Plan) composeNodes(s *State, observation observed.Cluster, refused map[
 	files := make([]brokerconfig.File, len(p.Nodes))
 	for i := range p.Nodes {
 		m := &p.Nodes[i]
-		m.advertised, m.awaitsAddress = p.advertisedAddresses(s, m.Node, observation.At)
+		m.advertised, m.awaitsAddress = p.advertisedAddresses(s, m.Node)
 		m.config = brokerconfig.Render(brokerconfig.Input{
 			Kafka: p.kafka, Pool: m.pool, Node: m.Node, Controllers: controllers,
 			Version: p.versions.desired, Cordoned: p.Cordoned[m.ID], EmptiedDirs: emptied[m.ID], ListenerNames: listeners,
 			Encryption: p.encryption.stage, Advertised: m.advertised,
 		})
-		m.awaitsAddress = cmp.Or(m.awaitsAddress, addressWait{reason: s.missingCertificate(m.Pod, brokerconfig.Endpoints(m.config.Options))})
+		m.awaitsAddress = cmp.Or(m.awaitsAddress, s.missingCertificate(m.Pod, brokerconfig.Endpoints(m.config.Options)))
 		files[i] = m.config
 	}
 	accepted := p.acceptedFiles(s, files, observation, refused)
@@ -57,9 +57,9 @@ func (p *Plan) composeNodes(s *State, observation observed.Cluster, refused map[
 // chooseParts renders the next parts of a node, and decides whether it gets them now.
 func (p *Plan) chooseParts(s *State, m *Node, file brokerconfig.File, observation observed.Cluster) {
 	if pod := s.Pods[m.Pod]; pod != nil {
-		m.mayAwaitCertificate = observation.At.Sub(pod.CreationTimestamp.Time) < certificateTime
+		m.mayAwaitCertificate = observation.At.Sub(scheduledAt(pod)) < certificateTime
 	}
-	m.Incomplete = m.awaitsAddress.reason != ""
+	m.Incomplete = m.awaitsAddress != ""
 	if m.claims, m.Err = brokerpod.Claims(m.input); m.Err == nil {
 		m.Next.Pod, m.Err = brokerpod.Pod(m.input)
 	}

@@ -99,8 +99,8 @@ type Node struct {
 	awaitsIssuer issuerWait
 	// advertised are its addresses by the port of the listener, and awaitsAddress is why it has no next pod.
 	advertised    map[int64]apiv1.ListenerAddress
-	awaitsAddress addressWait
-	// mayAwaitCertificate reports that its pod is younger than certificateTime.
+	awaitsAddress string
+	// mayAwaitCertificate reports that its pod was scheduled less than certificateTime ago.
 	mayAwaitCertificate bool
 	// losesMetadata reports that the cluster's metadata is lost with the node's pod.
 	losesMetadata bool

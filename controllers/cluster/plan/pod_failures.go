@@ -20,8 +20,8 @@ import (
 func notReadyReason(m Node, pod *corev1.Pod) string {
 	var reason string
 	switch {
-	case pod == nil && m.awaitsAddress.reason != "":
-		reason = "it waits for " + m.awaitsAddress.reason
+	case pod == nil && m.awaitsAddress != "":
+		reason = "it waits for " + m.awaitsAddress
 	case pod == nil:
 		reason = m.awaitsIssuer.String()
 	case pod.DeletionTimestamp != nil:

@@ -57,8 +57,8 @@ func (p *Plan) hasStuckNode(s *State, now time.Time) bool {
 		switch state := podState(pod); {
 		case m.Err != nil:
 			return true
-		case state == rolling.Missing && m.awaitsAddress.reason != "":
-			return m.awaitsAddress.overdue
+		case state == rolling.Missing && m.awaitsAddress != "":
+			return p.addressOverdue
 		case state == rolling.Missing:
 			return m.awaitsIssuer != notIssued && (m.DesiredPod == nil || m.Incomplete)
 		case state == rolling.Terminating:

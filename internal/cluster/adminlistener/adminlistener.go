@@ -26,9 +26,16 @@ func Of(k *apiv1.Kafka) Listeners {
 		named: k.Annotations[apiv1.AnnotationTopicsListener], secret: k.Annotations[apiv1.AnnotationTopicsCredentials],
 		deniesAnonymous: brokerconfig.DeniesAnonymous(k),
 	}
+	// A listener with the user's own addresses or certificate is meant for other clients.
+	var last []Listener
 	for _, spec := range k.Spec.Kafka.Listeners {
-		l.all = append(l.all, newListener(spec, k.Status.Listeners))
+		if k.HandedOver() && brokerconfig.NeedsExternalAccess(spec) {
+			last = append(last, newListener(spec, k.Status.Listeners))
+		} else {
+			l.all = append(l.all, newListener(spec, k.Status.Listeners))
+		}
 	}
+	l.all = append(l.all, last...)
 	return l
 }
 

@@ -9,6 +9,7 @@ import (
 
 	utiljson "k8s.io/apimachinery/pkg/util/json"
 
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/internal/cluster/brokerconfig"
 	"github.com/sluice-kafka/sluice/internal/cluster/nodepool"
 )
@@ -31,6 +32,17 @@ func checkListeners(in Input, f *faults) {
 			at.fault("%v", err)
 		}
 		checkSharedSettings(c, at)
+		checkRestrictions(l, c, at)
+	}
+}
+
+// checkRestrictions keeps a port from being exposed without a protection that the user expects.
+func checkRestrictions(l apiv1.KafkaListener, c brokerconfig.ListenerConfiguration, at place) {
+	if l.Type == apiv1.ListenerNodePort && len(c.SourceRanges) > 0 {
+		at.child("loadBalancerSourceRanges").fault("does not restrict a node port: use type loadbalancer, or remove this option and use a firewall")
+	}
+	if brokerconfig.IsExternal(l) && !l.TLS && c.Certificate != nil {
+		at.child("brokerCertChainAndKey").fault("the listener would not be encrypted: set tls: true")
 	}
 }
 

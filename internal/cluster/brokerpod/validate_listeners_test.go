@@ -34,3 +34,13 @@ func TestMistakesInAListenersConfigurationAreFound(t *testing.T) {
 		}
 	}
 }
+
+func TestAPortIsNotExposedWithoutAnExpectedProtection(t *testing.T) {
+	k := &apiv1.Kafka{}
+	k.Spec.Kafka.Listeners = []apiv1.KafkaListener{{Name: "out", Port: 9094, Type: apiv1.ListenerNodePort, Configuration: &apiextensionsv1.JSON{
+		Raw: []byte(`{"loadBalancerSourceRanges": ["10.0.0.0/8"], "brokerCertChainAndKey": {"secretName": "s", "certificate": "c", "key": "k"}}`),
+	}}}
+	if faults := brokerpod.CheckKafka(k); len(faults) != 2 {
+		t.Errorf("got %v", faults)
+	}
+}

@@ -17,7 +17,7 @@ spec:
   replicas: 3
   roles: [broker]
   template:
-    perPodService: {}
+    perPodIngress: {}
 ---
 # fixed
 kind: KafkaNodePool
