@@ -59,7 +59,7 @@ func TrafficContract(t *testing.T, k traffic.Kafka) {
 			}
 			got = append(got, text)
 		}
-		if !slices.Equal(got, []string{"reading <nil> [{reading-1 127.0.0.1 b [{busy 0}]}] {busy 0} has read: true", "stopped <nil> [] {busy 0} has read: false"}) {
+		if !slices.Equal(got, []string{"reading <nil> [{reading-1 127.0.0.1 b false [{busy 0}]}] {busy 0} has read: true", "stopped <nil> [] {busy 0} has read: false"}) {
 			return errors.Join(err, err2, err3, fmt.Errorf("the groups are %q", got))
 		}
 		return nil
