@@ -16,6 +16,7 @@ func TestExternalAccess(t *testing.T) {
 	startCertManager(t)
 	installPrevious(t)
 	startKafka(t)
+	run(t, "kubectl annotate kafka c sluice.dev/disk-limit=100%") // the volumes are on the disk of the machine, however full that is
 	renewOwnCertificate(t)
 	run(t, `kubectl patch kafka c --type json -p '
 - {op: add, path: /spec/kafka/listeners/-, value: {name: balanced, port: 9095, type: loadbalancer, tls: true}}

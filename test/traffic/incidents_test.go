@@ -3,6 +3,7 @@
 package traffic_test
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -170,13 +171,32 @@ func TestIncidentsAgainstCounters(t *testing.T) {
 	}
 }
 
+// runTop returns the counters at the two ends of the report's window. A throttled replica fetches in bursts, so even
+// the time that the command takes to start would make a difference.
+func (i incident) runTop() (report top.Report, before, after map[int32]kafka.Counters) {
+	done := make(chan error, 1)
+	go func() {
+		out, err := exec.CommandContext(i.Context(), "../../bin/sluice", "top", "--bootstrap-server", i.cluster.Bootstrap()[0], "-o", "json").Output()
+		done <- errors.Join(err, json.Unmarshal(out, &report))
+	}()
+	var series []map[int32]kafka.Counters
+	for tick := time.Tick(50 * time.Millisecond); len(done) == 0; <-tick {
+		series = append(series, i.counters())
+	}
+	i.check(<-done)
+	nearest := func(t time.Time) map[int32]kafka.Counters {
+		return slices.MinFunc(series, func(a, b map[int32]kafka.Counters) int {
+			return cmp.Compare(a[0].At.Sub(t).Abs(), b[0].At.Sub(t).Abs())
+		})
+	}
+	before, after = nearest(report.Window.From), nearest(report.Window.To)
+	i.Logf("the window began %s after the command", report.Window.From.Sub(series[0][0].At))
+	return report, before, after
+}
+
 // compareWithTop requires the right busiest broker, and each broker within 10% unless its row is marked.
 func (i incident) compareWithTop() {
-	before := i.counters()
-	out, err := exec.CommandContext(i.Context(), "../../bin/sluice", "top", "--bootstrap-server", i.cluster.Bootstrap()[0], "-o", "json").Output()
-	after := i.counters()
-	var report top.Report
-	i.check(errors.Join(err, json.Unmarshal(out, &report)))
+	report, before, after := i.runTop()
 	i.Log(report.Verdict.Message, report.Verdict.Command)
 	var totals []float64
 	for _, b := range report.Brokers {
