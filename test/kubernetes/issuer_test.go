@@ -107,7 +107,9 @@ func startClientWithRoot(t *testing.T, root *harness.CA) (connect func() (string
 	t.Helper()
 	startPod(t, namespace, "tools", "", "exec sleep infinity")
 	config := "security.protocol=SSL\nssl.truststore.type=PEM\nssl.truststore.certificates=" + strings.ReplaceAll(string(root.Chain), "\n", `\n`)
-	run(t, "kubectl exec -i tools -- sh -c 'cat > /dev/shm/client.properties' <<'END'\n"+config+"\nEND")
+	if written := run(t, `kubectl exec tools -- sh -c 'printf %s "$0" > "$1"; cat "$1"' '`+config+"' /dev/shm/client.properties"); written != config {
+		t.Fatalf("the client has the properties %q", written)
+	}
 	return func() (string, error) {
 		return try("kubectl exec tools -- " + smallJava + "org.apache.kafka.tools.TopicCommand --list --command-config /dev/shm/client.properties " +
 			"--bootstrap-server c-kafka-bootstrap." + namespace + ".svc:9093")
