@@ -45,7 +45,7 @@ func TestExternalAccess(t *testing.T) {
 			if slices.ContainsFunc(pods(t), func(uid string) bool { return slices.Contains(before, uid) }) {
 				t.Error("not all nodes were restarted")
 			}
-			checkMetrics(t)
+			awaitMetrics(t, "count(kafka_server_replicamanager_leadercount) == 3")
 		})
 	})
 }

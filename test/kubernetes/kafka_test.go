@@ -20,7 +20,8 @@ const (
 )
 
 // startKafka makes a cluster with the brokers c-brokers-100 to 102, and a topic that needs two of them.
-func startKafka(t *testing.T) {
+// replacements are pairs of a text in the manifest and another.
+func startKafka(t *testing.T, replacements ...string) {
 	t.Helper()
 	pool := func(role string, replicas int, ids string) string {
 		return fmt.Sprintf(`---
@@ -35,7 +36,7 @@ spec:
   storage: {type: persistent-claim, size: 2Gi, deleteClaim: true}
 `, role, ids, replicas)
 	}
-	run(t, `kubectl apply -f - <<'END'
+	run(t, strings.NewReplacer(replacements...).Replace(`kubectl apply -f - <<'END'
 apiVersion: kafka.strimzi.io/v1
 kind: Kafka
 metadata: {name: c, annotations: {sluice.dev/managed: "true", sluice.dev/encryption: "false"}}
@@ -45,7 +46,7 @@ spec:
     listeners: [{name: plain, port: 9092, type: internal, tls: false}]
     # A throttled follower still fetches once in 11 seconds. With the default size it would catch up in a minute.
     config: {default.replication.factor: 3, min.insync.replicas: 2, replica.fetch.max.bytes: 65536, offsets.topic.num.partitions: 3}
-`+pool("controller", 1, "[0]")+pool("broker", 3, "[100-102]")+"END")
+`+pool("controller", 1, "[0]")+pool("broker", 3, "[100-102]")+"END"))
 	awaitReady(t)
 	startPod(t, namespace, "tools", "", "exec sleep infinity")
 	tool(t, "org.apache.kafka.tools.TopicCommand --create --topic orders --partitions 6")

@@ -37,45 +37,52 @@ func startPrometheus(t *testing.T, job map[string]any, rules []byte) (hasSeries 
 	}
 }
 
-// checkMetrics finds the nodes as a PodMonitor does, and gives their series the labels that Strimzi's dashboard uses.
-func checkMetrics(t *testing.T) {
-	t.Helper()
-	const meta = "__meta_kubernetes_"
-	relabel := []map[string]any{
-		{"action": "keep", "source_labels": []string{meta + "pod_label_strimzi_io_kind", meta + "pod_container_port_name"}, "regex": "Kafka;tcp-prometheus"},
-		{"action": "labelmap", "regex": meta + "pod_label_(.+)"},
-	}
-	for label, source := range map[string]string{"namespace": "namespace", "kubernetes_pod_name": "pod_name", "container": "pod_container_name"} {
-		relabel = append(relabel, map[string]any{"source_labels": []string{meta + source}, "target_label": label})
-	}
-	hasSeries := startPrometheus(t, map[string]any{
-		"job_name": "kafka", "scrape_interval": "20s", "scrape_timeout": "20s", "relabel_configs": relabel,
-		"kubernetes_sd_configs": []map[string]string{{"role": "pod", "kubeconfig_file": os.Getenv("KUBECONFIG")}},
-	}, nil)
-	queries := []string{"sum(up) == 4", "count(kafka_server_replicamanager_leadercount) == 3"}
-	awaitAll := func() {
-		empty := slices.Clone(queries)
-		await(t, "all queries to return data", func() bool {
-			before := len(empty)
-			if empty = slices.DeleteFunc(empty, hasSeries); len(empty) < before {
-				t.Logf("no data yet for %q", empty)
-			}
-			return len(empty) == 0
-		})
-	}
-	awaitAll()
+// TestNewClusterWithMetrics needs no opt-in, either for the metrics or for its node port.
+func TestNewClusterWithMetrics(t *testing.T) {
+	useCluster(t)
+	startCertManager(t)
+	run(t, `helm install sluice charts/sluice -n sluice --create-namespace --wait --set image.repository="$IMAGE"`)
+	queries := []string{"count(jvm_threads_current) == 4"}
 	if *strimzi == "" {
-		t.Log("Strimzi's rules and dashboard were not tried: set STRIMZI to a clone of its repository")
-		return
+		t.Log("the rules are empty; to try Strimzi's with its dashboard, set STRIMZI to a clone of its repository")
+		run(t, "kubectl create configmap kafka-metrics --from-literal kafka-metrics-config.yml=")
+	} else {
+		t.Setenv("EXAMPLE", filepath.Join(*strimzi, "examples/metrics/kafka-metrics.yaml"))
+		run(t, `sed -n '/^kind: ConfigMap/,$p' "$EXAMPLE" | kubectl apply -f -`)
+		queries = dashboardQueries(t)
 	}
-	t.Setenv("EXAMPLE", filepath.Join(*strimzi, "examples/metrics/kafka-metrics.yaml"))
-	run(t, `sed -n '/^kind: ConfigMap/,$p' "$EXAMPLE" | kubectl apply -f -
-		kubectl patch kafka c --type merge -p 'spec: {kafka: {metricsConfig: {valueFrom: {configMapKeyRef: {key: kafka-metrics-config.yml}}}}}'`)
-	awaitReady(t)
-	ofDashboard := dashboardQueries(t)
-	queries = slices.Concat(ofDashboard, queries)
-	awaitAll()
-	t.Logf("all nodes are scraped, and all %d Kafka and JVM queries of Strimzi's dashboard return data", len(ofDashboard))
+	startKafka(t, `encryption: "false"`, `encryption: "true"`, "tls: false}]", `tls: false}, {name: external, port: 9094, type: nodeport, tls: true}]
+    metricsConfig: {type: jmxPrometheusExporter, valueFrom: {configMapKeyRef: {name: kafka-metrics, key: kafka-metrics-config.yml}}}`)
+	whileUsing(t, "external", func() { awaitMetrics(t, queries...) })
+}
+
+// awaitMetrics waits until Prometheus scrapes all nodes, and all queries return data.
+func awaitMetrics(t *testing.T, queries ...string) {
+	t.Helper()
+	hasSeries := startPrometheus(t, map[string]any{"job_name": "kafka", "scrape_interval": "30s", "scrape_timeout": "30s", "static_configs": nodeTargets(t)}, nil)
+	await(t, "all nodes to be scraped", func() bool { return hasSeries("sum(up) == 4") })
+	empty := slices.Clone(queries)
+	await(t, "all queries to return data", func() bool {
+		before := len(empty)
+		if empty = slices.DeleteFunc(empty, hasSeries); len(empty) < before {
+			t.Logf("%d queries return data, and these do not yet: %q", len(queries)-len(empty), empty)
+		}
+		return len(empty) == 0
+	})
+}
+
+// nodeTargets finds and labels the nodes as Strimzi's PodMonitor does. Debian builds Prometheus without Kubernetes discovery.
+func nodeTargets(t *testing.T) (targets []map[string]any) {
+	t.Helper()
+	for line := range strings.Lines(run(t, `kubectl get pods -l strimzi.io/kind=Kafka -o 'jsonpath={range .items[*]}`+
+		`{.status.podIP}:{.spec.containers[0].ports[?(@.name=="tcp-prometheus")].containerPort} {.metadata.name} {.spec.containers[0].name} `+
+		`{.metadata.labels.strimzi\.io/cluster} {.metadata.labels.strimzi\.io/name}{"\n"}{end}'`)) {
+		pod := strings.Fields(line)
+		targets = append(targets, map[string]any{"targets": pod[:1], "labels": map[string]string{
+			"namespace": namespace, "kubernetes_pod_name": pod[1], "container": pod[2], "strimzi_io_cluster": pod[3], "strimzi_io_name": pod[4],
+		}})
+	}
+	return targets
 }
 
 // dashboardQueries leaves out those for the metrics of the kubelet.
