@@ -98,6 +98,10 @@ func dashboardQueries(t *testing.T) (queries []string) {
 		if err := json.Unmarshal(match[1], &query); err != nil {
 			t.Fatal(err)
 		}
+		// Kafka creates a topic's counters of failed requests with the first failure, so these two get the broker's total.
+		if strings.Contains(query, "brokertopicmetrics_failed") {
+			query = strings.Replace(query, `topic!="",`, "", 1)
+		}
 		if !strings.Contains(query, "(container_") && !strings.Contains(query, "(kubelet_") {
 			queries = append(queries, variables.Replace(query))
 		}
