@@ -25,9 +25,14 @@ SETUP_ENVTEST  := $(call tool,setup-envtest)
 GOTESTSUM      := $(call tool,gotestsum)
 VALE           := $(call tool,vale)
 
-.PHONY: help
-help: ## List all targets
-	@awk -F':.*## ' '/^[a-z0-9-]+:.*## /{printf "  make %-16s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
+MAIN_TARGETS := demo|build|test-unit|test|test-all|lint|verify|generate|bench|push-image|release|help-all
+list-targets = @awk -F':.*\#\# ' '/^($(1)):.*\#\# /{printf "  make %-16s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
+.PHONY: help help-all
+help:
+	$(call list-targets,$(MAIN_TARGETS))
+	@printf '\nRun make test-unit while editing, make test for each change, .ci/run before a merge, and make test-all at night.\n'
+help-all: ## List all targets
+	$(call list-targets,[a-z0-9-]+)
 
 $(CONTROLLER_GEN):
 	@.tools/build controller-gen sigs.k8s.io/controller-tools/cmd/controller-gen $@ "half a minute"
@@ -164,7 +169,9 @@ chart: ## Lint and render the chart
 	echo "rendered out/chart.yaml and out/chart-cert-manager.yaml"
 
 # For programs that need a tool: print its path, and build it if it is missing.
-.PHONY: helm-path setup-envtest-path
+.PHONY: crane-path helm-path setup-envtest-path
+crane-path: $(CRANE)
+	@echo $(CRANE)
 helm-path: $(HELM)
 	@echo $(HELM)
 setup-envtest-path: $(SETUP_ENVTEST)
@@ -380,5 +387,9 @@ bench-traffic: ## Measure what the sampling of traffic costs a broker and Sluice
 .PHONY: test-all
 test-all: PERMISSIONS_OF = test test-long test-e2e
 test-all: export SLUICE_PREBUILT = false
-test-all: test-permissions test-race test-release test-kubernetes test-kafka3 test-traffic fuzz $(GOTESTSUM) ## Run everything on the newest Kubernetes: also the race detector, fuzzing, other Kafka versions
+test-all: test-permissions test-race test-release test-kubernetes test-kafka3 test-traffic test-versions fuzz $(if $(STRIMZI_HOME),test-strimzi) ## Run all suites on the newest Kubernetes, which takes hours
+	@$(if $(STRIMZI_HOME),:,echo "test-strimzi was not run: set STRIMZI_HOME, as CONTRIBUTING.md describes")
+
+.PHONY: test-versions
+test-versions: $(GOTESTSUM) build ## Run the integration tests with every version of Kafka
 	SLUICE_KAFKA_VERSIONS=all $(GOTESTSUM) --format testname -- -p 1 -parallel 2 -timeout 180m ./test/integration

@@ -10,7 +10,7 @@ defaults:
     shell: bash
 jobs:
   test:
-    uses: ./.github/workflows/ci.yml
+    uses: ./.github/workflows/nightly.yml
   publish:
     needs: test
     runs-on: ubuntu-24.04
