@@ -143,7 +143,7 @@ func addWebhooks(mgr ctrl.Manager, opts options.Operator, source *certs.Source) 
 	}
 	if err := webhooks.Add(mgr, webhooks.Options{
 		StrictConfig: opts.Webhooks.StrictConfig, AllowPrivilegedPods: opts.Clusters.AllowPrivilegedPods, ClusterCertificates: opts.Clusters.Certificates,
-		Alterable: alterable, Clusters: clusters, WarnOnly: opts.Webhooks.WarnOnly, Policies: opts.Webhooks.Policies,
+		Alterable: alterable, Clusters: clusters, WarnOnly: opts.Webhooks.WarnOnly, Policies: opts.Policies,
 	}); err != nil {
 		return fmt.Errorf("preparing the webhooks: %w", err)
 	}

@@ -70,7 +70,7 @@ func (r Reader) Pools(ctx context.Context, k types.NamespacedName) ([]*apiv1.Kaf
 // be read: an object is missing only if a successful list does not have it.
 func (r Reader) Cluster(ctx context.Context, kafka *apiv1.Kafka) (*plan.State, error) {
 	k := client.ObjectKeyFromObject(kafka)
-	s := &plan.State{Kafka: kafka, Racks: map[string]string{}, NodesUnreadable: r.Namespaced}
+	s := &plan.State{Kafka: kafka, Racks: map[string]string{}, RacksUnreadable: r.Namespaced}
 	var err error
 	if s.Pools, err = r.Pools(ctx, k); err != nil {
 		return nil, err
@@ -189,7 +189,7 @@ func byName[T any, P interface {
 // node without the label has an empty rack, or the container would wait forever.
 func (r Reader) readRacks(ctx context.Context, s *plan.State) error {
 	rackKey := brokerpod.RackKey(brokerpod.Input{Kafka: s.Kafka})
-	if rackKey == "" || s.NodesUnreadable {
+	if rackKey == "" || s.RacksUnreadable {
 		return nil
 	}
 	for _, pod := range s.Pods {

@@ -84,7 +84,7 @@ func (s *State) resolveHost(name, host string) string {
 	var addresses []corev1.NodeAddress
 	if pod := s.Pods[name]; IsLive(pod) {
 		addresses = s.NodeAddresses[pod.Spec.NodeName]
-		if s.NodesUnreadable {
+		if s.RacksUnreadable {
 			addresses = []corev1.NodeAddress{{Type: corev1.NodeInternalIP, Address: pod.Status.HostIP}}
 		}
 	}

@@ -65,7 +65,7 @@ func validate(s *State, kafka *apiv1.Kafka) (faults, missing []string) {
 		}
 	}
 	// A broker would be stopped, and its next pod would wait for its rack forever.
-	if s.NodesUnreadable && brokerpod.RackKey(brokerpod.Input{Kafka: kafka}) != "" {
+	if s.RacksUnreadable && brokerpod.RackKey(brokerpod.Input{Kafka: kafka}) != "" {
 		faults = append(faults, "Kafka "+kafka.Name+": spec.kafka.rack: a namespaced installation of Sluice cannot read the labels of "+
 			"Kubernetes nodes: remove the field, or install Sluice without watchNamespaces")
 	}

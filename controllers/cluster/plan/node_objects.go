@@ -175,7 +175,7 @@ func (s *State) WrittenRack(pod string) (string, bool) {
 // acceptedRack is the rack of a node's pod. If the invalid resources no longer name a label for it, or
 // the label cannot be read, that of the node's last pod is the best guess.
 func (s *State) acceptedRack(m *Node) *string {
-	if brokerpod.RackKey(m.input) != "" && !s.NodesUnreadable {
+	if brokerpod.RackKey(m.input) != "" && !s.RacksUnreadable {
 		return s.rackFor(m)
 	}
 	if rack, ok := s.WrittenRack(m.Pod); ok {

@@ -72,8 +72,8 @@ type State struct {
 	MetricsRules *corev1.ConfigMap
 	// ListenerSecrets are the user's Secrets that brokerCertChainAndKey names, by name.
 	ListenerSecrets map[string]*corev1.Secret
-	// NodesUnreadable reports that the operator may not read Kubernetes nodes.
-	NodesUnreadable bool
+	// RacksUnreadable reports that the operator may not read Kubernetes nodes.
+	RacksUnreadable bool
 }
 
 // Pool returns a pool by name; nil if there is none.

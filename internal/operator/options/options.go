@@ -70,6 +70,8 @@ type Operator struct {
 	Clusters     Clusters
 	Serving      Serving
 	Log          Log
+	// Policies are as read from Webhooks.PoliciesFile.
+	Policies policy.Set
 }
 
 // Webhooks of the operator.
@@ -88,9 +90,8 @@ type Webhooks struct {
 	StrictConfig bool
 	// WarnOnly turns refusals into warnings, except those that protect data or other tenants.
 	WarnOnly bool
-	// PoliciesFile is the path of the policies for topics, and Policies are as read from it.
+	// PoliciesFile is the path of the policies for topics.
 	PoliciesFile string
-	Policies     policy.Set
 }
 
 // Certificates that webhooks and metrics are served with.

@@ -258,6 +258,6 @@ func (o *Operator) loadPolicies() (err error) {
 	if o.Webhooks.PoliciesFile != "" && !o.Webhooks.Enabled {
 		return refuse("policies", o.Webhooks.PoliciesFile, "only the webhooks enforce policies: remove --webhooks=false")
 	}
-	o.Webhooks.Policies, err = policy.Load(o.Webhooks.PoliciesFile)
+	o.Policies, err = policy.Load(o.Webhooks.PoliciesFile)
 	return err
 }
