@@ -100,7 +100,10 @@ var (
 			ID=$(kubectl get kafkatopic orders -n kafka -o jsonpath='{.status.topicId}')`, after: `
 			kafka-topics.sh --bootstrap-server "$BOOTSTRAP" --describe --topic orders | grep -F "TopicId: ${ID:?}"`},
 		{path: "docs/guides/data-loss.md"},
-		{path: "docs/guides/export.md"},
+		// Later pages leave two brokers, which are too few for the exported topic.
+		{path: "docs/guides/export.md", after: `
+			kubectl annotate -n kafka -f exported sluice.dev/deletion-policy-
+			kubectl delete -n kafka -f exported`},
 		{path: "docs/guides/traffic-operator.md"},
 		{path: "docs/guides/scaling.md"},
 		{path: "docs/guides/rebalancing.md", before: `
@@ -145,7 +148,8 @@ var (
 	// TestExternalAccess in test/kubernetes runs these, because they need kube-proxy and Sluice's image.
 	pagesOnARealNode     = []page{{path: "docs/guides/external-access.md"}, {path: "docs/guides/broker-metrics.md"}}
 	pagesWithCertManager = []page{
-		{path: "docs/guides/tls.md"},
+		{path: "docs/guides/tls.md", after: `
+			kubectl wait certificate my-user -n kafka --for=jsonpath='{.status.revision}'=2 --timeout=5m`},
 		{path: "docs/guides/takeover.md", before: strimziChart + leftByStrimzi, after: `
 			test "$(kubectl get pvc -n kafka -l app.kubernetes.io/managed-by=sluice -o jsonpath='{.items[*].metadata.uid}')" = "${CLAIMS:?}"
 			test -z "$(kubectl get pods,configmaps -n kafka -l app.kubernetes.io/managed-by=strimzi-cluster-operator -o name)"`},
