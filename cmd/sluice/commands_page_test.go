@@ -83,7 +83,7 @@ func writeExamples(b *strings.Builder, examples string) {
 		b.WriteString("\nExamples:\n\n")
 	}
 	indent := ""
-	for line := range strings.Lines(examples) {
+	for line := range strings.Lines(strings.ReplaceAll(examples, "\\\n    ", "")) {
 		if text, isComment := strings.CutPrefix(strings.TrimSpace(line), "# "); isComment {
 			fmt.Fprintf(b, "- %s:\n", text)
 			indent = "  "
