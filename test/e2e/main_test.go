@@ -51,7 +51,7 @@ func prepare() error {
 	}
 	for _, v := range kafkaVersions() {
 		_, err := kafka.Image(ctx, v, os.Stderr)
-		errs = append(errs, err)
+		errs = append(errs, err, kafka.ArchiveClasses(ctx, v, os.Stderr))
 	}
 	return errors.Join(errs...)
 }

@@ -239,7 +239,8 @@ func (n *Nodes) command(ctx context.Context, command string, pod types.Namespace
 
 // JVM is the environment of Java processes in pods: addresses of pods change, and
 // a JVM would remember a name's for half a minute, and a missing one for 10 s
-// (java.net.InetAddress).
+// (java.net.InetAddress). The other options make Kafka start faster; see kafka.ArchiveClasses.
 func JVM() map[string]string {
-	return map[string]string{"JAVA_TOOL_OPTIONS": "-Dsun.net.inetaddr.ttl=1 -Dsun.net.inetaddr.negative.ttl=1"}
+	return map[string]string{"JAVA_TOOL_OPTIONS": "-Dsun.net.inetaddr.ttl=1 -Dsun.net.inetaddr.negative.ttl=1" +
+		" -XX:SharedArchiveFile=/opt/kafka/classes.jsa -Xlog:cds*=off -XX:MetaspaceSize=128m"}
 }

@@ -42,8 +42,8 @@ func Image(ctx context.Context, version string, out io.Writer) (string, error) {
 	}
 	image := filepath.Join(filepath.Dir(libs), "image")
 	if _, err := os.Stat(image); err == nil {
-		// It may be older than the tools.
-		return image, WriteTools(filepath.Join(image, "bin"), ImagePath+"/libs")
+		// It may be older than the tools and the archive.
+		return image, errors.Join(WriteTools(filepath.Join(image, "bin"), ImagePath+"/libs"), linkClasses(libs, image))
 	}
 	tmp, err := os.MkdirTemp(filepath.Dir(libs), "image.part-")
 	if err != nil {
@@ -56,7 +56,16 @@ func Image(ctx context.Context, version string, out io.Writer) (string, error) {
 	if err := os.Rename(tmp, image); err != nil && !errors.Is(err, syscall.ENOTEMPTY) && !errors.Is(err, os.ErrExist) {
 		return "", fmt.Errorf("putting the image of kafka %s into the cache: %w", version, err)
 	}
-	return image, nil
+	return image, linkClasses(libs, image)
+}
+
+// linkClasses adds the result of ArchiveClasses, if there is one. Java accepts it, because the image's jars are hard links.
+func linkClasses(libs, image string) error {
+	err := os.Link(classArchive(libs), classArchive(filepath.Join(image, "libs")))
+	if errors.Is(err, os.ErrExist) || errors.Is(err, os.ErrNotExist) {
+		return nil
+	}
+	return err
 }
 
 func layOutImage(libs, image string) error {
