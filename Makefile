@@ -188,7 +188,7 @@ controlplane: ## Download or build the API server and etcd
 
 # Tests have memory to spare. To collect garbage less often saves a fifth of the processor
 # time of tests, API servers and compilers. The product itself runs with Go's default.
-test test-long test-unit test-race test-integration test-e2e-few test-e2e test-examples demo demo-embedded: export GOGC = 400
+test test-long test-unit test-race test-integration test-versions test-e2e-few test-e2e test-examples demo demo-embedded: export GOGC = 400
 
 # No test is repeated when it fails. The limit is for a test that hangs, not for a slow machine.
 # With RESULTS=DIR each run also leaves its events there, for `gotestsum tool slowest`.
@@ -202,7 +202,9 @@ ON_REAL_PARTS = $(TESTSUM) --format testname -- $(LIMIT) -count=1 -p 1 -parallel
 QUICK_INTEGRATION := TestAdmissionThroughTheAPIServer|TestAdmissionWhileNoOperatorRuns|TestPoolsThroughTheAPIServer|TestSchema|TestChart.*|TestKafkaContract|TestTopics|TestDrains
 QUICK_E2E         := TestScaleDown|TestDocsAreRun|TestDocBlocks
 # The other end-to-end tests are left to make test-e2e.
-LONG_E2E          := TestBesideImitation|TestRollback|TestNodes|TestNodesEnd|TestKafkaPod
+LONG_E2E          := TestBesideImitation|TestRolling|TestTLS|TestAutoRebalance|TestRollback|TestNodes|TestNodesEnd|TestKafkaPod
+# So are these scenes of the tests above, which take minutes each.
+NIGHTLY_SCENES    := TestRolling/templated|TestAutoRebalance/(back_to_three|two_pools)|TestBesideImitation/demotion
 # The tests of the harness, the imitations of Kafka and the benchmarks.
 TEST_SUPPORT = $$(go list ./test/... | grep -v -E '/test/(integration|e2e|release)$$')
 
@@ -214,7 +216,7 @@ test-quick: test-assets
 	$(ON_REAL_PARTS) -run '^($(QUICK_INTEGRATION)|$(QUICK_E2E))$$' ./test/integration ./test/e2e
 
 .PHONY: test-long test-long-integration test-long-clusters
-test-long: ## Run the other integration tests, a few more cluster tests, the examples and the demos
+test-long: ## Run the other integration tests, more cluster tests, the examples and the short demo
 	@$(MAKE) --no-print-directory --jobs=2 test-long-integration test-long-clusters
 
 test-long-integration: test-assets
@@ -222,22 +224,32 @@ test-long-integration: test-assets
 
 # These run beside the integration tests, one at a time.
 test-long-clusters: test-assets
-	$(ON_REAL_PARTS) -run '^($(LONG_E2E))$$' ./test/e2e
-	@for target in test-examples demo demo-embedded; do $(MAKE) --no-print-directory --output-sync=target $$target; done
+	$(ON_REAL_PARTS) -run '^($(LONG_E2E))$$' -skip '$(NIGHTLY_SCENES)' ./test/e2e
+	@for target in test-examples demo-embedded; do $(MAKE) --no-print-directory --output-sync=target $$target; done
 
 # The cluster tests of make test and make test-long alone, without and with the examples and demos.
 .PHONY: test-e2e-few test-clusters
 test-e2e-few: test-assets
-	$(ON_REAL_PARTS) -run '^($(QUICK_E2E)|$(LONG_E2E))$$' ./test/e2e
+	$(ON_REAL_PARTS) -run '^($(QUICK_E2E)|$(LONG_E2E))$$' -skip '$(NIGHTLY_SCENES)' ./test/e2e
 test-clusters: test-e2e-few
 	@for target in test-examples demo demo-embedded; do $(MAKE) --no-print-directory $$target; done
+
+# These packages simulate whole clusters, and take longer under the race detector than all others together.
+# RACE=quick runs them without it.
+SIMULATIONS := /(controllers/cluster|controllers/rebalance|controllers/topic/reconcile|internal/rebalance/placement)$$
+UNIT_TESTS   = $(TESTSUM) --format pkgname -- $(LIMIT) -shuffle=on
 
 .PHONY: test-unit test-race
 test-unit: ## Run the tests that need only Go, in random order; RACE=1 adds the race detector
 test-race: RACE = 1
 test-race: ## Run the tests that need only Go with the race detector (needs a C compiler)
 test-unit test-race: $(GOTESTSUM)
-	$(TESTSUM) --format pkgname -- $(LIMIT) -shuffle=on $(if $(RACE),-race) $(UNIT)
+ifeq ($(RACE),quick)
+	$(UNIT_TESTS) -race $$(go list $(UNIT) | grep -v -E '$(SIMULATIONS)')
+	$(subst .json,-simulations.json,$(UNIT_TESTS)) $$(go list $(UNIT) | grep -E '$(SIMULATIONS)')
+else
+	$(UNIT_TESTS) $(if $(RACE),-race) $(UNIT)
+endif
 	go test -C .tools/surface $(LIMIT) .
 
 # What is downloaded or built once for the tests in test/.
@@ -293,12 +305,12 @@ test-permissions: ## Run the integration and end-to-end tests, and fail if the c
 
 .PHONY: test-e2e
 test-e2e: $(GOTESTSUM) build previous ## Run all tests of clusters that Sluice runs, with every version of Kafka
-	SLUICE_KAFKA_VERSIONS=all $(GOTESTSUM) --format testname -- -timeout 180m ./test/e2e
+	SLUICE_KAFKA_VERSIONS=all $(GOTESTSUM) --format testname -- -count=1 -timeout 300m ./test/e2e
 
 # Part of make test-e2e, too.
 .PHONY: test-docs
 test-docs: build ## Run the commands of the README and of docs/; DOCS=operator, brokers, tutorials, maintenance, strimzi or tls selects pages
-	go test ./test/e2e -v -timeout 90m -run '^(TestDocsAreRun|TestDocumentedCommands)$$/$(DOCS)'
+	go test ./test/e2e -v -count=1 -timeout 90m -run '^(TestDocsAreRun|TestDocumentedCommands)$$/$(DOCS)'
 
 # make test-e2e runs the same test with examples of its own.
 .PHONY: test-strimzi-examples
@@ -317,7 +329,7 @@ test-strimzi: $(if $(STRIMZI_HOME),build) ## Run Sluice beside the real Strimzi;
 # As make test-e2e does for a few minutes only; it also replaces the key of a CA.
 .PHONY: test-renewal
 test-renewal: build ## Renew all certificates of a cluster every five minutes for half an hour, under load
-	go test ./test/e2e -v -timeout 90m -run '^TestRenewal$$' -renewal 30m -renewal-interval 5m
+	go test ./test/e2e -v -count=1 -timeout 90m -run '^TestRenewal$$' -renewal 30m -renewal-interval 5m
 
 .PHONY: test-examples
 DIR ?= examples test/examples/valid
@@ -344,7 +356,8 @@ pictures: $(FREEZE) build ## Render the pictures in docs/images from the command
 .PHONY: fuzz
 FUZZTIME ?= 60s
 WALKS ?= 300
-fuzz: ## Run every fuzz target for FUZZTIME (60s), and WALKS (300) random walks of a cluster
+fuzz: ## Run every fuzz target for FUZZTIME (60s), WALKS (300) random walks of a cluster, and 2,000 random fault sequences
+	go test ./internal/rebalance/executor ./controllers/topic/reconcile -count=1 -run '^TestStorm$$' -timeout 0 -storm-seeds 2000
 	go test ./controllers/cluster -run '^TestWalk$$' -walks $(WALKS) -timeout 0
 	@for p in $$(grep -rl --include='*_test.go' '^func Fuzz' api certs cmd controllers internal webhooks | xargs -n1 dirname | sort -u); do \
 	  for f in $$(grep -rhoE '^func Fuzz[A-Za-z0-9]+' "$$p"/*_test.go | cut -c6-); do \
@@ -385,11 +398,11 @@ bench-traffic: ## Measure what the sampling of traffic costs a broker and Sluice
 	go run ./test/bench/traffic $(BENCH_TRAFFIC_FLAGS)
 
 .PHONY: test-all
-test-all: PERMISSIONS_OF = test test-long test-e2e
+test-all: PERMISSIONS_OF = test-versions test-e2e
 test-all: export SLUICE_PREBUILT = false
-test-all: test-permissions test-race test-release test-kubernetes test-kafka3 test-traffic test-versions fuzz $(if $(STRIMZI_HOME),test-strimzi) ## Run all suites on the newest Kubernetes, which takes hours
+test-all: test-race test-permissions test-examples demo demo-embedded test-release test-kubernetes test-kafka3 test-traffic fuzz $(if $(STRIMZI_HOME),test-strimzi) ## Run all suites on the newest Kubernetes, which takes hours
 	@$(if $(STRIMZI_HOME),:,echo "test-strimzi was not run: set STRIMZI_HOME, as CONTRIBUTING.md describes")
 
 .PHONY: test-versions
-test-versions: $(GOTESTSUM) build ## Run the integration tests with every version of Kafka
-	SLUICE_KAFKA_VERSIONS=all $(GOTESTSUM) --format testname -- -p 1 -parallel 2 -timeout 180m ./test/integration
+test-versions: test-assets ## Run the integration tests with every version of Kafka
+	SLUICE_KAFKA_VERSIONS=all $(GOTESTSUM) --format testname -- -count=1 -p 1 -parallel 2 -timeout 180m ./test/integration $(TEST_SUPPORT)
