@@ -26,6 +26,7 @@ func TestExportAndPolicies(t *testing.T) {
 	t.Parallel()
 	runTopicTests(t, testkafka.Options{}, []topicTest{
 		{name: "exported", run: exportedTopicsAreAppliedWithoutAWrite},
+		{name: "protected", run: protectedTakeoverKeepsTheRetention},
 		// It installs the chart again, with policies.
 		{name: "shop", run: topicsUnderOwnPolicies},
 	})
@@ -123,6 +124,29 @@ func exportedTopicsAreAppliedWithoutAWrite(e *topicEnv) {
 	if again := e.export(); !bytes.Equal(again, printed) {
 		e.Errorf("the topics have changed to\n%s", again)
 	}
+}
+
+func protectedTakeoverKeepsTheRetention(e *topicEnv) {
+	e.start()
+	forever := map[string]string{"retention.ms": "-1"}
+	for i := range 2 {
+		e.createInKafka(e.inKafka(i), 1, forever)
+		topic := e.topic(i, apiv1.KafkaTopicSpec{Config: apiv1.Config{"retention.ms": {Raw: []byte("86400000")}}})
+		topic.Annotations = map[string]string{apiv1.AnnotationDeletionPolicy: apiv1.DeletionPolicyProtect}
+		if err := e.kube.Create(e.Context(), topic); err != nil {
+			e.Fatal(err)
+		}
+		e.until(func(ctx context.Context) error {
+			return errors.Join(e.says(i, apiv1.ReasonInvalidConfig), e.set(ctx, i, forever))
+		})
+	}
+	e.Log(e.get(0).Status)
+	e.change(0, `{"spec": {"config": {"retention.ms": -1}}}`)
+	e.change(1, `{"metadata": {"annotations": null}}`)
+	e.until(func(ctx context.Context) error {
+		return errors.Join(e.ready(0), e.set(ctx, 0, forever), e.ready(1), e.set(ctx, 1, map[string]string{"retention.ms": "86400000"}))
+	})
+	e.change(0, `{"metadata": {"annotations": null}}`) // so that it can be cleaned up
 }
 
 const teamPolicies = `

@@ -14,6 +14,7 @@ import (
 	"github.com/sluice-kafka/sluice/controllers/topic/index"
 	"github.com/sluice-kafka/sluice/internal/kafka"
 	"github.com/sluice-kafka/sluice/internal/operator/metrics"
+	"github.com/sluice-kafka/sluice/internal/topic/loss"
 	"github.com/sluice-kafka/sluice/internal/topic/topicplan"
 	"github.com/sluice-kafka/sluice/internal/words"
 )
@@ -76,6 +77,9 @@ func (w *work) takesOver() bool {
 // checkTakeovers finds out whether Kafka would accept the changes of the resources that want an
 // existing topic. A resource that does not fit probably means another topic.
 func (r *reconciliation) checkTakeovers(ctx context.Context) {
+	for _, w := range r.planned(func(w *work) bool { return w.takesOver() && w.topic.Protected() }) {
+		w.refuseLosses()
+	}
 	for _, w := range r.planned(func(w *work) bool { return w.takesOver() && w.replicas.Start }) {
 		if brokers, known := r.registeredBrokers(ctx); known && int(w.desired.Replicas) > brokers {
 			w.faults.replicas = &topicplan.Problem{Reason: apiv1.ReasonKafkaError, Message: fmt.Sprintf(
@@ -98,6 +102,16 @@ func (r *reconciliation) checkTakeovers(ctx context.Context) {
 		w.faults.config = append(w.faults.config, configProblem(all(w), nil, err))
 	}
 	r.grow(ctx, r.planned(func(w *work) bool { return w.takesOver() && w.plan.GrowTo > 0 }), r.kafka.ValidatePartitions)
+}
+
+// refuseLosses protects the records during a takeover. Admission cannot, because it does not know the topic's configs in Kafka.
+func (w *work) refuseLosses() {
+	for _, c := range loss.OfPlan(w.name, w.observed, w.plan) {
+		w.faults.config = append(w.faults.config, topicplan.Problem{Reason: apiv1.ReasonInvalidConfig, Message: fmt.Sprintf(
+			"spec.config[%s]: the existing topic's value %s, so %s, but the topic is protected. To keep the records, use the existing value. "+
+				"To delete them, change the config in Kafka, or remove the annotation %s",
+			c.Config, c.Transition(), c.Consequence(), apiv1.AnnotationDeletionPolicy)})
+	}
 }
 
 // validateOptions returns Kafka's refusals. Works without an answer are postponed.

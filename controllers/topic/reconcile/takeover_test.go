@@ -205,3 +205,37 @@ func TestTopicOfTieredStorageIsNeitherGrownNorDeleted(t *testing.T) {
 }
 
 func isWarning(c apiv1.Condition) bool { return c.Type == apiv1.ConditionWarning }
+
+func TestProtectedResourceTakesOverOnlyWithoutALoss(t *testing.T) {
+	for name, test := range map[string]struct {
+		edit             edit
+		topicOnly, loses bool
+	}{
+		"a shorter retention":        {edit: config("retention.ms", "1000"), loses: true},
+		"a limit of the size":        {edit: config("retention.bytes", "1000"), loses: true},
+		"compaction":                 {edit: config("cleanup.policy", `"compact"`), loses: true},
+		"a reset in topic-only mode": {edit: partitions(1), topicOnly: true, loses: true},
+		"a kept retention":           {edit: partitions(2)},
+		"a longer retention":         {edit: config("retention.ms", "-1")},
+		"another config":             {edit: config("max.message.bytes", "1000")},
+	} {
+		t.Run(name, func(t *testing.T) {
+			e := newEnv(t)
+			e.config.TopicOnly = test.topicOnly
+			e.kafka.SetTopic("ledger", fake.Topic{Partitions: 1, Replicas: 1, Config: map[string]string{"retention.ms": "31536000000"}})
+			before := e.kafka.Topics()
+			e.Create(aTopic("ledger", test.edit, annotation(apiv1.AnnotationDeletionPolicy, apiv1.DeletionPolicyProtect)))
+			e.elapse(5 * time.Minute)
+			if test.loses {
+				if c, diff := mainCondition(e.Get("ledger")), cmp.Diff(before, e.kafka.Topics()); c.Reason != apiv1.ReasonInvalidConfig || diff != "" {
+					t.Fatalf("condition %+v, and changes in Kafka: %s", c, diff)
+				}
+				e.Change("ledger", annotation(apiv1.AnnotationDeletionPolicy, apiv1.DeletionPolicyRetain))
+				e.settle()
+			}
+			if e.WantReady("ledger"); cmp.Equal(before, e.kafka.Topics()) {
+				t.Error("the resource was not applied")
+			}
+		})
+	}
+}

@@ -112,3 +112,20 @@ func TestOnlyTheTopicsOfOneClusterAreComparedWithKafka(t *testing.T) {
 		t.Errorf("got %v", counted)
 	}
 }
+
+func TestAProtectedManifestWithoutAnOldVersionIsComparedWithKafka(t *testing.T) {
+	t.Parallel()
+	_, live := fakeKafka(t, 10*time.Minute, "exists")
+	for _, test := range []struct {
+		name, policy      string
+		retention, errors int
+	}{{"exists", "protect", 1000, 1}, {"exists", "protect", -1, 0}, {"exists", "retain", 1000, 0}, {"new", "protect", 1000, 0}} {
+		manifest := fmt.Sprintf("apiVersion: kafka.strimzi.io/v1\nkind: KafkaTopic\n"+
+			"metadata: {name: %s, labels: {strimzi.io/cluster: c}, annotations: {sluice.dev/deletion-policy: %s}}\nspec: {config: {retention.ms: %d}}",
+			test.name, test.policy, test.retention)
+		report, err := validate.Run(t.Context(), validate.Request{Files: filesOf(manifest), Kafka: live})
+		if err != nil || report.Count(validate.Error) != test.errors || test.errors > 0 && report.Count(validate.Warning) > 0 {
+			t.Errorf("%+v: got %v, %v", test, report, err)
+		}
+	}
+}

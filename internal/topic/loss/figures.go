@@ -63,7 +63,9 @@ func NotCounted(reason string) *Figures { return &Figures{Unknown: []Unknown{{Al
 // Describe returns the figures as the clauses of a message.
 func (f *Figures) Describe(now time.Time) string {
 	var clauses []string
-	if amounts := f.amounts(); amounts != "" {
+	if f.Records != nil && f.Records.Value == 0 {
+		clauses = append(clauses, "right now no records are affected")
+	} else if amounts := f.amounts(); amounts != "" {
 		clauses = append(clauses, "right now that is "+amounts)
 	}
 	switch {
@@ -91,8 +93,6 @@ func (f *Figures) amounts() string {
 	var parts []string
 	switch r := f.Records; {
 	case r == nil:
-	case r.Value == 0:
-		return "no records"
 	case r.Estimate:
 		parts = append(parts, "an estimated "+words.LargeCount(r.Value, "record"))
 	default:

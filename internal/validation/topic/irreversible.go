@@ -120,6 +120,11 @@ func (in input) fateOf(config string) fate {
 	return resetUnlessTakenOver
 }
 
+// mayBeKept reports whether a change would not happen if Sluice took the topic over.
+func (in input) mayBeKept(c loss.Change) bool {
+	return c.To.Source == effective.Inherited && in.fateOf(c.Config) == resetUnlessTakenOver
+}
+
 func lossRule(name, summary string, cause loss.Cause) rule.Rule[update] {
 	return rule.Rule[update]{Name: name, Summary: summary, Needs: rule.NeedsOldObject, Check: func(u update) []rule.Finding {
 		for _, c := range u.expected {
@@ -127,7 +132,7 @@ func lossRule(name, summary string, cause loss.Cause) rule.Rule[update] {
 				continue
 			}
 			condition := ""
-			if c.To.Source == effective.Inherited && u.fateOf(c.Config) == resetUnlessTakenOver {
+			if u.mayBeKept(c) {
 				condition = ", unless Sluice keeps the value because it takes the topic over"
 			}
 			return []rule.Finding{{

@@ -25,6 +25,9 @@ var protectedChange = rule.Rule[update]{
 // checkProtectedChange goes by the old version, so that one mistaken edit cannot lift the protection as well. It also
 // guards a resource that is unmanaged or labeled for another cluster: the change takes effect once that is reverted.
 func checkProtectedChange(u update) []rule.Finding {
+	if u.old == nil && u.topic.Protected() {
+		return checkProtectedTakeover(u)
+	}
 	if !u.old.Protected() {
 		return nil
 	}
@@ -34,12 +37,27 @@ func checkProtectedChange(u update) []rule.Finding {
 		if i := slices.IndexFunc(u.expected, func(e loss.Change) bool { return e.Cause == c.Cause }); i >= 0 {
 			counted = u.expected[i]
 		}
-		found = append(found, rule.Finding{
-			Severity: rule.Refuse, Forbidden: true, Path: topicConfigPath(c.Config), Element: c.Config, Value: c.To.Text, Losses: []loss.Change{counted},
-			Message: fmt.Sprintf("%s, so %s, but the topic is protected: if this is intended, %s", c.Transition(), c.Consequence(), liftProtection),
-		})
+		found = append(found, refuseLoss(c, counted))
 	}
 	return found
+}
+
+// checkProtectedTakeover compares a manifest that has no old version with the topic in Kafka.
+func checkProtectedTakeover(u update) []rule.Finding {
+	var found []rule.Finding
+	for _, c := range u.expected {
+		if !u.mayBeKept(c) {
+			found = append(found, refuseLoss(c, c))
+		}
+	}
+	return found
+}
+
+func refuseLoss(c, counted loss.Change) rule.Finding {
+	return rule.Finding{
+		Severity: rule.Refuse, Forbidden: true, Path: topicConfigPath(c.Config), Element: c.Config, Value: c.To.Text, Losses: []loss.Change{counted},
+		Message: fmt.Sprintf("%s, so %s, but the topic is protected: if this is intended, %s", c.Transition(), c.Consequence(), liftProtection),
+	}
 }
 
 var deletionRules = []rule.Rule[*apiv1.KafkaTopic]{{
