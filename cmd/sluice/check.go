@@ -17,7 +17,8 @@ const checkName = "check"
 type checkOptions struct {
 	connection connectionFlags
 	// racks has every --without-rack. If only the last one counted, a gate could pass for too few brokers.
-	racks []string
+	racks     []string
+	diskLimit string
 	check.Options
 }
 
@@ -42,7 +43,8 @@ problem, 2 if it could not run, and 3 if it could not see everything.`,
 			"  sluice check --bootstrap-server kafka:9092 --without-rack b -o json",
 		Args: onlyFlags,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			if err := cmp.Or(requireBootstrapServer(cmd), refuseEmpty(cmd.Flags()), parseFormat(&opts.Output, check.Formats), opts.parseRack()); err != nil {
+			if err := cmp.Or(requireBootstrapServer(cmd), refuseEmpty(cmd.Flags()), parseFormat(&opts.Output, check.Formats), opts.parseRack(),
+				parsePercent("--disk-limit", opts.diskLimit, &opts.DiskLimit)); err != nil {
 				return err
 			}
 			if err := runCheck(cmd, opts); err != nil {
@@ -55,6 +57,7 @@ problem, 2 if it could not run, and 3 if it could not see everything.`,
 	opts.connection.addTo(f)
 	f.Var((*brokerIDs)(&opts.WithoutBrokers), "without-brokers", "only check what would break without the brokers with these `IDS`, such as 3,4 or 3-5")
 	f.StringArrayVar(&opts.racks, "without-rack", nil, "only check what would break without the brokers of this `RACK`")
+	f.StringVar(&opts.diskLimit, "disk-limit", "", "report a disk as nearly full only if it has reached both 85% and this `PERCENT`")
 	f.StringVarP(&opts.Output, "output", "o", check.FormatTable, "`FORMAT` of the output: "+words.OneOf(check.Formats))
 	offer(cmd, "output", check.Formats...)
 	return cmd

@@ -12,15 +12,19 @@ import (
 	"github.com/sluice-kafka/sluice/internal/rulesdoc"
 )
 
+const explainName = "explain"
+
 func newExplainCommand() *cobra.Command {
 	return &cobra.Command{
-		Use:        "explain [RULE]",
+		Use:        explainName + " [RULE]",
 		Short:      "Explain a rule that refused a resource or warned about it",
 		GroupID:    groupManifests,
 		SuggestFor: []string{"rule", "rules"},
 		Long: `Explains what a rule checks, and how to fix the mistake. You find the rule's
 name in brackets at the end of a refusal or warning. Without a name, the command
-lists all rules. It needs neither a cluster nor network access.`,
+lists all rules. It needs neither a cluster nor network access.
+
+Exit codes: 0 if it printed an explanation, and 2 if it could not.`,
 		Example: "  sluice explain topic-partitions-shrink\n" +
 			"  sluice explain",
 		ValidArgsFunction: completeRule,

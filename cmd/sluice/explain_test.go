@@ -30,7 +30,7 @@ func TestExplainHelpsWithAWrongName(t *testing.T) {
 		"something-else":          "without an argument",
 		"topic renamed":           "name one rule",
 	} {
-		if out, stderr, code := run(t, "", strings.Fields("explain "+typed)...); code != 1 || out != "" || !strings.Contains(stderr, want) {
+		if out, stderr, code := run(t, "", strings.Fields("explain "+typed)...); code != 2 || out != "" || !strings.Contains(stderr, want) {
 			t.Errorf("%s: exit code %d, want %q in\n%s%s", typed, code, want, out, stderr)
 		}
 	}

@@ -49,7 +49,8 @@ func execute(ctx context.Context, args []string, stdin io.Reader, stdout, stderr
 	} else {
 		printError(stderr, err)
 	}
-	if slices.Contains([]string{validateName, checkName, rebalanceName, exportName}, cmd.Name()) {
+	// The other commands were released with 1 for this case.
+	if slices.Contains([]string{validateName, checkName, rebalanceName, exportName, statusName, explainName}, cmd.Name()) {
 		return 2
 	}
 	return 1

@@ -35,7 +35,8 @@ Before its first move, a run saves the current assignment in a file named
 sluice-rollback-CLUSTER-TIME.json. To roll back, pass that file to --execute.
 
 Exits with 0 if Kafka shows that the goal is met, with 1 if work remains or the
-result is unknown, and with 2 if it could not run.`,
+result is unknown, and with 2 if it could not run. Skew that remains after
+balancing the whole cluster is only a warning.`,
 		Example: `  # See what it takes to drain two brokers, then do it
   sluice rebalance --bootstrap-server kafka:9092 --remove-brokers 3,4 --dry-run
   sluice rebalance --bootstrap-server kafka:9092 --remove-brokers 3,4

@@ -195,17 +195,17 @@ func (o *rebalanceOptions) parseOperation() error {
 	}
 	slices.Sort(o.Operation.Brokers)
 	o.Operation.Brokers = slices.Compact(o.Operation.Brokers)
-	for _, share := range []struct {
-		flag, text string
-		to         *float64
-	}{{"--disk-limit", o.diskLimit, &o.Operation.DiskLimit}, {"--relieve", o.relieve, &o.Operation.DiskLimit}, {"--balance", o.balance, &o.Operation.Deviation}} {
-		if share.text == "" {
-			continue
-		}
-		var err error
-		if *share.to, err = placement.ParseShare(share.text); err != nil {
-			return fmt.Errorf("%s=%s: %w", share.flag, words.Command(share.text), err)
-		}
+	return cmp.Or(parsePercent("--disk-limit", o.diskLimit, &o.Operation.DiskLimit), parsePercent("--relieve", o.relieve, &o.Operation.DiskLimit),
+		parsePercent("--balance", o.balance, &o.Operation.Deviation))
+}
+
+// parsePercent leaves share as it is if the flag is not set.
+func parsePercent(flag, text string, share *float64) (err error) {
+	if text == "" {
+		return nil
+	}
+	if *share, err = placement.ParseShare(text); err != nil {
+		return fmt.Errorf("%s=%s: %w", flag, words.Command(text), err)
 	}
 	return nil
 }

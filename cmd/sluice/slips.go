@@ -222,8 +222,12 @@ func refuseEmpty(flags *pflag.FlagSet) (err error) {
 	return err
 }
 
-// parseFormat takes the value of --output in any case.
+// parseFormat takes the value of --output in any case. Some commands call the format for people "text" and others
+// "table", so each accepts both.
 func parseFormat(format *string, known []string) error {
+	if synonym := map[string]string{"text": "table", "table": "text"}[strings.ToLower(*format)]; slices.Contains(known, synonym) {
+		*format = synonym
+	}
 	if !slices.Contains(known, strings.ToLower(*format)) {
 		return fmt.Errorf("--output=%s: the formats are %s", words.Command(*format), strings.Join(known, ", "))
 	}

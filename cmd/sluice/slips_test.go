@@ -159,3 +159,22 @@ func TestArgumentsStayTextInErrors(t *testing.T) {
 		}
 	}
 }
+
+func TestCommandsAgreeOnTheExitCodeForAWrongFlag(t *testing.T) {
+	// top was released with 1.
+	for command, want := range map[string]int{"validate": 2, "rebalance": 2, "check": 2, "export": 2, "status": 2, "explain": 2, "top": 1} {
+		if _, stderr, code := run(t, "", command, "--no-such-flag"); code != want {
+			t.Errorf("%s exits with %d, want %d: %s", command, code, want, stderr)
+		}
+	}
+}
+
+func TestTextAndTableAreTheSameFormat(t *testing.T) {
+	for _, want := range []string{"text", "table"} {
+		for _, format := range []string{"text", "Table"} {
+			if err := parseFormat(&format, []string{want, "json"}); err != nil || format != want {
+				t.Errorf("got %s and %v, want %s", format, err, want)
+			}
+		}
+	}
+}

@@ -16,6 +16,8 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
+const statusName = "status"
+
 type statusOptions struct {
 	kubeconfig, context  string
 	allNamespaces, watch bool
@@ -25,7 +27,7 @@ type statusOptions struct {
 func newStatusCommand() *cobra.Command {
 	var opts statusOptions
 	cmd := &cobra.Command{
-		Use:     "status [NAME]",
+		Use:     statusName + " [NAME]",
 		Short:   "Show what is going on, and what to do next",
 		GroupID: groupManifests,
 		Long: `Shows the operator and each Kafka in a namespace, or only the Kafka called NAME.
@@ -35,7 +37,7 @@ waiting, and the next step.
 It only reads from Kubernetes, and needs no access to Kafka. If you lack a
 permission, it shows the rest and names what is missing.
 
-Exit codes: 0 if it printed a status, even a bad one, and 1 if it could not.`,
+Exit codes: 0 if it printed a status, even a bad one, and 2 if it could not.`,
 		Example: "  sluice status -A\n" +
 			"  sluice status my-cluster -n kafka --watch\n" +
 			"  sluice status -n kafka --context prod -o json",

@@ -44,7 +44,9 @@ On a terminal the view is live: Enter opens a row, and q quits. With --once,
 
 The command changes nothing and reads no records. It requires Kafka 3.3 or newer
 with KRaft, or 3.4 or newer with ZooKeeper, and the DESCRIBE permission on the
-cluster, the topics and the consumer groups.`,
+cluster, the topics and the consumer groups.
+
+Exit codes: 0 if it showed the traffic, and 1 if it could not.`,
 		Example: "  sluice top --bootstrap-server kafka:9092\n" +
 			"  sluice top --bootstrap-server kafka:9092 --command-config client.properties\n" +
 			"  sluice top --bootstrap-server kafka:9092 --once --broker 3\n" +

@@ -140,7 +140,10 @@ func (o validateOptions) request(stdin io.Reader) (validate.Request, error) {
 	scope := validate.Scope{Paths: o.files, OldPaths: o.old, Recursive: o.recursive, Exclude: exclude, Files: req.Files}
 	for _, path := range o.old {
 		files, err := list("--old=", path, o.recursive, exclude, nil)
-		if err != nil {
+		// An empty folder can also be a failed checkout, which must not pass as a change that removes nothing.
+		if errors.Is(err, validate.ErrNoFiles) {
+			return req, fmt.Errorf("%w; if there is no previous version, leave out --old", err)
+		} else if err != nil {
 			return req, err
 		}
 		scope.FindSuccessors(path, files)

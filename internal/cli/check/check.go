@@ -34,7 +34,9 @@ type Options struct {
 	// WithoutBrokers and WithoutRack limit the verdict to one outage, that of all these brokers together.
 	WithoutBrokers []int32
 	WithoutRack    string
-	Output         string
+	// DiskLimit is the share below which a disk is no risk; zero for the default.
+	DiskLimit float64
+	Output    string
 	// Program and Connection are the first words and the connection flags of the commands that are suggested.
 	Program, Connection []string
 }
@@ -72,6 +74,7 @@ func Run(ctx context.Context, kafka health.Kafka, opts Options, out io.Writer) e
 	if err := opts.checkNames(cluster); err != nil {
 		return err
 	}
+	cluster.DiskLimit = opts.DiskLimit
 	result := judge(cluster, opts)
 	if opts.Output == FormatJSON {
 		err = words.WriteJSON(out, result, "")

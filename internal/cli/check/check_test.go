@@ -156,3 +156,21 @@ func TestRemedyForStoppedBrokersKnowsWhetherTheirReplicasFit(t *testing.T) {
 		}
 	}
 }
+
+func TestADiskBelowTheDiskLimitIsNoRisk(t *testing.T) {
+	c := newCluster(4, "a", "b", "c")
+	c.Fill(1, "/data", 91e9)
+	for limit, want := range map[float64]error{0: ErrFailed, 0.9: ErrFailed, 0.95: nil} {
+		if out, err := run(t, c, Options{DiskLimit: limit}); !errors.Is(err, want) {
+			t.Errorf("with the limit %v: got %v, want %v\n%s", limit, err, want, out)
+		}
+	}
+}
+
+func TestTheOnlyRackIsNotCalledSafeToLose(t *testing.T) {
+	c := newCluster(4, "a")
+	c.Create("one", [][]int32{{3}}, 0)
+	if out, err := run(t, c, Options{}); !errors.Is(err, ErrFailed) || strings.Contains(out, "rack") {
+		t.Errorf("got %v\n%s", err, out)
+	}
+}

@@ -22,7 +22,7 @@ func (r *Result) text(isGate bool) string {
 	if isGate {
 		p.outage(r.Without[0])
 	} else {
-		p.outages(r.harmful(), len(r.Without))
+		p.outages(r.harmful(), r.Without)
 	}
 	p.problems("Risks", r.Risks)
 	p.problems("Unknown", r.Unknown)
@@ -37,17 +37,22 @@ func (r *Result) summary(isGate bool) string {
 	case r.Verdict == Unknown:
 		return "no problem was found, but not everything could be checked"
 	case isGate && r.Verdict == Passed:
-		return "no partition depends on " + words.Brokers(r.Without[0].Brokers, maxRows)
+		return words.Brokers(r.Without[0].Brokers, maxRows) + " can be stopped without making a partition unavailable"
 	case isGate:
 		return "do not stop " + words.Brokers(r.Without[0].Brokers, maxRows) + " now"
 	case len(r.Broken) > 0:
 		return "the cluster is not healthy"
 	case r.Verdict == Failed:
 		return "nothing was found broken, but the cluster is at risk"
-	case slices.ContainsFunc(r.Without, func(o health.Outage) bool { return o.Rack != "" }):
+	case includesRacks(r.Without):
 		return "nothing is broken, and no partition depends on one broker or rack"
 	}
 	return "nothing is broken, and no partition depends on one broker"
+}
+
+// includesRacks is false for a cluster with fewer than two racks.
+func includesRacks(outages []health.Outage) bool {
+	return slices.ContainsFunc(outages, func(o health.Outage) bool { return o.Rack != "" })
 }
 
 func (p *page) problems(heading string, problems []Problem) {
@@ -77,7 +82,7 @@ func (p *page) outage(o health.Outage) {
 	}
 }
 
-func (p *page) outages(harmful []health.Outage, judged int) {
+func (p *page) outages(harmful, judged []health.Outage) {
 	if len(harmful) == 0 {
 		return
 	}
@@ -101,7 +106,9 @@ func (p *page) outages(harmful []health.Outage, judged int) {
 	switch {
 	case len(harmful) > maxRows:
 		p.Paragraph("  ", fmt.Sprintf("These are the worst %d of %d; -o json lists all.", maxRows, len(harmful)))
-	case len(harmful) < judged:
+	case len(harmful) < len(judged) && includesRacks(judged):
 		p.Paragraph("  ", "No such partition was found for the other brokers and racks.")
+	case len(harmful) < len(judged):
+		p.Paragraph("  ", "No such partition was found for the other brokers.")
 	}
 }
