@@ -96,7 +96,7 @@ func (c *cluster) remedy(p health.Problem) []Step {
 		}
 		return []Step{{Advice: "A KafkaRebalance spreads them over the racks."}}
 	case health.SingleReplica, health.NoSpareReplica:
-		return []Step{{Advice: "Raise spec.replicas in their KafkaTopics."}}
+		return []Step{{Advice: "Raise spec.replicas in their KafkaTopics. For a topic without one, sluice export writes it."}}
 	case health.DependsOnOneRack:
 		return []Step{{Advice: "Add brokers in another rack, and then rebalance."}}
 	case health.LeftoverThrottles:

@@ -195,6 +195,9 @@ func (o *operator) whyDown() (string, Step) {
 			}
 		}
 	}
+	if d.Status.ReadyReplicas > 0 && o.webhooks().State != Down {
+		return "None of the ready pods is the leader. After an upgrade or a restart, that is normal for a few seconds", o.readLog()
+	}
 	if d.Status.Replicas > 0 {
 		return fmt.Sprintf("The operator is not serving, with %d of %s ready", d.Status.ReadyReplicas, words.Count(d.Status.Replicas, "pod")), o.readLog()
 	}

@@ -173,7 +173,11 @@ func describeLeftOut(p *proposal.Proposal) []string {
 
 // describeUnmet says for which brokers a proposal does not reach its goal, with an example.
 func describeUnmet(p *proposal.Proposal) (texts []string) {
-	if n := len(p.Unmet); n > 0 {
+	brokers := map[int32]bool{} // a broker has an entry for each of its full disks
+	for _, u := range p.Unmet {
+		brokers[u.Broker] = true
+	}
+	if n := len(brokers); n > 0 {
 		texts = append(texts, fmt.Sprintf("broker %d: %s", p.Unmet[0].Broker, p.Unmet[0].Why))
 		if n > 1 {
 			texts = append(texts, "the goal is not reached for "+words.Count(n-1, "more broker"))

@@ -10,6 +10,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/rebalance/executor"
 	"github.com/sluice-kafka/sluice/internal/rebalance/moves"
 	"github.com/sluice-kafka/sluice/internal/rebalance/placement"
+	"github.com/sluice-kafka/sluice/internal/rebalance/proposal"
 )
 
 var now = time.Date(2026, 1, 2, 3, 4, 5, 0, time.UTC)
@@ -97,5 +98,13 @@ func TestReleaseKeepsWhyItHasEnded(t *testing.T) {
 	got := Status(r, Report{State: d.Next, Reason: d.Reason, Message: d.Why}, now).Conditions[0]
 	if d.Verb != Release || got.Type != apiv1.ConditionNotReady || got.Reason != ReasonExecutionFailed || !strings.Contains(got.Message, "a permission is missing") {
 		t.Errorf("%s with %+v", d.Verb, got)
+	}
+}
+
+func TestABrokerWithTwoFullDisksCountsOnce(t *testing.T) {
+	var p proposal.Proposal
+	p.Unmet = []placement.Unmet{{Broker: 0, Why: "a"}, {Broker: 0, Why: "b"}, {Broker: 1, Why: "a"}, {Broker: 1, Why: "b"}}
+	if got := describeUnmet(&p); len(got) != 2 || !strings.HasSuffix(got[1], " 1 more broker") {
+		t.Errorf("got %q", got)
 	}
 }

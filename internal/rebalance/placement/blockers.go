@@ -56,7 +56,17 @@ func (p *planner) moveBlockers(part *partition, replica int) string {
 	if len(reasons) == 0 {
 		return "all brokers that stay hold a replica already; add a broker"
 	}
-	return "brokers in suitable racks: " + formatReasonCounts(reasons)
+	return "brokers in suitable racks: " + formatReasonCounts(reasons) + p.describeDiskLimit(reasons)
+}
+
+const tooFull = "too full"
+
+// describeDiskLimit names the limit and its settings, if it is among the reasons why a replica cannot be placed.
+func (p *planner) describeDiskLimit(reasons map[string]int) string {
+	if reasons[tooFull] == 0 {
+		return ""
+	}
+	return fmt.Sprintf("; the disk limit is %.0f %% (sluice.dev/disk-limit or --disk-limit)", 100*p.op.DiskLimit)
 }
 
 // refusalReason explains why a broker in a suitable rack cannot take a replica of a partition.
@@ -64,7 +74,7 @@ func (p *planner) refusalReason(part *partition, b *broker) string {
 	if b.Demoted && !p.hasOtherEligibleLeader(part) {
 		return cmp.Or(b.closedReason(), "demoted, and would have to lead it")
 	}
-	return cmp.Or(b.closedReason(), "too full")
+	return cmp.Or(b.closedReason(), tooFull)
 }
 
 // dirBlocker explains why a replica stays in a log directory that is being emptied. It returns "" for all other
@@ -75,8 +85,8 @@ func (p *planner) dirBlocker(part *partition, replica int) string {
 		return ""
 	}
 	b := &p.brokers[part.target[replica]]
-	ownRackPeers := &b.dirs[dirs[replica]]
-	if !ownRackPeers.leaving {
+	source := &b.dirs[dirs[replica]]
+	if !source.leaving {
 		return ""
 	}
 	why := "the broker is " + b.closedReason()
@@ -85,13 +95,13 @@ func (p *planner) dirBlocker(part *partition, replica int) string {
 	} else if b.closedReason() == "" {
 		reasons := map[string]int{}
 		for i := range b.dirs {
-			if d := &b.dirs[i]; d != ownRackPeers {
-				reasons[cmp.Or(d.closedReason(), "too full")]++
+			if d := &b.dirs[i]; d != source {
+				reasons[cmp.Or(d.closedReason(), tooFull)]++
 			}
 		}
-		why = "other log directories: " + formatReasonCounts(reasons)
+		why = "other log directories: " + formatReasonCounts(reasons) + p.describeDiskLimit(reasons)
 	}
-	return fmt.Sprintf("its replica on broker %d cannot leave log directory %s: %s", b.ID, ownRackPeers.Path, why)
+	return fmt.Sprintf("its replica on broker %d cannot leave log directory %s: %s", b.ID, source.Path, why)
 }
 
 // unmet returns the brokers for which the plan misses the goal of the operation.

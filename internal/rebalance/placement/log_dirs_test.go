@@ -205,13 +205,13 @@ func TestLogDirs(t *testing.T) {
 		"a replica that fits on the broker, but into none of its log directories": {
 			brokers: two(func(b []placement.Broker) { b[1].LogDirs[1].Other, b[1].Other = 2000, 2000 }), op: remove,
 			partitions: []placement.Partition{partition(0, 801, 0)},
-			why:        "its replica on broker 0 cannot move: brokers in suitable racks: 1 too full",
+			why:        "its replica on broker 0 cannot move: brokers in suitable racks: 1 too full; the disk limit is 80 % (sluice.dev/disk-limit or --disk-limit)",
 		},
 		"a log directory is emptied": {
 			brokers: two(), op: empty(1, "/b"),
 			partitions: []placement.Partition{in("/b", partition(0, 500, 1)), in("/a", partition(1, 200, 1)), in("/b", partition(2, 200, 1))},
 			want:       map[int32]string{0: "/a"},
-			why:        "its replica on broker 1 cannot leave log directory /b: other log directories: 1 too full",
+			why:        "its replica on broker 1 cannot leave log directory /b: other log directories: 1 too full; the disk limit is 80 % (sluice.dev/disk-limit or --disk-limit)",
 		},
 		"the other one is cordoned": {
 			brokers: two(func(b []placement.Broker) { b[1].LogDirs[0].Cordoned = true }), op: empty(1, "/b"),

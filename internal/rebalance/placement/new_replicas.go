@@ -38,11 +38,13 @@ func (p *planner) describeBrokerShortage(part *partition, factor int) string {
 	}
 	slices.Sort(held)
 	why := fmt.Sprintf("a replication factor of %d needs as many brokers, and only %d hold a replica or can take one %v", factor, len(held), held)
-	closed := map[int32]string{}
+	closed, reasons := map[int32]string{}, map[string]int{}
 	var ids []int32
 	for i := range p.brokers {
 		if b := &p.brokers[i]; !b.unregistered && !slices.Contains(held, b.ID) {
-			closed[b.ID] = fmt.Sprintf("broker %d (%s)", b.ID, cmp.Or(b.closedReason(), "too full"))
+			reason := cmp.Or(b.closedReason(), tooFull)
+			reasons[reason]++
+			closed[b.ID] = fmt.Sprintf("broker %d (%s)", b.ID, reason)
 			ids = append(ids, b.ID)
 		}
 	}
@@ -57,5 +59,5 @@ func (p *planner) describeBrokerShortage(part *partition, factor int) string {
 	if more := len(ids) - len(named); more > 0 {
 		named = append(named, fmt.Sprintf("%d more", more))
 	}
-	return why + "; left out: " + strings.Join(named, ", ")
+	return why + "; left out: " + strings.Join(named, ", ") + p.describeDiskLimit(reasons)
 }

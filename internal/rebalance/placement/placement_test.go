@@ -65,7 +65,7 @@ func TestMake(t *testing.T) {
 			partitions: []placement.Partition{partition(0, 10, 0, 1)},
 			op:         remove(1),
 			want: placement.Plan{LeftOut: []placement.LeftOut{{Topic: "t", Why: "its replica on broker 1 cannot move: " +
-				"brokers in suitable racks: 1 too full"}}},
+				"brokers in suitable racks: 1 too full; the disk limit is 80 % (sluice.dev/disk-limit or --disk-limit)"}}},
 		},
 		"Kafka refuses a list that names a cordoned broker": {
 			brokers:    brokers(3, func(b []placement.Broker) { b[0].Cordoned = true }),

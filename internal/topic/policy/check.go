@@ -225,9 +225,13 @@ func (c *checker) checkProtection() {
 	}
 	required := breach{limit: "requires protection"}
 	if !c.topic.Protected() {
+		fix := "set this annotation to " + apiv1.DeletionPolicyProtect
+		if c.Old.Protected() {
+			fix = `to lift it, first have the topic added to the policy's "except" list`
+		}
 		c.add(Violation{
 			Aspect: Protection, Key: apiv1.AnnotationDeletionPolicy, Value: c.topic.Annotations[apiv1.AnnotationDeletionPolicy], breach: required,
-			Suggestion: apiv1.DeletionPolicyProtect, state: "the topic is not protected", fix: "set this annotation to " + apiv1.DeletionPolicyProtect,
+			Suggestion: apiv1.DeletionPolicyProtect, state: "the topic is not protected", fix: fix,
 		})
 	}
 	// A new resource could then take the topic over with any retention.

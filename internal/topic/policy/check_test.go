@@ -11,6 +11,20 @@ import (
 	"github.com/sluice-kafka/sluice/internal/topic/effective"
 )
 
+func TestLiftingARequiredProtectionPointsToExceptions(t *testing.T) {
+	set, err := Parse("f", strings.NewReader("policies: [{name: p, protected: true}]"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	protected := &apiv1.KafkaTopic{ObjectMeta: metav1.ObjectMeta{Annotations: map[string]string{apiv1.AnnotationDeletionPolicy: apiv1.DeletionPolicyProtect}}}
+	for _, old := range []*apiv1.KafkaTopic{nil, protected} {
+		found := set.Check(Request{Topic: &apiv1.KafkaTopic{}, Old: old, Cluster: effective.Cluster{Defaults: effective.BuiltIn}})
+		if len(found) != 1 || strings.Contains(found[0].Message(), "except") != (old != nil) {
+			t.Errorf("after %v: got %+v", old, found)
+		}
+	}
+}
+
 func BenchmarkFiftyMatchingPolicies(b *testing.B) {
 	text := "policies:\n"
 	for i := range 50 {

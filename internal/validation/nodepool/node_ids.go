@@ -52,7 +52,7 @@ func checkRemoveNodeIDsUsed(in input) []rule.Finding {
 	}
 	return []rule.Finding{{
 		Path: rule.AnnotationPath(apiv1.AnnotationRemoveNodeIDs), Value: words.Brokers(chosen, words.Few),
-		Message: fmt.Sprintf("still set, and selects %s. Remove it after the scale-down, or it selects brokers again at the next one: %s",
+		Message: fmt.Sprintf("still set, and selects %s. Remove it after the scale-down: %s",
 			words.Brokers(chosen, words.Few), words.Kubectl("annotate", "kafkanodepool", []string{in.pool.Name}, in.pool.Namespace, apiv1.AnnotationRemoveNodeIDs+"-")),
 	}}
 }
