@@ -1,8 +1,6 @@
 package kafka
 
 import (
-	"context"
-	"errors"
 	"fmt"
 	"maps"
 	"os"
@@ -10,7 +8,6 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
-	"sync"
 
 	"github.com/sluice-kafka/sluice/test/port"
 )
@@ -183,58 +180,6 @@ func (c *Cluster) jvm(heap string, args ...string) []string {
 		"-Xms" + heap, "-Xmx" + heap, "-XX:MetaspaceSize=128m",
 		"-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-XX:-UsePerfData", "-cp", classPath,
 	}, args...)
-}
-
-// formatted has the file with the first metadata that Kafka's tool has written, by what it
-// depends on. The tool takes a second for each node.
-var formatted sync.Map
-
-// format prepares the empty data folders of nodes.
-func (c *Cluster) format(ctx context.Context, nodes ...*node) error {
-	if c.options.release.zooKeeper {
-		return nil
-	}
-	const checkpoint = "bootstrap.checkpoint"
-	key := fmt.Sprint(c.options.Version, c.options.MetadataVersion, c.options.scrams())
-	content, known := formatted.Load(key)
-	if !known {
-		first := nodes[0]
-		if err := c.runFormat(ctx, first); err != nil {
-			return err
-		}
-		written, err := os.ReadFile(filepath.Join(first.logDirs[0], checkpoint))
-		if err != nil {
-			return fmt.Errorf("reading the first metadata of kafka: %w", err)
-		}
-		formatted.Store(key, written)
-		content = written
-	}
-	for _, n := range nodes {
-		for _, dir := range n.logDirs {
-			identity := fmt.Sprintf("version=1\ncluster.id=%s\nnode.id=%d\ndirectory.id=%s\n", c.id, n.id, randomID())
-			err := errors.Join(os.MkdirAll(dir, 0o755), os.WriteFile(filepath.Join(dir, checkpoint), content.([]byte), 0o644),
-				os.WriteFile(filepath.Join(dir, "meta.properties"), []byte(identity), 0o644))
-			if err != nil {
-				return fmt.Errorf("formatting kafka node %d: %w", n.id, err)
-			}
-		}
-	}
-	return nil
-}
-
-// runFormat has Kafka's tool format one node.
-func (c *Cluster) runFormat(ctx context.Context, n *node) error {
-	args := append([]string{
-		"-XX:SharedArchiveFile=" + classArchive(c.libs), "kafka.tools.StorageTool", "format",
-		"--cluster-id", c.id, "--release-version", c.options.MetadataVersion, "--config", n.properties(),
-	}, c.options.scrams()...)
-	cmd := exec.CommandContext(ctx, c.java, c.jvm("128m", args...)...)
-	cmd.SysProcAttr = childAttr()
-	if output, err := cmd.CombinedOutput(); err != nil {
-		return fmt.Errorf("formatting kafka node %d at metadata version %s (%w): %s\n%s",
-			n.id, c.options.MetadataVersion, err, lastLines(string(output), 1), lastLines(string(output), 20))
-	}
-	return nil
 }
 
 // start starts the process, which outlives whatever it was started for.
