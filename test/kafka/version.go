@@ -30,7 +30,7 @@ type release struct {
 var releases = map[string]release{
 	"4.2.1": {metadata: "4.2-IV1", log4j: "2.25.4"},
 	"4.3.2": {metadata: "4.3-IV0", log4j: "2.25.4"},
-	"4.4.0": {metadata: "4.4-IV0", log4j: "2.25.4"},
+	"4.4.0": {metadata: "4.4-IV2", log4j: "2.25.4"},
 }
 
 // Versions of Kafka 3, in which Sluice only moves replicas and manages topics.
