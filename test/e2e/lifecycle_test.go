@@ -159,7 +159,7 @@ func (c *cluster) othersAreLeftAlone() {
 }
 
 // isUntouched changes an option and a pool, which would normally take effect at once,
-// and reconciles the cluster: nothing happens.
+// and reconciles the cluster: nothing changes. Kafka is still read, for the disruption budget and the health report.
 func (c *cluster) isUntouched() {
 	c.t.Helper()
 	before, versions := c.read(), c.versions()
@@ -167,7 +167,7 @@ func (c *cluster) isUntouched() {
 	c.patchPool("brokers", map[string]any{"spec": map[string]any{"jvmOptions": map[string]any{"-Xmx": "300m"}}})
 	c.reconcile(3)
 	did := c.read().since(before)
-	if did.writes > 0 || len(did.calls) > 0 {
+	if did.writes > 0 || did.changedKafka() {
 		c.t.Errorf("the operator wrote %d times and called Kafka: %v", did.writes, did.calls)
 	}
 	for what, version := range c.versions() {

@@ -21,6 +21,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
+	"github.com/sluice-kafka/sluice/internal/cluster/health"
 	"github.com/sluice-kafka/sluice/test/harness"
 )
 
@@ -190,6 +191,16 @@ func (c *cluster) read() reading {
 	return r
 }
 
+// changedKafka reports whether there is a call that is not known to be a read.
+func (r reading) changedKafka() bool {
+	for api := range r.calls {
+		if api != "ApiVersions" && api != "Metadata" && !strings.HasPrefix(api, "Describe") && !strings.HasPrefix(api, "List") {
+			return true
+		}
+	}
+	return false
+}
+
 // since is what was counted after an earlier reading.
 func (r reading) since(before reading) reading {
 	d := reading{calls: map[string]int{}, cordons: map[string]int{}, reconciliations: r.reconciliations - before.reconciliations, writes: r.writes - before.writes}
@@ -276,11 +287,35 @@ func (c *cluster) eventsFrom(start time.Time, before map[string]string) []string
 	return late
 }
 
+// healthIsPublished fails until the operator's health report matches the cluster.
+func (c *cluster) healthIsPublished(ctx context.Context) error {
+	cm := &corev1.ConfigMap{}
+	if err := c.client.Get(ctx, client.ObjectKey{Namespace: namespace, Name: health.ConfigMapName(name)}, cm); err != nil {
+		return err
+	}
+	published, err := health.ParseRecord(cm.Data)
+	if err != nil {
+		return err
+	}
+	present, err := health.Observe(ctx, c.admin)
+	if err != nil {
+		return err
+	}
+	present.DiskLimit = 0.99 // as in newKafka
+	if want := published.Next(present.Judge().Findings(), time.Now()).Data(cm.Data); !maps.Equal(want, cm.Data) {
+		return fmt.Errorf("the published health is %v, want %v", cm.Data, want)
+	}
+	return nil
+}
+
 // isQuiet triggers reconciliations of a cluster in which nothing needs to be done: once one
 // of them has written nothing, none does, and each asks Kafka no more than twice
 // for each broker and six times besides. The guard of the budget asks four times every 8 s.
 func (c *cluster) isQuiet(brokers int) {
 	c.t.Helper()
+	// Two other controllers report on the cluster at their own pace.
+	c.await(time.Minute, c.hasEvent("TopicsCreatedByClients", ""))
+	c.await(time.Minute, c.healthIsPublished)
 	c.await(2*time.Minute, func(context.Context) error {
 		if did := c.reconcile(1); did.writes > 0 || did.calls["IncrementalAlterConfigs"] > 0 {
 			return fmt.Errorf("a reconciliation wrote %d times to Kubernetes; calls of Kafka: %v", did.writes, did.calls)
@@ -307,15 +342,12 @@ func (c *cluster) isQuiet(brokers int) {
 	if did.writes > len(late) {
 		c.t.Errorf("the operator wrote %d times to Kubernetes, %d of them Events from before", did.writes, len(late))
 	}
-	calls, wrote := 0, 0
-	for api, n := range did.calls {
+	calls := 0
+	for _, n := range did.calls {
 		calls += n
-		if api == "IncrementalAlterConfigs" || api == "UpdateFeatures" || api == "UnregisterBroker" {
-			wrote += n
-		}
 	}
 	most := did.reconciliations*(2*brokers+6) + 4*int(time.Since(start)/(8*time.Second)+2)
-	if wrote > 0 || calls > most || calls < did.reconciliations*2*brokers {
+	if did.changedKafka() || calls > most || calls < did.reconciliations*2*brokers {
 		c.t.Errorf("%d reconciliations of %d brokers made %d calls, want at most %d, and none that writes: %v",
 			did.reconciliations, brokers, calls, most, did.calls)
 	}

@@ -65,6 +65,9 @@ func (term *terminal) run(script string) (string, error) {
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
 	cmd.Cancel = func() error { return syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL) }
 	out, err := cmd.CombinedOutput()
+	if cmd.Process != nil && syscall.Kill(-cmd.Process.Pid, 0) == nil {
+		term.t.Cleanup(func() { _ = cmd.Cancel() }) // the script has left a command in the background
+	}
 	term.t.Logf("$ %s\n%s", strings.TrimSpace(script), out)
 	return string(out), errors.Join(err, ctx.Err())
 }
