@@ -21,6 +21,7 @@ import (
 
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/internal/cluster/brokerconfig"
+	"github.com/sluice-kafka/sluice/internal/cluster/health"
 	"github.com/sluice-kafka/sluice/internal/cluster/scaledown"
 	"github.com/sluice-kafka/sluice/test/gate"
 )
@@ -268,8 +269,8 @@ func lasting(kind string, o map[string]any) map[string]any {
 	}
 	labels, _ := metadata["labels"].(map[string]any)
 	switch {
-	case labels[apiv1.LabelFacts] != nil:
-		delete(o, "data") // how much is on each broker
+	case labels[apiv1.LabelFacts] != nil, metadata["name"] == health.ConfigMapName(name):
+		delete(o, "data") // what was last observed in Kafka
 	case !strings.HasPrefix(kind, "Kafka"):
 		delete(o, "status")
 	}

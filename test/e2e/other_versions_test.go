@@ -3,13 +3,16 @@ package e2e
 import (
 	"context"
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
 
+	"github.com/sluice-kafka/sluice/internal/kafka/observed"
 	"github.com/sluice-kafka/sluice/test/kafka"
+	"github.com/sluice-kafka/sluice/test/kafka/kafkatest"
 	"github.com/sluice-kafka/sluice/test/kafka/mover"
 )
 
@@ -163,6 +166,9 @@ func (c *cluster) moveTopic(topic string, from int32, to ...int32) {
 	if err := (mover.Mover{Client: c.kadm, Topics: []string{topic}}).Drain(ctx, []int32{from}, to); err != nil {
 		c.t.Fatal(err)
 	}
+	c.await(time.Minute, func(ctx context.Context) error {
+		return kafkatest.EveryBrokerShows(ctx, c.raw, func(p observed.Partition) bool { return p.Topic != topic || !slices.Contains(p.Replicas, from) })
+	})
 }
 
 // configMapLacks fails where the text is in what a broker's pod starts with.
