@@ -204,7 +204,7 @@ QUICK_E2E         := TestScaleDown|TestDocsAreRun|TestDocBlocks
 # The other end-to-end tests are left to make test-e2e.
 LONG_E2E          := TestBesideImitation|TestRolling|TestTLS|TestAutoRebalance|TestRollback|TestNodes|TestNodesEnd|TestKafkaPod
 # So are these scenes of the tests above, which take minutes each.
-NIGHTLY_SCENES    := TestRolling/templated|TestAutoRebalance/(back_to_three|two_pools)|TestBesideImitation/demotion
+NIGHTLY_SCENES    := TestRolling/templated|TestAutoRebalance/(back_to_three|two_pools)
 # The tests of the harness, the imitations of Kafka and the benchmarks.
 TEST_SUPPORT = $$(go list ./test/... | grep -v -E '/test/(integration|e2e|release)$$')
 

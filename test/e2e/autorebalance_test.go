@@ -42,6 +42,9 @@ func scalesByItself(t *testing.T, version string) {
 	c.fill("bulk", 40, 3_000_000)
 	load := c.startLoad("orders")
 	before := c.running()
+	// These two are removed, and later scenes reuse their names.
+	delete(before, podOf("brokers", 3))
+	delete(before, podOf("brokers", 4))
 	c.scene("five to three, with a topic every 200 ms", (*cluster).fiveToThree)
 	c.scene("three to four", (*cluster).threeToFour)
 	c.scene("back to three in the middle of an addition", (*cluster).backInTheMiddle)
