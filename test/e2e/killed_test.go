@@ -138,6 +138,10 @@ func (k *killer) judge(w gate.Write) (gate.Fate, func()) {
 	if k.dying {
 		return gate.Lose, nil
 	}
+	// The health report is written on its own schedule, so a round may not have such a write.
+	if strings.Contains(w.What+w.Body, health.ConfigMapName(name)) {
+		return gate.Pass, nil
+	}
 	if k.counts == nil {
 		k.counts = map[string]int{}
 	}

@@ -21,6 +21,7 @@ import (
 
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/internal/cluster/facts"
+	"github.com/sluice-kafka/sluice/internal/cluster/health"
 	"github.com/sluice-kafka/sluice/test/kafka"
 )
 
@@ -125,6 +126,7 @@ func (c *cluster) othersAreLeftAlone() {
 
 	c.annotate(map[string]any{apiv1.AnnotationPauseReconciliation: "true"})
 	c.await(time.Minute, c.hasCondition(apiv1.ConditionReconciliationPaused, ""))
+	c.await(slow, c.healthIsPublished)
 	c.isUntouched()
 	c.annotate(map[string]any{apiv1.AnnotationPauseReconciliation: nil})
 	c.await(time.Minute, c.isReady)
@@ -133,6 +135,7 @@ func (c *cluster) othersAreLeftAlone() {
 	c.reconcile(1)
 	c.await(time.Minute, c.hasCondition("Warning", "StrimziPodSetExists"))
 	c.await(time.Minute, c.hasEvent("StrimziPodSetExists", set.GetName()))
+	c.await(slow, c.isGone(&corev1.ConfigMap{}, health.ConfigMapName(name)))
 	c.isUntouched()
 	if err := c.client.Delete(c.t.Context(), set); err != nil {
 		c.t.Fatal(err)
