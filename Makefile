@@ -194,6 +194,7 @@ test test-long test-unit test-race test-integration test-versions test-e2e-few t
 # With RESULTS=DIR each run also leaves its events there, for `gotestsum tool slowest`.
 TESTSUM = $(GOTESTSUM) $(if $(RESULTS),--jsonfile $(RESULTS)/$@.json) --format-hide-empty-pkg
 LIMIT   = -timeout 120m
+KEEP_LOGS = $(if $(RESULTS),-artifacts -outputdir '$(abspath $(RESULTS))')
 # Tests on real parts mostly wait, so several run at a time.
 ON_REAL_PARTS = $(TESTSUM) --format testname -- $(LIMIT) -count=1 -p 1 -parallel 3
 
@@ -305,7 +306,7 @@ test-permissions: ## Run the integration and end-to-end tests, and fail if the c
 
 .PHONY: test-e2e
 test-e2e: $(GOTESTSUM) build previous ## Run all tests of clusters that Sluice runs, with every version of Kafka
-	SLUICE_KAFKA_VERSIONS=all $(GOTESTSUM) --format testname -- -count=1 -timeout 300m ./test/e2e
+	SLUICE_KAFKA_VERSIONS=all $(TESTSUM) --format testname -- -count=1 -timeout 300m $(KEEP_LOGS) ./test/e2e
 
 # Part of make test-e2e, too.
 .PHONY: test-docs
@@ -323,8 +324,7 @@ RUN ?= ^TestRealStrimzi
 .PHONY: test-strimzi
 test-strimzi: $(if $(STRIMZI_HOME),build) ## Run Sluice beside the real Strimzi; STRIMZI_HOME=DIR has the contents of its images and its chart
 	$(if $(STRIMZI_HOME),,$(error STRIMZI_HOME is missing: name a folder with the contents of Strimzi's images and its chart, as "The real Strimzi" in CONTRIBUTING.md describes))
-	go test -tags strimzi ./test/e2e -v -count=1 -timeout 120m -run '$(RUN)' \
-	  $(if $(RESULTS),-artifacts -outputdir '$(abspath $(RESULTS))') -strimzi-home '$(abspath $(STRIMZI_HOME))'
+	go test -tags strimzi ./test/e2e -v -count=1 -timeout 120m -run '$(RUN)' $(KEEP_LOGS) -strimzi-home '$(abspath $(STRIMZI_HOME))'
 
 # As make test-e2e does for a few minutes only; it also replaces the key of a CA.
 .PHONY: test-renewal
@@ -405,4 +405,4 @@ test-all: test-race test-permissions test-examples demo demo-embedded test-relea
 
 .PHONY: test-versions
 test-versions: test-assets ## Run the integration tests with every version of Kafka
-	SLUICE_KAFKA_VERSIONS=all $(GOTESTSUM) --format testname -- -count=1 -p 1 -parallel 2 -timeout 180m ./test/integration $(TEST_SUPPORT)
+	SLUICE_KAFKA_VERSIONS=all $(TESTSUM) --format testname -- -count=1 -p 1 -parallel 2 -timeout 180m ./test/integration $(TEST_SUPPORT)
