@@ -40,6 +40,7 @@ func TestAction(t *testing.T) {
 	}
 	plain := httptest.NewServer(content(checksums))
 	defer plain.Close()
+	quoted := "'" + strings.ReplaceAll(hostile, "'", `'\''`) + "'"
 	tests := map[string]struct {
 		with     inputs
 		replaced map[string]http.Handler
@@ -64,8 +65,8 @@ func TestAction(t *testing.T) {
 			wantCode: 2, want: "cannot download checksums.txt"},
 
 		"commands in paths":       {with: inputs{"paths": hostile, "old": hostile}, want: "1 object checked"},
-		"a flag as a path":        {with: inputs{"paths": "--help"}, wantCode: 2, want: "stat --help"},
-		"commands in arguments":   {with: inputs{"args": "--strict-config\n--kafka-version=" + hostile}, wantCode: 2, want: hostile + ": the known versions"},
+		"a flag as a path":        {with: inputs{"paths": "--help"}, wantCode: 2, want: "--help: no such file"},
+		"commands in arguments":   {with: inputs{"args": "--strict-config\n--kafka-version=" + hostile}, wantCode: 2, want: "--kafka-version=" + quoted},
 		"commands in the version": {with: inputs{"version": version + "\n" + hostile}, wantCode: 2, want: "is not a version"},
 		"a path in the version":   {with: inputs{"version": version + "/../v" + version}, wantCode: 2, want: "is not a version"},
 		"commands in the URL":     {with: inputs{"releases-url": "https://127.0.0.1:0/" + hostile}, wantCode: 2, want: "cannot download"},
