@@ -189,20 +189,41 @@ func TestBrokerEndsUpFilledInEveryOrderOfStrimzi(t *testing.T) {
 	}
 }
 
-// Strimzi removes a broker as soon as it is empty, while Sluice may still be removing throttles.
+// Strimzi removes a broker as soon as it is empty, while Sluice may still have other work to do.
 func TestRemovalThatOvertakesSluiceIsReportedAsFinished(t *testing.T) {
+	for name, demoted := range map[string][]int32{"throttles are left": nil, "changes of leaders are left": {0, 1}} {
+		t.Run(name, func(t *testing.T) {
+			e := newEvenEnv(t)
+			e.resize(3)
+			e.until("% of")
+			e.must(e.kafka.MarkDemoted(t.Context(), demoted, true))
+			for range 1000 {
+				if e.must(e.reconcile()); e.held(3) == 0 {
+					break
+				}
+			}
+			e.apply(pace{}, e.strimzi())
+			e.until("Idle: no broker needs to be emptied")
+			if all := slices.Clone(e.events); e.story() != "Started:Emptying Finished:Emptying" {
+				t.Errorf("events %q", all)
+			}
+		})
+	}
+}
+
+// With strimzi.io/skip-broker-scaledown-check, Strimzi does not wait until a broker is empty.
+func TestRemovalOfABrokerWithReplicasIsReportedAsFailed(t *testing.T) {
 	e := newEvenEnv(t)
 	e.resize(3)
 	e.until("% of")
-	for range 1000 {
-		if e.must(e.reconcile()); e.held(3) == 0 {
-			break
-		}
-	}
-	e.apply(pace{}, e.strimzi())
+	e.kafka.Kill(3)
+	e.editPool(func(p *apiv1.KafkaNodePool) {
+		p.Status.NodeIDs, p.Status.ObservedGeneration = []int64{0, 1, 2}, p.Generation
+	})
+	e.kafka.Unregister(3)
 	e.until("Idle: no broker needs to be emptied")
-	if got := e.story(); got != "Started:Emptying Finished:Emptying" {
-		t.Errorf("events %s", got)
+	if all := slices.Clone(e.events); e.held(3) == 0 || e.story() != "Started:Emptying Failed:Emptying" {
+		t.Errorf("%d replicas; events %q", e.held(3), all)
 	}
 }
 

@@ -56,6 +56,11 @@ func (s Scaling) Cancels(running Operation) bool {
 	return len(brokerids.Without(running.Brokers, s.Gained)) > 0
 }
 
+// HasRemoved reports whether all brokers that an operation empties have left the pools.
+func (s Scaling) HasRemoved(op Operation) bool {
+	return op.Mode == apiv1.ModeRemoveBrokers && len(brokerids.Both(op.Brokers, brokerids.Union(s.Staying, s.Leaving))) == 0
+}
+
 // Operation empties or fills brokers. The zero value means that there is no operation.
 type Operation struct {
 	// Mode is remove-brokers or add-brokers.

@@ -8,7 +8,6 @@ import (
 	"slices"
 
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
-	"github.com/sluice-kafka/sluice/internal/kafka/brokerids"
 	"github.com/sluice-kafka/sluice/internal/kafka/observed"
 	"github.com/sluice-kafka/sluice/internal/rebalance/autorebalance"
 	"github.com/sluice-kafka/sluice/internal/rebalance/moves"
@@ -169,7 +168,7 @@ func RemovedMessage(op autorebalance.Operation, pools autorebalance.Scaling, see
 		return isRegistered && !b.Fenced
 	}
 	switch {
-	case len(brokerids.Both(op.Brokers, pools.Leaving)) == 0:
+	case pools.HasRemoved(op):
 		return describe(op, "it is empty, and Strimzi has removed it", "they are empty, and Strimzi has removed them")
 	case isKnown && !slices.ContainsFunc(op.Brokers, isRunning):
 		return describe(op, "it is empty and has stopped, and Strimzi completes its removal", "they are empty and have stopped, and Strimzi completes their removal")

@@ -62,8 +62,9 @@ func (s *reconciliation) moveScaling(ctx context.Context, stop string) (time.Dur
 		case op.Mode == "": // somebody has edited the record
 		case result.State == moves.Moved:
 			return s.verifyScaling(ctx, op)
-		case result.Progress.State == executor.Done && !result.Progress.OutOfDate:
-			// The stop came too late to matter, as when Strimzi removes a broker the moment that it is empty.
+		case result.Progress.State == executor.Done && !result.Progress.OutOfDate, result.State == moves.Stopped && s.Pools.HasRemoved(op):
+			// The stop came too late to matter, so the goal decides. Strimzi removes a broker the moment that it is empty,
+			// even if the plan still has leaders to change.
 			return driver.Immediately, s.writeVerifying(ctx)
 		}
 		return s.writeStopped(ctx, op.String(), cmp.Or(stop, needsNewPlan)+"; "+howFar(result))
