@@ -47,7 +47,7 @@ func TestWalk(t *testing.T) {
 type walk struct {
 	*env
 	log []string
-	// restarting are the pods that ran and were deleted, until they run again.
+	// restarting are the pods that ran and were deleted, until they run again or a scale-down has removed them.
 	restarting map[string]bool
 	// fail has some writes fail in the next turn, and die all that follow a few of them.
 	fail, die int
@@ -174,11 +174,6 @@ func (w *walk) turn() {
 		w.die = 0
 		w.restartOperator()
 	}
-	for name := range w.restarting {
-		if pod := get[corev1.Pod](w.env, name); pod != nil && isReady(pod) {
-			delete(w.restarting, name)
-		}
-	}
 	pools := map[int64]string{}
 	for _, p := range w.poolResources() {
 		for _, id := range p.Status.NodeIDs {
@@ -186,6 +181,14 @@ func (w *walk) turn() {
 				w.t.Errorf("node ID %d is in the pools %s and %s", id, other, p.Name)
 			}
 			pools[id] = p.Name
+		}
+	}
+	for name := range w.restarting {
+		pod := get[corev1.Pod](w.env, name)
+		_, isInPool := pools[int64(idOf(name))]
+		isRemoved := pod == nil && !isInPool && w.kafka.ReplicasOn(idOf(name)) == 0
+		if isRemoved || pod != nil && isReady(pod) {
+			delete(w.restarting, name)
 		}
 	}
 	for _, wrong := range w.kafka.Wrong() {
