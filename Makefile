@@ -198,14 +198,17 @@ KEEP_LOGS = $(if $(RESULTS),-artifacts -outputdir '$(abspath $(RESULTS))')
 # Tests on real parts mostly wait, so several run at a time.
 ON_REAL_PARTS = $(TESTSUM) --format testname -- $(LIMIT) -count=1 -p 1 -parallel 3
 
-# make test has these of the tests on real parts. make test-long has all other integration tests,
-# so a new one starts there.
+# make test has these of the tests on real parts. make test-long has all other integration tests
+# except the nightly ones below, so a new one starts there.
 QUICK_INTEGRATION := TestAdmissionThroughTheAPIServer|TestAdmissionWhileNoOperatorRuns|TestPoolsThroughTheAPIServer|TestSchema|TestChart.*|TestKafkaContract|TestTopics|TestDrains
 QUICK_E2E         := TestScaleDown|TestDocsAreRun|TestDocBlocks
 # The other end-to-end tests are left to make test-e2e.
 LONG_E2E          := TestBesideImitation|TestRolling|TestTLS|TestAutoRebalance|TestRollback|TestNodes|TestNodesEnd|TestKafkaPod
 # So are these scenes of the tests above, which take minutes each.
-NIGHTLY_SCENES    := TestRolling/templated|TestAutoRebalance/(back_to_three|two_pools)
+NIGHTLY_SCENES    := TestRolling/templated|TestAutoRebalance/(back_to_three|two_pools)|TestBesideImitation/demotion
+# These integration tests take minutes each, and are left to make test-integration and make test-versions.
+NIGHTLY_TOPICS    := TestTopicsThroughDeletionsAndFaults/(outage|crash)|TestTopicsOnThreeBrokers/rolling
+NIGHTLY_TLS       := TestNodesReloadCertificates|TestOneClientWhileAClusterIsEncrypted
 # The tests of the harness, the imitations of Kafka and the benchmarks.
 TEST_SUPPORT = $$(go list ./test/... | grep -v -E '/test/(integration|e2e|release)$$')
 
@@ -217,11 +220,11 @@ test-quick: test-assets
 	$(ON_REAL_PARTS) -run '^($(QUICK_INTEGRATION)|$(QUICK_E2E))$$' ./test/integration ./test/e2e
 
 .PHONY: test-long test-long-integration test-long-clusters
-test-long: ## Run the other integration tests, more cluster tests, the examples and the short demo
+test-long: ## Run most other integration tests, more cluster tests, the examples and the short demo
 	@$(MAKE) --no-print-directory --jobs=2 test-long-integration test-long-clusters
 
 test-long-integration: test-assets
-	$(ON_REAL_PARTS) -skip '^($(QUICK_INTEGRATION))$$' ./test/integration $(TEST_SUPPORT)
+	$(ON_REAL_PARTS) -skip '^($(QUICK_INTEGRATION))$$|$(NIGHTLY_TOPICS)|$(NIGHTLY_TLS)' ./test/integration $(TEST_SUPPORT)
 
 # These run beside the integration tests, one at a time.
 test-long-clusters: test-assets
