@@ -68,6 +68,11 @@ func (v validator) deletion(ctx context.Context, object validation.Object) (rule
 		if !protection.Protected(o) {
 			return patiently(ctx, o, func() (rule.Related, error) { return v.poolsAndTopics(ctx, o) })
 		}
+	case *apiv1.KafkaTopic:
+		if !o.Protected() { // another resource may protect its topic
+			related, err := validation.FindRelated(ctx, v.source, o, nil)
+			return validation.ValidateDeletion(o, related), err
+		}
 	case *metav1.PartialObjectMetadata:
 		related, err := v.dependentsOf(ctx, o)
 		return validation.ValidateDeletion(o, related), err

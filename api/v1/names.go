@@ -253,6 +253,11 @@ const (
 	ReasonScaleDownPreventionCheck = "ScaleDownPreventionCheck"
 	// ReasonRollingUpdate: all pods are ready, but some changes are pending.
 	ReasonRollingUpdate = "RollingUpdate"
+	// ReasonStrimziPodSetExists and ReasonStrimziPodsRemain: the Kafka has AnnotationSluiceManaged, but Strimzi's pods still
+	// run. ReasonStrimziEntityOperatorRuns says the same of Strimzi's Entity Operator.
+	ReasonStrimziPodSetExists       = "StrimziPodSetExists"
+	ReasonStrimziPodsRemain         = "StrimziPodsRemain"
+	ReasonStrimziEntityOperatorRuns = "StrimziEntityOperatorRuns"
 )
 
 // Reasons of a topic's conditions.
@@ -262,6 +267,8 @@ const (
 	ReasonResourceConflict = "ResourceConflict"
 	ReasonInternalError    = "InternalError"
 	ReasonInvalidConfig    = "InvalidConfig"
+	// ReasonConfigHeldBack: a change of a config is not applied, because it would delete records of a protected topic.
+	ReasonConfigHeldBack = "ConfigHeldBack"
 	// ReasonKafkaNotFound: the cluster label names no Kafka that exists.
 	ReasonKafkaNotFound = "KafkaNotFound"
 	// ReasonUnmanagedConfig: the topic has options that the resource lacks, and

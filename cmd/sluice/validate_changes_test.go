@@ -93,6 +93,7 @@ func TestOnlyRemovedManifestsAreReportedAsRemoved(t *testing.T) {
 	)
 	both, teams := files{"a.yaml": a, "b.yaml": b}, files{"x/a.yaml": a, "y/b.yaml": b}
 	strimzi, retained := cases.Short("entityOperator: {topicOperator: {}}").Kafka(), topic("b", "sluice.dev/deletion-policy: retain")
+	handover := cases.Short(`sluice.dev/topics: "true", entityOperator: {topicOperator: {}}`).Kafka()
 	for name, tc := range map[string]struct {
 		old, now      files
 		args, removed string
@@ -106,7 +107,10 @@ func TestOnlyRemovedManifestsAreReportedAsRemoved(t *testing.T) {
 		"more is checked than is old":       {teams, files{"x/a.yaml": a}, "-R -f . --old .old/topics", "b"},
 		"renamed":                           {files{"b.yaml": b}, files{"b.yaml": a}, whole, "b"},
 		"renamed with the same topic":       {files{"b.yaml": b}, files{"b.yaml": topic("c", "topicName: b")}, whole, "b"},
-		"a second claimant":                 {files{"a.yaml": a, "c.yaml": topic("c", "topicName: a")}, files{"a.yaml": a}, whole, ""},
+		"a second claimant":                 {files{"a.yaml": a, "c.yaml": topic("c", "topicName: a")}, files{"a.yaml": a}, whole, "c"},
+		"a second claimant, with Sluice":    {files{"a.yaml": a, "c.yaml": topic("c", "topicName: a")}, files{"a.yaml": a}, whole + " --external-cluster my-cluster", ""},
+		"unmanaged in capitals":             {files{"k.yaml": strimzi, "b.yaml": topic("b", `strimzi.io/managed: "False"`)}, files{"k.yaml": strimzi}, whole, "b"},
+		"retained during a handover":        {files{"k.yaml": handover, "b.yaml": retained}, files{"k.yaml": handover}, whole, "b"},
 		"moved":                             {both, teams, whole, ""},
 		"moved to a renamed environment":    {files{"overlays/x/b.yaml": b}, files{"overlays/y/b.yaml": b}, whole, ""},
 		"from one of two environments":      {files{"dev/b.yaml": b, "prod/b.yaml": b}, files{"dev/b.yaml": b}, whole, "b"},

@@ -7,6 +7,7 @@ import (
 
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/controllers/topic/connection"
+	"github.com/sluice-kafka/sluice/internal/topic/effective"
 )
 
 // strimziInterval is how often a Kafka with Strimzi's topic operator is checked for pod sets.
@@ -21,10 +22,8 @@ const (
 	reasonTopicsReleased           = "TopicsReleased"
 )
 
-// wantsStrimzi reports whether a Kafka deploys Strimzi's own topic operator.
-func wantsStrimzi(k *apiv1.Kafka) bool {
-	return k.Spec.EntityOperator != nil && k.Spec.EntityOperator.TopicOperator != nil
-}
+// wantsStrimzi reports whether Strimzi's Topic Operator manages the topics of a Kafka once Strimzi runs it.
+func wantsStrimzi(k *apiv1.Kafka) bool { return effective.OperatorOf(k, true) == effective.Strimzi }
 
 // action is what to do with the topics of a Kafka.
 type action int
@@ -48,12 +47,12 @@ const (
 // why somebody else manages them. external reports that an external cluster has its name and
 // namespace, podSets are those from which Strimzi runs it.
 func decideAction(k *apiv1.Kafka, external bool, podSets []string) (action, *connection.BlockedError) {
-	switch {
+	switch operator := effective.OperatorOf(k, len(podSets) > 0); {
 	case k == nil || k.DeletionTimestamp != nil:
 		return forgetTopics, nil
-	case !k.TopicsHandedOver() && wantsStrimzi(k) && len(podSets) > 0:
+	case operator == effective.Strimzi && !k.TopicsHandedOver():
 		return returnTopics, nil
-	case !k.TopicsHandedOver():
+	case operator == effective.Nobody:
 		return releaseTopics, nil
 	case external:
 		// It is not known which of the two the user means, and the external cluster was there first:
@@ -61,7 +60,7 @@ func decideAction(k *apiv1.Kafka, external bool, podSets []string) (action, *con
 		return leaveTopics, &connection.BlockedError{Reason: reasonTopicsInExternalClusters, Message: fmt.Sprintf(
 			"the chart's externalClusters has an entry named %s with the namespace %s, which is used for the topics of this Kafka. "+
 				"Remove the namespace from the entry, or the annotation %s from this Kafka", k.Name, k.Namespace, apiv1.AnnotationSluiceTopics)}
-	case wantsStrimzi(k) && len(podSets) > 0:
+	case operator == effective.Strimzi:
 		return leaveTopics, &connection.BlockedError{Reason: reasonTopicsLeftToStrimzi, Message: fmt.Sprintf(
 			"Strimzi runs this cluster from the StrimziPodSets %s, and its topic operator manages the topics, because spec.entityOperator.topicOperator is set: "+
 				"remove it to have Sluice manage them", strings.Join(podSets, ", "))}

@@ -3,12 +3,14 @@ package uninstall
 import (
 	"slices"
 
+	apiextensionsv1 "k8s.io/apiextensions-apiserver/pkg/apis/apiextensions/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/labels"
 	"k8s.io/apimachinery/pkg/types"
 
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
+	"github.com/sluice-kafka/sluice/internal/topic/effective"
 	"github.com/sluice-kafka/sluice/internal/topic/topicplan"
 )
 
@@ -48,32 +50,20 @@ func decideRebalance(rebalance metav1.Object) (r release) {
 	return r
 }
 
-// manager says who manages the topics of a cluster.
-type manager int
-
-const (
-	unknown manager = iota
-	sluice
-	strimzi
-)
-
-func managerOfTopics(resource *unstructured.Unstructured) manager {
+// managerOfTopics reads only the fields that matter, so that a Kafka with an invalid spec counts too.
+func managerOfTopics(resource *unstructured.Unstructured) effective.Operator {
 	kafka := &apiv1.Kafka{ObjectMeta: metav1.ObjectMeta{Annotations: resource.GetAnnotations()}}
-	topicOperator, _, _ := unstructured.NestedFieldNoCopy(resource.Object, "spec", "entityOperator", "topicOperator")
-	switch {
-	case topicOperator != nil && !kafka.HandedOver():
-		return strimzi
-	case kafka.TopicsHandedOver():
-		return sluice
+	if topicOperator, _, _ := unstructured.NestedFieldNoCopy(resource.Object, "spec", "entityOperator", "topicOperator"); topicOperator != nil {
+		kafka.Spec.EntityOperator = &apiv1.EntityOperatorSpec{TopicOperator: &apiextensionsv1.JSON{}}
 	}
-	return unknown
+	return effective.AssumedOperator(kafka)
 }
 
 // topics decides whose the finalizer of a KafkaTopic is. Strimzi's has the same name, and each
 // operator keeps the one that it finds when it takes over from the other.
 type topics struct {
 	selector labels.Selector
-	managers map[types.NamespacedName]manager
+	managers map[types.NamespacedName]effective.Operator
 }
 
 func (t topics) decide(topic metav1.Object) (r release) {
@@ -94,8 +84,8 @@ func (t topics) wasManaged(topic metav1.Object) bool {
 	if !t.selector.Matches(labels.Set(topic.GetLabels())) {
 		return false
 	}
-	if m := t.managers[types.NamespacedName{Namespace: topic.GetNamespace(), Name: topic.GetLabels()[apiv1.LabelCluster]}]; m != unknown {
-		return m == sluice
+	if m := t.managers[types.NamespacedName{Namespace: topic.GetNamespace(), Name: topic.GetLabels()[apiv1.LabelCluster]}]; m != effective.Nobody {
+		return m == effective.Sluice
 	}
 	return topicplan.OwnsFinalizer(&apiv1.KafkaTopic{ObjectMeta: metav1.ObjectMeta{ManagedFields: topic.GetManagedFields()}})
 }

@@ -25,6 +25,7 @@ import (
 
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/internal/operator/options"
+	"github.com/sluice-kafka/sluice/internal/topic/effective"
 )
 
 const (
@@ -80,7 +81,7 @@ func RemoveFinalizers(ctx context.Context, c client.Client, opts Options) error 
 }
 
 func (r remover) releaseTopics(ctx context.Context) error {
-	t := topics{selector: r.TopicSelector, managers: map[types.NamespacedName]manager{}}
+	t := topics{selector: r.TopicSelector, managers: map[types.NamespacedName]effective.Operator{}}
 	err := r.each(ctx, apiv1.KindKafka, func(kafka *unstructured.Unstructured) {
 		t.managers[client.ObjectKeyFromObject(kafka)] = managerOfTopics(kafka)
 	})
@@ -88,7 +89,7 @@ func (r remover) releaseTopics(ctx context.Context) error {
 		return err
 	}
 	for _, cluster := range r.ExternalClusters {
-		t.managers[cluster] = sluice
+		t.managers[cluster] = effective.Sluice
 	}
 	return r.releaseAll(ctx, apiv1.KindKafkaTopic, t.decide)
 }

@@ -195,6 +195,28 @@ func (c *Client) BrokerOptions(ctx context.Context, names []string) (map[string]
 	return nil, fmt.Errorf("read options of a broker: %w", cmp.Or(err, ErrNotAnswered))
 }
 
+// OptionsOfBrokers is BrokerOptions for every broker that is not fenced, by ID.
+func (c *Client) OptionsOfBrokers(ctx context.Context, names []string) (map[int32]observed.Value[map[string]string], error) {
+	ctx, cancel := c.bound(ctx)
+	defer cancel()
+	brokers, err := c.living(ctx)
+	if err != nil {
+		return nil, fmt.Errorf("read the brokers' configs: %w", err)
+	}
+	return observed.AskEach(brokers, func(broker int32) observed.Value[map[string]string] {
+		var options map[string]string
+		err := c.askOne(ctx, broker, func(ctx context.Context, to sender) (err error) {
+			to.quiet = true
+			options, err = brokerOptions(ctx, to, strconv.Itoa(int(broker)), names)
+			return err
+		})
+		if err != nil {
+			err = fmt.Errorf("read the configs of broker %d: %w", broker, err)
+		}
+		return observed.From(options, err)
+	}), nil
+}
+
 // living returns the sorted IDs of the brokers that the cluster lists: those that are not
 // fenced (kafka.server.KRaftMetadataCache). That needs no permission.
 func (c *Client) living(ctx context.Context) ([]int32, error) {

@@ -49,7 +49,7 @@ func FindRelated(ctx context.Context, s Source, object, old metav1.Object) (rule
 		return ofKafka(ctx, s, o, was)
 	case *apiv1.KafkaTopic:
 		was, _ := old.(*apiv1.KafkaTopic)
-		return ofTopic(ctx, s, o, was, cluster)
+		return ofTopicUpdate(ctx, s, o, was)
 	}
 	if cluster == "" {
 		return rule.Related{}, nil
@@ -92,7 +92,7 @@ func ofCluster(ctx context.Context, s Source, namespace, name string, kafka *api
 
 func ofKafka(ctx context.Context, s Source, k, old *apiv1.Kafka) (rule.Related, error) {
 	n, err := ofCluster(ctx, s, k.Namespace, k.Name, k)
-	if err == nil && kafka.ChangesTopicDefaults(k, old, n.Live) {
+	if err == nil && kafka.NeedsTopics(k, old, n.Live) {
 		n.AllTopics, err = s.AllTopics(ctx, k)
 	}
 	if err != nil || k.Spec.CruiseControl == nil {
@@ -140,12 +140,23 @@ func ofPool(ctx context.Context, s Source, p *apiv1.KafkaNodePool, cluster strin
 	return n, err
 }
 
-func ofTopic(ctx context.Context, s Source, t, old *apiv1.KafkaTopic, cluster string) (rule.Related, error) {
+func ofTopicUpdate(ctx context.Context, s Source, t, old *apiv1.KafkaTopic) (rule.Related, error) {
+	n, err := ofTopic(ctx, s, t, old)
+	if err != nil || old == nil || old.Labels[apiv1.LabelCluster] == t.Labels[apiv1.LabelCluster] {
+		return n, err
+	}
+	former, err := ofTopic(ctx, s, old, old)
+	n.Former = &former
+	return n, err
+}
+
+func ofTopic(ctx context.Context, s Source, t, old *apiv1.KafkaTopic) (rule.Related, error) {
+	cluster := t.Labels[apiv1.LabelCluster]
 	n, err := s.Topics(ctx, t)
 	if err != nil || cluster == "" || n.External { // a Kafka with the name of an external cluster is another one
 		return n, err
 	}
-	if topic.NeedsKafka(t, old) || n.Live != nil || len(n.Policies) > 0 {
+	if topic.NeedsKafka(t, old) || topic.HasDuplicate(t, n.Topics) || n.Live != nil || len(n.Policies) > 0 {
 		n.Kafka, err = s.Kafka(ctx, t.Namespace, cluster)
 	}
 	switch {

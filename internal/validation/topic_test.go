@@ -104,8 +104,9 @@ func TestKafkaTopic(t *testing.T) {
 			others: []*apiv1.KafkaTopic{topic(resourceName("kafka", "x"), topicName("orders"), otherCluster)},
 			want:   []string{"refuse topic-duplicate metadata.name"},
 		},
-		"false is false in capitals too": {
-			topic: topic(partitions(0), managed("False")), want: []string{"warn topic-partitions-range spec.partitions"},
+		"Strimzi manages a topic with False in capitals": {
+			topic: topic(partitions(0), managed("False")),
+			want:  []string{"refuse topic-partitions-range spec.partitions", "warn topic-annotation-value metadata.annotations[strimzi.io/managed]"},
 		},
 		"managed is true or false": {
 			topic: topic(managed("no")), want: []string{"warn topic-annotation-value metadata.annotations[strimzi.io/managed]"},

@@ -62,7 +62,7 @@ func ValidateDeletion(object metav1.Object, related rule.Related) rule.Result {
 	case *apiv1.KafkaNodePool:
 		return nodepool.ValidateDeletion(o, related)
 	case *apiv1.KafkaTopic:
-		return topic.ValidateDeletion(o)
+		return topic.ValidateDeletion(o, related)
 	}
 	return rule.Result{}
 }

@@ -248,12 +248,26 @@
 - name: protected, from an unknown default to unlimited
   old: {sluice.dev/deletion-policy: protect}
   new: {sluice.dev/deletion-policy: protect, retention.ms: -1}
-- name: protected, an unmanaged config is reset
+- name: protected, an unmanaged config is reset, which the controller checks
   kafka: {sluice.dev/topics: "true"}
+  old: {sluice.dev/deletion-policy: protect, sluice.dev/unmanaged-config: retention.ms}
+  new: {sluice.dev/deletion-policy: protect, sluice.dev/unmanaged-config: ""}
+  warnings: [topic-option-reset]
+- name: protected, an unmanaged config is reset by an unknown operator
+  kafka: {}
   old: {sluice.dev/deletion-policy: protect, sluice.dev/unmanaged-config: retention.ms}
   new: {sluice.dev/deletion-policy: protect, sluice.dev/unmanaged-config: ""}
   errors: [topic-protected-change]
   warnings: [topic-option-reset]
+- name: protected, an unmanaged config is written down, which the controller checks
+  kafka: {sluice.dev/topics: "true"}
+  old: {sluice.dev/deletion-policy: protect, sluice.dev/unmanaged-config: retention.ms}
+  new: {sluice.dev/deletion-policy: protect, sluice.dev/unmanaged-config: "", retention.ms: 2592000000}
+- name: protected, shorter, with Sluice
+  kafka: {sluice.dev/topics: "true"}
+  old: {sluice.dev/deletion-policy: protect, retention.ms: 604800000}
+  new: {sluice.dev/deletion-policy: protect, retention.ms: 86400000}
+  errors: [topic-protected-change]
 - name: protected, the annotation that Sluice restores is dropped
   kafka: {sluice.dev/topics: "true"}
   old: {sluice.dev/deletion-policy: protect, sluice.dev/unmanaged-config: retention.ms}
@@ -319,3 +333,84 @@
   newKafka: {log.retention.hours: 24}
   old: {sluice.dev/deletion-policy: protect, retention.ms: 604800000}
   warnings: [kafka-default-deletes-records]
+- name: a shorter default that equals the value of a protected topic, which Strimzi does not write
+  kafka: {entityOperator: {topicOperator: {}}}
+  newKafka: {entityOperator: {topicOperator: {}}, log.retention.hours: 24}
+  old: {sluice.dev/deletion-policy: protect, retention.ms: 604800000}
+  errors: [topic-protected-change]
+- name: a shorter default that a protected topic of Strimzi overrides
+  kafka: {entityOperator: {topicOperator: {}}}
+  newKafka: {entityOperator: {topicOperator: {}}, log.retention.hours: 24}
+  old: {sluice.dev/deletion-policy: protect, retention.ms: 691200000}
+  warnings: [kafka-default-deletes-records]
+- name: a shorter default while the value of a protected topic may not be applied
+  kafka: {sluice.dev/topics: "true"}
+  newKafka: {sluice.dev/topics: "true", log.retention.hours: 24}
+  old: {sluice.dev/deletion-policy: protect, strimzi.io/pause-reconciliation: "true", retention.ms: -1}
+  errors: [topic-protected-change]
+- name: protected and unmanaged in capitals, deleted
+  kafka: {entityOperator: {topicOperator: {}}}
+  old: {sluice.dev/deletion-policy: protect, strimzi.io/managed: "False"}
+  errors: [topic-protected-deletion]
+- name: protected with a kept config, handed back to Strimzi
+  kafka: {sluice.dev/topics: "true"}
+  newKafka: {sluice.dev/topics: "true", entityOperator: {topicOperator: {}}}
+  old: {sluice.dev/deletion-policy: protect, sluice.dev/unmanaged-config: retention.ms}
+  errors: [topic-protected-change]
+- name: a kept config, handed back to Strimzi
+  kafka: {sluice.dev/topics: "true"}
+  newKafka: {sluice.dev/topics: "true", entityOperator: {topicOperator: {}}}
+  old: {sluice.dev/kept-config: retention.ms}
+  warnings: [kafka-topic-handover]
+- name: protected with a kept config that deletes nothing, handed back to Strimzi
+  kafka: {sluice.dev/topics: "true"}
+  newKafka: {sluice.dev/topics: "true", entityOperator: {topicOperator: {}}}
+  old: {sluice.dev/deletion-policy: protect, sluice.dev/unmanaged-config: segment.bytes}
+- name: protected with a kept config, and Sluice stops managing the topics
+  kafka: {sluice.dev/topics: "true"}
+  newKafka: {}
+  old: {sluice.dev/deletion-policy: protect, sluice.dev/unmanaged-config: retention.ms}
+  warnings: [kafka-topic-handover]
+- name: Strimzi ignores the annotation during a handover
+  kafka: {sluice.dev/topics: "true", entityOperator: {topicOperator: {}}}
+  old: {sluice.dev/deletion-policy: protect, retention.ms: -1}
+  new: {sluice.dev/deletion-policy: protect, sluice.dev/unmanaged-config: retention.ms}
+  errors: [topic-protected-change]
+- name: retention applies to remote storage with an empty cleanup policy
+  kafka: {}
+  old: {sluice.dev/deletion-policy: protect, cleanup.policy: "", remote.storage.enable: true, retention.ms: -1}
+  new: {sluice.dev/deletion-policy: protect, cleanup.policy: "", remote.storage.enable: true}
+  errors: [topic-protected-change]
+- name: tiered storage makes the retention apply
+  kafka: {}
+  old: {cleanup.policy: ""}
+  new: {cleanup.policy: "", remote.storage.enable: true}
+  warnings: [topic-cleanup-deletes]
+- name: protected, tiered storage is disabled before its deletion is allowed
+  kafka: {entityOperator: {topicOperator: {}}}
+  old: {sluice.dev/deletion-policy: protect, remote.storage.enable: true}
+  new: {sluice.dev/deletion-policy: protect, remote.storage.enable: false}
+  errors: [topic-protected-change]
+- name: the compaction lag is removed
+  kafka: {}
+  old: {cleanup.policy: compact, min.compaction.lag.ms: 31536000000}
+  new: {cleanup.policy: compact}
+  warnings: [topic-compaction-lag-shorter]
+- name: protected, the compaction lag is removed
+  old: {sluice.dev/deletion-policy: protect, cleanup.policy: compact, min.compaction.lag.ms: 31536000000}
+  new: {sluice.dev/deletion-policy: protect, cleanup.policy: compact}
+  errors: [topic-protected-change]
+- name: the compaction lag of a topic that is not compacted
+  kafka: {}
+  old: {min.compaction.lag.ms: 31536000000}
+  new: {}
+- name: tombstones are deleted sooner
+  kafka: {}
+  old: {cleanup.policy: compact}
+  new: {cleanup.policy: compact, delete.retention.ms: 1000}
+  warnings: [topic-tombstone-retention-shorter]
+- name: the pause and the protection are dropped together
+  kafka: {sluice.dev/topics: "true"}
+  old: {sluice.dev/deletion-policy: protect, strimzi.io/pause-reconciliation: "true"}
+  new: {}
+  errors: [topic-protected-change]

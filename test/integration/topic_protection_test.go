@@ -72,7 +72,8 @@ func onlyProtectedDeletionsWait(t *testing.T, in *harness.Installation) {
 	op := startOperator(t, in)
 	topics := map[string]*unstructured.Unstructured{}
 	for name, fields := range map[string]string{
-		"plain": "", "retained": "sluice.dev/deletion-policy: retain", "unmanaged": protect + `, strimzi.io/managed: "False"`, "protected": protect,
+		"plain": "", "retained": "sluice.dev/deletion-policy: retain", "unmanaged": protect + `, strimzi.io/managed: "false"`,
+		"protected": protect, "protected-capitals": protect + `, strimzi.io/managed: "False"`,
 	} {
 		topics[name] = object(t, []byte(cases.Short(fields).Topic(name)), ns)
 		if err := in.Client.Create(t.Context(), topics[name]); err != nil {
@@ -87,7 +88,7 @@ func onlyProtectedDeletionsWait(t *testing.T, in *harness.Installation) {
 	}
 	op.Kill()
 	for name, topic := range topics {
-		if err := in.Client.Delete(t.Context(), topic); (err != nil) != (name == "protected") {
+		if err := in.Client.Delete(t.Context(), topic); (err != nil) != strings.HasPrefix(name, "protected") {
 			t.Errorf("deleting %s: %v", name, err)
 		}
 	}

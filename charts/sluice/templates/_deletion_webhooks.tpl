@@ -4,6 +4,8 @@ Kafkas and topics that are annotated as protected, wait for Sluice. It never blo
 */}}
 {{- define "sluice.deletionWebhooks" }}
 {{- $protected := `oldObject.metadata.?annotations[?"sluice.dev/deletion-policy"].orValue("").trim().lowerAscii() == "protect"` }}
+{{- /* Strimzi's Topic Operator keeps the topic only for this exact spelling. */}}
+{{- $managed := `oldObject.metadata.?annotations[?"strimzi.io/managed"].orValue("") != "false"` }}
 - resource: kafkanodepools
   group: kafka.strimzi.io
   failurePolicy: Fail
@@ -12,9 +14,18 @@ Kafkas and topics that are annotated as protected, wait for Sluice. It never blo
   condition:
     name: is-protected
     expression: >-
-      oldObject != null && {{ $protected }} &&
-      oldObject.metadata.?annotations[?"strimzi.io/managed"].orValue("").lowerAscii() != "false"
+      oldObject != null && {{ $protected }} && {{ $managed }}
   failurePolicy: Fail
+# Another resource may protect the same topic.
+- name: unprotected.kafkatopics
+  resource: kafkatopics
+  group: kafka.strimzi.io
+  condition:
+    name: is-not-protected
+    expression: >-
+      oldObject != null && !({{ $protected }}) && {{ $managed }}
+  failurePolicy: Ignore
+  timeoutSeconds: 3
 - resource: kafkas
   group: kafka.strimzi.io
   condition:

@@ -74,9 +74,9 @@ const (
 	ReasonRevisionRemoved             = "RevisionRemoved"
 	ReasonRevisionUnreadable          = "RevisionUnreadable"
 	ReasonClaimNotChanged             = "ClaimNotChanged"
-	ReasonStrimziPodSetExists         = "StrimziPodSetExists"
-	ReasonStrimziPodsRemain           = "StrimziPodsRemain"
-	ReasonStrimziEntityOperatorRuns   = "StrimziEntityOperatorRuns"
+	ReasonStrimziPodSetExists         = apiv1.ReasonStrimziPodSetExists
+	ReasonStrimziPodsRemain           = apiv1.ReasonStrimziPodsRemain
+	ReasonStrimziEntityOperatorRuns   = apiv1.ReasonStrimziEntityOperatorRuns
 	ReasonNameTaken                   = "NameTaken"
 	ReasonAwaitsStrimzi               = "AwaitsStrimzi"
 	ReasonClusterNotStarted           = "ClusterNotStarted"

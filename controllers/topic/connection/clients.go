@@ -19,6 +19,7 @@ type Clients struct {
 
 // Admin has the calls of the topic controller to a Kafka cluster, each for a whole batch. Answers
 // have an entry for every requested name. The last error is only set if nothing was answered.
+// If it also implements loss.DefaultsReader, configs of protected topics can be reset to a harmless default.
 type Admin interface {
 	DescribeTopics(ctx context.Context, names []string) (map[string]kafka.TopicDescription, error)
 	// DescribeTopicConfigs returns at least the options that are set on each topic, and the named

@@ -65,6 +65,8 @@ type Admin struct {
 	Brokers int
 	// OnlyRunning makes them the running ones, as Kafka 3 lists them.
 	OnlyRunning bool
+	// OptionsOfBroker are set on single brokers, by ID. Another broker describes the topics.
+	OptionsOfBroker map[int32]map[string]string
 	// BrokerOptionsErr fails BrokerOptions until it is nil.
 	BrokerOptionsErr error
 	// ID is the cluster's own.
@@ -168,6 +170,13 @@ func (a *Admin) SetBrokerOption(name, value string) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	a.brokerOptions[name] = value
+}
+
+// RemoveBrokerOption restores the default of an option of all brokers.
+func (a *Admin) RemoveBrokerOption(name string) {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	delete(a.brokerOptions, name)
 }
 
 // ClusterID implements the controller's Admin.

@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/sluice-kafka/sluice/internal/kafka"
+	"github.com/sluice-kafka/sluice/internal/kafka/configdef"
 	"github.com/sluice-kafka/sluice/internal/kafka/observed"
 )
 
@@ -129,6 +130,30 @@ func (a *Admin) BrokerOptions(ctx context.Context, names []string) (map[string]s
 		}
 	}
 	return answer, nil
+}
+
+// OptionsOfBrokers implements loss.DefaultsReader. Like Kafka, it also shows the broker configs that have their defaults.
+func (a *Admin) OptionsOfBrokers(ctx context.Context, names []string) (map[int32]observed.Value[map[string]string], error) {
+	set, err := a.BrokerOptions(ctx, names)
+	if err != nil {
+		return nil, err
+	}
+	shown := map[string]string{}
+	for _, name := range names {
+		if o, _ := configdef.Broker(KafkaVersion, name); o.Default != nil {
+			shown[name] = *o.Default
+		}
+	}
+	maps.Copy(shown, set)
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	answers := map[int32]observed.Value[map[string]string]{}
+	for id := range int32(a.Brokers) {
+		own := maps.Clone(shown)
+		maps.Copy(own, a.OptionsOfBroker[id])
+		answers[id] = observed.Known(own)
+	}
+	return answers, nil
 }
 
 // Reassignments implements the controller's Admin.

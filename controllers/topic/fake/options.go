@@ -65,6 +65,11 @@ func (a *Admin) entries(config map[string]string, named []string) map[string]kaf
 
 func (a *Admin) defaultOf(option string) (string, bool) {
 	o := definitions()[option]
+	for _, synonym := range o.Synonyms {
+		if value, set := a.brokerOptions[synonym.Name]; set && option != minInSync {
+			return parsed(option, synonym.Convert(value)), true
+		}
+	}
 	switch {
 	case o.Default == nil:
 		return "", false

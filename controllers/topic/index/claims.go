@@ -3,6 +3,7 @@ package index
 import (
 	"slices"
 
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/internal/topic/topicplan"
 )
 
@@ -59,6 +60,21 @@ func (x *Index) appendClaims(all []topicplan.Claim, c *claims) []topicplan.Claim
 	return all
 }
 
+// protector returns t if it is protected, or else another resource of this cluster that protects the topic; c may be nil.
+func (c *claims) protector(t *apiv1.KafkaTopic) *apiv1.KafkaTopic {
+	if t.Protected() {
+		return t
+	}
+	if c != nil {
+		for _, e := range c.by {
+			if e.topic != t && !e.releasing && e.topic.Protected() {
+				return e.topic
+			}
+		}
+	}
+	return nil
+}
+
 // claim returns the topic name that other resources must not have.
 func (e *entry) claim() (string, bool) {
 	if e.topic == nil || e.releasing || e.topic.DeletionTimestamp != nil || !e.topic.Managed() {
@@ -72,10 +88,13 @@ func (e *entry) claim() (string, bool) {
 func (x *Index) rivals(before, after entry) []key {
 	was, claimed := before.claim()
 	is, claiming := after.claim()
-	if claimed == claiming && was == is {
-		return nil
-	}
 	var rivals []key
+	if before.topic.Protected() && !after.topic.Protected() { // one of them may have a config that is held back
+		rivals = x.claimants(before.topic.ClaimedName(), before.key())
+	}
+	if claimed == claiming && was == is {
+		return rivals
+	}
 	if claimed {
 		rivals = append(rivals, x.claimants(was, before.key())...)
 	}

@@ -97,5 +97,7 @@ func (x *Index) deletedSubject(s lastState) topicplan.ActionInput {
 		claims = append(claims, c)
 	}
 	// It was selected when it was deleted.
-	return topicplan.ActionInput{Topic: s.topic, Selected: true, Gone: true, Moved: s.moved, Claims: claims}
+	return topicplan.ActionInput{
+		Topic: s.topic, Selected: true, Gone: true, Moved: s.moved, Claims: claims, ProtectedBy: x.claims.get(s.topic.ClaimedName()).protector(s.topic),
+	}
 }

@@ -71,6 +71,7 @@ func (x *Index) All() []Subject {
 func (x *Index) subject(e *entry, claims []topicplan.Claim) topicplan.ActionInput {
 	return topicplan.ActionInput{
 		Topic: e.topic, Selected: !e.releasing, Moved: x.moved[e.key()] == e.topic.UID, Claims: x.appendClaims(claims, e.claims),
+		ProtectedBy: e.claims.protector(e.topic),
 	}
 }
 

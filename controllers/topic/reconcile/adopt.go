@@ -15,7 +15,6 @@ import (
 	"github.com/sluice-kafka/sluice/controllers/topic/index"
 	"github.com/sluice-kafka/sluice/internal/kafka"
 	"github.com/sluice-kafka/sluice/internal/operator/metrics"
-	"github.com/sluice-kafka/sluice/internal/topic/loss"
 	"github.com/sluice-kafka/sluice/internal/topic/topicplan"
 	"github.com/sluice-kafka/sluice/internal/validation/rule"
 	"github.com/sluice-kafka/sluice/internal/words"
@@ -79,8 +78,9 @@ func (w *work) takesOver() bool {
 // checkTakeovers finds out whether Kafka would accept the changes of the resources that want an
 // existing topic. A resource that does not fit probably means another topic.
 func (r *reconciliation) checkTakeovers(ctx context.Context) {
-	for _, w := range r.planned(func(w *work) bool { return w.takesOver() && w.topic.Protected() }) {
-		w.refuseLosses()
+	for _, w := range r.planned(func(w *work) bool { return w.takesOver() && w.protectedBy != nil }) {
+		_, held := r.checkWrite(ctx, w, w.plan.Ops)
+		r.reportHeldBack(w, apiv1.ReasonInvalidConfig, held)
 	}
 	for _, w := range r.planned(func(w *work) bool { return w.takesOver() && w.replicas.Start }) {
 		if brokers, known := r.registeredBrokers(ctx); known && int(w.desired.Replicas) > brokers {
@@ -106,23 +106,17 @@ func (r *reconciliation) checkTakeovers(ctx context.Context) {
 	r.grow(ctx, r.planned(func(w *work) bool { return w.takesOver() && w.plan.GrowTo > 0 }), r.kafka.ValidatePartitions)
 }
 
-// refuseLosses protects the records during a takeover. Admission cannot, because it does not know the topic's configs in Kafka.
-func (w *work) refuseLosses() {
-	for _, c := range loss.OfPlan(w.name, w.observed, w.plan) {
-		w.faults.config = append(w.faults.config, topicplan.Problem{Reason: apiv1.ReasonInvalidConfig, Message: fmt.Sprintf(
-			"spec.config[%s]: the existing topic's value %s, so %s, but the topic is protected. To keep the records, use the existing value. "+
-				"To delete them, change the config in Kafka, or remove the annotation %s",
-			c.Config, c.Transition(), c.Consequence(), apiv1.AnnotationDeletionPolicy)})
-	}
-}
-
 // validateOptions returns Kafka's refusals. Works without an answer are postponed.
 func (r *reconciliation) validateOptions(ctx context.Context, works []*work, opsOf func(*work) []topicplan.ConfigOp) map[*work]error {
 	refusals := map[*work]error{}
 	if len(works) == 0 {
 		return refusals
 	}
-	answers, err := r.kafka.ValidateTopicConfigs(ctx, optionChanges(works, opsOf))
+	changes := make([]kafka.TopicConfigChange, len(works))
+	for i, w := range works {
+		changes[i] = configChange(w, opsOf(w))
+	}
+	answers, err := r.kafka.ValidateTopicConfigs(ctx, changes)
 	answers, ok := r.answers(ctx, works, "configuring", answers, err)
 	for _, w := range works {
 		switch err := answers[w.name]; {

@@ -21,7 +21,18 @@ func (r *reconciliation) configureTopics(ctx context.Context) {
 		alterations[w] = topicplan.NewAlteration(&w.plan, w.observed)
 	}
 	for len(works) > 0 {
-		answers, err := r.kafka.AlterTopicConfigs(ctx, optionChanges(works, func(w *work) []topicplan.ConfigOp { return alterations[w].Next() }))
+		var writes []checkedWrite
+		works = slices.DeleteFunc(works, func(w *work) bool {
+			write, left := r.nextWrite(ctx, w, alterations[w])
+			if left {
+				writes = append(writes, write)
+			}
+			return !left
+		})
+		if len(works) == 0 {
+			return
+		}
+		answers, err := r.alterConfigs(ctx, writes)
 		answers, ok := r.answers(ctx, works, "configuring", answers, err)
 		if !ok {
 			return
@@ -32,16 +43,24 @@ func (r *reconciliation) configureTopics(ctx context.Context) {
 	}
 }
 
-func optionChanges(works []*work, opsOf func(*work) []topicplan.ConfigOp) []kafka.TopicConfigChange {
-	changes := make([]kafka.TopicConfigChange, 0, len(works))
-	for _, w := range works {
-		change := kafka.TopicConfigChange{Name: w.name}
-		for _, op := range opsOf(w) {
-			change.Ops = append(change.Ops, kafka.ConfigOp{Name: op.Name, Value: op.Value, Delete: op.Delete})
+// nextWrite returns the next request that protection leaves anything of, and whether there is one.
+func (r *reconciliation) nextWrite(ctx context.Context, w *work, a *topicplan.Alteration) (checkedWrite, bool) {
+	for a.Next() != nil {
+		write, held := r.checkWrite(ctx, w, a.Next())
+		r.reportHeldBack(w, apiv1.ReasonConfigHeldBack, held)
+		if a.Narrow(write.ops); len(write.ops) > 0 {
+			return write, true
 		}
-		changes = append(changes, change)
 	}
-	return changes
+	return checkedWrite{}, false
+}
+
+func configChange(w *work, ops []topicplan.ConfigOp) kafka.TopicConfigChange {
+	change := kafka.TopicConfigChange{Name: w.name}
+	for _, op := range ops {
+		change.Ops = append(change.Ops, kafka.ConfigOp{Name: op.Name, Value: op.Value, Delete: op.Delete})
+	}
+	return change
 }
 
 // takeAlteration reports whether more has to be sent.
@@ -93,25 +112,30 @@ func (r *reconciliation) keepDefaults(ctx context.Context) {
 	if r.unreachable {
 		return
 	}
-	var works []*work
+	var writes []checkedWrite
 	for w := range r.in(topicplan.Reconcile) {
 		if !w.managed || !topicplan.Manages(w.topic, w.observed.ID) {
 			continue
 		}
-		i := slices.IndexFunc(w.plan.Defaults, func(op topicplan.ConfigOp) bool { return r.recent.mayKeepDefault(op.Name, r.now) })
-		if i >= 0 {
-			w.plan.Defaults = w.plan.Defaults[i : i+1]
-			works = append(works, w)
+		for _, op := range w.plan.Defaults {
+			if !r.recent.mayKeepDefault(op.Name, r.now) {
+				continue
+			}
+			if write, held := r.checkWrite(ctx, w, []topicplan.ConfigOp{op}); len(held) == 0 {
+				writes = append(writes, write)
+				break
+			}
 		}
 	}
-	if len(works) == 0 {
+	if len(writes) == 0 {
 		return
 	}
-	answers, failed := r.kafka.AlterTopicConfigs(ctx, optionChanges(works, func(w *work) []topicplan.ConfigOp { return w.plan.Defaults }))
+	answers, failed := r.alterConfigs(ctx, writes)
 	r.heart.Beat()
 	logged := false
-	for _, w := range works {
-		op, err := w.plan.Defaults[0], cmp.Or(failed, answers[w.name])
+	for _, write := range writes {
+		w := write.work
+		op, err := write.ops[0], cmp.Or(failed, answers[w.name])
 		switch {
 		case err == nil:
 			r.recent.keepsDefault(op.Name)

@@ -1,6 +1,7 @@
 package reconcile
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -80,6 +81,10 @@ func (r *reconciliation) deleteTopics(ctx context.Context) {
 		topics[i] = kafka.TopicDeletion{Name: w.name, ID: w.managedID()}
 	}
 	answers, err := r.kafka.DeleteTopics(ctx, topics)
+	for _, w := range works {
+		r.reportLoss(w, reasonTopicDeleted, cmp.Or(err, answers[w.name]), fmt.Sprintf(
+			"The topic %s (ID %s) is deleted from %s with all its records, because its resource was deleted", w.name, cmp.Or(w.managedID(), "unknown"), r.cluster.ID()))
+	}
 	answers, ok := r.answers(ctx, works, "deleting", answers, err)
 	if !ok {
 		return
@@ -96,8 +101,8 @@ func (r *reconciliation) takeDeletion(ctx context.Context, w *work, err error) {
 		w.memory = topicplan.RecentWrites{At: r.config.Clock.Now(), Deleted: true, ID: w.managedID()}
 		r.remember(w)
 		w.released = true
-	case errors.Is(err, kafka.ErrUnknownTopic):
-		w.released = true
+	case errors.Is(err, kafka.ErrUnknownTopic), errors.Is(err, kafka.ErrUnknownTopicID) && w.memory.Deleted && w.memory.ID == w.managedID():
+		w.released = true // an earlier batch may have deleted it, and then failed to remove the finalizer
 	case errors.Is(err, kafka.ErrUnknownTopicID):
 		r.log(ctx, w, "The topic was deleted before its resource", "topicID", w.managedID())
 		r.config.Recorder.Eventf(w.topic, nil, corev1.EventTypeNormal, "TopicGone", "Reconcile",

@@ -8,6 +8,7 @@ import (
 
 	"github.com/sluice-kafka/sluice/internal/kafka"
 	"github.com/sluice-kafka/sluice/internal/kafka/configdef"
+	"github.com/sluice-kafka/sluice/internal/topic/loss"
 	"github.com/sluice-kafka/sluice/internal/topic/topicplan"
 )
 
@@ -45,9 +46,12 @@ func (r *reconciliation) describeTopics(ctx context.Context) {
 	}
 }
 
-// optionsToDescribe are the options that plans need even if they are not set on the topic.
+// optionsToDescribe are the options that plans and checkWrite need even if they are not set on the topic.
 func optionsToDescribe(works []*work) []string {
 	options := map[string]struct{}{topicplan.MinInSync: {}}
+	for _, name := range loss.Configs {
+		options[name] = struct{}{}
+	}
 	for _, w := range works {
 		for name := range w.desired.Config {
 			options[name] = struct{}{}
@@ -76,7 +80,7 @@ func (w *work) takeDescription(d kafka.TopicDescription) bool {
 func (w *work) takeConfig(c kafka.TopicConfig) {
 	switch {
 	case c.Err == nil:
-		w.observed.Options = w.optionsOf(c.Entries)
+		w.entries, w.observed.Options = c.Entries, w.optionsOf(c.Entries)
 	case errors.Is(c.Err, kafka.ErrUnknownTopic):
 		w.await("the topic is described but its options are not known yet", 0)
 	case kafka.IsRetriable(c.Err):

@@ -105,8 +105,12 @@ func (r *reconciliation) release(ctx context.Context, w *work) {
 		return
 	}
 	r.log(ctx, w, "Keeping the topic of a deleted resource", "reason", w.decision.Reason)
+	why := "internal to Kafka"
+	if by := w.protectedBy; by != nil {
+		why = fmt.Sprintf("protected by KafkaTopic %s/%s", by.Namespace, by.Name)
+	}
 	r.config.Recorder.Eventf(w.topic, nil, corev1.EventTypeNormal, "TopicKept", "Reconcile",
-		"The topic %s is internal to Kafka and is not deleted with its resource", w.name)
+		"The topic %s is %s and is not deleted with its resource", w.name, why)
 }
 
 // reportUnknownClusters updates the statuses of resources whose cluster label was changed to a Kafka

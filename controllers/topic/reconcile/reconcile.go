@@ -19,6 +19,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/kube/events"
 	"github.com/sluice-kafka/sluice/internal/operator/metrics"
 	"github.com/sluice-kafka/sluice/internal/topic/batch"
+	"github.com/sluice-kafka/sluice/internal/topic/loss"
 	"github.com/sluice-kafka/sluice/internal/topic/topicplan"
 )
 
@@ -204,6 +205,10 @@ func (r *reconciliation) plan(ctx context.Context) {
 			continue
 		}
 		w.memory.Writes = w.plan.Writes
+		if w.protectedBy != nil && r.cluster.Kafka != nil {
+			// Once the resource is ready, admission accepts a shorter default for the configs that it sets.
+			w.plan.RequireDefaults(loss.Configs)
+		}
 		r.decideReplicas(ctx, w)
 	}
 }

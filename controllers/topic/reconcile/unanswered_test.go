@@ -325,7 +325,7 @@ func TestCallThatIsNeverAnsweredBacksOff(t *testing.T) {
 			e.turn()
 			e.Events = nil
 			e.Create(aTopic("new"))
-			e.Change("old", config("retention.ms", "5"))
+			e.Change("old", config("segment.ms", "5"))
 			made := 0
 			e.kafka.BeforeCall = func(now string, _ []string) {
 				if now == call {

@@ -20,6 +20,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/kafka/observed"
 	"github.com/sluice-kafka/sluice/internal/rebalance/replicationfactor"
 	"github.com/sluice-kafka/sluice/internal/topic/batch"
+	"github.com/sluice-kafka/sluice/internal/topic/effective"
 	"github.com/sluice-kafka/sluice/internal/topic/topicplan"
 )
 
@@ -47,7 +48,10 @@ type reconciliation struct {
 	registration *observed.Registration
 	shortage     *string
 	refusals     *factorRefusals
-	result       Result
+	// defaults of the brokers are read once per batch, and only if a write may delete records.
+	defaults    effective.Brokers
+	defaultsErr error
+	result      Result
 }
 
 // work is a resource of a batch, with what is known about it and what to do.
@@ -67,6 +71,8 @@ type work struct {
 	// managed reports that the resource manages the observed topic.
 	managed  bool
 	adoption adoption
+	// protectedBy is the resource that protects the topic; nil if none does.
+	protectedBy *apiv1.KafkaTopic
 	// recreated warns that the topic is not the one that the resource managed.
 	recreated *topicplan.Problem
 
@@ -75,8 +81,11 @@ type work struct {
 	// described reports that Kafka answered; observed is nil if the topic does not exist.
 	described bool
 	observed  *topicplan.Observed
-	spare     spare
-	plan      topicplan.Plan
+	// entries are the configs as Kafka described them, and written are the changes that it has accepted since.
+	entries map[string]kafka.ConfigEntry
+	written []topicplan.ConfigOp
+	spare   spare
+	plan    topicplan.Plan
 	// progress of the session that changes the replication factor; nil if it is not known,
 	// and then sessionError says why.
 	progress     *replicationfactor.Progress
@@ -138,7 +147,7 @@ func (r *Reconciler) newReconciliation(subjects iter.Seq[index.Subject], cluster
 		*w = work{
 			spare: w.spare,
 			topic: s.Topic, priority: s.Priority, name: s.Topic.ClaimedName(), decision: topicplan.DecideAction(s.ActionInput),
-			deleted: s.Gone, unconfirmed: s.Unconfirmed, moved: s.Moved, manager: s.Manager,
+			deleted: s.Gone, unconfirmed: s.Unconfirmed, moved: s.Moved, manager: s.Manager, protectedBy: s.ProtectedBy,
 		}
 		c.works = append(c.works, w)
 	}

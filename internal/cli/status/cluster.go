@@ -10,6 +10,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/conditions"
 	"github.com/sluice-kafka/sluice/internal/rebalance/autorebalance"
 	"github.com/sluice-kafka/sluice/internal/rebalance/moves"
+	"github.com/sluice-kafka/sluice/internal/topic/effective"
 )
 
 func (c *cluster) report() Cluster {
@@ -65,9 +66,8 @@ func (c *cluster) lacks(controller string) bool {
 	return !slices.Contains(c.operator.values("controllers"), controller) || controller == clusterController && !c.operator.allows("cluster-namespaces", c.namespace)
 }
 
-func (c *cluster) hasStrimziTopicOperator() bool {
-	entities := c.Kafka.Spec.EntityOperator
-	return c.runBy() == runByStrimzi && entities != nil && entities.TopicOperator != nil
+func (c *cluster) topicOperator() effective.Operator {
+	return effective.OperatorOf(c.Kafka, c.runBy() == runByStrimzi)
 }
 
 // addFeatures lists what the annotations ask of Sluice, and warns of what no controller does.
@@ -81,7 +81,7 @@ func (c *cluster) addFeatures(r *Cluster) {
 		isRequested      bool
 	}{
 		{"brokers", clusterController, r.RunBy == runBySluice},
-		{"topics", topicController, c.Kafka.TopicsHandedOver() && !c.hasStrimziTopicOperator()},
+		{"topics", topicController, c.topicOperator() == effective.Sluice},
 		{"rebalancing", rebalanceController, movesReplicas},
 		{"traffic", rebalanceController, c.Kafka.MeasuresTraffic()},
 		{"keep-balanced", rebalanceController, movesReplicas && !c.UsesCruiseControl() && c.Kafka.KeepsBalanced()},

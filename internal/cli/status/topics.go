@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
+	"github.com/sluice-kafka/sluice/internal/topic/effective"
 	"github.com/sluice-kafka/sluice/internal/topic/topicplan"
 )
 
@@ -66,7 +67,7 @@ func (c *cluster) nextForTopic(t *apiv1.KafkaTopic, reason string) []Step {
 			"annotate", "kafkatopic", t.Name, apiv1.AnnotationManaged+"=false", "--overwrite")}
 	case apiv1.ReasonKafkaError:
 		return []Step{c.step("Compare its spec with Kafka's answer:", "describe", "kafkatopic", t.Name)}
-	case apiv1.ReasonNotSupported, apiv1.ReasonInvalidConfig, apiv1.ReasonInternalError, apiv1.ReasonKafkaNotFound:
+	case apiv1.ReasonNotSupported, apiv1.ReasonInvalidConfig, apiv1.ReasonConfigHeldBack, apiv1.ReasonInternalError, apiv1.ReasonKafkaNotFound:
 		return []Step{c.step("Correct its manifest, or the resource itself:", "edit", "kafkatopic", t.Name)}
 	}
 	return nil
@@ -74,9 +75,9 @@ func (c *cluster) nextForTopic(t *apiv1.KafkaTopic, reason string) []Step {
 
 func (c *cluster) nextForPendingTopics() []Step {
 	switch {
-	case c.Kafka == nil || c.isOperatorDown() || c.hasStrimziTopicOperator() || c.lacks(topicController):
+	case c.Kafka == nil || c.isOperatorDown() || c.topicOperator() == effective.Strimzi || c.lacks(topicController):
 		return nil
-	case c.Kafka.TopicsHandedOver():
+	case c.topicOperator() == effective.Sluice:
 		return []Step{c.step("If this lasts, read the Events of the Kafka:", "get", "events", "", "--field-selector", "involvedObject.name="+c.name)}
 	case slices.ContainsFunc(c.topics, func(t *apiv1.KafkaTopic) bool { return len(t.Status.Conditions) > 0 }):
 		return nil // a standalone topic operator is at work

@@ -64,9 +64,10 @@ func TestFiguresOfManyTopicsTakeFewRequestsThatOnlyRead(t *testing.T) {
 	if counted := slices.DeleteFunc(report.Messages, func(m validate.Message) bool { return m.Loss == nil || m.Loss.Records == nil }); len(counted) != topics {
 		t.Errorf("%d topics have figures", len(counted))
 	}
-	// Each broker leads two batches of partitions, and searches them for their start, their end and a timestamp.
+	// Each broker leads two batches of partitions, and searches them for their start, their end and a timestamp. Each
+	// broker is asked for its defaults once.
 	limits := map[kmsg.Key]int{
-		kmsg.ListOffsets: 3 * 2 * brokers, kmsg.DescribeConfigs: topics/2000 + 1, kmsg.DescribeLogDirs: brokers, kmsg.ListGroups: brokers,
+		kmsg.ListOffsets: 3 * 2 * brokers, kmsg.DescribeConfigs: topics/2000 + brokers, kmsg.DescribeLogDirs: brokers, kmsg.ListGroups: brokers,
 		kmsg.DescribeCluster: 1, kmsg.Metadata: 3 * brokers, kmsg.ApiVersions: 6 * brokers,
 	}
 	mu.Lock()

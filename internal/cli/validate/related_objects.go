@@ -42,7 +42,7 @@ func (l *lookup) Clusters(_ context.Context, object metav1.Object) ([]string, er
 
 // Topics implements validation.Source.
 func (l *lookup) Topics(_ context.Context, t *apiv1.KafkaTopic) (rule.Related, error) {
-	cluster, name := t.Labels[apiv1.LabelCluster], t.ClaimedName()
+	cluster := t.Labels[apiv1.LabelCluster]
 	// Whether the cluster has an engine is not known here, so a change of replicas is allowed.
 	external := slices.Contains(l.external, cluster)
 	related := rule.Related{External: external, ReplicasEngine: external, Live: l.set.kafka.stateFor(l.from)}
@@ -52,18 +52,28 @@ func (l *lookup) Topics(_ context.Context, t *apiv1.KafkaTopic) (rule.Related, e
 			related.OldKafka, _ = kafka.old.(*apiv1.Kafka)
 		}
 	}
-	for _, similar := range l.set.topics[scoped(l.from.namespace, cluster, topic.MetricName(name))] {
-		if m := l.find(similar.key); m != nil {
-			// Kafka has accepted the names of existing topics.
-			if other, ok := m.object.(*apiv1.KafkaTopic); ok && (t.Status.TopicName == "" || other.ClaimedName() == name) {
-				related.Topics = append(related.Topics, *other)
-			}
-		}
-	}
+	related.Topics = l.similarTopics(t)
 	if l.set.stored {
 		related.Topics = withoutDuplicates(t, related.Topics)
 	}
 	return related, nil
+}
+
+// similarTopics returns the other resources whose topics have the same name in Kafka's metrics.
+func (l *lookup) similarTopics(t *apiv1.KafkaTopic) (topics []apiv1.KafkaTopic) {
+	cluster, name := t.Labels[apiv1.LabelCluster], t.ClaimedName()
+	for _, similar := range l.set.topics[scoped(l.from.namespace, cluster, topic.MetricName(name))] {
+		if m := l.find(similar.key); m != nil {
+			switch other, ok := m.object.(*apiv1.KafkaTopic); {
+			case !ok, m.key == l.from.key:
+			case other.ClaimedName() == name: // protection compares their configs
+				topics = append(topics, *m.wholeTopic())
+			case t.Status.TopicName == "": // Kafka has accepted the names of existing topics
+				topics = append(topics, *other)
+			}
+		}
+	}
+	return topics
 }
 
 // AllTopics implements validation.Source. A protected topic counts as it was, because the Kafka may be applied first.
@@ -284,7 +294,7 @@ func (s *set) indexObject(m *manifest) {
 
 func (s *set) indexTopic(m *manifest, t *apiv1.KafkaTopic) {
 	cluster := t.Labels[apiv1.LabelCluster]
-	if cluster == "" || !t.Managed() {
+	if cluster == "" {
 		return
 	}
 	at := scoped(m.namespace, cluster, topic.MetricName(t.ClaimedName()))

@@ -102,7 +102,7 @@ func (r *removals) addCurrent(current version) map[string]string {
 			continue
 		}
 		r.byName[m.name] = append(r.byName[m.name], m)
-		if t, ok := m.object.(*apiv1.KafkaTopic); ok && t.Managed() {
+		if t, ok := m.object.(*apiv1.KafkaTopic); ok && effective.MayBeManaged(t) {
 			r.byTopic[t.EffectiveName()] = append(r.byTopic[t.EffectiveName()], m)
 		}
 	}
@@ -198,10 +198,11 @@ func (r *removals) messages(s *set, req Request) []Message {
 
 func (r *removals) check(removed removal, s *set, req Request) []rule.Finding {
 	t := removed.topic
-	if !t.Managed() || exemptFromPruning(t) {
+	if !effective.MayBeManaged(t) || exemptFromPruning(t) {
 		return nil
 	}
-	if refusals := validation.ValidateDeletion(t, rule.Related{}).Refusals; len(refusals) > 0 {
+	related := removed.related(s, req)
+	if refusals := validation.ValidateDeletion(t, related).Refusals; len(refusals) > 0 {
 		refusals[0].Message = "the manifest is removed, but " + refusals[0].Message
 		return refusals
 	}
@@ -209,17 +210,23 @@ func (r *removals) check(removed removal, s *set, req Request) []rule.Finding {
 	for _, other := range r.byTopic[t.EffectiveName()] {
 		switch {
 		case other.clusterName() != removed.clusterName() || !sameNamespace(removed.manifest, other) || !r.together(removed.successor, other.file):
+		case r.existedBefore(other) && related.TopicOperator() == effective.Sluice:
+			return nil // Sluice keeps the topic for the other resource
 		case r.existedBefore(other):
-			return nil // the other resource keeps the topic
+			advice = fmt.Sprintf(`, because Strimzi's Topic Operator does not keep it for KafkaTopic %s (to keep it, first apply %s: "false")`, other.name, apiv1.AnnotationManaged)
 		default:
 			// Admission refuses the new resource for as long as the old one manages the topic.
 			what, advice = "is renamed to "+other.name, fmt.Sprintf(` (to hand the topic over, first apply %s: "false")`, apiv1.AnnotationManaged)
 		}
 	}
-	if topicplan.OutlivesResource(t) {
-		if removed.operator(s, req) != effective.Strimzi {
-			return nil
-		}
+	protected := slices.ContainsFunc(related.Topics, func(o apiv1.KafkaTopic) bool { return o.Protected() && o.ClaimedName() == t.ClaimedName() })
+	switch operator := related.TopicOperator(); {
+	case !t.Managed() && operator != effective.Sluice:
+		advice += fmt.Sprintf(`, because Strimzi's Topic Operator accepts %s: "false" only in lowercase`, apiv1.AnnotationManaged)
+	case !topicplan.OutlivesResource(t) && (!protected || what != "is removed"):
+	case operator != effective.Strimzi:
+		return nil
+	default:
 		advice += ", because only Sluice would keep it, and Strimzi's topic operator manages it"
 	}
 	return []rule.Finding{{
@@ -228,15 +235,13 @@ func (r *removals) check(removed removal, s *set, req Request) []rule.Finding {
 	}}
 }
 
-// operator looks for the Kafka among the new files.
-func (r removal) operator(s *set, req Request) effective.Operator {
-	if slices.Contains(req.ExternalClusters, r.clusterName()) {
-		return effective.Sluice
-	}
+// related looks for the Kafka and for other resources of the topic among the new files.
+func (r removal) related(s *set, req Request) rule.Related {
 	s.places.file(r.successor)
-	l := &lookup{set: s, from: &manifest{key: r.key, file: r.successor}}
-	kafka, _ := l.Kafka(context.Background(), r.namespace, r.clusterName())
-	return effective.OperatorOf(kafka)
+	l := &lookup{set: s, from: &manifest{key: r.key, file: r.successor}, external: req.ExternalClusters}
+	related := rule.Related{External: slices.Contains(req.ExternalClusters, r.clusterName()), Topics: l.similarTopics(r.topic)}
+	related.Kafka, _ = l.Kafka(context.Background(), r.namespace, r.clusterName())
+	return related
 }
 
 // exemptFromPruning reports whether Argo CD, Flux or Helm is told to keep a resource whose manifest is removed.

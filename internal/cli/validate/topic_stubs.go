@@ -9,6 +9,7 @@ import (
 
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/internal/kube/decode"
+	"github.com/sluice-kafka/sluice/internal/topic/effective"
 )
 
 // stub is how a topic is restored of which only a stub is kept.
@@ -46,7 +47,7 @@ func (m *manifest) keepStub(slim bool, labels sharedLabels) {
 		Spec:   apiv1.KafkaTopicSpec{TopicName: t.Spec.TopicName},
 		Status: apiv1.KafkaTopicStatus{TopicName: t.Status.TopicName},
 	}
-	if !t.Managed() {
+	if !effective.MayBeManaged(t) {
 		small.Annotations = map[string]string{apiv1.AnnotationManaged: "false"}
 	}
 	m.object, m.kind = small, apiv1.KindKafkaTopic

@@ -11,6 +11,7 @@ import (
 	"k8s.io/utils/ptr"
 
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
+	"github.com/sluice-kafka/sluice/internal/topic/effective"
 	"github.com/sluice-kafka/sluice/internal/validation/fields"
 	"github.com/sluice-kafka/sluice/internal/validation/rule"
 )
@@ -62,7 +63,7 @@ func (m *manifest) ofSluice(l *lookup) bool {
 		if m.kind == apiv1.KindKafkaTopic {
 			// Topics are often kept apart from their Kafka, and an external cluster has none. Their own rules refuse
 			// what does not work with Sluice either, if they can be read.
-			return kafka == nil && m.object != nil || kafka.TopicsHandedOver() || slices.Contains(l.external, cluster)
+			return kafka == nil && m.object != nil || effective.AssumedOperator(kafka) == effective.Sluice || slices.Contains(l.external, cluster)
 		}
 		return kafka.HandedOver()
 	}

@@ -1,7 +1,6 @@
 package effective
 
 import (
-	"cmp"
 	"strconv"
 	"strings"
 
@@ -78,14 +77,30 @@ func DefaultsFrom(brokerConfig func(name string) (value string, set bool)) Value
 	}
 }
 
-// DefaultsAfter returns what the topics of a running cluster inherit once a Kafka is applied. A default that neither
-// version of the Kafka sets stays as it is, because someone may have set it dynamically. old and kafka may be nil.
+// DefaultsAfter returns what the topics of a running cluster inherit once a Kafka is applied. A default that the change
+// leaves alone stays as Kafka reports it, because someone may have set it dynamically. old and kafka may be nil.
 func DefaultsAfter(running Values, old, kafka *apiv1.Kafka) Values {
 	return func(config string) Value {
-		v, now := DefaultsOf(kafka)(config), running(config)
-		if !now.Known || v.Known && cmp.Or(v.BrokerConfig, DefaultsOf(old)(config).BrokerConfig) != "" {
+		v, was, now := DefaultsOf(kafka)(config), DefaultsOf(old)(config), running(config)
+		replaced := v.BrokerConfig != ""
+		if old != nil {
+			replaced = v.Text != was.Text
+		}
+		if !now.Known || v.Known && replaced {
 			return v
 		}
 		return now
+	}
+}
+
+// LastingDefaults is DefaultsAfter if the running values that the old Kafka does not explain stay in effect, as a dynamic
+// broker config does that overrides the manifest.
+func LastingDefaults(running Values, old, kafka *apiv1.Kafka) Values {
+	after := DefaultsAfter(running, old, kafka)
+	return func(config string) Value {
+		if now := running(config); now.Known && (old == nil || now.Text != DefaultsOf(old)(config).Text) {
+			return now
+		}
+		return after(config)
 	}
 }

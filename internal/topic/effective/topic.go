@@ -7,29 +7,6 @@ import (
 	"github.com/sluice-kafka/sluice/internal/topic/topicplan"
 )
 
-// Operator is who applies KafkaTopics to a cluster.
-type Operator int
-
-// Operators of topics.
-const (
-	// UnknownOperator is assumed to honor Sluice's annotations, since somebody wrote them.
-	UnknownOperator Operator = iota
-	Sluice
-	// Strimzi ignores Sluice's annotations, and resets every config that spec.config lacks.
-	Strimzi
-)
-
-// OperatorOf returns who manages the topics of a Kafka, which may be nil.
-func OperatorOf(kafka *apiv1.Kafka) Operator {
-	switch {
-	case kafka.TopicsHandedOver():
-		return Sluice
-	case kafka != nil && kafka.Spec.EntityOperator != nil && kafka.Spec.EntityOperator.TopicOperator != nil:
-		return Strimzi
-	}
-	return UnknownOperator
-}
-
 // Cluster is what the effective values of a topic depend on, besides its resource.
 type Cluster struct {
 	Defaults Values
@@ -93,5 +70,24 @@ func Observed(configs observed.TopicConfigs) Values {
 		default:
 			return parse(config, c.Value, Inherited)
 		}
+	}
+}
+
+// Brokers has the defaults of a running cluster, once for each group of brokers that agree. Each broker applies its own
+// defaults to its replicas, so a change is harmless only if it is harmless on all of them.
+type Brokers []Values
+
+// Observed returns the values of a topic on the brokers with the index i. Kafka describes a topic with the defaults of the
+// broker that happens to answer.
+func (b Brokers) Observed(i int, configs observed.TopicConfigs) Values {
+	described := Observed(configs)
+	return func(config string) Value {
+		v := described(config)
+		if v.Source == Inherited && (len(b) > 1 || !v.Known) {
+			if byDefault := b[i](config); byDefault.Known {
+				return Value{Text: byDefault.Text, Known: true}
+			}
+		}
+		return v
 	}
 }

@@ -43,10 +43,12 @@ type Values func(config string) Value
 
 // Topic configs that decide which records Kafka deletes.
 const (
-	CleanupPolicy  = "cleanup.policy"
-	RetentionMs    = "retention.ms"
-	RetentionBytes = "retention.bytes"
-	RemoteStorage  = "remote.storage.enable"
+	CleanupPolicy      = "cleanup.policy"
+	RetentionMs        = "retention.ms"
+	RetentionBytes     = "retention.bytes"
+	RemoteStorage      = "remote.storage.enable"
+	CompactionLag      = "min.compaction.lag.ms"
+	TombstoneRetention = "delete.retention.ms"
 )
 
 // Items of CleanupPolicy.
@@ -54,6 +56,14 @@ const (
 	Delete  = "delete"
 	Compact = "compact"
 )
+
+// RetentionApplies reports whether Kafka is known to delete a topic's records by retention.ms and retention.bytes. Tiered
+// storage does so even if cleanup.policy is empty (RemoteLogManager.cleanupExpiredRemoteLogSegments), and Kafka refuses
+// it for a compacted topic.
+func (v Values) RetentionApplies() bool {
+	policy := v(CleanupPolicy)
+	return policy.Has(Delete) || v(RemoteStorage).True() && !policy.Has(Compact)
+}
 
 // Unlimited is the Limit of a retention of -1.
 const Unlimited = math.MaxInt64

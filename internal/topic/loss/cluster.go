@@ -1,7 +1,6 @@
 package loss
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"maps"
@@ -9,7 +8,6 @@ import (
 
 	"k8s.io/utils/clock"
 
-	"github.com/sluice-kafka/sluice/internal/kafka/configdef"
 	"github.com/sluice-kafka/sluice/internal/kafka/observed"
 	"github.com/sluice-kafka/sluice/internal/topic/effective"
 )
@@ -19,7 +17,7 @@ type Admin interface {
 	DescribeCluster(ctx context.Context) (observed.Registration, error)
 	ListedPartitions(ctx context.Context) ([]observed.Partition, error)
 	TopicConfigs(ctx context.Context, names []string, options ...string) (map[string]observed.Value[observed.TopicConfigs], error)
-	BrokerOptions(ctx context.Context, names []string) (map[string]string, error)
+	DefaultsReader
 	SearchOffsets(ctx context.Context, leader int32, partitions []observed.TopicPartition, timestamp func(topic string) int64) (map[observed.TopicPartition]observed.Offset, error)
 	Replicas(ctx context.Context, broker int32) ([]observed.LogDir, error)
 	observed.GroupReader
@@ -32,7 +30,7 @@ type Cluster struct {
 	// Configs are by topic, for the topics that were asked for and may exist.
 	Configs map[string]observed.Value[observed.TopicConfigs]
 	// Defaults are what topics inherit. DefaultsErr is why some of them may be unknown.
-	Defaults    effective.Values
+	Defaults    effective.Brokers
 	DefaultsErr error
 
 	admin Admin
@@ -60,28 +58,12 @@ func Read(ctx context.Context, admin Admin, topics []string, all bool) (*Cluster
 	maps.DeleteFunc(c.Configs, func(_ string, v observed.Value[observed.TopicConfigs]) bool {
 		return errors.Is(v.Err(), observed.ErrInvalidTopic)
 	})
-	c.readDefaults(ctx)
+	c.Defaults, c.DefaultsErr = ReadDefaults(ctx, admin, c.inherited())
 	return c, nil
 }
 
-// readDefaults asks a broker. The synonyms of a topic config would need no permission on the cluster, but Kafka omits
-// log.retention.hours from them (ConfigHelper.configSynonyms). Failing that, a topic that inherits a default shows it.
-func (c *Cluster) readDefaults(ctx context.Context) {
-	var names []string
-	for _, config := range Configs {
-		option, _ := configdef.NewestTopic(config)
-		for _, synonym := range option.Synonyms {
-			names = append(names, synonym.Name)
-		}
-	}
-	ofBroker, err := c.admin.BrokerOptions(ctx, names)
-	if err == nil && len(ofBroker) > 0 {
-		c.Defaults = effective.DefaultsFrom(func(name string) (string, bool) {
-			value, set := ofBroker[name]
-			return value, set
-		})
-		return
-	}
+// inherited returns the defaults that the described topics show.
+func (c *Cluster) inherited() effective.Values {
 	inherited := observed.TopicConfigs{}
 	for _, topic := range c.Configs {
 		configs, _ := topic.Get()
@@ -91,10 +73,7 @@ func (c *Cluster) readDefaults(ctx context.Context) {
 			}
 		}
 	}
-	c.Defaults = effective.Observed(inherited)
-	if slices.ContainsFunc(Configs, func(config string) bool { return !c.Defaults(config).Known }) {
-		c.DefaultsErr = cmp.Or(err, errors.New("the brokers do not show their configs"))
-	}
+	return effective.Observed(inherited)
 }
 
 // Count returns the figures for each list of changes. The number of requests depends on the brokers and on batches of

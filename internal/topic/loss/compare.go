@@ -15,9 +15,12 @@ const (
 	// ShorterRetention and SmallerRetention lower retention.ms and retention.bytes.
 	ShorterRetention Cause = iota
 	SmallerRetention
-	// DeletionEnabled and CompactionEnabled add an item to cleanup.policy.
+	// DeletionEnabled makes the retention apply, and CompactionEnabled adds compact to cleanup.policy.
 	DeletionEnabled
 	CompactionEnabled
+	// ShorterHistory and ShorterTombstones lower min.compaction.lag.ms and delete.retention.ms of a compacted topic.
+	ShorterHistory
+	ShorterTombstones
 	// RemoteStorageDeleted disables tiered storage with remote.log.delete.on.disable (KIP-950).
 	RemoteStorageDeleted
 	// TopicDeleted deletes the whole topic.
@@ -27,7 +30,10 @@ const (
 const deleteOnDisable = "remote.log.delete.on.disable"
 
 // Configs are the topic configs that Compare reads.
-var Configs = []string{effective.CleanupPolicy, effective.RetentionMs, effective.RetentionBytes, effective.RemoteStorage, deleteOnDisable}
+var Configs = []string{
+	effective.CleanupPolicy, effective.RetentionMs, effective.RetentionBytes, effective.CompactionLag, effective.TombstoneRetention,
+	effective.RemoteStorage, deleteOnDisable,
+}
 
 // Change is a change of one config that can delete records.
 type Change struct {
@@ -43,16 +49,22 @@ type Change struct {
 	CleanupPolicy, RetentionMs, RetentionBytes effective.Value
 }
 
+// Evident reports whether both values of the config are known, and records are likely to be deleted.
+func (c Change) Evident() bool { return c.Likely && c.From.Known && c.To.Known }
+
 // Compare returns the changes of a topic that can delete records. A config with equal values is unchanged, even if
 // these are unknown.
 func Compare(topic string, before, after effective.Values) []Change {
 	var changes []Change
 	for _, c := range causes {
 		from, to := before(c.config), after(c.config)
-		if from == to || !c.loses(assuming(keepsAll, before), assuming(deletesAll, after)) {
+		if from == to || !mayLose(c.loses, before, after) {
 			continue
 		}
 		guessable := from.Known || from.Source == effective.Inherited
+		if c.cause == RemoteStorageDeleted && !after(deleteOnDisable).True() {
+			guessable = false // Kafka refuses the change, until a later one sets that config
+		}
 		changes = append(changes, Change{
 			Cause: c.cause, Topic: topic, Config: c.config, From: from, To: to,
 			Likely:        guessable && c.loses(assuming(effective.BuiltIn, before), assuming(effective.BuiltIn, after)),
@@ -66,32 +78,65 @@ func Compare(topic string, before, after effective.Values) []Change {
 	return changes
 }
 
+// Merge combines the results of several comparisons of one topic. Of the changes with the same cause, it keeps the worst.
+func Merge(changes, more []Change) []Change {
+	for _, c := range more {
+		switch i := slices.IndexFunc(changes, func(other Change) bool { return other.Cause == c.Cause }); {
+		case i < 0:
+			changes = append(changes, c)
+		case c.Likely && !changes[i].Likely, c.Likely == changes[i].Likely && c.To.Limit() < changes[i].To.Limit():
+			changes[i] = c
+		}
+	}
+	return changes
+}
+
 // causes follow UnifiedLog.deleteOldSegments and LogCleanerManager in Kafka. All values that they get are known.
 var causes = []struct {
 	cause  Cause
 	config string
 	loses  func(before, after effective.Values) bool
 }{
-	{ShorterRetention, effective.RetentionMs, lowers(effective.RetentionMs)},
-	{SmallerRetention, effective.RetentionBytes, lowers(effective.RetentionBytes)},
-	{DeletionEnabled, effective.CleanupPolicy, func(before, after effective.Values) bool {
-		limited := min(after(effective.RetentionMs).Limit(), after(effective.RetentionBytes).Limit()) < effective.Unlimited
-		return limited && gains(effective.Delete, before, after)
+	{ShorterRetention, effective.RetentionMs, lowers(effective.RetentionMs, effective.Values.RetentionApplies)},
+	{SmallerRetention, effective.RetentionBytes, lowers(effective.RetentionBytes, effective.Values.RetentionApplies)},
+	{DeletionEnabled, effective.CleanupPolicy, enablesDeletion},
+	{DeletionEnabled, effective.RemoteStorage, func(before, after effective.Values) bool {
+		return !after(effective.CleanupPolicy).Has(effective.Delete) && enablesDeletion(before, after)
 	}},
-	{CompactionEnabled, effective.CleanupPolicy, func(before, after effective.Values) bool { return gains(effective.Compact, before, after) }},
+	{CompactionEnabled, effective.CleanupPolicy, func(before, after effective.Values) bool { return compacts(after) && !compacts(before) }},
+	{ShorterHistory, effective.CompactionLag, lowers(effective.CompactionLag, compacts)},
+	{ShorterTombstones, effective.TombstoneRetention, lowers(effective.TombstoneRetention, compacts)},
 	{RemoteStorageDeleted, effective.RemoteStorage, func(before, after effective.Values) bool {
-		return before(effective.RemoteStorage).True() && !after(effective.RemoteStorage).True() && after(deleteOnDisable).True()
+		return before(effective.RemoteStorage).True() && !after(effective.RemoteStorage).True()
 	}},
 }
 
-func lowers(retention string) func(before, after effective.Values) bool {
+func lowers(limit string, applies func(effective.Values) bool) func(before, after effective.Values) bool {
 	return func(before, after effective.Values) bool {
-		return after(effective.CleanupPolicy).Has(effective.Delete) && after(retention).Limit() < before(retention).Limit()
+		return applies(after) && after(limit).Limit() < before(limit).Limit()
 	}
 }
 
-func gains(policy string, before, after effective.Values) bool {
-	return after(effective.CleanupPolicy).Has(policy) && !before(effective.CleanupPolicy).Has(policy)
+func enablesDeletion(before, after effective.Values) bool {
+	limited := min(after(effective.RetentionMs).Limit(), after(effective.RetentionBytes).Limit()) < effective.Unlimited
+	return limited && after.RetentionApplies() && !before.RetentionApplies()
+}
+
+func compacts(values effective.Values) bool {
+	return values(effective.CleanupPolicy).Has(effective.Compact)
+}
+
+// mayLose tries the worst cases for the unknown values: a topic kept all records before a change, and keeps none after it.
+// Tiered storage can make a change worse both when it is on and when it is off.
+func mayLose(loses func(before, after effective.Values) bool, before, after effective.Values) bool {
+	for _, was := range keepsAll {
+		for _, is := range deletesAll {
+			if loses(assuming(was, before), assuming(is, after)) {
+				return true
+			}
+		}
+	}
+	return false
 }
 
 // assuming replaces the unknown values.
@@ -104,14 +149,24 @@ func assuming(assumed, values effective.Values) effective.Values {
 	}
 }
 
-// In the worst case, a topic kept all records before a change, and keeps none after it.
 var (
-	keepsAll   = fixed(map[string]string{effective.RetentionMs: "-1", effective.RetentionBytes: "-1", effective.RemoteStorage: "true"})
-	deletesAll = fixed(map[string]string{
-		effective.RetentionMs: "0", effective.RetentionBytes: "0", effective.CleanupPolicy: "compact,delete", deleteOnDisable: "true",
+	keepsAll = withAndWithoutTiers(map[string]string{
+		effective.RetentionMs: "-1", effective.RetentionBytes: "-1", effective.CompactionLag: "-1", effective.TombstoneRetention: "-1",
+	})
+	deletesAll = withAndWithoutTiers(map[string]string{
+		effective.RetentionMs: "0", effective.RetentionBytes: "0", effective.CompactionLag: "0", effective.TombstoneRetention: "0",
+		effective.CleanupPolicy: "compact,delete",
 	})
 )
 
-func fixed(values map[string]string) effective.Values {
-	return func(config string) effective.Value { return effective.Value{Text: values[config], Known: true} }
+func withAndWithoutTiers(values map[string]string) (both []effective.Values) {
+	for _, tiered := range []string{"true", "false"} {
+		both = append(both, func(config string) effective.Value {
+			if config == effective.RemoteStorage {
+				return effective.Value{Text: tiered, Known: true}
+			}
+			return effective.Value{Text: values[config], Known: true}
+		})
+	}
+	return both
 }

@@ -50,7 +50,7 @@ var (
 func (c Change) retention() (ms, bytes int64, err error) {
 	ms, bytes, known := effective.Unlimited, effective.Unlimited, true
 	switch c.Cause {
-	case CompactionEnabled:
+	case CompactionEnabled, ShorterHistory, ShorterTombstones:
 		return ms, bytes, errCompaction
 	case RemoteStorageDeleted:
 		return ms, bytes, errRemote

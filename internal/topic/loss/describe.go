@@ -11,7 +11,7 @@ import (
 // Transition says how the value changes: "drops from 7 days to 7 seconds".
 func (c Change) Transition() string {
 	verb := "changes"
-	if c.From.Known && c.To.Known && (c.Cause == ShorterRetention || c.Cause == SmallerRetention) {
+	if c.From.Known && c.To.Known && c.Config != effective.CleanupPolicy && c.Config != effective.RemoteStorage {
 		verb = "drops"
 	}
 	return fmt.Sprintf("%s from %s to %s", verb, c.describe(c.From), c.describe(c.To))
@@ -44,6 +44,10 @@ func (c Change) Consequence() string {
 		return text + "delete records " + c.limits()
 	case CompactionEnabled:
 		return text + "delete all but the latest record of each key"
+	case ShorterHistory:
+		return text + "delete older records that have a newer one with the same key"
+	case ShorterTombstones:
+		return text + "delete older tombstones"
 	case RemoteStorageDeleted:
 		return text + "delete the records in remote storage"
 	default:

@@ -1,26 +1,48 @@
 package loss
 
 import (
-	"maps"
+	"slices"
 
 	"github.com/sluice-kafka/sluice/internal/kafka/observed"
 	"github.com/sluice-kafka/sluice/internal/topic/effective"
 	"github.com/sluice-kafka/sluice/internal/topic/topicplan"
 )
 
-// OfPlan returns the changes among a plan's config writes that can delete records.
-func OfPlan(topic string, present *topicplan.Observed, plan topicplan.Plan) []Change {
-	before := observed.TopicConfigs{}
-	for name, option := range present.Options {
-		before[name] = observed.TopicConfig{Value: option.Value, Own: option.Dynamic}
+// OfWrite returns the changes in one request for a topic that can delete records on any broker.
+func OfWrite(topic string, present observed.TopicConfigs, ops []topicplan.ConfigOp, brokers effective.Brokers) []Change {
+	written := observed.TopicConfigs{}
+	for _, op := range ops {
+		written[op.Name] = observed.TopicConfig{Value: op.Value, Own: !op.Delete}
 	}
-	after := maps.Clone(before)
-	for _, op := range plan.Ops {
-		if op.Delete {
-			delete(after, op.Name) // Kafka does not show which default applies then
-		} else {
-			after[op.Name] = observed.TopicConfig{Value: op.Value, Own: true}
+	var changes []Change
+	for i, defaults := range brokers {
+		before := brokers.Observed(i, present)
+		changes = Merge(changes, Compare(topic, before, func(config string) effective.Value {
+			switch c, changed := written[config]; {
+			case !changed:
+				return before(config)
+			case c.Own:
+				return effective.Observed(written)(config)
+			default:
+				return defaults(config)
+			}
+		}))
+	}
+	return changes
+}
+
+// HoldBack divides a request into the writes that cannot delete records, and the changes that can. It checks what is left
+// again, because a write may be harmless only together with one that is held back.
+func HoldBack(topic string, present observed.TopicConfigs, ops []topicplan.ConfigOp, brokers effective.Brokers) (harmless []topicplan.ConfigOp, held []Change) {
+	harmless = slices.Clone(ops)
+	for {
+		changes := OfWrite(topic, present, harmless, brokers)
+		if len(changes) == 0 {
+			return harmless, held
 		}
+		held = append(held, changes...)
+		harmless = slices.DeleteFunc(harmless, func(op topicplan.ConfigOp) bool {
+			return slices.ContainsFunc(changes, func(c Change) bool { return c.Config == op.Name })
+		})
 	}
-	return Compare(topic, effective.Observed(before), effective.Observed(after))
 }

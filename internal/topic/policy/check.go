@@ -99,7 +99,8 @@ func (v Violation) sameLimit(other Violation) bool {
 // claimsAnotherTopic reports whether an update creates a topic or takes one over, as a new resource would.
 func claimsAnotherTopic(old, t *apiv1.KafkaTopic) bool {
 	return old.ClaimedName() != t.EffectiveName() && old.EffectiveName() != t.EffectiveName() ||
-		old.Labels[apiv1.LabelCluster] != t.Labels[apiv1.LabelCluster] || t.Managed() && !old.Managed()
+		old.Labels[apiv1.LabelCluster] != t.Labels[apiv1.LabelCluster] ||
+		t.Managed() && !old.Managed() || effective.MayBeManaged(t) && !effective.MayBeManaged(old)
 }
 
 func (s Set) violations(r Request, t *apiv1.KafkaTopic) []Violation {

@@ -29,18 +29,15 @@ func (c *checker) value(config string) effective.Value {
 
 // hasEffect reports whether a config matters for the topic. It does unless the opposite is known.
 func (c *checker) hasEffect(config string) bool {
-	cleansBy := func(item string) bool {
-		cleanup := c.value(effective.CleanupPolicy)
-		return !cleanup.Known || strings.Contains(cleanup.Text, item)
-	}
 	switch config {
 	case effective.RetentionMs, effective.RetentionBytes:
-		return cleansBy(effective.Delete)
+		return !c.value(effective.CleanupPolicy).Known || effective.Values(c.value).RetentionApplies()
 	case "local.retention.ms", "local.retention.bytes":
 		tiered := c.value(effective.RemoteStorage)
 		return !tiered.Known || tiered.True()
 	case "delete.retention.ms", "min.compaction.lag.ms", "max.compaction.lag.ms", "min.cleanable.dirty.ratio":
-		return cleansBy(effective.Compact)
+		cleanup := c.value(effective.CleanupPolicy)
+		return !cleanup.Known || cleanup.Has(effective.Compact)
 	}
 	return true
 }

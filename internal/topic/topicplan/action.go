@@ -69,6 +69,9 @@ type ActionInput struct {
 	Moved bool
 	// Claims of all resources to the same topic name, including its own.
 	Claims []Claim
+	// ProtectedBy is a resource with the same topic name that protects the topic, whether it is managed or not. It is this
+	// resource if that is protected, and nil if none is.
+	ProtectedBy *apiv1.KafkaTopic
 }
 
 // ActionPlan is what a resource needs, and why.

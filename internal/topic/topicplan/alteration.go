@@ -39,6 +39,13 @@ func (a *Alteration) Next() []ConfigOp {
 // Accepted records that Kafka accepted Next.
 func (a *Alteration) Accepted() { a.parts = a.parts[1:] }
 
+// Narrow replaces Next by some of its changes. Without any, the following part becomes Next.
+func (a *Alteration) Narrow(ops []ConfigOp) {
+	if a.parts[0] = ops; len(ops) == 0 {
+		a.parts = a.parts[1:]
+	}
+}
+
 // Split replaces Next, which Kafka refused, by smaller parts. It reports whether there are any.
 func (a *Alteration) Split() bool {
 	parts := a.plan.apart(a.Next())

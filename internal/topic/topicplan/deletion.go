@@ -38,6 +38,8 @@ func deletedAction(s ActionInput) ActionPlan {
 		return ActionPlan{Action: Release, Reason: "it is deleted and no topic can have its name"}
 	case claimed && !manager.Deleting && manager.Resource != keyOf(s.Topic):
 		return ActionPlan{Action: Release, KeptFor: manager.Resource, Reason: fmt.Sprintf("it is deleted and its topic is managed by %s", manager.Resource)}
+	case s.ProtectedBy != nil:
+		return ActionPlan{Action: Release, Reason: fmt.Sprintf("it is deleted and its topic is protected by %s", keyOf(s.ProtectedBy)), Keeps: true}
 	default:
 		return ActionPlan{Action: Delete, Reason: "it is deleted"}
 	}

@@ -68,7 +68,7 @@ func DesiredIn(config map[string]string, t *apiv1.KafkaTopic, alterable Alterabl
 	w := Desired{
 		Partitions: BrokerDefault, Replicas: BrokerDefault, Internal: IsInternal(t.ClaimedName()),
 		Config: config, scope: scopeOf(t, alterable),
-		conditions: t.Status.Conditions, applied: ReadyNow(t) && !restoredStatus(t) && !warnsOf(t, apiv1.ReasonInvalidConfig),
+		conditions: t.Status.Conditions, applied: Applied(t),
 	}
 	var problems []Problem
 	if p := spec.Partitions; p != nil {

@@ -1,6 +1,8 @@
 package topicplan
 
 import (
+	"slices"
+	"strings"
 	"time"
 
 	"github.com/sluice-kafka/sluice/internal/kafka/configdef"
@@ -58,6 +60,18 @@ type Plan struct {
 // Empty reports whether nothing has to be changed in Kafka.
 func (p Plan) Empty() bool {
 	return !p.Create && p.GrowTo == 0 && len(p.Ops) == 0 && len(p.Defaults) == 0 && p.Stale == ""
+}
+
+// RequireDefaults turns some of the Defaults into Ops, so that the topic is ready only when they are set.
+func (p *Plan) RequireDefaults(options []string) {
+	p.Defaults = slices.DeleteFunc(p.Defaults, func(op ConfigOp) bool {
+		required := slices.Contains(options, op.Name)
+		if required {
+			p.Ops = append(p.Ops, op)
+		}
+		return required
+	})
+	slices.SortFunc(p.Ops, func(a, b ConfigOp) int { return strings.Compare(a.Name, b.Name) })
 }
 
 // Observed is the observed state of a topic.

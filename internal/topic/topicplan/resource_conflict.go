@@ -18,8 +18,8 @@ func checkConflict(s ActionInput) (ActionPlan, bool) {
 		return ActionPlan{}, false
 	}
 	return refuse(apiv1.ReasonResourceConflict, fmt.Sprintf(
-		"the topic %q is already managed by KafkaTopic %s. Delete one of the two, or change spec.topicName of this one",
-		s.Topic.ClaimedName(), manager.Resource)), true
+		"the topic %q is already managed by KafkaTopic %s. Change spec.topicName of this resource, or annotate one of the two %s=false and then delete it",
+		s.Topic.ClaimedName(), manager.Resource, apiv1.AnnotationManaged)), true
 }
 
 // Claim is one resource's claim to a topic name.

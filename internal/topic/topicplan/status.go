@@ -204,6 +204,11 @@ func ReadyNow(t *apiv1.KafkaTopic) bool {
 	return t.Status.ObservedGeneration == t.Generation && conditions.Ready(t.Status.Conditions)
 }
 
+// Applied reports whether the status says that Kafka has every config of the present generation.
+func Applied(t *apiv1.KafkaTopic) bool {
+	return ReadyNow(t) && !restoredStatus(t) && !warnsOf(t, apiv1.ReasonInvalidConfig)
+}
+
 // restoredStatus reports whether the main condition is older than the resource. A resource that is
 // restored from a backup begins at generation 1 again, so its status may be about another spec.
 func restoredStatus(t *apiv1.KafkaTopic) bool {

@@ -68,10 +68,23 @@ func listedWarning(reason, annotation string, names []string, more string) []Pro
 	}
 	slices.Sort(names)
 	return []Problem{{reason, fmt.Sprintf(
-		"the topic has options that are missing from spec.config: %s. They are not changed, because the annotation %s lists them. "+
+		listedPrefix+"%s. They are not changed, because the annotation %s lists them. "+
 			"To manage an option here, add it to spec.config%s; to reset it, only remove its name from the annotation. "+
 			"Keep the annotation even if it is empty: if it is removed, it is added again",
 		words.List(names, maxListed), annotation, more)}}
+}
+
+const listedPrefix = "the topic has options that are missing from spec.config: "
+
+// ReportsListed reports whether the status names a config as one that the topic has only because an annotation lists it.
+// It does so until Sluice has reset the config, even if the annotation has changed. Strimzi's schema of the status has no
+// field for these names, so they are read from the message of listedWarning.
+func ReportsListed(t *apiv1.KafkaTopic, config string) bool {
+	return slices.ContainsFunc(t.Status.Conditions, func(c apiv1.Condition) bool {
+		names, listed := strings.CutPrefix(c.Message, listedPrefix)
+		names, _, _ = strings.Cut(names, ". ")
+		return listed && slices.Contains(strings.Fields(strings.ReplaceAll(names, ",", " ")), config)
+	})
 }
 
 // ignoredWarning warns that options in spec.config are ignored because of the annotation.

@@ -109,7 +109,7 @@ func Validate(kafka, old *apiv1.Kafka, related rule.Related, opts rule.Options) 
 		found = append(found, volumes.CheckKafka(kafka, old, related)...)
 		found = append(found, pause.Check(kafka.Annotations)...)
 		return rule.Settle(found, settled)
-	}).With(checkTopicDefaults(kafka, old, related, opts))
+	}).With(checkEffectOnTopics(kafka, old, related, opts))
 }
 
 //go:embed examples
@@ -117,7 +117,7 @@ var examples embed.FS
 
 // Rules describes the rules of this package, and those for its components.
 func Rules() []rule.Description {
-	return slices.Concat(rule.Describe(rules, examples, apiv1.KindKafka), rule.Describe(defaultsRules, examples, apiv1.KindKafka),
+	return slices.Concat(rule.Describe(rules, examples, apiv1.KindKafka), rule.Describe(topicRules, examples, apiv1.KindKafka),
 		rule.Describe(nodeTemplateRules, examples, apiv1.KindKafka, apiv1.KindKafkaNodePool), component.Rules(), compute.Rules())
 }
 

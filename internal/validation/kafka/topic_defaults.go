@@ -15,16 +15,29 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
-// defaultsRules compare what topics inherit before and after a change.
-var defaultsRules = []rule.Rule[[]defaultChange]{
+// topicRules check what an update of a Kafka does to the records of its topics.
+var topicRules = []rule.Rule[effectOnTopics]{
 	{
 		Name: "kafka-default-deletes-records",
-		Summary: "A default that topics inherit changes so that Kafka deletes records: the retention time or size decreases, or " +
-			"`log.cleanup.policy` gains `delete` or `compact`. To exempt a topic, first set the previous value in its `spec.config`.",
+		Summary: "A default that topics inherit changes so that Kafka deletes records: the retention time, the retention size or a compaction " +
+			"delay decreases, or `log.cleanup.policy` gains `delete` or `compact`. To exempt a topic, first set the previous value in its `spec.config`.",
 		Needs: rule.NeedsOldObject,
-		Check: checkDefaultDeletesRecords,
+		Check: func(e effectOnTopics) []rule.Finding { return checkDefaultDeletesRecords(e.defaults) },
 	},
-	{Name: topic.ProtectedChange, Check: checkDefaultOfProtected}, // described in package topic
+	topicHandover,
+	{Name: topic.ProtectedChange, Check: func(e effectOnTopics) []rule.Finding { // described in package topic
+		return append(checkDefaultOfProtected(e.defaults), checkHandoverOfProtected(e.handover)...)
+	}},
+}
+
+// effectOnTopics is the input of topicRules.
+type effectOnTopics struct {
+	defaults []defaultChange
+	handover handover
+}
+
+func checkEffectOnTopics(kafka, old *apiv1.Kafka, related rule.Related, opts rule.Options) []rule.Finding {
+	return rule.Run(topicRules, effectOnTopics{changedDefaults(kafka, old, related, opts), handoverOf(kafka, old, related, opts)})
 }
 
 // defaultChange is a change of one default that can delete records.
@@ -36,80 +49,133 @@ type defaultChange struct {
 	losses []loss.Change
 }
 
-// ChangesTopicDefaults reports whether the rules need the topics of a Kafka. old and live may be nil.
-func ChangesTopicDefaults(kafka, old *apiv1.Kafka, live *rule.Live) bool {
-	before, after := topicDefaults(kafka, old, live)
-	return kafka.DeletionTimestamp == nil && slices.ContainsFunc(loss.Configs, func(config string) bool { return before(config).Text != after(config).Text })
+// NeedsTopics reports whether the rules need the topics of a Kafka. old and live may be nil.
+func NeedsTopics(kafka, old *apiv1.Kafka, live *rule.Live) bool {
+	return changesTopicDefaults(kafka, old, live) || leavesGuard(kafka, old)
 }
 
-// topicDefaults prefers what the running cluster reports to the old version of the Kafka.
-func topicDefaults(kafka, old *apiv1.Kafka, live *rule.Live) (before, after effective.Values) {
+func changesTopicDefaults(kafka, old *apiv1.Kafka, live *rule.Live) bool {
+	return kafka.DeletionTimestamp == nil && slices.ContainsFunc(topicDefaults(kafka, old, live), func(d defaults) bool {
+		return slices.ContainsFunc(loss.Configs, d.changes)
+	})
+}
+
+// defaults are what the topics on a broker inherit before and after a change.
+type defaults struct{ before, after effective.Values }
+
+func (d defaults) changes(config string) bool { return d.before(config).Text != d.after(config).Text }
+
+// topicDefaults prefers what the brokers report to the old version of the Kafka.
+func topicDefaults(kafka, old *apiv1.Kafka, live *rule.Live) (all []defaults) {
 	written := effective.DefaultsOf(cmp.Or(old, kafka))
 	if live == nil {
-		return written, effective.DefaultsOf(kafka)
+		return []defaults{{written, effective.DefaultsOf(kafka)}}
 	}
-	return func(config string) effective.Value {
-		if v := live.Defaults(config); v.Known {
-			return v
-		}
-		return written(config)
-	}, effective.DefaultsAfter(live.Defaults, old, kafka)
+	for _, running := range live.Defaults {
+		all = append(all, defaults{func(config string) effective.Value {
+			if v := running(config); v.Known {
+				return v
+			}
+			return written(config)
+		}, effective.DefaultsAfter(running, old, kafka)})
+	}
+	return all
 }
 
-func checkTopicDefaults(kafka, old *apiv1.Kafka, related rule.Related, opts rule.Options) []rule.Finding {
-	if !ChangesTopicDefaults(kafka, old, related.Live) {
+func changedDefaults(kafka, old *apiv1.Kafka, related rule.Related, opts rule.Options) []defaultChange {
+	if !changesTopicDefaults(kafka, old, related.Live) {
 		return nil
 	}
-	d := defaultsComparison{}
-	d.before, d.after = topicDefaults(kafka, old, related.Live)
+	d := defaultsComparison{brokers: topicDefaults(kafka, old, related.Live)}
 	var inKafka map[string]observed.TopicConfigs
 	if related.Live != nil {
-		inKafka = maps.Clone(related.Live.Configs)
+		inKafka = related.Live.Configs
 	}
-	d.add("", d.before, nil, false) // a topic without configs of its own
-	cluster := effective.Cluster{Defaults: d.before, Operator: effective.OperatorOf(kafka), Alterable: opts.Alterable}
-	updated := ChangesTopicDefaults(kafka, old, nil) // admission does not see what differs in the running cluster
+	d.add("", d.brokers[0].before, nil, false) // a topic without configs of its own
+	cluster := effective.Cluster{Defaults: effective.DefaultsOf(cmp.Or(old, kafka)), Operator: effective.AssumedOperator(cmp.Or(old, kafka)), Alterable: opts.Alterable}
+	updated := changesTopicDefaults(kafka, old, nil) // admission does not see what differs in the running cluster
+	protected, withResource := protectedNames(related.AllTopics), map[string]bool{}
 	for i := range related.AllTopics {
 		t := &related.AllTopics[i]
 		name := t.ClaimedName()
-		d.add(name, ownValuesOf(cluster.Of(t), inKafka[name]), t, updated && t.Protected())
-		delete(inKafka, name)
+		if withResource[name] = true; updated && protected[name] {
+			d.add(name, ownValuesOf(certainValuesOf(t, cluster), inKafka[name], true), t, true)
+		} else {
+			d.add(name, ownValuesOf(cluster.Of(t), inKafka[name], cluster.Operator == effective.Sluice && topic.InEffect(t)), t, false)
+		}
 	}
 	for _, name := range slices.Sorted(maps.Keys(inKafka)) {
-		d.add(name, effective.Observed(inKafka[name]), nil, false)
+		if !withResource[name] {
+			d.add(name, effective.Observed(inKafka[name]), nil, false)
+		}
 	}
-	return rule.Run(defaultsRules, d.changes)
+	return d.changes
 }
 
-// ownValuesOf completes the values of a resource with those that Kafka reports, if there are any.
-func ownValuesOf(resource effective.Values, inKafka observed.TopicConfigs) effective.Values {
+// protectedNames returns the topics that any of their resources protects.
+func protectedNames(topics []apiv1.KafkaTopic) map[string]bool {
+	names := map[string]bool{}
+	for i := range topics {
+		if topics[i].Protected() {
+			names[topics[i].ClaimedName()] = true
+		}
+	}
+	return names
+}
+
+// certainValuesOf counts a config as set on the topic only if it certainly is. That is not so before the resource has been
+// applied. And Strimzi's Topic Operator does not write a value that the topic already inherits (buildAlterConfigOps), so
+// the topic follows a new default until the next periodic reconciliation.
+func certainValuesOf(t *apiv1.KafkaTopic, cluster effective.Cluster) effective.Values {
+	values := cluster.Of(t)
+	byStrimzi := cluster.Operator == effective.Strimzi || cluster.Operator == effective.Nobody && len(t.Status.Conditions) > 0
 	return func(config string) effective.Value {
-		if v := resource(config); v.Source == effective.Own || inKafka == nil {
+		switch v, inherited := values(config), cluster.Defaults(config); {
+		case !topic.InEffect(t):
+			return effective.Value{Source: effective.Unmanaged}
+		case byStrimzi && v.Source == effective.Own && v.Text == inherited.Text:
+			return inherited
+		default:
 			return v
 		}
-		return effective.Observed(inKafka)(config)
+	}
+}
+
+// ownValuesOf completes the values of a resource with those that Kafka reports, if there are any. A value of the resource
+// that the topic only inherits counts if it is trusted to be set.
+func ownValuesOf(resource effective.Values, inKafka observed.TopicConfigs, trusted bool) effective.Values {
+	return func(config string) effective.Value {
+		v, reported := resource(config), effective.Observed(inKafka)(config)
+		if inKafka == nil || v.Source == effective.Own && (trusted || v.Text != reported.Text) {
+			return v
+		}
+		return reported
 	}
 }
 
 // defaultsComparison collects what new defaults do to topics.
 type defaultsComparison struct {
-	before, after effective.Values
-	changes       []defaultChange
+	brokers []defaults
+	changes []defaultChange
 }
 
 // add compares one topic. resource is nil if the topic has none.
 func (d *defaultsComparison) add(name string, values effective.Values, resource *apiv1.KafkaTopic, protected bool) {
-	with := func(defaults effective.Values) effective.Values {
-		return func(config string) effective.Value {
-			// An unmanaged config may be inherited too, and protection has to assume that it is.
-			v := values(config)
-			if v.Source == effective.Inherited || protected && v.Source == effective.Unmanaged && d.before(config) != d.after(config) {
-				return defaults(config)
+	var changes []loss.Change
+	for _, broker := range d.brokers {
+		with := func(defaults effective.Values) effective.Values {
+			return func(config string) effective.Value {
+				// An unmanaged config may be inherited too, and protection has to assume that it is.
+				v := values(config)
+				if v.Source == effective.Inherited || protected && v.Source == effective.Unmanaged && broker.changes(config) {
+					return defaults(config)
+				}
+				return v
 			}
-			return v
 		}
+		changes = loss.Merge(changes, loss.Compare(name, with(broker.before), with(broker.after)))
 	}
-	for _, c := range loss.Compare(name, with(d.before), with(d.after)) {
+	for _, c := range changes {
 		i := slices.IndexFunc(d.changes, func(other defaultChange) bool { return other.Cause == c.Cause })
 		if i < 0 {
 			i, d.changes = len(d.changes), append(d.changes, defaultChange{Change: c})
@@ -165,7 +231,8 @@ func checkDefaultOfProtected(changes []defaultChange) []rule.Finding {
 		}
 		f := c.finding()
 		f.Severity, f.Forbidden = rule.Refuse, true
-		f.Message = fmt.Sprintf("%s, so %s in the protected %s: in a separate change, first set %s in spec.config there, or remove the annotation %s",
+		f.Message = fmt.Sprintf("%s, so %s in the protected %s: in a separate change, first set %s in spec.config there and wait until the resource is ready "+
+			"(Strimzi's Topic Operator applies only a value that differs from the default), or remove the annotation %s",
 			c.Transition(), c.consequence(), words.Named("KafkaTopic", slices.Sorted(slices.Values(c.protected)), words.Few), c.Config, apiv1.AnnotationDeletionPolicy)
 		found = append(found, f)
 	}

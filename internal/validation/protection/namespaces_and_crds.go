@@ -8,6 +8,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
+	"github.com/sluice-kafka/sluice/internal/topic/effective"
 	"github.com/sluice-kafka/sluice/internal/validation/rule"
 	"github.com/sluice-kafka/sluice/internal/words"
 )
@@ -80,7 +81,7 @@ func topicsLostWith(crd string, related rule.Related) []string {
 	}
 	return namesOf(related.AllTopics, func(t *apiv1.KafkaTopic) bool {
 		return t.Protected() && t.DeletionTimestamp == nil &&
-			(crd == crdTopics && t.Managed() || slices.ContainsFunc(losingDisks, func(k *apiv1.Kafka) bool { return belongsTo(t, k) }))
+			(crd == crdTopics && effective.MayBeManaged(t) || slices.ContainsFunc(losingDisks, func(k *apiv1.Kafka) bool { return belongsTo(t, k) }))
 	})
 }
 

@@ -39,7 +39,10 @@ type Related struct {
 	// Topics of the same Kafka that have the name of the validated topic, or one that
 	// Kafka's metrics cannot distinguish from it. The validated one may be among them.
 	Topics []apiv1.KafkaTopic
-	// AllTopics are those of a validated Kafka, if it is to be deleted or changes a default that decides which records are deleted.
+	// Former has the related objects in the cluster that a topic's old label names, if the update changes that label.
+	Former *Related
+	// AllTopics are those of a validated Kafka, if it is to be deleted, changes a default that decides which records are
+	// deleted, or hands its topics over.
 	AllTopics []apiv1.KafkaTopic
 	// Policies are the organization's own rules for topics. BudgetUsed returns how much of a policy's budget the
 	// namespace of the validated topic uses, counting the old version of that topic.
@@ -71,7 +74,7 @@ type Related struct {
 // Live is what a running Kafka reports about its topics.
 type Live struct {
 	// Defaults are what topics inherit.
-	Defaults effective.Values
+	Defaults effective.Brokers
 	// Configs and Partitions are by topic. They lack the topics that could not be read.
 	Configs    map[string]observed.TopicConfigs
 	Partitions map[string]int64
@@ -79,15 +82,24 @@ type Live struct {
 	KnowsOld bool
 }
 
+// TopicOperator returns who manages a topic.
+func (r *Related) TopicOperator() effective.Operator {
+	if r.External {
+		return effective.Sluice
+	}
+	return effective.AssumedOperator(r.Kafka)
+}
+
+// Guarded reports whether every write to a topic passes the check of Sluice's topic controller. If not, Strimzi's Topic
+// Operator may write, and only admission stands between a change and a loss.
+func (r *Related) Guarded() bool { return r.External || effective.Guarded(r.Kafka) }
+
 // TopicCluster returns what the effective configs of a topic depend on.
 func (r *Related) TopicCluster(opts Options) effective.Cluster {
-	c := effective.Cluster{Defaults: effective.DefaultsOf(r.Kafka), Operator: effective.OperatorOf(r.Kafka), Alterable: ptr.Deref(r.Alterable, opts.Alterable)}
-	switch {
-	case r.External:
-		c.Operator = effective.Sluice
-	case r.Kafka == nil && r.Live != nil:
+	c := effective.Cluster{Defaults: effective.DefaultsOf(r.Kafka), Operator: r.TopicOperator(), Alterable: ptr.Deref(r.Alterable, opts.Alterable)}
+	if !r.External && r.Kafka == nil && r.Live != nil {
 		// The running cluster stands in for the Kafka resource, which admission would have.
-		c.Defaults = r.Live.Defaults
+		c.Defaults = r.Live.Defaults[0]
 	}
 	return c
 }

@@ -4,11 +4,13 @@ import (
 	"strings"
 
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
+	"github.com/sluice-kafka/sluice/internal/topic/effective"
 	"github.com/sluice-kafka/sluice/internal/validation/pause"
 	"github.com/sluice-kafka/sluice/internal/validation/rule"
+	"github.com/sluice-kafka/sluice/internal/words"
 )
 
-// topicChoices are read in any case, as Strimzi does.
+// topicChoices are read in any case.
 var topicChoices = []rule.Choice{
 	{Annotation: apiv1.AnnotationManaged, Values: rule.TrueOrFalse, Otherwise: "the topic is managed, and deleted with this resource"},
 	pause.Choice,
@@ -26,5 +28,12 @@ var annotationValue = rule.Rule[input]{
 }
 
 func checkAnnotationValue(in input) []rule.Finding {
-	return rule.CheckChoices(in.topic.Annotations, topicChoices, strings.EqualFold)
+	found := rule.CheckChoices(in.topic.Annotations, topicChoices, strings.EqualFold)
+	if value := in.topic.Annotations[apiv1.AnnotationManaged]; !in.topic.Managed() && effective.MayBeManaged(in.topic) {
+		found = append(found, rule.Finding{
+			Path: rule.AnnotationPath(apiv1.AnnotationManaged), Element: apiv1.AnnotationManaged, Value: value,
+			Message: `must be "false" in lowercase; with ` + words.Quote(value) + " Strimzi's Topic Operator manages the topic, and deletes it with this resource",
+		})
+	}
+	return found
 }

@@ -3,8 +3,10 @@ package topic
 import (
 	"cmp"
 	"fmt"
+	"slices"
 
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
+	"github.com/sluice-kafka/sluice/internal/topic/effective"
 	"github.com/sluice-kafka/sluice/internal/validation/rule"
 )
 
@@ -19,7 +21,7 @@ var duplicate = rule.Rule[input]{
 // two resources for one topic would undo each other's changes. One that is not
 // managed is how a topic is handed over.
 func checkDuplicate(in input) []rule.Finding {
-	if !in.topic.Managed() {
+	if !effective.MayBeManaged(in.topic) {
 		return nil
 	}
 	name := in.topic.ClaimedName()
@@ -29,9 +31,26 @@ func checkDuplicate(in input) []rule.Finding {
 	}
 	return []rule.Finding{{
 		Severity: rule.Refuse, Path: in.namePath(), Value: name,
-		Message: fmt.Sprintf("KafkaTopic %s manages this topic already: delete this resource or choose another name "+
-			"(to hand the topic over, annotate the other one %s: \"false\" first)", qualifiedName(other), apiv1.AnnotationManaged),
+		Message: fmt.Sprintf("KafkaTopic %s manages this topic already: choose another name, or annotate one of the two resources "+
+			"%s: \"false\" before you delete it, so that the topic is kept", qualifiedName(other), apiv1.AnnotationManaged),
 	}}
+}
+
+// HasDuplicate reports whether another resource names the topic of t.
+func HasDuplicate(t *apiv1.KafkaTopic, topics []apiv1.KafkaTopic) bool {
+	return len(duplicatesOf(t, topics)) > 0
+}
+
+// duplicatesOf returns the other resources that name the topic of t, whether they are managed or not.
+func duplicatesOf(t *apiv1.KafkaTopic, topics []apiv1.KafkaTopic) (others []*apiv1.KafkaTopic) {
+	for i := range topics {
+		o := &topics[i]
+		if (o.Namespace != t.Namespace || o.Name != t.Name) && o.Labels[apiv1.LabelCluster] == t.Labels[apiv1.LabelCluster] && o.ClaimedName() == t.ClaimedName() {
+			others = append(others, o)
+		}
+	}
+	slices.SortFunc(others, olderTopic)
+	return others
 }
 
 // firstClaimant returns the oldest managed topic of others, except the validated
@@ -44,7 +63,7 @@ func firstClaimant(in input, others []apiv1.KafkaTopic, matches func(claim strin
 		case o.Namespace == in.topic.Namespace && o.Name == in.topic.Name,
 			// The old object may have belonged to another Kafka than the related objects do.
 			o.Labels[apiv1.LabelCluster] != in.topic.Labels[apiv1.LabelCluster],
-			o.DeletionTimestamp != nil, !o.Managed(), !matches(o.ClaimedName()):
+			o.DeletionTimestamp != nil, !effective.MayBeManaged(o), !matches(o.ClaimedName()):
 			continue
 		}
 		if first == nil || olderTopic(o, first) < 0 {

@@ -23,9 +23,13 @@ var irreversibleRules = []rule.Rule[update]{
 	lossRule("topic-retention-smaller", "The effective `retention.bytes` decreases, so Kafka deletes the oldest records of each partition "+
 		"that exceeds the new size.", loss.SmallerRetention),
 	lossRule("topic-cleanup-deletes", "The effective `cleanup.policy` gains `delete`, so retention starts to apply, even to the latest record of "+
-		"each key.", loss.DeletionEnabled),
+		"each key. Enabling tiered storage has the same effect on a topic with an empty `cleanup.policy`.", loss.DeletionEnabled),
 	lossRule("topic-cleanup-compacts", "The effective `cleanup.policy` gains `compact`, so Kafka keeps only the latest record of each key, and "+
 		"rejects records without a key.", loss.CompactionEnabled),
+	lossRule("topic-compaction-lag-shorter", "The effective `min.compaction.lag.ms` of a compacted topic decreases, so Kafka keeps less of the "+
+		"history of each key.", loss.ShorterHistory),
+	lossRule("topic-tombstone-retention-shorter", "The effective `delete.retention.ms` of a compacted topic decreases, so Kafka deletes tombstones "+
+		"sooner, and a slow consumer can miss that a key was deleted.", loss.ShorterTombstones),
 	lossRule("topic-remote-storage-deleted", "Tiered storage is disabled with `remote.log.delete.on.disable`, so Kafka deletes the topic's "+
 		"records in remote storage.", loss.RemoteStorageDeleted),
 	partitionsAdded,
@@ -35,23 +39,23 @@ var irreversibleRules = []rule.Rule[update]{
 // update is the input of irreversibleRules.
 type update struct {
 	input
-	// inManifests are the losses between the two versions of the resource.
-	inManifests []loss.Change
-	// expected are the losses compared with Kafka, if its state is known, and otherwise inManifests.
+	// duplicates are the other resources that name the same topic, oldest first.
+	duplicates []*apiv1.KafkaTopic
+	// expected are the losses compared with Kafka if it was observed, and otherwise with the old version.
 	expected []loss.Change
+	observed bool
 }
 
 func checkIrreversible(in input) []rule.Finding {
-	if in.old == nil && in.related.Live == nil || in.topic.DeletionTimestamp != nil {
-		return nil
-	}
-	u := update{input: in, inManifests: in.lossesInManifests()}
+	u := update{input: in, duplicates: duplicatesOf(in.topic, in.related.Topics)}
 	switch configs, observed := in.liveConfigs(); {
-	case !in.topic.Managed():
+	case in.old == nil && in.related.Live == nil && len(u.duplicates) == 0:
+		return nil
+	case !effective.MayBeManaged(in.topic), in.topic.DeletionTimestamp != nil:
 	case observed:
-		u.expected = in.lossesInKafka(effective.Observed(configs))
+		u.expected, u.observed = in.lossesInKafka(configs), true
 	case in.sameTopic():
-		u.expected = u.inManifests
+		u.expected = in.lossesBetween(in.old, in.topic, in.related.TopicOperator())
 	}
 	return rule.Run(irreversibleRules, u)
 }
@@ -72,29 +76,33 @@ func (in input) liveConfigs() (configs observed.TopicConfigs, ok bool) {
 	return configs, ok
 }
 
-func (in input) lossesInManifests() []loss.Change {
-	if in.old == nil {
-		return nil
-	}
+// lossesBetween returns what is lost if an operator applies one manifest to a topic that matches another.
+func (in input) lossesBetween(from, to *apiv1.KafkaTopic, operator effective.Operator) []loss.Change {
 	cluster := in.related.TopicCluster(in.opts)
+	cluster.Operator = operator
 	previous := cluster
 	if in.related.OldKafka != nil {
 		previous.Defaults = effective.DefaultsOf(in.related.OldKafka)
 	}
-	before, after := cluster.Update(previous.Of(in.old), in.old, in.topic)
-	return loss.Compare(in.topic.EffectiveName(), before, after)
+	before, after := cluster.Update(previous.Of(from), from, to)
+	return loss.Compare(to.EffectiveName(), before, after)
 }
 
-func (in input) lossesInKafka(present effective.Values) []loss.Change {
-	cluster := in.related.TopicCluster(in.opts)
-	cluster.Defaults = effective.DefaultsAfter(in.related.Live.Defaults, in.related.OldKafka, in.related.Kafka)
-	before, after := cluster.Update(present, in.old, in.topic)
-	return loss.Compare(in.topic.EffectiveName(), before, func(config string) effective.Value {
-		if v := after(config); v.Source != effective.Inherited || in.fateOf(config) != kept {
-			return v
+// lossesInKafka returns the worst loss on any broker, whether or not a new default of the Kafka takes effect there.
+func (in input) lossesInKafka(configs observed.TopicConfigs) (changes []loss.Change) {
+	cluster, brokers, old, kafka := in.related.TopicCluster(in.opts), in.related.Live.Defaults, in.related.OldKafka, in.related.Kafka
+	for i, running := range brokers {
+		for _, cluster.Defaults = range []effective.Values{effective.DefaultsAfter(running, old, kafka), effective.LastingDefaults(running, old, kafka)} {
+			before, after := cluster.Update(brokers.Observed(i, configs), in.old, in.topic)
+			changes = loss.Merge(changes, loss.Compare(in.topic.EffectiveName(), before, func(config string) effective.Value {
+				if v := after(config); v.Source != effective.Inherited || in.fateOf(config) != kept {
+					return v
+				}
+				return before(config)
+			}))
 		}
-		return before(config)
-	})
+	}
+	return changes
 }
 
 // fate is what happens to a config that is set on the topic in Kafka and missing from spec.config.
@@ -110,7 +118,7 @@ const (
 // that manifests do not have. Strimzi resets them.
 func (in input) fateOf(config string) fate {
 	cluster := in.related.TopicCluster(in.opts)
-	managedBefore := in.sameTopic() && in.old.Managed()
+	managedBefore := in.sameTopic() && effective.MayBeManaged(in.old)
 	switch {
 	case cluster.Operator == effective.Strimzi, in.sameTopic() && cluster.Of(in.old)(config).Source != effective.Inherited:
 		return reset
@@ -135,9 +143,13 @@ func lossRule(name, summary string, cause loss.Cause) rule.Rule[update] {
 			if u.mayBeKept(c) {
 				condition = ", unless Sluice keeps the value because it takes the topic over"
 			}
+			consequence := c.Consequence()
+			if u.controllerProtects() {
+				consequence = "Sluice holds this change back if it would delete records, because the topic is protected"
+			}
 			return []rule.Finding{{
 				Path: topicConfigPath(c.Config), Element: c.Config, Value: c.To.Text, Losses: []loss.Change{c},
-				Message: c.Transition() + condition + ": " + c.Consequence(),
+				Message: c.Transition() + condition + ": " + consequence,
 			}}
 		}
 		return nil
@@ -160,7 +172,7 @@ func checkPartitionsAdded(u update) []rule.Finding {
 	if live := u.related.Live; live != nil {
 		have = cmp.Or(live.Partitions[u.topic.EffectiveName()], have)
 	}
-	if have < 1 || want <= have || !u.topic.Managed() {
+	if have < 1 || want <= have || !effective.MayBeManaged(u.topic) || u.topic.DeletionTimestamp != nil {
 		return nil
 	}
 	return []rule.Finding{{

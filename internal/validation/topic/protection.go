@@ -2,86 +2,242 @@ package topic
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
+	"github.com/sluice-kafka/sluice/internal/topic/effective"
 	"github.com/sluice-kafka/sluice/internal/topic/loss"
+	"github.com/sluice-kafka/sluice/internal/topic/topicplan"
 	"github.com/sluice-kafka/sluice/internal/validation/rule"
 )
 
 // ProtectedChange is the name of the rule that guards the records of protected topics. Kafkas have it too.
 const ProtectedChange = "topic-protected-change"
 
-const liftProtection = "first remove the annotation " + apiv1.AnnotationDeletionPolicy + " in a separate change"
-
 var protectedChange = rule.Rule[update]{
 	Name: ProtectedChange,
 	Summary: "The change can delete records of a topic with `sluice.dev/deletion-policy: protect`. This includes a change to a default that the " +
-		"topic inherits from its Kafka, and a change from or to an unknown value. To go ahead, first remove the annotation in a separate change.",
+		"topic inherits from its Kafka, a change of another resource for the same topic, and a handover to Strimzi's Topic Operator. " +
+		"To go ahead, first remove the annotation in a separate change. See [Protected topics](../data-loss.md#protected-topics).",
 	Needs:          rule.NeedsOldObject,
 	AlwaysEnforced: "deleted records cannot be restored",
 	Check:          checkProtectedChange,
 }
 
-// checkProtectedChange goes by the old version, so that one mistaken edit cannot lift the protection as well. It also
-// guards a resource that is unmanaged or labeled for another cluster: the change takes effect once that is reverted.
+// checkProtectedChange goes by the protection before the update, so that one mistaken edit cannot lift it as well.
 func checkProtectedChange(u update) []rule.Finding {
-	if u.old == nil && u.topic.Protected() {
-		return checkProtectedTakeover(u)
+	if u.topic.DeletionTimestamp != nil {
+		return u.refuseReturnWhileDeleted()
 	}
-	if !u.old.Protected() {
+	for _, check := range []func() []rule.Finding{u.refuseEdit, u.refuseLiftWithOtherChanges, u.refuseTakeover, u.checkLeaving} {
+		if found := check(); len(found) > 0 {
+			return found
+		}
+	}
+	return nil
+}
+
+// protectorAmong returns the first protected resource, or nil.
+func protectorAmong(first *apiv1.KafkaTopic, others []*apiv1.KafkaTopic) *apiv1.KafkaTopic {
+	if first.Protected() {
+		return first
+	}
+	if i := slices.IndexFunc(others, (*apiv1.KafkaTopic).Protected); i >= 0 {
+		return others[i]
+	}
+	return nil
+}
+
+// controllerProtects reports whether Sluice's topic controller holds back every loss after this update.
+func (u update) controllerProtects() bool {
+	return u.related.Guarded() && protectorAmong(u.topic, u.duplicates) != nil
+}
+
+// refuseEdit also checks a resource that is paused, unmanaged or labeled for another cluster, because the edit takes effect
+// once that is reverted.
+func (u update) refuseEdit() []rule.Finding {
+	protector := protectorAmong(u.old, u.duplicates)
+	var changes []loss.Change
+	switch {
+	case u.old == nil:
+		protector = protectorAmong(u.topic, u.duplicates)
+	case protector == nil:
+	case !u.controllerProtects():
+		changes = u.possibleLosses(u.old, u.topic)
+	case u.sameTopic() && !reportsFailure(u.old):
+		changes = slices.DeleteFunc(u.lossesBetween(u.old, u.topic, effective.Sluice), func(c loss.Change) bool { return !c.Evident() })
+	}
+	if protector == nil {
 		return nil
 	}
-	var found []rule.Finding
-	for _, c := range u.inManifests {
-		counted := c
-		if i := slices.IndexFunc(u.expected, func(e loss.Change) bool { return e.Cause == c.Cause }); i >= 0 {
-			counted = u.expected[i]
-		}
-		found = append(found, refuseLoss(c, counted))
-	}
-	return found
-}
-
-// checkProtectedTakeover compares a manifest that has no old version with the topic in Kafka.
-func checkProtectedTakeover(u update) []rule.Finding {
-	var found []rule.Finding
-	for _, c := range u.expected {
-		if !u.mayBeKept(c) {
-			found = append(found, refuseLoss(c, c))
+	// A difference from Kafka that the update leaves alone is not its fault, and pausing the resource is the way out.
+	if u.observed && !apiv1.Paused(u.topic) && (u.old == nil || changesWhatIsApplied(u.old, u.topic)) {
+		for _, c := range u.expected {
+			if !u.mayBeKept(c) && (c.Evident() || !u.controllerProtects()) && !slices.ContainsFunc(changes, sameCause(c)) {
+				changes = append(changes, c)
+			}
 		}
 	}
-	return found
+	return u.refuseLosses(changes, protector)
 }
 
-func refuseLoss(c, counted loss.Change) rule.Finding {
-	return rule.Finding{
-		Severity: rule.Refuse, Forbidden: true, Path: topicConfigPath(c.Config), Element: c.Config, Value: c.To.Text, Losses: []loss.Change{counted},
-		Message: fmt.Sprintf("%s, so %s, but the topic is protected: if this is intended, %s", c.Transition(), c.Consequence(), liftProtection),
+// possibleLosses returns every loss that cannot be ruled out if Strimzi's Topic Operator may apply the manifest.
+func (u update) possibleLosses(from, to *apiv1.KafkaTopic) []loss.Change {
+	changes := u.lossesBetween(from, to, effective.Strimzi)
+	if operator := u.related.TopicOperator(); operator != effective.Strimzi {
+		changes = loss.Merge(changes, u.lossesBetween(from, to, operator))
 	}
+	return changes
 }
 
-var deletionRules = []rule.Rule[*apiv1.KafkaTopic]{{
-	Name: "topic-protected-deletion",
-	Summary: "A KafkaTopic with `sluice.dev/deletion-policy: protect` cannot be deleted. To delete the topic, first remove the annotation. " +
-		"To delete only the resource, first annotate it with `strimzi.io/managed: \"false\"`.",
-	Needs:          rule.NeedsDeletion,
-	AlwaysEnforced: "a deletion cannot be undone",
-	Check:          checkProtectedDeletion,
-}}
-
-// ValidateDeletion returns the findings for the deletion of a topic's resource.
-func ValidateDeletion(topic *apiv1.KafkaTopic) rule.Result {
-	return rule.NewResult(rule.Run(deletionRules, topic))
+// reportsFailure reports whether the status says that a resource has not taken its topic over, or could not be applied. Its
+// spec then says nothing about the topic.
+func reportsFailure(t *apiv1.KafkaTopic) bool {
+	return slices.ContainsFunc(t.Status.Conditions, func(c apiv1.Condition) bool {
+		return t.Status.TopicName == "" || c.Type == apiv1.ConditionReady && c.Status != "True"
+	})
 }
 
-func checkProtectedDeletion(t *apiv1.KafkaTopic) []rule.Finding {
-	if !t.Protected() || !t.Managed() || t.DeletionTimestamp != nil {
+// InEffect reports whether a topic can be assumed to match its resource. A manifest without a status is taken at its word.
+func InEffect(t *apiv1.KafkaTopic) bool {
+	return t.Managed() && !apiv1.Paused(t) && t.DeletionTimestamp == nil && (len(t.Status.Conditions) == 0 || topicplan.Applied(t))
+}
+
+// changesWhatIsApplied reports whether an update can cause a write to the configs that decide which records are deleted.
+func changesWhatIsApplied(old, t *apiv1.KafkaTopic) bool {
+	inputs := func(t *apiv1.KafkaTopic) map[string]string {
+		all := map[string]string{apiv1.LabelCluster: t.Labels[apiv1.LabelCluster], "topicName": t.EffectiveName()}
+		for _, name := range []string{apiv1.AnnotationManaged, apiv1.AnnotationPauseReconciliation, apiv1.AnnotationUnmanagedConfig, apiv1.AnnotationKeptConfig} {
+			if value, set := t.Annotations[name]; set {
+				all[name] = value
+			}
+		}
+		for _, name := range loss.Configs {
+			all[name] = string(t.Spec.Config[name].Raw)
+		}
+		return all
+	}
+	return !maps.Equal(inputs(old), inputs(t))
+}
+
+// refuseLiftWithOtherChanges stops an update such as one that drops both the pause and the protection. The manifests show
+// no loss then, but the topic may differ from them, and the controller no longer protects it.
+func (u update) refuseLiftWithOtherChanges() []rule.Finding {
+	if !u.old.Protected() || u.topic.Protected() || InEffect(u.old) || !changesWhatIsApplied(u.old, u.topic) {
 		return nil
 	}
 	return []rule.Finding{{
-		Severity: rule.Refuse, Forbidden: true, Path: rule.AnnotationPath(apiv1.AnnotationDeletionPolicy), Value: apiv1.DeletionPolicyProtect,
-		Losses:  []loss.Change{{Cause: loss.TopicDeleted, Topic: t.ClaimedName()}},
-		Message: fmt.Sprintf("the topic %s is protected from deletion: to delete it with all its records, first remove this annotation in a separate change", t.ClaimedName()),
+		Severity: rule.Refuse, Forbidden: true, Path: rule.AnnotationPath(apiv1.AnnotationDeletionPolicy),
+		Message: "this update lifts the protection together with other changes, while the topic may keep more records than this resource says: " +
+			"keep the annotation, or remove it in a separate change",
 	}}
+}
+
+// joins reports whether the update makes a resource one that may be applied to its topic.
+func (u update) joins() bool {
+	if u.old == nil {
+		return effective.MayBeManaged(u.topic) && len(u.topic.Status.Conditions) == 0 // else it is stored already
+	}
+	return effective.MayBeManaged(u.topic) && (!effective.MayBeManaged(u.old) || u.related.Former != nil || u.old.ClaimedName() != u.topic.ClaimedName())
+}
+
+// refuseTakeover compares a resource that Strimzi may start to apply with the other resources for its topic, one of
+// which was applied last.
+func (u update) refuseTakeover() []rule.Finding {
+	protector := protectorAmong(u.topic, u.duplicates)
+	if protector == nil || u.related.Guarded() || !u.joins() {
+		return nil
+	}
+	var changes []loss.Change
+	for _, other := range u.duplicates {
+		changes = loss.Merge(changes, u.possibleLosses(other, u.topic))
+	}
+	return u.refuseLosses(changes, protector)
+}
+
+// refuseReturnWhileDeleted treats it as a deletion if a resource that waits for its finalizer becomes managed again.
+func (u update) refuseReturnWhileDeleted() []rule.Finding {
+	protector := protectorAmong(u.old, u.duplicates)
+	if u.old == nil || protector == nil || !u.joins() {
+		return nil
+	}
+	return []rule.Finding{{
+		Severity: rule.Refuse, Forbidden: true, Path: rule.AnnotationPath(apiv1.AnnotationManaged),
+		Message: fmt.Sprintf("this resource is being deleted, so managing the topic again could delete it, but %s: wait until the resource is gone", u.protectedBy(protector)),
+	}}
+}
+
+// checkLeaving checks an update after which a resource is no longer applied to its topic.
+func (u update) checkLeaving() []rule.Finding {
+	if u.related.Former == nil {
+		return u.refuseSuccessor(!effective.MayBeManaged(u.topic))
+	}
+	former := u
+	former.related, former.duplicates, former.expected = *u.related.Former, duplicatesOf(u.old, u.related.Former.Topics), nil
+	if found := former.refuseSuccessor(true); len(found) > 0 {
+		return found
+	}
+	if !u.old.Protected() || u.old.Status.TopicName == "" || u.old.Labels[apiv1.LabelCluster] == "" || former.related.Clusters != nil {
+		return nil
+	}
+	f := rule.Finding{Path: rule.ClusterLabelPath(), Value: u.topic.Labels[apiv1.LabelCluster], Message: fmt.Sprintf(
+		"the topic %s stays in the cluster %s, and this resource no longer protects it there", u.old.Status.TopicName, u.old.Labels[apiv1.LabelCluster])}
+	if former.related.TopicOperator() == effective.Strimzi && effective.MayBeManaged(u.old) {
+		// The way back would be a takeover that nobody checks.
+		f.Severity, f.Forbidden = rule.Refuse, true
+		f.Message += fmt.Sprintf(`: if this is intended, first annotate the resource %s: "false" in a separate change`, apiv1.AnnotationManaged)
+	}
+	return []rule.Finding{f}
+}
+
+// refuseSuccessor compares a resource that leaves with those that Strimzi may apply in its place. Strimzi prefers the oldest.
+func (u update) refuseSuccessor(leaves bool) []rule.Finding {
+	protector := protectorAmong(u.old, u.duplicates)
+	if !leaves || !effective.MayBeManaged(u.old) || protector == nil || u.related.Guarded() {
+		return nil
+	}
+	for _, other := range u.duplicates {
+		if !effective.MayBeManaged(other) {
+			continue
+		}
+		if other.CreationTimestamp.Before(&u.old.CreationTimestamp) {
+			return nil
+		}
+		if changes := u.possibleLosses(u.old, other); len(changes) > 0 {
+			c := changes[0]
+			return []rule.Finding{{
+				Severity: rule.Refuse, Forbidden: true, Path: rule.AnnotationPath(apiv1.AnnotationManaged), Losses: changes[:1],
+				Message: fmt.Sprintf("KafkaTopic %s would take the topic over, so %s %s and %s, but %s: first give that resource the same configs",
+					qualifiedName(other), c.Config, c.Transition(), c.Consequence(), u.protectedBy(protector)),
+			}}
+		}
+	}
+	return nil
+}
+
+func sameCause(c loss.Change) func(loss.Change) bool {
+	return func(other loss.Change) bool { return other.Cause == c.Cause }
+}
+
+func (u update) refuseLosses(changes []loss.Change, protector *apiv1.KafkaTopic) (found []rule.Finding) {
+	for _, c := range changes {
+		counted := c
+		if i := slices.IndexFunc(u.expected, sameCause(c)); i >= 0 {
+			counted = u.expected[i]
+		}
+		found = append(found, rule.Finding{
+			Severity: rule.Refuse, Forbidden: true, Path: topicConfigPath(c.Config), Element: c.Config, Value: c.To.Text, Losses: []loss.Change{counted},
+			Message: fmt.Sprintf("%s, so %s, but %s: if this is intended, first remove the annotation %s in a separate change",
+				c.Transition(), c.Consequence(), u.protectedBy(protector), apiv1.AnnotationDeletionPolicy),
+		})
+	}
+	return found
+}
+
+func (u update) protectedBy(protector *apiv1.KafkaTopic) string {
+	if slices.Contains(u.duplicates, protector) {
+		return "KafkaTopic " + qualifiedName(protector) + " protects the topic"
+	}
+	return "the topic is protected"
 }

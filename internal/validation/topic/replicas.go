@@ -10,6 +10,7 @@ import (
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/internal/cluster/nodepool"
 	"github.com/sluice-kafka/sluice/internal/rebalance/moves"
+	"github.com/sluice-kafka/sluice/internal/topic/effective"
 	"github.com/sluice-kafka/sluice/internal/validation/rule"
 	"github.com/sluice-kafka/sluice/internal/words"
 )
@@ -93,22 +94,14 @@ func checkReplicasWithoutEngine(in input) []rule.Finding {
 // does, or if it is not known who manages the topic. Strimzi's topic operator needs Cruise Control.
 func (in input) missingEngine() (why, fix string) {
 	k := in.related.Kafka
-	switch {
+	switch operator := effective.AssumedOperator(k); {
 	case in.related.External && !in.related.ReplicasEngine:
 		return "Sluice does not move replicas in this external cluster", "set replicasEngine: builtin in its entry of the chart's externalClusters"
-	case k == nil:
-	case !k.TopicsHandedOver():
-		if hasTopicOperator(k) && k.Spec.CruiseControl == nil {
-			return fmt.Sprintf("Kafka %s has no Cruise Control to move replicas", k.Name), "set spec.cruiseControl there"
-		}
-	case moves.PolicyOf(k).Blocker(moves.ReplicationFactor).Cause == moves.OtherEngine && (k.HandedOver() || !hasTopicOperator(k)):
+	case operator == effective.Strimzi && !k.TopicsHandedOver() && k.Spec.CruiseControl == nil:
+		return fmt.Sprintf("Kafka %s has no Cruise Control to move replicas", k.Name), "set spec.cruiseControl there"
+	case operator == effective.Sluice && moves.PolicyOf(k).Blocker(moves.ReplicationFactor).Cause == moves.OtherEngine:
 		return fmt.Sprintf("Sluice has no URL for the Cruise Control of Kafka %s", k.Name),
 			"annotate the Kafka with " + apiv1.AnnotationCruiseControlURL
 	}
 	return "", ""
-}
-
-// hasTopicOperator reports whether a Kafka has Strimzi's topic operator.
-func hasTopicOperator(k *apiv1.Kafka) bool {
-	return k.Spec.EntityOperator != nil && k.Spec.EntityOperator.TopicOperator != nil
 }

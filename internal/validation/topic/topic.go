@@ -8,6 +8,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/validation/field"
 
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
+	"github.com/sluice-kafka/sluice/internal/topic/effective"
 	"github.com/sluice-kafka/sluice/internal/validation/kafkaoption"
 	"github.com/sluice-kafka/sluice/internal/validation/rule"
 )
@@ -61,7 +62,7 @@ func Validate(topic, old *apiv1.KafkaTopic, related rule.Related, opts rule.Opti
 	whole := input{topic: topic, old: old, related: related, opts: opts}
 	return rule.Changes(topic, old, old != nil, func(topic, old *apiv1.KafkaTopic) []rule.Finding {
 		found := rule.Run(rules, newInput(topic, old, related, opts))
-		if !topic.Managed() {
+		if !effective.MayBeManaged(topic) {
 			rule.OnlyWarn(found)
 		}
 		return found

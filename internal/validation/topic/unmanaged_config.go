@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
+	"github.com/sluice-kafka/sluice/internal/topic/effective"
 	"github.com/sluice-kafka/sluice/internal/topic/topicplan"
 	"github.com/sluice-kafka/sluice/internal/validation/kafkaoption"
 	"github.com/sluice-kafka/sluice/internal/validation/rule"
@@ -28,7 +29,7 @@ func checkOptionLeftAlone(in input) []rule.Finding {
 	found := in.unknownOptions(unmanaged, in.versions.Open || in.related.External, func(name string) rule.Finding {
 		return rule.Finding{Path: rule.AnnotationPath(apiv1.AnnotationUnmanagedConfig), Element: name, Value: name}
 	})
-	ours := in.served()
+	ours := in.related.TopicOperator() == effective.Sluice
 	config := in.topic.Spec.Config
 	for _, key := range in.options {
 		why := ""
@@ -46,9 +47,4 @@ func checkOptionLeftAlone(in input) []rule.Finding {
 		found = append(found, rule.Finding{Path: topicConfigPath(key), Element: key, Value: kafkaoption.Text(config[key]), Message: why})
 	}
 	return found
-}
-
-// served reports whether it is Sluice that works on the topic, as far as is known.
-func (in input) served() bool {
-	return in.related.External || in.related.Kafka.TopicsHandedOver()
 }

@@ -9,6 +9,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/sluice-kafka/sluice/internal/kafka/configdef"
 	"github.com/sluice-kafka/sluice/internal/kafka/observed"
 )
 
@@ -87,6 +88,22 @@ func (c *Cluster) BrokerOptions(ctx context.Context, names []string) (map[string
 		maps.DeleteFunc(configs, func(name, _ string) bool { return !slices.Contains(names, name) })
 		return configs, nil
 	})
+}
+
+// OptionsOfBrokers is BrokerOptions for brokers that all agree. Like Kafka, it also shows the configs that have their defaults.
+func (c *Cluster) OptionsOfBrokers(ctx context.Context, names []string) (map[int32]observed.Value[map[string]string], error) {
+	configs, err := c.BrokerOptions(ctx, names)
+	if err != nil {
+		return nil, err
+	}
+	shown := map[string]string{}
+	for _, name := range names {
+		if o, _ := configdef.Broker("4.3.2", name); o.Default != nil {
+			shown[name] = *o.Default
+		}
+	}
+	maps.Copy(shown, configs)
+	return map[int32]observed.Value[map[string]string]{0: observed.Known(shown)}, nil
 }
 
 func (c *Cluster) describeGroup(name string, g *group) observed.Group {

@@ -1,0 +1,142 @@
+package reconcile
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+
+	corev1 "k8s.io/api/core/v1"
+
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
+	"github.com/sluice-kafka/sluice/internal/kafka"
+	"github.com/sluice-kafka/sluice/internal/kafka/observed"
+	"github.com/sluice-kafka/sluice/internal/topic/effective"
+	"github.com/sluice-kafka/sluice/internal/topic/loss"
+	"github.com/sluice-kafka/sluice/internal/topic/topicplan"
+)
+
+// Reasons of the Events that every loss of records leaves.
+const (
+	reasonRecordsDeleted = "ConfigDeletesRecords"
+	reasonTopicDeleted   = "TopicDeleted"
+)
+
+// checkedWrite is a request for one topic that has passed checkWrite. alterConfigs sends no other.
+type checkedWrite struct {
+	work *work
+	ops  []topicplan.ConfigOp
+	// losses are the changes among ops that can delete records. A protected topic has none.
+	losses []loss.Change
+}
+
+// checkWrite compares a request with the values that Kafka has. If the topic is protected, it leaves out the changes that
+// can delete records, and returns them.
+func (r *reconciliation) checkWrite(ctx context.Context, w *work, ops []topicplan.ConfigOp) (write checkedWrite, held []loss.Change) {
+	write = checkedWrite{work: w, ops: ops}
+	ops = slices.DeleteFunc(slices.Clone(ops), func(op topicplan.ConfigOp) bool { return !slices.Contains(loss.Configs, op.Name) })
+	if len(ops) == 0 {
+		return write, nil
+	}
+	present, brokers := w.cleanupConfigs(), effective.Brokers{effective.UnknownDefaults}
+	// Kafka shows neither the default that replaces a removed value, nor what the other brokers inherit.
+	if slices.ContainsFunc(ops, func(op topicplan.ConfigOp) bool { return op.Delete || w.protectedBy != nil && !present[op.Name].Own }) {
+		brokers = r.brokerDefaults(ctx)
+	}
+	if w.protectedBy == nil {
+		write.losses = loss.OfWrite(w.name, present, ops, brokers)
+	} else {
+		write.ops, held = loss.HoldBack(w.name, present, write.ops, brokers)
+	}
+	return write, held
+}
+
+// cleanupConfigs returns the configs that decide which records Kafka deletes, with the writes of this batch.
+func (w *work) cleanupConfigs() observed.TopicConfigs {
+	configs := make(observed.TopicConfigs, len(loss.Configs))
+	for _, name := range loss.Configs {
+		if e, shown := w.entries[name]; shown && !e.Sensitive {
+			configs[name] = observed.TopicConfig{Value: e.Value, Own: e.Dynamic}
+		}
+	}
+	for _, op := range w.written {
+		if configs[op.Name] = (observed.TopicConfig{Value: op.Value, Own: true}); op.Delete {
+			delete(configs, op.Name)
+		}
+	}
+	return configs
+}
+
+// brokerDefaults asks the brokers at most once per batch. A default that they do not show stays unknown.
+func (r *reconciliation) brokerDefaults(ctx context.Context) effective.Brokers {
+	if r.defaults != nil {
+		return r.defaults
+	}
+	r.defaults = effective.Brokers{effective.UnknownDefaults}
+	if reader, ok := r.kafka.(loss.DefaultsReader); ok {
+		r.defaults, r.defaultsErr = loss.ReadDefaults(ctx, reader, effective.UnknownDefaults)
+		r.heart.Beat()
+	}
+	return r.defaults
+}
+
+// alterConfigs is the only place that changes the configs of a topic.
+func (r *reconciliation) alterConfigs(ctx context.Context, writes []checkedWrite) (map[string]error, error) {
+	changes := make([]kafka.TopicConfigChange, len(writes))
+	for i, write := range writes {
+		changes[i] = configChange(write.work, write.ops)
+	}
+	answers, err := r.kafka.AlterTopicConfigs(ctx, changes)
+	for _, write := range writes {
+		w, answer := write.work, cmp.Or(err, answers[write.work.name])
+		if answer == nil {
+			w.written = append(w.written, write.ops...)
+		}
+		for _, c := range write.losses {
+			r.reportLoss(w, reasonRecordsDeleted, answer, fmt.Sprintf("%s of the topic %s %s: %s", c.Config, w.name, c.Transition(), c.Consequence()))
+		}
+	}
+	return answers, err
+}
+
+// reportLoss records an Event unless Kafka has refused the request. One that failed in another way may have been applied,
+// and then a later batch finds nothing left to do.
+func (r *reconciliation) reportLoss(w *work, reason string, answer error, message string) {
+	_, answered := errors.AsType[*kafka.Error](answer)
+	switch {
+	case answer == nil:
+	case answered && !kafka.IsRetriable(answer), errors.Is(answer, kafka.ErrUnknownTopic), errors.Is(answer, kafka.ErrUnknownTopicID),
+		errors.Is(answer, kafka.ErrUnsupportedVersion):
+		return
+	default:
+		message += ". Kafka has not confirmed this yet"
+	}
+	r.config.Recorder.Eventf(w.topic, nil, corev1.EventTypeWarning, reason, "Reconcile", "%s", message)
+}
+
+// reportHeldBack says in the status which changes are not applied, and how to go on.
+func (r *reconciliation) reportHeldBack(w *work, reason string, held []loss.Change) {
+	protector := ""
+	if by := w.protectedBy; by != nil && by.UID != w.topic.UID {
+		protector = fmt.Sprintf(" from KafkaTopic %s/%s", by.Namespace, by.Name)
+	}
+	changes := map[string]loss.Change{}
+	for _, c := range slices.Backward(held) {
+		changes[c.Config] = c
+	}
+	for _, config := range slices.Sorted(maps.Keys(changes)) {
+		c, keep, why := changes[config], "use the value that the topic has in Kafka", ""
+		if c.From.Known {
+			keep = fmt.Sprintf("set %s: %q", config, c.From.Text)
+		}
+		if !c.To.Known && c.To.Source == effective.Inherited && r.defaultsErr != nil {
+			why = fmt.Sprintf(" The default could not be read (%s).", observed.Reason(r.defaultsErr))
+		}
+		w.faults.config = append(w.faults.config, topicplan.Problem{Reason: reason, Message: fmt.Sprintf(
+			"spec.config[%s]: the topic is protected, so this change is held back: the value in Kafka %s, and %s.%s To keep the records, %s. "+
+				"To delete them, remove the annotation %s%s, or change the config in Kafka",
+			config, c.Transition(), c.Consequence(), why, keep, apiv1.AnnotationDeletionPolicy, protector)})
+	}
+}

@@ -1,0 +1,65 @@
+package effective
+
+import (
+	"slices"
+
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
+)
+
+// Operator is who applies KafkaTopics to a cluster.
+type Operator int
+
+// Operators of topics.
+const (
+	// Nobody is known to manage the topics. A standalone Topic Operator may, or Sluice in its place.
+	Nobody Operator = iota
+	// Sluice checks every write against the values in Kafka.
+	Sluice
+	// Strimzi ignores Sluice's annotations, and resets every config that spec.config lacks.
+	Strimzi
+)
+
+// OperatorOf returns who manages the topics of a Kafka, which may be nil. Strimzi deploys its Topic Operator only for a
+// cluster that it runs, and Sluice then leaves the topics to it, whatever the annotations say.
+func OperatorOf(kafka *apiv1.Kafka, runByStrimzi bool) Operator {
+	switch {
+	case kafka == nil:
+		return Nobody
+	case runByStrimzi && kafka.Spec.EntityOperator != nil && kafka.Spec.EntityOperator.TopicOperator != nil:
+		return Strimzi
+	case kafka.TopicsHandedOver():
+		return Sluice
+	}
+	return Nobody
+}
+
+// AssumedOperator is OperatorOf for callers that see only the Kafka, and not its pods.
+func AssumedOperator(kafka *apiv1.Kafka) Operator {
+	return OperatorOf(kafka, !kafka.HandedOver() || reportsStrimzi(kafka))
+}
+
+// Guarded reports whether Sluice alone writes to the topics of a Kafka, which may be nil. Strimzi's Topic Operator keeps
+// running until Strimzi has reconciled the Kafka without it.
+func Guarded(kafka *apiv1.Kafka) bool {
+	if AssumedOperator(kafka) != Sluice {
+		return false
+	}
+	if kafka.HandedOver() {
+		return !reportsStrimzi(kafka)
+	}
+	observed := kafka.Status.ObservedGeneration
+	return !apiv1.Paused(kafka) && (observed == 0 || observed >= kafka.Generation)
+}
+
+// reportsStrimzi reports whether the cluster controller has found Strimzi's pods in a cluster that is annotated for Sluice.
+func reportsStrimzi(kafka *apiv1.Kafka) bool {
+	return slices.ContainsFunc(kafka.Status.Conditions, func(c apiv1.Condition) bool {
+		return c.Reason == apiv1.ReasonStrimziPodSetExists || c.Reason == apiv1.ReasonStrimziPodsRemain || c.Reason == apiv1.ReasonStrimziEntityOperatorRuns
+	})
+}
+
+// MayBeManaged reports whether any operator may apply a resource; false for nil. Sluice leaves a topic alone for every
+// spelling of strimzi.io/managed: "false", but Strimzi only for that exact text (TopicOperatorUtil.isManaged).
+func MayBeManaged(t *apiv1.KafkaTopic) bool {
+	return t != nil && t.Annotations[apiv1.AnnotationManaged] != "false"
+}

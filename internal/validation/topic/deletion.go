@@ -1,0 +1,59 @@
+package topic
+
+import (
+	"fmt"
+	"slices"
+
+	"k8s.io/apimachinery/pkg/util/validation/field"
+
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
+	"github.com/sluice-kafka/sluice/internal/topic/effective"
+	"github.com/sluice-kafka/sluice/internal/topic/loss"
+	"github.com/sluice-kafka/sluice/internal/validation/rule"
+)
+
+var deletionRules = []rule.Rule[input]{{
+	Name: "topic-protected-deletion",
+	Summary: "A KafkaTopic with `sluice.dev/deletion-policy: protect` cannot be deleted. Unless Sluice manages the topic, neither can another " +
+		"resource for the same topic. To delete the topic, first remove the annotation. " +
+		"To delete only the resource, first annotate it with `strimzi.io/managed: \"false\"`.",
+	Needs:          rule.NeedsDeletion,
+	AlwaysEnforced: "a deletion cannot be undone",
+	Check:          checkProtectedDeletion,
+}}
+
+// ValidateDeletion returns the findings for the deletion of a topic's resource. A protected one needs no related objects.
+func ValidateDeletion(topic *apiv1.KafkaTopic, related rule.Related) rule.Result {
+	return rule.NewResult(rule.Run(deletionRules, input{topic: topic, related: related}))
+}
+
+func checkProtectedDeletion(in input) []rule.Finding {
+	t := in.topic
+	if !effective.MayBeManaged(t) || t.DeletionTimestamp != nil {
+		return nil
+	}
+	f := rule.Finding{Severity: rule.Refuse, Forbidden: true, Losses: []loss.Change{{Cause: loss.TopicDeleted, Topic: t.ClaimedName()}}}
+	switch protector := protectorAmong(t, duplicatesOf(t, in.related.Topics)); {
+	case protector == t:
+		f.Path, f.Value = rule.AnnotationPath(apiv1.AnnotationDeletionPolicy), apiv1.DeletionPolicyProtect
+		f.Message = fmt.Sprintf("the topic %s is protected from deletion: to delete it with all its records, first remove this annotation in a separate change", t.ClaimedName())
+		if !t.Managed() {
+			f.Message += fmt.Sprintf(`; to keep the topic, first write %s: "false" in lowercase`, apiv1.AnnotationManaged)
+		}
+	case protector == nil, in.related.Guarded():
+		return nil
+	case neverApplied(t, protector):
+		return nil
+	default:
+		// Strimzi does not look for a second resource when it deletes a topic (BatchingTopicController.deleteInternal).
+		f.Path, f.Value = field.NewPath("metadata", "name"), t.Name
+		f.Message = fmt.Sprintf(`Strimzi's Topic Operator would delete the topic %s, which KafkaTopic %s protects: `+
+			`to delete only this resource, first annotate it %s: "false" in a separate change`, t.ClaimedName(), qualifiedName(protector), apiv1.AnnotationManaged)
+	}
+	return []rule.Finding{f}
+}
+
+// neverApplied reports whether the operator uses finalizers and has given t none, so that it does not act on its deletion.
+func neverApplied(t, other *apiv1.KafkaTopic) bool {
+	return len(t.Finalizers) == 0 && slices.Contains(other.Finalizers, apiv1.FinalizerTopic)
+}
