@@ -29,6 +29,7 @@ var groupQuestions = []groupQuestion{
 	{withMembers("consumer"), consumerAssignments},
 	{withMembers("share"), shareAssignments},
 	{withMembers("streams"), streamsAssignments},
+	{func(g observed.ListedGroup) bool { return g.Type == "share" && g.WithShareOffsets }, shareOffsets},
 }
 
 func withMembers(ofType string) func(observed.ListedGroup) bool {
@@ -153,6 +154,34 @@ func commits(ctx context.Context, to sender, names []string) (map[string]observe
 			}
 		}
 		out[g.Group] = group
+	}
+	return out, nil
+}
+
+// shareOffsets asks for the start offsets of share groups (KIP-932). A group is done with all records before its start
+// offset, and may be done with some later ones.
+func shareOffsets(ctx context.Context, to sender, names []string) (map[string]observed.Group, error) {
+	req := kmsg.NewPtrDescribeShareGroupOffsetsRequest()
+	for _, name := range names {
+		req.Groups = append(req.Groups, kmsg.DescribeShareGroupOffsetsRequestGroup{GroupID: name}) // all topics
+	}
+	resp, err := req.RequestWith(ctx, to)
+	if err != nil {
+		return nil, err
+	}
+	out := make(map[string]observed.Group, len(names))
+	for _, g := range resp.Groups {
+		group := observed.Group{Err: groupError(g.GroupID, g.ErrorCode)}
+		for _, t := range g.Topics {
+			for _, p := range t.Partitions {
+				start := observed.Commit{TopicPartition: observed.TopicPartition{Topic: t.Topic, Partition: p.Partition}, Offset: p.StartOffset}
+				if p.ErrorCode != 0 {
+					start.Offset = observed.UnknownShareOffset
+				}
+				group.Commits = append(group.Commits, start)
+			}
+		}
+		out[g.GroupID] = group
 	}
 	return out, nil
 }

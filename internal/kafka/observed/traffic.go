@@ -13,6 +13,9 @@ type ListedGroup struct {
 	// Type is classic, consumer, share or streams.
 	Type       string
 	HasMembers bool
+	// WithShareOffsets is set by a caller of DescribeGroups that needs the start offsets of a share group. They cost the
+	// coordinator requests to other brokers.
+	WithShareOffsets bool
 }
 
 // GroupsAtOnce is how many groups to describe together. The answer has all their members and commits.
@@ -33,7 +36,7 @@ type Group struct {
 	// Assigned are the partitions that its members have, sorted.
 	Assigned []TopicPartition
 	Members  []Member
-	// Commits are sorted by partition. A share group has none.
+	// Commits are sorted by partition. A share group has its start offsets here, but only with WithShareOffsets.
 	Commits []Commit
 	// Err is why assignments or commits are missing.
 	Err error
@@ -44,6 +47,10 @@ type Commit struct {
 	TopicPartition
 	Offset int64
 }
+
+// UnknownShareOffset is the start offset of a share group that has not fetched from a partition yet, or whose state
+// Kafka could not read. Kafka reports both alike (GroupCoordinatorService.computeShareGroupLagAndBuildResponse).
+const UnknownShareOffset = -1
 
 // Storage is what brokers do to the records of a topic.
 type Storage struct {

@@ -85,6 +85,22 @@ func DeniedGroupContract(t *testing.T, k traffic.Kafka) {
 	})
 }
 
+// ShareGroupContract is what counting a loss relies on. The broker coordinates the share group "workers", which has no
+// members, and has this start offset in the only partition of "jobs".
+func ShareGroupContract(t *testing.T, k observed.GroupReader, broker int32, start int64) {
+	t.Helper()
+	workers := observed.ListedGroup{Name: "workers", Type: "share"}
+	if listed, err := k.ListGroups(t.Context(), broker); err != nil || !slices.Contains(listed, workers) {
+		t.Fatalf("the groups are %v: %v", listed, err)
+	}
+	for asked, want := range map[bool][]observed.Commit{false: nil, true: {{TopicPartition: observed.TopicPartition{Topic: "jobs"}, Offset: start}}} {
+		workers.WithShareOffsets = asked
+		if g := k.DescribeGroups(t.Context(), broker, []observed.ListedGroup{workers})[0]; g.Err != nil || len(g.Assigned) > 0 || !slices.Equal(g.Commits, want) {
+			t.Errorf("%+v is described as %+v, want the offsets %v", workers, g, want)
+		}
+	}
+}
+
 // Groups describes all groups that a broker coordinates.
 func Groups(ctx context.Context, r observed.GroupReader, broker int32) ([]observed.Group, error) {
 	listed, err := r.ListGroups(ctx, broker)

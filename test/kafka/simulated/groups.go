@@ -25,6 +25,8 @@ type Group struct {
 	CommitsEvery time.Duration
 	// Rack is the client.rack of its one member.
 	Rack string
+	// Share makes it a share group, whose offsets are reported only on request.
+	Share bool
 	// Denied groups are listed, but the user may not describe them.
 	Denied bool
 }
@@ -56,7 +58,11 @@ func (c *Cluster) ListGroups(ctx context.Context, id int32) ([]observed.ListedGr
 		coordinators := slices.DeleteFunc(slices.Clone(c.brokers), func(b *broker) bool { return b.fenced })
 		for name, g := range c.groups {
 			if n := uint32(len(coordinators)); n > 0 && coordinators[g.hash%n].id == id {
-				out = append(out, observed.ListedGroup{Name: name, Type: "classic", HasMembers: !g.WithoutMembers})
+				listed := observed.ListedGroup{Name: name, Type: "classic", HasMembers: !g.WithoutMembers}
+				if g.Share {
+					listed.Type = "share"
+				}
+				out = append(out, listed)
 			}
 		}
 		slices.SortFunc(out, func(a, b observed.ListedGroup) int { return cmp.Compare(a.Name, b.Name) })
@@ -72,7 +78,7 @@ func (c *Cluster) DescribeGroups(ctx context.Context, id int32, listed []observe
 			if _, err := c.running(id); err != nil || c.groups[l.Name] == nil {
 				return observed.Group{}, err
 			}
-			return c.describeGroup(l.Name, c.groups[l.Name]), nil
+			return c.describeGroup(l, c.groups[l.Name]), nil
 		})
 		g.Name, g.Err = l.Name, cmp.Or(err, g.Err)
 		out[i] = g
@@ -89,7 +95,8 @@ func (c *Cluster) BrokerOptions(ctx context.Context, names []string) (map[string
 	})
 }
 
-func (c *Cluster) describeGroup(name string, g *group) observed.Group {
+func (c *Cluster) describeGroup(listed observed.ListedGroup, g *group) observed.Group {
+	name := listed.Name
 	out := observed.Group{Name: name}
 	if g.Denied {
 		out.Err = fmt.Errorf("describe group %q: %w", name, Denied("DESCRIBE on the group and its topics"))
@@ -111,7 +118,7 @@ func (c *Cluster) describeGroup(name string, g *group) observed.Group {
 			if !g.WithoutMembers {
 				out.Assigned = append(out.Assigned, of)
 			}
-			if !c.hidden[topic] {
+			if !c.hidden[topic] && (!g.Share || listed.WithShareOffsets) {
 				out.Commits = append(out.Commits, observed.Commit{TopicPartition: of, Offset: end - int64(g.Behind*float64(end))})
 			}
 		}

@@ -25,3 +25,12 @@ func TestTrafficContract(t *testing.T) {
 	c.Consume("reading", simulated.Group{Rack: "b", Topics: busy, Denied: true})
 	kafkatest.DeniedGroupContract(t, c)
 }
+
+func TestShareGroupContract(t *testing.T) {
+	c := simulated.New(testingclock.NewFakeClock(time.Unix(0, 0)), simulated.Options{Brokers: []simulated.Broker{{ID: 0}}})
+	c.Create("jobs", [][]int32{{0}})
+	c.Write("jobs", 0, 10_000)
+	c.Consume("workers", simulated.Group{Topics: []string{"jobs"}, Share: true, WithoutMembers: true, Behind: 1})
+	c.Step(time.Second)
+	kafkatest.ShareGroupContract(t, c, 0, 0)
+}
