@@ -8,6 +8,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"reflect"
 	"slices"
 	"strings"
 	"testing"
@@ -15,7 +16,9 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/sluice-kafka/sluice/internal/kafka/observed"
 	"github.com/sluice-kafka/sluice/internal/topic/loss"
 	"github.com/sluice-kafka/sluice/test/cases"
 	"github.com/sluice-kafka/sluice/test/kafka"
@@ -26,10 +29,13 @@ import (
 func TestLossFigures(t *testing.T) {
 	t.Parallel()
 	r := startMovedOn(t, kafkatest.Start(t, kafka.Options{
-		Brokers:   2,
-		Config:    map[string]string{"log.retention.hours": "48", "log.retention.check.interval.ms": "500", "log.initial.task.delay.ms": "100"},
+		Brokers: 2,
+		Config: map[string]string{
+			"log.retention.hours": "48", "log.retention.check.interval.ms": "500", "log.initial.task.delay.ms": "100",
+			"share.coordinator.state.topic.num.partitions": "1",
+		},
 		Listeners: []kafka.Listener{{Name: "LOGIN", Mechanisms: []string{"PLAIN"}}},
-		Users:     map[string]string{"reader": commandPassword},
+		Users:     map[string]string{"reader": commandPassword, "shop": commandPassword},
 		Authorize: true,
 	}))
 	const month, day = "retention.ms: 2592000000", "retention.ms: 86400000"
@@ -54,6 +60,9 @@ func TestLossFigures(t *testing.T) {
 	r.commandLine(t).agedTopic(t, "audit", month, inOrder)
 	t.Run("takeover", func(t *testing.T) { r.commandLine(t).predictTakeover(t) })
 	t.Run("permissions", func(t *testing.T) { r.commandLine(t).predictWithoutPermissions(t) })
+	t.Run("a group is named although the estimate ends before its offset", func(t *testing.T) { r.commandLine(t).predictUnequalRecords(t) })
+	t.Run("idle share and Streams groups are named", func(t *testing.T) { r.commandLine(t).predictForIdleGroups(t) })
+	t.Run("hidden topics make the loss by a default incomplete", func(t *testing.T) { r.commandLine(t).predictWithHiddenTopics(t) })
 	t.Run("removal", func(t *testing.T) { r.commandLine(t).predictRemoval(t) })
 }
 
@@ -90,7 +99,11 @@ func (c *commandLine) predictAndApply(t *testing.T, name string, scene lossScene
 	if lost > bound || lost < bound*9/10 {
 		t.Errorf("Kafka deleted %d, and the prediction was %d", lost, bound)
 	}
-	if g := predicted.Groups[0]; g.Name != "billing" || *g.Unread != predicted.Records.Value-2*billingOffset {
+	unread := predicted.Records.Value - 2*billingOffset
+	if bySize { // the limit may reach any record
+		unread = 2 * (recordsPerPartition - billingOffset)
+	}
+	if g := predicted.Groups[0]; g.Name != "billing" || *g.Unread != unread || *g.Unread < records-2*billingOffset || g.Uncertain != bySize {
 		t.Errorf("the group %s has not read %d records", g.Name, *g.Unread)
 	}
 }
@@ -155,6 +168,138 @@ func (c *commandLine) predictWithoutPermissions(t *testing.T) {
 			t.Errorf("unknown are %v, want %v", f.Unknown, step.unknown)
 		}
 	}
+}
+
+func (c *commandLine) predictUnequalRecords(t *testing.T) {
+	const small, large, read = 50_000, 2000, 30_000
+	const old, now = "retention.ms: -1, segment.bytes: 1048576", "retention.ms: -1, segment.bytes: 1048576, retention.bytes: 19000000"
+	c.topic(t, "unequal", []int32{0}, []int32{1})
+	c.replaceConfigs(t, "unequal", old)
+	c.writeSized(t, "unequal", small, 50)
+	c.writeSized(t, "unequal", large, 10_000)
+	c.commit(t, "billing", "unequal", read)
+	c.commit(t, "up-to-date", "unequal", small+large)
+	f := c.predict(t, cases.Short(old).Topic("unequal"), cases.Short(now).Topic("unequal"))["unequal"]
+	c.replaceConfigs(t, "unequal", now)
+	c.awaitCleanup(t, "unequal-marker")
+	deleted, _ := c.extentOf(t, "unequal")
+	t.Logf("deleted %d records of an estimated %d", deleted, f.Records.Value)
+	if f.Records.Value >= read || deleted <= read {
+		t.Fatal("the group's offset is not between the estimate and the real loss")
+	}
+	if len(f.Groups) != 1 || f.Groups[0].Name != "billing" || !f.Groups[0].Uncertain || *f.Groups[0].Unread < deleted-read {
+		t.Errorf("billing lost %d records, and the groups were %+v", deleted-read, f.Groups)
+	}
+}
+
+func (c *commandLine) predictForIdleGroups(t *testing.T) {
+	const written, sharedUpTo, streamedUpTo = 400, 100, 250
+	c.topic(t, "jobs", []int32{0})
+	c.replaceConfigs(t, "jobs", "retention.ms: -1")
+	c.writeSized(t, "jobs", written, 10)
+	t.Run("members join and leave", func(t *testing.T) {
+		kafkatest.Consume(t, c.cluster.Bootstrap(), kgo.ShareGroup("workers"), kgo.ConsumeTopics("jobs"))
+		kafkatest.JoinStreamsGroup(t, c.cluster.Bootstrap(), "streaming", "jobs")
+		kafkatest.Eventually(t, func(context.Context) error {
+			if f := c.predict(t, cases.Short("").Topic("jobs"), "")["jobs"]; len(f.Groups) != 2 || !f.Groups[0].Active || !f.Groups[1].Active {
+				return fmt.Errorf("the groups are %+v", f.Groups)
+			}
+			return nil
+		})
+	})
+	coordinators := kadm.NewClient(c.raw).FindGroupCoordinators(t.Context(), "workers", "streaming")
+	leave := kmsg.NewStreamsGroupHeartbeatRequest()
+	leave.Group, leave.MemberID, leave.MemberEpoch = "streaming", "member", -1
+	if resp, err := leave.RequestWith(t.Context(), c.raw.Broker(int(coordinators["streaming"].NodeID))); err != nil || resp.ErrorCode != 0 {
+		t.Fatal(resp, err)
+	}
+	c.commit(t, "streaming", "jobs", streamedUpTo)
+	reset := kmsg.AlterShareGroupOffsetsRequest{GroupID: "workers", Topics: []kmsg.AlterShareGroupOffsetsRequestTopic{
+		{Topic: "jobs", Partitions: []kmsg.AlterShareGroupOffsetsRequestTopicPartition{{StartOffset: sharedUpTo}}},
+	}}
+	kafkatest.Eventually(t, func(ctx context.Context) error {
+		resp, err := reset.RequestWith(ctx, c.raw)
+		if err != nil || resp.ErrorCode != 0 || resp.Topics[0].Partitions[0].ErrorCode != 0 {
+			return errors.Join(err, fmt.Errorf("the share group was not reset: %+v", resp))
+		}
+		return nil
+	})
+	if listed, err := c.ListGroups(t.Context(), coordinators["streaming"].NodeID); !slices.Contains(listed, observed.ListedGroup{Name: "streaming", Type: "streams"}) {
+		t.Fatalf("there is no idle Streams group in %v: %v", listed, err)
+	}
+	kafkatest.ShareGroupContract(t, c, coordinators["workers"].NodeID, sharedUpTo)
+
+	want := []loss.Group{{Name: "workers", Unread: new(int64(written - sharedUpTo))}, {Name: "streaming", Unread: new(int64(written - streamedUpTo))}}
+	c.logIn(t, "reader") // who has the documented permissions
+	for _, acls := range []*kadm.ACLBuilder{kadm.NewACLs().Topics("*").Clusters().Operations(kadm.OpDescribe, kadm.OpDescribeConfigs), kadm.NewACLs().Groups("*").Operations(kadm.OpDescribe)} {
+		c.allow(t, "reader", acls)
+	}
+	for _, now := range []string{cases.Short("retention.ms: 1").Topic("jobs"), ""} {
+		if f := c.predict(t, cases.Short("retention.ms: -1").Topic("jobs"), now)["jobs"]; !reflect.DeepEqual(f.Groups, want) || len(f.Unknown) > 0 {
+			t.Errorf("predicted %+v", f)
+		}
+	}
+}
+
+func (c *commandLine) predictWithHiddenTopics(t *testing.T) {
+	for topic, records := range map[string]int{"shop.orders": 10, "payments": 300} {
+		c.topic(t, topic, []int32{0})
+		c.writeSized(t, topic, records, 10)
+	}
+	old, now := cases.Short("log.retention.hours: 48").Kafka(), cases.Short("log.retention.ms: 1").Kafka()
+	whole := c.predict(t, old, now)["my-cluster"]
+	if whole.Records.Value < 310 || whole.Records.Estimate || len(whole.Unknown) > 0 {
+		t.Fatalf("a super user gets %+v", whole)
+	}
+	c.logIn(t, "shop")
+	for _, step := range []struct {
+		name    string
+		grant   *kadm.ACLBuilder
+		unknown loss.Figure
+	}{
+		{"no topic is visible", kadm.NewACLs().Groups("*").Operations(kadm.OpDescribe), loss.AllFigures},
+		{"the ACLs cannot be read", kadm.NewACLs().Topics("shop.orders").Operations(kadm.OpDescribe, kadm.OpDescribeConfigs), loss.TopicFigure},
+		{"the ACLs hide topics", kadm.NewACLs().Clusters().Operations(kadm.OpDescribe, kadm.OpDescribeConfigs), loss.TopicFigure},
+		{"configs cannot be read", kadm.NewACLs().Topics("*").Operations(kadm.OpDescribe), loss.TopicFigure},
+	} {
+		c.allow(t, "shop", step.grant)
+		f := c.predict(t, old, now)["my-cluster"]
+		if f == nil || len(f.Unknown) == 0 || f.Unknown[0].Figure != step.unknown {
+			t.Fatalf("%s: predicted %+v", step.name, f)
+		}
+		if step.unknown == loss.AllFigures {
+			continue
+		}
+		if *f.Records != (loss.Amount{Value: 10, Estimate: true}) {
+			t.Errorf("%s: the records are %+v", step.name, f.Records)
+		}
+		named := c.predict(t, "", cases.Short("retention.ms: 1").Topic("shop.orders"))["shop.orders"]
+		if *named.Records != (loss.Amount{Value: 10}) {
+			t.Errorf("%s: the records of one visible topic are %+v", step.name, named.Records)
+		}
+	}
+	c.allow(t, "shop", kadm.NewACLs().Topics("*").Operations(kadm.OpDescribeConfigs))
+	if f := c.predict(t, old, now)["my-cluster"]; f.Records.Value < 310 || f.Records.Estimate || len(f.Unknown) > 0 {
+		t.Errorf("with all permissions: %+v", f)
+	}
+}
+
+// writeSized writes records that are an hour old to the first partition.
+func (c *commandLine) writeSized(t *testing.T, topic string, count, size int) {
+	t.Helper()
+	records, value := make([]*kgo.Record, count), make([]byte, size)
+	for i := range records {
+		records[i] = &kgo.Record{Topic: topic, Value: value, Timestamp: time.Now().Add(-time.Hour)}
+	}
+	c.writeRecords(t, records)
+}
+
+// commit sets the offset of a group in the first partition.
+func (c *commandLine) commit(t *testing.T, group, topic string, at int64) {
+	t.Helper()
+	offsets := kadm.Offsets{}
+	offsets.AddOffset(topic, 0, at, -1)
+	kafkatest.Eventually(t, func(ctx context.Context) error { return kadm.NewClient(c.raw).CommitAllOffsets(ctx, group, offsets) })
 }
 
 func (c *commandLine) predictRemoval(t *testing.T) {
@@ -254,16 +399,21 @@ func (c *commandLine) replaceConfigs(t *testing.T, topic, configs string) {
 
 func (c *commandLine) writeAged(t *testing.T, topic string, perPartition int, age func(int) time.Duration) {
 	t.Helper()
+	var records []*kgo.Record
+	for i, value := 0, make([]byte, 4000); i < 2*perPartition; i++ {
+		records = append(records, &kgo.Record{Topic: topic, Partition: int32(i % 2), Key: fmt.Append(nil, i), Value: value, Timestamp: time.Now().Add(-age(i / 2))})
+	}
+	c.writeRecords(t, records)
+}
+
+func (c *commandLine) writeRecords(t *testing.T, records []*kgo.Record) {
+	t.Helper()
 	producer, err := kgo.NewClient(kgo.SeedBrokers(c.cluster.Bootstrap()...), kgo.RecordPartitioner(kgo.ManualPartitioner()),
 		kgo.ProducerBatchCompression(kgo.NoCompression()), kgo.ProducerBatchMaxBytes(128<<10))
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer producer.Close()
-	var records []*kgo.Record
-	for i, value := 0, make([]byte, 4000); i < 2*perPartition; i++ {
-		records = append(records, &kgo.Record{Topic: topic, Partition: int32(i % 2), Key: fmt.Append(nil, i), Value: value, Timestamp: time.Now().Add(-age(i / 2))})
-	}
 	if err := producer.ProduceSync(t.Context(), records...).FirstErr(); err != nil {
 		t.Fatal(err)
 	}

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"sync"
 
 	"k8s.io/utils/clock"
 
@@ -129,12 +130,25 @@ func (k *liveKafka) checkName(manifests []*manifest) error {
 	return nil
 }
 
+// reachesAllTopics reports whether a message is about a default of a Kafka. It has no losses if no topic that inherits
+// the default is visible.
+func (m *Message) reachesAllTopics() bool {
+	return m.Kind == apiv1.KindKafka && (len(m.losses) > 0 || m.Rule == "kafka-default-deletes-records")
+}
+
 // addFigures counts the records that the messages are about.
 func (k *liveKafka) addFigures(ctx context.Context, messages []Message) {
+	unchecked := sync.OnceValue(func() string {
+		if k.cluster == nil {
+			return ""
+		}
+		return k.cluster.Unchecked(ctx)
+	})
+	isIncomplete := func(m *Message) bool { return m.reachesAllTopics() && unchecked() != "" }
 	var counted []*Message
 	var changes [][]loss.Change
 	for i := range messages {
-		if m := &messages[i]; len(m.losses) > 0 && k.covers(m.cluster) {
+		if m := &messages[i]; k.covers(m.cluster) && (len(m.losses) > 0 || isIncomplete(m)) {
 			counted, changes = append(counted, m), append(changes, m.losses)
 		}
 	}
@@ -146,7 +160,9 @@ func (k *liveKafka) addFigures(ctx context.Context, messages []Message) {
 		figures = k.cluster.Count(ctx, k.Clock, changes)
 	}
 	for i, m := range counted {
-		m.Loss = figures[i]
+		if m.Loss = figures[i]; isIncomplete(m) {
+			m.Loss = m.Loss.Incomplete(unchecked())
+		}
 		m.addClause(m.Loss.Describe(k.Clock.Now()))
 	}
 }

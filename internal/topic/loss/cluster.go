@@ -22,6 +22,7 @@ type Admin interface {
 	BrokerOptions(ctx context.Context, names []string) (map[string]string, error)
 	SearchOffsets(ctx context.Context, leader int32, partitions []observed.TopicPartition, timestamp func(topic string) int64) (map[observed.TopicPartition]observed.Offset, error)
 	Replicas(ctx context.Context, broker int32) ([]observed.LogDir, error)
+	HiddenPattern(ctx context.Context) (string, error)
 	observed.GroupReader
 }
 
@@ -110,6 +111,27 @@ func (c *Cluster) Count(ctx context.Context, clk clock.Clock, lists [][]Change) 
 		}
 	}
 	return figures
+}
+
+// Unchecked says why a change of the cluster's defaults may reach topics that were not compared. It is empty if all
+// topics were. Kafka leaves the topics that the user may not describe out of its metadata without an error.
+func (c *Cluster) Unchecked(ctx context.Context) string {
+	switch pattern, err := c.admin.HiddenPattern(ctx); {
+	case errors.Is(err, observed.ErrAuthorization):
+		return "topics may be hidden, and " + errClusterPermission.Error() + " to find out"
+	case err != nil:
+		return "topics may be hidden: " + observed.Reason(err)
+	case pattern == "*":
+		return "the user lacks DESCRIBE on some topics"
+	case pattern != "":
+		return "the user lacks DESCRIBE on some topics, such as " + pattern
+	}
+	for _, topic := range slices.Sorted(maps.Keys(c.Configs)) {
+		if c.Configs[topic].Err() != nil {
+			return "the configs of some topics could not be read, such as " + topic
+		}
+	}
+	return ""
 }
 
 // uncountable says why nothing is known about the records of these topics. Some of several may not exist yet.

@@ -75,7 +75,9 @@ func oldestKept(now time.Time, retentionMs int64) int64 { return max(now.UnixMil
 type partitionLoss struct {
 	first, kept      int64
 	recordsEstimated bool
-	bytes            observed.Value[Amount]
+	// safe is the first offset that is certain to be kept. It differs from kept only for an estimate.
+	safe  int64
+	bytes observed.Value[Amount]
 }
 
 // lossOf follows UnifiedLog.deleteOldSegments in Kafka, which deletes whole segments from the start of the log:
@@ -84,7 +86,8 @@ type partitionLoss struct {
 //     offset of the first such record bounds the records.
 //   - By size, it never leaves less than the limit. So the excess bounds the bytes.
 //
-// The other figure assumes records of equal size.
+// The other figure assumes records of equal size. Kafka does not report where in a log a byte lies, so a limit on the
+// size can reach any offset: many small records may be followed by one large record.
 func (o *observation) lossOf(c Change, log *partitionLog) (partitionLoss, error) {
 	ms, limit, err := c.retention()
 	search := func(timestamp int64) int64 {
@@ -106,11 +109,12 @@ func (o *observation) lossOf(c Change, log *partitionLog) (partitionLoss, error)
 		}
 		bytes = Amount{Value: scale(size, lost.kept-start, end-start), Estimate: true}
 	}
+	lost.safe = lost.kept
 	if limit != effective.Unlimited {
 		err = cmp.Or(err, log.bytes.Err())
 		if excess := size - limit; excess > 0 {
 			lost.kept, lost.recordsEstimated = max(lost.kept, start+scale(end-start, excess, size)), true
-			bytes.Value = max(bytes.Value, excess)
+			lost.safe, bytes.Value = end, max(bytes.Value, excess)
 		}
 	}
 	lost.bytes = observed.From(bytes, log.bytes.Err())
@@ -127,7 +131,7 @@ func scale(n, part, whole int64) int64 {
 
 // count adds up the losses of changes. If one partition is unknown, so is the sum.
 func (o *observation) count(changes []Change) *Figures {
-	f, groups := &Figures{Records: &Amount{}, Bytes: &Amount{}}, map[string]*Group{}
+	f, groups := &Figures{Records: &Amount{}, Bytes: &Amount{}}, map[string]*groupLoss{}
 	var bytesErr, writesErr error
 	for _, c := range changes {
 		for _, log := range o.logs[c.Topic] {
@@ -151,7 +155,10 @@ func (o *observation) count(changes []Change) *Figures {
 		f.Bytes = nil
 	}
 	for _, g := range groups {
-		f.Groups = append(f.Groups, *g)
+		if g.hasCommits {
+			g.Unread = &g.unread
+		}
+		f.Groups = append(f.Groups, g.Group)
 	}
 	slices.SortFunc(f.Groups, func(a, b Group) int {
 		return cmp.Or(cmp.Compare(ptr.Deref(b.Unread, 0), ptr.Deref(a.Unread, 0)), cmp.Compare(a.Name, b.Name))
@@ -184,15 +191,20 @@ func (f *Figures) addWrites(log *partitionLog) error {
 // lastTimestamp is the end of the year 9999, after which a time has no JSON form. Producers do send microseconds.
 const lastTimestamp = 253_402_300_799_000
 
-// addTo adds what the reader misses of one partition. Without a commit there, it has read none of that partition.
-func (r *reader) addTo(groups map[string]*Group, partition int32, lost partitionLoss, topicDeleted bool) {
-	unread := max(lost.kept-max(r.commits[partition], lost.first), 0)
+// groupLoss adds up what a group misses in all topics, including those in which it has not committed.
+type groupLoss struct {
+	Group
+	unread     int64
+	hasCommits bool
+}
+
+// addTo adds the most that the reader can miss of one partition. Without a commit there, it has read none of that partition.
+func (r *reader) addTo(groups map[string]*groupLoss, partition int32, lost partitionLoss, topicDeleted bool) {
+	unread := max(lost.safe-max(r.commits[partition], lost.first), 0)
 	if affected := unread > 0 || topicDeleted && r.active; !affected {
 		return
 	}
-	g := cmp.Or(groups[r.group], &Group{Name: r.group})
-	groups[r.group], g.Active = g, g.Active || r.active
-	if len(r.commits) > 0 {
-		g.Unread = new(ptr.Deref(g.Unread, 0) + unread)
-	}
+	g := cmp.Or(groups[r.group], &groupLoss{Group: Group{Name: r.group}})
+	groups[r.group], g.Active, g.Uncertain = g, g.Active || r.active, g.Uncertain || lost.recordsEstimated
+	g.unread, g.hasCommits = g.unread+unread, g.hasCommits || len(r.commits) > 0
 }

@@ -1,6 +1,7 @@
 package loss
 
 import (
+	"slices"
 	"strings"
 	"time"
 
@@ -12,7 +13,7 @@ type Figures struct {
 	// Records and Bytes count one replica of each partition. They are nil if they are unknown.
 	Records *Amount `json:"records,omitempty"`
 	Bytes   *Amount `json:"bytes,omitempty"`
-	// Groups have not read some of these records, or are reading a topic that is deleted. The most affected is first.
+	// Groups may not have read some of these records, or are reading a topic that is deleted. The most affected is first.
 	Groups []Group `json:"groups,omitempty"`
 	// NewestRecord and BeingWritten are set only for a topic that is deleted.
 	NewestRecord time.Time `json:"newestRecord,omitzero"`
@@ -26,13 +27,15 @@ type Amount struct {
 	Estimate bool  `json:"estimate"`
 }
 
-// Group is a consumer group of the topic.
+// Group is a consumer, share or Streams group of the topic.
 type Group struct {
 	Name string `json:"name"`
-	// Unread is how many of the deleted records lie past its committed offsets; nil if it has committed none.
+	// Unread is an upper bound of the deleted records that lie past its committed offsets; nil if it has committed none.
 	Unread *int64 `json:"unread,omitempty"`
 	// Active reports that a member is assigned a partition of the topic.
 	Active bool `json:"active"`
+	// Uncertain reports that a limit on the size may or may not reach the group's records, so Unread counts its whole lag.
+	Uncertain bool `json:"uncertain,omitempty"`
 }
 
 // Unknown is a figure that could not be determined.
@@ -50,23 +53,44 @@ const (
 	ByteFigure  Figure = "bytes"
 	GroupFigure Figure = "groups"
 	WriteFigure Figure = "writes"
+	TopicFigure Figure = "topics"
 )
 
 var unknownTexts = map[Figure]string{
 	AllFigures: "the loss is unknown", ByteFigure: "the size is unknown",
 	GroupFigure: "consumer groups may be missing", WriteFigure: "the last write is unknown",
+	TopicFigure: "the figures are incomplete, and the loss may be larger",
 }
 
 // NotCounted returns figures that are all unknown.
 func NotCounted(reason string) *Figures { return &Figures{Unknown: []Unknown{{AllFigures, reason}}} }
 
+// Incomplete returns the figures of a change that may also reach topics that were not counted. The amounts are no longer
+// upper bounds, and having found no records says nothing about the loss.
+func (f *Figures) Incomplete(reason string) *Figures {
+	if f.Records == nil || f.Records.Value == 0 {
+		return NotCounted(reason)
+	}
+	partial := *f
+	partial.Records = &Amount{Value: f.Records.Value, Estimate: true}
+	if f.Bytes != nil {
+		partial.Bytes = &Amount{Value: f.Bytes.Value, Estimate: true}
+	}
+	partial.Unknown = append([]Unknown{{TopicFigure, reason}}, f.Unknown...)
+	return &partial
+}
+
 // Describe returns the figures as the clauses of a message.
 func (f *Figures) Describe(now time.Time) string {
 	var clauses []string
+	var scope string
+	if slices.ContainsFunc(f.Unknown, func(u Unknown) bool { return u.Figure == TopicFigure }) {
+		scope = " in the topics that could be checked"
+	}
 	if f.Records != nil && f.Records.Value == 0 {
 		clauses = append(clauses, "right now no records are affected")
 	} else if amounts := f.amounts(); amounts != "" {
-		clauses = append(clauses, "right now that is "+amounts)
+		clauses = append(clauses, "right now that is "+amounts+scope)
 	}
 	switch {
 	case f.BeingWritten:
@@ -81,7 +105,7 @@ func (f *Figures) Describe(now time.Time) string {
 			clauses = append(clauses, "-o json lists "+words.Count(len(f.Groups)-i, "more group"))
 			break
 		}
-		clauses = append(clauses, g.describe(f.Records != nil && f.Records.Estimate))
+		clauses = append(clauses, g.describe(scope))
 	}
 	for _, u := range f.Unknown {
 		clauses = append(clauses, unknownTexts[u.Figure]+" ("+u.Reason+")")
@@ -108,9 +132,11 @@ func (f *Figures) amounts() string {
 	return strings.Join(parts, " and ")
 }
 
-func (g Group) describe(estimate bool) string {
+func (g Group) describe(scope string) string {
 	name := "group " + words.Quote(g.Name)
 	switch {
+	case g.Unread == nil && !g.Active:
+		return name + " may not have read them, because its position is unknown"
 	case g.Unread == nil:
 		return name + " is reading the topic, and its position is unknown"
 	case *g.Unread == 0:
@@ -118,8 +144,8 @@ func (g Group) describe(estimate bool) string {
 	case g.Active:
 		name = "the active " + name
 	}
-	if estimate {
-		return name + " has not read an estimated " + words.Number(*g.Unread) + " of them"
+	if g.Uncertain {
+		return name + " may lose up to " + words.LargeCount(*g.Unread, "unread record") + scope
 	}
 	return name + " has not read " + words.Number(*g.Unread) + " of them"
 }

@@ -159,8 +159,11 @@ func (c *Cluster) readGroups(ctx context.Context, o *observation) error {
 			brokers = append(brokers, b.ID)
 		}
 	}
-	if slices.ContainsFunc(c.Partitions["__consumer_offsets"], func(p observed.Partition) bool { return p.Leader < 0 }) {
+	switch offsets := c.Partitions["__consumer_offsets"]; {
+	case slices.ContainsFunc(offsets, func(p observed.Partition) bool { return p.Leader < 0 }):
 		err = errors.New("a group coordinator is offline")
+	case len(offsets) == 0 && len(brokers) < len(registration.Brokers): // the topic may be hidden
+		err = errors.New("a broker is down, and may be a group coordinator")
 	}
 	answers := observed.AskEach(brokers, func(id int32) observed.Value[[]observed.ListedGroup] {
 		return observed.From(c.admin.ListGroups(ctx, id))
@@ -168,6 +171,9 @@ func (c *Cluster) readGroups(ctx context.Context, o *observation) error {
 	for _, id := range brokers {
 		groups, _ := answers[id].Get()
 		err = cmp.Or(err, answers[id].Err())
+		for i := range groups {
+			groups[i].WithShareOffsets = true
+		}
 		for g := range observed.EachGroup(ctx, c.admin, id, groups) {
 			err = cmp.Or(err, g.Err)
 			o.addGroup(g)
@@ -188,7 +194,9 @@ func (o *observation) addGroup(g observed.Group) {
 		of(p.Topic).active = true
 	}
 	for _, commit := range g.Commits {
-		of(commit.Topic).commits[commit.Partition] = commit.Offset
+		if r := of(commit.Topic); commit.Offset != observed.UnknownShareOffset {
+			r.commits[commit.Partition] = commit.Offset
+		}
 	}
 	for topic, r := range byTopic {
 		if o.logs[topic] != nil {
