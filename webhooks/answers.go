@@ -29,7 +29,7 @@ type answers struct {
 	violated func(policy, verdict string)
 }
 
-func (a answers) answer(operation admissionv1.Operation, name string, result rule.Result) admission.Response {
+func (a answers) answer(req admission.Request, name string, result rule.Result) admission.Response {
 	if a.waived != nil {
 		var waived []rule.Finding
 		result, waived = validation.WarnOnly(result)
@@ -44,9 +44,22 @@ func (a answers) answer(operation admissionv1.Operation, name string, result rul
 		for _, f := range result.Refusals {
 			a.refused(a.kind, f.Rule)
 		}
-		resp = denied(result.Status(a.groupKind(), name, operation == admissionv1.Update))
+		resp = denied(result.Status(a.groupKind(), name, req.Operation == admissionv1.Update))
 	}
-	return resp.WithWarnings(result.WarningTexts()...)
+	return resp.WithWarnings(a.resource(req, name).Warnings(result)...)
+}
+
+// unchecked allows a request with a warning that says why the rules were not applied.
+func (a answers) unchecked(req admission.Request, name, path, why string) admission.Response {
+	return admission.Allowed("").WithWarnings(a.resource(req, name).Warning(path, why))
+}
+
+// resource takes the name from the caller, because a request that deletes a collection has none.
+func (a answers) resource(req admission.Request, name string) rule.Resource {
+	if a.kind == protection.KindNamespace { // the API server also gives its name as the request's namespace
+		return rule.Resource{Kind: a.kind, Name: name}
+	}
+	return rule.Resource{Kind: a.kind, Namespace: req.Namespace, Name: name}
 }
 
 func (a answers) groupKind() schema.GroupKind {

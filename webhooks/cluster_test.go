@@ -192,7 +192,7 @@ func TestRefusalsAreCountedByRule(t *testing.T) {
 	t.Parallel()
 	var got []string
 	a := answers{kind: apiv1.KindKafkaNodePool, refused: func(kind, rule string) { got = append(got, kind+"/"+rule) }}
-	a.answer(admissionv1.Create, "brokers", validation.Validate(nodePool(-1), nil, rule.Related{}, rule.Options{}))
+	a.answer(admission.Request{AdmissionRequest: admissionv1.AdmissionRequest{Operation: admissionv1.Create}}, "brokers", validation.Validate(nodePool(-1), nil, rule.Related{}, rule.Options{}))
 	if len(got) != 2 || got[0] != "KafkaNodePool/pool-replicas-negative" || got[1] != "KafkaNodePool/pool-role-missing" {
 		t.Errorf("got %q", got)
 	}

@@ -31,11 +31,11 @@ func (h *handler) deletion(ctx context.Context, req admission.Request) admission
 	result, err := h.validator.deletion(ctx, object)
 	switch {
 	case err == nil:
-		return h.answer(req.Operation, object.GetName(), result)
+		return h.answer(req, object.GetName(), result)
 	case h.kind == apiv1.KindKafkaNodePool:
 		return h.unavailable(object.GetName(), err)
 	}
-	return admission.Allowed("").WithWarnings(rule.WarningText("metadata.name", "Sluice could not check whether this deletes protected data: "+err.Error()))
+	return h.unchecked(req, object.GetName(), "metadata.name", "Sluice could not check whether this deletes protected data: "+err.Error())
 }
 
 // deletedObject decodes only the metadata of Kubernetes' own kinds. If the spec of a Kafka or a topic cannot be decoded,

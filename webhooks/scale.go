@@ -60,7 +60,7 @@ func (h *scaleHandler) Handle(ctx context.Context, req admission.Request) admiss
 	if err != nil {
 		return h.unavailable(req.Name, err)
 	}
-	return h.answer(req.Operation, req.Name, atReplicas(result))
+	return h.answer(req, req.Name, atReplicas(result))
 }
 
 func wide(n int32) *int64 {

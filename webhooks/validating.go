@@ -80,7 +80,7 @@ func (h *handler) change(ctx context.Context, req admission.Request) admission.R
 			old = was
 		case err != nil:
 			// It could not be decoded before: that is not the fault of this update.
-			return admission.Allowed("").WithWarnings(rule.WarningText("spec", fmt.Sprintf("this %s cannot be decoded, as before the update, and was not checked: %v", h.kind, err)))
+			return h.unchecked(req, req.Name, "spec", fmt.Sprintf("this %s cannot be decoded, as before the update, and was not checked: %v", h.kind, err))
 		}
 	}
 	if err != nil {
@@ -95,7 +95,7 @@ func (h *handler) change(ctx context.Context, req admission.Request) admission.R
 	if name == "" {
 		name = object.GetGenerateName()
 	}
-	return h.answer(req.Operation, name, result)
+	return h.answer(req, name, result)
 }
 
 // decode reads an object of the handler's kind. The decoder of controller-runtime would read

@@ -36,7 +36,8 @@ A message names the field, the problem and the fix, and ends with the rule name 
 ` + "```" + `
 
 When a rule **refuses** a request, nothing is stored. When a rule **warns**, the request succeeds and ` + "`kubectl`" + ` prints the warning.
-Long warnings omit the rule name, because Kubernetes limits a warning to 256 characters.
+A warning names the resource before the rule, as in "(KafkaTopic kafka/orders)", because GitOps tools write warnings to a log without it.
+Sluice returns at most ten warnings of 400 characters each, to stay within the limit of the API server.
 
 An update is refused only for what it changes, so an existing mistake never blocks an unrelated change.
 

@@ -339,6 +339,11 @@ func manyWarningsArriveBounded(t *testing.T, in *harness.Installation) {
 	if last := warnings[9].Text; !strings.Contains(last, "491 more warnings") {
 		t.Errorf("the last does not count the others: %s", last)
 	}
+	for _, w := range warnings {
+		if !strings.Contains(w.Text, " (Kafka kafka/my-cluster)") {
+			t.Errorf("a warning does not name the resource, or the API server has cut it: %s", w.Text)
+		}
+	}
 }
 
 // All faults of an object come at once, each with path, value, reason and fix.

@@ -1,6 +1,7 @@
 package pod
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"runtime/debug"
@@ -38,17 +39,19 @@ func (h *handler) Handle(ctx context.Context, req admission.Request) (resp admis
 		}
 	}()
 
+	resource := rule.Resource{Kind: req.Kind.Kind, Namespace: req.Namespace, Name: req.Name}
 	pod, err := readPod(req)
 	if err != nil {
 		logger.Info("Allowing an object that is not a pod", "reason", err.Error())
-		return passed("not a pod that can be completed", rule.WarningText("spec", "no templated volumes added: "+err.Error()))
+		return passed("not a pod that can be completed", resource.Warning("spec", "no templated volumes added: "+err.Error()))
 	}
 	if len(podvolumes.Dangling(pod)) == 0 {
 		return passed("every mount names a volume")
 	}
+	resource.Name = cmp.Or(pod.Name, pod.GenerateName) // the API server generates a name only after this webhook
 	id, err := podvolumes.Identify(pod)
 	if err != nil {
-		return passed("not a pod of a node", rule.WarningText("metadata.name", "no templated volumes added: "+err.Error()))
+		return passed("not a pod of a node", resource.Warning("metadata.name", "no templated volumes added: "+err.Error()))
 	}
 	plan, err := h.plan(ctx, req.Namespace, pod, id)
 	if err != nil {
@@ -57,7 +60,7 @@ func (h *handler) Handle(ctx context.Context, req admission.Request) (resp admis
 	}
 	logger.V(1).Info("Decided on the pod's volumes", "pod", pod.Name, "reason", plan.Reason,
 		"added", len(plan.Add))
-	return respond(pod, plan)
+	return respond(resource, pod, plan)
 }
 
 // readPod reads the pod of a request.

@@ -208,6 +208,16 @@ func TestPodsThatGoThroughUnchanged(t *testing.T) {
 	}
 }
 
+func TestAWarningNamesAPodWithoutANameByItsPrefix(t *testing.T) {
+	pod := broker("creds")
+	pod.Name, pod.GenerateName = "", "copy-"
+	req := request(t, pod)
+	resp := newHandler(reader(t), reader(t)).Handle(t.Context(), req)
+	if len(resp.Warnings) != 1 || !strings.HasSuffix(resp.Warnings[0], " (Pod "+req.Namespace+"/copy-)") {
+		t.Errorf("got %q", resp.Warnings)
+	}
+}
+
 func TestWhatCannotBeObservedIsTriedAgain(t *testing.T) {
 	gr := schema.GroupResource{Group: apiv1.Group, Resource: "kafkas"}
 	empty := func(t *testing.T) getter { return reader(t) }
@@ -314,13 +324,14 @@ func TestWarningsStayWithinWhatTheServerPassesOn(t *testing.T) {
 		many = append(many, secretTemplate(strings.Repeat("ä", 500), "s"))
 	}
 	h := newHandler(reader(t, cluster(many...)...), reader(t, cluster(many...)...))
-	resp := h.Handle(t.Context(), request(t, broker("creds")))
+	req := request(t, broker("creds"))
+	resp := h.Handle(t.Context(), req)
 	if len(resp.Warnings) != 10 {
 		t.Errorf("%d warnings, want 10", len(resp.Warnings))
 	}
 	for _, w := range resp.Warnings {
-		if n := len([]rune(w)); n > 256 {
-			t.Errorf("a warning of %d characters: %s", n, w)
+		if n := len([]rune(w)); n > 4096/10 || !strings.HasSuffix(w, " (Pod "+req.Namespace+"/"+broker().Name+")") {
+			t.Errorf("a warning of %d characters, which should end with the pod's name: %s", n, w)
 		}
 	}
 	if last := resp.Warnings[len(resp.Warnings)-1]; !strings.Contains(last, "22 more warnings") {

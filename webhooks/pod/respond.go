@@ -18,12 +18,12 @@ import (
 // respond turns a plan into a patch of only what changes. It is written by hand: comparing the pod
 // with its own decoding would also remove fields that a newer API server has and this build does
 // not know.
-func respond(pod *corev1.Pod, plan podvolumes.Plan) admission.Response {
+func respond(resource rule.Resource, pod *corev1.Pod, plan podvolumes.Plan) admission.Response {
 	var result rule.Result
 	for _, w := range plan.Warnings {
 		result.Warnings = append(result.Warnings, rule.Finding{Severity: rule.Warn, Path: w.Path, Message: w.Message})
 	}
-	resp := passed(plan.Reason, result.WarningTexts()...)
+	resp := passed(plan.Reason, resource.Warnings(result)...)
 	resp.Patches = patches(pod, plan)
 	return resp
 }

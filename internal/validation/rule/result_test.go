@@ -210,3 +210,29 @@ func TestAValueIsExplainedOnlyOnce(t *testing.T) {
 		}
 	}
 }
+
+func TestNamingTheResourceCostsNoMessageItsEndAndTenWarningsFitTheAPIServer(t *testing.T) {
+	t.Parallel()
+	const ruleName = "kafka-deletion-protected-topics"
+	fits := strings.Repeat("ä", maxWarning-len("spec: end")) + "end"
+	short := Resource{Kind: "KafkaTopic", Namespace: "kafka", Name: "orders"}
+	long := Resource{Kind: "KafkaMirrorMaker2", Namespace: strings.Repeat("n", 63), Name: strings.Repeat("x", 250) + "-eu"}
+	for name, tc := range map[string]struct {
+		resource      Resource
+		message, want string
+	}{
+		"a short name":                  {short, fits, "end (KafkaTopic kafka/orders)"},
+		"a long name loses its middle":  {long, fits, "end (KafkaMirrorMaker2 nnn"},
+		"a long name stays if it can":   {long, "why", "/" + long.Name + ")"},
+		"a long message keeps the name": {short, strings.Repeat(fits, 9), " (KafkaTopic kafka/orders)"},
+		"a name is one printable line":  {Resource{Kind: "Pod", Name: "a\nb"}, "why", `why (Pod a\nb)`},
+	} {
+		texts := tc.resource.Warnings(Result{Warnings: slices.Repeat([]Finding{{Rule: ruleName, Path: field.NewPath("spec"), Message: tc.message}}, 10)})
+		if got := texts[0]; !strings.HasPrefix(got, "spec: ") || !strings.Contains(got, tc.want) || !strings.HasSuffix(got, ") ["+ruleName+"]") {
+			t.Errorf("%s: got %q", name, got)
+		}
+		if size := utf8.RuneCountInString(strings.Join(texts, "")); len(texts) != 10 || size > 4096 {
+			t.Errorf("%s: %d warnings have %d characters", name, len(texts), size)
+		}
+	}
+}
