@@ -21,7 +21,7 @@ type budgets struct {
 	synced toolscache.InformerSynced
 
 	mu     sync.RWMutex
-	totals map[budgetKey]int64
+	totals map[budgetKey]*policy.Ledger
 }
 
 type budgetKey struct {
@@ -40,7 +40,7 @@ func watchBudgets(ctx context.Context, informers cache.Informers, policies polic
 	if err != nil {
 		return nil, err
 	}
-	b := &budgets{policies: policies, totals: map[budgetKey]int64{}}
+	b := &budgets{policies: policies, totals: map[budgetKey]*policy.Ledger{}}
 	registration, err := informer.AddEventHandler(b)
 	if err != nil {
 		return nil, err
@@ -50,14 +50,14 @@ func watchBudgets(ctx context.Context, informers cache.Informers, policies polic
 }
 
 // usedIn returns rule.Related.BudgetUsed for a namespace.
-func (b *budgets) usedIn(ctx context.Context, namespace string) (func(*policy.Policy) int64, error) {
+func (b *budgets) usedIn(ctx context.Context, namespace string) (policy.Used, error) {
 	if !b.synced() && !toolscache.WaitForCacheSync(ctx.Done(), b.synced) {
 		return nil, errors.New("the partitions of the stored topics have not been counted yet")
 	}
-	return func(p *policy.Policy) int64 {
+	return func(p *policy.Policy, resource, topic string) policy.Usage {
 		b.mu.RLock()
 		defer b.mu.RUnlock()
-		return b.totals[budgetKey{p, namespace}]
+		return b.totals[budgetKey{p, namespace}].Without(resource, topic)
 	}, nil
 }
 
@@ -79,9 +79,13 @@ func (b *budgets) OnUpdate(before, after any) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	for _, p := range b.policies {
-		if change := p.Charge(topic) - p.Charge(old); change != 0 {
-			key := budgetKey{p, cmp.Or(topic, old).Namespace}
-			if b.totals[key] += change; b.totals[key] == 0 {
+		if charge := p.Charge(topic); charge != p.Charge(old) {
+			resource := cmp.Or(topic, old)
+			key := budgetKey{p, resource.Namespace}
+			if b.totals[key] == nil {
+				b.totals[key] = &policy.Ledger{}
+			}
+			if b.totals[key].Set(resource.Name, charge); b.totals[key].Empty() {
 				delete(b.totals, key)
 			}
 		}

@@ -1,6 +1,7 @@
 package webhooks
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
@@ -83,7 +84,7 @@ func decoded[T any, P interface {
 }
 
 func countedBudgets(policies policy.Set, objects ...client.Object) *budgets {
-	b := &budgets{policies: policies, totals: map[budgetKey]int64{}, synced: func() bool { return true }}
+	b := &budgets{policies: policies, totals: map[budgetKey]*policy.Ledger{}, synced: func() bool { return true }}
 	for _, o := range objects {
 		b.OnAdd(o, true)
 	}
@@ -196,7 +197,7 @@ func TestBudgetsFollowTheStoredTopics(t *testing.T) {
 	grown.Status.Partitions = 7
 	b := countedBudgets(policies, small)
 	b.OnUpdate(small, grown)
-	if used, err := b.usedIn(t.Context(), "shop"); err != nil || used(policies[0]) != 7 {
+	if used, err := b.usedIn(t.Context(), "shop"); err != nil || used(policies[0], "b", "") != (policy.Usage{OtherTopics: 7}) {
 		t.Errorf("got %v, %v", b.totals, err)
 	}
 	if b.OnDelete(toolscache.DeletedFinalStateUnknown{Obj: grown}); len(b.totals) > 0 {
@@ -207,5 +208,56 @@ func TestBudgetsFollowTheStoredTopics(t *testing.T) {
 	b.synced = func() bool { return false }
 	if _, err := b.usedIn(ctx, "shop"); err == nil {
 		t.Error("topics that were not counted yet are taken for absent")
+	}
+}
+
+func TestATopicWithTwoResourcesCountsOnceTowardABudget(t *testing.T) {
+	t.Parallel()
+	policies, err := policy.Parse("f", strings.NewReader("policies: [{name: p, budget: {partitions: 10}}]"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	const (
+		unmanaged = `strimzi.io/managed: "false", `
+		orders    = "topicName: orders, partitions: 6"
+		rest      = "partitions: 4"
+	)
+	for name, tc := range map[string]struct {
+		others   []string
+		old, now string
+		cluster  string
+		refused  bool
+	}{
+		"a handover at a full budget":       {others: []string{unmanaged + orders, rest}, now: orders},
+		"a handover over the budget":        {others: []string{unmanaged + orders, "partitions: 9"}, now: orders},
+		"another topic during a handover":   {others: []string{unmanaged + orders, orders}, now: rest},
+		"a handover that adds a partition":  {others: []string{unmanaged + orders, rest}, now: "topicName: orders, partitions: 7", refused: true},
+		"growing after a handover":          {others: []string{unmanaged + orders, rest}, old: orders, now: "topicName: orders, partitions: 7", refused: true},
+		"the larger resource counts":        {others: []string{unmanaged + "topicName: orders, partitions: 1", orders}, now: "partitions: 5", refused: true},
+		"an unmanaged topic still counts":   {others: []string{unmanaged + orders, rest}, now: "partitions: 1", refused: true},
+		"the same name in another cluster":  {others: []string{unmanaged + orders, rest}, now: orders, cluster: "other", refused: true},
+		"the second resource changes topic": {others: []string{orders, rest}, old: unmanaged + orders, now: unmanaged + "topicName: new, partitions: 6", refused: true},
+	} {
+		var stored []client.Object
+		var files []string
+		for i, other := range tc.others {
+			files = append(files, cases.Short(other).Topic(fmt.Sprint("other-", i)))
+			stored = append(stored, decoded[apiv1.KafkaTopic](t, files[i]))
+		}
+		var old validation.Object
+		oldFiles, now := slices.Clone(files), strings.Replace(cases.Short(tc.now).Topic("a"), "my-cluster", cmp.Or(tc.cluster, "my-cluster"), 1)
+		if tc.old != "" {
+			before := cases.Short(tc.old).Topic("a")
+			old, oldFiles, stored = decoded[apiv1.KafkaTopic](t, before), append(oldFiles, before), append(stored, decoded[apiv1.KafkaTopic](t, before))
+		}
+		source := cached(t, interceptor.Funcs{}, stored...)
+		source.policies, source.budgets = policies, countedBudgets(policies, stored...)
+		result, err := validator{source: source}.change(t.Context(), decoded[apiv1.KafkaTopic](t, now), old)
+		if err != nil || slices.ContainsFunc(result.Refusals, func(f rule.Finding) bool { return f.Rule == "policy-budget" }) != tc.refused {
+			t.Errorf("%s: the webhook says %v, %v", name, result.Errors(), err)
+		}
+		if said := validateFiles(t, policies, oldFiles, append(files, now)); strings.Contains(fmt.Sprint(said), "[policy-budget]") != tc.refused {
+			t.Errorf("%s: validate says %q", name, said)
+		}
 	}
 }

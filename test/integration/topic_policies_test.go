@@ -199,6 +199,11 @@ func topicsUnderOwnPolicies(e *topicEnv) {
 	refusedBy(e.topic(1, spec(4)))
 	e.change(0, `{"spec": {"partitions": 7}}`) // with its old violation
 	refusedBy(e.topic(1, spec(4)), "policy-budget")
+	successor := e.topic(1, spec(7))
+	successor.Spec.TopicName = new(e.inKafka(0))
+	e.change(0, `{"metadata": {"annotations": {"strimzi.io/managed": "false"}}}`)
+	refusedBy(successor)
+	refusedBy(e.topic(1, spec(4)), "policy-budget")
 	e.delete(0)
 	refusedBy(e.topic(1, spec(10)))
 	if n := e.metrics().Sum("sluice_admission_policy_violations_total", "policy=teams", "verdict=refused"); n < 3 {

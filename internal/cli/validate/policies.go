@@ -18,8 +18,8 @@ type policies struct {
 
 	mu sync.Mutex
 	// charges has what each topic takes from the budget of each policy.
-	charges map[*manifest]map[*policy.Policy]int64
-	totals  map[budgetScope]map[*policy.Policy]int64
+	charges map[*manifest]map[*policy.Policy]policy.Charge
+	totals  map[budgetScope]map[*policy.Policy]*policy.Ledger
 }
 
 // budgetScope is the same for the topics that are applied together with the same others.
@@ -57,7 +57,7 @@ func (p *policies) warnSkipped(manifests []*manifest) []Message {
 }
 
 // budgetUsed is rule.Related.BudgetUsed. The other topics count as they are after the change.
-func (l *lookup) budgetUsed(of *policy.Policy) int64 {
+func (l *lookup) budgetUsed(of *policy.Policy, _, topic string) policy.Usage {
 	p := &l.set.policies
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -66,31 +66,36 @@ func (l *lookup) budgetUsed(of *policy.Policy) int64 {
 		scope.place = file.parent // its name does not set the file apart from the others in its folder
 	}
 	if p.totals == nil {
-		p.totals, p.charges = map[budgetScope]map[*policy.Policy]int64{}, map[*manifest]map[*policy.Policy]int64{}
+		p.totals, p.charges = map[budgetScope]map[*policy.Policy]*policy.Ledger{}, map[*manifest]map[*policy.Policy]policy.Charge{}
 	}
-	neighbor := &lookup{set: l.set, from: &manifest{file: l.from.file}}
 	if p.totals[scope] == nil {
-		p.totals[scope] = map[*policy.Policy]int64{}
+		neighbor, ledgers := &lookup{set: l.set, from: &manifest{file: l.from.file}}, map[*policy.Policy]*policy.Ledger{}
 		for k := range l.set.byKey {
 			if k.kind == apiv1.KindKafkaTopic && k.namespace == scope.namespace {
-				for one, partitions := range p.chargesOf(neighbor.find(k)) {
-					p.totals[scope][one] += partitions
+				for one, charge := range p.chargesOf(neighbor.find(k)) {
+					if ledgers[one] == nil {
+						ledgers[one] = &policy.Ledger{}
+					}
+					ledgers[one].Set(k.name, charge)
 				}
 			}
 		}
+		p.totals[scope] = ledgers
 	}
-	old, _ := l.from.old.(*apiv1.KafkaTopic)
-	return p.totals[scope][of] - p.chargesOf(neighbor.find(l.from.key))[of] + of.Charge(old)
+	return p.totals[scope][of].Without(l.from.key.name, topic)
 }
 
-func (p *policies) chargesOf(m *manifest) map[*policy.Policy]int64 {
+func (p *policies) chargesOf(m *manifest) map[*policy.Policy]policy.Charge {
 	if m == nil || m.object == nil || p.charges[m] != nil {
 		return p.charges[m]
 	}
-	t, charges := m.wholeTopic(), map[*policy.Policy]int64{}
+	t, charges := m.wholeTopic(), map[*policy.Policy]policy.Charge{}
 	for _, one := range p.all {
-		if partitions := one.Charge(t); partitions > 0 {
-			charges[one] = partitions
+		if charge := one.Charge(t); charge.Partitions > 0 {
+			if m.gaps.hasPlaceholderAt("spec.topicName") { // which may stand for any topic
+				charge.Topic = ""
+			}
+			charges[one] = charge
 		}
 	}
 	p.charges[m] = charges

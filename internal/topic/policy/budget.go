@@ -1,6 +1,7 @@
 package policy
 
 import (
+	"cmp"
 	"math"
 	"slices"
 	"strconv"
@@ -16,37 +17,120 @@ func (s Set) HasBudget() bool {
 	return slices.ContainsFunc(s, func(p *Policy) bool { return p.budget != nil })
 }
 
-// Charge returns how many partitions a topic takes from the policy's budget. An unmanaged topic counts too, since an
-// annotation must not free any. t may be nil.
-func (p *Policy) Charge(t *apiv1.KafkaTopic) int64 {
-	if p.budget == nil || t == nil || !p.appliesTo(t) {
-		return 0
-	}
-	return partitionsOf(t, t.Status)
+// Charge is what one resource takes from a budget.
+type Charge struct {
+	// Topic is equal for the resources that stand for the same topic in Kafka, as two do during a handover. It is empty
+	// if that is not certain, and the resource then counts by itself.
+	Topic      string
+	Partitions int64
 }
 
-func partitionsOf(t *apiv1.KafkaTopic, status apiv1.KafkaTopicStatus) int64 {
-	return min(max(ptr.Deref(t.Spec.Partitions, 0), status.Partitions, 1), math.MaxInt32)
+// Charge returns what a resource takes from the policy's budget. An unmanaged topic counts too, since an annotation must
+// not free any partitions. t may be nil.
+func (p *Policy) Charge(t *apiv1.KafkaTopic) Charge {
+	if p.budget == nil || t == nil || !p.appliesTo(t) {
+		return Charge{}
+	}
+	return chargeOf(t, t.Status)
 }
+
+func chargeOf(t *apiv1.KafkaTopic, status apiv1.KafkaTopicStatus) Charge {
+	c := Charge{Partitions: min(max(ptr.Deref(t.Spec.Partitions, 0), status.Partitions, 1), math.MaxInt32)}
+	// A resource whose spec and status name different topics may come to manage either one.
+	if cluster, name := t.Labels[apiv1.LabelCluster], t.EffectiveName(); cluster != "" && cmp.Or(status.TopicName, name) == name {
+		c.Topic = cluster + "/" + name
+	}
+	return c
+}
+
+// Ledger adds up the charges of one namespace under one policy. A topic counts once, with the highest charge of its
+// resources. The zero value is empty.
+type Ledger struct {
+	total int64
+	// charges are by the name of the resource, and resources are by Charge.Topic.
+	charges   map[string]Charge
+	resources map[string][]string
+}
+
+// Set replaces the charge of a resource. The zero Charge removes the resource.
+func (l *Ledger) Set(resource string, c Charge) {
+	old := l.charges[resource]
+	if c == old {
+		return
+	}
+	if l.charges == nil {
+		l.charges, l.resources = map[string]Charge{}, map[string][]string{}
+	}
+	l.total += l.addedBy(resource, c) - l.addedBy(resource, old)
+	delete(l.charges, resource)
+	l.resources[old.Topic] = slices.DeleteFunc(l.resources[old.Topic], func(r string) bool { return r == resource })
+	if len(l.resources[old.Topic]) == 0 {
+		delete(l.resources, old.Topic)
+	}
+	if c != (Charge{}) {
+		l.charges[resource] = c
+	}
+	if c.Topic != "" {
+		l.resources[c.Topic] = append(l.resources[c.Topic], resource)
+	}
+}
+
+// Empty reports whether no resource is charged.
+func (l *Ledger) Empty() bool { return len(l.charges) == 0 }
+
+// Usage is how much of a budget all resources of a namespace use, except for one.
+type Usage struct {
+	// SameTopic are the partitions that are counted for the topic of that resource, and OtherTopics are the rest.
+	SameTopic, OtherTopics int64
+}
+
+// Without returns the usage of all resources but one, which is to have this Charge.Topic. l may be nil.
+func (l *Ledger) Without(resource, topic string) Usage {
+	if l == nil {
+		return Usage{}
+	}
+	same := l.highest(topic, resource)
+	return Usage{SameTopic: same, OtherTopics: l.total - l.addedBy(resource, l.charges[resource]) - same}
+}
+
+// addedBy returns how many partitions a charge adds to those of the other resources.
+func (l *Ledger) addedBy(resource string, c Charge) int64 {
+	return max(c.Partitions-l.highest(c.Topic, resource), 0)
+}
+
+func (l *Ledger) highest(topic, except string) (partitions int64) {
+	for _, resource := range l.resources[topic] {
+		if resource != except {
+			partitions = max(partitions, l.charges[resource].Partitions)
+		}
+	}
+	return partitions
+}
+
+// Used is Ledger.Without for the ledger of a policy in one namespace.
+type Used func(p *Policy, resource, topic string) Usage
 
 func (c *checker) checkBudget() {
 	if c.policy.budget == nil {
 		return
 	}
-	budget, wanted := *c.policy.budget, partitionsOf(c.topic, c.Status)
-	others := max(c.Used(c.policy)-c.policy.Charge(c.Old), 0)
+	charge := chargeOf(c.topic, c.Status)
+	used := c.Used(c.policy, c.topic.Name, charge.Topic)
+	budget, wanted, others := *c.policy.budget, charge.Partitions, used.OtherTopics
+	// The partitions that are counted for the topic already can be handed over even if the namespace is over its budget.
+	left := max(budget-others, used.SameTopic)
 	v := Violation{Aspect: Budget}
 	switch {
 	case c.topic.Spec.Partitions == nil && c.Status.Partitions == 0:
 		v.state, v.value = "the number is not set", "unset"
-	case others+wanted > budget:
+	case wanted > left:
 		v.Value, v.excess = strconv.FormatInt(wanted, 10), float64(others+wanted-budget)
 		v.state = "the namespace would have " + words.LargeCount(others+wanted, "partition")
 	default:
 		return
 	}
 	v.limit, v.fix = "allows each namespace "+words.LargeCount(budget, "partition"), "delete topics that you no longer need"
-	if left := budget - others; left >= max(c.Status.Partitions, 1) {
+	if left >= max(c.Status.Partitions, 1) {
 		v.Suggestion = strconv.FormatInt(left, 10)
 		v.fix = "set it to " + v.Suggestion + " or less"
 	}

@@ -60,8 +60,8 @@ type Request struct {
 	Cluster effective.Cluster
 	// Kafka is nil if it is unknown. OldKafka is set if the Kafka changes together with the topic.
 	Kafka, OldKafka *apiv1.Kafka
-	// Used returns how much of a policy's budget the namespace uses, with Old and without Topic.
-	Used func(*Policy) int64
+	// Used returns how much of a policy's budget the other resources of the namespace use.
+	Used Used
 }
 
 // Check returns the violations that a request adds. An old violation may stay, and may move toward its limit.

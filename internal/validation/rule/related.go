@@ -42,9 +42,9 @@ type Related struct {
 	// AllTopics are those of a validated Kafka, if it is to be deleted or changes a default that decides which records are deleted.
 	AllTopics []apiv1.KafkaTopic
 	// Policies are the organization's own rules for topics. BudgetUsed returns how much of a policy's budget the
-	// namespace of the validated topic uses, counting the old version of that topic.
+	// other resources in the namespace of the validated topic use.
 	Policies   policy.Set
-	BudgetUsed func(*policy.Policy) int64
+	BudgetUsed policy.Used
 
 	// Pools of the same Kafka, in any order. The validated pool may be among them, as it
 	// is stored.

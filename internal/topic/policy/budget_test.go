@@ -1,0 +1,50 @@
+package policy
+
+import (
+	"fmt"
+	"math/rand/v2"
+	"testing"
+
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
+)
+
+func TestALedgerAgreesWithCountingAgainAfterEveryChange(t *testing.T) {
+	t.Parallel()
+	r, topics := rand.New(rand.NewPCG(1, 0)), []string{"", "a", "b"}
+	ledger, charges := &Ledger{}, map[string]Charge{}
+	for step := range 2000 {
+		resource, charge := fmt.Sprint(r.IntN(5)), Charge{}
+		if r.IntN(3) > 0 {
+			charge = Charge{Topic: topics[r.IntN(3)], Partitions: 1 + r.Int64N(9)}
+		}
+		ledger.Set(resource, charge)
+		charges[resource] = charge
+
+		asking, topic := fmt.Sprint(r.IntN(6)), topics[r.IntN(3)]
+		var want Usage
+		highest := map[string]int64{}
+		for name, c := range charges {
+			switch {
+			case name == asking:
+			case c.Topic == "":
+				want.OtherTopics += c.Partitions
+			default:
+				highest[c.Topic] = max(highest[c.Topic], c.Partitions)
+			}
+		}
+		want.SameTopic = highest[topic]
+		want.OtherTopics += highest["a"] + highest["b"] - want.SameTopic
+		if got := ledger.Without(asking, topic); got != want {
+			t.Fatalf("step %d: got %+v, want %+v without %s for topic %q in %v", step, got, want, asking, topic, charges)
+		}
+	}
+}
+
+func TestAResourceWhoseSpecAndStatusNameDifferentTopicsSharesNoCharge(t *testing.T) {
+	t.Parallel()
+	topic := &apiv1.KafkaTopic{}
+	topic.Name, topic.Labels = "new", map[string]string{apiv1.LabelCluster: "c"}
+	if c := chargeOf(topic, apiv1.KafkaTopicStatus{TopicName: "old"}); c.Topic != "" {
+		t.Errorf("got %+v", c)
+	}
+}
