@@ -1,12 +1,17 @@
 package validate
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"sync"
 
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/internal/topic/policy"
+	"github.com/sluice-kafka/sluice/internal/validation"
+	"github.com/sluice-kafka/sluice/internal/validation/rule"
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
@@ -20,6 +25,8 @@ type policies struct {
 	// charges has what each topic takes from the budget of each policy.
 	charges map[*manifest]map[*policy.Policy]policy.Charge
 	totals  map[budgetScope]map[*policy.Policy]*policy.Ledger
+	// refusedIfExternal are the topics that pass only because of the defaults that were read from Kafka.
+	refusedIfExternal []*manifest
 }
 
 // budgetScope is the same for the topics that are applied together with the same others.
@@ -54,6 +61,38 @@ func (p *policies) warnSkipped(manifests []*manifest) []Message {
 	return []Message{fileMessage(File{}, 0, Warning, rulePolicySkipped, fmt.Sprintf(
 		"some policies were not checked for the %s, whose namespace or cluster is not set: name the namespace with -n, or pass the rendered manifests",
 		words.Named("KafkaTopic", names, words.Few)))}
+}
+
+// checkAsExternal finds out whether a topic passes the policies only because the running Kafka stands in for a Kafka resource.
+// If there is no such resource, the cluster is external, and admission does not know its defaults.
+func (p *policies) checkAsExternal(m *manifest, object metav1.Object, related rule.Related, opts rule.Options, result rule.Result) {
+	if len(related.Policies) == 0 || related.Live == nil || related.Kafka != nil || related.External {
+		return
+	}
+	related.External = true
+	if slices.ContainsFunc(m.certain(validation.Validate(object, m.old, related, opts).Refusals), func(f rule.Finding) bool {
+		return f.Policy != "" && !slices.ContainsFunc(result.Refusals, func(known rule.Finding) bool { return known.Path.String() == f.Path.String() })
+	}) {
+		p.mu.Lock()
+		defer p.mu.Unlock()
+		p.refusedIfExternal = append(p.refusedIfExternal, m)
+	}
+}
+
+// noteRefusedIfExternal reports what checkAsExternal has found.
+func (p *policies) noteRefusedIfExternal() []Message {
+	if len(p.refusedIfExternal) == 0 {
+		return nil
+	}
+	var names []string
+	cluster := ""
+	for _, m := range p.refusedIfExternal {
+		names, cluster = append(names, m.name), cmp.Or(m.clusterName(), cluster)
+	}
+	slices.Sort(names)
+	return []Message{fileMessage(File{}, 0, Note, "", fmt.Sprintf(
+		"the policies were checked with the defaults of the running Kafka; if the cluster is external, admission does not know these defaults "+
+			"and refuses the %s: in that case, add --external-cluster=%s", words.Named("KafkaTopic", slices.Compact(names), words.Few), words.Command(cmp.Or(cluster, "NAME"))))}
 }
 
 // budgetUsed is rule.Related.BudgetUsed. The other topics count as they are after the change.

@@ -100,6 +100,7 @@ func Run(ctx context.Context, req Request) (*Report, error) {
 		return nil, err
 	}
 	report.Messages = slices.Concat(report.Messages, notes, s.policies.warnSkipped(manifests), validateAll(ctx, contents, s, req), removed.messages(s, req))
+	report.Messages = append(report.Messages, s.policies.noteRefusedIfExternal()...)
 	s.kafka.addFigures(ctx, report.Messages)
 	if err := interrupted(ctx); err != nil {
 		return nil, err
@@ -248,6 +249,8 @@ func validateOne(m *manifest, s *set, req Request) (messages []Message, left *lo
 	}
 	if req.WarnOnly {
 		result, _ = validation.WarnOnly(result)
+	} else {
+		s.policies.checkAsExternal(m, object, related, req.Rules, result)
 	}
 	return append(messages, m.messages(m.certain(slices.Concat(m.faults, result.Refusals, result.Warnings)))...), l
 }
