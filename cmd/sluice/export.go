@@ -11,6 +11,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/cli/export"
 	"github.com/sluice-kafka/sluice/internal/cli/rebalance"
 	"github.com/sluice-kafka/sluice/internal/kafka"
+	"github.com/sluice-kafka/sluice/internal/topic/policy"
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
@@ -18,6 +19,7 @@ const exportName = "export"
 
 type exportOptions struct {
 	connection connectionFlags
+	policyFile string
 	export.Options
 }
 
@@ -30,6 +32,10 @@ func newExportCommand() *cobra.Command {
 		Long: `Prints a protected KafkaTopic for each topic, with its partitions, its replicas
 and the configs that are set on it. Applying these manifests changes nothing in
 Kafka. Internal topics and replication throttles are left out.
+
+On an external cluster, a manifest must state every config that a policy limits.
+With --policies, the manifests also state these values if the topic inherits
+them. Applying them then sets the values that are already in effect.
 
 It only reads, and needs DESCRIBE and DESCRIBE_CONFIGS on the topics.
 
@@ -56,6 +62,7 @@ run, and 3 if it left out topics whose configs it could not read.`,
 	f.StringArrayVar(&opts.Scope.Topics, "topics", nil, "export only these `TOPICS`: names or regular expressions, separated by commas")
 	f.StringArrayVar(&opts.Scope.ExcludedTopics, "exclude-topics", nil, "skip these `TOPICS`: names or regular expressions, separated by commas")
 	f.StringVar(&opts.Folder, "output-dir", "", "write one file for each topic into the folder at this `PATH`; existing files are kept")
+	f.Var(&singleFile{&opts.policyFile}, "policies", "YAML `FILE` with the policies of an external cluster; the manifests then also state the inherited values that the policies limit")
 	return cmd
 }
 
@@ -74,7 +81,15 @@ func (o *exportOptions) complete() error {
 	return cmp.Or(err, excludedErr)
 }
 
-func runExport(cmd *cobra.Command, opts exportOptions) error {
+func runExport(cmd *cobra.Command, opts exportOptions) (err error) {
+	if opts.Policies, err = policy.Load(opts.policyFile); err != nil {
+		return err
+	}
+	for _, p := range opts.Policies {
+		if namespace, _ := p.DependsOn(); namespace && opts.Namespace == "" {
+			return fmt.Errorf("--namespace is missing, and the policy %s depends on it: name the namespace that the manifests are for", p.Name)
+		}
+	}
 	client, err := opts.connection.newClient("sluice-export", cmd.ErrOrStderr())
 	if err != nil {
 		return err

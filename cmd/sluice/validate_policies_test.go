@@ -129,3 +129,11 @@ func TestANewDefaultDoesNotExcuseANewViolation(t *testing.T) {
 		t.Errorf("got %q", got)
 	}
 }
+
+func TestExportNeedsTheNamespaceIfAPolicyDependsOnIt(t *testing.T) {
+	t.Parallel()
+	_, errOut, code := run(t, "", "export", "--bootstrap-server", "127.0.0.1:1", "--cluster", "c", "--policies", "../../examples/values/policies.yaml")
+	if code != 2 || !strings.Contains(errOut, "--namespace is missing") {
+		t.Errorf("exit code %d: %s", code, errOut)
+	}
+}

@@ -220,4 +220,29 @@ func topicsUnderOwnPolicies(e *topicEnv) {
 	e.Log(e.get(2).Status)
 	e.change(2, `{"spec": {"config": {"remote.log.delete.on.disable": false}}}`)
 	e.until(func(context.Context) error { return e.ready(2) })
+
+	// An export passes the policies with the retention that the topic inherits.
+	e.createInKafka(e.inKafka(3), 1, nil)
+	for _, tc := range []struct {
+		args    []string
+		refusal []string
+	}{{refusal: []string{"policy-config"}}, {args: []string{"--policies", file}}} {
+		printed, topic := e.export(append(tc.args, "--topics", e.inKafka(3))...), &apiv1.KafkaTopic{}
+		exported := filepath.Join(e.TempDir(), "topic.yaml")
+		if err := errors.Join(yaml.Unmarshal(printed, topic), os.WriteFile(exported, printed, 0o600)); err != nil {
+			e.Fatal(err)
+		}
+		refusedBy(topic, tc.refusal...)
+		out, code := validate(e.T, exported, "--policies", file, "--bootstrap-server", e.kafka.Bootstrap()[0])
+		if code != 0 || strings.Contains(out, "--external-cluster="+topicCluster) != (tc.refusal != nil) {
+			e.Errorf("validate exits with %d:\n%s", code, out)
+		}
+		if tc.refusal == nil {
+			topic.Annotations = nil // so that it can be cleaned up
+			if err := e.kube.Create(e.Context(), topic); err != nil {
+				e.Fatal(err)
+			}
+		}
+	}
+	e.until(func(ctx context.Context) error { return e.set(ctx, 3, map[string]string{"retention.ms": "604800000"}) })
 }

@@ -18,6 +18,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/kafka/observed"
 	"github.com/sluice-kafka/sluice/internal/rebalance/placement"
 	"github.com/sluice-kafka/sluice/internal/topic/effective"
+	"github.com/sluice-kafka/sluice/internal/topic/policy"
 	"github.com/sluice-kafka/sluice/internal/topic/topicplan"
 	"github.com/sluice-kafka/sluice/internal/words"
 )
@@ -28,6 +29,8 @@ type Admin interface {
 	ListedPartitions(ctx context.Context) ([]observed.Partition, error)
 	TopicConfigs(ctx context.Context, names []string, options ...string) (map[string]observed.Value[observed.TopicConfigs], error)
 	HiddenPattern(ctx context.Context) (string, error)
+	DescribeCluster(ctx context.Context) (observed.Registration, error)
+	BrokerConfig(ctx context.Context, broker int32) (observed.Config, error)
 }
 
 // Options say what to export.
@@ -38,6 +41,8 @@ type Options struct {
 	Scope placement.Scope
 	// Folder gets a file for each topic. If it is empty, the manifests are printed.
 	Folder string
+	// Policies decide which inherited values the manifests state.
+	Policies policy.Set
 }
 
 // ErrIncomplete means that some topics could not be read, and were left out.
@@ -51,10 +56,14 @@ func Run(ctx context.Context, admin Admin, opts Options, out, notes io.Writer) e
 		return err
 	}
 	names := slices.Sorted(maps.Keys(topics))
-	// Naming one config keeps the answer from holding all inherited ones.
-	configs, err := admin.TopicConfigs(ctx, names, effective.CleanupPolicy)
+	// Naming configs keeps the answer from holding all inherited ones.
+	inherited := append(opts.Policies.BoundedConfigs(), effective.CleanupPolicy)
+	configs, err := admin.TopicConfigs(ctx, names, inherited...)
 	if err != nil {
 		return err
+	}
+	if len(inherited) > 1 {
+		e.findUnevenDefaults(ctx, inherited)
 	}
 	var manifests []manifest
 	var unread, uneven []string
@@ -63,6 +72,7 @@ func Run(ctx context.Context, admin Admin, opts Options, out, notes io.Writer) e
 		switch own, known := described.Get(); {
 		case known:
 			m := e.manifestOf(name, topics[name], own)
+			e.stateInherited(&m, own)
 			if manifests = append(manifests, m); m.Spec.Replicas == 0 {
 				uneven = append(uneven, name)
 			}
@@ -72,6 +82,9 @@ func Run(ctx context.Context, admin Admin, opts Options, out, notes io.Writer) e
 	}
 	if len(uneven) > 0 {
 		e.notef("note: spec.replicas is left out for the %s, because the replication factor is uneven or may be changing", words.Named("topic", uneven, words.Few))
+	}
+	if len(opts.Policies) == 0 && slices.ContainsFunc(manifests, func(m manifest) bool { return m.Spec.Config[effective.RetentionMs] == "" }) {
+		e.notef("note: inherited configs are left out; if the cluster is external and has policies, add --policies to state the values that they limit")
 	}
 	if err := e.write(manifests, out); err != nil {
 		return err
@@ -89,6 +102,8 @@ type exporter struct {
 	notes io.Writer
 	// reassignmentsHidden reports that the user may not list the reassignments in flight, or that the service cannot.
 	reassignmentsHidden bool
+	// unevenDefaults has the configs for which the brokers have different defaults.
+	unevenDefaults map[string]bool
 }
 
 func (e *exporter) notef(format string, args ...any) {

@@ -25,6 +25,12 @@ func (l listing) ListedPartitions(context.Context) ([]observed.Partition, error)
 	return l.partitions, nil
 }
 func (listing) HiddenPattern(context.Context) (string, error) { return "", nil }
+func (listing) DescribeCluster(context.Context) (observed.Registration, error) {
+	return observed.Registration{Brokers: []observed.Broker{{ID: 0}, {ID: 1}}}, nil
+}
+func (listing) BrokerConfig(context.Context, int32) (observed.Config, error) {
+	return nil, observed.ErrAuthorization
+}
 
 func (listing) TopicConfigs(context.Context, []string, ...string) (map[string]observed.Value[observed.TopicConfigs], error) {
 	return map[string]observed.Value[observed.TopicConfigs]{

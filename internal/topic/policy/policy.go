@@ -76,3 +76,13 @@ func (p *Policy) DependsOn() (namespace, cluster bool) {
 	}
 	return namespace || p.topicName != nil && p.topicName.usesNamespace, cluster
 }
+
+// BoundedConfigs returns the topic configs that a policy of the set limits.
+func (s Set) BoundedConfigs() (names []string) {
+	for _, p := range s {
+		for _, b := range p.configs {
+			names = append(names, b.Name)
+		}
+	}
+	return names
+}
