@@ -61,9 +61,7 @@ func (v validator) deletion(ctx context.Context, object validation.Object) (rule
 	switch o := object.(type) {
 	case *apiv1.KafkaNodePool:
 		// Helm deletes the node pools right after their Kafka, sooner than the cache may hear of it, and does not try again.
-		return patiently(ctx, o, func() (rule.Related, error) {
-			return validation.FindRelated(ctx, liveKafka{Source: v.source, live: v.live}, o, nil)
-		})
+		return patiently(ctx, o, func() (rule.Related, error) { return v.clusterAndTopics(ctx, o) })
 	case *apiv1.Kafka:
 		if !protection.Protected(o) {
 			return patiently(ctx, o, func() (rule.Related, error) { return v.poolsAndTopics(ctx, o) })
@@ -115,11 +113,42 @@ func (v validator) poolsAndTopics(ctx context.Context, kafka *apiv1.Kafka) (rela
 		return related, err
 	}
 	related.AllTopics, err = v.source.AllTopics(ctx, kafka)
+	related.PVCs = v.pvcsBeside(ctx, related.AllTopics)
 	return related, err
 }
 
-// freshWithin limits all reads from the API server for the deletion of a PVC, a namespace or a CRD. The API server accepts
-// such a deletion if Sluice does not answer within three seconds, so an answer from the cache is better than a late one.
+func (v validator) clusterAndTopics(ctx context.Context, pool *apiv1.KafkaNodePool) (rule.Related, error) {
+	related, err := validation.FindRelated(ctx, liveKafka{Source: v.source, live: v.live}, pool, nil)
+	if err != nil || related.Kafka == nil || related.Kafka.DeletionTimestamp != nil {
+		return related, err
+	}
+	related.AllTopics, err = v.source.AllTopics(ctx, related.Kafka)
+	related.PVCs = v.pvcsBeside(ctx, related.AllTopics)
+	return related, err
+}
+
+// pvcsBeside returns rule.Related.PVCs for the namespaces that have a protected topic. Sluice may list PVCs only where it runs
+// clusters, so an error is expected. The rules then judge by the status of the pools.
+func (v validator) pvcsBeside(ctx context.Context, topics []apiv1.KafkaTopic) map[string][]metav1.PartialObjectMetadata {
+	ctx, cancel := context.WithTimeout(ctx, freshWithin)
+	defer cancel()
+	pvcs, asked := map[string][]metav1.PartialObjectMetadata{}, map[string]bool{}
+	for i := range topics {
+		namespace := topics[i].Namespace
+		if !topics[i].Protected() || asked[namespace] {
+			continue
+		}
+		asked[namespace] = true
+		found := metav1.PartialObjectMetadataList{TypeMeta: metav1.TypeMeta{APIVersion: "v1", Kind: protection.KindPVC + "List"}}
+		if v.live.List(ctx, &found, client.InNamespace(namespace), client.HasLabels{apiv1.LabelCluster}) == nil {
+			pvcs[namespace] = found.Items
+		}
+	}
+	return pvcs
+}
+
+// freshWithin limits the search for PVCs, and all reads from the API server for the deletion of a PVC, a namespace or a CRD. The API
+// server accepts such a deletion if Sluice does not answer within three seconds, so an answer from the cache is better than a late one.
 const freshWithin = time.Second
 
 // dependentsOf finds the resources that may depend on a PVC, a namespace or a CRD. It prefers the API server to the cache, so
@@ -137,6 +166,9 @@ func (v validator) dependentsOf(ctx context.Context, object *metav1.PartialObjec
 	var topics apiv1.KafkaTopicList // there can be too many to ask the API server
 	err = list(ctx, v.cache, &topics)
 	related.AllTopics = topics.Items
+	if protection.CRDOwnsDisks(object.Name) {
+		related.PVCs = v.pvcsBeside(liveCtx, related.AllTopics)
+	}
 	return related, err
 }
 

@@ -1,7 +1,10 @@
 package integration
 
 import (
+	"errors"
+	"fmt"
 	"slices"
+	"strings"
 	"testing"
 
 	corev1 "k8s.io/api/core/v1"
@@ -91,6 +94,74 @@ func TestClusterProtection(t *testing.T) {
 			other.must(t, func() error { return other.Delete(t.Context(), o) })
 		}
 	})
+}
+
+// The cluster controller gives Sluice the permission to list PVCs.
+func TestTheDisksOfProtectedTopicsAreKept(t *testing.T) {
+	t.Parallel()
+	in, op := install(t, harness.ControlPlaneOptions{}, map[string]any{"controllers": []any{"cluster"}})
+	withProtectedTopic := func(ns string) cluster {
+		namespace(t, in.Client, ns, nil)
+		c := cluster{asker: newAsker(t, in.Config), namespace: ns, brokers: nodePool(ns, "brokers", 1, apiv1.RoleBroker)}
+		c.brokers.Spec.Storage.SingleVolume = apiv1.SingleVolume{Type: apiv1.StoragePersistentClaim, Size: "1Gi", DeleteClaim: true}
+		c.must(t, func() error { return c.Create(t.Context(), c.brokers) })
+		c.must(t, func() error {
+			return c.Create(t.Context(), object(t, []byte(cases.Short("sluice.dev/deletion-policy: protect").Topic("orders")), ns))
+		})
+		c.kafka = &apiv1.Kafka{ObjectMeta: metav1.ObjectMeta{Namespace: ns, Name: "my-cluster"}}
+		return c
+	}
+	deletion := func(t *testing.T, c cluster, o client.Object, text string) {
+		t.Helper()
+		c.awaitAnswer(t, func() error { return c.Delete(t.Context(), o, client.DryRunAll) }, func(refusals, _ []cases.Said) bool {
+			return text == "" && len(refusals) == 0 || text != "" && len(refusals) == 1 && strings.Contains(refusals[0].Text, text)
+		})
+	}
+	const keepDisks = `{"spec":{"storage":{"deleteClaim":false}}}`
+
+	for ns, stop := range map[string]func(*testing.T, cluster) func() error{
+		"paused": func(t *testing.T, c cluster) func() error {
+			return c.patch(t, c.kafka, `{"metadata":{"annotations":{"strimzi.io/pause-reconciliation":"true"}}}`)
+		},
+		"invalid": func(t *testing.T, c cluster) func() error {
+			return c.patch(t, c.brokers, `{"spec":{"storage":{"size":"2gi"}}}`)
+		},
+	} {
+		t.Run("a Kafka that is "+ns+" stays while it owns the PVCs", func(t *testing.T) {
+			c := withProtectedTopic(ns)
+			for _, o := range []client.Object{
+				nodePool(ns, "controllers", 1, apiv1.RoleController), object(t, []byte(cases.Short(`sluice.dev/managed: "true"`).Kafka()), ns),
+			} {
+				c.must(t, func() error { return c.Create(t.Context(), o) })
+			}
+			var pvcs corev1.PersistentVolumeClaimList
+			eventually(t, func() error {
+				if err := c.List(t.Context(), &pvcs, client.InNamespace(ns)); err != nil || len(pvcs.Items) != 1 {
+					return errors.Join(err, errors.New("the broker has no PVC"))
+				}
+				return nil
+			})
+			switchAdmission(t, c.asker, ns, false)
+			c.must(t, stop(t, c))
+			switchAdmission(t, c.asker, ns, true)
+			eventually(t, func() error {
+				err := c.Get(t.Context(), client.ObjectKeyFromObject(c.kafka), c.kafka)
+				if !slices.ContainsFunc(c.kafka.Status.Conditions, func(is apiv1.Condition) bool {
+					return is.Type == apiv1.ConditionReconciliationPaused || strings.Contains(is.Message, "2gi")
+				}) {
+					return errors.Join(err, fmt.Errorf("the operator has not stopped: %+v", c.kafka.Status.Conditions))
+				}
+				return err
+			})
+			c.must(t, c.patch(t, c.brokers, keepDisks))
+			deletion(t, c, crdNamed("kafkas.kafka.strimzi.io"), ns+"/orders")
+			deletion(t, c, c.kafka, "still owns the PVC "+pvcs.Items[0].Name)
+			c.must(t, c.patch(t, &pvcs.Items[0], `{"metadata":{"ownerReferences":null}}`))
+			deletion(t, c, c.kafka, "")
+			deletion(t, c, crdNamed("kafkas.kafka.strimzi.io"), "")
+		})
+	}
+	noPanic(t, op)
 }
 
 // newClusterWithDisks has brokers whose PVCs are deleted with the cluster.

@@ -69,12 +69,15 @@ func dependsOn(kafka *apiv1.Kafka, crd string) bool {
 	return slices.Contains([]string{crdKafkas, crdPools, crdTopics, crdRebalances}, crd)
 }
 
+// CRDOwnsDisks reports whether the resources of a CRD can own PVCs, which are then deleted with the CRD.
+func CRDOwnsDisks(crd string) bool { return crd == crdKafkas || crd == crdPools }
+
 // topicsLostWith returns the protected topics whose records the deletion of a CRD could delete.
 func topicsLostWith(crd string, related rule.Related) []string {
 	var losingDisks []*apiv1.Kafka
 	for i := range related.Kafkas {
 		kafka := &related.Kafkas[i]
-		if disks := disksOf(kafka, related.Pools); (crd == crdKafkas || crd == crdPools) && len(disks.ofBrokers)+len(disks.unapplied) > 0 {
+		if CRDOwnsDisks(crd) && disksOf(kafka, related).haveRecords() {
 			losingDisks = append(losingDisks, kafka)
 		}
 	}

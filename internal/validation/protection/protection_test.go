@@ -1,6 +1,7 @@
 package protection_test
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 	"testing"
@@ -208,6 +209,48 @@ func TestProtectionIsLiftedInAChangeOfItsOwn(t *testing.T) {
 		result, _ := validation.WarnOnly(validation.Validate(new(object[apiv1.Kafka]("c", tc.metadata, tc.spec)), &old, rule.Related{}, rule.Options{}))
 		if got := verdict(t, result); got != tc.want {
 			t.Errorf("%s: got %q, want %q", name, got, tc.want)
+		}
+	}
+}
+
+// pvcs has one PVC of the pool p, which a resource of that kind owns.
+func pvcs(owner, metadata string) map[string][]metav1.PartialObjectMetadata {
+	pvc := object[metav1.PartialObjectMetadata]("data-c-p-0", metadata, "")
+	pvc.Labels[apiv1.LabelPoolName] = cmp.Or(pvc.Labels[apiv1.LabelPoolName], "p")
+	if owner != "" {
+		pvc.OwnerReferences = []metav1.OwnerReference{{Kind: owner}}
+	}
+	return map[string][]metav1.PartialObjectMetadata{"kafka": {pvc}}
+}
+
+func TestTheOwnersOfThePVCsDecideWhetherAKafkaWithKeptDisksCanBeDeleted(t *testing.T) {
+	t.Parallel()
+	const refused, ofSluice = "kafka-deletion-protected-topics", "annotations: {sluice.dev/managed: 'true'}"
+	const brokers = "replicas: 1, roles: [broker], " + keptDisk
+	observed, behind := pool("generation: 2", brokers, "observedGeneration: 2"), pool("generation: 2", brokers, "observedGeneration: 1")
+	ready := new(object[apiv1.Kafka]("c", ofSluice, "status: {conditions: [{type: Ready, status: 'True'}]}"))
+	for name, tc := range map[string]struct {
+		kafka *apiv1.Kafka
+		pool  apiv1.KafkaNodePool
+		pvcs  map[string][]metav1.PartialObjectMetadata
+		want  string
+	}{
+		"the Kafka still owns a PVC":            {ready, observed, pvcs("Kafka", ""), refused},
+		"Strimzi's pool still owns a PVC":       {kafka(""), observed, pvcs("KafkaNodePool", ""), refused},
+		"the PVC of a deleted pool":             {ready, observed, pvcs("Kafka", "labels: {strimzi.io/pool-name: gone}"), refused},
+		"the PVC of a controller":               {ready, pool("", "replicas: 1, roles: [controller], "+keptDisk, ""), pvcs("Kafka", ""), "warning"},
+		"the PVC of another cluster":            {ready, observed, pvcs("Kafka", "labels: {strimzi.io/cluster: other}"), ""},
+		"a PVC that is being deleted":           {ready, observed, pvcs("Kafka", beingErased), ""},
+		"a paused cluster's PVCs have no owner": {kafka(ofSluice), behind, pvcs("", ""), ""},
+		"unknown PVCs of an invalid cluster":    {kafka(ofSluice), observed, nil, refused},
+		"unknown PVCs of a ready cluster":       {ready, observed, nil, ""},
+	} {
+		related := rule.Related{Kafkas: []apiv1.Kafka{*tc.kafka}, Pools: []apiv1.KafkaNodePool{tc.pool}, AllTopics: topics(protect), PVCs: tc.pvcs}
+		if got := verdict(t, validation.ValidateDeletion(tc.kafka, related)); got != tc.want {
+			t.Errorf("%s: got %q, want %q", name, got, tc.want)
+		}
+		if got := verdict(t, validation.ValidateDeletion(ofKubernetes(protection.KindCRD, "kafkas.kafka.strimzi.io", ""), related)); (got != "") != (tc.want == refused) {
+			t.Errorf("%s: deleting the CRD got %q", name, got)
 		}
 	}
 }

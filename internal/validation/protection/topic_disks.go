@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/util/validation/field"
 
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
@@ -15,8 +16,8 @@ import (
 
 var disksOfProtectedTopics = rule.Rule[deletion[*apiv1.Kafka]]{
 	Name: "kafka-deletion-protected-topics",
-	Summary: "A Kafka that has a protected topic cannot be deleted while a broker's volume has `deleteClaim: true`, because the disks would be " +
-		"deleted with the cluster. If only the controllers' disks would be deleted, the rule warns. While Sluice is down, the deletion is accepted.",
+	Summary: "A Kafka that has a protected topic cannot be deleted while a broker's volume has `deleteClaim: true`, or its PVC is still " +
+		"owned by the Kafka or a pool, because the disks would be deleted with the cluster. If only the controllers' disks would be deleted, the rule warns. While Sluice is down, the deletion is accepted.",
 	Needs:          rule.NeedsDeletion,
 	AlwaysEnforced: cannotBeUndone,
 	Check:          checkDisksOfProtectedTopics,
@@ -28,18 +29,23 @@ func checkDisksOfProtectedTopics(d deletion[*apiv1.Kafka]) []rule.Finding {
 		return nil
 	}
 	protected := "the protected " + words.Named("KafkaTopic", topics, words.Few)
-	switch disks := disksOf(d.object, d.related.Pools); {
+	switch disks := disksOf(d.object, d.related); {
 	case len(disks.ofBrokers) > 0:
 		return refuse(fmt.Sprintf("the disks of %s have deleteClaim: true, so the records of %s would be lost with the cluster: "+
 			"to keep the disks, first set deleteClaim: false in all pools; to delete the records, first remove the annotation %s from each protected topic",
 			words.Named("KafkaNodePool", disks.ofBrokers, words.Few), protected, apiv1.AnnotationDeletionPolicy))
+	case len(disks.ownedPVCs) > 0:
+		return refuse(fmt.Sprintf("the cluster still owns the %s, so the records of %s would be lost with the cluster: wait until the operator "+
+			"has applied deleteClaim: false, which it cannot do while the Kafka is paused or the pool's storage is invalid, or remove metadata.ownerReferences from each PVC; "+
+			"to delete the records, first remove the annotation %s from each protected topic",
+			words.Named("PVC", disks.ownedPVCs, words.Few), protected, apiv1.AnnotationDeletionPolicy))
 	case len(disks.unapplied) > 0:
-		return refuse(fmt.Sprintf("the operator has not applied the latest change to %s, so the disks with the records of %s may still be "+
-			"deleted with the cluster: wait until the pool's status.observedGeneration equals its metadata.generation, or first remove the "+
+		return refuse(fmt.Sprintf("the operator may not have applied the latest change to %s, so the disks with the records of %s may still be "+
+			"deleted with the cluster: wait until the Kafka is ready and the pool's status.observedGeneration equals its metadata.generation, or first remove the "+
 			"annotation %s from each protected topic", words.Named("KafkaNodePool", disks.unapplied, words.Few), protected, apiv1.AnnotationDeletionPolicy))
 	case len(disks.ofControllers) > 0:
 		return []rule.Finding{{Path: field.NewPath("metadata", "name"), Message: fmt.Sprintf(
-			"the controllers' disks in %s have deleteClaim: true, and without their metadata a new cluster cannot serve %s",
+			"the controllers' disks in %s are deleted with the cluster (deleteClaim: true), and without their metadata a new cluster cannot serve %s",
 			words.Named("KafkaNodePool", disks.ofControllers, words.Few), protected)}}
 	}
 	return nil
@@ -58,35 +64,65 @@ func protectedTopicsOf(kafka *apiv1.Kafka, topics []apiv1.KafkaTopic) []string {
 	return names
 }
 
-// deletedDisks has the sorted names of the pools whose disks are deleted with their cluster.
+// deletedDisks has the sorted names of the pools and PVCs whose disks are deleted with their cluster.
 type deletedDisks struct {
 	ofBrokers, ofControllers []string
-	// unapplied are pools of brokers whose spec keeps the disks, but may have said otherwise a moment ago. A PVC is deleted
-	// because of its owner reference, which it keeps until the operator has reconciled the pool.
+	// ownedPVCs may have records, and have an owner reference to the Kafka (Sluice) or to a pool (Strimzi). That reference is
+	// what deletes a PVC, and it stays after deleteClaim: false until the operator has updated the PVC.
+	ownedPVCs []string
+	// unapplied is used instead of ownedPVCs if the PVCs are unknown. It has the pools of brokers whose spec keeps the disks,
+	// but may have said otherwise when the operator last updated the PVCs.
 	unapplied []string
 }
 
-func disksOf(kafka *apiv1.Kafka, pools []apiv1.KafkaNodePool) deletedDisks {
+func (d deletedDisks) haveRecords() bool {
+	return len(d.ofBrokers)+len(d.ownedPVCs)+len(d.unapplied) > 0
+}
+
+func disksOf(kafka *apiv1.Kafka, related rule.Related) deletedDisks {
 	var disks deletedDisks
-	for i := range pools {
-		pool := &pools[i]
+	pvcs, pvcsKnown := related.PVCs[kafka.Namespace]
+	onlyControllers := map[string]bool{}
+	for i := range related.Pools {
+		pool := &related.Pools[i]
 		if !belongsTo(pool, kafka) || !hasNodes(pool) {
 			continue
 		}
+		onlyControllers[pool.Name] = !hasBrokers(pool)
 		volumes := brokerconfig.Volumes(pool, nodepool.Node{})
 		deleted := slices.ContainsFunc(volumes, func(v brokerconfig.Volume) bool { return v.DeleteClaim })
 		persistent := slices.ContainsFunc(volumes, func(v brokerconfig.Volume) bool { return v.ClaimName != "" })
-		switch observed := pool.Status.ObservedGeneration; {
+		switch {
 		case deleted && hasBrokers(pool):
 			disks.ofBrokers = append(disks.ofBrokers, pool.Name)
 		case deleted:
 			disks.ofControllers = append(disks.ofControllers, pool.Name)
-		case persistent && hasBrokers(pool) && observed > 0 && observed < pool.Generation:
+		case persistent && hasBrokers(pool) && !pvcsKnown && mayBeUnapplied(pool, kafka):
 			disks.unapplied = append(disks.unapplied, pool.Name)
 		}
 	}
-	slices.Sort(disks.ofBrokers)
-	slices.Sort(disks.ofControllers)
-	slices.Sort(disks.unapplied)
+	for i := range pvcs {
+		switch pvc, pool := &pvcs[i], pvcs[i].Labels[apiv1.LabelPoolName]; {
+		case !belongsTo(pvc, kafka) || pvc.DeletionTimestamp != nil || !slices.ContainsFunc(pvc.OwnerReferences, isKafkaOrPool):
+		case !onlyControllers[pool]:
+			disks.ownedPVCs = append(disks.ownedPVCs, pvc.Name)
+		case !slices.Contains(disks.ofControllers, pool):
+			disks.ofControllers = append(disks.ofControllers, pool)
+		}
+	}
+	for _, names := range [][]string{disks.ofBrokers, disks.ofControllers, disks.ownedPVCs, disks.unapplied} {
+		slices.Sort(names)
+	}
 	return disks
+}
+
+func isKafkaOrPool(owner metav1.OwnerReference) bool {
+	return owner.Kind == apiv1.KindKafka || owner.Kind == apiv1.KindKafkaNodePool
+}
+
+// mayBeUnapplied reports whether the PVCs of a pool may still follow an earlier spec. Sluice also writes the pool's
+// observedGeneration while the cluster is invalid or a write fails, so there only a settled Kafka is proof.
+func mayBeUnapplied(pool *apiv1.KafkaNodePool, kafka *apiv1.Kafka) bool {
+	observed := pool.Status.ObservedGeneration
+	return observed > 0 && (observed < pool.Generation || kafka.HandedOver() && !rule.Settled(kafka))
 }

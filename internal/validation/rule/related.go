@@ -1,6 +1,7 @@
 package rule
 
 import (
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/utils/ptr"
 
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
@@ -54,6 +55,9 @@ type Related struct {
 	// PoolsUnclear reports that more pools are known to exist, but not their content:
 	// nobody can count brokers and controllers.
 	PoolsUnclear bool
+	// PVCs has the metadata of the PVCs of Kafka clusters by namespace, if a deletion may take the disks of a protected topic with
+	// it. It lacks the namespaces whose PVCs could not be read.
+	PVCs map[string][]metav1.PartialObjectMetadata
 	// SameSource reports that the Kafka and its pools come from the same manifests:
 	// none of them is still to be applied, and rules about both can refuse.
 	SameSource bool
