@@ -71,6 +71,12 @@ func TestClusterProtection(t *testing.T) {
 		})
 		other.deletionGets(t, other.itsNamespace())
 	})
+	t.Run("a protected topic protects the disks of a pool until its brokers are gone", func(t *testing.T) {
+		other.must(t, other.patch(t, other.kafka, `{"metadata":{"annotations":{"`+apiv1.AnnotationSkipScaleDownCheck+`":"true"}}}`))
+		other.deletionGets(t, other.brokers, "pool-deletion-protected-topics")
+		other.setNodeIDs(t, other.brokers)
+		other.deletionGets(t, other.brokers)
+	})
 	t.Run("Kubernetes' own controllers are not refused", func(t *testing.T) {
 		for _, account := range []string{"namespace-controller", "generic-garbage-collector"} {
 			config := rest.CopyConfig(in.Config)

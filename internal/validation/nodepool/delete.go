@@ -8,6 +8,7 @@ import (
 
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/internal/cluster/nodepool"
+	"github.com/sluice-kafka/sluice/internal/validation/protection"
 	"github.com/sluice-kafka/sluice/internal/validation/rule"
 	"github.com/sluice-kafka/sluice/internal/words"
 )
@@ -15,6 +16,7 @@ import (
 var deletionRules = []rule.Rule[input]{
 	deletionControllers,
 	deletionReplicas,
+	deletionProtectedTopics,
 }
 
 // ValidateDeletion returns the findings for the deletion of a pool. There are none if its
@@ -56,7 +58,7 @@ var deletionReplicas = rule.Rule[input]{
 	Name: "pool-deletion-replicas",
 	Summary: "Deleting the node pool would delete the replicas on its brokers. In a Strimzi cluster, Sluice does not know what the brokers hold, so " +
 		"it refuses the deletion as long as the pool has brokers. If the Kafka has the `strimzi.io/skip-broker-scaledown-check` annotation, the " +
-		"rule only warns.",
+		"rule only warns, but `pool-deletion-protected-topics` may still refuse.",
 	Needs:          rule.NeedsDeletion,
 	AlwaysEnforced: "a deletion cannot be undone",
 	Check:          checkDeletionReplicas,
@@ -78,6 +80,35 @@ func checkDeletionReplicas(in input) []rule.Finding {
 	f.Message = fmt.Sprintf("%s, which would be lost: scale the pool to 0 first (spec.replicas), and delete it once its brokers are gone; "+
 		"to remove the whole cluster, delete the Kafka first; to delete the pool with its data, annotate the Kafka with %s=true", loss, apiv1.AnnotationSkipScaleDownCheck)
 	return []rule.Finding{f}
+}
+
+var deletionProtectedTopics = rule.Rule[input]{
+	Name: "pool-deletion-protected-topics",
+	Summary: "The `strimzi.io/skip-broker-scaledown-check` annotation does not allow deleting a node pool along with its disks while the cluster has a " +
+		"protected topic. The rule applies to ephemeral storage and to `deleteClaim: true`, unless Sluice knows that the brokers are empty.",
+	Needs:          rule.NeedsDeletion,
+	AlwaysEnforced: "a deletion cannot be undone",
+	Check:          checkDeletionProtectedTopics,
+}
+
+// checkDeletionProtectedTopics assumes that a broker with any replica has one of a protected topic, because admission does
+// not know which topics a broker holds. Without the annotation, pool-deletion-replicas refuses.
+func checkDeletionProtectedTopics(in input) []rule.Finding {
+	loss := in.lossByDeletion()
+	if loss == "" || !skipsCheck(in.related.Kafka) {
+		return nil
+	}
+	topics := protection.TopicsLostWithPool(in.pool, in.related)
+	if len(topics) == 0 {
+		return nil
+	}
+	// With the annotation, a scale-down would not empty the brokers either.
+	return []rule.Finding{{
+		Severity: rule.Refuse, Forbidden: true, Path: field.NewPath("metadata", "name"),
+		Message: fmt.Sprintf("%s, and the disks would be deleted with the pool, so records of the protected %s may be lost: to move the replicas, "+
+			"remove the annotation %s from the Kafka, and then scale the pool to 0 (spec.replicas); to give up the records, first remove the annotation %s "+
+			"from each protected topic", loss, words.Named("KafkaTopic", topics, words.Few), apiv1.AnnotationSkipScaleDownCheck, apiv1.AnnotationDeletionPolicy),
+	}}
 }
 
 // lossByDeletion says what the brokers of the pool hold; nothing if it has none, or if they were observed

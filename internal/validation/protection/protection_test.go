@@ -10,6 +10,7 @@ import (
 	"sigs.k8s.io/yaml"
 
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
+	"github.com/sluice-kafka/sluice/internal/cluster/facts"
 	"github.com/sluice-kafka/sluice/internal/validation"
 	"github.com/sluice-kafka/sluice/internal/validation/protection"
 	"github.com/sluice-kafka/sluice/internal/validation/rule"
@@ -251,6 +252,40 @@ func TestTheOwnersOfThePVCsDecideWhetherAKafkaWithKeptDisksCanBeDeleted(t *testi
 		}
 		if got := verdict(t, validation.ValidateDeletion(ofKubernetes(protection.KindCRD, "kafkas.kafka.strimzi.io", ""), related)); (got != "") != (tc.want == refused) {
 			t.Errorf("%s: deleting the CRD got %q", name, got)
+		}
+	}
+}
+
+func TestSkippingTheScaleDownCheckDoesNotDeleteTheDisksOfProtectedTopics(t *testing.T) {
+	t.Parallel()
+	const refused, skip = "pool-deletion-protected-topics", "annotations: {strimzi.io/skip-broker-scaledown-check: 'true'}"
+	holding := func(replicas int64) *facts.Cluster {
+		return &facts.Cluster{Brokers: []facts.Broker{{ID: 0, Replicas: &replicas}}}
+	}
+	outdated := holding(0)
+	outdated.UnobservedSince = &outdated.ObservedAt
+	for name, tc := range map[string]struct {
+		related     rule.Related
+		disk, topic string
+		want        string
+	}{
+		"the disks would be deleted":   {rule.Related{Kafka: kafka(skip)}, deletedDisk, protect, refused},
+		"the disks are ephemeral":      {rule.Related{Kafka: kafka(skip)}, "storage: {type: ephemeral}", protect, refused},
+		"the pool still owns a PVC":    {rule.Related{Kafka: kafka(skip), PVCs: pvcs("KafkaNodePool", "")}, keptDisk, protect, refused},
+		"another pool owns its PVC":    {rule.Related{Kafka: kafka(skip), PVCs: pvcs("KafkaNodePool", "labels: {strimzi.io/pool-name: q}")}, keptDisk, protect, "warning"},
+		"the disks are kept":           {rule.Related{Kafka: kafka(skip)}, keptDisk, protect, "warning"},
+		"no topic is protected":        {rule.Related{Kafka: kafka(skip)}, deletedDisk, "", "warning"},
+		"the brokers hold replicas":    {rule.Related{Kafka: kafka(skip), Observed: holding(1)}, deletedDisk, protect, refused},
+		"the brokers are empty":        {rule.Related{Kafka: kafka(skip), Observed: holding(0)}, deletedDisk, protect, ""},
+		"the brokers used to be empty": {rule.Related{Kafka: kafka(skip), Observed: outdated}, deletedDisk, protect, refused},
+		"the check is not skipped":     {rule.Related{Kafka: kafka("")}, deletedDisk, protect, "pool-deletion-replicas"},
+		"the Kafka is gone":            {rule.Related{}, deletedDisk, protect, ""},
+		"the Kafka is being deleted":   {rule.Related{Kafka: kafka(skip + ", " + beingErased)}, deletedDisk, protect, ""},
+	} {
+		tc.related.AllTopics = topics(tc.topic)
+		brokers := pool("", "replicas: 1, roles: [broker], "+tc.disk, "nodeIds: [0]")
+		if got := verdict(t, validation.ValidateDeletion(&brokers, tc.related)); got != tc.want {
+			t.Errorf("%s: got %q, want %q", name, got, tc.want)
 		}
 	}
 }

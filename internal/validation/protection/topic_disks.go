@@ -64,6 +64,21 @@ func protectedTopicsOf(kafka *apiv1.Kafka, topics []apiv1.KafkaTopic) []string {
 	return names
 }
 
+// TopicsLostWithPool returns the sorted names of the protected topics of a pool's Kafka, if the disks of the pool's brokers
+// may not outlive the pool.
+func TopicsLostWithPool(pool *apiv1.KafkaNodePool, related rule.Related) []string {
+	related.Pools = []apiv1.KafkaNodePool{*pool}
+	if pvcs, known := related.PVCs[pool.Namespace]; known {
+		related.PVCs = map[string][]metav1.PartialObjectMetadata{pool.Namespace: slices.DeleteFunc(slices.Clone(pvcs),
+			func(pvc metav1.PartialObjectMetadata) bool { return pvc.Labels[apiv1.LabelPoolName] != pool.Name })}
+	}
+	ephemeral := slices.ContainsFunc(brokerconfig.Volumes(pool, nodepool.Node{}), func(v brokerconfig.Volume) bool { return v.ClaimName == "" })
+	if !ephemeral && !disksOf(related.Kafka, related).haveRecords() {
+		return nil
+	}
+	return protectedTopicsOf(related.Kafka, related.AllTopics)
+}
+
 // deletedDisks has the sorted names of the pools and PVCs whose disks are deleted with their cluster.
 type deletedDisks struct {
 	ofBrokers, ofControllers []string
