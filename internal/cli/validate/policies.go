@@ -1,12 +1,17 @@
 package validate
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"sync"
 
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/internal/topic/policy"
+	"github.com/sluice-kafka/sluice/internal/validation"
+	"github.com/sluice-kafka/sluice/internal/validation/rule"
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
@@ -18,8 +23,10 @@ type policies struct {
 
 	mu sync.Mutex
 	// charges has what each topic takes from the budget of each policy.
-	charges map[*manifest]map[*policy.Policy]int64
-	totals  map[budgetScope]map[*policy.Policy]int64
+	charges map[*manifest]map[*policy.Policy]policy.Charge
+	totals  map[budgetScope]map[*policy.Policy]*policy.Ledger
+	// refusedIfExternal are the topics that pass only because of the defaults that were read from Kafka.
+	refusedIfExternal []*manifest
 }
 
 // budgetScope is the same for the topics that are applied together with the same others.
@@ -56,8 +63,40 @@ func (p *policies) warnSkipped(manifests []*manifest) []Message {
 		words.Named("KafkaTopic", names, words.Few)))}
 }
 
+// checkAsExternal finds out whether a topic passes the policies only because the running Kafka stands in for a Kafka resource.
+// If there is no such resource, the cluster is external, and admission does not know its defaults.
+func (p *policies) checkAsExternal(m *manifest, object metav1.Object, related rule.Related, opts rule.Options, result rule.Result) {
+	if len(related.Policies) == 0 || related.Live == nil || related.Kafka != nil || related.External {
+		return
+	}
+	related.External = true
+	if slices.ContainsFunc(m.certain(validation.Validate(object, m.old, related, opts).Refusals), func(f rule.Finding) bool {
+		return f.Policy != "" && !slices.ContainsFunc(result.Refusals, func(known rule.Finding) bool { return known.Path.String() == f.Path.String() })
+	}) {
+		p.mu.Lock()
+		defer p.mu.Unlock()
+		p.refusedIfExternal = append(p.refusedIfExternal, m)
+	}
+}
+
+// noteRefusedIfExternal reports what checkAsExternal has found.
+func (p *policies) noteRefusedIfExternal() []Message {
+	if len(p.refusedIfExternal) == 0 {
+		return nil
+	}
+	var names []string
+	cluster := ""
+	for _, m := range p.refusedIfExternal {
+		names, cluster = append(names, m.name), cmp.Or(m.clusterName(), cluster)
+	}
+	slices.Sort(names)
+	return []Message{fileMessage(File{}, 0, Note, "", fmt.Sprintf(
+		"the policies were checked with the defaults of the running Kafka; if the cluster is external, admission does not know these defaults "+
+			"and refuses the %s: in that case, add --external-cluster=%s", words.Named("KafkaTopic", slices.Compact(names), words.Few), words.Command(cmp.Or(cluster, "NAME"))))}
+}
+
 // budgetUsed is rule.Related.BudgetUsed. The other topics count as they are after the change.
-func (l *lookup) budgetUsed(of *policy.Policy) int64 {
+func (l *lookup) budgetUsed(of *policy.Policy, _, topic string) policy.Usage {
 	p := &l.set.policies
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -66,31 +105,36 @@ func (l *lookup) budgetUsed(of *policy.Policy) int64 {
 		scope.place = file.parent // its name does not set the file apart from the others in its folder
 	}
 	if p.totals == nil {
-		p.totals, p.charges = map[budgetScope]map[*policy.Policy]int64{}, map[*manifest]map[*policy.Policy]int64{}
+		p.totals, p.charges = map[budgetScope]map[*policy.Policy]*policy.Ledger{}, map[*manifest]map[*policy.Policy]policy.Charge{}
 	}
-	neighbor := &lookup{set: l.set, from: &manifest{file: l.from.file}}
 	if p.totals[scope] == nil {
-		p.totals[scope] = map[*policy.Policy]int64{}
+		neighbor, ledgers := &lookup{set: l.set, from: &manifest{file: l.from.file}}, map[*policy.Policy]*policy.Ledger{}
 		for k := range l.set.byKey {
 			if k.kind == apiv1.KindKafkaTopic && k.namespace == scope.namespace {
-				for one, partitions := range p.chargesOf(neighbor.find(k)) {
-					p.totals[scope][one] += partitions
+				for one, charge := range p.chargesOf(neighbor.find(k)) {
+					if ledgers[one] == nil {
+						ledgers[one] = &policy.Ledger{}
+					}
+					ledgers[one].Set(k.name, charge)
 				}
 			}
 		}
+		p.totals[scope] = ledgers
 	}
-	old, _ := l.from.old.(*apiv1.KafkaTopic)
-	return p.totals[scope][of] - p.chargesOf(neighbor.find(l.from.key))[of] + of.Charge(old)
+	return p.totals[scope][of].Without(l.from.key.name, topic)
 }
 
-func (p *policies) chargesOf(m *manifest) map[*policy.Policy]int64 {
+func (p *policies) chargesOf(m *manifest) map[*policy.Policy]policy.Charge {
 	if m == nil || m.object == nil || p.charges[m] != nil {
 		return p.charges[m]
 	}
-	t, charges := m.wholeTopic(), map[*policy.Policy]int64{}
+	t, charges := m.wholeTopic(), map[*policy.Policy]policy.Charge{}
 	for _, one := range p.all {
-		if partitions := one.Charge(t); partitions > 0 {
-			charges[one] = partitions
+		if charge := one.Charge(t); charge.Partitions > 0 {
+			if m.gaps.hasPlaceholderAt("spec.topicName") { // which may stand for any topic
+				charge.Topic = ""
+			}
+			charges[one] = charge
 		}
 	}
 	p.charges[m] = charges

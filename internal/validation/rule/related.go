@@ -1,6 +1,7 @@
 package rule
 
 import (
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/utils/ptr"
 
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
@@ -45,9 +46,9 @@ type Related struct {
 	// deleted, or hands its topics over.
 	AllTopics []apiv1.KafkaTopic
 	// Policies are the organization's own rules for topics. BudgetUsed returns how much of a policy's budget the
-	// namespace of the validated topic uses, counting the old version of that topic.
+	// other resources in the namespace of the validated topic use.
 	Policies   policy.Set
-	BudgetUsed func(*policy.Policy) int64
+	BudgetUsed policy.Used
 
 	// Pools of the same Kafka, in any order. The validated pool may be among them, as it
 	// is stored.
@@ -57,6 +58,9 @@ type Related struct {
 	// PoolsUnclear reports that more pools are known to exist, but not their content:
 	// nobody can count brokers and controllers.
 	PoolsUnclear bool
+	// PVCs has the metadata of the PVCs of Kafka clusters by namespace, if a deletion may take the disks of a protected topic with
+	// it. It lacks the namespaces whose PVCs could not be read.
+	PVCs map[string][]metav1.PartialObjectMetadata
 	// SameSource reports that the Kafka and its pools come from the same manifests:
 	// none of them is still to be applied, and rules about both can refuse.
 	SameSource bool
