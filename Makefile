@@ -338,6 +338,12 @@ test-strimzi: $(if $(STRIMZI_HOME),build) ## Run Sluice beside the real Strimzi;
 	$(if $(STRIMZI_HOME),,$(error STRIMZI_HOME is missing: name a folder with the contents of Strimzi's images and its chart, as "The real Strimzi" in CONTRIBUTING.md describes))
 	go test -tags strimzi ./test/e2e -v -count=1 -timeout 120m -run '$(RUN)' $(KEEP_LOGS) -strimzi-home '$(abspath $(STRIMZI_HOME))'
 
+.PHONY: test-protection
+test-protection: test-assets ## Search for steps that delete records of a protected topic; STRIMZI_HOME=DIR adds Strimzi's Topic Operator
+	go test ./test/sequences -v -count=1 $(LIMIT) -sequences 10000
+	go test -tags strimzi ./test/integration -v -count=1 $(LIMIT) $(KEEP_LOGS) -sequences 100 \
+	  -run '^TestProtection(OnRealParts$(if $(STRIMZI_HOME),|BesideTheRealTopicOperator))$$' $(if $(STRIMZI_HOME),-topic-operator '$(abspath $(STRIMZI_HOME))/strimzi/lib')
+
 # As make test-e2e does for a few minutes only; it also replaces the key of a CA.
 .PHONY: test-renewal
 test-renewal: build ## Renew all certificates of a cluster every five minutes for half an hour, under load
@@ -410,7 +416,7 @@ bench-traffic: ## Measure what the sampling of traffic costs a broker and Sluice
 .PHONY: test-all
 test-all: PERMISSIONS_OF = test-versions test-e2e
 test-all: export SLUICE_PREBUILT = false
-test-all: test-race test-permissions test-examples demo demo-all demo-embedded test-release test-kubernetes test-kafka3 test-traffic fuzz $(if $(STRIMZI_HOME),test-strimzi) ## Run all suites on the newest Kubernetes, which takes hours
+test-all: test-race test-permissions test-examples demo demo-all demo-embedded test-release test-kubernetes test-kafka3 test-traffic test-protection fuzz $(if $(STRIMZI_HOME),test-strimzi) ## Run all suites on the newest Kubernetes, which takes hours
 	@$(if $(STRIMZI_HOME),:,echo "test-strimzi was not run: set STRIMZI_HOME, as CONTRIBUTING.md describes")
 
 .PHONY: test-versions

@@ -16,6 +16,7 @@ import (
 
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/internal/cluster/facts"
+	"github.com/sluice-kafka/sluice/internal/topic/effective"
 	"github.com/sluice-kafka/sluice/internal/topic/policy"
 	"github.com/sluice-kafka/sluice/internal/validation"
 	"github.com/sluice-kafka/sluice/internal/validation/nodepool"
@@ -170,7 +171,7 @@ func (s cacheSource) AllTopics(ctx context.Context, kafka *apiv1.Kafka) ([]apiv1
 	if err != nil && !meta.IsNoMatchError(err) {
 		return nil, fmt.Errorf("looking up the topics in namespace %s: %w", kafka.Namespace, err)
 	}
-	return slices.DeleteFunc(list.Items, func(t apiv1.KafkaTopic) bool { return t.Namespace != kafka.Namespace }), nil
+	return slices.DeleteFunc(list.Items, func(t apiv1.KafkaTopic) bool { return !effective.IsTopicOf(&t, kafka) }), nil
 }
 
 // PoolsWithPodNames implements validation.Source.

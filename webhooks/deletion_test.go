@@ -3,9 +3,11 @@ package webhooks
 import (
 	"context"
 	"errors"
+	"strconv"
 	"testing"
 
 	admissionv1 "k8s.io/api/admission/v1"
+	apiextensionsv1 "k8s.io/apiextensions-apiserver/pkg/apis/apiextensions/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/client/interceptor"
@@ -72,5 +74,28 @@ func TestAProtectedResourceWhoseSpecCannotBeDecodedIsNotDeleted(t *testing.T) {
 		if resp := deleteWith(t, validator{}, kind, object); resp.Allowed {
 			t.Errorf("the %s may be deleted", kind)
 		}
+	}
+}
+
+func TestADuplicateOfAProtectedTopicIsDeletedOnlyIfSluiceManagesIt(t *testing.T) {
+	protected, duplicate := newTopic("kafka", "orders", ""), newTopic("kafka", "old-orders", "orders")
+	protected.Annotations = map[string]string{apiv1.AnnotationDeletionPolicy: apiv1.DeletionPolicyProtect}
+	for _, bySluice := range []bool{false, true} {
+		kafka := &apiv1.Kafka{ObjectMeta: metav1.ObjectMeta{
+			Namespace: "kafka", Name: "my-cluster", Annotations: map[string]string{apiv1.AnnotationSluiceTopics: strconv.FormatBool(bySluice)},
+		}}
+		v := validator{source: cached(t, interceptor.Funcs{}, kafka, protected.DeepCopy(), duplicate.DeepCopy())}
+		if resp := deleteWith(t, v, apiv1.KindKafkaTopic, duplicate); resp.Allowed != bySluice {
+			t.Errorf("managed by Sluice: %v; answer: %+v", bySluice, resp.Result)
+		}
+	}
+}
+
+func TestTheTopicsOfAKafkaIncludeThoseInTheNamespaceThatStrimziWatches(t *testing.T) {
+	kafka := &apiv1.Kafka{ObjectMeta: metav1.ObjectMeta{Namespace: "kafka", Name: "my-cluster"}}
+	kafka.Spec.EntityOperator = &apiv1.EntityOperatorSpec{TopicOperator: &apiextensionsv1.JSON{Raw: []byte(`{"watchedNamespace": "shop"}`)}}
+	topics, err := cached(t, interceptor.Funcs{}, newTopic("shop", "orders", ""), newTopic("other", "invoices", "")).AllTopics(t.Context(), kafka)
+	if err != nil || len(topics) != 1 || topics[0].Name != "orders" {
+		t.Errorf("got %+v, %v", topics, err)
 	}
 }

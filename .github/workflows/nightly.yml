@@ -19,7 +19,7 @@ jobs:
       fail-fast: false
       matrix:
         # test-permissions runs all integration and end-to-end tests, including test-docs and test-install.
-        target: [test-race, demo, demo-all, test-permissions, test-versions, test-kubernetes, test-strimzi, test-kafka3, test-traffic, fuzz, bench]
+        target: [test-race, demo, demo-all, test-permissions, test-versions, test-kubernetes, test-strimzi, test-protection, test-kafka3, test-traffic, fuzz, bench]
     runs-on: ubuntu-24.04
     timeout-minutes: 360
     env:
@@ -44,7 +44,7 @@ jobs:
           for tool in crane helm; do ln -s "$(make -s "$tool-path" | tail -n 1)" "$RUNNER_TEMP/bin/$tool"; done
           printf '%s\n' "$JAVA_HOME_21_X64/bin" "$RUNNER_TEMP/bin" >> "$GITHUB_PATH"
       - name: Unpack Strimzi's images and its chart
-        if: matrix.target == 'test-strimzi'
+        if: matrix.target == 'test-strimzi' || matrix.target == 'test-protection'
         env:
           VERSION: 1.2.0
           KAFKA: 4.3.1

@@ -17,6 +17,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
+	"k8s.io/utils/ptr"
 
 	"github.com/sluice-kafka/sluice/internal/kafka/observed"
 	"github.com/sluice-kafka/sluice/internal/topic/loss"
@@ -64,6 +65,46 @@ func TestLossFigures(t *testing.T) {
 	t.Run("idle share and Streams groups are named", func(t *testing.T) { r.commandLine(t).predictForIdleGroups(t) })
 	t.Run("hidden topics make the loss by a default incomplete", func(t *testing.T) { r.commandLine(t).predictWithHiddenTopics(t) })
 	t.Run("removal", func(t *testing.T) { r.commandLine(t).predictRemoval(t) })
+	t.Run("dynamic defaults outrank an unchanged manifest", func(t *testing.T) { r.commandLine(t).predictWithDynamicDefaults(t) })
+}
+
+// predictWithDynamicDefaults drops a topic's own retention, which is shorter than the default in the manifest of its Kafka.
+func (c *commandLine) predictWithDynamicDefaults(t *testing.T) {
+	c.agedTopic(t, "dynamic", "retention.ms: 86400000", func(int) time.Duration { return 2 * time.Hour })
+	manifests := func(topic string) string {
+		return cases.Short("log.retention.hours: 48, entityOperator: {topicOperator: {}}").Kafka() + "\n---\n" + cases.Short(topic).Topic("dynamic")
+	}
+	setDefault := func(value *string, brokers ...int32) {
+		change := kadm.AlterConfig{Name: "log.retention.ms", Value: value}
+		if value == nil {
+			change.Op = kadm.DeleteConfig
+		}
+		if _, err := kadm.NewClient(c.raw).AlterBrokerConfigs(t.Context(), []kadm.AlterConfig{change}, brokers...); err != nil {
+			t.Fatal(err)
+		}
+		kafkatest.Eventually(t, func(ctx context.Context) error {
+			answers, err := c.OptionsOfBrokers(ctx, []string{change.Name})
+			for id, answer := range answers {
+				if shown, _ := answer.Get(); (brokers == nil || brokers[0] == id) && shown[change.Name] != ptr.Deref(value, "") {
+					return errors.New("a broker does not show the default yet")
+				}
+			}
+			return err
+		})
+	}
+	for _, brokers := range [][]int32{nil, {0}, {1}} {
+		setDefault(new("3600000"), brokers...)
+		figures := c.predict(t, manifests("retention.ms: 86400000"), manifests(""))
+		if f := figures["dynamic"]; len(figures) != 1 || f == nil || f.Records.Value != 2*recordsPerPartition {
+			t.Errorf("with one hour on the brokers %v: predicted %+v", brokers, figures)
+		}
+		setDefault(nil, brokers...)
+	}
+	setDefault(new("-1"))
+	if same := manifests("retention.ms: 86400000"); len(c.predict(t, same, same)) > 0 {
+		t.Error("unchanged files are said to delete records")
+	}
+	setDefault(nil)
 }
 
 // Each of two partitions has 24 segments, and the group billing has read the first 1,000 records.

@@ -105,6 +105,12 @@ func TestTopicsKeepTheirRecords(t *testing.T) {
 			refusedEdit(configs{cleanupPolicy: "compact"}, configs{cleanupPolicy: "delete", retentionMs: "forever"}, retentionMs)},
 		{"edit against a policy", withAdmission, editAgainstAPolicy},
 
+		{"protected and resumed after a pause", withAdmission, resumedAfterAnIncident(apiv1.AnnotationPauseReconciliation, "true")},
+		{"protected and managed again", withAdmission, resumedAfterAnIncident(apiv1.AnnotationManaged, "false")},
+		{"protected with an inherited retention", withAdmission, inheritedRetentionIsRaised},
+		{"protected and never applied", withAdmission, refusedTakeoverIsCorrected},
+		{"protected and changed in another cluster", withAdmission, changedWhileLabeledForAnotherCluster},
+
 		{"recreated by a producer", withAdmission, recreatedByAProducer},
 		{"deletion after a producer has recreated it", withAdmission, deletionAfterRecreation},
 		{"recreated without its kept options", withAdmission, recreatedWithoutKeptOptions},

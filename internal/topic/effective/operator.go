@@ -1,6 +1,8 @@
 package effective
 
 import (
+	"cmp"
+	"encoding/json"
 	"slices"
 
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
@@ -49,6 +51,22 @@ func Guarded(kafka *apiv1.Kafka) bool {
 	}
 	observed := kafka.Status.ObservedGeneration
 	return !apiv1.Paused(kafka) && (observed == 0 || observed >= kafka.Generation)
+}
+
+// WatchedNamespace returns the namespace in which Strimzi's Topic Operator looks for the topics of a Kafka.
+func WatchedNamespace(kafka *apiv1.Kafka) string {
+	var spec struct {
+		WatchedNamespace string `json:"watchedNamespace"`
+	}
+	if e := kafka.Spec.EntityOperator; e != nil && e.TopicOperator != nil {
+		_ = json.Unmarshal(e.TopicOperator.Raw, &spec) // Strimzi's schema rejects another type
+	}
+	return cmp.Or(spec.WatchedNamespace, kafka.Namespace)
+}
+
+// IsTopicOf reports whether a resource names a Kafka, from a namespace in which an operator may look for its topics.
+func IsTopicOf(t *apiv1.KafkaTopic, kafka *apiv1.Kafka) bool {
+	return t.Labels[apiv1.LabelCluster] == kafka.Name && (t.Namespace == kafka.Namespace || t.Namespace == WatchedNamespace(kafka))
 }
 
 // reportsStrimzi reports whether the cluster controller has found Strimzi's pods in a cluster that is annotated for Sluice.

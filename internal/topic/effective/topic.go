@@ -36,6 +36,18 @@ func (c Cluster) Of(t *apiv1.KafkaTopic) Values {
 	}
 }
 
+// Present returns the values that a topic has as far as its resource tells. Unlike Of, it also reads the status, which names
+// the configs that Sluice has found on the topic and kept.
+func (c Cluster) Present(t *apiv1.KafkaTopic) Values {
+	values := c.Of(t)
+	return func(config string) Value {
+		if c.Operator == Sluice && topicplan.ReportsKept(t, config) {
+			return Value{Source: Unmanaged}
+		}
+		return values(config)
+	}
+}
+
 // Update returns the values of a topic before and after an update of its resource. They are equal for a config that the
 // update does not reach. One that stays inherited has the new default in both, because that is a change of the Kafka.
 // old may be nil.

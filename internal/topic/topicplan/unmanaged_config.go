@@ -74,16 +74,23 @@ func listedWarning(reason, annotation string, names []string, more string) []Pro
 		words.List(names, maxListed), annotation, more)}}
 }
 
-const listedPrefix = "the topic has options that are missing from spec.config: "
+// The warnings that name the configs which Sluice leaves alone begin with these texts.
+const (
+	listedPrefix  = "the topic has options that are missing from spec.config: "
+	ignoredPrefix = "spec.config: the annotation " + apiv1.AnnotationUnmanagedConfig + " lists "
+)
 
-// ReportsListed reports whether the status names a config as one that the topic has only because an annotation lists it.
-// It does so until Sluice has reset the config, even if the annotation has changed. Strimzi's schema of the status has no
-// field for these names, so they are read from the message of listedWarning.
-func ReportsListed(t *apiv1.KafkaTopic, config string) bool {
+// ReportsKept reports whether the status names a config that Sluice has left as it is in Kafka. It does so until Sluice has
+// changed the config, even if the annotation that listed it has changed. Strimzi's schema of the status has no field for
+// these names, so they are read from the warnings.
+func ReportsKept(t *apiv1.KafkaTopic, config string) bool {
+	if NeverReset(config) && Warned(t, tieredWarning(config, "true")) {
+		return true
+	}
 	return slices.ContainsFunc(t.Status.Conditions, func(c apiv1.Condition) bool {
-		names, listed := strings.CutPrefix(c.Message, listedPrefix)
-		names, _, _ = strings.Cut(names, ". ")
-		return listed && slices.Contains(strings.Fields(strings.ReplaceAll(names, ",", " ")), config)
+		names, _, _ := strings.Cut(c.Message, ". ")
+		return (strings.HasPrefix(names, listedPrefix) || strings.HasPrefix(names, ignoredPrefix)) &&
+			slices.Contains(strings.Fields(strings.ReplaceAll(names, ",", " ")), config)
 	})
 }
 
@@ -93,8 +100,7 @@ func ignoredWarning(unmanaged []string) []Problem {
 		return nil
 	}
 	return []Problem{{apiv1.ReasonInvalidConfig, fmt.Sprintf(
-		"spec.config: the annotation %s lists %s, so the value here is ignored. Remove it from one of the two",
-		apiv1.AnnotationUnmanagedConfig, words.List(unmanaged, maxListed))}}
+		ignoredPrefix+"%s, so the value here is ignored. Remove it from one of the two", words.List(unmanaged, maxListed))}}
 }
 
 // Listing is an annotation that has to list more options.

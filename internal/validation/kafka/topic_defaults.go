@@ -127,7 +127,7 @@ func protectedNames(topics []apiv1.KafkaTopic) map[string]bool {
 // applied. And Strimzi's Topic Operator does not write a value that the topic already inherits (buildAlterConfigOps), so
 // the topic follows a new default until the next periodic reconciliation.
 func certainValuesOf(t *apiv1.KafkaTopic, cluster effective.Cluster) effective.Values {
-	values := cluster.Of(t)
+	values := cluster.Present(t)
 	byStrimzi := cluster.Operator == effective.Strimzi || cluster.Operator == effective.Nobody && len(t.Status.Conditions) > 0
 	return func(config string) effective.Value {
 		switch v, inherited := values(config), cluster.Defaults(config); {

@@ -8,7 +8,6 @@ import (
 	"k8s.io/apimachinery/pkg/util/validation/field"
 
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
-	"github.com/sluice-kafka/sluice/internal/conditions"
 	"github.com/sluice-kafka/sluice/internal/topic/effective"
 	"github.com/sluice-kafka/sluice/internal/topic/loss"
 	"github.com/sluice-kafka/sluice/internal/topic/topicplan"
@@ -20,8 +19,9 @@ var topicHandover = rule.Rule[effectOnTopics]{
 	Name: "kafka-topic-handover",
 	Summary: "Strimzi's Topic Operator may manage the topics after this change. It resets the configs that Sluice has kept or left unmanaged, " +
 		"and applies the changes that Sluice holds back, which can delete records. First add the topics' values in Kafka to their `spec.config`.",
-	Needs: rule.NeedsOldObject,
-	Check: func(e effectOnTopics) []rule.Finding { return checkHandover(e.handover) },
+	Needs:    rule.NeedsOldObject,
+	Clusters: rule.OfStrimzi,
+	Check:    func(e effectOnTopics) []rule.Finding { return checkHandover(e.handover) },
 }
 
 // handover is an update after which Strimzi's Topic Operator may make every topic match its spec.config, whatever that
@@ -63,27 +63,21 @@ func handoverOf(kafka, old *apiv1.Kafka, related rule.Related, opts rule.Options
 func riskOfHandover(t *apiv1.KafkaTopic, bySluice effective.Cluster, protected bool) string {
 	byStrimzi := bySluice
 	byStrimzi.Operator = effective.Strimzi
-	present := func(config string) effective.Value {
-		if topicplan.ReportsListed(t, config) {
-			return effective.Value{Source: effective.Unmanaged}
-		}
-		return bySluice.Of(t)(config)
-	}
-	before, after := byStrimzi.Update(present, t, t)
+	before, after := byStrimzi.Update(bySluice.Present(t), t, t)
 	changes := loss.Compare(t.ClaimedName(), before, after)
-	unconfirmed := len(t.Status.Conditions) > 0 && !conditions.Ready(t.Status.Conditions)
+	unconfirmed := len(t.Status.Conditions) > 0 && !topicplan.ReadyNow(t)
 	switch {
 	case !effective.MayBeManaged(t) && !t.Protected():
 	case len(changes) > 0:
 		return fmt.Sprintf("overwrite %s, which Sluice leaves alone in %%s: first add the value that Kafka has to spec.config, and remove its name "+
-			"from the annotation that lists it", changes[0].Config)
+			"from any annotation that lists it", changes[0].Config)
 	case !protected || !effective.MayBeManaged(t):
 	case t.DeletionTimestamp != nil:
 		return "delete the topic of %s, whose deletion is not finished: first wait until the resource is gone"
 	case !t.Managed():
 		return `manage %s, because it accepts ` + apiv1.AnnotationManaged + `: "false" only in lowercase: first correct the annotation`
 	case unconfirmed:
-		return "apply %s, which is paused or not ready, so a change may be held back: first make the resource ready"
+		return "apply %s, which is paused or not ready, so a change may be pending or held back: first make the resource ready"
 	}
 	return ""
 }

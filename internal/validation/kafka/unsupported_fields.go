@@ -11,7 +11,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/cluster/brokerconfig"
 	"github.com/sluice-kafka/sluice/internal/cluster/brokerpod"
 	"github.com/sluice-kafka/sluice/internal/rebalance/autorebalance"
-	"github.com/sluice-kafka/sluice/internal/validation/component"
+	"github.com/sluice-kafka/sluice/internal/topic/effective"
 	"github.com/sluice-kafka/sluice/internal/validation/rule"
 )
 
@@ -67,13 +67,7 @@ var ofKafka = func() []unsupported[*apiv1.Kafka] {
 }()
 
 // watchesOtherNamespace reports whether the topics are in another namespace. In all else Sluice does the work of the topic operator.
-func watchesOtherNamespace(k *apiv1.Kafka) bool {
-	if k.Spec.EntityOperator == nil {
-		return false
-	}
-	watched, _ := component.Decode[map[string]any](k.Spec.EntityOperator.TopicOperator)["watchedNamespace"].(string)
-	return watched != "" && watched != k.Namespace
-}
+func watchesOtherNamespace(k *apiv1.Kafka) bool { return effective.WatchedNamespace(k) != k.Namespace }
 
 // ofListener has paths below a listener.
 var ofListener = []unsupported[apiv1.KafkaListener]{

@@ -84,7 +84,7 @@ func topicsLostWith(crd string, related rule.Related) []string {
 	}
 	return namesOf(related.AllTopics, func(t *apiv1.KafkaTopic) bool {
 		return t.Protected() && t.DeletionTimestamp == nil &&
-			(crd == crdTopics && effective.MayBeManaged(t) || slices.ContainsFunc(losingDisks, func(k *apiv1.Kafka) bool { return belongsTo(t, k) }))
+			(crd == crdTopics && effective.MayBeManaged(t) || slices.ContainsFunc(losingDisks, func(k *apiv1.Kafka) bool { return effective.IsTopicOf(t, k) }))
 	})
 }
 

@@ -10,6 +10,7 @@ import (
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/internal/cluster/brokerconfig"
 	"github.com/sluice-kafka/sluice/internal/cluster/nodepool"
+	"github.com/sluice-kafka/sluice/internal/topic/effective"
 	"github.com/sluice-kafka/sluice/internal/validation/rule"
 	"github.com/sluice-kafka/sluice/internal/words"
 )
@@ -56,7 +57,7 @@ func checkDisksOfProtectedTopics(d deletion[*apiv1.Kafka]) []rule.Finding {
 func protectedTopicsOf(kafka *apiv1.Kafka, topics []apiv1.KafkaTopic) []string {
 	var names []string
 	for i := range topics {
-		if t := &topics[i]; belongsTo(t, kafka) && t.Protected() && t.DeletionTimestamp == nil {
+		if t := &topics[i]; effective.IsTopicOf(t, kafka) && t.Protected() && t.DeletionTimestamp == nil {
 			names = append(names, t.Name)
 		}
 	}

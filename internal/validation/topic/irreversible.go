@@ -84,7 +84,7 @@ func (in input) lossesBetween(from, to *apiv1.KafkaTopic, operator effective.Ope
 	if in.related.OldKafka != nil {
 		previous.Defaults = effective.DefaultsOf(in.related.OldKafka)
 	}
-	before, after := cluster.Update(previous.Of(from), from, to)
+	before, after := cluster.Update(previous.Present(from), from, to)
 	return loss.Compare(to.EffectiveName(), before, after)
 }
 
