@@ -134,7 +134,9 @@ func (o validateOptions) request(stdin io.Reader) (validate.Request, error) {
 		if emptied := len(o.old) > 0 && errors.Is(err, validate.ErrNoFiles) && !hasManifests(path); err != nil && !emptied {
 			return req, err
 		}
-		req.Files = append(req.Files, files...)
+		if req.Files = append(req.Files, files...); len(o.old) > 0 {
+			req.Files = append(req.Files, templates(path, o.recursive, exclude)...)
+		}
 	}
 	req.Files = withoutOld(req.Files, o.files, o.old)
 	scope := validate.Scope{Paths: o.files, OldPaths: o.old, Recursive: o.recursive, Exclude: exclude, Files: req.Files}
@@ -146,6 +148,7 @@ func (o validateOptions) request(stdin io.Reader) (validate.Request, error) {
 		} else if err != nil {
 			return req, err
 		}
+		files = append(files, templates(path, o.recursive, exclude)...)
 		scope.FindSuccessors(path, files)
 		req.Old = append(req.Old, files...)
 	}
@@ -198,13 +201,23 @@ func list(prefix, name string, recursive bool, exclude validate.Exclude, stdin i
 }
 
 func folder(name string, recursive bool, exclude validate.Exclude) ([]validate.File, error) {
-	files, err := validate.Folder(os.DirFS(name), recursive, func(below string) string {
-		return filepath.Join(name, filepath.FromSlash(below))
-	}, exclude)
+	files, err := validate.Folder(os.DirFS(name), recursive, shownBelow(name), exclude)
 	if errors.Is(err, validate.ErrNoFiles) && !recursive && hasFolders(name) {
 		return nil, fmt.Errorf("%w; -R also reads subfolders", err)
 	}
 	return files, err
+}
+
+// templates returns nothing for a path that is no folder.
+func templates(name string, recursive bool, exclude validate.Exclude) []validate.File {
+	if name == validate.Stdin {
+		return nil
+	}
+	return validate.Templates(os.DirFS(name), recursive, shownBelow(name), exclude)
+}
+
+func shownBelow(folder string) func(string) string {
+	return func(below string) string { return filepath.Join(folder, filepath.FromSlash(below)) }
 }
 
 func hasManifests(name string) bool {

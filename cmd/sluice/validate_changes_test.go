@@ -3,6 +3,7 @@ package main
 import (
 	"encoding/json"
 	"errors"
+	"fmt"
 	"os"
 	"path/filepath"
 	"slices"
@@ -177,5 +178,101 @@ func TestAnUpdateIsNotTakenForANewTopicInSilence(t *testing.T) {
 		if messages, _ := validateJSON(t, "", "-f new --old old"); len(messages) != 1 || messages[0].Severity != want {
 			t.Errorf("%s: want a %s", old, want)
 		}
+	}
+}
+
+func TestChangesOfDeploymentsGetTheirVerdicts(t *testing.T) {
+	type files = map[string]string
+	const protect = "sluice.dev/deletion-policy: protect"
+	topic := func(name, fields string) string { return cases.Short(fields).Topic(name) }
+	pool := func(name, roles string, deleteClaim bool) string {
+		return fmt.Sprintf(`{apiVersion: kafka.strimzi.io/v1, kind: KafkaNodePool, metadata: {name: %s, labels: {strimzi.io/cluster: my-cluster}}, `+
+			`spec: {replicas: 3, roles: [%s], storage: {type: persistent-claim, size: 1Gi, deleteClaim: %v}}}`, name, roles, deleteClaim)
+	}
+	kafka, kept, deleted := cases.Short("").Kafka(), pool("nodes", "broker, controller", false), pool("nodes", "broker, controller", true)
+	application := func(kind, spec string) string {
+		return "{apiVersion: argoproj.io/v1alpha1, kind: " + kind + ", metadata: {name: apps}, spec: " + spec + "}"
+	}
+	a, variable := topic("a", ""), func(value string) string {
+		return `{apiVersion: v1, kind: ConfigMap, metadata: {name: vars}, data: {RETENTION: "` + value + `"}}`
+	}
+	for name, tc := range map[string]struct {
+		both, old, now files
+		// want has the severity and the rule of each message, and says a part of the first.
+		want, says string
+	}{
+		"a cluster whose PVCs stay": {old: files{"k.yaml": kafka, "p.yaml": kept}, want: "warning kafka-removed warning pool-removed", says: "PVCs stay"},
+		"a cluster with its disks":  {old: files{"k.yaml": kafka, "p.yaml": deleted}, want: "warning kafka-removed warning pool-removed", says: "deleteClaim: true"},
+		"a protected cluster": {
+			old: files{"k.yaml": cases.Short(protect).Kafka(), "p.yaml": kept}, want: "error kafka-protected-deletion error pool-protected-deletion",
+		},
+		"the disks of a protected topic": {
+			both: files{"t.yaml": topic("b", protect)}, old: files{"k.yaml": kafka, "p.yaml": deleted}, want: "error kafka-deletion-protected-topics warning pool-removed",
+		},
+		"a protected topic that only Helm keeps": {old: files{"t.yaml": topic("b", protect+", helm.sh/resource-policy: keep")}, want: "warning topic-protected-deletion"},
+		"a protected topic is dropped from a kustomization": {
+			both: files{"t.yaml": topic("b", protect)}, old: files{"kustomization.yaml": "resources: [a.yaml, t.yaml]"},
+			now: files{"kustomization.yaml": "resources: [a.yaml]"}, want: "error topic-protected-deletion", says: "no longer included",
+		},
+		"the controllers move to a new pool": {
+			both: files{"k.yaml": kafka}, old: files{"p.yaml": kept}, now: files{"p.yaml": pool("nodes", "broker", false), "q.yaml": pool("quorum", "controller", false)},
+			want: "warning kafka-controllers-changed", says: "from 3 in pool nodes to 3 in pool quorum",
+		},
+		"topics move together": {
+			old:  files{"x/b.yaml": topic("b", ""), "x/c.yaml": topic("c", ""), "x/d.yaml": topic("d", protect)},
+			now:  files{"y/b.yaml": topic("b", ""), "y/c.yaml": topic("c", ""), "y/d.yaml": topic("d", protect)},
+			want: "warning manifest-moved", says: "KafkaTopic/b, KafkaTopic/c from",
+		},
+		"a retained topic moves": {
+			old: files{"x/b.yaml": topic("b", "sluice.dev/deletion-policy: retain")}, now: files{"y/b.yaml": topic("b", "sluice.dev/deletion-policy: retain")},
+		},
+		"a topic moves between kustomizations": {
+			both: files{"shared/b.yaml": topic("b", ""), "shared/kustomization.yaml": "resources: [b.yaml]"},
+			old:  files{"x/kustomization.yaml": "resources: [../shared]", "y/kustomization.yaml": "resources: []"},
+			now:  files{"y/kustomization.yaml": "resources: [../shared]", "x/kustomization.yaml": "resources: []"}, want: "warning manifest-moved",
+		},
+		"an unchanged hook":    {both: files{"t.yaml": topic("b", "helm.sh/hook: pre-upgrade")}, want: "warning manifest-recreated"},
+		"a hook of helm test":  {both: files{"t.yaml": topic("b", "helm.sh/hook: test")}},
+		"Flux forces an apply": {now: files{"t.yaml": topic("b", "label/kustomize.toolkit.fluxcd.io/force: enabled")}, want: "warning manifest-recreated"},
+		"an element of an ApplicationSet": {
+			both: files{"teams/shop/b.yaml": topic("b", "")}, want: "note change-not-compared",
+			old: files{"set.yaml": application("ApplicationSet", "{generators: [{list: {elements: [{team: shop}, {team: web}]}}]}")},
+			now: files{"set.yaml": application("ApplicationSet", "{generators: [{list: {elements: [{team: web}]}}]}")},
+		},
+		"an Application of topics": {
+			both: files{"teams/shop/b.yaml": topic("b", "")}, old: files{"app.yaml": application("Application", "{source: {path: teams/shop}}")}, want: "note change-not-compared",
+		},
+		"an Application of something else": {old: files{"app.yaml": application("Application", "{source: {path: web}}")}},
+		"a variable of Flux": {
+			both: files{"t.yaml": topic("b", `retention.ms: "${RETENTION}"`)}, old: files{"v.yaml": variable("-1")}, now: files{"v.yaml": variable("1")},
+			want: "note change-not-compared",
+		},
+		"Jsonnet": {old: files{"t.jsonnet": "{kind: 'KafkaTopic'}"}, now: files{"t.jsonnet": "{}"}, want: "note change-not-compared"},
+		"a patch of another kind": {
+			both: files{"kustomization.yaml": "{resources: [a.yaml], patches: [{path: web.yaml}]}"},
+			old:  files{"web.yaml": "{apiVersion: apps/v1, kind: Deployment, metadata: {name: web}, spec: {replicas: 1}}"},
+			now:  files{"web.yaml": "{apiVersion: apps/v1, kind: Deployment, metadata: {name: web}, spec: {replicas: 2}}"},
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			all := files{}
+			for folder, version := range map[string]files{"old/": tc.old, "new/": tc.now} {
+				for _, part := range []files{{"a.yaml": a}, tc.both, version} {
+					for name, text := range part {
+						all[folder+name] = text
+					}
+				}
+			}
+			inFolder(t, all)
+			messages, code := validateJSON(t, "", "-R -f new --old old")
+			messages = slices.DeleteFunc(messages, func(m validate.Message) bool { return m.Rule == "" })
+			var got []string
+			for _, m := range messages {
+				got = append(got, string(m.Severity), m.Rule)
+			}
+			if strings.Join(got, " ") != tc.want || (code == 1) != strings.Contains(tc.want, "error") || tc.says != "" && !strings.Contains(messages[0].Text, tc.says) {
+				t.Errorf("got %v and the exit code %d, want %s with %q", got, code, tc.want, tc.says)
+			}
+		})
 	}
 }

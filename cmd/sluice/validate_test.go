@@ -45,6 +45,9 @@ func TestAdmissionCases(t *testing.T) {
 			if c.Name == "topic-config-null" {
 				c.Expect = cases.Warn // only in files: kubectl apply drops the key before the webhook gets it
 			}
+			if c.Name == "rebalance-settings-ok" { // only in files: an approval does not belong in Git
+				c.Expect, c.Path = cases.Warn, "metadata.annotations[strimzi.io/rebalance]"
+			}
 			dir := t.TempDir()
 			judged := write(t, dir, "new/case.yaml", string(c.Object))
 			args := []string{"validate", "-o", "json", "-f", judged}

@@ -5,6 +5,7 @@ import (
 	"maps"
 	"slices"
 	"sync"
+	"time"
 
 	"k8s.io/apimachinery/pkg/labels"
 	ctrl "sigs.k8s.io/controller-runtime"
@@ -19,7 +20,7 @@ import (
 
 // deletedKafkas releases resources that are being deleted, still have our finalizer, and belong to
 // no served cluster because their Kafka was deleted. It asks the API server first: if the Kafka
-// exists, somebody else may manage its topics.
+// exists, somebody else may manage its topics. It also gives a status to a resource that has none because its Kafka is missing.
 type deletedKafkas struct {
 	c     *Controller
 	queue *batch.Queue[key]
@@ -40,16 +41,24 @@ func newDeletedKafkas(c *Controller) *deletedKafkas {
 // Kafka resources are not served, no resource had its cluster from one.
 func (d *deletedKafkas) observed(t *apiv1.KafkaTopic, unassigned bool) {
 	k := client.ObjectKeyFromObject(t)
-	if !unassigned || !d.c.opts.Kafkas || t.DeletionTimestamp == nil || t.Labels[apiv1.LabelCluster] == "" ||
-		!controllerutil.ContainsFinalizer(t, apiv1.FinalizerTopic) || !topicplan.OwnsFinalizer(t) || !d.c.opts.Selector.Matches(labels.Set(t.Labels)) {
+	held := t.DeletionTimestamp != nil && controllerutil.ContainsFinalizer(t, apiv1.FinalizerTopic) && topicplan.OwnsFinalizer(t)
+	unanswered := t.DeletionTimestamp == nil && len(t.Status.Conditions) == 0
+	if !unassigned || !d.c.opts.Kafkas || !held && !unanswered || t.Labels[apiv1.LabelCluster] == "" || !d.c.opts.Selector.Matches(labels.Set(t.Labels)) {
 		d.forget(k)
 		return
 	}
 	d.mu.Lock()
 	d.topics[k] = t
 	d.mu.Unlock()
-	d.queue.Add(batch.Change, k)
+	if held {
+		d.queue.Add(batch.Change, k)
+	} else {
+		d.queue.AddAfter(k, batch.Change, missingKafkaDelay)
+	}
 }
+
+// missingKafkaDelay is the time for a Kafka that is applied after its topics, and for a standalone operator to write a status.
+const missingKafkaDelay = 10 * time.Second
 
 func (d *deletedKafkas) forget(k key) {
 	d.mu.Lock()
@@ -79,7 +88,13 @@ func (d *deletedKafkas) release(ctx context.Context, keys []key) {
 			ctrl.LoggerFrom(ctx).Error(err, "Failed to read whether the Kafka of topics that are being deleted exists: trying again")
 		}
 		for _, t := range byKafka[kafka] {
-			if gone != "" && orphans.Release(ctx, t, kafka, gone) {
+			var done bool
+			if t.DeletionTimestamp != nil {
+				done = gone != "" && orphans.Release(ctx, t, kafka, gone)
+			} else {
+				done = err == nil && (gone == "" || orphans.ReportMissingKafka(ctx, t, gone))
+			}
+			if done {
 				d.released(t)
 			} else {
 				d.queue.Retry(client.ObjectKeyFromObject(t), batch.Change, 0)
@@ -107,8 +122,8 @@ func (d *deletedKafkas) byKafka(keys []key) map[key][]*apiv1.KafkaTopic {
 func (d *deletedKafkas) released(t *apiv1.KafkaTopic) {
 	k := client.ObjectKeyFromObject(t)
 	d.mu.Lock()
-	if now, known := d.topics[k]; known && now.UID == t.UID {
-		delete(d.topics, k) // not the next one of its name
+	if now, known := d.topics[k]; known && now.UID == t.UID && (now == t || t.DeletionTimestamp != nil) {
+		delete(d.topics, k) // not a later state that waits for its turn, or the next resource of its name
 	}
 	d.mu.Unlock()
 	d.queue.Forget(k)

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 	"testing"
+	"time"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
@@ -108,4 +109,44 @@ func (e *env) sweep() {
 	e.c.deletedKafkas.release(e.ctx, b.Keys)
 	e.c.deletedKafkas.queue.Done(b)
 	e.sync()
+}
+
+func TestResourceWhoseKafkaDoesNotExistShowsTheCause(t *testing.T) {
+	for name, test := range map[string]struct {
+		kafka  bool
+		status []apiv1.Condition
+		reason string
+	}{
+		"the label is mistyped":            {reason: apiv1.ReasonKafkaNotFound},
+		"somebody else may manage it":      {kafka: true},
+		"a standalone operator manages it": {status: []apiv1.Condition{{Type: apiv1.ConditionReady, Status: "True"}}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			e := newEnv(t, func(o *Options) { o.Kafkas = true })
+			e.Create(aTopic("orders", func(kt *apiv1.KafkaTopic) { kt.Labels[apiv1.LabelCluster] = "nobodys" }))
+			e.sweep()
+			if writes := e.TakeWrites(); len(writes) > 0 {
+				t.Errorf("it did not wait for a Kafka that is applied later: %v", writes)
+			}
+			if test.kafka {
+				e.CreateObject(&apiv1.Kafka{ObjectMeta: metav1.ObjectMeta{Namespace: "ns", Name: "nobodys"}})
+			}
+			if kt := e.Get("orders"); test.status != nil {
+				if kt.Status.Conditions = test.status; e.Client.Status().Update(t.Context(), kt) != nil {
+					t.Fatal("the status was not written")
+				}
+			}
+			e.clock.Step(missingKafkaDelay)
+			e.sweep()
+			if got := fake.MainCondition(e.Get("orders")).Reason; got != test.reason {
+				t.Errorf("the reason is %q, want %q", got, test.reason)
+			}
+			e.TakeWrites()
+			e.clock.Step(time.Hour)
+			e.sweep()
+			if writes := e.TakeWrites(); len(writes) > 0 {
+				t.Errorf("it wrote again: %v", writes)
+			}
+		})
+	}
 }

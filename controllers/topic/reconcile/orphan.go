@@ -103,6 +103,16 @@ func (o *Orphans) Release(ctx context.Context, t *apiv1.KafkaTopic, kafka types.
 	return true
 }
 
+// ReportMissingKafka says in the status why nobody manages a resource. It returns false if this has to be tried again. The write
+// fails if another operator has written a status meanwhile.
+func (o *Orphans) ReportMissingKafka(ctx context.Context, t *apiv1.KafkaTopic, gone string) bool {
+	s := topicplan.WaitingStatus(t, topicplan.Problem{Reason: apiv1.ReasonKafkaNotFound, Message: fmt.Sprintf(
+		"metadata.labels[%s]: %s, so nobody has reconciled this topic. Unless the Kafka has been created since, set the label to the name "+
+			"of a Kafka in this namespace, or of an external cluster that serves the namespace", apiv1.LabelCluster, gone)}, o.config.Clock.Now())
+	_, err := patch(ctx, o.config.Client, client.ObjectKeyFromObject(t), statusPatch(t, s, topicplan.KeptFields{}), true)
+	return err == nil || apierrors.IsNotFound(err) || apierrors.IsConflict(err)
+}
+
 func (o *Orphans) report(ctx context.Context, t *apiv1.KafkaTopic, cluster string, why orphaning) {
 	o.config.Metrics.Orphaned(cluster, why.reason)
 	ctrl.LoggerFrom(ctx).Info("Left a topic in Kafka", "kafkaTopic", client.ObjectKeyFromObject(t).String(), "topicName", t.ClaimedName(), "reason", why.message)

@@ -22,12 +22,12 @@ func (h *header) isTestStep() bool {
 func markAssertions(files []File, contents []content) {
 	tests := map[string]bool{}
 	for i, c := range contents {
-		if name := slashed(files[i]); c.testStep || assertFile.MatchString(name) {
+		if name := slashed(files[i].Name); c.testStep || assertFile.MatchString(name) {
 			tests[path.Dir(name)] = true
 		}
 	}
 	for i, c := range contents {
-		name := slashed(files[i])
+		name := slashed(files[i].Name)
 		if tests[path.Dir(name)] && (assertFile.MatchString(name) || stepFile.MatchString(path.Base(name))) {
 			for _, m := range c.manifests {
 				m.gaps.assertion = true

@@ -6,6 +6,7 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"hash/maphash"
 	"maps"
 	"regexp"
 	"slices"
@@ -37,6 +38,7 @@ type content struct {
 	// unread has the name of the file for each template of which nothing can be checked.
 	unread        []string
 	kustomization *kustomization
+	source        source
 	// failed reports that the file could not be opened or read.
 	failed bool
 	// testStep reports that the file belongs to a test of kuttl or Chainsaw.
@@ -54,11 +56,14 @@ func (c *content) add(part content) {
 	c.manifests, c.messages = append(c.manifests, part.manifests...), append(c.messages, part.messages...)
 	c.unread, c.testStep = append(c.unread, part.unread...), c.testStep || part.testStep
 	c.kustomization = cmp.Or(c.kustomization, part.kustomization)
+	c.source.deployers, c.source.variables = mergeMaps(c.source.deployers, part.source.deployers), mergeMaps(c.source.variables, part.source.variables)
 	maps.Copy(c.facts, part.facts)
 	for what, n := range part.skipped {
 		c.skipped[what] += n
 	}
 }
+
+var digestSeed = maphash.MakeSeed()
 
 // batch is how many documents or manifests of a file one processor takes at a time.
 const batch = 1000
@@ -77,6 +82,11 @@ func read(ctx context.Context, file File, namespace string, slim bool) (content,
 		return c, err
 	}
 	text := textfile.Plain(data)
+	c.source.digest = maphash.Bytes(digestSeed, text)
+	if file.Template {
+		c.source.aboutKafka = mentionsKafka.Match(text[:min(len(text), maxForeign)])
+		return c, nil
+	}
 	docs := c.documents(file, text, whole)
 	c.objectCount.Store(int64(len(docs)))
 	batches := slices.Collect(slices.Chunk(docs, batch))
@@ -103,6 +113,9 @@ func read(ctx context.Context, file File, namespace string, slim bool) (content,
 	}
 	for _, part := range parts {
 		c.add(part)
+	}
+	if c.skipped[noObject]+c.skipped[notYAML] > 0 {
+		c.source.aboutKafka = mentionsKafka.Match(text[:min(len(text), maxForeign)])
 	}
 	return c, nil
 }
@@ -271,8 +284,9 @@ func (c *content) foreign(file File, h header, raw []byte) {
 	c.testStep = c.testStep || h.isTestStep()
 	if isKustomization(file) {
 		c.kustomization = &kustomization{}
-		_ = json.Unmarshal(raw, c.kustomization) // fields of a wrong type stay empty
+		_, _ = json.Unmarshal(raw, c.kustomization), json.Unmarshal(raw, &c.kustomization.fields) // fields of a wrong type stay empty
 	}
+	c.source.keep(file, h, raw)
 }
 
 // publishedFacts reads a ConfigMap with what the operator observed of a cluster, which

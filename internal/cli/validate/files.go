@@ -28,6 +28,9 @@ type File struct {
 	// Skipped says why something that was found in a folder is not read; nil if it is read.
 	Skipped *Message
 
+	// Template marks a file that is no YAML or JSON, but that a tool may render to manifests. It is only checked for changes.
+	Template bool
+
 	// Successor is the path that an old file would have among the new files; empty if that is unknown.
 	Successor string
 	// OutOfScope reports that the new version of an old file, if there is one, is not among the files to read.
@@ -54,12 +57,21 @@ func Folder(folder fs.FS, recursive bool, shown func(string) string, exclude Exc
 	return l.files, err
 }
 
+// Templates lists the files of a folder that are no manifests, but from which a tool may render some.
+func Templates(folder fs.FS, recursive bool, shown func(string) string, exclude Exclude) []File {
+	l := listing{folder: folder, recursive: recursive, shown: shown, exclude: exclude, templates: true}
+	_ = fs.WalkDir(folder, ".", l.visit) // Folder reports it
+	return slices.DeleteFunc(l.files, func(f File) bool { return f.Skipped != nil })
+}
+
 // listing collects the files of a folder.
 type listing struct {
 	folder    fs.FS
 	recursive bool
 	shown     func(string) string
 	exclude   Exclude
+	// templates lists those in place of the manifests.
+	templates bool
 
 	files    []File
 	excluded bool
@@ -93,13 +105,13 @@ func (l *listing) add(name string, entry fs.DirEntry) {
 	switch {
 	case mode.IsDir():
 		l.addLinkedFolder(name)
-	case !isManifest(name) || l.excludes(name, false):
+	case l.templates && !isTemplate(name), !l.templates && !isManifest(name), l.excludes(name, false):
 	case err != nil:
 		l.skip(name, Note, fmt.Errorf("the link leads to no file (%w)", causeOf(err)), "repair it, or skip it with --exclude")
 	case !mode.IsRegular():
 		l.skip(name, Note, errors.New("it is not a regular file"), "name it with --filename, or skip it with --exclude")
 	default:
-		l.files = append(l.files, File{Name: l.shown(name), Relative: name, Open: func() (io.ReadCloser, error) { return l.folder.Open(name) }})
+		l.files = append(l.files, File{Name: l.shown(name), Relative: name, Template: l.templates, Open: func() (io.ReadCloser, error) { return l.folder.Open(name) }})
 	}
 }
 
@@ -134,4 +146,10 @@ func (l *listing) skip(name string, severity Severity, why error, fix string) {
 // isManifest goes by the endings that kubectl reads.
 func isManifest(name string) bool {
 	return slices.Contains([]string{".yaml", ".yml", ".json"}, path.Ext(name))
+}
+
+// isTemplate goes by the endings of Helm, Jinja, Jsonnet, CUE and Terraform.
+func isTemplate(name string) bool {
+	ending := path.Ext(name)
+	return ending != "" && (slices.Contains(templateEndings, ending) || slices.Contains([]string{".jsonnet", ".libsonnet", ".cue", ".tf", ".tfvars"}, ending))
 }

@@ -24,6 +24,16 @@ type kustomization struct {
 	Labels                []struct {
 		Pairs map[string]string `json:"pairs"`
 	} `json:"labels"`
+	// fields has all fields, including those that are not evaluated.
+	fields map[string]any
+	// name is that of its file.
+	name string
+}
+
+func (k *kustomization) includes() []string { return slices.Concat(k.Resources, k.Bases, k.Components) }
+
+func (k *kustomization) patches() []patchEntry {
+	return slices.Concat(k.Patches, k.PatchesJSON6902, k.PatchesStrategicMerge)
 }
 
 type patchEntry struct {
@@ -70,18 +80,29 @@ type tree struct {
 	additions      map[string][]addition
 }
 
-func slashed(file File) string { return path.Clean(filepath.ToSlash(file.Name)) }
+func slashed(name string) string { return path.Clean(filepath.ToSlash(name)) }
 
-// applyKustomizations marks the manifests that are patches, and notes in the others which fields they get later.
-func applyKustomizations(files []File, contents []content) {
+// newTree places each file at the path with the same index.
+func newTree(paths []string, files []File, contents []content) tree {
 	t := tree{map[string]File{}, map[string][]*manifest{}, map[string]*kustomization{}, map[string][]addition{}}
 	for i, c := range contents {
-		name := slashed(files[i])
+		name := slashed(paths[i])
 		t.files[name], t.manifests[name] = files[i], c.manifests
 		if c.kustomization != nil {
+			c.kustomization.name = path.Base(name)
 			t.kustomizations[path.Dir(name)] = c.kustomization
 		}
 	}
+	return t
+}
+
+// applyKustomizations marks the manifests that are patches, and notes in the others which fields they get later.
+func applyKustomizations(files []File, contents []content) {
+	paths := make([]string, len(files))
+	for i, f := range files {
+		paths[i] = f.Name
+	}
+	t := newTree(paths, files, contents)
 	for folder, k := range t.kustomizations {
 		t.additions[folder] = t.readAdditions(folder, k)
 	}
@@ -105,7 +126,7 @@ func (t tree) readAdditions(folder string, k *kustomization) []addition {
 	if labelled {
 		additions = append(additions, addition{paths: []string{clusterLabel}})
 	}
-	for _, p := range slices.Concat(k.Patches, k.PatchesJSON6902, k.PatchesStrategicMerge) {
+	for _, p := range k.patches() {
 		text := []byte(p.Patch)
 		if name := path.Join(folder, p.Path); p.Path != "" && t.files[name].Open != nil {
 			for _, m := range t.manifests[name] {
@@ -173,7 +194,7 @@ func (t tree) eachResource(name string, visited map[string]bool, do func(*manife
 		do(m)
 	}
 	if k := t.kustomizations[name]; k != nil {
-		for _, resource := range slices.Concat(k.Resources, k.Bases, k.Components) {
+		for _, resource := range k.includes() {
 			t.eachResource(path.Join(name, resource), visited, do)
 		}
 	}

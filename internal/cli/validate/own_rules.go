@@ -24,8 +24,22 @@ func OwnRules() []rule.Description {
 			"Split the file, or skip it with `--exclude` if it contains no Strimzi resources."},
 		{Name: ruleType, Reads: rule.ReadsValue, Summary: "A value has the wrong type. For example, `partitions` must be a number without quotes, " +
 			"whereas an annotation value such as `false` needs quotes to be a string."},
-		{Name: ruleRemoved, Summary: "The manifest of a topic is removed or renamed. When a tool such as Argo CD or Flux prunes the resource, the " +
+		{Name: ruleRemoved, Summary: "The manifest of a topic is removed, renamed or dropped from a kustomization. When a tool such as Argo CD or Flux prunes the resource, the " +
 			"topic is deleted. To keep the topic, first apply the annotation `strimzi.io/managed: \"false\"`. This is a warning, and the check needs `--old`."},
+		{Name: ruleKafkaRemoved, Summary: "The manifest of a Kafka is removed or renamed, so pruning stops the cluster. The message says whether its disks are " +
+			"deleted too. This is a warning, and the check needs `--old`."},
+		{Name: rulePoolRemoved, Summary: "The manifest of a node pool with nodes is removed or renamed. The message says whether its disks are deleted too. " +
+			"Scale the pool to 0 first. This is a warning, and the check needs `--old`."},
+		{Name: ruleControllersChanged, Summary: "The pools of a cluster have other controllers than in the old files, but the voters of a running quorum cannot " +
+			"change. This is a warning, and the check needs `--old`."},
+		{Name: ruleMoved, Summary: "The manifests of topics or of a Kafka move to another folder. If the folders belong to different Argo CD Applications or Flux Kustomizations, the old " +
+			"one prunes the resources, which deletes their records. This is a warning, and the check needs `--old`."},
+		{Name: ruleRecreated, Reads: rule.ReadsValue, Summary: "An annotation makes Helm, Argo CD or Flux delete a Kafka, a node pool or a topic and create it again, " +
+			"because the resource is a hook or its replacement is forced. This is a warning."},
+		{Name: ruleRequest, Reads: rule.ReadsValue, Summary: "A manifest has an annotation that asks for something once, such as `strimzi.io/rebalance`. The operator removes " +
+			"it, and a GitOps tool restores it, so the request is repeated. This is a warning."},
+		{Name: ruleNotCompared, Summary: "A changed file, such as a patch or Helm values, can affect Kafka resources in a way that the command does not evaluate. " +
+			"Render both revisions, and compare the results. This is a note, and the check needs `--old`."},
 		{Name: ruleKafkaUnread, Summary: "The cluster at `--bootstrap-server` could not be reached, or the user lacks a permission. The manifests " +
 			"were still checked, but warnings and figures that depend on the cluster may be missing. This is a warning."},
 		{Name: rulePolicySkipped, Summary: "A policy depends on the namespace or the cluster of a topic, and the manifest does not name it. " +

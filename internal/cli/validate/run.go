@@ -66,7 +66,7 @@ func Run(ctx context.Context, req Request) (*Report, error) {
 	report := &Report{Skipped: map[string]int{}}
 	published := map[key]facts.Cluster{}
 	for i, c := range contents {
-		if files[i].Skipped == nil {
+		if files[i].Skipped == nil && !files[i].Template {
 			report.Files++
 		}
 		manifests = append(manifests, c.manifests...)
@@ -95,12 +95,13 @@ func Run(ctx context.Context, req Request) (*Report, error) {
 	}
 	s := newSet(manifests, forOthers(manifests), live)
 	s.policies.all = req.Policies
-	removed := findRemovals(version{oldFiles, olds}, version{files, contents})
-	if s.kafka, notes, err = readKafka(ctx, req, slices.Concat(manifests, removed.manifests())); err != nil {
+	old, current := versions(oldFiles, olds, files, contents)
+	removed := findRemovals(old, current)
+	if s.kafka, notes, err = readKafka(ctx, req, slices.Concat(manifests, removed.topics())); err != nil {
 		return nil, err
 	}
 	report.Messages = slices.Concat(report.Messages, notes, s.policies.warnSkipped(manifests), validateAll(ctx, contents, s, req), removed.messages(s, req))
-	report.Messages = append(report.Messages, s.policies.noteRefusedIfExternal()...)
+	report.Messages = append(report.Messages, slices.Concat(s.policies.noteRefusedIfExternal(), noteNotCompared(old, current))...)
 	s.kafka.addFigures(ctx, report.Messages)
 	if err := interrupted(ctx); err != nil {
 		return nil, err
@@ -245,7 +246,7 @@ func validateOne(m *manifest, s *set, req Request) (messages []Message, left *lo
 	related, _ := validation.FindRelated(context.Background(), l, object, m.old)
 	result := validation.Validate(object, m.old, related, req.Rules).WithSchemaFindings(unknown)
 	if m.file != "" {
-		result = allowEmptyOptions(result)
+		result = allowEmptyOptions(result).With(checkDeploymentAnnotations(m, object, related))
 	}
 	if req.WarnOnly {
 		result, _ = validation.WarnOnly(result)

@@ -226,10 +226,14 @@ func (u update) refuseLosses(changes []loss.Change, protector *apiv1.KafkaTopic)
 		if i := slices.IndexFunc(u.expected, sameCause(c)); i >= 0 {
 			counted = u.expected[i]
 		}
+		unknown := ""
+		if !c.Likely && u.related.Kafka == nil && !u.related.External {
+			unknown = "; the change may be harmless, but its cluster is unknown (sluice validate needs the Kafka's manifest, or --external-cluster)"
+		}
 		found = append(found, rule.Finding{
 			Severity: rule.Refuse, Forbidden: true, Path: topicConfigPath(c.Config), Element: c.Config, Value: c.To.Text, Losses: []loss.Change{counted},
-			Message: fmt.Sprintf("%s, so %s, but %s: if this is intended, first remove the annotation %s in a separate change",
-				c.Transition(), c.Consequence(), u.protectedBy(protector), apiv1.AnnotationDeletionPolicy),
+			Message: fmt.Sprintf("%s, so %s, but %s: if this is intended, first remove the annotation %s in a separate change%s",
+				c.Transition(), c.Consequence(), u.protectedBy(protector), apiv1.AnnotationDeletionPolicy, unknown),
 		})
 	}
 	return found

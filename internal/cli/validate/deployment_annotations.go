@@ -1,0 +1,91 @@
+package validate
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
+	"github.com/sluice-kafka/sluice/internal/validation/rule"
+)
+
+const (
+	ruleRecreated = "manifest-recreated"
+	ruleRequest   = "annotation-not-for-git"
+)
+
+// Annotations of Helm, Argo CD and Flux. Flux also reads its own as labels.
+const (
+	helmHook           = "helm.sh/hook"
+	helmResourcePolicy = "helm.sh/resource-policy"
+	argoHook           = "argocd.argoproj.io/hook"
+	fluxPrune          = "kustomize.toolkit.fluxcd.io/prune"
+	fluxForce          = "kustomize.toolkit.fluxcd.io/force"
+)
+
+func hasSyncOption(o metav1.Object, option string) bool {
+	return slices.ContainsFunc(strings.Split(o.GetAnnotations()[apiv1.AnnotationArgoSyncOptions], ","), func(s string) bool { return strings.TrimSpace(s) == option })
+}
+
+func fluxSetting(o metav1.Object, name string) string {
+	return strings.ToLower(cmp.Or(o.GetAnnotations()[name], o.GetLabels()[name]))
+}
+
+// exemptFromPruning reports whether Argo CD or Flux is told to keep a resource whose manifest is removed.
+func exemptFromPruning(o metav1.Object) bool {
+	return hasSyncOption(o, "Prune=false") || fluxSetting(o, fluxPrune) == "disabled"
+}
+
+// requests are annotations that ask for something once, and that the operator then removes.
+var requests = []string{
+	apiv1.AnnotationRebalance, "strimzi.io/restart", "strimzi.io/restart-task",
+	"strimzi.io/restart-connector", "strimzi.io/restart-connector-task", "strimzi.io/connector-offsets",
+}
+
+// checkDeploymentAnnotations warns about what a tool does with a manifest each time that it applies it.
+func checkDeploymentAnnotations(m *manifest, o metav1.Object, related rule.Related) (found []rule.Finding) {
+	for _, name := range requests {
+		value, set := o.GetAnnotations()[name]
+		if set && (name != apiv1.AnnotationRebalance || slices.Contains([]string{"approve", "refresh", "stop"}, value)) {
+			consequence := "the request is repeated again and again"
+			if name == apiv1.AnnotationRebalance && value == "approve" {
+				consequence = "every proposal starts without anyone reading it"
+			}
+			found = append(found, rule.Finding{
+				Rule: ruleRequest, Path: rule.AnnotationPath(name), Value: value,
+				Message: "the operator removes this annotation, and Argo CD or Flux restores it, so " + consequence + ": keep it out of Git, and set it with kubectl annotate",
+			})
+		}
+	}
+	t, isTopic := o.(*apiv1.KafkaTopic)
+	if !m.holdsRecords() || isTopic && !t.Protected() && !deletedWithResource(t, related.TopicOperator()) {
+		return found
+	}
+	if annotation, what := recreation(o); annotation != "" {
+		found = append(found, rule.Finding{
+			Rule: ruleRecreated, Path: rule.AnnotationPath(annotation), Value: cmp.Or(o.GetAnnotations()[annotation], o.GetLabels()[annotation]),
+			Message: what + ", which can delete all its records: remove this setting",
+		})
+	}
+	return found
+}
+
+// recreation returns the annotation that makes a tool delete a resource and create it again, and says when.
+func recreation(o metav1.Object) (annotation, what string) {
+	const recreates = " deletes the resource and creates it again "
+	switch helm, argo := o.GetAnnotations()[helmHook], o.GetAnnotations()[argoHook]; {
+	case helm != "" && !strings.HasPrefix(helm, "test"):
+		return helmHook, "the resource is a hook, so Helm or Argo CD" + recreates + "whenever the hook runs"
+	case argo != "" && argo != "Skip":
+		return argoHook, "the resource is a hook, so Argo CD" + recreates + "in each sync"
+	case hasSyncOption(o, "Force=true") && hasSyncOption(o, "Replace=true"):
+		return apiv1.AnnotationArgoSyncOptions, "with Force=true and Replace=true, Argo CD" + recreates + "in each sync"
+	case hasSyncOption(o, "Force=true"):
+		return apiv1.AnnotationArgoSyncOptions, "with Force=true, Argo CD" + recreates + "if the API server rejects an update"
+	case fluxSetting(o, fluxForce) == "enabled":
+		return fluxForce, "Flux" + recreates + "if the API server rejects an update"
+	}
+	return "", ""
+}

@@ -1,0 +1,363 @@
+package validate
+
+import (
+	"cmp"
+	"encoding/json"
+	"maps"
+	"path"
+	"reflect"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/sluice-kafka/sluice/internal/validation/rule"
+)
+
+const ruleNotCompared = "change-not-compared"
+
+// source is what is kept of a file to tell whether its change can reach Kafka resources through a tool that renders them.
+type source struct {
+	digest uint64
+	// aboutKafka reports that a file without manifests mentions Kafka.
+	aboutKafka bool
+	// deployers are the objects that tell Argo CD or Flux what to deploy, by kind and name. A Chart.yaml has the empty key.
+	deployers map[string]map[string]any
+	// variables are the short values of ConfigMaps and Secrets, which Flux can substitute for placeholders.
+	variables map[string]string
+}
+
+var (
+	mentionsKafka = regexp.MustCompile(`(?i)kafka|strimzi`)
+	deployerKinds = regexp.MustCompile(`^(argoproj\.io/\w+ Application(Set)?|\w+\.toolkit\.fluxcd\.io/\w+ (Kustomization|HelmRelease))$`)
+	isValuesFile  = regexp.MustCompile(`(?i)values|helmfile`)
+)
+
+// keep remembers a document that has no rules, if it can decide what is rendered.
+func (s *source) keep(file File, h header, raw []byte) {
+	switch what := h.what(); {
+	case deployerKinds.MatchString(what), path.Base(slashed(file.Name)) == chartFile:
+		var object map[string]any
+		_ = json.Unmarshal(raw, &object) // anything else is empty
+		if spec, ok := object["spec"].(map[string]any); ok {
+			object = spec
+		}
+		s.deployers = mergeMaps(s.deployers, map[string]map[string]any{h.Kind + h.Metadata.Name: object})
+	case what == "v1 ConfigMap", what == "v1 Secret":
+		var object struct{ Data, StringData map[string]string }
+		_ = json.Unmarshal(raw, &object)
+		s.variables = mergeMaps(mergeMaps(s.variables, object.Data), object.StringData)
+		maps.DeleteFunc(s.variables, func(_, value string) bool { return len(value) > 1<<10 })
+	}
+}
+
+func mergeMaps[V any](into, more map[string]V) map[string]V {
+	if into == nil {
+		return more
+	}
+	maps.Copy(into, more)
+	return into
+}
+
+const chartFile = "Chart.yaml"
+
+// change is a file that differs between the versions. Its content is empty in a version that lacks it.
+type change struct {
+	path     string
+	old, now content
+	// removed reports that only the old version has the file, and added that only the new one has it.
+	removed, added bool
+}
+
+// renderedChanges finds the changed files whose effect on Kafka resources only a renderer can tell.
+type renderedChanges struct {
+	versions [2]version
+	// deployed are the kustomizations that include Kafka resources, with their components, and charts the folders of the Helm
+	// charts that have some. folders are all folders with Kafka resources in them.
+	deployed, charts, folders map[string]bool
+	// referenced are the patches and other files that the deployed kustomizations name besides their resources.
+	referenced   map[string]bool
+	placeholders []string
+}
+
+// noteNotCompared has a note for each such file.
+func noteNotCompared(old, current version) (notes []Message) {
+	if len(old.files) == 0 || slices.Contains(current.paths, Stdin) {
+		return nil
+	}
+	r := renderedChanges{versions: [2]version{old, current}, deployed: map[string]bool{}, charts: map[string]bool{}, folders: map[string]bool{}, referenced: map[string]bool{}}
+	for _, v := range r.versions {
+		r.survey(v)
+	}
+	for _, c := range changesBetween(old, current) {
+		what, command := r.rendererOf(c)
+		if what == "" {
+			continue
+		}
+		notes = append(notes, Message{File: c.path, Severity: Note, Rule: ruleNotCompared, Text: rule.Finding{Rule: ruleNotCompared, Message: "this change was not compared, " +
+			"although it can change or delete Kafka resources, because " + what + ": render both revisions with " + command + ", and compare the results " +
+			"with -f and --old (see docs/guides/pull-requests.md#rendering-both-revisions)"}.Text()})
+	}
+	return notes
+}
+
+func changesBetween(old, current version) (changes []change) {
+	before := map[string]int{}
+	for i, name := range old.paths {
+		if !old.files[i].OutOfScope {
+			before[name] = i
+		}
+	}
+	for i, name := range current.paths {
+		j, existed := before[name]
+		delete(before, name)
+		if !existed {
+			changes = append(changes, change{path: name, now: current.contents[i], added: true})
+		} else if old.contents[j].source.digest != current.contents[i].source.digest {
+			changes = append(changes, change{path: name, old: old.contents[j], now: current.contents[i]})
+		}
+	}
+	for _, name := range slices.Sorted(maps.Keys(before)) {
+		changes = append(changes, change{path: name, old: old.contents[before[name]], removed: true})
+	}
+	return changes
+}
+
+func (c content) hasKafkaResources() bool {
+	return len(c.unread) > 0 || slices.ContainsFunc(c.manifests, (*manifest).holdsRecords)
+}
+
+func (r *renderedChanges) survey(v version) {
+	for i, c := range v.contents {
+		if !c.hasKafkaResources() {
+			continue
+		}
+		for folder := path.Dir(slashed(v.paths[i])); ; folder = path.Dir(folder) {
+			if _, isChart := v.tree.files[path.Join(folder, chartFile)]; isChart {
+				r.charts[folder] = true
+			}
+			if r.folders[folder] = true; folder == path.Dir(folder) {
+				break
+			}
+		}
+		for _, m := range c.manifests {
+			for _, p := range m.gaps.placeholders {
+				r.placeholders = append(r.placeholders, p.text)
+			}
+		}
+	}
+	for folder, resources := range v.tree.inclusions().in {
+		if len(resources) > 0 || mentionsKafka.MatchString(strings.Join(stringsIn(v.tree.kustomizations[folder].renderingFields()), " ")) {
+			r.addKustomization(v.tree, folder)
+		}
+	}
+}
+
+func (r *renderedChanges) addKustomization(t tree, folder string) {
+	k := t.kustomizations[folder]
+	if k == nil {
+		return
+	}
+	r.deployed[folder], r.folders[folder] = true, true
+	for _, name := range stringsIn(k.renderingFields()) {
+		r.referenced[path.Join(folder, name)] = true
+	}
+	for _, component := range k.Components {
+		if name := path.Join(folder, component); !t.reaches(name, folder) {
+			r.addKustomization(t, name)
+		}
+	}
+}
+
+// renderingFields leaves out the resources, which are evaluated, and the fields and patches that cannot reach Kafka resources.
+func (k *kustomization) renderingFields() map[string]any {
+	fields := map[string]any{}
+	if k == nil {
+		return fields
+	}
+	maps.Copy(fields, k.fields)
+	for _, name := range []string{"apiVersion", "kind", "metadata", "resources", "bases", "images", "replicas", "patches", "patchesJson6902", "patchesStrategicMerge"} {
+		delete(fields, name)
+	}
+	if fields["replacements"] == nil && fields["vars"] == nil { // these can copy generated values anywhere
+		maps.DeleteFunc(fields, func(name string, _ any) bool {
+			return strings.Contains(strings.ToLower(name), "generator") && name != "generators"
+		})
+	}
+	var patches []any
+	for _, p := range k.patches() {
+		target := addition{}
+		if p.Target != nil {
+			target.kind = p.Target.Kind
+		} else if docs := split([]byte(p.Patch)); len(docs) == 1 {
+			target = p.addition(docs[0])
+		}
+		if target.kind == "" || strings.Contains(target.kind, "Kafka") {
+			raw, _ := json.Marshal(p.Target) // it was JSON before
+			patches = append(patches, p.Path, p.Patch, string(raw))
+		}
+	}
+	if patches != nil {
+		fields["patches"] = patches
+	}
+	return fields
+}
+
+// stringsIn returns all strings among the values of a JSON document.
+func stringsIn(value any) (all []string) {
+	switch v := value.(type) {
+	case string:
+		all = append(all, v)
+	case []any:
+		for _, item := range v {
+			all = append(all, stringsIn(item)...)
+		}
+	case map[string]any:
+		for _, item := range v {
+			all = append(all, stringsIn(item)...)
+		}
+	}
+	return slices.DeleteFunc(all, func(s string) bool { return s == "" })
+}
+
+// rendererOf says why a change has to be rendered, and with which command. Both are empty if it need not be.
+func (r *renderedChanges) rendererOf(c change) (why, command string) {
+	const kustomize, helm, yours = "kustomize build", "helm template", "the tool that deploys them"
+	name, manifests := slashed(c.path), slices.Concat(c.old.manifests, c.now.manifests)
+	aboutKafka := c.old.source.aboutKafka || c.now.source.aboutKafka
+	switch {
+	case c.old.kustomization != nil || c.now.kustomization != nil:
+		if r.kustomizationChanges(c) {
+			return "kustomizations are evaluated only for their local resources", kustomize
+		}
+	case r.referenced[name] && (len(manifests) > 0 || !onlyOtherKinds(c.old) || !onlyOtherKinds(c.now)):
+		return "patches are not evaluated", kustomize
+	case r.changesChart(name, c):
+		return "Helm charts are not evaluated", helm
+	case isValuesFile.MatchString(name) && len(manifests) == 0 && !c.added && (aboutKafka || len(r.charts) > 0 && !r.inOtherChart(name)) && (c.old.skipped[noObject] > 0 || c.now.skipped[noObject] > 0):
+		return "Helm values are not evaluated", helm
+	case r.redeploys(c):
+		return "it changes what Argo CD or Flux deploys", yours
+	case isTemplate(name) && aboutKafka && !c.added, r.changesVariable(c), !c.added && slices.ContainsFunc(manifests, isTemplated), len(c.old.unread) > 0:
+		return "templates and placeholders are not evaluated", yours
+	case !c.added && !c.removed && slices.ContainsFunc(manifests, isPatchedLater):
+		return "a patch changes these resources too", kustomize
+	}
+	return "", ""
+}
+
+// onlyOtherKinds reports whether a file has nothing but Kubernetes objects of kinds that are not Kafka's, nor kustomize's own.
+func onlyOtherKinds(c content) bool {
+	for what := range c.skipped {
+		if what == noObject || what == notYAML || strings.HasPrefix(what, "builtin") || strings.Contains(what, "kustomize.config") {
+			return false
+		}
+	}
+	return true
+}
+
+func isTemplated(m *manifest) bool {
+	return m.holdsRecords() && (m.doc.template || m.gaps.keys || m.gaps.vague || m.gaps.patch || len(m.gaps.placeholders) > 0 && !m.definesObject())
+}
+
+// isPatchedLater reports whether a patch sets a field that decides which records are deleted.
+func isPatchedLater(m *manifest) bool {
+	return m.holdsRecords() && slices.ContainsFunc(m.gaps.supplied, func(at string) bool {
+		return within(at, "spec.config") || within(at, "spec.storage") || strings.HasPrefix(at, "spec.kafka.config.log.") || at == "spec.roles"
+	})
+}
+
+func (r *renderedChanges) kustomizationChanges(c change) bool {
+	folder := path.Dir(slashed(c.path))
+	if c.added { // nothing was deployed from the folder, unless it had plain manifests
+		return r.deployed[folder] && slices.ContainsFunc(r.versions[0].paths, func(old string) bool { return path.Dir(slashed(old)) == folder })
+	}
+	var unread [2][]string
+	for i, k := range []*kustomization{c.old.kustomization, c.now.kustomization} {
+		if k == nil {
+			continue
+		}
+		for _, included := range k.includes() {
+			t, name := r.versions[i].tree, path.Join(folder, included)
+			remote := strings.Contains(included, "://") || strings.HasPrefix(included, "github.com/")
+			if _, isFile := t.files[name]; !isFile && t.kustomizations[name] == nil && (!remote || mentionsKafka.MatchString(included)) {
+				unread[i] = append(unread[i], included)
+			}
+		}
+		slices.Sort(unread[i])
+	}
+	changed := c.removed || !reflect.DeepEqual(c.old.kustomization.renderingFields(), c.now.kustomization.renderingFields())
+	return !slices.Equal(unread[0], unread[1]) || changed && (r.deployed[folder] || len(unread[0]) > 0)
+}
+
+// changesChart ignores the templates of other kinds, and the fields of Chart.yaml that only describe the chart.
+func (r *renderedChanges) changesChart(name string, c change) bool {
+	if path.Base(name) == chartFile {
+		was, is := c.old.source.deployers[""], c.now.source.deployers[""]
+		relevant := r.charts[path.Dir(name)] || c.old.source.aboutKafka
+		return !c.added && relevant && (was["name"] != is["name"] || !reflect.DeepEqual(was["dependencies"], is["dependencies"]))
+	}
+	for chart := range r.charts {
+		if inChart, ok := strings.CutPrefix(name, strings.TrimPrefix(chart+"/", "./")); ok && r.existed(path.Join(chart, chartFile)) {
+			if !strings.HasPrefix(inChart, "templates/") && !strings.Contains(inChart, "/templates/") {
+				return true
+			}
+			manifests := slices.Concat(c.old.manifests, c.now.manifests)
+			return isTemplate(name) || len(c.old.unread)+len(c.now.unread) > 0 || slices.ContainsFunc(manifests, func(m *manifest) bool { return m.holdsRecords() && m.incomplete() != "" })
+		}
+	}
+	return false
+}
+
+func (r *renderedChanges) existed(name string) bool {
+	_, existed := r.versions[0].tree.files[name]
+	return existed
+}
+
+// inOtherChart reports whether a file belongs to a chart without Kafka resources.
+func (r *renderedChanges) inOtherChart(name string) bool {
+	return r.existed(path.Join(path.Dir(name), chartFile)) && !r.charts[path.Dir(name)]
+}
+
+// redeploys reports whether an Application, an ApplicationSet, a Kustomization or a HelmRelease changes that may deploy Kafka resources.
+func (r *renderedChanges) redeploys(c change) bool {
+	for name, was := range c.old.source.deployers {
+		if name == "" || reflect.DeepEqual(was, c.now.source.deployers[name]) {
+			continue
+		}
+		raw, _ := json.Marshal(was) // it was JSON before
+		candidates := pathField.FindAllSubmatch(raw, -1)
+		if strings.HasPrefix(name, "ApplicationSet") { // its paths are made of the values of its generators
+			candidates = anyValue.FindAllSubmatch(raw, -1)
+		}
+		if mentionsKafka.Match(raw) || slices.ContainsFunc(candidates, func(match [][]byte) bool { return r.hasFolder(string(match[1])) }) {
+			return true
+		}
+	}
+	return false
+}
+
+var (
+	pathField = regexp.MustCompile(`"(?:path|chart)":"([^"]+)"`)
+	anyValue  = regexp.MustCompile(`:"([^"]+)"`)
+)
+
+// hasFolder reports whether a path within a repository, which may end with a wildcard, can name a folder with Kafka resources.
+func (r *renderedChanges) hasFolder(name string) bool {
+	name, _, _ = strings.Cut(name, "*")
+	name = cmp.Or(strings.Trim(path.Clean(name), "/"), ".")
+	for folder := range r.folders {
+		if folder == name || strings.HasSuffix(folder, "/"+name) {
+			return true
+		}
+	}
+	return false
+}
+
+func (r *renderedChanges) changesVariable(c change) bool {
+	for name, value := range c.old.source.variables {
+		if value != c.now.source.variables[name] && slices.ContainsFunc(r.placeholders, func(p string) bool { return strings.HasPrefix(p, "${"+name) }) {
+			return true
+		}
+	}
+	return false
+}

@@ -1,0 +1,302 @@
+package validate
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"path/filepath"
+	"slices"
+
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
+	"github.com/sluice-kafka/sluice/internal/topic/effective"
+	"github.com/sluice-kafka/sluice/internal/validation"
+	"github.com/sluice-kafka/sluice/internal/validation/rule"
+	"github.com/sluice-kafka/sluice/internal/words"
+)
+
+// version is the old or the new files, with what each holds. The paths of both versions are those among the new files.
+type version struct {
+	files    []File
+	contents []content
+	paths    []string
+	tree     tree
+}
+
+// versions pairs the old files with the new ones.
+func versions(oldFiles []File, olds []content, files []File, contents []content) (old, current version) {
+	old, current = version{files: oldFiles, contents: olds}, version{files: files, contents: contents}
+	byRelative := map[string]string{}
+	for _, f := range files {
+		current.paths, byRelative[f.Relative] = append(current.paths, f.Name), f.Name
+	}
+	for _, f := range oldFiles {
+		old.paths = append(old.paths, cmp.Or(f.Successor, byRelative[f.Relative], f.Relative))
+	}
+	old.tree, current.tree = newTree(old.paths, oldFiles, olds), newTree(current.paths, files, contents)
+	return old, current
+}
+
+// removal is an old manifest whose resource the deployment tool may prune.
+type removal struct {
+	*manifest
+	// successor is the path of its file among the new ones.
+	successor string
+	// droppedBy is the kustomization that no longer includes the manifest, if the manifest itself remains.
+	droppedBy string
+	// movedTo is the folder that has the resource now.
+	movedTo string
+}
+
+// how completes "the manifest".
+func (r removal) how() string {
+	if r.droppedBy != "" {
+		return "is no longer included by " + r.droppedBy
+	}
+	return "is removed"
+}
+
+// removals compares the Kafkas, pools and topics in the old files with those in the new ones.
+type removals struct {
+	places places
+	// byName has the new manifests by kind and name, and byTopic those of topics by the name in Kafka.
+	byName  map[key][]*manifest
+	byTopic map[string][]*manifest
+	// oldPaths has the paths of the old manifests, by kind and name.
+	oldPaths map[key][]string
+	// olds are all old manifests that define a resource, and added the new Kafkas and pools that no old file has.
+	olds  []removal
+	added []*manifest
+	// pools is the result of newPools.
+	pools []*manifest
+	// unclear are the files that may hold objects which could not be read; true for those that became so with this change.
+	unclear map[string]bool
+	// found are the removed manifests, and moved those that are in another folder now. unsure are the names of those that may
+	// only not have been read, by kind.
+	found, moved []removal
+	unsure       map[string][]string
+}
+
+// holdsRecords reports whether deleting the resource can delete records.
+func (m *manifest) holdsRecords() bool {
+	return m.kind == apiv1.KindKafkaTopic || m.kind == apiv1.KindKafka || m.kind == apiv1.KindKafkaNodePool
+}
+
+func (m *manifest) kindAndName() key { return key{kind: m.kind, name: m.name} }
+
+func findRemovals(old, current version) *removals {
+	r := &removals{
+		byName: map[key][]*manifest{}, byTopic: map[string][]*manifest{}, oldPaths: map[key][]string{}, unclear: map[string]bool{}, unsure: map[string][]string{},
+	}
+	if len(old.files) == 0 {
+		return r
+	}
+	r.addCurrent(current)
+	for i, c := range old.contents {
+		if r.unclear[old.paths[i]] && c.hidesObjects() {
+			r.unclear[old.paths[i]] = false
+		}
+		for _, m := range c.manifests {
+			r.oldPaths[m.kindAndName()] = append(r.oldPaths[m.kindAndName()], old.paths[i])
+		}
+	}
+	before, after := old.tree.inclusions(), current.tree.inclusions()
+	for i, c := range old.contents {
+		for _, m := range c.manifests {
+			// A kustomization deploys only what it includes.
+			unused := old.tree.kustomizations[filepath.ToSlash(filepath.Dir(old.paths[i]))] != nil && len(before.of[m]) == 0
+			if m.holdsRecords() && m.definesObject() && !unused {
+				r.classify(removal{manifest: m, successor: old.paths[i]}, old.files[i], before, after)
+			}
+		}
+	}
+	for _, c := range current.contents {
+		for _, m := range c.manifests {
+			if m.kind != apiv1.KindKafkaTopic && m.holdsRecords() && m.object != nil && !m.gaps.patch && !r.existedBefore(m) {
+				r.added = append(r.added, m)
+			}
+		}
+	}
+	return r
+}
+
+func (r *removals) classify(old removal, file File, before, after inclusions) {
+	if old.object != nil {
+		r.olds = append(r.olds, old)
+	}
+	now := r.successorOf(old.manifest, old.successor)
+	switch {
+	case now == nil && (old.object == nil || file.OutOfScope || r.mayHide(old.successor) || r.hasCopy(old.manifest, old.successor)):
+		r.unsure[old.kind] = append(r.unsure[old.kind], old.name)
+	case now == nil:
+		r.found = append(r.found, old)
+	case old.object == nil:
+	default:
+		r.classifyRemaining(old, now, before, after)
+	}
+}
+
+// classifyRemaining finds out whether a manifest that still exists has left the folder or the kustomization that deploys it.
+func (r *removals) classifyRemaining(old removal, now *manifest, before, after inclusions) {
+	from, to := filepath.Dir(old.successor), filepath.Dir(now.file)
+	dropped := before.droppedFrom(old.manifest, after)
+	joined := slices.DeleteFunc(after.roots(now), func(root string) bool { return slices.Contains(before.of[old.manifest], root) })
+	switch {
+	case dropped != "" && len(joined) > 0 && r.together(filepath.FromSlash(dropped), filepath.FromSlash(joined[0])):
+		old.droppedBy, old.movedTo = before.file(dropped), filepath.FromSlash(joined[0])
+		r.moved = append(r.moved, old)
+	case dropped != "":
+		old.droppedBy = before.file(dropped)
+		r.found = append(r.found, old)
+	case from == to || now.file == Stdin:
+	case !slices.ContainsFunc(before.roots(old.manifest), func(root string) bool { return slices.Contains(after.of[now], root) }):
+		old.movedTo = to
+		r.moved = append(r.moved, old)
+	}
+}
+
+// addCurrent indexes the new files.
+func (r *removals) addCurrent(current version) {
+	var all []*manifest
+	for i, c := range current.contents {
+		if c.hidesObjects() {
+			r.unclear[current.paths[i]] = true
+		}
+		all = append(all, c.manifests...)
+	}
+	for _, m := range all {
+		if !m.holdsRecords() || m.gaps.patch || m.gaps.assertion {
+			continue
+		}
+		r.byName[m.kindAndName()] = append(r.byName[m.kindAndName()], m)
+		if t, ok := m.object.(*apiv1.KafkaTopic); ok && effective.MayBeManaged(t) {
+			r.byTopic[t.EffectiveName()] = append(r.byTopic[t.EffectiveName()], m)
+		}
+	}
+	r.places = newPlaces(all, func(m *manifest) string { return m.file })
+}
+
+// hidesObjects reports whether a file may define objects whose names are unknown.
+func (c content) hidesObjects() bool {
+	return c.failed || len(c.unread) > 0 ||
+		slices.ContainsFunc(c.messages, func(m Message) bool { return m.Severity == Error }) ||
+		slices.ContainsFunc(c.manifests, func(m *manifest) bool {
+			return validation.NewObject(m.kind) == nil || m.holdsRecords() && (m.name == "" || m.gaps.hasPlaceholderAt("metadata.name"))
+		})
+}
+
+// definesObject reports whether applying a manifest surely creates a resource with its name and annotations.
+func (m *manifest) definesObject() bool {
+	rejected := slices.ContainsFunc(m.faults, func(f rule.Finding) bool { return f.Rule == ruleMetadata && f.Path.String() == "metadata.name" })
+	return !rejected && !m.partial() && !m.doc.template && !slices.ContainsFunc(m.gaps.placeholders, func(p placeholder) bool {
+		return p.at == "metadata.name" || p.at == "spec.topicName" || m.gaps.vague && within(p.at, "metadata.annotations")
+	})
+}
+
+// successorOf returns the manifest that still defines the resource of an old one, in its file or in one that it has moved to.
+func (r *removals) successorOf(old *manifest, path string) (found *manifest) {
+	for _, m := range r.byName[old.kindAndName()] {
+		if sameNamespace(old, m) && (m.file == path || found == nil && !r.existedBefore(m) && r.movedFrom(path, m)) {
+			found = m
+		}
+	}
+	return found
+}
+
+// movedFrom reports whether a manifest in a new place may be the one from a path. Between environments, it is only if
+// the environment may have been renamed.
+func (r *removals) movedFrom(path string, m *manifest) bool {
+	from, to := r.places.file(path), r.places.file(m.file)
+	mine, theirs := fork(from, to)
+	hasOwnPredecessor := slices.ContainsFunc(r.oldPaths[m.kindAndName()], func(other string) bool { return r.together(other, m.file) })
+	return !from.apart(to) || !hasOwnPredecessor && !disjoint(from.stagesUpTo(mine), to.stagesUpTo(theirs))
+}
+
+// hasCopy reports whether another file has always defined the resource too, and is not clearly for another environment.
+func (r *removals) hasCopy(old *manifest, path string) bool {
+	return slices.ContainsFunc(r.byName[old.kindAndName()], func(m *manifest) bool {
+		return sameNamespace(old, m) && m.clusterName() == old.clusterName() && r.together(path, m.file)
+	})
+}
+
+func (r *removals) existedBefore(m *manifest) bool {
+	return slices.Contains(r.oldPaths[m.kindAndName()], m.file)
+}
+
+func (r *removals) together(a, b string) bool { return !r.places.file(a).apart(r.places.file(b)) }
+
+// sameNamespace assumes that a namespace which a manifest leaves open is that of the other.
+func sameNamespace(a, b *manifest) bool {
+	open := func(m *manifest) bool { return m.namespace == "" || m.gaps.hasPlaceholderAt("metadata.namespace") }
+	return a.namespace == b.namespace || open(a) || open(b)
+}
+
+// mayHide reports whether a manifest at a path may now be in a file that could not be read.
+func (r *removals) mayHide(path string) bool {
+	for file, isNew := range r.unclear {
+		if file == path || isNew && r.together(path, file) {
+			return true
+		}
+	}
+	return false
+}
+
+// topics returns the manifests of the removed topics.
+func (r *removals) topics() (all []*manifest) {
+	for _, removed := range r.found {
+		if removed.kind == apiv1.KindKafkaTopic {
+			all = append(all, removed.manifest)
+		}
+	}
+	return all
+}
+
+func (r *removals) messages(s *set, req Request) []Message {
+	var messages []Message
+	for _, removed := range r.found {
+		messages = append(messages, removed.messages(r.check(removed, s, req))...)
+	}
+	for _, kind := range slices.Sorted(maps.Keys(r.unsure)) {
+		messages = append(messages, Message{Severity: Note, Text: fmt.Sprintf(
+			"cannot tell whether this change removes the %s: a definition may remain in a template, in a file that was not read, or in a second copy",
+			words.Named(kind, r.unsure[kind], words.Few))})
+	}
+	return slices.Concat(messages, r.moveMessages(s, req), r.controllerMessages())
+}
+
+func (r removal) messages(found []rule.Finding) []Message {
+	messages := r.manifest.messages(found)
+	for i := range messages {
+		messages[i].removedFrom = cmp.Or(r.droppedBy, r.successor)
+	}
+	return messages
+}
+
+func (r *removals) check(removed removal, s *set, req Request) (found []rule.Finding) {
+	if exemptFromPruning(removed.object) {
+		return nil
+	}
+	switch o := removed.object.(type) {
+	case *apiv1.KafkaTopic:
+		found = r.checkTopic(removed, o, s, req)
+	case *apiv1.Kafka:
+		found = r.checkKafka(removed, o)
+	case *apiv1.KafkaNodePool:
+		found = r.checkPool(removed, o)
+	}
+	if removed.object.GetAnnotations()[helmResourcePolicy] == "keep" {
+		for i := range found {
+			found[i].Severity = rule.Warn
+			found[i].Message += "; Helm keeps the resource because of " + helmResourcePolicy + ", but Argo CD prunes it all the same"
+		}
+	}
+	return found
+}
+
+// refusedDeletion returns what admission would answer to the pruning, if it refuses.
+func (r removal) refusedDeletion(related rule.Related) []rule.Finding {
+	refusals := validation.ValidateDeletion(r.object, related).Refusals
+	for i := range refusals {
+		refusals[i].Message = "the manifest " + r.how() + ", but " + refusals[i].Message
+	}
+	return refusals
+}

@@ -1,0 +1,176 @@
+package validate
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+
+	"k8s.io/apimachinery/pkg/util/validation/field"
+
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
+	"github.com/sluice-kafka/sluice/internal/cluster/brokerconfig"
+	"github.com/sluice-kafka/sluice/internal/cluster/nodepool"
+	"github.com/sluice-kafka/sluice/internal/validation/protection"
+	"github.com/sluice-kafka/sluice/internal/validation/rule"
+	"github.com/sluice-kafka/sluice/internal/words"
+)
+
+const (
+	ruleKafkaRemoved       = "kafka-removed"
+	rulePoolRemoved        = "pool-removed"
+	ruleControllersChanged = "kafka-controllers-changed"
+)
+
+// kafkaName returns the name of the Kafka that a manifest is, or belongs to.
+func (m *manifest) kafkaName() string {
+	if m.kind == apiv1.KindKafka {
+		return m.name
+	}
+	return m.object.GetLabels()[apiv1.LabelCluster]
+}
+
+// oldCluster returns the old Kafka, pools and topics that were applied together with a manifest at a path.
+func (r *removals) oldCluster(m *manifest, path string) (related rule.Related) {
+	for _, old := range r.olds {
+		if old.kafkaName() != m.kafkaName() || !sameNamespace(old.manifest, m) || !r.together(old.successor, path) {
+			continue
+		}
+		switch o := old.object.(type) {
+		case *apiv1.Kafka:
+			related.Kafka = o
+		case *apiv1.KafkaNodePool:
+			related.Pools = append(related.Pools, *o)
+			related.Pools[len(related.Pools)-1].Namespace = m.namespace
+		case *apiv1.KafkaTopic:
+			related.AllTopics = append(related.AllTopics, *o)
+			related.AllTopics[len(related.AllTopics)-1].Namespace = m.namespace
+		}
+	}
+	return related
+}
+
+// howOrRenamed names a new manifest of the same kind that has taken the place of a removed one.
+func (r *removals) howOrRenamed(removed removal) string {
+	for _, m := range r.added {
+		if m.kind == removed.kind && m.name != removed.name && m.file == removed.successor && removed.droppedBy == "" {
+			return "is replaced by " + m.name + ", which starts with empty disks"
+		}
+	}
+	return removed.how()
+}
+
+func (r *removals) checkKafka(removed removal, kafka *apiv1.Kafka) []rule.Finding {
+	related := r.oldCluster(removed.manifest, removed.successor)
+	if refusals := removed.refusedDeletion(related); len(refusals) > 0 {
+		return refusals
+	}
+	disks := "its node pools are not among the files, so check whether they have deleteClaim: true"
+	if len(related.Pools) > 0 {
+		disks = fateOfDisks(related.Pools)
+	}
+	return []rule.Finding{{
+		Rule: ruleKafkaRemoved, Path: field.NewPath("metadata", "name"), Value: kafka.Name,
+		Message: fmt.Sprintf("the manifest %s: pruning the resource stops the whole cluster, and %s", r.howOrRenamed(removed), disks),
+	}}
+}
+
+func (r *removals) checkPool(removed removal, pool *apiv1.KafkaNodePool) []rule.Finding {
+	if replicas, known := nodepool.DesiredReplicas(pool); known && replicas == 0 {
+		return nil
+	}
+	kafka := r.oldCluster(removed.manifest, removed.successor).Kafka
+	if protection.Protected(kafka) {
+		if refusals := removed.refusedDeletion(rule.Related{Kafka: kafka}); len(refusals) > 0 {
+			return refusals
+		}
+	}
+	advice := "; while the Kafka exists, admission refuses this, so first scale the pool to 0 in a separate change"
+	switch {
+	case slices.ContainsFunc(r.found, func(other removal) bool { return kafka != nil && other.object == kafka }):
+		advice = ""
+	case nodepool.IsController(pool):
+		advice = "; the pool has controllers, so admission refuses this while the Kafka exists"
+	}
+	return []rule.Finding{{
+		Rule: rulePoolRemoved, Path: field.NewPath("metadata", "name"), Value: pool.Name,
+		Message: fmt.Sprintf("the manifest %s: pruning the resource stops its nodes, and %s%s", r.howOrRenamed(removed), fateOfDisks([]apiv1.KafkaNodePool{*pool}), advice),
+	}}
+}
+
+// fateOfDisks says whether the disks of pools are deleted with them.
+func fateOfDisks(pools []apiv1.KafkaNodePool) string {
+	var deleted []string
+	cause := "ephemeral storage"
+	for i := range pools {
+		for _, v := range brokerconfig.Volumes(&pools[i], nodepool.Node{}) {
+			if v.DeleteClaim {
+				cause = "deleteClaim: true"
+			}
+			if (v.DeleteClaim || v.ClaimName == "") && !slices.Contains(deleted, pools[i].Name) {
+				deleted = append(deleted, pools[i].Name)
+			}
+		}
+	}
+	if len(deleted) == 0 {
+		return "the PVCs stay (deleteClaim is false)"
+	}
+	return fmt.Sprintf("the disks of %s are deleted with all their records (%s)", words.Named("KafkaNodePool", deleted, words.Few), cause)
+}
+
+// controllerMessages warns once for each cluster whose controllers change. Without a status, the rule of admission cannot tell
+// that the cluster runs, but the old files show it. The removal of a whole cluster has its own warning.
+func (r *removals) controllerMessages() (messages []Message) {
+	said := map[string]bool{}
+	for _, m := range r.newPools() {
+		pool := m.object.(*apiv1.KafkaNodePool)
+		old := r.oldCluster(m, m.file)
+		if old.Kafka != nil && old.Kafka.Status.ClusterID != "" {
+			continue
+		}
+		before, after := map[string]int64{}, map[string]int64{}
+		for i := range old.Pools {
+			countControllers(before, &old.Pools[i])
+		}
+		for _, other := range r.newPools() {
+			if other.kafkaName() == m.kafkaName() && sameNamespace(other, m) && r.together(other.file, m.file) {
+				countControllers(after, other.object.(*apiv1.KafkaNodePool))
+			}
+		}
+		text := fmt.Sprintf("the controllers of Kafka %s change from %s to %s: the voters of a running quorum cannot change, so the cluster can lose "+
+			"its quorum and its metadata; keep the controllers, unless the cluster was never deployed", m.kafkaName(), describeControllers(before), describeControllers(after))
+		if len(before) > 0 && before[pool.Name] != after[pool.Name] && !said[text] {
+			said[text] = true
+			messages = append(messages, m.message(rule.Finding{Rule: ruleControllersChanged, Path: field.NewPath("spec", "replicas"), Message: text}))
+		}
+	}
+	return messages
+}
+
+// newPools returns the pools of the new files whose roles and replicas are certain.
+func (r *removals) newPools() []*manifest {
+	if r.pools == nil {
+		r.pools = []*manifest{}
+		for _, m := range slices.Concat(slices.Collect(maps.Values(r.byName))...) {
+			if m.kind == apiv1.KindKafkaNodePool && m.object != nil && m.definesObject() && !m.gaps.vague && !m.gaps.hasPlaceholderAt("spec.replicas") && m.kafkaName() != "" {
+				r.pools = append(r.pools, m)
+			}
+		}
+		slices.SortFunc(r.pools, func(a, b *manifest) int { return cmp.Or(cmp.Compare(a.file, b.file), cmp.Compare(a.line(), b.line())) })
+	}
+	return r.pools
+}
+
+func countControllers(counts map[string]int64, pool *apiv1.KafkaNodePool) {
+	if replicas, _ := nodepool.DesiredReplicas(pool); replicas > 0 && nodepool.IsController(pool) {
+		counts[pool.Name] = replicas
+	}
+}
+
+func describeControllers(counts map[string]int64) string {
+	var parts []string
+	for _, pool := range slices.Sorted(maps.Keys(counts)) {
+		parts = append(parts, fmt.Sprintf("%d in pool %s", counts[pool], pool))
+	}
+	return cmp.Or(words.List(parts, words.Few), "none")
+}
