@@ -36,12 +36,7 @@ func (g *game) fieldsOf(q *sequence, step Step, t *apiv1.KafkaTopic) Fields {
 		// A refused takeover advises this too.
 		required = g.operator != Strimzi && (required || reason == apiv1.ReasonInvalidConfig)
 	}
-	leftAlone := t.Annotations[unmanaged] + "," + t.Annotations[apiv1.AnnotationKeptConfig]
-	for config := range fields {
-		required = required && !strings.Contains(leftAlone, config)
-	}
-	applies := g.running() != "" && g.running() != nobody && len(q.resources) == 1 && g.names(t, q) && t.DeletionTimestamp == nil
-	if required && applies {
+	if required && g.applies(q, t, fields) {
 		q.expect = func() string {
 			for config, value := range fields {
 				if got := q.state.Effective[config]; got != value {
@@ -55,4 +50,15 @@ func (g *game) fieldsOf(q *sequence, step Step, t *apiv1.KafkaTopic) Fields {
 		}
 	}
 	return fields
+}
+
+// applies reports whether an operator is running that should apply these configs of a resource, which is the only one of its topic.
+func (g *game) applies(q *sequence, t *apiv1.KafkaTopic, fields Fields) bool {
+	leftAlone := t.Annotations[unmanaged] + "," + t.Annotations[apiv1.AnnotationKeptConfig]
+	for config := range fields {
+		if strings.Contains(leftAlone, config) {
+			return false
+		}
+	}
+	return g.running() != "" && g.running() != nobody && len(q.resources) == 1 && g.names(t, q) && t.DeletionTimestamp == nil
 }

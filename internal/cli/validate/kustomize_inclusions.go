@@ -13,19 +13,28 @@ type inclusions struct {
 	// of has the kustomizations that include a manifest, directly or through others, and in has the opposite.
 	of map[*manifest][]string
 	in map[string]map[key]bool
+	// reached are the files and folders that a kustomization includes, and unread those of them that are not among the files.
+	reached map[string]map[string]bool
+	unread  map[string][]string
 	// nested are the kustomizations that another one includes.
 	nested map[string]bool
 }
 
 func (t tree) inclusions() inclusions {
 	all := inclusions{tree: t, of: map[*manifest][]string{}, in: map[string]map[key]bool{}, nested: map[string]bool{}}
+	all.reached, all.unread = map[string]map[string]bool{}, map[string][]string{}
 	for _, folder := range slices.Sorted(maps.Keys(t.kustomizations)) {
-		all.in[folder] = map[key]bool{}
-		t.eachResource(folder, map[string]bool{}, func(m *manifest) {
+		all.in[folder], all.reached[folder] = map[key]bool{}, map[string]bool{}
+		t.eachResource(folder, all.reached[folder], func(m *manifest) {
 			if m.holdsRecords() {
 				all.of[m], all.in[folder][m.kindAndName()] = append(all.of[m], folder), true
 			}
 		})
+		for name := range all.reached[folder] {
+			if !t.has(name) {
+				all.unread[folder] = append(all.unread[folder], name)
+			}
+		}
 		for _, included := range t.kustomizations[folder].includes() {
 			all.nested[path.Join(folder, included)] = true
 		}
@@ -47,38 +56,22 @@ func (i inclusions) file(folder string) string {
 // if the resource may come from a new source that was not read.
 func (i inclusions) droppedFrom(m *manifest, after inclusions) (innermost string) {
 	lost := func(folder string) bool { return after.in[folder] != nil && !after.in[folder][m.kindAndName()] }
-	if !slices.ContainsFunc(i.roots(m), func(root string) bool {
-		known := i.tree.unread(root, map[string]bool{})
-		return lost(root) && !slices.ContainsFunc(after.tree.unread(root, map[string]bool{}), func(s string) bool { return !slices.Contains(known, s) })
-	}) {
+	hasNewSource := func(root string) bool {
+		return slices.ContainsFunc(after.unread[root], func(source string) bool { return !slices.Contains(i.unread[root], source) })
+	}
+	if !slices.ContainsFunc(i.roots(m), func(root string) bool { return lost(root) && !hasNewSource(root) }) {
 		return ""
 	}
 	for _, folder := range i.of[m] {
-		if lost(folder) && (innermost == "" || i.tree.reaches(innermost, folder)) {
+		if lost(folder) && (innermost == "" || i.reached[innermost][folder]) {
 			innermost = folder
 		}
 	}
 	return innermost
 }
 
-// unread returns the sources that a kustomization includes, directly or through others, and that are not among the files.
-func (t tree) unread(name string, visited map[string]bool) (sources []string) {
-	k := t.kustomizations[name]
-	if _, isFile := t.files[name]; isFile || visited[name] {
-		return nil
-	}
-	if visited[name] = true; k == nil {
-		return []string{name}
-	}
-	for _, included := range k.includes() {
-		sources = append(sources, t.unread(path.Join(name, included), visited)...)
-	}
-	return sources
-}
-
-// reaches reports whether a kustomization includes another one, directly or through others.
-func (t tree) reaches(outer, inner string) bool {
-	visited := map[string]bool{}
-	t.eachResource(outer, visited, func(*manifest) {})
-	return visited[inner]
+// has reports whether a path names a file that was read, or the folder of a kustomization.
+func (t tree) has(name string) bool {
+	_, isFile := t.files[name]
+	return isFile || t.kustomizations[name] != nil
 }

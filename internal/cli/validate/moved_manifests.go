@@ -34,7 +34,7 @@ func (r *removals) moveMessages(s *set, req Request) (messages []Message) {
 	for _, way := range routes {
 		var names []string
 		for _, moved := range groups[way] {
-			names = append(names, moved.key.String())
+			names = append(names, moved.String())
 		}
 		messages = append(messages, groups[way][0].messages([]rule.Finding{{
 			Rule: ruleMoved, Path: field.NewPath("metadata", "name"),

@@ -145,26 +145,25 @@ func (r *renderedChanges) survey(v version) {
 			}
 		}
 	}
+	visited := map[string]bool{}
 	for folder, resources := range v.tree.inclusions().in {
 		if len(resources) > 0 || mentionsKafka.MatchString(strings.Join(stringsIn(v.tree.kustomizations[folder].renderingFields()), " ")) {
-			r.addKustomization(v.tree, folder)
+			r.addKustomization(v.tree, folder, visited)
 		}
 	}
 }
 
-func (r *renderedChanges) addKustomization(t tree, folder string) {
+func (r *renderedChanges) addKustomization(t tree, folder string, visited map[string]bool) {
 	k := t.kustomizations[folder]
-	if k == nil {
+	if k == nil || visited[folder] {
 		return
 	}
-	r.deployed[folder], r.folders[folder] = true, true
+	visited[folder], r.deployed[folder], r.folders[folder] = true, true, true
 	for _, name := range stringsIn(k.renderingFields()) {
 		r.referenced[path.Join(folder, name)] = true
 	}
 	for _, component := range k.Components {
-		if name := path.Join(folder, component); !t.reaches(name, folder) {
-			r.addKustomization(t, name)
-		}
+		r.addKustomization(t, path.Join(folder, component), visited)
 	}
 }
 
@@ -223,7 +222,6 @@ func stringsIn(value any) (all []string) {
 func (r *renderedChanges) rendererOf(c change) (why, command string) {
 	const kustomize, helm, yours = "kustomize build", "helm template", "the tool that deploys them"
 	name, manifests := slashed(c.path), slices.Concat(c.old.manifests, c.now.manifests)
-	aboutKafka := c.old.source.aboutKafka || c.now.source.aboutKafka
 	switch {
 	case c.old.kustomization != nil || c.now.kustomization != nil:
 		if r.kustomizationChanges(c) {
@@ -233,16 +231,29 @@ func (r *renderedChanges) rendererOf(c change) (why, command string) {
 		return "patches are not evaluated", kustomize
 	case r.changesChart(name, c):
 		return "Helm charts are not evaluated", helm
-	case isValuesFile.MatchString(name) && len(manifests) == 0 && !c.added && (aboutKafka || len(r.charts) > 0 && !r.inOtherChart(name)) && (c.old.skipped[noObject] > 0 || c.now.skipped[noObject] > 0):
+	case r.changesValues(name, c):
 		return "Helm values are not evaluated", helm
 	case r.redeploys(c):
 		return "it changes what Argo CD or Flux deploys", yours
-	case isTemplate(name) && aboutKafka && !c.added, r.changesVariable(c), !c.added && slices.ContainsFunc(manifests, isTemplated), len(c.old.unread) > 0:
+	case changesTemplate(name, c), r.changesVariable(c):
 		return "templates and placeholders are not evaluated", yours
 	case !c.added && !c.removed && slices.ContainsFunc(manifests, isPatchedLater):
 		return "a patch changes these resources too", kustomize
 	}
 	return "", ""
+}
+
+func (c change) aboutKafka() bool { return c.old.source.aboutKafka || c.now.source.aboutKafka }
+
+// changesValues recognizes the values of a chart that is elsewhere by the name of their file.
+func (r *renderedChanges) changesValues(name string, c change) bool {
+	isValues := isValuesFile.MatchString(name) && len(c.old.manifests) == 0 && c.old.skipped[noObject] > 0
+	return isValues && (c.aboutKafka() || len(r.charts) > 0 && !r.inOtherChart(name))
+}
+
+func changesTemplate(name string, c change) bool {
+	return !c.added && (isTemplate(name) && c.aboutKafka() || len(c.old.unread) > 0 ||
+		slices.ContainsFunc(slices.Concat(c.old.manifests, c.now.manifests), isTemplated))
 }
 
 // onlyOtherKinds reports whether a file has nothing but Kubernetes objects of kinds that are not Kafka's, nor kustomize's own.
@@ -277,9 +288,8 @@ func (r *renderedChanges) kustomizationChanges(c change) bool {
 			continue
 		}
 		for _, included := range k.includes() {
-			t, name := r.versions[i].tree, path.Join(folder, included)
 			remote := strings.Contains(included, "://") || strings.HasPrefix(included, "github.com/")
-			if _, isFile := t.files[name]; !isFile && t.kustomizations[name] == nil && (!remote || mentionsKafka.MatchString(included)) {
+			if !r.versions[i].tree.has(path.Join(folder, included)) && (!remote || mentionsKafka.MatchString(included)) {
 				unread[i] = append(unread[i], included)
 			}
 		}
