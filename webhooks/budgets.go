@@ -79,7 +79,7 @@ func (b *budgets) OnUpdate(before, after any) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	for _, p := range b.policies {
-		if charge := p.Charge(topic); charge != p.Charge(old) {
+		if charge := p.ChargeFor(topic); charge != p.ChargeFor(old) {
 			resource := cmp.Or(topic, old)
 			key := budgetKey{p, resource.Namespace}
 			if b.totals[key] == nil {

@@ -50,7 +50,7 @@ func (e *exporter) refusedConfigs(m *manifest) (names []string) {
 	}
 	for _, v := range e.Policies.Check(policy.Request{
 		Topic: t, Cluster: effective.Cluster{Defaults: effective.UnknownDefaults, Operator: effective.Sluice},
-		Used: func(*policy.Policy, string, string) policy.Usage { return policy.Usage{} },
+		Usage: func(*policy.Policy, string, string) policy.Usage { return policy.Usage{} },
 	}) {
 		if v.Aspect == policy.Config && !v.Policy.Warn {
 			names = append(names, v.Key)

@@ -130,7 +130,7 @@ func (p *policies) chargesOf(m *manifest) map[*policy.Policy]policy.Charge {
 	}
 	t, charges := m.wholeTopic(), map[*policy.Policy]policy.Charge{}
 	for _, one := range p.all {
-		if charge := one.Charge(t); charge.Partitions > 0 {
+		if charge := one.ChargeFor(t); charge.Partitions > 0 {
 			if m.gaps.hasPlaceholderAt("spec.topicName") { // which may stand for any topic
 				charge.Topic = ""
 			}

@@ -25,9 +25,9 @@ type Charge struct {
 	Partitions int64
 }
 
-// Charge returns what a resource takes from the policy's budget. An unmanaged topic counts too, since an annotation must
+// ChargeFor returns what a resource takes from the policy's budget. An unmanaged topic counts too, since an annotation must
 // not free any partitions. t may be nil.
-func (p *Policy) Charge(t *apiv1.KafkaTopic) Charge {
+func (p *Policy) ChargeFor(t *apiv1.KafkaTopic) Charge {
 	if p.budget == nil || t == nil || !p.appliesTo(t) {
 		return Charge{}
 	}
@@ -115,7 +115,7 @@ func (c *checker) checkBudget() {
 		return
 	}
 	charge := chargeOf(c.topic, c.Status)
-	used := c.Used(c.policy, c.topic.Name, charge.Topic)
+	used := c.usage(charge)
 	budget, wanted, others := *c.policy.budget, charge.Partitions, used.OtherTopics
 	// The partitions that are counted for the topic already can be handed over even if the namespace is over its budget.
 	left := max(budget-others, used.SameTopic)

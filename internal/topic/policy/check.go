@@ -60,8 +60,12 @@ type Request struct {
 	Cluster effective.Cluster
 	// Kafka is nil if it is unknown. OldKafka is set if the Kafka changes together with the topic.
 	Kafka, OldKafka *apiv1.Kafka
-	// Used returns how much of a policy's budget the other resources of the namespace use.
-	Used Used
+	// Usage returns how much of a policy's budget the other resources of the namespace use.
+	Usage Used
+	// Used is read if Usage is nil. It includes the old version of the topic.
+	//
+	// Deprecated: Use Usage, which counts a topic with two resources once.
+	Used func(*Policy) int64
 }
 
 // Check returns the violations that a request adds. An old violation may stay, and may move toward its limit.

@@ -36,7 +36,7 @@ func BenchmarkFiftyMatchingPolicies(b *testing.B) {
 		ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "team-1.orders.10000"}, Spec: apiv1.KafkaTopicSpec{Partitions: new(int64(3)), Replicas: new(int64(3))},
 	}
 	for b.Loop() {
-		if found := set.Check(Request{Topic: topic, Cluster: effective.Cluster{Defaults: effective.BuiltIn}, Used: func(*Policy, string, string) Usage { return Usage{OtherTopics: 1} }}); err != nil || found != nil {
+		if found := set.Check(Request{Topic: topic, Cluster: effective.Cluster{Defaults: effective.BuiltIn}, Used: func(*Policy) int64 { return 1 }}); err != nil || found != nil {
 			b.Fatal(err, found)
 		}
 	}

@@ -71,7 +71,7 @@ func FuzzPolicies(f *testing.F) {
 			return
 		}
 		topic := &apiv1.KafkaTopic{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: name}}
-		for _, v := range set.Check(Request{Topic: topic, Cluster: effective.Cluster{Defaults: effective.BuiltIn}, Used: func(*Policy, string, string) Usage { return Usage{OtherTopics: 1} }}) {
+		for _, v := range set.Check(Request{Topic: topic, Cluster: effective.Cluster{Defaults: effective.BuiltIn}, Used: func(*Policy) int64 { return 1 }}) {
 			if v.state == "" || v.limit == "" || v.fix == "" {
 				t.Errorf("a part is missing from %q", v.Message())
 			}

@@ -31,7 +31,7 @@ func checkPolicies(in input) []rule.Finding {
 	}
 	return rule.Run(policyRules, violations{in, in.related.Policies.Check(policy.Request{
 		Topic: in.topic, Old: in.old, Status: in.observed(), Cluster: in.related.TopicCluster(in.opts),
-		Kafka: in.related.Kafka, OldKafka: in.related.OldKafka, Used: in.related.BudgetUsed,
+		Kafka: in.related.Kafka, OldKafka: in.related.OldKafka, Usage: in.related.BudgetUsed,
 	})})
 }
 

@@ -1,0 +1,16 @@
+package policy
+
+import apiv1 "github.com/sluice-kafka/sluice/api/v1"
+
+// Charge returns the partitions that a resource takes from the policy's budget.
+//
+// Deprecated: Use ChargeFor.
+func (p *Policy) Charge(t *apiv1.KafkaTopic) int64 { return p.ChargeFor(t).Partitions }
+
+// usage falls back to the deprecated Request.Used.
+func (c *checker) usage(charge Charge) Usage {
+	if c.Usage != nil {
+		return c.Usage(c.policy, c.topic.Name, charge.Topic)
+	}
+	return Usage{OtherTopics: c.Used(c.policy) - c.policy.Charge(c.Old)}
+}
