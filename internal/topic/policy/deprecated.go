@@ -12,5 +12,5 @@ func (c *checker) usage(charge Charge) Usage {
 	if c.Usage != nil {
 		return c.Usage(c.policy, c.topic.Name, charge.Topic)
 	}
-	return Usage{OtherTopics: c.Used(c.policy) - c.policy.Charge(c.Old)}
+	return Usage{OtherTopics: max(c.Used(c.policy)-c.policy.Charge(c.Old), 0)}
 }
