@@ -57,6 +57,13 @@ func TestAction(t *testing.T) {
 		"the default version": {with: inputs{"version": ""}, wantCode: 2,
 			want: "version " + strings.TrimSpace(run(t, "make", "-s", "--no-print-directory", "-C", repository, "version")) + " is released"},
 
+		"a rendered topic":             {with: inputs{"paths": "./bad/\n", "rendered": "true"}, wantCode: 1, want: "::team/topic.yaml: KafkaTopic/orders: "},
+		"several rendered folders":     {with: inputs{"paths": "good\nbad", "rendered": "true"}, wantCode: 1, want: "::bad/team/topic.yaml: KafkaTopic/orders: "},
+		"a topic that is not rendered": {with: inputs{"paths": "bad", "rendered": "false"}, wantCode: 1, want: "::error file=bad/team/topic.yaml,line=5,"},
+		"a missing old rendering":      {with: inputs{"old": "missing", "rendered": "true"}, wantCode: 2, want: "missing: no such file"},
+		"an empty old checkout":        {with: inputs{"old": t.TempDir()}, wantCode: 2, want: "leave out --old"},
+		"commands in rendered":         {with: inputs{"rendered": hostile}, wantCode: 2, want: "must be true or false"},
+
 		"a wrong checksum":         {replaced: map[string]http.Handler{archive: content(forged)}, wantCode: 2, want: "does not match checksums.txt"},
 		"no checksum":              {replaced: map[string]http.Handler{"checksums.txt": content("")}, wantCode: 2, want: "does not list"},
 		"a forged, pinned release": {with: inputs{"checksums-sha256": pin}, replaced: forgedRelease, wantCode: 2, want: "not the pinned one"},
@@ -137,7 +144,8 @@ func actionStep(t *testing.T, with inputs) *exec.Cmd {
 	}
 	expand, step := strings.NewReplacer(pairs...).Replace, action.Runs.Steps[0]
 	cmd := exec.CommandContext(t.Context(), step.Shell, "-c", expand(step.Run))
-	cmd.Env = append(os.Environ(), "GITHUB_ACTION_PATH="+filepath.Join(repository, actionDir))
+	// If the tests themselves run on GitHub, they must not write to its summary.
+	cmd.Env = append(os.Environ(), "GITHUB_ACTION_PATH="+filepath.Join(repository, actionDir), "GITHUB_STEP_SUMMARY=")
 	for name, value := range step.Env {
 		cmd.Env = append(cmd.Env, name+"="+expand(value))
 	}

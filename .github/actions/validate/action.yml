@@ -1,5 +1,5 @@
 name: Sluice validate
-description: Checks manifests of Kafka topics and clusters, and shows problems beside the lines of a pull request
+description: Checks manifests of Kafka topics and clusters, and shows problems in a pull request
 branding:
   icon: check-circle
   color: blue
@@ -9,6 +9,8 @@ inputs:
     required: true
   old:
     description: Files or folders with the manifests before the change, one on each line
+  rendered:
+    description: Set to true if paths and old hold the output of kustomize or Helm, which is not part of the pull request
   exclude:
     description: Files and subfolders to skip, one pattern on each line, written as in .gitignore
   args:
@@ -28,6 +30,7 @@ runs:
       env:
         INPUT_PATHS: ${{ inputs.paths }}
         INPUT_OLD: ${{ inputs.old }}
+        INPUT_RENDERED: ${{ inputs.rendered }}
         INPUT_EXCLUDE: ${{ inputs.exclude }}
         INPUT_ARGS: ${{ inputs.args }}
         SLUICE_VERSION: ${{ inputs.version }}
