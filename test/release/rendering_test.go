@@ -84,6 +84,19 @@ func TestTheGuidesWorkflowComparesRenderedRevisions(t *testing.T) {
 			change: files{"overlays/east": ""},
 			want:   []string{"warning topic-removed east/overlay ledger", "warning topic-removed east/overlay orders"},
 		},
+		"a topic moves from the chart to the overlay": {
+			change: files{
+				"chart/values-prod.yaml":           "topics: [clicks]",
+				"overlays/prod/views.yaml":         namedTopic("views"),
+				"overlays/prod/kustomization.yaml": "namespace: kafka\nresources: [../../base, views.yaml]",
+			},
+			want: []string{"warning manifest-moved prod/chart views"},
+		},
+		"a topic moves to another environment": {
+			before: files{"chart/values-prod.yaml": "topics: [clicks, carts]"},
+			change: files{"chart/values-prod.yaml": "topics: [clicks]", "chart/values-east.yaml": "topics: [clicks, views, carts]"},
+			want:   []string{"warning manifest-moved prod/chart carts"},
+		},
 		"a new overlay with a mistake": {
 			change:   files{"overlays/west/kustomization.yaml": overlay(patch("orders", "{op: replace, path: /spec/partitions, value: 0}"))},
 			wantCode: 1, want: []string{"error topic-partitions-range west/overlay orders"},
