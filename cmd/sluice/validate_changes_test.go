@@ -231,6 +231,18 @@ func TestChangesOfDeploymentsGetTheirVerdicts(t *testing.T) {
 			old:  files{"x/kustomization.yaml": "resources: [../shared]", "y/kustomization.yaml": "resources: []"},
 			now:  files{"y/kustomization.yaml": "resources: [../shared]", "x/kustomization.yaml": "resources: []"}, want: "warning manifest-moved",
 		},
+		"a topic moves into a kustomization that renames it": {
+			old:  files{"b.yaml": topic("b", ""), "kustomization.yaml": "resources: [a.yaml, b.yaml]"},
+			now:  files{"x/b.yaml": topic("b", ""), "x/kustomization.yaml": "{resources: [b.yaml], namePrefix: x-}", "kustomization.yaml": "resources: [a.yaml, x]"},
+			want: "note change-not-compared",
+		},
+		"a new environment": {
+			both: files{"base/b.yaml": topic("b", ""), "base/kustomization.yaml": "resources: [b.yaml]"},
+			now:  files{"dev/kustomization.yaml": "{resources: [../base], namespace: dev}"},
+		},
+		"a kustomization is removed with its topics": {
+			old: files{"x/b.yaml": topic("b", ""), "x/kustomization.yaml": "{resources: [b.yaml], namespace: x}"}, want: "warning topic-removed",
+		},
 		"an unchanged hook":    {both: files{"t.yaml": topic("b", "helm.sh/hook: pre-upgrade")}, want: "warning manifest-recreated"},
 		"a hook of helm test":  {both: files{"t.yaml": topic("b", "helm.sh/hook: test")}},
 		"Flux forces an apply": {now: files{"t.yaml": topic("b", "label/kustomize.toolkit.fluxcd.io/force: enabled")}, want: "warning manifest-recreated"},

@@ -9,8 +9,6 @@ import (
 	"regexp"
 	"slices"
 	"strings"
-
-	"github.com/sluice-kafka/sluice/internal/validation/rule"
 )
 
 const ruleNotCompared = "change-not-compared"
@@ -63,6 +61,7 @@ const chartFile = "Chart.yaml"
 // change is a file that differs between the versions. Its content is empty in a version that lacks it.
 type change struct {
 	path     string
+	oldName  string
 	old, now content
 	// removed reports that only the old version has the file, and added that only the new one has it.
 	removed, added bool
@@ -70,7 +69,10 @@ type change struct {
 
 // renderedChanges finds the changed files whose effect on Kafka resources only a renderer can tell.
 type renderedChanges struct {
-	versions [2]version
+	versions   [2]version
+	inclusions [2]inclusions
+	// reported are the old manifests whose removal or move has been found.
+	reported map[*manifest]bool
 	// deployed are the kustomizations that include Kafka resources, with their components, and charts the folders of the Helm
 	// charts that have some. folders are all folders with Kafka resources in them.
 	deployed, charts, folders map[string]bool
@@ -80,22 +82,30 @@ type renderedChanges struct {
 }
 
 // noteNotCompared has a note for each such file.
-func noteNotCompared(old, current version) (notes []Message) {
+func noteNotCompared(old, current version, removed *removals) (notes []Message) {
 	if len(old.files) == 0 || slices.Contains(current.paths, Stdin) {
 		return nil
 	}
 	r := renderedChanges{versions: [2]version{old, current}, deployed: map[string]bool{}, charts: map[string]bool{}, folders: map[string]bool{}, referenced: map[string]bool{}}
-	for _, v := range r.versions {
-		r.survey(v)
+	r.reported = map[*manifest]bool{}
+	for _, gone := range slices.Concat(removed.found, removed.moved) {
+		r.reported[gone.manifest] = true
+	}
+	for i, v := range r.versions {
+		r.inclusions[i] = v.tree.inclusions()
+		r.survey(v, r.inclusions[i])
 	}
 	for _, c := range changesBetween(old, current) {
 		what, command := r.rendererOf(c)
 		if what == "" {
 			continue
 		}
-		notes = append(notes, Message{File: c.path, Severity: Note, Rule: ruleNotCompared, Text: rule.Finding{Rule: ruleNotCompared, Message: "this change was not compared, " +
-			"although it can change or delete Kafka resources, because " + what + ": render both revisions with " + command + ", and compare the results " +
-			"with -f and --old (see docs/guides/pull-requests.md#rendering-both-revisions)"}.Text()})
+		note := fileMessage(File{Name: c.path}, 0, Note, ruleNotCompared, "this change was not compared, although it can change or delete Kafka resources, because "+
+			what+": render both revisions with "+command+", and compare the results with -f and --old (see docs/guides/pull-requests.md#rendering-both-revisions)")
+		if c.removed {
+			note.File, note.removedFrom = c.oldName, c.path
+		}
+		notes = append(notes, note)
 	}
 	return notes
 }
@@ -117,7 +127,7 @@ func changesBetween(old, current version) (changes []change) {
 		}
 	}
 	for _, name := range slices.Sorted(maps.Keys(before)) {
-		changes = append(changes, change{path: name, old: old.contents[before[name]], removed: true})
+		changes = append(changes, change{path: name, oldName: old.files[before[name]].Name, old: old.contents[before[name]], removed: true})
 	}
 	return changes
 }
@@ -126,7 +136,7 @@ func (c content) hasKafkaResources() bool {
 	return len(c.unread) > 0 || slices.ContainsFunc(c.manifests, (*manifest).holdsRecords)
 }
 
-func (r *renderedChanges) survey(v version) {
+func (r *renderedChanges) survey(v version, included inclusions) {
 	for i, c := range v.contents {
 		if !c.hasKafkaResources() {
 			continue
@@ -146,7 +156,7 @@ func (r *renderedChanges) survey(v version) {
 		}
 	}
 	visited := map[string]bool{}
-	for folder, resources := range v.tree.inclusions().in {
+	for folder, resources := range included.in {
 		if len(resources) > 0 || mentionsKafka.MatchString(strings.Join(stringsIn(v.tree.kustomizations[folder].renderingFields()), " ")) {
 			r.addKustomization(v.tree, folder, visited)
 		}
@@ -279,8 +289,11 @@ func isPatchedLater(m *manifest) bool {
 
 func (r *renderedChanges) kustomizationChanges(c change) bool {
 	folder := path.Dir(slashed(c.path))
-	if c.added { // nothing was deployed from the folder, unless it had plain manifests
-		return r.deployed[folder] && slices.ContainsFunc(r.versions[0].paths, func(old string) bool { return path.Dir(slashed(old)) == folder })
+	switch {
+	case c.added:
+		return r.transformsExisting(folder)
+	case c.removed && r.allReported(folder):
+		return false
 	}
 	var unread [2][]string
 	for i, k := range []*kustomization{c.old.kustomization, c.now.kustomization} {
@@ -295,8 +308,29 @@ func (r *renderedChanges) kustomizationChanges(c change) bool {
 		}
 		slices.Sort(unread[i])
 	}
-	changed := c.removed || !reflect.DeepEqual(c.old.kustomization.renderingFields(), c.now.kustomization.renderingFields())
+	changed := c.now.kustomization == nil || !reflect.DeepEqual(c.old.kustomization.renderingFields(), c.now.kustomization.renderingFields())
 	return !slices.Equal(unread[0], unread[1]) || changed && (r.deployed[folder] || len(unread[0]) > 0)
+}
+
+// transformsExisting reports whether a new kustomization can change resources that were deployed before. A new environment cannot.
+func (r *renderedChanges) transformsExisting(folder string) bool {
+	if !r.deployed[folder] || !r.inclusions[1].nested[folder] {
+		hadManifests := slices.ContainsFunc(r.versions[0].paths, func(old string) bool { return path.Dir(slashed(old)) == folder })
+		return r.deployed[folder] && hadManifests
+	}
+	for old := range r.inclusions[0].of {
+		if r.inclusions[1].in[folder][old.kindAndName()] {
+			return len(r.versions[1].tree.kustomizations[folder].renderingFields()) > 0
+		}
+	}
+	return false
+}
+
+// allReported reports whether all resources of an old kustomization are known to be removed or moved.
+func (r *renderedChanges) allReported(folder string) bool {
+	all := len(r.inclusions[0].in[folder]) > 0
+	r.versions[0].tree.eachResource(folder, map[string]bool{}, func(m *manifest) { all = all && (r.reported[m] || !m.holdsRecords()) })
+	return all
 }
 
 // changesChart ignores the templates of other kinds, and the fields of Chart.yaml that only describe the chart.

@@ -65,7 +65,7 @@ func (r *removals) checkKafka(removed removal, kafka *apiv1.Kafka) []rule.Findin
 	if refusals := removed.refusedDeletion(related); len(refusals) > 0 {
 		return refusals
 	}
-	disks := "its node pools are not among the files, so check whether they have deleteClaim: true"
+	disks := "it has no node pools among the files, so check whether its storage has deleteClaim: true"
 	if len(related.Pools) > 0 {
 		disks = fateOfDisks(related.Pools)
 	}

@@ -101,7 +101,7 @@ func Run(ctx context.Context, req Request) (*Report, error) {
 		return nil, err
 	}
 	report.Messages = slices.Concat(report.Messages, notes, s.policies.warnSkipped(manifests), validateAll(ctx, contents, s, req), removed.messages(s, req))
-	report.Messages = append(report.Messages, slices.Concat(s.policies.noteRefusedIfExternal(), noteNotCompared(old, current))...)
+	report.Messages = append(report.Messages, slices.Concat(s.policies.noteRefusedIfExternal(), noteNotCompared(old, current, removed))...)
 	s.kafka.addFigures(ctx, report.Messages)
 	if err := interrupted(ctx); err != nil {
 		return nil, err
