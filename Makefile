@@ -188,7 +188,7 @@ controlplane: ## Download or build the API server and etcd
 
 # Tests have memory to spare. To collect garbage less often saves a fifth of the processor
 # time of tests, API servers and compilers. The product itself runs with Go's default.
-test test-long test-unit test-simulations test-race test-integration test-versions test-e2e-few test-e2e test-examples demo demo-all demo-embedded: export GOGC = 400
+test test-long test-unit test-simulations test-race test-integration test-versions test-e2e-few test-e2e test-gitops test-examples demo demo-all demo-embedded: export GOGC = 400
 
 # No test is repeated when it fails. The limit is for a test that hangs, not for a slow machine.
 # With RESULTS=DIR each run also leaves its events there, for `gotestsum tool slowest`.
@@ -338,6 +338,10 @@ test-strimzi: $(if $(STRIMZI_HOME),build) ## Run Sluice beside the real Strimzi;
 	$(if $(STRIMZI_HOME),,$(error STRIMZI_HOME is missing: name a folder with the contents of Strimzi's images and its chart, as "The real Strimzi" in CONTRIBUTING.md describes))
 	go test -tags strimzi ./test/e2e -v -count=1 -timeout 120m -run '$(RUN)' $(KEEP_LOGS) -strimzi-home '$(abspath $(STRIMZI_HOME))'
 
+.PHONY: test-gitops
+test-gitops: build previous ## Follow the GitOps guide with the real Argo CD and Flux's library; needs micromamba; SCENES= selects tests
+	go test -tags gitops ./test/e2e -v -count=1 $(TEST_FLAGS) -run '$(or $(SCENES),^TestGitOps)' $(KEEP_LOGS)
+
 .PHONY: test-protection
 test-protection: test-assets ## Search for steps that delete records of a protected topic; STRIMZI_HOME=DIR adds Strimzi's Topic Operator
 	go test ./test/sequences -v -count=1 $(LIMIT) -sequences 10000
@@ -416,7 +420,7 @@ bench-traffic: ## Measure what the sampling of traffic costs a broker and Sluice
 .PHONY: test-all
 test-all: PERMISSIONS_OF = test-versions test-e2e
 test-all: export SLUICE_PREBUILT = false
-test-all: test-race test-permissions test-examples demo demo-all demo-embedded test-release test-kubernetes test-kafka3 test-traffic test-protection fuzz $(if $(STRIMZI_HOME),test-strimzi) ## Run all suites on the newest Kubernetes, which takes hours
+test-all: test-race test-permissions test-examples demo demo-all demo-embedded test-release test-kubernetes test-kafka3 test-traffic test-protection test-gitops fuzz $(if $(STRIMZI_HOME),test-strimzi) ## Run all suites on the newest Kubernetes, which takes hours
 	@$(if $(STRIMZI_HOME),:,echo "test-strimzi was not run: set STRIMZI_HOME, as CONTRIBUTING.md describes")
 
 .PHONY: test-versions

@@ -19,7 +19,7 @@ jobs:
       fail-fast: false
       matrix:
         # test-permissions runs all integration and end-to-end tests, including test-docs and test-install.
-        target: [test-race, demo, demo-all, test-permissions, test-versions, test-kubernetes, test-strimzi, test-protection, test-kafka3, test-traffic, fuzz, bench]
+        target: [test-race, demo, demo-all, test-permissions, test-versions, test-kubernetes, test-strimzi, test-protection, test-gitops, test-kafka3, test-traffic, fuzz, bench]
     runs-on: ubuntu-24.04
     timeout-minutes: 360
     env:
@@ -55,6 +55,11 @@ jobs:
           crane export "quay.io/strimzi/kafka:$VERSION-kafka-$KAFKA" - | tar -x --strip-components=1 opt/kafka
           helm pull oci://quay.io/strimzi-helm/strimzi-kafka-operator --version "$VERSION" --untar
           echo "STRIMZI_HOME=$PWD" >> "$GITHUB_ENV"
+      - name: Install micromamba, which fetches Argo CD
+        if: matrix.target == 'test-gitops'
+        run: |
+          "$CONDA/bin/conda" create --yes --prefix "$RUNNER_TEMP/micromamba" --override-channels --channel conda-forge micromamba
+          ln -s "$RUNNER_TEMP/micromamba/bin/micromamba" "$RUNNER_TEMP/bin/micromamba"
       # The tests' own node needs cgroup v1, which these runners lack.
       - name: Start kind with a registry and cert-manager
         if: matrix.target == 'test-kubernetes'

@@ -72,9 +72,8 @@ var (
 		{path: "docs/guides/warn-only.md"},
 		{path: "docs/guides/prometheus.md", before: prometheusCRDs},
 		{path: "docs/reference/conditions.md"},
-		{path: "docs/guides/gitops.md"},
-		{path: "docs/guides/argo-cd.md", prepare: installGitOpsCRDs, before: "kubectl create namespace argocd"},
-		{path: "docs/guides/flux.md", before: "kubectl create namespace flux-system"},
+		// TestGitOps runs these manifests with Argo CD itself.
+		{path: "docs/guides/gitops.md", prepare: installGitOpsCRDs, before: "kubectl create namespace argocd; kubectl create namespace flux-system"},
 		{path: "docs/guides/troubleshooting.md"},
 		{path: "docs/guides/upgrade.md"},
 		{path: "docs/guides/kafka-permissions.md", prepare: startKafkaWithACLs},

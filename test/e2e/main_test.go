@@ -31,6 +31,9 @@ func TestMain(m *testing.M) {
 	os.Exit(m.Run())
 }
 
+// preparations are added by the tests behind a build tag.
+var preparations []func(context.Context) error
+
 // prepare has built and downloaded what the tests need: inside there is no
 // network.
 func prepare() error {
@@ -44,7 +47,7 @@ func prepare() error {
 	top, _, _ := strings.Cut(flag.Lookup("test.run").Value.String(), "/")
 	if runsPages, _ := regexp.MatchString(top, "TestDocumentedCommands"); runsPages {
 		if _, err := harness.GitOpsCRDs(ctx); err != nil {
-			fmt.Fprintln(os.Stderr, "e2e:", err) // only two pages fail without them
+			fmt.Fprintln(os.Stderr, "e2e:", err) // only one page fails without them
 		}
 		_, err := kafka.Image(ctx, kafka.NextVersion, os.Stderr)
 		errs = append(errs, err)
@@ -52,6 +55,9 @@ func prepare() error {
 	if usesFlux, _ := regexp.MatchString(top, "TestProtectedCluster"); usesFlux || strings.Contains(top, "TestProtectedCluster") {
 		_, err := harness.Program(ctx, os.Stderr, harness.FluxApply)
 		errs = append(errs, err)
+	}
+	for _, preparation := range preparations {
+		errs = append(errs, preparation(ctx))
 	}
 	for _, v := range kafkaVersions() {
 		_, err := kafka.Image(ctx, v, os.Stderr)
