@@ -61,11 +61,10 @@ func (g *gitOps) createsCluster() {
 	g.files["kafka/cluster"] = edit(kafkaManifest(g.t, k), protection)
 	g.files["kafka/brokers"] = edit(newPool("brokers", 4, apiv1.RoleBroker), protection)
 	g.files["kafka/controllers"] = edit(newPool("controllers", 1, apiv1.RoleController), protection)
-	for _, pool := range []string{"kafka/brokers", "kafka/controllers"} {
-		edit(g.files[pool], annotations("sluice.dev/deletion-policy: null"))
+	// Pools do not take this annotation, and the Kafka gets it after the upgrade, because 0.3.0 cannot protect a cluster.
+	for _, manifest := range g.files {
+		edit(manifest, annotations("sluice.dev/deletion-policy: null"))
 	}
-	// The release that is installed first may not know how to protect a cluster. The scene upgrades adds the annotation.
-	edit(g.files["kafka/cluster"], annotations("sluice.dev/deletion-policy: null"))
 	g.addTopic("kafka/orders")
 	edit(g.addTopic("kafka/invoices"), annotations("sluice.dev/deletion-policy: protect"))
 	revision := g.push()

@@ -9,6 +9,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/twmb/franz-go/pkg/kadm"
+	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -91,6 +93,22 @@ func (g *gitOps) pausesAndResumes() {
 		edit(g.files[left.file], annotations(left.unset))
 		g.sync("kafka")
 	}
+}
+
+// showsFaults has a resource ask for fewer partitions than its topic has, which admission cannot know.
+func (g *gitOps) showsFaults() {
+	g.createTopic("existing", 6, 3)
+	topic := edit(g.addTopic("kafka/existing"), "metadata: {labels: {strimzi.io/cluster: my-clutser}}")
+	g.awaitSynced("kafka", g.push("kafka"), "Progressing")
+	g.succeeds(g.kubectlWith(nil, "wait", "kafkatopic/existing", "--for=jsonpath={.status.conditions[0].reason}="+apiv1.ReasonKafkaNotFound, "--timeout=5m"))
+	g.awaitSynced("kafka", g.push("kafka"), "Progressing")
+
+	edit(topic, "metadata: {labels: {strimzi.io/cluster: my-cluster}}")
+	g.awaitSynced("kafka", g.push("kafka"), "Degraded")
+	edit(topic, "spec: {partitions: 6}")
+	g.sync("kafka")
+	delete(g.files, "kafka/existing")
+	g.sync("kafka")
 }
 
 func (g *gitOps) protectedTopicIsNotPruned() {
@@ -214,6 +232,16 @@ func (g *gitOps) lowersFactorAndScalesDown() {
 		}
 	}
 	g.sync("team")
+	// A topic stays ready while its replication factor changes.
+	g.await(slow, func(ctx context.Context) error {
+		topics, err := g.kadm.ListTopics(ctx)
+		topics.EachPartition(func(p kadm.PartitionDetail) {
+			if g.files["team/"+p.Topic] != nil && len(p.Replicas) != 2 {
+				err = fmt.Errorf("partition %s-%d has the replicas %v", p.Topic, p.Partition, p.Replicas)
+			}
+		})
+		return err
+	})
 
 	changed := []*unstructured.Unstructured{g.files["kafka/brokers"], g.files["kafka/orders"], g.files["kafka/invoices"]}
 	for _, manifest := range changed {
@@ -228,22 +256,23 @@ func (g *gitOps) lowersFactorAndScalesDown() {
 	g.push("kafka")
 	g.await(slow, g.registered(0, 1))
 	g.await(slow, g.podsAre(append(podsOfBrokers(0, 1), "my-cluster-controllers-4")...))
-	g.await(slow, func(context.Context) error {
-		if _, left := g.identities()["PersistentVolumeClaim data-0-"+podOfBroker(2)]; left {
-			return fmt.Errorf("the PVC of %s is left", podOfBroker(2))
-		}
-		return nil
-	})
+	g.await(slow, g.isGone(&corev1.PersistentVolumeClaim{}, "data-0-"+podOfBroker(2)))
 	g.sync("kafka")
 }
 
+// clusterIsNotPruned then restores all manifests but that of an empty pool, which is deleted on purpose.
 func (g *gitOps) clusterIsNotPruned() {
-	before, all := g.identities(), maps.Clone(g.files)
+	all := maps.Clone(g.files)
+	g.files["kafka/spare"] = edit(g.files["kafka/brokers"].DeepCopy(), "{metadata: {name: spare}, spec: {replicas: 0}}")
+	g.sync("kafka")
+	before := g.identities()
 	maps.DeleteFunc(g.files, func(_ string, o *unstructured.Unstructured) bool { return o.GetKind() != apiv1.KindKafkaTopic })
 	revision := g.push("kafka")
 	g.awaitApplication("kafka", "OutOfSync after a sync", func(a application) bool { return a.hasSynced(revision) && a.Status.Sync.Status == "OutOfSync" })
 	g.stillHas(before)
 	maps.Copy(g.files, all)
+	g.push("kafka")
+	g.succeeds(g.kubectlWith(nil, "delete", "kafkanodepool", "spare", "--timeout=5m"))
 	g.sync("kafka")
 }
 

@@ -49,6 +49,7 @@ func TestGitOps(t *testing.T) {
 	g.scene("a refused change deletes nothing, with and without force", (*gitOps).refusedChangeDeletesNothing)
 	g.scene("replacing drops annotations, and with force empties an unprotected topic", (*gitOps).replaces)
 	g.scene("a pause and its end are synced", (*gitOps).pausesAndResumes)
+	g.scene("a mistyped label is progress with a cause, and a fault is degraded", (*gitOps).showsFaults)
 	g.scene("a protected topic is not pruned", (*gitOps).protectedTopicIsNotPruned)
 	g.scene("a topic that moves in one commit is emptied", (*gitOps).movesTopicUnsafely)
 	g.scene("a topic that moves as the guide says keeps its records", (*gitOps).movesTopicSafely)
