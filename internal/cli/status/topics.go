@@ -79,7 +79,7 @@ func (c *cluster) nextForPendingTopics() []Step {
 		return nil
 	case c.topicOperator() == effective.Sluice:
 		return []Step{c.step("If this lasts, read the Events of the Kafka:", "get", "events", "", "--field-selector", "involvedObject.name="+c.name)}
-	case slices.ContainsFunc(c.topics, func(t *apiv1.KafkaTopic) bool { return len(t.Status.Conditions) > 0 }):
+	case slices.ContainsFunc(c.topics, topicplan.HasReport):
 		return nil // a standalone topic operator is at work
 	}
 	return []Step{c.annotate("The Kafka has no topic operator. To have Sluice manage its topics:", apiv1.AnnotationSluiceTopics+"=true", "--overwrite")}

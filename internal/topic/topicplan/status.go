@@ -204,6 +204,12 @@ func ReadyNow(t *apiv1.KafkaTopic) bool {
 	return t.Status.ObservedGeneration == t.Generation && conditions.Ready(t.Status.Conditions)
 }
 
+// HasReport reports whether an operator has written about a resource's topic. The report that a new resource has no Kafka says
+// nothing about the topic, and stays if the Kafka is then created without an operator for its topics.
+func HasReport(t *apiv1.KafkaTopic) bool {
+	return len(t.Status.Conditions) > 0 && (t.Status.TopicName != "" || t.Status.Conditions[0].Reason != apiv1.ReasonKafkaNotFound)
+}
+
 // Applied reports whether the status says that Kafka has every config of the present generation.
 func Applied(t *apiv1.KafkaTopic) bool {
 	return ReadyNow(t) && !restoredStatus(t) && !warnsOf(t, apiv1.ReasonInvalidConfig)

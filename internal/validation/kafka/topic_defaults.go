@@ -10,6 +10,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/kafka/observed"
 	"github.com/sluice-kafka/sluice/internal/topic/effective"
 	"github.com/sluice-kafka/sluice/internal/topic/loss"
+	"github.com/sluice-kafka/sluice/internal/topic/topicplan"
 	"github.com/sluice-kafka/sluice/internal/validation/rule"
 	"github.com/sluice-kafka/sluice/internal/validation/topic"
 	"github.com/sluice-kafka/sluice/internal/words"
@@ -128,7 +129,7 @@ func protectedNames(topics []apiv1.KafkaTopic) map[string]bool {
 // the topic follows a new default until the next periodic reconciliation.
 func certainValuesOf(t *apiv1.KafkaTopic, cluster effective.Cluster) effective.Values {
 	values := cluster.Present(t)
-	byStrimzi := cluster.Operator == effective.Strimzi || cluster.Operator == effective.Nobody && len(t.Status.Conditions) > 0
+	byStrimzi := cluster.Operator == effective.Strimzi || cluster.Operator == effective.Nobody && topicplan.HasReport(t)
 	return func(config string) effective.Value {
 		switch v, inherited := values(config), cluster.Defaults(config); {
 		case !topic.InEffect(t):

@@ -65,7 +65,7 @@ func riskOfHandover(t *apiv1.KafkaTopic, bySluice effective.Cluster, protected b
 	byStrimzi.Operator = effective.Strimzi
 	before, after := byStrimzi.Update(bySluice.Present(t), t, t)
 	changes := loss.Compare(t.ClaimedName(), before, after)
-	unconfirmed := len(t.Status.Conditions) > 0 && !topicplan.ReadyNow(t)
+	unconfirmed := topicplan.HasReport(t) && !topicplan.ReadyNow(t)
 	switch {
 	case !effective.MayBeManaged(t) && !t.Protected():
 	case len(changes) > 0:

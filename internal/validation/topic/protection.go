@@ -101,7 +101,7 @@ func reportsFailure(t *apiv1.KafkaTopic) bool {
 
 // InEffect reports whether a topic can be assumed to match its resource. A manifest without a status is taken at its word.
 func InEffect(t *apiv1.KafkaTopic) bool {
-	return t.Managed() && !apiv1.Paused(t) && t.DeletionTimestamp == nil && (len(t.Status.Conditions) == 0 || topicplan.Applied(t))
+	return t.Managed() && !apiv1.Paused(t) && t.DeletionTimestamp == nil && (!topicplan.HasReport(t) || topicplan.Applied(t))
 }
 
 // changesWhatIsApplied reports whether an update can cause a write to the configs that decide which records are deleted.
