@@ -18,13 +18,7 @@ func (g *game) fieldsOf(q *sequence, step Step, t *apiv1.KafkaTopic) Fields {
 	required := isReady(t) || reason == apiv1.ReasonConfigHeldBack && g.operator != Strimzi
 	switch step.Action {
 	case Raise:
-		longest := number(q.state.Effective[retention])
-		if value, set := textsOf(t.Spec.Config)[retention]; set {
-			longest = max(longest, number(value))
-		}
-		if fields[retention] = "-1"; longest < forever {
-			fields[retention] = strconv.FormatInt(2*longest, 10)
-		}
+		fields[retention] = longerRetention(q.state, t)
 		// Kafka refuses tiered storage for a compacted topic, and the retention changes only together with it.
 		required = required && (textsOf(t.Spec.Config)[tiered] != "true" || !strings.Contains(q.state.Effective[policy], "compact"))
 	case Tune:
@@ -61,4 +55,16 @@ func (g *game) applies(q *sequence, t *apiv1.KafkaTopic, fields Fields) bool {
 		}
 	}
 	return g.running() != "" && g.running() != nobody && len(q.resources) == 1 && g.names(t, q) && t.DeletionTimestamp == nil
+}
+
+// longerRetention doubles the longer of the retentions that the topic and its resource have.
+func longerRetention(state TopicState, t *apiv1.KafkaTopic) string {
+	longest := number(state.Effective[retention])
+	if value, set := textsOf(t.Spec.Config)[retention]; set {
+		longest = max(longest, number(value))
+	}
+	if longest == forever {
+		return "-1"
+	}
+	return strconv.FormatInt(2*longest, 10)
 }

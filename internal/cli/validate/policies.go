@@ -121,7 +121,7 @@ func (l *lookup) budgetUsed(of *policy.Policy, _, topic string) policy.Usage {
 		}
 		p.totals[scope] = ledgers
 	}
-	return p.totals[scope][of].Without(l.from.key.name, topic)
+	return p.totals[scope][of].Without(l.from.name, topic)
 }
 
 func (p *policies) chargesOf(m *manifest) map[*policy.Policy]policy.Charge {
