@@ -49,11 +49,13 @@ func OwnRules() []rule.Description {
 	}
 }
 
+// ownRules is for ruleOf, which runs for every finding.
+var ownRules = OwnRules()
+
 // ruleOf returns the properties of the rule that made a finding, which may be one of OwnRules.
 func ruleOf(f rule.Finding) rule.Description {
-	own := OwnRules()
-	if i := slices.IndexFunc(own, func(d rule.Description) bool { return d.Name == f.Rule }); i >= 0 {
-		return own[i]
+	if i := slices.IndexFunc(ownRules, func(d rule.Description) bool { return d.Name == f.Rule }); i >= 0 {
+		return ownRules[i]
 	}
 	return validation.RuleOf(f)
 }
