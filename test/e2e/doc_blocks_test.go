@@ -16,6 +16,8 @@ const (
 	markVaries  = "output varies"
 	markNotRun  = "not run: "
 	markBeside  = "run beside Strimzi"
+	// markWorkflow stands before a GitHub workflow, whose steps test/release runs.
+	markWorkflow = "run as a workflow"
 )
 
 // block is a block of commands in a page.
@@ -53,7 +55,7 @@ func parseBlocks(page string) ([]block, error) {
 		case "text", "yaml", "json", "promql", "mermaid":
 			if language == "text" && afterCommands > 0 && strings.TrimSpace(page[afterCommands:at[0]]) == "" {
 				blocks[len(blocks)-1].shown = body
-			} else if found := commandLine.FindString(body); found != "" {
+			} else if found := commandLine.FindString(body); found != "" && (language != "yaml" || mark != markWorkflow) {
 				errs = append(errs, fmt.Errorf("line %d: %q is not run: put it in a block of sh", line, found))
 			}
 		default:
@@ -134,6 +136,8 @@ func TestDocBlocks(t *testing.T) {
 		"no reason":                  {page: "<!-- not run: -->\n" + commands, wantErr: "unknown comment"},
 		"a block without a language": {page: "a\n\n```\nls\n```\n", wantErr: `line 3: a block of ""`},
 		"a command as output":        {page: "```text\nkubectl get pods\n```\n", wantErr: "is not run"},
+		"a command in YAML":          {page: "```yaml\nrun: |\n  git status\n```\n", wantErr: "is not run"},
+		"a command in a workflow":    {page: "<!-- run as a workflow -->\n```yaml\nrun: |\n  git status\n```\n"},
 		"an indented block":          {page: "a\n\n    ls\n", wantErr: "is not run"},
 		"a block without an end":     {page: "```sh\nls\n", wantErr: "is not run"},
 	} {
