@@ -28,6 +28,7 @@ func unprotected(t *apiv1.KafkaTopic) { delete(t.Annotations, apiv1.AnnotationDe
 
 func TestLossIsHeldBackUntilTheProtectionIsLifted(t *testing.T) {
 	e := newEnv(t)
+	e.CreateNamespace("")
 	e.Create(aTopic("orders", protected, config("retention.ms", oneDay)))
 	e.settle()
 	e.configure("orders", map[string]string{"retention.ms": "-1"})
@@ -157,6 +158,7 @@ func TestProtectedTopicIsReadyOnlyWhenInheritedValuesAreSetOnIt(t *testing.T) {
 
 func TestDeletionOfATopicLeavesOneEvent(t *testing.T) {
 	e := newEnv(t)
+	e.CreateNamespace("")
 	e.Create(aTopic("orders"))
 	e.settle()
 	id, failed := e.kafka.Topics()["orders"].ID, false
@@ -174,6 +176,24 @@ func TestDeletionOfATopicLeavesOneEvent(t *testing.T) {
 	}
 }
 
+func TestDeletionDuringAnOutageIsReportedWhenItHappens(t *testing.T) {
+	e := newEnv(t)
+	e.CreateNamespace("")
+	e.Create(aTopic("orders"))
+	e.settle()
+	e.kafka.Unreachable = fmt.Errorf("%w: %w", kafka.ErrUnreachable, fake.ErrOutage)
+	e.Delete("orders")
+	e.unreachableFor(3*time.Minute, nil)
+	if e.CountEvents("TopicDeleted") > 0 {
+		t.Errorf("Events while the topic still exists: %q", e.Events)
+	}
+	e.kafka.Unreachable = nil
+	e.elapse(10 * time.Minute)
+	if e.Exists("orders") || e.CountEvents("TopicDeleted") != 1 {
+		t.Errorf("the resource exists: %v; Events: %q", e.Exists("orders"), e.Events)
+	}
+}
+
 func TestLossLeavesAnEventUnlessKafkaRefusesTheWrite(t *testing.T) {
 	for name, test := range map[string]struct {
 		prepare func(*fake.Admin)
@@ -185,6 +205,7 @@ func TestLossLeavesAnEventUnlessKafkaRefusesTheWrite(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			e := newEnv(t)
+			e.CreateNamespace("")
 			e.Create(aTopic("orders", config("retention.ms", thirtyDays)))
 			e.settle()
 			test.prepare(e.kafka)
