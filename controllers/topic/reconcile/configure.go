@@ -43,7 +43,7 @@ func (r *reconciliation) configureTopics(ctx context.Context) {
 	}
 }
 
-// nextWrite returns the next request that protection leaves anything of, and whether there is one.
+// nextWrite returns the next request that is not held back entirely, and whether there is one.
 func (r *reconciliation) nextWrite(ctx context.Context, w *work, a *topicplan.Alteration) (checkedWrite, bool) {
 	for a.Next() != nil {
 		write, held := r.checkWrite(ctx, w, a.Next())

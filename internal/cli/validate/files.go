@@ -70,7 +70,7 @@ type listing struct {
 	recursive bool
 	shown     func(string) string
 	exclude   Exclude
-	// templates lists those in place of the manifests.
+	// templates makes the listing collect templates instead of manifests.
 	templates bool
 
 	files    []File

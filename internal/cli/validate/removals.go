@@ -47,7 +47,7 @@ type removal struct {
 	movedTo string
 }
 
-// how completes "the manifest".
+// how says what happened to the manifest, in words that follow "the manifest" in a message.
 func (r removal) how() string {
 	if r.droppedBy != "" {
 		return "is no longer included by " + r.droppedBy

@@ -4,7 +4,7 @@ import apiv1 "github.com/sluice-kafka/sluice/api/v1"
 
 // Charge returns the partitions that a resource takes from the policy's budget.
 //
-// Deprecated: Use ChargeFor.
+// Deprecated: Use ChargeFor. This method remains because callers can reach a Policy through exported options.
 func (p *Policy) Charge(t *apiv1.KafkaTopic) int64 { return p.ChargeFor(t).Partitions }
 
 // usage falls back to the deprecated Request.Used.

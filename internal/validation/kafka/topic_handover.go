@@ -58,7 +58,7 @@ func handoverOf(kafka, old *apiv1.Kafka, related rule.Related, opts rule.Options
 	return h
 }
 
-// riskOfHandover says what Strimzi would do to a topic and how to prevent it, with a verb for the names of the resources.
+// riskOfHandover says what Strimzi would do to a topic and how to prevent it, with a %s for the names of the resources.
 // It is empty if no records are at risk.
 func riskOfHandover(t *apiv1.KafkaTopic, bySluice effective.Cluster, protected bool) string {
 	byStrimzi := bySluice
