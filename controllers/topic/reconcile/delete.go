@@ -84,7 +84,7 @@ func (r *reconciliation) deleteTopics(ctx context.Context) {
 	// During an outage the topics are still there, and may be orphaned. If the request did arrive, the next attempt records TopicGone.
 	if !errors.Is(err, kafka.ErrUnreachable) {
 		for _, w := range works {
-			r.reportLoss(ctx, w, reasonTopicDeleted, cmp.Or(err, answers[w.name]), fmt.Sprintf(
+			r.reportLoss(w, reasonTopicDeleted, cmp.Or(err, answers[w.name]), fmt.Sprintf(
 				"The topic %s (ID %s) is deleted from %s with all its records, because its resource was deleted", w.name, cmp.Or(w.managedID(), "unknown"), r.cluster.ID()))
 		}
 	}

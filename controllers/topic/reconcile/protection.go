@@ -95,15 +95,15 @@ func (r *reconciliation) alterConfigs(ctx context.Context, writes []checkedWrite
 			w.written = append(w.written, write.ops...)
 		}
 		for _, c := range write.losses {
-			r.reportLoss(ctx, w, reasonRecordsDeleted, answer, fmt.Sprintf("%s of the topic %s %s: %s", c.Config, w.name, c.Transition(), c.Consequence()))
+			r.reportLoss(w, reasonRecordsDeleted, answer, fmt.Sprintf("%s of the topic %s %s: %s", c.Config, w.name, c.Transition(), c.Consequence()))
 		}
 	}
 	return answers, err
 }
 
 // reportLoss records an Event unless Kafka has refused the request. One that failed in another way may have been applied,
-// and then a later batch finds nothing left to do. A namespace that is being deleted accepts no Events, so the log takes their place.
-func (r *reconciliation) reportLoss(ctx context.Context, w *work, reason string, answer error, message string) {
+// and then a later batch finds nothing left to do.
+func (r *reconciliation) reportLoss(w *work, reason string, answer error, message string) {
 	_, answered := errors.AsType[*kafka.Error](answer)
 	switch {
 	case answer == nil:
@@ -112,12 +112,6 @@ func (r *reconciliation) reportLoss(ctx context.Context, w *work, reason string,
 		return
 	default:
 		message += ". Kafka has not confirmed this yet"
-	}
-	terminating := r.orphans.terminating(ctx, w.topic.Namespace)
-	r.heart.Beat()
-	if terminating {
-		r.log(ctx, w, "Logging an Event, because its namespace is being deleted", "reason", reason, "message", message)
-		return
 	}
 	r.config.Recorder.Eventf(w.topic, nil, corev1.EventTypeWarning, reason, "Reconcile", "%s", message)
 }

@@ -28,7 +28,6 @@ func unprotected(t *apiv1.KafkaTopic) { delete(t.Annotations, apiv1.AnnotationDe
 
 func TestLossIsHeldBackUntilTheProtectionIsLifted(t *testing.T) {
 	e := newEnv(t)
-	e.CreateNamespace("")
 	e.Create(aTopic("orders", protected, config("retention.ms", oneDay)))
 	e.settle()
 	e.configure("orders", map[string]string{"retention.ms": "-1"})
@@ -158,7 +157,6 @@ func TestProtectedTopicIsReadyOnlyWhenInheritedValuesAreSetOnIt(t *testing.T) {
 
 func TestDeletionOfATopicLeavesOneEvent(t *testing.T) {
 	e := newEnv(t)
-	e.CreateNamespace("")
 	e.Create(aTopic("orders"))
 	e.settle()
 	id, failed := e.kafka.Topics()["orders"].ID, false
@@ -178,7 +176,6 @@ func TestDeletionOfATopicLeavesOneEvent(t *testing.T) {
 
 func TestDeletionDuringAnOutageIsReportedWhenItHappens(t *testing.T) {
 	e := newEnv(t)
-	e.CreateNamespace("")
 	e.Create(aTopic("orders"))
 	e.settle()
 	e.kafka.Unreachable = fmt.Errorf("%w: %w", kafka.ErrUnreachable, fake.ErrOutage)
@@ -205,7 +202,6 @@ func TestLossLeavesAnEventUnlessKafkaRefusesTheWrite(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			e := newEnv(t)
-			e.CreateNamespace("")
 			e.Create(aTopic("orders", config("retention.ms", thirtyDays)))
 			e.settle()
 			test.prepare(e.kafka)

@@ -35,5 +35,6 @@ func New(opts options.Log, out io.Writer) (logr.Logger, error) {
 		level = zapcore.ErrorLevel
 	}
 	core := zapcore.NewCore(encoder, zapcore.Lock(zapcore.AddSync(out)), level)
-	return zapr.NewLogger(zap.New(core, zap.ErrorOutput(zapcore.Lock(os.Stderr)))), nil
+	log := zapr.NewLogger(zap.New(core, zap.ErrorOutput(zapcore.Lock(os.Stderr))))
+	return log.WithSink(terminatingIsNoError{log.GetSink()}), nil
 }

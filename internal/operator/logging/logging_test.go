@@ -8,6 +8,10 @@ import (
 	"testing"
 	"time"
 
+	corev1 "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
 	"github.com/sluice-kafka/sluice/internal/operator/options"
 )
 
@@ -70,5 +74,22 @@ func TestEntryReadsWell(t *testing.T) {
 func TestUnknownLevelIsRefused(t *testing.T) {
 	if _, err := New(options.Log{Level: "loud"}, &bytes.Buffer{}); err == nil {
 		t.Fatal("not refused")
+	}
+}
+
+func TestARefusalByANamespaceThatIsBeingDeletedIsNoError(t *testing.T) {
+	for cause, want := range map[metav1.CauseType]string{corev1.NamespaceTerminatingCause: "info", metav1.CauseTypeForbidden: "error"} {
+		var out bytes.Buffer
+		log, err := New(options.Log{Level: "info", Format: options.LogFormatJSON}, &out)
+		if err != nil {
+			t.Fatal(err)
+		}
+		refusal := apierrors.NewForbidden(corev1.Resource("events"), "orders", errors.New("no"))
+		refusal.ErrStatus.Details.Causes = []metav1.StatusCause{{Type: cause}}
+		log.WithName("events").WithValues("a", 1).Error(refusal, "rejected", "event", "the topic is deleted")
+		var entry struct{ Level, Event string }
+		if err := json.Unmarshal(out.Bytes(), &entry); err != nil || entry.Level != want || entry.Event != "the topic is deleted" {
+			t.Errorf("%s: %v, and the entry %s", cause, err, &out)
+		}
 	}
 }
