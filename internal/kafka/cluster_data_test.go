@@ -60,7 +60,7 @@ func TestPartitions(t *testing.T) {
 			shown:  []partition{{topic: "b", leader: 1, replicas: []int32{1}, isr: []int32{1}}},
 			moving: []reassignment{{topic: "a", partition: 3, replicas: []int32{1, 4}, adding: []int32{4}}},
 			want: []observed.Partition{
-				{Topic: "a", ID: 3, Leader: -1, Replicas: []int32{1, 4}, Adding: []int32{4}},
+				{Topic: "a", ID: 3, Leader: -1, Replicas: []int32{1, 4}, Adding: []int32{4}, Unlisted: true},
 				{Topic: "b", TopicID: "AQAAAAAAAAAAAAAAAAAAAA", Leader: 1, Replicas: []int32{1}, InSync: []int32{1}},
 			},
 		},

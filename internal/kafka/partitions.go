@@ -177,6 +177,7 @@ func merge(shown, moving []observed.Partition) []observed.Partition {
 	for _, m := range moving {
 		i, ok := observed.SearchPartition(shown[:sorted], m.Key())
 		if !ok {
+			m.Unlisted = true
 			shown = append(shown, m)
 			continue
 		}

@@ -101,7 +101,7 @@ func TestTopicPartitions(t *testing.T) {
 		{Topic: "seen", TopicID: "AQAAAAAAAAAAAAAAAAAAAA", ID: 0, Leader: 2, Replicas: []int32{2, 1}, InSync: []int32{2}},
 		{Topic: "seen", TopicID: "AQAAAAAAAAAAAAAAAAAAAA", ID: 1, Leader: 2, Replicas: []int32{2, 1, 3}, InSync: []int32{2}, Adding: []int32{3}},
 		// The broker does not show it yet.
-		{Topic: "seen", ID: 2, Leader: -1, Replicas: []int32{1, 3}, Removing: []int32{3}},
+		{Topic: "seen", ID: 2, Leader: -1, Replicas: []int32{1, 3}, Removing: []int32{3}, Unlisted: true},
 	}}
 	seen, _ := got["seen"].Get()
 	if diff := cmp.Diff(want, seen, cmp.Transformer("empty", func(ids []int32) string { return fmt.Sprint(ids) })); diff != "" {

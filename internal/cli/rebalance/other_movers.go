@@ -62,8 +62,7 @@ func (c *Command) refuseOtherMoves(ctx context.Context, ours []proposal.Step) er
 	var names []string
 	for i := range partitions {
 		p := &partitions[i]
-		// One without an ID is hidden from the user, and so is its leader.
-		if len(p.Adding)+len(p.Removing) == 0 || p.Leader < 0 && p.TopicID != "" {
+		if !p.Reassigning() || p.Leader < 0 && !p.Unlisted {
 			continue
 		}
 		s := steps[observed.TopicPartition{Topic: p.Topic, Partition: p.ID}]

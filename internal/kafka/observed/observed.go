@@ -100,6 +100,9 @@ type Partition struct {
 	// Adding and Removing are those of Replicas that a reassignment in flight
 	// adds and removes.
 	Adding, Removing []int32
+	// Unlisted reports that the metadata did not list the partition, and that it is known only from its reassignment.
+	// Its topic is hidden from the user, or was just created or deleted. TopicID, Leader and InSync are unknown.
+	Unlisted bool
 }
 
 // LogDir is one log directory of a broker (DescribeLogDirs, KIP-1066 for

@@ -30,8 +30,7 @@ func (d *decision) classify() {
 
 func (d *decision) classifyStep(s *step) {
 	switch {
-	// A partition without a topic ID is missing from the metadata, and only listed as being reassigned.
-	case s.current == nil || s.current.TopicID == "":
+	case s.current == nil || s.current.Unlisted:
 		if d.waitForMetadata(s) || s.current != nil {
 			s.wait(NotShown, "Kafka does not show the partition at the moment")
 		} else {

@@ -107,8 +107,7 @@ func (c *cluster) findUnlisted(g Goal) {
 		topics[g.Steps[i].Topic] = true
 	}
 	for i := range c.partitions {
-		// One without an ID is known from its reassignment alone.
-		if c.partitions[i].TopicID != "" {
+		if !c.partitions[i].Unlisted {
 			delete(topics, c.partitions[i].Topic)
 		}
 	}
