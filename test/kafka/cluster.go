@@ -25,6 +25,12 @@ type Options struct {
 	// Brokers is their number. A single one is the controller too; several
 	// have a controller beside them. ZooKeeper is always a node of its own.
 	Brokers int
+	// Controllers is their number, if the default described at Brokers does not fit. Their IDs count from 1000.
+	Controllers int
+	// Combined makes the first brokers the Controllers, instead of nodes of their own.
+	Combined bool
+	// Proxied puts a proxy in front of each controller, which makes Cluster.CutOff work. It needs Kafka 3.9 or newer.
+	Proxied bool
 	// Racks of the brokers in the order of their IDs; those beyond its end have none.
 	Racks []string
 	// LogDirs is the number of log directories of each broker, one if zero.
@@ -79,6 +85,16 @@ func (o *Options) complete() error {
 	if o.Brokers == 0 {
 		o.Brokers = 1
 	}
+	if o.Controllers == 0 {
+		o.Controllers = 1
+		o.Combined = o.Combined || o.Brokers == 1 && !rel.zooKeeper
+	}
+	if rel.zooKeeper && (o.Controllers > 1 || o.Combined || o.Proxied) {
+		return fmt.Errorf("kafka %s runs with ZooKeeper, and has no controllers to multiply, combine or proxy", o.Version)
+	}
+	if o.Combined && o.Controllers > o.Brokers {
+		return fmt.Errorf("%d brokers cannot be combined with %d controllers", o.Brokers, o.Controllers)
+	}
 	if o.Heap == "" {
 		o.Heap = "256m"
 	}
@@ -101,10 +117,12 @@ type Cluster struct {
 	libs    string
 	dir     string
 	ownDir  bool
-	// nodes are the brokers in the order in which they were added, then the controller.
+	// nodes are the brokers in the order in which they were added, then the dedicated controllers.
 	nodes []*node
 	// removed are the brokers that were removed, by ID. They keep their ports.
 	removed map[int32]*node
+	// network carries the connections to the controllers with Options.Proxied.
+	network network
 }
 
 // Start starts a cluster and returns when all of its brokers are ready. The
@@ -165,8 +183,10 @@ func (c *Cluster) prepare(ctx context.Context) error {
 	return c.format(ctx, c.nodes...)
 }
 
-// quorum is the controller, or ZooKeeper.
-func (c *Cluster) quorum() *node { return c.nodes[len(c.nodes)-1] }
+// quorum are the controllers, or ZooKeeper.
+func (c *Cluster) quorum() []*node {
+	return slices.DeleteFunc(slices.Clone(c.nodes), func(n *node) bool { return !n.isController() })
+}
 
 func (c *Cluster) render() error {
 	for _, n := range c.nodes {
@@ -189,17 +209,20 @@ func (c *Cluster) Configure(config map[string]string) error {
 }
 
 func (c *Cluster) layOut() error {
-	combined := c.options.Brokers == 1 && !c.options.release.zooKeeper
 	for i := range c.options.Brokers {
-		if _, err := c.add(len(c.nodes), int32(i), true, combined); err != nil {
+		if _, err := c.add(len(c.nodes), int32(i), true, c.options.Combined && i < c.options.Controllers); err != nil {
 			return err
 		}
 	}
-	if combined {
+	if c.options.Combined {
 		return nil
 	}
-	_, err := c.add(len(c.nodes), controllerID, false, true)
-	return err
+	for i := range c.options.Controllers {
+		if _, err := c.add(len(c.nodes), controllerID+int32(i), false, true); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // add inserts a node at a position, and reserves its ports.
@@ -228,7 +251,12 @@ func (c *Cluster) add(at int, id int32, broker, controller bool) (n *node, err e
 		}
 	}
 	if controller {
-		n.controller, err = port.Reserve()
+		if n.controller, err = port.Reserve(); err != nil {
+			return nil, err
+		}
+	}
+	if controller && c.options.Proxied {
+		n.proxy, err = c.network.listen(id, n.controller.Address())
 	}
 	return n, err
 }
@@ -272,6 +300,17 @@ func (c *Cluster) Controllers() []string {
 	return addresses
 }
 
+// ControllerIDs are the node IDs of the controllers, in the order of Controllers.
+func (c *Cluster) ControllerIDs() []int32 {
+	var ids []int32
+	for _, n := range c.nodes {
+		if n.isController() && !c.options.release.zooKeeper {
+			ids = append(ids, n.id)
+		}
+	}
+	return ids
+}
+
 // Log is the path of a node's log.
 func (c *Cluster) Log(id int32) (string, error) {
 	n, err := c.node(id)
@@ -312,11 +351,34 @@ func (c *Cluster) Freeze(id int32, frozen bool) error {
 	return n.process.cmd.Process.Signal(syscall.SIGCONT)
 }
 
+// CutOff drops everything that a node and the controllers send to each other, or heals that. The node still answers
+// clients, and replicates partitions. A controller that is cut off is also out of reach for the brokers of all other nodes.
+// The node stays cut off when it is started again.
+func (c *Cluster) CutOff(id int32, cut bool) error {
+	if !c.options.Proxied {
+		return errors.New("cutting a kafka node off needs Options.Proxied")
+	}
+	if _, err := c.node(id); err != nil {
+		return err
+	}
+	c.network.cutOff(id, cut)
+	return nil
+}
+
 // StartNode starts a node that is down, on the same ports and with the same
 // data, and returns when it is ready. After KillNode that takes until the
 // controller has given up the node's earlier session (broker.session.timeout.ms,
 // 9 s): it does not let the same ID register twice.
 func (c *Cluster) StartNode(ctx context.Context, id int32) error {
+	if err := c.LaunchNode(id); err != nil {
+		return err
+	}
+	return c.AwaitNode(ctx, id)
+}
+
+// LaunchNode is StartNode without the wait. A broker cannot become ready while no controller leads, so launch all
+// nodes that a majority needs before you await any of them.
+func (c *Cluster) LaunchNode(id int32) error {
 	n, err := c.node(id)
 	if err != nil {
 		return err
@@ -324,7 +386,13 @@ func (c *Cluster) StartNode(ctx context.Context, id int32) error {
 	if !n.process.ended() {
 		return fmt.Errorf("kafka node %d is running already", id)
 	}
-	if err := c.start(n); err != nil {
+	return c.start(n)
+}
+
+// AwaitNode returns when a broker answers and is not fenced. For a dedicated controller, it returns at once.
+func (c *Cluster) AwaitNode(ctx context.Context, id int32) error {
+	n, err := c.node(id)
+	if err != nil {
 		return err
 	}
 	return c.awaitReady(ctx, []*node{n}, []int32{id})
@@ -339,8 +407,8 @@ func (c *Cluster) AddBroker(ctx context.Context, id int32) (err error) {
 	n := c.removed[id]
 	if n != nil {
 		delete(c.removed, id)
-		c.nodes, c.BootstrapServers = slices.Insert(c.nodes, len(c.nodes)-1, n), append(c.BootstrapServers, n.address())
-	} else if n, err = c.add(len(c.nodes)-1, id, true, false); err != nil {
+		c.nodes, c.BootstrapServers = slices.Insert(c.nodes, len(c.Brokers()), n), append(c.BootstrapServers, n.address())
+	} else if n, err = c.add(len(c.Brokers()), id, true, false); err != nil {
 		return err
 	}
 	if err := n.render(c.quorum(), &c.options); err != nil {
@@ -378,23 +446,24 @@ func (c *Cluster) node(id int32) (*node, error) {
 }
 
 // Stop implements Kafka. Brokers stop before the controller, which they need
-// for an orderly stop.
+// for an orderly stop. Several controllers are killed, because the last of them
+// would wait for a majority that is gone.
 func (c *Cluster) Stop(ctx context.Context) error {
 	var group errgroup.Group
-	var last *node
 	for _, n := range c.nodes {
-		if n.process == nil {
-			continue
+		if n.process != nil && !n.isController() {
+			group.Go(func() error { return n.process.stop(ctx) })
 		}
-		if n.isController() {
-			last = n
-			continue
-		}
-		group.Go(func() error { return n.process.stop(ctx) })
 	}
 	err := group.Wait()
-	if last != nil {
-		err = errors.Join(err, last.process.stop(ctx))
+	for _, n := range c.quorum() {
+		switch {
+		case n.process == nil:
+		case c.options.Controllers > 1:
+			n.process.kill()
+		default:
+			err = errors.Join(err, n.process.stop(ctx))
+		}
 	}
 	return errors.Join(err, c.cleanUp())
 }
@@ -410,6 +479,7 @@ func (c *Cluster) Kill() {
 }
 
 func (c *Cluster) cleanUp() error {
+	c.network.close()
 	for _, n := range slices.AppendSeq(c.nodes, maps.Values(c.removed)) {
 		n.release()
 	}

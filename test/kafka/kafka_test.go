@@ -38,7 +38,7 @@ func TestConfigurationOfANode(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			n := test.node
 			n.dir = t.TempDir()
-			if err := n.render(&node{id: controllerID, controller: port.Port{Number: 1002}}, &Options{Brokers: 3, Config: map[string]string{"auto.create.topics.enable": "true"}}); err != nil {
+			if err := n.render([]*node{{id: controllerID, controller: port.Port{Number: 1002}}}, &Options{Brokers: 3, Config: map[string]string{"auto.create.topics.enable": "true"}}); err != nil {
 				t.Fatal(err)
 			}
 			raw, err := os.ReadFile(n.properties())

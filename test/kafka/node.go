@@ -1,6 +1,7 @@
 package kafka
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"os"
@@ -12,8 +13,8 @@ import (
 	"github.com/sluice-kafka/sluice/test/port"
 )
 
-// controllerID is the node ID of a controller that is no broker; brokers count
-// from 0.
+// controllerID is the node ID of the first controller that is no broker; brokers
+// count from 0.
 const controllerID = 1000
 
 // log4j sends the log to the node's output, which is its file.
@@ -53,6 +54,8 @@ type node struct {
 	// broker and controller are the node's roles and the ports of each; zero
 	// where it lacks the role.
 	broker, controller port.Port
+	// proxy is the address at which other nodes reach this controller; empty without Options.Proxied.
+	proxy string
 	// counters is zero without Options.Counters.
 	counters port.Port
 	// secured are the ports of the further listeners, in their order.
@@ -87,15 +90,19 @@ func (n *node) release() {
 }
 
 // base are the options of every node.
-func (n *node) base(quorum *node, options *Options) map[string]string {
+func (n *node) base(quorum []*node, options *Options) map[string]string {
 	brokers := options.Brokers
 	dirs := filepath.Join(n.dir, "data")
 	for i := 1; n.isBroker() && i < options.LogDirs; i++ {
 		dirs += fmt.Sprintf(",%s-%d", filepath.Join(n.dir, "data"), i)
 	}
+	var voters []string
+	for _, voter := range quorum {
+		voters = append(voters, fmt.Sprintf("%d@%s", voter.id, cmp.Or(voter.proxy, voter.controller.Address())))
+	}
 	config := map[string]string{
 		"node.id":                        fmt.Sprint(n.id),
-		"controller.quorum.voters":       fmt.Sprintf("%d@%s", quorum.id, quorum.controller.Address()),
+		"controller.quorum.voters":       strings.Join(voters, ","),
 		"controller.listener.names":      "CONTROLLER",
 		"listener.security.protocol.map": protocols(options.Listeners),
 		"log.dirs":                       dirs,
@@ -116,7 +123,7 @@ func (n *node) base(quorum *node, options *Options) map[string]string {
 }
 
 // render writes the node's files. The options of the caller come last and win.
-func (n *node) render(quorum *node, options *Options) error {
+func (n *node) render(quorum []*node, options *Options) error {
 	var roles, listeners []string
 	config := n.base(quorum, options)
 	if n.isBroker() {
@@ -131,6 +138,9 @@ func (n *node) render(quorum *node, options *Options) error {
 	if n.isController() {
 		roles = append(roles, "controller")
 		listeners = append(listeners, "CONTROLLER://"+n.controller.Address())
+	}
+	if n.proxy != "" {
+		config["advertised.listeners"] = strings.TrimPrefix(config["advertised.listeners"]+",CONTROLLER://"+n.proxy, ",")
 	}
 	config["process.roles"] = strings.Join(roles, ",")
 	config["listeners"] = strings.Join(listeners, ",")
@@ -152,7 +162,7 @@ func (n *node) render(quorum *node, options *Options) error {
 	maps.Copy(config, options.Config)
 	n.logDirs = strings.Split(config["log.dirs"], ",")
 	if options.release.zooKeeper {
-		config = n.withZooKeeper(config, quorum.controller)
+		config = n.withZooKeeper(config, quorum[0].controller)
 	}
 	return n.write(config, options)
 }
