@@ -1,7 +1,7 @@
 version: "2"
 run:
   timeout: 15m
-  build-tags: [strimzi, kubernetes, kafka3, traffic, gitops]
+  build-tags: [strimzi, kubernetes, kafka3, traffic, gitops, gate]
 linters:
   default: none
   enable:

@@ -348,6 +348,11 @@ test-protection: test-assets ## Search for steps that delete records of a protec
 	go test -tags strimzi ./test/integration -v -count=1 $(LIMIT) $(KEEP_LOGS) -sequences 100 \
 	  -run '^TestProtection(OnRealParts$(if $(STRIMZI_HOME),|BesideTheRealTopicOperator))$$' $(if $(STRIMZI_HOME),-topic-operator '$(abspath $(STRIMZI_HOME))/strimzi/lib')
 
+# Each seed runs up to seven Kafka nodes, and three seeds run at a time.
+.PHONY: test-gate
+test-gate: build ## Search for a damaged cluster in which sluice check passes a stop that does harm; SEED= replays one seed
+	go test -tags gate ./test/integration -v -count=1 $(TEST_FLAGS) -parallel 3 -run '^TestGateNeverPassesBeforeAnOutage$$' $(if $(SEED),-gate-seed $(SEED))
+
 # As make test-e2e does for a few minutes only; it also replaces the key of a CA.
 .PHONY: test-renewal
 test-renewal: build ## Renew all certificates of a cluster every five minutes for half an hour, under load
@@ -420,7 +425,7 @@ bench-traffic: ## Measure what the sampling of traffic costs a broker and Sluice
 .PHONY: test-all
 test-all: PERMISSIONS_OF = test-versions test-e2e
 test-all: export SLUICE_PREBUILT = false
-test-all: test-race test-permissions test-examples demo demo-all demo-embedded test-release test-kubernetes test-kafka3 test-traffic test-protection test-gitops fuzz $(if $(STRIMZI_HOME),test-strimzi) ## Run all suites on the newest Kubernetes, which takes hours
+test-all: test-race test-permissions test-examples demo demo-all demo-embedded test-release test-kubernetes test-kafka3 test-traffic test-protection test-gate test-gitops fuzz $(if $(STRIMZI_HOME),test-strimzi) ## Run all suites on the newest Kubernetes, which takes hours
 	@$(if $(STRIMZI_HOME),:,echo "test-strimzi was not run: set STRIMZI_HOME, as CONTRIBUTING.md describes")
 
 .PHONY: test-versions

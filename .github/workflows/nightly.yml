@@ -19,7 +19,7 @@ jobs:
       fail-fast: false
       matrix:
         # test-permissions runs all integration and end-to-end tests, including test-docs and test-install.
-        target: [test-race, demo, demo-all, test-permissions, test-versions, test-kubernetes, test-strimzi, test-protection, test-gitops, test-kafka3, test-traffic, fuzz, bench]
+        target: [test-race, demo, demo-all, test-permissions, test-versions, test-kubernetes, test-strimzi, test-protection, test-gate, test-gitops, test-kafka3, test-traffic, fuzz, bench]
     runs-on: ubuntu-24.04
     timeout-minutes: 360
     env:
