@@ -8,6 +8,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/sluice-kafka/sluice/internal/cli/check"
+	"github.com/sluice-kafka/sluice/internal/cli/rebalance"
 	"github.com/sluice-kafka/sluice/internal/kafka"
 	"github.com/sluice-kafka/sluice/internal/words"
 )
@@ -30,8 +31,9 @@ func newCheckCommand() *cobra.Command {
 		GroupID: groupKafka,
 		Long: `Shows what is broken now, and which partitions would go offline or reject writes
 if a broker or rack failed. It also lists risks and how to fix them. With
---without-brokers or --without-rack, it only checks whether those brokers can
-be stopped together. It does not check the controller quorum.
+--without-brokers or --without-rack, it only checks whether those nodes can be
+stopped together: their partitions must stay writable, and a majority of the
+controllers must be left.
 
 It changes nothing. It needs the DESCRIBE permission on the cluster.
 On all topics, it needs both DESCRIBE and DESCRIBE_CONFIGS.
@@ -43,7 +45,7 @@ problem, 2 if it could not run, and 3 if it could not see everything.`,
 			"  sluice check --bootstrap-server kafka:9092 --without-rack b -o json",
 		Args: onlyFlags,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			if err := cmp.Or(requireBootstrapServer(cmd), refuseEmpty(cmd.Flags()), parseFormat(&opts.Output, check.Formats), opts.parseRack(),
+			if err := cmp.Or(requireBootstrapServer(cmd), refuseEmpty(cmd.Flags()), parseFormat(&opts.Output, check.Formats), opts.parseRack(), opts.parseTopics(),
 				parsePercent("--disk-limit", opts.diskLimit, &opts.DiskLimit)); err != nil {
 				return err
 			}
@@ -55,8 +57,9 @@ problem, 2 if it could not run, and 3 if it could not see everything.`,
 	}
 	f := cmd.Flags()
 	opts.connection.addTo(f)
-	f.Var((*brokerIDs)(&opts.WithoutBrokers), "without-brokers", "only check what would break without the brokers with these `IDS`, such as 3,4 or 3-5")
+	f.Var((*brokerIDs)(&opts.WithoutBrokers), "without-brokers", "only check what would break without the brokers or controllers with these `IDS`, such as 3,4 or 3-5")
 	f.StringArrayVar(&opts.racks, "without-rack", nil, "only check what would break without the brokers of this `RACK`")
+	f.StringArrayVar(&opts.ExcludedTopics, "exclude-topics", nil, "do not check these `TOPICS`: names or regular expressions, separated by commas")
 	f.StringVar(&opts.diskLimit, "disk-limit", "", "report a disk as nearly full only if it has reached both 85% and this `PERCENT`")
 	f.StringVarP(&opts.Output, "output", "o", check.FormatTable, "`FORMAT` of the output: "+words.OneOf(check.Formats))
 	offer(cmd, "output", check.Formats...)
@@ -76,6 +79,11 @@ func (o *checkOptions) parseRack() error {
 	return nil
 }
 
+func (o *checkOptions) parseTopics() (err error) {
+	o.ExcludedTopics, err = rebalance.ParseTopics("--exclude-topics", o.ExcludedTopics)
+	return err
+}
+
 func runCheck(cmd *cobra.Command, opts checkOptions) error {
 	client, err := opts.connection.newClient("sluice-check", cmd.ErrOrStderr())
 	if err != nil {
@@ -84,5 +92,8 @@ func runCheck(cmd *cobra.Command, opts checkOptions) error {
 	defer client.Close()
 	opts.Program = strings.Fields(cmd.Root().CommandPath())
 	opts.Connection = opts.connection.arguments()
+	if opts.Output == check.FormatTable { // scripts may read both streams as JSON
+		opts.Progress = cmd.ErrOrStderr()
+	}
 	return kafka.Explain(check.Run(cmd.Context(), client, opts.Options, cmd.OutOrStdout()))
 }

@@ -14,6 +14,7 @@ import (
 	"github.com/sluice-kafka/sluice/controllers/cluster/objects"
 	"github.com/sluice-kafka/sluice/controllers/cluster/plan"
 	"github.com/sluice-kafka/sluice/internal/cluster/rolling"
+	"github.com/sluice-kafka/sluice/internal/kafka/metadata"
 )
 
 // The guard checks each open budget every guardInterval, and closes it unless Kafka has shown within
@@ -91,8 +92,7 @@ func (g *budgetGuard) checkAll(ctx context.Context) {
 func (g *budgetGuard) check(ctx context.Context, k key, b *openBudget) error {
 	asking, cancel := context.WithTimeout(ctx, guardTimeout)
 	defer cancel()
-	in := rolling.Input{Nodes: b.nodes}
-	readKafka(asking, b.admin, b.clusterID, &in)
+	in := rollingInput(b.nodes, connection.Metadata(asking, b.admin, b.clusterID, metadata.Read))
 	e := evictable(asking, b.admin, in)
 	if e.Open || ctx.Err() != nil {
 		return nil

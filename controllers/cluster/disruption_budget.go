@@ -10,6 +10,7 @@ import (
 	"github.com/sluice-kafka/sluice/controllers/cluster/objects"
 	"github.com/sluice-kafka/sluice/controllers/cluster/plan"
 	"github.com/sluice-kafka/sluice/internal/cluster/rolling"
+	"github.com/sluice-kafka/sluice/internal/kafka/metadata"
 )
 
 // closeDisruptionBudget allows no eviction from before a missing pod is created again.
@@ -30,9 +31,6 @@ func (r *reconciliation) closeDisruptionBudget(ctx context.Context) error {
 // that happened after the observation.
 func (r *reconciliation) applyDisruptionBudget(ctx context.Context) error {
 	s, in := r.state, r.observedInput()
-	if in.Registration.Known() { // otherwise asking would only take time
-		in.Quorum = r.observedQuorum(ctx)
-	}
 	var pods int
 	decide := func() ([]plan.Change, error) {
 		in.Nodes, pods = r.achieved().NodesToEvict(s, in.Nodes)
@@ -74,6 +72,6 @@ func evictable(ctx context.Context, admin connection.Admin, in rolling.Input) ro
 // drains can go on.
 func (r *reconciler) applyPausedBudget(ctx context.Context, c *reconciliation) (err error) {
 	c.admin, err = r.admins.ForCluster(c.key, c.state.Pods)
-	c.observed.Registration, c.observed.Partitions = connection.Replicas(ctx, c.admin, c.state.Kafka.Status.ClusterID)
+	c.observed = connection.Metadata(ctx, c.admin, c.state.Kafka.Status.ClusterID, metadata.Read)
 	return errors.Join(err, c.applyDisruptionBudget(ctx))
 }

@@ -16,6 +16,7 @@ import (
 	"github.com/sluice-kafka/sluice/controllers/cluster/plan"
 	"github.com/sluice-kafka/sluice/internal/cluster/brokerpod"
 	"github.com/sluice-kafka/sluice/internal/cluster/rolling"
+	"github.com/sluice-kafka/sluice/internal/kafka/metadata"
 	"github.com/sluice-kafka/sluice/internal/kafka/observed"
 )
 
@@ -38,7 +39,6 @@ func (r *reconciliation) restart(ctx context.Context) error {
 		return nil // a controller that is restarted now would be restarted again for these options
 	}
 	in := r.observedInput()
-	in.Quorum = r.observedQuorum(ctx)
 	in.MinInSync = minInSync(ctx, r.admin, rolling.Topics(in))
 	m := r.nodeToRestart(rolling.Next(in))
 	for m != nil && r.isNextPodRefused(ctx, m) {
@@ -61,28 +61,11 @@ func (r *reconciliation) restart(ctx context.Context) error {
 
 // observedInput is what the observation has of the state that restarts and evictions depend on.
 func (r *reconciliation) observedInput() rolling.Input {
-	return rolling.Input{Nodes: r.nodesToRoll(r.state), Registration: r.observed.Registration, Partitions: r.observed.Partitions}
+	return rollingInput(r.nodesToRoll(r.state), r.observed)
 }
 
-// observedQuorum reads the quorum, once in a reconciliation.
-func (r *reconciliation) observedQuorum(ctx context.Context) observed.Value[observed.Quorum] {
-	if r.quorum == nil {
-		r.quorum = new(readQuorum(ctx, r.admin))
-	}
-	return *r.quorum
-}
-
-// readKafka reads the brokers, the partitions and the quorum again.
-func readKafka(ctx context.Context, admin connection.Admin, clusterID string, in *rolling.Input) {
-	in.Registration, in.Partitions = connection.Replicas(ctx, admin, clusterID)
-	in.Quorum = readQuorum(ctx, admin)
-}
-
-func readQuorum(ctx context.Context, admin connection.Admin) observed.Value[observed.Quorum] {
-	if admin == nil {
-		return observed.Value[observed.Quorum]{}
-	}
-	return observed.From(admin.Quorum(ctx))
+func rollingInput(nodes []rolling.Node, o observed.Cluster) rolling.Input {
+	return rolling.Input{Nodes: nodes, Registration: o.Registration, Partitions: o.Partitions, Quorum: o.Quorum}
 }
 
 // minInSync reads min.insync.replicas of topics.
@@ -137,8 +120,9 @@ func (r *reconciliation) refresh(ctx context.Context, in *rolling.Input) (*plan.
 	if err != nil {
 		return nil, err
 	}
-	in.Nodes = r.nodesToRoll(s)
-	readKafka(ctx, r.admin, r.state.Kafka.Status.ClusterID, in)
+	minimums := in.MinInSync
+	*in = rollingInput(r.nodesToRoll(s), connection.Metadata(ctx, r.admin, r.state.Kafka.Status.ClusterID, metadata.ReadConfirmed))
+	in.MinInSync = minimums
 	return s, nil
 }
 

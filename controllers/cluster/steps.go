@@ -42,8 +42,6 @@ type reconciliation struct {
 	warnings []plan.Warning
 	// poolErrors is why pools cannot be written, by name.
 	poolErrors map[string]error
-	// quorum is that of the controllers; nil until it is read.
-	quorum *observed.Value[observed.Quorum]
 	// evictions are those that are safe, and budgetClosed reports that the budget refuses the others.
 	evictions    rolling.Evictions
 	budgetClosed bool

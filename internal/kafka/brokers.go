@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strconv"
 
+	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/sluice-kafka/sluice/internal/kafka/observed"
@@ -28,9 +29,14 @@ func (c *Client) DescribeCluster(ctx context.Context) (observed.Registration, er
 	op := operation{verb: "describe", needs: "DESCRIBE on the cluster"}
 	ctx, cancel := c.bound(ctx)
 	defer cancel()
-	req := kmsg.NewPtrDescribeClusterRequest()
-	req.IncludeFencedBrokers = true
-	resp, err := req.RequestWith(ctx, c.toAny())
+	resp, err := fromAny(ctx, c, func(ctx context.Context, to sender) (*kmsg.DescribeClusterResponse, error) {
+		req := kmsg.NewPtrDescribeClusterRequest()
+		req.IncludeFencedBrokers = true
+		return req.RequestWith(ctx, to)
+	})
+	if err == nil && resp.ErrorCode == kerr.MismatchedEndpointType.Code {
+		return observed.Registration{}, c.controllerPortError()
+	}
 	if err == nil {
 		err = c.checkListing(ctx, resp)
 	} else if c.allowKafka3 && errors.Is(err, ErrUnsupportedVersion) {

@@ -225,6 +225,7 @@ func TestQuorum(t *testing.T) {
 			voter.ReplicaID, voter.LogEndOffset, voter.LastCaughtUpTimestamp, voter.LastFetchTimestamp = v.id, 5, v.since, v.since
 			p.CurrentVoters = append(p.CurrentVoters, voter)
 		}
+		p.Observers = []kmsg.DescribeQuorumResponseTopicPartitionReplicaState{{ReplicaID: 1, LogEndOffset: 4, LastCaughtUpTimestamp: -1, LastFetchTimestamp: -1}}
 		topic := kmsg.NewDescribeQuorumResponseTopic()
 		topic.Topic, topic.Partitions = "__cluster_metadata", append(topic.Partitions, p)
 		a.Topics = append(a.Topics, topic)
@@ -235,12 +236,17 @@ func TestQuorum(t *testing.T) {
 	}
 	since := time.UnixMilli(1_700_000_000_000)
 	want := observed.Quorum{Leader: 9, Voters: []observed.Voter{{ID: 8, LogEndOffset: 5}, {ID: 9, LogEndOffset: 5, LastCaughtUp: since, LastFetch: since}}}
+	want.Observers = []observed.Voter{{ID: 1, LogEndOffset: 4}}
 	if diff := cmp.Diff(want, got); diff != "" {
 		t.Errorf("quorum (-want +got):\n%s", diff)
 	}
 	code = kerr.NotController.Code
-	if _, err := c.Quorum(t.Context()); !errors.Is(err, kafka.ErrNotController) || !kafka.IsRetriable(err) {
+	if _, err := c.Quorum(t.Context()); !errors.Is(err, kafka.ErrNotController) || !kafka.IsRetriable(err) || errors.Is(err, observed.ErrQuorumHidden) {
 		t.Errorf("an error of the partition: %v", err)
+	}
+	code = kerr.ClusterAuthorizationFailed.Code
+	if _, err := c.Quorum(t.Context()); !errors.Is(err, observed.ErrQuorumHidden) {
+		t.Errorf("a refusal: %v", err)
 	}
 }
 

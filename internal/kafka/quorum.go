@@ -10,22 +10,37 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/sluice-kafka/sluice/internal/kafka/observed"
+	"github.com/sluice-kafka/sluice/internal/kafka/transport"
 )
 
-// Quorum reads the state of the metadata quorum from the active controller, with one
-// DescribeQuorum request, which any broker forwards.
+// Quorum reads the state of the metadata quorum from the active controller, with one DescribeQuorum request, which any
+// broker forwards. If that broker has lost the controllers, others are asked. A refusal that no retry changes is an
+// observed.ErrQuorumHidden.
 func (c *Client) Quorum(ctx context.Context) (observed.Quorum, error) {
+	// Brokers hold the request while no controller is active, and an election takes some seconds.
+	ctx, cancel := context.WithTimeoutCause(ctx, c.timeout/3, expired{is: ErrTimeout, after: c.timeout / 3})
+	defer cancel()
+	// A broker answers nothing else on a connection while it holds a request, so the others must be known before.
+	if len(c.kgo.DiscoveredBrokers()) == 0 {
+		_ = c.listBrokers(ctx) // the bootstrap servers remain
+	}
+	q, err := fromAny(ctx, c, describeQuorum)
+	if err != nil && final(err) && !IsRetriable(err) {
+		return q, fmt.Errorf("%w: %w", observed.ErrQuorumHidden, err)
+	}
+	return q, err
+}
+
+func describeQuorum(ctx context.Context, to sender) (observed.Quorum, error) {
 	op := operation{verb: "describe", needs: "DESCRIBE on the cluster"}
 	const subject = "the metadata quorum"
-	ctx, cancel := c.bound(ctx)
-	defer cancel()
 	topic := kmsg.NewDescribeQuorumRequestTopic()
 	// The metadata log is partition 0 of this topic (KIP-595).
 	topic.Topic = "__cluster_metadata"
 	topic.Partitions = append(topic.Partitions, kmsg.NewDescribeQuorumRequestTopicPartition())
 	req := kmsg.NewPtrDescribeQuorumRequest()
 	req.Topics = append(req.Topics, topic)
-	resp, err := req.RequestWith(ctx, c.toAny())
+	resp, err := req.RequestWith(ctx, to)
 	if err != nil {
 		return observed.Quorum{}, fmt.Errorf("describe %s: %w", subject, err)
 	}
@@ -39,13 +54,20 @@ func (c *Client) Quorum(ctx context.Context) (observed.Quorum, error) {
 	if err := op.errorOf(subject, answer{code: p.ErrorCode, message: p.ErrorMessage}); err != nil {
 		return observed.Quorum{}, err
 	}
-	q := observed.Quorum{Leader: p.LeaderID, Voters: make([]observed.Voter, len(p.CurrentVoters))}
-	for i := range p.CurrentVoters {
-		v := &p.CurrentVoters[i]
-		q.Voters[i] = observed.Voter{ID: v.ReplicaID, LogEndOffset: v.LogEndOffset, LastCaughtUp: at(v.LastCaughtUpTimestamp), LastFetch: at(v.LastFetchTimestamp)}
+	if most := max(len(p.CurrentVoters), len(p.Observers)); most > transport.MaxBrokers {
+		return observed.Quorum{}, fmt.Errorf("describe %s: %w: it has more than %d nodes", subject, ErrNotAnswered, transport.MaxBrokers)
 	}
-	slices.SortFunc(q.Voters, func(a, b observed.Voter) int { return cmp.Compare(a.ID, b.ID) })
-	return q, nil
+	return observed.Quorum{Leader: p.LeaderID, Voters: replicaStates(p.CurrentVoters), Observers: replicaStates(p.Observers)}, nil
+}
+
+func replicaStates(in []kmsg.DescribeQuorumResponseTopicPartitionReplicaState) []observed.Voter {
+	out := make([]observed.Voter, len(in))
+	for i := range in {
+		v := &in[i]
+		out[i] = observed.Voter{ID: v.ReplicaID, LogEndOffset: v.LogEndOffset, LastCaughtUp: at(v.LastCaughtUpTimestamp), LastFetch: at(v.LastFetchTimestamp)}
+	}
+	slices.SortFunc(out, func(a, b observed.Voter) int { return cmp.Compare(a.ID, b.ID) })
+	return out
 }
 
 // at converts a timestamp; -1, which means unknown, becomes zero.

@@ -5,10 +5,13 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/sluice-kafka/sluice/internal/kafka/observed"
 )
 
 const (
@@ -95,7 +98,16 @@ func (c *Client) lacking(ctx context.Context, req kmsg.Request, err error) error
 	}) {
 		return err
 	}
+	// Only the listener of a controller takes the heartbeats of brokers.
+	if _, isController := newestVersions(offered)[kmsg.BrokerHeartbeat]; isController {
+		return c.controllerPortError()
+	}
 	return fmt.Errorf("%w: the broker does not offer this request", ErrUnsupportedVersion)
+}
+
+func (c *Client) controllerPortError() error {
+	return explainedError{cause: ErrUnsupportedVersion, message: fmt.Sprintf(
+		"a controller answers at %s: give the address of a broker's listener as the bootstrap server", strings.Join(c.servers.Load().brokers, ","))}
 }
 
 // ask makes one attempt.
@@ -153,14 +165,11 @@ func (f *controllerFirst) Request(ctx context.Context, req kmsg.Request) (kmsg.R
 
 // toAny is for requests that any broker can answer, or forward to the active controller
 // (KIP-590).
-func (c *Client) toAny() sender {
+func (c *Client) toAny() sender { return c.through(&anyBroker{c: c, first: c.turn.Add(1)}) }
+
+func (c *Client) through(brokers *anyBroker) sender {
 	known := len(c.kgo.DiscoveredBrokers()) + len(c.kgo.SeedBrokers())
-	return sender{
-		c:        c,
-		to:       &anyBroker{c: c, first: c.turn.Add(1)},
-		attempts: min(max(attempts, known), anyAttempts),
-		target:   c.where(),
-	}
+	return sender{c: c, to: brokers, attempts: min(max(attempts, known), anyAttempts), target: c.where()}
 }
 
 // anyBroker sends the attempts of one request to the brokers in turn: first those that the
@@ -173,6 +182,12 @@ type anyBroker struct {
 
 // Request implements kmsg.Requestor.
 func (a *anyBroker) Request(ctx context.Context, req kmsg.Request) (kmsg.Response, error) {
+	if id, chosen := observed.Source(ctx); chosen {
+		if err := a.c.discover(ctx, id); err != nil {
+			return nil, err
+		}
+		return oneBroker{c: a.c, id: id}.Request(ctx, req)
+	}
 	brokers, seeds := a.c.kgo.DiscoveredBrokers(), a.c.kgo.SeedBrokers()
 	n := a.step % uint64(len(brokers)+len(seeds))
 	a.step++
@@ -259,15 +274,21 @@ func (c *Client) askForBrokers(ctx context.Context, broker int32) error {
 		close(c.discovery)
 		c.discovery = nil
 	}()
-	s := c.toCluster()
-	s.quiet = true
-	if _, err := s.Request(ctx, brokersOnly()); err != nil {
+	if err := c.listBrokers(ctx); err != nil {
 		return fmt.Errorf("finding broker %d: %w", broker, err)
 	}
 	if !c.discovered(broker) {
 		return fmt.Errorf("finding broker %d of %s: %w", broker, c.where(), errNotListed)
 	}
 	return nil
+}
+
+// listBrokers lets franz-go learn the addresses of the brokers. It asks another broker for each attempt.
+func (c *Client) listBrokers(ctx context.Context) error {
+	s := c.toCluster()
+	s.quiet = true
+	_, err := firstAnswer(ctx, func(ctx context.Context, _ int) (kmsg.Response, error) { return s.Request(ctx, brokersOnly()) })
+	return err
 }
 
 // brokersOnly asks for the brokers and the cluster's ID, but for no topics: null would mean

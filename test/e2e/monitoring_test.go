@@ -73,6 +73,7 @@ func TestMonitoring(t *testing.T) {
 	m.step("cert-manager is gone", (*monitoring).overdueCertificate)
 	m.step("only the leader measures traffic", (*monitoring).trafficMeasured)
 	m.step("the disks fill up", func(m *monitoring) { m.fullDisk(disk) })
+	m.step("the controller is down", (*monitoring).controllerDown)
 	m.step("a rebalance needs a broker that is down", (*monitoring).brokerDown)
 	m.step("every query of the dashboard has data", (*monitoring).dashboard)
 	m.step("a claim is deleted", (*monitoring).deletedClaim)
@@ -183,6 +184,17 @@ func (m *monitoring) fullDisk(dir string) {
 	m.must(os.Remove(filler))
 	m.isInactive("SluiceDiskFull")
 	m.await(time.Minute, m.doesNotWarn("DisksNearlyFull"))
+}
+
+func (m *monitoring) controllerDown() {
+	controller := client.ObjectKey{Namespace: namespace, Name: podOf("mixed", 1)}
+	m.isInactive("SluiceNoActiveController")
+	m.must(m.nodes.Hold(m.t.Context(), controller))
+	m.fires("SluiceNoActiveController", ofCluster)
+	m.await(2*time.Minute, m.warns("NoActiveController"))
+	m.awaitStatus("NoActiveController").says(controller.Name).paste("describe pod")
+	m.must(m.nodes.Release(m.t.Context(), controller))
+	m.await(5*time.Minute, m.hasData(`sluice_health_state{state="Healthy", `+ofCluster+`}`, `sluice_cluster_condition{type="Ready", `+ofCluster+`}`))
 }
 
 func (m *monitoring) brokerDown() {

@@ -65,6 +65,16 @@ groups:
           description: Before you delete any pod, read the warning {{ $labels.reason }} in kubectl describe kafka -n {{ $labels.namespace }} {{ $labels.cluster }}.
           runbook_url: https://github.com/sluice-kafka/sluice/blob/main/docs/guides/alerts.md#sluiceclusterdataatrisk
 
+      - alert: SluiceNoActiveController
+        expr: |
+          max by (job, namespace, cluster) (sluice_health_problem{job="sluice/sluice", problem="NoActiveController"})
+        for: 2m
+        labels: {severity: critical}
+        annotations:
+          summary: The cluster has no active controller.
+          description: Brokers answer, but no leader can be elected. Check the pods of the controllers, and restart no broker. Run sluice status -n {{ $labels.namespace }} {{ $labels.cluster }} for the details.
+          runbook_url: https://github.com/sluice-kafka/sluice/blob/main/docs/guides/alerts.md#sluicenoactivecontroller
+
       # The next three are timed for each broker, so that a long rolling restart does not add up to an alert.
       - alert: SluicePartitionsOffline
         expr: |

@@ -7,6 +7,7 @@ import (
 
 	"k8s.io/client-go/util/workqueue"
 
+	"github.com/sluice-kafka/sluice/internal/kafka/metadata"
 	"github.com/sluice-kafka/sluice/internal/kafka/observed"
 )
 
@@ -22,22 +23,17 @@ const observeLimit = 30 * time.Second
 func Observe(ctx context.Context, admin Admin, clusterID string, now time.Time, atATime int) observed.Cluster {
 	ctx, cancel := context.WithTimeout(ctx, observeLimit)
 	defer cancel()
-	registration, err := RegistrationOf(ctx, admin, clusterID)
-	if err != nil {
-		// Without an answer, asking each broker would only take time.
-		observation := notObserved(err)
-		observation.At = now
-		return observation
+	observation := Metadata(ctx, admin, clusterID, metadata.Read)
+	observation.At = now
+	registration, known := observation.Registration.Get()
+	if !known {
+		return observation // asking each broker would only take time
 	}
-	observation := observed.Cluster{
-		At: now, Registration: observed.Known(registration),
-		LogDirs: make(map[int32]observed.Value[[]observed.LogDir], len(registration.Brokers)),
-		Configs: make(map[int32]observed.Value[observed.Config], len(registration.Brokers)),
-	}
+	observation.LogDirs = make(map[int32]observed.Value[[]observed.LogDir], len(registration.Brokers))
+	observation.Configs = make(map[int32]observed.Value[observed.Config], len(registration.Brokers))
 	var mu sync.Mutex
 	calls := []func(){
 		func() { observation.Features = observed.From(admin.Features(ctx)) },
-		func() { observation.Partitions = observed.From(admin.Partitions(ctx)) },
 		func() { observation.Default = observed.From(admin.DefaultConfig(ctx)) },
 	}
 	for _, b := range registration.Brokers {
@@ -58,12 +54,25 @@ func Observe(ctx context.Context, admin Admin, clusterID string, now time.Time, 
 	return observation
 }
 
-// Replicas reads only the registered brokers and the partitions, in the order of Observe.
-func Replicas(ctx context.Context, admin Admin, clusterID string) (observed.Value[observed.Registration], observed.Value[[]observed.Partition]) {
-	registration, err := RegistrationOf(ctx, admin, clusterID)
-	if err != nil {
-		none := notObserved(err)
-		return none.Registration, none.Partitions
+// Metadata reads only the registered brokers, the partitions and the quorum. Stale partitions count as not observed.
+func Metadata(ctx context.Context, admin Admin, clusterID string, read func(context.Context, metadata.Kafka) (*metadata.View, error)) observed.Cluster {
+	if admin == nil {
+		return notObserved(errNoNodes)
 	}
-	return observed.Known(registration), observed.From(admin.Partitions(ctx))
+	view, err := read(ctx, admin)
+	if err == nil {
+		err = checkID(view.Registration, clusterID)
+	}
+	if err != nil {
+		return notObserved(err)
+	}
+	return observed.Cluster{Registration: observed.Known(view.Registration), Partitions: observed.From(view.Current()), Quorum: view.Quorum}
+}
+
+// Replicas is Metadata without the quorum.
+//
+// Deprecated: Use Metadata.
+func Replicas(ctx context.Context, admin Admin, clusterID string) (observed.Value[observed.Registration], observed.Value[[]observed.Partition]) {
+	observation := Metadata(ctx, admin, clusterID, metadata.Read)
+	return observation.Registration, observation.Partitions
 }

@@ -27,10 +27,17 @@ func RegistrationOf(ctx context.Context, admin Admin, clusterID string) (observe
 		return observed.Registration{}, errNoNodes
 	}
 	registration, err := admin.DescribeCluster(ctx)
-	if err == nil && clusterID != "" && registration.ClusterID != clusterID {
-		err = fmt.Errorf("%w: its ID is %s and should be %s", errOtherCluster, registration.ClusterID, clusterID)
+	if err == nil {
+		err = checkID(registration, clusterID)
 	}
 	return registration, err
+}
+
+func checkID(registration observed.Registration, clusterID string) error {
+	if clusterID != "" && registration.ClusterID != clusterID {
+		return fmt.Errorf("%w: its ID is %s and should be %s", errOtherCluster, registration.ClusterID, clusterID)
+	}
+	return nil
 }
 
 // notObserved is an observation without any part.
@@ -39,6 +46,7 @@ func notObserved(err error) observed.Cluster {
 		Registration: observed.Unknown[observed.Registration](err),
 		Features:     observed.Unknown[observed.Features](err),
 		Partitions:   observed.Unknown[[]observed.Partition](err),
+		Quorum:       observed.Unknown[observed.Quorum](err),
 		Default:      observed.Unknown[observed.Config](err),
 	}
 }

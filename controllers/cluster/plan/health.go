@@ -18,9 +18,10 @@ import (
 
 // Reasons of the warnings about the health of a cluster.
 const (
-	ReasonOfflinePartitions = "OfflinePartitions"
-	ReasonUnderMinISR       = "UnderMinISR"
-	ReasonDisksNearlyFull   = "DisksNearlyFull"
+	ReasonNoActiveController = "NoActiveController"
+	ReasonOfflinePartitions  = "OfflinePartitions"
+	ReasonUnderMinISR        = "UnderMinISR"
+	ReasonDisksNearlyFull    = "DisksNearlyFull"
 )
 
 // TopicsLackingReplicas returns the topics whose min.insync.replicas HealthWarnings needs.
@@ -34,14 +35,16 @@ func TopicsLackingReplicas(observation observed.Cluster) (topics []string) {
 	return slices.Compact(topics)
 }
 
-// HealthWarnings name the partitions that clients cannot write to, and the disks that are nearly full.
+// HealthWarnings name a missing controller, the partitions that clients cannot write to, and the disks that are nearly full.
 func (p *Plan) HealthWarnings(s *State, observation observed.Cluster, minISR map[string]int) (warnings []Warning) {
-	cluster := health.Cluster{MinISR: minISR, LogDirs: observation.LogDirs}
+	cluster := health.Cluster{MinISR: minISR, LogDirs: observation.LogDirs, Quorum: observation.Quorum}
 	cluster.Registration, _ = observation.Registration.Get() // the warning KafkaUnreachable says that nothing is known
 	cluster.Partitions, _ = observation.Partitions.Get()
 	cluster.DiskLimit, _ = moves.PolicyOf(s.Kafka).DiskLimit()
 	for _, f := range cluster.Judge().Findings() {
 		switch f.Kind {
+		case health.NoActiveController:
+			warnings = append(warnings, Warning{ReasonNoActiveController, f.Message + ". " + p.controllersToCheck()})
 		case health.OfflinePartitions:
 			warnings = append(warnings, Warning{ReasonOfflinePartitions, f.Message + p.describeMissing(f.Brokers)})
 		case health.UnderMinISR:
@@ -52,6 +55,19 @@ func (p *Plan) HealthWarnings(s *State, observation observed.Cluster, minISR map
 	}
 	return warnings
 }
+
+func (p *Plan) controllersToCheck() string {
+	var pods []string
+	for _, m := range p.Nodes {
+		if m.Controller {
+			pods = append(pods, m.Pod)
+		}
+	}
+	return "The controllers run in " + words.Named("pod", pods, maxControllersNamed) + ": read the Events and the log there, and check the network between them and the brokers"
+}
+
+// maxControllersNamed is above the size of any usual quorum.
+const maxControllersNamed = 9
 
 // describeMissing continues a message with how to get the replicas of some brokers back.
 func (p *Plan) describeMissing(brokers []int32) (text string) {

@@ -41,6 +41,9 @@ func (p *Plan) mainCondition(s *State, observation observed.Cluster, failed erro
 	if unready := p.unreadyPods(s, observation.At); len(unready) > 0 {
 		return conditions.Unready(ReasonPodsNotReady, "these pods are not ready: "+strings.Join(unready, ", ")), p.hasStuckNode(s, observation.At)
 	}
+	if err := observation.Quorum.Err(); errors.Is(err, observed.ErrNoActiveController) {
+		return conditions.Unready(ReasonNoActiveController, err.Error()+". "+p.controllersToCheck()), false
+	}
 	if len(p.addressWaits) > 0 {
 		return conditions.Unready(ReasonAddressPending, words.List(p.addressWaits, words.Few)), p.addressOverdue
 	}

@@ -9,8 +9,11 @@ import (
 	"io"
 	"maps"
 	"slices"
+	"time"
 
 	"github.com/sluice-kafka/sluice/internal/cluster/health"
+	"github.com/sluice-kafka/sluice/internal/kafka/brokerids"
+	"github.com/sluice-kafka/sluice/internal/rebalance/placement"
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
@@ -34,11 +37,15 @@ type Options struct {
 	// WithoutBrokers and WithoutRack limit the verdict to one outage, that of all these brokers together.
 	WithoutBrokers []int32
 	WithoutRack    string
+	// ExcludedTopics are names or regular expressions, as in a placement.Scope.
+	ExcludedTopics []string
 	// DiskLimit is the share below which a disk is no risk; zero for the default.
 	DiskLimit float64
 	Output    string
 	// Program and Connection are the first words and the connection flags of the commands that are suggested.
 	Program, Connection []string
+	// Progress, if set, gets a line when Kafka is slow to answer.
+	Progress io.Writer
 }
 
 func (o Options) isGate() bool { return len(o.WithoutBrokers) > 0 || o.WithoutRack != "" }
@@ -63,11 +70,48 @@ type Result struct {
 	Without        []health.Outage `json:"without"`
 	Risks          []Problem       `json:"risks"`
 	Unknown        []Problem       `json:"unknown"`
+	Notices        []Problem       `json:"notices"`
+	Quorum         Quorum          `json:"quorum"`
+	// ExcludedTopics are those that --exclude-topics has matched.
+	ExcludedTopics []string `json:"excludedTopics"`
+}
+
+// Quorum is what is known of the controllers.
+type Quorum struct {
+	// Checked is false if the quorum could not be seen, and the verdict says nothing about it.
+	Checked bool `json:"checked"`
+	// Leader is missing unless a controller is known to be active.
+	Leader *int32  `json:"leader,omitempty"`
+	Voters []int32 `json:"voters,omitempty"`
+	// Behind are the voters that are down or not caught up.
+	Behind []int32 `json:"behind,omitempty"`
+
+	// dedicated are the voters that are no brokers.
+	dedicated []int32
+}
+
+func quorumOf(cluster *health.Cluster) Quorum {
+	state, known := cluster.Quorum.Get()
+	q := Quorum{Checked: known || cluster.LacksController(), Behind: cluster.VotersBehind()}
+	if known {
+		q.Leader = &state.Leader
+	}
+	for _, v := range state.Voters {
+		q.Voters = append(q.Voters, v.ID)
+		if _, isBroker := cluster.Registration.Broker(v.ID); !isBroker {
+			q.dedicated = append(q.dedicated, v.ID)
+		}
+	}
+	return q
 }
 
 // Run checks a cluster, and prints the result.
 func Run(ctx context.Context, kafka health.Kafka, opts Options, out io.Writer) error {
-	cluster, err := health.Observe(ctx, kafka)
+	isExcluded, err := placement.MatchAny(opts.ExcludedTopics)
+	if err != nil {
+		return fmt.Errorf("--exclude-topics: %w", err)
+	}
+	cluster, err := opts.observe(ctx, kafka)
 	if err != nil {
 		return err
 	}
@@ -75,11 +119,11 @@ func Run(ctx context.Context, kafka health.Kafka, opts Options, out io.Writer) e
 		return err
 	}
 	cluster.DiskLimit = opts.DiskLimit
-	result := judge(cluster, opts)
+	result := judge(cluster, isExcluded, opts)
 	if opts.Output == FormatJSON {
 		err = words.WriteJSON(out, result, "")
 	} else {
-		_, err = io.WriteString(out, result.text(opts.isGate()))
+		_, err = io.WriteString(out, result.text(opts))
 	}
 	switch {
 	case err != nil:
@@ -92,17 +136,33 @@ func Run(ctx context.Context, kafka health.Kafka, opts Options, out io.Writer) e
 	return nil
 }
 
-// checkNames refuses a broker or a rack that does not exist. Nothing would break without it, so a typo would pass.
+// progressDelay is longer than the check of a healthy cluster takes.
+const progressDelay = 3 * time.Second
+
+func (o Options) observe(ctx context.Context, kafka health.Kafka) (*health.Cluster, error) {
+	if o.Progress != nil {
+		defer time.AfterFunc(progressDelay, func() {
+			fmt.Fprintln(o.Progress, "Waiting for a broker or a controller that is slow to answer…")
+		}).Stop()
+	}
+	return health.Observe(ctx, kafka)
+}
+
+// checkNames refuses a node or a rack that does not exist. Nothing would break without it, so a typo would pass.
 func (o Options) checkNames(cluster *health.Cluster) error {
 	const maxNamed = 20
 	var brokers []int32
 	for _, b := range cluster.Registration.Brokers {
 		brokers = append(brokers, b.ID)
 	}
-	for _, id := range o.WithoutBrokers {
-		if !slices.Contains(brokers, id) {
-			return fmt.Errorf("--without-brokers: the cluster has no broker %d; it has %s", id, words.Brokers(brokers, maxNamed))
+	q := quorumOf(cluster)
+	// The ID may be that of a controller. Without the list of voters, such a gate cannot pass anyway.
+	if missing := brokerids.Without(o.WithoutBrokers, slices.Concat(brokers, q.Voters)); len(missing) > 0 && !cluster.LacksController() {
+		nodes := words.Brokers(brokers, maxNamed)
+		if len(q.dedicated) > 0 {
+			nodes += ", and " + words.Named("controller", q.dedicated, maxNamed)
 		}
+		return fmt.Errorf("--without-brokers: the cluster has no broker %d; it has %s", missing[0], nodes)
 	}
 	switch racks := slices.Sorted(maps.Keys(cluster.Racks())); {
 	case o.WithoutRack == "" || slices.Contains(racks, o.WithoutRack):
@@ -114,9 +174,18 @@ func (o Options) checkNames(cluster *health.Cluster) error {
 	}
 }
 
-func judge(cluster *health.Cluster, opts Options) Result {
+func judge(whole *health.Cluster, isExcluded func(topic string) bool, opts Options) Result {
+	r := Result{ClusterID: whole.Registration.ClusterID, BrokerCount: len(whole.Registration.Brokers), Quorum: quorumOf(whole), ExcludedTopics: []string{}}
+	for i := range whole.Partitions {
+		if !whole.Partitions[i].Unlisted {
+			r.PartitionCount++
+		}
+	}
+	cluster := whole
+	if len(opts.ExcludedTopics) > 0 {
+		cluster, r.ExcludedTopics = whole.Excluding(isExcluded)
+	}
 	report := cluster.Judge()
-	r := Result{ClusterID: cluster.Registration.ClusterID, BrokerCount: len(cluster.Registration.Brokers), PartitionCount: len(cluster.Partitions)}
 	if opts.isGate() {
 		outage := cluster.Without(opts.WithoutRack, opts.WithoutBrokers...)
 		r.Without = []health.Outage{outage}
@@ -125,11 +194,13 @@ func judge(cluster *health.Cluster, opts Options) Result {
 	} else {
 		r.Without = cluster.WithoutEach()
 	}
-	r.Broken = opts.withRemedies(cluster, report.Broken)
-	r.Risks = opts.withRemedies(cluster, report.Risks)
-	r.Unknown = opts.withRemedies(cluster, report.Unknown)
+	advice := newAdvisor(whole, opts)
+	r.Broken = advice.problems(report.Broken)
+	r.Risks = advice.problems(report.Risks)
+	r.Unknown = advice.problems(report.Unknown)
+	r.Notices = advice.problems(report.Notices)
 	switch {
-	case len(r.harmful()) > 0, !opts.isGate() && len(r.Broken)+len(r.Risks) > 0:
+	case slices.ContainsFunc(r.Without, func(o health.Outage) bool { return !o.Harmless() }), !opts.isGate() && len(r.Broken)+len(r.Risks) > 0:
 		r.Verdict = Failed
 	case len(r.Unknown) > 0:
 		r.Verdict = Unknown
@@ -137,8 +208,4 @@ func judge(cluster *health.Cluster, opts Options) Result {
 		r.Verdict = Passed
 	}
 	return r
-}
-
-func (r *Result) harmful() []health.Outage {
-	return slices.DeleteFunc(slices.Clone(r.Without), health.Outage.Harmless)
 }

@@ -96,7 +96,7 @@ func TestAMistypedNameDoesNotPass(t *testing.T) {
 	}
 }
 
-func TestTheManualHasTheOutputAndEveryKind(t *testing.T) {
+func TestTheManualHasTheOutput(t *testing.T) {
 	manual, err := os.ReadFile("../../../docs/guides/check.md")
 	if err != nil {
 		t.Fatal(err)
@@ -105,15 +105,10 @@ func TestTheManualHasTheOutputAndEveryKind(t *testing.T) {
 	c.Create("clicks", [][]int32{{0, 1, 3}}, 0)
 	c.Create("scratch", [][]int32{{2}, {2}}, 0)
 	c.Fill(1, "/data", 91e9)
-	for _, opts := range []Options{{}, {WithoutRack: "a"}} {
+	for _, opts := range []Options{{}, {WithoutBrokers: []int32{0, 3}}} {
 		out, _ := run(t, c, opts)
 		if _, out, _ = strings.Cut(out, ":"); out == "" || !strings.Contains(string(manual), out) {
 			t.Errorf("the page does not have:\n%s", out)
-		}
-	}
-	for kind := range remedies {
-		if !strings.Contains(string(manual), "| `"+string(kind)+"` |") {
-			t.Errorf("the page does not explain %s", kind)
 		}
 	}
 }

@@ -2,9 +2,13 @@ package check
 
 import (
 	"fmt"
+	"maps"
 	"slices"
+	"strconv"
+	"strings"
 
 	"github.com/sluice-kafka/sluice/internal/cluster/health"
+	"github.com/sluice-kafka/sluice/internal/kafka/brokerids"
 	"github.com/sluice-kafka/sluice/internal/kafka/observed"
 	"github.com/sluice-kafka/sluice/internal/words"
 )
@@ -13,79 +17,211 @@ import (
 type Problem struct {
 	health.Finding
 	Remedy string `json:"remedy"`
-	// Command can be pasted into a shell. It is empty if no single command helps.
+	// Command can be pasted into a shell, and may have several lines. It is empty if no command helps in the present state.
 	Command string `json:"command,omitempty"`
+	// LastResort is a command that loses records. It has a field of its own, so that no script runs it by accident.
+	LastResort string `json:"lastResort,omitempty"`
 }
 
-const raiseFactor = "Raise the replication factor: set spec.replicas in the KafkaTopic, or list more replicas in a file for sluice rebalance --execute."
+// maxCommands limits the lines of a command, and maxTopics the topics in a line to what Linux accepts in one argument.
+// The next check prints the rest.
+const maxCommands, maxTopics = 5, 400
 
-// remedies that end with a colon are followed by a command.
-var remedies = map[health.Kind]string{
-	health.OfflinePartitions: "Start the brokers that have their replicas, with the same disks.",
-	health.UnderMinISR:       "Writes resume when enough replicas have caught up.",
-	health.UnderReplicated:   "If their brokers run and they do not catch up, read the logs of the followers.",
-	health.BrokersDown:       "Start these brokers. If they are gone for good, move their replicas:",
-	health.DisksOffline:      "Repair or replace the disk, and then restart the broker.",
-
-	health.SingleReplica:     raiseFactor,
-	health.NoSpareReplica:    raiseFactor,
-	health.TooFewRacks:       "Spread them over the racks:",
-	health.DependsOnOneRack:  "Add a rack, or add replicas until enough are left without any one rack.",
-	health.DisksNearlyFull:   "Enlarge the disks, or move replicas to disks that have room:",
-	health.LeftoverThrottles: "Unless a rebalance is still running, remove the throttles:",
-
-	health.HiddenTopics:        "Grant the user DESCRIBE and DESCRIBE_CONFIGS on all topics.",
-	health.UnknownMinISR:       "Grant the user DESCRIBE_CONFIGS on all topics. If a topic was just created or deleted, check again.",
-	health.UncappedMinISR:      raiseFactor,
-	health.BrokersNotAnswering: "Make sure that the advertised addresses can be reached from here, and check again.",
-	health.UnknownRacks:        "Set broker.rack on every broker.",
-	health.UnknownDiskUsage:    "Check the free space on the broker's host.",
-	health.UnknownThrottles:    "Grant the user DESCRIBE_CONFIGS on all topics, or check again.",
+// offer ends the remedy with a lead-in, and returns the commands that follow it.
+func (p *Problem) offer(leadIn string, commands ...string) string {
+	p.Remedy = strings.TrimSuffix(strings.TrimSpace(p.Remedy+" "+leadIn), ".") + ":"
+	return strings.Join(commands[:min(len(commands), maxCommands)], "\n")
 }
 
-func (o Options) withRemedies(cluster *health.Cluster, found []health.Finding) []Problem {
+// advisor adds commands to the remedies. It prints a command only if the present state lets it work, so it needs the
+// cluster with its excluded topics.
+type advisor struct {
+	*health.Cluster
+	opts    Options
+	running []int32
+}
+
+func newAdvisor(cluster *health.Cluster, opts Options) advisor {
+	a := advisor{Cluster: cluster, opts: opts}
+	for _, b := range cluster.Registration.Brokers {
+		if !b.Fenced {
+			a.running = append(a.running, b.ID)
+		}
+	}
+	return a
+}
+
+func (a advisor) problems(found []health.Finding) []Problem {
 	problems := make([]Problem, len(found))
 	for i, f := range found {
-		p := Problem{Finding: f, Remedy: remedies[f.Kind]}
-		switch f.Kind {
-		case health.BrokersDown:
-			p.Command = o.rebalance("--remove-brokers", words.Join(f.Brokers, ","))
-			if !hasEnoughRunningBrokers(cluster) {
-				p.Remedy = "Start these brokers. If they are gone for good, add brokers, because too few are left for the replication factors. Then move their replicas:"
-			}
-		case health.TooFewRacks:
-			p.Command = o.rebalance()
-		case health.DisksNearlyFull:
-			p.Command = o.rebalance("--relieve", "80%")
-		case health.LeftoverThrottles:
-			p.Command = o.rebalance("--stop")
-		case health.NoSpareReplica:
-			o.suggestLowerMinISR(cluster, &p)
+		problems[i] = Problem{Finding: f, Remedy: f.Kind.Remedy()}
+		// Every change needs a controller, and stale metadata may show problems that are over.
+		if !a.LacksController() && a.Stale == nil {
+			a.addCommand(&problems[i])
 		}
-		problems[i] = p
 	}
 	return problems
 }
 
-func hasEnoughRunningBrokers(cluster *health.Cluster) bool {
-	running := slices.DeleteFunc(slices.Clone(cluster.Registration.Brokers), func(b observed.Broker) bool { return b.Fenced })
-	return !slices.ContainsFunc(cluster.Partitions, func(p observed.Partition) bool { return len(p.Replicas)-len(p.Removing) > len(running) })
+func (a advisor) addCommand(p *Problem) {
+	switch p.Kind {
+	case health.OfflinePartitions:
+		a.explainUncleanElection(p)
+	case health.BrokersDown, health.ReassignmentsStuck:
+		if len(p.Brokers) > 0 {
+			a.offerRemoval(p, "If they are gone for good", brokerids.Union(p.Brokers, a.awaitedBrokers()))
+		}
+	case health.DisksOffline:
+		a.offerRemoval(p, "If that takes long", p.Brokers)
+	case health.FollowersThrottled:
+		var commands []string
+		for _, t := range p.Throttles {
+			commands = append(commands, a.kafkaTool("kafka-configs.sh", "--alter", fmt.Sprint("--broker=", t.Broker), "--delete-config", t.Config))
+		}
+		p.Command = p.offer("To remove it", commands...)
+	case health.SingleReplica, health.NoSpareReplica, health.UncappedMinISR:
+		a.offerMoreReplicas(p)
+	case health.TooFewRacks:
+		a.offerMove(p, "", nil, a.rebalance(a.exclusions()...))
+	case health.DisksNearlyFull:
+		a.offerRelief(p)
+	case health.LeftoverThrottles:
+		a.offerMove(p, "", nil, a.rebalance("--stop"))
+	case health.BrokersDemoted:
+		if back := brokerids.Both(p.Brokers, a.running); len(back) > 0 {
+			p.Command = p.offer("", a.rebalance("--promote-brokers", words.Join(back, ",")))
+		}
+	}
 }
 
-func (o Options) rebalance(flags ...string) string {
-	return words.Command(slices.Concat(o.Program, []string{"rebalance"}, o.Connection, flags)...)
+// offerMove holds commands back while `sluice rebalance` would refuse them because of a reassignment in flight. It
+// replaces only those that add a replica to a broker that it removes, and passes over those without a leader.
+func (a advisor) offerMove(p *Problem, leadIn string, removed []int32, commands ...string) {
+	if slices.ContainsFunc(a.Partitions, func(q observed.Partition) bool {
+		return q.Reassigning() && (q.Unlisted || q.Leader >= 0 && len(brokerids.Both(q.Adding, removed)) == 0)
+	}) {
+		p.Remedy += " Replicas can be moved when the reassignments in flight have ended: check again then."
+		return
+	}
+	p.Command = p.offer(leadIn, commands...)
 }
 
-// suggestLowerMinISR never suggests a minimum of 1, with which one failed disk can lose acknowledged records.
-func (o Options) suggestLowerMinISR(cluster *health.Cluster, problem *Problem) {
-	for _, topic := range problem.Topics {
-		first, _ := observed.SearchPartition(cluster.Partitions, observed.TopicPartition{Topic: topic})
-		p := &cluster.Partitions[first]
-		if lower := len(p.Replicas) - len(p.Removing) - 1; lower >= 2 && lower < cluster.MinISR[topic] {
-			problem.Remedy += " With three or more replicas, you can lower the minimum instead, in the KafkaTopic if there is one:"
-			problem.Command = words.Command(slices.Concat([]string{"kafka-configs.sh"}, o.Connection,
-				[]string{"--alter", "--topic=" + topic, "--add-config", fmt.Sprintf("min.insync.replicas=%d", lower)})...)
+// awaitedBrokers are down, and a reassignment adds replicas to them.
+func (a advisor) awaitedBrokers() (ids []int32) {
+	for i := range a.Partitions {
+		ids = append(ids, brokerids.Without(a.Partitions[i].Adding, a.running)...)
+	}
+	return ids
+}
+
+func (a advisor) offerRemoval(p *Problem, condition string, removed []int32) {
+	left := len(brokerids.Without(a.running, removed))
+	var movable, tooFew bool
+	for i := range a.Partitions {
+		if q := &a.Partitions[i]; (q.Leader >= 0 || q.Unlisted) && len(brokerids.Both(q.Replicas, removed)) > 0 {
+			movable, tooFew = true, tooFew || factor(q) > left
+		}
+	}
+	switch {
+	case tooFew:
+		p.Remedy += " " + condition + ", add brokers, because too few are left for the replication factors. Then check again."
+	case movable:
+		a.offerMove(p, condition+", move the replicas to other brokers", removed, a.rebalance("--remove-brokers", words.Join(removed, ",")))
+	}
+}
+
+func factor(p *observed.Partition) int { return len(p.Replicas) - len(p.Removing) }
+
+// offerRelief needs a disk that is below the level to which the command relieves the others.
+func (a advisor) offerRelief(p *Problem) {
+	const level = 80
+	for _, id := range a.running {
+		dirs, _ := a.LogDirs[id].Get()
+		if slices.ContainsFunc(dirs, func(d observed.LogDir) bool {
+			return d.Total > 0 && !d.Cordoned && 100*float64(d.Total-d.Usable) < level*float64(d.Total)
+		}) {
+			a.offerMove(p, "", nil, a.rebalance(append([]string{"--relieve", fmt.Sprint(level, "%")}, a.exclusions()...)...))
 			return
 		}
 	}
+	p.Remedy += fmt.Sprintf(" No other disk is below %d%%.", level)
+}
+
+// offerMoreReplicas aims at three replicas, and at one more than min.insync.replicas. For a topic that has three, it
+// suggests a lower minimum. That is never 1, with which one failed disk can lose acknowledged records.
+func (a advisor) offerMoreReplicas(p *Problem) {
+	byFactor := map[int][]string{}
+	var raise, lower []string
+	for _, topic := range p.Topics {
+		first, _ := observed.SearchPartition(a.Partitions, observed.TopicPartition{Topic: topic})
+		current, minISR := factor(&a.Partitions[first]), max(a.MinISR[topic], 1)
+		switch target := max(min(3, len(a.running)), minISR+1, current); {
+		case current >= 3 && minISR >= current:
+			lower = append(lower, a.kafkaTool("kafka-configs.sh", "--alter", "--topic="+topic, "--add-config", fmt.Sprint("min.insync.replicas=", current-1)))
+		case target <= len(a.running):
+			byFactor[target] = append(byFactor[target], topic)
+		}
+	}
+	for _, target := range slices.Sorted(maps.Keys(byFactor)) {
+		for topics := range slices.Chunk(byFactor[target], maxTopics) {
+			raise = append(raise, a.rebalance("--topics", strings.Join(topics, ","), "--replication-factor", strconv.Itoa(target)))
+		}
+	}
+	if len(lower) > 0 {
+		p.Remedy += " With three or more replicas, you can lower the minimum instead."
+	}
+	switch {
+	case len(raise) > 0:
+		a.offerMove(p, "Without a KafkaTopic", nil, append(raise, lower...)...)
+	case len(lower) > 0:
+		p.Command = p.offer("Without a KafkaTopic", lower...)
+	default:
+		p.Remedy += " That needs more running brokers."
+	}
+}
+
+// explainUncleanElection says what is left if the brokers that were last in sync never return.
+func (a advisor) explainUncleanElection(p *Problem) {
+	var elections, lost []string
+	for _, topic := range p.Partitions {
+		for _, id := range topic.IDs {
+			q := observed.FindPartition(a.Partitions, observed.TopicPartition{Topic: topic.Topic, Partition: id})
+			stale := brokerids.Without(q.Replicas, a.LastInSync(q))
+			switch {
+			case len(brokerids.Both(stale, a.running)) == 0:
+				lost = append(lost, fmt.Sprintf("%s-%d", q.Topic, id))
+			case len(elections) < maxCommands:
+				elections = append(elections, a.kafkaTool("kafka-leader-election.sh", "--election-type", "unclean", "--topic="+q.Topic, fmt.Sprint("--partition=", id)))
+			}
+		}
+	}
+	if len(lost) > 0 {
+		p.Remedy += " No other replica of " + words.List(lost, words.Few) + " is running: if all its disks are lost, the records are gone, and the topic must be created again."
+	}
+	if len(elections) > 0 {
+		p.LastResort = p.offer("If those brokers are gone for good, an unclean election lets a replica lead that is out of sync. "+
+			"It loses every record that this replica lacks, even if the brokers return later", elections...)
+	}
+}
+
+func (a advisor) exclusions() []string {
+	var flags []string
+	for _, entry := range a.opts.ExcludedTopics {
+		flags = append(flags, "--exclude-topics="+entry)
+	}
+	return flags
+}
+
+func (a advisor) rebalance(flags ...string) string {
+	return words.Command(slices.Concat(a.opts.Program, []string{"rebalance"}, a.opts.Connection, flags)...)
+}
+
+// kafkaTool returns a command of Kafka's distribution.
+func (a advisor) kafkaTool(name string, flags ...string) string {
+	connection := slices.Clone(a.opts.Connection)
+	// This tool knows --command-config only from Kafka 4.2 on (KIP-1147).
+	if i := slices.Index(connection, "--command-config"); i >= 0 && name == "kafka-leader-election.sh" {
+		connection[i] = "--admin.config"
+	}
+	return words.Command(slices.Concat([]string{name}, connection, flags)...)
 }

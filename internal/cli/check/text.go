@@ -4,32 +4,64 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"strings"
 	"text/tabwriter"
 
 	"github.com/sluice-kafka/sluice/internal/cluster/health"
+	"github.com/sluice-kafka/sluice/internal/kafka/brokerids"
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
 // maxRows limits the table of outages to the worst.
 const maxRows = 20
 
+// maxCommandLength is about twelve lines of a screen.
+const maxCommandLength = 1000
+
 type page struct{ words.Page }
 
-func (r *Result) text(isGate bool) string {
+func (r *Result) text(opts Options) string {
+	isGate := opts.isGate()
 	var p page
 	p.Paragraph("", fmt.Sprintf("Cluster %s: %s, %s", r.ClusterID, words.Count(r.BrokerCount, "broker"), words.Count(r.PartitionCount, "partition")))
+	switch {
+	case len(r.ExcludedTopics) > 0:
+		p.Paragraph("", "Excluded, and not checked: "+words.Named("topic", r.ExcludedTopics, maxRows)+".")
+	case len(opts.ExcludedTopics) > 0:
+		p.Paragraph("", "No topic was excluded, because --exclude-topics matches none.")
+	}
 	p.problems("Broken now", r.Broken)
 	if isGate {
-		p.outage(r.Without[0])
+		p.outage(r.Without[0], r.stoppedNodes())
 	} else {
-		p.outages(r.harmful(), r.Without)
+		p.outages(r.Without)
+		p.quorumLosses(r.Without)
 	}
 	p.problems("Risks", r.Risks)
 	p.problems("Unknown", r.Unknown)
+	p.problems("Notices", r.Notices)
 	p.WriteString("\n")
 	p.Paragraph("", string(r.Verdict)+": "+r.summary(isGate)+".")
-	p.Paragraph("", "The controller quorum was not checked.")
+	switch {
+	case !r.Quorum.Checked:
+		p.Paragraph("", "Kafka did not show the controller quorum, so it was not checked.")
+	case opts.WithoutRack != "" && len(r.Quorum.dedicated) > 0:
+		p.Paragraph("", "Kafka does not report the racks of "+words.Named("controller", r.Quorum.dedicated, maxRows)+
+			". Name those in this rack with --without-brokers.")
+	}
 	return p.String()
+}
+
+// stoppedNodes names the nodes of a gate.
+func (r *Result) stoppedNodes() string {
+	nodes, noun := r.Without[0].Brokers, "node"
+	switch len(brokerids.Without(nodes, r.Quorum.dedicated)) {
+	case 0:
+		noun = "controller"
+	case len(nodes):
+		noun = "broker"
+	}
+	return words.Named(noun, nodes, maxRows)
 }
 
 func (r *Result) summary(isGate bool) string {
@@ -37,9 +69,9 @@ func (r *Result) summary(isGate bool) string {
 	case r.Verdict == Unknown:
 		return "no problem was found, but not everything could be checked"
 	case isGate && r.Verdict == Passed:
-		return words.Brokers(r.Without[0].Brokers, maxRows) + " can be stopped without making a partition unavailable"
+		return r.stoppedNodes() + " can be stopped without making a partition unavailable"
 	case isGate:
-		return "do not stop " + words.Brokers(r.Without[0].Brokers, maxRows) + " now"
+		return "do not stop " + r.stoppedNodes() + " now"
 	case len(r.Broken) > 0:
 		return "the cluster is not healthy"
 	case r.Verdict == Failed:
@@ -62,18 +94,24 @@ func (p *page) problems(heading string, problems []Problem) {
 	for _, problem := range problems {
 		p.Paragraph("  - ", problem.Message+".")
 		p.Paragraph("    ", problem.Remedy)
-		if problem.Command != "" {
-			p.WriteString("      " + problem.Command + "\n")
+		for command := range strings.Lines(cmp.Or(problem.Command, problem.LastResort)) {
+			if len(command) > maxCommandLength {
+				command = "# This command is too long for a screen; -o json has it."
+			}
+			p.WriteString("      " + strings.TrimSpace(command) + "\n")
 		}
 	}
 }
 
-func (p *page) outage(o health.Outage) {
+func (p *page) outage(o health.Outage, nodes string) {
 	if o.Harmless() {
 		return
 	}
 	p.WriteString("\n")
-	p.Paragraph("", "Without "+words.Brokers(o.Brokers, maxRows))
+	p.Paragraph("", "Without "+nodes)
+	if o.LosesQuorum {
+		p.Paragraph("  - ", "No majority of the controllers would be running and caught up.")
+	}
 	if len(o.Offline) > 0 {
 		p.Paragraph("  - ", o.Offline.String()+" would be offline.")
 	}
@@ -82,7 +120,29 @@ func (p *page) outage(o health.Outage) {
 	}
 }
 
-func (p *page) outages(harmful, judged []health.Outage) {
+func name(o health.Outage) string {
+	if o.Rack != "" {
+		return "rack " + o.Rack
+	}
+	return words.Brokers(o.Brokers, 1)
+}
+
+func (p *page) quorumLosses(judged []health.Outage) {
+	var names []string
+	for _, o := range judged {
+		if o.LosesQuorum {
+			names = append(names, name(o))
+		}
+	}
+	if len(names) > 0 {
+		p.WriteString("\nThe controller quorum\n")
+		p.Paragraph("  - ", "It would lose its majority without any one of these: "+words.List(names, maxRows)+".")
+		p.Paragraph("    ", "Keep at least three controllers running, each in a rack of its own.")
+	}
+}
+
+func (p *page) outages(judged []health.Outage) {
+	harmful := slices.DeleteFunc(slices.Clone(judged), func(o health.Outage) bool { return len(o.Offline)+len(o.BelowMinISR) == 0 })
 	if len(harmful) == 0 {
 		return
 	}
@@ -95,12 +155,8 @@ func (p *page) outages(harmful, judged []health.Outage) {
 	table := tabwriter.NewWriter(p, 0, 0, 2, ' ', 0)
 	fmt.Fprintln(table, "  WITHOUT\tOFFLINE\tNO WRITES\tFOR EXAMPLE")
 	for _, o := range harmful[:min(len(harmful), maxRows)] {
-		name := words.Brokers(o.Brokers, 1)
-		if o.Rack != "" {
-			name = "rack " + o.Rack
-		}
 		example := slices.Concat(o.Offline.Names(1), o.BelowMinISR.Names(1))[0]
-		fmt.Fprintf(table, "  %s\t%7d\t%9d\t%s\n", words.CutMiddle(words.Line(name), 24), o.Offline.Count(), o.BelowMinISR.Count(), words.CutMiddle(words.Line(example), 32))
+		fmt.Fprintf(table, "  %s\t%7d\t%9d\t%s\n", words.CutMiddle(words.Line(name(o)), 24), o.Offline.Count(), o.BelowMinISR.Count(), words.CutMiddle(words.Line(example), 32))
 	}
 	_ = table.Flush() // it writes to memory
 	switch {

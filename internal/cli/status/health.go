@@ -75,36 +75,45 @@ func (c *cluster) whyNotMonitored() string {
 	return ""
 }
 
+// remedy is that of the kind of problem, and then the commands that help with it in Kubernetes.
 func (c *cluster) remedy(p health.Problem) []Step {
+	if p.Kind.Remedy() == "" {
+		return nil // the operator is newer than this command
+	}
+	return append([]Step{{Advice: p.Kind.Remedy()}}, c.commands(p)...)
+}
+
+func (c *cluster) commands(p health.Problem) []Step {
 	pool, pod := c.findBroker(p.Brokers)
 	canRequest := c.Owner() == moves.SluiceBesideStrimzi && !c.UsesCruiseControl()
-	switch p.Kind {
-	case health.OfflinePartitions, health.UnderMinISR, health.UnderReplicated, health.BrokersDown, health.BrokersNotAnswering, health.DisksOffline:
-		if pod != "" {
-			return []Step{c.step("Unless the broker is just restarting, check its pod:", "describe", "pod", pod)}
+	switch {
+	case p.Kind == health.NoActiveController:
+		if pods := c.controllerPods(); len(pods) > 0 {
+			return []Step{c.step("Check the pods of the controllers:", "describe", "pod", pods[0], pods[1:]...)}
 		}
-	case health.DisksNearlyFull:
-		if canRequest {
-			return c.requestUnlessBusy("Enlarge the disks, or ask for a proposal that makes room:", "relieve")
-		}
-		if pool != "" {
-			return []Step{c.step("To enlarge the disks, raise the size in spec.storage:", "edit", "kafkanodepool", pool)}
-		}
-	case health.TooFewRacks:
-		if canRequest {
-			return c.requestUnlessBusy("Ask for a proposal that spreads them over the racks:", "full")
-		}
-		return []Step{{Advice: "A KafkaRebalance spreads them over the racks."}}
-	case health.SingleReplica, health.NoSpareReplica:
-		return []Step{{Advice: "Raise spec.replicas in their KafkaTopics. For a topic without one, sluice export writes it."}}
-	case health.DependsOnOneRack:
-		return []Step{{Advice: "Add brokers in another rack, and then rebalance."}}
-	case health.LeftoverThrottles:
-		return []Step{{Advice: "Unless another tool is moving replicas, remove the throttles with sluice rebalance --stop."}}
-	case health.HiddenTopics, health.UnknownMinISR, health.UnknownThrottles:
-		return []Step{{Advice: "If this lasts, grant Sluice's Kafka user Describe and DescribeConfigs on all topics."}}
+	case p.Kind == health.DisksNearlyFull && canRequest:
+		return c.requestUnlessBusy("To ask for a proposal that makes room:", "relieve")
+	case p.Kind == health.DisksNearlyFull && pool != "":
+		return []Step{c.step("To enlarge the disks, raise the size in spec.storage:", "edit", "kafkanodepool", pool)}
+	case p.Kind == health.TooFewRacks && canRequest:
+		return c.requestUnlessBusy("To ask for a proposal:", "full")
+	case p.Kind == health.LeftoverThrottles:
+		return []Step{{Advice: "sluice rebalance --stop removes them."}}
+	case pod != "":
+		return []Step{c.step("Unless the node is just restarting, check its pod:", "describe", "pod", pod)}
 	}
 	return nil
+}
+
+func (c *cluster) controllerPods() (pods []string) {
+	for _, p := range c.Pools {
+		if slices.Contains(p.Spec.Roles, apiv1.RoleController) {
+			for _, id := range p.Status.NodeIDs {
+				pods = append(pods, fmt.Sprintf("%s-%s-%d", c.name, p.Name, id))
+			}
+		}
+	}
+	return pods
 }
 
 // findBroker returns the pool and the pod of the first of some brokers that a pool has.

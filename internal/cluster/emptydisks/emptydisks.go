@@ -6,7 +6,6 @@ package emptydisks
 import (
 	"fmt"
 
-	"github.com/sluice-kafka/sluice/internal/cluster/rolling"
 	"github.com/sluice-kafka/sluice/internal/kafka/observed"
 )
 
@@ -51,8 +50,9 @@ func Decide(in Input) (permitted bool, why string) {
 		return false, fmt.Sprintf("it is not known which controllers have the metadata: %v", in.Quorum.Err())
 	}
 	have := 0
-	for id, caughtUp := range rolling.CaughtUp(in.Quorum) {
-		if caughtUp && in.Controllers[id] == Ready {
+	quorum, _ := in.Quorum.Get()
+	for _, v := range quorum.Voters {
+		if quorum.Leader >= 0 && !quorum.IsBehind(v.ID) && in.Controllers[v.ID] == Ready {
 			have++
 		}
 	}

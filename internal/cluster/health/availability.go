@@ -1,7 +1,5 @@
 // Package health judges a Kafka cluster from what its brokers show: what is broken now, what is at risk, and what
 // would break without some brokers. What could not be observed is reported as unknown, and never as healthy.
-//
-// It does not judge the controller quorum.
 package health
 
 import (

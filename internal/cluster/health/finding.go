@@ -9,41 +9,6 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
-// Kind says what a Finding is about. The values are part of the output of `sluice check -o json`.
-type Kind string
-
-// What is broken now.
-const (
-	OfflinePartitions Kind = "OfflinePartitions"
-	UnderMinISR       Kind = "UnderMinISR"
-	UnderReplicated   Kind = "UnderReplicated"
-	BrokersDown       Kind = "BrokersDown"
-	DisksOffline      Kind = "DisksOffline"
-)
-
-// What is at risk.
-const (
-	SingleReplica     Kind = "SingleReplica"
-	NoSpareReplica    Kind = "NoSpareReplica"
-	TooFewRacks       Kind = "TooFewRacks"
-	DependsOnOneRack  Kind = "DependsOnOneRack"
-	DisksNearlyFull   Kind = "DisksNearlyFull"
-	LeftoverThrottles Kind = "LeftoverThrottles"
-)
-
-// What is unknown.
-const (
-	HiddenTopics        Kind = "HiddenTopics"
-	UnknownMinISR       Kind = "UnknownMinISR"
-	UncappedMinISR      Kind = "UncappedMinISR"
-	BrokersNotAnswering Kind = "BrokersNotAnswering"
-	UnknownRacks        Kind = "UnknownRacks"
-	UnknownDiskUsage    Kind = "UnknownDiskUsage"
-	UnknownThrottles    Kind = "UnknownThrottles"
-	// NotObserved is only in a Record: the operator could not list the brokers or the partitions.
-	NotObserved Kind = "NotObserved"
-)
-
 // Finding is one problem with everything that has it.
 type Finding struct {
 	Kind Kind `json:"kind"`
@@ -53,7 +18,10 @@ type Finding struct {
 	Topics     []string   `json:"topics,omitempty"`
 	// Brokers of broken partitions are those whose replicas are missing.
 	Brokers []int32 `json:"brokers,omitempty"`
-	Disks   []Disk  `json:"disks,omitempty"`
+	// LastInSync are the brokers that have all records of the offline partitions, as far as Kafka says.
+	LastInSync []int32    `json:"lastInSync,omitempty"`
+	Disks      []Disk     `json:"disks,omitempty"`
+	Throttles  []Throttle `json:"throttles,omitempty"`
 }
 
 // maxNamed is how many items a message names.

@@ -1,15 +1,12 @@
 package health
 
 import (
-	"cmp"
-	"math"
 	"slices"
 
+	"github.com/sluice-kafka/sluice/internal/kafka/brokerids"
 	"github.com/sluice-kafka/sluice/internal/kafka/observed"
+	"github.com/sluice-kafka/sluice/internal/words"
 )
-
-// NearlyFullPercent is the usage from which a disk is a risk. It is above the 80% to which rebalances fill disks.
-const NearlyFullPercent = 85
 
 // Report is the health of a cluster. Each list has the most urgent problem first.
 type Report struct {
@@ -19,16 +16,19 @@ type Report struct {
 	Risks []Finding
 	// Unknown is what could not be observed, and may hide further problems.
 	Unknown []Finding
+	// Notices are no problems, but explain some, or are easy to forget.
+	Notices []Finding
 }
 
 // Judge returns the health of the cluster.
 func (c *Cluster) Judge() Report {
-	return Report{Broken: c.broken(), Risks: c.risks(), Unknown: c.unknown()}
+	return Report{Broken: c.broken(), Risks: c.risks(), Unknown: c.unknown(), Notices: c.notices()}
 }
 
 // availability is AvailabilityWithout for a partition of the cluster. Without a known minimum, it only finds offline
-// partitions, and unknown reports the topic.
-func (c *Cluster) availability(p *observed.Partition, stopped ...int32) Availability {
+// partitions, and unknown reports the topic. stopped must include the brokers that are down, because the ISR may be
+// older than the list of brokers.
+func (c *Cluster) availability(p *observed.Partition, stopped []int32) Availability {
 	if p.Leader < 0 {
 		return Offline // without eligible leader replicas, the last member stays in the ISR while it is down
 	}
@@ -41,35 +41,59 @@ type brokenPartitions struct {
 	missing    []int32
 }
 
-func (b *brokenPartitions) add(p *observed.Partition) {
+func (b *brokenPartitions) add(p *observed.Partition, down []int32) {
 	b.partitions.add(p)
 	for _, id := range p.Replicas {
-		if p.Leader < 0 || !slices.Contains(p.InSync, id) {
+		if p.Leader < 0 || !slices.Contains(p.InSync, id) || slices.Contains(down, id) {
 			b.missing = append(b.missing, id)
 		}
 	}
 }
 
 // broken lists each partition once, with its worst problem.
-func (c *Cluster) broken() (found findings) {
+func (c *Cluster) broken() findings {
 	var offline, belowMinISR, underReplicated brokenPartitions
+	var lastInSync []int32
+	down := c.brokersDown()
 	for i := range c.Partitions {
 		p := &c.Partitions[i]
-		switch availability := c.availability(p); {
+		switch availability := c.availability(p, down); {
+		case p.Unlisted:
 		case availability == Offline:
-			offline.add(p)
+			offline.add(p, down)
+			lastInSync = append(lastInSync, c.LastInSync(p)...)
 		case availability == BelowMinISR:
-			belowMinISR.add(p)
+			belowMinISR.add(p, down)
 		case slices.ContainsFunc(p.Replicas, func(id int32) bool { return Lags(p, id) }):
-			underReplicated.add(p)
+			underReplicated.add(p, down)
 		}
 	}
-	found.addBroken(OfflinePartitions, "Offline, without a leader: %s", offline)
+	found := c.missingController()
+	if found.addBroken(OfflinePartitions, "Offline, without a leader: %s", offline); len(lastInSync) > 0 {
+		f := &found[len(found)-1]
+		f.LastInSync = brokerids.Union(lastInSync)
+		f.Message += ", last in sync on " + words.Brokers(f.LastInSync, maxNamed)
+	}
 	found.addBroken(UnderMinISR, "Below min.insync.replicas, so that writes with acks=all fail: %s", belowMinISR)
 	found.addBroken(UnderReplicated, "Under-replicated: %s", underReplicated)
-	found.addBrokers(BrokersDown, "Down, with replicas assigned: %s", c.brokersDown(), nil)
+	found = append(found, c.throttledFollowers()...)
+	found.addBrokers(BrokersDown, "Down, with replicas assigned: %s", down, nil)
+	stuck, _ := c.reassignments()
+	found = slices.Concat(found, stuck, c.controllersBehind())
 	found.addDisks(DisksOffline, "Offline log directory: %s", c.disks().offline)
 	return found
+}
+
+// LastInSync returns the brokers of which one must return for an offline partition to get a leader without a loss of
+// records. It is empty if Kafka does not say.
+func (c *Cluster) LastInSync(p *observed.Partition) []int32 {
+	switch {
+	case len(p.InSync) > 0:
+		return p.InSync
+	case len(p.Replicas) == 1:
+		return p.Replicas
+	}
+	return c.eligibleLeaders[p.Key()]
 }
 
 // brokersDown leaves out stopped brokers without replicas, because Kafka keeps the registration of a removed broker.
@@ -92,7 +116,7 @@ func (c *Cluster) brokersDown() (down []int32) {
 }
 
 // risks judges a partition that is being reassigned by its target assignment.
-func (c *Cluster) risks() (found findings) {
+func (c *Cluster) risks() findings {
 	var single, noSpare, tooFewRacks, dependsOnOneRack Partitions
 	racks := c.racks()
 	reassigning := false
@@ -118,7 +142,7 @@ func (c *Cluster) risks() (found findings) {
 			dependsOnOneRack.add(p)
 		}
 	}
-	found.addDisks(DisksNearlyFull, "Nearly full: %s", c.disks().nearlyFull)
+	found := c.fullDisks()
 	found.addTopics(SingleReplica, "Only one replica: %s", single.topics(), nil)
 	found.addTopics(NoSpareReplica, "Every replica is needed for min.insync.replicas: %s", noSpare.topics(), nil)
 	found.addPartitions(TooFewRacks, "In fewer racks than possible: %s", tooFewRacks)
@@ -128,43 +152,4 @@ func (c *Cluster) risks() (found findings) {
 		found.addTopics(LeftoverThrottles, "Replication is throttled although no reassignment is in flight: %s", throttled, nil)
 	}
 	return found
-}
-
-type diskProblems struct{ offline, nearlyFull, unknownUsage []Disk }
-
-func (c *Cluster) disks() (found diskProblems) {
-	for _, b := range c.Registration.Brokers {
-		dirs, _ := c.LogDirs[b.ID].Get()
-		for _, d := range dirs {
-			disk := Disk{Broker: b.ID, Path: d.Path}
-			switch {
-			case d.Offline:
-				found.offline = append(found.offline, disk)
-			case !hasSize(d):
-				found.unknownUsage = append(found.unknownUsage, disk)
-			default:
-				// Elastic file systems report sizes that would overflow an integer here.
-				disk.UsedPercent = int(100 * float64(d.Total-d.Usable) / float64(d.Total))
-				if disk.UsedPercent >= max(NearlyFullPercent, int(math.Round(100*c.DiskLimit))) {
-					found.nearlyFull = append(found.nearlyFull, disk)
-				}
-			}
-		}
-	}
-	slices.SortStableFunc(found.nearlyFull, func(a, b Disk) int { return cmp.Compare(b.UsedPercent, a.UsedPercent) })
-	return found
-}
-
-func hasSize(d observed.LogDir) bool { return !d.Offline && d.Total > 0 && d.Usable >= 0 }
-
-// FullestDisk returns the used share of the fullest disk whose size a broker has reported.
-func (c *Cluster) FullestDisk(broker int32) (used float64, known bool) {
-	dirs, _ := c.LogDirs[broker].Get()
-	for _, d := range dirs {
-		if hasSize(d) {
-			used = max(used, float64(d.Total-d.Usable)/float64(d.Total))
-			known = true
-		}
-	}
-	return used, known
 }

@@ -3,20 +3,25 @@ package health
 import (
 	"cmp"
 	"context"
+	"errors"
 	"maps"
 	"slices"
+	"strings"
 
+	"github.com/sluice-kafka/sluice/internal/kafka/metadata"
 	"github.com/sluice-kafka/sluice/internal/kafka/observed"
 )
 
 // Kafka has the calls that Observe makes. They only read, and each has its own timeout.
 type Kafka interface {
-	DescribeCluster(ctx context.Context) (observed.Registration, error)
-	Partitions(ctx context.Context) ([]observed.Partition, error)
-	Replicas(ctx context.Context, broker int32) ([]observed.LogDir, error)
+	metadata.Kafka
+	metadata.LogReader
+	ListedPartitions(ctx context.Context) ([]observed.Partition, error)
+	EligibleLeaders(ctx context.Context, topics []string) (map[observed.TopicPartition][]int32, error)
 	MinInSyncReplicas(ctx context.Context, topics []string) (map[string]int, error)
 	ThrottledReplicas(ctx context.Context, topics []string) (map[string]observed.Value[observed.ThrottledReplicas], error)
-	HiddenTopics(ctx context.Context, names []string) ([]string, error)
+	ThrottleRates(ctx context.Context, broker int32) (observed.ThrottleRates, error)
+	DefaultConfig(ctx context.Context) (observed.Config, error)
 	HiddenPattern(ctx context.Context) (string, error)
 }
 
@@ -25,10 +30,13 @@ type Cluster struct {
 	Registration observed.Registration
 	// Partitions are sorted by topic and ID.
 	Partitions []observed.Partition
+	// Quorum and Stale are those of a metadata.View.
+	Quorum observed.Value[observed.Quorum]
+	Stale  error
 	// MinISR has min.insync.replicas by topic. MinISRErr says why topics are missing from it.
 	MinISR    map[string]int
 	MinISRErr error
-	// LogDirs has an entry for each running broker.
+	// LogDirs has an entry for each running broker. It has only the largest topics in Held, each with its total size.
 	LogDirs map[int32]observed.Value[[]observed.LogDir]
 	// ThrottledTopics have the replication throttles of a reassignment.
 	ThrottledTopics observed.Value[[]string]
@@ -36,90 +44,89 @@ type Cluster struct {
 	HiddenTopics observed.Value[[]string]
 	// DiskLimit is the share to which rebalances may fill a disk; zero for the default. A disk below it is no risk.
 	DiskLimit float64
+
+	// The rest only explains findings, and is empty where it could not be read. The rates and the marks of demotions
+	// need DESCRIBE_CONFIGS on the cluster.
+	eligibleLeaders   map[observed.TopicPartition][]int32
+	throttledReplicas map[string]observed.Value[observed.ThrottledReplicas]
+	throttleRates     map[int32]observed.ThrottleRates
+	demotionMarks     observed.Config
 }
 
 // Observe reads a cluster. It fails only if the brokers or the partitions cannot be listed; other errors are part of
-// the result. It makes one call for each running broker, and at most six more.
+// the result. It makes at most two calls for each running broker, and a number of others that does not depend on the
+// size of the cluster.
 func Observe(ctx context.Context, kafka Kafka) (*Cluster, error) {
-	registration, err := kafka.DescribeCluster(ctx)
+	view, err := metadata.ReadConfirmed(ctx, kafka)
 	if err != nil {
 		return nil, err
 	}
-	partitions, err := kafka.Partitions(ctx)
-	if err != nil {
-		return nil, err
+	if errors.Is(view.Partitions.Err(), observed.ErrNoActiveController) {
+		view.Partitions = observed.From(kafka.ListedPartitions(ctx))
 	}
-	c := &Cluster{Registration: registration.WithStopped(partitions), Partitions: partitions}
-	topics := c.topics()
-	c.MinISR, c.MinISRErr = kafka.MinInSyncReplicas(ctx, topics)
-	c.ThrottledTopics = observed.From(throttledTopics(ctx, kafka, topics))
-	unlisted := c.readLogDirs(ctx, kafka, topics)
-	c.HiddenTopics = observed.From(c.hiddenTopics(ctx, kafka, unlisted))
+	partitions, known := view.Partitions.Get()
+	if !known {
+		return nil, view.Partitions.Err()
+	}
+	c := &Cluster{Registration: view.Registration.WithStopped(partitions), Partitions: partitions, Quorum: view.Quorum, Stale: view.Stale}
+	logs := view.ReadLogs(ctx, kafka, metadata.LogOptions{Reduce: keepLargestTopics})
+	c.LogDirs = logs.Dirs
+	c.readTopics(view.AtSource(ctx), kafka, logs)
+	c.readThrottles(view.AtSource(ctx), kafka)
+	c.demotionMarks, _ = kafka.DefaultConfig(view.AtSource(ctx))
 	return c, ctx.Err()
 }
 
-// topics returns the sorted names of the topics.
-func (c *Cluster) topics() (names []string) {
+// topics returns the sorted names of the listed topics that have a certain partition.
+func (c *Cluster) topics(has func(*observed.Partition) bool) (names []string) {
 	for i := range c.Partitions {
-		if i == 0 || c.Partitions[i].Topic != c.Partitions[i-1].Topic {
-			names = append(names, c.Partitions[i].Topic)
+		if p := &c.Partitions[i]; !p.Unlisted && (len(names) == 0 || names[len(names)-1] != p.Topic) && has(p) {
+			names = append(names, p.Topic)
 		}
 	}
 	return names
 }
 
-func throttledTopics(ctx context.Context, kafka Kafka, topics []string) (throttled []string, err error) {
-	answers, err := kafka.ThrottledReplicas(ctx, topics)
+func anyPartition(*observed.Partition) bool { return true }
+
+func (c *Cluster) readTopics(ctx context.Context, kafka Kafka, logs metadata.Logs) {
+	c.MinISR, c.MinISRErr = kafka.MinInSyncReplicas(ctx, c.topics(anyPartition))
+	if offline := c.topics(func(p *observed.Partition) bool { return p.Leader < 0 && len(p.InSync) == 0 }); len(offline) > 0 {
+		c.eligibleLeaders, _ = kafka.EligibleLeaders(ctx, offline)
+	}
+	// For the logs that no broker lists now, only the ACLs give a hint.
+	c.HiddenTopics = logs.Hidden
+	if hidden, known := logs.Hidden.Get(); known && len(hidden) == 0 && !c.sawEveryLog() {
+		pattern, err := kafka.HiddenPattern(ctx)
+		if pattern != "" {
+			hidden = []string{pattern}
+		}
+		c.HiddenTopics = observed.From(hidden, err)
+	}
+}
+
+func (c *Cluster) readThrottles(ctx context.Context, kafka Kafka) {
+	answers, err := kafka.ThrottledReplicas(ctx, c.topics(anyPartition))
+	var ofCopies []string
 	for _, topic := range slices.Sorted(maps.Keys(answers)) {
 		err = cmp.Or(err, answers[topic].Err())
-		if replicas, _ := answers[topic].Get(); len(replicas.OfCopies().Followers) > 0 {
-			throttled = append(throttled, topic)
+		replicas, _ := answers[topic].Get()
+		if len(replicas.OfCopies().Followers) > 0 {
+			ofCopies = append(ofCopies, topic)
+		}
+		if len(replicas.Leaders)+len(replicas.Followers) == 0 {
+			delete(answers, topic)
 		}
 	}
-	return throttled, err
-}
-
-// readLogDirs asks each running broker, and returns the topics that have logs and are not in the metadata.
-func (c *Cluster) readLogDirs(ctx context.Context, kafka Kafka, listed []string) (unlisted []string) {
-	type answer struct {
-		dirs     observed.Value[[]observed.LogDir]
-		unlisted []string
+	c.ThrottledTopics, c.throttledReplicas = observed.From(ofCopies, err), answers
+	if len(answers) == 0 {
+		return
 	}
-	running := slices.DeleteFunc(slices.Clone(c.Registration.Brokers), func(b observed.Broker) bool { return b.Fenced })
-	answers := observed.AskEach(running, func(b observed.Broker) (a answer) {
-		dirs, err := kafka.Replicas(ctx, b.ID)
-		for i := range dirs {
-			for _, replica := range dirs[i].Held {
-				if _, found := slices.BinarySearch(listed, replica.Topic); !found {
-					a.unlisted = append(a.unlisted, replica.Topic)
-				}
-			}
-			dirs[i].Held = nil // saves memory
-		}
-		a.dirs = observed.From(dirs, err)
-		return a
+	answering := slices.DeleteFunc(slices.Collect(maps.Keys(c.LogDirs)), func(id int32) bool { return !c.LogDirs[id].Known() })
+	c.throttleRates = observed.AskEach(answering, func(id int32) observed.ThrottleRates {
+		rates, _ := kafka.ThrottleRates(ctx, id)
+		return rates
 	})
-	c.LogDirs = make(map[int32]observed.Value[[]observed.LogDir], len(answers))
-	for b, a := range answers {
-		c.LogDirs[b.ID] = a.dirs
-		unlisted = append(unlisted, a.unlisted...)
-	}
-	slices.Sort(unlisted)
-	return slices.Compact(unlisted)
-}
-
-// hiddenTopics finds the topics that Kafka leaves out of its metadata without an error. Brokers list their logs all
-// the same, with any authorizer. For the logs that no broker lists now, only the ACLs give a hint.
-func (c *Cluster) hiddenTopics(ctx context.Context, kafka Kafka, unlisted []string) ([]string, error) {
-	hidden, err := kafka.HiddenTopics(ctx, unlisted)
-	if err != nil || len(hidden) > 0 || c.sawEveryLog() {
-		return hidden, err
-	}
-	pattern, err := kafka.HiddenPattern(ctx)
-	if pattern == "" {
-		return nil, err
-	}
-	return []string{pattern}, err
 }
 
 func (c *Cluster) sawEveryLog() bool {
@@ -130,4 +137,27 @@ func (c *Cluster) sawEveryLog() bool {
 		}
 	}
 	return !c.Registration.OnlyRunning
+}
+
+// Excluding returns the cluster as if it did not have some topics, and the sorted names of those that it has.
+func (c *Cluster) Excluding(isExcluded func(topic string) bool) (*Cluster, []string) {
+	rest, names := *c, []string{}
+	drop := func(topic string) bool {
+		// A pattern of an ACL stands for topics whose names are not known.
+		if strings.HasSuffix(topic, "*") || !isExcluded(topic) {
+			return false
+		}
+		names = append(names, topic)
+		return true
+	}
+	rest.Partitions = slices.DeleteFunc(slices.Clone(c.Partitions), func(p observed.Partition) bool { return drop(p.Topic) })
+	if throttled, known := c.ThrottledTopics.Get(); known {
+		rest.ThrottledTopics = observed.Known(slices.DeleteFunc(slices.Clone(throttled), drop))
+	}
+	// A broker that did not list its logs may have other hidden topics, and then the named ones are the only hint of that.
+	if hidden, known := c.HiddenTopics.Get(); known && c.sawEveryLog() {
+		rest.HiddenTopics = observed.Known(slices.DeleteFunc(slices.Clone(hidden), drop))
+	}
+	slices.Sort(names)
+	return &rest, slices.Compact(names)
 }

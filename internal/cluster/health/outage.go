@@ -17,16 +17,20 @@ type Outage struct {
 	Offline Partitions `json:"offline"`
 	// BelowMinISR partitions would have a leader, and refuse writes with acks=all.
 	BelowMinISR Partitions `json:"belowMinISR"`
+	// LosesQuorum reports that no majority of the controllers would be running and caught up.
+	LosesQuorum bool `json:"losesQuorum"`
 }
 
-// Harmless reports whether every partition on the brokers would still accept writes.
-func (o Outage) Harmless() bool { return len(o.Offline)+len(o.BelowMinISR) == 0 }
+// Harmless reports whether every partition on the brokers would still accept writes, and the quorum would stay.
+func (o Outage) Harmless() bool { return len(o.Offline)+len(o.BelowMinISR) == 0 && !o.LosesQuorum }
 
-// Without predicts the outage of the brokers of a rack, which may be "", together with further brokers.
+// Without predicts the outage of the brokers of a rack, which may be "", together with further brokers or controllers.
 func (c *Cluster) Without(rack string, brokers ...int32) Outage {
 	all := slices.Concat(c.Racks()[rack], brokers)
 	slices.Sort(all)
-	return c.predict([]Outage{{Rack: rack, Brokers: slices.Compact(all)}})[0]
+	outage := c.predict([]Outage{{Rack: rack, Brokers: slices.Compact(all)}})[0]
+	outage.LosesQuorum = outage.LosesQuorum || c.LacksController()
+	return outage
 }
 
 // WithoutEach predicts the outage of each running broker, and then of each rack if there are several.
@@ -48,10 +52,13 @@ func (c *Cluster) WithoutEach() []Outage {
 // predict fills in the partitions of all outages in one pass.
 func (c *Cluster) predict(outages []Outage) []Outage {
 	byBroker := map[int32][]*Outage{}
+	stopped, down := map[*Outage][]int32{}, c.brokersDown()
 	for i := range outages {
 		o := &outages[i]
 		o.Offline = Partitions{} // a list in JSON
 		o.BelowMinISR = Partitions{}
+		o.LosesQuorum = c.losesQuorum(o.Brokers)
+		stopped[o] = slices.Concat(o.Brokers, down)
 		for _, id := range o.Brokers {
 			byBroker[id] = append(byBroker[id], o)
 		}
@@ -64,10 +71,10 @@ func (c *Cluster) predict(outages []Outage) []Outage {
 			affecting = append(affecting, byBroker[id]...)
 		}
 		for j, o := range affecting {
-			if slices.Contains(affecting[:j], o) {
+			if p.Unlisted || slices.Contains(affecting[:j], o) {
 				continue
 			}
-			switch c.availability(p, o.Brokers...) {
+			switch c.availability(p, stopped[o]) {
 			case Offline:
 				o.Offline.add(p)
 			case BelowMinISR:

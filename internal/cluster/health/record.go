@@ -13,9 +13,9 @@ type State string
 
 // States, from the worst to the best.
 const (
-	// Unavailable clusters have partitions that are offline, or that refuse writes with acks=all.
+	// Unavailable clusters have no active controller, or partitions that are offline or refuse writes with acks=all.
 	Unavailable State = "Unavailable"
-	// Degraded clusters serve all partitions, but lack replicas, brokers, disks or disk space.
+	// Degraded clusters serve all partitions, but lack replicas, brokers, controllers, disks or disk space.
 	Degraded State = "Degraded"
 	// Unknown clusters have no known problem, but could not be observed completely.
 	Unknown State = "Unknown"
@@ -28,24 +28,6 @@ var states = []State{Unavailable, Degraded, Unknown, Healthy}
 // IsWorseThan compares two states.
 func (s State) IsWorseThan(other State) bool {
 	return slices.Index(states, s) < slices.Index(states, other)
-}
-
-// State returns the state of a cluster that has only this kind of problem.
-func (k Kind) State() State {
-	switch k {
-	case OfflinePartitions, UnderMinISR:
-		return Unavailable
-	case UnderReplicated, BrokersDown, DisksOffline, DisksNearlyFull:
-		return Degraded
-	case SingleReplica, NoSpareReplica, TooFewRacks, DependsOnOneRack, LeftoverThrottles:
-		return Healthy
-	}
-	return Unknown
-}
-
-// IsPartOfARestart reports whether every rolling restart causes this kind of problem.
-func (k Kind) IsPartOfARestart() bool {
-	return k == UnderReplicated || k == BrokersDown || k == BrokersNotAnswering
 }
 
 // Record is the health of a cluster as the operator publishes it in a ConfigMap. It has no time of observation, so that
@@ -75,7 +57,7 @@ const (
 	keyProblems = "problems"
 )
 
-// Findings returns all lists of the report as one.
+// Findings returns the problems of the report as one list. Notices are no problems.
 func (r Report) Findings() []Finding { return slices.Concat(r.Broken, r.Risks, r.Unknown) }
 
 // Next returns the record after an observation. A state or a problem that continues keeps its time.

@@ -22,7 +22,8 @@ func (c *Cluster) UnknownFor(outage Outage) []Finding {
 }
 
 // unknownAvailability needs no answer from the brokers that are assumed to stop.
-func (c *Cluster) unknownAvailability(stopped []int32) (found findings) {
+func (c *Cluster) unknownAvailability(stopped []int32) findings {
+	found := c.unknownMetadata(stopped)
 	hidden, _ := c.HiddenTopics.Get()
 	found.addTopics(HiddenTopics, "This user may not describe %s", hidden, nil)
 	found.addError(HiddenTopics, "Topics may be hidden from this user", c.HiddenTopics.Err())
@@ -31,6 +32,7 @@ func (c *Cluster) unknownAvailability(stopped []int32) (found findings) {
 	for i := range c.Partitions {
 		p := &c.Partitions[i]
 		switch minISR, known := c.MinISR[p.Topic]; {
+		case p.Unlisted && slices.Contains(hidden, p.Topic):
 		case !known:
 			unread.add(p)
 		case minISR > len(p.Replicas) && c.Registration.OnlyRunning:

@@ -1,5 +1,11 @@
 package rolling
 
+import (
+	"errors"
+
+	"github.com/sluice-kafka/sluice/internal/kafka/observed"
+)
+
 // serving is whether a node serves the cluster, as a broker or as a controller.
 type serving int
 
@@ -28,6 +34,8 @@ func (c *cluster) asBroker(n Node) serving {
 		return fromPod(n)
 	case c.impacts[n.ID].leads:
 		return up
+	case n.State == Ready && errors.Is(c.in.Partitions.Err(), observed.ErrStaleMetadata):
+		return up // the broker that shows it as fenced may not know that it is back
 	case c.fenced(n):
 		return down
 	case c.in.Registration.Known(), n.State == Ready:
@@ -45,7 +53,7 @@ func (c *cluster) asController(n Node) serving {
 	switch {
 	case !n.Controller, n.State == Unschedulable:
 		return down
-	case n.State == Ready, c.quorum.caughtUp[n.ID]:
+	case n.State == Ready, c.quorum.isVoter(n.ID) && !c.quorum.IsBehind(n.ID):
 		return up
 	case c.quorum.known, c.readyControllers < majority(c.controllers):
 		return down

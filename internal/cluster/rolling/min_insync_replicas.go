@@ -16,7 +16,7 @@ func (c *cluster) checkBroker(n Node) *Wait {
 	s := c.impacts[n.ID]
 	switch {
 	case !c.in.Partitions.Known():
-		return unobservedWait(n, "the partitions", c.in.Partitions.Err())
+		return c.unobservedWait(n, "the partitions", c.in.Partitions.Err())
 	case s.needed.count > 0:
 		return partitionsWait(n, s.needed)
 	case s.unknown.count > 0:

@@ -19,7 +19,7 @@ func (c *cluster) candidates() []Node {
 		return cmp.Or(
 			cmp.Compare(c.rank(a), c.rank(b)),
 			first(b.Controller, a.Controller),
-			first(a.ID == c.quorum.leader, b.ID == c.quorum.leader),
+			first(a.ID == c.quorum.Leader, b.ID == c.quorum.Leader),
 		)
 	})
 	return list
@@ -49,7 +49,7 @@ func (c *cluster) rank(n Node) rank {
 		return rankUnready
 	case !c.complete(n):
 		return rankBehind
-	case n.Controller && c.quorum.leader == n.ID:
+	case n.Controller && c.quorum.Leader == n.ID:
 		return rankActive
 	case n.Controller:
 		return rankController

@@ -73,7 +73,7 @@ func (c *cluster) checkOrder(n Node) *Wait {
 	}
 	if !c.in.Partitions.Known() && c.readyBrokers > 0 {
 		// Whether the brokers are in sync again is not known.
-		return unobservedWait(n, "the partitions", c.in.Partitions.Err())
+		return c.unobservedWait(n, "the partitions", c.in.Partitions.Err())
 	}
 	// Leaders would move to a node that clients do not find yet.
 	if i := slices.IndexFunc(c.nodes, func(o Node) bool { return o.ID != n.ID && c.settles(o) }); i >= 0 {
@@ -121,8 +121,8 @@ func (c *cluster) waitsFor(n Node) (Node, bool) {
 }
 
 // complete reports whether a node's last restart is over: its pod is ready, its broker
-// is not observed fenced, all that it holds is in sync and, as a controller, it is not
-// observed to lag.
+// is not observed fenced, all that it holds is in sync, and it is not observed to lag
+// behind the active controller.
 func (c *cluster) complete(n Node) bool {
 	return n.State == Ready && !c.fenced(n) && c.impacts[n.ID].behind.count == 0 && !c.lags(n)
 }
@@ -134,9 +134,9 @@ func (c *cluster) fenced(n Node) bool {
 	return n.Broker && c.in.Registration.Known() && (!registered || broker.Fenced)
 }
 
+// lags includes a broker that has lost the controllers. It stays in every ISR until it is fenced.
 func (c *cluster) lags(n Node) bool {
-	caughtUp, voter := c.quorum.caughtUp[n.ID]
-	return n.Controller && voter && !caughtUp
+	return (n.Broker || c.quorum.isVoter(n.ID)) && c.quorum.IsBehind(n.ID)
 }
 
 // needsRestart reports whether a node's pod is outdated, or its restart was requested, and
@@ -171,7 +171,7 @@ func (c *cluster) incomplete(n Node) string {
 		return "it is not in sync for " + behind.text() + "; if it stays so, see the log of pod " + n.Pod
 	}
 	if c.lags(n) {
-		return "its controller lags behind the active one; if it stays so, see the log of pod " + n.Pod
+		return "it lags behind the active controller; if it stays so, see the log of pod " + n.Pod
 	}
 	return "its pod " + n.Pod + " has a new address, which clients may not know yet; this ends after the operator's --settle-time"
 }
@@ -182,11 +182,19 @@ func (c *cluster) unclearWait(n Node) *Wait {
 		what, err = "the quorum of the controllers", c.in.Quorum.Err()
 	}
 	return &Wait{n.ID, CauseUnobserved, fmt.Sprintf("the pod of node %d is not ready, but Kafka may still run on it: %s could not be read (%v); "+
-		"%s", n.ID, what, err, byHand(n.Pod))}
+		"%s", n.ID, what, err, c.wayOut(n))}
 }
 
-func unobservedWait(n Node, what string, err error) *Wait {
-	return &Wait{n.ID, CauseUnobserved, fmt.Sprintf("node %d is in use, and %s could not be read (%v); %s", n.ID, what, err, byHand(n.Pod))}
+func (c *cluster) unobservedWait(n Node, what string, err error) *Wait {
+	return &Wait{n.ID, CauseUnobserved, fmt.Sprintf("node %d is in use, and %s could not be read (%v); %s", n.ID, what, err, c.wayOut(n))}
+}
+
+// wayOut never advises restarting a broker that could not start again.
+func (c *cluster) wayOut(n Node) string {
+	if n.Broker && c.lacksController() {
+		return "bring the controllers back first, because a broker cannot start without them"
+	}
+	return byHand(n.Pod)
 }
 
 func byHand(pod string) string {

@@ -39,7 +39,7 @@ func TestWaitSaysForWhat(t *testing.T) {
 			"node 4 waits for node 3: its pod c-pool-3 has a new address, which clients may not know yet; this ends after the operator's --settle-time",
 		},
 		"not in sync": {separate(old(4), outOfSync(3)), 4, "node 4 waits for node 3: it is not in sync for 1 partition (orders-0); if it stays so, see the log of pod c-pool-3"},
-		"lagging":     {separate(old(0), lagging(2, time.Minute)), 0, "node 0 waits for node 2: its controller lags behind the active one; if it stays so, see the log of pod c-pool-2"},
+		"lagging":     {separate(old(0), lagging(2, time.Minute)), 0, "node 0 waits for node 2: it lags behind the active controller; if it stays so, see the log of pod c-pool-2"},
 		"partitions": {
 			separate(old(3), moving("a", 1, ids(3, 4), ids(3), 4), moving("b", 1, ids(3, 4), ids(3), 4), moving("c", 1, ids(3, 4), ids(3), 4), moving("d", 1, ids(3, 4), ids(3), 4)), 3,
 			"without node 3 4 partitions (a-0, b-0, c-0, …) would have too few replicas in sync for min.insync.replicas; " +

@@ -5,7 +5,6 @@ package rolling
 import (
 	"cmp"
 	"slices"
-	"time"
 
 	"github.com/sluice-kafka/sluice/internal/kafka/observed"
 )
@@ -48,16 +47,13 @@ func Next(in Input) Decision {
 type Input struct {
 	// Nodes are all of the cluster, in any order.
 	Nodes []Node
-	// Registration and Partitions as they were observed.
+	// Registration and Partitions as they were observed. Stale partitions count as not observed.
 	Registration observed.Value[observed.Registration]
 	Partitions   observed.Value[[]observed.Partition]
 	// MinInSync is min.insync.replicas by topic; it is needed for those of Topics.
 	MinInSync observed.Value[map[string]int]
 	// Quorum as it was observed.
 	Quorum observed.Value[observed.Quorum]
-	// FetchTimeout is controller.quorum.fetch.timeout.ms; DefaultFetchTimeout where it
-	// is not above zero.
-	FetchTimeout time.Duration
 
 	// evicting is set where the decision is about evictions.
 	evicting bool

@@ -223,7 +223,6 @@ func TestQuorumStaysCaughtUp(t *testing.T) {
 		"another one almost lags":                 {in: separate(old(0), lagging(2, almost)), want: 0},
 		"another one lags":                        {in: separate(old(0), lagging(2, over)), want: none, waits: causes{0: other}},
 		"another one lags, and needs a restart":   {in: separate(old(0, 2), lagging(2, over)), want: 2, waits: causes{0: turn}},
-		"a time-out of its own":                   {in: separate(old(0), lagging(2, over), func(in *rolling.Input) { in.FetchTimeout = 3 * time.Second }), want: 0},
 		"a voter that no node is lags":            {in: separate(old(0), voters(1, 0, 1, 9), lagging(9, over)), want: none, waits: causes{0: quorum}},
 		"a voter that was never caught up":        {in: separate(old(0), func(in *rolling.Input) { voters(1, 0, 1, 9)(in); never(9)(in) }), want: none, waits: causes{0: quorum}},
 		"what the leader does not know of itself": {in: separate(old(0), never(1)), want: none, waits: causes{0: other}},

@@ -18,6 +18,8 @@ type Cluster struct {
 	// Partitions of all topics, internal ones included, sorted by topic and ID,
 	// with the reassignments in flight.
 	Partitions Value[[]Partition]
+	// Quorum of the controllers.
+	Quorum Value[Quorum]
 	// LogDirs by broker, as each reports its own.
 	LogDirs map[int32]Value[[]LogDir]
 	// Configs by broker, as each reports its own.
@@ -158,25 +160,4 @@ type ThrottleRates struct {
 	Leader, Follower *int64
 	// WithinBroker is replica.alter.log.dirs.io.max.bytes.per.second.
 	WithinBroker *int64
-}
-
-// Quorum is what the active controller says of the metadata quorum
-// (DescribeQuorum, KIP-836).
-type Quorum struct {
-	// Leader is the ID of the active controller.
-	Leader int32
-	// Voters ascend by ID.
-	Voters []Voter
-}
-
-// Voter is one controller.
-type Voter struct {
-	ID int32
-	// LogEndOffset that it is known to have reached.
-	LogEndOffset int64
-	// LastCaughtUp is when it last had all that the leader had; zero where that is
-	// not known. It is the leader's clock.
-	LastCaughtUp time.Time
-	// LastFetch is when it last fetched; zero where that is not known.
-	LastFetch time.Time
 }

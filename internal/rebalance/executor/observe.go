@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/sluice-kafka/sluice/internal/kafka/metadata"
 	"github.com/sluice-kafka/sluice/internal/kafka/observed"
 )
 
@@ -49,17 +50,19 @@ type brokerObservations struct {
 // partitions.
 func (e *Executor) observe(ctx context.Context, s Settings) (*observation, error) {
 	v := &observation{at: e.clock.Now(), brokerObservations: e.history.brokers, hasAllTopics: e.history.readsAllTopics, lag: e.history.lag}
-	var err error
-	if v.registration, err = e.kafka.DescribeCluster(ctx); err != nil {
+	view, err := metadata.Read(ctx, e.kafka)
+	if err != nil {
 		return nil, err
 	}
-	if id := v.registration.ClusterID; id != e.proposal.ClusterID {
+	if id := view.Registration.ClusterID; id != e.proposal.ClusterID {
 		return nil, fmt.Errorf("the proposal is for cluster %s, but this is cluster %s", e.proposal.ClusterID, id)
 	}
-	if v.partitions, err = e.kafka.Partitions(ctx); err != nil {
-		return nil, err
+	// A run has to slow down and to stop also while all brokers are behind, so it accepts stale metadata; see stale_metadata.go.
+	var known bool
+	if v.partitions, known = view.Partitions.Get(); !known {
+		return nil, view.Partitions.Err()
 	}
-	v.registration = v.registration.WithStopped(v.partitions, v.brokerIDs...)
+	v.registration = view.Registration.WithStopped(v.partitions, v.brokerIDs...)
 	if err := e.readConfigs(ctx, v, s); err != nil {
 		return nil, err
 	}
@@ -70,6 +73,7 @@ func (e *Executor) observe(ctx context.Context, s Settings) (*observation, error
 		v.brokerObservations = now
 		if e.history.wasCopying && s.Throttle <= 0 && !s.Stop {
 			v.lag = e.readLag(ctx, v)
+			v.lag.quorum, _ = view.Quorum.Get()
 		}
 	}
 	if err := ctx.Err(); err != nil {
@@ -152,6 +156,5 @@ func (e *Executor) readLag(ctx context.Context, v *observation) *lag {
 		}
 	}
 	out.ends = listOffsets(ctx, asked, e.kafka.EndOffsets)
-	out.quorum, _ = e.kafka.Quorum(ctx)
 	return out
 }

@@ -9,18 +9,15 @@ import (
 
 	"k8s.io/utils/clock"
 
+	"github.com/sluice-kafka/sluice/internal/kafka/metadata"
 	"github.com/sluice-kafka/sluice/internal/kafka/observed"
 )
 
 // Kafka has the calls that Observe makes.
 type Kafka interface {
-	// DescribeCluster reads who is registered, fenced brokers included.
-	DescribeCluster(ctx context.Context) (observed.Registration, error)
+	metadata.Kafka
 	// Features reads those that are finalized.
 	Features(ctx context.Context) (observed.Features, error)
-	// Partitions reads the partitions of all topics, sorted by topic and ID, with the
-	// reassignments in flight.
-	Partitions(ctx context.Context) ([]observed.Partition, error)
 	// Replicas asks a broker for its log directories with each replica in them.
 	Replicas(ctx context.Context, broker int32) ([]observed.LogDir, error)
 	// BrokerConfig asks a broker for its configuration.
@@ -52,7 +49,11 @@ func Observe(ctx context.Context, kafka Kafka, opts ObserveOptions) (*Snapshot, 
 		opts.Clock = clock.RealClock{}
 	}
 	at := opts.Clock.Now().UTC().Truncate(time.Millisecond)
-	registration, err := kafka.DescribeCluster(ctx)
+	view, err := metadata.Read(ctx, kafka)
+	if err != nil {
+		return nil, err
+	}
+	partitions, err := view.Current()
 	if err != nil {
 		return nil, err
 	}
@@ -60,11 +61,7 @@ func Observe(ctx context.Context, kafka Kafka, opts ObserveOptions) (*Snapshot, 
 	if err != nil {
 		return nil, err
 	}
-	partitions, err := kafka.Partitions(ctx)
-	if err != nil {
-		return nil, err
-	}
-	registration = registration.WithStopped(partitions)
+	registration := view.Registration.WithStopped(partitions)
 	s := &Snapshot{At: at, ClusterID: registration.ClusterID, MetadataVersion: features.MetadataVersion, OnlyRunning: registration.OnlyRunning}
 	locations := newReplicaLocations(partitions)
 	s.Throttles.Replicas = map[string]observed.ThrottledReplicas{}

@@ -45,6 +45,11 @@ func (c *cluster) DescribeCluster(context.Context) (observed.Registration, error
 	return observed.Registration{ClusterID: "id", Brokers: c.brokers}, nil
 }
 
+func (c *cluster) Quorum(context.Context) (observed.Quorum, error) {
+	c.called("Quorum")
+	return observed.Quorum{}, observed.ErrQuorumHidden
+}
+
 func (c *cluster) Features(context.Context) (observed.Features, error) {
 	c.called("Features")
 	return observed.Features{MetadataVersion: "4.3-IV0", MetadataLevel: 30}, nil
@@ -148,7 +153,7 @@ func TestLook(t *testing.T) {
 	if diff := cmp.Diff(got, read); diff != "" {
 		t.Errorf("read from a file (-want +got):\n%s", diff)
 	}
-	wantCalls := map[string]int{"DescribeCluster": 1, "Features": 1, "Partitions": 1, "ThrottledReplicas": 1, "Replicas": 4, "BrokerConfig": 3, "ThrottleRates": 3}
+	wantCalls := map[string]int{"DescribeCluster": 2, "Quorum": 1, "Features": 1, "Partitions": 1, "ThrottledReplicas": 1, "Replicas": 4, "BrokerConfig": 3, "ThrottleRates": 3}
 	if diff := cmp.Diff(wantCalls, kafka.calls); diff != "" {
 		t.Errorf("calls (-want +got):\n%s", diff)
 	}

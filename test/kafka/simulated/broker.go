@@ -46,6 +46,8 @@ type broker struct {
 	// up is the process, fenced what the controller knows of it since diedAt.
 	up, fenced bool
 	diedAt     time.Time
+	// cutOff brokers run, and have had no contact with the controllers since diedAt.
+	cutOff bool
 	// What is left of its bandwidth, and of its throttles, in the present tick.
 	in, out, leader, follower, disk limit
 	// copying is the replica that each of its threads copies between log directories.
@@ -222,7 +224,7 @@ func (c *Cluster) stop(b *broker) {
 // fence the brokers whose session has ended.
 func (c *Cluster) fence() {
 	for _, b := range c.brokers {
-		if !b.up && !b.fenced && c.at.Sub(b.diedAt) >= session {
+		if b.isSilent() && !b.fenced && c.at.Sub(b.diedAt) >= session {
 			c.fenceOne(b)
 		}
 	}
@@ -253,6 +255,7 @@ func (c *Cluster) Start(id int32) {
 	defer c.mu.Unlock()
 	b := c.broker(id)
 	b.up, b.fenced, b.chosen, b.view.stuck = true, false, map[string]*logDir{}, false
+	b.cutOff = false
 	for _, d := range b.dirs {
 		d.clean(c.at)
 		d.offline = d.used >= d.total

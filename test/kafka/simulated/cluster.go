@@ -40,6 +40,8 @@ type Options struct {
 	Brokers []Broker
 	// Release of Kafka; 4.3 if zero.
 	Release Release
+	// Voters are the brokers that are also controllers. Without any, the cluster has one controller that never fails.
+	Voters []int32
 	// Behind is by how much the brokers' metadata is behind the controller's.
 	Behind time.Duration
 	// AcceptsCordoned has reassignments accepted that name cordoned brokers, as Kafka did
@@ -136,7 +138,7 @@ func (c *Cluster) lock() {
 }
 
 func (c *Cluster) busy() bool {
-	return len(c.active)+len(c.within) > 0 || slices.ContainsFunc(c.brokers, func(b *broker) bool { return !b.up && !b.fenced })
+	return len(c.active)+len(c.within) > 0 || slices.ContainsFunc(c.brokers, func(b *broker) bool { return b.isSilent() && !b.fenced })
 }
 
 // Create makes a topic with these replicas, all in sync. Of bytes each partition has its

@@ -6,8 +6,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/twmb/franz-go/pkg/kerr"
-
 	"github.com/sluice-kafka/sluice/internal/kafka/observed"
 )
 
@@ -17,7 +15,11 @@ const ClusterID = "simulated-cluster-1234"
 // DescribeCluster reads who is registered.
 func (c *Cluster) DescribeCluster(ctx context.Context) (observed.Registration, error) {
 	return answer(ctx, c, "DescribeCluster", func() (observed.Registration, error) {
-		if v := c.ask("DescribeCluster"); v.stuck {
+		v, err := c.askSource(ctx, "DescribeCluster")
+		if err != nil {
+			return observed.Registration{}, err
+		}
+		if v.stuck {
 			return c.listed(slices.Clone(v.registered)), nil
 		}
 		return c.listed(c.registrations()), nil
@@ -42,7 +44,13 @@ func (c *Cluster) Features(ctx context.Context) (observed.Features, error) {
 // controller does.
 func (c *Cluster) Partitions(ctx context.Context) ([]observed.Partition, error) {
 	return answer(ctx, c, "Partitions", func() ([]observed.Partition, error) {
-		v := c.ask("Partitions")
+		v, err := c.askSource(ctx, "Partitions")
+		if err == nil {
+			err = c.forward(ctx)
+		}
+		if err != nil {
+			return nil, err
+		}
 		out := slices.Clone(v.shown)
 		var unknown []*partition
 		for _, p := range c.moving {
@@ -157,13 +165,39 @@ func (c *Cluster) offsets(ctx context.Context, call string, id int32, partitions
 	})
 }
 
-// Quorum has one controller, which is never behind. There is none with ZooKeeper.
-func (c *Cluster) Quorum(ctx context.Context) (observed.Quorum, error) {
-	return answer(ctx, c, "Quorum", func() (observed.Quorum, error) {
-		if c.opts.Release == ZooKeeper3 {
-			return observed.Quorum{}, kafkaError(kerr.UnsupportedVersion, "the broker does not offer this request")
+// ListedPartitions is Partitions without the reassignments, and needs no controller.
+func (c *Cluster) ListedPartitions(ctx context.Context) ([]observed.Partition, error) {
+	return answer(ctx, c, "ListedPartitions", func() ([]observed.Partition, error) {
+		v, err := c.askSource(ctx, "ListedPartitions")
+		if err != nil {
+			return nil, err
 		}
-		return observed.Quorum{Leader: 1000, Voters: []observed.Voter{{ID: 1000, LogEndOffset: 1, LastCaughtUp: c.at, LastFetch: c.at}}}, nil
+		return slices.DeleteFunc(slices.Clone(v.shown), func(p observed.Partition) bool { return c.hidden[p.Topic] }), nil
+	})
+}
+
+// EligibleLeaders are as the controller knows them.
+func (c *Cluster) EligibleLeaders(ctx context.Context, topics []string) (map[observed.TopicPartition][]int32, error) {
+	return answer(ctx, c, "EligibleLeaders", func() (map[observed.TopicPartition][]int32, error) {
+		if c.opts.Release == ZooKeeper3 {
+			return nil, errNotOffered
+		}
+		out := map[observed.TopicPartition][]int32{}
+		for _, name := range topics {
+			if c.topics[name] == nil || c.hidden[name] {
+				continue
+			}
+			for _, p := range c.topics[name].partitions {
+				eligible := slices.Concat(p.inSync, p.eligible)
+				if len(eligible) == 0 {
+					eligible = []int32{p.lastLeader}
+				}
+				if p.leader == noLeader {
+					out[observed.TopicPartition{Topic: name, Partition: p.id}] = eligible
+				}
+			}
+		}
+		return out, nil
 	})
 }
 

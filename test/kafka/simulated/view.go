@@ -2,6 +2,7 @@ package simulated
 
 import (
 	"cmp"
+	"context"
 	"maps"
 	"slices"
 	"time"
@@ -107,6 +108,20 @@ func (c *Cluster) ask(call string) *view {
 	}
 	v.hear(c.at)
 	return v
+}
+
+// askSource is ask for a call that honors observed.WithSource.
+func (c *Cluster) askSource(ctx context.Context, call string) (*view, error) {
+	id, chosen := observed.Source(ctx)
+	if !chosen {
+		return c.ask(call), nil
+	}
+	b, err := c.running(id)
+	if err != nil {
+		return nil, err
+	}
+	b.view.hear(c.at)
+	return b.view, nil
 }
 
 // ownView gives a broker a view that it shares with no other.

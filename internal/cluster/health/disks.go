@@ -1,0 +1,94 @@
+package health
+
+import (
+	"cmp"
+	"maps"
+	"math"
+	"slices"
+
+	"github.com/sluice-kafka/sluice/internal/kafka/observed"
+	"github.com/sluice-kafka/sluice/internal/words"
+)
+
+// NearlyFullPercent is the usage from which a disk is a risk. It is above the 80% to which rebalances fill disks.
+const NearlyFullPercent = 85
+
+type diskProblems struct{ offline, nearlyFull, unknownUsage []Disk }
+
+func (c *Cluster) disks() (found diskProblems) {
+	for _, b := range c.Registration.Brokers {
+		dirs, _ := c.LogDirs[b.ID].Get()
+		for _, d := range dirs {
+			disk := Disk{Broker: b.ID, Path: d.Path}
+			switch {
+			case d.Offline:
+				found.offline = append(found.offline, disk)
+			case !hasSize(d):
+				found.unknownUsage = append(found.unknownUsage, disk)
+			default:
+				// Elastic file systems report sizes that would overflow an integer here.
+				disk.UsedPercent = int(100 * float64(d.Total-d.Usable) / float64(d.Total))
+				if disk.UsedPercent >= max(NearlyFullPercent, int(math.Round(100*c.DiskLimit))) {
+					found.nearlyFull = append(found.nearlyFull, disk)
+				}
+			}
+		}
+	}
+	slices.SortStableFunc(found.nearlyFull, func(a, b Disk) int { return cmp.Compare(b.UsedPercent, a.UsedPercent) })
+	return found
+}
+
+func hasSize(d observed.LogDir) bool { return !d.Offline && d.Total > 0 && d.Usable >= 0 }
+
+// FullestDisk returns the used share of the fullest disk whose size a broker has reported.
+func (c *Cluster) FullestDisk(broker int32) (used float64, known bool) {
+	dirs, _ := c.LogDirs[broker].Get()
+	for _, d := range dirs {
+		if hasSize(d) {
+			used = max(used, float64(d.Total-d.Usable)/float64(d.Total))
+			known = true
+		}
+	}
+	return used, known
+}
+
+// keepLargestTopics replaces the logs of each directory, which take much memory, with the totals of its largest topics.
+func keepLargestTopics(dirs []observed.LogDir) {
+	for i := range dirs {
+		dirs[i].Held = largestTopics(dirs[i].Held)
+	}
+}
+
+func largestTopics(logs []observed.Replica) (totals []observed.Replica) {
+	bytes := map[string]int64{}
+	for _, log := range logs {
+		if log.Bytes > 0 {
+			bytes[log.Topic] += log.Bytes
+		}
+	}
+	topics := slices.SortedFunc(maps.Keys(bytes), func(a, b string) int { return cmp.Or(cmp.Compare(bytes[b], bytes[a]), cmp.Compare(a, b)) })
+	for _, topic := range topics[:min(len(topics), maxNamed)] {
+		totals = append(totals, observed.Replica{TopicPartition: observed.TopicPartition{Topic: topic}, Bytes: bytes[topic]})
+	}
+	return totals
+}
+
+// fullDisks names the topics in alphabetical order and without their sizes, so that the message stays the same as they grow.
+func (c *Cluster) fullDisks() (found findings) {
+	full := c.disks().nearlyFull
+	found.addDisks(DisksNearlyFull, "Nearly full: %s", full)
+	var logs []observed.Replica
+	for _, disk := range full {
+		dirs, _ := c.LogDirs[disk.Broker].Get()
+		logs = append(logs, dirs[slices.IndexFunc(dirs, func(d observed.LogDir) bool { return d.Path == disk.Path })].Held...)
+	}
+	if largest := largestTopics(logs); len(largest) > 0 {
+		f := &found[0]
+		for _, total := range largest {
+			f.Topics = append(f.Topics, total.Topic)
+		}
+		slices.Sort(f.Topics)
+		f.Message += ". The largest there: " + words.Named("topic", f.Topics, maxNamed)
+	}
+	return found
+}

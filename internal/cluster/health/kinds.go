@@ -1,0 +1,106 @@
+package health
+
+import "cmp"
+
+// Kind says what a Finding is about. The values are part of the output of `sluice check -o json`.
+type Kind string
+
+// What is broken now.
+const (
+	NoActiveController Kind = "NoActiveController"
+	OfflinePartitions  Kind = "OfflinePartitions"
+	UnderMinISR        Kind = "UnderMinISR"
+	UnderReplicated    Kind = "UnderReplicated"
+	FollowersThrottled Kind = "FollowersThrottled"
+	BrokersDown        Kind = "BrokersDown"
+	ReassignmentsStuck Kind = "ReassignmentsStuck"
+	ControllersBehind  Kind = "ControllersBehind"
+	DisksOffline       Kind = "DisksOffline"
+)
+
+// What is at risk.
+const (
+	SingleReplica     Kind = "SingleReplica"
+	NoSpareReplica    Kind = "NoSpareReplica"
+	TooFewRacks       Kind = "TooFewRacks"
+	DependsOnOneRack  Kind = "DependsOnOneRack"
+	DisksNearlyFull   Kind = "DisksNearlyFull"
+	LeftoverThrottles Kind = "LeftoverThrottles"
+)
+
+// What is unknown.
+const (
+	StaleMetadata       Kind = "StaleMetadata"
+	UnknownQuorum       Kind = "UnknownQuorum"
+	HiddenTopics        Kind = "HiddenTopics"
+	UnknownMinISR       Kind = "UnknownMinISR"
+	UncappedMinISR      Kind = "UncappedMinISR"
+	BrokersNotAnswering Kind = "BrokersNotAnswering"
+	BrokersCutOff       Kind = "BrokersCutOff"
+	UnknownRacks        Kind = "UnknownRacks"
+	UnknownDiskUsage    Kind = "UnknownDiskUsage"
+	UnknownThrottles    Kind = "UnknownThrottles"
+	// NotObserved is only in a Record: the operator could not list the brokers or the partitions.
+	NotObserved Kind = "NotObserved"
+)
+
+// What somebody has started, and may have forgotten.
+const (
+	ReassignmentsInFlight Kind = "ReassignmentsInFlight"
+	BrokersDemoted        Kind = "BrokersDemoted"
+)
+
+// meaning is what a kind of finding means for a cluster, and for the people who run it.
+type meaning struct {
+	state State
+	// partOfARestart is set if an ordinary rolling restart can cause the finding.
+	partOfARestart bool
+	remedy         string
+}
+
+const raiseFactor = "Raise the replication factor. If the topic has a KafkaTopic, set spec.replicas there."
+
+// meanings has every Kind. `sluice check` and `sluice status` add the commands that carry out a remedy.
+var meanings = map[Kind]meaning{
+	NoActiveController: {Unavailable, false, "Start the controllers that are down, or repair their network. " +
+		"Do not restart a broker, because it cannot start without an active controller."},
+	OfflinePartitions:  {Unavailable, false, "Start the brokers that were last in sync, with the same disks."},
+	UnderMinISR:        {Unavailable, false, "Writes resume when enough replicas have caught up."},
+	UnderReplicated:    {Degraded, true, "If their brokers run and they do not catch up, read the logs of the followers."},
+	FollowersThrottled: {Degraded, true, "If they do not catch up, raise or remove the throttle."},
+	BrokersDown:        {Degraded, true, "Start these brokers. If they run, repair their connection to the controllers."},
+	ReassignmentsStuck: {Degraded, true, "They continue when the brokers that they wait for are back."},
+	ControllersBehind:  {Degraded, true, "Start these controllers. If they run, check their network, and read their logs."},
+	DisksOffline:       {Degraded, false, "Repair or replace the disk, and then restart the broker."},
+
+	DisksNearlyFull:   {Degraded, false, "Enlarge the disks, shorten the retention, or move replicas to disks that have room."},
+	SingleReplica:     {Healthy, false, raiseFactor},
+	NoSpareReplica:    {Healthy, false, raiseFactor},
+	TooFewRacks:       {Healthy, false, "A rebalance spreads them over the racks."},
+	DependsOnOneRack:  {Healthy, false, "Add brokers in another rack and rebalance, or add replicas until enough are left without any one rack."},
+	LeftoverThrottles: {Healthy, false, "Unless a rebalance is still running, remove the throttles."},
+
+	StaleMetadata:       {Unknown, true, "Check again. If the same broker is named each time, read its log, and restart it."},
+	UnknownQuorum:       {Unknown, true, "Check again. An election takes some seconds."},
+	HiddenTopics:        {Unknown, false, "Grant the user DESCRIBE and DESCRIBE_CONFIGS on all topics."},
+	UnknownMinISR:       {Unknown, false, "Grant the user DESCRIBE_CONFIGS on all topics. If a topic was just created or deleted, check again."},
+	UncappedMinISR:      {Unknown, false, raiseFactor},
+	BrokersNotAnswering: {Unknown, true, "Make sure that these brokers run and that their advertised addresses can be reached, and check again."},
+	BrokersCutOff:       {Unknown, true, "Check again in ten seconds, when Kafka has fenced a broker that has lost the controllers. If this lasts, read the broker's log."},
+	UnknownRacks:        {Unknown, false, "Set broker.rack on every broker."},
+	UnknownDiskUsage:    {Unknown, false, "Check the free space on the broker's host."},
+	UnknownThrottles:    {Unknown, false, "Grant the user DESCRIBE_CONFIGS on all topics, or check again."},
+	NotObserved:         {Unknown, false, "Make sure that the brokers run, and that the operator can connect to them."},
+
+	ReassignmentsInFlight: {Healthy, false, "Wait until they end. Sluice starts no other move before that."},
+	BrokersDemoted:        {Healthy, false, "When the maintenance is over, promote these brokers."},
+}
+
+// State returns the state of a cluster that has only this kind of problem. A kind of a later release is Unknown.
+func (k Kind) State() State { return cmp.Or(meanings[k].state, Unknown) }
+
+// IsPartOfARestart reports whether an ordinary rolling restart can cause this kind of problem.
+func (k Kind) IsPartOfARestart() bool { return meanings[k].partOfARestart }
+
+// Remedy says what to do, in sentences that hold with and without Kubernetes.
+func (k Kind) Remedy() string { return meanings[k].remedy }

@@ -1,0 +1,70 @@
+package health
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/sluice-kafka/sluice/internal/kafka/observed"
+	"github.com/sluice-kafka/sluice/internal/words"
+)
+
+// LacksController reports whether brokers answer, and no active controller does.
+func (c *Cluster) LacksController() bool {
+	return errors.Is(c.Quorum.Err(), observed.ErrNoActiveController)
+}
+
+// VotersBehind returns the controllers that are down, or not caught up with the active one.
+func (c *Cluster) VotersBehind() (ids []int32) {
+	quorum, _ := c.Quorum.Get()
+	for _, v := range quorum.Voters {
+		if quorum.IsBehind(v.ID) {
+			ids = append(ids, v.ID)
+		}
+	}
+	return ids
+}
+
+// losesQuorum is false where the quorum is not known.
+func (c *Cluster) losesQuorum(stopped []int32) bool {
+	quorum, known := c.Quorum.Get()
+	return known && quorum.CaughtUpWithout(stopped...) < quorum.Majority()
+}
+
+func (c *Cluster) missingController() findings {
+	if !c.LacksController() {
+		return nil
+	}
+	return findings{{Kind: NoActiveController, Message: "Brokers answer, but no active controller does. " +
+		"No leader can be elected, so the partitions of a broker that fails stay unavailable"}}
+}
+
+func (c *Cluster) controllersBehind() findings {
+	behind := c.VotersBehind()
+	if len(behind) == 0 {
+		return nil
+	}
+	quorum, _ := c.Quorum.Get()
+	return findings{{Kind: ControllersBehind, Brokers: behind, Message: fmt.Sprintf("Down or behind the active controller: %s. The quorum needs %d of its %d voters",
+		words.Named("controller", behind, maxNamed), quorum.Majority(), len(quorum.Voters))}}
+}
+
+// unknownMetadata says why the ISRs may be outdated, or may shrink in a moment.
+func (c *Cluster) unknownMetadata(stopped []int32) (found findings) {
+	if c.Stale != nil {
+		found = append(found, Finding{Kind: StaleMetadata, Message: "The ISRs are uncertain, because " + c.Stale.Error()})
+	}
+	quorum, known := c.Quorum.Get()
+	if err := c.Quorum.Err(); !known && !c.LacksController() && !errors.Is(err, observed.ErrQuorumHidden) && !errors.Is(err, observed.ErrNotAsked) {
+		found.addError(UnknownQuorum, "The controller quorum could not be read", err)
+	}
+	// A broker that has lost the controllers stays in every ISR until its session expires.
+	var cutOff []int32
+	for _, b := range c.Registration.Brokers {
+		if known && !b.Fenced && quorum.IsBehind(b.ID) && c.LogDirs[b.ID].Known() && !slices.Contains(stopped, b.ID) {
+			cutOff = append(cutOff, b.ID)
+		}
+	}
+	found.addBrokers(BrokersCutOff, "Not caught up with the controllers, and not fenced yet: %s", cutOff, nil)
+	return found
+}

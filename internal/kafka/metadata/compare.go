@@ -1,0 +1,63 @@
+package metadata
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+
+	"github.com/sluice-kafka/sluice/internal/kafka/observed"
+)
+
+// compare marks the view as stale if the first of some other brokers contradicts it. The metadata of a busy cluster
+// changes between any two answers, so only a difference about the same partition or broker in two readings counts.
+func (v *View) compare(ctx context.Context, kafka Kafka, others []int32) {
+	other, _ := askFirst(ctx, kafka, others)
+	if other == nil {
+		return
+	}
+	partitions, _ := v.Partitions.Get()
+	before := differences(&answer{registration: v.Registration, partitions: partitions}, other)
+	if len(before) == 0 {
+		return
+	}
+	pair := []int32{*v.source, other.broker}
+	pause(ctx)
+	first, errFirst := ask(ctx, kafka, pair[0])
+	second, errSecond := ask(ctx, kafka, pair[1])
+	if cmp.Or(errFirst, errSecond) == nil {
+		v.take(first)
+		now := differences(first, second)
+		maps.DeleteFunc(before, func(subject string, _ bool) bool { return !now[subject] })
+	}
+	if len(before) > 0 {
+		v.Stale = fmt.Errorf("%w: brokers %d and %d disagree about %s", observed.ErrStaleMetadata,
+			slices.Min(pair), slices.Max(pair), slices.Min(slices.Collect(maps.Keys(before))))
+	}
+}
+
+// differences names the brokers and partitions of which two answers say something different that matters to availability.
+func differences(a, b *answer) map[string]bool {
+	found := map[string]bool{}
+	for _, pair := range [][2]*answer{{a, b}, {b, a}} {
+		one, other := pair[0], pair[1]
+		for _, broker := range one.registration.Brokers {
+			if twin, listed := other.registration.Broker(broker.ID); !listed || twin.Fenced != broker.Fenced {
+				found[fmt.Sprint("broker ", broker.ID)] = true
+			}
+		}
+		for i := range one.partitions {
+			p := &one.partitions[i]
+			twin := observed.FindPartition(other.partitions, p.Key())
+			if twin == nil || (p.Leader < 0) != (twin.Leader < 0) || !isSubset(p.InSync, twin.InSync) || !isSubset(p.Replicas, twin.Replicas) {
+				found[fmt.Sprintf("partition %s-%d", p.Topic, p.ID)] = true
+			}
+		}
+	}
+	return found
+}
+
+func isSubset(some, all []int32) bool {
+	return !slices.ContainsFunc(some, func(id int32) bool { return !slices.Contains(all, id) })
+}

@@ -1,0 +1,83 @@
+package metadata
+
+import (
+	"context"
+	"maps"
+	"slices"
+
+	"github.com/sluice-kafka/sluice/internal/kafka/observed"
+)
+
+// LogReader has the calls that ReadLogs makes.
+type LogReader interface {
+	// Replicas asks a broker for its log directories with each log in them, of hidden topics too.
+	Replicas(ctx context.Context, broker int32) ([]observed.LogDir, error)
+	// HiddenTopics returns those of the names that the user may not describe, sorted.
+	HiddenTopics(ctx context.Context, names []string) ([]string, error)
+}
+
+// Logs are what the running brokers have on their disks.
+type Logs struct {
+	// Dirs has an entry for each running broker.
+	Dirs map[int32]observed.Value[[]observed.LogDir]
+	// Unlisted topics are known to exist, and are not in the metadata. They are hidden, or were just created or deleted.
+	// They are sorted.
+	Unlisted []string
+	// Hidden are the unlisted topics that the user may not describe, sorted.
+	Hidden observed.Value[[]string]
+}
+
+// LogOptions are the options of ReadLogs.
+type LogOptions struct {
+	// Expected are topics that the caller knows of.
+	Expected []string
+	// Reduce, if set, may drop from the answer of each broker what the caller does not need. It is called concurrently.
+	Reduce func([]observed.LogDir)
+}
+
+// ReadLogs asks each running broker for its logs, and finds the topics that Kafka has left out of the metadata without
+// an error. Brokers list their logs all the same, with any authorizer, and the controller lists their reassignments.
+func (v *View) ReadLogs(ctx context.Context, kafka LogReader, opts LogOptions) Logs {
+	listed, unlisted := map[string]bool{}, map[string]bool{}
+	partitions, _ := v.Partitions.Get()
+	for i := range partitions {
+		if p := &partitions[i]; p.Unlisted {
+			unlisted[p.Topic] = true
+		} else {
+			listed[p.Topic] = true
+		}
+	}
+	for _, topic := range opts.Expected {
+		unlisted[topic] = true
+	}
+	type answer struct {
+		dirs     observed.Value[[]observed.LogDir]
+		unlisted map[string]bool
+	}
+	running := slices.DeleteFunc(slices.Clone(v.Registration.Brokers), func(b observed.Broker) bool { return b.Fenced })
+	answers := observed.AskEach(running, func(b observed.Broker) answer {
+		dirs, err := kafka.Replicas(ctx, b.ID)
+		a := answer{observed.From(dirs, err), map[string]bool{}}
+		for i := range dirs {
+			for _, log := range dirs[i].Held {
+				if !listed[log.Topic] {
+					a.unlisted[log.Topic] = true
+				}
+			}
+		}
+		if opts.Reduce != nil {
+			opts.Reduce(dirs)
+		}
+		return a
+	})
+	logs := Logs{Dirs: make(map[int32]observed.Value[[]observed.LogDir], len(answers)), Hidden: observed.Known[[]string](nil)}
+	for b, a := range answers {
+		logs.Dirs[b.ID] = a.dirs
+		maps.Copy(unlisted, a.unlisted)
+	}
+	maps.DeleteFunc(unlisted, func(topic string, _ bool) bool { return listed[topic] })
+	if logs.Unlisted = slices.Sorted(maps.Keys(unlisted)); len(logs.Unlisted) > 0 {
+		logs.Hidden = observed.From(kafka.HiddenTopics(v.AtSource(ctx), logs.Unlisted))
+	}
+	return logs
+}

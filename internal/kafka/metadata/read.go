@@ -1,0 +1,126 @@
+package metadata
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/sluice-kafka/sluice/internal/kafka/observed"
+)
+
+const (
+	// secondReadingDelay is longer than a broker in good health takes to learn of a change.
+	secondReadingDelay = time.Second
+	// probeTimeout bounds a request that only finds out whether a broker or a controller answers.
+	probeTimeout = 5 * time.Second
+	// maxFailedBrokers is how many brokers may fail before a reading tries no others.
+	maxFailedBrokers = 2
+)
+
+// Read reads the metadata from one broker that is caught up. It fails only if no broker answers. If all is well it makes
+// four calls.
+func Read(ctx context.Context, kafka Kafka) (*View, error) { return read(ctx, kafka, false) }
+
+// ReadConfirmed is Read for a decision to stop a node. It also compares the metadata with that of a second broker, if
+// one answers. That reveals a broker that fetches the metadata log without applying it, and any stale broker of a
+// cluster that hides its quorum. A node counts as behind only if it still is at a second reading.
+func ReadConfirmed(ctx context.Context, kafka Kafka) (*View, error) { return read(ctx, kafka, true) }
+
+func read(ctx context.Context, kafka Kafka, confirm bool) (*View, error) {
+	registration, err := kafka.DescribeCluster(ctx)
+	if err != nil {
+		return nil, err
+	}
+	v := &View{Registration: registration, Quorum: readQuorum(ctx, kafka)}
+	if errors.Is(v.Quorum.Err(), observed.ErrNoActiveController) {
+		// The brokers may have stopped meanwhile, or the caller's time may be over.
+		if _, err := kafka.DescribeCluster(ctx); err != nil {
+			return nil, err
+		}
+		v.Partitions = observed.Unknown[[]observed.Partition](v.Quorum.Err())
+		return v, nil
+	}
+	// After an election, or a pause for garbage collection, nodes are behind for a moment.
+	if v.Quorum.Known() && !v.isEveryNodeCaughtUp() && (confirm || len(v.current()) == 0) {
+		pause(ctx)
+		v.Quorum = readQuorum(ctx, kafka)
+	}
+	others := v.readFromFirst(ctx, kafka, v.current())
+	if confirm && v.Partitions.Known() && v.source != nil {
+		v.compare(ctx, kafka, others)
+	}
+	return v, nil
+}
+
+// readQuorum makes a second kind of request to the controller before it concludes that none is active.
+func readQuorum(ctx context.Context, kafka Kafka) observed.Value[observed.Quorum] {
+	quorum, err := kafka.Quorum(ctx)
+	if err == nil || errors.Is(err, observed.ErrQuorumHidden) {
+		return observed.From(quorum, err)
+	}
+	probe, cancel := context.WithTimeout(ctx, probeTimeout)
+	defer cancel()
+	if _, err := kafka.Partitions(probe); err != nil && !errors.Is(err, observed.ErrAuthorization) {
+		return observed.Unknown[observed.Quorum](observed.ErrNoActiveController)
+	}
+	return observed.From(kafka.Quorum(ctx))
+}
+
+// readFromFirst takes the metadata from the first of the brokers that answers, and returns those after it.
+func (v *View) readFromFirst(ctx context.Context, kafka Kafka, brokers []int32) []int32 {
+	a, others := askFirst(ctx, kafka, brokers)
+	if a != nil {
+		v.take(a)
+		return others
+	}
+	// The advertised addresses may be out of reach, while a bootstrap server answers. That is any broker, even a fenced one.
+	v.Partitions = observed.From(kafka.Partitions(ctx))
+	if quorum, known := v.Quorum.Get(); known && slices.ContainsFunc(v.Registration.Brokers, func(b observed.Broker) bool { return quorum.IsBehind(b.ID) }) {
+		v.Stale = fmt.Errorf("%w: no broker that is caught up with the controllers answers", observed.ErrStaleMetadata)
+	}
+	return nil
+}
+
+// answer is the metadata of one broker.
+type answer struct {
+	broker       int32
+	registration observed.Registration
+	partitions   []observed.Partition
+}
+
+func (v *View) take(a *answer) {
+	v.source = new(a.broker)
+	v.Registration = a.registration
+	v.Partitions = observed.Known(a.partitions)
+}
+
+// askFirst returns the first answer, or nil, and the brokers that it has not asked.
+func askFirst(ctx context.Context, kafka Kafka, brokers []int32) (*answer, []int32) {
+	for i, id := range brokers[:min(len(brokers), maxFailedBrokers)] {
+		if a, err := ask(ctx, kafka, id); err == nil {
+			return a, brokers[i+1:]
+		}
+	}
+	return nil, nil
+}
+
+func ask(ctx context.Context, kafka Kafka, broker int32) (*answer, error) {
+	ctx = observed.WithSource(ctx, broker)
+	probe, cancel := context.WithTimeout(ctx, probeTimeout)
+	defer cancel()
+	registration, err := kafka.DescribeCluster(probe)
+	if err != nil {
+		return nil, err
+	}
+	partitions, err := kafka.Partitions(ctx)
+	return &answer{broker, registration, partitions}, err
+}
+
+func pause(ctx context.Context) {
+	select {
+	case <-time.After(secondReadingDelay):
+	case <-ctx.Done():
+	}
+}

@@ -1,0 +1,82 @@
+// Package metadata reads the brokers, the partitions and the quorum of a cluster, and says how far they can be trusted.
+//
+// Each broker answers from its own copy of the metadata log. A broker that has lost the controllers is fenced, but
+// keeps answering clients as if nothing had happened. So the metadata is read from a broker that the active controller
+// shows to be caught up.
+package metadata
+
+import (
+	"cmp"
+	"context"
+	"slices"
+
+	"github.com/sluice-kafka/sluice/internal/kafka/observed"
+)
+
+// Kafka has the calls that Read makes. They honor observed.WithSource, and each has its own timeout.
+type Kafka interface {
+	// DescribeCluster reads who is registered, fenced brokers included.
+	DescribeCluster(ctx context.Context) (observed.Registration, error)
+	// Partitions reads the partitions of all topics that the user may describe, sorted by topic and ID. It asks the
+	// active controller for the reassignments in flight.
+	Partitions(ctx context.Context) ([]observed.Partition, error)
+	// Quorum asks the active controller.
+	Quorum(ctx context.Context) (observed.Quorum, error)
+}
+
+// View is one observation of a cluster.
+type View struct {
+	// Registration says which brokers are fenced. It was read before Partitions, so these include everything that was
+	// placed on a fenced broker.
+	Registration observed.Registration
+	// Partitions may be stale; see Current.
+	Partitions observed.Value[[]observed.Partition]
+	// Quorum has the error observed.ErrNoActiveController if no controller leads, and observed.ErrQuorumHidden if the
+	// cluster does not show it.
+	Quorum observed.Value[observed.Quorum]
+	// Stale is nil if the metadata is current. Otherwise it is an observed.ErrStaleMetadata with the evidence.
+	Stale error
+
+	// source is the broker that has answered; nil if the client has chosen it.
+	source *int32
+}
+
+// Current returns the partitions if they were read and are not stale.
+func (v *View) Current() ([]observed.Partition, error) {
+	if err := cmp.Or(v.Partitions.Err(), v.Stale); err != nil {
+		return nil, err
+	}
+	partitions, _ := v.Partitions.Get()
+	return partitions, nil
+}
+
+// AtSource returns a context for further reads from the broker that the view is from.
+func (v *View) AtSource(ctx context.Context) context.Context {
+	if v.source == nil {
+		return ctx
+	}
+	return observed.WithSource(ctx, *v.source)
+}
+
+// current returns the running brokers that are not known to be behind. The order changes with the metadata log, so that
+// readings are spread over the brokers, and one faulty broker does not spoil all of them.
+func (v *View) current() (brokers []int32) {
+	quorum, known := v.Quorum.Get()
+	for _, b := range v.Registration.Brokers {
+		if !b.Fenced && (!known || !quorum.IsBehind(b.ID)) {
+			brokers = append(brokers, b.ID)
+		}
+	}
+	if leader, found := quorum.Voter(quorum.Leader); found && leader.LogEndOffset > 0 && len(brokers) > 0 {
+		first := leader.LogEndOffset % int64(len(brokers))
+		return slices.Concat(brokers[first:], brokers[:first])
+	}
+	return brokers
+}
+
+// isEveryNodeCaughtUp leaves out fenced brokers.
+func (v *View) isEveryNodeCaughtUp() bool {
+	quorum, _ := v.Quorum.Get()
+	return quorum.CaughtUpWithout() == len(quorum.Voters) &&
+		!slices.ContainsFunc(v.Registration.Brokers, func(b observed.Broker) bool { return !b.Fenced && quorum.IsBehind(b.ID) })
+}

@@ -1,0 +1,77 @@
+package observed
+
+import (
+	"errors"
+	"slices"
+	"time"
+)
+
+var (
+	// ErrQuorumHidden means that Kafka does not show its quorum: it has ZooKeeper, or is a hosted service that refuses
+	// the request.
+	ErrQuorumHidden = errors.New("the cluster does not show its controller quorum")
+	// ErrNoActiveController means that brokers answer, but get no answer from a controller.
+	ErrNoActiveController = errors.New("brokers answer, but no active controller does")
+	// ErrStaleMetadata means that the metadata of the brokers may be outdated.
+	ErrStaleMetadata = errors.New("the metadata may be stale")
+)
+
+// FetchTimeout is Kafka's default of controller.quorum.fetch.timeout.ms (QuorumConfig.java). A node in good health
+// fetches the metadata log at least four times in that time.
+const FetchTimeout = 2 * time.Second
+
+// Quorum is what the active controller says of the metadata quorum (DescribeQuorum, KIP-836).
+type Quorum struct {
+	// Leader is the ID of the active controller.
+	Leader int32
+	// Voters ascend by ID.
+	Voters []Voter
+	// Observers are the brokers that have fetched the metadata log from this leader in the last five minutes, other
+	// than voters. The list is nil if it is not known.
+	Observers []Voter
+}
+
+// Voter is one controller, or one observer.
+type Voter struct {
+	ID int32
+	// LogEndOffset that it is known to have reached.
+	LogEndOffset int64
+	// LastCaughtUp is when it last had all that the leader had; zero where that is
+	// not known. It is the leader's clock.
+	LastCaughtUp time.Time
+	// LastFetch is when it last fetched; zero where that is not known.
+	LastFetch time.Time
+}
+
+// Voter returns the voter with an ID.
+func (q Quorum) Voter(id int32) (Voter, bool) {
+	if i := slices.IndexFunc(q.Voters, func(v Voter) bool { return v.ID == id }); i >= 0 {
+		return q.Voters[i], true
+	}
+	return Voter{}, false
+}
+
+// IsBehind reports whether a voter or a broker lacks a part of the metadata log that is older than FetchTimeout. It
+// uses only the leader's clock, in which Kafka gives all times.
+func (q Quorum) IsBehind(id int32) bool {
+	if _, isVoter := q.Voter(id); id == q.Leader || !isVoter && q.Observers == nil {
+		return false
+	}
+	leader, _ := q.Voter(q.Leader)
+	now := leader.LastCaughtUp
+	isCaughtUp := func(v Voter) bool { return v.ID == id && !now.IsZero() && now.Sub(v.LastCaughtUp) < FetchTimeout }
+	return !slices.ContainsFunc(q.Voters, isCaughtUp) && !slices.ContainsFunc(q.Observers, isCaughtUp)
+}
+
+// CaughtUpWithout counts the voters that are caught up, other than some nodes.
+func (q Quorum) CaughtUpWithout(stopped ...int32) (n int) {
+	for _, v := range q.Voters {
+		if !q.IsBehind(v.ID) && !slices.Contains(stopped, v.ID) {
+			n++
+		}
+	}
+	return n
+}
+
+// Majority is the number of voters that the quorum needs.
+func (q Quorum) Majority() int { return len(q.Voters)/2 + 1 }

@@ -1,0 +1,17 @@
+package observed
+
+import "context"
+
+type sourceKey struct{}
+
+// WithSource returns a context in which a client sends to one broker the reads that any broker can answer. Each broker
+// answers from its own copy of the metadata, so answers from different brokers need not fit together.
+func WithSource(ctx context.Context, broker int32) context.Context {
+	return context.WithValue(ctx, sourceKey{}, broker)
+}
+
+// Source returns the broker of WithSource, if the context has one.
+func Source(ctx context.Context) (broker int32, chosen bool) {
+	broker, chosen = ctx.Value(sourceKey{}).(int32)
+	return broker, chosen
+}
