@@ -44,6 +44,10 @@ balancing the whole cluster is only a warning.`,
   # Fill a new broker, slowly
   sluice rebalance --bootstrap-server kafka:9092 --add-brokers 5 --throttle 50MB
 
+  # Give a topic three replicas
+  sluice rebalance --bootstrap-server kafka:9092 \
+    --topics orders --replication-factor 3
+
   # Relieve a busy broker without copying data
   sluice rebalance --bootstrap-server kafka:9092 --traffic --leaders-only
 

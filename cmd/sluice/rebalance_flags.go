@@ -24,6 +24,7 @@ type rebalanceOptions struct {
 	leadersOnly      bool
 	removeDisks      []string
 	relieve, balance string
+	factor           string
 	diskLimit        string
 	throttle         string
 	fromSnapshot     string
@@ -32,7 +33,7 @@ type rebalanceOptions struct {
 }
 
 // goalFlags each choose another goal than a balance of the whole cluster.
-var goalFlags = []string{"remove-brokers", "add-brokers", "remove-disks", "relieve", "leaders-only", "demote-brokers", "promote-brokers"}
+var goalFlags = []string{"remove-brokers", "add-brokers", "remove-disks", "relieve", "leaders-only", "demote-brokers", "promote-brokers", "replication-factor"}
 
 func (o *rebalanceOptions) addFlags(cmd *cobra.Command) {
 	f := cmd.Flags()
@@ -46,6 +47,7 @@ func (o *rebalanceOptions) addFlags(cmd *cobra.Command) {
 	f.BoolVar(&o.leadersOnly, "leaders-only", false, "balance only leadership, which copies no data; uses leader counts, or throughput with --traffic")
 	f.Var(&o.demote, "demote-brokers", "move all leadership off the brokers with these `IDS`, and keep it off in later plans; they keep their replicas")
 	f.Var(&o.promote, "promote-brokers", "undo --demote-brokers: give the brokers with these `IDS` their share of leaders again")
+	f.StringVar(&o.factor, "replication-factor", "", "raise or lower the replication factor of --topics to `N`")
 	groupFlags(cmd, "Choose a goal (without one, the whole cluster is balanced)", goalFlags...)
 
 	// The lists of topics are split later, because a regular expression may have commas.
@@ -76,6 +78,7 @@ func (o *rebalanceOptions) addFlags(cmd *cobra.Command) {
 
 	offer(cmd, "output", rebalance.Formats...)
 	offer(cmd, "throttle", "10MB", "50MB", "100MB")
+	offer(cmd, "replication-factor", "2", "3")
 	offer(cmd, "window", windows...)
 	offer(cmd, "relieve", "75%", "80%", "85%", "90%")
 	offer(cmd, "disk-limit", "75%", "80%", "85%", "90%")
@@ -121,6 +124,7 @@ var senseless = []struct {
 	{[]string{"throttle", "balance", "disk-limit", "to-brokers"}, []string{"leaders-only", "demote-brokers", "promote-brokers"}, "copies nothing"},
 	{[]string{"topics", "exclude-topics"}, []string{"demote-brokers", "promote-brokers"}, "is for all topics"},
 	{[]string{"traffic"}, []string{"relieve", "remove-disks"}, "only goes by sizes"},
+	{[]string{"traffic", "balance"}, []string{"replication-factor"}, "only adds or removes replicas"},
 	{[]string{"window"}, []string{"from-snapshot"}, "uses the rates in its file"},
 }
 
@@ -174,6 +178,8 @@ func (o *rebalanceOptions) setMode() {
 		o.Operation.Mode, o.Operation.Disks = placement.RemoveDisks, map[int32][]string{}
 	case o.relieve != "":
 		o.Operation.Mode = placement.Relieve
+	case o.factor != "":
+		o.Operation.Mode = placement.ChangeReplicas
 	case o.leadersOnly:
 		o.Operation.Mode = placement.Leaders
 	case len(o.demote) > 0:
@@ -195,8 +201,23 @@ func (o *rebalanceOptions) parseOperation() error {
 	}
 	slices.Sort(o.Operation.Brokers)
 	o.Operation.Brokers = slices.Compact(o.Operation.Brokers)
-	return cmp.Or(parsePercent("--disk-limit", o.diskLimit, &o.Operation.DiskLimit), parsePercent("--relieve", o.relieve, &o.Operation.DiskLimit),
+	return cmp.Or(o.parseFactor(), parsePercent("--disk-limit", o.diskLimit, &o.Operation.DiskLimit), parsePercent("--relieve", o.relieve, &o.Operation.DiskLimit),
 		parsePercent("--balance", o.balance, &o.Operation.Deviation))
+}
+
+func (o *rebalanceOptions) parseFactor() error {
+	if o.factor == "" {
+		return nil
+	}
+	factor, err := strconv.ParseInt(o.factor, 10, 16)
+	if err != nil || factor < 1 {
+		return fmt.Errorf("--replication-factor=%s: write the number of replicas that each partition should have, such as 3", words.Command(o.factor))
+	}
+	if len(o.scope.Topics) == 0 {
+		return errors.New("--replication-factor needs --topics: name the topics to change, or write --topics '.*' for all of them")
+	}
+	o.ReplicationFactor = int16(factor)
+	return nil
 }
 
 // parsePercent leaves share as it is if the flag is not set.

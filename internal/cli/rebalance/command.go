@@ -114,9 +114,14 @@ func (c *Command) begin(ctx context.Context, file planFile) error {
 		c.Console.Stream.noteSuccess(outcomePlanned)
 		return errors.Join(c.nameObstacles(ctx, p), complete(p))
 	}
-	if len(p.Steps) > 0 || changesMarks(s, p.Operation) {
+	if len(p.Steps)+len(p.Replaces) > 0 || changesMarks(s, p.Operation) {
 		_ = c.nameObstacles(ctx, p) // what can be moved is moved all the same
 		if err := c.confirm(ctx, s, p); err != nil {
+			return err
+		}
+	}
+	if len(p.Replaces) > 0 {
+		if err := c.cancelReplaced(ctx, s, p); err != nil {
 			return err
 		}
 	}

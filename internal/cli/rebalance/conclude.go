@@ -106,6 +106,8 @@ func (c *Command) saySuccess(p *proposal.Proposal) {
 		c.sayResult("No replica is left in the emptied log directories.")
 	case placement.MoveTopics:
 		c.sayResult("All replicas of the chosen topics are on the chosen brokers.")
+	case placement.ChangeReplicas:
+		c.sayResult("Every partition of the chosen topics has the requested replication factor.")
 	case placement.AddBrokers:
 		c.sayResult("The added brokers hold their share of the replicas.")
 	default:

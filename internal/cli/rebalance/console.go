@@ -64,6 +64,8 @@ func (c *Command) confirm(ctx context.Context, before *proposal.Snapshot, p *pro
 	}
 	if p.Throttles = now.Throttles; c.given != nil {
 		_, err = c.propose(ctx, now)
+	} else {
+		_, err = c.checkMinInSync(ctx, p.Operation.Factors)
 	}
 	return err
 }
@@ -75,8 +77,13 @@ func (c *Command) ask(ctx context.Context, p *proposal.Proposal) error {
 		return errCannotAsk
 	}
 	what := "Move " + words.Size(p.Bytes()+p.Within())
-	if p.Operation.Mode.OnlyReorders() {
+	switch {
+	case p.Operation.Mode.OnlyReorders():
 		what = "Change the leadership"
+	case len(p.Replaces) > 0:
+		what = fmt.Sprintf("Cancel %s and move %s", words.Count(len(p.Replaces), "reassignment"), words.Size(p.Bytes()+p.Within()))
+	case len(p.Operation.Factors) > 0:
+		what = "Change the replication factor"
 	}
 	fmt.Fprintf(c.Console.Err, "\n%s now? [y/N] ", what)
 	answer := make(chan string, 1)

@@ -7,6 +7,7 @@ import (
 	"os"
 
 	"github.com/sluice-kafka/sluice/internal/rebalance/goal"
+	"github.com/sluice-kafka/sluice/internal/rebalance/placement"
 	"github.com/sluice-kafka/sluice/internal/rebalance/proposal"
 	"github.com/sluice-kafka/sluice/internal/words"
 )
@@ -41,18 +42,37 @@ func sameFile(a, b string) bool {
 }
 
 // propose returns what is left of the given plan, or else makes one.
-func propose(s *proposal.Snapshot, opts Options, given *proposal.Given, minInSync map[string]int) (*proposal.Proposal, error) {
+func propose(s *proposal.Snapshot, opts Options, given *proposal.Given, minInSync map[string]int) (p *proposal.Proposal, err error) {
 	if given == nil {
 		if err := checkBrokers(s, opts.Operation); err != nil {
 			return nil, err
 		}
-		return proposal.Make(s, opts.Operation)
 	}
-	p, err := given.Propose(s, proposal.Limits{Disk: opts.Operation.DiskLimit, MinInSync: minInSync})
+	replaces := replaced(s, opts, given)
+	s = s.AfterCanceling(replaces)
+	switch {
+	case given != nil:
+		if p, err = given.Propose(s, proposal.Limits{Disk: opts.Operation.DiskLimit, MinInSync: minInSync}); err != nil {
+			err = fmt.Errorf("%s cannot run as it is, so nothing was moved: %w", words.Printable(opts.Execute), err)
+		}
+	case opts.Operation.Mode == placement.ChangeReplicas:
+		p, err = proposeFactor(s, opts.Operation, opts.ReplicationFactor)
+	default:
+		p, err = proposal.Make(s, opts.Operation)
+	}
 	if err != nil {
-		return nil, fmt.Errorf("%s cannot run as it is, so nothing was moved: %w", words.Printable(opts.Execute), err)
+		return nil, err
 	}
+	p.Replaces = replaces
 	return p, nil
+}
+
+// operation is what the command pursues.
+func (c *Command) operation() placement.Operation {
+	if c.given != nil {
+		return c.given.Operation()
+	}
+	return c.Options.Operation
 }
 
 func (c *Command) propose(ctx context.Context, s *proposal.Snapshot) (*proposal.Proposal, error) {
@@ -63,7 +83,11 @@ func (c *Command) propose(ctx context.Context, s *proposal.Snapshot) (*proposal.
 			return nil, err
 		}
 	}
-	return propose(s, c.Options, c.given, minInSync)
+	p, err := propose(s, c.Options, c.given, minInSync)
+	if err == nil && p.Operation.Mode == placement.ChangeReplicas {
+		err = c.checkFactors(ctx, s, p)
+	}
+	return p, err
 }
 
 // goalOf a given plan is all of its file, also what was done before this proposal.

@@ -25,6 +25,7 @@ func (c *Command) execute(stop <-chan struct{}, file string, p *proposal.Proposa
 	defer r.view.finish()
 	if fresh && !c.onlyChangesLeaders() {
 		r.yieldsUntil = c.Clock.Now().Add(betweenMoves)
+		r.knownMoves = c.countTakenOver(c.latest)
 	}
 	if r.settings.Stop {
 		stop = nil
@@ -60,6 +61,9 @@ type execution struct {
 	// the other. yielded reports that this has happened.
 	yieldsUntil time.Time
 	yielded     bool
+	// knownMoves counts the reassignments to removed brokers that could not be canceled. They are no sign of another
+	// mover.
+	knownMoves int
 	// resumable reports that it has ended with steps or throttles left for the same command.
 	resumable bool
 	// retry is the next wait after an error.
@@ -87,7 +91,7 @@ func (r *execution) turn() (wait time.Duration, ended bool, err error) {
 	case result.State != moves.Moving && result.State != moves.Stopping:
 		return 0, true, r.end(result)
 	case r.settings.Stop, r.saidOutOfDate:
-	case result.Progress.OthersMoving > 0 && r.Clock.Now().Before(r.yieldsUntil):
+	case result.Progress.OthersMoving > r.knownMoves && r.Clock.Now().Before(r.yieldsUntil):
 		r.settings.Stop = true
 		r.yielded = true
 		r.view.say("Somebody else has begun to move replicas at the same time: stopping.")

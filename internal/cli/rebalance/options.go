@@ -15,6 +15,8 @@ import (
 // Options of a rebalance.
 type Options struct {
 	Operation placement.Operation
+	// ReplicationFactor is what the mode ChangeReplicas gives to the topics of the Operation's scope.
+	ReplicationFactor int16
 	// Execute is the file of a plan that runs as it is; of the Operation only the DiskLimit counts then.
 	Execute string
 	// Traffic is measured before the plan, for the Window; traffic.DefaultWindow if that is zero.
@@ -88,6 +90,9 @@ func export(p *proposal.Proposal, console Console) error {
 	}
 	if brokers, _ := marked(p.Operation); len(brokers) > 0 {
 		console.say("Kafka's format does not say which brokers are demoted: later plans only learn that if you run this command, or its -o json.")
+	}
+	if len(p.Replaces) > 0 {
+		console.say("Kafka's format has no cancellations: if another tool runs this plan, first cancel the reassignments that it replaces.")
 	}
 	data, err := proposal.KafkaJSON(p.Targets())
 	if err == nil {

@@ -7,9 +7,12 @@ import (
 	"slices"
 	"time"
 
+	"github.com/sluice-kafka/sluice/internal/kafka/brokerids"
 	"github.com/sluice-kafka/sluice/internal/kafka/observed"
 	"github.com/sluice-kafka/sluice/internal/rebalance/executor"
+	"github.com/sluice-kafka/sluice/internal/rebalance/placement"
 	"github.com/sluice-kafka/sluice/internal/rebalance/proposal"
+	"github.com/sluice-kafka/sluice/internal/words"
 )
 
 // betweenMoves is how long a run that is alive can have nothing in flight: it checks at least every ten
@@ -27,7 +30,8 @@ func (c *Command) observeAlone(ctx context.Context) (*proposal.Snapshot, error) 
 		return nil, err
 	}
 	before := executor.FindLeftovers(s)
-	if before.None() && !slices.ContainsFunc(s.Partitions, copies) {
+	hasJustEnded := func(p proposal.PartitionSnapshot) bool { return copies(&p) && !c.takesOver(p.Topic, p.Adding) }
+	if before.None() && !slices.ContainsFunc(s.Partitions, hasJustEnded) {
 		return s, nil
 	}
 	if !c.pause(ctx, betweenMoves) {
@@ -44,7 +48,7 @@ func (c *Command) observeAlone(ctx context.Context) (*proposal.Snapshot, error) 
 
 // copies reports whether a reassignment is in flight that can get on. One without a leader cannot, and must
 // not keep the other partitions from being repaired.
-func copies(p proposal.PartitionSnapshot) bool { return p.Reassigning() && p.Leader >= 0 }
+func copies(p *proposal.PartitionSnapshot) bool { return p.Reassigning() && p.Leader >= 0 }
 
 // refuseOtherMoves returns an error if anything but these steps is in flight, between brokers or within one.
 func (c *Command) refuseOtherMoves(ctx context.Context, ours []proposal.Step) error {
@@ -59,28 +63,67 @@ func (c *Command) refuseOtherMoves(ctx context.Context, ours []proposal.Step) er
 	if err != nil {
 		return err
 	}
-	var names []string
+	registration, err := c.Kafka.DescribeCluster(ctx)
+	if err != nil {
+		return err
+	}
+	var others []*observed.Partition
 	for i := range partitions {
 		p := &partitions[i]
 		if !p.Reassigning() || p.Leader < 0 && !p.Unlisted {
 			continue
 		}
 		s := steps[observed.TopicPartition{Topic: p.Topic, Partition: p.ID}]
+		if s == nil && c.takesOver(p.Topic, p.Adding) {
+			continue
+		}
 		if s == nil || slices.ContainsFunc(p.Adding, func(id int32) bool { return !slices.Contains(s.To, id) }) {
-			names = append(names, fmt.Sprintf("%s-%d", p.Topic, p.ID))
+			others = append(others, p)
 		}
 	}
-	if len(names) > 0 {
-		return othersMove(fmt.Sprintf("reassignments in flight: %d, such as %s", len(names), names[0]))
+	if len(others) > 0 {
+		return c.reassignmentsRefusal(others, registration, len(ours) > 0)
 	}
-	return c.refuseFutureLogs(ctx, steps)
+	return c.refuseFutureLogs(ctx, registration, steps)
 }
 
-func (c *Command) refuseFutureLogs(ctx context.Context, ours map[observed.TopicPartition]*proposal.Step) error {
-	registration, err := c.Kafka.DescribeCluster(ctx)
-	if err != nil {
-		return err
+// reassignmentsRefusal says what to do about the reassignments of others. Waiting does not help with those that add
+// a replica to a broker that is down.
+func (c *Command) reassignmentsRefusal(others []*observed.Partition, registration observed.Registration, resumes bool) error {
+	var stuck []string
+	var down []int32
+	for _, p := range others {
+		targets := slices.DeleteFunc(slices.Clone(p.Adding), func(id int32) bool {
+			b, registered := registration.Broker(id)
+			return registered && !b.Fenced
+		})
+		if len(targets) > 0 {
+			stuck = append(stuck, fmt.Sprintf("%s-%d", p.Topic, p.ID))
+			down = brokerids.Union(down, targets)
+		}
 	}
+	evidence := fmt.Sprintf("reassignments in flight: %d, such as %s-%d", len(others), others[0].Topic, others[0].ID)
+	if len(stuck) == 0 {
+		return othersMove(evidence)
+	}
+	removed := down
+	if op := c.operation(); op.Mode == placement.RemoveBrokers {
+		// Reassignments to its brokers would be in the way of a command without them.
+		removed = brokerids.Union(down, op.Brokers)
+	}
+	first := ""
+	if len(stuck) < len(others) {
+		first = "wait for the other reassignments, and then "
+	}
+	if resumes {
+		first += "end the interrupted rebalance with --stop, and "
+	}
+	return fmt.Errorf("replicas are already being moved (%s), and the reassignment of %s cannot end without %s: start what is down, or %scancel the reassignment and move all replicas off %s with:\n  %s",
+		evidence, words.Named("partition", stuck, words.Few), words.Brokers(down, words.All), first, words.Brokers(removed, words.All),
+		words.Command(slices.Concat(c.Options.Invocation, []string{"--remove-brokers", words.Join(removed, ",")})...))
+}
+
+func (c *Command) refuseFutureLogs(ctx context.Context, registration observed.Registration, ours map[observed.TopicPartition]*proposal.Step) error {
 	for _, b := range registration.Brokers {
 		if b.Fenced {
 			continue

@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"io/fs"
 	"os"
-	"reflect"
 	"strings"
 	"time"
 	"unicode"
@@ -113,7 +112,7 @@ func (c *Command) continues(saved *proposal.Proposal) bool {
 		return c.given.Covers(saved)
 	}
 	// A balance by sizes is no answer to --traffic. The rest of a removal may have been planned without it.
-	return reflect.DeepEqual(saved.Operation, c.Options.Operation) && (c.Options.Traffic == (saved.Traffic != nil) || empties(saved.Operation))
+	return c.Options.asksFor(saved.Operation) && (c.Options.Traffic == (saved.Traffic != nil) || empties(saved.Operation))
 }
 
 // resume continues a saved plan, if it is for the same operation or from the same file.
@@ -134,6 +133,8 @@ func (c *Command) resume(ctx context.Context, file planFile, saved *proposal.Pro
 		c.Console.Stream.noteSuccess(outcomeStopped)
 	} else if err := c.refuseOtherMoves(ctx, saved.Steps); err != nil {
 		return err
+	} else if _, err := c.checkMinInSync(ctx, saved.Operation.Factors); err != nil {
+		return fmt.Errorf("%w; --stop ends the interrupted rebalance", err)
 	}
 	c.say("%s the rebalance that was planned at %s: %s.", verb, saved.MadeAt.Format(time.RFC3339), proposal.Title(saved.Operation))
 	_ = c.Console.Stream.plan(saved, true) // a reader that is gone does not stop the rebalance

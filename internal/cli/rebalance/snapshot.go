@@ -38,6 +38,9 @@ func PlanOffline(path string, opts Options, console Console) error {
 	if given != nil && len(given.Shrinks(s)) > 0 {
 		console.say("Partitions get fewer replicas. A snapshot does not have min.insync.replicas, so that is checked when the plan runs.")
 	}
+	if opts.ReplicationFactor > 0 {
+		console.say("A snapshot does not have min.insync.replicas, so that is checked when the plan runs.")
+	}
 	console.Stream.noteSuccess(outcomePlanned)
 	return errors.Join(show(p, opts, console), complete(p))
 }

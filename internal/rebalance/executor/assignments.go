@@ -86,9 +86,11 @@ func isWithinStep(s *proposal.Step, replicas []int32) bool {
 	return true
 }
 
-// isOwnReassignment reports whether a reassignment in flight is one that the step asks for.
+// isOwnReassignment reports whether a reassignment in flight is one that the step asks for. Kafka may list a replica
+// that the step removes as being added, too, if an earlier reassignment to its broker was overwritten.
 func isOwnReassignment(s *proposal.Step, p *observed.Partition) bool {
-	return containsAll(s.To, p.Adding) && !containsAny(s.To, p.Removing) && isOnPath(s, brokerids.Without(p.Replicas, p.Removing))
+	adding := brokerids.Without(p.Adding, brokerids.Both(p.Removing, s.From))
+	return containsAll(s.To, adding) && !containsAny(s.To, p.Removing) && isOnPath(s, brokerids.Without(p.Replicas, p.Removing))
 }
 
 // originalOrder returns the assignment from before a cancelled reassignment, which leaves the replicas that it would

@@ -30,7 +30,7 @@ const (
 	// MoveTopics moves all replicas of the topics of the Scope to its brokers, and spreads them there.
 	// Strimzi has no such mode.
 	MoveTopics Mode = "move-topics"
-	// ChangeReplicas changes the replication factors of topics, as a KafkaTopic requests. Strimzi has no such mode.
+	// ChangeReplicas changes the replication factors of the topics in Factors. Strimzi has no such mode.
 	ChangeReplicas Mode = "change-replicas"
 	// Leaders balances the cluster by the order of replicas alone, which copies nothing.
 	Leaders Mode = "leaders"

@@ -85,11 +85,8 @@ func MatchAny(entries []string) (matches func(topic string) bool, err error) {
 }
 
 func (op *Operation) checkScope() error {
-	switch {
-	case op.Mode == MoveTopics && (len(op.Scope.Topics) == 0 || len(op.Scope.Brokers) == 0):
+	if op.Mode == MoveTopics && (len(op.Scope.Topics) == 0 || len(op.Scope.Brokers) == 0) {
 		return fmt.Errorf("mode %s needs a scope; name topics and brokers", op.Mode)
-	case op.Mode == ChangeReplicas && !op.Scope.IsZero():
-		return fmt.Errorf("mode %s has no scope; name the topics with their factors", op.Mode)
 	}
 	return nil
 }

@@ -63,7 +63,7 @@ var planRules = &jsonRules{
 		".brokers[]":    {"id"},
 	},
 	nullable:   []string{".throttles", ".partitions[].log_dirs"},
-	usedKeys:   []string{"version", "partitions", "madeat", "clusterid", "operation", "steps", "leftout", "unmet", "brokers", "traffic"},
+	usedKeys:   []string{"version", "partitions", "madeat", "clusterid", "operation", "steps", "replaces", "leftout", "unmet", "brokers", "traffic"},
 	maxEntries: maxEntries,
 }
 
@@ -191,6 +191,8 @@ func checkOperation(op placement.Operation) error {
 		complete = len(op.Disks) > 0
 	case placement.MoveTopics:
 		complete = len(op.Scope.Topics) > 0 && len(op.Scope.Brokers) > 0
+	case placement.ChangeReplicas:
+		complete = len(op.Factors) > 0
 	case placement.Leaders:
 		complete = len(op.Brokers) == 0
 	case placement.Full, placement.Relieve, placement.Assigned:

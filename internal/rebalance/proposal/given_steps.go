@@ -69,7 +69,7 @@ func (g *Given) Propose(s *Snapshot, limits Limits) (*Proposal, error) {
 func (g *Given) Shrinks(s *Snapshot) []string {
 	topics := map[string]bool{}
 	for _, t := range g.Targets {
-		if p := s.partition(t.Topic, t.Partition); p != nil && len(t.Replicas) < len(p.Replicas) {
+		if p := s.Partition(t.Topic, t.Partition); p != nil && len(t.Replicas) < len(p.Replicas) {
 			topics[t.Topic] = true
 		}
 	}
@@ -146,7 +146,7 @@ func newPlanCheck(g *Given, s *Snapshot, limits Limits) *planCheck {
 // nothing is left.
 func (f *planCheck) remainingStep(i int) (step *Step, p *PartitionSnapshot, why string) {
 	t := &f.Targets[i]
-	p = f.cluster.partition(t.Topic, t.Partition)
+	p = f.cluster.Partition(t.Topic, t.Partition)
 	if p == nil {
 		return nil, nil, f.missingPartitionReason(t)
 	}

@@ -45,7 +45,10 @@ func (p *Proposal) Write(w io.Writer, rate int64) error {
 	p.writeBrokers(&out)
 	out.WriteString("\n")
 	p.writeTraffic(&out)
+	p.writeReplaced(&out)
 	switch copied := p.Bytes(); {
+	case len(p.Steps) == 0 && len(p.Replaces) > 0:
+		paragraph(&out, "", "Nothing else changes.")
 	case len(p.Steps) == 0:
 		paragraph(&out, "", "Nothing moves.")
 	case copied == 0 && p.Within() == 0:
@@ -79,7 +82,7 @@ func (p *Proposal) Write(w io.Writer, rate int64) error {
 func Title(op placement.Operation) string {
 	title := describeMode(op)
 	scope := op.Scope
-	if len(scope.Topics) > 0 && op.Mode != placement.MoveTopics {
+	if len(scope.Topics) > 0 && op.Mode != placement.MoveTopics && op.Mode != placement.ChangeReplicas {
 		title += "; only " + describeTopics(scope.Topics)
 	}
 	if len(scope.ExcludedTopics) > 0 {
@@ -113,6 +116,9 @@ func describeMode(op placement.Operation) string {
 	case placement.AddBrokers:
 		return "give their share of replicas to " + words.Brokers(op.Brokers, words.All)
 	case placement.ChangeReplicas:
+		if factors := slices.Compact(slices.Sorted(maps.Values(op.Factors))); len(factors) == 1 && len(op.Scope.Topics) > 0 {
+			return fmt.Sprintf("change the replication factor of %s to %d", describeTopics(op.Scope.Topics), factors[0])
+		}
 		return "change the replication factors of " + words.Count(len(op.Factors), "topic")
 	case placement.RemoveDisks:
 		return "move all replicas out of " + describeLogDirs(op.Disks)

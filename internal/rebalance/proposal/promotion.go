@@ -42,7 +42,7 @@ func completePromotion(s *Snapshot, op placement.Operation, includes func(string
 		targets: map[*PartitionSnapshot][]int32{}, loads: loads,
 	}
 	for _, step := range buildSteps(s, op, includes, planned, loads) {
-		pr.targets[s.partition(step.Topic, step.Partition)] = step.To
+		pr.targets[s.Partition(step.Topic, step.Partition)] = step.To
 	}
 	draft := Proposal{Brokers: loads.sorted()}
 	pr.demoted = draft.Demoted()

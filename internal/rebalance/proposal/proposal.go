@@ -26,6 +26,9 @@ type Proposal struct {
 	Operation placement.Operation `json:"operation"`
 	// Steps has at most one step for each partition, sorted by topic and partition.
 	Steps []Step `json:"steps"`
+	// Replaces are the reassignments in flight that the command cancels before the steps. Encode leaves them out,
+	// because they have ended when a proposal is stored.
+	Replaces []Step `json:"replaces,omitempty"`
 	// LeftOut and Unmet say what the plan does not reach, and why.
 	LeftOut []placement.LeftOut `json:"leftOut,omitempty"`
 	Unmet   []placement.Unmet   `json:"unmet,omitempty"`
@@ -260,6 +263,8 @@ func (p *PartitionSnapshot) isr() []int32 {
 // unplannableReason explains why a partition has to be left out of a plan. It returns "" if it can be planned.
 func (p *PartitionSnapshot) unplannableReason(op placement.Operation) string {
 	switch {
+	case AddsToRemovedBroker(op, p.Topic, p.Adding) && p.cancelBlocker() != "":
+		return p.cancelBlocker()
 	case p.Reassigning():
 		return "it is being reassigned already: " + p.describeReassignment() + "; wait until that is done, then plan again"
 	// A change of the replication factor needs no size: lowering it copies nothing, and raising it needs a running

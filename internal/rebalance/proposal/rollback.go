@@ -26,7 +26,7 @@ func (p *Proposal) Rollback(s *Snapshot, earlier []Target) []Target {
 			undo = earlier[at]
 			undo.LogDirs = maps.Clone(undo.LogDirs)
 		}
-		if current := s.partition(step.Topic, step.Partition); current != nil {
+		if current := s.Partition(step.Topic, step.Partition); current != nil {
 			undo.recordSourceDirs(step, current, disks.dirPaths(current))
 		}
 		if known {

@@ -99,8 +99,8 @@ func (s *Snapshot) Unanswered() (ids []int32) {
 	return ids
 }
 
-// partition finds a partition. It returns nil if the snapshot does not have it.
-func (s *Snapshot) partition(topic string, id int32) *PartitionSnapshot {
+// Partition finds a partition. It returns nil if the snapshot does not have it.
+func (s *Snapshot) Partition(topic string, id int32) *PartitionSnapshot {
 	i, found := slices.BinarySearchFunc(s.Partitions, id, func(p PartitionSnapshot, id int32) int {
 		return cmp.Or(strings.Compare(p.Topic, topic), cmp.Compare(p.ID, id))
 	})

@@ -1,0 +1,112 @@
+package rebalance
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"reflect"
+	"slices"
+
+	"github.com/sluice-kafka/sluice/internal/kafka/brokerids"
+	"github.com/sluice-kafka/sluice/internal/rebalance/placement"
+	"github.com/sluice-kafka/sluice/internal/rebalance/proposal"
+	"github.com/sluice-kafka/sluice/internal/words"
+)
+
+// proposeFactor plans to give the topics of the scope a replication factor.
+func proposeFactor(s *proposal.Snapshot, op placement.Operation, factor int16) (*proposal.Proposal, error) {
+	includes, err := op.Scope.TopicFilter()
+	if err != nil {
+		return nil, err
+	}
+	op.Factors = map[string]int16{}
+	changes := false
+	for i := range s.Partitions {
+		if p := &s.Partitions[i]; includes(p.Topic) {
+			op.Factors[p.Topic] = factor
+			changes = changes || len(p.Replicas)-len(p.Removing) != int(factor)
+		}
+	}
+	if err := checkEnoughBrokers(s, op.Scope, factor); changes && err != nil {
+		return nil, err
+	}
+	return proposal.Make(s, op)
+}
+
+func checkEnoughBrokers(s *proposal.Snapshot, scope placement.Scope, factor int16) error {
+	var unusable []int32
+	for i := range s.Brokers {
+		if b := &s.Brokers[i]; b.Fenced || b.Cordoned || b.Excluded || scope.ExcludesBroker(b.ID) {
+			unusable = append(unusable, b.ID)
+		}
+	}
+	switch usable := len(s.Brokers) - len(unusable); {
+	case int(factor) <= usable:
+		return nil
+	case len(unusable) > 0:
+		return fmt.Errorf("--replication-factor=%d needs as many brokers, and only %d of %d can take replicas (down, cordoned or excluded: %s): choose a lower factor, or make more brokers available",
+			factor, usable, len(s.Brokers), words.Brokers(unusable, words.Few))
+	default:
+		return fmt.Errorf("--replication-factor=%d needs as many brokers, and the cluster has %d: choose a lower factor, or add brokers", factor, usable)
+	}
+}
+
+// checkMinInSync refuses replication factors below min.insync.replicas. It returns that config by topic.
+func (c *Command) checkMinInSync(ctx context.Context, factors map[string]int16) (map[string]int, error) {
+	topics := slices.Sorted(maps.Keys(factors))
+	minInSync, err := c.Kafka.MinInSyncReplicas(ctx, topics)
+	if err != nil {
+		return nil, err
+	}
+	for _, topic := range topics {
+		if int(factors[topic]) < minInSync[topic] {
+			return nil, fmt.Errorf("a replication factor of %d is below min.insync.replicas of topic %s, which is %d: choose a higher factor, or lower that topic config first",
+				factors[topic], words.Quote(topic), minInSync[topic])
+		}
+	}
+	return minInSync, nil
+}
+
+// checkFactors refuses a change of replication factors that would endanger a partition:
+//
+//   - The factor is below min.insync.replicas.
+//   - A partition loses replicas, and keeps one that is not in the ISR. It could be left with too few in-sync
+//     replicas, and Kafka would not complete the reassignment.
+//
+// The executor checks the ISR again before it removes a replica.
+func (c *Command) checkFactors(ctx context.Context, s *proposal.Snapshot, p *proposal.Proposal) error {
+	minInSync, err := c.checkMinInSync(ctx, p.Operation.Factors)
+	if err != nil {
+		return err
+	}
+	var belowMinimum []string
+	for i := range p.Steps {
+		step := &p.Steps[i]
+		lagging := brokerids.Both(step.To, s.Partition(step.Topic, step.Partition).OutOfSync)
+		if len(step.To) < len(step.From) && len(lagging) > 0 {
+			return fmt.Errorf("%s-%d would lose replicas and keep the replica on broker %d, which is not in sync: start that broker if it is down, and wait until it has caught up",
+				words.Printable(step.Topic), step.Partition, lagging[0])
+		}
+		if len(step.From) < minInSync[step.Topic] {
+			belowMinimum = append(belowMinimum, step.Topic)
+		}
+	}
+	if len(belowMinimum) > 0 {
+		// Kafka requires min.insync.replicas, or all replicas if there are fewer. Those that are being added count
+		// (Partition.effectiveMinIsr).
+		c.warn([]string{fmt.Sprintf("min.insync.replicas is above the current replication factor of %s, so writes with acks=all fail on each partition until its new replicas are in sync, "+
+			"and a rollback is refused. To avoid both, lower that topic config first", words.Named("topic", slices.Compact(belowMinimum), words.Few))})
+	}
+	return nil
+}
+
+// asksFor reports whether the options are those from which an operation was made.
+func (o *Options) asksFor(op placement.Operation) bool {
+	for _, factor := range op.Factors {
+		if factor != o.ReplicationFactor {
+			return false
+		}
+	}
+	op.Factors = nil // they follow from the scope
+	return reflect.DeepEqual(op, o.Operation)
+}

@@ -1,0 +1,114 @@
+package proposal
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/sluice-kafka/sluice/internal/kafka/brokerids"
+	"github.com/sluice-kafka/sluice/internal/rebalance/placement"
+	"github.com/sluice-kafka/sluice/internal/words"
+)
+
+// A removal of brokers replaces the reassignments in flight that add a replica to one of them. It cancels these, and
+// plans from the assignments that they began with. Sending another assignment instead does not work: Kafka keeps the
+// old list of added replicas unless the new assignment adds one, too, and then waits for the removed broker forever
+// (ReplicationControlManager.changePartitionReassignment).
+
+// AddsToRemovedBroker reports whether an operation removes a broker to which a reassignment adds a replica of a
+// topic in its scope.
+func AddsToRemovedBroker(op placement.Operation, topic string, adding []int32) bool {
+	if op.Mode != placement.RemoveBrokers || len(brokerids.Both(adding, op.Brokers)) == 0 {
+		return false
+	}
+	includes, err := op.Scope.TopicFilter()
+	return err == nil && includes(topic)
+}
+
+// Replaceable returns the reassignments in flight that an operation replaces, as steps from the assignment that a
+// cancellation restores to the assignment that they were going to reach.
+func (s *Snapshot) Replaceable(op placement.Operation) (out []Step) {
+	for i := range s.Partitions {
+		if p := &s.Partitions[i]; AddsToRemovedBroker(op, p.Topic, p.Adding) && p.cancelBlocker() == "" {
+			out = append(out, Step{
+				Topic: p.Topic, TopicID: p.TopicID, Partition: p.ID, Bytes: max(0, p.Bytes),
+				From: brokerids.Without(p.Replicas, p.Adding), To: brokerids.Without(p.Replicas, p.Removing),
+			})
+		}
+	}
+	return out
+}
+
+// cancelBlocker explains why the reassignment of a partition must not be canceled. It returns "" if it can be.
+// A cancellation deletes all added replicas, including those that are in sync already. That is unsafe if:
+//
+//   - The partition is offline. An added replica may be the only one with all records.
+//   - No other replica exists, which only an edited snapshot can show.
+//   - An added replica is in sync, and a replica from before is not.
+func (p *PartitionSnapshot) cancelBlocker() string {
+	lagging := brokerids.Without(p.OutOfSync, p.Adding)
+	arrived := brokerids.Without(p.Adding, p.OutOfSync)
+	switch {
+	case p.Leader < 0:
+		return "it is offline, so its reassignment cannot be canceled safely; start a broker that has a replica in sync"
+	case len(brokerids.Without(p.Replicas, p.Adding)) == 0:
+		return "all of its replicas are being added, so its reassignment cannot be canceled"
+	case len(arrived) > 0 && len(lagging) > 0:
+		return fmt.Sprintf("canceling its reassignment would delete the in-sync replica on broker %d while the replica on broker %d is not in sync; start broker %[2]d if it is down, and let it catch up", arrived[0], lagging[0])
+	}
+	return ""
+}
+
+// AfterCanceling returns the cluster as it will be once some of the reassignments of Replaceable are canceled.
+func (s *Snapshot) AfterCanceling(reassignments []Step) *Snapshot {
+	if len(reassignments) == 0 {
+		return s
+	}
+	out := *s
+	out.Partitions = slices.Clone(s.Partitions)
+	for i := range reassignments {
+		p := out.Partition(reassignments[i].Topic, reassignments[i].Partition)
+		var dirs []int32
+		for j, dir := range p.LogDirs {
+			if !slices.Contains(p.Adding, p.Replicas[j]) {
+				dirs = append(dirs, dir)
+			}
+		}
+		p.LogDirs = dirs
+		p.Replicas = reassignments[i].From
+		p.OutOfSync = brokerids.Without(p.OutOfSync, p.Adding)
+		if slices.Contains(p.Adding, p.Leader) {
+			p.Leader = p.Replicas[0]
+		}
+		p.Adding, p.Removing = nil, nil
+	}
+	return &out
+}
+
+// Lists reports whether a reviewed plan shows that it replaces a reassignment.
+func (g *Given) Lists(reassignment Step) bool {
+	return g.Reviewed != nil && slices.ContainsFunc(g.Reviewed.Replaces, func(s Step) bool {
+		return s.TopicID == reassignment.TopicID && s.Partition == reassignment.Partition && slices.Equal(s.To, reassignment.To)
+	})
+}
+
+// maxReplacedLines bounds the replaced reassignments that a printed plan describes one by one.
+const maxReplacedLines = 10
+
+func (p *Proposal) writeReplaced(out *strings.Builder) {
+	if len(p.Replaces) == 0 {
+		return
+	}
+	paragraph(out, "", fmt.Sprintf("This plan first cancels %s to %s:", words.Count(len(p.Replaces), "reassignment"), words.Brokers(p.Operation.Brokers, words.All)))
+	for _, old := range p.Replaces[:min(len(p.Replaces), maxReplacedLines)] {
+		instead := fmt.Sprintf("stays on %v", old.From)
+		if i := slices.IndexFunc(p.Steps, func(s Step) bool { return s.Topic == old.Topic && s.Partition == old.Partition }); i >= 0 {
+			instead = fmt.Sprintf("moves from %v to %v", old.From, p.Steps[i].To)
+		}
+		paragraph(out, "  ", fmt.Sprintf("%s %s instead of moving to %v", partitionName(old.Topic, old.Partition), instead, old.To))
+	}
+	if more := len(p.Replaces) - maxReplacedLines; more > 0 {
+		paragraph(out, "  ", fmt.Sprintf("and %d more, which -o json lists", more))
+	}
+	out.WriteString("\n")
+}
