@@ -6,6 +6,7 @@ import (
 	"net/http"
 	"slices"
 	"strings"
+	"sync"
 	"testing"
 
 	corev1 "k8s.io/api/core/v1"
@@ -79,43 +80,50 @@ func (e *env) selector(b policyv1.PodDisruptionBudget) labels.Selector {
 	return selector
 }
 
-// slowKafka has something happen before it answers how the quorum is.
+// slowKafka has something happen after it has read the partitions, and before its answer arrives.
 type slowKafka struct {
 	*fake.Kafka
 	meanwhile func()
 }
 
-func (k slowKafka) Quorum(ctx context.Context) (observed.Quorum, error) {
-	k.meanwhile()
-	return k.Kafka.Quorum(ctx)
+func (k slowKafka) Partitions(ctx context.Context) ([]observed.Partition, error) {
+	defer k.meanwhile()
+	return k.Kafka.Partitions(ctx)
 }
 
 // Something happens between the observation of the cluster and the restart that follows from it. After
-// the first answer of the quorum everything is read once more, after the second nothing is.
+// the dry run of the next pod everything is read once more. After Kafka's second answer, the pods are not read again.
 func TestNothingIsRestartedOnOldObservations(t *testing.T) {
 	t.Parallel()
 	for name, tc := range map[string]struct {
-		answer    int
+		// late is set if it happens during the second answer, and not during the dry run.
+		late      bool
 		meanwhile func(*env)
 		// condition is empty where another node is the one to be restarted.
 		condition string
 	}{
-		"a broker dies":         {1, func(e *env) { e.kill(2, "c-brokers-2") }, ""},
-		"a broker falls behind": {1, func(e *env) { e.kafka.SetInSync("data", 0, 0, 1) }, ""},
-		"a pod is deleted":      {1, func(e *env) { e.must(e.store.Delete(e.byKubelet(), e.podOf("c-brokers-2"))) }, "is terminating"},
+		"a broker dies":         {false, func(e *env) { e.kill(2, "c-brokers-2") }, ""},
+		"a broker falls behind": {false, func(e *env) { e.kafka.SetInSync("data", 0, 0, 1) }, ""},
+		"a pod is deleted":      {false, func(e *env) { e.must(e.store.Delete(e.byKubelet(), e.podOf("c-brokers-2"))) }, "is terminating"},
 		"a pod is no longer ready when its neighbour is evicted": {
-			2, func(e *env) { e.ready(e.byKubelet(), e.podOf("c-brokers-2"), false) }, "The disruption budget c-kafka needs 5 healthy pods and has 5",
+			true, func(e *env) { e.ready(e.byKubelet(), e.podOf("c-brokers-2"), false) }, "The disruption budget c-kafka needs 5 healthy pods and has 5",
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			e := running(t, 3)
 			e.kafka.Place("data", 0, 0, 1, 2)
 			e.turns(1)
-			answers := 0
+			answers, meanwhile := 0, sync.OnceFunc(func() { tc.meanwhile(e) })
+			e.refusePod = func(*corev1.Pod) error {
+				if !tc.late {
+					meanwhile()
+				}
+				return nil
+			}
 			e.admins = connection.NewClients(func(connection.Endpoints) (connection.Admin, error) {
 				return slowKafka{e.kafka, func() {
-					if answers++; answers == tc.answer {
-						tc.meanwhile(e)
+					if answers++; answers == 2 {
+						meanwhile()
 					}
 				}}, nil
 			})

@@ -63,3 +63,22 @@ func TestNewPodsBrokersAndVolumesAreNoLostDisks(t *testing.T) {
 		t.Errorf("recorded %q", got)
 	}
 }
+
+func TestWithoutAnActiveControllerTheClusterIsNotReadyAndNoBrokerIsBlamed(t *testing.T) {
+	t.Parallel()
+	e := running(t, 2)
+	timeout := errors.New("timed out")
+	e.kafka.CallErrs = map[string]error{"Partitions": timeout, "Quorum": timeout}
+	e.turns(1)
+	e.wantWarning(plan.ReasonNoActiveController, "c-controllers-")
+	for _, c := range e.kafkaResource().Status.Conditions {
+		if c.Type == apiv1.ConditionReady && (c.Status != "False" || c.Reason != plan.ReasonNoActiveController) || strings.Contains(c.Message, "annotate pod c-brokers-") {
+			t.Errorf("%+v", c)
+		}
+	}
+	e.kafka.CallErrs = nil
+	e.converge()
+	if !e.isReady() {
+		t.Errorf("with a controller: %+v", e.kafkaResource().Status.Conditions)
+	}
+}

@@ -61,7 +61,8 @@ func (s sender) Request(ctx context.Context, req kmsg.Request) (kmsg.Response, e
 		}
 		last = err
 		s.c.refresh(err)
-		if final(err) {
+		// Whoever has chosen a source can choose another, and need not wait for this one twice.
+		if _, chosen := observed.Source(ctx); final(err) || chosen && errors.Is(err, ErrTimeout) {
 			break
 		}
 	}

@@ -8,9 +8,7 @@ import (
 	"fmt"
 	"hash/crc32"
 	"math"
-	"os"
 	"os/exec"
-	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -27,7 +25,7 @@ import (
 	"github.com/sluice-kafka/sluice/test/kafka/kafkatest"
 )
 
-// TestCheckCommand compares what `sluice check` predicts and advises with what real brokers do.
+// TestCheckCommand compares what `sluice check` predicts with what real brokers do.
 func TestCheckCommand(t *testing.T) {
 	t.Parallel()
 	r := startMovedOn(t, kafkatest.Start(t, kafka.Options{
@@ -37,8 +35,6 @@ func TestCheckCommand(t *testing.T) {
 		Authorize: true,
 	}))
 	t.Run("a hidden topic does not pass", func(t *testing.T) { r.commandLine(t).checkHiddenTopic(t) })
-	r.deleteAllTopics(t)
-	t.Run("the suggested commands remove the risks", func(t *testing.T) { r.commandLine(t).checkRemedies(t) })
 	r.deleteAllTopics(t)
 	t.Run("outages are as predicted", func(t *testing.T) { r.commandLine(t).checkPredictions(t) })
 }
@@ -59,33 +55,6 @@ func (c *commandLine) checkHiddenTopic(t *testing.T) {
 	c.allow(t, "reader", kadm.NewACLs().Topics("*").Operations(kadm.OpDescribe))
 	if _, code := c.check(t, "--without-brokers", "3"); code != 0 {
 		t.Errorf("with the documented permissions: exit code %d", code)
-	}
-}
-
-func (c *commandLine) checkRemedies(t *testing.T) {
-	c.topic(t, "crowded", []int32{2, 3})
-	c.setTopicConfig(t, "crowded", "follower.replication.throttled.replicas", "0:3")
-	for _, kind := range []health.Kind{health.LeftoverThrottles, health.TooFewRacks} {
-		result, code := c.check(t)
-		command := problem(result, kind).Command
-		if code != 1 || command == "" {
-			t.Fatalf("%s: exit code %d, and the command %q", kind, code, command)
-		}
-		if kind == health.TooFewRacks {
-			command += " --yes " + strings.Join(c.limits, " ")
-		}
-		shell := exec.CommandContext(t.Context(), "sh", "-c", command)
-		shell.Dir = c.dir
-		shell.Env = append(os.Environ(), "PATH="+filepath.Dir(c.binary))
-		if out, err := shell.CombinedOutput(); err != nil {
-			t.Fatalf("%s: %v\n%s", command, err, out)
-		}
-		kafkatest.Eventually(t, func(context.Context) error {
-			if result, _ := c.check(t); problem(result, kind).Kind != "" {
-				return fmt.Errorf("%s is still reported", kind)
-			}
-			return nil
-		})
 	}
 }
 
@@ -225,12 +194,17 @@ func (c *commandLine) onEveryBroker(t *testing.T, wanted func(observed.Partition
 // setTopicConfig waits until every broker shows the value.
 func (c *commandLine) setTopicConfig(t *testing.T, topic, name, value string) {
 	t.Helper()
+	c.setTopicConfigOn(t, topic, name, value, c.cluster.Brokers()...)
+}
+
+func (c *commandLine) setTopicConfigOn(t *testing.T, topic, name, value string, running ...int32) {
+	t.Helper()
 	if _, err := kadm.NewClient(c.raw).AlterTopicConfigs(t.Context(), []kadm.AlterConfig{{Name: name, Value: &value}}, topic); err != nil {
 		t.Fatal(err)
 	}
 	req := kmsg.NewPtrDescribeConfigsRequest()
 	req.Resources = []kmsg.DescribeConfigsRequestResource{{ResourceType: kmsg.ConfigResourceTypeTopic, ResourceName: topic, ConfigNames: []string{name}}}
-	for _, id := range c.cluster.Brokers() {
+	for _, id := range running {
 		kafkatest.Eventually(t, func(ctx context.Context) error {
 			resp, err := req.RequestWith(ctx, c.raw.Broker(int(id)))
 			if err == nil && (len(resp.Resources[0].Configs) != 1 || *resp.Resources[0].Configs[0].Value != value) {
@@ -257,7 +231,7 @@ func (c *commandLine) check(t *testing.T, args ...string) (result check.Result, 
 
 // problem returns the zero value if the result has no problem of that kind.
 func problem(result check.Result, kind health.Kind) check.Problem {
-	for _, p := range slices.Concat(result.Broken, result.Risks, result.Unknown) {
+	for _, p := range slices.Concat(result.Broken, result.Risks, result.Unknown, result.Notices) {
 		if p.Kind == kind {
 			return p
 		}

@@ -208,6 +208,16 @@ func (c *Cluster) Configure(config map[string]string) error {
 	return c.render()
 }
 
+// SetRack changes the rack of a broker, which reads it when it is started.
+func (c *Cluster) SetRack(id int32, rack string) error {
+	n, err := c.node(id)
+	if err != nil {
+		return err
+	}
+	n.rack = rack
+	return c.render()
+}
+
 func (c *Cluster) layOut() error {
 	for i := range c.options.Brokers {
 		if _, err := c.add(len(c.nodes), int32(i), true, c.options.Combined && i < c.options.Controllers); err != nil {

@@ -14,6 +14,7 @@ var tools = map[string]string{
 	"kafka-console-producer.sh":    "org.apache.kafka.tools.ConsoleProducer",
 	"kafka-consumer-groups.sh":     "org.apache.kafka.tools.consumer.group.ConsumerGroupCommand",
 	"kafka-consumer-perf-test.sh":  "org.apache.kafka.tools.ConsumerPerformance",
+	"kafka-leader-election.sh":     "org.apache.kafka.tools.LeaderElectionCommand",
 	"kafka-producer-perf-test.sh":  "org.apache.kafka.tools.ProducerPerformance",
 	"kafka-reassign-partitions.sh": "org.apache.kafka.tools.reassign.ReassignPartitionsCommand",
 	"kafka-topics.sh":              "org.apache.kafka.tools.TopicCommand",

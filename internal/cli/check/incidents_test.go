@@ -271,3 +271,16 @@ func TestAFullDiskNamesItsLargestTopics(t *testing.T) {
 		t.Errorf("%+v", p)
 	}
 }
+
+func TestAQuorumThatCannotBeReadJustNowIsUnknown(t *testing.T) {
+	c := newFourBrokers(minimumOfTwo)
+	c.Fail(func(call simulated.Call) (f simulated.Fault) {
+		if call.Name == "Quorum" {
+			f.Err = errors.New("timeout")
+		}
+		return f
+	})
+	if r := result(t, c, without(2)); r.Verdict != Unknown || r.Unknown[0].Kind != health.UnknownQuorum || r.Quorum.Checked {
+		t.Errorf("%+v", r)
+	}
+}

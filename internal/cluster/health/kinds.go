@@ -77,7 +77,7 @@ var meanings = map[Kind]meaning{
 	SingleReplica:     {Healthy, false, raiseFactor},
 	NoSpareReplica:    {Healthy, false, raiseFactor},
 	TooFewRacks:       {Healthy, false, "A rebalance spreads them over the racks."},
-	DependsOnOneRack:  {Healthy, false, "Add brokers in another rack and rebalance, or add replicas until enough are left without any one rack."},
+	DependsOnOneRack:  {Healthy, false, "Add brokers in another rack and rebalance, or change the replication factor or min.insync.replicas so that enough replicas are left without any one rack."},
 	LeftoverThrottles: {Healthy, false, "Unless a rebalance is still running, remove the throttles."},
 
 	StaleMetadata:       {Unknown, true, "Check again. If the same broker is named each time, read its log, and restart it."},

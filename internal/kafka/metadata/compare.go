@@ -13,7 +13,7 @@ import (
 // compare marks the view as stale if the first of some other brokers contradicts it. The metadata of a busy cluster
 // changes between any two answers, so only a difference about the same partition or broker in two readings counts.
 func (v *View) compare(ctx context.Context, kafka Kafka, others []int32) {
-	other, _ := askFirst(ctx, kafka, others)
+	other, _ := askFirst(ctx, kafka, others, nil)
 	if other == nil {
 		return
 	}
@@ -24,8 +24,8 @@ func (v *View) compare(ctx context.Context, kafka Kafka, others []int32) {
 	}
 	pair := []int32{*v.source, other.broker}
 	pause(ctx)
-	first, errFirst := ask(ctx, kafka, pair[0])
-	second, errSecond := ask(ctx, kafka, pair[1])
+	first, errFirst := ask(ctx, kafka, pair[0], nil)
+	second, errSecond := ask(ctx, kafka, pair[1], nil)
 	if cmp.Or(errFirst, errSecond) == nil {
 		v.take(first)
 		now := differences(first, second)

@@ -20,7 +20,7 @@ const (
 )
 
 // Read reads the metadata from one broker that is caught up. It fails only if no broker answers. If all is well it makes
-// four calls.
+// three calls.
 func Read(ctx context.Context, kafka Kafka) (*View, error) { return read(ctx, kafka, false) }
 
 // ReadConfirmed is Read for a decision to stop a node. It also compares the metadata with that of a second broker, if
@@ -48,7 +48,7 @@ func read(ctx context.Context, kafka Kafka, confirm bool) (*View, error) {
 		v.Quorum = readQuorum(ctx, kafka)
 	}
 	others := v.readFromFirst(ctx, kafka, v.current())
-	if confirm && v.Partitions.Known() && v.source != nil {
+	if confirm && v.source != nil {
 		v.compare(ctx, kafka, others)
 	}
 	return v, nil
@@ -70,7 +70,12 @@ func readQuorum(ctx context.Context, kafka Kafka) observed.Value[observed.Quorum
 
 // readFromFirst takes the metadata from the first of the brokers that answers, and returns those after it.
 func (v *View) readFromFirst(ctx context.Context, kafka Kafka, brokers []int32) []int32 {
-	a, others := askFirst(ctx, kafka, brokers)
+	// The list of brokers is current if each broker that could have given it is.
+	var registration *observed.Registration
+	if v.Quorum.Known() && len(brokers) == len(v.Registration.Brokers) {
+		registration = &v.Registration
+	}
+	a, others := askFirst(ctx, kafka, brokers, registration)
 	if a != nil {
 		v.take(a)
 		return others
@@ -96,26 +101,30 @@ func (v *View) take(a *answer) {
 	v.Partitions = observed.Known(a.partitions)
 }
 
-// askFirst returns the first answer, or nil, and the brokers that it has not asked.
-func askFirst(ctx context.Context, kafka Kafka, brokers []int32) (*answer, []int32) {
+// askFirst returns the first answer, or nil, and the brokers that it has not asked. It reads the registration only
+// if none is given.
+func askFirst(ctx context.Context, kafka Kafka, brokers []int32, registration *observed.Registration) (*answer, []int32) {
 	for i, id := range brokers[:min(len(brokers), maxFailedBrokers)] {
-		if a, err := ask(ctx, kafka, id); err == nil {
+		if a, err := ask(ctx, kafka, id, registration); err == nil {
 			return a, brokers[i+1:]
 		}
 	}
 	return nil, nil
 }
 
-func ask(ctx context.Context, kafka Kafka, broker int32) (*answer, error) {
+func ask(ctx context.Context, kafka Kafka, broker int32, registration *observed.Registration) (*answer, error) {
 	ctx = observed.WithSource(ctx, broker)
-	probe, cancel := context.WithTimeout(ctx, probeTimeout)
-	defer cancel()
-	registration, err := kafka.DescribeCluster(probe)
-	if err != nil {
-		return nil, err
+	if registration == nil {
+		probe, cancel := context.WithTimeout(ctx, probeTimeout)
+		defer cancel()
+		own, err := kafka.DescribeCluster(probe)
+		if err != nil {
+			return nil, err
+		}
+		registration = &own
 	}
 	partitions, err := kafka.Partitions(ctx)
-	return &answer{broker, registration, partitions}, err
+	return &answer{broker, *registration, partitions}, err
 }
 
 func pause(ctx context.Context) {

@@ -299,7 +299,7 @@ func TestAChangeRunsFromItsBeginningToItsEnd(t *testing.T) {
 		t.Errorf("started %+v", started)
 	}
 	// Partitions is how the simulated cluster reads those of a topic.
-	want := map[string]int{"Partitions": 1, "DescribeCluster": 1, "Features": 1, "Replicas": 3, "BrokerConfig": 3}
+	want := map[string]int{"Partitions": 1, "DescribeCluster": 1, "Quorum": 1, "Features": 1, "Replicas": 3, "BrokerConfig": 3}
 	if diff := cmp.Diff(want, calls); diff != "" {
 		t.Errorf("calls (-want +got):\n%s", diff)
 	}

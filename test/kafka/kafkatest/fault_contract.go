@@ -23,6 +23,8 @@ type Restricted interface {
 	Mover
 	HiddenTopics(ctx context.Context, names []string) ([]string, error)
 	HiddenPattern(ctx context.Context) (string, error)
+	Quorum(ctx context.Context) (observed.Quorum, error)
+	EligibleLeaders(ctx context.Context, topics []string) (map[observed.TopicPartition][]int32, error)
 }
 
 // Faulty is a cluster for FaultContract, of the brokers 0, 1 and 2 with three log directories each.
@@ -349,6 +351,16 @@ func (f *faultContract) fenced(t *testing.T) {
 	f.Stop(t, 2)
 	defer f.Start(t, 2)
 
+	t.Run("the controller shows it as behind, and as the eligible leader of its offline partition", func(t *testing.T) {
+		f.eventually(t, func(ctx context.Context) error {
+			quorum, errQuorum := f.User.Quorum(ctx)
+			eligible, errEligible := f.User.EligibleLeaders(ctx, []string{offline, beside})
+			if !quorum.IsBehind(2) || quorum.IsBehind(0) || len(eligible) != 1 || !slices.Equal(eligible[at(offline, 0)], []int32{2}) {
+				return errors.Join(errQuorum, errEligible, fmt.Errorf("the quorum is %+v, and the eligible leaders are %v", quorum, eligible))
+			}
+			return nil
+		})
+	})
 	t.Run("nothing is in sync after the last replica, and a cancellation is refused", func(t *testing.T) {
 		f.awaitPartition(t, offline, func(p observed.Partition) bool { return p.Leader < 0 && len(p.InSync) == 0 })
 		f.m.moved.reassign(t, offline, 0, []int32{2, 1}, nil)

@@ -1,0 +1,122 @@
+package metadata_test
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	testingclock "k8s.io/utils/clock/testing"
+
+	"github.com/sluice-kafka/sluice/internal/kafka/metadata"
+	"github.com/sluice-kafka/sluice/internal/kafka/observed"
+	"github.com/sluice-kafka/sluice/test/kafka/simulated"
+)
+
+func newCluster(voters ...int32) *simulated.Cluster {
+	c := simulated.New(testingclock.NewFakeClock(time.Unix(1e9, 0)), simulated.Options{Brokers: []simulated.Broker{{ID: 0}, {ID: 1}, {ID: 2}}, Voters: voters})
+	c.Create("orders", [][]int32{{0, 1, 2}}, 0)
+	return c
+}
+
+// confirmed does not wait for a second reading.
+func confirmed(t *testing.T, kafka metadata.Kafka) (v *metadata.View) {
+	t.Helper()
+	synctest.Test(t, func(t *testing.T) {
+		var err error
+		if v, err = metadata.ReadConfirmed(t.Context(), kafka); err != nil {
+			t.Fatal(err)
+		}
+	})
+	return v
+}
+
+func TestABrokerThatIsCutOffIsNeverTheSource(t *testing.T) {
+	c := newCluster()
+	c.CutOff(2)
+	c.Step(time.Minute)
+	for range 6 {
+		v, err := metadata.Read(t.Context(), c)
+		if err != nil {
+			t.Fatal(err)
+		}
+		partitions, err := v.Current()
+		if b, _ := v.Registration.Broker(2); err != nil || !b.Fenced || slices.Contains(partitions[0].InSync, 2) {
+			t.Errorf("%+v, %+v, %v", v.Registration, partitions, err)
+		}
+		c.Step(500 * time.Millisecond)
+	}
+}
+
+func TestBrokersThatDisagreeTwiceMakeTheViewStale(t *testing.T) {
+	c := newCluster()
+	c.Stick(1, true)
+	c.Kill(2)
+	c.Step(time.Minute)
+	if _, err := confirmed(t, c).Current(); !errors.Is(err, observed.ErrStaleMetadata) {
+		t.Errorf("got %v", err)
+	}
+}
+
+// busy has another new topic in each answer.
+type busy struct{ *simulated.Cluster }
+
+func (b busy) Partitions(ctx context.Context) ([]observed.Partition, error) {
+	b.Create(string(rune('a'+b.Calls()["Partitions"])), [][]int32{{0}}, 0)
+	return b.Cluster.Partitions(ctx)
+}
+
+func TestChangesBetweenAnswersAreNoDisagreement(t *testing.T) {
+	if _, err := confirmed(t, busy{newCluster()}).Current(); err != nil {
+		t.Error(err)
+	}
+}
+
+// onlyBootstrap is a cluster whose advertised addresses are out of reach.
+type onlyBootstrap struct{ *simulated.Cluster }
+
+func (o onlyBootstrap) DescribeCluster(ctx context.Context) (observed.Registration, error) {
+	if _, chosen := observed.Source(ctx); chosen {
+		return observed.Registration{}, errors.New("no route to the host")
+	}
+	return o.Cluster.DescribeCluster(ctx)
+}
+
+func (o onlyBootstrap) Partitions(ctx context.Context) ([]observed.Partition, error) {
+	if _, chosen := observed.Source(ctx); chosen {
+		return nil, errors.New("no route to the host")
+	}
+	return o.Cluster.Partitions(ctx)
+}
+
+func TestAnyBrokerIsTrustedOnlyIfAllAreCaughtUp(t *testing.T) {
+	c := newCluster()
+	if _, err := confirmed(t, onlyBootstrap{c}).Current(); err != nil {
+		t.Errorf("while all are caught up: %v", err)
+	}
+	c.CutOff(2)
+	c.Step(time.Minute)
+	if _, err := confirmed(t, onlyBootstrap{c}).Current(); !errors.Is(err, observed.ErrStaleMetadata) {
+		t.Errorf("while one is cut off: %v", err)
+	}
+}
+
+func TestAMissingControllerIsToldFromAQuorumThatCannotBeRead(t *testing.T) {
+	c := newCluster(0, 1, 2)
+	c.Fail(func(call simulated.Call) (f simulated.Fault) {
+		if call.Name == "Quorum" {
+			f.Err = errors.New("timeout")
+		}
+		return f
+	})
+	if v := confirmed(t, c); v.Quorum.Known() || errors.Is(v.Quorum.Err(), observed.ErrNoActiveController) || !v.Partitions.Known() {
+		t.Errorf("while the controller lists reassignments: %+v", v)
+	}
+	c.Kill(0)
+	c.Kill(1)
+	if _, err := confirmed(t, c).Current(); !errors.Is(err, observed.ErrNoActiveController) {
+		t.Errorf("without a majority: %v", err)
+	}
+}
