@@ -115,6 +115,22 @@ func TestOfflinePartitionIsReportedOnceAndKeepsItsTime(t *testing.T) {
 	}
 }
 
+func TestWithoutAnActiveControllerTheClusterIsUnavailableAndTheControllersAreNamed(t *testing.T) {
+	e := newStrimziEnv(t)
+	e.editPool(func(p *apiv1.KafkaNodePool) { p.Spec.Roles = append(p.Spec.Roles, apiv1.RoleController) })
+	e.kafka.Fail(func(call simulated.Call) (f simulated.Fault) {
+		if call.Name == "Quorum" || call.Name == "Partitions" {
+			f.Err = errors.New("timeout")
+		}
+		return f
+	})
+	m := e.monitored()
+	record := m.want(health.Unavailable, "Warning HealthChanged")
+	if p := record.Problems[0]; p.Kind != health.NoActiveController || !strings.Contains(p.Message, "my-cluster-brokers-2") {
+		t.Errorf("%+v", record)
+	}
+}
+
 func TestHealthIsUnknownOnlyIfAFailureLasts(t *testing.T) {
 	m := newEnv(t).monitored()
 	m.want(health.Healthy)

@@ -11,6 +11,7 @@ import (
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/internal/cluster/brokerconfig"
 	"github.com/sluice-kafka/sluice/internal/cluster/health"
+	"github.com/sluice-kafka/sluice/internal/cluster/nodepool"
 	"github.com/sluice-kafka/sluice/internal/kafka/observed"
 	"github.com/sluice-kafka/sluice/internal/rebalance/moves"
 	"github.com/sluice-kafka/sluice/internal/words"
@@ -63,11 +64,8 @@ func (p *Plan) controllersToCheck() string {
 			pods = append(pods, m.Pod)
 		}
 	}
-	return "The controllers run in " + words.Named("pod", pods, maxControllersNamed) + ": read the Events and the log there, and check the network between them and the brokers"
+	return "The controllers run in " + words.Named("pod", pods, nodepool.MaxControllersNamed) + ": read the Events and the log there, and check the network between them and the brokers"
 }
-
-// maxControllersNamed is above the size of any usual quorum.
-const maxControllersNamed = 9
 
 // describeMissing continues a message with how to get the replicas of some brokers back.
 func (p *Plan) describeMissing(brokers []int32) (text string) {

@@ -6,6 +6,7 @@ import (
 
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/internal/cluster/health"
+	"github.com/sluice-kafka/sluice/internal/cluster/nodepool"
 	"github.com/sluice-kafka/sluice/internal/rebalance/moves"
 )
 
@@ -88,7 +89,7 @@ func (c *cluster) commands(p health.Problem) []Step {
 	canRequest := c.Owner() == moves.SluiceBesideStrimzi && !c.UsesCruiseControl()
 	switch {
 	case p.Kind == health.NoActiveController:
-		if pods := c.controllerPods(); len(pods) > 0 {
+		if pods := nodepool.ControllerPods(c.name, c.Pools); len(pods) > 0 {
 			return []Step{c.step("Check the pods of the controllers:", "describe", "pod", pods[0], pods[1:]...)}
 		}
 	case p.Kind == health.DisksNearlyFull && canRequest:
@@ -103,17 +104,6 @@ func (c *cluster) commands(p health.Problem) []Step {
 		return []Step{c.step("Unless the node is just restarting, check its pod:", "describe", "pod", pod)}
 	}
 	return nil
-}
-
-func (c *cluster) controllerPods() (pods []string) {
-	for _, p := range c.Pools {
-		if slices.Contains(p.Spec.Roles, apiv1.RoleController) {
-			for _, id := range p.Status.NodeIDs {
-				pods = append(pods, fmt.Sprintf("%s-%s-%d", c.name, p.Name, id))
-			}
-		}
-	}
-	return pods
 }
 
 // findBroker returns the pool and the pod of the first of some brokers that a pool has.

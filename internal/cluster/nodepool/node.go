@@ -37,3 +37,18 @@ func IsBroker(pool *apiv1.KafkaNodePool) bool {
 func IsController(pool *apiv1.KafkaNodePool) bool {
 	return slices.Contains(pool.Spec.Roles, apiv1.RoleController)
 }
+
+// MaxControllersNamed is how many controllers a message names. It is above the size of any usual quorum.
+const MaxControllersNamed = 9
+
+// ControllerPods returns the names of the pods of the controllers that the statuses of a cluster's pools list.
+func ControllerPods(cluster string, pools []*apiv1.KafkaNodePool) (pods []string) {
+	for _, p := range pools {
+		for _, id := range ValidIDs(p.Status.NodeIDs) {
+			if IsController(p) {
+				pods = append(pods, PodName(cluster, p.Name, id))
+			}
+		}
+	}
+	return pods
+}

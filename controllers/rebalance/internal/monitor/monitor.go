@@ -16,12 +16,14 @@ import (
 	"github.com/sluice-kafka/sluice/controllers/rebalance/internal/driver"
 	"github.com/sluice-kafka/sluice/controllers/rebalance/internal/records"
 	"github.com/sluice-kafka/sluice/internal/cluster/health"
+	"github.com/sluice-kafka/sluice/internal/cluster/nodepool"
 	"github.com/sluice-kafka/sluice/internal/conditions"
 	"github.com/sluice-kafka/sluice/internal/kafka"
 	"github.com/sluice-kafka/sluice/internal/kube/events"
 	"github.com/sluice-kafka/sluice/internal/kube/perobject"
 	"github.com/sluice-kafka/sluice/internal/kube/podsets"
 	"github.com/sluice-kafka/sluice/internal/rebalance/moves"
+	"github.com/sluice-kafka/sluice/internal/words"
 )
 
 const (
@@ -171,7 +173,15 @@ func (r *Reconciler) judge(ctx context.Context, resource *apiv1.Kafka) (*health.
 	cluster.DiskLimit, _ = moves.PolicyOf(resource).DiskLimit() // plans report an invalid limit
 	// A run keeps its throttles while it waits between two reassignments.
 	isMoving := wasMoving || r.env.Locks.IsLocked(resource.Status.ClusterID)
-	return cluster, slices.DeleteFunc(cluster.Judge().Findings(), func(f health.Finding) bool { return isMoving && f.Kind == health.LeftoverThrottles })
+	found := slices.DeleteFunc(cluster.Judge().Findings(), func(f health.Finding) bool { return isMoving && f.Kind == health.LeftoverThrottles })
+	if i := slices.IndexFunc(found, func(f health.Finding) bool { return f.Kind == health.NoActiveController }); i >= 0 {
+		policy, _ := r.env.ReadPolicy(ctx, resource) // the finding holds without the names of the pods
+		if pods := nodepool.ControllerPods(resource.Name, policy.Pools); len(pods) > 0 {
+			slices.Sort(pods)
+			found[i].Message += ". The controllers run in " + words.Named("pod", pods, nodepool.MaxControllersNamed)
+		}
+	}
+	return cluster, found
 }
 
 func (r *Reconciler) observe(ctx context.Context, c driver.Cluster) (*health.Cluster, error) {
