@@ -1,12 +1,15 @@
 package main
 
 import (
+	"fmt"
 	"maps"
 	"slices"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 	"k8s.io/client-go/tools/clientcmd"
+
+	"github.com/sluice-kafka/sluice/internal/words"
 )
 
 // offer makes the shell complete a flag with fixed values.
@@ -39,6 +42,27 @@ func describeForCompletion(root *cobra.Command, args []string) {
 	}
 	for _, cmd := range root.Commands() {
 		cmd.Flags().VisitAll(func(f *pflag.Flag) { _, f.Usage = pflag.UnquoteUsage(f) })
+	}
+}
+
+// refuseUnknownShells adds cobra's completion command, which by itself answers an unknown shell with its help and exit
+// code 0. The command writes its scripts to the output that root has now.
+func refuseUnknownShells(root *cobra.Command) {
+	root.InitDefaultCompletionCmd()
+	completion, _, err := root.Find([]string{"completion"})
+	if err != nil {
+		return // the kubectl plugin has no such command
+	}
+	completion.Args = cobra.ArbitraryArgs
+	completion.RunE = func(cmd *cobra.Command, args []string) error {
+		if len(args) == 0 {
+			return cmd.Help()
+		}
+		var shells []string
+		for _, shell := range cmd.Commands() {
+			shells = append(shells, shell.Name())
+		}
+		return fmt.Errorf("unknown shell %s: use %s", words.Quote(args[0]), words.OneOf(shells))
 	}
 }
 

@@ -30,6 +30,7 @@ func execute(ctx context.Context, args []string, stdin io.Reader, stdout, stderr
 	root.SetIn(stdin)
 	root.SetOut(stdout)
 	root.SetErr(stderr)
+	refuseUnknownShells(root)
 	cmd, err := root.ExecuteContextC(ctx)
 	switch {
 	case err == nil:

@@ -164,7 +164,7 @@ func (c *Client) replicaOffsets(ctx context.Context, broker int32, partitions []
 	}
 	offsets := make(map[observed.TopicPartition]int64, len(partitions))
 	err := c.askOne(ctx, broker, func(ctx context.Context, to sender) error {
-		return listOffsets(ctx, to, debugging, partitions, func(string) int64 { return which }, func(p observed.TopicPartition, o observed.Offset) {
+		return listOffsets(ctx, to, debugging, readUncommitted, partitions, func(string) int64 { return which }, func(p observed.TopicPartition, o observed.Offset) {
 			if o.Offset >= 0 {
 				offsets[p] = o.Offset
 			}
@@ -183,7 +183,7 @@ func (c *Client) SearchOffsets(ctx context.Context, leader int32, partitions []o
 	found := make(map[observed.TopicPartition]observed.Offset, len(partitions))
 	for part := range slices.Chunk(partitions, searchesAtOnce) {
 		err := c.askOne(ctx, leader, func(ctx context.Context, to sender) error {
-			return listOffsets(ctx, to, consumer, part, timestamp, func(p observed.TopicPartition, o observed.Offset) { found[p] = o })
+			return listOffsets(ctx, to, consumer, readUncommitted, part, timestamp, func(p observed.TopicPartition, o observed.Offset) { found[p] = o })
 		})
 		if err != nil {
 			return found, fmt.Errorf("read offsets on broker %d: %w", leader, err)
@@ -192,13 +192,31 @@ func (c *Client) SearchOffsets(ctx context.Context, leader int32, partitions []o
 	return found, nil
 }
 
+// StableOffsets asks the leader of partitions for their last stable offsets, with one ListOffsets request. That is the
+// first offset of the oldest open transaction, or the high watermark if no transaction is open
+// (Partition.fetchOffsetForTimestamp in Kafka). A partition that the broker does not lead is not in the answer.
+func (c *Client) StableOffsets(ctx context.Context, leader int32, partitions []observed.TopicPartition) (map[observed.TopicPartition]int64, error) {
+	stable := make(map[observed.TopicPartition]int64, len(partitions))
+	err := c.askOne(ctx, leader, func(ctx context.Context, to sender) error {
+		return listOffsets(ctx, to, consumer, readCommitted, partitions, func(string) int64 { return observed.EndOfLog },
+			func(p observed.TopicPartition, o observed.Offset) { stable[p] = o.Offset })
+	})
+	if err != nil {
+		return nil, fmt.Errorf("read the last stable offsets on broker %d: %w", leader, err)
+	}
+	return stable, nil
+}
+
+// The isolation levels of a ListOffsets request.
+const readUncommitted, readCommitted = 0, 1
+
 // listOffsets calls take for each partition that is answered without an error.
-func listOffsets(ctx context.Context, to sender, replicaID int32, partitions []observed.TopicPartition, timestamp func(topic string) int64,
+func listOffsets(ctx context.Context, to sender, replicaID int32, isolation int8, partitions []observed.TopicPartition, timestamp func(topic string) int64,
 	take func(observed.TopicPartition, observed.Offset),
 ) error {
 	op := operation{verb: "read the offsets of", needs: "DESCRIBE on the topic"}
 	req := kmsg.NewPtrListOffsetsRequest()
-	req.ReplicaID = replicaID
+	req.ReplicaID, req.IsolationLevel = replicaID, isolation
 	sorted := slices.SortedFunc(slices.Values(partitions), observed.Compare)
 	for topic, ids := range byTopic(slices.Compact(sorted)) {
 		t := kmsg.NewListOffsetsRequestTopic()

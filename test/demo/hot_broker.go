@@ -54,20 +54,24 @@ func (d *demo) findAndRelieve(ctx context.Context) error {
 		return err
 	}
 	d.say("Broker 0 leads all partitions of the new, busy topic %s.", hotTopic)
-	busiest, times, err := d.top(ctx, flows)
+	before, times, err := d.top(ctx, flows)
 	if err != nil {
 		return err
 	}
-	if err := d.check(busiest == 0 && times > 2, "producers send broker %d %.2f times the mean", busiest, times); err != nil {
+	busiest := before.Brokers[0].ID
+	if err := d.check(busiest == 0 && times > 2 && strings.Contains(before.Verdict.Command, "--leaders-only"),
+		"producers send broker %d %.2f times the mean, and a change of leaders is suggested", busiest, times); err != nil {
 		return err
 	}
 	if err := d.showSluice(ctx, "rebalance --traffic --window 10s --leaders-only --yes"); err != nil {
 		return err
 	}
-	if _, times, err = d.top(ctx, flows); err != nil {
+	after, times, err := d.top(ctx, flows)
+	if err != nil {
 		return err
 	}
-	return d.check(times < 1.5, "the busiest broker now gets %.2f times the mean; this chapter took %s", times, time.Since(start).Round(time.Second))
+	return d.check(after.Verdict.Reason == top.Even && times < 1.5, "traffic is spread evenly, and producers send the busiest broker %.2f times the mean; this chapter took %s",
+		times, time.Since(start).Round(time.Second))
 }
 
 // heat writes the same bytes to each partition until the context ends. flows waits until all of them take records.
@@ -108,26 +112,25 @@ func (d *demo) heat(ctx context.Context) (flows func() error, err error) {
 	}, nil
 }
 
-// top shows the table, and reads the JSON of the same time. It returns the busiest broker, and how many times the
-// mean producers send to any one.
-func (d *demo) top(ctx context.Context, flows func() error) (busiest int32, times float64, err error) {
+// top shows the table, and reads the JSON of the same time. It returns that report, and how many times the
+// mean producers send to any broker.
+func (d *demo) top(ctx context.Context, flows func() error) (report top.Report, times float64, err error) {
 	const args = "top --window 8s --limit 3"
 	if err := flows(); err != nil {
-		return 0, 0, err
+		return report, 0, err
 	}
 	var shown sync.WaitGroup
 	var errShown error
 	shown.Go(func() { errShown = d.showSluice(ctx, args) })
 	out, err := sluice(ctx, args+" -o json", (*exec.Cmd).Output)
 	shown.Wait()
-	var report top.Report
 	if err := errors.Join(errShown, err, json.Unmarshal(out, &report)); err != nil {
-		return 0, 0, err
+		return report, 0, err
 	}
 	for _, b := range report.Brokers {
 		times = max(times, b.LeaderIn*float64(len(report.Brokers))/report.Total.BytesIn)
 	}
-	return report.Brokers[0].ID, times, nil
+	return report, times, nil
 }
 
 func (d *demo) showSluice(ctx context.Context, args string) error {

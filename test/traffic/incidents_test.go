@@ -33,9 +33,20 @@ type incident struct {
 }
 
 func startIncidents(t *testing.T) incident {
-	i := incident{accuracy: accuracy{T: t, cluster: kafkatest.Start(t, kafka.Options{Brokers: 3, Racks: []string{"a", "b", "c"}, Counters: true, Config: map[string]string{
+	i := connectIncidents(t, kafka.Options{Brokers: 3, Racks: []string{"a", "b", "c"}, Counters: true, Config: map[string]string{
 		"replica.selector.class": "org.apache.kafka.common.replica.RackAwareReplicaSelector", "group.initial.rebalance.delay.ms": "0", "auto.leader.rebalance.enable": "false",
-	}})}}
+	}})
+	i.check(kafka.CreateAssigned(t.Context(), i.cluster.Bootstrap(), "orders", [][]int32{{0, 1}, {1, 2}, {2, 0}}))
+	for partition := range int32(3) {
+		i.write("orders", partition, 100)
+	}
+	i.consume("billing", "orders")
+	return i
+}
+
+// connectIncidents starts brokers without any topic.
+func connectIncidents(t *testing.T, opts kafka.Options) incident {
+	i := incident{accuracy: accuracy{T: t, cluster: kafkatest.Start(t, opts)}}
 	var err error
 	i.client, err = kafkaclient.New(kafkaclient.Config{BootstrapServers: i.cluster.Bootstrap(), Timeout: kafkatest.Timeout})
 	i.check(err)
@@ -45,11 +56,6 @@ func startIncidents(t *testing.T) incident {
 	i.check(err)
 	t.Cleanup(i.raw.Close)
 	i.admin = kadm.NewClient(i.raw)
-	i.check(kafka.CreateAssigned(t.Context(), i.cluster.Bootstrap(), "orders", [][]int32{{0, 1}, {1, 2}, {2, 0}}))
-	for partition := range int32(3) {
-		i.write("orders", partition, 100)
-	}
-	i.consume("billing", "orders")
 	return i
 }
 

@@ -62,9 +62,16 @@ func (o Options) Validate() error {
 // ErrStopped means that the context ended before the window.
 var ErrStopped = errors.New("stopped before the window was over: a shorter one, such as --window 10s, answers sooner")
 
+// Kafka has the requests of the command. All of them are read-only.
+type Kafka interface {
+	traffic.Kafka
+	traffic.StableOffsetReader
+	DefaultConfig(ctx context.Context) (observed.Config, error)
+}
+
 // Command is one run.
 type Command struct {
-	Kafka   traffic.Kafka
+	Kafka   Kafka
 	Options Options
 	// Out gets the result, and Err what the command waits for.
 	Out, Err io.Writer
@@ -75,34 +82,30 @@ type Command struct {
 // Run measures for one window, and prints the result.
 func (c Command) Run(ctx context.Context) error {
 	c.say("Measuring traffic for %s. Ctrl-C stops.", c.Options.Window)
-	a, err := c.measure(ctx)
+	measured, err := c.measure(ctx)
 	switch {
 	case ctx.Err() != nil:
 		return ErrStopped
 	case err != nil:
 		return err
 	}
-	r := newReport(a, scope{})
-	verdict := c.Options.judge(a, r)
-	if in := c.Options.scope(); in != r.scope {
-		r = newReport(a, in)
-	}
-	if r.Verdict = verdict; c.Options.Output == FormatJSON {
+	r := measured.report(c.Options.scope())
+	if c.Options.Output == FormatJSON {
 		return words.WriteJSON(c.Out, r.limited(c.Options.Limit), "  ")
 	}
 	_, err = io.WriteString(c.Out, r.table(c.Options.Limit))
 	return err
 }
 
-func (c Command) measure(ctx context.Context) (*traffic.Activity, error) {
+func (c Command) measure(ctx context.Context) (sample, error) {
 	if err := c.checkFilters(ctx); err != nil {
-		return nil, err
+		return sample{}, err
 	}
 	s, err := traffic.SampleWindow(ctx, c.Kafka, traffic.Options{Window: c.Options.Window, Clock: c.Clock, Progress: traffic.SayProgress(c.Options.Window, c.say)})
 	if err != nil {
-		return nil, err
+		return sample{}, err
 	}
-	return s.Activity(), nil
+	return c.newObserver().observe(ctx, s), nil
 }
 
 // checkFilters keeps a mistyped filter from looking like an idle cluster.

@@ -7,17 +7,16 @@ import (
 	"time"
 
 	"github.com/sluice-kafka/sluice/internal/kafka/observed"
-	"github.com/sluice-kafka/sluice/internal/rebalance/traffic"
 )
 
 // Client is the part of the Kafka client that Impatient needs.
 type Client interface {
-	traffic.Kafka
+	Kafka
 	ListedPartitions(ctx context.Context) ([]observed.Partition, error)
 }
 
 // Impatient returns a client with which a frozen broker delays one sample, and not each.
-func Impatient(c Client) traffic.Kafka { return &impatient{Client: c} }
+func Impatient(c Client) Kafka { return &impatient{Client: c} }
 
 type impatient struct {
 	Client
@@ -47,6 +46,11 @@ func (c *impatient) Partitions(ctx context.Context) ([]observed.Partition, error
 // Storage implements traffic.Kafka.
 func (c *impatient) Storage(ctx context.Context, topics []string) (map[string]observed.Storage, error) {
 	return firstAnswer(ctx, c.patience(), func(ctx context.Context) (map[string]observed.Storage, error) { return c.Client.Storage(ctx, topics) })
+}
+
+// DefaultConfig implements Kafka.
+func (c *impatient) DefaultConfig(ctx context.Context) (observed.Config, error) {
+	return firstAnswer(ctx, c.patience(), c.Client.DefaultConfig)
 }
 
 // patience is longer where answers are slow anyway, because asking twice would only add to the load.

@@ -6,7 +6,6 @@ import (
 	"io"
 
 	tea "charm.land/bubbletea/v2"
-	"k8s.io/utils/clock"
 
 	"github.com/sluice-kafka/sluice/internal/rebalance/traffic"
 )
@@ -42,29 +41,10 @@ func (c Command) Live(ctx context.Context, keys io.Reader) error {
 
 const framesPerSecond = 20
 
-// sample is the result of asking Kafka once. Without an activity, the previous figures stay.
-type sample struct {
-	activity *traffic.Activity
-	// whole is the report without filters, with its verdict.
-	whole *Report
-	err   error
-}
-
-func (o Options) sampleOf(a *traffic.Activity) sample {
-	if a == nil {
-		return sample{}
-	}
-	whole := newReport(a, scope{})
-	whole.Verdict = o.judge(a, whole)
-	return sample{activity: a, whole: whole}
-}
-
 // keepSampling fails only if the first sample does. The view shows later errors.
 func (c Command) keepSampling(ctx context.Context, show func(sample)) error {
-	if c.Clock == nil {
-		c.Clock = clock.RealClock{}
-	}
-	s := traffic.NewSampler(c.Kafka, traffic.Options{Window: c.Options.Window, Clock: c.Clock})
+	o := c.newObserver()
+	s := traffic.NewSampler(c.Kafka, traffic.Options{Window: c.Options.Window, Clock: o.Clock})
 	err := c.checkFilters(ctx)
 	if err == nil {
 		err = s.Sample(ctx)
@@ -76,12 +56,12 @@ func (c Command) keepSampling(ctx context.Context, show func(sample)) error {
 		select {
 		case <-ctx.Done():
 			return nil
-		case <-c.Clock.After(s.Next().Sub(c.Clock.Now())):
+		case <-o.Clock.After(s.Next().Sub(o.Clock.Now())):
 		}
 		if err := s.Sample(ctx); err != nil {
 			show(sample{err: err})
 		} else {
-			show(c.Options.sampleOf(s.Activity()))
+			show(o.observe(ctx, s))
 		}
 	}
 }

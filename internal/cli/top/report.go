@@ -63,6 +63,8 @@ func (m *Marks) add(reasons ...string) {
 type Broker struct {
 	ID   int32 `json:"id"`
 	Down bool  `json:"down,omitempty"`
+	// Demoted reports that `sluice rebalance` has demoted the broker, and has not promoted it since.
+	Demoted bool `json:"demoted,omitempty"`
 	placement.Traffic
 	RecordsIn float64 `json:"recordsIn"`
 	Marks     Marks   `json:"blindSpots,omitempty"`

@@ -49,6 +49,8 @@ func (r *Report) brokerList() list {
 		name := idText(b.ID)
 		if b.Down {
 			name += " (down)"
+		} else if b.Demoted {
+			name += " (demoted)"
 		}
 		l.rows = append(l.rows, row{scope{broker: idText(b.ID)}, name, [5]float64{b.LeaderIn, b.In, b.Out, b.RecordsIn}, b.both(), b.Marks})
 	}
@@ -88,12 +90,14 @@ func (r *Report) memberList() list {
 	l := list{title: "MEMBER", columns: []column{count, lag, bytesOut, records}}
 	for _, g := range r.Groups {
 		for _, m := range g.Members {
-			l.rows = append(l.rows, m.row(g.Group, m.ClientID+"@"+m.Host))
+			l.rows = append(l.rows, m.row(g.Group, memberName(m.ClientID, m.Host)))
 		}
 	}
 	slices.SortStableFunc(l.rows, func(a, b row) int { return cmp.Compare(b.traffic, a.traffic) })
 	return l
 }
+
+func memberName(clientID, host string) string { return clientID + "@" + host }
 
 func (c Consumption) row(group, name string) row {
 	return row{scope{group: group}, name, [5]float64{float64(c.Partitions), float64(ptr.Deref(c.Lag, -1)), c.BytesOut, c.RecordsOut}, c.BytesOut, c.Marks}

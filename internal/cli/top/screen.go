@@ -104,23 +104,30 @@ func (v *view) body() (lines []string) {
 	l := newLayout(v.width-2, shortestGraph, lists)
 	graph := func(r row) string {
 		if label := r.marks.label(); label != "" {
-			return v.trends.graph(r, max(l.rest-len(label)-1, 0))
+			return v.trends.graph(r, max(l.rest-len(label)-1, 0), l.rest)
 		}
-		return v.trends.graph(r, l.rest)
+		return v.trends.graph(r, l.rest, l.rest)
 	}
 	for _, list := range lists {
 		lines = append(lines, "  "+bold.Styled(l.heading(list)))
 		for _, line := range l.lines(list, graph) {
-			if at == v.cursor {
-				line = reversed.Styled("> " + line)
-			} else {
-				line = "  " + graphRun.ReplaceAllStringFunc(line, graphs.Styled)
-			}
-			lines, at = append(lines, line), at+1
+			lines, at = append(lines, styleRow(line, at == v.cursor)), at+1
 		}
 		lines = append(lines, "")
 	}
 	return lines
+}
+
+// styleRow leaves the graph out of the selection, because reversed colors would make a full graph look empty.
+func styleRow(line string, selected bool) string {
+	text, rest := line, ""
+	if at := graphRun.FindStringIndex(line); at != nil {
+		text, rest = line[:at[0]], graphRun.ReplaceAllStringFunc(line[at[0]:], graphs.Styled)
+	}
+	if selected {
+		return reversed.Styled("> "+text) + rest
+	}
+	return "  " + text + rest
 }
 
 var graphRun = regexp.MustCompile(`[▁-█]+`)

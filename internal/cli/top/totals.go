@@ -7,6 +7,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/sluice-kafka/sluice/internal/kafka/observed"
 	"github.com/sluice-kafka/sluice/internal/rebalance/traffic"
 )
 
@@ -53,8 +54,8 @@ type totals struct {
 // negligibleError is the share of a broker's bytes out that may be in doubt without a mark in its row.
 const negligibleError = 0.05
 
-// newReport returns a report without a verdict.
-func newReport(a *traffic.Activity, in scope) *Report {
+// newReport returns a report without a verdict. marks has the demotions.
+func newReport(a *traffic.Activity, marks observed.Config, in scope) *Report {
 	r := &Report{
 		ClusterID: a.Registration.ClusterID, Window: a.Window, BlindSpots: a.BlindSpots, scope: in,
 		Brokers: []Broker{}, Topics: []Topic{}, Partitions: []Partition{}, Groups: []Group{},
@@ -71,7 +72,7 @@ func newReport(a *traffic.Activity, in scope) *Report {
 			b.Marks.add(b.readMarks...)
 		}
 		if b.Marks.add(a.BrokerDoubts[b.ID]...); in.hasBroker(b.ID) {
-			b.Down = registered.Fenced
+			b.Down, b.Demoted = registered.Fenced, marks.Demotes(b.ID)
 			r.Brokers = append(r.Brokers, *b)
 		}
 	}

@@ -1,8 +1,9 @@
 package top
 
 import (
+	"cmp"
 	"fmt"
-	"math"
+	"maps"
 	"slices"
 
 	"github.com/sluice-kafka/sluice/internal/kafka/observed"
@@ -30,6 +31,9 @@ const (
 	FollowerReads     = "FollowerReads"
 	HotPartition      = "HotPartition"
 	Uneven            = "Uneven"
+	OpenTransaction   = "OpenTransaction"
+	StalledGroup      = "StalledGroup"
+	DemotedBroker     = "DemotedBroker"
 )
 
 const (
@@ -38,21 +42,22 @@ const (
 	quietRate = 100_000
 	// causeShare is the part of a broker's traffic from which one thing counts as its cause.
 	causeShare = 1.0 / 3
+	// namedMembers is how many members of a group a verdict names.
+	namedMembers = 3
 )
 
 // causes splits up the traffic of one broker.
 type causes struct {
 	// backlogs has what each group reads beyond what is written, and copies the same for replicas.
-	// reads has all that each group reads.
-	backlogs, reads    map[string]float64
+	backlogs           map[string]float64
 	copies, asFollower float64
-	// hottest is the busiest partition that the broker leads. replicated is the traffic of those that have a follower.
-	hottest                  observed.TopicPartition
-	hottestBytes, replicated float64
+	// hottest is the busiest partition that the broker leads.
+	hottest      observed.TopicPartition
+	hottestBytes float64
 }
 
 func causesOf(a *traffic.Activity, broker int32) causes {
-	c := causes{backlogs: map[string]float64{}, reads: map[string]float64{}}
+	c := causes{backlogs: map[string]float64{}}
 	for i := range a.Partitions {
 		p := &a.Partitions[i]
 		bytes := p.Bytes
@@ -65,7 +70,6 @@ func causesOf(a *traffic.Activity, broker int32) causes {
 			if read.Broker != broker {
 				continue
 			}
-			c.reads[read.Group] += read.Bytes
 			c.backlogs[read.Group] += max(0, read.Bytes-p.Bytes)
 			if bytes += read.Bytes; p.Leader != broker {
 				c.asFollower += read.Bytes
@@ -73,9 +77,6 @@ func causesOf(a *traffic.Activity, broker int32) causes {
 		}
 		if p.Leader == broker && bytes > c.hottestBytes {
 			c.hottest, c.hottestBytes = p.TopicPartition, bytes
-		}
-		if p.Leader == broker && len(p.Followers) > 0 {
-			c.replicated += bytes
 		}
 	}
 	return c
@@ -86,63 +87,140 @@ func newVerdict(reason string, command []string, format string, args ...any) Ver
 }
 
 // judge takes the report of the whole cluster.
-func (o Options) judge(a *traffic.Activity, whole *Report) Verdict {
-	var sum placement.Traffic
-	caveat := ""
+func (o *observer) judge(a *traffic.Activity, whole *Report) Verdict {
 	for _, b := range whole.Brokers {
 		if b.Down || slices.Contains(b.Marks, traffic.UnmeasuredBrokers) {
-			return newVerdict(BrokerUnavailable, o.sluice("check"), "Broker %d is down or does not answer. To see what that breaks:", b.ID)
+			return newVerdict(BrokerUnavailable, o.Options.sluice("check"), "Broker %d is down or does not answer. To see what that breaks:", b.ID)
 		}
-		if sum.Add(b.Traffic, 1); len(b.Marks) > 0 {
+	}
+	p, stalled := worstStall(a)
+	if stalled.Blocked {
+		producers := o.Options.tool("kafka-transactions.sh", "describe-producers", "--topic="+p.Topic, "--partition="+idText(p.Partition))
+		return newVerdict(OpenTransaction, producers, "Group %s is blocked at the last stable offset of %s by an open transaction. To find its producer:",
+			shortName(stalled.Group), partitionName(p))
+	}
+	v := o.judgeLoad(a, whole)
+	// A sink that seldom commits also looks stalled, and must not hide a backlog that loads a broker.
+	if !stalled.Stalled || v.Reason == ConsumerBacklog || v.Reason == ReplicaBacklog {
+		return v
+	}
+	return newVerdict(StalledGroup, o.Options.describeGroup(stalled.Group), "Group %s is behind on %s and commits nothing. Check its member %s. To follow its lag:",
+		shortName(stalled.Group), partitionName(p), shortMemberName(stalled.Member))
+}
+
+// worstStall returns the stalled read with the most lag, preferably one that an open transaction blocks.
+func worstStall(a *traffic.Activity) (of observed.TopicPartition, worst traffic.Read) {
+	for i := range a.Partitions {
+		for _, read := range a.Partitions[i].Reads {
+			isWorse := read.Blocked && !worst.Blocked || read.Blocked == worst.Blocked && read.Lag > worst.Lag
+			if read.Stalled && isWorse {
+				of, worst = a.Partitions[i].TopicPartition, read
+			}
+		}
+	}
+	return of, worst
+}
+
+// judgeLoad explains the traffic of the busiest broker.
+func (o *observer) judgeLoad(a *traffic.Activity, whole *Report) Verdict {
+	mean, caveat := 0.0, ""
+	for _, b := range whole.Brokers {
+		if mean += b.both() / float64(len(whole.Brokers)); len(b.Marks) > 0 {
 			caveat = ", but the rows marked with ? may have more"
 		}
 	}
 	if len(whole.Brokers) == 0 || whole.Brokers[0].both() < quietRate {
 		return newVerdict(Quiet, nil, "There is little traffic%s.", caveat)
 	}
-	hot, mean := whole.Brokers[0], (sum.In+sum.Out)/float64(len(whole.Brokers))
-	c := causesOf(a, hot.ID)
-	for _, g := range whole.Groups {
-		if c.backlogs[g.Group] >= causeShare*hot.both() {
-			return o.backlogVerdict(hot, g, c, whole)
+	hot := whole.Brokers[0]
+	c, lead := causesOf(a, hot.ID), fmt.Sprintf("Broker %d has %.1f times the mean", hot.ID, hot.both()/mean)
+	backlog, group := 0.0, ""
+	if groups := busiest(c.backlogs); len(groups) > 0 {
+		backlog, group = c.backlogs[groups[0]], groups[0]
+	}
+	isHot, least := hot.both() >= hotRatio*mean, causeShare*hot.both()
+	// No plan moves a backlog or reads from a follower.
+	unplanned := max(backlog, c.copies, c.asFollower)
+	if isHot && unplanned < least {
+		if v, helps := o.suggestRebalance(a, whole, mean, lead); helps {
+			return v
+		}
+		// Then a smaller share counts as the cause, if it explains much of what the broker has above the mean.
+		if c.hottestBytes < hotRatio*mean && unplanned >= causeShare*(hot.both()-mean) {
+			least = unplanned
 		}
 	}
-	lead := fmt.Sprintf("Broker %d has %.1f times the mean", hot.ID, hot.both()/mean)
 	switch {
-	case c.copies >= causeShare*hot.both():
-		return newVerdict(ReplicaBacklog, o.sluice("check"), "Replicas are catching up: %s of broker %d's traffic. To list them:", perSecond(c.copies), hot.ID)
-	case hot.both() < hotRatio*mean:
+	case backlog >= least:
+		return newVerdict(ConsumerBacklog, o.Options.describeGroup(group), "Group %s reads a backlog: %s from broker %d%s. To follow its lag:",
+			shortName(group), perSecond(backlog), hot.ID, backlogReaders(a, group, hot.ID))
+	case c.copies >= least:
+		return newVerdict(ReplicaBacklog, o.Options.sluice("check"), "Replicas are catching up: %s of broker %d's traffic. To list them:", perSecond(c.copies), hot.ID)
+	case !isHot:
 		return newVerdict(Even, nil, "Traffic is spread evenly%s.", caveat)
-	case c.asFollower >= causeShare*hot.both():
+	case c.asFollower >= least:
 		return newVerdict(FollowerReads, nil, "%s, because the consumers in its rack fetch from it. Spread them over the racks.", lead)
-	case c.hottestBytes >= hotRatio*mean:
-		return newVerdict(HotPartition, nil, "%s because of %s-%d. Add partitions, or spread the keys.", lead, shortName(c.hottest.Topic), c.hottest.Partition)
-	case c.replicated >= causeShare*hot.both():
-		return newVerdict(Uneven, o.sluice("rebalance", "--traffic", "--leaders-only", "--dry-run"), "%s. To preview a change of leaders:", lead)
+	case c.hottestBytes >= causeShare*hot.both():
+		return newVerdict(HotPartition, nil, "%s because of %s. Add partitions, or spread the keys.", lead, partitionName(c.hottest))
 	}
-	return newVerdict(Uneven, o.sluice("rebalance", "--traffic", "--dry-run"), "%s. To preview a rebalance:", lead)
+	return newVerdict(Uneven, nil, "%s, and a rebalance would not relieve it. Check whether all racks have the same number of brokers.", lead)
 }
 
-// backlogVerdict suggests a quota that halves the group's extra reads, so that it still catches up. A quota applies to
-// a client ID on each broker, so it suits only a group that has a single client ID, and shares it with no other.
-func (o Options) backlogVerdict(hot Broker, g Group, c causes, whole *Report) Verdict {
-	backlog := c.backlogs[g.Group]
-	lead := fmt.Sprintf("Group %s reads a backlog: %s from broker %d.", shortName(g.Group), perSecond(backlog), hot.ID)
-	suitsQuota := len(g.Members) > 0 && g.Members[0].ClientID != ""
-	for _, other := range whole.Groups {
-		for _, m := range other.Members {
-			suitsQuota = suitsQuota && (m.ClientID == g.Members[0].ClientID) == (other.Group == g.Group)
+func (o *observer) suggestRebalance(a *traffic.Activity, whole *Report, mean float64, lead string) (_ Verdict, helps bool) {
+	switch op := o.relief(a, whole, mean); op.Mode {
+	case placement.Leaders:
+		return newVerdict(Uneven, o.Options.sluice("rebalance", "--traffic", "--leaders-only", "--dry-run"), "%s. To preview a change of leaders:", lead), true
+	case placement.PromoteBrokers:
+		return newVerdict(DemotedBroker, o.Options.sluice("rebalance", "--traffic", "--promote-brokers="+words.Join(op.Brokers, ","), "--dry-run"),
+			"%s because of the demotion of %s. If the demotion is no longer needed, preview its end:", lead, words.Brokers(op.Brokers, words.Few)), true
+	case placement.Full:
+		return newVerdict(Uneven, o.Options.sluice("rebalance", "--traffic", "--dry-run"), "%s, and a change of leaders is not enough. To preview a rebalance:", lead), true
+	default:
+		return Verdict{}, false
+	}
+}
+
+// busiest returns the names by their traffic, the most first.
+func busiest(bytes map[string]float64) []string {
+	return slices.SortedFunc(maps.Keys(bytes), func(a, b string) int { return cmp.Or(cmp.Compare(bytes[b], bytes[a]), cmp.Compare(a, b)) })
+}
+
+// backlogReaders names the members of a group that read its backlog from a broker. It is empty for a group without members.
+func backlogReaders(a *traffic.Activity, group string, broker int32) string {
+	backlogs := map[string]float64{}
+	for i := range a.Partitions {
+		for _, read := range a.Partitions[i].Reads {
+			if extra := read.Bytes - a.Partitions[i].Bytes; read.Group == group && read.Broker == broker && read.Member != nil && extra > 0 {
+				backlogs[shortMemberName(read.Member)] += extra
+			}
 		}
 	}
-	if !suitsQuota {
-		return newVerdict(ConsumerBacklog, slices.Concat([]string{"kafka-consumer-groups.sh", "--describe", "--group=" + g.Group}, o.Connection), "%s To follow it:", lead)
+	if len(backlogs) == 0 {
+		return ""
 	}
-	quota := fmt.Sprintf("consumer_byte_rate=%.0f", math.Ceil((c.reads[g.Group]-backlog/2)/1e4)*1e4)
-	return newVerdict(ConsumerBacklog, slices.Concat([]string{"kafka-configs.sh", "--alter", "--add-config", quota, "--client=" + g.Members[0].ClientID}, o.Connection),
-		"%s To slow it down:", lead)
+	return " to " + words.Named("member", busiest(backlogs), namedMembers)
 }
 
-func (o Options) sluice(args ...string) []string { return slices.Concat(o.Program, args, o.Connection) }
+func (o Options) sluice(args ...string) []string {
+	return slices.Concat(o.Program, args, o.Connection)
+}
+
+// tool begins with the connection, because kafka-transactions.sh takes it only before its subcommand.
+func (o Options) tool(name string, args ...string) []string {
+	return slices.Concat([]string{name}, o.Connection, args)
+}
+
+func (o Options) describeGroup(group string) []string {
+	return o.tool("kafka-consumer-groups.sh", "--describe", "--group="+group)
+}
+
+func shortMemberName(m *observed.Member) string {
+	return memberName(shortName(m.ClientID), shortName(m.Host))
+}
+
+func partitionName(p observed.TopicPartition) string {
+	return shortName(p.Topic) + "-" + idText(p.Partition)
+}
 
 func shortName(name string) string { return words.CutMiddle(words.Line(name), longestName) }
 

@@ -190,14 +190,11 @@ func (v *view) selected() *row {
 
 // selectRows brings report and lists up to date.
 func (v *view) selectRows() {
-	switch whole := v.latest.whole; {
-	case whole == nil:
+	if v.latest.whole == nil {
 		return
-	case v.scope == whole.scope:
-		v.report = whole
-	case v.report == nil || v.report.scope != v.scope:
-		v.report = newReport(v.latest.activity, v.scope)
-		v.report.Verdict = whole.Verdict
+	}
+	if v.report == nil || v.report.scope != v.scope {
+		v.report = v.latest.report(v.scope)
 	}
 	v.lists = v.listsOfTab()
 	for i := range v.lists {

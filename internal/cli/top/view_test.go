@@ -37,7 +37,7 @@ func watching(t testing.TB, topics int, replayer string) (*view, sample) {
 		}
 		clock.SetTime(s.Next())
 	}
-	v, latest := newView(Options{}), Options{}.sampleOf(s.Activity())
+	v, latest := newView(Options{}), Command{Kafka: k, Clock: clock}.newObserver().observe(t.Context(), s)
 	v.Update(latest)
 	return v, latest
 }
@@ -88,6 +88,22 @@ func TestEveryScreenFitsAndNamesStayText(t *testing.T) {
 		if len(lines) != v.height || strings.Contains(screen, "\x1b[2J") || slices.ContainsFunc(lines, func(l string) bool { return ansi.StringWidth(l) > v.width }) {
 			t.Fatalf("in %d by %d:\n%q", v.width, v.height, screen)
 		}
+	}
+}
+
+func TestGraphsShowWhichRowIsHot(t *testing.T) {
+	v, _ := watching(t, 30, "backfill")
+	for _, keys := range []string{"2", "3", "4", "5", "6"} {
+		screen := v.after(keys)
+		if got := graphRun.FindAllString(screen, 3); !slices.Equal(got, []string{"▇", "▁", "▁"}) {
+			t.Errorf("list %s has the graphs %q:\n%s", keys, got, screen)
+		}
+		if !strings.Contains(screen, graphs.Styled("▇")) {
+			t.Errorf("in list %s, the selection reverses the graph:\n%q", keys, screen)
+		}
+	}
+	if screen := v.after("3 G"); strings.Contains(screen, "▇") || !strings.Contains(screen, "▁") {
+		t.Errorf("the last page has a scale of its own:\n%s", screen)
 	}
 }
 

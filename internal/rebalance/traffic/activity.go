@@ -26,12 +26,17 @@ type PartitionActivity struct {
 	observed.TopicPartition
 	// Leader is -1 without one.
 	Leader int32
+	// Replicas is the assignment, InSync the ISR, and Size the bytes of the leader's log.
+	Replicas, InSync []int32
+	Size             int64
 	// Measured is false if all rates are unknown.
 	Measured bool
 	// Bytes and Records are what producers write.
 	Bytes, Records float64
-	Followers      []Follower
-	Reads          []Read
+	// SteadyOut is what a Measurement, and therefore a plan, has as the bytes out.
+	SteadyOut float64
+	Followers []Follower
+	Reads     []Read
 	// Doubt is the reason of a blind spot, if Bytes may be wrong.
 	Doubt string
 }
@@ -56,6 +61,8 @@ type Read struct {
 	Doubt string
 	// MaxError is the most bytes by which the doubt can make the rate wrong.
 	MaxError float64
+	// Stalled reports that Member is behind and commits nothing, and Blocked that an open transaction is the cause.
+	Stalled, Blocked bool
 }
 
 // Activity computes the traffic up to the last sample. Until the samples cover a window, it uses those that there are.
@@ -95,6 +102,7 @@ func (s *Sampler) Activity() *Activity {
 func (s *Sampler) activityOf(p *partition, w span, found blindSpotNames) PartitionActivity {
 	written, doubt := p.writtenIn(w, found)
 	a := PartitionActivity{TopicPartition: p.name, Leader: p.leader, Measured: isMeasured(doubt), Bytes: written.bytes, Records: written.records, Doubt: doubt}
+	a.Replicas, a.InSync, a.Size = p.replicas, p.inSync, p.last.bytes
 	if doubt == "" && p.firstSampledAt > w.from && written.bytes > 0 {
 		a.Doubt = NewTopics
 		found.add(NewTopics, p.name.Topic)
@@ -117,6 +125,13 @@ func (s *Sampler) activityOf(p *partition, w span, found blindSpotNames) Partiti
 
 func (s *Sampler) addRead(to *PartitionActivity, g *group, r *consumption, p *partition, w span, found blindSpotNames) {
 	reading := g.readingOf(r, p, w, flow{to.Bytes, to.Records})
+	if reading.steady {
+		to.SteadyOut += to.Bytes
+	}
+	// Without a commit so far, the group would be assumed to read what is written.
+	if r.atStableOffset && reading.doubt == RareCommits && r.progress == nil {
+		reading.flow, reading.doubt = flow{}, StalledGroups
+	}
 	if reading.bytes == 0 && reading.doubt == "" && g.idle(w.to) {
 		if r.lag() > maxTransactionMarkers {
 			found.add(IdleGroups, g.Name)
@@ -124,6 +139,8 @@ func (s *Sampler) addRead(to *PartitionActivity, g *group, r *consumption, p *pa
 		return
 	}
 	read := Read{Group: g.Name, Member: r.member, Bytes: reading.bytes, Records: reading.records, Lag: r.lag(), Doubt: reading.doubt}
+	read.Stalled = reading.doubt == StalledGroups && r.member != nil
+	read.Blocked = read.Stalled && r.atStableOffset
 	if r.readAt == 0 {
 		read.Lag = -1
 	}

@@ -12,6 +12,8 @@ const (
 	// autoCommitInterval is the default of Kafka's consumers. A commit that is younger than freshFor is no cause for doubt.
 	autoCommitInterval = 5 * time.Second
 	freshFor           = 12 * time.Second
+	// missedCommitAfter is the time after which a consumer with the default interval should have committed.
+	missedCommitAfter = autoCommitInterval + time.Second
 	// A group lags if it has committed twice and still has not reached the log end offset of slowAfter ago.
 	slowAfter = 10 * time.Second
 	// stuckAfter is how long a member whose rhythm is unknown may go without a commit. Kafka Connect commits only once a
@@ -48,6 +50,8 @@ type consumption struct {
 	firstReadAt, readAt        timestamp
 	// waitingSince is when the group last committed, or had nothing to read.
 	waitingSince timestamp
+	// atStableOffset reports that FindOpenTransactions has found the committed offset just before an open transaction.
+	atStableOffset bool
 	// progress is nil until the committed offset changes.
 	progress *progress
 }

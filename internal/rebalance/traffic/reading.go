@@ -63,7 +63,7 @@ func (r *consumption) beforeFirstCommit(assigned bool, written flow) reading {
 		return reading{written, true, ""}
 	case !olderThan(stuckAfter):
 		return reading{written, true, RareCommits}
-	case waited <= autoCommitInterval+time.Second:
+	case waited <= missedCommitAfter:
 		return reading{steady: true, doubt: RareCommits}
 	}
 	// A sink that commits whenever it closes a file looks the same, so it still counts as a regular reader.

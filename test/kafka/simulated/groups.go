@@ -22,6 +22,9 @@ type Group struct {
 	Behind float64
 	// Replays is the records per second at which it reads each partition from the start, until it has caught up.
 	Replays float64
+	// BlockedAt is the first offset of a transaction that stays open in each of its partitions, if it is not zero. The
+	// group reads only committed records.
+	BlockedAt int64
 	// CommitsEvery is the time between its commits; zero if it commits at once.
 	CommitsEvery time.Duration
 	// Rack is the client.rack of its one member.
@@ -87,6 +90,29 @@ func (c *Cluster) DescribeGroups(ctx context.Context, id int32, listed []observe
 	return out
 }
 
+// StableOffsets asks a broker for the last stable offsets of the partitions that it leads.
+func (c *Cluster) StableOffsets(ctx context.Context, id int32, partitions []observed.TopicPartition) (map[observed.TopicPartition]int64, error) {
+	return answer(ctx, c, "StableOffsets", func() (map[observed.TopicPartition]int64, error) {
+		if _, err := c.running(id); err != nil {
+			return nil, err
+		}
+		out := map[observed.TopicPartition]int64{}
+		for _, tp := range partitions {
+			p, err := c.partition(tp.Topic, tp.Partition)
+			if err != nil || p.leader != id {
+				continue
+			}
+			out[tp] = p.topic.offset(p.acknowledged)
+			for _, g := range c.groups {
+				if g.BlockedAt > 0 && slices.Contains(g.Topics, tp.Topic) {
+					out[tp] = min(out[tp], g.BlockedAt)
+				}
+			}
+		}
+		return out, nil
+	})
+}
+
 // BrokerOptions returns those of Options.BrokerConfig that are asked for.
 func (c *Cluster) BrokerOptions(ctx context.Context, names []string) (map[string]string, error) {
 	return answer(ctx, c, "BrokerOptions", func() (map[string]string, error) {
@@ -131,6 +157,9 @@ func (c *Cluster) describeGroup(listed observed.ListedGroup, g *group) observed.
 			end := max(0, t.offset(p.acknowledged-int64(float64(p.written)*sinceCommit.Seconds())))
 			if g.Replays > 0 {
 				end = min(end, int64(g.Replays*(running-sinceCommit).Seconds()))
+			}
+			if g.BlockedAt > 0 {
+				end = min(end, g.BlockedAt)
 			}
 			if !g.WithoutMembers {
 				out.Assigned = append(out.Assigned, of)
