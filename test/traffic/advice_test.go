@@ -13,6 +13,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -30,9 +31,10 @@ type onCall struct {
 	path string
 }
 
-// TestAdviceHelps stages each verdict that comes with a command, runs that command, and sees what changes.
+// TestAdviceHelps stages the verdicts, follows their advice, and sees what changes.
 func TestAdviceHelps(t *testing.T) {
-	c := onCall{incident: connectIncidents(t, kafka.Options{Brokers: 3, Config: map[string]string{
+	c := onCall{incident: connectIncidents(t, kafka.Options{Brokers: 3, Racks: []string{"a", "b", "c"}, Config: map[string]string{
+		"replica.selector.class":           "org.apache.kafka.common.replica.RackAwareReplicaSelector",
 		"group.initial.rebalance.delay.ms": "0", "auto.leader.rebalance.enable": "false", "offsets.topic.num.partitions": "3",
 	}})}
 	tools := t.TempDir()
@@ -64,7 +66,7 @@ func TestAdviceHelps(t *testing.T) {
 		}},
 		{"a forgotten demotion", func(c onCall) {
 			c.busyTopic("popular", 6, []int32{0, 1, 2})
-			for n := range 3 {
+			for n := range 6 {
 				c.consume(fmt.Sprint("fan-", n), "popular")
 			}
 			c.sluice("rebalance --demote-brokers 2 --yes")
@@ -85,6 +87,46 @@ func TestAdviceHelps(t *testing.T) {
 			c.prints(c.paste(c.verdict(top.StalledGroup, "member paused-1@127.0.0.1").Command), `^paused +jobs +0 +0 .* paused-1`)
 		}},
 		{"an open transaction", onCall.blockAndRelease},
+		{"a hot partition", func(c onCall) {
+			c.topic("keyed", 0, 0)
+			var added atomic.Int32
+			kafkatest.Produce(c.T, c.cluster.Bootstrap(), func() (all []*kgo.Record) {
+				for key := range int32(30) {
+					all = append(all, records("keyed", key%(1+added.Load()), 1)...)
+				}
+				return all
+			}, kgo.MetadataMaxAge(time.Second))
+			c.verdict(top.HotPartition, "Add partitions")
+			c.paste("kafka-topics.sh --alter --topic keyed --partitions 3 --replica-assignment 0,1,2 --bootstrap-server " + c.cluster.Bootstrap()[0])
+			added.Store(2)
+			c.verdict(top.Even, "")
+		}},
+		{"consumers in one rack", func(c onCall) {
+			c.busyTopic("prices", 6, []int32{0, 1, 2})
+			c.sluice("rebalance --topics prices --leaders-only --yes")
+			read := func(racks, reason string) {
+				c.Run(racks, func(t *testing.T) {
+					in := c
+					in.T = t
+					for n, rack := range racks {
+						in.consume(fmt.Sprint(racks, n), "prices", kgo.Rack(string(rack)))
+					}
+					in.verdict(reason, "")
+				})
+			}
+			read("ccc", top.FollowerReads)
+			read("abc", top.Even)
+		}},
+		{"a broker that stops and returns", func(c onCall) {
+			const mayFail = " || test $? = 1"
+			c.topic("missed", 0, 0, 2)
+			c.throttle("missed", 0)
+			c.check(c.cluster.StopNode(c.Context(), 2))
+			c.prints(c.paste(c.verdict(top.BrokerUnavailable, "Broker 2").Command+mayFail), `missed`)
+			c.fill("missed", 150)
+			c.check(c.cluster.StartNode(c.Context(), 2))
+			c.prints(c.paste(c.verdict(top.ReplicaBacklog, "").Command+mayFail), `missed`)
+		}},
 	} {
 		t.Run(scene.name, func(t *testing.T) {
 			in := c
