@@ -77,8 +77,9 @@ func (d *demo) findAndRelieve(ctx context.Context) error {
 // heat writes the same bytes to each partition until the context ends. flows waits until all of them take records.
 func (d *demo) heat(ctx context.Context) (flows func() error, err error) {
 	var assignment [][]int32
+	// With fewer replicas, broker 0 would still receive more than the others, and only copies would even that out.
 	for i := range int32(hotPartitions) {
-		assignment = append(assignment, []int32{0, 1 + i%3, 1 + (i+1)%3})
+		assignment = append(assignment, []int32{0, 1 + i%3, 1 + (i+1)%3, 1 + (i+2)%3})
 	}
 	if err := kafka.CreateAssigned(ctx, []string{bootstrap}, hotTopic, assignment); err != nil {
 		return nil, err
