@@ -82,8 +82,8 @@ func TestRemedyForAMinimumAboveTheFactor(t *testing.T) {
 	c := startMovedOn(t, kafkatest.Start(t, kafka.Options{Version: kafka.KRaft3, Brokers: 3})).onCall(t, "")
 	c.topic(t, "strict", []int32{0})
 	c.setTopicConfig(t, "strict", "min.insync.replicas", "2")
-	c.paste(t, c.reports(t, health.UncappedMinISR).Command+" --disk-limit 99%")
-	c.noLongerReports(t, health.UncappedMinISR)
+	c.connection = append(c.connection, c.limits...)
+	c.follows(t, health.UncappedMinISR)
 }
 
 func mountDisk(t *testing.T, dir string, size int64) {
@@ -209,7 +209,8 @@ func (c *onCall) racks(t *testing.T) {
 
 func (c *onCall) forgottenMaintenance(t *testing.T) {
 	c.topic(t, "orders", []int32{0, 1, 2}, []int32{1, 2, 0})
-	c.ends(t, 0, "", "--demote-brokers", "1", "--yes")
+	c.limits = nil
+	c.ends(t, 0, "", "--demote-brokers", "1")
 	c.follows(t, health.BrokersDemoted)
 	c.setTopicConfig(t, "orders", "follower.replication.throttled.replicas", "0:2")
 	c.follows(t, health.LeftoverThrottles)

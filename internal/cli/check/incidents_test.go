@@ -284,3 +284,17 @@ func TestAQuorumThatCannotBeReadJustNowIsUnknown(t *testing.T) {
 		t.Errorf("%+v", r)
 	}
 }
+
+func TestAMoveIsSuggestedOnlyWithinTheDiskLimit(t *testing.T) {
+	c := newCluster(4, "")
+	c.Create("single", [][]int32{{0}}, 0)
+	for id := range int32(4) {
+		c.Fill(id, "/data", 90e9)
+	}
+	if r := result(t, c, Options{}); len(r.Risks) != 2 || r.Risks[0].Command+r.Risks[1].Command != "" {
+		t.Errorf("%+v", r.Risks)
+	}
+	if p := result(t, c, Options{DiskLimit: 0.95}).problem(health.SingleReplica); !strings.HasSuffix(p.Command, " --disk-limit 95%") {
+		t.Errorf("%+v", p)
+	}
+}

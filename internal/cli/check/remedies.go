@@ -1,6 +1,7 @@
 package check
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -10,6 +11,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/cluster/health"
 	"github.com/sluice-kafka/sluice/internal/kafka/brokerids"
 	"github.com/sluice-kafka/sluice/internal/kafka/observed"
+	"github.com/sluice-kafka/sluice/internal/rebalance/placement"
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
@@ -68,8 +70,9 @@ func (a advisor) addCommand(p *Problem) {
 	case health.OfflinePartitions:
 		a.explainUncleanElection(p)
 	case health.BrokersDown, health.ReassignmentsStuck:
-		if len(p.Brokers) > 0 {
-			a.offerRemoval(p, "If they are gone for good", brokerids.Union(p.Brokers, a.awaitedBrokers()))
+		// One command names all of them, because a reassignment may depend on several.
+		if down := a.BrokersDown(); len(p.Brokers) > 0 {
+			a.offerRemoval(p, "If you have lost "+words.Brokers(down, words.Few)+" for good", down)
 		}
 	case health.DisksOffline:
 		a.offerRemoval(p, "If that takes long", p.Brokers)
@@ -82,11 +85,13 @@ func (a advisor) addCommand(p *Problem) {
 	case health.SingleReplica, health.NoSpareReplica, health.UncappedMinISR:
 		a.offerMoreReplicas(p)
 	case health.TooFewRacks:
-		a.offerMove(p, "", nil, a.rebalance(a.exclusions()...))
+		a.offerMove(p, "", nil, a.move(a.exclusions()...))
 	case health.DisksNearlyFull:
 		a.offerRelief(p)
 	case health.LeftoverThrottles:
-		a.offerMove(p, "", nil, a.rebalance("--stop"))
+		if !slices.ContainsFunc(a.Partitions, func(q observed.Partition) bool { return q.Reassigning() }) { // of an excluded topic
+			p.Command = p.offer("", a.rebalance("--stop"))
+		}
 	case health.BrokersDemoted:
 		if back := brokerids.Both(p.Brokers, a.running); len(back) > 0 {
 			p.Command = p.offer("", a.rebalance("--promote-brokers", words.Join(back, ",")))
@@ -94,8 +99,8 @@ func (a advisor) addCommand(p *Problem) {
 	}
 }
 
-// offerMove holds commands back while `sluice rebalance` would refuse them because of a reassignment in flight. It
-// replaces only those that add a replica to a broker that it removes, and passes over those without a leader.
+// offerMove holds commands back while `sluice rebalance` would refuse them: if no disk has room, or during a reassignment.
+// It replaces only reassignments that add a replica to a broker that it removes, and passes over those without a leader.
 func (a advisor) offerMove(p *Problem, leadIn string, removed []int32, commands ...string) {
 	if slices.ContainsFunc(a.Partitions, func(q observed.Partition) bool {
 		return q.Reassigning() && (q.Unlisted || q.Leader >= 0 && len(brokerids.Both(q.Adding, removed)) == 0)
@@ -103,15 +108,21 @@ func (a advisor) offerMove(p *Problem, leadIn string, removed []int32, commands 
 		p.Remedy += " Replicas can be moved when the reassignments in flight have ended: check again then."
 		return
 	}
+	if limit := cmp.Or(a.DiskLimit, placement.DefaultDiskLimit); !a.hasDiskBelow(limit) {
+		p.Remedy += fmt.Sprintf(" No disk is below %.4g%%, so no replica can be moved: make room, or check again with a higher --disk-limit.", 100*limit)
+		return
+	}
 	p.Command = p.offer(leadIn, commands...)
 }
 
-// awaitedBrokers are down, and a reassignment adds replicas to them.
-func (a advisor) awaitedBrokers() (ids []int32) {
-	for i := range a.Partitions {
-		ids = append(ids, brokerids.Without(a.Partitions[i].Adding, a.running)...)
-	}
-	return ids
+// hasDiskBelow is also true for a disk of unknown size.
+func (a advisor) hasDiskBelow(share float64) bool {
+	return slices.ContainsFunc(a.running, func(id int32) bool {
+		dirs, _ := a.LogDirs[id].Get()
+		return slices.ContainsFunc(dirs, func(d observed.LogDir) bool {
+			return !d.Offline && !d.Cordoned && (d.Total <= 0 || float64(d.Total-d.Usable) < share*float64(d.Total))
+		})
+	})
 }
 
 func (a advisor) offerRemoval(p *Problem, condition string, removed []int32) {
@@ -126,7 +137,7 @@ func (a advisor) offerRemoval(p *Problem, condition string, removed []int32) {
 	case tooFew:
 		p.Remedy += " " + condition + ", add brokers, because too few are left for the replication factors. Then check again."
 	case movable:
-		a.offerMove(p, condition+", move the replicas to other brokers", removed, a.rebalance("--remove-brokers", words.Join(removed, ",")))
+		a.offerMove(p, condition+", move the replicas to other brokers", removed, a.move("--remove-brokers", words.Join(removed, ",")))
 	}
 }
 
@@ -134,17 +145,11 @@ func factor(p *observed.Partition) int { return len(p.Replicas) - len(p.Removing
 
 // offerRelief needs a disk that is below the level to which the command relieves the others.
 func (a advisor) offerRelief(p *Problem) {
-	const level = 80
-	for _, id := range a.running {
-		dirs, _ := a.LogDirs[id].Get()
-		if slices.ContainsFunc(dirs, func(d observed.LogDir) bool {
-			return d.Total > 0 && !d.Cordoned && 100*float64(d.Total-d.Usable) < level*float64(d.Total)
-		}) {
-			a.offerMove(p, "", nil, a.rebalance(append([]string{"--relieve", fmt.Sprint(level, "%")}, a.exclusions()...)...))
-			return
-		}
+	if !a.hasDiskBelow(placement.DefaultDiskLimit) {
+		p.Remedy += " No disk is below 80%."
+		return
 	}
-	p.Remedy += fmt.Sprintf(" No other disk is below %d%%.", level)
+	a.offerMove(p, "", nil, a.rebalance(append([]string{"--relieve", "80%"}, a.exclusions()...)...))
 }
 
 // offerMoreReplicas aims at three replicas, and at one more than min.insync.replicas. For a topic that has three, it
@@ -164,7 +169,7 @@ func (a advisor) offerMoreReplicas(p *Problem) {
 	}
 	for _, target := range slices.Sorted(maps.Keys(byFactor)) {
 		for topics := range slices.Chunk(byFactor[target], maxTopics) {
-			raise = append(raise, a.rebalance("--topics", strings.Join(topics, ","), "--replication-factor", strconv.Itoa(target)))
+			raise = append(raise, a.move("--topics", strings.Join(topics, ","), "--replication-factor", strconv.Itoa(target)))
 		}
 	}
 	if len(lower) > 0 {
@@ -210,6 +215,14 @@ func (a advisor) exclusions() []string {
 		flags = append(flags, "--exclude-topics="+entry)
 	}
 	return flags
+}
+
+// move is a rebalance that copies replicas.
+func (a advisor) move(flags ...string) string {
+	if a.DiskLimit > 0 {
+		flags = append(flags, "--disk-limit", fmt.Sprintf("%.4g%%", 100*a.DiskLimit))
+	}
+	return a.rebalance(flags...)
 }
 
 func (a advisor) rebalance(flags ...string) string {

@@ -60,7 +60,7 @@ func (f *findings) addThrottled(kind Kind, sentence string, t throttledPartition
 
 // throttledFollowers finds the replicas on running brokers that a throttle keeps from catching up.
 func (c *Cluster) throttledFollowers() (found findings) {
-	held, down := throttledPartitions{throttles: map[Throttle]bool{}}, c.brokersDown()
+	held, down := throttledPartitions{throttles: map[Throttle]bool{}}, c.BrokersDown()
 	for i := range c.Partitions {
 		if p := &c.Partitions[i]; p.Leader >= 0 && len(p.InSync) < len(p.Replicas) &&
 			held.add(c, p, slices.DeleteFunc(brokerids.Without(p.Replicas, down), func(id int32) bool { return !Lags(p, id) })) {
@@ -74,7 +74,7 @@ func (c *Cluster) throttledFollowers() (found findings) {
 // reassignments separates those that can end from those that lack a leader, or add a replica to a broker that is down.
 func (c *Cluster) reassignments() (stuck, inFlight findings) {
 	var waiting brokenPartitions
-	moving, down := throttledPartitions{throttles: map[Throttle]bool{}}, c.brokersDown()
+	moving, down := throttledPartitions{throttles: map[Throttle]bool{}}, c.BrokersDown()
 	for i := range c.Partitions {
 		p := &c.Partitions[i]
 		if !p.Reassigning() {

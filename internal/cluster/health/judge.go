@@ -54,7 +54,7 @@ func (b *brokenPartitions) add(p *observed.Partition, down []int32) {
 func (c *Cluster) broken() findings {
 	var offline, belowMinISR, underReplicated brokenPartitions
 	var lastInSync []int32
-	down := c.brokersDown()
+	down := c.BrokersDown()
 	for i := range c.Partitions {
 		p := &c.Partitions[i]
 		switch availability := c.availability(p, down); {
@@ -96,9 +96,9 @@ func (c *Cluster) LastInSync(p *observed.Partition) []int32 {
 	return c.eligibleLeaders[p.Key()]
 }
 
-// brokersDown leaves out stopped brokers without replicas, because Kafka keeps the registration of a removed broker.
+// BrokersDown leaves out stopped brokers without replicas, because Kafka keeps the registration of a removed broker.
 // It includes brokers that were unregistered with their replicas.
-func (c *Cluster) brokersDown() (down []int32) {
+func (c *Cluster) BrokersDown() (down []int32) {
 	skip := map[int32]bool{}
 	for _, b := range c.Registration.Brokers {
 		skip[b.ID] = !b.Fenced

@@ -52,7 +52,7 @@ func (c *Cluster) WithoutEach() []Outage {
 // predict fills in the partitions of all outages in one pass.
 func (c *Cluster) predict(outages []Outage) []Outage {
 	byBroker := map[int32][]*Outage{}
-	stopped, down := map[*Outage][]int32{}, c.brokersDown()
+	stopped, down := map[*Outage][]int32{}, c.BrokersDown()
 	for i := range outages {
 		o := &outages[i]
 		o.Offline = Partitions{} // a list in JSON

@@ -4,7 +4,7 @@ import "slices"
 
 // Racks returns the sorted brokers of each rack. Stopped brokers without replicas do not count.
 func (c *Cluster) Racks() map[string][]int32 {
-	down := c.brokersDown()
+	down := c.BrokersDown()
 	racks := map[string][]int32{}
 	for _, b := range c.Registration.Brokers {
 		if b.Rack != "" && (!b.Fenced || slices.Contains(down, b.ID)) {
