@@ -37,10 +37,15 @@ func TestRebalanceCommand(t *testing.T) {
 	t.Parallel()
 	r := startMovedOn(t, kafkatest.Start(t, kafka.Options{
 		Brokers:   4,
+		LogDirs:   2,
 		Listeners: []kafka.Listener{{Name: "LOGIN", Mechanisms: []string{"PLAIN"}}},
 		Users:     map[string]string{"mover": commandPassword, "reader": commandPassword},
 		Authorize: true,
-		Config:    map[string]string{"log.retention.check.interval.ms": "500", "log.initial.task.delay.ms": "500", "log.segment.delete.delay.ms": "1000"},
+		Config: map[string]string{
+			"log.retention.check.interval.ms": "500", "log.initial.task.delay.ms": "500", "log.segment.delete.delay.ms": "1000",
+			// A broker notices a broken directory when it writes this file.
+			"replica.high.watermark.checkpoint.interval.ms": "500",
+		},
 	}))
 	for _, test := range []struct {
 		name string
@@ -56,6 +61,10 @@ func TestRebalanceCommand(t *testing.T) {
 		{"Kafka's tool runs an exported plan", (*commandLine).exportedPlan},
 		{"a plan of Kafka's tool runs and is rolled back", (*commandLine).generatedPlan},
 		{"a file with a mistake is refused", (*commandLine).mistakenPlans},
+		{"the replication factor of the offsets topic is raised and rolled back", (*commandLine).raisedFactor},
+		{"a removal replaces a reassignment to a dead broker and names an offline partition", (*commandLine).lostBroker},
+		// This one is last, because the log directory stays offline.
+		{"a removal repairs the replicas of a failed log directory", (*commandLine).failedLogDir},
 	} {
 		t.Run(test.name, func(t *testing.T) { test.run(r.commandLine(t), t) })
 		r.deleteAllTopics(t)
@@ -175,7 +184,7 @@ func (c *commandLine) secondRun(t *testing.T) {
 		}
 		c.waitForThrottle(t, "first", 3)
 		return nil
-	}, "--remove-brokers", "3", "--throttle", "1MB", "--yes")
+	}, "--remove-brokers", "3", "--exclude-brokers", "2", "--throttle", "1MB", "--yes") // the second run would replace a copy to broker 2
 	c.emptied(t, out, code, 3)
 	if !says(out, "The moves have ended: 1 of 1 partition moved") || says(out, "Stop") {
 		t.Errorf("the first run was disturbed:\n%s", out)

@@ -112,10 +112,10 @@ func (c *Command) begin(ctx context.Context, file planFile) error {
 	c.warnOfMetadataLogs(ctx, p.Operation)
 	if c.Options.DryRun {
 		c.Console.Stream.noteSuccess(outcomePlanned)
-		return errors.Join(c.nameObstacles(ctx, p), complete(p))
+		return errors.Join(c.nameObstacles(ctx, p), c.nameOfflineSteps(s, p), complete(p))
 	}
 	if len(p.Steps)+len(p.Replaces) > 0 || changesMarks(s, p.Operation) {
-		_ = c.nameObstacles(ctx, p) // what can be moved is moved all the same
+		_ = errors.Join(c.nameObstacles(ctx, p), c.nameOfflineSteps(s, p)) // what can be moved is moved all the same
 		if err := c.confirm(ctx, s, p); err != nil {
 			return err
 		}
@@ -135,7 +135,10 @@ func (c *Command) carryOut(ctx context.Context, file planFile, p *proposal.Propo
 	c.unmarked = c.mark(ctx, p.Operation) // leaders are handed over even where Kafka refuses the mark
 	for {
 		if len(p.Steps) > 0 || !fresh {
-			if err := c.executeSaved(ctx, file, p, fresh); err != nil || c.Options.Stop {
+			switch err := c.executeSaved(ctx, file, p, fresh); {
+			case errors.Is(err, errOnlyOffline):
+				return c.sayIncomplete(c.Abandon, p, fmt.Sprintf("the remaining partitions had no leader for %s", offlineWait))
+			case err != nil, c.Options.Stop:
 				return err
 			}
 		}

@@ -84,8 +84,7 @@ func (c *Command) report(v goal.Verdict, p *proposal.Proposal) error {
 	}
 	switch v.Answer {
 	case goal.NotMet:
-		c.sayResult("Not complete: %s.", v.Why)
-		return ErrIncomplete
+		return c.sayIncomplete(c.Abandon, p, v.Why)
 	case goal.Unknown:
 		c.sayResult("Not known to be complete: %s.", v.Why)
 		return ErrIncomplete
@@ -126,7 +125,7 @@ func (c *Command) nameObstacles(ctx context.Context, p *proposal.Proposal) error
 	if !empties(p.Operation) && p.Operation.Mode != placement.DemoteBrokers {
 		return nil
 	}
-	obstacles := goal.Check(ctx, c.Kafka, goal.Of(p)).Obstacles
+	obstacles := goal.Check(ctx, c.Kafka, commandGoal(p)).Obstacles
 	if c.warn(obstacles); len(obstacles) > 0 {
 		return ErrIncomplete
 	}

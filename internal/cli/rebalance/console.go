@@ -224,6 +224,10 @@ func (r *execution) end(result moves.Result) error {
 	case p.State == executor.Done:
 		r.say("The moves have ended: %s", done)
 		return nil
+	case r.gaveUpOffline:
+		// The plan is not kept: it would be in the way of the commands that the incident needs next.
+		r.say("Stopped: %s", done)
+		return errOnlyOffline
 	case result.State == moves.Moved && r.given != nil:
 		r.sayResult("Stopped, because too much of %s no longer applies: %s", r.Options.Execute, done)
 		return ErrIncomplete

@@ -90,9 +90,17 @@ func (c *Command) propose(ctx context.Context, s *proposal.Snapshot) (*proposal.
 	return p, err
 }
 
+// commandGoal is the goal of a proposal. People also empty a broker to repair the replicas of its failed log directory,
+// so that directory must not keep the command from succeeding.
+func commandGoal(p *proposal.Proposal) goal.Goal {
+	g := goal.Of(p)
+	g.AllowsOfflineDirs = true
+	return g
+}
+
 // goalOf a given plan is all of its file, also what was done before this proposal.
 func (c *Command) goalOf(p *proposal.Proposal) goal.Goal {
-	g := goal.Of(p)
+	g := commandGoal(p)
 	if c.given != nil {
 		g.Operation, g.Steps = c.given.Operation(), c.given.Steps()
 	}

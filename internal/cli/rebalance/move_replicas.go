@@ -64,6 +64,10 @@ type execution struct {
 	// knownMoves counts the reassignments to removed brokers that could not be canceled. They are no sign of another
 	// mover.
 	knownMoves int
+	// onlyOfflineSince is zero unless all steps that are left wait for a leader. gaveUpOffline reports that the plan
+	// is being ended for that reason.
+	onlyOfflineSince time.Time
+	gaveUpOffline    bool
 	// resumable reports that it has ended with steps or throttles left for the same command.
 	resumable bool
 	// retry is the next wait after an error.
@@ -95,6 +99,9 @@ func (r *execution) turn() (wait time.Duration, ended bool, err error) {
 		r.settings.Stop = true
 		r.yielded = true
 		r.view.say("Somebody else has begun to move replicas at the same time: stopping.")
+	case r.hasWaitedForOffline(result.Progress):
+		r.settings.Stop = true
+		r.gaveUpOffline = true
 	case result.State == moves.Stopping:
 		r.saidOutOfDate = true
 		r.view.say("The cluster has changed, and too much of the plan no longer applies: stopping.")

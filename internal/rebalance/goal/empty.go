@@ -1,6 +1,7 @@
 package goal
 
 import (
+	"context"
 	"fmt"
 	"maps"
 	"slices"
@@ -23,6 +24,28 @@ func (c *cluster) checkBrokersEmpty(f *findings, brokers []int32) {
 		// A broker creates a log a moment after the controller has given it the replica.
 		if assigned := c.assignedTo(id); assigned.count > 0 && noReplicaFindings {
 			f.notMet(transient, "broker %d is still a replica of %s", id, assigned.describe("partition"))
+		}
+	}
+}
+
+// ignoreOfflineDirs drops the offline log directories of brokers from the observation, if no topic can be hidden
+// from the user. The metadata then shows every replica in these directories.
+func (c *cluster) ignoreOfflineDirs(ctx context.Context, kafka Kafka, f *findings, brokers []int32) {
+	isOffline := func(d observed.LogDir) bool { return d.Offline }
+	for _, id := range brokers {
+		dirs, _ := c.dirs[id].Get()
+		if !slices.ContainsFunc(dirs, isOffline) {
+			continue
+		}
+		hidden, known := c.hidden.Get()
+		if pattern, err := kafka.HiddenPattern(ctx); err != nil || pattern != "" || !known || len(hidden) > 0 {
+			return
+		}
+		c.dirs[id] = observed.Known(slices.DeleteFunc(slices.Clone(dirs), isOffline))
+		for i := range dirs {
+			if dirs[i].Offline {
+				f.warn("log directory %s of broker %d is still offline; repair or replace the disk and restart the broker before it gets replicas again", dirs[i].Path, id)
+			}
 		}
 	}
 }

@@ -31,6 +31,9 @@ type Goal struct {
 	// PossiblyCordoned are brokers whose partitions the plan may have been unable to reorder. Their log directories
 	// do not always show a cordon that is set in the broker's config file.
 	PossiblyCordoned []int32
+	// AllowsOfflineDirs lets a removed broker count as empty although a log directory of it is offline. As for a broker
+	// that is down, the metadata then has to prove it.
+	AllowsOfflineDirs bool
 }
 
 // Of returns the goal of a proposal.
@@ -63,6 +66,9 @@ func Check(ctx context.Context, kafka Kafka, g Goal) Verdict {
 	}
 	switch g.Operation.Mode {
 	case placement.RemoveBrokers:
+		if g.AllowsOfflineDirs {
+			c.ignoreOfflineDirs(ctx, kafka, &f, g.Operation.Brokers)
+		}
 		c.checkBrokersEmpty(&f, g.Operation.Brokers)
 	case placement.RemoveDisks:
 		c.checkDisksEmpty(&f, g.Operation.Disks)
