@@ -37,6 +37,7 @@ const fuzzedAssignment = `{"version":1,"partitions":[
 var fuzzedGoals = []string{
 	"", "--remove-brokers 0", "--add-brokers 3", "--remove-disks 0:/a", "--relieve 50%", "--leaders-only",
 	"--demote-brokers 0", "--promote-brokers 2", "--topics t --to-brokers 1,3", "--traffic --exclude-brokers 1 --exclude-topics u",
+	"--topics t --replication-factor 3", "--remove-brokers 3",
 }
 
 // hostileText is in the syntax of JSON.

@@ -58,6 +58,13 @@ func TestRebalanceOffline(t *testing.T) {
 		"traffic for disks":                {args: []string{"--traffic", "--relieve", "85%"}, code: 2, want: "only goes by sizes"},
 		"traffic without rates":            {args: []string{"--traffic"}, code: 2, want: "has no bytesIn"},
 		"a window of a snapshot":           {args: []string{"--traffic", "--window", "1m"}, code: 2, want: "uses the rates in its file"},
+		"a higher factor":                  {args: []string{"--topics", "t", "--replication-factor", "2"}, want: "change the replication factor of topic t to 2"},
+		"a factor without topics":          {args: []string{"--replication-factor", "2"}, code: 2, want: "--replication-factor needs --topics"},
+		"a factor of zero":                 {args: []string{"--topics", "t", "--replication-factor", "0"}, code: 2, want: "--replication-factor=0: "},
+		"an empty factor":                  {args: []string{"--topics", "t", "--replication-factor", ""}, code: 2, want: "--replication-factor is empty"},
+		"a factor above the brokers":       {args: []string{"--topics", "t", "--replication-factor", "3"}, code: 2, want: "the cluster has 2"},
+		"a factor of an unknown topic":     {args: []string{"--topics", "u", "--replication-factor", "2"}, code: 2, want: `there is no topic "u"`},
+		"a factor and a removal":           {args: []string{"--topics", "t", "--replication-factor", "2", "--remove-brokers", "0"}, code: 2, want: "--remove-brokers does not go with --replication-factor"},
 		"an unknown format":                {args: []string{"-o", "xml"}, code: 2, want: "--output=xml: "},
 	} {
 		t.Run(name, func(t *testing.T) {

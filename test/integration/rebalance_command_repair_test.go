@@ -43,6 +43,25 @@ func (c *commandLine) raisedFactor(t *testing.T) {
 	if out, code := c.run(t, nil, "--topics", "strict", "--replication-factor", "2", "--yes"); code != 2 || !says(out, "below min.insync.replicas") {
 		t.Errorf("a factor below the minimum: exit code %d\n%s", code, out)
 	}
+	c.topic(t, "relaxed", []int32{0, 1, 2})
+	if out, code := c.run(t, nil, "--topics", "relaxed", "--replication-factor", "2", "--yes"); code != 0 {
+		t.Errorf("a lower factor: exit code %d\n%s", code, out)
+	}
+	c.settled(t, "relaxed", func(p observed.Partition) bool { return len(p.Replicas) == 2 })
+}
+
+// replacedCrawl removes both the leader of a partition and the running broker to which it is slowly being copied.
+func (c *commandLine) replacedCrawl(t *testing.T) {
+	c.topic(t, "big", []int32{0, 1})
+	c.moved.fill(t, "big", 1, 16<<20)
+	c.crawl(t, "big", 0, 3)
+
+	out, code := c.run(t, nil, "--remove-brokers", "0,3", "--yes")
+	c.emptied(t, out, code, 0, 3)
+	if !says(out, "big-0 moves from [0 1] to", "instead of moving to [0 3]") {
+		t.Errorf("the plan does not show the reassignment:\n%s", out)
+	}
+	c.atRest(t, "big")
 }
 
 // lostBroker loses broker 3 while another tool copies big-0 to it, and while it has the only in-sync replica of events-0.

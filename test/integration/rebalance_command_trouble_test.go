@@ -62,6 +62,7 @@ func TestRebalanceCommand(t *testing.T) {
 		{"a plan of Kafka's tool runs and is rolled back", (*commandLine).generatedPlan},
 		{"a file with a mistake is refused", (*commandLine).mistakenPlans},
 		{"the replication factor of the offsets topic is raised and rolled back", (*commandLine).raisedFactor},
+		{"a removal replaces a throttled reassignment to a running broker", (*commandLine).replacedCrawl},
 		{"a removal replaces a reassignment to a dead broker and names an offline partition", (*commandLine).lostBroker},
 		// This one is last, because the log directory stays offline.
 		{"a removal repairs the replicas of a failed log directory", (*commandLine).failedLogDir},

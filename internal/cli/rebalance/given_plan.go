@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"slices"
 
 	"github.com/sluice-kafka/sluice/internal/rebalance/goal"
 	"github.com/sluice-kafka/sluice/internal/rebalance/placement"
@@ -48,7 +49,7 @@ func propose(s *proposal.Snapshot, opts Options, given *proposal.Given, minInSyn
 			return nil, err
 		}
 	}
-	replaces := replaced(s, opts, given)
+	replaces := replaced(s, opts, given, minInSync)
 	s = s.AfterCanceling(replaces)
 	switch {
 	case given != nil:
@@ -76,12 +77,20 @@ func (c *Command) operation() placement.Operation {
 }
 
 func (c *Command) propose(ctx context.Context, s *proposal.Snapshot) (*proposal.Proposal, error) {
-	var minInSync map[string]int
+	// These topics may lose replicas.
+	var topics []string
 	if c.given != nil {
-		var err error
-		if minInSync, err = c.Kafka.MinInSyncReplicas(ctx, c.given.Shrinks(s)); err != nil {
-			return nil, err
+		topics = c.given.Shrinks(s)
+	}
+	for i := range s.Partitions {
+		if p := &s.Partitions[i]; c.takesOver(p.Topic, p.Adding) {
+			topics = append(topics, p.Topic)
 		}
+	}
+	slices.Sort(topics)
+	minInSync, err := c.Kafka.MinInSyncReplicas(ctx, slices.Compact(topics))
+	if err != nil {
+		return nil, err
 	}
 	p, err := propose(s, c.Options, c.given, minInSync)
 	if err == nil && p.Operation.Mode == placement.ChangeReplicas {

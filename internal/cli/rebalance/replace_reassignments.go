@@ -14,11 +14,11 @@ import (
 
 // replaced returns the reassignments in flight that the command replaces. A given plan only replaces those that it
 // lists.
-func replaced(s *proposal.Snapshot, opts Options, given *proposal.Given) []proposal.Step {
+func replaced(s *proposal.Snapshot, opts Options, given *proposal.Given, minInSync map[string]int) []proposal.Step {
 	if given == nil {
-		return s.Replaceable(opts.Operation)
+		return s.Replaceable(opts.Operation, minInSync)
 	}
-	return slices.DeleteFunc(s.Replaceable(given.Operation()), func(s proposal.Step) bool { return !given.Lists(s) })
+	return slices.DeleteFunc(s.Replaceable(given.Operation(), minInSync), func(s proposal.Step) bool { return !given.Lists(s) })
 }
 
 // takesOver reports whether a reassignment adds a replica to a broker that the command removes. It then does not
@@ -44,7 +44,7 @@ func (c *Command) cancelReplaced(ctx context.Context, planned *proposal.Snapshot
 	run := moves.NewRun(moves.Command, c.Clock)
 	c.say("Canceling %s.", words.Count(len(p.Replaces), "reassignment"))
 	for {
-		result := run.Move(c.Abandon, engine, executor.Settings{Stop: true})
+		result := run.Move(c.Abandon, engine, executor.Settings{Stop: true, Lost: planned.Down(p.Operation.Brokers)})
 		if result.Progress.State == executor.Failed {
 			return fmt.Errorf("%s; fix that, then run the same command again", result.Progress.Note)
 		}

@@ -163,6 +163,30 @@ func TestReassignmentIsNotCanceledIfItsAddedReplicaIsNeeded(t *testing.T) {
 	w.ends(removal(3), nil, emptied)
 }
 
+func TestReassignmentIsCanceledWithoutALostBrokerOnlyIfWritesContinue(t *testing.T) {
+	w := newWorld(t)
+	w.crawl([]int32{1, 0}, []int32{2, 3}, "0:3")
+	w.kafka.Configure("big", simulated.TopicConfig{MinInSync: 2})
+	w.lose(1, 3)
+	w.ends(removal(1, 3), rebalance.ErrIncomplete)
+	w.hasAssignment("big", []int32{2, 3, 0, 1})
+
+	w.kafka.Configure("big", simulated.TopicConfig{MinInSync: 1})
+	w.ends(removal(1, 3), nil, emptied)
+	w.hasFactor("big", 2)
+	w.undamaged()
+}
+
+func TestReassignmentIsNeverCanceledIfOnlyAnAddedReplicaIsInSync(t *testing.T) {
+	w := newWorld(t)
+	w.crawl([]int32{1}, []int32{2, 3}, "0:3")
+	w.kafka.Configure("big", simulated.TopicConfig{UncleanElection: true})
+	w.lose(1, 3)
+	w.ends(removal(1, 3), rebalance.ErrIncomplete)
+	w.hasAssignment("big", []int32{2, 3, 1})
+	w.undamaged()
+}
+
 func TestRemovalEndsIfAnotherToolStartsTheReassignmentAgain(t *testing.T) {
 	w := newWorld(t)
 	w.kafka.Create("big", [][]int32{{0, 1}}, 300*gb)

@@ -3,6 +3,8 @@ package executor
 import (
 	"fmt"
 	"slices"
+
+	"github.com/sluice-kafka/sluice/internal/kafka/brokerids"
 )
 
 // mayDelete reports whether replicas of a partition may be deleted at once, as a cancellation does with
@@ -49,8 +51,12 @@ func (d *decision) tryCancel(s *step) bool {
 			return false
 		}
 	}
+	staying := brokerids.Without(s.existing, d.settings.Lost)
+	if len(staying) == 0 {
+		staying = s.existing
+	}
 	// Cancelling a reassignment that only removes replicas deletes nothing.
-	if len(s.adding) > 0 && !d.mayDelete(s, s.existing, s.adding) {
+	if len(s.adding) > 0 && !d.mayDelete(s, staying, s.adding) {
 		if s.reason == OutOfSync {
 			s.message = fmt.Sprintf("it cannot be cancelled: %s", s.message)
 		}

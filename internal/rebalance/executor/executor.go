@@ -185,6 +185,8 @@ type Settings struct {
 	Cordons map[int32]bool
 	// Demoted are brokers that must not lead, besides those that are marked in Kafka.
 	Demoted map[int32]bool
+	// Lost are brokers that will not return. A cancellation does not wait for their replicas to be in sync.
+	Lost []int32
 	// Stop ends the run within minutes: copies in flight are cancelled if that is safe, else they
 	// are left to Kafka; throttles are restored.
 	Stop bool

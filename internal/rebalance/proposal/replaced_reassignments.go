@@ -27,9 +27,12 @@ func AddsToRemovedBroker(op placement.Operation, topic string, adding []int32) b
 
 // Replaceable returns the reassignments in flight that an operation replaces, as steps from the assignment that a
 // cancellation restores to the assignment that they were going to reach.
-func (s *Snapshot) Replaceable(op placement.Operation) (out []Step) {
+// minInSync has min.insync.replicas by topic.
+func (s *Snapshot) Replaceable(op placement.Operation, minInSync map[string]int) (out []Step) {
+	lost := s.Down(op.Brokers)
 	for i := range s.Partitions {
-		if p := &s.Partitions[i]; AddsToRemovedBroker(op, p.Topic, p.Adding) && p.cancelBlocker() == "" {
+		p := &s.Partitions[i]
+		if AddsToRemovedBroker(op, p.Topic, p.Adding) && (p.cancelBlocker() == "" || p.canSpare(lost, minInSync[p.Topic])) {
 			out = append(out, Step{
 				Topic: p.Topic, TopicID: p.TopicID, Partition: p.ID, Bytes: max(0, p.Bytes),
 				From: brokerids.Without(p.Replicas, p.Adding), To: brokerids.Without(p.Replicas, p.Removing),
@@ -37,6 +40,20 @@ func (s *Snapshot) Replaceable(op placement.Operation) (out []Step) {
 		}
 	}
 	return out
+}
+
+// Down returns those of some brokers that are fenced or not registered.
+func (s *Snapshot) Down(brokers []int32) []int32 {
+	return slices.DeleteFunc(slices.Clone(brokers), func(id int32) bool {
+		return slices.ContainsFunc(s.Brokers, func(b BrokerSnapshot) bool { return b.ID == id && !b.Fenced })
+	})
+}
+
+// canSpare reports whether a partition stays writable without its added replicas and without brokers that are lost.
+// Waiting for these brokers would never end.
+func (p *PartitionSnapshot) canSpare(lost []int32, minInSync int) bool {
+	staying := brokerids.Without(p.Replicas, slices.Concat(p.Adding, lost))
+	return p.Leader >= 0 && len(staying) >= max(1, minInSync) && len(brokerids.Both(staying, p.OutOfSync)) == 0
 }
 
 // cancelBlocker explains why the reassignment of a partition must not be canceled. It returns "" if it can be.
@@ -54,7 +71,8 @@ func (p *PartitionSnapshot) cancelBlocker() string {
 	case len(brokerids.Without(p.Replicas, p.Adding)) == 0:
 		return "all of its replicas are being added, so its reassignment cannot be canceled"
 	case len(arrived) > 0 && len(lagging) > 0:
-		return fmt.Sprintf("canceling its reassignment would delete the in-sync replica on broker %d while the replica on broker %d is not in sync; start broker %[2]d if it is down, and let it catch up", arrived[0], lagging[0])
+		return fmt.Sprintf("canceling its reassignment would delete the in-sync replica on broker %d while the replica on broker %d is not in sync; "+
+			"let broker %[2]d catch up, or, if it is lost, remove it too, with min.insync.replicas no higher than the number of previous replicas that are left", arrived[0], lagging[0])
 	}
 	return ""
 }
@@ -77,8 +95,8 @@ func (s *Snapshot) AfterCanceling(reassignments []Step) *Snapshot {
 		p.LogDirs = dirs
 		p.Replicas = reassignments[i].From
 		p.OutOfSync = brokerids.Without(p.OutOfSync, p.Adding)
-		if slices.Contains(p.Adding, p.Leader) {
-			p.Leader = p.Replicas[0]
+		if isr := p.isr(); slices.Contains(p.Adding, p.Leader) && len(isr) > 0 {
+			p.Leader = isr[0]
 		}
 		p.Adding, p.Removing = nil, nil
 	}
