@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"slices"
 
 	"github.com/sluice-kafka/sluice/internal/rebalance/goal"
 	"github.com/sluice-kafka/sluice/internal/rebalance/placement"
@@ -48,7 +49,7 @@ func propose(s *proposal.Snapshot, opts Options, given *proposal.Given, minInSyn
 			return nil, err
 		}
 	}
-	replaces := replaced(s, opts, given)
+	replaces := replaced(s, opts, given, minInSync)
 	s = s.AfterCanceling(replaces)
 	switch {
 	case given != nil:
@@ -76,12 +77,20 @@ func (c *Command) operation() placement.Operation {
 }
 
 func (c *Command) propose(ctx context.Context, s *proposal.Snapshot) (*proposal.Proposal, error) {
-	var minInSync map[string]int
+	// These topics may lose replicas.
+	var topics []string
 	if c.given != nil {
-		var err error
-		if minInSync, err = c.Kafka.MinInSyncReplicas(ctx, c.given.Shrinks(s)); err != nil {
-			return nil, err
+		topics = c.given.Shrinks(s)
+	}
+	for i := range s.Partitions {
+		if p := &s.Partitions[i]; c.takesOver(p.Topic, p.Adding) {
+			topics = append(topics, p.Topic)
 		}
+	}
+	slices.Sort(topics)
+	minInSync, err := c.Kafka.MinInSyncReplicas(ctx, slices.Compact(topics))
+	if err != nil {
+		return nil, err
 	}
 	p, err := propose(s, c.Options, c.given, minInSync)
 	if err == nil && p.Operation.Mode == placement.ChangeReplicas {
@@ -90,9 +99,17 @@ func (c *Command) propose(ctx context.Context, s *proposal.Snapshot) (*proposal.
 	return p, err
 }
 
+// commandGoal is the goal of a proposal. People also empty a broker to repair the replicas of its failed log directory,
+// so that directory must not keep the command from succeeding.
+func commandGoal(p *proposal.Proposal) goal.Goal {
+	g := goal.Of(p)
+	g.AllowsOfflineDirs = true
+	return g
+}
+
 // goalOf a given plan is all of its file, also what was done before this proposal.
 func (c *Command) goalOf(p *proposal.Proposal) goal.Goal {
-	g := goal.Of(p)
+	g := commandGoal(p)
 	if c.given != nil {
 		g.Operation, g.Steps = c.given.Operation(), c.given.Steps()
 	}
