@@ -92,6 +92,9 @@ func over(ctx context.Context) bool {
 func ended(ctx context.Context, earlier error) error {
 	cause := context.Cause(ctx)
 	if _, ours := errors.AsType[expired](cause); ours && earlier != nil {
+		if errors.Is(earlier, cause) {
+			return earlier
+		}
 		return fmt.Errorf("%w, the last attempt with: %w", cause, earlier)
 	}
 	return cause

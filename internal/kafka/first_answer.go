@@ -7,8 +7,12 @@ import (
 	"github.com/sluice-kafka/sluice/internal/kafka/observed"
 )
 
-// patience is how long a small request waits for one broker before another is asked as well.
-const patience = time.Second
+const (
+	// patience is how long a small request waits for one broker before another is asked as well.
+	patience = time.Second
+	// maxWaiting limits the attempts that wait at the same time.
+	maxWaiting = 8
+)
 
 // firstAnswer repeats a small read while earlier attempts still wait, and returns the first result. A frozen broker
 // accepts connections, and a broker that is cut off holds a forwarded request, until a timeout. ask gets the number of
@@ -16,9 +20,9 @@ const patience = time.Second
 func firstAnswer[T any](ctx context.Context, ask func(ctx context.Context, attempt int) (T, error)) (T, error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	answers := make(chan observed.Value[T], anyAttempts)
+	answers := make(chan observed.Value[T], maxWaiting)
 	for attempt := 0; ; attempt++ {
-		if attempt < anyAttempts {
+		if attempt < maxWaiting {
 			go func() { answers <- observed.From(ask(ctx, attempt)) }()
 		}
 		select {

@@ -146,10 +146,14 @@ func (c *Client) Reassignments(ctx context.Context, topics []string) (map[string
 func (c *Client) reassignments(ctx context.Context) ([]observed.Partition, error) {
 	const subject = "the reassignments in flight"
 	op := operation{verb: "list", needs: "DESCRIBE on the cluster"}
-	req := kmsg.NewPtrListPartitionReassignmentsRequest()
-	req.TimeoutMillis = c.requestMillis()
-	req.Topics = nil // all
-	resp, err := req.RequestWith(ctx, c.toReassigner())
+	// The controller's answer is the same through every broker, and a chosen source may have just lost the controllers.
+	resp, err := fromAny(observed.WithoutSource(ctx), c, func(ctx context.Context, to sender) (*kmsg.ListPartitionReassignmentsResponse, error) {
+		req := kmsg.NewPtrListPartitionReassignmentsRequest()
+		req.TimeoutMillis = c.requestMillis()
+		req.Topics = nil // all
+		to.to = controllerNext{c: c, anyBroker: to.to}
+		return req.RequestWith(ctx, to)
+	})
 	if err != nil {
 		return nil, fmt.Errorf("%s %s: %w", op.verb, subject, err)
 	}

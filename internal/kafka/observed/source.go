@@ -15,3 +15,8 @@ func Source(ctx context.Context) (broker int32, chosen bool) {
 	broker, chosen = ctx.Value(sourceKey{}).(int32)
 	return broker, chosen
 }
+
+// WithoutSource undoes WithSource.
+func WithoutSource(ctx context.Context) context.Context {
+	return context.WithValue(ctx, sourceKey{}, nil)
+}

@@ -46,7 +46,7 @@ func (c *Cluster) Partitions(ctx context.Context) ([]observed.Partition, error) 
 	return answer(ctx, c, "Partitions", func() ([]observed.Partition, error) {
 		v, err := c.askSource(ctx, "Partitions")
 		if err == nil {
-			err = c.forward(ctx)
+			err = c.forward()
 		}
 		if err != nil {
 			return nil, err

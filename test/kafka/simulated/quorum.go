@@ -51,14 +51,14 @@ func (c *Cluster) Quorum(ctx context.Context) (observed.Quorum, error) {
 				q.Observers = append(q.Observers, state(b.id, at))
 			}
 		}
-		return q, c.forward(ctx)
+		return q, c.forward()
 	})
 }
 
 // forward fails if a request to the active controller would time out.
-func (c *Cluster) forward(ctx context.Context) error {
+func (c *Cluster) forward() error {
 	left := slices.DeleteFunc(slices.Clone(c.opts.Voters), func(id int32) bool { return c.broker(id).isSilent() })
-	if id, chosen := observed.Source(ctx); chosen && c.broker(id).cutOff || len(c.opts.Voters) > 0 && 2*len(left) <= len(c.opts.Voters) {
+	if len(c.opts.Voters) > 0 && 2*len(left) <= len(c.opts.Voters) {
 		return fmt.Errorf("no controller answers: %w", kafkaclient.ErrTimeout)
 	}
 	return nil
