@@ -64,6 +64,8 @@ func (c *Command) confirm(ctx context.Context, before *proposal.Snapshot, p *pro
 	}
 	if p.Throttles = now.Throttles; c.given != nil {
 		_, err = c.propose(ctx, now)
+	} else {
+		_, err = c.checkMinInSync(ctx, p.Operation.Factors)
 	}
 	return err
 }
@@ -75,8 +77,13 @@ func (c *Command) ask(ctx context.Context, p *proposal.Proposal) error {
 		return errCannotAsk
 	}
 	what := "Move " + words.Size(p.Bytes()+p.Within())
-	if p.Operation.Mode.OnlyReorders() {
+	switch {
+	case p.Operation.Mode.OnlyReorders():
 		what = "Change the leadership"
+	case len(p.Replaces) > 0:
+		what = fmt.Sprintf("Cancel %s and move %s", words.Count(len(p.Replaces), "reassignment"), words.Size(p.Bytes()+p.Within()))
+	case len(p.Operation.Factors) > 0:
+		what = "Change the replication factor"
 	}
 	fmt.Fprintf(c.Console.Err, "\n%s now? [y/N] ", what)
 	answer := make(chan string, 1)
@@ -217,6 +224,10 @@ func (r *execution) end(result moves.Result) error {
 	case p.State == executor.Done:
 		r.say("The moves have ended: %s", done)
 		return nil
+	case r.gaveUpOffline:
+		// The plan is not kept: it would be in the way of the commands that the incident needs next.
+		r.say("Stopped: %s", done)
+		return errOnlyOffline
 	case result.State == moves.Moved && r.given != nil:
 		r.sayResult("Stopped, because too much of %s no longer applies: %s", r.Options.Execute, done)
 		return ErrIncomplete
