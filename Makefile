@@ -211,6 +211,7 @@ NIGHTLY_SCENES    := TestRolling/templated|TestAutoRebalance/(back_to_three|two_
 # These integration tests take minutes each, and are left to make test-integration and make test-versions.
 NIGHTLY_TOPICS    := TestTopicsThroughDeletionsAndFaults/(outage|crash)|TestTopicsOnThreeBrokers/rolling
 NIGHTLY_TLS       := TestNodesReloadCertificates|TestOneClientWhileAClusterIsEncrypted
+NIGHTLY_CHECK     := TestRemediesOfCheck|TestRemedyForAMinimumAboveTheFactor
 # The tests of the harness, the imitations of Kafka and the benchmarks.
 TEST_SUPPORT = $$(go list ./test/... | grep -v -E '/test/(integration|e2e|release)$$')
 
@@ -240,7 +241,7 @@ test-long: test-simulations test-tools ## Run the simulations, most other integr
 	@$(MAKE) --no-print-directory --jobs=2 test-long-integration test-long-clusters
 
 test-long-integration: test-assets
-	$(ON_REAL_PARTS) -skip '$(QUICK_INTEGRATION)|$(NIGHTLY_TOPICS)|$(NIGHTLY_TLS)' ./test/integration $(TEST_SUPPORT)
+	$(ON_REAL_PARTS) -skip '$(QUICK_INTEGRATION)|$(NIGHTLY_TOPICS)|$(NIGHTLY_TLS)|$(NIGHTLY_CHECK)' ./test/integration $(TEST_SUPPORT)
 	go test -C test/flux $(LIMIT) .
 
 # These run beside the integration tests, one at a time.
