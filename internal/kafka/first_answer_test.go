@@ -3,6 +3,7 @@ package kafka_test
 import (
 	"sync/atomic"
 	"testing"
+	"time"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
@@ -24,7 +25,7 @@ func TestTheQuorumIsReadThroughAnotherBrokerWhileOneHoldsTheRequest(t *testing.T
 		}
 		return resp, nil, true
 	})
-	c, _ := newClient(t, patience, embedded.Bootstrap()[0])
+	c, _ := newClient(t, 30*time.Second, embedded.Bootstrap()[0])
 	for range 2 { // the brokers take turns
 		if q, err := c.Quorum(t.Context()); err != nil || q.Leader != 9 {
 			t.Fatalf("%+v, %v", q, err)
@@ -32,6 +33,9 @@ func TestTheQuorumIsReadThroughAnotherBrokerWhileOneHoldsTheRequest(t *testing.T
 	}
 	if asked.Load() == 0 {
 		t.Error("no request went to the broker that holds it")
+	}
+	if _, err := c.LogDirs(t.Context(), 0); err != nil {
+		t.Errorf("the held request blocks others: %v", err)
 	}
 }
 

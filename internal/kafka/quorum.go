@@ -20,7 +20,7 @@ func (c *Client) Quorum(ctx context.Context) (observed.Quorum, error) {
 	// Brokers hold the request while no controller is active, and an election takes some seconds.
 	ctx, cancel := context.WithTimeoutCause(ctx, c.timeout/3, expired{is: ErrTimeout, after: c.timeout / 3})
 	defer cancel()
-	// A broker answers nothing else on a connection while it holds a request, so the others must be known before.
+	// The only bootstrap server may be the broker that is cut off.
 	if len(c.kgo.DiscoveredBrokers()) == 0 {
 		_ = c.listBrokers(ctx) // the bootstrap servers remain
 	}
@@ -31,6 +31,16 @@ func (c *Client) Quorum(ctx context.Context) (observed.Quorum, error) {
 	return q, err
 }
 
+// forwarded is a kmsg.TimeoutRequest, which franz-go sends on a connection of its own. A broker answers nothing else on
+// a connection while it holds a request for the controller, even after the caller has given up.
+type forwarded struct{ kmsg.Request }
+
+// Timeout implements kmsg.TimeoutRequest.
+func (forwarded) Timeout() int32 { return 0 }
+
+// SetTimeout implements kmsg.TimeoutRequest.
+func (forwarded) SetTimeout(int32) {}
+
 func describeQuorum(ctx context.Context, to sender) (observed.Quorum, error) {
 	op := operation{verb: "describe", needs: "DESCRIBE on the cluster"}
 	const subject = "the metadata quorum"
@@ -40,10 +50,11 @@ func describeQuorum(ctx context.Context, to sender) (observed.Quorum, error) {
 	topic.Partitions = append(topic.Partitions, kmsg.NewDescribeQuorumRequestTopicPartition())
 	req := kmsg.NewPtrDescribeQuorumRequest()
 	req.Topics = append(req.Topics, topic)
-	resp, err := req.RequestWith(ctx, to)
+	answered, err := to.Request(ctx, forwarded{req})
 	if err != nil {
 		return observed.Quorum{}, fmt.Errorf("describe %s: %w", subject, err)
 	}
+	resp := answered.(*kmsg.DescribeQuorumResponse)
 	if err := op.errorOf(subject, answer{code: resp.ErrorCode, message: resp.ErrorMessage}); err != nil {
 		return observed.Quorum{}, err
 	}
