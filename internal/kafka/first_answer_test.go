@@ -25,6 +25,9 @@ func TestTheQuorumIsReadThroughAnotherBrokerWhileOneHoldsTheRequest(t *testing.T
 		}
 		return resp, nil, true
 	})
+	answered(embedded, func(_ *kmsg.DescribeLogDirsRequest, a *kmsg.DescribeLogDirsResponse) {
+		a.Dirs = []kmsg.DescribeLogDirsResponseDir{{Dir: "/data"}}
+	})
 	c, _ := newClient(t, 30*time.Second, embedded.Bootstrap()[0])
 	for range 2 { // the brokers take turns
 		if q, err := c.Quorum(t.Context()); err != nil || q.Leader != 9 {

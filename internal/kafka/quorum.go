@@ -38,9 +38,6 @@ type forwarded struct{ kmsg.Request }
 // Timeout implements kmsg.TimeoutRequest.
 func (forwarded) Timeout() int32 { return 0 }
 
-// SetTimeout implements kmsg.TimeoutRequest.
-func (forwarded) SetTimeout(int32) {}
-
 func describeQuorum(ctx context.Context, to sender) (observed.Quorum, error) {
 	op := operation{verb: "describe", needs: "DESCRIBE on the cluster"}
 	const subject = "the metadata quorum"

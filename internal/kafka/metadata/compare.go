@@ -23,7 +23,7 @@ func (v *View) compare(ctx context.Context, kafka Kafka, others []int32) {
 		return
 	}
 	pair := []int32{*v.source, other.broker}
-	pause(ctx)
+	pause(ctx, secondReadingDelay)
 	first, errFirst := ask(ctx, kafka, pair[0], nil)
 	second, errSecond := ask(ctx, kafka, pair[1], nil)
 	if cmp.Or(errFirst, errSecond) == nil {

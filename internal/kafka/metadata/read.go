@@ -25,7 +25,8 @@ func Read(ctx context.Context, kafka Kafka) (*View, error) { return read(ctx, ka
 
 // ReadConfirmed is Read for a decision to stop a node. It also compares the metadata with that of a second broker, if
 // one answers. That reveals a broker that fetches the metadata log without applying it, and any stale broker of a
-// cluster that hides its quorum. A node counts as behind only if it still is at a second reading.
+// cluster that hides its quorum. A node counts as caught up only if it has fetched the log after the call began, which
+// takes about a second.
 func ReadConfirmed(ctx context.Context, kafka Kafka) (*View, error) { return read(ctx, kafka, true) }
 
 func read(ctx context.Context, kafka Kafka, confirm bool) (*View, error) {
@@ -34,6 +35,9 @@ func read(ctx context.Context, kafka Kafka, confirm bool) (*View, error) {
 		return nil, err
 	}
 	v := &View{Registration: registration, Quorum: readQuorum(ctx, kafka)}
+	if confirm || len(v.current()) == 0 {
+		v.awaitSignsOfLife(ctx, kafka)
+	}
 	if errors.Is(v.Quorum.Err(), observed.ErrNoActiveController) {
 		// The brokers may have stopped meanwhile, or the caller's time may be over.
 		if _, err := kafka.DescribeCluster(ctx); err != nil {
@@ -41,11 +45,6 @@ func read(ctx context.Context, kafka Kafka, confirm bool) (*View, error) {
 		}
 		v.Partitions = observed.Unknown[[]observed.Partition](v.Quorum.Err())
 		return v, nil
-	}
-	// After an election, or a pause for garbage collection, nodes are behind for a moment.
-	if v.Quorum.Known() && !v.isEveryNodeCaughtUp() && (confirm || len(v.current()) == 0) {
-		pause(ctx)
-		v.Quorum = readQuorum(ctx, kafka)
 	}
 	others := v.readFromFirst(ctx, kafka, v.current())
 	if confirm && v.source != nil {
@@ -127,9 +126,9 @@ func ask(ctx context.Context, kafka Kafka, broker int32, registration *observed.
 	return &answer{broker, *registration, partitions}, err
 }
 
-func pause(ctx context.Context) {
+func pause(ctx context.Context, d time.Duration) {
 	select {
-	case <-time.After(secondReadingDelay):
+	case <-time.After(d):
 	case <-ctx.Done():
 	}
 }

@@ -120,3 +120,19 @@ func TestAMissingControllerIsToldFromAQuorumThatCannotBeRead(t *testing.T) {
 		t.Errorf("without a majority: %v", err)
 	}
 }
+
+// ticking lets a quarter of a second pass before each reading of the quorum.
+type ticking struct{ *simulated.Cluster }
+
+func (k ticking) Quorum(ctx context.Context) (observed.Quorum, error) {
+	k.Step(250 * time.Millisecond)
+	return k.Cluster.Quorum(ctx)
+}
+
+func TestAControllerThatHasJustDiedIsNotCaughtUp(t *testing.T) {
+	c := newCluster(0, 1, 2)
+	c.Kill(2)
+	if quorum, known := confirmed(t, ticking{c}).Quorum.Get(); !known || !quorum.IsBehind(2) || quorum.IsBehind(1) {
+		t.Errorf("%+v", quorum)
+	}
+}

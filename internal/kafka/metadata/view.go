@@ -73,10 +73,3 @@ func (v *View) current() (brokers []int32) {
 	}
 	return brokers
 }
-
-// isEveryNodeCaughtUp leaves out fenced brokers.
-func (v *View) isEveryNodeCaughtUp() bool {
-	quorum, _ := v.Quorum.Get()
-	return quorum.CaughtUpWithout() == len(quorum.Voters) &&
-		!slices.ContainsFunc(v.Registration.Brokers, func(b observed.Broker) bool { return !b.Fenced && quorum.IsBehind(b.ID) })
-}

@@ -51,14 +51,18 @@ func (q Quorum) Voter(id int32) (Voter, bool) {
 	return Voter{}, false
 }
 
-// IsBehind reports whether a voter or a broker lacks a part of the metadata log that is older than FetchTimeout. It
-// uses only the leader's clock, in which Kafka gives all times.
+// Now is the time of the answer on the leader's clock, in which Kafka gives all times. It is zero if it is not known.
+func (q Quorum) Now() time.Time {
+	leader, _ := q.Voter(q.Leader)
+	return leader.LastCaughtUp
+}
+
+// IsBehind reports whether a voter or a broker lacks a part of the metadata log that is older than FetchTimeout.
 func (q Quorum) IsBehind(id int32) bool {
 	if _, isVoter := q.Voter(id); id == q.Leader || !isVoter && q.Observers == nil {
 		return false
 	}
-	leader, _ := q.Voter(q.Leader)
-	now := leader.LastCaughtUp
+	now := q.Now()
 	isCaughtUp := func(v Voter) bool { return v.ID == id && !now.IsZero() && now.Sub(v.LastCaughtUp) < FetchTimeout }
 	return !slices.ContainsFunc(q.Voters, isCaughtUp) && !slices.ContainsFunc(q.Observers, isCaughtUp)
 }
