@@ -33,7 +33,7 @@ const (
 	gateSeeds, gateRounds = 12, 10
 	// A search with fewer kills, or with fewer kills after a pass in a damaged cluster, shows too little.
 	gateMinKills, gateMinDamagedPasses = 100, 25
-	// freshFaultAge is longer than Sluice needs to see a fault, and shorter than Kafka needs to fence the broker.
+	// freshFaultAge is shorter than Kafka needs to fence a broker. In every other round, the gate is asked at once instead.
 	freshFaultAge = 3 * time.Second
 	// noMajority is the harm of a stop after which no controller leads.
 	noMajority = "the quorum"
@@ -134,8 +134,9 @@ func (w *gateWalk) play(round uint64) {
 	if fresh {
 		atRest = w.probe(atRest)
 		freshNode = w.damageAnyNode(random)
-		scene = fmt.Sprintf(", node %d %s %s ago", freshNode, w.faults[freshNode], freshFaultAge)
-		<-time.After(freshFaultAge)
+		age := freshFaultAge * time.Duration(round%2)
+		scene = fmt.Sprintf(", node %d %s %s ago", freshNode, w.faults[freshNode], age)
+		<-time.After(age)
 	}
 	answers := w.askAboutEveryNode(random)
 

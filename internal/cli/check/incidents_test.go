@@ -9,8 +9,6 @@ import (
 	"testing/synctest"
 	"time"
 
-	testingclock "k8s.io/utils/clock/testing"
-
 	"github.com/sluice-kafka/sluice/internal/cluster/health"
 	"github.com/sluice-kafka/sluice/internal/kafka/observed"
 	"github.com/sluice-kafka/sluice/test/kafka/simulated"
@@ -19,7 +17,7 @@ import (
 // newFourBrokers has the topic orders, whose partitions are on brokers 0, 1, 2 and 1, 2, 3.
 func newFourBrokers(opts simulated.Options) *simulated.Cluster {
 	opts.Brokers = []simulated.Broker{{ID: 0}, {ID: 1}, {ID: 2}, {ID: 3}}
-	c := simulated.New(testingclock.NewFakeClock(time.Unix(1e9, 0)), opts)
+	c := simulated.NewOnOwnClock(opts)
 	c.Create("orders", [][]int32{{0, 1, 2}, {1, 2, 3}}, 0)
 	return c
 }

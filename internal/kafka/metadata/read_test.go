@@ -8,15 +8,13 @@ import (
 	"testing/synctest"
 	"time"
 
-	testingclock "k8s.io/utils/clock/testing"
-
 	"github.com/sluice-kafka/sluice/internal/kafka/metadata"
 	"github.com/sluice-kafka/sluice/internal/kafka/observed"
 	"github.com/sluice-kafka/sluice/test/kafka/simulated"
 )
 
 func newCluster(voters ...int32) *simulated.Cluster {
-	c := simulated.New(testingclock.NewFakeClock(time.Unix(1e9, 0)), simulated.Options{Brokers: []simulated.Broker{{ID: 0}, {ID: 1}, {ID: 2}}, Voters: voters})
+	c := simulated.NewOnOwnClock(simulated.Options{Brokers: []simulated.Broker{{ID: 0}, {ID: 1}, {ID: 2}}, Voters: voters})
 	c.Create("orders", [][]int32{{0, 1, 2}}, 0)
 	return c
 }

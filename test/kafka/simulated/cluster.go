@@ -115,6 +115,11 @@ func New(clock *testingclock.FakeClock, opts Options) *Cluster {
 	return c
 }
 
+// NewOnOwnClock is New for a test that only lets time pass with Step.
+func NewOnOwnClock(opts Options) *Cluster {
+	return New(testingclock.NewFakeClock(time.Unix(1e9, 0)), opts)
+}
+
 // Step moves the clock, and the bytes that are copied meanwhile.
 func (c *Cluster) Step(d time.Duration) {
 	c.clock.Step(d)
