@@ -44,7 +44,7 @@ type Config struct {
 	Timeout time.Duration
 	// Observe, if set, is called for every request, including retries and each part of a split call,
 	// with the name of its API in Kafka's protocol, but not for the client's own requests (finding
-	// brokers, negotiating versions). It is called concurrently.
+	// brokers, negotiating versions, repeating a read that still waits). It is called concurrently.
 	Observe func(api string, d time.Duration, err error)
 }
 

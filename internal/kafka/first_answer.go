@@ -46,6 +46,8 @@ func fromAny[T any](ctx context.Context, c *Client, ask func(context.Context, se
 		if listed := uint64(len(c.kgo.DiscoveredBrokers())); listed > 0 {
 			next.first, next.step = first+uint64(attempt/2), listed*uint64(attempt%2)
 		}
-		return ask(ctx, c.through(next))
+		to := c.through(next)
+		to.quiet = attempt > 0 // most of them are canceled, which is no error of Kafka
+		return ask(ctx, to)
 	})
 }

@@ -242,7 +242,7 @@ func (r *moved) traffic(t *testing.T) {
 	r.calls.Take()
 	sessions := r.change(t, factors)
 	wantCalls(t, r.calls, map[string]int{
-		"Metadata": 1, "ListPartitionReassignments": 1, "DescribeCluster": 1, "ApiVersions": 1, "DescribeLogDirs": 3, "DescribeConfigs": 3,
+		"Metadata": 1, "ListPartitionReassignments": 1, "DescribeCluster": 1, "DescribeQuorum": 1, "ApiVersions": 1, "DescribeLogDirs": 3, "DescribeConfigs": 3,
 	})
 	r.done(t, sessions)
 	acknowledged(load.Acknowledged() + 300)
