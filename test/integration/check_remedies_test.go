@@ -80,7 +80,7 @@ func TestRemediesOfCheck(t *testing.T) {
 func TestRemedyForAMinimumAboveTheFactor(t *testing.T) {
 	t.Parallel()
 	c := startMovedOn(t, kafkatest.Start(t, kafka.Options{Version: kafka.KRaft3, Brokers: 3})).onCall(t, "")
-	c.topic(t, "strict", []int32{0})
+	succeeds(t, c.create(t.Context(), "strict", []int32{0}))
 	c.setTopicConfig(t, "strict", "min.insync.replicas", "2")
 	c.connection = append(c.connection, c.limits...)
 	c.follows(t, health.UncappedMinISR)
