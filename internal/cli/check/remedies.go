@@ -201,7 +201,7 @@ func (a advisor) explainUncleanElection(p *Problem) {
 		}
 	}
 	if len(lost) > 0 {
-		p.Remedy += " No other replica of " + words.List(lost, words.Few) + " is running: if all its disks are lost, the records are gone, and the topic must be created again."
+		p.Remedy += " No other replica of " + words.List(lost, words.Few) + " is running: if those disks are lost, so are the records."
 	}
 	if len(elections) > 0 {
 		p.LastResort = p.offer("If those brokers are gone for good, an unclean election lets a replica lead that is out of sync. "+

@@ -81,7 +81,13 @@ func (c *cluster) remedy(p health.Problem) []Step {
 	if p.Kind.Remedy() == "" {
 		return nil // the operator is newer than this command
 	}
-	return append([]Step{{Advice: p.Kind.Remedy()}}, c.commands(p)...)
+	steps := c.commands(p)
+	if len(steps) == 0 {
+		return []Step{{Advice: p.Kind.Remedy()}}
+	}
+	// The remedy is no step of its own, because scripts find the command in the first step of the JSON output.
+	steps[0].Advice = p.Kind.Remedy() + " " + steps[0].Advice
+	return steps
 }
 
 func (c *cluster) commands(p health.Problem) []Step {
