@@ -1,7 +1,7 @@
 package v1
 
-// AnnotationAutoRebalance on a Kafka that Sluice runs lists the modes in which replicas
-// are moved when the cluster is scaled, such as "add-brokers,remove-brokers". Without it
+// AnnotationAutoRebalance on a Kafka lists the modes in which Sluice moves replicas
+// when the cluster is scaled, such as "add-brokers,remove-brokers". Without it
 // spec.cruiseControl.autoRebalance lists them, and the default is both.
 const AnnotationAutoRebalance = "sluice.dev/auto-rebalance"
 

@@ -55,16 +55,17 @@ func (c *cluster) addScaling(r *Cluster) {
 }
 
 // isAheadOf reports whether the pools were scaled after the operator last found nothing to do. From then on, the record
-// would not list a leaving broker as known.
+// would not list a leaving broker as known, unless Sluice does not empty it.
 func (c *cluster) isAheadOf(record strimziscaling.Record) bool {
-	pools := autorebalance.ScalingOf(c.Pools, record.Known)
+	pools := c.StrimziScaling(record.Known)
 	isAtRest := record.State == strimziscaling.Idle || record.State == string(apiv1.RebalanceReady)
-	return isAtRest && len(pools.Gained)+len(brokerids.Both(pools.Leaving, record.Known)) > 0
+	isToBeEmptied := !pools.IsOff(apiv1.ModeRemoveBrokers) && len(brokerids.Both(pools.Leaving, record.Known)) > 0
+	return isAtRest && (len(pools.Gained) > 0 || isToBeEmptied)
 }
 
 // describePending begins a message with the operation that the pools ask for, if any.
 func (c *cluster) describePending(record strimziscaling.Record) string {
-	switch pools := autorebalance.ScalingOf(c.Pools, record.Known); {
+	switch pools := c.StrimziScaling(record.Known); {
 	case len(pools.Leaving) > 0:
 		return autorebalance.Operation{Mode: apiv1.ModeRemoveBrokers, Brokers: pools.Leaving}.String() + ": "
 	case len(pools.Gained) > 0:
@@ -79,6 +80,12 @@ func (c *cluster) nextForScaling(record strimziscaling.Record) []Step {
 		return []Step{c.repairConnection()}
 	case record.Reason == autorebalance.ReasonFailed:
 		return c.cancelScaleDown()
+	case record.Reason == strimziscaling.ReasonHeld:
+		modes := apiv1.ModeRemoveBrokers
+		if autorebalance.Enabled(c.Kafka, apiv1.ModeAddBrokers) {
+			modes = apiv1.ModeAddBrokers + "," + modes
+		}
+		return []Step{c.annotate("To have Sluice empty the brokers:", apiv1.AnnotationAutoRebalance+"="+modes, "--overwrite")}
 	case record.State == string(apiv1.RebalanceProposalReady):
 		return []Step{
 			c.step("Read the proposal:", "get", "configmap", strimziscaling.ConfigMapName(c.name), "-o", "jsonpath={.data.proposal}"),

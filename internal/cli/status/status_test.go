@@ -44,6 +44,13 @@ func TestCauseAndNextStep(t *testing.T) {
 		"a scale-down that does not fit": {
 			changes{"pool": scaledDown, "scaling": `{data: {state: Waiting, reason: RebalanceFailed}}`},
 			[]string{"RebalanceFailed", "kubectl scale kafkanodepool brokers -n kafka --replicas=4"}},
+		"a scale-down that is left to the user": {
+			changes{"kafka": `{metadata: {annotations: {sluice.dev/auto-rebalance: add-brokers}}}`, "pool": scaledDown,
+				"scaling": `{data: {state: Waiting, reason: ScaleDownHeld, knownBrokers: "0,1,2,3"}}`},
+			[]string{"ScaleDownHeld", annotateKafka + "sluice.dev/auto-rebalance=add-brokers,remove-brokers --overwrite"}},
+		"a broker that the user has emptied": {
+			changes{"kafka": `{metadata: {annotations: {sluice.dev/auto-rebalance: none}}}`, "pool": scaledDown, "scaling": `{data: {knownBrokers: "0,1,2,3"}}`},
+			[]string{"Idle"}},
 		"a scale-down that only waits":                   {changes{"pool": scaledDown, "scaling": `{data: {state: Waiting}}`}, []string{"Waiting"}},
 		"an empty broker that Strimzi has yet to remove": {changes{"pool": scaledDown}, []string{"Idle"}},
 		"a scale-down that the operator has not noticed": {changes{"pool": scaledDown, "scaling": `{data: {knownBrokers: "0,1,2,3"}}`}, []string{"Pending"}},

@@ -34,6 +34,29 @@ func Modes(value string) []string {
 	return modes
 }
 
+// CheckModes returns an error if the annotation has a word that is no mode, which would silently turn a mode off.
+func CheckModes(k *apiv1.Kafka) error {
+	value, set := k.Annotations[apiv1.AnnotationAutoRebalance]
+	if !set || value == apiv1.AutoRebalanceNone {
+		return nil
+	}
+	known := []string{apiv1.ModeAddBrokers, apiv1.ModeRemoveBrokers, apiv1.ModeImbalance}
+	for _, word := range Modes(value) {
+		if !slices.Contains(known, word) {
+			return fmt.Errorf("there is no mode %s: use one or more of %q, or %q", words.Quote(word), strings.Join(known, ","), apiv1.AutoRebalanceNone)
+		}
+	}
+	return nil
+}
+
+// WhyOff names the setting that turns a mode off.
+func WhyOff(k *apiv1.Kafka, mode string) string {
+	if _, set := k.Annotations[apiv1.AnnotationAutoRebalance]; set {
+		return "the annotation " + apiv1.AnnotationAutoRebalance + " of the Kafka lacks " + mode
+	}
+	return "spec.cruiseControl.autoRebalance of the Kafka lacks " + mode
+}
+
 func configuredModes(k *apiv1.Kafka) []apiv1.AutoRebalance {
 	if k.Spec.CruiseControl == nil {
 		return nil

@@ -39,19 +39,41 @@ type Scaling struct {
 	// Leaving are the brokers that are being removed. Drained reports that none of them has a replica.
 	Leaving []int32
 	Drained bool
+	// Off are the modes in which users move the replicas themselves. See Under.
+	Off []string
 }
 
-// Done reports that no broker has to be emptied or filled.
-func (s Scaling) Done() bool { return len(s.Gained) == 0 && (s.Drained || len(s.Leaving) == 0) }
+// Under returns the scaling with the modes that a Kafka enables. Without add-brokers, no broker counts as gained, so a
+// broker that is added meanwhile is not filled later either. Without remove-brokers, leaving brokers are left to the user.
+func (s Scaling) Under(k *apiv1.Kafka) Scaling {
+	s.Off = slices.DeleteFunc([]string{apiv1.ModeAddBrokers, apiv1.ModeRemoveBrokers}, func(mode string) bool { return Enabled(k, mode) })
+	if s.IsOff(apiv1.ModeAddBrokers) {
+		s.Gained = nil
+	}
+	return s
+}
+
+// IsOff reports whether users move the replicas themselves in a mode.
+func (s Scaling) IsOff(mode string) bool { return slices.Contains(s.Off, mode) }
+
+// AwaitsUser reports that leaving brokers have replicas that only a user will move.
+func (s Scaling) AwaitsUser() bool {
+	return len(s.Leaving) > 0 && !s.Drained && s.IsOff(apiv1.ModeRemoveBrokers)
+}
+
+func (s Scaling) needsDrain() bool { return len(s.Leaving) > 0 && !s.Drained && !s.AwaitsUser() }
+
+// Done reports that Sluice has no broker to empty or to fill.
+func (s Scaling) Done() bool { return len(s.Gained) == 0 && !s.needsDrain() }
 
 // Settled reports that no broker is being added or removed, and that all brokers have their share of the replicas.
 func (s Scaling) Settled() bool { return len(s.Gained) == 0 && len(s.Leaving) == 0 && !s.Unnamed }
 
 // Cancels reports whether the scaling contradicts a running operation: a broker that is being emptied is no longer
-// leaving, or a broker that is being filled no longer needs replicas.
+// leaving, a broker that is being filled no longer needs replicas, or the mode is off.
 func (s Scaling) Cancels(running Operation) bool {
 	if running.Mode == apiv1.ModeRemoveBrokers {
-		return len(brokerids.Both(running.Brokers, s.Staying)) > 0
+		return s.IsOff(running.Mode) || len(brokerids.Both(running.Brokers, s.Staying)) > 0
 	}
 	return len(brokerids.Without(running.Brokers, s.Gained)) > 0
 }
@@ -108,7 +130,7 @@ func (s Scaling) Next(cluster observed.Cluster, before Waiting) (Step, Waiting) 
 		return Step{}, Waiting{}
 	}
 	step := Step{Operation: Operation{Mode: apiv1.ModeAddBrokers, Brokers: s.Gained}}
-	if len(s.Leaving) > 0 && !s.Drained {
+	if s.needsDrain() {
 		step.Operation = Operation{Mode: apiv1.ModeRemoveBrokers, Brokers: s.Leaving}
 	}
 	registration, known := cluster.Registration.Get()
@@ -156,7 +178,7 @@ func (s Scaling) additionStep(step Step, n unreadyBrokers, waited time.Duration)
 	case len(ready) == 0:
 		step.Waits = fmt.Sprintf("waiting for new brokers: %s. %s", n, checkPods)
 		step.Overdue = true
-	case len(s.Leaving) > 0 && waited < brokerRemovalTimeout:
+	case len(s.Leaving) > 0 && !s.AwaitsUser() && waited < brokerRemovalTimeout:
 		step.Waits = "waiting for the removal of " + describeBrokers(s.Leaving)
 	default:
 		step.Brokers = ready

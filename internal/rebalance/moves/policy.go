@@ -1,6 +1,7 @@
 package moves
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"time"
@@ -10,6 +11,7 @@ import (
 
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/internal/cruisecontrol"
+	"github.com/sluice-kafka/sluice/internal/rebalance/autorebalance"
 	"github.com/sluice-kafka/sluice/internal/rebalance/executor"
 	"github.com/sluice-kafka/sluice/internal/rebalance/kafkaannotations"
 	"github.com/sluice-kafka/sluice/internal/rebalance/placement"
@@ -155,6 +157,8 @@ const (
 	MovesPaused
 	// NotStarted means that the cluster has no ID yet.
 	NotStarted
+	// ModeOff means that sluice.dev/auto-rebalance, or spec.cruiseControl.autoRebalance, leaves these moves to the user.
+	ModeOff
 )
 
 // Blocks reports whether the mover has to stop, or must not start.
@@ -184,7 +188,7 @@ func (p Policy) Blocker(m Mover) Blocker {
 		checks = append(checks, p.needsSluiceAlone, p.needsReconciliation)
 	default:
 		checks = append(checks, p.needsSluiceBesideStrimzi, p.needsBuiltinEngine, p.needsReconciliation, p.needsPodSets,
-			p.needsValidThrottle, p.needsMovesUnpaused, p.needsClusterID)
+			p.needsValidThrottle, p.needsValidModes, p.needsMovesUnpaused, p.needsClusterID)
 	}
 	for _, check := range checks {
 		if b := check(); b.Blocks() {
@@ -192,6 +196,27 @@ func (p Policy) Blocker(m Mover) Blocker {
 		}
 	}
 	return Blocker{}
+}
+
+// Draining returns what keeps Sluice from emptying the brokers that a scale-down removes, whoever runs the cluster.
+func (p Policy) Draining() Blocker {
+	mover := Scaling
+	if p.Owner() == SluiceAlone {
+		mover = KafkaRebalance
+	}
+	const mode = apiv1.ModeRemoveBrokers
+	return cmp.Or(p.Blocker(mover), p.needsValidModes(),
+		blockedIf(!autorebalance.Enabled(p.Kafka, mode), ModeOff, "%s: add it, or move the replicas yourself", autorebalance.WhyOff(p.Kafka, mode)))
+}
+
+// StrimziScaling returns how Strimzi is scaling the cluster, and what of that is left to users. known is as for
+// autorebalance.ScalingOf. Invalid modes turn nothing off, so that brokers that are added meanwhile are not forgotten.
+func (p Policy) StrimziScaling(known []int32) autorebalance.Scaling {
+	s := autorebalance.ScalingOf(p.Pools, known)
+	if p.needsValidModes().Blocks() {
+		return s
+	}
+	return s.Under(p.Kafka)
 }
 
 func (p Policy) needsSluice() Blocker {
@@ -259,6 +284,12 @@ func (p Policy) needsMovesUnpaused() Blocker {
 func (p Policy) needsValidThrottle() Blocker {
 	_, invalid := p.parse(apiv1.AnnotationReplicationThrottle)
 	return invalid
+}
+
+// needsValidModes keeps a mistyped mode from being taken for one that is off.
+func (p Policy) needsValidModes() Blocker {
+	err := autorebalance.CheckModes(p.Kafka)
+	return blockedIf(err != nil, InvalidAnnotation, "annotation %s: %v", apiv1.AnnotationAutoRebalance, err)
 }
 
 // needsValidDemotion keeps an unreadable list from being taken for an empty one, which would promote its brokers.

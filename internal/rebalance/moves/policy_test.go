@@ -71,3 +71,23 @@ func TestFactsFromBeforeStrimziTookOverCloseNoBroker(t *testing.T) {
 		t.Errorf("closed brokers %v, error %v", closed, err)
 	}
 }
+
+func TestPolicySaysWhetherSluiceEmptiesLeavingBrokers(t *testing.T) {
+	for _, owner := range []string{apiv1.AnnotationSluiceManaged, apiv1.AnnotationSluiceRebalance} {
+		for modes, want := range map[string]Cause{
+			"": NotBlocked, "add-brokers, remove-brokers": NotBlocked, "add-brokers": ModeOff, "none": ModeOff, "off": InvalidAnnotation,
+		} {
+			k := &apiv1.Kafka{}
+			k.Annotations = map[string]string{owner: "true"}
+			if modes != "" {
+				k.Annotations[apiv1.AnnotationAutoRebalance] = modes
+			}
+			if got := PolicyOf(k).Draining(); got.Cause != want {
+				t.Errorf("%v: got %+v, want cause %d", k.Annotations, got, want)
+			}
+		}
+	}
+	if got := PolicyOf(&apiv1.Kafka{}).Draining(); got.Cause != NotEnabled {
+		t.Errorf("without annotations: %+v", got)
+	}
+}

@@ -5,6 +5,7 @@ package strimziscaling
 
 import (
 	"cmp"
+	"fmt"
 	"slices"
 
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
@@ -13,6 +14,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/rebalance/moves"
 	"github.com/sluice-kafka/sluice/internal/rebalance/placement"
 	"github.com/sluice-kafka/sluice/internal/rebalance/proposal"
+	"github.com/sluice-kafka/sluice/internal/words"
 )
 
 // Input is what is known of a cluster.
@@ -77,6 +79,8 @@ const (
 type Decision struct {
 	Action         Action
 	State, Message string
+	// Reason is ReasonHeld or empty.
+	Reason string
 	// Stop says why the stored plan has to end; empty if it continues.
 	Stop string
 	// NeedsUser reports that waiting is unlikely to help.
@@ -86,6 +90,25 @@ type Decision struct {
 // PoolsChanged is why a scaling that was planned for other brokers is stopped.
 const PoolsChanged = "the brokers of the pools have changed"
 
+// WhyOutdated says why an operation that the pools outdate or cancel is stopped.
+func WhyOutdated(op autorebalance.Operation, pools autorebalance.Scaling) string {
+	if pools.IsOff(op.Mode) {
+		return lacksMode(op.Mode)
+	}
+	return PoolsChanged
+}
+
+// lacksMode names only the annotation, because Sluice moves nothing beside Strimzi if there is a spec.cruiseControl.
+func lacksMode(mode string) string {
+	return "the annotation " + apiv1.AnnotationAutoRebalance + " lacks " + mode
+}
+
+func heldMessage(leaving []int32) string {
+	return fmt.Sprintf("the scale-down waits for you to empty %s, because %s: add that mode, or run: %s",
+		words.Brokers(leaving, words.Few), lacksMode(apiv1.ModeRemoveBrokers),
+		words.Command("sluice", "rebalance", "--bootstrap-server", "HOST:PORT", "--remove-brokers", autorebalance.JoinIDs(leaving)))
+}
+
 // Decide ends what is in flight before it starts anything, and serves a request only when no broker has to be emptied or filled.
 func Decide(in Input) Decision {
 	blocked := in.Blocker.Explain("no replica is moved")
@@ -93,7 +116,7 @@ func Decide(in Input) Decision {
 	case in.Stored.Running() && in.Stored.Request.HasPlan():
 		return Decision{Action: MoveRequest, Stop: cmp.Or(blocked, whyRequestStops(in))}
 	case in.IsScaling() && in.Pools.Outdates(in.Stored.Operation, in.Next):
-		return Decision{Action: MoveScaling, Stop: PoolsChanged}
+		return Decision{Action: MoveScaling, Stop: WhyOutdated(in.Stored.Operation, in.Pools)}
 	case in.Stored.Running():
 		return Decision{Action: MoveScaling, Stop: blocked}
 	case in.IsExecuting:
@@ -118,6 +141,8 @@ func decideWithoutScaling(in Input) Decision {
 	switch {
 	case in.Pools.Unnamed:
 		return Decision{State: Waiting, Message: "waiting for Strimzi to add the brokers that the pools ask for"}
+	case in.Pools.AwaitsUser():
+		return Decision{State: Waiting, Reason: ReasonHeld, Message: heldMessage(in.Pools.Leaving)}
 	case in.Pools.Drained:
 		return Decision{State: Idle, Message: SuccessMessage(autorebalance.Operation{Mode: apiv1.ModeRemoveBrokers, Brokers: in.Pools.Leaving})}
 	case in.Request.Text == "":

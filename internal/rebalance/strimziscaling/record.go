@@ -25,6 +25,9 @@ const (
 	CannotConnect = "CannotConnect"
 )
 
+// ReasonHeld means that a scale-down waits for a user to empty the brokers.
+const ReasonHeld = "ScaleDownHeld"
+
 var scalingStates = []string{Idle, Emptying, Filling, Waiting, Paused, CannotConnect}
 
 // Keys of the ConfigMap that stores a Record.
@@ -52,7 +55,7 @@ const (
 type Record struct {
 	// State is one of the states above, and Message says more.
 	State, Message string
-	// Reason is autorebalance.ReasonFailed if the state Waiting is unlikely to end without the user.
+	// Reason is autorebalance.ReasonFailed or ReasonHeld if the state Waiting is unlikely to end without the user.
 	Reason string
 	// Since is when the state began; zero if a release before 0.3.0 entered it.
 	Since time.Time

@@ -2,8 +2,6 @@ package kafka
 
 import (
 	"fmt"
-	"slices"
-	"strings"
 
 	"k8s.io/apimachinery/pkg/util/validation/field"
 
@@ -83,20 +81,11 @@ var autoRebalanceAnnotation = rule.Rule[input]{
 	Check:        checkAutoRebalanceAnnotation,
 }
 
-// checkAutoRebalanceAnnotation refuses what would silently switch a mode off.
 func checkAutoRebalanceAnnotation(in input) []rule.Finding {
-	value, set := in.kafka.Annotations[apiv1.AnnotationAutoRebalance]
-	if !set || value == apiv1.AutoRebalanceNone {
+	err := autorebalance.CheckModes(in.kafka)
+	if err == nil {
 		return nil
 	}
-	known := []string{apiv1.ModeAddBrokers, apiv1.ModeRemoveBrokers, apiv1.ModeImbalance}
-	for _, word := range autorebalance.Modes(value) {
-		if !slices.Contains(known, word) {
-			return []rule.Finding{{
-				Severity: rule.Refuse, Path: rule.AnnotationPath(apiv1.AnnotationAutoRebalance), Element: apiv1.AnnotationAutoRebalance, Value: value,
-				Message: fmt.Sprintf("there is no mode %s: use one or more of %q, or %q", words.Quote(word), strings.Join(known, ","), apiv1.AutoRebalanceNone),
-			}}
-		}
-	}
-	return nil
+	const name = apiv1.AnnotationAutoRebalance
+	return []rule.Finding{{Severity: rule.Refuse, Path: rule.AnnotationPath(name), Element: name, Value: in.kafka.Annotations[name], Message: err.Error()}}
 }

@@ -7,6 +7,7 @@ import (
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/internal/rebalance/autorebalance"
 	"github.com/sluice-kafka/sluice/internal/rebalance/kafkarebalance"
+	"github.com/sluice-kafka/sluice/internal/rebalance/strimziscaling"
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
@@ -31,7 +32,8 @@ const (
 	ReasonTrafficUneven     EventReason = "TrafficUneven"
 	// ReasonHealthChanged is on any Kafka. Its type depends on the problems.
 	ReasonHealthChanged EventReason = "HealthChanged"
-	// These two are only on a Kafka that Strimzi runs.
+	// These three are only on a Kafka that Strimzi runs.
+	ReasonScaleDownHeld   EventReason = strimziscaling.ReasonHeld
 	ReasonRebalanceFailed EventReason = autorebalance.ReasonFailed
 	ReasonCannotConnect   EventReason = "CannotConnect"
 	// These are reasons of conditions, too.

@@ -11,7 +11,6 @@ import (
 	"github.com/sluice-kafka/sluice/controllers/rebalance/internal/records"
 	"github.com/sluice-kafka/sluice/internal/conditions"
 	"github.com/sluice-kafka/sluice/internal/kafka/observed"
-	"github.com/sluice-kafka/sluice/internal/rebalance/autorebalance"
 	"github.com/sluice-kafka/sluice/internal/rebalance/goal"
 	"github.com/sluice-kafka/sluice/internal/rebalance/kafkarebalance"
 	"github.com/sluice-kafka/sluice/internal/rebalance/leadership"
@@ -62,7 +61,7 @@ func (s *situation) misconfiguration() string {
 // whyBalanceWaits is empty if the cluster is at rest, so that its traffic says something about the future. It goes by what
 // the other movers have stored: after a restart, they may not have taken the lock yet.
 func (s *situation) whyBalanceWaits() string {
-	pools := autorebalance.ScalingOf(s.policy.Pools, s.scaling.Known)
+	pools := s.policy.StrimziScaling(s.scaling.Known)
 	switch moving := slices.IndexFunc(s.rebalances, isMoving); {
 	case s.scalingErr != nil:
 		return fmt.Sprintf("ConfigMap %s does not say whether replicas are being moved: %s", records.OfScaling(s.kafka).Key, driver.Cause(s.scalingErr))

@@ -76,7 +76,7 @@ func (r *Reconciler) gather(ctx context.Context, k driver.Key) (*reconciliation,
 		return nil, err
 	}
 	s.Blocker = s.policy.Blocker(moves.Scaling)
-	s.Pools = autorebalance.ScalingOf(s.policy.Pools, s.Stored.Known)
+	s.Pools = s.policy.StrimziScaling(s.Stored.Known)
 	if s.isEnabled() {
 		s.Request = s.Stored.Request.Update(s.annotations.Request, s.Pools)
 	}
@@ -153,7 +153,7 @@ func (s *reconciliation) nextStep(ctx context.Context) autorebalance.Step {
 	if !s.Pools.Done() || s.Stored.Known == nil || s.accessCheckIsDue() {
 		seen = s.observe(ctx)
 	}
-	if registration, isKnown := seen.Registration.Get(); isKnown && s.Stored.Known == nil {
+	if registration, isKnown := seen.Registration.Get(); isKnown && s.Stored.Known == nil && !s.Pools.IsOff(apiv1.ModeAddBrokers) {
 		// The annotation may have come in one apply with more replicas.
 		s.Pools.Gained = slices.DeleteFunc(slices.Clone(s.Pools.Staying), func(id int32) bool {
 			_, isRegistered := registration.Broker(id)

@@ -98,6 +98,9 @@ func (r *Reconciler) unlock(k driver.Key) {
 func metricsName(k driver.Key) string { return "Kafka/" + k.Name }
 
 func (s *reconciliation) forgetOutdatedAttempts() {
+	if !s.Pools.AwaitsUser() {
+		s.attempts.reported.End(driver.ReasonScaleDownHeld)
+	}
 	if !s.Pools.Settled() || s.Request.Text != s.Stored.Request.Text {
 		s.attempts.requestRun.Restart()
 	}
@@ -149,7 +152,10 @@ func (s *reconciliation) wait(ctx context.Context, d strimziscaling.Decision) (t
 	if d.NeedsUser {
 		return after, s.writeFailure(ctx, d.Message)
 	}
-	return after, s.writeIdle(ctx, d.State, d.Message)
+	if d.Reason == strimziscaling.ReasonHeld {
+		s.eventOnce(driver.ReasonScaleDownHeld, d.Message)
+	}
+	return after, s.writeIdleWithReason(ctx, d.State, d.Reason, d.Message)
 }
 
 // stayBlocked keeps the known brokers up to date, so that those added meanwhile are filled afterwards. It creates no

@@ -7,6 +7,7 @@ import (
 
 	ctrl "sigs.k8s.io/controller-runtime"
 
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/controllers/rebalance/internal/driver"
 	"github.com/sluice-kafka/sluice/controllers/rebalance/internal/records"
 	"github.com/sluice-kafka/sluice/internal/kafka/brokerids"
@@ -67,12 +68,17 @@ func (s *reconciliation) writeStopped(ctx context.Context, subject, why string) 
 }
 
 // knownBrokers returns the brokers that are neither new nor being removed. An emptied broker must be filled again if it
-// stays after all, or if a new broker gets its ID.
+// stays after all, or if a new broker gets its ID. Leaving brokers that Sluice does not empty stay known, so that a
+// canceled scale-down moves nothing either.
 func (s *reconciliation) knownBrokers() []int32 {
 	if s.Stored.Known == nil && (s.kafka.Status.ClusterID == "" || len(s.Pools.Staying)+len(s.Pools.Leaving) == 0) {
 		return nil // the pools of a new cluster get their IDs one after the other
 	}
-	return append([]int32{}, brokerids.Without(s.Pools.Staying, s.Pools.Gained)...)
+	known := brokerids.Without(s.Pools.Staying, s.Pools.Gained)
+	if s.Pools.IsOff(apiv1.ModeRemoveBrokers) {
+		known = brokerids.Union(known, s.Pools.Leaving)
+	}
+	return append([]int32{}, known...)
 }
 
 // prunePlans deletes the plans before the current one. If that fails, the next state without moves tries again.

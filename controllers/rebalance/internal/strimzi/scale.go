@@ -88,7 +88,7 @@ func (s *reconciliation) writeVerifying(ctx context.Context) error {
 func (s *reconciliation) verifyScaling(ctx context.Context, op autorebalance.Operation) (time.Duration, error) {
 	if s.Pools.Cancels(op) {
 		s.attempts.scalingRun.Restart()
-		return s.writeStopped(ctx, op.String(), strimziscaling.PoolsChanged)
+		return s.writeStopped(ctx, op.String(), strimziscaling.WhyOutdated(op, s.Pools))
 	}
 	switch result := s.attempts.scalingRun.Verify(ctx, s.env.Checker(s.policy), goalOf(op)); {
 	case result.State == moves.Verifying:
