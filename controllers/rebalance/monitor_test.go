@@ -80,7 +80,8 @@ func TestUnchangedHealthIsWrittenOnceAlsoAcrossRestarts(t *testing.T) {
 		e.kafka.Write("orders", 0, 1_000_000)
 		e.monitored().want(health.Healthy)
 		e.monitored().want(health.Healthy)
-		if len(e.writes) != 1 || e.kafka.Writes() > 0 {
+		ofHealth := slices.DeleteFunc(slices.Clone(e.writes), func(w string) bool { return w == "create ConfigMap "+factsConfigMap && name != "own" })
+		if len(ofHealth) != 1 || e.kafka.Writes() > 0 {
 			t.Errorf("%s: writes %q, and %d to Kafka", name, e.writes, e.kafka.Writes())
 		}
 	}

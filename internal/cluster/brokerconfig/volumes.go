@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"strconv"
 	"strings"
 
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
@@ -97,6 +98,14 @@ func logDir(volume string, node int32) string {
 
 // LogDirOf is Kafka's log directory on a JBOD volume of a node.
 func LogDirOf(volume int64, node int32) string { return logDir(jbodName(volume), node) }
+
+// VolumeOfLogDir returns the ID of the volume that has a log directory of a node. Strimzi uses the same paths.
+func VolumeOfLogDir(path string, node int32) (volume int64, found bool) {
+	path = strings.TrimSuffix(path, "/")
+	name, _, _ := strings.Cut(strings.TrimPrefix(path, dataPath), "/")
+	volume, _ = strconv.ParseInt(strings.TrimPrefix(name, "data-"), 10, 64)
+	return volume, volume >= 0 && (path == LogDirOf(volume, node) || path == logDir("data", node))
+}
 
 // LogDirAt is Kafka's log directory on the disk that is mounted at a path; empty if there is none.
 func LogDirAt(mountPath string, node int32) string {

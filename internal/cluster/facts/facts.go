@@ -34,6 +34,8 @@ type Cluster struct {
 	// UnobservedSince is when Kafka stopped answering; nil while it answers. Everything
 	// else is from before, and may have changed.
 	UnobservedSince *time.Time `json:"unobservedSince,omitempty"`
+	// ExpiresAt is set for the clusters that Strimzi runs. The monitor moves it forward for as long as it can observe Kafka.
+	ExpiresAt *time.Time `json:"expiresAt,omitempty"`
 	// Brokers that are registered, fenced ones included.
 	Brokers []Broker `json:"brokers"`
 	// HighestFactor is the highest replication factor of any topic; nil where it
@@ -48,9 +50,14 @@ type Cluster struct {
 type Broker struct {
 	// ID of the node.
 	ID int32 `json:"id"`
+	// Rack is empty if the broker has none.
+	Rack string `json:"rack,omitempty"`
 	// Replicas that it holds or is to receive, from the cluster's metadata; nil
 	// where that is not known.
 	Replicas *int64 `json:"replicas,omitempty"`
+	// RackBoundReplicas is how many of Replicas can only move within the rack, because every other rack has their partition
+	// already and no other broker of this rack does.
+	RackBoundReplicas int64 `json:"rackBoundReplicas,omitempty"`
 	// Volumes are its log directories, as the broker itself reports them; nil
 	// where it did not.
 	Volumes []Volume `json:"volumes,omitempty"`
@@ -67,8 +74,11 @@ type Volume struct {
 	ID int64 `json:"id"`
 	// Replicas on it.
 	Replicas int64 `json:"replicas"`
-	// Bytes of these replicas, to two significant digits.
+	// Bytes of these replicas. All sizes are rounded to three significant digits.
 	Bytes int64 `json:"bytes"`
+	// Capacity and Used are the bytes of the file system. Capacity is zero if they are not known.
+	Capacity int64 `json:"capacity,omitempty"`
+	Used     int64 `json:"used,omitempty"`
 }
 
 // TopicFactor is a topic with its replication factor.
@@ -177,12 +187,15 @@ func (b Broker) check() error {
 	if b.Replicas != nil && !possible(*b.Replicas) {
 		return fmt.Errorf("%d replicas", *b.Replicas)
 	}
+	if !possible(b.RackBoundReplicas) {
+		return fmt.Errorf("%d replicas that are bound to its rack", b.RackBoundReplicas)
+	}
 	if len(b.Volumes) > maxVolumes {
 		return fmt.Errorf("%d volumes are more than %d", len(b.Volumes), maxVolumes)
 	}
 	seen := map[int64]bool{}
 	for _, v := range b.Volumes {
-		if v.ID < 0 || !possible(v.Replicas) || !possible(v.Bytes) || seen[v.ID] {
+		if v.ID < 0 || !possible(v.Replicas) || !possible(v.Bytes) || !possible(v.Capacity) || !possible(v.Used) || seen[v.ID] {
 			return fmt.Errorf("volume %d is given twice, or something of it is negative or too large", v.ID)
 		}
 		seen[v.ID] = true
@@ -194,10 +207,7 @@ func possible(amount int64) bool { return amount >= 0 && amount <= maxAmount }
 
 func normalized(f Cluster) Cluster {
 	f.ObservedAt = f.ObservedAt.UTC().Truncate(time.Second)
-	if f.UnobservedSince != nil {
-		since := f.UnobservedSince.UTC().Truncate(time.Second)
-		f.UnobservedSince = &since
-	}
+	f.UnobservedSince, f.ExpiresAt = inSeconds(f.UnobservedSince), inSeconds(f.ExpiresAt)
 	if f.Brokers != nil {
 		f.Brokers = append([]Broker{}, f.Brokers...)
 	}
@@ -210,25 +220,32 @@ func normalized(f Cluster) Cluster {
 		volumes := slices.Clone(f.Brokers[i].Volumes)
 		slices.SortFunc(volumes, func(a, b Volume) int { return cmp.Compare(a.ID, b.ID) })
 		for j := range volumes {
-			volumes[j].Bytes = rounded(volumes[j].Bytes)
+			v := &volumes[j]
+			v.Bytes, v.Capacity, v.Used = rounded(v.Bytes), rounded(v.Capacity), rounded(v.Used)
 		}
 		f.Brokers[i].Volumes = volumes
 	}
 	return f
 }
 
-// rounded keeps two significant digits: bytes change all the time, and readers only
-// estimate how long a move takes.
+func inSeconds(t *time.Time) *time.Time {
+	if t == nil {
+		return nil
+	}
+	return new(t.UTC().Truncate(time.Second))
+}
+
+// rounded keeps three significant digits, because sizes change all the time and readers only estimate.
 func rounded(bytes int64) int64 {
 	unit := int64(1)
-	for bytes/unit >= 100 {
+	for bytes/unit >= 1000 {
 		unit *= 10
 	}
 	digits := bytes / unit
 	if bytes%unit*2 >= unit && unit > 1 {
 		digits++
 	}
-	return digits * unit
+	return min(digits*unit, max(bytes, maxAmount))
 }
 
 // Broker returns what is known of a broker.

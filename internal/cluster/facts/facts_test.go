@@ -62,7 +62,7 @@ func TestEqualFactsGiveEqualText(t *testing.T) {
 	for name, change := range map[string]func(*facts.Cluster){
 		"another order":     func(f *facts.Cluster) { f.Brokers[0], f.Brokers[2] = f.Brokers[2], f.Brokers[0] },
 		"a volume first":    func(f *facts.Cluster) { v := f.Brokers[0].Volumes; v[0], v[1] = v[1], v[0] },
-		"some more bytes":   func(f *facts.Cluster) { f.Brokers[0].Volumes[0].Bytes = 12_499 },
+		"some more bytes":   func(f *facts.Cluster) { f.Brokers[0].Volumes[0].Bytes = 12_049 },
 		"another time zone": func(f *facts.Cluster) { f.ObservedAt = now.In(time.FixedZone("x", 3600)) },
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -83,9 +83,9 @@ func TestEqualFactsGiveEqualText(t *testing.T) {
 func TestBytesAreRounded(t *testing.T) {
 	t.Parallel()
 	for in, want := range map[int64]int64{
-		0: 0, 9: 9, 99: 99, 100: 100, 104: 100, 105: 110, 999: 1000, 12_499: 12_000, 12_500: 13_000,
-		995: 1000, 994: 990,
-		1 << 50: 1_100_000_000_000_000,
+		0: 0, 9: 9, 999: 999, 1000: 1000, 1004: 1000, 1005: 1010, 9999: 10_000, 123_499: 123_000, 123_500: 124_000,
+		9995: 10_000, 9994: 9990,
+		1 << 50: 1 << 50, // rounding up would exceed the limit
 	} {
 		f := example()
 		f.Brokers[0].Volumes[0].Bytes = in

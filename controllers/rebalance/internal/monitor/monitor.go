@@ -1,5 +1,6 @@
 // Package monitor reports the health of the clusters that Sluice runs or moves replicas for: in the ConfigMap
 // <kafka>-sluice-health, which `sluice status` reads, in metrics, and in Events. The package health judges them.
+// For the clusters that Strimzi runs, it also publishes the facts that admission reads.
 package monitor
 
 import (
@@ -15,6 +16,7 @@ import (
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/controllers/rebalance/internal/driver"
 	"github.com/sluice-kafka/sluice/controllers/rebalance/internal/records"
+	"github.com/sluice-kafka/sluice/internal/cluster/facts"
 	"github.com/sluice-kafka/sluice/internal/cluster/health"
 	"github.com/sluice-kafka/sluice/internal/cluster/nodepool"
 	"github.com/sluice-kafka/sluice/internal/conditions"
@@ -91,9 +93,16 @@ func (r *Reconciler) report(ctx context.Context, k driver.Key, resource *apiv1.K
 	if h.published.State == "" {
 		h.published = stored
 	}
+	observedAt := r.env.Clock.Now()
 	cluster, found := r.judge(ctx, resource)
 	if ctx.Err() != nil {
 		return ctrl.Result{}, ctx.Err() // the operator is stopping, which says nothing about Kafka
+	}
+	if driver.ClusterOf(resource).RunByStrimzi {
+		// The health report does not depend on the facts, and the next observation tries again.
+		if err := r.publishFacts(ctx, resource, cluster, observedAt); err != nil {
+			ctrl.LoggerFrom(ctx).Error(err, "Failed to publish the facts for admission", "configMap", facts.Name(resource.Name))
+		}
 	}
 	next := h.published.Next(found, r.env.Clock.Now())
 	if wait := h.awaitConfirmation(next, r.env.Clock.Now()); wait > 0 {

@@ -1,0 +1,52 @@
+package monitor
+
+import (
+	"context"
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
+	"github.com/sluice-kafka/sluice/controllers/rebalance/internal/driver"
+	"github.com/sluice-kafka/sluice/controllers/rebalance/internal/records"
+	"github.com/sluice-kafka/sluice/internal/cluster/facts"
+	"github.com/sluice-kafka/sluice/internal/cluster/health"
+	"github.com/sluice-kafka/sluice/internal/kafka/observed"
+)
+
+// publishFacts tells admission what the brokers of a cluster that Strimzi runs hold. cluster is nil if Kafka did not answer.
+//
+// The monitor never deletes the facts, because the cluster controller may have taken the ConfigMap over. They expire instead.
+func (r *Reconciler) publishFacts(ctx context.Context, resource *apiv1.Kafka, cluster *health.Cluster, at time.Time) error {
+	stored, err := driver.Get[corev1.ConfigMap](ctx, r.env.Live, driver.Key{Namespace: resource.Namespace, Name: facts.Name(resource.Name)})
+	if err != nil {
+		return err
+	}
+	next, err := facts.Next(resource, stored, factsOf(cluster, at), at)
+	switch {
+	case next == nil:
+		return err
+	case stored == nil:
+		return r.env.Writer.Create(ctx, next, client.FieldOwner(apiv1.FieldManager))
+	case stored.Labels[apiv1.LabelFacts] != "true":
+		return records.ErrNameTaken
+	case metav1.IsControlledBy(stored, resource) && !facts.WorthWriting(next, stored):
+		return nil
+	}
+	changed := stored.DeepCopy()
+	changed.Data, changed.OwnerReferences = next.Data, next.OwnerReferences
+	return r.env.Writer.Patch(ctx, changed, client.MergeFromWithOptions(stored, client.MergeFromWithOptimisticLock{}), client.FieldOwner(apiv1.FieldManager))
+}
+
+func factsOf(cluster *health.Cluster, at time.Time) *facts.Cluster {
+	if cluster == nil {
+		return nil
+	}
+	current := facts.Of(observed.Cluster{
+		At: at, Registration: observed.Known(cluster.Registration), Partitions: observed.From(cluster.Partitions, cluster.Stale), LogDirs: cluster.LogDirs,
+	})
+	current.ExpiresAt = new(at.Add(facts.Lifetime))
+	return current
+}

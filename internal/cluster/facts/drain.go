@@ -1,0 +1,110 @@
+package facts
+
+import (
+	"maps"
+	"slices"
+)
+
+// Drain is the removal of brokers from a cluster.
+type Drain struct {
+	Leaving map[int32]bool
+	// NewDisks has the capacity of each broker that is desired and not yet registered; zero if it is not known.
+	NewDisks map[int32]int64
+	// DiskLimit is the share of a disk up to which it may be filled.
+	DiskLimit float64
+}
+
+// Destination is a group of remaining brokers, with the data that a drain has to put on their disks.
+type Destination struct {
+	// Rack is empty for the whole cluster.
+	Rack    string
+	Brokers int
+	// Incoming is the number of bytes that have to move there. For a rack it is Estimated if some replicas may go elsewhere.
+	Incoming  int64
+	Estimated bool
+	// Unmeasured are those of the brokers whose disks are not known.
+	Unmeasured []int32
+
+	capacity, used int64
+	// mostRoom is how many bytes fit below the disk limit at best, given that the facts may lag.
+	mostRoom float64
+	// hasNewBrokers means that capacity includes the requested size of PVCs, which may get more.
+	hasNewBrokers bool
+}
+
+// Destinations adds up where the data of a drain has to go. The first entry is the whole cluster, and the racks that have
+// to keep data follow by name. There is none if the size of a leaving broker is unknown, or if no broker can take replicas.
+//
+// Sums can prove that data does not fit, but not that it fits: large partitions may leave gaps.
+func (c Cluster) Destinations(drain Drain) []Destination {
+	var cluster Destination
+	racks := map[string]*Destination{}
+	for _, b := range c.Brokers {
+		if racks[b.Rack] == nil {
+			racks[b.Rack] = &Destination{Rack: b.Rack}
+		}
+		bytes, sized := b.Bytes()
+		switch {
+		case drain.Leaving[b.ID] && !sized:
+			return nil
+		case drain.Leaving[b.ID]:
+			cluster.Incoming += bytes
+			racks[b.Rack].addRackBound(b, bytes)
+		case b.Cordoned != nil && *b.Cordoned && !b.Draining: // the cordon of a cancelled drain is about to be lifted
+		default:
+			cluster.addBroker(b, drain.DiskLimit)
+			racks[b.Rack].addBroker(b, drain.DiskLimit)
+		}
+	}
+	for _, id := range slices.Sorted(maps.Keys(drain.NewDisks)) {
+		cluster.addBroker(Broker{ID: id, Volumes: []Volume{{Capacity: min(drain.NewDisks[id], maxAmount)}}}, drain.DiskLimit)
+		cluster.hasNewBrokers = true
+	}
+	if cluster.Brokers == 0 {
+		return nil
+	}
+	all := []Destination{cluster}
+	if cluster.hasNewBrokers {
+		return all // their racks are not known yet
+	}
+	for _, name := range slices.Sorted(maps.Keys(racks)) {
+		// The replicas of a rack that loses its last broker go to the other racks.
+		if rack := racks[name]; name != "" && rack.Incoming > 0 && rack.Brokers > 0 {
+			all = append(all, *rack)
+		}
+	}
+	return all
+}
+
+func (d *Destination) addRackBound(leaving Broker, bytes int64) {
+	if replicas, _ := leaving.ReplicaCount(); replicas > leaving.RackBoundReplicas {
+		d.Estimated = true
+		bytes = int64(float64(bytes) * float64(leaving.RackBoundReplicas) / float64(replicas))
+	}
+	d.Incoming += bytes
+}
+
+func (d *Destination) addBroker(b Broker, diskLimit float64) {
+	d.Brokers++
+	if len(b.Volumes) == 0 || slices.ContainsFunc(b.Volumes, func(v Volume) bool { return v.Capacity == 0 }) {
+		d.Unmeasured = append(d.Unmeasured, b.ID)
+	}
+	var capacity, used int64
+	for _, v := range b.Volumes {
+		capacity, used = added(capacity, v.Capacity), added(used, v.Used)
+		d.mostRoom += max(0, (diskLimit+2*diskTolerance)*float64(v.Capacity)-float64(v.Used))
+	}
+	d.capacity += capacity
+	d.used += used
+}
+
+// Usage returns the share of the disks that would be in use after the drain. It has no meaning if a broker is Unmeasured.
+func (d Destination) Usage() float64 {
+	return (float64(d.used) + float64(d.Incoming)) / float64(max(1, d.capacity))
+}
+
+// Overflows reports that the data cannot fit below the disk limit, even if the facts are off by as much as they can be.
+func (d Destination) Overflows() bool {
+	leastIncoming := float64(d.Incoming) - max(minBytesChange, bytesTolerance*float64(d.Incoming))
+	return !d.Estimated && !d.hasNewBrokers && len(d.Unmeasured) == 0 && leastIncoming > d.mostRoom
+}

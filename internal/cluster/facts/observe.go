@@ -1,0 +1,92 @@
+package facts
+
+import (
+	"slices"
+
+	"github.com/sluice-kafka/sluice/internal/cluster/brokerconfig"
+	"github.com/sluice-kafka/sluice/internal/kafka/observed"
+)
+
+// Of returns the facts that an observation shows, whoever runs the cluster; nil if Kafka did not list its brokers.
+// Parts that were not observed are left out.
+func Of(observation observed.Cluster) *Cluster {
+	registration, answered := observation.Registration.Get()
+	if !answered {
+		return nil
+	}
+	partitions, listed := observation.Partitions.Get()
+	c := &Cluster{ObservedAt: observation.At, Brokers: []Broker{}, HighestFactor: highestFactor(partitions)}
+	all, rackBound := countReplicas(registration.Brokers, partitions)
+	for _, b := range registration.Brokers {
+		dirs, _ := observation.LogDirs[b.ID].Get()
+		broker := Broker{ID: b.ID, Rack: b.Rack, RackBoundReplicas: rackBound[b.ID], Volumes: volumesOf(b.ID, dirs)}
+		if listed {
+			broker.Replicas = new(all[b.ID])
+		}
+		c.Brokers = append(c.Brokers, broker)
+	}
+	return c
+}
+
+// highestFactor names the first of the topics that have it.
+func highestFactor(partitions []observed.Partition) (highest *TopicFactor) {
+	for i := range partitions {
+		p := &partitions[i]
+		if n := int64(len(p.Replicas) - len(p.Removing)); n > 0 && (highest == nil || n > highest.Factor) {
+			highest = &TopicFactor{Topic: p.Topic, Factor: n}
+		}
+	}
+	return highest
+}
+
+// countReplicas returns Broker.Replicas and Broker.RackBoundReplicas by broker.
+func countReplicas(brokers []observed.Broker, partitions []observed.Partition) (all, rackBound map[int32]int64) {
+	all, rackBound = map[int32]int64{}, map[int32]int64{}
+	var racks []string
+	rackIndex := map[int32]int{}
+	for _, b := range brokers {
+		if b.Rack == "" {
+			continue
+		}
+		if !slices.Contains(racks, b.Rack) {
+			racks = append(racks, b.Rack)
+		}
+		rackIndex[b.ID] = slices.Index(racks, b.Rack)
+	}
+	inRack := make([]int, len(racks))
+	for i := range partitions {
+		clear(inRack)
+		for _, id := range partitions[i].Replicas {
+			all[id]++
+			if r, hasRack := rackIndex[id]; hasRack {
+				inRack[r]++
+			}
+		}
+		if slices.Contains(inRack, 0) {
+			continue
+		}
+		for _, id := range partitions[i].Replicas {
+			if r, hasRack := rackIndex[id]; hasRack && inRack[r] == 1 {
+				rackBound[id]++
+			}
+		}
+	}
+	return all, rackBound
+}
+
+// volumesOf leaves out the log directories that are offline, or on no volume of a node pool.
+func volumesOf(broker int32, dirs []observed.LogDir) (volumes []Volume) {
+	for _, d := range dirs {
+		id, isVolume := brokerconfig.VolumeOfLogDir(d.Path, broker)
+		if !isVolume || d.Offline {
+			continue
+		}
+		v := Volume{ID: id, Replicas: d.Replicas, Bytes: d.Bytes}
+		// Some file systems without a fixed size, such as Amazon EFS, report 8 EiB.
+		if d.Total > 0 && d.Usable >= 0 && possible(d.Total) {
+			v.Capacity, v.Used = d.Total, max(0, d.Total-d.Usable)
+		}
+		volumes = append(volumes, v)
+	}
+	return volumes
+}
