@@ -179,10 +179,13 @@ func (s cacheSource) PoolsWithPodNames(ctx context.Context, pool *apiv1.KafkaNod
 	return s.pools(ctx, pool.Namespace, indexPoolPods, nodepool.PodPrefix(pool))
 }
 
-// HasTemplate implements validation.Source.
-func (s cacheSource) HasTemplate(ctx context.Context, namespace, name string) (exists, known bool, err error) {
-	template, err := get[apiv1.KafkaRebalance](ctx, s.reader, namespace, name)
-	return template != nil && template.IsTemplate(), true, err
+// Template implements validation.Source.
+func (s cacheSource) Template(ctx context.Context, namespace, name string) (template *apiv1.KafkaRebalance, known bool, err error) {
+	template, err = get[apiv1.KafkaRebalance](ctx, s.reader, namespace, name)
+	if template == nil || !template.IsTemplate() {
+		return nil, true, err
+	}
+	return template, true, nil
 }
 
 func (s cacheSource) pools(ctx context.Context, namespace, index, value string) ([]apiv1.KafkaNodePool, error) {

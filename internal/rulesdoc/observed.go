@@ -39,7 +39,11 @@ func describeCluster(c facts.Cluster) string {
 	for _, b := range c.Brokers {
 		var volumes []string
 		for _, v := range b.Volumes {
-			volumes = append(volumes, fmt.Sprintf("%s on volume %d", words.Count(v.Replicas, "replica"), v.ID))
+			volume := fmt.Sprintf("%s on volume %d", words.Count(v.Replicas, "replica"), v.ID)
+			if v.Capacity > 0 {
+				volume = fmt.Sprintf("%s on a disk of %s in rack `%s`", words.Size(v.Bytes), words.Size(v.Capacity), b.Rack)
+			}
+			volumes = append(volumes, volume)
 		}
 		if len(volumes) > 0 {
 			text += fmt.Sprintf(" Broker %d holds %s.", b.ID, strings.Join(volumes, " and "))

@@ -10,6 +10,7 @@ import (
 
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/internal/cli/validate"
+	"github.com/sluice-kafka/sluice/internal/cluster/facts"
 	"github.com/sluice-kafka/sluice/internal/validation"
 	"github.com/sluice-kafka/sluice/internal/validation/rule"
 )
@@ -88,22 +89,30 @@ func (e example) withoutState(t *testing.T) example {
 	})
 }
 
-// runBy gives the cluster to Sluice, or to Strimzi, for whose clusters there are no facts.
+// runBy gives the cluster to Sluice, or to Strimzi. In that case, the facts become those of the monitor.
 func (e example) runBy(t *testing.T, sluice bool) example {
 	t.Helper()
 	if !slices.Contains(strings.Split(e.existing+e.wrong, "\n"), "kind: Kafka") {
 		add(&e.existing, "kind: Kafka\nspec:\n  kafka: {}\n")
 	}
 	return e.edited(t, func(o *unstructured.Unstructured) bool {
-		if o.GetKind() == apiv1.KindKafka {
-			path := []string{"metadata", "annotations", apiv1.AnnotationSluiceManaged}
-			unstructured.RemoveNestedField(o.Object, path...)
-			if sluice {
-				if err := unstructured.SetNestedField(o.Object, "true", path...); err != nil {
-					t.Fatal(err)
-				}
+		set := func(value string, path ...string) {
+			if err := unstructured.SetNestedField(o.Object, value, path...); err != nil {
+				t.Fatal(err)
 			}
 		}
-		return sluice || o.GetKind() != "ConfigMap"
+		switch {
+		case o.GetKind() == apiv1.KindKafka && sluice:
+			set("true", "metadata", "annotations", apiv1.AnnotationSluiceManaged)
+		case o.GetKind() == apiv1.KindKafka:
+			unstructured.RemoveNestedField(o.Object, "metadata", "annotations", apiv1.AnnotationSluiceManaged)
+			if strings.Contains(e.existing, facts.Key) {
+				set("true", "metadata", "annotations", apiv1.AnnotationSluiceRebalance)
+			}
+		case o.GetKind() == "ConfigMap" && !sluice:
+			text, _, _ := unstructured.NestedString(o.Object, "data", facts.Key)
+			set(strings.Replace(text, "{", `{"expiresAt": "9999-01-01T00:00:00Z", `, 1), "data", facts.Key)
+		}
+		return true
 	})
 }

@@ -3,10 +3,13 @@ package validation
 import (
 	"context"
 	"slices"
+	"time"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
+	"github.com/sluice-kafka/sluice/internal/rebalance/autorebalance"
+	"github.com/sluice-kafka/sluice/internal/rebalance/moves"
 	"github.com/sluice-kafka/sluice/internal/validation/kafka"
 	"github.com/sluice-kafka/sluice/internal/validation/rule"
 	"github.com/sluice-kafka/sluice/internal/validation/topic"
@@ -35,8 +38,8 @@ type Source interface {
 	AllTopics(ctx context.Context, kafka *apiv1.Kafka) ([]apiv1.KafkaTopic, error)
 	// PoolsWithPodNames returns the node pools whose pods have the names of this one's.
 	PoolsWithPodNames(ctx context.Context, pool *apiv1.KafkaNodePool) ([]apiv1.KafkaNodePool, error)
-	// HasTemplate reports whether a KafkaRebalance exists and is a template.
-	HasTemplate(ctx context.Context, namespace, name string) (exists, known bool, err error)
+	// Template returns a KafkaRebalance if it exists and is a template. known reports that nil means that there is none.
+	Template(ctx context.Context, namespace, name string) (template *apiv1.KafkaRebalance, known bool, err error)
 }
 
 // FindRelated returns the related objects that the rules need to validate an object; old is
@@ -81,11 +84,20 @@ func ofUntyped(ctx context.Context, s Source, o *untyped.Object, cluster string)
 	return n
 }
 
-// ofCluster leaves out the facts of a Kafka that Sluice does not run any more: nobody keeps them up to date.
+// ofCluster leaves out the facts that nobody keeps up to date any more, and tells those of the cluster controller from those
+// of the monitor. A Kafka that is not known is taken to agree with its facts.
 func ofCluster(ctx context.Context, s Source, namespace, name string, kafka *apiv1.Kafka) (rule.Related, error) {
 	n, err := s.Cluster(ctx, namespace, name, kafka)
-	if kafka != nil && !kafka.HandedOver() {
-		n.Observed = nil
+	published := n.Observed
+	n.Observed = nil
+	switch {
+	case published == nil:
+	case published.ExpiresAt == nil:
+		if kafka == nil || kafka.HandedOver() {
+			n.Observed = published
+		}
+	case time.Now().Before(*published.ExpiresAt) && (kafka == nil || moves.PolicyOf(kafka).Owner() == moves.SluiceBesideStrimzi):
+		n.Monitored = published
 	}
 	return n, err
 }
@@ -106,12 +118,12 @@ func ofKafka(ctx context.Context, s Source, k, old *apiv1.Kafka) (rule.Related, 
 			continue
 		}
 		names = append(names, a.Template.Name)
-		exists, known, err := s.HasTemplate(ctx, k.Namespace, a.Template.Name)
+		template, known, err := s.Template(ctx, k.Namespace, a.Template.Name)
 		if err != nil {
 			return n, err
 		}
 		if known {
-			n.Templates[a.Template.Name] = exists
+			n.Templates[a.Template.Name] = template != nil
 		}
 	}
 	return n, nil
@@ -135,6 +147,13 @@ func ofPool(ctx context.Context, s Source, p *apiv1.KafkaNodePool, cluster strin
 	n, err := withKafka(ctx, s, p, cluster)
 	if err != nil {
 		return n, err
+	}
+	if n.Kafka != nil {
+		if name := autorebalance.TemplateOf(n.Kafka, apiv1.ModeRemoveBrokers); name != "" {
+			if n.DrainTemplate, _, err = s.Template(ctx, p.Namespace, name); err != nil {
+				return n, err
+			}
+		}
 	}
 	n.SamePodNames, err = s.PoolsWithPodNames(ctx, p)
 	return n, err

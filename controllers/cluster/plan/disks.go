@@ -13,6 +13,7 @@ import (
 
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/internal/cluster/brokerconfig"
+	"github.com/sluice-kafka/sluice/internal/cluster/nodepool"
 	"github.com/sluice-kafka/sluice/internal/cluster/brokerpod"
 	"github.com/sluice-kafka/sluice/internal/kafka/observed"
 	"github.com/sluice-kafka/sluice/internal/words"
@@ -52,6 +53,7 @@ func diskOf(m Node, logDir string) string {
 // the class of a claim. If a pool names none, its disks have the default class at their creation.
 func (p *Plan) keptClasses(s *State) string {
 	var kept, unbound []string
+	var advice string
 	for _, m := range p.Nodes {
 		for _, c := range m.claims {
 			live := s.Claims[c.Name]
@@ -66,13 +68,16 @@ func (p *Plan) keptClasses(s *State) string {
 				unbound = append(unbound, claim)
 			default:
 				kept = append(kept, claim)
+				if advice == "" || nodepool.HasControllers(m.pool) {
+					advice = "in KafkaNodePool " + m.pool.Name + ", " + nodepool.AdviceForOtherDisks(m.pool)
+				}
 			}
 		}
 	}
 	var messages []string
 	if len(kept) > 0 {
 		messages = append(messages, fmt.Sprintf("the storage class of existing disks cannot change. These PersistentVolumeClaims keep theirs: %s. Only nodes and volumes "+
-			"that are added get the new class; to move the data, add a KafkaNodePool with it and scale this one down", words.List(kept, words.Few)))
+			"that are added get the new class; %s", words.List(kept, words.Few), advice))
 	}
 	if len(unbound) > 0 {
 		messages = append(messages, fmt.Sprintf("these PersistentVolumeClaims have no disk yet, and their storage class is not that of their KafkaNodePool: %s. "+

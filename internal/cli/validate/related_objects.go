@@ -99,15 +99,17 @@ func (l *lookup) AllTopics(context.Context, *apiv1.Kafka) ([]apiv1.KafkaTopic, e
 	return topics, nil
 }
 
-// HasTemplate implements validation.Source. Files alone do not prove that there is no
+// Template implements validation.Source. Files alone do not prove that there is no
 // template, unless they have other templates in the same namespace.
-func (l *lookup) HasTemplate(_ context.Context, _, name string) (exists, known bool, err error) {
+func (l *lookup) Template(_ context.Context, _, name string) (template *apiv1.KafkaRebalance, known bool, err error) {
 	at := key{apiv1.KindKafkaRebalance, l.from.namespace, name}
 	if m := l.find(at); m != nil {
-		r, ok := m.object.(*apiv1.KafkaRebalance)
-		return ok && r.IsTemplate(), true, nil
+		if r, ok := m.object.(*apiv1.KafkaRebalance); ok && r.IsTemplate() {
+			template = r
+		}
+		return template, true, nil
 	}
-	return false, len(l.set.byKey[at]) == 0 && (l.set.complete || slices.ContainsFunc(l.set.templates[l.from.namespace], l.goesWith)), nil
+	return nil, len(l.set.byKey[at]) == 0 && (l.set.complete || slices.ContainsFunc(l.set.templates[l.from.namespace], l.goesWith)), nil
 }
 
 // PoolsWithPodNames implements validation.Source.

@@ -120,7 +120,7 @@ func specMode(mode string) string {
 // applyTemplate copies the template that the Kafka names for a mode, if any, into r. It returns false if the named
 // template does not exist.
 func (m *machine) applyTemplate(r *apiv1.KafkaRebalance, mode string, brokers []int32) bool {
-	name := templateOf(m.in.Kafka, mode)
+	name := TemplateOf(m.in.Kafka, mode)
 	if name == "" {
 		return true
 	}
@@ -140,8 +140,8 @@ func (m *machine) applyTemplate(r *apiv1.KafkaRebalance, mode string, brokers []
 	return true
 }
 
-// templateOf returns the name of the template for a mode, or an empty string if the Kafka names none.
-func templateOf(k *apiv1.Kafka, mode string) string {
+// TemplateOf returns the name of the template for a mode, or an empty string if the Kafka names none.
+func TemplateOf(k *apiv1.Kafka, mode string) string {
 	for _, a := range configuredModes(k) {
 		if a.Mode == mode && a.Template != nil {
 			return a.Template.Name

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"time"
 
 	"github.com/sluice-kafka/sluice/internal/kafka/observed"
 	"github.com/sluice-kafka/sluice/internal/words"
@@ -23,6 +24,13 @@ const (
 	// pausedRate is for copies that would fill a disk and cannot be cancelled. Kafka refuses zero.
 	pausedRate = 1
 )
+
+// LeastCopyTime returns how long some brokers need at least to fetch a number of bytes, and the rate of each broker. A throttle
+// of zero is the adaptive one.
+func LeastCopyTime(bytes int64, brokers int, throttle int64) (least time.Duration, rate int64) {
+	rate = max(cmp.Or(max(0, throttle), MaxRate), minRate)
+	return max(0, time.Duration(bytes/int64(brokers)/rate)*time.Second-quotaWindow), rate
+}
 
 // chooseRate decides how fast brokers copy.
 func (d *decision) chooseRate() {

@@ -39,9 +39,8 @@ var deletionControllers = rule.Rule[input]{
 }
 
 func checkDeletionControllers(in input) []rule.Finding {
-	controllers := nodepool.IsController(in.pool) || slices.Contains(in.pool.Status.Roles, apiv1.RoleController)
 	replicas, _ := nodepool.DesiredReplicas(in.pool)
-	if in.related.Kafka.Status.ClusterID == "" || !controllers || replicas == 0 && len(in.pool.Status.NodeIDs) == 0 {
+	if in.related.Kafka.Status.ClusterID == "" || !nodepool.HasControllers(in.pool) || replicas == 0 && len(in.pool.Status.NodeIDs) == 0 {
 		return nil
 	}
 	if committedControllers(in.pool) == 0 && in.otherControllers() {
@@ -56,8 +55,8 @@ func checkDeletionControllers(in input) []rule.Finding {
 
 var deletionReplicas = rule.Rule[input]{
 	Name: "pool-deletion-replicas",
-	Summary: "Deleting the node pool would delete the replicas on its brokers. In a Strimzi cluster, Sluice does not know what the brokers hold, so " +
-		"it refuses the deletion as long as the pool has brokers. If the Kafka has the `strimzi.io/skip-broker-scaledown-check` annotation, the " +
+	Summary: "Deleting the node pool would delete the replicas on its brokers. In a Strimzi cluster, Sluice refuses the deletion as long as " +
+		"the pool has brokers, even empty ones. If the Kafka has the `strimzi.io/skip-broker-scaledown-check` annotation, the " +
 		"rule only warns, but `pool-deletion-protected-topics` may still refuse.",
 	Needs:          rule.NeedsDeletion,
 	AlwaysEnforced: "a deletion cannot be undone",
@@ -79,6 +78,9 @@ func checkDeletionReplicas(in input) []rule.Finding {
 	f.Severity = rule.Refuse
 	f.Message = fmt.Sprintf("%s, which would be lost: scale the pool to 0 first (spec.replicas), and delete it once its brokers are gone; "+
 		"to remove the whole cluster, delete the Kafka first; to delete the pool with its data, annotate the Kafka with %s=true", loss, apiv1.AnnotationSkipScaleDownCheck)
+	if nodepool.HasControllers(in.pool) {
+		f.Message = loss + ", which would be lost: keep the pool for its controllers, and remove its role broker to move the replicas away"
+	}
 	return []rule.Finding{f}
 }
 
@@ -103,11 +105,15 @@ func checkDeletionProtectedTopics(in input) []rule.Finding {
 		return nil
 	}
 	// With the annotation, a scale-down would not empty the brokers either.
+	emptying := "scale the pool to 0 (spec.replicas)"
+	if nodepool.HasControllers(in.pool) {
+		emptying = "remove the role broker from the pool"
+	}
 	return []rule.Finding{{
 		Severity: rule.Refuse, Forbidden: true, Path: field.NewPath("metadata", "name"),
 		Message: fmt.Sprintf("%s, and the disks would be deleted with the pool, so records of the protected %s may be lost: to move the replicas, "+
-			"remove the annotation %s from the Kafka, and then scale the pool to 0 (spec.replicas); to give up the records, first remove the annotation %s "+
-			"from each protected topic", loss, words.Named("KafkaTopic", topics, words.Few), apiv1.AnnotationSkipScaleDownCheck, apiv1.AnnotationDeletionPolicy),
+			"remove the annotation %s from the Kafka, and then %s; to give up the records, first remove the annotation %s "+
+			"from each protected topic", loss, words.Named("KafkaTopic", topics, words.Few), apiv1.AnnotationSkipScaleDownCheck, emptying, apiv1.AnnotationDeletionPolicy),
 	}}
 }
 
@@ -139,13 +145,14 @@ func (in input) lossByDeletion() string {
 	return ""
 }
 
-// replicasOn returns what a node held when it was last observed, and whether that is known to be so now.
+// replicasOn returns what a node held when it was last observed, and whether that is known to be so now. It never is in a
+// Strimzi cluster.
 func (in input) replicasOn(id int32) (held int64, known bool) {
-	observed := in.related.Observed
+	observed := in.related.Facts()
 	if observed == nil {
 		return 0, false
 	}
 	b, registered := observed.Broker(id)
 	held, counted := b.ReplicaCount()
-	return held, observed.UnobservedSince == nil && (counted || !registered)
+	return held, in.related.Observed != nil && observed.UnobservedSince == nil && (counted || !registered)
 }

@@ -44,6 +44,7 @@ var rules = []rule.Rule[input]{
 	removeNodeIDsUsed,
 	brokerRoleRemoved,
 	scaleDownNeverEnds,
+	scaleDownFillsDisks,
 	controllersChanged,
 	controllersEven,
 	fieldWithoutEffect,

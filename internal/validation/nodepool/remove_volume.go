@@ -2,8 +2,10 @@ package nodepool
 
 import (
 	"fmt"
+	"slices"
 
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
+	"github.com/sluice-kafka/sluice/internal/cluster/brokerconfig"
 	"github.com/sluice-kafka/sluice/internal/cluster/nodepool"
 	"github.com/sluice-kafka/sluice/internal/validation/rule"
 	"github.com/sluice-kafka/sluice/internal/words"
@@ -29,15 +31,17 @@ func (in input) removedVolumes() (removed []volume, stay int) {
 // volumesUnknown says why it is not known what the volumes of the pool hold; nothing if it is known, or
 // if the pool has no nodes. Files have no status, so nodes that were asked for count, too.
 func (in input) volumesUnknown() string {
-	ids, observed := nodepool.ValidIDs(in.observed().NodeIDs), in.related.Observed
+	ids, observed := nodepool.ValidIDs(in.observed().NodeIDs), in.related.Facts()
 	replicas, _ := nodepool.DesiredReplicas(in.old)
 	switch {
-	case len(ids) == 0 && (replicas == 0 || observed != nil):
+	case len(ids) == 0 && (replicas == 0 || in.related.Observed != nil):
 		return ""
 	case observed == nil:
 		return "Sluice has not observed this cluster"
 	case observed.UnobservedSince != nil:
 		return unanswered(observed)
+	case len(ids) == 0:
+		return "the pool does not list its nodes"
 	}
 	for _, id := range ids {
 		if b, registered := observed.Broker(id); registered && b.Volumes == nil {
@@ -47,10 +51,16 @@ func (in input) volumesUnknown() string {
 	return ""
 }
 
+// mayFillUnnoticed reports whether a volume that was empty can get replicas before it is removed. The cluster controller
+// checks again and waits, and Strimzi does not.
+func (in input) mayFillUnnoticed() bool {
+	return in.related.Monitored != nil && len(in.observed().NodeIDs) > 0
+}
+
 var volumesReplaced = rule.Rule[input]{
 	Name: "pool-volumes-replaced",
-	Summary: "The update keeps none of the existing JBOD volume IDs, so the nodes would start with empty disks. If Sluice knows what the volumes hold, " +
-		"`pool-volume-holds-replicas` applies instead.",
+	Summary: "The update keeps none of the existing JBOD volume IDs, so the nodes would start with empty disks. If Sluice runs the cluster and knows " +
+		"what the volumes hold, `pool-volume-holds-replicas` applies instead.",
 	Needs:          rule.NeedsOldObject,
 	AlwaysEnforced: "nodes would start with empty disks",
 	Check:          checkVolumesReplaced,
@@ -60,20 +70,20 @@ var volumesReplaced = rule.Rule[input]{
 // a check (StorageDiff).
 func checkVolumesReplaced(in input) []rule.Finding {
 	removed, stay := in.removedVolumes()
-	if len(removed) == 0 || stay > 0 || len(in.pool.Spec.Storage.Volumes) == 0 || in.volumesUnknown() == "" {
+	if len(removed) == 0 || stay > 0 || len(in.pool.Spec.Storage.Volumes) == 0 || in.volumesUnknown() == "" && !in.mayFillUnnoticed() {
 		return nil
 	}
 	return []rule.Finding{{
 		Severity: rule.Refuse, Path: storagePath().Child("volumes"), Element: removed[0].key, Value: "without " + removed[0].key,
-		Message: fmt.Sprintf("no volume keeps its ID, so the nodes would start with empty disks: put volume %d back, and remove it once its data is on the new ones; "+
-			"or add a pool with the new volumes, and scale this one to 0", removed[0].id),
+		Message: fmt.Sprintf("no volume keeps its ID, so the nodes would start with empty disks: put volume %d back, and remove it once its data is on the new ones "+
+			"(docs/guides/other-disks.md)", removed[0].id),
 	}}
 }
 
 var volumeHoldsReplicas = rule.Rule[input]{
 	Name: "pool-volume-holds-replicas",
-	Summary: "Removing a JBOD volume would delete the replicas on it. If Sluice does not know what the volume holds, as in a Strimzi cluster, the " +
-		"rule only warns.",
+	Summary: "Removing a JBOD volume would delete the replicas on it. If Sluice does not know what the volume holds, the rule only warns. In a " +
+		"Strimzi cluster, it also warns about an empty volume, which can get new replicas until its broker has restarted.",
 	Needs:          rule.NeedsOldObject,
 	AlwaysEnforced: "the replicas would be lost",
 	Check:          checkVolumeHoldsReplicas,
@@ -92,16 +102,36 @@ func checkVolumeHoldsReplicas(in input) []rule.Finding {
 		switch h := holding[v.id]; {
 		case h.replicas > 0:
 			f.Severity = rule.Refuse
-			f.Message = fmt.Sprintf("volume %d holds %s on %s, which would be lost: put it back, and empty it first "+
-				"with a KafkaRebalance of mode %s", v.id, words.Count(h.replicas, "replica"), words.Brokers(h.brokers, words.Few), apiv1.ModeRemoveDisks)
+			f.Message = fmt.Sprintf("volume %d holds %s on %s, which would be lost: put it back, and empty it first with %s",
+				v.id, words.Count(h.replicas, "replica"), words.Brokers(h.brokers, words.Few), in.howToEmpty())
+		case in.related.Observed == nil && in.hasControllerMetadata(v):
+			f.Message = fmt.Sprintf("volume %d has the metadata log of controllers, which would be lost with any replicas on it: "+
+				"put it back, unless it is empty and each controller can fetch the log from a healthy quorum of others", v.id)
 		case unknown != "":
 			f.Message = fmt.Sprintf("data on volume %d would be lost, and it is not known whether it has any, because %s: put it back unless you have emptied it", v.id, unknown)
+		case in.mayFillUnnoticed():
+			f.Message = fmt.Sprintf("volume %d was empty when Sluice last looked, but new replicas on it would be lost: "+
+				"create no topics or partitions, and move no replicas, until Strimzi has restarted the pool's brokers", v.id)
 		default:
 			continue
 		}
 		found = append(found, f)
 	}
 	return found
+}
+
+func (in input) howToEmpty() string {
+	if in.related.Monitored != nil {
+		return "sluice rebalance --remove-disks (docs/guides/other-disks.md); Sluice notices that within a minute or two"
+	}
+	return "a KafkaRebalance of mode " + apiv1.ModeRemoveDisks
+}
+
+// hasControllerMetadata reports whether Strimzi keeps the metadata log of controllers on a volume. For the clusters
+// that Sluice runs, metadataLogMoves knows where the log is.
+func (in input) hasControllerMetadata(v volume) bool {
+	return len(in.observed().NodeIDs) > 0 && nodepool.HasControllers(in.old) &&
+		slices.ContainsFunc(brokerconfig.Volumes(in.old, nodepool.Node{}), func(old brokerconfig.Volume) bool { return old.Metadata && old.ID == v.id })
 }
 
 // held is what the pool's brokers have on the volumes of one ID.
@@ -112,7 +142,8 @@ type held struct {
 
 // holding returns it by the volumes' ID.
 func (in input) holding() map[int64]held {
-	if in.related.Observed == nil {
+	observed := in.related.Facts()
+	if observed == nil {
 		return nil
 	}
 	ours := map[int32]bool{}
@@ -120,7 +151,7 @@ func (in input) holding() map[int64]held {
 		ours[id] = true
 	}
 	all := map[int64]held{}
-	for _, b := range in.related.Observed.Brokers {
+	for _, b := range observed.Brokers {
 		for _, v := range b.Volumes {
 			if ours[b.ID] && v.Replicas > 0 {
 				h := all[v.ID]

@@ -1,8 +1,6 @@
 package nodepool
 
 import (
-	"strings"
-
 	"k8s.io/apimachinery/pkg/util/validation/field"
 
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
@@ -48,7 +46,7 @@ func checkRoleUnknown(in input) []rule.Finding {
 
 var brokerRoleRemoved = rule.Rule[input]{
 	Name:    "pool-broker-role-removed",
-	Summary: "The update removes the broker role from the pool's nodes. The warning lists the brokers and how many replicas they hold.",
+	Summary: "The update removes the broker role from the pool's nodes. The warning has the same figures as that of `pool-scale-down`.",
 	Needs:   rule.NeedsOldObject,
 	Check:   checkBrokerRoleRemoved,
 }
@@ -57,7 +55,8 @@ func checkBrokerRoleRemoved(in input) []rule.Finding {
 	if !in.losesRole() {
 		return nil
 	}
-	f := rule.Finding{Path: field.NewPath("spec", "roles"), Value: strings.Join(in.pool.Spec.Roles, ","), Message: "the pool's nodes would stop being brokers"}
+	f := in.atRemoval()
+	f.Message = "the pool's nodes would stop being brokers"
 	if ids := nodepool.ValidIDs(in.observed().NodeIDs); len(ids) > 0 {
 		f.Message = in.leave(ids, "stop being brokers")
 	}

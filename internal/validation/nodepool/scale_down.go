@@ -45,7 +45,8 @@ func (in input) losesRole() bool {
 
 var scaleDown = rule.Rule[input]{
 	Name:    "pool-scale-down",
-	Summary: "The update removes brokers. The warning lists the brokers and how many replicas they hold.",
+	Summary: "The update removes brokers. The warning says how many replicas and bytes have to move, how long that takes at least, and how full " +
+		"the remaining disks become.",
 	Needs:   rule.NeedsOldObject,
 	Check:   checkScaleDown,
 }
@@ -54,10 +55,10 @@ func checkScaleDown(in input) []rule.Finding {
 	if !in.scalesDown() {
 		return nil
 	}
-	now, _ := nodepool.DesiredReplicas(in.pool)
-	f := rule.Finding{Path: field.NewPath("spec", "replicas"), Value: strconv.FormatInt(now, 10)}
+	f := in.atRemoval()
 	if len(in.observed().NodeIDs) == 0 {
 		was, _ := nodepool.DesiredReplicas(in.old)
+		now, _ := nodepool.DesiredReplicas(in.pool)
 		f.Message = fmt.Sprintf("%s would be removed; it is not known which, and what they hold", words.Count(was-now, "broker"))
 		return []rule.Finding{f}
 	}
@@ -72,48 +73,59 @@ func checkScaleDown(in input) []rule.Finding {
 
 // leave says what becomes of brokers and of what they hold.
 func (in input) leave(ids []int32, what string) string {
-	text, hold, once := fmt.Sprintf("%s would %s; ", words.Brokers(ids, words.Few), what), "they hold", "they do so once they are known to hold no replicas"
+	text, once := fmt.Sprintf("%s would %s; ", words.Brokers(ids, words.Few), what), "they do so once they are known to hold no replicas"
 	if len(ids) == 1 {
-		hold, once = "it holds", "it does so once it is known to hold no replicas"
+		once = "it does so once it is known to hold no replicas"
 	}
-	if outcome := outcomeBesideStrimzi(in.related.Kafka, len(ids)); outcome != "" {
+	holdings, replicas, known := in.describeHoldings(ids)
+	outcome := outcomeBesideStrimzi(in.related.Kafka, len(ids))
+	switch {
+	case outcome != "" && replicas == 0:
 		return text + outcome
+	case outcome != "":
+		return text + holdings + "; " + outcome + in.describeCost()
+	case !known:
+		return text + holdings
+	case replicas == 0 && skipsCheck(in.related.Kafka):
+		return text + "replicas that are there by then are lost: " + apiv1.AnnotationSkipScaleDownCheck + " on the Kafka switches the check off"
+	case replicas == 0:
+		// What was observed may be minutes old, and topics created since.
+		return text + once
+	case skipsCheck(in.related.Kafka):
+		return text + holdings + ", which are lost: " + apiv1.AnnotationSkipScaleDownCheck + " on the Kafka switches the check off"
 	}
-	observed := in.related.Observed
+	return text + holdings + ", which have to move to other brokers first" + in.describeCost()
+}
+
+// describeHoldings says how many replicas and bytes some brokers hold, or why that is not known.
+func (in input) describeHoldings(ids []int32) (text string, replicas int64, known bool) {
+	hold, observed := "they hold", in.related.Facts()
+	if len(ids) == 1 {
+		hold = "it holds"
+	}
 	switch {
 	case observed == nil:
-		return text + "it is not known how many replicas " + hold
+		return "it is not known how many replicas " + hold, 0, false
 	case observed.UnobservedSince != nil:
-		return text + "it is not known how many replicas " + hold + ", because " + unanswered(observed)
+		return "it is not known how many replicas " + hold + ", because " + unanswered(observed), 0, false
 	}
-	var replicas, bytes int64
+	var bytes int64
 	sized := true
 	for _, id := range ids {
 		b, _ := observed.Broker(id)
 		n, ok := b.ReplicaCount()
 		if !ok {
-			return text + fmt.Sprintf("it is not known how many replicas broker %d holds", id)
+			return fmt.Sprintf("it is not known how many replicas broker %d holds", id), 0, false
 		}
 		replicas += n
 		size, ok := b.Bytes()
 		bytes, sized = bytes+size, sized && ok
 	}
-	switch {
-	case replicas > 0:
-	case skipsCheck(in.related.Kafka):
-		return text + "replicas that are there by then are lost: " + apiv1.AnnotationSkipScaleDownCheck + " on the Kafka switches the check off"
-	default:
-		// What was observed may be minutes old, and topics created since.
-		return text + once
-	}
-	text += hold + " " + words.Count(replicas, "replica")
+	text = hold + " " + words.LargeCount(replicas, "replica")
 	if sized {
 		text += " of " + words.Size(bytes)
 	}
-	if skipsCheck(in.related.Kafka) {
-		return text + ", which are lost: " + apiv1.AnnotationSkipScaleDownCheck + " on the Kafka switches the check off"
-	}
-	return text + ", which have to move to other brokers first"
+	return text, replicas, true
 }
 
 // outcomeBesideStrimzi says whether Sluice empties the leaving brokers of a cluster that Strimzi runs. It returns an empty
@@ -127,7 +139,7 @@ func outcomeBesideStrimzi(k *apiv1.Kafka, brokers int) string {
 	if brokers == 1 {
 		them = "it"
 	}
-	blocker := policy.Blocker(moves.Scaling)
+	blocker := policy.Draining()
 	switch {
 	case blocker.Cause == moves.OtherEngine:
 		return ""
@@ -155,53 +167,54 @@ func skipsCheck(k *apiv1.Kafka) bool {
 }
 
 var scaleDownNeverEnds = rule.Rule[input]{
-	Name:     "pool-scale-down-never-ends",
-	Summary:  "A topic's replication factor exceeds the number of remaining brokers, so the scale-down could never finish.",
-	Clusters: rule.OfSluice,
-	Needs:    rule.NeedsState,
-	Check:    checkScaleDownNeverEnds,
+	Name: "pool-scale-down-never-ends",
+	Summary: "A topic's replication factor exceeds the number of remaining brokers, so the scale-down could never finish. In a Strimzi cluster, the " +
+		"rule only warns if the pool loses all its brokers, because the pool that replaces it may follow in the same apply.",
+	Needs: rule.NeedsState,
+	Check: checkScaleDownNeverEnds,
 }
 
 // checkScaleDownNeverEnds: a partition never has two replicas on one broker, so
 // with fewer brokers than the factor the last replicas have nowhere to go.
 func checkScaleDownNeverEnds(in input) []rule.Finding {
-	observed, k := in.related.Observed, in.related.Kafka
-	if k == nil || observed == nil || observed.HighestFactor == nil || skipsCheck(k) || !in.scalesDown() && !in.losesRole() {
+	observed, k := in.related.Facts(), in.related.Kafka
+	if k == nil || observed == nil || observed.HighestFactor == nil || skipsCheck(k) || !in.removesBrokers() {
 		return nil
 	}
 	remain, highest := in.remaining(), observed.HighestFactor
 	if remain >= highest.Factor {
 		return nil
 	}
-	f := rule.Finding{
-		Severity: rule.Refuse, Path: field.NewPath("spec", "replicas"), Element: highest.Topic,
-		Message: fmt.Sprintf("only %s would remain, and topic %s has replication factor %d, so its replicas cannot move away and the scale-down would never finish: "+
-			"keep %d or more, or lower the replication factor of the topic first", words.Count(remain, "broker"), words.Quote(highest.Topic), highest.Factor, highest.Factor),
+	f := in.atRemoval()
+	f.Severity, f.Element = rule.Refuse, highest.Topic
+	f.Message = fmt.Sprintf("only %s would remain, and topic %s has replication factor %d, so the scale-down would never finish: "+
+		"keep %[3]d or more, add a pool of brokers first, or lower the replication factor", words.Count(remain, "broker"), words.Quote(highest.Topic), highest.Factor)
+	if now, _ := nodepool.DesiredReplicas(in.pool); in.related.Observed == nil && (now == 0 || in.losesRole()) {
+		f.Severity = rule.Warn
 	}
+	return []rule.Finding{f}
+}
+
+func (in input) removesBrokers() bool { return in.scalesDown() || in.losesRole() }
+
+// atRemoval returns a finding at the field that removes the brokers.
+func (in input) atRemoval() rule.Finding {
 	if in.losesRole() {
-		f.Path, f.Value = field.NewPath("spec", "roles"), strings.Join(in.pool.Spec.Roles, ",")
-		return []rule.Finding{f}
+		return rule.Finding{Path: field.NewPath("spec", "roles"), Value: strings.Join(in.pool.Spec.Roles, ",")}
 	}
 	now, _ := nodepool.DesiredReplicas(in.pool)
-	f.Value = strconv.FormatInt(now, 10)
-	return []rule.Finding{f}
+	return rule.Finding{Path: field.NewPath("spec", "replicas"), Value: strconv.FormatInt(now, 10)}
 }
 
 // remaining counts the brokers that there are or will be, without those that are
 // going. One whose pool is not known stays.
 func (in input) remaining() int64 {
-	pools, all := in.assignment()
-	brokers := in.related.Observed.IDs()
-	for _, p := range pools {
-		a := all[p.Name]
-		for _, id := range slices.Concat(a.Removed, a.UsedToBeBroker) {
-			delete(brokers, id)
-		}
-		if nodepool.IsBroker(p) {
-			for _, id := range a.Desired {
-				brokers[id] = true
-			}
+	drain := in.drain()
+	count := len(drain.NewDisks)
+	for _, b := range in.related.Facts().Brokers {
+		if !drain.Leaving[b.ID] {
+			count++
 		}
 	}
-	return int64(len(brokers))
+	return int64(count)
 }

@@ -8,6 +8,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/validation/field"
 
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
+	"github.com/sluice-kafka/sluice/internal/cluster/nodepool"
 	"github.com/sluice-kafka/sluice/internal/validation/rule"
 )
 
@@ -155,23 +156,23 @@ func checkStorageTypeChanged(in input) []rule.Finding {
 	case in.pool.Spec.Storage == nil:
 		return []rule.Finding{{Severity: rule.Refuse, Path: storagePath(), Message: "cannot be removed, because the nodes have their data on it: put it back"}}
 	default:
-		return []rule.Finding{typeChanged(storagePath(), "", was, now)}
+		return []rule.Finding{in.typeChanged(storagePath(), "", was, now)}
 	}
 	var found []rule.Finding
 	before := byKey(volumesOf(in.old))
 	for _, v := range volumesOf(in.pool) {
 		if old, ok := before[v.key]; ok && old.Type != v.Type && old.Type != "" {
-			found = append(found, typeChanged(v.path, v.key, old.Type, v.Type))
+			found = append(found, in.typeChanged(v.path, v.key, old.Type, v.Type))
 		}
 	}
 	return found
 }
 
 // typeChanged also refuses the removal of a type, after which the next update could set any.
-func typeChanged(storage *field.Path, element, was, now string) rule.Finding {
+func (in input) typeChanged(storage *field.Path, element, was, now string) rule.Finding {
 	f := rule.Finding{Severity: rule.Refuse, Path: storage.Child("type"), Element: element, Value: now}
 	f.Message = fmt.Sprintf("the storage type cannot change from %s to %s, because the data would not move along: "+
-		"set it back, and create another pool with the new storage", was, now)
+		"set it back; %s", was, now, nodepool.AdviceForOtherDisks(in.old))
 	if now == "" {
 		f.Message = "the storage type cannot be removed: set it back to " + was
 	}
@@ -205,7 +206,7 @@ func checkStorageShrinks(in input) []rule.Finding {
 		}
 		found = append(found, rule.Finding{
 			Severity: rule.Refuse, Path: v.path.Child("size"), Element: v.key, Value: v.Size,
-			Message: fmt.Sprintf("cannot be decreased: set %s or more, or move the data to another pool with smaller disks", old.Size),
+			Message: fmt.Sprintf("cannot be decreased: set %s or more; %s", old.Size, nodepool.AdviceForOtherDisks(in.old)),
 		})
 	}
 	return found
@@ -226,12 +227,11 @@ func checkStorageClassChanged(in input) []rule.Finding {
 	if in.old == nil || storageType(in.old) != storageType(in.pool) {
 		return nil
 	}
-	message := "Strimzi ignores all storage changes of this pool while the class differs: " +
-		"set it back; to move the data, add a pool with the new class and scale this one down"
+	message := "Strimzi ignores all storage changes of this pool while the class differs: set it back; "
 	if in.related.Kafka.HandedOver() {
-		message = "existing disks keep their storage class, and only new nodes get this one: " +
-			"to move the data, add a pool with the new class and scale this one down"
+		message = "existing disks keep their storage class, and only new nodes get this one; "
 	}
+	message += nodepool.AdviceForOtherDisks(in.old)
 	var found []rule.Finding
 	before := byKey(volumesOf(in.old))
 	for _, v := range volumesOf(in.pool) {

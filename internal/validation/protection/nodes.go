@@ -30,7 +30,7 @@ func checkPoolDeletion(d deletion[*apiv1.KafkaNodePool]) []rule.Finding {
 		return nil
 	}
 	nodes, fix := "brokers", "scale the pool to 0 first (spec.replicas), and delete it once its brokers are gone"
-	if nodepool.IsController(pool) || slices.Contains(pool.Status.Roles, apiv1.RoleController) {
+	if nodepool.HasControllers(pool) {
 		if !hasBrokers(pool) && kafka.Status.ClusterID != "" {
 			return nil // pool-deletion-controllers knows which pools a running quorum needs
 		}

@@ -1,6 +1,8 @@
 package rule
 
 import (
+	"cmp"
+
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/utils/ptr"
 
@@ -67,8 +69,13 @@ type Related struct {
 	// SamePodNames are the pools of the namespace whose pods have the names of the
 	// validated pool's. The validated pool may be among them.
 	SamePodNames []apiv1.KafkaNodePool
-	// Observed is what the operator observed of the running cluster; nil if unknown.
+	// Observed is what the operator observed of a cluster that Sluice runs; nil if unknown.
 	Observed *facts.Cluster
+	// Monitored has the facts of a cluster that Strimzi runs; nil if there are no current ones. They may add a refusal or a
+	// figure, but never show that a change is safe: Strimzi does not check again before it deletes a pool or a volume.
+	Monitored *facts.Cluster
+	// DrainTemplate is the KafkaRebalance whose spec the drain of a pool's brokers would get; nil if there is none.
+	DrainTemplate *apiv1.KafkaRebalance
 
 	// Templates has, for the names of KafkaRebalances that a Kafka uses as templates,
 	// whether they exist. A name that is absent is unknown.
@@ -85,6 +92,9 @@ type Live struct {
 	// KnowsOld reports that a resource without an old version is new.
 	KnowsOld bool
 }
+
+// Facts returns Observed or Monitored, for a rule that works in both kinds of cluster.
+func (r *Related) Facts() *facts.Cluster { return cmp.Or(r.Observed, r.Monitored) }
 
 // TopicOperator returns who manages a topic.
 func (r *Related) TopicOperator() effective.Operator {

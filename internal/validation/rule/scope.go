@@ -24,7 +24,7 @@ const (
 	NeedsManifests Needs = iota
 	// NeedsOldObject is for a rule about an update.
 	NeedsOldObject
-	// NeedsState is for a rule that reads a status, Related.Observed or Options.NoCertificates.
+	// NeedsState is for a rule that reads a status, the facts or Options.NoCertificates.
 	NeedsState
 	// NeedsDeletion is for a rule about a deletion.
 	NeedsDeletion

@@ -1,0 +1,25 @@
+package nodepool
+
+import (
+	"slices"
+
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
+)
+
+// HasControllers reports whether the nodes of a pool are controllers, or are meant to be.
+func HasControllers(pool *apiv1.KafkaNodePool) bool {
+	return IsController(pool) || slices.Contains(pool.Status.Roles, apiv1.RoleController)
+}
+
+// AdviceForOtherDisks says how the data of a pool gets onto disks of another class, type or size. A pool with controllers
+// cannot be replaced, because the voters of a static quorum cannot change.
+func AdviceForOtherDisks(pool *apiv1.KafkaNodePool) string {
+	const guide = " (docs/guides/other-disks.md)"
+	switch {
+	case !HasControllers(pool):
+		return "to move the data, add a pool with the new disks and scale this one to 0" + guide
+	case IsBroker(pool):
+		return "to move the data, add a pool of brokers with the new disks and remove the role broker from this one" + guide
+	}
+	return "controllers cannot move to another pool" + guide
+}

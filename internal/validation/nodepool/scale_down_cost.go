@@ -1,0 +1,169 @@
+package nodepool
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"time"
+
+	"k8s.io/apimachinery/pkg/api/resource"
+
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
+	"github.com/sluice-kafka/sluice/internal/cluster/facts"
+	"github.com/sluice-kafka/sluice/internal/cluster/nodepool"
+	"github.com/sluice-kafka/sluice/internal/rebalance/executor"
+	"github.com/sluice-kafka/sluice/internal/rebalance/kafkaannotations"
+	"github.com/sluice-kafka/sluice/internal/rebalance/moves"
+	"github.com/sluice-kafka/sluice/internal/rebalance/placement"
+	"github.com/sluice-kafka/sluice/internal/validation/rule"
+	"github.com/sluice-kafka/sluice/internal/words"
+)
+
+// drain returns the brokers that all pools lose and gain after this update, because one drain serves them all. It needs facts.
+func (in input) drain() facts.Drain {
+	drain := facts.Drain{Leaving: map[int32]bool{}, NewDisks: map[int32]int64{}, DiskLimit: 1}
+	if policy := moves.PolicyOf(in.related.Kafka); !policy.UsesCruiseControl() {
+		limit, _ := policy.DiskLimit()
+		drain.DiskLimit = cmp.Or(limit, placement.DefaultDiskLimit)
+	}
+	registered := in.related.Facts().IDs()
+	pools, all := in.assignment()
+	for _, p := range pools {
+		a := all[p.Name]
+		for _, id := range slices.Concat(a.Removed, a.UsedToBeBroker) {
+			drain.Leaving[id] = true
+		}
+		if !nodepool.IsBroker(p) {
+			continue
+		}
+		capacity := requestedCapacity(p)
+		for _, id := range a.Desired {
+			if !registered[id] {
+				drain.NewDisks[id] = capacity
+			}
+		}
+	}
+	return drain
+}
+
+// requestedCapacity returns the size of the PVCs of one node; zero if a volume has no size.
+func requestedCapacity(p *apiv1.KafkaNodePool) (bytes int64) {
+	for _, v := range volumesOf(p) {
+		size, err := resource.ParseQuantity(v.Size)
+		if err != nil || size.Value() <= 0 || bytes+size.Value() < 0 {
+			return 0
+		}
+		bytes += size.Value()
+	}
+	return bytes
+}
+
+// destinations returns nothing if no data is known to move.
+func (in input) destinations() (all []facts.Destination, diskLimit float64) {
+	observed, k := in.related.Facts(), in.related.Kafka
+	if k == nil || observed == nil || observed.UnobservedSince != nil || skipsCheck(k) {
+		return nil, 0
+	}
+	drain := in.drain()
+	if all = observed.Destinations(drain); len(all) == 0 || all[0].Incoming == 0 {
+		return nil, 0
+	}
+	return all, drain.DiskLimit
+}
+
+// describeCost continues a warning with how long the drain takes, and whether its data fits. If the data does not fit,
+// scaleDownFillsDisks says so instead.
+func (in input) describeCost() (text string) {
+	destinations, limit := in.destinations()
+	if len(destinations) == 0 {
+		return ""
+	}
+	if least, rate := in.leastTime(destinations); least > 0 {
+		text = fmt.Sprintf("; that takes at least %s at %s/s per broker", words.Milliseconds(least.Milliseconds()), words.Size(rate))
+	}
+	fullest, found := fullestOf(destinations)
+	switch unmeasured := destinations[0].Unmeasured; {
+	case found && fullest.Usage() > limit:
+	case len(unmeasured) > 0:
+		text += "; the free space of " + words.Brokers(unmeasured, words.Few) + " is not known"
+	default:
+		text += fmt.Sprintf("; %s would be %.0f%% full", disksOf(fullest), 100*fullest.Usage())
+	}
+	return text
+}
+
+// leastTime returns zero if it is not known who moves the replicas, or how fast.
+func (in input) leastTime(destinations []facts.Destination) (least time.Duration, rate int64) {
+	policy := moves.PolicyOf(in.related.Kafka)
+	var throttle int64
+	switch {
+	case policy.Owner() == moves.SluiceBesideStrimzi && !policy.UsesCruiseControl():
+		values, _ := kafkaannotations.Parse(policy.Kafka.Annotations)
+		throttle = values.Throttle
+	case in.related.DrainTemplate != nil:
+		throttle = in.related.DrainTemplate.Spec.ReplicationThrottle
+	}
+	if policy.UsesCruiseControl() && throttle <= 0 || !policy.UsesCruiseControl() && policy.Draining().Blocks() {
+		return 0, 0
+	}
+	for _, d := range destinations {
+		if !d.Estimated {
+			var needed time.Duration
+			needed, rate = executor.LeastCopyTime(d.Incoming, d.Brokers, throttle)
+			least = max(least, needed)
+		}
+	}
+	if least > 10*time.Minute {
+		least = least.Truncate(time.Minute)
+	}
+	return least, rate
+}
+
+// fullestOf prefers a destination that certainly overflows. It finds none if the disks of all are unknown.
+func fullestOf(destinations []facts.Destination) (fullest facts.Destination, found bool) {
+	for _, d := range destinations {
+		switch {
+		case len(d.Unmeasured) > 0, found && fullest.Overflows() && !d.Overflows():
+		case !found, d.Overflows() && !fullest.Overflows(), d.Usage() > fullest.Usage():
+			fullest, found = d, true
+		}
+	}
+	return fullest, found
+}
+
+func disksOf(d facts.Destination) string {
+	if d.Rack == "" {
+		return "the remaining disks"
+	}
+	return "the remaining disks in rack " + words.Quote(d.Rack)
+}
+
+var scaleDownFillsDisks = rule.Rule[input]{
+	Name: "pool-scale-down-fills-disks",
+	Summary: "The replicas of the leaving brokers do not fit below the disk limit, in the cluster or in one rack. The rule only warns, because " +
+		"more brokers may follow in the same apply.",
+	Needs: rule.NeedsState,
+	Check: checkScaleDownFillsDisks,
+}
+
+func checkScaleDownFillsDisks(in input) []rule.Finding {
+	if !in.removesBrokers() {
+		return nil
+	}
+	destinations, limit := in.destinations()
+	fullest, found := fullestOf(destinations)
+	if !found || fullest.Usage() <= limit {
+		return nil
+	}
+	verdict := "may not fit"
+	if fullest.Overflows() {
+		verdict = "does not fit"
+	}
+	f := in.atRemoval()
+	f.Message = fmt.Sprintf("the data %s: %s would be %.0f%% full", verdict, disksOf(fullest), 100*fullest.Usage())
+	if limit < 1 {
+		f.Message += fmt.Sprintf(", and the drain stops at %.3g%% (%s)", 100*limit, apiv1.AnnotationDiskLimit)
+	}
+	f.Message += "; add brokers or enlarge these disks"
+	return []rule.Finding{f}
+}
