@@ -323,7 +323,7 @@ test-e2e: $(GOTESTSUM) build previous ## Run all tests of clusters that Sluice r
 
 # Part of make test-e2e, too.
 .PHONY: test-docs
-test-docs: build ## Run the commands of the README and of docs/; DOCS=readme, operator, brokers, tutorials, maintenance, strimzi or tls selects pages
+test-docs: build ## Run the commands of the README and of docs/; DOCS=readme, operator, brokers, tutorials, maintenance, disks, strimzi or tls selects pages
 	go test ./test/e2e -v -count=1 -timeout 90m -run '^(TestDocsAreRun|TestDocumentedCommands)$$/$(DOCS)'
 
 # make test-e2e runs the same test with examples of its own.

@@ -229,6 +229,7 @@ func TestDocumentedCommands(t *testing.T) {
 		c.follow(tutorials)
 	})
 	t.Run("maintenance", followMaintenancePages)
+	t.Run("disks", followOtherDisksAlone)
 	t.Run("strimzi", followTutorialBesideImitation)
 	t.Run("tls", func(t *testing.T) {
 		example := filepath.Join(repositoryRoot(t), "examples", "kafka-cluster.yaml")
@@ -248,7 +249,7 @@ func TestDocsAreRun(t *testing.T) {
 	}); err != nil {
 		t.Fatal(err)
 	}
-	listed := slices.Concat(pagesWithoutBrokers, pagesWithBrokers, pagesWithCertManager, pagesOnARealNode, maintenancePages, tutorials, []page{{path: readme}, {path: strimziTutorial}})
+	listed := slices.Concat(pagesWithoutBrokers, pagesWithBrokers, pagesWithCertManager, pagesOnARealNode, maintenancePages, tutorials, []page{{path: readme}, {path: strimziTutorial}, {path: otherDisksGuide}})
 	run, notRun := 0, 0
 	for _, path := range paths {
 		for _, b := range readBlocks(t, path) {

@@ -9,6 +9,7 @@ import (
 	"os"
 	"path/filepath"
 
+	"golang.org/x/sys/unix"
 	corev1 "k8s.io/api/core/v1"
 	storagev1 "k8s.io/api/storage/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
@@ -18,6 +19,9 @@ import (
 
 // storageClass is the default one: a claim is a folder, and may grow.
 const storageClass = "folder"
+
+// sizedClass gives a PVC a file system of its own, in memory and with the requested size. A test that uses the class creates it.
+const sizedClass = "sized"
 
 // provisioner names this agent in the class and in its volumes.
 const provisioner = "folder.node-agent.sluice.dev"
@@ -93,6 +97,11 @@ func (a *Agent) bindClaim(ctx context.Context, c *corev1.PersistentVolumeClaim) 
 	if err := os.MkdirAll(a.claimDir(name), 0o777); err != nil {
 		return err
 	}
+	if class := c.Spec.StorageClassName; class != nil && *class == sizedClass {
+		if err := mountSized(a.claimDir(name), c.Spec.Resources.Requests.Storage().Value()); err != nil {
+			return fmt.Errorf("mounting volume %s: %w", name, err)
+		}
+	}
 	volume, err := a.ensureVolume(ctx, c)
 	if err != nil {
 		return fmt.Errorf("making volume %s: %w", name, err)
@@ -122,6 +131,19 @@ func (a *Agent) bindClaim(ctx context.Context, c *corev1.PersistentVolumeClaim) 
 	c.Status.Capacity = corev1.ResourceList{corev1.ResourceStorage: desired}
 	_, err = a.Client.CoreV1().PersistentVolumeClaims(c.Namespace).UpdateStatus(ctx, c, metav1.UpdateOptions{})
 	return err
+}
+
+// mountSized mounts a file system, or changes the size of the one that is there.
+func mountSized(dir string, bytes int64) error {
+	var own, parent unix.Stat_t
+	if err := errors.Join(unix.Stat(dir, &own), unix.Stat(filepath.Dir(dir), &parent)); err != nil {
+		return err
+	}
+	var flags uintptr
+	if own.Dev != parent.Dev {
+		flags = unix.MS_REMOUNT
+	}
+	return unix.Mount("tmpfs", dir, "tmpfs", flags, fmt.Sprintf("size=%d", bytes))
 }
 
 func (a *Agent) ensureVolume(ctx context.Context, c *corev1.PersistentVolumeClaim) (*corev1.PersistentVolume, error) {
@@ -183,6 +205,9 @@ func (a *Agent) dropVolume(ctx context.Context, v *corev1.PersistentVolume) erro
 	}
 	if err != nil && !apierrors.IsNotFound(err) {
 		return err
+	}
+	if v.Spec.StorageClassName == sizedClass {
+		_ = unix.Unmount(a.claimDir(v.Name), unix.MNT_DETACH) // if it is still mounted, the removal fails
 	}
 	if err := os.RemoveAll(a.claimDir(v.Name)); err != nil {
 		return fmt.Errorf("removing the folder of claim %s/%s: %w", ref.Namespace, ref.Name, err)
