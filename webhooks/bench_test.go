@@ -35,7 +35,7 @@ const (
 // BenchmarkHandlers measures whole requests, from the body of a review to the
 // body of its answer, over the manager's kind of cache with 10,000 topics in it.
 func BenchmarkHandlers(b *testing.B) {
-	s := cacheSource{reader: informed(b)}
+	s := newCacheSource(informed(b))
 	topics := newReviewer(&handler{answers: silent(apiv1.KindKafkaTopic), validator: validator{source: s}})
 	kafkas := newReviewer(&handler{answers: silent(apiv1.KindKafka), validator: validator{source: s}})
 	bare := &webhook.Admission{Handler: admission.HandlerFunc(func(context.Context, admission.Request) admission.Response { return admission.Allowed("") })}

@@ -11,6 +11,7 @@ import (
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
+	"k8s.io/utils/lru"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/log"
 
@@ -68,6 +69,21 @@ type cacheSource struct {
 	policies policy.Set
 	// budgets is nil if no policy has one.
 	budgets *budgets
+	// decodedFacts has the *facts.Cluster of recent ConfigMaps by their factsVersion. For 200 brokers, decoding them would take
+	// longer than the rest of a request.
+	decodedFacts *lru.Cache
+}
+
+type factsVersion struct {
+	uid             types.UID
+	resourceVersion string
+}
+
+// maxDecodedFacts bounds the memory, because a ConfigMap can have a megabyte.
+const maxDecodedFacts = 8
+
+func newCacheSource(reader client.Reader) cacheSource {
+	return cacheSource{reader: reader, decodedFacts: lru.New(maxDecodedFacts)}
 }
 
 var _ validation.Source = cacheSource{}
@@ -204,11 +220,16 @@ func (s cacheSource) observed(ctx context.Context, namespace, cluster string) (*
 	if err != nil || cm == nil {
 		return nil, err
 	}
+	version := factsVersion{cm.UID, cm.ResourceVersion}
+	if decoded, found := s.decodedFacts.Get(version); found {
+		return decoded.(*facts.Cluster), nil
+	}
 	observed, err := facts.Decode(cm)
 	if err != nil {
 		log.FromContext(ctx).Error(err, "Ignoring the published state of a cluster", "namespace", namespace, "cluster", cluster)
 		return nil, nil
 	}
+	s.decodedFacts.Add(version, &observed)
 	return &observed, nil
 }
 

@@ -224,3 +224,43 @@ func TestPoolWhosePodsWouldHaveTheNamesOfAnothersIsRefused(t *testing.T) {
 		})
 	}
 }
+
+func TestFactsOfTheMonitorCountOnlyWhileItRefreshesThem(t *testing.T) {
+	t.Parallel()
+	for name, tc := range map[string]struct {
+		annotation string
+		validFor   time.Duration
+		want       bool
+	}{
+		"they are current":             {apiv1.AnnotationSluiceRebalance, time.Hour, true},
+		"they have expired":            {apiv1.AnnotationSluiceRebalance, -time.Second, false},
+		"the annotation was removed":   {"example.com/other", time.Hour, false},
+		"Sluice is asked to run Kafka": {apiv1.AnnotationSluiceManaged, time.Hour, false},
+	} {
+		cm, err := facts.Encode("kafka", "my-cluster", facts.Cluster{ObservedAt: time.Now(), ExpiresAt: new(time.Now().Add(tc.validFor)), Brokers: []facts.Broker{}})
+		if err != nil {
+			t.Fatal(err)
+		}
+		k := runningKafka()
+		k.Annotations = map[string]string{tc.annotation: "true"}
+		related, err := validation.FindRelated(t.Context(), cached(t, interceptor.Funcs{}, cm, k), nodePool(1, apiv1.RoleBroker), nil)
+		if err != nil || related.Observed != nil || (related.Monitored != nil) != tc.want {
+			t.Errorf("%s: %+v, %+v, %v", name, related.Observed, related.Monitored, err)
+		}
+	}
+}
+
+func TestNewVersionOfTheFactsReplacesTheDecodedOne(t *testing.T) {
+	t.Parallel()
+	cm := published(t)
+	s := cached(t, interceptor.Funcs{}, cm, runningKafka())
+	for brokers := 1; brokers <= 2; brokers++ {
+		if got, err := s.observed(t.Context(), "kafka", "my-cluster"); err != nil || len(got.Brokers) != brokers {
+			t.Fatalf("want %d brokers: %+v, %v", brokers, got, err)
+		}
+		cm.Data[facts.Key] = `{"observedAt": "2026-01-01T00:00:00Z", "brokers": [{"id": 0}, {"id": 1}]}`
+		if err := s.reader.(client.Client).Update(t.Context(), cm); err != nil {
+			t.Fatal(err)
+		}
+	}
+}

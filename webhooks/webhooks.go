@@ -104,9 +104,10 @@ func Add(mgr ctrl.Manager, opts Options) error {
 		return fmt.Errorf("watching KafkaTopics for the budgets of policies: %w", err)
 	}
 	configMaps := labelled.NewReader(mgr.GetCache(), mgr.GetAPIReader())
+	source := newCacheSource(withConfigMaps{mgr.GetCache(), configMaps})
+	source.clusters, source.policies, source.budgets = opts.Clusters, opts.Policies, totals
 	v := validator{
-		source: cacheSource{reader: withConfigMaps{mgr.GetCache(), configMaps}, clusters: opts.Clusters, policies: opts.Policies, budgets: totals},
-		live:   mgr.GetAPIReader(), cache: mgr.GetCache(), mapper: mgr.GetRESTMapper(),
+		source: source, live: mgr.GetAPIReader(), cache: mgr.GetCache(), mapper: mgr.GetRESTMapper(),
 		opts: rule.Options{StrictConfig: opts.StrictConfig, Alterable: opts.Alterable, AllowPrivilegedPods: opts.AllowPrivilegedPods},
 	}
 	if !opts.ClusterCertificates {

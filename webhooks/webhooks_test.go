@@ -37,10 +37,10 @@ func scheme(t *testing.T) *runtime.Scheme {
 // cached is a source over objects that stand in the cache.
 func cached(t *testing.T, funcs interceptor.Funcs, objs ...client.Object) cacheSource {
 	t.Helper()
-	return cacheSource{reader: fake.NewClientBuilder().WithScheme(scheme(t)).WithObjects(objs...).WithInterceptorFuncs(funcs).
+	return newCacheSource(fake.NewClientBuilder().WithScheme(scheme(t)).WithObjects(objs...).WithInterceptorFuncs(funcs).
 		WithIndex(&apiv1.KafkaTopic{}, indexTopicMetric, topicMetricKeys).
 		WithIndex(&apiv1.KafkaNodePool{}, indexPoolCluster, poolClusterKeys).
-		WithIndex(&apiv1.KafkaNodePool{}, indexPoolPods, poolPodKeys).Build()}
+		WithIndex(&apiv1.KafkaNodePool{}, indexPoolPods, poolPodKeys).Build())
 }
 
 func newTopic(namespace, name, topicName string) *apiv1.KafkaTopic {
@@ -308,7 +308,7 @@ func FuzzHandler(f *testing.F) {
 	reader := fake.NewClientBuilder().WithScheme(s).
 		WithIndex(&apiv1.KafkaTopic{}, indexTopicMetric, topicMetricKeys).Build()
 	h := &webhook.Admission{Handler: &handler{
-		answers: silent(apiv1.KindKafkaTopic), validator: validator{source: cacheSource{reader: reader}},
+		answers: silent(apiv1.KindKafkaTopic), validator: validator{source: newCacheSource(reader)},
 		served: newServedSchemas(&schemas{spec: ofSluice}),
 	}}
 	f.Fuzz(func(t *testing.T, object, old []byte) {

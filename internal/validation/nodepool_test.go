@@ -212,7 +212,7 @@ func TestPoolScalesDown(t *testing.T) {
 	}{
 		"the highest leave, with what they hold": {
 			old: five, pool: pool("a", 3), seen: observe(3, 0, 1, 2, 3, 4), want: []string{scaleDown},
-			text: []string{"brokers 3, 4 would leave the cluster; they hold 40 replicas of 3 GB, which have to move to other brokers first"},
+			text: []string{"brokers 3, 4 would leave the cluster; they hold 40 replicas of 3 GB, which have to move first"},
 		},
 		"or those marked for removal first": {
 			old: five, pool: pool("a", 4, annotated(apiv1.AnnotationRemoveNodeIDs, "[1]")), seen: observe(3, 0, 1, 2, 3, 4), want: []string{scaleDown},

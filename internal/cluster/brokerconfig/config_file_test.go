@@ -281,3 +281,15 @@ func TestHash(t *testing.T) {
 		})
 	}
 }
+
+func TestVolumeIsFoundByItsLogDirectory(t *testing.T) {
+	t.Parallel()
+	for path, want := range map[string]int64{
+		"/var/lib/kafka/data/kafka-log7": 0, "/var/lib/kafka/data-0/kafka-log7": 0, "/var/lib/kafka/data-12/kafka-log7/": 12,
+		"/var/lib/kafka/data-1/kafka-log8": -1, "/var/lib/kafka/data-x/kafka-log7": -1, "/var/lib/kafka/data--1/kafka-log7": -1, "/data": -1,
+	} {
+		if got, found := brokerconfig.VolumeOfLogDir(path, 7); found != (want >= 0) || found && got != want {
+			t.Errorf("%s: got %d, %t", path, got, found)
+		}
+	}
+}

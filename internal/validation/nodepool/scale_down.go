@@ -44,11 +44,11 @@ func (in input) losesRole() bool {
 }
 
 var scaleDown = rule.Rule[input]{
-	Name:    "pool-scale-down",
+	Name: "pool-scale-down",
 	Summary: "The update removes brokers. The warning says how many replicas and bytes have to move, how long that takes at least, and how full " +
 		"the remaining disks become.",
-	Needs:   rule.NeedsOldObject,
-	Check:   checkScaleDown,
+	Needs: rule.NeedsOldObject,
+	Check: checkScaleDown,
 }
 
 func checkScaleDown(in input) []rule.Finding {
@@ -94,7 +94,7 @@ func (in input) leave(ids []int32, what string) string {
 	case skipsCheck(in.related.Kafka):
 		return text + holdings + ", which are lost: " + apiv1.AnnotationSkipScaleDownCheck + " on the Kafka switches the check off"
 	}
-	return text + holdings + ", which have to move to other brokers first" + in.describeCost()
+	return text + holdings + ", which have to move first" + in.describeCost()
 }
 
 // describeHoldings says how many replicas and bytes some brokers hold, or why that is not known.

@@ -126,7 +126,7 @@ func (w *bareWebhook) register(ctx context.Context, c client.Client) error {
 		}}}
 	}
 	validating := &admissionregistrationv1.ValidatingWebhookConfiguration{ObjectMeta: metav1.ObjectMeta{Name: "bare"}}
-	for _, resource := range []string{"kafkas", "kafkatopics"} {
+	for _, resource := range []string{"kafkas", "kafkanodepools", "kafkatopics"} {
 		validating.Webhooks = append(validating.Webhooks, admissionregistrationv1.ValidatingWebhook{
 			Name: bareName(resource), ClientConfig: to, NamespaceSelector: in, SideEffects: none, AdmissionReviewVersions: []string{"v1"},
 			Rules: rule(apiv1.GroupVersion.Group, apiv1.GroupVersion.Version, resource, admissionregistrationv1.Create, admissionregistrationv1.Update),

@@ -1,13 +1,17 @@
 package main
 
 import (
+	"bytes"
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
+	"time"
 
 	admissionv1 "k8s.io/api/admission/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime"
+	"k8s.io/apimachinery/pkg/util/wait"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
@@ -44,6 +48,11 @@ func (b *bench) reviews(ctx context.Context) ([]review, error) {
 	pod.Spec.Volumes = nil
 	delete(pod.Annotations, apiv1.AnnotationTemplatedVolumesHash)
 
+	pool, scaledDown, err := b.scaleDownOfALargePool(ctx)
+	if err != nil {
+		return nil, err
+	}
+
 	const forKafka, forOthers = 2, 1.5
 	all := []review{
 		{name: "topic-create", webhook: "kafkatopics", goal: forOthers},
@@ -52,9 +61,11 @@ func (b *bench) reviews(ctx context.Context) ([]review, error) {
 		{name: "kafka-update", webhook: "kafkas", goal: forKafka},
 		{name: "pod-create", webhook: "pods", goal: forOthers},
 		{name: "pod-create-templated", webhook: "pods", goal: forOthers, reads: []client.Object{kafka, workload.NodePools(stored)[1]}},
+		{name: "pool-scale-down", webhook: "kafkanodepools", goal: forKafka},
 	}
 	for i, objects := range [][2]client.Object{
 		{newTopic}, {workload.SetTopicOption(topic, 1), topic}, {newKafka}, {workload.SetKafkaOption(kafka, 1), kafka}, {complete}, {pod},
+		{scaledDown, pool},
 	} {
 		body, err := b.reviewOf(objects[0], objects[1])
 		if err != nil {
@@ -63,6 +74,39 @@ func (b *bench) reviews(ctx context.Context) ([]review, error) {
 		all[i].body = body
 	}
 	return all, nil
+}
+
+// scaleDownOfALargePool stores a cluster with its facts, and returns its pool before and after it loses ten brokers. It waits
+// until admission answers with the figures.
+func (b *bench) scaleDownOfALargePool(ctx context.Context) (pool, scaledDown *apiv1.KafkaNodePool, err error) {
+	kafka, pool, published, err := workload.LargeCluster("large")
+	if err != nil {
+		return nil, nil, err
+	}
+	status := pool.Status
+	if err := errors.Join(b.client.Create(ctx, kafka), b.client.Create(ctx, pool), b.client.Create(ctx, published)); err != nil {
+		return nil, nil, fmt.Errorf("storing a large cluster: %w", err)
+	}
+	pool.Status = status
+	if err := b.client.Status().Update(ctx, pool); err != nil {
+		return nil, nil, fmt.Errorf("storing the node IDs of a large pool: %w", err)
+	}
+	scaledDown = pool.DeepCopy()
+	*scaledDown.Spec.Replicas -= 10
+	body, bodyErr := b.reviewOf(scaledDown, pool)
+	webhook, err := b.endpoint(ctx, "kafkanodepools.sluice.dev")
+	if err := errors.Join(bodyErr, err); err != nil {
+		return nil, nil, err
+	}
+	var answer []byte
+	err = wait.PollUntilContextTimeout(ctx, 100*time.Millisecond, time.Minute, true, func(ctx context.Context) (done bool, err error) {
+		answer, err = webhook.send(ctx, body)
+		return bytes.Contains(answer, []byte("15,000 replicas of 1 TB")), err
+	})
+	if err != nil {
+		return nil, nil, fmt.Errorf("waiting for the figures of a scale-down in %.500s: %w", answer, err)
+	}
+	return pool, scaledDown, nil
 }
 
 // reviewOf returns the request to create an object or, if there is an old one, to update
