@@ -86,7 +86,7 @@ spec:
 `, k)
 	adapt(k)
 	brokers := poolInRack(c.t, "brokers", "a", "[0, 1]", 2, apiv1.RoleBroker)
-	brokers.Object["spec"].(map[string]any)["storage"] = sizedStorage("260M")
+	brokers.Object["spec"].(map[string]any)["storage"] = sizedStorage("240M")
 	create(c.t, c.client, &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: namespace}},
 		&storagev1.StorageClass{ObjectMeta: metav1.ObjectMeta{Name: "sized"}, Provisioner: "folder.node-agent.sluice.dev", AllowVolumeExpansion: new(true)},
 		brokers, poolInRack(c.t, "mixed", "b", "[2]", 1, apiv1.RoleBroker, apiv1.RoleController), poolInRack(c.t, "more", "b", "[3]", 1, apiv1.RoleBroker), k)
