@@ -57,7 +57,10 @@ func checkBrokerRoleRemoved(in input) []rule.Finding {
 	}
 	f := in.atRemoval()
 	f.Message = "the pool's nodes would stop being brokers"
-	if ids := nodepool.ValidIDs(in.observed().NodeIDs); len(ids) > 0 {
+	switch ids := nodepool.ValidIDs(in.observed().NodeIDs); {
+	case len(ids) == 1:
+		f.Message = in.leave(ids, "stop being a broker")
+	case len(ids) > 1:
 		f.Message = in.leave(ids, "stop being brokers")
 	}
 	return []rule.Finding{f}
