@@ -101,6 +101,13 @@ var hostile = map[string]func(size int) (kind, object string){
 	"many patterns of topics": func(size int) (string, string) {
 		return apiv1.KindKafkaMirrorMaker2, fmt.Sprintf(`{"spec":{"mirrors":[%s]}}`, each(size, `{"topicsPattern":"%d`+strings.Repeat(`\\pL`, 100)+`"}`))
 	},
+	"many misspelled annotations": func(size int) (string, string) {
+		keys := each(size/2, `"sluice.dev/%d`+strings.Repeat("x", 50)+`":""`)
+		return apiv1.KindKafkaNodePool, fmt.Sprintf(`{"metadata":{"annotations":{%s}},"spec":{"template":{"pod":{"metadata":{"labels":{%[1]s}}}}}}`, keys)
+	},
+	"an annotation in many templates": func(size int) (string, string) {
+		return apiv1.KindKafkaConnect, fmt.Sprintf(`{"spec":{"template":{%s}}}`, each(size, `"t%d":{"metadata":{"annotations":{"sluice.dev/managed":""}}}`))
+	},
 	"many roles": func(size int) (string, string) {
 		return apiv1.KindKafkaNodePool, fmt.Sprintf(`{"spec":{"roles":[%s]}}`, each(size, `"r%d"`))
 	},

@@ -71,7 +71,7 @@ func TestKafkaAnnotations(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			k := kafka(func(k *apiv1.Kafka) { k.Annotations = map[string]string{tc.annotation: tc.value} })
+			k := kafka(withAnnotation(apiv1.AnnotationSluiceTopics, "true"), withAnnotation(tc.annotation, tc.value))
 			var want []string
 			if tc.wrong {
 				want = []string{"warn kafka-annotation-value metadata.annotations[" + tc.annotation + "]"}
@@ -89,7 +89,7 @@ func TestAutoRebalanceAnnotation(t *testing.T) {
 	} {
 		t.Run(value, func(t *testing.T) {
 			t.Parallel()
-			k := kafka(func(k *apiv1.Kafka) { k.Annotations = map[string]string{apiv1.AnnotationAutoRebalance: value} })
+			k := kafka(withAnnotation(apiv1.AnnotationSluiceRebalance, "true"), withAnnotation(apiv1.AnnotationAutoRebalance, value))
 			var want []string
 			if wrong {
 				want = []string{"refuse kafka-auto-rebalance-annotation metadata.annotations[" + apiv1.AnnotationAutoRebalance + "]"}

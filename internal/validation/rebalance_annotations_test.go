@@ -34,9 +34,12 @@ func TestAnnotationsThatDirectRebalancesBesideStrimzi(t *testing.T) {
 		"a bad pause":    {kafka: kafka(moves, with(pause, "yes")), want: at(invalid, pause)},
 		"a bad value does not prevent other changes": {old: kafka(moves, with(pause, "yes")), kafka: kafka(moves, with(pause, "yes"), with("a", "b"))},
 		"Sluice does not move replicas":              {kafka: kafka(with(request, "full")), want: at(unused, request), text: `add sluice.dev/rebalance: "true"`},
-		"Sluice runs the cluster":                    {kafka: kafka(bySluice, moves, with(throttle, "50MB")), want: at(unused, throttle), text: "use a KafkaRebalance"},
-		"nothing to pause":                           {kafka: kafka(bySluice, with(pause, "true")), want: at(unused, pause)},
-		"changes of leaders are paused":              {kafka: kafka(bySluice, with(apiv1.AnnotationKeepBalanced, "true"), with(pause, "true"))},
+		"Sluice runs the cluster": {
+			kafka: kafka(bySluice, moves, with(throttle, "50MB")), text: "use a KafkaRebalance",
+			want: append(at(unused, throttle), at("warn annotation-without-effect", apiv1.AnnotationSluiceRebalance)...),
+		},
+		"nothing to pause":              {kafka: kafka(bySluice, with(pause, "true")), want: at(unused, pause)},
+		"changes of leaders are paused": {kafka: kafka(bySluice, with(apiv1.AnnotationKeepBalanced, "true"), with(pause, "true"))},
 		"Cruise Control is added": {
 			old: kafka(moves), kafka: kafka(moves, withCruiseControl), want: at("warn kafka-rebalance-beside-cruise-control", apiv1.AnnotationSluiceRebalance),
 		},

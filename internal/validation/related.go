@@ -7,6 +7,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
+	"github.com/sluice-kafka/sluice/internal/validation/annotations"
 	"github.com/sluice-kafka/sluice/internal/validation/kafka"
 	"github.com/sluice-kafka/sluice/internal/validation/rule"
 	"github.com/sluice-kafka/sluice/internal/validation/topic"
@@ -156,7 +157,7 @@ func ofTopic(ctx context.Context, s Source, t, old *apiv1.KafkaTopic) (rule.Rela
 	if err != nil || cluster == "" || n.External { // a Kafka with the name of an external cluster is another one
 		return n, err
 	}
-	if topic.NeedsKafka(t, old) || topic.HasDuplicate(t, n.Topics) || n.Live != nil || len(n.Policies) > 0 {
+	if topic.NeedsKafka(t, old) || annotations.NeedsKafka(t) || topic.HasDuplicate(t, n.Topics) || n.Live != nil || len(n.Policies) > 0 {
 		n.Kafka, err = s.Kafka(ctx, t.Namespace, cluster)
 	}
 	switch {

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"sync"
 
+	"github.com/sluice-kafka/sluice/internal/validation/annotations"
 	"github.com/sluice-kafka/sluice/internal/validation/clients"
 	"github.com/sluice-kafka/sluice/internal/validation/fields"
 	"github.com/sluice-kafka/sluice/internal/validation/kafka"
@@ -22,7 +23,7 @@ import (
 // listed once, with all of these kinds.
 func Rules() []rule.Description {
 	all := slices.Concat(fields.Rules(), kafka.Rules(), nodepool.Rules(), pause.Rules(), topic.Rules(), rebalance.Rules(), volumes.Rules(),
-		clients.Rules(), user.Rules(), protection.Rules())
+		clients.Rules(), user.Rules(), protection.Rules(), annotations.Rules())
 	slices.SortStableFunc(all, func(a, b rule.Description) int { return cmp.Compare(a.Name, b.Name) })
 	var merged []rule.Description
 	for _, d := range all {

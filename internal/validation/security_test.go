@@ -41,14 +41,13 @@ func TestWhatNeedsCertManager(t *testing.T) {
 		// want is refused without cert-manager.
 		want string
 	}{
-		"a TLS listener":                   {kafka(bySluice, listeners(secured("tls", true, ""))), "refuse kafka-listener-tls spec.kafka.listeners[0].tls"},
-		"authentication by certificates":   {kafka(bySluice, listeners(secured("tls", true, "tls"))), "refuse kafka-listener-tls spec.kafka.listeners[0].tls"},
-		"authorization":                    {kafka(bySluice, authorized(simple)), "refuse kafka-authorization spec.kafka.authorization.type"},
-		"encryption":                       {kafka(bySluice, withAnnotation(apiv1.AnnotationEncryption, "true")), "refuse kafka-encryption metadata.annotations[sluice.dev/encryption]"},
-		"a password, which needs none":     {kafka(bySluice, listeners(secured("scram", false, "scram-sha-512"))), ""},
-		"a cluster that stays plain":       {kafka(bySluice, withAnnotation(apiv1.AnnotationEncryption, "false")), ""},
-		"a cluster that Strimzi runs":      {kafka(authorized(simple), listeners(secured("tls", true, "tls"))), ""},
-		"an annotation that is for nobody": {kafka(withAnnotation(apiv1.AnnotationEncryption, "yes")), ""},
+		"a TLS listener":                 {kafka(bySluice, listeners(secured("tls", true, ""))), "refuse kafka-listener-tls spec.kafka.listeners[0].tls"},
+		"authentication by certificates": {kafka(bySluice, listeners(secured("tls", true, "tls"))), "refuse kafka-listener-tls spec.kafka.listeners[0].tls"},
+		"authorization":                  {kafka(bySluice, authorized(simple)), "refuse kafka-authorization spec.kafka.authorization.type"},
+		"encryption":                     {kafka(bySluice, withAnnotation(apiv1.AnnotationEncryption, "true")), "refuse kafka-encryption metadata.annotations[sluice.dev/encryption]"},
+		"a password, which needs none":   {kafka(bySluice, listeners(secured("scram", false, "scram-sha-512"))), ""},
+		"a cluster that stays plain":     {kafka(bySluice, withAnnotation(apiv1.AnnotationEncryption, "false")), ""},
+		"a cluster that Strimzi runs":    {kafka(authorized(simple), listeners(secured("tls", true, "tls"))), ""},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -99,7 +98,7 @@ func TestSecuritySettingsThatCannotWork(t *testing.T) {
 		"an issuer without a name":       {kafka(bySluice, ca(`{"type":"cert-manager.io"}`, "")), []string{"refuse kafka-issuer spec.clusterCa.certManager.issuerRef.name"}},
 		"an issuer that cannot exist":    {kafka(bySluice, withAnnotation(apiv1.AnnotationClusterIssuer, "a/b/c")), []string{"refuse kafka-issuer metadata.annotations[sluice.dev/cluster-issuer]"}},
 		"an issuer":                      {kafka(bySluice, withAnnotation(apiv1.AnnotationClusterIssuer, "ClusterIssuer/company")), nil},
-		"one of a cluster of Strimzi's":  {kafka(withAnnotation(apiv1.AnnotationClusterIssuer, "a/b/c")), nil},
+		"one of a cluster of Strimzi's":  {kafka(withAnnotation(apiv1.AnnotationClusterIssuer, "a/b/c")), []string{"warn annotation-without-effect metadata.annotations[sluice.dev/cluster-issuer]"}},
 		"super users of both kinds":      {kafka(authorized(users), listeners(byCertificate, byPassword)), nil},
 		"super users before listeners":   {kafka(authorized(users)), nil},
 		"only certificates":              {kafka(authorized(users), listeners(byCertificate)), []string{superUser("warn", "0")}},
@@ -141,4 +140,12 @@ func TestUnsupportedPartsOfSecurity(t *testing.T) {
 		"warn kafka-own-ca spec.clusterCa.generateCertificateAuthority", "warn kafka-own-ca spec.clientsCa.generateCertificateAuthority")
 	k.Annotations = nil
 	wantSaid(t, validation.Validate(k, nil, rule.Related{}, rule.Options{}))
+}
+
+func TestEncryptionOfAClusterThatStrimziRunsOnlyWarns(t *testing.T) {
+	t.Parallel()
+	for _, value := range []string{"true", "yes"} {
+		r := validation.Validate(kafka(withAnnotation(apiv1.AnnotationEncryption, value)), nil, rule.Related{}, rule.Options{NoCertificates: rule.NoCertManager})
+		wantSaid(t, r, "warn annotation-without-effect metadata.annotations[sluice.dev/encryption]")
+	}
 }

@@ -1,6 +1,6 @@
 // Package validation checks objects by the rules of admission. The webhooks and
 // `sluice validate` call Validate, and so say the same. The rules are in a package for
-// each kind; those for volumes are in one for all kinds.
+// each kind; those for volumes and for annotations are in one for all kinds.
 package validation
 
 import (
@@ -8,6 +8,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime"
 
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
+	"github.com/sluice-kafka/sluice/internal/validation/annotations"
 	"github.com/sluice-kafka/sluice/internal/validation/clients"
 	"github.com/sluice-kafka/sluice/internal/validation/kafka"
 	"github.com/sluice-kafka/sluice/internal/validation/nodepool"
@@ -22,6 +23,10 @@ import (
 // Validate returns what the rules find in an object; old is its version before an update,
 // nil on creation. Objects of other kinds have no rules.
 func Validate(object, old metav1.Object, related rule.Related, opts rule.Options) rule.Result {
+	return annotations.AddWarnings(validateKind(object, old, related, opts), object, old, &related)
+}
+
+func validateKind(object, old metav1.Object, related rule.Related, opts rule.Options) rule.Result {
 	switch o := object.(type) {
 	case *apiv1.Kafka:
 		was, _ := old.(*apiv1.Kafka)

@@ -1,0 +1,192 @@
+// Package annotations has the table of the annotations that users set, and the rules that follow from it: an annotation
+// that is misspelled, in the wrong place or of no use in its cluster gets a warning.
+package annotations
+
+import (
+	"embed"
+	"reflect"
+	"slices"
+	"strings"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
+	"github.com/sluice-kafka/sluice/internal/validation/rule"
+	"github.com/sluice-kafka/sluice/internal/validation/untyped"
+	"github.com/sluice-kafka/sluice/internal/words"
+)
+
+type input struct {
+	kind   string
+	object metav1.Object
+	// kafka is the object itself, or the Kafka that it belongs to; nil if that is unknown.
+	kafka   *apiv1.Kafka
+	related *rule.Related
+	entries []entry
+}
+
+var rules = []rule.Rule[input]{unknown, misplaced, withoutEffect, valueUnknown}
+
+// AddWarnings adds the warnings about the annotations and labels of an object to what the other rules have found; old
+// is nil on creation. If another rule reports the same key, its more specific message is enough.
+func AddWarnings(result rule.Result, object, old metav1.Object, related *rule.Related) rule.Result {
+	kind := kindOf(object)
+	if kind == "" {
+		return result
+	}
+	isUpdate := old != nil && !reflect.ValueOf(old).IsNil()
+	found := rule.Changes(object, old, isUpdate, func(o, _ metav1.Object) []rule.Finding {
+		in := input{kind: kind, object: o, kafka: related.Kafka, related: related, entries: entriesOf(kind, o)}
+		if k, isKafka := o.(*apiv1.Kafka); isKafka {
+			in.kafka = k
+		}
+		return rule.Run(rules, in)
+	}).Warnings
+	if len(found) == 0 {
+		return result
+	}
+	reported := map[string]bool{}
+	for _, f := range slices.Concat(result.Refusals, result.Warnings) {
+		reported[f.Path.String()] = true
+	}
+	return result.With(slices.DeleteFunc(found, func(f rule.Finding) bool { return reported[f.Path.String()] }))
+}
+
+func kindOf(object metav1.Object) string {
+	switch o := object.(type) {
+	case *apiv1.Kafka:
+		return apiv1.KindKafka
+	case *apiv1.KafkaNodePool:
+		return apiv1.KindKafkaNodePool
+	case *apiv1.KafkaTopic:
+		return apiv1.KindKafkaTopic
+	case *apiv1.KafkaRebalance:
+		return apiv1.KindKafkaRebalance
+	case *apiv1.KafkaConnect:
+		return apiv1.KindKafkaConnect
+	case *apiv1.KafkaMirrorMaker2:
+		return apiv1.KindKafkaMirrorMaker2
+	case *untyped.Object:
+		return o.Kind
+	}
+	return ""
+}
+
+// each warns of the entries for which check returns a message.
+func each(check func(input, entry) string) func(input) []rule.Finding {
+	return func(in input) (found []rule.Finding) {
+		for _, e := range in.entries {
+			if message := check(in, e); message != "" {
+				// The value is only compared, because that of a misspelled key may contain a password.
+				path := e.path()
+				found = append(found, rule.Finding{Path: path, Element: path.String() + "=" + e.value, Value: "given", Message: message})
+			}
+		}
+		return found
+	}
+}
+
+var unknown = rule.Rule[input]{
+	Name: "annotation-unknown",
+	Summary: "An annotation or label begins with `sluice.dev/` but is not one of [Sluice's keys](../annotations.md), or it has the name of such a key " +
+		"with the wrong prefix. The warning suggests the nearest key.",
+	Reads: rule.ReadsValue,
+	Check: each(checkUnknown),
+}
+
+func checkUnknown(in input, e entry) string {
+	if e.setting != nil {
+		return ""
+	}
+	const problem = "has no effect, because Sluice does not know this key: "
+	switch meant := nearest(e.key, in.kind); {
+	case meant == nil:
+		return problem + "remove it, or look it up in docs/reference/annotations.md"
+	case !slices.Contains(meant.kinds, in.kind) || e.template != nil:
+		return problem + "did you mean " + meant.described() + " on " + meant.places() + "?"
+	default:
+		return problem + "did you mean " + meant.described() + "?"
+	}
+}
+
+var misplaced = rule.Rule[input]{
+	Name:    "annotation-misplaced",
+	Summary: "An annotation is among the labels, on a kind that does not have it, or in a template of the `spec`, so nothing reads it.",
+	Reads:   rule.ReadsValue,
+	Check:   each(checkMisplaced),
+}
+
+func checkMisplaced(in input, e entry) string {
+	s := e.setting
+	switch {
+	case s == nil || in.reads(e):
+		return ""
+	case e.isLabel && !s.isLabel && in.isSetToo(e):
+		return "" // a copy for selectors
+	case e.template != nil && e.key == apiv1.AnnotationDeletionPolicy && e.isOfPVC && !e.isLabel:
+		if strings.EqualFold(strings.TrimSpace(e.value), apiv1.DeletionPolicyDelete) {
+			return ""
+		}
+		return `has no effect, because a PVC has only the value "delete": to protect the disks, set "protect" on the Kafka`
+	case slices.Contains(s.kinds, in.kind) && e.template != nil:
+		return "has no effect in a template: move it to metadata.annotations of the " + in.kind
+	case slices.Contains(s.kinds, in.kind):
+		return "has no effect as a label: move it to metadata.annotations"
+	case e.template != nil:
+		return "has no effect in a template: set " + s.described() + " on " + s.places()
+	}
+	message := "has no effect on a " + in.kind + ": set " + s.described() + " on " + s.places()
+	if other := nearest(e.key, in.kind); other != nil && other != s && nameOf(other.key) == nameOf(s.key) {
+		message += ", or use " + other.key + " here"
+	}
+	return message
+}
+
+// reads reports whether an entry is a setting in its right place.
+func (in input) reads(e entry) bool {
+	return e.setting != nil && e.template == nil && e.isLabel == e.setting.isLabel && slices.Contains(e.setting.kinds, in.kind)
+}
+
+func (in input) isSetToo(e entry) bool {
+	value, exists := in.object.GetAnnotations()[e.key]
+	return exists && value == e.value
+}
+
+var withoutEffect = rule.Rule[input]{
+	Name: "annotation-without-effect",
+	Summary: "An annotation has no effect in this cluster, for example because it works only if Sluice runs the cluster, moves its replicas or " +
+		"manages its topics.",
+	Check: each(checkWithoutEffect),
+}
+
+func checkWithoutEffect(in input, e entry) string {
+	if !in.reads(e) || e.setting.unused == nil || e.value == "" {
+		return ""
+	}
+	return e.setting.unused(in, e.value)
+}
+
+var valueUnknown = rule.Rule[input]{
+	Name:    "annotation-value",
+	Summary: "An annotation that turns something on has a value other than `true` or `false`, or has the value `false` although it can only be `true`.",
+	Kinds:   slices.Concat(withVolumes, onRebalance),
+	Reads:   rule.ReadsValue,
+	Check:   each(checkValue),
+}
+
+func checkValue(in input, e entry) string {
+	if !in.reads(e) || e.setting.values == nil || slices.Contains(e.setting.values, e.value) || checkWithoutEffect(in, e) != "" {
+		return ""
+	}
+	// Strimzi reads its own annotations in any case (booleanAnnotation in its Annotations.java), and Sluice does not.
+	if strings.HasPrefix(e.key, strimziDomain) && !in.kafka.HandedOver() && slices.Contains(e.setting.values, strings.ToLower(e.value)) {
+		return ""
+	}
+	return `must be "` + strings.Join(e.setting.values, `" or "`) + `", not ` + words.Quote(e.value) + ": correct or remove it"
+}
+
+//go:embed examples
+var examples embed.FS
+
+// Rules describes the rules of this package.
+func Rules() []rule.Description { return rule.Describe(rules, examples, allKinds...) }

@@ -1,0 +1,111 @@
+package annotations
+
+import (
+	"bytes"
+	"encoding/json"
+	"slices"
+	"strings"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/util/validation/field"
+
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
+	"github.com/sluice-kafka/sluice/internal/validation/untyped"
+)
+
+// entry is an annotation or a label that is meant for Sluice.
+type entry struct {
+	key, value string
+	// setting is nil if the key is unknown.
+	setting *setting
+	isLabel bool
+	// template is the path of the template that has the entry; nil for the object's own metadata.
+	template *field.Path
+	isOfPVC  bool
+}
+
+func (e entry) path() *field.Path {
+	name := "annotations"
+	if e.isLabel {
+		name = "labels"
+	}
+	if e.template != nil {
+		return e.template.Child("metadata", name).Key(e.key)
+	}
+	return field.NewPath("metadata", name).Key(e.key)
+}
+
+const (
+	// maxUnknown limits the unknown keys that are reported, each of which is compared with all settings.
+	maxUnknown = 100
+	// maxFieldName is above the length of the names of all components and templates.
+	maxFieldName = 40
+)
+
+func entriesOf(kind string, object metav1.Object) []entry {
+	var all []entry
+	add := func(e entry, key, value string) {
+		if e.setting = byKey[key]; e.setting != nil || seemsOurs(key) {
+			e.key, e.value = key, value
+			all = append(all, e)
+		}
+	}
+	for key, value := range object.GetAnnotations() {
+		add(entry{}, key, value)
+	}
+	for key, value := range object.GetLabels() {
+		add(entry{isLabel: true}, key, value)
+	}
+	slices.SortFunc(all, func(a, b entry) int { return strings.Compare(a.key, b.key) })
+	for _, templates := range templatesOf(kind, object) {
+		for _, name := range fieldNames(templates) {
+			template := templates.Get(name)
+			for _, place := range []string{"annotations", "labels"} {
+				keys := template.Get("metadata." + place)
+				for _, key := range keys.Keys() {
+					add(entry{isLabel: place == "labels", template: template.Path, isOfPVC: name == "persistentVolumeClaim"}, key, keys.Key(key).Text())
+				}
+			}
+		}
+	}
+	unknownKeys := 0
+	return slices.DeleteFunc(all, func(e entry) bool {
+		if e.setting == nil {
+			unknownKeys++
+		}
+		return e.setting == nil && unknownKeys > maxUnknown
+	})
+}
+
+// templatesOf returns spec.template, and the field template of each component of a Kafka.
+func templatesOf(kind string, object metav1.Object) []untyped.Value {
+	var raw []byte
+	switch o := object.(type) {
+	case *apiv1.Kafka:
+		raw, _ = json.Marshal(&o.Spec) // it was decoded from JSON
+	case *apiv1.KafkaNodePool:
+		raw, _ = json.Marshal(&o.Spec)
+	case *apiv1.KafkaConnect:
+		raw = []byte(o.Spec.Written)
+	case *apiv1.KafkaMirrorMaker2:
+		raw = []byte(o.Spec.Written)
+	case *untyped.Object:
+		raw = o.Spec.Raw
+	}
+	if !bytes.Contains(raw, []byte(sluiceDomain)) && !bytes.Contains(raw, []byte(strimziDomain)) {
+		return nil
+	}
+	spec := untyped.Spec(raw)
+	if kind != apiv1.KindKafka {
+		return []untyped.Value{spec.Get("template")}
+	}
+	var all []untyped.Value
+	for _, component := range fieldNames(spec) {
+		all = append(all, spec.Get(component+".template"))
+	}
+	return all
+}
+
+func fieldNames(v untyped.Value) []string {
+	return slices.DeleteFunc(v.Keys(), func(name string) bool { return len(name) > maxFieldName })
+}

@@ -1,0 +1,91 @@
+package annotations
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/agnivade/levenshtein"
+	"k8s.io/apimachinery/pkg/util/validation"
+
+	"github.com/sluice-kafka/sluice/internal/words"
+)
+
+const (
+	sluiceDomain  = "sluice.dev"
+	strimziDomain = "strimzi.io"
+)
+
+// byKey has the settings, and names has their keys without the prefix.
+var byKey, names = func() (map[string]*setting, map[string]bool) {
+	byKey, names := map[string]*setting{}, map[string]bool{}
+	for i := range settings {
+		byKey[settings[i].key] = &settings[i]
+		names[nameOf(settings[i].key)] = true
+	}
+	return byKey, names
+}()
+
+func nameOf(key string) string { return key[strings.IndexByte(key, '/')+1:] }
+
+// seemsOurs reports whether a key that is no setting was probably meant as one. With another prefix than Sluice's, it must
+// have the exact name of a setting, because other tools and later versions of Strimzi have keys that Sluice does not know.
+func seemsOurs(key string) bool {
+	domain, name, _ := strings.Cut(key, "/")
+	switch {
+	case domain == sluiceDomain:
+		return !isWritten(key)
+	case !names[name]:
+		return false
+	}
+	return domain == strimziDomain || domain == "sluice" || domain == "sluice.io" || strings.HasSuffix(domain, "."+sluiceDomain) ||
+		len(words.Similar(domain, []string{sluiceDomain})) > 0
+}
+
+// nearest returns the setting that a key resembles most; nil if it resembles none. A name resembles another if at most
+// a third of its letters differ, or else if one contains the other. Among equals, a setting of the given kind wins.
+func nearest(key, kind string) *setting {
+	name := strings.ToLower(nameOf(key))
+	if len(name) > validation.LabelValueMaxLength {
+		return nil
+	}
+	const shortestPart, partOnly = 5, 1000
+	var best *setting
+	var lowest int
+	for i := range settings {
+		s := &settings[i]
+		right := nameOf(s.key)
+		distance := levenshtein.ComputeDistance(name, right)
+		score := 2 * distance
+		switch {
+		case distance <= max(len(name), len(right))/3:
+		case len(name) >= shortestPart && (strings.Contains(right, name) || strings.Contains(name, right)):
+			score = partOnly + distance
+			if !slices.Contains(s.kinds, kind) {
+				score += partOnly
+			}
+		default:
+			continue
+		}
+		if !slices.Contains(s.kinds, kind) {
+			score++
+		}
+		if best == nil || score < lowest {
+			best, lowest = s, score
+		}
+	}
+	return best
+}
+
+func (s *setting) described() string {
+	if s.isLabel {
+		return "the label " + s.key
+	}
+	return "the annotation " + s.key
+}
+
+func (s *setting) places() string {
+	if len(s.kinds) == len(allKinds) {
+		return "the resource itself"
+	}
+	return "a " + words.OneOf(s.kinds)
+}

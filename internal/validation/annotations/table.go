@@ -1,0 +1,236 @@
+package annotations
+
+import (
+	"reflect"
+	"slices"
+	"strings"
+
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
+	"github.com/sluice-kafka/sluice/internal/cluster/brokerconfig"
+	"github.com/sluice-kafka/sluice/internal/rebalance/autorebalance"
+	"github.com/sluice-kafka/sluice/internal/rebalance/moves"
+	"github.com/sluice-kafka/sluice/internal/topic/effective"
+	"github.com/sluice-kafka/sluice/internal/validation/rule"
+	"github.com/sluice-kafka/sluice/internal/volumes/templating"
+)
+
+// setting is a key that users set.
+type setting struct {
+	key string
+	// kinds are those on which the key is read.
+	kinds   []string
+	isLabel bool
+	// unused says why the annotation has no effect in its cluster, and what to do. It returns an empty string if the
+	// annotation has an effect. For other kinds than Kafka, the Kafka may be unknown.
+	unused func(in input, value string) string
+	// values are the possible ones, unless a rule of the kind checks them.
+	values []string
+}
+
+// Kinds of Kubernetes that have settings. Only their templates in a spec can be checked.
+const (
+	kindPod       = "pod"
+	kindPVC       = "PVC"
+	kindNamespace = "namespace"
+)
+
+var (
+	onKafka     = []string{apiv1.KindKafka}
+	onPool      = []string{apiv1.KindKafkaNodePool}
+	onTopic     = []string{apiv1.KindKafkaTopic}
+	onRebalance = []string{apiv1.KindKafkaRebalance}
+	withVolumes = []string{apiv1.KindKafka, apiv1.KindKafkaNodePool, apiv1.KindKafkaConnect, apiv1.KindKafkaMirrorMaker2}
+	allKinds    = slices.Concat(withVolumes, onTopic, onRebalance, []string{apiv1.KindKafkaConnector, apiv1.KindKafkaBridge, apiv1.KindKafkaUser})
+)
+
+// settings has every key that users set for Sluice. The tests in test/settings try each on every kind and in every mode,
+// and demand an effect or a warning.
+var settings = []setting{
+	{key: apiv1.AnnotationSluiceManaged, kinds: onKafka},
+	{key: apiv1.AnnotationSluiceTopics, kinds: onKafka, unused: topicsAreDecided},
+	{key: apiv1.AnnotationSluiceRebalance, kinds: onKafka, unused: needsStrimzi("Sluice runs this Kafka: remove it, and choose the moves with " + apiv1.AnnotationAutoRebalance)},
+	{key: apiv1.AnnotationAutoRebalance, kinds: onKafka, unused: needsAutomaticMoves},
+	{key: apiv1.AnnotationRebalanceRequest, kinds: onKafka, unused: needsMoves},
+	{key: apiv1.AnnotationRebalanceApprove, kinds: onKafka, unused: needsMoves},
+	{key: apiv1.AnnotationReplicationThrottle, kinds: onKafka, unused: needsMoves},
+	{key: apiv1.AnnotationTopicsListener, kinds: onKafka, unused: needsConnection},
+	{key: apiv1.AnnotationTopicsCredentials, kinds: onKafka, unused: needsConnection},
+	{key: apiv1.AnnotationDiskLimit, kinds: onKafka, unused: needsPlans},
+	{key: apiv1.AnnotationRebalanceEngine, kinds: onKafka, unused: needsTopics},
+	{key: apiv1.AnnotationEncryption, kinds: onKafka, unused: needsOwnCluster},
+	{key: apiv1.AnnotationExternalAccess, kinds: onKafka, unused: needsOwnCluster, values: []string{"true"}},
+	{key: apiv1.AnnotationBrokerMetrics, kinds: onKafka, unused: needsOwnCluster, values: []string{"true"}},
+	{key: apiv1.AnnotationClusterIssuer, kinds: onKafka, unused: changesIssuer(apiv1.AnnotationClusterIssuer, "spec.clusterCa names the issuer: remove one of the two")},
+	{key: apiv1.AnnotationClusterIssuerCA, kinds: onKafka, unused: changesIssuer(apiv1.AnnotationClusterIssuerCA,
+		"there is no issuer, or spec.clusterCa names its CA: remove it, or add "+apiv1.AnnotationClusterIssuer)},
+	{key: apiv1.AnnotationSkipScaleDownCheck, kinds: onKafka, values: rule.TrueOrFalse},
+	// The rules for Kafkas say in which clusters these have no effect.
+	{key: apiv1.AnnotationPauseRebalance, kinds: onKafka},
+	{key: apiv1.AnnotationCordon, kinds: onKafka},
+	{key: apiv1.AnnotationDemote, kinds: onKafka},
+	{key: apiv1.AnnotationKeepBalanced, kinds: onKafka},
+	{key: apiv1.AnnotationCruiseControlURL, kinds: onKafka},
+	{key: apiv1.AnnotationCruiseControlCredentials, kinds: onKafka},
+
+	{key: apiv1.AnnotationNextNodeIDs, kinds: onPool},
+	{key: apiv1.AnnotationRemoveNodeIDs, kinds: onPool},
+
+	{key: apiv1.AnnotationManaged, kinds: onTopic},
+	{key: apiv1.AnnotationUnmanagedConfig, kinds: onTopic, unused: resetByStrimzi},
+
+	{key: apiv1.AnnotationRebalance, kinds: onRebalance},
+	{key: apiv1.AnnotationRebalanceAutoApproval, kinds: onRebalance, values: rule.TrueOrFalse},
+	{key: apiv1.AnnotationRebalanceTemplate, kinds: onRebalance, values: rule.TrueOrFalse},
+	{key: apiv1.AnnotationBalance, kinds: onRebalance, unused: needsOwnRebalance},
+	{key: apiv1.AnnotationRelieve, kinds: onRebalance, unused: needsOwnRun},
+	{key: apiv1.AnnotationLeadersOnly, kinds: onRebalance, unused: needsOwnRun},
+
+	{key: apiv1.AnnotationTraffic, kinds: slices.Concat(onKafka, onRebalance), unused: needsOwnRebalance},
+	{key: apiv1.AnnotationDeletionPolicy, kinds: []string{apiv1.KindKafka, apiv1.KindKafkaTopic, kindPVC}, unused: deletedByStrimzi},
+	{key: apiv1.AnnotationPauseReconciliation, kinds: allKinds, unused: pausesNoPool},
+	{key: apiv1.AnnotationPodTemplatedVolumes, kinds: withVolumes},
+	{key: apiv1.AnnotationRollVolumes, kinds: withVolumes, values: rule.TrueOrFalse,
+		unused: needsStrimzi("Sluice runs this Kafka, and always restarts a node whose volumes change: remove it")},
+	{key: apiv1.AnnotationManualRollingUpdate, kinds: []string{kindPod}},
+	{key: apiv1.AnnotationStart, kinds: []string{kindPod}},
+	{key: apiv1.AnnotationOnUnreachable, kinds: []string{kindNamespace}},
+	{key: apiv1.LabelAdmission, kinds: []string{kindNamespace}, isLabel: true},
+}
+
+// written are the keys below sluice.dev/ that this release or an earlier one writes. They are accepted anywhere, because
+// manifests are often copied from stored objects.
+var (
+	written = []string{
+		apiv1.AnnotationApplied, apiv1.AnnotationClusterID, apiv1.AnnotationKeptConfig, apiv1.AnnotationMetadataLog, apiv1.AnnotationMetricsRulesHash,
+		apiv1.AnnotationPlannedFor, apiv1.AnnotationPolicies, apiv1.AnnotationPublishedHosts, apiv1.AnnotationReportsHealth, apiv1.AnnotationRetriedAt,
+		apiv1.AnnotationTemplateKeys, apiv1.AnnotationTemplatedVolumesHash, apiv1.AnnotationVolumeRemoved, apiv1.AnnotationVolumeRestarts, apiv1.LabelFacts,
+		"sluice.dev/checksum", "sluice.dev/crd-revision", "sluice.dev/lifetime",
+	}
+	writtenPrefixes = []string{apiv1.LabelListenerPrefix, "sluice.dev/new-ca-trusted-since.", "sluice.dev/old-ca-unused-since."}
+)
+
+func isWritten(key string) bool {
+	return slices.Contains(written, key) || slices.ContainsFunc(writtenPrefixes, func(p string) bool { return strings.HasPrefix(key, p) })
+}
+
+func because(condition bool, why string) string {
+	if !condition {
+		return ""
+	}
+	return "has no effect, because " + why
+}
+
+const (
+	addRebalance = `remove it, or add ` + apiv1.AnnotationSluiceRebalance + `: "true"`
+	addTopics    = `remove it, or add ` + apiv1.AnnotationSluiceTopics + `: "true"`
+)
+
+func needsOwnCluster(in input, _ string) string {
+	return because(!in.kafka.HandedOver(), "Sluice does not run this Kafka: remove it")
+}
+
+func needsStrimzi(why string) func(input, string) string {
+	return func(in input, _ string) string { return because(in.kafka.HandedOver(), why) }
+}
+
+func topicsAreDecided(in input, value string) string {
+	if in.kafka.HandedOver() {
+		return because(value == "false", "Sluice manages the topics of every Kafka that it runs: remove it")
+	}
+	return because(value == "true" && effective.AssumedOperator(in.kafka) == effective.Strimzi,
+		"Strimzi's Topic Operator manages the topics: to hand them over, remove spec.entityOperator.topicOperator")
+}
+
+// needsMoves is only for clusters that Strimzi runs.
+func needsMoves(in input, _ string) string {
+	policy := moves.PolicyOf(in.kafka)
+	if policy.StrimziRunsCruiseControl() {
+		return because(true, "Strimzi moves the replicas with Cruise Control: remove it, and use spec.cruiseControl.autoRebalance or a KafkaRebalance")
+	}
+	return because(policy.Owner() == moves.Strimzi, "Sluice does not move the replicas of this Kafka: "+addRebalance)
+}
+
+func needsAutomaticMoves(in input, value string) string {
+	why := needsMoves(in, value)
+	if why == "" && !in.kafka.HandedOver() && autorebalance.Enabled(in.kafka, apiv1.ModeImbalance) {
+		return "the mode imbalance has no effect beside Strimzi: remove it, and request rebalances with " + apiv1.AnnotationRebalanceRequest
+	}
+	return why
+}
+
+func (in input) hasTasks() bool {
+	return in.kafka.TopicsHandedOver() || moves.PolicyOf(in.kafka).Owner() != moves.Strimzi
+}
+
+func needsConnection(in input, _ string) string {
+	return because(!in.hasTasks() && !in.kafka.MeasuresTraffic(),
+		"Sluice does not connect to this Kafka: "+addRebalance+" or "+apiv1.AnnotationSluiceTopics+`: "true"`)
+}
+
+func needsPlans(in input, _ string) string {
+	return because(!in.hasTasks(), "Sluice does not move the replicas of this Kafka: "+addRebalance)
+}
+
+func needsTopics(in input, _ string) string {
+	return because(!in.kafka.TopicsHandedOver(), "it decides only who changes replication factors, and Sluice does not manage the topics: "+addTopics)
+}
+
+func changesIssuer(key, why string) func(input, string) string {
+	return func(in input, value string) string {
+		if !in.kafka.HandedOver() {
+			return needsOwnCluster(in, value)
+		}
+		other := in.kafka.DeepCopy()
+		delete(other.Annotations, key)
+		with, err := brokerconfig.IssuerOf(in.kafka)
+		without, _ := brokerconfig.IssuerOf(other)
+		return because(err == nil && reflect.DeepEqual(with, without), why)
+	}
+}
+
+func (in input) isTopicOfStrimzi() bool {
+	return in.kind == apiv1.KindKafkaTopic && in.related.TopicOperator() == effective.Strimzi
+}
+
+func resetByStrimzi(in input, _ string) string {
+	return because(in.isTopicOfStrimzi(), "Strimzi's Topic Operator manages this topic, and resets the configs that spec.config lacks: set them there")
+}
+
+// deletedByStrimzi does not apply to the value protect, which admission enforces whoever manages the topic.
+func deletedByStrimzi(in input, value string) string {
+	isManaged := in.object.GetAnnotations()[apiv1.AnnotationManaged] != "false"
+	return because(in.isTopicOfStrimzi() && isManaged && isRetain(value),
+		`Strimzi's Topic Operator deletes the topic with this resource: use "protect", or `+apiv1.AnnotationManaged+`: "false"`)
+}
+
+func isRetain(value string) bool {
+	return strings.EqualFold(strings.TrimSpace(value), apiv1.DeletionPolicyRetain)
+}
+
+// NeedsKafka reports whether the warnings about the annotations of a topic depend on its Kafka.
+func NeedsKafka(t *apiv1.KafkaTopic) bool {
+	return t.Annotations[apiv1.AnnotationUnmanagedConfig] != "" || isRetain(t.Annotations[apiv1.AnnotationDeletionPolicy])
+}
+
+func needsOwnRebalance(in input, _ string) string {
+	return because(in.kind == apiv1.KindKafkaRebalance && in.kafka != nil && !in.kafka.HandedOver(),
+		"Sluice runs the KafkaRebalances only of its own clusters, and Strimzi ignores this annotation: remove it")
+}
+
+// needsOwnRun is for the annotations that automatic rebalances do not copy from their template.
+func needsOwnRun(in input, value string) string {
+	if r, ok := in.object.(*apiv1.KafkaRebalance); ok && r.IsTemplate() {
+		return because(value != "false", "automatic rebalances do not copy it from their template: remove it")
+	}
+	return needsOwnRebalance(in, value)
+}
+
+// pausesNoPool warns unless the pool has templated volumes beside Strimzi, whose restarts the annotation holds back.
+func pausesNoPool(in input, _ string) string {
+	pool, isPool := in.object.(*apiv1.KafkaNodePool)
+	if !isPool || in.kafka == nil || !apiv1.Paused(pool) {
+		return ""
+	}
+	applied, err := templating.ForKafkaNode(in.kafka, pool)
+	return because(in.kafka.HandedOver() || err == nil && len(applied.Volumes) == 0, "a pool cannot be paused alone: set it on the Kafka")
+}
