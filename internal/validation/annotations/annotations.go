@@ -78,8 +78,12 @@ func each(check func(input, entry) string) func(input) []rule.Finding {
 		for _, e := range in.entries {
 			if message := check(in, e); message != "" {
 				// The value is only compared, because that of a misspelled key may contain a password.
-				path := e.path()
-				found = append(found, rule.Finding{Path: path, Element: path.String() + "=" + e.value, Value: "given", Message: message})
+				f := rule.Finding{Path: e.path(), Message: message}
+				f.Element = f.Path.String() + "=" + e.value
+				if e.value != "" { // a patch removes a key with null
+					f.Value = "given"
+				}
+				found = append(found, f)
 			}
 		}
 		return found

@@ -153,7 +153,7 @@ func needsMoves(in input, _ string) string {
 func needsAutomaticMoves(in input, value string) string {
 	why := needsMoves(in, value)
 	if why == "" && !in.kafka.HandedOver() && autorebalance.Enabled(in.kafka, apiv1.ModeImbalance) {
-		return "the mode imbalance has no effect beside Strimzi: remove it, and request rebalances with " + apiv1.AnnotationRebalanceRequest
+		return "the mode imbalance has no effect beside Strimzi: remove that mode, and request rebalances with " + apiv1.AnnotationRebalanceRequest
 	}
 	return why
 }
