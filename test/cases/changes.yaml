@@ -205,7 +205,12 @@
   kafka: {entityOperator: {topicOperator: {}}}
   old: {retention.ms: 2592000000}
   new: {sluice.dev/unmanaged-config: retention.ms}
-  warnings: [topic-retention-shorter]
+  warnings: [annotation-without-effect, topic-retention-shorter]
+- name: Strimzi does not retain a topic
+  kafka: {entityOperator: {topicOperator: {}}}
+  old: {partitions: 1}
+  new: {partitions: 1, sluice.dev/deletion-policy: retain}
+  warnings: [annotation-without-effect]
 - name: an unmanaged config is written down
   kafka: {sluice.dev/topics: "true"}
   old: {sluice.dev/unmanaged-config: retention.ms}
@@ -357,15 +362,17 @@
   newKafka: {sluice.dev/topics: "true", entityOperator: {topicOperator: {}}}
   old: {sluice.dev/deletion-policy: protect, sluice.dev/unmanaged-config: retention.ms}
   errors: [topic-protected-change]
+  warnings: [annotation-without-effect]
 - name: a kept config, handed back to Strimzi
   kafka: {sluice.dev/topics: "true"}
   newKafka: {sluice.dev/topics: "true", entityOperator: {topicOperator: {}}}
   old: {sluice.dev/kept-config: retention.ms}
-  warnings: [kafka-topic-handover]
+  warnings: [annotation-without-effect, kafka-topic-handover]
 - name: protected with a kept config that deletes nothing, handed back to Strimzi
   kafka: {sluice.dev/topics: "true"}
   newKafka: {sluice.dev/topics: "true", entityOperator: {topicOperator: {}}}
   old: {sluice.dev/deletion-policy: protect, sluice.dev/unmanaged-config: segment.bytes}
+  warnings: [annotation-without-effect]
 - name: protected with a kept config, and Sluice stops managing the topics
   kafka: {sluice.dev/topics: "true"}
   newKafka: {}
@@ -376,6 +383,7 @@
   old: {sluice.dev/deletion-policy: protect, retention.ms: -1}
   new: {sluice.dev/deletion-policy: protect, sluice.dev/unmanaged-config: retention.ms}
   errors: [topic-protected-change]
+  warnings: [annotation-without-effect]
 - name: retention applies to remote storage with an empty cleanup policy
   kafka: {}
   old: {sluice.dev/deletion-policy: protect, cleanup.policy: "", remote.storage.enable: true, retention.ms: -1}

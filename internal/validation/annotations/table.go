@@ -138,7 +138,7 @@ func topicsAreDecided(in input, value string) string {
 		return because(value == "false", "Sluice manages the topics of every Kafka that it runs: remove it")
 	}
 	return because(value == "true" && effective.AssumedOperator(in.kafka) == effective.Strimzi,
-		"Strimzi's Topic Operator manages the topics: to hand them over, remove spec.entityOperator.topicOperator")
+		"Strimzi's Topic Operator manages the topics: remove it or, to hand them to Sluice, remove spec.entityOperator.topicOperator")
 }
 
 // needsMoves is only for clusters that Strimzi runs.
