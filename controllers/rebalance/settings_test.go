@@ -13,7 +13,7 @@ import (
 
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/controllers/rebalance/internal/driver"
-	topicconnection "github.com/sluice-kafka/sluice/controllers/topic/connection"
+	"github.com/sluice-kafka/sluice/internal/cluster/adminlistener"
 	"github.com/sluice-kafka/sluice/internal/kafka/observed"
 	"github.com/sluice-kafka/sluice/test/settings"
 )
@@ -44,14 +44,14 @@ func TestAnnotationsChangeAScaleDownOfStrimzi(t *testing.T) {
 				k.Status.Listeners = append(k.Status.Listeners, apiv1.ListenerStatus{Name: name, BootstrapServers: fmt.Sprint("my-cluster-kafka-bootstrap.kafka.svc:", 9092+i)})
 			}
 		})
-		// The operator dials with the connection settings of the topic controller.
+		// The operator's own dial function chooses the listener in this way.
 		var dialed string
 		dial := e.shared.DialStrimzi
 		e.shared.DialStrimzi = func(ctx context.Context, name key, brokers, controllers []string) (Kafka, error) {
 			k, err := driver.Get[apiv1.Kafka](ctx, e.store, name)
 			e.must(err)
-			cluster, _ := topicconnection.ClusterOf(k)
-			dialed = fmt.Sprint(cluster.BootstrapServers, cluster.Credentials)
+			listener, problem := adminlistener.Of(k).Choose(nil)
+			dialed = fmt.Sprint(listener.BootstrapServers, problem)
 			return dial(ctx, name, brokers, controllers)
 		}
 		e.editPool(func(p *apiv1.KafkaNodePool) { c.Annotate(apiv1.KindKafkaNodePool, p) })

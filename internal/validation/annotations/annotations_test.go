@@ -112,7 +112,7 @@ func TestWarningEndsWithWhatToDo(t *testing.T) {
 
 func TestUpdateIsWarnedOfOnlyWhatItIntroduces(t *testing.T) {
 	t.Parallel()
-	const mistakes = `sluice.dev/trafic: "true", sluice.dev/balance: 3%, sluice.dev/encryption: "true"`
+	const mistakes = `sluice.dev/keep_balanced: "true", sluice.dev/balance: 3%, sluice.dev/encryption: "true"`
 	for name, c := range map[string]struct {
 		old, now string
 		want     int
