@@ -22,6 +22,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/cluster/facts"
 	kafkaclient "github.com/sluice-kafka/sluice/internal/kafka"
 	"github.com/sluice-kafka/sluice/test/harness"
+	"github.com/sluice-kafka/sluice/test/kafka"
 	"github.com/sluice-kafka/sluice/test/kafka/kafkatest"
 )
 
@@ -53,6 +54,8 @@ func followOtherDisksAlone(t *testing.T) {
 	c.awaitAdmission()
 	d := c.createDisksCluster(func(k *unstructured.Unstructured) {
 		k.SetAnnotations(map[string]string{apiv1.AnnotationSluiceManaged: "true"})
+		section := k.Object["spec"].(map[string]any)["kafka"].(map[string]any)
+		section["version"], section["rack"] = kafka.DefaultVersion, map[string]any{"topologyKey": corev1.LabelTopologyZone}
 	})
 	c.slowly()
 	d.movesToOtherDisks(func(c *cluster) {
@@ -60,11 +63,12 @@ func followOtherDisksAlone(t *testing.T) {
 	})
 }
 
+// poolInRack has its rack both as a zone and in a variable, because the tests lack the image with which Strimzi reads a zone.
 func poolInRack(t *testing.T, pool, rack, ids string, replicas int, roles ...string) *unstructured.Unstructured {
 	t.Helper()
-	p := newPool(pool, replicas, roles...)
-	p.SetAnnotations(map[string]string{apiv1.AnnotationNextNodeIDs: ids})
-	if err := unstructured.SetNestedSlice(p.Object, []any{map[string]any{"name": "RACK", "value": rack}}, "spec", "template", "kafkaContainer", "env"); err != nil {
+	p := poolInZone(t, pool, rack, ids, replicas)
+	if err := errors.Join(unstructured.SetNestedStringSlice(p.Object, roles, "spec", "roles"),
+		unstructured.SetNestedSlice(p.Object, []any{map[string]any{"name": "RACK", "value": rack}}, "spec", "template", "kafkaContainer", "env")); err != nil {
 		t.Fatal(err)
 	}
 	return p
