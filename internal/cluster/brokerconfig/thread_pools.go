@@ -1,7 +1,9 @@
 package brokerconfig
 
 import (
+	"maps"
 	"math"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -24,6 +26,12 @@ var pools = map[string]bool{
 	"remote.log.reader.threads":                      true,
 }
 
+// ThreadPools returns the sorted names of the configs that Kafka allows to be at most doubled or halved in one change.
+func ThreadPools() []string { return slices.Sorted(maps.Keys(pools)) }
+
+// PoolSizesFrom returns the smallest and the largest size that a running node accepts for a thread pool of this size.
+func PoolSizesFrom(size int64) (low, high int64) { return max(size/2, 1), size * 2 }
+
 // step returns the value closest to the desired one that an option can be changed to at once on
 // all given brokers: the desired one, unless it is the size of a thread pool. It is false if no
 // value suits them all.
@@ -38,7 +46,8 @@ func step(name, desired string, brokers ...observed.Config) (string, bool) {
 		if err != nil || now < 1 {
 			continue
 		}
-		low, high = max(low, now/2), min(high, now*2)
+		least, most := PoolSizesFrom(now)
+		low, high = max(low, least), min(high, most)
 	}
 	if low > high {
 		return "", false

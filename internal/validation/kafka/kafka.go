@@ -40,6 +40,7 @@ var rules = []rule.Rule[input]{
 	optionOwned,
 	optionValue,
 	optionUnknown,
+	threadPool,
 	settingRejected,
 	minISRAboveFactor,
 	versionUnknown,

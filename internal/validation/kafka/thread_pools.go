@@ -1,0 +1,85 @@
+package kafka
+
+import (
+	"fmt"
+	"strconv"
+	"strings"
+
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
+	"github.com/sluice-kafka/sluice/internal/cluster/brokerconfig"
+	"github.com/sluice-kafka/sluice/internal/kafka/configdef"
+	"github.com/sluice-kafka/sluice/internal/validation/kafkaoption"
+	"github.com/sluice-kafka/sluice/internal/validation/rule"
+)
+
+var threadPool = rule.Rule[input]{
+	Name: "kafka-thread-pool",
+	Summary: "An update more than doubles or halves a thread pool, such as `num.replica.fetchers`, or does so by removing the config. Running nodes " +
+		"refuse such a change, and Strimzi may then [restart the brokers endlessly](../../guides/troubleshooting.md#strimzi-keeps-restarting-the-brokers). " +
+		"Change the size in steps.",
+	Clusters: rule.OfStrimzi,
+	Needs:    rule.NeedsOldObject,
+	Check:    ofStrimzi(checkThreadPools),
+}
+
+// poolsOfControllers are the thread pools that a dedicated controller resizes, too. Strimzi sends their sizes to such a controller
+// first, which stores any value and then fails to apply it.
+var poolsOfControllers = map[string]bool{"num.io.threads": true, "num.network.threads": true}
+
+// checkThreadPools: Strimzi restarts a broker that refuses a dynamic update (KafkaRoller). An earlier dynamic value overrides the
+// new config file, so the broker refuses again in the next reconciliation. The manifests do not show whether the old value is dynamic.
+func checkThreadPools(in input) []rule.Finding {
+	if in.old == nil {
+		return nil
+	}
+	var found []rule.Finding
+	for _, name := range brokerconfig.ThreadPools() {
+		from, to := poolSize(in.old, name), poolSize(in.kafka, name)
+		low, high := brokerconfig.PoolSizesFrom(from)
+		if from < 1 || to < 1 || low <= to && to <= high {
+			continue
+		}
+		_, wasSet := in.old.Spec.Kafka.Config[name]
+		if !wasSet && !poolsOfControllers[name] {
+			continue // there is no dynamic value, so one rolling restart applies the change
+		}
+		target := strconv.FormatInt(to, 10)
+		if _, isSet := in.kafka.Spec.Kafka.Config[name]; !isSet {
+			target = "its default " + target
+		}
+		effect := "Strimzi may restart the brokers endlessly"
+		switch {
+		case !wasSet:
+			effect = fmt.Sprintf("dedicated controllers would stay at %d", from)
+		case poolsOfControllers[name]:
+			effect += fmt.Sprintf(", or controllers stay at %d", from)
+		}
+		found = append(found, rule.Finding{
+			Path: ConfigPath(name), Element: name, Value: target,
+			Message: fmt.Sprintf("Kafka cannot resize a thread pool from %d to %s at once, so %s: unless this undoes such a change, "+
+				"first set %d and let Strimzi apply it", from, target, effect, min(max(to, low), high)),
+		})
+	}
+	return found
+}
+
+// poolSize returns the configured size of a thread pool or its default, or 0 if the size is unknown or invalid.
+func poolSize(kafka *apiv1.Kafka, name string) int64 {
+	version := kafkaoption.RunningVersion(kafka)
+	if _, _, known := configdef.ReleaseOf(version); !known {
+		version = configdef.Latest()
+	}
+	option, found := configdef.Broker(version, name)
+	if !found || option.Default == nil {
+		return 0
+	}
+	text := *option.Default
+	if value, isSet := kafka.Spec.Kafka.Config[name]; isSet {
+		text = kafkaoption.Text(value)
+	}
+	size, err := strconv.ParseInt(strings.TrimSpace(text), 10, 32)
+	if err != nil {
+		return 0
+	}
+	return size
+}
