@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"reflect"
+	"slices"
 	"time"
 
 	"k8s.io/apimachinery/pkg/api/meta"
@@ -23,8 +24,8 @@ import (
 // deletion answers a request to delete an object. If the related objects cannot be read, it does what the chart's
 // failure policy does while Sluice is down: a node pool stays, and the other objects may be deleted. A protected Kafka or
 // topic needs no related objects.
-func (h *handler) deletion(ctx context.Context, req admission.Request) admission.Response {
-	object, err := h.deletedObject(req.OldObject.Raw)
+func (h *handler) deletion(ctx context.Context, req admission.Request, raw []byte) admission.Response {
+	object, err := h.deletedObject(raw)
 	if err != nil {
 		return admission.Allowed("") // keeping it would help nobody
 	}
@@ -132,18 +133,24 @@ func (v validator) clusterAndTopics(ctx context.Context, pool *apiv1.KafkaNodePo
 	return related, err
 }
 
-// pvcsBeside returns rule.Related.PVCs for the namespaces that have a protected topic. Sluice may list PVCs only where it runs
-// clusters, so an error is expected. The rules then judge by the status of the pools.
+// pvcsBeside returns rule.Related.PVCs for the namespaces that have a protected topic. Without the PVCs, the rules judge by
+// the status of the pools.
 func (v validator) pvcsBeside(ctx context.Context, topics []apiv1.KafkaTopic) map[string][]metav1.PartialObjectMetadata {
+	var namespaces []string
+	for i := range topics {
+		if topics[i].Protected() && !slices.Contains(namespaces, topics[i].Namespace) {
+			namespaces = append(namespaces, topics[i].Namespace)
+		}
+	}
+	return v.pvcsIn(ctx, namespaces...)
+}
+
+// pvcsIn returns rule.Related.PVCs. Sluice may list PVCs only where it runs clusters, so an error is expected.
+func (v validator) pvcsIn(ctx context.Context, namespaces ...string) map[string][]metav1.PartialObjectMetadata {
 	ctx, cancel := context.WithTimeout(ctx, freshWithin)
 	defer cancel()
-	pvcs, asked := map[string][]metav1.PartialObjectMetadata{}, map[string]bool{}
-	for i := range topics {
-		namespace := topics[i].Namespace
-		if !topics[i].Protected() || asked[namespace] {
-			continue
-		}
-		asked[namespace] = true
+	pvcs := map[string][]metav1.PartialObjectMetadata{}
+	for _, namespace := range namespaces {
 		found := metav1.PartialObjectMetadataList{TypeMeta: metav1.TypeMeta{APIVersion: "v1", Kind: protection.KindPVC + "List"}}
 		if v.live.List(ctx, &found, client.InNamespace(namespace), client.HasLabels{apiv1.LabelCluster}) == nil {
 			pvcs[namespace] = found.Items
@@ -156,7 +163,7 @@ func (v validator) pvcsBeside(ctx context.Context, topics []apiv1.KafkaTopic) ma
 // server accepts such a deletion if Sluice does not answer within three seconds, so an answer from the cache is better than a late one.
 const freshWithin = time.Second
 
-// dependentsOf finds the resources that may depend on a PVC, a namespace or a CRD. It prefers the API server to the cache, so
+// dependentsOf finds the resources that may depend on a PVC, a pod, a namespace or a CRD. It prefers the API server to the cache, so
 // that the protection holds from the moment it is set, and a PVC is free from the moment its node leaves the pool.
 func (v validator) dependentsOf(ctx context.Context, object *metav1.PartialObjectMetadata) (rule.Related, error) {
 	liveCtx, cancel := context.WithTimeout(ctx, freshWithin)
@@ -164,6 +171,9 @@ func (v validator) dependentsOf(ctx context.Context, object *metav1.PartialObjec
 	related, err := readClusters(liveCtx, v.live, object)
 	if err != nil {
 		related, err = readClusters(ctx, v.cache, object)
+	}
+	if object.Kind == protection.KindPod && protection.Protected(related.Kafka) {
+		related.PVCs = v.pvcsIn(ctx, object.Namespace)
 	}
 	if err != nil || object.Kind != protection.KindCRD {
 		return related, err
@@ -177,12 +187,12 @@ func (v validator) dependentsOf(ctx context.Context, object *metav1.PartialObjec
 	return related, err
 }
 
-// readClusters reads the Kafkas and the pools that the rules for a PVC, a namespace or a CRD need.
+// readClusters reads the Kafkas and the pools that the rules for a PVC, a pod, a namespace or a CRD need.
 func readClusters(ctx context.Context, reader client.Reader, object *metav1.PartialObjectMetadata) (related rule.Related, err error) {
 	var kafkas apiv1.KafkaList
 	var pools apiv1.KafkaNodePoolList
 	switch object.Kind {
-	case protection.KindPVC:
+	case protection.KindPVC, protection.KindPod:
 		cluster := object.Labels[apiv1.LabelCluster]
 		if related.Kafka, err = get[apiv1.Kafka](ctx, reader, object.Namespace, cluster); protection.Protected(related.Kafka) {
 			err = list(ctx, reader, &pools, client.InNamespace(object.Namespace), client.MatchingLabels{apiv1.LabelCluster: cluster})

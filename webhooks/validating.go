@@ -60,7 +60,9 @@ func (h *handler) Handle(ctx context.Context, req admission.Request) admission.R
 	defer cancel()
 	switch {
 	case req.Operation == admissionv1.Delete:
-		return h.deletion(ctx, req)
+		return h.deletion(ctx, req, req.OldObject.Raw)
+	case h.kind == protection.KindPod && req.Operation == admissionv1.Update: // the chart selects the updates that ask Strimzi for a deletion
+		return h.deletion(ctx, req, req.Object.Raw)
 	case protection.IsKubernetesKind(h.kind): // only their deletion is checked
 	case req.Operation == admissionv1.Create, req.Operation == admissionv1.Update:
 		return h.change(ctx, req)

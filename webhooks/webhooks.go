@@ -42,6 +42,7 @@ const (
 	pathConnector    = "/validate-kafkaconnectors"
 	pathBridge       = "/validate-kafkabridges"
 	pathPVC          = "/validate-persistentvolumeclaims"
+	pathPod          = "/validate-pods"
 	pathNamespace    = "/validate-namespaces"
 	pathCRD          = "/validate-customresourcedefinitions"
 )
@@ -126,7 +127,7 @@ func Add(mgr ctrl.Manager, opts Options) error {
 		pathKafka: apiv1.KindKafka, pathNodePool: apiv1.KindKafkaNodePool, pathTopic: apiv1.KindKafkaTopic,
 		pathRebalance: apiv1.KindKafkaRebalance, pathConnect: apiv1.KindKafkaConnect, pathMirrorMaker2: apiv1.KindKafkaMirrorMaker2,
 		pathUser: apiv1.KindKafkaUser, pathConnector: apiv1.KindKafkaConnector, pathBridge: apiv1.KindKafkaBridge,
-		pathPVC: protection.KindPVC, pathNamespace: protection.KindNamespace, pathCRD: protection.KindCRD,
+		pathPVC: protection.KindPVC, pathPod: protection.KindPod, pathNamespace: protection.KindNamespace, pathCRD: protection.KindCRD,
 	} {
 		r.serve(path, kind, &handler{answers: r.answers(kind), validator: v, served: served})
 	}

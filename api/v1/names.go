@@ -70,6 +70,9 @@ const (
 	// restart it in its next reconciliation, when that is safe
 	// (https://strimzi.io/docs/operators/latest/deploying#proc-manual-rolling-update-pods-str).
 	AnnotationManualRollingUpdate = "strimzi.io/manual-rolling-update"
+	// AnnotationDeletePodAndPVC set to "true" on a Kafka pod makes Strimzi delete the pod and its
+	// PVCs in its next reconciliation.
+	AnnotationDeletePodAndPVC = "strimzi.io/delete-pod-and-pvc"
 	// AnnotationRevision on a pod, and on its entry in a StrimziPodSet, is a hash of the
 	// desired pod. If they differ, the pod is restarted.
 	AnnotationRevision = "strimzi.io/revision"

@@ -17,6 +17,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/cluster/facts"
 	"github.com/sluice-kafka/sluice/internal/topic/policy"
 	"github.com/sluice-kafka/sluice/internal/validation"
+	"github.com/sluice-kafka/sluice/internal/validation/protection"
 	"github.com/sluice-kafka/sluice/internal/validation/rule"
 )
 
@@ -235,6 +236,9 @@ func addRelated(related *rule.Related, raw []byte) (kind string, object metav1.O
 	case apiv1.KindKafkaTopic:
 		related.AllTopics = make([]apiv1.KafkaTopic, 1)
 		object = &related.AllTopics[0]
+	case protection.KindPVC:
+		related.PVCs = map[string][]metav1.PartialObjectMetadata{metadata.Namespace: {*metadata}}
+		return kind, metadata, nil
 	case "ConfigMap":
 		var cm corev1.ConfigMap
 		if err = yaml.Unmarshal(raw, &cm); err == nil {

@@ -291,7 +291,7 @@ func (e entry) section() string {
 	block(b, "Existing resources", e.resources)
 	block(b, "Before the update", e.before)
 	switch {
-	case e.deletion:
+	case e.deletion && e.kind != protection.KindPod: // an annotation asks for the deletion of a pod
 		block(b, "Sluice refuses to delete this resource", e.wrong)
 	case e.noCertManager:
 		block(b, "Without cert-manager, Sluice refuses this manifest", e.wrong)

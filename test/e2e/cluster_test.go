@@ -307,6 +307,11 @@ func (c *cluster) connect() {
 		c.t.Fatal(err)
 	}
 	c.t.Cleanup(c.admin.Close)
+	c.connectAsUser()
+}
+
+func (c *cluster) connectAsUser() {
+	c.t.Helper()
 	raw, err := kgo.NewClient(c.options(kgo.MetadataMinAge(100 * time.Millisecond))...)
 	if err != nil {
 		c.t.Fatal(err)

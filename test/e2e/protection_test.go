@@ -42,15 +42,19 @@ func TestProtectedClusterOfImitation(t *testing.T) {
 
 // survivesOrdinaryTools needs three brokers with deleteClaim, and the KafkaTopic orders, to which the load writes.
 func (c *cluster) survivesOrdinaryTools(records load) {
-	c.succeeds(c.helmWith(c.asYAML(c.manifests()...), "install", "--take-ownership", "--server-side=false"))
-	c.scene("forced updates that are refused delete nothing", (*cluster).refusedUpdatesDeleteNothing)
-	c.succeeds(c.kubectlWith(nil, "annotate", "kafkatopic/orders", "kafka/"+name, "sluice.dev/deletion-policy=protect"))
-	c.scene("a scale-down deletes its PVC", (*cluster).scaleDownDeletesItsPVC)
+	c.adoptWithHelmAndProtect()
+	c.scene("a scale-down deletes its PVC", func(c *cluster) { c.scaleDownDeletesItsPVC(0, 1, 2) })
 	c.scene("a released PVC is replaced", (*cluster).releasedPVCIsReplaced)
 	c.scene("nothing protected can be deleted", (*cluster).nothingProtectedIsDeleted)
 	c.scene("rolling restart", func(c *cluster) { c.restartBrokers(0, 1, 2) })
 	records.stopAndVerify()
-	c.scene("a protected topic keeps the disks", (*cluster).protectedTopicKeepsTheDisks)
+	c.scene("a protected topic keeps the disks", func(c *cluster) { c.protectedTopicKeepsTheDisks(0, 1, 2) })
+}
+
+func (c *cluster) adoptWithHelmAndProtect() {
+	c.succeeds(c.helmWith(c.asYAML(c.manifests()...), "install", "--take-ownership", "--server-side=false"))
+	c.scene("forced updates that are refused delete nothing", (*cluster).refusedUpdatesDeleteNothing)
+	c.succeeds(c.kubectlWith(nil, "annotate", "kafkatopic/orders", "kafka/"+name, "sluice.dev/deletion-policy=protect"))
 }
 
 func (c *cluster) manifests() []*unstructured.Unstructured {
@@ -132,32 +136,36 @@ func (c *cluster) refusedUpdatesDeleteNothing() {
 	}
 }
 
-func (c *cluster) scaleDownDeletesItsPVC() {
-	c.scale("brokers", 4)
+// scaleDownDeletesItsPVC adds a broker to those that stay, and removes it again.
+func (c *cluster) scaleDownDeletesItsPVC(staying ...int32) {
+	c.scale("brokers", len(staying)+1)
 	c.await(3*time.Minute, func(ctx context.Context) error {
 		brokers, err := c.kadm.ListBrokers(ctx)
-		if err == nil && len(brokers) != 4 {
+		if err == nil && len(brokers) != len(staying)+1 {
 			err = fmt.Errorf("the brokers are %v", brokers.NodeIDs())
 		}
 		return err
 	})
 	pvcs := slices.DeleteFunc(slices.Sorted(maps.Keys(c.identities())), func(o string) bool { return !strings.Contains(o, "data-0-"+name+"-brokers-") })
-	newest := strings.TrimPrefix(pvcs[3], "PersistentVolumeClaim ")
+	newest := strings.TrimPrefix(pvcs[len(staying)], "PersistentVolumeClaim ")
 	c.isRefusedBy(c.kubectlWith(nil, "delete", "pvc", newest, "--wait=false"), "pvc-protected-deletion")
-	c.scale("brokers", 3)
+	c.scale("brokers", len(staying))
 	c.await(5*time.Minute, c.isGone(&corev1.PersistentVolumeClaim{}, newest))
-	c.await(time.Minute, c.registered(0, 1, 2))
+	c.await(time.Minute, c.registered(staying...))
 }
 
-// releasedPVCIsReplaced runs the command that the refusal advises.
-func (c *cluster) releasedPVCIsReplaced() {
-	pvc := "data-0-" + podOfBroker(1)
-	refusal := c.kubectlWith(nil, "delete", "pvc", pvc, "--wait=false")
+// releasePVC runs the command that the refusal advises.
+func (c *cluster) releasePVC(refusal outcome) {
 	advice := regexp.MustCompile("`kubectl (.+)`").FindStringSubmatch(refusal.output)
 	if advice == nil {
 		c.t.Fatal("the refusal advises no command")
 	}
 	c.succeeds(c.tool(harness.Kubectl, nil, strings.Fields(advice[1])...))
+}
+
+func (c *cluster) releasedPVCIsReplaced() {
+	pvc := "data-0-" + podOfBroker(1)
+	c.releasePVC(c.kubectlWith(nil, "delete", "pvc", pvc, "--wait=false"))
 	c.succeeds(c.kubectlWith(nil, "delete", "pvc", pvc, "--wait=false"))
 	if k, err := c.get(c.t.Context()); err == nil && k.HandedOver() {
 		// Sluice restarts no pod whose PVC is being deleted.
@@ -249,7 +257,7 @@ func (c *cluster) nothingProtectedIsDeleted() {
 }
 
 // protectedTopicKeepsTheDisks follows the advice of the refusal, and tries again without waiting for the operator.
-func (c *cluster) protectedTopicKeepsTheDisks() {
+func (c *cluster) protectedTopicKeepsTheDisks(brokers ...int32) {
 	c.succeeds(c.kubectlWith(nil, "annotate", "kafka", name, "sluice.dev/deletion-policy-"))
 	c.isRefusedBy(c.kubectlWith(nil, "delete", "kafka", name, "--wait=false"), "kafka-deletion-protected-topics")
 	before := c.identities()
@@ -262,13 +270,13 @@ func (c *cluster) protectedTopicKeepsTheDisks() {
 	// The controller's PVC shows that the garbage collector has done its work.
 	var pvcs corev1.PersistentVolumeClaimList
 	c.await(3*time.Minute, func(ctx context.Context) error {
-		if err := c.client.List(ctx, &pvcs, client.InNamespace(namespace)); err != nil || len(pvcs.Items) <= 3 {
+		if err := c.client.List(ctx, &pvcs, client.InNamespace(namespace)); err != nil || len(pvcs.Items) <= len(brokers) {
 			return err
 		}
 		return fmt.Errorf("%d PVCs are left", len(pvcs.Items))
 	})
 	now := c.identities()
-	for _, pod := range podsOfBrokers(0, 1, 2) {
+	for _, pod := range podsOfBrokers(brokers...) {
 		if pvc := "PersistentVolumeClaim data-0-" + pod; now[pvc] != before[pvc] {
 			c.t.Errorf("%s was %q, and is %q", pvc, before[pvc], now[pvc])
 		}

@@ -53,6 +53,23 @@ func TestClusterProtection(t *testing.T) {
 		protected.setNodeIDs(t, protected.brokers, 0, 1, 2)
 		protected.deletionGets(t, last)
 	})
+	t.Run("without the permission to read PVCs, asking Strimzi to delete them gets a warning", func(t *testing.T) {
+		pod := &corev1.Pod{
+			ObjectMeta: metav1.ObjectMeta{Namespace: protected.namespace, Name: "my-cluster-brokers-0", Labels: map[string]string{
+				apiv1.LabelCluster: "my-cluster", apiv1.LabelComponentType: "kafka",
+			}},
+			Spec: corev1.PodSpec{Containers: []corev1.Container{{Name: "kafka", Image: "kafka"}}},
+		}
+		protected.must(t, func() error { return protected.Create(t.Context(), pod) })
+		annotate := func(key string, rules ...string) {
+			patch := protected.patch(t, pod, `{"metadata":{"annotations":{"`+key+`":"true"}}}`)
+			protected.awaitAnswer(t, patch, func(refusals, warnings []cases.Said) bool {
+				return len(refusals) == 0 && slices.Equal(rulesOf(warnings), rules)
+			})
+		}
+		annotate(apiv1.AnnotationDeletePodAndPVC, "pod-protected-disks")
+		annotate(apiv1.AnnotationManualRollingUpdate) // a later update is not checked again
+	})
 	t.Run("the protection is lifted in a change of its own", func(t *testing.T) {
 		both := `{"metadata":{"annotations":{"sluice.dev/deletion-policy":null}},"spec":{"kafka":{"config":{"num.partitions":3}}}}`
 		protected.refuses(t, protected.patch(t, protected.kafka, both), "metadata.annotations[sluice.dev/deletion-policy]", "[kafka-protection-lifted]")

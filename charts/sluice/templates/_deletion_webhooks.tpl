@@ -48,6 +48,19 @@ Kafkas and topics that are annotated as protected, wait for Sluice. It never blo
     matchExpressions: [{key: strimzi.io/cluster, operator: Exists}]
   failurePolicy: Ignore
   timeoutSeconds: 3
+# This annotation has Strimzi delete the pod, and then its PVCs.
+- resource: pods
+  group: ""
+  operation: UPDATE
+  objectSelector:
+    matchLabels: {strimzi.io/component-type: kafka}
+  condition:
+    name: asks-for-the-deletion-of-its-pvcs
+    expression: >-
+      object.metadata.?annotations[?"strimzi.io/delete-pod-and-pvc"].orValue("").lowerAscii() == "true" &&
+      oldObject.metadata.?annotations[?"strimzi.io/delete-pod-and-pvc"].orValue("").lowerAscii() != "true"
+  failurePolicy: Ignore
+  timeoutSeconds: 3
 - resource: namespaces
   group: ""
   scope: Cluster

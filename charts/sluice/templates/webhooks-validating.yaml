@@ -62,7 +62,7 @@ webhooks:
       - apiGroups: [{{ .group | quote }}]
         apiVersions: [v1]
         resources: [{{ .resource }}]
-        operations: [DELETE]
+        operations: [{{ .operation | default "DELETE" }}]
         scope: {{ .scope | default "Namespaced" }}
     namespaceSelector: {{ toJson $namespaces }}
     {{- with .objectSelector }}

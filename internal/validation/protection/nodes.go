@@ -61,17 +61,68 @@ var pvcDeletion = rule.Rule[deletion[metav1.Object]]{
 }
 
 func checkPVCDeletion(d deletion[metav1.Object]) []rule.Finding {
-	pvc, kafka := d.object, d.related.Kafka
-	if !Protected(kafka) || isPolicy(pvc.GetAnnotations()[apiv1.AnnotationDeletionPolicy], apiv1.DeletionPolicyDelete) {
+	node, protected := protectedDisk(d.object, d.related)
+	if !protected {
 		return nil
 	}
-	for i := range d.related.Pools {
-		if node, found := nodeOf(pvc.GetName(), kafka, &d.related.Pools[i]); found {
-			release := words.Kubectl("annotate", "pvc", []string{pvc.GetName()}, pvc.GetNamespace(), apiv1.AnnotationDeletionPolicy+"="+apiv1.DeletionPolicyDelete, "--overwrite")
-			return refuse(fmt.Sprintf("this is a disk of node %d of the protected Kafka %s: to replace the disk with an empty one, first run `%s`", node, kafka.Name, release))
+	return refuse(fmt.Sprintf("this is a disk of node %d of the protected Kafka %s: to replace the disk with an empty one, first run `%s`",
+		node, d.related.Kafka.Name, releaseCommand(d.object.GetNamespace(), d.object.GetName())))
+}
+
+var podDeletion = rule.Rule[deletion[metav1.Object]]{
+	Name: "pod-protected-disks",
+	Summary: "A pod cannot get the annotation `strimzi.io/delete-pod-and-pvc` while one of its PVCs is protected, because Strimzi would stop the node " +
+		"and then wait in vain for the deletion of the PVC. First annotate each PVC of the pod with `sluice.dev/deletion-policy: delete`. " +
+		"In namespaces where Sluice may not read PVCs, the rule only warns.",
+	Clusters:       rule.OfStrimzi,
+	Needs:          rule.NeedsDeletion,
+	AlwaysEnforced: "the protection of the PVCs would keep the node down",
+	Check:          checkPodDeletion,
+}
+
+// checkPodDeletion: Strimzi deletes the pod before the PVCs whose names end with the pod's (ManualPodCleaner). It notices a refusal
+// only after it has waited five minutes for the PVC to go (internalDelete in AbstractNamespacedResourceOperator).
+func checkPodDeletion(d deletion[metav1.Object]) []rule.Finding {
+	pod, kafka := d.object, d.related.Kafka
+	if !Protected(kafka) || kafka.HandedOver() || !strings.EqualFold(pod.GetAnnotations()[apiv1.AnnotationDeletePodAndPVC], "true") {
+		return nil
+	}
+	path := rule.AnnotationPath(apiv1.AnnotationDeletePodAndPVC)
+	pvcs, known := d.related.PVCs[pod.GetNamespace()]
+	if !known {
+		return []rule.Finding{{Path: path, Message: fmt.Sprintf("the Kafka is protected, so Strimzi keeps this node down for minutes unless each of its PVCs "+
+			"has the annotation %s: %s", apiv1.AnnotationDeletionPolicy, apiv1.DeletionPolicyDelete)}}
+	}
+	var kept []string
+	for i := range pvcs {
+		if _, protected := protectedDisk(&pvcs[i], d.related); protected && strings.HasSuffix(pvcs[i].Name, pod.GetName()) {
+			kept = append(kept, pvcs[i].Name)
 		}
 	}
-	return nil
+	if len(kept) == 0 {
+		return nil
+	}
+	slices.Sort(kept)
+	return []rule.Finding{{Severity: rule.Refuse, Forbidden: true, Path: path, Message: fmt.Sprintf(
+		"the Kafka %s is protected, so Strimzi would stop this node but could not delete its disks: to replace them with empty ones, first run `%s`",
+		kafka.Name, releaseCommand(pod.GetNamespace(), kept...))}}
+}
+
+// protectedDisk reports whether a PVC must not be deleted, and returns its node.
+func protectedDisk(pvc metav1.Object, related rule.Related) (node int64, protected bool) {
+	if !Protected(related.Kafka) || pvc.GetDeletionTimestamp() != nil || isPolicy(pvc.GetAnnotations()[apiv1.AnnotationDeletionPolicy], apiv1.DeletionPolicyDelete) {
+		return 0, false
+	}
+	for i := range related.Pools {
+		if node, found := nodeOf(pvc.GetName(), related.Kafka, &related.Pools[i]); found {
+			return node, true
+		}
+	}
+	return 0, false
+}
+
+func releaseCommand(namespace string, pvcs ...string) string {
+	return words.Kubectl("annotate", "pvc", pvcs, namespace, apiv1.AnnotationDeletionPolicy+"="+apiv1.DeletionPolicyDelete, "--overwrite")
 }
 
 // nodeOf returns the node of a pool that uses a PVC. Sluice and Strimzi name it <volume>-<cluster>-<pool>-<node ID>, and both

@@ -22,6 +22,8 @@ const (
 	KindPVC       = "PersistentVolumeClaim"
 	KindNamespace = "Namespace"
 	KindCRD       = "CustomResourceDefinition"
+	// KindPod is checked when a pod gets the annotation that has Strimzi delete it with its PVCs.
+	KindPod = "Pod"
 )
 
 // cannotBeUndone is why the rules also refuse in warn-only mode.
@@ -47,7 +49,8 @@ type deletion[T any] struct {
 	related rule.Related
 }
 
-// ValidateDeletion returns the findings for the deletion of a Kafka, a node pool, or the metadata of a PVC, a namespace or a CRD.
+// ValidateDeletion returns the findings for the deletion of a Kafka, a node pool, or the metadata of a PVC, a namespace, a CRD
+// or a pod.
 func ValidateDeletion(object metav1.Object, related rule.Related) rule.Result {
 	if object.GetDeletionTimestamp() != nil {
 		return rule.Result{}
@@ -64,10 +67,10 @@ func ValidateDeletion(object metav1.Object, related rule.Related) rule.Result {
 }
 
 var kubernetesRules = map[string][]rule.Rule[deletion[metav1.Object]]{
-	KindPVC: {pvcDeletion}, KindNamespace: {namespaceDeletion}, KindCRD: {crdDeletion},
+	KindPVC: {pvcDeletion}, KindNamespace: {namespaceDeletion}, KindCRD: {crdDeletion}, KindPod: {podDeletion},
 }
 
-// IsKubernetesKind reports whether a kind is KindPVC, KindNamespace or KindCRD.
+// IsKubernetesKind reports whether a kind is KindPVC, KindNamespace, KindCRD or KindPod.
 func IsKubernetesKind(kind string) bool { return kubernetesRules[kind] != nil }
 
 //go:embed examples
@@ -77,7 +80,7 @@ var examples embed.FS
 func Rules() []rule.Description {
 	all := slices.Concat(rule.Describe(kafkaRules, examples, apiv1.KindKafka), rule.Describe(updateRules, examples, apiv1.KindKafka),
 		rule.Describe(poolRules, examples, apiv1.KindKafkaNodePool))
-	for _, kind := range []string{KindPVC, KindNamespace, KindCRD} {
+	for _, kind := range []string{KindPVC, KindPod, KindNamespace, KindCRD} {
 		all = append(all, rule.Describe(kubernetesRules[kind], examples, kind)...)
 	}
 	return all

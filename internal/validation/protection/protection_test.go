@@ -289,3 +289,37 @@ func TestSkippingTheScaleDownCheckDoesNotDeleteTheDisksOfProtectedTopics(t *test
 		}
 	}
 }
+
+func TestAskingStrimziToDeleteAPodWithItsPVCs(t *testing.T) {
+	t.Parallel()
+	const asks, released = "annotations: {strimzi.io/delete-pod-and-pvc: 'True'}", "annotations: {sluice.dev/deletion-policy: delete}"
+	const twoDisks = "storage: {type: jbod, volumes: [{id: 0, type: persistent-claim, size: 1Gi}, {id: 1, type: persistent-claim, size: 1Gi}]}"
+	pvcs := func(first, second string) map[string][]metav1.PartialObjectMetadata {
+		pvc := func(name, metadata string) metav1.PartialObjectMetadata {
+			return object[metav1.PartialObjectMetadata](name, metadata, "")
+		}
+		// The volume 2 has left the pool, and the node 11 has another pod.
+		return map[string][]metav1.PartialObjectMetadata{"kafka": {
+			pvc("data-1-c-p-1", second), pvc("data-0-c-p-1", first), pvc("data-2-c-p-1", ""), pvc("data-0-c-p-11", ""),
+		}}
+	}
+	for name, tc := range map[string]struct {
+		kafka, pod    string
+		pvcs          map[string][]metav1.PartialObjectMetadata
+		want, command string
+	}{
+		"no PVC is released":          {protect, asks, pvcs("", ""), "pod-protected-disks", "pvc data-0-c-p-1 data-1-c-p-1 -n"},
+		"one of two PVCs is released": {protect, asks, pvcs(released, ""), "pod-protected-disks", "pvc data-1-c-p-1 -n"},
+		"both PVCs are released":      {protect, asks, pvcs(released, released), "", ""},
+		"the other is being deleted":  {protect, asks, pvcs(released, beingErased), "", ""},
+		"the PVCs cannot be read":     {protect, asks, nil, "warning", ""},
+		"the Kafka is not protected":  {"", asks, pvcs("", ""), "", ""},
+		"the annotation is false":     {protect, "annotations: {strimzi.io/delete-pod-and-pvc: 'false'}", pvcs("", ""), "", ""},
+	} {
+		related := rule.Related{Kafka: kafka(tc.kafka), PVCs: tc.pvcs, Pools: []apiv1.KafkaNodePool{pool("", "replicas: 2, roles: [broker], "+twoDisks, "nodeIds: [1, 11]")}}
+		result := validation.ValidateDeletion(ofKubernetes(protection.KindPod, "c-p-1", tc.pod), related)
+		if got := verdict(t, result); got != tc.want || tc.command != "" && !strings.Contains(result.Refusals[0].Message, tc.command) {
+			t.Errorf("%s: got %+v", name, result)
+		}
+	}
+}
