@@ -42,12 +42,13 @@ func TestRealStrimziResizesThreadPools(t *testing.T) {
 		c.loopsUntilUndone("50", "20")
 		c.restartsNothing(func() { c.resizeAsAdvised(replicaFetchers, "4") })
 	})
-	c.scene("a dedicated controller keeps its size until it restarts", (*cluster).controllerKeepsItsSize)
+	// The broker was last started with 50. If its config file had a size near 4, it would accept the removal and keep that size.
 	c.scene("a removal restarts the broker until it is undone", func(c *cluster) {
 		c.loopsUntilUndone("null", "4")
 		c.restartsNothing(func() { c.resizeAsAdvised(replicaFetchers, "null") })
 		c.brokerRunsWith(replicaFetchers, "1")
 	})
+	c.scene("a dedicated controller keeps its size until it restarts", (*cluster).controllerKeepsItsSize)
 }
 
 // loopsUntilUndone ignores the warning, and then takes the way out in docs/guides/troubleshooting.md.
