@@ -25,11 +25,11 @@ func TestRealStrimziResizesThreadPools(t *testing.T) {
 	strimzi.runSmallCluster()
 	c.install()
 	c.awaitAdmission()
+	// A starting broker keeps a dynamic value only if it is in a metadata snapshot. By default, Kafka writes one every hour.
+	c.configure(map[string]any{"metadata.log.max.snapshot.interval.ms": 2000})
+	c.await(slow, c.isReady)
 
 	c.scene("the first value takes one restart", func(c *cluster) {
-		// A starting broker keeps a dynamic value only if it is in a metadata snapshot. By default, Kafka writes one every hour.
-		c.configure(map[string]any{"metadata.log.max.snapshot.interval.ms": 2000})
-		c.await(slow, c.isReady)
 		c.restartsBroker(func() { c.resizeUnwarned(replicaFetchers, "4") })
 		c.restartsNothing(c.awaitStrimzi)
 		c.brokerRunsWith(replicaFetchers, "4")
@@ -48,7 +48,7 @@ func TestRealStrimziResizesThreadPools(t *testing.T) {
 		c.restartsNothing(func() { c.resizeAsAdvised(replicaFetchers, "null") })
 		c.brokerRunsWith(replicaFetchers, "1")
 	})
-	c.scene("a dedicated controller keeps its size until it restarts", (*cluster).controllerKeepsItsSize)
+	c.scene("a dedicated controller keeps its size until it gets the advised step", (*cluster).controllerKeepsItsSize)
 }
 
 // loopsUntilUndone ignores the warning, and then takes the way out in docs/guides/troubleshooting.md.
@@ -76,23 +76,20 @@ func (c *cluster) controllerKeepsItsSize() {
 		return strings.Count(string(log), text)
 	}
 	before, was := logged(failure), c.running()[controller]
-	c.restartsBroker(func() {
-		if c.resize(config, "8") == "" {
-			c.t.Error("there was no warning")
-		}
-	})
+	var step string
+	c.restartsBroker(func() { step = c.resize(config, "8") })
 	c.brokerRunsWith(config, "8")
-	if logged(failure) == before || c.running()[controller] != was {
-		c.t.Fatal("the controller has accepted the size, or was restarted")
+	if step != "6" || logged(failure) == before || c.running()[controller] != was {
+		c.t.Fatalf("the advised step is %q, or the controller has accepted the size or was restarted", step)
 	}
 
-	c.succeeds(c.kubectlWith(nil, "annotate", "strimzipodset", name+"-controllers", "strimzi.io/manual-rolling-update=true"))
-	c.awaitStrimzi()
-	before = logged(failure)
-	c.restartsNothing(func() { c.resizeUnwarned(config, "12") })
+	c.restartsNothing(func() {
+		c.resizeUnwarned(config, step)
+		c.resizeUnwarned(config, "8")
+	})
 	c.await(time.Minute, func(context.Context) error {
-		if logged("from 8 to 12") == 0 || logged(failure) != before {
-			return fmt.Errorf("the restarted controller has not resized its pool, and has failed %d times", logged(failure)-before)
+		if logged("from 6 to 8") == 0 {
+			return errors.New("the controller has not resized its pool")
 		}
 		return nil
 	})
