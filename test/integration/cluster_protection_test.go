@@ -54,18 +54,23 @@ func TestClusterProtection(t *testing.T) {
 		protected.deletionGets(t, last)
 	})
 	t.Run("without the permission to read PVCs, asking Strimzi to delete them gets a warning", func(t *testing.T) {
+		namespace(t, in.Client, "of-strimzi", nil)
+		c := cluster{asker: protected.asker, namespace: "of-strimzi"}
+		kafka := &apiv1.Kafka{ObjectMeta: metav1.ObjectMeta{Namespace: c.namespace, Name: "my-cluster"}}
+		c.must(t, func() error { return c.Create(t.Context(), kafka) })
+		c.must(t, c.patch(t, kafka, protect))
 		pod := &corev1.Pod{
-			ObjectMeta: metav1.ObjectMeta{Namespace: protected.namespace, Name: "my-cluster-brokers-0", Labels: map[string]string{
+			ObjectMeta: metav1.ObjectMeta{Namespace: c.namespace, Name: "my-cluster-brokers-0", Labels: map[string]string{
 				apiv1.LabelCluster: "my-cluster", apiv1.LabelComponentType: "kafka",
 			}},
 			Spec: corev1.PodSpec{Containers: []corev1.Container{{Name: "kafka", Image: "kafka"}}},
 		}
-		protected.must(t, func() error { return protected.Create(t.Context(), pod) })
+		c.must(t, func() error { return c.Create(t.Context(), pod) })
 		annotate := func(key string, rules ...string) {
-			patch := protected.patch(t, pod, `{"metadata":{"annotations":{"`+key+`":"true"}}}`)
-			protected.awaitAnswer(t, patch, func(refusals, warnings []cases.Said) bool {
-				return len(refusals) == 0 && slices.Equal(rulesOf(warnings), rules)
-			})
+			refusals, warnings, err := c.ask(c.patch(t, pod, `{"metadata":{"annotations":{"`+key+`":"true"}}}`))
+			if err != nil || len(refusals) > 0 || !slices.Equal(rulesOf(warnings), rules) {
+				t.Errorf("%s: refused with %q, warned of %q: %v", key, refusals, warnings, err)
+			}
 		}
 		annotate(apiv1.AnnotationDeletePodAndPVC, "pod-protected-disks")
 		annotate(apiv1.AnnotationManualRollingUpdate) // a later update is not checked again
