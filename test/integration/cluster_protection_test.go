@@ -74,6 +74,7 @@ func TestClusterProtection(t *testing.T) {
 		}
 		annotate(apiv1.AnnotationDeletePodAndPVC, "pod-protected-disks")
 		annotate(apiv1.AnnotationManualRollingUpdate) // a later update is not checked again
+		c.must(t, c.patch(t, kafka, liftProtection))  // it would keep the CRDs
 	})
 	t.Run("the protection is lifted in a change of its own", func(t *testing.T) {
 		both := `{"metadata":{"annotations":{"sluice.dev/deletion-policy":null}},"spec":{"kafka":{"config":{"num.partitions":3}}}}`
