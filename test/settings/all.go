@@ -106,6 +106,7 @@ var All = []Setting{
 	{Key: apiv1.AnnotationPodTemplatedVolumes, Value: volumes, Effects: []Effect{{nodes, own, ClusterScales}, {nodes, ofStrimzi, VolumesDrift}, {workers, Modes, VolumesDrift}}},
 	{Key: apiv1.AnnotationRollVolumes, Value: "false", Effects: []Effect{{nodes, ofStrimzi, VolumesDrift}, {workers, Modes, VolumesDrift}}},
 
+	{Key: apiv1.AnnotationDeletePodAndPVC, Value: "true", Effects: []Effect{{[]string{Pod}, ofStrimzi, ReadByStrimzi}}},
 	{Key: apiv1.AnnotationManualRollingUpdate, Value: "true", Effects: []Effect{{[]string{Pod}, own, ClusterScales}, {[]string{Pod}, ofStrimzi, ReadByStrimzi}}},
 	{Key: apiv1.AnnotationStart, Value: "false", Effects: []Effect{{[]string{Pod}, own, ClusterScales}}},
 	{

@@ -91,6 +91,7 @@ var settings = []setting{
 	{key: apiv1.AnnotationPodTemplatedVolumes, kinds: withVolumes},
 	{key: apiv1.AnnotationRollVolumes, kinds: withVolumes, values: rule.TrueOrFalse,
 		unused: needsStrimzi("Sluice runs this Kafka, and always restarts a node whose volumes change: remove it")},
+	{key: apiv1.AnnotationDeletePodAndPVC, kinds: []string{kindPod}},
 	{key: apiv1.AnnotationManualRollingUpdate, kinds: []string{kindPod}},
 	{key: apiv1.AnnotationStart, kinds: []string{kindPod}},
 	{key: apiv1.AnnotationOnUnreachable, kinds: []string{kindNamespace}},
