@@ -99,8 +99,10 @@ type combination struct {
 	// kafkaList reports that the Kafka's templated volumes apply, and kafkaPod that
 	// its pod template does.
 	kafkaList, kafkaPod bool
-	names               map[string]bool
-	mounts              []placedMount
+	// podWithoutList reports that a pod template applies, and no templated volume does.
+	podWithoutList bool
+	names          map[string]bool
+	mounts         []placedMount
 	// unreadable reports that an annotation hides which volumes there are.
 	unreadable bool
 	bySluice   bool // Sluice runs these pods
@@ -152,6 +154,7 @@ func combine(k ofKafka, pool *apiv1.KafkaNodePool, leaveOut bool) combination {
 		return c
 	}
 	if pod != nil {
+		c.podWithoutList = len(list.Volumes) == 0
 		for _, v := range pod.Volumes {
 			c.names[v.Name] = true
 		}

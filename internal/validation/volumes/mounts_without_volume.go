@@ -37,11 +37,20 @@ func checkMountOfNoVolume(p pods) []rule.Finding {
 		}
 		found = append(found, rule.Finding{
 			Severity: rule.Refuse, Path: m.child("name"), Element: m.element(), Value: m.Name,
-			Message: fmt.Sprintf("there is no volume %s, and Kubernetes would reject the pods: add it to %s, or correct the name%s",
-				words.Quote(m.Name), p.base.Child("pod", "templatedVolumes"), there),
+			Message: fmt.Sprintf("there is no volume %s, and Kubernetes would reject the pods: add it to %s, or correct the name%s%s",
+				words.Quote(m.Name), p.listPath, there, droppedFieldHint(len(p.list) > 0 || p.fromAnnotation || p.bySluice)),
 		})
 	})
 	return found
+}
+
+// droppedFieldHint is for a user who did write the volume. Admission never sees templatedVolumes if the CRD lacks the
+// field, and only clients that ask for strict validation, as kubectl does, are told so.
+func droppedFieldHint(needless bool) string {
+	if needless {
+		return ""
+	}
+	return "; before Strimzi 1.2, the API server drops templatedVolumes, so put the list in the annotation " + apiv1.AnnotationPodTemplatedVolumes
 }
 
 // known lists in order the names that there are, for whoever mistyped one.
@@ -112,7 +121,7 @@ func checkKafkaMountOfNoVolume(j kafkaJoin) []rule.Finding {
 				continue
 			}
 			reported[element] = true
-			found = append(found, rule.Finding{Severity: rule.Refuse, Joining: true, Path: at, Element: element, Value: m.name, Message: message})
+			found = append(found, rule.Finding{Severity: rule.Refuse, Joining: true, Path: at, Element: element, Value: m.name, Message: message + c.droppedFieldHint()})
 		}
 	}
 	return found
@@ -136,9 +145,15 @@ func checkPoolMountOfNoVolume(j poolJoin) []rule.Finding {
 			f.Message = fmt.Sprintf("Kafka %s mounts %s in %s, and this pool has no volume with that name: add it here, "+
 				"or give the pool a %s of its own", j.kafka.Name, words.Quote(m.name), m.path(), m.field)
 		}
+		f.Message += j.droppedFieldHint()
 		found = append(found, f)
 	}
 	return found
+}
+
+// droppedFieldHint is needless if no pod template applies: the API server keeps an empty one when it drops the field.
+func (c combination) droppedFieldHint() string {
+	return droppedFieldHint(!c.podWithoutList || c.bySluice)
 }
 
 // dangling returns the mounts that name no volume, except those that the pool's
