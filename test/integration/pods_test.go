@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/google/go-cmp/cmp"
 	corev1 "k8s.io/api/core/v1"
 	rbacv1 "k8s.io/api/rbac/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
@@ -26,6 +27,7 @@ func podsGetTheirTemplatedVolumes(t *testing.T, in *harness.Installation) {
 		"pods of all three components are completed":               completesEachComponent,
 		"a volume of the pod's creator stands":                     leavesTheCreatorsVolume,
 		"a list that changed a moment ago is the one that is used": usesTheNewestList,
+		"a pod of an older pod set gets the current mounts":        correctsOutdatedMounts,
 		"a dry run shows the same and stores nothing":              answersDryRuns,
 		"the API server refuses pods that cannot be completed":     leavesRefusalsToTheServer,
 		"volumes that other webhooks add later are waited for":     waitsForOtherWebhooks,
@@ -103,6 +105,25 @@ func usesTheNewestList(t *testing.T, in *harness.Installation, ns string) {
 	pod := brokerPod(ns, "1", "extra")
 	createAll(t, in, pod)
 	checkVolumes(t, pod, "creds=secret/new", "extra=configmap/extra-1")
+}
+
+func correctsOutdatedMounts(t *testing.T, in *harness.Installation, ns string) {
+	kafka := createCluster(t, in, ns, templatedSecret("gone", "gone"), templatedSecret("creds", "creds-{nodeId}"))
+	renamed := corev1.VolumeMount{Name: "keys", MountPath: "/mnt/creds"}
+	if err := harness.Edit(t.Context(), in.Client, kafka, func() {
+		kafka.Spec.Kafka.Template = &apiv1.KafkaTemplate{
+			Pod:            &apiv1.PodTemplate{TemplatedVolumes: []apiv1.TemplatedVolume{templatedSecret("keys", "keys-{nodeId}")}},
+			KafkaContainer: &apiv1.ContainerTemplate{VolumeMounts: []corev1.VolumeMount{renamed}},
+		}
+	}); err != nil {
+		t.Fatal(err)
+	}
+	pod := brokerPod(ns, "1", "gone", "creds")
+	createAll(t, in, pod)
+	checkVolumes(t, pod, "keys=secret/keys-1")
+	if diff := cmp.Diff([]corev1.VolumeMount{renamed}, pod.Spec.Containers[0].VolumeMounts); diff != "" {
+		t.Errorf("mounts (-want +got):\n%s", diff)
+	}
 }
 
 func answersDryRuns(t *testing.T, in *harness.Installation, ns string) {

@@ -17,7 +17,7 @@ import (
 // plan decides from live reads: a pod keeps the volumes with which it is created, and a cache may
 // not have the latest list yet. Few such pods are created. If the API server does not answer, the
 // cache is used if it has everything that the pod needs. An object that is missing in the cache may
-// still exist.
+// still exist, and a mount that seems outdated may be newer than the cache.
 func (h *handler) plan(ctx context.Context, namespace string, pod *corev1.Pod, id podvolumes.Identity) (podvolumes.Plan, error) {
 	owners, unread := h.gatherer.round(ctx, h.gatherer.live, namespace, id)
 	if unread == nil {
@@ -28,7 +28,7 @@ func (h *handler) plan(ctx context.Context, namespace string, pod *corev1.Pod, i
 		return podvolumes.Plan{}, errors.Join(unread, err)
 	}
 	plan, err := podvolumes.Decide(pod, id, owners)
-	if err == nil && len(plan.Dangling) > 0 {
+	if err == nil && len(plan.Dangling)+len(plan.Outdated) > 0 {
 		err = unread
 	}
 	return plan, err

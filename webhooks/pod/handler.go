@@ -59,7 +59,7 @@ func (h *handler) Handle(ctx context.Context, req admission.Request) (resp admis
 		return unavailable(fmt.Errorf("completing the volumes of pod %s: %w; try again", pod.Name, err))
 	}
 	logger.V(1).Info("Decided on the pod's volumes", "pod", pod.Name, "reason", plan.Reason,
-		"added", len(plan.Add))
+		"added", len(plan.Add), "outdatedMounts", len(plan.Outdated))
 	return respond(resource, pod, plan)
 }
 

@@ -234,6 +234,9 @@ func TestWhatCannotBeObservedIsTriedAgain(t *testing.T) {
 		"a cache that does not sync":       {func(*testing.T) getter { return hanging() }, failing(errors.New("unused"))},
 		"a fault in Sluice":                {func(*testing.T) getter { return nil }, nil},
 		"a second owner that is forbidden": {func(t *testing.T) getter { return reader(t, cluster()[0]) }, failing(apierrors.NewForbidden(gr, "c", nil))},
+		"a live read for a mount that may be newer than the cache": {
+			func(t *testing.T) getter { return reader(t, clusterAfterRename()...) }, failing(errors.New("connection refused")),
+		},
 		"a live read for a mount that dangles": {
 			func(t *testing.T) getter { return reader(t, cluster()...) }, failing(apierrors.NewInternalError(errors.New("etcd"))),
 		},
@@ -266,6 +269,28 @@ func TestPodGetsTheLatestList(t *testing.T) {
 	}
 	if diff := cmp.Diff(any(want), resp.Patches[0].Value); diff != "" {
 		t.Errorf("volumes (-want +got):\n%s", diff)
+	}
+}
+
+// clusterAfterRename has a pool that mounts the volume keys at /mnt/creds, and that Strimzi has not reconciled since.
+func clusterAfterRename() []client.Object {
+	objects := cluster(secretTemplate("keys", "keys-{nodeId}"))
+	pool := objects[1].(*apiv1.KafkaNodePool)
+	pool.Generation, pool.Status.ObservedGeneration = 2, 1
+	pool.Spec.Template = &apiv1.KafkaTemplate{KafkaContainer: &apiv1.ContainerTemplate{VolumeMounts: []corev1.VolumeMount{{Name: "keys", MountPath: "/mnt/creds"}}}}
+	return objects
+}
+
+func TestOutdatedMountsArePatchedFromTheLastToTheFirst(t *testing.T) {
+	pod := broker("gone", "creds")
+	pod.Spec.InitContainers = broker("gone").Spec.Containers
+	resp := newHandler(reader(t), reader(t, clusterAfterRename()...)).Handle(t.Context(), request(t, pod))
+	want := []string{
+		"add /spec/volumes", "replace /spec/containers/0/volumeMounts/1", "remove /spec/containers/0/volumeMounts/0",
+		"remove /spec/initContainers/0/volumeMounts/0", "add /metadata/annotations",
+	}
+	if diff := cmp.Diff(want, ops(resp)); diff != "" {
+		t.Errorf("patch (-want +got):\n%s", diff)
 	}
 }
 

@@ -1,7 +1,9 @@
 package pod
 
 import (
+	"fmt"
 	"net/http"
+	"slices"
 	"strings"
 
 	jsonpatch "gomodules.xyz/jsonpatch/v2"
@@ -36,6 +38,19 @@ func patches(pod *corev1.Pod, plan podvolumes.Plan) []jsonpatch.JsonPatchOperati
 	} else {
 		for _, v := range plan.Add {
 			ops = append(ops, jsonpatch.NewOperation("add", "/spec/volumes/-", v))
+		}
+	}
+	// Backward, because a removal shifts the later mounts.
+	for _, m := range slices.Backward(plan.Outdated) {
+		containers := "containers"
+		if m.Init {
+			containers = "initContainers"
+		}
+		at := fmt.Sprintf("/spec/%s/%d/volumeMounts/%d", containers, m.Container, m.Index)
+		if m.Replacement == nil {
+			ops = append(ops, jsonpatch.NewOperation("remove", at, nil))
+		} else {
+			ops = append(ops, jsonpatch.NewOperation("replace", at, m.Replacement))
 		}
 	}
 	switch {

@@ -16,7 +16,8 @@ import (
 // Decide plans the templated volumes of a pod. Only a pod with a mount whose volume does not
 // exist gets any, and then all of its owner's list, except for those that it already has. An
 // entry that would make the pod invalid is skipped, and so is a duplicate name. If the volume
-// of a mount would still not exist, the pod is not changed, and the API server refuses it.
+// of a mount would still not exist, and the mount is not an OutdatedMount, the pod is not changed,
+// and the API server refuses it.
 func Decide(pod *corev1.Pod, id Identity, owners Owners) (Plan, error) {
 	if len(Dangling(pod)) == 0 {
 		return Plan{Reason: "every mount names a volume"}, nil
@@ -32,7 +33,11 @@ func Decide(pod *corev1.Pod, id Identity, owners Owners) (Plan, error) {
 	desired := plan.expand(pod, id.Node, applied)
 	carried := plan.complete(pod, desired, applied)
 
-	if left := dangling(pod, names(pod.Spec.Volumes).Union(names(plan.Add))); len(left) > 0 {
+	volumes := names(pod.Spec.Volumes).Union(names(plan.Add))
+	if err == nil {
+		plan.Outdated = outdatedMounts(pod, volumes, id, owners)
+	}
+	if left := dangling(pod, volumes); len(left) > len(plan.Outdated) {
 		plan.warn(field.NewPath("spec", "volumes"), "nothing was added, because the volumes of these mounts would still not exist: "+words.List(left, 3))
 		return Plan{
 			Dangling: left,
@@ -56,6 +61,8 @@ func Decide(pod *corev1.Pod, id Identity, owners Owners) (Plan, error) {
 type Plan struct {
 	// Add are the volumes that the pod lacks, in the owner's order.
 	Add []corev1.Volume
+	// Outdated are the mounts to remove or replace, in the pod's order.
+	Outdated []OutdatedMount
 	// Hash is the new value of AnnotationTemplatedVolumesHash; "" if it does not change.
 	Hash string
 	// Dangling are the mounts whose volume would still not exist; if there are any, nothing is
@@ -75,7 +82,7 @@ type Warning struct {
 }
 
 // Empty reports whether the pod stays as it is.
-func (p Plan) Empty() bool { return len(p.Add) == 0 && p.Hash == "" }
+func (p Plan) Empty() bool { return len(p.Add) == 0 && len(p.Outdated) == 0 && p.Hash == "" }
 
 // complete adds the desired volumes that the pod lacks to the plan. It returns the desired
 // volumes that the pod has then, whoever added them.

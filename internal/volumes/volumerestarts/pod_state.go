@@ -54,7 +54,7 @@ type podState struct {
 	drift   []podvolumes.Difference
 	desired string
 	mark    string
-	// getsVolumes reports whether admission would add any.
+	// getsVolumes reports whether admission would add any, or correct a mount.
 	getsVolumes bool
 	// consent reports whether the pod may be restarted.
 	consent bool
@@ -126,7 +126,7 @@ func (p *podState) given(c *Cluster) ([]corev1.Volume, error) {
 	if len(plan.Dangling) > 0 {
 		return nil, fmt.Errorf("a new pod would be refused, because the volumes of these mounts do not exist: %s", mounts(plan.Dangling))
 	}
-	p.mark, p.getsVolumes = plan.Hash, len(plan.Add) > 0
+	p.mark, p.getsVolumes = plan.Hash, len(plan.Add)+len(plan.Outdated) > 0
 	p.desired, err = podvolumes.Hash(plan.Add)
 	return plan.Add, err
 }
