@@ -333,10 +333,13 @@ test-strimzi-examples: $(if $(STRIMZI),build) ## Run Strimzi's examples for Crui
 	go test ./test/e2e -v -count=1 -timeout 60m -run '^TestCruiseControlExamples$$' -strimzi '$(abspath $(STRIMZI))'
 
 # CONTRIBUTING.md describes STRIMZI_HOME. RUN selects tests and scenes, as go test -run does.
-RUN ?= ^TestRealStrimzi
+# The other tests are written for Strimzi 1.2 and newer: several of them wait for cordons.
+STRIMZI_BEFORE_1_2 = $(shell grep -sE '^version: "?(0|1\.[01])\.' '$(STRIMZI_HOME)/strimzi-kafka-operator/Chart.yaml')
+RUN ?= $(if $(STRIMZI_BEFORE_1_2),^TestRealStrimziPodsGetTemplatedVolumes,^TestRealStrimzi)
 .PHONY: test-strimzi
 test-strimzi: $(if $(STRIMZI_HOME),build) ## Run Sluice beside the real Strimzi; STRIMZI_HOME=DIR has the contents of its images and its chart
 	$(if $(STRIMZI_HOME),,$(error STRIMZI_HOME is missing: name a folder with the contents of Strimzi's images and its chart, as "The real Strimzi" in CONTRIBUTING.md describes))
+	@$(if $(STRIMZI_BEFORE_1_2),echo 'This Strimzi is older than 1.2: only the tests that match $(RUN) are run',:)
 	go test -tags strimzi ./test/e2e -v -count=1 -timeout 120m -run '$(RUN)' $(KEEP_LOGS) -strimzi-home '$(abspath $(STRIMZI_HOME))'
 
 .PHONY: test-gitops

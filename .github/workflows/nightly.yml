@@ -14,12 +14,17 @@ jobs:
   ci:
     uses: ./.github/workflows/ci.yml
   suite:
-    name: ${{ matrix.target }}
+    name: ${{ matrix.target }} ${{ matrix.strimzi }}
     strategy:
       fail-fast: false
       matrix:
         # test-permissions runs all integration and end-to-end tests, including test-docs and test-install.
-        target: [test-race, demo, demo-all, test-permissions, test-versions, test-kubernetes, test-strimzi, test-protection, test-gate, test-gitops, test-kafka3, test-traffic, fuzz, bench]
+        target: [test-race, demo, demo-all, test-permissions, test-versions, test-kubernetes, test-gate, test-gitops, test-kafka3, test-traffic, fuzz, bench]
+        include:
+          - {target: test-protection, strimzi: 1.2.0, kafka: 4.3.1}
+          - {target: test-strimzi, strimzi: 1.2.0, kafka: 4.3.1}
+          # The last version without templatedVolumes and cordons. The Makefile selects the tests for it.
+          - {target: test-strimzi, strimzi: 1.1.0, kafka: 4.3.0}
     runs-on: ubuntu-24.04
     timeout-minutes: 360
     env:
@@ -44,10 +49,10 @@ jobs:
           for tool in crane helm; do ln -s "$(make -s "$tool-path" | tail -n 1)" "$RUNNER_TEMP/bin/$tool"; done
           printf '%s\n' "$JAVA_HOME_21_X64/bin" "$RUNNER_TEMP/bin" >> "$GITHUB_PATH"
       - name: Unpack Strimzi's images and its chart
-        if: matrix.target == 'test-strimzi' || matrix.target == 'test-protection'
+        if: matrix.strimzi
         env:
-          VERSION: 1.2.0
-          KAFKA: 4.3.1
+          VERSION: ${{ matrix.strimzi }}
+          KAFKA: ${{ matrix.kafka }}
         run: |
           mkdir "$RUNNER_TEMP/strimzi"
           cd "$RUNNER_TEMP/strimzi"

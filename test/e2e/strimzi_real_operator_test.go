@@ -18,7 +18,9 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	utilversion "k8s.io/apimachinery/pkg/util/version"
 	"sigs.k8s.io/controller-runtime/pkg/client"
+	"sigs.k8s.io/yaml"
 
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/test/harness"
@@ -39,7 +41,12 @@ type realStrimzi struct {
 	c *cluster
 	// kafkaVersion is that of the jars in strimziHome.
 	kafkaVersion string
+	// version is that of the chart.
+	version *utilversion.Version
 }
+
+// isBefore12 reports whether this Strimzi neither knows templatedVolumes nor cordons brokers.
+func (s realStrimzi) isBefore12() bool { return s.version.LessThan(utilversion.MajorMinor(1, 2)) }
 
 // startKubernetesForStrimzi starts nodes that also have Strimzi's images. Neither operator is installed.
 func startKubernetesForStrimzi(t *testing.T) (*cluster, realStrimzi) {
@@ -48,8 +55,9 @@ func startKubernetesForStrimzi(t *testing.T) (*cluster, realStrimzi) {
 	if err != nil {
 		t.Fatalf("%v; see \"The real Strimzi\" in CONTRIBUTING.md", err)
 	}
+	release, releaseErr := chartVersion(filepath.Join(*strimziHome, strimziChartFolder))
 	path, err := pathForStrimzi(t.Context())
-	if err != nil {
+	if err := errors.Join(releaseErr, err); err != nil {
 		t.Fatal(err)
 	}
 	c := startKubernetes(t, harness.ControlPlaneOptions{}, map[string]harness.Image{
@@ -66,7 +74,24 @@ func startKubernetesForStrimzi(t *testing.T) (*cluster, realStrimzi) {
 		kafka.ImageName(version): {Folder: filepath.Join(*strimziHome, strimziKafkaFolder), Path: kafka.ImagePath},
 	})
 	c.mountEmptyDisk()
-	return c, realStrimzi{c: c, kafkaVersion: version}
+	return c, realStrimzi{c: c, kafkaVersion: version, version: release}
+}
+
+// chartVersion returns the version of a packaged chart, which is that of its Strimzi release.
+func chartVersion(folder string) (*utilversion.Version, error) {
+	text, err := os.ReadFile(filepath.Join(folder, "Chart.yaml"))
+	if err != nil {
+		return nil, err
+	}
+	var chart struct{ Version string }
+	if err := yaml.Unmarshal(text, &chart); err != nil {
+		return nil, fmt.Errorf("reading Strimzi's Chart.yaml: %w", err)
+	}
+	version, err := utilversion.ParseGeneric(chart.Version)
+	if err != nil || version.LessThan(utilversion.MajorMinor(0, 49)) {
+		return nil, fmt.Errorf("STRIMZI_HOME: the chart has version %q: use the chart of a release, 0.49 or newer", chart.Version)
+	}
+	return version, nil
 }
 
 // inspectStrimziHome returns the version of Kafka in the folder, or what the folder lacks.
@@ -98,6 +123,9 @@ func pathForStrimzi(ctx context.Context) (string, error) {
 	java, path := "java", os.Getenv("PATH")
 	if home := os.Getenv("JAVA_HOME"); home != "" {
 		java, path = filepath.Join(home, "bin", "java"), filepath.Join(home, "bin")+":"+path
+	}
+	if found, err := exec.LookPath(java); err == nil && strings.HasPrefix(found, "/tmp/") {
+		return "", fmt.Errorf("the pods have their own /tmp, and would not find %s: set JAVA_HOME to another folder", found)
 	}
 	out, err := exec.CommandContext(ctx, java, "--version").Output()
 	if err != nil {
