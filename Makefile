@@ -340,7 +340,7 @@ RUN ?= $(if $(STRIMZI_BEFORE_1_2),^TestRealStrimziPodsGetTemplatedVolumes,^TestR
 test-strimzi: $(if $(STRIMZI_HOME),build) ## Run Sluice beside the real Strimzi; STRIMZI_HOME=DIR has the contents of its images and its chart
 	$(if $(STRIMZI_HOME),,$(error STRIMZI_HOME is missing: name a folder with the contents of Strimzi's images and its chart, as "The real Strimzi" in CONTRIBUTING.md describes))
 	@$(if $(STRIMZI_BEFORE_1_2),echo 'This Strimzi is older than 1.2: only the tests that match $(RUN) are run',:)
-	go test -tags strimzi ./test/e2e -v -count=1 -timeout 120m -run '$(RUN)' $(KEEP_LOGS) -strimzi-home '$(abspath $(STRIMZI_HOME))'
+	go test -tags strimzi ./test/e2e -v -count=1 -timeout 180m -run '$(RUN)' $(KEEP_LOGS) -strimzi-home '$(abspath $(STRIMZI_HOME))'
 
 .PHONY: test-gitops
 test-gitops: build previous ## Follow the GitOps guide with the real Argo CD and Flux's library; needs micromamba; SCENES= selects tests

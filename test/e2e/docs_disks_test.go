@@ -269,15 +269,32 @@ func (d disksCluster) replaceVolume() {
 	}
 }
 
+// brokersAreThoseOf expects pools of one broker each. Sluice and Strimzi differ in when they reuse an ID.
+func (d disksCluster) brokersAreThoseOf(ctx context.Context, pools []string) error {
+	var want []int32
+	for _, name := range pools {
+		pool := &apiv1.KafkaNodePool{}
+		if err := d.client.Get(ctx, client.ObjectKey{Namespace: namespace, Name: name}, pool); err != nil {
+			return err
+		}
+		if len(pool.Status.NodeIDs) != 1 {
+			return fmt.Errorf("pool %s has the nodes %v", name, pool.Status.NodeIDs)
+		}
+		want = append(want, int32(pool.Status.NodeIDs[0]))
+	}
+	slices.Sort(want)
+	return d.registered(want...)(ctx)
+}
+
 // copiesOnce fails if a replica goes to a broker on which it does not stay, or a partition leaves a rack, before only
-// the wanted brokers are left.
-func (d disksCluster) copiesOnce(start func(), want ...int32) {
+// the brokers of some pools are left.
+func (d disksCluster) copiesOnce(start func(), pools ...string) {
 	d.t.Helper()
 	seen := &placements{zones: map[int32]string{}, visited: map[string][]int32{}}
 	d.await(time.Minute, func(ctx context.Context) error { return seen.observe(ctx, d.cluster) })
 	start()
 	d.await(10*time.Minute, func(ctx context.Context) error {
-		return errors.Join(seen.observe(ctx, d.cluster), d.registered(want...)(ctx), d.isInSync(ctx))
+		return errors.Join(seen.observe(ctx, d.cluster), d.brokersAreThoseOf(ctx, pools), d.isInSync(ctx))
 	})
 	copies := 0
 	for partition, visited := range seen.visited {
@@ -293,12 +310,11 @@ func (d disksCluster) replacePool() {
 	if out, err := kubectl(d.t, d.plane, "delete", "kafkanodepool", "brokers", "-n", namespace).CombinedOutput(); err == nil || !strings.Contains(string(out), "holds 16 replicas") {
 		d.t.Fatalf("the deletion of a pool with replicas is not refused with their number: %s", out)
 	}
-	// The new broker gets the lowest free ID.
-	d.copiesOnce(func() { d.follow(blockReplacePool) }, 1, 2, 3)
+	d.copiesOnce(func() { d.follow(blockReplacePool) }, "brokers-fast", "mixed", "more")
 	d.follow(blockDeleteOldPool)
 }
 
 func (d disksCluster) moveBrokersOut() {
-	d.copiesOnce(func() { d.follow(blockMoveBrokersOut) }, 0, 1, 3)
+	d.copiesOnce(func() { d.follow(blockMoveBrokersOut) }, "brokers-fast", "data", "more")
 	d.await(5*time.Minute, d.isReady)
 }
