@@ -8,6 +8,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
+	"github.com/sluice-kafka/sluice/internal/cluster/facts"
 	"github.com/sluice-kafka/sluice/internal/validation"
 	"github.com/sluice-kafka/sluice/internal/validation/rule"
 	topicrules "github.com/sluice-kafka/sluice/internal/validation/topic"
@@ -110,5 +111,25 @@ func TestLargeObjectsTakeBoundedTime(t *testing.T) {
 	}
 	if took := time.Since(start); took > explosive {
 		t.Errorf("took %v", took)
+	}
+}
+
+// BenchmarkScaleDown validates a pool that loses ten of 200 brokers, with their facts.
+func BenchmarkScaleDown(b *testing.B) {
+	kafka, old, published, err := workload.LargeCluster("large")
+	if err != nil {
+		b.Fatal(err)
+	}
+	monitored, err := facts.Decode(published)
+	if err != nil {
+		b.Fatal(err)
+	}
+	pool := old.DeepCopy()
+	*pool.Spec.Replicas -= 10
+	related := rule.Related{Kafka: kafka, Pools: []apiv1.KafkaNodePool{*old}, Monitored: &monitored}
+	for b.Loop() {
+		if r := validation.Validate(pool, old, related, rule.Options{}); len(r.Warnings) != 1 || len(r.Refusals) > 0 {
+			b.Fatalf("%+v", r)
+		}
 	}
 }

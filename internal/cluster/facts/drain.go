@@ -40,8 +40,10 @@ func (c Cluster) Destinations(drain Drain) []Destination {
 	var cluster Destination
 	racks := map[string]*Destination{}
 	for _, b := range c.Brokers {
-		if racks[b.Rack] == nil {
-			racks[b.Rack] = &Destination{Rack: b.Rack}
+		rack := racks[b.Rack]
+		if rack == nil {
+			rack = &Destination{Rack: b.Rack}
+			racks[b.Rack] = rack
 		}
 		bytes, sized := b.Bytes()
 		switch {
@@ -49,11 +51,11 @@ func (c Cluster) Destinations(drain Drain) []Destination {
 			return nil
 		case drain.Leaving[b.ID]:
 			cluster.Incoming += bytes
-			racks[b.Rack].addRackBound(b, bytes)
+			rack.addRackBound(b, bytes)
 		case b.Cordoned != nil && *b.Cordoned && !b.Draining: // the cordon of a cancelled drain is about to be lifted
 		default:
 			cluster.addBroker(b, drain.DiskLimit)
-			racks[b.Rack].addBroker(b, drain.DiskLimit)
+			rack.addBroker(b, drain.DiskLimit)
 		}
 	}
 	for _, id := range slices.Sorted(maps.Keys(drain.NewDisks)) {

@@ -82,9 +82,11 @@ func templatesOf(kind string, object metav1.Object) []untyped.Value {
 	var raw []byte
 	switch o := object.(type) {
 	case *apiv1.Kafka:
-		raw, _ = json.Marshal(&o.Spec) // it was decoded from JSON
+		spec := o.Spec
+		spec.Kafka = apiv1.KafkaClusterSpec{Template: withoutVolumes(spec.Kafka.Template)}
+		raw, _ = json.Marshal(&spec) // it was decoded from JSON
 	case *apiv1.KafkaNodePool:
-		raw, _ = json.Marshal(&o.Spec)
+		raw, _ = json.Marshal(&apiv1.KafkaNodePoolSpec{Template: withoutVolumes(o.Spec.Template)})
 	case *apiv1.KafkaConnect:
 		raw = []byte(o.Spec.Written)
 	case *apiv1.KafkaMirrorMaker2:
@@ -104,6 +106,19 @@ func templatesOf(kind string, object metav1.Object) []untyped.Value {
 		all = append(all, spec.Get(component+".template"))
 	}
 	return all
+}
+
+// withoutVolumes returns a shallow copy without the volumes and mounts, which can be most of a spec.
+func withoutVolumes(template *apiv1.KafkaTemplate) *apiv1.KafkaTemplate {
+	if template == nil {
+		return nil
+	}
+	rest := *template
+	rest.KafkaContainer, rest.InitContainer = nil, nil
+	if template.Pod != nil {
+		rest.Pod = &apiv1.PodTemplate{Metadata: template.Pod.Metadata}
+	}
+	return &rest
 }
 
 func fieldNames(v untyped.Value) []string {

@@ -16,6 +16,7 @@ type input struct {
 	pool, old *apiv1.KafkaNodePool
 	related   rule.Related
 	opts      rule.Options
+	removal   removal
 }
 
 var rules = []rule.Rule[input]{
@@ -61,7 +62,9 @@ var rules = []rule.Rule[input]{
 func Validate(pool, old *apiv1.KafkaNodePool, related rule.Related, opts rule.Options) rule.Result {
 	settled := rule.Settled(related.Kafka) || related.SameSource
 	return rule.Changes(pool, old, old != nil, func(pool, old *apiv1.KafkaNodePool) []rule.Finding {
-		found := rule.Run(rules, input{pool: pool, old: old, related: related, opts: opts})
+		in := input{pool: pool, old: old, related: related, opts: opts}
+		in.removal = in.findRemoval()
+		found := rule.Run(rules, in)
 		found = append(found, checkComponent(pool, related.Kafka)...)
 		found = append(found, checkNodeTemplate(pool, related.Kafka, opts)...)
 		found = append(found, volumes.CheckPool(pool, related)...)

@@ -62,12 +62,10 @@ func checkScaleDown(in input) []rule.Finding {
 		f.Message = fmt.Sprintf("%s would be removed; it is not known which, and what they hold", words.Count(was-now, "broker"))
 		return []rule.Finding{f}
 	}
-	_, all := in.assignment()
-	leaving := all[in.pool.Name].Removed
-	if len(leaving) == 0 {
+	if len(in.removal.leaving) == 0 {
 		return nil
 	}
-	f.Message = in.leave(leaving, "leave the cluster")
+	f.Message = in.leave(in.removal.leaving, "leave the cluster")
 	return []rule.Finding{f}
 }
 
@@ -209,7 +207,7 @@ func (in input) atRemoval() rule.Finding {
 // remaining counts the brokers that there are or will be, without those that are
 // going. One whose pool is not known stays.
 func (in input) remaining() int64 {
-	drain := in.drain()
+	drain := in.removal.drain
 	count := len(drain.NewDisks)
 	for _, b := range in.related.Facts().Brokers {
 		if !drain.Leaving[b.ID] {

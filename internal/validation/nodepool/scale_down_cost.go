@@ -19,15 +19,42 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
-// drain returns the brokers that all pools lose and gain after this update, because one drain serves them all. It needs facts.
-func (in input) drain() facts.Drain {
+// removal is what several rules need to know about an update that removes brokers.
+type removal struct {
+	// leaving are the nodes that the validated pool loses.
+	leaving []int32
+	// drain is known if there are facts, and destinations if data is also known to move.
+	drain        facts.Drain
+	destinations []facts.Destination
+}
+
+func (in input) findRemoval() (r removal) {
+	if !in.removesBrokers() {
+		return r
+	}
+	pools, assignments := in.assignment()
+	r.leaving = assignments[in.pool.Name].Removed
+	observed, k := in.related.Facts(), in.related.Kafka
+	if k == nil || observed == nil {
+		return r
+	}
+	r.drain = in.drainOf(pools, assignments)
+	if observed.UnobservedSince == nil && !skipsCheck(k) {
+		if all := observed.Destinations(r.drain); len(all) > 0 && all[0].Incoming > 0 {
+			r.destinations = all
+		}
+	}
+	return r
+}
+
+// drainOf has the brokers that all pools lose and gain, because one drain serves them all.
+func (in input) drainOf(pools []*apiv1.KafkaNodePool, all map[string]nodepool.Assignment) facts.Drain {
 	drain := facts.Drain{Leaving: map[int32]bool{}, NewDisks: map[int32]int64{}, DiskLimit: 1}
 	if policy := moves.PolicyOf(in.related.Kafka); !policy.UsesCruiseControl() {
 		limit, _ := policy.DiskLimit()
 		drain.DiskLimit = cmp.Or(limit, placement.DefaultDiskLimit)
 	}
 	registered := in.related.Facts().IDs()
-	pools, all := in.assignment()
 	for _, p := range pools {
 		a := all[p.Name]
 		for _, id := range slices.Concat(a.Removed, a.UsedToBeBroker) {
@@ -58,23 +85,10 @@ func requestedCapacity(p *apiv1.KafkaNodePool) (bytes int64) {
 	return bytes
 }
 
-// destinations returns nothing if no data is known to move.
-func (in input) destinations() (all []facts.Destination, diskLimit float64) {
-	observed, k := in.related.Facts(), in.related.Kafka
-	if k == nil || observed == nil || observed.UnobservedSince != nil || skipsCheck(k) {
-		return nil, 0
-	}
-	drain := in.drain()
-	if all = observed.Destinations(drain); len(all) == 0 || all[0].Incoming == 0 {
-		return nil, 0
-	}
-	return all, drain.DiskLimit
-}
-
 // describeCost continues a warning with how long the drain takes, and whether its data fits. If the data does not fit,
 // scaleDownFillsDisks says so instead.
 func (in input) describeCost() (text string) {
-	destinations, limit := in.destinations()
+	destinations, limit := in.removal.destinations, in.removal.drain.DiskLimit
 	if len(destinations) == 0 {
 		return ""
 	}
@@ -147,11 +161,8 @@ var scaleDownFillsDisks = rule.Rule[input]{
 }
 
 func checkScaleDownFillsDisks(in input) []rule.Finding {
-	if !in.removesBrokers() {
-		return nil
-	}
-	destinations, limit := in.destinations()
-	fullest, found := fullestOf(destinations)
+	limit := in.removal.drain.DiskLimit
+	fullest, found := fullestOf(in.removal.destinations)
 	if !found || fullest.Usage() <= limit {
 		return nil
 	}

@@ -20,8 +20,11 @@ var templatedVolumeExpansion = rule.Rule[pods]{
 }
 
 func checkTemplatedVolumeExpansion(p pods) []rule.Finding {
-	var found []rule.Finding
 	texts := p.texts
+	if len(texts) == 0 {
+		return nil
+	}
+	var found []rule.Finding
 	byID, byPodName := someNodes(unlike(p.nodes, false), texts), someNodes(unlike(p.nodes, true), texts)
 	for _, t := range texts {
 		if t.role != rolePath && badPlaceholder(t.text) != "" {
@@ -116,7 +119,7 @@ var poolTemplatedVolumeExpansion = rule.Rule[poolJoin]{
 // checkPoolTemplatedVolumeExpansion checks the Kafka's list with the names of this pool's
 // nodes.
 func checkPoolTemplatedVolumeExpansion(j poolJoin) []rule.Finding {
-	if j.kafka == nil || !j.kafkaList || j.unreadable || j.err != nil {
+	if j.kafka == nil || !j.kafkaList || j.unreadable || j.err != nil || len(j.list.Volumes) == 0 {
 		return nil
 	}
 	bad := checkTemplatedVolumeExpansion(pods{texts: textsOf(j.list.Volumes, field.NewPath(j.list.Path)), nodes: poolNodes(j.pool, j.related)})

@@ -54,8 +54,12 @@ func (b *bench) compareCalls(ctx context.Context) ([]comparison, error) {
 	if err != nil {
 		return nil, err
 	}
+	scaleDown, err := b.scaleDownOfALargePool(ctx)
+	if err != nil {
+		return nil, err
+	}
 	var all []comparison
-	for _, r := range reviews {
+	for _, r := range append(reviews, scaleDown) {
 		ours, err := b.endpoint(ctx, r.webhook+".sluice.dev")
 		if err != nil {
 			return nil, err

@@ -28,6 +28,9 @@ type review struct {
 	reads []client.Object
 }
 
+// The goals, as ratios to a webhook that does nothing.
+const forKafka, forOthers = 2, 1.5
+
 // reviews returns one for each kind of request, with objects as the API server completes
 // them: among others with managedFields, which are about as large as the rest.
 func (b *bench) reviews(ctx context.Context) ([]review, error) {
@@ -48,12 +51,6 @@ func (b *bench) reviews(ctx context.Context) ([]review, error) {
 	pod.Spec.Volumes = nil
 	delete(pod.Annotations, apiv1.AnnotationTemplatedVolumesHash)
 
-	pool, scaledDown, err := b.scaleDownOfALargePool(ctx)
-	if err != nil {
-		return nil, err
-	}
-
-	const forKafka, forOthers = 2, 1.5
 	all := []review{
 		{name: "topic-create", webhook: "kafkatopics", goal: forOthers},
 		{name: "topic-update", webhook: "kafkatopics", goal: forOthers},
@@ -61,11 +58,9 @@ func (b *bench) reviews(ctx context.Context) ([]review, error) {
 		{name: "kafka-update", webhook: "kafkas", goal: forKafka},
 		{name: "pod-create", webhook: "pods", goal: forOthers},
 		{name: "pod-create-templated", webhook: "pods", goal: forOthers, reads: []client.Object{kafka, workload.NodePools(stored)[1]}},
-		{name: "pool-scale-down", webhook: "kafkanodepools", goal: forKafka},
 	}
 	for i, objects := range [][2]client.Object{
 		{newTopic}, {workload.SetTopicOption(topic, 1), topic}, {newKafka}, {workload.SetKafkaOption(kafka, 1), kafka}, {complete}, {pod},
-		{scaledDown, pool},
 	} {
 		body, err := b.reviewOf(objects[0], objects[1])
 		if err != nil {
@@ -76,27 +71,27 @@ func (b *bench) reviews(ctx context.Context) ([]review, error) {
 	return all, nil
 }
 
-// scaleDownOfALargePool stores a cluster with its facts, and returns its pool before and after it loses ten brokers. It waits
+// scaleDownOfALargePool stores a cluster with its facts, and returns the request that removes ten of its brokers. It waits
 // until admission answers with the figures.
-func (b *bench) scaleDownOfALargePool(ctx context.Context) (pool, scaledDown *apiv1.KafkaNodePool, err error) {
+func (b *bench) scaleDownOfALargePool(ctx context.Context) (review, error) {
 	kafka, pool, published, err := workload.LargeCluster("large")
 	if err != nil {
-		return nil, nil, err
+		return review{}, err
 	}
 	status := pool.Status
 	if err := errors.Join(b.client.Create(ctx, kafka), b.client.Create(ctx, pool), b.client.Create(ctx, published)); err != nil {
-		return nil, nil, fmt.Errorf("storing a large cluster: %w", err)
+		return review{}, fmt.Errorf("storing a large cluster: %w", err)
 	}
 	pool.Status = status
 	if err := b.client.Status().Update(ctx, pool); err != nil {
-		return nil, nil, fmt.Errorf("storing the node IDs of a large pool: %w", err)
+		return review{}, fmt.Errorf("storing the node IDs of a large pool: %w", err)
 	}
-	scaledDown = pool.DeepCopy()
+	scaledDown := pool.DeepCopy()
 	*scaledDown.Spec.Replicas -= 10
 	body, bodyErr := b.reviewOf(scaledDown, pool)
 	webhook, err := b.endpoint(ctx, "kafkanodepools.sluice.dev")
 	if err := errors.Join(bodyErr, err); err != nil {
-		return nil, nil, err
+		return review{}, err
 	}
 	var answer []byte
 	err = wait.PollUntilContextTimeout(ctx, 100*time.Millisecond, time.Minute, true, func(ctx context.Context) (done bool, err error) {
@@ -104,9 +99,9 @@ func (b *bench) scaleDownOfALargePool(ctx context.Context) (pool, scaledDown *ap
 		return bytes.Contains(answer, []byte("15,000 replicas of 1 TB")), err
 	})
 	if err != nil {
-		return nil, nil, fmt.Errorf("waiting for the figures of a scale-down in %.500s: %w", answer, err)
+		return review{}, fmt.Errorf("waiting for the figures of a scale-down in %.500s: %w", answer, err)
 	}
-	return pool, scaledDown, nil
+	return review{name: "pool-scale-down", webhook: "kafkanodepools", goal: forKafka, body: body}, nil
 }
 
 // reviewOf returns the request to create an object or, if there is an old one, to update
