@@ -35,6 +35,7 @@ type budgetGuard struct {
 
 // openBudget is a budget that a reconciliation left open, with what it knew of Kubernetes.
 type openBudget struct {
+	exempt    string // the only healthy pod for which it is open; empty if it is open for all
 	budget    *policyv1.PodDisruptionBudget
 	pods      int
 	nodes     []rolling.Node
@@ -94,7 +95,7 @@ func (g *budgetGuard) check(ctx context.Context, k key, b *openBudget) error {
 	defer cancel()
 	in := rollingInput(b.nodes, connection.Metadata(asking, b.admin, b.clusterID, metadata.Read))
 	e := evictable(asking, b.admin, in)
-	if e.Open || ctx.Err() != nil {
+	if e.Open || e.ExemptIsHealthy && e.Exempt == b.exempt || ctx.Err() != nil {
 		return nil
 	}
 	g.mu.Lock()

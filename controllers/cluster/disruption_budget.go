@@ -52,9 +52,10 @@ func (r *reconciliation) applyDisruptionBudget(ctx context.Context) error {
 		return objects.IgnoreNameTaken(err)
 	}
 	r.budgetClosed = !r.evictions.Open && s.Budget() != nil
-	if r.evictions.Open && s.Budget() != nil {
+	if (r.evictions.Open || r.evictions.ExemptIsHealthy) && s.Budget() != nil {
 		r.guard.watch(r.key, &openBudget{
-			budget: s.Budget(), pods: pods, nodes: in.Nodes, clusterID: s.Kafka.Status.ClusterID, admin: r.admin, writer: r.objects.Writers,
+			exempt: r.evictions.Exempt, budget: s.Budget(), pods: pods, nodes: in.Nodes,
+			clusterID: s.Kafka.Status.ClusterID, admin: r.admin, writer: r.objects.Writers,
 		})
 	} else {
 		r.guard.forget(r.key)

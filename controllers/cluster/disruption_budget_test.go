@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	corev1 "k8s.io/api/core/v1"
 	policyv1 "k8s.io/api/policy/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
@@ -89,6 +90,33 @@ func TestDrainWaitsUntilClientsCanFindTheLastPod(t *testing.T) {
 	e.evictable()
 	e.turns(1)
 	e.evictable(e.podNames()...)
+}
+
+func TestMachineWithBoundVolumesCanBeDrained(t *testing.T) {
+	t.Parallel()
+	e := withData(t)
+	e.must(e.store.Create(e.byKubelet(), &corev1.Node{ObjectMeta: metav1.ObjectMeta{Name: "drained"}, Spec: corev1.NodeSpec{Unschedulable: true}}))
+	broker := e.podOf("c-brokers-1")
+	broker.Spec.NodeName = "drained"
+	e.must(e.store.Update(e.byKubelet(), broker))
+
+	const evicted = "c-controllers-101"
+	e.lose(evicted)
+	e.busy = func(pod string) bool { return pod == evicted }
+	e.turns(1)
+	pod := e.podOf(evicted)
+	pod.Status.Conditions = []corev1.PodCondition{{
+		Type: corev1.PodScheduled, Status: corev1.ConditionFalse, Reason: corev1.PodReasonUnschedulable,
+		Message: "0/3 nodes are available: 1 node(s) were unschedulable, 2 node(s) didn't match PersistentVolume's node affinity.",
+	}}
+	e.must(e.store.Status().Update(e.byKubelet(), pod))
+	e.turns(1)
+	e.guard.checkAll(t.Context())
+	e.evictable("c-brokers-1")
+
+	e.kafka.SetInSync("data", 0, 0, 1)
+	e.guard.checkAll(t.Context())
+	e.evictable()
 }
 
 func TestGuardClosesTheBudgetBetweenReconciliations(t *testing.T) {

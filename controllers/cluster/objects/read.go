@@ -95,7 +95,7 @@ func (r Reader) Cluster(ctx context.Context, kafka *apiv1.Kafka) (*plan.State, e
 	if err := r.readStrimzi(ctx, k, s); err != nil {
 		return nil, err
 	}
-	return s, errors.Join(r.readRacks(ctx, s), r.readNodeAddresses(ctx, s), r.readMetricsRules(ctx, s), r.readListenerSecrets(ctx, s))
+	return s, errors.Join(r.readRacks(ctx, s), r.readNodeAddresses(ctx, s), r.readCordonedMachines(ctx, s), r.readMetricsRules(ctx, s), r.readListenerSecrets(ctx, s))
 }
 
 // readStrimzi reads what Strimzi has created for the cluster.

@@ -3,6 +3,9 @@ package objects
 import (
 	"context"
 	"fmt"
+	"maps"
+	"slices"
+	"strings"
 
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/util/validation"
@@ -29,6 +32,34 @@ func (r Reader) readNodeAddresses(ctx context.Context, s *plan.State) error {
 		s.NodeAddresses[name] = node.Status.Addresses
 	}
 	return nil
+}
+
+// readCordonedMachines finds the machines that are being drained. It reads no Node unless a cordon keeps a pod from starting.
+func (r Reader) readCordonedMachines(ctx context.Context, s *plan.State) error {
+	if r.Namespaced || !slices.ContainsFunc(slices.Collect(maps.Values(s.Pods)), meetsCordon) {
+		return nil
+	}
+	s.CordonedMachines = map[string]bool{}
+	for _, pod := range s.Pods {
+		name := pod.Spec.NodeName
+		if _, known := s.CordonedMachines[name]; known || name == "" {
+			continue
+		}
+		var node corev1.Node
+		if err := r.Live.Get(ctx, client.ObjectKey{Name: name}, &node); client.IgnoreNotFound(err) != nil {
+			return fmt.Errorf("reading whether node %s of pod %s/%s is cordoned: %w", name, pod.Namespace, pod.Name, err)
+		}
+		s.CordonedMachines[name] = node.Spec.Unschedulable
+	}
+	return nil
+}
+
+// meetsCordon reports whether a cordoned machine is among the scheduler's reasons for not placing a pod
+// (ErrReasonUnschedulable in pkg/scheduler/framework/plugins/nodeunschedulable of Kubernetes).
+func meetsCordon(pod *corev1.Pod) bool {
+	return slices.ContainsFunc(pod.Status.Conditions, func(c corev1.PodCondition) bool {
+		return c.Type == corev1.PodScheduled && strings.Contains(c.Message, "node(s) were unschedulable")
+	})
 }
 
 func (r Reader) readMetricsRules(ctx context.Context, s *plan.State) error {

@@ -97,7 +97,7 @@ func (p *Plan) NodesToRoll(s *State, now time.Time) []rolling.Node {
 		if pod != nil {
 			n.Broker, n.Controller = pod.Labels[apiv1.LabelBrokerRole] == "true", pod.Labels[apiv1.LabelControllerRole] == "true"
 			n.Revision, n.Starting, n.Failed = brokerpod.Revision(pod), isStarting(pod, now), hasFailed(pod)
-			n.Overdue = isOverdue(pod, now)
+			n.Overdue, n.Draining = isOverdue(pod, now), s.CordonedMachines[pod.Spec.NodeName]
 		}
 		// A restart would delete its disk, or interrupt a user who copies files to it.
 		if len(s.terminatingClaims(pod)) > 0 || awaitsFiles(pod) {

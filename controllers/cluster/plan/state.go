@@ -68,6 +68,8 @@ type State struct {
 	Racks map[string]string
 	// NodeAddresses are those of the Kubernetes nodes that brokers advertise, by name.
 	NodeAddresses map[string][]corev1.NodeAddress
+	// CordonedMachines tells which Kubernetes nodes are cordoned. It is read only while a cordon keeps a pod from starting.
+	CordonedMachines map[string]bool
 	// MetricsRules is the user's ConfigMap that metricsConfig names; nil if there is none.
 	MetricsRules *corev1.ConfigMap
 	// ListenerSecrets are the user's Secrets that brokerCertChainAndKey names, by name.

@@ -19,6 +19,8 @@ type Evictions struct {
 	Unready bool
 	// Exempt is a pod that may be evicted although the others may not; empty if there is none.
 	Exempt string
+	// ExemptIsHealthy reports that nothing is wrong with the exempt pod, whose eviction completes a drain.
+	ExemptIsHealthy bool
 	// Message says why pods may not be evicted; empty if Open.
 	Message string
 }
@@ -28,7 +30,7 @@ func (e Evictions) AllowsAny() bool { return e.Open || e.Unready || e.Exempt != 
 
 // Evictable puts each node to the check of a restart. A budget cannot choose the pod that goes, so it
 // is open only if all nodes are well and pass. Otherwise only nodes that pass and have a problem of their
-// own may go, since that may be what repairs them.
+// own may go, since that may be what repairs them, or a node that a drain is waiting for: see nextToDrain.
 //
 // The decision outlives an operator that stops. So it exempts only one pod: several could recover,
 // and then go together.
@@ -62,11 +64,41 @@ func (c *cluster) evictableOfUnfinished() Evictions {
 			reasons = append(reasons, fmt.Sprintf("for node %d: %s", n.ID, c.incomplete(n)))
 		}
 	}
+	if n, found := c.nextToDrain(); found {
+		e.Exempt, e.ExemptIsHealthy = n.Pod, true
+	}
 	if left := len(c.unfinished) - len(reasons); left > 0 {
 		reasons = append(reasons, "and for "+words.Count(left, "more node"))
 	}
 	e.Message = evictionsWait + strings.Join(reasons, "; ") + e.exceptions()
 	return e
+}
+
+// nextToDrain returns a healthy node on a cordoned machine that may be evicted while other pods cannot be scheduled.
+// A pod whose volume is bound to the drained machine returns only after the drain, so waiting for it would never end.
+// Even so, no partition loses a second replica, and the quorum loses no second controller.
+func (c *cluster) nextToDrain() (Node, bool) {
+	unschedulable := func(n Node) bool { return n.State == Unschedulable }
+	in := c.in
+	in.Nodes = slices.DeleteFunc(slices.Clone(in.Nodes), unschedulable)
+	if len(c.unfinished) != len(c.nodes)-len(in.Nodes) || !c.quorum.known || !slices.ContainsFunc(in.Nodes, func(n Node) bool { return n.Draining }) {
+		return Node{}, false
+	}
+	rest := newCluster(in)
+	for _, n := range rest.nodes {
+		if n.Draining && rest.check(n) == nil && !slices.ContainsFunc(c.unfinished, func(down Node) bool { return c.standsInFor(n, down) }) {
+			return n, true
+		}
+	}
+	return Node{}, false
+}
+
+// standsInFor reports whether two nodes are both controllers, or have replicas of the same partition.
+func (c *cluster) standsInFor(n, other Node) bool {
+	partitions, _ := c.in.Partitions.Get()
+	return n.Controller && other.Controller || slices.ContainsFunc(partitions, func(p observed.Partition) bool {
+		return slices.Contains(p.Replicas, n.ID) && slices.Contains(p.Replicas, other.ID)
+	})
 }
 
 func (e Evictions) exceptions() string {

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/sluice-kafka/sluice/internal/cluster/rolling"
+	"github.com/sluice-kafka/sluice/internal/kafka/observed"
 )
 
 func TestEvictionsPassTheCheckOfARestart(t *testing.T) {
@@ -47,6 +48,49 @@ func TestEvictionsPassTheCheckOfARestart(t *testing.T) {
 		if got != tc.want {
 			t.Errorf("%s: %+v, want %+v", name, got, tc.want)
 		}
+	}
+}
+
+func TestDrainGoesOnWhileAnEvictedPodWaitsForItsMachine(t *testing.T) {
+	t.Parallel()
+	draining := func(ids ...int32) change { return edit(ids, func(n *rolling.Node) { n.Draining = true }) }
+	evicted := func(id int32) change {
+		return func(in *rolling.Input) {
+			down(id)(in)
+			state(rolling.Unschedulable, id)(in)
+		}
+	}
+	for name, tc := range map[string]struct {
+		in   rolling.Input
+		want string
+	}{
+		"a broker follows the controller":        {separate(evicted(0), draining(3)), "c-pool-3"},
+		"a controller follows the broker":        {separate(evicted(3), draining(1)), "c-pool-1"},
+		"a broker that shares no partition":      {separate(ordersOn(4, 5), evicted(3), draining(4)), "c-pool-4"},
+		"one pod at a time":                      {separate(evicted(0), draining(3, 4)), "c-pool-3"},
+		"no machine is cordoned":                 {separate(evicted(0)), ""},
+		"a second machine":                       {separate(evicted(0), evicted(3), draining(1, 4)), ""},
+		"a second replica, if one is enough":     {separate(minimumOfOne, evicted(3), draining(4)), ""},
+		"Kafka has not noticed the first yet":    {separate(state(rolling.Unschedulable, 3), draining(4)), ""},
+		"nodes with both roles":                  {combined(evicted(0), draining(1)), ""},
+		"another broker is behind":               {separate(evicted(0), outOfSync(4), draining(3)), ""},
+		"another controller lags":                {separate(evicted(3), lagging(2, time.Minute), draining(0)), ""},
+		"clients may not find another broker":    {separate(evicted(0), settling(4), draining(3)), ""},
+		"a move needs the broker's only replica": {separate(evicted(0), moving("a", 1, ids(3, 4), ids(3), 4), draining(3)), ""},
+		"the quorum is not observed":             {separate(evicted(0), draining(3), unobservedQuorum), ""},
+		"nothing is observed":                    {separate(evicted(3), draining(0), unseen), ""},
+	} {
+		if got := rolling.Evictable(tc.in); got.Open || got.Exempt != tc.want || got.ExemptIsHealthy != (tc.want != "") {
+			t.Errorf("%s: %+v, want only %q to be evictable", name, got, tc.want)
+		}
+	}
+}
+
+func minimumOfOne(in *rolling.Input) { in.MinInSync = observed.Known(map[string]int{"orders": 1}) }
+
+func ordersOn(brokers ...int32) change {
+	return func(in *rolling.Input) {
+		in.Partitions = observed.Known([]observed.Partition{{Topic: "orders", Leader: brokers[0], Replicas: brokers, InSync: brokers}})
 	}
 }
 

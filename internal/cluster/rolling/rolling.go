@@ -121,6 +121,8 @@ type Node struct {
 	Settling bool
 	// Overdue reports that its pod still terminates after its grace period.
 	Overdue bool
+	// Draining reports that its pod runs on a cordoned Kubernetes node.
+	Draining bool
 	// Revision is the revision of its pod.
 	Revision string
 	// DesiredRevision is the revision that it should have. Where it differs, the node needs a restart.
