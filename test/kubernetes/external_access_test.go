@@ -21,7 +21,7 @@ func TestExternalAccess(t *testing.T) {
 	run(t, `kubectl patch kafka c --type json -p '
 - {op: add, path: /spec/kafka/listeners/-, value: {name: balanced, port: 9095, type: loadbalancer, tls: true}}
 - {op: add, path: /spec/kafka/listeners/-, value: {name: own, port: 9097, type: nodeport, tls: true,
-    configuration: {advertisedHostTemplate: node, brokerCertChainAndKey: {secretName: own, certificate: crt, key: key}}}}'`)
+    configuration: {advertisedHostTemplate: node-1, brokerCertChainAndKey: {secretName: own, certificate: crt, key: key}}}}'`)
 	assignAddresses(t, map[string]int{"c-kafka-balanced-bootstrap": 1, "c-brokers-balanced-100": 100, "c-brokers-balanced-101": 101, "c-brokers-balanced-102": 102})
 	awaitReady(t)
 	opened := externalServices(t)
@@ -104,7 +104,7 @@ func askAllBrokers(t *testing.T, listener string, want int) {
 func renewOwnCertificate(t *testing.T) {
 	t.Helper()
 	run(t, "cd "+t.TempDir()+`; openssl genrsa -traditional -out key
-		openssl req -x509 -key key -subj /CN=own -addext subjectAltName=DNS:node -days 90 -out crt
+		openssl req -x509 -key key -subj /CN=own -addext subjectAltName=DNS:node-1 -days 90 -out crt
 		kubectl create secret generic own --from-file . --dry-run=client -o yaml | kubectl apply -f -`)
 }
 

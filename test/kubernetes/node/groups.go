@@ -18,7 +18,7 @@ import (
 
 const groupsRoot = "/sys/fs/cgroup"
 
-// maxMemory bounds the node with all its pods.
+// maxMemory bounds the control plane and all machines together.
 const maxMemory = "8G"
 
 // hierarchies returns the control group of this process in each hierarchy of version 1, by its controllers.

@@ -5,33 +5,22 @@ package main
 import (
 	"errors"
 	"os"
-	"strings"
 	"syscall"
 )
 
-// Addresses in the node's own network.
-const (
-	nodeIP   = "10.244.0.1"
-	pods     = "10.244.0.0/24"
-	services = "10.96.0.0/24"
-	registry = "localhost:5000"
-	// loadBalancers has the addresses that tests assign to Services. kube-proxy forwards them.
-	loadBalancers = "198.51.100.0/24"
-)
-
-// isolate gives the node its own view of everything that Kubernetes changes on a machine.
-func (n *node) isolate() {
+// isolate gives the control plane or a machine its own view of everything that Kubernetes changes on a host.
+func (n *node) isolate(hostname string) {
 	if os.Getppid() != 1 {
 		n.err = errors.New(envState + " is set, but this process has no namespaces of its own: unset it")
 	}
+	n.mkdir("lib", "log")
 	n.run("mount", "--make-rprivate", "/")
 	n.do(func() error { return syscall.Mount("proc", "/proc", "proc", 0, "") })
-	n.do(func() error { return syscall.Sethostname([]byte("node")) })
+	n.do(func() error { return syscall.Sethostname([]byte(hostname)) })
 	n.protectKernel()
 	n.mountGroups()
-	n.write("hosts", "127.0.0.1 localhost\n%s node\n", nodeIP)
-	n.write("resolv.conf", "nameserver %s\n", nodeIP)
-	n.mkdir("lib", "log")
+	n.write("hosts", "%s", hosts())
+	n.write("resolv.conf", "nameserver %s\n", controlPlaneIP)
 	for own, usual := range map[string]string{"hosts": "/etc/hosts", "resolv.conf": "/etc/resolv.conf", "lib": "/var/lib", "log": "/var/log"} {
 		n.run("mount", "--bind", own, usual)
 	}
@@ -65,36 +54,4 @@ func (n *node) mountGroups() {
 		}
 		n.run("mount", "--mkdir", "--types", "cgroup", "--options", options, "cgroup", mountOf(controllers))
 	}
-}
-
-// connect makes the bridge of the pods. There is no default route.
-func (n *node) connect() {
-	// Without an address of its own, a bridge changes it as pods come and go.
-	n.run("ip", "link", "add", "cni0", "address", "02:00:0a:f4:00:01", "up", "type", "bridge")
-	n.run("ip", "link", "set", "lo", "up")
-	n.run("ip", "address", "add", nodeIP+"/24", "dev", "cni0")
-	n.run("ip", "route", "add", services, "dev", "cni0")
-	for _, setting := range []string{"ipv4/ip_forward", "bridge/bridge-nf-call-iptables"} {
-		n.do(func() error { return os.WriteFile("/proc/sys/net/"+setting, []byte("1"), 0) })
-	}
-}
-
-// connectOutside makes the network of the command outside-java, which runs Kafka's classes. It reaches the node's address
-// and the load balancers, but no pod and no cluster IP.
-func (n *node) connectOutside() {
-	const gateway = "192.0.2.1"
-	for _, line := range []string{
-		"netns add outside",
-		"link add uplink up type veth peer eth0 netns outside",
-		"address add " + gateway + "/24 dev uplink",
-		"-netns outside link set lo up",
-		"-netns outside link set eth0 up",
-		"-netns outside address add 192.0.2.2/24 dev eth0",
-		"-netns outside route add " + nodeIP + " via " + gateway,
-		"-netns outside route add " + loadBalancers + " via " + gateway,
-	} {
-		n.run(strings.Fields("ip " + line)...)
-	}
-	n.write("bin/outside-java", "#!/bin/sh\nexport CLASSPATH=%q\nexec nsenter --net=/run/netns/outside %q \"$@\"\n",
-		n.path("jars-"+kafkaVersions[0]+"/opt/kafka/libs/*"), n.path("kafka/opt/java/bin/java"))
 }

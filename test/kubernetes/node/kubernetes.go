@@ -7,12 +7,17 @@ import (
 	"os"
 )
 
-// startRuntime starts containerd, and the registry from which it pulls all images, whatever their names.
-func (n *node) startRuntime() {
-	n.serve("crane", "registry", "serve", "--address", registry)
-	n.write("registries/_default/hosts.toml", "server = %q\n[host.%[1]q]\n", "http://"+registry)
+// startRegistry starts the registry from which containerd pulls all images, whatever their names.
+func (n *node) startRegistry() {
+	n.serve("crane", "registry", "serve", "--address", registryPort)
+	n.until("crane", "catalog", registry)
+	n.pushImages()
+}
+
+func (n *node) startRuntime(m machine) {
+	n.write("registries/_default/hosts.toml", "server = %q\n[host.%[1]q]\n", "http://"+controlPlaneIP+registryPort)
 	n.write("cni/pods.conflist", `{"name": "pods", "cniVersion": "1.0.0", "plugins": [{"type": "bridge", "bridge": "cni0",
-  "isGateway": true, "hairpinMode": true, "ipam": {"type": "host-local", "subnet": %q, "routes": [{"dst": %q}]}}]}`, pods, services)
+  "isDefaultGateway": true, "hairpinMode": true, "ipam": {"type": "host-local", "subnet": %q}}]}`, m.pods())
 	// Root may lack the capability to lower the OOM score of a process.
 	n.write("containerd.toml", `version = 2
 disabled_plugins = ["io.containerd.internal.v1.opt", "io.containerd.snapshotter.v1.aufs"]
@@ -24,8 +29,6 @@ cni.conf_dir = %q
 cni.bin_dir = %q
 `, pauseImage, n.path("registries"), n.path("cni"), os.Getenv(envPlugins))
 	n.serve("containerd", "--config", "containerd.toml")
-	n.until("crane", "catalog", registry)
-	n.pushImages()
 }
 
 func (n *node) startControlPlane() {
@@ -39,12 +42,13 @@ networking: {serviceSubnet: %s}
 apiVersion: kubeadm.k8s.io/v1beta4
 kind: InitConfiguration
 localAPIEndpoint: {advertiseAddress: %s}
-nodeRegistration: {name: node, criSocket: "unix:///run/containerd/containerd.sock"}
-`, kubernetesVersion, n.path("pki"), services, nodeIP)
+nodeRegistration: {name: control-plane, criSocket: "unix:///run/containerd/containerd.sock"}
+`, kubernetesVersion, n.path("pki"), services, controlPlaneIP)
 	n.run("kubeadm", "init", "phase", "certs", "all", "--config", "kubeadm.yaml")
 	n.run("kubeadm", "init", "phase", "kubeconfig", "all", "--config", "kubeadm.yaml", "--kubeconfig-dir", n.state)
 	n.serve("etcd", "--data-dir", "/run/etcd")
-	n.serve("kube-apiserver", "--etcd-servers=http://127.0.0.1:2379", "--advertise-address="+nodeIP, "--service-cluster-ip-range="+services,
+	n.serve("kube-apiserver", "--etcd-servers=http://127.0.0.1:2379", "--advertise-address="+controlPlaneIP, "--service-cluster-ip-range="+services,
+		"--enable-aggregator-routing", // it calls the pods of a webhook, because there is no kube-proxy beside it
 		"--authorization-mode=Node,RBAC", "--enable-admission-plugins=NodeRestriction,OwnerReferencesPermissionEnforcement",
 		"--client-ca-file=pki/ca.crt", "--tls-cert-file=pki/apiserver.crt", "--tls-private-key-file=pki/apiserver.key",
 		"--kubelet-client-certificate=pki/apiserver-kubelet-client.crt", "--kubelet-client-key=pki/apiserver-kubelet-client.key",
@@ -56,10 +60,17 @@ nodeRegistration: {name: node, criSocket: "unix:///run/containerd/containerd.soc
 	n.serve("kube-controller-manager", "--kubeconfig=controller-manager.conf", "--leader-elect=false", "--secure-port=0",
 		"--use-service-account-credentials", "--root-ca-file=pki/ca.crt", "--service-account-private-key-file=pki/sa.key",
 		"--flex-volume-plugin-dir=/var/lib/flex")
+	n.run("kubectl", "config", "rename-context", "kubernetes-super-admin@kubernetes", contextName)
+	// Answers are kept for as long as in a cluster of kubeadm.
+	n.write("Corefile", ". {\n bind %s\n errors\n cache 30\n kubernetes cluster.local in-addr.arpa {\n  ttl 30\n  kubeconfig %s %s\n }\n}\n",
+		controlPlaneIP, kubeconfig, contextName)
+	n.serve("coredns", "-conf", "Corefile")
+	n.until("kubectl", "get", "serviceaccount", "default")
 }
 
-// startKubelet starts what a node has. The kubelet must not act on how full the machine's disk is.
-func (n *node) startKubelet() {
+// startKubelet starts the kubelet and kube-proxy. The kubelet must not act on how full the host's disk is.
+func (n *node) startKubelet(m machine) {
+	n.run("kubeadm", "init", "phase", "kubeconfig", "kubelet", "--config", "../kubeadm.yaml", "--node-name", m.name(), "--kubeconfig-dir", n.state)
 	n.write("kubelet.yaml", `apiVersion: kubelet.config.k8s.io/v1beta1
 kind: KubeletConfiguration
 clusterDomain: cluster.local
@@ -69,16 +80,10 @@ oomScoreAdj: 0
 volumePluginDir: /var/lib/flex
 imageGCHighThresholdPercent: 100
 evictionHard: {nodefs.available: "0%%"}
-`, nodeIP, n.path("pki/ca.crt"))
-	n.serve("kubelet", "--config=kubelet.yaml", "--kubeconfig=kubelet.conf", "--node-ip="+nodeIP, "--node-labels=topology.kubernetes.io/zone=a")
-	n.until("kubectl", "wait", "node/node", "--for=condition=Ready")
-	n.serve("kube-proxy", "--kubeconfig="+kubeconfig, "--cluster-cidr="+pods, "--oom-score-adj=0", "--conntrack-max-per-core=0")
-	n.run("kubectl", "config", "rename-context", "kubernetes-super-admin@kubernetes", contextName)
-	// Answers are kept for as long as in a cluster of kubeadm.
-	n.write("Corefile", ". {\n bind %s\n errors\n cache 30\n kubernetes cluster.local in-addr.arpa {\n  ttl 30\n  kubeconfig %s %s\n }\n}\n",
-		nodeIP, kubeconfig, contextName)
-	n.serve("coredns", "-conf", "Corefile")
-	n.until("kubectl", "get", "serviceaccount", "default")
+`, controlPlaneIP, n.path("../pki/ca.crt"))
+	n.serve("kubelet", "--config=kubelet.yaml", "--kubeconfig=kubelet.conf", "--node-ip="+m.ip(), "--node-labels=topology.kubernetes.io/zone=a")
+	n.until("kubectl", "wait", "node/"+m.name(), "--for=condition=Ready")
+	n.serve("kube-proxy", "--kubeconfig=../"+kubeconfig, "--cluster-cidr="+pods, "--oom-score-adj=0", "--conntrack-max-per-core=0")
 }
 
 // The administrator's kubeconfig, and its context.
@@ -87,11 +92,11 @@ const (
 	contextName = "sluice-node"
 )
 
-// volumes is how many claims can be bound. A volume is used once.
-const volumes = 20
+// volumes is how many PVCs can be bound on one machine. A volume is used once.
+const volumes = 30
 
-// addVolumes adds a default storage class. Its volumes belong to root, as a new disk does.
-func (n *node) addVolumes() {
+// addVolumes adds a default storage class. Its volumes exist on one machine only, and belong to root, as a new disk does.
+func (n *node) addVolumes(m machine) {
 	n.write("volumes/class.yaml", `apiVersion: storage.k8s.io/v1
 kind: StorageClass
 provisioner: kubernetes.io/no-provisioner
@@ -99,8 +104,8 @@ volumeBindingMode: WaitForFirstConsumer
 metadata: {name: local, annotations: {storageclass.kubernetes.io/is-default-class: "true"}}
 `)
 	for i := range volumes {
-		disk := fmt.Sprintf("disk-%d", i)
-		n.mkdir("disks/" + disk + "/lost+found")
+		disk := fmt.Sprintf("%s-disk-%d", m.name(), i)
+		n.mkdir("lib/disks/" + disk + "/lost+found")
 		n.write("volumes/"+disk+".yaml", `apiVersion: v1
 kind: PersistentVolume
 metadata: {name: %s}
@@ -109,8 +114,8 @@ spec:
   storageClassName: local
   accessModes: [ReadWriteOnce]
   capacity: {storage: 100Gi}
-  nodeAffinity: {required: {nodeSelectorTerms: [{matchExpressions: [{key: kubernetes.io/hostname, operator: Exists}]}]}}
-`, disk, n.path("disks/"+disk))
+  nodeAffinity: {required: {nodeSelectorTerms: [{matchExpressions: [{key: kubernetes.io/hostname, operator: In, values: [%s]}]}]}}
+`, disk, "/var/lib/disks/"+disk, m.name())
 	}
 	n.run("kubectl", "apply", "--filename", "volumes")
 }

@@ -1,12 +1,16 @@
 //go:build linux
 
-// Command node runs a command as the administrator of a new Kubernetes with one real node:
+// Command node runs a command as the administrator of a new Kubernetes with real nodes:
 //
 //	node COMMAND [ARGUMENT...]
 //
-// The node has a kubelet, containerd, kube-proxy, CoreDNS, local volumes, and a registry with an imitation
-// of Kafka's image. It lives in namespaces and control groups of its own, has no route out, and ends
-// with the command. It needs root, version 1 of control groups, micromamba, iproute2, and apt-get of Debian 12.
+// The control plane has CoreDNS, and a registry with an imitation of Kafka's image. Each machine has a kubelet, containerd,
+// kube-proxy and local volumes. Only node-1 runs at first. The command can start and disrupt node-1 to node-4:
+//
+//	machine start|kill|cut|reconnect NAME
+//
+// All of them live in namespaces and control groups of their own, have no route out, and end with the command.
+// This needs root, version 1 of control groups, micromamba, iproute2, and apt-get of Debian 12.
 package main
 
 import (
@@ -22,7 +26,7 @@ import (
 	"github.com/sluice-kafka/sluice/test/harness"
 )
 
-// envState names the folder of a node's files to the second process of this program, which runs inside.
+// envState names the folder of all files to the processes of this program that run inside the namespaces.
 const envState = "SLUICE_NODE_STATE"
 
 func main() {
@@ -33,6 +37,8 @@ func main() {
 		err = errors.New("name a command to run on the node")
 	case state == "":
 		err = outside(ctx)
+	case filepath.Base(os.Args[0]) == "machine":
+		err = (&node{ctx: ctx, state: state}).control(os.Args[1:])
 	default:
 		err = inside(ctx, state, os.Args[1:])
 	}
@@ -56,7 +62,7 @@ func outside(ctx context.Context) (err error) {
 		if err == nil {
 			err = os.RemoveAll(state)
 		} else {
-			err = fmt.Errorf("%w; the logs are in %s", err, filepath.Join(state, "log"))
+			err = fmt.Errorf("%w; the logs are in %s and %s", err, filepath.Join(state, "log"), filepath.Join(state, "node-*/log"))
 		}
 	}()
 	env, err := prepare(ctx, state)
@@ -67,25 +73,36 @@ func outside(ctx context.Context) (err error) {
 	if err != nil {
 		return err
 	}
-	// The shell is process 1, and collects the processes that containerd leaves to it.
-	cmd := exec.CommandContext(ctx, "/bin/sh", append([]string{"-c", `"$@"; exit $?`, "init", self}, os.Args[1:]...)...)
-	env = append(env, envState+"="+state, harness.DefaultGOGC)
-	cmd.Env, cmd.Stdout, cmd.Stderr = env, os.Stdout, os.Stderr
-	cmd.SysProcAttr = &syscall.SysProcAttr{
-		Pdeathsig: syscall.SIGKILL,
-		Cloneflags: syscall.CLONE_NEWNET | syscall.CLONE_NEWNS | syscall.CLONE_NEWPID | syscall.CLONE_NEWUTS |
-			syscall.CLONE_NEWIPC | syscall.CLONE_NEWCGROUP,
+	if err := os.Symlink(self, filepath.Join(state, "bin/machine")); err != nil {
+		return err
 	}
+	cmd := inNamespaces(ctx, syscall.CLONE_NEWNET, append([]string{self}, os.Args[1:]...)...)
+	cmd.Env = append(env, envState+"="+state, harness.DefaultGOGC)
 	return inGroups(filepath.Base(state), cmd.Run)
 }
 
-// inside starts the node, and runs the command.
+// inNamespaces returns a command that gets new namespaces of every kind but the network, and those in more.
+func inNamespaces(ctx context.Context, more uintptr, line ...string) *exec.Cmd {
+	// The shell is process 1, and collects the processes that containerd leaves to it.
+	cmd := exec.CommandContext(ctx, "/bin/sh", append([]string{"-c", `"$@"; exit $?`, "init"}, line...)...)
+	cmd.Stdout, cmd.Stderr = os.Stdout, os.Stderr
+	cmd.SysProcAttr = &syscall.SysProcAttr{
+		Pdeathsig:  syscall.SIGKILL,
+		Cloneflags: more | syscall.CLONE_NEWNS | syscall.CLONE_NEWPID | syscall.CLONE_NEWUTS | syscall.CLONE_NEWIPC | syscall.CLONE_NEWCGROUP,
+	}
+	return cmd
+}
+
+// inside starts the control plane and the first machine, and runs the command.
 func inside(ctx context.Context, state string, command []string) error {
 	n := &node{ctx: ctx, state: state}
 	err := harness.Step(os.Stderr, "Starting a Kubernetes node", func() error {
-		for _, step := range []func(){n.isolate, n.connect, n.connectOutside, n.startRuntime, n.startControlPlane, n.startKubelet, n.addVolumes} {
-			step()
-		}
+		n.isolate("control-plane")
+		n.connectControlPlane()
+		n.connectOutside()
+		n.startRegistry()
+		n.startControlPlane()
+		n.run("machine", "start", machines[0].name())
 		return n.err
 	})
 	if err != nil {

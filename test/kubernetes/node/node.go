@@ -14,7 +14,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/wait"
 )
 
-// node takes steps until one fails, and skips all later ones.
+// node takes steps in the folder of the control plane or of a machine until one fails, and skips all later ones.
 type node struct {
 	ctx   context.Context
 	state string
@@ -57,9 +57,11 @@ func (n *node) until(line ...string) {
 }
 
 // serve starts a program that runs until the node ends.
-func (n *node) serve(line ...string) {
+func (n *node) serve(line ...string) { n.serveAs(line[0], line...) }
+
+func (n *node) serveAs(name string, line ...string) {
 	n.do(func() error {
-		log, err := os.Create(n.path("log/" + line[0] + ".log"))
+		log, err := os.OpenFile(n.path("log/"+name+".log"), os.O_WRONLY|os.O_CREATE|os.O_APPEND, 0o644)
 		if err != nil {
 			return err
 		}
