@@ -177,6 +177,23 @@ func TestReleasedClustersKeepTheirExternalAccessAndMetrics(t *testing.T) {
 	}
 }
 
+// The revision stays the same, so neither an upgrade nor a rollback restarts a pod for the default anti-affinity.
+func TestAReleasedPodIsSpreadWhenItIsCreatedAgain(t *testing.T) {
+	t.Parallel()
+	s := readReleased(t, stored.Fourth, "cluster.jsonl")
+	const name = "my-cluster-brokers-0"
+	released := s.Pods[name]
+	if a := released.Spec.Affinity; a != nil && a.PodAntiAffinity != nil {
+		t.Fatalf("the released pod has the affinity %v", a)
+	}
+	delete(s.Pods, name)
+	p := plan.Decide(s, observed.Cluster{}, plan.Evidence{}, plan.Options{OperatorNamespace: "sluice"})
+	next := p.Nodes[slices.IndexFunc(p.Nodes, func(n plan.Node) bool { return n.Pod == name })].DesiredPod
+	if a := next.Spec.Affinity; a == nil || a.PodAntiAffinity == nil || brokerpod.Revision(next) != brokerpod.Revision(released) {
+		t.Errorf("revision %s became %s, with the affinity %v", brokerpod.Revision(released), brokerpod.Revision(next), a)
+	}
+}
+
 // isOnlyKeptFromPruning reports whether a change adds the annotations for Argo CD to a claim, and nothing else.
 func isOnlyKeptFromPruning(c plan.Change) bool {
 	live, ok := c.Live.(*corev1.PersistentVolumeClaim)

@@ -252,7 +252,7 @@ func TestRackKey(t *testing.T) {
 			}
 			p := pod(t, in)
 			asks := slices.ContainsFunc(p.Spec.Containers[0].Env, func(e corev1.EnvVar) bool { return e.Name == "KAFKA_RACK" })
-			if asks != (tc.want != "") || (p.Spec.Affinity != nil) != asks {
+			if asks != (tc.want != "") || (p.Spec.Affinity.NodeAffinity != nil) != asks {
 				t.Errorf("the container waits for a rack: %v; the affinity is %v", asks, p.Spec.Affinity)
 			}
 		})

@@ -26,6 +26,45 @@ metadata:
     name: my-cluster
     uid: 11111111-1111-1111-1111-111111111111
 spec:
+  affinity:
+    podAntiAffinity:
+      preferredDuringSchedulingIgnoredDuringExecution:
+      - podAffinityTerm:
+          labelSelector:
+            matchLabels:
+              strimzi.io/broker-role: "true"
+              strimzi.io/cluster: my-cluster
+              strimzi.io/kind: Kafka
+              strimzi.io/name: my-cluster-kafka
+          topologyKey: kubernetes.io/hostname
+        weight: 100
+      - podAffinityTerm:
+          labelSelector:
+            matchLabels:
+              strimzi.io/broker-role: "true"
+              strimzi.io/cluster: my-cluster
+              strimzi.io/kind: Kafka
+              strimzi.io/name: my-cluster-kafka
+          topologyKey: topology.kubernetes.io/zone
+        weight: 50
+      - podAffinityTerm:
+          labelSelector:
+            matchLabels:
+              strimzi.io/cluster: my-cluster
+              strimzi.io/controller-role: "true"
+              strimzi.io/kind: Kafka
+              strimzi.io/name: my-cluster-kafka
+          topologyKey: kubernetes.io/hostname
+        weight: 100
+      - podAffinityTerm:
+          labelSelector:
+            matchLabels:
+              strimzi.io/cluster: my-cluster
+              strimzi.io/controller-role: "true"
+              strimzi.io/kind: Kafka
+              strimzi.io/name: my-cluster-kafka
+          topologyKey: topology.kubernetes.io/zone
+        weight: 50
   automountServiceAccountToken: false
   containers:
   - args:
