@@ -222,7 +222,7 @@ func (p *Plan) PausedMessage(s *State, failed error) string {
 		case pod == nil && m.DesiredPod == nil:
 			lost = append(lost, m.Pod)
 		case !podIsReady(pod):
-			unready = append(unready, m.Pod+notReadyReason(m, pod))
+			unready = append(unready, m.Pod+s.notReadyReason(m, pod))
 		}
 	}
 	if len(unready) > 0 {

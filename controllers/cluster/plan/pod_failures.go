@@ -13,23 +13,29 @@ import (
 
 	"github.com/sluice-kafka/sluice/internal/cluster/brokerconfig"
 	"github.com/sluice-kafka/sluice/internal/cluster/brokerpod"
+	"github.com/sluice-kafka/sluice/internal/cluster/stuckpod"
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
 // notReadyReason says in parentheses why a node's pod is not ready; empty if that is not known.
-func notReadyReason(m Node, pod *corev1.Pod) string {
+func (s *State) notReadyReason(m Node, pod *corev1.Pod) string {
 	var reason string
 	switch {
 	case pod == nil && m.awaitsAddress != "":
 		reason = "it waits for " + m.awaitsAddress
 	case pod == nil:
 		reason = m.awaitsIssuer.String()
+	case stuckpod.LostItsMachine(pod):
+		reason = "its machine, Node " + pod.Spec.NodeName + ", seems to be down or cut off"
 	case pod.DeletionTimestamp != nil:
 		reason = "it is stopping"
 	case brokerpod.AwaitsMetadata(pod):
 		reason = "it has no metadata log on its disk, and waits for permission to start without one"
 	default:
 		reason = cmp.Or(unschedulableReason(m, pod), containersFailure(m, pod), sandboxWait(pod))
+		if volume := s.volumeReason(pod); volume != "" {
+			reason = strings.TrimSuffix(volume+"; "+reason, "; ")
+		}
 	}
 	if reason == "" {
 		return ""
@@ -49,6 +55,19 @@ func overdueReason(pod *corev1.Pod, now time.Time) string {
 	}
 	return " (it is still terminating after its grace period: if the machine is gone for good, delete Node " + pod.Spec.NodeName +
 		" as described in docs/guides/lost-machine.md)"
+}
+
+// volumeReason says which volume keeps a pod from being scheduled; empty if none is known to.
+func (s *State) volumeReason(pod *corev1.Pod) string {
+	if pvc := stuckpod.AwaitedPVC(pod, s.Claims); pvc != nil {
+		return fmt.Sprintf("its PVC %s, which has %s, is not bound", pvc.Name, stuckpod.DescribeClass(pvc))
+	}
+	for _, pvc := range stuckpod.PVCs(pod, s.Claims) {
+		if node := pvc.Annotations[stuckpod.AnnotationSelectedNode]; node != "" && stuckpod.IsTiedByVolume(pod) {
+			return fmt.Sprintf("the volume of its PVC %s was created for Node %s", pvc.Name, node)
+		}
+	}
+	return ""
 }
 
 // unschedulableReason says why a pod cannot be scheduled; empty if it can.

@@ -10,6 +10,7 @@ import (
 
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/internal/cluster/brokerpod"
+	"github.com/sluice-kafka/sluice/internal/cluster/stuckpod"
 	"github.com/sluice-kafka/sluice/internal/kafka/observed"
 )
 
@@ -25,7 +26,28 @@ func TestReasonOfAPodNamesOnlyWhatKeepsItFromRunning(t *testing.T) {
 	secret := func(volume, name string, optional bool) corev1.Volume {
 		return corev1.Volume{Name: volume, VolumeSource: corev1.VolumeSource{Secret: &corev1.SecretVolumeSource{SecretName: name, Optional: &optional}}}
 	}
+	s := &State{Claims: map[string]*corev1.PersistentVolumeClaim{
+		"new": {
+			ObjectMeta: metav1.ObjectMeta{Name: "new"}, Spec: corev1.PersistentVolumeClaimSpec{StorageClassName: new("fsat")},
+			Status: corev1.PersistentVolumeClaimStatus{Phase: corev1.ClaimPending},
+		},
+		"local": {ObjectMeta: metav1.ObjectMeta{Name: "local", Annotations: map[string]string{stuckpod.AnnotationSelectedNode: "worker-7"}}},
+	}}
+	mounts := func(pvc string) corev1.PodSpec {
+		return corev1.PodSpec{Volumes: []corev1.Volume{{VolumeSource: corev1.VolumeSource{PersistentVolumeClaim: &corev1.PersistentVolumeClaimVolumeSource{ClaimName: pvc}}}}}
+	}
 	for want, pod := range map[string]corev1.Pod{
+		"(its PVC new, which has StorageClass fsat, is not bound)": {Spec: mounts("new")},
+		"(no node fits: 3 Insufficient cpu)":                       {Spec: mounts("new"), Status: not(corev1.PodScheduled, corev1.PodReasonUnschedulable, "3 Insufficient cpu.")},
+		"(the volume of its PVC local was created for Node worker-7; no node fits: 2 node(s) had": {
+			Spec: mounts("local"), Status: not(corev1.PodScheduled, corev1.PodReasonUnschedulable, "2 node(s) had volume node affinity conflict."),
+		},
+		"(its machine, Node worker-7, seems to be down or cut off)": {
+			Spec: corev1.PodSpec{NodeName: "worker-7"},
+			Status: corev1.PodStatus{Conditions: []corev1.PodCondition{
+				{Type: corev1.PodReady, Status: corev1.ConditionFalse}, {Type: corev1.ContainersReady, Status: corev1.ConditionTrue},
+			}},
+		},
 		"(it is stopping)":                   {ObjectMeta: metav1.ObjectMeta{DeletionTimestamp: &metav1.Time{}}, Status: ended(143)},
 		"(no node fits: 1 is unschedulable)": {Status: not(corev1.PodScheduled, corev1.PodReasonUnschedulable, "1 is unschedulable.")},
 		"network, and needs Secret key-1: if it stays so, see its Events)": {
@@ -37,7 +59,7 @@ func TestReasonOfAPodNamesOnlyWhatKeepsItFromRunning(t *testing.T) {
 			Status: ended(1),
 		},
 	} {
-		if got := notReadyReason(Node{input: brokerpod.Input{Kafka: kafka}}, &pod); !strings.Contains(got, want) {
+		if got := s.notReadyReason(Node{input: brokerpod.Input{Kafka: kafka}}, &pod); !strings.Contains(got, want) {
 			t.Errorf("the reason is %q, want %q", got, want)
 		}
 	}

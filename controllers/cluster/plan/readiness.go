@@ -84,7 +84,7 @@ func (p *Plan) unreadyPods(s *State, now time.Time) []string {
 	var unready []string
 	for _, m := range p.Nodes {
 		if pod := s.Pods[m.Pod]; !podIsReady(pod) || m.Err != nil {
-			unready = append(unready, m.Pod+cmp.Or(overdueReason(pod, now), notReadyReason(m, pod)))
+			unready = append(unready, m.Pod+cmp.Or(overdueReason(pod, now), s.notReadyReason(m, pod)))
 		}
 	}
 	return unready

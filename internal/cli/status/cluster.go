@@ -7,6 +7,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
+	"github.com/sluice-kafka/sluice/internal/cluster/nodepool"
 	"github.com/sluice-kafka/sluice/internal/conditions"
 	"github.com/sluice-kafka/sluice/internal/rebalance/autorebalance"
 	"github.com/sluice-kafka/sluice/internal/rebalance/moves"
@@ -14,16 +15,19 @@ import (
 )
 
 func (c *cluster) report() Cluster {
-	r := Cluster{Namespace: c.namespace, Name: c.name, Health: c.health()}
+	r := Cluster{Namespace: c.namespace, Name: c.name, Health: c.health(), hasNoKafka: c.hasNoKafka()}
 	c.addRebalances(&r)
 	if c.Kafka != nil {
 		r.RunBy = c.runBy()
-		r.Ready = conditions.Ready(c.Kafka.Status.Conditions) && c.Kafka.Status.ObservedGeneration >= c.Kafka.Generation
+		r.Ready, r.Stale = c.isReady(), c.isStale()
+		c.addCauses(&r)
 		c.addFeatures(&r)
 		c.addScaling(&r)
 		c.addLeaders(&r)
 		c.addConditions(&r)
 	}
+	c.addPoolsWithoutKafka(&r)
+	c.addDeletions(&r)
 	c.addTopics(&r)
 	if c.isOperatorDown() && c.Kafka != nil && c.Owner() != moves.Strimzi && !c.StrimziRunsCruiseControl() {
 		// Kafka finishes the copies in flight, but nothing starts the next ones, or updates the progress.
@@ -33,6 +37,15 @@ func (c *cluster) report() Cluster {
 		r.Moving = nil
 	}
 	return r
+}
+
+func (c *cluster) isReady() bool {
+	return conditions.Ready(c.Kafka.Status.Conditions) && c.Kafka.Status.ObservedGeneration >= c.Kafka.Generation
+}
+
+// isStale reports whether Sluice is known not to update the status of a Kafka that it should run.
+func (c *cluster) isStale() bool {
+	return c.runBy() == runBySluice && (c.isOperatorDown() || c.lacks(clusterController))
 }
 
 func (c *cluster) isOperatorDown() bool {
@@ -97,6 +110,19 @@ func (c *cluster) addFeatures(r *Cluster) {
 	}
 }
 
+// Reasons of the conditions that the cluster controller writes.
+const (
+	reasonPodsNotReady         = "PodsNotReady"
+	reasonKafkaUnreachable     = "KafkaUnreachable"
+	reasonAddressPending       = "AddressPending"
+	reasonAddressShared        = "AddressShared"
+	reasonAddressOutdated      = "AddressOutdated"
+	reasonLoadBalancerHeld     = "LoadBalancerHeld"
+	reasonReconciliationFailed = "ReconciliationFailed"
+	reasonClusterNotStarted    = "ClusterNotStarted"
+	reasonUnsupportedVersion   = "UnsupportedVersion"
+)
+
 // addConditions adds what Strimzi or Sluice has written to the Kafka.
 func (c *cluster) addConditions(r *Cluster) {
 	if apiv1.Paused(c.Kafka) {
@@ -105,11 +131,14 @@ func (c *cluster) addConditions(r *Cluster) {
 		c.suggest(&item, c.annotate("To continue:", apiv1.AnnotationPauseReconciliation+"-"))
 		r.Waiting = append(r.Waiting, item)
 	} else if !r.Ready || r.RunBy == runByNobody {
-		r.Waiting = append(r.Waiting, c.whyNotReady())
+		item := c.whyNotReady()
+		item.repeats = item.Reason == reasonPodsNotReady && r.podsAreExplained
+		r.Waiting = append(r.Waiting, item)
 	}
 	for _, condition := range c.Kafka.Status.Conditions {
 		switch item := itemOf(condition); condition.Type {
 		case apiv1.ConditionEvictionsWait:
+			item.repeats = c.lacksPods()
 			r.Warnings = append(r.Warnings, item)
 		case apiv1.ConditionRebalancing:
 			if len(r.Moving) == 0 { // otherwise it repeats its KafkaRebalance
@@ -119,6 +148,37 @@ func (c *cluster) addConditions(r *Cluster) {
 			c.addWarning(r, item)
 		}
 	}
+}
+
+func (c *cluster) hasReason(reason string) bool {
+	return slices.ContainsFunc(c.Kafka.Status.Conditions, func(c apiv1.Condition) bool { return c.Reason == reason })
+}
+
+// lacksPods reports whether the Kafka is not ready because of its pods. Evictions then always wait.
+func (c *cluster) lacksPods() bool {
+	condition, _ := unreadyCondition(c.Kafka.Status.Conditions)
+	return condition.Reason == reasonPodsNotReady
+}
+
+// cannotAnswer reports whether so many pods are down that Kafka does not answer even if the network works: all brokers,
+// or half of the controllers.
+func (c *cluster) cannotAnswer() bool {
+	var brokersUp, controllersUp, controllers int
+	for _, pool := range c.Pools {
+		for _, id := range nodepool.ValidIDs(pool.Status.NodeIDs) {
+			name := nodepool.PodName(c.name, pool.Name, id)
+			isUp := !slices.Contains(c.pods.missing, name) && !slices.ContainsFunc(c.pods.down, func(pod downPod) bool { return pod.Name == name })
+			if isUp && nodepool.IsBroker(pool) {
+				brokersUp++
+			}
+			if nodepool.IsController(pool) {
+				if controllers++; isUp {
+					controllersUp++
+				}
+			}
+		}
+	}
+	return c.pods.wereRead && controllers > 0 && (brokersUp == 0 || 2*controllersUp <= controllers)
 }
 
 func findCondition(all []apiv1.Condition, kind string) (found apiv1.Condition) {
@@ -139,22 +199,56 @@ func unreadyCondition(all []apiv1.Condition) (_ apiv1.Condition, found bool) {
 
 func (c *cluster) whyNotReady() Item {
 	if c.runBy() == runByNobody {
-		return Item{Reason: "NoOperator", Message: "Neither Strimzi nor Sluice runs this Kafka. If Strimzi should, check that it watches this namespace",
-			Next: []Step{c.annotate("To have Sluice run it instead:", apiv1.AnnotationSluiceManaged+"=true", "--overwrite")}}
+		next := c.annotate("To have Sluice run it instead:", apiv1.AnnotationSluiceManaged+"=true", "--overwrite")
+		if c.lacks(clusterController) {
+			next = Step{Advice: "Sluice cannot run it instead, because its cluster controller does not run for this namespace. To enable that controller, see docs/guides/install.md."}
+		}
+		return Item{Reason: "NoOperator", Message: "Neither Strimzi nor Sluice runs this Kafka. If Strimzi should, check that it watches this namespace", Next: []Step{next}}
 	}
 	condition, found := unreadyCondition(c.Kafka.Status.Conditions)
 	if !found {
 		return Item{Reason: "Pending", Message: c.runBy() + " has not applied the last change of the Kafka yet"}
 	}
 	item := itemOf(condition)
+	c.suggest(&item, c.nextForNotReady(item)...)
+	return item
+}
+
+func (c *cluster) nextForNotReady(item Item) []Step {
+	if steps := c.nextForCondition(item); len(steps) > 0 {
+		return steps
+	}
+	ofCluster := apiv1.LabelCluster + "=" + c.name
 	switch item.Reason {
 	case apiv1.ReasonRollingUpdate:
-	case apiv1.ReasonInvalidResourceException:
-		item.Next = []Step{{Advice: "Correct the manifest as the message says, and apply it again."}}
-	default:
-		c.suggest(&item, c.step("If this lasts, check the pods:", "get", "pods", "", "-l", apiv1.LabelCluster+"="+c.name))
+		return nil
+	case apiv1.ReasonInvalidResourceException, reasonUnsupportedVersion:
+		return []Step{{Advice: "Correct the manifest as the message says, and apply it again."}}
+	case reasonClusterNotStarted:
+		return []Step{c.step("If this lasts, compare the PVCs with the node pools, as described in docs/guides/recovery.md:", "get", "pvc,kafkanodepools", "", "-l", ofCluster)}
+	case reasonReconciliationFailed:
+		return []Step{c.step("Sluice keeps trying. If this lasts, correct what the message names. Events may say more:", "get", "events", "", "--field-selector", "type=Warning")}
 	}
-	return item
+	if steps := slices.Concat(c.checkPod(), c.checkPendingService()); len(steps) > 0 {
+		return steps
+	}
+	return []Step{c.step("If this lasts, check the pods and their machines:", "get", "pods", "", "-l", ofCluster, "-o", "wide")}
+}
+
+// nextForCondition has the steps for what can be a warning as well as the reason why a Kafka is not ready.
+func (c *cluster) nextForCondition(item Item) []Step {
+	switch item.Reason {
+	case reasonLoadBalancerHeld, "ServiceTemplateConflict", "ListenerEntryUnused":
+		return []Step{c.step("Correct the listener in the manifest, or in the resource itself:", "edit", "kafka", c.name)}
+	case reasonAddressShared, reasonAddressOutdated:
+		return []Step{c.listServices("To see the address of each Service:")}
+	case reasonAddressPending:
+		if steps := c.checkPendingService(); len(steps) > 0 {
+			return steps
+		}
+		return []Step{c.step("If this lasts, read the Events of the Service or the Certificate that the message names:", "get", "events", "", "--field-selector", "involvedObject.kind!=Pod")}
+	}
+	return c.checkQuota(item.Message)
 }
 
 func (c *cluster) addWarning(r *Cluster, item Item) {
@@ -174,6 +268,9 @@ func (c *cluster) addWarning(r *Cluster, item Item) {
 		c.suggest(&item, c.cancelScaleDown()...)
 		r.Waiting = append(r.Waiting, item)
 	default:
+		c.suggest(&item, c.nextForCondition(item)...)
+		item.repeats = item.Reason == reasonKafkaUnreachable && c.lacksPods() && c.cannotAnswer() ||
+			slices.ContainsFunc(r.Waiting, func(other Item) bool { return other.Reason == item.Reason && other.Message == item.Message })
 		r.Warnings = append(r.Warnings, item)
 	}
 }

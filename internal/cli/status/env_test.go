@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"maps"
 	"slices"
 	"strings"
 	"testing"
@@ -71,7 +70,7 @@ type fakeKubernetes struct {
 	refuse func(Query) error
 }
 
-func newKubernetes(t *testing.T, changed changes) *fakeKubernetes {
+func newKubernetes(t *testing.T, changed ...changes) *fakeKubernetes {
 	t.Helper()
 	scheme := runtime.NewScheme()
 	if err := errors.Join(clientgoscheme.AddToScheme(scheme), apiv1.AddToScheme(scheme)); err != nil {
@@ -82,18 +81,22 @@ func newKubernetes(t *testing.T, changed changes) *fakeKubernetes {
 		scheme.AddKnownTypeWithName(kind.GroupVersion().WithKind(kind.Kind+"List"), &unstructured.UnstructuredList{})
 	}
 	builder := ctrlfake.NewClientBuilder().WithScheme(scheme).WithObjectTracker(clienttesting.NewObjectTracker(scheme, clientgoscheme.Codecs.UniversalDecoder()))
-	all := maps.Clone(healthy)
-	maps.Copy(all, changed)
-	for key, text := range all {
+	all := map[string][]string{}
+	for _, layer := range append([]changes{healthy}, changed...) {
+		for key, text := range layer {
+			all[key] = append(all[key], text)
+		}
+	}
+	for key, layers := range all {
 		object := map[string]any{}
-		for _, layer := range []string{`{apiVersion: kafka.strimzi.io/v1, metadata: {namespace: kafka, labels: {strimzi.io/cluster: shop}}}`, healthy[key], text} {
+		for _, layer := range append([]string{`{apiVersion: kafka.strimzi.io/v1, metadata: {namespace: kafka, labels: {strimzi.io/cluster: shop}}}`}, layers...) {
 			var change map[string]any
 			if err := yaml.Unmarshal([]byte(strings.ReplaceAll(layer, "\t", " ")), &change); err != nil {
 				t.Fatalf("%s: %v", key, err)
 			}
 			merge(object, change)
 		}
-		if text != "" {
+		if layers[len(layers)-1] != "" {
 			builder.WithObjects(&unstructured.Unstructured{Object: object})
 		}
 	}
@@ -140,7 +143,7 @@ func outline(r *Report) (lines []string) {
 		items = append(items, o.Problems...)
 	}
 	for _, c := range r.Clusters {
-		items = slices.Concat(items, c.Health.Problems, c.Topics.NotReady, c.Moving, c.Waiting, c.Warnings)
+		items = slices.Concat(items, c.Causes, c.Health.Problems, c.Topics.NotReady, c.Moving, c.Waiting, c.Warnings)
 	}
 	for _, item := range items {
 		lines = append(lines, item.Reason)

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"time"
 
 	admissionregistrationv1 "k8s.io/api/admissionregistration/v1"
 	appsv1 "k8s.io/api/apps/v1"
@@ -34,6 +35,8 @@ type input struct {
 	unread    []Unread
 
 	foundAllOperators, kafkasWereRead bool
+	// forbiddenNamespace is where the operator is expected, if this user may not look there.
+	forbiddenNamespace string
 }
 
 // cluster has the objects with one value of the label strimzi.io/cluster.
@@ -52,6 +55,16 @@ type cluster struct {
 	// users are only read if Sluice cannot connect.
 	users           []string
 	namespaceObject *corev1.Namespace
+	// otherKafkas are the names of those in the namespace. They are only set if the cluster has no Kafka.
+	otherKafkas []string
+
+	readAt time.Time
+	pods   kafkaPods
+	// unexplained are the pods that are down without a cause in Kubernetes.
+	unexplained []downPod
+	// services and quotas are only read if the Kafka is not ready.
+	services corev1.ServiceList
+	quotas   corev1.ResourceQuotaList
 
 	kafkaWasRead, topicsWereRead bool
 }
@@ -142,6 +155,13 @@ func (in *input) readClusters(ctx context.Context, r *reader, kafkas []apiv1.Kaf
 			c.rebalances = append(c.rebalances, one)
 		}
 	}
+	for _, c := range byName {
+		for i := range kafkas {
+			if c.Kafka == nil && kafkas[i].Namespace == c.namespace {
+				c.otherKafkas = append(c.otherKafkas, kafkas[i].Name)
+			}
+		}
+	}
 	in.clusters = slices.SortedFunc(maps.Values(byName), func(a, b *cluster) int {
 		return cmp.Or(cmp.Compare(a.namespace, b.namespace), cmp.Compare(a.name, b.name))
 	})
@@ -159,6 +179,9 @@ func (c *cluster) readDetails(ctx context.Context, r *reader) {
 	if wasRead {
 		c.ObservedAt = r.from.Now()
 	}
+	c.readAt = r.from.Now()
+	c.readPods(ctx, r)
+	c.readServicesAndQuotas(ctx, r)
 	names := []string{health.ConfigMapName(c.name), strimziscaling.ConfigMapName(c.name), leadership.ConfigMapName(c.name)}
 	for _, one := range c.rebalances {
 		if one.State() == apiv1.RebalanceRebalancing {
@@ -210,7 +233,12 @@ func (in *input) readOperators(ctx context.Context, r *reader) {
 			return
 		}
 	}
-	r.note("list", Query{Resource: "deployments", Namespace: in.OperatorNamespace}, failures[in.OperatorNamespace])
+	// Name the smallest permission that helps.
+	namespace := in.OperatorNamespace
+	if expected := cmp.Or(namespace, defaultOperatorNamespace); errors.Is(failures[expected], ErrForbidden) {
+		namespace, in.forbiddenNamespace = expected, expected
+	}
+	r.note("list", Query{Resource: "deployments", Namespace: namespace}, failures[namespace])
 }
 
 func (o *operator) read(ctx context.Context, r *reader) {
@@ -229,7 +257,9 @@ func (o *operator) read(ctx context.Context, r *reader) {
 			o.endpoints = observed.Known(list.Items)
 		}
 	}
-	if o.state() == Down || o.webhooks().State == Down {
-		r.list(ctx, Query{Resource: "pods", Namespace: o.namespace, Labels: o.deployment.Spec.Selector.MatchLabels}, &o.pods)
+	if o.state() != Down && o.webhooks().State != Down {
+		r = r.optional()
 	}
+	r.list(ctx, Query{Resource: "pods", Namespace: o.namespace, Labels: o.deployment.Spec.Selector.MatchLabels}, &o.pods)
+	o.downPods = readDownPods(ctx, r, o.pods.Items, nil)
 }

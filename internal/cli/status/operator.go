@@ -35,8 +35,8 @@ type operator struct {
 	validating observed.Value[*admissionregistrationv1.ValidatingWebhookConfiguration]
 	mutating   observed.Value[*admissionregistrationv1.MutatingWebhookConfiguration]
 	endpoints  observed.Value[[]discoveryv1.EndpointSlice]
-	// pods are only read if something is down.
-	pods corev1.PodList
+	pods       corev1.PodList
+	downPods   []downPod
 }
 
 // newOperator returns nil for a Deployment that does not run `sluice operator`.
@@ -158,16 +158,24 @@ func (o *operator) report() Operator {
 		Namespace: o.namespace, Name: o.deployment.Name, Version: o.version(), State: o.state(),
 		Controllers: o.values("controllers"), WatchNamespaces: o.values("watch-namespaces"), Webhooks: o.webhooks(),
 	}
+	machines, elsewhere := explain(o.downPods, func(pod downPod) cause { return o.machineCause(pod, o.readAt, false) })
 	if r.State == Down || r.Webhooks.State == Down {
 		item := Item{Reason: "OperatorDown"}
 		if lease, _ := o.lease.Get(); r.State == Down && lease != nil && lease.Spec.RenewTime != nil {
 			item.Since = lease.Spec.RenewTime.UTC().Truncate(time.Second)
 		}
-		var next Step
-		item.Message, next = o.whyDown()
-		o.suggest(&item, next)
+		stranded := slices.IndexFunc(o.downPods, func(pod downPod) bool { return pod.DeletionTimestamp == nil })
+		if stranded >= 0 && len(elsewhere) == 0 && len(o.downPods) == len(o.pods.Items) {
+			item.Message = "Its pods are on machines that are down. Kubernetes starts new pods elsewhere, by default after five minutes"
+			o.suggest(&item, o.step("To start a new pod now:", "delete", "pod", o.downPods[stranded].Name, "--wait=false"))
+		} else {
+			var next Step
+			item.Message, next = o.whyDown()
+			o.suggest(&item, next)
+		}
 		r.Problems = append(r.Problems, item)
 	}
+	r.Problems = append(r.Problems, machines...)
 	if r.Webhooks.State == NotConfigured {
 		r.Problems = append(r.Problems, o.whyNotConfigured())
 	}
@@ -198,7 +206,7 @@ func (o *operator) whyDown() (string, Step) {
 		}
 	}
 	if d.Status.ReadyReplicas > 0 && o.webhooks().State != Down {
-		return "None of the ready pods is the leader. After an upgrade or a restart, that is normal for a few seconds", o.readLog()
+		return "None of the ready pods is the leader. After an upgrade or a restart, that is normal for a few seconds" + o.describeLastLeader(), o.readLog()
 	}
 	if d.Status.Replicas > 0 {
 		return fmt.Sprintf("The operator is not serving, with %d of %s ready", d.Status.ReadyReplicas, words.Count(d.Status.Replicas, "pod")), o.readLog()
@@ -210,6 +218,30 @@ func (o *operator) whyDown() (string, Step) {
 		}
 	}
 	return message, o.step("Read the Events of the Deployment:", "describe", "deployment", d.Name)
+}
+
+// describeLastLeader names the machine already in the minute that Kubernetes takes to notice that a machine is down.
+func (o *operator) describeLastLeader() string {
+	lease, _ := o.lease.Get()
+	for i := range o.pods.Items {
+		// The identity of a leader is its host name and a random ID.
+		if pod := &o.pods.Items[i]; lease != nil && strings.HasPrefix(ptr.Deref(lease.Spec.HolderIdentity, ""), pod.Name+"_") {
+			return fmt.Sprintf(". The last leader was pod %s on Node %s", pod.Name, pod.Spec.NodeName)
+		}
+	}
+	return ""
+}
+
+// webhookTest is a dry run that the API server sends to the webhooks. It is nil if there is no Kafka to try it on, or if
+// the dry run would also succeed without an answer.
+func (o *operator) webhookTest(w Webhooks, clusters []*cluster) *Step {
+	i := slices.IndexFunc(clusters, func(c *cluster) bool {
+		return c.operator == o && c.Kafka != nil && c.Kafka.DeletionTimestamp == nil && o.admits(c.namespaceObject)
+	})
+	if i < 0 || w.FailsOpen || w.State != Running && w.State != External {
+		return nil
+	}
+	return new(clusters[i].step("To test that the API server can reach them:", "label", "kafka", clusters[i].name, "webhook-test=1", "--dry-run=server"))
 }
 
 func (o *operator) readLog() Step {

@@ -54,6 +54,9 @@ type reader struct {
 	unread []Unread
 }
 
+// optional returns a reader for what only adds detail, so that a status without it does not count as incomplete.
+func (r *reader) optional() *reader { return &reader{from: r.from} }
+
 // note reports whether a request has shown what exists.
 func (r *reader) note(verb string, q Query, err error) bool {
 	if err == nil || errors.Is(err, ErrNotFound) {

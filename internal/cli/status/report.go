@@ -55,6 +55,8 @@ type Webhooks struct {
 	WarnOnly       bool  `json:"warnOnly"`
 	// FailsOpen reports that the API server accepts creations and updates while no pod answers.
 	FailsOpen bool `json:"failsOpen,omitempty"`
+	// Test shows whether the API server can reach the webhooks, which the state does not.
+	Test *Step `json:"test,omitempty"`
 }
 
 // Cluster is a Kafka, or a name that only the labels of other resources have.
@@ -64,14 +66,22 @@ type Cluster struct {
 	// RunBy is Strimzi, Sluice or Nobody; empty without a Kafka resource.
 	RunBy string `json:"runBy,omitempty"`
 	Ready bool   `json:"ready"`
+	// Stale reports that no operator keeps Ready and the conditions of the Kafka up to date.
+	Stale bool `json:"stale,omitempty"`
 	// Features are what Sluice does for the cluster.
 	Features []string `json:"features,omitempty"`
 	Health   Health   `json:"health"`
+	// Causes are the machines, PVCs and finalizers that keep pods down.
+	Causes []Item `json:"causes,omitempty"`
 	// Topics is nil if they could not be read.
 	Topics   *Topics `json:"topics,omitempty"`
 	Moving   []Item  `json:"moving,omitempty"`
 	Waiting  []Item  `json:"waiting,omitempty"`
 	Warnings []Item  `json:"warnings,omitempty"`
+
+	// podsAreExplained reports that some pods do not serve, and that a row names the cause for each of them.
+	podsAreExplained bool
+	hasNoKafka       bool
 }
 
 // Values of Cluster.RunBy.
@@ -109,7 +119,12 @@ type Item struct {
 	Since       time.Time `json:"since,omitzero"`
 	Percent     *int      `json:"percent,omitempty"`
 	MinutesLeft *int      `json:"minutesLeft,omitempty"`
-	Next        []Step    `json:"next,omitempty"`
+	// Pods are those that a cause keeps down.
+	Pods []string `json:"pods,omitempty"`
+	Next []Step   `json:"next,omitempty"`
+
+	// repeats reports that another item says the same, so that only the JSON output has this one.
+	repeats bool
 }
 
 // Step is what a user can do next.
@@ -133,7 +148,9 @@ type Unread struct {
 func (in *input) report() *Report {
 	r := &Report{Operators: []Operator{}, Clusters: []Cluster{}, Unread: in.unread}
 	for _, o := range in.operators {
-		r.Operators = append(r.Operators, o.report())
+		one := o.report()
+		one.Webhooks.Test = o.webhookTest(one.Webhooks, in.clusters)
+		r.Operators = append(r.Operators, one)
 	}
 	for _, c := range in.clusters {
 		r.Clusters = append(r.Clusters, c.report())
@@ -142,6 +159,9 @@ func (in *input) report() *Report {
 	case len(in.operators) > 0:
 	case in.foundAllOperators:
 		r.Notes = append(r.Notes, Item{Reason: "NotInstalled", Message: "No Sluice operator is installed for " + describeScope(in.Namespace)})
+	case in.forbiddenNamespace != "":
+		r.Notes = append(r.Notes, Item{Reason: "OperatorNotFound", Message: "You may not look for the operator in namespace " + in.forbiddenNamespace,
+			Next: []Step{{Advice: "Ask an administrator for the Role sluice-status in docs/guides/status.md, which allows reading Deployments and Leases in the namespace of the operator."}}})
 	default:
 		r.Notes = append(r.Notes, Item{Reason: "OperatorNotFound", Message: "The operator was not found. You can name its namespace with --operator-namespace"})
 	}
@@ -170,8 +190,13 @@ type kubectl struct {
 
 // step takes the names of stored objects, which cannot begin with a dash. The name may be empty.
 func (k kubectl) step(advice, verb, kind, name string, more ...string) Step {
-	args := []string{"kubectl", verb, kind, name, "-n", k.namespace}
-	args = slices.Concat(slices.DeleteFunc(args, func(arg string) bool { return arg == "" }), more, k.flags)
+	args := slices.DeleteFunc([]string{verb, kind, name, "-n", k.namespace}, func(arg string) bool { return arg == "" })
+	return k.clusterStep(advice, append(args, more...)...)
+}
+
+// clusterStep is a step for objects that have no namespace.
+func (k kubectl) clusterStep(advice string, args ...string) Step {
+	args = slices.Concat([]string{"kubectl"}, args, k.flags)
 	return Step{Advice: advice, Command: words.Command(args...), args: args}
 }
 
@@ -184,6 +209,9 @@ func itemOf(c apiv1.Condition) Item {
 func (k kubectl) suggest(item *Item, steps ...Step) {
 	item.Next = append(item.Next, steps...)
 	for _, s := range steps {
+		if s.Command == "" {
+			continue
+		}
 		before, isRepeated := strings.CutSuffix(item.Message, words.Command(s.args[:len(s.args)-len(k.flags)]...))
 		if end := strings.LastIndex(before, "; "); isRepeated && end > 0 {
 			item.Message = before[:end]

@@ -69,7 +69,8 @@ func TestCauseAndNextStep(t *testing.T) {
 			[]string{"ResourceConflict", "kubectl annotate kafkatopic orders -n kafka strimzi.io/managed=false --overwrite"}},
 		"a topic whose status is outdated": {
 			changes{"topic": `{metadata: {generation: 2}}`}, []string{"Pending", "kubectl get events -n kafka --field-selector involvedObject.name=shop"}},
-		"a topic of no Kafka":  {changes{"stray": `{kind: KafkaTopic, metadata: {name: stray, labels: {strimzi.io/cluster: shpo}}}`}, []string{"Pending"}},
+		"a topic of no Kafka": {changes{"stray": `{kind: KafkaTopic, metadata: {name: stray, labels: {strimzi.io/cluster: shpo}}}`}, []string{"Pending",
+			"kubectl label kafkatopic stray -n kafka strimzi.io/cluster=shop --overwrite"}},
 		"an offline partition": {changes{"health": problem(health.OfflinePartitions)}, []string{"OfflinePartitions", "kubectl describe pod shop-brokers-2 -n kafka"}},
 		"a full disk":          {changes{"health": problem(health.DisksNearlyFull)}, []string{"DisksNearlyFull", annotateKafka + "sluice.dev/rebalance-request=relieve --overwrite"}},
 		"an open request is not replaced": {

@@ -9,6 +9,7 @@ import (
 
 	"k8s.io/apimachinery/pkg/util/duration"
 
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/internal/cluster/health"
 	"github.com/sluice-kafka/sluice/internal/rebalance/strimziscaling"
 	"github.com/sluice-kafka/sluice/internal/words"
@@ -35,6 +36,7 @@ func (r *Report) text(now time.Time) string {
 	}
 	for _, note := range r.Notes {
 		p.heading(note.Message + ".")
+		p.steps(note.Next)
 	}
 	for i := range r.Clusters {
 		p.cluster(&r.Clusters[i])
@@ -66,9 +68,9 @@ func (p *page) operator(o *Operator) {
 		changes = "accepted without a check"
 	}
 	webhooks := map[State]string{
-		Running:       "configured, " + words.Count(o.Webhooks.ReadyEndpoints, "ready endpoint"),
+		Running:       "configured, " + words.Count(o.Webhooks.ReadyEndpoints, "ready endpoint") + ", not called",
 		Down:          "NO READY ENDPOINT, so changes to Kafka resources are " + changes,
-		External:      "configured with a URL, which has no endpoints to check",
+		External:      "configured with a URL, which has no endpoints to check, not called",
 		NotConfigured: "NOT CONFIGURED",
 		Disabled:      "disabled",
 		Unknown:       "unknown",
@@ -77,6 +79,9 @@ func (p *page) operator(o *Operator) {
 		webhooks += " (warn-only mode)"
 	}
 	p.row("Webhooks", webhooks)
+	if test := o.Webhooks.Test; test != nil {
+		p.step("", *test)
+	}
 	if len(o.WatchNamespaces) > 0 {
 		p.row("Namespaces", words.List(o.WatchNamespaces, words.Few))
 	}
@@ -84,22 +89,35 @@ func (p *page) operator(o *Operator) {
 }
 
 func (p *page) cluster(c *Cluster) {
-	title := "Kafka " + c.Namespace + "/" + cmp.Or(c.Name, "(none)")
-	if c.RunBy == runByStrimzi || c.RunBy == runBySluice {
-		title += ", run by " + c.RunBy + map[bool]string{true: ", ready", false: ", NOT READY"}[c.Ready]
+	title := "Kafka " + c.Namespace + "/" + c.Name
+	switch {
+	case c.Name == "":
+		title = "Resources in namespace " + c.Namespace + " without the label " + apiv1.LabelCluster
+	case c.hasNoKafka:
+		title = "Resources in namespace " + c.Namespace + " with the label " + apiv1.LabelCluster + "=" + c.Name
+	case c.RunBy != runByStrimzi && c.RunBy != runBySluice:
+	case !c.Ready || len(c.Causes) > 0:
+		title += ", run by " + c.RunBy + ", NOT READY"
+	case c.Stale:
+		title += ", run by " + c.RunBy + ", not known to be ready"
+	case slices.ContainsFunc(c.Warnings, func(w Item) bool { return w.Reason == reasonAddressShared || w.Reason == reasonAddressOutdated }):
+		title += ", run by " + c.RunBy + ", ready, but WITH WRONG ADDRESSES"
+	default:
+		title += ", run by " + c.RunBy + ", ready"
 	}
 	p.heading(title)
 	if len(c.Features) > 0 {
 		p.row("Sluice does", strings.Join(c.Features, ", "))
 	}
-	p.health(c.Health, slices.ContainsFunc(c.Waiting, func(item Item) bool { return item.Reason == strimziscaling.CannotConnect }))
+	p.items("Cause", c.Causes, maxItems)
+	p.health(c.Health, c.podsAreExplained, slices.ContainsFunc(c.Waiting, func(item Item) bool { return item.Reason == strimziscaling.CannotConnect }))
 	p.topics(c.Topics)
 	p.items("Moving", c.Moving, maxItems)
 	p.items("Waiting", c.Waiting, maxItems)
 	p.items("Warning", c.Warnings, maxItems)
 }
 
-func (p *page) health(h Health, connectionIsExplained bool) {
+func (p *page) health(h Health, podsAreExplained, connectionIsExplained bool) {
 	if h.Message != "" {
 		p.row("Health", fmt.Sprintf("%s: %s.", h.State, h.Message))
 	} else {
@@ -108,6 +126,9 @@ func (p *page) health(h Health, connectionIsExplained bool) {
 	for _, problem := range h.Problems {
 		if connectionIsExplained && problem.Reason == string(health.NotObserved) {
 			problem.Message = "Sluice cannot read the cluster, for the reason below"
+		}
+		if kind := health.Kind(problem.Reason); podsAreExplained && (kind.IsPartOfARestart() || kind == health.NotObserved) {
+			problem.Next = nil // any pod that is down has this effect, and its cause has the next step
 		}
 		label := "Problem"
 		if health.Kind(problem.Reason).State() == health.Healthy {
@@ -140,6 +161,7 @@ func (p *page) topics(t *Topics) {
 }
 
 func (p *page) items(label string, items []Item, limit int) {
+	items = slices.DeleteFunc(slices.Clone(items), func(item Item) bool { return item.repeats })
 	for _, item := range items[:min(len(items), limit)] {
 		p.item(label, item)
 	}
@@ -157,14 +179,21 @@ func (p *page) item(label string, item Item) {
 		text = "(for " + p.age(item.Since) + ") " + text
 	}
 	p.row(label, text)
-	for _, step := range item.Next {
-		if p.suggested[step.Advice+step.Command] {
-			continue
+	p.steps(item.Next)
+}
+
+func (p *page) steps(all []Step) {
+	for _, step := range all {
+		if !p.suggested[step.Advice+step.Command] {
+			p.suggested[step.Advice+step.Command] = true
+			p.step("  Next", step)
 		}
-		p.suggested[step.Advice+step.Command] = true
-		if p.row("  Next", step.Advice); len(step.args) > 0 {
-			p.Command(margin("")+"  ", step.args...)
-		}
+	}
+}
+
+func (p *page) step(label string, step Step) {
+	if p.row(label, step.Advice); len(step.args) > 0 {
+		p.Command(margin("")+"  ", step.args...)
 	}
 }
 

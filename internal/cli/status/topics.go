@@ -16,6 +16,8 @@ func (c *cluster) addTopics(r *Cluster) {
 	}
 	r.Topics = &Topics{Total: len(c.topics)}
 	var pending []Item
+	// An operator reports on the topics of an external cluster, although they have no Kafka.
+	isUnclaimed := !slices.ContainsFunc(c.topics, topicplan.HasReport)
 	for _, t := range c.topics {
 		condition, hasFailed := unreadyCondition(t.Status.Conditions)
 		object := apiv1.KindKafkaTopic + "/" + t.Name
@@ -26,20 +28,32 @@ func (c *cluster) addTopics(r *Cluster) {
 			r.Topics.Paused++
 		case state == topicplan.StateUnmanaged:
 			r.Topics.Unmanaged++
+		case c.hasNoKafka() && state != topicplan.StateDeleting && (condition.Reason == apiv1.ReasonKafkaNotFound || isUnclaimed):
+			item := c.mislabeled(apiv1.KindKafkaTopic, t, t.Status.TopicID == "")
+			if !hasFailed {
+				item.Reason = "Pending"
+			}
+			item.Since = itemOf(condition).Since
+			r.Topics.NotReady = append(r.Topics.NotReady, item)
 		case hasFailed && state != topicplan.StatePending:
 			item := itemOf(condition)
 			item.Object = object
 			item.Next = c.nextForTopic(t, item.Reason)
+			if t.DeletionTimestamp != nil {
+				deleting := c.deleting(apiv1.KindKafkaTopic, t)
+				item.Message = deleting.Message + ": " + item.Message
+				item.Next = append(item.Next, deleting.Next...)
+			}
 			r.Topics.NotReady = append(r.Topics.NotReady, item)
 		case state == topicplan.StateDeleting:
-			pending = append(pending, Item{Reason: "Deleting", Object: object, Message: "it is being deleted", Since: t.DeletionTimestamp.UTC()})
+			pending = append(pending, c.deleting(apiv1.KindKafkaTopic, t))
 		default:
 			pending = append(pending, Item{Reason: "Pending", Object: object, Message: "its last change has not been applied yet"})
 		}
 		addReplicasChange(r, object, t.Status.ReplicasChange)
 	}
 	if len(pending) > 0 {
-		pending[0].Next = c.nextForPendingTopics()
+		pending[0].Next = append(c.nextForPendingTopics(), pending[0].Next...)
 	}
 	r.Topics.NotReady = append(r.Topics.NotReady, pending...)
 }

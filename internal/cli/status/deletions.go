@@ -1,0 +1,59 @@
+package status
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
+	"github.com/sluice-kafka/sluice/internal/words"
+)
+
+// finalizers are those whose purpose Sluice knows.
+var finalizers = map[string]string{
+	apiv1.FinalizerTopic:             "The topic operator removes it once the topic is deleted from Kafka. If this lasts, see docs/guides/topic-deletion.md.",
+	apiv1.FinalizerNodePool:          "Sluice's cluster controller removes it once the brokers of the pool are empty and have stopped.",
+	apiv1.FinalizerRebalance:         "Sluice's rebalance controller removes it once the reassignments have stopped.",
+	apiv1.FinalizerAutoRebalance:     "The operator that runs the cluster removes it once the scaling has ended.",
+	metav1.FinalizerDeleteDependents: "Kubernetes removes it once the objects that this resource owns are deleted.",
+}
+
+// addDeletions adds the objects that finalizers keep. Topics have rows of their own.
+func (c *cluster) addDeletions(r *Cluster) {
+	add := func(kind string, o metav1.Object) {
+		if o.GetDeletionTimestamp() != nil {
+			r.Waiting = append(r.Waiting, c.deleting(kind, o))
+		}
+	}
+	if c.Kafka != nil {
+		add(apiv1.KindKafka, c.Kafka)
+	}
+	for _, pool := range c.Pools {
+		add(apiv1.KindKafkaNodePool, pool)
+	}
+	for _, rebalance := range c.rebalances {
+		add(apiv1.KindKafkaRebalance, rebalance)
+	}
+	for i := range c.services.Items {
+		add("Service", &c.services.Items[i])
+	}
+}
+
+// deleting never suggests removing a finalizer, because that skips whatever the finalizer protects.
+func (c *cluster) deleting(kind string, o metav1.Object) Item {
+	item := Item{Reason: "Deleting", Object: kind + "/" + o.GetName(), Message: "it is being deleted", Since: o.GetDeletionTimestamp().UTC()}
+	all := o.GetFinalizers()
+	if len(all) == 0 {
+		return item
+	}
+	item.Message += ", and waits for the " + words.Named("finalizer", all, words.Few)
+	if i := slices.IndexFunc(all, func(name string) bool { return finalizers[name] == "" }); i >= 0 {
+		item.Next = []Step{c.step(fmt.Sprintf("Check the controller that added %s. The managed fields name it:", all[i]),
+			"get", strings.ToLower(kind), o.GetName(), "-o", "yaml", "--show-managed-fields")}
+	} else {
+		item.Next = []Step{{Advice: finalizers[all[0]]}}
+	}
+	return item
+}

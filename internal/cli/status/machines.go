@@ -1,0 +1,119 @@
+package status
+
+import (
+	"context"
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+
+	"github.com/sluice-kafka/sluice/internal/cluster/stuckpod"
+	"github.com/sluice-kafka/sluice/internal/kafka/observed"
+)
+
+// machine is the Kubernetes node that a pod is on, or the only one that has its volume. The name is empty if neither is known.
+type machine struct {
+	name string
+	// node is a known nil if the Node was deleted.
+	node observed.Value[*corev1.Node]
+	// pvc ties a pod that is not scheduled to the machine.
+	pvc *corev1.PersistentVolumeClaim
+}
+
+func readMachine(ctx context.Context, r *reader, pod *corev1.Pod, pvcs []*corev1.PersistentVolumeClaim) machine {
+	if name := pod.Spec.NodeName; name != "" {
+		return machine{name: name, node: get[corev1.Node](ctx, r, Query{Resource: "nodes", Name: name})}
+	}
+	for _, pvc := range pvcs {
+		if m := readMachineOfVolume(ctx, r, pvc); m.name != "" {
+			return m
+		}
+	}
+	return machine{}
+}
+
+// readMachineOfVolume finds no machine for a volume that a whole zone can use, even if the zone has only one Node.
+func readMachineOfVolume(ctx context.Context, r *reader, pvc *corev1.PersistentVolumeClaim) machine {
+	if pvc.Spec.VolumeName == "" {
+		return machine{}
+	}
+	pv, _ := get[corev1.PersistentVolume](ctx, r, Query{Resource: "persistentvolumes", Name: pvc.Spec.VolumeName}).Get()
+	m := machine{pvc: pvc}
+	for key, value := range requiredLabels(pv) {
+		// Drivers for local disks have keys of their own, with the name of the Node as the value.
+		if key == corev1.LabelHostname || value == pvc.Annotations[stuckpod.AnnotationSelectedNode] {
+			m.name = value
+			// The hostname label can differ from the name of the Node.
+			var nodes corev1.NodeList
+			switch wasRead := r.list(ctx, Query{Resource: "nodes", Labels: map[string]string{key: value}}, &nodes); {
+			case len(nodes.Items) > 0:
+				m.name, m.node = nodes.Items[0].Name, observed.Known(&nodes.Items[0])
+			case wasRead: // a driver that is not running may not have labeled the Node yet
+				m.node = get[corev1.Node](ctx, r, Query{Resource: "nodes", Name: value})
+			}
+			break
+		}
+	}
+	return m
+}
+
+// requiredLabels are those that every Node has on which a volume, which may be nil, is available.
+func requiredLabels(pv *corev1.PersistentVolume) map[string]string {
+	if pv == nil || pv.Spec.NodeAffinity == nil || pv.Spec.NodeAffinity.Required == nil || len(pv.Spec.NodeAffinity.Required.NodeSelectorTerms) != 1 {
+		return nil
+	}
+	labels := map[string]string{}
+	for _, e := range pv.Spec.NodeAffinity.Required.NodeSelectorTerms[0].MatchExpressions {
+		if e.Operator == corev1.NodeSelectorOpIn && len(e.Values) == 1 {
+			labels[e.Key] = e.Values[0]
+		}
+	}
+	return labels
+}
+
+func readyCondition(node *corev1.Node) (found corev1.NodeCondition) {
+	for _, c := range node.Status.Conditions {
+		if c.Type == corev1.NodeReady {
+			found = c
+		}
+	}
+	return found
+}
+
+// machineCause is empty unless the machine of a pod is gone, down or cordoned. The guides apply only to the pods of a
+// Kafka that Sluice runs.
+func (k kubectl) machineCause(pod downPod, now time.Time, guidesApply bool) cause {
+	m := pod.machine
+	node, known := m.node.Get()
+	item := Item{Reason: "MachineDown", Object: "Node/" + m.name}
+	item.Next = []Step{k.clusterStep("Start the machine, or repair its network. To see what Kubernetes knows about it:", "describe", "node", m.name)}
+	guide := "If the machine is gone for good, follow docs/guides/lost-machine.md."
+	switch {
+	case m.name == "":
+		return cause{}
+	case known && node == nil:
+		item.Reason, item.Message = "MachineGone", "this Node no longer exists"
+		item.Next = []Step{{Advice: "If the machine still exists, restart its kubelet, which registers the Node again."}}
+	case known && readyCondition(node).Status != corev1.ConditionTrue:
+		ready := readyCondition(node)
+		item.Since = ready.LastTransitionTime.UTC()
+		item.Message = "the machine is down or cut off: its kubelet has stopped reporting"
+		if ready.Status == corev1.ConditionFalse {
+			item.Message = "the machine is not ready: " + ready.Message
+		}
+	case known && node.Spec.Unschedulable && m.pvc != nil:
+		item.Reason, item.Message = "MachineCordoned", "the machine is cordoned, as after a drain"
+		item.Next = []Step{k.clusterStep("When its maintenance is over:", "uncordon", m.name)}
+		guide = "Until its pods run again, a drain evicts no other Kafka pod. To retire the machine instead, replace the disks as described in docs/guides/lost-disk.md."
+	case !known && m.pvc == nil && (stuckpod.LostItsMachine(pod.Pod) || isOverdue(pod.Pod, now) && len(pod.Finalizers) == 0):
+		item.Message = "the machine seems to be down or cut off: its kubelet no longer updates its pods"
+	default:
+		return cause{}
+	}
+	if m.pvc != nil {
+		item.Message += ", and no other machine has its volumes"
+	}
+	if guidesApply {
+		item.Next = append(item.Next, Step{Advice: guide})
+	}
+	return cause{item, item.Object}
+}

@@ -1,0 +1,165 @@
+package status
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+	storagev1 "k8s.io/api/storage/v1"
+
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
+	"github.com/sluice-kafka/sluice/internal/cluster/nodepool"
+	"github.com/sluice-kafka/sluice/internal/cluster/stuckpod"
+	"github.com/sluice-kafka/sluice/internal/conditions"
+	"github.com/sluice-kafka/sluice/internal/kafka/observed"
+	"github.com/sluice-kafka/sluice/internal/words"
+)
+
+// downPod is a pod that is not ready, or that is terminating.
+type downPod struct {
+	*corev1.Pod
+	machine machine
+}
+
+// kafkaPods are the pods of a Kafka that do not serve, with the objects that may explain why.
+type kafkaPods struct {
+	wereRead bool
+	down     []downPod
+	// missing are the names of the pods that the node pools list, but that do not exist.
+	missing []string
+	pvcs    map[string]*corev1.PersistentVolumeClaim
+	classes observed.Value[[]storagev1.StorageClass]
+}
+
+func isDown(pod *corev1.Pod) bool { return pod.DeletionTimestamp != nil || !conditions.PodReady(pod) }
+
+// ownObjects selects the pods, PVCs or Services of the Kafka nodes, which Strimzi and Sluice label alike.
+func (c *cluster) ownObjects(resource string) Query {
+	return Query{Resource: resource, Namespace: c.namespace, Labels: map[string]string{apiv1.LabelCluster: c.name, apiv1.LabelName: c.name + "-kafka"}}
+}
+
+// readPods does not trust a Kafka that says it is ready, because its operator may be down or minutes behind.
+func (c *cluster) readPods(ctx context.Context, r *reader) {
+	if c.isReady() && !c.isStale() {
+		r = r.optional()
+	}
+	var pods corev1.PodList
+	if c.pods.wereRead = r.list(ctx, c.ownObjects("pods"), &pods); !c.pods.wereRead {
+		return
+	}
+	for _, pool := range c.Pools {
+		for _, id := range nodepool.ValidIDs(pool.Status.NodeIDs) {
+			name := nodepool.PodName(c.name, pool.Name, id)
+			if !slices.ContainsFunc(pods.Items, func(pod corev1.Pod) bool { return pod.Name == name }) {
+				c.pods.missing = append(c.pods.missing, name)
+			}
+		}
+	}
+	if slices.ContainsFunc(pods.Items, func(pod corev1.Pod) bool { return pod.Spec.NodeName == "" }) {
+		c.readPVCs(ctx, r)
+	}
+	c.pods.down = readDownPods(ctx, r, pods.Items, c.pods.pvcs)
+}
+
+func readDownPods(ctx context.Context, r *reader, pods []corev1.Pod, pvcs map[string]*corev1.PersistentVolumeClaim) (all []downPod) {
+	var down []*corev1.Pod
+	for i := range pods {
+		if isDown(&pods[i]) {
+			down = append(down, &pods[i])
+		}
+	}
+	machines := observed.AskEach(down, func(pod *corev1.Pod) machine { return readMachine(ctx, r.optional(), pod, stuckpod.PVCs(pod, pvcs)) })
+	for _, pod := range down {
+		all = append(all, downPod{pod, machines[pod]})
+	}
+	return all
+}
+
+// cause is an Item whose message still lacks the pods that it keeps down.
+type cause struct {
+	Item
+	// key is the same for all pods that have this cause.
+	key string
+}
+
+// explain returns one Item for each cause, and the pods for which causeOf finds none.
+func explain(pods []downPod, causeOf func(downPod) cause) (items []Item, unexplained []downPod) {
+	var causes []cause
+	affected := map[string][]string{}
+	for _, pod := range pods {
+		found := causeOf(pod)
+		switch {
+		case found.key == "":
+			unexplained = append(unexplained, pod)
+			continue
+		case affected[found.key] == nil:
+			causes = append(causes, found)
+		}
+		affected[found.key] = append(affected[found.key], pod.Name)
+	}
+	for _, found := range causes {
+		found.Pods = affected[found.key]
+		found.Message += ". This affects " + words.Named("pod", found.Pods, words.Few)
+		items = append(items, found.Item)
+	}
+	return items, unexplained
+}
+
+// addCauses adds what Kubernetes shows about the pods that do not serve.
+func (c *cluster) addCauses(r *Cluster) {
+	r.Causes, c.unexplained = explain(c.pods.down, c.causeOf)
+	missing := slices.DeleteFunc(slices.Clone(c.pods.missing), c.awaitsLoadBalancer)
+	r.podsAreExplained = len(c.unexplained)+len(missing) == 0 && len(c.pods.down)+len(c.pods.missing) > 0
+	if c.isStale() && c.isOperatorDown() && len(c.unexplained)+len(missing) > 0 {
+		r.Causes = append(r.Causes, c.unreportedPods(missing))
+	}
+}
+
+func (c *cluster) causeOf(pod downPod) cause {
+	if found := c.machineCause(pod, c.readAt, c.runBy() == runBySluice); found.key != "" {
+		return found
+	}
+	if isOverdue(pod.Pod, c.readAt) && len(pod.Finalizers) > 0 {
+		item := c.deleting("Pod", pod)
+		return cause{item, item.Object}
+	}
+	return c.volumeCause(pod)
+}
+
+// removalTime is how long after the grace period a kubelet that works has removed a pod.
+const removalTime = time.Minute
+
+func isOverdue(pod *corev1.Pod, now time.Time) bool {
+	return pod.DeletionTimestamp != nil && now.Sub(pod.DeletionTimestamp.Time) > removalTime
+}
+
+// unreportedPods stands in for the condition that the operator would write if it ran.
+func (c *cluster) unreportedPods(missing []string) Item {
+	item := Item{Reason: reasonPodsNotReady, Next: c.checkPod()}
+	var states []string
+	for _, name := range missing {
+		item.Pods = append(item.Pods, name)
+		states = append(states, name+" (missing)")
+	}
+	for _, pod := range c.unexplained {
+		item.Pods = append(item.Pods, pod.Name)
+		states = append(states, pod.Name)
+	}
+	item.Message = "No pod is created or replaced while the operator is down, and these pods are not ready: " + words.List(states, words.Few)
+	return item
+}
+
+// checkPod leads to the first pod that is down for a reason of its own.
+func (c *cluster) checkPod() []Step {
+	if len(c.unexplained) == 0 {
+		return nil
+	}
+	pod := c.unexplained[0]
+	for _, container := range slices.Concat(pod.Status.InitContainerStatuses, pod.Status.ContainerStatuses) {
+		if !container.Ready && container.LastTerminationState.Terminated != nil {
+			return []Step{c.step("Read the log of the container that ended:", "logs", "", pod.Name, "-c", container.Name, "--previous", "--tail=20")}
+		}
+	}
+	return []Step{c.step("If this lasts, read the Events of the pod:", "describe", "pod", pod.Name)}
+}

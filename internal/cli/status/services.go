@@ -1,0 +1,67 @@
+package status
+
+import (
+	"context"
+	"slices"
+	"strings"
+
+	corev1 "k8s.io/api/core/v1"
+
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
+	"github.com/sluice-kafka/sluice/internal/cluster/nodepool"
+)
+
+// readServicesAndQuotas reads what may keep a pod from being created.
+func (c *cluster) readServicesAndQuotas(ctx context.Context, r *reader) {
+	if c.isReady() {
+		return
+	}
+	r.optional().list(ctx, c.ownObjects("services"), &c.services)
+	r.optional().list(ctx, Query{Resource: "resourcequotas", Namespace: c.namespace}, &c.quotas)
+}
+
+// pendingService names a load balancer that has no address: that of a pod, or any if the name of the pod is empty. It is
+// empty unless the Kafka waits for an address, because a broker with an advertisedHost does not need one.
+func (c *cluster) pendingService(pod string) string {
+	if c.runBy() == runBySluice && !c.hasReason(reasonAddressPending) {
+		return ""
+	}
+	for i := range c.services.Items {
+		s := &c.services.Items[i]
+		if s.Spec.Type == corev1.ServiceTypeLoadBalancer && len(s.Status.LoadBalancer.Ingress) == 0 && (pod == "" || s.Spec.Selector[apiv1.LabelPodName] == pod) {
+			return s.Name
+		}
+	}
+	return ""
+}
+
+// awaitsLoadBalancer reports whether a warning of the Kafka says why a pod does not exist.
+func (c *cluster) awaitsLoadBalancer(pod string) bool {
+	hasService := slices.ContainsFunc(c.services.Items, func(s corev1.Service) bool { return s.Spec.Selector[apiv1.LabelPodName] == pod })
+	isController := slices.Contains(nodepool.ControllerPods(c.name, c.Pools), pod)
+	return c.pendingService(pod) != "" && c.hasReason(reasonAddressPending) || c.hasReason(reasonLoadBalancerHeld) && !hasService && !isController
+}
+
+func (c *cluster) checkPendingService() []Step {
+	name := c.pendingService("")
+	if name == "" {
+		return nil
+	}
+	return []Step{c.step("If this lasts, read the Events of the Service. If it has none, nothing in this Kubernetes cluster provides its load balancer:",
+		"describe", "service", name)}
+}
+
+func (c *cluster) listServices(advice string) Step {
+	return c.step(advice, "get", "services", "", "-l", apiv1.LabelCluster+"="+c.name)
+}
+
+// checkQuota leads to the ResourceQuota with which the API server has refused a request. A condition has only the text of the refusal.
+func (c *cluster) checkQuota(message string) []Step {
+	for i := range c.quotas.Items {
+		name := c.quotas.Items[i].Name
+		if strings.Contains(message, "exceeded quota: "+name+",") || strings.Contains(message, "failed quota: "+name+":") {
+			return []Step{c.step("Raise the quota, or change what the cluster requests. To see its limits and what is used:", "describe", "resourcequota", name)}
+		}
+	}
+	return nil
+}

@@ -1,0 +1,103 @@
+package status
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+
+	corev1 "k8s.io/api/core/v1"
+	storagev1 "k8s.io/api/storage/v1"
+	"k8s.io/utils/ptr"
+
+	"github.com/sluice-kafka/sluice/internal/cluster/stuckpod"
+	"github.com/sluice-kafka/sluice/internal/kafka/observed"
+	"github.com/sluice-kafka/sluice/internal/words"
+)
+
+func (c *cluster) readPVCs(ctx context.Context, r *reader) {
+	var pvcs corev1.PersistentVolumeClaimList
+	// A PVC of a templated volume has none of the cluster's labels.
+	r.list(ctx, Query{Resource: "persistentvolumeclaims", Namespace: c.namespace}, &pvcs)
+	c.pods.pvcs = map[string]*corev1.PersistentVolumeClaim{}
+	for i := range pvcs.Items {
+		c.pods.pvcs[pvcs.Items[i].Name] = &pvcs.Items[i]
+	}
+	var classes storagev1.StorageClassList
+	if r.optional().list(ctx, Query{Resource: "storageclasses"}, &classes) {
+		c.pods.classes = observed.Known(classes.Items)
+	}
+}
+
+// volumeCause is empty unless a volume keeps a pod from being scheduled.
+func (c *cluster) volumeCause(pod downPod) cause {
+	if pvc := stuckpod.AwaitedPVC(pod.Pod, c.pods.pvcs); pvc != nil {
+		return c.unboundPVC(pvc)
+	}
+	refusal := stuckpod.Refusal(pod.Pod)
+	item := Item{Reason: "VolumeNodeAffinity"}
+	if m := pod.machine; m.pvc != nil && refusal != "" {
+		item.Object = "Node/" + m.name
+		item.Message = "only this machine has the volume of PVC " + m.pvc.Name + ", but the scheduler says: " + refusal
+		item.Next = []Step{c.clusterStep("Check that the machine is ready, is not cordoned, and has room:", "describe", "node", m.name)}
+		return cause{item, item.Object}
+	}
+	pvcs := stuckpod.PVCs(pod.Pod, c.pods.pvcs)
+	i := slices.IndexFunc(pvcs, func(pvc *corev1.PersistentVolumeClaim) bool { return pvc.Spec.VolumeName != "" })
+	if i < 0 || !stuckpod.IsTiedByVolume(pod.Pod) {
+		return cause{}
+	}
+	item.Object = "PersistentVolumeClaim/" + pvcs[i].Name
+	item.Message = "the pod can run only on the machine or in the zone that has its volumes"
+	if node := pvcs[i].Annotations[stuckpod.AnnotationSelectedNode]; node != "" {
+		item.Message += ", and this one was created for Node " + node
+	}
+	item.Message += ". The scheduler says: " + refusal
+	item.Next = []Step{
+		c.clusterStep("The node affinity names the machine or the zone:", "describe", "pv", pvcs[i].Spec.VolumeName),
+		c.clusterStep("Check that a Node there is ready and is not cordoned:", "get", "nodes"),
+	}
+	return cause{item, item.Object}
+}
+
+// noProvisioner is the provisioner of a StorageClass whose volumes an administrator creates.
+const noProvisioner = "kubernetes.io/no-provisioner"
+
+// unboundPVC is one cause for all PVCs of a StorageClass.
+func (c *cluster) unboundPVC(pvc *corev1.PersistentVolumeClaim) cause {
+	name, class := ptr.Deref(pvc.Spec.StorageClassName, ""), stuckpod.DescribeClass(pvc)
+	classes, known := c.pods.classes.Get()
+	provisioner := pvc.Annotations[stuckpod.AnnotationProvisioner]
+	var names []string
+	for i := range classes {
+		if names = append(names, classes[i].Name); classes[i].Name == name {
+			provisioner = cmp.Or(provisioner, classes[i].Provisioner)
+		}
+	}
+	item := Item{Reason: "PVCNotBound", Object: "PersistentVolumeClaim/" + pvc.Name, Since: pvc.CreationTimestamp.UTC()}
+	item.Next = []Step{c.step("If this lasts, read the Events of the PVC:", "describe", "pvc", pvc.Name)}
+	chooseClass := []Step{c.clusterStep("The class of a PVC cannot be changed. Correct the class in spec.storage of the node pool, and then delete "+
+		"the unbound PVCs and their pods. To list the classes:", "get", "storageclasses")}
+	var why string
+	switch {
+	case name == "":
+		why = "it has no StorageClass, and no PersistentVolume fits it"
+		item.Next = chooseClass
+	case known && !slices.Contains(names, name):
+		why = class + " does not exist"
+		if similar := words.Similar(name, names); len(similar) > 0 {
+			why += " (did you mean " + similar[0] + "?)"
+		}
+		item.Next = chooseClass
+	case provisioner == noProvisioner:
+		why = class + " creates no volumes, and no free PersistentVolume fits"
+		item.Next = []Step{c.clusterStep("Create a PersistentVolume of this class on a machine that can run the pod. To list those that exist:", "get", "pv")}
+	case provisioner != "":
+		why = fmt.Sprintf("the driver %s of %s has not created a volume yet", provisioner, class)
+		item.Next[0].Advice = "If this lasts, check that the driver is running, and read the Events of the PVC:"
+	default:
+		why = class + " has not provided a volume yet"
+	}
+	item.Message = "the PVC is not bound, because " + why
+	return cause{item, class}
+}
