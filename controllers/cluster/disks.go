@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"time"
 
 	corev1 "k8s.io/api/core/v1"
 	ctrl "sigs.k8s.io/controller-runtime"
@@ -12,6 +13,7 @@ import (
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/controllers/cluster/objects"
 	"github.com/sluice-kafka/sluice/controllers/cluster/plan"
+	"github.com/sluice-kafka/sluice/internal/cluster/brokerpod"
 	"github.com/sluice-kafka/sluice/internal/cluster/emptydisks"
 	"github.com/sluice-kafka/sluice/internal/kafka/observed"
 )
@@ -19,6 +21,9 @@ import (
 // The pod of a controller that has no metadata log waits (see brokerpod.AwaitsMetadata)
 // until an annotation permits it to start without one. In a new cluster it has the annotation from
 // the start. The annotation is removed once the pod is ready, because its disk may be lost later.
+
+// metadataCheckTime is how long a pod may take to find its metadata log, and its kubelet to report that.
+const metadataCheckTime = 10 * time.Second
 
 // permitFormatting permits controllers with empty disks to start if no data can be lost, and
 // otherwise says what to do.
@@ -30,10 +35,14 @@ func (r *reconciliation) permitFormatting(ctx context.Context) error {
 		delete(changed.Annotations, apiv1.AnnotationStart)
 		failed = append(failed, r.annotatePod(ctx, changed, pod))
 	}
+	r.requeueSoon = r.requeueSoon || len(waiting) > 0
+	waiting = slices.DeleteFunc(waiting, func(pod *corev1.Pod) bool {
+		since, _ := brokerpod.AwaitsMetadataSince(pod)
+		return r.opts.Clock.Since(since) < metadataCheckTime
+	})
 	if len(waiting) == 0 {
 		return errors.Join(failed...)
 	}
-	r.requeueSoon = true
 	in := r.plan.FormattingInput(r.state, r.observed)
 	if !in.New && r.admin != nil && r.observed.Registration.Known() {
 		in.Quorum = observed.From(r.admin.Quorum(ctx))

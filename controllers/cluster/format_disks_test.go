@@ -91,6 +91,27 @@ func TestControllerThatLostItsDiskGetsAnEmptyOne(t *testing.T) {
 	e.settled()
 }
 
+// A kubelet reports the init container as running for a moment, although the container finds the metadata log.
+func TestControllerThatIsStillLookingForItsMetadataIsNotTakenForEmpty(t *testing.T) {
+	t.Parallel()
+	e := running(t, 3)
+	pod := e.podOf("c-controllers-101")
+	e.busy = func(string) bool { return true }
+	e.lose(pod.Name)
+	e.turns(1)
+	e.await(e.podOf(pod.Name))
+	pod = e.podOf(pod.Name)
+	pod.Status.InitContainerStatuses[0].State.Running.StartedAt.Time = e.clock.Now()
+	e.must(e.store.Status().Update(e.byKubelet(), pod))
+	e.must(e.reconcile())
+	if got := e.permittedPods(); len(got) > 0 || slices.Contains(e.eventReasons(), "EmptyDiskFormatted") {
+		t.Errorf("%v may format their disks\n%s", got, e.describe())
+	}
+	if e.last.RequeueAfter != watchInterval {
+		t.Errorf("requeued after %v", e.last.RequeueAfter)
+	}
+}
+
 func TestNothingIsFormattedWhileKafkaIsNotObserved(t *testing.T) {
 	t.Parallel()
 	e := running(t, 3)

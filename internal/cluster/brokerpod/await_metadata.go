@@ -2,6 +2,7 @@ package brokerpod
 
 import (
 	"slices"
+	"time"
 
 	corev1 "k8s.io/api/core/v1"
 
@@ -108,10 +109,17 @@ func WithMetadataWait(pod *corev1.Pod) *corev1.Pod {
 // AwaitsMetadata reports whether a controller's pod has no metadata log, and is waiting for
 // permission to start without.
 func AwaitsMetadata(pod *corev1.Pod) bool {
+	_, waits := AwaitsMetadataSince(pod)
+	return waits
+}
+
+// AwaitsMetadataSince also returns when the init container began. That container runs briefly in every controller's
+// pod, so only a wait that lasts shows that the disk is empty.
+func AwaitsMetadataSince(pod *corev1.Pod) (since time.Time, waits bool) {
 	for _, s := range pod.Status.InitContainerStatuses {
 		if s.Name == awaitMetadata && s.State.Running != nil {
-			return pod.Annotations[apiv1.AnnotationStart] != "true"
+			return s.State.Running.StartedAt.Time, pod.Annotations[apiv1.AnnotationStart] != "true"
 		}
 	}
-	return false
+	return since, false
 }
