@@ -117,7 +117,7 @@ func evictWhileBehind(t *testing.T) {
 func evictWhileFrozen(t *testing.T) {
 	// Only a process outside of a container can stop its process 1.
 	run(t, "kubectl create namespace "+privileged+"; kubectl label namespace "+privileged+" pod-security.kubernetes.io/enforce=privileged")
-	startPod(t, privileged, "signals", "hostPID: true\n  nodeName: "+run(t, "kubectl get pod c-brokers-100 -o 'jsonpath={.spec.nodeName}'"), "exec sleep infinity")
+	startPod(t, privileged, "signals", "hostPID: true\n  nodeName: "+machineOf(t, "c-brokers-100"), "exec sleep infinity")
 	signal := func(name string) {
 		run(t, "kubectl exec -n "+privileged+" signals -- sh -c 'kill -"+name+" $(grep -ls HOSTNAME=c-brokers-100 /proc/[0-9]*/environ | cut -d/ -f3)'")
 	}

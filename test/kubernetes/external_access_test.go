@@ -19,15 +19,21 @@ func TestExternalAccess(t *testing.T) {
 	run(t, "kubectl annotate kafka c sluice.dev/disk-limit=100%") // the volumes are on the disk of the machine, however full that is
 	renewOwnCertificate(t)
 	run(t, `kubectl patch kafka c --type json -p '
-- {op: add, path: /spec/kafka/listeners/-, value: {name: balanced, port: 9095, type: loadbalancer, tls: true}}
+- {op: add, path: /spec/kafka/listeners/-, value: {name: balanced, port: 9095, type: loadbalancer, tls: true,
+    configuration: {bootstrap: {annotations: {example.com/scheme: listener}}, perBrokerAnnotationsTemplate: {example.com/scheme: listener}}}}
+- {op: add, path: /spec/kafka/template, value: {externalBootstrapService: {metadata: {annotations: {example.com/scheme: template}}},
+    perPodService: {metadata: {annotations: {example.com/scheme: template}}}}}
 - {op: add, path: /spec/kafka/listeners/-, value: {name: own, port: 9097, type: nodeport, tls: true,
     configuration: {advertisedHostTemplate: node-1, brokerCertChainAndKey: {secretName: own, certificate: crt, key: key}}}}'`)
 	assignAddresses(t, map[string]int{"c-kafka-balanced-bootstrap": 1, "c-brokers-balanced-100": 100, "c-brokers-balanced-101": 101, "c-brokers-balanced-102": 102})
 	awaitReady(t)
-	opened := externalServices(t)
+	opened := externalSettings(t)
+	if !strings.Contains(opened, `"example.com/scheme":"listener"`) {
+		t.Fatalf("the last release has not applied the listener's annotation:\n%s", opened)
+	}
 	upgrade(t)
-	if now := externalServices(t); !slices.Equal(now, opened) {
-		t.Fatalf("the external Services are %v, and were %v before the upgrade", now, opened)
+	if now := externalSettings(t); now != opened {
+		t.Fatalf("the external Services are\n%s\nand before the upgrade they were\n%s", now, opened)
 	}
 
 	followGuide(t, "docs/guides/external-access.md")
@@ -67,6 +73,12 @@ func externalServices(t *testing.T) []string {
 	return strings.Fields(run(t, `kubectl get services -o 'jsonpath={.items[?(@.spec.type!="ClusterIP")].metadata.name}'`))
 }
 
+// externalSettings returns all that a cloud reads from the external Services.
+func externalSettings(t *testing.T) string {
+	t.Helper()
+	return run(t, `kubectl get services -o 'jsonpath={range .items[?(@.spec.type!="ClusterIP")]}{.metadata.uid} {.metadata.annotations} {.spec}{"\n"}{end}'`)
+}
+
 // assignAddresses does the work of a cloud, once the Kafka says that it waits for that.
 func assignAddresses(t *testing.T, hosts map[string]int) {
 	t.Helper()
@@ -81,6 +93,9 @@ func scaleUpAndDown(t *testing.T) {
 	before := externalServices(t)
 	run(t, "kubectl annotate kafkanodepool brokers --overwrite 'strimzi.io/next-node-ids=[103]'; kubectl scale kafkanodepool brokers --replicas 4")
 	assignAddresses(t, map[string]int{"c-brokers-balanced-103": 103})
+	if scheme := run(t, `kubectl get service c-brokers-balanced-103 -o 'jsonpath={.metadata.annotations.example\.com/scheme}'`); scheme != "listener" {
+		t.Errorf("the new broker's load balancer has the scheme %q, unlike those of the other brokers", scheme)
+	}
 	for _, listener := range []string{"outside", "balanced"} {
 		await(t, "the new broker to lead", func() bool {
 			return strings.Contains(tool(t, "org.apache.kafka.tools.TopicCommand --describe --topic "+listener), "Leader: 103")

@@ -48,30 +48,47 @@ func startOutside(t *testing.T, line string) outsideClient {
 	return outsideClient{cmd, log}
 }
 
+// The names of events.
+const acknowledged, refused, consumed = "producer_send_success", "producer_send_error", "record_data"
+
+// event is a line that a client prints about a record.
+type event struct {
+	Name, Value       string
+	Partition         int32
+	Offset, Timestamp int64
+}
+
 // values are those of the records with an event.
-func (c outsideClient) values(t *testing.T, event string) sets.Set[string] {
+func (c outsideClient) values(t *testing.T, name string) sets.Set[string] {
+	t.Helper()
+	values := sets.New[string]()
+	for _, e := range c.events(t, name) {
+		values.Insert(e.Value)
+	}
+	return values
+}
+
+func (c outsideClient) events(t *testing.T, name string) (events []event) {
 	t.Helper()
 	text, err := os.ReadFile(c.log)
 	if err != nil {
 		t.Fatal(err)
 	}
-	values := sets.New[string]()
 	for line := range strings.Lines(string(text)) {
-		var e struct{ Name, Value string }
-		if json.Unmarshal([]byte(line), &e) == nil && e.Name == event {
-			values.Insert(e.Value)
+		var e event
+		if json.Unmarshal([]byte(line), &e) == nil && e.Name == name {
+			events = append(events, e)
 		}
 		if strings.Contains(line, "SslAuthenticationException") || strings.Contains(line, "SSL handshake failed") || strings.HasPrefix(line, "usage:") {
 			t.Fatal(line)
 		}
 	}
-	return values
+	return events
 }
 
 // whileUsing produces and consumes through a listener during a scene, and fails if a record is refused or lost.
 func whileUsing(t *testing.T, listener string, scene func()) {
 	t.Helper()
-	const acknowledged, consumed = "producer_send_success", "record_data"
 	tool(t, "org.apache.kafka.tools.TopicCommand --create --partitions 8 --topic "+listener)
 	flags := outsideFlags(t, listener) + " --topic " + listener
 	producer := startOutside(t, "VerifiableProducer --acks -1 --throughput 10"+flags)
@@ -91,7 +108,7 @@ func whileUsing(t *testing.T, listener string, scene func()) {
 	_ = producer.Wait() // Java exits with 143
 	written := producer.values(t, acknowledged)
 	await(t, "all acknowledged records to be consumed", func() bool { return consumer.values(t, consumed).IsSuperset(written) })
-	if failed := producer.values(t, "producer_send_error"); len(failed) > 0 {
+	if failed := producer.values(t, refused); len(failed) > 0 {
 		t.Errorf("listener %s: %d writes failed", listener, len(failed))
 	}
 	t.Logf("listener %s: all %d acknowledged records were consumed", listener, len(written))
