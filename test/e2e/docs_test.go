@@ -145,6 +145,8 @@ var (
 		{path: "docs/guides/upgrade-kafka.md", before: writeRecords + rollBack, after: "BROKERS='100 101 102'" + awaitInSync},
 		{path: "docs/guides/lost-disk.md", before: "kubectl annotate kafka my-cluster -n kafka sluice.dev/deletion-policy=protect", after: "BROKERS='100 101 102'" + awaitInSync},
 		{path: "docs/guides/lost-machine.md", prepare: loseMachine, after: "BROKERS='100 101 103'" + awaitInSync + readRecords},
+		{path: "docs/guides/spreading.md", after: `
+			test "$(kubectl get pod my-cluster-brokers-100 -n kafka -o jsonpath='{.spec.nodeName}')" != "$NODE"`},
 	}
 	// TestExternalAccess in test/kubernetes runs these, because they need kube-proxy and Sluice's image.
 	pagesOnARealNode     = []page{{path: "docs/guides/external-access.md"}, {path: "docs/guides/broker-metrics.md"}}

@@ -104,6 +104,8 @@ func (c *cluster) commands(p health.Problem) []Step {
 		return []Step{c.step("To enlarge the disks, raise the size in spec.storage:", "edit", "kafkanodepool", pool)}
 	case p.Kind == health.TooFewRacks && canRequest:
 		return c.requestUnlessBusy("To ask for a proposal:", "full")
+	case p.Kind == health.DependsOnOneMachine:
+		return []Step{c.step("To see where the pods run:", "get", "pods", "", "-l", apiv1.LabelCluster+"="+c.name, "-o", "wide")}
 	case p.Kind == health.LeftoverThrottles:
 		return []Step{{Advice: "sluice rebalance --stop removes them."}}
 	case pod != "":

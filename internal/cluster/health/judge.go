@@ -115,6 +115,14 @@ func (c *Cluster) BrokersDown() (down []int32) {
 	return down
 }
 
+// targetAssignment returns the replicas that a partition has once its reassignment, if any, has ended.
+func targetAssignment(p *observed.Partition) []int32 {
+	if !p.Reassigning() {
+		return p.Replicas
+	}
+	return slices.DeleteFunc(slices.Clone(p.Replicas), func(id int32) bool { return slices.Contains(p.Removing, id) })
+}
+
 // risks judges a partition that is being reassigned by its target assignment.
 func (c *Cluster) risks() findings {
 	var single, noSpare, tooFewRacks, dependsOnOneRack Partitions
@@ -122,11 +130,8 @@ func (c *Cluster) risks() findings {
 	reassigning := false
 	for i := range c.Partitions {
 		p := &c.Partitions[i]
-		target := p.Replicas
-		if p.Reassigning() {
-			reassigning = true
-			target = slices.DeleteFunc(slices.Clone(target), func(id int32) bool { return slices.Contains(p.Removing, id) })
-		}
+		target := targetAssignment(p)
+		reassigning = reassigning || p.Reassigning()
 		spare := len(target) - c.MinISR[p.Topic]
 		switch {
 		case len(target) == 1:

@@ -26,6 +26,8 @@ const (
 	DependsOnOneRack  Kind = "DependsOnOneRack"
 	DisksNearlyFull   Kind = "DisksNearlyFull"
 	LeftoverThrottles Kind = "LeftoverThrottles"
+	// DependsOnOneMachine is only in a Record, because Kafka does not know its machines.
+	DependsOnOneMachine Kind = "DependsOnOneMachine"
 )
 
 // What is unknown.
@@ -42,6 +44,8 @@ const (
 	UnknownThrottles    Kind = "UnknownThrottles"
 	// NotObserved is only in a Record: the operator could not list the brokers or the partitions.
 	NotObserved Kind = "NotObserved"
+	// UnknownMachines is only in a Record: the operator could not list the pods.
+	UnknownMachines Kind = "UnknownMachines"
 )
 
 // What somebody has started, and may have forgotten.
@@ -79,6 +83,8 @@ var meanings = map[Kind]meaning{
 	TooFewRacks:       {Healthy, false, "A rebalance spreads them over the racks."},
 	DependsOnOneRack:  {Healthy, false, "Add brokers in another rack and rebalance, or change the replication factor or min.insync.replicas so that enough replicas are left without any one rack."},
 	LeftoverThrottles: {Healthy, false, "Unless a rebalance is still running, remove the throttles."},
+	DependsOnOneMachine: {Healthy, false, "Move pods to other machines, one at a time, or make each machine a rack and rebalance. " +
+		"The steps, also for volumes that are bound to their machine, are in docs/guides/spreading.md."},
 
 	StaleMetadata:       {Unknown, true, "Check again. If the same broker is named each time, read its log, and restart it."},
 	UnknownQuorum:       {Unknown, true, "Check again. An election takes some seconds."},
@@ -91,6 +97,7 @@ var meanings = map[Kind]meaning{
 	UnknownDiskUsage:    {Unknown, false, "Check the free space on the broker's host."},
 	UnknownThrottles:    {Unknown, false, "Grant the user DESCRIBE_CONFIGS on all topics, or check again."},
 	NotObserved:         {Unknown, false, "Make sure that the brokers run, and that the operator can connect to them."},
+	UnknownMachines:     {Unknown, false, "Make sure that the operator may list the pods in the namespace of the Kafka."},
 
 	ReassignmentsInFlight: {Healthy, false, "Wait until they end. Sluice starts no other move before that."},
 	BrokersDemoted:        {Healthy, false, "When the maintenance is over, promote these brokers."},

@@ -95,6 +95,9 @@ func (r *Reconciler) report(ctx context.Context, k driver.Key, resource *apiv1.K
 	}
 	observedAt := r.env.Clock.Now()
 	cluster, found := r.judge(ctx, resource)
+	if cluster != nil {
+		found = append(found, r.judgeMachines(ctx, resource, cluster, h.published)...)
+	}
 	if ctx.Err() != nil {
 		return ctrl.Result{}, ctx.Err() // the operator is stopping, which says nothing about Kafka
 	}

@@ -1,0 +1,46 @@
+package monitor
+
+import (
+	"context"
+	"slices"
+	"strconv"
+	"strings"
+
+	corev1 "k8s.io/api/core/v1"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
+	"github.com/sluice-kafka/sluice/internal/cluster/health"
+)
+
+// judgeMachines returns the findings about the machines of a cluster's pods. A pod that is being replaced has no
+// machine for a while. That does not end a published risk, which stays as it is until all machines are known again.
+func (r *Reconciler) judgeMachines(ctx context.Context, resource *apiv1.Kafka, cluster *health.Cluster, published health.Record) []health.Finding {
+	machines, err := r.machines(ctx, resource)
+	found, isComplete := cluster.JudgeMachines(machines)
+	if i := slices.IndexFunc(published.Problems, func(p health.Problem) bool { return p.Kind == health.DependsOnOneMachine }); i >= 0 && !isComplete {
+		p := published.Problems[i]
+		found = []health.Finding{{Kind: p.Kind, Message: p.Message, Brokers: p.Brokers}}
+	}
+	if err != nil {
+		found = append(found, health.Finding{Kind: health.UnknownMachines, Message: "The machines are not known, because the pods could not be listed: " + err.Error()})
+	}
+	return found
+}
+
+// machines relies on the labels and names that Sluice and Strimzi both give to their pods.
+func (r *Reconciler) machines(ctx context.Context, resource *apiv1.Kafka) (health.Machines, error) {
+	var pods corev1.PodList
+	if err := r.env.Live.List(ctx, &pods, client.InNamespace(resource.Namespace),
+		client.MatchingLabels{apiv1.LabelCluster: resource.Name, apiv1.LabelComponentType: apiv1.ComponentKafka}); err != nil {
+		return nil, err
+	}
+	machines := health.Machines{}
+	for i := range pods.Items {
+		pod := &pods.Items[i]
+		if id, err := strconv.ParseInt(pod.Name[strings.LastIndex(pod.Name, "-")+1:], 10, 32); err == nil {
+			machines[int32(id)] = pod.Spec.NodeName
+		}
+	}
+	return machines, nil
+}

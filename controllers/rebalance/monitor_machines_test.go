@@ -1,0 +1,72 @@
+package rebalance
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+
+	corev1 "k8s.io/api/core/v1"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/sluice-kafka/sluice/internal/cluster/health"
+)
+
+// schedule replaces the pods of the brokers from 0 on by pods on some machines.
+func (e *env) schedule(machines ...string) {
+	for id, machine := range machines {
+		pod := newPod()
+		pod.Name, pod.Spec.NodeName = fmt.Sprint("my-cluster-brokers-", id), machine
+		e.must(client.IgnoreNotFound(e.store.Delete(e.user(), pod)))
+		e.must(e.store.Create(e.user(), pod))
+	}
+}
+
+func machineRisk(r health.Record) string {
+	if i := slices.IndexFunc(r.Problems, func(p health.Problem) bool { return p.Kind == health.DependsOnOneMachine }); i >= 0 {
+		return r.Problems[i].Message
+	}
+	return ""
+}
+
+func TestMachineWithAllReplicasIsARiskUntilAPodHasMoved(t *testing.T) {
+	for name, e := range map[string]*env{"own": newEnv(t), "beside Strimzi": newStrimziEnv(t).env} {
+		e.schedule("node-a", "node-a", "node-b")
+		if risk := machineRisk(e.monitored().want(health.Healthy)); !strings.Contains(risk, "machine node-a") || !strings.Contains(risk, "30 partitions") {
+			t.Errorf("%s: the risk is %q", name, risk)
+		}
+		// The operator restarts while a pod waits for a machine.
+		e.writes = nil
+		e.schedule("node-a", "")
+		m := e.monitored()
+		if risk := machineRisk(m.want(health.Healthy)); risk == "" || slices.Contains(e.writes, "patch ConfigMap "+healthConfigMap) {
+			t.Errorf("%s: while a pod is pending, the risk is %q, after the writes %q", name, risk, e.writes)
+		}
+		e.schedule("node-a", "node-c")
+		if risk := machineRisk(m.want(health.Healthy)); risk != "" || !slices.Contains(e.writes, "patch ConfigMap "+healthConfigMap) {
+			t.Errorf("%s: after the move, the risk is %q, after the writes %q", name, risk, e.writes)
+		}
+	}
+}
+
+// withoutPods cannot list pods.
+type withoutPods struct{ client.Reader }
+
+func (r withoutPods) List(ctx context.Context, list client.ObjectList, opts ...client.ListOption) error {
+	if _, isPods := list.(*corev1.PodList); isPods {
+		return errors.New("timeout")
+	}
+	return r.Reader.List(ctx, list, opts...)
+}
+
+func TestPodsThatCannotBeListedEndNoRisk(t *testing.T) {
+	e := newStrimziEnv(t)
+	e.schedule("node-a", "node-a", "node-b")
+	e.monitored().want(health.Healthy)
+	e.shared.Live = withoutPods{e.shared.Live}
+	if record := e.monitored().want(health.Unknown, "Warning HealthChanged"); record.Problems[0].Kind != health.UnknownMachines || machineRisk(record) == "" {
+		t.Errorf("%+v", record)
+	}
+}

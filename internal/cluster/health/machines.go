@@ -1,0 +1,122 @@
+package health
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/sluice-kafka/sluice/internal/kafka/brokerids"
+	"github.com/sluice-kafka/sluice/internal/words"
+)
+
+// Machines has the name of the Kubernetes node of each broker and controller, by ID. Kafka does not know them, so
+// only the operator can judge them.
+type Machines map[int32]string
+
+// machineLoss is what would happen without one machine.
+type machineLoss struct {
+	machine              string
+	nodes                []int32
+	losesQuorum          bool
+	offline, belowMinISR Partitions
+}
+
+// JudgeMachines returns the risk DependsOnOneMachine, if the cluster has it. isComplete is false if the machine of a
+// replica or a voter is not known, so that the risk may be greater than found.
+//
+// It judges where the replicas and voters are, and not whether they are in sync, so a restart is no new risk. It leaves
+// out what no placement could help: a single replica, a min.insync.replicas that needs every replica, and a quorum of
+// one or two voters.
+func (c *Cluster) JudgeMachines(machines Machines) (found []Finding, isComplete bool) {
+	isComplete = true
+	losses := map[string]*machineLoss{}
+	// shared calls f for each machine that has several of some nodes.
+	shared := func(nodes []int32, f func(loss *machineLoss, count int)) {
+		counts := map[string]int{}
+		for _, id := range nodes {
+			counts[machines[id]]++
+		}
+		for machine, count := range counts {
+			switch {
+			case machine == "":
+				isComplete = false
+			case count > 1:
+				if losses[machine] == nil {
+					losses[machine] = &machineLoss{machine: machine, nodes: machines.nodesOn(machine)}
+				}
+				f(losses[machine], count)
+			}
+		}
+	}
+	quorum, _ := c.Quorum.Get()
+	var voters []int32
+	for _, v := range quorum.Voters {
+		voters = append(voters, v.ID)
+	}
+	if spare := len(voters) - quorum.Majority(); spare > 0 {
+		shared(voters, func(loss *machineLoss, count int) { loss.losesQuorum = count > spare })
+	}
+	for i := range c.Partitions {
+		p := &c.Partitions[i]
+		target := targetAssignment(p)
+		spare := len(target) - c.MinISR[p.Topic]
+		shared(target, func(loss *machineLoss, count int) {
+			switch {
+			case count == len(target):
+				loss.offline.add(p)
+			case spare > 0 && count > spare:
+				loss.belowMinISR.add(p)
+			}
+		})
+	}
+	return describeLosses(slices.Collect(maps.Values(losses))), isComplete
+}
+
+func (m Machines) nodesOn(machine string) []int32 {
+	return slices.DeleteFunc(slices.Sorted(maps.Keys(m)), func(id int32) bool { return m[id] != machine })
+}
+
+// describeLosses gives the details of the worst loss, and names the other machines. A Record has one problem of each kind.
+func describeLosses(losses []*machineLoss) []Finding {
+	losses = slices.DeleteFunc(losses, func(l *machineLoss) bool { return len(l.effects()) == 0 })
+	if len(losses) == 0 {
+		return nil
+	}
+	slices.SortFunc(losses, worstFirst)
+	worst := losses[0]
+	f := Finding{Kind: DependsOnOneMachine, Brokers: worst.nodes, Message: "Without machine " + worst.machine + " (" +
+		words.Named("Kafka node", worst.nodes, words.Few) + "), " + strings.Join(worst.effects(), ", and ")}
+	var others []string
+	for _, l := range losses[1:] {
+		others = append(others, l.machine)
+		f.Brokers = brokerids.Union(f.Brokers, l.nodes)
+	}
+	if len(others) > 0 {
+		f.Message += ". The cluster also depends on " + words.Named("machine", others, words.Few)
+	}
+	return []Finding{f}
+}
+
+func worstFirst(a, b *machineLoss) int {
+	switch {
+	case a.losesQuorum && !b.losesQuorum:
+		return -1
+	case b.losesQuorum && !a.losesQuorum:
+		return 1
+	}
+	return cmp.Or(b.offline.Count()-a.offline.Count(), b.belowMinISR.Count()-a.belowMinISR.Count(), cmp.Compare(a.machine, b.machine))
+}
+
+func (l *machineLoss) effects() (all []string) {
+	if l.losesQuorum {
+		all = append(all, "the controllers would lose their quorum")
+	}
+	if len(l.offline) > 0 {
+		all = append(all, l.offline.String()+" would be offline")
+	}
+	if len(l.belowMinISR) > 0 {
+		all = append(all, l.belowMinISR.String()+" would refuse writes with acks=all")
+	}
+	return all
+}
