@@ -105,7 +105,7 @@ func (c *cluster) commands(p health.Problem) []Step {
 	case p.Kind == health.TooFewRacks && canRequest:
 		return c.requestUnlessBusy("To ask for a proposal:", "full")
 	case p.Kind == health.DependsOnOneMachine:
-		return []Step{c.step("To see where the pods run:", "get", "pods", "", "-l", apiv1.LabelCluster+"="+c.name, "-o", "wide")}
+		return []Step{c.step("To see where the pods run:", "get", "pods", "", "-l", apiv1.LabelCluster+"="+c.name, "--output=wide")}
 	case p.Kind == health.LeftoverThrottles:
 		return []Step{{Advice: "sluice rebalance --stop removes them."}}
 	case pod != "":

@@ -71,7 +71,7 @@ func TestCauseAndNextStep(t *testing.T) {
 			changes{"topic": `{metadata: {generation: 2}}`}, []string{"Pending", "kubectl get events -n kafka --field-selector involvedObject.name=shop"}},
 		"a topic of no Kafka":  {changes{"stray": `{kind: KafkaTopic, metadata: {name: stray, labels: {strimzi.io/cluster: shpo}}}`}, []string{"Pending"}},
 		"an offline partition": {changes{"health": problem(health.OfflinePartitions)}, []string{"OfflinePartitions", "kubectl describe pod shop-brokers-2 -n kafka"}},
-		"a crowded machine":    {changes{"health": problem(health.DependsOnOneMachine)}, []string{"DependsOnOneMachine", "kubectl get pods -n kafka -l strimzi.io/cluster=shop -o wide"}},
+		"a crowded machine":    {changes{"health": problem(health.DependsOnOneMachine)}, []string{"DependsOnOneMachine", "kubectl get pods -n kafka -l strimzi.io/cluster=shop --output=wide"}},
 		"a full disk":          {changes{"health": problem(health.DisksNearlyFull)}, []string{"DisksNearlyFull", annotateKafka + "sluice.dev/rebalance-request=relieve --overwrite"}},
 		"an open request is not replaced": {
 			changes{"health": problem(health.DisksNearlyFull), "scaling": `{data: {state: Waiting, request: full, requestState: PendingProposal}}`},
