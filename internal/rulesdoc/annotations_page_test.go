@@ -49,6 +49,8 @@ var (
 	// libraryKey matches the constants that Kubernetes and cert-manager have for their keys.
 	libraryKey  = regexp.MustCompile(`^(corev1\.(Label\w+|\w*Annotation\w*)|metav1\.Finalizer\w+|certmanagerv1\.\w+(Name|Annotation|Label)Key)$`)
 	libraryKeys = map[string]string{
+		"corev1.LabelHostname":               "kubernetes.io/hostname",
+		"corev1.LabelTopologyZone":           "topology.kubernetes.io/zone",
 		"corev1.LabelMetadataName":           "kubernetes.io/metadata.name",
 		"corev1.LastAppliedConfigAnnotation": "kubectl.kubernetes.io/last-applied-configuration",
 		"certmanagerv1.CertificateNameKey":   "cert-manager.io/certificate-name",
