@@ -72,6 +72,7 @@ func TestCauseAndNextStep(t *testing.T) {
 		"a topic of no Kafka": {changes{"stray": `{kind: KafkaTopic, metadata: {name: stray, labels: {strimzi.io/cluster: shpo}}}`}, []string{"Pending",
 			"kubectl label kafkatopic stray -n kafka strimzi.io/cluster=shop --overwrite"}},
 		"an offline partition": {changes{"health": problem(health.OfflinePartitions)}, []string{"OfflinePartitions", "kubectl describe pod shop-brokers-2 -n kafka"}},
+		"a crowded machine":    {changes{"health": problem(health.DependsOnOneMachine)}, []string{"DependsOnOneMachine", "kubectl get pods -n kafka -l strimzi.io/cluster=shop --output=wide"}},
 		"a full disk":          {changes{"health": problem(health.DisksNearlyFull)}, []string{"DisksNearlyFull", annotateKafka + "sluice.dev/rebalance-request=relieve --overwrite"}},
 		"an open request is not replaced": {
 			changes{"health": problem(health.DisksNearlyFull), "scaling": `{data: {state: Waiting, request: full, requestState: PendingProposal}}`},
