@@ -113,6 +113,9 @@ const (
 	AnnotationBrokerMetrics  = "sluice.dev/broker-metrics"
 	// AnnotationPublishedHosts of the bootstrap Service of a node port has the hosts that the status has listed.
 	AnnotationPublishedHosts = "sluice.dev/published-hosts"
+	// AnnotationPrecedence records whether a listener or a Service template decides on an annotation or label that both
+	// set. An external Service has "template", and the headless Service has entries such as "outside=listener".
+	AnnotationPrecedence = "sluice.dev/precedence"
 	// AnnotationMetricsRulesHash of a pod identifies the rules of its metrics exporter.
 	AnnotationMetricsRulesHash = "sluice.dev/metrics-rules-hash"
 	// LabelListenerPrefix and a port are the label of a pod that says how that listener is secured.
@@ -252,6 +255,8 @@ const (
 	ReasonInvalidResourceException = "InvalidResourceException"
 	// ReasonOptInRequired: settings stay off until the Kafka has the annotation that the message names.
 	ReasonOptInRequired = "OptInRequired"
+	// ReasonLoadBalancerClassNotChanged: load balancers have another class than their listener.
+	ReasonLoadBalancerClassNotChanged = "LoadBalancerClassNotChanged"
 	// ReasonScaleDownPreventionCheck: brokers to be removed are still in use.
 	ReasonScaleDownPreventionCheck = "ScaleDownPreventionCheck"
 	// ReasonRollingUpdate: all pods are ready, but some changes are pending.

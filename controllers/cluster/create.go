@@ -54,9 +54,25 @@ func (r *reconciliation) createServices(ctx context.Context) error {
 	}
 	var failed []error
 	for _, change := range r.changes.External {
-		failed = append(failed, objects.IgnoreNameTaken(r.objects.Change(ctx, change)))
+		failed = append(failed, objects.IgnoreNameTaken(r.changeExternalService(ctx, change)))
 	}
 	return errors.Join(failed...)
+}
+
+// changeExternalService makes a change. If the change is refused, the Service still gets its new restrictions.
+func (r *reconciliation) changeExternalService(ctx context.Context, change plan.Change) error {
+	err := r.objects.Change(ctx, change)
+	live, exists := change.Live.(*corev1.Service)
+	desired, _ := change.Object.(*corev1.Service)
+	if !exists || live.DeletionTimestamp != nil || !objects.IsRefused(err) {
+		return err
+	}
+	restricted := brokerpod.WithNewRestrictions(live, desired)
+	if restricted == nil {
+		return err
+	}
+	change.Object, change.Reason = restricted, "its source ranges and its selector do not wait for a refused field"
+	return errors.Join(err, r.objects.Change(ctx, change))
 }
 
 // createNodes creates the missing objects of all nodes, several nodes at a time. If one fails, the

@@ -40,6 +40,10 @@ var hostile = map[string]func(size int) (kind, object string){
 	"many brokers of a listener": func(size int) (string, string) {
 		return apiv1.KindKafka, fmt.Sprintf(`{"spec":{"kafka":{"listeners":[{"name":"a","type":"ingress","configuration":{"brokers":[%s]}}]}}}`, each(size, `{"nodePort":%d}`))
 	},
+	"many load balancers with many annotations": func(size int) (string, string) {
+		return apiv1.KindKafka, fmt.Sprintf(`{"spec":{"kafka":{"template":{"perPodService":{"metadata":{"annotations":{%s}}}},"listeners":[%s]}}}`,
+			each(size/10, `"a%d":""`), each(size, `{"name":"a%d","type":"loadbalancer"}`))
+	},
 	"many listeners without hosts": func(size int) (string, string) {
 		return apiv1.KindKafka, fmt.Sprintf(`{"spec":{"kafka":{"listeners":[%s]}}}`, each(size, `{"name":"a%d","type":"tlsroute","configuration":{"brokers":[]}}`))
 	},

@@ -29,8 +29,8 @@ const (
 		join-replication-factor join-role-missing join-templated-volume-expansion jvm-heap kafka-auto-rebalance-annotation
 		kafka-auto-rebalance-mode kafka-certificate-renewal kafka-cordon-unreadable kafka-cordoned-log-dirs
 		kafka-cruise-control-conflict kafka-cruise-control-secret kafka-cruise-control-url kafka-demote-unreadable kafka-disk-limit kafka-field-unreadable kafka-image-version
-		kafka-issuer kafka-listener-authentication kafka-listener-closed kafka-listener-duplicate kafka-listener-incomplete kafka-listener-name
-		kafka-listener-option kafka-listener-port kafka-listener-tls kafka-listener-type-unknown kafka-metadata-version
+		kafka-issuer kafka-listener-authentication kafka-listener-class kafka-listener-closed kafka-listener-duplicate kafka-listener-incomplete kafka-listener-name
+		kafka-listener-node-port kafka-listener-option kafka-listener-port kafka-listener-tls kafka-listener-type-unknown kafka-metadata-version
 		kafka-option-value kafka-rebalance-value kafka-setting-rejected kafka-version-downgrade kafka-version-unknown label-reserved
 		logging-metrics-incomplete mount-of-no-volume mount-path-duplicate mount-placeholder node-dns node-memory
 		policy-budget policy-config policy-label policy-partitions policy-protection policy-replicas policy-topic-name pool-field-unreadable

@@ -102,6 +102,7 @@ func TestClusterIsCreatedWithTheChartsRightsAndThenLeftAlone(t *testing.T) {
 	regainOwners(t, in.Client, ns)
 	narrowPeers(t, in.Client, kafka)
 	keepClaims(t, in.Client, ns)
+	restrictLoadBalancers(t, in.Client, kafka)
 	log, err := os.ReadFile(op.Log)
 	if err != nil {
 		t.Fatal(err)

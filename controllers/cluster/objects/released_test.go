@@ -177,6 +177,23 @@ func TestReleasedClustersKeepTheirExternalAccessAndMetrics(t *testing.T) {
 	}
 }
 
+// In release 0.3.0, a listener overrode the templates of its Services, and a load balancer could lack the annotations of the others.
+func TestReleasedLoadBalancersStayAsTheyAre(t *testing.T) {
+	t.Parallel()
+	s := readReleased(t, stored.Fourth, "load-balancer-cluster.jsonl")
+	p, changes := decideReleased(t, s)
+	if p.NeedsRestart(s) {
+		t.Errorf("nodes restart: %+v", p.NodesToRoll(s, time.Time{}))
+	}
+	var written []string
+	for _, c := range slices.Concat(append(slices.Collect(maps.Values(changes.Nodes)), changes.Cluster, changes.External, changes.Kept)...) {
+		written = append(written, fmt.Sprintf("%s %T %s %s", c.Verb, c.Object, c.Object.GetName(), c.Object.GetAnnotations()[apiv1.AnnotationPrecedence]))
+	}
+	if want := []string{"apply *v1.Service c-kafka-brokers out=listener"}; !slices.Equal(written, want) {
+		t.Errorf("the changes are %q, want %q", written, want)
+	}
+}
+
 // isOnlyKeptFromPruning reports whether a change adds the annotations for Argo CD to a claim, and nothing else.
 func isOnlyKeptFromPruning(c plan.Change) bool {
 	live, ok := c.Live.(*corev1.PersistentVolumeClaim)

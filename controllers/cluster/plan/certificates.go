@@ -24,7 +24,7 @@ func (p *Plan) decideCertificates(s *State, now time.Time, domain string) {
 	p.Certificates = clustercerts.Decide(clustercerts.Input{
 		Kafka: p.kafka, Nodes: p.certifiedNodes(s), Domain: domain, Certificates: s.Certificates, Secrets: s.Secrets, IssuerCA: s.IssuerCA, Trust: s.Trust,
 		Issuers: s.Issuers, UnreadSecrets: s.UnreadSecrets,
-		NoCertManager: s.NoCertManager, NodesReady: !slices.ContainsFunc(p.Nodes, func(m Node) bool { return !podIsReady(s.Pods[m.Pod]) }),
+		NoCertManager: s.NoCertManager, NodesReady: !slices.ContainsFunc(p.Nodes, func(m Node) bool { return !podIsReady(s.Pods[m.Pod]) && (s.Pods[m.Pod] != nil || !m.awaitsHeldService) }),
 		Mounted: s.mountedSecrets(), Now: now, CanStartPlain: s.hasNeverRun() && !kafkarules.NeedsCertificates(s.Kafka),
 		ExternalHosts: p.externalHosts(s, p.certifiedNodes(s)), ListenerCertificates: p.listenerCertificates(s),
 	})

@@ -7,10 +7,12 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/utils/ptr"
 
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/internal/cluster/brokerconfig"
 	"github.com/sluice-kafka/sluice/internal/cluster/brokerpod"
+	"github.com/sluice-kafka/sluice/internal/words"
 )
 
 // externalServiceChanges begins with the deletions, which may free a node port. A broker that is being removed keeps
@@ -24,7 +26,7 @@ func (p *Plan) externalServiceChanges(s *State) (changes []Change, _ error) {
 			delete(leaving, m.Pod)
 		}
 	}
-	services, err := brokerpod.ExternalServices(p.kafka, brokers)
+	services, err := brokerpod.ExternalServices(p.kafka, brokers, p.services.listenerFirst...)
 	if err != nil {
 		return nil, err
 	}
@@ -41,11 +43,60 @@ func (p *Plan) externalServiceChanges(s *State) (changes []Change, _ error) {
 		}
 	}
 	for _, desired := range services {
-		if err := appendApply(&changes, desired, live(s.Services, desired.Name)); err != nil {
+		apply, err := p.serviceChange(s, desired)
+		if err != nil {
 			return nil, err
 		}
+		changes = append(changes, apply...)
 	}
 	return changes, nil
+}
+
+// serviceChange returns the apply of an external Service, if it needs one and is not held back.
+func (p *Plan) serviceChange(s *State, desired *corev1.Service) (changes []Change, _ error) {
+	if slices.Contains(p.services.held, desired.Name) {
+		return nil, nil
+	}
+	if p.services.templateFirst[desired.Name] {
+		metav1.SetMetaDataAnnotation(&desired.ObjectMeta, apiv1.AnnotationPrecedence, ofTemplate)
+	}
+	existing := s.Services[desired.Name]
+	err := appendApply(&changes, desired, live(s.Services, desired.Name))
+	if err != nil || len(changes) == 0 || !isLoadBalancer(existing) || desired.Spec.Type != corev1.ServiceTypeLoadBalancer {
+		return changes, err
+	}
+	// Live values are copied only into an apply that is needed anyway, because others may have set them. For example, the
+	// AWS Load Balancer Controller gives new Services its class.
+	desired.Spec.LoadBalancerClass = existing.Spec.LoadBalancerClass
+	for _, key := range p.services.keptAnnotations[desired.Name] {
+		if value, has := existing.Annotations[key]; has {
+			metav1.SetMetaDataAnnotation(&desired.ObjectMeta, key, value)
+		}
+	}
+	changes = nil
+	err = appendApply(&changes, desired, existing)
+	return changes, err
+}
+
+// isLoadBalancer reports whether a Service, which may be nil, is a load balancer that is not being deleted.
+func isLoadBalancer(service *corev1.Service) bool {
+	return service != nil && service.DeletionTimestamp == nil && service.Spec.Type == corev1.ServiceTypeLoadBalancer
+}
+
+// warnOfClass names the Services that do not have their listener's class. Kubernetes refuses to change that field.
+func (p *Plan) warnOfClass(s *State, l apiv1.KafkaListener, services []string) {
+	class := brokerconfig.ConfigurationOf(l).Class
+	if class == nil || l.Type != apiv1.ListenerLoadBalancer {
+		return
+	}
+	others := slices.DeleteFunc(slices.Clone(services), func(name string) bool {
+		return !isLoadBalancer(s.Services[name]) || ptr.Equal(s.Services[name].Spec.LoadBalancerClass, class)
+	})
+	if len(others) > 0 {
+		p.warn(apiv1.ReasonLoadBalancerClassNotChanged, "listener %s: Kubernetes cannot change the class of a load balancer to %s. Restore the previous class, "+
+			"or have the load balancers created again, which changes their addresses and cuts off their clients: %s",
+			l.Name, *class, words.Kubectl("delete", "service", others, s.Kafka.Namespace))
+	}
 }
 
 // maxPublishedHosts bounds the certificates of a cluster whose machines are replaced often.

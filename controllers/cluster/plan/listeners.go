@@ -22,6 +22,9 @@ func (p *Plan) decideListeners(s *State, now time.Time) {
 		}
 	}
 	for _, m := range p.Nodes {
+		if m.awaitsHeldService {
+			continue // waiting does not help, and another warning says what does
+		}
 		_, missing := m.withNodeAddress(s)
 		p.awaitAddress(fmt.Sprint("broker ", m.ID), cmp.Or(m.awaitsAddress, missing))
 	}
@@ -128,7 +131,7 @@ func (p *Plan) listenerCertificates(s *State) (all []clustercerts.ListenerCertif
 // awaitBootstrapCertificates keeps the cluster from being ready while clients would refuse a bootstrap address.
 func (p *Plan) awaitBootstrapCertificates() {
 	for _, m := range p.Nodes {
-		if covers, known := p.Certificates.CoversExternalHosts[m.ID]; known && !covers && len(p.addressWaits) == 0 {
+		if covers, known := p.Certificates.CoversExternalHosts[m.ID]; known && !covers && !m.awaitsHeldService && len(p.addressWaits) == 0 {
 			p.awaitAddress(fmt.Sprint("broker ", m.ID), "a certificate with the bootstrap addresses")
 		}
 	}

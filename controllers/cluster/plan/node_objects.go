@@ -26,12 +26,12 @@ func (p *Plan) composeNodes(s *State, observation observed.Cluster, refused map[
 			controllers = append(controllers, m.Node)
 		}
 	}
-	files := make([]brokerconfig.File, len(p.Nodes))
+	files, kafkas := make([]brokerconfig.File, len(p.Nodes)), make([]*apiv1.Kafka, len(p.Nodes))
 	for i := range p.Nodes {
 		m := &p.Nodes[i]
-		m.advertised, m.awaitsAddress = p.advertisedAddresses(s, m.Node)
+		kafkas[i] = p.decideAddresses(s, m)
 		m.config = brokerconfig.Render(brokerconfig.Input{
-			Kafka: p.kafka, Pool: m.pool, Node: m.Node, Controllers: controllers,
+			Kafka: kafkas[i], Pool: m.pool, Node: m.Node, Controllers: controllers,
 			Version: p.versions.desired, Cordoned: p.Cordoned[m.ID], EmptiedDirs: emptied[m.ID], ListenerNames: listeners,
 			Encryption: p.encryption.stage, Advertised: m.advertised,
 		})
@@ -44,7 +44,7 @@ func (p *Plan) composeNodes(s *State, observation observed.Cluster, refused map[
 	for i := range p.Nodes {
 		m := &p.Nodes[i]
 		m.input = brokerpod.Input{
-			Kafka: p.kafka, Pool: m.pool, Node: m.Node, Version: p.versions.desired,
+			Kafka: kafkas[i], Pool: m.pool, Node: m.Node, Version: p.versions.desired,
 			ClusterID: s.Kafka.Status.ClusterID, ConfigurationHash: accepted[i].Hash(),
 			AssignsUsers: opts.AssignsUsers, AllowPrivileged: opts.AllowPrivileged, Encryption: p.encryption.stage,
 			NeedsNodeAddress: brokerconfig.HasNodePlaceholder(m.config.Options[brokerconfig.AdvertisedListeners]),

@@ -96,6 +96,7 @@ func (p *Plan) clusterChanges(s *State, out *Changes) error {
 	for _, annotation := range p.optedIn {
 		metav1.SetMetaDataAnnotation(&services[0].ObjectMeta, annotation, "true")
 	}
+	p.services.recordPrecedence(services[0])
 	if out.External, err = p.externalServiceChanges(s); err != nil {
 		return err
 	}

@@ -40,7 +40,7 @@ var optIns = []optIn{
 				l := &k.Spec.Kafka.Listeners[i]
 				l.Configuration = nil
 				if brokerconfig.IsExternal(*l) {
-					l.Type = "ingress" // which is not opened; the listener stays because spec.kafka.config may refer to it
+					keepClosed(l)
 				}
 			}
 		},

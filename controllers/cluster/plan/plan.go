@@ -28,6 +28,8 @@ type Plan struct {
 	bootstrap      map[string][]apiv1.ListenerAddress
 	addressWaits   []string
 	addressOverdue bool
+	// services says which external Services are held back, and whose annotations they get.
+	services externalServices
 	// ignored are warnings about settings that are not in effect.
 	ignored    []Warning
 	layout     layout
@@ -100,6 +102,8 @@ type Node struct {
 	// advertised are its addresses by the port of the listener, and awaitsAddress is why it has no next pod.
 	advertised    map[int64]apiv1.ListenerAddress
 	awaitsAddress string
+	// awaitsHeldService reports that it is a new broker, which does not start because its load balancer is held back.
+	awaitsHeldService bool
 	// mayAwaitCertificate reports that its pod was scheduled less than certificateTime ago.
 	mayAwaitCertificate bool
 	// losesMetadata reports that the cluster's metadata is lost with the node's pod.
@@ -171,10 +175,11 @@ func Decide(s *State, observation observed.Cluster, evidence Evidence, opts Opti
 		p.Problems = append(p.Problems, "Strimzi overwrites the objects of this cluster")
 	}
 	p.LacksPools = len(faults) == 0 && len(missing) > 0 && s.Kafka.Status.ClusterID == ""
+	p.reviewListeners(s)
 	staying, gained := p.layout.stayingBrokers()
 	p.Rebalance = autorebalance.Decide(autorebalance.Input{
 		Kafka: s.Kafka, Rebalances: s.Rebalances, ScaleDown: p.ScaleDown, Staying: staying, Gained: gained, Observed: observation,
-		NoRebalancer: opts.NobodyMoves, Memory: evidence.rebalance,
+		NoRebalancer: opts.NobodyMoves, Memory: evidence.rebalance, Blocked: p.services.blockedBrokers,
 	})
 	p.decideNodes(s)
 	p.awaitDemotion(s.Kafka, observation, evidence.demotingSince)

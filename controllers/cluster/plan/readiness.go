@@ -44,6 +44,9 @@ func (p *Plan) mainCondition(s *State, observation observed.Cluster, failed erro
 	if err := observation.Quorum.Err(); errors.Is(err, observed.ErrNoActiveController) {
 		return conditions.Unready(ReasonNoActiveController, err.Error()+". "+p.controllersToCheck()), false
 	}
+	if len(p.services.held) > 0 {
+		return conditions.Unready(reasonLoadBalancerHeld, "clients cannot connect through these Services, which are held back: "+words.List(p.services.held, words.Few)), true
+	}
 	if len(p.addressWaits) > 0 {
 		return conditions.Unready(ReasonAddressPending, words.List(p.addressWaits, words.Few)), p.addressOverdue
 	}
@@ -58,7 +61,7 @@ func (p *Plan) hasStuckNode(s *State, now time.Time) bool {
 	return slices.ContainsFunc(p.Nodes, func(m Node) bool {
 		pod := s.Pods[m.Pod]
 		switch state := podState(pod); {
-		case m.Err != nil:
+		case m.Err != nil, m.awaitsHeldService:
 			return true
 		case state == rolling.Missing && m.awaitsAddress != "":
 			return p.addressOverdue

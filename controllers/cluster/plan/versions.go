@@ -121,6 +121,9 @@ func (p *Plan) allNodesUpgraded(s *State, observation observed.Cluster) bool {
 		return false
 	}
 	for _, m := range p.Nodes {
+		if m.awaitsHeldService && s.Pods[m.Pod] == nil {
+			continue // it will start with the desired version
+		}
 		if s.Pods[m.Pod] == nil {
 			return false
 		}

@@ -89,12 +89,7 @@ func NeedsExternalAccess(l apiv1.KafkaListener) bool {
 
 // Of returns the entry of a broker, with the templates applied to the fields that it leaves out.
 func (c ListenerConfiguration) Of(n nodepool.Node) (b BrokerConfiguration, err error) {
-	for _, entry := range c.Brokers {
-		if entry.Broker != nil && *entry.Broker == n.ID {
-			b = entry
-			break
-		}
-	}
+	b = c.entryOf(n.ID)
 	expand := strings.NewReplacer("{nodeId}", strconv.Itoa(int(n.ID)), "{nodePodName}", n.Pod).Replace
 	b.Annotations = orTemplate(b.Annotations, c.AnnotationsTemplate, expand)
 	b.Labels = orTemplate(b.Labels, c.LabelsTemplate, expand)
@@ -106,6 +101,21 @@ func (c ListenerConfiguration) Of(n nodepool.Node) (b BrokerConfiguration, err e
 		b.AdvertisedPort, err = evaluatePort(expand(c.AdvertisedPortTemplate))
 	}
 	return b, err
+}
+
+// entryOf returns the first entry of a broker, or an empty one.
+func (c ListenerConfiguration) entryOf(id int32) BrokerConfiguration {
+	for _, entry := range c.Brokers {
+		if entry.Broker != nil && *entry.Broker == id {
+			return entry
+		}
+	}
+	return BrokerConfiguration{}
+}
+
+// WrittenAnnotations returns a broker's annotations with their placeholders, so that the keys of brokers can be compared.
+func (c ListenerConfiguration) WrittenAnnotations(id int32) map[string]string {
+	return orTemplate(c.entryOf(id).Annotations, c.AnnotationsTemplate, func(text string) string { return text })
 }
 
 func orTemplate(own, template map[string]string, expand func(string) string) map[string]string {

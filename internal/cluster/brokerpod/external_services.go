@@ -3,6 +3,8 @@ package brokerpod
 import (
 	"cmp"
 	"fmt"
+	"maps"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -41,7 +43,16 @@ func listenerLabel(l apiv1.KafkaListener) map[string]string {
 	if l.TLS {
 		transport = "tls"
 	}
-	return map[string]string{apiv1.LabelListenerPrefix + strconv.FormatInt(l.Port, 10): transport + "." + cmp.Or(brokerconfig.AuthenticationType(l), "anonymous")}
+	return map[string]string{listenerLabelKey(l): transport + "." + cmp.Or(brokerconfig.AuthenticationType(l), "anonymous")}
+}
+
+func listenerLabelKey(l apiv1.KafkaListener) string {
+	return apiv1.LabelListenerPrefix + strconv.FormatInt(l.Port, 10)
+}
+
+// HasLabelOf reports whether the labels of a pod, or the selector of a Service, show external access on a listener's port.
+func HasLabelOf(labels map[string]string, l apiv1.KafkaListener) bool {
+	return labels[listenerLabelKey(l)] != ""
 }
 
 func listenerLabels(in Input) (labels map[string]string) {
@@ -64,31 +75,36 @@ func HasListenerLabel(labels map[string]string) bool {
 }
 
 // ExternalServices returns the Services of the external listeners for the given brokers. An error is ErrInvalid.
-func ExternalServices(kafka *apiv1.Kafka, brokers []Input) ([]*corev1.Service, error) {
+//
+// The annotations and labels of a template override those of a listener, as in Strimzi (ServiceUtils.createService).
+// listenerFirst names the listeners for which it is the other way around, as it was in Sluice 0.3.0.
+func ExternalServices(kafka *apiv1.Kafka, brokers []Input, listenerFirst ...string) ([]*corev1.Service, error) {
 	f := &faults{}
-	all := externalServices(kafka, brokers, f)
+	all := externalServices(kafka, brokers, f, listenerFirst...)
 	return all, f.err()
 }
 
-func externalServices(kafka *apiv1.Kafka, brokers []Input, f *faults) (all []*corev1.Service) {
+func externalServices(kafka *apiv1.Kafka, brokers []Input, f *faults, listenerFirst ...string) (all []*corev1.Service) {
 	for _, l := range brokerconfig.Listeners(kafka) {
 		if !brokerconfig.IsExternal(l) {
 			continue
 		}
 		c := brokerconfig.ConfigurationOf(l)
+		ofKafka, templateFirst := ptr.Deref(kafka.Spec.Kafka.Template, apiv1.KafkaTemplate{}), !slices.Contains(listenerFirst, l.Name)
 		if HasBootstrapService(l) {
-			s := externalService(ClusterObject(kafka, ExternalBootstrapName(kafka.Name, l)), l, c, c.Bootstrap.ServiceConfiguration)
-			addTemplate(s, ptr.Deref(kafka.Spec.Kafka.Template, apiv1.KafkaTemplate{}).ExternalBootstrapService, f.inTemplate(kafka, "externalBootstrapService"))
-			all = append(all, s)
+			template := serviceTemplate(ofKafka.ExternalBootstrapService, f.inTemplate(kafka, "externalBootstrapService"))
+			own := withTemplate(c.Bootstrap.ServiceConfiguration, template, templateFirst)
+			all = append(all, externalService(ClusterObject(kafka, ExternalBootstrapName(kafka.Name, l)), l, c, own))
 		}
 		for _, in := range brokers {
-			own, _ := c.Of(in.Node) // the error concerns only the advertised address
-			s := externalService(NodeObject(kafka, in.Node, BrokerServiceName(kafka.Name, in.Node, l)), l, c, own.ServiceConfiguration)
+			entry, _ := c.Of(in.Node) // the error concerns only the advertised address
+			ofPool := ptr.Deref(in.Pool.Spec.Template, apiv1.KafkaTemplate{}).PerPodService
+			template := serviceTemplate(cmp.Or(ofPool, ofKafka.PerPodService), f.of(in, ofPool != nil, "template", "perPodService"))
+			own := withTemplate(entry.ServiceConfiguration, template, templateFirst)
+			s := externalService(NodeObject(kafka, in.Node, BrokerServiceName(kafka.Name, in.Node, l)), l, c, own)
 			s.Spec.Selector[apiv1.LabelPodName] = in.Node.Pod
 			// Kafka sends clients to a broker some seconds before its pod is ready.
 			s.Spec.PublishNotReadyAddresses = ptr.Deref(c.PublishNotReadyAddresses, true)
-			ofPool := ptr.Deref(in.Pool.Spec.Template, apiv1.KafkaTemplate{}).PerPodService
-			addTemplate(s, cmp.Or(ofPool, ptr.Deref(kafka.Spec.Kafka.Template, apiv1.KafkaTemplate{}).PerPodService), f.of(in, ofPool != nil, "template", "perPodService"))
 			all = append(all, s)
 		}
 	}
@@ -118,10 +134,39 @@ func externalService(meta metav1.ObjectMeta, l apiv1.KafkaListener, c brokerconf
 	return s
 }
 
-// addTemplate adds those labels and annotations of a template that the Service does not have yet.
-func addTemplate(s *corev1.Service, raw *apiextensionsv1.JSON, at place) {
+// serviceTemplate returns the labels and annotations of a template.
+func serviceTemplate(raw *apiextensionsv1.JSON, at place) (c brokerconfig.ServiceConfiguration) {
 	if t := object[apiv1.InternalServiceTemplate](raw, at); t != nil {
-		labels, annotations := metadata(t.Metadata, at)
-		s.Labels, s.Annotations = merge(labels, s.Labels), merge(annotations, s.Annotations)
+		c.Labels, c.Annotations = metadata(t.Metadata, at)
 	}
+	return c
+}
+
+// withTemplate adds the labels and annotations of a template. templateFirst says whose value counts if both have a key.
+func withTemplate(own, template brokerconfig.ServiceConfiguration, templateFirst bool) brokerconfig.ServiceConfiguration {
+	first, second := own, template
+	if templateFirst {
+		first, second = template, own
+	}
+	own.Labels, own.Annotations = merge(second.Labels, first.Labels), merge(second.Annotations, first.Annotations)
+	return own
+}
+
+// WithNewRestrictions returns a live external Service with only the source ranges and the selector of the desired one,
+// or nil if it has these already. These fields restrict who can connect, so they must not wait while Kubernetes refuses
+// another field, such as a node port that is in use.
+func WithNewRestrictions(live, desired *corev1.Service) *corev1.Service {
+	s := &corev1.Service{Spec: *live.Spec.DeepCopy(), ObjectMeta: metav1.ObjectMeta{
+		Name: live.Name, Namespace: live.Namespace, Labels: live.Labels, Annotations: maps.Clone(live.Annotations),
+		OwnerReferences: live.OwnerReferences, Finalizers: live.Finalizers,
+	}}
+	s.Spec.Selector = desired.Spec.Selector
+	if live.Spec.Type == desired.Spec.Type {
+		s.Spec.LoadBalancerSourceRanges = desired.Spec.LoadBalancerSourceRanges
+	}
+	if maps.Equal(s.Spec.Selector, live.Spec.Selector) && slices.Equal(s.Spec.LoadBalancerSourceRanges, live.Spec.LoadBalancerSourceRanges) {
+		return nil
+	}
+	delete(s.Annotations, apiv1.AnnotationApplied) // no spec describes this Service, so any spec has to be applied
+	return s
 }

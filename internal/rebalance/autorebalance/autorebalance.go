@@ -96,6 +96,8 @@ type Input struct {
 	ScaleDown scaledown.Decision
 	// Staying are the brokers that are not being removed. Gained are the new brokers among them.
 	Staying, Gained []int32
+	// Blocked are new brokers that do not start until a user acts.
+	Blocked []int32
 	// Observed is the state of Kafka on which ScaleDown is based.
 	Observed observed.Cluster
 	// NoRebalancer reports that no controller executes KafkaRebalances.

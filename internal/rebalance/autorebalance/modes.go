@@ -71,7 +71,7 @@ const newBrokerPollInterval = 5 * time.Second
 // scalingOf returns the brokers to empty and to fill, for the enabled modes. The status lists these brokers until the
 // work is done, so a broker whose removal is canceled is found there and filled like a new broker.
 func scalingOf(in Input) Scaling {
-	s := Scaling{Staying: brokerids.Union(in.Staying), Drained: true}
+	s := Scaling{Staying: brokerids.Union(in.Staying), Blocked: brokerids.Union(in.Blocked), Drained: true}
 	before := in.Kafka.Status.AutoRebalance
 	if Enabled(in.Kafka, apiv1.ModeRemoveBrokers) {
 		s.Leaving = in.ScaleDown.Cordon

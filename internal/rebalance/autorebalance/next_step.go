@@ -34,6 +34,8 @@ type Scaling struct {
 	// Unconfirmed are staying brokers whose pool has changed since its operator last acted on it. That
 	// operator may still be about to cordon or remove them.
 	Unconfirmed []int32
+	// Blocked are new brokers that do not start until a user acts. They are overdue at once.
+	Blocked []int32
 	// Unnamed reports that the pools ask for more brokers, which have no ID yet.
 	Unnamed bool
 	// Leaving are the brokers that are being removed. Drained reports that none of them has a replica.
@@ -161,7 +163,7 @@ func (s Scaling) removalStep(step Step, n unreadyBrokers, lostRacks []string, wa
 		step.Among = s.desiredBrokers()
 		step.Overdue = true
 		step.Waits = fmt.Sprintf("waiting for new brokers, because no other is left in %s: %s. %s; to do without them, scale their pool down",
-			strings.Join(lostRacks, " and "), n, checkPods)
+			strings.Join(lostRacks, " and "), n, s.advice(n))
 	case len(lostRacks) > 0 && waited < replacementPoolTimeout:
 		step.Waits = fmt.Sprintf("no other broker is left in %s; waiting a minute for a pool that replaces them", strings.Join(lostRacks, " and "))
 	}
@@ -176,7 +178,7 @@ func (s Scaling) additionStep(step Step, n unreadyBrokers, waited time.Duration)
 	case len(n.overdue) < len(n.since):
 		step.Waits = "waiting for new brokers: " + n.String()
 	case len(ready) == 0:
-		step.Waits = fmt.Sprintf("waiting for new brokers: %s. %s", n, checkPods)
+		step.Waits = fmt.Sprintf("waiting for new brokers: %s. %s", n, s.advice(n))
 		step.Overdue = true
 	case len(s.Leaving) > 0 && !s.AwaitsUser() && waited < brokerRemovalTimeout:
 		step.Waits = "waiting for the removal of " + describeBrokers(s.Leaving)
@@ -186,7 +188,12 @@ func (s Scaling) additionStep(step Step, n unreadyBrokers, waited time.Duration)
 	return step
 }
 
-const checkPods = "Check their pods and cordons"
+func (s Scaling) advice(n unreadyBrokers) string {
+	if len(brokerids.Without(n.overdue, s.Blocked)) == 0 {
+		return "See the other warnings" // blocked brokers have no pods
+	}
+	return "Check their pods and cordons"
+}
 
 // Outdates reports whether a running operation has to end because it was planned for a different set of brokers. A
 // broker that is only down for a while does not make an operation outdated.
@@ -256,12 +263,13 @@ func (s Scaling) unreadyNewBrokers(cluster observed.Cluster, before Waiting) unr
 		if why == "" {
 			continue
 		}
-		if !wasUnready {
+		blocked := slices.Contains(s.Blocked, id)
+		if !wasUnready || blocked { // the timeout begins when the broker may start
 			since = cluster.At
 		}
 		n.since[id] = since
 		n.reasons = append(n.reasons, why)
-		if cluster.At.Sub(since) >= newBrokerTimeout {
+		if blocked || cluster.At.Sub(since) >= newBrokerTimeout {
 			n.overdue = append(n.overdue, id)
 		}
 	}

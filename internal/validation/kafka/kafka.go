@@ -54,6 +54,9 @@ var rules = []rule.Rule[input]{
 	listenerOption,
 	listenerIncomplete,
 	listenerClosed,
+	listenerMoved,
+	listenerClass,
+	listenerNodePort,
 	listenerTLS,
 	listenerAuthentication,
 	listenerAnonymous,
@@ -95,6 +98,7 @@ var rules = []rule.Rule[input]{
 	replicationFactor,
 	roleMissing,
 	poolsRejected,
+	listenerServices,
 }
 
 // Validate returns the findings for a Kafka; old is nil on creation. Rules about the

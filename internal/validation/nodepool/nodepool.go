@@ -54,6 +54,7 @@ var rules = []rule.Rule[input]{
 	nodeMemory,
 	replicationFactor,
 	poolsRejected,
+	listenerServices,
 }
 
 // Validate returns the findings for a node pool; old is nil on creation. Rules about the

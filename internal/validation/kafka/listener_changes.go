@@ -1,0 +1,96 @@
+package kafka
+
+import (
+	"fmt"
+	"slices"
+
+	"k8s.io/utils/ptr"
+
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
+	"github.com/sluice-kafka/sluice/internal/cluster/brokerconfig"
+	"github.com/sluice-kafka/sluice/internal/validation/rule"
+)
+
+const addSecondListener = "add a second listener, move the clients to it, and then remove this one"
+
+var listenerMoved = rule.Rule[input]{
+	Name:     "kafka-listener-moved",
+	Summary:  "Changing the name, port or type of an external listener replaces or changes its Services before the brokers restart, which cuts off all its clients at once.",
+	Clusters: rule.OfSluice,
+	Needs:    rule.NeedsOldObject,
+	Check:    checkListenerMoved,
+}
+
+func checkListenerMoved(in input) []rule.Finding {
+	byName, byPort := in.externalListenersInUse()
+	var found []rule.Finding
+	for _, l := range in.listeners {
+		was, changed := byName[l.Name], ""
+		switch {
+		case brokerconfig.WhyClosed(l.KafkaListener) != "": // kafka-listener-closed refuses that
+		case was != nil && was.Port != l.Port:
+			changed = "port"
+		case was != nil && was.Type != l.Type:
+			changed = "type"
+		case was == nil && byPort[l.Port] != nil:
+			was, changed = byPort[l.Port], "name"
+		}
+		if changed != "" {
+			found = append(found, rule.Finding{
+				Path: l.path.Child(changed), Element: l.Name, Value: changed,
+				Message: fmt.Sprintf("the change cuts off all clients of listener %s at once. To avoid that, %s", was.Name, addSecondListener),
+			})
+		}
+	}
+	return found
+}
+
+var listenerClass = rule.Rule[input]{
+	Name: "kafka-listener-class",
+	Summary: "Kubernetes cannot change the `class` of a load balancer. The change is accepted while the listener has no address, and while the `Kafka` has the warning " +
+		"`LoadBalancerClassNotChanged`, so that you can correct a mistake.",
+	Clusters: rule.OfSluice,
+	Needs:    rule.NeedsOldObject,
+	Check:    checkListenerClass,
+}
+
+func checkListenerClass(in input) []rule.Finding {
+	byName, _ := in.externalListenersInUse()
+	if len(byName) == 0 || slices.ContainsFunc(in.old.Status.Conditions, func(c apiv1.Condition) bool { return c.Reason == apiv1.ReasonLoadBalancerClassNotChanged }) {
+		return nil
+	}
+	var found []rule.Finding
+	for _, l := range in.listeners {
+		was := byName[l.Name]
+		if was == nil || was.Type != apiv1.ListenerLoadBalancer || l.Type != apiv1.ListenerLoadBalancer {
+			continue
+		}
+		delete(byName, l.Name) // kafka-listener-duplicate refuses a second listener of this name
+		if class := brokerconfig.ConfigurationOf(l.KafkaListener).Class; !ptr.Equal(class, brokerconfig.ConfigurationOf(*was).Class) {
+			found = append(found, rule.Finding{
+				Severity: rule.Refuse, Path: l.path.Child("configuration", "class"), Element: l.Name, Value: ptr.Deref(class, "removed"), Forbidden: true,
+				Message: "Kubernetes cannot change the class of a load balancer: keep the class, or " + addSecondListener,
+			})
+		}
+	}
+	return found
+}
+
+// externalListenersInUse returns the external listeners that clients can use before an update of a cluster that Sluice
+// runs. A listener that waits for its address or for an opt-in is not in the status. Files have no status.
+func (in input) externalListenersInUse() (byName map[string]*apiv1.KafkaListener, byPort map[int64]*apiv1.KafkaListener) {
+	if in.old == nil || !in.old.HandedOver() || !in.kafka.HandedOver() {
+		return nil, nil
+	}
+	published := map[string]bool{}
+	for _, l := range in.old.Status.Listeners {
+		published[l.Name] = true
+	}
+	byName, byPort = map[string]*apiv1.KafkaListener{}, map[int64]*apiv1.KafkaListener{}
+	for _, l := range slices.Backward(brokerconfig.Listeners(in.old)) {
+		if brokerconfig.IsExternal(l) && (published[l.Name] || in.old.Status.ClusterID == "") {
+			byName[l.Name], byPort[l.Port] = &l, &l
+		}
+	}
+	return byName, byPort
+}

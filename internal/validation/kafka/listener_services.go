@@ -1,0 +1,155 @@
+package kafka
+
+import (
+	"fmt"
+	"strings"
+
+	"k8s.io/apimachinery/pkg/util/validation/field"
+
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
+	"github.com/sluice-kafka/sluice/internal/cluster/brokerconfig"
+	"github.com/sluice-kafka/sluice/internal/cluster/brokerpod"
+	"github.com/sluice-kafka/sluice/internal/cluster/nodepool"
+	"github.com/sluice-kafka/sluice/internal/validation/rule"
+	"github.com/sluice-kafka/sluice/internal/words"
+)
+
+// RuleListenerServices is the name of the rule whose check is CheckListenerServices.
+const RuleListenerServices = "join-listener-services"
+
+var listenerServices = rule.Rule[input]{
+	Name: RuleListenerServices,
+	Summary: "A listener may be [more open than you intend](../../guides/external-access.md#keep-load-balancers-private). One of its load balancers lacks an annotation " +
+		"that the others have, the listener and a Service template give different values to an annotation or label, or an entry in `configuration.brokers` applies to no broker.",
+	Check: func(in input) []rule.Finding {
+		return CheckListenerServices(in.kafka, in.related.StayingPools(), &in.related)
+	},
+}
+
+// maxReviewCost bounds the work for a huge Kafka, in about bytes. The rest is left to the cluster controller.
+const maxReviewCost = 4 << 20
+
+// CheckListenerServices returns the warnings about the Services that a Kafka with these pools has or gets.
+func CheckListenerServices(k *apiv1.Kafka, pools []*apiv1.KafkaNodePool, related *rule.Related) []rule.Finding {
+	var found []rule.Finding
+	var ofPools []brokerpod.Broker
+	cost, assigned := 0, false
+	for i, kl := range k.Spec.Kafka.Listeners {
+		applies := brokerconfig.IsExternal(kl)
+		if k.HandedOver() {
+			applies = brokerconfig.NeedsExternalAccess(kl) && brokerconfig.WhyClosed(kl) == ""
+		}
+		if !applies || !listenerNameForm.MatchString(kl.Name) {
+			continue
+		}
+		if !assigned {
+			ofPools, assigned = brokersOf(k, pools, related), true
+		}
+		c, brokers := brokerconfig.ConfigurationOf(kl), ofPools
+		if len(ofPools) == 0 {
+			brokers = assumedBrokers(c)
+		}
+		if cost += reviewCost(k, c, brokers); cost > maxReviewCost {
+			break
+		}
+		review := brokerpod.ReviewListener(k, kl, brokers)
+		if len(ofPools) == 0 {
+			review.Missing = nil
+		}
+		if !k.HandedOver() {
+			review.Repeated = nil // Strimzi merges them
+		}
+		found = append(found, reviewFindings(k, kl.Name, listenersPath().Index(i).Child("configuration"), review)...)
+	}
+	return found
+}
+
+func brokersOf(k *apiv1.Kafka, pools []*apiv1.KafkaNodePool, related *rule.Related) (brokers []brokerpod.Broker) {
+	assigned := related.Assign(pools, nodepool.IsBroker)
+	for _, p := range pools {
+		if nodepool.IsBroker(p) {
+			brokers = append(brokers, brokerpod.BrokersOf(k.Name, p, assigned[p.Name])...)
+		}
+	}
+	return brokers
+}
+
+// assumedBrokers stand in for the brokers of pools that are not known: one for each entry, and one without an entry.
+func assumedBrokers(c brokerconfig.ListenerConfiguration) (brokers []brokerpod.Broker) {
+	ids := map[int32]bool{}
+	for _, entry := range c.Brokers {
+		if entry.Broker != nil && !ids[*entry.Broker] {
+			ids[*entry.Broker] = true
+			brokers = append(brokers, brokerpod.Broker{Node: nodepool.Node{ID: *entry.Broker}})
+		}
+	}
+	if len(brokers) == 0 || len(c.AnnotationsTemplate)+len(c.LabelsTemplate) > 0 {
+		brokers = append(brokers, brokerpod.Broker{Node: nodepool.Node{ID: -1}})
+	}
+	return brokers
+}
+
+// reviewCost counts what ReviewListener reads for each broker.
+func reviewCost(k *apiv1.Kafka, c brokerconfig.ListenerConfiguration, brokers []brokerpod.Broker) (cost int) {
+	const perObject = 200
+	size := func(m map[string]string) (bytes int) {
+		for key, value := range m {
+			bytes += len(key) + len(value) + 1
+		}
+		return bytes
+	}
+	templateSize := func(t *apiv1.KafkaTemplate) (bytes int) {
+		if t != nil && t.PerPodService != nil {
+			bytes += len(t.PerPodService.Raw)
+		}
+		if t != nil && t.ExternalBootstrapService != nil {
+			bytes += len(t.ExternalBootstrapService.Raw)
+		}
+		return bytes
+	}
+	largestEntry := 0
+	for _, entry := range c.Brokers {
+		largestEntry = max(largestEntry, size(entry.Annotations))
+	}
+	shared := perObject + len(c.Brokers) + largestEntry + size(c.AnnotationsTemplate) + size(c.LabelsTemplate) +
+		len(c.AdvertisedHostTemplate) + len(c.AdvertisedPortTemplate) + templateSize(k.Spec.Kafka.Template)
+	largestPool := 0
+	for _, b := range brokers {
+		largestPool = max(largestPool, templateSize(b.Template))
+	}
+	return len(brokers) * (shared + largestPool)
+}
+
+func reviewFindings(k *apiv1.Kafka, listener string, path *field.Path, r brokerpod.ListenerReview) []rule.Finding {
+	var found []rule.Finding
+	warn := func(at *field.Path, kind string, value any, format string, args ...any) {
+		found = append(found, rule.Finding{Path: at, Element: listener + " " + kind, Value: fmt.Sprint(value), Message: fmt.Sprintf(format, args...)})
+	}
+	if ids, keys := r.MissingOf(func(int32) bool { return true }); len(ids) > 0 {
+		warn(path.Child("brokers"), "missing", []any{ids, keys}, "the load balancer of %s may be public without the %s that other brokers have: set it, with any value, in an entry for that broker",
+			words.Brokers(ids, 3), words.Named("annotation", keys, 1))
+	}
+	if keys := r.OnlyBootstrap; len(keys) > 0 {
+		warn(path.Child("bootstrap"), "only bootstrap", keys, "the brokers' load balancers may be public without the %s: add it to perBrokerAnnotationsTemplate or to their entries",
+			words.Named("annotation", keys, 1))
+	}
+	if keys := r.OnlyBrokers; len(keys) > 0 {
+		warn(path.Child("bootstrap"), "only brokers", keys, "the bootstrap load balancer may be public without the %s that the brokers have: add it to bootstrap.annotations",
+			words.Named("annotation", keys, 1))
+	}
+	if len(r.Conflicts) > 0 {
+		wins := "the template wins"
+		if k.HandedOver() {
+			wins += " unless Sluice 0.3.0 opened the listener"
+		}
+		warn(path, "conflict", strings.Join(r.Conflicts, ", "), "the %s has another value, and %s: remove one value", words.List(r.Conflicts, 1), wins)
+	}
+	if len(r.Unknown) > 0 {
+		warn(path.Child("brokers"), "unknown", r.Unknown, "no broker has the %s: correct or remove such entries unless they are for a scale-up, or choose IDs with %s",
+			words.Named("ID", r.Unknown, words.Few), apiv1.AnnotationNextNodeIDs)
+	}
+	if len(r.Repeated) > 0 {
+		warn(path.Child("brokers"), "repeated", r.Repeated, "only the first entry for %s counts: merge the entries", words.Brokers(r.Repeated, words.Few))
+	}
+	return found
+}
