@@ -309,6 +309,26 @@ func TestTheTemplateWinsForANewListenerBesideAReleasedOne(t *testing.T) {
 	e.wantAnnotation(schemeKey, "internal", "c-brokers-renamed-0", "c-kafka-renamed-bootstrap")
 }
 
+// With an advertised host, the brokers open the listener while Strimzi's Services still have the names.
+func TestTheServicesThatReplaceThoseOfStrimziGetTheValueOfTheTemplate(t *testing.T) {
+	t.Parallel()
+	kafka := newKafka()
+	kafka.Spec.Kafka.Template = &apiv1.KafkaTemplate{PerPodService: rawJSON(`{"metadata": {"annotations": {"` + schemeKey + `": "internal"}}}`)}
+	e := brought(t, kafka, 1, 1)
+	strimzis := &corev1.Service{}
+	strimzis.Namespace, strimzis.Name, strimzis.Labels = theKey.Namespace, "c-brokers-out-0", map[string]string{apiv1.LabelCluster: "c"}
+	asStrimzi(strimzis, "brokers")
+	e.must(e.store.Create(e.byKubelet(), strimzis))
+	e.addListener(apiv1.ListenerLoadBalancer, `{"createBootstrapService": false, "advertisedHostTemplate": "b{nodeId}.example.com",
+		"perBrokerAnnotationsTemplate": {"`+schemeKey+`": "public"}}`)
+	e.until("the broker has opened the listener", func() bool {
+		return e.warnsOf(plan.ReasonNameTaken)() && strings.Contains(e.advertisedBy("c-brokers-0"), "OUT-9095")
+	})
+	e.deleteServices(strimzis.Name)
+	e.provisionWhenCreated(strimzis.Name)
+	e.wantAnnotation(schemeKey, "internal", strimzis.Name)
+}
+
 func TestALoadBalancerKeepsItsClassAndGetsTheRestOfAChange(t *testing.T) {
 	t.Parallel()
 	e := withLoadBalancers(t, newKafka(), `{"class": "example.com/old"}`)

@@ -126,7 +126,7 @@ func reviewFindings(k *apiv1.Kafka, listener string, path *field.Path, r brokerp
 		found = append(found, rule.Finding{Path: at, Element: listener + " " + kind, Value: fmt.Sprint(value), Message: fmt.Sprintf(format, args...)})
 	}
 	if ids, keys := r.MissingOf(func(int32) bool { return true }); len(ids) > 0 {
-		warn(path.Child("brokers"), "missing", []any{ids, keys}, "the load balancer of %s may be public without the %s that other brokers have: set it, with any value, in an entry for that broker",
+		warn(path.Child("brokers"), "missing", []any{ids, keys}, "the load balancer of %s may be public without the %s that other brokers have: add it to an entry for that broker, with the value you want",
 			words.Brokers(ids, 3), words.Named("annotation", keys, 1))
 	}
 	if keys := r.OnlyBootstrap; len(keys) > 0 {
