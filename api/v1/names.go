@@ -113,6 +113,8 @@ const (
 	AnnotationBrokerMetrics  = "sluice.dev/broker-metrics"
 	// AnnotationPublishedHosts of the bootstrap Service of a node port has the hosts that the status has listed.
 	AnnotationPublishedHosts = "sluice.dev/published-hosts"
+	// AnnotationAddressTypes of a broker's ConfigMap has the types of the addresses that Kubernetes assigned to the broker.
+	AnnotationAddressTypes = "sluice.dev/address-types"
 	// AnnotationMetricsRulesHash of a pod identifies the rules of its metrics exporter.
 	AnnotationMetricsRulesHash = "sluice.dev/metrics-rules-hash"
 	// LabelListenerPrefix and a port are the label of a pod that says how that listener is secured.

@@ -4,16 +4,17 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/labels"
 
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/internal/cluster/brokerconfig"
 	"github.com/sluice-kafka/sluice/internal/cluster/brokerpod"
 	"github.com/sluice-kafka/sluice/internal/cluster/clustercerts"
 	"github.com/sluice-kafka/sluice/internal/cluster/nodepool"
+	"github.com/sluice-kafka/sluice/internal/words"
 )
 
 // A broker's advertised addresses are in its file, so it is neither created nor restarted until its Services have them,
@@ -32,6 +33,9 @@ func (p *Plan) advertisedAddresses(s *State, n nodepool.Node) (_ map[int64]apiv1
 		if brokerconfig.IsExternal(l) {
 			a = serviceAddress(service, l)
 		}
+		if l.Type == apiv1.ListenerLoadBalancer {
+			a.Host = keptIngress(service, hostOn(brokerconfig.Endpoints(s.optionsOf(n.Pod)), l.Port), a.Host)
+		}
 		a.Host, a.Port = cmp.Or(own.AdvertisedHost, a.Host), cmp.Or(own.AdvertisedPort, a.Port)
 		switch {
 		case err != nil:
@@ -45,8 +49,50 @@ func (p *Plan) advertisedAddresses(s *State, n nodepool.Node) (_ map[int64]apiv1
 	return all, missing
 }
 
+// keptIngress returns the host that a broker advertises if its load balancer still has it, and otherwise the first.
+func keptIngress(service *corev1.Service, current, first string) string {
+	if service != nil && current != "" && slices.ContainsFunc(service.Status.LoadBalancer.Ingress, func(i corev1.LoadBalancerIngress) bool {
+		return i.Hostname == current || i.IP == current
+	}) {
+		return current
+	}
+	return first
+}
+
+// hostOn returns the host of the listener with a port; empty if there is none.
+func hostOn(endpoints []brokerconfig.Endpoint, port int64) string {
+	for _, e := range endpoints {
+		if e.ListenerPort() == port {
+			return e.Host
+		}
+	}
+	return ""
+}
+
 func (s *State) podHost(pod string) string {
 	return brokerconfig.PodHost(s.Kafka.Name, s.Kafka.Namespace, pod)
+}
+
+// pendingAddresses says who waits for what, and how to get out of a wait that may never end.
+func (p *Plan) pendingAddresses(s *State) string {
+	message := words.List(p.addressWaits, words.Few)
+	for _, l := range brokerconfig.Listeners(p.kafka) {
+		if l.Type == apiv1.ListenerLoadBalancer && slices.ContainsFunc(p.Nodes, func(m Node) bool { return m.awaitsServiceWithoutEndpoints(s, l) }) {
+			message += fmt.Sprintf("; if your load balancers get an address only once they have endpoints, they and the brokers wait for each other: "+
+				"set advertisedHostTemplate of listener %s to a name such as kafka-{nodeId}.example.com, and unless you create these DNS names, "+
+				"remove it when the Services have addresses", l.Name)
+		}
+	}
+	return message
+}
+
+// awaitsServiceWithoutEndpoints reports whether a broker needs the address of a Service that does not select its pod yet.
+func (n *Node) awaitsServiceWithoutEndpoints(s *State, l apiv1.KafkaListener) bool {
+	service, pod := s.Services[brokerpod.BrokerServiceName(s.Kafka.Name, n.Node, l)], s.Pods[n.Pod]
+	if _, known := n.advertised[l.Port]; known || service == nil || len(service.Status.LoadBalancer.Ingress) > 0 {
+		return false
+	}
+	return pod == nil || !labels.SelectorFromSet(service.Spec.Selector).Matches(labels.Set(pod.Labels))
 }
 
 // provisioningTime is how long a cloud may take to create a load balancer, and an issuer to certify it. A longer wait is a fault.
@@ -79,16 +125,82 @@ func serviceAddress(service *corev1.Service, l apiv1.KafkaListener) (a apiv1.Lis
 	return a
 }
 
-// resolveHost returns the host that a pod really advertises; empty while its Kubernetes node is not known.
-func (s *State) resolveHost(name, host string) string {
-	var addresses []corev1.NodeAddress
-	if pod := s.Pods[name]; IsLive(pod) {
-		addresses = s.NodeAddresses[pod.Spec.NodeName]
-		if s.RacksUnreadable {
-			addresses = []corev1.NodeAddress{{Type: corev1.NodeInternalIP, Address: pod.Status.HostIP}}
-		}
+// resolveHost returns the host that a broker should advertise on the listener with a port. It is empty while the
+// broker's Kubernetes node is needed and not known.
+func (s *State) resolveHost(n nodepool.Node, port int64, host string) string {
+	if !brokerconfig.HasNodePlaceholder(host) {
+		return host
 	}
-	return brokerconfig.ResolveHost(host, addresses)
+	return s.nodeAddress(n, port, host).Address
+}
+
+func (s *State) nodeAddress(n nodepool.Node, port int64, placeholder string) corev1.NodeAddress {
+	return brokerconfig.ResolveHost(placeholder, s.nodeAddressesOf(n.Pod), s.ipFamilies(n, port), hostOn(s.writtenEndpoints(n.Pod), port))
+}
+
+// nodeAddressesOf are the addresses of the Kubernetes node that a pod runs on.
+func (s *State) nodeAddressesOf(name string) []corev1.NodeAddress {
+	pod := s.Pods[name]
+	switch {
+	case !IsLive(pod):
+		return nil
+	case !s.RacksUnreadable:
+		return s.NodeAddresses[pod.Spec.NodeName]
+	}
+	addresses := []corev1.NodeAddress{{Type: corev1.NodeInternalIP, Address: pod.Status.HostIP}}
+	for _, a := range pod.Status.HostIPs {
+		addresses = append(addresses, corev1.NodeAddress{Type: corev1.NodeInternalIP, Address: a.IP})
+	}
+	return addresses
+}
+
+// ipFamilies are those in which a broker's node port is served. The API server fills them in if the listener sets none.
+func (s *State) ipFamilies(n nodepool.Node, port int64) []corev1.IPFamily {
+	for _, l := range s.Kafka.Spec.Kafka.Listeners {
+		if l.Port != port {
+			continue
+		}
+		if service := s.Services[brokerpod.BrokerServiceName(s.Kafka.Name, n, l)]; service != nil {
+			return service.Spec.IPFamilies
+		}
+		return brokerconfig.ConfigurationOf(l).IPFamilies
+	}
+	return nil
+}
+
+// writtenEndpoints are those of brokerpod.KeyAdvertised in a pod's ConfigMap.
+func (s *State) writtenEndpoints(pod string) []brokerconfig.Endpoint {
+	return parseEndpoints(s.writtenListeners(pod))
+}
+
+func (s *State) writtenListeners(pod string) string {
+	if cm := s.ConfigMaps[pod]; cm != nil {
+		return cm.Data[brokerpod.KeyAdvertised]
+	}
+	return ""
+}
+
+func parseEndpoints(listeners string) []brokerconfig.Endpoint {
+	return brokerconfig.Endpoints(map[string]string{brokerconfig.AdvertisedListeners: listeners})
+}
+
+func formatEndpoints(endpoints []brokerconfig.Endpoint) string { return words.Join(endpoints, ",") }
+
+// resolvedEndpoints are those in the node's own file, with the present address of its Kubernetes node.
+func (n *Node) resolvedEndpoints(s *State) []brokerconfig.Endpoint {
+	endpoints := n.configuredEndpoints()
+	for i, e := range endpoints {
+		endpoints[i].Host = s.resolveHost(n.Node, e.ListenerPort(), e.Host)
+	}
+	return endpoints
+}
+
+// configuredEndpoints are those in the file that the node has until its next restart.
+func (n *Node) configuredEndpoints() []brokerconfig.Endpoint {
+	if n.configMap == nil {
+		return nil
+	}
+	return brokerconfig.Endpoints(brokerconfig.ParseContent(n.configMap.Data[brokerpod.KeyServerConfig]))
 }
 
 // issuedSecret names the Secret in which cert-manager has to certify an endpoint in addition to the pod's own names;
@@ -127,10 +239,24 @@ func scheduledAt(pod *corev1.Pod) time.Time {
 	return pod.CreationTimestamp.Time
 }
 
+// skipForbiddenCertificates starts a pod at once if the certificate that it would wait for will never be issued.
+func (p *Plan) skipForbiddenCertificates(s *State) {
+	for i := range p.Nodes {
+		m := &p.Nodes[i]
+		m.mayAwaitCertificate = m.mayAwaitCertificate &&
+			!slices.ContainsFunc(m.resolvedEndpoints(s), func(e brokerconfig.Endpoint) bool { return p.Certificates.Forbids(e.Host) })
+	}
+}
+
+func (n *Node) needsNodeAddress() bool {
+	return n.configMap != nil && brokerconfig.HasNodePlaceholder(n.configMap.Data[brokerpod.KeyServerConfig])
+}
+
 // withNodeAddress returns the node's ConfigMap with brokerpod.KeyAdvertised if its pod needs that and may start, and
-// says what is missing.
+// says what is missing. The key never changes while the pod exists. So it says what the broker advertises, even after the
+// kubelet has restarted its container.
 func (n *Node) withNodeAddress(s *State) (_ *corev1.ConfigMap, missing string) {
-	if n.configMap == nil || !brokerconfig.HasNodePlaceholder(n.configMap.Data[brokerpod.KeyServerConfig]) {
+	if !n.needsNodeAddress() {
 		return n.configMap, ""
 	}
 	cm := n.configMap.DeepCopy()
@@ -138,19 +264,16 @@ func (n *Node) withNodeAddress(s *State) (_ *corev1.ConfigMap, missing string) {
 	if !IsLive(s.Pods[n.Pod]) {
 		return cm, ""
 	}
-	if live := s.ConfigMaps[n.Pod]; live != nil && live.Data[brokerpod.KeyAdvertised] != "" {
-		cm.Data[brokerpod.KeyAdvertised] = live.Data[brokerpod.KeyAdvertised]
+	written := s.writtenListeners(n.Pod)
+	if written != "" {
+		cm.Data[brokerpod.KeyAdvertised] = written
 	}
-	endpoints := brokerconfig.Endpoints(brokerconfig.ParseContent(cm.Data[brokerpod.KeyServerConfig]))
-	texts := make([]string, len(endpoints))
-	for i, e := range endpoints {
-		if e.Host = s.resolveHost(n.Pod, e.Host); e.Host == "" {
-			return cm, "the address of its Kubernetes node"
-		}
-		endpoints[i], texts[i] = e, e.String()
+	endpoints := n.resolvedEndpoints(s)
+	if slices.ContainsFunc(endpoints, func(e brokerconfig.Endpoint) bool { return e.Host == "" }) {
+		return cm, "the address of its Kubernetes node"
 	}
-	if missing = s.missingCertificate(n.Pod, endpoints); missing == "" || !n.mayAwaitCertificate {
-		cm.Data[brokerpod.KeyAdvertised] = strings.Join(texts, ",")
+	if missing = s.missingCertificate(n.Pod, endpoints); written == "" && (missing == "" || !n.mayAwaitCertificate) {
+		cm.Data[brokerpod.KeyAdvertised] = formatEndpoints(endpoints)
 	}
 	return cm, missing
 }

@@ -64,7 +64,7 @@ func (p *Plan) bootstrapAddresses(s *State, l apiv1.KafkaListener) (all []apiv1.
 	for _, m := range p.Nodes {
 		a := m.advertised[l.Port]
 		if l.Type == apiv1.ListenerNodePort {
-			a = apiv1.ListenerAddress{Host: s.resolveHost(m.Pod, a.Host), Port: shared.Port}
+			a = apiv1.ListenerAddress{Host: s.resolveHost(m.Node, l.Port, a.Host), Port: shared.Port}
 		}
 		if m.Broker {
 			all = append(all, a)
@@ -81,7 +81,7 @@ func (p *Plan) hostsOn(s *State, l apiv1.KafkaListener, pod string) []string {
 	}
 	for _, m := range p.Nodes {
 		if m.Pod == pod {
-			hosts = append(hosts, s.resolveHost(pod, m.advertised[l.Port].Host))
+			hosts = append(hosts, s.resolveHost(m.Node, l.Port, m.advertised[l.Port].Host))
 		}
 	}
 	return slices.DeleteFunc(hosts, func(host string) bool { return !brokerconfig.IsCertificateName(host) })
@@ -98,8 +98,10 @@ func (p *Plan) externalHosts(s *State, nodes []nodepool.Node) map[int32][]string
 			}
 		}
 		for _, e := range brokerconfig.Endpoints(s.optionsOf(n.Pod)) {
-			if host := s.resolveHost(n.Pod, e.Host); s.issuedSecret(n.Pod, e) != "" && brokerconfig.IsHost(host) {
-				hosts = append(hosts, host)
+			for _, host := range []string{s.resolveHost(n, e.ListenerPort(), e.Host), hostOn(s.writtenEndpoints(n.Pod), e.ListenerPort())} {
+				if s.issuedSecret(n.Pod, e) != "" && brokerconfig.IsHost(host) {
+					hosts = append(hosts, host)
+				}
 			}
 		}
 		all[n.ID] = hosts
@@ -116,7 +118,7 @@ func (p *Plan) listenerCertificates(s *State) (all []clustercerts.ListenerCertif
 		}
 		one := clustercerts.ListenerCertificate{Listener: l, Secret: s.ListenerSecrets[source.SecretName]}
 		for _, m := range p.Nodes {
-			if host := s.resolveHost(m.Pod, m.advertised[l.Port].Host); host != "" {
+			if host := s.resolveHost(m.Node, l.Port, m.advertised[l.Port].Host); host != "" {
 				one.Hosts = append(one.Hosts, host)
 			}
 		}

@@ -51,6 +51,7 @@ func (p *Plan) composeNodes(s *State, observation observed.Cluster, refused map[
 			MetricsRules:     rulesOf(m.Pod), ExporterImage: opts.ExporterImage,
 		}
 		p.chooseParts(s, m, accepted[i], observation)
+		p.compareAddresses(s, m, accepted[i], observation)
 	}
 }
 

@@ -145,7 +145,7 @@ func (n *Node) changes(s *State) ([]Change, error) {
 	}
 	changes := n.claimChanges(s)
 	if cm, _ := n.withNodeAddress(s); cm != nil {
-		if err := appendApply(&changes, cm, live(s.ConfigMaps, cm.Name)); err != nil {
+		if err := appendApply(&changes, n.withAddressTypes(cm), live(s.ConfigMaps, cm.Name)); err != nil {
 			return nil, err
 		}
 	}

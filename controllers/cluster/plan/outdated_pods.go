@@ -18,7 +18,7 @@ func (p *Plan) outdatedPods(s *State) []string {
 	var outdated []string
 	for _, m := range p.Nodes {
 		pod := s.Pods[m.Pod]
-		if IsLive(pod) && !m.losesMetadata && m.desired != "" && m.desired != brokerpod.Revision(pod) || s.isRestartRequested(m) {
+		if IsLive(pod) && !m.losesMetadata && m.desired != "" && m.desired != brokerpod.Revision(pod) || s.isRestartRequested(m) || m.addressChange.restarts {
 			outdated = append(outdated, m.Pod)
 		}
 	}
@@ -36,7 +36,7 @@ func (p *Plan) NeedsRestart(s *State) bool {
 // revisionAfter is the revision that a node's pod has after its next restart. It is the current one if no
 // other pod can be created, or if the cluster's metadata would be lost with the current one.
 func (n Node) revisionAfter(pod *corev1.Pod) string {
-	if pod != nil && (n.Next.Pod == nil || n.Incomplete || n.lacksCertificate || n.losesMetadata) {
+	if pod != nil && (n.Next.Pod == nil || n.Incomplete || n.lacksCertificate || n.losesMetadata || n.desired == brokerpod.Revision(pod)) {
 		return brokerpod.Revision(pod)
 	}
 	if n.Next.Pod == nil {
@@ -45,14 +45,17 @@ func (n Node) revisionAfter(pod *corev1.Pod) string {
 	return brokerpod.Revision(n.Next.Pod)
 }
 
-// isRestartRequested reports whether a user annotated a node's pod to restart it, as with Strimzi. The next
-// pod must not have that annotation, for example from a template, or it would be restarted forever. A pod
-// with a terminating claim is not restarted, because the claim would be deleted with it.
+// isRestartRequested reports whether a node is restarted whatever its revision: because its address has changed, or
+// because a user annotated its pod, as with Strimzi. The next pod must not have that annotation, for example from a
+// template, or it would be restarted forever. A pod with a terminating PVC is not restarted, because the PVC would be
+// deleted with it.
 func (s *State) isRestartRequested(m Node) bool {
 	pod := s.Pods[m.Pod]
-	return IsLive(pod) && pod.Annotations[apiv1.AnnotationManualRollingUpdate] == "true" &&
-		m.Next.Pod != nil && m.Next.Pod.Annotations[apiv1.AnnotationManualRollingUpdate] != "true" &&
-		!m.Incomplete && !m.lacksCertificate && len(s.terminatingClaims(pod)) == 0
+	if !IsLive(pod) || m.Next.Pod == nil || m.Incomplete || m.lacksCertificate || len(s.terminatingClaims(pod)) > 0 {
+		return false
+	}
+	return m.addressChange.isDueFor(pod) ||
+		pod.Annotations[apiv1.AnnotationManualRollingUpdate] == "true" && m.Next.Pod.Annotations[apiv1.AnnotationManualRollingUpdate] != "true"
 }
 
 // restartReason says why a node is restarted, in the terms of the resources. Older versions of the operator
@@ -60,6 +63,8 @@ func (s *State) isRestartRequested(m Node) bool {
 func (s *State) restartReason(m Node) string {
 	pod, was := s.Pods[m.Pod], s.lastParts(m.Pod)
 	switch {
+	case m.addressChange.isDueFor(pod):
+		return "it " + m.addressChange.difference
 	case brokerpod.Revision(pod) == m.revisionAfter(pod):
 		return fmt.Sprintf("pod %s has the annotation %s", m.Pod, apiv1.AnnotationManualRollingUpdate)
 	case was.Pod == nil || m.Next.Pod == nil:

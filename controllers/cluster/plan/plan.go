@@ -100,6 +100,9 @@ type Node struct {
 	// advertised are its addresses by the port of the listener, and awaitsAddress is why it has no next pod.
 	advertised    map[int64]apiv1.ListenerAddress
 	awaitsAddress string
+	// addressChange is how its running broker differs from these, and addressTypes is for apiv1.AnnotationAddressTypes.
+	addressChange addressChange
+	addressTypes  string
 	// mayAwaitCertificate reports that its pod was scheduled less than certificateTime ago.
 	mayAwaitCertificate bool
 	// losesMetadata reports that the cluster's metadata is lost with the node's pod.
@@ -135,6 +138,8 @@ type Evidence struct {
 	rebalance autorebalance.Attempts
 	// demotingSince bounds how long cordons wait for a demotion.
 	demotingSince time.Time
+	// addressChanges say by pod since when a broker has had a new address.
+	addressChanges map[string]addressChange
 	// RefusedOptions are the values that Kafka refused at run time, by the option; empty if it refused to
 	// unset the option.
 	RefusedOptions map[string]string
@@ -143,6 +148,7 @@ type Evidence struct {
 // UpdateEvidence stores what the plan has found out.
 func (p *Plan) UpdateEvidence(e *Evidence) {
 	e.guard, e.rebalance, e.demotingSince = p.ScaleDown.Memory, p.Rebalance.Memory, p.demotingSince
+	e.addressChanges = p.addressChanges()
 }
 
 // Decide returns the plan of a cluster for its observed state. It has no side effects.
@@ -187,6 +193,8 @@ func Decide(s *State, observation observed.Cluster, evidence Evidence, opts Opti
 	p.decideListeners(s, observation.At)
 	p.decideCertificates(s, observation.At, opts.Domain)
 	p.awaitBootstrapCertificates()
+	p.skipForbiddenCertificates(s)
+	p.timeAddressChanges(s, evidence.addressChanges, observation.At)
 	return p
 }
 
@@ -286,5 +294,5 @@ func (p *Plan) NeedsWrites(s *State) bool {
 // AwaitsKafka reports whether the plan waits for a change in Kafka, or for an address.
 func (p *Plan) AwaitsKafka() bool {
 	return len(p.ScaleDown.Cordon) > 0 || len(p.layout.leaving) > 0 || len(p.layout.waiting) > 0 || len(p.Removed) > 0 ||
-		len(p.addressWaits) > 0 && !p.addressOverdue
+		len(p.addressWaits) > 0 && !p.addressOverdue || slices.ContainsFunc(p.Nodes, func(m Node) bool { return m.addressChange.isRecent })
 }

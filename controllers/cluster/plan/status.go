@@ -8,7 +8,6 @@ import (
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/internal/conditions"
 	"github.com/sluice-kafka/sluice/internal/kafka/observed"
-	"github.com/sluice-kafka/sluice/internal/words"
 )
 
 // FillStatus sets the status of the Kafka except for its conditions. Fields that were not observed stay as they
@@ -156,7 +155,9 @@ func (p *Plan) warnings(s *State, observation observed.Cluster) []Warning {
 	add(ReasonRevisionUnreadable, s.unreadableRevisions())
 	add(ReasonStrimziPodsRemain, s.remainingPods())
 	add(ReasonStrimziEntityOperatorRuns, s.RemainingEntityOperator())
-	add(ReasonAddressPending, words.List(p.addressWaits, words.Few))
+	add(ReasonAddressPending, p.pendingAddresses(s))
+	add(ReasonAddressOutdated, p.outdatedAddresses(s))
+	add(ReasonAddressShared, p.sharedAddresses(s))
 	add(ReasonNewNodesWait, p.newNodesWait(observation))
 	return warnings
 }

@@ -30,20 +30,52 @@ func NodePlaceholder(preferred corev1.NodeAddressType) string {
 // HasNodePlaceholder reports whether a host, or a list of listeners, depends on the Kubernetes node.
 func HasNodePlaceholder(text string) bool { return strings.Contains(text, placeholderSuffix) }
 
-// ResolveHost replaces a NodePlaceholder by one of the addresses of a Kubernetes node; empty if there is none.
-func ResolveHost(host string, addresses []corev1.NodeAddress) string {
-	preferred, isPlaceholder := strings.CutSuffix(host, placeholderSuffix)
-	if !isPlaceholder {
-		return host
+// ResolveHost chooses the address of a Kubernetes node that replaces a NodePlaceholder; empty if the node has none.
+// families are those of the broker's Service, and current is the host that the broker advertises now, if any.
+//
+// An address at which the node port is not served is the last resort, because a broker cannot start without one. Among
+// addresses of one type, the current one stays, so that their order does not matter.
+func ResolveHost(placeholder string, addresses []corev1.NodeAddress, families []corev1.IPFamily, current string) corev1.NodeAddress {
+	types := slices.Concat([]corev1.NodeAddressType{corev1.NodeAddressType(strings.TrimSuffix(placeholder, placeholderSuffix))}, NodeAddressTypes)
+	usable := slices.DeleteFunc(slices.Clone(addresses), func(a corev1.NodeAddress) bool { return !slices.Contains(types, a.Type) || !IsHost(a.Address) })
+	if len(usable) == 0 {
+		return corev1.NodeAddress{}
 	}
-	for _, kind := range slices.Concat([]corev1.NodeAddressType{corev1.NodeAddressType(preferred)}, NodeAddressTypes) {
-		for _, a := range addresses {
-			if a.Type == kind && IsHost(a.Address) {
-				return a.Address
-			}
-		}
+	return slices.MinFunc(usable, func(a, b corev1.NodeAddress) int {
+		return cmp.Or(
+			trueFirst(IsServed(a.Address, families), IsServed(b.Address, families)),
+			cmp.Compare(slices.Index(types, a.Type), slices.Index(types, b.Type)),
+			trueFirst(a.Address == current, b.Address == current),
+			cmp.Compare(slices.Index(families, FamilyOf(a.Address)), slices.Index(families, FamilyOf(b.Address))),
+		)
+	})
+}
+
+func trueFirst(a, b bool) int {
+	switch {
+	case a == b:
+		return 0
+	case a:
+		return -1
 	}
-	return ""
+	return 1
+}
+
+// FamilyOf returns the family of an IP address; empty for a DNS name.
+func FamilyOf(host string) corev1.IPFamily {
+	switch ip := net.ParseIP(host); {
+	case ip == nil:
+		return ""
+	case ip.To4() == nil:
+		return corev1.IPv6Protocol
+	}
+	return corev1.IPv4Protocol
+}
+
+// IsServed reports whether a Service with these families may answer at a host. A DNS name can resolve to any family.
+func IsServed(host string, families []corev1.IPFamily) bool {
+	family := FamilyOf(host)
+	return family == "" || len(families) == 0 || slices.Contains(families, family)
 }
 
 // HostPort writes an address as clients take it.
@@ -60,6 +92,12 @@ type Endpoint struct {
 
 // String is its form in AdvertisedListeners.
 func (e Endpoint) String() string { return e.Name + "://" + net.JoinHostPort(e.Host, e.Port) }
+
+// ListenerPort is the port that the broker listens on, with which the name of every listener ends.
+func (e Endpoint) ListenerPort() int64 {
+	port, _ := strconv.ParseInt(e.Name[strings.LastIndex(e.Name, "-")+1:], 10, 32)
+	return port
+}
 
 // Endpoints reads the advertised listeners from the options of a node.
 func Endpoints(options map[string]string) []Endpoint {

@@ -77,6 +77,8 @@ type Decision struct {
 	// CoversExternalHosts says by node ID whether the certificate in the node's Secret has all its ExternalHosts, if it
 	// has any. It is nil if Secrets cannot be read.
 	CoversExternalHosts map[int32]bool
+	// ForbiddenHosts are needed, but left out of the certificates because of a CA's name constraints.
+	ForbiddenHosts []string
 	// ListenerChains replace ClientsTrust for the listeners, by name, whose certificates the user provides.
 	ListenerChains map[string]string
 	// Warnings say what is wrong, and until when the cluster can go on.
@@ -115,7 +117,7 @@ func Decide(in Input) Decision {
 	trusted := c.clientsTrust(nodes)
 	expiring, issuerExpiry := c.issuerRenewal(trusted)
 
-	d := Decision{FirstExpiry: c.firstExpiry(nodes, clients), Released: c.released(nodes, clients)}
+	d := Decision{FirstExpiry: c.firstExpiry(nodes, clients), Released: c.released(nodes, clients), ForbiddenHosts: c.forbiddenHosts}
 	if !in.NoCertManager {
 		for _, i := range c.issuers(clients) {
 			d.Objects = append(d.Objects, i)
@@ -164,6 +166,8 @@ type cluster struct {
 	certificates  []*certificate
 	// brought says by the name of a CA whether it is the user's own.
 	brought map[string]bool
+	// forbiddenHosts are those of the Decision.
+	forbiddenHosts []string
 	// next is when the decision may change without any event.
 	next time.Time
 }

@@ -79,8 +79,15 @@ func (c *cluster) constrain(group []*certificate, chain []*x509.Certificate, who
 		return Warning{}
 	}
 	slices.Sort(needed)
+	c.forbiddenHosts = append(c.forbiddenHosts, needed...)
 	return Warning{reasonNamesForbidden, subject + words.List(slices.Compact(needed), words.Few) +
-		", so clients cannot verify the nodes at these addresses: use a CA that permits them, or change the listener's addresses"}
+		", so clients cannot verify the nodes at these addresses: use a CA that permits them, or choose other addresses " +
+		"with the listener's preferredNodePortAddressType or advertisedHostTemplate"}
+}
+
+// Forbids reports whether no certificate will be issued for a host, because the name constraints of its CA forbid it.
+func (d Decision) Forbids(host string) bool {
+	return slices.Contains(d.ForbiddenHosts, canonicalHost(host))
 }
 
 // servedDespiteConstraints returns one of the certificates if all running nodes serve forbidden names already. These

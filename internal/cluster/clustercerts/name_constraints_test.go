@@ -44,6 +44,9 @@ func TestNamesThatTheCAMayNotSignAreLeftOut(t *testing.T) {
 	if covers := w.decision.CoversExternalHosts; !covers[0] || covers[1] {
 		t.Errorf("the hosts are covered for %v", covers)
 	}
+	if d := w.decision; !d.Forbids("198.51.100.1") || !d.Forbids("BadExample.com") || d.Forbids("192.0.2.1") {
+		t.Error("the decision does not say which hosts will get no certificate")
+	}
 }
 
 func TestACAThatForbidsTheNodesAddressesDoesNotTakeOver(t *testing.T) {

@@ -125,7 +125,7 @@ type Node struct {
 	Revision string
 	// DesiredRevision is the revision that it should have. Where it differs, the node needs a restart.
 	DesiredRevision string
-	// Requested reports that a user asked for its restart, whatever its revision.
+	// Requested reports that it needs a restart whatever its revision, for example because a user asked for one.
 	Requested bool
 	// Reason says why it needs a restart; if empty, the revisions are named.
 	Reason string

@@ -105,7 +105,7 @@ var (
 		apiv1.AnnotationApplied, apiv1.AnnotationClusterID, apiv1.AnnotationKeptConfig, apiv1.AnnotationMetadataLog, apiv1.AnnotationMetricsRulesHash,
 		apiv1.AnnotationPlannedFor, apiv1.AnnotationPolicies, apiv1.AnnotationPublishedHosts, apiv1.AnnotationReportsHealth, apiv1.AnnotationRetriedAt,
 		apiv1.AnnotationTemplateKeys, apiv1.AnnotationTemplatedVolumesHash, apiv1.AnnotationVolumeRemoved, apiv1.AnnotationVolumeRestarts, apiv1.LabelFacts,
-		"sluice.dev/checksum", "sluice.dev/crd-revision", "sluice.dev/lifetime",
+		apiv1.AnnotationAddressTypes, "sluice.dev/checksum", "sluice.dev/crd-revision", "sluice.dev/lifetime",
 	}
 	writtenPrefixes = []string{apiv1.LabelListenerPrefix, "sluice.dev/new-ca-trusted-since.", "sluice.dev/old-ca-unused-since."}
 )

@@ -49,6 +49,7 @@ var rules = []rule.Rule[input]{
 	metadataVersion,
 	listenerName,
 	listenerDuplicate,
+	listenerSharedAddress,
 	listenerPort,
 	listenerTypeUnknown,
 	listenerOption,

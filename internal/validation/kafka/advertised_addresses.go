@@ -1,0 +1,88 @@
+package kafka
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
+	"github.com/sluice-kafka/sluice/internal/cluster/brokerconfig"
+	"github.com/sluice-kafka/sluice/internal/cluster/nodepool"
+	"github.com/sluice-kafka/sluice/internal/validation/rule"
+)
+
+// It only warns, because a proxy that rewrites Kafka's metadata, or a cluster with one broker, works with such addresses.
+var listenerSharedAddress = rule.Rule[input]{
+	Name:    "kafka-listener-shared-address",
+	Summary: "Two brokers would advertise the same host and port, so clients could reach only one of them.",
+	Reads:   rule.ReadsSection,
+	Check:   checkListenerSharedAddress,
+}
+
+// maxComparedBrokers bounds the time for a listener with very many entries.
+const maxComparedBrokers = 500
+
+func checkListenerSharedAddress(in input) []rule.Finding {
+	var found []rule.Finding
+	owners := map[string]int32{}
+	for _, l := range in.listeners {
+		if l.Type != apiv1.ListenerInternal && !brokerconfig.IsExternal(l.KafkaListener) {
+			continue
+		}
+		c := brokerconfig.ConfigurationOf(l.KafkaListener)
+		for _, id := range in.comparedBrokers(c) {
+			address := configuredAddress(l.KafkaListener, c, id)
+			other, taken := owners[address]
+			if address == "" || taken && other == id {
+				continue
+			}
+			if !taken {
+				owners[address] = id
+				continue
+			}
+			found = append(found, rule.Finding{
+				Path: l.path.Child("configuration"), Element: l.Name, Value: address,
+				Message: fmt.Sprintf("brokers %d and %d would both advertise this address, where clients can reach only one of them: "+
+					"use {nodeId} in advertisedHostTemplate or advertisedPortTemplate, or give each entry in brokers its own address", other, id),
+			})
+			break
+		}
+	}
+	return found
+}
+
+// comparedBrokers are the brokers of the cluster. If these are not known, they are those with an entry, and two
+// more that get the templates.
+func (in input) comparedBrokers(c brokerconfig.ListenerConfiguration) []int32 {
+	ids := slices.Collect(maps.Keys(in.related.Brokers()))
+	if len(ids) == 0 {
+		for _, b := range c.Brokers[:min(len(c.Brokers), maxComparedBrokers)] {
+			if b.Broker != nil {
+				ids = append(ids, *b.Broker)
+			}
+		}
+		for id, wanted := int32(0), len(ids)+2; len(ids) < wanted; id++ {
+			if !slices.Contains(ids, id) {
+				ids = append(ids, id)
+			}
+		}
+	}
+	slices.Sort(ids)
+	return ids[:min(len(ids), maxComparedBrokers)]
+}
+
+// configuredAddress is what a broker advertises on a listener; empty if Kubernetes assigns the host or the port.
+func configuredAddress(l apiv1.KafkaListener, c brokerconfig.ListenerConfiguration, id int32) string {
+	own, err := c.Of(nodepool.Node{ID: id, Pod: fmt.Sprint("pod-", id)})
+	port := l.Port
+	if l.Type == apiv1.ListenerNodePort {
+		port = int64(own.NodePort)
+	}
+	a := apiv1.ListenerAddress{Host: strings.ToLower(own.AdvertisedHost), Port: cmp.Or(own.AdvertisedPort, port)}
+	if err != nil || a.Host == "" || a.Port == 0 {
+		return ""
+	}
+	return brokerconfig.HostPort(a)
+}
