@@ -21,18 +21,28 @@ var listenerSharedAddress = rule.Rule[input]{
 	Check:   checkListenerSharedAddress,
 }
 
-// maxComparedBrokers bounds the time for a listener with very many entries.
-const maxComparedBrokers = 500
+// These bound the time and memory for a Kafka with very many listeners or entries, or with templates too long to be valid.
+const (
+	maxComparedAddresses = 1000
+	maxAddressTemplates  = 1000
+)
 
 func checkListenerSharedAddress(in input) []rule.Finding {
 	var found []rule.Finding
-	owners := map[string]int32{}
+	owners, left := map[string]int32{}, maxComparedAddresses
 	for _, l := range in.listeners {
-		if l.Type != apiv1.ListenerInternal && !brokerconfig.IsExternal(l.KafkaListener) {
+		if left == 0 || l.Type != apiv1.ListenerInternal && !brokerconfig.IsExternal(l.KafkaListener) {
 			continue
 		}
 		c := brokerconfig.ConfigurationOf(l.KafkaListener)
-		for _, id := range in.comparedBrokers(c) {
+		if c.AdvertisedHostTemplate == "" && len(c.Brokers) == 0 || len(c.AdvertisedHostTemplate)+len(c.AdvertisedPortTemplate) > maxAddressTemplates {
+			continue
+		}
+		c.AnnotationsTemplate, c.LabelsTemplate, c.Brokers = nil, nil, c.Brokers[:min(len(c.Brokers), left)]
+		ids := in.comparedBrokers(c)
+		ids = ids[:min(len(ids), left)]
+		left -= len(ids)
+		for _, id := range ids {
 			address := configuredAddress(l.KafkaListener, c, id)
 			other, taken := owners[address]
 			if address == "" || taken && other == id {
@@ -58,7 +68,7 @@ func checkListenerSharedAddress(in input) []rule.Finding {
 func (in input) comparedBrokers(c brokerconfig.ListenerConfiguration) []int32 {
 	ids := slices.Collect(maps.Keys(in.related.Brokers()))
 	if len(ids) == 0 {
-		for _, b := range c.Brokers[:min(len(c.Brokers), maxComparedBrokers)] {
+		for _, b := range c.Brokers {
 			if b.Broker != nil {
 				ids = append(ids, *b.Broker)
 			}
@@ -70,7 +80,7 @@ func (in input) comparedBrokers(c brokerconfig.ListenerConfiguration) []int32 {
 		}
 	}
 	slices.Sort(ids)
-	return ids[:min(len(ids), maxComparedBrokers)]
+	return ids
 }
 
 // configuredAddress is what a broker advertises on a listener; empty if Kubernetes assigns the host or the port.
