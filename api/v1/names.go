@@ -116,6 +116,8 @@ const (
 	// AnnotationPrecedence records whether a listener or a Service template decides on an annotation or label that both
 	// set. An external Service has "template", and the headless Service has entries such as "outside=listener".
 	AnnotationPrecedence = "sluice.dev/precedence"
+	// AnnotationAddressTypes of a broker's ConfigMap has the types of the addresses that Kubernetes assigned to the broker.
+	AnnotationAddressTypes = "sluice.dev/address-types"
 	// AnnotationMetricsRulesHash of a pod identifies the rules of its metrics exporter.
 	AnnotationMetricsRulesHash = "sluice.dev/metrics-rules-hash"
 	// LabelListenerPrefix and a port are the label of a pod that says how that listener is secured.

@@ -103,7 +103,7 @@ func TestControllerThatIsStillLookingForItsMetadataIsNotTakenForEmpty(t *testing
 	pod = e.podOf(pod.Name)
 	pod.Status.InitContainerStatuses[0].State.Running.StartedAt.Time = e.clock.Now()
 	e.must(e.store.Status().Update(e.byKubelet(), pod))
-	e.must(e.reconcile())
+	e.must(e.turn())
 	if got := e.permittedPods(); len(got) > 0 || slices.Contains(e.eventReasons(), "EmptyDiskFormatted") {
 		t.Errorf("%v may format their disks\n%s", got, e.describe())
 	}

@@ -104,6 +104,9 @@ type Node struct {
 	awaitsAddress string
 	// awaitsHeldService reports that it is a new broker, which does not start because its load balancer is held back.
 	awaitsHeldService bool
+	// addressChange is how its running broker differs from these, and addressTypes is for apiv1.AnnotationAddressTypes.
+	addressChange addressChange
+	addressTypes  string
 	// mayAwaitCertificate reports that its pod was scheduled less than certificateTime ago.
 	mayAwaitCertificate bool
 	// losesMetadata reports that the cluster's metadata is lost with the node's pod.
@@ -139,6 +142,8 @@ type Evidence struct {
 	rebalance autorebalance.Attempts
 	// demotingSince bounds how long cordons wait for a demotion.
 	demotingSince time.Time
+	// addressChanges say by pod since when a broker has had a new address.
+	addressChanges map[string]addressChange
 	// RefusedOptions are the values that Kafka refused at run time, by the option; empty if it refused to
 	// unset the option.
 	RefusedOptions map[string]string
@@ -147,6 +152,7 @@ type Evidence struct {
 // UpdateEvidence stores what the plan has found out.
 func (p *Plan) UpdateEvidence(e *Evidence) {
 	e.guard, e.rebalance, e.demotingSince = p.ScaleDown.Memory, p.Rebalance.Memory, p.demotingSince
+	e.addressChanges = p.addressChanges()
 }
 
 // Decide returns the plan of a cluster for its observed state. It has no side effects.
@@ -192,6 +198,8 @@ func Decide(s *State, observation observed.Cluster, evidence Evidence, opts Opti
 	p.decideListeners(s, observation.At)
 	p.decideCertificates(s, observation.At, opts.Domain)
 	p.awaitBootstrapCertificates()
+	p.skipForbiddenCertificates(s)
+	p.timeAddressChanges(s, evidence.addressChanges, observation.At)
 	return p
 }
 
@@ -291,5 +299,5 @@ func (p *Plan) NeedsWrites(s *State) bool {
 // AwaitsKafka reports whether the plan waits for a change in Kafka, or for an address.
 func (p *Plan) AwaitsKafka() bool {
 	return len(p.ScaleDown.Cordon) > 0 || len(p.layout.leaving) > 0 || len(p.layout.waiting) > 0 || len(p.Removed) > 0 ||
-		len(p.addressWaits) > 0 && !p.addressOverdue
+		len(p.addressWaits) > 0 && !p.addressOverdue || slices.ContainsFunc(p.Nodes, func(m Node) bool { return m.addressChange.isRecent })
 }
