@@ -126,6 +126,19 @@ func TestABrokerAdvertisesItsKubernetesNode(t *testing.T) {
 	}
 }
 
+func TestANodePortThatHasItsPortIsNotSaidToWaitForItsService(t *testing.T) {
+	t.Parallel()
+	e := running(t, 1)
+	e.addListener(apiv1.ListenerNodePort, `{"bootstrap": {"nodePort": 32100}, "brokers": [{"broker": 0, "nodePort": 32000}]}`)
+	e.until("the broker waits for the address of its Node, which does not exist", func() bool {
+		message, _ := e.condition(apiv1.ConditionWarning, plan.ReasonAddressPending)
+		return strings.Contains(message, "its Kubernetes node")
+	})
+	if message, _ := e.condition(apiv1.ConditionWarning, plan.ReasonAddressPending); strings.Contains(message, "Service") {
+		t.Errorf("the warning is %q", message)
+	}
+}
+
 func TestAnExternalServiceNeverLeadsToAPortWithoutItsAuthentication(t *testing.T) {
 	t.Parallel()
 	e := running(t, 2)

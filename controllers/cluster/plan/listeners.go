@@ -30,7 +30,10 @@ func (p *Plan) decideListeners(s *State, now time.Time) {
 	for _, l := range brokerconfig.Listeners(p.kafka) {
 		all := p.bootstrapAddresses(s, l)
 		known := slices.DeleteFunc(slices.Clone(all), func(a apiv1.ListenerAddress) bool { return a.Host == "" || a.Port == 0 })
-		if name := brokerpod.ExternalBootstrapName(p.kafka.Name, l); len(known) == 0 && brokerpod.HasBootstrapService(l) {
+		name := brokerpod.ExternalBootstrapName(p.kafka.Name, l)
+		// A node port has its hosts from the brokers, which report their own waits.
+		hasNodePort := l.Type == apiv1.ListenerNodePort && serviceAddress(s.Services[name], l).Port != 0
+		if len(known) == 0 && brokerpod.HasBootstrapService(l) && !hasNodePort {
 			p.awaitAddress("listener "+l.Name, "the address of Service "+name)
 		}
 		// Otherwise each restart would take an address out of the status and the certificates, and put it back.
