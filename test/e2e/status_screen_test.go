@@ -44,6 +44,10 @@ func (c *cluster) shell(script string) string {
 
 const statusCommand = "kubectl sluice status -n " + namespace
 
+// statusCommandAsReader runs the command as the user reader.
+const statusCommandAsReader = `kubectl config view --raw > config; export KUBECONFIG=config
+	kubectl config set "users.$(kubectl config view -o 'jsonpath={.users[0].name}').act-as" reader > /dev/null; ` + statusCommand
+
 func (c *cluster) statusReport(script string) (report status.Report) {
 	c.t.Helper()
 	if err := json.Unmarshal([]byte(c.shell(script+" -o json")), &report); err != nil {
@@ -57,7 +61,7 @@ func (c *cluster) awaitStatus(reason string) screen {
 	c.t.Helper()
 	return c.awaitReport(func(r status.Report) bool {
 		k := r.Clusters[0]
-		all := slices.Concat(r.Operators[0].Problems, k.Health.Problems, k.Topics.NotReady, k.Moving, k.Waiting, k.Warnings)
+		all := slices.Concat(r.Operators[0].Problems, k.Causes, k.Health.Problems, k.Topics.NotReady, k.Moving, k.Waiting, k.Warnings)
 		return slices.ContainsFunc(all, func(item status.Item) bool { return item.Reason == reason })
 	})
 }

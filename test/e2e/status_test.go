@@ -97,10 +97,8 @@ func TestStatusOfAnOwnCluster(t *testing.T) {
 	t.Log("a user who may only read the Kafka resources")
 	c.shell(`kubectl create role reader -n kafka --verb=list --resource=kafkas,kafkatopics
 		kubectl create rolebinding reader -n kafka --role=reader --user=reader`)
-	asReader := `kubectl config view --raw > config; export KUBECONFIG=config
-		kubectl config set "users.$(kubectl config view -o 'jsonpath={.users[0].name}').act-as" reader > /dev/null; ` + statusCommand
-	t.Log("\n" + c.shell(asReader))
-	if r := c.statusReport(asReader); r.Clusters[0].Topics.Ready != 1 || r.Clusters[0].Health.State != health.Unknown ||
+	t.Log("\n" + c.shell(statusCommandAsReader))
+	if r := c.statusReport(statusCommandAsReader); r.Clusters[0].Topics.Ready != 1 || r.Clusters[0].Health.State != health.Unknown ||
 		!slices.Contains(r.Unread, status.Unread{Verb: "get", Resource: "configmaps", Namespace: namespace}) {
 		t.Errorf("%+v", r)
 	}

@@ -238,7 +238,7 @@ func TestNextStepLeadsToTheObjectThatBlocks(t *testing.T) {
 		"a pool that is being emptied": {changes{"pool": deleted("sluice.dev/node-pool")}, []string{"(for 10m) KafkaNodePool/brokers", "finalizer sluice.dev/node-pool", "are empty"}},
 		"a finalizer of another controller": {
 			changes{"topic": deleted("strimzi.io/topic-operator, example.com/audit")},
-			[]string{"added example.com/audit", "kubectl get kafkatopic orders -n kafka -o yaml --show-managed-fields"}},
+			[]string{"added example.com/audit", "kubectl get kafkatopic orders -n kafka -o yaml --show-managed-fields", "!get events"}},
 	} {
 		t.Run(name, func(t *testing.T) { expectText(t, scene(t, test.changes).report(t), test.says...) })
 	}

@@ -47,7 +47,7 @@ func (c *cluster) checkPendingService() []Step {
 	if name == "" {
 		return nil
 	}
-	return []Step{c.step("If this lasts, read the Events of the Service. If it has none, nothing in this Kubernetes cluster provides its load balancer:",
+	return []Step{c.step("If this lasts, read the Events of the Service. If it has none, check that this Kubernetes cluster provides load balancers:",
 		"describe", "service", name)}
 }
 

@@ -52,7 +52,7 @@ func (c *cluster) addTopics(r *Cluster) {
 		}
 		addReplicasChange(r, object, t.Status.ReplicasChange)
 	}
-	if len(pending) > 0 {
+	if len(pending) > 0 && !slices.ContainsFunc(pending[0].Next, func(s Step) bool { return s.Command != "" }) {
 		pending[0].Next = append(c.nextForPendingTopics(), pending[0].Next...)
 	}
 	r.Topics.NotReady = append(r.Topics.NotReady, pending...)

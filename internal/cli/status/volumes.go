@@ -10,6 +10,7 @@ import (
 	storagev1 "k8s.io/api/storage/v1"
 	"k8s.io/utils/ptr"
 
+	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/internal/cluster/stuckpod"
 	"github.com/sluice-kafka/sluice/internal/kafka/observed"
 	"github.com/sluice-kafka/sluice/internal/words"
@@ -76,8 +77,11 @@ func (c *cluster) unboundPVC(pvc *corev1.PersistentVolumeClaim) cause {
 	}
 	item := Item{Reason: "PVCNotBound", Object: "PersistentVolumeClaim/" + pvc.Name, Since: pvc.CreationTimestamp.UTC()}
 	item.Next = []Step{c.step("If this lasts, read the Events of the PVC:", "describe", "pvc", pvc.Name)}
-	chooseClass := []Step{c.clusterStep("The class of a PVC cannot be changed. Correct the class in spec.storage of the node pool, and then delete "+
-		"the unbound PVCs and their pods. To list the classes:", "get", "storageclasses")}
+	advice := "Create the StorageClass, or recreate the PVC with another class."
+	if c.runBy() == runBySluice && pvc.Labels[apiv1.LabelCluster] == c.name { // Strimzi ignores a change of the class
+		advice = "Correct the class in spec.storage of the node pool. Then delete the unbound PVCs and their pods, because a PVC keeps its class."
+	}
+	chooseClass := []Step{c.clusterStep(advice+" To list the classes:", "get", "storageclasses")}
 	var why string
 	switch {
 	case name == "":
