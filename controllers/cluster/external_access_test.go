@@ -139,6 +139,19 @@ func TestANodePortThatHasItsPortIsNotSaidToWaitForItsService(t *testing.T) {
 	}
 }
 
+func TestABrokerThatIsNotScheduledIsNotSaidToWaitForAnAddress(t *testing.T) {
+	t.Parallel()
+	e := newEnv(t, newKafka(), newPool("brokers", 1, apiv1.RoleBroker), newPool("controllers", 1, apiv1.RoleController))
+	e.addListener(apiv1.ListenerNodePort, `{"bootstrap": {"nodePort": 32100}, "brokers": [{"broker": 0, "nodePort": 32000}]}`)
+	for range 4 { // a turn would also schedule the pod
+		_, err := e.Reconcile(t.Context(), theKey)
+		e.must(err)
+	}
+	if pod := e.podOf("c-brokers-0"); pod == nil || pod.Spec.NodeName != "" || e.warnsOf(plan.ReasonAddressPending)() {
+		t.Errorf("want an unscheduled pod and no warning:\n%s", e.describe())
+	}
+}
+
 func TestAnExternalServiceNeverLeadsToAPortWithoutItsAuthentication(t *testing.T) {
 	t.Parallel()
 	e := running(t, 2)

@@ -22,7 +22,10 @@ func (p *Plan) decideListeners(s *State, now time.Time) {
 		}
 	}
 	for _, m := range p.Nodes {
-		_, missing := m.withNodeAddress(s)
+		var missing string
+		if pod := s.Pods[m.Pod]; pod != nil && pod.Spec.NodeName != "" { // otherwise the pod's own wait is the cause
+			_, missing = m.withNodeAddress(s)
+		}
 		p.awaitAddress(fmt.Sprint("broker ", m.ID), cmp.Or(m.awaitsAddress, missing))
 	}
 	p.addressOverdue = s.hasAwaitedAddressesFor(provisioningTime, now)

@@ -114,15 +114,15 @@ func TestPodsThatAreDownHaveOneRowForEachCause(t *testing.T) {
 		"a zonal volume outlives the Node that it was created for": {
 			[]changes{{"pod0": pending["pod0"], "pv0": volumeAt("zone", "a"), "node": ""}, selected}, nil, "VolumeNodeAffinity PersistentVolumeClaim/data-0", []string{"!lost-"}},
 		"a mistyped class": {
-			[]changes{awaitsPVC, unbound, onWorker1("pvc", `{spec: {storageClassName: fsat}}`)}, nil, "PVCNotBound PersistentVolumeClaim/data-0",
+			[]changes{awaitsPVC, unbound, onWorker1("pvc", `{spec: {storageClassName: fsat}}`)}, nil, "UnboundPVC PersistentVolumeClaim/data-0",
 			[]string{`StorageClass fsat does not exist (did you mean "fast"?)`, both, "kubectl get storageclasses"}},
 		"a class that cannot be read is not missing": {
-			[]changes{awaitsPVC, unbound}, noCluster, "PVCNotBound PersistentVolumeClaim/data-0", []string{"StorageClass fast", "!does not exist", "kubectl describe pvc data-0" + inKafka}},
+			[]changes{awaitsPVC, unbound}, noCluster, "UnboundPVC PersistentVolumeClaim/data-0", []string{"StorageClass fast", "!does not exist", "kubectl describe pvc data-0" + inKafka}},
 		"a class without a running driver": {
-			[]changes{onWorker1("pod", `{spec: {nodeName: ""}, status: null}`), unbound}, nil, "PVCNotBound PersistentVolumeClaim/data-0", []string{"driver disks.example.com"}},
+			[]changes{onWorker1("pod", `{spec: {nodeName: ""}, status: null}`), unbound}, nil, "UnboundPVC PersistentVolumeClaim/data-0", []string{"driver disks.example.com"}},
 		"a class whose volumes are all taken": {
 			[]changes{onWorker1("pod", refused("3 node(s) didn't find available persistent volumes to bind.")), unbound, {"class": `{provisioner: kubernetes.io/no-provisioner}`}},
-			nil, "PVCNotBound PersistentVolumeClaim/data-0", []string{"kubectl get pv"}},
+			nil, "UnboundPVC PersistentVolumeClaim/data-0", []string{"kubectl get pv"}},
 		"a finalizer on a pod": {[]changes{{"pod0": overdue}}, nil, "Deleting Pod/shop-brokers-0", []string{"example.com/backup"}},
 		"a PVC that only waits for a pod without room": {
 			[]changes{onWorker1("pod", refused("3 Insufficient cpu.")), unbound}, nil, "", []string{"kubectl describe pod shop-brokers-0" + inKafka}},
@@ -163,9 +163,10 @@ func TestLostMachineDoesNotHideAnotherPodThatIsDown(t *testing.T) {
 
 func TestLostMachineIsNamedBesideTheScaleDownThatWaitsForIt(t *testing.T) {
 	r := scene(t, changes{"pod0": `{status: ` + podLostItsMachine + `}`, "node": nodeIsSilent,
-		"kafka":  `{status: {conditions: [{type: Ready, status: "True"}, {type: Warning, status: "True", reason: ScaleDownPreventionCheck, message: broker 2 has replicas}]}}`,
+		"kafka": `{status: {conditions: [{type: Ready, status: "True"}, {type: Warning, status: "True", reason: ScaleDownPreventionCheck, message: broker 2 has replicas},
+			{type: EvictionsWait, status: "True", message: pods cannot be evicted}]}}`,
 		"health": `{data: {state: Degraded, problems: '[{"kind": "BrokersDown", "message": "broker 0 is down", "brokers": [0]}]'}}`}).report(t)
-	expectText(t, r, "NOT READY", "Node/worker-1", "broker 0 is down", "broker 2 has replicas", "!describe pod")
+	expectText(t, r, "NOT READY", "Node/worker-1", "broker 0 is down", "broker 2 has replicas", "!describe pod", "!cannot be evicted")
 }
 
 func TestUnreachableKafkaIsLeftOutOnlyIfThePodsExplainIt(t *testing.T) {
@@ -224,6 +225,10 @@ func TestNextStepLeadsToTheObjectThatBlocks(t *testing.T) {
 		"two brokers with one address": {
 			changes{"kafka": `{status: {conditions: [{type: Ready, status: "True"}, {type: Warning, status: "True", reason: AddressShared}]}}`},
 			[]string{"WRONG ADDRESSES", "kubectl get services"}},
+		"no active controller": {
+			changes{"kafka": conditions("NoActiveController", "the condition", "NoActiveController"),
+				"health": `{data: {state: Unavailable, problems: '[{"kind": "NoActiveController"}]'}}`},
+			[]string{"the warning", "kubectl describe pod shop-controllers-1", "!the condition"}},
 		"a quota": {
 			changes{"kafka": conditions("ReconciliationFailed", "forbidden: exceeded quota: team, requested: pods=1", "PlainListeners"), "pod0": "",
 				"other": `{apiVersion: v1, kind: ResourceQuota, metadata: {name: tea}}`, "quota": `{apiVersion: v1, kind: ResourceQuota, metadata: {name: team}}`},

@@ -7,6 +7,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
+	"github.com/sluice-kafka/sluice/internal/cluster/health"
 	"github.com/sluice-kafka/sluice/internal/cluster/nodepool"
 	"github.com/sluice-kafka/sluice/internal/conditions"
 	"github.com/sluice-kafka/sluice/internal/rebalance/autorebalance"
@@ -132,13 +133,14 @@ func (c *cluster) addConditions(r *Cluster) {
 		r.Waiting = append(r.Waiting, item)
 	} else if !r.Ready || r.RunBy == runByNobody {
 		item := c.whyNotReady()
-		item.repeats = item.Reason == reasonPodsNotReady && r.podsAreExplained
+		item.repeats = item.Reason == reasonPodsNotReady && r.podsAreExplained ||
+			item.Reason == string(health.NoActiveController) && c.hasWarning(item.Reason) // the warning becomes a problem of the health
 		r.Waiting = append(r.Waiting, item)
 	}
 	for _, condition := range c.Kafka.Status.Conditions {
 		switch item := itemOf(condition); condition.Type {
 		case apiv1.ConditionEvictionsWait:
-			item.repeats = c.lacksPods()
+			item.repeats = c.lacksPods() || r.podsAreExplained
 			r.Warnings = append(r.Warnings, item)
 		case apiv1.ConditionRebalancing:
 			if len(r.Moving) == 0 { // otherwise it repeats its KafkaRebalance
@@ -150,8 +152,8 @@ func (c *cluster) addConditions(r *Cluster) {
 	}
 }
 
-func (c *cluster) hasReason(reason string) bool {
-	return slices.ContainsFunc(c.Kafka.Status.Conditions, func(c apiv1.Condition) bool { return c.Reason == reason })
+func (c *cluster) hasWarning(reason string) bool {
+	return slices.ContainsFunc(c.Kafka.Status.Conditions, func(c apiv1.Condition) bool { return c.Type == apiv1.ConditionWarning && c.Reason == reason })
 }
 
 // lacksPods reports whether the Kafka is not ready because of its pods. Evictions then always wait.

@@ -13,11 +13,11 @@ import (
 
 // finalizers are those whose purpose Sluice knows.
 var finalizers = map[string]string{
-	apiv1.FinalizerTopic:             "The topic operator removes it once the topic is deleted from Kafka. If this lasts, see docs/guides/topic-deletion.md.",
-	apiv1.FinalizerNodePool:          "Sluice's cluster controller removes it once the brokers of the pool are empty and have stopped.",
-	apiv1.FinalizerRebalance:         "Sluice's rebalance controller removes it once the reassignments have stopped.",
-	apiv1.FinalizerAutoRebalance:     "The operator that runs the cluster removes it once the scaling has ended.",
-	metav1.FinalizerDeleteDependents: "Kubernetes removes it once the objects that this resource owns are deleted.",
+	apiv1.FinalizerTopic:         "The topic operator removes it once the topic is deleted from Kafka. If this lasts, see docs/guides/topic-deletion.md.",
+	apiv1.FinalizerNodePool:      "Sluice's cluster controller removes it once the brokers of the pool are empty and have stopped.",
+	apiv1.FinalizerRebalance:     "Sluice's rebalance controller removes it once the reassignments have stopped.",
+	apiv1.FinalizerAutoRebalance: "The operator that runs the cluster removes it once the scaling has ended.",
+	"foregroundDeletion":         "Kubernetes removes it once the objects that this resource owns are deleted.",
 }
 
 // addDeletions adds the objects that finalizers keep. Topics have rows of their own.

@@ -23,7 +23,7 @@ func (c *cluster) readServicesAndQuotas(ctx context.Context, r *reader) {
 // pendingService names a load balancer that has no address: that of a pod, or any if the name of the pod is empty. It is
 // empty unless the Kafka waits for an address, because a broker with an advertisedHost does not need one.
 func (c *cluster) pendingService(pod string) string {
-	if c.runBy() == runBySluice && !c.hasReason(reasonAddressPending) {
+	if c.runBy() == runBySluice && !c.hasWarning(reasonAddressPending) {
 		return ""
 	}
 	for i := range c.services.Items {
@@ -39,7 +39,7 @@ func (c *cluster) pendingService(pod string) string {
 func (c *cluster) awaitsLoadBalancer(pod string) bool {
 	hasService := slices.ContainsFunc(c.services.Items, func(s corev1.Service) bool { return s.Spec.Selector[apiv1.LabelPodName] == pod })
 	isController := slices.Contains(nodepool.ControllerPods(c.name, c.Pools), pod)
-	return c.pendingService(pod) != "" && c.hasReason(reasonAddressPending) || c.hasReason(reasonLoadBalancerHeld) && !hasService && !isController
+	return c.pendingService(pod) != "" && c.hasWarning(reasonAddressPending) || c.hasWarning(reasonLoadBalancerHeld) && !hasService && !isController
 }
 
 func (c *cluster) checkPendingService() []Step {

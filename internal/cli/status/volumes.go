@@ -75,7 +75,7 @@ func (c *cluster) unboundPVC(pvc *corev1.PersistentVolumeClaim) cause {
 			provisioner = cmp.Or(provisioner, classes[i].Provisioner)
 		}
 	}
-	item := Item{Reason: "PVCNotBound", Object: "PersistentVolumeClaim/" + pvc.Name, Since: pvc.CreationTimestamp.UTC()}
+	item := Item{Reason: "UnboundPVC", Object: "PersistentVolumeClaim/" + pvc.Name, Since: pvc.CreationTimestamp.UTC()}
 	item.Next = []Step{c.step("If this lasts, read the Events of the PVC:", "describe", "pvc", pvc.Name)}
 	advice := "Create the StorageClass, or recreate the PVC with another class."
 	if c.runBy() == runBySluice && pvc.Labels[apiv1.LabelCluster] == c.name { // Strimzi ignores a change of the class
