@@ -6,6 +6,8 @@ import (
 	"strings"
 	"testing"
 
+	corev1 "k8s.io/api/core/v1"
+
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 	"github.com/sluice-kafka/sluice/controllers/cluster/connection"
 	"github.com/sluice-kafka/sluice/controllers/cluster/fake"
@@ -109,5 +111,18 @@ func TestDisksWithReplicasAreNotReplacedByEphemeralOnes(t *testing.T) {
 		if n := e.kafka.Starts(id); n != 1 {
 			t.Errorf("broker %d was started %d times\n%s", id, n, e.describe())
 		}
+	}
+}
+
+// The first broker is restarted in the reconciliation that creates its PVC, and stores that PVC with its next pod.
+func TestLostPVCOfAnAddedVolumeIsRecreatedDuringAPause(t *testing.T) {
+	t.Parallel()
+	e := withVolumes(t, 0)
+	edit(e, "brokers", func(p *apiv1.KafkaNodePool) { p.Spec.Storage = volumes(0, 1) })
+	e.converge()
+	e.annotate("c", apiv1.AnnotationPauseReconciliation, "true")
+	for _, pod := range e.brokerPods() {
+		e.lose(pod, get[corev1.PersistentVolumeClaim](e, "data-1-"+pod))
+		e.until("pod "+pod+" is back", func() bool { return get[corev1.Pod](e, pod) != nil })
 	}
 }

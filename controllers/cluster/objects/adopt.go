@@ -36,7 +36,9 @@ func mayAdopt(claim client.Object, kafka *apiv1.Kafka, c plan.Change) bool {
 
 // createOrAdopt creates an object. It takes over a claim that Strimzi wrote for the cluster.
 func (w *Writer) createOrAdopt(ctx context.Context, c plan.Change) error {
-	err := w.Create(ctx, c.Object)
+	// The client overwrites its argument with the API server's answer, and later steps still use the plan's objects.
+	sent, _ := c.Object.DeepCopyObject().(client.Object)
+	err := w.Create(ctx, sent)
 	if err == nil {
 		w.created.Store(c.Object, true)
 	}

@@ -90,6 +90,8 @@ func ReadAccepted(r *appsv1.ControllerRevision) (Parts, error) {
 	}
 	for _, c := range parts.Claims {
 		c.Namespace = r.Namespace
+		// Earlier releases stored some PVCs with a resourceVersion, with which they cannot be created.
+		c.ObjectMeta = created(c.ObjectMeta)
 	}
 	return parts, nil
 }

@@ -50,6 +50,24 @@ func TestStoredPartsComeBackAsTheyWere(t *testing.T) {
 	}
 }
 
+func TestPVCThatWasStoredWithAResourceVersionCanBeCreatedAgain(t *testing.T) {
+	t.Parallel()
+	in, parts := partsOf(t)
+	want := parts.Claims[0].DeepCopy()
+	parts.Claims[0].UID, parts.Claims[0].ResourceVersion = "a", "1"
+	stored, err := brokerpod.StoreAccepted(in.Kafka, parts, 1)
+	if err != nil {
+		t.Fatal(err)
+	}
+	got, err := brokerpod.ReadAccepted(stored)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if diff := cmp.Diff(want, got.Claims[0]); diff != "" {
+		t.Errorf("-want +got:\n%s", diff)
+	}
+}
+
 func TestStoredPartsStayInTheirNamespace(t *testing.T) {
 	t.Parallel()
 	in, parts := partsOf(t)
