@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	certmanagerv1 "github.com/cert-manager/cert-manager/pkg/apis/certmanager/v1"
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
 	networkingv1 "k8s.io/api/networking/v1"
@@ -80,6 +81,7 @@ var kinds = sync.OnceValues(func() (*runtime.Scheme, *meta.DefaultRESTMapper) {
 	scheme := runtime.NewScheme()
 	for _, add := range []func(*runtime.Scheme) error{
 		corev1.AddToScheme, appsv1.AddToScheme, networkingv1.AddToScheme, policyv1.AddToScheme, apiv1.AddToScheme,
+		certmanagerv1.AddToScheme,
 	} {
 		if err := add(scheme); err != nil {
 			panic(err) // two types under one name

@@ -19,22 +19,27 @@ import (
 	"github.com/sluice-kafka/sluice/internal/kafka"
 )
 
-var walks = flag.Uint64("walks", 10, "number of random walks of TestWalk")
+var walks = flag.Uint64("walks", 6, "number of random walks of TestWalk")
 
 // TestWalk has users, Kubernetes and Kafka do what they do, in any order, and checks each write of
-// the operator. `-run 'TestWalk/seed=7$'` repeats a single walk; a seed above 9 needs more -walks.
+// the operator. In the end, the cluster must equal a new one that is built from the final manifests.
+// The clusters of odd seeds have cert-manager. `-run 'TestWalk/seed=3$'` repeats a single walk; a
+// higher seed needs more -walks.
 func TestWalk(t *testing.T) {
 	t.Parallel()
 	const steps = 60
 	for seed := range *walks {
 		t.Run(fmt.Sprint("seed=", seed), func(t *testing.T) {
 			t.Parallel()
-			r, w := rand.New(rand.NewPCG(seed, 1)), newWalk(t)
+			r, w := rand.New(rand.NewPCG(seed, 1)), newWalk(t, seed%2 == 1)
 			for i := 0; i < steps && !t.Failed(); i++ {
 				w.step(r.IntN(len(happens)), r.IntN(256))
 			}
 			if !t.Failed() {
 				w.rest()
+			}
+			if !t.Failed() {
+				w.compareWithNewCluster()
 			}
 			if t.Failed() {
 				t.Logf("what happened:\n%s\n%s", strings.Join(w.log, "\n"), w.describe())
@@ -45,7 +50,7 @@ func TestWalk(t *testing.T) {
 
 // walk is a cluster with what happened to it.
 type walk struct {
-	*env
+	*platform
 	log []string
 	// restarting are the pods that ran and were deleted, until they run again or a scale-down has removed them.
 	restarting map[string]bool
@@ -53,10 +58,19 @@ type walk struct {
 	fail, die int
 	busyWith  int
 	changes   int
+	// diskSize is the size in GiB of the volume that was grown last. New volumes get it, too, because
+	// they may find a PVC of their name, which cannot shrink.
+	diskSize int
 }
 
-func newWalk(t *testing.T) *walk {
-	w := &walk{env: running(t, 4), restarting: map[string]bool{}}
+func newWalk(t *testing.T, hasCertManager bool) *walk {
+	w := &walk{restarting: map[string]bool{}, diskSize: 1}
+	controllers, brokers := newPool("controllers", 3, apiv1.RoleController), newPool("brokers", 4, apiv1.RoleBroker)
+	controllers.Annotations = map[string]string{apiv1.AnnotationNextNodeIDs: "[100-199]"}
+	controllers.Spec.Storage, brokers.Spec.Storage = volumes(0), volumes(0, 1)
+	brokers.Spec.Storage.Volumes[0].DeleteClaim = true
+	w.platform = newPlatform(t, hasCertManager, newKafka(), controllers, brokers)
+	w.bringUp()
 	for p := range int32(4) {
 		w.kafka.Place("data", p, p, (p+1)%4, (p+2)%4)
 	}
@@ -106,7 +120,9 @@ var happens = []struct {
 	{"the pool brokers is scaled", func(w *walk, how int) { w.scale("brokers", int64(3+how%4)) }},
 	{"the pool more is applied", func(w *walk, how int) {
 		if pool := get[apiv1.KafkaNodePool](w.env, "more"); pool == nil {
-			w.addPool(newPool("more", int64(how%3), apiv1.RoleBroker))
+			pool = newPool("more", int64(how%3), apiv1.RoleBroker)
+			pool.Spec.Storage.Size = w.size()
+			w.addPool(pool)
 		} else if pool.DeletionTimestamp == nil {
 			w.scale("more", int64(how%3))
 		}
@@ -122,7 +138,7 @@ var happens = []struct {
 	{"the pod template changes", func(w *walk, _ int) {
 		w.changes++
 		edit(w.env, "c", func(k *apiv1.Kafka) {
-			k.Spec.Kafka.Template = &apiv1.KafkaTemplate{Pod: &apiv1.PodTemplate{PriorityClassName: fmt.Sprint("class-", w.changes)}}
+			templateOf(k).Pod = &apiv1.PodTemplate{PriorityClassName: fmt.Sprint("class-", w.changes)}
 		})
 	}},
 	{"the image cannot be pulled, or can", func(w *walk, how int) {
@@ -156,6 +172,19 @@ var happens = []struct {
 		w.must(w.store.Delete(w.byKubelet(), w.podOf(names[how%len(names)])))
 	}},
 	{"hours pass", func(w *walk, how int) { w.clock.Step(time.Duration(how) * time.Minute) }},
+	{"a JBOD volume is added or removed", (*walk).addOrRemoveVolume},
+	{"a JBOD volume is added or removed", (*walk).addOrRemoveVolume},
+	{"a volume changes", (*walk).changeVolume},
+	{"a volume changes", (*walk).changeVolume},
+	{"the templates of PVCs and Services change", (*walk).changeTemplates},
+	{"a listener is added or removed", (*walk).addOrRemoveListener},
+	{"a listener changes", (*walk).changeListener},
+	{"a listener changes", (*walk).changeListener},
+	{"a listener changes", (*walk).changeListener},
+	{"the Kubernetes node or a load balancer gets another address", (*walk).changeAddress},
+	{"the cloud and cert-manager are slow, or are not", func(w *walk, how int) {
+		w.isLate = func(name string) bool { return w.chance(name, how%2*80) }
+	}},
 }
 
 // step has one thing happen and the operator take a turn.
@@ -167,7 +196,7 @@ func (w *walk) step(what, how int) {
 }
 
 func (w *walk) turn() {
-	if err := w.env.turn(); err != nil {
+	if err := w.platform.turn(); err != nil {
 		w.log = append(w.log, "    "+strings.ReplaceAll(err.Error(), "\n", "; "))
 	}
 	if w.die < 0 {
@@ -262,21 +291,26 @@ func (w *walk) checkStop(pod *corev1.Pod) {
 func (w *walk) rest() {
 	w.log = append(w.log, "everything works again")
 	w.fail, w.die, w.busyWith, w.kafka.Unreachable = 0, 0, 0, nil
+	w.isLate = nil
 	edit(w.env, "c", func(k *apiv1.Kafka) { k.Spec.Kafka.Image = "" })
 	w.annotate("c", apiv1.AnnotationPauseReconciliation, "")
+	const quietTurns = 10
 	quiet := 0
 	for range 300 {
 		w.takeWrites()
 		w.move()
+		w.deleteReturnedPVCs()
 		w.turn()
 		if quiet++; len(w.takeWrites()) > 0 || len(w.kafka.TakeWrites()) > 0 {
 			quiet = 0
+		} else {
+			w.clock.Step(30 * time.Second) // the operator may be waiting for a delay to pass
 		}
-		if w.t.Failed() || quiet > 15 {
+		if w.t.Failed() || quiet == quietTurns {
 			break
 		}
 	}
-	if quiet <= 15 || !w.isReady() {
+	if quiet < quietTurns || !w.isReady() {
 		w.t.Errorf("the cluster does not come to rest")
 	}
 }

@@ -103,11 +103,12 @@ func (k *Kafka) Start(id int32, version, file string) {
 	b.starts++
 	k.apply(id)
 	for i := range k.partitions {
-		if p := &k.partitions[i]; slices.Contains(p.Replicas, id) && !slices.Contains(p.InSync, id) {
+		p := &k.partitions[i]
+		if slices.Contains(p.Replicas, id) && !slices.Contains(p.InSync, id) {
 			p.InSync = append(p.InSync, id)
-			if p.Leader < 0 {
-				p.Leader = id
-			}
+		}
+		if p.Leader < 0 && slices.Contains(p.InSync, id) {
+			p.Leader = id
 		}
 	}
 }
