@@ -126,6 +126,19 @@ func TestABrokerAdvertisesItsKubernetesNode(t *testing.T) {
 	}
 }
 
+func TestANodePortDoesNotInheritTheHostOfTheLoadBalancerThatItReplaces(t *testing.T) {
+	t.Parallel()
+	p := newPlatform(t, false, newKafka(), newPool("controllers", 1, apiv1.RoleController), newPool("brokers", 2, apiv1.RoleBroker))
+	p.addListener(apiv1.ListenerLoadBalancer, `{}`)
+	p.bringUp()
+	p.lose("c-brokers-0") // while a pod is missing, the status keeps its earlier addresses
+	edit(p.env, "c", func(k *apiv1.Kafka) { k.Spec.Kafka.Listeners[1].Type = apiv1.ListenerNodePort })
+	p.bringUp()
+	if got := get[corev1.Service](p.env, "c-kafka-out-bootstrap").Annotations[apiv1.AnnotationPublishedHosts]; got != "192.0.2.1" {
+		t.Errorf("the hosts that stay in the certificates are %q", got)
+	}
+}
+
 func TestAnExternalServiceNeverLeadsToAPortWithoutItsAuthentication(t *testing.T) {
 	t.Parallel()
 	e := running(t, 2)

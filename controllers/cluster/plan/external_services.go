@@ -70,8 +70,10 @@ func (p *Plan) recordPublishedHosts(s *State, service *corev1.Service) {
 			continue
 		}
 		var hosts []string
+		// During a restart, the status also has earlier addresses, which may be those of another type of listener.
+		current := p.bootstrapAddresses(s, l)
 		for _, a := range p.bootstrap[l.Name] {
-			if len(p.addressWaits) == 0 {
+			if len(p.addressWaits) == 0 && slices.Contains(current, a) {
 				hosts = append(hosts, a.Host)
 			}
 		}
