@@ -107,12 +107,12 @@ func (d *decision) pause(c *replicaCopy) {
 const cancellationDelay = 5 * time.Second
 
 // quotaWindow is the time over which Kafka averages a replication throttle (replication.quota.window.num samples of a
-// second). A follower may fetch the bytes of a whole window at once.
+// second). A follower may fetch the bytes of a whole window at once, in addition to those of the time that passes.
 const quotaWindow = 11 * time.Second
 
 // recordCancelledCopy counts a copy that is cancelled.
 func (d *decision) recordCancelledCopy(b *broker, in *dir, arrived, left int64) {
-	late := min(left, max(0, d.rate*int64(max(cancellationDelay, quotaWindow)/time.Second)-in.lateBytes))
+	late := min(left, max(0, d.rate*int64((cancellationDelay+quotaWindow)/time.Second)-in.lateBytes))
 	in.incoming -= left - late
 	in.lateBytes += late
 	in.pendingDeletion += arrived

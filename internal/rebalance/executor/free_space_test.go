@@ -108,26 +108,41 @@ func TestACopyThatHasJustEndedTakesItsWholeSize(t *testing.T) {
 // A broker fetches until it has learnt of a cancellation. The copies that go on leave room for that.
 func TestCancelledCopiesStillTakeSomeRoom(t *testing.T) {
 	t.Parallel()
-	w := newWorld(t, simulated.Options{Brokers: brokers(3, 100*gb)})
-	to := lists{0: {0, 2}, 1: {0, 2}}
-	w.Create("t", slices.Repeat([][]int32{{0, 1}}, len(to)), 4*gb)
-	e, s := w.executor(w.propose(map[string]lists{"t": to})), settings{Throttle: 500 * mb}
-	w.turns(e, s, 1)
-	// At the next reading each lacks 1.5 GB, and one of them alone would leave 5.1 %.
-	w.Fill(2, "/data", 88*gb+400*mb)
-	late := gb
-	for range 30 {
-		w.turns(e, s, 1)
-		if w.Calls()["CancelReassignments"] > 0 {
-			w.Fill(2, "/data", late)
-			late = 0
-		}
-		if free := w.free(2, "/data"); free < 0.05 {
-			t.Fatalf("%.1f %% of the disk are free", 100*free)
-		}
-	}
-	if late != 0 {
-		t.Error("nothing was cancelled")
+	for name, tc := range map[string]struct {
+		replicas                 int32
+		size, rate, filler, late int64
+	}{
+		// At the next reading each lacks 1.5 GB, and one of them alone would leave 5.1 %.
+		"the bytes of two seconds": {replicas: 2, size: 4 * gb, rate: 500 * mb, filler: 88*gb + 400*mb, late: gb},
+		// At the next reading each lacks 750 MB, and one of them and a quota window would leave 5.05 %.
+		"a quota window and the bytes of three seconds": {replicas: 4, size: gb, rate: 100 * mb, filler: 92*gb + 100*mb, late: 1400 * mb},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			w := newWorld(t, simulated.Options{Brokers: brokers(3, 100*gb)})
+			to := lists{}
+			for i := range tc.replicas {
+				to[i] = []int32{0, 2}
+			}
+			w.Create("t", slices.Repeat([][]int32{{0, 1}}, len(to)), tc.size)
+			e, s := w.executor(w.propose(map[string]lists{"t": to})), settings{Throttle: tc.rate}
+			w.turns(e, s, 1)
+			w.Fill(2, "/data", tc.filler)
+			late := tc.late
+			for range 30 {
+				w.turns(e, s, 1)
+				if w.Calls()["CancelReassignments"] > 0 {
+					w.Fill(2, "/data", late)
+					late = 0
+				}
+				if free := w.free(2, "/data"); free < 0.05 {
+					t.Fatalf("%.1f %% of the disk are free", 100*free)
+				}
+			}
+			if late != 0 {
+				t.Error("nothing was cancelled")
+			}
+		})
 	}
 }
 
