@@ -4,7 +4,9 @@ import (
 	"cmp"
 	"encoding/json"
 	"fmt"
+	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 
 	corev1 "k8s.io/api/core/v1"
@@ -103,6 +105,33 @@ func (w *walk) deleteReturnedPVCs() {
 			w.must(w.store.Delete(w.byKubelet(), pvc))
 		}
 	}
+}
+
+var heldVolume = regexp.MustCompile(`data-(\d) of broker (\d+) \(its broker does not report`)
+
+// putVolumesBack follows the advice of the warning about a removed volume whose broker is down, so that nobody knows
+// what the volume holds.
+func (w *walk) putVolumesBack() {
+	message, _ := w.condition(apiv1.ConditionWarning, plan.ReasonVolumesHoldReplicas)
+	held := heldVolume.FindStringSubmatch(message)
+	if held == nil {
+		return
+	}
+	id, err := strconv.ParseInt(held[1], 10, 64)
+	w.must(err)
+	names := w.podNames()
+	pod := w.podOf(names[slices.IndexFunc(names, func(name string) bool { return strings.HasSuffix(name, "-"+held[2]) })])
+	volume := apiv1.SingleVolume{ID: &id, Type: apiv1.StorageEphemeral}
+	if slices.ContainsFunc(pod.Spec.Volumes, func(v corev1.Volume) bool { return v.Name == "data-"+held[1] && v.PersistentVolumeClaim != nil }) {
+		volume.Type, volume.Size = apiv1.StoragePersistentClaim, w.size()
+	}
+	w.log = append(w.log, "a user puts volume "+held[1]+" back")
+	// A volume of another type may have its ID by now, and admission refuses to change that in one step.
+	pool := pod.Labels[apiv1.LabelPoolName]
+	w.changeStorage(pool, func(s *apiv1.Storage) {
+		s.Volumes = slices.DeleteFunc(s.Volumes, func(v apiv1.SingleVolume) bool { return *v.ID == id })
+	})
+	w.changeStorage(pool, func(s *apiv1.Storage) { s.Volumes = append(s.Volumes, volume) })
 }
 
 func templateOf(k *apiv1.Kafka) *apiv1.KafkaTemplate {

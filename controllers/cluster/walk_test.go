@@ -300,6 +300,9 @@ func (w *walk) rest() {
 		w.takeWrites()
 		w.move()
 		w.deleteReturnedPVCs()
+		if quiet == quietTurns/2 {
+			w.putVolumesBack()
+		}
 		w.turn()
 		if quiet++; len(w.takeWrites()) > 0 || len(w.kafka.TakeWrites()) > 0 {
 			quiet = 0
