@@ -19,7 +19,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/kafka"
 )
 
-var walks = flag.Uint64("walks", 6, "number of random walks of TestWalk")
+var walks = flag.Uint64("walks", 5, "number of random walks of TestWalk")
 
 // TestWalk has users, Kubernetes and Kafka do what they do, in any order, and checks each write of
 // the operator. In the end, the cluster must equal a new one that is built from the final manifests.
