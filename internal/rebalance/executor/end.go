@@ -91,7 +91,8 @@ func (d *decision) warnOfBrokersDown() {
 	for _, id := range slices.Sorted(maps.Keys(d.history.writtenRates)) {
 		rates, known := d.history.writtenRates[id].Get()
 		removed := d.proposal.Operation.Mode == placement.RemoveBrokers && slices.Contains(d.proposal.Operation.Brokers, id)
-		if !d.isUp(id) && !removed && d.history.throttledBrokers[id] && (!known || !sameRates(rates, d.originalRates(id))) {
+		mayBeThrottled := d.history.throttledBrokers[id] || d.history.isResumed // by this process, or by an earlier one
+		if !d.isUp(id) && !removed && mayBeThrottled && (!known || !sameRates(rates, d.originalRates(id))) {
 			brokers = append(brokers, id)
 		}
 	}

@@ -208,15 +208,20 @@ func TestRateAdapts(t *testing.T) {
 // The throttle of a broker that is down cannot be read, and is lifted all the same.
 func TestThrottleOfADeadBrokerIsLifted(t *testing.T) {
 	t.Parallel()
-	w, to := drained(t)
-	p := w.propose(to)
-	w.turns(w.executor(p), settings{Throttle: 100 * mb}, 3)
-	w.Kill(4)
-	w.Step(time.Minute)
-	if got, _ := w.run(w.executor(p), settings{Throttle: 100 * mb}); got.Finished != got.Partitions {
-		t.Errorf("%+v", got)
+	for _, sharesDisk := range []bool{false, true} {
+		w, to := drained(t)
+		p := w.propose(to)
+		if sharesDisk { // a proposal has no capacity for such a broker
+			p.Brokers[4].Capacity = 0
+		}
+		w.turns(w.executor(p), settings{Throttle: 100 * mb}, 3)
+		w.Kill(4)
+		w.Step(time.Minute)
+		if got, _ := w.run(w.executor(p), settings{Throttle: 100 * mb}); got.Finished != got.Partitions {
+			t.Errorf("%+v", got)
+		}
+		w.wantThrottled()
 	}
-	w.wantThrottled()
 }
 
 // A plan that is made right after a run would take a rate that a broker still shows for the user's own.

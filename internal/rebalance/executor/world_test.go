@@ -129,7 +129,11 @@ func (w *world) propose(to map[string]lists) *proposal.Proposal {
 	p := &proposal.Proposal{MadeAt: s.At, ClusterID: s.ClusterID, Throttles: s.Throttles}
 	for i := range s.Brokers {
 		capacity, _, _ := s.Brokers[i].Capacity()
-		p.Brokers = append(p.Brokers, proposal.Broker{ID: s.Brokers[i].ID, Capacity: capacity})
+		b := proposal.Broker{ID: s.Brokers[i].ID, Capacity: capacity}
+		if s.Brokers[i].Fenced || s.Brokers[i].Unread != "" {
+			b.Closed = "it is down"
+		}
+		p.Brokers = append(p.Brokers, b)
 	}
 	for _, part := range s.Partitions {
 		if list := to[part.Topic][part.ID]; list != nil && !slices.Equal(list, part.Replicas) {

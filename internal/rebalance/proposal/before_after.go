@@ -10,9 +10,6 @@ import (
 // brokerLoads holds, by ID, what each broker has before and after the steps, and what it has to copy.
 type brokerLoads map[int32]*Broker
 
-// closedUnregistered is the value of Broker.Closed for a broker that appears only in assignments.
-const closedUnregistered = "it is not registered"
-
 // initialLoads returns the loads before any step. It includes unregistered brokers that still appear in
 // assignments.
 func initialLoads(s *Snapshot, disks *diskUsage, op placement.Operation) brokerLoads {

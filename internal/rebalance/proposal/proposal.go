@@ -99,11 +99,22 @@ type Throttles struct {
 func (p *Proposal) Unread() []int32 {
 	var out []int32
 	for i := range p.Brokers {
-		if _, known := p.Throttles.Rates[p.Brokers[i].ID]; !known && p.Brokers[i].Capacity == 0 {
+		if _, known := p.Throttles.Rates[p.Brokers[i].ID]; !known && !p.Brokers[i].answered() {
 			out = append(out, p.Brokers[i].ID)
 		}
 	}
 	return out
+}
+
+// Values of Broker.Closed for a broker that did not answer. They are stored in plans, so their wording must stay.
+const (
+	closedDown         = "it is down"
+	closedUnregistered = "it is not registered"
+	closedUnread       = "it could not be asked about its disks: "
+)
+
+func (b *Broker) answered() bool {
+	return b.Closed != closedDown && b.Closed != closedUnregistered && !strings.HasPrefix(b.Closed, closedUnread)
 }
 
 // Bytes returns how many bytes are copied between brokers.

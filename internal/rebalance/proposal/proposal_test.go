@@ -54,6 +54,10 @@ func TestMake(t *testing.T) {
 	if diff := cmp.Diff(want, got); diff != "" {
 		t.Errorf("(-want +got):\n%s", diff)
 	}
+	got.Throttles = proposal.Throttles{}
+	if diff := cmp.Diff([]int32{3, 7}, got.Unread()); diff != "" {
+		t.Errorf("the brokers whose throttles are unknown (-want +got):\n%s", diff)
+	}
 }
 
 func TestMakeRestoresNoThrottleOfABrokerThatWasRemoved(t *testing.T) {

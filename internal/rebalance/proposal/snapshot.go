@@ -142,7 +142,7 @@ func (b *BrokerSnapshot) closedReason() string {
 	case b.Fenced:
 		return closedDown
 	case b.Unread != "":
-		return "it could not be asked about its disks: " + b.Unread
+		return closedUnread + b.Unread
 	case b.Cordoned || b.Excluded:
 		return "it is " + cmp.Or(b.Why, "cordoned")
 	case !known:

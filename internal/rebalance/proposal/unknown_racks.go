@@ -7,9 +7,6 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
-// closedDown is the value of Broker.Closed for a fenced broker.
-const closedDown = "it is down"
-
 // unknownRacksWarning names the stopped brokers whose rack is unknown and whose partitions change, if other
 // brokers have a rack.
 func (p *Proposal) unknownRacksWarning() string {
