@@ -1,6 +1,7 @@
 package executor_test
 
 import (
+	"strings"
 	"testing"
 	"time"
 
@@ -44,6 +45,22 @@ func TestCopyOutlastsARestartOfItsBrokerInKafka3(t *testing.T) {
 		w.wantDone(e, settings{}, time.Hour)
 		w.wantReplicas("orders", lists{0: {0, 3}, 1: {3, 0}})
 	})
+}
+
+// Only a controller accepts a change for a broker that is down, and the client knows none here.
+func TestResumedRunWarnsOfAThrottleThatItCannotLift(t *testing.T) {
+	for name, release := range simulated.Kafka3 {
+		w := newWorld(t, simulated.Options{Brokers: brokers(4, 1000*gb), Release: release})
+		w.Create("orders", [][]int32{{0, 1, 2}}, 10*gb)
+		p := w.propose(map[string]lists{"orders": {0: {0, 1, 3}}})
+		w.turns(w.executor(p), settings{}, 3)
+		w.Kill(2)
+		w.Step(time.Minute)
+		got, _ := w.run(w.executor(p), settings{})
+		if got.State != executor.Done || len(got.Warnings) != 1 || !strings.Contains(got.Warnings[0], "broker 2") {
+			t.Errorf("%s: %+v", name, got)
+		}
+	}
 }
 
 // With ZooKeeper, Kafka would accept the cancellation, and delete the only replica in sync.

@@ -77,7 +77,8 @@ func outside(ctx context.Context) (err error) {
 		return err
 	}
 	cmd := inNamespaces(ctx, syscall.CLONE_NEWNET, append([]string{self}, os.Args[1:]...)...)
-	cmd.Env = append(env, envState+"="+state, harness.DefaultGOGC)
+	env = append(env, envState+"="+state, harness.DefaultGOGC)
+	cmd.Env = env
 	return inGroups(filepath.Base(state), cmd.Run)
 }
 
