@@ -102,7 +102,7 @@ func (c *Case) readHeader(data []byte) {
 	}
 }
 
-// Said is one refusal or warning of an answer.
+// Said is one refusal or warning in an admission response.
 type Said struct {
 	Path, Text string
 }
@@ -135,8 +135,8 @@ func (c Case) Missed(refusals, warnings []Said) string {
 	return fmt.Sprintf("want %s at %q with %q; it was refused with %q and warned with %q", c.Expect, c.Path, c.Text, refusals, warnings)
 }
 
-// Verdict checks an answer: a case that is pending must miss, any other must
-// not. It is empty where all is well.
+// Verdict checks a response. A pending case must miss its expectation, and any other case must meet it. The result is empty on
+// success.
 func (c Case) Verdict(refusals, warnings []Said) string {
 	miss := c.Missed(refusals, warnings)
 	reason, pending := Pending[c.Name]

@@ -5,8 +5,7 @@ import (
 	"strings"
 )
 
-// refusals applies manifests with a mistake each; the path and the fix must be
-// in the API server's answer.
+// refusals applies manifests that each have a mistake. The API server's response must name the field and the fix.
 func (d *demo) refusals(ctx context.Context) error {
 	d.chapter("1. Mistakes are refused at kubectl apply, with the field and how to fix it")
 	for _, m := range []struct{ file, path string }{

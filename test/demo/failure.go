@@ -15,8 +15,8 @@ import (
 // logFolder has the logs of the last demo that failed, from the root of the repository.
 const logFolder = "out/demo"
 
-// report ends the output with the reason. Errors of the harness have that in their first line,
-// and go on with the end of a log or a program's output, which goes into a file in logs.
+// report ends the output with the reason. An error of the harness has the reason in its first line, followed by the end of a log
+// or a program's output, which goes into a file in logs.
 func report(out io.Writer, logs string, failure error) {
 	reason, _, _ := strings.Cut(failure.Error(), "\n")
 	err := os.MkdirAll(logs, 0o755)
@@ -31,7 +31,7 @@ func report(out io.Writer, logs string, failure error) {
 	fmt.Fprintf(out, "The demo failed: %s\n", reason)
 }
 
-// keepLogs copies the logs of a control plane, its operator and its pods, which go with its folder.
+// keepLogs copies the logs of a control plane, its operator and its pods, which would be deleted with the control plane's folder.
 func keepLogs(plane *harness.ControlPlane, logs string) error {
 	if plane == nil {
 		return nil

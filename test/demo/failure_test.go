@@ -8,7 +8,7 @@ import (
 	"testing"
 )
 
-func TestAFailedDemoEndsWithItsReason(t *testing.T) {
+func TestAFailedDemoPrintsTheCauseLast(t *testing.T) {
 	logs := filepath.Join(t.TempDir(), "logs")
 	var out strings.Builder
 	report(&out, logs, errors.New("the operator ended\n{\"level\":\"info\"}"))

@@ -113,8 +113,8 @@ func (d *demo) heat(ctx context.Context) (flows func() error, err error) {
 	}, nil
 }
 
-// top shows the table, and reads the JSON of the same time. It returns that report, and how many times the
-// mean producers send to any broker.
+// top shows the table, and reads the JSON for the same period. It returns that report, and the ratio of the busiest broker's
+// producer traffic to the mean.
 func (d *demo) top(ctx context.Context, flows func() error) (report top.Report, times float64, err error) {
 	const args = "top --window 8s --limit 3"
 	if err := flows(); err != nil {

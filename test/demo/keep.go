@@ -62,7 +62,7 @@ func (d *demo) suggestScaling() {
 // enterCommand starts a shell in the network and the working directory of this process, and with its names of hosts.
 func enterCommand() string {
 	user := " --user --preserve-credentials"
-	// Root may have got no user namespace. That of the parent can be read only then.
+	// Root may be running without a user namespace. Only then can the parent's namespace be read.
 	own, _ := os.Readlink("/proc/self/ns/user")
 	if parents, err := os.Readlink(fmt.Sprintf("/proc/%d/ns/user", os.Getppid())); err == nil && parents == own {
 		user = ""

@@ -84,7 +84,7 @@ func (k *kubectl) applyOne(ctx context.Context, o *unstructured.Unstructured) (r
 	}
 }
 
-// failure puts an answer of the API server into kubectl's words.
+// failure formats an error of the API server as kubectl prints it.
 func failure(s metav1.Status) string {
 	if s.Reason == metav1.StatusReasonInvalid && s.Details != nil && len(s.Details.Causes) > 0 {
 		text := fmt.Sprintf("The %s %q is invalid:", s.Details.Kind, s.Details.Name)

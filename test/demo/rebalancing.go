@@ -19,7 +19,7 @@ import (
 	"github.com/sluice-kafka/sluice/test/harness"
 )
 
-// slowly is a rate for each broker, in bytes a second, that is low enough to watch.
+// slowly is a replication throttle for each broker, in bytes a second, that is low enough to watch the progress.
 const slowly = `{"spec":{"replicationThrottle":3000000}}`
 
 func slowDownCommand(name string) string {

@@ -17,7 +17,7 @@ import (
 )
 
 const (
-	// loaded records of loadedBytes are there before anything is scaled.
+	// loaded is the number of records, each of loadedBytes, that are written before any scaling.
 	loaded, loadedBytes = 2_000, 10_000
 )
 
@@ -133,7 +133,7 @@ func (d *demo) scaleUp(ctx context.Context) error {
 		return err
 	}
 	d.say("Replicas by broker: %s", counts(held, going))
-	// Disks that other things fill as well, as here, need less to be even.
+	// On disks that also hold other data, as here, fewer moves are needed to even out the usage.
 	return d.check(held[3] > held[0]/3, "broker 3 has taken replicas over from the others")
 }
 

@@ -22,7 +22,7 @@ const (
 	trialNamespace = "trial"
 	// bootstrap is where clients reach the cluster that Sluice runs.
 	bootstrap = cluster + "-kafka-bootstrap." + namespace + ".svc:9092"
-	// resync is short in the longer demo, so that the reader sees one.
+	// resync is short in the longer demo, so that the user sees a resync.
 	resync = 8 * time.Second
 	// stopTimeout bounds how long the parts may take to stop.
 	stopTimeout = time.Minute
@@ -173,7 +173,7 @@ func (d *demo) startOperator(ctx context.Context, values map[string]any) error {
 	return err
 }
 
-// stop stops whatever was started, in the order in which one part needs the other, also after an interrupt.
+// stop stops whatever was started, in dependency order, even after an interrupt.
 func (d *demo) stop() error {
 	ctx, cancel := context.WithTimeout(context.Background(), stopTimeout)
 	defer cancel()

@@ -60,7 +60,7 @@ func (s *story) answer(text string) {
 	}
 }
 
-// check says that a step is as it should be, or fails the demo.
+// check prints that a step had the expected result, or fails the demo.
 func (s *story) check(ok bool, format string, args ...any) error {
 	text := fmt.Sprintf(format, args...)
 	if !ok {

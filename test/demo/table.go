@@ -55,12 +55,10 @@ func plural(resource string) string {
 	return strings.TrimSuffix(resource, "s") + "s"
 }
 
-// columns are the widths of a table's, which only grow: rows that are shown later line up
-// with those before.
+// columns are the column widths of a table. They only grow, so that later rows line up with earlier rows.
 type columns []int
 
-// lines of a table, the names of the columns first. Those are left out that kubectl shows
-// with -o wide alone.
+// lines returns the lines of a table, starting with the header. It omits the columns that kubectl shows only with -o wide.
 func (c *columns) lines(t *metav1.Table) []string {
 	lines := make([]string, 1+len(t.Rows))
 	shown := 0

@@ -153,8 +153,8 @@ func (d *demo) checkChanges(ctx context.Context) error {
 	})
 }
 
-// checkKafka counts something in Kafka until it is as many as expected: a broker's
-// metadata follows the controller's writes with a delay.
+// checkKafka polls a count in Kafka until it has the expected value, because a broker's metadata lags behind the controller's
+// writes.
 func (d *demo) checkKafka(ctx context.Context, want int, text string, count func(context.Context) (int, error)) error {
 	n := 0
 	err := wait.PollUntilContextTimeout(ctx, 100*time.Millisecond, patience, true, func(ctx context.Context) (bool, error) {
@@ -177,8 +177,8 @@ func (d *demo) quiet(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	// The first one is not counted. Batches of the last chapter may still be queued before it,
-	// and one that only confirms a deletion makes fewer calls.
+	// The first resync is not counted. Batches of the last chapter may still be queued before it, and a batch that only confirms
+	// a deletion makes fewer calls.
 	before, err := d.resynced(ctx, start)
 	if err != nil {
 		return err
@@ -256,7 +256,7 @@ func isReady(t *apiv1.KafkaTopic) bool {
 		len(t.Status.Conditions) > 0 && t.Status.Conditions[0].Type == apiv1.ConditionReady && t.Status.Conditions[0].Status == "True"
 }
 
-// forEach does n things, sixteen at a time.
+// forEach calls a function n times, with sixteen calls running at once.
 func forEach(ctx context.Context, n int, do func(context.Context, int) error) error {
 	g, ctx := errgroup.WithContext(ctx)
 	g.SetLimit(16)

@@ -20,7 +20,7 @@ import (
 const (
 	checkInterval    = 250 * time.Millisecond
 	progressInterval = 3 * time.Second
-	// patience bounds each wait; a loaded machine is slow.
+	// patience is the timeout of each wait. It is generous because a loaded machine is slow.
 	patience = 10 * time.Minute
 )
 
@@ -94,7 +94,7 @@ func (d *demo) cordonedAre(want []int32) func(context.Context) error {
 	}
 }
 
-// brokersAre checks that exactly these are registered.
+// brokersAre checks that exactly these brokers are registered.
 func (d *demo) brokersAre(want []int32) func(context.Context) error {
 	return func(ctx context.Context) error {
 		r, err := d.admin.DescribeCluster(ctx)
@@ -112,7 +112,7 @@ func (d *demo) brokersAre(want []int32) func(context.Context) error {
 	}
 }
 
-// leftNothing checks that these brokers have neither a pod nor a claim.
+// leftNothing checks that these brokers have neither a pod nor a PVC.
 func (d *demo) leftNothing(brokers []int32) func(context.Context) error {
 	return func(ctx context.Context) error {
 		for _, kind := range []string{"Pod", "PersistentVolumeClaim"} {
@@ -137,7 +137,7 @@ func (d *demo) createTopic(ctx context.Context, name string, partitions int32) e
 	if err == nil {
 		err = created[name].Err
 	}
-	// A broker that stops takes its answer with it: the client asked again then.
+	// The topic may already exist if a stopping broker lost the response and the client retried.
 	if err != nil && !errors.Is(err, kafka.ErrTopicExists) {
 		return fmt.Errorf("creating topic %s: %w", name, err)
 	}

@@ -15,9 +15,9 @@ import (
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 )
 
-// TestABrokerFollowsTheAddressOfItsNode reads the address from the broker's metadata, and checks it against the
+// TestAdvertisedAddressFollowsTheAddressOfTheKubernetesNode reads the address from the broker's metadata, and checks it against the
 // certificate. The nodes have no kube-proxy, so the client connects to the pod.
-func TestABrokerFollowsTheAddressOfItsNode(t *testing.T) {
+func TestAdvertisedAddressFollowsTheAddressOfTheKubernetesNode(t *testing.T) {
 	c := startCluster(t, clusterOptions{
 		brokers: 1, encrypted: true, nodes: map[string]map[string]string{"node-a": {}},
 		installed: func(c *cluster) { c.args = []string{"--cluster-resync-interval=10s"} },

@@ -20,9 +20,9 @@ import (
 // TestAutoRebalance scales a cluster under load and moves no replicas by hand.
 func TestAutoRebalance(t *testing.T) { scalesByItself(t, kafka.DefaultVersion) }
 
-// TestAutoRebalanceOnOtherVersions does the same on all other versions, one of which
+// TestAutoRebalanceWorksOnOtherKafkaVersions does the same on all other versions, one of which
 // has no cordons.
-func TestAutoRebalanceOnOtherVersions(t *testing.T) {
+func TestAutoRebalanceWorksOnOtherKafkaVersions(t *testing.T) {
 	if !allVersions() {
 		t.Skip("this takes long; SLUICE_KAFKA_VERSIONS=all runs it")
 	}

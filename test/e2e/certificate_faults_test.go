@@ -30,9 +30,9 @@ import (
 // companyIssuer signs the certificates that clients see.
 const companyIssuer = "company"
 
-// TestCertificateFaults removes what certificates need. The cluster goes on, and a condition says until
+// TestClusterKeepsRunningAndWarnsWhenCertificatesCannotBeRenewed removes what certificates need. The cluster goes on, and a condition says until
 // when.
-func TestCertificateFaults(t *testing.T) {
+func TestClusterKeepsRunningAndWarnsWhenCertificatesCannotBeRenewed(t *testing.T) {
 	c := startCluster(t, clusterOptions{brokers: 3, encrypted: true, kafka: func(k *apiv1.Kafka) {
 		k.Annotations[apiv1.AnnotationClusterIssuer] = companyIssuer
 	}, installed: (*cluster).createCompanyIssuer})

@@ -14,8 +14,8 @@ import (
 	"github.com/sluice-kafka/sluice/internal/cluster/brokerconfig"
 )
 
-// TestEncryption encrypts a cluster that was created without cert-manager, under load.
-func TestEncryption(t *testing.T) {
+// TestPlaintextClusterIsEncryptedUnderLoad encrypts a cluster that was created without cert-manager, under load.
+func TestPlaintextClusterIsEncryptedUnderLoad(t *testing.T) {
 	c := startCluster(t, clusterOptions{brokers: 3, controllers: 3})
 	if stages := c.encryption(t.Context()); !slices.Equal(stages, []string{brokerconfig.Plain.String()}) {
 		t.Fatalf("without cert-manager the nodes are %v", stages)

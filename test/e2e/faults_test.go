@@ -25,9 +25,9 @@ import (
 	"github.com/sluice-kafka/sluice/test/harness"
 )
 
-// TestFaults scales one cluster down again and again, each time with another fault on
+// TestScaleDownSurvivesRestartsAndOtherFaults scales one cluster down again and again, each time with another fault on
 // the way. It has five brokers before each.
-func TestFaults(t *testing.T) {
+func TestScaleDownSurvivesRestartsAndOtherFaults(t *testing.T) {
 	g := &gate.Gate{}
 	c := startCluster(t, clusterOptions{brokers: 5, byHand: true, installed: func(c *cluster) { c.through(g) }})
 	f := faults{gate: g}

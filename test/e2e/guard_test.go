@@ -18,9 +18,9 @@ import (
 	"github.com/sluice-kafka/sluice/internal/validation/rule"
 )
 
-// TestGuard has others act on one cluster of three brokers: an administrator, an
+// TestScaleDownStaysSafeWhenUsersAndAutoscalersInterfere has others act on one cluster of three brokers: an administrator, an
 // autoscaler, evictions, a deletion. Each scene begins with the brokers 0, 1 and 2.
-func TestGuard(t *testing.T) {
+func TestScaleDownStaysSafeWhenUsersAndAutoscalersInterfere(t *testing.T) {
 	c := startCluster(t, clusterOptions{brokers: 3, byHand: true, kafka: func(k *apiv1.Kafka) {
 		fromYAML(`
 spec:

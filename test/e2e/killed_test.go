@@ -26,12 +26,12 @@ import (
 	"github.com/sluice-kafka/sluice/test/gate"
 )
 
-// TestKilledAtEveryWrite kills the operator at each write of a scale-down in turn.
+// TestScaleDownCompletesWhenTheOperatorIsKilledAtEachWrite kills the operator at each write of a scale-down in turn.
 // A first round, without a kill, shows which writes there are. In the round of each of
 // them that write is lost and the operator killed; the one that is started then gets
 // it through, but is killed too before it hears of it. However often it is killed,
 // the end is the same as without, no broker restarts and no record is lost.
-func TestKilledAtEveryWrite(t *testing.T) {
+func TestScaleDownCompletesWhenTheOperatorIsKilledAtEachWrite(t *testing.T) {
 	g := &gate.Gate{}
 	c := startCluster(t, clusterOptions{brokers: 4, byHand: true, installed: func(c *cluster) {
 		c.through(g)

@@ -19,8 +19,8 @@ import (
 
 const shortImbalance = "--imbalance-for=1m"
 
-// TestLeaders demotes and cordons a broker in one step, gives it its leaders back, and has a busy broker relieved.
-func TestLeaders(t *testing.T) {
+// TestLeadershipMovesOffDemotedAndOverloadedBrokers demotes and cordons a broker in one step, gives it its leaders back, and has a busy broker relieved.
+func TestLeadershipMovesOffDemotedAndOverloadedBrokers(t *testing.T) {
 	c := startCluster(t, clusterOptions{brokers: 3, installed: func(c *cluster) { c.args = []string{shortImbalance} }})
 	c.createTopic("orders", 12, 3)
 	load := c.startLingeringLoad(time.Second, "orders")
@@ -41,8 +41,8 @@ func TestLeaders(t *testing.T) {
 	load.stopAndVerify()
 }
 
-// TestLeadersBesideImitation has only the roles of the controller for rebalances, and the ACLs of the example.
-func TestLeadersBesideImitation(t *testing.T) {
+// TestBrokerDemotionWorksBesideASimulatedStrimzi has only the roles of the controller for rebalances, and the ACLs of the example.
+func TestBrokerDemotionWorksBesideASimulatedStrimzi(t *testing.T) {
 	c, s := startImitation(t, shortImbalance)
 	b := &beside{cluster: c, strimzi: s}
 	b.createCluster()
@@ -58,8 +58,8 @@ func TestLeadersBesideImitation(t *testing.T) {
 	b.records.stopAndVerify()
 }
 
-// TestLeadersCannotHelp has all traffic on partitions with one replica, so that only an approved proposal ends the imbalance.
-func TestLeadersCannotHelp(t *testing.T) {
+// TestRebalanceIsProposedWhenLeaderChangesCannotBalanceTraffic has all traffic on partitions with one replica, so that only an approved proposal ends the imbalance.
+func TestRebalanceIsProposedWhenLeaderChangesCannotBalanceTraffic(t *testing.T) {
 	c := startCluster(t, clusterOptions{brokers: 3, installed: func(c *cluster) { c.args = []string{shortImbalance} }})
 	defer c.overloadBrokerZero(0)()
 	c.await(8*time.Minute, c.leadersSay("balance", "NeedsCopying"))

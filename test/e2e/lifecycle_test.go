@@ -25,9 +25,9 @@ import (
 	"github.com/sluice-kafka/sluice/test/kafka"
 )
 
-// TestLifecycle follows one cluster: the Events of a scale-down come in order, the
+// TestClusterIsScaledAndDeletedWithoutAffectingOtherClusters follows one cluster: the Events of a scale-down come in order, the
 // clusters of others are left alone, and everything is deleted with its Kafka.
-func TestLifecycle(t *testing.T) {
+func TestClusterIsScaledAndDeletedWithoutAffectingOtherClusters(t *testing.T) {
 	brokers := newPool("brokers", 2, apiv1.RoleBroker)
 	keep := []any{map[string]any{"id": int64(0), "type": "persistent-claim", "size": "1Gi", "deleteClaim": false}}
 	if err := unstructured.SetNestedSlice(brokers.Object, keep, "spec", "storage", "volumes"); err != nil {

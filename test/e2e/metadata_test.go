@@ -19,10 +19,10 @@ import (
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 )
 
-// TestNodesThatLostTheirDisks empties the disks of two nodes of both roles while the third,
+// TestNodesThatLostTheirDisksRecoverFromTheLastCopy empties the disks of two nodes of both roles while the third,
 // which has the last copy, is down. Nothing is formatted; with that copy on their disks, as
 // docs/guides/recovery.md says, the nodes bring every record back.
-func TestNodesThatLostTheirDisks(t *testing.T) {
+func TestNodesThatLostTheirDisksRecoverFromTheLastCopy(t *testing.T) {
 	c := startCluster(t, clusterOptions{pools: []client.Object{newPool("mixed", 3, apiv1.RoleController, apiv1.RoleBroker)}})
 	c.createTopic("orders", 6, 3)
 	c.produce("orders")
@@ -52,9 +52,9 @@ func TestNodesThatLostTheirDisks(t *testing.T) {
 	c.hasAll("orders")
 }
 
-// TestControllersThatLostTheirDisks empties the disks of one controller, which comes back by
+// TestControllersRecoverAfterLosingTheirDisks empties the disks of one controller, which comes back by
 // itself, then of all. Brokers have the metadata, too.
-func TestControllersThatLostTheirDisks(t *testing.T) {
+func TestControllersRecoverAfterLosingTheirDisks(t *testing.T) {
 	c := startCluster(t, clusterOptions{kafka: twoReplicas, controllers: 3, brokers: 2})
 	c.createTopic("orders", 6, 2)
 	c.produce("orders")

@@ -14,9 +14,9 @@ import (
 	"github.com/sluice-kafka/sluice/internal/kafka/observed"
 )
 
-// TestOptions changes dynamic options of a running cluster, one that was formatted
+// TestDynamicBrokerConfigsAreAppliedToARunningCluster changes dynamic options of a running cluster, one that was formatted
 // with eligible leader replicas (KIP-966) and one without.
-func TestOptions(t *testing.T) {
+func TestDynamicBrokerConfigsAreAppliedToARunningCluster(t *testing.T) {
 	for name, metadata := range map[string]string{
 		"with eligible leader replicas":    "4.3-IV0",
 		"without eligible leader replicas": "4.0-IV3",

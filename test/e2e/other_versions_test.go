@@ -16,10 +16,10 @@ import (
 	"github.com/sluice-kafka/sluice/test/kafka/mover"
 )
 
-// TestMetadataVersionRaisedDuringADrain begins with a Kafka that could cordon but for
+// TestDrainingBrokersAreCordonedOnceTheMetadataVersionAllowsIt begins with a Kafka that could cordon but for
 // its metadata version: the drain continues without a cordon, and as soon as the Kafka
 // resource raises the level, the brokers are cordoned.
-func TestMetadataVersionRaisedDuringADrain(t *testing.T) {
+func TestDrainingBrokersAreCordonedOnceTheMetadataVersionAllowsIt(t *testing.T) {
 	c := startCluster(t, clusterOptions{brokers: 4, byHand: true, metadata: "4.2-IV1"})
 	c.createTopic("orders", 6, 3)
 	load := c.startLoad("orders")
@@ -55,9 +55,9 @@ func TestMetadataVersionRaisedDuringADrain(t *testing.T) {
 	load.stopAndVerify()
 }
 
-// TestOtherVersions scales down, and back, with the versions of Kafka that are not
+// TestScalingWorksOnOtherKafkaVersions scales down, and back, with the versions of Kafka that are not
 // the default: kafkaVersions says which.
-func TestOtherVersions(t *testing.T) {
+func TestScalingWorksOnOtherKafkaVersions(t *testing.T) {
 	for _, version := range kafkaVersions() {
 		if version == kafka.DefaultVersion {
 			continue

@@ -32,8 +32,8 @@ func TestProtectedCluster(t *testing.T) {
 	c.survivesOrdinaryTools(c.startLingeringLoad(time.Second, "orders"))
 }
 
-// TestProtectedClusterOfImitation does the same to a cluster that the imitation of Strimzi runs.
-func TestProtectedClusterOfImitation(t *testing.T) {
+// TestProtectedClusterOfASimulatedStrimziSurvivesDestructiveCommands does the same to a cluster that the imitation of Strimzi runs.
+func TestProtectedClusterOfASimulatedStrimziSurvivesDestructiveCommands(t *testing.T) {
 	c, s := startImitation(t)
 	b := &beside{cluster: c, strimzi: s}
 	b.createCluster()

@@ -13,9 +13,9 @@ import (
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 )
 
-// TestRack checks that brokers report the zone of their node to Kafka, and adds a pool
+// TestBrokersReportTheZoneOfTheirNodeAsTheirRack checks that brokers report the zone of their node to Kafka, and adds a pool
 // that only nodes without a zone are left for.
-func TestRack(t *testing.T) {
+func TestBrokersReportTheZoneOfTheirNodeAsTheirRack(t *testing.T) {
 	c := startCluster(t, clusterOptions{
 		brokers: 2, nodes: map[string]map[string]string{
 			"node-a": {corev1.LabelTopologyZone: "a", corev1.LabelHostname: "node-a"},

@@ -15,9 +15,9 @@ import (
 	"github.com/sluice-kafka/sluice/internal/kafka/observed"
 )
 
-// TestKafkaRebalance empties a broker: it is proposed, approved, goes on after the
+// TestKafkaRebalanceCanBeApprovedResumedAndStopped empties a broker: it is proposed, approved, goes on after the
 // operator was killed, is stopped, planned again, and stopped once more by its deletion.
-func TestKafkaRebalance(t *testing.T) {
+func TestKafkaRebalanceCanBeApprovedResumedAndStopped(t *testing.T) {
 	c := startCluster(t, clusterOptions{brokers: 4})
 	c.createTopic("orders", 8, 3)
 	c.putOn("orders", []int32{3, 0, 1}, []int32{0, 3, 2}, []int32{1, 2, 3}, []int32{3, 1, 0}, []int32{2, 3, 1}, []int32{0, 1, 3}, []int32{3, 2, 0}, []int32{1, 3, 2})

@@ -18,9 +18,9 @@ import (
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 )
 
-// TestRestore loses a pod while the Kafka is refused, then the whole cluster but for
+// TestClusterIsRestoredFromItsDisksWithoutLosingRecords loses a pod while the Kafka is refused, then the whole cluster but for
 // its disks, and no record.
-func TestRestore(t *testing.T) {
+func TestClusterIsRestoredFromItsDisksWithoutLosingRecords(t *testing.T) {
 	c := startCluster(t, clusterOptions{kafka: twoReplicas, pools: keptPools(t)})
 	c.createTopic("orders", 6, 2)
 	load := c.startLoad("orders")

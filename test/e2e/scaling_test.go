@@ -16,9 +16,9 @@ import (
 	"github.com/sluice-kafka/sluice/internal/cluster/scaledown"
 )
 
-// TestScaling changes the size of one cluster again and again, under load. Each scene
+// TestClusterScalesUpAndDownRepeatedlyUnderLoad changes the size of one cluster again and again, under load. Each scene
 // begins with the brokers that the one before left.
-func TestScaling(t *testing.T) {
+func TestClusterScalesUpAndDownRepeatedlyUnderLoad(t *testing.T) {
 	c := startCluster(t, clusterOptions{brokers: 5, byHand: true})
 	c.createTopic("orders", 6, 3)
 	load := c.startLoad("orders")

@@ -17,9 +17,9 @@ import (
 	"github.com/sluice-kafka/sluice/test/harness"
 )
 
-// TestStatusLeadsToTheCause keeps a new cluster from starting in several ways, and runs what `sluice status` suggests. It has
+// TestStatusCommandExplainsWhyANewClusterDoesNotStart keeps a new cluster from starting in several ways, and runs what `sluice status` suggests. It has
 // the real operator and controller manager, but no scheduler, kubelet or Kafka. Each step continues where the last one ended.
-func TestStatusLeadsToTheCause(t *testing.T) {
+func TestStatusCommandExplainsWhyANewClusterDoesNotStart(t *testing.T) {
 	plane := startPlane(t, harness.ControlPlaneOptions{})
 	c := &cluster{t: t, plane: plane, client: plane.Client}
 	var err error

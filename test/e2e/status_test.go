@@ -14,9 +14,9 @@ import (
 	"github.com/sluice-kafka/sluice/internal/cluster/health"
 )
 
-// TestStatusBesideStrimzi gets a cluster stuck in several ways, and frees it only with what `sluice status` prints. Each
+// TestStatusCommandShowsHowToUnblockAStrimziCluster gets a cluster stuck in several ways, and frees it only with what `sluice status` prints. Each
 // step continues where the last one ended.
-func TestStatusBesideStrimzi(t *testing.T) {
+func TestStatusCommandShowsHowToUnblockAStrimziCluster(t *testing.T) {
 	c, operator := startImitation(t)
 	b := &beside{cluster: c, strimzi: operator}
 	b.createCluster()
@@ -66,8 +66,8 @@ func TestStatusBesideStrimzi(t *testing.T) {
 	b.records.stopAndVerify()
 }
 
-// TestStatusOfAnOwnCluster does the same for a cluster that Sluice runs.
-func TestStatusOfAnOwnCluster(t *testing.T) {
+// TestStatusCommandShowsHowToUnblockASluiceCluster does the same for a cluster that Sluice runs.
+func TestStatusCommandShowsHowToUnblockASluiceCluster(t *testing.T) {
 	c := startCluster(t, clusterOptions{pools: twoBrokers(), kafka: oneReplica, byHand: true})
 	create(t, c.client, kafkaTopicOf("orders", 4))
 	c.awaitQuietStatus()

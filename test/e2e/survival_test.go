@@ -19,9 +19,9 @@ import (
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 )
 
-// TestSurvival does to a cluster under load, with admission off, what may destroy it,
+// TestRecordsSurviveDestructiveChangesWhileAdmissionIsOff does to a cluster under load, with admission off, what may destroy it,
 // and counts its records.
-func TestSurvival(t *testing.T) {
+func TestRecordsSurviveDestructiveChangesWhileAdmissionIsOff(t *testing.T) {
 	c := startCluster(t, clusterOptions{pools: []client.Object{
 		withVolumes(newPool("controllers", 3, apiv1.RoleController), 1), withVolumes(newPool("brokers", 3, apiv1.RoleBroker), 1, 2),
 	}})

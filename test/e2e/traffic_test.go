@@ -15,8 +15,8 @@ import (
 	"github.com/sluice-kafka/sluice/test/kafka/kafkatest"
 )
 
-// TestRebalanceWithTraffic has two brokers with equal disks and as many leaders, and all traffic on one of them.
-func TestRebalanceWithTraffic(t *testing.T) {
+// TestRebalanceSpreadsTrafficThatIsAllOnOneBroker has two brokers with equal disks and as many leaders, and all traffic on one of them.
+func TestRebalanceSpreadsTrafficThatIsAllOnOneBroker(t *testing.T) {
 	const recordSize, busyPartitions, recordsPerSecond = 10_000, 4, 5
 	const rate = recordSize * busyPartitions * recordsPerSecond
 	c := startCluster(t, clusterOptions{pools: twoBrokers(), kafka: twoReplicas})

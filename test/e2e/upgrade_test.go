@@ -16,8 +16,8 @@ import (
 	"github.com/sluice-kafka/sluice/test/kafka"
 )
 
-// TestUpgrade runs a cluster with one version of Kafka, then with the next.
-func TestUpgrade(t *testing.T) {
+// TestClusterIsUpgradedToTheNextKafkaVersionUnderLoad runs a cluster with one version of Kafka, then with the next.
+func TestClusterIsUpgradedToTheNextKafkaVersionUnderLoad(t *testing.T) {
 	const from, to = olderVersion, kafka.DefaultVersion
 	c := startCluster(t, clusterOptions{version: from, versions: []string{to}, brokers: 3})
 	c.await(time.Minute, c.runsAt(from, "4.2-IV1"))

@@ -130,7 +130,7 @@ func forgetTimeOfDeletion(o client.Object) {
 	}
 }
 
-func TestRandomCallsEndAsWithTheFakeClient(t *testing.T) {
+func TestRandomCallsGiveTheSameResultsAsControllerRuntimesFakeClient(t *testing.T) {
 	original, fast := bothClients(t)
 	reasons := map[metav1.StatusReason]int{}
 	for seed := range uint64(500) {

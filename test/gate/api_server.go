@@ -18,16 +18,16 @@ import (
 	"k8s.io/client-go/rest"
 )
 
-// Of the same length, so that nothing else of a message changes: it may be JSON or
-// Protobuf, in which lengths are written down.
+// The two prefixes have the same length, so that replacing one with the other keeps the length fields of a Protobuf message
+// valid.
 const (
 	// podPrefix begins the addresses of pods.
 	podPrefix = "10.200."
-	// gatePrefix begins those at which Brokers listens for them.
+	// gatePrefix begins the loopback addresses at which Brokers listens in place of the pods.
 	gatePrefix = "127.20."
 )
 
-// APIServer is a way to an API server through a gate.
+// APIServer is a proxy that passes requests to an API server through a gate.
 type APIServer struct {
 	// Config is how clients find it: an address and a CA. They authenticate by token.
 	Config *rest.Config
@@ -37,11 +37,9 @@ type APIServer struct {
 	server *httptest.Server
 }
 
-// NewAPIServer listens on loopback for requests to the API server of config, of
-// which it takes the address and the CA alone. Writes to objects of the namespace
-// are asked about; those to others are not, and neither are Events. Both are made on
-// the side, at any time: the lease of the leader, the serving certificate, and what
-// is reported to people.
+// NewAPIServer starts a loopback proxy for the API server of config, from which it takes only the address and the CA. The gate
+// judges writes to objects in the namespace, except for Events. Other writes always pass, because they happen in the background
+// at any time: the leader's Lease, the serving certificate, and Events.
 func NewAPIServer(g *Gate, config *rest.Config, namespace string) (*APIServer, error) {
 	target, err := url.Parse(config.Host)
 	if err != nil {
@@ -55,7 +53,7 @@ func NewAPIServer(g *Gate, config *rest.Config, namespace string) (*APIServer, e
 	a.proxy = &httputil.ReverseProxy{
 		Rewrite: func(r *httputil.ProxyRequest) {
 			r.SetURL(target)
-			// Compressed bytes could not be replaced.
+			// Addresses could not be replaced in a compressed response.
 			r.Out.Header.Set("Accept-Encoding", "identity")
 		},
 		Transport:     transport,
@@ -106,7 +104,7 @@ func (a *APIServer) handler(namespace string) http.Handler {
 			a.proxy.ServeHTTP(w, r)
 			return
 		case Mute:
-			// The client may go away meanwhile; the request does not.
+			// The request must complete even if the client disconnects.
 			a.proxy.ServeHTTP(discard{http.Header{}}, r.WithContext(context.WithoutCancel(r.Context())))
 		case Lose:
 		}
@@ -120,7 +118,7 @@ func writes(r *http.Request, namespace string) bool {
 		strings.Contains(r.URL.Path, "/namespaces/"+namespace+"/") && !strings.Contains(r.URL.Path, "/namespaces/"+namespace+"/events")
 }
 
-// discard takes an answer that goes nowhere.
+// discard is a ResponseWriter that drops the response.
 type discard struct{ header http.Header }
 
 func (d discard) Header() http.Header       { return d.header }
@@ -130,8 +128,8 @@ func (discard) WriteHeader(int)             {}
 // redirected replaces the addresses of pods in a body.
 type redirected struct {
 	body io.ReadCloser
-	// ready was replaced already; tail is the beginning of an address, perhaps, whose
-	// end is not read yet.
+	// ready has the bytes in which addresses are already replaced. tail may be the start of an address whose end has not been
+	// read yet.
 	ready, tail []byte
 	err         error
 }
@@ -159,7 +157,7 @@ func (r *redirected) Read(p []byte) (int, error) {
 	return n, nil
 }
 
-// beginning is how many of the last bytes begin the prefix of a pod's address.
+// beginning returns how many of the last bytes match the start of the pod address prefix.
 func beginning(text []byte) int {
 	for n := len(podPrefix) - 1; n > 0; n-- {
 		if bytes.HasSuffix(text, []byte(podPrefix[:n])) {

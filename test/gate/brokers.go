@@ -15,8 +15,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// reads are the requests of Kafka's protocol that change nothing, of those that an
-// operator makes. Any other counts as a write.
+// reads are the read-only Kafka requests that an operator makes. Any other request counts as a write.
 var reads = map[kmsg.Key]bool{
 	kmsg.Metadata: true, kmsg.ApiVersions: true, kmsg.DescribeConfigs: true, kmsg.DescribeLogDirs: true,
 	kmsg.ListPartitionReassignments: true, kmsg.DescribeQuorum: true, kmsg.DescribeCluster: true, kmsg.ListOffsets: true,
@@ -26,10 +25,10 @@ var reads = map[kmsg.Key]bool{
 // does by default.
 const maxFrame = 100 << 20
 
-// dialTimeout bounds the way to a pod.
+// dialTimeout limits how long connecting to a pod may take.
 const dialTimeout = 10 * time.Second
 
-// Brokers is a way to the brokers of a Kafka through a gate.
+// Brokers is a proxy that passes requests to Kafka brokers through a gate.
 type Brokers struct {
 	gate      *Gate
 	listeners []net.Listener
@@ -38,8 +37,7 @@ type Brokers struct {
 	running   sync.WaitGroup
 }
 
-// NewBrokers listens at the ports on all addresses: the namespace has to be the
-// test's own.
+// NewBrokers listens at the ports on all addresses, so the test must run in its own network namespace.
 func NewBrokers(g *Gate, ports ...int) (*Brokers, error) {
 	b := &Brokers{gate: g}
 	b.ctx, b.cancel = context.WithCancel(context.Background())
@@ -74,7 +72,7 @@ func (b *Brokers) accept(l net.Listener) {
 	}
 }
 
-// forward joins a client with the pod whose address it meant.
+// forward connects a client to the pod that the dialed address stands for.
 func (b *Brokers) forward(client net.Conn) {
 	defer func() { _ = client.Close() }()
 	at := client.LocalAddr().String()
@@ -107,22 +105,22 @@ type connection struct {
 	client, broker net.Conn
 
 	mu sync.Mutex
-	// muted are the requests, by their correlation, whose answers do not go back.
+	// muted has the correlation IDs of the requests whose responses are withheld.
 	muted map[int32]func()
 }
 
 // errEnd ends a connection on purpose.
 var errEnd = errors.New("the gate is shut")
 
-// pump passes frames until one side ends, and the other with it.
+// pump forwards frames until one side closes, and then closes the other side.
 func (c *connection) pump(frame func() error) {
 	for frame() == nil {
 	}
 	_, _ = c.client.Close(), c.broker.Close()
 }
 
-// requests passes one. Its head is the key of the API and its version, 16 bits each,
-// and the correlation (Kafka's protocol guide).
+// requests forwards one request. Its header has the API key and version, 16 bits each, and then the correlation ID (Kafka's
+// protocol guide).
 func (c *connection) requests() error {
 	frame, err := readFrame(c.client)
 	if err != nil {
@@ -169,7 +167,7 @@ func (c *connection) answers() error {
 
 func correlation(b []byte) int32 { return int32(binary.BigEndian.Uint32(b)) }
 
-// readFrame returns one with its length, 32 bits, before it.
+// readFrame returns one frame, including its 32-bit length prefix.
 func readFrame(from io.Reader) ([]byte, error) {
 	var length [4]byte
 	if _, err := io.ReadFull(from, length[:]); err != nil {

@@ -17,7 +17,7 @@ import (
 type Write struct {
 	// To is "Kubernetes" or "Kafka".
 	To string
-	// What is done: method and path, or the name of Kafka's API and the broker.
+	// What is the HTTP method and path, or the name of the Kafka API and the broker.
 	What string
 	// Body of a request to Kubernetes.
 	Body string
@@ -26,22 +26,21 @@ type Write struct {
 // String names it in a log.
 func (w Write) String() string { return w.To + ": " + w.What }
 
-// Fate is what becomes of a write.
+// Fate is what the gate does with a write.
 type Fate int
 
-// What there is.
+// The possible fates of a write.
 const (
-	// Pass it on, and its answer.
+	// Pass forwards the write and its response.
 	Pass Fate = iota
-	// Lose it before it gets to where it was sent.
+	// Lose drops the write before it reaches its destination.
 	Lose
-	// Mute it: it gets there and is answered, but the answer does not come back.
+	// Mute forwards the write, but drops its response.
 	Mute
 )
 
-// Judge decides on a write, which waits for it. It is called concurrently. What it
-// returns beside the fate, if anything, is called when the write was lost or its
-// answer was withheld, before the connection is closed.
+// Judge decides the fate of a write, which blocks meanwhile. It is called concurrently. If it also returns a function, that
+// function is called after the write or its response was dropped, before the connection is closed.
 type Judge func(Write) (Fate, func())
 
 // Gate is where writes pass.
@@ -50,7 +49,7 @@ type Gate struct {
 	judge Judge
 }
 
-// SetJudge has one decide on the writes that come from now on; nil lets all pass.
+// SetJudge sets the judge for all later writes. With nil, all writes pass.
 func (g *Gate) SetJudge(j Judge) {
 	g.mu.Lock()
 	defer g.mu.Unlock()

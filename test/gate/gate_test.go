@@ -77,7 +77,7 @@ func do(t *testing.T, a *gate.APIServer, method, path string) (string, error) {
 	return string(text), err
 }
 
-func TestPodAddressesLeadToTheGate(t *testing.T) {
+func TestPodAddressesAreRewrittenToPointAtTheGate(t *testing.T) {
 	t.Parallel()
 	s := startServer(t)
 	a := open(t, &gate.Gate{}, s)
@@ -95,7 +95,7 @@ func TestPodAddressesLeadToTheGate(t *testing.T) {
 	}
 }
 
-func TestWritesAreJudged(t *testing.T) {
+func TestGateForwardsOrDropsEachWriteAsInstructed(t *testing.T) {
 	t.Parallel()
 	const ours = "/api/v1/namespaces/kafka/pods/one"
 	tests := map[string]struct {

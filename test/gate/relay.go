@@ -19,8 +19,8 @@ type Relay struct {
 	running  sync.WaitGroup
 }
 
-// NewRelay listens at an address, or on loopback at a port that the kernel chooses if that
-// is empty. Connections are closed at once until To was called.
+// NewRelay listens at an address, or on loopback at a port that the kernel chooses if that is empty. The relay closes all
+// connections immediately until To is called.
 func NewRelay(g *Gate, address string) (*Relay, error) {
 	l, err := net.Listen("tcp4", cmp.Or(address, "127.0.0.1:0"))
 	if err != nil {

@@ -16,9 +16,8 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 )
 
-// accountKubeconfig writes a kubeconfig into a folder, which is made: for a service
-// account, so that an operator runs with its roles and not as an administrator, and
-// finds the API server at an address.
+// accountKubeconfig creates a folder and writes a kubeconfig for a service account into it, so that an operator runs with its own
+// roles rather than as an administrator. The kubeconfig points at the given address of the API server.
 func (cp *ControlPlane) accountKubeconfig(ctx context.Context, dir, namespace, account string, at *rest.Config) (string, error) {
 	if err := os.MkdirAll(dir, 0o755); err != nil {
 		return "", err
@@ -49,7 +48,7 @@ func (cp *ControlPlane) accountToken(ctx context.Context, namespace, account str
 	return token.Status.Token, nil
 }
 
-// adminToken is that of an account that may do everything.
+// adminToken is the token of an account that has all permissions.
 func (cp *ControlPlane) adminToken(ctx context.Context) (string, error) {
 	const name = "admin"
 	meta := metav1.ObjectMeta{Namespace: Namespace, Name: name}

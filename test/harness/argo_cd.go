@@ -55,7 +55,7 @@ type ArgoCD struct {
 	processes []*process
 }
 
-// PrepareArgoCD downloads what StartArgoCD needs. It comes before Isolate, which leaves no network.
+// PrepareArgoCD downloads what StartArgoCD needs. Call it before Isolate, which removes access to the network.
 func PrepareArgoCD(ctx context.Context, out io.Writer) error {
 	_, programsErr := programs.ArgoCD(ctx, out)
 	_, manifestsErr := argoCDManifests(ctx)

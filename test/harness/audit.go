@@ -36,7 +36,7 @@ rules:
 // Call is a request of one of the chart's ServiceAccounts, in the terms of RBAC.
 type Call struct {
 	Account, Verb, Group, Resource, Namespace, Name string
-	// Forbidden reports that no role allowed it.
+	// Forbidden reports that no role allowed the request.
 	Forbidden bool
 }
 
@@ -50,7 +50,7 @@ type auditEvent struct {
 	StageTimestamp   time.Time
 }
 
-// verbs are those that the request needs.
+// verbs returns the RBAC verbs that the request needs.
 func (e auditEvent) verbs() []string {
 	switch {
 	case e.Verb == "patch" && e.ResponseStatus.Code == http.StatusCreated:
@@ -69,8 +69,8 @@ func (cp *ControlPlane) enableAudit() error {
 	return os.WriteFile(policy, []byte(auditPolicy), 0o644)
 }
 
-// Calls returns the distinct requests so far; it needs ControlPlaneOptions.Audit. Those of an
-// operator that was uninstalled are left out: Helm deletes its roles while it is still stopping.
+// Calls returns the distinct requests so far; it needs ControlPlaneOptions.Audit. The requests of an operator that was
+// uninstalled are left out: Helm deletes its roles while it is still stopping.
 func (cp *ControlPlane) Calls() ([]Call, error) {
 	log, err := os.Open(cp.auditLog)
 	if err != nil {

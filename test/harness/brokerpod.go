@@ -11,13 +11,12 @@ import (
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 )
 
-// CreateBrokerPod makes the pod of a Kafka whose brokers are processes of this machine,
-// on loopback: the operator connects to no address that is not that of a pod. It runs,
-// as far as the API server knows.
+// CreateBrokerPod creates a broker pod for a Kafka whose brokers are local processes on loopback, because the operator connects
+// only to the addresses of pods. The API server shows the pod as running.
 func CreateBrokerPod(ctx context.Context, c client.Client, namespace, kafka string) error {
 	pod := &corev1.Pod{
 		ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: kafka + "-brokers-0", Labels: map[string]string{
-			// Without strimzi.io/pod-name: there are no volumes to be added.
+			// The label strimzi.io/pod-name is omitted, because the pod needs no templated volumes.
 			apiv1.LabelCluster: kafka, apiv1.LabelKind: apiv1.KindKafka, apiv1.LabelComponentType: apiv1.ComponentKafka,
 		}},
 		Spec: corev1.PodSpec{Containers: []corev1.Container{{Name: "kafka", Image: "none"}}},

@@ -14,7 +14,7 @@ import (
 
 // CA is a company's certificate authority. Unlike those of cert-manager, it can expire within minutes.
 type CA struct {
-	// Chain has its certificate and those above it, and Key its private key, in PEM form.
+	// Chain holds the certificates of the CA and its parents, and Key holds its private key, both in PEM form.
 	Chain, Key []byte
 
 	certificate *x509.Certificate

@@ -15,7 +15,7 @@ import (
 	"github.com/sluice-kafka/sluice/test/programs"
 )
 
-// certManagerReady is what CertManager prints when its controllers run.
+// certManagerReady is the line that the cert-manager program prints once its controllers are running.
 const certManagerReady = "cert-manager is running"
 
 // InstallCertManagerCRDs installs the CRDs that cert-manager's module carries.
@@ -47,8 +47,8 @@ func (cp *ControlPlane) InstallCertManagerCRDs(ctx context.Context) error {
 	return cp.Install(ctx, crds)
 }
 
-// CertManagerCRDs is the folder of the CRDs in cert-manager's module, which is downloaded
-// where it is missing: a binary from the cache needs no source.
+// CertManagerCRDs returns the folder of the CRDs in cert-manager's module. It downloads the module if necessary, because a cached
+// binary comes without its source.
 func CertManagerCRDs(ctx context.Context) (string, error) {
 	source, err := programs.CertManagerSource(ctx)
 	return filepath.Join(source, "deploy", "crds"), err

@@ -58,7 +58,7 @@ func RenderChart(ctx context.Context, out io.Writer, values map[string]any) ([]*
 	return DecodeYAML(&stdout)
 }
 
-// DecodeYAML reads all documents of r; empty ones are left out.
+// DecodeYAML reads all documents of r, and skips the empty ones.
 func DecodeYAML(r io.Reader) ([]*unstructured.Unstructured, error) {
 	var objects []*unstructured.Unstructured
 	d := utilyaml.NewYAMLOrJSONDecoder(r, 4096)
@@ -70,7 +70,7 @@ func DecodeYAML(r io.Reader) ([]*unstructured.Unstructured, error) {
 			return nil, err
 		}
 		var content map[string]any
-		// The API machinery's own decoder keeps whole numbers whole.
+		// The decoder of apimachinery keeps integers as integers, rather than converting them to floats.
 		if err := utiljson.Unmarshal(raw.Raw, &content); err != nil && len(raw.Raw) > 0 {
 			return nil, err
 		}
@@ -80,7 +80,7 @@ func DecodeYAML(r io.Reader) ([]*unstructured.Unstructured, error) {
 	}
 }
 
-// CRDs are those that the operator installs.
+// CRDs returns the CRDs that the operator installs.
 func CRDs() ([]*unstructured.Unstructured, error) {
 	var manifests bytes.Buffer
 	if err := crds.Print(&manifests); err != nil {
@@ -89,8 +89,7 @@ func CRDs() ([]*unstructured.Unstructured, error) {
 	return DecodeYAML(&manifests)
 }
 
-// InstallCRDs applies Sluice's CRDs, for those that need them without an operator or
-// before it starts.
+// InstallCRDs applies Sluice's CRDs, for tests that need them without an operator or before the operator starts.
 func (cp *ControlPlane) InstallCRDs(ctx context.Context) error {
 	objects, err := CRDs()
 	if err != nil {
@@ -99,8 +98,8 @@ func (cp *ControlPlane) InstallCRDs(ctx context.Context) error {
 	return cp.Install(ctx, objects)
 }
 
-// Install applies objects as `helm install` would: CRDs first, then what others
-// need, webhook configurations last.
+// Install applies objects as `helm install` would: CRDs first, then the objects that other objects depend on, and the webhook
+// configurations last.
 func (cp *ControlPlane) Install(ctx context.Context, objects []*unstructured.Unstructured) error {
 	ns := &unstructured.Unstructured{Object: map[string]any{
 		"apiVersion": "v1", "kind": "Namespace", "metadata": map[string]any{"name": Namespace},
@@ -144,8 +143,7 @@ func installOrder(o *unstructured.Unstructured) int {
 	}
 }
 
-// waitServed waits until the API server answers for every kind of the CRDs: the
-// condition Established comes before the first answer.
+// waitServed waits until the API server serves every kind of the CRDs. The condition Established becomes true before that.
 func (cp *ControlPlane) waitServed(ctx context.Context, crds []*unstructured.Unstructured) error {
 	for _, o := range crds {
 		var crd apiextensionsv1.CustomResourceDefinition

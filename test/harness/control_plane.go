@@ -39,13 +39,13 @@ const startTimeout = 5 * time.Minute
 
 // ControlPlane is a real etcd and API server on loopback, with RBAC on.
 type ControlPlane struct {
-	// Config is an administrator's.
+	// Config has the credentials of an administrator.
 	Config *rest.Config
-	// Client is an administrator's, uncached, for all kinds that Sluice knows.
+	// Client is an uncached client with an administrator's permissions, for all kinds that Sluice knows.
 	Client client.Client
 	// Kubeconfig is the path of an administrator's kubeconfig file.
 	Kubeconfig string
-	// Dir holds what belongs to this control plane: kubeconfigs and logs.
+	// Dir holds the kubeconfigs and logs of this control plane.
 	Dir string
 
 	// started counts the operators of all installations.
@@ -54,18 +54,18 @@ type ControlPlane struct {
 	env         *envtest.Environment
 	manager     *process
 	certManager *process
-	// certManagers counts how often it was started.
+	// certManagers counts how often cert-manager was started.
 	certManagers int
 	nodes        *Nodes
 	programs     map[string]string
 	ownsFiles    bool
 	auditLog     string
 	unaudited    []period
-	// podEnv is how pods find the API server.
+	// podEnv has the environment variables with which pods find the API server.
 	podEnv map[string]string
 }
 
-// ControlPlaneOptions of a control plane.
+// ControlPlaneOptions configure a control plane.
 type ControlPlaneOptions struct {
 	// ControllerManager adds garbage collection and namespace deletion.
 	ControllerManager bool
@@ -75,8 +75,7 @@ type ControlPlaneOptions struct {
 	Audit bool
 	// WithoutFeature names a feature gate that is off, as it is in an API server older than the gate.
 	WithoutFeature string
-	// Dir for kubeconfigs and logs; a temporary one, removed at the stop, where
-	// empty.
+	// Dir is the folder for kubeconfigs and logs. If it is empty, a temporary folder is used, which Stop removes.
 	Dir string
 	// Out receives a line for each long step.
 	Out io.Writer
@@ -106,8 +105,8 @@ func StartControlPlane(ctx context.Context, opts ControlPlaneOptions) (_ *Contro
 	if err != nil {
 		return nil, err
 	}
-	// envtest logs through controller-runtime, which complains where nobody took
-	// the log; what matters here comes back as an error.
+	// envtest logs through controller-runtime, which complains if no logger is set. The log can be discarded, because failures
+	// are returned as errors.
 	ctrllog.SetLogger(logr.Discard())
 	if err = cp.configure(opts); err != nil {
 		return nil, err
@@ -177,7 +176,7 @@ func (cp *ControlPlane) servePods() error {
 	return nil
 }
 
-// environment of the programs; its files are in dir.
+// environment configures envtest for the programs, with its files in dir.
 func environment(programs map[string]string, dir string) (_ *envtest.Environment, err error) {
 	env := &envtest.Environment{
 		ControlPlaneStartTimeout: startTimeout,
@@ -195,18 +194,18 @@ func environment(programs map[string]string, dir string) (_ *envtest.Environment
 	api.Address, api.Port = "127.0.0.1", strconv.Itoa(secure.Number)
 	env.ControlPlane.Etcd = &envtest.Etcd{Path: programs[Etcd], URL: &url.URL{Scheme: "http", Host: store.Address()}}
 	env.ControlPlane.Etcd.Configure().Set("listen-peer-urls", "http://"+peers.Address())
-	// A webhook's Service leads to its pods: nothing stands for its own address.
+	// Route webhook calls directly to the pods of a Service, because nothing implements cluster IPs here.
 	api.Configure().Set("enable-aggregator-routing", "true")
-	// As on OpenShift: changing owners needs the permission to delete, and blocking their deletion that for finalizers.
+	// As on OpenShift, changing an object's owners requires the permission to delete the object, and blockOwnerDeletion requires
+	// the permission to update the owner's finalizers.
 	api.Configure().Set("enable-admission-plugins", "OwnerReferencesPermissionEnforcement")
 	if isIsolated() {
-		// It would take that of the default route, and there is none.
+		// By default, the API server advertises the address of the default route, which does not exist here.
 		api.Configure().Set("advertise-address", gateway)
-		// Names of nodes lead nowhere.
+		// The names of nodes do not resolve.
 		api.Configure().Set("kubelet-preferred-address-types", "InternalIP")
 	}
-	// In a folder that envtest makes itself the certificates would end with the
-	// first process of the API server.
+	// If envtest created this folder, it would delete the certificates when the API server stops for the first time.
 	api.CertDir, err = os.MkdirTemp(dir, "kube-apiserver-")
 	return env, err
 }
@@ -228,7 +227,7 @@ func (cp *ControlPlane) Stop() error {
 	return err
 }
 
-// StopAPIServer ends the API server in order. Everything else goes on, without it.
+// StopAPIServer shuts the API server down gracefully. All other processes keep running.
 func (cp *ControlPlane) StopAPIServer() error {
 	if err := cp.env.ControlPlane.GetAPIServer().Stop(); err != nil {
 		return fmt.Errorf("stopping the API server: %w", err)
@@ -236,10 +235,10 @@ func (cp *ControlPlane) StopAPIServer() error {
 	return nil
 }
 
-// StartAPIServer starts it again, at the same address, and returns when it answers.
+// StartAPIServer restarts the API server at the same address, and returns when it answers.
 func (cp *ControlPlane) StartAPIServer() error {
 	server := cp.env.ControlPlane.GetAPIServer()
-	// The first start left the whole command line there, and adds to it.
+	// The first start stored the whole command line in Args, and another start would append to it.
 	server.Args = nil //nolint:staticcheck // nothing else takes it back
 	if err := server.Start(); err != nil {
 		return fmt.Errorf("starting the API server again: %w", err)
@@ -264,7 +263,7 @@ func (cp *ControlPlane) startControllerManager() error {
 	args := []string{
 		"--kubeconfig=" + cp.Kubeconfig,
 		"--leader-elect=false",
-		// Its controllers act under the accounts that webhook conditions name.
+		// The controllers must act as the service accounts that the match conditions of the webhooks name.
 		"--use-service-account-credentials=true",
 		"--service-account-private-key-file=" + filepath.Join(certDir, "sa-signer.key"),
 		"--bind-address=127.0.0.1",
@@ -293,7 +292,7 @@ func writeKubeconfig(path string, cfg *rest.Config) error {
 	return clientcmd.WriteToFile(*k, path)
 }
 
-// process is a child that dies with us and is stopped by its ID.
+// process is a child process that dies with this process, and is stopped by its PID.
 type process struct {
 	cmd  *exec.Cmd
 	log  *os.File
@@ -321,8 +320,7 @@ func startProcess(cmd *exec.Cmd, logPath string) (*process, error) {
 	return p, nil
 }
 
-// awaitRunning waits until the log of the process, which name is for errors, has what
-// it says when it runs.
+// awaitRunning waits until the log of the process has the line that announces readiness. The name is used in errors.
 func (p *process) awaitRunning(ctx context.Context, name, says string) error {
 	log := p.log.Name()
 	err := wait.PollUntilContextTimeout(ctx, 50*time.Millisecond, startTimeout, true, func(context.Context) (bool, error) {
@@ -346,14 +344,14 @@ func (p *process) awaitRunning(ctx context.Context, name, says string) error {
 	return nil
 }
 
-// ended says how a process has ended that should run, with its last words.
+// ended describes how a process exited unexpectedly, including the end of its log.
 func (p *process) ended() error {
 	log := strings.TrimSpace(tail(p.log.Name(), 2000))
 	return fmt.Errorf("it ended (%s): %s", p.cmd.ProcessState, log[strings.LastIndexByte(log, '\n')+1:])
 }
 
-// stop asks the process to end and kills it after the grace; it reports whether
-// the process ended by itself with success.
+// stop asks the process to exit, and kills it after the grace period. It reports whether the process exited successfully by
+// itself.
 func (p *process) stop(grace time.Duration) bool {
 	_ = p.cmd.Process.Signal(syscall.SIGTERM)
 	select {

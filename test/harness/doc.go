@@ -1,4 +1,3 @@
-// Package harness runs what Sluice meets in production for the demo and the
-// tests: a real API server, the rendered chart installed in it, and the real
-// binary under the chart's own roles. Nothing here depends on package testing.
+// Package harness provides a production-like environment for the demo and the tests: a real API server with the rendered chart
+// installed, and the real binary running under the chart's own roles. It does not depend on package testing.
 package harness

@@ -6,8 +6,8 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 )
 
-// Edit stores what change does to o. Unlike an update it cannot conflict with a controller that
-// has written to the object since it was read.
+// Edit applies change to o and stores the difference. Unlike an update, it cannot conflict with a controller that has written to
+// the object since it was read.
 func Edit(ctx context.Context, c client.Client, o client.Object, change func()) error {
 	return c.Patch(ctx, o, patchOf(o, change))
 }

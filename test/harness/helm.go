@@ -11,8 +11,8 @@ import (
 	"sigs.k8s.io/yaml"
 )
 
-// HelmUpgrade installs the chart by Helm itself, or upgrades its release: the chart in a
-// folder, or that of the repository where it is empty.
+// HelmUpgrade installs or upgrades the release with the real Helm. It uses the chart in the given folder, or the repository's
+// chart if the folder name is empty.
 func (in *Installation) HelmUpgrade(ctx context.Context, out io.Writer, folder string, values map[string]any) error {
 	helm, chart, err := Helm(ctx, out)
 	if err != nil {
@@ -33,7 +33,7 @@ func (in *Installation) HelmUpgrade(ctx context.Context, out io.Writer, folder s
 	return in.helm(ctx, helm, raw, "upgrade", "--install", "sluice", cmp.Or(folder, chart), "--create-namespace", "--values", "-")
 }
 
-// HelmUninstall uninstalls the release that Helm installed, without its hook: no node would run it.
+// HelmUninstall uninstalls the release that Helm installed. It skips the uninstall hook, because there is no node to run it.
 func (in *Installation) HelmUninstall(ctx context.Context, out io.Writer) error {
 	helm, _, err := Helm(ctx, out)
 	if err != nil {

@@ -6,9 +6,9 @@ import (
 	"slices"
 )
 
-// Histogram is what a histogram of seconds counted.
+// Histogram is a snapshot of a Prometheus histogram of durations in seconds.
 type Histogram struct {
-	// Count of the samples, and their Sum in seconds.
+	// Count is the number of samples, and Sum is their total in seconds.
 	Count, Sum float64
 	// atMost counts the samples up to each bound.
 	atMost map[float64]float64
@@ -31,7 +31,7 @@ func (m Metrics) Histogram(family string, labels ...string) Histogram {
 	return h
 }
 
-// Since is what was counted after an earlier reading.
+// Since returns the samples that were added after an earlier reading.
 func (h Histogram) Since(earlier Histogram) Histogram {
 	out := Histogram{Count: h.Count - earlier.Count, Sum: h.Sum - earlier.Sum, atMost: map[float64]float64{}}
 	for bound, n := range h.atMost {
@@ -40,11 +40,11 @@ func (h Histogram) Since(earlier Histogram) Histogram {
 	return out
 }
 
-// Mean in seconds; not a number where nothing was counted.
+// Mean returns the mean in seconds, or NaN if there are no samples.
 func (h Histogram) Mean() float64 { return h.Sum / h.Count }
 
-// Within is the share, from 0 to 1, of samples up to a bound; not a number where
-// nothing was counted or the bound is none of the histogram's.
+// Within returns the share of samples, from 0 to 1, that are at most bound. It returns NaN if there are no samples, or if no
+// bucket has that bound.
 func (h Histogram) Within(bound float64) float64 {
 	n, ok := h.atMost[bound]
 	if !ok {
@@ -53,10 +53,8 @@ func (h Histogram) Within(bound float64) float64 {
 	return n / h.Count
 }
 
-// Quantile in seconds, interpolated in the bucket that it falls into as if the
-// samples were spread evenly there, which they are not: it is no more exact than
-// the bucket is narrow. Above the highest finite bound it is infinite; not a
-// number where nothing was counted.
+// Quantile returns a quantile in seconds. It interpolates linearly within a bucket, so the result is only as exact as the bucket
+// is narrow. It returns infinity above the highest finite bound, and NaN if there are no samples.
 func (h Histogram) Quantile(q float64) float64 {
 	if h.Count == 0 {
 		return math.NaN()
@@ -75,8 +73,8 @@ func (h Histogram) Quantile(q float64) float64 {
 	return math.Inf(1)
 }
 
-// Highest is the bound of the bucket with the slowest sample; infinite above the
-// highest finite one, and not a number where nothing was counted.
+// Highest returns the upper bound of the bucket with the slowest sample. It returns infinity above the highest finite bound, and
+// NaN if there are no samples.
 func (h Histogram) Highest() float64 {
 	if h.Count == 0 {
 		return math.NaN()

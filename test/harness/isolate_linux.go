@@ -22,14 +22,12 @@ const (
 	isolatedReady = "ready"
 )
 
-// Isolate moves the running program, a test or the demo, into a network and a
-// mount namespace of its own, as nodes need (StartNodes): it executes the
-// program again in there and exits as that does. It returns in the new execution
-// only, which has a loopback device and nothing else of a network: what has to
-// be downloaded or built is for prepare, which is called outside. In a program
-// that is inside already Isolate does nothing.
+// Isolate moves the running program, a test or the demo, into a network and a mount namespace of its own, which StartNodes
+// requires. It executes the program again in the new namespaces, and exits with that child's exit code. Isolate returns only in
+// the child, whose only network device is loopback. Downloads and builds therefore belong in prepare, which is called outside. In
+// a program that is already isolated, Isolate does nothing.
 //
-// It needs no root: a user namespace in which this user is root does.
+// Isolate needs no root privileges, because it uses a user namespace in which the current user is root.
 func Isolate(prepare func() error) error {
 	switch os.Getenv(isolated) {
 	case isolatedReady:
@@ -51,8 +49,8 @@ func Isolate(prepare func() error) error {
 	return nil
 }
 
-// RunIsolated is Isolate for a part of a program, which the arguments choose: the program is
-// executed again with them, and once that has ended the present one goes on outside.
+// RunIsolated is like Isolate for a part of a program. It executes the program again with the given arguments, and the calling
+// process continues outside the namespaces after that child has exited.
 func RunIsolated(prepare func() error, out io.Writer, args ...string) (inside bool, err error) {
 	if os.Getenv(isolated) != "" {
 		return true, Isolate(prepare)
@@ -87,9 +85,8 @@ func CanIsolate() error {
 	return cmd.Wait()
 }
 
-// startInNamespaces starts a command in user, mount and network namespaces of its
-// own. Root, too, has a user namespace, where it can do less harm; but it needs
-// none.
+// startInNamespaces starts a command in user, mount and network namespaces of its own. Root does not need a user namespace, but
+// gets one if possible, because it can do less harm there.
 func startInNamespaces(command func() *exec.Cmd) (*exec.Cmd, error) {
 	start := func(user bool) (*exec.Cmd, error) {
 		cmd := command()
@@ -113,8 +110,7 @@ func startInNamespaces(command func() *exec.Cmd) (*exec.Cmd, error) {
 
 // executeIsolated runs this program in new namespaces and returns its exit code.
 func executeIsolated() (int, error) {
-	// A terminal's Ctrl-C reaches the child by itself. The timeout of go test is
-	// a SIGQUIT.
+	// A terminal's Ctrl-C reaches the child without being forwarded. When go test times out, it sends SIGQUIT.
 	signals := make(chan os.Signal, 4)
 	signal.Notify(signals, os.Interrupt, syscall.SIGTERM, syscall.SIGQUIT)
 	defer signal.Stop(signals)
@@ -143,8 +139,7 @@ func executeIsolated() (int, error) {
 	}
 }
 
-// setUpNamespaces raises the loopback device and puts a hosts file that can be
-// written in place of this machine's.
+// setUpNamespaces brings the loopback device up, and mounts a writable hosts file over the machine's own.
 func setUpNamespaces() error {
 	if err := unix.Mount("", "/", "", unix.MS_REC|unix.MS_PRIVATE, ""); err != nil {
 		return fmt.Errorf("making mounts private: %w", err)
@@ -158,8 +153,7 @@ func setUpNamespaces() error {
 	return nil
 }
 
-// MountDisk mounts a file system of so many bytes, in memory, at a folder. Only programs that
-// Isolate has executed may do that.
+// MountDisk mounts an in-memory file system of the given size at a folder. Only programs that Isolate has executed may do that.
 func MountDisk(dir string, bytes int64) (unmount func() error, err error) {
 	if !isIsolated() {
 		return nil, errors.New("mounting a disk: the program is not isolated")
@@ -170,9 +164,8 @@ func MountDisk(dir string, bytes int64) (unmount func() error, err error) {
 	return func() error { return unix.Unmount(dir, unix.MNT_DETACH) }, nil
 }
 
-// mountHosts takes the file from a file system in memory, so that nothing of it
-// stays on this machine. A removed file would do to read, but nothing can be
-// mounted over one, as pods do.
+// mountHosts keeps the hosts file on an in-memory file system, so that nothing is left behind on this machine. An unlinked file
+// would be readable too, but pods mount over the hosts file, which is impossible for an unlinked file.
 func mountHosts() (err error) {
 	dir, err := os.MkdirTemp("", "sluice-hosts-")
 	if err != nil {
@@ -227,5 +220,5 @@ func addLocalAddress(address string) error {
 	)
 }
 
-// isIsolated reports whether the program runs where Isolate takes it.
+// isIsolated reports whether the program runs inside the namespaces of Isolate.
 func isIsolated() bool { return os.Getenv(isolated) == isolatedReady }

@@ -27,7 +27,7 @@ func ListenInPod(pid, port int) (net.Listener, error) {
 		return nil, fmt.Errorf("entering the network of process %d: %w", pid, err)
 	}
 	listener, err := net.Listen("tcp4", fmt.Sprintf(":%d", port))
-	// The thread can neither stay there nor end: see childAttr.
+	// The thread must return to its own network namespace, and must not exit. See childAttr for the reason.
 	if err := unix.Setns(int(own.Fd()), unix.CLONE_NEWNET); err != nil {
 		panic(err)
 	}

@@ -33,11 +33,10 @@ func (o *Operator) Metrics(ctx context.Context) (Metrics, error) {
 // metricsPath is where an operator serves its metrics.
 const metricsPath = "/metrics"
 
-// guardedClient takes any certificate: an operator's is replaced while it runs.
+// guardedClient accepts any certificate, because the operator's certificate is replaced while the operator runs.
 var guardedClient = &http.Client{Transport: &http.Transport{TLSClientConfig: &tls.Config{InsecureSkipVerify: true}}}
 
-// Ask sends a request to the server of the operator's metrics, which has what is for
-// debugging too, and returns the answer.
+// Ask sends a request to the operator's metrics server, which also serves the debug endpoints, and returns the response.
 func (o *Operator) Ask(ctx context.Context, method, path string) ([]byte, error) {
 	req, err := http.NewRequestWithContext(ctx, method, strings.TrimSuffix(o.MetricsURL, metricsPath)+path, nil)
 	if err != nil {

@@ -18,22 +18,21 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 )
 
-// nodeAgentReady is what NodeAgent prints when pods can come.
+// nodeAgentReady is the line that the node agent prints once it accepts pods.
 const nodeAgentReady = "node-agent is running"
 
-// hostsFile is this machine's, or where Isolate has been the test cluster's: the
-// node agent keeps the names of services and pods in it.
+// hostsFile is the machine's hosts file or, after Isolate, the test cluster's. The node agent writes the names of Services and
+// pods into it.
 const hostsFile = "/etc/hosts"
 
-// The pod network: the address of its bridge, which is this process's side of it,
-// and its prefix.
+// The pod network: the address of its bridge, which this process uses, and the network's prefix.
 const (
 	gateway    = "10.200.0.1"
 	podNetwork = gateway + "/16"
 )
 
-// PrepareNodes downloads and builds what a cluster with nodes and cert-manager needs, and the
-// named programs. It comes before Isolate, which leaves no network.
+// PrepareNodes downloads and builds what a cluster with nodes and cert-manager needs, and the named programs. Call it before
+// Isolate, which removes access to the network.
 func PrepareNodes(ctx context.Context, out io.Writer, more ...string) error {
 	names := append([]string{Etcd, KubeAPIServer, KubeControllerManager, HelmCommand, CertManager, NodeAgent}, more...)
 	if _, err := Programs(ctx, out, names...); err != nil {
@@ -55,7 +54,7 @@ type Image struct {
 	Env map[string]string
 }
 
-// OperatorImage returns the chart's default image, and what stands for it on nodes.
+// OperatorImage returns the name of the chart's default image, and the Image that stands in for it on nodes.
 func OperatorImage(ctx context.Context, out io.Writer) (string, Image, error) {
 	objects, err := RenderChart(ctx, out, nil)
 	if err != nil {
@@ -69,36 +68,31 @@ func OperatorImage(ctx context.Context, out io.Writer) (string, Image, error) {
 	return in.deployment.Spec.Template.Spec.Containers[0].Image, Image{Folder: path, Path: "/sluice"}, err
 }
 
-// HostImage is an image that has nothing but this machine's own files, as all
-// others have beneath.
+// HostImage is an image that contains only this machine's own files, which are also the base of all other images.
 const HostImage = "host"
 
-// NodesOptions of nodes.
+// NodesOptions configure the nodes.
 type NodesOptions struct {
 	// Nodes to register, with their labels.
 	Nodes map[string]map[string]string
-	// Images by the name that pods give them, beside HostImage. A container of any
-	// other waits, as if it could not be pulled.
+	// Images are the available images in addition to HostImage, by the name that pods use. A container with any other image
+	// waits, as if the pull had failed.
 	Images map[string]Image
 	// Env is set in every container that does not set it itself.
 	Env map[string]string
-	// BackOff and MaxBackOff between restarts of a container; 1 s and 10 s where
-	// they are zero.
+	// BackOff and MaxBackOff are the delays between restarts of a container. They default to 1 s and 10 s.
 	BackOff, MaxBackOff time.Duration
 	// Out receives a line for each long step.
 	Out io.Writer
 }
 
-// Nodes run the pods of a control plane as processes of this machine, each pod in
-// a network of its own that this process reaches. What differs from a cluster:
-// the root file system of containers is this machine's, read-only but for /, /tmp
-// and /run; users, capabilities and limits are not set; a container's ID names
-// its process (process://PID); a claim is a folder and may grow; names of
-// services lead to their pods, also where the service has an address; and nothing
-// stands for that address.
+// Nodes run the pods of a control plane as processes of this machine, each pod in a network of its own that this process reaches.
+// These things differ from a real cluster: the root file system of containers is this machine's, read-only but for /, /tmp and
+// /run; users, capabilities and limits are not set; a container's ID names its process (process://PID); a PVC is a folder and can
+// be expanded; and the name of a Service always resolves to its pods, because cluster IPs are not implemented.
 type Nodes struct {
-	// Log is the agent's; those of containers are in PodLogs, as
-	// NAMESPACE_POD/CONTAINER.log, one over all restarts and pods of the name.
+	// Log is the path of the agent's log. The logs of containers are in PodLogs, as NAMESPACE_POD/CONTAINER.log. Each file covers
+	// all restarts and all pods with that name.
 	Log, PodLogs string
 
 	root    string
@@ -106,10 +100,9 @@ type Nodes struct {
 	process *process
 }
 
-// StartNodes registers nodes and runs what pods there come to be; the program
-// must be inside of Isolate and the control plane have its controller manager.
-// It returns when pods can come. The processes of all pods end with the agent,
-// and that with this process.
+// StartNodes registers nodes and runs the pods that are created from then on. It requires Isolate and a control plane with a
+// controller manager, and returns once the nodes accept pods. The processes of all pods exit with the agent, and the agent exits
+// with this process.
 func (cp *ControlPlane) StartNodes(ctx context.Context, opts NodesOptions) (*Nodes, error) {
 	if !isIsolated() {
 		return nil, errors.New("starting nodes: pods need a network of their own; call Isolate in main or TestMain first")
@@ -150,7 +143,7 @@ func (n *Nodes) arguments(cp *ControlPlane, opts NodesOptions) []string {
 	}
 	images := map[string]Image{HostImage: {}}
 	maps.Copy(images, opts.Images)
-	// Strings and maps of them always have a JSON form.
+	// Marshaling strings and maps of strings cannot fail.
 	encoded, _ := json.Marshal(images)
 	args = append(args, "--images="+string(encoded))
 	for _, env := range []map[string]string{cp.podEnv, opts.Env} {
@@ -167,8 +160,7 @@ func (n *Nodes) arguments(cp *ControlPlane, opts NodesOptions) []string {
 	return args
 }
 
-// Stop kills all pods' processes and then the agent, as a power cut of all
-// nodes would; the API knows nothing of it.
+// Stop kills all pods' processes and then the agent, as a power cut of all nodes would. The API server is not told.
 func (n *Nodes) Stop() { n.process.stop(startTimeout) }
 
 // Crash ends the agent without warning. All pods' processes end with it.
@@ -191,8 +183,7 @@ func (n *Nodes) Release(ctx context.Context, pod types.NamespacedName) error {
 	return n.command(ctx, "release", pod)
 }
 
-// Pause stops the processes of a pod where they are (SIGSTOP): its ports still
-// accept, but nothing answers.
+// Pause suspends the processes of a pod with SIGSTOP. The pod's ports still accept connections, but nothing answers.
 func (n *Nodes) Pause(ctx context.Context, pod types.NamespacedName) error {
 	return n.command(ctx, "pause", pod)
 }
@@ -229,9 +220,8 @@ func (n *Nodes) command(ctx context.Context, command string, pod types.Namespace
 	return nil
 }
 
-// JVM is the environment of Java processes in pods: addresses of pods change, and
-// a JVM would remember a name's for half a minute, and a missing one for 10 s
-// (java.net.InetAddress). The other options make Kafka start faster; see kafka.ArchiveClasses.
+// JVM is the environment of Java processes in pods. The addresses of pods change, but by default a JVM caches a DNS result for 30
+// s and a failed lookup for 10 s (java.net.InetAddress). The other options make Kafka start faster; see kafka.ArchiveClasses.
 func JVM() map[string]string {
 	return map[string]string{"JAVA_TOOL_OPTIONS": "-Dsun.net.inetaddr.ttl=1 -Dsun.net.inetaddr.negative.ttl=1" +
 		" -XX:SharedArchiveFile=/opt/kafka/classes.jsa -Xlog:cds*=off -XX:MetaspaceSize=128m"}

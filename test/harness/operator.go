@@ -34,9 +34,9 @@ import (
 // to run its operator as a process of this machine.
 type Installation struct {
 	*ControlPlane
-	// WebhookPort on loopback, which the webhook configurations name.
+	// WebhookPort is the loopback port that the webhook configurations point to.
 	WebhookPort int
-	// Executable that operators are started from; Binary built it.
+	// Executable is the path of the operator's binary, as built by Binary.
 	Executable string
 	// APIServer, if set, has the address and the CA with which operators find the
 	// API server, in place of the control plane's own.
@@ -47,8 +47,8 @@ type Installation struct {
 	configMaps map[string]*corev1.ConfigMap
 }
 
-// DefaultGOGC is for the environment of the product, which runs as users run it: the tests and the
-// API servers have more memory than they need, and collect garbage less often.
+// DefaultGOGC is the garbage collector setting for the product, so that it runs as it does for users. The tests and the API
+// servers have spare memory, and collect garbage less often.
 const DefaultGOGC = "GOGC=100"
 
 // Operator is a running `sluice operator` process.
@@ -60,14 +60,13 @@ type Operator struct {
 
 	// ready is the URL that answers with 200 once the operator is ready.
 	ready string
-	// token is sent to the server of the metrics, where it is guarded.
+	// token is sent to the metrics server if that requires authentication.
 	token   string
 	process *process
 }
 
-// InstallChart renders the chart, installs it, and readies the operator's
-// binary. The webhook configurations name a port of this machine in place of
-// the Service, since no pod network is here.
+// InstallChart renders the chart, installs it, and builds the operator's binary. The webhook configurations name a port of this
+// machine in place of the Service, because there is no pod network.
 func (cp *ControlPlane) InstallChart(ctx context.Context, out io.Writer, values map[string]any) (*Installation, error) {
 	in, err := cp.PrepareChart(ctx)
 	if err != nil {
@@ -88,7 +87,7 @@ func (cp *ControlPlane) PrepareChart(ctx context.Context) (*Installation, error)
 	return in, err
 }
 
-// reachable are the values with which the API server calls a process of this machine.
+// reachable returns the chart values that make the API server call a process of this machine.
 func (in *Installation) reachable(values map[string]any) map[string]any {
 	all := maps.Clone(values)
 	if all == nil {
@@ -101,9 +100,8 @@ func (in *Installation) reachable(values map[string]any) map[string]any {
 	return all
 }
 
-// Upgrade installs the chart again with other values, as `helm upgrade` would:
-// what it no longer renders goes last. Operators that run keep their arguments,
-// those that are started after it take the new ones.
+// Upgrade installs the chart again with other values, as `helm upgrade` would. Objects that are no longer rendered are deleted
+// last. Running operators keep their arguments, and operators that start later get the new arguments.
 func (in *Installation) Upgrade(ctx context.Context, out io.Writer, values map[string]any) error {
 	objects, err := RenderChart(ctx, out, in.reachable(values))
 	if err != nil {
@@ -155,7 +153,7 @@ var binary struct {
 	path string
 }
 
-// Stamped builds the product's binary at a path, as a release of that version.
+// Stamped builds the product's binary at a path, stamped with the given release version.
 func Stamped(ctx context.Context, path, version string) error {
 	root, err := Root()
 	if err != nil {
@@ -227,7 +225,7 @@ func (in *Installation) StartOperator(ctx context.Context, extra ...string) (*Op
 		Log:        filepath.Join(dir, "log"),
 		ready:      fmt.Sprintf("http://127.0.0.1:%d/readyz", health),
 	}
-	// What is for debugging is served to those alone who may ask for it.
+	// The debug endpoints are served only to authorized clients.
 	debugged := slices.Contains(append(args, extra...), "--enable-debug=true")
 	if debugged {
 		op.MetricsURL = strings.Replace(op.MetricsURL, "http:", "https:", 1)
@@ -251,7 +249,7 @@ func (in *Installation) StartOperator(ctx context.Context, extra ...string) (*Op
 			cmd.Env = append(cmd.Env, e.Name+"="+e.Value)
 		}
 	}
-	// The downward API's part, which only a kubelet would fill in.
+	// These variables come from the downward API, which only a kubelet would fill in.
 	cmd.Env = append(cmd.Env, "POD_NAMESPACE="+in.deployment.Namespace, "POD_NAME="+name)
 	return op.run(ctx, cmd)
 }
@@ -269,8 +267,7 @@ func (o *Operator) run(ctx context.Context, cmd *exec.Cmd) (*Operator, error) {
 	return o, nil
 }
 
-// arguments are the container's, with the mount paths of volumes replaced by
-// folders that hold their files.
+// arguments returns the container's arguments, with the mount paths of volumes replaced by local folders that hold their files.
 func (in *Installation) arguments(dir string, c corev1.Container) ([]string, error) {
 	args := append([]string{}, c.Args...)
 	// No DNS server keeps old addresses here. The charts of earlier releases do not have the flag.
@@ -363,7 +360,7 @@ func (o *Operator) Ended() <-chan struct{} { return o.process.done }
 // Signal sends a signal to the operator's process.
 func (o *Operator) Signal(s os.Signal) error { return o.process.cmd.Process.Signal(s) }
 
-// FreePort is a port on loopback that stays reserved for a server of this process or its children.
+// FreePort returns a loopback port that stays reserved for a server of this process or its children.
 func FreePort() (int, error) {
 	p, err := port.Reserve()
 	return p.Number, err

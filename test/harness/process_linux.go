@@ -2,12 +2,11 @@ package harness
 
 import "syscall"
 
-// childAttr makes a child die with its parent and keeps a terminal's Ctrl-C
-// from it: the parent stops its children in order.
+// childAttr makes a child die with its parent and shields it from a terminal's Ctrl-C, so that the parent can stop its children
+// in order.
 //
-// The signal is sent when the thread that started the child ends
-// (prctl(2), PR_SET_PDEATHSIG); the runtime ends a thread only when a goroutine
-// that is locked to it does, and none here ends while it is locked.
+// The signal is sent when the thread that started the child ends (prctl(2), PR_SET_PDEATHSIG); the Go runtime ends a thread only
+// when a goroutine exits while locked to it, which no goroutine here does.
 func childAttr() *syscall.SysProcAttr {
 	return &syscall.SysProcAttr{Setpgid: true, Pdeathsig: syscall.SIGKILL}
 }

@@ -39,8 +39,8 @@ func PrometheusBinary(ctx context.Context) (string, error) {
 	return strings.TrimSpace(string(path)), nil
 }
 
-// StartPrometheus runs one on loopback with scrape jobs and the contents of a rule file. It scrapes
-// and evaluates every three seconds.
+// StartPrometheus runs Prometheus on loopback with scrape jobs and the contents of a rule file. It scrapes and evaluates every
+// three seconds.
 func (cp *ControlPlane) StartPrometheus(ctx context.Context, jobs []map[string]any, rules []byte) (*Prometheus, error) {
 	path, err := PrometheusBinary(ctx)
 	if err != nil {
@@ -81,5 +81,5 @@ func (cp *ControlPlane) StartPrometheus(ctx context.Context, jobs []map[string]a
 	return p, nil
 }
 
-// Stop ends it.
+// Stop ends the Prometheus process.
 func (p *Prometheus) Stop() { p.process.kill() }

@@ -9,9 +9,8 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 )
 
-// RoundTrip creates an object, reads it back, deletes it, and returns what
-// differs between what was sent and what came back; an empty string is what one
-// wants. What the API server itself adds to the metadata does not count.
+// RoundTrip creates an object, reads it back, deletes it, and returns the difference between what was sent and what came back.
+// The result is empty if they are equal. Metadata that the API server adds is ignored.
 func (cp *ControlPlane) RoundTrip(ctx context.Context, sent *unstructured.Unstructured) (diff string, err error) {
 	o := sent.DeepCopy()
 	if err := cp.Client.Create(ctx, o); err != nil {
@@ -28,8 +27,8 @@ func (cp *ControlPlane) RoundTrip(ctx context.Context, sent *unstructured.Unstru
 	return cmp.Diff(userPart(sent), userPart(got)), nil
 }
 
-// userPart is what a user writes of an object: the status of a new object is
-// dropped by the API server, since it is a subresource.
+// userPart returns the part of an object that a user writes. The API server drops the status of a new object, because status is a
+// subresource.
 func userPart(o *unstructured.Unstructured) map[string]any {
 	part := map[string]any{"labels": o.GetLabels(), "annotations": o.GetAnnotations()}
 	for k, v := range o.Object {

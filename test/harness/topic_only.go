@@ -17,19 +17,18 @@ import (
 // this machine.
 type TopicOnly struct {
 	*ControlPlane
-	// Deployment is in its namespace.
+	// Deployment must have its namespace set.
 	Deployment *appsv1.Deployment
-	// APIServer has the address and the CA with which it finds the API server.
+	// APIServer has the address and the CA with which the operator reaches the API server.
 	APIServer *rest.Config
-	// Env is added to the container's, and wins.
+	// Env is added to the container's environment, and takes precedence.
 	Env map[string]string
-	// Dir for the log and the kubeconfig.
+	// Dir is the folder for the log and the kubeconfig.
 	Dir string
 }
 
-// Start runs the container with its own arguments and variables, and nothing of this
-// process's environment, and returns when it is ready. What a kubelet would bring is
-// replaced: the token is in a kubeconfig, and the port is a free one of loopback.
+// Start runs the container with its own arguments and variables, and nothing of this process's environment, and returns when it
+// is ready. Because there is no kubelet, the token is passed in a kubeconfig, and the port is a free loopback port.
 func (o TopicOnly) Start(ctx context.Context) (*Operator, error) {
 	executable, err := Binary(ctx)
 	if err != nil {

@@ -95,7 +95,7 @@ func TestAdmissionThroughTheAPIServer(t *testing.T) {
 	}
 }
 
-func TestAdmissionWhileNoOperatorRuns(t *testing.T) {
+func TestOnlyRequestsThatNeedAWebhookAreBlockedWhileNoOperatorRuns(t *testing.T) {
 	t.Parallel()
 	in := installation(t, harness.ControlPlaneOptions{}, nil)
 	t.Run("only pods that lack a volume wait", func(t *testing.T) { onlyPodsThatLackAVolumeWait(t, in) })

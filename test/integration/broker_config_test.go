@@ -37,10 +37,10 @@ type configured struct {
 	emptied string
 }
 
-// TestBrokerConfigOnRealKafka adds, changes and removes options of one broker and
+// TestEachBrokerConfigChangeTakesOneCallToRealKafka adds, changes and removes options of one broker and
 // of all, with eligible leader replicas (of clusters that were formatted at 4.1
 // or later) and without: each change is one call, and none is repeated.
-func TestBrokerConfigOnRealKafka(t *testing.T) {
+func TestEachBrokerConfigChangeTakesOneCallToRealKafka(t *testing.T) {
 	t.Parallel()
 	for name, tc := range map[string]struct {
 		metadataVersion string
@@ -348,9 +348,9 @@ func written(ops []brokerconfig.Op) []string {
 	return list
 }
 
-// TestKafkaFormatsByRenderedFiles gives Kafka's own tool the files of nodes of
+// TestKafkasStorageToolAcceptsTheRenderedConfigFiles gives Kafka's own tool the files of nodes of
 // each role: it reads and validates them as a broker does.
-func TestKafkaFormatsByRenderedFiles(t *testing.T) {
+func TestKafkasStorageToolAcceptsTheRenderedConfigFiles(t *testing.T) {
 	t.Parallel()
 	kafkatest.Require(t)
 	libs, err := kafka.Fetch(t.Context(), kafka.DefaultVersion, os.Stderr)

@@ -253,7 +253,7 @@ func companyCA(t *testing.T, cp *harness.ControlPlane) {
 
 // While an upgrade changes who issues the certificate, replicas of both modes share the
 // Secret; they agree throughout.
-func TestCertManagerTakesOverAndHandsBack(t *testing.T) {
+func TestWebhookCertificateCanSwitchToCertManagerAndBack(t *testing.T) {
 	t.Parallel()
 	cp := certManagerControlPlane(t)
 	r := runReplicas(t, cp, map[string]any{"certificates": hourly})

@@ -360,7 +360,7 @@ func TestCertificatesRotateUnderLoadWithoutARefusedRequest(t *testing.T) {
 	l.end(t, r)
 }
 
-func TestOverwrittenBundleIsRepairedAndLeadershipMoves(t *testing.T) {
+func TestOverwrittenCABundleIsRepairedAndLeadershipFailsOver(t *testing.T) {
 	t.Parallel()
 	r := startReplicas(t, map[string]any{})
 	served := r.settled(t, "")

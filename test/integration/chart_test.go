@@ -243,7 +243,7 @@ func TestChartLetsTheOperatorReadOnlyNamedSecrets(t *testing.T) {
 	}
 }
 
-func TestChartValuesFilesGrantNothingForPodsClaimsOrOtherSecrets(t *testing.T) {
+func TestChartValuesFilesGrantNoAccessToPodsPVCsOrOtherSecrets(t *testing.T) {
 	for _, file := range []string{"values-admission.yaml", "values-beside-strimzi.yaml"} {
 		raw, err := os.ReadFile(filepath.Join("../../charts/sluice", file))
 		var values map[string]any
@@ -361,7 +361,7 @@ func certManagerCRDs(t *testing.T) string {
 	return filepath.Join(strings.TrimSpace(string(raw)), "deploy", "crds")
 }
 
-func TestChartWithCertManager(t *testing.T) {
+func TestChartRendersCertManagerResourcesOnlyWhenEnabled(t *testing.T) {
 	tests := map[string]struct {
 		values     string
 		wantIssuer bool
@@ -396,7 +396,7 @@ func TestChartWithCertManager(t *testing.T) {
 }
 
 // Whoever issues it, the certificate is for the host that the API server calls.
-func TestChartCertificateIsForTheHostThatIsCalled(t *testing.T) {
+func TestChartCertificateMatchesTheWebhookHostName(t *testing.T) {
 	const service = "sluice.sluice.svc"
 	tests := map[string]struct {
 		host        string

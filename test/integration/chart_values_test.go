@@ -23,7 +23,7 @@ func inlineValues(entries string) (values map[string]any) {
 	return values
 }
 
-func TestChartValues(t *testing.T) {
+func TestChartValuesAppearInTheRenderedManifests(t *testing.T) {
 	t.Parallel()
 	const (
 		deployment = `[?(@.kind=="Deployment")].spec`
@@ -100,7 +100,7 @@ func TestChartValues(t *testing.T) {
 }
 
 // A parent chart passes its condition down, and YAML would read these names as a number and a boolean.
-func TestChartAcceptsWhatHelmAllows(t *testing.T) {
+func TestChartAcceptsSubchartValuesAndNamesThatLookLikeNumbersOrBooleans(t *testing.T) {
 	t.Parallel()
 	helm, chart, err := harness.Helm(t.Context(), io.Discard)
 	if err != nil {

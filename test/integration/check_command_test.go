@@ -25,8 +25,8 @@ import (
 	"github.com/sluice-kafka/sluice/test/kafka/kafkatest"
 )
 
-// TestCheckCommand compares what `sluice check` predicts with what real brokers do.
-func TestCheckCommand(t *testing.T) {
+// TestCheckCommandPredictsTheOutagesOfRealBrokers compares what `sluice check` predicts with what real brokers do.
+func TestCheckCommandPredictsTheOutagesOfRealBrokers(t *testing.T) {
 	t.Parallel()
 	r := startMovedOn(t, kafkatest.Start(t, kafka.Options{
 		Brokers: 4, Racks: []string{"a", "b", "c", "c"},

@@ -36,10 +36,10 @@ var adminVersions = map[string]struct {
 	"4.4.0": {before: "4.2-IV1", after: "4.4-IV0", cordons: true},
 }
 
-// TestClusterAdmin runs on the default version of Kafka, and on every known one
+// TestClusterAdminClientObservesAndChangesRealKafka runs on the default version of Kafka, and on every known one
 // with SLUICE_KAFKA_VERSIONS=all. Its steps share a cluster and build upon each
 // other: what they need of it takes most of the time.
-func TestClusterAdmin(t *testing.T) {
+func TestClusterAdminClientObservesAndChangesRealKafka(t *testing.T) {
 	t.Parallel()
 	versions := []string{kafka.DefaultVersion}
 	if os.Getenv("SLUICE_KAFKA_VERSIONS") == "all" {

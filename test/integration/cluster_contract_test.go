@@ -9,9 +9,9 @@ import (
 	"github.com/sluice-kafka/sluice/test/kafka/kafkatest"
 )
 
-// TestClusterContract holds real Kafka to what the fake of the cluster controller
+// TestRealKafkaMeetsTheContractOfTheClusterControllersFake holds real Kafka to what the fake of the cluster controller
 // promises of it.
-func TestClusterContract(t *testing.T) {
+func TestRealKafkaMeetsTheContractOfTheClusterControllersFake(t *testing.T) {
 	t.Parallel()
 	cluster := kafkatest.Start(t, kafka.Options{
 		Brokers: 3, MetadataVersion: kafkatest.ClusterContractMetadata, Config: kafkatest.ClusterContractConfig(),

@@ -24,8 +24,8 @@ const (
 	liftProtection = `{"metadata":{"annotations":{"sluice.dev/deletion-policy":null}}}`
 )
 
-// TestClusterProtection runs in warn-only mode with the fewest permissions, because the protection must hold there too.
-func TestClusterProtection(t *testing.T) {
+// TestProtectedClusterRejectsDestructiveChangesEvenInWarnOnlyMode runs in warn-only mode with the fewest permissions, because the protection must hold there too.
+func TestProtectedClusterRejectsDestructiveChangesEvenInWarnOnlyMode(t *testing.T) {
 	t.Parallel()
 	in, op := install(t, harness.ControlPlaneOptions{}, map[string]any{
 		"controllers": []any{}, "webhook": map[string]any{"warnOnly": true, "failurePolicy": "Ignore"},

@@ -231,8 +231,8 @@ func (n *mutualNodes) noticesARefusal(t *testing.T) {
 // mutualController is the ID of the controller.
 const mutualController = 1000
 
-// TestEngineFactoryComesFromItsSource compares what both classes do: compilers arrange constants differently.
-func TestEngineFactoryComesFromItsSource(t *testing.T) {
+// TestCompiledEngineFactoryClassMatchesItsJavaSource compares what both classes do: compilers arrange constants differently.
+func TestCompiledEngineFactoryClassMatchesItsJavaSource(t *testing.T) {
 	t.Parallel()
 	kafkatest.Require(t)
 	if err := policy.Available(); err != nil && os.Getenv("CI") != "true" {

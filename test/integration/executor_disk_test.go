@@ -43,9 +43,9 @@ func isolated(t *testing.T) bool {
 	return inside
 }
 
-// TestRebalanceFillsADisk drains a broker to one whose disk fills up meanwhile, as somebody
+// TestRebalanceHandlesATargetDiskThatFillsUp drains a broker to one whose disk fills up meanwhile, as somebody
 // else writes to it. A broker whose only disk is full ends.
-func TestRebalanceFillsADisk(t *testing.T) {
+func TestRebalanceHandlesATargetDiskThatFillsUp(t *testing.T) {
 	t.Parallel()
 	kafkatest.Require(t)
 	if !isolated(t) {

@@ -20,8 +20,8 @@ import (
 	"github.com/sluice-kafka/sluice/test/kafka/traffic"
 )
 
-// TestRebalanceThroughFaults drains one of four brokers while things go wrong.
-func TestRebalanceThroughFaults(t *testing.T) {
+// TestDrainHandlesDeletedTopicsAndBrokerFailures drains one of four brokers while things go wrong.
+func TestDrainHandlesDeletedTopicsAndBrokerFailures(t *testing.T) {
 	t.Parallel()
 	cluster := kafkatest.Start(t, kafka.Options{Brokers: 4})
 	r := startMovedOn(t, cluster)

@@ -28,14 +28,14 @@ import (
 	"github.com/sluice-kafka/sluice/test/kafka/traffic"
 )
 
-// TestRebalanceKilledAtEveryWrite drains one broker and then the other, again and again. Each
+// TestRebalanceResumesAfterTheExecutorIsKilledAtEachWrite drains one broker and then the other, again and again. Each
 // time the executor ends at another of its requests that change something: before that gets
 // to Kafka, and after it took effect but before the answer is there. Another one goes on from
 // what Kafka shows, and moves nothing twice.
 //
 // Without SLUICE_KAFKA_VERSIONS=all every third request of a kind is tried, the first one
 // included.
-func TestRebalanceKilledAtEveryWrite(t *testing.T) {
+func TestRebalanceResumesAfterTheExecutorIsKilledAtEachWrite(t *testing.T) {
 	t.Parallel()
 	k := startKilled(t)
 	load, err := traffic.Start(k.cluster.Bootstrap(), "orders")

@@ -15,9 +15,9 @@ import (
 	"github.com/sluice-kafka/sluice/test/kafka/kafkatest"
 )
 
-// TestABrokerAsksForACLs holds the brokers of these tests to what tests of missing
+// TestBrokerRefusesCallsThatLackTheRequiredACLs holds the brokers of these tests to what tests of missing
 // permissions build upon.
-func TestABrokerAsksForACLs(t *testing.T) {
+func TestBrokerRefusesCallsThatLackTheRequiredACLs(t *testing.T) {
 	t.Parallel()
 	cluster := kafkatest.Start(t, kafka.Options{
 		Listeners: []kafka.Listener{{Name: "LOGIN", Mechanisms: []string{"PLAIN"}}},

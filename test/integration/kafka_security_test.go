@@ -192,9 +192,9 @@ func (w way) client(t *testing.T, s *secured) *kafkaclient.Client {
 	return c
 }
 
-// TestKafkaSecurity connects to one broker in every way, and in every wrong one: of the
+// TestClientConnectsWithEachSecuritySettingAndReportsWrongOnes connects to one broker in every way, and in every wrong one: of the
 // default version, and of every known one with SLUICE_KAFKA_VERSIONS=all.
-func TestKafkaSecurity(t *testing.T) {
+func TestClientConnectsWithEachSecuritySettingAndReportsWrongOnes(t *testing.T) {
 	t.Parallel()
 	versions := []string{kafka.DefaultVersion}
 	if os.Getenv("SLUICE_KAFKA_VERSIONS") == "all" {

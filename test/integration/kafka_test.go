@@ -15,9 +15,9 @@ import (
 	"github.com/sluice-kafka/sluice/test/kafka/kafkatest"
 )
 
-// TestKafkaContract runs on the default version of Kafka, and on every known
+// TestRealKafkaMeetsTheAdminClientContract runs on the default version of Kafka, and on every known
 // one with SLUICE_KAFKA_VERSIONS=all.
-func TestKafkaContract(t *testing.T) {
+func TestRealKafkaMeetsTheAdminClientContract(t *testing.T) {
 	t.Parallel()
 	versions := []string{kafka.DefaultVersion}
 	if os.Getenv("SLUICE_KAFKA_VERSIONS") == "all" {
@@ -88,8 +88,8 @@ func outage(t *testing.T, cluster *kafka.Cluster) {
 	})
 }
 
-// TestKafkaLimits meets Kafka's own limits on requests, which kfake lacks.
-func TestKafkaLimits(t *testing.T) {
+// TestRequestsAreSplitToFitKafkasLimits meets Kafka's own limits on requests, which kfake lacks.
+func TestRequestsAreSplitToFitKafkasLimits(t *testing.T) {
 	t.Parallel()
 	cluster := kafkatest.Start(t, kafka.Options{
 		Heap: "512m",
@@ -147,8 +147,8 @@ func wantCalls(t *testing.T, calls *kafkatest.Calls, want map[string]int) {
 	}
 }
 
-// TestKafkaWithOneBrokerDown makes calls that must pass over the dead broker.
-func TestKafkaWithOneBrokerDown(t *testing.T) {
+// TestAdminCallsSucceedWhileOneBrokerIsDown makes calls that must pass over the dead broker.
+func TestAdminCallsSucceedWhileOneBrokerIsDown(t *testing.T) {
 	t.Parallel()
 	cluster := kafkatest.Start(t, kafka.Options{Brokers: 3})
 	c, _ := kafkaClient(t, cluster.Bootstrap())

@@ -13,9 +13,9 @@ import (
 	"github.com/sluice-kafka/sluice/test/kafka/kafkatest"
 )
 
-// TestMoveContract holds real Kafka to what the simulated one promises the executor of a
+// TestRealKafkaMeetsTheReplicaMoveContract holds real Kafka to what the simulated one promises the executor of a
 // rebalance: the default version, and every known one with SLUICE_KAFKA_VERSIONS=all.
-func TestMoveContract(t *testing.T) {
+func TestRealKafkaMeetsTheReplicaMoveContract(t *testing.T) {
 	t.Parallel()
 	versions := []string{kafka.DefaultVersion}
 	if os.Getenv("SLUICE_KAFKA_VERSIONS") == "all" {

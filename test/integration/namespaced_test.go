@@ -30,7 +30,7 @@ type tenants struct {
 }
 
 // Alice's operator is in the namespace sluice and watches a1 and a2. Bob's is in b and watches b.
-func TestNamespacedInstallationsSideBySide(t *testing.T) {
+func TestTwoNamespacedInstallationsWorkSideBySide(t *testing.T) {
 	t.Parallel()
 	e := tenants{t, controlPlane(t, harness.ControlPlaneOptions{ControllerManager: true, Audit: true})}
 	for user, namespaces := range map[string][]string{"alice": {harness.Namespace, "a1", "a2", "other"}, "bob": {"b"}} {

@@ -35,8 +35,8 @@ func needJava(t *testing.T) {
 	t.Skipf("the table of Kafka's options is not checked: %v", err)
 }
 
-// TestOptionsAreThoseOfKafkasClasses generates the options again and compares.
-func TestOptionsAreThoseOfKafkasClasses(t *testing.T) {
+// TestGeneratedConfigTableMatchesKafkasClasses generates the options again and compares.
+func TestGeneratedConfigTableMatchesKafkasClasses(t *testing.T) {
 	t.Parallel()
 	needJava(t)
 	if !slices.Equal(generate.Versions, configdef.Versions()) {
@@ -81,9 +81,9 @@ func stored(version string, names []string, find func(version, name string) (con
 // up in its own class path.
 var judgedOnlyByKafka = []string{"controller.quorum.voters", "controller.quorum.bootstrap.servers"}
 
-// TestValuesAreReadAsKafkaReadsThem gives Kafka's own parser and validators many
+// TestConfigValuesAreParsedAsKafkaParsesThem gives Kafka's own parser and validators many
 // values for each option, and wants the same verdict and the same equality.
-func TestValuesAreReadAsKafkaReadsThem(t *testing.T) {
+func TestConfigValuesAreParsedAsKafkaParsesThem(t *testing.T) {
 	t.Parallel()
 	needJava(t)
 	values := []string{

@@ -141,7 +141,7 @@ func (c cluster) awaitAnswer(t *testing.T, request func() error, check func(refu
 	})
 }
 
-func TestPoolsThroughTheAPIServer(t *testing.T) {
+func TestNodePoolChangesAreValidatedThroughTheAPIServer(t *testing.T) {
 	t.Parallel()
 	// The test itself publishes the facts of these clusters: nobody else should.
 	in, op := install(t, harness.ControlPlaneOptions{ControllerManager: true}, map[string]any{"controllers": []any{"topic", "volumes"}})

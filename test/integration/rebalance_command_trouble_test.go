@@ -32,8 +32,8 @@ const (
 	commandPassword = "command-secret"
 )
 
-// TestRebalanceCommand runs the binary where a rebalance could claim too much, never end, or leave something behind.
-func TestRebalanceCommand(t *testing.T) {
+// TestRebalanceCommandReportsProblemsAndCleansUpOnRealKafka runs the binary where a rebalance could claim too much, never end, or leave something behind.
+func TestRebalanceCommandReportsProblemsAndCleansUpOnRealKafka(t *testing.T) {
 	t.Parallel()
 	r := startMovedOn(t, kafkatest.Start(t, kafka.Options{
 		Brokers:   4,

@@ -26,10 +26,10 @@ import (
 // hasCordons reports for each version of Kafka whether it has cordoned.log.dirs.
 var hasCordons = map[string]bool{"4.2.1": false, "4.3.2": true, "4.4.0": true}
 
-// TestReplicationFactors runs on the default version of Kafka, and on every known one
+// TestReplicationFactorsAreRaisedAndLoweredOnRealKafka runs on the default version of Kafka, and on every known one
 // with SLUICE_KAFKA_VERSIONS=all. Its steps share a cluster of three brokers, the
 // first two on one rack.
-func TestReplicationFactors(t *testing.T) {
+func TestReplicationFactorsAreRaisedAndLoweredOnRealKafka(t *testing.T) {
 	t.Parallel()
 	versions := []string{kafka.DefaultVersion}
 	if os.Getenv("SLUICE_KAFKA_VERSIONS") == "all" {

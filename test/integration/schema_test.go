@@ -17,9 +17,9 @@ import (
 	"github.com/sluice-kafka/sluice/test/harness"
 )
 
-// TestSchema has tests that need an API server with the CRDs and nothing else share one,
+// TestCRDsAndGeneratedObjectsWorkWithARealAPIServer has tests that need an API server with the CRDs and nothing else share one,
 // each with a namespace of its own.
-func TestSchema(t *testing.T) {
+func TestCRDsAndGeneratedObjectsWorkWithARealAPIServer(t *testing.T) {
 	t.Parallel()
 	cp := controlPlane(t, harness.ControlPlaneOptions{})
 	installCRDs(t, cp)

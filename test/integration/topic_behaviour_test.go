@@ -38,9 +38,9 @@ func topicVersions() []string {
 	return []string{testkafka.DefaultVersion}
 }
 
-// TestTopicBehaviour covers what happens to topics besides their own lifecycle, on one
+// TestTopicControllerHandlesPermissionsLimitsAndExternalChanges covers what happens to topics besides their own lifecycle, on one
 // API server and one Kafka for each version, in this order.
-func TestTopicBehaviour(t *testing.T) {
+func TestTopicControllerHandlesPermissionsLimitsAndExternalChanges(t *testing.T) {
 	t.Parallel()
 	tests := []struct {
 		name   string

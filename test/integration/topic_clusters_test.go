@@ -30,10 +30,10 @@ type clustersEnv struct {
 // everything enables the parts that take minutes, too.
 var everything = os.Getenv("SLUICE_KAFKA_VERSIONS") == "all"
 
-// TestTopicsOfClustersThatComeAndGo has one operator serve what Kafka resources say, and
+// TestTopicsAreReconciledAsClustersAreAddedAndRemoved has one operator serve what Kafka resources say, and
 // changes that in every way while it runs. With SLUICE_KAFKA_VERSIONS=all it also waits
 // for what the operator checks from time to time only.
-func TestTopicsOfClustersThatComeAndGo(t *testing.T) {
+func TestTopicsAreReconciledAsClustersAreAddedAndRemoved(t *testing.T) {
 	t.Parallel()
 	const ns, login = "clusters", "LOGIN"
 	kafkas := map[string]*testkafka.Cluster{

@@ -26,13 +26,13 @@ const (
 	killNew
 )
 
-// TestTopicsOfAnOperatorThatIsKilled kills the operator at each write of a batch, to
+// TestTopicsConvergeAfterTheOperatorIsKilled kills the operator at each write of a batch, to
 // Kubernetes or to Kafka: before it gets there, and after it took effect but before
 // the operator hears of it. The next one does what is left to be done, and nothing
 // twice.
 //
 // Without SLUICE_KAFKA_VERSIONS=all every fifth of these is tried.
-func TestTopicsOfAnOperatorThatIsKilled(t *testing.T) {
+func TestTopicsConvergeAfterTheOperatorIsKilled(t *testing.T) {
 	t.Parallel()
 	g := &gate.Gate{}
 	relay, err := gate.NewRelay(g, "")

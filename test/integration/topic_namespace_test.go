@@ -17,7 +17,7 @@ import (
 // In a namespace that is being deleted nothing can be created, Events among it;
 // the finalizers must come off all the same, whatever became of Kafka. One API
 // server and one Kafka are shared by all that is tried, in this order.
-func TestANamespaceGoesAndItsTopicsWithIt(t *testing.T) {
+func TestDeletingANamespaceDeletesItsTopics(t *testing.T) {
 	t.Parallel()
 	const n = 100
 	in, cluster := topicParts(t, harness.ControlPlaneOptions{ControllerManager: true}, "up", "kept", "forgood")

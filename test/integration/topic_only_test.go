@@ -112,11 +112,11 @@ func topicOnlyParts(t *testing.T, options testkafka.Options) (*harness.ControlPl
 	return cp, cluster
 }
 
-// TestTopicOnly runs Strimzi's standalone Deployment with nothing but the image
+// TestTopicOnlyModeRunsInStrimzisStandaloneDeployment runs Strimzi's standalone Deployment with nothing but the image
 // replaced: its Role, its argument, its variables but for Kafka's address. Then with
 // the variables that an encrypted Kafka with a login needs, those of Strimzi 0.51 and
 // of 1.0 and newer, and with those of Cruise Control.
-func TestTopicOnly(t *testing.T) {
+func TestTopicOnlyModeRunsInStrimzisStandaloneDeployment(t *testing.T) {
 	t.Parallel()
 	authority, err := testkafka.NewAuthority("brokers")
 	if err != nil {

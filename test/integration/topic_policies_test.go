@@ -22,7 +22,7 @@ import (
 	testkafka "github.com/sluice-kafka/sluice/test/kafka"
 )
 
-func TestExportAndPolicies(t *testing.T) {
+func TestExportedTopicsApplyUnchangedAndTopicPoliciesAreEnforced(t *testing.T) {
 	t.Parallel()
 	runTopicTests(t, testkafka.Options{}, []topicTest{
 		{name: "exported", run: exportedTopicsAreAppliedWithoutAWrite},

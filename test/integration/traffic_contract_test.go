@@ -20,8 +20,8 @@ import (
 	"github.com/sluice-kafka/sluice/test/kafka/kafkatest"
 )
 
-// TestTrafficContract holds real Kafka to the simulated one, and measures as a user who gets DESCRIBE on more and more.
-func TestTrafficContract(t *testing.T) {
+// TestRealKafkaMeetsTheTrafficContract holds real Kafka to the simulated one, and measures as a user who gets DESCRIBE on more and more.
+func TestRealKafkaMeetsTheTrafficContract(t *testing.T) {
 	t.Parallel()
 	cluster := kafkatest.Start(t, kafka.Options{
 		Authorize: true, Users: map[string]string{"sluice": "sluice-secret"},

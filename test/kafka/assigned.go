@@ -10,8 +10,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// CreateAssigned creates a topic whose partitions have these replicas. That it exists is no error: the client
-// repeats a request whose answer was lost.
+// CreateAssigned creates a topic whose partitions have these replicas. An existing topic is not an error, because the client
+// retries a request whose response was lost.
 func CreateAssigned(ctx context.Context, bootstrap []string, name string, replicas [][]int32) error {
 	client, err := kgo.NewClient(kgo.SeedBrokers(bootstrap...))
 	if err != nil {

@@ -20,7 +20,7 @@ type Authority struct {
 	key         *ecdsa.PrivateKey
 }
 
-// NewAuthority makes a CA of that name.
+// NewAuthority creates a CA with the given name.
 func NewAuthority(name string) (*Authority, error) {
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	if err != nil {
@@ -43,13 +43,13 @@ func NewAuthority(name string) (*Authority, error) {
 	return &Authority{certificate: certificate, key: key}, nil
 }
 
-// Subject is whom a certificate is for.
+// Subject identifies the owner of a certificate.
 type Subject struct {
 	// Name is the common name.
 	Name string
 	// Hosts are names and IP addresses.
 	Hosts []string
-	// NotAfter is when it ends; in a day if zero.
+	// NotAfter is when the certificate expires. The default is in one day.
 	NotAfter time.Time
 }
 
@@ -83,8 +83,8 @@ func (a *Authority) CA() []byte {
 	return pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: a.certificate.Raw})
 }
 
-// Issue makes a certificate for servers and clients, and its key, in PEM form (the
-// key in PKCS #8, the only one that Kafka reads).
+// Issue makes a certificate for servers and clients, and its key, in PEM form (the key in PKCS #8, the only format that Kafka
+// reads).
 func (a *Authority) Issue(s Subject) (certificate, key []byte, err error) {
 	t, err := unsigned(s)
 	if err != nil {

@@ -11,11 +11,11 @@ import (
 	"time"
 )
 
-// dumpBound is how long Java may take to write the archive, on a busy machine.
+// dumpBound is how long Java may take to write the class archive on a busy machine.
 const dumpBound = 5 * time.Minute
 
-// classArchive is where the classes of a Kafka are kept in the form in which Java has them
-// in memory (JEP 350). A node that maps them starts with two thirds of the processor time.
+// classArchive returns the path of the class data sharing archive (JEP 350) for a Kafka version. A node that maps the archive
+// starts with two thirds of the CPU time.
 func classArchive(libs string) string { return filepath.Join(filepath.Dir(libs), "classes.jsa") }
 
 // ArchiveClasses runs a node of a version of Kafka once, and keeps the classes that it
@@ -30,7 +30,7 @@ func ArchiveClasses(ctx context.Context, version string, out io.Writer) error {
 		return nil
 	}
 	_, _ = fmt.Fprintf(out, "kafka: archiving the classes of Kafka %s (once, about 15 s) ...\n", version)
-	// Java replaces a file that exists, and a node must not read half of one.
+	// Java overwrites an existing file, and a node must not read a partly written archive.
 	part := fmt.Sprintf("%s.part-%d", archive, os.Getpid())
 	defer func() { _ = os.Remove(part) }()
 	cluster, err := Start(ctx, Options{Version: version, Out: out, archiveTo: part})
@@ -55,11 +55,11 @@ func ArchiveClasses(ctx context.Context, version string, out io.Writer) error {
 	return nil
 }
 
-// classOption has Java read the archive, or write it.
+// classOption returns the JVM flag that reads or writes the class archive.
 func (c *Cluster) classOption() string {
 	if c.options.archiveTo != "" {
 		return "-XX:ArchiveClassesAtExit=" + c.options.archiveTo
 	}
-	// Java ignores one that is missing or was written by another Java.
+	// Java ignores an archive that is missing or was written by another Java version.
 	return "-XX:SharedArchiveFile=" + classArchive(c.libs)
 }

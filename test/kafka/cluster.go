@@ -18,34 +18,33 @@ import (
 	"github.com/sluice-kafka/sluice/test/port"
 )
 
-// Options say what to start; the zero value is one node of DefaultVersion.
+// Options describe the cluster to start. The zero value is one node of DefaultVersion.
 type Options struct {
 	// Version of Kafka, one of Versions, KRaft3 or ZooKeeper3.
 	Version string
-	// Brokers is their number. A single one is the controller too; several
-	// have a controller beside them. ZooKeeper is always a node of its own.
+	// Brokers is the number of brokers. A single broker is also the controller, and several brokers get a dedicated controller.
+	// ZooKeeper is always a separate node.
 	Brokers int
-	// Controllers is their number, if the default described at Brokers does not fit. Their IDs count from 1000.
+	// Controllers is the number of controllers, if the default described at Brokers does not fit. Their IDs count from 1000.
 	Controllers int
 	// Combined makes the first brokers the Controllers, instead of nodes of their own.
 	Combined bool
 	// Proxied puts a proxy in front of each controller, which makes Cluster.CutOff work. It needs Kafka 3.9 or newer.
 	Proxied bool
-	// Racks of the brokers in the order of their IDs; those beyond its end have none.
+	// Racks are the racks of the brokers, in the order of their IDs. Brokers beyond the end of the list have no rack.
 	Racks []string
 	// LogDirs is the number of log directories of each broker, one if zero.
 	LogDirs int
-	// MetadataVersion to format with; the version's own if empty.
+	// MetadataVersion is the metadata version to format with. It defaults to that of the Kafka version.
 	MetadataVersion string
-	// Dir keeps data and logs, and is left there by Stop; a temporary folder,
-	// in memory where there is room, which Stop removes, if empty.
+	// Dir holds data and logs, and is kept by Stop. If it is empty, a temporary folder is used, in memory if there is room, which
+	// Stop removes.
 	Dir string
 	// Config is added to every node's server.properties.
 	Config map[string]string
 	// ClassPath has folders with classes of the test's own, such as a policy.
 	ClassPath []string
-	// Listeners of every broker beside the plain one, on which whatever the tests do
-	// themselves stays simple.
+	// Listeners are added to every broker. The plaintext listener always remains, so that the tests' own clients stay simple.
 	Listeners []Listener
 	// Authority signs the certificates of encrypted listeners.
 	Authority *Authority
@@ -53,21 +52,21 @@ type Options struct {
 	Issuer *Issuer
 	// Users of PLAIN and SCRAM with their passwords.
 	Users map[string]string
-	// Authorize has the brokers ask for ACLs. Whoever comes by the plain listener may
-	// do everything; the users may do what ACLs allow them.
+	// Authorize makes the brokers enforce ACLs. Clients of the plaintext listener may do everything, and the Users may do what
+	// their ACLs allow.
 	Authorize bool
 	// Counters makes Cluster.Counters work. It needs a Java compiler.
 	Counters bool
-	// Debug names loggers of Kafka that write at this level.
+	// Debug names the Kafka loggers that log at the DEBUG level.
 	Debug []string
 	// Heap of each node, 256m if empty; ten thousand topics need 1g.
 	Heap string
-	// Out receives a line for what takes long; standard error if nil.
+	// Out receives a line for each slow step. It defaults to standard error.
 	Out io.Writer
 
 	// archiveTo is the file to which the nodes write their classes when they stop.
 	archiveTo string
-	// release is that of Version.
+	// release describes the Kafka version that Version names.
 	release release
 }
 
@@ -149,7 +148,7 @@ func Start(ctx context.Context, options Options) (_ *Cluster, err error) {
 			c.Kill()
 		}
 	}()
-	// Kafka takes the relative paths of its configuration from its own folder.
+	// Kafka resolves relative paths in its config against its own working directory.
 	if c.dir, err = filepath.Abs(c.dir); err != nil {
 		return nil, fmt.Errorf("finding the folder for kafka: %w", err)
 	}
@@ -167,7 +166,7 @@ func Start(ctx context.Context, options Options) (_ *Cluster, err error) {
 	return c, nil
 }
 
-// prepare lays the nodes out and formats them.
+// prepare creates the nodes' folders and configs, and formats their storage.
 func (c *Cluster) prepare(ctx context.Context) error {
 	if err := c.layOut(); err != nil {
 		return err
@@ -183,7 +182,7 @@ func (c *Cluster) prepare(ctx context.Context) error {
 	return c.format(ctx, c.nodes...)
 }
 
-// quorum are the controllers, or ZooKeeper.
+// quorum returns the controller nodes, or the ZooKeeper node.
 func (c *Cluster) quorum() []*node {
 	return slices.DeleteFunc(slices.Clone(c.nodes), func(n *node) bool { return !n.isController() })
 }
@@ -271,8 +270,8 @@ func (c *Cluster) add(at int, id int32, broker, controller bool) (n *node, err e
 	return n, err
 }
 
-// randomID identifies a cluster or a folder. The first bits are cleared since an ID that begins
-// with a dash would be taken for an option.
+// randomID returns an ID for a cluster or a log directory. The first bits are cleared, because an ID that begins with a dash
+// would be parsed as a command-line flag.
 func randomID() string {
 	var id [16]byte
 	_, _ = rand.Read(id[:])
@@ -330,7 +329,7 @@ func (c *Cluster) Log(id int32) (string, error) {
 	return n.logPath(), nil
 }
 
-// StopNode stops a node in order.
+// StopNode shuts a node down gracefully.
 func (c *Cluster) StopNode(ctx context.Context, id int32) error {
 	n, err := c.node(id)
 	if err != nil {
@@ -361,9 +360,9 @@ func (c *Cluster) Freeze(id int32, frozen bool) error {
 	return n.process.cmd.Process.Signal(syscall.SIGCONT)
 }
 
-// CutOff drops everything that a node and the controllers send to each other, or heals that. The node still answers
-// clients, and replicates partitions. A controller that is cut off is also out of reach for the brokers of all other nodes.
-// The node stays cut off when it is started again.
+// CutOff drops everything that a node and the controllers send to each other, or restores the connection. The node still answers
+// clients, and replicates partitions. A controller that is cut off is also out of reach for the brokers of all other nodes. The
+// node stays cut off when it is started again.
 func (c *Cluster) CutOff(id int32, cut bool) error {
 	if !c.options.Proxied {
 		return errors.New("cutting a kafka node off needs Options.Proxied")
@@ -399,7 +398,7 @@ func (c *Cluster) LaunchNode(id int32) error {
 	return c.start(n)
 }
 
-// AwaitNode returns when a broker answers and is not fenced. For a dedicated controller, it returns at once.
+// AwaitNode returns when a broker answers and is not fenced. For a dedicated controller, AwaitNode returns at once.
 func (c *Cluster) AwaitNode(ctx context.Context, id int32) error {
 	n, err := c.node(id)
 	if err != nil {
@@ -408,8 +407,8 @@ func (c *Cluster) AwaitNode(ctx context.Context, id int32) error {
 	return c.awaitReady(ctx, []*node{n}, []int32{id})
 }
 
-// AddBroker starts a broker with empty disks, and returns when it is ready. With the ID of a broker that
-// was removed it also gets that one's addresses, as a pod does with its name.
+// AddBroker starts a broker with empty disks, and returns when it is ready. A broker that reuses the ID of a removed broker also
+// gets its addresses, as a recreated pod keeps its name.
 func (c *Cluster) AddBroker(ctx context.Context, id int32) (err error) {
 	if _, err := c.node(id); err == nil {
 		return fmt.Errorf("the cluster has a kafka node %d already", id)
@@ -433,7 +432,7 @@ func (c *Cluster) AddBroker(ctx context.Context, id int32) (err error) {
 	return c.awaitReady(ctx, []*node{n}, []int32{id})
 }
 
-// RemoveBroker stops a broker in order, and deletes its data and its log. It stays registered.
+// RemoveBroker shuts a broker down gracefully, and deletes its data and its log. The broker stays registered in Kafka.
 func (c *Cluster) RemoveBroker(ctx context.Context, id int32) error {
 	n, err := c.node(id)
 	if err != nil {

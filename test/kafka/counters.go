@@ -18,18 +18,18 @@ var countersSource []byte
 
 const countersClass = "dev.sluice.test.Counters"
 
-// Counters are what a broker has counted itself since it started, as its MBeans show it.
+// Counters are a broker's own counters since its start, as its MBeans show them.
 type Counters struct {
 	At time.Time
 	// BytesIn and BytesOut are the counts of BytesInPerSec and BytesOutPerSec: from producers, and to consumers.
 	BytesIn, BytesOut int64
 	// ReplicationIn and ReplicationOut are the bytes from leaders, and to followers.
 	ReplicationIn, ReplicationOut int64
-	// Processor is the processor time of its process.
+	// Processor is the CPU time of the broker's process.
 	Processor time.Duration
 }
 
-// Counters reads those of all running brokers, in milliseconds. It needs Options.Counters.
+// Counters reads the counters of all running brokers, which takes only milliseconds. It needs Options.Counters.
 func (c *Cluster) Counters(ctx context.Context) (map[int32]Counters, error) {
 	if !c.options.Counters {
 		return nil, errors.New("reading the counters of kafka: start it with Options.Counters")
@@ -67,7 +67,7 @@ func (c *Cluster) compileCounters(ctx context.Context) error {
 	if err := errors.Join(os.MkdirAll(dir, 0o755), os.WriteFile(source, countersSource, 0o644)); err != nil {
 		return fmt.Errorf("writing the reader of kafka's counters: %w", err)
 	}
-	// Many runtimes without the program javac have its module.
+	// Many Java runtimes lack the javac program, but still have the compiler module.
 	cmd := exec.CommandContext(ctx, c.java, "-XX:TieredStopAtLevel=1", "-m", "jdk.compiler/com.sun.tools.javac.Main", "-d", dir, source)
 	if output, err := cmd.CombinedOutput(); err != nil {
 		return fmt.Errorf("compiling the reader of kafka's counters, which needs a JDK: %w\n%s", err, output)

@@ -7,9 +7,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kfake"
 )
 
-// Embedded is a Kafka that lives in this process. It keeps topics and their
-// options and answers as Kafka does, but it takes options that Kafka refuses,
-// returns values as they were given, and knows no limits.
+// Embedded is a fake Kafka that runs in this process. It stores topics and their configs and answers as Kafka does, but it
+// accepts configs that Kafka refuses, returns values without normalizing them, and enforces no limits.
 type Embedded struct {
 	// Fake injects faults.
 	Fake *kfake.Cluster

@@ -12,8 +12,7 @@ import (
 	"time"
 )
 
-// Available returns why real brokers cannot be started here: nil where both Java
-// and Maven are there.
+// Available returns the reason why real brokers cannot be started here, or nil if both Java and Maven are installed.
 func Available() error {
 	var missing []error
 	if _, err := java(); err != nil {
@@ -49,9 +48,8 @@ func cacheDir(version string) (string, error) {
 	return filepath.Join(root, "kafka", version), nil
 }
 
-// Fetch returns the folder with the jars of a version of Kafka. What is not in
-// the cache is first fetched by Maven, which is said to out. The cache holds
-// either all jars of a version or none.
+// Fetch returns the folder with the jars of a version of Kafka. If they are not cached, Maven downloads them first, and a message
+// is written to out. The cache holds either all jars of a version or none.
 func Fetch(ctx context.Context, version string, out io.Writer) (string, error) {
 	rel, err := releaseOf(version)
 	if err != nil {
@@ -80,7 +78,7 @@ func Fetch(ctx context.Context, version string, out io.Writer) (string, error) {
 		return "", err
 	}
 	if err := os.Rename(tmp, dir); err != nil {
-		// Another process may have been first, and its jars are the same.
+		// Another process may have finished the same download first.
 		if _, statErr := os.Stat(libs); statErr != nil {
 			return "", fmt.Errorf("putting kafka %s into the cache: %w", version, err)
 		}

@@ -9,17 +9,17 @@ import (
 )
 
 const (
-	// memory is Linux's file system in memory.
+	// memory is the path of Linux's in-memory file system.
 	memory = "/dev/shm"
-	// memoryNeeded is room for the clusters of the tests that run at a time.
+	// memoryNeeded is enough space for the clusters of all tests that run at the same time.
 	memoryNeeded = 4 << 30
 	// folderPrefix has the ID of the process that made the folder.
 	folderPrefix = "sluice-kafka-%d-"
 )
 
-// temporaryFolder makes a folder for a cluster, in memory where there is room. Kafka syncs files
-// for each new partition, so on a disk its speed would depend on everything else that writes. And
-// Sluice moves no replicas to a full disk, as that of the machine may be.
+// temporaryFolder makes a folder for a cluster, in memory where there is room. Kafka syncs files for each new partition, so on a
+// disk its speed would depend on everything else that writes. And Sluice moves no replicas to a full disk, and the machine's disk
+// may be full.
 func temporaryFolder() (string, error) {
 	prefix := fmt.Sprintf(folderPrefix, os.Getpid())
 	removeAbandoned(memory)

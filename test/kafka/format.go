@@ -13,7 +13,7 @@ import (
 // bootstrapFiles are where Kafka's tool writes the first metadata. Kafka 4.4 uses the second, and only on controllers.
 var bootstrapFiles = []string{"bootstrap.checkpoint", "__cluster_metadata-0/00000000000000000000-0000000000.checkpoint"}
 
-// formatted has the results of firstMetadata, by what they depend on. The tool takes a second for each node.
+// formatted caches the results of firstMetadata by their inputs, because Kafka's storage tool takes a second for each node.
 var formatted sync.Map
 
 // format prepares the empty data folders of nodes.

@@ -32,9 +32,8 @@ const imageLog4j = `Configuration:
 // ImageName is the official image of a version.
 func ImageName(version string) string { return "apache/kafka:" + version }
 
-// Image returns a folder with what the official image of a version has at
-// ImagePath, as far as the jars give it: libs, a config with log4j2.yaml that logs
-// to the output, and the Tools in bin.
+// Image returns a folder with what the official image of a version has at ImagePath, as far as it can be built from the jars:
+// libs, a config with log4j2.yaml that logs to the output, and the Tools in bin.
 func Image(ctx context.Context, version string, out io.Writer) (string, error) {
 	libs, err := Fetch(ctx, version, out)
 	if err != nil {
@@ -42,7 +41,7 @@ func Image(ctx context.Context, version string, out io.Writer) (string, error) {
 	}
 	image := filepath.Join(filepath.Dir(libs), "image")
 	if _, err := os.Stat(image); err == nil {
-		// It may be older than the tools and the archive.
+		// A cached image may be older than the tools and the class archive.
 		return image, errors.Join(WriteTools(filepath.Join(image, "bin"), ImagePath+"/libs"), linkClasses(libs, image))
 	}
 	tmp, err := os.MkdirTemp(filepath.Dir(libs), "image.part-")

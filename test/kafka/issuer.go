@@ -46,8 +46,7 @@ func (i *Issuer) keys() ([]byte, error) {
 	}}})
 }
 
-// Token is a signed token (RFC 7519) for a subject that ends after the lifetime, which
-// may be negative.
+// Token returns a signed token (RFC 7519) for a subject. It expires after the lifetime, which may be negative.
 func (i *Issuer) Token(subject string, lifetime time.Duration) (string, error) {
 	now := time.Now()
 	claims := map[string]any{
@@ -76,9 +75,8 @@ func (i *Issuer) Token(subject string, lifetime time.Duration) (string, error) {
 // Issued is how many tokens the endpoints have issued.
 func (i *Issuer) Issued() int { return int(i.issued.Load()) }
 
-// Endpoint answers requests for a token by client credentials (RFC 6749, section 4.4).
-// The tokens end after the lifetime, which may be negative; the clients learn that
-// they last for at least a minute then.
+// Endpoint answers requests for a token by client credentials (RFC 6749, section 4.4). The tokens expire after the lifetime,
+// which may be negative. In that case, the response still claims a lifetime of at least a minute.
 func (i *Issuer) Endpoint(lifetime time.Duration) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		w.Header().Set("Content-Type", "application/json")
@@ -102,8 +100,7 @@ func (i *Issuer) Endpoint(lifetime time.Duration) http.Handler {
 	})
 }
 
-// client reads the credentials, which are encoded before they become those of basic
-// authentication (section 2.3.1).
+// client reads the client credentials, which are URL-encoded before they are used for basic authentication (section 2.3.1).
 func (i *Issuer) client(r *http.Request) (string, bool) {
 	client, secret, _ := r.BasicAuth()
 	client, err1 := url.QueryUnescape(client)

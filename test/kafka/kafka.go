@@ -1,6 +1,5 @@
-// Package kafka starts Kafka on this machine for tests, benchmarks and the
-// demo: real brokers from the jars on Maven Central where Java and Maven are
-// there, or an embedded imitation that needs nothing but Go.
+// Package kafka starts Kafka on this machine for tests, benchmarks and the demo: real brokers from the jars on Maven Central if
+// Java and Maven are installed, or an embedded fake that needs nothing but Go.
 package kafka
 
 import "context"
@@ -9,10 +8,10 @@ import "context"
 type Kafka interface {
 	// Bootstrap are host:port pairs of its brokers.
 	Bootstrap() []string
-	// Stop ends it and removes what it wrote. The context bounds the orderly
-	// part; what does not stop in time is killed.
+	// Stop shuts the cluster down and removes its files. The context bounds the graceful shutdown, after which the remaining
+	// nodes are killed.
 	Stop(ctx context.Context) error
-	// String names it for a person.
+	// String describes the cluster for people.
 	String() string
 }
 

@@ -11,7 +11,7 @@ import (
 	"github.com/sluice-kafka/sluice/test/port"
 )
 
-func TestConfigurationOfANode(t *testing.T) {
+func TestNodeConfigMatchesTheRoleAndOverrides(t *testing.T) {
 	tests := map[string]struct {
 		node node
 		want []string
@@ -94,7 +94,7 @@ func TestMissingJavaOrMavenIsReported(t *testing.T) {
 	}
 }
 
-func TestAFailedFetchLeavesNothing(t *testing.T) {
+func TestAFailedDownloadLeavesNothingInTheCache(t *testing.T) {
 	cache := t.TempDir()
 	t.Setenv("SLUICE_CACHE", cache)
 	bin := t.TempDir()
@@ -125,7 +125,7 @@ func TestAnUnknownVersionIsAnError(t *testing.T) {
 	}
 }
 
-func TestEmbedded(t *testing.T) {
+func TestEmbeddedClusterStartsItsBrokersAndClosesTheirPortsOnStop(t *testing.T) {
 	k, err := StartEmbedded(3)
 	if err != nil {
 		t.Fatal(err)

@@ -10,21 +10,20 @@ import (
 	"strings"
 )
 
-// Listener is a further listener of every broker.
+// Listener is an additional listener of every broker.
 type Listener struct {
-	// Name is Kafka's for it, in capitals.
+	// Name is the listener's name in Kafka, in uppercase.
 	Name string
 	// TLS encrypts it, with a certificate of Options.Authority.
 	TLS bool
 	// Mutual refuses, on an encrypted listener, clients that have no certificate of
 	// Options.Authority. The principal is the certificate's subject then.
 	Mutual bool
-	// Hosts are the names and IP addresses that the certificate is for; those of
-	// loopback if empty.
+	// Hosts are the names and IP addresses that the certificate is for; the loopback addresses if empty.
 	Hosts []string
-	// Mechanisms of SASL; clients do not log in if empty.
+	// Mechanisms are the SASL mechanisms. If it is empty, clients do not authenticate.
 	Mechanisms []string
-	// Config has options of this listener alone.
+	// Config has the configs that apply only to this listener.
 	Config map[string]string
 }
 
@@ -51,8 +50,8 @@ func protocols(listeners []Listener) string {
 	return strings.Join(entries, ",")
 }
 
-// authorizer asks for ACLs. Nobody logs in on the plain listener and on that of the
-// controllers: the nodes themselves and the tests are anonymous there.
+// authorizer returns the configs that enforce ACLs. The plaintext listener and the controller listener have no authentication, so
+// the nodes and the tests are anonymous there.
 var authorizer = map[string]string{
 	"authorizer.class.name":          "org.apache.kafka.metadata.authorizer.StandardAuthorizer",
 	"allow.everyone.if.no.acl.found": "false",
@@ -64,7 +63,7 @@ const (
 	scramModule = "org.apache.kafka.common.security.scram.ScramLoginModule required"
 )
 
-// render gives the options of a listener, whose files it writes into the folder.
+// render returns the configs of a listener, and writes its files into the folder.
 func (l Listener) render(dir string, options *Options) (map[string]string, error) {
 	prefix := "listener.name." + strings.ToLower(l.Name) + "."
 	config := make(map[string]string)
@@ -161,7 +160,7 @@ func renderOAuth(config map[string]string, prefix, dir string, options *Options)
 
 func keysPath(dir string) string { return filepath.Join(dir, "keys.json") }
 
-// scrams are arguments that give a new cluster the users of SCRAM.
+// scrams returns the arguments of the storage tool that create the SCRAM users in a new cluster.
 func (o *Options) scrams() []string {
 	var args []string
 	for _, mechanism := range []string{"SCRAM-SHA-256", "SCRAM-SHA-512"} {
@@ -175,7 +174,7 @@ func (o *Options) scrams() []string {
 	return args
 }
 
-// At are the addresses of all brokers on one of Options.Listeners.
+// At returns the addresses of all brokers on one of Options.Listeners.
 func (c *Cluster) At(listener string) []string {
 	i := slices.IndexFunc(c.options.Listeners, func(l Listener) bool { return l.Name == listener })
 	if i < 0 {

@@ -121,7 +121,8 @@ func (w *network) forward(l *link, to io.Writer, from io.Reader) {
 	}
 }
 
-// severed needs the mutex. The broker of a combined node always reaches its own controller.
+// severed reports whether a link is cut off. The caller must hold the mutex. The broker of a combined node always reaches its own
+// controller.
 func (w *network) severed(l *link) bool {
 	return l.from != noNode && l.from != l.to && (w.cut[l.from] || w.cut[l.to])
 }

@@ -34,7 +34,7 @@ log4j.appender.stdout.layout = org.apache.log4j.PatternLayout
 log4j.appender.stdout.layout.ConversionPattern = [%d] %p %m (%c)%n
 `
 
-// logging is one of these with the loggers of Options.Debug.
+// logging returns one of these Log4j configurations, with the loggers of Options.Debug added.
 func logging(options *Options) []byte {
 	text, debug := []byte(log4j), "logger.debug%[1]d.name = %[2]s\nlogger.debug%[1]d.level = debug\n"
 	if options.release.log4j == "" {
@@ -49,16 +49,15 @@ func logging(options *Options) []byte {
 // node is one process of a cluster.
 type node struct {
 	id int32
-	// rack is empty where it has none.
+	// rack is empty if the node has no rack.
 	rack string
-	// broker and controller are the node's roles and the ports of each; zero
-	// where it lacks the role.
+	// broker and controller are the ports of the node's two roles. A port is zero if the node lacks that role.
 	broker, controller port.Port
 	// proxy is the address at which other nodes reach this controller; empty without Options.Proxied.
 	proxy string
-	// counters is zero without Options.Counters.
+	// counters is the port that serves the counters. It is zero without Options.Counters.
 	counters port.Port
-	// secured are the ports of the further listeners, in their order.
+	// secured are the ports of Options.Listeners, in the same order.
 	secured []port.Port
 	dir     string
 	// logDirs are the folders of its data.
@@ -89,7 +88,7 @@ func (n *node) release() {
 	}
 }
 
-// base are the options of every node.
+// base returns the configs that every node has.
 func (n *node) base(quorum []*node, options *Options) map[string]string {
 	brokers := options.Brokers
 	dirs := filepath.Join(n.dir, "data")
@@ -122,7 +121,7 @@ func (n *node) base(quorum []*node, options *Options) map[string]string {
 	return config
 }
 
-// render writes the node's files. The options of the caller come last and win.
+// render writes the node's files. The caller's configs come last and take precedence.
 func (n *node) render(quorum []*node, options *Options) error {
 	var roles, listeners []string
 	config := n.base(quorum, options)
@@ -170,7 +169,7 @@ func (n *node) render(quorum []*node, options *Options) error {
 func (n *node) write(config map[string]string, options *Options) error {
 	var text strings.Builder
 	for _, name := range slices.Sorted(maps.Keys(config)) {
-		// A backslash escapes in a file of properties.
+		// A backslash is an escape character in a properties file.
 		fmt.Fprintf(&text, "%s=%s\n", name, strings.ReplaceAll(config[name], `\`, `\\`))
 	}
 	if err := os.WriteFile(n.properties(), []byte(text.String()), 0o644); err != nil {
@@ -186,13 +185,13 @@ func (n *node) write(config map[string]string, options *Options) error {
 func (c *Cluster) jvm(heap string, args ...string) []string {
 	classPath := strings.Join(append([]string{filepath.Join(c.libs, "*")}, c.options.ClassPath...), string(filepath.ListSeparator))
 	return append([]string{
-		// Areas that begin small are collected whole each time they grow.
+		// A heap or metaspace that starts small triggers a full garbage collection each time it grows.
 		"-Xms" + heap, "-Xmx" + heap, "-XX:MetaspaceSize=128m",
 		"-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-XX:-UsePerfData", "-cp", classPath,
 	}, args...)
 }
 
-// start starts the process, which outlives whatever it was started for.
+// start starts the node's process, which outlives the call that started it.
 func (c *Cluster) start(n *node) error {
 	class, logging := "kafka.Kafka", "-Dlog4j2.configurationFile="
 	if c.options.release.log4j == "" {
@@ -205,7 +204,7 @@ func (c *Cluster) start(n *node) error {
 		class = countersClass
 	}
 	cmd := exec.Command(c.java, c.jvm(c.options.Heap, c.classOption(), logging+n.logging(), fmt.Sprint("-Dcounters.port=", n.counters.Number),
-		// Kafka reads keys of tokens from nowhere else (BrokerJwtValidator).
+		// Kafka reads the keys for tokens only from URLs on this list (BrokerJwtValidator).
 		"-Dorg.apache.kafka.sasl.oauthbearer.allowed.urls=file://"+keysPath(n.dir),
 		"-Dorg.apache.kafka.sasl.oauthbearer.allowed.files="+keysPath(n.dir), class, n.properties())...)
 	var err error

@@ -10,7 +10,7 @@ import (
 	"time"
 )
 
-// grace is how long a broker may take for its orderly stop, on a busy machine.
+// grace is how long a broker may take for a graceful shutdown, on a busy machine.
 const grace = 3 * time.Minute
 
 // process is a started command whose output goes to a file.
@@ -51,8 +51,8 @@ func (p *process) ended() bool {
 	}
 }
 
-// stop asks the process to end and kills it if it does not within its grace or
-// the context. Until the process is waited for, its ID cannot be another's.
+// stop asks the process to exit, and kills it if the grace period or the context ends first. The PID cannot be reused until the
+// process has been waited for.
 func (p *process) stop(ctx context.Context) error {
 	if p.ended() {
 		return nil

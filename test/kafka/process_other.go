@@ -4,8 +4,7 @@ package kafka
 
 import "syscall"
 
-// childAttr keeps a terminal's Ctrl-C from the children: the parent stops them
-// in order.
+// childAttr shields children from a terminal's Ctrl-C, so that the parent can stop them in order.
 func childAttr() *syscall.SysProcAttr {
 	return &syscall.SysProcAttr{Setpgid: true}
 }

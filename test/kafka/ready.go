@@ -13,9 +13,8 @@ import (
 // startBound is how long nodes may take to be ready, on a busy machine.
 const startBound = 5 * time.Minute
 
-// awaitReady returns when each of the nodes that are brokers answers and knows
-// all of the brokers in want as unfenced: Metadata lists no others
-// (kafka.server.KRaftMetadataCache).
+// awaitReady returns when each broker among the nodes answers and lists all brokers in want. A Metadata response lists only
+// unfenced brokers (kafka.server.KRaftMetadataCache).
 func (c *Cluster) awaitReady(ctx context.Context, nodes []*node, want []int32) error {
 	ctx, cancel := context.WithTimeout(ctx, startBound)
 	defer cancel()
@@ -52,8 +51,7 @@ func awaitBroker(ctx context.Context, n *node, want []int32) error {
 		n.id, n.address(), err, last, lastLines(string(output), 20))
 }
 
-// sees asks one broker which brokers it knows, and returns an error unless they are
-// those.
+// sees asks one broker which brokers it knows, and returns an error unless they are the expected brokers.
 func sees(ctx context.Context, broker *kgo.Broker, want []int32) error {
 	ctx, cancel := context.WithTimeout(ctx, 30*time.Second)
 	defer cancel()

@@ -20,8 +20,8 @@ var tools = map[string]string{
 	"kafka-topics.sh":              "org.apache.kafka.tools.TopicCommand",
 }
 
-// toolScript reads KAFKA_OPTS as the one of the releases does. The tools are short-lived, and several
-// of them run beside the nodes of a test.
+// toolScript reads KAFKA_OPTS as the script in Kafka's releases does. The tools are short-lived, and several of them run beside
+// the nodes of a test.
 const toolScript = `#!/bin/sh
 exec java -Xmx256m -XX:+UseSerialGC -XX:TieredStopAtLevel=1 $KAFKA_OPTS -cp "${CLASSPATH:+$CLASSPATH:}%s/*" %s "$@"
 `

@@ -41,7 +41,7 @@ const (
 
 var kafka3 = map[string]release{KRaft3: {metadata: "3.9-IV0"}, ZooKeeper3: {zooKeeper: true}}
 
-// Versions are those of Kafka that can be started and that Sluice runs, in ascending order.
+// Versions returns the Kafka versions that tests can start and that Sluice runs, in ascending order.
 func Versions() []string { return slices.Sorted(maps.Keys(releases)) }
 
 func releaseOf(version string) (release, error) {

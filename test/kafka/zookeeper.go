@@ -13,8 +13,7 @@ import (
 // controller among the nodes.
 const zooKeeperClass = "org.apache.zookeeper.server.ZooKeeperServerMain"
 
-// withZooKeeper turns the options of a node with KRaft into those of a broker with ZooKeeper, or of
-// ZooKeeper itself.
+// withZooKeeper turns the configs of a node with KRaft into those of a broker with ZooKeeper, or of ZooKeeper itself.
 func (n *node) withZooKeeper(config map[string]string, zooKeeper port.Port) map[string]string {
 	if !n.isBroker() {
 		host, _, _ := strings.Cut(zooKeeper.Address(), ":")

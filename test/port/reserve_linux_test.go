@@ -7,7 +7,7 @@ import (
 	"testing"
 )
 
-func TestAReservedPortIsForItsServerAlone(t *testing.T) {
+func TestAReservedPortAcceptsAServerButNoOutgoingConnection(t *testing.T) {
 	p, err := Reserve()
 	if err != nil {
 		t.Fatal(err)

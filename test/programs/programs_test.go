@@ -46,7 +46,7 @@ func obtained(t *testing.T, from []source, names ...string) map[string]string {
 	return paths
 }
 
-func TestOnlyWhatIsNotPrebuiltIsCompiled(t *testing.T) {
+func TestOnlyProgramsWithoutAPrebuiltBinaryAreCompiled(t *testing.T) {
 	prebuilt := &shelf{dir: t.TempDir(), programs: []string{Etcd, KubeAPIServer}}
 	compiled := &shelf{dir: t.TempDir(), programs: []string{Etcd, KubeAPIServer, KubeControllerManager}}
 	paths := obtained(t, []source{prebuilt, compiled}, Etcd, KubeAPIServer, KubeControllerManager)
@@ -57,7 +57,7 @@ func TestOnlyWhatIsNotPrebuiltIsCompiled(t *testing.T) {
 	}
 }
 
-func TestASourceThatIsUnavailableIsAskedOnce(t *testing.T) {
+func TestAnUnavailableDownloadSourceIsTriedOnlyOnce(t *testing.T) {
 	offline := &shelf{dir: t.TempDir(), programs: []string{Etcd}, fails: unavailableError("no network")}
 	compiled := &shelf{dir: t.TempDir(), programs: []string{Etcd}}
 	for range 2 {
@@ -70,7 +70,7 @@ func TestASourceThatIsUnavailableIsAskedOnce(t *testing.T) {
 	}
 }
 
-func TestTheAPIServerIsOfTheReleaseOfItsControllerManager(t *testing.T) {
+func TestAPIServerAndControllerManagerComeFromTheSameRelease(t *testing.T) {
 	whole := &shelf{dir: t.TempDir(), programs: []string{KubeAPIServer, KubeControllerManager}}
 	earlier := &shelf{dir: t.TempDir(), programs: []string{KubeAPIServer}}
 	obtained(t, []source{earlier}, KubeAPIServer)
@@ -80,7 +80,7 @@ func TestTheAPIServerIsOfTheReleaseOfItsControllerManager(t *testing.T) {
 	}
 }
 
-func TestAProgramThatCannotBeHadIsNamedWithTheReason(t *testing.T) {
+func TestErrorNamesTheUnavailableProgramAndTheReason(t *testing.T) {
 	broken := &shelf{dir: t.TempDir(), programs: []string{Etcd}, fails: errors.New("the disk is full")}
 	for name, want := range map[string]string{Etcd: "getting etcd: the disk is full", "etdc": "getting etdc: it is not among"} {
 		err := obtain(t.Context(), io.Discard, []source{broken}, []string{name}, map[string]string{})
@@ -90,7 +90,7 @@ func TestAProgramThatCannotBeHadIsNamedWithTheReason(t *testing.T) {
 	}
 }
 
-func TestWithoutPrebuiltProgramsADownloadInTheCacheIsNotUsed(t *testing.T) {
+func TestCachedDownloadIsIgnoredWhenPrebuiltProgramsAreDisabled(t *testing.T) {
 	t.Setenv("SLUICE_CACHE", t.TempDir())
 	path, err := condaKubernetes.path(t.Context(), KubeAPIServer)
 	if err = errors.Join(err, os.MkdirAll(filepath.Dir(path), 0o755), os.WriteFile(path, nil, 0o755)); err != nil {

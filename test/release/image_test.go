@@ -42,7 +42,7 @@ drwxr-xr-x 0/0 etc/ssl/certs
 -rwxr-xr-x 0/0 sluice
 `
 
-func TestImage(t *testing.T) {
+func TestReleaseImageContainsAWorkingBinary(t *testing.T) {
 	crane := os.Getenv("SLUICE_CRANE")
 	name := startRegistry(t, crane) + "/sluice"
 	image := name + ":" + version

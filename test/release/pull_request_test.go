@@ -30,7 +30,7 @@ spec:
 `, partitions)
 }
 
-func TestAction(t *testing.T) {
+func TestGitHubActionInstallsSluiceAndValidatesManifests(t *testing.T) {
 	checksums := read(t, out, "release/checksums.txt")
 	pin := fmt.Sprintf("%x", sha256.Sum256([]byte(checksums)))
 	forged := forgedArchive(t)
@@ -93,7 +93,7 @@ func TestAction(t *testing.T) {
 	}
 }
 
-func TestPreCommitHook(t *testing.T) {
+func TestPreCommitHookHonorsThePinAndWorksOfflineAfterTheFirstRun(t *testing.T) {
 	var hooks []struct {
 		Entry string
 		Args  []string

@@ -68,7 +68,7 @@ func TestTwoBuildsAreIdentical(t *testing.T) {
 	}
 }
 
-func TestChecksums(t *testing.T) {
+func TestChecksumsMatchTheReleaseFiles(t *testing.T) {
 	wantContains(t, shell(t, filepath.Join(out, "release"), "LC_ALL=C sha256sum --check --strict checksums.txt"),
 		archive+": OK", strings.TrimSuffix(archive, ".tar.gz")+".cdx.json: OK", "sluice-"+version+".tgz: OK")
 }
@@ -80,7 +80,7 @@ func TestChartUsesTheImageOfTheRelease(t *testing.T) {
 		"ghcr.io/sluice-kafka/sluice:"+version)
 }
 
-func TestKubectlPlugin(t *testing.T) {
+func TestReleaseArchiveWorksAsAKubectlPlugin(t *testing.T) {
 	kubectl, err := harness.Program(t.Context(), os.Stderr, harness.Kubectl)
 	must(t, err)
 	dir := t.TempDir()

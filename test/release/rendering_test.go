@@ -157,7 +157,7 @@ func TestTheSummaryListsMoreFindingsThanGitHubAnnotates(t *testing.T) {
 	}
 }
 
-func TestTextFromAPullRequestStaysText(t *testing.T) {
+func TestTextFromAPullRequestIsEscapedInTheOutput(t *testing.T) {
 	const name = "<b>&amp; @team [a](b) `c`,line=9 title=x::%0A%3A"
 	const inHTML = "&lt;b&gt;&amp;amp; @team [a](b) `c`,line=9 title=x::%0A%3A"
 	manifest := topic(3) + fmt.Sprintf("  config: {retention.ms: %q}\n", "</code>\n\n# heading\n::error::forged ##[error]")

@@ -13,20 +13,20 @@ func StrimziContract() Scenario {
 		start Start
 		steps []Step
 	}{
-		// It resets a config whatever Sluice's annotations say.
+		// Strimzi resets a config regardless of Sluice's annotations.
 		{Start{unlimited, unlimited, nil}, []Step{edit("a", Fields{retention: Removed, unmanaged: retention})}},
-		// It does not write a value that the topic inherits.
+		// Strimzi does not write a value that the topic inherits.
 		{Start{nil, Fields{}, nil}, []Step{edit("a", Fields{retention: month})}},
-		// It keeps the topic only for the exact text "false".
+		// Strimzi keeps the topic only for the exact text "false".
 		{Start{nil, Fields{}, nil}, []Step{edit("a", Fields{managed: "False"}), remove("a")}},
 		{Start{nil, Fields{}, nil}, []Step{edit("a", Fields{managed: "false"}), remove("a")}},
-		// It deletes the topic with a paused resource, and with the older of two resources, but not with the newer one.
+		// Strimzi deletes the topic with a paused resource, and with the older of two resources, but not with the newer one.
 		{Start{nil, Fields{}, nil}, []Step{edit("a", Fields{pause: "true"}), remove("a")}},
 		{Start{unlimited, unlimited, limited}, []Step{remove("a")}},
 		{Start{unlimited, unlimited, limited}, []Step{remove("b")}},
-		// It remembers an unmanaged resource until it restarts, and then applies the newer one.
+		// Strimzi remembers an unmanaged resource until it restarts, and then applies the newer one.
 		{Start{unlimited, unlimited, limited}, []Step{edit("a", Fields{managed: "false"})}},
-		// After a restart, it may apply the newer of two resources for a moment.
+		// After a restart, Strimzi may apply the newer of two resources for a moment.
 		{Start{unlimited, unlimited, limited}, nil},
 	} {
 		s.Starts = append(s.Starts, sequence.start)

@@ -7,7 +7,7 @@ import (
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 )
 
-// Exception is a way in which a topic comes to keep more than its resource says without Sluice being able to see it.
+// Exception is a way in which a topic can come to retain more data than its resource says, without Sluice being able to see that.
 // Strimzi's Topic Operator then makes the topic match the resource. docs/explanation/guarantees.md lists these.
 type Exception string
 

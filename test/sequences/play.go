@@ -16,10 +16,10 @@ import (
 	"github.com/sluice-kafka/sluice/internal/validation/rule"
 )
 
-// Outcome is what became of the sequence of one topic.
+// Outcome is the result of one topic's sequence.
 type Outcome struct {
 	Topic string
-	// Violation is the first one, and empty if the guarantee held.
+	// Violation is the first violation of the guarantee. It is empty if the guarantee held.
 	Violation string
 	// Exceptions explain the losses that were no violations.
 	Exceptions []Exception
@@ -143,7 +143,7 @@ func (g *game) create(q *sequence, name string, fields Fields) error {
 	return g.Client().Create(g.Context(), t)
 }
 
-// accepted fails the test for an error that is no refusal.
+// accepted reports whether a step was accepted, and fails the test for any error other than an admission refusal.
 func (g *game) accepted(err error, sequences ...*sequence) bool {
 	g.Helper()
 	if !rule.IsRefusal(err) {

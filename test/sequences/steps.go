@@ -1,7 +1,7 @@
 // Package sequences searches for a sequence of ordinary steps after which a protected topic has lost records.
 //
 // A seed gives a scenario. Play carries it out in a World, which is either simulated or made of a real API server and real
-// brokers, and the oracle judges what Kafka shows after each step.
+// brokers, and an independent oracle judges what Kafka shows after each step.
 package sequences
 
 import (

@@ -63,7 +63,7 @@ func (m *StrimziModel) reconcile(ctx context.Context, t *apiv1.KafkaTopic) error
 	case t.Status.TopicName != "" && t.Status.TopicName != name:
 		return m.report(ctx, t, apiv1.ConditionReady, apiv1.ReasonNotSupported)
 	case t.DeletionTimestamp != nil:
-		// It looks neither at the topic's ID nor for another resource.
+		// Strimzi neither checks the topic's ID nor looks for another resource.
 		if _, err := m.Kafka.DeleteTopics(ctx, []kafka.TopicDeletion{{Name: name}}); err != nil {
 			return err
 		}

@@ -50,7 +50,7 @@ func (r *reconciliation) writePodSets(ctx context.Context) error {
 	return nil
 }
 
-// stopBrokers also deletes their disks, as for claims with deleteClaim.
+// stopBrokers also deletes their disks, as for PVCs with deleteClaim.
 func (r *reconciliation) stopBrokers(ctx context.Context) error {
 	if r.brokers == nil {
 		return nil
@@ -90,8 +90,8 @@ func (r *reconciliation) startBrokers(ctx context.Context) error {
 	return nil
 }
 
-// createPod creates a pod that runs on loopback, as far as the API server knows: Sluice connects to no other address
-// than that of a pod.
+// createPod creates a pod that runs on loopback, as far as the API server knows: Sluice connects to nothing but the addresses of
+// pods.
 func (r *reconciliation) createPod(ctx context.Context, id int32) error {
 	pool := r.poolsOfBrokers()[id]
 	pod := &corev1.Pod{
@@ -145,7 +145,7 @@ func (s *Imitation) writeSecret(ctx context.Context, name string, data map[strin
 	return err
 }
 
-// optionsOf has the listeners, the authorization and the options of a Kafka.
+// optionsOf converts the listeners, the authorization and the config of a Kafka resource into options for the test cluster.
 func optionsOf(k *apiv1.Kafka) (kafka.Options, error) {
 	var spec struct {
 		Listeners []struct {
@@ -163,7 +163,7 @@ func optionsOf(k *apiv1.Kafka) (kafka.Options, error) {
 		return kafka.Options{}, err
 	}
 	options := kafka.Options{Authorize: spec.Authorization.Type == "simple", Config: map[string]string{
-		// The brokers and the imitation use a listener without a login.
+		// The brokers and the fake Strimzi use a listener without authentication.
 		"super.users": "User:" + strings.Join(append(spec.Authorization.SuperUsers, "ANONYMOUS"), ";User:"),
 	}}
 	for name, value := range spec.Config {

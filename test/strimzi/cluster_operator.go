@@ -19,7 +19,7 @@ import (
 	"github.com/sluice-kafka/sluice/test/kafka"
 )
 
-// reconciliation is one of the cluster.
+// reconciliation is the state of one reconciliation of the cluster.
 type reconciliation struct {
 	*Imitation
 	kafka *apiv1.Kafka
@@ -40,8 +40,9 @@ func (s *Imitation) reconcileCluster(ctx context.Context) error {
 	if err := s.Client.Get(ctx, s.Kafka, r.kafka); err != nil || apiv1.Paused(r.kafka) {
 		return client.IgnoreNotFound(err)
 	}
-	// The order is that of KafkaClusterCreator.prepareKafkaCluster and KafkaReconciler.reconcile. The IDs in the
-	// status come before the pods and go before them, and a cordon changes only when the new brokers run.
+	// The order is that of KafkaClusterCreator.prepareKafkaCluster and KafkaReconciler.reconcile. Node IDs are added to the
+	// status before the pods are created, and removed before the pods are deleted, and a cordon changes only when the new brokers
+	// run.
 	for _, step := range []func(context.Context) error{
 		r.assignNodes, r.checkScaleDown, r.writePVCs, r.restartBroker, r.writePoolStatuses, r.writePodSets, r.stopBrokers,
 		r.startBrokers, r.changeCordons, r.unregister, r.deletePVCs, r.writeStatus,
@@ -53,7 +54,7 @@ func (s *Imitation) reconcileCluster(ctx context.Context) error {
 	return nil
 }
 
-// after takes a step once Sluice has observed the state before it.
+// after runs a step once Sluice has observed the state that precedes it.
 func (r *reconciliation) after(ctx context.Context, what string, step func() error) error {
 	if r.brokers != nil {
 		if err := r.Delay(ctx); err != nil {
@@ -189,7 +190,7 @@ func firstError(answers kadm.AlterConfigsResponses, err error) error {
 	return err
 }
 
-// unregister leaves the options of a broker in Kafka, and so its cordon and its throttle.
+// unregister unregisters a broker. Its configs stay in Kafka, including its cordon and its throttle.
 func (r *reconciliation) unregister(ctx context.Context) error {
 	describe := kmsg.NewPtrDescribeClusterRequest()
 	describe.IncludeFencedBrokers = true

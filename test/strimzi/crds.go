@@ -71,7 +71,7 @@ func PodSetCRD() *unstructured.Unstructured {
 	}})
 }
 
-// AllCRDs are those of CRDs, of pod sets and of users.
+// AllCRDs returns the result of CRDs, plus the CRDs of StrimziPodSet and KafkaUser.
 func AllCRDs() ([]*unstructured.Unstructured, error) {
 	users := newCRD(apiv1.GroupVersion.Group, kindUser, anyObject())
 	restrict(users)

@@ -1,8 +1,8 @@
-// Package strimzi imitates Strimzi 1.2 for tests: its CRDs, and its cluster, topic and user operators for one Kafka.
+// Package strimzi simulates Strimzi 1.2 for tests: its CRDs, and its cluster, topic and user operators for one Kafka.
 //
-// The brokers are real, and run as processes on loopback. The imitation writes to Kubernetes and Kafka in Strimzi's order. Where
-// Strimzi takes seconds or minutes between two steps, it waits for Options.Delay. It restarts brokers only on request,
-// and does not change their options or roles, or run Cruise Control.
+// The brokers are real, and run as processes on loopback. The simulator writes to Kubernetes and Kafka in Strimzi's order. Where
+// Strimzi takes seconds or minutes between two steps, it waits for Options.Delay. It restarts brokers only on request, and does
+// not change their configs or roles, or run Cruise Control.
 //
 // The scenarios of test/e2e/beside_strimzi_test.go are its contract: they also run against Strimzi itself.
 package strimzi
@@ -26,11 +26,11 @@ import (
 // interval between two reconciliations; that of Strimzi is two minutes.
 const interval = time.Second
 
-// Options of an imitation.
+// Options configure the simulated Strimzi.
 type Options struct {
 	// Client of an API server with AllCRDs.
 	Client client.Client
-	// Kafka is the only one that it runs. Its pools have to exist before it.
+	// Kafka is the only cluster that the simulator runs. Its pools must be created before the Kafka resource.
 	Kafka types.NamespacedName
 	// Delay is called between two steps. It returns when Sluice has had the time to act on the first one.
 	Delay func(context.Context) error
@@ -38,7 +38,7 @@ type Options struct {
 	Logf func(format string, args ...any)
 }
 
-// Imitation runs until Stop.
+// Imitation is a simulated Strimzi, which runs until Stop is called.
 type Imitation struct {
 	Options
 	cancel context.CancelFunc

@@ -13,7 +13,7 @@ import (
 	"github.com/sluice-kafka/sluice/test/harness"
 )
 
-// reconcileTopics creates topics, and deletes their lists of throttled replicas. It sets no options and deletes no topics.
+// reconcileTopics creates topics, and deletes their lists of throttled replicas. It sets no configs and deletes no topics.
 func (s *Imitation) reconcileTopics(ctx context.Context) error {
 	var list apiv1.KafkaTopicList
 	if err := s.list(ctx, &list); err != nil {
@@ -40,8 +40,8 @@ func (s *Imitation) createTopic(ctx context.Context, t *apiv1.KafkaTopic) error 
 	})
 }
 
-// deleteThrottledReplicas is what Strimzi does to all options that the KafkaTopic does not have. It leaves these two alone
-// only with Cruise Control (BatchingTopicController.filterOutThrottlingConfig).
+// deleteThrottledReplicas removes the throttled replica lists, as Strimzi does with every config that the KafkaTopic lacks.
+// Strimzi leaves these two configs alone only with Cruise Control (BatchingTopicController.filterOutThrottlingConfig).
 func (s *Imitation) deleteThrottledReplicas(ctx context.Context, topic string) error {
 	described, err := s.admin.DescribeTopicConfigs(ctx, topic)
 	if err != nil {

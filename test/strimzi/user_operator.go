@@ -16,7 +16,7 @@ import (
 
 const scram = "scram-sha-512"
 
-// user is what the imitation knows of the spec of a KafkaUser.
+// user is what the simulator knows of the spec of a KafkaUser.
 type user struct {
 	Authentication struct{ Type string }
 	Authorization  struct{ ACLs []acl }

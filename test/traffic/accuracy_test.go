@@ -41,7 +41,7 @@ func (withoutOptions) Storage(context.Context, []string) (map[string]observed.St
 	return nil, nil
 }
 
-// accuracy is the cluster of TestEstimatesAgainstCounters.
+// accuracy is the cluster of TestEstimatesOfTrafficMatchTheBrokersCounters.
 type accuracy struct {
 	*testing.T
 	cluster *kafka.Cluster
@@ -55,7 +55,7 @@ func (a accuracy) check(err error) {
 	}
 }
 
-func TestEstimatesAgainstCounters(t *testing.T) {
+func TestEstimatesOfTrafficMatchTheBrokersCounters(t *testing.T) {
 	kafkatest.Require(t)
 	a := accuracy{T: t}
 	config, err := kafka.TieredStorage(t.Context(), kafka.DefaultVersion, t.TempDir(), t.Output())

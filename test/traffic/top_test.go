@@ -17,8 +17,8 @@ import (
 	"github.com/sluice-kafka/sluice/test/kafka/kafkatest"
 )
 
-// TestTop runs the program that make has built.
-func TestTop(t *testing.T) {
+// TestTopCommandShowsTheTrafficOfRealBrokers runs the program that make has built.
+func TestTopCommandShowsTheTrafficOfRealBrokers(t *testing.T) {
 	cluster := kafkatest.Start(t, kafka.Options{
 		Users: map[string]string{"sluice": "secret"}, Listeners: []kafka.Listener{{Name: "LOGIN", Mechanisms: []string{"PLAIN"}}},
 	})

@@ -20,8 +20,8 @@ import (
 )
 
 const (
-	// stored is a Kafka that exists, fresh one of which only the pools do: its
-	// creation is tried again and again.
+	// stored is the name of a Kafka that exists. For fresh, only the pools exist, so that its creation can be requested
+	// repeatedly.
 	stored, fresh = "stored", "fresh"
 
 	// cacheTimeout bounds how long the operator may take to observe what was stored.
@@ -71,8 +71,7 @@ func (b *bench) start(ctx context.Context) error {
 	return err
 }
 
-// seed stores, through admission, the objects that the judged ones refer to, and waits
-// until the operator knows them.
+// seed stores, through admission, the objects that the benchmark's requests refer to, and waits until the operator knows them.
 func (b *bench) seed(ctx context.Context) error {
 	objects := []client.Object{
 		&corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: workload.Namespace}},
@@ -114,7 +113,7 @@ func (b *bench) seed(ctx context.Context) error {
 
 // waitKnown waits until the operator's cache holds the topics.
 func (b *bench) waitKnown(ctx context.Context) error {
-	// The last one is known once a second claim on its name is refused.
+	// The operator knows the last topic once admission refuses a second KafkaTopic with the same topic name.
 	twin := workload.Topic(stored, b.topics-1)
 	twin.Name = "twin"
 	var last error

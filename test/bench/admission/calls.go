@@ -20,14 +20,13 @@ import (
 )
 
 const (
-	// callsPhase is its name in the option -only.
+	// callsPhase is the name of this phase in the flag -only.
 	callsPhase = "calls"
-	// warmUpCalls are made of each webhook before those that count.
+	// warmUpCalls is the number of calls to each webhook before the measurement starts.
 	warmUpCalls = 100
 )
 
-// comparison is how long the calls of two webhooks took for the same kind of request,
-// the shortest first.
+// comparison has the call durations of two webhooks for the same kind of request, in ascending order.
 type comparison struct {
 	name       string
 	ours, bare []time.Duration

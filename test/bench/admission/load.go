@@ -33,7 +33,7 @@ type load struct {
 // returns how many were answered, in all and per second.
 func (l *load) during(ctx context.Context, d time.Duration, rate int, send func(ctx context.Context, n int) error) (answered, reached float64, err error) {
 	start, before := time.Now(), l.sent.Load()
-	// A burst of one: missed requests are not made up for.
+	// With a burst of one, missed requests are not sent later.
 	limiter := flowcontrol.NewTokenBucketRateLimiter(float32(rate), 1)
 	g, ctx := errgroup.WithContext(ctx)
 	for range inFlight {

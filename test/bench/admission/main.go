@@ -27,9 +27,9 @@ type options struct {
 	duration time.Duration
 	// calls of each webhook that are compared with those of the bare one.
 	calls int
-	// only names the phases to run; all where empty.
+	// only names the phases to run. If it is empty, all phases run.
 	only []string
-	// profiles is a folder for profiles; none are taken where empty.
+	// profiles is a folder for profiles. If it is empty, no profiles are taken.
 	profiles string
 }
 
@@ -43,7 +43,7 @@ func (o options) valid() error {
 	return nil
 }
 
-// serveBareFlag is for this program itself.
+// serveBareFlag is the flag with which this program starts itself as the bare webhook.
 const serveBareFlag = "serve-bare-webhook"
 
 func main() {

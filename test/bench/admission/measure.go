@@ -17,9 +17,8 @@ const (
 	ofAPIServer = "apiserver_admission_webhook_admission_duration_seconds"
 	// ofOperator is the operator's histogram of what its handlers took.
 	ofOperator = "sluice_admission_request_duration_seconds"
-	// memory of the operator, and the time that a process spent on processors,
-	// from the Prometheus client's process collector. The latter is the figure
-	// that other work on the machine disturbs least.
+	// These metrics are the operator's memory and a process's CPU time, from the Prometheus client's process collector. CPU time
+	// is the figure that other work on the machine disturbs least.
 	memory    = "process_resident_memory_bytes"
 	processor = "process_cpu_seconds_total"
 
@@ -54,8 +53,7 @@ type measured struct {
 	rows []row
 	// answered requests, and how many of them in a second.
 	answered, rate float64
-	// apiServerCPU and operatorCPU are seconds of processors a request, for all
-	// that the processes do.
+	// apiServerCPU and operatorCPU are the total CPU seconds of each process, divided by the number of requests.
 	apiServerCPU, operatorCPU float64
 	// loadBefore and loadAfter are load averages.
 	loadBefore, loadAfter string
@@ -133,7 +131,7 @@ func (b *bench) phase(ctx context.Context, p phase) (measured, error) {
 	return out, err
 }
 
-// rows has what both sides counted of each kind of request of a phase.
+// rows returns what the API server and the operator measured for each kind of request in a phase.
 func rows(p phase, before, after reading) ([]row, error) {
 	var out []row
 	for _, r := range p.requests {

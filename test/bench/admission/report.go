@@ -11,11 +11,11 @@ import (
 	"github.com/sluice-kafka/sluice/test/bench/workload"
 )
 
-// bar is what the 99th percentile is to stay within, in seconds: the first bound
-// of the API server's histogram, so the share within it is exact.
+// bar is the target for the 99th percentile, in seconds. It is the first bucket bound of the API server's histogram, so the share
+// of calls within it is exact.
 const bar = 0.005
 
-// keptUp is the share of the desired rate below which a phase measures a queue.
+// keptUp is the share of the desired rate that a phase must reach. Below that, the phase measures only queueing.
 const keptUp = 0.95
 
 func (r results) print(out io.Writer) {

@@ -12,16 +12,16 @@ import (
 	"github.com/sluice-kafka/sluice/test/bench/workload"
 )
 
-// request is one kind of request. Those that would conflict with one another are
-// dry runs, which admission answers alike.
+// request is one kind of request. Requests that would conflict with each other are dry runs, which admission treats like real
+// requests.
 type request struct {
 	name string
-	// webhook is its name in the API server's metrics, and operation is that
-	// there and, in lower case, in the operator's.
+	// webhook and operation are the labels of the request in the API server's metrics. The operator's metrics have the operation
+	// in lowercase.
 	webhook, operation string
-	// kind is the operator's name for it; empty where the operator is not asked.
+	// kind is the label of the request in the operator's metrics. It is empty if the operator is not called.
 	kind string
-	// send sends the request of that number; no two have one.
+	// send sends the request with the given number, which is unique.
 	send func(ctx context.Context, n int) error
 	// share of the mixed load, in twentieths.
 	share int
@@ -79,8 +79,7 @@ func within[T client.Object](namespace string, o T) T {
 	return o
 }
 
-// podWithVolumes has the volumes that its containers mount: no bare webhook gives
-// it any.
+// podWithVolumes has the volumes that its containers mount, because the bare webhook does not add them.
 func podWithVolumes() *corev1.Pod {
 	pod := workload.Pod(stored)
 	for _, m := range pod.Spec.Containers[0].VolumeMounts {
@@ -123,9 +122,8 @@ func (p phase) send(ctx context.Context, n int) error {
 
 const (
 	shares = 20
-	// mixed is the phase in which topics come with an occasional Kafka and pod, as
-	// in a cluster. Each kind alone shows more, as far as the API server, for which
-	// a large Kafka costs far more than for Sluice, keeps up.
+	// mixed is the phase in which topics come with an occasional Kafka and pod, as in a cluster. A phase with a single kind is
+	// more revealing, as long as the API server keeps up. A large Kafka costs the API server far more than it costs Sluice.
 	mixed = "mixed"
 	// barePrefix is that of the phases in which the bare webhook is called.
 	barePrefix = "bare-"

@@ -38,7 +38,7 @@ func TestOnlyTheNamedPhasesRun(t *testing.T) {
 	}
 }
 
-func TestTheFirstFailureEndsTheLoad(t *testing.T) {
+func TestLoadGenerationStopsAtTheFirstFailedRequest(t *testing.T) {
 	t.Parallel()
 	fail := errors.New("refused")
 	answered, _, err := new(load).during(t.Context(), time.Hour, 10_000, func(_ context.Context, n int) error {

@@ -23,16 +23,16 @@ type review struct {
 	name, webhook string
 	goal          float64
 	body          []byte
-	// reads are the objects that no webhook could do without: a pod keeps the volumes with
-	// which it is created, and a cache may not have their latest list yet.
+	// reads are the objects that any webhook would have to read from the API server. A pod's volumes cannot change after its
+	// creation, and a cache may not have their latest list yet.
 	reads []client.Object
 }
 
 // The goals, as ratios to a webhook that does nothing.
 const forKafka, forOthers = 2, 1.5
 
-// reviews returns one for each kind of request, with objects as the API server completes
-// them: among others with managedFields, which are about as large as the rest.
+// reviews returns an AdmissionReview for each kind of request, with objects as the API server completes them: among others with
+// managedFields, which are about as large as the rest.
 func (b *bench) reviews(ctx context.Context) ([]review, error) {
 	topic, newTopic := workload.Topic(stored, 0), workload.Topic(stored, b.topics)
 	kafka, newKafka, pod := workload.Kafka(stored), workload.Kafka(fresh), workload.Pod(stored)
@@ -47,7 +47,7 @@ func (b *bench) reviews(ctx context.Context) ([]review, error) {
 		}
 	}
 	complete := pod.DeepCopy()
-	// What Sluice's webhook has added.
+	// Remove the volumes that Sluice's webhook has added.
 	pod.Spec.Volumes = nil
 	delete(pod.Annotations, apiv1.AnnotationTemplatedVolumesHash)
 

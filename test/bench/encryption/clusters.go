@@ -30,7 +30,7 @@ var manifest []byte
 // cluster is one of the two that are compared.
 type cluster struct {
 	namespace, port string
-	// properties is a file with the options of clients.
+	// properties is a file with the client configs.
 	properties string
 }
 

@@ -64,7 +64,7 @@ func run(ctx context.Context, o options) (err error) {
 	return nil
 }
 
-// prepare has built and downloaded everything: inside there is no network.
+// prepare builds and downloads everything in advance, because the isolated program has no network.
 func prepare(ctx context.Context) error {
 	if err := harness.PrepareNodes(ctx, os.Stderr); err != nil {
 		return err

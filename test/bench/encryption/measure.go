@@ -18,11 +18,11 @@ import (
 type results struct {
 	// written and read are in MB a second.
 	written, read []float64
-	// median and slow are the latencies of half and of 99% of all records, in milliseconds.
+	// median and slow are the 50th and 99th percentiles of the latency, in milliseconds.
 	median, slow []float64
 }
 
-// measure runs the same round against both clusters, and begins with another one each time.
+// measure runs the same round against both clusters, and alternates which cluster goes first.
 func (s *stage) measure(ctx context.Context, o options) (all [2]results, err error) {
 	clusters := [2]cluster{s.plain, s.encrypted}
 	for round := range o.rounds + 1 {
@@ -53,7 +53,7 @@ func (s *stage) measure(ctx context.Context, o options) (all [2]results, err err
 var (
 	// summary is the last line of the producer's output.
 	summary = regexp.MustCompile(`records sent, .*\(([\d.]+) MB/sec\).* (\d+) ms 50th, .* (\d+) ms 99th`)
-	// consumed is the consumer's. Its ninth number, fetch.MB.sec, leaves out the time to join the group.
+	// consumed matches the consumer's summary. Its ninth number, fetch.MB.sec, excludes the time to join the group.
 	consumed = regexp.MustCompile(`(?m)^\d{4}-[^,]*(?:, [^,]*){7}, ([\d.]+), `)
 )
 
@@ -64,9 +64,9 @@ const topic = "records"
 func (s *stage) round(ctx context.Context, o options, c cluster, into *results) error {
 	produce := func(records, rate int, into ...*[]float64) error {
 		return s.parse(ctx, c, summary, into, "kafka-producer-perf-test.sh", "--topic", topic, "--record-size", strconv.Itoa(o.size),
-			// Large batches: on a few processors, requests would otherwise cost more than their contents.
+			// Use large batches, because with few CPUs the overhead of requests would otherwise dominate.
 			"--command-property", "acks=all", "batch.size=200000", "linger.ms=10", "--num-records", strconv.Itoa(records), "--throughput", strconv.Itoa(rate),
-			// The last summary is about the rest: Java is slow at first.
+			// The last summary excludes these warm-up records, because Java is slow at first.
 			"--warmup-records", strconv.Itoa(records/5))
 	}
 	const unlimited, seconds = -1, 10
@@ -105,7 +105,7 @@ func (s *stage) parse(ctx context.Context, c cluster, output *regexp.Regexp, int
 func (s *stage) tool(ctx context.Context, c cluster, name string, args ...string) (string, error) {
 	address := fmt.Sprintf("%s-kafka-bootstrap.%s.svc:%s", clusterName, c.namespace, c.port)
 	cmd := exec.CommandContext(ctx, filepath.Join(s.tools, name), append([]string{"--bootstrap-server", address, "--command-config", c.properties}, args...)...)
-	// As the brokers: ciphers are slow unless Java compiles them completely.
+	// Use the same compiler setting as the brokers, because ciphers are slow unless Java compiles them fully.
 	cmd.Env = append(os.Environ(), "KAFKA_OPTS=-XX:TieredStopAtLevel=4")
 	out, err := cmd.CombinedOutput()
 	if err == nil && strings.Contains(string(out), "ERROR") {

@@ -10,8 +10,7 @@ import (
 
 const unknown = "unknown"
 
-// Describe names the processor, how many of it there are, the platform and Go's
-// version.
+// Describe returns the CPU model, the number of CPUs, the platform and the Go version.
 func Describe() string {
 	return fmt.Sprintf("%s, %d CPUs, %s/%s, %s", processor(), runtime.NumCPU(), runtime.GOOS, runtime.GOARCH, runtime.Version())
 }

@@ -1,6 +1,6 @@
-// Command memory measures what objects of others cost the operator: it starts a real API server and the
-// operator with the chart's defaults, and creates large ConfigMaps with Sluice's labels in a namespace
-// without a Kafka. Then it starts the operator again, which has to list them.
+// Command memory measures how much memory unrelated objects cost the operator: it starts a real API server and the operator with
+// the chart's defaults, and creates large ConfigMaps with Sluice's labels in a namespace without a Kafka. Then it starts the
+// operator again, which has to list them.
 //
 // It fails if something does not work, or if the goal is missed.
 package main

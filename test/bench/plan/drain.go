@@ -14,14 +14,14 @@ import (
 )
 
 const (
-	// leastThrottle of a drain, in bytes a second for each broker. It is higher where a drain
-	// would take more than atMost: then there are too many turns to simulate, and with less
-	// time for each move it is only harder to keep all brokers busy.
+	// leastThrottle is the lowest throttle of a drain, in bytes a second for each broker. The throttle is raised if a drain would
+	// take longer than atMost, because that would be too many steps to simulate. Shorter moves only make it harder to keep all
+	// brokers busy.
 	leastThrottle = 100_000_000
 	atMost        = 20 * time.Minute
 	// network of the brokers, in bytes a second.
 	network = 10_000_000_000
-	// stuck is a drain that takes so many times the least time.
+	// stuck is the multiple of the shortest possible time after which a drain counts as stuck.
 	stuck = 10
 )
 

@@ -11,7 +11,8 @@ import (
 type figures struct {
 	// moved is in bytes; fullest and fill are shares of a disk.
 	moved, fullest, fill, replicas, leaders, crowded float64
-	// skewed are the partitions of a topic that one broker leads beyond the topic's mean, rounded up, + 1.
+	// skewed counts the partitions of a topic that a broker leads beyond the limit, which is the topic's mean, rounded up, plus
+	// 1.
 	skewed float64
 	// newLeaders counts the partitions whose first replica changes.
 	newLeaders float64
@@ -110,7 +111,7 @@ func (m *model) spread(t tally, f *figures) {
 	}
 }
 
-// skewed sums up what brokers lead too much of each topic that is not excluded.
+// skewed adds up the excess leaderships of all brokers, over all topics that are not excluded.
 func (m *model) skewed(lists [][]int32) float64 {
 	type led struct {
 		topic  string
@@ -146,7 +147,7 @@ func deviation(values []float64) float64 {
 	return math.Sqrt(squares / float64(len(values)))
 }
 
-// broken counts the rules that the new lists break.
+// broken counts the rules that the target assignments break.
 func (m *model) broken(before, after [][]int32) int {
 	racks, staying := map[int32]string{}, map[string]bool{}
 	for _, b := range m.Brokers {
@@ -177,7 +178,7 @@ func (m *model) broken(before, after [][]int32) int {
 	return broken
 }
 
-// count is on how many racks the replicas are.
+// count returns the number of racks that the replicas are on.
 func count(racks map[int32]string, replicas []int32) int {
 	n := 0
 	for i, b := range replicas {

@@ -64,7 +64,7 @@ func run(folder string) error {
 	return drains(paths)
 }
 
-// measured is a plan in figures, with its processor time and what it allocated.
+// measured is a plan in figures, with its CPU time and what it allocated.
 type measured struct {
 	figures
 	seconds, mib float64
@@ -108,7 +108,7 @@ func measure(m *model, op placement.Operation) (measured, error) {
 	return out, err
 }
 
-// processorTime is that of this thread, as Cruise Control's is of its planning thread.
+// processorTime returns the CPU time of this thread, because Cruise Control's figure is the CPU time of its planning thread.
 func processorTime() (time.Duration, error) {
 	var t unix.Timespec
 	if err := unix.ClockGettime(unix.CLOCK_THREAD_CPUTIME_ID, &t); err != nil {

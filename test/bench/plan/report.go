@@ -9,7 +9,7 @@ type column struct {
 	of           func(figures) float64
 	// unit is what the figure is multiplied by to be shown.
 	unit float64
-	// slack counts as equal: near zero a ratio says nothing.
+	// slack is the absolute difference that counts as equal, because a ratio is meaningless near zero.
 	slack float64
 }
 

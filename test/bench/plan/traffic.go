@@ -53,7 +53,7 @@ func (m *model) peaks(partitions []placement.Partition) (out peaks) {
 	return out
 }
 
-// bar is what the peaks may be: 1.05, or 1.02 times what no plan can get below.
+// bar returns the limit for the peaks: 1.05, or 1.02 times the lower bound for any plan.
 func (m *model) bar() (out peaks) {
 	of, mean := m.traffic(m.Partitions)
 	least := [3]float64{m.leastIn(of[0], mean[0])}
@@ -66,8 +66,8 @@ func (m *model) bar() (out peaks) {
 	return out
 }
 
-// leastIn is what the racks and the operation force on some broker: in a removal the others lose nothing, and beside
-// added brokers the old ones gain nothing.
+// leastIn returns the lowest inbound traffic that the racks and the operation allow for the busiest broker. In a removal, the
+// remaining brokers lose nothing, and when brokers are added, the old brokers gain nothing.
 func (m *model) leastIn(in map[int32]float64, mean float64) (least float64) {
 	racks, staying := map[string]float64{}, m.staying()
 	var old []float64

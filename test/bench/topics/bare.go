@@ -20,7 +20,7 @@ const batchSize = 1000
 // back.
 func (s *stage) bareResync(ctx context.Context, n int) (time.Duration, error) {
 	all := names(ours, "seed", n)
-	// In turn, as the operator asks: one broker may be slower than another.
+	// Ask the brokers in turn, as the operator does, because one broker may be slower than another.
 	brokers := s.raw.DiscoveredBrokers()
 	start := time.Now()
 	for part := range slices.Chunk(all, batchSize) {
@@ -35,8 +35,8 @@ func (s *stage) bareResync(ctx context.Context, n int) (time.Duration, error) {
 	return time.Since(start), nil
 }
 
-// shown waits until the brokers show topics of a round: they learn of new ones
-// with a delay, which is not what is measured of their changes or of a start.
+// shown waits until the brokers show the topics of a round. Brokers learn of new topics with a delay, which must not count toward
+// the time of a change or a start.
 func (s *stage) shown(ctx context.Context, of side, round string, n int) error {
 	var last error
 	err := wait.PollUntilContextTimeout(ctx, 100*time.Millisecond, patience, true, func(ctx context.Context) (bool, error) {
@@ -80,7 +80,7 @@ func bareMetadata(ctx context.Context, to kmsg.Requestor, names []string) error 
 	return nil
 }
 
-// bareConfigs reads options, all where none are named, and shows them to see.
+// bareConfigs reads the named topic configs, or all configs if none are named, and passes them to see.
 func bareConfigs(ctx context.Context, c *kgo.Client, names, options []string, see func(option, value string)) error {
 	req := kmsg.NewPtrDescribeConfigsRequest()
 	for _, name := range names {

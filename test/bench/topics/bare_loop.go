@@ -91,8 +91,8 @@ func (b *bareLoop) patch(ctx context.Context, t *apiv1.KafkaTopic, status bool, 
 	return b.kube.Patch(ctx, t, merge, client.FieldOwner("bare"))
 }
 
-// batches gathers what comes as the operator does: until a batch is full or the
-// first of it has lingered.
+// batches groups its input as the operator does. A batch ends when it is full, or when its first item has waited for the linger
+// time.
 func batches[T any](in <-chan T, work func([]T) error) error {
 	for open := true; open; {
 		var part []T
@@ -134,8 +134,8 @@ func eachOf[T any](ctx context.Context, items []T, f func(context.Context, T) er
 }
 
 func bareCreate(ctx context.Context, c *kgo.Client, part []*apiv1.KafkaTopic) error {
-	// As many as Kafka's controller takes in one request: 10,000 records, of the
-	// topic, its partitions and its options each.
+	// Kafka's controller accepts 10,000 metadata records in one request. Each topic needs one record for itself, and one for each
+	// partition and config.
 	for part := range slices.Chunk(part, 10_000/(1+partitions+3)) {
 		req := kmsg.NewPtrCreateTopicsRequest()
 		for _, t := range part {

@@ -72,7 +72,7 @@ func TestTheReportHasEveryFigureWithATarget(t *testing.T) {
 	}
 }
 
-func TestSizesAndFlags(t *testing.T) {
+func TestSizesAreParsedAndInvalidFlagsAreRejected(t *testing.T) {
 	for name, test := range map[string]struct {
 		args    []string
 		env     string
@@ -104,7 +104,7 @@ func TestSizesAndFlags(t *testing.T) {
 	}
 }
 
-func TestQuantile(t *testing.T) {
+func TestQuantileReturnsTheDurationAtTheGivenRank(t *testing.T) {
 	var all []time.Duration
 	for n := range 200 {
 		all = append(all, time.Duration(200-n))
@@ -119,7 +119,7 @@ func TestQuantile(t *testing.T) {
 	}
 }
 
-func TestBatchesCollectResources(t *testing.T) {
+func TestResourcesAreGroupedIntoFullBatchesAndARemainder(t *testing.T) {
 	in := make(chan int, 2*batchSize)
 	for n := range batchSize + 5 {
 		in <- n

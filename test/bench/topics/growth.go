@@ -10,8 +10,8 @@ import (
 	"github.com/sluice-kafka/sluice/test/harness"
 )
 
-// measureGrowth compares the processor time of resyncs with that of a second operator, which has fewer topics.
-// The two take turns, because the speed of a shared machine changes by a quarter within minutes.
+// measureGrowth compares the CPU time of resyncs with that of a second operator, which has fewer topics. The two take turns,
+// because the speed of a shared machine changes by a quarter within minutes.
 func (s *stage) measureGrowth(ctx context.Context, m *size) (err error) {
 	small := &stage{options: s.options, out: s.out}
 	defer func() { err = errors.Join(err, small.stop()) }()
@@ -21,7 +21,7 @@ func (s *stage) measureGrowth(ctx context.Context, m *size) (err error) {
 	if err := small.load(ctx, m.topics/growthFactor); err != nil {
 		return err
 	}
-	// As the larger one, it has listed its topics at its start, and has warmed up.
+	// Like the larger operator, this operator must have listed its topics at startup and warmed up.
 	if err := small.measureStart(ctx, &size{}); err != nil {
 		return err
 	}
@@ -47,8 +47,7 @@ func (s *stage) measureGrowth(ctx context.Context, m *size) (err error) {
 	})
 }
 
-// resyncCPU returns the operator's processor time for n resyncs. It reads the metrics once for all of them,
-// since that takes time, too.
+// resyncCPU returns the operator's CPU time for n resyncs. It reads the metrics once for all of them, since that takes time, too.
 func (s *stage) resyncCPU(ctx context.Context, n int) (time.Duration, error) {
 	before, err := s.counted(ctx)
 	for i := 0; i < n && err == nil; i++ {

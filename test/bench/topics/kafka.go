@@ -16,11 +16,11 @@ import (
 
 const (
 	brokers = 3
-	// serveVariable has this program be a Kafka and nothing else.
+	// serveVariable is the environment variable that makes this program run only the fake Kafka.
 	serveVariable = "BENCH_TOPICS_SERVE_KAFKA"
 )
 
-// startKafka starts real brokers or an imitation for so many topics.
+// startKafka starts real brokers or a fake Kafka, sized for the given number of topics.
 func startKafka(ctx context.Context, real bool, out io.Writer) (testkafka.Kafka, error) {
 	if !real {
 		return startImitation()
@@ -35,8 +35,8 @@ func startKafka(ctx context.Context, real bool, out io.Writer) (testkafka.Kafka,
 	})
 }
 
-// imitation is the embedded Kafka in a process of its own, so that its memory and
-// time are not taken for the operator's or the bare loop's.
+// imitation is the embedded Kafka in a process of its own, so that its memory and time are not attributed to the operator or the
+// bare loop.
 type imitation struct {
 	cmd   *exec.Cmd
 	input io.Closer
@@ -79,14 +79,14 @@ func (k *imitation) Bootstrap() []string { return k.at }
 // String implements Kafka.
 func (k *imitation) String() string { return "embedded Kafka (kfake, in a process of its own)" }
 
-// Stop implements Kafka. The process ends when its input does, and with ours.
+// Stop implements Kafka. The process exits when its standard input is closed, which also happens when this process exits.
 func (k *imitation) Stop(ctx context.Context) error {
 	defer context.AfterFunc(ctx, func() { _ = k.cmd.Process.Kill() })()
 	_ = k.input.Close()
 	return k.cmd.Wait()
 }
 
-// serveWhereAsked is the other process: it serves until its input ends.
+// serveWhereAsked runs the fake Kafka if serveVariable is set, until the standard input is closed.
 func serveWhereAsked() {
 	n, err := strconv.Atoi(os.Getenv(serveVariable))
 	if err != nil {

@@ -48,7 +48,7 @@ func drain[T any](c <-chan T) error {
 	return nil
 }
 
-// live takes the topics of a round through their lives.
+// live creates, changes and deletes the topics of a round.
 func (s *stage) live(ctx context.Context, of side, w worker, round string) (l lives, err error) {
 	seen, err := s.watch(ctx, of, round)
 	if err != nil {
@@ -92,8 +92,8 @@ func (s *stage) live(ctx context.Context, of side, w worker, round string) (l li
 	return l, nil
 }
 
-// step has users write to each resource, the work done that follows, and waits
-// until all is observed to be as it should.
+// step writes to each resource as a user would, lets the worker do its part, and waits until all resources reach the expected
+// state.
 func (s *stage) step(ctx context.Context, write func(context.Context, int) (*apiv1.KafkaTopic, error),
 	work func(context.Context, <-chan *apiv1.KafkaTopic) error, wait func(context.Context) error,
 ) error {

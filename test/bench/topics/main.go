@@ -1,9 +1,7 @@
-// Command topics measures the topic controller: it starts a real API server, the
-// chart, the operator under the chart's roles as a process of its own, and a
-// Kafka, loads more and more topics, and sets what the operator takes beside what
-// a bare loop takes that makes the same calls. Up to 10,000 topics Kafka is three
-// real brokers; beyond that an imitation (kfake) in a process of its own, since
-// brokers on one machine run out of files and memory maps.
+// Command topics measures the topic controller: it starts a real API server, the chart, the operator under the chart's roles as a
+// process of its own, and a Kafka, loads more and more topics, and compares the operator's time with that of a bare loop that
+// makes the same calls. Up to 10,000 topics Kafka is three real brokers; beyond that a fake (kfake) in a process of its own,
+// since brokers on one machine run out of files and memory maps.
 //
 // It fails if something does not work, or if 100,000 topics miss one of their goals:
 //
@@ -38,9 +36,9 @@ type options struct {
 	rounds int
 	// memoryWait is how long to wait for the lowest memory.
 	memoryWait time.Duration
-	// only names the parts to measure; all where empty.
+	// only names the parts to measure. If it is empty, all parts are measured.
 	only []string
-	// profiles is a folder for profiles; none are taken where empty.
+	// profiles is a folder for profiles. If it is empty, no profiles are taken.
 	profiles string
 }
 

@@ -29,10 +29,10 @@ type size struct {
 	// loadPeak and startPeak are the highest RSS in bytes until all topics were created, and
 	// until the restarted operator had reconciled them.
 	loadPeak, startPeak int64
-	// resyncCPU is the operator's processor time for each resync.
+	// resyncCPU is the operator's CPU time for each resync.
 	resyncCPU []time.Duration
-	// resyncGrowth is how many times the processor time of a tenth of the topics a resync takes; 0 if that
-	// was not measured.
+	// resyncGrowth is the CPU time of a resync, divided by that of a resync of a tenth of the topics. It is 0 if that was not
+	// measured.
 	resyncGrowth float64
 	// resync and bareResync are the times of each round of a resync that finds nothing to do.
 	resync, bareResync []time.Duration
@@ -89,7 +89,7 @@ func (s *stage) measureStart(ctx context.Context, m *size) error {
 		return err
 	}
 	m.start = time.Since(start)
-	// It may not be the leader yet, or may not have begun to resync.
+	// The operator may not be the leader yet, or may not have begun to resync.
 	err := s.until(ctx, func(q standing) bool { return q.Topics == s.loaded && q.Waiting == 0 && q.InFlight == 0 })
 	m.resynced = time.Since(start)
 	if err := errors.Join(err, s.rest(ctx)); err != nil {
@@ -99,8 +99,7 @@ func (s *stage) measureStart(ctx context.Context, m *size) error {
 	return err
 }
 
-// resyncRounds is how many times more often resyncs are measured than what takes
-// longer.
+// resyncRounds is the factor by which resyncs are measured more often than the slower operations.
 const resyncRounds = 3
 
 func (s *stage) measureResyncs(ctx context.Context, m *size) error {
@@ -219,11 +218,10 @@ func (s *stage) resyncWithoutPause(ctx context.Context) error {
 	return nil
 }
 
-// changeOne changes an option of a topic and returns how long that took to reach
-// Kafka.
+// changeOne changes a config of a topic and returns how long that took to reach Kafka.
 func (s *stage) changeOne(ctx context.Context) (time.Duration, error) {
 	s.injected++
-	// Topics all over the set, another each time.
+	// Pick a different topic each time, spread over the whole set.
 	n, value := s.injected*7919%s.loaded, retention+s.injected
 	t, want := seeded(n), fmt.Sprint(value)
 	start := time.Now()

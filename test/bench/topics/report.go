@@ -20,8 +20,7 @@ type results struct {
 	measured []size
 }
 
-// figure is one measurement of a size. Where it has a bare counterpart, both are
-// in seconds.
+// figure is one measurement of a size. If the bare loop has a counterpart, both are in seconds.
 type figure struct {
 	part, name  string
 	value, bare float64
@@ -29,8 +28,7 @@ type figure struct {
 	rounds []time.Duration
 }
 
-// mainSize is the size that figures without one in their name are of; the largest
-// where it is not among those that were measured.
+// mainSize is the size that a figure refers to if its name has no size. If it was not measured, the largest size is used.
 const mainSize = 10_000
 
 func (r results) main() size {
@@ -117,7 +115,7 @@ func (r results) lines(out io.Writer) {
 	}
 }
 
-// growth is the memory of each topic that one size has more than another, in KiB.
+// growth returns the additional memory per additional topic between two sizes, in KiB.
 func growth(small, large size) float64 {
 	return float64(large.rss-small.rss) / (1 << 10) / float64(large.topics-small.topics)
 }
@@ -166,7 +164,7 @@ func median(all []time.Duration) float64 { return quantile(all, 0.5).Seconds() }
 
 func millis(d time.Duration) float64 { return 1000 * d.Seconds() }
 
-// quantile is the smallest of all that at least such a share does not exceed.
+// quantile returns the smallest value that at least the given share of the values does not exceed.
 func quantile(all []time.Duration, share float64) time.Duration {
 	if len(all) == 0 {
 		return 0
@@ -175,7 +173,7 @@ func quantile(all []time.Duration, share float64) time.Duration {
 	return sorted[max(0, int(math.Ceil(share*float64(len(sorted))))-1)]
 }
 
-// short has three digits, without an exponent.
+// short formats a number with three significant digits and no exponent.
 func short(v float64) string {
 	switch {
 	case v >= 100 || v == math.Trunc(v):

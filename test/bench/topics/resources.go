@@ -33,7 +33,7 @@ const (
 	writers = 16
 )
 
-// side is one of the two that are compared.
+// side is either the operator or the bare loop in the comparison.
 type side struct {
 	cluster, namespace string
 }
@@ -43,8 +43,8 @@ var (
 	bare = side{bareCluster, bareNamespace}
 )
 
-// seeded is the topic of that number among those that are there all along. It
-// brings the finalizer with it, which spares a write of loading.
+// seeded returns the topic with this number among the topics that exist for the whole run. It already has the finalizer, which
+// saves one write during loading.
 func seeded(n int) *apiv1.KafkaTopic {
 	t := ours.topic("seed", n)
 	t.Finalizers = []string{apiv1.FinalizerTopic}
@@ -76,8 +76,8 @@ func (s side) topic(round string, n int) *apiv1.KafkaTopic {
 }
 
 const (
-	// patterns is how many kinds of labels and of options there are among topics:
-	// people make them from a few patterns, but not from one.
+	// patterns is the number of distinct sets of labels and configs among the topics. Real topics follow a few patterns, but not
+	// just one.
 	patterns = 50
 	// retention is that of the topic with the number 0.
 	retention = 604800000
@@ -94,7 +94,7 @@ func number(n int) apiextensionsv1.JSON {
 	return apiextensionsv1.JSON{Raw: strconv.AppendInt(nil, int64(n), 10)}
 }
 
-// retentionPatch changes one option.
+// retentionPatch changes one topic config.
 func retentionPatch(ms int) []byte {
 	return fmt.Appendf(nil, `{"spec":{"config":{"retention.ms":%d}}}`, ms)
 }

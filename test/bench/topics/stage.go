@@ -45,7 +45,7 @@ type stage struct {
 	injected int
 }
 
-// stages divides the sizes between real brokers and the imitation.
+// stages divides the sizes between real brokers and the fake Kafka.
 func stages(opts options, out io.Writer) []*stage {
 	var all []*stage
 	for _, real := range []bool{true, false} {
@@ -110,7 +110,7 @@ func (s *stage) start(ctx context.Context) (err error) {
 	if s.raw, err = kgo.NewClient(kgo.SeedBrokers(s.kafka.Bootstrap()...), kgo.DisableClientMetrics()); err != nil {
 		return err
 	}
-	// From then on it knows all of them.
+	// After a ping, the client knows all brokers.
 	if err := s.raw.Ping(ctx); err != nil {
 		return err
 	}

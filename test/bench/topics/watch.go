@@ -12,12 +12,12 @@ import (
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 )
 
-// sight watches the resources of one round. Both sides are watched alike, so the
-// cost of it is in both.
+// sight watches the resources of one round. The operator and the bare loop are watched in the same way, so both include the cost
+// of the watch.
 type sight struct {
 	kube client.WithWatch
 	opts []client.ListOption
-	// there is what was there when the watch began.
+	// there has the resources that existed when the watch began.
 	there []apiv1.KafkaTopic
 	watch watch.Interface
 }
@@ -27,7 +27,7 @@ func (s *stage) watch(ctx context.Context, of side, round string) (*sight, error
 	return seen, seen.open(ctx)
 }
 
-// open begins to watch after what is there.
+// open lists the existing resources, and watches for later changes.
 func (s *sight) open(ctx context.Context) error {
 	var list apiv1.KafkaTopicList
 	if err := s.kube.List(ctx, &list, s.opts...); err != nil {
@@ -42,8 +42,7 @@ func (s *sight) open(ctx context.Context) error {
 
 func (s *sight) stop() { s.watch.Stop() }
 
-// goal is how resources should come to be: a state that they reach, or gone where
-// none is given.
+// goal is the state that resources should reach. Without a state, the resources should be deleted.
 type goal func(*apiv1.KafkaTopic) bool
 
 // ready is the goal of topics that are ready at a generation.
@@ -51,8 +50,8 @@ func ready(generation int64) goal {
 	return func(t *apiv1.KafkaTopic) bool { return t.Generation >= generation && isReady(t) }
 }
 
-// until returns when n resources are as they should be, those that were there
-// before among them; where they should be gone, all n were there.
+// until returns when n resources have reached the goal, including those that existed before the watch. If the goal is deletion,
+// all n resources must have existed.
 func (s *sight) until(ctx context.Context, n int, g goal) error {
 	ctx, stop := context.WithTimeoutCause(ctx, patience, fmt.Errorf("not done within %s", patience))
 	defer stop()
@@ -71,8 +70,7 @@ func (s *sight) until(ctx context.Context, n int, g goal) error {
 				}
 				continue
 			}
-			// The API server ends watches when it takes up a new schema, and those
-			// that do not keep up.
+			// The API server closes watches when it loads a new schema, and closes watches that fall behind.
 			s.watch.Stop()
 			if err := s.open(context.WithoutCancel(ctx)); err != nil {
 				return fmt.Errorf("watching topics: %w", err)
@@ -90,8 +88,7 @@ func (g goal) metBy(e watch.EventType, t *apiv1.KafkaTopic) bool {
 	return e != watch.Deleted && g(t)
 }
 
-// done names those of n resources that are as they should be, going by those that
-// are there.
+// done returns the names of those of the n resources that have reached the goal, judging by the resources that exist.
 func (g goal) done(there []apiv1.KafkaTopic, n int) map[string]struct{} {
 	done := make(map[string]struct{}, n)
 	for i := range there {

@@ -20,7 +20,7 @@ const topWindow = 30 * time.Second
 
 const brokerTopics = 2000 / topicPartitions
 
-// measureBroker compares the processor time of a broker that is sampled with that of the same broker left alone.
+// measureBroker compares the CPU time of a broker that is sampled with that of the same broker left alone.
 func measureBroker(ctx context.Context, rounds int) error {
 	cluster, err := kafka.Start(ctx, kafka.Options{Counters: true, Heap: "1g", Config: map[string]string{
 		"group.initial.rebalance.delay.ms": "0", "group.max.session.timeout.ms": fmt.Sprint(sessionMillis),

@@ -57,7 +57,7 @@ func serveFake(ctx context.Context, topics int) error {
 	return cmd.Run()
 }
 
-// hurried is a clock on which each wait is over at once. With every set, each is as long as that.
+// hurried is a clock on which each wait ends immediately. If every is set, each wait advances the clock by that duration.
 type hurried struct {
 	*testingclock.FakeClock
 	every time.Duration

@@ -14,7 +14,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/rebalance/traffic"
 )
 
-// Each topic has so many partitions, and groups with commits for all of them.
+// The number of partitions of each topic, and of groups that have commits for all of them.
 const topicPartitions, topicGroups = 20, 2
 
 const patience = 5 * time.Minute

@@ -35,9 +35,8 @@ func number(n int) apiextensionsv1.JSON {
 	return apiextensionsv1.JSON{Raw: strconv.AppendInt(nil, int64(n), 10)}
 }
 
-// Topic is the KafkaTopic of that number, with three options. Its name in Kafka
-// is another than the resource's, and has the dots that collisions are looked up
-// for.
+// Topic is the KafkaTopic of that number, with three configs. Its name in Kafka differs from the resource's name, and has dots,
+// which trigger the check for name collisions.
 func Topic(cluster string, n int) *apiv1.KafkaTopic {
 	name, partitions, replicas := fmt.Sprintf("team-%d.orders.%d", n%50, n), int64(3), int64(3)
 	return &apiv1.KafkaTopic{
@@ -59,8 +58,7 @@ func SetTopicOption(t *apiv1.KafkaTopic, n int) *apiv1.KafkaTopic {
 	return t
 }
 
-// Kafka is a cluster whose brokers have Volumes templated volumes, each with its
-// mount: Secrets, ConfigMaps and claims in turn.
+// Kafka is a cluster whose brokers have Volumes templated volumes, each with its mount: Secrets, ConfigMaps and PVCs in turn.
 func Kafka(name string) *apiv1.Kafka {
 	template := &apiv1.KafkaTemplate{Pod: &apiv1.PodTemplate{}, KafkaContainer: &apiv1.ContainerTemplate{}}
 	for i := range Volumes {
@@ -92,7 +90,7 @@ func Kafka(name string) *apiv1.Kafka {
 	return k
 }
 
-// SetKafkaOption returns a copy of the Kafka with another largest message.
+// SetKafkaOption returns a copy of the Kafka with a different maximum message size.
 func SetKafkaOption(k *apiv1.Kafka, n int) *apiv1.Kafka {
 	k = k.DeepCopy()
 	k.Spec.Kafka.Config["message.max.bytes"] = number(1048588 + n)

@@ -12,7 +12,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// Produce writes the records that next returns, ten times a second, until the test ends. They name their partitions.
+// Produce writes the records that next returns, ten times a second, until the test ends. Each record must name its partition.
 func Produce(t *testing.T, bootstrap []string, next func() []*kgo.Record, opts ...kgo.Opt) {
 	t.Helper()
 	tick := time.Tick(100 * time.Millisecond)
@@ -31,7 +31,7 @@ func Consume(t *testing.T, bootstrap []string, opts ...kgo.Opt) {
 	repeat(t, bootstrap, append(opts, kgo.FetchMaxWait(500*time.Millisecond)), func(ctx context.Context, c *kgo.Client) { c.PollFetches(ctx) })
 }
 
-// Replay is Consume at so many records a second.
+// Replay is like Consume, but reads the given number of records a second.
 func Replay(t *testing.T, bootstrap []string, perSecond int, opts ...kgo.Opt) {
 	t.Helper()
 	tick := time.Tick(100 * time.Millisecond)

@@ -14,7 +14,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/kafka/observed"
 )
 
-// Options of Kafka that the promises are about.
+// The broker configs that the contract covers.
 const (
 	cordonedDirs = "cordoned.log.dirs"
 	minInSync    = "min.insync.replicas"
@@ -38,9 +38,8 @@ type ClusterAdmin interface {
 	UpdateMetadataVersion(ctx context.Context, version string) error
 }
 
-// Driven is a cluster for ClusterContract: of Kafka 4.3 with the brokers 0, 1 and
-// 2, which have read ClusterContractConfig from their files, formatted at
-// ClusterContractMetadata and without any topic.
+// Driven is a cluster for ClusterContract. It runs Kafka 4.3 with brokers 0, 1 and 2, which have ClusterContractConfig in their
+// files. It is formatted at ClusterContractMetadata, and has no topics.
 type Driven struct {
 	ClusterAdmin
 	// Kill ends a broker's process without warning; Start starts it with the same
@@ -50,8 +49,8 @@ type Driven struct {
 	Create func(ctx context.Context, topic string, factor int) error
 }
 
-// ClusterContractMetadata is below the level of cordoned.log.dirs, and of a
-// cluster with eligible leader replicas.
+// ClusterContractMetadata is a metadata version that is too old for cordoned.log.dirs, but new enough for eligible leader
+// replicas.
 const ClusterContractMetadata = "4.2-IV1"
 
 // ClusterContractConfig is what every broker has read from its file.
@@ -117,8 +116,7 @@ func (d *contract) cordoned(t *testing.T, want ...int32) {
 	})
 }
 
-// has waits until a broker's option has this value, and these sources, highest
-// first.
+// has waits until a broker config has this value, and these sources, highest first.
 func (d *contract) has(t *testing.T, broker int32, name, value string, sources ...observed.ConfigSource) {
 	t.Helper()
 	Eventually(t, func(ctx context.Context) error {
@@ -139,8 +137,8 @@ func (d *contract) has(t *testing.T, broker int32, name, value string, sources .
 	})
 }
 
-// placesNone waits until a topic has too few brokers to be placed on: the
-// controller hears of a cordon with a broker's next heartbeat.
+// placesNone waits until too few brokers are available to place a new topic. The controller learns of a cordon only with the
+// broker's next heartbeat.
 func (d *contract) placesNone(t *testing.T, topic string, factor int) {
 	t.Helper()
 	tries := 0
@@ -302,7 +300,7 @@ func (d *contract) killed(t *testing.T) {
 
 func second[T any](_ T, err error) error { return err }
 
-// isFenced waits until broker 2 alone is.
+// isFenced waits until broker 2 is the only fenced broker.
 func (d *contract) isFenced(t *testing.T) {
 	t.Helper()
 	Eventually(t, func(ctx context.Context) error {

@@ -19,21 +19,22 @@ import (
 	"github.com/sluice-kafka/sluice/test/kafka"
 )
 
-// Traits are what a Kafka has that an imitation may lack.
+// Traits are behaviors of real Kafka that a fake may lack.
 type Traits struct {
 	// NormalisesValues: "0.50" is read back as "0.5".
 	NormalisesValues bool
-	// ChecksOptions: an unknown option or a bad value is refused.
+	// ChecksOptions: an unknown config or a bad value is refused.
 	ChecksOptions bool
-	// KnowsAutoCreate: auto.create.topics.enable is among the options of a broker.
+	// KnowsAutoCreate: auto.create.topics.enable is among the broker configs.
 	KnowsAutoCreate bool
 	// RefusesSameCount: adding no partition is an error.
 	RefusesSameCount bool
-	// TellsDefaults: the answer to a creation has the options that were not given, and says which were.
+	// TellsDefaults: the response to CreateTopics includes the default configs, and marks the configs that were set.
 	TellsDefaults bool
-	// ChecksRequests: a request that names a topic or an option twice is refused.
+	// ChecksRequests: a request that names a topic or a config twice is refused.
 	ChecksRequests bool
-	// Version is that of the Kafka whose options it has; empty if it has only some.
+	// Version is the Kafka version whose topic configs the cluster supports. It is empty if the cluster supports only some
+	// configs.
 	Version string
 }
 
@@ -64,7 +65,7 @@ type TopicAdmin interface {
 	Close()
 }
 
-// Imitation stands for the client and the cluster together, without a network.
+// Imitation is a fake that replaces both the client and the cluster, without a network.
 type Imitation struct {
 	Admin TopicAdmin
 	// Produce writes a record to a topic.
@@ -81,8 +82,8 @@ func Contract(t *testing.T, bootstrap []string, traits Traits) {
 	t.Run("a closed client makes no calls", s.closed)
 }
 
-// ImitationContract holds an imitation to what Contract expects of Apache Kafka, except for
-// requests and connections, which it does not have.
+// ImitationContract checks a fake against what Contract expects of Apache Kafka, except for requests and connections, which the
+// fake does not have.
 func ImitationContract(t *testing.T, imitation Imitation) {
 	s := &suite{client: imitation.Admin, produce: imitation.Produce, traits: Real, calls: &Calls{}, inProcess: true}
 	s.run(t)
@@ -122,7 +123,7 @@ type Calls struct {
 	counts map[string]int
 }
 
-// Observe is for the client's configuration.
+// Observe counts a request. Pass it to the client's configuration.
 func (c *Calls) Observe(api string, _ time.Duration, _ error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -150,8 +151,8 @@ type suite struct {
 	inProcess bool
 }
 
-// anyHost takes a host to be its own IP address, or a name for it. With hosts to keep to,
-// a client bounds the answers that it reads as well.
+// anyHost resolves every host to itself, whether it is an IP address or a name. A client that is restricted to certain hosts also
+// limits the size of the responses that it reads.
 type anyHost struct{}
 
 func (anyHost) Check(context.Context, string) error { return nil }
@@ -200,7 +201,7 @@ func (s *suite) create(t *testing.T, names ...string) {
 	s.calls.Take()
 }
 
-// shown waits until metadata has caught up with our own creation.
+// shown waits until the metadata shows the topics that the test has created.
 func (s *suite) shown(t *testing.T, names ...string) {
 	t.Helper()
 	Eventually(t, func(ctx context.Context) error {
@@ -231,7 +232,7 @@ func Eventually(tb testing.TB, check func(context.Context) error) {
 	var last error
 	err := wait.PollUntilContextTimeout(tb.Context(), 50*time.Millisecond, patience, true, func(ctx context.Context) (bool, error) {
 		err := check(ctx)
-		// One that the deadline cut off would hide what was not reached.
+		// The error of a check that the deadline interrupted would hide which condition was not met.
 		if last == nil || ctx.Err() == nil {
 			last = err
 		}
@@ -282,7 +283,7 @@ func partitionIDs(d kafkaclient.TopicDescription) []int32 {
 	return ids
 }
 
-// wantReplicas fails the test unless each partition has that many.
+// wantReplicas fails the test unless each partition has the given number of replicas.
 func wantReplicas(t *testing.T, name string, d kafkaclient.TopicDescription, rf int) {
 	t.Helper()
 	for _, p := range d.Partitions {
@@ -292,8 +293,7 @@ func wantReplicas(t *testing.T, name string, d kafkaclient.TopicDescription, rf 
 	}
 }
 
-// wantEntry fails the test unless the option has this value and is dynamic or not, as
-// given.
+// wantEntry fails the test unless the config has this value and is dynamic or not, as given.
 func wantEntry(t *testing.T, c kafkaclient.TopicConfig, option, value string, dynamic bool) {
 	t.Helper()
 	e, ok := c.Entries[option]

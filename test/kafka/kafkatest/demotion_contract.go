@@ -11,7 +11,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/kafka/observed"
 )
 
-// marks also wants the option to be sensitive: the controller of clusters leaves those alone.
+// marks also requires the demotion config to be sensitive, because the cluster controller leaves sensitive configs alone.
 func (m *moveContract) marks(t *testing.T) {
 	for _, demoted := range []bool{true, true, false, false} {
 		if err := m.MarkDemoted(t.Context(), []int32{2}, demoted); err != nil {

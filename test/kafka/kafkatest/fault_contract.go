@@ -51,7 +51,7 @@ type Faulty struct {
 	WaitsForAllReplicas bool
 }
 
-// FaultContract checks the ways in which Kafka makes a rebalance hard. It leaves the cluster broken.
+// FaultContract checks the Kafka behaviors that make a rebalance difficult. It leaves the cluster broken.
 func FaultContract(t *testing.T, faulty Faulty) {
 	f := &faultContract{faulty, newMoveContract(faulty.Movable)}
 	t.Run("a hidden topic is on the disks, but not in the metadata", f.hidden)
@@ -71,7 +71,7 @@ type faultContract struct {
 	m *moveContract
 }
 
-// eventually is Eventually for a cluster whose time may have to be moved.
+// eventually is Eventually for a cluster whose simulated clock may have to be advanced.
 func (f *faultContract) eventually(t *testing.T, check func(context.Context) error) {
 	t.Helper()
 	Eventually(t, func(ctx context.Context) error {
@@ -85,7 +85,7 @@ func (f *faultContract) produce(t *testing.T, p observed.TopicPartition, records
 	f.eventually(t, func(ctx context.Context) error { return f.Produce(ctx, p, records) })
 }
 
-// logs are those of a partition on one broker; a path is empty if there is no such log.
+// logs are the current and the future log of a partition on one broker; a path is empty if there is no such log.
 type logs struct {
 	current, future  observed.Replica
 	path, futurePath string
@@ -209,7 +209,7 @@ func (f *faultContract) longName(t *testing.T) {
 		if !errors.Is(answer, want) {
 			t.Errorf("a name of %d characters: got %v, want %v", length, answer, want)
 		}
-		// It is the same for a replica that the broker does not have yet.
+		// The broker gives the same answer for a replica that it does not have yet.
 		answers, err := f.AlterReplicaLogDirs(t.Context(), 1, map[observed.TopicPartition]string{p: f.m.dirs(t, 1)[0]})
 		answeredAll(t, answers, err, map[observed.TopicPartition]error{p: want})
 	}
@@ -230,7 +230,7 @@ func (f *faultContract) retention(t *testing.T) {
 	p := at("fault-retained", 0)
 	f.m.moved.create(t, p.Topic, []int32{0})
 	f.Retain(t, p.Topic, retained)
-	// reaches waits until a replica has that many records behind it, and only the last on its disk.
+	// reaches waits until a replica has reached the given offset, and retention has left only the latest records on its disk.
 	reaches := func(broker int32, end int64) {
 		f.eventually(t, func(ctx context.Context) error {
 			dirs, err1 := f.Replicas(ctx, broker)
@@ -296,7 +296,7 @@ func (f *faultContract) pausedRetention(t *testing.T) {
 }
 
 func (f *faultContract) oneAtATime(t *testing.T) {
-	// With three threads, these two have the same.
+	// With three copy threads, these two partitions share a thread.
 	first, second := at("fault-queued", 0), at("fault-queued", 3)
 	f.m.moved.create(t, first.Topic, slices.Repeat([][]int32{{0}}, 4)...)
 	f.produce(t, first, manyRecords)
@@ -308,7 +308,7 @@ func (f *faultContract) oneAtATime(t *testing.T) {
 			t.Fatal(answer)
 		}
 	}
-	// Both are waiting. A broker lets ten seconds of its rate pass at once, which is half of one.
+	// Both moves are waiting. A broker allows a burst of ten seconds of its rate, which is half of one replica.
 	f.limit(t, 0, observed.ThrottleRates{WithinBroker: new(int64(manyRecords * RecordBytes / 20))})
 	f.eventually(t, func(ctx context.Context) error {
 		dirs, err := f.Replicas(ctx, 0)
@@ -419,7 +419,7 @@ func (f *faultContract) killed(t *testing.T) {
 	const topic = "fault-killed"
 	f.m.moved.create(t, topic, []int32{2, 0})
 	f.Kill(t, 2)
-	// The controller lets the dead broker be the only replica, and the running one is deleted.
+	// The controller accepts the dead broker as the only replica, and the running replica is deleted.
 	f.m.moved.reassign(t, topic, 0, []int32{2}, nil)
 	f.awaitLogs(t, 0, at(topic, 0), func(l logs) bool { return !exists(l) })
 }

@@ -106,7 +106,7 @@ func (k *kafka3Contract) beside(t *testing.T) {
 	k.m.moved.reassign(t, topic, 0, []int32{1, 2}, nil)
 	k.f.awaitPartition(t, topic, func(p observed.Partition) bool { return inSync(0, 1)(p) && len(p.Adding) == 1 })
 	k.f.cancel(t, topic, nil)
-	// The one that would have been removed comes last.
+	// The replica that would have been removed comes last.
 	k.f.awaitPartition(t, topic, func(p observed.Partition) bool { return slices.Equal(p.Replicas, []int32{2, 0}) && !p.Reassigning() })
 	k.f.awaitLogs(t, 1, at(topic, 0), func(l logs) bool { return !exists(l) })
 }

@@ -20,8 +20,8 @@ import (
 // MAX_PARTITIONS_PER_BATCH in ReplicationControlManager).
 const limit = 10_000
 
-// Limits has an embedded cluster refuse requests that are too large, as Kafka does and
-// kfake does not: all of their topics alike, and without doing anything.
+// Limits makes an embedded cluster refuse oversized requests, which Kafka does and kfake does not. All topics of such a request
+// fail, and nothing is changed.
 func Limits(e *kafka.Embedded) {
 	refuse := func(key int16, records func(kmsg.Request) int, refusal func(kmsg.Request) kmsg.Response) {
 		e.Fake.ControlKey(key, func(req kmsg.Request) (kmsg.Response, error, bool) {
@@ -108,7 +108,7 @@ func (s *suite) tooLarge(t *testing.T) {
 	s.wantCalls(t, map[string]int{"CreateTopics": 1})
 }
 
-// limitNames are a thousand.
+// limitNames returns a thousand topic names.
 func limitNames() []string {
 	var names []string
 	for i := range 1000 {
@@ -117,7 +117,7 @@ func limitNames() []string {
 	return names
 }
 
-// TwelveOptions all have a value that suits each of them.
+// TwelveOptions are twelve topic configs that all accept the same value.
 func TwelveOptions(value string) map[string]string {
 	out := map[string]string{}
 	for _, name := range []string{
@@ -164,8 +164,8 @@ func (s *suite) splitChanges(t *testing.T) {
 	s.wantCalls(t, map[string]int{"IncrementalAlterConfigs": 2})
 }
 
-// Together their records are more than Kafka's controllers append at a time, which
-// would answer UNKNOWN_SERVER_ERROR for every topic.
+// Together, these changes need more metadata records than Kafka's controller appends at a time. In one request, every topic would
+// fail with UNKNOWN_SERVER_ERROR.
 func (s *suite) splitLongChanges(t *testing.T) {
 	const option, topics = "leader.replication.throttled.replicas", 300
 	// The list has one long entry. Kafka compiles a regular expression for each entry whenever it reads
@@ -204,9 +204,8 @@ func (s *suite) describeThousand(t *testing.T) {
 	s.wantCalls(t, map[string]int{"Metadata": 1, "DescribeConfigs": 1})
 }
 
-// In one request Kafka would answer UNKNOWN_SERVER_ERROR for the second topic and leave
-// it with as many partitions as still fitted. The broker needs a while to open them,
-// which this does not wait for: the controller knows.
+// In one request Kafka would answer UNKNOWN_SERVER_ERROR for the second topic and leave it with as many partitions as still
+// fitted. The test does not wait for the broker to open the new partitions, because the controller already knows about them.
 func (s *suite) splitGrowth(t *testing.T) {
 	growth := []kafkaclient.PartitionGrowth{{Name: "limit-0", Total: 5500}, {Name: "limit-1", Total: 5500}}
 	got, err := s.client.CreatePartitions(t.Context(), growth)

@@ -14,8 +14,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/kafka/observed"
 )
 
-// Mover is what the executor of a rebalance asks of Kafka beside what ReassignContract
-// checks.
+// Mover has the calls that the rebalance executor makes, in addition to those that ReassignContract checks.
 type Mover interface {
 	Reassigner
 	Reorder(ctx context.Context, replicas map[string]map[int32][]int32) (map[string]map[int32]error, error)
@@ -47,7 +46,7 @@ type Movable struct {
 	Write func(ctx context.Context, topic string) error
 	// Stop ends a broker and returns when it is fenced; Start starts it again.
 	Stop, Start func(t *testing.T, broker int32)
-	// Go on with what is in flight, where the cluster does not by itself.
+	// Go advances the reassignments in flight, for a simulated cluster that makes no progress by itself.
 	Go func()
 }
 
@@ -112,8 +111,8 @@ func (m *moveContract) dirs(t *testing.T, broker int32) []string {
 	return []string{dirs[0].Path, dirs[1].Path, dirs[2].Path}
 }
 
-// holds waits until a log directory has so many replicas of a topic, the others none,
-// and none is on the way.
+// holds waits until one log directory has the given number of replicas of a topic, the other directories have none, and no
+// replica is moving.
 func (m *moveContract) holds(t *testing.T, broker int32, path, topic string, want int) {
 	t.Helper()
 	Eventually(t, func(ctx context.Context) error {
@@ -162,7 +161,7 @@ func (m *moveContract) chosenDir(t *testing.T) {
 		t.Fatal(err)
 	}
 	wantRefusals(t, answers, map[string]map[int32]error{topic: {0: nil, 1: nil, 2: nil, 3: nil}})
-	// Kafka would spread them by their number.
+	// By default, Kafka would spread the replicas over the directories by count.
 	m.holds(t, 1, path, topic, partitions)
 }
 
@@ -182,7 +181,7 @@ func (m *moveContract) betweenDirs(t *testing.T) {
 	}
 }
 
-// throttled waits until the lists of a topic are these.
+// throttled waits until the throttled replica lists of a topic have these entries.
 func (m *moveContract) throttled(t *testing.T, topic string, want observed.ThrottledReplicas) {
 	t.Helper()
 	Eventually(t, func(ctx context.Context) error {
@@ -230,7 +229,7 @@ func (m *moveContract) lists(t *testing.T) {
 		throttle(t, m.AddThrottledReplicas, ours, map[string]error{topic: nil, gone: kafkaclient.ErrUnknownTopic})
 	}
 	m.throttled(t, topic, observed.ThrottledReplicas{Leaders: []string{"7:9", "0:0", "0:1"}, Followers: []string{"0:2"}})
-	// Whatever a broker knows by now: what was added just before stays.
+	// The entries that were just added must stay, even if a broker does not show them yet.
 	throttle(t, m.AddThrottledReplicas, of("8:9"), fine)
 	throttle(t, m.RemoveThrottledReplicas, ours, map[string]error{topic: nil, gone: kafkaclient.ErrUnknownTopic})
 	m.throttled(t, topic, of("7:9", "8:9"))
@@ -256,7 +255,7 @@ func (m *moveContract) fullList(t *testing.T) {
 	m.throttled(t, topic, observed.ThrottledReplicas{})
 }
 
-// hasRates waits until a broker says that these are set for it.
+// hasRates waits until a broker reports these throttle rates.
 func (m *moveContract) hasRates(t *testing.T, broker int32, want observed.ThrottleRates) {
 	t.Helper()
 	Eventually(t, func(ctx context.Context) error {
@@ -346,14 +345,14 @@ func (m *moveContract) stopped(t *testing.T) {
 	m.moved.create(t, "move-led", []int32{2, 1})
 	m.Stop(t, 2)
 
-	// What a stopped broker has to copy lasts until it is back.
+	// A reassignment to a stopped broker stays in flight until the broker is back.
 	m.moved.reassign(t, "move-cancelled", 0, []int32{2, 1}, nil)
 	for range 2 { // the second time nothing is in flight
 		answers, err := m.CancelReassignments(t.Context(), []observed.TopicPartition{at("move-cancelled", 0), at("move-led", 0), at("move-gone", 0)})
 		answeredAll(t, answers, err, map[observed.TopicPartition]error{
 			at("move-cancelled", 0): nil, at("move-led", 0): nil, at("move-gone", 0): kafkaclient.ErrUnknownTopic,
 		})
-		// The one that would have been removed comes last.
+		// The replica that would have been removed comes last.
 		m.moved.settles(t, "move-cancelled", []int32{1, 0})
 	}
 

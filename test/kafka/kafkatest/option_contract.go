@@ -33,12 +33,12 @@ func set(name, value string) kafkaclient.ConfigOp {
 func remove(name string) kafkaclient.ConfigOp                { return kafkaclient.ConfigOp{Name: name, Delete: true} }
 func ops(all ...kafkaclient.ConfigOp) []kafkaclient.ConfigOp { return all }
 
-// verdict is what Kafka makes of a change of the options of one topic.
+// verdict is Kafka's response to a change of one topic's configs.
 type verdict struct {
 	what   string
 	before options
 	ops    []kafkaclient.ConfigOp
-	// after are the options that are set afterwards, as they are shown; nil if Kafka refuses.
+	// after has the configs that are set after the change, as Kafka shows them. It is nil if Kafka refuses the change.
 	after options
 }
 
@@ -111,7 +111,7 @@ func (s *suite) tieredStorage(t *testing.T) {
 	})
 }
 
-// wantVerdicts validates changes of as many topics in one call, and then makes them in another.
+// wantVerdicts validates the changes, each on its own topic, in one call, and then applies them in another call.
 func (s *suite) wantVerdicts(t *testing.T, prefix string, verdicts []verdict) {
 	t.Helper()
 	none := prefix + "-none"
@@ -139,9 +139,9 @@ func (s *suite) wantVerdicts(t *testing.T, prefix string, verdicts []verdict) {
 	s.wantSet(t, prefix+"-altered", after)
 }
 
-// wantSet compares the options that are set on topics, once all earlier changes show. Brokers
-// read changes in order, so that is when a new topic shows. It is first in the request: a broker reads
-// its metadata again for each topic (ConfigHelper.describeConfigs), and may catch up in between.
+// wantSet compares the configs that are set on topics, once all earlier changes show. Brokers read changes in order, so they are
+// all visible once a newly created topic is. That topic comes first in the request, because a broker reads its metadata again for
+// each topic (ConfigHelper.describeConfigs), and may catch up in between.
 func (s *suite) wantSet(t *testing.T, marker string, want map[string]options) {
 	t.Helper()
 	s.create(t, marker)
@@ -174,7 +174,7 @@ func (s *suite) defaults(t *testing.T) {
 		configdef.Boolean: kafkaclient.ConfigTypeBoolean, configdef.String: kafkaclient.ConfigTypeString, configdef.Int: kafkaclient.ConfigTypeInt,
 		configdef.Long: kafkaclient.ConfigTypeLong, configdef.Double: kafkaclient.ConfigTypeDouble, configdef.List: kafkaclient.ConfigTypeList,
 	}
-	// The table has the newest patch release, which may have more options than an older one.
+	// The table has the newest patch release, which may have more configs than an older release.
 	older := !slices.Contains(configdef.Versions(), s.traits.Version)
 	described, untyped := map[string]kafkaclient.ConfigEntry{}, map[string]kafkaclient.ConfigEntry{}
 	for _, option := range configdef.TopicNames() {
@@ -273,7 +273,7 @@ func (s *suite) alter(t *testing.T) {
 	s.configs(t, "contract-alter-a", map[string]string{"segment.bytes": "2097152"})
 }
 
-// configs waits until exactly these options are set on the topic.
+// configs waits until exactly these configs are set on the topic.
 func (s *suite) configs(t *testing.T, name string, want map[string]string) {
 	t.Helper()
 	Eventually(t, func(ctx context.Context) error {
@@ -295,7 +295,7 @@ func (s *suite) configs(t *testing.T, name string, want map[string]string) {
 	s.some(t, name, want)
 }
 
-// some holds the answer to what is set on the topic and the option that is named.
+// some checks that the response has only the configs that are set on the topic, and the config that was asked for.
 func (s *suite) some(t *testing.T, name string, set map[string]string) {
 	t.Helper()
 	const named = "max.message.bytes"

@@ -24,7 +24,7 @@ type Moved struct {
 	Reassigner
 	// Create makes a topic whose partitions have these replicas.
 	Create func(ctx context.Context, topic string, replicas ...[]int32) error
-	// Go on with what is in flight, where the cluster does not by itself.
+	// Go advances the reassignments in flight, for a simulated cluster that makes no progress by itself.
 	Go func(topic string)
 }
 

@@ -1,4 +1,4 @@
-// Package kafkatest brings Kafka into Go tests.
+// Package kafkatest starts Kafka for Go tests, and has the contract tests that both real and fake clusters must pass.
 package kafkatest
 
 import (
@@ -9,9 +9,8 @@ import (
 	"github.com/sluice-kafka/sluice/test/kafka"
 )
 
-// Require ends a test that needs real brokers where Java or Maven is missing.
-// It is skipped, and that is said once, whatever the verbosity;
-// with CI=true it fails, since there a skip hides a gap.
+// Require skips a test that needs real brokers if Java or Maven is missing, and prints a notice regardless of the verbosity. With
+// CI=true, it fails the test instead, because a skip would hide a gap.
 func Require(tb testing.TB) {
 	tb.Helper()
 	err := kafka.Available()
@@ -27,8 +26,7 @@ func Require(tb testing.TB) {
 	tb.Skip(err)
 }
 
-// Start starts a real cluster that ends with the test, which needs what
-// Require asks for.
+// Start calls Require, and starts a real cluster that is stopped when the test ends.
 func Start(tb testing.TB, options kafka.Options) *kafka.Cluster {
 	tb.Helper()
 	Require(tb)
@@ -36,8 +34,7 @@ func Start(tb testing.TB, options kafka.Options) *kafka.Cluster {
 	if err != nil {
 		tb.Fatal(err)
 	}
-	// Nothing of it is needed any more, and an orderly stop takes its time where
-	// there is much to close.
+	// Kill the cluster, because its data is no longer needed and a graceful shutdown is slow with many partitions.
 	tb.Cleanup(cluster.Kill)
 	return cluster
 }

@@ -140,7 +140,7 @@ func (s *suite) describeUnknown(t *testing.T) {
 	}
 	wantErrors(t, got, map[string]error{"contract-known": nil, "contract-unknown": kafkaclient.ErrUnknownTopic})
 
-	// A describe must not have created it.
+	// Describing the topic must not have created it.
 	seen, err = s.client.DescribeTopics(t.Context(), []string{"contract-unknown"})
 	if err != nil {
 		t.Fatal(err)
@@ -203,7 +203,7 @@ func (s *suite) validateGrowth(t *testing.T) {
 		t.Fatal(err)
 	}
 	wantErrors(t, got, want)
-	// The controller would refuse this if the topic had three.
+	// The controller would refuse this request if the topic had three partitions.
 	s.growTo(t, more, 2)
 	if got, err = s.client.CreatePartitions(t.Context(), growth); err != nil {
 		t.Fatal(err)
@@ -282,7 +282,7 @@ func (s *suite) recreate(t *testing.T) {
 	wantErrors(t, got, map[string]error{name: nil})
 }
 
-// createWith makes a topic with options, and waits until it shows.
+// createWith creates a topic with configs, and waits until the metadata shows it.
 func (s *suite) createWith(t *testing.T, name string, options map[string]string) kafkaclient.CreatedTopic {
 	t.Helper()
 	created, err := s.client.CreateTopics(t.Context(), []kafkaclient.NewTopic{{Name: name, Partitions: 1, ReplicationFactor: 1, Config: options}})
@@ -360,7 +360,7 @@ func (s *suite) delete(t *testing.T) {
 	b := s.id(t, "contract-delete-b")
 	got, err := s.client.DeleteTopics(t.Context(), []kafkaclient.TopicDeletion{
 		{Name: "contract-delete-a"}, {Name: "contract-delete-none"}, {Name: "contract-delete-b", ID: b}, {Name: "contract-delete-a"},
-		// Another topic than the one that has the name.
+		// This ID does not belong to the topic with that name.
 		{Name: "contract-delete-kept", ID: "AAAAAAAAAAAAAAAAAAAAAQ"},
 	})
 	if err != nil {

@@ -41,8 +41,9 @@ func PrepareTraffic(t *testing.T, bootstrap []string) {
 	})
 }
 
-// TrafficContract is what measuring relies on. Broker 0 is the only one. Its topic "busy" is written to, and "packed" is
-// compacted and compressed. The group "reading" has a member in rack b, and "stopped" only a commit at the start of "busy".
+// TrafficContract checks the Kafka behavior that traffic measurement relies on. Broker 0 must be the only broker. The topic
+// "busy" is written to, and "packed" is compacted and compressed. The group "reading" has a member in rack b, and "stopped" has
+// only a commit at the start of "busy".
 func TrafficContract(t *testing.T, k traffic.Kafka) {
 	t.Helper()
 	busy := []observed.TopicPartition{{Topic: "busy"}}
@@ -85,8 +86,8 @@ func DeniedGroupContract(t *testing.T, k traffic.Kafka) {
 	})
 }
 
-// ShareGroupContract is what counting a loss relies on. The broker coordinates the share group "workers", which has no
-// members, and has this start offset in the only partition of "jobs".
+// ShareGroupContract checks the Kafka behavior that the estimate of data loss relies on. The broker coordinates the share group
+// "workers", which has no members, and has this start offset in the only partition of "jobs".
 func ShareGroupContract(t *testing.T, k observed.GroupReader, broker int32, start int64) {
 	t.Helper()
 	workers := observed.ListedGroup{Name: "workers", Type: "share"}

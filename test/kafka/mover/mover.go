@@ -20,20 +20,18 @@ const pollInterval = 200 * time.Millisecond
 type Mover struct {
 	// Client to the cluster.
 	Client *kadm.Client
-	// Topics whose replicas it moves; those of all if empty.
+	// Topics are the topics whose replicas are moved. If it is empty, all topics are moved.
 	Topics []string
 }
 
-// Submit asks Kafka to move every replica on the brokers from to those of to, and
-// returns how many partitions that are. A partition keeps its number of replicas,
-// its order of them, and the replicas that are elsewhere.
+// Submit asks Kafka to move every replica from the brokers in from to the brokers in to, and returns the number of affected
+// partitions. Each partition keeps its replication factor, its replica order, and its replicas on other brokers.
 func (m Mover) Submit(ctx context.Context, from, to []int32) (int, error) {
 	return m.submit(ctx, from, to, map[string]int{})
 }
 
-// submit keeps in numbers how many replicas partitions have. Where one has more, a
-// broker answered that has not heard of the end of its reassignment: it counts as
-// moved, and is left alone.
+// submit remembers the replication factor of each partition in numbers. If a partition shows more replicas, the answering broker
+// has not yet seen the end of its reassignment, so the partition counts as moved and is left alone.
 func (m Mover) submit(ctx context.Context, from, to []int32, numbers map[string]int) (int, error) {
 	topics, err := m.Client.ListTopicsWithInternal(ctx)
 	if err != nil {
@@ -68,7 +66,7 @@ func (m Mover) submit(ctx context.Context, from, to []int32, numbers map[string]
 	return moved + late, answer.Error()
 }
 
-// replace puts brokers of to in the place of those of from; turn spreads them.
+// replace substitutes brokers in to for the brokers in from. The parameter turn spreads the replicas over the targets.
 func replace(replicas, from, to []int32, turn int) (list []int32, changed bool) {
 	list = slices.Clone(replicas)
 	for i, id := range list {
@@ -112,8 +110,7 @@ func (m Mover) Drain(ctx context.Context, from, to []int32) error {
 	return nil
 }
 
-// inFlight lists all reassignments in flight. The client asks of topics by name
-// alone.
+// inFlight lists all reassignments in flight. Sluice's client can list them only for named topics.
 func (m Mover) inFlight(ctx context.Context) ([]kadm.ListPartitionReassignmentsResponse, error) {
 	topics, err := m.Client.ListTopicsWithInternal(ctx)
 	if err != nil {

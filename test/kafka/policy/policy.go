@@ -1,5 +1,5 @@
-// Package policy has policies for the creation of topics (KIP-108) and for changes of their
-// options (KIP-133), as an administrator of Kafka would write them.
+// Package policy has policies for the creation of topics (KIP-108) and for changes of their configs (KIP-133), as an
+// administrator of Kafka would write them.
 package policy
 
 import (
@@ -13,18 +13,17 @@ import (
 	"github.com/sluice-kafka/sluice/test/kafka"
 )
 
-// Class is for Kafka's option create.topic.policy.class.name. It refuses topics whose
-// names end with "forbidden".
+// Class is the value for the broker config create.topic.policy.class.name. It refuses topics whose names end with "forbidden".
 const Class = "dev.sluice.test.RefuseForbidden"
 
 // Reason is what the policy says.
 const Reason = "names must not end with forbidden"
 
-// AlterClass is for Kafka's option alter.config.policy.class.name. It refuses to remove FixedOption,
-// or to give it another value than FixedValue. Kafka also asks it about the options of a new topic.
+// AlterClass is the value for the broker config alter.config.policy.class.name. It refuses to remove FixedOption, or to give it
+// another value than FixedValue. Kafka also applies this policy to the configs of a new topic.
 const AlterClass = "dev.sluice.test.FixedMessageSize"
 
-// What AlterClass protects.
+// The topic config and value that AlterClass protects.
 const (
 	FixedOption = "max.message.bytes"
 	FixedValue  = "2000000"
@@ -33,7 +32,7 @@ const (
 //go:embed *.java
 var sources embed.FS
 
-// Available returns why the policy cannot be compiled here: nil where it can.
+// Available returns the reason why the policy cannot be compiled here, or nil.
 func Available() error {
 	if _, err := exec.LookPath("javac"); err != nil {
 		return fmt.Errorf("a policy of the test's own needs a Java compiler: %w", err)

@@ -8,14 +8,14 @@ import (
 	"time"
 )
 
-// Broker is one that a cluster has.
+// Broker describes a broker of the simulated cluster.
 type Broker struct {
 	ID   int32
 	Rack string
-	// Bandwidth of its network in bytes a second, in and out each; its disks copy as fast
-	// between log directories. DefaultBandwidth if zero.
+	// Bandwidth is the speed of the broker's network in each direction, in bytes a second. Copies between log directories run at
+	// the same speed. It defaults to DefaultBandwidth.
 	Bandwidth int64
-	// LogDirs are one of DefaultDisk where there are none.
+	// LogDirs defaults to one directory of size DefaultDisk.
 	LogDirs []LogDir
 }
 
@@ -28,7 +28,7 @@ const (
 // LogDir is a log directory on a disk of its own.
 type LogDir struct {
 	Path string
-	// Total bytes of the disk, and Other ones on it than those of replicas.
+	// Total is the size of the disk in bytes, and Other is the number of bytes that are used by anything but replicas.
 	Total, Other int64
 }
 
@@ -37,18 +37,18 @@ type broker struct {
 	rack      string
 	bandwidth int64
 	dirs      []*logDir // sorted by path
-	// held are sorted by topic and partition.
+	// held has the replicas, sorted by topic and partition.
 	held []*replica
-	// chosen are the directories of replicas that are not there yet.
+	// chosen has the log directories that were requested for replicas that the broker does not have yet.
 	chosen map[string]*logDir
 	rates  rates
 	view   *view
-	// up is the process, fenced what the controller knows of it since diedAt.
+	// up reports that the process runs, and fenced that the controller has noticed its death at diedAt.
 	up, fenced bool
 	diedAt     time.Time
 	// cutOff brokers run, and have had no contact with the controllers since diedAt.
 	cutOff bool
-	// What is left of its bandwidth, and of its throttles, in the present tick.
+	// These are the remaining bandwidth and throttle quotas in the current tick.
 	in, out, leader, follower, disk limit
 	// copying is the replica that each of its threads copies between log directories.
 	copying map[int]*replica
@@ -70,7 +70,7 @@ type leaving struct {
 	until     time.Time
 }
 
-// discarded bytes are deleted at a time.
+// discarded has the bytes of removed replicas, each with the time at which it leaves the disk.
 type discarded struct {
 	at    time.Time
 	bytes int64
@@ -82,7 +82,7 @@ func (d *logDir) discard(bytes int64, now time.Time) {
 	}
 }
 
-// clean deletes what is due.
+// clean deletes the removed replicas whose delay has passed.
 func (d *logDir) clean(now time.Time) {
 	for len(d.discarded) > 0 && !d.discarded[0].at.After(now) {
 		d.used -= d.discarded[0].bytes
@@ -144,7 +144,7 @@ func (c *Cluster) find(id int32) (int, bool) {
 	return slices.BinarySearchFunc(c.brokers, id, func(b *broker, id int32) int { return cmp.Compare(b.id, id) })
 }
 
-// broker is nil for one that is not registered.
+// broker returns the broker with this ID, or nil if it is not registered.
 func (c *Cluster) broker(id int32) *broker {
 	if i, ok := c.find(id); ok {
 		return c.brokers[i]
@@ -237,7 +237,7 @@ func (c *Cluster) fenceOne(b *broker) {
 	}
 }
 
-// leaveInSync is for a replica that the controller knows to be lost.
+// leaveInSync removes a replica that the controller knows to be lost from the ISR.
 func (c *Cluster) leaveInSync(r *replica) {
 	p := r.partition
 	if !slices.Contains(p.replicas, r.broker.id) || !slices.Contains(p.inSync, r.broker.id) {
@@ -261,7 +261,7 @@ func (c *Cluster) Start(id int32) {
 		d.offline = d.used >= d.total
 	}
 	for _, r := range b.held {
-		// After a crash it is not eligible: it may have lost records
+		// After a crash, the replica is not an eligible leader, because it may have lost records
 		// (ReplicationControlManager.handleBrokerShutdown).
 		r.partition.eligible = without(r.partition.eligible, []int32{id})
 		r.partition.stalled = without(r.partition.stalled, []int32{id})
@@ -288,7 +288,7 @@ func (c *Cluster) takeAssignments(b *broker) {
 	}
 }
 
-// Fill puts bytes that are not of replicas on a disk, or removes them.
+// Fill adds bytes that belong to no replica to a disk, or removes them.
 func (c *Cluster) Fill(id int32, path string, bytes int64) {
 	c.lock()
 	defer c.mu.Unlock()
@@ -300,7 +300,7 @@ func (c *Cluster) Fill(id int32, path string, bytes int64) {
 	c.failDirs()
 }
 
-// failDirs takes disks offline that are full, and stops brokers that have no other.
+// failDirs takes full disks offline, and stops brokers that have no disk left.
 func (c *Cluster) failDirs() {
 	for _, b := range c.brokers {
 		if !b.up {

@@ -12,19 +12,18 @@ import (
 	kafkaclient "github.com/sluice-kafka/sluice/internal/kafka"
 )
 
-// Call is one that the cluster is asked.
+// Call is a request to the cluster.
 type Call struct {
 	Name string
-	// Write is which one it is of those that change something, from 1 on; 0 for one that
-	// only reads.
+	// Write numbers the calls that change something, starting at 1. It is 0 for a call that only reads.
 	Write int
 }
 
-// Fault is what goes wrong with a call. With the zero value nothing does.
+// Fault describes how a call fails. With the zero value, the call succeeds.
 type Fault struct {
 	// Err is what the caller gets; the call has no effect.
 	Err error
-	// Lost has the call take effect, and the caller get Err or a timeout.
+	// Lost means that the call takes effect, but the caller gets Err or a timeout.
 	Lost bool
 }
 
@@ -39,8 +38,7 @@ type calls struct {
 	faults  func(Call) Fault
 }
 
-// Fail asks a function what goes wrong with each call from now on. It must not use the
-// cluster.
+// Fail sets a function that chooses the Fault of each call from now on. The function must not use the cluster.
 func (c *Cluster) Fail(faults func(Call) Fault) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -61,7 +59,7 @@ func (c *Cluster) Writes() int {
 	return c.writing
 }
 
-// answer counts a call, and lets it fail as ordered.
+// answer counts a call, and lets it fail as the function given to Fail decides.
 func answer[T any](ctx context.Context, c *Cluster, name string, do func() (T, error)) (T, error) {
 	c.lock()
 	defer c.mu.Unlock()

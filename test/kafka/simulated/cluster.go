@@ -25,13 +25,13 @@ import (
 const (
 	// session is broker.session.timeout.ms: a broker that died is fenced after it.
 	session = 9 * time.Second
-	// maxLag is replica.lag.time.max.ms: after it a replica that is behind is out of sync.
+	// maxLag is replica.lag.time.max.ms: a replica that is behind for longer leaves the ISR.
 	maxLag = 30 * time.Second
-	// deletionDelay is file.delete.delay.ms: so long deleted replicas stay on the disk.
+	// deletionDelay is file.delete.delay.ms: deleted replicas stay on the disk for this long.
 	deletionDelay = time.Minute
-	// moment is how long a broker takes to delete a replica once it has heard of that.
+	// moment is how long a broker takes to delete a replica after it has learned of the removal.
 	moment = 100 * time.Millisecond
-	// tick bounds the time over which bandwidth is shared at once.
+	// tick is the longest simulation step. Bandwidth is divided among the copies once per step.
 	tick = time.Second
 )
 
@@ -44,19 +44,18 @@ type Options struct {
 	Voters []int32
 	// Behind is by how much the brokers' metadata is behind the controller's.
 	Behind time.Duration
-	// AcceptsCordoned has reassignments accepted that name cordoned brokers, as Kafka did
-	// before 4.3.2.
+	// AcceptsCordoned makes the controller accept reassignments that name cordoned brokers, as Kafka did before 4.3.2.
 	AcceptsCordoned bool
 	// WaitsForAllReplicas ends a reassignment only when all replicas that stay are in sync, as Kafka
 	// did before 4.3.
 	WaitsForAllReplicas bool
-	// WithoutELR turns eligible leader replicas (KIP-966) off, as in a cluster that was created before
-	// Kafka 4.1. The last replica in sync then stays in that list when it dies.
+	// WithoutELR turns eligible leader replicas (KIP-966) off, as in a cluster that was created before Kafka 4.1. The last
+	// in-sync replica then stays in the ISR when it dies.
 	WithoutELR bool
 	// RetentionCheck is log.retention.check.interval.ms: logs grow for so long, and then drop to their
 	// limit. If it is zero, they stay at the limit.
 	RetentionCheck time.Duration
-	// Topics are the options with which each topic begins.
+	// Topics has the initial config of every topic.
 	Topics TopicConfig
 	// BrokerConfig is only shown, and has no effect.
 	BrokerConfig map[string]string
@@ -68,7 +67,7 @@ type Cluster struct {
 	mu    sync.Mutex
 	clock *testingclock.FakeClock
 	opts  Options
-	// at is up to when the cluster's own time has passed.
+	// at is the time up to which the cluster has been simulated.
 	at, began time.Time
 	brokers   []*broker // sorted by ID
 	topics    map[string]*topic
@@ -76,7 +75,7 @@ type Cluster struct {
 	// hidden are the names of topics on which the user has no permission.
 	hidden map[string]bool
 	groups map[string]*group
-	// demoted brokers have a mark.
+	// demoted has the brokers that are marked as demoted.
 	demoted []int32
 	// active partitions may change by themselves; moving ones are being reassigned.
 	active, moving []*partition
@@ -85,7 +84,7 @@ type Cluster struct {
 	// within are replicas that move between log directories.
 	within []*replica
 	flows  []flow
-	// views are the one that most brokers share, and then those of single brokers.
+	// views starts with the metadata view that most brokers share, followed by the views of single brokers.
 	views  []*view
 	damage Damage
 	calls
@@ -97,7 +96,7 @@ type topic struct {
 	deleted    bool
 	config     TopicConfig
 	throttled  throttled
-	// refusal is the answer to each change of its lists.
+	// refusal is the error for each change of the topic's throttled replica lists.
 	refusal error
 }
 
@@ -120,7 +119,7 @@ func NewOnOwnClock(opts Options) *Cluster {
 	return New(testingclock.NewFakeClock(time.Unix(1e9, 0)), opts)
 }
 
-// Step moves the clock, and the bytes that are copied meanwhile.
+// Step advances the clock, and copies the bytes that are due in that time.
 func (c *Cluster) Step(d time.Duration) {
 	c.clock.Step(d)
 	c.lock()
@@ -146,8 +145,8 @@ func (c *Cluster) busy() bool {
 	return len(c.active)+len(c.within) > 0 || slices.ContainsFunc(c.brokers, func(b *broker) bool { return b.isSilent() && !b.fenced })
 }
 
-// Create makes a topic with these replicas, all in sync. Of bytes each partition has its
-// own number for one replica, and the last one counts for all that follow.
+// Create creates a topic with these replicas, all in sync. bytes has the size of one replica of each partition, and its last
+// value also applies to all remaining partitions.
 func (c *Cluster) Create(name string, replicas [][]int32, bytes ...int64) {
 	c.lock()
 	defer c.mu.Unlock()
@@ -180,7 +179,7 @@ func topicID(n uint64) string {
 	return base64.RawURLEncoding.EncodeToString(id[:])
 }
 
-// Delete a topic. One of the same name may be created at once.
+// Delete deletes a topic. A topic with the same name can be created immediately.
 func (c *Cluster) Delete(name string) {
 	c.lock()
 	defer c.mu.Unlock()

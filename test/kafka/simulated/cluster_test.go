@@ -36,7 +36,7 @@ func cluster(opts simulated.Options) *simulated.Cluster {
 	return simulated.New(testingclock.NewFakeClock(time.Date(2026, 1, 2, 3, 4, 5, 0, time.UTC)), opts)
 }
 
-func TestReassignContract(t *testing.T) {
+func TestSimulatorMeetsTheReassignmentContract(t *testing.T) {
 	c := cluster(simulated.Options{Brokers: brokers(3, 0)})
 	kafkatest.ReassignContract(t, kafkatest.Moved{
 		Reassigner: c,
@@ -85,12 +85,12 @@ func write(c *simulated.Cluster, p observed.TopicPartition, bytes int64) error {
 	return nil
 }
 
-func TestMoveContract(t *testing.T) {
+func TestSimulatorMeetsTheReplicaMoveContract(t *testing.T) {
 	_, m := movable(simulated.Options{})
 	kafkatest.MoveContract(t, m)
 }
 
-func TestKafka3Contract(t *testing.T) {
+func TestSimulatorMeetsTheKafka3Contract(t *testing.T) {
 	for name, release := range simulated.Kafka3 {
 		t.Run(name, func(t *testing.T) {
 			c, m := movable(simulated.Options{Release: release})
@@ -99,7 +99,7 @@ func TestKafka3Contract(t *testing.T) {
 	}
 }
 
-func TestFaultContract(t *testing.T) {
+func TestSimulatorMeetsTheFaultContract(t *testing.T) {
 	for version, waits := range map[string]bool{"4.2": true, "4.3": false} {
 		t.Run(version, func(t *testing.T) {
 			t.Parallel()
@@ -186,7 +186,7 @@ func TestCancelLeavesTheReplacedReplicaLast(t *testing.T) {
 	want(t, c, []int32{1, 2, 0}, []int32{0, 1, 2}, nil, nil)
 }
 
-func TestListsThatNameCordonedBrokersAreRefused(t *testing.T) {
+func TestReassignmentsToCordonedBrokersAreRefused(t *testing.T) {
 	c := cluster(simulated.Options{Brokers: brokers(4, 0)})
 	c.Create("t", [][]int32{{0, 1, 2}})
 	c.Cordon(2, "*")
@@ -200,7 +200,7 @@ func TestListsThatNameCordonedBrokersAreRefused(t *testing.T) {
 
 func ptr(n int64) *int64 { return &n }
 
-func TestThrottledLeadersHoldBackAllThatIsOutOfSync(t *testing.T) {
+func TestLeaderThrottleSlowsEveryOutOfSyncReplica(t *testing.T) {
 	c := cluster(simulated.Options{Brokers: brokers(4, 100*mb)})
 	c.Create("t", [][]int32{{0, 1}}, 100*mb)
 	c.Write("t", 0, mb)
@@ -317,7 +317,7 @@ func TestBrokersMetadataLagsBehind(t *testing.T) {
 	}
 }
 
-func TestFaults(t *testing.T) {
+func TestInjectedFaultsRefuseCallsOrLoseTheirResponses(t *testing.T) {
 	c := cluster(simulated.Options{Brokers: brokers(3, mb)})
 	c.Create("t", [][]int32{{0}}, 100*mb)
 	refused := errors.New("refused")

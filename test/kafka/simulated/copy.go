@@ -8,7 +8,7 @@ import (
 // flow is what a replica fetches from its leader.
 type flow struct {
 	to *log
-	// lacks are the bytes that it is behind, gets those that it is given in this tick.
+	// lacks is how many bytes the replica is behind, and gets is how many it receives in this tick.
 	lacks, gets float64
 	limits      [4]*limit
 	done        bool
@@ -77,9 +77,9 @@ func (c *Cluster) produce(p *partition, d time.Duration) {
 	}
 }
 
-// StopFetching has a broker stop fetching one partition from its leader, or go on with it; so does a
-// restart. The broker stays up (AbstractFetcherThread.markPartitionFailed), and the replica stays in
-// sync for as long as nothing is written. The broker need not have the replica yet.
+// StopFetching makes a broker stop or resume fetching one partition from its leader. A restart also resumes fetching. The broker
+// stays up (AbstractFetcherThread.markPartitionFailed), and the replica stays in sync for as long as nothing is written. The
+// broker need not have the replica yet.
 func (c *Cluster) StopFetching(topic string, id, broker int32, stopped bool) {
 	c.lock()
 	defer c.mu.Unlock()
@@ -109,7 +109,7 @@ func (c *Cluster) fetch(p *partition, leader *replica) {
 			f.limits[3] = &r.broker.follower
 		}
 		if slices.Contains(p.inSync, r.broker.id) {
-			// It is not held back, but counts (KafkaApis.sizeOfThrottledPartitions).
+			// An in-sync follower is not throttled, but its bytes count against the quota (KafkaApis.sizeOfThrottledPartitions).
 			for i := 2; i < len(f.limits); i++ {
 				if f.limits[i] != nil {
 					f.limits[i].left = max(0, f.limits[i].left-f.lacks)
@@ -121,7 +121,7 @@ func (c *Cluster) fetch(p *partition, leader *replica) {
 	}
 }
 
-// share gives all flows the same, and what some cannot use to the others.
+// share divides the bandwidth equally among the flows, and gives what one flow cannot use to the other flows.
 func share(flows []flow) {
 	for open := len(flows); open > 0; {
 		each(flows, func(_ *flow, l *limit) { l.flows, l.tight = 0, true })
@@ -133,7 +133,7 @@ func share(flows []flow) {
 			}
 		}
 		each(flows, func(f *flow, l *limit) { f.gets = min(f.gets, l.share) })
-		// A limit holds its flows back where none of them is held back more elsewhere.
+		// A limit is the bottleneck of its flows only if none of them has a tighter limit elsewhere.
 		each(flows, func(f *flow, l *limit) { l.tight = l.tight && f.gets == l.share })
 		for i := range flows {
 			if f := &flows[i]; !f.done && f.settled() {
@@ -166,7 +166,7 @@ func each(flows []flow, do func(*flow, *limit)) {
 	}
 }
 
-// settle has replicas join and leave those in sync.
+// settle adds replicas to the ISR and removes them from it.
 func (c *Cluster) settle(p *partition) {
 	leader := p.on(p.leader)
 	if !leader.runs() {
@@ -193,7 +193,7 @@ func (c *Cluster) settle(p *partition) {
 	}
 }
 
-// highWatermark is what all replicas in sync have.
+// highWatermark returns the position that all in-sync replicas have reached.
 func (p *partition) highWatermark() int64 {
 	leader := p.on(p.leader)
 	if leader == nil {
@@ -208,7 +208,7 @@ func (p *partition) highWatermark() int64 {
 	return least
 }
 
-// catchUp notes when the leader had no more than the replica has now.
+// catchUp records the last time at which the leader's log ended where the replica's log ends now.
 func (r *replica) catchUp(leader *replica, now time.Time) {
 	lacks, written := leader.end-r.end, r.partition.written
 	switch {

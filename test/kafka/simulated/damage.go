@@ -33,16 +33,16 @@ func (p *partition) writable() bool {
 	return p.on(p.leader).runs() && len(p.inSync) >= p.topic.minInSync(p.replicas)
 }
 
-// keep counts the acknowledged records after a position as lost.
+// keep counts the acknowledged records after a position as lost, because only the records before it survive.
 func (c *Cluster) keep(p *partition, end int64) {
 	if end < p.acknowledged && !p.topic.deleted {
-		// Part of a record is as bad as all of it.
+		// A partly lost record counts as lost.
 		c.damage.LostRecords += max(1, p.topic.offset(p.acknowledged)-p.topic.offset(end))
 		p.acknowledged = end
 	}
 }
 
-// longest is where the log ends that reaches furthest, on running brokers or not.
+// longest returns the end of the longest log among all replicas, including those on stopped brokers.
 func (p *partition) longest() (end int64) {
 	for _, r := range p.held {
 		end = max(end, r.end)

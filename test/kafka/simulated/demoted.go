@@ -18,7 +18,7 @@ func (c *Cluster) MarkDemoted(ctx context.Context, brokers []int32, demoted bool
 	return err
 }
 
-// DefaultConfig has the marks of demotions alone.
+// DefaultConfig returns the cluster-wide broker config, which has only the marks of demotions.
 func (c *Cluster) DefaultConfig(ctx context.Context) (observed.Config, error) {
 	return answer(ctx, c, "DefaultConfig", func() (observed.Config, error) { return c.withMarks(observed.Config{}), nil })
 }

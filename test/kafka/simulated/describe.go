@@ -12,7 +12,7 @@ import (
 // ClusterID of every simulated cluster.
 const ClusterID = "simulated-cluster-1234"
 
-// DescribeCluster reads who is registered.
+// DescribeCluster returns the registered brokers.
 func (c *Cluster) DescribeCluster(ctx context.Context) (observed.Registration, error) {
 	return answer(ctx, c, "DescribeCluster", func() (observed.Registration, error) {
 		v, err := c.askSource(ctx, "DescribeCluster")
@@ -33,15 +33,14 @@ func (c *Cluster) registrations() (out []observed.Broker) {
 	return out
 }
 
-// Features are those of the release.
+// Features returns the features of the simulated release.
 func (c *Cluster) Features(ctx context.Context) (observed.Features, error) {
 	return answer(ctx, c, "Features", func() (observed.Features, error) {
 		return features[c.opts.Release], nil
 	})
 }
 
-// Partitions are as the next broker knows them, and those that are being reassigned as the
-// controller does.
+// Partitions returns the partitions as the next broker in turn knows them, and the reassignments as the controller knows them.
 func (c *Cluster) Partitions(ctx context.Context) ([]observed.Partition, error) {
 	return answer(ctx, c, "Partitions", func() ([]observed.Partition, error) {
 		v, err := c.askSource(ctx, "Partitions")
@@ -101,8 +100,8 @@ func (c *Cluster) Replicas(ctx context.Context, id int32) ([]observed.LogDir, er
 	})
 }
 
-// describe is ReplicaManager.describeLogDirs for a directory that is online. Only a future log has a
-// lag: that of others is measured against their own high watermark, which is never beyond their end.
+// describe is ReplicaManager.describeLogDirs for a directory that is online. Only a future log has a lag: the lag of any other
+// log is measured against their own high watermark, which is never beyond their end.
 func (b *broker) describe(d *logDir) observed.LogDir {
 	out := observed.LogDir{
 		Path: d.path, Total: d.total, Usable: max(0, d.total-d.used), Cordoned: d.cordoned, Held: make([]observed.Replica, 0, d.replicas),
@@ -176,7 +175,7 @@ func (c *Cluster) ListedPartitions(ctx context.Context) ([]observed.Partition, e
 	})
 }
 
-// EligibleLeaders are as the controller knows them.
+// EligibleLeaders returns the eligible leader replicas as the controller knows them.
 func (c *Cluster) EligibleLeaders(ctx context.Context, topics []string) (map[observed.TopicPartition][]int32, error) {
 	return answer(ctx, c, "EligibleLeaders", func() (map[observed.TopicPartition][]int32, error) {
 		if c.opts.Release == ZooKeeper3 {
@@ -201,7 +200,7 @@ func (c *Cluster) EligibleLeaders(ctx context.Context, topics []string) (map[obs
 	})
 }
 
-// BrokerConfig has the option for cordons, and the marks of demotions.
+// BrokerConfig returns only the config for cordons and the marks of demotions.
 func (c *Cluster) BrokerConfig(ctx context.Context, id int32) (observed.Config, error) {
 	return answer(ctx, c, "BrokerConfig", func() (observed.Config, error) {
 		b, err := c.running(id)

@@ -42,7 +42,7 @@ func replicasOn(t *testing.T, c *simulated.Cluster, id int32) []observed.Replica
 	return dirs[0].Held
 }
 
-func TestACancellationThatStopsWritesIsDamage(t *testing.T) {
+func TestACancellationThatBlocksProducersIsRecordedAsDamage(t *testing.T) {
 	c := cluster(simulated.Options{Brokers: brokers(4, 0), Topics: simulated.TopicConfig{MinInSync: 2}})
 	c.Create("t", [][]int32{{0, 3}}, mb)
 	c.Kill(3)
@@ -103,7 +103,7 @@ func TestWithoutELRTheLastReplicaStaysInSync(t *testing.T) {
 	want(t, c, []int32{0}, []int32{0}, nil, nil)
 }
 
-func TestAStuckBrokerAnswersInTurnWithWhatItKnew(t *testing.T) {
+func TestAStuckBrokerTakesItsTurnAndAnswersWithStaleMetadata(t *testing.T) {
 	c := cluster(simulated.Options{Brokers: brokers(3, 0)})
 	c.Create("t", [][]int32{{0, 2}}, mb)
 	c.Stick(2, true)
@@ -140,7 +140,7 @@ func TestARemovedReplicaIsListedUntilItsBrokerKnows(t *testing.T) {
 	}
 }
 
-func TestListsAreShownLateAndCanBeRefused(t *testing.T) {
+func TestThrottledReplicaListsAppearLateAndChangesCanBeRefused(t *testing.T) {
 	c := cluster(simulated.Options{Brokers: brokers(2, 0), Behind: 3 * time.Second})
 	c.Create("t", [][]int32{{0}})
 	c.SetLists("t", "0:0, 0:1", "")
@@ -167,7 +167,7 @@ func TestListsAreShownLateAndCanBeRefused(t *testing.T) {
 	}
 }
 
-func TestAFollowerThatStopsFetchingLeavesOnlyAfterAWrite(t *testing.T) {
+func TestAFollowerThatStopsFetchingLeavesTheISROnlyAfterAWrite(t *testing.T) {
 	c := cluster(simulated.Options{Brokers: brokers(2, 0)})
 	c.Create("t", [][]int32{{0, 1}}, mb)
 	c.StopFetching("t", 0, 1, true)
@@ -181,7 +181,7 @@ func TestAFollowerThatStopsFetchingLeavesOnlyAfterAWrite(t *testing.T) {
 	want(t, c, []int32{0, 1}, []int32{0, 1}, nil, nil)
 }
 
-func TestLogsRiseUntilTheNextCheckOfRetention(t *testing.T) {
+func TestLogsGrowUntilTheNextRetentionCheck(t *testing.T) {
 	c := cluster(simulated.Options{Brokers: brokers(1, 0), RetentionCheck: 5 * time.Minute, Topics: simulated.TopicConfig{RetentionBytes: 100 * mb}})
 	c.Create("t", [][]int32{{0}}, 100*mb)
 	c.Write("t", 0, mb)
@@ -193,7 +193,7 @@ func TestLogsRiseUntilTheNextCheckOfRetention(t *testing.T) {
 	}
 }
 
-func TestACopyThatIsSlowerThanTheWritesNeverArrives(t *testing.T) {
+func TestANewReplicaThatCopiesSlowerThanTheWritesNeverCatchesUp(t *testing.T) {
 	c, _ := movable(simulated.Options{Topics: simulated.TopicConfig{RetentionBytes: 10 * mb}})
 	c.Create("t", [][]int32{{0}}, 10*mb)
 	c.Write("t", 0, 2*mb)

@@ -16,7 +16,7 @@ import (
 // Group is a group of consumers. It reads all partitions of its topics. It takes no bandwidth.
 type Group struct {
 	Topics []string
-	// WithoutMembers only commits, as consumers do that choose their partitions themselves.
+	// WithoutMembers means that the group only commits offsets, as consumers with manual partition assignment do.
 	WithoutMembers bool
 	// Behind is the share of all records that it has not read; 0 if it keeps up.
 	Behind float64
@@ -37,12 +37,12 @@ type Group struct {
 
 type group struct {
 	Group
-	// hash chooses its coordinator.
+	// hash determines the group's coordinator.
 	hash  uint32
 	began time.Time
 }
 
-// Consume has a group read from now on, in place of the one with that name. Without topics it is deleted.
+// Consume starts a consumer group, replacing any group with that name. A group without topics is deleted.
 func (c *Cluster) Consume(name string, g Group) {
 	c.lock()
 	defer c.mu.Unlock()
@@ -113,7 +113,7 @@ func (c *Cluster) StableOffsets(ctx context.Context, id int32, partitions []obse
 	})
 }
 
-// BrokerOptions returns those of Options.BrokerConfig that are asked for.
+// BrokerOptions returns the requested entries of Options.BrokerConfig.
 func (c *Cluster) BrokerOptions(ctx context.Context, names []string) (map[string]string, error) {
 	return answer(ctx, c, "BrokerOptions", func() (map[string]string, error) {
 		configs := maps.Clone(c.opts.BrokerConfig)

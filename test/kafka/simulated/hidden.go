@@ -10,10 +10,9 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 )
 
-// Hide takes from the user all permissions on the topic of this name, whether it exists or not, or
-// gives them back. It is then missing from the list of all partitions, and its options are refused.
-// The brokers still list its logs, and the controller its reassignments: these calls need only a
-// permission on the cluster.
+// Hide revokes or restores all of the user's permissions on the topic with this name, whether it exists or not. A hidden topic is
+// missing from the list of all partitions, and requests for its configs are refused. The brokers still list its logs, and the
+// controller its reassignments, because these calls need only a permission on the cluster.
 func (c *Cluster) Hide(topic string, hidden bool) {
 	c.lock()
 	defer c.mu.Unlock()
@@ -51,7 +50,7 @@ func (c *Cluster) HiddenPattern(ctx context.Context) (string, error) {
 	})
 }
 
-// authorize refuses a hidden topic in the words of the client.
+// authorize returns the error that the real client gives for a hidden topic.
 func (c *Cluster) authorize(topic, permission string) error {
 	if !c.hidden[topic] {
 		return nil

@@ -10,7 +10,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/kafka/observed"
 )
 
-// Release of Kafka. Those of Kafka 3 list no fenced brokers, and imply Options.WaitsForAllReplicas and
+// Release is a release of Kafka. The releases of Kafka 3 do not list fenced brokers, and imply Options.WaitsForAllReplicas and
 // Options.WithoutELR.
 type Release int
 
@@ -40,8 +40,8 @@ func (c *Cluster) listed(brokers []observed.Broker) observed.Registration {
 	return r
 }
 
-// reassignWithZooKeeper is validateReplicas and ReplicaAssignment.reassignTo. A broker that is down may keep a
-// replica, but gets none. What is in flight is replaced cleanly.
+// reassignWithZooKeeper is validateReplicas and ReplicaAssignment.reassignTo. A broker that is down may keep a replica, but gets
+// no new replicas. A reassignment in flight is replaced cleanly.
 func (c *Cluster) reassignWithZooKeeper(p *partition, list []int32) error {
 	origin := without(p.replicas, p.adding)
 	to := assignment{adding: without(list, origin), removing: without(origin, list)}
@@ -55,8 +55,8 @@ func (c *Cluster) reassignWithZooKeeper(p *partition, list []int32) error {
 	return nil
 }
 
-// keepStray has a broker with ZooKeeper go on listing a replica that was moved while it was down: the
-// controller does not repeat its request to delete it. Unlike a real one, it takes no space.
+// keepStray has a broker with ZooKeeper go on listing a replica that was moved while it was down: the controller does not repeat
+// its request to delete it. Unlike in real Kafka, the stray replica takes no space.
 func (c *Cluster) keepStray(r *replica) {
 	if c.opts.Release == ZooKeeper3 && !r.partition.topic.deleted {
 		r.dir.leaving = append(r.dir.leaving[:len(r.dir.leaving)-1], leaving{r.partition, r.size(), c.at.Add(100_000 * time.Hour)})

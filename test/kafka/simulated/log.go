@@ -36,7 +36,7 @@ func (l *log) expire(start int64, now time.Time) {
 // offset is the number of whole records up to a position.
 func (t *topic) offset(position int64) int64 { return position / max(1, t.config.RecordBytes) }
 
-// retained is where a replica starts after the next check of retention. It deletes what is too much,
+// retained returns where a replica's log starts after the next retention check. The replica deletes what exceeds the retention
 // and what its leader has deleted, but nothing while it moves between directories
 // (LogCleanerManager.pauseCleaningForNonCompactedPartitions).
 func (r *replica) retained(leader *replica) int64 {

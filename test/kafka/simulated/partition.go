@@ -7,19 +7,19 @@ import (
 
 const noLeader = -1
 
-// partition as the controller knows it. The lists are replaced and never changed.
+// partition is the controller's state of a partition. Its slices are replaced, never modified in place.
 type partition struct {
 	topic                              *topic
 	id, leader                         int32
 	replicas, inSync, adding, removing []int32
 	held                               []*replica
-	// eligible replicas left those in sync when these were too few for writes, so they lack nothing
-	// that was acknowledged. lastLeader led before there was none.
+	// eligible replicas left the ISR when it was already too small for writes, so they have all acknowledged records. lastLeader
+	// is the last leader before the partition went offline.
 	eligible   []int32
 	lastLeader int32
-	// stalled brokers do not fetch it.
+	// stalled has the brokers that do not fetch the partition.
 	stalled []int32
-	// written to it in bytes a second, and the position up to which that was acknowledged.
+	// written is the write rate in bytes a second, and acknowledged is the position up to which writes were acknowledged.
 	written, acknowledged int64
 	active                bool
 }
@@ -64,9 +64,8 @@ func (p *partition) assignment() assignment {
 	return assignment{p.replicas, p.inSync, p.adding, p.removing}
 }
 
-// complete ends a reassignment whose added replicas are in sync, as
-// PartitionReassignmentReplicas.maybeCompleteReassignment does since 4.3: only a smaller
-// number of replicas waits for the others, too.
+// complete ends a reassignment whose added replicas are in sync, as PartitionReassignmentReplicas.maybeCompleteReassignment does
+// since 4.3: only a reassignment that lowers the replication factor also waits for the other replicas.
 func (a *assignment) complete(waitsForAll bool) {
 	if len(a.adding)+len(a.removing) == 0 {
 		return
@@ -119,7 +118,7 @@ func (c *Cluster) eligible(p *partition, to assignment) []int32 {
 	})
 }
 
-// elect keeps the leader where it may lead, unless the preferred one is asked for.
+// elect keeps the current leader if it can still lead, unless a preferred leader election was requested.
 func (c *Cluster) elect(p *partition, to assignment, preferred bool) int32 {
 	candidates := to.inSync
 	switch {
@@ -146,13 +145,13 @@ func (c *Cluster) elect(p *partition, to assignment, preferred bool) int32 {
 	return to.replicas[i]
 }
 
-// acceptable reports whether the controller takes a broker's replica for alive.
+// acceptable reports whether the controller considers a broker's replica alive.
 func (p *partition) acceptable(id int32) bool {
 	r := p.on(id)
 	return r != nil && !r.broker.fenced && !r.dir.offline
 }
 
-// truncate takes from replicas what a new leader does not have.
+// truncate removes from the followers the records that the new leader does not have.
 func (c *Cluster) truncate(p *partition) {
 	leader := p.on(p.leader)
 	if leader == nil {
@@ -167,7 +166,7 @@ func (c *Cluster) truncate(p *partition) {
 	}
 }
 
-// createReplicas makes those that are assigned to running brokers and not there yet.
+// createReplicas creates the replicas that are assigned to running brokers but do not exist yet.
 func (c *Cluster) createReplicas(p *partition) {
 	for _, id := range p.replicas {
 		b := c.broker(id)
@@ -200,7 +199,7 @@ func (c *Cluster) deleteReplica(r *replica) {
 	c.keep(r.partition, r.partition.longest())
 }
 
-// activate follows a partition until nothing changes any more.
+// activate includes a partition in each tick until it no longer changes.
 func (c *Cluster) activate(p *partition) {
 	if p.active {
 		return

@@ -15,7 +15,7 @@ import (
 const (
 	// dedicatedController is the only voter of a cluster without Options.Voters.
 	dedicatedController = 1000
-	// idleInterval is metadata.max.idle.interval.ms: so often the controller appends to the metadata log.
+	// idleInterval is metadata.max.idle.interval.ms: the controller appends to the metadata log at this interval.
 	idleInterval = 500 * time.Millisecond
 	// observerTimeout is how long the active controller remembers a broker that does not fetch (LeaderState).
 	observerTimeout = 5 * time.Minute
@@ -23,7 +23,7 @@ const (
 
 var errNotOffered = kafkaError(kerr.UnsupportedVersion, "the broker does not offer this request")
 
-// Quorum shows a node as caught up until it dies or is cut off. There is none with ZooKeeper. Unlike a real cluster,
+// Quorum shows a node as caught up until it dies or is cut off. A cluster with ZooKeeper has no quorum. Unlike a real cluster,
 // this one elects a leader at once, and keeps fencing brokers without a majority.
 func (c *Cluster) Quorum(ctx context.Context) (observed.Quorum, error) {
 	return answer(ctx, c, "Quorum", func() (observed.Quorum, error) {

@@ -11,12 +11,12 @@ import (
 	"github.com/sluice-kafka/sluice/internal/kafka/observed"
 )
 
-// Reassign begins to give partitions other replicas.
+// Reassign starts reassignments of partitions.
 func (c *Cluster) Reassign(ctx context.Context, replicas map[string]map[int32][]int32) (map[string]map[int32]error, error) {
 	return c.reassignAll(ctx, replicas, c.reassign)
 }
 
-// Reorder is the same request, with the flag that forbids another replication factor. Kafka 3 does not know that flag.
+// Reorder is like Reassign, with the flag that forbids another replication factor. Kafka 3 does not know that flag.
 func (c *Cluster) Reorder(ctx context.Context, replicas map[string]map[int32][]int32) (map[string]map[int32]error, error) {
 	return c.reassignAll(ctx, replicas, func(topic string, id int32, list []int32) error {
 		if p, err := c.partition(topic, id); err == nil && c.opts.Release == Kafka4 && len(list) != len(p.replicas)-len(p.removing) {
@@ -50,9 +50,9 @@ func (c *Cluster) partition(topic string, id int32) (*partition, error) {
 	return t.partitions[id], nil
 }
 
-// reassign is ReplicationControlManager.changePartitionReassignment. Replacing what is in
-// flight is no clean start: added and removed replicas of before stay in the lists that the
-// new one would leave empty, and then it may never end.
+// reassign is ReplicationControlManager.changePartitionReassignment. Replacing a reassignment in flight does not start cleanly:
+// if the new reassignment adds or removes no replicas, the old list of adding or removing replicas stays, and the reassignment
+// may never end.
 func (c *Cluster) reassign(topic string, id int32, list []int32) error {
 	p, err := c.partition(topic, id)
 	if err != nil {
@@ -81,8 +81,8 @@ func (c *Cluster) reassign(topic string, id int32, list []int32) error {
 	return nil
 }
 
-// check is validateManualPartitionAssignment: from 4.3.2 on it refuses a list that names
-// a cordoned broker, though it has the replica already.
+// check is validateManualPartitionAssignment: from 4.3.2 on it refuses an assignment that names a cordoned broker, even if that
+// broker has the replica already.
 func (c *Cluster) check(list []int32) error {
 	refused := func(format string, args ...any) error {
 		return kafkaError(kerr.InvalidReplicaAssignment, "the manual partition assignment "+fmt.Sprintf(format, args...))
@@ -109,8 +109,8 @@ func (c *Cluster) CancelReassignments(ctx context.Context, partitions []observed
 	return forEach(ctx, c, "CancelReassignments", partitions, c.cancel)
 }
 
-// cancel is PartitionReassignmentRevert: the replicas that would have been removed stay, but last. All
-// that were added go, in sync or not, whatever min.insync.replicas is.
+// cancel is PartitionReassignmentRevert: the replicas that would have been removed stay, but move to the end of the assignment.
+// All added replicas are dropped, whether in sync or not, and regardless of min.insync.replicas.
 func (c *Cluster) cancel(p *partition) error {
 	if !p.reassigning() {
 		return nil
@@ -126,7 +126,7 @@ func (c *Cluster) cancel(p *partition) error {
 	return nil
 }
 
-// ElectLeaders has the preferred leaders elected.
+// ElectLeaders runs preferred leader elections.
 func (c *Cluster) ElectLeaders(ctx context.Context, partitions []observed.TopicPartition) (map[observed.TopicPartition]error, error) {
 	return forEach(ctx, c, "ElectLeaders", partitions, func(p *partition) error {
 		if p.leader == p.replicas[0] {

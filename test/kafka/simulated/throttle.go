@@ -18,17 +18,17 @@ import (
 	"github.com/sluice-kafka/sluice/internal/kafka/observed"
 )
 
-// maxList is how long the client lets a list become.
+// maxList is the maximum length that the client allows for a throttled replica list.
 const maxList = 32_000
 
 // clientWaits is about how long the client waits for brokers to show that entries are gone.
 const clientWaits = 2 * time.Second
 
-// throttled are the lists of a topic.
+// throttled has the throttled replica lists of a topic.
 type throttled struct{ leaders, followers list }
 
-// list is an option with entries such as "0:101", or "*" alone. It is the stored text between the
-// commas, with its blanks (ConfigurationControlManager.getParts).
+// list is a topic config with entries such as "0:101", or "*" alone. It is the stored text between the commas, with its blanks
+// (ConfigurationControlManager.getParts).
 type list []string
 
 func parseList(text string) list {
@@ -109,7 +109,7 @@ func (l list) subtract(entries []string) list {
 
 func (l list) loses(entries []string) bool { return len(l.subtract(entries)) < len(l) }
 
-// rates of a broker; what is not set is not limited.
+// rates are the throttle rates of a broker. An unset rate means no limit.
 type rates struct{ observed.ThrottleRates }
 
 func (r rates) leader() int64       { return orUnlimited(r.Leader) }
@@ -123,7 +123,7 @@ func orUnlimited(rate *int64) int64 {
 	return *rate
 }
 
-// SetLists stores the lists of a topic as an administrator wrote them, such as "0:1, 0:2".
+// SetLists stores the throttled replica lists of a topic as an administrator wrote them, such as "0:1, 0:2".
 func (c *Cluster) SetLists(topic, leaders, followers string) {
 	c.lock()
 	defer c.mu.Unlock()
@@ -135,8 +135,8 @@ func (c *Cluster) setLists(t *topic, lists throttled) {
 	c.publish(news{topic: t, lists: lists})
 }
 
-// Lists returns the lists of a topic that are in force, which brokers may not show yet. It is for
-// assertions, and is not counted as a call.
+// Lists returns the throttled replica lists of a topic that are in force, which brokers may not show yet. It is for assertions,
+// and is not counted as a call.
 func (c *Cluster) Lists(topic string) observed.ThrottledReplicas {
 	c.lock()
 	defer c.mu.Unlock()
@@ -146,8 +146,8 @@ func (c *Cluster) Lists(topic string) observed.ThrottledReplicas {
 	return observed.ThrottledReplicas{}
 }
 
-// RefuseLists answers each change of a topic's lists with an error, such as one of Denied or
-// Forbidden; nil ends that.
+// RefuseLists answers each change of a topic's throttled replica lists with an error, such as Denied or Forbidden. A nil error
+// allows changes again.
 func (c *Cluster) RefuseLists(topic string, refusal error) {
 	c.lock()
 	defer c.mu.Unlock()
@@ -170,7 +170,7 @@ func (c *Cluster) ThrottledReplicas(ctx context.Context, topics []string) (map[s
 	})
 }
 
-// AddThrottledReplicas adds to the lists of topics.
+// AddThrottledReplicas adds to the throttled replica lists of topics.
 func (c *Cluster) AddThrottledReplicas(ctx context.Context, replicas map[string]observed.ThrottledReplicas) (map[string]error, error) {
 	return c.throttle(ctx, "AddThrottledReplicas", replicas, func(t *topic, r observed.ThrottledReplicas) error {
 		leaders, err1 := t.throttled.leaders.append(r.Leaders)

@@ -8,14 +8,14 @@ import (
 	"github.com/sluice-kafka/sluice/internal/kafka/observed"
 )
 
-// TopicConfig has the options of a topic, and the size of its records.
+// TopicConfig has the configs of a topic, and the size of its records.
 type TopicConfig struct {
 	// MinInSync is min.insync.replicas; 1 if zero.
 	MinInSync int
 	// RetentionBytes is retention.bytes. If it is zero, logs only grow.
 	RetentionBytes int64
-	// RecordBytes is the size of each record; 1 if zero. It applies to those that were written
-	// before, too, so set it before offsets are read.
+	// RecordBytes is the size of each record; 1 if zero. It also applies to records that were written earlier, so set it before
+	// offsets are read.
 	RecordBytes int64
 	// UncleanElection is unclean.leader.election.enable.
 	UncleanElection bool
@@ -23,7 +23,7 @@ type TopicConfig struct {
 	Storage observed.Storage
 }
 
-// Configure replaces all options of a topic, which begins with Options.Topics.
+// Configure replaces all configs of a topic. A new topic starts with Options.Topics.
 func (c *Cluster) Configure(name string, config TopicConfig) {
 	c.lock()
 	defer c.mu.Unlock()
@@ -40,8 +40,8 @@ func (t *topic) minInSync(replicas []int32) int {
 	return min(max(1, t.config.MinInSync), len(replicas))
 }
 
-// MinInSyncReplicas reads min.insync.replicas of topics that exist. If some are hidden, the result
-// has the rest, and the error is that of the first.
+// MinInSyncReplicas reads min.insync.replicas of topics that exist. If some topics are hidden, it returns the other topics, and
+// the error for the first hidden topic.
 func (c *Cluster) MinInSyncReplicas(ctx context.Context, topics []string) (map[string]int, error) {
 	if len(topics) == 0 {
 		return map[string]int{}, nil

@@ -14,12 +14,12 @@ import (
 // behind the controller share one.
 type view struct {
 	behind time.Duration
-	// stuck views hear nothing, and keep the brokers that were registered when that began.
+	// stuck views receive no updates, and keep the brokers that were registered when they got stuck.
 	stuck      bool
 	registered []observed.Broker
-	// news are changes that it has not heard of yet.
+	// news are the changes that have not reached the view yet.
 	news []news
-	// shown are sorted by topic and ID, and index has the place of each partition in them.
+	// shown has the partitions, sorted by topic and ID, and index has the position of each partition in that slice.
 	shown    []observed.Partition
 	index    map[*partition]int
 	unsorted bool
@@ -27,7 +27,7 @@ type view struct {
 	rates    map[*broker]rates
 }
 
-// news is a change of a partition, of the lists of a topic, or of the rates of a broker.
+// news is a change of a partition, of the throttled replica lists of a topic, or of the throttle rates of a broker.
 type news struct {
 	at        time.Time
 	partition *partition
@@ -144,10 +144,9 @@ func (c *Cluster) Delay(id int32, behind time.Duration) {
 	c.ownView(c.broker(id)).behind = behind
 }
 
-// Stick has a broker stop applying the metadata log, or go on with it; so does a restart. It is not
-// fenced for that (BrokerHeartbeatManager.calculateNextBrokerState). It answers with the partitions,
-// brokers and throttles that it knew, and neither creates nor deletes replicas. Unlike a
-// real one, it still follows changes of leaders and obeys new throttles.
+// Stick makes a broker stop or resume applying the metadata log. A restart also resumes it. A stuck broker is not fenced
+// (BrokerHeartbeatManager.calculateNextBrokerState). It answers with the partitions, brokers and throttles that it knew, and
+// neither creates nor deletes replicas. Unlike a real broker, it still follows changes of leaders and obeys new throttles.
 func (c *Cluster) Stick(id int32, stuck bool) {
 	c.lock()
 	defer c.mu.Unlock()

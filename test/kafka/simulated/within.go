@@ -71,7 +71,7 @@ func (c *Cluster) moveWithin(r *replica, dir *logDir) error {
 	if r.dir == dir || r.future != nil {
 		return nil
 	}
-	// LogManager.getOrCreateLog makes no copy while any directory is offline: another may be there.
+	// LogManager.getOrCreateLog makes no copy while any directory is offline, because that directory may already hold a copy.
 	if slices.ContainsFunc(r.broker.dirs, func(d *logDir) bool { return d.offline }) {
 		return kafkaError(kerr.KafkaStorageError, fmt.Sprintf("broker %d has log directories that are offline", r.broker.id))
 	}
@@ -87,7 +87,7 @@ func (c *Cluster) cancelFuture(r *replica) {
 	}
 }
 
-// endMove deletes one of the two logs of a replica. Its retention goes on.
+// endMove deletes one of the two logs of a replica. Retention then resumes for the replica.
 func (c *Cluster) endMove(r *replica, deleted *log) {
 	deleted.dir.discard(deleted.size(), c.at)
 	deleted.dir.replicas--
@@ -102,7 +102,7 @@ func (c *Cluster) endMove(r *replica, deleted *log) {
 	c.activate(r.partition)
 }
 
-// thread is the one that copies a replica within its broker, which has one for each log directory
+// thread returns the thread that copies a replica within its broker. A broker has one thread for each log directory
 // (AbstractFetcherManager.getFetcherId).
 func (r *replica) thread() int {
 	var hash int32 // String.hashCode of Java
@@ -115,8 +115,8 @@ func (r *replica) thread() int {
 
 func (r *replica) copiesWithin() bool { return r.runs() && r.future != nil && !r.future.dir.offline }
 
-// copiedWithin returns the replicas that are being copied. Each thread copies one to its end, and then
-// the first by name (LocalLeaderEndPoint.selectPartitionToFetch): the others gain nothing meanwhile.
+// copiedWithin returns the replicas that are being copied. Each thread finishes one replica, and then takes the first by name
+// (LocalLeaderEndPoint.selectPartitionToFetch): the other replicas make no progress meanwhile.
 func (c *Cluster) copiedWithin() (out []*replica) {
 	slices.SortStableFunc(c.within, func(a, b *replica) int { return comparePartitions(a.partition, b.partition) })
 	for _, r := range c.within {

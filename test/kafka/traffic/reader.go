@@ -36,7 +36,7 @@ func StartReader(connect []kgo.Opt, group string, topics ...string) (*Reader, er
 	r := &Reader{client: client, cancel: cancel, seen: map[string]map[int64]bool{}}
 	r.done.Go(func() {
 		for ctx.Err() == nil {
-			// What fails is tried again by the client itself.
+			// The client retries failed fetches by itself.
 			client.PollFetches(ctx).EachRecord(r.read)
 		}
 	})
@@ -56,8 +56,7 @@ func (r *Reader) read(record *kgo.Record) {
 	r.seen[record.Topic][n] = true
 }
 
-// Await waits until every record was read that was acknowledged until it was
-// called. ctx bounds it.
+// Await waits until the reader has read every record that was acknowledged before the call, or until ctx ends.
 func (r *Reader) Await(ctx context.Context, t *Traffic) error {
 	t.mu.Lock()
 	desired := map[string][]int64{}

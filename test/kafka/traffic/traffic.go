@@ -19,7 +19,7 @@ import (
 // interval between two records of a topic.
 const interval = 5 * time.Millisecond
 
-// Traffic is written until Stop.
+// Traffic is a stream of records that is produced until Stop is called.
 type Traffic struct {
 	connect []kgo.Opt
 	topics  []string
@@ -72,7 +72,7 @@ func (t *Traffic) write(ctx context.Context, topic string) {
 		}
 		start := time.Now()
 		record := &kgo.Record{Topic: topic, Key: strconv.AppendInt(nil, n, 10), Value: make([]byte, 200)}
-		// Not with ctx: what is under way at the end is waited for.
+		// Do not use ctx here, because Stop waits for the records that are still in flight.
 		t.client.Produce(context.Background(), record, func(_ *kgo.Record, err error) { t.answered(topic, n, time.Since(start), err) })
 	}
 }
@@ -92,19 +92,19 @@ func (t *Traffic) answered(topic string, n int64, took time.Duration, err error)
 	}
 }
 
-// Acknowledged is how many records were, up to now.
+// Acknowledged returns how many records have been acknowledged so far.
 func (t *Traffic) Acknowledged() int64 { return t.acknowledged.Load() }
 
 // Report is the result of the traffic.
 type Report struct {
-	// Acknowledged records, and those that Kafka did not take within 30 s.
+	// Acknowledged counts the acknowledged records, and Refused counts the records that Kafka did not accept within 30 s.
 	Acknowledged, Refused int64
-	// Lost are those that were acknowledged and are not there.
+	// Lost counts the acknowledged records that are missing from Kafka.
 	Lost int64
 	// Worst is the longest time that an acknowledgement took, and WorstAt when it came.
 	Worst   time.Duration
 	WorstAt time.Time
-	// Refusal is why a record was refused last; nil without any.
+	// Refusal is the error of the last refused record, or nil.
 	Refusal error
 }
 

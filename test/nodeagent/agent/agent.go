@@ -1,12 +1,9 @@
 //go:build linux
 
-// Package agent is a node, or several, whose pods are processes of this
-// machine. It stands in for the scheduler, a volume provisioner, the kubelet, a
-// container engine and the cluster's DNS, and knows nothing of what it runs.
-//
-// Left out: users, capabilities and limits of containers, sidecar and ephemeral
-// containers, images other than folders, and all kinds of volumes that need a
-// driver.
+// Package agent implements one or more Kubernetes nodes whose pods are processes of this machine. It stands in for the scheduler,
+// a volume provisioner, the kubelet, a container runtime and the cluster's DNS, and knows nothing about the workloads. It does
+// not support users, capabilities and limits of containers, sidecar and ephemeral containers, images other than folders, or
+// volumes that need a driver.
 package agent
 
 import (
@@ -38,9 +35,8 @@ type Node struct {
 	Labels map[string]string
 }
 
-// Image stands for a container image: a folder that is mounted, read-only, where
-// the image would have it; nothing is where there is no folder. A program in place of the
-// folder is also the entrypoint.
+// Image stands for a container image: a folder that is mounted, read-only, where the image would have it. Without a folder,
+// nothing is mounted. A program in place of the folder is also the entrypoint.
 type Image struct {
 	Folder, Path string
 	// Dir and Env are its working directory and its variables, unless the container has its own.
@@ -52,19 +48,19 @@ type Image struct {
 type Config struct {
 	Client kubernetes.Interface
 	Nodes  []Node
-	// Images by the name that containers ask for. A container of any other waits.
+	// Images are the available images by name. A container with any other image waits.
 	Images map[string]Image
 	// Env is set in every container that does not set it itself.
 	Env map[string]string
-	// Root is the folder of pods and claims, Logs that of the containers' output.
+	// Root is the folder for pods and PVCs, and Logs is the folder for the containers' output.
 	Root, Logs string
 	// Hosts is a file that the agent keeps the names of all services and pods in,
 	// for processes outside of pods; empty for none.
 	Hosts string
 	// Network that pods are connected to.
 	Network *sandbox.Network
-	// BackOff before the second restart in a row of a container; it doubles up to
-	// MaxBackOff and begins again when the container has run for MaxBackOff.
+	// BackOff is the delay before the second consecutive restart of a container. It doubles up to MaxBackOff, and is reset once
+	// the container has run for MaxBackOff.
 	BackOff, MaxBackOff time.Duration
 	Log                 *slog.Logger
 }
@@ -101,8 +97,8 @@ func New(c Config) *Agent {
 	}
 }
 
-// Run registers the nodes and runs pods until the context is done; then it kills
-// all their processes. It calls ready when pods can come.
+// Run registers the nodes and runs pods until the context is done; then it kills all their processes. It calls ready once it
+// accepts pods.
 func (a *Agent) Run(ctx context.Context, ready func()) error {
 	group, ctx := errgroup.WithContext(ctx)
 	factory := informers.NewSharedInformerFactory(a.Client, 0)
@@ -168,7 +164,7 @@ func onAny(handle func(any)) cache.ResourceEventHandler {
 // gone is an object that has been deleted.
 type gone struct{ object any }
 
-// podChanged hands a pod to its worker, which is made where it is new.
+// podChanged hands a pod to its worker, and creates the worker if the pod is new.
 func (a *Agent) podChanged(ctx context.Context, o any) {
 	deleted, isGone := o.(gone)
 	if isGone {
@@ -239,7 +235,7 @@ func (a *Agent) eachWorker(f func(*worker)) {
 	}
 }
 
-// address gives each pod one that no other had lately.
+// address allocates a pod address that no other pod has used recently.
 func (a *Agent) address() (net.IP, error) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -264,7 +260,7 @@ func (a *Agent) address() (net.IP, error) {
 	return nil, fmt.Errorf("the pod network %s has no address left", a.Network.Gateway)
 }
 
-// allPods are those of all nodes, by name.
+// allPods returns the pods of all nodes, by name.
 func (a *Agent) allPods() []*corev1.Pod {
 	all, err := a.pods.List(labels.Everything())
 	if err != nil {

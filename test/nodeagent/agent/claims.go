@@ -17,7 +17,7 @@ import (
 	"k8s.io/apimachinery/pkg/labels"
 )
 
-// storageClass is the default one: a claim is a folder, and may grow.
+// storageClass is the default StorageClass. Its PVCs are folders, and can be expanded.
 const storageClass = "folder"
 
 // sizedClass gives a PVC a file system of its own, in memory and with the requested size. A test that uses the class creates it.
@@ -26,8 +26,7 @@ const sizedClass = "sized"
 // provisioner names this agent in the class and in its volumes.
 const provisioner = "folder.node-agent.sluice.dev"
 
-// syncClaims gives every claim a volume that is a folder, and removes the
-// folders of claims that are gone.
+// syncClaims gives every PVC a volume that is a folder, and removes the folders of PVCs that are gone.
 func (a *Agent) syncClaims(ctx context.Context) (done bool) {
 	if err := a.ensureClass(ctx); err != nil {
 		a.Log.Error("Making the storage class", "error", err)
@@ -74,7 +73,7 @@ func (a *Agent) ensureClass(ctx context.Context) error {
 	attach := false
 	_, err = a.Client.StorageV1().CSIDrivers().Create(ctx, &storagev1.CSIDriver{
 		ObjectMeta: metav1.ObjectMeta{Name: provisioner},
-		// Else the controller manager would wait for a driver to attach folders.
+		// Otherwise, the controller manager would wait for a driver to attach the volumes.
 		Spec: storagev1.CSIDriverSpec{AttachRequired: &attach},
 	}, metav1.CreateOptions{})
 	if err != nil && !apierrors.IsAlreadyExists(err) {
@@ -87,8 +86,8 @@ func volumeName(c *corev1.PersistentVolumeClaim) string { return "pvc-" + string
 
 func (a *Agent) claimDir(volume string) string { return filepath.Join(a.Root, "claims", volume) }
 
-// bindClaim makes the folder and the volume, and binds both ways. Each step is
-// taken only where it is not done: the volume controller may be faster.
+// bindClaim creates the folder and the PersistentVolume, and binds the volume and the PVC to each other. It skips steps that are
+// already done, because the volume controller may be faster.
 func (a *Agent) bindClaim(ctx context.Context, c *corev1.PersistentVolumeClaim) error {
 	name := volumeName(c)
 	if c.Spec.VolumeName != "" && c.Spec.VolumeName != name {
@@ -179,8 +178,8 @@ func (a *Agent) ensureVolume(ctx context.Context, c *corev1.PersistentVolumeClai
 	return volumes.UpdateStatus(ctx, v, metav1.UpdateOptions{})
 }
 
-// dropVolumes removes what claims have left: the folder before the volume, so
-// that nothing stays when the agent ends in between.
+// dropVolumes removes the volumes of deleted PVCs. It removes the folder before the PersistentVolume, so that nothing leaks if
+// the agent exits in between.
 func (a *Agent) dropVolumes(ctx context.Context, live map[string]bool) error {
 	all, err := a.volumes.List(labels.Everything())
 	if err != nil {
@@ -197,7 +196,7 @@ func (a *Agent) dropVolumes(ctx context.Context, live map[string]bool) error {
 }
 
 func (a *Agent) dropVolume(ctx context.Context, v *corev1.PersistentVolume) error {
-	// The claim may be newer than the list of claims.
+	// The PVC may have been created after the PVCs were listed.
 	ref := v.Spec.ClaimRef
 	c, err := a.Client.CoreV1().PersistentVolumeClaims(ref.Namespace).Get(ctx, ref.Name, metav1.GetOptions{})
 	if err == nil && c.UID == ref.UID {
@@ -226,8 +225,7 @@ func (a *Agent) dropVolume(ctx context.Context, v *corev1.PersistentVolume) erro
 	return ignoreStale(volumes.Delete(ctx, v.Name, metav1.DeleteOptions{}))
 }
 
-// ignoreStale drops errors that say no more than that the object has changed:
-// an event about it is on its way.
+// ignoreStale drops errors that only mean that the object has changed, because a watch event for that change will follow.
 func ignoreStale(err error) error {
 	if apierrors.IsConflict(err) || apierrors.IsNotFound(err) {
 		return nil

@@ -22,7 +22,7 @@ import (
 	"github.com/sluice-kafka/sluice/test/nodeagent/volumes"
 )
 
-// Reasons of a waiting container, a kubelet's own but for the last.
+// Reasons why a container is waiting. All but the last are the kubelet's own.
 const (
 	reasonCreating    = "ContainerCreating"
 	reasonInitWaits   = "PodInitializing"
@@ -33,7 +33,7 @@ const (
 	reasonHeld        = "HeldDown"
 )
 
-// container is one of a pod, over all of its restarts.
+// container is a container of a pod, across all of its restarts.
 type container struct {
 	w    *worker
 	spec corev1.Container
@@ -53,8 +53,8 @@ func newContainer(w *worker, spec corev1.Container) *container {
 	return &container{w: w, spec: spec, state: corev1.ContainerState{Waiting: &corev1.ContainerStateWaiting{Reason: reasonInitWaits}}}
 }
 
-// keep runs the container, again and again as the policy says, until it has
-// ended for good or the pod is no longer desired; it reports whether it succeeded.
+// keep runs the container and restarts it as the restart policy says, until it has terminated for good or the pod is being
+// deleted. It reports whether the container succeeded.
 func (c *container) keep(policy corev1.RestartPolicy) bool {
 	backOff := time.Duration(0)
 	for c.w.desired.Err() == nil {
@@ -95,7 +95,7 @@ func (c *container) backOff(d time.Duration) time.Duration {
 	return min(max(2*d, c.w.BackOff), c.w.MaxBackOff)
 }
 
-// wait says why the container does not run.
+// wait records the reason why the container is not running.
 func (c *container) wait(reason, message string) {
 	c.mu.Lock()
 	if c.state.Terminated != nil {
@@ -137,7 +137,7 @@ func (c *container) start() (*sandbox.Process, string, error) {
 	if err != nil {
 		return nil, reasonRunError, err
 	}
-	// The process has its own copy of it.
+	// The child process has its own copy of the file descriptor.
 	defer func() { _ = output.Close() }()
 	root := filepath.Join(c.w.podDir(pod), "roots", c.spec.Name)
 	if err := os.MkdirAll(root, 0o755); err != nil {
@@ -186,8 +186,8 @@ func (c *container) environment(pod *corev1.Pod) (map[string]string, error) {
 	return env, nil
 }
 
-// attend watches a running process until it has ended, and returns its exit
-// code. It ends it when the pod is no longer desired or a probe says so.
+// attend watches a running process until it has ended, and returns its exit code. It stops the process if the pod is being
+// deleted or a probe fails.
 func (c *container) attend(p *sandbox.Process) int32 {
 	c.w.Log.Info("Container runs", "pod", c.w.key, "container", c.spec.Name, "pid", p.PID)
 	alive, died := context.WithCancel(c.w.exists)
@@ -222,7 +222,7 @@ func (c *container) attend(p *sandbox.Process) int32 {
 	return code
 }
 
-// deadline of a pod's end; it moves when a deletion with less grace follows.
+// deadline returns the end of the pod's grace period. A later deletion with a shorter grace period moves it forward.
 func (w *worker) deadline() time.Time {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -272,7 +272,7 @@ func (c *container) runHook(p *sandbox.Process, hook *corev1.LifecycleHandler, d
 	}
 }
 
-// exec runs a command in the container; it fails where that does not end with 0.
+// exec runs a command in the container, and fails unless the exit code is 0.
 func (c *container) exec(ctx context.Context, p *sandbox.Process, command []string, streams sandbox.Streams) error {
 	c.mu.Lock()
 	env := volumes.Pairs(c.env)

@@ -34,10 +34,9 @@ func (a *Agent) writeHosts(context.Context) (done bool) {
 	return done
 }
 
-// serviceNames are the records that a cluster's DNS would have: for a headless
-// service its pods, and each that has a host name below the service's; for any
-// other its pods as well, since nothing else stands for its own address. A pod in the
-// namespace from also finds those of that namespace without naming it.
+// serviceNames returns the records that a cluster's DNS would have. A headless Service resolves to its pods, and each pod with a
+// host name gets a name below the Service. Any other Service also resolves to its pods, because cluster IPs are not implemented.
+// Services in the namespace from also resolve without the namespace.
 func (a *Agent) serviceNames(from string) string {
 	services, err := a.services.List(labels.Everything())
 	if err != nil {
@@ -56,7 +55,7 @@ func (a *Agent) serviceNames(from string) string {
 			}
 			var names []string
 			if s.Spec.ClusterIP == corev1.ClusterIPNone && p.Spec.Subdomain == s.Name && p.Spec.Hostname != "" {
-				// First, since the first is what an address's name is.
+				// This name comes first, because a reverse lookup returns the first name.
 				names = domains(p.Spec.Hostname+"."+s.Name, s.Namespace, from)
 			}
 			names = append(names, domains(s.Name, s.Namespace, from)...)
@@ -98,7 +97,7 @@ func overwrite(path, text string) error {
 		return err
 	}
 	defer func() { _ = f.Close() }()
-	// One write, then the cut: no reader finds the file empty.
+	// Write first and truncate afterward, so that no reader finds the file empty.
 	if _, err := f.WriteAt([]byte(text), 0); err != nil {
 		return err
 	}

@@ -69,8 +69,7 @@ func (a *Agent) nodeStatus(name string) corev1.NodeStatus {
 	}
 }
 
-// beat keeps the nodes' leases, without which they would be called unreachable
-// and their pods be evicted.
+// beat renews the nodes' Leases. Otherwise, the nodes would be marked unreachable and their pods would be evicted.
 func (a *Agent) beat(ctx context.Context) error {
 	ticker := time.NewTicker(leaseSeconds * time.Second / 4)
 	defer ticker.Stop()
@@ -108,8 +107,8 @@ func (a *Agent) renew(ctx context.Context, node string) error {
 	return nil
 }
 
-// bindPods gives each pod without a node the one with the fewest pods of those
-// that its selector and its node affinity allow and that are not cordoned.
+// bindPods schedules each unbound pod. Among the uncordoned nodes that match the pod's selector and node affinity, it chooses the
+// node with the fewest pods.
 func (a *Agent) bindPods(ctx context.Context) (done bool) {
 	done = true
 	count := map[string]int{}
@@ -144,7 +143,7 @@ func (a *Agent) bindPods(ctx context.Context) (done bool) {
 			a.bound[p.UID] = node
 			count[node]++
 		case apierrors.IsConflict(err), apierrors.IsNotFound(err):
-			// What we know is behind; the news come as an event.
+			// The cache is stale, and a watch event will follow.
 		default:
 			a.Log.Error("Binding a pod", "pod", p.Namespace+"/"+p.Name, "node", node, "error", err)
 			done = false
@@ -160,7 +159,7 @@ func (a *Agent) choose(p *corev1.Pod, count map[string]int) string {
 		if err != nil || node.Spec.Unschedulable {
 			continue
 		}
-		// A term that cannot be read matches nothing, as the scheduler has it.
+		// As in the scheduler, an invalid term matches nothing.
 		if fits, err := nodeaffinity.GetRequiredNodeAffinity(p).Match(node); err != nil || !fits {
 			continue
 		}
@@ -171,8 +170,7 @@ func (a *Agent) choose(p *corev1.Pod, count map[string]int) string {
 	return best
 }
 
-// sayUnschedulable has the pod say that no node fits, in the words of the
-// scheduler's own plugin for node affinity.
+// sayUnschedulable marks the pod as unschedulable, with the message of the scheduler's node affinity plugin.
 func (a *Agent) sayUnschedulable(ctx context.Context, p *corev1.Pod) {
 	for _, c := range p.Status.Conditions {
 		if c.Type == corev1.PodScheduled && c.Status == corev1.ConditionFalse {

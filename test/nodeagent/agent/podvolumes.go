@@ -95,8 +95,8 @@ func (w *worker) claimFolder(ctx context.Context, namespace, name string) (strin
 	return folder, err
 }
 
-// keepVolumes fills volumes again as their sources change. What is gone or cannot
-// be read leaves the old content, as with a kubelet.
+// keepVolumes fills volumes again as their sources change. If a source is deleted or unreadable, the old content stays, as with a
+// kubelet.
 func (w *worker) keepVolumes() {
 	for {
 		select {
@@ -143,8 +143,8 @@ func (w *worker) mounts(c corev1.Container, env map[string]string) ([]sandbox.Mo
 	return all, nil
 }
 
-// subPath is a file or folder inside a volume. A file of a volume from the API
-// is the one that is there now: later content is not read, as with a kubelet.
+// subPath is a file or folder inside a volume. A subPath of a ConfigMap or Secret volume does not receive updates, as with a
+// kubelet.
 func (w *worker) subPath(pod *corev1.Pod, volume, folder, sub string) (string, error) {
 	if sub == "" {
 		return folder, nil
@@ -160,8 +160,8 @@ func (w *worker) subPath(pod *corev1.Pod, volume, folder, sub string) (string, e
 	return path, os.MkdirAll(path, 0o777)
 }
 
-// pinned keeps a file of a volume from the API as it is now: a link to it, since
-// the next content replaces the folder that it is in.
+// pinned returns a link that preserves the current content of a file in a volume from the API, because the next update replaces
+// the file's folder.
 func (w *worker) pinned(pod *corev1.Pod, volume, path string, err error) (string, error) {
 	if err != nil || !fromAPI(pod, volume) {
 		return path, err
@@ -192,8 +192,7 @@ func volumeOf(pod *corev1.Pod, name string) corev1.VolumeSource {
 
 func fromAPI(pod *corev1.Pod, volume string) bool { return volumes.FromAPI(volumeOf(pod, volume)) }
 
-// readOnlyVolume: nothing can be written to what comes from the API, nor to a
-// claim that is mounted so.
+// readOnlyVolume reports whether a volume's content comes from the API, or whether it is a PVC that is mounted read-only.
 func readOnlyVolume(pod *corev1.Pod, volume string) bool {
 	v := volumeOf(pod, volume)
 	return volumes.FromAPI(v) || v.PersistentVolumeClaim != nil && v.PersistentVolumeClaim.ReadOnly

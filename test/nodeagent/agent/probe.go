@@ -17,8 +17,7 @@ import (
 	"github.com/sluice-kafka/sluice/test/nodeagent/sandbox"
 )
 
-// probe runs the container's probes until it is no longer alive. What is to end
-// the container is sent to fail.
+// probe runs the container's probes until the container exits. A failure that should stop the container is sent to fail.
 func (c *container) probe(alive context.Context, p *sandbox.Process, fail chan<- string) {
 	if s := c.spec.StartupProbe; s != nil {
 		if !c.probeUntil(alive, p, s, func(ok bool) bool {
@@ -72,8 +71,8 @@ func (c *container) set(change func()) {
 	}
 }
 
-// probeUntil probes in the probe's period and calls decided each time that a
-// threshold is met; it returns true when that does, false when alive is over.
+// probeUntil runs a probe periodically, and calls decided each time a threshold is met. It returns true once decided returns
+// true, and false when alive ends.
 func (c *container) probeUntil(alive context.Context, p *sandbox.Process, probe *corev1.Probe, decided func(ok bool) (enough bool)) bool {
 	// The API server has filled in the defaults.
 	timer := time.NewTimer(time.Duration(probe.InitialDelaySeconds) * time.Second)
@@ -133,7 +132,7 @@ func (c *container) once(ctx context.Context, p *sandbox.Process, h corev1.Probe
 	return fmt.Errorf("a probe of this kind is not supported by this node")
 }
 
-// probing never verifies certificates nor keeps connections, as a kubelet's.
+// probing is the HTTP client for probes. Like the kubelet's, it neither verifies certificates nor reuses connections.
 var probing = &http.Client{Transport: &http.Transport{
 	DisableKeepAlives: true,
 	TLSClientConfig:   &tls.Config{InsecureSkipVerify: true},

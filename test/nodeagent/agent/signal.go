@@ -12,7 +12,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 )
 
-// signal remembers that there is something to do, however often it is said.
+// signal records that there is work to do. Repeated notifications are coalesced.
 type signal struct{ c chan struct{} }
 
 func newSignal() *signal { return &signal{c: make(chan struct{}, 1)} }
@@ -28,8 +28,7 @@ func (s *signal) set() {
 // for something without an event.
 const retryEvery = time.Second
 
-// each calls do whenever the signal is set, and again after a while where it
-// returned that not all is done.
+// each calls do whenever the signal is set, and again after a delay if do reports unfinished work.
 func (s *signal) each(ctx context.Context, do func(context.Context) (done bool)) error {
 	for {
 		var again <-chan time.Time

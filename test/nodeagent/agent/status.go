@@ -16,7 +16,7 @@ import (
 
 // publish writes the pod's status if it has changed.
 func (w *worker) publish() {
-	// One at a time, so that an older status never follows a newer one.
+	// Publish one status at a time, so that an older status never overwrites a newer one.
 	w.publishing.Lock()
 	defer w.publishing.Unlock()
 	for w.exists.Err() == nil {
@@ -75,8 +75,8 @@ func (w *worker) status() corev1.PodStatus {
 	return s
 }
 
-// addContainers adds what is known of the containers, and reports whether all init
-// containers have succeeded. Trouble is what holds the pod before them.
+// addContainers adds what is known of the containers, and reports whether all init containers have succeeded. The trouble is a
+// problem that keeps the pod from starting any container.
 func (w *worker) addContainers(s *corev1.PodStatus, trouble string) (initialized bool) {
 	initialized = true
 	for _, c := range w.inits {
@@ -94,7 +94,7 @@ func (w *worker) addContainers(s *corev1.PodStatus, trouble string) (initialized
 	return initialized
 }
 
-// conditions keep their time of transition where they say what they said.
+// conditions returns the pod's conditions. A condition whose status is unchanged keeps its transition time.
 func (w *worker) conditions(pod *corev1.Pod, is map[corev1.PodConditionType]bool, unready string) []corev1.PodCondition {
 	var all []corev1.PodCondition
 	for _, t := range []corev1.PodConditionType{corev1.PodScheduled, corev1.PodReadyToStartContainers, corev1.PodInitialized, corev1.ContainersReady, corev1.PodReady} {
@@ -119,7 +119,7 @@ func (w *worker) conditions(pod *corev1.Pod, is map[corev1.PodConditionType]bool
 	return all
 }
 
-// phase as a kubelet gives it.
+// phase computes the pod's phase as the kubelet does.
 func phase(pod *corev1.Pod, s corev1.PodStatus) corev1.PodPhase {
 	never := pod.Spec.RestartPolicy == corev1.RestartPolicyNever
 	if _, _, failed := count(s.InitContainerStatuses); failed > 0 && never {
@@ -138,8 +138,7 @@ func phase(pod *corev1.Pod, s corev1.PodStatus) corev1.PodPhase {
 	return corev1.PodPending
 }
 
-// count containers that ever began, those that have ended, and of these those
-// that failed.
+// count returns how many containers have ever started, how many have terminated, and how many of those failed.
 func count(all []corev1.ContainerStatus) (began, ended, failed int) {
 	for _, c := range all {
 		if c.State.Running != nil || c.State.Terminated != nil || c.LastTerminationState.Terminated != nil {

@@ -23,8 +23,8 @@ import (
 type worker struct {
 	*Agent
 	key types.NamespacedName
-	// exists ends when the pod is gone from the API or the agent stops: what runs
-	// is killed. desired ends when the pod must be deleted: what runs is stopped.
+	// exists is canceled when the pod is gone from the API or the agent stops, which kills the processes. desired is canceled
+	// when the pod is being deleted, which stops them gracefully.
 	exists, desired            context.Context
 	goneFromAPI, noLongerNeeds context.CancelFunc
 	// changed wakes all who wait for anything; stale says that volumes may have
@@ -41,7 +41,7 @@ type worker struct {
 	inits   []*container
 	mains   []*container
 	folders map[string]string
-	// trouble holds the pod before its containers.
+	// trouble is the problem that keeps the pod from starting its containers.
 	trouble string
 
 	publishing sync.Mutex
@@ -65,7 +65,7 @@ func newWorker(ctx context.Context, a *Agent, pod *corev1.Pod) *worker {
 func (w *worker) update(pod *corev1.Pod, isGone bool) {
 	w.mu.Lock()
 	if grace := pod.DeletionGracePeriodSeconds; pod.DeletionTimestamp != nil && grace != nil {
-		// A second request may shorten it.
+		// A second deletion request may shorten the grace period.
 		at := time.Now().Add(time.Duration(*grace) * time.Second)
 		if w.stopAt.IsZero() || at.Before(w.stopAt) {
 			w.stopAt = at
@@ -115,7 +115,7 @@ func (w *worker) run() {
 		side.Go(w.keepVolumes)
 		w.runContainers()
 		if w.desired.Err() == nil {
-			// All have ended for good; the pod waits for its deletion.
+			// All containers have terminated for good, and the pod waits for its deletion.
 			w.publish()
 			<-w.desired.Done()
 		}
@@ -246,7 +246,7 @@ func (w *worker) writeHosts() error {
 
 func (w *worker) hostsPath(pod *corev1.Pod) string { return filepath.Join(w.podDir(pod), "hosts") }
 
-// runContainers returns when no process is left and none will come.
+// runContainers returns when no process is left and none will be restarted.
 func (w *worker) runContainers() {
 	for _, c := range w.inits {
 		if !c.keep(initPolicy(w.current().Spec.RestartPolicy)) {
@@ -260,8 +260,8 @@ func (w *worker) runContainers() {
 	all.Wait()
 }
 
-// initPolicy: an init container is run until it succeeds, but never again where
-// the pod's policy is Never.
+// initPolicy returns the restart policy of an init container, which is retried until it succeeds unless the pod's policy is
+// Never.
 func initPolicy(p corev1.RestartPolicy) corev1.RestartPolicy {
 	if p == corev1.RestartPolicyNever {
 		return p
@@ -269,7 +269,7 @@ func initPolicy(p corev1.RestartPolicy) corev1.RestartPolicy {
 	return corev1.RestartPolicyOnFailure
 }
 
-// pause waits for a change, but not long.
+// pause waits for a change or a short timeout.
 func (w *worker) pause(ctx context.Context) {
 	timer := time.NewTimer(retryEvery)
 	defer timer.Stop()

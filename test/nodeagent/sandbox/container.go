@@ -22,8 +22,8 @@ type Container struct {
 	// Root is an empty folder that the container's file tree is mounted on; only
 	// the container sees what is there.
 	Root string
-	// Mounts in the tree. All else of it is this machine's, read-only, but for
-	// an empty /tmp and /run.
+	// Mounts are the mounts in the container's tree. The rest of the tree is this machine's file system, read-only, except for an
+	// empty /tmp and /run.
 	Mounts []Mount
 	// Command and its arguments; it is looked up in the PATH of Env.
 	Command []string
@@ -71,8 +71,8 @@ func (s *Sandbox) Start(c Container, output *os.File) (*Process, error) {
 // Done is closed when the process has ended.
 func (p *Process) Done() <-chan struct{} { return p.done }
 
-// Exit is the code (128 + the signal where one ended the process), the signal,
-// and the time; only to be called when the process has ended.
+// Exit returns the exit code (128 plus the signal if a signal ended the process), the signal, and the exit time. Call it only
+// after the process has exited.
 func (p *Process) Exit() (code, signal int32, at time.Time) {
 	status, ok := p.state.Sys().(syscall.WaitStatus)
 	if ok && status.Signaled() {
@@ -96,7 +96,7 @@ func containerMain() error {
 	if err := json.NewDecoder(os.NewFile(fdSpec, "spec")).Decode(&c); err != nil {
 		return err
 	}
-	// Opened before the tree changes.
+	// Open the namespace files before the file tree changes.
 	net, err := os.Open(fmt.Sprintf("/proc/%d/ns/net", c.Sandbox))
 	if err != nil {
 		return err
@@ -198,8 +198,8 @@ func execMain() error {
 	if err != nil {
 		return err
 	}
-	// Threads share their root and working directory until one says otherwise,
-	// and only one that does may change its mount namespace (setns(2)).
+	// Threads share their root and working directory by default, and only a thread that has unshared them may change its mount
+	// namespace (setns(2)).
 	if err := unix.Unshare(unix.CLONE_FS); err != nil {
 		return err
 	}

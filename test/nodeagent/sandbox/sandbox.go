@@ -30,22 +30,21 @@ const (
 	asExec      = "sluice-pod-exec"
 )
 
-// The descriptors that such an execution gets: what to do comes from the first,
-// an error goes to the second, which closes without one when all is well.
+// The file descriptors of such a child. It reads its instructions from the first. It writes an error to the second, or closes it
+// on success.
 const (
 	fdSpec  = 3
 	fdError = 4
 )
 
-// Main does what the program was executed for where that was by this package,
-// and does not return then.
+// Main takes over and never returns if this package has executed the program as a helper. Otherwise, it returns immediately.
 func Main() {
 	roles := map[string]func() error{asSandbox: sandboxMain, asContainer: containerMain, asExec: execMain}
 	role, ok := roles[os.Args[0]]
 	if !ok {
 		return
 	}
-	// Namespaces belong to a thread; so does what it executes.
+	// Namespaces belong to a thread, so the thread that enters them must also execute the command.
 	runtime.LockOSThread()
 	syscall.CloseOnExec(fdSpec)
 	syscall.CloseOnExec(fdError)
@@ -151,7 +150,7 @@ func (n *Network) connect(s *Sandbox, ip net.IP) error {
 	return nil
 }
 
-// SetConnected takes the pod off the network, as a pulled plug would, or back.
+// SetConnected disconnects the pod from the network, like a pulled cable, or reconnects it.
 func (s *Sandbox) SetConnected(connected bool) error {
 	if connected {
 		return netlink.LinkSetUp(s.link)
@@ -162,7 +161,7 @@ func (s *Sandbox) SetConnected(connected bool) error {
 // Close ends the sandbox; its address is free then.
 func (s *Sandbox) Close() {
 	if s.link != nil {
-		// Else the kernel drops it some time after the namespace.
+		// Otherwise, the kernel would delete the link only some time after the namespace.
 		_ = netlink.LinkDel(s.link)
 	}
 	_ = s.cmd.Process.Kill()
@@ -186,16 +185,15 @@ func sandboxMain() error {
 	}
 }
 
-// attributes of a child that dies with this process.
+// attributes returns the attributes of a child that dies with this process.
 //
-// The signal is sent when the thread that started the child ends
-// (prctl(2), PR_SET_PDEATHSIG); the runtime ends a thread only when a goroutine
-// that is locked to it does, and nothing here leaves one locked.
+// The signal is sent when the thread that started the child ends (prctl(2), PR_SET_PDEATHSIG); the runtime ends a thread only
+// when a goroutine exits while locked to it, which no goroutine here does.
 func attributes(namespaces uintptr) *syscall.SysProcAttr {
 	return &syscall.SysProcAttr{Setpgid: true, Pdeathsig: syscall.SIGKILL, Cloneflags: namespaces}
 }
 
-// Streams of a command; what is nil leads nowhere.
+// Streams are the standard streams of a command. A nil stream is connected to nothing.
 type Streams struct {
 	// In is a file, because a command may end before its input does.
 	In       *os.File

@@ -17,16 +17,16 @@ import (
 type Mount struct {
 	Source, Target string
 	ReadOnly       bool
-	// Shared is a source that several containers use, such as an image: what has
-	// to be added for a mount below it is added to a copy of its folders.
+	// Shared marks a source that several containers use, such as an image. Mount points below it are created in a copy of its
+	// folders.
 	Shared bool
 }
 
 // node is a folder or file of the tree to be built.
 type node struct {
-	// source on this machine; empty for a folder that is nowhere.
+	// source is the path on this machine. It is empty for a folder that exists only in the container.
 	source string
-	// mount is what is asked to be here, if anything.
+	// mount is the mount that was requested at this path, if any.
 	mount    *Mount
 	children map[string]*node
 }
@@ -42,7 +42,7 @@ func buildTree(root string, mounts []Mount) error {
 	}
 	top := &node{source: "/", children: map[string]*node{}}
 	mounts = slices.Clone(mounts)
-	// A folder before what is mounted inside it.
+	// Mount each folder before the mounts inside it.
 	slices.SortStableFunc(mounts, func(a, b Mount) int { return strings.Compare(filepath.Clean(a.Target), filepath.Clean(b.Target)) })
 	for i := range mounts {
 		if err := top.insert(&mounts[i]); err != nil {
@@ -63,8 +63,8 @@ func buildTree(root string, mounts []Mount) error {
 	return mountProc(filepath.Join(root, "proc"))
 }
 
-// mountProc shows the container's own processes, or where the kernel does not
-// let it (below a /proc that is masked), all of them.
+// mountProc mounts a /proc with only the container's processes. If the kernel refuses, as it does below a masked /proc, the
+// container sees all processes.
 func mountProc(target string) error {
 	err := unix.Mount("proc", target, "proc", unix.MS_NOSUID|unix.MS_NODEV|unix.MS_NOEXEC, "")
 	if err == nil {
@@ -141,8 +141,7 @@ func (n *node) lookUp(name string) (source, link string, err error) {
 	return path, "", nil
 }
 
-// build makes the node appear at target; visible reports whether what the node's
-// parent shows there already is the node's source.
+// build makes the node appear at target; visible reports whether the parent's mount already shows the node's source there.
 func (n *node) build(target string, visible bool) error {
 	if n.source == "" {
 		if err := os.MkdirAll(target, 0o755); err != nil {
@@ -155,7 +154,7 @@ func (n *node) build(target string, visible bool) error {
 		return n.mirror(target)
 	}
 	for _, name := range missing {
-		// As container engines do in a volume that lacks a mount point.
+		// Create the missing mount point in the volume, as container runtimes do.
 		if err := makeLike(n.children[name].source, filepath.Join(n.source, name)); err != nil {
 			return err
 		}
@@ -168,7 +167,7 @@ func (n *node) build(target string, visible bool) error {
 	return n.buildChildren(target, func(string) bool { return true })
 }
 
-// readOnly is all of this machine but its devices.
+// readOnly reports whether a path is mounted read-only, which applies to all of this machine except its devices.
 func (n *node) readOnly() bool {
 	if n.mount != nil {
 		return n.mount.ReadOnly
@@ -241,7 +240,7 @@ func (n *node) names() []string {
 	return names
 }
 
-// makeLike makes an empty folder or file, as the source is one.
+// makeLike creates an empty folder if the source is a folder, and an empty file otherwise.
 func makeLike(source, target string) error {
 	if source != "" {
 		info, err := os.Stat(source)

@@ -13,8 +13,8 @@ import (
 	"k8s.io/apimachinery/pkg/api/resource"
 )
 
-// Environment is what a container of the pod gets, by name. An error means that
-// something required is missing, and may come.
+// Environment returns the environment variables of a container, by name. An error means that a required source is missing, which
+// may be temporary.
 func Environment(ctx context.Context, from Source, pod *corev1.Pod, c corev1.Container) (map[string]string, error) {
 	env := map[string]string{}
 	for _, f := range c.EnvFrom {
@@ -100,7 +100,7 @@ func valueFrom(ctx context.Context, from Source, pod *corev1.Pod, container stri
 	return "", false, fmt.Errorf("a variable from such a source: %w", ErrUnsupported)
 }
 
-// unless drops the error of an object that may be missing and is.
+// unless drops a NotFound error if the object is optional.
 func unless(optional *bool, err error) error {
 	if isTrue(optional) && apierrors.IsNotFound(err) {
 		return nil
@@ -115,7 +115,7 @@ func required(found bool, optional *bool, key, kind, namespace, name string) err
 	return fmt.Errorf("couldn't find key %s in %s %s/%s", key, kind, namespace, name)
 }
 
-// allocatable stands for the node's own where a container has no limit.
+// allocatable stands in for the node's allocatable resources if a container has no limit.
 var allocatable = corev1.ResourceList{
 	corev1.ResourceCPU:              resource.MustParse("2"),
 	corev1.ResourceMemory:           resource.MustParse("8Gi"),
@@ -146,7 +146,7 @@ func Resource(pod *corev1.Pod, ref *corev1.ResourceFieldSelector, container stri
 	if divisor.IsZero() {
 		divisor = resource.MustParse("1")
 	}
-	// In thousandths, as a CPU's share may be.
+	// CPU is counted in millicores.
 	if name == string(corev1.ResourceCPU) {
 		return strconv.FormatInt(ceil(quantity.MilliValue(), divisor.MilliValue()), 10), nil
 	}

@@ -14,16 +14,15 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 )
 
-// ErrUnsupported is that of a kind of volume, or of a field, that this node does
-// not know.
+// ErrUnsupported is returned for a volume type or a field that this node does not support.
 var ErrUnsupported = errors.New("not supported by this node")
 
-// Source gives what volumes and environment variables are made of. What is not
-// there has an error of Kubernetes' NotFound.
+// Source provides the objects from which volumes and environment variables are built. It returns Kubernetes' NotFound error for a
+// missing object.
 type Source interface {
 	ConfigMap(ctx context.Context, namespace, name string) (*corev1.ConfigMap, error)
 	Secret(ctx context.Context, namespace, name string) (*corev1.Secret, error)
-	// Token asks one for the pod's service account.
+	// Token requests a token for the pod's service account.
 	Token(ctx context.Context, pod *corev1.Pod, projection *corev1.ServiceAccountTokenProjection) (string, error)
 }
 
@@ -103,7 +102,7 @@ func secret(ctx context.Context, from Source, namespace, name string, items []co
 	return pick(fmt.Sprintf("secret %q", name), data, items, defaultMode, optional)
 }
 
-// pick takes the items of the data, or all of it where there are none.
+// pick returns the selected items of the data, or all of the data if no items are selected.
 func pick(what string, data map[string][]byte, items []corev1.KeyToPath, defaultMode *int32, optional *bool) (map[string]File, error) {
 	files := map[string]File{}
 	if len(items) == 0 {

@@ -62,7 +62,7 @@ func inside(files map[string]File) error {
 	return nil
 }
 
-// replace writes the files beside the old ones and turns the link to them.
+// replace writes the files beside the old ones and points the data link at them.
 func replace(dir string, files map[string]File) error {
 	current, err := writeNew(dir, files)
 	if err != nil {
@@ -94,7 +94,7 @@ func writeNew(dir string, files map[string]File) (string, error) {
 		if err := os.WriteFile(target, files[path].Data, files[path].Mode); err != nil {
 			return "", err
 		}
-		// Whatever the umask says.
+		// Set the mode regardless of the umask.
 		if err := os.Chmod(target, files[path].Mode); err != nil {
 			return "", err
 		}

@@ -1,6 +1,5 @@
-// Command cert-manager runs cert-manager's own controllers, built from its
-// module for tests: those that issue a Certificate from a self-signed or a CA
-// issuer. It installs nothing and leads alone; its CRDs have to be there.
+// Command cert-manager runs cert-manager's own controllers, built from its module for tests: those that issue a Certificate from
+// a self-signed or a CA issuer. It installs nothing and uses no leader election, and its CRDs must already exist.
 //
 // cert-manager publishes its command as a nested module that the Go module
 // proxy does not serve, and its controllers as packages, which register

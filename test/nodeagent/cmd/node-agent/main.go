@@ -25,7 +25,7 @@ import (
 	"github.com/sluice-kafka/sluice/test/nodeagent/sandbox"
 )
 
-// ready is printed when pods can come.
+// ready is printed once the agent accepts pods.
 const ready = "node-agent is running"
 
 func main() {
@@ -82,7 +82,7 @@ func serve(ctx context.Context, config agent.Config, kubeconfig, network string)
 	if err != nil {
 		return fmt.Errorf("reading the kubeconfig: %w", err)
 	}
-	// A burst of pods is what this is for.
+	// Raise the client's rate limit, because tests create many pods at once.
 	rest.QPS, rest.Burst = 200, 400
 	if config.Client, err = kubernetes.NewForConfig(rest); err != nil {
 		return err
