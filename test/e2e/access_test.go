@@ -39,7 +39,7 @@ type access struct {
 	failed func(error)
 }
 
-// options of a client of the cluster, and more.
+// options returns the options of a client of the cluster, followed by the given options.
 func (c *cluster) options(more ...kgo.Opt) []kgo.Opt { return c.access.options(more...) }
 
 func (a access) options(more ...kgo.Opt) []kgo.Opt {
@@ -74,7 +74,7 @@ func (a access) connect(ctx context.Context, network, address string) (net.Conn,
 
 // tlsConfig trusts the published CAs of the cluster.
 func (a access) tlsConfig(ctx context.Context) (*tls.Config, error) {
-	// A client that is closed while it connects would have every reader of the log worry.
+	// Closing a client while it connects would leave alarming errors in the log.
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), 10*time.Second)
 	defer cancel()
 	published := &corev1.Secret{}
@@ -93,7 +93,7 @@ func (a access) tlsConfig(ctx context.Context) (*tls.Config, error) {
 		return nil, err
 	}
 	pair, err := tls.X509KeyPair(own.Data[corev1.TLSCertKey], own.Data[corev1.TLSPrivateKeyKey])
-	// It is also shown to servers that do not name its CA.
+	// Present the certificate even to servers that do not list its CA.
 	config.GetClientCertificate = func(*tls.CertificateRequestInfo) (*tls.Certificate, error) { return &pair, nil }
 	return config, err
 }

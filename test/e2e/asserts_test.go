@@ -33,8 +33,7 @@ func (c *cluster) createTopic(topic string, partitions int32, factor int16) {
 	})
 }
 
-// holdings are how many replicas each broker holds, or is to get, of the topics
-// with the prefix.
+// holdings returns how many replicas of the topics with the prefix each broker has, including replicas that are being added.
 func (c *cluster) holdings(ctx context.Context, prefix string) (map[int32]int, error) {
 	partitions, err := c.admin.Partitions(ctx)
 	if err != nil {
@@ -54,7 +53,7 @@ func (c *cluster) holdings(ctx context.Context, prefix string) (map[int32]int, e
 func (c *cluster) mustHold(prefix string) map[int32]int {
 	c.t.Helper()
 	var held map[int32]int
-	// A topic shows a moment after its creation.
+	// A topic appears in the metadata shortly after its creation.
 	c.await(30*time.Second, func(ctx context.Context) (err error) {
 		if held, err = c.holdings(ctx, prefix); err == nil && len(held) == 0 {
 			err = fmt.Errorf("no topic %s* is in Kafka", prefix)
@@ -116,7 +115,7 @@ func (c *cluster) cordoned(want ...int32) func(context.Context) error {
 	}
 }
 
-// registered waits until exactly these brokers are, and none is fenced.
+// registered waits until exactly these brokers are registered, and none of them is fenced.
 func (c *cluster) registered(want ...int32) func(context.Context) error {
 	return func(ctx context.Context) error {
 		r, err := c.admin.DescribeCluster(ctx)
@@ -174,7 +173,7 @@ func warning(k *apiv1.Kafka, reason string) string {
 	return ""
 }
 
-// nodeIDsAre waits until those of the pool are.
+// nodeIDsAre waits until the pool has exactly these node IDs.
 func (c *cluster) nodeIDsAre(pool string, want ...int64) func(context.Context) error {
 	return func(ctx context.Context) error {
 		p := &apiv1.KafkaNodePool{}
@@ -206,7 +205,7 @@ func (c *cluster) pods(ctx context.Context) (map[string]*corev1.Pod, error) {
 	return all, err
 }
 
-// podsAre waits until exactly these are there, and ready.
+// podsAre waits until exactly these pods exist and are ready.
 func (c *cluster) podsAre(want ...string) func(context.Context) error {
 	return func(ctx context.Context) error {
 		all, err := c.pods(ctx)
@@ -225,11 +224,10 @@ func (c *cluster) podsAre(want ...string) func(context.Context) error {
 	}
 }
 
-// processes are the pods' UIDs and their containers' start times: what differs
-// was restarted.
+// processes has the UIDs of the pods and the start times of their containers. A difference means a restart.
 type processes map[string]string
 
-// running remembers what runs.
+// running takes a snapshot of the running pods, for notRestarted.
 func (c *cluster) running() processes {
 	c.t.Helper()
 	all, err := c.pods(c.t.Context())
@@ -279,7 +277,7 @@ func (c *cluster) drain(from ...int32) {
 	}
 }
 
-// load is records that are written all the time.
+// load is a continuous stream of produced records.
 type load struct {
 	t *testing.T
 	*traffic.Traffic
@@ -290,7 +288,7 @@ func (c *cluster) startLoad(topics ...string) load {
 	return c.startLingeringLoad(0, topics...)
 }
 
-// startLingeringLoad writes as many records in fewer requests, for which brokers need much less processor time.
+// startLingeringLoad writes the same number of records in fewer requests, which costs the brokers much less CPU time.
 func (c *cluster) startLingeringLoad(linger time.Duration, topics ...string) load {
 	c.t.Helper()
 	tr, err := traffic.StartWith(c.options(kgo.ProducerLinger(linger)), topics...)
@@ -300,7 +298,7 @@ func (c *cluster) startLingeringLoad(linger time.Duration, topics ...string) loa
 	return load{t: c.t, Traffic: tr}
 }
 
-// stopAndVerify fails where an acknowledged record is gone.
+// stopAndVerify stops the load, and fails if an acknowledged record is missing.
 func (l load) stopAndVerify() traffic.Report {
 	l.t.Helper()
 	ctx, cancel := context.WithTimeout(l.t.Context(), time.Minute)

@@ -20,8 +20,8 @@ import (
 // TestAutoRebalance scales a cluster under load and moves no replicas by hand.
 func TestAutoRebalance(t *testing.T) { scalesByItself(t, kafka.DefaultVersion) }
 
-// TestAutoRebalanceWorksOnOtherKafkaVersions does the same on all other versions, one of which
-// has no cordons.
+// TestAutoRebalanceWorksOnOtherKafkaVersions repeats TestAutoRebalance on all other Kafka versions, one of which does not support
+// cordons.
 func TestAutoRebalanceWorksOnOtherKafkaVersions(t *testing.T) {
 	if !allVersions() {
 		t.Skip("this takes long; SLUICE_KAFKA_VERSIONS=all runs it")
@@ -33,8 +33,7 @@ func TestAutoRebalanceWorksOnOtherKafkaVersions(t *testing.T) {
 	}
 }
 
-// scalesByItself plays scenes, each of which begins with the brokers that the one before
-// left.
+// scalesByItself plays scenes, each of which starts with the brokers that the previous scene left.
 func scalesByItself(t *testing.T, version string) {
 	c := startCluster(t, clusterOptions{brokers: 5, version: version})
 	c.createTopic("orders", 10, 3)
@@ -138,7 +137,7 @@ func (c *cluster) twoPools() {
 	c.nothingMore(since, c.removals(2))
 }
 
-// deleteTopics deletes those with a prefix.
+// deleteTopics deletes the topics with a prefix.
 func (c *cluster) deleteTopics(prefix string) {
 	c.t.Helper()
 	topics, err := c.kadm.ListTopics(c.t.Context())
@@ -165,8 +164,7 @@ func (c *cluster) leave(brokers ...int32) {
 	c.await(time.Minute, c.gauge("sluice_cluster_draining_brokers", len(brokers)))
 }
 
-// areRemoved waits until brokers are gone with all that they had, so that their IDs are
-// free.
+// areRemoved waits until brokers are gone with all of their resources, so that their IDs are free.
 func (c *cluster) areRemoved(brokers ...int32) {
 	c.t.Helper()
 	c.await(4*time.Minute, c.registered(0, 1, 2))
@@ -186,7 +184,7 @@ func (c *cluster) areRemoved(brokers ...int32) {
 	}
 }
 
-// removals are the entries of so many brokers that were removed.
+// removals returns the ledger entries that the removal of this many brokers causes.
 func (c *cluster) removals(n int) entries {
 	if c.cordons() {
 		return entries{set: n, gone: n}
@@ -194,8 +192,7 @@ func (c *cluster) removals(n int) entries {
 	return entries{gone: n}
 }
 
-// slowly has replicas moved at 1 MB/s from now on, which leaves time to change the
-// cluster meanwhile.
+// slowly throttles replica moves to 1 MB/s from now on, which leaves time to change the cluster during a move.
 func (c *cluster) slowly() {
 	c.t.Helper()
 	create(c.t, c.client, &apiv1.KafkaRebalance{
@@ -269,7 +266,7 @@ func (c *cluster) isSettled(factors map[string]int) {
 	}
 }
 
-// factors are the numbers of replicas of all partitions that there are, by their names.
+// factors returns the replication factor of every partition, by partition name.
 func (c *cluster) factors() map[string]int {
 	c.t.Helper()
 	partitions, err := c.admin.Partitions(c.t.Context())

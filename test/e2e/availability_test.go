@@ -38,8 +38,8 @@ func TestReplicasStop(t *testing.T) {
 	}
 }
 
-// killUnderLoad allows only requests to fail that went to the pod. The API server sends it
-// requests until it has left the Service, and does not repeat them.
+// killUnderLoad kills a replica, and allows only the requests that went to its pod to fail. The API server sends requests to the
+// pod until it has left the Service, and does not retry them.
 func (c *cluster) killUnderLoad(pod corev1.Pod) {
 	c.t.Helper()
 	key, load := client.ObjectKeyFromObject(&pod), c.startAdmissions()
@@ -113,7 +113,7 @@ const (
 	unansweredLimit = 10 * admissionsPerSecond
 )
 
-// admissions are requests that need the webhook, at a constant rate and without a second try.
+// admissions are requests that need the webhook, at a constant rate and without retries.
 type admissions struct {
 	c       *cluster
 	start   time.Time

@@ -53,7 +53,8 @@ func brokersUpTo(last int32) (ids []int32) {
 	return ids
 }
 
-// beginWith leaves so many brokers, all in the first pool. What Sluice does for that is no part of the scene.
+// beginWith scales the cluster to the given number of brokers, all in the first pool. Sluice's actions for this are not part of
+// the scene.
 func (b *beside) beginWith(brokers int32) {
 	b.t.Helper()
 	b.scale("brokers", int(brokers))
@@ -71,7 +72,7 @@ func (b *beside) beginWith(brokers int32) {
 	b.since = time.Now()
 }
 
-// isFilled waits until Sluice says so of the last broker. It has to be true by then.
+// isFilled waits until Sluice reports that the last broker is filled, and then checks that this is true.
 func (b *beside) isFilled(broker int32) {
 	b.t.Helper()
 	b.await(5*time.Minute, b.sluiceKnows(brokersUpTo(broker)...))
@@ -181,7 +182,7 @@ func (b *beside) noRecordIsLost() {
 	}
 }
 
-// sluicesEvents are those about the Kafka, in order. One that was repeated counts at its last time.
+// sluicesEvents returns Sluice's Events about the Kafka, in order. A repeated Event is sorted by its last occurrence.
 func (b *beside) sluicesEvents(since time.Time) []eventsv1.Event {
 	b.t.Helper()
 	all, err := b.events(b.t.Context())

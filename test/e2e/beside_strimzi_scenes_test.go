@@ -21,7 +21,7 @@ const (
 	emptyingFinished = "RebalanceFinished: Emptying broker 3"
 )
 
-// newBroker has its ID in the status of its pool long before Kafka knows it.
+// newBroker adds a broker, whose ID appears in the status of its pool long before Kafka knows the broker.
 func (b *beside) newBroker() {
 	b.scale("brokers", 4)
 	b.isFilled(3)
@@ -108,7 +108,7 @@ func (b *beside) scaleDown() {
 	b.eventsAre(emptyingStarted, emptyingFinished)
 }
 
-// reusedID comes back with the cordon of the broker that had it before.
+// reusedID adds a broker that reuses an ID, and so inherits the cordon of the previous broker with that ID.
 func (b *beside) reusedID() {
 	if !slices.Contains(b.toldSince(time.Time{}), emptyingFinished) {
 		b.beginWith(4)

@@ -26,11 +26,11 @@ import (
 	"github.com/sluice-kafka/sluice/test/strimzi"
 )
 
-// strimziOperator is Strimzi or its imitation.
+// strimziOperator is the real or the simulated Strimzi.
 type strimziOperator interface {
 	// adapt changes a Kafka, KafkaNodePool, KafkaUser or KafkaTopic before the scenarios create it.
 	adapt(o *unstructured.Unstructured)
-	// hold returns when the cluster operator changes nothing any more. It leaves Sluice, Kafka and the resources alone.
+	// hold returns when the cluster operator has stopped making changes. It leaves Sluice, Kafka and the resources alone.
 	hold(t *testing.T)
 	// release lets it reconcile again.
 	release(t *testing.T)
@@ -92,7 +92,7 @@ func (b *beside) play(name string, play func(*beside)) {
 	})
 }
 
-// crdsAllowWhatTheImitationAllows is the contract of the imitation's CRDs.
+// crdsAllowWhatTheImitationAllows checks that the CRDs allow the same values as the CRDs of the simulated Strimzi.
 func (b *beside) crdsAllowWhatTheImitationAllows() {
 	imitated, err := strimzi.AllCRDs()
 	if err != nil {

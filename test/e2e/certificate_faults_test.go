@@ -30,8 +30,8 @@ import (
 // companyIssuer signs the certificates that clients see.
 const companyIssuer = "company"
 
-// TestClusterKeepsRunningAndWarnsWhenCertificatesCannotBeRenewed removes what certificates need. The cluster goes on, and a condition says until
-// when.
+// TestClusterKeepsRunningAndWarnsWhenCertificatesCannotBeRenewed deletes the Secrets, keys and issuers that certificates depend
+// on. The cluster keeps running, and a condition says for how long.
 func TestClusterKeepsRunningAndWarnsWhenCertificatesCannotBeRenewed(t *testing.T) {
 	c := startCluster(t, clusterOptions{brokers: 3, encrypted: true, kafka: func(k *apiv1.Kafka) {
 		k.Annotations[apiv1.AnnotationClusterIssuer] = companyIssuer
@@ -125,7 +125,7 @@ func (c *cluster) deletedIssuer() {
 	c.await(2*time.Minute, c.hasNewCertificate(secret, old))
 }
 
-// hasNewCertificate waits until a Secret has another one.
+// hasNewCertificate waits until a Secret has a different certificate.
 func (c *cluster) hasNewCertificate(secret, old string) func(context.Context) error {
 	return func(ctx context.Context) error {
 		now := &corev1.Secret{}
@@ -198,7 +198,7 @@ func (c *cluster) lostKey() {
 	c.await(time.Minute, c.isReady)
 }
 
-// reissuedCertificates deletes the old key after lostKey, as an administrator does who wants the new one at once.
+// reissuedCertificates deletes the old key after lostKey, like an administrator who wants to switch to the new key immediately.
 func (c *cluster) reissuedCertificates() {
 	c.t.Helper()
 	next := c.secretData(name+"-cluster-ca-issued", corev1.TLSCertKey)
@@ -211,7 +211,7 @@ func (c *cluster) reissuedCertificates() {
 		}
 		return nil
 	})
-	// The operator cannot see that all nodes have it, and would wait for five minutes.
+	// The operator cannot see that all nodes have the new CA, and would wait for five minutes.
 	const since = "sluice.dev/new-ca-trusted-since." + brokerconfig.FileClusterCA
 	c.await(time.Minute, func(ctx context.Context) error {
 		trust := &corev1.ConfigMap{}
@@ -224,7 +224,7 @@ func (c *cluster) reissuedCertificates() {
 		trust.Annotations[since] = time.Now().Add(-time.Hour).UTC().Format(time.RFC3339)
 		return c.client.Update(ctx, trust)
 	})
-	// It still waits until the newest certificate of a listener is five minutes old.
+	// The operator still waits until the newest certificate of a listener is five minutes old.
 	c.awaitTLSFile(brokerconfig.FileNode, func(combined []byte) error {
 		pair, err := tls.X509KeyPair(combined, combined)
 		if err == nil {
@@ -252,8 +252,8 @@ func (c *cluster) awaitTLSFile(file string, check func([]byte) error) {
 	}
 }
 
-// shorten replaces the certificate in a Secret by one that was due for renewal and ends then. It returns the
-// new one.
+// shorten replaces the certificate in a Secret with a certificate that is due for renewal and expires at the given time. It
+// returns the new certificate.
 func (c *cluster) shorten(secret string, until time.Time) string {
 	c.t.Helper()
 	ca, err := tls.X509KeyPair([]byte(c.secretData(name+"-cluster-ca", corev1.TLSCertKey)), []byte(c.secretData(name+"-cluster-ca", corev1.TLSPrivateKeyKey)))
@@ -278,7 +278,7 @@ func (c *cluster) shorten(secret string, until time.Time) string {
 	return string(certificate)
 }
 
-// emptySecret leaves nothing in the entries of a Secret, which it returns.
+// emptySecret empties the entries of a Secret, and returns the Secret.
 func (c *cluster) emptySecret(name string) []string {
 	c.t.Helper()
 	secret := &corev1.Secret{}

@@ -31,7 +31,7 @@ const (
 	name      = "my-cluster"
 )
 
-// cluster is a Kafka cluster that the operator runs, with all that is around it.
+// cluster is a Kafka cluster that the operator runs, together with its control plane, nodes and clients.
 type cluster struct {
 	t        *testing.T
 	plane    *harness.ControlPlane
@@ -57,17 +57,17 @@ func (c *cluster) cordons() bool { return !strings.HasPrefix(c.version, "4.2.") 
 type clusterOptions struct {
 	// version of Kafka, and the metadata version that it is formatted at.
 	version, metadata string
-	// brokers is their number; there is one controller beside them, or so many.
+	// brokers is the number of brokers, and controllers is the number of dedicated controllers, which defaults to one.
 	brokers, controllers int
 	// kafka, if set, changes the Kafka before it is created.
 	kafka func(*apiv1.Kafka)
-	// pools, if set, are those to create in place of these two.
+	// pools, if set, replace the default pools of brokers and controllers.
 	pools []client.Object
-	// versions of Kafka that pods may run besides.
+	// versions are additional Kafka versions that pods may run.
 	versions []string
 	// nodes with their labels, in place of one in each of the zones a and b.
 	nodes map[string]map[string]string
-	// byHand has the test move replicas, until movesItself is called.
+	// byHand leaves moving replicas to the test, until movesItself is called.
 	byHand bool
 	// example, if set, is a manifest to apply in place of a Kafka and pools of the tests.
 	example string
@@ -209,15 +209,15 @@ func fromYAML(text string, into any) {
 	}
 }
 
-// patience is what bounds are multiplied by: they are those of an idle machine,
-// and ten JVMs that start make two cores busy.
+// patience is the factor for all timeouts. The timeouts are written for an idle machine, but ten starting JVMs keep two cores
+// busy.
 const patience = 3
 
 // await tries until there is no error.
 func (c *cluster) await(bound time.Duration, try func(context.Context) error) {
 	c.t.Helper()
 	bound *= patience
-	// Cut off only after the bound, so that the last error says what was missing.
+	// Cancel the check only after the timeout, so that the last error says what was missing.
 	ctx, cancel := context.WithTimeout(c.t.Context(), bound+15*time.Second)
 	defer cancel()
 	ticker := time.NewTicker(200 * time.Millisecond)
@@ -242,7 +242,7 @@ func (c *cluster) get(ctx context.Context) (*apiv1.Kafka, error) {
 	return k, c.client.Get(ctx, types.NamespacedName{Namespace: namespace, Name: name}, k)
 }
 
-// isReady reports whether the newest generation is.
+// isReady reports whether the Kafka is ready at its latest generation.
 func (c *cluster) isReady(ctx context.Context) error {
 	k, err := c.get(ctx)
 	if err != nil {
@@ -289,7 +289,7 @@ func (c *cluster) merge(o client.Object, merge map[string]any) {
 	}
 }
 
-// configure merges into spec.kafka.config; nil removes an option.
+// configure merges into spec.kafka.config; nil removes a config.
 func (c *cluster) configure(options map[string]any) {
 	c.t.Helper()
 	c.patch(map[string]any{"spec": map[string]any{"kafka": map[string]any{"config": options}}})

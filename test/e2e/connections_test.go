@@ -19,7 +19,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/cluster/brokerpod"
 )
 
-// connections are opened all the time. None may fail.
+// connections opens connections continuously, none of which may fail.
 type connections struct {
 	t      *testing.T
 	ctx    context.Context
@@ -33,8 +33,8 @@ type connections struct {
 	failures []error
 }
 
-// watchCertificates connects to all listeners of all nodes again and again: to those between nodes as the
-// operator, to others as that user.
+// watchCertificates connects to all listeners of all nodes again and again: to the internal listeners as the operator, and to the
+// other listeners as the given user.
 func (c *cluster) watchCertificates(user access) *connections {
 	c.t.Helper()
 	all := &connections{t: c.t, opened: map[string]int{}, shown: map[string]map[string]bool{}}
@@ -79,7 +79,7 @@ func (c *connections) refused(err error) {
 	c.failures = append(c.failures, fmt.Errorf("%s: %w", time.Now().Format(time.TimeOnly), err))
 }
 
-// repeat does something every second, which may never fail.
+// repeat runs a check every second. The check must never fail.
 func (c *connections) repeat(try func(context.Context) error) {
 	c.done.Go(func() {
 		ticker := time.NewTicker(time.Second)

@@ -14,7 +14,8 @@ import (
 	"github.com/sluice-kafka/sluice/internal/cluster/brokerconfig"
 )
 
-// TestPlaintextClusterIsEncryptedUnderLoad encrypts a cluster that was created without cert-manager, under load.
+// TestPlaintextClusterIsEncryptedUnderLoad starts with a cluster that was created without cert-manager, and then installs
+// cert-manager.
 func TestPlaintextClusterIsEncryptedUnderLoad(t *testing.T) {
 	c := startCluster(t, clusterOptions{brokers: 3, controllers: 3})
 	if stages := c.encryption(t.Context()); !slices.Equal(stages, []string{brokerconfig.Plain.String()}) {
@@ -42,7 +43,7 @@ func TestPlaintextClusterIsEncryptedUnderLoad(t *testing.T) {
 	c.scene("strangers cannot connect to the nodes", (*cluster).refusesStrangers)
 }
 
-// encryption are the different stages of all pods.
+// encryption returns the distinct encryption stages of all pods.
 func (c *cluster) encryption(ctx context.Context) []string {
 	pods, err := c.pods(ctx)
 	if err != nil {

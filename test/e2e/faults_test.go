@@ -25,8 +25,8 @@ import (
 	"github.com/sluice-kafka/sluice/test/harness"
 )
 
-// TestScaleDownSurvivesRestartsAndOtherFaults scales one cluster down again and again, each time with another fault on
-// the way. It has five brokers before each.
+// TestScaleDownSurvivesRestartsAndOtherFaults scales one cluster down again and again, each time with a different fault. Each
+// scene starts with five brokers.
 func TestScaleDownSurvivesRestartsAndOtherFaults(t *testing.T) {
 	g := &gate.Gate{}
 	c := startCluster(t, clusterOptions{brokers: 5, byHand: true, installed: func(c *cluster) { c.through(g) }})
@@ -50,11 +50,11 @@ func TestScaleDownSurvivesRestartsAndOtherFaults(t *testing.T) {
 	}
 }
 
-// faults are the stories; the operator goes through a gate.
+// faults has the scenes, in which the operator's writes pass through a gate.
 type faults struct{ gate *gate.Gate }
 
-// begin creates a topic on all brokers and writes to it. What is returned checks
-// that nothing of it was lost, and has the cluster as it was.
+// begin creates a topic on all brokers and writes to it. The returned function checks that no record was lost, and restores the
+// cluster.
 func (c *cluster) begin(topic string) (end func()) {
 	c.t.Helper()
 	c.createTopic(topic, 10, 3)
@@ -72,7 +72,7 @@ func (c *cluster) begin(topic string) (end func()) {
 	}
 }
 
-// removal waits until brokers are gone and the others are all that there are.
+// removal waits until the removed brokers are gone and only the other brokers remain.
 func (c *cluster) removal(left ...int64) {
 	c.t.Helper()
 	c.await(slow, c.nodeIDsAre("brokers", left...))
@@ -84,8 +84,8 @@ func (c *cluster) removal(left ...int64) {
 	c.await(slow, c.isReady)
 }
 
-// cordonedRestarts: a process keeps what it read from its file, so uncordoning it takes
-// an empty value, which is deleted once the file was read again.
+// cordonedRestarts restarts a cordoned broker, which then has the cordon from its config file. Lifting that cordon takes an empty
+// dynamic value, which is deleted once the broker has read its file again.
 func (faults) cordonedRestarts(c *cluster) {
 	end := c.begin("restarted")
 	defer end()
@@ -117,7 +117,7 @@ func (faults) cordonedRestarts(c *cluster) {
 	c.notRestarted(before)
 }
 
-// otherRelease: nothing that the operator creates may depend on its release.
+// otherRelease lets another release of the operator take over. No object that the operator creates may depend on its release.
 func (faults) otherRelease(c *cluster) {
 	end := c.begin("released")
 	defer end()
@@ -159,7 +159,7 @@ func (faults) otherRelease(c *cluster) {
 	c.did(tally{}, tally{alters: 1, unregistered: 1})
 }
 
-// apiServerRestarts: the brokers are emptied while no status can be written.
+// apiServerRestarts empties the brokers while the API server is down, so that no status can be written.
 func (faults) apiServerRestarts(c *cluster) {
 	end := c.begin("unserved")
 	defer end()
@@ -188,8 +188,7 @@ func (faults) apiServerRestarts(c *cluster) {
 	keeper.stop()
 }
 
-// topicSlips: somebody places a replica on a broker that was observed twice to be empty, just
-// before it is stopped.
+// topicSlips places a replica on a broker just before it is stopped, after the operator has twice observed it to be empty.
 func (f faults) topicSlips(c *cluster) {
 	end := c.begin("emptied")
 	defer end()
@@ -229,8 +228,8 @@ func (f faults) topicSlips(c *cluster) {
 	c.did(done, tally{set: 1, alters: 2, unregistered: 1})
 }
 
-// deadGoes: of two brokers to be removed one is down; it can neither be cordoned nor
-// asked, and is taken for empty only after it was observed so for long.
+// deadGoes removes two brokers, one of which is down. That broker can be neither cordoned nor queried, so it counts as empty only
+// after it has appeared empty for a long time.
 func (faults) deadGoes(c *cluster) {
 	end := c.begin("orphaned")
 	defer end()
@@ -258,14 +257,14 @@ func (faults) deadGoes(c *cluster) {
 		delete(before, brokerPod(id).Name)
 	}
 	c.notRestarted(before)
-	// What each of them leaves behind is cleared before it is unregistered.
+	// The configs of each broker are cleared before it is unregistered.
 	c.did(done, tally{set: 1, alters: 3, unregistered: 2})
 	if err := c.nodes.Release(c.t.Context(), brokerPod(4)); err != nil {
 		c.t.Fatal(err)
 	}
 }
 
-// deadStays: a broker that is down delays nothing that others need.
+// deadStays checks that a remaining broker that is down does not delay the work on other brokers.
 func (faults) deadStays(c *cluster) {
 	end := c.begin("limping")
 	defer end()
@@ -289,16 +288,15 @@ func (faults) deadStays(c *cluster) {
 	c.did(done, tally{set: 1, alters: 2, unregistered: 1})
 }
 
-// leaderPaused: the leader is paused with a write in flight, the deletion of a broker's
-// pod. Another replica finishes the removal, and the broker has come back when that
-// write arrives.
+// leaderPaused pauses the leading operator while its deletion of a broker's pod is in flight. Another replica finishes the
+// removal, and the broker has been added again by the time the deletion arrives.
 func (f faults) leaderPaused(c *cluster) {
 	end := c.begin("paused")
 	defer end()
 	if err := c.operator.Stop(); err != nil {
 		c.t.Fatal(err)
 	}
-	// Webhooks are served by the replica that goes on.
+	// The replica that keeps running serves the webhooks.
 	port, err := harness.FreePort()
 	if err != nil {
 		c.t.Fatal(err)
@@ -370,7 +368,7 @@ func (f faults) leaderPaused(c *cluster) {
 	c.did(tally{}, tally{alters: 1, unregistered: 1})
 }
 
-// made is what the operator made in Kubernetes, as snapshot has it.
+// made returns a snapshot of the Kubernetes objects that the operator has created.
 func (c *cluster) made() map[string]string {
 	c.t.Helper()
 	all, err := c.snapshot(c.t.Context())
@@ -402,8 +400,7 @@ func (c *cluster) kill(broker int32) {
 	}
 }
 
-// cordonIs waits until a broker has that value in effect, and values of its own or
-// in its file from these sources.
+// cordonIs waits until a broker has this cordon value in effect, and has values from exactly these sources, dynamic or static.
 func (c *cluster) cordonIs(broker int32, value string, sources ...observed.ConfigSource) func(context.Context) error {
 	return func(ctx context.Context) error {
 		entry, err := c.cordonConfig(ctx, broker)
@@ -435,8 +432,7 @@ func (c *cluster) takesNothing(broker int32) {
 	}
 }
 
-// registeredOf waits until these brokers are registered, and of them those are
-// fenced.
+// registeredOf waits until the given brokers are registered, and the given subset of them is fenced.
 func (c *cluster) registeredOf(want []int32, fenced ...int32) func(context.Context) error {
 	return func(ctx context.Context) error {
 		r, err := c.admin.DescribeCluster(ctx)
@@ -467,7 +463,7 @@ func (c *cluster) placeOnCordoned(topic string, brokers ...int32) error {
 	if err := cordon(""); err != nil {
 		return err
 	}
-	// The controller learns of it with the next heartbeat of the broker.
+	// The controller learns of the change with the next heartbeat of the broker.
 	var refused error
 	err := wait.PollUntilContextTimeout(ctx, 200*time.Millisecond, time.Minute, true, func(context.Context) (bool, error) {
 		refused = c.place(topic, brokers...)

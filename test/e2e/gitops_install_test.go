@@ -53,7 +53,7 @@ func (g *gitOps) installs(previous release) {
 	g.awaitAdmission()
 }
 
-// createsCluster is no scene, because the clients must outlive it.
+// createsCluster is not a scene, because the clients must outlive it.
 func (g *gitOps) createsCluster() {
 	protection := fromGuide(g.t, "Prune=false,Delete=false")
 	k := newKafka(clusterOptions{version: g.version})

@@ -18,8 +18,8 @@ import (
 	"github.com/sluice-kafka/sluice/internal/validation/rule"
 )
 
-// TestScaleDownStaysSafeWhenUsersAndAutoscalersInterfere has others act on one cluster of three brokers: an administrator, an
-// autoscaler, evictions, a deletion. Each scene begins with the brokers 0, 1 and 2.
+// TestScaleDownStaysSafeWhenUsersAndAutoscalersInterfere subjects a cluster of three brokers to an administrator's changes, an
+// autoscaler, evictions and a deletion. Each scene begins with the brokers 0, 1 and 2.
 func TestScaleDownStaysSafeWhenUsersAndAutoscalersInterfere(t *testing.T) {
 	c := startCluster(t, clusterOptions{brokers: 3, byHand: true, kafka: func(k *apiv1.Kafka) {
 		fromYAML(`
@@ -45,8 +45,7 @@ spec:
 	load.stopAndVerify()
 }
 
-// cordonedByHand: what is cordoned is what the annotation says and what is being removed,
-// together.
+// cordonedByHand checks that the cordoned brokers are those in the annotation plus those that are being removed.
 func (c *cluster) cordonedByHand() {
 	since := c.ledger()
 	c.annotateKafka(apiv1.AnnotationCordon, "1")
@@ -78,8 +77,7 @@ func (c *cluster) cordonedByHand() {
 	c.hasNodeIDs("brokers", 0, 1, 2)
 }
 
-// autoscaled: the number of replicas that an autoscaler writes is checked like a
-// user's.
+// autoscaled checks that a replica count from an autoscaler is validated like one from a user.
 func (c *cluster) autoscaled() {
 	since, before := c.ledger(), c.running()
 	c.writeScale("brokers", 2)
@@ -108,7 +106,7 @@ func (c *cluster) readScale(pool string) *autoscalingv1.Scale {
 
 func (c *cluster) writeScale(pool string, replicas int32) {
 	c.t.Helper()
-	// The operator writes to the pool too: an autoscaler would try again as well.
+	// Retry on conflicts, as an autoscaler would, because the operator also writes to the pool.
 	c.await(time.Minute, func(ctx context.Context) error {
 		s := c.readScale(pool)
 		s.Spec.Replicas = replicas
@@ -122,8 +120,7 @@ func poolNamed(pool string) *apiv1.KafkaNodePool {
 	return p
 }
 
-// poolDeleted: the deletion is refused; without admission the pool stays until its
-// brokers are empty.
+// poolDeleted checks that deleting a pool is refused, and that without admission the pool stays until its brokers are empty.
 func (c *cluster) poolDeleted() {
 	create(c.t, c.client, newPool("extra", 1, apiv1.RoleBroker))
 	c.await(3*time.Minute, c.registered(0, 1, 2, 4))
@@ -132,7 +129,7 @@ func (c *cluster) poolDeleted() {
 	c.putOn("extra", []int32{4, 0}, []int32{1, 4})
 	since, before := c.ledger(), c.running()
 
-	// What admission knows of Kafka is what the operator observed last.
+	// Admission knows only the state of Kafka that the operator last observed.
 	c.await(3*time.Minute, func(ctx context.Context) error {
 		c.reconcileOnce()
 		err := c.client.Delete(ctx, poolNamed("extra"), client.DryRunAll)
@@ -185,8 +182,8 @@ func (c *cluster) admission(value string) {
 	c.mergeInto(ns, map[string]any{"metadata": map[string]any{"labels": map[string]any{apiv1.LabelAdmission: label}}})
 }
 
-// evicted: of all pods one at a time may be evicted, though fewer are desired than
-// there are; and the held broker comes back.
+// evicted checks that only one pod at a time may be evicted, even while there are more pods than desired, and that the broker
+// whose removal is blocked comes back.
 func (c *cluster) evicted() {
 	since, before := c.ledger(), c.running()
 	c.scale("brokers", 2)
@@ -221,8 +218,7 @@ func (c *cluster) evicted() {
 		return nil
 	})
 	c.await(time.Minute, c.registered(0, 1, 2))
-	// Whatever it reports of its directories: it was started with the cordon in its
-	// file.
+	// The broker was started with the cordon in its file, regardless of what it reports about its directories.
 	c.await(time.Minute, c.filesCordon(2))
 	c.createTopic("evicted", 6, 2)
 	c.holdsNothingOf("evicted", 2)
@@ -233,7 +229,7 @@ func (c *cluster) evicted() {
 		c.t.Error("the evicted pod runs on")
 	}
 
-	// Only an empty value overrides what it read from its file.
+	// Only an empty value overrides the cordon that the broker read from its file.
 	c.scale("brokers", 3)
 	c.await(time.Minute, c.cordonSetTo(2, new("")))
 	c.isCordoned()
@@ -250,8 +246,7 @@ func (c *cluster) evict(pod string) error {
 	return c.client.SubResource("eviction").Create(c.t.Context(), p, &policyv1.Eviction{})
 }
 
-// skipped: the broker is removed at once with its replicas, without a cordon, and
-// cleaned up all the same.
+// skipped checks that the broker is removed immediately, with its replicas and without a cordon, and is still cleaned up.
 func (c *cluster) skipped() {
 	c.createTopic("skipped", 2, 2)
 	c.putOn("skipped", []int32{2, 0}, []int32{1, 2})
@@ -276,7 +271,7 @@ func (c *cluster) skipped() {
 	c.nothingMore(since, entries{gone: 1})
 }
 
-// inSync waits until all replicas are.
+// inSync waits until all replicas are in sync.
 func (c *cluster) inSync(ctx context.Context) error {
 	all, err := c.admin.Partitions(ctx)
 	if err != nil {

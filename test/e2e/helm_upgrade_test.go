@@ -90,8 +90,8 @@ func (c *cluster) runRelease(r release) {
 	c.await(slow, c.topicsAreManaged)
 }
 
-// changeOperator runs a command of Helm that replaces the operator, which restarts so many nodes. It
-// calls meanwhile, if set, when only the new operator runs.
+// changeOperator runs a command of Helm that replaces the operator, and expects the given number of nodes to restart. It calls
+// meanwhile, if set, when only the new operator runs.
 func (c *cluster) changeOperator(restarts int, meanwhile func(), command ...string) {
 	c.t.Helper()
 	what, before, running, watch := command[0], c.topicsAndDisks(), c.running(), c.watchRestarts()
@@ -123,7 +123,7 @@ func (c *cluster) changeOperator(restarts int, meanwhile func(), command ...stri
 	c.await(slow, c.lacksTopic(what))
 }
 
-// updatesTopic changes an option of a KafkaTopic, and waits until Kafka has it.
+// updatesTopic changes a config of a KafkaTopic, and waits until Kafka has it.
 func (c *cluster) updatesTopic(topic string) {
 	c.t.Helper()
 	const option = "retention.ms"

@@ -28,7 +28,7 @@ func startKubernetes(t *testing.T, opts harness.ControlPlaneOptions, others map[
 	plane, nodes := startNodesOn(t, opts, harness.NodesOptions{
 		Nodes:  map[string]map[string]string{"node-a": {corev1.LabelTopologyZone: "a"}, "node-b": {corev1.LabelTopologyZone: "b"}},
 		Images: images,
-		// The examples have no options for small machines, on which the optimizing compiler takes most of the time.
+		// The examples have no JVM options for small machines, on which the optimizing compiler takes most of the time.
 		Env: map[string]string{"JAVA_TOOL_OPTIONS": harness.JVM()["JAVA_TOOL_OPTIONS"] + " -XX:TieredStopAtLevel=1"},
 	})
 	return &cluster{t: t, plane: plane, nodes: nodes, client: plane.Client, version: kafka.DefaultVersion}

@@ -9,7 +9,7 @@ import (
 	"github.com/sluice-kafka/sluice/test/harness"
 )
 
-// slow bounds, on an idle machine, what takes a broker or a removal some ten seconds.
+// slow is the timeout, on an idle machine, for steps that take about ten seconds, such as starting or removing a broker.
 const slow = 2 * time.Minute
 
 // keeper starts the operator again whenever it has ended, as a kubelet does.
@@ -80,7 +80,7 @@ func (k *keeper) keep(ctx context.Context) {
 	}
 }
 
-// current is the operator, once it is ready; nil where that lasts too long.
+// current returns the operator once it is ready, or nil if that takes too long.
 func (k *keeper) current() *harness.Operator {
 	deadline := time.After(patience * slow)
 	for {
@@ -113,7 +113,7 @@ func (k *keeper) kill() {
 	}
 }
 
-// in is the cluster for a subtest.
+// in returns a copy of the cluster for a subtest.
 func (c *cluster) in(t *testing.T) *cluster {
 	d := *c
 	d.t = t

@@ -26,17 +26,15 @@ import (
 	"github.com/sluice-kafka/sluice/test/gate"
 )
 
-// TestScaleDownCompletesWhenTheOperatorIsKilledAtEachWrite kills the operator at each write of a scale-down in turn.
-// A first round, without a kill, shows which writes there are. In the round of each of
-// them that write is lost and the operator killed; the one that is started then gets
-// it through, but is killed too before it hears of it. However often it is killed,
-// the end is the same as without, no broker restarts and no record is lost.
+// TestScaleDownCompletesWhenTheOperatorIsKilledAtEachWrite kills the operator at each write of a scale-down in turn. A first
+// round, without a kill, shows which writes there are. Each write then gets its own round, in which the write is dropped and the
+// operator is killed. The next operator's write succeeds, but that operator is killed before it sees the response. The final
+// state must be the same as without kills, with no broker restarts and no lost records.
 func TestScaleDownCompletesWhenTheOperatorIsKilledAtEachWrite(t *testing.T) {
 	g := &gate.Gate{}
 	c := startCluster(t, clusterOptions{brokers: 4, byHand: true, installed: func(c *cluster) {
 		c.through(g)
-		// What is killed does not give its lease back, and each start would wait for
-		// that to run out.
+		// A killed operator does not release its Lease, so each start would wait for the Lease to expire.
 		c.args = append(c.args, "--leader-elect=false")
 	}})
 	keeper := c.keepOperator()
@@ -49,7 +47,7 @@ func TestScaleDownCompletesWhenTheOperatorIsKilledAtEachWrite(t *testing.T) {
 		k := &killer{at: at, keeper: keeper}
 		c.scaledDownWith(g, k, fmt.Sprintf("orders-%d", n+1), reference)
 		t.Logf("round %d (%s): %s", n+1, time.Since(start).Round(time.Second), strings.Join(k.killed(), "; then "))
-		// How often progress is reported varies; what is done first is done each time.
+		// The number of progress reports varies, but the first occurrence of each write happens in every round.
 		if strings.HasPrefix(at, "1. ") && len(k.killed()) == 0 {
 			t.Errorf("the operator never came to %s", at)
 		}
@@ -75,8 +73,8 @@ func (c *cluster) through(g *gate.Gate) {
 	c.chart.APIServer = server.Config
 }
 
-// scaledDownWith takes the last of four brokers away, and gives it back after the
-// end was observed, which it returns. The end has to be the reference, if there is one.
+// scaledDownWith removes the last of four brokers, takes a snapshot of the final state, and adds the broker again. It returns the
+// snapshot, which must equal the reference if there is one.
 func (c *cluster) scaledDownWith(g *gate.Gate, k *killer, topic string, reference map[string]string) map[string]string {
 	c.t.Helper()
 	c.createTopic(topic, 4, 3)
@@ -117,8 +115,7 @@ func (c *cluster) scaledDownWith(g *gate.Gate, k *killer, topic string, referenc
 	return end
 }
 
-// killer has the operator killed at one write, which is lost, and when that is made
-// again.
+// killer kills the operator at one write, which is dropped, and again when that write is repeated.
 type killer struct {
 	// at is the write as observed lists it; empty for none.
 	at     string
@@ -189,8 +186,7 @@ func (k *killer) observed() []string {
 	return slices.Clone(k.writes)
 }
 
-// observedAll fails unless the writes are among what was observed that a removal cannot do
-// without.
+// observedAll fails unless the observed writes include all writes that a removal requires.
 func (k *killer) observedAll(t *testing.T) {
 	t.Helper()
 	all := strings.Join(k.observed(), "\n")
@@ -231,8 +227,7 @@ func (k *killer) quiet(long time.Duration) error {
 	return nil
 }
 
-// snapshot is what there is of a cluster in Kubernetes, by kind and name, as text
-// that is the same for what is the same.
+// snapshot has a cluster's Kubernetes objects by kind and name, as text that is equal for equivalent objects.
 func (c *cluster) snapshot(ctx context.Context) (map[string]string, error) {
 	all := map[string]string{}
 	for kind, list := range map[string]client.ObjectList{
@@ -264,8 +259,7 @@ func (c *cluster) snapshot(ctx context.Context) (map[string]string, error) {
 	return all, nil
 }
 
-// lasting leaves out of an object what differs from one time to the next, and what
-// others than the operator write.
+// lasting removes the fields of an object that differ between rounds, and the fields that the operator does not write.
 func lasting(kind string, o map[string]any) map[string]any {
 	metadata := o["metadata"].(map[string]any)
 	for _, field := range []string{"resourceVersion", "generation", "managedFields", "creationTimestamp"} {

@@ -19,7 +19,8 @@ import (
 
 const shortImbalance = "--imbalance-for=1m"
 
-// TestLeadershipMovesOffDemotedAndOverloadedBrokers demotes and cordons a broker in one step, gives it its leaders back, and has a busy broker relieved.
+// TestLeadershipMovesOffDemotedAndOverloadedBrokers demotes and cordons a broker in one step, gives it its leaders back, and has
+// a busy broker relieved.
 func TestLeadershipMovesOffDemotedAndOverloadedBrokers(t *testing.T) {
 	c := startCluster(t, clusterOptions{brokers: 3, installed: func(c *cluster) { c.args = []string{shortImbalance} }})
 	c.createTopic("orders", 12, 3)
@@ -58,7 +59,8 @@ func TestBrokerDemotionWorksBesideASimulatedStrimzi(t *testing.T) {
 	b.records.stopAndVerify()
 }
 
-// TestRebalanceIsProposedWhenLeaderChangesCannotBalanceTraffic has all traffic on partitions with one replica, so that only an approved proposal ends the imbalance.
+// TestRebalanceIsProposedWhenLeaderChangesCannotBalanceTraffic has all traffic on partitions with one replica, so that only an
+// approved proposal ends the imbalance.
 func TestRebalanceIsProposedWhenLeaderChangesCannotBalanceTraffic(t *testing.T) {
 	c := startCluster(t, clusterOptions{brokers: 3, installed: func(c *cluster) { c.args = []string{shortImbalance} }})
 	defer c.overloadBrokerZero(0)()
@@ -113,7 +115,7 @@ func (c *cluster) overloadBrokerZero(replicas ...int32) (stop func()) {
 	return func() { cancel(); writer.Wait(); producer.Close() }
 }
 
-// leadersSay waits for a message about the "balance" or the "demotion", and logs those on the way.
+// leadersSay waits for a message about the "balance" or the "demotion", and logs the messages that precede it.
 func (c *cluster) leadersSay(subject, want string) func(context.Context) error {
 	var last string
 	return func(ctx context.Context) error {

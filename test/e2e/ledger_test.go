@@ -24,8 +24,7 @@ import (
 	"github.com/sluice-kafka/sluice/test/kafka/mover"
 )
 
-// scene runs a part of a cluster's story as a subtest. Each scene builds on the one
-// before, so none runs after a failure.
+// scene runs one step of a test as a subtest. Each scene builds on the one before, so none runs after a failure.
 func (c *cluster) scene(narrative string, play func(*cluster)) {
 	c.t.Helper()
 	if !c.t.Run(narrative, func(t *testing.T) {
@@ -39,7 +38,7 @@ func (c *cluster) scene(narrative string, play func(*cluster)) {
 
 // entries are what the operator did to Kafka, as its metrics count it.
 type entries struct {
-	// set and lifted are the cordons of single brokers, refused those that failed.
+	// set and lifted count the cordons of single brokers, and refused counts the cordon changes that failed.
 	set, lifted, refused int
 	// gone are the brokers that were unregistered.
 	gone int
@@ -51,11 +50,10 @@ type entries struct {
 type ledger struct {
 	entries
 	at time.Time
-	// altered are all calls that change a configuration, which one of Kafka answered:
-	// the client tries others where a broker is just going. One is made for each
-	// broker that is unregistered, before that.
+	// altered counts the config changes that Kafka answered. Unanswered calls are excluded, because the client retries them if a
+	// broker is shutting down. Each broker gets one such call before it is unregistered.
 	altered, unregistrations int
-	// unanswered are calls that changed a cordon, or did not, and whose answer was lost.
+	// unanswered counts the cordon changes whose response was lost, whether or not they took effect.
 	unanswered int
 }
 
@@ -86,8 +84,8 @@ func (c *cluster) ledger() ledger {
 	return l
 }
 
-// booked waits until these are all entries since then, and all calls that Kafka
-// got are accounted for by them. Entries never go away: one too many never passes.
+// booked waits until exactly these entries were added since an earlier ledger, and they explain all calls that Kafka received.
+// Counters never decrease, so an extra entry fails the check for good.
 func (c *cluster) booked(since ledger, want entries) func(context.Context) error {
 	return func(ctx context.Context) error {
 		now, err := c.readLedger(ctx)
@@ -124,8 +122,7 @@ func (c *cluster) nothingMore(since ledger, want entries) {
 	}
 }
 
-// reconcileOnce triggers a reconciliation by an annotation that means nothing, and waits for
-// it.
+// reconcileOnce triggers a reconciliation with a dummy annotation, and waits for it.
 func (c *cluster) reconcileOnce() {
 	c.t.Helper()
 	count := func(ctx context.Context) (int, error) {
@@ -160,8 +157,8 @@ func (c *cluster) gauge(family string, want int) func(context.Context) error {
 	}
 }
 
-// hasEvents waits until Events since then report all this, in this order. A line is a
-// reason and the beginning of a note.
+// hasEvents waits until the Events since a time include these lines, in this order. Each line has a reason and the beginning of a
+// note.
 func (c *cluster) hasEvents(since ledger, lines ...string) func(context.Context) error {
 	return func(ctx context.Context) error {
 		var said []string
@@ -184,7 +181,7 @@ func (c *cluster) hasEvents(since ledger, lines ...string) func(context.Context)
 	}
 }
 
-// eventsSince are those on the Kafka, in their order.
+// eventsSince returns the Events on the Kafka since a time, in order.
 func (c *cluster) eventsSince(ctx context.Context, since ledger) ([]eventsv1.Event, error) {
 	list := &eventsv1.EventList{}
 	if err := c.client.List(ctx, list, client.InNamespace(namespace)); err != nil {
@@ -206,7 +203,7 @@ func (c *cluster) annotateKafka(key string, value any) {
 	c.annotateObject(k, key, value)
 }
 
-// annotatePool does the same for a pool.
+// annotatePool sets or removes an annotation of a pool.
 func (c *cluster) annotatePool(pool, key string, value any) {
 	c.t.Helper()
 	p := &apiv1.KafkaNodePool{}
@@ -266,8 +263,7 @@ func podsOfBrokers(ids ...int32) []string {
 	return pods
 }
 
-// cordonSetTo waits until this is how the broker's cordon is configured in Kafka;
-// nil where it is not.
+// cordonSetTo waits until the broker's cordon config in Kafka has this value. nil means that the config is not set.
 func (c *cluster) cordonSetTo(broker int32, want *string) func(context.Context) error {
 	return func(ctx context.Context) error {
 		config, err := c.admin.BrokerConfig(ctx, broker)
@@ -282,7 +278,7 @@ func (c *cluster) cordonSetTo(broker int32, want *string) func(context.Context) 
 	}
 }
 
-// isCordoned waits until exactly these brokers are, in their files and in effect.
+// isCordoned waits until exactly these brokers are cordoned, both in their config files and in effect.
 func (c *cluster) isCordoned(want ...int32) {
 	c.t.Helper()
 	c.await(time.Minute, c.filesCordon(want...))

@@ -68,7 +68,7 @@ func (c *cluster) scaleDownEvents() {
 	}
 }
 
-// deletionIsRefused: the facts say how many replicas the pool's brokers hold.
+// deletionIsRefused checks that a pool cannot be deleted while the published facts show replicas on its brokers.
 func (c *cluster) deletionIsRefused() {
 	c.t.Helper()
 	var held int64
@@ -161,8 +161,8 @@ func (c *cluster) othersAreLeftAlone() {
 	}
 }
 
-// isUntouched changes an option and a pool, which would normally take effect at once,
-// and reconciles the cluster: nothing changes. Kafka is still read, for the disruption budget and the health report.
+// isUntouched changes a config and a pool, which would normally take effect at once, and reconciles the cluster: nothing changes.
+// Kafka is still read, for the PodDisruptionBudget and the health report.
 func (c *cluster) isUntouched() {
 	c.t.Helper()
 	before, versions := c.read(), c.versions()
@@ -182,7 +182,7 @@ func (c *cluster) isUntouched() {
 	c.configure(map[string]any{"log.retention.ms": nil})
 }
 
-// hasCondition waits until the Kafka has it.
+// hasCondition waits until the Kafka has the condition.
 func (c *cluster) hasCondition(kind, reason string) func(context.Context) error {
 	return func(ctx context.Context) error {
 		k, err := c.get(ctx)
@@ -232,7 +232,7 @@ func (c *cluster) goesWithItsKafka() {
 	if err := c.client.Delete(c.t.Context(), k); err != nil {
 		c.t.Fatal(err)
 	}
-	// What deletes them is the controller manager.
+	// The controller manager's garbage collector deletes these objects.
 	c.await(3*time.Minute, func(ctx context.Context) error {
 		for _, list := range []client.ObjectList{
 			&corev1.PodList{}, &corev1.ServiceList{}, &policyv1.PodDisruptionBudgetList{}, &networkingv1.NetworkPolicyList{}, &corev1.ConfigMapList{},
@@ -254,7 +254,7 @@ func (c *cluster) goesWithItsKafka() {
 		}
 		return nil
 	})
-	// The pools are a user's, and stay; nothing holds them.
+	// The pools belong to the user, so they stay, but without finalizers.
 	for _, pool := range []string{"brokers", "mixed"} {
 		p := &apiv1.KafkaNodePool{ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: pool}}
 		if err := c.client.Get(c.t.Context(), client.ObjectKeyFromObject(p), p); err != nil || len(p.Finalizers) > 0 {
@@ -298,8 +298,8 @@ func (c *cluster) namespaceIsGone() {
 	})
 }
 
-// goesWithoutOperator creates a cluster again and deletes its namespace while no
-// operator runs: its finalizers hold that up until somebody removes them.
+// goesWithoutOperator creates a cluster again and deletes its namespace while no operator runs: the cluster's finalizers block
+// the deletion until somebody removes them.
 func (c *cluster) goesWithoutOperator() {
 	c.t.Helper()
 	create(c.t, c.client, &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: namespace}},

@@ -34,8 +34,7 @@ func TestMain(m *testing.M) {
 // preparations are added by the tests behind a build tag.
 var preparations []func(context.Context) error
 
-// prepare has built and downloaded what the tests need: inside there is no
-// network.
+// prepare builds and downloads what the tests need, because the isolated tests have no network.
 func prepare() error {
 	ctx := context.Background()
 	errs := []error{harness.PrepareNodes(ctx, os.Stderr, harness.Kubectl)}
@@ -122,7 +121,7 @@ func startNodesOn(t *testing.T, plane harness.ControlPlaneOptions, opts harness.
 	return cp, nodes
 }
 
-// kubectl is a command of the real one, as an administrator.
+// kubectl returns a command of the real kubectl, which runs as an administrator.
 func kubectl(t *testing.T, cp *harness.ControlPlane, args ...string) *exec.Cmd {
 	t.Helper()
 	path, err := harness.Program(t.Context(), os.Stderr, harness.Kubectl)
@@ -132,8 +131,7 @@ func kubectl(t *testing.T, cp *harness.ControlPlane, args ...string) *exec.Cmd {
 	return exec.CommandContext(t.Context(), path, append([]string{"--kubeconfig=" + cp.Kubeconfig}, args...)...)
 }
 
-// within is how long the tests wait for what takes a moment: a loaded two-core
-// machine takes many times as long as an idle one.
+// within is the timeout for steps that normally take a moment. A loaded two-core machine takes many times as long as an idle one.
 const within = 6 * time.Minute
 
 // eventually tries until there is no error.
@@ -157,7 +155,7 @@ func eventually(t *testing.T, try func() error) {
 
 func quantity(text string) resource.Quantity { return resource.MustParse(text) }
 
-// getPod reads one.
+// getPod reads a pod.
 func getPod(t *testing.T, c client.Client, key types.NamespacedName) (*corev1.Pod, error) {
 	t.Helper()
 	p := &corev1.Pod{}
@@ -173,7 +171,7 @@ func isReady(p *corev1.Pod) bool {
 	return false
 }
 
-// awaitReady waits until the pod is.
+// awaitReady waits until the pod is ready.
 func awaitReady(t *testing.T, c client.Client, key types.NamespacedName) *corev1.Pod {
 	t.Helper()
 	var pod *corev1.Pod

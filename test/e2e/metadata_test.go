@@ -38,7 +38,7 @@ func TestNodesThatLostTheirDisksRecoverFromTheLastCopy(t *testing.T) {
 	c.await(time.Minute, c.restarted(last, 0))
 	c.waitForMetadata(lost...)
 
-	// Without a quorum Kafka ends after a minute; here it is killed.
+	// Without a quorum, Kafka would exit after a minute. The test kills it instead.
 	c.annotateStart("false", last)
 	if err := c.nodes.Kill(t.Context(), types.NamespacedName{Namespace: namespace, Name: last}); err != nil {
 		t.Fatal(err)
@@ -105,7 +105,7 @@ func (c *cluster) produce(topic string) {
 	}
 }
 
-// hasAll fails where one of those records is gone.
+// hasAll fails if one of the produced records is missing.
 func (c *cluster) hasAll(topic string) {
 	c.t.Helper()
 	ctx, cancel := context.WithTimeout(c.t.Context(), 2*time.Minute)
@@ -124,7 +124,7 @@ func (c *cluster) hasAll(topic string) {
 	}
 }
 
-// loseDisks deletes the pods and the claims of nodes, and waits until new ones are there.
+// loseDisks deletes the pods and the PVCs of nodes, and waits until new ones are there.
 func (c *cluster) loseDisks(pods ...string) {
 	c.t.Helper()
 	was := map[string]types.UID{}
@@ -188,7 +188,7 @@ func (c *cluster) waitForMetadata(pods ...string) {
 	}
 }
 
-// restarted waits until a pod's container runs, after so many restarts at least.
+// restarted waits until a pod's container runs, after at least the given number of restarts.
 func (c *cluster) restarted(name string, times int32) func(context.Context) error {
 	return func(ctx context.Context) error {
 		pod := &corev1.Pod{}

@@ -310,7 +310,7 @@ func kafkaTopicOf(topic string, partitions int64) *apiv1.KafkaTopic {
 	return t
 }
 
-// isInactive waits until an alert is neither pending nor firing: what happens next is its cause.
+// isInactive waits until an alert is neither pending nor firing, so that only the next step can be the cause of the alert.
 func (m *monitoring) isInactive(alert string) {
 	m.step(alert+" is inactive", func(m *monitoring) {
 		m.await(time.Minute, m.hasData(fmt.Sprintf(`absent(ALERTS{alertname=%q})`, alert)))

@@ -24,8 +24,8 @@ import (
 	"github.com/sluice-kafka/sluice/test/harness"
 )
 
-// forever is a script that ends when it is asked to. One that is asked soon after its start prints
-// something between the two parts: a signal that comes before the trap is lost.
+// forever is a script that runs until it is asked to stop. A test that stops it soon after its start prints something between the
+// two parts, because a signal that arrives before the trap is lost.
 const (
 	onTerm  = "trap 'echo stopping; exit 0' TERM; "
 	idle    = "while :; do sleep 0.5; done"
@@ -111,7 +111,7 @@ func (n nodeTest) becomes(t *testing.T, p *corev1.Pod, want func(*corev1.Pod) er
 	return seen
 }
 
-// passesThrough is becomes for a status that does not last: it sees every change since p was read.
+// passesThrough is like becomes for a transient status. It sees every change since p was read.
 func (n nodeTest) passesThrough(t *testing.T, p *corev1.Pod, want func(*corev1.Pod) error) {
 	t.Helper()
 	c, err := client.NewWithWatch(n.Config, client.Options{})
@@ -144,7 +144,7 @@ func (n nodeTest) delete(t *testing.T, o client.Object, opts ...client.DeleteOpt
 	}
 }
 
-// isGone waits until the object is.
+// isGone waits until the object is deleted.
 func (n nodeTest) isGone(t *testing.T, o client.Object) {
 	t.Helper()
 	eventually(t, func() error {
@@ -381,7 +381,7 @@ func (n nodeTest) liveness(t *testing.T) {
 		p.Spec.Containers[0].StartupProbe = &corev1.Probe{PeriodSeconds: 1, TimeoutSeconds: probeSeconds, FailureThreshold: probeSeconds, ProbeHandler: corev1.ProbeHandler{
 			Exec: &corev1.ExecAction{Command: []string{"cat", "/tmp/alive"}},
 		}}
-		// The first check passes and removes its reason to pass.
+		// The first probe succeeds, and removes what made it succeed.
 		p.Spec.Containers[0].LivenessProbe = &corev1.Probe{PeriodSeconds: 1, TimeoutSeconds: probeSeconds, FailureThreshold: 1, ProbeHandler: corev1.ProbeHandler{
 			Exec: &corev1.ExecAction{Command: []string{"rm", "/tmp/alive"}},
 		}}
@@ -394,7 +394,7 @@ func (n nodeTest) liveness(t *testing.T) {
 		return nil
 	})
 	n.says(t, p, "up\nstopping\nup\n")
-	// Else it is restarted again and again beside the other tests.
+	// Delete the pod, which would otherwise keep restarting during the other tests.
 	n.delete(t, p)
 }
 
@@ -405,7 +405,7 @@ func (n nodeTest) crash(t *testing.T) {
 	})
 	n.create(t, p)
 	n.passesThrough(t, p, waiting("CrashLoopBackOff", "back-off 1s"))
-	// It is also ready for a moment in the runs that fail.
+	// The pod is also briefly ready in the runs that fail.
 	n.becomes(t, p, func(p *corev1.Pod) error {
 		if s := p.Status.ContainerStatuses[0]; !isReady(p) || s.RestartCount != 2 || s.LastTerminationState.Terminated.ExitCode != 7 {
 			return fmt.Errorf("status: %+v", s)

@@ -83,7 +83,7 @@ func (n nodeTest) refreshed(t *testing.T) {
 	if err := harness.Edit(t.Context(), n.Client, p, func() { p.Annotations["note"] = "new" }); err != nil {
 		t.Fatal(err)
 	}
-	// A file by subPath stays as it was; a key that is gone takes its file along.
+	// A file mounted by subPath keeps its content, and the file of a removed key disappears.
 	n.says(t, p, "/all/text: new\n/all/other: cat: /all/other: No such file or directory\n/items/deep/text: new\n/sub/file: old\n/projected/word: new\n/projected/note: new\n--\n")
 	if strings.Contains(n.log(p), "/all/text: cat") {
 		t.Errorf("a file was away while it was replaced:\n%s", n.log(p))
@@ -128,7 +128,7 @@ func (n nodeTest) claimKeeps(t *testing.T) {
 	if _, err := os.Stat(filepath.Join(folder, "sub", "runs")); err != nil {
 		t.Errorf("the claim's folder: %v", err)
 	}
-	// As on any cluster a claim stays as long as a pod uses it.
+	// As on any cluster, a PVC stays as long as a pod uses it.
 	n.delete(t, c)
 	if err := n.Client.Get(t.Context(), client.ObjectKeyFromObject(c), c); err != nil || c.DeletionTimestamp == nil {
 		t.Errorf("a claim in use, after its deletion: %v, %+v", err, c.ObjectMeta)
@@ -180,7 +180,7 @@ func TestNodesEnd(t *testing.T) {
 			cp, nodes := startNodes(t, harness.NodesOptions{Nodes: map[string]map[string]string{"node-a": nil}})
 			n := nodeTest{ControlPlane: cp, nodes: nodes}
 			n.create(t, &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: podsNamespace}})
-			// The child leaves the process group and heeds nothing.
+			// The child leaves the process group and ignores signals.
 			p := n.run(t, shell(podsNamespace, "stays", "setsid sh -c \"trap '' TERM HUP; while :; do sleep 0.1; done\" & echo child; "+deaf))
 			n.says(t, p, "child")
 			pid := process(t, p)

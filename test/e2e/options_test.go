@@ -14,16 +14,15 @@ import (
 	"github.com/sluice-kafka/sluice/internal/kafka/observed"
 )
 
-// TestDynamicBrokerConfigsAreAppliedToARunningCluster changes dynamic options of a running cluster, one that was formatted
-// with eligible leader replicas (KIP-966) and one without.
+// TestDynamicBrokerConfigsAreAppliedToARunningCluster runs on one cluster that was formatted with eligible leader replicas
+// (KIP-966) and one without.
 func TestDynamicBrokerConfigsAreAppliedToARunningCluster(t *testing.T) {
 	for name, metadata := range map[string]string{
 		"with eligible leader replicas":    "4.3-IV0",
 		"without eligible leader replicas": "4.0-IV3",
 	} {
 		t.Run(name, func(t *testing.T) {
-			// Nodes that are controllers alone would be restarted: no broker passes
-			// options on to them.
+			// Dedicated controllers would be restarted, because no broker passes configs on to them.
 			c := startCluster(t, clusterOptions{metadata: metadata, kafka: twoReplicas, pools: twoBrokers()})
 			features, err := c.admin.Features(t.Context())
 			if err != nil || features.EligibleLeaderReplicas != (metadata == "4.3-IV0") {
@@ -57,13 +56,13 @@ transaction.state.log.min.isr: 1
 `, &k.Spec.Kafka.Config)
 }
 
-// optionStep changes options in the Kafka.
+// optionStep is one change of the broker configs in the Kafka resource.
 type optionStep struct {
-	// change of spec.kafka.config; nil removes an option.
+	// change of spec.kafka.config; nil removes a config.
 	change map[string]any
 	// want is the value in effect at both brokers afterwards.
 	want map[string]string
-	// calls are how many change it in Kafka: one for all brokers, and one for each.
+	// calls is the expected number of calls to Kafka: one for a cluster-wide config, and one for each broker otherwise.
 	calls int
 }
 
@@ -78,8 +77,8 @@ func (c *cluster) dynamicOptions() {
 		{change: map[string]any{"min.insync.replicas": 2}, want: map[string]string{"min.insync.replicas": "2"}, calls: 1},
 		{change: map[string]any{all: nil, one: nil, "log.cleaner.min.cleanable.ratio": nil, "log.cleanup.policy": nil},
 			want: map[string]string{all: "", one: "TLSv1.3", "log.cleaner.min.cleanable.ratio": "0.5", "log.cleanup.policy": "delete"}, calls: 3},
-		// With eligible leader replicas it cannot be unset, and the brokers have read
-		// it from their files: it is set to Kafka's default.
+		// With eligible leader replicas, min.insync.replicas cannot be unset, and the brokers have read it from their files, so
+		// it is set to Kafka's default.
 		{change: map[string]any{"min.insync.replicas": nil}, want: map[string]string{"min.insync.replicas": "1"}, calls: 1},
 	} {
 		before := c.read()
@@ -112,7 +111,7 @@ func (c *cluster) effective(want map[string]string) func(context.Context) error 
 	}
 }
 
-// threadPools: Kafka lets a pool of threads at most double or halve at a time.
+// threadPools resizes thread pools, which Kafka allows to at most double or halve at a time.
 func (c *cluster) threadPools() {
 	c.t.Helper()
 	before := c.read()
@@ -126,8 +125,7 @@ func (c *cluster) threadPools() {
 	c.await(2*time.Minute, c.effective(map[string]string{"num.io.threads": "8"}))
 }
 
-// refusedOption sets an option that every broker refuses, because there is no such
-// class, together with a valid one.
+// refusedOption sets a config that every broker refuses, because there is no such class, together with a valid one.
 func (c *cluster) refusedOption() {
 	c.t.Helper()
 	const bad, good = "metric.reporters", "log.segment.bytes"

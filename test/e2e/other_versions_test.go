@@ -16,9 +16,8 @@ import (
 	"github.com/sluice-kafka/sluice/test/kafka/mover"
 )
 
-// TestDrainingBrokersAreCordonedOnceTheMetadataVersionAllowsIt begins with a Kafka that could cordon but for
-// its metadata version: the drain continues without a cordon, and as soon as the Kafka
-// resource raises the level, the brokers are cordoned.
+// TestDrainingBrokersAreCordonedOnceTheMetadataVersionAllowsIt starts with a Kafka whose metadata version is too old for cordons.
+// The drain continues without a cordon, and as soon as the Kafka resource raises the metadata version, the brokers are cordoned.
 func TestDrainingBrokersAreCordonedOnceTheMetadataVersionAllowsIt(t *testing.T) {
 	c := startCluster(t, clusterOptions{brokers: 4, byHand: true, metadata: "4.2-IV1"})
 	c.createTopic("orders", 6, 3)
@@ -32,7 +31,7 @@ func TestDrainingBrokersAreCordonedOnceTheMetadataVersionAllowsIt(t *testing.T) 
 	c.did(done, tally{})
 	c.createTopic("meanwhile", 8, 3)
 	c.holdsSomeOf("meanwhile", 3)
-	// The drain is under way: of one topic all has left the broker already.
+	// The drain is under way, and one topic has already left the broker.
 	c.moveTopic("orders", 3, 0, 1, 2)
 	c.holdsNothingOf("orders", 3)
 
@@ -49,7 +48,7 @@ func TestDrainingBrokersAreCordonedOnceTheMetadataVersionAllowsIt(t *testing.T) 
 	c.await(slow, c.registered(0, 1, 2))
 	c.await(slow, c.isReady)
 	c.notRestarted(before)
-	// The cordon, and what is cleared before the broker is unregistered.
+	// One call sets the cordon, and another clears the broker's configs before it is unregistered.
 	c.did(done, tally{set: 1, alters: 2, unregistered: 1})
 	c.await(slow, c.hasReasonsInOrder("ScaleDownHeld", "MetadataVersionRaised", "Cordoned", "Drained", "BrokerRemoved", "BrokerUnregistered"))
 	load.stopAndVerify()
@@ -106,7 +105,7 @@ func (c *cluster) leavesUncordoned() {
 	c.await(slow, c.registered(0, 1, 2))
 	c.await(slow, c.isReady)
 	c.notRestarted(before)
-	// What anybody configured for the broker is cleared before it is unregistered.
+	// All dynamic configs of the broker are cleared before it is unregistered.
 	c.did(done, tally{alters: 1, unregistered: 1})
 	c.await(slow, c.hasReasonsInOrder("ScaleDownHeld", "Drained", "BrokerRemoved", "BrokerUnregistered"))
 	load.stopAndVerify()
@@ -171,7 +170,7 @@ func (c *cluster) moveTopic(topic string, from int32, to ...int32) {
 	})
 }
 
-// configMapLacks fails where the text is in what a broker's pod starts with.
+// configMapLacks fails if the ConfigMap of a broker's pod contains the text.
 func (c *cluster) configMapLacks(broker int32, text string) {
 	c.t.Helper()
 	cm := &corev1.ConfigMap{}

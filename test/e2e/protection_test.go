@@ -32,7 +32,8 @@ func TestProtectedCluster(t *testing.T) {
 	c.survivesOrdinaryTools(c.startLingeringLoad(time.Second, "orders"))
 }
 
-// TestProtectedClusterOfASimulatedStrimziSurvivesDestructiveCommands does the same to a cluster that the imitation of Strimzi runs.
+// TestProtectedClusterOfASimulatedStrimziSurvivesDestructiveCommands repeats TestProtectedCluster for a cluster that the
+// simulated Strimzi runs.
 func TestProtectedClusterOfASimulatedStrimziSurvivesDestructiveCommands(t *testing.T) {
 	c, s := startImitation(t)
 	b := &beside{cluster: c, strimzi: s}

@@ -13,8 +13,7 @@ import (
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 )
 
-// TestBrokersReportTheZoneOfTheirNodeAsTheirRack checks that brokers report the zone of their node to Kafka, and adds a pool
-// that only nodes without a zone are left for.
+// TestBrokersReportTheZoneOfTheirNodeAsTheirRack also adds a pool that can be scheduled only on nodes without a zone.
 func TestBrokersReportTheZoneOfTheirNodeAsTheirRack(t *testing.T) {
 	c := startCluster(t, clusterOptions{
 		brokers: 2, nodes: map[string]map[string]string{

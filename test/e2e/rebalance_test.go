@@ -15,7 +15,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/kafka/observed"
 )
 
-// TestKafkaRebalanceCanBeApprovedResumedAndStopped empties a broker: it is proposed, approved, goes on after the
+// TestKafkaRebalanceCanBeApprovedResumedAndStopped empties a broker. The rebalance is proposed and approved, resumes after the
 // operator was killed, is stopped, planned again, and stopped once more by its deletion.
 func TestKafkaRebalanceCanBeApprovedResumedAndStopped(t *testing.T) {
 	c := startCluster(t, clusterOptions{brokers: 4})
@@ -24,7 +24,7 @@ func TestKafkaRebalanceCanBeApprovedResumedAndStopped(t *testing.T) {
 	c.fill("orders", 8, 8_000_000)
 	load := c.startLoad("orders")
 
-	// So slow that there is time for all that follows.
+	// The throttle is low enough to leave time for all of the following steps.
 	r := &apiv1.KafkaRebalance{
 		ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: "away", Labels: map[string]string{apiv1.LabelCluster: name}},
 		Spec:       apiv1.KafkaRebalanceSpec{Mode: apiv1.ModeRemoveBrokers, Brokers: []int64{3}, ReplicationThrottle: 1_000_000},
@@ -94,7 +94,7 @@ func (c *cluster) isMoving(r *apiv1.KafkaRebalance) func(context.Context) error 
 	}
 }
 
-// nothingIsThrottled fails where a rebalance has left something behind.
+// nothingIsThrottled fails if a rebalance has left a throttle behind.
 func (c *cluster) nothingIsThrottled() {
 	c.t.Helper()
 	registration, err := c.admin.DescribeCluster(c.t.Context())

@@ -32,8 +32,8 @@ var (
 // have certainly updated their volumes.
 const keyReplacement = 25 * time.Minute
 
-// TestRenewal renews all certificates again and again, under load of clients that connect all the time.
-// Nobody may notice.
+// TestRenewal renews all certificates again and again, under load of clients that connect all the time. No client may see an
+// error.
 func TestRenewal(t *testing.T) {
 	c := startCluster(t, clusterOptions{brokers: 3, controllers: 3, encrypted: true, kafka: func(k *apiv1.Kafka) {
 		fromYAML(`
@@ -45,12 +45,12 @@ listeners:
 	c.createTopic("orders", 6, 3)
 	c.createTopic("short-lived", 6, 3)
 	c.createTopic("console", 1, 3)
-	// Clients of the second listener, for which the other CA is.
+	// These clients use the second listener, which has the other CA.
 	user := access{Reader: c.client, port: 9094, tls: true, certificate: c.issue(namespace, "user", name+"-clients-ca", subject{name: "user"})}
 	before := c.running()
 
 	connections := c.watchCertificates(user)
-	// Clients connect again by themselves, so no other error would say so.
+	// Clients reconnect by themselves, so no other error would reveal a failed connection.
 	user.failed, c.access.failed = connections.refused, connections.refused
 	load, reader := c.loadOf(user)
 	for range 2 {
@@ -101,7 +101,7 @@ func (c *cluster) loadOf(a access) (load, *traffic.Reader) {
 	return load{t: c.t, Traffic: written}, reader
 }
 
-// renewEvery has cert-manager renew the certificates of all nodes and of the operator so often. The shortest
+// renewEvery has cert-manager renew the certificates of all nodes and of the operator at the given interval. The shortest
 // lifetime that it allows is an hour.
 func (c *cluster) renewEvery(interval time.Duration) {
 	c.t.Helper()
@@ -114,7 +114,7 @@ func (c *cluster) renewEvery(interval time.Duration) {
 		if !certificate.Spec.IsCA {
 			c.merge(certificate, map[string]any{"spec": map[string]any{"duration": time.Hour.String(), "renewBefore": (time.Hour - interval).String()}})
 		}
-		// A new lifetime applies from the next one on.
+		// A new lifetime applies only from the next certificate on.
 		c.renew(certificate.Name)
 	}
 }
@@ -186,7 +186,7 @@ func (c *cluster) replaceKey(ca string) {
 	c.deleteSecret(ca)
 }
 
-// hasReplaced waits until another CA than that one signs, and is the only one that the nodes trust.
+// hasReplaced waits until a different CA signs, and is the only CA that the nodes trust.
 func (c *cluster) hasReplaced(old string) {
 	c.t.Helper()
 	c.await(5*time.Minute, func(ctx context.Context) error {
@@ -202,7 +202,7 @@ func (c *cluster) hasReplaced(old string) {
 	})
 }
 
-// waitUntil a time, or the end of the test.
+// waitUntil sleeps until the given time or the end of the test.
 func waitUntil(t *testing.T, at time.Time) {
 	t.Helper()
 	select {

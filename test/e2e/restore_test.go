@@ -18,8 +18,8 @@ import (
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 )
 
-// TestClusterIsRestoredFromItsDisksWithoutLosingRecords loses a pod while the Kafka is refused, then the whole cluster but for
-// its disks, and no record.
+// TestClusterIsRestoredFromItsDisksWithoutLosingRecords first loses a pod while the operator refuses the Kafka's spec, and then
+// loses the whole cluster except for its disks.
 func TestClusterIsRestoredFromItsDisksWithoutLosingRecords(t *testing.T) {
 	c := startCluster(t, clusterOptions{kafka: twoReplicas, pools: keptPools(t)})
 	c.createTopic("orders", 6, 2)
@@ -52,8 +52,7 @@ func (c *cluster) podComesBack() {
 	}
 	c.patch(listeners(plain, map[string]any{"name": "second", "port": 9092, "type": "internal"}))
 	c.await(time.Minute, c.hasCondition(apiv1.ConditionNotReady, apiv1.ReasonInvalidResourceException))
-	// The first pod comes back as it was created, the second, of which nothing is
-	// stored, as it ran.
+	// The first pod comes back as it was created. Nothing is stored about the second pod, which comes back as it was running.
 	for i, pod := range []string{podOf("brokers", 0), podOf("brokers", 1)} {
 		if i == 1 {
 			if err := c.client.DeleteAllOf(c.t.Context(), &appsv1.ControllerRevision{}, client.InNamespace(namespace)); err != nil {
@@ -105,7 +104,7 @@ func (c *cluster) isAppliedAgain(first string) {
 		}
 	}
 	for _, o := range manifests() {
-		// Until the finalizers are taken off the one from before.
+		// Retry until the finalizers have been removed from the previous object.
 		c.await(time.Minute, func(ctx context.Context) error { return c.client.Create(ctx, o) })
 		if o.GetName() == first {
 			c.await(time.Minute, func(ctx context.Context) error {

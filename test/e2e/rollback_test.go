@@ -10,7 +10,7 @@ import (
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 )
 
-// TestRollback takes a scale-down back while replicas are moving.
+// TestRollback cancels a scale-down while replicas are moving.
 func TestRollback(t *testing.T) {
 	c := startCluster(t, clusterOptions{brokers: 5})
 	c.createTopic("orders", 10, 3)
@@ -27,7 +27,7 @@ func TestRollback(t *testing.T) {
 	c.await(time.Minute, c.gauge("sluice_cluster_draining_brokers", 2))
 	c.await(time.Minute, c.booked(since, entries{set: 2}))
 	c.await(time.Minute, c.isMoving(c.rebalanceOf(apiv1.ModeRemoveBrokers)))
-	// Kafka is moving them: no further call.
+	// Kafka is moving the replicas, so the operator makes no further call.
 	c.nothingMore(since, entries{set: 2})
 
 	c.scale("brokers", 5)

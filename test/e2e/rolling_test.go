@@ -153,7 +153,7 @@ func (c *cluster) templatedVolumes() {
 		c.t.Fatal(err)
 	}
 	for id := range int32(3) {
-		// As the broker's process observes it.
+		// Read the file as the broker's process sees it.
 		file := filepath.Join("/proc", fmt.Sprint(process(c.t, pods[podOf("brokers", id)])), "root/mnt/app/token")
 		raw, err := os.ReadFile(file)
 		if want := fmt.Sprintf("the token of %d", id); err != nil || string(raw) != want {

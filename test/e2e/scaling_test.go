@@ -36,8 +36,8 @@ func TestClusterScalesUpAndDownRepeatedlyUnderLoad(t *testing.T) {
 	load.stopAndVerify()
 }
 
-// loweredTwice: a broker is cordoned once however often the number is lowered, and
-// raising it by one releases only one broker.
+// loweredTwice checks that a broker is cordoned only once, however often the replica count is lowered, and that raising the count
+// by one releases only one broker.
 func (c *cluster) loweredTwice() {
 	since := c.ledger()
 	c.scale("brokers", 4)
@@ -64,7 +64,7 @@ func (c *cluster) loweredTwice() {
 	c.await(time.Minute, c.hasEvents(since, "Cordoned: Broker 4", "Cordoned: Broker 3", "Uncordoned: Broker 3", "Uncordoned: Broker 4"))
 }
 
-// anotherOneGoes: with the annotation the cordon moves on to another broker.
+// anotherOneGoes checks that the annotation moves the cordon to another broker.
 func (c *cluster) anotherOneGoes() {
 	c.createTopic("moving", 2, 2)
 	c.putOn("moving", []int32{1, 0}, []int32{1, 3})
@@ -91,7 +91,7 @@ func (c *cluster) anotherOneGoes() {
 	c.await(time.Minute, c.hasEvents(since, "Cordoned: Broker 2", "BrokerRemoved: Broker 2"))
 }
 
-// raisedWhileDrained: the one that was being removed stays, and new ones come beside it.
+// raisedWhileDrained checks that the broker that was being removed stays, and that new brokers are added beside it.
 func (c *cluster) raisedWhileDrained() {
 	c.putOn("moving", []int32{4, 0}, []int32{4, 1})
 	since, before := c.ledger(), c.running()
@@ -100,7 +100,7 @@ func (c *cluster) raisedWhileDrained() {
 	c.putOn("moving", []int32{3, 0}) // the drain has begun
 
 	c.scale("brokers", 5)
-	// 2 had been cordoned in its former life, and starts without anything of it.
+	// An earlier broker with ID 2 was cordoned, and the new broker must not inherit that.
 	c.await(3*time.Minute, c.nodeIDsAre("brokers", 0, 1, 2, 3, 4))
 	c.await(3*time.Minute, c.registered(0, 1, 2, 3, 4))
 	c.isCordoned()
@@ -111,8 +111,7 @@ func (c *cluster) raisedWhileDrained() {
 	c.nothingMore(since, entries{set: 1, lifted: 1})
 }
 
-// topicsAllTheTime: topics that are created meanwhile land on the others, and the
-// drain ends all the same.
+// topicsAllTheTime checks that topics created during a drain land on the other brokers, and that the drain still completes.
 func (c *cluster) topicsAllTheTime() {
 	since, before := c.ledger(), c.running()
 	topics := c.createTopics(200*time.Millisecond, "all-the-time-")
@@ -134,8 +133,8 @@ func (c *cluster) topicsAllTheTime() {
 	}
 }
 
-// emptyFromTheStart: brokers that hold nothing are cordoned, and checked twice
-// with that in effect, before they go.
+// emptyFromTheStart checks that even empty brokers are cordoned, and are observed twice with the cordon in effect, before they
+// are removed.
 func (c *cluster) emptyFromTheStart() {
 	c.await(time.Minute, c.isGone(&corev1.PersistentVolumeClaim{}, "data-0-"+podOfBroker(3)))
 	c.await(time.Minute, c.isGone(&corev1.PersistentVolumeClaim{}, "data-0-"+podOfBroker(4)))
@@ -157,9 +156,9 @@ func (c *cluster) emptyFromTheStart() {
 	c.notRestarted(before)
 }
 
-// oneAfterTheOther: no broker is removed before both are empty. When the scale-down is
-// cancelled while one is gone and the other is stopping, neither comes back as it was:
-// the ID of the first is free, and that of the second is not.
+// oneAfterTheOther checks that neither of two brokers is removed before both are empty. It then cancels the scale-down while the
+// first broker is gone and the second is stopping. Neither comes back as it was: the ID of the first is free, and the ID of the
+// second is not.
 func (c *cluster) oneAfterTheOther() {
 	c.await(time.Minute, c.isGone(&corev1.PersistentVolumeClaim{}, "data-0-"+podOfBroker(3)))
 	c.await(time.Minute, c.isGone(&corev1.PersistentVolumeClaim{}, "data-0-"+podOfBroker(4)))
@@ -174,7 +173,7 @@ func (c *cluster) oneAfterTheOther() {
 	c.isCordoned(3, 4)
 	c.drainOnto([]int32{0, 1, 2}, 3)
 	c.await(time.Minute, c.warnsAbout(apiv1.ReasonScaleDownPreventionCheck, "broker 4 holds "))
-	// In that time the first has long shown to be empty.
+	// That is long enough for the first broker to be observed as empty.
 	c.laterThan(time.Now().Add(3*scaledown.DefaultInterval), func() { c.nothingMore(since, entries{set: 2}) })
 	c.hasNodeIDs("brokers", 0, 1, 2, 3, 4)
 	if pods, err := c.pods(c.t.Context()); err != nil || len(pods) != 6 {
@@ -228,7 +227,7 @@ func (c *cluster) warnsAbout(reason, what string) func(context.Context) error {
 	}
 }
 
-// eventTimes are when Events with that reason came about, ascending.
+// eventTimes returns the times of the Events with that reason, in ascending order.
 func (c *cluster) eventTimes(since ledger, reason string) []time.Time {
 	c.t.Helper()
 	all, err := c.eventsSince(c.t.Context(), since)
@@ -247,7 +246,7 @@ func (c *cluster) eventTimes(since ledger, reason string) []time.Time {
 	return times
 }
 
-// laterThan does something again and again, the last time after a time has passed.
+// laterThan repeats an action, and runs it for the last time after the given time has passed.
 func (c *cluster) laterThan(end time.Time, do func()) {
 	c.t.Helper()
 	for last := false; !last; {

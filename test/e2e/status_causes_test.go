@@ -17,8 +17,9 @@ import (
 	"github.com/sluice-kafka/sluice/test/harness"
 )
 
-// TestStatusCommandExplainsWhyANewClusterDoesNotStart keeps a new cluster from starting in several ways, and runs what `sluice status` suggests. It has
-// the real operator and controller manager, but no scheduler, kubelet or Kafka. Each step continues where the last one ended.
+// TestStatusCommandExplainsWhyANewClusterDoesNotStart keeps a new cluster from starting in several ways, and runs what `sluice
+// status` suggests. It has the real operator and controller manager, but no scheduler, kubelet or Kafka. Each step continues
+// where the last one ended.
 func TestStatusCommandExplainsWhyANewClusterDoesNotStart(t *testing.T) {
 	plane := startPlane(t, harness.ControlPlaneOptions{})
 	c := &cluster{t: t, plane: plane, client: plane.Client}

@@ -14,8 +14,8 @@ import (
 	"github.com/sluice-kafka/sluice/internal/cluster/health"
 )
 
-// TestStatusCommandShowsHowToUnblockAStrimziCluster gets a cluster stuck in several ways, and frees it only with what `sluice status` prints. Each
-// step continues where the last one ended.
+// TestStatusCommandShowsHowToUnblockAStrimziCluster gets a cluster stuck in several ways, and frees it only with what `sluice
+// status` prints. Each step continues where the last one ended.
 func TestStatusCommandShowsHowToUnblockAStrimziCluster(t *testing.T) {
 	c, operator := startImitation(t)
 	b := &beside{cluster: c, strimzi: operator}
@@ -66,7 +66,8 @@ func TestStatusCommandShowsHowToUnblockAStrimziCluster(t *testing.T) {
 	b.records.stopAndVerify()
 }
 
-// TestStatusCommandShowsHowToUnblockASluiceCluster does the same for a cluster that Sluice runs.
+// TestStatusCommandShowsHowToUnblockASluiceCluster gets a cluster that Sluice runs stuck, and frees it only with what `sluice
+// status` prints.
 func TestStatusCommandShowsHowToUnblockASluiceCluster(t *testing.T) {
 	c := startCluster(t, clusterOptions{pools: twoBrokers(), kafka: oneReplica, byHand: true})
 	create(t, c.client, kafkaTopicOf("orders", 4))

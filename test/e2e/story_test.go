@@ -35,7 +35,7 @@ type restarts struct {
 	mu    sync.Mutex
 	down  map[string]bool
 	order []string
-	// together are the pods that were down at the same time, once for each time.
+	// together has an entry for each time that several pods were down at once.
 	together []string
 }
 
@@ -79,8 +79,8 @@ func (r *restarts) saw(pod *corev1.Pod, up bool) {
 	}
 }
 
-// oneByOne waits until so many pods went down and all are up, and returns their
-// order. It fails where two were down at a time.
+// oneByOne waits until the given number of pods went down and all are up, and returns their order. It fails if two pods were down
+// at a time.
 func (c *cluster) oneByOne(r *restarts, number int, bound time.Duration) []string {
 	c.t.Helper()
 	var order []string
@@ -103,11 +103,11 @@ func (c *cluster) oneByOne(r *restarts, number int, bound time.Duration) []strin
 	return order
 }
 
-// story is the Events on the Kafka since it was created, in the order in which
-// they came about: their reasons, those of one in a row once, and their notes.
+// story returns the reasons and the notes of the Events on the Kafka since its creation, in order. Consecutive equal reasons
+// appear once.
 func (c *cluster) story(ctx context.Context) (reasons, notes []string, err error) {
 	all, err := c.events(ctx)
-	// Before its pools were there it could not be created.
+	// The cluster could not be created before its pools existed.
 	created := slices.IndexFunc(all, func(e eventsv1.Event) bool { return e.Reason == "ClusterCreated" })
 	for _, e := range all[max(created, 0):] {
 		if e.ReportingController != "sluice-cluster" {
@@ -157,8 +157,7 @@ type reading struct {
 	// calls of Kafka by API, reconciliations of the cluster and cordon changes by kind.
 	calls, cordons  map[string]int
 	reconciliations int
-	// writes of Kubernetes by method: the lease apart, which is the one thing that
-	// is updated with PUT.
+	// writes counts the writes to Kubernetes by method. It excludes the Lease, which is the only object that is updated with PUT.
 	writes int
 }
 
@@ -216,8 +215,8 @@ func (r reading) since(before reading) reading {
 	return d
 }
 
-// reconcile has the operator reconcile the cluster so many times, and returns what it
-// did meanwhile. Each reconciliation is triggered by an annotation that means nothing.
+// reconcile has the operator reconcile the cluster the given number of times, and returns what it did meanwhile. Each
+// reconciliation is triggered by a dummy annotation.
 func (c *cluster) reconcile(times int) reading {
 	c.t.Helper()
 	before := c.read()
@@ -263,9 +262,8 @@ func (c *cluster) versions() map[string]string {
 	return all
 }
 
-// eventsFrom are the Events, as versions names them, that are not among those of
-// before and that tell of what happened before start: Events are written a moment
-// after they were made. It logs the others.
+// eventsFrom returns the new Events, under the names that versions uses, that describe something from before start. Such Events
+// exist because Events are written with a short delay. It logs the other new Events.
 func (c *cluster) eventsFrom(start time.Time, before map[string]string) []string {
 	c.t.Helper()
 	list := &eventsv1.EventList{}
@@ -308,9 +306,9 @@ func (c *cluster) healthIsPublished(ctx context.Context) error {
 	return nil
 }
 
-// isQuiet triggers reconciliations of a cluster in which nothing needs to be done: once one
-// of them has written nothing, none does, and each asks Kafka no more than twice
-// for each broker and six times besides. The guard of the budget asks four times every 8 s.
+// isQuiet triggers reconciliations of a cluster in which nothing needs to be done: once one of them has written nothing, no later
+// reconciliation may write, and each asks Kafka no more than twice for each broker and six times besides. The guard of the PDB
+// asks four times every 8 s.
 func (c *cluster) isQuiet(brokers int) {
 	c.t.Helper()
 	// Two other controllers report on the cluster at their own pace.

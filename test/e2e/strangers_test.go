@@ -23,7 +23,7 @@ import (
 // otherNamespace has a cluster of another tenant, with the same name.
 const otherNamespace = "other"
 
-// refusesStrangers connects to the ports between nodes with everything that must not open them.
+// refusesStrangers connects to the ports between nodes with every kind of credentials that they must reject.
 func (c *cluster) refusesStrangers() {
 	c.t.Helper()
 	c.createOtherCluster()

@@ -262,8 +262,8 @@ func (c *cluster) removeDisksExample() {
 	c.holdsExactly(held)
 }
 
-// scaleWithTemplate scales the brokers, and waits for a KafkaRebalance from the template of a mode. The
-// templates are empty, so it first sets a throttle by which to recognize that one.
+// scaleWithTemplate scales the brokers, and waits for a KafkaRebalance from the template of a mode. The templates are empty, so
+// it first sets a throttle by which to recognize the right template.
 func (c *cluster) scaleWithTemplate(brokers int, mode string) (throttle int64) {
 	c.t.Helper()
 	ctx, cancel := context.WithTimeout(c.t.Context(), 3*time.Minute*patience)
@@ -279,7 +279,7 @@ func (c *cluster) scaleWithTemplate(brokers int, mode string) (throttle int64) {
 			c.merge(template, map[string]any{"spec": map[string]any{"replicationThrottle": throttle}})
 		}
 	}
-	// Polling could miss it: it is deleted as soon as it is done.
+	// Polling could miss the KafkaRebalance, which is deleted as soon as it is done.
 	watcher, err := client.NewWithWatch(c.plane.Config, client.Options{Scheme: c.client.Scheme()})
 	if err != nil {
 		c.t.Fatal(err)

@@ -22,19 +22,20 @@ import (
 
 var previousOperator = flag.Bool("previous", false, "have TestBesideImitation run the operator that `make previous` has built, to see whether it finds the faults of db6c007b; build it with UPGRADE_FROM=db6c007b")
 
-// TestBesideImitation plays the scenes beside the imitation of Strimzi. Sluice has only the controller for rebalances, and its roles.
+// TestBesideImitation plays the scenes beside the simulated Strimzi. Sluice has only the controller for rebalances, and its
+// roles.
 func TestBesideImitation(t *testing.T) {
 	c, s := startImitation(t)
 	besideStrimzi(c, s, besideScene{"Cruise Control", (*beside).leavesReplicasToCruiseControl})
 }
 
-// startImitation starts the imitation, and the operator with more arguments.
+// startImitation starts the simulated Strimzi, and the operator with more arguments.
 func startImitation(t *testing.T, args ...string) (*cluster, imitation) {
 	t.Helper()
 	c := startPlaneForImitation(t)
 	c.args = args
 	var err error
-	// A Role for the one Secret would go with the namespace, perhaps before the Kafka.
+	// A Role for the one Secret would be deleted with the namespace, perhaps before the Kafka.
 	var values map[string]any
 	fromYAML("{controllers: [rebalance], topics: {credentials: {anySecret: true}}}", &values)
 	if c.chart, err = c.plane.InstallChart(t.Context(), os.Stderr, values); err != nil {
@@ -94,8 +95,8 @@ func (imitation) adapt(o *unstructured.Unstructured) {
 func (s imitation) hold(*testing.T)    { s.Hold(true) }
 func (s imitation) release(*testing.T) { s.Hold(false) }
 
-// scalingIsReconciled has Sluice reconcile the cluster, by an annotation that means nothing, and waits until it has done so from
-// beginning to end: the first reconciliation that is counted may have begun earlier.
+// scalingIsReconciled has Sluice reconcile the cluster, with a dummy annotation, and waits until it has done so from beginning to
+// end: the first reconciliation that is counted may have begun earlier.
 func (c *cluster) scalingIsReconciled(ctx context.Context) error {
 	count := func(ctx context.Context) (float64, error) {
 		m, err := c.operator.Metrics(ctx)
@@ -124,7 +125,7 @@ func (c *cluster) scalingIsReconciled(ctx context.Context) error {
 	return nil
 }
 
-// leavesReplicasToCruiseControl is no scene for Strimzi itself, which would need the jars of Cruise Control.
+// leavesReplicasToCruiseControl does not run against the real Strimzi, which would need the jars of Cruise Control.
 func (b *beside) leavesReplicasToCruiseControl() {
 	nothingMoves := func(before map[string][]int32) {
 		if err := b.scalingIsReconciled(b.t.Context()); err != nil {

@@ -13,8 +13,8 @@ import (
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 )
 
-// awaitStrimzi waits for a successful reconciliation that begins after the call. Strimzi reports only the generation that it
-// has reconciled, so this changes a field of the spec that means nothing.
+// awaitStrimzi waits for a successful reconciliation that begins after the call. Strimzi reports only the generation that it has
+// reconciled, so this changes a field of the spec that has no effect.
 func (c *cluster) awaitStrimzi() {
 	c.t.Helper()
 	k, err := c.get(c.t.Context())

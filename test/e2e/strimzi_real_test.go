@@ -25,8 +25,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/kube/podsets"
 )
 
-// TestRealStrimziAfterSluice installs Sluice, then Strimzi, and plays the scenes that also run with
-// the imitation.
+// TestRealStrimziAfterSluice installs Sluice, then Strimzi, and plays the scenes that also run with the simulated Strimzi.
 func TestRealStrimziAfterSluice(t *testing.T) {
 	c, strimzi := startKubernetesForStrimzi(t)
 	create(t, c.client, &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: namespace}})
@@ -195,7 +194,7 @@ func (c *cluster) knowsBrokers(want string) func(context.Context) error {
 	}
 }
 
-// strimziCRDs returns the generation and the annotations of each, and fails if one is not from Strimzi.
+// strimziCRDs returns the generation and the annotations of each CRD, and fails if a CRD is not from Strimzi.
 func (c *cluster) strimziCRDs() map[string]string {
 	c.t.Helper()
 	list := &apiextensionsv1.CustomResourceDefinitionList{}
@@ -224,7 +223,7 @@ func (c *cluster) restartSluice() {
 	c.awaitAdmission()
 }
 
-// keepStrimziAway has it run only what has a label, which the Kafka of the tests lacks.
+// keepStrimziAway makes Strimzi run only clusters with a label that the tests' Kafka lacks.
 const keepStrimziAway = `
 	helm upgrade strimzi "$STRIMZI_CHART" -n strimzi --reuse-values --wait --timeout 15m \
 		-f - <<<'extraEnvs: [{name: STRIMZI_CUSTOM_RESOURCE_SELECTOR, value: operator=strimzi}]'`

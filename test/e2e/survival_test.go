@@ -19,8 +19,8 @@ import (
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 )
 
-// TestRecordsSurviveDestructiveChangesWhileAdmissionIsOff does to a cluster under load, with admission off, what may destroy it,
-// and counts its records.
+// TestRecordsSurviveDestructiveChangesWhileAdmissionIsOff makes changes that could destroy a cluster under load, and then counts
+// its records.
 func TestRecordsSurviveDestructiveChangesWhileAdmissionIsOff(t *testing.T) {
 	c := startCluster(t, clusterOptions{pools: []client.Object{
 		withVolumes(newPool("controllers", 3, apiv1.RoleController), 1), withVolumes(newPool("brokers", 3, apiv1.RoleBroker), 1, 2),
@@ -68,7 +68,7 @@ func (c *cluster) controllersStay() {
 	if now := c.running(); len(now) != len(running) {
 		c.t.Fatalf("the pods are %v, and were %v", now, running)
 	}
-	// As the condition says.
+	// Follow the advice in the condition.
 	c.patchPool("controllers", map[string]any{"metadata": map[string]any{"finalizers": nil}})
 	create(c.t, c.client, withVolumes(newPool("controllers", 3, apiv1.RoleController), 1))
 	more := &apiv1.KafkaNodePool{ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: "more"}}
@@ -111,8 +111,7 @@ func (c *cluster) failedDisk() {
 	}
 }
 
-// refusedOptionStaysOut has a broker's pod go missing while an option is set with which it
-// would not start.
+// refusedOptionStaysOut deletes a broker's pod while the Kafka has a config with which the broker could not start.
 func (c *cluster) refusedOptionStaysOut() {
 	c.t.Helper()
 	c.configure(map[string]any{"metric.reporters": "org.example.NoSuchReporter"})
@@ -195,7 +194,7 @@ func (c *cluster) mustPods() map[string]*corev1.Pod {
 	return pods
 }
 
-// diskOf is the folder of a claim.
+// diskOf is the folder of a PVC.
 func (c *cluster) diskOf(claim string) string {
 	c.t.Helper()
 	pvc := &corev1.PersistentVolumeClaim{}

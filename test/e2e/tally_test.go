@@ -16,15 +16,14 @@ import (
 	"github.com/sluice-kafka/sluice/internal/kafka/observed"
 )
 
-// cordonOption is what a cordon is set with.
+// cordonOption is the broker config that sets a cordon.
 const cordonOption = "cordoned.log.dirs"
 
 // tally is what the operator has done to Kafka since it was started.
 type tally struct {
 	// set, lifted and refused count changes of cordons.
 	set, lifted, refused int
-	// alters counts calls that change options, of cordons included; clears of brokers
-	// that leave too.
+	// alters counts the calls that change configs, including cordons and the cleanup of removed brokers.
 	alters int
 	// unregistered brokers, and pods that were restarted.
 	unregistered, restarted int
@@ -64,7 +63,7 @@ func (c *cluster) did(since, want tally) {
 	})
 }
 
-// awaitReconciliations waits until the operator has reconciled the cluster so many more times.
+// awaitReconciliations waits until the operator has reconciled the cluster the given number of additional times.
 func (c *cluster) awaitReconciliations(times int) {
 	c.t.Helper()
 	count := func() float64 {
@@ -96,8 +95,7 @@ func (c *cluster) mergePatch(body string) {
 	}
 }
 
-// cordonConfig is what a broker says of the option: its synonyms, most specific
-// first.
+// cordonConfig returns the synonyms that a broker reports for the cordon config, most specific first.
 func (c *cluster) cordonConfig(ctx context.Context, broker int32) (observed.ConfigEntry, error) {
 	config, err := c.admin.BrokerConfig(ctx, broker)
 	if err != nil {
@@ -110,8 +108,7 @@ func (c *cluster) cordonConfig(ctx context.Context, broker int32) (observed.Conf
 	return option, nil
 }
 
-// reasons are those of the Events on the Kafka in their order, each as often as an
-// Event with another text came.
+// reasons returns the reasons of the Events on the Kafka, in order. A reason appears once for each distinct Event text.
 func (c *cluster) reasons(ctx context.Context) ([]string, error) {
 	list := &eventsv1.EventList{}
 	if err := c.client.List(ctx, list, client.InNamespace(namespace)); err != nil {

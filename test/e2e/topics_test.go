@@ -16,7 +16,7 @@ import (
 	kafkaclient "github.com/sluice-kafka/sluice/internal/kafka"
 )
 
-// topics are created all the time, and each is given a record at once.
+// topics creates topics continuously, and writes a record to each new topic.
 type topics struct {
 	*cluster
 	prefix   string
@@ -27,7 +27,7 @@ type topics struct {
 	mu sync.Mutex
 	// made topics by name, with how many of their records were acknowledged.
 	made map[string]int
-	// avoid are brokers on which none may land, from now on.
+	// avoid are the brokers on which no new topic may be placed.
 	avoid []int32
 	wrong []string
 }
@@ -74,7 +74,7 @@ func (s *topics) create(ctx context.Context, topic string, avoid []int32) error 
 	if err != nil {
 		return err
 	}
-	// It exists already where the answer was lost, and the client asked again.
+	// The topic already exists if the response was lost and the client retried.
 	if err := answer[topic].Err; err != nil && !errors.Is(err, kafkaclient.ErrTopicExists) {
 		return err
 	}
@@ -136,7 +136,7 @@ func (s *topics) mustNotLandOn(brokers ...int32) {
 	s.avoid = brokers
 }
 
-// atLeast waits until so many more topics were created.
+// atLeast waits until the given number of additional topics were created.
 func (s *topics) atLeast(more int) {
 	s.t.Helper()
 	count := func() int {
@@ -153,8 +153,7 @@ func (s *topics) atLeast(more int) {
 	})
 }
 
-// stopAndVerify fails where a topic could not be created or landed where it must
-// not, or its record is gone.
+// stopAndVerify fails if a topic could not be created, was placed on a forbidden broker, or lost its record.
 func (s *topics) stopAndVerify() {
 	s.t.Helper()
 	s.stop()

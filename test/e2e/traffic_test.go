@@ -15,7 +15,8 @@ import (
 	"github.com/sluice-kafka/sluice/test/kafka/kafkatest"
 )
 
-// TestRebalanceSpreadsTrafficThatIsAllOnOneBroker has two brokers with equal disks and as many leaders, and all traffic on one of them.
+// TestRebalanceSpreadsTrafficThatIsAllOnOneBroker has two brokers with equal disks and as many leaders, and all traffic on one of
+// them.
 func TestRebalanceSpreadsTrafficThatIsAllOnOneBroker(t *testing.T) {
 	const recordSize, busyPartitions, recordsPerSecond = 10_000, 4, 5
 	const rate = recordSize * busyPartitions * recordsPerSecond

@@ -28,7 +28,7 @@ func TestHelmUninstall(t *testing.T) {
 		create(t, c.client, smallTopic(fmt.Sprintf("topic-%d", i)))
 	}
 	c.await(5*time.Minute, c.topicsAreManaged)
-	// As a scale-down creates it.
+	// Create the object as a scale-down would.
 	kafka, err := c.get(t.Context())
 	if err != nil {
 		t.Fatal(err)
@@ -133,7 +133,7 @@ func (c *cluster) topicsAreManaged(ctx context.Context) error {
 	return err
 }
 
-// topicsAndDisks returns their IDs.
+// topicsAndDisks returns the IDs of the topics and the disks.
 func (c *cluster) topicsAndDisks() map[string]string {
 	c.t.Helper()
 	topics, err := c.kadm.ListTopics(c.t.Context())

@@ -28,7 +28,7 @@ func TestClusterIsUpgradedToTheNextKafkaVersionUnderLoad(t *testing.T) {
 	c.isQuiet(3)
 }
 
-// runsAt waits until the status says so, and brokers too.
+// runsAt waits until both the status and the brokers report these versions.
 func (c *cluster) runsAt(version, metadata string) func(context.Context) error {
 	return func(ctx context.Context) error {
 		k, err := c.get(ctx)
@@ -73,8 +73,8 @@ func (c *cluster) upgrade(version, metadata string) {
 	}
 }
 
-// raisesMetadata leaves the metadata version to the version, whose own is raised
-// to with one call and no restart.
+// raisesMetadata removes the explicit metadata version, so that it is raised to the Kafka version's default, with one call and no
+// restart.
 func (c *cluster) raisesMetadata() {
 	c.t.Helper()
 	before, running := c.read(), c.running()

@@ -143,8 +143,7 @@ func read(path string) ([]*unstructured.Unstructured, error) {
 	return objects, nil
 }
 
-// expanded takes lists apart, and takes from every object what belongs to the
-// API server that it was exported from.
+// expanded splits lists into their items, and removes the fields that the exporting API server has set.
 func expanded(objects []*unstructured.Unstructured) []*unstructured.Unstructured {
 	var all []*unstructured.Unstructured
 	for _, o := range objects {

@@ -16,8 +16,7 @@ import (
 	"github.com/sluice-kafka/sluice/test/harness"
 )
 
-// orders are those that all manifests together are applied in. The last is as
-// good as any other, and the same in every run.
+// orders are the orders in which all manifests are applied together. The last order is arbitrary, but the same in every run.
 var orders = []struct {
 	name string
 	sort func([]manifest)
@@ -30,8 +29,8 @@ var orders = []struct {
 	}},
 }
 
-// applyInOrders leaves each object in place, so that the later ones meet it, and
-// updates what is there already. Every order has namespaces of its own.
+// applyInOrders leaves each object in place, so that later objects are validated against it, and updates objects that already
+// exist. Every order has namespaces of its own.
 func applyInOrders(ctx context.Context, cp *harness.ControlPlane, manifests []manifest) (refused int, err error) {
 	for _, order := range orders {
 		list := slices.Clone(manifests)

@@ -248,7 +248,7 @@ func answer(into client.Object, o runtime.Object) {
 	hideBookkeeping(into)
 }
 
-// hideBookkeeping clears what the fake client does not return for a Go type.
+// hideBookkeeping clears the fields that the fake client does not return for a Go type.
 func hideBookkeeping(o client.Object) {
 	o.SetManagedFields(nil)
 	o.GetObjectKind().SetGroupVersionKind(schema.GroupVersionKind{})

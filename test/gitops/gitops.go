@@ -11,7 +11,7 @@ import (
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 )
 
-// Health is what the two tools make of a resource.
+// Health is how Flux and Argo CD assess a resource.
 type Health struct {
 	Flux   status.Status
 	ArgoCD string

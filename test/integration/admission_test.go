@@ -42,14 +42,14 @@ func newAsker(t *testing.T, config *rest.Config) *asker {
 	return a
 }
 
-// HandleWarningHeader keeps a warning.
+// HandleWarningHeader records a warning.
 func (a *asker) HandleWarningHeader(_ int, _, text string) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	a.warnings = append(a.warnings, cases.Warning(text))
 }
 
-// ask makes one request. An error that is no refusal of the object fails.
+// ask makes one request. Any error other than a refusal of the object fails the test.
 func (a *asker) ask(request func() error) (refusals, warnings []cases.Said, err error) {
 	a.mu.Lock()
 	a.warnings = nil
@@ -129,7 +129,7 @@ func admissionCases(t *testing.T, in *harness.Installation) {
 				}
 			}
 			if len(c.Existing) > 0 {
-				// What exists is in the operator's cache a moment later.
+				// New objects reach the operator's cache after a short delay.
 				eventually(t, func() error {
 					refusals, warnings, err := a.ask(func() error { return request(client.DryRunAll) })
 					return errors.Join(err, asError(c.Verdict(refusals, warnings)))
@@ -164,8 +164,7 @@ func object(t *testing.T, doc []byte, namespace string) *unstructured.Unstructur
 	return o
 }
 
-// store keeps an object that may be faulty, as one that is older than Sluice,
-// with its status; admission is off meanwhile.
+// store stores an object with its status while admission is off, so the object may be invalid, like one that predates Sluice.
 func store(t *testing.T, a *asker, o *unstructured.Unstructured) *unstructured.Unstructured {
 	t.Helper()
 	ns := o.GetNamespace()
@@ -184,8 +183,7 @@ func store(t *testing.T, a *asker, o *unstructured.Unstructured) *unstructured.U
 	return o
 }
 
-// switchAdmission sets or takes the namespace's emergency label and waits until
-// the API server minds it.
+// switchAdmission sets or removes the namespace's emergency label, and waits until the API server honors the change.
 func switchAdmission(t *testing.T, c client.Client, name string, on bool) {
 	t.Helper()
 	value := `"` + apiv1.AdmissionDisabled + `"`
@@ -214,7 +212,7 @@ func faultyTopic(namespace, name string) *apiv1.KafkaTopic {
 	}
 }
 
-// changed is the stored object with what a user may change taken from another.
+// changed returns the stored object with the user-editable fields of another object.
 func changed(stored, to *unstructured.Unstructured) *unstructured.Unstructured {
 	o := stored.DeepCopy()
 	o.SetLabels(to.GetLabels())
@@ -316,7 +314,7 @@ func dryRunsAreJudgedAlike(t *testing.T, in *harness.Installation) {
 	}
 }
 
-// Very many warnings arrive within what the API server passes on.
+// Even a very large number of warnings stays within the size that the API server passes on.
 func manyWarningsArriveBounded(t *testing.T, in *harness.Installation) {
 	a := newAsker(t, in.Config)
 	kafka := &unstructured.Unstructured{Object: map[string]any{

@@ -33,13 +33,12 @@ type configured struct {
 	calls   *kafkatest.Calls
 	options map[string]string
 	cordon  bool
-	// emptied is a log directory to cordon alone; none if empty.
+	// emptied is a single log directory to cordon, or empty.
 	emptied string
 }
 
-// TestEachBrokerConfigChangeTakesOneCallToRealKafka adds, changes and removes options of one broker and
-// of all, with eligible leader replicas (of clusters that were formatted at 4.1
-// or later) and without: each change is one call, and none is repeated.
+// TestEachBrokerConfigChangeTakesOneCallToRealKafka adds, changes and removes configs of one broker and of all, with eligible
+// leader replicas (of clusters that were formatted at 4.1 or later) and without: each change is one call, and none is repeated.
 func TestEachBrokerConfigChangeTakesOneCallToRealKafka(t *testing.T) {
 	t.Parallel()
 	for name, tc := range map[string]struct {
@@ -109,14 +108,14 @@ func (c *configured) changes(t *testing.T, elr bool) {
 	if elr {
 		isr = "min.insync.replicas=1"
 	}
-	// The process read log.retention.ms from its file: Kafka's default is set. So
-	// it is with ssl.enabled.protocols, where that is set already.
+	// The broker read log.retention.ms from its file, so removing it sets Kafka's default. The same applies to
+	// ssl.enabled.protocols, which already has that value.
 	c.step(t, "options go",
 		[]string{"ssl.protocol deleted"},
 		[]string{limit + " deleted", "log.cleaner.min.cleanable.ratio deleted", "log.cleanup.policy deleted", "log.retention.ms=604800000", isr})
 }
 
-// strays sets options that Sluice did not set before.
+// strays sets configs that Sluice did not set before.
 func (c *configured) strays(t *testing.T, elr bool) {
 	ops := []kafkaclient.ConfigOp{{Name: "compression.type", Value: "zstd"}, {Name: "leader.replication.throttled.rate", Value: "1000"}}
 	want := []string{"compression.type deleted"}
@@ -197,8 +196,8 @@ func (c *configured) cordonsOnceTheLevelRises(t *testing.T) {
 	c.step(t, "and uncordon", []string{"cordoned.log.dirs="}, nil)
 }
 
-// leaves clears all that the broker may carry, as of one whose configuration
-// cannot be read any more: Kafka refuses none of it.
+// leaves clears every config that the broker may have, as for a broker whose config can no longer be read. Kafka must accept all
+// of the deletions.
 func (c *configured) leaves(t *testing.T) {
 	ops := []kafkaclient.ConfigOp{
 		{Name: "ssl.protocol", Value: "TLSv1.2"}, {Name: "listener.name.plain-9092.max.connections", Value: "5"},

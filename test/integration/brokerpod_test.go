@@ -19,8 +19,7 @@ import (
 	"github.com/sluice-kafka/sluice/test/harness"
 )
 
-// brokerInput reads the same inputs as the golden tests of what is made for a
-// node.
+// brokerInput reads the same inputs as the golden tests of a node's objects.
 func brokerInput(t *testing.T, file, namespace string) brokerpod.Input {
 	t.Helper()
 	raw, err := os.ReadFile(file)
@@ -51,9 +50,8 @@ func brokerInput(t *testing.T, file, namespace string) brokerpod.Input {
 	}
 }
 
-// What is made for a node is accepted by the API server, also where its namespace
-// enforces the restricted Pod Security Standard, and is not different from what is
-// desired once the API server has filled in its defaults.
+// The API server accepts the objects of a node, even in a namespace that enforces the restricted Pod Security Standard. The
+// defaults that it fills in do not count as a difference from the desired objects.
 func objectsOfANodeAreAccepted(t *testing.T, cp *harness.ControlPlane, _ string) {
 	if err := cp.Client.Create(t.Context(), &schedulingv1.PriorityClass{ObjectMeta: metav1.ObjectMeta{Name: "high"}, Value: 1000}); err != nil {
 		t.Fatal(err)

@@ -119,8 +119,7 @@ func reissue(t *testing.T, cp *harness.ControlPlane, key client.ObjectKey) {
 	}
 }
 
-// issued are the serial number of the certificate in a Secret, and the CA that
-// stands beside it.
+// issued returns the serial number of the certificate in a Secret, and the CA in that Secret.
 func issued(t *testing.T, c client.Client, secret string) (serial, ca string) {
 	t.Helper()
 	s := &corev1.Secret{}
@@ -138,10 +137,9 @@ func issued(t *testing.T, c client.Client, secret string) (serial, ca string) {
 	return leaf.SerialNumber.String(), string(s.Data["ca.crt"])
 }
 
-// servesWhatIsIssued fails the test where the replicas serve another
-// certificate than cert-manager's, or the API server comes to trust another CA.
-// It waits, since a replica that read the configurations while another was
-// retiring a CA may publish that once more.
+// servesWhatIsIssued fails the test if the replicas serve any certificate but cert-manager's, or if the API server ends up
+// trusting another CA. It waits, since a replica that read the configurations while another was retiring a CA may publish that CA
+// once more.
 func (r *replicas) servesWhatIsIssued(t *testing.T, served string) (ca string) {
 	t.Helper()
 	serial, ca := issued(t, r.Client, "sluice-serving-cert")

@@ -37,14 +37,14 @@ type replicas struct {
 	ports     []int
 }
 
-// startReplicas installs the chart with two operators. Its table names a Kafka
-// that is not there: neither readiness nor admission asks for it.
+// startReplicas installs the chart with two operators. Its table of external clusters names a Kafka that does not exist, because
+// neither readiness nor admission connects to Kafka.
 func startReplicas(t *testing.T, values map[string]any) *replicas {
 	t.Helper()
 	return runReplicas(t, controlPlane(t, harness.ControlPlaneOptions{}), values)
 }
 
-// runReplicas is startReplicas on a control plane that is there.
+// runReplicas is startReplicas on an existing control plane.
 func runReplicas(t *testing.T, cp *harness.ControlPlane, values map[string]any) *replicas {
 	t.Helper()
 	in, err := cp.InstallChart(t.Context(), os.Stderr, withAbsentKafka(values))
@@ -179,8 +179,7 @@ func (r *replicas) handshake(ctx context.Context, port int, bundle []byte) (stri
 	return state.PeerCertificates[0].SerialNumber.String(), nil
 }
 
-// settled waits until both replicas serve one certificate other than the last,
-// and the bundles hold one CA; it returns the certificate.
+// settled waits until both replicas serve the same new certificate, and the bundles hold one CA; it returns the certificate.
 func (r *replicas) settled(t *testing.T, last string) string {
 	t.Helper()
 	var serial string
@@ -232,7 +231,7 @@ func (r *replicas) logs(t *testing.T) string {
 	return strings.Join(all, "\n")
 }
 
-// load asks for admission until it is stopped, and keeps what went wrong.
+// load sends admission requests until it is stopped, and records the failures.
 type load struct {
 	stop              func()
 	asked, handshakes atomic.Int64
@@ -240,8 +239,8 @@ type load struct {
 	wrong             []string
 }
 
-// loadPause lies between two requests of a worker. A wrong step of a rotation would refuse them for
-// seconds, and without a pause the load would starve the replicas that it watches.
+// loadPause is the pause between two requests of a worker. A wrong step of a rotation would refuse requests for seconds, and
+// without a pause the load would starve the replicas that it watches.
 const loadPause = 25 * time.Millisecond
 
 // paused waits for the next request, and reports whether the load goes on.
@@ -271,7 +270,7 @@ func startLoad(t *testing.T, r *replicas) *load {
 	return l
 }
 
-// end stops the load and fails the test for what went wrong under it.
+// end stops the load, and fails the test if any request failed.
 func (l *load) end(t *testing.T, r *replicas) {
 	t.Helper()
 	eventually(t, func() error {
@@ -406,7 +405,7 @@ func TestOverwrittenCABundleIsRepairedAndLeadershipFailsOver(t *testing.T) {
 	}
 }
 
-// leader is the holder of the lease; empty where there is none.
+// leader returns the holder of the Lease, or an empty string.
 func (r *replicas) leader(t *testing.T) string {
 	t.Helper()
 	lease := leaseOf(r.Client)

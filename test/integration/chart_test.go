@@ -35,7 +35,7 @@ import (
 
 const withoutCRDRights = "without rights to CRDs"
 
-// values of the chart that the tests render, by what they stand for.
+// chartValues are the sets of chart values that the tests render, by description.
 var chartValues = map[string]map[string]any{
 	"as it comes":       {},
 	"with cert-manager": {"certManager": map[string]any{"enabled": true}},
@@ -395,7 +395,7 @@ func TestChartRendersCertManagerResourcesOnlyWhenEnabled(t *testing.T) {
 	}
 }
 
-// Whoever issues it, the certificate is for the host that the API server calls.
+// Regardless of the issuer, the certificate is for the host that the API server calls.
 func TestChartCertificateMatchesTheWebhookHostName(t *testing.T) {
 	const service = "sluice.sluice.svc"
 	tests := map[string]struct {

@@ -26,7 +26,7 @@ import (
 // clientProperties is a file for a listener. DIR stands for the folder of the stores.
 type clientProperties struct{ at, text string }
 
-// filesThatKafkasToolsAccept has Kafka's Java client and then Sluice log in with the same files.
+// filesThatKafkasToolsAccept has Kafka's Java client and then Sluice authenticate with the same files.
 func (s *secured) filesThatKafkasToolsAccept(t *testing.T) {
 	dir := t.TempDir()
 	write := func(name, content string) {
@@ -111,7 +111,7 @@ func (s *secured) filesBesideProperties(t *testing.T) map[string]string {
 	return files
 }
 
-// delegationToken returns the options of a login with a token that the broker knows.
+// delegationToken returns the client configs for authentication with a token that the broker knows.
 func (s *secured) delegationToken(t *testing.T) string {
 	t.Helper()
 	as := func(login scram.Auth) *kgo.Client {

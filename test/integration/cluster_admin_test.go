@@ -23,12 +23,11 @@ import (
 
 const cordoned = "cordoned.log.dirs"
 
-// adminVersions are the versions of Kafka on which the calls of the cluster
-// controller are tried, each begun at an older metadata version and raised to the
-// newer one.
+// adminVersions are the versions of Kafka on which the calls of the cluster controller are tried, each starting at an older
+// metadata version that is then raised.
 var adminVersions = map[string]struct {
 	before, after string
-	// cordons reports that the version has cordoned.log.dirs, which bites at after.
+	// cordons reports that the version has cordoned.log.dirs, which takes effect at the metadata version after.
 	cordons bool
 }{
 	"4.2.1": {before: "4.1-IV1", after: "4.2-IV1"},
@@ -36,9 +35,9 @@ var adminVersions = map[string]struct {
 	"4.4.0": {before: "4.2-IV1", after: "4.4-IV0", cordons: true},
 }
 
-// TestClusterAdminClientObservesAndChangesRealKafka runs on the default version of Kafka, and on every known one
-// with SLUICE_KAFKA_VERSIONS=all. Its steps share a cluster and build upon each
-// other: what they need of it takes most of the time.
+// TestClusterAdminClientObservesAndChangesRealKafka runs on the default version of Kafka, and on every known one with
+// SLUICE_KAFKA_VERSIONS=all. Its steps share a cluster and build upon each other, because setting the cluster up takes most of
+// the time.
 func TestClusterAdminClientObservesAndChangesRealKafka(t *testing.T) {
 	t.Parallel()
 	versions := []string{kafka.DefaultVersion}
@@ -71,7 +70,7 @@ func TestClusterAdminClientObservesAndChangesRealKafka(t *testing.T) {
 	}
 }
 
-// admin is a client under test, with another to make what it must see.
+// admin is the client under test, with a second client that sets up the state that it must observe.
 type admin struct {
 	*kafkaclient.Client
 	cluster *kafka.Cluster
@@ -106,7 +105,7 @@ func (a *admin) createTopics(t *testing.T) {
 		{Name: "admin-one", Partitions: 1, ReplicationFactor: 1},
 	})
 	wantCreated(t, created, err, nil, "admin-all", "admin-one")
-	// That somebody asks for a group is what creates the topic of all groups.
+	// Looking up a group's coordinator creates the topic __consumer_offsets.
 	find := kmsg.NewPtrFindCoordinatorRequest()
 	find.CoordinatorKeys = []string{"admin"}
 	kafkatest.Eventually(t, func(ctx context.Context) error {
@@ -229,7 +228,7 @@ func (a *admin) refusedCordon(t *testing.T) {
 			t.Errorf("%s: %v", name, err)
 		}
 	}
-	// One that cannot be set needs no clearing.
+	// A config that cannot be set needs no clearing.
 	if err := a.ClearBrokerConfig(t.Context(), 0, []string{"log.retention.ms", cordoned}); err != nil {
 		t.Errorf("cleared: %v", err)
 	}
@@ -283,7 +282,7 @@ func (a *admin) cordon(t *testing.T) {
 	}
 }
 
-// wantCordon waits until the broker says so.
+// wantCordon waits until the broker reports the expected cordon.
 func (a *admin) wantCordon(t *testing.T, broker int32, want bool) {
 	t.Helper()
 	kafkatest.Eventually(t, func(ctx context.Context) error {
@@ -295,7 +294,7 @@ func (a *admin) wantCordon(t *testing.T, broker int32, want bool) {
 	})
 }
 
-// wantSet waits until the broker says of each option whether it is set on it.
+// wantSet waits until the broker reports, for each config, whether it is set as expected.
 func (a *admin) wantSet(t *testing.T, broker int32, want map[string]bool) {
 	t.Helper()
 	kafkatest.Eventually(t, func(ctx context.Context) error {
@@ -346,8 +345,8 @@ func (a *admin) defaults(t *testing.T) {
 		}
 		return nil
 	})
-	// One bad option takes the other with it. What is no number a broker refuses
-	// before the controller is asked, which would say ErrInvalidConfig.
+	// One invalid config fails the whole request. The broker rejects a non-numeric value before it asks the controller, which
+	// would return ErrInvalidConfig.
 	err = a.AlterDefaultConfig(t.Context(), []kafkaclient.ConfigOp{{Name: "min.insync.replicas", Value: "1"}, {Name: "log.retention.ms", Value: "soon"}})
 	if !errors.Is(err, kafkaclient.ErrInvalidRequest) {
 		t.Errorf("a bad value: %v", err)
@@ -386,8 +385,8 @@ func (a *admin) reassignment(t *testing.T) {
 	source := from.Replicas[0]
 	target := (source + 1) % 3
 	a.fill(t, topic)
-	// A byte a second: after the first fetch, of a megabyte, it waits for as long
-	// as Kafka's quotas look back, eleven seconds.
+	// The throttle is one byte a second. After the first fetch of a megabyte, the replica waits for Kafka's whole quota window of
+	// eleven seconds.
 	throttle := []kafkaclient.ConfigOp{{Name: "leader.replication.throttled.rate", Value: "1"}}
 	if err := a.AlterBrokerConfig(t.Context(), source, throttle); err != nil {
 		t.Fatal(err)
@@ -446,7 +445,7 @@ func (a *admin) partition(t *testing.T, topic string) observed.Partition {
 	return partitions[i]
 }
 
-// reassign moves the topic's first partition, or cancels that without replicas.
+// reassign moves the topic's first partition, or cancels the move if no replicas are given.
 func (a *admin) reassign(t *testing.T, name string, to []int32) {
 	t.Helper()
 	topic := kmsg.NewAlterPartitionAssignmentsRequestTopic()
@@ -465,7 +464,7 @@ func (a *admin) reassign(t *testing.T, name string, to []int32) {
 	}
 }
 
-// dead kills broker 2, with options set on it, and leaves it so.
+// dead sets configs on broker 2, kills it, and leaves it down.
 func (a *admin) dead(t *testing.T, cordons bool) {
 	ops := []kafkaclient.ConfigOp{{Name: "log.retention.ms", Value: "999999"}}
 	if cordons {
@@ -478,7 +477,7 @@ func (a *admin) dead(t *testing.T, cordons bool) {
 	if err := a.cluster.KillNode(2); err != nil {
 		t.Fatal(err)
 	}
-	// The controller believes it to live for a while.
+	// The controller still considers the broker alive for a while.
 	a.wantUnreachable(t, 2)
 	kafkatest.Eventually(t, func(ctx context.Context) error {
 		registration, err := a.DescribeCluster(ctx)
@@ -491,7 +490,7 @@ func (a *admin) dead(t *testing.T, cordons bool) {
 		return nil
 	})
 	a.wantUnreachable(t, 2)
-	// As many as there are brokers, so that each would have had its turn.
+	// Repeat once for each broker, so that each broker would have had its turn.
 	for range 3 {
 		_, err1 := a.Features(t.Context())
 		_, err2 := a.Partitions(t.Context())
@@ -503,8 +502,7 @@ func (a *admin) dead(t *testing.T, cordons bool) {
 	}
 }
 
-// wantUnreachable checks that one broker's calls fail, and none by waiting until its time
-// is up, while another's go through.
+// wantUnreachable checks that calls to one broker fail without waiting for their timeout, while calls to another broker succeed.
 func (a *admin) wantUnreachable(t *testing.T, broker int32) {
 	t.Helper()
 	_, err1 := a.BrokerConfig(t.Context(), broker)
@@ -523,7 +521,7 @@ func (a *admin) wantUnreachable(t *testing.T, broker int32) {
 // remove clears and unregisters the dead broker, and starts it again.
 func (a *admin) remove(t *testing.T) {
 	a.calls.Take()
-	// As many calls as the refused option makes of one.
+	// The refused config splits one call into several.
 	if err := a.ClearBrokerConfig(t.Context(), 2, []string{"log.retention.ms", "min.insync.replicas", cordoned}); err != nil {
 		t.Fatal(err)
 	}

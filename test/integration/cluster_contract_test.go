@@ -9,8 +9,7 @@ import (
 	"github.com/sluice-kafka/sluice/test/kafka/kafkatest"
 )
 
-// TestRealKafkaMeetsTheContractOfTheClusterControllersFake holds real Kafka to what the fake of the cluster controller
-// promises of it.
+// TestRealKafkaMeetsTheContractOfTheClusterControllersFake checks that real Kafka behaves as the cluster controller's fake does.
 func TestRealKafkaMeetsTheContractOfTheClusterControllersFake(t *testing.T) {
 	t.Parallel()
 	cluster := kafkatest.Start(t, kafka.Options{

@@ -24,7 +24,8 @@ const (
 	liftProtection = `{"metadata":{"annotations":{"sluice.dev/deletion-policy":null}}}`
 )
 
-// TestProtectedClusterRejectsDestructiveChangesEvenInWarnOnlyMode runs in warn-only mode with the fewest permissions, because the protection must hold there too.
+// TestProtectedClusterRejectsDestructiveChangesEvenInWarnOnlyMode runs in warn-only mode with the fewest permissions, because the
+// protection must hold there too.
 func TestProtectedClusterRejectsDestructiveChangesEvenInWarnOnlyMode(t *testing.T) {
 	t.Parallel()
 	in, op := install(t, harness.ControlPlaneOptions{}, map[string]any{

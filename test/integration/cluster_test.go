@@ -21,8 +21,7 @@ import (
 	"github.com/sluice-kafka/sluice/test/harness"
 )
 
-// clusterVersions are the resource versions of all that there is of a cluster, by
-// kind and name.
+// clusterVersions are the resource versions of all objects of a cluster, by kind and name.
 func clusterVersions(t *testing.T, c client.Client, ns string) map[string]string {
 	t.Helper()
 	versions := map[string]string{}
@@ -58,9 +57,8 @@ func clusterPool(ns, name string, replicas int64, role string) *apiv1.KafkaNodeP
 	return pool
 }
 
-// The rights are the chart's own, and what the API server fills in is no difference
-// that would be written again and again. Broker 2 gets its disk and no pod, for a user's own
-// ConfigMap has the name of its.
+// The operator has only the chart's permissions, and the defaults that the API server fills in cause no repeated writes. Broker 2
+// gets its PVC but no pod, because a user's ConfigMap has the name of the broker's ConfigMap.
 func TestClusterIsCreatedWithTheChartsRightsAndThenLeftAlone(t *testing.T) {
 	t.Parallel()
 	in, op := install(t, harness.ControlPlaneOptions{}, nil)
@@ -112,8 +110,8 @@ func TestClusterIsCreatedWithTheChartsRightsAndThenLeftAlone(t *testing.T) {
 	}
 }
 
-// regainOwners removes the owners of a cluster's objects, as a restore does. The API server lets only those set
-// them again who may delete the objects.
+// regainOwners removes the owners of a cluster's objects, as a restore does. Setting the owners again requires the permission to
+// delete the objects.
 func regainOwners(t *testing.T, c client.Client, ns string) {
 	t.Helper()
 	for _, named := range []struct {
@@ -163,8 +161,8 @@ func narrowPeers(t *testing.T, c client.Client, kafka *apiv1.Kafka) {
 	}
 }
 
-// keepClaims sets deleteClaim: false for the controllers. Their claim must lose its owner, or Kubernetes
-// would still delete it with the Kafka.
+// keepClaims sets deleteClaim: false for the controllers. Their PVC must lose its owner, or Kubernetes would still delete it with
+// the Kafka.
 func keepClaims(t *testing.T, c client.Client, ns string) {
 	t.Helper()
 	key, claim := client.ObjectKey{Namespace: ns, Name: "data-c-controllers-3"}, &corev1.PersistentVolumeClaim{}
@@ -190,7 +188,7 @@ func keepClaims(t *testing.T, c client.Client, ns string) {
 // afterReconciliation triggers a reconciliation of the cluster and waits for its end.
 func afterReconciliation(t *testing.T, in *harness.Installation, op *harness.Operator, kafka *apiv1.Kafka, value string) map[string]string {
 	t.Helper()
-	// The budget is the last object to change: no kubelet runs, so it comes to let unready pods go.
+	// The PDB is the last object to change. No kubelet runs, so it eventually allows the eviction of unready pods.
 	eventually(t, func() error {
 		budget := &policyv1.PodDisruptionBudget{}
 		err := in.Client.Get(t.Context(), client.ObjectKey{Namespace: kafka.Namespace, Name: kafka.Name + "-kafka"}, budget)

@@ -115,7 +115,7 @@ func columnsShowTheStateOfACluster(t *testing.T, cp *harness.ControlPlane, ns st
 	}
 }
 
-// kubectl get kafkatopics says of every topic how it is.
+// kubectl get kafkatopics shows the state of every topic.
 func columnsShowTheStateOfTopics(t *testing.T, cp *harness.ControlPlane, ns string) {
 	annotated := func(name, value string) func(*apiv1.KafkaTopic) {
 		return func(kt *apiv1.KafkaTopic) { kt.Annotations = map[string]string{name: value} }

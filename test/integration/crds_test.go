@@ -139,7 +139,7 @@ func TestHelmInstallsBesideStrimzisCRDs(t *testing.T) {
 	}
 }
 
-// All stays where it is meanwhile, and is found again.
+// The cluster's objects stay in place while Sluice is uninstalled, and the new installation finds them again.
 func TestHelmUninstallsAndInstallsAgainWithAClusterInPlace(t *testing.T) {
 	t.Parallel()
 	cp := controlPlane(t, harness.ControlPlaneOptions{})
@@ -161,7 +161,7 @@ func TestHelmUninstallsAndInstallsAgainWithAClusterInPlace(t *testing.T) {
 		if err := in.Client.Get(t.Context(), client.ObjectKeyFromObject(kafka), kafka); err != nil || kafka.Status.ClusterID == "" {
 			return fmt.Errorf("the Kafka has no cluster ID yet: %w", err)
 		}
-		// The last of its objects.
+		// This is the last of the cluster's objects to be created.
 		return in.Client.Get(t.Context(), client.ObjectKey{Namespace: "default", Name: "c-kafka"}, &policyv1.PodDisruptionBudget{})
 	})
 	before, id := afterReconciliation(t, in, operators[0], kafka, "1"), stays.Status.TopicID
@@ -173,7 +173,7 @@ func TestHelmUninstallsAndInstallsAgainWithAClusterInPlace(t *testing.T) {
 	if diff := cmp.Diff(crds, specs(crdsByName(t, cp))); diff != "" {
 		t.Errorf("the uninstall changed CRDs, -before +after:\n%s", diff)
 	}
-	// It waits for whoever deletes the topic in Kafka.
+	// The KafkaTopic keeps its finalizer until an operator deletes the topic in Kafka.
 	if err := in.Client.Delete(t.Context(), goes); err != nil {
 		t.Fatal(err)
 	}
@@ -198,7 +198,7 @@ func TestHelmUninstallsAndInstallsAgainWithAClusterInPlace(t *testing.T) {
 	if diff := cmp.Diff(crds, specs(crdsByName(t, cp))); diff != "" {
 		t.Errorf("the second installation changed CRDs, -before +after:\n%s", diff)
 	}
-	// It knows them for its own, and up to date.
+	// The new operator recognizes the CRDs as its own and as up to date.
 	if log, err := os.ReadFile(again[0].Log); err != nil || strings.Contains(string(log), "a CRD") {
 		t.Errorf("the second installation said something of CRDs (%v):\n%s", err, log)
 	}
@@ -251,8 +251,7 @@ func earlierChart(t *testing.T) string {
 	return folder
 }
 
-// Were the CRDs deleted with the release's old templates, every Kafka and every topic
-// would be as well.
+// If the CRDs were deleted with the release's old templates, every Kafka and every topic would be deleted too.
 func TestHelmUpgradesAReleaseThatHadTheCRDs(t *testing.T) {
 	t.Parallel()
 	cp := controlPlane(t, harness.ControlPlaneOptions{})

@@ -22,7 +22,7 @@ func (r *moved) commandDemotes(t *testing.T) {
 	c.leads(t, 2)
 
 	r.cordon(t, "*")
-	// The controller learns of a cordon with the next heartbeat. The list is the one that the partition has.
+	// The controller learns of a cordon with the next heartbeat. The requested assignment is the partition's current assignment.
 	kafkatest.Eventually(t, func(ctx context.Context) error { return c.takesList(ctx, false) })
 	c.ends(t, 1, "uncordon broker 2, demote, then cordon again", "--demote-brokers", "2")
 	r.cordon(t, "")
@@ -77,7 +77,7 @@ func (c *commandLine) ends(t *testing.T, want int, text string, args ...string) 
 	}
 }
 
-// takesList checks whether Kafka takes a list that names broker 2 and adds no replica.
+// takesList checks whether Kafka accepts an assignment that names broker 2 and adds no replica.
 func (c *commandLine) takesList(ctx context.Context, want bool) error {
 	refused, err := c.Reassign(ctx, map[string]map[int32][]int32{"led": {2: {2, 0, 1}}})
 	if why := refused["led"][2]; (why == nil) != want {
@@ -86,7 +86,7 @@ func (c *commandLine) takesList(ctx context.Context, want bool) error {
 	return err
 }
 
-// leads waits until broker 2 leads so many partitions.
+// leads waits until broker 2 leads the given number of partitions.
 func (c *commandLine) leads(t *testing.T, want int) {
 	t.Helper()
 	kafkatest.Eventually(t, func(context.Context) error {

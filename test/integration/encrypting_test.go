@@ -65,7 +65,7 @@ func TestOneClientWhileAClusterIsEncrypted(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	// answers requires that the client reaches each broker, and learns from each of the other.
+	// answers requires that the client reaches each broker, and learns about the other broker from each.
 	answers := func(when string) {
 		t.Helper()
 		kafkatest.Eventually(t, func(ctx context.Context) error {

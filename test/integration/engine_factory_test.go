@@ -29,8 +29,7 @@ import (
 	"github.com/sluice-kafka/sluice/test/kafka/policy"
 )
 
-// mutualNodes are two brokers and a controller that connect to each other, and take clients, with
-// certificates alone.
+// mutualNodes are two brokers and a controller that connect to each other, and accept clients, only with mutual TLS.
 type mutualNodes struct {
 	*kafka.Cluster
 	// files is the folder with the certificates of all nodes, as the kubelet mounts a volume.
@@ -57,7 +56,7 @@ func startMutualNodes(t *testing.T, version string, signer *kafka.Authority, con
 		"ssl.keystore.location":          filepath.Join(n.files, brokerconfig.FileNode),
 		"ssl.truststore.type":            "PEM",
 		"ssl.truststore.location":        filepath.Join(n.files, brokerconfig.FileClusterCA),
-		// So that a listener sets up its connections in the order in which they came.
+		// With one network thread, a listener sets up its connections in the order of their arrival.
 		"num.network.threads": "1",
 	}
 	maps.Copy(options, config)
@@ -89,9 +88,8 @@ func (n *mutualNodes) replace(t *testing.T, signer *kafka.Authority, trusted ...
 	n.client.Store(&tls.Config{Certificates: []tls.Certificate{pair}, RootCAs: pool, ServerName: "127.0.0.1"})
 }
 
-// rotate is one step of replacing a CA. Each step is compatible with the one before it alone, so
-// it returns when no connection that was opened earlier still waits for the server's certificates.
-// Sluice leaves minutes between these steps.
+// rotate is one step of replacing a CA. Each step is compatible only with the previous step, so it returns when no connection
+// that was opened earlier still waits for the server's certificates. Sluice leaves minutes between these steps.
 func (n *mutualNodes) rotate(t *testing.T, signer *kafka.Authority, trusted ...*kafka.Authority) {
 	t.Helper()
 	n.replace(t, signer, trusted...)
@@ -186,12 +184,12 @@ func (n *mutualNodes) restart(t *testing.T, id int32) {
 var (
 	// failedHandshake is what SslTransportLayer logs, with the exception in the next line.
 	failedHandshake = regexp.MustCompile(`.* DEBUG .* SSL Handshake failed .*\n(.*)\n`)
-	// hungUp is the exception if the peer has closed in the middle of the handshake, as a node does
-	// that is stopped. Its alert of two bytes is not encrypted if it has no keys yet.
+	// hungUp is the exception that is logged if the peer closes in the middle of the handshake, as a stopping node does. The
+	// peer's two-byte alert is unencrypted if it has no keys yet.
 	hungUp = regexp.MustCompile(`close_notify|user_canceled|Insufficient buffer remaining for AEAD cipher fragment \(2\)`)
 )
 
-// refusals are the handshakes of all nodes that failed although both sides stayed.
+// refusals returns the handshakes of all nodes that failed although neither side hung up.
 func (n *mutualNodes) refusals(t *testing.T) []string {
 	t.Helper()
 	var found []string
@@ -213,7 +211,7 @@ func (n *mutualNodes) refusals(t *testing.T) []string {
 	return found
 }
 
-// noticesARefusal shows that refusals would have found one: a client trusts no CA.
+// noticesARefusal shows that refusals can detect a failed handshake, with a client that trusts no CA.
 func (n *mutualNodes) noticesARefusal(t *testing.T) {
 	t.Helper()
 	n.client.Store(&tls.Config{RootCAs: x509.NewCertPool(), ServerName: "127.0.0.1"})
@@ -231,7 +229,8 @@ func (n *mutualNodes) noticesARefusal(t *testing.T) {
 // mutualController is the ID of the controller.
 const mutualController = 1000
 
-// TestCompiledEngineFactoryClassMatchesItsJavaSource compares what both classes do: compilers arrange constants differently.
+// TestCompiledEngineFactoryClassMatchesItsJavaSource compares the behavior of the two classes rather than their bytes, because
+// compilers order constants differently.
 func TestCompiledEngineFactoryClassMatchesItsJavaSource(t *testing.T) {
 	t.Parallel()
 	kafkatest.Require(t)
@@ -283,7 +282,7 @@ func TestNodesReloadCertificates(t *testing.T) {
 				t.Errorf("after %d records: %v", count, err)
 			}
 
-			// Broker 0 leads everything now: to copy from the other one, it creates another client.
+			// Broker 0 leads everything now, so it must create a new client to copy from the other broker.
 			n.write(t, map[string][]byte{brokerconfig.FileNode: nil, brokerconfig.FileClusterCA: nil})
 			createTopic(t, c, "copied", "2", 1, 0)
 			if err := c.ProduceSync(t.Context(), &kgo.Record{Topic: "copied"}).FirstErr(); err != nil {
@@ -331,7 +330,7 @@ func write(t *testing.T, c *kgo.Client, topic string) func() (acknowledged int, 
 	go func() {
 		var err error
 		for ctx.Err() == nil && err == nil {
-			// Not with ctx, which would fail the last one.
+			// Do not use ctx, because canceling it would fail the last record.
 			if err = c.ProduceSync(t.Context(), &kgo.Record{Topic: topic}).FirstErr(); err == nil {
 				count++
 			}

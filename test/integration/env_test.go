@@ -1,7 +1,7 @@
 // Package integration tests Sluice with a real API server and real brokers.
 //
-// To start one of these takes seconds of processor time. Tests that leave nothing cluster-wide
-// behind are therefore subtests of one that starts them, with a namespace or topics of their own.
+// Starting either takes seconds of CPU time. Tests that leave nothing cluster-wide behind are therefore subtests of one test that
+// starts the servers, with a namespace or topics of their own.
 package integration
 
 import (
@@ -18,7 +18,7 @@ import (
 	"github.com/sluice-kafka/sluice/test/harness"
 )
 
-// patience bounds every wait; a loaded two-core machine is slow.
+// patience is the timeout of every wait. It is generous because a loaded two-core machine is slow.
 const patience = 6 * time.Minute
 
 func eventually(t *testing.T, check func() error) {
@@ -75,14 +75,14 @@ func install(t *testing.T, opts harness.ControlPlaneOptions, values map[string]a
 	return in, startOperator(t, in, args...)
 }
 
-// startOperator starts one that ends with the test.
+// startOperator starts an operator that is stopped when the test ends.
 func startOperator(t *testing.T, in *harness.Installation, args ...string) *harness.Operator {
 	t.Helper()
 	op, err := in.StartOperator(t.Context(), args...)
 	if err != nil {
 		t.Fatal(err)
 	}
-	// A no-op where the test itself stopped or killed it.
+	// This does nothing if the test has already stopped or killed the operator.
 	t.Cleanup(op.Kill)
 	return op
 }

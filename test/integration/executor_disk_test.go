@@ -16,8 +16,8 @@ import (
 	"github.com/sluice-kafka/sluice/test/kafka/kafkatest"
 )
 
-// isolated executes a test again where it may mount disks, and reports whether this is there.
-// Where that cannot be the test is skipped, and fails with CI=true.
+// isolated runs a test again in namespaces in which it may mount disks, and reports whether the caller is that second run. If
+// isolation is unavailable, the test is skipped, or fails with CI=true.
 func isolated(t *testing.T) bool {
 	t.Helper()
 	prepare := func() error {
@@ -28,7 +28,7 @@ func isolated(t *testing.T) bool {
 			_, _ = fmt.Fprintf(os.Stderr, "SKIPPED %s: %v\n", t.Name(), err)
 			t.Skip(err)
 		}
-		// There is no network in there.
+		// Download Kafka first, because the isolated test has no network.
 		_, err := kafka.Fetch(t.Context(), kafka.DefaultVersion, os.Stderr)
 		return err
 	}
@@ -43,8 +43,8 @@ func isolated(t *testing.T) bool {
 	return inside
 }
 
-// TestRebalanceHandlesATargetDiskThatFillsUp drains a broker to one whose disk fills up meanwhile, as somebody
-// else writes to it. A broker whose only disk is full ends.
+// TestRebalanceHandlesATargetDiskThatFillsUp drains a broker onto another broker, whose disk another process fills in the
+// meantime. A broker exits if its only disk is full.
 func TestRebalanceHandlesATargetDiskThatFillsUp(t *testing.T) {
 	t.Parallel()
 	kafkatest.Require(t)
@@ -75,8 +75,8 @@ func TestRebalanceHandlesATargetDiskThatFillsUp(t *testing.T) {
 	r.fill(t, "orders", partitions, size)
 
 	made := r.drain(t, 1)
-	// It leaves room for all replicas but a few. That is worked out before the first copy: what the
-	// executor reports is older than what is on the disk, by much on a slow machine.
+	// The filler leaves room for all but a few replicas. Its size is computed before the first copy, because the executor's
+	// reports lag behind the disk, especially on a slow machine.
 	filler := make([]byte, int64(r.free(t, 2)*disk)-(made.Bytes()+disk/20-12<<20))
 	e := executor.New(r.Client, made, clock.RealClock{})
 	lowest := 1.0
@@ -86,14 +86,14 @@ func TestRebalanceHandlesATargetDiskThatFillsUp(t *testing.T) {
 			return reached(p)
 		}
 	}
-	// An eighth of the disk comes between two checks of it, which are 10 s apart.
+	// At this throttle, an eighth of the disk is copied between two disk checks, which are 10 s apart.
 	slow := executor.Settings{Throttle: disk / 80}
 	r.until(t, e, slow, watched(func(p executor.Progress) bool { return p.Copied > 0 }))
 	other := filepath.Join(data, "other")
 	if err := os.WriteFile(other, filler, 0o600); err != nil {
 		t.Fatal(err)
 	}
-	// Copies that fit go on, if all were cancelled at first.
+	// Copies that fit must continue, even if all copies were canceled at first.
 	full := waitsFor("DiskFull")
 	got := r.until(t, e, slow, watched(func(p executor.Progress) bool { return p.Finished > 0 && full(p) }))
 	t.Logf("with %.1f %% of the disk free: %+v", 100*r.free(t, 2), got)

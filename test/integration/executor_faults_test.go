@@ -37,7 +37,7 @@ func TestDrainHandlesDeletedTopicsAndBrokerFailures(t *testing.T) {
 		end()
 	})
 	r.deleteAllTopics(t)
-	// What does not need a dead broker goes on, and the rest says what it waits for.
+	// Moves that do not need a dead broker continue, and the other moves report what they are waiting for.
 	t.Run("brokers die", func(t *testing.T) {
 		end := r.startLoad(t)
 		t.Run("one that gets replicas", r.targetDies)
@@ -69,7 +69,7 @@ func (r *moved) startLoad(t *testing.T) (end func()) {
 	}
 }
 
-// slow lets copies last for some turns.
+// slow is a throttle with which copies last for several turns of the executor.
 var slow = executor.Settings{Throttle: 3_000_000}
 
 // until takes turns of one executor as they are due.
@@ -106,7 +106,7 @@ func ended(p executor.Progress) bool { return p.State != executor.Running }
 
 func begun(p executor.Progress) bool { return p.InFlight > 0 }
 
-// waitsFor reports that all is done but what waits for a reason.
+// waitsFor returns a check that all moves are done, except for those that wait for the given reason.
 func waitsFor(reason string) func(executor.Progress) bool {
 	return func(p executor.Progress) bool {
 		n := 0

@@ -28,10 +28,9 @@ import (
 	"github.com/sluice-kafka/sluice/test/kafka/traffic"
 )
 
-// TestRebalanceResumesAfterTheExecutorIsKilledAtEachWrite drains one broker and then the other, again and again. Each
-// time the executor ends at another of its requests that change something: before that gets
-// to Kafka, and after it took effect but before the answer is there. Another one goes on from
-// what Kafka shows, and moves nothing twice.
+// TestRebalanceResumesAfterTheExecutorIsKilledAtEachWrite drains one broker and then the other, again and again. Each time, the
+// executor is killed at a different write, either before the write reaches Kafka, or after it took effect but before the response
+// arrives. A new executor continues from the state in Kafka, and must move nothing twice.
 //
 // Without SLUICE_KAFKA_VERSIONS=all every third request of a kind is tried, the first one
 // included.
@@ -61,8 +60,7 @@ func TestRebalanceResumesAfterTheExecutorIsKilledAtEachWrite(t *testing.T) {
 	}
 }
 
-// killed is a cluster of three brokers with two log directories each, and a way to them
-// through a gate.
+// killed is a cluster of three brokers with two log directories each, which clients can reach through a gate.
 type killed struct {
 	*moved
 	gate  *gate.Gate
@@ -70,8 +68,8 @@ type killed struct {
 	rates map[int32]observed.ThrottleRates
 }
 
-// relayed has a client connect to another address of loopback, where relays listen at the
-// ports of the brokers: these, and whoever else uses them, know nothing of it.
+// relayed has a client connect to another address of loopback, where relays listen at the ports of the brokers. The brokers and
+// their other clients are unaffected.
 type relayed struct{}
 
 const relays = "127.0.0.2"
@@ -99,7 +97,7 @@ func startKilled(t *testing.T) *killed {
 	}
 	k.topic(t, "orders", drains[0]...)
 	k.fill(t, "orders", int32(len(drains[0])), 1<<20)
-	// What a user has set stays.
+	// Throttles that a user has set must be preserved.
 	k.rates = map[int32]observed.ThrottleRates{0: {Leader: new(int64(77_000_000))}, 1: {}, 2: {}}
 	if err := k.SetThrottleRates(t.Context(), 0, k.rates[0]); err != nil {
 		t.Fatal(err)
@@ -107,15 +105,14 @@ func startKilled(t *testing.T) *killed {
 	return k
 }
 
-// drains are the replicas without any on broker 1, and without any on broker 2. On the way
-// leaders go, and others lose their place.
+// drains are two target assignments, one without broker 1 and one without broker 2. Moving between them removes some leaders and
+// changes the position of other replicas.
 var drains = [2][][]int32{
 	{{0, 2}, {2, 0}, {0, 2}, {2, 0}},
 	{{0, 1}, {1, 0}, {1, 0}, {0, 1}},
 }
 
-// next is what drains the other broker. The first partition moves within its other broker,
-// too.
+// next returns the proposal that drains the other broker. The first partition moves within its other broker, too.
 func (k *killed) next(t *testing.T) *proposal.Proposal {
 	t.Helper()
 	k.turn++
@@ -143,7 +140,7 @@ func (k *killed) next(t *testing.T) *proposal.Proposal {
 	return p
 }
 
-// run carries a proposal out, as one process does that comes by the gate.
+// run executes a proposal as one process that connects through the gate.
 func (k *killed) run(ctx context.Context, t *testing.T, p *proposal.Proposal) {
 	t.Helper()
 	ctx, cancel := context.WithTimeoutCause(ctx, patience, errors.New("the run does not end"))
@@ -176,13 +173,13 @@ func (k *killed) run(ctx context.Context, t *testing.T, p *proposal.Proposal) {
 
 var errKilled = errors.New("killed")
 
-// kindOf a write is the name of Kafka's API.
+// kindOf returns the name of a write's Kafka API.
 func kindOf(w gate.Write) string {
 	kind, _, _ := strings.Cut(w.What, " ")
 	return kind
 }
 
-// countWrites returns how many requests of each kind a run makes that change something.
+// countWrites returns how many writes of each kind a run makes.
 func (k *killed) countWrites(t *testing.T) map[string]int {
 	t.Helper()
 	var mu sync.Mutex
@@ -234,7 +231,7 @@ func (k *killed) round(t *testing.T, kind string, nth int, fate gate.Fate) {
 	k.drained(t, p, before)
 }
 
-// drained makes sure that all is where it belongs, and was copied there once.
+// drained checks that every replica is at its target, and was copied there only once.
 func (k *killed) drained(t *testing.T, p *proposal.Proposal, before map[string]int) {
 	t.Helper()
 	k.settled(t, "orders", func(got observed.Partition) bool {
@@ -273,11 +270,10 @@ func (k *killed) drained(t *testing.T, p *proposal.Proposal, before map[string]i
 	}
 }
 
-// createdLog is what LogManager says of a new replica, also of one that is to replace
-// another on the same broker.
+// createdLog matches the line that LogManager logs for a new replica, including a future replica on the same broker.
 var createdLog = regexp.MustCompile(`Created log for partition (orders-\d+) in (\S+)/orders-`)
 
-// created counts how often replicas were, by partition and log directory.
+// created counts how often replicas were created, by partition and log directory.
 func (k *killed) created(t *testing.T) map[string]int {
 	t.Helper()
 	out := map[string]int{}

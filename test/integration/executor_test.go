@@ -40,7 +40,7 @@ func (r *moved) deleteAllTopics(t *testing.T) {
 	t.Helper()
 	admin := kadm.NewClient(r.raw)
 	kafkatest.Eventually(t, func(ctx context.Context) error {
-		// Each broker is asked: it keeps a topic until it has learnt of the deletion.
+		// Ask each broker, because a broker keeps a topic until it has learned of the deletion.
 		for _, id := range r.cluster.Brokers() {
 			dirs, err := admin.DescribeBrokerLogDirs(ctx, id, nil)
 			if err != nil {
@@ -59,8 +59,8 @@ func (r *moved) deleteAllTopics(t *testing.T) {
 
 // executorDrains drains a real broker, and stops a run half-way.
 //
-// How long the drain takes is logged beside the time that no order of moves can beat. It is
-// three times as much with SLUICE_KAFKA_VERSIONS=all, where what each run takes hardly counts.
+// How long the drain takes is logged beside the time that no order of moves can beat. With SLUICE_KAFKA_VERSIONS=all, the drain
+// is three times as large, so that the fixed cost of a run hardly counts.
 func (r *moved) executorDrains(t *testing.T) {
 	const partitions = 9
 	size := 16 << 20
@@ -127,8 +127,8 @@ func (r *moved) stopRun(t *testing.T) {
 	r.notThrottled(t, "orders", "busy")
 }
 
-// fill writes so many bytes to each partition. Its batches are small: a follower fetches a
-// megabyte at a time, and the part of a batch at its end counts for the throttle, too.
+// fill writes the given number of bytes to each partition. Its batches are small: a follower fetches a megabyte at a time, and
+// the part of a batch at its end counts for the throttle, too.
 func (r *moved) fill(t *testing.T, topic string, partitions int32, size int) {
 	t.Helper()
 	c, err := kgo.NewClient(kgo.SeedBrokers(r.cluster.Bootstrap()...), kgo.RecordPartitioner(kgo.ManualPartitioner()), kgo.ProducerBatchCompression(kgo.NoCompression()), kgo.ProducerBatchMaxBytes(64<<10))

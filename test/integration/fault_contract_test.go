@@ -162,7 +162,7 @@ func denied() *kadm.ACLBuilder {
 	return kadm.NewACLs().Deny("User:sluice").DenyHosts("*").Operations(kmsg.ACLOperationAll).ResourcePatternType(kadm.ACLPatternLiteral)
 }
 
-// addACL returns when every broker has it.
+// addACL returns when every broker has the ACL.
 func (f *realFaults) addACL(t *testing.T, acl *kadm.ACLBuilder) {
 	t.Helper()
 	created, err := kadm.NewClient(f.raw).CreateACLs(t.Context(), acl)
@@ -172,7 +172,7 @@ func (f *realFaults) addACL(t *testing.T, acl *kadm.ACLBuilder) {
 	f.awaitACLs(t, created[0].Name, 1)
 }
 
-// awaitACLs waits until every broker has ACLs for so many resources of a name.
+// awaitACLs waits until every broker has ACLs for the given number of resources with a name.
 func (f *realFaults) awaitACLs(t *testing.T, name string, want int) {
 	t.Helper()
 	req := kmsg.NewPtrDescribeACLsRequest()

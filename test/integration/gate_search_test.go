@@ -182,7 +182,7 @@ func (w *gateWalk) play(round uint64) {
 		round, time.Since(began).Round(time.Second), healthy, before.faults, scene, w.throttled, victim, harm)
 }
 
-// arrange leaves so many nodes damaged, and waits until Kafka has reacted. It keeps some of the earlier faults, since
+// arrange leaves the given number of nodes damaged, and waits until Kafka has reacted. It keeps some of the earlier faults, since
 // starting a node takes long.
 func (w *gateWalk) arrange(random *rand.Rand, faults int, throttled bool) gateState {
 	if w.hasMajority() {

@@ -15,8 +15,8 @@ import (
 	"github.com/sluice-kafka/sluice/test/kafka/kafkatest"
 )
 
-// TestBrokerRefusesCallsThatLackTheRequiredACLs holds the brokers of these tests to what tests of missing
-// permissions build upon.
+// TestBrokerRefusesCallsThatLackTheRequiredACLs checks the ACL behavior of the test brokers, on which the tests of missing
+// permissions rely.
 func TestBrokerRefusesCallsThatLackTheRequiredACLs(t *testing.T) {
 	t.Parallel()
 	cluster := kafkatest.Start(t, kafka.Options{

@@ -29,14 +29,14 @@ const (
 	secureSecret   = "client secret+/&"
 )
 
-// secured is one broker with listeners of every kind, and who issues what they ask for.
+// secured is one broker with listeners of every kind, and the issuers of the certificates and tokens that they require.
 type secured struct {
 	cluster   *kafka.Cluster
 	authority *kafka.Authority
 	issuer    *kafka.Issuer
 	// tokens is where endpoints issue tokens over TLS, with a CA of their own.
 	tokens, tokensCA string
-	// short counts the tokens that soon end.
+	// short counts the short-lived tokens.
 	short atomic.Int64
 }
 
@@ -64,7 +64,7 @@ func startSecured(t *testing.T, version string) *secured {
 			{Name: "ELSEWHERE", TLS: true, Hosts: []string{"kafka.example.org"}},
 			{
 				Name: "LOGIN", Mechanisms: []string{"PLAIN", "SCRAM-SHA-256", "SCRAM-SHA-512", "OAUTHBEARER"},
-				// The broker asks for a new login before a token ends (KIP-368).
+				// The broker requires reauthentication before a token expires (KIP-368).
 				Config: map[string]string{"oauthbearer.connections.max.reauth.ms": "3600000"},
 			},
 			{Name: "BOTH", TLS: true, Mechanisms: []string{"PLAIN", "SCRAM-SHA-512"}},
@@ -75,7 +75,7 @@ func startSecured(t *testing.T, version string) *secured {
 
 func (s *secured) serveTokens(t *testing.T) {
 	t.Helper()
-	// One of another authority than the brokers'.
+	// The token endpoint has a different CA than the brokers.
 	authority, err := kafka.NewAuthority("tokens")
 	if err != nil {
 		t.Fatal(err)
@@ -90,7 +90,7 @@ func (s *secured) serveTokens(t *testing.T) {
 	}
 	mux := http.NewServeMux()
 	mux.Handle("/good", s.issuer.Endpoint(time.Hour))
-	// Kafka takes a second login on a connection after a second at the earliest.
+	// Kafka accepts a reauthentication on a connection after one second at the earliest.
 	short := s.issuer.Endpoint(12 * time.Second)
 	mux.HandleFunc("/short", func(w http.ResponseWriter, r *http.Request) { s.short.Add(1); short.ServeHTTP(w, r) })
 	mux.Handle("/expired", s.issuer.Endpoint(-time.Hour))
@@ -114,7 +114,7 @@ func (s *secured) serveTokens(t *testing.T) {
 // data is the data of a Secret.
 type data map[string]string
 
-// with is a copy with some keys changed; an empty value leaves one out.
+// with returns a copy with some keys changed. An empty value removes the key.
 func (d data) with(changes data) data {
 	out := data{}
 	for _, from := range []data{d, changes} {
@@ -127,7 +127,7 @@ func (d data) with(changes data) data {
 	return out
 }
 
-// ways are those to connect, by name, with their listener.
+// ways returns the valid ways to connect, by name, each with its listener.
 func (s *secured) ways(t *testing.T) map[string]way {
 	t.Helper()
 	certificate, key, err := s.authority.Issue(kafka.Subject{Name: secureUser})
@@ -146,7 +146,7 @@ func (s *secured) ways(t *testing.T) map[string]way {
 		"SCRAM-SHA-512": {at: "LOGIN", data: user.with(data{"sasl.mechanism": "SCRAM-SHA-512"})},
 		"OAUTHBEARER": {at: "LOGIN", data: data{
 			"oauth.token.endpoint.uri": s.tokens + "/good", "oauth.ca.crt": s.tokensCA, "oauth.client.id": secureUser, "oauth.client.secret": secureSecret,
-			// The broker parses extensions, and refuses a login whose extensions are malformed.
+			// The broker parses extensions, and fails the authentication if they are malformed.
 			"oauth.audience": "kafka", "oauth.sasl.extension.logicalCluster": "lkc-1", "extension_identityPoolId": "pool-1, pool=2",
 		}},
 		"PLAIN over TLS": {at: "BOTH", data: user.with(data{"sasl.mechanism": "PLAIN", "broker-ca.crt": ca, "security.protocol": "SASL_SSL"})},
@@ -159,12 +159,12 @@ func (s *secured) ways(t *testing.T) map[string]way {
 	}
 }
 
-// way is one to connect.
+// way is one way to connect to the broker.
 type way struct {
 	// at is the listener.
 	at   string
 	data data
-	// cluster, if not empty, is the CA that is known of the cluster.
+	// cluster, if not empty, is the cluster's known CA.
 	cluster string
 }
 
@@ -192,8 +192,8 @@ func (w way) client(t *testing.T, s *secured) *kafkaclient.Client {
 	return c
 }
 
-// TestClientConnectsWithEachSecuritySettingAndReportsWrongOnes connects to one broker in every way, and in every wrong one: of the
-// default version, and of every known one with SLUICE_KAFKA_VERSIONS=all.
+// TestClientConnectsWithEachSecuritySettingAndReportsWrongOnes connects to one broker with every valid and every invalid setting.
+// It runs on the default version of Kafka, and on every known version with SLUICE_KAFKA_VERSIONS=all.
 func TestClientConnectsWithEachSecuritySettingAndReportsWrongOnes(t *testing.T) {
 	t.Parallel()
 	versions := []string{kafka.DefaultVersion}
@@ -264,11 +264,11 @@ func workOnTopic(t *testing.T, c *kafkaclient.Client) {
 	})
 }
 
-// wrongWay is one to connect that fails.
+// wrongWay is a way to connect that must fail.
 type wrongWay struct {
 	way
 	want error
-	// says are parts of what a person reads.
+	// says are phrases that the error message must contain.
 	says []string
 }
 
@@ -348,7 +348,7 @@ func (s *secured) wrongWays(t *testing.T) map[string]wrongWay {
 	}
 }
 
-// check makes two calls, the second of which nothing may have been learnt for.
+// check makes two calls, which must both give the expected result.
 func (w wrongWay) check(t *testing.T, s *secured) {
 	c := w.client(t, s)
 	for range 2 {
@@ -396,7 +396,7 @@ func (s *secured) renewToken(t *testing.T) {
 	}
 }
 
-// replaceToken logs in with a token whose key the broker does not know, and then with the next one.
+// replaceToken authenticates with a token whose key the broker does not know, and then with the next one.
 func (s *secured) replaceToken(t *testing.T) {
 	w := s.ways(t)["OAUTHBEARER"]
 	w.data = w.data.with(data{"oauth.token.endpoint.uri": s.tokens + "/forged-once"})
@@ -409,8 +409,7 @@ func (s *secured) replaceToken(t *testing.T) {
 	}
 }
 
-// changePassword changes the password of the user: connections that are there stay,
-// new ones need the new one.
+// changePassword changes the user's password. Existing connections keep working, and new connections need the new password.
 func (s *secured) changePassword(t *testing.T) {
 	old := s.ways(t)["SCRAM-SHA-512"]
 	before := old.client(t, s)

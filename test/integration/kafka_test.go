@@ -46,8 +46,7 @@ func kafkaClient(t *testing.T, bootstrap []string) (*kafkaclient.Client, *kafkat
 	return c, calls
 }
 
-// outage checks that a client outlives its brokers: between two calls, and with
-// a call while they are away.
+// outage checks that a client survives an outage of its brokers, both between two calls and during a call.
 func outage(t *testing.T, cluster *kafka.Cluster) {
 	c, _ := kafkaClient(t, cluster.Bootstrap())
 	create := func(name string) error {
@@ -88,7 +87,7 @@ func outage(t *testing.T, cluster *kafka.Cluster) {
 	})
 }
 
-// TestRequestsAreSplitToFitKafkasLimits meets Kafka's own limits on requests, which kfake lacks.
+// TestRequestsAreSplitToFitKafkasLimits runs on real Kafka, which has limits on requests that kfake lacks.
 func TestRequestsAreSplitToFitKafkasLimits(t *testing.T) {
 	t.Parallel()
 	cluster := kafkatest.Start(t, kafka.Options{
@@ -96,8 +95,8 @@ func TestRequestsAreSplitToFitKafkasLimits(t *testing.T) {
 		Config: map[string]string{
 			// A default that the client cannot know of.
 			"num.partitions": "5001",
-			// A node that opens thousands of partitions must not give up what it has forwarded to
-			// its controller, nor be fenced.
+			// A node that opens thousands of partitions must neither time out on requests that it has forwarded to its
+			// controller, nor be fenced.
 			"request.timeout.ms":        fmt.Sprint(kafkatest.Timeout.Milliseconds()),
 			"broker.session.timeout.ms": fmt.Sprint(kafkatest.Timeout.Milliseconds()),
 		},
@@ -105,8 +104,7 @@ func TestRequestsAreSplitToFitKafkasLimits(t *testing.T) {
 	c, calls := kafkaClient(t, cluster.Bootstrap())
 
 	t.Run("topics are split by their partitions", func(t *testing.T) {
-		// The limit is checked first: a replication factor that cannot be
-		// spares the broker the partitions.
+		// Kafka checks the limit first, so an impossible replication factor saves the broker from creating the partitions.
 		created, err := c.CreateTopics(t.Context(), []kafkaclient.NewTopic{
 			{Name: "limit-a", Partitions: 6000, ReplicationFactor: 2},
 			{Name: "limit-b", Partitions: 6000, ReplicationFactor: 2},
@@ -157,7 +155,7 @@ func TestAdminCallsSucceedWhileOneBrokerIsDown(t *testing.T) {
 	if err := cluster.KillNode(1); err != nil {
 		t.Fatal(err)
 	}
-	// As many as there are brokers, so that each would have had its turn.
+	// Repeat once for each broker, so that each broker would have had its turn.
 	for i := range 3 {
 		name := fmt.Sprintf("down-%d", i)
 		created, err := c.CreateTopics(t.Context(), []kafkaclient.NewTopic{{Name: name, Partitions: 1, ReplicationFactor: 2}})

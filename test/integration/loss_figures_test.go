@@ -26,7 +26,8 @@ import (
 	"github.com/sluice-kafka/sluice/test/kafka/kafkatest"
 )
 
-// TestLossFiguresMatchWhatRealBrokersDelete compares what `sluice validate --bootstrap-server` predicts with what real brokers delete.
+// TestLossFiguresMatchWhatRealBrokersDelete compares what `sluice validate --bootstrap-server` predicts with what real brokers
+// delete.
 func TestLossFiguresMatchWhatRealBrokersDelete(t *testing.T) {
 	t.Parallel()
 	r := startMovedOn(t, kafkatest.Start(t, kafka.Options{

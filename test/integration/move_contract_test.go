@@ -13,8 +13,8 @@ import (
 	"github.com/sluice-kafka/sluice/test/kafka/kafkatest"
 )
 
-// TestRealKafkaMeetsTheReplicaMoveContract holds real Kafka to what the simulated one promises the executor of a
-// rebalance: the default version, and every known one with SLUICE_KAFKA_VERSIONS=all.
+// TestRealKafkaMeetsTheReplicaMoveContract checks that real Kafka behaves as the simulator does in everything that the rebalance
+// executor relies on. It runs on the default version, and on every known version with SLUICE_KAFKA_VERSIONS=all.
 func TestRealKafkaMeetsTheReplicaMoveContract(t *testing.T) {
 	t.Parallel()
 	versions := []string{kafka.DefaultVersion}
@@ -59,7 +59,7 @@ func TestRealKafkaMeetsTheReplicaMoveContract(t *testing.T) {
 	}
 }
 
-// nothingIsLeft fails the test where an option of a topic stays that is empty.
+// nothingIsLeft fails the test if an empty topic config is left behind.
 func (r *moved) nothingIsLeft(t *testing.T) {
 	t.Helper()
 	partitions, err := r.Partitions(t.Context())

@@ -102,7 +102,8 @@ func optionalKindsNeverWait(t *testing.T, in *harness.Installation) {
 	}
 }
 
-// optionalKindsAreReadByTheCommand: their faults are reported if they are stored, and not if a file only repeats them.
+// optionalKindsAreReadByTheCommand checks that the command reports the mistakes of stored resources, but not if a file only
+// repeats them.
 func optionalKindsAreReadByTheCommand(t *testing.T, kubeconfig, ns string) {
 	live := []string{"--kubeconfig", kubeconfig, "--kube-context", "sluice", "-n", ns}
 	report, _ := validate(t, live...)

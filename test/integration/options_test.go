@@ -14,8 +14,8 @@ import (
 	"github.com/sluice-kafka/sluice/test/kafka"
 )
 
-// optionVersions are those of Kafka whose classes are asked: one, since each
-// costs seconds; SLUICE_KAFKA_VERSIONS=all asks them all.
+// optionVersions returns the Kafka versions whose classes are queried. That is one version by default, because each takes
+// seconds, and all versions with SLUICE_KAFKA_VERSIONS=all.
 func optionVersions() []string {
 	if os.Getenv("SLUICE_KAFKA_VERSIONS") == "all" {
 		return generate.Versions
@@ -35,7 +35,7 @@ func needJava(t *testing.T) {
 	t.Skipf("the table of Kafka's options is not checked: %v", err)
 }
 
-// TestGeneratedConfigTableMatchesKafkasClasses generates the options again and compares.
+// TestGeneratedConfigTableMatchesKafkasClasses generates the table of configs again, and compares it with the committed table.
 func TestGeneratedConfigTableMatchesKafkasClasses(t *testing.T) {
 	t.Parallel()
 	needJava(t)
@@ -77,12 +77,11 @@ func stored(version string, names []string, find func(version, name string) (con
 	return list
 }
 
-// judgedOnlyByKafka are options whose value Kafka compares with others, or looks
-// up in its own class path.
+// judgedOnlyByKafka are configs whose value Kafka compares with other configs, or looks up in its own class path.
 var judgedOnlyByKafka = []string{"controller.quorum.voters", "controller.quorum.bootstrap.servers"}
 
-// TestConfigValuesAreParsedAsKafkaParsesThem gives Kafka's own parser and validators many
-// values for each option, and wants the same verdict and the same equality.
+// TestConfigValuesAreParsedAsKafkaParsesThem gives Kafka's own parser and validators many values for each config, and wants the
+// same verdict and the same equality.
 func TestConfigValuesAreParsedAsKafkaParsesThem(t *testing.T) {
 	t.Parallel()
 	needJava(t)
@@ -128,7 +127,7 @@ func TestConfigValuesAreParsedAsKafkaParsesThem(t *testing.T) {
 	}
 }
 
-// compareAsKafka wants those values to be the same that Kafka shows alike.
+// compareAsKafka checks that two values are equal for Sluice if Kafka shows them in the same form.
 func compareAsKafka(t *testing.T, shown map[configdef.Type]map[string]string) {
 	t.Helper()
 	if len(shown) < 7 {

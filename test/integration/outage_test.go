@@ -40,7 +40,7 @@ func TestDeletionsPassWhileTheOperatorIsStopped(t *testing.T) {
 	if err := c.Create(ctx, owned); err != nil {
 		t.Fatal(err)
 	}
-	// Its controllers must not be deleted while it runs.
+	// The Kafka's controllers must not be deleted while it runs.
 	if err := harness.EditStatus(ctx, c, kafka, func() { kafka.Status.ClusterID = "abc" }); err != nil {
 		t.Fatal(err)
 	}
@@ -56,7 +56,7 @@ func TestDeletionsPassWhileTheOperatorIsStopped(t *testing.T) {
 		if err := c.Create(ctx, pod); err != nil {
 			t.Error(err)
 		}
-		// Nothing here runs a kubelet, which alone ends a pod.
+		// Delete without a grace period, because no kubelet runs here to end the pod.
 		zero := int64(0)
 		if err := c.Delete(ctx, pod, &client.DeleteOptions{GracePeriodSeconds: &zero}); err != nil {
 			t.Error(err)

@@ -29,8 +29,7 @@ func waitsForOtherWebhooks(t *testing.T, in *harness.Installation, ns string) {
 	createAll(t, in, pod)
 	checkVolumes(t, pod, "foreign=secret/of-another", "creds=secret/creds-0")
 
-	// Where Sluice could complete the pod at once, it is not asked again: the
-	// match condition sees that nothing lacks.
+	// If Sluice completed the pod on the first call, it is not called again, because the match condition finds no missing volume.
 	pod = brokerPod(ns, "1", "creds")
 	createAll(t, in, pod)
 	checkVolumes(t, pod, "creds=secret/creds-1", "foreign=secret/of-another")

@@ -75,8 +75,8 @@ func onlyPodsThatLackAVolumeWait(t *testing.T, in *harness.Installation) {
 	}
 }
 
-// largest fills a pod with 60 volumes and 11 containers that mount all of them,
-// each in the volumes' order, which makes the condition look furthest.
+// largest fills a pod with 60 volumes and 11 containers that mount all of them, each in the volumes' order, which is the worst
+// case for the match condition.
 func largest(pod *corev1.Pod) *corev1.Pod {
 	var names []string
 	for i := range 60 {

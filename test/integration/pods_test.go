@@ -180,8 +180,8 @@ func wantServersOwnRefusal(t *testing.T, in *harness.Installation, pod *corev1.P
 	}
 }
 
-// asksToTryAgain removes the operator's roles. What its watches received is in its
-// cache all the same, so only an owner that was never there has to be read.
+// asksToTryAgain removes the operator's roles. The operator's cache still has what its watches received, so it needs to read only
+// an owner that was never cached.
 func asksToTryAgain(t *testing.T, in *harness.Installation, ns string) {
 	restore := revokeRoles(t, in)
 	pod := workerPod(ns, apiv1.ComponentKafkaConnect, "late", "late-connect-0", "creds")

@@ -34,9 +34,8 @@ func installPodSets(t *testing.T, cp *harness.ControlPlane) {
 	}
 }
 
-// creator does what Strimzi does with one pod set: it creates the pods that are
-// missing, restarts a ready one that is marked, and says what it has reconciled.
-// It also is the kubelet of its pods.
+// creator does what Strimzi does with one pod set: it creates the pods that are missing, restarts a ready one that is marked, and
+// reports the generation that it has reconciled. It also acts as the kubelet of its pods.
 type creator struct {
 	in      *harness.Installation
 	set     *unstructured.Unstructured
@@ -111,8 +110,8 @@ func (c *creator) step(ctx context.Context) error {
 	if err := c.observe(ctx); err != nil {
 		return err
 	}
-	// One list is one moment; pods read one after the other would show two away
-	// where the second was marked once the first was back.
+	// A single list is a consistent snapshot. Reading the pods one by one could show two pods down, even though the second was
+	// marked only after the first was back.
 	var list corev1.PodList
 	if err := c.in.Client.List(ctx, &list, client.InNamespace(c.set.GetNamespace())); err != nil {
 		return err
@@ -170,7 +169,7 @@ func (c *creator) create(ctx context.Context, e *corev1.Pod) error {
 	})
 }
 
-// observe says that the latest of the resources is reconciled.
+// observe reports that the latest generation of the resources is reconciled.
 func (c *creator) observe(ctx context.Context) error {
 	for name, kind := range c.owners {
 		o := &unstructured.Unstructured{}

@@ -84,7 +84,7 @@ func (c cluster) publish(t *testing.T, factor int64) *corev1.ConfigMap {
 	return cm
 }
 
-// scale changes the number of a pool as `kubectl scale` and autoscalers do.
+// scale changes the replicas of a pool as `kubectl scale` and autoscalers do.
 func (c cluster) scale(t *testing.T, pool *apiv1.KafkaNodePool, to int32, opts ...client.SubResourceUpdateOption) func() error {
 	return func() error {
 		scale := &autoscalingv1.Scale{Spec: autoscalingv1.ScaleSpec{Replicas: to}}
@@ -143,7 +143,7 @@ func (c cluster) awaitAnswer(t *testing.T, request func() error, check func(refu
 
 func TestNodePoolChangesAreValidatedThroughTheAPIServer(t *testing.T) {
 	t.Parallel()
-	// The test itself publishes the facts of these clusters: nobody else should.
+	// The test publishes the facts of these clusters itself, so the cluster controller is disabled.
 	in, op := install(t, harness.ControlPlaneOptions{ControllerManager: true}, map[string]any{"controllers": []any{"topic", "volumes"}})
 	for name, test := range map[string]func(*testing.T, *harness.Installation){
 		"scaling is judged like an edit":             scalingIsJudgedLikeAnEdit,
@@ -330,8 +330,7 @@ func aRebalanceKnowsTheBrokers(t *testing.T, in *harness.Installation) {
 	}
 }
 
-// An object that is older than Sluice keeps its faults, wherever they stand, and
-// takes no new ones.
+// An object that predates Sluice may keep its existing mistakes, in any field, but cannot gain new mistakes.
 func aSecondFaultIsRefusedAlone(t *testing.T, in *harness.Installation) {
 	a := newAsker(t, in.Config)
 	namespace(t, a, "second-fault", nil)

@@ -100,7 +100,8 @@ func (c *commandLine) reassignPartitions(t *testing.T, args ...string) string {
 	}
 	ctx, cancel := context.WithTimeout(t.Context(), patience)
 	defer cancel()
-	// By its interpreter: Linux does not run a new file while a child of another test still has it open.
+	// Run the script through its interpreter, because Linux refuses to execute a new file while a child of another test still has
+	// it open.
 	return stdoutOf(t, exec.CommandContext(ctx, "sh", slices.Concat([]string{filepath.Join(bin, "kafka-reassign-partitions.sh")}, c.connection, args)...))
 }
 

@@ -113,7 +113,7 @@ func (c *commandLine) run(t *testing.T, meanwhile func(*os.Process) error, args 
 	return out.String(), cmd.ProcessState.ExitCode()
 }
 
-// fill writes so many bytes to each partition.
+// fill writes the given number of bytes to each partition.
 func (c *commandLine) fill(t *testing.T, topic string, partitions int32, size int) {
 	t.Helper()
 	producer, err := kgo.NewClient(kgo.SeedBrokers(c.cluster.Bootstrap()...), kgo.RecordPartitioner(kgo.ManualPartitioner()), kgo.ProducerBatchCompression(kgo.NoCompression()))
@@ -174,8 +174,7 @@ func (c *commandLine) waitForCopies(t *testing.T) {
 	})
 }
 
-// atRest fails unless nothing is in flight and nothing throttled, as soon as all
-// brokers know.
+// atRest fails unless no reassignment is in flight and no throttle is set, once all brokers have caught up.
 func (c *commandLine) atRest(t *testing.T, topics ...string) {
 	t.Helper()
 	kafkatest.Eventually(t, func(context.Context) error {

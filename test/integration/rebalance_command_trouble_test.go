@@ -32,7 +32,8 @@ const (
 	commandPassword = "command-secret"
 )
 
-// TestRebalanceCommandReportsProblemsAndCleansUpOnRealKafka runs the binary where a rebalance could claim too much, never end, or leave something behind.
+// TestRebalanceCommandReportsProblemsAndCleansUpOnRealKafka runs the binary where a rebalance could claim too much, never end, or
+// leave something behind.
 func TestRebalanceCommandReportsProblemsAndCleansUpOnRealKafka(t *testing.T) {
 	t.Parallel()
 	r := startMovedOn(t, kafkatest.Start(t, kafka.Options{
@@ -64,7 +65,7 @@ func TestRebalanceCommandReportsProblemsAndCleansUpOnRealKafka(t *testing.T) {
 		{"the replication factor of the offsets topic is raised and rolled back", (*commandLine).raisedFactor},
 		{"a removal replaces a throttled reassignment to a running broker", (*commandLine).replacedCrawl},
 		{"a removal replaces a reassignment to a dead broker and names an offline partition", (*commandLine).lostBroker},
-		// This one is last, because the log directory stays offline.
+		// This subtest is last, because the log directory stays offline.
 		{"a removal repairs the replicas of a failed log directory", (*commandLine).failedLogDir},
 	} {
 		t.Run(test.name, func(t *testing.T) { test.run(r.commandLine(t), t) })
@@ -338,7 +339,7 @@ func (c *commandLine) allow(t *testing.T, user string, acls *kadm.ACLBuilder) {
 	}
 }
 
-// write produces so many bytes a second to a topic. Stop returns how many a second Kafka has acknowledged.
+// write produces the given number of bytes a second to a topic. Stop returns how many a second Kafka has acknowledged.
 func (c *commandLine) write(t *testing.T, topic string, rate float64) (stop func() float64) {
 	t.Helper()
 	producer, err := kgo.NewClient(kgo.SeedBrokers(c.cluster.Bootstrap()...), kgo.ProducerBatchCompression(kgo.NoCompression()), kgo.ProducerBatchMaxBytes(64<<10))
@@ -352,7 +353,7 @@ func (c *commandLine) write(t *testing.T, topic string, rate float64) (stop func
 	var writing sync.WaitGroup
 	writing.Go(func() {
 		for tick := time.Tick(25 * time.Millisecond); ctx.Err() == nil; <-tick {
-			// It catches up, so that a busy machine does not lower the rate.
+			// The producer catches up on missed records, so that a busy machine does not lower the rate.
 			var due []*kgo.Record
 			for range (int(rate*time.Since(began).Seconds()) - written) / len(value) {
 				due = append(due, &kgo.Record{Topic: topic, Value: value})

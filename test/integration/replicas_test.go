@@ -85,7 +85,7 @@ func startMovedOn(t *testing.T, cluster *kafka.Cluster) *moved {
 	return r
 }
 
-// restart makes an engine that knows nothing.
+// restart creates a new engine without any state.
 func (r *moved) restart(servers []string) {
 	r.whole.Helper()
 	r.Client, r.calls = kafkaClient(r.whole, servers)
@@ -113,8 +113,7 @@ func (r *moved) create(ctx context.Context, name string, replicas ...[]int32) er
 	return kerr.ErrorForCode(resp.Topics[0].ErrorCode)
 }
 
-// topic makes one and waits until all of its replicas are in sync, as every broker
-// knows.
+// topic creates a topic and waits until all of its replicas are in sync, as every broker knows.
 func (r *moved) topic(t *testing.T, name string, replicas ...[]int32) {
 	t.Helper()
 	if err := r.create(t.Context(), name, replicas...); err != nil {
@@ -172,8 +171,7 @@ func (r *moved) change(t *testing.T, factors map[string]int16) map[string]string
 	return sessions
 }
 
-// done takes turns until sessions are done and nothing is left to do, and they are never
-// Unknown or Failed on the way.
+// done runs the engine until the sessions are done and nothing is left to do. No session may be Unknown or Failed in between.
 func (r *moved) done(t *testing.T, sessions map[string]string) {
 	t.Helper()
 	kafkatest.Eventually(t, func(ctx context.Context) error {
@@ -206,8 +204,7 @@ func exactly(ids ...int32) func(observed.Partition) bool {
 	return func(p observed.Partition) bool { return slices.Equal(p.Replicas, ids) }
 }
 
-// quiet fails the test unless changing what is at its factor asks for nothing but the
-// partitions.
+// quiet checks that a topic that already has its replication factor causes no call other than listing the partitions.
 func (r *moved) quiet(t *testing.T, factors map[string]int16) {
 	t.Helper()
 	r.calls.Take()
@@ -252,7 +249,7 @@ func (r *moved) traffic(t *testing.T) {
 			if factors[name] == 3 {
 				return len(p.Replicas) == 3 && slices.Equal(p.Replicas[:len(before)], before)
 			}
-			// Of the two on one rack one went.
+			// One of the two replicas on the same rack was removed.
 			return len(p.Replicas) == 2 && slices.Contains(p.Replicas, 2)
 		})
 	}
@@ -314,8 +311,8 @@ func (r *moved) cordoned(t *testing.T) {
 	if n := r.calls.Take()["AlterPartitionAssignments"]; n != 0 {
 		t.Errorf("%d reassignments were submitted", n)
 	}
-	// Kafka itself refuses a list that keeps a cordoned broker, since 4.3.2. The
-	// controller hears of a cordon later than the broker says so.
+	// Kafka itself refuses an assignment that keeps a cordoned broker, since 4.3.2. The controller hears of a cordon later than
+	// the broker reports it.
 	kafkatest.Eventually(t, func(ctx context.Context) error {
 		answers, err := r.Reassign(ctx, map[string]map[int32][]int32{"holder": {0: {2}}})
 		if err == nil && !errors.Is(answers["holder"][0], kafkaclient.ErrInvalidReplicaAssignment) {
@@ -324,7 +321,7 @@ func (r *moved) cordoned(t *testing.T) {
 		return err
 	})
 	r.cordon(t, "")
-	// Nor does the controller hear at once that it is lifted.
+	// The controller also learns with a delay that the cordon is lifted.
 	sessions := map[string]string{}
 	kafkatest.Eventually(t, func(ctx context.Context) error {
 		started, err := r.engine.ChangeReplicas(ctx, map[string]int16{"too-many": 3, "holder": 2})
@@ -338,7 +335,7 @@ func (r *moved) cordoned(t *testing.T) {
 	r.settled(t, "holder", func(p observed.Partition) bool { return len(p.Replicas) == 2 && p.Replicas[0] == 2 })
 }
 
-// found uses that a reassignment to a stopped broker lasts until that is back.
+// found relies on a reassignment to a stopped broker staying in flight until the broker is back.
 func (r *moved) found(t *testing.T) {
 	r.topic(t, "found", []int32{0})
 	r.stop(t, 1)
@@ -346,7 +343,7 @@ func (r *moved) found(t *testing.T) {
 	if err != nil || answers["found"][0] != nil {
 		t.Fatalf("%v, %v", answers, err)
 	}
-	// The stopped one would cost a request that is not answered.
+	// Leave out the stopped broker, which would cost an unanswered request.
 	r.restart(slices.Delete(slices.Clone(r.cluster.Bootstrap()), 1, 2))
 	sessions := r.change(t, map[string]int16{"found": 2})
 	wantCalls(t, r.calls, map[string]int{"Metadata": 1, "ListPartitionReassignments": 1})
@@ -410,7 +407,7 @@ func (r *moved) stopped(t *testing.T) {
 	if s := started["spared"]; err != nil || !errors.Is(s.Err, replicationfactor.ErrLeftOut) || !strings.Contains(s.Err.Error(), "broker 1 (fenced") {
 		t.Errorf("raised above the living brokers: %+v, %v", s, err)
 	}
-	// A replica on the stopped broker stays, and counts when that is back.
+	// A replica on the stopped broker stays, and counts when the broker is back.
 	sessions = r.change(t, map[string]int16{"beside": 3})
 	r.start(t, 1)
 	r.done(t, sessions)

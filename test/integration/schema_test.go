@@ -17,8 +17,8 @@ import (
 	"github.com/sluice-kafka/sluice/test/harness"
 )
 
-// TestCRDsAndGeneratedObjectsWorkWithARealAPIServer has tests that need an API server with the CRDs and nothing else share one,
-// each with a namespace of its own.
+// TestCRDsAndGeneratedObjectsWorkWithARealAPIServer groups the tests that need only an API server with the CRDs. They share that
+// server, and each has its own namespace.
 func TestCRDsAndGeneratedObjectsWorkWithARealAPIServer(t *testing.T) {
 	t.Parallel()
 	cp := controlPlane(t, harness.ControlPlaneOptions{})

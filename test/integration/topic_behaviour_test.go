@@ -26,7 +26,7 @@ import (
 	"github.com/sluice-kafka/sluice/test/kafka/policy"
 )
 
-// everyVersion reports whether to run what takes long as well.
+// everyVersion reports whether to also run the slow tests.
 func everyVersion() bool { return os.Getenv("SLUICE_KAFKA_VERSIONS") == "all" }
 
 // topicVersions are the versions of Kafka that topics are kept on: the default one,
@@ -38,18 +38,18 @@ func topicVersions() []string {
 	return []string{testkafka.DefaultVersion}
 }
 
-// TestTopicControllerHandlesPermissionsLimitsAndExternalChanges covers what happens to topics besides their own lifecycle, on one
-// API server and one Kafka for each version, in this order.
+// TestTopicControllerHandlesPermissionsLimitsAndExternalChanges covers everything but the normal lifecycle of topics. Its
+// subtests run in order, and share one API server and one Kafka for each version.
 func TestTopicControllerHandlesPermissionsLimitsAndExternalChanges(t *testing.T) {
 	t.Parallel()
 	tests := []struct {
 		name   string
 		run    func(*topicEnv)
 		labels map[string]string
-		// long is what takes minutes: it runs with SLUICE_KAFKA_VERSIONS=all alone.
+		// long marks a test that takes minutes, and runs only with SLUICE_KAFKA_VERSIONS=all.
 		long bool
 	}{
-		// It restarts Kafka, which is quick while that has no topics.
+		// This test restarts Kafka, which is quick while Kafka has no topics.
 		{name: "undeletable", run: topicsThatKafkaKeeps},
 		{name: "strangers", run: topicsThatStrangersTouch},
 		{name: "states", run: topicsThatAreLeftAlone},
@@ -60,9 +60,9 @@ func TestTopicControllerHandlesPermissionsLimitsAndExternalChanges(t *testing.T)
 		{name: "thousands", run: thousandsOfTopics, long: true},
 		// Changes are made while no operator runs that could judge them.
 		{name: "options", run: topicsWithManyOptions, labels: map[string]string{apiv1.LabelAdmission: apiv1.AdmissionDisabled}},
-		// It installs the chart again, with a table for itself.
+		// This test installs the chart again, with its own table of clusters.
 		{name: "permissions", run: topicsWithoutARight},
-		// It leaves much in the broker.
+		// This test leaves many partitions in the broker.
 		{name: "partitions", run: topicsWithManyPartitions, labels: map[string]string{apiv1.LabelAdmission: apiv1.AdmissionDisabled}},
 	}
 	var namespaces []any
@@ -97,14 +97,14 @@ func TestTopicControllerHandlesPermissionsLimitsAndExternalChanges(t *testing.T)
 	}
 }
 
-// startWithBatchOf starts the operator with n changes there that were made while none ran:
-// they are its first batch, which closes as soon as all of them are in it.
+// startWithBatchOf starts the operator with n changes that were made while no operator was running. They form its first batch,
+// which closes as soon as it has all of them.
 func (e *topicEnv) startWithBatchOf(n int, args ...string) {
 	e.Helper()
 	e.start(append([]string{fmt.Sprintf("--max-batch-size=%d", n), "--max-batch-linger=1m", "--resync-interval=1h"}, args...)...)
 }
 
-// table writes a table of clusters with this one alone, in the namespace of the test.
+// table writes a table of clusters that has only this cluster, in the namespace of the test.
 func (e *topicEnv) table(bootstrap ...string) string {
 	e.Helper()
 	raw, err := yaml.Marshal([]options.ExternalCluster{{Name: topicCluster, Namespaces: []string{e.namespace}, BootstrapServers: bootstrap}})
@@ -166,7 +166,7 @@ func (e *topicEnv) delete(is ...int) {
 	}
 }
 
-// get is the i-th resource, nil if there is none.
+// get returns the i-th resource, or nil if it does not exist.
 func (e *topicEnv) get(i int) *apiv1.KafkaTopic {
 	e.Helper()
 	name := e.topic(i, apiv1.KafkaTopicSpec{}).Name
@@ -178,7 +178,7 @@ func (e *topicEnv) get(i int) *apiv1.KafkaTopic {
 	return &list[at]
 }
 
-// ready fails unless the i-th resource is, with the topic that Kafka has.
+// ready fails unless the i-th resource is ready, and refers to the topic that Kafka has.
 func (e *topicEnv) ready(i int) error {
 	e.Helper()
 	kt := e.get(i)
@@ -206,8 +206,7 @@ func (e *topicEnv) says(i int, typeOrReason string) error {
 	return nil
 }
 
-// id is that of the i-th topic in Kafka in the form of a status, empty if there is
-// none.
+// id returns the ID of the i-th topic in Kafka, formatted as in a status. It is empty if the topic does not exist.
 func (e *topicEnv) id(i int) string {
 	e.Helper()
 	detail, ok := e.details()[e.inKafka(i)]
@@ -217,7 +216,7 @@ func (e *topicEnv) id(i int) string {
 	return base64.RawURLEncoding.EncodeToString(detail.ID[:])
 }
 
-// partitions fails unless the i-th topic has as many in Kafka.
+// partitions fails unless the i-th topic has the given number of partitions in Kafka.
 func (e *topicEnv) partitions(i, want int) error {
 	e.Helper()
 	if got := len(e.details()[e.inKafka(i)].Partitions); got != want {
@@ -226,7 +225,7 @@ func (e *topicEnv) partitions(i, want int) error {
 	return nil
 }
 
-// set fails unless exactly these options are set on the i-th topic in Kafka.
+// set fails unless exactly these configs are set on the i-th topic in Kafka.
 func (e *topicEnv) set(ctx context.Context, i int, want map[string]string) error {
 	configs, err := e.admin.DescribeTopicConfigs(ctx, e.inKafka(i))
 	if err != nil {
@@ -248,7 +247,7 @@ func (e *topicEnv) set(ctx context.Context, i int, want map[string]string) error
 	return nil
 }
 
-// alter sets options of the i-th topic behind the operator's back.
+// alter sets configs of the i-th topic behind the operator's back.
 func (e *topicEnv) alter(i int, options map[string]string) {
 	e.Helper()
 	var alterations []kadm.AlterConfig
@@ -266,7 +265,7 @@ func (e *topicEnv) alter(i int, options map[string]string) {
 	}
 }
 
-// batches waits until as many more batches were processed.
+// batches waits until the given number of additional batches were processed.
 func (e *topicEnv) batches(n float64) {
 	e.Helper()
 	e.waitMetric(metricBatches, e.metrics().sum(metricBatches)+n)

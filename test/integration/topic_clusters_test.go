@@ -30,9 +30,9 @@ type clustersEnv struct {
 // everything enables the parts that take minutes, too.
 var everything = os.Getenv("SLUICE_KAFKA_VERSIONS") == "all"
 
-// TestTopicsAreReconciledAsClustersAreAddedAndRemoved has one operator serve what Kafka resources say, and
-// changes that in every way while it runs. With SLUICE_KAFKA_VERSIONS=all it also waits
-// for what the operator checks from time to time only.
+// TestTopicsAreReconciledAsClustersAreAddedAndRemoved lets one operator serve the clusters that Kafka resources describe, and
+// changes these resources in every way while it runs. With SLUICE_KAFKA_VERSIONS=all, it also waits for the operator's periodic
+// checks.
 func TestTopicsAreReconciledAsClustersAreAddedAndRemoved(t *testing.T) {
 	t.Parallel()
 	const ns, login = "clusters", "LOGIN"
@@ -122,7 +122,7 @@ func (e *clustersEnv) merge(name string, fields map[string]any) {
 	}
 }
 
-// of is a topic of a cluster.
+// of returns a topic of the given cluster.
 func (e *clustersEnv) of(cluster string, i int) *apiv1.KafkaTopic {
 	return &apiv1.KafkaTopic{ObjectMeta: metav1.ObjectMeta{
 		Namespace: e.namespace, Name: fmt.Sprintf("%s-%03d", cluster, i), Labels: map[string]string{apiv1.LabelCluster: cluster},
@@ -208,7 +208,7 @@ func (e *clustersEnv) waitEvent(kafka, reason string) string {
 	return note
 }
 
-// oneOfTwoDies counts what is done for the living one.
+// oneOfTwoDies stops one of two clusters, and counts the operator's work for the surviving cluster.
 func oneOfTwoDies(e *clustersEnv, kill func() error, start func(context.Context) error) {
 	if err := kill(); err != nil {
 		e.Fatal(err)
@@ -257,7 +257,7 @@ func strimziTakesOver(e *clustersEnv) {
 	e.waitMeasured("one", metricBatches, func(_ float64, there bool) bool { return !there })
 	e.createOf("one", 25, 26)
 	if everything {
-		// It is found at the next search for pod sets.
+		// The operator notices this at its next search for pod sets.
 		if err := e.kube.Delete(e.Context(), set); err != nil {
 			e.Fatal(err)
 		}
@@ -319,7 +319,7 @@ func credentialsChange(e *clustersEnv, servers []string) {
 	}
 }
 
-// connections counts those to the second cluster that were made in place of another.
+// connections counts the reconnections to the second cluster.
 func (e *clustersEnv) connections() int {
 	raw, err := os.ReadFile(e.operator.Log)
 	if err != nil {
@@ -334,7 +334,7 @@ func (e *clustersEnv) connections() int {
 	return n
 }
 
-// anotherIsNamed has a Kafka say that it is where another one's brokers are.
+// anotherIsNamed makes a Kafka's status point at the brokers of another cluster.
 func anotherIsNamed(e *clustersEnv) {
 	one := strings.Replace(e.servers["one"][0], "127.0.0.1", "localhost", 1)
 	e.createOf("three", 0, 1)
@@ -346,7 +346,7 @@ func anotherIsNamed(e *clustersEnv) {
 	if all, err := e.admin.ListTopics(e.Context()); err != nil || all.Has("three-000") {
 		e.Errorf("its topic is in the other cluster (%v)", err)
 	}
-	// Its pod's own address is connected to as soon as the status has it.
+	// The operator connects to the address of the cluster's own pod as soon as the status has that address.
 	e.setListener("three", "plain", e.servers["two"])
 	e.waitOf("three", 1, isReady)
 	if err := e.kube.Delete(e.Context(), &apiv1.Kafka{ObjectMeta: metav1.ObjectMeta{Namespace: e.namespace, Name: "three"}}); err != nil {
@@ -355,7 +355,7 @@ func anotherIsNamed(e *clustersEnv) {
 	e.waitMeasured("three", metricBatches, func(_ float64, there bool) bool { return !there })
 }
 
-// setListener has the status of a Kafka say where its only listener is.
+// setListener sets the address of a Kafka's only listener in its status.
 func (e *clustersEnv) setListener(kafka, listener string, servers []string) {
 	e.Helper()
 	k := &apiv1.Kafka{}

@@ -190,8 +190,8 @@ func (p *topicPair) await(ctx context.Context, left map[string]bool) (string, er
 	return id, nil
 }
 
-// deleteAndCreate has n resources deleted and created again at once: each topic is
-// deleted and created again. One that is retained stays.
+// deleteAndCreate deletes n resources and immediately recreates them, so each topic must be deleted and recreated too. A retained
+// topic must stay.
 func (e *topicEnv) deleteAndCreate(n int) {
 	e.Helper()
 	e.createTopics(n)

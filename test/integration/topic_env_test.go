@@ -57,7 +57,7 @@ func topicParts(t *testing.T, opts harness.ControlPlaneOptions, namespaces ...an
 	return topicPartsOn(t, testkafka.Options{Heap: "512m"}, opts, namespaces...)
 }
 
-// topicPartsOn is topicParts with a Kafka of one's own.
+// topicPartsOn is topicParts with a Kafka that the caller provides.
 func topicPartsOn(t *testing.T, kafka testkafka.Options, opts harness.ControlPlaneOptions, namespaces ...any) (*harness.Installation, *testkafka.Cluster) {
 	t.Helper()
 	cluster := kafkatest.Start(t, kafka)
@@ -71,7 +71,7 @@ func topicPartsOn(t *testing.T, kafka testkafka.Options, opts harness.ControlPla
 	return in, cluster
 }
 
-// newTopicEnv makes the namespace; the operator is the test's to start.
+// newTopicEnv creates the namespace. The test must start the operator itself.
 func newTopicEnv(t *testing.T, in *harness.Installation, cluster *testkafka.Cluster, name string, labels map[string]string) *topicEnv {
 	t.Helper()
 	namespace(t, in.Client, name, labels)
@@ -92,8 +92,7 @@ func newTopicEnv(t *testing.T, in *harness.Installation, cluster *testkafka.Clus
 	return e
 }
 
-// leaveNothing removes the resources of this test, for the next operator
-// reconciles whatever there is. No operator runs by then.
+// leaveNothing removes the resources of this test, because the next operator would reconcile them. No operator runs by then.
 func (e *topicEnv) leaveNothing() {
 	ctx := context.WithoutCancel(e.Context())
 	var list apiv1.KafkaTopicList
@@ -115,7 +114,7 @@ func (e *topicEnv) leaveNothing() {
 	}
 }
 
-// withQueues has an operator answer how its queues are, which settled asks.
+// withQueues makes an operator report the state of its queues, which settled needs.
 const withQueues = "--enable-debug=true"
 
 // start runs the operator until stop, kill or the test's end.
@@ -280,8 +279,7 @@ func (e *topicEnv) settled() reading {
 	return last
 }
 
-// idle reports whether no topic waits or is being worked on at this moment. Those whose
-// time is yet to come do not count.
+// idle reports whether no topic waits or is being worked on at this moment. Topics that are scheduled for later do not count.
 func (e *topicEnv) idle() bool {
 	e.Helper()
 	raw, err := e.operator.Ask(e.Context(), http.MethodGet, "/debug/resync")
@@ -331,14 +329,13 @@ func (r reading) apis() []string {
 	return apis
 }
 
-// idleResync waits for two full resyncs of a settled set of at most one
-// batch, and holds them to two calls each and no write.
+// idleResync waits for two full resyncs of a settled set of at most one batch, and requires two calls each and no write.
 func (e *topicEnv) idleResync() {
 	e.Helper()
 	e.idleResyncs(2)
 }
 
-// idleResyncs is idleResync for a set of as many batches.
+// idleResyncs is idleResync for the given number of batches.
 func (e *topicEnv) idleResyncs(slices float64) {
 	e.Helper()
 	before := e.settled()

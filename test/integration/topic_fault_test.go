@@ -44,8 +44,8 @@ func topicsThroughAnOutage(e *topicEnv) {
 	wrong()
 }
 
-// createThrough applies n resources, and has Kafka go while the operator works on the first
-// half of them: the other half comes after that.
+// createThrough applies n resources, and stops Kafka while the operator works on the first half. The second half is applied
+// afterward.
 func (e *topicEnv) createThrough(n int, goes func()) {
 	e.Helper()
 	first := make(chan struct{})
@@ -128,7 +128,7 @@ func topicsThroughCrashes(e *topicEnv) {
 	e.waitInKafka(n)
 	ids := e.details()
 
-	// The second one had to wait for the lease of the first to run out.
+	// The second operator had to wait for the Lease of the first operator to expire.
 	e.start(passing, "--leader-elect=false")
 	e.waitTopics(n, isReady)
 	third := e.settled()
@@ -151,9 +151,8 @@ func topicsThroughCrashes(e *topicEnv) {
 	wrong()
 }
 
-// crash starts the operator with n changes, and kills it when it has made as many writes of
-// a kind as given. Those after them are held back until then, and lost. It returns what the
-// operator had done.
+// crash starts the operator with n changes, and kills it when it has made the given number of writes of a kind. Later writes are
+// held back and then dropped. It returns what the operator had done.
 func (e *topicEnv) crash(n, writes int, kind string) reading {
 	e.Helper()
 	killed := make(chan struct{})

@@ -26,12 +26,11 @@ const (
 	killNew
 )
 
-// TestTopicsConvergeAfterTheOperatorIsKilled kills the operator at each write of a batch, to
-// Kubernetes or to Kafka: before it gets there, and after it took effect but before
-// the operator hears of it. The next one does what is left to be done, and nothing
-// twice.
+// TestTopicsConvergeAfterTheOperatorIsKilled kills the operator at each write of a batch, to Kubernetes or to Kafka: before the
+// write arrives, and after it took effect but before the operator sees the response. The next operator must finish the work, and
+// do nothing twice.
 //
-// Without SLUICE_KAFKA_VERSIONS=all every fifth of these is tried.
+// Without SLUICE_KAFKA_VERSIONS=all only every fifth of these cases is tried.
 func TestTopicsConvergeAfterTheOperatorIsKilled(t *testing.T) {
 	t.Parallel()
 	g := &gate.Gate{}
@@ -92,7 +91,7 @@ func TestTopicsConvergeAfterTheOperatorIsKilled(t *testing.T) {
 	}
 }
 
-// killing is the operator between two gates.
+// killing is an operator whose writes to Kubernetes and to Kafka pass through gates.
 type killing struct {
 	*topicEnv
 	gate  *gate.Gate
@@ -140,8 +139,8 @@ func (t *tally) judge(nth int, fate gate.Fate, kill func()) gate.Judge {
 	}
 }
 
-// round prepares a batch with every kind of change, kills the operator in it and has
-// another go on. It reports whether the batch was over before the nth write.
+// round prepares a batch with every kind of change, kills the operator in it and lets another operator continue. It reports
+// whether the batch was over before the nth write.
 func (k *killing) round(round, nth int, fate gate.Fate) (end bool) {
 	k.Helper()
 	at := func(i int) int { return 10*round + i }
@@ -201,7 +200,7 @@ func (k *killing) round(round, nth int, fate gate.Fate) (end bool) {
 	defer counted.mu.Unlock()
 	k.Logf("what took effect: %v", counted.effect)
 	for _, what := range slices.Sorted(maps.Keys(counted.effect)) {
-		// By ID, which cannot hit another topic.
+		// Deletions are by ID, so a repeated deletion cannot hit another topic.
 		if n := counted.effect[what]; n > 1 && !strings.Contains(what, "DeleteTopics") {
 			k.Errorf("%s took effect %d times", what, n)
 		}

@@ -63,13 +63,13 @@ func topicsUnderAPolicy(e *topicEnv) {
 		e.Errorf("%v calls of CreateTopics in %v batches: what a policy says of one topic was asked again", calls, batches)
 	}
 	e.waitInKafka(n - 1)
-	// A resource without a topic goes at once.
+	// A resource without a topic is deleted immediately.
 	e.delete(refused)
 	e.waitTopics(n-1, isReady)
 }
 
-// topicsUnderAQuota has the controller accept a few changes a second (KIP-599): all
-// are made in the end, and none is called wrong for it.
+// topicsUnderAQuota has the controller accept a few changes a second (KIP-599): all changes are eventually made, and no topic
+// reports an error because of the quota.
 func topicsUnderAQuota(e *topicEnv) {
 	const n, rate = 120, 5
 	entity := kadm.ClientQuotaEntity{{Type: "user", Name: nil}}
@@ -95,9 +95,8 @@ func topicsUnderAQuota(e *topicEnv) {
 	e.Logf("%d topics at %d a second took %s: %s", n, rate, time.Since(began).Round(100*time.Millisecond), e.settled().calls(before))
 }
 
-// topicsInHaste changes resources as soon as they are ready, and deletes them and
-// creates them again, while the broker's metadata lags behind: nothing that was our own
-// doing is called wrong.
+// topicsInHaste changes resources as soon as they are ready, and deletes them and creates them again, while the broker's metadata
+// lags behind: the operator must not report its own changes as errors.
 func topicsInHaste(e *topicEnv) {
 	const n, rounds = 50, 3
 	e.start("--topic-workers=4", "--max-batch-size=10")
@@ -129,8 +128,7 @@ func topicsInHaste(e *topicEnv) {
 	wrong()
 }
 
-// renewed deletes n resources and applies them again as soon as they are gone: their
-// topics are others then.
+// renewed deletes n resources and applies them again as soon as they are gone, so they must get new topics.
 func (e *topicEnv) renewed(n int, before kadm.TopicDetails) {
 	e.Helper()
 	e.each(n, func(ctx context.Context, i int) error { return e.kube.Delete(ctx, e.topic(i, apiv1.KafkaTopicSpec{})) })
@@ -183,8 +181,8 @@ func thousandsOfTopics(e *topicEnv) {
 	}
 }
 
-// topicsWithManyOptions changes options of a thousand topics in one batch, once as
-// many as one request takes, and once more than that.
+// topicsWithManyOptions changes configs of a thousand topics in one batch, once with as many changes as fit into one request, and
+// once with more.
 func topicsWithManyOptions(e *topicEnv) {
 	const n = 1000
 	e.start()
@@ -214,8 +212,7 @@ func topicsWithManyOptions(e *topicEnv) {
 	}
 }
 
-// made fails the test unless the operator has made as many calls of an API since it was
-// started.
+// made fails the test unless the operator has made the given number of calls of an API since it was started.
 func (e *topicEnv) made(want int, api string) {
 	e.Helper()
 	got := e.settled()

@@ -14,9 +14,8 @@ import (
 	"github.com/sluice-kafka/sluice/test/harness"
 )
 
-// In a namespace that is being deleted nothing can be created, Events among it;
-// the finalizers must come off all the same, whatever became of Kafka. One API
-// server and one Kafka are shared by all that is tried, in this order.
+// Nothing can be created in a terminating namespace, not even Events, but the finalizers must still be removed, whatever happened
+// to Kafka. The subtests run in order, and share one API server and one Kafka.
 func TestDeletingANamespaceDeletesItsTopics(t *testing.T) {
 	t.Parallel()
 	const n = 100
@@ -93,7 +92,7 @@ func (e *topicEnv) deleteNamespace() {
 	gone(e.T, e.kube, ns)
 }
 
-// kafkaWithTopics makes a Kafka, whose topics were handed over, with n of them.
+// kafkaWithTopics creates a Kafka whose topics were handed over to Sluice, and n topics for it.
 func (e *clustersEnv) kafkaWithTopics(n int) {
 	e.Helper()
 	e.createKafka("k", e.kafka.Bootstrap(), map[string]string{apiv1.AnnotationSluiceTopics: "true"})

@@ -112,10 +112,9 @@ func topicOnlyParts(t *testing.T, options testkafka.Options) (*harness.ControlPl
 	return cp, cluster
 }
 
-// TestTopicOnlyModeRunsInStrimzisStandaloneDeployment runs Strimzi's standalone Deployment with nothing but the image
-// replaced: its Role, its argument, its variables but for Kafka's address. Then with
-// the variables that an encrypted Kafka with a login needs, those of Strimzi 0.51 and
-// of 1.0 and newer, and with those of Cruise Control.
+// TestTopicOnlyModeRunsInStrimzisStandaloneDeployment replaces only the image in Strimzi's standalone Deployment, and keeps its
+// Role, its argument, and its variables except for Kafka's address. It then runs with the variables for TLS and authentication,
+// both those of Strimzi 0.51 and those of 1.0 and newer, and with the variables for Cruise Control.
 func TestTopicOnlyModeRunsInStrimzisStandaloneDeployment(t *testing.T) {
 	t.Parallel()
 	authority, err := testkafka.NewAuthority("brokers")
@@ -183,7 +182,7 @@ func topicOnlyAsDeployed(e *topicOnlyEnv) {
 	e.checkWords(`"msg":"Stopped"`)
 }
 
-// topicOnlyByStores logs in over TLS, with a trust store.
+// topicOnlyByStores authenticates over TLS, with a trust store.
 func topicOnlyByStores(e *topicOnlyEnv, authority *testkafka.Authority) {
 	block, _ := pem.Decode(authority.CA())
 	ca, err := x509.ParseCertificate(block.Bytes)
@@ -216,8 +215,7 @@ func topicOnlyByStores(e *topicOnlyEnv, authority *testkafka.Authority) {
 	e.checkWords("STRIMZI_MAX_QUEUE_SIZE")
 }
 
-// topicOnlyBySecrets shows a certificate; what is needed comes from Secrets, which
-// come after the start.
+// topicOnlyBySecrets authenticates with a client certificate from Secrets that are created after the operator has started.
 func topicOnlyBySecrets(e *topicOnlyEnv, authority *testkafka.Authority) {
 	certificate, key, err := authority.Issue(testkafka.Subject{Name: secureUser})
 	if err != nil {
@@ -266,7 +264,7 @@ func (e *topicOnlyEnv) mayGetSecrets() {
 	}
 }
 
-// checkWords looks into the log, in which there is no error and no secret.
+// checkWords checks that the log has no error and no secret.
 func (e *topicOnlyEnv) checkWords(want string) {
 	e.Helper()
 	raw, err := os.ReadFile(filepath.Join(e.deployed.Dir, "log"))
@@ -280,8 +278,8 @@ func (e *topicOnlyEnv) checkWords(want string) {
 	}
 }
 
-// checkPod has Pod Security and the schema judge the pod, and the probes ask where a
-// topic-only Sluice answers.
+// checkPod checks that Pod Security and the schema accept the pod, and that its probes point at the endpoints of a topic-only
+// Sluice.
 func (e *topicOnlyEnv) checkPod() {
 	e.Helper()
 	template := e.deployed.Deployment.Spec.Template
@@ -297,7 +295,7 @@ func (e *topicOnlyEnv) checkPod() {
 	}
 }
 
-// checkProbes asks as a kubelet and a Prometheus would.
+// checkProbes sends the requests that a kubelet and a Prometheus would send.
 func (e *topicOnlyEnv) checkProbes(metric string) {
 	e.Helper()
 	base := strings.TrimSuffix(e.operator.MetricsURL, "/metrics")
@@ -342,16 +340,16 @@ func (e *topicOnlyEnv) waitOptions(topic string, partitions int, retention strin
 	}
 }
 
-// checkRequests holds what was asked of the API server against Strimzi's Role and
-// what is allowed beside it, and all of it to have been allowed.
+// checkRequests checks that all requests to the API server succeeded, and stay within Strimzi's Role and the permissions that
+// every account has.
 func (e *topicOnlyEnv) checkRequests(more ...string) {
 	e.Helper()
 	topics := "/apis/kafka.strimzi.io/v1/namespaces/" + e.namespace + "/kafkatopics"
 	want := map[string]bool{
-		// Every authenticated account may (system:discovery).
+		// Every authenticated account may make these requests (system:discovery).
 		"GET /openapi/v3": false, "GET /openapi/v3/apis/kafka.strimzi.io/v1": false, "GET /apis": false, "GET /api": false,
 		"GET /apis/kafka.strimzi.io/v1": false,
-		// The Role. A status is a subresource.
+		// These requests are allowed by the Role. The status is a subresource.
 		"GET " + topics: true, "PATCH " + topics + "/NAME": true, "PATCH " + topics + "/NAME/status": true,
 	}
 	for _, what := range more {
@@ -379,7 +377,7 @@ func (e *topicOnlyEnv) checkRequests(more ...string) {
 	}
 }
 
-// requests are all that were made of an API server.
+// requests are all requests that an API server has received.
 type requests struct {
 	config *rest.Config
 
@@ -392,7 +390,7 @@ type request struct {
 	status int
 }
 
-// recordRequests stands before an API server.
+// recordRequests starts a recording proxy in front of an API server.
 func recordRequests(t *testing.T, to *rest.Config) *requests {
 	t.Helper()
 	target, err := url.Parse(to.Host)

@@ -13,31 +13,30 @@ import (
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 )
 
-// Options that a mover of replicas sets.
+// Topic configs that a reassignment tool sets.
 const (
 	leaderThrottled   = "leader.replication.throttled.replicas"
 	followerThrottled = "follower.replication.throttled.replicas"
 )
 
-// topicOptions covers options that are not changed, because of the operator's settings,
-// the user's choice or their nature, and warnings about values that Kafka accepts
-// silently.
+// topicOptions covers topic configs that are not changed, because of the operator's settings, the user's choice or their nature,
+// and warnings about values that Kafka accepts silently.
 func topicOptions(e *topicEnv) {
 	e.start("--resync-interval=2s", "--alterable-topic-config= Retention.MS ,flush.ms")
 	e.createWith(0, nil, map[string]string{"retention.ms": "3600000", "segment.bytes": "1048576"})
 	e.waitTopics(1, func(kt *apiv1.KafkaTopic) bool { return isReady(kt) && warns(kt, "segment.bytes") })
 	// The list limits what is altered, not what a topic is created with.
 	e.waitOptions(0, map[string]string{"retention.ms": "3600000", "segment.bytes": "1048576"})
-	// Both behind the operator's back: the one it may alter it fixes.
+	// Change both configs directly in Kafka. The operator reverts only the config that it may alter.
 	e.setOptions(0, map[string]string{"retention.ms": "7200000", "segment.bytes": "2097152", "flush.ms": "5000"})
 	e.waitOptions(0, map[string]string{"retention.ms": "3600000", "segment.bytes": "2097152"})
 	e.stop()
 
 	e.start("--resync-interval=2s")
-	// Now that it may alter all of them, it does.
+	// Now that the operator may alter all configs, it reverts the other config too.
 	e.waitOptions(0, map[string]string{"retention.ms": "3600000", "segment.bytes": "1048576"})
 	e.waitTopics(1, func(kt *apiv1.KafkaTopic) bool { return isReady(kt) && len(kt.Status.Conditions) == 1 })
-	// What is the cluster's default already is set on the topic, too, and stays when the default changes.
+	// A value that equals the cluster's default is still set on the topic, so it stays when the default changes.
 	if err := e.patch(e.Context(), 0, `{"spec":{"config":{"delete.retention.ms":86400000}}}`); err != nil {
 		e.Fatal(err)
 	}
@@ -52,7 +51,7 @@ func topicOptions(e *topicEnv) {
 	e.waitOptions(1, map[string]string{"max.message.bytes": "2000000", leaderThrottled: "*", followerThrottled: "0:1"})
 	e.idleResync()
 
-	// Whoever insists gets a throttle, and a warning.
+	// A user who explicitly sets a throttle config gets the throttle, and a warning.
 	if err := e.patch(e.Context(), 1, fmt.Sprintf(`{"spec":{"config":{%q:"0:1"}}}`, leaderThrottled)); err != nil {
 		e.Fatal(err)
 	}
@@ -96,7 +95,7 @@ func (e *topicEnv) setClusterMinInSync(c kadm.AlterConfig) {
 	}
 }
 
-// createWith applies a topic with annotations and options.
+// createWith applies a topic with annotations and configs.
 func (e *topicEnv) createWith(i int, annotations, options map[string]string) {
 	e.Helper()
 	kt := e.topic(i, apiv1.KafkaTopicSpec{Config: apiv1.Config{}})
@@ -109,7 +108,7 @@ func (e *topicEnv) createWith(i int, annotations, options map[string]string) {
 	}
 }
 
-// setOptions sets options of a topic behind the operator's back.
+// setOptions sets configs of a topic behind the operator's back.
 func (e *topicEnv) setOptions(i int, options map[string]string) {
 	e.Helper()
 	var changes []kadm.AlterConfig
@@ -127,7 +126,7 @@ func (e *topicEnv) setOptions(i int, options map[string]string) {
 	}
 }
 
-// waitOptions waits until exactly these options are set on a topic.
+// waitOptions waits until exactly these configs are set on a topic.
 func (e *topicEnv) waitOptions(i int, want map[string]string) {
 	e.Helper()
 	var got map[string]string

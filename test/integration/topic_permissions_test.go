@@ -17,14 +17,14 @@ import (
 	"github.com/sluice-kafka/sluice/test/harness"
 )
 
-// The listener at which users log in, and the operator's user there.
+// The listener at which users authenticate, and the operator's user there.
 const (
 	loginListener = "LOGIN"
 	topicUser     = "sluice"
 	topicPassword = "sluice-secret"
 )
 
-// topicRights are the rights that docs/guides/kafka-permissions.md lists.
+// topicRights are the permissions that docs/guides/kafka-permissions.md lists.
 var topicRights = []kmsg.ACLOperation{
 	kmsg.ACLOperationDescribe, kmsg.ACLOperationDescribeConfigs, kmsg.ACLOperationCreate,
 	kmsg.ACLOperationAlter, kmsg.ACLOperationAlterConfigs, kmsg.ACLOperationDelete,
@@ -72,9 +72,9 @@ func (r rights) deny(operation kmsg.ACLOperation, topics ...string) (grant func(
 	}
 }
 
-// topicsWithoutARight has the operator log in as a user with only the documented
-// rights, and revokes one after the other: what needs it fails and names it, everything
-// else continues, and the operator recovers when the right is restored.
+// topicsWithoutARight runs the operator as a user with only the documented permissions, and revokes them one at a time. The
+// operations that need a permission fail and name it, everything else continues, and the operator recovers when the permission is
+// restored.
 func topicsWithoutARight(e *topicEnv) {
 	r := rights{e}
 	r.create(kadm.NewACLs().Allow("User:" + topicUser).AllowHosts("*").Topics("*").Operations(topicRights...))
@@ -117,7 +117,7 @@ func topicsWithoutARight(e *topicEnv) {
 	}
 }
 
-// What the resources are for, by their number.
+// The purpose of each resource, by its number.
 const (
 	undescribed = iota
 	opaque
@@ -131,7 +131,7 @@ const (
 	last
 )
 
-// lacks fails unless the i-th resource says which right is missing.
+// lacks fails unless the i-th resource says which permission is missing.
 func (r rights) lacks(i int, acl string) error {
 	r.Helper()
 	kt := r.get(i)
@@ -231,7 +231,7 @@ func (r rights) alterConfigs() {
 	})
 }
 
-// Nobody is asked for reassignments while all replication factors are as desired.
+// The operator does not list reassignments while all replication factors are as desired.
 func (r rights) listReassignments() {
 	grant := r.deny(kmsg.ACLOperationDescribe)
 	r.change(stuck, `{"spec":{"replicas":2,"partitions":4,"config":{"retention.ms":3600000}}}`)

@@ -27,7 +27,7 @@ func TestExportedTopicsApplyUnchangedAndTopicPoliciesAreEnforced(t *testing.T) {
 	runTopicTests(t, testkafka.Options{}, []topicTest{
 		{name: "exported", run: exportedTopicsAreAppliedWithoutAWrite},
 		{name: "protected", run: protectedTakeoverKeepsTheRetention},
-		// It installs the chart again, with policies.
+		// This test installs the chart again, with policies.
 		{name: "shop", run: topicsUnderOwnPolicies},
 	})
 }

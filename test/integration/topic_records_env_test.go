@@ -192,14 +192,14 @@ func (s *scene) events(reason string) (n int32) {
 type topicState struct {
 	id                   string
 	partitions, replicas int
-	// config has the options that are set on it.
+	// config has the configs that are set on the topic.
 	config configs
-	// records is how many a consumer gets.
+	// records is the number of records that a consumer gets.
 	records int
 }
 
-// given makes the topic as somebody else would, with records that are 30 days old, and returns it
-// with its ID. Kafka's default retention is 7 days.
+// given creates the topic directly in Kafka, with records that are 30 days old, and returns it with its ID. Kafka's default
+// retention is 7 days.
 func (s *scene) given(topic topicState) topicState {
 	s.Helper()
 	topic.id = s.createInKafka(s.topicName, topic)
@@ -321,7 +321,7 @@ func (t topicState) sameSettings(other topicState) bool {
 	return t.id == other.id && t.partitions == other.partitions && t.replicas == other.replicas && maps.Equal(t.config, other.config)
 }
 
-// with returns the topic with more options set.
+// with returns the topic with more configs set.
 func (t topicState) with(options configs) topicState {
 	t.config = merged(t.config, options)
 	return t
@@ -334,7 +334,7 @@ func merged(a, b configs) configs {
 	return all
 }
 
-// settings waits until the brokers agree on the topic, whatever it is like.
+// settings waits until the brokers agree on the topic, and returns its settings.
 func (s *scene) settings() (topic topicState) {
 	s.Helper()
 	s.until(func(ctx context.Context) (err error) {
@@ -356,7 +356,7 @@ func (s *scene) awaitInKafka(want topicState) {
 	})
 }
 
-// setInKafka sets an option behind the operator's back.
+// setInKafka sets a config behind the operator's back.
 func (s *scene) setInKafka(option, value string) {
 	s.Helper()
 	answers, err := s.admin.AlterTopicConfigs(s.Context(), []kadm.AlterConfig{{Name: option, Value: &value}}, s.topicName)
@@ -426,7 +426,7 @@ func (s *scene) remains(want topicState) {
 func (s *scene) compared() {
 	s.Helper()
 	if s.cluster == strimziTopics {
-		// It has no address to ask. Its few topics are compared in one batch, which may have begun.
+		// This operator has no debug endpoint. Its few topics are compared in one batch, which may already have begun.
 		before := s.metrics().Sum(metricBatches)
 		s.until(func(context.Context) error {
 			if now := s.metrics().Sum(metricBatches); now < before+2 {

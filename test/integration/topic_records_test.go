@@ -34,7 +34,7 @@ const (
 	inTopicOnlyMode = "topic-only"
 )
 
-// Options that the scenes use.
+// Topic configs that the scenes use.
 const (
 	cleanupPolicy   = "cleanup.policy"
 	retentionMs     = "retention.ms"
@@ -50,7 +50,7 @@ const (
 func TestTopicsKeepTheirRecords(t *testing.T) {
 	t.Parallel()
 	stage := newStage(t)
-	// Each of these would delete the records of the topic, if only its options were applied.
+	// Each of these would delete the records of the topic, if only its configs were applied.
 	expiring := configs{cleanupPolicy: "delete", retentionMs: anHour}
 	// The scenes mostly wait, so all run at once: t.Parallel would admit only a few.
 	var scenes sync.WaitGroup
@@ -127,7 +127,7 @@ func TestTopicsKeepTheirRecords(t *testing.T) {
 	}
 	t.Run("contract", func(t *testing.T) { kafkatest.TieredStorageContract(t, stage.kafka.Bootstrap()) })
 	scenes.Wait()
-	// It restarts a broker, and would harm every tiered topic if it failed.
+	// This subtest restarts a broker, and would harm every tiered topic if it failed.
 	t.Run("metadata of tiered storage", func(t *testing.T) { metadataOfTieredStorage(stage.scene(t, withAdmission, "remote-log-metadata")) })
 }
 
@@ -210,7 +210,7 @@ func kafkaOfScenes(t *testing.T) testkafka.Options {
 	return options
 }
 
-// somebodyElses is a topic whose records are kept only by its options.
+// somebodyElses is an existing topic whose records are kept only because of its configs.
 func somebodyElses() topicState {
 	return topicState{partitions: 6, replicas: 1, records: 600, config: configs{cleanupPolicy: "compact", retentionMs: "-1", "max.compaction.lag.ms": thirtyDays}}
 }
@@ -240,7 +240,7 @@ func (s *scene) notTakenOver(topic topicState, why statusCheck) {
 	}
 }
 
-// takeoverWithoutARight needs a right for one of two changes: neither is made until it is granted.
+// takeoverWithoutARight needs a permission for one of two changes: neither is made until it is granted.
 func takeoverWithoutARight(operation kmsg.ACLOperation, needs string) func(*scene) {
 	return func(s *scene) {
 		grant := rights{s.topicEnv}.deny(operation, s.topicName)
@@ -336,8 +336,8 @@ func withoutRight(operation kmsg.ACLOperation) interruption {
 	return func(s *scene) func() { return rights{s.topicEnv}.deny(operation, s.topicName) }
 }
 
-// replaceWhile removes the annotation with the kept options at a time when the status was not written
-// from a comparison with Kafka.
+// replaceWhile removes the annotation with the kept configs at a time when the status was not written from a comparison with
+// Kafka.
 func replaceWhile(interrupt interruption) func(*scene) {
 	return func(s *scene) {
 		topic, m := s.given(compacted()), manifest{partitions: 1}
@@ -376,7 +376,7 @@ func restoreOfAGrownTopic(withStatus bool) func(*scene) {
 		backup.SetResourceVersion("")
 		backup.SetUID("")
 		if withStatus {
-			// The resource manages the topic, so an option that it lacks is reset.
+			// The resource manages the topic, so a config that it lacks is reset.
 			s.restoreWithStatus(&backup)
 			s.awaitInKafka(topic)
 		} else {
@@ -433,7 +433,7 @@ func changeAfterAWrite(causeWrite func(*scene), written string) func(*scene) {
 	}
 }
 
-// valueThatKafkaChanges is shown in another form however often it is written.
+// valueThatKafkaChanges sets a value that Kafka always shows in a different form.
 func valueThatKafkaChanges(s *scene) {
 	topic := s.created(manifest{partitions: 1, config: configs{cleanupPolicy: "delete"}}, 100)
 	s.apply(manifest{partitions: 1, config: configs{cleanupPolicy: "compact,compact"}})
@@ -441,8 +441,7 @@ func valueThatKafkaChanges(s *scene) {
 	s.remains(topic.with(configs{cleanupPolicy: "compact"}))
 }
 
-// refusedEdit replaces the options that keep the records by some that Kafka refuses, and adds one
-// that has nothing to do with them.
+// refusedEdit replaces the configs that keep the records with configs that Kafka refuses, and adds an unrelated config.
 func refusedEdit(before, after configs, refused string) func(*scene) {
 	return func(s *scene) {
 		topic := s.fill(s.created(manifest{partitions: 1, config: before}, 0), 100, 30*day)

@@ -10,8 +10,7 @@ import (
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 )
 
-// topicsThroughARestart restarts the broker in order in the middle of a thousand
-// topics, as an upgrade would.
+// topicsThroughARestart restarts the broker gracefully in the middle of a thousand topics, as an upgrade would.
 func topicsThroughARestart(e *topicEnv) {
 	const n = 600
 	e.start(passing, "--max-batch-size=50")
@@ -33,7 +32,7 @@ func topicsThroughARestart(e *topicEnv) {
 	wrong()
 }
 
-// restartBroker restarts the only broker, with other options.
+// restartBroker restarts the only broker, with other configs.
 func (e *topicEnv) restartBroker(config map[string]string) {
 	e.Helper()
 	broker := e.kafka.Brokers()[0]
@@ -51,7 +50,7 @@ func topicsThatKafkaKeeps(e *topicEnv) {
 	const kept, retained, other = 0, 1, 2
 	const option, autoCreate = "delete.topic.enable", "auto.create.topics.enable"
 	e.restartBroker(map[string]string{option: "false", autoCreate: "true"})
-	// The brokers' options are checked when the operator starts.
+	// The brokers' configs are checked when the operator starts.
 	e.start("--resync-interval=3s", e.table(e.kafka.Bootstrap()...))
 	e.hasEvent("TopicsCreatedByClients", autoCreate+"=false")
 	e.create(kept, apiv1.KafkaTopicSpec{})
@@ -96,10 +95,9 @@ func topicsThatKafkaKeeps(e *topicEnv) {
 	}
 }
 
-// topicsWhileBrokersAreRestarted restarts one of three brokers while topics are
-// made that ask for all of them, as an upgrade of the cluster would; with
-// SLUICE_KAFKA_VERSIONS=all one after the other. A broker that is away for a moment
-// makes no topic wrong, though Kafka refuses replication factors meanwhile.
+// topicsWhileBrokersAreRestarted restarts one of three brokers while topics are made that ask for all of them, as an upgrade of
+// the cluster would; with SLUICE_KAFKA_VERSIONS=all one after the other. A brief absence of a broker must not put any topic into
+// an error state, even though Kafka refuses the replication factor meanwhile.
 func topicsWhileBrokersAreRestarted(e *topicEnv) {
 	e.start()
 	wrong := e.watchWrong()

@@ -6,9 +6,8 @@ import (
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 )
 
-// topicsUnderALesserSchema puts Strimzi's CRDs in place of ours while the operator runs:
-// what the API server drops must not be written at every reconciliation, neither then nor by an
-// operator that starts later and leaves them as they are.
+// topicsUnderALesserSchema puts Strimzi's CRDs in place of ours while the operator runs: the fields that the API server prunes
+// must not be rewritten at every reconciliation, either by this operator or by a later operator that leaves the CRDs unchanged.
 func topicsUnderALesserSchema(e *topicEnv) {
 	const n = 20
 	e.start("--resync-interval=5s")
@@ -27,8 +26,8 @@ func topicsUnderALesserSchema(e *topicEnv) {
 	e.waitTopics(n, bare)
 	e.each(n, func(ctx context.Context, i int) error { return e.patch(ctx, i, `{"spec":{"partitions":3}}`) })
 	e.waitTopics(n, bare)
-	// The answers lacked what was written, and the schema is read again; the API
-	// server publishes it a moment after the CRD has changed.
+	// The responses lacked the written fields, so the operator reads the schema again. The API server publishes the schema
+	// shortly after the CRD has changed.
 	e.eventually(func(context.Context) (bool, error) {
 		before := e.settled()
 		e.waitMetric(metricBatches, before.sum(metricBatches)+1)

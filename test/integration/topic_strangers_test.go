@@ -42,13 +42,12 @@ func topicsThatStrangersTouch(e *topicEnv) {
 	}
 	e.annotate(pausedDeleted, apiv1.AnnotationPauseReconciliation, `"true"`)
 	e.until(func(context.Context) error { return e.says(pausedDeleted, apiv1.ConditionReconciliationPaused) })
-	// An operator waits before it reports a topic that it has just created as missing.
-	// Another one does not.
+	// An operator waits before it reports a topic that it has just created as missing. A restarted operator does not wait.
 	e.stop()
 	e.start("--resync-interval=3s")
 
 	e.alter(configured, map[string]string{"retention.ms": "1", "segment.bytes": "1048576"})
-	// A mover of replicas sets the first before it submits anything.
+	// A reassignment tool sets the first of these configs before it submits any reassignment.
 	e.alter(moved, map[string]string{"leader.replication.throttled.replicas": "*", "retention.bytes": "5"})
 	for i, total := range map[int]int{grown: 4, grownByDefault: 3} {
 		if _, err := e.admin.UpdatePartitions(e.Context(), total, e.inKafka(i)); err != nil {
@@ -119,7 +118,7 @@ func (e *topicEnv) warnsOf(i int, reason, text string) bool {
 	})
 }
 
-// other fails if the i-th topic has this ID, or none, in Kafka.
+// other fails unless the i-th topic exists in Kafka with an ID other than the given one.
 func (e *topicEnv) other(i int, id string) error {
 	if got := e.id(i); got == "" || got == id {
 		return fmt.Errorf("topic %d had the ID %s, and now has %q", i, id, got)
@@ -208,7 +207,7 @@ func (e *topicEnv) unmarked(i int) error {
 	return nil
 }
 
-// untouched fails the test unless topics are what they were, with no option set.
+// untouched fails the test unless the topics are unchanged, with no config set.
 func (e *topicEnv) untouched(before map[int]string, is ...int) {
 	e.Helper()
 	for _, i := range is {

@@ -25,7 +25,7 @@ func TestTopics(t *testing.T) {
 	t.Parallel()
 	runTopicTests(t, testkafka.Options{Heap: "512m"}, []topicTest{
 		{name: "lifecycle", run: topicLifecycle},
-		// Admission refuses most of what the controller would have to.
+		// Admission would refuse most of the mistakes that this test wants the controller to see.
 		{name: "conflicts", run: topicConflicts, labels: map[string]string{apiv1.LabelAdmission: apiv1.AdmissionDisabled}},
 		{name: "options", run: topicOptions},
 		{name: "schema", run: topicsUnderALesserSchema},
@@ -35,7 +35,7 @@ func TestTopics(t *testing.T) {
 func TestTopicsThroughDeletionsAndFaults(t *testing.T) {
 	t.Parallel()
 	runTopicTests(t, testkafka.Options{Heap: "512m"}, []topicTest{
-		// It restarts Kafka, which is quick while that has no topics.
+		// This test restarts Kafka, which is quick while Kafka has no topics.
 		{name: "absent", run: topicsBeforeKafka},
 		// Admission refuses two resources of one topic.
 		{name: "marked", run: topicsAreDeletedWithFinalizers, labels: map[string]string{apiv1.LabelAdmission: apiv1.AdmissionDisabled}},

@@ -20,7 +20,8 @@ import (
 	"github.com/sluice-kafka/sluice/test/kafka/kafkatest"
 )
 
-// TestRealKafkaMeetsTheTrafficContract holds real Kafka to the simulated one, and measures as a user who gets DESCRIBE on more and more.
+// TestRealKafkaMeetsTheTrafficContract checks that real Kafka behaves as the simulator does, and measures traffic as a user who
+// gets DESCRIBE on more and more resources.
 func TestRealKafkaMeetsTheTrafficContract(t *testing.T) {
 	t.Parallel()
 	cluster := kafkatest.Start(t, kafka.Options{

@@ -44,7 +44,7 @@ func fieldsOfTheCRDExist(t *testing.T, in *harness.Installation) {
 	})
 }
 
-// An option of a topic that is not indented at all must not get lost.
+// A topic config that is not indented at all must not get lost.
 func fieldsBesideSpecAreRefused(t *testing.T, in *harness.Installation) {
 	a := newAsker(t, in.Config)
 	const want = `config: Forbidden: unknown field "config": did you mean spec.config?`

@@ -118,8 +118,8 @@ func validateReadsALiveCluster(t *testing.T, cp *harness.ControlPlane, _ string)
 // than 100 MiB.
 func TestValidateStaysSmall(t *testing.T) {
 	t.Parallel()
-	// Until it executes its binary a process shares the memory of the one that starts it,
-	// which counts: so that is a new one, in which no other test has run.
+	// A child shares its parent's memory until it executes its binary, and that memory counts toward its peak. The parent is
+	// therefore a new process, in which no other test has run.
 	const inside = "SLUICE_TEST_STAYS_SMALL"
 	if os.Getenv(inside) == "" {
 		cmd := exec.CommandContext(t.Context(), os.Args[0], "-test.run=^TestValidateStaysSmall$")
@@ -149,7 +149,7 @@ func TestValidateStaysSmall(t *testing.T) {
 	}
 }
 
-// publish writes what the operator would of the cluster, and one Secret.
+// publish writes the cluster's facts as the operator would, and one Secret.
 func publish(t *testing.T, c client.Client) {
 	t.Helper()
 	ids := []facts.Broker{{ID: 0}, {ID: 1}, {ID: 2}, {ID: 3}}
@@ -174,8 +174,7 @@ func publish(t *testing.T, c client.Client) {
 	}
 }
 
-// limitedUser returns the kubeconfig of one who may read Strimzi's resources
-// alone.
+// limitedUser returns the kubeconfig of a user who may read only Strimzi's resources.
 func limitedUser(t *testing.T, cp *harness.ControlPlane) string {
 	t.Helper()
 	role := &rbacv1.ClusterRole{

@@ -72,7 +72,7 @@ func TestPodsAreRestartedForTheirTemplatedVolumes(t *testing.T) {
 	}
 }
 
-// Strimzi has given up on the pod, and looks again when its pod set changes.
+// Strimzi has given up on the pod, and tries again when its pod set changes.
 func remindsOfAMissingPod(t *testing.T, d *drift) {
 	ns := createNamespace(t, d.Installation, nil)
 	annotatedCluster(t, d.Installation, ns, "creds")
@@ -125,7 +125,7 @@ func each(secret string) func(string) string {
 	}
 }
 
-// waitRecord waits until the Kafka's record of restarts is there, or is not.
+// waitRecord waits until the Kafka's record of restarts exists or is gone, as requested.
 func waitRecord(t *testing.T, in *harness.Installation, kafka *apiv1.Kafka, want bool) string {
 	t.Helper()
 	var record string
@@ -179,8 +179,7 @@ func wantMade(t *testing.T, c *creator, want map[string]int) {
 	}
 }
 
-// settle has the operator roll a cluster of its own: what it reported before
-// has had its turn by then.
+// settle makes the operator roll a separate cluster. By then, the operator has processed all earlier changes.
 func settle(t *testing.T, d *drift) {
 	t.Helper()
 	ns := createNamespace(t, d.Installation, nil)
@@ -315,7 +314,7 @@ func stopsWhereARestartDoesNotHelp(t *testing.T, d *drift) {
 	wantMade(t, c, map[string]int{"c-brokers-0": 2, "c-brokers-1": 1})
 	waitRecord(t, d.Installation, kafka, true)
 
-	// Something else is desired: one more is tried.
+	// When the desired volumes change, the operator tries one more restart.
 	annotateKafka(t, d.Installation, kafka, "others")
 	waitEvent(t, d.Installation, ns, "Kafka", "VolumesRestartStopped", "c-brokers-0", "foreign", "others")
 	settle(t, d)

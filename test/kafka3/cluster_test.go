@@ -17,7 +17,7 @@ import (
 	"github.com/sluice-kafka/sluice/test/kafka/kafkatest"
 )
 
-// cluster is a real one with its clients.
+// cluster is a real Kafka 3 cluster with its clients.
 type cluster struct {
 	*kafkaclient.Client
 	nodes *kafka.Cluster
@@ -28,7 +28,7 @@ type cluster struct {
 func onBoth(t *testing.T, options kafka.Options, test func(t *testing.T, c *cluster, zooKeeper bool)) {
 	for _, options.Version = range []string{kafka.KRaft3, kafka.ZooKeeper3} {
 		t.Run(options.Version, func(t *testing.T) {
-			// Who asks for these tests wants no skip.
+			// Fail rather than skip, because these tests run only on explicit request.
 			if err := kafka.Available(); err != nil {
 				t.Fatal(err)
 			}

@@ -21,7 +21,7 @@ func TestKafka3MeetsTheTrafficContract(t *testing.T) {
 	})
 }
 
-// TestKafka3MeetsTheSameContractAsTheSimulator holds real Kafka 3 to what the simulated one promises.
+// TestKafka3MeetsTheSameContractAsTheSimulator checks that real Kafka 3 behaves as the simulator does.
 func TestKafka3MeetsTheSameContractAsTheSimulator(t *testing.T) {
 	onBoth(t, kafka.Options{Brokers: 3, LogDirs: 3}, func(t *testing.T, c *cluster, zooKeeper bool) {
 		t.Run("the client of clusters with a Kafka resource refuses it", c.strictClientRefuses)

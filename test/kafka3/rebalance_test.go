@@ -22,7 +22,7 @@ import (
 	"github.com/sluice-kafka/sluice/test/kafka/traffic"
 )
 
-// bound is for a step that hangs, not for a slow machine.
+// bound is a timeout that catches a hanging step, and is long enough for a slow machine.
 const bound = 10 * time.Minute
 
 var topics = []string{"orders", "events"}
@@ -180,7 +180,7 @@ func (c *cluster) stoppedRemoved(t *testing.T) {
 	c.start(t, 3) // only the broker itself shows its throttle
 }
 
-// wantNoThrottle does not wait: a run only ends when the brokers show that.
+// wantNoThrottle does not wait: a run only ends once the brokers show that the throttles are gone.
 func (c *cluster) wantNoThrottle(t *testing.T) {
 	t.Helper()
 	for _, id := range c.nodes.Brokers() {

@@ -125,7 +125,7 @@ func evictWhileFrozen(t *testing.T) {
 		signal("STOP")
 		defer awaitEvictable(t)
 		defer signal("CONT")
-		// Kafka fences it 9 s after its last heartbeat, which is at most 2 s old.
+		// Kafka fences the broker 9 s after its last heartbeat, which is at most 2 s old.
 		during(t, (7+15)*time.Second-askEvery, func() {})
 		refuseEvictions(t, 30*time.Second)
 		if !mayEvict(t, "c-brokers-100") {

@@ -73,13 +73,13 @@ func externalServices(t *testing.T) []string {
 	return strings.Fields(run(t, `kubectl get services -o 'jsonpath={.items[?(@.spec.type!="ClusterIP")].metadata.name}'`))
 }
 
-// externalSettings returns all that a cloud reads from the external Services.
+// externalSettings returns everything that a cloud provider reads from the external Services.
 func externalSettings(t *testing.T) string {
 	t.Helper()
 	return run(t, `kubectl get services -o 'jsonpath={range .items[?(@.spec.type!="ClusterIP")]}{.metadata.uid} {.metadata.annotations} {.spec}{"\n"}{end}'`)
 }
 
-// assignAddresses does the work of a cloud, once the Kafka says that it waits for that.
+// assignAddresses assigns load balancer addresses as a cloud provider would, once the Kafka reports that it is waiting for them.
 func assignAddresses(t *testing.T, hosts map[string]int) {
 	t.Helper()
 	awaitReason(t, "AddressPending")

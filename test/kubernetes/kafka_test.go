@@ -86,8 +86,8 @@ func underReplicated(t *testing.T) int {
 	return strings.Count(tool(t, "org.apache.kafka.tools.TopicCommand --describe --under-replicated-partitions"), "Isr:")
 }
 
-// produce starts a pod in which Kafka's Java producer writes with its default settings and acks=all, and returns
-// its log when it does: one that starts while a broker goes may wait for that broker for half a minute.
+// produce starts a pod in which Kafka's Java producer writes with its default settings and acks=all, and returns its log once it
+// is writing. A producer that starts while a broker is stopping may wait for that broker for half a minute.
 func produce(t *testing.T, name string, perSecond, bytes int) (warmUp string) {
 	t.Helper()
 	startPod(t, namespace, name, "", "exec "+smallJava+fmt.Sprintf("org.apache.kafka.tools.ProducerPerformance --topic orders --num-records 1000000 "+

@@ -85,7 +85,7 @@ func nodeTargets(t *testing.T) (targets []map[string]any) {
 	return targets
 }
 
-// dashboardQueries leaves out those for the metrics of the kubelet.
+// dashboardQueries leaves out the queries for the metrics of the kubelet.
 func dashboardQueries(t *testing.T) (queries []string) {
 	t.Helper()
 	dashboard, err := os.ReadFile(filepath.Join(*strimzi, "examples/metrics/grafana-dashboards/strimzi-kafka.json"))

@@ -1,5 +1,5 @@
-// Package port reserves ports on loopback for the servers that tests start. A port that is only
-// found free can be taken by any outgoing connection before its server listens, or while that restarts.
+// Package port reserves ports on loopback for the servers that tests start. Without a reservation, any outgoing connection can
+// take a free port before the server listens, or while the server restarts.
 package port
 
 import "fmt"

@@ -13,7 +13,7 @@ func TestAReservedPortAcceptsAServerButNoOutgoingConnection(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer p.Release()
-	// Twice, as a server that is started again.
+	// Listen twice, like a server that restarts.
 	for range 2 {
 		server, err := net.Listen("tcp", p.Address())
 		if err != nil {

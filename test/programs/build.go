@@ -22,8 +22,8 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
-// module is a Go module of this repository whose commands are built once into
-// the cache, because what they are made of is slow to build.
+// module is a Go module of this repository whose commands are built once into the cache, because their dependencies are slow to
+// compile.
 type module struct {
 	// folder from the root of the repository; a command NAME is in cmd/NAME.
 	folder string
@@ -36,21 +36,21 @@ type module struct {
 	// sources reports whether all of the module's Go files, and what pins its
 	// dependencies, decide that instead.
 	sources bool
-	// stamp is the variable that the version is linked into; none where empty.
+	// stamp is the variable that the version is linked into. If it is empty, no version is linked.
 	stamp string
 	// buildTime is how long a cold build of each command takes on two cores, for
 	// the message that a user sees while waiting.
 	buildTime map[string]string
 }
 
-// controlPlane is the module of Kubernetes and etcd. Its mains hold nothing that
-// could make a binary stale: the versions alone are its key.
+// controlPlane is the module of Kubernetes and etcd. Its main packages have no logic that could make a binary stale, so the cache
+// key has only the versions.
 var controlPlane = module{
 	folder: "test/controlplane",
 	cache:  "controlplane",
 	main:   "k8s.io/kubernetes",
 	key:    []string{"go.mod", "go.sum"},
-	// Without the stamp they report a version that kubectl and Helm cannot parse.
+	// Without the stamp the programs report a version that kubectl and Helm cannot parse.
 	stamp: "k8s.io/component-base/version.gitVersion",
 	buildTime: map[string]string{
 		KubeAPIServer:         "6 to 10 minutes",
@@ -115,7 +115,7 @@ func (m module) keyFiles(top string) ([]string, error) {
 	return files, err
 }
 
-// version of what the module builds. It is read from go.mod, which needs no download.
+// version returns the version of the programs that the module builds. It reads go.mod, which needs no download.
 func (m module) version() (string, error) {
 	top, err := m.top()
 	if err != nil {
@@ -206,8 +206,8 @@ func Root() (string, error) {
 	}
 }
 
-// CacheDir is where what is slow to build or fetch is kept: $SLUICE_CACHE, else
-// sluice in the user's cache folder.
+// CacheDir returns the folder for everything that is slow to build or download: $SLUICE_CACHE, or else sluice in the user's cache
+// folder.
 func CacheDir() (string, error) {
 	if dir := os.Getenv("SLUICE_CACHE"); dir != "" {
 		return dir, nil
@@ -219,8 +219,7 @@ func CacheDir() (string, error) {
 	return filepath.Join(base, "sluice"), nil
 }
 
-// Step runs f and shows on out that it goes on: what it is, every half minute
-// that it still runs, and how long it took.
+// Step runs f and reports its progress to out: a line at the start, a line every half minute, and the duration at the end.
 func Step(out io.Writer, what string, f func() error) error {
 	start := time.Now()
 	fmt.Fprint(out, words.Wrap("", "  ", what+" ...", words.PageWidth))
@@ -264,8 +263,7 @@ func lock(path string) (unlock func(), err error) {
 	return func() { _ = f.Close() }, nil
 }
 
-// makePath asks the Makefile, which alone knows how tools are pinned and
-// cached, for the path of one.
+// makePath asks the Makefile, which alone knows how tools are pinned and cached, for the path of a tool.
 func makePath(ctx context.Context, target string, out io.Writer) (string, error) {
 	root, err := Root()
 	if err != nil {

@@ -68,7 +68,7 @@ func (c condaRelease) fetch(ctx context.Context, out io.Writer, name string) err
 		ctx, cancel := context.WithTimeout(ctx, downloadTimeout)
 		defer cancel()
 		prefix := dir + ".env"
-		// An interrupted download may have left a part.
+		// An interrupted download may have left partial files.
 		if err := os.RemoveAll(prefix); err != nil {
 			return "", err
 		}
@@ -144,7 +144,7 @@ func linkOnce(link string, download func() (string, error)) error {
 	if _, err := os.Stat(link); err == nil {
 		return nil
 	}
-	// It is still there if only the folder was deleted.
+	// The link still exists if only the folder was deleted.
 	if err := os.Remove(link); err != nil && !errors.Is(err, os.ErrNotExist) {
 		return err
 	}

@@ -89,7 +89,7 @@ func obtain(ctx context.Context, out io.Writer, from []source, names []string, p
 			return err
 		}
 	}
-	// Only now: a download brings a whole release, which then replaces older parts in the cache.
+	// Look the paths up only now, because a download brings a whole release, which replaces older programs in the cache.
 	for _, name := range names {
 		path, err := cached(ctx, from, name)
 		if err != nil {
@@ -145,7 +145,7 @@ func fetchFirst(ctx context.Context, out io.Writer, from []source, name string) 
 // source is asked only once.
 var unavailableSources sync.Map
 
-// unavailableError says why a source cannot deliver on this machine. The next one may.
+// unavailableError says why a source cannot deliver on this machine. The next source is then tried.
 type unavailableError string
 
 func (e unavailableError) Error() string { return string(e) }

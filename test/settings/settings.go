@@ -1,4 +1,4 @@
-// Package settings demands of every annotation that users set, on each kind and in each mode, an effect or a warning.
+// Package settings checks that every user annotation either has an effect or causes a warning, on each kind and in each mode.
 //
 // All names the scenes in which an annotation has an effect. A scene runs the code of a controller, and so is a test in
 // that controller's package, which calls Observe. Everywhere else, admission has to warn, which a test in

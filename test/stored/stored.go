@@ -1,5 +1,5 @@
-// Package stored has what releases of Sluice stored, for the tests that open it with today's code.
-// README.md says how each file was written.
+// Package stored has the data that earlier releases of Sluice stored, for the tests that read it with today's code. README.md
+// says how each file was written.
 package stored
 
 import (
@@ -39,8 +39,8 @@ func (r Release) File(t testing.TB, name string) []byte {
 	return data
 }
 
-// Objects returns those of a file, with one object on each line, whose kind is the name of T. It fails
-// the test if there is none, or if T does not have one of their fields.
+// Objects returns the objects whose kind is the name of T, from a file with one object on each line. It fails the test if there
+// is none, or if T does not have one of their fields.
 func Objects[T any](t testing.TB, r Release, name string) []*T {
 	t.Helper()
 	var objects []*T

@@ -195,7 +195,7 @@ func (a accuracy) load() {
 	})
 }
 
-// changeLeaders gives all partitions of three topics another leader, and returns when that was.
+// changeLeaders gives all partitions of three topics another leader, and returns the time of the change.
 func (a accuracy) changeLeaders(partitions []observed.Partition) (at time.Time) {
 	lists := map[string]map[int32][]int32{"plain": {}, "few-keys": {}, "retained": {}}
 	var names []observed.TopicPartition

@@ -128,8 +128,8 @@ func (s shell) awaitSync(topic string) {
 	})
 }
 
-// heat spreads a topic evenly, with the same bytes in each partition. Then only those that broker 0 leads are
-// written and read, some three times as much as others.
+// heat spreads a topic evenly, with the same bytes in each partition. Then only the partitions that broker 0 leads are written
+// and read, some three times as much as others.
 func (s shell) heat(factor int) *traffic.Traffic {
 	const partitions = 36
 	var lists [][]int32

@@ -67,7 +67,7 @@ func records(topic string, partition int32, n int) []*kgo.Record {
 	return all
 }
 
-// topic creates a partition with so many megabytes, until the scene ends.
+// topic creates a partition with the given number of megabytes, until the scene ends.
 func (i incident) topic(name string, megabytes int, replicas ...int32) {
 	i.check(kafka.CreateAssigned(i.Context(), i.cluster.Bootstrap(), name, [][]int32{replicas}))
 	i.Cleanup(func() {

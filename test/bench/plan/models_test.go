@@ -9,7 +9,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/rebalance/placement"
 )
 
-// Time varies, plans do not.
+// This test compares only the plans, which are deterministic, and not the planning time.
 func TestPlansAreNoWorseThanThoseOfCruiseControl(t *testing.T) {
 	paths, err := files("models")
 	if err != nil {

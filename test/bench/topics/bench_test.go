@@ -11,7 +11,7 @@ import (
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 )
 
-// The test's own program is the other Kafka, as the command's is.
+// TestMain lets the test binary act as the fake Kafka process, as the command's binary does.
 func TestMain(m *testing.M) {
 	serveWhereAsked()
 	os.Exit(m.Run())

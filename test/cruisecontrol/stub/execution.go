@@ -19,11 +19,11 @@ const waveSize = 10
 
 type execution struct {
 	task *task
-	// steps before done are complete, and wave is in flight.
+	// steps are the moves of the execution. The steps before done are complete, and wave is in flight.
 	steps, wave []proposal.Step
 	done        int
 	throttle    int64
-	// stopping executions go on for some requests, which lingered counts.
+	// stopping marks an execution that was asked to stop. It continues for a few more requests, which lingered counts.
 	stopping bool
 	lingered int
 }
@@ -41,7 +41,7 @@ func (s *Server) execute(ctx context.Context, t *task, p *proposal.Proposal, sna
 	s.advance(ctx)
 }
 
-// advance makes a step. After an error of Kafka the next request tries again.
+// advance takes one step of the execution. After a Kafka error, the next request retries the step.
 func (s *Server) advance(ctx context.Context) {
 	e := s.current
 	if e == nil || s.fault.Hung || !s.settled(ctx, e) || s.throttle(ctx, e.wave, e.throttle, false) != nil {
@@ -76,7 +76,8 @@ func (s *Server) settled(ctx context.Context, e *execution) bool {
 		if e.lingered++; e.lingered > 3 && len(inFlight) > 0 {
 			var answers map[observed.TopicPartition]error
 			answers, err = s.Kafka.CancelReassignments(ctx, inFlight)
-			// It does not wait for what Kafka refuses to cancel (Executor.handleDeadInterBrokerReplicaTasks).
+			// Cruise Control does not wait for reassignments that Kafka refuses to cancel
+			// (Executor.handleDeadInterBrokerReplicaTasks).
 			inFlight = slices.DeleteFunc(inFlight, func(p observed.TopicPartition) bool { return answers[p] != nil })
 		}
 	}
@@ -100,8 +101,8 @@ func (s *Server) movesWithin(ctx context.Context, wave []proposal.Step) bool {
 }
 
 // move begins a wave. A refused move between log directories is given up, and the task goes on
-// (ExecutorAdminUtils.executeIntraBrokerReplicaMovements). A refused reassignment counts as one to a dead broker,
-// which stops the task, unless its topic is gone (ExecutionUtils.processAlterPartitionReassignmentsResult).
+// (ExecutorAdminUtils.executeIntraBrokerReplicaMovements). A refused reassignment counts as a move to a dead broker, which stops
+// the task, unless its topic is gone (ExecutionUtils.processAlterPartitionReassignmentsResult).
 func (s *Server) move(ctx context.Context, e *execution, wave []proposal.Step) error {
 	var errs []error
 	for _, step := range wave {

@@ -50,7 +50,7 @@ func restrict(snapshot *proposal.Snapshot, destinations []int32) {
 	}
 }
 
-// objection returns the recording with which an operation is refused, if it is.
+// objection returns the recorded refusal of an operation, if the operation must be refused.
 func (s *Server) objection(op placement.Operation, snapshot *proposal.Snapshot) string {
 	if s.fault.Refusal != "" && (s.fault.RefusedTopic == "" || op.Factors[s.fault.RefusedTopic] > 0) {
 		return s.fault.Refusal

@@ -28,7 +28,7 @@ type Recording struct {
 	}
 }
 
-// Recordings returns all, by the names of their files.
+// Recordings returns all recordings, by file name.
 var Recordings = sync.OnceValue(func() map[string]Recording {
 	all := map[string]Recording{}
 	names, _ := fs.Glob(files, "recordings/*.json")
@@ -73,7 +73,7 @@ func recorded(name string) answer {
 	return a
 }
 
-// changed returns a recorded object with other values. So the stub cannot invent a field.
+// changed returns a recorded object with some values replaced, so that the stub cannot invent a field.
 func changed(of any, values object) object {
 	o, _ := of.(object)
 	for name, value := range values {

@@ -49,7 +49,7 @@ type Server struct {
 	executions int
 }
 
-// Fault is what goes wrong.
+// Fault describes how the server misbehaves.
 type Fault struct {
 	// Down closes all connections without an answer.
 	Down bool
@@ -90,14 +90,14 @@ func (s *Server) Restart() {
 	s.tasks, s.current = nil, nil
 }
 
-// Requests returns the method and the unescaped URL of each one that contains a string.
+// Requests returns the method and the unescaped URL of each request that contains a string.
 func (s *Server) Requests(containing string) []string {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return slices.DeleteFunc(slices.Clone(s.requests), func(r string) bool { return !strings.Contains(r, containing) })
 }
 
-// Executions returns how many were started.
+// Executions returns how many executions were started.
 func (s *Server) Executions() int {
 	s.mu.Lock()
 	defer s.mu.Unlock()

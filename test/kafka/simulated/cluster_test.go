@@ -73,7 +73,7 @@ func movable(opts simulated.Options) (*simulated.Cluster, kafkatest.Movable) {
 	}
 }
 
-// write takes a second.
+// write produces to a partition for one simulated second.
 func write(c *simulated.Cluster, p observed.TopicPartition, bytes int64) error {
 	before := c.Damage().FailedWrites
 	c.Write(p.Topic, p.Partition, bytes)
@@ -125,7 +125,7 @@ func TestSimulatorMeetsTheFaultContract(t *testing.T) {
 	}
 }
 
-// partition reads one.
+// partition returns one partition as the cluster shows it.
 func partition(t *testing.T, c *simulated.Cluster, topic string, id int32) observed.Partition {
 	t.Helper()
 	all, err := c.Partitions(t.Context())

@@ -13,8 +13,8 @@ import (
 	"github.com/sluice-kafka/sluice/test/kafka/simulated"
 )
 
-// These tests are of what real brokers cannot be made to do at will, and of what only a simulation
-// can count. The rest is in kafkatest.FaultContract.
+// These tests cover what real brokers cannot be made to do on demand, and what only a simulation can count.
+// kafkatest.FaultContract covers the other faults.
 
 var first = observed.TopicPartition{Topic: "t"}
 

@@ -43,7 +43,8 @@ func mountOf(controllers string) string {
 	return filepath.Join(groupsRoot, strings.TrimPrefix(controllers, "name="))
 }
 
-// inGroups calls do while this process is in new groups. They are below its own, whose limits so still apply.
+// inGroups calls do while this process is in new groups. The new groups are children of its own groups, whose limits therefore
+// still apply.
 func inGroups(name string, do func() error) (err error) {
 	groups, err := hierarchies()
 	if err != nil {

@@ -28,8 +28,9 @@ func (n *node) isolate(hostname string) {
 	n.run("mount", "--make-rshared", "/") // with the containers alone, after all was made private
 }
 
-// protectKernel makes all settings read-only but those of the node's network. The kubelet ends unless it finds
-// some values (setupKernelTunables in its sources), so files with these cover the kernel's.
+// protectKernel makes all settings read-only but those of the node's network. The kubelet exits unless certain kernel settings
+// have the values that it expects (setupKernelTunables in its sources), so files with these values are mounted over the kernel's
+// files.
 func (n *node) protectKernel() {
 	n.run("mount", "--bind", "/proc/sys", "/proc/sys")
 	n.run("mount", "--bind", "/proc/sys/net", "/proc/sys/net")

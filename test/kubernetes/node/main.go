@@ -4,7 +4,7 @@
 //
 //	node COMMAND [ARGUMENT...]
 //
-// The control plane has CoreDNS, and a registry with an imitation of Kafka's image. Each machine has a kubelet, containerd,
+// The control plane has CoreDNS, and a registry with a stand-in for Kafka's image. Each machine has a kubelet, containerd,
 // kube-proxy and local volumes. Only node-1 runs at first. The command can start and disrupt node-1 to node-4:
 //
 //	machine start|kill|cut|reconnect NAME
@@ -26,7 +26,7 @@ import (
 	"github.com/sluice-kafka/sluice/test/harness"
 )
 
-// envState names the folder of all files to the processes of this program that run inside the namespaces.
+// envState is the environment variable that passes the state folder to this program's processes inside the namespaces.
 const envState = "SLUICE_NODE_STATE"
 
 func main() {

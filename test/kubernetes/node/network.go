@@ -75,8 +75,8 @@ func (n *node) connectPods(own machine) {
 	}
 }
 
-// filter appends or deletes the rules that drop all traffic between a machine and the rest of Kubernetes. Outside clients
-// still reach the machine, so a broker on it can go on taking itself for a leader.
+// filter appends or deletes the rules that drop all traffic between a machine and the rest of Kubernetes. Outside clients still
+// reach the machine, so a broker on it can still believe that it is a leader.
 func (n *node) filter(m machine, action string) {
 	for _, rule := range []string{"PREROUTING --in-interface eth0 ! --source", "POSTROUTING --out-interface eth0 ! --destination"} {
 		n.run(strings.Fields(fmt.Sprintf("nsenter --net=%s iptables --table mangle %s %s %s --jump DROP", m.network(), action, rule, outsideIP))...)

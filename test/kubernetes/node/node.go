@@ -14,7 +14,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/wait"
 )
 
-// node takes steps in the folder of the control plane or of a machine until one fails, and skips all later ones.
+// node runs setup steps in the folder of the control plane or of a machine. After a step fails, it skips all later steps.
 type node struct {
 	ctx   context.Context
 	state string

@@ -222,7 +222,7 @@ func (c *container) attend(p *sandbox.Process) int32 {
 	return code
 }
 
-// deadline returns the end of the pod's grace period. A later deletion with a shorter grace period moves it forward.
+// deadline returns the end of the pod's grace period. A later deletion with a shorter grace period makes it earlier.
 func (w *worker) deadline() time.Time {
 	w.mu.Lock()
 	defer w.mu.Unlock()
