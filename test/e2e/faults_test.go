@@ -72,7 +72,7 @@ func (c *cluster) begin(topic string) (end func()) {
 	}
 }
 
-// removal waits until the removed brokers are gone and only the other brokers remain.
+// removal waits until only the given brokers remain, and the cluster is ready.
 func (c *cluster) removal(left ...int64) {
 	c.t.Helper()
 	c.await(slow, c.nodeIDsAre("brokers", left...))

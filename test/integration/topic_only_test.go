@@ -340,8 +340,8 @@ func (e *topicOnlyEnv) waitOptions(topic string, partitions int, retention strin
 	}
 }
 
-// checkRequests checks that all requests to the API server succeeded, and stay within Strimzi's Role and the permissions that
-// every account has.
+// checkRequests checks that the API server allowed all requests, and that they stay within Strimzi's Role and the permissions
+// that every account has.
 func (e *topicOnlyEnv) checkRequests(more ...string) {
 	e.Helper()
 	topics := "/apis/kafka.strimzi.io/v1/namespaces/" + e.namespace + "/kafkatopics"

@@ -70,7 +70,7 @@ type leaving struct {
 	until     time.Time
 }
 
-// discarded has the bytes of removed replicas, each with the time at which it leaves the disk.
+// discarded is the size of a removed replica, and the time at which its bytes leave the disk.
 type discarded struct {
 	at    time.Time
 	bytes int64
