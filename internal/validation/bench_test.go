@@ -15,8 +15,8 @@ import (
 	"github.com/sluice-kafka/sluice/test/bench/workload"
 )
 
-// BenchmarkKafkaTopic validates one update among others that are found by index,
-// as the webhook's cache finds them: their number must not show.
+// BenchmarkKafkaTopic validates an update of one topic among many. The other topics are found by an index, as in the webhook's
+// cache, so their number must not affect the time.
 func BenchmarkKafkaTopic(b *testing.B) {
 	for _, others := range []int{0, 100, 10_000} {
 		b.Run(fmt.Sprintf("others=%d", others), func(b *testing.B) {
@@ -59,24 +59,23 @@ func BenchmarkKafka(b *testing.B) {
 	}
 }
 
-// TestTheWorkloadHasNoFault keeps the benchmarks from measuring refusals.
-func TestTheWorkloadHasNoFault(t *testing.T) {
+// TestBenchmarkWorkloadIsValid keeps the benchmarks from measuring refusals.
+func TestBenchmarkWorkloadIsValid(t *testing.T) {
 	t.Parallel()
 	var facts rule.Related
 	k := workload.Kafka("bench")
 	for _, p := range workload.NodePools("bench") {
 		facts.Pools = append(facts.Pools, *p)
 	}
-	wantSaid(t, validation.Validate(k, nil, facts, rule.Options{}))
+	wantFindings(t, validation.Validate(k, nil, facts, rule.Options{}))
 	for i := range facts.Pools {
-		wantSaid(t, validation.Validate(&facts.Pools[i], nil, rule.Related{Kafka: k, Pools: facts.Pools}, rule.Options{}))
+		wantFindings(t, validation.Validate(&facts.Pools[i], nil, rule.Related{Kafka: k, Pools: facts.Pools}, rule.Options{}))
 	}
-	wantSaid(t, validation.Validate(workload.Topic("bench", 7), nil, rule.Related{Kafka: k}, rule.Options{}))
+	wantFindings(t, validation.Validate(workload.Topic("bench", 7), nil, rule.Related{Kafka: k}, rule.Options{}))
 }
 
-// TestLargeObjectsTakeBoundedTime gives the rules about as much as the API
-// server lets through, in the forms that cost most. The bound is generous; work
-// that grows with the square of the size takes minutes.
+// TestLargeObjectsTakeBoundedTime validates objects of about the largest size that the API server accepts, in the most expensive
+// forms. The time limit is generous, because quadratic work would take minutes.
 func TestLargeObjectsTakeBoundedTime(t *testing.T) {
 	t.Parallel()
 	const n = 10_000
@@ -109,7 +108,7 @@ func TestLargeObjectsTakeBoundedTime(t *testing.T) {
 	if len(r.Refusals) != n {
 		t.Errorf("got %d refusals of %d", len(r.Refusals), n)
 	}
-	if took := time.Since(start); took > explosive {
+	if took := time.Since(start); took > timeLimit {
 		t.Errorf("took %v", took)
 	}
 }

@@ -14,8 +14,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/validation/rule"
 )
 
-// said is one expected finding: severity, rule and path, as "refuse
-// topic-renamed spec.topicName".
+// said formats each finding as severity, rule and path, as in "refuse topic-renamed spec.topicName".
 func said(r rule.Result) []string {
 	var all []string
 	for _, f := range r.Refusals {
@@ -28,7 +27,7 @@ func said(r rule.Result) []string {
 	return all
 }
 
-func wantSaid(t *testing.T, r rule.Result, want ...string) {
+func wantFindings(t *testing.T, r rule.Result, want ...string) {
 	t.Helper()
 	slices.Sort(want)
 	if got := said(r); !slices.Equal(got, want) {
@@ -90,7 +89,7 @@ func managed(value string) mod[apiv1.KafkaTopic] {
 	return func(t *apiv1.KafkaTopic) { t.Annotations = map[string]string{apiv1.AnnotationManaged: value} }
 }
 
-// created is a topic as it stands once Kafka has it.
+// created gives a topic the status that it has after it was created in Kafka.
 func created(name string, partitions int64) mod[apiv1.KafkaTopic] {
 	return func(t *apiv1.KafkaTopic) {
 		t.Generation = 1
@@ -116,7 +115,7 @@ func kafkaTemplate(t *apiv1.KafkaTemplate) mod[apiv1.Kafka] {
 	return func(k *apiv1.Kafka) { k.Spec.Kafka.Template = t }
 }
 
-// settled is a Kafka whose operator is done with it.
+// settled marks a Kafka as ready at its current generation.
 func settled(k *apiv1.Kafka) {
 	k.Generation, k.Status.ObservedGeneration, k.Status.Conditions = 3, 3, ready("True")
 }
@@ -144,8 +143,7 @@ func nodeIDs(ids ...int64) mod[apiv1.KafkaNodePool] {
 	return func(p *apiv1.KafkaNodePool) { p.Status.NodeIDs = ids }
 }
 
-// template has a pod template of these volumes, and a container that mounts all
-// of them below /mnt.
+// template returns a template with these templated volumes, and a container that mounts all of them below /mnt.
 func template(volumes ...apiv1.TemplatedVolume) *apiv1.KafkaTemplate {
 	t := &apiv1.KafkaTemplate{Pod: &apiv1.PodTemplate{TemplatedVolumes: volumes}, KafkaContainer: &apiv1.ContainerTemplate{}}
 	for _, v := range volumes {
@@ -154,7 +152,7 @@ func template(volumes ...apiv1.TemplatedVolume) *apiv1.KafkaTemplate {
 	return t
 }
 
-// mounting has a container that mounts these names and no pod template.
+// mounting returns a template with a container that mounts these volumes, and without a pod template.
 func mounting(names ...string) *apiv1.KafkaTemplate {
 	t := &apiv1.KafkaTemplate{KafkaContainer: &apiv1.ContainerTemplate{}}
 	for _, n := range names {

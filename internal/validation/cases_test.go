@@ -15,8 +15,8 @@ import (
 	"github.com/sluice-kafka/sluice/test/cases"
 )
 
-// TestAdmissionCases runs every case through the rules alone.
-func TestAdmissionCases(t *testing.T) {
+// TestSharedAdmissionCasesGiveTheExpectedFindings runs every shared admission case directly against the rules, without a webhook.
+func TestSharedAdmissionCasesGiveTheExpectedFindings(t *testing.T) {
 	t.Parallel()
 	all, err := cases.Admission()
 	if err != nil {
@@ -113,7 +113,7 @@ func decode(t testing.TB, data []byte, into any) {
 	}
 }
 
-// existing are the objects beside the validated one, which are of its kind.
+// existing returns the case's other objects of the same kind as the validated object.
 func existing[T any](t *testing.T, c cases.Case) []T {
 	t.Helper()
 	var all []T
@@ -125,7 +125,7 @@ func existing[T any](t *testing.T, c cases.Case) []T {
 	return all
 }
 
-// withTopics returns those of others that the index of the webhook finds.
+// withTopics returns the related topics that the webhook's index would find among others.
 func withTopics(topic *apiv1.KafkaTopic, others []apiv1.KafkaTopic) rule.Related {
 	var related rule.Related
 	name := topicrules.MetricName(topic.ClaimedName())

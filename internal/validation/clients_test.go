@@ -17,7 +17,7 @@ import (
 
 // manifestCase is a resource in YAML, and its only finding: "refuse" or "warn", the rule and, if it matters, the path.
 type manifestCase struct {
-	// old is for the version v1beta2.
+	// old selects the API version v1beta2.
 	old                  bool
 	metadata, spec, want string
 }
@@ -42,7 +42,7 @@ func (c manifestCase) object(t *testing.T, kind string) validation.Object {
 	return o
 }
 
-// tryManifests also updates each resource without a change, which must find nothing.
+// tryManifests checks the finding of each case. It also validates an update that changes nothing, which must have no findings.
 func tryManifests(t *testing.T, kind string, all map[string]manifestCase) {
 	t.Helper()
 	for name, c := range all {
@@ -65,7 +65,7 @@ func verdicts(r rule.Result) []string {
 	return all
 }
 
-// wantWarningWith wants no finding at all if part is empty.
+// wantWarningWith expects a warning that contains part, or no finding at all if part is empty.
 func wantWarningWith(t *testing.T, name string, r rule.Result, part string) {
 	t.Helper()
 	got := strings.Join(r.WarningTexts(), "\n")
@@ -74,7 +74,7 @@ func wantWarningWith(t *testing.T, name string, r rule.Result, part string) {
 	}
 }
 
-func TestConnectsThatStrimziRejects(t *testing.T) {
+func TestInvalidKafkaConnectsAreReported(t *testing.T) {
 	t.Parallel()
 	tryManifests(t, apiv1.KindKafkaConnect, map[string]manifestCase{
 		"a certificate that is not named": {
@@ -230,7 +230,7 @@ func TestConnectsThatStrimziRejects(t *testing.T) {
 	})
 }
 
-func TestMirrorMakersThatStrimziRejects(t *testing.T) {
+func TestInvalidMirrorMakersAreReported(t *testing.T) {
 	t.Parallel()
 	tryManifests(t, apiv1.KindKafkaMirrorMaker2, map[string]manifestCase{
 		"a target without a password": {
@@ -334,7 +334,7 @@ func TestMirrorMakersThatStrimziRejects(t *testing.T) {
 	})
 }
 
-func TestConnectorsThatStrimziRejects(t *testing.T) {
+func TestInvalidConnectorsAreReported(t *testing.T) {
 	t.Parallel()
 	tryManifests(t, apiv1.KindKafkaConnector, map[string]manifestCase{
 		"a connector without a class": {spec: `{tasksMax: 1}`, want: "refuse connector-class spec.class"},
@@ -370,7 +370,7 @@ func TestConnectorsThatStrimziRejects(t *testing.T) {
 	})
 }
 
-func TestBridgesThatStrimziRejects(t *testing.T) {
+func TestInvalidBridgesAreReported(t *testing.T) {
 	t.Parallel()
 	tryManifests(t, apiv1.KindKafkaBridge, map[string]manifestCase{
 		"a bridge without HTTP": {spec: `{replicas: 1}`, want: "refuse bridge-http spec.http"},
@@ -419,7 +419,7 @@ func TestConnectorNeedsAConnectThatRunsIt(t *testing.T) {
 	}
 }
 
-func TestUpdateOfAConnectIsRefusedOnlyForWhatItAdds(t *testing.T) {
+func TestUpdateOfAConnectIsRefusedOnlyForNewFaults(t *testing.T) {
 	t.Parallel()
 	with := func(plugins string) validation.Object {
 		return manifestCase{spec: `{build: {plugins: [` + plugins + `]}}`}.object(t, apiv1.KindKafkaConnect)
@@ -432,7 +432,7 @@ func TestUpdateOfAConnectIsRefusedOnlyForWhatItAdds(t *testing.T) {
 }
 
 // The pod webhook and a controller list all KafkaConnects, and Sluice's CRD does not check the types of these fields.
-func TestWrongTypesLeaveAConnectReadable(t *testing.T) {
+func TestConnectWithWrongFieldTypesCanStillBeDecoded(t *testing.T) {
 	t.Parallel()
 	for _, value := range []string{`3`, `text`, `[3, null]`, `{plugins: 3, type: [], limits: text, -Xmx: {}}`} {
 		var spec []string

@@ -13,7 +13,7 @@ func TestAnnotatingAKafkaSaysWhatSluiceNeedsToConnect(t *testing.T) {
 	moves, topics := withAnnotation(apiv1.AnnotationSluiceRebalance, "true"), withAnnotation(apiv1.AnnotationSluiceTopics, "true")
 	login := withAnnotation(apiv1.AnnotationTopicsCredentials, "sluice")
 	named := func(name string) mod[apiv1.Kafka] { return withAnnotation(apiv1.AnnotationTopicsListener, name) }
-	// The name is as long as that of a listener can be: no warning may lose its end.
+	// The listener name has the maximum length, to check that no warning is truncated.
 	scram, mutual, plain := secured("scramscram1", true, "scram-sha-512"), secured("tls", true, "tls"), secured("plain", false, "")
 	external := secured("external", true, "")
 	external.Type = "nodeport"
@@ -57,7 +57,7 @@ func TestAnnotatingAKafkaSaysWhatSluiceNeedsToConnect(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			r := validation.Validate(tc.kafka, tc.old, rule.Related{}, rule.Options{})
-			wantSaid(t, r, tc.want...)
+			wantFindings(t, r, tc.want...)
 			wantText(t, r, tc.text)
 		})
 	}

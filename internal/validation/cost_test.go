@@ -14,7 +14,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/validation/rule"
 )
 
-// hostile are objects of about size bytes in the forms that cost most.
+// hostile builds objects of about size bytes in the forms that are most expensive to validate.
 var hostile = map[string]func(size int) (kind, object string){
 	"a long name of a mirror's cluster before many secrets": func(size int) (string, string) {
 		return apiv1.KindKafkaMirrorMaker2, fmt.Sprintf(`{"spec":{"mirrors":[{"source":{"alias":%q,"tls":{"trustedCertificates":[%s]}}}]}}`,
@@ -172,13 +172,12 @@ func of[T any](t testing.TB, object string) *T {
 	return obj
 }
 
-// explosive is a time that only work which grows out of all proportion takes. What it bounds takes less
-// than a second, or some hundred times as long with the race detector on a busy machine.
-const explosive = 3 * time.Minute
+// timeLimit is a time limit that only disproportionate work exceeds. The work normally takes less than a second, but can take
+// some hundred times as long with the race detector on a busy machine.
+const timeLimit = 3 * time.Minute
 
-// TestCostIsInProportion gives the rules objects of an eighth of what the API server
-// takes. Work that grows with the square of the size takes gigabytes or minutes.
-func TestCostIsInProportion(t *testing.T) {
+// The objects have an eighth of the size that the API server accepts. Quadratic work would take gigabytes or minutes.
+func TestValidationCostIsProportionalToObjectSize(t *testing.T) {
 	const (
 		size        = 160_000
 		mostPerByte = 2500
@@ -194,7 +193,7 @@ func TestCostIsInProportion(t *testing.T) {
 			took := time.Since(start)
 			runtime.ReadMemStats(&after)
 			perByte := (after.TotalAlloc - before.TotalAlloc) / uint64(len(object))
-			if perByte > mostPerByte || took > explosive {
+			if perByte > mostPerByte || took > timeLimit {
 				t.Errorf("%d bytes took %v and allocated %d for each", len(object), took, perByte)
 			}
 		})

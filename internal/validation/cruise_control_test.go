@@ -15,7 +15,7 @@ func withCruiseControlURL(k *apiv1.Kafka) {
 	k.Annotations[apiv1.AnnotationCruiseControlURL] = "https://cc"
 }
 
-func TestCruiseControlAnnotations(t *testing.T) {
+func TestInvalidOrUnusedCruiseControlAnnotationsAreReported(t *testing.T) {
 	t.Parallel()
 	const (
 		url, login              = apiv1.AnnotationCruiseControlURL, apiv1.AnnotationCruiseControlCredentials
@@ -56,7 +56,7 @@ func TestCruiseControlAnnotations(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			r := validation.Validate(with(tc.now), with(tc.old), rule.Related{}, rule.Options{})
-			wantSaid(t, r, tc.want...)
+			wantFindings(t, r, tc.want...)
 			waived, _ := validation.WarnOnly(r)
 			if text := fmt.Sprint(r.Errors(), waived.WarningTexts()); strings.Contains(text, "hunter2") {
 				t.Errorf("the password is shown: %s", text)
@@ -65,7 +65,7 @@ func TestCruiseControlAnnotations(t *testing.T) {
 	}
 }
 
-func TestCruiseControlIsNotStarted(t *testing.T) {
+func TestCruiseControlSpecWarnsThatSluiceDoesNotStartIt(t *testing.T) {
 	t.Parallel()
 	empty := func(k *apiv1.Kafka) { k.Spec.CruiseControl = &apiv1.CruiseControlSpec{} }
 	auto := func(k *apiv1.Kafka) {
@@ -77,13 +77,13 @@ func TestCruiseControlIsNotStarted(t *testing.T) {
 		"cruise-control-url: autoRebalance works":    kafka(bySluice, auto, withCruiseControlURL),
 	} {
 		r := validation.Validate(k, nil, rule.Related{}, rule.Options{})
-		wantSaid(t, r, "warn kafka-field-without-effect spec.cruiseControl")
+		wantFindings(t, r, "warn kafka-field-without-effect spec.cruiseControl")
 		wantText(t, r, want)
 	}
-	wantSaid(t, validation.Validate(kafka(empty), nil, rule.Related{}, rule.Options{}))
+	wantFindings(t, validation.Validate(kafka(empty), nil, rule.Related{}, rule.Options{}))
 }
 
-func TestRebalanceWithEachEngine(t *testing.T) {
+func TestRebalanceFindingsDependOnTheEngine(t *testing.T) {
 	t.Parallel()
 	for name, tc := range map[string]struct {
 		spec                           apiv1.KafkaRebalanceSpec
@@ -103,9 +103,9 @@ func TestRebalanceWithEachEngine(t *testing.T) {
 			if tc.annotation != "" {
 				r.Annotations = map[string]string{tc.annotation: "50%"}
 			}
-			wantSaid(t, validation.Validate(r, nil, rule.Related{}, rule.Options{}), tc.wantBuiltin...)
-			wantSaid(t, validation.Validate(r, nil, rule.Related{Kafka: kafka(bySluice)}, rule.Options{}), tc.wantBuiltin...)
-			wantSaid(t, validation.Validate(r, nil, rule.Related{Kafka: kafka(bySluice, withCruiseControlURL)}, rule.Options{}), tc.wantCruiseControl...)
+			wantFindings(t, validation.Validate(r, nil, rule.Related{}, rule.Options{}), tc.wantBuiltin...)
+			wantFindings(t, validation.Validate(r, nil, rule.Related{Kafka: kafka(bySluice)}, rule.Options{}), tc.wantBuiltin...)
+			wantFindings(t, validation.Validate(r, nil, rule.Related{Kafka: kafka(bySluice, withCruiseControlURL)}, rule.Options{}), tc.wantCruiseControl...)
 		})
 	}
 }

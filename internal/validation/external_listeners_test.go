@@ -32,7 +32,7 @@ func perPodService(metadata string) *apiv1.KafkaTemplate {
 	return &apiv1.KafkaTemplate{PerPodService: &apiextensionsv1.JSON{Raw: []byte(`{"metadata": ` + metadata + `}`)}}
 }
 
-// aboutListeners leaves out the findings of other rules.
+// aboutListeners keeps only the findings of the listener rules.
 func aboutListeners(r rule.Result) rule.Result {
 	isOther := func(f rule.Finding) bool { return !strings.Contains(f.Rule, "-listener-") }
 	return rule.Result{Refusals: slices.DeleteFunc(r.Refusals, isOther), Warnings: slices.DeleteFunc(r.Warnings, isOther)}
@@ -97,12 +97,12 @@ func TestAPoolThatWouldGetAMoreOpenLoadBalancerCausesAWarning(t *testing.T) {
 				want = []string{"warn join-listener-services " + tc.path}
 			}
 			related := rule.Related{Kafka: tc.kafka, Pools: []apiv1.KafkaNodePool{*two}, AllPools: true}
-			wantSaid(t, aboutListeners(validation.Validate(tc.pool, tc.old, related, rule.Options{})), want...)
+			wantFindings(t, aboutListeners(validation.Validate(tc.pool, tc.old, related, rule.Options{})), want...)
 		})
 	}
 }
 
-func TestChangesOfAnExternalListenerThatKubernetesRefusesOrClientsNotice(t *testing.T) {
+func TestImpossibleOrDisruptiveExternalListenerChangesAreReported(t *testing.T) {
 	t.Parallel()
 	const (
 		classA, classB = `{"class": "example.com/a"}`, `{"class": "example.com/b"}`
@@ -145,7 +145,7 @@ func TestChangesOfAnExternalListenerThatKubernetesRefusesOrClientsNotice(t *test
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			wantSaid(t, aboutListeners(validation.Validate(tc.kafka, tc.old, rule.Related{}, rule.Options{})), slices.DeleteFunc([]string{tc.want}, func(s string) bool { return s == "" })...)
+			wantFindings(t, aboutListeners(validation.Validate(tc.kafka, tc.old, rule.Related{}, rule.Options{})), slices.DeleteFunc([]string{tc.want}, func(s string) bool { return s == "" })...)
 		})
 	}
 }

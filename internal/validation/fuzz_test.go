@@ -47,8 +47,8 @@ func asJSON(f *testing.F, doc []byte) []byte {
 	return out
 }
 
-// fuzz decodes two objects and holds the rules to what is true of any: they say
-// the same twice, nothing new of an unchanged object, and within the bounds.
+// fuzz decodes two objects and checks what must hold for any input: the rules are deterministic, an unchanged object has no
+// findings, and the texts stay within their limits.
 func fuzz[T any](f *testing.F, validate func(obj, old, other *T) rule.Result) {
 	f.Helper()
 	f.Fuzz(func(t *testing.T, a, b []byte) {

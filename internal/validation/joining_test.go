@@ -13,7 +13,7 @@ import (
 
 const inKafka = "spec.kafka.template"
 
-func TestKafkaBesideItsPools(t *testing.T) {
+func TestKafkaVolumesAreCheckedTogetherWithItsPools(t *testing.T) {
 	t.Parallel()
 	creds := secret("creds", "creds-{nodeId}")
 	ownPod := &apiv1.KafkaTemplate{Pod: &apiv1.PodTemplate{}}
@@ -22,7 +22,7 @@ func TestKafkaBesideItsPools(t *testing.T) {
 	for name, tc := range map[string]struct {
 		kafka *apiv1.Kafka
 		pools []*apiv1.KafkaNodePool
-		// settled as refusals, else as warnings.
+		// want are refusals if the Kafka is settled, and otherwise warnings.
 		want []string
 		// always are findings that do not depend on the Kafka's state.
 		always []string
@@ -96,22 +96,22 @@ func TestKafkaBesideItsPools(t *testing.T) {
 				}
 				return want
 			}
-			wantSaid(t, validation.Validate(tc.kafka, nil, facts, rule.Options{}), inState("warn")...)
+			wantFindings(t, validation.Validate(tc.kafka, nil, facts, rule.Options{}), inState("warn")...)
 			before := kafka(settled, func(k *apiv1.Kafka) {
-				// What the update adds must be new.
+				// The old Kafka has no template, so the update introduces every fault.
 				k.Spec.Kafka.Template = nil
 			})
 			if tc.kafka.Spec.Kafka.Template != nil {
-				wantSaid(t, validation.Validate(tc.kafka, before, facts, rule.Options{}), inState("refuse")...)
+				wantFindings(t, validation.Validate(tc.kafka, before, facts, rule.Options{}), inState("refuse")...)
 			}
 			stored := *tc.kafka
 			settled(&stored)
-			wantSaid(t, validation.Validate(&stored, &stored, facts, rule.Options{}))
+			wantFindings(t, validation.Validate(&stored, &stored, facts, rule.Options{}))
 		})
 	}
 }
 
-func TestPoolBesideItsKafka(t *testing.T) {
+func TestPoolVolumesAreCheckedTogetherWithItsKafka(t *testing.T) {
 	t.Parallel()
 	creds := secret("creds", "creds-{nodeId}")
 	byPod := secret("creds", strings.Repeat("a", 190)+"-{nodePodName}")
@@ -129,7 +129,7 @@ func TestPoolBesideItsKafka(t *testing.T) {
 		"the pool drops what the Kafka mounts": {
 			kafka: kafka(kafkaTemplate(template(creds))), pool: pool("a", 1, poolTemplate(&apiv1.KafkaTemplate{Pod: &apiv1.PodTemplate{}})),
 			want: []string{"join-mount-of-no-volume spec.template.pod"},
-			// A refusal of the same path stands alone.
+			// Once the Kafka is settled, the refusal at the same path hides this warning.
 			open: []string{"warn join-templated-volumes-dropped spec.template.pod"},
 		},
 		"the pool drops it and has containers of its own": {
@@ -173,16 +173,16 @@ func TestPoolBesideItsKafka(t *testing.T) {
 				return want
 			}
 			warned := append(state("warn"), tc.open...)
-			wantSaid(t, validation.Validate(tc.pool, nil, rule.Related{Kafka: &open}, rule.Options{}), warned...)
-			wantSaid(t, validation.Validate(tc.pool, nil, rule.Related{Kafka: &done}, rule.Options{}), state("refuse")...)
+			wantFindings(t, validation.Validate(tc.pool, nil, rule.Related{Kafka: &open}, rule.Options{}), warned...)
+			wantFindings(t, validation.Validate(tc.pool, nil, rule.Related{Kafka: &done}, rule.Options{}), state("refuse")...)
 			rolling := done
 			rolling.Status.Conditions = []apiv1.Condition{{Type: apiv1.ConditionNotReady, Reason: apiv1.ReasonRollingUpdate, Status: "True"}}
-			wantSaid(t, validation.Validate(tc.pool, nil, rule.Related{Kafka: &rolling}, rule.Options{}), state("refuse")...)
+			wantFindings(t, validation.Validate(tc.pool, nil, rule.Related{Kafka: &rolling}, rule.Options{}), state("refuse")...)
 			rolling.Status.Conditions = []apiv1.Condition{{Type: apiv1.ConditionReady, Reason: apiv1.ReasonRollingUpdate, Status: "False"}}
-			wantSaid(t, validation.Validate(tc.pool, nil, rule.Related{Kafka: &rolling}, rule.Options{}), state("refuse")...)
-			// Ready, but not at its generation: something is on its way.
+			wantFindings(t, validation.Validate(tc.pool, nil, rule.Related{Kafka: &rolling}, rule.Options{}), state("refuse")...)
+			// The Kafka is ready, but not at its current generation, so more changes may follow.
 			done.Generation++
-			wantSaid(t, validation.Validate(tc.pool, nil, rule.Related{Kafka: &done}, rule.Options{}), warned...)
+			wantFindings(t, validation.Validate(tc.pool, nil, rule.Related{Kafka: &done}, rule.Options{}), warned...)
 		})
 	}
 }
@@ -215,7 +215,7 @@ func TestKafkaNeedsBrokersAndControllers(t *testing.T) {
 			if k == nil {
 				k = kafka()
 			}
-			wantSaid(t, validation.Validate(k, tc.old, tc.known, rule.Options{}), tc.want...)
+			wantFindings(t, validation.Validate(k, tc.old, tc.known, rule.Options{}), tc.want...)
 		})
 	}
 }

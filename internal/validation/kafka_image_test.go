@@ -53,7 +53,7 @@ func TestOnlyATagThatClearlyNamesAnOlderKafkaIsRefused(t *testing.T) {
 	} {
 		t.Run(image, func(t *testing.T) {
 			t.Parallel()
-			wantSaid(t, validation.Validate(kafka(bySluice, runsImage(image, "4.3.2", "")), nil, rule.Related{}, rule.Options{}), want...)
+			wantFindings(t, validation.Validate(kafka(bySluice, runsImage(image, "4.3.2", "")), nil, rule.Related{}, rule.Options{}), want...)
 		})
 	}
 }
@@ -79,7 +79,7 @@ func TestAnOlderImageIsRefusedOnlyWhenAChangeWouldStopTheNodes(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			wantSaid(t, validation.Validate(tc.kafka, tc.old, rule.Related{}, rule.Options{}), tc.want...)
+			wantFindings(t, validation.Validate(tc.kafka, tc.old, rule.Related{}, rule.Options{}), tc.want...)
 		})
 	}
 }

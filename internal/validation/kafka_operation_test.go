@@ -20,7 +20,7 @@ func listener(name string, port int64) apiv1.KafkaListener {
 	return apiv1.KafkaListener{Name: name, Port: port, Type: apiv1.ListenerInternal}
 }
 
-func TestListeners(t *testing.T) {
+func TestInvalidListenersAreRefused(t *testing.T) {
 	t.Parallel()
 	odd := listener("plain", 9092)
 	odd.Type = "clusterip"
@@ -46,12 +46,12 @@ func TestListeners(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			wantSaid(t, validation.Validate(tc.kafka, tc.old, rule.Related{}, rule.Options{}), tc.want...)
+			wantFindings(t, validation.Validate(tc.kafka, tc.old, rule.Related{}, rule.Options{}), tc.want...)
 		})
 	}
 }
 
-func TestKafkaAnnotations(t *testing.T) {
+func TestUnknownValuesOfKafkaAnnotationsCauseAWarning(t *testing.T) {
 	t.Parallel()
 	for name, tc := range map[string]struct {
 		annotation, value string
@@ -76,12 +76,12 @@ func TestKafkaAnnotations(t *testing.T) {
 			if tc.wrong {
 				want = []string{"warn kafka-annotation-value metadata.annotations[" + tc.annotation + "]"}
 			}
-			wantSaid(t, validation.Validate(k, nil, rule.Related{}, rule.Options{}), want...)
+			wantFindings(t, validation.Validate(k, nil, rule.Related{}, rule.Options{}), want...)
 		})
 	}
 }
 
-func TestAutoRebalanceAnnotation(t *testing.T) {
+func TestAutoRebalanceAnnotationAcceptsOnlyModesOrNone(t *testing.T) {
 	t.Parallel()
 	for value, wrong := range map[string]bool{
 		"none": false, "add-brokers": false, "remove-brokers,add-brokers": false, "add-brokers, remove-brokers": false,
@@ -94,7 +94,7 @@ func TestAutoRebalanceAnnotation(t *testing.T) {
 			if wrong {
 				want = []string{"refuse kafka-auto-rebalance-annotation metadata.annotations[" + apiv1.AnnotationAutoRebalance + "]"}
 			}
-			wantSaid(t, validation.Validate(k, nil, rule.Related{}, rule.Options{}), want...)
+			wantFindings(t, validation.Validate(k, nil, rule.Related{}, rule.Options{}), want...)
 		})
 	}
 }
@@ -103,7 +103,7 @@ func cordon(text string, mods ...mod[apiv1.Kafka]) *apiv1.Kafka {
 	return kafka(append([]mod[apiv1.Kafka]{bySluice, func(k *apiv1.Kafka) { k.Annotations[apiv1.AnnotationCordon] = text }}, mods...)...)
 }
 
-func TestCordonByHand(t *testing.T) {
+func TestInvalidOrIneffectiveCordonAnnotationIsReported(t *testing.T) {
 	t.Parallel()
 	const at = " metadata.annotations[sluice.dev/cordon]"
 	version := func(v string) mod[apiv1.Kafka] { return func(k *apiv1.Kafka) { k.Spec.Kafka.Version = v } }
@@ -140,9 +140,9 @@ func TestCordonByHand(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			r := validation.Validate(tc.kafka, tc.old, tc.known, rule.Options{})
-			// Rules for options of a version belong to other tests.
+			// Other tests cover the rules for the configs of a Kafka version.
 			r.Refusals, r.Warnings = only(r.Refusals, "kafka-cordon"), only(r.Warnings, "kafka-cordon")
-			wantSaid(t, r, tc.want...)
+			wantFindings(t, r, tc.want...)
 		})
 	}
 }
@@ -157,7 +157,7 @@ func only(list []rule.Finding, prefix string) []rule.Finding {
 	return kept
 }
 
-func TestAutoRebalance(t *testing.T) {
+func TestInvalidAutoRebalanceModesAndMissingTemplatesAreReported(t *testing.T) {
 	t.Parallel()
 	auto := func(list ...apiv1.AutoRebalance) *apiv1.Kafka {
 		return kafka(func(k *apiv1.Kafka) { k.Spec.CruiseControl = &apiv1.CruiseControlSpec{AutoRebalance: list} })
@@ -181,12 +181,12 @@ func TestAutoRebalance(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			wantSaid(t, validation.Validate(tc.kafka, nil, rule.Related{Templates: tc.templates}, rule.Options{}), tc.want...)
+			wantFindings(t, validation.Validate(tc.kafka, nil, rule.Related{Templates: tc.templates}, rule.Options{}), tc.want...)
 		})
 	}
 }
 
-func TestReplicationFactorOfAKafkaAndItsPools(t *testing.T) {
+func TestReplicationFactorAboveTheNumberOfBrokersIsReported(t *testing.T) {
 	t.Parallel()
 	three := kafka(brokerOption("default.replication.factor", "3"), brokerOption("offsets.topic.replication.factor", `"1"`))
 	const option = "join-replication-factor spec.kafka.config[default.replication.factor]"
@@ -214,7 +214,7 @@ func TestReplicationFactorOfAKafkaAndItsPools(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			wantSaid(t, validation.Validate(three, tc.old, rule.Related{Pools: tc.pools}, rule.Options{}), tc.want...)
+			wantFindings(t, validation.Validate(three, tc.old, rule.Related{Pools: tc.pools}, rule.Options{}), tc.want...)
 		})
 	}
 	settledThree := kafka(brokerOption("default.replication.factor", "3"), settled)
@@ -234,14 +234,13 @@ func TestReplicationFactorOfAKafkaAndItsPools(t *testing.T) {
 			t.Parallel()
 			r := validation.Validate(tc.pool, tc.old, rule.Related{Kafka: tc.kafka}, rule.Options{})
 			r.Refusals, r.Warnings = only(r.Refusals, "join-replication"), only(r.Warnings, "join-replication")
-			wantSaid(t, r, tc.want...)
+			wantFindings(t, r, tc.want...)
 		})
 	}
 }
 
-// On a cluster that Sluice runs, a field that it does not act on is named. On
-// any other it says nothing.
-func TestFieldsWithoutEffect(t *testing.T) {
+// In a cluster that Sluice runs, each ignored field gets a warning. In other clusters, these fields get no findings.
+func TestUnsupportedFieldsCauseAWarningOnlyIfSluiceRunsTheCluster(t *testing.T) {
 	t.Parallel()
 	set := &apiextensionsv1.JSON{Raw: []byte(`{}`)}
 	everything := func(k *apiv1.Kafka) {
@@ -263,8 +262,8 @@ func TestFieldsWithoutEffect(t *testing.T) {
 		warned + "spec.kafka.template.initContainer", warned + "spec.kafka.template.podDisruptionBudget.maxUnavailable", warned + "spec.kafka.template.serviceAccount",
 		warned + "spec.kafka.listeners[1].type", warned + "spec.kafka.listeners[1].authentication.type",
 	}
-	wantSaid(t, validation.Validate(kafka(bySluice, everything), nil, rule.Related{}, rule.Options{}), want...)
-	wantSaid(t, validation.Validate(kafka(everything), nil, rule.Related{}, rule.Options{}))
+	wantFindings(t, validation.Validate(kafka(bySluice, everything), nil, rule.Related{}, rule.Options{}), want...)
+	wantFindings(t, validation.Validate(kafka(everything), nil, rule.Related{}, rule.Options{}))
 	plain := func(k *apiv1.Kafka) {
 		k.Spec.Kafka.Rack = &apiv1.Rack{TopologyKey: "zone"}
 		k.Spec.Kafka.JVMOptions = &apiv1.JVMOptions{Xmx: "1g"}
@@ -275,43 +274,43 @@ func TestFieldsWithoutEffect(t *testing.T) {
 		}
 		k.Spec.Kafka.Listeners = []apiv1.KafkaListener{listener("plain", 9092)}
 	}
-	wantSaid(t, validation.Validate(kafka(bySluice, plain), nil, rule.Related{}, rule.Options{}))
+	wantFindings(t, validation.Validate(kafka(bySluice, plain), nil, rule.Related{}, rule.Options{}))
 
 	p := pool("a", 3, poolTemplate(&apiv1.KafkaTemplate{PerPodIngress: set}))
-	wantSaid(t, validation.Validate(p, nil, rule.Related{Kafka: kafka(bySluice)}, rule.Options{}),
+	wantFindings(t, validation.Validate(p, nil, rule.Related{Kafka: kafka(bySluice)}, rule.Options{}),
 		"warn pool-field-without-effect spec.template.perPodIngress")
-	wantSaid(t, validation.Validate(p, nil, rule.Related{Kafka: kafka()}, rule.Options{}))
+	wantFindings(t, validation.Validate(p, nil, rule.Related{Kafka: kafka()}, rule.Options{}))
 }
 
-// A part that is kept as it was written is validated where Sluice is to make a pod of
-// it. On a cluster of Strimzi's, its own schema and its operator validate it.
-func TestFieldsThatKubernetesWouldNotTake(t *testing.T) {
+// Fields that are stored as raw JSON are validated only if Sluice builds pods from them. In a Strimzi cluster, Strimzi's schema
+// and operator validate them.
+func TestInvalidPodFieldsAreRefusedOnlyIfSluiceRunsTheCluster(t *testing.T) {
 	t.Parallel()
 	near := &apiextensionsv1.JSON{Raw: []byte(`"near"`)}
 	odd := func(k *apiv1.Kafka) {
 		k.Spec.Kafka.Template = &apiv1.KafkaTemplate{Pod: &apiv1.PodTemplate{Affinity: near}}
 	}
-	wantSaid(t, validation.Validate(kafka(bySluice, odd), nil, rule.Related{}, rule.Options{}),
+	wantFindings(t, validation.Validate(kafka(bySluice, odd), nil, rule.Related{}, rule.Options{}),
 		"refuse kafka-field-unreadable spec.kafka.template.pod.affinity")
-	wantSaid(t, validation.Validate(kafka(bySluice, odd), kafka(bySluice, odd), rule.Related{}, rule.Options{}))
-	wantSaid(t, validation.Validate(kafka(odd), nil, rule.Related{}, rule.Options{}))
+	wantFindings(t, validation.Validate(kafka(bySluice, odd), kafka(bySluice, odd), rule.Related{}, rule.Options{}))
+	wantFindings(t, validation.Validate(kafka(odd), nil, rule.Related{}, rule.Options{}))
 
 	p := pool("a", 3, func(p *apiv1.KafkaNodePool) { p.Spec.Resources = near })
-	wantSaid(t, validation.Validate(p, nil, rule.Related{Kafka: kafka(bySluice)}, rule.Options{}),
+	wantFindings(t, validation.Validate(p, nil, rule.Related{Kafka: kafka(bySluice)}, rule.Options{}),
 		"refuse pool-field-unreadable spec.resources")
-	wantSaid(t, validation.Validate(p, nil, rule.Related{Kafka: kafka()}, rule.Options{}))
-	wantSaid(t, validation.Validate(p, nil, rule.Related{}, rule.Options{}))
+	wantFindings(t, validation.Validate(p, nil, rule.Related{Kafka: kafka()}, rule.Options{}))
+	wantFindings(t, validation.Validate(p, nil, rule.Related{}, rule.Options{}))
 }
 
-func TestNamesOfSluicesOwnVolumes(t *testing.T) {
+func TestSluiceVolumeNamesAreReservedOnlyIfSluiceRunsTheCluster(t *testing.T) {
 	t.Parallel()
 	own := kafkaTemplate(template(secret("sluice-config", "x")))
-	wantSaid(t, validation.Validate(kafka(own), nil, rule.Related{}, rule.Options{}))
-	wantSaid(t, validation.Validate(kafka(own, bySluice), nil, rule.Related{}, rule.Options{}),
+	wantFindings(t, validation.Validate(kafka(own), nil, rule.Related{}, rule.Options{}))
+	wantFindings(t, validation.Validate(kafka(own, bySluice), nil, rule.Related{}, rule.Options{}),
 		"refuse volume-name-reserved spec.kafka.template.pod.templatedVolumes[0].name")
 }
 
-func TestRebalance(t *testing.T) {
+func TestInvalidKafkaRebalancesAreReported(t *testing.T) {
 	t.Parallel()
 	rebalance := func(spec apiv1.KafkaRebalanceSpec) *apiv1.KafkaRebalance {
 		r := &apiv1.KafkaRebalance{Spec: spec}
@@ -353,13 +352,13 @@ func TestRebalance(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			wantSaid(t, validation.Validate(tc.rebalance, tc.old, tc.known, rule.Options{}), tc.want...)
+			wantFindings(t, validation.Validate(tc.rebalance, tc.old, tc.known, rule.Options{}), tc.want...)
 		})
 	}
 }
 
-// The advice is for the operator that manages this very topic.
-func TestReplicasOfATopicWithoutAnEngine(t *testing.T) {
+// The advice depends on which operator manages the topic.
+func TestReplicationFactorChangeWarnsIfNothingCanMoveReplicas(t *testing.T) {
 	t.Parallel()
 	strimzis := func(k *apiv1.Kafka) {
 		k.Spec.EntityOperator = &apiv1.EntityOperatorSpec{TopicOperator: &apiextensionsv1.JSON{Raw: []byte("{}")}}
@@ -408,7 +407,7 @@ func TestReplicasOfATopicWithoutAnEngine(t *testing.T) {
 				want = []string{"warn topic-replicas-without-engine spec.replicas"}
 			}
 			r := validation.Validate(tc.topic, tc.old, tc.known, rule.Options{})
-			wantSaid(t, r, want...)
+			wantFindings(t, r, want...)
 			wantText(t, r, tc.advice)
 		})
 	}
@@ -431,6 +430,6 @@ func TestAChangeCannotCloseAnOpenListener(t *testing.T) {
 		withTypes("nodeport", "nodeport", "true"): nil,
 		withTypes("internal", "route", ""):        nil,
 	} {
-		wantSaid(t, rule.Result{Refusals: validation.Validate(k, withTypes("internal", "nodeport", ""), rule.Related{}, rule.Options{}).Refusals}, want...)
+		wantFindings(t, rule.Result{Refusals: validation.Validate(k, withTypes("internal", "nodeport", ""), rule.Related{}, rule.Options{}).Refusals}, want...)
 	}
 }

@@ -11,7 +11,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/validation/rule"
 )
 
-func TestKafkaOptions(t *testing.T) {
+func TestBrokerConfigsThatTheOperatorSetsAreReported(t *testing.T) {
 	t.Parallel()
 	listener := func(k *apiv1.Kafka) {
 		k.Spec.Kafka.Listeners = []apiv1.KafkaListener{{Name: "plain", Port: 9092}}
@@ -71,12 +71,12 @@ func TestKafkaOptions(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			wantSaid(t, validation.Validate(tc.kafka, tc.old, rule.Related{}, rule.Options{StrictConfig: tc.strict}), tc.want...)
+			wantFindings(t, validation.Validate(tc.kafka, tc.old, rule.Related{}, rule.Options{StrictConfig: tc.strict}), tc.want...)
 		})
 	}
 }
 
-func TestMisplacedTemplatedVolumes(t *testing.T) {
+func TestTemplatedVolumesOfPodsWithoutANodeIDAreRefused(t *testing.T) {
 	t.Parallel()
 	misplaced := &apiv1.OtherTemplate{Pod: &apiv1.OtherPodTemplate{TemplatedVolumes: &apiextensionsv1.JSON{Raw: []byte(`[]`)}}}
 	everywhere := kafka(func(k *apiv1.Kafka) {
@@ -89,11 +89,11 @@ func TestMisplacedTemplatedVolumes(t *testing.T) {
 		"refuse templated-volumes-misplaced spec.entityOperator.template.pod.templatedVolumes",
 		"refuse templated-volumes-misplaced spec.kafkaExporter.template.pod.templatedVolumes",
 	}
-	wantSaid(t, validation.Validate(everywhere, nil, rule.Related{}, rule.Options{}), want...)
-	wantSaid(t, validation.Validate(everywhere, everywhere, rule.Related{}, rule.Options{}))
+	wantFindings(t, validation.Validate(everywhere, nil, rule.Related{}, rule.Options{}), want...)
+	wantFindings(t, validation.Validate(everywhere, everywhere, rule.Related{}, rule.Options{}))
 }
 
-func TestRemovingATemplatedVolumeOfAKafka(t *testing.T) {
+func TestRemovingATemplatedVolumeThatIsStillMountedIsRefused(t *testing.T) {
 	t.Parallel()
 	with := template(secret("creds", "creds-{nodeId}"))
 	mountsOnly := mounting("creds")
@@ -111,12 +111,12 @@ func TestRemovingATemplatedVolumeOfAKafka(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			old := kafka(kafkaTemplate(tc.before))
-			wantSaid(t, validation.Validate(kafka(kafkaTemplate(tc.after)), old, rule.Related{}, rule.Options{}), tc.want...)
+			wantFindings(t, validation.Validate(kafka(kafkaTemplate(tc.after)), old, rule.Related{}, rule.Options{}), tc.want...)
 		})
 	}
 }
 
-func TestDowngrade(t *testing.T) {
+func TestDowngradeBelowTheMetadataVersionIsRefused(t *testing.T) {
 	t.Parallel()
 	at := func(version, metadataVersion string) mod[apiv1.Kafka] {
 		return func(k *apiv1.Kafka) {
@@ -136,7 +136,7 @@ func TestDowngrade(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			wantSaid(t, validation.Validate(tc.kafka, tc.old, rule.Related{}, rule.Options{}), tc.want...)
+			wantFindings(t, validation.Validate(tc.kafka, tc.old, rule.Related{}, rule.Options{}), tc.want...)
 		})
 	}
 }

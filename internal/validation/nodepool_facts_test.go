@@ -15,8 +15,8 @@ import (
 
 const fillsDisks = "warn pool-scale-down-fills-disks spec.replicas"
 
-// inRacks has two brokers in each of three racks: 0 and 3 in rack a, 1 and 4 in b, 2 and 5 in c. Each has a disk of
-// 1 TB with so many gigabytes, and each partition is in every rack.
+// inRacks returns a cluster with two brokers in each of three racks: 0 and 3 in rack a, 1 and 4 in b, 2 and 5 in c. Each broker
+// has the given gigabytes of data on a disk of 1 TB, and each partition has a replica in every rack.
 func inRacks(gigabytes int64, mods ...mod[facts.Cluster]) *facts.Cluster {
 	f := facts.Cluster{HighestFactor: &facts.TopicFactor{Topic: "orders", Factor: 3}}
 	for id := range int32(6) {
@@ -40,7 +40,7 @@ func relatedWith(k *apiv1.Kafka, published *facts.Cluster) rule.Related {
 	return rule.Related{Kafka: k, Monitored: published}
 }
 
-func TestScaleDownSaysWhatItCostsInBothModes(t *testing.T) {
+func TestScaleDownWarningEstimatesTheCostInSluiceAndStrimziClusters(t *testing.T) {
 	t.Parallel()
 	six := pool("a", 6, nodeIDs(0, 1, 2, 3, 4, 5))
 	for name, tc := range map[string]struct {
@@ -98,7 +98,7 @@ func TestScaleDownSaysWhatItCostsInBothModes(t *testing.T) {
 				if tc.warnsOfFit {
 					want = append(want, fillsDisks)
 				}
-				wantSaid(t, r, want...)
+				wantFindings(t, r, want...)
 				for _, text := range tc.text {
 					wantText(t, r, text)
 				}
@@ -107,7 +107,7 @@ func TestScaleDownSaysWhatItCostsInBothModes(t *testing.T) {
 	}
 }
 
-func TestLeastTimeOfAScaleDownFollowsTheThrottleThatApplies(t *testing.T) {
+func TestEstimatedScaleDownTimeUsesTheEffectiveThrottle(t *testing.T) {
 	t.Parallel()
 	six := pool("a", 6, nodeIDs(0, 1, 2, 3, 4, 5))
 	template := &apiv1.KafkaRebalance{Spec: apiv1.KafkaRebalanceSpec{ReplicationThrottle: 10e6}}
@@ -133,21 +133,21 @@ func TestLeastTimeOfAScaleDownFollowsTheThrottleThatApplies(t *testing.T) {
 	}
 }
 
-func TestFactsOfStrimzisBrokersAddRefusals(t *testing.T) {
+func TestObservedReplicasOnStrimziBrokersCauseRefusals(t *testing.T) {
 	t.Parallel()
 	old := pool("a", 4, jbod("0:1Gi", "1:1Gi"), nodeIDs(0, 1, 2, 3))
 	related := relatedWith(kafka(running, sluiceMovesReplicas), observe(3, 0, 1, 2, 3))
 
 	r := validation.Validate(pool("a", 4, jbod("0:1Gi")), old, related, rule.Options{})
-	wantSaid(t, r, "refuse pool-volume-holds-replicas spec.storage.volumes")
+	wantFindings(t, r, "refuse pool-volume-holds-replicas spec.storage.volumes")
 	wantText(t, r, "sluice rebalance --remove-disks")
-	wantSaid(t, validation.Validate(pool("a", 2, jbod("0:1Gi", "1:1Gi")), old, related, rule.Options{}), neverEnds)
+	wantFindings(t, validation.Validate(pool("a", 2, jbod("0:1Gi", "1:1Gi")), old, related, rule.Options{}), neverEnds)
 	// The pool that replaces this one may come later in the same apply.
-	wantSaid(t, validation.Validate(pool("a", 0, jbod("0:1Gi", "1:1Gi")), old, related, rule.Options{}), scaleDown, "warn pool-scale-down-never-ends spec.replicas")
+	wantFindings(t, validation.Validate(pool("a", 0, jbod("0:1Gi", "1:1Gi")), old, related, rule.Options{}), scaleDown, "warn pool-scale-down-never-ends spec.replicas")
 	wantText(t, validation.ValidateDeletion(old, related), "hold 80 replicas")
 }
 
-func TestFactsOfStrimzisBrokersRemoveNoRefusalOrWarning(t *testing.T) {
+func TestStrimziBrokersObservedAsEmptyStillGetRefusalsAndWarnings(t *testing.T) {
 	t.Parallel()
 	old := pool("a", 2, jbod("0:1Gi", "1:1Gi"), nodeIDs(0, 1))
 	empty := &facts.Cluster{}
@@ -173,13 +173,13 @@ func TestFactsOfStrimzisBrokersRemoveNoRefusalOrWarning(t *testing.T) {
 	}
 }
 
-func TestEmptyVolumeWithTheMetadataLogOfStrimzisControllersIsNotCalledEmpty(t *testing.T) {
+func TestRemovingTheMetadataVolumeOfStrimziControllersWarnsEvenWithoutReplicas(t *testing.T) {
 	t.Parallel()
 	both := roles(apiv1.RoleBroker, apiv1.RoleController)
 	emptied := observe(1, 0)
 	emptied.Brokers[0].Volumes[0].Replicas = 0
 	r := validation.Validate(pool("a", 1, both, jbod("1:1Gi")), pool("a", 1, both, jbod("0:1Gi", "1:1Gi"), nodeIDs(0)), relatedWith(kafka(), emptied), rule.Options{})
-	wantSaid(t, r, "warn pool-volume-holds-replicas spec.storage.volumes")
+	wantFindings(t, r, "warn pool-volume-holds-replicas spec.storage.volumes")
 	wantText(t, r, "metadata log")
 }
 

@@ -31,7 +31,7 @@ func storageType(typ string) mod[apiv1.KafkaNodePool] {
 	return func(p *apiv1.KafkaNodePool) { p.Spec.Storage.Type = typ }
 }
 
-// metadataOn marks JBOD volumes by their index.
+// metadataOn sets kraftMetadata on the JBOD volumes with these indexes.
 func metadataOn(volumes ...int) mod[apiv1.KafkaNodePool] {
 	return func(p *apiv1.KafkaNodePool) {
 		for _, i := range volumes {
@@ -44,7 +44,7 @@ func class(name string) mod[apiv1.KafkaNodePool] {
 	return func(p *apiv1.KafkaNodePool) { p.Spec.Storage.Class = name }
 }
 
-// jbod has persistent claims, each "id:size"; an ID of - is none.
+// jbod gives a pool persistent JBOD volumes, each written as "id:size". The ID "-" leaves the ID out.
 func jbod(volumes ...string) mod[apiv1.KafkaNodePool] {
 	return func(p *apiv1.KafkaNodePool) {
 		p.Spec.Storage = &apiv1.Storage{SingleVolume: apiv1.SingleVolume{Type: apiv1.StorageJBOD}}
@@ -81,8 +81,8 @@ func movesPaused(k *apiv1.Kafka) {
 
 func strimziRunsCruiseControl(k *apiv1.Kafka) { k.Spec.CruiseControl = &apiv1.CruiseControlSpec{} }
 
-// observe returns a cluster of these brokers, each with ten replicas on each of two
-// volumes, and a topic of the factor.
+// observe returns the facts of a cluster with these brokers, each with ten replicas on each of two volumes, and with a topic of
+// the given replication factor.
 func observe(factor int64, brokers ...int32) *facts.Cluster {
 	f := &facts.Cluster{ObservedAt: time.Unix(1, 0), HighestFactor: &facts.TopicFactor{Topic: "orders", Factor: factor}}
 	for _, id := range brokers {
@@ -94,14 +94,14 @@ func observe(factor int64, brokers ...int32) *facts.Cluster {
 	return f
 }
 
-// unanswered are facts of a Kafka that does not answer any more.
+// unanswered marks the facts as those of a Kafka that no longer answers.
 func unanswered(f *facts.Cluster) *facts.Cluster {
 	since := time.Unix(60, 0)
 	f.UnobservedSince = &since
 	return f
 }
 
-func TestPoolAlone(t *testing.T) {
+func TestInvalidPoolsAreReportedWithoutTheirKafka(t *testing.T) {
 	t.Parallel()
 	noLabel := func(p *apiv1.KafkaNodePool) { p.Labels = nil }
 	otherCluster := func(p *apiv1.KafkaNodePool) { p.Labels = map[string]string{apiv1.LabelCluster: "other"} }
@@ -169,12 +169,12 @@ func TestPoolAlone(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			wantSaid(t, validation.Validate(tc.pool, tc.old, rule.Related{}, rule.Options{}), tc.want...)
+			wantFindings(t, validation.Validate(tc.pool, tc.old, rule.Related{}, rule.Options{}), tc.want...)
 		})
 	}
 }
 
-func TestStorageClassChanges(t *testing.T) {
+func TestStorageClassChangeWarningDependsOnTheOperator(t *testing.T) {
 	t.Parallel()
 	old, changed := pool("a", 3, storage("persistent-claim", "1Gi")), pool("a", 3, storage("persistent-claim", "1Gi"), class("fast"))
 	for name, tc := range map[string]struct {
@@ -188,7 +188,7 @@ func TestStorageClassChanges(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			r := validation.Validate(changed, old, rule.Related{Kafka: tc.kafka}, rule.Options{})
-			wantSaid(t, r, "warn pool-storage-class-changed spec.storage.class")
+			wantFindings(t, r, "warn pool-storage-class-changed spec.storage.class")
 			wantText(t, r, tc.text)
 		})
 	}
@@ -199,7 +199,7 @@ const (
 	scaleDown = "warn pool-scale-down spec.replicas"
 )
 
-func TestPoolScalesDown(t *testing.T) {
+func TestScaleDownWarnsAboutLeavingBrokersAndIsRefusedIfItCannotFinish(t *testing.T) {
 	t.Parallel()
 	five := pool("a", 5, nodeIDs(0, 1, 2, 3, 4))
 	for name, tc := range map[string]struct {
@@ -315,7 +315,7 @@ func TestPoolScalesDown(t *testing.T) {
 			}
 			tc.pool.Status = tc.old.Status
 			r := validation.Validate(tc.pool, tc.old, known, rule.Options{})
-			wantSaid(t, r, tc.want...)
+			wantFindings(t, r, tc.want...)
 			all := strings.Join(r.WarningTexts(), "\n")
 			for _, e := range r.Errors() {
 				all += e.Error()
@@ -329,7 +329,7 @@ func TestPoolScalesDown(t *testing.T) {
 	}
 }
 
-func TestPoolLosesAVolume(t *testing.T) {
+func TestRemovingAVolumeIsRefusedIfItHoldsReplicas(t *testing.T) {
 	t.Parallel()
 	old := pool("a", 2, jbod("0:1Gi", "1:1Gi"), nodeIDs(0, 1))
 	emptied := observe(1, 0, 1)
@@ -370,12 +370,12 @@ func TestPoolLosesAVolume(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			tc.pool.Status = old.Status
-			wantSaid(t, validation.Validate(tc.pool, old, rule.Related{Observed: tc.seen}, rule.Options{}), tc.want...)
+			wantFindings(t, validation.Validate(tc.pool, old, rule.Related{Observed: tc.seen}, rule.Options{}), tc.want...)
 		})
 	}
 }
 
-func TestStorageOfAPoolOfStrimziIsReplaced(t *testing.T) {
+func TestReplacingAllStorageOfAStrimziPoolIsRefused(t *testing.T) {
 	t.Parallel()
 	single, replaced := storage("persistent-claim", "1Gi"), []string{"refuse pool-volumes-replaced spec.storage.volumes"}
 	// Strimzi ignores this change, even for the ID 0 (testCrossDiff in its StorageDiffTest).
@@ -394,12 +394,12 @@ func TestStorageOfAPoolOfStrimziIsReplaced(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			wantSaid(t, validation.Validate(tc.pool, tc.old, rule.Related{Kafka: kafka()}, rule.Options{}), tc.want...)
+			wantFindings(t, validation.Validate(tc.pool, tc.old, rule.Related{Kafka: kafka()}, rule.Options{}), tc.want...)
 		})
 	}
 }
 
-func TestPoolMovesItsMetadataLog(t *testing.T) {
+func TestMovingTheMetadataLogToAnotherVolumeIsRefused(t *testing.T) {
 	t.Parallel()
 	shared := func(id int64, p *apiv1.KafkaNodePool) *apiv1.KafkaNodePool {
 		for i := range p.Spec.Storage.Volumes {
@@ -433,12 +433,12 @@ func TestPoolMovesItsMetadataLog(t *testing.T) {
 			t.Parallel()
 			result := validation.Validate(tc.pool, tc.old, rule.Related{Observed: tc.seen}, rule.Options{})
 			result.Warnings = nil // two controllers are one too few
-			wantSaid(t, result, tc.want...)
+			wantFindings(t, result, tc.want...)
 		})
 	}
 }
 
-func TestPoolControllers(t *testing.T) {
+func TestChangedOrEvenNumberOfControllersIsReported(t *testing.T) {
 	t.Parallel()
 	three := pool("c", 3, roles("controller"))
 	silent := func(p *apiv1.KafkaNodePool) { p.Spec.Replicas = nil }
@@ -500,12 +500,12 @@ func TestPoolControllers(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			known := rule.Related{Kafka: tc.kafka, Pools: tc.others}
-			wantSaid(t, validation.Validate(tc.pool, tc.old, known, rule.Options{}), tc.want...)
+			wantFindings(t, validation.Validate(tc.pool, tc.old, known, rule.Options{}), tc.want...)
 		})
 	}
 }
 
-func TestPoolIsDeleted(t *testing.T) {
+func TestDeletingAPoolWithControllersOrReplicasIsRefused(t *testing.T) {
 	t.Parallel()
 	now := metav1.Now()
 	going := func(k *apiv1.Kafka) { k.DeletionTimestamp = &now }
@@ -556,16 +556,16 @@ func TestPoolIsDeleted(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			wantSaid(t, validation.ValidateDeletion(tc.pool, rule.Related{Kafka: tc.kafka, Observed: tc.seen}), tc.want...)
+			wantFindings(t, validation.ValidateDeletion(tc.pool, rule.Related{Kafka: tc.kafka, Observed: tc.seen}), tc.want...)
 		})
 	}
 	voters := pool("voters", 3, roles("controller"), nodeIDs(0, 1, 2), func(p *apiv1.KafkaNodePool) { p.Status.Roles = []string{"controller"} })
 	known := rule.Related{Kafka: kafka(running), Pools: []apiv1.KafkaNodePool{*voters}}
-	wantSaid(t, validation.ValidateDeletion(pool("late", 3, roles("controller")), known))
-	wantSaid(t, validation.ValidateDeletion(voters, known), controllers...)
+	wantFindings(t, validation.ValidateDeletion(pool("late", 3, roles("controller")), known))
+	wantFindings(t, validation.ValidateDeletion(voters, known), controllers...)
 }
 
-func TestRefusedDeletionNamesTheWaysOut(t *testing.T) {
+func TestRefusedPoolDeletionListsTheAlternatives(t *testing.T) {
 	t.Parallel()
 	r := validation.ValidateDeletion(pool("a", 2, nodeIDs(3, 4)), rule.Related{Kafka: kafka(running)})
 	for _, text := range []string{"brokers 3, 4 of this pool may hold replicas", "scale the pool to 0 first", "delete the Kafka first", apiv1.AnnotationSkipScaleDownCheck + "=true"} {
@@ -573,16 +573,16 @@ func TestRefusedDeletionNamesTheWaysOut(t *testing.T) {
 	}
 }
 
-// IDs that a pool will get are tried too, where all pools are known.
-func TestExpansionLooksAtPlannedNodes(t *testing.T) {
+// If all pools are known, placeholders are also expanded for the node IDs that a pool will get.
+func TestPlaceholdersAreAlsoCheckedForFutureNodeIDs(t *testing.T) {
 	t.Parallel()
 	// A name that is valid up to a node ID of two digits.
 	long := strings.Repeat("a", 251) + "{nodeId}"
 	p := pool("a", 3, poolTemplate(template(secret("creds", long))), annotated(apiv1.AnnotationNextNodeIDs, "[100-200]"))
 	known := rule.Related{Kafka: kafka()}
-	wantSaid(t, validation.Validate(p, nil, known, rule.Options{}))
+	wantFindings(t, validation.Validate(p, nil, known, rule.Options{}))
 	known.AllPools = true
-	wantSaid(t, validation.Validate(p, nil, known, rule.Options{}),
+	wantFindings(t, validation.Validate(p, nil, known, rule.Options{}),
 		"refuse templated-volume-expansion spec.template.pod.templatedVolumes[0].secret.secretName")
 	huge := int64(1) << 60
 	p.Spec.Replicas = &huge

@@ -16,7 +16,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/validation/rule"
 )
 
-func TestTopicOptions(t *testing.T) {
+func TestInvalidAndUnknownTopicConfigsAreReported(t *testing.T) {
 	t.Parallel()
 	value := func(key string) []string { return []string{"refuse topic-option-value spec.config[" + key + "]"} }
 	unknown := func(key string) []string { return []string{"warn topic-option-unknown spec.config[" + key + "]"} }
@@ -84,7 +84,7 @@ func TestTopicOptions(t *testing.T) {
 				facts.Kafka = kafka(kafkaVersion(tc.version))
 			}
 			r := validation.Validate(tc.topic, tc.old, facts, rule.Options{KafkaVersion: tc.assumed})
-			wantSaid(t, r, tc.want...)
+			wantFindings(t, r, tc.want...)
 			wantText(t, r, tc.text)
 		})
 	}
@@ -116,7 +116,7 @@ func runBySluice(k *apiv1.Kafka) {
 	k.Annotations = map[string]string{apiv1.AnnotationSluiceManaged: "true"}
 }
 
-func TestBrokerOptions(t *testing.T) {
+func TestInvalidAndUnknownBrokerConfigsAreReported(t *testing.T) {
 	t.Parallel()
 	listener := func(k *apiv1.Kafka) {
 		k.Spec.Kafka.Listeners = []apiv1.KafkaListener{{Name: "plain", Port: 9092}}
@@ -175,14 +175,14 @@ func TestBrokerOptions(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			r := validation.Validate(tc.kafka, nil, rule.Related{}, rule.Options{})
-			wantSaid(t, r, tc.want...)
+			wantFindings(t, r, tc.want...)
 			wantText(t, r, tc.text)
 		})
 	}
 }
 
-// TestUnknownOptionsAreRefusedOnlyForCertain: whatever else runs or will run may have the option.
-func TestUnknownOptionsAreRefusedOnlyForCertain(t *testing.T) {
+// A custom image or a pending upgrade may bring a Kafka that has the config.
+func TestUnknownTopicConfigIsRefusedOnlyIfTheKafkaVersionIsCertain(t *testing.T) {
 	t.Parallel()
 	running := func(version string) mod[apiv1.Kafka] { return func(k *apiv1.Kafka) { k.Status.KafkaVersion = version } }
 	for name, tc := range map[string]struct {
@@ -197,18 +197,17 @@ func TestUnknownOptionsAreRefusedOnlyForCertain(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			wantSaid(t, validation.Validate(topic(option("cleanup_policy", `"compact"`)), nil, rule.Related{Kafka: tc.kafka}, rule.Options{}),
+			wantFindings(t, validation.Validate(topic(option("cleanup_policy", `"compact"`)), nil, rule.Related{Kafka: tc.kafka}, rule.Options{}),
 				tc.want+" topic-option-unknown spec.config[cleanup_policy]")
 		})
 	}
 }
 
-// TestEachTopicOptionHasABrokersName: what is the default for topics is found by the topic's name for
-// it, and the other way round.
-func TestEachTopicOptionHasABrokersName(t *testing.T) {
+// A topic config's name leads to the broker config that is its default, and the other way around.
+func TestTopicConfigsMapToTheirBrokerConfigsAndBack(t *testing.T) {
 	t.Parallel()
 	for _, name := range configdef.TopicNames() {
-		// Only topics have these options (org.apache.kafka.storage.internals.log.LogConfig).
+		// Only topics have these configs (org.apache.kafka.storage.internals.log.LogConfig).
 		ofTopics := strings.HasSuffix(name, ".throttled.replicas") || strings.HasPrefix(name, "remote.log.") || name == "remote.storage.enable" ||
 			strings.HasPrefix(name, "internal.") || strings.HasPrefix(name, "errors.")
 		if ofTopics || slices.Contains(configdef.BrokerNames(), name) {
@@ -222,7 +221,7 @@ func TestEachTopicOptionHasABrokersName(t *testing.T) {
 	}
 }
 
-func TestKafkaVersions(t *testing.T) {
+func TestUnsupportedKafkaAndMetadataVersionsAreReported(t *testing.T) {
 	t.Parallel()
 	const metadataAt, versionAt = "kafka-metadata-version spec.kafka.metadataVersion", "kafka-version-unknown spec.kafka.version"
 	for name, tc := range map[string]struct {
@@ -260,25 +259,24 @@ func TestKafkaVersions(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			r := validation.Validate(tc.kafka, tc.old, rule.Related{}, rule.Options{})
-			wantSaid(t, r, tc.want...)
+			wantFindings(t, r, tc.want...)
 			wantText(t, r, tc.text)
 		})
 	}
 }
 
-// TestTheVersionInUseCounts: an upgrade that is asked for is not yet done.
-func TestTheVersionInUseCounts(t *testing.T) {
+// An upgrade that the spec asks for does not count until the brokers run the new version.
+func TestTopicConfigsAreCheckedAgainstTheRunningKafkaVersion(t *testing.T) {
 	t.Parallel()
 	small := topic(option("segment.bytes", "1000"))
 	upgrading := kafka(kafkaVersion("4.3.2"), func(k *apiv1.Kafka) { k.Status.KafkaVersion = "4.0.2" })
-	wantSaid(t, validation.Validate(small, nil, rule.Related{Kafka: upgrading}, rule.Options{}))
-	wantSaid(t, validation.Validate(small, nil, rule.Related{Kafka: kafka()}, rule.Options{KafkaVersion: "4.3.2"}),
+	wantFindings(t, validation.Validate(small, nil, rule.Related{Kafka: upgrading}, rule.Options{}))
+	wantFindings(t, validation.Validate(small, nil, rule.Related{Kafka: kafka()}, rule.Options{KafkaVersion: "4.3.2"}),
 		"refuse topic-option-value spec.config[segment.bytes]")
 }
 
-// TestManyUnknownOptionsTakeBoundedTime gives options by the thousand that are
-// like none there is.
-func TestManyUnknownOptionsTakeBoundedTime(t *testing.T) {
+// This test uses thousands of config names that resemble no known config.
+func TestManyUnknownConfigsTakeBoundedTime(t *testing.T) {
 	t.Parallel()
 	const n = 10_000
 	k, plugged := kafka(), kafka(brokerOption("metric.reporters", `"com.example.Reporter"`))
@@ -295,7 +293,7 @@ func TestManyUnknownOptionsTakeBoundedTime(t *testing.T) {
 	if r := validation.Validate(plugged, nil, rule.Related{}, rule.Options{}); len(r.Warnings) != 0 {
 		t.Errorf("got %d warnings beside a plugin", len(r.Warnings))
 	}
-	if took := time.Since(start); took > explosive {
+	if took := time.Since(start); took > timeLimit {
 		t.Errorf("took %v", took)
 	}
 }

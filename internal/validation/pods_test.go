@@ -14,7 +14,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/validation/rule"
 )
 
-// Paths in a pool, for short.
+// Abbreviations for paths in a pool.
 const (
 	atVolume = "spec.template.pod.templatedVolumes"
 	atPlain  = "spec.template.pod.volumes"
@@ -43,7 +43,7 @@ func plainSecret(volume, name string, items ...corev1.KeyToPath) apiv1.Additiona
 
 func raw(json string) *apiextensionsv1.JSON { return &apiextensionsv1.JSON{Raw: []byte(json)} }
 
-func TestPodTemplateOfAPool(t *testing.T) {
+func TestInvalidVolumesAndMountsOfAPoolAreReported(t *testing.T) {
 	t.Parallel()
 	long := strings.Repeat("a", 63)
 	creds := secret("creds", "creds-{nodeId}")
@@ -193,13 +193,13 @@ func TestPodTemplateOfAPool(t *testing.T) {
 				mods = append(mods, poolAnnotation(tc.annotation))
 			}
 			p := pool("brokers", 3, mods...)
-			wantSaid(t, validation.Validate(p, nil, tc.facts, rule.Options{}), tc.want...)
-			wantSaid(t, validation.Validate(p, p, tc.facts, rule.Options{}))
+			wantFindings(t, validation.Validate(p, nil, tc.facts, rule.Options{}), tc.want...)
+			wantFindings(t, validation.Validate(p, p, tc.facts, rule.Options{}))
 		})
 	}
 }
 
-func TestPodTemplateOfWorkers(t *testing.T) {
+func TestInvalidVolumesAndMountsOfConnectWorkersAreReported(t *testing.T) {
 	t.Parallel()
 	spec := func(replicas int64, volumes ...apiv1.TemplatedVolume) apiv1.ConnectSpec {
 		t := template(volumes...)
@@ -212,7 +212,7 @@ func TestPodTemplateOfWorkers(t *testing.T) {
 	for name, tc := range map[string]struct {
 		spec apiv1.ConnectSpec
 		want []string
-		// mm2 is what differs for MirrorMaker 2.
+		// mm2 are the findings for MirrorMaker 2, if they differ.
 		mm2 []string
 	}{
 		"a Secret for each worker": {spec: spec(3, secret("creds", "creds-{nodeId}"))},
@@ -238,16 +238,16 @@ func TestPodTemplateOfWorkers(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			meta := metav1.ObjectMeta{Namespace: "kafka", Name: "c"}
-			wantSaid(t, validation.Validate(&apiv1.KafkaConnect{ObjectMeta: meta, Spec: tc.spec}, nil, rule.Related{}, rule.Options{}), tc.want...)
+			wantFindings(t, validation.Validate(&apiv1.KafkaConnect{ObjectMeta: meta, Spec: tc.spec}, nil, rule.Related{}, rule.Options{}), tc.want...)
 			if tc.mm2 == nil {
 				tc.mm2 = tc.want
 			}
-			wantSaid(t, validation.Validate(&apiv1.KafkaMirrorMaker2{ObjectMeta: meta, Spec: tc.spec}, nil, rule.Related{}, rule.Options{}), tc.mm2...)
+			wantFindings(t, validation.Validate(&apiv1.KafkaMirrorMaker2{ObjectMeta: meta, Spec: tc.spec}, nil, rule.Related{}, rule.Options{}), tc.mm2...)
 		})
 	}
 }
 
-func TestVolumesThatStrimziMakesOfSecrets(t *testing.T) {
+func TestNamesOfStrimzisSecretVolumesCauseAWarning(t *testing.T) {
 	t.Parallel()
 	const warned = "warn volume-name-reserved " + atVolume
 	connect := func(volumes ...apiv1.TemplatedVolume) apiv1.ConnectSpec {
@@ -266,19 +266,18 @@ func TestVolumesThatStrimziMakesOfSecrets(t *testing.T) {
 	mm2.Template.ConnectContainer.VolumeMounts[4].MountPath = "/mnt/again"
 
 	meta := metav1.ObjectMeta{Namespace: "kafka", Name: "c"}
-	wantSaid(t, validation.Validate(&apiv1.KafkaConnect{ObjectMeta: meta, Spec: connect(secret("ca", "a"), secret("me", "a"), secret("tls", "a"))}, nil, rule.Related{}, rule.Options{}),
+	wantFindings(t, validation.Validate(&apiv1.KafkaConnect{ObjectMeta: meta, Spec: connect(secret("ca", "a"), secret("me", "a"), secret("tls", "a"))}, nil, rule.Related{}, rule.Options{}),
 		warned+"[0].name", warned+"[1].name")
-	wantSaid(t, validation.Validate(&apiv1.KafkaMirrorMaker2{ObjectMeta: meta, Spec: mm2}, nil, rule.Related{}, rule.Options{}),
+	wantFindings(t, validation.Validate(&apiv1.KafkaMirrorMaker2{ObjectMeta: meta, Spec: mm2}, nil, rule.Related{}, rule.Options{}),
 		warned+"[0].name", warned+"[1].name", "refuse mount-of-no-volume spec.template.connectContainer.volumeMounts[5].name")
 
 	mounted := connect()
 	mounted.Template.ConnectContainer.VolumeMounts = append(mounted.Template.ConnectContainer.VolumeMounts, mount("ca"))
-	wantSaid(t, validation.Validate(&apiv1.KafkaConnect{ObjectMeta: meta, Spec: mounted}, nil, rule.Related{}, rule.Options{}))
+	wantFindings(t, validation.Validate(&apiv1.KafkaConnect{ObjectMeta: meta, Spec: mounted}, nil, rule.Related{}, rule.Options{}))
 }
 
-// TestAnExpansionNamesTheFirstNodeThatItFailsFor validates many nodes by few of
-// them, which must not show in what is said.
-func TestAnExpansionNamesTheFirstNodeThatItFailsFor(t *testing.T) {
+// The rules check only a sample of the nodes, which must not change the node that the message names.
+func TestInvalidPlaceholderExpansionNamesTheFirstAffectedNode(t *testing.T) {
 	t.Parallel()
 	first := func(prefix int, text string) *apiv1.KafkaTemplate {
 		return template(secret("creds", strings.Repeat("a", prefix)+text))

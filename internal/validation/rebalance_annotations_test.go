@@ -10,7 +10,7 @@ import (
 
 func withCruiseControl(k *apiv1.Kafka) { k.Spec.CruiseControl = &apiv1.CruiseControlSpec{} }
 
-func TestAnnotationsThatDirectRebalancesBesideStrimzi(t *testing.T) {
+func TestInvalidOrUnusedRebalanceAnnotationsOfAKafkaAreReported(t *testing.T) {
 	t.Parallel()
 	const (
 		request, approve = apiv1.AnnotationRebalanceRequest, apiv1.AnnotationRebalanceApprove
@@ -48,13 +48,13 @@ func TestAnnotationsThatDirectRebalancesBesideStrimzi(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			r := validation.Validate(tc.kafka, tc.old, rule.Related{}, rule.Options{})
-			wantSaid(t, r, tc.want...)
+			wantFindings(t, r, tc.want...)
 			wantText(t, r, tc.text)
 		})
 	}
 }
 
-func TestRebalanceThatStrimziCannotRun(t *testing.T) {
+func TestRebalanceOfAStrimziClusterWithoutCruiseControlCausesAWarning(t *testing.T) {
 	t.Parallel()
 	warned := []string{"warn rebalance-without-cruise-control metadata.labels[strimzi.io/cluster]"}
 	for name, tc := range map[string]struct {
@@ -79,7 +79,7 @@ func TestRebalanceThatStrimziCannotRun(t *testing.T) {
 				r.Spec.Brokers = []int64{3}
 			}
 			result := validation.Validate(r, nil, rule.Related{Kafka: tc.kafka}, rule.Options{})
-			wantSaid(t, result, tc.want...)
+			wantFindings(t, result, tc.want...)
 			wantText(t, result, tc.text)
 		})
 	}

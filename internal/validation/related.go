@@ -17,9 +17,9 @@ import (
 	"github.com/sluice-kafka/sluice/internal/validation/untyped"
 )
 
-// Source finds the related objects of an object. The webhooks ask the cache of the manager,
-// `sluice validate` the files. An error means that something could not be read, not
-// that it does not exist.
+// Source finds the objects that the rules need in addition to the validated object. The webhooks read them from the manager's
+// cache, and `sluice validate` reads them from files. An error means that an object could not be read, not that it does not
+// exist.
 type Source interface {
 	// Kafka returns the Kafka with that name; nil if it does not exist or is unknown.
 	Kafka(ctx context.Context, namespace, name string) (*apiv1.Kafka, error)
@@ -37,9 +37,9 @@ type Source interface {
 	Topics(ctx context.Context, topic *apiv1.KafkaTopic) (rule.Related, error)
 	// AllTopics returns the topics of a Kafka.
 	AllTopics(ctx context.Context, kafka *apiv1.Kafka) ([]apiv1.KafkaTopic, error)
-	// PoolsWithPodNames returns the node pools whose pods have the names of this one's.
+	// PoolsWithPodNames returns the node pools whose pod names have the same prefix as those of the given pool.
 	PoolsWithPodNames(ctx context.Context, pool *apiv1.KafkaNodePool) ([]apiv1.KafkaNodePool, error)
-	// Template returns a KafkaRebalance if it exists and is a template. known reports that nil means that there is none.
+	// Template returns a KafkaRebalance if it exists and is a template. If known is true, nil means that no such template exists.
 	Template(ctx context.Context, namespace, name string) (template *apiv1.KafkaRebalance, known bool, err error)
 }
 
@@ -69,8 +69,8 @@ func FindRelated(ctx context.Context, s Source, object, old metav1.Object) (rule
 	return rule.Related{}, nil
 }
 
-// ofUntyped leaves out what cannot be read. The rules that need it only warn, and a failure of Sluice must not
-// block these kinds.
+// ofUntyped finds the related objects of a KafkaUser or KafkaConnector, and ignores read errors. The rules that need these
+// objects only warn, and a failure of Sluice must not block these kinds.
 func ofUntyped(ctx context.Context, s Source, o *untyped.Object, cluster string) rule.Related {
 	var n rule.Related
 	switch o.Kind {
@@ -85,8 +85,9 @@ func ofUntyped(ctx context.Context, s Source, o *untyped.Object, cluster string)
 	return n
 }
 
-// ofCluster leaves out the facts that nobody keeps up to date any more, and tells those of the cluster controller from those
-// of the monitor. A Kafka that is not known is taken to agree with its facts.
+// ofCluster finds the pools and the published facts of a cluster. Facts from the cluster controller become Observed, facts from
+// the monitor become Monitored, and facts that nobody refreshes anymore are dropped. If the Kafka is unknown, it is assumed to
+// match its facts.
 func ofCluster(ctx context.Context, s Source, namespace, name string, kafka *apiv1.Kafka) (rule.Related, error) {
 	n, err := s.Cluster(ctx, namespace, name, kafka)
 	published := n.Observed
@@ -114,7 +115,7 @@ func ofKafka(ctx context.Context, s Source, k, old *apiv1.Kafka) (rule.Related, 
 	n.Templates = map[string]bool{}
 	var names []string
 	for _, a := range k.Spec.CruiseControl.AutoRebalance {
-		// There are three modes, and repeated ones are refused whatever their template.
+		// At most three templates are looked up: there are three modes, and a repeated mode is refused regardless of its template.
 		if a.Template == nil || a.Template.Name == "" || slices.Contains(names, a.Template.Name) || len(names) == 3 {
 			continue
 		}
@@ -130,7 +131,7 @@ func ofKafka(ctx context.Context, s Source, k, old *apiv1.Kafka) (rule.Related, 
 	return n, nil
 }
 
-// withKafka returns the related objects that belong to the cluster of an object, its Kafka among them.
+// withKafka returns the related objects of an object's cluster, including the Kafka itself.
 func withKafka(ctx context.Context, s Source, object metav1.Object, cluster string) (rule.Related, error) {
 	kafka, err := s.Kafka(ctx, object.GetNamespace(), cluster)
 	if err != nil {

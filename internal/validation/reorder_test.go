@@ -12,7 +12,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/validation/rule"
 )
 
-// reversed is a template with every list in it the other way round.
+// reversed returns a template with every list in reverse order.
 func reversed(t *apiv1.KafkaTemplate) *apiv1.KafkaTemplate {
 	t = t.DeepCopy()
 	slices.Reverse(t.Pod.Volumes)
@@ -26,7 +26,7 @@ func reversed(t *apiv1.KafkaTemplate) *apiv1.KafkaTemplate {
 	return t
 }
 
-func TestReorderingAListBringsNoFault(t *testing.T) {
+func TestReorderingAListDoesNotMakeExistingFaultsNew(t *testing.T) {
 	t.Parallel()
 	items := func(paths ...string) apiv1.TemplatedVolume {
 		v := apiv1.TemplatedVolume{Name: "creds", Secret: &corev1.SecretVolumeSource{SecretName: "s"}}
@@ -69,17 +69,17 @@ func TestReorderingAListBringsNoFault(t *testing.T) {
 				t.Fatal("the object has no fault that could move")
 			}
 			r := validation.Validate(pool("brokers", 3, poolTemplate(reversed(before))), old, rule.Related{}, rule.Options{})
-			wantSaid(t, r)
+			wantFindings(t, r)
 		})
 	}
 }
 
-func TestAnAnnotationThatExpandsWithoutEndIsRefused(t *testing.T) {
+func TestYAMLBombInAnAnnotationIsRefused(t *testing.T) {
 	t.Parallel()
 	bomb := "a: &a [x,x,x,x,x,x,x,x,x,x]\n"
 	for c := 'b'; c < 'l'; c++ {
 		bomb += string(c) + ": &" + string(c) + " [" + strings.Repeat("*"+string(c-1)+",", 10) + "]\n"
 	}
 	r := validation.Validate(pool("brokers", 3, poolAnnotation(bomb)), nil, rule.Related{}, rule.Options{})
-	wantSaid(t, r, "refuse templated-volumes-unreadable "+atText)
+	wantFindings(t, r, "refuse templated-volumes-unreadable "+atText)
 }

@@ -34,8 +34,8 @@ func TestEveryRuleIsDescribedOnce(t *testing.T) {
 	}
 }
 
-// Two rules of one name would hide each other's findings on an update. A rule that several kinds
-// have is described with one of them.
+// Two rules with the same name would hide each other's findings in an update. A rule that several kinds share has its summary in
+// only one place.
 func TestRuleNamesAreUnique(t *testing.T) {
 	t.Parallel()
 	seen, described := map[string]bool{}, map[string]bool{}
@@ -54,7 +54,7 @@ func TestRuleNamesAreUnique(t *testing.T) {
 }
 
 // A rule with checks for several kinds would otherwise lose the properties that one of the other checks declares.
-func TestPropertiesAreDeclaredBesideTheSummary(t *testing.T) {
+func TestRulePropertiesAreDeclaredOnTheRuleWithTheSummary(t *testing.T) {
 	t.Parallel()
 	for _, r := range slices.Concat(kafkarules.Rules(), nodepool.Rules(), topicrules.Rules(), rebalance.Rules(), volumes.Rules()) {
 		if r.Summary == "" && (r.StopsCluster || r.AlwaysEnforced != "" || r.Reads != rule.ReadsObject) {
@@ -63,8 +63,8 @@ func TestPropertiesAreDeclaredBesideTheSummary(t *testing.T) {
 	}
 }
 
-// After an upgrade, an existing cluster that breaks such a rule stands still. Think twice before you add one.
-func TestWhichRulesStopARunningCluster(t *testing.T) {
+// After an upgrade of Sluice, an existing cluster that breaks such a rule stops being updated. Think twice before you add one.
+func TestOnlyTheListedRulesStopARunningCluster(t *testing.T) {
 	t.Parallel()
 	want := strings.Fields(`
 		join-mount-of-no-volume join-pools-rejected join-role-missing join-templated-volume-expansion kafka-authorization

@@ -9,7 +9,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/validation/rule"
 )
 
-// secured returns a listener with an authentication; without one if that is empty.
+// secured returns a listener with the given authentication type, or without authentication if the type is empty.
 func secured(name string, tls bool, authentication string) apiv1.KafkaListener {
 	l := listener(name, 9093+int64(len(name)))
 	l.TLS = tls
@@ -32,8 +32,8 @@ func authorized(text string) mod[apiv1.Kafka] {
 	return func(k *apiv1.Kafka) { k.Spec.Kafka.Authorization = raw(text) }
 }
 
-// Whether cert-manager is installed is known only in a cluster.
-func TestWhatNeedsCertManager(t *testing.T) {
+// Only admission knows whether cert-manager is installed.
+func TestSettingsThatNeedCertificatesAreRefusedWithoutCertManager(t *testing.T) {
 	t.Parallel()
 	const simple = `{"type":"simple"}`
 	for name, tc := range map[string]struct {
@@ -51,25 +51,25 @@ func TestWhatNeedsCertManager(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			wantSaid(t, validation.Validate(tc.kafka, nil, rule.Related{}, rule.Options{}))
+			wantFindings(t, validation.Validate(tc.kafka, nil, rule.Related{}, rule.Options{}))
 			for _, reason := range []string{rule.NoCertManager, rule.CertificatesDisabled} {
 				r := validation.Validate(tc.kafka, nil, rule.Related{}, rule.Options{NoCertificates: reason})
 				if tc.want == "" {
-					wantSaid(t, r)
+					wantFindings(t, r)
 					continue
 				}
-				wantSaid(t, r, tc.want)
+				wantFindings(t, r, tc.want)
 				if text := r.Errors().ToAggregate().Error(); !strings.Contains(text, reason) {
 					t.Errorf("it does not say %q: %s", reason, text)
 				}
 			}
-			// cert-manager was removed: that must not keep anybody from changing something else.
-			wantSaid(t, validation.Validate(tc.kafka, tc.kafka, rule.Related{}, rule.Options{NoCertificates: rule.NoCertManager}))
+			// If cert-manager was removed later, that must not block unrelated changes.
+			wantFindings(t, validation.Validate(tc.kafka, tc.kafka, rule.Related{}, rule.Options{NoCertificates: rule.NoCertManager}))
 		})
 	}
 }
 
-func TestSecuritySettingsThatCannotWork(t *testing.T) {
+func TestInvalidSecuritySettingsAreReported(t *testing.T) {
 	t.Parallel()
 	const users = `{"type":"simple","superUsers":["a","CN=b"]}`
 	ca := func(cluster, clients string) mod[apiv1.Kafka] {
@@ -115,14 +115,14 @@ func TestSecuritySettingsThatCannotWork(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			wantSaid(t, validation.Validate(tc.kafka, nil, rule.Related{}, rule.Options{}), tc.want...)
-			wantSaid(t, validation.Validate(tc.kafka, tc.kafka, rule.Related{}, rule.Options{}))
+			wantFindings(t, validation.Validate(tc.kafka, nil, rule.Related{}, rule.Options{}), tc.want...)
+			wantFindings(t, validation.Validate(tc.kafka, tc.kafka, rule.Related{}, rule.Options{}))
 		})
 	}
 }
 
-// What Sluice does instead is said for each part that it does not support.
-func TestUnsupportedPartsOfSecurity(t *testing.T) {
+// For each unsupported setting, the warning says what Sluice does instead.
+func TestUnsupportedSecuritySettingsCauseAWarning(t *testing.T) {
 	t.Parallel()
 	custom := secured("other", true, "custom")
 	own, other := secured("own", true, ""), secured("tls", true, "tls")
@@ -133,19 +133,19 @@ func TestUnsupportedPartsOfSecurity(t *testing.T) {
 	k.Spec.ClusterCA = raw(`{"generateCertificateAuthority":false,"certificateExpirationPolicy":"replace-key","generateSecretOwnerReference":true}`)
 	k.Spec.ClientsCA = raw(`{"type":"cert-manager.io","generateCertificateAuthority":false,"generateSecretOwnerReference":false,"certificateExpirationPolicy":"renew-certificate"}`)
 	const warned = "warn kafka-field-without-effect spec."
-	wantSaid(t, validation.Validate(k, nil, rule.Related{}, rule.Options{}),
+	wantFindings(t, validation.Validate(k, nil, rule.Related{}, rule.Options{}),
 		warned+"kafka.authorization.type", warned+"kafka.listeners[0].authentication.type",
 		warned+"kafka.listeners[2].configuration.maxConnections",
 		warned+"clusterCa.certificateExpirationPolicy", warned+"clientsCa.type", warned+"clientsCa.generateSecretOwnerReference",
 		"warn kafka-own-ca spec.clusterCa.generateCertificateAuthority", "warn kafka-own-ca spec.clientsCa.generateCertificateAuthority")
 	k.Annotations = nil
-	wantSaid(t, validation.Validate(k, nil, rule.Related{}, rule.Options{}))
+	wantFindings(t, validation.Validate(k, nil, rule.Related{}, rule.Options{}))
 }
 
 func TestEncryptionOfAClusterThatStrimziRunsOnlyWarns(t *testing.T) {
 	t.Parallel()
 	for _, value := range []string{"true", "yes"} {
 		r := validation.Validate(kafka(withAnnotation(apiv1.AnnotationEncryption, value)), nil, rule.Related{}, rule.Options{NoCertificates: rule.NoCertManager})
-		wantSaid(t, r, "warn annotation-without-effect metadata.annotations[sluice.dev/encryption]")
+		wantFindings(t, r, "warn annotation-without-effect metadata.annotations[sluice.dev/encryption]")
 	}
 }

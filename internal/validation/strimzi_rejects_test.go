@@ -23,7 +23,7 @@ func configured(listenerType, configuration string) string {
 	return withListener(fmt.Sprintf("type: %s, tls: true, configuration: {%s}", listenerType, configuration))
 }
 
-func TestWhatOnlyStrimziRejectsIsRefusedOnlyThere(t *testing.T) {
+func TestSettingsThatOnlyStrimziRejectsAreRefusedOnlyInStrimziClusters(t *testing.T) {
 	t.Parallel()
 	const (
 		at         = " spec.kafka.listeners[0].configuration."
@@ -98,19 +98,19 @@ func TestWhatOnlyStrimziRejectsIsRefusedOnlyThere(t *testing.T) {
 				return validation.Validate(k, old, rule.Related{}, rule.Options{})
 			}
 			k := kafka(withSpec(t, spec))
-			wantSaid(t, validate(k, nil), want...)
-			wantSaid(t, validate(kafka(withSpec(t, spec), brokerOption("num.partitions", "3")), k))
-			wantSaid(t, rule.Result{Refusals: validate(kafka(withSpec(t, spec), bySluice), nil).Refusals}, alsoBySluice[spec]...)
+			wantFindings(t, validate(k, nil), want...)
+			wantFindings(t, validate(kafka(withSpec(t, spec), brokerOption("num.partitions", "3")), k))
+			wantFindings(t, rule.Result{Refusals: validate(kafka(withSpec(t, spec), bySluice), nil).Refusals}, alsoBySluice[spec]...)
 			var warnings []string
 			for _, w := range want {
 				warnings = append(warnings, strings.Replace(w, "refuse", "warn", 1))
 			}
-			wantSaid(t, validate(kafka(withSpec(t, spec), oldAPI), nil), warnings...)
+			wantFindings(t, validate(kafka(withSpec(t, spec), oldAPI), nil), warnings...)
 		})
 	}
 }
 
-func TestStrimziRejectsAKafkaWithThesePools(t *testing.T) {
+func TestKafkaAndPoolCombinationsThatStrimziRejectsAreReported(t *testing.T) {
 	t.Parallel()
 	const hostsAt = " join-pools-rejected spec.kafka.listeners[0].configuration.brokers"
 	hosts := configured("ingress", "bootstrap: {host: h}, brokers: [{broker: 3, host: a}, {broker: 4, host: b}]")
@@ -142,26 +142,26 @@ func TestStrimziRejectsAKafkaWithThesePools(t *testing.T) {
 			t.Parallel()
 			tc.pool.Spec.Roles = []string{apiv1.RoleBroker, apiv1.RoleController}
 			related := rule.Related{Pools: []apiv1.KafkaNodePool{*tc.pool}, SameSource: true}
-			wantSaid(t, validation.Validate(kafka(withSpec(t, tc.spec)), nil, related, rule.Options{}), tc.want...)
+			wantFindings(t, validation.Validate(kafka(withSpec(t, tc.spec)), nil, related, rule.Options{}), tc.want...)
 			if !strings.Contains(tc.spec, "jvmOptions") {
-				wantSaid(t, rule.Result{Refusals: validation.Validate(kafka(withSpec(t, tc.spec), bySluice), nil, related, rule.Options{}).Refusals})
+				wantFindings(t, rule.Result{Refusals: validation.Validate(kafka(withSpec(t, tc.spec), bySluice), nil, related, rule.Options{}).Refusals})
 			}
 		})
 	}
 }
 
-func TestANewBrokerWithoutAHostIsWarnedOf(t *testing.T) {
+func TestNewBrokerWithoutAnIngressHostCausesAWarning(t *testing.T) {
 	t.Parallel()
 	related := rule.Related{Kafka: kafka(settled, withSpec(t, configured("ingress", "bootstrap: {host: h}, brokers: [{broker: 0, host: a}, {broker: 1, host: b}]")))}
 	scale := func(to int64) rule.Result {
 		return validation.Validate(pool("a", to, nodeIDs(0)), pool("a", 1, nodeIDs(0)), related, rule.Options{})
 	}
-	wantSaid(t, scale(2))
-	wantSaid(t, scale(3), "warn join-pools-rejected spec")
+	wantFindings(t, scale(2))
+	wantFindings(t, scale(3), "warn join-pools-rejected spec")
 	wantText(t, scale(3), "has no host for broker 2")
 }
 
-func TestAPoolIsRefusedOnlyWhereItCannotRun(t *testing.T) {
+func TestPoolSettingsAreRefusedOnlyIfTheClustersOperatorCannotRunThem(t *testing.T) {
 	t.Parallel()
 	const (
 		zero  = "resources: {requests: {cpu: 0}}"
@@ -193,26 +193,26 @@ func TestAPoolIsRefusedOnlyWhereItCannotRun(t *testing.T) {
 			if tc.old != "" {
 				old = with(tc.old)
 			}
-			wantSaid(t, validation.Validate(with(tc.spec), old, rule.Related{Kafka: tc.kafka}, rule.Options{}), tc.want)
+			wantFindings(t, validation.Validate(with(tc.spec), old, rule.Related{Kafka: tc.kafka}, rule.Options{}), tc.want)
 		})
 	}
 }
 
-func TestReplicasAboveTheBrokersOfAllPools(t *testing.T) {
+func TestTopicWithMoreReplicasThanBrokersWarnsIfAllPoolsAreKnown(t *testing.T) {
 	t.Parallel()
 	related := rule.Related{Pools: []apiv1.KafkaNodePool{*pool("a", 1), *pool("b", 1)}, AllPools: true}
-	wantSaid(t, validation.Validate(topic(replicas(2)), nil, related, rule.Options{}))
-	wantSaid(t, validation.Validate(topic(replicas(3)), nil, related, rule.Options{}), "warn topic-replicas-above-brokers spec.replicas")
+	wantFindings(t, validation.Validate(topic(replicas(2)), nil, related, rule.Options{}))
+	wantFindings(t, validation.Validate(topic(replicas(3)), nil, related, rule.Options{}), "warn topic-replicas-above-brokers spec.replicas")
 	related.AllPools = false
-	wantSaid(t, validation.Validate(topic(replicas(3)), nil, related, rule.Options{}))
+	wantFindings(t, validation.Validate(topic(replicas(3)), nil, related, rule.Options{}))
 }
 
-func TestATopicOperatorIsWarnedOfOnlyForAnotherNamespace(t *testing.T) {
+func TestTopicOperatorCausesAWarningOnlyIfItWatchesAnotherNamespace(t *testing.T) {
 	t.Parallel()
 	watching := func(namespace string) rule.Result {
 		k := kafka(bySluice, withSpec(t, "entityOperator: {topicOperator: {watchedNamespace: "+namespace+"}}"))
 		return validation.Validate(k, nil, rule.Related{}, rule.Options{})
 	}
-	wantSaid(t, watching("kafka"))
-	wantSaid(t, watching("shop"), "warn kafka-field-without-effect spec.entityOperator.topicOperator.watchedNamespace")
+	wantFindings(t, watching("kafka"))
+	wantFindings(t, watching("shop"), "warn kafka-field-without-effect spec.entityOperator.topicOperator.watchedNamespace")
 }

@@ -74,7 +74,7 @@ func TestTheAdviceOnEachThreadPoolIsNotCutOff(t *testing.T) {
 	}
 }
 
-func TestAThreadPoolThatTheVersionLacksGetsNoStep(t *testing.T) {
+func TestThreadPoolThatTheKafkaVersionLacksGetsNoResizeWarning(t *testing.T) {
 	t.Parallel()
 	older := func(k *apiv1.Kafka) { k.Spec.Kafka.Version = "4.1.1" }
 	if got := threadPoolWarnings("remote.log.manager.follower.thread.pool.size", "2", "20", older); got != "" {

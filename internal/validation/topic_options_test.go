@@ -23,7 +23,7 @@ func listing(unmanaged, kept string) mod[apiv1.KafkaTopic] {
 	}
 }
 
-func TestAnExternalClusterMayHaveItsOwnOptionsAndValues(t *testing.T) {
+func TestExternalClusterMayHaveItsOwnTopicConfigsAndValues(t *testing.T) {
 	t.Parallel()
 	const value, unknown = "warn topic-option-value", "warn topic-option-unknown"
 	for _, tc := range []struct{ option, value, want, says string }{
@@ -43,7 +43,7 @@ func TestAnExternalClusterMayHaveItsOwnOptionsAndValues(t *testing.T) {
 	} {
 		t.Run(tc.option+"="+tc.value, func(t *testing.T) {
 			t.Parallel()
-			// The version is that of the clusters whose Kafka is missing, and not of this one.
+			// Options.KafkaVersion applies to topics whose Kafka is missing, and not to an external cluster.
 			r := validation.Validate(topic(option(tc.option, tc.value)), nil, rule.Related{External: true}, rule.Options{KafkaVersion: "4.3.2"})
 			if got := said(r); len(got) == 0 || got[0] != tc.want+" spec.config["+tc.option+"]" {
 				t.Fatalf("got %q, want %s first", got, tc.want)
@@ -55,17 +55,17 @@ func TestAnExternalClusterMayHaveItsOwnOptionsAndValues(t *testing.T) {
 	}
 }
 
-func TestListedOptionsOfAServiceGetNoWarning(t *testing.T) {
+func TestVendorConfigsListedInAnnotationsGetNoWarning(t *testing.T) {
 	t.Parallel()
 	const own = "confluent.placement.constraints"
 	external := rule.Related{External: true}
-	wantSaid(t, validation.Validate(topic(listing(own, own)), nil, external, rule.Options{}))
-	wantSaid(t, validation.Validate(topic(listing("-", own+",retnetion.ms")), nil, rule.Related{}, rule.Options{}))
-	wantSaid(t, validation.Validate(topic(listing("retnetion.ms", "-")), nil, external, rule.Options{}),
+	wantFindings(t, validation.Validate(topic(listing(own, own)), nil, external, rule.Options{}))
+	wantFindings(t, validation.Validate(topic(listing("-", own+",retnetion.ms")), nil, rule.Related{}, rule.Options{}))
+	wantFindings(t, validation.Validate(topic(listing("retnetion.ms", "-")), nil, external, rule.Options{}),
 		"warn topic-option-left-alone metadata.annotations[sluice.dev/unmanaged-config]")
 }
 
-func TestAnOptionThatIsNotListedAnyMoreIsWarnedOf(t *testing.T) {
+func TestRemovingAConfigFromTheUnmanagedOrKeptListWarnsOfItsReset(t *testing.T) {
 	t.Parallel()
 	none, err := topicplan.ParseAlterable("NONE")
 	if err != nil {
@@ -96,7 +96,7 @@ func TestAnOptionThatIsNotListedAnyMoreIsWarnedOf(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			r := validation.Validate(tc.now, old, rule.Related{External: true, Alterable: tc.alterable}, rule.Options{})
-			wantSaid(t, r, tc.want...)
+			wantFindings(t, r, tc.want...)
 			for _, f := range r.Warnings {
 				if strings.Contains(f.Message, "can delete records") != tc.deletes {
 					t.Errorf("got %q", f.Message)

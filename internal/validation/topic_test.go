@@ -13,7 +13,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/validation/rule"
 )
 
-func TestKafkaTopic(t *testing.T) {
+func TestInvalidKafkaTopicsAreReported(t *testing.T) {
 	t.Parallel()
 	deleting := func(t *apiv1.KafkaTopic) { t.DeletionTimestamp = &metav1.Time{Time: time.Unix(1, 0)} }
 	noLabel := func(t *apiv1.KafkaTopic) { t.Labels = nil }
@@ -195,12 +195,12 @@ func TestKafkaTopic(t *testing.T) {
 				others = append(others, *o)
 			}
 			r := validation.Validate(tc.topic, tc.old, withTopics(tc.topic, others), rule.Options{StrictConfig: tc.strict})
-			wantSaid(t, r, tc.want...)
+			wantFindings(t, r, tc.want...)
 		})
 	}
 }
 
-func TestTopicDuplicateNamesTheOldest(t *testing.T) {
+func TestDuplicateTopicRefusalNamesTheOldestResource(t *testing.T) {
 	t.Parallel()
 	at := func(unix int64) mod[apiv1.KafkaTopic] {
 		return func(t *apiv1.KafkaTopic) { t.CreationTimestamp = metav1.Unix(unix, 0) }
@@ -216,7 +216,7 @@ func TestTopicDuplicateNamesTheOldest(t *testing.T) {
 	}
 }
 
-func TestOptionsThatTheOperatorMayNotAlter(t *testing.T) {
+func TestTopicConfigsThatTheOperatorMayNotAlterCauseAWarning(t *testing.T) {
 	t.Parallel()
 	alterable, err := topicplan.ParseAlterable("cleanup.policy")
 	if err != nil {
@@ -237,11 +237,11 @@ func TestOptionsThatTheOperatorMayNotAlter(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			wantSaid(t, validation.Validate(validated, nil, tc.facts, rule.Options{Alterable: alterable}), tc.want...)
+			wantFindings(t, validation.Validate(validated, nil, tc.facts, rule.Options{Alterable: alterable}), tc.want...)
 		})
 	}
 	r := validation.Validate(validated, nil, rule.Related{External: true, Alterable: new(alterable.OfEntry("central"))}, rule.Options{})
-	wantSaid(t, r, want...)
+	wantFindings(t, r, want...)
 	if got := r.Warnings[0].Message; !strings.Contains(got, "alterableConfig of the entry central") || strings.Contains(got, "--alterable") {
 		t.Errorf("%q does not name the list of the entry alone", got)
 	}

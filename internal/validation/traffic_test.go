@@ -15,7 +15,7 @@ func atAnnotation(finding, annotation string) []string {
 	return []string{finding + " metadata.annotations[" + annotation + "]"}
 }
 
-func TestTrafficDemotionAndWindowsOfAKafka(t *testing.T) {
+func TestInvalidTrafficDemotionAndMaintenanceWindowSettingsAreReported(t *testing.T) {
 	t.Parallel()
 	const traffic, keep, demote = apiv1.AnnotationTraffic, apiv1.AnnotationKeepBalanced, apiv1.AnnotationDemote
 	with, at, imbalance := withAnnotation, atAnnotation, withAnnotation(apiv1.AnnotationAutoRebalance, "imbalance")
@@ -45,13 +45,13 @@ func TestTrafficDemotionAndWindowsOfAKafka(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			r := validation.Validate(tc.kafka, nil, rule.Related{Observed: &facts.Cluster{Brokers: []facts.Broker{{ID: 0}, {ID: 1}}}}, rule.Options{})
-			wantSaid(t, r, tc.want...)
+			wantFindings(t, r, tc.want...)
 			wantText(t, r, tc.text)
 		})
 	}
 }
 
-func TestTrafficAndLeadersOfARebalance(t *testing.T) {
+func TestInvalidTrafficAndLeadersOnlyAnnotationsOfARebalanceAreReported(t *testing.T) {
 	t.Parallel()
 	const traffic, leaders, relieve = apiv1.AnnotationTraffic, apiv1.AnnotationLeadersOnly, apiv1.AnnotationRelieve
 	refused, ignored := atAnnotation("refuse rebalance-leaders-only", leaders), atAnnotation("warn rebalance-traffic-ignored", traffic)
@@ -74,7 +74,7 @@ func TestTrafficAndLeadersOfARebalance(t *testing.T) {
 			t.Parallel()
 			r := &apiv1.KafkaRebalance{ObjectMeta: pool("rebalance", 0).ObjectMeta}
 			r.Annotations = tc.annotations
-			wantSaid(t, validation.Validate(r, nil, rule.Related{Kafka: tc.kafka}, rule.Options{}), tc.want...)
+			wantFindings(t, validation.Validate(r, nil, rule.Related{Kafka: tc.kafka}, rule.Options{}), tc.want...)
 		})
 	}
 }

@@ -9,7 +9,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/validation/rule"
 )
 
-func TestUsersThatStrimziRejects(t *testing.T) {
+func TestInvalidKafkaUsersAreReported(t *testing.T) {
 	t.Parallel()
 	tryManifests(t, apiv1.KindKafkaUser, map[string]manifestCase{
 		"a name of 65 characters in a certificate": {

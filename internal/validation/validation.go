@@ -1,6 +1,6 @@
-// Package validation checks objects by the rules of admission. The webhooks and
-// `sluice validate` call Validate, and so say the same. The rules are in a package for
-// each kind; those for volumes and for annotations are in one for all kinds.
+// Package validation checks objects against the admission rules. The webhooks and `sluice validate` both call Validate, so they
+// report the same findings. Each kind has its own package of rules, and the rules for volumes and annotations are shared by all
+// kinds.
 package validation
 
 import (
@@ -59,7 +59,7 @@ func validateKind(object, old metav1.Object, related rule.Related, opts rule.Opt
 // ValidateDeletion returns what the rules find in the deletion of an object. A PVC, a namespace or a CRD is given as
 // PartialObjectMetadata.
 func ValidateDeletion(object metav1.Object, related rule.Related) rule.Result {
-	// The ways out that the other rules name do not lead past the protection of a cluster, so it is reported alone.
+	// A protection finding is reported alone, because the fixes that the other rules suggest would not get past the protection.
 	if result := protection.ValidateDeletion(object, related); len(result.Refusals)+len(result.Warnings) > 0 {
 		return result
 	}
@@ -72,7 +72,7 @@ func ValidateDeletion(object metav1.Object, related rule.Related) rule.Result {
 	return rule.Result{}
 }
 
-// Object is one that Validate has rules for.
+// Object is a Kubernetes object of a kind that Validate has rules for.
 type Object interface {
 	metav1.Object
 	runtime.Object

@@ -2,8 +2,8 @@ package validation
 
 import "github.com/sluice-kafka/sluice/internal/validation/rule"
 
-// WarnOnly turns refusals into warnings, except those of rules that are always enforced, and also returns the
-// refusals that it waived. They come before other warnings, of which an answer shows only a few.
+// WarnOnly turns refusals into warnings, except for the rules that are always enforced, and also returns the refusals that it
+// waived. The waived refusals come before the other warnings, because a response shows only a few.
 func WarnOnly(r rule.Result) (result rule.Result, waived []rule.Finding) {
 	for _, f := range r.Refusals {
 		if RuleOf(f).AlwaysEnforced != "" {

@@ -43,7 +43,7 @@ const (
 		user-authentication user-quota volume-name-duplicate volume-name-illegal volume-name-reserved`
 )
 
-func TestWhichRulesRefuseInWarnOnlyMode(t *testing.T) {
+func TestOnlyTheListedRulesRefuseInWarnOnlyMode(t *testing.T) {
 	t.Parallel()
 	var enforced, waived []string
 	for _, r := range validation.Rules() {

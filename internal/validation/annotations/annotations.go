@@ -1,5 +1,5 @@
-// Package annotations has the table of the annotations that users set, and the rules that follow from it: an annotation
-// that is misspelled, in the wrong place or of no use in its cluster gets a warning.
+// Package annotations has the table of the annotations that users set, and the rules that are derived from that table. They warn
+// about an annotation that is misspelled, is in the wrong place or has no effect in its cluster.
 package annotations
 
 import (
@@ -19,7 +19,7 @@ import (
 type input struct {
 	kind   string
 	object metav1.Object
-	// kafka is the object itself, or the Kafka that it belongs to; nil if that is unknown.
+	// kafka is the object itself, or the Kafka that the object belongs to. It is nil if that Kafka is unknown.
 	kafka   *apiv1.Kafka
 	related *rule.Related
 	entries []entry
@@ -72,12 +72,12 @@ func kindOf(object metav1.Object) string {
 	return ""
 }
 
-// each warns of the entries for which check returns a message.
+// each returns a check that warns about every entry for which the given function returns a message.
 func each(check func(input, entry) string) func(input) []rule.Finding {
 	return func(in input) (found []rule.Finding) {
 		for _, e := range in.entries {
 			if message := check(in, e); message != "" {
-				// The value is only compared, because that of a misspelled key may contain a password.
+				// The value is used only for comparison and is never shown, because the value of a misspelled key may contain a password.
 				f := rule.Finding{Path: e.path(), Message: message}
 				f.Element = f.Path.String() + "=" + e.value
 				if e.value != "" { // a patch removes a key with null
@@ -125,7 +125,7 @@ func checkMisplaced(in input, e entry) string {
 	switch {
 	case s == nil || in.reads(e):
 		return ""
-	case e.isLabel && !s.isLabel && in.isSetToo(e):
+	case e.isLabel && !s.isLabel && in.isAlsoAnnotation(e):
 		return "" // a copy for selectors
 	case e.template != nil && e.key == apiv1.AnnotationDeletionPolicy && e.isOfPVC && !e.isLabel:
 		if strings.EqualFold(strings.TrimSpace(e.value), apiv1.DeletionPolicyDelete) {
@@ -146,12 +146,12 @@ func checkMisplaced(in input, e entry) string {
 	return message
 }
 
-// reads reports whether an entry is a setting in its right place.
+// reads reports whether an entry is a known setting in a place where Sluice reads it.
 func (in input) reads(e entry) bool {
 	return e.setting != nil && e.template == nil && e.isLabel == e.setting.isLabel && slices.Contains(e.setting.kinds, in.kind)
 }
 
-func (in input) isSetToo(e entry) bool {
+func (in input) isAlsoAnnotation(e entry) bool {
 	value, exists := in.object.GetAnnotations()[e.key]
 	return exists && value == e.value
 }
@@ -182,7 +182,7 @@ func checkValue(in input, e entry) string {
 	if !in.reads(e) || e.setting.values == nil || slices.Contains(e.setting.values, e.value) || checkWithoutEffect(in, e) != "" {
 		return ""
 	}
-	// Strimzi reads its own annotations in any case (booleanAnnotation in its Annotations.java), and Sluice does not.
+	// Strimzi ignores the case of its annotations' values (booleanAnnotation in its Annotations.java), but Sluice does not.
 	if strings.HasPrefix(e.key, strimziDomain) && !in.kafka.HandedOver() && slices.Contains(e.setting.values, strings.ToLower(e.value)) {
 		return ""
 	}

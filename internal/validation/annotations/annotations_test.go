@@ -54,7 +54,7 @@ func annotated(kind, annotations string) string {
 
 const managed = `sluice.dev/managed: "true"`
 
-func TestWarningEndsWithWhatToDo(t *testing.T) {
+func TestAnnotationWarningsEndWithAFix(t *testing.T) {
 	t.Parallel()
 	own, ofStrimzi := annotated("Kafka", managed), `{kind: Kafka, spec: {entityOperator: {topicOperator: {}}}}`
 	pvcTemplate := func(policy string) string {
@@ -110,7 +110,7 @@ func TestWarningEndsWithWhatToDo(t *testing.T) {
 	}
 }
 
-func TestUpdateIsWarnedOfOnlyWhatItIntroduces(t *testing.T) {
+func TestUpdateWarnsOnlyAboutNewAnnotationMistakes(t *testing.T) {
 	t.Parallel()
 	const mistakes = `sluice.dev/keep_balanced: "true", sluice.dev/balance: 3%, sluice.dev/encryption: "true"`
 	for name, c := range map[string]struct {

@@ -36,16 +36,16 @@ func (e entry) path() *field.Path {
 }
 
 const (
-	// maxUnknown limits the unknown keys that are reported, each of which is compared with all settings.
+	// maxUnknown limits how many unknown keys are reported, because each of them is compared with all settings.
 	maxUnknown = 100
-	// maxFieldName is above the length of the names of all components and templates.
+	// maxFieldName is longer than the name of any component or template.
 	maxFieldName = 40
 )
 
 func entriesOf(kind string, object metav1.Object) []entry {
 	var all []entry
 	add := func(e entry, key, value string) {
-		if e.setting = byKey[key]; e.setting != nil || seemsOurs(key) {
+		if e.setting = byKey[key]; e.setting != nil || looksLikeSetting(key) {
 			e.key, e.value = key, value
 			all = append(all, e)
 		}

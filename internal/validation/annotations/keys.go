@@ -15,7 +15,7 @@ const (
 	strimziDomain = "strimzi.io"
 )
 
-// byKey has the settings, and names has their keys without the prefix.
+// byKey has the settings by their key, and names has the keys without their prefix.
 var byKey, names = func() (map[string]*setting, map[string]bool) {
 	byKey, names := map[string]*setting{}, map[string]bool{}
 	for i := range settings {
@@ -27,9 +27,9 @@ var byKey, names = func() (map[string]*setting, map[string]bool) {
 
 func nameOf(key string) string { return key[strings.IndexByte(key, '/')+1:] }
 
-// seemsOurs reports whether a key that is no setting was probably meant as one. With another prefix than Sluice's, it must
-// have the exact name of a setting, because other tools and later versions of Strimzi have keys that Sluice does not know.
-func seemsOurs(key string) bool {
+// looksLikeSetting reports whether an unknown key was probably meant as a setting. A key that lacks Sluice's prefix must have the exact
+// name of a setting, because other tools and later versions of Strimzi have keys that Sluice does not know.
+func looksLikeSetting(key string) bool {
 	domain, name, _ := strings.Cut(key, "/")
 	switch {
 	case domain == sluiceDomain:
@@ -41,8 +41,8 @@ func seemsOurs(key string) bool {
 		len(words.Similar(domain, []string{sluiceDomain})) > 0
 }
 
-// nearest returns the setting that a key resembles most; nil if it resembles none. A name resembles another if at most
-// a third of its letters differ, or else if one contains the other. Among equals, a setting of the given kind wins.
+// nearest returns the setting that a key resembles most, or nil if it resembles none. Two names resemble each other if at most a
+// third of their letters differ, or else if one contains the other. In a tie, a setting of the given kind wins.
 func nearest(key, kind string) *setting {
 	name := strings.ToLower(nameOf(key))
 	if len(name) > validation.LabelValueMaxLength {

@@ -37,7 +37,7 @@ func kafkaOf(t *testing.T, c settings.Case) *apiv1.Kafka {
 	return k
 }
 
-// onlyKafka is a namespace that has nothing but a Kafka.
+// onlyKafka is a validation.Source for a namespace that contains only a Kafka.
 type onlyKafka struct {
 	validation.Source
 	kafka *apiv1.Kafka
@@ -67,8 +67,8 @@ func (onlyKafka) PoolsWithPodNames(context.Context, *apiv1.KafkaNodePool) ([]api
 	return nil, nil
 }
 
-// warningsAbout returns the warnings and refusals about a setting, about an annotation that it depends on, or that nobody will act on
-// the whole resource.
+// warningsAbout returns the warnings and refusals that concern a setting or an annotation that it depends on, or that say that
+// the whole resource is ignored.
 func warningsAbout(t *testing.T, c settings.Case) (own, others []string) {
 	t.Helper()
 	k := kafkaOf(t, c)
@@ -109,7 +109,7 @@ func TestEveryAnnotationHasAnEffectOrAWarning(t *testing.T) {
 					t.Errorf("%s has an effect in %s, but gets the warning %s", c, scene, own)
 				case scene == settings.ReadByStrimzi && !strings.HasPrefix(s.Key, "strimzi.io/"):
 					t.Errorf("%s: Strimzi does not read this key", c)
-				case scene == "" && len(own)+len(others) == 0 && !isDefaultOfTopics(c):
+				case scene == "" && len(own)+len(others) == 0 && !isDefaultPolicyOnTopic(c):
 					t.Errorf("%s has neither an effect nor a warning", c)
 				}
 			}
@@ -117,8 +117,9 @@ func TestEveryAnnotationHasAnEffectOrAWarning(t *testing.T) {
 	}
 }
 
-// isDefaultOfTopics is for the value that exempts a PVC. It asks for what happens to a topic anyway.
-func isDefaultOfTopics(c settings.Case) bool {
+// isDefaultPolicyOnTopic reports whether a case sets the value that exempts a PVC from protection on a topic, where it is the
+// default anyway.
+func isDefaultPolicyOnTopic(c settings.Case) bool {
 	return c.Kind == apiv1.KindKafkaTopic && c.Key == apiv1.AnnotationDeletionPolicy && c.Value == apiv1.DeletionPolicyDelete
 }
 
@@ -150,7 +151,7 @@ func TestEveryAnnotationAmongLabelsOrInATemplateGetsAWarning(t *testing.T) {
 	}
 }
 
-func TestAnnotationsChangeTheVerdictOnADeletion(t *testing.T) {
+func TestAnnotationsDecideWhetherADeletionIsRefused(t *testing.T) {
 	t.Parallel()
 	settings.Observe(t, settings.ObjectIsDeleted, func(t *testing.T, c settings.Case) string {
 		k := kafkaOf(t, c)
@@ -212,7 +213,7 @@ func keysOfSettings() sets.Set[string] {
 	return keys
 }
 
-func TestEveryAnnotationThatUsersSetHasARow(t *testing.T) {
+func TestEveryUserAnnotationIsDocumentedAndTested(t *testing.T) {
 	t.Parallel()
 	tried, bySluice := keysOfSettings(), documented(t, "Annotations that Sluice sets")
 	if differing := tried.SymmetricDifference(documented(t, "Annotations that you set")); len(differing) > 0 {
@@ -235,8 +236,8 @@ func TestEveryAnnotationThatUsersSetHasARow(t *testing.T) {
 	}
 }
 
-// A scene that no test plays would count as an effect without showing one.
-func TestEverySceneIsPlayed(t *testing.T) {
+// A scene that no test runs would count as an effect although nothing verifies that effect.
+func TestEveryDeclaredEffectOfAnAnnotationHasATest(t *testing.T) {
 	t.Parallel()
 	for _, s := range settings.All {
 		for _, e := range s.Effects {

@@ -14,20 +14,20 @@ import (
 	"github.com/sluice-kafka/sluice/internal/volumes/templating"
 )
 
-// setting is a key that users set.
+// setting is an annotation or a label that users set.
 type setting struct {
 	key string
-	// kinds are those on which the key is read.
+	// kinds are the kinds of resources on which the key is read.
 	kinds   []string
 	isLabel bool
 	// unused says why the annotation has no effect in its cluster, and what to do. It returns an empty string if the
 	// annotation has an effect. For other kinds than Kafka, the Kafka may be unknown.
 	unused func(in input, value string) string
-	// values are the possible ones, unless a rule of the kind checks them.
+	// values are the allowed values. The list is nil if a rule of the resource's kind checks the value.
 	values []string
 }
 
-// Kinds of Kubernetes that have settings. Only their templates in a spec can be checked.
+// Built-in Kubernetes kinds that have settings. Only their templates in a spec can be checked.
 const (
 	kindPod       = "pod"
 	kindPVC       = "PVC"
@@ -43,8 +43,8 @@ var (
 	allKinds    = slices.Concat(withVolumes, onTopic, onRebalance, []string{apiv1.KindKafkaConnector, apiv1.KindKafkaBridge, apiv1.KindKafkaUser})
 )
 
-// settings has every key that users set for Sluice. The tests in test/settings try each on every kind and in every mode,
-// and demand an effect or a warning.
+// settings has every key that users set for Sluice. The tests in test/settings try each key on every kind and in every mode, and
+// require that the key has an effect or causes a warning.
 var settings = []setting{
 	{key: apiv1.AnnotationSluiceManaged, kinds: onKafka},
 	{key: apiv1.AnnotationSluiceTopics, kinds: onKafka, unused: topicsAreDecided},
@@ -64,7 +64,7 @@ var settings = []setting{
 	{key: apiv1.AnnotationClusterIssuerCA, kinds: onKafka, unused: changesIssuer(apiv1.AnnotationClusterIssuerCA,
 		"there is no issuer, or spec.clusterCa names its CA: remove it, or add "+apiv1.AnnotationClusterIssuer)},
 	{key: apiv1.AnnotationSkipScaleDownCheck, kinds: onKafka, values: rule.TrueOrFalse},
-	// The rules for Kafkas say in which clusters these have no effect.
+	// The rules in package kafka warn if the following annotations have no effect in a cluster.
 	{key: apiv1.AnnotationPauseRebalance, kinds: onKafka},
 	{key: apiv1.AnnotationCordon, kinds: onKafka},
 	{key: apiv1.AnnotationDemote, kinds: onKafka},
@@ -114,7 +114,7 @@ func isWritten(key string) bool {
 	return slices.Contains(written, key) || slices.ContainsFunc(writtenPrefixes, func(p string) bool { return strings.HasPrefix(key, p) })
 }
 
-func because(condition bool, why string) string {
+func noEffectIf(condition bool, why string) string {
 	if !condition {
 		return ""
 	}
@@ -127,28 +127,28 @@ const (
 )
 
 func needsOwnCluster(in input, _ string) string {
-	return because(!in.kafka.HandedOver(), "Sluice does not run this Kafka: remove it")
+	return noEffectIf(!in.kafka.HandedOver(), "Sluice does not run this Kafka: remove it")
 }
 
 func needsStrimzi(why string) func(input, string) string {
-	return func(in input, _ string) string { return because(in.kafka.HandedOver(), why) }
+	return func(in input, _ string) string { return noEffectIf(in.kafka.HandedOver(), why) }
 }
 
 func topicsAreDecided(in input, value string) string {
 	if in.kafka.HandedOver() {
-		return because(value == "false", "Sluice manages the topics of every Kafka that it runs: remove it")
+		return noEffectIf(value == "false", "Sluice manages the topics of every Kafka that it runs: remove it")
 	}
-	return because(value == "true" && effective.AssumedOperator(in.kafka) == effective.Strimzi,
+	return noEffectIf(value == "true" && effective.AssumedOperator(in.kafka) == effective.Strimzi,
 		"Strimzi's Topic Operator manages the topics: remove it or, to hand them to Sluice, remove spec.entityOperator.topicOperator")
 }
 
-// needsMoves is only for clusters that Strimzi runs.
+// needsMoves warns if Sluice does not move the replicas of a cluster that Strimzi runs.
 func needsMoves(in input, _ string) string {
 	policy := moves.PolicyOf(in.kafka)
 	if policy.StrimziRunsCruiseControl() {
-		return because(true, "Strimzi moves the replicas with Cruise Control: remove it, and use spec.cruiseControl.autoRebalance or a KafkaRebalance")
+		return noEffectIf(true, "Strimzi moves the replicas with Cruise Control: remove it, and use spec.cruiseControl.autoRebalance or a KafkaRebalance")
 	}
-	return because(policy.Owner() == moves.Strimzi, "Sluice does not move the replicas of this Kafka: "+addRebalance)
+	return noEffectIf(policy.Owner() == moves.Strimzi, "Sluice does not move the replicas of this Kafka: "+addRebalance)
 }
 
 func needsAutomaticMoves(in input, value string) string {
@@ -164,16 +164,16 @@ func (in input) hasTasks() bool {
 }
 
 func needsConnection(in input, _ string) string {
-	return because(!in.hasTasks() && !in.kafka.MeasuresTraffic(),
+	return noEffectIf(!in.hasTasks() && !in.kafka.MeasuresTraffic(),
 		"Sluice does not connect to this Kafka: "+addRebalance+" or "+apiv1.AnnotationSluiceTopics+`: "true"`)
 }
 
 func needsPlans(in input, _ string) string {
-	return because(!in.hasTasks(), "Sluice does not move the replicas of this Kafka: "+addRebalance)
+	return noEffectIf(!in.hasTasks(), "Sluice does not move the replicas of this Kafka: "+addRebalance)
 }
 
 func needsTopics(in input, _ string) string {
-	return because(!in.kafka.TopicsHandedOver(), "it decides only who changes replication factors, and Sluice does not manage the topics: "+addTopics)
+	return noEffectIf(!in.kafka.TopicsHandedOver(), "it decides only who changes replication factors, and Sluice does not manage the topics: "+addTopics)
 }
 
 func changesIssuer(key, why string) func(input, string) string {
@@ -185,7 +185,7 @@ func changesIssuer(key, why string) func(input, string) string {
 		delete(other.Annotations, key)
 		with, err := brokerconfig.IssuerOf(in.kafka)
 		without, _ := brokerconfig.IssuerOf(other)
-		return because(err == nil && reflect.DeepEqual(with, without), why)
+		return noEffectIf(err == nil && reflect.DeepEqual(with, without), why)
 	}
 }
 
@@ -194,13 +194,13 @@ func (in input) isTopicOfStrimzi() bool {
 }
 
 func resetByStrimzi(in input, _ string) string {
-	return because(in.isTopicOfStrimzi(), "Strimzi's Topic Operator manages this topic, and resets the configs that spec.config lacks: set them there")
+	return noEffectIf(in.isTopicOfStrimzi(), "Strimzi's Topic Operator manages this topic, and resets the configs that spec.config lacks: set them there")
 }
 
 // deletedByStrimzi does not apply to the value protect, which admission enforces whoever manages the topic.
 func deletedByStrimzi(in input, value string) string {
 	isManaged := in.object.GetAnnotations()[apiv1.AnnotationManaged] != "false"
-	return because(in.isTopicOfStrimzi() && isManaged && isRetain(value),
+	return noEffectIf(in.isTopicOfStrimzi() && isManaged && isRetain(value),
 		`Strimzi's Topic Operator deletes the topic with this resource: use "protect", or `+apiv1.AnnotationManaged+`: "false"`)
 }
 
@@ -214,24 +214,25 @@ func NeedsKafka(t *apiv1.KafkaTopic) bool {
 }
 
 func needsOwnRebalance(in input, _ string) string {
-	return because(in.kind == apiv1.KindKafkaRebalance && in.kafka != nil && !in.kafka.HandedOver(),
+	return noEffectIf(in.kind == apiv1.KindKafkaRebalance && in.kafka != nil && !in.kafka.HandedOver(),
 		"Sluice runs the KafkaRebalances only of its own clusters, and Strimzi ignores this annotation: remove it")
 }
 
-// needsOwnRun is for the annotations that automatic rebalances do not copy from their template.
+// needsOwnRun is like needsOwnRebalance, but also warns about an annotation on a template, because automatic rebalances do not copy it.
 func needsOwnRun(in input, value string) string {
 	if r, ok := in.object.(*apiv1.KafkaRebalance); ok && r.IsTemplate() {
-		return because(value != "false", "automatic rebalances do not copy it from their template: remove it")
+		return noEffectIf(value != "false", "automatic rebalances do not copy it from their template: remove it")
 	}
 	return needsOwnRebalance(in, value)
 }
 
-// pausesNoPool warns unless the pool has templated volumes beside Strimzi, whose restarts the annotation holds back.
+// pausesNoPool warns that a pool cannot be paused on its own. The exception is a pool with templated volumes in a Strimzi
+// cluster, where the annotation holds back the restarts for those volumes.
 func pausesNoPool(in input, _ string) string {
 	pool, isPool := in.object.(*apiv1.KafkaNodePool)
 	if !isPool || in.kafka == nil || !apiv1.Paused(pool) {
 		return ""
 	}
 	applied, err := templating.ForKafkaNode(in.kafka, pool)
-	return because(in.kafka.HandedOver() || err == nil && len(applied.Volumes) == 0, "a pool cannot be paused alone: set it on the Kafka")
+	return noEffectIf(in.kafka.HandedOver() || err == nil && len(applied.Volumes) == 0, "a pool cannot be paused alone: set it on the Kafka")
 }

@@ -26,7 +26,7 @@ var connectorAnnotation = rule.Rule[input]{
 
 const restartArguments = `\s*(includeTasks|onlyFailed)\s*(,\s*(includeTasks|onlyFailed)\s*)*`
 
-// forms are the values that KafkaConnectAssemblyOperator and KafkaMirrorMaker2AssemblyOperator understand.
+// forms describe the annotation values that KafkaConnectAssemblyOperator and KafkaMirrorMaker2AssemblyOperator understand.
 var forms = []struct {
 	kinds      []string
 	annotation string

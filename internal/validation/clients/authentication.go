@@ -26,13 +26,13 @@ var authentications = untyped.Variants{
 	"custom":        {Ignores: []string{"certificateAndKey", "username", "passwordSecret"}},
 }
 
-// connection has the fields bootstrapServers, tls and authentication for one Kafka.
+// connection has the fields bootstrapServers, tls and authentication for one Kafka cluster.
 type connection struct {
 	untyped.Value
-	// ofPods reports that the pods themselves connect with it, and not only connectors of MirrorMaker 2.
+	// ofPods reports that the pods themselves use this connection, and not only the connectors of MirrorMaker 2.
 	ofPods bool
-	// idle reports that nothing connects with it, so Strimzi does not read all of it.
-	idle bool
+	// unused reports that nothing uses this connection, so Strimzi does not read all of its fields.
+	unused bool
 }
 
 func (in input) connections() []connection {
@@ -57,8 +57,8 @@ func checkAuthentication(in input) []rule.Finding {
 		if kind.Text() == "oauth" {
 			found = append(found, checkOAuth(auth)...)
 		}
-		// Strimzi validates OAuth only for the pods.
-		if c.idle || kind.Text() == "oauth" && !c.ofPods {
+		// Strimzi validates OAuth only for the connection that the pods themselves use.
+		if c.unused || kind.Text() == "oauth" && !c.ofPods {
 			rule.OnlyWarn(found)
 		}
 		all = append(all, found...)

@@ -10,14 +10,14 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
-// connectorSpec is the spec of a KafkaConnector, or a connector of a mirror.
+// connectorSpec is the spec of a KafkaConnector, or of one connector of a MirrorMaker 2 mirror.
 type connectorSpec struct {
 	untyped.Value
-	// name is that of a mirror's connector in Connect.
+	// name is the name that a mirror's connector has in Kafka Connect.
 	name string
 }
 
-// maxAlias is the limit of Strimzi's CRD.
+// maxAlias is the longest cluster alias that Strimzi's CRD allows.
 const maxAlias = 100
 
 func (in input) connectors() []connectorSpec {

@@ -9,8 +9,8 @@ import (
 	"github.com/sluice-kafka/sluice/internal/validation/untyped"
 )
 
-// A MirrorMaker 2 of v1 has spec.target, and a source in each mirror. One of v1beta2 can have these, or
-// refer to the aliases of spec.clusters in connectCluster, sourceCluster and targetCluster.
+// In API version v1, a MirrorMaker 2 has spec.target, and a source in each mirror. In v1beta2, it can either have these fields,
+// or refer to the aliases of spec.clusters in connectCluster, sourceCluster and targetCluster.
 
 // mirrorConnectors has the classes of the connectors of a mirror, and their fields.
 var mirrorConnectors = []struct{ field, class string }{
@@ -41,7 +41,7 @@ func mirrorConnections(spec untyped.Value) []connection {
 	for _, m := range mirrorsOf(spec) {
 		runs := slices.ContainsFunc(mirrorConnectors, func(c struct{ field, class string }) bool { return m.Has(c.field) })
 		if m.Has("source") {
-			all = append(all, connection{Value: m.Get("source"), idle: !runs})
+			all = append(all, connection{Value: m.Get("source"), unused: !runs})
 		} else if runs {
 			used[sourceAlias(m).Text()] = true
 		}
@@ -49,7 +49,7 @@ func mirrorConnections(spec untyped.Value) []connection {
 	for _, c := range spec.Get("clusters").Items("alias") {
 		alias := c.Get("alias").Text()
 		ofPods := !spec.Has("target") && alias == targetAlias(spec).Text()
-		all = append(all, connection{Value: c, ofPods: ofPods, idle: !ofPods && !used[alias]})
+		all = append(all, connection{Value: c, ofPods: ofPods, unused: !ofPods && !used[alias]})
 	}
 	return all
 }
@@ -61,7 +61,7 @@ var mirrorAlias = rule.Rule[input]{
 	Check:   func(in input) []rule.Finding { return append(checkRepeatedAliases(in.spec), checkReferences(in)...) },
 }
 
-// checkRepeatedAliases only warns: Strimzi 0.51 rejects them, but 0.45 and 1.2 do not.
+// checkRepeatedAliases only warns, because Strimzi 0.51 rejects repeated aliases, but 0.45 and 1.2 do not.
 func checkRepeatedAliases(spec untyped.Value) []rule.Finding {
 	var found []rule.Finding
 	taken := map[string]bool{targetAlias(spec).Text(): true}
@@ -75,8 +75,8 @@ func checkRepeatedAliases(spec untyped.Value) []rule.Finding {
 	return found
 }
 
-// checkReferences has the checks of KafkaMirrorMaker2Cluster in Strimzi 0.51. It only warns of those that
-// KafkaMirrorMaker2Connectors in 0.45 did not have.
+// checkReferences has the checks of KafkaMirrorMaker2Cluster in Strimzi 0.51. The checks that KafkaMirrorMaker2Connectors in
+// Strimzi 0.45 did not have only cause warnings.
 func checkReferences(in input) []rule.Finding {
 	spec := in.spec
 	if !in.old && !spec.Has("clusters") {

@@ -19,7 +19,7 @@ var nameIllegal = rule.Rule[input]{
 	Check:   checkName,
 }
 
-// serviceSuffixes follow the name of the resource in the longest name of a Service.
+// serviceSuffixes has, for each kind, the longest suffix that Strimzi appends to the resource's name to name a Service.
 var serviceSuffixes = map[string]string{
 	apiv1.KindKafkaConnect: "-connect-api", apiv1.KindKafkaMirrorMaker2: "-mirrormaker2-api", apiv1.KindKafkaBridge: "-bridge-service",
 }

@@ -9,14 +9,14 @@ import (
 	"github.com/sluice-kafka/sluice/internal/validation/untyped"
 )
 
-// filter says which options Strimzi drops from a config (AbstractConfiguration, and the constants of its API).
+// filter describes which keys Strimzi drops from a config (see AbstractConfiguration and the constants in Strimzi's API).
 type filter struct {
 	prefixes, exceptions []string
-	// only, if set, has the prefixes of all options that are kept.
+	// only, if set, makes Strimzi drop every key that does not have one of these prefixes.
 	only []string
-	// fields has options that Strimzi takes from a field beside the config, with the name of that.
+	// fields maps each key whose value Strimzi takes from a field next to the config to the name of that field.
 	fields map[string]string
-	// optionalFields are the same, but without the field the option counts, as in v1beta2.
+	// optionalFields is like fields, but Strimzi drops the key only if the field is set. In v1beta2, the field may be missing.
 	optionalFields map[string]string
 }
 
@@ -32,10 +32,10 @@ var (
 	ofConnect = filter{
 		prefixes: slices.Concat(workerPrefixes, []string{"prometheus.metrics.reporter."}), exceptions: clientExceptions, optionalFields: workerFields,
 	}
-	ofMirrorMaker = filter{prefixes: workerPrefixes, exceptions: clientExceptions, optionalFields: workerFields}
-	ofConnector   = filter{fields: map[string]string{"name": "", "connector.class": "class", "tasks.max": "tasksMax", "connector.plugin.version": "version"}}
-	ofCustomLogin = filter{only: []string{"sasl.", "ssl.keystore."}}
-	ofBridge      = map[string]filter{
+	ofMirrorMaker          = filter{prefixes: workerPrefixes, exceptions: clientExceptions, optionalFields: workerFields}
+	ofConnector            = filter{fields: map[string]string{"name": "", "connector.class": "class", "tasks.max": "tasksMax", "connector.plugin.version": "version"}}
+	ofCustomAuthentication = filter{only: []string{"sasl.", "ssl.keystore."}}
+	ofBridge               = map[string]filter{
 		"":            {prefixes: []string{"kafka.", "http.", "bridge.metrics."}, fields: map[string]string{"bridge.id": "", "bridge.tracing": "", "bridge.metrics": ""}},
 		"adminClient": {prefixes: clientPrefixes, exceptions: clientExceptions},
 		"producer":    {prefixes: clientPrefixes, exceptions: clientExceptions},
@@ -44,20 +44,20 @@ var (
 	}
 )
 
-// config is a map of options.
+// config is one config map in a spec, with the filter that Strimzi applies to it.
 type config struct {
-	// parent has the field config.
+	// parent is the object that contains the field "config".
 	parent untyped.Value
 	filter
-	// idle reports that Strimzi may not read it.
-	idle bool
+	// unused reports that Strimzi might never read this config.
+	unused bool
 }
 
 func (in input) configs() []config {
 	var all []config
 	for _, c := range in.connections() {
 		if auth := c.Get("authentication"); auth.Get("type").Text() == "custom" {
-			all = append(all, config{parent: auth, filter: ofCustomLogin, idle: c.idle})
+			all = append(all, config{parent: auth, filter: ofCustomAuthentication, unused: c.unused})
 		}
 		if in.kind == apiv1.KindKafkaMirrorMaker2 {
 			all = append(all, configOfCluster(c))
@@ -81,12 +81,13 @@ func (in input) configs() []config {
 	return all
 }
 
-// configOfCluster: connectors of MirrorMaker 2 get all options of a cluster, and only the workers do not.
+// configOfCluster returns the config of one MirrorMaker 2 cluster. Strimzi filters the config for the workers, but passes all
+// keys to the connectors.
 func configOfCluster(c connection) config {
 	if c.ofPods {
 		return config{parent: c.Value, filter: ofMirrorMaker}
 	}
-	return config{parent: c.Value, idle: c.idle}
+	return config{parent: c.Value, unused: c.unused}
 }
 
 var optionValue = rule.Rule[input]{
@@ -108,7 +109,7 @@ func checkOptionValues(in input) []rule.Finding {
 			case option.IsScalar():
 			case !option.Exists():
 				found = append(found, option.Warn(`Strimzi rejects an option without a value: remove it, or write "" for an empty one`))
-			case c.idle:
+			case c.unused:
 				found = append(found, option.Warn(noScalar))
 			default:
 				found = append(found, option.Refuse(noScalar))
@@ -139,13 +140,13 @@ func checkOptionsIgnored(in input) []rule.Finding {
 	return found
 }
 
-// repeatsName reports whether an option gives a connector the name that it has anyway.
+// repeatsName reports whether a config entry only repeats the name that the connector already has.
 func (in input) repeatsName(key string, option untyped.Value) bool {
 	return key == "name" && option.Text() == in.meta.Name
 }
 
-// fix says what to do about an option that is dropped. It is empty for others, and if the field that
-// replaces the option has the same value.
+// fix returns advice for a key that Strimzi drops. It returns an empty string if Strimzi keeps the key, or if the field that
+// replaces the key has the same value.
 func (c config) fix(key, value string) string {
 	lower := strings.ToLower(key)
 	begins := func(prefix string) bool { return strings.HasPrefix(lower, prefix) }

@@ -58,7 +58,8 @@ var (
 	buildahPush  = strings.Fields("--authfile --cert-dir --creds --quiet --retry --retry-delay --tls-verify")
 )
 
-// checkBuildOptions only refuses what no builder accepts: a feature gate of the operator chooses it.
+// checkBuildOptions refuses only the options that no image builder accepts, because a feature gate of Strimzi's operator chooses
+// the builder.
 func (in input) checkBuildOptions(output untyped.Value) []rule.Finding {
 	var found []rule.Finding
 	each := func(field string, allowed []string, do func(option untyped.Value)) {
@@ -92,7 +93,7 @@ var plugin = rule.Rule[input]{
 	Check: checkPlugins,
 }
 
-// maxPluginName is what remains of the name of a volume (KafkaConnectCluster.getMountedPluginVolumes).
+// maxPluginName is the length of a volume name minus the text that Strimzi adds (KafkaConnectCluster.getMountedPluginVolumes).
 const maxPluginName = 63 - len("plugin--") - 8
 
 func checkPlugins(in input) []rule.Finding {
@@ -115,7 +116,7 @@ func checkPlugins(in input) []rule.Finding {
 	return found
 }
 
-// checkImages adds the images of a plugin to those that are mounted under its name.
+// checkImages checks the images of a plugin, and adds them to mounted, the set of images that are mounted under the plugin's name.
 func checkImages(list untyped.Value, mounted map[string]bool) []rule.Finding {
 	var found []rule.Finding
 	for _, a := range list.Items("reference") {

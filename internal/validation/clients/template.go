@@ -66,7 +66,7 @@ var volumeRejected = rule.Rule[input]{
 	Check: checkVolumes,
 }
 
-// checkVolumes is for the pods without templated volumes; package volumes has the rules for the others.
+// checkVolumes checks the pods that cannot have templated volumes. Package volumes has the rules for all other pods.
 func checkVolumes(in input) []rule.Finding {
 	template := in.spec.Get("template")
 	if in.kind == apiv1.KindKafkaBridge {

@@ -19,8 +19,8 @@ var (
 	beforeKafka4 = regexp.MustCompile(`^[0-3]\.`)
 )
 
-// checkVersion: the operator looks the version up in its list of images (KafkaVersion.Lookup). Which releases
-// that has depends on the operator.
+// checkVersion checks only the form and the major version. Strimzi looks the version up in its list of images
+// (KafkaVersion.Lookup), and that list differs between Strimzi releases.
 func checkVersion(in input) []rule.Finding {
 	version := in.spec.Get("version")
 	switch {

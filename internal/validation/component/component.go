@@ -1,5 +1,4 @@
-// Package component has the rules for the logging, the metrics and the labels of whatever Strimzi
-// runs in pods, for all kinds.
+// Package component has the rules for the logging, the metrics and the labels of every component that Strimzi runs in pods.
 package component
 
 import (
@@ -16,7 +15,7 @@ import (
 
 // Spec is the part of a resource that configures one component.
 type Spec struct {
-	// Path is that of the parent of the other fields.
+	// Path is the path of the object that contains the other fields.
 	Path          *field.Path           `json:"-"`
 	Logging       *apiextensionsv1.JSON `json:"logging"`
 	MetricsConfig *apiextensionsv1.JSON `json:"metricsConfig"`
@@ -30,8 +29,8 @@ func Read(path *field.Path, parent *apiextensionsv1.JSON) Spec {
 	return s
 }
 
-// Decode returns as much of a field as fits T. The schema of the CRD says what is wrong with the rest.
-// Names must have the right case, as for the API server.
+// Decode decodes as much of a JSON field as fits into T, and ignores errors, which the CRD's schema reports. Field names are
+// case-sensitive, as they are for the API server.
 func Decode[T any](j *apiextensionsv1.JSON) T {
 	var v T
 	if j != nil {
@@ -40,7 +39,7 @@ func Decode[T any](j *apiextensionsv1.JSON) T {
 	return v
 }
 
-// JSON returns a field that has a Go type as JSON; nil if it is not set.
+// JSON encodes a typed field as JSON. It returns nil if the field is not set.
 func JSON[T any](typed *T) *apiextensionsv1.JSON {
 	if typed == nil {
 		return nil

@@ -36,7 +36,7 @@ func isReservedLabel(key string) bool {
 	return hasReservedPrefix(key) && !strings.HasPrefix(key, apiv1.LabelCluster)
 }
 
-// CheckLabels refuses reserved labels of a resource, which Strimzi would copy to what it creates.
+// CheckLabels refuses reserved labels on a resource, because Strimzi would copy them to the objects that it creates.
 func CheckLabels(object metav1.Object) []rule.Finding {
 	var found []rule.Finding
 	for key := range object.GetLabels() {
@@ -50,8 +50,8 @@ func CheckLabels(object metav1.Object) []rule.Finding {
 	return found
 }
 
-// mergedLabels and mergedAnnotations are the parts of templates in which Strimzi merges these with its own. It then
-// rejects all keys with its prefix (Util.mergeLabelsOrAnnotations).
+// mergedLabels and mergedAnnotations name the template parts in which Strimzi merges the user's labels or annotations with its
+// own. In these parts, it rejects all keys with its prefix (Util.mergeLabelsOrAnnotations).
 var (
 	mergedLabels = []string{
 		"pod", "buildPod", "bootstrapService", "apiService", "externalBootstrapService", "perPodService", "clusterCaCert", "jmxSecret", "secret",
@@ -59,7 +59,7 @@ var (
 	mergedAnnotations = append([]string{"podSet", "deployment", "persistentVolumeClaim", "externalBootstrapIngress", "perPodIngress"}, mergedLabels...)
 )
 
-// maxPartName is above the length of all names of parts. Each finding repeats the name.
+// maxPartName is longer than the name of any template part. Longer names are skipped, because each finding would repeat the name.
 const maxPartName = 40
 
 func checkTemplate(s Spec) []rule.Finding {
@@ -85,7 +85,7 @@ func checkTemplate(s Spec) []rule.Finding {
 	return found
 }
 
-// CheckMerged warns of reserved keys in the fields labels and annotations of parent, which Strimzi merges with its own.
+// CheckMerged warns about reserved keys in the labels and annotations of parent, which Strimzi merges with its own.
 func CheckMerged(path *field.Path, parent map[string]any) []rule.Finding {
 	return append(checkKeys(path, parent, "labels", hasReservedPrefix), checkKeys(path, parent, "annotations", hasReservedPrefix)...)
 }

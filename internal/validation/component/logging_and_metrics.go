@@ -38,7 +38,8 @@ type KeyReference struct {
 	Key  string `json:"key"`
 }
 
-// Check refuses a reference that lacks a part. It is to an object of a kind, which holds content.
+// Check refuses a reference without a name or a key. For the message, kind is the kind of the referenced object, and content
+// describes what the object contains.
 func (r KeyReference) Check(path *field.Path, kind, content string) []rule.Finding {
 	f := rule.Finding{Severity: rule.Refuse, Path: path, Element: path.String()}
 	switch {
@@ -70,16 +71,16 @@ func checkLoggingAndMetrics(s Spec) []rule.Finding {
 	return found
 }
 
-// sharedSyntaxErrors are those of Go's regular expressions that Java's have, too, except in
-// nested character classes. So they give only a warning.
+// sharedSyntaxErrors are the errors in Go's regular expressions that are also errors in Java, except inside nested character
+// classes. Because of that exception, they only cause a warning.
 var sharedSyntaxErrors = []syntax.ErrorCode{
 	syntax.ErrMissingBracket, syntax.ErrMissingParen, syntax.ErrUnexpectedParen, syntax.ErrMissingRepeatArgument, syntax.ErrTrailingBackslash,
 }
 
-// maxParsed limits the bytes of expressions that are parsed: a class of Unicode takes kilobytes.
+// maxParsed limits how many bytes of regular expressions are parsed, because one Unicode class takes kilobytes of memory.
 const maxParsed = 8 << 10
 
-// ExpressionFault says why Java probably rejects a regular expression; empty if it does not, or if that is unknown.
+// ExpressionFault says why Java probably rejects a regular expression. The result is empty if no such error is found.
 func ExpressionFault(expression string) string {
 	if len(expression) > maxParsed {
 		return ""

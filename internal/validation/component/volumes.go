@@ -9,8 +9,8 @@ import (
 	"github.com/sluice-kafka/sluice/internal/validation/untyped"
 )
 
-// CheckVolumes checks the template of a pod without templated volumes, and the mounts of its containers. own are
-// the names of Strimzi's volumes.
+// CheckVolumes checks the volumes of a pod that cannot have templated volumes, and the mounts of its containers. own has the
+// names of the volumes that Strimzi adds itself.
 func CheckVolumes(pod untyped.Value, own []string, containers ...untyped.Value) []rule.Finding {
 	var found []rule.Finding
 	names := map[string]bool{}
@@ -45,7 +45,7 @@ func checkMounts(container untyped.Value, volumes map[string]bool) []rule.Findin
 			found = append(found, at.Refuse("another mount of this container has this path: use another one"))
 		}
 		paths[at.Text()] = true
-		// Some volumes of Strimzi depend on settings.
+		// This is only a warning, because Strimzi adds further volumes with some settings.
 		if name := mount.Get("name"); !volumes[name.Text()] {
 			found = append(found, name.Warn("the template of the pod has no volume with this name: add it, or correct the name"))
 		}

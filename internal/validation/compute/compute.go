@@ -14,7 +14,7 @@ import (
 
 // Container is a part of a resource that has the fields resources and jvmOptions.
 type Container struct {
-	// Path is that of the parent of both fields.
+	// Path is the path of the object that contains both fields.
 	Path       *field.Path           `json:"-"`
 	Resources  *apiextensionsv1.JSON `json:"resources"`
 	JVMOptions *apiv1.JVMOptions     `json:"jvmOptions"`

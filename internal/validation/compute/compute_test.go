@@ -12,7 +12,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/validation/rule"
 )
 
-func TestWhatCannotStartIsRefused(t *testing.T) {
+func TestInvalidResourcesAndHeapSizesAreRefused(t *testing.T) {
 	t.Parallel()
 	for written, want := range map[string]string{
 		`resources: {requests: {memory: 4Gi, cpu: 500m}, limits: {memory: 4096Mi, cpu: 1}}`: "",

@@ -18,7 +18,7 @@ var jvmHeap = rule.Rule[Container]{
 	Check:        checkHeap,
 }
 
-// Sizes as Java reads them, and its smallest heaps (Arguments::atojulong and GCArguments in HotSpot).
+// The size syntax that Java accepts, and its smallest heap sizes (Arguments::atojulong and GCArguments in HotSpot).
 var javaSize = regexp.MustCompile(`^(?:([0-9]+)|0[xX]([0-9a-fA-F]+))([kKmMgGtT]?)$`)
 
 const (
@@ -26,7 +26,7 @@ const (
 	smallestMaximumHeap = 2 << 20
 )
 
-// otherSize is a size in the units of Kubernetes or of everyday use, or with a fraction.
+// otherSize matches a size as people often write it, such as 2Gi, 2 GB or 1.5g.
 var otherSize = regexp.MustCompile(`^(?i)([0-9]{1,6}(?:\.[0-9]{1,6})?) ?([mg])i?b?$`)
 
 func checkHeap(c Container) []rule.Finding {
@@ -53,7 +53,7 @@ func checkHeap(c Container) []rule.Finding {
 	return found
 }
 
-// heapSize returns the bytes of a size, or why Java rejects it. An empty one has none.
+// heapSize returns a heap size in bytes, or the reason why Java rejects it. An empty text has size 0.
 func heapSize(text string, smallest float64) (bytes float64, fault string) {
 	if text == "" {
 		return 0, ""
@@ -90,7 +90,7 @@ func asJavaSize(text string) string {
 	return fmt.Sprintf("%.0f%s", n, unit)
 }
 
-// Heap returns the option that sets how large the heap may get, its value and that in bytes. They are
+// Heap returns the JVM option that sets the maximum heap size, its value as written, and its value in bytes. All results are
 // empty if neither -Xmx nor -Xms has a valid size.
 func (c Container) Heap() (option, value string, bytes float64) {
 	if c.JVMOptions == nil {

@@ -29,7 +29,7 @@ type amount struct{ json.RawMessage }
 
 func (a amount) String() string { return strings.Trim(string(a.RawMessage), `" `) }
 
-// quantity returns false for what is no quantity. The schema of the CRD reports that.
+// quantity returns false if the amount is not a valid quantity, which the CRD's schema reports.
 func (a amount) quantity() (resource.Quantity, bool) {
 	if !quantityForm.MatchString(a.String()) {
 		return resource.Quantity{}, false
@@ -56,7 +56,7 @@ func (c Container) amounts() (requests, limits map[string]amount) {
 	return written.Requests, written.Limits
 }
 
-// Memory is a request or a limit. Bytes is 0 if there is no valid one.
+// Memory is a memory request or limit. Bytes is 0 if the amount is missing or invalid.
 type Memory struct {
 	Written string
 	Bytes   float64

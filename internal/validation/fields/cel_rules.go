@@ -2,11 +2,11 @@ package fields
 
 import apiv1 "github.com/sluice-kafka/sluice/api/v1"
 
-// broken is a field of an object that breaks a rule. If the field is missing, the message continues "add this field".
+// broken names a field that breaks a CEL rule. If the field is missing, the message is appended to "add this field".
 type broken struct{ field, message string }
 
-// celRules do what the rules in CEL of Strimzi's CRDs do, by the CRC-32 of their text. A test fails if a new version of
-// Strimzi adds or changes one. They return nothing for an object that follows the rule.
+// celRules reimplement the CEL rules of Strimzi's CRDs. The key is the CRC-32 of a rule's text, so a test fails if a new version
+// of Strimzi adds or changes a rule. Each function returns the zero value for an object that follows the rule.
 var celRules = map[string]func(given map[string]any) broken{
 	// rack
 	"02411172": func(given map[string]any) broken {
@@ -56,7 +56,7 @@ func when(isBroken bool, field, message string) broken {
 	return broken{}
 }
 
-// needs is for a string that must not be empty.
+// needs requires a string field to be present and not empty if needed is true.
 func needs(given map[string]any, field string, needed bool, what string) broken {
 	if given[field] == nil {
 		return when(needed, field, ": "+what)

@@ -1,5 +1,5 @@
-// Package fields compares objects with Strimzi's CRDs. It finds fields that do not exist, such as misspelt ones, and
-// values that the API server would refuse. With Sluice's CRDs, the API server accepts both.
+// Package fields compares objects with Strimzi's CRDs. It finds unknown fields, such as misspelled ones, and values that the API
+// server would refuse with those CRDs. With Sluice's CRDs, the API server accepts both.
 package fields
 
 import (
@@ -21,7 +21,7 @@ const (
 	v1beta2 = "v1beta2"
 )
 
-// schemaVersion returns the version whose schema an object has: older ones have that of v1beta2.
+// schemaVersion returns the API version whose schema applies to an object. All versions before v1 use the schema of v1beta2.
 func schemaVersion(version string) string {
 	if version == v1 {
 		return v1
@@ -29,7 +29,7 @@ func schemaVersion(version string) string {
 	return v1beta2
 }
 
-// Schema is what the API server knows of a value: a part of its OpenAPI schema. An empty one knows nothing.
+// Schema is the part of the API server's OpenAPI schema that describes one value. The zero value means that the schema is unknown.
 type Schema struct {
 	Properties map[string]Schema `json:"properties"`
 	Items      *Schema           `json:"items"`
@@ -55,7 +55,7 @@ func (s Schema) field(name string) (Schema, bool) {
 	return f, ok
 }
 
-// place is where an object is in a resource.
+// place is the position of a nested object in a resource, with the fields that it can have (known) and that it has (given).
 type place struct {
 	parent *place
 	name   string
@@ -119,8 +119,8 @@ func Kinds() []string {
 // maxFound limits the work for an object with very many faults.
 const maxFound = 200
 
-// Check returns a finding for each field of an object that does not exist, and that its old version did not
-// have; old is nil on creation. Fields that the API server knows are from a newer version of Strimzi.
+// Check returns a finding for each unknown field that the object's old version did not already have; old is nil on creation.
+// Fields in the served schema are accepted, because they come from a newer version of Strimzi.
 func Check(object, old *unstructured.Unstructured, served Schema) []rule.Finding {
 	if object.GetDeletionTimestamp() != nil {
 		return nil
@@ -132,10 +132,10 @@ func Check(object, old *unstructured.Unstructured, served Schema) []rule.Finding
 	return rule.Run(rules, found)
 }
 
-// added returns the faults that an update adds. Equal ones are counted.
+// added returns the faults that an update adds. Equal faults are counted, so one more of the same fault is new.
 func added[T fmt.Stringer](found, before []T) []T {
 	if len(before) == maxFound {
-		return nil // there may be more, and they would seem to be new
+		return nil // the old object may have more faults, which would look new
 	}
 	known := map[string]int{}
 	for _, f := range before {
@@ -158,12 +158,12 @@ func find(o *unstructured.Unstructured, served Schema) []unknown {
 
 type finder struct {
 	version string
-	// shared has the paths of fields that do not exist, although the API server knows them.
+	// shared has the paths of fields that Sluice's CRD lists only because other kinds share the Go type. They count as unknown.
 	shared map[string]bool
 	found  []unknown
 }
 
-// value looks for unknown fields in a value, and in those of a list. No field has lists in a list.
+// value looks for unknown fields in a value, or in each item if the value is a list. Nested lists are skipped, because no CRD has any.
 func (f *finder) value(path *field.Path, value any, in *place, served Schema) {
 	if list, ok := value.([]any); ok {
 		for i, item := range list {
@@ -191,7 +191,7 @@ func (f *finder) value(path *field.Path, value any, in *place, served Schema) {
 	}
 }
 
-// Child returns the path of a field whose name may be that of an option.
+// Child returns the path of a field. A name that looks like a config key, such as retention.ms, is put in brackets.
 func Child(path *field.Path, name string) *field.Path {
 	if strings.ContainsAny(name, "./[]") {
 		return path.Key(name)

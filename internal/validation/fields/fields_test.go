@@ -68,7 +68,7 @@ func TestEveryMisspeltFieldIsRefused(t *testing.T) {
 	t.Logf("%d misspelt fields", count)
 }
 
-func TestMessages(t *testing.T) {
+func TestUnknownFieldMessagesSuggestTheIntendedField(t *testing.T) {
 	t.Parallel()
 	for name, tc := range map[string]struct {
 		object string
@@ -187,7 +187,7 @@ func TestMessages(t *testing.T) {
 	}
 }
 
-func TestOnlyAddedFieldsCount(t *testing.T) {
+func TestUpdateReportsOnlyNewUnknownFields(t *testing.T) {
 	t.Parallel()
 	many := func(n int) string {
 		text := "kind: KafkaTopic\nspec:\n"
@@ -218,8 +218,8 @@ func TestOnlyAddedFieldsCount(t *testing.T) {
 	}
 }
 
-// TestHostileObjects takes minutes if the work grows with the square of the size.
-func TestHostileObjects(t *testing.T) {
+// This test takes minutes if the work is quadratic in the size of the object.
+func TestHugeAndDeeplyNestedObjectsAreCheckedInBoundedTime(t *testing.T) {
 	t.Parallel()
 	const size = 3 << 20
 	var many strings.Builder
@@ -233,7 +233,7 @@ func TestHostileObjects(t *testing.T) {
 	}{
 		"a long name":        {`{"` + strings.Repeat("a", size) + `":1}`, 1},
 		"many unknown names": {`{` + many.String() + `"x":1}`, maxFound},
-		// Each would have a path with all indexes.
+		// Each unknown name would get a path with the indexes of all enclosing lists.
 		"unknown names in lists of lists": {strings.Repeat("[", depth) + `{"x":1,"y":1}` + strings.Repeat("]", depth), 0},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -256,7 +256,7 @@ func TestHostileObjects(t *testing.T) {
 	}
 }
 
-func TestFieldsOfANewerStrimziExist(t *testing.T) {
+func TestFieldsOfANewerStrimziAreAccepted(t *testing.T) {
 	t.Parallel()
 	served := Schema{Properties: map[string]Schema{"spec": {Properties: map[string]Schema{"kafka": {Properties: map[string]Schema{
 		"listeners": {Items: &Schema{Properties: map[string]Schema{"names": {}}}},
@@ -267,9 +267,9 @@ func TestFieldsOfANewerStrimziExist(t *testing.T) {
 	}
 }
 
-// TestTableHasTheFieldsOfTheTypes finds fields of package api/v1 that would be refused. Types are used by several
-// kinds, which do not all have each field.
-func TestTableHasTheFieldsOfTheTypes(t *testing.T) {
+// This test finds fields of package api/v1 that would be refused as unknown. Several kinds share Go types, and not every kind has
+// each field of such a type.
+func TestFieldTableContainsEveryFieldOfTheGoTypes(t *testing.T) {
 	t.Parallel()
 	exists := map[string]bool{
 		// Other rules refuse these, and say why.
@@ -308,7 +308,7 @@ func TestTableHasTheFieldsOfTheTypes(t *testing.T) {
 	}
 }
 
-// FuzzConforms compares the reader of requests with a whole decoder.
+// FuzzConforms compares the fast scanner with the checks of a fully decoded object.
 func FuzzConforms(f *testing.F) {
 	for _, text := range []string{
 		`{}`, `null`, `[]`, `"\\\""`, `{"spec":{"partitions":-1.5e+3,"config":{"a":[{"}":"]\\"}]}}}`,
@@ -332,7 +332,7 @@ func FuzzConforms(f *testing.F) {
 		if known && find() > 0 {
 			t.Errorf("a fault was not found")
 		}
-		// Without escapes and repeated names.
+		// Encoding the object again removes escapes and repeated names, so the scanner must now agree exactly.
 		if again, err := json.Marshal(content); err != nil || Conforms("KafkaTopic", v1, again) != (find() == 0) {
 			t.Errorf("%s: %d faults, %v", again, find(), err)
 		}

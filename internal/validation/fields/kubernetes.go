@@ -16,7 +16,7 @@ type certificateAuthority struct {
 	CertManager any    `json:"certManager"`
 }
 
-// raw are the types of fields that package api/v1 stores as raw JSON, by type and field.
+// raw has the Go types of the fields that package api/v1 stores as raw JSON. The key is "Type.field".
 var raw = map[string]reflect.Type{
 	"KafkaSpec.clusterCa":                   reflect.TypeFor[certificateAuthority](),
 	"PodTemplate.imagePullSecrets":          reflect.TypeFor[corev1.LocalObjectReference](),
@@ -35,8 +35,8 @@ var raw = map[string]reflect.Type{
 
 var ownTypes = reflect.TypeFor[apiv1.Kafka]().PkgPath()
 
-// addKubernetes adds the fields that Strimzi does not have, but Kubernetes or cert-manager, such as
-// valueFrom.fieldRef of a variable. They work in clusters that Sluice runs.
+// addKubernetes adds the fields that Kubernetes or cert-manager has and Strimzi lacks, such as valueFrom.fieldRef of an
+// environment variable. These fields work in clusters that Sluice runs.
 func (o object) addKubernetes(t reflect.Type) {
 	for i := range t.NumField() {
 		f := t.Field(i)

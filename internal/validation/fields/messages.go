@@ -9,13 +9,13 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
-// typeNames are the types in messages.
+// typeNames are the names of the types as messages show them.
 var typeNames = map[string]string{
 	typeAny: "empty", typeArray: "a list", typeBoolean: "a boolean", typeInteger: "a number", typeNumber: "a number",
 	typeObject: "an object", typeString: "a string",
 }
 
-// WrongType explains a value that does not have a type, which is named as in OpenAPI.
+// WrongType returns the message for a value that does not have the wanted OpenAPI type.
 func WrongType(want string, value any) string {
 	is := typeOf(value)
 	must, fix := typeNames[want], ""
@@ -85,7 +85,7 @@ const (
 	formNetwork = "a rate such as 10000KiB/s or 100MB/s"
 )
 
-// forms say in words what the patterns of fields allow, by the end of their paths.
+// forms describe in words what each field's pattern allows. The key is the end of the field's path.
 var forms = map[string]string{
 	"limits": formAmount, "requests": formAmount,
 	"sizeLimit": formSize, "tmpDirSizeLimit": formSize, "disk": formSize,

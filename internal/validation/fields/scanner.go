@@ -9,22 +9,23 @@ import (
 	utiljson "k8s.io/apimachinery/pkg/util/json"
 )
 
-// Conforms reports whether an object in JSON surely has only fields that exist, and values that Strimzi's CRD allows.
-// It runs for every request, and so reads the object once, and allocates only for the few small objects with rules in CEL.
-// It is false in doubt, as for names with escapes such as "\u0061": only Check and Violations say what is wrong.
+// Conforms reports whether a JSON object certainly has only known fields and values that Strimzi's CRD allows. It runs for every
+// request, so it reads the object only once, and allocates only for the few small objects that have CEL rules. It returns false
+// if in doubt, for example for a name with an escape such as "\u0061". Check and Violations then find out what, if anything, is
+// wrong.
 func Conforms(kind, version string, object []byte) bool {
 	root := load().shapes[resource{kind, schemaVersion(version)}]
 	s := scanner{json: object}
 	return root == nil || s.value(root)
 }
 
-// scanner reads valid JSON. Colons and commas say nothing that the other tokens do not say.
+// scanner reads JSON that is known to be valid. It skips colons and commas, because the other tokens determine the structure.
 type scanner struct {
 	json []byte
 	at   int
 }
 
-// value reads a value, and reports whether it has a shape. If not, it may stop anywhere.
+// value reads a value, and reports whether it matches the wanted shape. After a mismatch, the scanner's position is undefined.
 func (s *scanner) value(want *shape) bool {
 	first, begin := s.next(), s.at
 	switch {
@@ -83,7 +84,7 @@ func followsRules(want *shape, object []byte) bool {
 	return utiljson.Unmarshal(object, &given) == nil && len(want.brokenRules(given)) == 0
 }
 
-// allows reports whether a value in JSON has a shape that says nothing about its parts.
+// allows reports whether a JSON value matches a shape that does not describe any fields or items.
 func (s *shape) allows(value []byte) bool {
 	switch {
 	case len(value) == 0:
@@ -128,7 +129,7 @@ func (s *shape) allowsNumber(text []byte) bool {
 	return err == nil && (s.is == typeInteger || s.is == typeIntOrString) && s.inRange(float64(n))
 }
 
-// skip reads a value.
+// skip advances past the next value.
 func (s *scanner) skip() {
 	for depth := 0; ; {
 		switch s.next() {

@@ -23,12 +23,12 @@ const (
 // shape is what a CRD requires of a value, in one version of the API.
 type shape struct {
 	is string
-	// fields is nil if the value can have any.
+	// fields is nil if the value can have arbitrary fields.
 	fields map[string]member
 	// of is the shape of the items of a list, or of the values of a map.
 	of *shape
 
-	// All of required must be given, and exactly one of oneOf.
+	// An object must have all fields in required, and exactly one of the fields in oneOf.
 	required, oneOf         []string
 	requiredBits, oneOfBits uint64
 	// rules are keys of celRules.
@@ -47,7 +47,7 @@ type member struct {
 	bit uint64
 }
 
-// item returns the shape of the items of a list, or that of another value itself.
+// item returns the shape of a list's items. For any other shape, it returns the shape itself.
 func (s *shape) item() *shape {
 	for s.is == typeArray {
 		s = s.of
@@ -95,10 +95,10 @@ func typeOf(value any) string {
 	return typeAny
 }
 
-// shapes are those of the table, by name.
+// shapes has the shapes of the table by name.
 type shapes map[string]*shape
 
-// readShapes reads the lines of the table. Each refers only to those before it.
+// readShapes parses the lines of the table. A line refers only to earlier lines.
 func readShapes(lines string) shapes {
 	all := shapes{"any": {}}
 	for _, is := range []string{typeBoolean, typeInteger, typeIntOrString, typeNumber, typeObject, typeString} {

@@ -11,8 +11,8 @@ import (
 // neededBySluice are the required fields without which Sluice creates no pod.
 var neededBySluice = []string{"spec.storage", "spec.storage.type", "spec.storage.volumes.type"}
 
-// doesNotWork reports whether a violation of Strimzi's CRD is a fault in a cluster that Sluice runs, too. Sluice has
-// a default for everything else, ignores it, or has another rule for it.
+// doesNotWork reports whether a violation of Strimzi's CRD also breaks a cluster that Sluice runs. For all other violations,
+// Sluice has a default, ignores the field, or has a separate rule.
 func doesNotWork(place string, f rule.Finding) bool {
 	return f.Rule == ruleRequired && slices.Contains(neededBySluice, place)
 }
@@ -28,7 +28,7 @@ func isOwnValue(place string, f rule.Finding) bool {
 	return strings.HasSuffix(place, ".emptyDir.medium") && (f.Value == Written("") || strings.HasPrefix(f.Value, "HugePages"))
 }
 
-// isKubernetesSource reports whether a variable gets its value from a source that only Kubernetes has.
+// isKubernetesSource reports whether an environment variable uses a source that Kubernetes supports and Strimzi does not.
 func isKubernetesSource(place string, given map[string]any) bool {
 	return strings.HasSuffix(place, ".env.valueFrom") && (given["fieldRef"] != nil || given["resourceFieldRef"] != nil || given["fileKeyRef"] != nil)
 }

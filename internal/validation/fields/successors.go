@@ -1,7 +1,6 @@
 package fields
 
-// successors are what to use instead of fields that were removed in version v1 of the API, or that
-// Kubernetes has in the same place.
+// successors names the replacement for each field that API version v1 removed, or that users copy from Kubernetes' own resources.
 var successors = map[string]string{
 	"additionalKanikoOptions":       "additionalBuildOptions",
 	"clusters":                      "spec.target and spec.mirrors[].source",

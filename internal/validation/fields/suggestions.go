@@ -14,8 +14,9 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
-// explain says what may have been meant. Of all fields that Strimzi has added since 0.22, none is one edit
-// away from another field of the same object, and none is beside spec. Everything else is only a warning: a newer
+// explain returns the severity and the message for an unknown field, with a guess at the intended field. A likely typo and a
+// misplaced field next to spec are refused: of all fields that Strimzi has added since 0.22, none is one edit away from another
+// field of the same object, and none is next to spec. If the guess is less certain, the result is a warning, because a newer
 // version of Strimzi may have the field.
 func (u unknown) explain() (rule.Severity, string) {
 	what := fmt.Sprintf("unknown field %s: ", words.Quote(u.name))
@@ -57,7 +58,7 @@ func (u unknown) explain() (rule.Severity, string) {
 	return rule.Warn, what + fmt.Sprintf("Strimzi %s and older ignore it: correct its name or indentation, or remove it", load().strimzi[v1])
 }
 
-// maxGuesses is how many names a message has. If more are equally likely, none of them is.
+// maxGuesses is the most field names that a message suggests. If more names are equally likely, the message suggests none.
 const maxGuesses = 3
 
 // maxCompared bounds the work for very long names, in bytes.
@@ -78,7 +79,7 @@ func (u unknown) otherVersion(f property) string {
 	return "it was removed in version v1 of the API: delete it"
 }
 
-// candidates are the fields that the unknown one can be instead: those that are not given.
+// candidates returns the fields that the user may have meant, which are the known fields that are not already set.
 func (u unknown) candidates() []string {
 	return slices.DeleteFunc(slices.Sorted(maps.Keys(u.known)), func(name string) bool {
 		_, given := u.given[name]
@@ -86,7 +87,7 @@ func (u unknown) candidates() []string {
 	})
 }
 
-// inMap returns where an option or a label belongs. No field has a dot in its name.
+// inMap returns the path in config or labels where a name with a dot belongs. No field has a dot in its name.
 func (u unknown) inMap() []string {
 	for _, name := range []string{"config", "labels"} {
 		if _, ok := u.known[name]; ok && strings.Contains(u.name, ".") {
@@ -129,7 +130,7 @@ func (u unknown) related() []string {
 	return names
 }
 
-// stem returns a name without the endings that say nothing, and the number of its words.
+// stem returns a field name in lowercase and without the suffixes "Name" and "s", and the number of its words.
 func stem(name string) (text string, count int) {
 	name = strings.TrimSuffix(name, "Name")
 	count = 1
@@ -141,7 +142,7 @@ func stem(name string) (text string, count int) {
 	return strings.TrimSuffix(strings.ToLower(name), "s"), count
 }
 
-// setNearby returns the paths at which a field with this name is given, one level above or below.
+// setNearby returns the paths, one level above or below, at which a field with the same name is already set.
 func (u unknown) setNearby() []string {
 	near := u.below(u.version, true)
 	if u.parent != nil {
@@ -156,8 +157,8 @@ func (u unknown) setNearby() []string {
 	return paths
 }
 
-// elsewhere returns the paths at which a field with this name is missing, if it is so many levels away: those in
-// objects that are given, or else those straight below.
+// elsewhere returns the paths, the given number of levels away, at which a field with the same name is allowed but not set. It
+// searches the objects that the resource has first, and then the absent objects straight below the unknown field.
 func (u unknown) elsewhere(levels int) []string {
 	var paths []string
 	above := u.place
@@ -171,7 +172,7 @@ func (u unknown) elsewhere(levels int) []string {
 	return u.missing(u.name, u.version, levels, false)
 }
 
-// missing returns the paths of fields with a name that are so many levels below, and not given.
+// missing returns the paths, the given number of levels below p, at which the named field is allowed but not set.
 func (p *place) missing(name, version string, levels int, inGiven bool) []string {
 	if levels == 0 {
 		_, given := p.given[name]
@@ -187,8 +188,8 @@ func (p *place) missing(name, version string, levels int, inGiven bool) []string
 	return paths
 }
 
-// below returns the objects in the fields of this one. The last item of a list stands for all. Nobody means an
-// item of a list that is not given.
+// below returns the objects nested directly in p. A list is represented by its last item. Lists that are not set are skipped,
+// because the user cannot have meant one of their items.
 func (p *place) below(version string, onlyGiven bool) []*place {
 	var all []*place
 	for _, name := range slices.Sorted(maps.Keys(p.known)) {

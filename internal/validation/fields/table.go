@@ -26,7 +26,7 @@ var data string
 type object map[string]property
 
 type property struct {
-	// only is the version of the API that has the field, if not all have it.
+	// only is the API version that has the field. It is empty if both versions have the field.
 	only string
 	// value has the fields of the value, or of each item of a list. It is nil for scalars, and for
 	// objects that can have any fields.
@@ -42,14 +42,14 @@ type resource struct{ kind, version string }
 type table struct {
 	// strimzi has the version of Strimzi that each version of the API is from.
 	strimzi map[string]string
-	// shapes are those of whole resources.
+	// shapes has the shape of each whole resource.
 	shapes map[resource]*shape
 	kinds  map[string]object
 	// shared has the fields that Sluice's CRD of a kind has only because other kinds use the same Go types.
 	shared map[string]map[string]bool
 }
 
-// specs are the types of the specifications, in the order of the documentation.
+// specs has the Go type of each kind's spec, in the order of the documentation.
 var specs = []struct {
 	kind string
 	spec reflect.Type
@@ -78,7 +78,7 @@ var load = sync.OnceValue(func() table {
 	}
 	metadata := object{}
 	metadata.addKubernetes(reflect.TypeFor[metav1.ObjectMeta]())
-	// The API server checks these by other rules, or ignores them.
+	// The API server validates these fields by other rules, or ignores them.
 	common := map[string]*shape{"apiVersion": {}, "kind": {}, "metadata": {fields: map[string]member{}}, "status": {}}
 	for name := range metadata {
 		common["metadata"].fields[name] = member{shape: &shape{}}
@@ -101,10 +101,10 @@ var load = sync.OnceValue(func() table {
 	return t
 })
 
-// merger has the object for each pair of shapes, in v1 and in v1beta2.
+// merger caches the merged object for each pair of a v1 shape and a v1beta2 shape.
 type merger map[[2]*shape]object
 
-// object returns the fields of a value in both versions, or nil if it can have any.
+// object merges the fields that a value has in v1 and in v1beta2. It returns nil if the value can have arbitrary fields.
 func (m merger) object(now, old *shape) object {
 	now, old = now.item(), old.item()
 	if o, ok := m[[2]*shape{now, old}]; ok || now.fields == nil && old.fields == nil {
@@ -127,7 +127,7 @@ func (m merger) object(now, old *shape) object {
 	return o
 }
 
-// addShared adds the paths of fields that a type has, but not version v1 of Strimzi's API.
+// addShared adds the paths of the fields that a Go type has and version v1 of Strimzi's API lacks.
 func addShared(paths map[string]bool, path string, of reflect.Type, known object) {
 	for _, f := range reflect.VisibleFields(of) {
 		name, _, _ := strings.Cut(f.Tag.Get("json"), ",")

@@ -55,10 +55,11 @@ type violation struct {
 
 func (v violation) String() string { return v.Rule + " " + v.place + " " + v.Value }
 
-// Violations returns a finding for everything in an object that the API server would refuse with Strimzi's CRDs, and that
-// its old version did not have; old is nil on creation. Only findings about something that is missing have no value.
-// ofSluice reports that the object is for Sluice's CRDs: then Sluice's own values are valid, and only what does not work
-// is refused. If served is not empty, it says that instead; and if it is from another version of Strimzi, what that allows is valid.
+// Violations returns a finding for everything in an object that the API server would refuse with Strimzi's CRDs, unless the old
+// version already had the same fault; old is nil on creation. A finding has an empty value only if it is about a missing field.
+// If ofSluice is true, the object is meant for Sluice's CRDs, so Sluice's own values are valid, and only settings that cannot
+// work are refused. A served schema that is not empty overrides ofSluice. If that schema comes from another version of Strimzi,
+// everything that it allows is valid.
 func Violations(object, old *unstructured.Unstructured, served Schema, ofSluice bool) []rule.Finding {
 	if object.GetDeletionTimestamp() != nil {
 		return nil
@@ -67,7 +68,7 @@ func Violations(object, old *unstructured.Unstructured, served Schema, ofSluice 
 		ofSluice = served.OfSluice()
 	}
 	if ofSluice {
-		served = Schema{} // it requires next to nothing
+		served = Schema{} // Sluice's CRDs require almost nothing
 	}
 	found := violations(object, served, ofSluice)
 	if old != nil && len(found) > 0 {
@@ -84,7 +85,7 @@ func violations(o *unstructured.Unstructured, served Schema, ofSluice bool) []vi
 	return c.found
 }
 
-// position is where a value is, with what is required of it.
+// position is the path of a value, with the shape and the served schema that the value must match.
 type position struct {
 	*shape
 	path   *field.Path
@@ -98,7 +99,7 @@ func (p position) child(name string) position {
 	}
 }
 
-// isServed reports whether the API server has its own schema of the value, which then decides.
+// isServed reports whether the API server has a schema for the value. That schema takes precedence over the built-in table.
 func (p position) isServed() bool { return p.served.Type != "" }
 
 type checker struct {
@@ -144,7 +145,7 @@ func (c *checker) value(at position, value any) {
 	}
 }
 
-// object leaves out fields that are null, and those that do not exist: the API server drops both before it validates.
+// object checks the fields of an object. It skips null and unknown fields, because the API server drops both before it validates.
 func (c *checker) object(at position, given map[string]any) {
 	if at.fields == nil && at.of == nil {
 		return
@@ -161,7 +162,7 @@ func (c *checker) object(at position, given map[string]any) {
 	c.together(at, given)
 }
 
-// together checks which fields an object has.
+// together checks the constraints on an object as a whole: required fields, oneOf and CEL rules.
 func (c *checker) together(at position, given map[string]any) {
 	for _, name := range at.required {
 		if given[name] == nil && (!at.isServed() || slices.Contains(at.served.Required, name)) {
@@ -178,7 +179,7 @@ func (c *checker) together(at position, given map[string]any) {
 	}
 }
 
-// missing records a required field, unless it is only misspelt: the rule about unknown fields says that.
+// missing records that a required field is missing, unless the field is only misspelled, which the rule field-unknown reports.
 func (c *checker) missing(in position, given map[string]any, name, because string) {
 	if !in.isMisspelt(given, name) {
 		at := in.child(name)

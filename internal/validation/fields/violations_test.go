@@ -34,7 +34,7 @@ func user(authentication string) string {
 
 func inV1beta2(object string) string { return "{apiVersion: kafka.strimzi.io/v1beta2, " + object[1:] }
 
-// What happens with Sluice's CRDs.
+// The outcomes of a violation with Sluice's CRDs.
 const (
 	warns   = "warns"
 	refuses = "refuses"
@@ -102,7 +102,7 @@ var violationCases = map[string]struct{ object, want, sluice string }{
 	"renewed at once":       {user(`type: tls, validityDays: 30, renewalDays: 30`), "spec.authentication.renewalDays: must be less than validityDays", warns},
 }
 
-func TestWhatTheAPIServerWouldRefuse(t *testing.T) {
+func TestViolationsOfStrimzisCRDsAreReported(t *testing.T) {
 	t.Parallel()
 	for name, tc := range violationCases {
 		t.Run(name, func(t *testing.T) {
@@ -129,7 +129,7 @@ func TestWhatTheAPIServerWouldRefuse(t *testing.T) {
 	}
 }
 
-// scannerAgrees compares the reader of requests with the checks of decoded objects. It may doubt fields that only Kubernetes has.
+// scannerAgrees compares the fast scanner with the checks of decoded objects. The scanner may reject fields that only Kubernetes has.
 func scannerAgrees(t *testing.T, o *unstructured.Unstructured) {
 	t.Helper()
 	raw, err := json.Marshal(o.Object)
@@ -205,7 +205,7 @@ func eachShape(visit func(s *shape, place string, with func(any) *unstructured.U
 	}
 }
 
-func TestScannerAgreesOnEveryShape(t *testing.T) {
+func TestScannerAgreesWithTheFullCheckOnEveryShape(t *testing.T) {
 	t.Parallel()
 	eachShape(func(s *shape, _ string, with func(any) *unstructured.Unstructured) {
 		for _, value := range []any{least(s), nil, "", "x y", int64(-1), int64(1 << 40), 0.5, true, []any{}, []any{nil}, map[string]any{}, map[string]any{"x": 1.5}} {
@@ -214,8 +214,8 @@ func TestScannerAgreesOnEveryShape(t *testing.T) {
 	})
 }
 
-// A new version of Strimzi can add either.
-func TestRulesAndPatternsOfTheTableAreKnown(t *testing.T) {
+// A new version of Strimzi can add a CEL rule or a pattern.
+func TestEveryCELRuleIsImplementedAndEveryPatternIsDescribed(t *testing.T) {
 	t.Parallel()
 	for line := range strings.Lines(data) {
 		for part := range strings.FieldsSeq(line) {
@@ -231,7 +231,7 @@ func TestRulesAndPatternsOfTheTableAreKnown(t *testing.T) {
 	})
 }
 
-func TestOnlyAddedViolationsCount(t *testing.T) {
+func TestUpdateReportsOnlyNewViolations(t *testing.T) {
 	t.Parallel()
 	listeners := func(list string) string { return `{kind: Kafka, spec: {kafka: {listeners: [` + list + `]}}}` }
 	const good, bad = `{name: a, port: 9092, type: internal, tls: true}`, `{name: b, port: 9093, type: internal}`
@@ -256,7 +256,7 @@ func TestOnlyAddedViolationsCount(t *testing.T) {
 	}
 }
 
-func TestTheServedSchemaDecides(t *testing.T) {
+func TestServedSchemaOverridesTheBuiltInTable(t *testing.T) {
 	t.Parallel()
 	const newer = `{"type":"object","properties":{"spec":{"type":"object","properties":{
 		"quotas":{"type":"object","properties":{"producerByteRate":{"type":"integer","minimum":-1}}},

@@ -13,7 +13,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/validation/rule"
 )
 
-// It only warns, because a proxy that rewrites Kafka's metadata, or a cluster with one broker, works with such addresses.
+// This rule only warns, because a shared address works behind a proxy that rewrites Kafka's metadata, and in a cluster with one broker.
 var listenerSharedAddress = rule.Rule[input]{
 	Name:    "kafka-listener-shared-address",
 	Summary: "Two brokers would advertise the same host and port, so clients could reach only one of them.",
@@ -63,8 +63,8 @@ func checkListenerSharedAddress(in input) []rule.Finding {
 	return found
 }
 
-// comparedBrokers are the brokers of the cluster. If these are not known, they are those with an entry, and two
-// more that get the templates.
+// comparedBrokers returns the IDs of the cluster's brokers. If they are unknown, it returns the IDs in configuration.brokers, and
+// two more IDs that stand for brokers which only use the templates.
 func (in input) comparedBrokers(c brokerconfig.ListenerConfiguration) []int32 {
 	ids := slices.Collect(maps.Keys(in.related.Brokers()))
 	if len(ids) == 0 {

@@ -74,8 +74,8 @@ func checkSuperUser(in input) []rule.Finding {
 	return found
 }
 
-// unlikelyUser says why no client can have a name, if all listeners authenticate in the same way; else it
-// returns nothing.
+// unlikelyUser says why no client can have this username, if all listeners use the same authentication type. Otherwise, it
+// returns an empty string.
 func (in input) unlikelyUser(name string) string {
 	var types []string
 	for _, l := range in.kafka.Spec.Kafka.Listeners {

@@ -18,7 +18,7 @@ func checkComponents(in input) []rule.Finding {
 	path := field.NewPath("spec", "kafka")
 	found := compute.Check(compute.Container{Path: path, JVMOptions: nodes.JVMOptions})
 	if !slices.ContainsFunc(in.related.Pools, func(p apiv1.KafkaNodePool) bool { return p.Spec.JVMOptions == nil && hasNodes(&p) }) {
-		rule.OnlyWarn(found) // no node is known to get these options
+		rule.OnlyWarn(found) // no known node inherits these JVM options
 	}
 	if k.HandedOver() {
 		return found
@@ -48,7 +48,8 @@ func templateWithLabels(template *apiv1.KafkaTemplate) *apiextensionsv1.JSON {
 	return component.JSON(&t)
 }
 
-// checkListenerLabels: Strimzi merges the labels and annotations of routes and ingresses, not those of Services.
+// checkListenerLabels checks the labels and annotations of routes and ingresses, which Strimzi merges with its own. Strimzi does
+// not merge those of Services.
 func checkListenerLabels(l listener) []rule.Finding {
 	if !slices.Contains(withHosts, l.Type) {
 		return nil

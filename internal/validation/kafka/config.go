@@ -11,7 +11,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/validation/rule"
 )
 
-// brokerVersions are those that read the options of a Kafka.
+// brokerVersions returns the Kafka versions against which the broker configs are checked.
 func brokerVersions(kafka *apiv1.Kafka, opts rule.Options) kafkaoption.Versions {
 	switch {
 	case kafka.Spec.Kafka.Version != "":
@@ -21,13 +21,13 @@ func brokerVersions(kafka *apiv1.Kafka, opts rule.Options) kafkaoption.Versions 
 	case kafka.HandedOver():
 		return kafkaoption.VersionsOf(configdef.Latest())
 	default:
-		// Another operator has a default of its own.
+		// Strimzi has its own default version, which Sluice does not know.
 		return kafkaoption.DefaultVersions(kafka.APIVersion)
 	}
 }
 
-// userOptions returns the options of a Kafka that reach the broker, sorted by key. The
-// operator ignores the others, which optionOwned reports.
+// userOptions returns the broker configs that reach the brokers, sorted by key. The operator ignores the configs that it sets
+// itself, and optionOwned reports those.
 func userOptions(kafka *apiv1.Kafka) []userOption {
 	config := kafka.Spec.Kafka.Config
 	list := make([]userOption, 0, len(config))
@@ -47,7 +47,7 @@ func userOptions(kafka *apiv1.Kafka) []userOption {
 
 type userOption struct {
 	key, name string
-	// ofListener reports that the key gives the option for one listener alone.
+	// ofListener reports that the key sets the config for a single listener.
 	ofListener bool
 }
 
@@ -76,13 +76,12 @@ func checkOptionValue(in input) []rule.Finding {
 	return found
 }
 
-// pluginPrefixes begin the options of what ships with Kafka or Strimzi and reads
-// its own: config providers (KIP-297), the JMX reporter (KIP-606), Kafka's
-// authorizer, Cruise Control's reporter, and Strimzi's plugins.
+// pluginPrefixes are the config prefixes of the plugins that ship with Kafka or Strimzi: config providers (KIP-297), the JMX
+// reporter (KIP-606), Kafka's authorizer, Cruise Control's reporter, and Strimzi's plugins.
 var pluginPrefixes = []string{brokerconfig.AllowWithoutACL, "config.providers", "metrics.jmx.", "cruise.control.metrics.", "client.quota.callback.", "strimzi."}
 
-// remotePrefixes begin the options of the plugins of tiered storage, unless the
-// option says otherwise (RemoteLogManagerConfig in Kafka).
+// remotePrefixes has the default config prefixes of the tiered storage plugins. The key is the config that overrides the prefix
+// (RemoteLogManagerConfig in Kafka).
 var remotePrefixes = map[string]string{
 	"remote.log.storage.manager.impl.prefix":  "rsm.config.",
 	"remote.log.metadata.manager.impl.prefix": "rlmm.config.",
@@ -146,11 +145,9 @@ func hasPrefix(name string, prefixes []string) bool {
 	return slices.ContainsFunc(prefixes, func(p string) bool { return strings.HasPrefix(name, p) })
 }
 
-// hasPlugins reports whether a Kafka loads classes that are not Kafka's own. They
-// are given all of the broker's options and read what they like.
+// hasPlugins reports whether the brokers load third-party classes. Such classes receive all broker configs, and may read any key.
 func hasPlugins(k *apiv1.Kafka) bool {
-	// Strimzi's custom authorizer is named beside the options, and configured
-	// among them.
+	// A custom authorizer is named in spec.kafka.authorization, but reads its settings from the broker configs.
 	if brokerconfig.AuthorizationOf(k).Type == "custom" {
 		return true
 	}

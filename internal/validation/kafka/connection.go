@@ -26,7 +26,7 @@ func checkTopicsListener(in input) []rule.Finding {
 	case len(in.kafka.Spec.Kafka.Listeners) > 0: // Strimzi's CRD requires one
 		annotations = in.tasksBesideStrimzi()
 	}
-	// Sluice has a certificate for the clusters that it runs, so only a named listener makes it need a login there.
+	// Sluice has a certificate for the clusters that it runs, so it needs credentials there only if the user names a listener.
 	return in.connectionProblem(annotations, func(c adminlistener.Cause) bool { return c == adminlistener.NoListener || in.kafka.HandedOver() })
 }
 
@@ -50,7 +50,8 @@ func (in input) tasksBesideStrimzi() []string {
 	return slices.DeleteFunc([]string{apiv1.AnnotationSluiceRebalance, apiv1.AnnotationSluiceTopics}, func(name string) bool { return in.kafka.Annotations[name] != "true" })
 }
 
-// connectionProblem warns once, at the first of the annotations, and again when another one is added.
+// connectionProblem returns at most one warning, at the first of the annotations. The warning's element lists all annotations, so
+// an update that adds another annotation gets the warning again.
 func (in input) connectionProblem(annotations []string, reports func(adminlistener.Cause) bool) []rule.Finding {
 	if len(annotations) == 0 {
 		return nil

@@ -17,8 +17,8 @@ func cordonPath() *field.Path {
 	return rule.AnnotationPath(apiv1.AnnotationCordon)
 }
 
-// cordoned returns what the annotation lists. Nothing is listed where it does
-// not parse, or where nobody acts on it.
+// cordoned returns the broker IDs in the cordon annotation. It returns none if the annotation is invalid, or if Sluice does not
+// run the cluster.
 func (in input) cordoned() nodepool.IDs {
 	ids, err := nodepool.ParseCordon(in.kafka.Annotations[apiv1.AnnotationCordon])
 	if err != nil || !in.kafka.HandedOver() {
@@ -79,8 +79,8 @@ var cordonTooMany = rule.Rule[input]{
 	Check:    checkCordonTooMany,
 }
 
-// checkCordonTooMany: Kafka places the replicas of a new topic on uncordoned
-// brokers alone, each on another.
+// checkCordonTooMany warns if too few brokers remain uncordoned. Kafka places each replica of a new partition on a different
+// uncordoned broker.
 func checkCordonTooMany(in input) []rule.Finding {
 	observed, ids := in.related.Observed, in.cordoned()
 	if observed == nil || observed.HighestFactor == nil || ids.Empty() {

@@ -22,7 +22,7 @@ type input struct {
 	kafka, old *apiv1.Kafka
 	related    rule.Related
 	opts       rule.Options
-	// versions of Kafka that read the options, and those of the options that they get.
+	// options are the broker configs that reach the brokers, and versions are the Kafka versions that may read them.
 	versions  kafkaoption.Versions
 	options   []userOption
 	listeners []listener
@@ -102,9 +102,8 @@ var rules = []rule.Rule[input]{
 	listenerServices,
 }
 
-// Validate returns the findings for a Kafka; old is nil on creation. Rules about the
-// Kafka and its pools refuse only if the stored Kafka is settled, or if all come from
-// the same manifests.
+// Validate returns the findings for a Kafka; old is nil on creation. Rules that compare the Kafka with its pools refuse only if
+// the stored Kafka is settled (see rule.Settled), or if the Kafka and its pools come from the same manifests.
 func Validate(kafka, old *apiv1.Kafka, related rule.Related, opts rule.Options) rule.Result {
 	settled := rule.Settled(old) || related.SameSource
 	return rule.Changes(kafka, old, old != nil, func(kafka, old *apiv1.Kafka) []rule.Finding {
@@ -127,7 +126,7 @@ func Rules() []rule.Description {
 		rule.Describe(nodeTemplateRules, examples, apiv1.KindKafka, apiv1.KindKafkaNodePool), component.Rules(), compute.Rules())
 }
 
-// ConfigPath returns the path of a broker option.
+// ConfigPath returns the path of a broker config.
 func ConfigPath(key string) *field.Path {
 	return field.NewPath("spec", "kafka", "config").Key(key)
 }

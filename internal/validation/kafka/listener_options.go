@@ -21,11 +21,11 @@ var (
 	withOwnServices = []string{listenerClusterIP, apiv1.ListenerNodePort, apiv1.ListenerLoadBalancer, listenerIngress, listenerRoute, listenerTLSRoute}
 )
 
-// typedOption is an option that only some types of listener have.
+// typedOption is a setting that only some listener types support.
 type typedOption struct {
 	name  string
 	types []string
-	// harmless, if set, reports whether all types accept a value, because it asks for nothing.
+	// harmless, if set, reports whether a value has no effect, so that all listener types accept it.
 	harmless func(value any) bool
 }
 
@@ -35,8 +35,8 @@ func isEmpty(value any) bool {
 	return isList && len(list) == 0 || isObject && len(object) == 0
 }
 
-// listenerOptions are those in configuration, and addressOptions those in its bootstrap and in each of its
-// brokers (ListenersValidator in Strimzi).
+// listenerOptions are the settings directly in a listener's configuration. addressOptions are the settings in
+// configuration.bootstrap and in each entry of configuration.brokers (ListenersValidator in Strimzi).
 var (
 	listenerOptions = []typedOption{
 		{name: "allocateLoadBalancerNodePorts", types: []string{apiv1.ListenerLoadBalancer}},
@@ -112,7 +112,7 @@ func (l listener) addresses() []address {
 	return all
 }
 
-// checkTypes refuses the options of a part of the listener that its type does not have.
+// checkTypes refuses the settings in one part of a listener's configuration that the listener's type does not support.
 func (l listener) checkTypes(options []typedOption, part map[string]any, path *field.Path, element string) []rule.Finding {
 	var found []rule.Finding
 	for _, o := range options {

@@ -10,18 +10,18 @@ import (
 	"github.com/sluice-kafka/sluice/internal/validation/rule"
 )
 
-// withoutOwnHosts are the types of listener whose hosts nobody but the user can choose.
-var withoutOwnHosts = []string{listenerIngress, listenerTLSRoute}
+// withoutDefaultHosts are the listener types that have no default host names, so the user must set them.
+var withoutDefaultHosts = []string{listenerIngress, listenerTLSRoute}
 
 // requiredOptions are options in configuration that some types of listener need (ListenersValidator in Strimzi).
 var requiredOptions = []struct {
-	// anyOf are paths with dots. One of them is enough.
+	// anyOf has dot-separated paths, at least one of which must be set.
 	anyOf []string
 	types []string
 	fix   string
 }{
-	{[]string{"bootstrap.host"}, withoutOwnHosts, "the host that clients connect to first: set one such as kafka.example.com"},
-	{[]string{"hostTemplate", "brokers"}, withoutOwnHosts, "a host for each broker: set a template such as broker-{nodeId}.example.com, or list the hosts in brokers"},
+	{[]string{"bootstrap.host"}, withoutDefaultHosts, "the host that clients connect to first: set one such as kafka.example.com"},
+	{[]string{"hostTemplate", "brokers"}, withoutDefaultHosts, "a host for each broker: set a template such as broker-{nodeId}.example.com, or list the hosts in brokers"},
 	{[]string{"parentRefs"}, []string{listenerTLSRoute}, "a Gateway: name it, as in [{name: my-gateway}]"},
 }
 
@@ -63,7 +63,7 @@ func checkListenerIncomplete(l listener) []rule.Finding {
 	return found
 }
 
-// has reports whether an option, a path with dots, is set.
+// has reports whether the listener's configuration has a value at a dot-separated path.
 func (l listener) has(option string) bool {
 	value, _, _ := unstructured.NestedFieldNoCopy(l.configuration, strings.Split(option, ".")...)
 	return value != nil

@@ -26,7 +26,7 @@ var listenerServices = rule.Rule[input]{
 	},
 }
 
-// maxReviewCost bounds the work for a huge Kafka, in about bytes. The rest is left to the cluster controller.
+// maxReviewCost bounds the work for a huge Kafka, roughly in bytes read. The cluster controller checks the remaining listeners.
 const maxReviewCost = 4 << 20
 
 // CheckListenerServices returns the warnings about the Services that a Kafka with these pools has or gets.
@@ -74,7 +74,8 @@ func brokersOf(k *apiv1.Kafka, pools []*apiv1.KafkaNodePool, related *rule.Relat
 	return brokers
 }
 
-// assumedBrokers stand in for the brokers of pools that are not known: one for each entry, and one without an entry.
+// assumedBrokers returns placeholder brokers for a cluster whose pools are unknown: one for each entry in configuration.brokers,
+// and one without an entry if there are templates or no entries.
 func assumedBrokers(c brokerconfig.ListenerConfiguration) (brokers []brokerpod.Broker) {
 	ids := map[int32]bool{}
 	for _, entry := range c.Brokers {
@@ -89,7 +90,7 @@ func assumedBrokers(c brokerconfig.ListenerConfiguration) (brokers []brokerpod.B
 	return brokers
 }
 
-// reviewCost counts what ReviewListener reads for each broker.
+// reviewCost estimates how many bytes ReviewListener reads for all brokers.
 func reviewCost(k *apiv1.Kafka, c brokerconfig.ListenerConfiguration, brokers []brokerpod.Broker) (cost int) {
 	const perObject = 200
 	size := func(m map[string]string) (bytes int) {

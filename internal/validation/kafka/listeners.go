@@ -35,7 +35,7 @@ const lowestListenerPort = 9092
 
 func listenersPath() *field.Path { return field.NewPath("spec", "kafka", "listeners") }
 
-// listener is one with a valid name and type, with its configuration decoded.
+// listener is a Kafka listener that has a valid name and type, with its configuration decoded.
 type listener struct {
 	apiv1.KafkaListener
 	path          *field.Path
@@ -45,7 +45,7 @@ type listener struct {
 func listenersOf(k *apiv1.Kafka) []listener {
 	var all []listener
 	for i, l := range k.Spec.Kafka.Listeners {
-		// Findings repeat the name, so a long one would multiply.
+		// Listeners with invalid names are skipped, because every finding would repeat a name that may be very long.
 		if slices.Contains(listenerTypes, l.Type) && listenerNameForm.MatchString(l.Name) {
 			all = append(all, listener{l, listenersPath().Index(i), component.Decode[map[string]any](l.Configuration)})
 		}
@@ -53,7 +53,7 @@ func listenersOf(k *apiv1.Kafka) []listener {
 	return all
 }
 
-// eachListener makes the check of a Kafka from that of a listener.
+// eachListener turns a check of one listener into a check of all listeners of a Kafka.
 func eachListener(check func(listener) []rule.Finding) func(input) []rule.Finding {
 	return func(in input) []rule.Finding {
 		var found []rule.Finding

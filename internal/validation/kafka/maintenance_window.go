@@ -14,8 +14,8 @@ var maintenanceWindow = rule.Rule[input]{
 	Check:    checkMaintenanceWindow,
 }
 
-// checkMaintenanceWindow only warns, because releases have accepted any text. It leaves Strimzi's clusters alone: Quartz
-// itself overlooks some mistakes.
+// checkMaintenanceWindow only warns, because earlier releases accepted any text. It skips Strimzi's clusters, because Strimzi's
+// cron library, Quartz, tolerates some mistakes.
 func checkMaintenanceWindow(in input) []rule.Finding {
 	if !in.kafka.HandedOver() {
 		return nil

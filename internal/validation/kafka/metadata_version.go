@@ -17,8 +17,8 @@ var metadataVersion = rule.Rule[input]{
 	Check:        checkMetadataVersion,
 }
 
-// checkMetadataVersion validates what a cluster's records are written in (KIP-584):
-// brokers that are older cannot read them.
+// checkMetadataVersion checks the format version of the cluster's metadata records (KIP-584). Brokers of an older Kafka version
+// cannot read these records.
 func checkMetadataVersion(in input) []rule.Finding {
 	desired := in.kafka.Spec.Kafka.MetadataVersion
 	if desired == "" {
@@ -55,12 +55,12 @@ func metadataFault(desired, version string) string {
 	}
 	minor := minorOf(version)
 	if minor == "" || !configdef.MetadataVersionForm(minor) || configdef.CompareMetadataVersions(desired, minor) <= 0 {
-		return "" // of a Kafka that nobody here knows
+		return "" // Sluice does not know this Kafka version
 	}
 	return fmt.Sprintf("newer than Kafka %s, which could not read its own metadata: use %s or an older one", version, minor)
 }
 
-// minorOf returns 3.9 of 3.9.1; empty where a version has another form.
+// minorOf returns the minor version, such as 3.9 for 3.9.1. It returns an empty string for a version of another form.
 func minorOf(version string) string {
 	major, rest, ok := strings.Cut(version, ".")
 	minor, _, ok2 := strings.Cut(rest, ".")

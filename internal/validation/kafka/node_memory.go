@@ -24,7 +24,7 @@ var nodeMemory = rule.Rule[input]{
 // tooLittleMemory is less than what Java needs for the classes and threads of Kafka, whatever the heap.
 const tooLittleMemory = 64 << 20
 
-// checkInheritedHeap compares the heap of the Kafka with the memory of the pools that have none of their own.
+// checkInheritedHeap compares the heap size in the Kafka with the memory limit of each pool that has no jvmOptions of its own.
 func checkInheritedHeap(in input) []rule.Finding {
 	option, value, heap := compute.Container{JVMOptions: in.kafka.Spec.Kafka.JVMOptions}.Heap()
 	if !in.kafka.HandedOver() || heap == 0 {

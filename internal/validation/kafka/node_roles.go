@@ -22,8 +22,7 @@ var roleMissing = rule.Rule[input]{
 	Check:        checkRoleMissing,
 }
 
-// checkRoleMissing is a rule of the Kafka alone: when a pool is created, the next one may have the
-// role.
+// checkRoleMissing runs only for a Kafka and not for a pool, because the pool with the missing role may be the next one to be created.
 func checkRoleMissing(in input) []rule.Finding {
 	n := in.related
 	if n.PoolsUnclear || !n.AllPools && len(n.Pools) == 0 {
@@ -35,7 +34,7 @@ func checkRoleMissing(in input) []rule.Finding {
 	var found []rule.Finding
 	for _, role := range []string{apiv1.RoleBroker, apiv1.RoleController} {
 		with := poolsWithRole(n.Pools, role)
-		// Sluice runs clusters whose last brokers were removed.
+		// A cluster that Sluice runs may have its broker pools scaled to zero.
 		if role == apiv1.RoleBroker && in.kafka.HandedOver() && len(with) > 0 || slices.ContainsFunc(with, hasNodes) {
 			continue
 		}
@@ -61,8 +60,7 @@ func poolsWithRole(pools []apiv1.KafkaNodePool, role string) []*apiv1.KafkaNodeP
 	return with
 }
 
-// hasNodes reports whether a pool has nodes or gets some. Controllers of a running cluster stay, whatever the
-// number of replicas is.
+// hasNodes reports whether a pool has nodes or will get some. The controllers of a running cluster stay, regardless of spec.replicas.
 func hasNodes(p *apiv1.KafkaNodePool) bool {
 	return p.Spec.Replicas == nil || *p.Spec.Replicas > 0 || len(p.Status.NodeIDs) > 0
 }

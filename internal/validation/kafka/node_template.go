@@ -20,7 +20,7 @@ import (
 type NodeTemplate struct {
 	*apiv1.KafkaTemplate
 	Path *field.Path
-	// DefaultImage reports that the nodes run Kafka's own image, and Persistent that they may have claims.
+	// DefaultImage reports that the nodes run Kafka's own image. Persistent reports that they may have PVCs.
 	DefaultImage, Persistent bool
 	Options                  rule.Options
 }
@@ -84,13 +84,13 @@ func checkNdots(t NodeTemplate) []rule.Finding {
 		Path: t.Path.Child("pod", "dnsConfig", "options"), Value: "ndots: " + value,
 		Message: fmt.Sprintf("on Alpine Linux, as in Kafka's own image, the nodes cannot find each other: set ndots to %d or more, or remove it", brokerpod.LeastNdots),
 	}
-	if t.DefaultImage && len(t.Pod.HostAliases) == 0 { // these may stand in for DNS
+	if t.DefaultImage && len(t.Pod.HostAliases) == 0 { // host aliases may replace DNS
 		f.Severity = rule.Refuse
 	}
 	return []rule.Finding{f}
 }
 
-// checkFSGroup warns unless Sluice chooses the user, and with it the group.
+// checkFSGroup warns about a missing fsGroup, unless the node runs as root, or Sluice chooses both the user and the group.
 func checkFSGroup(t NodeTemplate) []rule.Finding {
 	if t.Pod == nil || !t.Persistent {
 		return nil
@@ -112,7 +112,7 @@ func checkFSGroup(t NodeTemplate) []rule.Finding {
 	}}
 }
 
-// scriptVariables are those of bin/kafka-run-class.sh in Kafka's sources that have a field in jvmOptions.
+// scriptVariables are the environment variables of Kafka's bin/kafka-run-class.sh that have an equivalent field in jvmOptions.
 var scriptVariables = []string{"KAFKA_HEAP_OPTS", "KAFKA_OPTS", "KAFKA_JVM_PERFORMANCE_OPTS", "KAFKA_JMX_OPTS"}
 
 func checkEnvironment(t NodeTemplate) []rule.Finding {

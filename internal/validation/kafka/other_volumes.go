@@ -7,8 +7,8 @@ import (
 	"github.com/sluice-kafka/sluice/internal/validation/untyped"
 )
 
-// otherContainers are those that Strimzi starts beside the nodes: each part of the spec has its fields that start a
-// container, with the name of that in the template.
+// otherContainers describes the containers that Strimzi runs in addition to the Kafka nodes. For each part of the spec, it maps
+// the field that enables a container to the container's name in that part's template.
 var otherContainers = map[string]map[string]string{
 	"entityOperator": {"entityOperator.topicOperator": "topicOperatorContainer", "entityOperator.userOperator": "userOperatorContainer"},
 	"cruiseControl":  {"cruiseControl": "cruiseControlContainer"},

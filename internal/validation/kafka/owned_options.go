@@ -16,9 +16,8 @@ var cordonedLogDirs = rule.Rule[input]{
 	Check:        checkCordonedLogDirs,
 }
 
-// checkCordonedLogDirs guards the option of KIP-1066. A value in the broker's
-// file would outlast every scale-down. Blanks around a key vanish when the file
-// is read (java.util.Properties), so they do not hide it.
+// checkCordonedLogDirs refuses cordoned.log.dirs (KIP-1066), because a value in the broker's config file would outlast every
+// scale-down. A key with spaces around it is refused too, because java.util.Properties drops the spaces.
 func checkCordonedLogDirs(in input) []rule.Finding {
 	var owned brokerconfig.Owned
 	var found []rule.Finding

@@ -47,8 +47,8 @@ func checkPodSecurity(in input) []rule.Finding {
 	return InsecureFields(brokerpod.CheckSecurityOfKafka(in.kafka))
 }
 
-// InsecureFields returns a refusal for each violation of the restricted Pod Security Standard.
-// Whoever may write a Kafka need not be allowed to create pods, which Sluice does for them.
+// InsecureFields returns a refusal for each violation of the restricted Pod Security Standard. Sluice creates the pods on behalf
+// of users who may write a Kafka but may not be allowed to create pods themselves.
 func InsecureFields(faults []brokerpod.Fault) []rule.Finding {
 	var found []rule.Finding
 	for _, f := range faults {

@@ -47,7 +47,7 @@ func checkBrokerHosts(k *apiv1.Kafka, pools []*apiv1.KafkaNodePool) []rule.Findi
 	var ids []int32
 	var certain bool
 	for _, l := range listenersOf(k) {
-		if !slices.Contains(withoutOwnHosts, l.Type) || l.has("hostTemplate") || !l.has("brokers") {
+		if !slices.Contains(withoutDefaultHosts, l.Type) || l.has("hostTemplate") || !l.has("brokers") {
 			continue
 		}
 		if ids == nil {
@@ -96,7 +96,7 @@ func brokerIDs(pools []*apiv1.KafkaNodePool) (ids []int32, certain bool) {
 	return ids, certain
 }
 
-// firstWithSeveralDisks is the metadata version of KIP-858.
+// firstWithSeveralDisks is the first metadata version that supports JBOD (KIP-858).
 const firstWithSeveralDisks = "3.7-IV2"
 
 // checkSeveralDisks follows NodePoolUtils in Strimzi.

@@ -32,7 +32,7 @@ func refuseOption(path *field.Path, value apiextensionsv1.JSON, message string) 
 	return rule.Finding{Severity: rule.Refuse, Path: path, Element: path.String(), Value: kafkaoption.Text(value), Message: message}
 }
 
-// checkScalars refuses lists, which Strimzi does not join (OrderedProperties). Other shapes are for optionValue.
+// checkScalars refuses list values, because Strimzi does not join their items (OrderedProperties). optionValue checks all other values.
 func checkScalars(config apiv1.Config, path func(key string) *field.Path) []rule.Finding {
 	var found []rule.Finding
 	for key, value := range config {
@@ -57,14 +57,14 @@ func checkProviders(k *apiv1.Kafka) []rule.Finding {
 	return nil
 }
 
-// Options of the topic to which brokers write the metrics for Cruise Control.
+// Configs of the topic to which brokers write the metrics for Cruise Control.
 const (
 	metricsTopicFactor = "cruise.control.metrics.topic.replication.factor"
 	metricsTopicMinISR = "cruise.control.metrics.topic.min.insync.replicas"
 )
 
-// checkNumbers checks the options that Strimzi reads itself (KafkaCluster and CruiseControlMetricsReporter). Those
-// of Kafka with any other text than a placeholder are for optionValue.
+// checkNumbers checks the configs that Strimzi itself parses as numbers (KafkaCluster and CruiseControlMetricsReporter). For
+// Kafka's own configs it reports only placeholders, because optionValue reports all other invalid values.
 func checkNumbers(k *apiv1.Kafka) []rule.Finding {
 	ofKafka := []string{defaultFactor, offsetsFactor, transactionsFactor, transactionsMinISR}
 	var ofReporter []string
@@ -100,7 +100,8 @@ func checkQuotas(k *apiv1.Kafka) []rule.Finding {
 	}}
 }
 
-// checkTieredStorage: without a manager Strimzi fails to write the options (KafkaBrokerConfigurationBuilder).
+// checkTieredStorage requires a remote storage manager, without which Strimzi fails to write the broker configs
+// (KafkaBrokerConfigurationBuilder).
 func checkTieredStorage(k *apiv1.Kafka) []rule.Finding {
 	storage := component.Decode[map[string]any](k.Spec.Kafka.TieredStorage)
 	if storage["type"] != "custom" || storage["remoteStorageManager"] != nil {

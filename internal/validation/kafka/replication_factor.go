@@ -28,7 +28,7 @@ func checkMinISRAboveFactor(in input) []rule.Finding {
 	return []rule.Finding{topic.MinISRFinding(in.opts, ConfigPath(topic.MinInsyncReplicas), isr, factor, defaultFactor)}
 }
 
-// Options with a number of replicas that Strimzi compares with the number of brokers (KafkaCluster).
+// Broker configs whose replica count Strimzi compares with the number of brokers (KafkaCluster).
 const (
 	defaultFactor      = "default.replication.factor"
 	offsetsFactor      = "offsets.topic.replication.factor"
@@ -36,8 +36,8 @@ const (
 	transactionsMinISR = "transaction.state.log.min.isr"
 )
 
-// factorOptions are broker options that hold a number of replicas, with the severity of one above
-// the number of brokers. Kafka itself starts with any minimum of in-sync replicas.
+// factorOptions are the broker configs that hold a replica count, each with the severity of a value above the number of brokers.
+// Kafka itself starts with any minimum ISR size.
 var factorOptions = []struct {
 	name     string
 	severity func(*apiv1.Kafka) rule.Severity
@@ -77,8 +77,8 @@ func checkReplicationFactor(in input) []rule.Finding {
 	})
 }
 
-// FactorsAbove finds the options of a Kafka with a replication factor above the number
-// of brokers. describe returns the finding for one of them.
+// FactorsAbove returns a finding for each broker config whose replica count exceeds the number of brokers. describe builds the
+// finding for one config.
 func FactorsAbove(brokers int64, k *apiv1.Kafka, describe func(option string, factor int64) rule.Finding) []rule.Finding {
 	var found []rule.Finding
 	for _, option := range factorOptions {

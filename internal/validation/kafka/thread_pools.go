@@ -26,8 +26,9 @@ var threadPool = rule.Rule[input]{
 // first, which stores any value and then fails to apply it.
 var poolsOfControllers = map[string]bool{"num.io.threads": true, "num.network.threads": true}
 
-// checkThreadPools: Strimzi restarts a broker that refuses a dynamic update (KafkaRoller). An earlier dynamic value overrides the
-// new config file, so the broker refuses again in the next reconciliation. The manifests do not show whether the old value is dynamic.
+// checkThreadPools warns about a thread pool change that running nodes would refuse. Strimzi restarts a broker that refuses a
+// dynamic update (KafkaRoller). An earlier dynamic value overrides the new config file, so the broker refuses again in the next
+// reconciliation. The manifests do not show whether the old value is dynamic.
 func checkThreadPools(in input) []rule.Finding {
 	if in.old == nil {
 		return nil

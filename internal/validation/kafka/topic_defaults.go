@@ -44,15 +44,16 @@ func checkEffectOnTopics(kafka, old *apiv1.Kafka, related rule.Related, opts rul
 // defaultChange is a change of one default that can delete records.
 type defaultChange struct {
 	loss.Change
-	// resources are the KafkaTopics that are likely to lose records. protected are those for which that cannot be ruled out.
+	// resources are the KafkaTopics that are likely to lose records. protected are the protected KafkaTopics for which a loss
+	// cannot be ruled out.
 	resources, protected []string
-	// losses are those of all topics that are known, with or without a resource.
+	// losses has the likely losses of all known topics, including topics without a KafkaTopic.
 	losses []loss.Change
 }
 
 // NeedsTopics reports whether the rules need the topics of a Kafka. old and live may be nil.
 func NeedsTopics(kafka, old *apiv1.Kafka, live *rule.Live) bool {
-	return changesTopicDefaults(kafka, old, live) || leavesGuard(kafka, old)
+	return changesTopicDefaults(kafka, old, live) || handsTopicsOver(kafka, old)
 }
 
 func changesTopicDefaults(kafka, old *apiv1.Kafka, live *rule.Live) bool {
@@ -66,7 +67,8 @@ type defaults struct{ before, after effective.Values }
 
 func (d defaults) changes(config string) bool { return d.before(config).Text != d.after(config).Text }
 
-// topicDefaults prefers what the brokers report to the old version of the Kafka.
+// topicDefaults returns the defaults before and after an update. If the running brokers report their defaults, these take
+// precedence over the old version of the Kafka.
 func topicDefaults(kafka, old *apiv1.Kafka, live *rule.Live) (all []defaults) {
 	written := effective.DefaultsOf(cmp.Or(old, kafka))
 	if live == nil {
@@ -113,7 +115,7 @@ func changedDefaults(kafka, old *apiv1.Kafka, related rule.Related, opts rule.Op
 	return d.changes
 }
 
-// protectedNames returns the topics that any of their resources protects.
+// protectedNames returns the names of the topics that at least one KafkaTopic protects.
 func protectedNames(topics []apiv1.KafkaTopic) map[string]bool {
 	names := map[string]bool{}
 	for i := range topics {
@@ -124,9 +126,9 @@ func protectedNames(topics []apiv1.KafkaTopic) map[string]bool {
 	return names
 }
 
-// certainValuesOf counts a config as set on the topic only if it certainly is. That is not so before the resource has been
-// applied. And Strimzi's Topic Operator does not write a value that the topic already inherits (buildAlterConfigOps), so
-// the topic follows a new default until the next periodic reconciliation.
+// certainValuesOf returns a topic's configs, and counts a config as set on the topic only if that is certain. It is not certain
+// before the resource has been applied. Also, Strimzi's Topic Operator does not write a value that the topic already inherits
+// (buildAlterConfigOps), so the topic follows a new default until the next periodic reconciliation.
 func certainValuesOf(t *apiv1.KafkaTopic, cluster effective.Cluster) effective.Values {
 	values := cluster.Present(t)
 	byStrimzi := cluster.Operator == effective.Strimzi || cluster.Operator == effective.Nobody && topicplan.HasReport(t)
@@ -142,8 +144,8 @@ func certainValuesOf(t *apiv1.KafkaTopic, cluster effective.Cluster) effective.V
 	}
 }
 
-// ownValuesOf completes the values of a resource with those that Kafka reports, if there are any. A value of the resource
-// that the topic only inherits counts if it is trusted to be set.
+// ownValuesOf combines the configs of a KafkaTopic with the configs that Kafka reports, if any. If the resource sets the same
+// value that Kafka reports, Kafka decides whether the value counts as inherited, unless trusted is true.
 func ownValuesOf(resource effective.Values, inKafka observed.TopicConfigs, trusted bool) effective.Values {
 	return func(config string) effective.Value {
 		v, reported := resource(config), effective.Observed(inKafka)(config)
@@ -160,7 +162,7 @@ type defaultsComparison struct {
 	changes []defaultChange
 }
 
-// add compares one topic. resource is nil if the topic has none.
+// add records what the new defaults do to one topic. resource is nil if the topic has no KafkaTopic.
 func (d *defaultsComparison) add(name string, values effective.Values, resource *apiv1.KafkaTopic, protected bool) {
 	var changes []loss.Change
 	for _, broker := range d.brokers {
@@ -202,7 +204,7 @@ func (c defaultChange) finding() rule.Finding {
 	return rule.Finding{Path: ConfigPath(cmp.Or(c.To.BrokerConfig, c.From.BrokerConfig)), Element: c.Config, Value: c.To.Text, Losses: c.losses}
 }
 
-// consequence leaves out the retention, which differs between topics.
+// consequence describes the effect of the change without the retention values, which differ between topics.
 func (c defaultChange) consequence() string {
 	c.RetentionMs, c.RetentionBytes = effective.Value{}, effective.Value{}
 	return c.Consequence()

@@ -24,22 +24,22 @@ var topicHandover = rule.Rule[effectOnTopics]{
 	Check:    func(e effectOnTopics) []rule.Finding { return checkHandover(e.handover) },
 }
 
-// handover is an update after which Strimzi's Topic Operator may make every topic match its spec.config, whatever that
-// deletes. It has the names of the resources whose topics can lose records, by the reason.
+// handover is an update after which Strimzi's Topic Operator may make every topic match its spec.config, even if that deletes
+// records. It has the names of the KafkaTopics that are at risk, grouped by the reason.
 type handover struct {
-	// toStrimzi is false if the Kafka names no operator, so that only a standalone one would apply the topics.
+	// toStrimzi is false if the Kafka enables no topic operator, so that only a standalone Topic Operator would apply the topics.
 	toStrimzi           bool
 	protected, ordinary map[string][]string
 }
 
-// leavesGuard reports whether an update hands the topics to Strimzi, or takes them from Sluice. old may be nil.
-func leavesGuard(kafka, old *apiv1.Kafka) bool {
+// handsTopicsOver reports whether an update hands the topics to Strimzi, or takes them from Sluice. old may be nil.
+func handsTopicsOver(kafka, old *apiv1.Kafka) bool {
 	was, is := effective.AssumedOperator(old), effective.AssumedOperator(kafka)
 	return old != nil && kafka.DeletionTimestamp == nil && was != is && (is == effective.Strimzi || was == effective.Sluice)
 }
 
 func handoverOf(kafka, old *apiv1.Kafka, related rule.Related, opts rule.Options) handover {
-	if !leavesGuard(kafka, old) {
+	if !handsTopicsOver(kafka, old) {
 		return handover{}
 	}
 	h := handover{toStrimzi: effective.AssumedOperator(kafka) == effective.Strimzi, protected: map[string][]string{}, ordinary: map[string][]string{}}

@@ -20,7 +20,7 @@ import (
 type unsupported[T any] struct {
 	path  *field.Path
 	isSet func(T) bool
-	// effect of that and, after a semicolon, what to do if that is not to remove the field.
+	// effect describes the consequence. Advice may follow after a semicolon; the default advice is to remove the field.
 	effect string
 }
 
@@ -66,10 +66,11 @@ var ofKafka = func() []unsupported[*apiv1.Kafka] {
 	}
 }()
 
-// watchesOtherNamespace reports whether the topics are in another namespace. In all else Sluice does the work of the topic operator.
+// watchesOtherNamespace reports whether the Topic Operator is configured to watch another namespace, which is the only part of
+// its work that Sluice does not take over.
 func watchesOtherNamespace(k *apiv1.Kafka) bool { return effective.WatchedNamespace(k) != k.Namespace }
 
-// ofListener has paths below a listener.
+// ofListener are the unsupported fields of a listener, with paths relative to the listener.
 var ofListener = []unsupported[apiv1.KafkaListener]{
 	{field.NewPath("type"), func(l apiv1.KafkaListener) bool {
 		return l.Type != apiv1.ListenerInternal && !brokerconfig.IsExternal(l)
@@ -80,13 +81,13 @@ var ofListener = []unsupported[apiv1.KafkaListener]{
 	}, "the listener is not opened, because it would be open to everyone; use type tls or scram-sha-512"},
 }
 
-// ofAuthority has paths below spec.clusterCa and spec.clientsCa.
+// ofAuthority are the unsupported fields of spec.clusterCa and spec.clientsCa, with relative paths.
 var ofAuthority = []unsupported[certificateAuthority]{
 	{field.NewPath("certificateExpirationPolicy"), func(ca certificateAuthority) bool { return ca.CertificateExpirationPolicy == "replace-key" }, "a renewed CA keeps its key"},
 	{field.NewPath("generateSecretOwnerReference"), func(ca certificateAuthority) bool { return isFalse(ca.GenerateSecretOwnerReference) }, "the Secrets that Sluice creates are deleted with this Kafka"},
 }
 
-// ofTemplate has paths below the template of a Kafka or a node pool.
+// ofTemplate are the unsupported fields in the template of a Kafka or a node pool, with relative paths.
 var ofTemplate = func() []unsupported[*apiv1.KafkaTemplate] {
 	part := func(name string, of func(*apiv1.KafkaTemplate) *apiextensionsv1.JSON) unsupported[*apiv1.KafkaTemplate] {
 		return unsupported[*apiv1.KafkaTemplate]{
@@ -110,7 +111,7 @@ var ofTemplate = func() []unsupported[*apiv1.KafkaTemplate] {
 	}
 }()
 
-// checkUnsupported warns of the fields of a table that are set, below base.
+// checkUnsupported warns about each field in the table that is set. The table's paths are relative to base.
 func checkUnsupported[T any](table []unsupported[T], obj T, element string, base *field.Path) []rule.Finding {
 	var found []rule.Finding
 	for _, u := range table {

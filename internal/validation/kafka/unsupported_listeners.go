@@ -12,7 +12,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/validation/rule"
 )
 
-// unsupportedOption is an option of a listener, or of one of its addresses.
+// unsupportedOption describes an unsupported setting of a listener, or of one of its addresses.
 func unsupportedOption(name, effect string) unsupported[map[string]any] {
 	return unsupported[map[string]any]{field.NewPath(name), func(options map[string]any) bool { return options[name] != nil && options[name] != any(false) }, effect}
 }
@@ -27,7 +27,8 @@ var (
 	ofListenerAddress = []unsupported[map[string]any]{unsupportedOption("externalIPs", "the Service gets no external IPs")}
 )
 
-// checkIgnoredListenerOptions includes the options that Strimzi would reject, because they are for another type.
+// checkIgnoredListenerOptions warns about the listener settings that Sluice ignores. These include the settings of other listener
+// types, which Strimzi would reject.
 func checkIgnoredListenerOptions(l listener) []rule.Finding {
 	if brokerconfig.WhyClosed(l.KafkaListener) != "" {
 		return nil

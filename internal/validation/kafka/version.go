@@ -52,7 +52,8 @@ var versionDowngrade = rule.Rule[input]{
 	Check:    checkVersionDowngrade,
 }
 
-// checkVersionDowngrade: the operator refuses it, too, but only after the change was accepted.
+// checkVersionDowngrade refuses an impossible downgrade at admission. The operator would refuse it too, but only after the change
+// was stored.
 func checkVersionDowngrade(in input) []rule.Finding {
 	version := in.kafka.Spec.Kafka.Version
 	if !in.kafka.HandedOver() || version == "" {

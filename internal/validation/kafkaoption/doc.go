@@ -1,3 +1,2 @@
-// Package kafkaoption checks the names and values of Kafka's options for the versions of
-// Kafka that may read them.
+// Package kafkaoption checks the names and values of topic and broker configs against the Kafka versions that may read them.
 package kafkaoption

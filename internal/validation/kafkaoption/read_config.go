@@ -13,7 +13,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/kafka/configdef"
 )
 
-// Shape is the form of an option's value.
+// Shape is the JSON form of a config value.
 type Shape int
 
 // Forms of a value.
@@ -63,8 +63,7 @@ func Text(v apiextensionsv1.JSON) string {
 	return string(v.Raw)
 }
 
-// Int returns the value of an option if it is set to a whole number, as a number or as a
-// string.
+// Int returns the value of a config if it is a whole number, written either as a number or as a string.
 func Int(config apiv1.Config, key string) (int64, bool) {
 	v, ok := config[key]
 	if !ok || ShapeOf(v) != ShapeScalar {

@@ -9,7 +9,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
-// Unknown reports whether none of the versions has an option with this name.
+// Unknown reports whether none of the versions has a config with this name.
 func (v Versions) Unknown(set set, name string) bool {
 	return !slices.ContainsFunc(v.ofNames, func(version string) bool {
 		_, ok := set.find(version, name)
@@ -17,8 +17,7 @@ func (v Versions) Unknown(set set, name string) bool {
 	})
 }
 
-// ExplainUnknown says that there is no option with this name, and what to do: the Fix, if there is
-// one.
+// ExplainUnknown returns the message for an unknown config name. fix is the result of Fix, and may be empty.
 func (v Versions) ExplainUnknown(set set, name, fix string) string {
 	text := fmt.Sprintf("no Kafka from %s to %s has a %s option with this name", v.ofNames[len(v.ofNames)-1], v.ofNames[0], set.of)
 	if v.Exact() {
@@ -33,8 +32,8 @@ func (v Versions) ExplainUnknown(set set, name, fix string) string {
 	return text + ": " + fix
 }
 
-// Fix says what to write in place of a name that is unknown in a set; empty if nothing is similar.
-// other is the set that the name may come from.
+// Fix suggests a replacement for a config name that is unknown in set. It returns an empty string if no name is similar. other is
+// the set that the user may have confused it with, such as the broker configs for a topic.
 func Fix(set, other set, name string) string {
 	switch like, certain := Meant(set, other, name); {
 	case like == "":
@@ -46,8 +45,8 @@ func Fix(set, other set, name string) string {
 	}
 }
 
-// Meant returns the option that an unknown name stands for, with its unit if that differs; empty if
-// nothing is similar. It is certain if the name is that of the same option in the other set.
+// Meant returns the config that an unknown name probably stands for, with its unit if that differs, or an empty string if no name
+// is similar. The result is certain if the unknown name is the same config's name in the other set.
 func Meant(set, other set, name string) (like string, certain bool) {
 	if like = counterpart(set, other, name); like != "" {
 		if strings.HasSuffix(like, ".ms") && !strings.HasSuffix(name, ".ms") {
@@ -66,7 +65,7 @@ func versionsWith(set set, name string) []string {
 	})
 }
 
-// counterpart finds the option that a topic calls retention.ms and a broker log.retention.ms.
+// counterpart translates a config name from the other set, for example from the broker's log.retention.ms to the topic's retention.ms.
 func counterpart(set, other set, name string) string {
 	if len(versionsWith(other, name)) == 0 {
 		return ""
@@ -86,6 +85,6 @@ func counterpart(set, other set, name string) string {
 	return ""
 }
 
-// MaxFixes limits the work for an object with very many unknown names; only a few warnings
-// are shown.
+// MaxFixes limits how many unknown names of one object get a suggestion. This bounds the work, and only a few warnings are shown
+// anyway.
 const MaxFixes = 20

@@ -9,42 +9,40 @@ import (
 	"github.com/sluice-kafka/sluice/internal/kafka/configdef"
 )
 
-// set is the options of topics, or those of brokers.
+// set is either all topic configs or all broker configs.
 type set struct {
 	of    string
 	find  func(version, name string) (configdef.Option, bool)
 	names func() []string
 }
 
-// The options of topics and of brokers.
+// The topic configs and the broker configs.
 var (
 	TopicOptions  = set{"topic", configdef.Topic, configdef.TopicNames}
 	BrokerOptions = set{"broker", configdef.Broker, configdef.BrokerNames}
 )
 
-// Versions are those of Kafka that may read the options of an object, the newest first: one
-// if the object's Kafka specifies it, else all. Only what all of them reject is a fault.
+// Versions are the Kafka versions that may read the configs of an object, newest first. This is a single version if the object's
+// Kafka specifies one, and otherwise all known versions. A config is invalid only if all of these versions reject it.
 type Versions struct {
-	// Named is the version that the object's Kafka has; empty where not known.
+	// Named is the version of the object's Kafka, or empty if that is unknown.
 	Named string
-	// Open reports that the version is not known here, and may have other options.
+	// Open reports that Sluice does not know the version, which may therefore have additional configs.
 	Open bool
-	// ofValues validate values, and ofNames whether there is an option of a name.
+	// ofValues are the versions against which values are checked, and ofNames the versions against which names are checked.
 	ofValues, ofNames []string
-	// typesOnly reports that another version than those reads the values: ranges
-	// may differ there, types hardly do.
+	// typesOnly limits the check to the type of a value. It is set for an unknown version, where ranges may differ but types rarely do.
 	typesOnly bool
 }
 
-// allVersions are those that are known, the newest first.
+// allVersions returns all known Kafka versions, newest first.
 var allVersions = sync.OnceValue(func() []string {
 	all := configdef.Versions()
 	slices.Reverse(all)
 	return all
 })
 
-// VersionsOf returns the versions to check options for if a Kafka has this one; empty if that
-// is unknown.
+// VersionsOf returns the versions to check configs against for a Kafka with the given version, which is empty if it is unknown.
 func VersionsOf(version string) Versions {
 	all := allVersions()
 	v := Versions{Named: version, ofValues: all, ofNames: all}
@@ -56,14 +54,14 @@ func VersionsOf(version string) Versions {
 	case exact:
 		v.ofValues, v.ofNames = []string{version}, []string{version}
 	default:
-		// A later patch may have got an option that another version has.
+		// Names are checked against all versions, because an unknown patch release may have gained a config from another version.
 		v.ofValues = []string{version}
 	}
 	return v
 }
 
-// DefaultVersions returns the versions to check options for if it is not known which Kafka reads them. Manifests
-// for an old version of the API may be for a Kafka that is older than all versions that are known here.
+// DefaultVersions returns the versions to check configs against if the Kafka version is unknown. A manifest with an old API
+// version may be meant for a Kafka that is older than all versions that Sluice knows.
 func DefaultVersions(apiVersion string) Versions {
 	v := VersionsOf("")
 	v.Open = apiVersion != "" && apiVersion != apiv1.GroupVersion.String()
@@ -71,10 +69,11 @@ func DefaultVersions(apiVersion string) Versions {
 	return v
 }
 
-// Exact reports whether it is certain which options there are.
+// Exact reports whether the set of valid config names is known exactly.
 func (v Versions) Exact() bool { return len(v.ofNames) == 1 }
 
-// Check returns why no version accepts a value; nil if one does, or if none has the option.
+// Check returns an error if no version accepts a value. It returns nil if any version accepts the value, or if no version has the
+// config.
 func (v Versions) Check(set set, name, value string) error {
 	var newest error
 	for _, version := range v.ofValues {
@@ -93,8 +92,7 @@ func (v Versions) Check(set set, name, value string) error {
 	return newest
 }
 
-// RunningVersion returns the version of a Kafka that reads the options of topics: the one that
-// runs, else the one that is specified. It is empty if neither is known.
+// RunningVersion returns the Kafka version in the status, or else the version in the spec. It is empty if neither is set.
 func RunningVersion(k *apiv1.Kafka) string {
 	if k.Status.KafkaVersion != "" {
 		return k.Status.KafkaVersion

@@ -41,8 +41,8 @@ var clusterChanged = rule.Rule[input]{
 	Check:          checkClusterChanged,
 }
 
-// checkClusterChanged: a node keeps the cluster ID that its disks were formatted
-// with, and refuses to start in another cluster.
+// checkClusterChanged refuses to move a pool to another cluster. A node keeps the cluster ID that its disks were formatted with,
+// and does not start in another cluster.
 func checkClusterChanged(in input) []rule.Finding {
 	now := in.pool.Labels[apiv1.LabelCluster]
 	if in.old == nil || now == "" || len(in.observed().NodeIDs) == 0 {

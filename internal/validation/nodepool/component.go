@@ -24,7 +24,7 @@ func checkComponent(pool *apiv1.KafkaNodePool, k *apiv1.Kafka) []rule.Finding {
 	return append(found, ofStrimzi...)
 }
 
-// warnIfEmpty refuses nothing in a pool of which no pod has to start.
+// warnIfEmpty turns refusals into warnings if the pool has zero replicas, because no pod has to start.
 func warnIfEmpty(pool *apiv1.KafkaNodePool, found []rule.Finding) []rule.Finding {
 	if pool.Spec.Replicas != nil && *pool.Spec.Replicas == 0 {
 		rule.OnlyWarn(found)

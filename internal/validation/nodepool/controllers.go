@@ -13,7 +13,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/validation/rule"
 )
 
-// controllersOf is how many controllers a pool asks for.
+// controllersOf returns the number of controllers that a pool's spec asks for.
 func controllersOf(p *apiv1.KafkaNodePool) (int64, bool) {
 	if !nodepool.IsController(p) {
 		return 0, true
@@ -21,7 +21,7 @@ func controllersOf(p *apiv1.KafkaNodePool) (int64, bool) {
 	return nodepool.DesiredReplicas(p)
 }
 
-// committedControllers are how many controllers a pool has, by what the operator wrote down.
+// committedControllers returns the number of controllers that a pool has according to its status.
 func committedControllers(p *apiv1.KafkaNodePool) int64 {
 	if !slices.Contains(p.Status.Roles, apiv1.RoleController) {
 		return 0
@@ -36,8 +36,7 @@ func (in input) otherControllers() bool {
 	})
 }
 
-// desiredControllers is how many controllers the pool asks for; without replicas it keeps the
-// nodes that it has.
+// desiredControllers returns the number of controllers that the pool asks for. A pool without spec.replicas keeps its current nodes.
 func (in input) desiredControllers() (int64, bool) {
 	if nodepool.IsController(in.pool) && in.pool.Spec.Replicas == nil {
 		n := int64(len(in.observed().NodeIDs))
@@ -46,11 +45,11 @@ func (in input) desiredControllers() (int64, bool) {
 	return controllersOf(in.pool)
 }
 
-// currentControllers is how many controllers the pool has. Where the cluster has none yet it
-// is what the pool asked for.
+// currentControllers returns the number of controllers that the pool has before the change, and whether that number is known. If
+// no pool's status lists controllers yet, it uses the pool's old spec.
 func (in input) currentControllers() (int64, bool) {
 	if in.old == nil {
-		// The controllers run of a pool that was removed by force and is applied again.
+		// A force-deleted pool may be recreated while its controllers still run, so their number is unknown.
 		again := slices.ContainsFunc(in.related.Kafka.Status.KafkaNodePools, func(p apiv1.UsedNodePool) bool { return p.Name == in.pool.Name })
 		return 0, !again
 	}
@@ -68,8 +67,8 @@ var controllersChanged = rule.Rule[input]{
 	Check:          checkControllersChanged,
 }
 
-// checkControllersChanged: the voters of a static quorum are the same for its
-// whole life (controller.quorum.voters; a dynamic one is KIP-853).
+// checkControllersChanged reports a change in the number of controllers. The voters of a static quorum (controller.quorum.voters)
+// can never change; only a dynamic quorum (KIP-853) allows that.
 func checkControllersChanged(in input) []rule.Finding {
 	k := in.related.Kafka
 	if k == nil || k.Status.ClusterID == "" {
@@ -111,8 +110,8 @@ var controllersEven = rule.Rule[input]{
 	Check:   checkControllersEven,
 }
 
-// checkControllersEven: a quorum of 2n voters stands no more failures than one of
-// 2n−1.
+// checkControllersEven warns about an even number of controllers. A quorum of 2n voters tolerates no more failures than a quorum
+// of 2n−1.
 func checkControllersEven(in input) []rule.Finding {
 	if !nodepool.IsController(in.pool) || in.related.PoolsUnclear {
 		return nil

@@ -44,7 +44,7 @@ func checkDeletionControllers(in input) []rule.Finding {
 		return nil
 	}
 	if committedControllers(in.pool) == 0 && in.otherControllers() {
-		return nil // it came too late for its nodes to become controllers
+		return nil // the pool was added after the quorum had formed, so it has no voters
 	}
 	return []rule.Finding{{
 		Severity: rule.Refuse, Path: field.NewPath("metadata", "name"), Value: in.pool.Name,
@@ -63,8 +63,8 @@ var deletionReplicas = rule.Rule[input]{
 	Check:          checkDeletionReplicas,
 }
 
-// checkDeletionReplicas: Strimzi checks brokers only in a scale-down (KafkaClusterCreator). The pods of a
-// deleted pool are removed by the garbage collector, whatever they hold.
+// checkDeletionReplicas refuses to delete a pool whose brokers may hold replicas. Strimzi checks brokers only in a scale-down
+// (KafkaClusterCreator), and the garbage collector removes the pods of a deleted pool regardless of their data.
 func checkDeletionReplicas(in input) []rule.Finding {
 	loss := in.lossByDeletion()
 	if loss == "" {
@@ -117,8 +117,8 @@ func checkDeletionProtectedTopics(in input) []rule.Finding {
 	}}
 }
 
-// lossByDeletion says what the brokers of the pool hold; nothing if it has none, or if they were observed
-// without replicas.
+// lossByDeletion describes the replicas that the pool's brokers hold or may hold. It returns an empty string if the pool has no
+// brokers, or if they were observed to be empty.
 func (in input) lossByDeletion() string {
 	roles := in.pool.Status.Roles
 	if len(roles) == 0 {
@@ -145,8 +145,8 @@ func (in input) lossByDeletion() string {
 	return ""
 }
 
-// replicasOn returns what a node held when it was last observed, and whether that is known to be so now. It never is in a
-// Strimzi cluster.
+// replicasOn returns how many replicas a node held when it was last observed, and whether that number is known to be current. In
+// a Strimzi cluster, the number is never known to be current.
 func (in input) replicasOn(id int32) (held int64, known bool) {
 	observed := in.related.Facts()
 	if observed == nil {

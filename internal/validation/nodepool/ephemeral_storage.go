@@ -14,8 +14,7 @@ var storageEphemeral = rule.Rule[input]{
 	Check: checkStorageEphemeral,
 }
 
-// checkStorageEphemeral returns one finding for all disks, so that another one in an update gives no
-// new warning.
+// checkStorageEphemeral returns a single finding for all disks, so that an update that adds another ephemeral disk gets no new warning.
 func checkStorageEphemeral(in input) []rule.Finding {
 	all := volumesOf(in.pool)
 	i := slices.IndexFunc(all, func(v volume) bool { return v.Type == apiv1.StorageEphemeral })

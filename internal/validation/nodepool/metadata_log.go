@@ -19,7 +19,7 @@ var metadataLogMoves = rule.Rule[input]{
 	Check:          checkMetadataLogMoves,
 }
 
-// checkMetadataLogMoves: Kafka does not start where it finds its metadata log outside of
+// checkMetadataLogMoves refuses to move the metadata log to another volume. Kafka does not start if it finds the log outside of
 // metadata.log.dir (KafkaRaftServer.initializeLogDirs), and a controller without its log cannot vote.
 func checkMetadataLogMoves(in input) []rule.Finding {
 	if in.old == nil || in.related.Observed == nil || storageType(in.old) != apiv1.StorageJBOD || storageType(in.pool) != apiv1.StorageJBOD {

@@ -40,8 +40,7 @@ var removeNodeIDsUsed = rule.Rule[input]{
 	Check:   checkRemoveNodeIDsUsed,
 }
 
-// checkRemoveNodeIDsUsed: the annotation stays after a scale-down, and chooses again at the
-// next one.
+// checkRemoveNodeIDsUsed warns if the annotation is left over from an earlier scale-down, and selects brokers again in this one.
 func checkRemoveNodeIDsUsed(in input) []rule.Finding {
 	text := in.pool.Annotations[apiv1.AnnotationRemoveNodeIDs]
 	remove, err := nodepool.ParseIDs(text)

@@ -82,8 +82,8 @@ func Rules() []rule.Description {
 	return append(rule.Describe(rules, examples, apiv1.KindKafkaNodePool), rule.Describe(deletionRules, examples, apiv1.KindKafkaNodePool)...)
 }
 
-// observed returns the status that counts: a new object carries none of its own
-// through the API server.
+// observed returns the stored status in an update. For a new object, it returns the object's own status, which the API server
+// leaves empty.
 func (in input) observed() apiv1.KafkaNodePoolStatus {
 	if in.old != nil {
 		return in.old.Status
@@ -91,7 +91,7 @@ func (in input) observed() apiv1.KafkaNodePoolStatus {
 	return in.pool.Status
 }
 
-// wasBroker reports whether the pool's nodes are brokers until this update.
+// wasBroker reports whether the pool had the broker role before this update.
 func (in input) wasBroker() bool {
 	return in.old != nil && nodepool.IsBroker(in.old)
 }

@@ -9,8 +9,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/validation/rule"
 )
 
-// PodPrefix is what the names of a pool's pods begin with, before their node ID;
-// empty for a pool of no cluster.
+// PodPrefix returns the part of a pool's pod names before the node ID. It is empty if the pool has no cluster label.
 func PodPrefix(pool *apiv1.KafkaNodePool) string {
 	cluster := pool.Labels[apiv1.LabelCluster]
 	if cluster == "" {
@@ -27,8 +26,8 @@ var podNamesTaken = rule.Rule[input]{
 	Check:          checkPodNamesTaken,
 }
 
-// checkPodNamesTaken: the pods of pool eu-brokers of Kafka shop have the names of those of
-// pool brokers of Kafka shop-eu.
+// checkPodNamesTaken refuses a pool whose pod names collide with those of another cluster. For example, the pool eu-brokers of
+// the Kafka shop and the pool brokers of the Kafka shop-eu would both have a pod named shop-eu-brokers-0.
 func checkPodNamesTaken(in input) []rule.Finding {
 	prefix := PodPrefix(in.pool)
 	if prefix == "" {

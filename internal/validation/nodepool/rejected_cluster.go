@@ -15,8 +15,9 @@ var poolsRejected = rule.Rule[input]{
 	Check: checkPoolsRejected,
 }
 
-// checkPoolsRejected warns of faults of the Kafka that this change of a running cluster causes. The
-// change of the Kafka may follow. If both are in the same manifests, the Kafka has the finding.
+// checkPoolsRejected warns if this change of a pool makes Strimzi reject the running Kafka. It does not refuse, because a
+// matching change of the Kafka may follow. If the pool and the Kafka are in the same manifests, the finding is reported for the
+// Kafka instead.
 func checkPoolsRejected(in input) []rule.Finding {
 	k := in.related.Kafka
 	if !rule.Settled(k) || k.HandedOver() || in.related.PoolsUnclear || in.related.SameSource {

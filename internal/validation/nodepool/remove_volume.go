@@ -28,8 +28,8 @@ func (in input) removedVolumes() (removed []volume, stay int) {
 	return removed, stay
 }
 
-// volumesUnknown says why it is not known what the volumes of the pool hold; nothing if it is known, or
-// if the pool has no nodes. Files have no status, so nodes that were asked for count, too.
+// volumesUnknown says why the contents of the pool's volumes are unknown. It returns an empty string if they are known, or if the
+// pool has no nodes. Manifest files have no status, so the nodes in spec.replicas count too.
 func (in input) volumesUnknown() string {
 	ids, observed := nodepool.ValidIDs(in.observed().NodeIDs), in.related.Facts()
 	replicas, _ := nodepool.DesiredReplicas(in.old)
@@ -39,7 +39,7 @@ func (in input) volumesUnknown() string {
 	case observed == nil:
 		return "Sluice has not observed this cluster"
 	case observed.UnobservedSince != nil:
-		return unanswered(observed)
+		return unansweredSince(observed)
 	case len(ids) == 0:
 		return "the pool does not list its nodes"
 	}
@@ -66,8 +66,8 @@ var volumesReplaced = rule.Rule[input]{
 	Check:          checkVolumesReplaced,
 }
 
-// checkVolumesReplaced: the name of a claim has the ID of its volume, and Strimzi adds and removes volumes without
-// a check (StorageDiff).
+// checkVolumesReplaced refuses an update that keeps none of the volume IDs. A PVC's name contains its volume ID, and Strimzi adds
+// and removes volumes without any check (StorageDiff).
 func checkVolumesReplaced(in input) []rule.Finding {
 	removed, stay := in.removedVolumes()
 	if len(removed) == 0 || stay > 0 || len(in.pool.Spec.Storage.Volumes) == 0 || in.volumesUnknown() == "" && !in.mayFillUnnoticed() {
@@ -89,7 +89,7 @@ var volumeHoldsReplicas = rule.Rule[input]{
 	Check:          checkVolumeHoldsReplicas,
 }
 
-// checkVolumeHoldsReplicas: a volume that goes takes its replicas with it.
+// checkVolumeHoldsReplicas reports each removed volume that holds or may hold replicas, because they would be lost with it.
 func checkVolumeHoldsReplicas(in input) []rule.Finding {
 	removed, _ := in.removedVolumes()
 	if len(removed) == 0 {
@@ -134,13 +134,13 @@ func (in input) hasControllerMetadata(v volume) bool {
 		slices.ContainsFunc(brokerconfig.Volumes(in.old, nodepool.Node{}), func(old brokerconfig.Volume) bool { return old.Metadata && old.ID == v.id })
 }
 
-// held is what the pool's brokers have on the volumes of one ID.
+// held describes the replicas on one volume ID across the pool's brokers.
 type held struct {
 	brokers  []int32
 	replicas int64
 }
 
-// holding returns it by the volumes' ID.
+// holding returns the replicas that the pool's brokers hold, by volume ID.
 func (in input) holding() map[int64]held {
 	observed := in.related.Facts()
 	if observed == nil {

@@ -17,7 +17,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
-// assignment is what this update makes of all known nodes of the cluster.
+// assignment returns all known pools of the cluster, and the node IDs that each pool has after this update.
 func (in input) assignment() (pools []*apiv1.KafkaNodePool, all map[string]nodepool.Assignment) {
 	validated := in.pool.DeepCopy()
 	validated.Status = in.observed()
@@ -69,7 +69,7 @@ func checkScaleDown(in input) []rule.Finding {
 	return []rule.Finding{f}
 }
 
-// leave says what becomes of brokers and of what they hold.
+// leave returns the warning for brokers that leave the cluster or lose their role, and says what happens to their replicas.
 func (in input) leave(ids []int32, what string) string {
 	text, once := fmt.Sprintf("%s would %s; ", words.Brokers(ids, words.Few), what), "they do so once they are known to hold no replicas"
 	if len(ids) == 1 {
@@ -87,7 +87,7 @@ func (in input) leave(ids []int32, what string) string {
 	case replicas == 0 && skipsCheck(in.related.Kafka):
 		return text + "replicas that are there by then are lost: " + apiv1.AnnotationSkipScaleDownCheck + " on the Kafka switches the check off"
 	case replicas == 0:
-		// What was observed may be minutes old, and topics created since.
+		// The observation may be minutes old, and topics may have been created since then.
 		return text + once
 	case skipsCheck(in.related.Kafka):
 		return text + holdings + ", which are lost: " + apiv1.AnnotationSkipScaleDownCheck + " on the Kafka switches the check off"
@@ -105,7 +105,7 @@ func (in input) describeHoldings(ids []int32) (text string, replicas int64, know
 	case observed == nil:
 		return "it is not known how many replicas " + hold, 0, false
 	case observed.UnobservedSince != nil:
-		return "it is not known how many replicas " + hold + ", because " + unanswered(observed), 0, false
+		return "it is not known how many replicas " + hold + ", because " + unansweredSince(observed), 0, false
 	}
 	var bytes int64
 	sized := true
@@ -149,13 +149,13 @@ func outcomeBesideStrimzi(k *apiv1.Kafka, brokers int) string {
 	return "Sluice empties " + them + " first"
 }
 
-// unanswered says since when what was observed of a cluster may be outdated.
-func unanswered(observed *facts.Cluster) string {
+// unansweredSince says since when Kafka has not answered, which is why the facts may be outdated.
+func unansweredSince(observed *facts.Cluster) string {
 	return "Kafka has not answered since " + observed.UnobservedSince.UTC().Format(time.RFC3339)
 }
 
-// skipsCheck reports whether the operator of a Kafka removes brokers that hold replicas. Strimzi accepts the
-// value in any case (booleanAnnotation in its Annotations.java).
+// skipsCheck reports whether the Kafka allows its operator to remove brokers that still hold replicas. Strimzi ignores the case
+// of the annotation's value (booleanAnnotation in its Annotations.java).
 func skipsCheck(k *apiv1.Kafka) bool {
 	if k == nil {
 		return false
@@ -172,8 +172,8 @@ var scaleDownNeverEnds = rule.Rule[input]{
 	Check: checkScaleDownNeverEnds,
 }
 
-// checkScaleDownNeverEnds: a partition never has two replicas on one broker, so
-// with fewer brokers than the factor the last replicas have nowhere to go.
+// checkScaleDownNeverEnds reports a scale-down to fewer brokers than the highest replication factor. A broker never holds two
+// replicas of one partition, so the last replicas would have nowhere to go.
 func checkScaleDownNeverEnds(in input) []rule.Finding {
 	observed, k := in.related.Facts(), in.related.Kafka
 	if k == nil || observed == nil || observed.HighestFactor == nil || skipsCheck(k) || !in.removesBrokers() {
@@ -204,8 +204,7 @@ func (in input) atRemoval() rule.Finding {
 	return rule.Finding{Path: field.NewPath("spec", "replicas"), Value: strconv.FormatInt(now, 10)}
 }
 
-// remaining counts the brokers that there are or will be, without those that are
-// going. One whose pool is not known stays.
+// remaining counts the existing and new brokers that remain after the update. A broker whose pool is unknown counts as remaining.
 func (in input) remaining() int64 {
 	drain := in.removal.drain
 	count := len(drain.NewDisks)

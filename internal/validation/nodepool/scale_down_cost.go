@@ -23,7 +23,7 @@ import (
 type removal struct {
 	// leaving are the nodes that the validated pool loses.
 	leaving []int32
-	// drain is known if there are facts, and destinations if data is also known to move.
+	// drain is set if the cluster has published facts. destinations is set if those facts also show that data has to move.
 	drain        facts.Drain
 	destinations []facts.Destination
 }
@@ -47,7 +47,7 @@ func (in input) findRemoval() (r removal) {
 	return r
 }
 
-// drainOf has the brokers that all pools lose and gain, because one drain serves them all.
+// drainOf returns the brokers that leave and join in all pools, because a single drain handles the whole cluster.
 func (in input) drainOf(pools []*apiv1.KafkaNodePool, all map[string]nodepool.Assignment) facts.Drain {
 	drain := facts.Drain{Leaving: map[int32]bool{}, NewDisks: map[int32]int64{}, DiskLimit: 1}
 	if policy := moves.PolicyOf(in.related.Kafka); !policy.UsesCruiseControl() {
@@ -106,7 +106,8 @@ func (in input) describeCost() (text string) {
 	return text
 }
 
-// leastTime returns zero if it is not known who moves the replicas, or how fast.
+// leastTime returns the minimum duration of the drain, and the rate per broker. Both are zero if it is unknown who moves the
+// replicas, or how fast.
 func (in input) leastTime(destinations []facts.Destination) (least time.Duration, rate int64) {
 	policy := moves.PolicyOf(in.related.Kafka)
 	var throttle int64
@@ -133,7 +134,8 @@ func (in input) leastTime(destinations []facts.Destination) (least time.Duration
 	return least, rate
 }
 
-// fullestOf prefers a destination that certainly overflows. It finds none if the disks of all are unknown.
+// fullestOf returns the destination that would be fullest, and prefers one that certainly overflows. It skips destinations with
+// unmeasured disks.
 func fullestOf(destinations []facts.Destination) (fullest facts.Destination, found bool) {
 	for _, d := range destinations {
 		switch {

@@ -145,7 +145,7 @@ var storageTypeChanged = rule.Rule[input]{
 	Check:          checkStorageTypeChanged,
 }
 
-// checkStorageTypeChanged: the data stays on the disks of the old type.
+// checkStorageTypeChanged refuses a new storage type, because the data would stay on the old disks.
 func checkStorageTypeChanged(in input) []rule.Finding {
 	if in.old == nil {
 		return nil
@@ -168,7 +168,8 @@ func checkStorageTypeChanged(in input) []rule.Finding {
 	return found
 }
 
-// typeChanged also refuses the removal of a type, after which the next update could set any.
+// typeChanged returns the refusal of a changed storage type. Removing the type is refused too, because the next update could then
+// set any type.
 func (in input) typeChanged(storage *field.Path, element, was, now string) rule.Finding {
 	f := rule.Finding{Severity: rule.Refuse, Path: storage.Child("type"), Element: element, Value: now}
 	f.Message = fmt.Sprintf("the storage type cannot change from %s to %s, because the data would not move along: "+
@@ -186,7 +187,7 @@ var storageShrinks = rule.Rule[input]{
 	Check:   checkStorageShrinks,
 }
 
-// checkStorageShrinks: Kubernetes lets a claim grow, and never shrink
+// checkStorageShrinks refuses a smaller size, because Kubernetes lets a PVC grow but never shrink
 // (ValidatePersistentVolumeClaimUpdate in its pkg/apis/core/validation).
 func checkStorageShrinks(in input) []rule.Finding {
 	if in.old == nil || storageType(in.old) != storageType(in.pool) {
@@ -220,9 +221,8 @@ var storageClassChanged = rule.Rule[input]{
 	Check: checkStorageClassChanged,
 }
 
-// checkStorageClassChanged: the class of a claim cannot change
-// (ValidatePersistentVolumeClaimUpdate, as above). Strimzi then uses the whole old storage (StorageDiff and
-// KafkaPool.fromCrd), also for new nodes.
+// checkStorageClassChanged warns that the storage class of a PVC cannot change (ValidatePersistentVolumeClaimUpdate in
+// Kubernetes). Strimzi then keeps the entire old storage configuration, even for new nodes (StorageDiff and KafkaPool.fromCrd).
 func checkStorageClassChanged(in input) []rule.Finding {
 	if in.old == nil || storageType(in.old) != storageType(in.pool) {
 		return nil

@@ -16,7 +16,7 @@ var storageSize = rule.Rule[input]{
 	Check:        checkStorageSize,
 }
 
-// checkStorageSize leaves the pools of clusters that Sluice runs to fieldUnreadable.
+// checkStorageSize skips clusters that Sluice runs, because fieldUnreadable checks their sizes.
 func checkStorageSize(in input) []rule.Finding {
 	if in.related.Kafka.HandedOver() {
 		return nil
@@ -24,7 +24,7 @@ func checkStorageSize(in input) []rule.Finding {
 	var found []rule.Finding
 	for _, v := range volumesOf(in.pool) {
 		if v.Type != apiv1.StoragePersistentClaim || v.Size == "" && len(in.pool.Spec.Storage.Volumes) > 0 && storageType(in.pool) != apiv1.StorageJBOD {
-			continue // the latter is for jbodVolumes
+			continue // jbodVolumes reports volumes in storage that is not JBOD
 		}
 		f := rule.Finding{Severity: rule.Refuse, Path: v.path.Child("size"), Element: v.key, Value: v.Size}
 		if v.Size == "" {

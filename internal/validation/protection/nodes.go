@@ -80,8 +80,9 @@ var podDeletion = rule.Rule[deletion[metav1.Object]]{
 	Check:          checkPodDeletion,
 }
 
-// checkPodDeletion: Strimzi deletes the pod before the PVCs whose names end with the pod's (ManualPodCleaner). It notices a refusal
-// only after it has waited five minutes for the PVC to go (internalDelete in AbstractNamespacedResourceOperator).
+// checkPodDeletion refuses strimzi.io/delete-pod-and-pvc on a pod with protected PVCs. Strimzi first deletes the pod, and then
+// the PVCs whose names end with the pod's name (ManualPodCleaner). It notices a refusal only after it has waited five minutes for
+// the PVC to disappear (internalDelete in AbstractNamespacedResourceOperator).
 func checkPodDeletion(d deletion[metav1.Object]) []rule.Finding {
 	pod, kafka := d.object, d.related.Kafka
 	if !Protected(kafka) || kafka.HandedOver() || !strings.EqualFold(pod.GetAnnotations()[apiv1.AnnotationDeletePodAndPVC], "true") {

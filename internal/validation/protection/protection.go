@@ -17,7 +17,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/validation/rule"
 )
 
-// The kinds of Kubernetes whose deletion can destroy a cluster. The rules read only their metadata.
+// The built-in Kubernetes kinds whose deletion can destroy a cluster. The rules read only their metadata.
 const (
 	KindPVC       = "PersistentVolumeClaim"
 	KindNamespace = "Namespace"
@@ -38,7 +38,7 @@ func Protected(kafka *apiv1.Kafka) bool {
 	return kafka != nil && kafka.DeletionTimestamp == nil && isPolicy(kafka.Annotations[apiv1.AnnotationDeletionPolicy], apiv1.DeletionPolicyProtect)
 }
 
-// isPolicy reads a deletion policy as for topics: in any case, and without the spaces around it.
+// isPolicy compares a deletion policy in the same way as for topics, ignoring case and surrounding spaces.
 func isPolicy(written, policy string) bool {
 	return strings.EqualFold(strings.TrimSpace(written), policy)
 }

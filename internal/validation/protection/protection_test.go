@@ -48,7 +48,7 @@ func ofKubernetes(kind, name, metadata string) metav1.Object {
 	return new(object[metav1.PartialObjectMetadata](name, metadata, "kind: "+kind))
 }
 
-// verdict is the rule that refuses, "warning" or nothing.
+// verdict returns the name of the rule that refuses, "warning" if there is only a warning, or else an empty string.
 func verdict(t *testing.T, r rule.Result) string {
 	t.Helper()
 	switch {
@@ -62,7 +62,7 @@ func verdict(t *testing.T, r rule.Result) string {
 	return ""
 }
 
-func TestDeletingAKafka(t *testing.T) {
+func TestDeletingAKafkaIsRefusedIfItOrItsTopicsAreProtected(t *testing.T) {
 	t.Parallel()
 	const byAnnotation, byTopic = "kafka-protected-deletion", "kafka-deletion-protected-topics"
 	const brokers, controllers = "replicas: 1, roles: [broker], ", "replicas: 1, roles: [controller], "
@@ -94,7 +94,7 @@ func TestDeletingAKafka(t *testing.T) {
 	}
 }
 
-func TestDeletingAPoolOfAProtectedKafka(t *testing.T) {
+func TestPoolWithNodesOfAProtectedKafkaCannotBeDeleted(t *testing.T) {
 	t.Parallel()
 	related := rule.Related{Kafka: kafka("annotations: {sluice.dev/deletion-policy: protect, strimzi.io/skip-broker-scaledown-check: 'true'}")}
 	related.Kafka.Status.ClusterID = "abc"
@@ -115,7 +115,7 @@ func TestDeletingAPoolOfAProtectedKafka(t *testing.T) {
 	}
 }
 
-func TestTheControllersOfAProtectedKafkaWithoutStatusAreKeptAndNotToBeScaledDown(t *testing.T) {
+func TestDeletingARestoredControllerPoolIsRefusedWithoutAdvisingAScaleDown(t *testing.T) {
 	t.Parallel()
 	for _, roles := range []string{"[controller]", "[controller, broker]"} {
 		restored := pool("", "replicas: 3, roles: "+roles, "")
@@ -126,7 +126,7 @@ func TestTheControllersOfAProtectedKafkaWithoutStatusAreKeptAndNotToBeScaledDown
 	}
 }
 
-func TestDeletingAPVC(t *testing.T) {
+func TestPVCOfAProtectedKafkaCannotBeDeletedWhileItsNodeUsesIt(t *testing.T) {
 	t.Parallel()
 	running := pool("", "replicas: 1, roles: [broker], "+deletedDisk, "nodeIds: [0, 11]")
 	for name, tc := range map[string]struct {
@@ -164,7 +164,7 @@ func TestOnlyTheAnnotationOfAKafkaProtectsItsNamespace(t *testing.T) {
 	}
 }
 
-func TestWhichCRDsCannotBeDeleted(t *testing.T) {
+func TestCRDsThatProtectedResourcesDependOnCannotBeDeleted(t *testing.T) {
 	t.Parallel()
 	for name, tc := range map[string]struct {
 		kafka, disk, topic string
@@ -192,7 +192,7 @@ func TestWhichCRDsCannotBeDeleted(t *testing.T) {
 	}
 }
 
-func TestProtectionIsLiftedInAChangeOfItsOwn(t *testing.T) {
+func TestLiftingProtectionTogetherWithASpecChangeIsRefused(t *testing.T) {
 	t.Parallel()
 	const spec, changed = "spec: {kafka: {config: {num.partitions: 3}}}", "spec: {kafka: {config: {num.partitions: 6}}}"
 	old := object[apiv1.Kafka]("c", protect, spec)
@@ -214,7 +214,7 @@ func TestProtectionIsLiftedInAChangeOfItsOwn(t *testing.T) {
 	}
 }
 
-// pvcs has one PVC of the pool p, which a resource of that kind owns.
+// pvcs returns one PVC of the pool p, which is owned by a resource of the kind owner.
 func pvcs(owner, metadata string) map[string][]metav1.PartialObjectMetadata {
 	pvc := object[metav1.PartialObjectMetadata]("data-c-p-0", metadata, "")
 	pvc.Labels[apiv1.LabelPoolName] = cmp.Or(pvc.Labels[apiv1.LabelPoolName], "p")
@@ -290,7 +290,7 @@ func TestSkippingTheScaleDownCheckDoesNotDeleteTheDisksOfProtectedTopics(t *test
 	}
 }
 
-func TestAskingStrimziToDeleteAPodWithItsPVCs(t *testing.T) {
+func TestDeletePodAndPVCAnnotationIsRefusedWhileAPVCIsProtected(t *testing.T) {
 	t.Parallel()
 	const asks, released = "annotations: {strimzi.io/delete-pod-and-pvc: 'True'}", "annotations: {sluice.dev/deletion-policy: delete}"
 	const twoDisks = "storage: {type: jbod, volumes: [{id: 0, type: persistent-claim, size: 1Gi}, {id: 1, type: persistent-claim, size: 1Gi}]}"

@@ -83,8 +83,8 @@ func TopicsLostWithPool(pool *apiv1.KafkaNodePool, related rule.Related) []strin
 // deletedDisks has the sorted names of the pools and PVCs whose disks are deleted with their cluster.
 type deletedDisks struct {
 	ofBrokers, ofControllers []string
-	// ownedPVCs may have records, and have an owner reference to the Kafka (Sluice) or to a pool (Strimzi). That reference is
-	// what deletes a PVC, and it stays after deleteClaim: false until the operator has updated the PVC.
+	// ownedPVCs are the PVCs that may hold records and have an owner reference to the Kafka (Sluice) or to a pool (Strimzi). That
+	// reference causes the PVC's deletion, and it remains after deleteClaim: false until the operator has updated the PVC.
 	ownedPVCs []string
 	// unapplied is used instead of ownedPVCs if the PVCs are unknown. It has the pools of brokers whose spec keeps the disks,
 	// but may have said otherwise when the operator last updated the PVCs.

@@ -57,7 +57,8 @@ var withoutCruiseControl = rule.Rule[input]{
 	Check:    checkWithoutCruiseControl,
 }
 
-// checkWithoutCruiseControl: Strimzi marks such a resource NotReady (KafkaRebalanceAssemblyOperator).
+// checkWithoutCruiseControl warns about a rebalance of a Strimzi cluster without Cruise Control, which Strimzi marks as NotReady
+// (KafkaRebalanceAssemblyOperator).
 func checkWithoutCruiseControl(in input) []rule.Finding {
 	k := in.related.Kafka
 	policy := moves.PolicyOf(k)

@@ -30,8 +30,8 @@ var diskWithGoals = rule.Rule[input]{
 	Check:   checkDiskWithGoals,
 }
 
-// checkDiskWithGoals: Cruise Control balances disks by goals of its own and
-// refuses others with it.
+// checkDiskWithGoals refuses goals together with rebalanceDisk, because Cruise Control balances disks with its own goals and
+// rejects others.
 func checkDiskWithGoals(in input) []rule.Finding {
 	if !in.rebalance.Spec.RebalanceDisk || len(in.rebalance.Spec.Goals) == 0 {
 		return nil

@@ -14,8 +14,7 @@ var excludedTopics = rule.Rule[input]{
 	Check:   checkExcludedTopics,
 }
 
-// checkExcludedTopics only warns: Cruise Control reads Java's expressions, which may
-// say more.
+// checkExcludedTopics only warns, because Cruise Control uses Java's regular expressions, which support more syntax than Go's.
 func checkExcludedTopics(in input) []rule.Finding {
 	topics := in.rebalance.Spec.ExcludedTopics
 	_, err := placement.ParseTopics(topics)

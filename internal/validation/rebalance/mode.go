@@ -19,7 +19,7 @@ func checkModeUnknown(in input) []rule.Finding {
 		apiv1.ModeFull, apiv1.ModeAddBrokers, apiv1.ModeRemoveBrokers, apiv1.ModeRemoveDisks)
 }
 
-// mode of the rebalance, full where none is given.
+// mode returns the mode of the rebalance, which defaults to full.
 func (in input) mode() string {
 	if in.rebalance.Spec.Mode == "" {
 		return apiv1.ModeFull

@@ -37,8 +37,7 @@ var rules = []rule.Rule[input]{
 	withoutCruiseControl,
 }
 
-// Validate returns the findings for a rebalance; old is nil on creation. A template is
-// never run, and has none.
+// Validate returns the findings for a rebalance; old is nil on creation. A template gets no findings, because it is never run.
 func Validate(rebalance, old *apiv1.KafkaRebalance, related rule.Related) rule.Result {
 	return rule.Changes(rebalance, old, old != nil, func(r, _ *apiv1.KafkaRebalance) []rule.Finding {
 		if r.IsTemplate() {

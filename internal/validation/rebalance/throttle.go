@@ -38,7 +38,7 @@ func checkSettingNegative(in input) []rule.Finding {
 	return found
 }
 
-// lowestThrottle in bytes a second; less is most often meant to be megabytes.
+// lowestThrottle is in bytes per second. A user who sets less most likely means megabytes.
 const lowestThrottle = 1_000_000
 
 var throttleLow = rule.Rule[input]{

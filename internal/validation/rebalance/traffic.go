@@ -16,7 +16,7 @@ var leadersOnly = rule.Rule[input]{
 	Check: checkLeadersOnly,
 }
 
-// checkLeadersOnly refuses what would copy data for a user who has asked not to.
+// checkLeadersOnly refuses settings that would copy data although the user has asked to change only leaders.
 func checkLeadersOnly(in input) []rule.Finding {
 	if _, err := kafkarebalance.LeadersOnly(in.rebalance, in.plannedByCruiseControl()); err != nil {
 		return []rule.Finding{{

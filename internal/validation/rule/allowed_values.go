@@ -23,8 +23,7 @@ type Choice struct {
 // TrueOrFalse are the values of boolean annotations.
 var TrueOrFalse = []string{"true", "false"}
 
-// CheckChoices warns of annotations with other than the possible values. equal
-// compares two values.
+// CheckChoices warns about annotations whose value is not among the allowed values. equal compares two values.
 func CheckChoices(annotations map[string]string, choices []Choice, equal func(a, b string) bool) []Finding {
 	var found []Finding
 	for _, c := range choices {

@@ -16,14 +16,14 @@ import (
 // ClusterLabelUnknown is the name of the rule whose check is CheckClusterLabel.
 const ClusterLabelUnknown = "cluster-label-unknown"
 
-// CheckClusterLabel warns of a label strimzi.io/cluster that names no cluster, if it is similar to
-// the name of one. Without a similar name the Kafka is probably applied later.
+// CheckClusterLabel warns if the label strimzi.io/cluster matches no cluster but resembles the name of one. If no name is
+// similar, the Kafka will probably be applied later, so there is no warning.
 func CheckClusterLabel(object metav1.Object, related Related) []Finding {
 	name := object.GetLabels()[apiv1.LabelCluster]
 	if name == "" || slices.Contains(related.Clusters, name) {
 		return nil
 	}
-	// Clusters are numbered on purpose: kafka-2 is no mistyped kafka-1.
+	// Names that differ only in their digits are intentional: kafka-2 is not a typo for kafka-1.
 	others := slices.DeleteFunc(slices.Clone(related.Clusters), func(other string) bool { return withoutDigits(other) == withoutDigits(name) })
 	similar := words.Similar(name, others)
 	if len(similar) == 0 {

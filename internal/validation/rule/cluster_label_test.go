@@ -9,7 +9,7 @@ import (
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 )
 
-func TestCheckClusterLabel(t *testing.T) {
+func TestMistypedClusterLabelSuggestsASimilarName(t *testing.T) {
 	t.Parallel()
 	for name, tc := range map[string]struct {
 		label    string

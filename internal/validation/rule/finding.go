@@ -24,20 +24,19 @@ type Finding struct {
 	Rule string
 	// Severity is whether the fault refuses or warns.
 	Severity Severity
-	// Path is where the fault stands.
+	// Path is the path of the faulty field.
 	Path *field.Path
-	// Element identifies the faulty element within the object by its name, not
-	// by its index, so that reordering a list makes no old fault a new one.
+	// Element identifies the faulty element within the object by its name, not by its index, so that reordering a list does not
+	// make an existing fault look new.
 	Element string
-	// Value is the faulty value, as it is shown and compared. Empty means that
-	// what should be there is missing.
+	// Value is the faulty value, as it is shown and compared. It is empty if a required value is missing.
 	Value string
 	// Message says why it is a fault and what to write instead.
 	Message string
 	// Forbidden marks a field that must not be there, whatever its value is.
 	Forbidden bool
-	// Joining marks a rule that needs another object, which may arrive later:
-	// the webhook warns unless that object is settled.
+	// Joining marks a finding that depends on another object, which may be applied later. Such a finding is only a warning until
+	// the Kafka is settled; see Settle.
 	Joining bool
 	// Losses are the changes that the finding is about, so that the deleted records can be counted.
 	Losses []loss.Change
@@ -45,16 +44,15 @@ type Finding struct {
 	Policy, Suggestion string
 }
 
-// OnlyWarn makes refusals warnings.
+// OnlyWarn turns all refusals into warnings, in place.
 func OnlyWarn(found []Finding) {
 	for i := range found {
 		found[i].Severity = Warn
 	}
 }
 
-// identity is what makes a fault the same fault in the old object and in the
-// new one. The severity belongs to it: a fault that was a mere warning is new as
-// a refusal, as when a topic becomes managed.
+// identity decides whether a fault in the new object is the same as a fault in the old object. It includes the severity, so that
+// a warning that becomes a refusal counts as new, for example when a topic becomes managed.
 type identity struct {
 	rule     string
 	severity Severity
@@ -66,8 +64,7 @@ func (f Finding) identity() identity {
 	return identity{rule: f.Rule, severity: f.Severity, element: f.Element, value: f.Value}
 }
 
-// Text is what is said of a finding after its path: of a refusal the same words
-// as in AsError, of a warning the whole message.
+// Text returns the text that follows a finding's path. A refusal has the same text as in AsError, and a warning has its whole message.
 func (f Finding) Text() string {
 	if f.Severity == Refuse {
 		return f.AsError().ErrorBody()
@@ -75,8 +72,7 @@ func (f Finding) Text() string {
 	return words.Printable(f.Message) + f.ruleName()
 }
 
-// ruleName is how every text ends that a rule says: with the rule's name in
-// docs/reference/rules.md.
+// ruleName returns the suffix of a finding's text: the name of its rule in docs/reference/rules.md, in brackets.
 func (f Finding) ruleName() string {
 	if f.Rule == "" {
 		return ""

@@ -18,8 +18,7 @@ const (
 	maxDetail = 1000
 )
 
-// Errors returns the refusals with path, value, reason and fix. The list is
-// empty where nothing is refused.
+// Errors returns the refusals as field errors, each with path, value, reason and fix. The list is empty if nothing is refused.
 func (r Result) Errors() field.ErrorList {
 	var list field.ErrorList
 	for i, f := range r.Refusals {
@@ -33,8 +32,8 @@ func (r Result) Errors() field.ErrorList {
 	return list
 }
 
-// AsError words a finding with its path, the value, why, the fix and the rule's
-// name, whatever its severity. Very long parts lose some of their text.
+// AsError formats a finding of any severity as a field error with its path, value, reason, fix and rule name. Very long parts are
+// shortened.
 func (f Finding) AsError() *field.Error {
 	e := &field.Error{
 		Type: field.ErrorTypeInvalid, Field: words.CutMiddle(words.Printable(f.Path.String()), maxField),

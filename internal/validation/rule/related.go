@@ -15,15 +15,14 @@ import (
 	"github.com/sluice-kafka/sluice/internal/topic/topicplan"
 )
 
-// Related are the objects that rules compare a validated one with, as far as they
-// are known.
+// Related has the other objects that the rules compare the validated object with, as far as they are known.
 type Related struct {
 	// Kafka that a topic or a node pool belongs to; nil if it is unknown.
 	Kafka *apiv1.Kafka
-	// Kafkas are those that may depend on a namespace or a CRD that is to be deleted. For a CRD, Pools and AllTopics are
-	// those of all namespaces.
+	// Kafkas are the clusters that may depend on a namespace or a CRD that is to be deleted. For a CRD, Pools and AllTopics cover
+	// all namespaces.
 	Kafkas []apiv1.Kafka
-	// OldKafka is the version of Kafka before the change, if both are applied together with a topic.
+	// OldKafka is the Kafka resource before the change, if a topic is applied together with a change of its Kafka.
 	OldKafka *apiv1.Kafka
 	// Live is the state of the topics in Kafka. Only `sluice validate --bootstrap-server` has it.
 	Live *Live
@@ -32,20 +31,19 @@ type Related struct {
 	// External reports that a topic belongs to a Kafka cluster outside of Kubernetes,
 	// which the operator is configured to manage topics in.
 	External bool
-	// ReplicasEngine reports that Sluice may change replication factors in that cluster.
+	// ReplicasEngine reports that Sluice may change replication factors in the external cluster.
 	ReplicasEngine bool
-	// Alterable, if set, replaces that of Options in that cluster.
+	// Alterable, if set, overrides Options.Alterable for the external cluster.
 	Alterable *topicplan.Alterable
-	// Clusters are the names that the label strimzi.io/cluster of the validated object can
-	// have, if there is no Kafka with its present one.
+	// Clusters are the valid values for the validated object's label strimzi.io/cluster. They are set only if the label matches no Kafka.
 	Clusters []string
-	// Topics of the same Kafka that have the name of the validated topic, or one that
-	// Kafka's metrics cannot distinguish from it. The validated one may be among them.
+	// Topics are the KafkaTopics of the same Kafka whose topic name equals that of the validated topic, or collides with it in
+	// Kafka's metrics. The validated topic may be among them.
 	Topics []apiv1.KafkaTopic
 	// Former has the related objects in the cluster that a topic's old label names, if the update changes that label.
 	Former *Related
-	// AllTopics are those of a validated Kafka, if it is to be deleted, changes a default that decides which records are
-	// deleted, or hands its topics over.
+	// AllTopics are all topics of a validated Kafka. They are set if the Kafka is to be deleted, changes a default that decides
+	// which records are deleted, or hands its topics over to another operator.
 	AllTopics []apiv1.KafkaTopic
 	// Policies are the organization's own rules for topics. BudgetUsed returns how much of a policy's budget the
 	// other resources in the namespace of the validated topic use.
@@ -57,8 +55,7 @@ type Related struct {
 	Pools []apiv1.KafkaNodePool
 	// AllPools reports that Pools is complete.
 	AllPools bool
-	// PoolsUnclear reports that more pools are known to exist, but not their content:
-	// nobody can count brokers and controllers.
+	// PoolsUnclear reports that more pools exist whose content is unknown, so brokers and controllers cannot be counted.
 	PoolsUnclear bool
 	// PVCs has the metadata of the PVCs of Kafka clusters by namespace, if a deletion may take the disks of a protected topic with
 	// it. It lacks the namespaces whose PVCs could not be read.
@@ -66,19 +63,18 @@ type Related struct {
 	// SameSource reports that the Kafka and its pools come from the same manifests:
 	// none of them is still to be applied, and rules about both can refuse.
 	SameSource bool
-	// SamePodNames are the pools of the namespace whose pods have the names of the
-	// validated pool's. The validated pool may be among them.
+	// SamePodNames are the pools in the namespace whose pod names have the same prefix as those of the validated pool, which may
+	// be among them.
 	SamePodNames []apiv1.KafkaNodePool
 	// Observed is what the operator observed of a cluster that Sluice runs; nil if unknown.
 	Observed *facts.Cluster
 	// Monitored has the facts of a cluster that Strimzi runs; nil if there are no current ones. They may add a refusal or a
 	// figure, but never show that a change is safe: Strimzi does not check again before it deletes a pool or a volume.
 	Monitored *facts.Cluster
-	// DrainTemplate is the KafkaRebalance whose spec the drain of a pool's brokers would get; nil if there is none.
+	// DrainTemplate is the KafkaRebalance template that is used to drain a pool's brokers; nil if there is none.
 	DrainTemplate *apiv1.KafkaRebalance
 
-	// Templates has, for the names of KafkaRebalances that a Kafka uses as templates,
-	// whether they exist. A name that is absent is unknown.
+	// Templates says, by name, whether each KafkaRebalance that a Kafka uses as a template exists. If a name is absent, that is unknown.
 	Templates map[string]bool
 }
 
@@ -89,7 +85,7 @@ type Live struct {
 	// Configs and Partitions are by topic. They lack the topics that could not be read.
 	Configs    map[string]observed.TopicConfigs
 	Partitions map[string]int64
-	// KnowsOld reports that a resource without an old version is new.
+	// KnowsOld reports that the old manifests were given too, so a resource without an old version is really new.
 	KnowsOld bool
 }
 
@@ -141,7 +137,7 @@ func (r *Related) Brokers() map[int32]bool {
 	return ids
 }
 
-// StayingPools returns the pools that are not being deleted; none if they are unclear.
+// StayingPools returns the pools that are not being deleted. It returns nil if PoolsUnclear is set.
 func (r *Related) StayingPools() []*apiv1.KafkaNodePool {
 	if r.PoolsUnclear {
 		return nil

@@ -6,21 +6,21 @@ import (
 	"strings"
 )
 
-// Result is what the rules say of an object, sorted by path.
+// Result has the findings for an object, sorted by path.
 type Result struct {
 	// Refusals are the faults that refuse the request.
 	Refusals []Finding
-	// Warnings are the faults that let it through.
+	// Warnings are the faults that are reported without refusing the request.
 	Warnings []Finding
 }
 
-// NewResult sorts findings. A warning is dropped if its path is also refused. A policy's refusal drops none,
-// because the value is valid, and is applied in warn-only mode.
+// NewResult sorts findings into refusals and warnings. A warning is dropped if its path is also refused. A refusal by a policy
+// does not drop warnings, because the value itself is valid and is applied in warn-only mode.
 func NewResult(found []Finding) Result {
-	all := make([]placed, len(found))
+	all := make([]findingWithPath, len(found))
 	refused := map[string]bool{}
 	for i := range found {
-		all[i] = placed{Finding: &found[i], path: found[i].Path.String()}
+		all[i] = findingWithPath{Finding: &found[i], path: found[i].Path.String()}
 		if found[i].Severity == Refuse && found[i].Policy == "" {
 			refused[all[i].path] = true
 		}
@@ -46,14 +46,14 @@ func (r Result) With(found []Finding) Result {
 	return NewResult(slices.Concat(r.Refusals, r.Warnings, found))
 }
 
-// WithSchemaFindings adds findings about fields that do not exist, which are Forbidden, and about what else the schema
-// does not allow, unless another rule explains them better.
+// WithSchemaFindings adds findings about unknown fields, which are marked Forbidden, and about other schema violations. It skips
+// the findings that another rule already explains better.
 func (r Result) WithSchemaFindings(found []Finding) Result {
 	if len(found) == 0 {
 		return r
 	}
 	all := slices.Concat(r.Refusals, r.Warnings)
-	e := explanations{said: map[string]bool{}, refused: map[string]bool{}, incomplete: map[string]bool{}}
+	e := explanations{reported: map[string]bool{}, refused: map[string]bool{}, incomplete: map[string]bool{}}
 	for _, f := range all {
 		e.add(f)
 	}
@@ -65,37 +65,38 @@ func (r Result) WithSchemaFindings(found []Finding) Result {
 	return NewResult(all)
 }
 
-// explanations are the paths of findings. incomplete has those of the objects in which a refusal misses something.
-type explanations struct{ said, refused, incomplete map[string]bool }
+// explanations records the paths of the existing findings. reported has all paths, refused has the refused paths, and incomplete has
+// the paths at or below which a refusal reports a missing value.
+type explanations struct{ reported, refused, incomplete map[string]bool }
 
 func (e explanations) add(f Finding) {
 	path := f.Path.String()
-	e.said[path] = true
+	e.reported[path] = true
 	if f.Severity != Refuse {
 		return
 	}
 	e.refused[path] = true
 	if f.Value == "" && !f.Forbidden {
-		for _, outer := range around(path) {
+		for _, outer := range enclosingPaths(path) {
 			e.incomplete[outer] = true
 		}
 	}
 }
 
-// explain reports whether a finding of the schema adds nothing.
+// explain reports whether the existing findings already cover a schema finding.
 func (e explanations) explain(f Finding) bool {
 	path := f.Path.String()
 	switch {
 	case f.Forbidden:
-		return e.said[path]
-	case f.Severity == Warn && e.said[path], f.Value == "" && e.incomplete[path]:
+		return e.reported[path]
+	case f.Severity == Warn && e.reported[path], f.Value == "" && e.incomplete[path]:
 		return true
 	}
-	return slices.ContainsFunc(around(path), func(outer string) bool { return e.refused[outer] })
+	return slices.ContainsFunc(enclosingPaths(path), func(outer string) bool { return e.refused[outer] })
 }
 
-// around returns a path, and those of the objects and lists that it is in.
-func around(path string) []string {
+// enclosingPaths returns a path, and the paths of all objects and lists that contain it.
+func enclosingPaths(path string) []string {
 	all := []string{path}
 	for end, c := range path[:min(len(path), maxField)] { // only a key makes a path longer
 		if c == '.' || c == '[' {
@@ -105,13 +106,13 @@ func around(path string) []string {
 	return all
 }
 
-// placed is a finding with the text of its path, which is too costly to build for each comparison.
-type placed struct {
+// findingWithPath is a finding with the text of its path, which is too costly to build for each comparison.
+type findingWithPath struct {
 	*Finding
 	path string
 }
 
-func compareFindings(a, b placed) int {
+func compareFindings(a, b findingWithPath) int {
 	return cmp.Or(
 		compareNatural(a.path, b.path),
 		cmp.Compare(a.Rule, b.Rule),
@@ -119,8 +120,7 @@ func compareFindings(a, b placed) int {
 	)
 }
 
-// compareNatural orders texts with the numbers in them by value, so that
-// volumes[2] stands before volumes[10].
+// compareNatural compares strings, and orders the numbers in them by value, so that volumes[2] comes before volumes[10].
 func compareNatural(a, b string) int {
 	for a != "" && b != "" {
 		da, db := digits(a), digits(b)

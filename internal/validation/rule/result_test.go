@@ -18,7 +18,7 @@ func warnings(n int) []Finding {
 	return found
 }
 
-func TestWarningTexts(t *testing.T) {
+func TestWarningsAreLimitedInNumberAndLength(t *testing.T) {
 	t.Parallel()
 	long := field.NewPath("spec", "config").Key(strings.Repeat("k", 500))
 	for name, tc := range map[string]struct {
@@ -60,7 +60,7 @@ func TestWarningTexts(t *testing.T) {
 	}
 }
 
-func TestErrors(t *testing.T) {
+func TestRefusalsAreSortedAndLimitedInNumberAndLength(t *testing.T) {
 	t.Parallel()
 	var found []Finding
 	for i := range 150 {
@@ -91,7 +91,7 @@ func TestErrors(t *testing.T) {
 }
 
 // The name leads to the rule's part of docs/reference/rules.md.
-func TestRuleIsNamedAtTheEnd(t *testing.T) {
+func TestMessagesEndWithTheRuleName(t *testing.T) {
 	t.Parallel()
 	at := field.NewPath("spec", "x")
 	of := func(s Severity, message string) Finding {
@@ -109,7 +109,7 @@ func TestRuleIsNamedAtTheEnd(t *testing.T) {
 	whole := strings.Repeat("m", 256-len("spec.x: "))
 	for message, want := range map[string]string{
 		"why": "spec.x: why" + name,
-		// The fix, at the end of a message, is worth more than the name.
+		// The fix at the end of a message is more important than the rule's name.
 		whole: "spec.x: " + whole,
 		long:  "…" + name,
 	} {
@@ -134,7 +134,7 @@ func TestRefusalSilencesWarningOfTheSamePath(t *testing.T) {
 	}
 }
 
-func TestIntroduced(t *testing.T) {
+func TestOnlyFindingsThatTheOldObjectLacksAreNew(t *testing.T) {
 	t.Parallel()
 	f := func(rule, element, value string, s Severity) Finding {
 		return Finding{Rule: rule, Element: element, Value: value, Severity: s}
@@ -160,7 +160,7 @@ func TestIntroduced(t *testing.T) {
 	}
 }
 
-func TestCompareNatural(t *testing.T) {
+func TestNumbersInPathsAreSortedByValue(t *testing.T) {
 	t.Parallel()
 	sorted := []string{"", "a", "a[2]", "a[02]", "a[10]", "a[10].b", "a[10].c", "a[18446744073709551616]", "b"}
 	for i, a := range sorted {
@@ -182,7 +182,7 @@ func sign(n int) int {
 	return 0
 }
 
-func TestAValueIsExplainedOnlyOnce(t *testing.T) {
+func TestSchemaFindingIsDroppedIfAnotherRuleCoversIt(t *testing.T) {
 	t.Parallel()
 	list := field.NewPath("spec", "listeners")
 	value := list.Index(1).Child("type")
@@ -211,7 +211,7 @@ func TestAValueIsExplainedOnlyOnce(t *testing.T) {
 	}
 }
 
-func TestNamingTheResourceCostsNoMessageItsEndAndTenWarningsFitTheAPIServer(t *testing.T) {
+func TestWarningsWithResourceNamesKeepTheirMessageAndFitTheAPIServerLimit(t *testing.T) {
 	t.Parallel()
 	const ruleName = "kafka-deletion-protected-topics"
 	fits := strings.Repeat("ä", maxWarning-len("spec: end")) + "end"

@@ -1,5 +1,5 @@
-// Package rule has what all rules of admission share. A rule is a pure function of an
-// object, its old version and its related objects, and returns findings.
+// Package rule has the types and helpers that all admission rules share. A rule is a pure function that takes an object, its old
+// version and its related objects, and returns findings.
 package rule
 
 import (
@@ -12,13 +12,12 @@ import (
 
 // Options are settings of the operator that rules depend on.
 type Options struct {
-	// StrictConfig refuses options that would otherwise only give a warning,
-	// because they are ignored or make writes fail.
+	// StrictConfig refuses configs that are ignored or that make writes fail. Otherwise, they only cause a warning.
 	StrictConfig bool
-	// KafkaVersion is the version whose options are valid if neither the object nor
-	// its Kafka specifies one. If it is empty, the options of all versions are.
+	// KafkaVersion is the version against which configs are checked if neither the object nor its Kafka specifies one. If it is
+	// empty, the configs of all versions are valid.
 	KafkaVersion string
-	// Alterable are the options of topics that the operator may alter.
+	// Alterable are the topic configs that the operator may alter.
 	Alterable topicplan.Alterable
 	// AllowPrivilegedPods allows pods that violate the restricted Pod Security
 	// Standard in clusters that Sluice runs.
@@ -39,25 +38,27 @@ const (
 type Rule[In any] struct {
 	// Name is stable: findings, metrics and docs/reference/rules.md carry it.
 	Name string
-	// Summary says in Markdown, on one line, what is wrong. It is empty if a rule
-	// with the same name, for another kind, has it.
+	// Summary describes the fault in one line of Markdown. If several kinds have a rule with the same name, only one of them has
+	// a summary.
 	Summary string
-	// Kinds that the rule applies to, if not to all kinds of its list.
+	// Kinds are the kinds that the rule applies to. If it is nil, the rule applies to all kinds that are passed to Describe.
 	Kinds []string
 
-	// The following properties are set where Summary is.
+	// Set the following properties only on the rule that has the Summary.
 
 	// Clusters and Needs say where the rule works.
 	Clusters Clusters
 	Needs    Needs
 	// Reads says which findings still hold if a manifest is incomplete.
 	Reads Reads
-	// StopsCluster makes the cluster controller change no pod while the rule refuses a stored Kafka or pool. Set it only
-	// if the nodes cannot run with the mistake, because existing clusters that break the rule stand still after an upgrade.
+	// StopsCluster keeps the cluster controller from changing any pod while the rule refuses a stored Kafka or pool. Set it only
+	// if the nodes cannot run with the mistake, because existing clusters that break the rule stop being updated after an upgrade
+	// of Sluice.
 	StopsCluster bool
-	// AlwaysEnforced makes the rule refuse in warn-only mode, too, and says what a request could do otherwise. Set it if
-	// the rule protects others from a tenant, if data could be lost without the rule, or if breaking it gets around such a
-	// rule. What the other rules find is also rejected or ignored by a controller, Kubernetes or Kafka.
+	// AlwaysEnforced, if not empty, makes the rule refuse even in warn-only mode. Its text describes the harm that a request
+	// could otherwise do. Set it if the rule protects other tenants, if data could be lost without the rule, or if breaking the
+	// rule bypasses such a rule. The faults that all other rules find are also rejected or ignored by a controller, Kubernetes or
+	// Kafka.
 	AlwaysEnforced string
 
 	Check func(In) []Finding
@@ -108,9 +109,8 @@ func Describe[In any](rules []Rule[In], examples fs.FS, kinds ...string) []Descr
 	return all
 }
 
-// Changes applies find to the new object and, on an update, to the old one: only
-// what the update introduces counts. A fault that was there before never prevents
-// a change of something else.
+// Changes runs find on the new object and, in an update, also on the old object. It returns only the findings that the update
+// introduces, so an existing fault never blocks an unrelated change.
 func Changes[T metav1.Object](object, old T, update bool, find func(object, old T) []Finding) Result {
 	if object.GetDeletionTimestamp() != nil {
 		return Result{}

@@ -1,21 +1,21 @@
 package rule
 
-// Clusters are those in which a rule finds something. The page of the rule says so, and a test of
-// internal/rulesdoc tries its example in both kinds of cluster.
+// Clusters says in which clusters a rule applies. The rule's documentation shows this, and a test in internal/rulesdoc tries the
+// rule's example in both kinds of cluster.
 type Clusters int
 
 // Clusters of a rule.
 const (
 	// AllClusters is the default.
 	AllClusters Clusters = iota
-	// OfSluice are those that Sluice runs. Only they have Related.Observed.
+	// OfSluice are the clusters that Sluice runs. Only they have Related.Observed.
 	OfSluice
-	// OfStrimzi are those that Sluice does not run.
+	// OfStrimzi are the clusters that Sluice does not run.
 	OfStrimzi
 )
 
-// Needs is what a rule has to know besides manifests. Admission has all of it, `sluice validate` only some.
-// The same test removes it from the example.
+// Needs says what a rule has to know besides the manifests. Admission has all of this information, but `sluice validate` has only
+// some. A test in internal/rulesdoc also tries the rule's example without the information.
 type Needs int
 
 // Needs of a rule; each includes those before it.

@@ -8,8 +8,8 @@ import (
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 )
 
-// Settle turns refusals that depend on another object into warnings unless that object
-// is settled: resources may be applied in any order, and a missing one may follow.
+// Settle turns the refusals that depend on another object (see Finding.Joining) into warnings, unless settled is true. Resources
+// may be applied in any order, so a missing object may still follow.
 func Settle(found []Finding, settled bool) []Finding {
 	if settled {
 		return found

@@ -10,9 +10,9 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
-// Sizes of what is shown: the number of warnings, and characters in each and in its path. The API server cuts warnings to
-// maxWarning when they exceed 4,096 characters together (k8s.io/apiserver pkg/endpoints/filters/warning.go), which ten of
-// maxNamedWarning do not.
+// Limits on the number of warnings, and on the characters in a warning and in its path. The API server cuts each warning to
+// maxWarning characters if all warnings together exceed 4,096 characters (k8s.io/apiserver pkg/endpoints/filters/warning.go). Ten
+// warnings of maxNamedWarning characters stay below that total.
 const (
 	maxWarnings     = 10
 	maxWarning      = 256
@@ -27,7 +27,7 @@ type Resource struct {
 	Kind, Namespace, Name string
 }
 
-// Warnings is Result.WarningTexts with the resource between each message and its rule's name.
+// Warnings is like Result.WarningTexts, but names the resource between each message and its rule's name.
 func (r Resource) Warnings(result Result) []string {
 	var texts []string
 	for _, f := range result.shownWarnings() {
@@ -39,7 +39,8 @@ func (r Resource) Warnings(result Result) []string {
 // Warning returns a warning that comes from no rule.
 func (r Resource) Warning(path, message string) string { return r.warning(path, message, "") }
 
-// warning shortens the resource's name before it leaves the path and the message fewer than maxWarning characters.
+// warning formats one warning. If it is too long, the resource's name is shortened, so that the path and the message keep at
+// least maxWarning characters.
 func (r Resource) warning(path, message, ruleName string) string {
 	name := r.Name
 	if r.Namespace != "" {
@@ -50,8 +51,8 @@ func (r Resource) warning(path, message, ruleName string) string {
 	return words.CutEnd(text, room-utf8.RuneCountInString(name)) + " (" + name + ")" + ruleName
 }
 
-// WarningTexts returns at most ten texts of at most 256 characters each, every one beginning with its path. Where there
-// are more than ten, the tenth says how many and at which paths.
+// WarningTexts returns at most ten warnings of at most 256 characters, each of which begins with its path. If there are more than
+// ten, the tenth text says how many remain and lists their paths.
 func (r Result) WarningTexts() []string {
 	var texts []string
 	for _, f := range r.shownWarnings() {
@@ -64,7 +65,7 @@ func (r Result) shownWarnings() []Finding {
 	if len(r.Warnings) <= maxWarnings {
 		return r.Warnings
 	}
-	// Those about deleted records must be among the ten.
+	// Warnings about deleted records come first, so that they are among the ten that are shown.
 	warnings := slices.SortedStableFunc(slices.Values(r.Warnings), func(a, b Finding) int { return cmp.Compare(len(b.Losses), len(a.Losses)) })
 	return append(warnings[:maxWarnings-1], moreWarnings(warnings[maxWarnings-1:]))
 }
@@ -80,8 +81,8 @@ func moreWarnings(rest []Finding) Finding {
 	return Finding{Path: rest[0].Path, Message: fmt.Sprintf("%d more warnings, at %s", len(rest), strings.Join(paths, ", "))}
 }
 
-// warning is the finding's path and message with the rule's name at its end. The name
-// is left out where a message would lose its end, which says what to do, to it.
+// warning returns the finding's path, message and rule name. The rule name is omitted if it alone would cut off the end of the
+// message, which says what to do.
 func (f Finding) warning() string {
 	text, name := warningLine(f.Path.String(), f.Message), f.ruleName()
 	if size := utf8.RuneCountInString(text); size <= maxWarning && size+len(name) > maxWarning {

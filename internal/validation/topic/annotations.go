@@ -10,7 +10,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
-// topicChoices are read in any case.
+// topicChoices are the topic annotations with a fixed set of values, which are case-insensitive.
 var topicChoices = []rule.Choice{
 	{Annotation: apiv1.AnnotationManaged, Values: rule.TrueOrFalse, Otherwise: "the topic is managed, and deleted with this resource"},
 	pause.Choice,

@@ -71,13 +71,14 @@ func checkOptionValue(in input) []rule.Finding {
 		case err == nil:
 			err = in.versions.Check(kafkaoption.TopicOptions, key, value)
 		case !errors.Is(err, configdef.ErrNumberRange):
-			continue // no value at all, which is another rule's
+			continue // topic-config-shape reports this value
 		}
 		if err == nil {
 			continue
 		}
 		f := rule.Finding{Severity: rule.Refuse, Path: topicConfigPath(key), Element: key, Value: kafkaoption.Text(config[key]), Message: err.Error()}
-		// A service has its own ranges and words: Redpanda takes -1 for segment.ms, and none for compression.type.
+		// A Kafka-compatible service has its own valid values. For example, Redpanda accepts -1 for segment.ms, and none for
+		// compression.type.
 		if in.related.External && !errors.Is(err, configdef.ErrNoNumber) && !errors.Is(err, configdef.ErrNumberRange) {
 			f.Severity, f.Message = rule.Warn, "Apache Kafka rejects this value, but a service may accept it: "+f.Message
 		}
@@ -105,16 +106,16 @@ func checkOptionUnknown(in input) []rule.Finding {
 	})
 }
 
-// knowsOptions reports whether it is certain which options the Kafka of the topic has. An image
-// may have a Kafka with options of its own, and a Kafka may be about to be upgraded.
+// knowsOptions reports whether it is certain which topic configs the topic's Kafka supports. It is not certain with a custom
+// image, which may have additional configs, or while an upgrade is pending.
 func (in input) knowsOptions() bool {
 	k := in.related.Kafka
 	return in.versions.Exact() && !in.related.External && (k == nil || k.Spec.Kafka.Image == "" &&
 		(k.Spec.Kafka.Version == "" || k.Spec.Kafka.Version == in.versions.Named))
 }
 
-// unknownOptions returns a finding, with its message, for each of these names that Kafka does not
-// have; with onlySimilar, for those that look like a mistake for one that it has.
+// unknownOptions returns a finding for each config name that Kafka does not know. With onlySimilar, it reports only the names
+// that resemble a known config. findingOf builds the finding, to which the message is then added.
 func (in input) unknownOptions(names []string, onlySimilar bool, findingOf func(name string) rule.Finding) []rule.Finding {
 	var found []rule.Finding
 	compared := 0
@@ -131,7 +132,7 @@ func (in input) unknownOptions(names []string, onlySimilar bool, findingOf func(
 		}
 		f := findingOf(name)
 		if fix == "" && kafkaoption.VersionsOf("").Unknown(kafkaoption.TopicOptions, name) {
-			f.Severity = rule.Warn // the cluster's image may have a Kafka with options of its own
+			f.Severity = rule.Warn // the cluster's image may have a Kafka with additional configs
 		}
 		if in.related.External {
 			f.Message = "not a topic option of the supported versions of Apache Kafka: check that this cluster has it" + fix
@@ -143,8 +144,8 @@ func (in input) unknownOptions(names []string, onlySimilar bool, findingOf func(
 	return found
 }
 
-// fix says what to write in place of an unknown name; empty if nothing is similar. It does not advise
-// a removal for an external cluster, which would reset an option of the service.
+// fix suggests a replacement for an unknown config name, or returns an empty string if no name is similar. For an external
+// cluster it never suggests a removal, which would reset one of the service's own configs.
 func (in input) fix(name string) string {
 	if !in.related.External {
 		return kafkaoption.Fix(kafkaoption.TopicOptions, kafkaoption.BrokerOptions, name)

@@ -53,7 +53,8 @@ func checkProtectedDeletion(in input) []rule.Finding {
 	return []rule.Finding{f}
 }
 
-// neverApplied reports whether the operator uses finalizers and has given t none, so that it does not act on its deletion.
+// neverApplied reports whether t has no finalizer although the other resource has one. The operator then uses finalizers, but has
+// not taken t over, and ignores its deletion.
 func neverApplied(t, other *apiv1.KafkaTopic) bool {
 	return len(t.Finalizers) == 0 && slices.Contains(other.Finalizers, apiv1.FinalizerTopic)
 }

@@ -17,15 +17,14 @@ var duplicate = rule.Rule[input]{
 	Check:          checkDuplicate,
 }
 
-// checkDuplicate lets a second claimant be neither created nor become managed:
-// two resources for one topic would undo each other's changes. One that is not
-// managed is how a topic is handed over.
+// checkDuplicate refuses a second managed KafkaTopic for the same topic, because the two would undo each other's changes. An
+// unmanaged duplicate is allowed, because that is how a topic is handed over to another resource.
 func checkDuplicate(in input) []rule.Finding {
 	if !effective.MayBeManaged(in.topic) {
 		return nil
 	}
 	name := in.topic.ClaimedName()
-	other := firstClaimant(in, in.related.Topics, func(claim string) bool { return claim == name })
+	other := oldestManagingResource(in, in.related.Topics, func(topicName string) bool { return topicName == name })
 	if other == nil {
 		return nil
 	}
@@ -53,9 +52,8 @@ func duplicatesOf(t *apiv1.KafkaTopic, topics []apiv1.KafkaTopic) (others []*api
 	return others
 }
 
-// firstClaimant returns the oldest managed topic of others, except the validated
-// one, whose claimed name matches.
-func firstClaimant(in input, others []apiv1.KafkaTopic, matches func(claim string) bool) *apiv1.KafkaTopic {
+// oldestManagingResource returns the oldest managed KafkaTopic whose topic name matches, not counting the validated resource.
+func oldestManagingResource(in input, others []apiv1.KafkaTopic, matches func(topicName string) bool) *apiv1.KafkaTopic {
 	var first *apiv1.KafkaTopic
 	for i := range others {
 		o := &others[i]
@@ -81,7 +79,7 @@ func olderTopic(a, b *apiv1.KafkaTopic) int {
 	)
 }
 
-// qualifiedName leaves out a namespace that is unknown, as that of an object in a file.
+// qualifiedName returns namespace/name, or only the name if the namespace is unknown, as it can be in a file.
 func qualifiedName(t *apiv1.KafkaTopic) string {
 	if t.Namespace == "" {
 		return t.Name

@@ -15,8 +15,8 @@ import (
 	"github.com/sluice-kafka/sluice/internal/validation/rule"
 )
 
-// irreversibleRules warn about valid changes that cannot be undone. Unlike other rules, they compare the new state with
-// the old one, which can be that in Kafka.
+// irreversibleRules warn about valid changes that cannot be undone. Unlike other rules, they compare the new state with the old
+// state, which comes from the old resource or from Kafka itself.
 var irreversibleRules = []rule.Rule[update]{
 	lossRule("topic-retention-shorter", "The effective `retention.ms` decreases, so Kafka deletes older records. Removing the config has the same "+
 		"effect if the cluster's default is shorter.", loss.ShorterRetention),
@@ -41,7 +41,8 @@ type update struct {
 	input
 	// duplicates are the other resources that name the same topic, oldest first.
 	duplicates []*apiv1.KafkaTopic
-	// expected are the losses compared with Kafka if it was observed, and otherwise with the old version.
+	// expected are the losses that the update causes. If observed is true, they come from a comparison with the configs in Kafka,
+	// and otherwise from a comparison with the old resource.
 	expected []loss.Change
 	observed bool
 }
@@ -76,7 +77,7 @@ func (in input) liveConfigs() (configs observed.TopicConfigs, ok bool) {
 	return configs, ok
 }
 
-// lossesBetween returns what is lost if an operator applies one manifest to a topic that matches another.
+// lossesBetween returns the losses if an operator applies the manifest "to" to a topic that matches the manifest "from".
 func (in input) lossesBetween(from, to *apiv1.KafkaTopic, operator effective.Operator) []loss.Change {
 	cluster := in.related.TopicCluster(in.opts)
 	cluster.Operator = operator
@@ -114,8 +115,8 @@ const (
 	resetUnlessTakenOver
 )
 
-// fateOf follows from how a topic is taken over. Sluice keeps the configs that it finds, and lists them in an annotation
-// that manifests do not have. Strimzi resets them.
+// fateOf returns the fate of a config, which depends on who takes the topic over. Sluice keeps the configs that it finds, and
+// lists them in an annotation that manifests do not have. Strimzi resets them.
 func (in input) fateOf(config string) fate {
 	cluster := in.related.TopicCluster(in.opts)
 	managedBefore := in.sameTopic() && effective.MayBeManaged(in.old)

@@ -10,7 +10,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/validation/rule"
 )
 
-// MinInsyncReplicas is an option of topics, and the default for them.
+// MinInsyncReplicas is the name of a topic config, and of the broker config that is its default.
 const MinInsyncReplicas = "min.insync.replicas"
 
 var minISRAboveReplicas = rule.Rule[input]{
@@ -28,9 +28,8 @@ func checkMinISRAboveReplicas(in input) []rule.Finding {
 	return []rule.Finding{MinISRFinding(in.opts, topicConfigPath(MinInsyncReplicas), isr, *r, "replicas")}
 }
 
-// MinISRFinding is about min.insync.replicas above the replication factor, of a topic or as a
-// default. Kafka accepts it, and then requires as many replicas in sync as there are
-// (effectiveMinIsr in kafka.cluster.Partition).
+// MinISRFinding returns the finding for a min.insync.replicas above the replication factor, on a topic or as a broker default.
+// Kafka accepts such a value, and then requires all replicas to be in sync (effectiveMinIsr in kafka.cluster.Partition).
 func MinISRFinding(opts rule.Options, path *field.Path, isr, factor int64, of string) rule.Finding {
 	f := rule.Finding{
 		Path: path, Element: strconv.FormatInt(factor, 10), Value: strconv.FormatInt(isr, 10),

@@ -109,15 +109,15 @@ var metricCollision = rule.Rule[input]{
 	Check:   checkMetricCollision,
 }
 
-// checkMetricCollision refuses what the controller refuses at creation with
-// INVALID_TOPIC_EXCEPTION (ReplicationControlManager in Kafka's metadata module).
+// checkMetricCollision refuses a topic that the KRaft controller would refuse to create with INVALID_TOPIC_EXCEPTION
+// (ReplicationControlManager in Kafka's metadata module).
 func checkMetricCollision(in input) []rule.Finding {
 	if in.observed().TopicName != "" {
 		return nil
 	}
 	name := in.topic.EffectiveName()
-	other := firstClaimant(in, in.related.Topics, func(claim string) bool {
-		return claim != name && MetricName(claim) == MetricName(name)
+	other := oldestManagingResource(in, in.related.Topics, func(topicName string) bool {
+		return topicName != name && MetricName(topicName) == MetricName(name)
 	})
 	if other == nil {
 		return nil

@@ -17,7 +17,7 @@ var partitionsRange = rule.Rule[input]{
 	Check:   checkPartitionsRange,
 }
 
-// checkPartitionsRange: the number is an INT32 in Kafka's CreateTopics request
+// checkPartitionsRange requires a positive number that fits the INT32 of Kafka's CreateTopics request
 // (clients/src/main/resources/common/message/CreateTopicsRequest.json).
 func checkPartitionsRange(in input) []rule.Finding {
 	p := in.topic.Spec.Partitions
@@ -43,9 +43,8 @@ var partitionsShrink = rule.Rule[input]{
 	Check:   checkPartitionsShrink,
 }
 
-// checkPartitionsShrink knows how many partitions there are from the status, and
-// from the old specification where that was carried out. A number that Kafka
-// never created may be taken back.
+// checkPartitionsShrink takes the current number of partitions from the status, and from the old spec if that was applied. An
+// increase that Kafka never carried out may be reverted.
 func checkPartitionsShrink(in input) []rule.Finding {
 	p := in.topic.Spec.Partitions
 	if p == nil || *p < 1 {

@@ -25,7 +25,8 @@ var protectedChange = rule.Rule[update]{
 	Check:          checkProtectedChange,
 }
 
-// checkProtectedChange goes by the protection before the update, so that one mistaken edit cannot lift it as well.
+// checkProtectedChange uses the protection as it was before the update, so that a single mistaken edit cannot both lift the
+// protection and delete records.
 func checkProtectedChange(u update) []rule.Finding {
 	if u.topic.DeletionTimestamp != nil {
 		return u.refuseReturnWhileDeleted()
@@ -54,8 +55,8 @@ func (u update) controllerProtects() bool {
 	return u.related.Guarded() && protectorAmong(u.topic, u.duplicates) != nil
 }
 
-// refuseEdit also checks a resource that is paused, unmanaged or labeled for another cluster, because the edit takes effect
-// once that is reverted.
+// refuseEdit refuses an edit that can delete records of a protected topic. It also checks a resource that is paused, unmanaged or
+// labeled for another cluster, because the edit takes effect as soon as the resource is applied again.
 func (u update) refuseEdit() []rule.Finding {
 	protector := protectorAmong(u.old, u.duplicates)
 	var changes []loss.Change
@@ -71,7 +72,8 @@ func (u update) refuseEdit() []rule.Finding {
 	if protector == nil {
 		return nil
 	}
-	// A difference from Kafka that the update leaves alone is not its fault, and pausing the resource is the way out.
+	// Drift from Kafka is refused only if the update can cause a write. Pausing is always accepted, because it is how a user
+	// stops the loss.
 	if u.observed && !apiv1.Paused(u.topic) && (u.old == nil || changesWhatIsApplied(u.old, u.topic)) {
 		for _, c := range u.expected {
 			if !u.mayBeKept(c) && (c.Evident() || !u.controllerProtects()) && !slices.ContainsFunc(changes, sameCause(c)) {
@@ -99,7 +101,7 @@ func reportsFailure(t *apiv1.KafkaTopic) bool {
 	})
 }
 
-// InEffect reports whether a topic can be assumed to match its resource. A manifest without a status is taken at its word.
+// InEffect reports whether a topic can be assumed to match its resource. A manifest without a status is assumed to be applied.
 func InEffect(t *apiv1.KafkaTopic) bool {
 	return t.Managed() && !apiv1.Paused(t) && t.DeletionTimestamp == nil && (!topicplan.HasReport(t) || topicplan.Applied(t))
 }
@@ -121,8 +123,9 @@ func changesWhatIsApplied(old, t *apiv1.KafkaTopic) bool {
 	return !maps.Equal(inputs(old), inputs(t))
 }
 
-// refuseLiftWithOtherChanges stops an update such as one that drops both the pause and the protection. The manifests show
-// no loss then, but the topic may differ from them, and the controller no longer protects it.
+// refuseLiftWithOtherChanges refuses an update that lifts the protection while the topic may differ from its resource, and that
+// can also cause a write, for example by removing the pause. The manifests show no loss in that case, but the controller would
+// apply them without protection.
 func (u update) refuseLiftWithOtherChanges() []rule.Finding {
 	if !u.old.Protected() || u.topic.Protected() || InEffect(u.old) || !changesWhatIsApplied(u.old, u.topic) {
 		return nil
@@ -134,19 +137,19 @@ func (u update) refuseLiftWithOtherChanges() []rule.Finding {
 	}}
 }
 
-// joins reports whether the update makes a resource one that may be applied to its topic.
-func (u update) joins() bool {
+// startsManaging reports whether the update may cause an operator to start applying the resource to its topic.
+func (u update) startsManaging() bool {
 	if u.old == nil {
 		return effective.MayBeManaged(u.topic) && len(u.topic.Status.Conditions) == 0 // else it is stored already
 	}
 	return effective.MayBeManaged(u.topic) && (!effective.MayBeManaged(u.old) || u.related.Former != nil || u.old.ClaimedName() != u.topic.ClaimedName())
 }
 
-// refuseTakeover compares a resource that Strimzi may start to apply with the other resources for its topic, one of
-// which was applied last.
+// refuseTakeover compares a resource that Strimzi may start to apply with every other resource for the same topic, because the
+// topic currently matches one of them.
 func (u update) refuseTakeover() []rule.Finding {
 	protector := protectorAmong(u.topic, u.duplicates)
-	if protector == nil || u.related.Guarded() || !u.joins() {
+	if protector == nil || u.related.Guarded() || !u.startsManaging() {
 		return nil
 	}
 	var changes []loss.Change
@@ -156,10 +159,11 @@ func (u update) refuseTakeover() []rule.Finding {
 	return u.refuseLosses(changes, protector)
 }
 
-// refuseReturnWhileDeleted treats it as a deletion if a resource that waits for its finalizer becomes managed again.
+// refuseReturnWhileDeleted refuses to make a resource managed again while it waits for its finalizer, because that could delete a
+// protected topic.
 func (u update) refuseReturnWhileDeleted() []rule.Finding {
 	protector := protectorAmong(u.old, u.duplicates)
-	if u.old == nil || protector == nil || !u.joins() {
+	if u.old == nil || protector == nil || !u.startsManaging() {
 		return nil
 	}
 	return []rule.Finding{{
@@ -184,14 +188,15 @@ func (u update) checkLeaving() []rule.Finding {
 	f := rule.Finding{Path: rule.ClusterLabelPath(), Value: u.topic.Labels[apiv1.LabelCluster], Message: fmt.Sprintf(
 		"the topic %s stays in the cluster %s, and this resource no longer protects it there", u.old.Status.TopicName, u.old.Labels[apiv1.LabelCluster])}
 	if former.related.TopicOperator() == effective.Strimzi && effective.MayBeManaged(u.old) {
-		// The way back would be a takeover that nobody checks.
+		// Changing the label back later would be a takeover that no rule checks.
 		f.Severity, f.Forbidden = rule.Refuse, true
 		f.Message += fmt.Sprintf(`: if this is intended, first annotate the resource %s: "false" in a separate change`, apiv1.AnnotationManaged)
 	}
 	return []rule.Finding{f}
 }
 
-// refuseSuccessor compares a resource that leaves with those that Strimzi may apply in its place. Strimzi prefers the oldest.
+// refuseSuccessor compares a resource that stops managing its topic with the duplicates that Strimzi may apply instead. Strimzi
+// prefers the oldest resource.
 func (u update) refuseSuccessor(leaves bool) []rule.Finding {
 	protector := protectorAmong(u.old, u.duplicates)
 	if !leaves || !effective.MayBeManaged(u.old) || protector == nil || u.related.Guarded() {

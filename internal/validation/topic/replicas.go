@@ -22,7 +22,7 @@ var replicasRange = rule.Rule[input]{
 	Check:   checkReplicasRange,
 }
 
-// checkReplicasRange: the factor is an INT16 in Kafka's CreateTopics request
+// checkReplicasRange requires a positive replication factor that fits the INT16 of Kafka's CreateTopics request
 // (clients/src/main/resources/common/message/CreateTopicsRequest.json).
 func checkReplicasRange(in input) []rule.Finding {
 	r := in.topic.Spec.Replicas
@@ -56,8 +56,8 @@ func checkReplicasAboveBrokers(in input) []rule.Finding {
 	}}
 }
 
-// changesReplicas reports whether an update asks for another replication factor
-// than before, or than the topic has.
+// changesReplicas reports whether an update changes the replication factor, compared with the old spec or, if that has none, with
+// the status.
 func changesReplicas(topic, old *apiv1.KafkaTopic) bool {
 	if old == nil || topic.Spec.Replicas == nil || old.Status.TopicName == "" {
 		return false
@@ -90,8 +90,8 @@ func checkReplicasWithoutEngine(in input) []rule.Finding {
 	}}
 }
 
-// missingEngine says why nothing moves the replicas of the topic, and what would; empty if something
-// does, or if it is not known who manages the topic. Strimzi's topic operator needs Cruise Control.
+// missingEngine says why nothing would move the topic's replicas, and how to fix that. Both results are empty if an engine
+// exists, or if it is unknown who manages the topic. Strimzi's Topic Operator needs Cruise Control.
 func (in input) missingEngine() (why, fix string) {
 	k := in.related.Kafka
 	switch operator := effective.AssumedOperator(k); {

@@ -17,7 +17,7 @@ var optionReset = rule.Rule[input]{
 	Check: checkOptionReset,
 }
 
-// checkOptionReset only warns, because this is also how to reset an option on purpose.
+// checkOptionReset only warns, because the same update is also how users reset a config on purpose.
 func checkOptionReset(in input) []rule.Finding {
 	if in.old == nil || !in.topic.Managed() {
 		return nil
@@ -31,7 +31,7 @@ func checkOptionReset(in input) []rule.Finding {
 				found = append(found, f)
 				continue
 			}
-			// First, because an answer shows only a few warnings.
+			// This warning goes first, because a response shows only a few warnings.
 			f.Message = fmt.Sprintf("%s is not listed any more, so it is reset in Kafka, which can delete records: set it in spec.config, unless that is intended", name)
 			found = slices.Insert(found, 0, f)
 		}

@@ -18,8 +18,7 @@ type input struct {
 	topic, old *apiv1.KafkaTopic
 	related    rule.Related
 	opts       rule.Options
-	// options are the keys of spec.config, sorted, and versions those of Kafka that may
-	// read them.
+	// options are the sorted keys of spec.config, and versions are the Kafka versions that may read them.
 	options  []string
 	versions kafkaoption.Versions
 }
@@ -56,8 +55,8 @@ var rules = []rule.Rule[input]{
 	replicasWithoutEngine,
 }
 
-// Validate returns the findings for a topic; old is nil on creation. If the topic is not
-// managed, only its protection and policies refuse anything.
+// Validate returns the findings for a topic; old is nil on creation. For an unmanaged topic, only the protection and policy rules
+// refuse.
 func Validate(topic, old *apiv1.KafkaTopic, related rule.Related, opts rule.Options) rule.Result {
 	whole := input{topic: topic, old: old, related: related, opts: opts}
 	return rule.Changes(topic, old, old != nil, func(topic, old *apiv1.KafkaTopic) []rule.Finding {
@@ -79,21 +78,20 @@ func Rules() []rule.Description {
 		rule.Describe(deletionRules, examples, kind), rule.Describe(policyRules, examples, kind))
 }
 
-// NeedsKafka reports whether a topic is validated differently where its Kafka is
-// known, so that nobody looks it up in vain.
+// NeedsKafka reports whether the findings for a topic depend on its Kafka. If they do not, callers can skip the lookup.
 func NeedsKafka(topic, old *apiv1.KafkaTopic) bool {
 	mayReset := old != nil && len(old.Spec.Config)+len(old.Annotations) > 0
 	return len(topic.Spec.Config) > 0 || mayReset || changesReplicas(topic, old) || NeedsPools(topic, old)
 }
 
-// NeedsPools reports the same for the node pools of its Kafka.
+// NeedsPools reports whether the findings for a topic depend on the node pools of its Kafka.
 func NeedsPools(topic, old *apiv1.KafkaTopic) bool {
 	r := topic.Spec.Replicas
 	return r != nil && *r > 1 && (old == nil || old.Spec.Replicas == nil || *old.Spec.Replicas != *r)
 }
 
-// observed returns the status that counts: a new object carries none of its own
-// through the API server, and one in a file may carry anything.
+// observed returns the stored status in an update. For a new object, it returns the object's own status, which the API server
+// leaves empty but a file may set to anything.
 func (in input) observed() apiv1.KafkaTopicStatus {
 	if in.old != nil {
 		return in.old.Status
@@ -101,7 +99,7 @@ func (in input) observed() apiv1.KafkaTopicStatus {
 	return in.topic.Status
 }
 
-// namePath is where the name in Kafka is given.
+// namePath returns the path of the field that sets the topic's name in Kafka.
 func (in input) namePath() *field.Path {
 	if in.topic.Spec.TopicName != nil {
 		return field.NewPath("spec", "topicName")
@@ -109,7 +107,7 @@ func (in input) namePath() *field.Path {
 	return field.NewPath("metadata", "name")
 }
 
-// versions returns those that the Kafka of a topic may have.
+// versions returns the Kafka versions against which a topic's configs are checked.
 func versions(topic *apiv1.KafkaTopic, kafka *apiv1.Kafka, opts rule.Options) kafkaoption.Versions {
 	if kafka != nil {
 		if version := kafkaoption.RunningVersion(kafka); version != "" {

@@ -20,12 +20,12 @@ var optionLeftAlone = rule.Rule[input]{
 	Check: checkOptionLeftAlone,
 }
 
-// checkOptionLeftAlone reports options that are set and not applied, because the annotation
-// lists them, or because the operator may not alter them. It also reports unknown names in
-// the annotation: the option that was meant is altered.
+// checkOptionLeftAlone reports configs that are set but not applied, because sluice.dev/unmanaged-config lists them or because
+// the operator may not alter them. It also reports unknown names in that annotation, because a typo leaves the intended config
+// managed.
 func checkOptionLeftAlone(in input) []rule.Finding {
 	unmanaged := topicplan.UnmanagedOptions(in.topic)
-	// At a takeover Sluice itself lists the options of a service there.
+	// When Sluice takes over a topic of an external cluster, it adds the service's own configs to this annotation.
 	found := in.unknownOptions(unmanaged, in.versions.Open || in.related.External, func(name string) rule.Finding {
 		return rule.Finding{Path: rule.AnnotationPath(apiv1.AnnotationUnmanagedConfig), Element: name, Value: name}
 	})

@@ -16,8 +16,8 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
-// Value is a place in a resource, and what is written there. A value of an unexpected type has no fields,
-// items or text: the check of the schema reports it.
+// Value is a path in a resource, with the content at that path. A value of an unexpected type has no fields, items or text, and
+// is left for the schema check to report.
 type Value struct {
 	Path *field.Path
 	// element is the path with the names of items in place of their indexes; see rule.Finding.
@@ -25,7 +25,7 @@ type Value struct {
 	content any
 }
 
-// maxName limits the part of an item's name that identifies it. All values inside the item repeat it.
+// maxName limits the length of the name that identifies a list item, because every value inside the item repeats that name.
 const maxName = 100
 
 // Spec reads the JSON of a spec, which may be empty.
@@ -64,7 +64,7 @@ func (v Value) Key(key string) Value {
 	return Value{Path: v.Path.Key(key), element: v.element + "[" + key + "]", content: fields[key]}
 }
 
-// Items returns the items of a list. The text at name, as for Get, identifies each; name may be empty.
+// Items returns the items of a list. name is the field, in the syntax of Get, whose text identifies an item; it may be empty.
 func (v Value) Items(name string) []Value {
 	list, _ := v.content.([]any)
 	items := make([]Value, len(list))
@@ -131,7 +131,7 @@ func (v Value) Refuse(message string) rule.Finding {
 	return f
 }
 
-// Warn returns a warning of the value, or of its absence.
+// Warn returns a warning about the value, or about its absence.
 func (v Value) Warn(message string) rule.Finding {
 	f := rule.Finding{Path: v.Path, Element: v.element, Message: message}
 	switch {

@@ -7,15 +7,15 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
-// Variants describes an object whose field "type" decides which other fields it has, by type. Strimzi's CRDs
-// allow the fields of all types, and require none of them.
+// Variants describes an object whose field "type" decides which other fields it has. The key is the type. Strimzi's CRDs allow
+// the fields of all types, and require none of them.
 type Variants map[string]Variant
 
 // Variant has the fields of one type.
 type Variant struct {
-	// Needs are the fields, as for Get, that the operator rejects the resource without.
+	// Needs are the required fields, in the syntax of Get. Strimzi's operator rejects a resource that lacks one.
 	Needs []string
-	// NeedsText are those that must not be empty either.
+	// NeedsText are the required fields that also must not be empty.
 	NeedsText []string
 	// Ignores are fields of other types. The operator reports them as unknown (ValidationVisitor in
 	// Strimzi's operator-common).

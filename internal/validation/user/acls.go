@@ -16,7 +16,8 @@ var aclIncomplete = rule.Rule[input]{
 	Check:   checkACLs,
 }
 
-// resources: Strimzi rejects a missing name (SimpleAclRuleResource), and Kafka an empty one (AclControlManager).
+// resources are the ACL resource types that need a name. Strimzi rejects a missing name (SimpleAclRuleResource), and Kafka
+// rejects an empty name (AclControlManager).
 var resources = untyped.Variants{
 	"topic":           {NeedsText: []string{"name"}},
 	"group":           {NeedsText: []string{"name"}},
@@ -63,7 +64,7 @@ func checkWithoutAuthorization(in input) []rule.Finding {
 	return []rule.Finding{f}
 }
 
-// missingForACLs returns the setting that a Kafka lacks; it is empty if there is none.
+// missingForACLs returns the setting that a Kafka needs to support ACLs, or an empty string if it already supports them.
 func missingForACLs(kafka *apiv1.Kafka) string {
 	const simple = "spec.kafka.authorization.type to simple"
 	if kafka.Spec.Kafka.Authorization == nil {

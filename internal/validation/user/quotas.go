@@ -15,7 +15,7 @@ var quota = rule.Rule[input]{
 	Check:   checkQuotas,
 }
 
-// quotas has the largest value of each: that of its type in Strimzi's KafkaUserQuotas.
+// quotas has the largest value of each quota, which follows from its Java type in Strimzi's KafkaUserQuotas.
 var quotas = []struct {
 	name string
 	most float64

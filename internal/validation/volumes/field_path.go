@@ -2,14 +2,14 @@ package volumes
 
 import "k8s.io/apimachinery/pkg/util/validation/field"
 
-// place is where a value is given in an element of a list of volumes or mounts. Rules look
-// at each of them, and only a finding needs its path, which costs several allocations.
+// place locates a value in a list of volumes or mounts. It stands in for a field.Path, which costs several allocations and is
+// only needed for a finding.
 type place struct {
 	list  *field.Path
 	index int
-	// source of the volume that has the value, such as secret; empty for other fields.
+	// source is the volume source that contains the value, such as secret. It is empty for other fields.
 	source string
-	// inItem reports that the value is in the item of that number.
+	// inItem reports that the value is in the source's items, at the index item.
 	inItem bool
 	item   int
 	field  string

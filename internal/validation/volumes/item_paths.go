@@ -29,7 +29,7 @@ func checkTemplatedVolumeItemsCollide(p pods) []rule.Finding {
 	if len(paths) < 2 {
 		return nil
 	}
-	nodes := someNodes(p.nodes, paths)
+	nodes := nodesWithinLimit(p.nodes, paths)
 	var found []rule.Finding
 	for i, v := range p.list {
 		if v.Secret != nil && len(v.Secret.Items) > 1 {
@@ -42,8 +42,7 @@ func checkTemplatedVolumeItemsCollide(p pods) []rule.Finding {
 	return found
 }
 
-// itemsCollide reports each item once, for the first node on which an earlier
-// one has its path.
+// itemsCollide reports each item whose path equals that of an earlier item, once, for the first node on which this happens.
 func itemsCollide(base *field.Path, volume string, items []corev1.KeyToPath, nodes []templating.Node) []rule.Finding {
 	var found []rule.Finding
 	reported := map[int]bool{}
@@ -61,7 +60,7 @@ func itemsCollide(base *field.Path, volume string, items []corev1.KeyToPath, nod
 			}
 			reported[i] = true
 			found = append(found, rule.Finding{
-				// Which of the two comes second is no part of the fault.
+				// The finding does not identify the item, so that swapping the two items does not make the fault look new.
 				Severity: rule.Refuse, Path: base.Index(i).Child("path"), Element: volume, Value: file,
 				Message: fmt.Sprintf("for node %d, items[%d] has this path too: give each item its own", n.ID, j),
 			})

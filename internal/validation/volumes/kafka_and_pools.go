@@ -25,8 +25,7 @@ var kafkaRules = []rule.Rule[kafkaJoin]{
 	kafkaTemplatedVolumeClaimShared,
 }
 
-// maxCombined bounds how many volumes and mounts of a Kafka's pools are checked:
-// each pool may have all those of the Kafka.
+// maxCombined limits how many volumes and mounts are checked across a Kafka's pools, because each pool may inherit all of the Kafka's.
 const maxCombined = 100_000
 
 func joinOfKafka(kafka *apiv1.Kafka, related rule.Related) kafkaJoin {
@@ -37,7 +36,7 @@ func joinOfKafka(kafka *apiv1.Kafka, related rule.Related) kafkaJoin {
 		}
 	}
 	slices.SortFunc(j.all, func(a, b combination) int { return cmp.Compare(a.pool.Name, b.pool.Name) })
-	var inherits *combination // of the first pool that adds nothing, and so of all of these
+	var inherits *combination // shared by all pools that only inherit the Kafka's volumes and mounts
 	combined := 0
 	for i := range j.all {
 		pool, leaveOut := j.all[i].pool, combined > maxCombined
@@ -70,7 +69,7 @@ func templatedOf(t *apiv1.KafkaTemplate) []apiv1.TemplatedVolume {
 	return t.Pod.TemplatedVolumes
 }
 
-// poolJoin is a pool with its Kafka; kafka is nil where it is not known.
+// poolJoin is a pool with its Kafka. The field kafka is nil if the Kafka is unknown.
 type poolJoin struct {
 	ofKafka
 	combination
@@ -92,23 +91,21 @@ func joinOfPool(pool *apiv1.KafkaNodePool, related rule.Related) poolJoin {
 	return poolJoin{ofKafka: k, combination: combine(k, pool, false), related: related}
 }
 
-// combination is what the pods of one pool get from the pool and its Kafka
-// together.
+// combination has the volumes and mounts that one pool's pods get from the pool and its Kafka together.
 type combination struct {
 	pool *apiv1.KafkaNodePool
-	// kafkaList reports that the Kafka's templated volumes apply, and kafkaPod that
-	// its pod template does.
+	// kafkaList reports that the Kafka's templated volumes apply, and kafkaPod reports that the Kafka's pod template applies.
 	kafkaList, kafkaPod bool
-	// podWithoutList reports that a pod template applies, and no templated volume does.
+	// podWithoutList reports that a pod template applies, but there are no templated volumes.
 	podWithoutList bool
 	names          map[string]bool
 	mounts         []placedMount
-	// unreadable reports that an annotation hides which volumes there are.
+	// unreadable reports that the volumes are unknown, because an annotation cannot be parsed or maxCombined was reached.
 	unreadable bool
 	bySluice   bool // Sluice runs these pods
 }
 
-// placedMount is a mount with the place where it is given.
+// placedMount is a mount with its position in the Kafka or the pool.
 type placedMount struct {
 	name   string // of the volume
 	ofPool bool
@@ -117,8 +114,7 @@ type placedMount struct {
 	index  int
 }
 
-// path of the mount's name, in the Kafka or in the pool. Of most mounts nobody
-// asks it.
+// path returns the path of the mount's name in the Kafka or the pool. It is built on demand, because most mounts have no finding.
 func (m placedMount) path() *field.Path {
 	return m.list.Index(m.index).Child("name")
 }
@@ -137,8 +133,7 @@ func readKafka(kafka *apiv1.Kafka) ofKafka {
 	return k
 }
 
-// combine leaves out volumes and mounts, as if they could not be read, where that
-// is asked for.
+// combine merges the volumes and mounts of a pool and its Kafka. With leaveOut, it skips them and marks the result as unreadable.
 func combine(k ofKafka, pool *apiv1.KafkaNodePool, leaveOut bool) combination {
 	kt, pt := k.kafka.Spec.Kafka.Template, pool.Spec.Template
 	list, err := templating.ForKafkaNode(nil, pool)

@@ -13,10 +13,10 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
-// mountRoot is where the mounts of templates may stand.
+// mountRoot is the directory at or below which templates must mount their volumes.
 const mountRoot = "/mnt"
 
-// mount is one mount of a container, and where it is given.
+// mount is one mount of a container, with its position in the resource.
 type mount struct {
 	place
 	container string
@@ -115,7 +115,7 @@ func checkMountPathDuplicate(p pods) []rule.Finding {
 				first[clean] = i
 			default:
 				found = append(found, rule.Finding{
-					// Which of the two comes second is no part of the fault.
+					// The finding does not identify the mount, so that swapping the two mounts does not make the fault look new.
 					Severity: rule.Refuse, Path: c.path.Index(i).Child("mountPath"), Element: c.name, Value: clean,
 					Message: fmt.Sprintf("volumeMounts[%d] of this container has this path too: use another one", j),
 				})

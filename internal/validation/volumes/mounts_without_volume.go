@@ -20,8 +20,8 @@ var mountOfNoVolume = rule.Rule[pods]{
 	Check:        checkMountOfNoVolume,
 }
 
-// checkMountOfNoVolume validates on sight where no other object can add the volume.
-// Elsewhere it takes both objects; see the joining rules.
+// checkMountOfNoVolume applies only if no other object can add the volume. Otherwise, join-mount-of-no-volume checks the pool
+// together with its Kafka.
 func checkMountOfNoVolume(p pods) []rule.Finding {
 	if !p.final || p.listErr != nil {
 		return nil
@@ -44,8 +44,9 @@ func checkMountOfNoVolume(p pods) []rule.Finding {
 	return found
 }
 
-// droppedFieldHint is for a user who did write the volume. Admission never sees templatedVolumes if the CRD lacks the
-// field, and only clients that ask for strict validation, as kubectl does, are told so.
+// droppedFieldHint returns a hint for a user who did define the volume, but in a field that the API server dropped. Admission
+// never sees templatedVolumes if the CRD lacks that field, and only clients that ask for strict validation, such as kubectl, get
+// an error.
 func droppedFieldHint(needless bool) string {
 	if needless {
 		return ""
@@ -53,7 +54,7 @@ func droppedFieldHint(needless bool) string {
 	return "; before Strimzi 1.2, the API server drops templatedVolumes, so put the list in the annotation " + apiv1.AnnotationPodTemplatedVolumes
 }
 
-// known lists in order the names that there are, for whoever mistyped one.
+// known lists the existing volume names in sorted order, to help a user who mistyped a name.
 func known(names map[string]bool) string {
 	if len(names) == 0 {
 		return ""
@@ -69,9 +70,8 @@ var templatedVolumeRemoved = rule.Rule[pods]{
 	Check:   checkTemplatedVolumeRemoved,
 }
 
-// checkTemplatedVolumeRemoved lets a Kafka's templated volume go only together with the mounts
-// in the same object: unlike a mount that is new, one that is left over cannot
-// be waiting for anything to arrive.
+// checkTemplatedVolumeRemoved refuses to remove a Kafka's templated volume while the same Kafka still mounts it. A new mount may
+// be waiting for a pool that defines its volume, but a leftover mount is certainly a mistake.
 func checkTemplatedVolumeRemoved(p pods) []rule.Finding {
 	if p.before == nil || p.before.err != nil || p.listErr != nil {
 		return nil
@@ -151,13 +151,13 @@ func checkPoolMountOfNoVolume(j poolJoin) []rule.Finding {
 	return found
 }
 
-// droppedFieldHint is needless if no pod template applies: the API server keeps an empty one when it drops the field.
+// droppedFieldHint omits the hint if no pod template applies, because the API server leaves an empty pod template when it drops
+// the field.
 func (c combination) droppedFieldHint() string {
 	return droppedFieldHint(!c.podWithoutList || c.bySluice)
 }
 
-// dangling returns the mounts that name no volume, except those that the pool's
-// own rules validate on sight.
+// dangling returns the mounts that have no volume, except for the mounts that mount-of-no-volume checks on the pool alone.
 func (c combination) dangling() []placedMount {
 	if c.unreadable {
 		return nil

@@ -11,14 +11,13 @@ import (
 	"github.com/sluice-kafka/sluice/internal/volumes/templating"
 )
 
-// poolNodes are the nodes that a pool is known to have, with those that it
-// will get where all pools are known, or one specimen.
+// poolNodes returns the current nodes of a pool and, if all pools are known, the nodes that it will get. If there are none, it
+// returns one sample node.
 func poolNodes(pool *apiv1.KafkaNodePool, related rule.Related) []templating.Node {
 	return nodesWith(pool, addedNodes(related.PoolsWith(pool), related)[pool.Name])
 }
 
-// kafkaListNodes are those of the nodes of a Kafka's pools, as poolNodes has
-// them, that the Kafka's list of templated volumes is for.
+// kafkaListNodes returns the nodes of all pools that use the Kafka's templated volumes. It determines them as poolNodes does.
 func kafkaListNodes(all []combination, related rule.Related) []templating.Node {
 	pools := make([]*apiv1.KafkaNodePool, 0, len(all))
 	for _, c := range all {
@@ -34,8 +33,7 @@ func kafkaListNodes(all []combination, related rule.Related) []templating.Node {
 	return nodes
 }
 
-// addedNodes are the IDs of the nodes that pools will get, by the pool's
-// name; none where not all pools are known.
+// addedNodes returns the IDs of the nodes that each pool will get, by pool name. It returns nil unless all pools are known.
 func addedNodes(pools []*apiv1.KafkaNodePool, related rule.Related) map[string][]int32 {
 	if !related.AllPools {
 		return nil
@@ -61,11 +59,11 @@ func nodesWith(pool *apiv1.KafkaNodePool, added []int32) []templating.Node {
 	return nodes
 }
 
-// maxNodes bounds how many nodes an expansion is tried for.
+// maxNodes limits the number of workers for which placeholders are expanded.
 const maxNodes = 1000
 
-// workerNodes are the workers 0 to replicas−1; of very many the first ones and
-// the last, whose name is the longest.
+// workerNodes returns the workers 0 to replicas−1. Above maxNodes, it returns the first workers and the last one, whose name is
+// the longest.
 func workerNodes(podPrefix string, replicas int64) []templating.Node {
 	replicas = max(replicas, 1)
 	node := func(id int64) templating.Node {
@@ -81,12 +79,12 @@ func workerNodes(podPrefix string, replicas int64) []templating.Node {
 	return nodes
 }
 
-// maxExpanded bounds the work for one object, whatever its size, in bytes.
+// maxExpanded limits the bytes of text that are expanded for one object.
 const maxExpanded = 2 << 20
 
-// someNodes returns the nodes that an expansion of texts is tried for: all of them,
-// or as many of the first as the bound allows and the last.
-func someNodes(nodes []templating.Node, texts []sourceText) []templating.Node {
+// nodesWithinLimit returns the nodes for which the texts are expanded. If all nodes would exceed maxExpanded, it returns the
+// first nodes that fit, and the last node.
+func nodesWithinLimit(nodes []templating.Node, texts []sourceText) []templating.Node {
 	const least = 100 // bytes that an expansion costs, however short the text
 	cost := 1
 	for _, t := range texts {
@@ -99,11 +97,11 @@ func someNodes(nodes []templating.Node, texts []sourceText) []templating.Node {
 	return append(nodes[:limit-1:limit-1], nodes[len(nodes)-1])
 }
 
-// unlike returns the first of each kind of nodes for which a string is valid alike.
-// Where names, keys and paths may have a digit they may have any, so only the
-// length of an ID counts; and where the text has a pod's name, the length of that, too,
-// if it is a valid name itself. A thousand nodes of one pool are four kinds.
-func unlike(nodes []templating.Node, podNames bool) []templating.Node {
+// representativeNodes groups the nodes for which any text expands to an equally valid result, and returns the first node of each
+// group. Names, keys and paths that allow one digit allow every digit, so only the length of the node ID matters. With podNames,
+// the length of the pod name matters too, and so does its prefix if the pod name is itself invalid. A thousand nodes of one pool
+// form only about four groups.
+func representativeNodes(nodes []templating.Node, podNames bool) []templating.Node {
 	type kind struct {
 		digits, length int
 		invalid        string // the pod's name before the ID

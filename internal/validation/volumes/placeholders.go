@@ -18,12 +18,12 @@ import (
 type textRole int
 
 const (
-	roleName textRole = iota // of a Secret, ConfigMap or claim
+	roleName textRole = iota // of a Secret, ConfigMap or PVC
 	roleKey                  // in a Secret or ConfigMap
 	rolePath                 // of a file in the volume
 )
 
-// sourceText is one text of a volume's source.
+// sourceText is a name, key or path in a volume's source.
 type sourceText struct {
 	place
 	volume string
@@ -31,9 +31,9 @@ type sourceText struct {
 	role   textRole
 }
 
-// appendTexts appends the texts of a volume that expansion replaces placeholders in.
+// appendTexts appends the names, keys and paths of a volume in which placeholders are replaced.
 func appendTexts(texts []sourceText, at place, volume string, secret *corev1.SecretVolumeSource, configMap *corev1.ConfigMapVolumeSource,
-	claim *corev1.PersistentVolumeClaimVolumeSource,
+	pvc *corev1.PersistentVolumeClaimVolumeSource,
 ) []sourceText {
 	if secret != nil {
 		texts = appendSource(texts, at, volume, "secret", "secretName", secret.SecretName, secret.Items)
@@ -41,8 +41,8 @@ func appendTexts(texts []sourceText, at place, volume string, secret *corev1.Sec
 	if configMap != nil {
 		texts = appendSource(texts, at, volume, "configMap", "name", configMap.Name, configMap.Items)
 	}
-	if claim != nil {
-		texts = appendSource(texts, at, volume, "persistentVolumeClaim", "claimName", claim.ClaimName, nil)
+	if pvc != nil {
+		texts = appendSource(texts, at, volume, "persistentVolumeClaim", "claimName", pvc.ClaimName, nil)
 	}
 	return texts
 }
@@ -69,8 +69,7 @@ func textsOf(list []apiv1.TemplatedVolume, listPath *field.Path) []sourceText {
 	return texts
 }
 
-// badPlaceholder words what is wrong with the braces in s; it is empty where
-// nothing is.
+// badPlaceholder describes what is wrong with the braces in s. It returns an empty string if they are valid.
 func badPlaceholder(s string) string {
 	if strings.Count(s, "{") == strings.Count(s, templating.PlaceholderNodeID)+strings.Count(s, templating.PlaceholderNodePodName) {
 		return ""
@@ -120,8 +119,8 @@ var volumePlaceholderLiteral = rule.Rule[pods]{
 	Check:   checkVolumePlaceholderLiteral,
 }
 
-// checkVolumePlaceholderLiteral warns only: plain volumes are never expanded, and what
-// works literally today goes on working.
+// checkVolumePlaceholderLiteral only warns, because plain volumes are never expanded, and a volume that works with literal braces
+// must keep working.
 func checkVolumePlaceholderLiteral(p pods) []rule.Finding {
 	var found []rule.Finding
 	base := p.base.Child("pod", "volumes")

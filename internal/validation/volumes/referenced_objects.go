@@ -8,19 +8,19 @@ import (
 	"github.com/sluice-kafka/sluice/internal/volumes/templating"
 )
 
-// Object is what a templated volume refers to for one node.
+// Object is the Secret, ConfigMap or PVC that a templated volume refers to on one node.
 type Object struct {
 	// Kind is Secret, ConfigMap or PersistentVolumeClaim.
 	Kind string
 	// Name of the object, in the namespace of the volume's owner.
 	Name string
-	// Path of the field that names it, and the node for which it does.
+	// Path is the field that names the object, and Node is the ID of the node that uses the object.
 	Path *field.Path
 	Node int64
 }
 
-// Objects returns the objects that the templated volumes of an object refer to, except
-// for optional ones. A Kafka's are those for the nodes of the known pools that use them.
+// Objects returns the objects that the templated volumes of a resource refer to, except for optional objects. For a Kafka, it
+// covers the nodes of the known pools that use the Kafka's templated volumes.
 func Objects(object any, related rule.Related) []Object {
 	switch o := object.(type) {
 	case *apiv1.Kafka:
@@ -39,16 +39,16 @@ func Objects(object any, related rule.Related) []Object {
 
 func (p pods) objects() []Object {
 	var objects []Object
-	nodes := someNodes(p.nodes, p.texts)
+	nodes := nodesWithinLimit(p.nodes, p.texts)
 	for i, v := range p.list {
 		at := p.listPath.Index(i)
 		kind, name, optional := "", "", false
 		switch {
 		case v.Secret != nil:
-			kind, name, optional = "Secret", v.Secret.SecretName, is(v.Secret.Optional)
+			kind, name, optional = "Secret", v.Secret.SecretName, isTrue(v.Secret.Optional)
 			at = at.Child("secret", "secretName")
 		case v.ConfigMap != nil:
-			kind, name, optional = "ConfigMap", v.ConfigMap.Name, is(v.ConfigMap.Optional)
+			kind, name, optional = "ConfigMap", v.ConfigMap.Name, isTrue(v.ConfigMap.Optional)
 			at = at.Child("configMap", "name")
 		case v.PersistentVolumeClaim != nil:
 			kind, name = "PersistentVolumeClaim", v.PersistentVolumeClaim.ClaimName
@@ -66,4 +66,4 @@ func (p pods) objects() []Object {
 	return objects
 }
 
-func is(b *bool) bool { return b != nil && *b }
+func isTrue(b *bool) bool { return b != nil && *b }

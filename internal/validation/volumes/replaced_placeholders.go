@@ -25,7 +25,7 @@ func checkTemplatedVolumeExpansion(p pods) []rule.Finding {
 		return nil
 	}
 	var found []rule.Finding
-	byID, byPodName := someNodes(unlike(p.nodes, false), texts), someNodes(unlike(p.nodes, true), texts)
+	byID, byPodName := nodesWithinLimit(representativeNodes(p.nodes, false), texts), nodesWithinLimit(representativeNodes(p.nodes, true), texts)
 	for _, t := range texts {
 		if t.role != rolePath && badPlaceholder(t.text) != "" {
 			continue // already reported
@@ -45,8 +45,8 @@ func checkTemplatedVolumeExpansion(p pods) []rule.Finding {
 	return found
 }
 
-// invalidExpansion returns the first node for which a string does not expand to
-// what Kubernetes accepts, and why. It is empty where there is none.
+// invalidExpansion returns the first node for which a text expands to a value that Kubernetes rejects, and the reason. The reason
+// is empty if the text is valid for all nodes.
 func invalidExpansion(t sourceText, nodes []templating.Node) (templating.Node, string) {
 	if !templating.HasPlaceholder(t.text) {
 		nodes = nodes[:1]
@@ -96,14 +96,14 @@ func checkKafkaTemplatedVolumeExpansion(j kafkaJoin) []rule.Finding {
 	if len(faults) == 0 {
 		return nil
 	}
-	onSight := map[string]bool{}
-	p.nodes = kafkaSpecimen(j.kafka)
+	foundWithoutPools := map[string]bool{}
+	p.nodes = sampleNodeOfKafka(j.kafka)
 	for _, f := range append(checkTemplatedVolumeExpansion(p), checkTemplatedVolumeItemsCollide(p)...) {
-		onSight[f.Path.String()] = true
+		foundWithoutPools[f.Path.String()] = true
 	}
 	var found []rule.Finding
 	for _, f := range faults {
-		if !onSight[f.Path.String()] {
+		if !foundWithoutPools[f.Path.String()] {
 			f.Joining = true
 			found = append(found, f)
 		}

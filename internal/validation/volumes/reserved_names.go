@@ -66,10 +66,10 @@ var (
 	}
 )
 
-// ofSluice reports whether only the pods that Sluice itself creates have a volume of a name.
+// ofSluice reports whether a volume name has the prefix that Sluice reserves in the pods that it creates.
 func ofSluice(name string) bool { return strings.HasPrefix(name, "sluice-") }
 
-// reservedNames is the one table of them, per kind.
+// reservedNames has the reserved volume names by kind.
 var reservedNames = map[string]reserved{
 	apiv1.KindKafka:             reservedKafka,
 	apiv1.KindKafkaNodePool:     reservedKafka,
@@ -77,15 +77,14 @@ var reservedNames = map[string]reserved{
 	apiv1.KindKafkaMirrorMaker2: reservedMirrorMaker2,
 }
 
-// has reports whether a volume of this name may be on a pod without any template.
+// has reports whether the operator may add a volume with this name.
 func (r reserved) has(name string) bool {
 	return r.always.MatchString(name) || r.sometimes.MatchString(name)
 }
 
-// secretVolumes are the names of volumes that Strimzi before 1.2 gives to the
-// Secrets of a connection: that of the Secret and, in a MirrorMaker 2, the alias
-// of the connection's cluster before it (createTrustedCertificatesVolumes and
-// configureClientAuthenticationVolumes in its cluster operator).
+// secretVolumes returns the names of the volumes that Strimzi before 1.2 creates for the Secrets of a connection. Each volume is
+// named after its Secret, and in a MirrorMaker 2 has the cluster's alias as a prefix (createTrustedCertificatesVolumes and
+// configureClientAuthenticationVolumes in Strimzi's cluster operator).
 func secretVolumes(spec apiv1.ConnectSpec) map[string]bool {
 	names := map[string]bool{}
 	addSecrets(names, "", decoded(spec.TLS))
@@ -100,7 +99,7 @@ func secretVolumes(spec apiv1.ConnectSpec) map[string]bool {
 	return names
 }
 
-// decoded returns nil for what is absent.
+// decoded decodes a JSON field. It returns nil if the field is absent or invalid.
 func decoded(j *apiextensionsv1.JSON) any {
 	if j == nil {
 		return nil
@@ -123,8 +122,8 @@ func addCluster(names map[string]bool, v any) {
 	}
 }
 
-// addSecrets adds every secretName at any depth of v that gives a volume's name:
-// the prefix may be as long as the user likes, and stands before each.
+// addSecrets adds the prefix plus every secretName at any depth of v. It skips results that are too long for a volume name,
+// because the user's prefix can be arbitrarily long and would be repeated for each Secret.
 func addSecrets(names map[string]bool, prefix string, v any) {
 	switch v := v.(type) {
 	case []any:
@@ -144,9 +143,8 @@ func addSecrets(names map[string]bool, prefix string, v any) {
 	}
 }
 
-// sometimes reports whether the operator gives these pods a volume of this name
-// with some settings or in some versions; mayHave adds those that it always
-// gives.
+// sometimes reports whether the operator adds a volume with this name only with some settings or in some versions. mayHave also
+// includes the volumes that the operator always adds.
 func (p pods) sometimes(name string) bool {
 	return p.secrets[name] || reservedNames[p.kind].sometimes.MatchString(name)
 }

@@ -20,7 +20,7 @@ func checkTemplatedVolumeClaimShared(p pods) []rule.Finding {
 	if p.count <= 1 {
 		return nil
 	}
-	return sharedClaims(p.listPath, p.list, fmt.Sprintf("all %d nodes would share this one claim", p.count))
+	return sharedPVCs(p.listPath, p.list, fmt.Sprintf("all %d nodes would share this one claim", p.count))
 }
 
 var kafkaTemplatedVolumeClaimShared = rule.Rule[kafkaJoin]{
@@ -39,7 +39,7 @@ func checkKafkaTemplatedVolumeClaimShared(j kafkaJoin) []rule.Finding {
 	if count <= 1 {
 		return nil
 	}
-	found := sharedClaims(j.listPath(), j.list.Volumes, fmt.Sprintf("all %d nodes of the pools that use it would share this one claim", count))
+	found := sharedPVCs(j.listPath(), j.list.Volumes, fmt.Sprintf("all %d nodes of the pools that use it would share this one claim", count))
 	for i := range found {
 		found[i].Joining = true
 	}
@@ -56,7 +56,7 @@ func checkPoolTemplatedVolumeClaimShared(j poolJoin) []rule.Finding {
 		return nil
 	}
 	var found []rule.Finding
-	for _, s := range sharedClaims(field.NewPath(j.list.Path), j.list.Volumes, fmt.Sprintf("all %d nodes would share this one claim", poolCount(j.pool))) {
+	for _, s := range sharedPVCs(field.NewPath(j.list.Path), j.list.Volumes, fmt.Sprintf("all %d nodes would share this one claim", poolCount(j.pool))) {
 		found = append(found, rule.Finding{
 			Joining: true, Path: field.NewPath("spec", "replicas"), Element: s.Element, Value: s.Value,
 			Message: fmt.Sprintf("%s of Kafka %s: %s", s.Path, j.kafka.Name, s.Message),
@@ -65,7 +65,7 @@ func checkPoolTemplatedVolumeClaimShared(j poolJoin) []rule.Finding {
 	return found
 }
 
-func sharedClaims(listPath *field.Path, list []apiv1.TemplatedVolume, what string) []rule.Finding {
+func sharedPVCs(listPath *field.Path, list []apiv1.TemplatedVolume, what string) []rule.Finding {
 	var found []rule.Finding
 	for i, v := range list {
 		if v.PersistentVolumeClaim == nil || v.PersistentVolumeClaim.ClaimName == "" || strings.Contains(v.PersistentVolumeClaim.ClaimName, "{") {

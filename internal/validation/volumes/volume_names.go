@@ -81,13 +81,13 @@ func checkVolumeNameDuplicate(p pods) []rule.Finding {
 	return found
 }
 
-// isLabel reports whether a name is a DNS label, as utilvalidation.IsDNS1123Label does with
-// a regular expression, which takes ten times as long.
+// isLabel reports whether a name is a DNS label. It is equivalent to utilvalidation.IsDNS1123Label, whose regular expression
+// takes ten times as long.
 func isLabel(name string) bool {
 	return len(name) <= utilvalidation.DNS1123LabelMaxLength && isLabelForm(name)
 }
 
-// isSubdomain is the same for utilvalidation.IsDNS1123Subdomain.
+// isSubdomain is a faster equivalent of utilvalidation.IsDNS1123Subdomain.
 func isSubdomain(name string) bool {
 	if len(name) > utilvalidation.DNS1123SubdomainMaxLength {
 		return false

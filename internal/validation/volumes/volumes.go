@@ -1,5 +1,5 @@
-// Package volumes has the rules for volumes and mounts in pod templates: those of Kafkas,
-// KafkaNodePools, KafkaConnects and KafkaMirrorMaker2s.
+// Package volumes has the rules for the volumes and mounts in the pod templates of Kafkas, KafkaNodePools, KafkaConnects and
+// KafkaMirrorMaker2s.
 package volumes
 
 import (
@@ -14,15 +14,15 @@ import (
 	"github.com/sluice-kafka/sluice/internal/volumes/templating"
 )
 
-// pods is what the rules see of one object's pod template and of the containers
-// that mount its volumes. It looks the same for all four kinds.
+// pods is the input of templateRules: one object's pod template, and the containers that mount its volumes. It has the same form
+// for all four kinds.
 type pods struct {
 	kind string
-	base *field.Path // of the template that holds pod and containers
+	base *field.Path // the path of the template with the pod and the containers
 	pod  *apiv1.PodTemplate
 
 	containers []container
-	// elsewhere are the names that containers of other objects mount of this one.
+	// elsewhere has the names of the volumes that containers in related objects mount, such as a pool's containers for a Kafka.
 	elsewhere map[string]bool
 
 	list             []apiv1.TemplatedVolume
@@ -30,27 +30,27 @@ type pods struct {
 	fromAnnotation   bool
 	unusedAnnotation bool
 	annotation       string       // as it is written
-	texts            []sourceText // of the list
+	texts            []sourceText // the names, keys and paths in list
 	listErr          error
 
-	secrets   map[string]bool // volumes that the operator may make of the object's Secrets
+	secrets   map[string]bool // volumes that the operator may create for the object's Secrets
 	misplaced []*field.Path   // other pod templates with templated volumes
 	final     bool            // no other object can add the volumes of these pods
 	bySluice  bool            // Sluice runs these pods
 	nodes     []templating.Node
-	count     int64    // of nodes, where this object alone decides it
-	before    *ofKafka // the old object; only where final is not enough
+	count     int64    // the number of nodes, if this object alone decides it
+	before    *ofKafka // the old Kafka in an update; nil for other kinds
 }
 
-// container is one container whose mounts a template gives.
+// container has the mounts that a template defines for one container.
 type container struct {
-	name   string // of the field
+	name   string // the container's field in the template
 	path   *field.Path
 	mounts []corev1.VolumeMount
 }
 
-// templateRules validate the pod template of every kind, in the order of reading: whether the
-// list can be parsed, then each volume, then all of them together.
+// templateRules validate the pod template of every kind. They first check that the list can be parsed, then each volume, and then
+// all volumes together.
 var templateRules = []rule.Rule[pods]{
 	templatedVolumesMisplaced,
 	templatedVolumesUnreadable,
@@ -140,7 +140,7 @@ func podsOfKafka(kafka, old *apiv1.Kafka, related rule.Related) pods {
 	p := pods{
 		kind: apiv1.KindKafka, base: field.NewPath("spec", "kafka", "template"),
 		bySluice:  kafka.HandedOver(),
-		nodes:     kafkaSpecimen(kafka),
+		nodes:     sampleNodeOfKafka(kafka),
 		misplaced: misplacedInKafka(kafka),
 		elsewhere: map[string]bool{},
 	}
@@ -157,9 +157,8 @@ func podsOfKafka(kafka, old *apiv1.Kafka, related rule.Related) pods {
 	return p
 }
 
-// kafkaSpecimen is a node of a Kafka of which no pool is known. Any pool's name
-// makes a pod's name at least as long as this.
-func kafkaSpecimen(kafka *apiv1.Kafka) []templating.Node {
+// sampleNodeOfKafka returns a sample node for a Kafka whose pools are unknown. Its pod name is the shortest that any pool can produce.
+func sampleNodeOfKafka(kafka *apiv1.Kafka) []templating.Node {
 	return []templating.Node{{ID: 0, PodName: kafka.Name + "-a-0"}}
 }
 

@@ -90,7 +90,7 @@ func read(clone, strimzi, file, version string) (kind string, root schema, err e
 	return "", root, fmt.Errorf("%s of Strimzi %s has no version %s", file, strimzi, version)
 }
 
-// writer writes a line for each shape of a value. Equal ones are written once.
+// writer writes one line for each distinct shape of a value.
 type writer struct {
 	out   bytes.Buffer
 	names map[string]string // by the rest of the line
@@ -118,7 +118,7 @@ func (w *writer) shape(field string, s schema) (string, error) {
 	return unique, nil
 }
 
-// describe returns a line without its name.
+// describe returns the line for a schema, without the name at its start.
 func (w *writer) describe(field string, s schema) (string, error) {
 	if err := expressible(s); err != nil {
 		return "", err
@@ -221,7 +221,8 @@ func expressible(s schema) error {
 	return nil
 }
 
-// oneFieldEach reports whether each choice requires one field. An only choice may require none, and so allow everything.
+// oneFieldEach reports whether each choice requires exactly one field. A single choice may also require no field, and so allow
+// everything.
 func oneFieldEach(choices []schema) bool {
 	return !slices.ContainsFunc(choices, func(c schema) bool {
 		return len(c.Required) > 1 || len(c.Required) == 0 && len(choices) > 1
