@@ -18,7 +18,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/validation/rule"
 )
 
-// answers creates the answers to requests for one kind.
+// answers builds the admission responses for one kind.
 type answers struct {
 	kind string
 	// refused is called for each rule that refuses a request.
@@ -54,7 +54,7 @@ func (a answers) unchecked(req admission.Request, name, path, why string) admiss
 	return admission.Allowed("").WithWarnings(a.resource(req, name).Warning(path, why))
 }
 
-// resource takes the name from the caller, because a request that deletes a collection has none.
+// resource returns the resource that warnings name. The caller passes the name, because a request that deletes a collection has none.
 func (a answers) resource(req admission.Request, name string) rule.Resource {
 	if a.kind == protection.KindNamespace { // the API server also gives its name as the request's namespace
 		return rule.Resource{Kind: a.kind, Name: name}
@@ -79,13 +79,13 @@ func (a answers) countPolicies(found []rule.Finding, verdict string) {
 	}
 }
 
-// undecodable refuses what is not an object of the kind.
+// undecodable refuses an object that cannot be decoded as this kind.
 func (a answers) undecodable(name string, err error) admission.Response {
 	return denied(apierrors.NewBadRequest(fmt.Sprintf(
 		"%s %q cannot be decoded: %v; see `kubectl explain %s --recursive`", a.kind, name, err, a.kind)).Status())
 }
 
-// unavailable refuses for now: an object that the rules need could not be read.
+// unavailable refuses a request with status 503, because an object that the rules need could not be read.
 func (a answers) unavailable(name string, err error) admission.Response {
 	return denied(metav1.Status{
 		Status: metav1.StatusFailure, Code: http.StatusServiceUnavailable, Reason: metav1.StatusReasonServiceUnavailable,

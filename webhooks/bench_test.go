@@ -49,7 +49,7 @@ func BenchmarkHandlers(b *testing.B) {
 		{"topic update", topics, workload.SetTopicOption(topic, 1), topic},
 		{"kafka create", kafkas, kafka, nil},
 		{"kafka update", kafkas, workload.SetKafkaOption(kafka, 1), kafka},
-		// What any webhook costs.
+		// These cases measure the overhead that any webhook has.
 		{"bare topic create", bare, workload.Topic(benchCluster, benchTopics), nil},
 		{"bare topic update", bare, workload.SetTopicOption(topic, 1), topic},
 		{"bare kafka create", bare, kafka, nil},
@@ -109,16 +109,15 @@ func benchScheme(b *testing.B) *runtime.Scheme {
 	return s
 }
 
-// stored answers the informers in the API server's place. It has no watch list,
-// and so is asked for a list.
+// stored is a fake API server for the informers. It does not support streaming lists (WatchList), so the informers send a list request.
 type stored struct {
 	toolscache.ListWatch
 }
 
 func (*stored) IsWatchListSemanticsUnSupported() bool { return true }
 
-// informed is the manager's kind of cache, with the indexes of admission, over
-// the objects of the benchmark. It stops with the benchmark.
+// informed returns a cache like the manager's, with the webhooks' indexes and the benchmark's objects. The cache stops when the
+// benchmark ends.
 func informed(b *testing.B) cache.Cache {
 	b.Helper()
 	ctx, cancel := context.WithCancel(context.Background())
@@ -164,7 +163,7 @@ func informed(b *testing.B) cache.Cache {
 	return c
 }
 
-// listFor is everything that is stored of the object's kind.
+// listFor returns all stored objects of the given object's kind.
 func listFor(b *testing.B, s *runtime.Scheme, obj runtime.Object) (runtime.Object, error) {
 	gvk, err := apiutil.GVKForObject(obj, s)
 	if err != nil {

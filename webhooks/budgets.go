@@ -31,7 +31,7 @@ type budgetKey struct {
 
 var _ toolscache.ResourceEventHandler = (*budgets)(nil)
 
-// watchBudgets returns nil if there is nothing to count.
+// watchBudgets starts to count the partitions of the stored topics. It returns nil if no policy has a budget.
 func watchBudgets(ctx context.Context, informers cache.Informers, policies policy.Set) (*budgets, error) {
 	if !policies.HasBudget() {
 		return nil, nil

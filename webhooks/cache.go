@@ -45,10 +45,11 @@ func poolPodKeys(obj client.Object) []string {
 	return nil
 }
 
-// shared reads objects without copying them. The rules never change what they read.
+// shared is the option to read objects from the cache without copying them. This is safe, because the rules never change their input.
 const shared = client.UnsafeDisableDeepCopyOption(true)
 
-// withConfigMaps is the manager's cache with whole ConfigMaps, of which it has only stubs.
+// withConfigMaps reads from the manager's cache, but reads ConfigMaps through a separate reader, because the cache has only their
+// stubs.
 type withConfigMaps struct {
 	client.Reader
 	configMaps client.Reader
@@ -67,10 +68,10 @@ type cacheSource struct {
 	reader   client.Reader
 	clusters []Cluster
 	policies policy.Set
-	// budgets is nil if no policy has one.
+	// budgets is nil if no policy has a partition budget.
 	budgets *budgets
-	// decodedFacts has the *facts.Cluster of recent ConfigMaps by their factsVersion. For 200 brokers, decoding them would take
-	// longer than the rest of a request.
+	// decodedFacts caches the *facts.Cluster of recent ConfigMaps by their factsVersion. For 200 brokers, decoding the facts
+	// would take longer than the rest of a request.
 	decodedFacts *lru.Cache
 }
 
@@ -166,7 +167,7 @@ func (s cacheSource) Topics(ctx context.Context, t *apiv1.KafkaTopic) (rule.Rela
 	return related, nil
 }
 
-// external returns the external cluster that topics in a namespace mean by a name; nil if there is none.
+// external returns the external cluster with this name that serves the namespace, or nil if there is none.
 func (s cacheSource) external(namespace, name string) *Cluster {
 	for i := range s.clusters {
 		if c := &s.clusters[i]; c.Name == name && slices.Contains(c.Namespaces, namespace) {
@@ -213,8 +214,7 @@ func (s cacheSource) pools(ctx context.Context, namespace, index, value string) 
 	return list.Items, nil
 }
 
-// observed returns what the operator published of a cluster; nil if it published
-// nothing, or nothing that can be read.
+// observed returns the facts that the operator published about a cluster, or nil if they are missing or cannot be decoded.
 func (s cacheSource) observed(ctx context.Context, namespace, cluster string) (*facts.Cluster, error) {
 	cm, err := get[corev1.ConfigMap](ctx, s.reader, namespace, facts.Name(cluster))
 	if err != nil || cm == nil {
@@ -233,7 +233,7 @@ func (s cacheSource) observed(ctx context.Context, namespace, cluster string) (*
 	return &observed, nil
 }
 
-// get reads one object; nil is one that does not exist.
+// get reads one object. It returns nil if the object does not exist.
 func get[T any, P interface {
 	*T
 	client.Object

@@ -12,8 +12,8 @@ import (
 	"github.com/sluice-kafka/sluice/internal/validation/rule"
 )
 
-// options returns the options for the rules about an object. cert-manager may be installed at any time, so
-// the API server is asked whenever a Kafka needs it. If that fails, nothing is refused for it.
+// options returns the rule options for an object. cert-manager may be installed at any time, so options asks the API server
+// whenever a Kafka needs certificates. If that query fails, the rules assume that cert-manager is installed.
 func (v validator) options(ctx context.Context, object validation.Object) rule.Options {
 	opts := v.opts
 	k, ok := object.(*apiv1.Kafka)

@@ -13,7 +13,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/validation/rule"
 )
 
-// servedKinds answers which kinds are served, and counts the questions.
+// servedKinds is a fake RESTMapper that counts its calls.
 type servedKinds struct {
 	meta.RESTMapper
 	err   error

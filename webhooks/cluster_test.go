@@ -136,7 +136,7 @@ type answering func() admission.Response
 
 func (f answering) Handle(context.Context, admission.Request) admission.Response { return f() }
 
-func TestMeasures(t *testing.T) {
+func TestRequestsAreCountedByOperationAndVerdict(t *testing.T) {
 	t.Parallel()
 	refusedWith := func(code int32) answering {
 		return func() admission.Response { return denied(metav1.Status{Code: code}) }
@@ -198,7 +198,7 @@ func TestRefusalsAreCountedByRule(t *testing.T) {
 	}
 }
 
-func TestPoolWhosePodsWouldHaveTheNamesOfAnothersIsRefused(t *testing.T) {
+func TestPoolWhosePodNamesCollideWithAnotherClusterIsRefused(t *testing.T) {
 	t.Parallel()
 	pool := func(cluster, name string) *apiv1.KafkaNodePool {
 		p := nodePool(1, apiv1.RoleBroker)

@@ -21,13 +21,13 @@ import (
 	"github.com/sluice-kafka/sluice/internal/validation/rule"
 )
 
-// deletion answers a request to delete an object. If the related objects cannot be read, it does what the chart's
-// failure policy does while Sluice is down: a node pool stays, and the other objects may be deleted. A protected Kafka or
-// topic needs no related objects.
+// deletion answers a request to delete an object. If the related objects cannot be read, it acts like the chart's failure policy
+// while Sluice is down: the deletion of a node pool is refused, and other deletions are accepted. A protected Kafka or topic
+// needs no related objects, so its deletion is always refused.
 func (h *handler) deletion(ctx context.Context, req admission.Request, raw []byte) admission.Response {
 	object, err := h.deletedObject(raw)
 	if err != nil {
-		return admission.Allowed("") // keeping it would help nobody
+		return admission.Allowed("") // an object that cannot be decoded must remain deletable
 	}
 	result, err := h.validator.deletion(ctx, object)
 	switch {
@@ -39,8 +39,8 @@ func (h *handler) deletion(ctx context.Context, req admission.Request, raw []byt
 	return h.unchecked(req, object.GetName(), "metadata.name", "Sluice could not check whether this deletes protected data: "+err.Error())
 }
 
-// deletedObject decodes only the metadata of Kubernetes' own kinds. If the spec of a Kafka or a topic cannot be decoded,
-// its metadata still says whether it is protected.
+// deletedObject decodes the object of a deletion request. For built-in Kubernetes kinds, it decodes only the metadata. If the
+// spec of a Kafka or a topic cannot be decoded, its metadata still says whether it is protected.
 func (h *handler) deletedObject(raw []byte) (validation.Object, error) {
 	object := validation.NewObject(h.kind)
 	if object != nil && h.decode(raw, object) == nil {
@@ -61,11 +61,11 @@ func (h *handler) deletedObject(raw []byte) (validation.Object, error) {
 func (v validator) deletion(ctx context.Context, object validation.Object) (rule.Result, error) {
 	switch o := object.(type) {
 	case *apiv1.KafkaNodePool:
-		// Helm deletes the node pools right after their Kafka, sooner than the cache may hear of it, and does not try again.
-		return patiently(ctx, o, func() (rule.Related, error) { return v.clusterAndTopics(ctx, o) })
+		// Helm deletes the node pools right after their Kafka, possibly before the cache has seen that deletion, and does not retry.
+		return validateDeletionWithRetry(ctx, o, func() (rule.Related, error) { return v.clusterAndTopics(ctx, o) })
 	case *apiv1.Kafka:
 		if !protection.Protected(o) {
-			return patiently(ctx, o, func() (rule.Related, error) { return v.poolsAndTopics(ctx, o) })
+			return validateDeletionWithRetry(ctx, o, func() (rule.Related, error) { return v.poolsAndTopics(ctx, o) })
 		}
 	case *apiv1.KafkaTopic:
 		if !o.Protected() { // another resource may protect its topic
@@ -85,10 +85,11 @@ const (
 	deletionInterval = 200 * time.Millisecond
 )
 
-// patiently waits a moment before it refuses a deletion, for tools that delete or change the related objects at the same time.
-func patiently(ctx context.Context, object validation.Object, findRelated func() (rule.Related, error)) (rule.Result, error) {
+// validateDeletionWithRetry validates a deletion, and retries for up to deletionTimeout before it refuses. This helps tools that
+// delete or change the related objects at the same time.
+func validateDeletionWithRetry(ctx context.Context, object validation.Object, findRelated func() (rule.Related, error)) (rule.Result, error) {
 	var result rule.Result
-	// Only the request limits a read: a slow answer of the API server still counts.
+	// findRelated uses the request's context instead of the poll's, so a slow response from the API server is still used.
 	err := wait.PollUntilContextTimeout(ctx, deletionInterval, deletionTimeout, true, func(context.Context) (bool, error) {
 		related, err := findRelated()
 		if err != nil {
@@ -119,7 +120,7 @@ func (v validator) poolsAndTopics(ctx context.Context, kafka *apiv1.Kafka) (rela
 		return related, err
 	}
 	related.AllTopics, err = v.source.AllTopics(ctx, kafka)
-	related.PVCs = v.pvcsBeside(ctx, related.AllTopics)
+	related.PVCs = v.pvcsOfProtectedTopics(ctx, related.AllTopics)
 	return related, err
 }
 
@@ -129,13 +130,13 @@ func (v validator) clusterAndTopics(ctx context.Context, pool *apiv1.KafkaNodePo
 		return related, err
 	}
 	related.AllTopics, err = v.source.AllTopics(ctx, related.Kafka)
-	related.PVCs = v.pvcsBeside(ctx, related.AllTopics)
+	related.PVCs = v.pvcsOfProtectedTopics(ctx, related.AllTopics)
 	return related, err
 }
 
-// pvcsBeside returns rule.Related.PVCs for the namespaces that have a protected topic. Without the PVCs, the rules judge by
-// the status of the pools.
-func (v validator) pvcsBeside(ctx context.Context, topics []apiv1.KafkaTopic) map[string][]metav1.PartialObjectMetadata {
+// pvcsOfProtectedTopics returns rule.Related.PVCs for the namespaces that have a protected topic. If the PVCs cannot be read, the
+// rules use the status of the pools instead.
+func (v validator) pvcsOfProtectedTopics(ctx context.Context, topics []apiv1.KafkaTopic) map[string][]metav1.PartialObjectMetadata {
 	var namespaces []string
 	for i := range topics {
 		if topics[i].Protected() && !slices.Contains(namespaces, topics[i].Namespace) {
@@ -182,7 +183,7 @@ func (v validator) dependentsOf(ctx context.Context, object *metav1.PartialObjec
 	err = list(ctx, v.cache, &topics)
 	related.AllTopics = topics.Items
 	if protection.CRDOwnsDisks(object.Name) {
-		related.PVCs = v.pvcsBeside(liveCtx, related.AllTopics)
+		related.PVCs = v.pvcsOfProtectedTopics(liveCtx, related.AllTopics)
 	}
 	return related, err
 }

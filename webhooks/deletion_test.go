@@ -33,7 +33,7 @@ var listsFail = interceptor.Funcs{List: func(context.Context, client.WithWatch, 
 	return errors.New("no answer")
 }}
 
-func TestTheDeletionOfANamespaceIsJudgedByTheFreshestStateThatArrivesInTime(t *testing.T) {
+func TestNamespaceDeletionReadsTheAPIServerAndFallsBackToTheCache(t *testing.T) {
 	t.Parallel()
 	hangs := interceptor.Funcs{List: func(ctx context.Context, _ client.WithWatch, _ client.ObjectList, _ ...client.ListOption) error {
 		<-ctx.Done()
@@ -56,7 +56,7 @@ func TestTheDeletionOfANamespaceIsJudgedByTheFreshestStateThatArrivesInTime(t *t
 	}
 }
 
-func TestOnlyAProtectedKafkaStaysIfNothingCanBeRead(t *testing.T) {
+func TestFailedLookupsBlockOnlyTheDeletionOfAProtectedKafka(t *testing.T) {
 	t.Parallel()
 	v := validator{source: cached(t, listsFail)}
 	if resp := deleteWith(t, v, apiv1.KindKafka, protectedKafka()); resp.Allowed || verdictOf(resp) != "refused" {

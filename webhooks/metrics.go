@@ -22,7 +22,7 @@ type measured struct {
 // Handle answers one request.
 func (m *measured) Handle(ctx context.Context, req admission.Request) (resp admission.Response) {
 	start := m.clock.Now()
-	verdict := metrics.VerdictFailed // where the handler panics
+	verdict := metrics.VerdictFailed // recorded if the handler panics
 	defer func() {
 		m.metrics.Answered(m.kind, operationOf(req), verdict, m.clock.Since(start))
 	}()

@@ -91,7 +91,7 @@ func countedBudgets(policies policy.Set, objects ...client.Object) *budgets {
 	return b
 }
 
-func TestWebhookAndFilesAgreeOnRandomPoliciesAndSuggestionsPass(t *testing.T) {
+func TestWebhookAndCLIAgreeOnRandomPoliciesAndSuggestedValuesAreAccepted(t *testing.T) {
 	t.Parallel()
 	suggested := map[string]int{}
 	for seed := range uint64(300) {
@@ -186,7 +186,7 @@ func validateFiles(t *testing.T, policies policy.Set, old, now []string) (said [
 	return slices.Sorted(slices.Values(said))
 }
 
-func TestBudgetsFollowTheStoredTopics(t *testing.T) {
+func TestPartitionBudgetUsageTracksTheStoredTopics(t *testing.T) {
 	t.Parallel()
 	policies, err := policy.Parse("f", strings.NewReader("policies: [{name: p, budget: {partitions: 10}}]"))
 	if err != nil {

@@ -15,12 +15,12 @@ import (
 	"github.com/sluice-kafka/sluice/internal/kube/decode"
 )
 
-// maxReview is the size of the largest review that is read: two objects of three megabytes,
-// which is more than etcd stores, and what the API server says about them.
+// maxReview is the size limit of an AdmissionReview. It allows for two objects of three megabytes each, which is more than etcd
+// stores, and for the rest of the request.
 const maxReview = 7 << 20
 
-// reviewer answers the AdmissionReviews of the API server. The webhook of controller-runtime
-// would read each review twice, once only for its kind, which takes longer than to validate it.
+// reviewer answers the AdmissionReviews of the API server. The HTTP handler of controller-runtime would decode each review twice,
+// once only for its kind, which takes longer than the validation itself.
 type reviewer struct {
 	// webhook recovers from a panic, and refuses with code 500.
 	webhook admission.Webhook
@@ -49,7 +49,7 @@ func (r *reviewer) ServeHTTP(w http.ResponseWriter, req *http.Request) {
 	}
 }
 
-// readReview reads a review of about size bytes, which are allocated at once unless there are very many.
+// readReview reads and decodes a review. size is the expected length, and is used to preallocate up to 64 KiB.
 func readReview(body io.Reader, size int64) (*admissionv1.AdmissionReview, error) {
 	var data bytes.Buffer
 	data.Grow(int(min(max(size, 0), 1<<16)) + bytes.MinRead)

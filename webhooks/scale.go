@@ -53,9 +53,9 @@ func (h *scaleHandler) Handle(ctx context.Context, req admission.Request) admiss
 	old, scaled := pool.DeepCopy(), pool.DeepCopy()
 	if utiljson.Unmarshal(req.OldObject.Raw, &was) == nil && len(req.OldObject.Raw) > 0 {
 		// The API server knows the current number, even if the cache is behind.
-		old.Spec.Replicas = wide(was.Spec.Replicas)
+		old.Spec.Replicas = int64Pointer(was.Spec.Replicas)
 	}
-	scaled.Spec.Replicas = wide(now.Spec.Replicas)
+	scaled.Spec.Replicas = int64Pointer(now.Spec.Replicas)
 	result, err := h.validator.change(ctx, scaled, old)
 	if err != nil {
 		return h.unavailable(req.Name, err)
@@ -63,7 +63,7 @@ func (h *scaleHandler) Handle(ctx context.Context, req admission.Request) admiss
 	return h.answer(req, req.Name, atReplicas(result))
 }
 
-func wide(n int32) *int64 {
+func int64Pointer(n int32) *int64 {
 	w := int64(n)
 	return &w
 }

@@ -32,7 +32,7 @@ func runningKafka() *apiv1.Kafka {
 	}
 }
 
-func TestScale(t *testing.T) {
+func TestScaleRequestIsValidatedAsAnUpdateOfThePool(t *testing.T) {
 	t.Parallel()
 	const three, five = `{"spec":{"replicas":3}}`, `{"spec":{"replicas":5}}`
 	fails := interceptor.Funcs{Get: func(context.Context, client.WithWatch, client.ObjectKey, client.Object, ...client.GetOption) error {
@@ -90,7 +90,7 @@ func TestScale(t *testing.T) {
 	}
 }
 
-func TestAtReplicas(t *testing.T) {
+func TestFindingsOfAScaleRequestAreReportedAtSpecReplicas(t *testing.T) {
 	t.Parallel()
 	p := nodePool(3)
 	result := validation.Validate(p, nil, rule.Related{}, rule.Options{})

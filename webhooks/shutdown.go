@@ -9,12 +9,11 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/webhook"
 )
 
-// Drain returns a server that closes each connection after its next response once stopping is done,
-// and a context that ends after the delay, to stop it with.
+// Drain wraps a webhook server for a graceful shutdown. Once stopping is done, the returned server closes each connection after
+// its next response. The returned context ends after a further delay, and should be used to stop the server.
 //
-// API servers call a pod until they notice that it has left the Service, and keep using their open
-// connections even then. They do not repeat a request that meets a connection which is being closed,
-// so a preStop hook that only waits is not enough.
+// API servers keep calling a pod until they notice that it has left the Service, and keep using their open connections even then.
+// They do not retry a request on a connection that is being closed, so a preStop hook that only waits is not enough.
 func Drain(stopping context.Context, server webhook.Server, clock clock.Clock, delay time.Duration) (context.Context, webhook.Server) {
 	drained, cancel := context.WithCancel(context.WithoutCancel(stopping))
 	context.AfterFunc(stopping, func() {

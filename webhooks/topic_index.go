@@ -19,8 +19,8 @@ import (
 // topics, a lookup reads about 25.
 const topicBuckets = 4096
 
-// metricName is the same for the topics of a cluster whose metrics have the same name, and so also
-// for those with the same name. The name of a cluster has no slash.
+// metricName returns a key that is equal for the topics of one cluster whose names are equal or collide in Kafka's metrics. The
+// slash is a safe separator, because a cluster's name cannot contain one.
 func metricName(t *apiv1.KafkaTopic) string {
 	return t.Labels[apiv1.LabelCluster] + "/" + topic.MetricName(t.ClaimedName())
 }
@@ -37,8 +37,8 @@ func topicMetricKeys(obj client.Object) []string {
 	return []string{bucketOf(metricName(t))}
 }
 
-// indexTopics adds the index that IndexField would, in its form, but without the second entry of each topic,
-// for lists of all namespaces. Each garbage collection follows all entries to random places in memory.
+// indexTopics adds an index in the format that IndexField uses, but without the second entry per topic that serves lists across
+// all namespaces. Fewer entries save CPU time, because each garbage collection follows all of them to random places in memory.
 func indexTopics(ctx context.Context, informers cache.Informers) error {
 	informer, err := informers.GetInformer(ctx, &apiv1.KafkaTopic{})
 	if err != nil {

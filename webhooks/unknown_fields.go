@@ -17,9 +17,9 @@ import (
 	"github.com/sluice-kafka/sluice/internal/validation/rule"
 )
 
-// unknownFields returns the fields that do not exist and the values that Strimzi's CRDs do not allow, if the request adds
-// them. The object must be valid JSON. Only requests for version v1 are checked: CRDs that serve older versions are
-// Strimzi's, and the API server drops all fields that these do not have.
+// unknownFields returns findings for the unknown fields, and for the values that Strimzi's CRDs do not allow, if the request adds
+// them. The object must be valid JSON. Only requests for version v1 are checked, because only Strimzi's CRDs serve older
+// versions, and with those the API server drops unknown fields itself.
 func (h *handler) unknownFields(ctx context.Context, req admission.Request) []rule.Finding {
 	version := apiv1.GroupVersion.Version
 	if fields.Conforms(h.kind, version, req.Object.Raw) || req.RequestKind != nil && req.RequestKind.Version != version {
@@ -62,7 +62,7 @@ const schemaWithin = 3 * time.Second
 // servedSchemas has the schemas of the installed CRDs.
 type servedSchemas struct {
 	documents openapi.ClientWithContext
-	// reading has an element while a request reads the document. The others wait for it.
+	// reading is a lock that is held while one request reads the OpenAPI document. It is a channel so that waiting requests can time out.
 	reading  chan struct{}
 	location string
 	kinds    map[string]fields.Schema

@@ -21,9 +21,9 @@ import (
 	"github.com/sluice-kafka/sluice/test/cases"
 )
 
-// schemas is what an API server publishes of Strimzi's kinds.
+// schemas is a fake of the OpenAPI document in which an API server describes Strimzi's kinds.
 type schemas struct {
-	// spec of all kinds but one.
+	// spec is the schema of every kind's spec, and missing is a kind that the document lacks.
 	spec, missing string
 	// crds are the schemas of single kinds.
 	crds  map[string]any
@@ -65,7 +65,7 @@ func handlerWith(t *testing.T, kind string, s *schemas) *handler {
 	return &handler{answers: silent(kind), validator: validator{source: cached(t, interceptor.Funcs{})}, served: newServedSchemas(s)}
 }
 
-func TestUnknownFields(t *testing.T) {
+func TestUnknownFieldsAreReportedAccordingToTheServedSchema(t *testing.T) {
 	t.Parallel()
 	const misspelt = `{"apiVersion":"kafka.strimzi.io/v1","kind":"KafkaTopic","metadata":{"name":"x","namespace":"kafka","labels":{"strimzi.io/cluster":"c"}},"spec":{"partition":12}}`
 	for name, tc := range map[string]struct {
@@ -106,7 +106,7 @@ func TestUnknownFields(t *testing.T) {
 	}
 }
 
-func TestWhatStrimzisCRDsRequire(t *testing.T) {
+func TestWebhookReportsViolationsOfStrimzisCRDs(t *testing.T) {
 	t.Parallel()
 	const (
 		pool     = `{"apiVersion":"kafka.strimzi.io/v1","kind":"KafkaNodePool","metadata":{"name":"x","namespace":"kafka","labels":{"strimzi.io/cluster":"c"}},"spec":{"roles":["broker"],%s}}`
@@ -139,7 +139,7 @@ func TestWhatStrimzisCRDsRequire(t *testing.T) {
 }
 
 // Sluice's CRDs have these fields only because several kinds use the same Go types.
-func TestFieldsOfOtherKindsDoNotExist(t *testing.T) {
+func TestFieldsOfOtherKindsAreReportedAsUnknown(t *testing.T) {
 	t.Parallel()
 	all, err := crds.All()
 	if err != nil {

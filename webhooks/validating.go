@@ -17,8 +17,8 @@ import (
 	"github.com/sluice-kafka/sluice/internal/validation/rule"
 )
 
-// answerWithin limits the time for a request. It is less than the five seconds after
-// which the API server gives up, so that the answer says why.
+// answerWithin limits the time for a request. It is less than the API server's timeout of five seconds, so that the response can
+// say what went wrong.
 const answerWithin = 4 * time.Second
 
 // validator finds the related objects and applies the rules.
@@ -81,7 +81,7 @@ func (h *handler) change(ctx context.Context, req admission.Request) admission.R
 		case oldErr == nil:
 			old = was
 		case err != nil:
-			// It could not be decoded before: that is not the fault of this update.
+			// The stored object could not be decoded either, so this update did not introduce the fault.
 			return h.unchecked(req, req.Name, "spec", fmt.Sprintf("this %s cannot be decoded, as before the update, and was not checked: %v", h.kind, err))
 		}
 	}
@@ -100,8 +100,8 @@ func (h *handler) change(ctx context.Context, req admission.Request) admission.R
 	return h.answer(req, name, result)
 }
 
-// decode reads an object of the handler's kind. The decoder of controller-runtime would read
-// it twice: once only for its kind.
+// decode decodes an object of the handler's kind. The decoder of controller-runtime would read the object twice, once only for
+// its kind.
 func (h *handler) decode(raw []byte, into validation.Object) error {
 	if err := decode.Object(raw, into); err != nil {
 		return err

@@ -1,6 +1,6 @@
-// Package webhooks serves admission: it validates objects by the rules of
-// internal/validation, and package webhooks/pod adds volumes to pods. Other objects that
-// the rules need come from the manager's cache. Admission never connects to Kafka.
+// Package webhooks serves the admission webhooks. It validates objects with the rules of internal/validation, and package
+// webhooks/pod adds volumes to pods. Other objects that the rules need come from the manager's cache. Admission never connects to
+// Kafka.
 package webhooks
 
 import (
@@ -28,8 +28,7 @@ import (
 	"github.com/sluice-kafka/sluice/webhooks/pod"
 )
 
-// Paths of the webhooks, one for each resource. The chart's webhook configurations use the
-// same.
+// Paths of the webhooks, one for each resource. They must match the chart's webhook configurations.
 const (
 	pathKafka        = "/validate-kafkas"
 	pathNodePool     = "/validate-kafkanodepools"
@@ -49,7 +48,7 @@ const (
 
 // Options of the webhooks.
 type Options struct {
-	// StrictConfig refuses options that otherwise only give a warning.
+	// StrictConfig refuses configs that otherwise only cause a warning.
 	StrictConfig bool
 	// WarnOnly turns refusals into warnings, except those that protect data or other tenants.
 	WarnOnly bool
@@ -59,41 +58,40 @@ type Options struct {
 	// ClusterCertificates reports that clusters that Sluice runs can have certificates if
 	// cert-manager is installed.
 	ClusterCertificates bool
-	// Alterable are the options of topics that the operator may alter.
+	// Alterable are the topic configs that the operator may alter.
 	Alterable topicplan.Alterable
-	// Clusters are the external ones, whose topics may come from several namespaces.
+	// Clusters are the external clusters, whose topics may come from several namespaces.
 	Clusters []Cluster
 	// Policies are the organization's own rules for topics.
 	Policies policy.Set
 }
 
-// Cluster is a Kafka that serves the topics of several namespaces.
+// Cluster is an external Kafka cluster, which can serve the topics of several namespaces.
 type Cluster struct {
-	// Name that the topics' label strimzi.io/cluster has.
+	// Name is the value of the label strimzi.io/cluster on the cluster's topics.
 	Name string
 	// Namespaces of the topics.
 	Namespaces []string
 	// ReplicasEngine reports that Sluice may change replication factors.
 	ReplicasEngine bool
-	// Alterable, if set, replaces that of Options for this cluster.
+	// Alterable, if set, overrides Options.Alterable for this cluster.
 	Alterable *topicplan.Alterable
 }
 
-// Cached limits what the manager's cache holds of kinds that are not Sluice's own: of the
-// ConfigMaps only stubs of those in which the operator publishes the state of a Kafka cluster.
+// Cached returns the cache settings for built-in kinds. The cache holds only the ConfigMaps in which the operator publishes the
+// state of a Kafka cluster, and only as stubs.
 func Cached() map[client.Object]cache.ByObject {
 	return map[client.Object]cache.ByObject{
 		&corev1.ConfigMap{}: {Label: labels.SelectorFromSet(labels.Set{apiv1.LabelFacts: "true"}), Transform: labelled.Stub},
 	}
 }
 
-// Add registers all webhooks with the manager's server, and the indexes and
-// informers that they read with its cache.
+// Add registers all webhooks with the manager's server, and adds the indexes and informers that they need to the manager's cache.
 func Add(mgr ctrl.Manager, opts Options) error {
 	if err := addIndexes(context.Background(), mgr.GetCache()); err != nil {
 		return err
 	}
-	// No index starts the informers of these kinds, and the first request would wait.
+	// These kinds have no index that would start their informers, so the first request would otherwise have to wait for them.
 	for _, obj := range []client.Object{&corev1.ConfigMap{}, &apiv1.Kafka{}, &apiv1.KafkaRebalance{}} {
 		_, err := mgr.GetCache().GetInformer(context.Background(), obj, cache.BlockUntilSynced(false))
 		if err != nil && !meta.IsNoMatchError(err) {

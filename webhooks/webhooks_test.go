@@ -34,7 +34,7 @@ func scheme(t *testing.T) *runtime.Scheme {
 	return s
 }
 
-// cached is a source over objects that stand in the cache.
+// cached returns a source whose cache holds the given objects.
 func cached(t *testing.T, funcs interceptor.Funcs, objs ...client.Object) cacheSource {
 	t.Helper()
 	return newCacheSource(fake.NewClientBuilder().WithScheme(scheme(t)).WithObjects(objs...).WithInterceptorFuncs(funcs).
@@ -56,7 +56,7 @@ func newTopic(namespace, name, topicName string) *apiv1.KafkaTopic {
 	return t
 }
 
-func TestATopicOfAnExternalClusterHasItsAlterableOptions(t *testing.T) {
+func TestTopicOfAnExternalClusterUsesThatClustersAlterableConfigs(t *testing.T) {
 	source, own := cached(t, interceptor.Funcs{}), &topicplan.Alterable{}
 	source.clusters = []Cluster{{Name: "my-cluster", Namespaces: []string{"kafka"}, Alterable: own}}
 	for namespace, want := range map[string]*topicplan.Alterable{"kafka": own, "elsewhere": nil} {
@@ -78,7 +78,7 @@ func raw(t *testing.T, obj any) runtime.RawExtension {
 	return runtime.RawExtension{Raw: data}
 }
 
-// silent tells nobody of refusals.
+// silent returns answers that record no metrics.
 func silent(kind string) answers { return answers{kind: kind, refused: func(string, string) {}} }
 
 func topicHandler(t *testing.T, s cacheSource) *webhook.Admission {
@@ -97,7 +97,7 @@ const (
 	brokenObject = `{"apiVersion":`
 )
 
-func TestAnswers(t *testing.T) {
+func TestEachKindOfRequestGetsTheExpectedAdmissionResponse(t *testing.T) {
 	t.Parallel()
 	unavailable := interceptor.Funcs{List: func(context.Context, client.WithWatch, client.ObjectList, ...client.ListOption) error {
 		return errors.New("the cache is not synced")
@@ -173,7 +173,7 @@ func TestAnswers(t *testing.T) {
 	}
 }
 
-func TestTopicsOfOneCluster(t *testing.T) {
+func TestDuplicateTopicsAreFoundAcrossTheNamespacesOfACluster(t *testing.T) {
 	t.Parallel()
 	shared := []Cluster{{Name: "my-cluster", Namespaces: []string{"kafka", "team-a"}}}
 	for name, tc := range map[string]struct {
@@ -205,7 +205,7 @@ func TestTopicsOfOneCluster(t *testing.T) {
 	}
 }
 
-func TestAMistypedClusterLabelIsWarnedOf(t *testing.T) {
+func TestAMistypedClusterLabelCausesAWarning(t *testing.T) {
 	t.Parallel()
 	const at = "metadata.labels[strimzi.io/cluster]: there is no Kafka "
 	meta := func(cluster string) metav1.ObjectMeta {
@@ -294,8 +294,7 @@ func TestPoolsAndTheirKafkaFindEachOther(t *testing.T) {
 	}
 }
 
-// FuzzHandler sends anything to the handler as the API server would: it gets an
-// answer that is never a panic.
+// FuzzHandler sends arbitrary input to the handler, as the API server would, and checks that the handler answers without a panic.
 func FuzzHandler(f *testing.F) {
 	for _, s := range []string{badTopic, warnedTopic, goodTopic, unreadable, anotherKind, brokenObject, "", "null", "[]", `{"spec":{"config":{"a":{"b":[null]}}}}`} {
 		f.Add([]byte(s), []byte(s))

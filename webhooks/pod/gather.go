@@ -14,10 +14,10 @@ import (
 	"github.com/sluice-kafka/sluice/internal/volumes/podvolumes"
 )
 
-// plan decides from live reads: a pod keeps the volumes with which it is created, and a cache may
-// not have the latest list yet. Few such pods are created. If the API server does not answer, the
-// cache is used if it has everything that the pod needs. An object that is missing in the cache may
-// still exist, and a mount that seems outdated may be newer than the cache.
+// plan decides which volumes a pod gets. It reads the pod's owners from the API server, because a pod keeps the volumes with
+// which it is created, and the cache may be outdated. Such pods are rare, so these reads are cheap. If the API server does not
+// answer, the cache is used, but only if it has everything that the pod needs: an object that the cache lacks may still exist,
+// and a mount that seems outdated may be newer than the cache.
 func (h *handler) plan(ctx context.Context, namespace string, pod *corev1.Pod, id podvolumes.Identity) (podvolumes.Plan, error) {
 	owners, unread := h.gatherer.round(ctx, h.gatherer.live, namespace, id)
 	if unread == nil {
@@ -34,12 +34,11 @@ func (h *handler) plan(ctx context.Context, namespace string, pod *corev1.Pod, i
 	return plan, err
 }
 
-// errNotObserved marks an owner about which nothing is known, not even that it does not exist.
+// errNotObserved marks an owner that could not be read, so it is unknown whether the owner exists.
 var errNotObserved = errors.New("could not be read")
 
-// defaultBound is how long one round of reads may take. A request makes at most
-// one round of live reads and one of the cache, which together stay well below
-// the webhook's timeout.
+// defaultBound is the timeout for one round of reads. A request makes at most one round against the API server and one against
+// the cache, which together stay well below the webhook's timeout.
 const defaultBound = time.Second
 
 // getter reads one object.
@@ -47,14 +46,14 @@ type getter interface {
 	Get(ctx context.Context, key client.ObjectKey, obj client.Object, opts ...client.GetOption) error
 }
 
-// gatherer observes a pod's owners.
+// gatherer reads the resources that own a pod.
 type gatherer struct {
 	cache getter
 	live  getter
 	bound time.Duration
 }
 
-// round reads all owners of one pod within the bound. The error is errNotObserved.
+// round reads all owners of one pod within the timeout g.bound. Any error wraps errNotObserved.
 func (g gatherer) round(ctx context.Context, from getter, namespace string, id podvolumes.Identity) (podvolumes.Owners, error) {
 	ctx, cancel := context.WithTimeout(ctx, g.bound)
 	defer cancel()
@@ -76,8 +75,8 @@ func (g gatherer) round(ctx context.Context, from getter, namespace string, id p
 	return owners, err
 }
 
-// readPool starts to read a node pool, so that the pod's creator does not wait for one owner
-// after the other. The function that it returns waits for the result.
+// readPool starts to read a node pool in the background, so that the pool and the Kafka are read in parallel. The returned
+// function waits for the result.
 func readPool(ctx context.Context, from getter, key client.ObjectKey) func() (*apiv1.KafkaNodePool, error) {
 	var pool *apiv1.KafkaNodePool
 	var err error
@@ -85,7 +84,7 @@ func readPool(ctx context.Context, from getter, key client.ObjectKey) func() (*a
 	go func() {
 		defer close(done)
 		defer func() {
-			if r := recover(); r != nil { // which would end the whole operator
+			if r := recover(); r != nil { // a panic in this goroutine would crash the operator
 				err = fmt.Errorf("%s %s %w: panic: %v", apiv1.KindKafkaNodePool, key, errNotObserved, r)
 			}
 		}()
@@ -97,7 +96,7 @@ func readPool(ctx context.Context, from getter, key client.ObjectKey) func() (*a
 	}
 }
 
-// get reads one object; nil is one that does not exist.
+// get reads one object. It returns nil if the object does not exist.
 func get[T any, P interface {
 	*T
 	client.Object

@@ -24,7 +24,7 @@ type handler struct {
 
 var _ admission.Handler = (*handler)(nil)
 
-// newHandler returns a handler that reads owners live, or else from the cache.
+// newHandler returns a handler that reads a pod's owners from the API server, and falls back to the cache.
 func newHandler(cache, live getter) *handler {
 	return &handler{gatherer: gatherer{cache: cache, live: live, bound: defaultBound}}
 }

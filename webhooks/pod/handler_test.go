@@ -29,7 +29,7 @@ import (
 
 const hashKey = "/metadata/annotations/sluice.dev~1templated-volumes"
 
-// reader is an API server or a cache that holds the objects.
+// reader returns a fake API server or cache that holds the objects.
 func reader(t *testing.T, objects ...client.Object) client.WithWatch {
 	t.Helper()
 	scheme := runtime.NewScheme()
@@ -66,7 +66,7 @@ func secretTemplate(name, secret string) apiv1.TemplatedVolume {
 	return apiv1.TemplatedVolume{Name: name, Secret: &corev1.SecretVolumeSource{SecretName: secret}}
 }
 
-// cluster is a Kafka whose template lists the volumes, and its pool.
+// cluster returns a Kafka with these templated volumes, and its pool.
 func cluster(volumes ...apiv1.TemplatedVolume) []client.Object {
 	kafka := &apiv1.Kafka{ObjectMeta: named("c", nil)}
 	kafka.Spec.Kafka.Template = &apiv1.KafkaTemplate{Pod: &apiv1.PodTemplate{TemplatedVolumes: volumes}}
@@ -122,7 +122,7 @@ func ops(resp admission.Response) []string {
 	return out
 }
 
-func TestPodsOfEachKindAreCompleted(t *testing.T) {
+func TestPodsOfEachKindGetTheirTemplatedVolumes(t *testing.T) {
 	list := []apiv1.TemplatedVolume{secretTemplate("creds", "creds-{nodeId}")}
 	template := &apiv1.ConnectTemplate{Pod: &apiv1.PodTemplate{TemplatedVolumes: list}}
 	objects := append(cluster(list...),
@@ -157,7 +157,7 @@ func TestPodsOfEachKindAreCompleted(t *testing.T) {
 	}
 }
 
-func TestThePatchIsOnlyOfWhatChanges(t *testing.T) {
+func TestPatchAddsOnlyTheMissingVolumesAndTheHash(t *testing.T) {
 	pod := broker("creds", "data", "extra")
 	pod.Annotations = map[string]string{"strimzi.io/revision": "1"}
 	pod.Spec.Volumes = []corev1.Volume{{Name: "data"}}
@@ -169,7 +169,7 @@ func TestThePatchIsOnlyOfWhatChanges(t *testing.T) {
 	}
 }
 
-func TestPodsThatGoThroughUnchanged(t *testing.T) {
+func TestPodsWithNoVolumesToAddAreAdmittedUnchanged(t *testing.T) {
 	objects := cluster(secretTemplate("creds", "creds-{nodeId}"))
 	copied := broker("creds")
 	copied.Name = "copy"
@@ -218,7 +218,7 @@ func TestAWarningNamesAPodWithoutANameByItsPrefix(t *testing.T) {
 	}
 }
 
-func TestWhatCannotBeObservedIsTriedAgain(t *testing.T) {
+func TestPodGetsARetryableErrorIfItsOwnersCannotBeRead(t *testing.T) {
 	gr := schema.GroupResource{Group: apiv1.Group, Resource: "kafkas"}
 	empty := func(t *testing.T) getter { return reader(t) }
 	tests := map[string]struct {
@@ -259,8 +259,8 @@ func TestWhatCannotBeObservedIsTriedAgain(t *testing.T) {
 	}
 }
 
-// The cache of one replica may be late, and a pod keeps the volumes that it is created with.
-func TestPodGetsTheLatestList(t *testing.T) {
+// The cache of an operator replica may be outdated, and a pod keeps the volumes that it is created with.
+func TestPodGetsTheLatestVolumesEvenIfTheCacheIsStale(t *testing.T) {
 	h := newHandler(reader(t, cluster(secretTemplate("creds", "old"))...), reader(t, cluster(secretTemplate("creds", "new"))...))
 	resp := h.Handle(t.Context(), request(t, broker("creds")))
 	want := []corev1.Volume{{Name: "creds", VolumeSource: corev1.VolumeSource{Secret: &corev1.SecretVolumeSource{SecretName: "new"}}}}
@@ -294,8 +294,8 @@ func TestOutdatedMountsArePatchedFromTheLastToTheFirst(t *testing.T) {
 	}
 }
 
-// A pod that waits for volumes costs one live read of each owner, and any other none.
-func TestLiveReadsAreFew(t *testing.T) {
+// A pod that lacks volumes costs one API server read for each owner. Other pods cost no reads.
+func TestEachOwnerIsReadFromTheAPIServerAtMostOnce(t *testing.T) {
 	full := cluster(secretTemplate("creds", "s"))
 	tests := map[string]struct {
 		cached, live []client.Object
@@ -336,14 +336,14 @@ func TestLiveReadsAreFew(t *testing.T) {
 	}
 }
 
-func TestTheOwnersBoundHoldsForAllReadsOfARound(t *testing.T) {
+func TestBothRoundsOfReadsFitWithinTheWebhookTimeout(t *testing.T) {
 	h := newHandler(reader(t), hanging())
 	if got := 2 * h.gatherer.bound; got >= 5*time.Second {
 		t.Errorf("a round of the cache and one of live reads may take %s, longer than the webhook's timeout", got)
 	}
 }
 
-func TestWarningsStayWithinWhatTheServerPassesOn(t *testing.T) {
+func TestWarningsStayWithinTheLimitsOfTheAPIServer(t *testing.T) {
 	var many []apiv1.TemplatedVolume
 	for range 30 {
 		many = append(many, secretTemplate(strings.Repeat("ä", 500), "s"))
@@ -364,7 +364,7 @@ func TestWarningsStayWithinWhatTheServerPassesOn(t *testing.T) {
 	}
 }
 
-// Whatever comes, there is an answer, and it never refuses for the content.
+// The handler answers every input, and never refuses a pod because of its content.
 func FuzzHandle(f *testing.F) {
 	for _, raw := range []string{
 		"", "null", "{}", "[]", `{"metadata":{"name":"c-brokers-7"}}`,

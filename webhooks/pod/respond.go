@@ -17,9 +17,8 @@ import (
 	"github.com/sluice-kafka/sluice/internal/volumes/podvolumes"
 )
 
-// respond turns a plan into a patch of only what changes. It is written by hand: comparing the pod
-// with its own decoding would also remove fields that a newer API server has and this build does
-// not know.
+// respond turns a plan into a minimal patch. The patch is built by hand, because a diff against the decoded pod would also remove
+// the fields that a newer API server has and this build does not know.
 func respond(resource rule.Resource, pod *corev1.Pod, plan podvolumes.Plan) admission.Response {
 	var result rule.Result
 	for _, w := range plan.Warnings {
@@ -70,8 +69,8 @@ func passed(reason string, warnings ...string) admission.Response {
 	return admission.Allowed(reason).WithWarnings(warnings...)
 }
 
-// unavailable refuses for now. The code is in the status of the answer: an HTTP error of the
-// webhook itself would reach the pod's creator as a 500.
+// unavailable refuses a pod with status 503. The code goes into the admission response, because an HTTP error from the webhook
+// itself would reach the pod's creator as a 500.
 func unavailable(err error) admission.Response {
 	return admission.Response{AdmissionResponse: admissionv1.AdmissionResponse{
 		Result: &metav1.Status{
