@@ -149,8 +149,15 @@ type Result struct {
 	Verdict goal.Verdict
 	// Plans counts those that were executed for the request, the current one included. Only Verify sets it.
 	Plans int
+	// NothingMoved reports that Replanning follows a plan of which no step could be executed.
+	NothingMoved bool
 	// Err is the cause of Blocked, Abandoned and Lost.
 	Err error
+}
+
+// EndedBeforeStop reports that a Stopped plan had already run to its end, so that the stop cut nothing short.
+func (r Result) EndedBeforeStop() bool {
+	return r.Progress.State == executor.Done && !r.Progress.OutOfDate
 }
 
 // LeftBehind says which reassignments and throttles may remain after a plan has ended, and what to do; empty if none do.
@@ -283,7 +290,7 @@ func (r *Run) Verify(ctx context.Context, check Checker, g goal.Goal) Result {
 	}
 	hasPlansLeft := e != nil && result.Plans < r.limits.plans
 	if result.Progress.OutOfDate && (hasPlansLeft || r.limits.plans == 0) {
-		if result.Progress.Finished == 0 {
+		if result.NothingMoved = result.Progress.Finished == 0; result.NothingMoved {
 			result.Again = noProgressPause
 		}
 		return r.replan(result, g)

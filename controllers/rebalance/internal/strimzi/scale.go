@@ -62,7 +62,7 @@ func (s *reconciliation) moveScaling(ctx context.Context, stop string) (time.Dur
 		case op.Mode == "": // somebody has edited the record
 		case result.State == moves.Moved:
 			return s.verifyScaling(ctx, op)
-		case result.Progress.State == executor.Done && !result.Progress.OutOfDate, result.State == moves.Stopped && s.Pools.HasRemoved(op):
+		case result.EndedBeforeStop(), result.State == moves.Stopped && s.Pools.HasRemoved(op):
 			// The stop came too late to matter, so the goal decides. Strimzi removes a broker the moment that it is empty,
 			// even if the plan still has leaders to change.
 			return driver.Immediately, s.writeVerifying(ctx)
@@ -97,7 +97,7 @@ func (s *reconciliation) verifyScaling(ctx context.Context, op autorebalance.Ope
 		return driver.ShortPause, s.completeScaling(ctx, op, result.Verdict.Warnings)
 	case result.State == moves.Incomplete:
 		return s.failScaling(ctx, op, strings.Join(append([]string{result.Verdict.Why}, s.attempts.obstacles...), "; "))
-	case result.Again > 0: // none of the plan could be executed
+	case result.NothingMoved:
 		return s.failScaling(ctx, op, howFar(result))
 	default:
 		return s.writeStopped(ctx, op.String(), needsNewPlan+"; "+howFar(result))
