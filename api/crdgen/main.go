@@ -25,7 +25,7 @@ import (
 	"sigs.k8s.io/yaml"
 )
 
-// revisionFile has the revision of the CRDs.
+// revisionFile is the generated Go file that holds the revision number of the CRDs.
 const revisionFile = "zz_generated.revision.go"
 
 func main() {
@@ -93,9 +93,9 @@ const revision = %d // %s
 
 var revisionLine = regexp.MustCompile(`const revision = (\d+) // (\w+)`)
 
-// nextRevision returns the revision of the CRDs with a digest, from the file with the last one.
-// If two branches with changed CRDs are merged, the file has a conflict with two revisions. The
-// merged CRDs are newer than both.
+// nextRevision returns the revision for the CRDs with the given digest, based on the previous contents of the revision file.
+// After a merge of two branches that both changed the CRDs, the file has a conflict with two revisions, and the result is
+// higher than both.
 func nextRevision(file, digest string) int {
 	lines := revisionLine.FindAllStringSubmatch(file, -1)
 	last := 0

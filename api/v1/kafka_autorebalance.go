@@ -8,8 +8,8 @@ const AnnotationAutoRebalance = "sluice.dev/auto-rebalance"
 // AutoRebalanceNone is the value of AnnotationAutoRebalance that disables it.
 const AutoRebalanceNone = "none"
 
-// AnnotationPlannedFor on the KafkaRebalance of a scale-down lists the brokers that stay, as far as they were
-// known and had started. Sluice sets it, and has the removal planned again for any other broker.
+// AnnotationPlannedFor on the KafkaRebalance of a scale-down lists the brokers that stay, as far as they were known and had
+// started. Sluice sets it, and plans the removal again when a broker appears that is not in the list.
 const AnnotationPlannedFor = "sluice.dev/planned-for-brokers"
 
 // FinalizerAutoRebalance is on the KafkaRebalances that start when a cluster is scaled.

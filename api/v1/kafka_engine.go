@@ -25,8 +25,8 @@ const (
 	EngineCruiseControl = "cruise-control"
 )
 
-// TopicsEngine returns the engine with which Sluice changes replication factors. There is none if the
-// Kafka has a Cruise Control whose URL Sluice does not know: two engines would undo each other's moves.
+// TopicsEngine returns the engine with which Sluice changes replication factors. The result is empty if the Kafka has a Cruise
+// Control whose URL Sluice does not know: two engines would undo each other's moves.
 func (k *Kafka) TopicsEngine() string {
 	switch named := k.Annotations[AnnotationRebalanceEngine]; {
 	case k.Annotations[AnnotationCruiseControlURL] != "":
@@ -41,9 +41,9 @@ const maxURL = 300
 
 var serviceURL = regexp.MustCompile(`^https?://([a-z][a-z0-9-]{0,62})(?:\.([a-z0-9-]+)(?:\.svc(?:\.[a-z0-9-]+)*)?)?(?::([0-9]{1,5}))?(?:/[A-Za-z0-9_-]+)*/?$`)
 
-// ParseCruiseControlURL returns the Service that a URL names. That has to be in the namespace of
-// the Kafka, so that its users cannot send the operator's requests to anybody else. An empty namespace
-// matches all. The error does not repeat the text, which may contain a password.
+// ParseCruiseControlURL returns the Service that a URL names. The Service must be in the namespace of the Kafka, so that a
+// tenant cannot direct the operator's requests to another tenant. An empty namespace matches all. The error does not repeat the
+// text, which may contain a password.
 func ParseCruiseControlURL(text, namespace string) (service string, err error) {
 	m := serviceURL.FindStringSubmatch(text[:min(len(text), maxURL)])
 	if m == nil || len(text) > maxURL {

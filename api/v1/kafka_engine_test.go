@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-func TestTopicsEngine(t *testing.T) {
+func TestTopicsEngineFollowsTheAnnotationsAndTheCruiseControlSpec(t *testing.T) {
 	t.Parallel()
 	deployed := &CruiseControlSpec{}
 	for name, tc := range map[string]struct {

@@ -76,11 +76,11 @@ const (
 	// AnnotationRevision on a pod, and on its entry in a StrimziPodSet, is a hash of the
 	// desired pod. If they differ, the pod is restarted.
 	AnnotationRevision = "strimzi.io/revision"
-	// AnnotationConfigurationHash on a pod is a hash of its options that need a restart.
+	// AnnotationConfigurationHash on a pod is a hash of the broker configs that need a restart.
 	AnnotationConfigurationHash = "strimzi.io/configuration-hash"
 	// AnnotationKafkaVersion on a pod is the version of Kafka that runs in it.
 	AnnotationKafkaVersion = "strimzi.io/kafka-version"
-	// AnnotationDeleteClaim on a claim is "true" if it is deleted with its node.
+	// AnnotationDeleteClaim on a PVC is "true" if the PVC is deleted with its node.
 	AnnotationDeleteClaim = "strimzi.io/delete-claim"
 	// AnnotationRebalance on a KafkaRebalance has one of the Rebalance… values. It is removed
 	// after it took effect.
@@ -103,15 +103,14 @@ const (
 const (
 	// AnnotationSluiceManaged set to "true" lets Sluice run a Kafka.
 	AnnotationSluiceManaged = "sluice.dev/managed"
-	// AnnotationEncryption of a Kafka that Sluice runs is "true" or "false": whether its nodes
-	// connect to each other with TLS. By default those of new clusters do if cert-manager is
-	// installed.
+	// AnnotationEncryption of a Kafka that Sluice runs is "true" or "false": whether its nodes connect to each other with TLS.
+	// By default, the nodes of new clusters use TLS if cert-manager is installed.
 	AnnotationEncryption = "sluice.dev/encryption"
 	// AnnotationExternalAccess and AnnotationBrokerMetrics of a Kafka are "true" to apply the listener settings, or the
 	// metricsConfig, that Sluice 0.2.0 ignored. Sluice sets them on the headless Service once nothing is held back.
 	AnnotationExternalAccess = "sluice.dev/external-access"
 	AnnotationBrokerMetrics  = "sluice.dev/broker-metrics"
-	// AnnotationPublishedHosts of the bootstrap Service of a node port has the hosts that the status has listed.
+	// AnnotationPublishedHosts on the bootstrap Service of a nodeport listener records the hosts that the status has listed.
 	AnnotationPublishedHosts = "sluice.dev/published-hosts"
 	// AnnotationPrecedence records whether a listener or a Service template decides on an annotation or label that both
 	// set. An external Service has "template", and the headless Service has entries such as "outside=listener".
@@ -120,7 +119,7 @@ const (
 	AnnotationAddressTypes = "sluice.dev/address-types"
 	// AnnotationMetricsRulesHash of a pod identifies the rules of its metrics exporter.
 	AnnotationMetricsRulesHash = "sluice.dev/metrics-rules-hash"
-	// LabelListenerPrefix and a port are the label of a pod that says how that listener is secured.
+	// LabelListenerPrefix followed by a port is a pod label that says how the listener on that port is secured.
 	LabelListenerPrefix = "sluice.dev/listener-"
 	// AnnotationClusterIssuer of a Kafka that Sluice runs names the cert-manager issuer of the
 	// certificates that clients see: NAME, KIND/NAME or KIND.GROUP/NAME. It has the meaning of
@@ -180,10 +179,10 @@ const (
 	AnnotationVolumeRestarts = "sluice.dev/volume-restarts"
 	// AnnotationRetriedAt on a StrimziPodSet is when Sluice last asked Strimzi to create a missing pod.
 	AnnotationRetriedAt = "sluice.dev/retried-at"
-	// AnnotationUnmanagedConfig lists topic options that Sluice does not change.
+	// AnnotationUnmanagedConfig lists topic configs that Sluice does not change.
 	AnnotationUnmanagedConfig = "sluice.dev/unmanaged-config"
-	// AnnotationKeptConfig lists topic options that Sluice does not reset although spec.config lacks
-	// them. Sluice writes it, so that a manifest with AnnotationUnmanagedConfig cannot overwrite it.
+	// AnnotationKeptConfig lists topic configs that Sluice does not reset although spec.config lacks them. Sluice writes it, so
+	// that a manifest with AnnotationUnmanagedConfig cannot overwrite it.
 	AnnotationKeptConfig = "sluice.dev/kept-config"
 	// AnnotationDeletionPolicy with DeletionPolicyRetain keeps the topic in Kafka when its
 	// resource is deleted. On a Kafka, DeletionPolicyProtect protects the cluster from deletion, and
@@ -213,14 +212,14 @@ const (
 // FinalizerNodePool keeps a KafkaNodePool until its brokers hold no replica.
 const FinalizerNodePool = "sluice.dev/node-pool"
 
-// FinalizerRebalance keeps a KafkaRebalance until what it moves has stopped.
+// FinalizerRebalance keeps a KafkaRebalance until its replica moves have stopped.
 const FinalizerRebalance = "sluice.dev/rebalance"
 
 // Annotations by which Sluice notices that something was removed from a resource.
 const (
 	// AnnotationApplied is a hash of what Sluice last applied to an object.
 	AnnotationApplied = "sluice.dev/applied"
-	// AnnotationTemplateKeys names the labels and annotations that a claim got from a template.
+	// AnnotationTemplateKeys names the labels and annotations that a PVC got from a template.
 	AnnotationTemplateKeys = "sluice.dev/template-keys"
 )
 
@@ -246,7 +245,7 @@ const (
 	ConditionWarning              = "Warning"
 	ConditionUnmanaged            = "Unmanaged"
 	ConditionReconciliationPaused = "ReconciliationPaused"
-	// ConditionStalled and ConditionReconciling are how Flux knows a fault and progress.
+	// ConditionStalled and ConditionReconciling tell Flux that a resource has failed or is still in progress.
 	ConditionStalled     = "Stalled"
 	ConditionReconciling = "Reconciling"
 )
@@ -281,10 +280,9 @@ const (
 	ReasonConfigHeldBack = "ConfigHeldBack"
 	// ReasonKafkaNotFound: the cluster label names no Kafka that exists.
 	ReasonKafkaNotFound = "KafkaNotFound"
-	// ReasonUnmanagedConfig: the topic has options that the resource lacks, and
-	// AnnotationUnmanagedConfig lists them.
+	// ReasonUnmanagedConfig: the topic has configs that the resource lacks, and AnnotationUnmanagedConfig lists them.
 	ReasonUnmanagedConfig = "UnmanagedConfig"
-	// ReasonKeptConfig is the same for AnnotationKeptConfig.
+	// ReasonKeptConfig: the topic has configs that the resource lacks, and AnnotationKeptConfig lists them.
 	ReasonKeptConfig = "KeptConfig"
 	// ReasonReplicasChanging: the topic does not have the desired replication factor yet.
 	ReasonReplicasChanging = "ReplicasChanging"

@@ -8,8 +8,8 @@ import (
 	"github.com/sluice-kafka/sluice/test/stored"
 )
 
-// The CRDs are generated from these types, so the API server keeps what they keep.
-func TestReleasedResourcesAndTheirStatusesOpenWhole(t *testing.T) {
+// The CRDs are generated from these types, so the API server keeps every field that the types keep.
+func TestResourcesFromEarlierReleasesDecodeWithoutLosingFields(t *testing.T) {
 	for _, release := range []stored.Release{stored.First, stored.Second, stored.Third, stored.Fourth} {
 		wantWhole[apiv1.Kafka](t, release, "cluster.jsonl")
 		wantWhole[apiv1.KafkaNodePool](t, release, "cluster.jsonl")

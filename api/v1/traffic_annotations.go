@@ -2,10 +2,10 @@ package v1
 
 // Annotations about traffic and leaders.
 const (
-	// AnnotationTraffic set to "true" on a Kafka has its traffic measured, exported, and balanced by its plans.
-	// On a KafkaRebalance, "true" or "false" says whether that one balances traffic, whatever its Kafka says.
+	// AnnotationTraffic set to "true" on a Kafka makes Sluice measure the cluster's traffic, export it, and balance it in
+	// plans. On a KafkaRebalance, "true" or "false" overrides the Kafka's setting for that rebalance.
 	AnnotationTraffic = "sluice.dev/traffic"
-	// AnnotationKeepBalanced set to "true" on a Kafka has leaders changed when traffic stays uneven. It implies
+	// AnnotationKeepBalanced set to "true" on a Kafka makes Sluice change leaders when traffic stays uneven. It implies
 	// AnnotationTraffic.
 	AnnotationKeepBalanced = "sluice.dev/keep-balanced"
 	// AnnotationDemote on a Kafka lists brokers that hand over all leadership and keep their replicas.

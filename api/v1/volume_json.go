@@ -40,7 +40,7 @@ func unmarshalVolume(data []byte, volume any) error {
 	return utiljson.Unmarshal(fitting, volume)
 }
 
-// fitModes reports whether it changed a mode.
+// fitModes replaces the file modes of a volume that do not fit into an int32, and reports whether it replaced any.
 func fitModes(volume map[string]any) bool {
 	changed := false
 	for _, source := range []string{"secret", "configMap"} {

@@ -19,7 +19,7 @@ import (
 )
 
 const (
-	// timeout of a request. By default Cruise Control answers within 10 s, if only with its progress.
+	// timeout limits each request. By default, Cruise Control responds within 10 s, even if it only reports its progress.
 	timeout = 30 * time.Second
 	// maxBytes and maxValues limit an answer, and the memory that it takes when decoded.
 	maxBytes  = 8 << 20
@@ -43,8 +43,8 @@ type Credentials struct {
 	Username, Password string
 }
 
-// Client of one Cruise Control. It keeps no connections, and no cookies: within a session Cruise Control
-// answers an equal request with the result of the first one, even a request for its state.
+// Client calls one Cruise Control server. It reuses no connections and keeps no cookies, because within a session Cruise
+// Control answers a repeated request with the first result, even if the request is for its current state.
 type Client struct {
 	// URL of the server. Without a path it has Cruise Control's default one.
 	URL string
@@ -65,7 +65,7 @@ type call struct {
 	task string
 }
 
-// do decodes the answer of a call. It returns the ID of the task that answered, also with an error.
+// do sends a request and decodes the response. It returns the ID of the request's task, which may be set even with an error.
 func (c *Client) do(ctx context.Context, call call, into any) (task string, err error) {
 	if c.Observe != nil {
 		began := time.Now()
@@ -141,13 +141,14 @@ func (c *Client) authenticate(request *http.Request, transport *http.Transport) 
 	return nil
 }
 
-// unavailable does not wrap the cause, which callers would take for an error of Kafka or Kubernetes.
+// unavailable returns an ErrUnavailable. It does not wrap the cause, which callers would mistake for an error from Kafka or
+// Kubernetes.
 func (c *Client) unavailable(why string) error {
 	return fmt.Errorf("%w at %s: %s", ErrUnavailable, short(c.URL), short(why))
 }
 
-// whyNoAnswer replaces errors that say little. That of a reset also has the local port, which would change a
-// status with each attempt.
+// whyNoAnswer describes a failed request, with advice in place of vague network errors. The text of a connection reset would
+// also include the local port, which would change the resource's status on every attempt.
 func whyNoAnswer(err error) string {
 	switch {
 	case errors.Is(err, io.EOF), errors.Is(err, io.ErrUnexpectedEOF), errors.Is(err, syscall.ECONNRESET), errors.Is(err, syscall.EPIPE):

@@ -18,7 +18,7 @@ import (
 	"github.com/sluice-kafka/sluice/test/cruisecontrol/stub"
 )
 
-func TestTLSAndAuthentication(t *testing.T) {
+func TestClientConnectsWithTLSAndBasicAuthentication(t *testing.T) {
 	server := httptest.NewUnstartedServer(&stub.Server{Username: "admin", Password: "s3cret"})
 	server.Config.ErrorLog = log.New(io.Discard, "", 0)
 	server.StartTLS()
@@ -45,7 +45,7 @@ func TestTLSAndAuthentication(t *testing.T) {
 	}
 }
 
-func TestHostileAnswers(t *testing.T) {
+func TestMalformedOrOversizedResponsesAreErrors(t *testing.T) {
 	text := func(status int, body string) http.HandlerFunc {
 		return func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(status); _, _ = io.WriteString(w, body) }
 	}
@@ -74,7 +74,7 @@ func TestHostileAnswers(t *testing.T) {
 	}
 }
 
-func TestAServerThatNeverAnswers(t *testing.T) {
+func TestServerThatNeverAnswersIsReportedAsUnavailable(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		silent, _ := net.Pipe()
 		c := &Client{URL: "http://balancer", Dial: func(context.Context, string, string) (net.Conn, error) { return silent, nil }}

@@ -16,8 +16,8 @@ type Error string
 // Error implements error.
 func (e Error) Error() string { return string(e) }
 
-// Classes of errors. A request may have had its effect despite ErrUnavailable, and goes on after ErrPending.
-// Only ErrRefused and ErrUnknownBroker do not pass by themselves.
+// Classes of errors. After ErrUnavailable, the request may still have taken effect. After ErrPending, Cruise Control is still
+// working on the request. Only ErrRefused and ErrUnknownBroker are permanent.
 const (
 	ErrUnavailable     Error = "Cruise Control is unavailable"
 	ErrPending         Error = "Cruise Control is still calculating"
@@ -33,8 +33,8 @@ var errTooLarge = errors.New("its answer is too large")
 
 const otherServer = "the answer is not from Cruise Control; check the URL"
 
-// classes of errors by their text: nearly all have the status 500. Each pattern has a character that no
-// topic's name can have.
+// classes recognizes errors by their message, because nearly all of them have HTTP status 500. Each pattern contains a
+// character that is illegal in topic names, so a topic name in a message cannot match.
 var classes = []struct {
 	text  *regexp.Regexp
 	class Error
@@ -51,8 +51,8 @@ var classes = []struct {
 // wrapping is what Cruise Control writes around the cause of an error.
 var wrapping = regexp.MustCompile(`^Error processing \w+ request '[^']*' due to: '|([a-z]+\.)+\w+Exception: |\.?'\.$`)
 
-// errorOf classifies an answer with another status than 200. An unknown error may pass, such as one of a
-// server that is starting.
+// errorOf classifies a response whose status is not 200. An unknown error counts as temporary, because the server may be
+// starting.
 func (c *Client) errorOf(status int, body []byte) error {
 	var answer struct{ ErrorMessage string }
 	_ = json.Unmarshal(body, &answer) // proxies and the web server answer with HTML
@@ -91,7 +91,7 @@ func classOf(status int, message string) Error {
 	return ErrUnavailable
 }
 
-// short makes what a server wrote fit into a condition or an Event.
+// short truncates text from the server and replaces unprintable characters, so that the text fits into a condition or an Event.
 func short(text string) string {
 	const limit = 600
 	if len(text) > limit {

@@ -23,7 +23,7 @@ const recordedTask = "299a7c24-370a-46d6-b138-a60eaa62b6ae"
 
 var running = Executor{Busy: true, Task: recordedTask, Movements: 47, Bytes: 26 << 20}
 
-// decoded is what the client makes of each recording.
+// decoded is the expected result of the client for each recording.
 var decoded = map[string]any{
 	"add-broker-onto-cordoned-executor":   Executor{Busy: true, Task: "95e0ff64-d7a1-41fd-a1a3-d35ba6c33b65", Movements: 48, Bytes: 13 << 20},
 	"add-broker-recently-removed":         moves{48, 13},
@@ -82,7 +82,7 @@ func clientOf(t *testing.T, handler http.Handler) *Client {
 	return &Client{URL: server.URL}
 }
 
-func TestRecordings(t *testing.T) {
+func TestRecordedCruiseControlResponsesAreDecoded(t *testing.T) {
 	if len(stub.Recordings()) != len(decoded) {
 		t.Errorf("%d recordings, but %d are expected", len(stub.Recordings()), len(decoded))
 	}
@@ -145,7 +145,7 @@ func TestRequestsHaveTheRecordedParameters(t *testing.T) {
 	}
 }
 
-func TestRecordedMoves(t *testing.T) {
+func TestMovesAreDecodedFromARecordedProposal(t *testing.T) {
 	result, err := clientOf(t, stub.Recordings()["rebalance-dryrun"]).Submit(t.Context(), Request{Endpoint: Rebalance, Verbose: true}, "")
 	want := Move{OldReplicas: []int32{3}, NewReplicas: []int32{2}}
 	want.TopicPartition.Topic, want.TopicPartition.Partition = "t0-2", 2

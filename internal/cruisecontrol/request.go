@@ -42,7 +42,7 @@ type Request struct {
 	Destinations []int32
 	// LogDirs to empty, by broker.
 	LogDirs map[int32][]string
-	// Factors are the new replication factors, by topic. With RackAware they need as many racks.
+	// Factors are the new replication factors, by topic. With RackAware, the cluster needs at least as many racks as replicas.
 	Factors   map[string]int16
 	RackAware bool
 
@@ -105,8 +105,8 @@ type BrokerLoad struct {
 	LeaderNwInRate, FollowerNwInRate, NwOutRate, PnwOutRate float64
 }
 
-// Submit sends a request. With the task of an earlier, equal request it starts nothing, and returns the
-// result of that one, or ErrForgotten.
+// Submit sends a request. If task is the ID from an earlier, identical request, Submit starts nothing and returns the result of
+// that task, or ErrForgotten.
 func (c *Client) Submit(ctx context.Context, r Request, task string) (Result, error) {
 	body, err := r.body()
 	if err != nil {
@@ -180,8 +180,8 @@ func (r Request) Query() url.Values {
 	return q
 }
 
-// body has a regular expression for each replication factor. Names are quoted: "a.b" must not change the
-// topic "a-b", which may belong to somebody else.
+// body returns the JSON body of a TopicConfiguration request, which has a regular expression for each replication factor. Names
+// are quoted: "a.b" must not change the topic "a-b", which may belong to somebody else.
 func (r Request) body() ([]byte, error) {
 	if r.Endpoint != TopicConfiguration {
 		return nil, nil

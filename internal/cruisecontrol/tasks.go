@@ -36,13 +36,14 @@ func (t Task) Ended() bool { return t.Status == Completed || t.Status == Complet
 
 var (
 	taskID = regexp.MustCompile(`^[0-9a-f-]{36}$`)
-	// The URL of a task is not escaped. The last match counts: excluded_topics comes before it.
+	// The URL of a task is not escaped, so the value of excluded_topics could contain "reason=". The real reason comes later in
+	// the URL, so the last match counts.
 	reasonInURL  = regexp.MustCompile(`(?s)^.*[?&]reason=([\w-]+)`)
 	verboseInURL = regexp.MustCompile(`[?&]verbose=true`)
 )
 
-// Tasks returns the tasks of the endpoints that move replicas. It does not ask for their results: that
-// fails as a whole if one of them has failed.
+// Tasks returns the tasks of the endpoints that move replicas. It does not ask for their results: such a request fails entirely
+// if any task has failed.
 func (c *Client) Tasks(ctx context.Context) ([]Task, error) {
 	var answer struct {
 		UserTasks []struct {
@@ -117,7 +118,8 @@ func (c *Client) Stop(ctx context.Context) error {
 	return c.ask(ctx, http.MethodPost, "stop_proposal_execution", url.Values{"stop_external_agent": {"false"}}, &struct{}{})
 }
 
-// ask makes a call that has no input from users. Its refusal says nothing about their request.
+// ask sends a request that contains no user input. If Cruise Control refuses it, the user is not at fault, so ask returns
+// ErrUnavailable instead of ErrRefused.
 func (c *Client) ask(ctx context.Context, method, endpoint string, query url.Values, into any) error {
 	_, err := c.do(ctx, call{method: method, endpoint: endpoint, query: query}, into)
 	if errors.Is(err, ErrRefused) {

@@ -53,14 +53,14 @@ type batch[T, A any] struct {
 	bytes func(T) int
 	// send makes one request.
 	send func(context.Context, []T) (map[string]A, error)
-	// failure turns an error into an answer, problem an answer into its error.
+	// failure wraps an error in an answer, and problem extracts the error from an answer.
 	failure func(error) A
 	problem func(A) error
 }
 
-// run sends the items in as few requests as Kafka's limits allow, and returns an
-// answer for each. After a request that failed as a whole no other is sent: its items,
-// and those not sent, get that error. If nothing was answered, run returns the error.
+// run sends the items in as few requests as Kafka's limits allow, and returns an answer for each item. Once a whole request has
+// failed, run sends no more, and the failed and unsent items get that error. If no item was answered, run returns the error
+// itself.
 func (b batch[T, A]) run(ctx context.Context, c *Client, items []T) (map[string]A, error) {
 	ctx, cancel := c.bound(ctx)
 	defer cancel()
@@ -90,7 +90,7 @@ func (b batch[T, A]) ask(ctx context.Context, part []T) (map[string]A, error) {
 	return nil, err
 }
 
-// onePerItem drops the answers that nobody asked for, and makes a missing one an error.
+// onePerItem returns exactly one answer per item. It drops unrequested answers, and gives unanswered items ErrNotAnswered.
 func (b batch[T, A]) onePerItem(part []T, answers map[string]A) map[string]A {
 	unanswered := func(item T) bool {
 		_, ok := answers[b.name(item)]
@@ -137,7 +137,7 @@ func (b batch[T, A]) split(items []T) [][]T {
 	return parts
 }
 
-// itself is for calls whose items are names or whose answers are errors.
+// itself is the identity function, for batches whose items are plain names or whose answers are plain errors.
 func itself[V any](v V) V { return v }
 
 // distinct removes items with a repeated name, and keeps the order. It may return its argument.
@@ -170,7 +170,7 @@ func repeats[T any](items []T, name func(T) string) bool {
 type partitionBatch[T any] struct {
 	op operation
 	of func(T) observed.TopicPartition
-	// send makes one request for items that are sorted, and answers by partitionName.
+	// send makes one request for the sorted items, and returns the results keyed by partitionName.
 	send func(context.Context, []T) (map[string]error, error)
 }
 
@@ -201,7 +201,7 @@ func partitionName(topic string, partition int32) string {
 	return topic + "-" + strconv.Itoa(int(partition))
 }
 
-// byTopic returns the partitions of each topic, in the form of requests.
+// byTopic groups sorted partitions by topic, as Kafka's requests need them.
 func byTopic(sorted []observed.TopicPartition) iter.Seq2[string, []int32] {
 	return func(yield func(string, []int32) bool) {
 		for len(sorted) > 0 {

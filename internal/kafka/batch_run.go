@@ -9,11 +9,11 @@ import (
 	"sync/atomic"
 )
 
-// spreadSamples is how many items are tried alone, beside the smallest, before a refusal that all
-// items got is taken for their own.
+// spreadSamples is how many items, in addition to the smallest, are sent individually before a refusal of a whole batch is
+// believed to apply to each item.
 const spreadSamples = 3
 
-// batchRun is one call of a batch.
+// batchRun holds the state of one call to batch.run.
 type batchRun[T, A any] struct {
 	batch[T, A]
 	turn *atomic.Uint64
@@ -23,12 +23,12 @@ type batchRun[T, A any] struct {
 	answered bool
 }
 
-// settle gets an answer for each item of a part.
+// settle gets an answer for each item of a part, and bisects the part if Kafka refuses the request as a whole.
 //
-// Kafka repeats the error of a request for each item, so the same POLICY_VIOLATION for all has
-// one of two meanings: the request is refused, because it is too large for a service or has one
-// bad item, or a policy refuses each item in the same words. The answers to single items show
-// which. ofRequest is a refusal that is known to mean the first.
+// Kafka repeats a request-level error for each item, so an identical POLICY_VIOLATION for all items is ambiguous. Either the
+// request was refused, because it is too large for a hosted service or has one bad item, or a policy refuses every item with
+// the same message. Sending a few items individually tells the two cases apart. ofRequest is a refusal that is already known to
+// apply to the request rather than to its items.
 func (r *batchRun[T, A]) settle(ctx context.Context, part []T, ofRequest *Error) {
 	answers := r.request(ctx, part)
 	refusal := r.sameRefusal(part, answers)
@@ -52,8 +52,8 @@ func (r *batchRun[T, A]) settle(ctx context.Context, part []T, ofRequest *Error)
 	}
 }
 
-// tryAlone sends samples of a part alone until one gets another answer than the refusal. It returns
-// the items that it has not sent, and whether all samples got the refusal.
+// tryAlone sends sample items individually until one gets an answer other than the refusal. It returns the unsent items, and
+// whether every sample got the refusal.
 func (r *batchRun[T, A]) tryAlone(ctx context.Context, part []T, refusal *Error) (rest []T, own bool) {
 	own = true
 	for _, i := range r.samples(part) {
@@ -69,9 +69,8 @@ func (r *batchRun[T, A]) tryAlone(ctx context.Context, part []T, refusal *Error)
 	}), own
 }
 
-// samples returns the positions of the items to try alone. The smallest is first: if it is too
-// large, all are. The others move on with each call, so that no item is refused for good because
-// of the items around it.
+// samples returns the indexes of the items to send individually. The smallest item comes first, because if it is too large, all
+// items are. The other indexes rotate with each call, so that no item is refused forever because of its neighbors.
 func (r *batchRun[T, A]) samples(part []T) []int {
 	smallest := 0
 	for i, item := range part {
@@ -88,8 +87,8 @@ func (r *batchRun[T, A]) samples(part []T) []int {
 	return out
 }
 
-// request makes one request, unless an earlier one has failed. Without answers it returns nil, and
-// gives the items the error.
+// request sends one request, unless an earlier request has failed. On failure, it records the error for each item and returns
+// nil.
 func (r *batchRun[T, A]) request(ctx context.Context, part []T) (answers map[string]A) {
 	if r.failed == nil {
 		answers, r.failed = r.ask(ctx, part)
@@ -111,7 +110,7 @@ func (r *batchRun[T, A]) take(answers map[string]A) {
 	maps.Copy(r.out, answers)
 }
 
-// sameRefusal returns the POLICY_VIOLATION that all items got; nil if they did not.
+// sameRefusal returns the POLICY_VIOLATION error if every item got the same one, and nil otherwise.
 func (r *batchRun[T, A]) sameRefusal(part []T, answers map[string]A) *Error {
 	var first *Error
 	for _, item := range part {

@@ -28,7 +28,7 @@ func sizes(records ...int) []sized {
 	return out
 }
 
-func TestSplitByLength(t *testing.T) {
+func TestBatchIsSplitAtTheByteLimit(t *testing.T) {
 	for name, test := range map[string]struct {
 		bytes []int
 		want  []int
@@ -54,7 +54,7 @@ func TestSplitByLength(t *testing.T) {
 	}
 }
 
-func TestSplit(t *testing.T) {
+func TestBatchIsSplitAtTheRecordLimit(t *testing.T) {
 	tests := map[string]struct {
 		records []int
 		want    string
@@ -113,7 +113,7 @@ func code(c int16, message string) error {
 	return operation{verb: "try"}.topicError("t", answer{code: c, message: &message})
 }
 
-// all answers every name alike.
+// all gives every name the same error.
 func all(names []string, err error) map[string]error {
 	out := map[string]error{}
 	for _, name := range names {
@@ -122,12 +122,12 @@ func all(names []string, err error) map[string]error {
 	return out
 }
 
-func TestRun(t *testing.T) {
+func TestBatchReturnsAResultForEachItem(t *testing.T) {
 	violation := kerr.PolicyViolation.Code
 	tests := map[string]struct {
 		records []int
 		answer  func(names []string) (map[string]error, error)
-		// wantErrs by topic; a topic that is not here has none.
+		// wantErrs has the expected error for each topic. Topics that are not listed must succeed.
 		wantErrs     map[string]error
 		wantErr      error
 		wantRequests []string
@@ -295,7 +295,7 @@ func TestAPolicyThatRefusesEveryTopicCostsFewRequests(t *testing.T) {
 	}
 }
 
-func TestAGoodTopicAmongManyOffendersGetsItsTurn(t *testing.T) {
+func TestValidTopicAmongManyPolicyViolationsEventuallySucceeds(t *testing.T) {
 	const topics = 20
 	for good := range topics {
 		name := fmt.Sprint("t", good)
@@ -316,7 +316,7 @@ func TestAGoodTopicAmongManyOffendersGetsItsTurn(t *testing.T) {
 	}
 }
 
-func TestRecordsOfAConfigChange(t *testing.T) {
+func TestConfigChangeCountsItsMetadataRecords(t *testing.T) {
 	for want, ops := range map[int][]ConfigOp{
 		1: nil,
 		2: {{Name: "retention.ms"}, {Name: "cleanup.policy"}},

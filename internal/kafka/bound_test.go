@@ -9,8 +9,8 @@ import (
 	"time"
 )
 
-// Statuses quote such an error, and are written again when its text changes.
-func TestABrokenConnectionIsToldOfAlikeEachTime(t *testing.T) {
+// Statuses quote this error, so a change in its text would cause another status update.
+func TestBrokenConnectionGivesTheSameErrorTextEachTime(t *testing.T) {
 	broker, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
@@ -45,8 +45,7 @@ func TestABrokenConnectionIsToldOfAlikeEachTime(t *testing.T) {
 	}
 }
 
-// late is a context whose deadline has passed, which it notices when it is waited
-// for.
+// late is a context whose deadline has passed, but which is canceled only when someone waits for it.
 type late struct {
 	context.Context
 	notice context.CancelCauseFunc
@@ -64,7 +63,7 @@ func (l late) Done() <-chan struct{} {
 	return l.Context.Done()
 }
 
-func TestWhatOurOwnBoundCutsOffIsNoFaultOfTheBroker(t *testing.T) {
+func TestCallTimeoutDuringADialIsNotBlamedOnTheBroker(t *testing.T) {
 	c := &Client{timeout: time.Minute}
 	ctx := newLate(t, expired{is: ErrTimeout, after: c.timeout})
 	cut := &net.OpError{Op: "dial", Err: context.DeadlineExceeded}

@@ -70,7 +70,7 @@ func describeBrokerResource(ctx context.Context, to sender, resource kmsg.Descri
 
 func brokerEntries(in []kmsg.DescribeConfigsResponseResourceConfig) observed.Config {
 	out := make(observed.Config, len(in))
-	// A synonym mostly repeats the option's own name and value.
+	// A synonym mostly repeats the config's own name and value.
 	strings := interner{}
 	for i := range in {
 		entry := observed.ConfigEntry{Sensitive: in[i].IsSensitive, ReadOnly: in[i].ReadOnly}
@@ -95,10 +95,9 @@ func (in interner) optional(s *string) string {
 	return in.one(*s)
 }
 
-// AlterBrokerConfig changes options of one broker, all or none, with one
-// IncrementalAlterConfigs request, which Kafka only accepts from that broker. OK is
-// not yet in effect: the broker reads it from the metadata log. Without options nothing
-// is sent.
+// AlterBrokerConfig atomically changes configs of one broker with one IncrementalAlterConfigs request, which must be sent to
+// that broker. A successful change takes effect only when the broker has read it from the metadata log. If ops is empty,
+// nothing is sent.
 func (c *Client) AlterBrokerConfig(ctx context.Context, broker int32, ops []ConfigOp) error {
 	if len(ops) == 0 {
 		return nil
@@ -112,9 +111,8 @@ func (c *Client) AlterBrokerConfig(ctx context.Context, broker int32, ops []Conf
 	return nil
 }
 
-// AlterDefaultConfig changes options that are set for all brokers, all or none,
-// with one IncrementalAlterConfigs request to any broker. Without options nothing
-// is sent.
+// AlterDefaultConfig atomically changes cluster-wide broker configs with one IncrementalAlterConfigs request to any broker. If
+// ops is empty, nothing is sent.
 func (c *Client) AlterDefaultConfig(ctx context.Context, ops []ConfigOp) error {
 	if len(ops) == 0 {
 		return nil
@@ -165,12 +163,10 @@ func (in interner) one(s string) string {
 	return s
 }
 
-// BrokerOptions reads the values of options in effect at the first broker, by ID, that
-// answers. Options that this version of Kafka does not have are left out. It works
-// with every version.
+// BrokerOptions reads the effective values of the named broker configs from the reachable broker with the lowest ID. It works
+// with every Kafka version, and omits configs that the version does not have.
 //
-// It is for occasional use, and its requests are not counted in metrics: what is
-// counted is the work on topics.
+// It is meant for occasional use. Its requests are left out of the metrics, which measure the work on topics.
 func (c *Client) BrokerOptions(ctx context.Context, names []string) (map[string]string, error) {
 	ctx, cancel := c.bound(ctx)
 	defer cancel()
@@ -220,7 +216,7 @@ func (c *Client) OptionsOfBrokers(ctx context.Context, names []string) (map[int3
 // living returns the sorted IDs of the brokers that the cluster lists: those that are not
 // fenced (kafka.server.KRaftMetadataCache). That needs no permission.
 func (c *Client) living(ctx context.Context) ([]int32, error) {
-	// Through franz-go's client, which updates its list of brokers with the answer.
+	// The request goes through franz-go's client, so that the response also updates franz-go's list of brokers.
 	to := c.toCluster()
 	to.quiet = true
 	resp, err := brokersOnly().RequestWith(ctx, to)

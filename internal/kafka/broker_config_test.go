@@ -13,7 +13,7 @@ import (
 	"github.com/sluice-kafka/sluice/test/kafka/kafkatest"
 )
 
-func TestBrokerOptionsAreThoseAskedForAndNotObserved(t *testing.T) {
+func TestBrokerOptionsReturnsOnlyRequestedConfigsAndRecordsNoMetrics(t *testing.T) {
 	embedded := kafkatest.StartEmbedded(t, 3)
 	c, calls := newClient(t, patience, embedded.Bootstrap()...)
 	got, err := c.BrokerOptions(t.Context(), []string{"min.insync.replicas", "no.such.option"})
@@ -28,7 +28,7 @@ func TestBrokerOptionsAreThoseAskedForAndNotObserved(t *testing.T) {
 	}
 }
 
-func TestBrokerOptionsAreReadOfTheNextBrokerThatLives(t *testing.T) {
+func TestBrokerOptionsFallsBackToTheNextReachableBroker(t *testing.T) {
 	embedded := kafkatest.StartEmbedded(t, 3)
 	c, _ := newClient(t, patience, embedded.Bootstrap()...)
 	var asked []string
@@ -50,7 +50,7 @@ func TestBrokerOptionsAreReadOfTheNextBrokerThatLives(t *testing.T) {
 	}
 }
 
-func TestBrokerOptionsThatMayNotBeReadNameTheRight(t *testing.T) {
+func TestUnauthorizedBrokerOptionsNamesTheMissingPermission(t *testing.T) {
 	embedded := kafkatest.StartEmbedded(t, 3)
 	c, _ := newClient(t, patience, embedded.Bootstrap()...)
 	asked := answered(embedded, func(q *kmsg.DescribeConfigsRequest, a *kmsg.DescribeConfigsResponse) {

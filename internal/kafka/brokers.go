@@ -21,10 +21,9 @@ import (
 // (KIP-1073, Kafka 4.0).
 const fencedShown = 2
 
-// DescribeCluster returns all registered brokers, including fenced ones, with one
-// DescribeCluster request. Any broker answers from what it knows of the metadata
-// log, so a change shows with a delay. ErrUnsupportedVersion means that the broker
-// cannot show fenced ones or, with Config.AllowKafka3, that it is too old to move replicas.
+// DescribeCluster returns all registered brokers, including fenced ones, with one DescribeCluster request. Any broker answers
+// from what it knows of the metadata log, so a change shows with a delay. ErrUnsupportedVersion means that the broker cannot
+// show fenced ones or, with Config.AllowKafka3, that the broker is too old for Sluice to move replicas safely.
 func (c *Client) DescribeCluster(ctx context.Context) (observed.Registration, error) {
 	op := operation{verb: "describe", needs: "DESCRIBE on the cluster"}
 	ctx, cancel := c.bound(ctx)
@@ -82,9 +81,8 @@ func (c *Client) checkListing(ctx context.Context, resp *kmsg.DescribeClusterRes
 	return nil
 }
 
-// UnregisterBroker unregisters a broker with one UnregisterBroker request. It is no
-// error if the broker is not registered. Dynamic options for the ID are kept, and cannot
-// be cleared until the ID is registered again: see ClearBrokerConfig.
+// UnregisterBroker unregisters a broker with one UnregisterBroker request. It is no error if the broker is not registered. The
+// broker's dynamic configs are kept, and cannot be cleared until the ID is registered again: see ClearBrokerConfig.
 func (c *Client) UnregisterBroker(ctx context.Context, broker int32) error {
 	op := operation{verb: "unregister", needs: "ALTER on the cluster"}
 	ctx, cancel := c.bound(ctx)
@@ -102,10 +100,9 @@ func (c *Client) UnregisterBroker(ctx context.Context, broker int32) error {
 	return err
 }
 
-// ClusterID reads Kafka's own ID of the cluster with one Metadata request for no
-// topic, which needs no permission (KIP-78; KafkaApis.handleTopicMetadataRequest).
-// ErrNotAnswered means that the brokers do not know it. The request is not
-// counted in metrics: it is rare, and what is counted is the work on topics.
+// ClusterID reads Kafka's own ID of the cluster with one Metadata request for no topic, which needs no permission (KIP-78;
+// KafkaApis.handleTopicMetadataRequest). ErrNotAnswered means that the brokers do not know it. The request is not counted in
+// metrics: it is rare, and the metrics measure the work on topics.
 //
 // ErrForeignAddress names a broker whose address is not one of Config.Hosts.
 func (c *Client) ClusterID(ctx context.Context) (string, error) {

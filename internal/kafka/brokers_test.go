@@ -21,8 +21,7 @@ import (
 	"github.com/sluice-kafka/sluice/test/kafka/kafkatest"
 )
 
-// answered makes an embedded Kafka answer one API in its own way, and gives what
-// it was asked.
+// answered overrides how an embedded Kafka answers one API, and returns the requests that it receives.
 func answered[Q kmsg.Request, A kmsg.Response](embedded *testkafka.Embedded, answer func(Q, A)) *[]Q {
 	var asked []Q
 	var mu sync.Mutex
@@ -70,7 +69,7 @@ func TestDescribeClusterShowsFencedBrokers(t *testing.T) {
 	}
 }
 
-func TestABrokerThatCannotShowFencedOnesIsAnError(t *testing.T) {
+func TestDescribeClusterFailsIfKafkaCannotListFencedBrokers(t *testing.T) {
 	embedded := kafkatest.StartEmbedded(t, 1)
 	c, _ := newClient(t, patience, embedded.Bootstrap()...)
 	answered(embedded, func(_ *kmsg.ApiVersionsRequest, a *kmsg.ApiVersionsResponse) {
@@ -86,7 +85,7 @@ func TestABrokerThatCannotShowFencedOnesIsAnError(t *testing.T) {
 	}
 }
 
-func TestFeatures(t *testing.T) {
+func TestFeaturesReturnsTheFinalizedFeatureLevels(t *testing.T) {
 	level := func(name string, level int16) kmsg.ApiVersionsResponseFinalizedFeature {
 		f := kmsg.NewApiVersionsResponseFinalizedFeature()
 		f.Name, f.MinVersionLevel, f.MaxVersionLevel = name, level, level
@@ -114,7 +113,7 @@ func TestFeatures(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			embedded := kafkatest.StartEmbedded(t, 1)
 			c, calls := newClient(t, patience, embedded.Bootstrap()...)
-			// The connection is there by then, with the versions that it found.
+			// The first call opens the connection and negotiates the API versions.
 			if _, err := c.Features(t.Context()); err != nil {
 				t.Fatal(err)
 			}
@@ -197,8 +196,7 @@ func TestUnregisterBroker(t *testing.T) {
 	}
 }
 
-// serving makes an embedded Kafka say that it serves an API that it lacks, beside
-// those that these tests need.
+// serving makes an embedded Kafka advertise an API that it lacks, in addition to the APIs that these tests need.
 func serving(embedded *testkafka.Embedded, api kmsg.Key) {
 	answered(embedded, func(_ *kmsg.ApiVersionsRequest, a *kmsg.ApiVersionsResponse) {
 		for _, k := range []kmsg.Key{kmsg.ApiVersions, kmsg.Metadata, kmsg.DescribeConfigs, api} {
@@ -209,7 +207,7 @@ func serving(embedded *testkafka.Embedded, api kmsg.Key) {
 	})
 }
 
-func TestQuorum(t *testing.T) {
+func TestQuorumIsReadFromDescribeQuorum(t *testing.T) {
 	embedded := kafkatest.StartEmbedded(t, 1)
 	c, _ := newClient(t, patience, embedded.Bootstrap()...)
 	serving(embedded, kmsg.DescribeQuorum)
@@ -250,14 +248,13 @@ func TestQuorum(t *testing.T) {
 	}
 }
 
-// hang is an address that takes connections and never answers.
+// hang returns the address of a server that accepts connections and never answers.
 func hang(t *testing.T) string {
 	return serve(t, func(c net.Conn) { _, _ = io.Copy(io.Discard, c) })
 }
 
-// TestOneBrokerFailsAloneAndFast has a cluster list, beside a living broker, one
-// that is dead, one that hangs, and leave a third out.
-func TestOneBrokerFailsAloneAndFast(t *testing.T) {
+// The cluster lists a healthy broker, a dead broker and a hanging broker. A fourth broker is not listed.
+func TestUnreachableBrokerFailsQuicklyWithoutAffectingOtherBrokers(t *testing.T) {
 	t.Parallel()
 	embedded := kafkatest.StartEmbedded(t, 1)
 	listed := map[int32]string{0: embedded.Bootstrap()[0], 1: nobody(t), 2: hang(t)}
@@ -304,8 +301,8 @@ func TestOneBrokerFailsAloneAndFast(t *testing.T) {
 	}
 }
 
-// A new client asks for the brokers once. For one that is not listed it asks again, perhaps one that hangs.
-func TestSearchForAMissingBrokerDoesNotDelayOneThatWasFound(t *testing.T) {
+// A new client asks for the list of brokers once. For an unlisted broker it asks again, and that request may hang.
+func TestSearchForAMissingBrokerDoesNotDelayCallsToAKnownBroker(t *testing.T) {
 	t.Parallel()
 	const alive, missing, callers = 0, 1000, 20
 	embedded, silent := kafkatest.StartEmbedded(t, 1), hang(t)
@@ -394,7 +391,7 @@ func TestTopicsAreChangedWhileADeadBrokerIsListedAsTheController(t *testing.T) {
 	}
 }
 
-func TestServersCanBeReplaced(t *testing.T) {
+func TestClientUsesNewBootstrapServersAfterSetServers(t *testing.T) {
 	t.Parallel()
 	embedded := kafkatest.StartEmbedded(t, 1)
 	old := nobody(t)

@@ -14,15 +14,14 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// RefusedOptionsError means that Kafka refused a change for some of a broker's options,
-// while the others were changed.
+// RefusedOptionsError means that Kafka refused to delete some of a broker's configs. The remaining configs were deleted.
 type RefusedOptionsError struct {
 	Broker int32
-	// Options that Kafka refused, by name, with its reason.
+	// Options has Kafka's reason for each refused config, by name.
 	Options map[string]error
 }
 
-// Error names the options and Kafka's reasons.
+// Error names the configs and Kafka's reasons.
 func (e *RefusedOptionsError) Error() string {
 	var reasons []string
 	for _, name := range slices.Sorted(maps.Keys(e.Options)) {
@@ -34,20 +33,17 @@ func (e *RefusedOptionsError) Error() string {
 // Unwrap gives Kafka's reasons.
 func (e *RefusedOptionsError) Unwrap() []error { return slices.Collect(maps.Values(e.Options)) }
 
-// ClearBrokerConfig deletes dynamic options of a broker that is stopped and still
-// registered, with one IncrementalAlterConfigs request to the active controller's
-// own listener (brokers take it for themselves only). Options that are not set do
-// no harm.
+// ClearBrokerConfig deletes dynamic configs of a broker that is stopped but still registered. It sends one
+// IncrementalAlterConfigs request directly to the active controller, because a broker accepts this request only for its own
+// configs. Deleting a config that is not set is harmless.
 //
-// If Kafka refuses one option, the whole request fails; then the options are deleted one
-// by one, and the error is a *RefusedOptionsError. It does not include the two options
-// that Kafka refuses if they cannot be set anyway: min.insync.replicas
-// with eligible leader replicas on (KIP-966; turning them on removes it from the
-// brokers), and cordoned.log.dirs below metadata version 4.3-IV0 (KIP-1066).
+// If Kafka refuses one config, the whole request fails. The configs are then deleted one by one, and the error is a
+// *RefusedOptionsError. That error omits two configs that Kafka refuses only when they cannot be set anyway:
+// min.insync.replicas while eligible leader replicas are enabled (KIP-966; enabling them removes the config from the brokers),
+// and cordoned.log.dirs below metadata version 4.3-IV0 (KIP-1066).
 //
-// ErrBrokerNotRegistered means that nothing can be cleared before the ID is registered
-// again. ErrNotController means that none of the controllers was the active one,
-// and ErrUnreachable that none answered.
+// ErrBrokerNotRegistered means that nothing can be cleared until the ID is registered again. ErrNotController means that none
+// of the controllers was active, and ErrUnreachable that none answered.
 func (c *Client) ClearBrokerConfig(ctx context.Context, broker int32, options []string) error {
 	if len(options) == 0 {
 		return nil
@@ -72,7 +68,7 @@ func (c *Client) ClearBrokerConfig(ctx context.Context, broker int32, options []
 	return nil
 }
 
-// clearOptions returns the options that were refused.
+// clearOptions deletes the named configs of a broker, and returns Kafka's error for each config that it refused.
 func clearOptions(ctx context.Context, to kmsg.Requestor, broker string, options []string) (map[string]error, error) {
 	ops := make([]ConfigOp, len(options))
 	for i, name := range options {
@@ -99,7 +95,7 @@ func clearOptions(ctx context.Context, to kmsg.Requestor, broker string, options
 	return refused, nil
 }
 
-// refusal reports whether a single option may have caused an error.
+// refusal reports whether a single config in the request may have caused the error.
 func refusal(err error) bool {
 	return errors.Is(err, ErrInvalidConfig) || errors.Is(err, ErrInvalidRequest) || errors.Is(err, ErrPolicyViolation)
 }
@@ -114,7 +110,8 @@ type activeController struct {
 	turn  int
 }
 
-// controllers uses separate connections, because they are rarely needed.
+// controllers creates a client for the controllers, which the caller must close. These connections are rarely needed, so they
+// are not kept open.
 func (c *Client) controllers() (*activeController, error) {
 	at := c.servers.Load().controllers
 	if len(at) == 0 {

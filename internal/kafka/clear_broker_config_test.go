@@ -16,8 +16,7 @@ import (
 	"github.com/sluice-kafka/sluice/test/kafka/kafkatest"
 )
 
-// controller is a controller that answers from a function of the options to be
-// deleted, and records what it was asked.
+// controller is a fake controller that records its requests, and computes its answer from the configs to be deleted.
 type controller struct {
 	address string
 	mu      sync.Mutex
@@ -57,7 +56,7 @@ func (c *controller) take() []string {
 	return c.asked
 }
 
-// clearing gives a client of these controllers, whose brokers are gone.
+// clearing returns a client for the given controllers, in a cluster whose brokers are all down.
 func clearing(t *testing.T, timeout time.Duration, controllers ...string) (*kafka.Client, *kafkatest.Calls) {
 	t.Helper()
 	calls := &kafkatest.Calls{}
@@ -157,7 +156,8 @@ func TestTheActiveControllerIsFound(t *testing.T) {
 	active := startController(t, func([]string) int16 { return 0 })
 	for name, first := range map[string]string{"behind one that is passive": passive.address, "behind one that is dead": nobody(t), "behind one that hangs": hang(t)} {
 		t.Run(name, func(t *testing.T) {
-			// A sixth of this passes for one that hangs, and the active one has as long to answer.
+			// The client waits a sixth of this timeout for a hanging controller, and the active controller has just as long to
+			// answer.
 			c, _ := clearing(t, 30*time.Second, first, active.address)
 			if err := c.ClearBrokerConfig(t.Context(), 5, []string{"a"}); err != nil {
 				t.Error(err)
@@ -179,7 +179,7 @@ func TestTheActiveControllerIsFound(t *testing.T) {
 	})
 }
 
-func TestNoActiveController(t *testing.T) {
+func TestClearBrokerConfigFailsWithoutAnActiveController(t *testing.T) {
 	t.Parallel()
 	passive := startController(t, func([]string) int16 { return kerr.NotController.Code })
 	run, wait := together(t)

@@ -37,8 +37,8 @@ type Config struct {
 	// ClientID names the client to Kafka, in its logs and quotas; "sluice" if
 	// empty.
 	ClientID string
-	// AllowKafka3 accepts clusters that do not show stopped brokers, or have ZooKeeper. Who sets it has
-	// to heed observed.Registration.OnlyRunning.
+	// AllowKafka3 accepts clusters that do not list stopped brokers, or that use ZooKeeper. A caller that sets it must check
+	// observed.Registration.OnlyRunning.
 	AllowKafka3 bool
 	// Timeout bounds each call; 30 s if zero.
 	Timeout time.Duration
@@ -51,7 +51,7 @@ type Config struct {
 // Client makes batch calls to one Kafka cluster. It can be used concurrently.
 type Client struct {
 	kgo *kgo.Client
-	// options are those of kgo, without the bootstrap servers.
+	// options are the franz-go client options, without the bootstrap servers.
 	options []kgo.Opt
 	servers atomic.Pointer[servers]
 	// setting is held while servers are replaced.
@@ -62,15 +62,15 @@ type Client struct {
 	// security is used in errors; it has no secrets.
 	security security.Config
 	dialer   *transport.Dialer
-	// login is nil without SASL.
+	// login is the SASL mechanism, or nil without SASL.
 	login transport.Mechanism
 	// ownHosts are those of Config.Hosts.
 	ownHosts transport.Hosts
 	observe  func(api string, d time.Duration, err error)
 	turn     atomic.Uint64
-	// sampleTurn makes each batch try other items alone; see batchRun.samples.
+	// sampleTurn rotates the items that a refused batch sends individually; see batchRun.samples.
 	sampleTurn atomic.Uint64
-	// discovery is set while the cluster is asked for its brokers, and closed after that.
+	// discovery is non-nil while a request for the list of brokers is in flight, and is closed when that request ends.
 	discovery   chan struct{}
 	discoveryMu sync.Mutex
 }
@@ -99,7 +99,7 @@ func New(cfg Config) (*Client, error) {
 	}
 	c.options = []kgo.Opt{
 		kgo.ClientID(cmp.Or(cfg.ClientID, "sluice")),
-		// This package retries itself, to count and limit the requests.
+		// This package does its own retries, so that it can count and limit the requests.
 		kgo.RequestRetries(0),
 		kgo.RetryTimeout(c.timeout),
 		// With requestMillis, a request ends before the call's timeout: that

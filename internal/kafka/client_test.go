@@ -23,7 +23,7 @@ import (
 // for one broker, which a slow machine must not exceed.
 const patience = 3 * time.Minute
 
-// newClient gives a client, and its count of requests.
+// newClient returns a client and a counter of its requests.
 func newClient(t *testing.T, timeout time.Duration, servers ...string) (*kafka.Client, *kafkatest.Calls) {
 	t.Helper()
 	calls := &kafkatest.Calls{}
@@ -63,8 +63,8 @@ func serve(t *testing.T, handle func(net.Conn)) string {
 	return l.Addr().String()
 }
 
-// nobody is an address at which nothing listens. It is the near end of a connection, which holds the port
-// until the test ends: a free port could go to the server of another test.
+// nobody returns an address at which nothing listens. It is the local end of an open connection, which reserves the port until
+// the test ends. A free port could be taken by another test's server.
 func nobody(t *testing.T) string {
 	t.Helper()
 	dialer := net.Dialer{LocalAddr: &net.TCPAddr{IP: net.IPv4(127, 0, 0, 1)}}
@@ -76,7 +76,7 @@ func nobody(t *testing.T) string {
 	return conn.LocalAddr().String()
 }
 
-// calls are those about topics, each with one, and their second results.
+// calls are the client's topic calls. Each is made for one topic, and returns the error of the whole call.
 var calls = map[string]func(context.Context, *kafka.Client) error{
 	"DescribeTopics": func(ctx context.Context, c *kafka.Client) error {
 		_, err := c.DescribeTopics(ctx, []string{"t"})
@@ -108,7 +108,7 @@ var calls = map[string]func(context.Context, *kafka.Client) error{
 	},
 }
 
-// clusterCalls are those of the cluster controller; kfake does not serve all.
+// clusterCalls are the calls that the cluster controller makes. kfake does not serve all of them.
 var clusterCalls = map[string]func(context.Context, *kafka.Client) error{
 	"DescribeCluster": func(ctx context.Context, c *kafka.Client) error { _, err := c.DescribeCluster(ctx); return err },
 	"Features":        func(ctx context.Context, c *kafka.Client) error { _, err := c.Features(ctx); return err },
@@ -147,8 +147,8 @@ var clusterCalls = map[string]func(context.Context, *kafka.Client) error{
 	"UpdateMetadataVersion": func(ctx context.Context, c *kafka.Client) error { return c.UpdateMetadataVersion(ctx, "4.3-IV0") },
 }
 
-// brokerCalls are those that one broker alone answers: it is unreachable,
-// whatever keeps it from being found.
+// brokerCalls are the calls that only one specific broker can answer. They report that broker as unreachable, whatever keeps
+// the client from finding it.
 var brokerCalls = map[string]func(context.Context, *kafka.Client) error{
 	"LogDirs":      func(ctx context.Context, c *kafka.Client) error { _, err := c.LogDirs(ctx, 0); return err },
 	"BrokerConfig": func(ctx context.Context, c *kafka.Client) error { _, err := c.BrokerConfig(ctx, 0); return err },
@@ -157,7 +157,7 @@ var brokerCalls = map[string]func(context.Context, *kafka.Client) error{
 	},
 }
 
-// every has all calls.
+// every returns all of the calls above.
 func every() map[string]func(context.Context, *kafka.Client) error {
 	all := maps.Clone(calls)
 	maps.Copy(all, clusterCalls)
@@ -165,7 +165,7 @@ func every() map[string]func(context.Context, *kafka.Client) error {
 	return all
 }
 
-func TestEveryCallFailsInTimeAndSaysHow(t *testing.T) {
+func TestEveryCallToABrokenClusterFailsInTimeWithAClassifiedError(t *testing.T) {
 	t.Parallel()
 	tests := map[string]struct {
 		server  func(*testing.T) string
@@ -215,7 +215,7 @@ func TestEveryCallFailsInTimeAndSaysHow(t *testing.T) {
 	}
 }
 
-func TestNonsenseIsAnError(t *testing.T) {
+func TestResponseFromANonKafkaServerIsAnError(t *testing.T) {
 	server := serve(t, func(c net.Conn) {
 		defer func() { _ = c.Close() }()
 		_, _ = c.Write([]byte("\x00\x00\x00\x10HTTP/1.1 400 Bad Request\r\n\r\n"))
@@ -233,7 +233,7 @@ func TestNonsenseIsAnError(t *testing.T) {
 	}
 }
 
-func TestADeadBootstrapServerIsPassedOver(t *testing.T) {
+func TestDeadBootstrapServerIsSkipped(t *testing.T) {
 	embedded := kafkatest.StartEmbedded(t, 1)
 	c, _ := newClient(t, patience, nobody(t), embedded.Bootstrap()[0])
 	for range 3 {
@@ -245,7 +245,7 @@ func TestADeadBootstrapServerIsPassedOver(t *testing.T) {
 	}
 }
 
-func TestACutConnectionIsRetriedAndCounted(t *testing.T) {
+func TestRequestOnADroppedConnectionIsRetriedAndCounted(t *testing.T) {
 	embedded := kafkatest.StartEmbedded(t, 1)
 	c, counted := newClient(t, patience, embedded.Bootstrap()...)
 	embedded.Fake.ControlKey(kmsg.CreateTopics.Int16(), func(kmsg.Request) (kmsg.Response, error, bool) {
@@ -260,7 +260,7 @@ func TestACutConnectionIsRetriedAndCounted(t *testing.T) {
 	}
 }
 
-func TestTheCallersWillIsNotATimeout(t *testing.T) {
+func TestCancellationByTheCallerIsNotReportedAsATimeout(t *testing.T) {
 	server := serve(t, func(c net.Conn) { _, _ = io.Copy(io.Discard, c) })
 	for call, do := range every() {
 		t.Run(call, func(t *testing.T) {
@@ -279,7 +279,7 @@ func TestTheCallersWillIsNotATimeout(t *testing.T) {
 	}
 }
 
-func TestAClosedClientSaysSo(t *testing.T) {
+func TestCallsOnAClosedClientReturnErrClosed(t *testing.T) {
 	embedded := kafkatest.StartEmbedded(t, 1)
 	c, _ := newClient(t, patience, embedded.Bootstrap()...)
 	c.Close()
@@ -290,7 +290,7 @@ func TestAClosedClientSaysSo(t *testing.T) {
 	}
 }
 
-func TestThrottledTopicsSayForHowLong(t *testing.T) {
+func TestQuotaErrorsReportHowLongToWait(t *testing.T) {
 	embedded := kafkatest.StartEmbedded(t, 1)
 	c, _ := newClient(t, patience, embedded.Bootstrap()...)
 	embedded.Fake.ControlKey(kmsg.CreateTopics.Int16(), func(req kmsg.Request) (kmsg.Response, error, bool) {
@@ -316,7 +316,7 @@ func TestThrottledTopicsSayForHowLong(t *testing.T) {
 	}
 }
 
-func TestEachTopicOfAnEmptyAnswerIsUnknownNotAbsent(t *testing.T) {
+func TestTopicMissingFromAResponseIsNotTreatedAsNonexistent(t *testing.T) {
 	embedded := kafkatest.StartEmbedded(t, 1)
 	c, _ := newClient(t, patience, embedded.Bootstrap()...)
 	// The first call makes the client ask for brokers, which is Metadata too.
@@ -341,7 +341,7 @@ func TestEachTopicOfAnEmptyAnswerIsUnknownNotAbsent(t *testing.T) {
 	}
 }
 
-func TestNewRefusesWhatCannotWork(t *testing.T) {
+func TestNewRefusesMissingOrInvalidBootstrapServers(t *testing.T) {
 	for name, servers := range map[string][]string{
 		"no servers":        nil,
 		"a port that isn't": {"localhost:kafka"},

@@ -15,7 +15,7 @@ import (
 	"github.com/sluice-kafka/sluice/test/kafka/kafkatest"
 )
 
-func TestPartitions(t *testing.T) {
+func TestPartitionsMergesMetadataWithOngoingReassignments(t *testing.T) {
 	type reassignment struct {
 		topic                      string
 		partition                  int32
@@ -122,7 +122,7 @@ func TestPartitions(t *testing.T) {
 	}
 }
 
-func TestLogDirs(t *testing.T) {
+func TestLogDirsReportsTheStateOfEachDirectory(t *testing.T) {
 	dir := func(path string, code int16, sizes ...int64) kmsg.DescribeLogDirsResponseDir {
 		d := kmsg.NewDescribeLogDirsResponseDir()
 		d.Dir, d.ErrorCode = path, code
@@ -186,7 +186,7 @@ func TestLogDirs(t *testing.T) {
 	}
 }
 
-func TestBrokerConfigs(t *testing.T) {
+func TestBrokerConfigsAreReadWithTheirSynonyms(t *testing.T) {
 	embedded := kafkatest.StartEmbedded(t, 3)
 	c, calls := newClient(t, patience, embedded.Bootstrap()...)
 	asked := answered(embedded, func(q *kmsg.DescribeConfigsRequest, a *kmsg.DescribeConfigsResponse) {
@@ -238,9 +238,8 @@ func TestBrokerConfigs(t *testing.T) {
 	}
 }
 
-// TestABrokersOptionsAreChangedAtThatBroker relies on kfake, which refuses those
-// of another broker as Kafka does.
-func TestABrokersOptionsAreChangedAtThatBroker(t *testing.T) {
+// This test relies on kfake, which, like Kafka, refuses to change the configs of another broker.
+func TestBrokerConfigChangeIsSentToThatBroker(t *testing.T) {
 	embedded := kafkatest.StartEmbedded(t, 3)
 	c, calls := newClient(t, patience, embedded.Bootstrap()...)
 	for broker := range int32(3) {

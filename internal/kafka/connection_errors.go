@@ -31,8 +31,7 @@ func (e expired) Error() string {
 
 func (e expired) Unwrap() error { return e.is }
 
-// classify wraps the error of a request with one of this package's; earlier is the error
-// of the previous attempt.
+// classify wraps the error of a request in the matching error of this package. earlier is the error of the previous attempt.
 func (c *Client) classify(ctx context.Context, err, earlier error) error {
 	if err == nil {
 		return nil
@@ -100,7 +99,7 @@ func ended(ctx context.Context, earlier error) error {
 	return cause
 }
 
-// loginError returns an error if Kafka refused a login, with the user and what to check.
+// loginError returns an error that names the user and what to check if Kafka refused authentication, and nil otherwise.
 func (c *Client) loginError(known *kerr.Error, err error) error {
 	advice := ""
 	switch s := c.security.SASL; known {

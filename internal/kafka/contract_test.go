@@ -14,11 +14,9 @@ var (
 	_ executor.Kafka = (*kafka.Client)(nil)
 )
 
-// TestContract runs on kfake what test/integration runs on real brokers. kfake
-// differs: it takes any option, value and topic name, returns values as they
-// were given, lets partitions "grow" to the number that is there, gives no
-// messages with its errors, tells of no defaults when it creates, and has no limits on
-// requests.
+// TestContract runs the same checks against kfake that test/integration runs against real brokers. kfake differs from Kafka: it
+// accepts any config, value and topic name, does not normalize values, lets a topic "grow" to its current number of partitions,
+// sends no error messages, reports no defaults on creation, and has no limits on requests.
 func TestContract(t *testing.T) {
 	for name, brokers := range map[string]int{"one broker": 1, "three brokers": 3} {
 		t.Run(name, func(t *testing.T) {
@@ -27,8 +25,7 @@ func TestContract(t *testing.T) {
 	}
 }
 
-// TestLimitContract runs on kfake, with Kafka's limits put before it, what
-// test/integration runs on real brokers.
+// TestLimitContract runs the same checks as test/integration, against a kfake that enforces Kafka's request limits.
 func TestLimitContract(t *testing.T) {
 	embedded := kafkatest.StartEmbedded(t, 1)
 	kafkatest.Limits(embedded)

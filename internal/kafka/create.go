@@ -23,7 +23,7 @@ type CreatedTopic struct {
 	ID                string
 	Partitions        int32
 	ReplicationFactor int16
-	// Config has the options in effect, without their types. A pointer keeps the type comparable.
+	// Config has the effective topic configs, without their types. A pointer keeps the type comparable.
 	Config *TopicConfig
 	// MinInSync is the min.insync.replicas of Entries.
 	//
@@ -33,8 +33,8 @@ type CreatedTopic struct {
 	Err error
 }
 
-// Entries returns the options in effect; nil if the principal may not read them, or if this Kafka
-// does not return them (KIP-525).
+// Entries returns the effective topic configs; nil if the principal may not read them, or if this Kafka does not return them
+// (KIP-525).
 func (t CreatedTopic) Entries() map[string]ConfigEntry {
 	if t.Config == nil {
 		return nil
@@ -42,7 +42,7 @@ func (t CreatedTopic) Entries() map[string]ConfigEntry {
 	return t.Config.Entries
 }
 
-// WithEntries returns the answer with these options.
+// WithEntries returns a copy of t with the given topic configs.
 func (t CreatedTopic) WithEntries(entries map[string]ConfigEntry) CreatedTopic {
 	t.Config, t.MinInSync = &TopicConfig{Entries: entries}, entries[minInSync].Value
 	return t
@@ -63,8 +63,8 @@ func (c *Client) CreateTopics(ctx context.Context, topics []NewTopic) (map[strin
 	return batch[NewTopic, CreatedTopic]{
 		op:   op,
 		name: func(t NewTopic) string { return t.Name },
-		// The topic, its partitions and its options. If the broker's default number
-		// of partitions is above one, Kafka may refuse the request, which is then split.
+		// The topic, each partition and each config take one record each. If the broker's default number of partitions is above
+		// one, Kafka may refuse the request, which is then split.
 		records: func(t NewTopic) int { return 1 + max(1, int(t.Partitions)) + len(t.Config) },
 		bytes: func(t NewTopic) int {
 			sum := len(t.Name)

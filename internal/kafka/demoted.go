@@ -6,7 +6,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/kafka/observed"
 )
 
-// MarkDemoted sets or removes the observed.DemotionMark of brokers, all or none. They need not run.
+// MarkDemoted atomically sets or removes the observed.DemotionMark of the given brokers, which do not have to be running.
 func (c *Client) MarkDemoted(ctx context.Context, brokers []int32, demoted bool) error {
 	ops := make([]ConfigOp, len(brokers))
 	for i, id := range brokers {

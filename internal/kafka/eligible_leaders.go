@@ -43,7 +43,7 @@ func (c *Client) EligibleLeaders(ctx context.Context, topics []string) (map[obse
 func addEligibleLeaders(to map[observed.TopicPartition][]int32, t *kmsg.DescribeTopicPartitionsResponseTopic) {
 	for i := range t.Partitions {
 		p := &t.Partitions[i]
-		// Kafka keeps only the last leader in LastKnownELR, and falls back to it if no replica is eligible.
+		// Kafka keeps only the last leader in LastKnownELR, and falls back to that leader if no replica is eligible.
 		for _, replicas := range [][]int32{p.ISR, p.EligibleLeaderReplicas, p.LastKnownELR} {
 			if t.Topic != nil && p.LeaderID < 0 && len(replicas) > 0 {
 				to[observed.TopicPartition{Topic: *t.Topic, Partition: p.Partition}] = replicas

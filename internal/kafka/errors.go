@@ -29,9 +29,8 @@ var (
 	// ErrAuthorization is TOPIC_AUTHORIZATION_FAILED, GROUP_AUTHORIZATION_FAILED or
 	// CLUSTER_AUTHORIZATION_FAILED.
 	ErrAuthorization = observed.ErrAuthorization
-	// ErrAuthentication means that the login failed: SASL_AUTHENTICATION_FAILED,
-	// UNSUPPORTED_SASL_MECHANISM or ILLEGAL_SASL_STATE, credentials that a mechanism
-	// cannot use, or a token endpoint that gives no token.
+	// ErrAuthentication means that authentication failed: SASL_AUTHENTICATION_FAILED, UNSUPPORTED_SASL_MECHANISM or
+	// ILLEGAL_SASL_STATE, credentials that a mechanism cannot use, or a token endpoint that gives no token.
 	ErrAuthentication = transport.ErrAuthentication
 	// ErrTLS means that the TLS handshake failed: one side did not accept the other's
 	// certificate, or only one side uses TLS.
@@ -49,7 +48,7 @@ var (
 	// ErrInvalidTopic is INVALID_TOPIC_EXCEPTION: an invalid name, or one that differs
 	// from another topic's only in '.' and '_', and would have the same names of metrics.
 	ErrInvalidTopic = observed.ErrInvalidTopic
-	// ErrInvalidConfig is INVALID_CONFIG: an unknown option or a bad value.
+	// ErrInvalidConfig is INVALID_CONFIG: an unknown config or a bad value.
 	ErrInvalidConfig = errors.New("invalid configuration")
 	// ErrInvalidRequest is INVALID_REQUEST, for instance if a request names a topic
 	// twice.
@@ -195,7 +194,7 @@ type answer struct {
 	throttleMillis int32
 }
 
-// topicError is errorOf for an item of a batch.
+// topicError returns the error for one item of a batch, or nil if Kafka reported none.
 func (o operation) topicError(topic string, a answer) error {
 	if a.code == 0 { // do not format the names of thousands of topics
 		return nil
@@ -203,7 +202,7 @@ func (o operation) topicError(topic string, a answer) error {
 	return o.errorOf(o.item(topic), a)
 }
 
-// errorOf returns nil if Kafka answered without an error.
+// errorOf converts Kafka's error code to an error that names the operation and its subject. It returns nil for code 0.
 func (o operation) errorOf(subject string, a answer) error {
 	if a.code == 0 {
 		return nil

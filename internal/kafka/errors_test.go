@@ -11,7 +11,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 )
 
-func TestClassification(t *testing.T) {
+func TestKafkaErrorCodesMapToSentinelErrorsAndRetriability(t *testing.T) {
 	tests := map[string]struct {
 		code          int16
 		wantIs        error
@@ -86,7 +86,7 @@ func TestSuccessIsNoError(t *testing.T) {
 	}
 }
 
-func TestKafkasMessageWins(t *testing.T) {
+func TestErrorUsesTheBrokersMessageWhenThereIsOne(t *testing.T) {
 	message := "Invalid value soon for configuration retention.ms"
 	err := operation{verb: "alter"}.topicError("orders", answer{code: kerr.InvalidConfig.Code, message: new(message + ".")})
 	if !strings.HasSuffix(err.Error(), "INVALID_CONFIG (40): "+message) {
@@ -94,7 +94,7 @@ func TestKafkasMessageWins(t *testing.T) {
 	}
 }
 
-func TestWait(t *testing.T) {
+func TestWaitReturnsTheThrottleTimeOnlyForQuotaErrors(t *testing.T) {
 	throttled := operation{}.topicError("t", answer{code: kerr.ThrottlingQuotaExceeded.Code, throttleMillis: 1500})
 	if got := Wait(fmt.Errorf("somewhere: %w", throttled)); got != 1500*time.Millisecond {
 		t.Errorf("throttled: %s", got)
@@ -110,7 +110,7 @@ func TestWait(t *testing.T) {
 	}
 }
 
-func TestPassingWithoutKafkasCode(t *testing.T) {
+func TestIsRetriableClassifiesErrorsWithoutAKafkaCode(t *testing.T) {
 	tests := map[string]struct {
 		err  error
 		want bool

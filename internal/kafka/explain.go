@@ -20,7 +20,7 @@ func (e *requestError) Error() string {
 
 func (e *requestError) Unwrap() error { return e.cause }
 
-// explainedError has a message of its own.
+// explainedError wraps a cause and replaces its message.
 type explainedError struct {
 	message string
 	cause   error
@@ -30,14 +30,14 @@ func (e explainedError) Error() string { return e.message }
 
 func (e explainedError) Unwrap() error { return e.cause }
 
-// Explain shortens the error of a failed connection for a person: which call and which request needed the connection
-// does not help to repair it. Other errors, and nil, are returned as they are.
+// Explain shortens a connection error for display to a user. It drops the names of the call and the request, which do not help
+// to fix the connection. Other errors, and nil, are returned unchanged.
 func Explain(err error) error {
 	request, ok := errors.AsType[*requestError](err)
 	if !ok || !NotConnected(request) && !errors.Is(request, ErrTimeout) {
 		return err
 	}
-	// What a caller has added after the cause, such as the next step, stays.
+	// Keep any text that a caller appended after the cause, such as a suggested next step.
 	_, rest, _ := strings.Cut(err.Error(), request.Error())
 	return explainedError{message: request.explain() + rest, cause: err}
 }

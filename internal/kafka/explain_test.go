@@ -10,7 +10,7 @@ import (
 	"testing"
 )
 
-func TestAFailedConnectionIsExplainedWithoutTheCallsThatNeededIt(t *testing.T) {
+func TestExplainReducesAConnectionErrorToItsCauseAndAdvice(t *testing.T) {
 	dial := func(port int, cause error) error {
 		return &net.OpError{Op: "dial", Net: "tcp", Addr: &net.TCPAddr{IP: net.IPv4(192, 0, 2, 1), Port: port}, Err: cause}
 	}

@@ -24,9 +24,9 @@ func apiVersions() *kmsg.ApiVersionsRequest {
 	return req
 }
 
-// Features reads the finalized features with one ApiVersions request to any broker. The
-// answer from when the connection was made may be outdated. A cluster with ZooKeeper has none, which
-// is an error without Config.AllowKafka3.
+// Features reads the finalized features with one ApiVersions request to any broker. The response that the client received when
+// it connected may be outdated, so it is not reused. A cluster with ZooKeeper has no finalized features, which is an error
+// without Config.AllowKafka3.
 func (c *Client) Features(ctx context.Context) (observed.Features, error) {
 	op := operation{verb: "read", needs: "nothing that Kafka could refuse"}
 	ctx, cancel := c.bound(ctx)

@@ -14,9 +14,9 @@ const (
 	maxWaiting = 8
 )
 
-// firstAnswer repeats a small read while earlier attempts still wait, and returns the first result. A frozen broker
-// accepts connections, and a broker that is cut off holds a forwarded request, until a timeout. ask gets the number of
-// the attempt, and is called concurrently.
+// firstAnswer hedges a small read: it starts more attempts while earlier ones still wait, and returns the first result. This
+// avoids waiting for a timeout when a frozen broker accepts the connection, or when a broker that is cut off from the
+// controllers holds a forwarded request. ask receives the number of the attempt, and is called concurrently.
 func firstAnswer[T any](ctx context.Context, ask func(ctx context.Context, attempt int) (T, error)) (T, error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()

@@ -42,7 +42,7 @@ func TestTheQuorumIsReadThroughAnotherBrokerWhileOneHoldsTheRequest(t *testing.T
 	}
 }
 
-func TestReadsGoToTheChosenSource(t *testing.T) {
+func TestReadsGoToTheBrokerPinnedInTheContext(t *testing.T) {
 	embedded := kafkatest.StartEmbedded(t, 3)
 	answered(embedded, func(_ *kmsg.DescribeClusterRequest, a *kmsg.DescribeClusterResponse) {
 		a.Brokers = []kmsg.DescribeClusterResponseBroker{{NodeID: embedded.Fake.CurrentNode()}}

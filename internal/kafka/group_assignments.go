@@ -12,7 +12,8 @@ import (
 	"github.com/sluice-kafka/sluice/internal/kafka/observed"
 )
 
-// firstSubscriptionWithRack came with Kafka 3.4 (KIP-881), long after clients could fetch from followers.
+// firstSubscriptionWithRack is the first version of a consumer's subscription that includes its rack. It came with Kafka 3.4
+// (KIP-881), long after clients could fetch from followers.
 const firstSubscriptionWithRack = 3
 
 func classicAssignments(ctx context.Context, to sender, names []string) (map[string]observed.Group, error) {

@@ -15,14 +15,15 @@ import (
 
 var describeGroup = operation{verb: "describe", noun: "group", needs: "DESCRIBE on the group and its topics"}
 
-// groupQuestion is a request about groups, and the groups that it is for.
+// groupQuestion is one kind of request about groups, with a filter that selects the groups to which it applies.
 type groupQuestion struct {
 	about func(observed.ListedGroup) bool
-	// ask answers by name.
+	// ask sends the request and returns the results by group name.
 	ask func(context.Context, sender, []string) (map[string]observed.Group, error)
 }
 
-// Groups of other types are known by their commits alone.
+// groupQuestions are the requests that DescribeGroups sends. For a group of an unknown type, only the committed offsets are
+// read.
 var groupQuestions = []groupQuestion{
 	{func(g observed.ListedGroup) bool { return g.Type != "share" }, commits},
 	{withMembers("classic"), classicAssignments},
@@ -91,7 +92,7 @@ func listGroups(ctx context.Context, to sender) ([]observed.ListedGroup, error) 
 	return listed, nil
 }
 
-// askAboutGroups adds the answers to one request to the groups.
+// askAboutGroups sends one request and merges the results into the groups.
 func (c *Client) askAboutGroups(ctx context.Context, broker int32, q groupQuestion, groups []*observed.Group) {
 	names := make([]string, len(groups))
 	for i, g := range groups {
@@ -116,7 +117,7 @@ func (c *Client) askAboutGroups(ctx context.Context, broker int32, q groupQuesti
 	}
 }
 
-// groupError is nil for a group that was deleted since it was listed: it reads nothing.
+// groupError converts a group's error code. A group that was deleted since it was listed consumes nothing, and is not an error.
 func groupError(name string, code int16) error {
 	if code == kerr.GroupIDNotFound.Code {
 		return nil
@@ -124,13 +125,13 @@ func groupError(name string, code int16) error {
 	return describeGroup.topicError(name, answer{code: code})
 }
 
-// commitsRequest is answered with the names of topics, which version 10 replaces with their IDs.
+// commitsRequest caps OffsetFetch at version 9, because version 10 returns topic IDs instead of topic names.
 type commitsRequest struct{ *kmsg.OffsetFetchRequest }
 
 // MaxVersion implements kmsg.Request.
 func (commitsRequest) MaxVersion() int16 { return 9 }
 
-// commits asks for several groups at once, which Kafka allows since 3.0 (KIP-709).
+// commits fetches the committed offsets of several groups at once, which Kafka allows since 3.0 (KIP-709).
 func commits(ctx context.Context, to sender, names []string) (map[string]observed.Group, error) {
 	req := kmsg.NewPtrOffsetFetchRequest()
 	for _, name := range names {

@@ -13,10 +13,9 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// HiddenTopics returns those of the names that the user may not describe, sorted. It makes one
-// Metadata request, which creates nothing. Kafka leaves such topics out of the list of all topics
-// without an error, but refuses them if they are named, whether they exist or not
-// (KafkaApis.handleTopicMetadataRequest). Without names nothing is sent.
+// HiddenTopics returns the named topics that the user may not describe, sorted. It makes one Metadata request, which creates
+// nothing. Kafka leaves such topics out of the list of all topics without an error, but refuses them if they are named, whether
+// they exist or not (KafkaApis.handleTopicMetadataRequest). Without names nothing is sent.
 func (c *Client) HiddenTopics(ctx context.Context, names []string) ([]string, error) {
 	topics, err := c.DescribeTopics(ctx, names)
 	if err != nil {
@@ -34,13 +33,12 @@ func (c *Client) HiddenTopics(ctx context.Context, names []string) ([]string, er
 	return hidden, nil
 }
 
-// HiddenPattern is empty if the user may describe every topic that could exist. Otherwise it
-// names some that would be hidden: "payments", "pay*" for a prefix, or "*" for all that no ACL
-// names. After an error that is unknown.
+// HiddenPattern returns an empty string if the user may describe every topic that could exist. Otherwise, it returns a pattern
+// of topics that would be hidden: a name such as "payments", a prefix such as "pay*", or "*" for all topics that no ACL names.
+// After an error, topics may still be hidden.
 //
-// Kafka's StandardAuthorizer decides alike for all names that match the same ACLs, so it is enough
-// to ask for one name of each kind. Asking also takes super users and
-// allow.everyone.if.no.acl.found into account, which the ACLs do not show.
+// Kafka's StandardAuthorizer makes the same decision for all names that match the same ACLs, so it is enough to probe one name
+// per pattern. Probing also accounts for super users and allow.everyone.if.no.acl.found, which the ACLs do not show.
 func (c *Client) HiddenPattern(ctx context.Context) (string, error) {
 	ctx, cancel := c.bound(ctx)
 	defer cancel()
@@ -56,7 +54,7 @@ func (c *Client) HiddenPattern(ctx context.Context) (string, error) {
 	for i, name := range hidden {
 		hidden[i] = patterns[name]
 	}
-	// "*" comes before all characters of a name, so a pattern comes before those that it covers.
+	// "*" sorts before every character of a topic name, so a pattern sorts before the narrower patterns that it covers.
 	return slices.Min(hidden), nil
 }
 
@@ -98,8 +96,8 @@ func (c *Client) topicsOfACLs(ctx context.Context) (literals, prefixes []string,
 	return literals, prefixes, nil
 }
 
-// examples returns a topic's name for each pattern, and for "*", that no narrower pattern matches.
-// The names are the keys.
+// examples picks a topic name for each ACL pattern, and for "*", that no narrower pattern matches. It returns a map from each
+// name to its pattern.
 func examples(literals, prefixes []string) map[string]string {
 	all := slices.Concat(literals, prefixes)
 	slices.Sort(all)
@@ -114,7 +112,7 @@ func examples(literals, prefixes []string) map[string]string {
 	return out
 }
 
-// unusedAfter returns a character with which none of the sorted names goes on after the prefix.
+// unusedAfter returns a character that does not follow the prefix in any of the sorted names.
 func unusedAfter(prefix string, sorted []string) string {
 	for _, next := range nameCharacters {
 		longer := prefix + string(next)
@@ -122,6 +120,6 @@ func unusedAfter(prefix string, sorted []string) string {
 			return string(next)
 		}
 	}
-	// Names that are not prefixes themselves can use up all characters.
+	// Every character is taken, which is possible with literal names. Two characters avoid matching those names.
 	return "--"
 }

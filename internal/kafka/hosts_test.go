@@ -19,7 +19,7 @@ import (
 	"github.com/sluice-kafka/sluice/test/kafka/kafkatest"
 )
 
-// hostMap has IP addresses by host; empty is one whose broker does not run.
+// hostMap maps hosts to IP addresses. An empty address means that the host's broker is not running.
 type hostMap map[string]string
 
 func (h hostMap) Check(_ context.Context, host string) error {
@@ -39,7 +39,7 @@ func (h hostMap) Lookup(ctx context.Context, host, port string) (transport.Host,
 	return transport.Host{IP: h[host], Port: port}, nil
 }
 
-func TestOnlyTheClustersOwnHostsAreConnectedTo(t *testing.T) {
+func TestClientConnectsOnlyToTheClustersOwnHosts(t *testing.T) {
 	t.Parallel()
 	embedded := kafkatest.StartEmbedded(t, 1)
 	_, port, _ := net.SplitHostPort(embedded.Bootstrap()[0])
@@ -68,8 +68,8 @@ func TestOnlyTheClustersOwnHostsAreConnectedTo(t *testing.T) {
 	}
 }
 
-// A broker says in each Metadata answer where all of them are. The test is not parallel: clients of others may
-// still ask at a port that this cluster got.
+// A broker lists the addresses of all brokers in each Metadata response. The test is not parallel, because clients of other
+// tests may still send requests to a port that this cluster has reused.
 func TestABrokerCannotSendTheClientToAnotherCluster(t *testing.T) {
 	victim := kafkatest.StartEmbedded(t, 1)
 	var asked atomic.Int32
@@ -107,7 +107,7 @@ func TestABrokerCannotSendTheClientToAnotherCluster(t *testing.T) {
 	}
 }
 
-// redirect has a fake say that its only broker is elsewhere.
+// redirect makes a fake cluster report another address for its only broker.
 func redirect(t *testing.T, from *kfake.Cluster, to string) {
 	t.Helper()
 	host, port, _ := net.SplitHostPort(to)

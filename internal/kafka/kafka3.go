@@ -8,15 +8,15 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// Kafka does not tell its version, so the versions of two requests stand for it.
+// Kafka does not report its version, so the client infers it from the supported versions of two requests.
 const (
-	// sizesShown is the first version of DescribeLogDirs with the sizes of disks (KIP-827, Kafka 3.3).
-	// Without them nothing keeps a copy from filling one.
+	// sizesShown is the first version of DescribeLogDirs with the sizes of disks (KIP-827, Kafka 3.3). Without the sizes,
+	// nothing keeps a replica move from filling a disk.
 	sizesShown = 4
-	// zooKeeper34 is the version of UpdateMetadata in Kafka 3.4; only brokers with ZooKeeper offer that
-	// request. Up to 3.3.1 they put an empty entry before the first throttled replica
-	// (ConfigAdminManager.prepareIncrementalConfigs), and then cannot read the list
-	// (TopicConfigHandler.parseThrottledPartitions). 3.3.2 offers the same requests as these.
+	// zooKeeper34 is the version of UpdateMetadata in Kafka 3.4; only brokers with ZooKeeper offer that request. Up to 3.3.1
+	// they put an empty entry before the first throttled replica (ConfigAdminManager.prepareIncrementalConfigs), and then
+	// cannot read the list (TopicConfigHandler.parseThrottledPartitions). Kafka 3.3.2 offers the same request versions as
+	// 3.3.1, so the client cannot tell them apart.
 	zooKeeper34 = 8
 )
 
@@ -46,7 +46,7 @@ func (c *Client) acceptKafka3(ctx context.Context, describeCluster int16) error 
 	return nil
 }
 
-// newestVersions are those of the requests that a broker offers.
+// newestVersions returns the newest version that a broker supports of each request.
 func newestVersions(resp *kmsg.ApiVersionsResponse) map[kmsg.Key]int16 {
 	newest := make(map[kmsg.Key]int16, len(resp.ApiKeys))
 	for _, key := range resp.ApiKeys {
@@ -59,13 +59,13 @@ func newestVersions(resp *kmsg.ApiVersionsResponse) map[kmsg.Key]int16 {
 // sent it any metadata, as if the cluster were empty (ZkMetadataCache).
 var errNotStarted = fmt.Errorf("%w: the broker knows no brokers yet, because it has just started", ErrNotAnswered)
 
-// checkKafka3 refuses an answer with all topics from which no replicas must be moved.
+// checkKafka3 returns an error if a Metadata response for all topics is not a safe basis for moving replicas.
 func checkKafka3(resp *kmsg.MetadataResponse) error {
 	if len(resp.Brokers) == 0 {
 		return errNotStarted
 	}
 	for i := range resp.Topics {
-		// A plan could be applied to another topic of the same name.
+		// Without topic IDs, a plan could be applied to a topic that was recreated under the same name.
 		if t := &resp.Topics[i]; t.ErrorCode == 0 && t.Topic != nil && topicID(t.TopicID) == "" {
 			return fmt.Errorf("%w: topic %q has no ID; set inter.broker.protocol.version to 2.8 or newer", ErrUnsupportedVersion, *t.Topic)
 		}
@@ -89,7 +89,7 @@ type controllerNext struct {
 // Request implements kmsg.Requestor.
 func (n controllerNext) Request(ctx context.Context, req kmsg.Request) (kmsg.Response, error) {
 	resp, err := n.anyBroker.Request(ctx, req)
-	// franz-go may remember an earlier controller, until that one refuses.
+	// franz-go may have cached a former controller, and looks for the new controller only after a refusal.
 	for range 2 {
 		if err != nil || !notController(resp) {
 			break
@@ -107,7 +107,7 @@ func notController(resp kmsg.Response) bool {
 	case *kmsg.ListPartitionReassignmentsResponse:
 		code = resp.ErrorCode
 	case *kmsg.ElectLeadersResponse:
-		// Each partition has it (KafkaController.processReplicaLeaderElection).
+		// This response reports NOT_CONTROLLER on each partition (KafkaController.processReplicaLeaderElection).
 		if len(resp.Topics) > 0 && len(resp.Topics[0].Partitions) > 0 {
 			code = resp.Topics[0].Partitions[0].ErrorCode
 		}

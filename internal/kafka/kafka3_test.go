@@ -25,7 +25,7 @@ func kafka3Client(t *testing.T, embedded *testkafka.Embedded) *kafka.Client {
 	return c
 }
 
-// offering has a Kafka offer these requests up to a version, and no features.
+// offering makes an embedded Kafka advertise the given requests up to the given versions, and no features.
 func offering(embedded *testkafka.Embedded, newest map[kmsg.Key]int16) {
 	newest[kmsg.Produce], newest[kmsg.ApiVersions], newest[kmsg.Metadata] = 8, 4, 12
 	answered(embedded, func(_ *kmsg.ApiVersionsRequest, a *kmsg.ApiVersionsResponse) {
@@ -35,7 +35,7 @@ func offering(embedded *testkafka.Embedded, newest map[kmsg.Key]int16) {
 	})
 }
 
-func TestOldestKafkaInWhichReplicasMove(t *testing.T) {
+func TestKafkaVersionsTooOldForSafeReplicaMovesAreRefused(t *testing.T) {
 	for name, test := range map[string]struct {
 		newest      map[kmsg.Key]int16
 		refused     string
@@ -71,7 +71,7 @@ func TestOldestKafkaInWhichReplicasMove(t *testing.T) {
 	}
 }
 
-func TestBrokerThatHasNoMetadataYetShowsNoEmptyCluster(t *testing.T) {
+func TestBrokerWithoutMetadataIsNotMistakenForAnEmptyCluster(t *testing.T) {
 	embedded := kafkatest.StartEmbedded(t, 1)
 	offering(embedded, map[kmsg.Key]int16{kmsg.DescribeCluster: 0, kmsg.DescribeLogDirs: 4, kmsg.ListPartitionReassignments: 0})
 	answered(embedded, func(*kmsg.DescribeClusterRequest, *kmsg.DescribeClusterResponse) {})
@@ -95,7 +95,7 @@ func TestTopicWithoutAnIDIsNotMoved(t *testing.T) {
 	}
 }
 
-func TestReassignmentsReachAControllerThatNoBrokerForwardsTo(t *testing.T) {
+func TestReassignmentsGoToTheControllerWhenBrokersDoNotForwardThem(t *testing.T) {
 	embedded := kafkatest.StartEmbedded(t, 3)
 	c := kafka3Client(t, embedded)
 	// kfake names its last broker as the controller.

@@ -19,8 +19,8 @@ import (
 	"github.com/sluice-kafka/sluice/test/kafka/kafkatest"
 )
 
-// hostileBroker answers each Metadata request of version 7 with these bytes, and with the correlation ID of the request
-// in place of the second four. It does not copy them, since its allocations count as the client's.
+// hostileBroker answers each Metadata request of version 7 with these bytes, and with the correlation ID of the request in
+// place of bytes 4 to 7. It does not copy them, since its allocations count as the client's.
 func hostileBroker(t *testing.T, metadata []byte) (port string) {
 	t.Helper()
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
@@ -67,7 +67,7 @@ func hostileBroker(t *testing.T, metadata []byte) (port string) {
 
 // Whoever may create a Kafka resource runs its brokers, and shares the operator's memory
 // with everybody else.
-func TestAnAnswerThatWouldTakeTheOperatorsMemoryIsNotRead(t *testing.T) {
+func TestResponseThatWouldExhaustTheOperatorsMemoryIsRefused(t *testing.T) {
 	const brokers = 2_000_000
 	for name, test := range map[string]struct {
 		metadata func(correlation []byte) []byte
@@ -139,7 +139,7 @@ func TestManyBrokersAtOneHostAreLookedUpOnce(t *testing.T) {
 // spelling is one of the ways to write an IP address.
 func spelling(i int) string { return fmt.Sprintf("fd00:%0*d::1", 1+i%4, 0) }
 
-// crowd has a fake list many brokers at one IP address.
+// crowd makes a fake cluster list many brokers at one IP address.
 func crowd(fake *kfake.Cluster) {
 	fake.ControlKey(int16(kmsg.Metadata), func(req kmsg.Request) (kmsg.Response, error, bool) {
 		fake.KeepControl()
@@ -154,7 +154,7 @@ func crowd(fake *kfake.Cluster) {
 	})
 }
 
-func TestAPartitionWithEndlessReplicasIsNotRead(t *testing.T) {
+func TestPartitionWithTooManyReplicasIsRefused(t *testing.T) {
 	embedded := kafkatest.StartEmbedded(t, 1)
 	embedded.Fake.ControlKey(int16(kmsg.Metadata), func(req kmsg.Request) (kmsg.Response, error, bool) {
 		embedded.Fake.KeepControl()

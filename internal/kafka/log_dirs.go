@@ -47,8 +47,7 @@ func logDirs(ctx context.Context, broker int32, to sender, held bool) ([]observe
 	if err := op.errorOf(fmt.Sprintf("broker %d", broker), answer{code: resp.ErrorCode}); err != nil {
 		return nil, err
 	}
-	// Each broker has at least one. Before version 3 Kafka refused the request with an empty
-	// answer.
+	// Each broker has at least one log directory. Before version 3 Kafka refused the request with an empty answer.
 	if len(resp.Dirs) == 0 {
 		return nil, ErrNotAnswered
 	}

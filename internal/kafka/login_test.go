@@ -8,7 +8,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/kafka/security"
 )
 
-func TestWhatCannotBeALogin(t *testing.T) {
+func TestNewRefusesInvalidSecuritySettings(t *testing.T) {
 	oauth := security.OAuth{TokenURL: "https://tokens", ClientID: "client", ClientSecret: "it"}
 	tests := map[string]struct {
 		security security.Config

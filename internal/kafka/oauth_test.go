@@ -17,7 +17,7 @@ import (
 	"github.com/sluice-kafka/sluice/test/kafka/kafkatest"
 )
 
-// withOAuth returns a client of a broker that judges logins with a function. Its tokens are
+// withOAuth returns a client of a broker that lets the judge function accept or refuse each authentication. Its tokens are
 // token-1, token-2 and so on, followed by the audience.
 func withOAuth(t *testing.T, o security.OAuth, judge func(sent string, answer *kmsg.SASLAuthenticateResponse)) *kafka.Client {
 	t.Helper()
@@ -67,7 +67,7 @@ func TestARefusedTokenIsReplaced(t *testing.T) {
 	}
 }
 
-func TestALoginHasTheAudienceAndTheExtensions(t *testing.T) {
+func TestOAuthSendsTheAudienceAndTheSASLExtensions(t *testing.T) {
 	var got atomic.Value
 	o := security.OAuth{Audience: "-for-kafka", Extensions: map[string]string{"logicalCluster": "lkc-1", "identityPoolId": "pool-1"}}
 	c := withOAuth(t, o, func(sent string, _ *kmsg.SASLAuthenticateResponse) { got.Store(sent) })

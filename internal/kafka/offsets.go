@@ -17,15 +17,15 @@ import (
 // partition's first (EARLIEST_LOCAL_TIMESTAMP).
 const earliestLocal = -4
 
-// extent is a topic with as many partitions.
+// extent is a topic name with the topic's number of partitions.
 type extent struct {
 	name       string
 	partitions int32
 }
 
-// Written reports whether anything was ever written to topics, which are given with their
-// numbers of partitions: records that are deleted or expired since count too. It makes one
-// ListOffsets request to each broker that leads a partition of them.
+// Written reports whether any record was ever written to each topic, including records that have since been deleted or have
+// expired. topics maps names to partition counts. It sends one ListOffsets request to each broker that leads one of the
+// partitions.
 func (c *Client) Written(ctx context.Context, topics map[string]int32) (map[string]observed.Value[bool], error) {
 	op := operation{verb: "read the offsets of", needs: "DESCRIBE on the topic"}
 	extents := make([]extent, 0, len(topics))
@@ -81,9 +81,8 @@ func (c *Client) written(ctx context.Context, op operation, extents []extent) (m
 	return out, nil
 }
 
-// leaders has each partition of a ListOffsets request answered by its leader. franz-go
-// fails the whole request where one leader does, or where a topic is gone: here that is
-// the fault of those partitions alone.
+// leaders sends each partition of a ListOffsets request to its leader. franz-go would fail the whole request if one leader
+// fails or a topic is gone, whereas here only the affected partitions get an error.
 type leaders struct{ c *Client }
 
 // Request implements kmsg.Requestor.
@@ -112,7 +111,7 @@ func (l leaders) Request(ctx context.Context, req kmsg.Request) (kmsg.Response, 
 	return merged, nil
 }
 
-// refused answers all partitions of a request with an error.
+// refused builds a response that gives every partition of the request the same error code.
 func refused(req *kmsg.ListOffsetsRequest, code int16) []kmsg.ListOffsetsResponseTopic {
 	topics := make([]kmsg.ListOffsetsResponseTopic, len(req.Topics))
 	for i, asked := range req.Topics {

@@ -80,7 +80,7 @@ func (c *Client) allPartitions(ctx context.Context) ([]observed.Partition, error
 	out, all := make([]observed.Partition, 0, number), make(pool, 0, ids)
 	for i := range resp.Topics {
 		t := &resp.Topics[i]
-		// The replicas of an unknown topic could be lost with a removed broker.
+		// Skipping a topic that cannot be read is unsafe: its replicas could be lost when a broker is removed.
 		if err := op.topicError(*t.Topic, answer{code: t.ErrorCode}); err != nil {
 			return nil, err
 		}
@@ -107,15 +107,13 @@ func (p *pool) copy(ids []int32) []int32 {
 	return (*p)[start:len(*p):len(*p)]
 }
 
-// Reassignments lists the reassignments in flight of topics, with one
-// ListPartitionReassignments request that goes to the active controller, whose
-// answer is never behind its own writes. A topic without any is not in the answer;
-// of the others the partitions that are being reassigned are, sorted by ID, without
-// leader and in-sync replicas. What a partition will have is Replicas without
-// Removing: those that are added are among them from the start (KIP-455).
+// Reassignments lists the ongoing reassignments of the given topics with one ListPartitionReassignments request. The active
+// controller answers, so the result reflects all earlier writes. The result has only the partitions that are being reassigned,
+// sorted by ID, without leader and ISR. A partition's target assignment is Replicas without Removing, because added replicas
+// are in Replicas from the start (KIP-455).
 //
-// It asks for all reassignments of the cluster, because a request for a topic would have to
-// name all of its partitions. Without topics nothing is sent.
+// It asks for all reassignments of the cluster, because a request for a topic would have to name all of its partitions. If
+// topics is empty, nothing is sent.
 func (c *Client) Reassignments(ctx context.Context, topics []string) (map[string][]observed.Partition, error) {
 	out := map[string][]observed.Partition{}
 	if len(topics) == 0 {
@@ -142,7 +140,7 @@ func (c *Client) Reassignments(ctx context.Context, topics []string) (map[string
 	return out, nil
 }
 
-// reassignments returns partitions without leader and in-sync replicas.
+// reassignments returns all partitions that are being reassigned, without their leaders and ISRs.
 func (c *Client) reassignments(ctx context.Context) ([]observed.Partition, error) {
 	const subject = "the reassignments in flight"
 	op := operation{verb: "list", needs: "DESCRIBE on the cluster"}

@@ -11,9 +11,8 @@ import (
 	"github.com/sluice-kafka/sluice/test/kafka/kafkatest"
 )
 
-// BenchmarkPartitions reads 71,600 partitions of 3 replicas in 7,160 topics, as the
-// executor of a rebalance does every few seconds. What the embedded Kafka needs to encode
-// them is in it.
+// BenchmarkPartitions reads 71,600 partitions of 3 replicas in 7,160 topics, as the executor of a rebalance does every few
+// seconds. The result includes the time that the embedded Kafka takes to encode them.
 func BenchmarkPartitions(b *testing.B) {
 	const topics, partitions = 7_160, 10
 	embedded := kafkatest.StartEmbedded(b, 1)

@@ -13,9 +13,8 @@ import (
 	"github.com/sluice-kafka/sluice/internal/kafka/transport"
 )
 
-// Quorum reads the state of the metadata quorum from the active controller, with one DescribeQuorum request, which any
-// broker forwards. If that broker has lost the controllers, others are asked. A refusal that no retry changes is an
-// observed.ErrQuorumHidden.
+// Quorum reads the state of the metadata quorum from the active controller, with one DescribeQuorum request, which any broker
+// forwards. If that broker has lost the controllers, others are asked. A permanent refusal is an observed.ErrQuorumHidden.
 func (c *Client) Quorum(ctx context.Context) (observed.Quorum, error) {
 	// Brokers hold the request while no controller is active, and an election takes some seconds.
 	ctx, cancel := context.WithTimeoutCause(ctx, c.timeout/3, expired{is: ErrTimeout, after: c.timeout / 3})

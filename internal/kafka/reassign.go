@@ -10,21 +10,19 @@ import (
 	"github.com/sluice-kafka/sluice/internal/kafka/observed"
 )
 
-// assignment is the new list of replicas of a partition; nil cancels its reassignment.
+// assignment is the target assignment of a partition. Nil replicas cancel the partition's reassignment.
 type assignment struct {
 	observed.TopicPartition
 	replicas []int32
 }
 
-// Reassign starts to change the replicas of partitions, by topic and partition, with as few
-// AlterPartitionReassignments requests as possible (each partition is at most one metadata
-// record: alterPartitionReassignments in Kafka's ReplicationControlManager). OK means that
-// it has begun, or that nothing has to change; Reassignments returns what is in flight. It
-// replaces a reassignment in flight.
+// Reassign starts to change the replicas of partitions, by topic and partition, with as few AlterPartitionReassignments
+// requests as possible (each partition is at most one metadata record: alterPartitionReassignments in Kafka's
+// ReplicationControlManager). Success means that the reassignment has begun, or that nothing has to change; Reassignments
+// returns what is in flight. A new reassignment replaces one in flight.
 //
-// Every partition is answered, and succeeds or fails alone:
-// ErrInvalidReplicaAssignment if its list is invalid. Kafka refuses an empty list, which
-// never cancels.
+// Every partition is answered, and succeeds or fails alone: ErrInvalidReplicaAssignment if its assignment is invalid. Kafka
+// refuses an empty assignment, so it never cancels a reassignment by accident.
 func (c *Client) Reassign(ctx context.Context, replicas map[string]map[int32][]int32) (map[string]map[int32]error, error) {
 	return c.reassignAll(ctx, replicas, true)
 }
@@ -41,7 +39,7 @@ func (c *Client) reassignAll(ctx context.Context, replicas map[string]map[int32]
 	var items []assignment
 	for topic, lists := range replicas {
 		for partition, list := range lists {
-			// No list at all would cancel what is in flight.
+			// Copy into a non-nil slice, because nil would cancel the ongoing reassignment.
 			items = append(items, assignment{observed.TopicPartition{Topic: topic, Partition: partition}, append([]int32{}, list...)})
 		}
 	}
@@ -59,16 +57,13 @@ func (c *Client) reassignAll(ctx context.Context, replicas map[string]map[int32]
 	return out, nil
 }
 
-// CancelReassignments cancels reassignments in flight, with as few
-// AlterPartitionReassignments requests as possible. The partition has its old replicas again
-// at once, in another order: those that were being removed come last. If none of them is in
-// sync, Kafka refuses that with ErrInvalidReplicaAssignment, unless
-// unclean.leader.election.enable is on for the topic: then records are lost
-// (cancelPartitionReassignment in its ReplicationControlManager). With ZooKeeper it is never
-// refused (KafkaController.maybeBuildReassignment).
+// CancelReassignments cancels reassignments in flight, with as few AlterPartitionReassignments requests as possible. The
+// partition has its old replicas again at once, in another order: those that were being removed come last. If none of them is
+// in sync, Kafka refuses that with ErrInvalidReplicaAssignment, unless unclean.leader.election.enable is on for the topic: then
+// records are lost (cancelPartitionReassignment in its ReplicationControlManager). With ZooKeeper it is never refused
+// (KafkaController.maybeBuildReassignment).
 //
-// Every partition is answered, and succeeds or fails alone. One that is not being
-// reassigned is no error.
+// Every partition is answered, and succeeds or fails alone. A partition that is not being reassigned is no error.
 func (c *Client) CancelReassignments(ctx context.Context, partitions []observed.TopicPartition) (map[observed.TopicPartition]error, error) {
 	op := operation{verb: "cancel the reassignment of", noun: "partition", needs: "ALTER on the cluster"}
 	items := make([]assignment, len(partitions))

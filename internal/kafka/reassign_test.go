@@ -17,7 +17,7 @@ import (
 	"github.com/sluice-kafka/sluice/test/kafka/kafkatest"
 )
 
-// moving makes an embedded Kafka say that these are in flight.
+// moving makes an embedded Kafka report that the given partitions are being reassigned.
 func moving(embedded *testkafka.Embedded, code int16, partitions ...observed.Partition) *[]*kmsg.ListPartitionReassignmentsRequest {
 	return answered(embedded, func(_ *kmsg.ListPartitionReassignmentsRequest, a *kmsg.ListPartitionReassignmentsResponse) {
 		a.ErrorCode = code
@@ -31,7 +31,7 @@ func moving(embedded *testkafka.Embedded, code int16, partitions ...observed.Par
 	})
 }
 
-func TestReassignmentsOfTopics(t *testing.T) {
+func TestReassignmentsReturnsOnlyTheRequestedTopics(t *testing.T) {
 	embedded := kafkatest.StartEmbedded(t, 1)
 	c, calls := newClient(t, patience, embedded.Bootstrap()...)
 	inFlight := func(topic string, id int32) observed.Partition {
@@ -53,7 +53,7 @@ func TestReassignmentsOfTopics(t *testing.T) {
 	}
 }
 
-func TestReassignmentsThatMayNotBeListedSayWhatIsLacking(t *testing.T) {
+func TestUnauthorizedListOfReassignmentsNamesTheMissingPermission(t *testing.T) {
 	embedded := kafkatest.StartEmbedded(t, 1)
 	c, _ := newClient(t, patience, embedded.Bootstrap()...)
 	moving(embedded, kerr.ClusterAuthorizationFailed.Code)
@@ -100,7 +100,7 @@ func TestTopicPartitions(t *testing.T) {
 	want := observed.Topic{ID: "AQAAAAAAAAAAAAAAAAAAAA", Partitions: []observed.Partition{
 		{Topic: "seen", TopicID: "AQAAAAAAAAAAAAAAAAAAAA", ID: 0, Leader: 2, Replicas: []int32{2, 1}, InSync: []int32{2}},
 		{Topic: "seen", TopicID: "AQAAAAAAAAAAAAAAAAAAAA", ID: 1, Leader: 2, Replicas: []int32{2, 1, 3}, InSync: []int32{2}, Adding: []int32{3}},
-		// The broker does not show it yet.
+		// The broker's metadata does not list this partition yet.
 		{Topic: "seen", ID: 2, Leader: -1, Replicas: []int32{1, 3}, Removing: []int32{3}, Unlisted: true},
 	}}
 	seen, _ := got["seen"].Get()
@@ -144,7 +144,7 @@ func reassigning(embedded *testkafka.Embedded, refuse func(partitions int) int16
 
 func fine(int) int16 { return 0 }
 
-func TestReassign(t *testing.T) {
+func TestReassignReturnsAResultForEachPartition(t *testing.T) {
 	embedded := kafkatest.StartEmbedded(t, 1)
 	c, calls := newClient(t, patience, embedded.Bootstrap()...)
 	asked := reassigning(embedded, fine, func(topic string, partition int32) int16 {
@@ -169,7 +169,7 @@ func TestReassign(t *testing.T) {
 	var lists []string
 	for _, topic := range (*asked)[0].Topics {
 		for _, p := range topic.Partitions {
-			// No list would cancel.
+			// A nil list would cancel the reassignment.
 			lists = append(lists, fmt.Sprintf("%s-%d %v null=%t", topic.Topic, p.Partition, p.Replicas, p.Replicas == nil))
 		}
 	}
@@ -178,7 +178,7 @@ func TestReassign(t *testing.T) {
 	}
 }
 
-func TestAReassignmentThatIsNotAllowedSaysWhatIsLacking(t *testing.T) {
+func TestUnauthorizedReassignmentNamesTheMissingPermission(t *testing.T) {
 	embedded := kafkatest.StartEmbedded(t, 1)
 	c, _ := newClient(t, patience, embedded.Bootstrap()...)
 	reassigning(embedded, func(int) int16 { return kerr.ClusterAuthorizationFailed.Code }, nil)
@@ -187,7 +187,7 @@ func TestAReassignmentThatIsNotAllowedSaysWhatIsLacking(t *testing.T) {
 	}
 }
 
-func TestReassignIsSplitByWhatKafkaTakesInOneRequest(t *testing.T) {
+func TestReassignIsSplitAtKafkasRequestLimit(t *testing.T) {
 	embedded := kafkatest.StartEmbedded(t, 1)
 	c, calls := newClient(t, patience, embedded.Bootstrap()...)
 	var mu sync.Mutex

@@ -22,8 +22,8 @@ const (
 	// anyAttempts is the maximum for a request that any broker can answer: all known
 	// brokers are tried, to find a living one among many dead ones.
 	anyAttempts = 15
-	// oneAttempts is the number for a request that only one broker can answer: enough
-	// to replace a broken connection.
+	// oneAttempts is the number of attempts for a request that only one broker can answer: enough to replace a broken
+	// connection.
 	oneAttempts  = 3
 	firstBackoff = 100 * time.Millisecond
 	lastBackoff  = 400 * time.Millisecond
@@ -61,7 +61,7 @@ func (s sender) Request(ctx context.Context, req kmsg.Request) (kmsg.Response, e
 		}
 		last = err
 		s.c.refresh(err)
-		// Whoever has chosen a source can choose another, and need not wait for this one twice.
+		// A caller that pinned the request to a broker can pick another broker, so a timeout is not retried.
 		if _, chosen := observed.Source(ctx); final(err) || chosen && errors.Is(err, ErrTimeout) {
 			break
 		}
@@ -69,7 +69,7 @@ func (s sender) Request(ctx context.Context, req kmsg.Request) (kmsg.Response, e
 	return nil, &requestError{api: api, target: s.target, cause: last}
 }
 
-// refresh renews what may have caused a request to fail.
+// refresh renews the cached state that may have made a request fail: the list of brokers or the credentials.
 func (c *Client) refresh(err error) {
 	switch {
 	case errors.Is(err, ErrUnreachable), errors.Is(err, ErrTimeout):
@@ -86,9 +86,8 @@ func final(err error) bool {
 	return answered || errors.Is(err, ErrAuthentication) || errors.Is(err, ErrClosed) || errors.Is(err, ErrUnsupportedVersion)
 }
 
-// lacking returns ErrUnsupportedVersion in place of an error without a known cause, if the broker
-// does not offer the request. franz-go does not send such a request, but does not export its error
-// either, so a broker is asked.
+// lacking replaces an unclassified error with ErrUnsupportedVersion if the broker does not support the request. franz-go
+// refuses to send such a request but does not export that error, so lacking asks a broker for its API versions.
 func (c *Client) lacking(ctx context.Context, req kmsg.Request, err error) error {
 	if err == nil || final(err) || IsRetriable(err) || errors.Is(err, ErrForeignAddress) {
 		return err
@@ -244,8 +243,9 @@ func (c *Client) discover(ctx context.Context, broker int32) error {
 	}
 	ctx, cancel := context.WithTimeoutCause(ctx, c.timeout/4, expired{is: ErrUnreachable, after: c.timeout / 4})
 	defer cancel()
-	// One call asks at a time. After each answer all others look for their broker: in a queue they would
-	// wait behind a call for a broker that is not listed, which asks again, perhaps one that hangs.
+	// Only one goroutine asks for the brokers at a time, and all waiting goroutines check for their broker after each response.
+	// With a plain mutex, they would queue behind a goroutine that asks again for an unlisted broker, and whose request may
+	// hang.
 	for {
 		c.discoveryMu.Lock()
 		known, other := c.discovered(broker), c.discovery
@@ -267,7 +267,7 @@ func (c *Client) discover(ctx context.Context, broker int32) error {
 	}
 }
 
-// askForBrokers carries out the discovery that its caller has begun, and ends it.
+// askForBrokers fetches the list of brokers for discover, and then wakes the goroutines that wait on c.discovery.
 func (c *Client) askForBrokers(ctx context.Context, broker int32) error {
 	defer func() {
 		c.discoveryMu.Lock()
@@ -300,7 +300,7 @@ func brokersOnly() *kmsg.MetadataRequest {
 	return req
 }
 
-// discovered compares values because a kgo.Broker does not expose its ID.
+// discovered reports whether franz-go knows a broker. It compares values because a kgo.Broker does not expose its ID.
 func (c *Client) discovered(broker int32) bool {
 	target := c.kgo.Broker(int(broker))
 	return slices.ContainsFunc(c.kgo.DiscoveredBrokers(), func(b *kgo.Broker) bool { return *b == *target })

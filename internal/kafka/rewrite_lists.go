@@ -13,13 +13,13 @@ import (
 // markerPrefix begins an entry that throttles nothing: no topic has such a partition.
 const markerPrefix = "2147483647:"
 
-// rewriteLists sets lists of throttled replicas as a whole, for subtractions that Kafka has accepted
-// and brokers do not show. Kafka shows entries trimmed, but subtracts only those that equal the stored
-// text, and only once (ConfigurationControlManager.getParts): "0:2" never leaves "0:1, 0:2".
+// rewriteLists overwrites whole lists of throttled replicas when Kafka has accepted a subtraction but the brokers still show
+// the entries. Kafka shows entries trimmed, but subtracts only an exact match of the stored text, and only once
+// (ConfigurationControlManager.getParts). For example, subtracting "0:2" never changes "0:1, 0:2".
 //
-// A broker that is behind looks the same, and what it shows may lack entries of others. So a marker is
-// appended first, and only a list that is shown with it is written back. Kafka has no conditional
-// write: an entry that another tool adds between the marker and that write is lost.
+// A lagging broker looks the same, and its list may lack entries that other tools have added. So rewriteLists first appends a
+// marker, and writes a list back only once a broker shows it with the marker. Kafka has no conditional write, so an entry that
+// another tool adds between the marker and that write is lost.
 func (c *Client) rewriteLists(ctx context.Context, subtractions []TopicConfigChange, out map[string]error) error {
 	marker := markerPrefix + strconv.Itoa(int(rand.Int32()))
 	marks := make([]TopicConfigChange, len(subtractions))
@@ -58,7 +58,7 @@ func (c *Client) rewriteLists(ctx context.Context, subtractions []TopicConfigCha
 	return unread
 }
 
-// rewrite returns what takes the marker out of a list, and what a subtraction has left in it.
+// rewrite returns the operation that removes the marker from a list, along with any entries that op failed to subtract.
 func (op ConfigOp) rewrite(list []string, marker string) ConfigOp {
 	gone := op.entries()
 	rest := slices.DeleteFunc(slices.Clone(list), func(entry string) bool { return gone[entry] || strings.HasPrefix(entry, markerPrefix) })
@@ -72,7 +72,7 @@ func (op ConfigOp) rewrite(list []string, marker string) ConfigOp {
 	}
 }
 
-// entries are those that it appends or subtracts.
+// entries returns the set of list entries that op appends or subtracts.
 func (op ConfigOp) entries() map[string]bool {
 	entries := map[string]bool{}
 	for entry := range strings.SplitSeq(op.Value, ",") {

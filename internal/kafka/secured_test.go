@@ -29,7 +29,7 @@ func newAuthority(t *testing.T, name string) *testkafka.Authority {
 	return authority
 }
 
-// encryption is the configuration of a server with a certificate for these hosts.
+// encryption returns the TLS configuration of a server with a certificate for the given subject.
 func encryption(t *testing.T, authority *testkafka.Authority, subject testkafka.Subject) *tls.Config {
 	t.Helper()
 	config, err := authority.Server(subject)
@@ -39,7 +39,7 @@ func encryption(t *testing.T, authority *testkafka.Authority, subject testkafka.
 	return config
 }
 
-// newSecured gives a client, and its count of requests.
+// newSecured returns a client and a counter of its requests.
 func newSecured(t *testing.T, config kafka.Config) (*kafka.Client, *kafkatest.Calls) {
 	t.Helper()
 	seen := &kafkatest.Calls{}
@@ -55,7 +55,7 @@ func newSecured(t *testing.T, config kafka.Config) (*kafka.Client, *kafkatest.Ca
 	return c, seen
 }
 
-// secureBroker is an embedded broker with TLS on which users log in.
+// secureBroker starts an embedded broker with TLS and SASL.
 func secureBroker(t *testing.T, authority *testkafka.Authority, hosts ...string) *kfake.Cluster {
 	t.Helper()
 	fake, err := kfake.NewCluster(
@@ -69,7 +69,7 @@ func secureBroker(t *testing.T, authority *testkafka.Authority, hosts ...string)
 	return fake
 }
 
-func TestEveryCallIsSecured(t *testing.T) {
+func TestEveryCallWorksWithTLSAndSASL(t *testing.T) {
 	authority := newAuthority(t, "brokers")
 	servers := secureBroker(t, authority, "127.0.0.1").ListenAddrs()
 	for mechanism, password := range map[string]security.Secret{
@@ -90,10 +90,10 @@ func TestEveryCallIsSecured(t *testing.T) {
 	}
 }
 
-func TestARefusedLoginEndsEveryCallAtOnce(t *testing.T) {
+func TestRefusedCredentialsFailEveryCallImmediately(t *testing.T) {
 	authority := newAuthority(t, "brokers")
 	fake := secureBroker(t, authority, "127.0.0.1")
-	// Left to itself it would just close the connection, which Kafka does not (KIP-152).
+	// By default, kfake would just close the connection, whereas Kafka sends an error (KIP-152).
 	fake.ControlKey(int16(kmsg.SASLAuthenticate), func(req kmsg.Request) (kmsg.Response, error, bool) {
 		fake.KeepControl()
 		resp := req.ResponseKind().(*kmsg.SASLAuthenticateResponse)
@@ -133,7 +133,7 @@ func TestARefusedLoginEndsEveryCallAtOnce(t *testing.T) {
 	}
 }
 
-func TestTheHostOfTheBrokerIsWhatItsCertificateIsComparedWith(t *testing.T) {
+func TestBrokerCertificateIsVerifiedAgainstTheBrokersHostName(t *testing.T) {
 	authority := newAuthority(t, "brokers")
 	_, port, err := net.SplitHostPort(secureBroker(t, authority, "broker.example.org", "127.0.0.1").ListenAddrs()[0])
 	if err != nil {
@@ -154,7 +154,7 @@ func TestTheHostOfTheBrokerIsWhatItsCertificateIsComparedWith(t *testing.T) {
 	}
 }
 
-func TestServersThatCannotBeTrusted(t *testing.T) {
+func TestConnectionsToUntrustedServersFail(t *testing.T) {
 	t.Parallel()
 	authority := newAuthority(t, "brokers")
 	loopback := []string{"127.0.0.1"}
@@ -214,7 +214,7 @@ func TestServersThatCannotBeTrusted(t *testing.T) {
 	}
 }
 
-func TestAnEncryptedServerIsToldToAPlainClient(t *testing.T) {
+func TestPlaintextClientReportsThatTheServerUsesTLS(t *testing.T) {
 	server := serve(t, func(conn net.Conn) {
 		// A fatal alert, as Java sends it.
 		_, _ = conn.Write([]byte{21, 3, 3, 0, 2, 2, 80})

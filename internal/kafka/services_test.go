@@ -15,8 +15,8 @@ import (
 	"github.com/sluice-kafka/sluice/test/kafka/kafkatest"
 )
 
-// Azure Event Hubs, for instance, lacks the requests for options and for reassignments.
-func TestARequestThatTheBrokerLacksIsUnsupportedAndNotRepeated(t *testing.T) {
+// Azure Event Hubs, for instance, lacks the requests for configs and for reassignments.
+func TestRequestThatTheBrokerDoesNotSupportFailsWithoutRetries(t *testing.T) {
 	offered := kversion.Stable()
 	for key := range int16(kmsg.MaxKey + 1) {
 		if k := kmsg.Key(key); k != kmsg.Produce && k != kmsg.Metadata && k != kmsg.ApiVersions {

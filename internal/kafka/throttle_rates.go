@@ -11,7 +11,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/kafka/observed"
 )
 
-// Options of a broker that limit how fast it copies, in bytes a second (KIP-73, KIP-113).
+// These broker configs are the replication throttles, in bytes per second (KIP-73, KIP-113).
 const (
 	leaderRate       = "leader.replication.throttled.rate"
 	followerRate     = "follower.replication.throttled.rate"
@@ -84,7 +84,7 @@ func rateOp(name string, rate *int64) ConfigOp {
 	return ConfigOp{Name: name, Value: strconv.FormatInt(*rate, 10)}
 }
 
-// alterStopped changes options of a broker that is down.
+// alterStopped changes the configs of a stopped broker through the active controller.
 func (c *Client) alterStopped(ctx context.Context, broker int32, ops []ConfigOp) error {
 	active, err := c.controllers()
 	if err != nil {

@@ -11,7 +11,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/kafka/observed"
 )
 
-// Options of a topic that list its replicas whose copying is throttled (KIP-73).
+// These topic configs list the replicas to which the replication throttle applies (KIP-73).
 const (
 	throttledLeaders   = "leader.replication.throttled.replicas"
 	throttledFollowers = "follower.replication.throttled.replicas"
@@ -25,9 +25,8 @@ const (
 	everyReplica = "*"
 )
 
-// ThrottledReplicas reads the lists of throttled replicas of topics, with one
-// DescribeConfigs request to any broker: it learns of writes with a delay. A topic that
-// does not exist is not in the answer.
+// ThrottledReplicas reads the lists of throttled replicas of topics, with one DescribeConfigs request to any broker, which may
+// not show the latest writes yet. A topic that does not exist is not in the answer.
 func (c *Client) ThrottledReplicas(ctx context.Context, topics []string) (map[string]observed.Value[observed.ThrottledReplicas], error) {
 	configs, err := c.throttledConfigs(ctx, topics)
 	if err != nil {
@@ -48,7 +47,7 @@ func (c *Client) throttledConfigs(ctx context.Context, topics []string) (map[str
 	return c.topicConfigs(ctx, topics, []string{throttledLeaders, throttledFollowers}, nil)
 }
 
-// list gives the entries of an option that is a list.
+// list returns the entries of a list-valued config.
 func (t TopicConfig) list(option string) []string {
 	var entries []string
 	for entry := range strings.SplitSeq(t.Entries[option].Value, ",") {
@@ -59,12 +58,12 @@ func (t TopicConfig) list(option string) []string {
 	return entries
 }
 
-// AddThrottledReplicas adds to the lists of throttled replicas of topics, and leaves the
-// entries of others and a list that is "*" alone. It makes one DescribeConfigs request and
-// one IncrementalAlterConfigs request for as many topics as Kafka takes.
+// AddThrottledReplicas adds to the lists of throttled replicas of topics, and keeps all existing entries. A list that is "*" is
+// left unchanged. It makes one DescribeConfigs request and one IncrementalAlterConfigs request for as many topics as Kafka
+// takes.
 //
-// Every topic is answered. With ErrThrottledReplicasFull as many entries as fit were
-// added, in the order in which they are given.
+// Every topic is answered. With ErrThrottledReplicasFull as many entries as fit were added, in the order in which they are
+// given.
 func (c *Client) AddThrottledReplicas(ctx context.Context, replicas map[string]observed.ThrottledReplicas) (map[string]error, error) {
 	ctx, cancel := c.bound(ctx)
 	defer cancel()
@@ -102,8 +101,8 @@ func (c *Client) AddThrottledReplicas(ctx context.Context, replicas map[string]o
 	return out, nil
 }
 
-// append adds the entries that fit to a list, even those that the broker already shows:
-// another call may just have removed them. Kafka ignores duplicates.
+// append adds an operation that appends as many entries as fit into the list. It includes entries that the broker already
+// shows, because another call may just have removed them. Kafka ignores duplicates.
 func (c *TopicConfigChange) append(option string, config TopicConfig, entries []string) error {
 	has := config.list(option)
 	if slices.Contains(has, everyReplica) {
@@ -138,14 +137,13 @@ func (c *TopicConfigChange) append(option string, config TopicConfig, entries []
 		ErrThrottledReplicasFull, option, c.Name, len(there), left, maxThrottled)
 }
 
-// RemoveThrottledReplicas removes entries from the lists of throttled replicas of topics,
-// and keeps all others and a list that is "*". A list that becomes empty is
-// deleted. It makes one IncrementalAlterConfigs request for as many topics as Kafka takes,
-// DescribeConfigs requests until the broker shows the result, and, where lists are empty,
-// another IncrementalAlterConfigs request. A list that keeps entries is set as a whole.
+// RemoveThrottledReplicas removes entries from the lists of throttled replicas of topics, and keeps all others and a list that
+// is "*". A list that becomes empty is deleted. It makes one IncrementalAlterConfigs request for as many topics as Kafka takes,
+// DescribeConfigs requests until the broker shows the result, and, where lists are empty, another IncrementalAlterConfigs
+// request. If the subtraction has no effect, the list is overwritten; see rewriteLists.
 //
-// Every topic is answered. With ErrTimeout Kafka has accepted the change, but the brokers do
-// not show it yet; calling it again finishes the work.
+// Every topic is answered. With ErrTimeout Kafka has accepted the change, but the brokers do not show it yet; calling it again
+// finishes the work.
 func (c *Client) RemoveThrottledReplicas(ctx context.Context, replicas map[string]observed.ThrottledReplicas) (map[string]error, error) {
 	ctx, cancel := c.bound(ctx)
 	defer cancel()
@@ -232,7 +230,7 @@ func (c *Client) removeThrottled(ctx context.Context, changes []TopicConfigChang
 	return c.rewriteLists(ctx, ineffective, out)
 }
 
-// deletion deletes the lists that are empty.
+// deletion returns a change that deletes those of c's lists that are now empty.
 func (c *TopicConfigChange) deletion(config TopicConfig) TopicConfigChange {
 	deletion := TopicConfigChange{Name: c.Name}
 	for _, op := range c.Ops {
@@ -243,7 +241,7 @@ func (c *TopicConfigChange) deletion(config TopicConfig) TopicConfigChange {
 	return deletion
 }
 
-// awaitLists reads lists until they show the effect of changes, or for about a second.
+// awaitLists polls the lists of throttled replicas until they reflect the changes, for at most about a second.
 func (c *Client) awaitLists(ctx context.Context, changes []TopicConfigChange, shows func(*TopicConfigChange, TopicConfig) bool) (map[string]TopicConfig, error) {
 	shown := make(map[string]TopicConfig, len(changes))
 	for attempt := range attempts {
@@ -265,8 +263,8 @@ func (c *Client) awaitLists(ctx context.Context, changes []TopicConfigChange, sh
 	return shown, nil
 }
 
-// showsIn reports whether a configuration shows the effect of subtractions: afterwards the
-// list is set, even if it is empty.
+// showsIn reports whether a topic's configuration reflects c's subtractions. After a subtraction, the list is set on the topic
+// even if it is empty.
 func (c *TopicConfigChange) showsIn(config TopicConfig) bool {
 	if config.Err != nil {
 		return !errors.Is(config.Err, ErrUnknownTopic)

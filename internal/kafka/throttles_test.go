@@ -17,8 +17,8 @@ import (
 	"github.com/sluice-kafka/sluice/test/kafka/kafkatest"
 )
 
-// throttledTopics makes an embedded Kafka show these leaders' lists in turn, then the last
-// again and again. A topic that has none is not there.
+// throttledTopics makes an embedded Kafka return each topic's lists of throttled leaders in turn, and then repeat the last
+// list. A topic without lists does not exist.
 func throttledTopics(embedded *testkafka.Embedded, shown map[string][]string) {
 	answered(embedded, func(q *kmsg.DescribeConfigsRequest, a *kmsg.DescribeConfigsResponse) {
 		for _, asked := range q.Resources {
@@ -46,8 +46,7 @@ func throttledTopics(embedded *testkafka.Embedded, shown map[string][]string) {
 	})
 }
 
-// altering makes an embedded Kafka take every change and write it down, long values by
-// their length.
+// altering makes an embedded Kafka accept and record every config change. Long values are recorded by their length.
 func altering(embedded *testkafka.Embedded) *[]string {
 	changes := &[]string{}
 	answered(embedded, func(q *kmsg.IncrementalAlterConfigsRequest, a *kmsg.IncrementalAlterConfigsResponse) {
@@ -78,7 +77,7 @@ func leaders(entries ...string) observed.ThrottledReplicas {
 	return observed.ThrottledReplicas{Leaders: entries}
 }
 
-// many entries of 6 bytes each, and a comma.
+// many returns n entries, each of which takes 6 bytes plus a comma.
 func many(n int) []string {
 	entries := make([]string, n)
 	for i := range entries {
@@ -148,7 +147,7 @@ func TestRemoveThrottledReplicas(t *testing.T) {
 	}{
 		"entries of others stay": {shown: []string{"5:5"}, remove: leaders("0:1"), want: []string{"t SUBTRACT leader 0:1"}},
 		"the last is deleted":    {shown: []string{""}, remove: leaders("0:1"), want: []string{"t SUBTRACT leader 0:1", "t DELETE leader null"}},
-		// Kafka sets it to nothing then, which the broker may not show at once.
+		// Kafka then sets the list to an empty value, which the broker may not show at once.
 		"a list that was not set": {shown: []string{"unset", ""}, remove: leaders("0:1"), want: []string{"t SUBTRACT leader 0:1", "t DELETE leader null"}},
 		"a list that was deleted": {shown: []string{"unset"}, remove: leaders("0:1"), want: []string{"t SUBTRACT leader 0:1"}},
 		"more than a request can name": {
@@ -157,7 +156,7 @@ func TestRemoveThrottledReplicas(t *testing.T) {
 		"all is left alone":       {shown: []string{"*"}, remove: leaders("*", "0:1"), want: []string{"t SUBTRACT leader 0:1"}},
 		"nothing":                 {shown: []string{""}},
 		"a broker that is behind": {shown: []string{"0:1", "0:1,0:2", "0:2"}, remove: leaders("0:1"), want: []string{"t SUBTRACT leader 0:1"}},
-		// What it shows may lack entries of others, and is not written back.
+		// A lagging broker's list may lack the entries of other tools, so it is not written back.
 		"a broker that stays so": {
 			shown: []string{"0:1,5:5"}, remove: leaders("0:1"), wantErr: kafka.ErrTimeout,
 			want: []string{"t SUBTRACT leader 0:1", "t APPEND leader marker", "t SUBTRACT leader marker"},
@@ -213,7 +212,7 @@ func storedList(embedded *testkafka.Embedded, text string) *[]string {
 	return &parts
 }
 
-func TestEntriesThatKafkaCannotSubtractAreRemoved(t *testing.T) {
+func TestThrottleEntriesThatKafkaCannotSubtractAreRemovedByRewritingTheList(t *testing.T) {
 	run, wait := together(t)
 	defer wait()
 	for stored, want := range map[string][]string{

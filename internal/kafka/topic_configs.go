@@ -16,31 +16,31 @@ import (
 
 // TopicConfig is the configuration of one topic.
 type TopicConfig struct {
-	// Entries by option name. Topics with the same options may share the map, so it must not be changed.
+	// Entries are the configs by name. Topics with identical configs may share the map, so it must not be modified.
 	Entries map[string]ConfigEntry
 	// Err is why the configuration could not be read.
 	Err error
 }
 
-// ConfigEntry is one option as Kafka reports it.
+// ConfigEntry is one topic config as Kafka reports it.
 type ConfigEntry struct {
 	// Value as Kafka normalised it; empty where Sensitive.
 	Value string
-	// Type is Kafka's type of the option.
+	// Type is Kafka's type of the config.
 	Type ConfigType
 	// Dynamic reports whether the value was set on this very topic
 	// (DYNAMIC_TOPIC_CONFIG).
 	Dynamic bool
-	// ReadOnly options cannot be altered.
+	// ReadOnly configs cannot be altered.
 	ReadOnly bool
-	// Sensitive options have no readable value.
+	// Sensitive configs have no readable value.
 	Sensitive bool
 }
 
-// ConfigType is the type of an option, as DescribeConfigs reports it.
+// ConfigType is the type of a config, as DescribeConfigs reports it.
 type ConfigType int8
 
-// Types of options; the numbers are those of Kafka's ConfigEntry.ConfigType.
+// Types of configs; the numbers are those of Kafka's ConfigEntry.ConfigType.
 const (
 	ConfigTypeUnknown  ConfigType = 0
 	ConfigTypeBoolean  ConfigType = 1
@@ -54,14 +54,14 @@ const (
 	ConfigTypePassword ConfigType = 9
 )
 
-// TopicConfigChange changes options of one topic.
+// TopicConfigChange changes configs of one topic.
 type TopicConfigChange struct {
 	Name string
 	Ops  []ConfigOp
 }
 
-// records is the number of metadata records of a change: one for each option. For min.insync.replicas
-// Kafka adds another one, which clears the eligible leader replicas of the topic.
+// records is the number of metadata records of a change: one for each config. For min.insync.replicas Kafka adds another one,
+// which clears the eligible leader replicas of the topic.
 func (c TopicConfigChange) records() int {
 	n := len(c.Ops)
 	for i := range c.Ops {
@@ -72,7 +72,7 @@ func (c TopicConfigChange) records() int {
 	return max(1, n)
 }
 
-// ConfigOp changes one option: it sets the value unless Delete, Append or Subtract is true.
+// ConfigOp changes one config: it sets the value unless Delete, Append or Subtract is true.
 type ConfigOp struct {
 	Name string
 	// Value to set; not used by a deletion.
@@ -84,13 +84,12 @@ type ConfigOp struct {
 	Append, Subtract bool
 }
 
-// DescribeTopicConfigs reads the configuration of the topics with one
-// DescribeConfigs request, without synonyms and documentation. If options are named, the
-// result has only those and the ones that are set on each topic, which saves memory: a topic
-// has more than thirty options.
+// DescribeTopicConfigs reads the configuration of the topics with one DescribeConfigs request, without synonyms and
+// documentation. If options names any configs, the result has only those configs and the configs that are set on each topic,
+// which saves memory: a topic has more than thirty configs.
 //
-// The request always asks for all options, because that is the only way to find those that are
-// set on a topic (DescribeConfigsRequest in Kafka's protocol has names, but no sources).
+// The request always asks for all configs, because that is the only way to find those that are set on a topic
+// (DescribeConfigsRequest in Kafka's protocol has names, but no sources).
 func (c *Client) DescribeTopicConfigs(ctx context.Context, names []string, options ...string) (map[string]TopicConfig, error) {
 	return c.topicConfigs(ctx, names, nil, keepOptions(options))
 }
@@ -129,8 +128,8 @@ func keepOptions(options []string) keptOptions {
 	return keep
 }
 
-// topicConfigs asks for some options of the topics, or for all where none are
-// named, and keeps those that keep has or that are set on the topic.
+// topicConfigs requests the configs that options names, or all configs if it is empty. If keep is not empty, the result has
+// only the configs that are in keep or are set on the topic.
 func (c *Client) topicConfigs(ctx context.Context, names, options []string, keep keptOptions) (map[string]TopicConfig, error) {
 	op := operation{verb: "describe the configuration of", needs: "DESCRIBE_CONFIGS on the topic"}
 	return batch[string, TopicConfig]{
@@ -160,13 +159,10 @@ func (c *Client) describeConfigs(ctx context.Context, op operation, names, optio
 	return resp.(*configsAnswer).topics, nil
 }
 
-// minInSync is the name of the option.
 const minInSync = "min.insync.replicas"
 
-// MinInSyncReplicas reads the min.insync.replicas in effect of topics, with one
-// DescribeConfigs request: their own, else the brokers' default, as Kafka reports
-// it. Topics that do not exist are left out. If others could not be read, the result has the
-// rest, and the error is that of the first.
+// MinInSyncReplicas reads the effective min.insync.replicas of topics with one DescribeConfigs request. Topics that do not
+// exist are left out. If some topics cannot be read, it returns the values of the remaining topics along with the first error.
 func (c *Client) MinInSyncReplicas(ctx context.Context, topics []string) (map[string]int, error) {
 	configs, err := c.topicConfigs(ctx, topics, []string{minInSync}, nil)
 	if err != nil {
@@ -219,9 +215,8 @@ func (c *Client) Storage(ctx context.Context, topics []string) (map[string]obser
 	return out, nil
 }
 
-// AlterTopicConfigs sets and deletes options with as few IncrementalAlterConfigs requests as
-// possible. Either all options of a topic are changed or none; each topic succeeds or fails
-// alone. Names must be unique.
+// AlterTopicConfigs sets and deletes topic configs with as few IncrementalAlterConfigs requests as possible. Either all configs
+// of a topic are changed or none; each topic succeeds or fails alone. Names must be unique.
 func (c *Client) AlterTopicConfigs(ctx context.Context, changes []TopicConfigChange) (map[string]error, error) {
 	return c.configure(ctx, changes, false)
 }

@@ -5,7 +5,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// configsRequest asks for the options of topics, and is answered by a configsAnswer.
+// configsRequest asks for the configs of topics, and is answered by a configsAnswer.
 type configsRequest struct {
 	*kmsg.DescribeConfigsRequest
 	op   operation
@@ -27,27 +27,24 @@ func (r configsRequest) ResponseKind() kmsg.Response {
 	}
 }
 
-// keptOptions has the names of the options that are read even if they are not set on a topic. If it
-// is empty, all are read.
+// keptOptions names the configs that are decoded even if they are not set on a topic. If it is empty, all configs are decoded.
 type keptOptions map[string]struct{}
 
-// configsAnswer reads a DescribeConfigsResponse of Kafka's protocol, but only the options that are
-// kept. kmsg would allocate all of them, more than thirty for each topic, and each garbage collection
-// visits all topics.
+// configsAnswer decodes a DescribeConfigsResponse, but only the configs in keep and those that are set on a topic. kmsg would
+// allocate all configs, more than thirty per topic, and each garbage collection has to visit all topics.
 type configsAnswer struct {
 	kmsg.DescribeConfigsResponse
 	op     operation
 	keep   keptOptions
 	topics map[string]TopicConfig
-	// patterns are the entries that were read, by the bytes of their options: most topics have the
-	// same options as others.
+	// patterns caches decoded entries by their encoded bytes, because most topics have identical configs.
 	patterns map[string]map[string]ConfigEntry
-	// kept and pattern are those of the topic that is being read.
+	// kept and pattern are scratch buffers for the topic that is being decoded.
 	kept    []wireOption
 	pattern []byte
 }
 
-// wireOption is an option whose name and value are still part of the answer.
+// wireOption is a config whose name and value still point into the response buffer.
 type wireOption struct {
 	name, value []byte
 	entry       ConfigEntry
@@ -100,7 +97,7 @@ func entriesOf(options []wireOption) map[string]ConfigEntry {
 	return entries
 }
 
-// readProperties reads what follows the value of an option.
+// readProperties decodes the fields that follow a config's value.
 func (a *configsAnswer) readProperties(r *wireReader) ConfigEntry {
 	entry := ConfigEntry{ReadOnly: r.Bool()}
 	source := kmsg.ConfigSource(r.Int8()) // in version 0 it only says whether the value is a default

@@ -39,7 +39,7 @@ func readConfigs(version int16, raw []byte, keep ...string) (map[string]TopicCon
 	return a.(*configsAnswer).topics, err
 }
 
-func TestOptionsAreReadInEveryVersionThatKmsgWrites(t *testing.T) {
+func TestTopicConfigsAreDecodedInEveryProtocolVersion(t *testing.T) {
 	for version := range kmsg.NewPtrDescribeConfigsRequest().MaxVersion() + 1 {
 		t.Run(fmt.Sprint(version), func(t *testing.T) {
 			if version > lastConfigsVersion {
@@ -68,7 +68,7 @@ func TestOptionsAreReadInEveryVersionThatKmsgWrites(t *testing.T) {
 	}
 }
 
-func TestOnlyOptionsThatAreSetOrNamedAreKept(t *testing.T) {
+func TestOnlyTopicConfigsThatAreSetOrRequestedAreKept(t *testing.T) {
 	got, err := readConfigs(lastConfigsVersion, encodedConfigs(lastConfigsVersion), minInSync)
 	entries := got["orders"].Entries
 	if _, kept := entries["segment.ms"]; err != nil || kept || len(entries) != 3 {
@@ -76,7 +76,7 @@ func TestOnlyOptionsThatAreSetOrNamedAreKept(t *testing.T) {
 	}
 }
 
-func TestTopicsShareTheirOptionsOnlyIfAllIsTheSame(t *testing.T) {
+func TestTopicsShareDecodedEntriesOnlyIfTheirConfigsAreIdentical(t *testing.T) {
 	type option = kmsg.DescribeConfigsResponseResourceConfig
 	own := kmsg.ConfigSourceDynamicTopicConfig
 	answer := kmsg.DescribeConfigsResponse{Version: lastConfigsVersion}
@@ -99,8 +99,7 @@ func TestTopicsShareTheirOptionsOnlyIfAllIsTheSame(t *testing.T) {
 	}
 }
 
-// FuzzConfigsAnswer shows that what kmsg can read is read with the same topics and options, and
-// that no input crashes the reader.
+// FuzzConfigsAnswer checks that configsAnswer decodes the same topics and configs as kmsg, and that no input crashes it.
 func FuzzConfigsAnswer(f *testing.F) {
 	for version := range int16(lastConfigsVersion + 1) {
 		f.Add(uint8(version), encodedConfigs(version))
@@ -128,7 +127,7 @@ func FuzzConfigsAnswer(f *testing.F) {
 	})
 }
 
-func TestOptionsThatAreCutOffAreAnError(t *testing.T) {
+func TestTruncatedDescribeConfigsResponseIsAnError(t *testing.T) {
 	for version := range int16(lastConfigsVersion + 1) {
 		raw := encodedConfigs(version)
 		for end := range raw {

@@ -28,8 +28,8 @@ func (r topicsRequest) ResponseKind() kmsg.Response {
 	}
 }
 
-// topicsAnswer reads a MetadataResponse of Kafka's protocol, but only what a TopicDescription has.
-// kmsg would allocate three times as much, and each garbage collection visits all topics.
+// topicsAnswer reads a MetadataResponse of Kafka's protocol, but only the fields that a TopicDescription needs. kmsg would
+// allocate three times as much, and each garbage collection visits all topics.
 type topicsAnswer struct {
 	kmsg.MetadataResponse
 	op     operation

@@ -35,7 +35,7 @@ func readTopics(version int16, raw []byte) (*topicsAnswer, error) {
 	return a.(*topicsAnswer), a.ReadFrom(raw)
 }
 
-func TestTopicsAreReadInEveryVersionThatKmsgWrites(t *testing.T) {
+func TestTopicMetadataIsDecodedInEveryProtocolVersion(t *testing.T) {
 	for version := range kmsg.NewPtrMetadataRequest().MaxVersion() + 1 {
 		t.Run(fmt.Sprint(version), func(t *testing.T) {
 			if version > lastMetadataVersion {
@@ -59,8 +59,7 @@ func TestTopicsAreReadInEveryVersionThatKmsgWrites(t *testing.T) {
 	}
 }
 
-// FuzzTopicsAnswer shows that what kmsg can read is read with the same replicas, and that no input
-// crashes the reader.
+// FuzzTopicsAnswer checks that topicsAnswer decodes the same replicas as kmsg, and that no input crashes it.
 func FuzzTopicsAnswer(f *testing.F) {
 	for version := range int16(lastMetadataVersion + 1) {
 		f.Add(uint8(version), encodedTopics(version))
@@ -91,7 +90,7 @@ func FuzzTopicsAnswer(f *testing.F) {
 	})
 }
 
-func TestTopicsThatAreCutOffAreAnError(t *testing.T) {
+func TestTruncatedMetadataResponseIsAnError(t *testing.T) {
 	for version := range int16(lastMetadataVersion + 1) {
 		raw := encodedTopics(version)
 		for end := range raw {

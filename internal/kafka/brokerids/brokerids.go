@@ -8,7 +8,7 @@ func Union(lists ...[]int32) []int32 {
 	return slices.Compact(slices.Sorted(slices.Values(slices.Concat(lists...))))
 }
 
-// Both returns a copy of ids with only those that are also in others.
+// Both returns the IDs that are also in others, in their original order.
 func Both(ids, others []int32) []int32 {
 	return slices.DeleteFunc(slices.Clone(ids), func(id int32) bool { return !slices.Contains(others, id) })
 }

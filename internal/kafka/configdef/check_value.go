@@ -10,14 +10,14 @@ import (
 	"strings"
 )
 
-// Kinds of an invalid value, for errors.Is.
+// These errors classify invalid values, for use with errors.Is.
 var (
 	// ErrType marks a value of the wrong type.
 	ErrType = errors.New("the value has the wrong type for the option")
-	// ErrNoNumber is the ErrType of a value that no option with such numbers could have, whatever
-	// its range is: "7d", or a whole number of more than 64 bits.
+	// ErrNoNumber is an ErrType for a value that no config of this numeric type accepts, whatever its range. Examples are "7d"
+	// and an integer of more than 64 bits.
 	ErrNoNumber = fmt.Errorf("%w: it is not a number of this kind", ErrType)
-	// ErrRange marks a value of the right type that the option does not allow.
+	// ErrRange marks a value of the right type that the config does not allow.
 	ErrRange = errors.New("the value is not allowed for the option")
 )
 
@@ -35,12 +35,11 @@ func (f fault) Unwrap() error { return f.kind }
 // ThrottledReplicaListValidator).
 const formThrottled = "throttled-replicas"
 
-// throttled lets an empty item through, as Kafka does.
+// throttled matches one entry of a list of throttled replicas. Like Kafka, it accepts an empty entry.
 var throttled = regexp.MustCompile(`^(?:[0-9]+:[0-9]+)?$`)
 
-// Check reports whether Kafka would accept a value, as far as that depends on this option alone. The
-// error is ErrType or ErrRange, and says which values are valid and, if it can guess, which one was
-// meant.
+// Check reports whether Kafka would accept a value, as far as that depends on this config alone. The error is ErrType or
+// ErrRange, and says which values are valid and, if it can guess, which one was meant.
 func (o Option) Check(value string) error {
 	f := o.faultOf(value)
 	switch {
@@ -52,7 +51,8 @@ func (o Option) Check(value string) error {
 	return f
 }
 
-// faultOf returns what is wrong with a value: no kind if nothing is, and no text if validValues says enough.
+// faultOf returns what is wrong with a value. The kind is nil for a valid value, and the text is empty if validValues explains
+// the problem well enough.
 func (o Option) faultOf(value string) fault {
 	switch o.Type {
 	case Boolean:
@@ -84,7 +84,7 @@ func (o Option) faultOf(value string) fault {
 	return fault{}
 }
 
-// noInteger says why a value is not a whole number of the option's type.
+// noInteger says why a value is not a whole number of the config's type.
 func (o Option) noInteger(value string) fault {
 	n, err := strconv.ParseInt(trim(value), 10, 64)
 	switch {

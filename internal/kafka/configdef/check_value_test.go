@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-func TestCheck(t *testing.T) {
+func TestCheckAcceptsValidValuesAndExplainsInvalidValues(t *testing.T) {
 	t.Parallel()
 	const version = "4.3.2"
 	for name, tc := range map[string]struct {
@@ -94,7 +94,7 @@ func TestCheck(t *testing.T) {
 	}
 }
 
-func TestNearest(t *testing.T) {
+func TestNearestSuggestsTheClosestNameForATypo(t *testing.T) {
 	t.Parallel()
 	for name, tc := range map[string]struct {
 		name, want string
@@ -117,8 +117,8 @@ func TestNearest(t *testing.T) {
 	}
 }
 
-// FuzzCheck gives any text to any option: the answer comes, it is a kind of
-// fault or none, and what it proposes Kafka would take.
+// FuzzCheck checks arbitrary values against arbitrary configs. Check must return nil or a known kind of error, and any value
+// that it suggests must be valid.
 func FuzzCheck(f *testing.F) {
 	for _, seed := range []string{"7d", "compact,,delete", "1e400", "0x1p3", "NaN", "\x00", "*", "0:1", "ſ", "９"} {
 		f.Add("retention.ms", seed)

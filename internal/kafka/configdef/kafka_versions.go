@@ -40,8 +40,8 @@ func digits(text string) (int, bool) {
 	return n, true
 }
 
-// ReleaseOf returns the release with the same minor version, which has the same options. A later patch
-// may still add one: exact reports that the version is not newer than the release.
+// ReleaseOf returns the known release with the same minor version, and therefore the same configs. A later patch release may
+// still add a config, so exact reports whether the version is no newer than the known release.
 func ReleaseOf(version string) (r Release, exact, ok bool) {
 	i := position(version)
 	if i < 0 {

@@ -2,7 +2,7 @@ package configdef
 
 import "testing"
 
-func TestReleaseOf(t *testing.T) {
+func TestReleaseOfMatchesByMinorVersion(t *testing.T) {
 	t.Parallel()
 	for name, tc := range map[string]struct {
 		version, want string
@@ -67,7 +67,7 @@ func TestMetadataVersions(t *testing.T) {
 	}
 }
 
-func TestMetadataLevels(t *testing.T) {
+func TestMetadataVersionsMapToFeatureLevels(t *testing.T) {
 	t.Parallel()
 	for name, tc := range map[string]struct {
 		version string

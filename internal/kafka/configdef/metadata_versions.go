@@ -22,8 +22,8 @@ func MetadataVersionForm(text string) bool {
 
 var metadataVersion = regexp.MustCompile(`^(\d{1,4}\.\d{1,4})(?:-IV(\d{1,4}))?$`)
 
-// CompareMetadataVersions compares two valid metadata versions. One
-// without its IV part comes after all others of its minor version.
+// CompareMetadataVersions compares two valid metadata versions. A version without the -IV suffix comes after all others of its
+// minor version.
 func CompareMetadataVersions(a, b string) int {
 	x, y := splitMetadata(a), splitMetadata(b)
 	return slices.Compare(x[:], y[:])
@@ -47,9 +47,8 @@ func number(digits string) int {
 	return n
 }
 
-// RunsAt reports whether the release supports a metadata version. One without its IV
-// part stands for the newest of its minor version, as in Kafka's
-// MetadataVersion.fromVersionString.
+// RunsAt reports whether the release supports a metadata version. A version without the -IV suffix stands for the newest of its
+// minor version, as in Kafka's MetadataVersion.fromVersionString.
 func (r Release) RunsAt(version string) bool {
 	return slices.ContainsFunc(r.MetadataVersions, func(v string) bool {
 		minor, _, _ := strings.Cut(v, "-")
@@ -57,9 +56,8 @@ func (r Release) RunsAt(version string) bool {
 	})
 }
 
-// MetadataLevel returns the feature level of a metadata version, as in Kafka's requests: 30 for
-// "4.3-IV0". One without its IV part stands for the
-// newest of its minor version.
+// MetadataLevel returns the feature level of a metadata version, as in Kafka's requests: 30 for "4.3-IV0". A version without
+// the -IV suffix stands for the newest of its minor version.
 func MetadataLevel(version string) (int16, bool) {
 	releases := load().releases
 	newest := releases[len(releases)-1]

@@ -1,10 +1,9 @@
 package configdef
 
-// Type is the type of an option's value: those of Kafka's
-// org.apache.kafka.common.config.ConfigDef.Type.
+// Type is the type of a config value, as in Kafka's org.apache.kafka.common.config.ConfigDef.Type.
 type Type string
 
-// Types of options.
+// Types of configs.
 const (
 	Boolean  Type = "BOOLEAN"
 	String   Type = "STRING"
@@ -17,41 +16,37 @@ const (
 	Password Type = "PASSWORD"
 )
 
-// Update says how a change of a broker's option takes effect.
+// Update says how a change of a broker config takes effect.
 type Update string
 
-// Values of Update (KIP-226). They have no meaning for topic options, which can all change at run
-// time.
+// Values of Update (KIP-226). They have no meaning for topic configs, which can all change at run time.
 const (
-	// ReadOnly options are read when the broker starts.
+	// ReadOnly configs are read when the broker starts.
 	ReadOnly Update = ""
-	// PerBroker options change at run time, each broker's own.
+	// PerBroker configs can change at run time, for each broker separately.
 	PerBroker Update = "per-broker"
-	// ClusterWide options change at run time, for one broker or as the cluster's
-	// default.
+	// ClusterWide configs change at run time, for one broker or as the cluster's default.
 	ClusterWide Update = "cluster-wide"
-	// DynamicOnly options change at run time and are not read from a broker's
-	// file.
+	// DynamicOnly configs change at run time and are not read from a broker's file.
 	DynamicOnly Update = "dynamic-only"
 )
 
-// Option is the definition of an option in one or several versions of Kafka. It is shared: do not
-// modify its slices.
+// Option is the definition of a broker or topic config in one or several versions of Kafka. It is shared: do not modify its
+// slices.
 type Option struct {
 	// Name as Kafka spells it; it is case-sensitive.
 	Name string `json:"name"`
 	// Type of its value.
 	Type Type `json:"type"`
-	// Default as Kafka shows it; nil if there is none, and for a password. That of a topic option
-	// applies unless the broker has a setting.
+	// Default is the default value as Kafka shows it, or nil for passwords and configs without a default. The default of a
+	// topic config applies unless a broker config overrides it.
 	Default *string `json:"default,omitempty"`
 	// Synonyms of a topic config are the broker configs that provide its default. The first that is set counts.
 	Synonyms []Synonym `json:"synonyms,omitempty"`
 	// Min and Max bound a number, both inclusive; empty if there is no bound.
 	Min string `json:"min,omitempty"`
 	Max string `json:"max,omitempty"`
-	// Values are all valid values of the option, or of each item of a list; empty if others are
-	// valid, too.
+	// Values lists the valid values of the config, or of each item of a list. It is empty if the config is not an enumeration.
 	Values []string `json:"values,omitempty"`
 	// IgnoreCase reports whether Values are compared without regard to case.
 	IgnoreCase bool `json:"ignoreCase,omitempty"`
@@ -65,8 +60,8 @@ type Option struct {
 	Form string `json:"form,omitempty"`
 	// Update says how a change takes effect on a broker.
 	Update Update `json:"update,omitempty"`
-	// Internal options are for Kafka's own tests, and not documented.
+	// Internal configs are for Kafka's own tests, and not documented.
 	Internal bool `json:"internal,omitempty"`
-	// Deprecated options will be removed in a later version of Kafka.
+	// Deprecated configs will be removed in a later version of Kafka.
 	Deprecated bool `json:"deprecated,omitempty"`
 }

@@ -99,7 +99,7 @@ func (t Type) Same(a, b string) bool {
 	}
 }
 
-// equal compares two values by what identifies them once they are parsed.
+// equal parses two values and compares the results by the keys that identity returns.
 func equal[T any, I comparable](a, b string, parse func(string) (T, bool), identity func(T) I) bool {
 	x, okX := parse(a)
 	y, okY := parse(b)

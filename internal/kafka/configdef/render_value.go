@@ -11,9 +11,9 @@ import (
 	"strings"
 )
 
-// Kinds of an invalid value in spec.config.
+// These errors classify invalid values in spec.config.
 var (
-	// ErrNullValue marks a null, which is neither a value nor an absent option.
+	// ErrNullValue marks a null, which is neither a value nor an absent config.
 	ErrNullValue = errors.New("null is not a valid value: remove the line to use the cluster's default")
 	// ErrNestedValue marks a map, or a list of something other than scalars.
 	ErrNestedValue = errors.New("must be a string, a number, a boolean or a list of these")

@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-func TestRenderValue(t *testing.T) {
+func TestRenderValueConvertsJSONToKafkaConfigValues(t *testing.T) {
 	for name, test := range map[string]struct {
 		json    string
 		want    string
@@ -48,7 +48,7 @@ func TestRenderValue(t *testing.T) {
 	}
 }
 
-// FuzzPlainValue holds the short way to what the decoder says.
+// FuzzPlainValue checks that the fast path agrees with the JSON decoder.
 func FuzzPlainValue(f *testing.F) {
 	for _, seed := range []string{`0`, `-1`, `00`, `-`, `-00`, `1.5`, `1e3`, `true`, `false`, `null`, `""`, `"a"`, `"a\"`, `"\u0041"`, `"ä"`, `"a"b"`, ` 1`, `1 `, `"`, `["a"]`} {
 		f.Add([]byte(seed))
@@ -77,7 +77,7 @@ func BenchmarkRenderValue(b *testing.B) {
 	}
 }
 
-// FuzzPlainNumber holds numbers to what they say: the same value, no exponent.
+// FuzzPlainNumber checks that a rendered number keeps its value and has no exponent.
 func FuzzPlainNumber(f *testing.F) {
 	for _, seed := range []string{"1", "-0.5e3", "1e-7", "12.340E+2", "0e0", "9e99"} {
 		f.Add(seed)

@@ -66,7 +66,7 @@ var measures = []measure{
 	{".hours", "hours", map[string]int64{"h": 1, "d": 24, "w": 168}},
 }
 
-// withUnit converts a value with a unit, such as "7d" for an option in milliseconds.
+// withUnit converts a value with a unit, such as "7d" for a config in milliseconds.
 func withUnit(name, value string) (string, bool) {
 	written := amount.FindStringSubmatch(value)
 	m, ok := measureOf(name)
@@ -83,8 +83,8 @@ func withUnit(name, value string) (string, bool) {
 
 var amount = regexp.MustCompile(`^([0-9]{1,12})\s*([a-zA-Z]{1,3})$`)
 
-// measure is the unit of an option, by the suffix of its name, with the factors of other units that
-// people write.
+// measure is the unit of the configs whose names have a certain suffix, with conversion factors for other units that users
+// write.
 type measure struct {
 	suffix, unit string
 	factors      map[string]int64

@@ -24,7 +24,7 @@ func (s Synonym) Convert(value string) string {
 	return strconv.FormatInt(min(n, math.MaxInt64/s.Factor)*s.Factor, 10)
 }
 
-// NewestTopic returns a topic config as the newest version of Kafka that has it defines it.
+// NewestTopic returns the definition of a topic config from the newest Kafka version that has the config.
 func NewestTopic(name string) (Option, bool) {
 	var newest variant
 	for _, v := range load().topic[name] {

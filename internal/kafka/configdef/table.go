@@ -13,21 +13,18 @@ import (
 //go:embed options.json
 var data []byte
 
-// Release is a version of Kafka whose options are known.
+// Release is a version of Kafka whose configs are known.
 type Release struct {
-	// Kafka is its version, such as "4.3.2": the newest patch release when the options were
-	// generated.
+	// Kafka is its version, such as "4.3.2": the newest patch release when the table was generated.
 	Kafka string `json:"kafka"`
-	// OldestLevel is the feature level of the first of MetadataVersions; that of
-	// each other is one above the one before it.
+	// OldestLevel is the feature level of the first of MetadataVersions. Each later entry is one level higher.
 	OldestLevel int16 `json:"oldestLevel"`
-	// MetadataVersions are those that it runs at, in ascending order, such as
-	// "4.3-IV0" (org.apache.kafka.server.common.MetadataVersion, up to the newest
-	// for production).
+	// MetadataVersions are the metadata versions that the release supports, in ascending order, such as "4.3-IV0"
+	// (org.apache.kafka.server.common.MetadataVersion, up to the newest for production).
 	MetadataVersions []string `json:"metadataVersions"`
 }
 
-// Table is the stored form of the generated options.
+// Table is the stored form of the generated config definitions.
 type Table struct {
 	// Releases in ascending order.
 	Releases []Release `json:"releases"`
@@ -36,14 +33,14 @@ type Table struct {
 	Broker []Definition `json:"broker"`
 }
 
-// Definition is an option with the releases that have this definition.
+// Definition is a config definition together with the releases that share it.
 type Definition struct {
-	// In are those releases' versions of Kafka.
+	// In lists the Kafka versions of those releases.
 	In []string `json:"in"`
 	Option
 }
 
-// variant is a definition with its releases as bits, the oldest the lowest.
+// variant is a config definition with its releases as a bit mask. The lowest bit is the oldest release.
 type variant struct {
 	releases uint64
 	option   *Option
@@ -111,23 +108,21 @@ func indexOf(definitions []Definition, bits map[string]uint64) (index, error) {
 	return x, nil
 }
 
-// Topic returns a topic option in a version of Kafka, with any patch number. It returns false if the
-// version does not have the option, or is not supported.
+// Topic returns the definition of a topic config in a Kafka version, whose patch number is ignored. It returns false if the
+// version is unsupported or does not have the config.
 func Topic(version, name string) (Option, bool) {
 	return load().topic.find(version, name)
 }
 
-// Broker returns a broker option, like Topic. For the option of one listener use its name for all
-// listeners: see OfListener.
+// Broker is like Topic, for a broker config. For a per-listener config, first remove the prefix with OfListener.
 func Broker(version, name string) (Option, bool) {
 	return load().broker.find(version, name)
 }
 
-// TopicNames are the names of all options of topics in any known version, sorted.
+// TopicNames are the names of all topic configs in any known version, sorted.
 func TopicNames() []string { return slices.Clone(load().topicNames) }
 
-// BrokerNames are the names of all options of brokers in any known version,
-// sorted.
+// BrokerNames are the names of all broker configs in any known version, sorted.
 func BrokerNames() []string { return slices.Clone(load().brokerNames) }
 
 func (x index) find(version, name string) (Option, bool) {
@@ -143,9 +138,8 @@ func (x index) find(version, name string) (Option, bool) {
 	return Option{}, false
 }
 
-// OfListener splits the name of an option that is given for one listener, such
-// as listener.name.plain-9092.max.connections (LISTENER_CONFIG_REGEX in Kafka's
-// org.apache.kafka.server.config.DynamicBrokerConfig).
+// OfListener splits the name of a per-listener config, such as listener.name.plain-9092.max.connections (LISTENER_CONFIG_REGEX
+// in Kafka's org.apache.kafka.server.config.DynamicBrokerConfig).
 func OfListener(name string) (listener, option string, ok bool) {
 	rest, ok := strings.CutPrefix(name, "listener.name.")
 	if !ok {

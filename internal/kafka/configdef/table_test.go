@@ -6,9 +6,8 @@ import (
 	"testing"
 )
 
-// TestCountsByVersion holds the table to what each version of Kafka has; a
-// version that loses a part of its options would otherwise go unnoticed.
-func TestCountsByVersion(t *testing.T) {
+// The counts would reveal a Kafka version that lost some of its configs when the table was generated.
+func TestEachKafkaVersionHasTheExpectedNumberOfConfigs(t *testing.T) {
 	t.Parallel()
 	type counts struct{ topic, broker, perBroker, clusterWide, dynamicOnly, metadata int }
 	want := map[string]counts{
@@ -53,7 +52,7 @@ func TestCountsByVersion(t *testing.T) {
 	}
 }
 
-func TestOptionsDifferBetweenVersions(t *testing.T) {
+func TestConfigsDifferBetweenKafkaVersions(t *testing.T) {
 	t.Parallel()
 	for name, tc := range map[string]struct {
 		version, option string
@@ -117,7 +116,7 @@ func checkDefault(t *testing.T, version, name string, find func(version, name st
 	}
 }
 
-func TestATableThatContradictsItselfIsRefused(t *testing.T) {
+func TestInconsistentConfigTableIsRefused(t *testing.T) {
 	t.Parallel()
 	for name, text := range map[string]string{
 		"no JSON":            `{`,
@@ -136,7 +135,7 @@ func TestATableThatContradictsItselfIsRefused(t *testing.T) {
 	}
 }
 
-func TestNames(t *testing.T) {
+func TestConfigNamesAreSortedUniqueAndCopied(t *testing.T) {
 	t.Parallel()
 	names := BrokerNames()
 	if !slices.IsSorted(names) || len(slices.Compact(slices.Clone(names))) != len(names) {
@@ -151,7 +150,7 @@ func TestNames(t *testing.T) {
 	}
 }
 
-func TestOfListener(t *testing.T) {
+func TestOfListenerSplitsPerListenerConfigNames(t *testing.T) {
 	t.Parallel()
 	listener, option, ok := OfListener("listener.name.plain-9092.max.connections")
 	if listener != "plain-9092" || option != "max.connections" || !ok {

@@ -10,8 +10,8 @@ import (
 	"github.com/sluice-kafka/sluice/internal/kafka/observed"
 )
 
-// compare marks the view as stale if the first of some other brokers contradicts it. The metadata of a busy cluster
-// changes between any two answers, so only a difference about the same partition or broker in two readings counts.
+// compare marks the view as stale if the first of the other brokers to answer contradicts it. The metadata of a busy cluster
+// changes between any two responses, so a difference counts only if it concerns the same partition or broker in two readings.
 func (v *View) compare(ctx context.Context, kafka Kafka, others []int32) {
 	other, _ := askFirst(ctx, kafka, others, nil)
 	if other == nil {
@@ -37,7 +37,7 @@ func (v *View) compare(ctx context.Context, kafka Kafka, others []int32) {
 	}
 }
 
-// differences names the brokers and partitions of which two answers say something different that matters to availability.
+// differences returns the brokers and partitions on which two responses disagree in a way that affects availability.
 func differences(a, b *answer) map[string]bool {
 	found := map[string]bool{}
 	for _, pair := range [][2]*answer{{a, b}, {b, a}} {

@@ -12,7 +12,7 @@ import (
 type LogReader interface {
 	// Replicas asks a broker for its log directories with each log in them, of hidden topics too.
 	Replicas(ctx context.Context, broker int32) ([]observed.LogDir, error)
-	// HiddenTopics returns those of the names that the user may not describe, sorted.
+	// HiddenTopics returns the named topics that the user may not describe, sorted.
 	HiddenTopics(ctx context.Context, names []string) ([]string, error)
 }
 
@@ -31,7 +31,7 @@ type Logs struct {
 type LogOptions struct {
 	// Expected are topics that the caller knows of.
 	Expected []string
-	// Reduce, if set, may drop from the answer of each broker what the caller does not need. It is called concurrently.
+	// Reduce, if set, may remove unneeded data from each broker's response. It is called concurrently.
 	Reduce func([]observed.LogDir)
 }
 

@@ -39,7 +39,7 @@ func read(ctx context.Context, kafka Kafka, confirm bool) (*View, error) {
 		v.awaitSignsOfLife(ctx, kafka)
 	}
 	if errors.Is(v.Quorum.Err(), observed.ErrNoActiveController) {
-		// The brokers may have stopped meanwhile, or the caller's time may be over.
+		// The brokers may have stopped meanwhile, or the caller's deadline may have passed.
 		if _, err := kafka.DescribeCluster(ctx); err != nil {
 			return nil, err
 		}
@@ -67,9 +67,9 @@ func readQuorum(ctx context.Context, kafka Kafka) observed.Value[observed.Quorum
 	return observed.From(kafka.Quorum(ctx))
 }
 
-// readFromFirst takes the metadata from the first of the brokers that answers, and returns those after it.
+// readFromFirst takes the metadata from the first of the brokers that answers, and returns the brokers that it has not asked.
 func (v *View) readFromFirst(ctx context.Context, kafka Kafka, brokers []int32) []int32 {
-	// The list of brokers is current if each broker that could have given it is.
+	// Any broker may have supplied the list of brokers, so the list can be reused only if every broker is caught up.
 	var registration *observed.Registration
 	if v.Quorum.Known() && len(brokers) == len(v.Registration.Brokers) {
 		registration = &v.Registration
@@ -79,7 +79,8 @@ func (v *View) readFromFirst(ctx context.Context, kafka Kafka, brokers []int32) 
 		v.take(a)
 		return others
 	}
-	// The advertised addresses may be out of reach, while a bootstrap server answers. That is any broker, even a fenced one.
+	// The advertised addresses may be out of reach, while a bootstrap server answers. That server can be any broker, even a
+	// fenced one.
 	v.Partitions = observed.From(kafka.Partitions(ctx))
 	if quorum, known := v.Quorum.Get(); known && slices.ContainsFunc(v.Registration.Brokers, func(b observed.Broker) bool { return quorum.IsBehind(b.ID) }) {
 		v.Stale = fmt.Errorf("%w: no broker that is caught up with the controllers answers", observed.ErrStaleMetadata)

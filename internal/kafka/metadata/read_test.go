@@ -19,7 +19,7 @@ func newCluster(voters ...int32) *simulated.Cluster {
 	return c
 }
 
-// confirmed does not wait for a second reading.
+// confirmed calls ReadConfirmed without waiting in real time for the second reading.
 func confirmed(t *testing.T, kafka metadata.Kafka) (v *metadata.View) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
@@ -31,7 +31,7 @@ func confirmed(t *testing.T, kafka metadata.Kafka) (v *metadata.View) {
 	return v
 }
 
-func TestABrokerThatIsCutOffIsNeverTheSource(t *testing.T) {
+func TestMetadataIsNeverReadFromABrokerCutOffFromTheControllers(t *testing.T) {
 	c := newCluster()
 	c.CutOff(2)
 	c.Step(time.Minute)
@@ -58,7 +58,7 @@ func TestBrokersThatDisagreeTwiceMakeTheViewStale(t *testing.T) {
 	}
 }
 
-// busy has another new topic in each answer.
+// busy is a cluster that reports a different new topic in each response.
 type busy struct{ *simulated.Cluster }
 
 func (b busy) Partitions(ctx context.Context) ([]observed.Partition, error) {
@@ -66,7 +66,7 @@ func (b busy) Partitions(ctx context.Context) ([]observed.Partition, error) {
 	return b.Cluster.Partitions(ctx)
 }
 
-func TestChangesBetweenAnswersAreNoDisagreement(t *testing.T) {
+func TestMetadataChangesBetweenReadsDoNotMakeTheViewStale(t *testing.T) {
 	if _, err := confirmed(t, busy{newCluster()}).Current(); err != nil {
 		t.Error(err)
 	}
@@ -89,7 +89,7 @@ func (o onlyBootstrap) Partitions(ctx context.Context) ([]observed.Partition, er
 	return o.Cluster.Partitions(ctx)
 }
 
-func TestAnyBrokerIsTrustedOnlyIfAllAreCaughtUp(t *testing.T) {
+func TestMetadataFromABootstrapServerIsTrustedOnlyIfAllBrokersAreCaughtUp(t *testing.T) {
 	c := newCluster()
 	if _, err := confirmed(t, onlyBootstrap{c}).Current(); err != nil {
 		t.Errorf("while all are caught up: %v", err)
@@ -101,7 +101,7 @@ func TestAnyBrokerIsTrustedOnlyIfAllAreCaughtUp(t *testing.T) {
 	}
 }
 
-func TestAMissingControllerIsToldFromAQuorumThatCannotBeRead(t *testing.T) {
+func TestMissingActiveControllerIsDistinguishedFromAnUnreadableQuorum(t *testing.T) {
 	c := newCluster(0, 1, 2)
 	c.Fail(func(call simulated.Call) (f simulated.Fault) {
 		if call.Name == "Quorum" {

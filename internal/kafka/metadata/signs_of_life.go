@@ -17,10 +17,11 @@ const (
 	maxPolls = int((observed.FetchTimeout+maxFetchWait)/pollInterval) + 2
 )
 
-// awaitSignsOfLife reads the quorum again until each node has either fetched since the first reading, or is behind.
-// Otherwise, a script that stops one controller and at once asks about the next would find both alive.
+// awaitSignsOfLife reads the quorum again until each node has either fetched since the first reading, or is behind. Otherwise,
+// a script that stops one controller and at once asks about the next would find both alive.
 //
-// After an election, or a pause for garbage collection, nodes are behind for a moment. So these get a second chance.
+// After an election, or a pause for garbage collection, nodes are behind for a moment. Such nodes get a little more time to
+// catch up.
 func (v *View) awaitSignsOfLife(ctx context.Context, kafka Kafka) {
 	first, _ := v.Quorum.Get()
 	since := first.Now().Add(maxFetchWait)
@@ -33,7 +34,7 @@ func (v *View) awaitSignsOfLife(ctx context.Context, kafka Kafka) {
 	}
 }
 
-// lacksSignOfLife reports whether a node counts as caught up only because of a fetch before a time.
+// lacksSignOfLife reports whether a node counts as caught up only because of a fetch that happened no later than since.
 func (v *View) lacksSignOfLife(since time.Time) bool {
 	quorum, _ := v.Quorum.Get()
 	return slices.ContainsFunc(slices.Concat(quorum.Voters, quorum.Observers), func(node observed.Voter) bool {
@@ -42,7 +43,7 @@ func (v *View) lacksSignOfLife(since time.Time) bool {
 	})
 }
 
-// isEveryNodeCaughtUp leaves out fenced brokers.
+// isEveryNodeCaughtUp reports whether all voters and all unfenced brokers are caught up.
 func (v *View) isEveryNodeCaughtUp() bool {
 	quorum, _ := v.Quorum.Get()
 	return quorum.CaughtUpWithout() == len(quorum.Voters) &&

@@ -15,7 +15,7 @@ import (
 
 // Kafka has the calls that Read makes. They honor observed.WithSource, and each has its own timeout.
 type Kafka interface {
-	// DescribeCluster reads who is registered, fenced brokers included.
+	// DescribeCluster reads the registered brokers, fenced brokers included.
 	DescribeCluster(ctx context.Context) (observed.Registration, error)
 	// Partitions reads the partitions of all topics that the user may describe, sorted by topic and ID. It asks the
 	// active controller for the reassignments in flight.

@@ -6,11 +6,11 @@ import (
 	"golang.org/x/sync/errgroup"
 )
 
-// askedAtOnce limits how many brokers are asked side by side.
+// askedAtOnce limits how many brokers are asked concurrently.
 const askedAtOnce = 16
 
-// AskEach asks brokers side by side, and returns when all calls have. An error belongs into the answer: one
-// broker that fails must not keep the others from being asked.
+// AskEach calls ask concurrently for each broker, and waits for all calls. ask must put any error into its result, so that one
+// failing broker does not keep the remaining brokers from being asked.
 func AskEach[B comparable, A any](brokers []B, ask func(B) A) map[B]A {
 	answers := make(map[B]A, len(brokers))
 	var mu sync.Mutex

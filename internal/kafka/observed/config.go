@@ -1,24 +1,24 @@
 package observed
 
-// Config is the configuration of a broker, or of all, by the option's name.
+// Config is the configuration of one broker, or the cluster-wide default, by config name.
 type Config map[string]ConfigEntry
 
-// ConfigEntry is one option as Kafka reports it.
+// ConfigEntry is one config as Kafka reports it.
 type ConfigEntry struct {
 	// Value in effect; empty where Sensitive.
 	Value string
-	// Sensitive options have no readable value.
+	// Sensitive configs have no readable value.
 	Sensitive bool
-	// ReadOnly options are those that Kafka says it does not change dynamically.
+	// ReadOnly reports that Kafka cannot change the config dynamically.
 	ReadOnly bool
-	// Synonyms are all values of the option, the one in effect first.
+	// Synonyms are all values of the config, the one in effect first.
 	Synonyms []ConfigSynonym
 	// Awaited reports that the value was just set and the broker still shows the old one.
 	Awaited bool
 }
 
-// Synonym returns the value that a source gives the option itself: synonyms of
-// other names (log.retention.ms has log.retention.hours) do not count.
+// Synonym returns the value that a source sets under exactly this name. Synonyms with other names, such as log.retention.hours
+// for log.retention.ms, do not count.
 func (e ConfigEntry) Synonym(name string, source ConfigSource) (string, bool) {
 	for _, s := range e.Synonyms {
 		if s.Source == source && s.Name == name {
@@ -28,7 +28,7 @@ func (e ConfigEntry) Synonym(name string, source ConfigSource) (string, bool) {
 	return "", false
 }
 
-// ConfigSynonym is one value of an option and where it comes from.
+// ConfigSynonym is one value of a config and where it comes from.
 type ConfigSynonym struct {
 	Name   string
 	Value  string

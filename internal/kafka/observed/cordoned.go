@@ -1,22 +1,19 @@
 package observed
 
-// CordonedLogDirs is the option that keeps new replicas off log directories of a
-// broker (KIP-1066).
+// CordonedLogDirs is the broker config that keeps new replicas off log directories of a broker (KIP-1066).
 const CordonedLogDirs = "cordoned.log.dirs"
 
 // cordonLevel is the feature level of metadata version 4.3-IV0, from which on
 // cordons have an effect.
 const cordonLevel = 30
 
-// Cordoned reports whether a broker takes no new replicas: all of its usable log
-// directories are cordoned, as it reports them. Nothing is known if it reports none.
+// Cordoned reports whether a broker takes no new replicas because all of its usable log directories are cordoned. known is
+// false if the broker reports no usable directory.
 //
-// If it read "*" from its file at its start, and nothing overrides that, it is cordoned
-// whatever it reports about its directories. Kafka tells the controller of the cordon
-// from the start on, and its own report heeds it only when one of the broker's
-// dynamic options changes (DynamicLogConfig in DynamicBrokerConfig.scala): which none
-// does at a start where all that is set dynamically stands in the file too, the
-// cordon included. Observed with 4.3.1.
+// A broker that started with "*" in its config file, and has no override, is cordoned whatever it reports about its
+// directories. Kafka tells the controller about the cordon at startup, but DescribeLogDirs reflects it only after one of the
+// broker's dynamic configs changes (DynamicLogConfig in DynamicBrokerConfig.scala). No config changes at startup if every
+// dynamic config, including the cordon, has the same value in the file. This was observed with Kafka 4.3.1.
 func (c Cluster) Cordoned(id int32) (yes, known bool) {
 	dirs, _ := c.LogDirs[id].Get()
 	yes = true
@@ -37,6 +34,6 @@ func (c Cluster) startedCordoned(id int32) bool {
 	return features.Cordons() && entry.Value == "*" && static == "*" && !entry.Awaited
 }
 
-// Cordons reports whether log directories can be cordoned. Below that level brokers refuse
-// to set and to delete the option, and a value in their file has no effect yet.
+// Cordons reports whether the metadata version supports cordoned log directories. Below that version, brokers refuse to set or
+// delete the config, and a value in the config file has no effect yet.
 func (f Features) Cordons() bool { return f.MetadataLevel >= cordonLevel }

@@ -1,6 +1,5 @@
-// Package observed holds the observed state of a Kafka cluster at one time: values
-// alone, from which decisions are made. What could not be observed is marked as such and
-// is never taken for absent.
+// Package observed holds snapshots of a Kafka cluster's state, as plain values from which decisions are made. A value that
+// could not be observed is marked as unknown, and is never treated as absent.
 package observed
 
 import (
@@ -28,15 +27,14 @@ type Cluster struct {
 	Default Value[Config]
 }
 
-// Registration is who has registered with the cluster's controllers
-// (DescribeCluster, KIP-919 and KIP-1073 for fenced brokers).
+// Registration lists the brokers that have registered with the cluster's controllers (DescribeCluster, KIP-919 and KIP-1073 for
+// fenced brokers).
 type Registration struct {
 	// ClusterID is Kafka's own ID of the cluster.
 	ClusterID string
 	// Brokers ascend by ID, fenced ones included.
 	Brokers []Broker
-	// OnlyRunning reports that Kafka lists no fenced brokers, as before 4.0: one that is missing may
-	// be stopped. See WithStopped.
+	// OnlyRunning reports that Kafka lists no fenced brokers, as before 4.0: a missing broker may be stopped. See WithStopped.
 	OnlyRunning bool
 }
 
@@ -94,10 +92,10 @@ type Partition struct {
 	ID      int32
 	// Leader is the leading broker; -1 without one.
 	Leader int32
-	// Replicas are the brokers that hold it, the preferred leader first, those
-	// that a reassignment adds or removes included.
+	// Replicas are the brokers that hold the partition, with the preferred leader first. They include the brokers that a
+	// reassignment is adding or removing.
 	Replicas []int32
-	// InSync are those of them that have all that was acknowledged.
+	// InSync is the ISR.
 	InSync []int32
 	// Adding and Removing are those of Replicas that a reassignment in flight
 	// adds and removes.
@@ -111,17 +109,16 @@ type Partition struct {
 // Cordoned).
 type LogDir struct {
 	Path string
-	// Replicas in it, those that are still being copied into it included.
+	// Replicas is the number of replicas in the directory, including replicas that are still being copied into it.
 	Replicas int64
 	// Bytes of these replicas.
 	Bytes int64
 	// Total and Usable bytes of its file system (DescribeLogDirs from version 4 on);
 	// -1 where they are not known.
 	Total, Usable int64
-	// Held are the replicas in it, sorted by topic and partition, if they were asked for.
+	// Held are the replicas in the directory, sorted by topic and partition, if they were asked for.
 	Held []Replica
-	// Cordoned reports whether it takes no new replicas. The broker says so from
-	// metadata version 4.3-IV0 on; below it is always false.
+	// Cordoned reports whether the directory takes no new replicas. It is always false below metadata version 4.3-IV0.
 	Cordoned bool
 	// Offline reports whether the broker cannot use it; nothing else is known then.
 	Offline bool
@@ -137,17 +134,15 @@ type TopicPartition struct {
 type Replica struct {
 	TopicPartition
 	Bytes int64
-	// Lag is by how many records a Future replica is behind the one that it is to replace. For
-	// others it is zero, even while they are being copied: Kafka compares them with their own high
-	// watermark (ReplicaManager.getLogEndOffsetLag).
+	// Lag is the number of records by which a Future replica trails the replica that it will replace. For other replicas it is
+	// zero, even during a copy, because Kafka compares them with their own high watermark (ReplicaManager.getLogEndOffsetLag).
 	Lag int64
 	// Future replicas are being copied from another log directory of the same broker.
 	Future bool
 }
 
-// ThrottledReplicas are the replicas of one topic whose copying is throttled, each
-// written "partition:broker"; "*" stands for all. The fields are the topic's options
-// leader.replication.throttled.replicas and follower.replication.throttled.replicas.
+// ThrottledReplicas are the replicas of one topic whose copying is throttled, each written "partition:broker"; "*" stands for
+// all. The fields are the topic configs leader.replication.throttled.replicas and follower.replication.throttled.replicas.
 type ThrottledReplicas struct {
 	Leaders, Followers []string
 }

@@ -21,7 +21,7 @@ func SortPartitions(partitions []Partition) {
 	slices.SortFunc(partitions, func(a, b Partition) int { return Compare(a.Key(), b.Key()) })
 }
 
-// SearchPartition returns where a partition is or would be among sorted ones, and whether it is there.
+// SearchPartition returns the index at which a partition is, or would be, in a sorted slice, and whether it was found.
 func SearchPartition(partitions []Partition, of TopicPartition) (int, bool) {
 	return slices.BinarySearchFunc(partitions, of, func(p Partition, of TopicPartition) int { return Compare(p.Key(), of) })
 }
@@ -35,8 +35,8 @@ func FindPartition(partitions []Partition, of TopicPartition) *Partition {
 	return &partitions[i]
 }
 
-// FindReplica returns the replica of a partition in the log directories of a broker, and the index of its
-// directory; -1 without one. With future set it is the one that is to replace the present one.
+// FindReplica returns a partition's replica in a broker's log directories, and the index of its directory, or -1 if there is no
+// such replica. If future is set, it looks for the future replica instead of the current replica.
 func FindReplica(dirs []LogDir, of TopicPartition, future bool) (Replica, int) {
 	for i := range dirs {
 		held := dirs[i].Held

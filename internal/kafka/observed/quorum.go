@@ -36,8 +36,7 @@ type Voter struct {
 	ID int32
 	// LogEndOffset that it is known to have reached.
 	LogEndOffset int64
-	// LastCaughtUp is when it last had all that the leader had; zero where that is
-	// not known. It is the leader's clock.
+	// LastCaughtUp is when the node last had the leader's entire log, by the leader's clock. It is zero if unknown.
 	LastCaughtUp time.Time
 	// LastFetch is when it last fetched; zero where that is not known.
 	LastFetch time.Time
@@ -67,7 +66,7 @@ func (q Quorum) IsBehind(id int32) bool {
 	return !slices.ContainsFunc(q.Voters, isCaughtUp) && !slices.ContainsFunc(q.Observers, isCaughtUp)
 }
 
-// CaughtUpWithout counts the voters that are caught up, other than some nodes.
+// CaughtUpWithout counts the voters that are caught up, excluding the stopped nodes.
 func (q Quorum) CaughtUpWithout(stopped ...int32) (n int) {
 	for _, v := range q.Voters {
 		if !q.IsBehind(v.ID) && !slices.Contains(stopped, v.ID) {

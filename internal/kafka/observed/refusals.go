@@ -2,8 +2,8 @@ package observed
 
 import "errors"
 
-// Answers of Kafka that no retry changes, for errors.Is. They are here for the packages that do not
-// import the client, which has them under the same names.
+// These errors from Kafka are permanent. They are defined here for packages that do not import the client, which exports them
+// under the same names.
 var (
 	// ErrAuthorization means that the user lacks a permission, which the error names.
 	ErrAuthorization = errors.New("not authorized")

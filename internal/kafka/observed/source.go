@@ -4,8 +4,8 @@ import "context"
 
 type sourceKey struct{}
 
-// WithSource returns a context in which a client sends to one broker the reads that any broker can answer. Each broker
-// answers from its own copy of the metadata, so answers from different brokers need not fit together.
+// WithSource returns a context that pins to one broker the reads that any broker could answer. Each broker answers from its own
+// copy of the metadata, so answers from different brokers need not fit together.
 func WithSource(ctx context.Context, broker int32) context.Context {
 	return context.WithValue(ctx, sourceKey{}, broker)
 }

@@ -5,11 +5,11 @@ import (
 	"slices"
 )
 
-// WithStopped adds the brokers that Kafka 3 does not list: those that hold replicas, and those that the
-// caller knows of. They count as fenced, and have no rack. A complete registration is returned as it is.
+// WithStopped adds the brokers that Kafka 3 does not list: those that hold replicas, and those that the caller knows of. They
+// count as fenced, and have no rack. A complete registration is returned as it is.
 //
-// Kafka 3 answers alike for a broker that is stopped and one that is gone for good. Taken for gone, a stopped
-// one would lose its replicas.
+// Kafka 3 does not distinguish a stopped broker from a removed broker. A stopped broker that was mistaken for removed would
+// lose its replicas.
 func (r Registration) WithStopped(partitions []Partition, known ...int32) Registration {
 	if !r.OnlyRunning {
 		return r
@@ -34,8 +34,8 @@ func (r Registration) WithStopped(partitions []Partition, known ...int32) Regist
 	return r
 }
 
-// StrayLogs ends a message about a log that is no replica, where the cluster may have ZooKeeper. Its controller
-// asks a broker only once to delete a log (KafkaController.stopRemovedReplicasOfReassignedPartition).
+// StrayLogs returns a suffix for a message about a log that belongs to no replica, if the cluster may use ZooKeeper. With
+// ZooKeeper, the controller asks a broker only once to delete a log (KafkaController.stopRemovedReplicasOfReassignedPartition).
 func StrayLogs(onlyRunning bool) string {
 	if !onlyRunning {
 		return ""

@@ -14,8 +14,8 @@ func ParseThrottledReplica(entry string) (partition, broker int32, ok bool) {
 	return int32(p), int32(b), errP == nil && errB == nil
 }
 
-// OfCopies returns the entries of partitions that have a follower listed by its ID, as only a copy needs it.
-// Wildcards, and lists of leaders alone, are somebody's standing throttle.
+// OfCopies returns the entries of the partitions that have an explicit follower entry, which only a replica move needs.
+// Wildcards and leader-only entries are permanent throttles that someone else has set.
 func (t ThrottledReplicas) OfCopies() ThrottledReplicas {
 	copied := map[int32]bool{}
 	for _, entry := range t.Followers {

@@ -66,8 +66,8 @@ type GroupReader interface {
 	DescribeGroups(ctx context.Context, broker int32, listed []ListedGroup) []Group
 }
 
-// EachGroup describes groups part by part, so that their commits are never all in memory. Once the broker has failed for
-// a whole part, the other groups get that error instead of a timeout each.
+// EachGroup describes groups in batches, so that their committed offsets are never all in memory. Once the broker has failed
+// for a whole batch, the remaining groups get that error instead of each waiting for a timeout.
 func EachGroup(ctx context.Context, r GroupReader, broker int32, listed []ListedGroup) iter.Seq[Group] {
 	return func(yield func(Group) bool) {
 		var failed error

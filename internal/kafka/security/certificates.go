@@ -23,8 +23,8 @@ const (
 	KeyUserKey         = "user.key"
 )
 
-// mostBits is the maximum size of an RSA key in a certificate, the same as crypto/tls accepts from servers. It
-// has none for the trusted CAs, and verifying what a huge key signed takes minutes.
+// mostBits is the maximum size of an RSA key in a certificate, the same as crypto/tls accepts from servers. crypto/tls has no
+// such limit for trusted CAs, and verifying a signature from a huge key takes minutes.
 const mostBits = 8192
 
 // Certificates parses certificates in PEM form, and ignores everything else between them. Errors do not
@@ -77,7 +77,7 @@ func (k ClientKey) KeyPair() (*tls.Certificate, error) {
 	return nil, errors.New("the key cannot be read, or it is not that of the certificate")
 }
 
-// tls returns nil if no key is about TLS.
+// tls reads the TLS settings. It returns nil if the data has none.
 func (r *reader) tls() *TLS {
 	t := TLS{CA: r.bundle(KeyBrokerCA)}
 	if check, given := r.data[KeyHostNameCheck]; given {

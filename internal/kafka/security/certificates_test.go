@@ -15,8 +15,8 @@ import (
 	"github.com/sluice-kafka/sluice/internal/kafka/security"
 )
 
-// Tenants give the CAs by which the operator verifies their brokers.
-func TestHugeKeysOfCAs(t *testing.T) {
+// Tenants supply the CAs with which the operator verifies their brokers.
+func TestCACertificatesWithHugeRSAKeysAreRefused(t *testing.T) {
 	t.Parallel()
 	signer, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	if err != nil {

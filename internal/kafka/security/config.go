@@ -29,7 +29,7 @@ type TLS struct {
 	SkipHostName bool
 	// MatchCommonName compares the host name with the common name of a certificate that has no DNS names, as Java does.
 	MatchCommonName bool
-	// OtherKeys are used if a broker accepts their CA, and not that of Certificate.
+	// OtherKeys are alternatives to Certificate, for brokers that accept their CA but not the CA of Certificate.
 	OtherKeys []ClientKey
 	// OnlyTLS13 refuses TLS 1.2.
 	OnlyTLS13 bool
@@ -43,7 +43,7 @@ type ClientKey struct {
 	Key         Secret
 }
 
-// SASL is how a client logs in.
+// SASL is how a client authenticates.
 type SASL struct {
 	// Mechanism is one of the Mechanism constants.
 	Mechanism string
@@ -62,7 +62,8 @@ type SASL struct {
 // AWS is a profile in the files of this process, or a role. Parse never sets it.
 type AWS struct {
 	Profile string
-	// RoleARN is assumed with the keys of the login and SessionToken, else with the identity of this process.
+	// RoleARN is the role to assume, using the SASL access key, secret key and SessionToken if given, or else the identity of
+	// this process.
 	RoleARN      string
 	SessionName  string
 	ExternalID   Secret
@@ -71,8 +72,8 @@ type AWS struct {
 	STSRegion string
 }
 
-// UsesProcessIdentity reports whether the login uses what belongs to this process: its IAM role, variables or
-// files. Only an administrator's settings may do that, never a tenant's.
+// UsesProcessIdentity reports whether authentication uses the identity of this process: its IAM role, variables or files. Only
+// an administrator's settings may do that, never a tenant's.
 func (s SASL) UsesProcessIdentity() bool {
 	return s.Mechanism == MechanismAWSMSKIAM && (s.Username == "" || s.AWS != nil)
 }
@@ -159,20 +160,20 @@ func (o OAuth) Endpoint() string {
 	return url
 }
 
-// Format implements fmt.Formatter: a verb that does not suit would print the fields
-// without asking their own Format.
+// Format implements fmt.Formatter. Without it, a verb such as %d would print the fields without calling their Format methods,
+// and so reveal secrets.
 func (c Config) Format(f fmt.State, _ rune) { _, _ = io.WriteString(f, c.String()) }
 
-// Format implements fmt.Formatter, as that of Config.
+// Format implements fmt.Formatter; see Config.Format.
 func (t TLS) Format(f fmt.State, _ rune) { _, _ = io.WriteString(f, t.String()) }
 
-// Format implements fmt.Formatter, as that of Config.
+// Format implements fmt.Formatter; see Config.Format.
 func (s SASL) Format(f fmt.State, _ rune) { _, _ = io.WriteString(f, s.String()) }
 
-// Format implements fmt.Formatter, as that of Config.
+// Format implements fmt.Formatter; see Config.Format.
 func (o OAuth) Format(f fmt.State, _ rune) { _, _ = io.WriteString(f, o.String()) }
 
-// WithoutSecrets has what errors need.
+// WithoutSecrets returns a copy that has only the fields that error messages need, and no passwords or keys.
 func (c Config) WithoutSecrets() Config {
 	if c.TLS != nil {
 		c.TLS = &TLS{CA: c.TLS.CA, Certificate: c.TLS.Certificate, SkipHostName: c.TLS.SkipHostName}
@@ -191,8 +192,8 @@ func (c Config) WithoutSecrets() Config {
 	return c
 }
 
-// WithTLS returns s encrypted: what s does not say of TLS itself (its CA and its own
-// certificate) is taken from the given, which is what is known of the cluster.
+// WithTLS returns a copy of c with TLS enabled. If c has no CA or no client certificate, it gets them from the cluster's
+// settings.
 func (c Config) WithTLS(cluster TLS) Config {
 	out := TLS{SkipHostName: cluster.SkipHostName}
 	if c.TLS != nil {

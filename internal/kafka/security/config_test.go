@@ -80,7 +80,7 @@ func TestNothingPrintsASecret(t *testing.T) {
 	}
 }
 
-func TestSecurityInWords(t *testing.T) {
+func TestConfigStringDescribesTLSAndSASL(t *testing.T) {
 	tests := map[string]struct {
 		security security.Config
 		want     string

@@ -7,8 +7,8 @@ import (
 	"strings"
 )
 
-// What the name of a SASL extension follows in a key or an option: in Strimzi's OAuth library, and in
-// Kafka's OAuthBearerLoginCallbackHandler.
+// These prefixes introduce the name of a SASL extension in a key or a JAAS option. The first is from Strimzi's OAuth library,
+// and the second from Kafka's OAuthBearerLoginCallbackHandler.
 const (
 	KeyOAuthExtension = "oauth.sasl.extension."
 	kafkaExtension    = "extension_"
@@ -29,7 +29,7 @@ func extensionOf(key string) (name string, is bool) {
 	return strings.CutPrefix(key, kafkaExtension)
 }
 
-// extensions returns those of the keys and of sasl.jaas.config; nil if there are none.
+// extensions returns the SASL extensions from the keys and from sasl.jaas.config, or nil if there are none.
 func (r *reader) extensions() map[string]string {
 	var all map[string]string
 	from := map[string]string{}

@@ -25,8 +25,8 @@ var moduleMechanisms = map[string][]string{
 	"IAMLoginModule":         {MechanismAWSMSKIAM},
 }
 
-// moduleOptions are the options of a login module that a Secret may have. Others could mean another kind of login,
-// such as with a role, or name a file of the operator. A * stands for any name.
+// moduleOptions are the options of a login module that a Secret may have. Other options could change how the client
+// authenticates, for example by assuming a role, or could name a file in the operator's pod. A * stands for any name.
 var moduleOptions = map[string][]string{
 	"PlainLoginModule": {"username", "password"},
 	"ScramLoginModule": {"username", "password"},
@@ -64,7 +64,7 @@ func parseJAAS(text string) (jaas, error) {
 	return out, nil
 }
 
-// read reads the options.
+// read parses name=value tokens into j.options.
 func (j jaas) read(options []jaasToken) error {
 	for ; len(options) >= 3; options = options[3:] {
 		name, equals, value := options[0], options[1], options[2]
@@ -150,7 +150,7 @@ func skipJAASComments(text string, beforeValue bool) string {
 // octalEscape is what may follow a backslash for a character up to 255.
 var octalEscape = regexp.MustCompile(`^([0-3][0-7]{2}|[0-7]{1,2})`)
 
-// unescapeJAAS returns what the text after a backslash begins with, and its length there.
+// unescapeJAAS decodes the escape sequence that follows a backslash, and returns the character and the length of the sequence.
 func unescapeJAAS(text string) (meant string, length int) {
 	if digits := octalEscape.FindString(text[:min(3, len(text))]); digits != "" {
 		code, _ := strconv.ParseUint(digits, 8, 8) // the pattern allows no other

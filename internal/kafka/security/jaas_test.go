@@ -6,7 +6,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 )
 
-func TestJAAS(t *testing.T) {
+func TestParseJAASReadsValidEntriesAndRefusesInvalidEntries(t *testing.T) {
 	tests := map[string]struct {
 		text string
 		want jaas

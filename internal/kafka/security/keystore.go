@@ -15,8 +15,8 @@ func TrustStore(raw []byte, password Secret) ([]byte, error) {
 	return bundle, err
 }
 
-// trustedOf also counts the certificates that it leaves out because Go cannot read them. Copies of Java's own list of
-// CAs have some.
+// trustedOf is like TrustStore, but also counts the certificates that it skips because Go cannot parse them. Copies of Java's
+// default trust store contain such certificates.
 func trustedOf(raw []byte, password Secret) (bundle []byte, unreadable int, err error) {
 	store, err := tlskeys.OpenStore(raw, string(password))
 	if err != nil {

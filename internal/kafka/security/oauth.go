@@ -23,13 +23,13 @@ const (
 	kafkaScope        = "sasl.oauthbearer.scope"
 )
 
-// oauthKeys are all of them, without the extensions.
+// oauthKeys are all keys for OAUTHBEARER, except for the SASL extensions.
 var oauthKeys = []string{
 	KeyOAuthTokenURL, KeyOAuthClientID, KeyOAuthSecret, KeyOAuthScope, KeyOAuthAudience, KeyOAuthCA,
 	kafkaTokenURL, kafkaClientID, kafkaClientSecret, kafkaScope,
 }
 
-// oauth returns nil if no key is about OAuth.
+// oauth reads the OAuth settings. It returns nil if the data has none.
 func (r *reader) oauth() *OAuth {
 	var o OAuth
 	var secret, scope string
@@ -39,7 +39,7 @@ func (r *reader) oauth() *OAuth {
 	scope, _ = r.setting(KeyOAuthScope, kafkaScope, KeyOAuthScope, "scope")
 	o.Audience, _ = r.setting(KeyOAuthAudience, "", KeyOAuthAudience)
 	o.ClientSecret, o.Scopes, o.CA = Secret(secret), strings.Fields(scope), r.bundle(KeyOAuthCA)
-	// Without OAuth, a key that begins with extension_ is one of the unknown ones that are ignored.
+	// If no other OAuth key is set, a key that begins with extension_ is ignored like any unknown key.
 	if o.TokenURL+o.ClientID+secret+o.Audience == "" && len(o.Scopes) == 0 && len(o.CA) == 0 && !r.hasFamily(KeyOAuthExtension) {
 		return nil
 	}

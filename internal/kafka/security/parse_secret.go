@@ -91,7 +91,7 @@ func (r *reader) text(key string) string {
 		r.fault(key, "must be valid UTF-8")
 		return ""
 	}
-	// PLAIN uses one as separator (RFC 4616), and a user name must not change the text of an error.
+	// PLAIN uses the control character NUL as its separator (RFC 4616), and a user name must not change the text of an error.
 	if strings.ContainsFunc(value, unicode.IsControl) {
 		r.fault(key, "must not contain control characters")
 		return ""
@@ -99,8 +99,8 @@ func (r *reader) text(key string) string {
 	return value
 }
 
-// setting returns the value of a key, else of Kafka's key for it, else of an option in sasl.jaas.config; from is where
-// it was found.
+// setting returns a value that can be set under Sluice's key, under Kafka's key, or as an option in sasl.jaas.config. from
+// names where it was found. Conflicting values are an error.
 func (r *reader) setting(key, kafkas string, options ...string) (value, from string) {
 	from = key
 	take := func(candidate, source string) {
@@ -164,8 +164,8 @@ const (
 	KeyClientHandler = "sasl.client.callback.handler.class"
 )
 
-// HandlerClasses are the classes that Sluice replaces, by the key that names one: those of Kafka's own
-// clients, of Strimzi's OAuth library and of AWS's. Any other class could log in in another way.
+// HandlerClasses are the Java callback handlers whose work Sluice does itself, by the key that names them. They come from
+// Kafka's clients, Strimzi's OAuth library and the AWS library. Any other class might authenticate differently.
 var HandlerClasses = map[string][]string{
 	KeyLoginHandler: {
 		"org.apache.kafka.common.security.oauthbearer.OAuthBearerLoginCallbackHandler",

@@ -13,7 +13,7 @@ import (
 	testkafka "github.com/sluice-kafka/sluice/test/kafka"
 )
 
-// identity is a CA, and a client certificate of it with its key.
+// identity returns a CA, a client certificate that the CA has issued, and that certificate's key.
 func identity(tb testing.TB) (ca, certificate, key string) {
 	tb.Helper()
 	authority, err := testkafka.NewAuthority("clients")
@@ -35,7 +35,7 @@ func raw(data map[string]string) map[string][]byte {
 	return out
 }
 
-func TestParse(t *testing.T) {
+func TestParseReadsTLSAndSASLSettingsFromASecret(t *testing.T) {
 	ca, certificate, key := identity(t)
 	const scram = `org.apache.kafka.common.security.scram.ScramLoginModule required username="me" password="it";`
 	oauth := &security.OAuth{TokenURL: "https://tokens.example.org/token", ClientID: "me", ClientSecret: "it", Scopes: []string{"a", "b"}}
@@ -160,12 +160,12 @@ func TestParse(t *testing.T) {
 	}
 }
 
-func TestWhatIsWrongWithCredentialsIsSaidByKey(t *testing.T) {
+func TestErrorsAboutInvalidCredentialsNameTheKey(t *testing.T) {
 	ca, certificate, key := identity(t)
 	_, _, other := identity(t)
 	tests := map[string]struct {
 		data map[string]string
-		// want are keys with a part of what is said of each.
+		// want maps each invalid key to a substring of its error.
 		want map[string]string
 	}{
 		"all at once": {
@@ -260,7 +260,7 @@ func TestWhatIsWrongWithCredentialsIsSaidByKey(t *testing.T) {
 }
 
 // A properties file can do all of this, but tenants write Secrets.
-func TestASecretUsesNothingOfTheOperator(t *testing.T) {
+func TestSecretCannotUseTheOperatorsIdentityOrFiles(t *testing.T) {
 	const iam, oauth = "x.IAMLoginModule required username='a' password='b' ", "x.OAuthBearerLoginModule required clientId='a' clientSecret='b' oauth.token.endpoint.uri='https://tokens/' "
 	for _, data := range []map[string]string{
 		{"sasl.jaas.config": iam + "awsProfileName='admin';"},
@@ -284,7 +284,7 @@ func TestASecretUsesNothingOfTheOperator(t *testing.T) {
 	}
 }
 
-func TestWithTLSFillsInWhatIsKnownOfTheCluster(t *testing.T) {
+func TestWithTLSFillsInMissingSettingsFromTheCluster(t *testing.T) {
 	own := security.TLS{CA: []byte("own"), Certificate: []byte("certificate"), Key: "key", SkipHostName: true}
 	cluster := security.TLS{CA: []byte("cluster")}
 	login := &security.SASL{Mechanism: "PLAIN", Username: "me", Password: "it"}
@@ -303,8 +303,7 @@ func TestWithTLSFillsInWhatIsKnownOfTheCluster(t *testing.T) {
 	}
 }
 
-// FuzzParse puts data under all keys. What is accepted can be used, and what is
-// not is never quoted.
+// FuzzParse puts arbitrary data under all keys. Accepted settings must be usable, and errors must never quote the data.
 func FuzzParse(f *testing.F) {
 	ca, certificate, key := identity(f)
 	keys := []string{

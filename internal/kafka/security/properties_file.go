@@ -14,15 +14,15 @@ import (
 // File is what a properties file says about connections.
 type File struct {
 	Config Config
-	// Warnings name what has no effect, or another one than in Kafka's tools. They quote no secret.
+	// Warnings name the settings that are ignored, or that behave differently than in Kafka's tools. They never quote a secret.
 	Warnings []string
 }
 
 // ParseFile reads how to connect from a properties file, like Kafka's own tools with --command-config. As there,
-// security.protocol decides which other keys are read, and no key is an error only because it is left over.
+// security.protocol decides which other keys are read, and unused keys are not errors.
 //
-// The file can name other files, variables, and AWS profiles and roles, so it must be one of the user who runs this
-// process. What others wrote goes through Parse, which does none of that.
+// The file can name other files, variables, and AWS profiles and roles, so it must belong to the user who runs this process.
+// Settings from anyone else go through Parse, which follows no such references.
 func ParseFile(path string) (File, error) {
 	name := words.Printable(path)
 	text, err := readText(path, propertiesEncoding)
@@ -30,7 +30,7 @@ func ParseFile(path string) (File, error) {
 		return File{}, fmt.Errorf("%s %w", name, err)
 	}
 	file, err := parseText(text)
-	// Kafka's reading comes first: a value may end with an escaped blank.
+	// Retry without the blanks only after Kafka's interpretation has failed, because a value may end with an escaped blank.
 	if err != nil && blanksAfterBackslash.MatchString(text) {
 		if file, err = parseText(blanksAfterBackslash.ReplaceAllString(text, `\$1`)); err == nil {
 			file.Warnings = append(file.Warnings, "a line ends with blanks after a backslash, so Kafka's tools do not continue it: remove the blanks")
@@ -98,7 +98,7 @@ type clientFile struct {
 	read []string
 	// suspects are the keys of the passwords that may have caused the error of a store, by the key of that store.
 	suspects map[string][]string
-	// used are keys, and usedOptions options in sasl.jaas.config.
+	// used has the keys that were used, and usedOptions the options of sasl.jaas.config that were used.
 	used, usedOptions map[string]bool
 	warnings          []string
 }
@@ -154,7 +154,7 @@ func inFamily(key string, prefixes []string) bool {
 	return slices.ContainsFunc(prefixes, func(prefix string) bool { return strings.HasPrefix(key, prefix) })
 }
 
-// javaOnly matches keys that change neither who logs in nor how safely, so that ignoring them needs no warning.
+// javaOnly matches keys that affect neither the client's identity nor its security, so that ignoring them needs no warning.
 var javaOnly = regexp.MustCompile(`^(ssl\.((key|trust)store\.type|(key|trust)manager\.algorithm|secure\.random\.implementation)|` +
 	`sasl\.(login\.(refresh|retry|connect|read)\..*|kerberos\..*|oauthbearer\.header\.urlencode))$`)
 

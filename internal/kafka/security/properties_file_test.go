@@ -13,7 +13,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/kafka/security"
 )
 
-// stores has files of keytool and OpenSSL.
+// stores is the directory with the stores that keytool and OpenSSL wrote.
 const stores = "../../tlskeys/testdata/"
 
 const (
@@ -44,18 +44,18 @@ func fileWith(t *testing.T, text string) string {
 	return path
 }
 
-// store has the keys for a store of a kind: trust or key.
+// store returns the properties that configure a store. kind is "trust" or "key".
 func store(kind, name, password string) string {
 	return "ssl." + kind + "store.location=" + stores + name + "\nssl." + kind + "store.password=" + password + "\n"
 }
 
-// continued is a value in continuation lines.
+// continued formats a multiline value with line continuations.
 func continued(text string) string {
 	return strings.ReplaceAll(strings.TrimSpace(text), "\n", " \\\n") + "\n"
 }
 
-// TestKafkaSecurity in test/integration logs in to a broker with such files, and has Kafka's client do the same.
-func TestFilesThatKafkasToolsAccept(t *testing.T) {
+// TestKafkaSecurity in test/integration authenticates to a broker with such files, using both Sluice and Kafka's own client.
+func TestPropertiesFilesThatKafkasToolsAcceptAreParsed(t *testing.T) {
 	t.Setenv("SLUICE_TEST_USER", "me")
 	ca, certificate, key := stored(t, "ca.pem"), stored(t, "client.pem"), stored(t, "client.key")
 	secrets, password := fileWith(t, "password=tell-\n"), fileWith(t, "nobody")
@@ -79,7 +79,7 @@ func TestFilesThatKafkasToolsAccept(t *testing.T) {
 	for name, c := range map[string]struct {
 		text string
 		want security.Config
-		// warning is a part of the only one.
+		// warning is a substring of the only expected warning.
 		warning string
 	}{
 		"nothing about security": {text: "# a comment\nbootstrap.servers=x:1\nrequest.timeout.ms: 5000\n"},
@@ -196,7 +196,7 @@ func TestFilesThatKafkasToolsAccept(t *testing.T) {
 	}
 }
 
-func TestFilesAsEditorsSaveThem(t *testing.T) {
+func TestPropertiesFilesAreParsedHoweverAnEditorSavesThem(t *testing.T) {
 	for _, clean := range []string{
 		"security.protocol=SASL_SSL\nsasl.mechanism=SCRAM-SHA-256\n" + scramJAAS + store("key", "both.p12", "letmein"),
 		overTLS + "ssl.truststore.certificates=\\\n" + continued(stored(t, "ca.pem")),
@@ -232,7 +232,7 @@ func TestFilesAsEditorsSaveThem(t *testing.T) {
 	}
 }
 
-func TestFilesThatAreRefused(t *testing.T) {
+func TestInvalidPropertiesFilesAreRefused(t *testing.T) {
 	variable := func(text string) string {
 		return withLogin + providers + strings.Replace(scramJAAS, "tell-nobody", text, 1)
 	}

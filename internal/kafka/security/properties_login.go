@@ -9,10 +9,10 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
-// awsTokenHandler is the class of AWS's library that logs in to MSK with IAM and OAUTHBEARER.
+// awsTokenHandler is the class of AWS's library that authenticates to MSK with IAM and OAUTHBEARER.
 const awsTokenHandler = "software.amazon.msk.auth.iam.IAMOAuthBearerLoginCallbackHandler"
 
-// clientLogin returns the login of a file whose protocol has one.
+// clientLogin returns the SASL settings of a file whose security.protocol uses SASL.
 func (f *clientFile) clientLogin() *SASL {
 	const kerberos = "is for Kerberos, which Sluice does not support: use a listener with another mechanism, or with client certificates"
 	text := f.value(KeyJAAS)
@@ -110,8 +110,8 @@ func (f *clientFile) userAndPassword(s *SASL) {
 	}
 }
 
-// awsIdentity reads the options of AWS's library for MSK (MSKCredentialProvider). There, too, a profile comes before
-// a role. Policies can name the default of the session.
+// awsIdentity reads the options of AWS's library for MSK (MSKCredentialProvider). There, too, a profile takes precedence over a
+// role. The default session name is the same too, because IAM policies can refer to it.
 func (f *clientFile) awsIdentity(s *SASL) {
 	if profile := f.option("awsProfileName"); profile != "" {
 		s.AWS = &AWS{Profile: profile, STSRegion: f.option("awsStsRegion")}
@@ -130,7 +130,7 @@ func (f *clientFile) awsIdentity(s *SASL) {
 	}
 }
 
-// overridden are the options in sasl.jaas.config that Kafka only reads without these keys (KIP-1139).
+// overridden maps each option of sasl.jaas.config to the key that takes precedence over it in Kafka (KIP-1139).
 var overridden = map[string]string{"clientId": kafkaClientID, "clientSecret": kafkaClientSecret, "scope": kafkaScope}
 
 // clientOAuth reads the client credentials, and the trust store for the token endpoint.
@@ -141,7 +141,7 @@ func (f *clientFile) clientOAuth() *OAuth {
 			"and the options clientId and clientSecret in %s", MechanismOAuthBearer, kafkaTokenURL, KeyJAAS)
 		return nil
 	}
-	// Strimzi's library has a prefix before Kafka's names.
+	// Strimzi's OAuth library uses Kafka's option names with the prefix "oauth.".
 	option := func(name string) string { return trimLikeJava(cmp.Or(f.option(name), f.option("oauth."+name))) }
 	if ca := f.trusted(option, func(string) string { return KeyJAAS }); ca != nil {
 		o.CA = ca

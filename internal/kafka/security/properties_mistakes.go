@@ -12,13 +12,13 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words"
 )
 
-// Java reads any text as properties, so a line in the spelling of another tool is just an unknown key. The checks in this
-// file change nothing of that reading: they only say what seems to have been meant. They name lines and never quote
-// values, which may be secrets.
+// Java accepts any text as a properties file, so a setting in another tool's syntax is just an unknown key. The checks in this
+// file do not change how the file is read. They only point out what the user probably meant. Their messages give line numbers
+// and never quote values, which may be secrets.
 
 // These patterns match the result of plainText.
 var (
-	// setsProtocol matches any spelling of the key before a protocol with TLS, such as "protocol: SSL" in nested YAML.
+	// setsProtocol matches any spelling of security.protocol whose value uses TLS, such as "protocol: SSL" in nested YAML.
 	setsProtocol = regexp.MustCompile(`(?:secur|prot)[\w.-]*["']?[ =:]+["']?(sasl[_-])?(?:ssl|tls)(?:$|[^\w:.])`)
 	// mentionsTLS matches how other clients enable TLS: with a switch, with a store, or in the address of a broker.
 	mentionsTLS = regexp.MustCompile(`^\W*(?:export=|set=)?[\w.-]*(?:ssl|tls)(?:[._-]?enabled?)?["']?[ =:]+["']?(?:true|yes|on|1)\b|` +
@@ -26,7 +26,7 @@ var (
 		`^[^=]*(?:bootstrap|broker).*ssl://`)
 	// beginsJAAS matches the first line of a JAAS file, or of its login module.
 	beginsJAAS = regexp.MustCompile(`^kafka(?:client|server) ?(?:\{|=\{|=$)|^[\w.]*loginmodule=required`)
-	// assigned is the name in a line of a shell script, a Dockerfile, a YAML list or a command line.
+	// assigned captures the name that is assigned in a line from a shell script, a Dockerfile, a YAML list or a command line.
 	assigned = regexp.MustCompile(`^(?:(?:export|set|env|-|-x|-e)=)?([^=: ]*)`)
 )
 
@@ -50,7 +50,7 @@ func aboutSecurity(entries []entry) []entry {
 	})
 }
 
-// letters drops what differs between spellings, as in ssl.truststore.location and ssl.trust-store-location.
+// letters keeps only the letters of a name, so that ssl.truststore.location and ssl.trust-store-location compare equal.
 func letters(name string) string {
 	return strings.Map(func(r rune) rune {
 		if r < 'a' || r > 'z' {
@@ -60,7 +60,7 @@ func letters(name string) string {
 	}, name)
 }
 
-// resembles returns the one of the keys that an entry has in another spelling, or after a prefix.
+// resembles returns the key, among the given keys, that the entry spells differently or writes with a prefix.
 func (e entry) resembles(keys ...string) (key string, found bool) {
 	name := letters(assigned.FindStringSubmatch(e.plainText())[1])
 	i := slices.IndexFunc(keys, func(key string) bool { return strings.HasSuffix(name, letters(key)) })
@@ -83,7 +83,7 @@ func (e entry) respelling(property string) string {
 	return fmt.Sprintf("write it as %s on a line of its own, without a prefix or quotes", property)
 }
 
-// warnOfMissingTLS is for a file whose protocol, which has this name, is not encrypted.
+// warnOfMissingTLS warns if a file seems to ask for TLS although its protocol, given by name, is not encrypted.
 func (f *clientFile) warnOfMissingTLS(name string) {
 	because := fmt.Sprintf("connections are not encrypted, because %s is %s", KeySecurityProtocol, name)
 	if !f.given(KeySecurityProtocol) {
@@ -98,7 +98,7 @@ func (f *clientFile) warnOfMissingTLS(name string) {
 		return
 	}
 	for _, e := range f.entries {
-		// The keys of Kafka's own families get a warning as ignored keys.
+		// Keys with Kafka's own prefixes are skipped here, because they already get a warning as ignored keys.
 		if !inFamily(e.key, families) && !e.isForRegistry() && mentionsTLS.MatchString(e.plainText()) {
 			f.warn("%s, although line %d seems to ask for TLS: set %s to %s or %s", because, e.line, KeySecurityProtocol, ProtocolTLS, ProtocolSASLTLS)
 			return
@@ -106,7 +106,7 @@ func (f *clientFile) warnOfMissingTLS(name string) {
 	}
 }
 
-// misplacedProtocol describes the first entry that was meant to set the protocol, and does not.
+// misplacedProtocol describes the first entry that was meant to set the protocol, but has no effect.
 func (f *clientFile) misplacedProtocol() string {
 	var effective entry
 	for _, e := range f.entries {
@@ -131,7 +131,8 @@ func (f *clientFile) misplacedProtocol() string {
 	return ""
 }
 
-// meantProtocol returns the protocol that an entry seems to ask for; nothing if that is no more than the file has anyway.
+// meantProtocol returns the protocol that an entry seems to ask for, or an empty string if the entry asks for nothing beyond
+// what is already in effect.
 func (e entry) meantProtocol(given bool) string {
 	if strings.HasPrefix(e.key, "ssl.") && !strings.Contains(e.value, KeySecurityProtocol) || e.isForRegistry() {
 		return "" // such as ssl.protocol=TLS
@@ -155,7 +156,7 @@ func (e entry) meantProtocol(given bool) string {
 	return "PROTOCOL"
 }
 
-// otherKindOfFile describes a file that belongs beside client.properties, and was given in its place.
+// otherKindOfFile returns a hint if the file looks like a JAAS or PEM file that was passed instead of client.properties.
 func (f *clientFile) otherKindOfFile() string {
 	switch {
 	case f.given(KeySecurityProtocol):
@@ -168,7 +169,7 @@ func (f *clientFile) otherKindOfFile() string {
 	return ""
 }
 
-// The keys that decide whom a connection trusts, and who it authenticates as.
+// These keys decide which CAs the client trusts and how it authenticates.
 var (
 	tlsKeys  = []string{trustStoreFile, trustStorePassword, trustStorePEM, keyStoreFile, keyStorePassword, keyStorePEM, keyStoreKey, keyPassword, KeyHostNameCheck}
 	saslKeys = []string{KeySASLMechanism, KeyJAAS}
@@ -190,7 +191,8 @@ func (f *clientFile) explainMissing(keys []string) {
 	}
 }
 
-// explainLibrdkafka adds to an error about missing credentials that they are there in the form of kcat.
+// explainLibrdkafka adds a hint to an error about missing credentials if the file has them under the keys of librdkafka and
+// kcat.
 func (f *clientFile) explainLibrdkafka() {
 	if f.given(KeyJAAS) || !f.given("sasl.username") && !f.given("sasl.mechanisms") {
 		return
@@ -201,7 +203,8 @@ func (f *clientFile) explainLibrdkafka() {
 	}
 }
 
-// addToError adds a hint to the errors of a key, and to those that say to check it. It reports whether there are any.
+// addToError adds a hint to the error of a key, and to any error that lists the key as a possible cause. It reports whether it
+// found such an error.
 func (f *clientFile) addToError(key, hint string) (added bool) {
 	for failed, message := range f.wrong {
 		if failed == key || slices.Contains(f.suspects[failed], key) {
@@ -218,10 +221,10 @@ var (
 	commentAfterJAAS = regexp.MustCompile(`;\s*#[^;]*$`)
 )
 
-// provenKeys need no warning about their values: a value that can be used is right, whatever it looks like.
+// provenKeys need no warning about odd-looking values, because a wrong value for these keys causes an error anyway.
 var provenKeys = []string{KeyJAAS, trustStoreFile, trustStorePassword, trustStorePEM, keyStoreFile, keyStorePassword, keyStorePEM, keyStoreKey, keyPassword}
 
-// explainValues names what belongs to the values that were read, although it was probably not meant to.
+// explainValues points out quotes, comments and other stray text that have probably become part of a value by mistake.
 func (f *clientFile) explainValues() {
 	for _, key := range f.read {
 		hint := strayText(key, trimLikeJava(f.values[key]))
@@ -231,7 +234,7 @@ func (f *clientFile) explainValues() {
 	}
 }
 
-// strayText does not say which characters a value has, because it may be a secret.
+// strayText describes the stray text in a value, if there is any. It never quotes the value, which may be a secret.
 func strayText(key, value string) string {
 	typed, comment := asTyped(value), trailingComment
 	if key == KeyJAAS {
@@ -255,7 +258,8 @@ func strayText(key, value string) string {
 
 func isInvisible(r rune) bool { return !unicode.IsPrint(r) && !strings.ContainsRune("\t\r\n", r) }
 
-// keyName ends with the first character that no key has. If that was meant as the separator, the value follows it.
+// keyName matches a key up to and including the first character that is not valid in keys. That character may have been meant
+// as the separator, so the text after it could be a secret value.
 var keyName = regexp.MustCompile(`(?s)^\W*[\w.-]*.?`)
 
 // shownKey quotes a key for a message.
@@ -268,10 +272,12 @@ func shownKey(key string) string {
 	return words.Quote(name)
 }
 
-// afterPath matches a comment, and the property of a line that was continued by mistake. Both may have a password.
+// afterPath matches text that follows a path by mistake: a comment, or the next property after a stray line continuation.
+// Either may contain a password.
 var afterPath = regexp.MustCompile(`(?s)(\s[#!]|\s//|=|-----BEGIN).+`)
 
-// longestShownPath is shorter than a store in Base64, which may stand in place of its path.
+// longestShownPath limits the paths in messages, so that a Base64-encoded store that was pasted in place of its path is not
+// printed.
 const longestShownPath = 255
 
 // shownPath prepares the path of a store for a message.

@@ -17,7 +17,7 @@ func wantClean(t *testing.T, message string) {
 	}
 }
 
-func TestAFileThatSeemsToAskForTLSAndGetsNoneCausesAWarning(t *testing.T) {
+func TestIneffectiveTLSSettingInAPropertiesFileCausesAWarning(t *testing.T) {
 	const respell = "write it as security.protocol=SSL on a line of its own"
 	for name, c := range map[string]struct{ text, want string }{
 		"a no-break space":           {"\u00a0security.protocol=SSL", "line 1 seems to set it: its key has the character U+00A0"},
@@ -67,7 +67,7 @@ func TestAFileThatSeemsToAskForTLSAndGetsNoneCausesAWarning(t *testing.T) {
 	}
 }
 
-func TestAFileThatMeansWhatItSaysCausesNoWarning(t *testing.T) {
+func TestCorrectPropertiesFileCausesNoWarning(t *testing.T) {
 	t.Setenv("SLUICE_TEST_SSL", "PLAINTEXT")
 	for _, text := range []string{
 		"security.protocol=PLAINTEXT\n# security.protocol=SSL",
@@ -85,7 +85,7 @@ func TestAFileThatMeansWhatItSaysCausesNoWarning(t *testing.T) {
 	}
 }
 
-func TestKeysAndValuesThatHaveAnotherEffectThanMeantCauseAWarning(t *testing.T) {
+func TestMistypedKeysAndValuesCauseAWarning(t *testing.T) {
 	for text, want := range map[string]string{
 		"\u00a0ssl.truststore.location=/a":               "line 2 seems to set ssl.truststore.location, but has no effect: its key has the character U+00A0",
 		"spring.kafka.ssl.key-store-location=/a":         "line 2 seems to set ssl.keystore.location",
@@ -103,7 +103,7 @@ func TestKeysAndValuesThatHaveAnotherEffectThanMeantCauseAWarning(t *testing.T) 
 	}
 }
 
-func TestAnErrorNamesTheSlipThatCausedIt(t *testing.T) {
+func TestPropertiesErrorNamesTheTypoThatCausedIt(t *testing.T) {
 	const quotes, comment, convert = "quotes are part of the value of ", "a comment on the same line is part of the value of ", "convert it to PKCS #12"
 	const trustFile, jaas = overTLS + "ssl.truststore.location=", `x.PlainLoginModule required username='me' password='tell-nobody';`
 	for name, c := range map[string]struct{ text, want string }{
@@ -141,7 +141,7 @@ func TestAnErrorNamesTheSlipThatCausedIt(t *testing.T) {
 	}
 }
 
-func TestFilesFarAboveTheLimitAreRefusedInOneLine(t *testing.T) {
+func TestHugeFilesAreRefusedWithAOneLineError(t *testing.T) {
 	large := fileWith(t, stored(t, "ca.pem"))
 	if err := os.Truncate(large, 40<<20); err != nil {
 		t.Fatal(err)

@@ -17,13 +17,13 @@ import (
 // keyProviders lists the config providers, which keep secrets out of the file (KIP-421).
 const keyProviders = "config.providers"
 
-// mostVariables is the limit for one value. Each can stand for a file.
+// mostVariables limits the variables in one value, because each variable can expand to a whole file.
 const mostVariables = 16
 
 // variable is ${provider:name} or ${provider:path:name}.
 var variable = regexp.MustCompile(`\$\{([^}:]*):(?:([^}:]*):)?([^}]*)\}`)
 
-// substitute replaces the variables of the providers that the file lists. Others are text.
+// substitute expands the variables of the config providers that the file lists. Other variables stay literal text.
 func (f *clientFile) substitute(key, value string) string {
 	if !strings.Contains(value, "${") {
 		return value
@@ -45,7 +45,7 @@ func (f *clientFile) substitute(key, value string) string {
 	})
 }
 
-// provide does what the provider does whose keys begin with prefix.
+// provide resolves a variable as Kafka's config provider would. The provider is configured by the keys that begin with prefix.
 func (f *clientFile) provide(prefix, path, name string) (string, error) {
 	const ofKafka = "org.apache.kafka.common.config.provider."
 	allowedPaths := f.values[prefix+".param.allowed.paths"]
@@ -87,7 +87,8 @@ func fromProperties(path, name, allowedPaths string) (string, error) {
 	return value, nil
 }
 
-// readAllowed reads a file of a provider. Unlike the file of the tools, Kafka reads these as UTF-8.
+// readAllowed reads a config provider's file if allowed.paths permits it. Kafka reads these files as UTF-8, unlike the
+// properties file itself.
 func readAllowed(path, allowedPaths string) (string, error) {
 	contains := func(allowed string) bool {
 		below, err := filepath.Rel(trimLikeJava(allowed), path)

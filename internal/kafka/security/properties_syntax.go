@@ -21,7 +21,7 @@ import (
 // largestFile is the limit for a properties file, and for each file that it names.
 const largestFile = 4 << 20
 
-// readFile also reads pipes. Errors continue a sentence that begins with the name of the file.
+// readFile reads a file or a pipe, up to largestFile bytes. Errors continue a sentence that begins with the name of the file.
 func readFile(path string) ([]byte, error) {
 	var raw []byte
 	file, err := os.Open(path)
@@ -64,7 +64,7 @@ const blanks = " \t\f"
 
 var (
 	lineEnds = strings.NewReplacer("\r\n", "\n", "\r", "\n")
-	// property has a key, a separator and a value.
+	// property splits a line into its key and its value.
 	property = regexp.MustCompile(`(?s)^((?:[^\\=: \t\f]|\\.)*)[ \t\f]*[=:]?[ \t\f]*(.*)$`)
 	// blanksAfterBackslash are invisible in an editor, and end a line that was meant to continue.
 	blanksAfterBackslash = regexp.MustCompile(`\\[ \t]+([\r\n])`)
@@ -85,7 +85,7 @@ func parseProperties(text string) (map[string]string, error) {
 	return valuesOf(entries), nil
 }
 
-// valuesOf takes the last value of a key that is repeated, as Java does.
+// valuesOf maps each key to its value. If a key is repeated, the last value wins, as in Java.
 func valuesOf(entries []entry) map[string]string {
 	values := map[string]string{}
 	for _, e := range entries {
@@ -100,7 +100,7 @@ func parseEntries(text string) ([]entry, error) {
 	var entries []entry
 	var joined []byte
 	number, first := 0, 0
-	// The empty line ends a last one that continues.
+	// The appended newline terminates a final line that ends with a continuation backslash.
 	for line := range strings.SplitSeq(lineEnds.Replace(text)+"\n", "\n") {
 		number++
 		line = strings.TrimLeft(line, blanks)
@@ -126,7 +126,7 @@ func parseEntries(text string) ([]entry, error) {
 	return entries, nil
 }
 
-// unescapeProperty works in UTF-16, in which two escapes can be one character.
+// unescapeProperty decodes backslash escapes. It works in UTF-16, because two \u escapes can form a surrogate pair.
 func unescapeProperty(text string) (string, bool) {
 	var out []uint16
 	for in := utf16.Encode([]rune(text)); len(in) > 0; in = in[1:] {

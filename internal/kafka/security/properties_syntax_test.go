@@ -7,7 +7,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 )
 
-func TestPropertiesSyntax(t *testing.T) {
+func TestPropertiesAreParsedAsInJava(t *testing.T) {
 	type values = map[string]string
 	for name, c := range map[string]struct {
 		text string

@@ -41,8 +41,8 @@ func (f *clientFile) clientTLS() *TLS {
 	return t
 }
 
-// trusted returns the CAs of a trust store; nil if none is configured. It gets settings by Kafka's keys, and reports
-// errors under the key that where returns for them.
+// trusted returns the CAs of the trust store, or nil if none is configured. get looks up a setting by Kafka's key, and where
+// returns the key under which to report an error about that setting.
 func (f *clientFile) trusted(get, where func(key string) string) []byte {
 	from := storeSource{key: where(trustStoreFile), path: get(trustStoreFile)}
 	if from.path == "" {
@@ -65,7 +65,7 @@ func (f *clientFile) trusted(get, where func(key string) string) []byte {
 	return bundle
 }
 
-// faultStore records the error of a store that has its passwords in these keys.
+// faultStore records the error of a key store or trust store. passwords are the keys that hold the store's passwords.
 func (f *clientFile) faultStore(from storeSource, err error, passwords ...string) {
 	f.fault(from.key, "%s", from.explain(err))
 	if errors.Is(err, tlskeys.ErrPassword) {
@@ -83,7 +83,7 @@ func (s storeSource) read() ([]byte, error) {
 	return readFile(s.path)
 }
 
-// explain continues a sentence that begins with the key.
+// explain describes an error as the rest of a sentence that begins with the key.
 func (s storeSource) explain(err error) string {
 	switch {
 	case s.path != "":
@@ -127,7 +127,7 @@ func (f *clientFile) clientKeys() []ClientKey {
 	return keys
 }
 
-// openKeys returns the keys of a store that Go can use, those with an expired certificate last.
+// openKeys returns the usable keys of a store. Keys whose certificate has expired come last.
 func (f *clientFile) openKeys(raw []byte) ([]ClientKey, error) {
 	ofStore, ofKeys := f.value(keyStorePassword), f.value(keyPassword)
 	store, err := tlskeys.OpenStore(raw, ofStore)
@@ -170,7 +170,7 @@ func openKey(entry tlskeys.Key, ofKeys, ofStore string) (ClientKey, error) {
 	return ClientKey{Certificate: certificates, Key: Secret(key)}, err
 }
 
-// restrict applies the versions and cipher suites of the file, and warns where Go cannot.
+// restrict applies the file's TLS versions and cipher suites, and warns about restrictions that Go cannot apply.
 func (f *clientFile) restrict(t *TLS) {
 	f.used[defaultProtocol] = true // it is the newest version, and a newer one is not weaker
 	if versions := splitList(f.value(enabledProtocols)); len(versions) > 0 && !slices.Contains(versions, "TLSv1.2") {

@@ -5,7 +5,7 @@ import (
 	"strings"
 )
 
-// Keys of the login.
+// These keys hold the SASL mechanism and credentials.
 const (
 	KeySASLMechanism = "sasl.mechanism"
 	KeyUsername      = "username"
@@ -13,7 +13,7 @@ const (
 	KeyJAAS          = "sasl.jaas.config"
 )
 
-// sasl returns nil if no key is about SASL.
+// sasl reads the SASL settings. It returns nil if the data has none.
 func (r *reader) sasl() *SASL {
 	s := SASL{}
 	var nameFrom, passwordFrom, password string
@@ -46,8 +46,8 @@ func (r *reader) sasl() *SASL {
 	return &s
 }
 
-// mechanism returns the configured mechanism, else the one that follows from the other keys; empty if none is about a
-// login.
+// mechanism returns the configured mechanism, or else the mechanism that the other keys imply. It is empty if no key configures
+// SASL.
 func (r *reader) mechanism(oauth, user bool) string {
 	of := moduleMechanisms[r.jaas.module]
 	given := r.text(KeySASLMechanism)

@@ -47,7 +47,7 @@ func (r *reader) faultProtocol() {
 	r.fault(KeySecurityProtocol, "must be one of %s, %s, %s, %s", ProtocolPlain, ProtocolTLS, ProtocolSASLPlain, ProtocolSASLTLS)
 }
 
-// encryption returns nil if the protocol does not use TLS.
+// encryption returns the TLS settings that fit the protocol, or nil if the protocol does not use TLS.
 func (r *reader) encryption(given *TLS, encrypted bool) *TLS {
 	switch {
 	case encrypted && given == nil:
@@ -57,6 +57,6 @@ func (r *reader) encryption(given *TLS, encrypted bool) *TLS {
 	case given != nil && (len(given.CA) > 0 || len(given.Certificate) > 0):
 		r.fault(KeySecurityProtocol, "is not encrypted, but there are certificates")
 	}
-	// Kafka's own clients ignore the setting for host names then.
+	// Without TLS, Kafka's own clients also ignore the setting for host name verification.
 	return nil
 }

@@ -9,26 +9,23 @@ import (
 )
 
 const (
-	// maxAnswer is the maximum length of an answer, in bytes, from brokers that are run by
-	// users. The options of 10,000 topics have
-	// about 15 MB, the metadata of 400,000 partitions as many; decoded, an answer takes
-	// up to five times its length.
+	// maxAnswer is the maximum size in bytes of a response from brokers that tenants run. The configs of 10,000 topics take
+	// about 15 MB, as does the metadata of 400,000 partitions. A decoded response takes up to five times its encoded size.
 	maxAnswer = 24 << 20
-	// MaxBrokers is the maximum number of brokers of such a cluster: franz-go keeps several
-	// hundred bytes for each.
+	// MaxBrokers is the maximum number of brokers in a tenant's cluster, because franz-go keeps several hundred bytes for each.
 	MaxBrokers = 10_000
 )
 
-// metadataKey is Metadata's in Kafka's protocol.
+// metadataKey is the API key of the Metadata request.
 const metadataKey = 3
 
-// boundedConn refuses answers that would need too much memory, before they are read. It handles
-// unencrypted requests and answers, as franz-go writes and reads them.
+// boundedConn refuses answers that would need too much memory, before they are read. It sits above TLS, so it sees requests and
+// responses in plaintext.
 type boundedConn struct {
 	net.Conn
 	// metadata has the versions of the Metadata requests under way, by correlation ID.
 	metadata sync.Map
-	// head is the part of an answer that was read ahead, left the length of the rest.
+	// head is the start of the current response, which was read ahead. left is the number of bytes that follow it.
 	head []byte
 	left int
 }
@@ -59,7 +56,7 @@ func (c *boundedConn) Read(p []byte) (int, error) {
 	return n, err
 }
 
-// begin reads the length of an answer, and the part that has the number of brokers.
+// begin reads ahead at the start of a response, and refuses the response if it is too large or lists too many brokers.
 func (c *boundedConn) begin() error {
 	var start [4 + 14]byte
 	if _, err := io.ReadFull(c.Conn, start[:4]); err != nil {

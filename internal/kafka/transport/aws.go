@@ -46,13 +46,13 @@ func awsLogin(s security.SASL, timeout time.Duration) (Mechanism, error) {
 	})}, nil
 }
 
-// awsChain returns the SDK's default credential chain, or the profile or role of the login. All of them cache
+// awsChain returns the SDK's default credential chain, or the profile or role that the SASL settings name. All of them cache
 // credentials, and renew them before they expire.
 func awsChain(s security.SASL, timeout time.Duration) (aws.CredentialsProvider, error) {
 	ctx, cancel := context.WithTimeout(context.Background(), timeout)
 	defer cancel()
-	// All logins share one request, which outlives their contexts (aws.CredentialsCache). Without a timeout of
-	// its own, one request that is never answered would block them all.
+	// All connections share one request for credentials, which outlives their contexts (aws.CredentialsCache). Without a
+	// timeout of its own, one request that is never answered would block them all.
 	client := awshttp.NewBuildableClient().WithTimeout(timeout)
 	loaded, err := config.LoadDefaultConfig(ctx, append(awsChoice(s),
 		config.WithHTTPClient(client),
@@ -88,8 +88,8 @@ func awsChoice(s security.SASL) []func(*config.LoadOptions) error {
 	return options
 }
 
-// awsFailure classifies an error of the chain. Its text goes into the status of topics, so it has no secrets, and
-// nothing that differs with each attempt, such as the ID of a request.
+// awsFailure classifies an error from the AWS credential chain. Its text goes into the status of topics, so it has no secrets,
+// and nothing that differs with each attempt, such as the ID of a request.
 func awsFailure(err error) error {
 	const (
 		doing  = "getting AWS credentials"

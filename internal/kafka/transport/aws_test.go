@@ -59,8 +59,8 @@ var roles = map[string]func(t *testing.T, url string){
 	},
 }
 
-// issuer is STS, the Pod Identity agent and the instance metadata service. Its first keys expire in half a
-// minute, the others in six hours.
+// issuer is a fake of STS, the Pod Identity agent and the instance metadata service. Its first keys expire in half a minute,
+// the others in six hours.
 type issuer struct {
 	issued, refused atomic.Int32
 	hangs           atomic.Bool
@@ -141,7 +141,7 @@ func TestCredentialsOfARoleAreRenewedAndCached(t *testing.T) {
 	}
 }
 
-func TestARequestToAWSThatHangsDoesNotBlockLaterLogins(t *testing.T) {
+func TestHangingAWSRequestDoesNotBlockLaterAuthentication(t *testing.T) {
 	for role := range roles {
 		t.Run(role, func(t *testing.T) {
 			ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
@@ -184,7 +184,7 @@ func TestTheOutputOfACredentialProcessIsNotQuoted(t *testing.T) {
 	}
 }
 
-func TestConfiguredKeysUseNothingOfTheProcess(t *testing.T) {
+func TestConfiguredAWSKeysIgnoreTheAWSConfigurationOfTheProcess(t *testing.T) {
 	i := startIssuer(t, "Pod Identity")
 	t.Setenv("AWS_PROFILE", "missing") // loading the configuration fails
 	if _, err := Login(security.SASL{Mechanism: security.MechanismAWSMSKIAM}, time.Minute); err == nil {
@@ -220,7 +220,7 @@ func startSTS(t *testing.T) *atomic.Int32 {
 	return &requests
 }
 
-func TestTheProfileOrRoleOfAPropertiesFile(t *testing.T) {
+func TestAWSProfileOrRoleFromAPropertiesFileIsUsed(t *testing.T) {
 	for options, want := range map[string]string{
 		``:                         "OWN,",
 		`awsProfileName="keys"`:    "PROFILE,",

@@ -15,18 +15,18 @@ import (
 
 // Dialer makes the connections of a client.
 type Dialer struct {
-	// hosts, if set, are the only ones to connect to.
+	// hosts, if set, are the only hosts that the dialer connects to.
 	hosts Hosts
-	// timeout bounds dialling and the handshake, each.
+	// timeout applies separately to dialing and to the TLS handshake.
 	timeout time.Duration
 	// tls has the client's own settings; nil if it does not use TLS.
 	tls *security.TLS
-	// latest is what the latest connection with TLS used; nil before the first one.
+	// latest has the parsed settings of the most recent TLS connection, or nil if there are none yet.
 	latest atomic.Pointer[encryption]
 }
 
-// NewDialer returns a dialer that uses TLS if tls is set or a host requires it, and only connects to
-// hosts if that is set. The timeout applies to dialling and to the handshake, each.
+// NewDialer returns a dialer that uses TLS if tls is set or a host requires it. If hosts is set, the dialer connects only to
+// those hosts. The timeout applies separately to dialing and to the TLS handshake.
 func NewDialer(tls *security.TLS, hosts Hosts, timeout time.Duration) (*Dialer, error) {
 	d := &Dialer{hosts: hosts, timeout: timeout, tls: tls}
 	if tls == nil {
@@ -46,7 +46,7 @@ func (d *Dialer) TLS() *security.TLS {
 	return nil
 }
 
-// encryption parses settings, unless they are those of the latest connection.
+// encryption parses TLS settings, or reuses the previous result if the settings are unchanged.
 func (d *Dialer) encryption(settings *security.TLS) (*encryption, error) {
 	if latest := d.latest.Load(); latest != nil && latest.settings == settings {
 		return latest, nil
@@ -108,7 +108,7 @@ func (d *Dialer) encrypt(ctx context.Context, conn net.Conn, settings *security.
 	return tlsConn{Conn: secured, encryption: e, address: address}, nil
 }
 
-// bounded limits the answers of brokers that are run by users.
+// bounded limits the size of responses if the brokers are run by a tenant.
 func (d *Dialer) bounded(conn net.Conn) net.Conn {
 	if d.hosts == nil {
 		return conn
@@ -145,7 +145,8 @@ func (c farConn) Write(p []byte) (int, error) {
 	return n, withAddress(err, c.far)
 }
 
-// withAddress modifies err in place: each call made its own, so nobody else holds it yet.
+// withAddress removes the local address from a network error, and replaces the remote address if far is set. Modifying err in
+// place is safe, because each call creates a new error.
 func withAddress(err error, far net.Addr) error {
 	if op, ok := errors.AsType[*net.OpError](err); ok {
 		op.Source = nil
@@ -156,9 +157,8 @@ func withAddress(err error, far net.Addr) error {
 	return err
 }
 
-// plainConn detects a server that uses TLS by its alert, which begins with the type 21 and the
-// major version 3 (RFC 8446, section 5.1). An answer from Kafka would begin with its length, which
-// would be 336 MiB.
+// plainConn detects a server that uses TLS by its alert, which begins with the type 21 and the major version 3 (RFC 8446,
+// section 5.1). A Kafka response that began with these bytes would be 336 MiB long.
 type plainConn struct {
 	net.Conn
 	address string

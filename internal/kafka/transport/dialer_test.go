@@ -82,7 +82,7 @@ func greet(conn net.Conn, config *tls.Config) {
 	_, _ = conn.Write(append(binary.BigEndian.AppendUint32(nil, uint32(len(name))), name...))
 }
 
-func TestTLSSettingsOfEachConnection(t *testing.T) {
+func TestEachConnectionUsesTheCurrentTLSSettings(t *testing.T) {
 	old, renewed := newCA(t, "old"), newCA(t, "new")
 	server, port := startGreeter(t)
 	hosts := &changingHosts{}
@@ -147,7 +147,7 @@ func greeting(t *testing.T, conn net.Conn) string {
 	return string(name)
 }
 
-func TestARefusedCertificateIsNamed(t *testing.T) {
+func TestErrorNamesTheClientCertificateThatTheBrokerRefused(t *testing.T) {
 	own, other := newCA(t, "own"), newCA(t, "other")
 	server, port := startGreeter(t)
 	server.Store(serverOf(t, own))

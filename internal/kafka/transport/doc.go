@@ -1,3 +1,3 @@
-// Package transport connects to the brokers of a Kafka cluster: it dials, encrypts and
-// logs in, and classifies what goes wrong on the way.
+// Package transport connects to the brokers of a Kafka cluster: it dials, encrypts and authenticates, and classifies connection
+// errors.
 package transport

@@ -10,9 +10,8 @@ import (
 
 // Classes of errors, which internal/kafka documents and exports too.
 var (
-	// ErrAuthentication means that the login failed: SASL_AUTHENTICATION_FAILED,
-	// UNSUPPORTED_SASL_MECHANISM or ILLEGAL_SASL_STATE, credentials that a mechanism
-	// cannot use, or a token endpoint that gives no token.
+	// ErrAuthentication means that authentication failed: SASL_AUTHENTICATION_FAILED, UNSUPPORTED_SASL_MECHANISM or
+	// ILLEGAL_SASL_STATE, credentials that a mechanism cannot use, or a token endpoint that gives no token.
 	ErrAuthentication = errors.New("not authenticated")
 	// ErrTLS means that the TLS handshake failed: one side did not accept the other's
 	// certificate, or only one side uses TLS.

@@ -18,7 +18,7 @@ type Hosts interface {
 
 // Host is how to connect to a port of a broker.
 type Host struct {
-	// IP address of the broker, and its Port, which may be another one than was asked for.
+	// IP and Port are the address to dial. The port may differ from the requested port.
 	IP, Port string
 	// TLS, if set, replaces the client's own settings for this connection. The certificates are
 	// parsed again if the pointer is not that of the previous connection.

@@ -16,16 +16,15 @@ import (
 	"github.com/sluice-kafka/sluice/internal/kafka/security"
 )
 
-// Mechanism is franz-go's mechanism for a login.
+// Mechanism is a franz-go SASL mechanism that can be told about failed authentication.
 type Mechanism interface {
 	sasl.Mechanism
-	// Refused reports that a login has failed. A session does not learn that: a broker may answer
-	// SASL_AUTHENTICATION_FAILED without a challenge, as Redpanda and Strimzi's OAuth library do.
+	// Refused tells the mechanism that a broker has refused its credentials. The SASL session cannot detect that itself,
+	// because a broker may answer SASL_AUTHENTICATION_FAILED without a challenge, as Redpanda and Strimzi's OAuth library do.
 	Refused()
 }
 
-// Login returns the mechanism for a login. The timeout bounds each request for a
-// token or for AWS credentials.
+// Login returns the mechanism for the given SASL settings. The timeout bounds each request for a token or for AWS credentials.
 func Login(s security.SASL, timeout time.Duration) (Mechanism, error) {
 	switch s.Mechanism {
 	case security.MechanismOAuthBearer:
@@ -58,12 +57,12 @@ func Login(s security.SASL, timeout time.Duration) (Mechanism, error) {
 	return l, nil
 }
 
-// login classifies the errors of a mechanism.
+// login wraps a SASL mechanism and classifies its errors.
 type login struct {
 	sasl.Mechanism
-	// as names mechanism and user.
+	// as names the mechanism and the user, for error messages.
 	as string
-	// refused, if set, is called when the broker refuses the login.
+	// refused, if set, is called when the broker refuses the credentials.
 	refused func()
 }
 
@@ -104,7 +103,7 @@ func (s loginSession) Challenge(answer []byte) (bool, []byte, error) {
 	return done, next, err
 }
 
-// Advice says what to check where a broker refuses a login.
+// Advice tells the user what to check when a broker refuses authentication.
 func Advice(s *security.SASL) string {
 	switch {
 	case s == nil:

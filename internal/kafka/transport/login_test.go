@@ -10,7 +10,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/kafka/security"
 )
 
-func TestKeysOfAWS(t *testing.T) {
+func TestAWSKeysComeFromTheSettingsOrTheEnvironment(t *testing.T) {
 	const broker = "b-1.demo.abcdef.c2.kafka.eu-west-1.amazonaws.com:9098"
 	environment := map[string]string{"AWS_ACCESS_KEY_ID": "KEY-OF-ENV", "AWS_SECRET_ACCESS_KEY": "tell-nobody", "AWS_SESSION_TOKEN": "session"}
 	tests := map[string]struct {
@@ -59,7 +59,7 @@ func TestKeysOfAWS(t *testing.T) {
 	}
 }
 
-func TestAHostWithoutARegionIsALoginThatFails(t *testing.T) {
+func TestMSKAuthenticationFailsForAHostWithoutARegion(t *testing.T) {
 	t.Setenv("AWS_REGION", "")
 	t.Setenv("AWS_DEFAULT_REGION", "")
 	mechanism, err := Login(security.SASL{Mechanism: security.MechanismAWSMSKIAM, Username: "KEY", Password: "tell-nobody"}, time.Second)

@@ -37,13 +37,13 @@ func trust(bundle []byte) (roots *x509.CertPool, whom string, err error) {
 	return roots, "the configured CA (" + strings.Join(names, ", ") + ")", nil
 }
 
-// encryption is how connections are encrypted.
+// encryption is the parsed form of a client's TLS settings.
 type encryption struct {
-	// settings that the rest was parsed from.
+	// settings are the source of the other fields.
 	settings *security.TLS
 	// config has no ServerName, which is set for each connection.
 	config *tls.Config
-	// whom describes the trusted CAs, as the client's certificate.
+	// trustedCAs and clientCertificateHint describe the trusted CAs and the client certificate in error messages.
 	whom, as string
 }
 
@@ -68,7 +68,7 @@ func newEncryption(t *security.TLS) (*encryption, error) {
 	return e, nil
 }
 
-// identify has connections send the first certificate that the broker accepts.
+// identify makes connections present the first of the client certificates that the broker accepts.
 func (e *encryption) identify(keys []security.ClientKey) error {
 	var pairs []*tls.Certificate
 	var names []string
@@ -82,8 +82,8 @@ func (e *encryption) identify(keys []security.ClientKey) error {
 	}
 	e.config.GetClientCertificate = func(request *tls.CertificateRequestInfo) (*tls.Certificate, error) {
 		accepted := slices.IndexFunc(pairs, func(pair *tls.Certificate) bool { return request.SupportsCertificate(pair) == nil })
-		// Go would only send a certificate from a CA that the broker names. Without one, the
-		// broker could not report what is wrong with it.
+		// If the broker accepts none, send the first certificate anyway. Go would send no certificate, and the broker could
+		// then not report what is wrong with it.
 		return pairs[max(accepted, 0)], nil
 	}
 	e.as = fmt.Sprintf("this client's certificate is that of %s; check that the broker trusts its CA", strings.Join(names[:min(len(names), words.Few)], ", or that of "))
@@ -95,7 +95,8 @@ func (e *encryption) configFor(host string) *tls.Config {
 	config := e.config.Clone()
 	config.ServerName = host
 	if e.settings.SkipHostName || e.settings.MatchCommonName {
-		// Go's own verification always compares the host name, and only with alternative names: this one replaces it.
+		// Go's built-in verification always checks the host name, and only against subject alternative names, so
+		// VerifyConnection replaces it.
 		config.InsecureSkipVerify = true
 		config.VerifyConnection = func(state tls.ConnectionState) error {
 			if err := e.verify(state.PeerCertificates, host); err != nil {
@@ -117,7 +118,8 @@ func (e *encryption) verify(sent []*x509.Certificate, host string) error {
 	if err != nil || e.settings.SkipHostName {
 		return err
 	}
-	// Go applies the constraints of a CA only to alternative names.
+	// Go applies a CA's name constraints only to subject alternative names, so the common name must not be used if a CA has
+	// constraints.
 	constrains := func(ca *x509.Certificate) bool { return len(ca.PermittedDNSDomains)+len(ca.ExcludedDNSDomains) > 0 }
 	if len(own.DNSNames) == 0 && !slices.ContainsFunc(slices.Concat(chains...), constrains) {
 		own = x509.Certificate{DNSNames: []string{own.Subject.CommonName}, IPAddresses: own.IPAddresses}

@@ -60,12 +60,12 @@ func handshake(t *testing.T, settings *security.TLS, host string, server *tls.Co
 	return <-observed, nil
 }
 
-func TestTheCommonNameCountsOnlyAsInJava(t *testing.T) {
+func TestHostNameIsMatchedAgainstTheCommonNameAsInJava(t *testing.T) {
 	ca, other := newAuthority(t, "ca"), newAuthority(t, "other")
 	for name, c := range map[string]struct {
 		subject testkafka.Subject
 		host    string
-		// strict is without MatchCommonName, and stranger of another CA.
+		// strict turns MatchCommonName off, and stranger uses a certificate from another CA.
 		strict, stranger bool
 		wantErr          string
 	}{
@@ -89,7 +89,7 @@ func TestTheCommonNameCountsOnlyAsInJava(t *testing.T) {
 	}
 }
 
-func TestTheCommonNameDoesNotEvadeConstraints(t *testing.T) {
+func TestCommonNameCannotBypassTheNameConstraintsOfACA(t *testing.T) {
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	if err != nil {
 		t.Fatal(err)
@@ -111,7 +111,7 @@ func TestTheCommonNameDoesNotEvadeConstraints(t *testing.T) {
 	}
 }
 
-func TestTheKeyOfAnAcceptedCAIsSent(t *testing.T) {
+func TestClientSendsTheCertificateWhoseCATheBrokerAccepts(t *testing.T) {
 	ca := newAuthority(t, "ca")
 	settings, accepted := settingsOf(t, newAuthority(t, "other"), "stranger"), settingsOf(t, ca, "me")
 	settings.CA, settings.OtherKeys = ca.CA(), []security.ClientKey{{Certificate: accepted.Certificate, Key: accepted.Key}}

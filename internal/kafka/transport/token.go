@@ -20,7 +20,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/kafka/security"
 )
 
-// tokens requests a token and keeps it for later connections.
+// tokens fetches an OAuth token and caches it for later connections.
 type tokens struct {
 	// endpoint is where tokens come from, as errors name it.
 	endpoint   string
@@ -32,13 +32,13 @@ type tokens struct {
 
 	mu    sync.Mutex
 	token string
-	// renew is when to request a new one: before the token expires, because brokers then ask for a
-	// new login (KIP-368). Zero means never.
+	// renew is when to request a new token, or zero for never. It is before the token expires, because brokers then require
+	// reauthentication (KIP-368).
 	renew time.Time
 	// issued is when the token was requested, and refused reports that a broker has refused it.
 	issued  time.Time
 	refused bool
-	// keep is how long after that it is used even so.
+	// keep is how long after issued a refused token is still used, as a backoff.
 	keep time.Duration
 	// failed is the last error. It is returned until retry, so that not every connection requests a
 	// token again.
@@ -53,7 +53,7 @@ const (
 	longestKeep = time.Minute
 )
 
-// newTokens fails where the settings cannot be used.
+// newTokens returns a token source, or an error if the settings are invalid.
 func newTokens(o security.OAuth, timeout time.Duration) (*tokens, error) {
 	switch {
 	case !security.IsTokenURL(o.TokenURL):
@@ -93,8 +93,8 @@ func newTokens(o security.OAuth, timeout time.Duration) (*tokens, error) {
 	}, nil
 }
 
-// auth returns a token for a login. The context ends with the client, so each request for a token has
-// its own timeout, which is shorter than that of a call.
+// auth returns the cached token, or requests a new one. The context ends with the client, so each request for a token has its
+// own timeout, which is shorter than that of a call.
 func (t *tokens) auth(ctx context.Context) (oauth.Auth, error) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -129,8 +129,9 @@ func (t *tokens) usable(now time.Time) bool {
 	return t.token != "" && (t.renew.IsZero() || now.Before(t.renew)) && (!t.refused || now.Before(t.issued.Add(t.keep)))
 }
 
-// replace has the token replaced because a broker refused it: it may be revoked, or its key withdrawn. If
-// its successors are refused too, the cause is another one, and each is kept twice as long.
+// replace marks the token for replacement because a broker refused it. The token may have been revoked, or its signing key
+// withdrawn. If the replacements are refused too, the cause lies elsewhere, so each replacement is kept twice as long as the
+// previous one.
 func (t *tokens) replace() {
 	t.mu.Lock()
 	defer t.mu.Unlock()

@@ -45,7 +45,7 @@ func answerJSON(status int, body string) http.HandlerFunc {
 	}
 }
 
-func TestATokenIsAskedForOnceUntilItIsOld(t *testing.T) {
+func TestTokenIsCachedUntilItIsDueForRenewal(t *testing.T) {
 	var asked string
 	tokens, requests := endpointFor(t, func(w http.ResponseWriter, r *http.Request) {
 		asked = r.FormValue("grant_type") + " " + r.FormValue("scope")
@@ -80,7 +80,7 @@ func TestATokenIsAskedForOnceUntilItIsOld(t *testing.T) {
 	}
 }
 
-func TestRefusedTokensAreReplacedMoreAndMoreSlowly(t *testing.T) {
+func TestRefusedTokensAreReplacedWithExponentialBackoff(t *testing.T) {
 	tokens, requests := endpointFor(t, answerJSON(200, `{"access_token":"token"}`))
 	start := time.Now()
 	now := start
@@ -102,7 +102,7 @@ func TestRefusedTokensAreReplacedMoreAndMoreSlowly(t *testing.T) {
 	if want := []int{0, 0, 1, 3, 7, 15, 31, 63, 123, 183}; !slices.Equal(seconds, want) {
 		t.Errorf("tokens were requested in the seconds %v, want %v", seconds, want)
 	}
-	// Long after that, a refusal is a first one again.
+	// After a long time, the backoff starts over.
 	now, seconds = start.Add(time.Hour), nil
 	login()
 	tokens.replace()
@@ -112,7 +112,7 @@ func TestRefusedTokensAreReplacedMoreAndMoreSlowly(t *testing.T) {
 	}
 }
 
-func TestATokenWithoutAnEndIsKept(t *testing.T) {
+func TestTokenWithoutAnExpiryIsNeverRenewed(t *testing.T) {
 	tokens, requests := endpointFor(t, answerJSON(200, `{"access_token":"token"}`))
 	now := time.Now()
 	tokens.now = func() time.Time { return now }
@@ -127,7 +127,7 @@ func TestATokenWithoutAnEndIsKept(t *testing.T) {
 	}
 }
 
-func TestAFailureIsNotRepeatedAtOnce(t *testing.T) {
+func TestFailedTokenRequestIsNotRetriedImmediately(t *testing.T) {
 	tokens, requests := endpointFor(t, answerJSON(503, `{}`))
 	now := time.Now()
 	tokens.now = func() time.Time { return now }
@@ -149,7 +149,7 @@ func TestAFailureIsNotRepeatedAtOnce(t *testing.T) {
 	}
 }
 
-func TestWhyThereIsNoToken(t *testing.T) {
+func TestTokenEndpointErrorsAreClassifiedAndExplained(t *testing.T) {
 	var elsewhere atomic.Int64
 	other := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		elsewhere.Add(1)
@@ -209,7 +209,7 @@ func TestWhyThereIsNoToken(t *testing.T) {
 	}
 }
 
-func TestATokenEndpointThatHangs(t *testing.T) {
+func TestRequestToAHangingTokenEndpointTimesOutOrIsCanceled(t *testing.T) {
 	hang := make(chan struct{})
 	tokens, _ := endpointFor(t, func(_ http.ResponseWriter, r *http.Request) {
 		select {

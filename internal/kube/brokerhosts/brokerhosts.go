@@ -1,14 +1,12 @@
-// Package brokerhosts finds the pods of a Kafka resource by the host names that its Services and
-// brokers report. Users who can create a Kafka control what its status, its Services and its
-// brokers say. They must not be able to direct the operator, which may have more access than
-// they, to another cluster. So only the Kafka's own pods are returned, and DNS is not used.
+// Package brokerhosts finds the pods of a Kafka resource by the host names that its Services and brokers report. Users who can
+// create a Kafka control what its status, its Services and its brokers say. They must not be able to direct the operator, which
+// may have more access than they do, to another cluster. So only the Kafka's own pods are returned, and DNS is not used.
 //
-// If a node of a cluster that Sluice runs encrypts the connections between nodes, the operator connects
-// there with its certificate for this cluster, and accepts only certificates of the cluster's own CA.
-// Whether a node does so follows from the specification of its pod. The pod is read from the API server for
-// each connection: neither an outdated cache nor anybody on the network can make the operator connect
-// without TLS. Users who may create or change the pods of the namespace can, but they gain nothing: such
-// a pod can mount the certificates of the cluster's nodes, and act as one of them.
+// If a node of a cluster that Sluice runs encrypts the connections between nodes, the operator connects there with its
+// certificate for this cluster, and accepts only certificates of the cluster's own CA. Whether a node does so follows from the
+// specification of its pod. The pod is read from the API server for each connection: neither an outdated cache nor anybody on
+// the network can make the operator connect without TLS. Users who may create or change the pods of the namespace can do so,
+// but they gain nothing: such a pod can mount the certificates of the cluster's nodes, and act as one of them.
 package brokerhosts
 
 import (
@@ -62,7 +60,7 @@ func Servers(kafka types.NamespacedName, pods iter.Seq[*corev1.Pod]) (brokers, c
 	return brokers, controllers
 }
 
-// Hosts are those of a Kafka's pods. It implements transport.Hosts.
+// Hosts resolves host names to the pods of one Kafka. It implements transport.Hosts.
 type Hosts struct {
 	live         client.Reader
 	kafka        types.NamespacedName
@@ -101,7 +99,7 @@ func (h *Hosts) Lookup(ctx context.Context, host, port string) (transport.Host, 
 	if len(pods) == 0 {
 		return transport.Host{}, fmt.Errorf("%w: the Kafka %s has no running pod of that name with its own IP address", ErrNoPod, h.kafka)
 	}
-	// Another one each time, as a Service does: the last one may have failed.
+	// Rotate through the pods, as a Service does, because the previous pod may have failed.
 	pod := &pods[int(h.turn.Add(1))%len(pods)]
 	port, encrypted := portOf(port, brokerconfig.EncryptionOf(pod))
 	found := transport.Host{IP: pod.Status.PodIP, Port: port}
@@ -111,15 +109,14 @@ func (h *Hosts) Lookup(ctx context.Context, host, port string) (transport.Host, 
 	return found, err
 }
 
-// target is the pod that a host refers to; any broker if it is empty.
+// target is the pod that a host refers to, by name or IP address. The zero value means any broker.
 type target struct {
 	pod, ip string
 }
 
-// parse reads the names that Strimzi and Sluice give to pods and to the Service of the
-// listeners of type internal, whose ports are those of the pods (getServicePorts and
-// getHeadlessServicePorts of Strimzi's KafkaCluster). Each may end in the cluster's
-// domain.
+// parse recognizes an IP address, or a DNS name that Strimzi and Sluice give to pods and to the Services of internal listeners.
+// These Services use the same ports as the pods (getServicePorts and getHeadlessServicePorts of Strimzi's KafkaCluster). A name
+// may end in the cluster domain.
 func (h *Hosts) parse(host string) (target, error) {
 	if ip, err := netip.ParseAddr(host); err == nil {
 		return target{ip: ip.String()}, nil
@@ -169,13 +166,13 @@ func (h *Hosts) pods(ctx context.Context, want target) ([]corev1.Pod, error) {
 	return pods, nil
 }
 
-// reachable reports whether a pod has its own IP address: a pod that ends returns its address before
-// it is deleted, and one on the host network shares that of its node.
+// reachable reports whether a pod is running with an IP address of its own. A terminating pod releases its address before the
+// pod is deleted, and a pod on the host network shares the address of its node.
 func reachable(p *corev1.Pod) bool {
 	return p.Status.PodIP != "" && p.Status.Phase == corev1.PodRunning && p.DeletionTimestamp == nil && !p.Spec.HostNetwork
 }
 
-// anyBroker leaves out controllers and, if any broker is ready, those that are not.
+// anyBroker returns the ready broker pods, or all broker pods if none is ready.
 func anyBroker(pods []corev1.Pod) []corev1.Pod {
 	pods = slices.DeleteFunc(pods, func(p corev1.Pod) bool { return p.Labels[apiv1.LabelBrokerRole] == "false" })
 	if slices.ContainsFunc(pods, ready) {

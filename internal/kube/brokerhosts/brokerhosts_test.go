@@ -16,7 +16,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/kafka"
 )
 
-// aPod runs and is ready, in the cluster ns/k.
+// aPod returns a running, ready pod of the Kafka ns/k.
 func aPod(name, ip string, edits ...func(*corev1.Pod)) *corev1.Pod {
 	p := &corev1.Pod{
 		ObjectMeta: metav1.ObjectMeta{Namespace: "ns", Name: name, Labels: map[string]string{
@@ -48,7 +48,7 @@ func hostsOf(pods ...client.Object) *Hosts {
 	return Of(live, types.NamespacedName{Namespace: "ns", Name: "k"})
 }
 
-func TestWhereTheHostsOfAKafkaAre(t *testing.T) {
+func TestHostNamesOfAKafkaResolveToItsPods(t *testing.T) {
 	notReady := func(p *corev1.Pod) { p.Status.Conditions = nil }
 	h := hostsOf(
 		aPod("k-brokers-0", "10.0.0.10"), aPod("k-brokers-1", "10.0.0.11"), aPod("k-brokers-2", "10.0.0.12", notReady),
@@ -72,7 +72,7 @@ func TestWhereTheHostsOfAKafkaAre(t *testing.T) {
 		"k-brokers-2.k-kafka-brokers.ns.svc.example.internal": {"10.0.0.12"},
 		"k-controllers-3.k-kafka-brokers.ns.svc":              {"10.0.0.13"},
 		"10.0.0.12":                                           {"10.0.0.12"},
-		// The cluster's own, though nobody can be reached there.
+		// These hosts belong to the cluster, but no pod is reachable there.
 		"k-ended.k-kafka-brokers.ns.svc":     nil,
 		"k-failed.k-kafka-brokers.ns.svc":    nil,
 		"k-going.k-kafka-brokers.ns.svc":     nil,
@@ -102,7 +102,7 @@ func TestWhereTheHostsOfAKafkaAre(t *testing.T) {
 	}
 }
 
-func TestAHostOfSomebodyElseIsRefused(t *testing.T) {
+func TestHostOutsideTheKafkaClusterIsRefused(t *testing.T) {
 	h := hostsOf(aPod("k-brokers-0", "10.0.0.10"), aPod("k-host", "10.0.0.1", func(p *corev1.Pod) { p.Spec.HostNetwork = true }),
 		aPod("k-ended", "10.0.0.14", phase(corev1.PodSucceeded)), aPod("v-0", "10.0.1.10", func(p *corev1.Pod) { p.Namespace = "victim" }))
 	for _, host := range []string{

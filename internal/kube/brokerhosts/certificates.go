@@ -21,7 +21,7 @@ import (
 // maxCertificates is the maximum size of certificates in PEM form, in bytes. Users can write them.
 const maxCertificates = 16 << 10
 
-// certificates are those with which the operator and the nodes of a Kafka prove to each other who they are.
+// certificates caches the operator's client certificate and the CAs that it needs for mutual TLS with the nodes of one Kafka.
 type certificates struct {
 	live  client.Reader
 	kafka types.NamespacedName
@@ -33,8 +33,8 @@ type certificates struct {
 	settings *security.TLS
 }
 
-// current returns how to connect; the same pointer as before if nothing has changed. If the Secret or the
-// ConfigMap is missing or invalid, its last valid contents are used until they expire.
+// current returns the TLS settings, and the same pointer as before if nothing has changed. If the Secret or the ConfigMap is
+// missing or invalid, its last valid contents are used until they expire.
 func (c *certificates) current(ctx context.Context) (*security.TLS, error) {
 	secret := &corev1.Secret{}
 	secretErr := c.read(ctx, brokerpod.OperatorCertificate(c.kafka.Name), secret)
@@ -79,8 +79,8 @@ type bundle struct {
 	until time.Time
 }
 
-// replace takes over what was read, if it is valid. Otherwise it keeps what it has; an error means that this
-// has expired.
+// replace stores the bundle that was read, if it is valid. Otherwise it keeps the previous bundle, and returns an error only if
+// that bundle is missing or has expired.
 func (b *bundle) replace(read bundle, err error, expiry func(bundle) (time.Time, error), now time.Time) error {
 	if err == nil && bytes.Equal(read.certificates, b.certificates) && bytes.Equal(read.key, b.key) && !b.until.IsZero() {
 		return nil
@@ -101,7 +101,7 @@ func (b *bundle) replace(read bundle, err error, expiry func(bundle) (time.Time,
 	return err
 }
 
-// ownExpiry fails if the key is not that of the certificate.
+// ownExpiry returns when the operator's certificate expires. It fails if the key does not match the certificate.
 func ownExpiry(b bundle) (time.Time, error) {
 	pair, err := (&security.TLS{Certificate: b.certificates, Key: security.Secret(b.key)}).KeyPair()
 	if err != nil {
@@ -110,7 +110,7 @@ func ownExpiry(b bundle) (time.Time, error) {
 	return pair.Leaf.NotAfter, nil
 }
 
-// lastExpiry is that of the last CA: during a replacement, there is an old and a new one.
+// lastExpiry returns the latest expiry among the CAs. During a CA rotation, the bundle has both the old and the new CA.
 func lastExpiry(b bundle) (last time.Time, err error) {
 	cas, err := security.Certificates(b.certificates)
 	if err != nil {

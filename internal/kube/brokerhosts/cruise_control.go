@@ -20,8 +20,8 @@ import (
 	"github.com/sluice-kafka/sluice/internal/cruisecontrol"
 )
 
-// CruiseControl returns the client of a Kafka's Cruise Control. It connects only to a pod in the Kafka's
-// namespace: the name and the endpoints of a Service can lead anywhere.
+// CruiseControl returns the client of a Kafka's Cruise Control. It connects only to a pod in the Kafka's namespace, because the
+// name and the endpoints of a Service can lead anywhere.
 func CruiseControl(live client.Reader, kafka types.NamespacedName, at cruisecontrol.Location) *cruisecontrol.Client {
 	return &cruisecontrol.Client{
 		URL: at.URL,
@@ -80,7 +80,8 @@ func backend(ctx context.Context, live client.Reader, kafka types.NamespacedName
 	return targetOf(pod, service.Spec.Ports[i].TargetPort)
 }
 
-// checkOwner keeps a copied annotation from changing the topics of another Kafka in the namespace.
+// checkOwner returns an error if the Cruise Control may belong to another Kafka in the namespace. Otherwise, a copied
+// annotation could make Sluice change the topics of the wrong cluster.
 func checkOwner(ctx context.Context, live client.Reader, kafka types.NamespacedName, owner string) error {
 	if owner == kafka.Name {
 		return nil
@@ -98,8 +99,8 @@ func checkOwner(ctx context.Context, live client.Reader, kafka types.NamespacedN
 	return nil
 }
 
-// onlyPod returns the pod of Cruise Control. During a rolling update there are two, and the new one knows
-// nothing of what the old one is still executing.
+// onlyPod returns the single pod of Cruise Control, and fails if several are ready. That happens during a rolling update, when
+// the new pod knows nothing of what the old pod is still executing.
 func onlyPod(pods []corev1.Pod) (*corev1.Pod, error) {
 	pods = slices.DeleteFunc(pods, func(p corev1.Pod) bool {
 		return p.Status.Phase != corev1.PodRunning || !ready(p) && len(pods) > 1

@@ -19,7 +19,7 @@ import (
 	"github.com/sluice-kafka/sluice/test/cruisecontrol/stub"
 )
 
-func TestCruiseControlIsAPodOfTheNamespace(t *testing.T) {
+func TestCruiseControlClientConnectsOnlyToAPodInTheKafkasNamespace(t *testing.T) {
 	server := httptest.NewServer(&stub.Server{Username: "admin", Password: "secret"})
 	defer server.Close()
 	address := netip.MustParseAddrPort(server.Listener.Addr().String())

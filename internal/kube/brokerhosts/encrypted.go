@@ -16,12 +16,12 @@ import (
 	"github.com/sluice-kafka/sluice/internal/cluster/brokerpod"
 )
 
-// portOf returns the port at which the operator connects to a node in a stage, for any port between nodes,
-// and whether with its certificate. All other ports are those of users.
+// portOf maps an inter-node port to the port that the operator uses for a node at the given stage of encryption, and reports
+// whether the operator presents its certificate there. Ports of user-defined listeners are returned unchanged.
 //
-// A broker reports only the brokers that have the listener, too, through which it was asked
-// (KRaftMetadataCache in Kafka). The temporary ports are therefore used only in the one stage whose
-// neighbours have them open. In the stages before it, nodes authorize everybody.
+// A broker reports only those brokers that also have the listener on which it was asked (KRaftMetadataCache in Kafka). The
+// temporary ports are therefore used only in the one stage whose adjacent stages also have them open. In the earlier stages,
+// nodes authorize every client.
 func portOf(port string, stage brokerconfig.Encryption) (actual string, encrypted bool) {
 	for usual, temporary := range map[int]int{
 		brokerconfig.ControlPlanePort: brokerconfig.TemporaryControlPlanePort,

@@ -22,7 +22,7 @@ func stage(e brokerconfig.Encryption) func(*corev1.Pod) {
 	}
 }
 
-func TestPortsOfEachStage(t *testing.T) {
+func TestLookupReturnsThePortForEachEncryptionStage(t *testing.T) {
 	cluster := newTestCluster(t, "k")
 	h := hostsOf(append(cluster.objects(),
 		aPod("k-brokers-0", "10.0.0.10"), aPod("k-brokers-1", "10.0.0.11", stage(brokerconfig.TemporaryOpened)),
@@ -39,7 +39,7 @@ func TestPortsOfEachStage(t *testing.T) {
 		{"k-brokers-3", "10.0.0.13:9091", true},
 		{"k-brokers-4", "10.0.0.14:9091", true},
 	} {
-		// Others may still report a port that was used before.
+		// Other brokers may still report a port from an earlier stage.
 		for _, port := range []string{"9091", "9089"} {
 			found, err := h.Lookup(t.Context(), test.pod+".k-kafka-brokers.ns.svc", port)
 			if err != nil || found.IP+":"+found.Port != test.want || (found.TLS != nil) != test.encrypted {
@@ -53,7 +53,7 @@ func TestPortsOfEachStage(t *testing.T) {
 }
 
 // A broker reports only brokers that have the listener through which it was asked.
-func TestNodesInNeighbouringStagesHaveTheListenerThatIsUsed(t *testing.T) {
+func TestNodesInAdjacentEncryptionStagesHaveTheListenerThatTheOperatorUses(t *testing.T) {
 	options := func(e brokerconfig.Encryption) map[string]string {
 		return brokerconfig.Render(brokerconfig.Input{
 			Kafka: &apiv1.Kafka{}, Pool: &apiv1.KafkaNodePool{Spec: apiv1.KafkaNodePoolSpec{Storage: &apiv1.Storage{}}},
@@ -83,7 +83,7 @@ func TestNodesInNeighbouringStagesHaveTheListenerThatIsUsed(t *testing.T) {
 
 var authorizing = &apiv1.Kafka{Spec: apiv1.KafkaSpec{Kafka: apiv1.KafkaClusterSpec{Authorization: &apiextensionsv1.JSON{Raw: []byte(`{"type":"simple"}`)}}}}
 
-func TestAPodThatIsReplacedByAnEncryptedOneIsNeverConnectedInTheClear(t *testing.T) {
+func TestOperatorNeverUsesPlaintextAfterAPodIsReplacedByAnEncryptedPod(t *testing.T) {
 	plain, cluster := aPod("k-brokers-0", "10.0.0.10"), newTestCluster(t, "k")
 	h := hostsOf(plain)
 	const host = "k-brokers-0.k-kafka-brokers.ns.svc"
@@ -108,7 +108,7 @@ func TestAPodThatIsReplacedByAnEncryptedOneIsNeverConnectedInTheClear(t *testing
 	}
 }
 
-func TestEncrypted(t *testing.T) {
+func TestClusterIsEncryptedOnlyWhenAllBrokersAre(t *testing.T) {
 	k := types.NamespacedName{Namespace: "ns", Name: "k"}
 	controller := label(apiv1.LabelBrokerRole, "false")
 	for name, test := range map[string]struct {

@@ -10,8 +10,8 @@ import (
 	"k8s.io/apimachinery/pkg/runtime"
 )
 
-// annotationRevision on a CRD has the revision that Sluice wrote and a digest of the versions, as in
-// "3-0a1b2c3d4e5f6071". If the digest does not match, somebody else has replaced them.
+// annotationRevision on a CRD has the revision that Sluice wrote and a digest of the versions, as in "3-0a1b2c3d4e5f6071". If
+// the digest does not match, somebody else has replaced the versions.
 const annotationRevision = "sluice.dev/crd-revision"
 
 // action is what to do about one CRD.
@@ -20,13 +20,14 @@ type action string
 const (
 	create  action = "create"
 	replace action = "replace"
-	// keep a CRD that is up to date.
+	// keep means that the CRD is up to date.
 	keep action = "keep"
-	// leave a CRD that others wrote.
+	// leave means that someone else wrote the CRD, so Sluice must not change it.
 	leave action = "leave"
 )
 
-// decide compares the CRD of a revision with the observed one, which is nil if there is none.
+// decide returns what to do about a CRD, and why. revision is that of the desired CRD, and observed is nil if the CRD does not
+// exist.
 func decide(desired, observed *apiextensionsv1.CustomResourceDefinition, revision int) (action, string, error) {
 	if observed == nil {
 		return create, "it is missing", nil
@@ -55,7 +56,7 @@ func decide(desired, observed *apiextensionsv1.CustomResourceDefinition, revisio
 	case have == want:
 		return keep, "it is up to date", nil
 	case by > revision:
-		// As in a rolling update, and after a rollback.
+		// This happens during a rolling update of the operator, and after a rollback.
 		return leave, "a newer version of Sluice wrote it", nil
 	default:
 		return replace, "an earlier version of Sluice wrote it", nil

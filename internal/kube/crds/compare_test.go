@@ -6,7 +6,7 @@ import (
 	apiextensionsv1 "k8s.io/apiextensions-apiserver/pkg/apis/apiextensions/v1"
 )
 
-// crd has one version with a schema that is described by a word.
+// crd returns a CRD with one version, whose schema has the given description.
 func crd(schema string, annotations map[string]string) *apiextensionsv1.CustomResourceDefinition {
 	c := &apiextensionsv1.CustomResourceDefinition{}
 	c.Name, c.Annotations = "kafkatopics.kafka.strimzi.io", annotations
@@ -20,7 +20,7 @@ func crd(schema string, annotations map[string]string) *apiextensionsv1.CustomRe
 	return c
 }
 
-// writtenBy is what Sluice with a revision of the CRDs wrote.
+// writtenBy returns the CRD as a version of Sluice with the given CRD revision would write it.
 func writtenBy(t *testing.T, revision int, schema string, over *apiextensionsv1.CustomResourceDefinition) *apiextensionsv1.CustomResourceDefinition {
 	t.Helper()
 	c, err := written(crd(schema, nil), over, revision)
@@ -30,7 +30,7 @@ func writtenBy(t *testing.T, revision int, schema string, over *apiextensionsv1.
 	return c
 }
 
-func TestDecide(t *testing.T) {
+func TestDecideReplacesOnlyCRDsFromEarlierVersionsOfSluice(t *testing.T) {
 	chart := func(schema string) *apiextensionsv1.CustomResourceDefinition {
 		return crd(schema, map[string]string{"controller-gen.kubebuilder.io/version": "v0.23.0", "helm.sh/resource-policy": "keep"})
 	}
@@ -72,7 +72,7 @@ func TestDecide(t *testing.T) {
 
 // Without the annotation Helm deletes the CRDs, and every Kafka with them, in the very
 // upgrade to a chart that no longer has them.
-func TestWhatIsWrittenKeepsWhatOthersPutThere(t *testing.T) {
+func TestReplacingACRDKeepsItsLabelsAndAnnotations(t *testing.T) {
 	observed := crd("old", map[string]string{
 		"controller-gen.kubebuilder.io/version": "v0.23.0", "helm.sh/resource-policy": "keep", "meta.helm.sh/release-name": "sluice",
 	})

@@ -21,8 +21,8 @@ import (
 )
 
 const (
-	// installLimit is shorter than the time after which the chart's liveness probe fails: it is
-	// only answered once the CRDs are served.
+	// installLimit must be shorter than the time after which the chart's liveness probe fails, because the operator answers the
+	// probe only once the CRDs are served.
 	installLimit = 30 * time.Second
 	pollInterval = 200 * time.Millisecond
 
@@ -75,7 +75,8 @@ func Check(mapper meta.RESTMapper) error {
 	return summary(problems)
 }
 
-// summary names the CRDs that have a problem in common together; nil if there is none.
+// summary joins the problems into one error, and groups the CRDs that have the same problem. It returns nil if there are no
+// problems.
 func summary(problems map[string]error) error {
 	names := map[string][]string{}
 	for _, name := range slices.Sorted(maps.Keys(problems)) {
@@ -125,7 +126,8 @@ func settle(ctx context.Context, c client.Client, desired *apiextensionsv1.Custo
 	return disown(ctx, c, observed)
 }
 
-// disown is a write of its own, because a write always makes its author the owner of what it changes.
+// disown gives up Sluice's ownership of the CRD's spec. This needs a separate write, because a write always makes its author
+// the owner of the fields that it changes.
 func disown(ctx context.Context, c client.Client, observed *apiextensionsv1.CustomResourceDefinition) error {
 	crd, err := disowned(observed)
 	if err != nil || crd == nil {
@@ -137,7 +139,7 @@ func disown(ctx context.Context, c client.Client, observed *apiextensionsv1.Cust
 	return nil
 }
 
-// write returns the CRD as it is stored. It fails if the CRD has changed since it was observed.
+// write creates or updates a CRD and returns the stored object. It fails if the CRD has changed since it was observed.
 func write(ctx context.Context, c client.Client, desired, observed *apiextensionsv1.CustomResourceDefinition) (*apiextensionsv1.CustomResourceDefinition, error) {
 	crd, err := written(desired, observed, revision)
 	if err != nil {
@@ -149,9 +151,9 @@ func write(ctx context.Context, c client.Client, desired, observed *apiextension
 	return crd, c.Update(ctx, crd, client.FieldOwner(fieldManager))
 }
 
-// written is the CRD to write in place of the observed one. Labels and annotations stay:
-// while Helm updates a release whose chart no longer has the CRD, only the annotation
-// helm.sh/resource-policy keeps it from deleting the CRD with all of its resources.
+// written returns the CRD to write in place of the observed CRD. Existing labels and annotations are kept: while Helm updates a
+// release whose chart no longer has the CRD, only the annotation helm.sh/resource-policy keeps it from deleting the CRD with
+// all of its resources.
 func written(desired, observed *apiextensionsv1.CustomResourceDefinition, revision int) (*apiextensionsv1.CustomResourceDefinition, error) {
 	d, err := digest(desired)
 	if err != nil {

@@ -23,7 +23,7 @@ var allKinds = []string{
 	apiv1.KindKafka, apiv1.KindKafkaConnect, apiv1.KindKafkaMirrorMaker2, apiv1.KindKafkaNodePool, apiv1.KindKafkaRebalance, apiv1.KindKafkaTopic,
 }
 
-// server answers as an API server that serves some kinds. It counts writes.
+// server returns a client of a fake API server that serves the given kinds, and a counter of its writes.
 func server(t *testing.T, served []string, calls interceptor.Funcs, objects ...client.Object) (c client.Client, writes *int) {
 	t.Helper()
 	scheme := runtime.NewScheme()
@@ -54,7 +54,7 @@ func server(t *testing.T, served []string, calls interceptor.Funcs, objects ...c
 	return fake.NewClientBuilder().WithScheme(scheme).WithRESTMapper(mapper).WithObjects(objects...).WithInterceptorFuncs(calls).Build(), writes
 }
 
-func TestInstallCreatesWhatIsMissingOnce(t *testing.T) {
+func TestInstallCreatesMissingCRDsOnlyOnce(t *testing.T) {
 	strimzis := crd("Strimzi's", nil)
 	c, writes := server(t, allKinds, interceptor.Funcs{}, strimzis.DeepCopy())
 	for i, want := range []int{5, 0} {
@@ -110,7 +110,7 @@ func TestSettleSaysWhyAKindIsNotServed(t *testing.T) {
 	}
 }
 
-func TestInstallNamesAllThatIsMissingAtOnce(t *testing.T) {
+func TestInstallNamesAllMissingCRDsInOneError(t *testing.T) {
 	c, _ := server(t, []string{apiv1.KindKafkaTopic}, interceptor.Funcs{
 		Get: func(context.Context, client.WithWatch, client.ObjectKey, client.Object, ...client.GetOption) error {
 			return apierrors.NewForbidden(schema.GroupResource{Resource: "customresourcedefinitions"}, "", errors.New("no right"))
@@ -136,7 +136,7 @@ func TestPrintedCRDsAreTheInstalledOnes(t *testing.T) {
 		if !strings.Contains(out.String(), "\n  name: "+crd.Name+"\n") {
 			t.Errorf("%s is not printed", crd.Name)
 		}
-		// What others apply is theirs.
+		// Sluice leaves a CRD alone if someone else applied it from the printed manifests.
 		if act, reason, err := decide(crd, crd, revision+1); err != nil || act != leave {
 			t.Errorf("%s as printed: %s since %s (%v), want it left alone", crd.Name, act, reason, err)
 		}

@@ -9,7 +9,7 @@ import (
 )
 
 // A CRD whose annotation or digest is not recognized counts as somebody else's, and is never updated again.
-func TestReleasedCRDsAreUpdated(t *testing.T) {
+func TestCRDsFromEarlierReleasesAreUpdated(t *testing.T) {
 	for release, want := range map[stored.Release]string{
 		stored.First: "an earlier chart of Sluice created it", stored.Second: "an earlier version of Sluice wrote it",
 		stored.Third: "an earlier version of Sluice wrote it", stored.Fourth: "an earlier version of Sluice wrote it",

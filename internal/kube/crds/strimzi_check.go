@@ -18,7 +18,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/kube/served"
 )
 
-// checkInterval is how often StrimziCheck looks, and how long it may take.
+// checkInterval is both the interval and the timeout of StrimziCheck.
 const checkInterval = 30 * time.Second
 
 const reasonStrimziLacksItsCRDs = "StrimziLacksItsCRDs"
@@ -31,7 +31,7 @@ type StrimziCheck struct {
 	// Recorder is nil if the operator may not record Events about cluster-wide objects.
 	Recorder events.Recorder
 
-	// location is that of the last document that was read.
+	// location identifies the OpenAPI document that was last read.
 	location string
 	// reported has the names of the CRDs that the last warning was about.
 	reported string
@@ -66,8 +66,8 @@ func (c *StrimziCheck) check(ctx context.Context) error {
 	return nil
 }
 
-// sluicesIn names the CRDs that are served with Sluice's schemas. These keep unknown fields at their
-// top, which none of Strimzi's does.
+// sluicesIn returns the names of the CRDs that are served with Sluice's schemas. Only these schemas preserve unknown fields at
+// the top level; Strimzi's do not.
 func sluicesIn(document *served.Document) ([]string, error) {
 	all, err := All()
 	if err != nil {
@@ -78,7 +78,7 @@ func sluicesIn(document *served.Document) ([]string, error) {
 		var schema struct {
 			KeepsUnknown bool `json:"x-kubernetes-preserve-unknown-fields"`
 		}
-		// It fails for a kind that is not installed.
+		// Decode fails for a kind that is not installed.
 		if document.Decode(crd.Spec.Names.Kind, &schema) == nil && schema.KeepsUnknown {
 			names = append(names, crd.Name)
 		}

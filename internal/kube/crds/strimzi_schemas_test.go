@@ -129,7 +129,7 @@ var onlyInSluice = []*regexp.Regexp{
 }
 
 // The status is not compared, because it is a subresource that an applied manifest cannot change.
-func TestSpecsHaveStrimzisTypes(t *testing.T) {
+func TestSpecFieldsHaveTheSameTypesAsInStrimzisCRDs(t *testing.T) {
 	strimzi, unused := readStrimziShapes(t), slices.Clone(onlyInSluice)
 	var compare func(path string, s schemaProps, shape string)
 	compare = func(path string, s schemaProps, shape string) {

@@ -1,4 +1,4 @@
-// Package decode reads objects from JSON with the results of Kubernetes' decoder, in less time.
+// Package decode decodes JSON into objects with the same results as Kubernetes' decoder, but faster.
 package decode
 
 import (
@@ -11,11 +11,11 @@ import (
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 )
 
-// Object reads JSON into a pointer to an empty struct. The struct must have no field of the type any, whose
-// numbers would all be floats.
+// Object reads JSON into a pointer to an empty struct. The struct must have no field of the type any, whose numbers would all
+// be floats.
 //
-// Version 2 of Go's JSON package reads the text once, where Kubernetes' decoder reads it twice. It is
-// stricter, as with repeated names, so Kubernetes' decoder decides about all that it refuses.
+// Version 2 of Go's JSON package reads the text once, where Kubernetes' decoder reads it twice. It is also stricter, for
+// example about duplicate keys, so Object falls back to Kubernetes' decoder after any error.
 func Object(data []byte, into any) error {
 	if json.Unmarshal(data, into, volumes) == nil {
 		return nil
@@ -24,7 +24,8 @@ func Object(data []byte, into any) error {
 	return utiljson.Unmarshal(data, into)
 }
 
-// volumes are read without their own methods, which would read each of them again, and only matter if that fails.
+// volumes bypasses the UnmarshalJSON methods of the volume types. These methods would parse each volume again, and are needed
+// only when plain decoding fails.
 var volumes = json.WithUnmarshalers(json.JoinUnmarshalers(
 	json.UnmarshalFromFunc(func(d *jsontext.Decoder, v *apiv1.AdditionalVolume) error {
 		type plain apiv1.AdditionalVolume

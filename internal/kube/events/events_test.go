@@ -60,7 +60,7 @@ func broadcast(t *testing.T) func(note string) *eventsv1.Event {
 	}
 }
 
-func TestOnlyEqualNotesAreASeries(t *testing.T) {
+func TestOnlyEventsWithEqualNotesAreMergedIntoASeries(t *testing.T) {
 	record := broadcast(t)
 	for _, note := range []string{"100% of one", "another"} {
 		if e := record(note); e.Note != note || e.Series != nil || e.Related.Kind != "Pod" || e.Related.Name != "b" {
@@ -85,7 +85,7 @@ func TestLongNotesAreCutBetweenCharacters(t *testing.T) {
 	}
 }
 
-func TestStateIsNewUntilItIsReportedAndAfterItsEnd(t *testing.T) {
+func TestOnceReportsAStateAgainOnlyAfterItChangesOrEnds(t *testing.T) {
 	var once events.Once[string]
 	for i, step := range []struct {
 		subject, state string

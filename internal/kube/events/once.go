@@ -5,15 +5,15 @@ import (
 	"sync"
 )
 
-// Once has the lasting states that were reported, so that each is reported once. K is what a state is
-// about, such as the reason of the Event. The zero value is ready, also for concurrent use.
+// Once remembers which ongoing states have been reported, so that each state causes only one Event. K identifies the subject of
+// a state, such as the reason of the Event. The zero value is ready to use, and is safe for concurrent use.
 type Once[K comparable] struct {
 	mu     sync.Mutex
 	states map[K]string
 }
 
-// IsNew stores the state of a subject, and reports whether an Event is due: whether the state differs
-// from the last one. An empty state ends the last one, and is never new.
+// IsNew stores the state of a subject, and reports whether it differs from the previous state, in which case an Event is due.
+// An empty state clears the previous state, and is never new.
 func (o *Once[K]) IsNew(subject K, state string) bool {
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -36,7 +36,7 @@ func (o *Once[K]) Lasts(subject K) bool {
 	return o.states[subject] != ""
 }
 
-// End ends the state of a subject: if it returns, it is reported again.
+// End clears the state of a subject, so that the state is reported again if it recurs.
 func (o *Once[K]) End(subject K) { o.IsNew(subject, "") }
 
 // EndFunc ends the states of all subjects for which ended returns true.

@@ -26,7 +26,8 @@ func For(mgr manager.Manager, controller string) Recorder {
 	return Wrap(mgr.GetEventRecorder(controller), mgr.GetScheme())
 }
 
-// Wrap returns a recorder that passes Events on in a form in which their notes arrive.
+// Wrap returns a recorder that keeps notes from being lost, either because they are too long or because client-go merges their
+// Events.
 func Wrap(next Recorder, scheme *runtime.Scheme) Recorder { return recorder{next, scheme} }
 
 type recorder struct {
@@ -34,9 +35,9 @@ type recorder struct {
 	scheme *runtime.Scheme
 }
 
-// Eventf cuts a note that is too long, and puts its checksum into related.fieldPath. client-go takes
-// Events that differ only in their notes for a series, and keeps only the first note (getKey in
-// k8s.io/client-go/tools/events). That field is part of its key, and kubectl does not show it.
+// Eventf truncates a note that is too long, and puts the note's checksum into related.fieldPath. client-go treats Events that
+// differ only in their notes as one series, and keeps only the first note (getKey in k8s.io/client-go/tools/events).
+// related.fieldPath is part of the series key, and kubectl does not show it.
 func (r recorder) Eventf(regarding, related runtime.Object, eventType, reason, action, format string, args ...any) {
 	note := words.CutBytes(fmt.Sprintf(format, args...), maxNote)
 	var marked corev1.ObjectReference

@@ -18,7 +18,7 @@ import (
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 )
 
-func TestStubKeepsNothingWhoseSizeTheWriterChooses(t *testing.T) {
+func TestStubDropsAllFieldsOfUnboundedSize(t *testing.T) {
 	identity := metav1.ObjectMeta{Namespace: "n", Name: "p", UID: "u", ResourceVersion: "1", Labels: map[string]string{apiv1.LabelCluster: "c"}}
 	pod := &corev1.Pod{ObjectMeta: *identity.DeepCopy(), Spec: corev1.PodSpec{Volumes: []corev1.Volume{{Name: "v"}}}}
 	pod.Labels["other"], pod.Annotations, pod.Finalizers = "label", map[string]string{"a": "b"}, []string{"f"}
@@ -34,7 +34,7 @@ type env struct {
 	*testing.T
 	*Reader
 	store client.WithWatch
-	// calls counts the reads from the API server, which fail with failure.
+	// calls counts the reads from the API server. If failure is set, the reads fail with it.
 	calls   int
 	failure error
 }
@@ -160,7 +160,7 @@ func TestObjectIsReadAgainOnlyAfterAChange(t *testing.T) {
 	want("2", 4)
 }
 
-func TestRememberedAnswersHaveALimitedSize(t *testing.T) {
+func TestResponseCacheStaysWithinItsSizeLimit(t *testing.T) {
 	e, text := newEnv(t), strings.Repeat("x", 1<<20)
 	for i := range maxRemembered>>20 + 2 {
 		if got, err := e.get(e.create(fmt.Sprint("c", i), text).Name); got != text || err != nil {

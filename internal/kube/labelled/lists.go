@@ -13,7 +13,8 @@ import (
 )
 
 const (
-	// pageSize is the number of objects in one answer of the API server. Each can have 1.5 MiB, the limit of etcd.
+	// pageSize is the number of objects in one answer of the API server. Each object can be as large as 1.5 MiB, the limit of
+	// etcd.
 	pageSize = 20
 	// informerPageSize is smaller, because the informers of all kinds list at the same time.
 	informerPageSize = 10
@@ -21,13 +22,13 @@ const (
 	maxList = 16 << 20
 )
 
-// ErrTooLarge means that the objects with some labels are too large to be read.
+// ErrTooLarge means that the objects that match a label selector are too large to be read.
 var ErrTooLarge = errors.New("too large to be read")
 
 // sized is an object or a list of one of Kubernetes' own kinds, which know their size in Protobuf.
 type sized interface{ Size() int }
 
-// Limit returns a reader of the API server whose lists of Kubernetes' own kinds by labels fail with
+// Limit wraps a reader of the API server. Lists of built-in kinds with a label selector are read in pages, and fail with
 // ErrTooLarge before they take too much memory.
 func Limit(live client.Reader) client.Reader { return limited{live} }
 
@@ -60,7 +61,7 @@ func (l limited) List(ctx context.Context, list client.ObjectList, opts ...clien
 	return err
 }
 
-// inPages joins the pages of a list. Of each object, it holds only what keep returns.
+// inPages reads all pages of a list and joins them. For each object, it retains only what keep returns.
 func inPages(read func(token string) (runtime.Object, error), keep func(client.Object) client.Object) (runtime.Object, error) {
 	var items []runtime.Object
 	for token := ""; ; {

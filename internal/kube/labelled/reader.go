@@ -17,8 +17,8 @@ import (
 // maxRemembered limits the encoded size of all answers that a Reader remembers.
 const maxRemembered = 16 << 20
 
-// Reader reads whole objects, without their managedFields, that are at least as recent as a cache of their
-// stubs. It remembers the answers of the API server, and asks again only if the stubs have other versions.
+// Reader reads complete objects, without managedFields, that are at least as recent as their stubs in the informer cache. It
+// caches the API server's responses, and asks again only when the resource versions of the stubs differ.
 type Reader struct {
 	stubs, live client.Reader
 
@@ -34,7 +34,7 @@ func NewReader(stubs, live client.Reader) *Reader {
 	return &Reader{stubs: stubs, live: live, answers: map[question]answer{}}
 }
 
-// question is for an object by its name, or for a list by its selector.
+// question is the cache key of a read: a Get by name, or a List by label selector.
 type question struct {
 	of               reflect.Type
 	namespace, which string
@@ -99,7 +99,7 @@ func (r *Reader) List(ctx context.Context, into client.ObjectList, opts ...clien
 	return nil
 }
 
-// selectsStubs reports whether stubs have all that a list selects by.
+// selectsStubs reports whether a list can be evaluated on stubs, which requires that it selects only by labels that stubs keep.
 func selectsStubs(asked *client.ListOptions) bool {
 	if asked.LabelSelector == nil || asked.FieldSelector != nil || asked.Limit > 0 {
 		return false
@@ -126,8 +126,8 @@ func (r *Reader) recall(q question) (answer, bool) {
 	return a, known
 }
 
-// remember makes room by forgetting answers at random. Clusters are reconciled in turns, so the least
-// recently used answer would be the next one that is needed.
+// remember caches a response, and evicts random entries to make room. LRU would be the worst policy here: clusters are
+// reconciled in turn, so the least recently used entry is the next to be needed.
 func (r *Reader) remember(q question, contents runtime.Object, versions map[client.ObjectKey]string) answer {
 	a := answer{contents: contents, versions: versions}
 	s, ok := contents.(sized)

@@ -1,7 +1,6 @@
-// Package labelled reads objects of Kubernetes' own kinds that Sluice selects by labels. Whoever can write
-// such an object chooses its labels and more than a megabyte of contents, and must not fill the operator's
-// memory with them. So informers keep only stubs, contents are read when they are needed, and the size of
-// each list and of all that is remembered is limited.
+// Package labelled reads the objects of built-in kinds that Sluice selects by label. Anyone who can write such an object
+// controls its labels and more than a megabyte of its contents, and must not be able to fill the operator's memory. So
+// informers keep only stubs, the contents are read on demand, and both lists and cached responses are limited in size.
 package labelled
 
 import (
@@ -17,11 +16,11 @@ import (
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 )
 
-// stubLabels are those that a stub keeps. An object can have any number of labels.
+// stubLabels are the only labels that a stub keeps, because an object can have any number of labels.
 var stubLabels = []string{apiv1.LabelCluster, apiv1.LabelManagedBy, apiv1.LabelComponentType, apiv1.LabelFacts}
 
-// Stub is the transform of an informer. It keeps what names a version of an object, and the labels by which
-// Sluice selects it.
+// Stub is an informer transform. It keeps only an object's name, namespace, UID and resource version, and the labels by which
+// Sluice selects objects.
 func Stub(in any) (any, error) {
 	if o, ok := in.(client.Object); ok {
 		return stubOf(o), nil
@@ -52,7 +51,8 @@ func NewInformer(source toolscache.ListerWatcher, of runtime.Object, resync time
 	return toolscache.NewSharedIndexInformer(&toolscache.ListWatch{
 		WatchFuncWithContext: from.WatchWithContext,
 		ListWithContextFunc: func(ctx context.Context, _ metav1.ListOptions) (runtime.Object, error) {
-			// The latest version suits every informer. With the version 0, the API server would ignore the limit.
+			// Always list the latest resource version, which satisfies every informer. With resource version 0, the API server
+			// would ignore the limit.
 			return inPages(func(token string) (runtime.Object, error) {
 				return from.ListWithContext(ctx, metav1.ListOptions{Limit: informerPageSize, Continue: token})
 			}, stubOf)

@@ -17,7 +17,7 @@ type entry[T any] struct {
 	value T
 }
 
-// Of returns the value of an object. It is zero at first, also if an earlier object had the same name.
+// Of returns the value for an object. The value starts as zero, even if a deleted object had the same name.
 func (s *Store[T]) Of(o metav1.Object) *T {
 	name := types.NamespacedName{Namespace: o.GetNamespace(), Name: o.GetName()}
 	stored, _ := s.entries.Load(name)

@@ -15,7 +15,7 @@ import (
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 )
 
-// Strimzi is the value of the label app.kubernetes.io/managed-by on what Strimzi's cluster operator writes.
+// Strimzi is the value of the label app.kubernetes.io/managed-by on the objects that Strimzi's cluster operator writes.
 const Strimzi = "strimzi-cluster-operator"
 
 // Pods are the names of the pods that one operator created for a Kafka, sorted. They include terminating ones.
@@ -45,9 +45,9 @@ func PodsOf(ctx context.Context, live client.Reader, kafka types.NamespacedName,
 	return pods, nil
 }
 
-// HadPods reports whether Strimzi has last found all pods of one of a Kafka's pod sets to be its own, or has created
-// them. It counts none in the status if it fails, as it does for a pod of Sluice (reconcile in its
-// StrimziPodSetController).
+// HadPods reports whether the status of any of a Kafka's StrimziPodSets counts pods, which means that Strimzi created or
+// recognized all of that set's pods in its last reconciliation. Strimzi counts no pods if the reconciliation fails, as it does
+// on a pod of Sluice (reconcile in its StrimziPodSetController).
 func HadPods(ctx context.Context, mapper meta.RESTMapper, live client.Reader, kafka types.NamespacedName) (bool, error) {
 	sets := &unstructured.UnstructuredList{}
 	if err := list(ctx, mapper, live, kafka, sets); err != nil {

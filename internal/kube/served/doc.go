@@ -1,4 +1,4 @@
-// Package served finds out which kinds the API server serves, whose CRDs may be installed after the
-// operator has started, and which fields it knows of them. The fields are in its OpenAPI documents,
-// which every authenticated account may read, by the role system:discovery.
+// Package served finds out which kinds the API server serves, and which fields they have. CRDs may be installed after the
+// operator has started. The fields come from the API server's OpenAPI documents, which the role system:discovery lets every
+// authenticated account read.
 package served

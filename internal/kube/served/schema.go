@@ -17,7 +17,8 @@ type Document struct {
 	kinds    map[string]json.RawMessage
 }
 
-// Read returns the current document, or nil if it is still the one at a known location.
+// Read returns the current OpenAPI document of Strimzi's API group, or nil if the document is unchanged since it was read at
+// the given location.
 func Read(ctx context.Context, documents openapi.ClientWithContext, location string) (*Document, error) {
 	paths, err := documents.PathsWithContext(ctx)
 	if err != nil {

@@ -15,7 +15,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/operator/options"
 )
 
-func TestLevels(t *testing.T) {
+func TestLogLevelSelectsWhichEntriesAreWritten(t *testing.T) {
 	tests := map[string]string{
 		"error": "bad",
 		"info":  "bad message",
@@ -51,7 +51,7 @@ func TestLevels(t *testing.T) {
 	}
 }
 
-func TestEntryReadsWell(t *testing.T) {
+func TestLogEntriesAreReadableInJSONAndConsoleFormat(t *testing.T) {
 	tests := map[string]struct{ format, want string }{
 		"JSON":    {options.LogFormatJSON, `"msg":"Closing a batch","topic":"kafka/orders","took":"1.5s"}`},
 		"console": {options.LogFormatConsole, "Closing a batch"},
@@ -77,7 +77,7 @@ func TestUnknownLevelIsRefused(t *testing.T) {
 	}
 }
 
-func TestARefusalByANamespaceThatIsBeingDeletedIsNoError(t *testing.T) {
+func TestWriteRefusedByATerminatingNamespaceIsLoggedAsInfo(t *testing.T) {
 	for cause, want := range map[metav1.CauseType]string{corev1.NamespaceTerminatingCause: "info", metav1.CauseTypeForbidden: "error"} {
 		var out bytes.Buffer
 		log, err := New(options.Log{Level: "info", Format: options.LogFormatJSON}, &out)

@@ -6,9 +6,9 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 )
 
-// terminatingIsNoError logs a write that a namespace has refused during its deletion as information. No check can
-// prevent such a write, because Events are sent in the background. client-go logs the whole Event with the refusal, so
-// its text is not lost.
+// terminatingIsNoError logs at the info level, instead of the error level, when a write is refused because its namespace is
+// being deleted. No check can prevent such a write, because Events are sent in the background. client-go logs the whole Event
+// with the refusal, so its text is not lost.
 type terminatingIsNoError struct{ logr.LogSink }
 
 // Error implements logr.LogSink.

@@ -30,12 +30,12 @@ const (
 	OperationDelete = "delete"
 	// OperationScale is an update of the subresource scale.
 	OperationScale = "scale"
-	// OperationOther is one that no webhook is registered for.
+	// OperationOther is any operation that no webhook is registered for.
 	OperationOther = "other"
 )
 
-// Admission measures the webhooks. Kinds are those that webhooks are registered
-// for, rules those of the catalogue.
+// Admission has the metrics of the webhooks. The kind label is a kind for which a webhook is registered, and the rule label
+// names an admission rule.
 type Admission struct {
 	requests *prometheus.CounterVec
 	refusals *prometheus.CounterVec

@@ -83,7 +83,8 @@ func (g guard) protect(log logr.Logger, next http.Handler) http.Handler {
 	})
 }
 
-// judge returns 200 for an allowed request. If the API server cannot be asked, all are refused.
+// judge returns the HTTP status for a request, which is 200 if the request is allowed. If the API server cannot be reached,
+// every request is refused.
 func (g guard) judge(req *http.Request) (status int, message string, err error) {
 	token, ok := strings.CutPrefix(req.Header.Get("Authorization"), "Bearer ")
 	token = strings.TrimSpace(token)

@@ -13,7 +13,7 @@ import (
 	authorizationv1 "k8s.io/api/authorization/v1"
 )
 
-func TestGuard(t *testing.T) {
+func TestGuardServesMetricsOnlyToAuthorizedTokens(t *testing.T) {
 	known := authenticationv1.TokenReviewStatus{Authenticated: true, User: authenticationv1.UserInfo{
 		Username: "scraper", UID: "7", Groups: []string{"g"}, Extra: map[string]authenticationv1.ExtraValue{"k": {"v"}},
 	}}

@@ -11,12 +11,12 @@ import (
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 )
 
-// What happened to a broker's cordon.
+// These constants are the outcomes of a change to a broker's cordon.
 const (
 	CordonSet     = "set"
 	CordonRemoved = "lifted"
 	CordonRefused = "refused"
-	// CordonFailed: Kafka did not answer, or could not change it now.
+	// CordonFailed: Kafka did not answer, or could not change the cordon at the moment.
 	CordonFailed = "failed"
 )
 
@@ -95,7 +95,7 @@ func NewCluster(reg prometheus.Registerer) *Cluster {
 func (m *Cluster) Reconciled(namespace, cluster string, d time.Duration, err error) {
 	m.reconciliations.WithLabelValues(namespace, cluster, result(err)).Inc()
 	m.seconds.WithLabelValues(namespace, cluster).Observe(d.Seconds())
-	// Prometheus finds no increase in a series that starts at 1.
+	// Start the counters at 0, because Prometheus sees no increase in a series that starts at 1.
 	m.restarts.WithLabelValues(namespace, cluster).Add(0)
 	m.removed.WithLabelValues(namespace, cluster).Add(0)
 }
@@ -148,14 +148,14 @@ func (m *Cluster) CertificateExpiry(namespace, cluster string, at time.Time) {
 	m.expiry.WithLabelValues(namespace, cluster).Set(timestamp(at))
 }
 
-// Conditions replaces the conditions of a cluster. The series of one that lasts is never deleted: a
+// Conditions replaces the conditions of a cluster. The series of an ongoing condition is never deleted, even briefly, because a
 // scrape that missed it would restart the timer of its alert.
 func (m *Cluster) Conditions(namespace, cluster string, all []apiv1.Condition) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	var now []condition
 	for _, c := range all {
-		// A series has no status, so that of Ready would say the opposite.
+		// The series has no label for the status, so Ready=False would look like Ready.
 		if c.Type == apiv1.ConditionReady && c.Status == "False" {
 			c.Type = apiv1.ConditionNotReady
 		}

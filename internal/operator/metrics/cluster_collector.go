@@ -24,7 +24,7 @@ func (g *clusterGauges) add(d *prometheus.Desc, value float64, labels ...string)
 	if g.series == nil {
 		g.series = map[string]prometheus.Metric{}
 	}
-	// It only fails for a label that is not UTF-8, which Kafka does not send.
+	// NewConstMetric fails only for a label that is not UTF-8, which Kafka does not send.
 	if one, err := prometheus.NewConstMetric(d, prometheus.GaugeValue, value, append([]string{g.namespace, g.cluster}, labels...)...); err == nil {
 		g.series[fmt.Sprintf("%p %q", d, labels)] = one
 	}

@@ -27,7 +27,7 @@ const (
 
 var repository = os.DirFS("../../..")
 
-func TestPageHasEveryMetricWithItsLabels(t *testing.T) {
+func TestDocsListEveryMetricWithItsLabels(t *testing.T) {
 	inCode, onPage := sets.New[string](), sets.New[string]()
 	for name, labels := range allMetrics() {
 		inCode.Insert(name + "{" + labels + "}")
@@ -55,7 +55,7 @@ func allAlerts(t *testing.T) []alertRule {
 	return file.Groups[0].Rules
 }
 
-func TestPageHasEveryAlert(t *testing.T) {
+func TestDocsListEveryAlert(t *testing.T) {
 	inCode, onPage := sets.New[string](), sets.New[string]()
 	for _, r := range allAlerts(t) {
 		inCode.Insert(r.Alert + ", " + r.Labels.Severity + " after " + r.For)
@@ -87,7 +87,7 @@ func TestEveryAlertLinksToItsRunbookSection(t *testing.T) {
 	agree(t, runbookPage, inCode, onPage)
 }
 
-func TestPageHasEveryReason(t *testing.T) {
+func TestDocsListEveryConditionAndEventReason(t *testing.T) {
 	inCode, events := allReasons(t), sets.KeySet(rows(t, conditionsPage, "Events"))
 	agree(t, conditionsPage, inCode.events.Union(inCode.others), events.Union(sets.KeySet(rows(t, conditionsPage, "Conditions"))))
 	for _, reason := range sets.List(inCode.events.Difference(events)) {
@@ -95,7 +95,7 @@ func TestPageHasEveryReason(t *testing.T) {
 	}
 }
 
-func TestQueriesNameWhatExists(t *testing.T) {
+func TestAlertsAndDashboardUseOnlyExistingMetricsAndConditions(t *testing.T) {
 	queries, all, conditions := read(t, alertsFile)+read(t, dashboardFile), allMetrics(), rows(t, conditionsPage, "Conditions")
 	for _, name := range regexp.MustCompile(`sluice_\w+`).FindAllString(queries, -1) {
 		if _, ok := all[strings.TrimSuffix(name, "_bucket")]; !ok {
@@ -187,7 +187,7 @@ func allMetrics() map[string]string {
 
 // reasons collects the strings in CamelCase that the source uses as reasons.
 type reasons struct {
-	// events are certainly those of Events; others may be.
+	// events are certain to be Event reasons, whereas others may be reasons of Events or of conditions.
 	events, others sets.Set[string]
 }
 
@@ -215,7 +215,7 @@ func allReasons(t *testing.T) reasons {
 func (r reasons) visit(node ast.Node) bool {
 	switch n := node.(type) {
 	case *ast.ValueSpec:
-		// The types reason and EventReason are those of Events, and Reason that of what a rebalance waits for.
+		// The types reason and EventReason hold Event reasons, and the type Reason holds the reasons why a rebalance waits.
 		if kind, _ := n.Type.(*ast.Ident); kind != nil && (kind.Name == "reason" || kind.Name == "EventReason") {
 			collect(r.events, n.Values...)
 		} else if nameOf(n.Type) == "reason" || strings.HasPrefix(nameOf(n.Names[0]), "reason") {

@@ -177,7 +177,7 @@ func (m *Topic) Reachable(cluster string, yes bool) {
 // Orphaned records a topic that stays in Kafka; reason is one of the Orphan constants.
 func (m *Topic) Orphaned(cluster, reason string) {
 	if reason == OrphanKafkaGone {
-		// A series with its name would either be deleted before the next scrape, or stay forever.
+		// The cluster is gone, so a series with its name would either be deleted before the next scrape or stay forever.
 		cluster = ""
 	}
 	m.orphaned.WithLabelValues(cluster, reason).Inc()
@@ -210,7 +210,7 @@ func (m *Topic) Forget(cluster string) {
 	}
 }
 
-// StalledObserver records how many copies of a cluster gain nothing.
+// StalledObserver returns a function that records how many replica copies in a cluster are making no progress.
 func (m *Topic) StalledObserver(cluster string) func(copies int) {
 	return func(copies int) { m.stalled.WithLabelValues(cluster).Set(float64(copies)) }
 }

@@ -9,7 +9,8 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 )
 
-// Queue is read when metrics are collected, so that they are correct even if its loop has stopped.
+// Queue is a work queue. It is read at scrape time, so that its metrics are correct even if the loop that drains it has
+// stopped.
 type Queue interface {
 	Len() int
 	OldestAge() time.Duration

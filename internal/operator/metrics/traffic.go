@@ -24,7 +24,7 @@ var (
 	trafficBlindSpot = clusterDesc("sluice_traffic_blind_spot", "1 for each reason why traffic may be missing or wrong.", "reason")
 )
 
-// Traffic records a measurement. The traffic of a partition counts for the brokers that have it now.
+// Traffic records a measurement. The traffic of a partition counts for the brokers that currently hold its replicas.
 func (m *Rebalance) Traffic(namespace, cluster string, measured *traffic.Measurement, registration observed.Registration, partitions []observed.Partition) {
 	series := clusterGauges{namespace: namespace, cluster: cluster}
 	series.add(trafficWindow, measured.Window.Length().Seconds())
@@ -56,7 +56,8 @@ type partitionRate struct {
 	traffic.Rate
 }
 
-// busiest decides ties by name, so that idle partitions do not take turns.
+// busiest returns the partitions with the most traffic. Ties are broken by name, so that the series of idle partitions do not
+// change between measurements.
 func busiest(measured *traffic.Measurement) (top []partitionRate) {
 	for name, rate := range measured.Rates {
 		p := partitionRate{name, rate}

@@ -7,8 +7,8 @@ import (
 	"k8s.io/apimachinery/pkg/util/validation"
 )
 
-// ClusterDomain is the DNS domain of the Kubernetes cluster: that of the flag, or else that of the operator's pod. It is
-// empty if neither has one, as outside of Kubernetes.
+// ClusterDomain returns the DNS domain of the Kubernetes cluster, from --cluster-domain or else from the resolv.conf of the
+// operator's pod. It is empty if neither has a domain, as happens outside Kubernetes.
 func (o *Operator) ClusterDomain() string {
 	if o.Clusters.Domain != "" {
 		return o.Clusters.Domain

@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-func TestTheClusterDomainIsThatOfThePod(t *testing.T) {
+func TestClusterDomainIsReadFromThePodsResolvConf(t *testing.T) {
 	for resolver, want := range map[string]string{
 		"search sluice.svc.cluster.local svc.cluster.local cluster.local\nnameserver 10.96.0.10\noptions ndots:5\n": "cluster.local",
 		"nameserver 10.96.0.10\nsearch sluice.svc.corp.example. svc.corp.example. svc.office.example":               "corp.example",
@@ -18,7 +18,7 @@ func TestTheClusterDomainIsThatOfThePod(t *testing.T) {
 	}
 }
 
-func TestTheClusterDomainInTheFlag(t *testing.T) {
+func TestClusterDomainFlagIsUsedAndValidated(t *testing.T) {
 	if o, err := parse([]string{"--cluster-domain=corp.example"}, nil); err != nil || o.ClusterDomain() != "corp.example" {
 		t.Errorf("got %q, %v", o.ClusterDomain(), err)
 	}

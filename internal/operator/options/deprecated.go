@@ -29,8 +29,8 @@ func addDeprecatedTopicOnlyFlags(fs *pflag.FlagSet) {
 	f.Deprecated = "it has no effect, because profiles would be served to everybody who can reach the metrics"
 }
 
-// overridesVariable reports whether something takes precedence over the variable of f: the flag under
-// any of its names, or, for a deprecated variable, the current one.
+// overridesVariable reports whether the environment variable of f is overridden, either by the flag under any of its names or,
+// if the variable is deprecated, by its replacement.
 func overridesVariable(fs *pflag.FlagSet, f *pflag.Flag, lookup func(string) (string, bool)) bool {
 	if current, ok := deprecatedFlags[f.Name]; ok {
 		value, _ := lookup(envName(current))

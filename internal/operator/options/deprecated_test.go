@@ -7,7 +7,7 @@ import (
 	"github.com/spf13/pflag"
 )
 
-func TestDeprecatedFlag(t *testing.T) {
+func TestDeprecatedFlagNameSetsTheSameOption(t *testing.T) {
 	const (
 		deprecated, current       = "--cluster-look-interval=", "--cluster-resync-interval="
 		deprecatedEnv, currentEnv = "SLUICE_CLUSTER_LOOK_INTERVAL", "SLUICE_CLUSTER_RESYNC_INTERVAL"

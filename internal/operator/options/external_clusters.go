@@ -28,20 +28,18 @@ type ExternalCluster struct {
 	TLS ExternalTLS `json:"tls,omitzero"`
 	// Credentials of the client.
 	Credentials ExternalCredentials `json:"credentials,omitzero"`
-	// ReplicasEngine is EngineBuiltin of the API if Sluice changes replication factors, or
-	// empty if they are not changed.
+	// ReplicasEngine is apiv1.EngineBuiltin if Sluice changes replication factors, or empty if they are not changed.
 	ReplicasEngine string `json:"replicasEngine,omitempty"`
-	// AlterableConfig, unless it is empty, replaces that of Topics for this cluster.
+	// AlterableConfig, if not empty, overrides Topics.AlterableConfig for this cluster.
 	AlterableConfig string `json:"alterableConfig,omitempty"`
-	// SkipClusterConfigReview leaves out the check of the brokers' own options for this cluster.
+	// SkipClusterConfigReview skips the check of the broker configs for this cluster.
 	SkipClusterConfigReview bool `json:"skipClusterConfigReview,omitempty"`
-	// DistinctCluster states that no other entry and no Kafka resource is this cluster, even if it
-	// has the same cluster ID.
+	// DistinctCluster states that no other entry and no Kafka resource refers to this cluster, even if it has the same cluster
+	// ID.
 	DistinctCluster bool `json:"distinctCluster,omitempty"`
 }
 
-// Alterable returns the options of topics that may be altered in this cluster; nil if the
-// operator's list applies.
+// Alterable returns the topic configs that may be altered in this cluster; nil if the operator's list applies.
 func (c ExternalCluster) Alterable() (*topicplan.Alterable, error) {
 	if strings.TrimSpace(c.AlterableConfig) == "" {
 		return nil, nil
@@ -57,7 +55,7 @@ func (c ExternalCluster) Alterable() (*topicplan.Alterable, error) {
 type ExternalTLS struct {
 	// Enabled encrypts them.
 	Enabled bool `json:"enabled"`
-	// CA that the brokers are verified by; the system's CAs by default.
+	// CA verifies the brokers' certificates. The default is the system's CAs.
 	CA ExternalCA `json:"ca,omitzero"`
 }
 
@@ -65,7 +63,7 @@ type ExternalTLS struct {
 type ExternalCA struct {
 	// Secret in the operator's namespace.
 	Secret string `json:"secret"`
-	// Key in its data; ca.crt where it is left out.
+	// Key is the key in the Secret's data. The default is ca.crt.
 	Key string `json:"key,omitempty"`
 }
 
@@ -119,8 +117,8 @@ func checkClusters(clusters []ExternalCluster) error {
 	return errors.Join(failures...)
 }
 
-// checkDistinct refuses distinctCluster where it cannot be true: it turns off the check that keeps
-// two resources from managing one topic.
+// checkDistinct refuses distinctCluster on an entry that shares a bootstrap server with another entry. The setting turns off
+// the check that keeps two resources from managing one topic.
 func checkDistinct(clusters []ExternalCluster, i int) error {
 	for j, other := range clusters {
 		for _, server := range other.BootstrapServers {
@@ -157,7 +155,7 @@ func checkCluster(path string, c ExternalCluster) []error {
 	return append(failures, checkConnection(path, c)...)
 }
 
-// checkConnection judges how a cluster is connected to.
+// checkConnection validates the TLS settings, the credentials and the replicasEngine of an external cluster.
 func checkConnection(path string, c ExternalCluster) []error {
 	var failures []error
 	if c.TLS.CA != (ExternalCA{}) && !c.TLS.Enabled {

@@ -139,7 +139,7 @@ func BindEnv(fs *pflag.FlagSet, lookup func(string) (string, bool)) error {
 	return errors.Join(failures...)
 }
 
-// ExpectedValue says what a flag takes, in place of the error of Go's parser for its type.
+// ExpectedValue describes the values that a flag accepts, as a replacement for the error from Go's parser.
 func ExpectedValue(invalid *pflag.InvalidValueError) string {
 	switch invalid.GetFlag().Value.Type() {
 	case "bool":

@@ -41,26 +41,26 @@ const (
 // Disabled as an address switches a server off.
 const Disabled = "0"
 
-// Operator is what `sluice operator` runs with.
+// Operator has the options of `sluice operator`.
 type Operator struct {
 	// Kubeconfig is the path of a kubeconfig file; empty for $KUBECONFIG, else
 	// the pod's service account.
 	Kubeconfig string
 	// Namespace is the operator's own, with its lease and its Secret.
 	Namespace string
-	// WatchNamespaces are the only ones that the controllers work in; empty for all. With
-	// them, the operator makes no request that needs a ClusterRole.
+	// WatchNamespaces are the only namespaces that the controllers work in; empty for all. If they are set, the operator makes
+	// no request that needs a ClusterRole.
 	WatchNamespaces []string
-	// ClusterNamespaces are the only ones in which clusters are run; empty for all that are watched.
+	// ClusterNamespaces are the only namespaces in which clusters are run; empty for all that are watched.
 	ClusterNamespaces []string
 	// InstallCRDs creates missing CRDs at the start, and updates Sluice's own.
 	InstallCRDs bool
 	// Controllers to run, each once.
 	Controllers []string
-	// LeaderElect has controllers run on one replica at a time.
+	// LeaderElect makes the controllers run on one replica at a time.
 	LeaderElect bool
-	// KubeAPIQPS and KubeAPIBurst bound the requests to the API server a second;
-	// a QPS of 0 leaves that to the API server's own fairness.
+	// KubeAPIQPS and KubeAPIBurst limit the rate of requests to the API server. A QPS of 0 leaves that to API Priority and
+	// Fairness.
 	KubeAPIQPS   float32
 	KubeAPIBurst int
 
@@ -74,11 +74,11 @@ type Operator struct {
 	Policies policy.Set
 }
 
-// Webhooks of the operator.
+// Webhooks has the options of the admission webhooks.
 type Webhooks struct {
 	// Enabled serves admission webhooks.
 	Enabled bool
-	// BindAddress and Port that they are served on; an empty address is all.
+	// BindAddress and Port are where the webhook server listens. An empty address means all addresses.
 	BindAddress string
 	Port        int
 	// ShutdownDelay is how long requests are still answered after SIGTERM.
@@ -86,7 +86,7 @@ type Webhooks struct {
 	// ValidatingConfiguration and MutatingConfiguration name the webhook
 	// configurations whose caBundle is kept up to date; empty for none.
 	ValidatingConfiguration, MutatingConfiguration string
-	// StrictConfig turns warnings about options into refusals.
+	// StrictConfig turns warnings about Kafka configs into refusals.
 	StrictConfig bool
 	// WarnOnly turns refusals into warnings, except those that protect data or other tenants.
 	WarnOnly bool
@@ -94,13 +94,13 @@ type Webhooks struct {
 	PoliciesFile string
 }
 
-// Certificates that webhooks and metrics are served with.
+// Certificates has the options of the serving certificate for the webhooks and the metrics.
 type Certificates struct {
 	// Mode is CertModeSelfSigned or CertModeCertManager.
 	Mode string
-	// Secret's name, in Operator.Namespace.
+	// Secret names the Secret with the certificate, in Operator.Namespace.
 	Secret string
-	// Service is the name of the Service before the webhooks.
+	// Service is the name of the Service in front of the webhooks.
 	Service string
 	// ExtraHosts are DNS names and IP addresses beside the Service's.
 	ExtraHosts []string
@@ -110,7 +110,7 @@ type Certificates struct {
 	PropagationDelay, RetireAfter time.Duration
 }
 
-// Topics is what the topic controller runs with.
+// Topics has the options of the topic controller.
 type Topics struct {
 	// ExternalClustersFile is the path of the table of external clusters.
 	ExternalClustersFile string
@@ -128,20 +128,19 @@ type Topics struct {
 	UnreachableAfter time.Duration
 	// Workers is the number of batches of one cluster that run at once.
 	Workers int
-	// AlterableConfig names the options of topics that may be altered, in the form of
-	// topicplan.ParseAlterable.
+	// AlterableConfig names the topic configs that may be altered, in the form of topicplan.ParseAlterable.
 	AlterableConfig string
 	// UseFinalizers makes the deletion of a resource wait for that of its topic.
 	UseFinalizers bool
-	// OnUnreachable is OnUnreachableWait or OnUnreachableOrphan of the API: what to do with a
-	// deleted resource when Kafka has been unreachable for OrphanAfter.
+	// OnUnreachable is apiv1.OnUnreachableWait or apiv1.OnUnreachableOrphan. It decides what happens to a deleted KafkaTopic
+	// once Kafka has been unreachable for OrphanAfter.
 	OnUnreachable string
 	OrphanAfter   time.Duration
-	// SkipClusterConfigReview leaves out the check of the brokers' own options.
+	// SkipClusterConfigReview skips the check of the broker configs.
 	SkipClusterConfigReview bool
 }
 
-// Clusters is what the cluster controller runs with.
+// Clusters has the options of the cluster controller.
 type Clusters struct {
 	// ResyncInterval is how often a cluster is reconciled without any event.
 	ResyncInterval time.Duration
@@ -164,11 +163,11 @@ type Clusters struct {
 	Domain string
 	// ExporterImage is Sluice's own image, from which Kafka's pods copy the metrics exporter.
 	ExporterImage string
-	// NetworkPolicy gives each cluster one.
+	// NetworkPolicy creates a NetworkPolicy for each cluster.
 	NetworkPolicy bool
 }
 
-// Serving is what is served beside the webhooks.
+// Serving has the options of the metrics, health and debug endpoints.
 type Serving struct {
 	// MetricsBindAddress, or Disabled.
 	MetricsBindAddress string
@@ -181,7 +180,7 @@ type Serving struct {
 	EnableDebug bool
 }
 
-// Log is how to log.
+// Log has the logging options.
 type Log struct {
 	// Level is debug, info, error, or a number for logr's V.
 	Level string

@@ -12,7 +12,7 @@ import (
 	apiv1 "github.com/sluice-kafka/sluice/api/v1"
 )
 
-// parse is what the command does with its flags and environment.
+// parse reads flags and environment variables as the command does.
 func parse(args []string, env map[string]string) (Operator, error) {
 	o := Default()
 	fs := pflag.NewFlagSet("test", pflag.ContinueOnError)
@@ -37,7 +37,7 @@ func TestDefaultsAreValid(t *testing.T) {
 	}
 }
 
-func TestEveryFlagNamesItsVariable(t *testing.T) {
+func TestEveryFlagUsageNamesItsEnvironmentVariable(t *testing.T) {
 	o := Default()
 	fs := pflag.NewFlagSet("test", pflag.ContinueOnError)
 	o.AddFlags(fs)
@@ -51,7 +51,7 @@ func TestEveryFlagNamesItsVariable(t *testing.T) {
 	}
 }
 
-func TestSources(t *testing.T) {
+func TestOptionsAreReadFromFlagsAndEnvironmentVariables(t *testing.T) {
 	tests := map[string]struct {
 		args []string
 		env  map[string]string
@@ -108,11 +108,11 @@ func TestSources(t *testing.T) {
 	}
 }
 
-func TestRefusals(t *testing.T) {
+func TestInvalidOptionsAreRefusedWithAnExplanation(t *testing.T) {
 	tests := map[string]struct {
 		args []string
 		env  map[string]string
-		// want are parts that the message has to have.
+		// want has the substrings that the error must contain.
 		want []string
 	}{
 		"a controller that is not known":          {args: []string{"--controllers=topic,brokers"}, want: []string{"--controllers=topic,brokers", "SLUICE_CONTROLLERS", `"brokers"`, "use: topic"}},
@@ -158,11 +158,11 @@ func TestRefusals(t *testing.T) {
 	}
 }
 
-func TestExternalClusters(t *testing.T) {
+func TestExternalClustersFileIsParsedAndValidated(t *testing.T) {
 	tests := map[string]struct {
 		text string
 		want []ExternalCluster
-		// wantErr are parts of the message.
+		// wantErr has the substrings that the error must contain.
 		wantErr []string
 	}{
 		"one cluster of two namespaces": {

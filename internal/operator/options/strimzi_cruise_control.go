@@ -7,9 +7,9 @@ import (
 	"strconv"
 )
 
-// CruiseControl is the one that changes replication factors in the topic-only mode.
+// CruiseControl describes the Cruise Control server that changes replication factors in topic-only mode.
 type CruiseControl struct {
-	// URL is empty if there is none.
+	// URL is empty if Cruise Control is not enabled.
 	URL       string
 	RackAware bool
 	// CAFile is set with TLS, and the other files with authentication.

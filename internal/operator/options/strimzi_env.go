@@ -22,13 +22,13 @@ import (
 // dropped. An empty variable counts as not set, as in Strimzi.
 const strimziPrefix = "STRIMZI_"
 
-// strimziEnv reads them.
+// strimziEnv reads the environment variables of Strimzi's topic operator.
 type strimziEnv struct {
 	env   map[string]string
 	flags *pflag.FlagSet
 	// known are the variables that were read, or can be ignored.
 	known map[string]bool
-	// given names the variable that set a flag.
+	// given maps each flag to the variable that set it.
 	given    map[string]string
 	login    *TopicOnlyLogin
 	notes    []Note
@@ -70,13 +70,13 @@ func (s *strimziEnv) read(t *TopicOnly) {
 	s.noteTheRest()
 }
 
-// value is that of a variable, without blanks around it.
+// value returns the trimmed value of a variable, and marks the variable as known.
 func (s *strimziEnv) value(name string) string {
 	s.known[name] = true
 	return strings.TrimSpace(s.env[name])
 }
 
-// secret is the value of a variable as it is.
+// secret returns the untrimmed value of a variable, and marks the variable as known.
 func (s *strimziEnv) secret(name string) security.Secret {
 	s.known[name] = true
 	return security.Secret(s.env[name])
@@ -98,12 +98,12 @@ func (s *strimziEnv) required(name, what string) string {
 	return value
 }
 
-// wrong reports an invalid value, with the valid ones.
+// wrong records an error for an invalid value. right describes the valid values.
 func (s *strimziEnv) wrong(name, right string) {
 	s.failures = append(s.failures, fmt.Errorf("%s=%q: %s", name, s.env[name], right))
 }
 
-// missing reports a missing variable, or an invalid one without its value, which may be secret.
+// missing records an error for a missing or invalid variable without quoting the value, which may be secret.
 func (s *strimziEnv) missing(name, what string) {
 	if s.env[name] == "" {
 		what = "is missing: " + what
@@ -115,7 +115,7 @@ func (s *strimziEnv) note(name, text string) {
 	s.notes = append(s.notes, Note{Variable: name, Text: text})
 }
 
-// flag sets a flag that neither the command line nor its own variable set.
+// flag sets a flag from a Strimzi variable, unless the command line or the flag's SLUICE_ variable has already set it.
 func (s *strimziEnv) flag(name, flag string, convert func(string) (string, error)) {
 	value := s.value(name)
 	if value == "" {
@@ -141,7 +141,7 @@ func (s *strimziEnv) flag(name, flag string, convert func(string) (string, error
 
 func asItIs(value string) (string, error) { return value, nil }
 
-// equalities leaves out commas at the end, as Strimzi does (Labels.fromString).
+// equalities removes trailing commas from a label selector, as Strimzi does (Labels.fromString).
 func equalities(value string) (string, error) { return strings.TrimRight(value, ", "), nil }
 
 func boolean(value string) (string, error) {
@@ -160,8 +160,8 @@ func milliseconds(value string) (string, error) {
 	return (time.Duration(n) * time.Millisecond).String(), nil
 }
 
-// logLevel translates the levels of Log4j. Sluice has no warnings: what others warn
-// of is logged at info, where a reconciliation that finds nothing to do logs nothing.
+// logLevel translates a Log4j level. Sluice has no warning level and logs warnings at info, so WARN maps to info. That level is
+// still quiet, because a reconciliation with nothing to do logs nothing.
 func logLevel(value string) (string, error) {
 	switch strings.ToUpper(value) {
 	case "OFF", "FATAL", "ERROR":
@@ -176,9 +176,8 @@ func logLevel(value string) (string, error) {
 	return "", errors.New("must be ERROR, WARNING, INFO, DEBUG or TRACE")
 }
 
-// linger reads the name that Strimzi's documentation has for
-// STRIMZI_MAX_BATCH_LINGER_MS (con-tuning-topic-request-batches), though its
-// operator never read that.
+// linger reads MAX_BATCH_LINGER_MS. Strimzi's documentation uses that name for STRIMZI_MAX_BATCH_LINGER_MS
+// (con-tuning-topic-request-batches), although Strimzi's operator never read it.
 func (s *strimziEnv) linger() {
 	const documented, read = "MAX_BATCH_LINGER_MS", "STRIMZI_MAX_BATCH_LINGER_MS"
 	switch {
@@ -190,8 +189,7 @@ func (s *strimziEnv) linger() {
 	}
 }
 
-// servers reads a list of host:port. Kafka's clients leave out a protocol before
-// a server (Utils.getHost), so it is left out here.
+// servers reads a list of host:port. Like Kafka's clients (Utils.getHost), it ignores a protocol prefix such as SSL://.
 func (s *strimziEnv) servers(name string) []string {
 	const form = "name at least one broker as host:port; several are separated by commas"
 	var list []string
@@ -214,8 +212,8 @@ func (s *strimziEnv) servers(name string) []string {
 	return list
 }
 
-// clusterName is that of the selector's label strimzi.io/cluster, which Strimzi's
-// Deployment has. The cluster needs a name only to be talked about.
+// clusterName returns the value of strimzi.io/cluster in the selector, as Strimzi's Deployment sets it, or else "kafka". The
+// name is used only in logs, metrics and conditions.
 func clusterName(selector string) string {
 	const any = "kafka"
 	parsed, err := labels.Parse(selector)

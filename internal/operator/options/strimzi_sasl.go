@@ -57,9 +57,8 @@ func (s *strimziEnv) readSASL(protocol string) {
 	maps.Copy(s.login.Data, data)
 }
 
-// readCustomSASL takes the settings of STRIMZI_SASL_CUSTOM_CONFIG_JSON. What Sluice
-// does not know is refused by its key: a setting that is left out could mean another
-// login.
+// readCustomSASL reads the settings in STRIMZI_SASL_CUSTOM_CONFIG_JSON. An unknown key is an error, because ignoring it could
+// change how the client authenticates.
 func (s *strimziEnv) readCustomSASL(data Settings) {
 	config, err := parseCustomSASL(s.env[varSASLCustom])
 	if err != nil {
@@ -81,18 +80,18 @@ func (s *strimziEnv) readCustomSASL(data Settings) {
 	}
 }
 
-// custom refuses the variable; never with a value.
+// custom records errors about STRIMZI_SASL_CUSTOM_CONFIG_JSON. The errors must not quote a value.
 func (s *strimziEnv) custom(err error) {
 	for _, e := range each(err) {
 		s.failures = append(s.failures, fmt.Errorf("%s: %w", varSASLCustom, e))
 	}
 }
 
-// parseCustomSASL reads an object of scalars, as Strimzi does: with comments, and
-// numbers and booleans as their text.
+// parseCustomSASL parses a JSON object of scalars. Like Strimzi, it allows comments, and converts numbers and booleans to
+// strings.
 func parseCustomSASL(text string) (Settings, error) {
 	const form = "must be a JSON object with settings of a Kafka client, all of which begin with sasl"
-	// Its errors and those of the decoder may quote the text.
+	// Errors from hujson and the JSON decoder are dropped, because they may quote secrets.
 	standard, err := hujson.Standardize([]byte(text))
 	if err != nil {
 		return nil, errors.New(form + "; it is not valid JSON")

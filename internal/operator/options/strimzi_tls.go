@@ -21,8 +21,8 @@ const (
 	varSASLCustom    = "STRIMZI_SASL_CUSTOM_CONFIG_JSON"
 )
 
-// javaCAs is where Strimzi's image has the CAs of the operating system for Java;
-// its documentation has it as the trust store for a public CA.
+// javaCAs is the path of the system CAs for Java in Strimzi's image. Strimzi's documentation uses it as the trust store for a
+// public CA.
 const javaCAs = "/etc/pki/java/cacerts"
 
 // readLogin reads the settings of TLS and SASL.
@@ -42,11 +42,11 @@ func (s *strimziEnv) readLogin(namespace string) {
 	}
 }
 
-// readSecrets reads which Secrets have certificates; up to Strimzi 0.51 there were none.
+// readSecrets reads the names of the Secrets that hold certificates. Strimzi 0.51 and earlier did not have these variables.
 func (s *strimziEnv) readSecrets(namespace string) {
 	l := s.login
 	at := cmp.Or(s.value("STRIMZI_CLUSTER_NAMESPACE"), namespace)
-	// So it is called in an example of Strimzi's documentation.
+	// An example in Strimzi's documentation uses this name for the same setting.
 	const other = "STRIMZI_TRUSTSTORE_SECRET_NAME"
 	trust, second := s.value(varTrustSecret), s.value(other)
 	if trust != "" && second != "" && trust != second {
@@ -63,8 +63,8 @@ func (s *strimziEnv) readSecrets(namespace string) {
 	}
 }
 
-// protocol is STRIMZI_SECURITY_PROTOCOL, else what follows from the other
-// variables: up to Strimzi 0.51 TLS had a switch, from 1.0 on a Secret suffices.
+// protocol returns STRIMZI_SECURITY_PROTOCOL, or else the protocol that the other variables imply. Up to Strimzi 0.51,
+// STRIMZI_TLS_ENABLED turned TLS on. Since 1.0, naming a Secret is enough.
 func (s *strimziEnv) protocol() string {
 	switched := s.isTrue(varTLS)
 	switch p := strings.ToUpper(s.value(varProtocol)); p {

@@ -9,8 +9,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 )
 
-// login is an environment that logs in with SCRAM over TLS, changed by pairs of
-// names and values.
+// login returns an environment for SCRAM over TLS, with overrides given as pairs of names and values.
 func login(pairs ...string) map[string]string {
 	env := map[string]string{
 		"STRIMZI_SECURITY_PROTOCOL": "SASL_SSL", "STRIMZI_SASL_ENABLED": "true",
@@ -22,12 +21,12 @@ func login(pairs ...string) map[string]string {
 	return env
 }
 
-func TestTopicOnlyLogins(t *testing.T) {
+func TestTopicOnlyReadsTLSAndSASLFromStrimziVariables(t *testing.T) {
 	scram := Settings{"security.protocol": "SASL_SSL", "sasl.mechanism": "SCRAM-SHA-512", "username": "me", "password": " letmein "}
 	tests := map[string]struct {
 		env  map[string]string
 		want TopicOnlyLogin
-		// notes are the variables of which something is said.
+		// notes are the variables that are expected to get a note.
 		notes []string
 	}{
 		"the switch of Strimzi 0.51": {
@@ -118,7 +117,7 @@ func TestTopicOnlyLogins(t *testing.T) {
 	}
 }
 
-func TestTopicOnlyCustomSASL(t *testing.T) {
+func TestTopicOnlyParsesAndValidatesTheCustomSASLConfig(t *testing.T) {
 	const (
 		plain    = `org.apache.kafka.common.security.plain.PlainLoginModule required\n  username=\"me\" password=\"letmein\";`
 		asPlain  = "org.apache.kafka.common.security.plain.PlainLoginModule required\n  username=\"me\" password=\"letmein\";"
@@ -131,7 +130,7 @@ func TestTopicOnlyCustomSASL(t *testing.T) {
 		json string
 		env  map[string]string
 		want Settings
-		// wantErr are parts of the message, without which nothing is refused.
+		// wantErr has the substrings that the error must contain. If it is empty, no error is expected.
 		wantErr []string
 	}{
 		"PLAIN, with comments": {
@@ -209,8 +208,7 @@ func TestTopicOnlyCustomSASL(t *testing.T) {
 	}
 }
 
-// FuzzTopicOnly: whatever the environment says, it is read or refused, and no
-// password is shown.
+// FuzzTopicOnly checks that any environment is either accepted or refused, and that no password is ever printed.
 func FuzzTopicOnly(f *testing.F) {
 	f.Add("STRIMZI_SASL_CUSTOM_CONFIG_JSON", `{"sasl.mechanism":"PLAIN","sasl.jaas.config":"M required username=\"a\" password='b\\';"}`, "x")
 	f.Add("STRIMZI_RESOURCE_LABELS", "a in (b,c)", "y")

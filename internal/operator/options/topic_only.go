@@ -23,21 +23,20 @@ const topicOnlyAddress = ":8080"
 // TopicOnly has the options for running Sluice in place of Strimzi's topic operator: only the topic
 // controller, for the resources of one namespace and one Kafka cluster.
 type TopicOnly struct {
-	// Operator holds what a topic-only Sluice has in common with any other. Its
-	// Namespace is the one whose KafkaTopics are kept.
+	// Operator has the options that topic-only mode shares with the full operator. Its Namespace is the namespace whose
+	// KafkaTopics are managed.
 	Operator
 	// ClusterName stands for the cluster in logs, metrics and conditions.
 	ClusterName string
 	// BootstrapServers are host:port.
 	BootstrapServers []string
-	// ClientID names the client to Kafka; the usual one where empty.
+	// ClientID is the Kafka client ID. If it is empty, the default is used.
 	ClientID string
-	// Login is how the cluster is connected to.
+	// Login has the TLS and SASL settings for the cluster.
 	Login TopicOnlyLogin
 	// CruiseControl changes replication factors.
 	CruiseControl CruiseControl
-	// Notes are variables that have no effect, or not the one that they have with
-	// Strimzi, by name; never with their values.
+	// Notes name the variables that are ignored, or that behave differently than in Strimzi. They never include values.
 	Notes []Note
 }
 
@@ -46,10 +45,10 @@ type Note struct {
 	Variable, Text string
 }
 
-// TopicOnlyLogin is how to connect to Kafka. It only names files and Secrets, which can change.
+// TopicOnlyLogin has the TLS and SASL settings for Kafka. It refers to files and Secrets by name, because their contents can
+// change.
 type TopicOnlyLogin struct {
-	// Data are settings under the keys of a Secret with credentials: what is the
-	// protocol, and how to log in.
+	// Data has the security protocol and the SASL settings, under the same keys as in a Secret with credentials.
 	Data Settings
 	// TLS reports whether connections are encrypted; the fields below count only then.
 	TLS bool
@@ -61,13 +60,13 @@ type TopicOnlyLogin struct {
 	// certificate and its key under the names given.
 	TrustSecret, KeySecret Secret
 	CertificateKey, KeyKey string
-	// WithoutCertificate presents none from mounted files, and NeedsCertificate
-	// fails where there is none.
+	// WithoutCertificate ignores any client certificate in the mounted files. NeedsCertificate makes a missing client
+	// certificate an error.
 	WithoutCertificate, NeedsCertificate bool
 }
 
-// Settings are values by the keys that security.Parse reads. Printed, they are
-// hidden, those too that are no secrets.
+// Settings maps the keys that security.Parse reads to their values. All values are hidden when printed, even if they are not
+// secret.
 type Settings map[string]security.Secret
 
 // Bytes are a copy of the settings in the form of a Secret's data.
@@ -85,7 +84,7 @@ type Store struct {
 	Password security.Secret
 }
 
-// Secret is the place of a Secret.
+// Secret identifies a Kubernetes Secret.
 type Secret struct {
 	Namespace, Name string
 }
@@ -95,18 +94,18 @@ func DefaultTopicOnly() TopicOnly {
 	t := TopicOnly{Operator: Default()}
 	t.Namespace = ""
 	t.Controllers = []string{ControllerTopic}
-	// Strimzi's Role has no leases, and its Deployment one replica, which is
-	// stopped before the next is started.
+	// Strimzi's Role has no permissions for Leases, and its Deployment has one replica, which stops before its replacement
+	// starts.
 	t.LeaderElect = false
 	t.Webhooks.Enabled = false
 	t.Serving = Serving{MetricsBindAddress: topicOnlyAddress, HealthProbeBindAddress: Disabled}
 	return t
 }
 
-// topicOnlyFlags are the flags beside those of topics that a topic-only Sluice has.
+// topicOnlyFlags are the flags that topic-only mode accepts in addition to the topic flags.
 var topicOnlyFlags = []string{"kubeconfig", "kube-api-qps", "kube-api-burst", "metrics-bind-address", "log-level", "log-format"}
 
-// AddFlags adds those options to fs that count for a topic-only Sluice.
+// AddFlags adds the flags that apply in topic-only mode to fs.
 func (t *TopicOnly) AddFlags(fs *pflag.FlagSet) {
 	all, topics := pflag.NewFlagSet("", pflag.ContinueOnError), pflag.NewFlagSet("", pflag.ContinueOnError)
 	t.addTopicFlags(topics)
@@ -138,7 +137,7 @@ func (t *TopicOnly) Read(fs *pflag.FlagSet, environ []string) error {
 	return errors.Join(failures...)
 }
 
-// rename replaces flags in errors by the variables that set them.
+// rename rewrites errors about flags so that they name the Strimzi variables that set the flags.
 func (s *strimziEnv) rename(err error) []error {
 	var list []error
 	for _, e := range each(err) {
@@ -160,7 +159,7 @@ func (s *strimziEnv) rename(err error) []error {
 	return list
 }
 
-// each returns the single errors of joined ones.
+// each flattens joined errors into a list.
 func each(err error) []error {
 	var several interface {
 		error

@@ -19,8 +19,8 @@ var deployed = map[string]string{
 	"STRIMZI_TLS_ENABLED":                     "false",
 }
 
-// readTopicOnly is what the command does with the Deployment's environment, changed
-// by env: a value of "-" takes a variable out.
+// readTopicOnly reads the Deployment's environment as the command does, with the overrides in env. The value "-" removes a
+// variable.
 func readTopicOnly(args []string, env map[string]string) (TopicOnly, error) {
 	t := DefaultTopicOnly()
 	fs := pflag.NewFlagSet("test", pflag.ContinueOnError)
@@ -44,7 +44,7 @@ func readTopicOnly(args []string, env map[string]string) (TopicOnly, error) {
 	return t, err
 }
 
-func TestTopicOnlySettings(t *testing.T) {
+func TestTopicOnlyReadsOptionsFromFlagsAndStrimziVariables(t *testing.T) {
 	tests := map[string]struct {
 		args []string
 		env  map[string]string
@@ -165,7 +165,7 @@ func TestStrimzisVariableTurnsFinalizersOff(t *testing.T) {
 	}
 }
 
-func TestStrimzisVariableSkipsTheReviewOfTheCluster(t *testing.T) {
+func TestStrimzisVariableSkipsTheBrokerConfigCheck(t *testing.T) {
 	for value, want := range map[string]bool{"-": false, "false": false, "true": true, "TRUE": true} {
 		got, err := readTopicOnly(nil, map[string]string{"STRIMZI_SKIP_CLUSTER_CONFIG_REVIEW": value})
 		if err != nil || got.Topics.SkipClusterConfigReview != want || len(got.Notes) > 0 {
@@ -174,7 +174,7 @@ func TestStrimzisVariableSkipsTheReviewOfTheCluster(t *testing.T) {
 	}
 }
 
-func TestTopicOnlyLogLevels(t *testing.T) {
+func TestTopicOnlyTranslatesLog4jLevels(t *testing.T) {
 	for level, want := range map[string]string{
 		"ERROR": "error", "WARNING": "info", "WARN": "info", "INFO": "info", "info": "info", "DEBUG": "debug", "TRACE": "4", "OFF": "error",
 	} {
@@ -185,10 +185,10 @@ func TestTopicOnlyLogLevels(t *testing.T) {
 	}
 }
 
-func TestTopicOnlyRefusals(t *testing.T) {
+func TestTopicOnlyRefusesInvalidVariables(t *testing.T) {
 	tests := map[string]struct {
 		env map[string]string
-		// want are parts that the message has to have, hidden one that it must not.
+		// want has the substrings that the error must contain, and hidden is a substring that it must not contain.
 		want   []string
 		hidden string
 	}{
@@ -261,7 +261,7 @@ func TestTopicOnlyRefusals(t *testing.T) {
 	}
 }
 
-func TestInvalidAddressOfCruiseControl(t *testing.T) {
+func TestInvalidCruiseControlAddressIsRefused(t *testing.T) {
 	for name, value := range map[string]string{"STRIMZI_CRUISE_CONTROL_PORT": "0", "STRIMZI_CRUISE_CONTROL_HOSTNAME": "https://balancer"} {
 		_, err := readTopicOnly(nil, map[string]string{"STRIMZI_CRUISE_CONTROL_ENABLED": "true", name: value})
 		if err == nil || !strings.Contains(err.Error(), name) {

@@ -40,7 +40,7 @@ func (o *Operator) Complete() error {
 type refusal struct {
 	flag  string
 	value any
-	// right is what it should be.
+	// right describes the valid values.
 	right string
 }
 
@@ -185,8 +185,7 @@ func (o *Operator) checkClusters() error {
 		{"cluster-resync-interval", c.ResyncInterval, 5 * time.Second, time.Hour},
 		{"imbalance-for", c.ImbalanceFor, time.Minute, 24 * time.Hour},
 		{"settle-time", c.SettleTime, 0, time.Hour},
-		// A broker tells of its cordon in a heartbeat, every 2 s
-		// (broker.heartbeat.interval.ms).
+		// A broker reports its cordon in a heartbeat, every 2 s (broker.heartbeat.interval.ms).
 		{"empty-for", c.EmptyFor, 5 * time.Second, 24 * time.Hour},
 		{"empty-for-uncordoned", c.EmptyForUncordoned, 10 * time.Second, 24 * time.Hour},
 	} {
@@ -236,8 +235,7 @@ func (o *Operator) checkLog() error {
 	return errors.Join(failures...)
 }
 
-// ParseLevel turns a log level into logr's verbosity: 0 is info, more is more
-// detail, and -1 leaves errors alone.
+// ParseLevel turns a log level into logr's verbosity: 0 is info, higher numbers log more detail, and -1 logs only errors.
 func ParseLevel(level string) (int, error) {
 	switch level {
 	case "error":

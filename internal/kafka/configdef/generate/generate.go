@@ -1,6 +1,5 @@
-// Package generate reads the options of brokers and topics from Kafka's own
-// classes, and makes the table of package configdef from them. It needs Java 17
-// or newer and Maven; `make generate-options` runs it.
+// Package generate reads the broker and topic configs from Kafka's own classes, and makes the table of package configdef from
+// them. It needs Java 17 or newer and Maven; `make generate-options` runs it.
 package generate
 
 import (
@@ -18,16 +17,16 @@ import (
 	"github.com/sluice-kafka/sluice/internal/kafka/configdef"
 )
 
-// Versions are those of Kafka to generate for: the newest patch of each minor
-// version that Maven Central served. They are in ascending order.
+// Versions are the Kafka versions that the table covers: the newest patch of each minor version that Maven Central served. They
+// are in ascending order.
 var Versions = []string{"4.0.2", "4.1.2", "4.2.2", "4.3.2", "4.4.0"}
 
-// program holds what Maven and Java run.
+// program holds the Maven project and the Java program that read Kafka's config definitions.
 //
 //go:embed pom.xml Options.java
 var program embed.FS
 
-// Options are those of one version of Kafka.
+// Options are the config definitions of one Kafka version.
 type Options struct {
 	// MetadataVersions that the version runs at, in ascending order.
 	MetadataVersions []string `json:"metadataVersions"`
@@ -37,8 +36,8 @@ type Options struct {
 	Broker      []configdef.Option `json:"broker"`
 }
 
-// Read asks the classes of one version of Kafka. What Maven does not have in its
-// local repository it fetches (about 100 MB).
+// Read extracts the config definitions from the classes of one Kafka version. Maven downloads the jars that are missing from
+// its local repository (about 100 MB).
 func Read(ctx context.Context, version string) (Options, error) {
 	var options Options
 	data, err := run(ctx, version, "options", nil)
@@ -51,21 +50,19 @@ func Read(ctx context.Context, version string) (Options, error) {
 	return options, nil
 }
 
-// Reading is what Kafka makes of one value of an option.
+// Reading is the result of Kafka's parsing and validation of one config value.
 type Reading struct {
 	Scope  string `json:"scope"` // topic or broker
 	Option string `json:"option"`
 	Value  string `json:"value"`
-	// Parsed reports whether the value is of the option's type, and Accepted that the
-	// option allows it too.
+	// Parsed reports whether the value has the config's type, and Accepted whether it also passes the config's validator.
 	Parsed   bool `json:"parsed"`
 	Accepted bool `json:"accepted"`
 	// Shown is the parsed value as Kafka shows it.
 	Shown string `json:"shown"`
 }
 
-// Try gives every option of a version of Kafka each of the values and returns
-// what Kafka makes of them.
+// Try has a Kafka version parse and validate each value for every config, and returns the results.
 func Try(ctx context.Context, version string, values []string) ([]Reading, error) {
 	input, err := json.Marshal(values)
 	if err != nil {
@@ -131,8 +128,7 @@ func command(ctx context.Context, name string, args ...string) error {
 	return nil
 }
 
-// Table reads all Versions and joins what they have in common. It tells out what
-// it does.
+// Table reads the configs of all Versions and merges identical definitions. It writes its progress to out.
 func Table(ctx context.Context, out io.Writer) (configdef.Table, error) {
 	var t configdef.Table
 	for _, version := range Versions {

@@ -11,8 +11,7 @@ import (
 	"github.com/sluice-kafka/sluice/internal/kafka/configdef"
 )
 
-// join adds the options of a version to those of the versions before it. One
-// that is defined alike is stored once.
+// join adds the configs of a version to the definitions from earlier versions. Identical definitions are stored once.
 func join(known []configdef.Definition, version string, options []configdef.Option) []configdef.Definition {
 	for _, o := range options {
 		i := slices.IndexFunc(known, func(d configdef.Definition) bool { return reflect.DeepEqual(d.Option, o) })

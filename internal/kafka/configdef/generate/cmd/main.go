@@ -1,5 +1,4 @@
-// Command cmd writes the table of Kafka's options to the file that its argument
-// names.
+// Command cmd writes the table of Kafka's configs to the file that its argument names.
 package main
 
 import (
