@@ -30,7 +30,7 @@ func TestTopicsEngineFollowsTheAnnotationsAndTheCruiseControlSpec(t *testing.T) 
 	}
 }
 
-func TestParseCruiseControlURL(t *testing.T) {
+func TestParseCruiseControlURLAcceptsOnlyAServiceInTheKafkasNamespace(t *testing.T) {
 	t.Parallel()
 	for _, text := range []string{
 		"http://cc", "https://cc:65535/", "http://cc.kafka", "http://cc.kafka.svc:9090", "https://cc.kafka.svc.cluster.local:9090/kafkacruisecontrol",

@@ -75,16 +75,16 @@ func (c *Client) do(ctx context.Context, call call, into any) (task string, err 
 	defer cancel()
 	response, err := c.send(ctx, call)
 	if err != nil {
-		return "", c.unavailable(whyNoAnswer(err))
+		return "", c.unavailable(describeNetworkError(err))
 	}
 	defer func() { _ = response.Body.Close() }()
 	body, err := io.ReadAll(io.LimitReader(response.Body, maxBytes+1))
 	if err != nil {
-		return "", c.unavailable(whyNoAnswer(err))
+		return "", c.unavailable(describeNetworkError(err))
 	}
 	task = taskID.FindString(response.Header.Get(taskHeader))
 	if len(body) > maxBytes || bytes.Count(body, []byte(",")) > maxValues {
-		return task, fmt.Errorf("%w at %s: %w", ErrUnavailable, short(c.URL), errTooLarge)
+		return task, fmt.Errorf("%w at %s: %w", ErrUnavailable, sanitize(c.URL), errTooLarge)
 	}
 	if response.StatusCode != http.StatusOK {
 		return task, c.errorOf(response.StatusCode, body)
@@ -144,12 +144,12 @@ func (c *Client) authenticate(request *http.Request, transport *http.Transport) 
 // unavailable returns an ErrUnavailable. It does not wrap the cause, which callers would mistake for an error from Kafka or
 // Kubernetes.
 func (c *Client) unavailable(why string) error {
-	return fmt.Errorf("%w at %s: %s", ErrUnavailable, short(c.URL), short(why))
+	return fmt.Errorf("%w at %s: %s", ErrUnavailable, sanitize(c.URL), sanitize(why))
 }
 
-// whyNoAnswer describes a failed request, with advice in place of vague network errors. The text of a connection reset would
-// also include the local port, which would change the resource's status on every attempt.
-func whyNoAnswer(err error) string {
+// describeNetworkError describes a failed request, with advice in place of vague network errors. The text of a connection reset
+// would also include the local port, which would change the resource's status on every attempt.
+func describeNetworkError(err error) string {
 	switch {
 	case errors.Is(err, io.EOF), errors.Is(err, io.ErrUnexpectedEOF), errors.Is(err, syscall.ECONNRESET), errors.Is(err, syscall.EPIPE):
 		return "it closed the connection; check its log, and whether it uses TLS"

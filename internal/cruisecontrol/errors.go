@@ -57,7 +57,7 @@ func (c *Client) errorOf(status int, body []byte) error {
 	var answer struct{ ErrorMessage string }
 	_ = json.Unmarshal(body, &answer) // proxies and the web server answer with HTML
 	message := answer.ErrorMessage[:min(len(answer.ErrorMessage), 16<<10)]
-	cause := short(wrapping.ReplaceAllString(message, ""))
+	cause := sanitize(wrapping.ReplaceAllString(message, ""))
 	switch status {
 	case http.StatusAccepted:
 		return ErrPending
@@ -91,8 +91,9 @@ func classOf(status int, message string) Error {
 	return ErrUnavailable
 }
 
-// short truncates text from the server and replaces unprintable characters, so that the text fits into a condition or an Event.
-func short(text string) string {
+// sanitize truncates text from the server and replaces unprintable characters, so that the text fits into a condition or an
+// Event.
+func sanitize(text string) string {
 	const limit = 600
 	if len(text) > limit {
 		text = text[:limit] + "…"

@@ -127,7 +127,7 @@ func (c *Client) Submit(ctx context.Context, r Request, task string) (Result, er
 	if s == nil {
 		return Result{}, fmt.Errorf("%w: its answer has no proposal; check the URL, and that two.step.verification.enabled is false", ErrRefused)
 	}
-	s.ProvisionStatus, s.ProvisionRecommendation = short(s.ProvisionStatus), short(s.ProvisionRecommendation)
+	s.ProvisionStatus, s.ProvisionRecommendation = sanitize(s.ProvisionStatus), sanitize(s.ProvisionRecommendation)
 	var load struct{ Brokers []BrokerLoad }
 	_ = json.Unmarshal(answer.LoadAfterOptimization, &load) // a proposal is valid without it
 	return Result{Task: task, Summary: *s, Brokers: load.Brokers, Moves: movesOf(answer.Proposals)}, nil

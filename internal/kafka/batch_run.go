@@ -27,18 +27,18 @@ type batchRun[T, A any] struct {
 //
 // Kafka repeats a request-level error for each item, so an identical POLICY_VIOLATION for all items is ambiguous. Either the
 // request was refused, because it is too large for a hosted service or has one bad item, or a policy refuses every item with
-// the same message. Sending a few items individually tells the two cases apart. ofRequest is a refusal that is already known to
-// apply to the request rather than to its items.
-func (r *batchRun[T, A]) settle(ctx context.Context, part []T, ofRequest *Error) {
+// the same message. Sending a few items individually tells the two cases apart. requestRefusal is a refusal that is already
+// known to apply to the request rather than to its items.
+func (r *batchRun[T, A]) settle(ctx context.Context, part []T, requestRefusal *Error) {
 	answers := r.request(ctx, part)
 	refusal := r.sameRefusal(part, answers)
 	if len(part) == 1 || refusal == nil {
 		r.take(answers)
 		return
 	}
-	if !refusal.equal(ofRequest) {
+	if !refusal.equal(requestRefusal) {
 		var own bool
-		if part, own = r.tryAlone(ctx, part, refusal); own {
+		if part, own = r.trySamples(ctx, part, refusal); own {
 			for _, item := range part {
 				r.out[r.name(item)] = answers[r.name(item)]
 			}
@@ -52,9 +52,9 @@ func (r *batchRun[T, A]) settle(ctx context.Context, part []T, ofRequest *Error)
 	}
 }
 
-// tryAlone sends sample items individually until one gets an answer other than the refusal. It returns the unsent items, and
+// trySamples sends sample items individually until one gets an answer other than the refusal. It returns the unsent items, and
 // whether every sample got the refusal.
-func (r *batchRun[T, A]) tryAlone(ctx context.Context, part []T, refusal *Error) (rest []T, own bool) {
+func (r *batchRun[T, A]) trySamples(ctx context.Context, part []T, refusal *Error) (rest []T, own bool) {
 	own = true
 	for _, i := range r.samples(part) {
 		answers := r.request(ctx, part[i:i+1])

@@ -170,7 +170,7 @@ func (in interner) one(s string) string {
 func (c *Client) BrokerOptions(ctx context.Context, names []string) (map[string]string, error) {
 	ctx, cancel := c.bound(ctx)
 	defer cancel()
-	brokers, err := c.living(ctx)
+	brokers, err := c.unfencedBrokers(ctx)
 	if err != nil {
 		return nil, fmt.Errorf("read options of a broker: %w", err)
 	}
@@ -195,7 +195,7 @@ func (c *Client) BrokerOptions(ctx context.Context, names []string) (map[string]
 func (c *Client) OptionsOfBrokers(ctx context.Context, names []string) (map[int32]observed.Value[map[string]string], error) {
 	ctx, cancel := c.bound(ctx)
 	defer cancel()
-	brokers, err := c.living(ctx)
+	brokers, err := c.unfencedBrokers(ctx)
 	if err != nil {
 		return nil, fmt.Errorf("read the brokers' configs: %w", err)
 	}
@@ -213,9 +213,9 @@ func (c *Client) OptionsOfBrokers(ctx context.Context, names []string) (map[int3
 	}), nil
 }
 
-// living returns the sorted IDs of the brokers that the cluster lists: those that are not
+// unfencedBrokers returns the sorted IDs of the brokers that the cluster lists: those that are not
 // fenced (kafka.server.KRaftMetadataCache). That needs no permission.
-func (c *Client) living(ctx context.Context) ([]int32, error) {
+func (c *Client) unfencedBrokers(ctx context.Context) ([]int32, error) {
 	// The request goes through franz-go's client, so that the response also updates franz-go's list of brokers.
 	to := c.toCluster()
 	to.quiet = true

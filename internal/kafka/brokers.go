@@ -17,9 +17,9 @@ import (
 	"github.com/sluice-kafka/sluice/internal/kafka/transport"
 )
 
-// fencedShown is the first version of DescribeCluster that shows fenced brokers
+// firstVersionWithFencedBrokers is the first version of DescribeCluster that shows fenced brokers
 // (KIP-1073, Kafka 4.0).
-const fencedShown = 2
+const firstVersionWithFencedBrokers = 2
 
 // DescribeCluster returns all registered brokers, including fenced ones, with one DescribeCluster request. Any broker answers
 // from what it knows of the metadata log, so a change shows with a delay. ErrUnsupportedVersion means that the broker cannot
@@ -48,7 +48,7 @@ func (c *Client) DescribeCluster(ctx context.Context) (observed.Registration, er
 		return observed.Registration{}, err
 	}
 	check := c.addressCheck(ctx)
-	r := observed.Registration{ClusterID: resp.ClusterID, Brokers: make([]observed.Broker, len(resp.Brokers)), OnlyRunning: resp.Version < fencedShown}
+	r := observed.Registration{ClusterID: resp.ClusterID, Brokers: make([]observed.Broker, len(resp.Brokers)), OnlyRunning: resp.Version < firstVersionWithFencedBrokers}
 	for i := range resp.Brokers {
 		b := &resp.Brokers[i]
 		if err := check(b.NodeID, b.Host, b.Port); err != nil {
@@ -68,7 +68,7 @@ func (c *Client) checkListing(ctx context.Context, resp *kmsg.DescribeClusterRes
 	if c.ownHosts != nil && len(resp.Brokers) > transport.MaxBrokers {
 		return fmt.Errorf("%w: a broker lists more than %d brokers", ErrNotAnswered, transport.MaxBrokers)
 	}
-	if resp.Version >= fencedShown {
+	if resp.Version >= firstVersionWithFencedBrokers {
 		return nil
 	}
 	// The client negotiates the version: an older broker silently leaves out the fenced ones.

@@ -135,7 +135,7 @@ func TestFeaturesReturnsTheFinalizedFeatureLevels(t *testing.T) {
 	}
 }
 
-func TestUpdateMetadataVersion(t *testing.T) {
+func TestUpdateMetadataVersionSendsTheFeatureLevelAndReportsRefusals(t *testing.T) {
 	for name, test := range map[string]struct {
 		version   string
 		code      int16
@@ -172,7 +172,7 @@ func TestUpdateMetadataVersion(t *testing.T) {
 	}
 }
 
-func TestUnregisterBroker(t *testing.T) {
+func TestUnregisterBrokerSucceedsEvenIfTheBrokerIsNotRegistered(t *testing.T) {
 	for name, test := range map[string]struct {
 		code    int16
 		wantErr error
@@ -248,8 +248,8 @@ func TestQuorumIsReadFromDescribeQuorum(t *testing.T) {
 	}
 }
 
-// hang returns the address of a server that accepts connections and never answers.
-func hang(t *testing.T) string {
+// hangingAddress returns the address of a server that accepts connections and never answers.
+func hangingAddress(t *testing.T) string {
 	return serve(t, func(c net.Conn) { _, _ = io.Copy(io.Discard, c) })
 }
 
@@ -257,7 +257,7 @@ func hang(t *testing.T) string {
 func TestUnreachableBrokerFailsQuicklyWithoutAffectingOtherBrokers(t *testing.T) {
 	t.Parallel()
 	embedded := kafkatest.StartEmbedded(t, 1)
-	listed := map[int32]string{0: embedded.Bootstrap()[0], 1: nobody(t), 2: hang(t)}
+	listed := map[int32]string{0: embedded.Bootstrap()[0], 1: deadAddress(t), 2: hangingAddress(t)}
 	answered(embedded, func(_ *kmsg.MetadataRequest, a *kmsg.MetadataResponse) {
 		for id, address := range listed {
 			b := kmsg.NewMetadataResponseBroker()
@@ -305,7 +305,7 @@ func TestUnreachableBrokerFailsQuicklyWithoutAffectingOtherBrokers(t *testing.T)
 func TestSearchForAMissingBrokerDoesNotDelayCallsToAKnownBroker(t *testing.T) {
 	t.Parallel()
 	const alive, missing, callers = 0, 1000, 20
-	embedded, silent := kafkatest.StartEmbedded(t, 1), hang(t)
+	embedded, silent := kafkatest.StartEmbedded(t, 1), hangingAddress(t)
 	living := embedded.Bootstrap()[0]
 	var begun, found, searching sync.WaitGroup
 	begun.Add(2 * callers)
@@ -353,7 +353,7 @@ func TestOneLivingBrokerAmongManyDeadIsFound(t *testing.T) {
 	embedded := kafkatest.StartEmbedded(t, 1)
 	var servers []string
 	for range 6 {
-		servers = append(servers, nobody(t))
+		servers = append(servers, deadAddress(t))
 	}
 	c, _ := newClient(t, patience, append(servers, embedded.Bootstrap()...)...)
 	for range 3 {
@@ -370,7 +370,7 @@ func TestOneLivingBrokerAmongManyDeadIsFound(t *testing.T) {
 func TestTopicsAreChangedWhileADeadBrokerIsListedAsTheController(t *testing.T) {
 	t.Parallel()
 	embedded := kafkatest.StartEmbedded(t, 1)
-	host, port := hostPort(t, nobody(t))
+	host, port := hostPort(t, deadAddress(t))
 	answered(embedded, func(_ *kmsg.MetadataRequest, a *kmsg.MetadataResponse) {
 		dead := kmsg.NewMetadataResponseBroker()
 		dead.NodeID, dead.Host, dead.Port = 9, host, port
@@ -394,7 +394,7 @@ func TestTopicsAreChangedWhileADeadBrokerIsListedAsTheController(t *testing.T) {
 func TestClientUsesNewBootstrapServersAfterSetServers(t *testing.T) {
 	t.Parallel()
 	embedded := kafkatest.StartEmbedded(t, 1)
-	old := nobody(t)
+	old := deadAddress(t)
 	c, _ := newClient(t, patience, old)
 	if _, err := c.DescribeCluster(t.Context()); !errors.Is(err, kafka.ErrUnreachable) || !strings.Contains(err.Error(), old) {
 		t.Errorf("before: %v", err)

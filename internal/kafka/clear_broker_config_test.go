@@ -60,7 +60,7 @@ func (c *controller) take() []string {
 func clearing(t *testing.T, timeout time.Duration, controllers ...string) (*kafka.Client, *kafkatest.Calls) {
 	t.Helper()
 	calls := &kafkatest.Calls{}
-	c, err := kafka.New(kafka.Config{BootstrapServers: []string{nobody(t)}, Controllers: controllers, Timeout: timeout, Observe: calls.Observe})
+	c, err := kafka.New(kafka.Config{BootstrapServers: []string{deadAddress(t)}, Controllers: controllers, Timeout: timeout, Observe: calls.Observe})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -68,7 +68,7 @@ func clearing(t *testing.T, timeout time.Duration, controllers ...string) (*kafk
 	return c, calls
 }
 
-func TestClearBrokerConfig(t *testing.T) {
+func TestClearBrokerConfigDeletesConfigsAndReportsThoseThatKafkaRefuses(t *testing.T) {
 	refuses := func(code int16, bad ...string) func([]string) int16 {
 		return func(options []string) int16 {
 			if slices.ContainsFunc(options, func(o string) bool { return slices.Contains(bad, o) }) {
@@ -154,7 +154,7 @@ func TestTheActiveControllerIsFound(t *testing.T) {
 	t.Parallel()
 	passive := startController(t, func([]string) int16 { return kerr.NotController.Code })
 	active := startController(t, func([]string) int16 { return 0 })
-	for name, first := range map[string]string{"behind one that is passive": passive.address, "behind one that is dead": nobody(t), "behind one that hangs": hang(t)} {
+	for name, first := range map[string]string{"behind one that is passive": passive.address, "behind one that is dead": deadAddress(t), "behind one that hangs": hangingAddress(t)} {
 		t.Run(name, func(t *testing.T) {
 			// The client waits a sixth of this timeout for a hanging controller, and the active controller has just as long to
 			// answer.
@@ -191,8 +191,8 @@ func TestClearBrokerConfigFailsWithoutAnActiveController(t *testing.T) {
 		text        string
 	}{
 		"all are passive": {controllers: []string{passive.address}, timeout: patience, want: kafka.ErrNotController, text: passive.address},
-		"all are dead":    {controllers: []string{nobody(t), nobody(t)}, timeout: patience, want: kafka.ErrUnreachable},
-		"all hang":        {controllers: []string{hang(t)}, timeout: 6 * time.Second, want: kafka.ErrUnreachable},
+		"all are dead":    {controllers: []string{deadAddress(t), deadAddress(t)}, timeout: patience, want: kafka.ErrUnreachable},
+		"all hang":        {controllers: []string{hangingAddress(t)}, timeout: 6 * time.Second, want: kafka.ErrUnreachable},
 		"none is known":   {text: "host:port"},
 	} {
 		run(name, func(t *testing.T) {

@@ -63,12 +63,12 @@ func serve(t *testing.T, handle func(net.Conn)) string {
 	return l.Addr().String()
 }
 
-// nobody returns an address at which nothing listens. It is the local end of an open connection, which reserves the port until
-// the test ends. A free port could be taken by another test's server.
-func nobody(t *testing.T) string {
+// deadAddress returns an address at which nothing listens. It is the local end of an open connection, which reserves the port
+// until the test ends. A free port could be taken by another test's server.
+func deadAddress(t *testing.T) string {
 	t.Helper()
 	dialer := net.Dialer{LocalAddr: &net.TCPAddr{IP: net.IPv4(127, 0, 0, 1)}}
-	conn, err := dialer.DialContext(t.Context(), "tcp", hang(t))
+	conn, err := dialer.DialContext(t.Context(), "tcp", hangingAddress(t))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -172,13 +172,13 @@ func TestEveryCallToABrokenClusterFailsInTimeWithAClassifiedError(t *testing.T) 
 		timeout time.Duration
 		want    error
 	}{
-		"nobody listens": {server: nobody, timeout: patience, want: kafka.ErrUnreachable},
+		"nobody listens": {server: deadAddress, timeout: patience, want: kafka.ErrUnreachable},
 		"the connection is closed at once": {
 			server:  func(t *testing.T) string { return serve(t, func(c net.Conn) { _ = c.Close() }) },
 			timeout: patience,
 			want:    kafka.ErrUnreachable,
 		},
-		"nobody answers": {server: hang, timeout: 4 * time.Second, want: kafka.ErrTimeout},
+		"nobody answers": {server: hangingAddress, timeout: 4 * time.Second, want: kafka.ErrTimeout},
 		"the host has no name": {
 			// The resolver refuses an empty label without asking a name server, which may be slow.
 			server:  func(*testing.T) string { return "kafka..invalid:9092" },
@@ -235,7 +235,7 @@ func TestResponseFromANonKafkaServerIsAnError(t *testing.T) {
 
 func TestDeadBootstrapServerIsSkipped(t *testing.T) {
 	embedded := kafkatest.StartEmbedded(t, 1)
-	c, _ := newClient(t, patience, nobody(t), embedded.Bootstrap()[0])
+	c, _ := newClient(t, patience, deadAddress(t), embedded.Bootstrap()[0])
 	for range 3 {
 		for call, do := range calls {
 			if err := do(t.Context(), c); err != nil {

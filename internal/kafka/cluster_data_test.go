@@ -261,7 +261,7 @@ func TestBrokerConfigChangeIsSentToThatBroker(t *testing.T) {
 	}
 }
 
-func TestMinInSyncReplicas(t *testing.T) {
+func TestMinInSyncReplicasReturnsTheTopicsValueOrTheDefault(t *testing.T) {
 	embedded := kafkatest.StartEmbedded(t, 1)
 	c, calls := newClient(t, patience, embedded.Bootstrap()...)
 	created, err := c.CreateTopics(t.Context(), []kafka.NewTopic{{Name: "own", Partitions: 1, ReplicationFactor: 1, Config: map[string]string{"min.insync.replicas": "2"}}, {Name: "default", Partitions: 1, ReplicationFactor: 1}})

@@ -36,8 +36,8 @@ func (c *Client) classify(ctx context.Context, err, earlier error) error {
 	if err == nil {
 		return nil
 	}
-	if over(ctx) {
-		return ended(ctx, earlier)
+	if hasEnded(ctx) {
+		return endCause(ctx, earlier)
 	}
 	if known, ok := errors.AsType[*kerr.Error](err); ok {
 		if login := c.loginError(known, err); login != nil {
@@ -76,19 +76,19 @@ func (c *Client) connectionError(err error) error {
 	return err
 }
 
-// over reports whether a call's context has ended. A connection that is given the
+// hasEnded reports whether a call's context has ended. A connection that is given the
 // context's deadline may time out a moment before the context itself, with an error that
 // would blame the broker for the caller's timeout.
-func over(ctx context.Context) bool {
+func hasEnded(ctx context.Context) bool {
 	if deadline, bounded := ctx.Deadline(); bounded && !time.Now().Before(deadline) {
 		<-ctx.Done()
 	}
 	return ctx.Err() != nil
 }
 
-// ended says why a call's context ended: because of a timeout of this package, or
+// endCause says why a call's context ended: because of a timeout of this package, or
 // because the caller cancelled it.
-func ended(ctx context.Context, earlier error) error {
+func endCause(ctx context.Context, earlier error) error {
 	cause := context.Cause(ctx)
 	if _, ours := errors.AsType[expired](cause); ours && earlier != nil {
 		if errors.Is(earlier, cause) {

@@ -99,7 +99,7 @@ func TestABrokerCannotSendTheClientToAnotherCluster(t *testing.T) {
 	}
 	var asking sync.WaitGroup
 	for _, do := range every() {
-		asking.Go(func() { _ = do(t.Context(), c) }) // the liar itself may answer
+		asking.Go(func() { _ = do(t.Context(), c) }) // the redirecting broker itself may answer
 	}
 	asking.Wait()
 	if n := asked.Load(); n > 0 {

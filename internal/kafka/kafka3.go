@@ -10,9 +10,9 @@ import (
 
 // Kafka does not report its version, so the client infers it from the supported versions of two requests.
 const (
-	// sizesShown is the first version of DescribeLogDirs with the sizes of disks (KIP-827, Kafka 3.3). Without the sizes,
-	// nothing keeps a replica move from filling a disk.
-	sizesShown = 4
+	// firstVersionWithDiskSizes is the first version of DescribeLogDirs with the sizes of disks (KIP-827, Kafka 3.3). Without
+	// the sizes, nothing keeps a replica move from filling a disk.
+	firstVersionWithDiskSizes = 4
 	// zooKeeper34 is the version of UpdateMetadata in Kafka 3.4; only brokers with ZooKeeper offer that request. Up to 3.3.1
 	// they put an empty entry before the first throttled replica (ConfigAdminManager.prepareIncrementalConfigs), and then
 	// cannot read the list (TopicConfigHandler.parseThrottledPartitions). Kafka 3.3.2 offers the same request versions as
@@ -27,7 +27,7 @@ const upgradeToMove = "replicas can only be moved with Kafka 3.3 or newer, or 3.
 func (c *Client) acceptKafka3(ctx context.Context, describeCluster int16) error {
 	if !c.allowKafka3 {
 		return fmt.Errorf("%w: the broker supports DescribeCluster up to version %d, but fenced brokers are shown from version %d on (Kafka 4.0); upgrade the brokers",
-			ErrUnsupportedVersion, describeCluster, fencedShown)
+			ErrUnsupportedVersion, describeCluster, firstVersionWithFencedBrokers)
 	}
 	resp, err := apiVersions().RequestWith(ctx, c.toAny())
 	if err != nil {
@@ -38,7 +38,7 @@ func (c *Client) acceptKafka3(ctx context.Context, describeCluster int16) error 
 	}
 	newest := newestVersions(resp)
 	switch version, zooKeeper := newest[kmsg.UpdateMetadata]; {
-	case newest[kmsg.DescribeLogDirs] < sizesShown:
+	case newest[kmsg.DescribeLogDirs] < firstVersionWithDiskSizes:
 		return fmt.Errorf("%w: the broker does not report the size of its disks; %s", ErrUnsupportedVersion, upgradeToMove)
 	case zooKeeper && version < zooKeeper34:
 		return fmt.Errorf("%w: the broker may ignore throttles; %s", ErrUnsupportedVersion, upgradeToMove)

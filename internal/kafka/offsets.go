@@ -17,8 +17,8 @@ import (
 // partition's first (EARLIEST_LOCAL_TIMESTAMP).
 const earliestLocal = -4
 
-// extent is a topic name with the topic's number of partitions.
-type extent struct {
+// topicSize is a topic name with the topic's number of partitions.
+type topicSize struct {
 	name       string
 	partitions int32
 }
@@ -28,25 +28,25 @@ type extent struct {
 // partitions.
 func (c *Client) Written(ctx context.Context, topics map[string]int32) (map[string]observed.Value[bool], error) {
 	op := operation{verb: "read the offsets of", needs: "DESCRIBE on the topic"}
-	extents := make([]extent, 0, len(topics))
+	topicSizes := make([]topicSize, 0, len(topics))
 	for name, partitions := range topics {
-		extents = append(extents, extent{name, partitions})
+		topicSizes = append(topicSizes, topicSize{name, partitions})
 	}
-	return batch[extent, observed.Value[bool]]{
+	return batch[topicSize, observed.Value[bool]]{
 		op:   op,
-		name: func(e extent) string { return e.name },
-		send: func(ctx context.Context, extents []extent) (map[string]observed.Value[bool], error) {
-			return c.written(ctx, op, extents)
+		name: func(e topicSize) string { return e.name },
+		send: func(ctx context.Context, topicSizes []topicSize) (map[string]observed.Value[bool], error) {
+			return c.written(ctx, op, topicSizes)
 		},
 		failure: observed.Unknown[bool],
 		problem: observed.Value[bool].Err,
-	}.run(ctx, c, extents)
+	}.run(ctx, c, topicSizes)
 }
 
-func (c *Client) written(ctx context.Context, op operation, extents []extent) (map[string]observed.Value[bool], error) {
+func (c *Client) written(ctx context.Context, op operation, topicSizes []topicSize) (map[string]observed.Value[bool], error) {
 	req := kmsg.NewPtrListOffsetsRequest()
-	req.ReplicaID = consumer
-	for _, e := range extents {
+	req.ReplicaID = consumerReplicaID
+	for _, e := range topicSizes {
 		topic := kmsg.NewListOffsetsRequestTopic()
 		topic.Topic = e.name
 		for id := range e.partitions {
@@ -130,12 +130,12 @@ func hasOffset(t kmsg.ListOffsetsResponseTopic) bool {
 	return slices.ContainsFunc(t.Partitions, func(p kmsg.ListOffsetsResponseTopicPartition) bool { return p.ErrorCode == 0 })
 }
 
-// debugging is the replica ID that asks any replica for its own log end offset, not the
+// debuggingReplicaID is the replica ID that asks any replica for its own log end offset, not the
 // leader for its high watermark (DEBUGGING_REPLICA_ID in Kafka's ListOffsetsRequest).
-const debugging = -2
+const debuggingReplicaID = -2
 
-// consumer is the replica ID of an ordinary client.
-const consumer = -1
+// consumerReplicaID is the replica ID of an ordinary client.
+const consumerReplicaID = -1
 
 // EndOffsets asks a broker for the log end offsets of its own replicas, leader or not,
 // with one ListOffsets request. A replica that the broker does not hold, or that has
@@ -163,7 +163,7 @@ func (c *Client) replicaOffsets(ctx context.Context, broker int32, partitions []
 	}
 	offsets := make(map[observed.TopicPartition]int64, len(partitions))
 	err := c.askOne(ctx, broker, func(ctx context.Context, to sender) error {
-		return listOffsets(ctx, to, debugging, readUncommitted, partitions, func(string) int64 { return which }, func(p observed.TopicPartition, o observed.Offset) {
+		return listOffsets(ctx, to, debuggingReplicaID, readUncommitted, partitions, func(string) int64 { return which }, func(p observed.TopicPartition, o observed.Offset) {
 			if o.Offset >= 0 {
 				offsets[p] = o.Offset
 			}
@@ -182,7 +182,7 @@ func (c *Client) SearchOffsets(ctx context.Context, leader int32, partitions []o
 	found := make(map[observed.TopicPartition]observed.Offset, len(partitions))
 	for part := range slices.Chunk(partitions, searchesAtOnce) {
 		err := c.askOne(ctx, leader, func(ctx context.Context, to sender) error {
-			return listOffsets(ctx, to, consumer, readUncommitted, part, timestamp, func(p observed.TopicPartition, o observed.Offset) { found[p] = o })
+			return listOffsets(ctx, to, consumerReplicaID, readUncommitted, part, timestamp, func(p observed.TopicPartition, o observed.Offset) { found[p] = o })
 		})
 		if err != nil {
 			return found, fmt.Errorf("read offsets on broker %d: %w", leader, err)
@@ -197,7 +197,7 @@ func (c *Client) SearchOffsets(ctx context.Context, leader int32, partitions []o
 func (c *Client) StableOffsets(ctx context.Context, leader int32, partitions []observed.TopicPartition) (map[observed.TopicPartition]int64, error) {
 	stable := make(map[observed.TopicPartition]int64, len(partitions))
 	err := c.askOne(ctx, leader, func(ctx context.Context, to sender) error {
-		return listOffsets(ctx, to, consumer, readCommitted, partitions, func(string) int64 { return observed.EndOfLog },
+		return listOffsets(ctx, to, consumerReplicaID, readCommitted, partitions, func(string) int64 { return observed.EndOfLog },
 			func(p observed.TopicPartition, o observed.Offset) { stable[p] = o.Offset })
 	})
 	if err != nil {

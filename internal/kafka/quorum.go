@@ -24,7 +24,7 @@ func (c *Client) Quorum(ctx context.Context) (observed.Quorum, error) {
 		_ = c.listBrokers(ctx) // the bootstrap servers remain
 	}
 	q, err := fromAny(ctx, c, describeQuorum)
-	if err != nil && final(err) && !IsRetriable(err) {
+	if err != nil && isPermanent(err) && !IsRetriable(err) {
 		return q, fmt.Errorf("%w: %w", observed.ErrQuorumHidden, err)
 	}
 	return q, err

@@ -66,7 +66,7 @@ func TestUnauthorizedListOfReassignmentsNamesTheMissingPermission(t *testing.T) 
 	}
 }
 
-func TestTopicPartitions(t *testing.T) {
+func TestTopicPartitionsIncludesOngoingReassignments(t *testing.T) {
 	embedded := kafkatest.StartEmbedded(t, 1)
 	c, calls := newClient(t, patience, embedded.Bootstrap()...)
 	asked := answered(embedded, func(q *kmsg.MetadataRequest, a *kmsg.MetadataResponse) {
@@ -216,7 +216,7 @@ func TestReassignIsSplitAtKafkasRequestLimit(t *testing.T) {
 	}
 }
 
-func TestCancelReassignments(t *testing.T) {
+func TestCancelReassignmentsReturnsAResultForEachPartition(t *testing.T) {
 	embedded := kafkatest.StartEmbedded(t, 1)
 	c, calls := newClient(t, patience, embedded.Bootstrap()...)
 	asked := reassigning(embedded, fine, func(topic string, partition int32) int16 {

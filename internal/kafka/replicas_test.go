@@ -47,7 +47,7 @@ func TestReplicasListsTheReplicasInEachLogDir(t *testing.T) {
 	}
 }
 
-func TestAlterReplicaLogDirs(t *testing.T) {
+func TestAlterReplicaLogDirsReturnsAResultForEachReplica(t *testing.T) {
 	embedded := kafkatest.StartEmbedded(t, 3)
 	c, calls := newClient(t, patience, embedded.Bootstrap()...)
 	codes := map[string]int16{"new": kerr.ReplicaNotAvailable.Code, "bad": kerr.LogDirNotFound.Code, "hidden": kerr.ClusterAuthorizationFailed.Code}
@@ -93,7 +93,7 @@ func TestAlterReplicaLogDirs(t *testing.T) {
 	}
 }
 
-func TestElectLeaders(t *testing.T) {
+func TestElectLeadersReturnsAResultForEachPartition(t *testing.T) {
 	embedded := kafkatest.StartEmbedded(t, 1)
 	c, calls := newClient(t, patience, embedded.Bootstrap()...)
 	refused := int16(0)
@@ -137,7 +137,7 @@ func TestElectLeaders(t *testing.T) {
 	}
 }
 
-func TestEndOffsets(t *testing.T) {
+func TestEndOffsetsAreReadFromTheGivenBroker(t *testing.T) {
 	embedded := kafkatest.StartEmbedded(t, 3)
 	c, calls := newClient(t, patience, embedded.Bootstrap()...)
 	code := kerr.NotLeaderForPartition.Code

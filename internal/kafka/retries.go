@@ -47,12 +47,12 @@ func (s sender) Request(ctx context.Context, req kmsg.Request) (kmsg.Response, e
 	var last error
 	for i := range s.attempts {
 		if i > 0 && !pause(ctx, min(firstBackoff<<(i-1), lastBackoff)) {
-			last = ended(ctx, last)
+			last = endCause(ctx, last)
 			break
 		}
 		start := time.Now()
 		resp, err := s.ask(ctx, req)
-		err = s.c.lacking(ctx, req, s.c.classify(ctx, err, last))
+		err = s.c.asUnsupported(ctx, req, s.c.classify(ctx, err, last))
 		if !s.quiet {
 			s.c.observe(api, time.Since(start), err)
 		}
@@ -62,7 +62,7 @@ func (s sender) Request(ctx context.Context, req kmsg.Request) (kmsg.Response, e
 		last = err
 		s.c.refresh(err)
 		// A caller that pinned the request to a broker can pick another broker, so a timeout is not retried.
-		if _, chosen := observed.Source(ctx); final(err) || chosen && errors.Is(err, ErrTimeout) {
+		if _, chosen := observed.Source(ctx); isPermanent(err) || chosen && errors.Is(err, ErrTimeout) {
 			break
 		}
 	}
@@ -80,16 +80,16 @@ func (c *Client) refresh(err error) {
 	}
 }
 
-// final reports whether another attempt would end in the same way.
-func final(err error) bool {
+// isPermanent reports whether another attempt would end in the same way.
+func isPermanent(err error) bool {
 	_, answered := errors.AsType[*Error](err)
 	return answered || errors.Is(err, ErrAuthentication) || errors.Is(err, ErrClosed) || errors.Is(err, ErrUnsupportedVersion)
 }
 
-// lacking replaces an unclassified error with ErrUnsupportedVersion if the broker does not support the request. franz-go
-// refuses to send such a request but does not export that error, so lacking asks a broker for its API versions.
-func (c *Client) lacking(ctx context.Context, req kmsg.Request, err error) error {
-	if err == nil || final(err) || IsRetriable(err) || errors.Is(err, ErrForeignAddress) {
+// asUnsupported replaces an unclassified error with ErrUnsupportedVersion if the broker does not support the request. franz-go
+// refuses to send such a request but does not export that error, so asUnsupported asks a broker for its API versions.
+func (c *Client) asUnsupported(ctx context.Context, req kmsg.Request, err error) error {
+	if err == nil || isPermanent(err) || IsRetriable(err) || errors.Is(err, ErrForeignAddress) {
 		return err
 	}
 	offered, unknown := apiVersions().RequestWith(ctx, c.toAny().to)
@@ -262,7 +262,7 @@ func (c *Client) discover(ctx context.Context, broker int32) error {
 		select {
 		case <-other:
 		case <-ctx.Done():
-			return fmt.Errorf("finding broker %d of %s: %w", broker, c.where(), ended(ctx, nil))
+			return fmt.Errorf("finding broker %d of %s: %w", broker, c.where(), endCause(ctx, nil))
 		}
 	}
 }

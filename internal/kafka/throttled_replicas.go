@@ -201,7 +201,7 @@ func (c *Client) removeThrottled(ctx context.Context, changes []TopicConfigChang
 	}
 	maps.Copy(out, answers)
 	changes = slices.DeleteFunc(changes, func(t TopicConfigChange) bool { return answers[t.Name] != nil })
-	shown, err := c.awaitLists(ctx, changes, (*TopicConfigChange).showsIn)
+	shown, err := c.awaitLists(ctx, changes, (*TopicConfigChange).isReflectedIn)
 	if err != nil {
 		return err
 	}
@@ -263,9 +263,9 @@ func (c *Client) awaitLists(ctx context.Context, changes []TopicConfigChange, sh
 	return shown, nil
 }
 
-// showsIn reports whether a topic's configuration reflects c's subtractions. After a subtraction, the list is set on the topic
-// even if it is empty.
-func (c *TopicConfigChange) showsIn(config TopicConfig) bool {
+// isReflectedIn reports whether a topic's configuration reflects c's subtractions. After a subtraction, the list is set on the
+// topic even if it is empty.
+func (c *TopicConfigChange) isReflectedIn(config TopicConfig) bool {
 	if config.Err != nil {
 		return !errors.Is(config.Err, ErrUnknownTopic)
 	}

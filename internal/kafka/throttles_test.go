@@ -86,7 +86,7 @@ func many(n int) []string {
 	return entries
 }
 
-func TestThrottledReplicas(t *testing.T) {
+func TestThrottledReplicasAreReadFromTopicConfigs(t *testing.T) {
 	embedded := kafkatest.StartEmbedded(t, 1)
 	c, calls := newClient(t, patience, embedded.Bootstrap()...)
 	throttledTopics(embedded, map[string][]string{"some": {"0:1, 1:2"}, "all": {"*"}, "none": {""}, "hidden": {"secret"}})
@@ -105,7 +105,7 @@ func TestThrottledReplicas(t *testing.T) {
 	}
 }
 
-func TestAddThrottledReplicas(t *testing.T) {
+func TestAddThrottledReplicasAppendsTheEntriesThatFit(t *testing.T) {
 	many := many(5_000)
 	for name, test := range map[string]struct {
 		shown   []string
@@ -138,7 +138,7 @@ func TestAddThrottledReplicas(t *testing.T) {
 	}
 }
 
-func TestRemoveThrottledReplicas(t *testing.T) {
+func TestRemoveThrottledReplicasSubtractsEntriesAndDeletesEmptyLists(t *testing.T) {
 	for name, test := range map[string]struct {
 		shown   []string
 		remove  observed.ThrottledReplicas
@@ -233,7 +233,7 @@ func TestThrottleEntriesThatKafkaCannotSubtractAreRemovedByRewritingTheList(t *t
 	}
 }
 
-func TestThrottleRates(t *testing.T) {
+func TestThrottleRatesAreReadFromDynamicBrokerConfigs(t *testing.T) {
 	embedded := kafkatest.StartEmbedded(t, 2)
 	c, _ := newClient(t, patience, embedded.Bootstrap()...)
 	value := "5000000"
@@ -264,7 +264,7 @@ func TestThrottleRates(t *testing.T) {
 	}
 }
 
-func TestSetThrottleRates(t *testing.T) {
+func TestSetThrottleRatesGoesToTheBrokerOrElseTheController(t *testing.T) {
 	want := []string{"1 SET leader 5000000", "1 DELETE follower null", "1 SET replica 7"}
 	rates := observed.ThrottleRates{Leader: new(int64(5_000_000)), WithinBroker: new(int64(7))}
 	embedded, controller := kafkatest.StartEmbedded(t, 2), kafkatest.StartEmbedded(t, 1)

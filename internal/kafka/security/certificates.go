@@ -23,9 +23,9 @@ const (
 	KeyUserKey         = "user.key"
 )
 
-// mostBits is the maximum size of an RSA key in a certificate, the same as crypto/tls accepts from servers. crypto/tls has no
-// such limit for trusted CAs, and verifying a signature from a huge key takes minutes.
-const mostBits = 8192
+// maxRSAKeyBits is the maximum size of an RSA key in a certificate, the same as crypto/tls accepts from servers. crypto/tls has
+// no such limit for trusted CAs, and verifying a signature from a huge key takes minutes.
+const maxRSAKeyBits = 8192
 
 // Certificates parses certificates in PEM form, and ignores everything else between them. Errors do not
 // quote the contents.
@@ -43,8 +43,8 @@ func Certificates(bundle []byte) ([]*x509.Certificate, error) {
 		if err != nil {
 			return nil, fmt.Errorf("has a certificate (number %d) that cannot be read", len(out)+1)
 		}
-		if key, ok := certificate.PublicKey.(*rsa.PublicKey); ok && key.N.BitLen() > mostBits {
-			return nil, fmt.Errorf("has a certificate (number %d) with an RSA key of more than %d bits, which is not supported", len(out)+1, mostBits)
+		if key, ok := certificate.PublicKey.(*rsa.PublicKey); ok && key.N.BitLen() > maxRSAKeyBits {
+			return nil, fmt.Errorf("has a certificate (number %d) with an RSA key of more than %d bits, which is not supported", len(out)+1, maxRSAKeyBits)
 		}
 		out = append(out, certificate)
 	}
@@ -100,26 +100,26 @@ func (r *reader) skipsHostName(check string) bool {
 
 // pair returns the client's certificate and key; both are empty if neither is given.
 func (r *reader) pair() (certificate []byte, key Secret) {
-	ofCertificate, ofKey := KeyTLSCertificate, KeyTLSKey
+	certificateField, keyField := KeyTLSCertificate, KeyTLSKey
 	if r.has(KeyUserCertificate) || r.has(KeyUserKey) {
 		if r.has(KeyTLSCertificate) || r.has(KeyTLSKey) {
 			r.fault(KeyUserCertificate, "is a second client certificate besides %s; remove one", KeyTLSCertificate)
 		}
-		ofCertificate, ofKey = KeyUserCertificate, KeyUserKey
+		certificateField, keyField = KeyUserCertificate, KeyUserKey
 	}
 	switch {
-	case !r.has(ofCertificate) && !r.has(ofKey):
+	case !r.has(certificateField) && !r.has(keyField):
 		return nil, ""
-	case !r.has(ofKey):
-		r.fault(ofKey, "is missing: %s needs it", ofCertificate)
+	case !r.has(keyField):
+		r.fault(keyField, "is missing: %s needs it", certificateField)
 		return nil, ""
-	case !r.has(ofCertificate):
-		r.fault(ofCertificate, "is missing: %s needs it", ofKey)
+	case !r.has(certificateField):
+		r.fault(certificateField, "is missing: %s needs it", keyField)
 		return nil, ""
 	}
-	t := TLS{Certificate: slices.Clone(r.data[ofCertificate]), Key: Secret(r.data[ofKey])}
+	t := TLS{Certificate: slices.Clone(r.data[certificateField]), Key: Secret(r.data[keyField])}
 	if _, err := t.KeyPair(); err != nil {
-		r.fault(ofKey, "and %s: %s", ofCertificate, err)
+		r.fault(keyField, "and %s: %s", certificateField, err)
 	}
 	return t.Certificate, t.Key
 }

@@ -49,7 +49,7 @@ func Parse(data map[string][]byte) (Config, error) {
 	r := &reader{data: data, wrong: make(map[string]string)}
 	for key := range data {
 		of := func(family string) bool { return strings.HasPrefix(key, family) }
-		if slices.ContainsFunc(families, of) && !slices.Contains(known, key) && !of(KeyOAuthExtension) {
+		if slices.ContainsFunc(securityPrefixes, of) && !slices.Contains(known, key) && !of(KeyOAuthExtension) {
 			r.fault(key, "is not supported; remove it")
 		}
 	}
@@ -101,7 +101,7 @@ func (r *reader) text(key string) string {
 
 // setting returns a value that can be set under Sluice's key, under Kafka's key, or as an option in sasl.jaas.config. from
 // names where it was found. Conflicting values are an error.
-func (r *reader) setting(key, kafkas string, options ...string) (value, from string) {
+func (r *reader) setting(key, kafkaKey string, options ...string) (value, from string) {
 	from = key
 	take := func(candidate, source string) {
 		switch {
@@ -113,8 +113,8 @@ func (r *reader) setting(key, kafkas string, options ...string) (value, from str
 		}
 	}
 	take(r.text(key), key)
-	if kafkas != "" {
-		take(r.text(kafkas), kafkas)
+	if kafkaKey != "" {
+		take(r.text(kafkaKey), kafkaKey)
 	}
 	for _, option := range options {
 		take(r.jaas.options[option], KeyJAAS)
@@ -175,8 +175,8 @@ var HandlerClasses = map[string][]string{
 	KeyClientHandler: {"software.amazon.msk.auth.iam.IAMClientCallbackHandler"},
 }
 
-// known are the supported keys with the prefixes in families. Others with these prefixes are refused, because
+// known are the supported keys with the prefixes in securityPrefixes. Others with these prefixes are refused, because
 // ignoring them could be dangerous.
 var known = append([]string{KeySecurityProtocol, KeyHostNameCheck, KeySASLMechanism, KeyJAAS, KeyLoginHandler, KeyClientHandler}, oauthKeys...)
 
-var families = []string{"sasl.", "oauth.", "ssl.", "security."}
+var securityPrefixes = []string{"sasl.", "oauth.", "ssl.", "security."}

@@ -80,7 +80,7 @@ func parseText(text string) (File, error) {
 	f.explainMissing(saslKeys)
 	f.explainLibrdkafka()
 	f.explainValues()
-	f.ignore("Sluice does not use every key", families...)
+	f.ignore("Sluice does not use every key", securityPrefixes...)
 	if err := f.err(); err != nil {
 		return File{}, err
 	}
@@ -149,7 +149,7 @@ func asTyped(text string) string {
 	return text
 }
 
-func inFamily(key string, prefixes []string) bool {
+func hasAnyPrefix(key string, prefixes []string) bool {
 	key = strings.ToLower(key)
 	return slices.ContainsFunc(prefixes, func(prefix string) bool { return strings.HasPrefix(key, prefix) })
 }
@@ -163,14 +163,14 @@ var javaOnly = regexp.MustCompile(`^(ssl\.((key|trust)store\.type|(key|trust)man
 func (f *clientFile) ignore(why string, prefixes ...string) {
 	var ignored []string
 	for _, key := range slices.Sorted(maps.Keys(f.values)) {
-		if !f.used[key] && !javaOnly.MatchString(key) && inFamily(key, prefixes) {
+		if !f.used[key] && !javaOnly.MatchString(key) && hasAnyPrefix(key, prefixes) {
 			f.used[key], ignored = true, append(ignored, shownKey(key))
 		}
 	}
 	if len(ignored) > 0 {
-		f.warn("%s; ignored: %s", why, words.List(ignored, mostNamed))
+		f.warn("%s; ignored: %s", why, words.List(ignored, maxNamedKeys))
 	}
 }
 
-// mostNamed is the number of keys or options that a warning names.
-const mostNamed = 20
+// maxNamedKeys is the number of keys or options that a warning names.
+const maxNamedKeys = 20

@@ -93,7 +93,7 @@ func (f *clientFile) ignoreOptions() {
 		}
 	}
 	if len(ignored) > 0 {
-		f.warn("Sluice does not use every option in %s; ignored: %s", KeyJAAS, words.List(ignored, mostNamed))
+		f.warn("Sluice does not use every option in %s; ignored: %s", KeyJAAS, words.List(ignored, maxNamedKeys))
 	}
 }
 

@@ -99,7 +99,7 @@ func (f *clientFile) warnOfMissingTLS(name string) {
 	}
 	for _, e := range f.entries {
 		// Keys with Kafka's own prefixes are skipped here, because they already get a warning as ignored keys.
-		if !inFamily(e.key, families) && !e.isForRegistry() && mentionsTLS.MatchString(e.plainText()) {
+		if !hasAnyPrefix(e.key, securityPrefixes) && !e.isForRegistry() && mentionsTLS.MatchString(e.plainText()) {
 			f.warn("%s, although line %d seems to ask for TLS: set %s to %s or %s", because, e.line, KeySecurityProtocol, ProtocolTLS, ProtocolSASLTLS)
 			return
 		}
@@ -123,7 +123,7 @@ func (f *clientFile) misplacedProtocol() string {
 			return fmt.Sprintf("line %d sets it to %s: the last value counts, so remove line %d", e.line, meant, effective.line)
 		}
 		hint := fmt.Sprintf("line %d seems to set it: %s", e.line, e.respelling(KeySecurityProtocol+"="+meant))
-		if !f.used[e.key] && inFamily(e.key, []string{"security."}) {
+		if !f.used[e.key] && hasAnyPrefix(e.key, []string{"security."}) {
 			f.used[e.key], hint = true, hint+"; ignored: "+shownKey(e.key)
 		}
 		return hint
@@ -185,7 +185,7 @@ func (f *clientFile) explainMissing(keys []string) {
 		}
 		keys = slices.DeleteFunc(keys, func(other string) bool { return other == key })
 		hint := fmt.Sprintf("line %d seems to set %s, but has no effect: %s", e.line, key, e.respelling(key+"=VALUE"))
-		if !f.addToError(key, hint) && !inFamily(e.key, families) {
+		if !f.addToError(key, hint) && !hasAnyPrefix(e.key, securityPrefixes) {
 			f.warn("%s", hint)
 		}
 	}
@@ -276,14 +276,14 @@ func shownKey(key string) string {
 // Either may contain a password.
 var afterPath = regexp.MustCompile(`(?s)(\s[#!]|\s//|=|-----BEGIN).+`)
 
-// longestShownPath limits the paths in messages, so that a Base64-encoded store that was pasted in place of its path is not
+// maxShownPathLength limits the paths in messages, so that a Base64-encoded store that was pasted in place of its path is not
 // printed.
-const longestShownPath = 255
+const maxShownPathLength = 255
 
 // shownPath prepares the path of a store for a message.
 func shownPath(path string) string {
-	if path = afterPath.ReplaceAllString(asTyped(path), "$1…"); len(path) > longestShownPath {
-		return "the path of more than " + words.Count(longestShownPath, "character")
+	if path = afterPath.ReplaceAllString(asTyped(path), "$1…"); len(path) > maxShownPathLength {
+		return "the path of more than " + words.Count(maxShownPathLength, "character")
 	}
 	return words.Printable(path)
 }

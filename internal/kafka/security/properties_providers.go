@@ -17,8 +17,8 @@ import (
 // keyProviders lists the config providers, which keep secrets out of the file (KIP-421).
 const keyProviders = "config.providers"
 
-// mostVariables limits the variables in one value, because each variable can expand to a whole file.
-const mostVariables = 16
+// maxVariables limits the variables in one value, because each variable can expand to a whole file.
+const maxVariables = 16
 
 // variable is ${provider:name} or ${provider:path:name}.
 var variable = regexp.MustCompile(`\$\{([^}:]*):(?:([^}:]*):)?([^}]*)\}`)
@@ -34,8 +34,8 @@ func (f *clientFile) substitute(key, value string) string {
 		if f.wrong[key] != "" || !slices.Contains(providers, parts[1]) {
 			return text
 		}
-		if replaced++; replaced > mostVariables {
-			f.fault(key, "has more than %d variables", mostVariables)
+		if replaced++; replaced > maxVariables {
+			f.fault(key, "has more than %d variables", maxVariables)
 		}
 		found, err := f.provide(keyProviders+"."+parts[1], parts[2], parts[3])
 		if err != nil {

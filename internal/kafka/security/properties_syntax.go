@@ -18,21 +18,21 @@ import (
 	"github.com/sluice-kafka/sluice/internal/words/textfile"
 )
 
-// largestFile is the limit for a properties file, and for each file that it names.
-const largestFile = 4 << 20
+// maxFileSize is the limit for a properties file, and for each file that it names.
+const maxFileSize = 4 << 20
 
-// readFile reads a file or a pipe, up to largestFile bytes. Errors continue a sentence that begins with the name of the file.
+// readFile reads a file or a pipe, up to maxFileSize bytes. Errors continue a sentence that begins with the name of the file.
 func readFile(path string) ([]byte, error) {
 	var raw []byte
 	file, err := os.Open(path)
 	if err == nil {
 		defer func() { _ = file.Close() }() // opened for reading
-		raw, err = io.ReadAll(io.LimitReader(file, largestFile+1))
+		raw, err = io.ReadAll(io.LimitReader(file, maxFileSize+1))
 	}
 	if failed, ok := errors.AsType[*fs.PathError](err); ok {
 		return nil, fmt.Errorf("cannot be read: %w", failed.Err)
 	}
-	if len(raw) > largestFile {
+	if len(raw) > maxFileSize {
 		return nil, errors.New("is too large: at most 4 MiB are read")
 	}
 	return raw, err

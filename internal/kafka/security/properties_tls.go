@@ -129,15 +129,15 @@ func (f *clientFile) clientKeys() []ClientKey {
 
 // openKeys returns the usable keys of a store. Keys whose certificate has expired come last.
 func (f *clientFile) openKeys(raw []byte) ([]ClientKey, error) {
-	ofStore, ofKeys := f.value(keyStorePassword), f.value(keyPassword)
-	store, err := tlskeys.OpenStore(raw, ofStore)
+	storePassword, entryPassword := f.value(keyStorePassword), f.value(keyPassword)
+	store, err := tlskeys.OpenStore(raw, storePassword)
 	if err != nil {
 		return nil, withPasswordKey(err, keyStorePassword)
 	}
 	var valid, expired []ClientKey
 	unusable := errNoKey
 	for _, entry := range store.Keys {
-		key, err := openKey(entry, ofKeys, ofStore)
+		key, err := openKey(entry, entryPassword, storePassword)
 		if err != nil {
 			return nil, err
 		}
@@ -156,11 +156,11 @@ func (f *clientFile) openKeys(raw []byte) ([]ClientKey, error) {
 	return valid, nil
 }
 
-func openKey(entry tlskeys.Key, ofKeys, ofStore string) (ClientKey, error) {
-	certificates, key, err := entry.PEM(cmp.Or(ofKeys, ofStore))
-	if (errors.Is(err, tlskeys.ErrPassword) || errors.Is(err, tlskeys.ErrJKSPassword)) && ofKeys != "" && ofStore != "" {
+func openKey(entry tlskeys.Key, entryPassword, storePassword string) (ClientKey, error) {
+	certificates, key, err := entry.PEM(cmp.Or(entryPassword, storePassword))
+	if (errors.Is(err, tlskeys.ErrPassword) || errors.Is(err, tlskeys.ErrJKSPassword)) && entryPassword != "" && storePassword != "" {
 		// keytool ignores the password of a key if it writes PKCS #12.
-		if chain, opened, again := entry.PEM(ofStore); again == nil {
+		if chain, opened, again := entry.PEM(storePassword); again == nil {
 			certificates, key, err = chain, opened, nil
 		}
 	}

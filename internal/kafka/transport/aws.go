@@ -29,13 +29,13 @@ func awsLogin(s security.SASL, timeout time.Duration) (Mechanism, error) {
 		return nil, fmt.Errorf("%s needs both an access key and a secret key, or neither to use an IAM role", s.Mechanism)
 	}
 	if !s.UsesProcessIdentity() {
-		return login{Mechanism: msk.Auth{AccessKey: s.Username, SecretKey: string(s.Password)}.AsManagedStreamingIAMMechanism(), as: s.String()}, nil
+		return login{Mechanism: msk.Auth{AccessKey: s.Username, SecretKey: string(s.Password)}.AsManagedStreamingIAMMechanism(), description: s.String()}, nil
 	}
 	chain, err := awsChain(s, timeout)
 	if err != nil {
 		return nil, fmt.Errorf("reading the AWS configuration: %w; check the variables that begin with AWS_, and the files that they name", err)
 	}
-	return login{as: s.String(), Mechanism: msk.ManagedStreamingIAM(func(ctx context.Context) (msk.Auth, error) {
+	return login{description: s.String(), Mechanism: msk.ManagedStreamingIAM(func(ctx context.Context) (msk.Auth, error) {
 		ctx, cancel := context.WithTimeout(ctx, timeout)
 		defer cancel()
 		keys, err := chain.Retrieve(ctx)

@@ -65,20 +65,20 @@ func (d *Dialer) Dial(ctx context.Context, network, address string) (net.Conn, e
 	if err != nil {
 		return nil, fmt.Errorf("%q is not host:port: %w", address, err)
 	}
-	at, far, settings := address, net.Addr(nil), d.tls
+	at, remote, settings := address, net.Addr(nil), d.tls
 	if d.hosts != nil {
 		found, err := d.hosts.Lookup(ctx, host, port)
 		if err != nil {
 			return nil, fmt.Errorf("%w: %w", ErrUnreachable, &AddressError{Address: address, Reason: err})
 		}
 		address = net.JoinHostPort(host, found.Port)
-		at, far, settings = net.JoinHostPort(found.IP, found.Port), hostAddr(address), cmp.Or(found.TLS, d.tls)
+		at, remote, settings = net.JoinHostPort(found.IP, found.Port), hostAddr(address), cmp.Or(found.TLS, d.tls)
 	}
 	conn, err := (&net.Dialer{Timeout: d.timeout}).DialContext(ctx, network, at)
 	if err != nil {
-		return nil, withAddress(err, far)
+		return nil, withAddress(err, remote)
 	}
-	conn = farConn{Conn: conn, far: far}
+	conn = stableErrorConn{Conn: conn, remote: remote}
 	if settings == nil {
 		return d.bounded(&plainConn{Conn: conn, address: address}), nil
 	}
@@ -116,12 +116,12 @@ func (d *Dialer) bounded(conn net.Conn) net.Conn {
 	return &boundedConn{Conn: conn}
 }
 
-// farConn removes the local address from errors: its port is different each time, so a status with
+// stableErrorConn removes the local address from errors: its port is different each time, so a status with
 // the error would change with every attempt.
-type farConn struct {
+type stableErrorConn struct {
 	net.Conn
-	// far, if set, replaces the remote IP address in errors, which changes with every pod.
-	far net.Addr
+	// remote, if set, replaces the remote IP address in errors, which changes with every pod.
+	remote net.Addr
 }
 
 // hostAddr is a host:port as an address.
@@ -134,24 +134,24 @@ func (hostAddr) Network() string { return "tcp" }
 func (a hostAddr) String() string { return string(a) }
 
 // Read implements net.Conn.
-func (c farConn) Read(p []byte) (int, error) {
+func (c stableErrorConn) Read(p []byte) (int, error) {
 	n, err := c.Conn.Read(p)
-	return n, withAddress(err, c.far)
+	return n, withAddress(err, c.remote)
 }
 
 // Write implements net.Conn.
-func (c farConn) Write(p []byte) (int, error) {
+func (c stableErrorConn) Write(p []byte) (int, error) {
 	n, err := c.Conn.Write(p)
-	return n, withAddress(err, c.far)
+	return n, withAddress(err, c.remote)
 }
 
-// withAddress removes the local address from a network error, and replaces the remote address if far is set. Modifying err in
+// withAddress removes the local address from a network error, and replaces the remote address if remote is set. Modifying err in
 // place is safe, because each call creates a new error.
-func withAddress(err error, far net.Addr) error {
+func withAddress(err error, remote net.Addr) error {
 	if op, ok := errors.AsType[*net.OpError](err); ok {
 		op.Source = nil
-		if far != nil {
-			op.Addr = far
+		if remote != nil {
+			op.Addr = remote
 		}
 	}
 	return err

@@ -35,7 +35,7 @@ func Login(s security.SASL, timeout time.Duration) (Mechanism, error) {
 		if err != nil {
 			return nil, err
 		}
-		return login{Mechanism: oauth.Oauth(tokens.auth), as: s.String(), refused: tokens.replace}, nil
+		return login{Mechanism: oauth.Oauth(tokens.auth), description: s.String(), refused: tokens.replace}, nil
 	case security.MechanismAWSMSKIAM:
 		return awsLogin(s, timeout)
 	}
@@ -43,7 +43,7 @@ func Login(s security.SASL, timeout time.Duration) (Mechanism, error) {
 		return nil, fmt.Errorf("%s needs a user name and a password", cmp.Or(s.Mechanism, "a login"))
 	}
 	auth := scram.Auth{User: s.Username, Pass: string(s.Password), IsToken: s.DelegationToken}
-	l := login{as: s.String()}
+	l := login{description: s.String()}
 	switch s.Mechanism {
 	case security.MechanismPlain:
 		l.Mechanism = plain.Auth{User: s.Username, Pass: string(s.Password)}.AsMechanism()
@@ -60,8 +60,8 @@ func Login(s security.SASL, timeout time.Duration) (Mechanism, error) {
 // login wraps a SASL mechanism and classifies its errors.
 type login struct {
 	sasl.Mechanism
-	// as names the mechanism and the user, for error messages.
-	as string
+	// description names the mechanism and the user, for error messages.
+	description string
 	// refused, if set, is called when the broker refuses the credentials.
 	refused func()
 }
@@ -86,7 +86,7 @@ func (l login) failed(err error) error {
 	if NotConnected(err) || errors.Is(err, ErrClosed) {
 		return err
 	}
-	return fmt.Errorf("%w with %s: %w", ErrAuthentication, l.as, err)
+	return fmt.Errorf("%w with %s: %w", ErrAuthentication, l.description, err)
 }
 
 type loginSession struct {

@@ -16,7 +16,7 @@ import (
 )
 
 // trust returns the trusted CAs, with a description for errors.
-func trust(bundle []byte) (roots *x509.CertPool, whom string, err error) {
+func trust(bundle []byte) (roots *x509.CertPool, trustedCAs string, err error) {
 	if len(bundle) == 0 {
 		return nil, "the system's CAs", nil
 	}
@@ -44,17 +44,17 @@ type encryption struct {
 	// config has no ServerName, which is set for each connection.
 	config *tls.Config
 	// trustedCAs and clientCertificateHint describe the trusted CAs and the client certificate in error messages.
-	whom, as string
+	trustedCAs, clientCertificateHint string
 }
 
 func newEncryption(t *security.TLS) (*encryption, error) {
-	roots, whom, err := trust(t.CA)
+	roots, trustedCAs, err := trust(t.CA)
 	if err != nil {
 		return nil, err
 	}
 	e := &encryption{
 		settings: t, config: &tls.Config{MinVersion: tls.VersionTLS12, RootCAs: roots},
-		whom: whom, as: "this client has no certificate; if the listener requires one (mTLS), configure it",
+		trustedCAs: trustedCAs, clientCertificateHint: "this client has no certificate; if the listener requires one (mTLS), configure it",
 	}
 	e.config.CipherSuites = t.CipherSuites
 	if t.OnlyTLS13 {
@@ -86,7 +86,7 @@ func (e *encryption) identify(keys []security.ClientKey) error {
 		// then not report what is wrong with it.
 		return pairs[max(accepted, 0)], nil
 	}
-	e.as = fmt.Sprintf("this client's certificate is that of %s; check that the broker trusts its CA", strings.Join(names[:min(len(names), words.Few)], ", or that of "))
+	e.clientCertificateHint = fmt.Sprintf("this client's certificate is that of %s; check that the broker trusts its CA", strings.Join(names[:min(len(names), words.Few)], ", or that of "))
 	return nil
 }
 
@@ -157,9 +157,9 @@ func (e *encryption) advice(invalid *tls.CertificateVerificationError) string {
 		if len(invalid.UnverifiedCertificates) > 0 {
 			issuer = fmt.Sprintf("%q", invalid.UnverifiedCertificates[0].Issuer)
 		}
-		return fmt.Sprintf("it is verified with %s; configure the CA certificate of %s", e.whom, issuer)
+		return fmt.Sprintf("it is verified with %s; configure the CA certificate of %s", e.trustedCAs, issuer)
 	}
-	return "it is verified with " + e.whom
+	return "it is verified with " + e.trustedCAs
 }
 
 // alert returns an error if the broker ended the connection with a TLS alert (RFC 8446,
@@ -170,7 +170,7 @@ func (e *encryption) alert(address string, err error) error {
 	if op, ok := errors.AsType[*net.OpError](err); !ok || op.Op != "remote error" {
 		return nil
 	}
-	return fmt.Errorf("%w: %s ended the connection: %w; %s", ErrTLS, address, err, e.as)
+	return fmt.Errorf("%w: %s ended the connection: %w; %s", ErrTLS, address, err, e.clientCertificateHint)
 }
 
 // tlsConn is an encrypted connection that explains the broker's alerts.

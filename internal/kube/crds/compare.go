@@ -41,9 +41,9 @@ func decide(desired, observed *apiextensionsv1.CustomResourceDefinition, revisio
 		return "", "", err
 	}
 	var by int
-	var then string
+	var writtenDigest string
 	mark, ok := observed.Annotations[annotationRevision]
-	if _, err := fmt.Sscanf(mark, "%d-%s", &by, &then); err != nil {
+	if _, err := fmt.Sscanf(mark, "%d-%s", &by, &writtenDigest); err != nil {
 		ok = false
 	}
 	switch {
@@ -51,7 +51,7 @@ func decide(desired, observed *apiextensionsv1.CustomResourceDefinition, revisio
 		return replace, "an earlier chart of Sluice created it", nil
 	case !ok:
 		return leave, "Sluice did not create it", nil
-	case then != have:
+	case writtenDigest != have:
 		return leave, "it was changed after Sluice wrote it", nil
 	case have == want:
 		return keep, "it is up to date", nil

@@ -57,7 +57,7 @@ func (c *StrimziCheck) check(ctx context.Context) error {
 	if err != nil || document == nil {
 		return err
 	}
-	names, err := sluicesIn(document)
+	names, err := sluiceCRDsIn(document)
 	if err != nil {
 		return err
 	}
@@ -66,9 +66,9 @@ func (c *StrimziCheck) check(ctx context.Context) error {
 	return nil
 }
 
-// sluicesIn returns the names of the CRDs that are served with Sluice's schemas. Only these schemas preserve unknown fields at
+// sluiceCRDsIn returns the names of the CRDs that are served with Sluice's schemas. Only these schemas preserve unknown fields at
 // the top level; Strimzi's do not.
-func sluicesIn(document *served.Document) ([]string, error) {
+func sluiceCRDsIn(document *served.Document) ([]string, error) {
 	all, err := All()
 	if err != nil {
 		return nil, fmt.Errorf("reading the CRDs: %w", err)

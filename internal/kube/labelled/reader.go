@@ -23,7 +23,7 @@ type Reader struct {
 	stubs, live client.Reader
 
 	mu      sync.Mutex
-	answers map[question]answer
+	answers map[cacheKey]answer
 	size    int
 }
 
@@ -31,13 +31,13 @@ var _ client.Reader = (*Reader)(nil)
 
 // NewReader returns a reader for a cache with the transform Stub. live should have a Limit.
 func NewReader(stubs, live client.Reader) *Reader {
-	return &Reader{stubs: stubs, live: live, answers: map[question]answer{}}
+	return &Reader{stubs: stubs, live: live, answers: map[cacheKey]answer{}}
 }
 
-// question is the cache key of a read: a Get by name, or a List by label selector.
-type question struct {
-	of               reflect.Type
-	namespace, which string
+// cacheKey identifies a read: a Get by name, or a List by label selector.
+type cacheKey struct {
+	of                        reflect.Type
+	namespace, nameOrSelector string
 }
 
 type answer struct {
@@ -51,7 +51,7 @@ type answer struct {
 // Get implements client.Reader. If the API server fails, it returns the last version that it has, like a
 // cache that lags.
 func (r *Reader) Get(ctx context.Context, key client.ObjectKey, into client.Object, _ ...client.GetOption) error {
-	q := question{reflect.TypeOf(into), key.Namespace, key.Name}
+	q := cacheKey{reflect.TypeOf(into), key.Namespace, key.Name}
 	if err := r.stubs.Get(ctx, key, into); err != nil {
 		return err
 	}
@@ -76,7 +76,7 @@ func (r *Reader) List(ctx context.Context, into client.ObjectList, opts ...clien
 	if !selectsStubs(asked) {
 		return r.live.List(ctx, into, opts...)
 	}
-	q := question{reflect.TypeOf(into), asked.Namespace, asked.LabelSelector.String()}
+	q := cacheKey{reflect.TypeOf(into), asked.Namespace, asked.LabelSelector.String()}
 	if err := r.stubs.List(ctx, into, opts...); err != nil {
 		return err
 	}
@@ -119,7 +119,7 @@ func versionsOf(list client.ObjectList) (map[client.ObjectKey]string, error) {
 	})
 }
 
-func (r *Reader) recall(q question) (answer, bool) {
+func (r *Reader) recall(q cacheKey) (answer, bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	a, known := r.answers[q]
@@ -128,7 +128,7 @@ func (r *Reader) recall(q question) (answer, bool) {
 
 // remember caches a response, and evicts random entries to make room. LRU would be the worst policy here: clusters are
 // reconciled in turn, so the least recently used entry is the next to be needed.
-func (r *Reader) remember(q question, contents runtime.Object, versions map[client.ObjectKey]string) answer {
+func (r *Reader) remember(q cacheKey, contents runtime.Object, versions map[client.ObjectKey]string) answer {
 	a := answer{contents: contents, versions: versions}
 	s, ok := contents.(sized)
 	if !ok {

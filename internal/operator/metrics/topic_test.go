@@ -15,7 +15,7 @@ type queue struct{ length int }
 func (q *queue) Len() int                 { return q.length }
 func (q *queue) OldestAge() time.Duration { return 1500 * time.Millisecond }
 
-func TestTopicMetrics(t *testing.T) {
+func TestTopicMetricsExportTheRecordedValues(t *testing.T) {
 	reg := prometheus.NewPedanticRegistry()
 	m := NewTopic(reg)
 	q := &queue{}
@@ -29,7 +29,7 @@ func TestTopicMetrics(t *testing.T) {
 	m.KubernetesWrite("east", WriteStatus, time.Second, nil)
 	m.Reachable("east", true)
 	m.Reachable("east", false)
-	q.length = 3 // read when metrics are
+	q.length = 3 // read at scrape time
 	want := `
 # HELP sluice_topic_batches_total Batches of topics that were reconciled.
 # TYPE sluice_topic_batches_total counter

@@ -56,18 +56,18 @@ func (s *strimziEnv) read(t *TopicOnly) {
 	t.BootstrapServers = s.servers("STRIMZI_KAFKA_BOOTSTRAP_SERVERS")
 	t.ClientID = s.value("STRIMZI_CLIENT_ID")
 	s.linger()
-	s.flag("STRIMZI_RESOURCE_LABELS", "topic-selector", equalities)
+	s.flag("STRIMZI_RESOURCE_LABELS", "topic-selector", trimSelector)
 	s.flag("STRIMZI_FULL_RECONCILIATION_INTERVAL_MS", "resync-interval", milliseconds)
-	s.flag("STRIMZI_MAX_BATCH_SIZE", "max-batch-size", asItIs)
+	s.flag("STRIMZI_MAX_BATCH_SIZE", "max-batch-size", unchanged)
 	s.flag("STRIMZI_MAX_BATCH_LINGER_MS", "max-batch-linger", milliseconds)
 	s.flag("STRIMZI_USE_FINALIZERS", "use-finalizers", boolean)
-	s.flag("STRIMZI_ALTERABLE_TOPIC_CONFIG", "alterable-topic-config", asItIs)
+	s.flag("STRIMZI_ALTERABLE_TOPIC_CONFIG", "alterable-topic-config", unchanged)
 	s.flag("STRIMZI_SKIP_CLUSTER_CONFIG_REVIEW", "skip-cluster-config-review", boolean)
 	s.flag("STRIMZI_LOG_LEVEL", "log-level", logLevel)
 	s.readLogin(t.Namespace)
 	t.CruiseControl = s.readCruiseControl()
 	t.ClusterName = clusterName(t.Topics.Selector)
-	s.noteTheRest()
+	s.noteIgnoredVariables()
 }
 
 // value returns the trimmed value of a variable, and marks the variable as known.
@@ -139,10 +139,10 @@ func (s *strimziEnv) flag(name, flag string, convert func(string) (string, error
 	s.given[flag] = name
 }
 
-func asItIs(value string) (string, error) { return value, nil }
+func unchanged(value string) (string, error) { return value, nil }
 
-// equalities removes trailing commas from a label selector, as Strimzi does (Labels.fromString).
-func equalities(value string) (string, error) { return strings.TrimRight(value, ", "), nil }
+// trimSelector removes trailing commas from a label selector, as Strimzi does (Labels.fromString).
+func trimSelector(value string) (string, error) { return strings.TrimRight(value, ", "), nil }
 
 func boolean(value string) (string, error) {
 	switch text := strings.ToLower(value); text {
@@ -229,8 +229,8 @@ func clusterName(selector string) string {
 	return any
 }
 
-// noteTheRest notes why all other variables of Strimzi are ignored.
-func (s *strimziEnv) noteTheRest() {
+// noteIgnoredVariables notes why all other variables of Strimzi are ignored.
+func (s *strimziEnv) noteIgnoredVariables() {
 	for name, value := range s.env {
 		if s.known[name] || !strings.HasPrefix(name, strimziPrefix) || value == "" {
 			continue

@@ -19,14 +19,14 @@ func (s *strimziEnv) readSASL(protocol string) {
 	)
 	s.known[varSASLCustom] = true
 	name, user, secret := s.value(mechanism), s.secret(username), s.secret(password)
-	logsIn := protocol == security.ProtocolSASLPlain || protocol == security.ProtocolSASLTLS
+	usesSASL := protocol == security.ProtocolSASLPlain || protocol == security.ProtocolSASLTLS
 	if !s.isTrue(varSASL) {
-		if logsIn {
+		if usesSASL {
 			s.wrong(varProtocol, fmt.Sprintf("logs in, but %s is not true: set it, and %s, %s and %s", varSASL, mechanism, username, password))
 		}
 		return
 	}
-	if !logsIn {
+	if !usesSASL {
 		s.note(varSASL, fmt.Sprintf("with the protocol %s Kafka's clients do not log in, with Strimzi neither: set %s=%s, or %s with TLS",
 			protocol, varProtocol, security.ProtocolSASLPlain, security.ProtocolSASLTLS))
 	}
@@ -51,7 +51,7 @@ func (s *strimziEnv) readSASL(protocol string) {
 			s.missing(password, "give the password to log in with")
 		}
 	}
-	if !logsIn {
+	if !usesSASL {
 		return
 	}
 	maps.Copy(s.login.Data, data)
