@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-func TestTopicsEngine(t *testing.T) {
+func TestTopicsEngineFollowsTheAnnotationsAndTheCruiseControlSpec(t *testing.T) {
 	t.Parallel()
 	deployed := &CruiseControlSpec{}
 	for name, tc := range map[string]struct {
@@ -30,7 +30,7 @@ func TestTopicsEngine(t *testing.T) {
 	}
 }
 
-func TestParseCruiseControlURL(t *testing.T) {
+func TestParseCruiseControlURLAcceptsOnlyAServiceInTheKafkasNamespace(t *testing.T) {
 	t.Parallel()
 	for _, text := range []string{
 		"http://cc", "https://cc:65535/", "http://cc.kafka", "http://cc.kafka.svc:9090", "https://cc.kafka.svc.cluster.local:9090/kafkacruisecontrol",

@@ -42,7 +42,7 @@ type Request struct {
 	Destinations []int32
 	// LogDirs to empty, by broker.
 	LogDirs map[int32][]string
-	// Factors are the new replication factors, by topic. With RackAware they need as many racks.
+	// Factors are the new replication factors, by topic. With RackAware, the cluster needs at least as many racks as replicas.
 	Factors   map[string]int16
 	RackAware bool
 
@@ -105,8 +105,8 @@ type BrokerLoad struct {
 	LeaderNwInRate, FollowerNwInRate, NwOutRate, PnwOutRate float64
 }
 
-// Submit sends a request. With the task of an earlier, equal request it starts nothing, and returns the
-// result of that one, or ErrForgotten.
+// Submit sends a request. If task is the ID from an earlier, identical request, Submit starts nothing and returns the result of
+// that task, or ErrForgotten.
 func (c *Client) Submit(ctx context.Context, r Request, task string) (Result, error) {
 	body, err := r.body()
 	if err != nil {
@@ -127,7 +127,7 @@ func (c *Client) Submit(ctx context.Context, r Request, task string) (Result, er
 	if s == nil {
 		return Result{}, fmt.Errorf("%w: its answer has no proposal; check the URL, and that two.step.verification.enabled is false", ErrRefused)
 	}
-	s.ProvisionStatus, s.ProvisionRecommendation = short(s.ProvisionStatus), short(s.ProvisionRecommendation)
+	s.ProvisionStatus, s.ProvisionRecommendation = sanitize(s.ProvisionStatus), sanitize(s.ProvisionRecommendation)
 	var load struct{ Brokers []BrokerLoad }
 	_ = json.Unmarshal(answer.LoadAfterOptimization, &load) // a proposal is valid without it
 	return Result{Task: task, Summary: *s, Brokers: load.Brokers, Moves: movesOf(answer.Proposals)}, nil
@@ -180,8 +180,8 @@ func (r Request) Query() url.Values {
 	return q
 }
 
-// body has a regular expression for each replication factor. Names are quoted: "a.b" must not change the
-// topic "a-b", which may belong to somebody else.
+// body returns the JSON body of a TopicConfiguration request, which has a regular expression for each replication factor. Names
+// are quoted: "a.b" must not change the topic "a-b", which may belong to somebody else.
 func (r Request) body() ([]byte, error) {
 	if r.Endpoint != TopicConfiguration {
 		return nil, nil

@@ -31,14 +31,13 @@ func (e expired) Error() string {
 
 func (e expired) Unwrap() error { return e.is }
 
-// classify wraps the error of a request with one of this package's; earlier is the error
-// of the previous attempt.
+// classify wraps the error of a request in the matching error of this package. earlier is the error of the previous attempt.
 func (c *Client) classify(ctx context.Context, err, earlier error) error {
 	if err == nil {
 		return nil
 	}
-	if over(ctx) {
-		return ended(ctx, earlier)
+	if hasEnded(ctx) {
+		return endCause(ctx, earlier)
 	}
 	if known, ok := errors.AsType[*kerr.Error](err); ok {
 		if login := c.loginError(known, err); login != nil {
@@ -77,19 +76,19 @@ func (c *Client) connectionError(err error) error {
 	return err
 }
 
-// over reports whether a call's context has ended. A connection that is given the
+// hasEnded reports whether a call's context has ended. A connection that is given the
 // context's deadline may time out a moment before the context itself, with an error that
 // would blame the broker for the caller's timeout.
-func over(ctx context.Context) bool {
+func hasEnded(ctx context.Context) bool {
 	if deadline, bounded := ctx.Deadline(); bounded && !time.Now().Before(deadline) {
 		<-ctx.Done()
 	}
 	return ctx.Err() != nil
 }
 
-// ended says why a call's context ended: because of a timeout of this package, or
+// endCause says why a call's context ended: because of a timeout of this package, or
 // because the caller cancelled it.
-func ended(ctx context.Context, earlier error) error {
+func endCause(ctx context.Context, earlier error) error {
 	cause := context.Cause(ctx)
 	if _, ours := errors.AsType[expired](cause); ours && earlier != nil {
 		if errors.Is(earlier, cause) {
@@ -100,7 +99,7 @@ func ended(ctx context.Context, earlier error) error {
 	return cause
 }
 
-// loginError returns an error if Kafka refused a login, with the user and what to check.
+// loginError returns an error that names the user and what to check if Kafka refused authentication, and nil otherwise.
 func (c *Client) loginError(known *kerr.Error, err error) error {
 	advice := ""
 	switch s := c.security.SASL; known {

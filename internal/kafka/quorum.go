@@ -13,9 +13,8 @@ import (
 	"github.com/sluice-kafka/sluice/internal/kafka/transport"
 )
 
-// Quorum reads the state of the metadata quorum from the active controller, with one DescribeQuorum request, which any
-// broker forwards. If that broker has lost the controllers, others are asked. A refusal that no retry changes is an
-// observed.ErrQuorumHidden.
+// Quorum reads the state of the metadata quorum from the active controller, with one DescribeQuorum request, which any broker
+// forwards. If that broker has lost the controllers, others are asked. A permanent refusal is an observed.ErrQuorumHidden.
 func (c *Client) Quorum(ctx context.Context) (observed.Quorum, error) {
 	// Brokers hold the request while no controller is active, and an election takes some seconds.
 	ctx, cancel := context.WithTimeoutCause(ctx, c.timeout/3, expired{is: ErrTimeout, after: c.timeout / 3})
@@ -25,7 +24,7 @@ func (c *Client) Quorum(ctx context.Context) (observed.Quorum, error) {
 		_ = c.listBrokers(ctx) // the bootstrap servers remain
 	}
 	q, err := fromAny(ctx, c, describeQuorum)
-	if err != nil && final(err) && !IsRetriable(err) {
+	if err != nil && isPermanent(err) && !IsRetriable(err) {
 		return q, fmt.Errorf("%w: %w", observed.ErrQuorumHidden, err)
 	}
 	return q, err

@@ -22,8 +22,8 @@ const (
 	// anyAttempts is the maximum for a request that any broker can answer: all known
 	// brokers are tried, to find a living one among many dead ones.
 	anyAttempts = 15
-	// oneAttempts is the number for a request that only one broker can answer: enough
-	// to replace a broken connection.
+	// oneAttempts is the number of attempts for a request that only one broker can answer: enough to replace a broken
+	// connection.
 	oneAttempts  = 3
 	firstBackoff = 100 * time.Millisecond
 	lastBackoff  = 400 * time.Millisecond
@@ -47,12 +47,12 @@ func (s sender) Request(ctx context.Context, req kmsg.Request) (kmsg.Response, e
 	var last error
 	for i := range s.attempts {
 		if i > 0 && !pause(ctx, min(firstBackoff<<(i-1), lastBackoff)) {
-			last = ended(ctx, last)
+			last = endCause(ctx, last)
 			break
 		}
 		start := time.Now()
 		resp, err := s.ask(ctx, req)
-		err = s.c.lacking(ctx, req, s.c.classify(ctx, err, last))
+		err = s.c.asUnsupported(ctx, req, s.c.classify(ctx, err, last))
 		if !s.quiet {
 			s.c.observe(api, time.Since(start), err)
 		}
@@ -61,15 +61,15 @@ func (s sender) Request(ctx context.Context, req kmsg.Request) (kmsg.Response, e
 		}
 		last = err
 		s.c.refresh(err)
-		// Whoever has chosen a source can choose another, and need not wait for this one twice.
-		if _, chosen := observed.Source(ctx); final(err) || chosen && errors.Is(err, ErrTimeout) {
+		// A caller that pinned the request to a broker can pick another broker, so a timeout is not retried.
+		if _, chosen := observed.Source(ctx); isPermanent(err) || chosen && errors.Is(err, ErrTimeout) {
 			break
 		}
 	}
 	return nil, &requestError{api: api, target: s.target, cause: last}
 }
 
-// refresh renews what may have caused a request to fail.
+// refresh renews the cached state that may have made a request fail: the list of brokers or the credentials.
 func (c *Client) refresh(err error) {
 	switch {
 	case errors.Is(err, ErrUnreachable), errors.Is(err, ErrTimeout):
@@ -80,17 +80,16 @@ func (c *Client) refresh(err error) {
 	}
 }
 
-// final reports whether another attempt would end in the same way.
-func final(err error) bool {
+// isPermanent reports whether another attempt would end in the same way.
+func isPermanent(err error) bool {
 	_, answered := errors.AsType[*Error](err)
 	return answered || errors.Is(err, ErrAuthentication) || errors.Is(err, ErrClosed) || errors.Is(err, ErrUnsupportedVersion)
 }
 
-// lacking returns ErrUnsupportedVersion in place of an error without a known cause, if the broker
-// does not offer the request. franz-go does not send such a request, but does not export its error
-// either, so a broker is asked.
-func (c *Client) lacking(ctx context.Context, req kmsg.Request, err error) error {
-	if err == nil || final(err) || IsRetriable(err) || errors.Is(err, ErrForeignAddress) {
+// asUnsupported replaces an unclassified error with ErrUnsupportedVersion if the broker does not support the request. franz-go
+// refuses to send such a request but does not export that error, so asUnsupported asks a broker for its API versions.
+func (c *Client) asUnsupported(ctx context.Context, req kmsg.Request, err error) error {
+	if err == nil || isPermanent(err) || IsRetriable(err) || errors.Is(err, ErrForeignAddress) {
 		return err
 	}
 	offered, unknown := apiVersions().RequestWith(ctx, c.toAny().to)
@@ -244,8 +243,9 @@ func (c *Client) discover(ctx context.Context, broker int32) error {
 	}
 	ctx, cancel := context.WithTimeoutCause(ctx, c.timeout/4, expired{is: ErrUnreachable, after: c.timeout / 4})
 	defer cancel()
-	// One call asks at a time. After each answer all others look for their broker: in a queue they would
-	// wait behind a call for a broker that is not listed, which asks again, perhaps one that hangs.
+	// Only one goroutine asks for the brokers at a time, and all waiting goroutines check for their broker after each response.
+	// With a plain mutex, they would queue behind a goroutine that asks again for an unlisted broker, and whose request may
+	// hang.
 	for {
 		c.discoveryMu.Lock()
 		known, other := c.discovered(broker), c.discovery
@@ -262,12 +262,12 @@ func (c *Client) discover(ctx context.Context, broker int32) error {
 		select {
 		case <-other:
 		case <-ctx.Done():
-			return fmt.Errorf("finding broker %d of %s: %w", broker, c.where(), ended(ctx, nil))
+			return fmt.Errorf("finding broker %d of %s: %w", broker, c.where(), endCause(ctx, nil))
 		}
 	}
 }
 
-// askForBrokers carries out the discovery that its caller has begun, and ends it.
+// askForBrokers fetches the list of brokers for discover, and then wakes the goroutines that wait on c.discovery.
 func (c *Client) askForBrokers(ctx context.Context, broker int32) error {
 	defer func() {
 		c.discoveryMu.Lock()
@@ -300,7 +300,7 @@ func brokersOnly() *kmsg.MetadataRequest {
 	return req
 }
 
-// discovered compares values because a kgo.Broker does not expose its ID.
+// discovered reports whether franz-go knows a broker. It compares values because a kgo.Broker does not expose its ID.
 func (c *Client) discovered(broker int32) bool {
 	target := c.kgo.Broker(int(broker))
 	return slices.ContainsFunc(c.kgo.DiscoveredBrokers(), func(b *kgo.Broker) bool { return *b == *target })

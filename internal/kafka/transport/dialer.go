@@ -15,18 +15,18 @@ import (
 
 // Dialer makes the connections of a client.
 type Dialer struct {
-	// hosts, if set, are the only ones to connect to.
+	// hosts, if set, are the only hosts that the dialer connects to.
 	hosts Hosts
-	// timeout bounds dialling and the handshake, each.
+	// timeout applies separately to dialing and to the TLS handshake.
 	timeout time.Duration
 	// tls has the client's own settings; nil if it does not use TLS.
 	tls *security.TLS
-	// latest is what the latest connection with TLS used; nil before the first one.
+	// latest has the parsed settings of the most recent TLS connection, or nil if there are none yet.
 	latest atomic.Pointer[encryption]
 }
 
-// NewDialer returns a dialer that uses TLS if tls is set or a host requires it, and only connects to
-// hosts if that is set. The timeout applies to dialling and to the handshake, each.
+// NewDialer returns a dialer that uses TLS if tls is set or a host requires it. If hosts is set, the dialer connects only to
+// those hosts. The timeout applies separately to dialing and to the TLS handshake.
 func NewDialer(tls *security.TLS, hosts Hosts, timeout time.Duration) (*Dialer, error) {
 	d := &Dialer{hosts: hosts, timeout: timeout, tls: tls}
 	if tls == nil {
@@ -46,7 +46,7 @@ func (d *Dialer) TLS() *security.TLS {
 	return nil
 }
 
-// encryption parses settings, unless they are those of the latest connection.
+// encryption parses TLS settings, or reuses the previous result if the settings are unchanged.
 func (d *Dialer) encryption(settings *security.TLS) (*encryption, error) {
 	if latest := d.latest.Load(); latest != nil && latest.settings == settings {
 		return latest, nil
@@ -65,20 +65,20 @@ func (d *Dialer) Dial(ctx context.Context, network, address string) (net.Conn, e
 	if err != nil {
 		return nil, fmt.Errorf("%q is not host:port: %w", address, err)
 	}
-	at, far, settings := address, net.Addr(nil), d.tls
+	at, remote, settings := address, net.Addr(nil), d.tls
 	if d.hosts != nil {
 		found, err := d.hosts.Lookup(ctx, host, port)
 		if err != nil {
 			return nil, fmt.Errorf("%w: %w", ErrUnreachable, &AddressError{Address: address, Reason: err})
 		}
 		address = net.JoinHostPort(host, found.Port)
-		at, far, settings = net.JoinHostPort(found.IP, found.Port), hostAddr(address), cmp.Or(found.TLS, d.tls)
+		at, remote, settings = net.JoinHostPort(found.IP, found.Port), hostAddr(address), cmp.Or(found.TLS, d.tls)
 	}
 	conn, err := (&net.Dialer{Timeout: d.timeout}).DialContext(ctx, network, at)
 	if err != nil {
-		return nil, withAddress(err, far)
+		return nil, withAddress(err, remote)
 	}
-	conn = farConn{Conn: conn, far: far}
+	conn = stableErrorConn{Conn: conn, remote: remote}
 	if settings == nil {
 		return d.bounded(&plainConn{Conn: conn, address: address}), nil
 	}
@@ -108,7 +108,7 @@ func (d *Dialer) encrypt(ctx context.Context, conn net.Conn, settings *security.
 	return tlsConn{Conn: secured, encryption: e, address: address}, nil
 }
 
-// bounded limits the answers of brokers that are run by users.
+// bounded limits the size of responses if the brokers are run by a tenant.
 func (d *Dialer) bounded(conn net.Conn) net.Conn {
 	if d.hosts == nil {
 		return conn
@@ -116,12 +116,12 @@ func (d *Dialer) bounded(conn net.Conn) net.Conn {
 	return &boundedConn{Conn: conn}
 }
 
-// farConn removes the local address from errors: its port is different each time, so a status with
+// stableErrorConn removes the local address from errors: its port is different each time, so a status with
 // the error would change with every attempt.
-type farConn struct {
+type stableErrorConn struct {
 	net.Conn
-	// far, if set, replaces the remote IP address in errors, which changes with every pod.
-	far net.Addr
+	// remote, if set, replaces the remote IP address in errors, which changes with every pod.
+	remote net.Addr
 }
 
 // hostAddr is a host:port as an address.
@@ -134,31 +134,31 @@ func (hostAddr) Network() string { return "tcp" }
 func (a hostAddr) String() string { return string(a) }
 
 // Read implements net.Conn.
-func (c farConn) Read(p []byte) (int, error) {
+func (c stableErrorConn) Read(p []byte) (int, error) {
 	n, err := c.Conn.Read(p)
-	return n, withAddress(err, c.far)
+	return n, withAddress(err, c.remote)
 }
 
 // Write implements net.Conn.
-func (c farConn) Write(p []byte) (int, error) {
+func (c stableErrorConn) Write(p []byte) (int, error) {
 	n, err := c.Conn.Write(p)
-	return n, withAddress(err, c.far)
+	return n, withAddress(err, c.remote)
 }
 
-// withAddress modifies err in place: each call made its own, so nobody else holds it yet.
-func withAddress(err error, far net.Addr) error {
+// withAddress removes the local address from a network error, and replaces the remote address if remote is set. Modifying err in
+// place is safe, because each call creates a new error.
+func withAddress(err error, remote net.Addr) error {
 	if op, ok := errors.AsType[*net.OpError](err); ok {
 		op.Source = nil
-		if far != nil {
-			op.Addr = far
+		if remote != nil {
+			op.Addr = remote
 		}
 	}
 	return err
 }
 
-// plainConn detects a server that uses TLS by its alert, which begins with the type 21 and the
-// major version 3 (RFC 8446, section 5.1). An answer from Kafka would begin with its length, which
-// would be 336 MiB.
+// plainConn detects a server that uses TLS by its alert, which begins with the type 21 and the major version 3 (RFC 8446,
+// section 5.1). A Kafka response that began with these bytes would be 336 MiB long.
 type plainConn struct {
 	net.Conn
 	address string
